@@ -20,16 +20,35 @@ struct zab_action *zab_emit(struct zab *zab, enum zab_action_type type, struct b
 	return &queued->action;
 }
 
+/* A proposal goes to each follower, one behind the other, and is encoded for the first. */
+static struct bytes encode_taken(struct zab *zab, const struct zab_packet *packet)
+{
+	const struct zab_packet *last = &zab->taken;
+
+	if (!zab->has_taken || last->type != packet->type || last->zxid != packet->zxid ||
+	    last->data.data != packet->data.data || last->data.size != packet->data.size) {
+		buf_reset(&zab->output);
+		zab_packet_write(&zab->output, packet);
+		ASSERT(zab->output.error == 0);
+		zab->taken = *packet;
+		zab->has_taken = true;
+	}
+	return buf_bytes(&zab->output);
+}
+
 bool zab_take_action(struct zab *zab, struct zab_action *ret_action)
 {
 	if (zab->queue_at < zab->queue_count) {
 		*ret_action = zab->queue[zab->queue_at++].action;
+		if (ret_action->type == ZAB_SEND && bytes_is_null(ret_action->bytes))
+			ret_action->bytes = encode_taken(zab, &ret_action->packet);
 		return true;
 	}
 	for (size_t i = 0; i < zab->queue_count; i++)
 		blob_unref(zab->queue[i].owned);
 	zab->queue_at = 0;
 	zab->queue_count = 0;
+	zab->has_taken = false; /* another transaction may be where that one was */
 	return false;
 }
 
@@ -89,26 +108,31 @@ struct zab_packet zab_plain(enum zab_packet_type type, zxid_t zxid)
 	};
 }
 
-struct blob *zab_encode(struct zab *zab, const struct zab_packet *packet)
+void zab_send_txn(struct zab *zab, zab_link_t link, enum zab_packet_type type, zxid_t zxid,
+		  struct blob *txn)
 {
-	buf_reset(&zab->scratch);
-	zab_packet_write(&zab->scratch, packet);
-	ASSERT(zab->scratch.error == 0);
-	return blob_new(buf_bytes(&zab->scratch));
-}
-
-void zab_send_encoded(struct zab *zab, zab_link_t link, struct blob *packet)
-{
-	struct zab_action *action = zab_emit(zab, ZAB_SEND, blob_ref(packet));
+	struct zab_action *action = zab_emit(zab, ZAB_SEND, blob_ref(txn));
 
 	action->link = link;
-	action->bytes = blob_bytes(packet);
+	action->packet = zab_plain(type, zxid);
+	if (txn)
+		action->packet.data = blob_bytes(txn);
 }
 
 void zab_send_packet(struct zab *zab, zab_link_t link, const struct zab_packet *packet)
 {
-	struct blob *encoded = zab_encode(zab, packet);
+	struct zab_action *action;
+	struct blob *encoded;
 
-	zab_send_encoded(zab, link, encoded);
-	blob_unref(encoded);
+	if (bytes_is_null(packet->data) && packet->auth_count < 0) {
+		zab_send_txn(zab, link, packet->type, packet->zxid, NULL);
+		return;
+	}
+	buf_reset(&zab->scratch);
+	zab_packet_write(&zab->scratch, packet);
+	ASSERT(zab->scratch.error == 0);
+	encoded = blob_new(buf_bytes(&zab->scratch));
+	action = zab_emit(zab, ZAB_SEND, encoded);
+	action->link = link;
+	action->bytes = blob_bytes(encoded);
 }

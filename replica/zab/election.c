@@ -53,7 +53,7 @@ static void decide(struct election *election, const struct zab_vote *vote, int64
 	ASSERT(election_is_searching(election));
 	election->proposal = *vote;
 	election->elected = *vote;
-	election->settled_round = election_epoch;
+	election->settled_round = election_epoch < 0 ? election->round : election_epoch;
 	if (election->round < election_epoch)
 		election->round = election_epoch;
 	election->is_decided = true;
@@ -205,6 +205,16 @@ static void try_to_vote(struct election *election)
 		begin_to_vote(election, right);
 }
 
+/*
+ * A vote that this server cast before its log was cut, and before it was started again. Within a
+ * round that vote would beat servers which have more than this one now.
+ */
+static bool overrates_me(const struct election *election, const struct zab_vote *vote)
+{
+	return election->right == ELECTION_MEMBER && vote->leader == election->myid &&
+	       election_is_better(election, vote, &election->own);
+}
+
 static void hear_looking(struct election *election, struct election_peer *peer,
 			 const struct election_vote *vote, bool is_first)
 {
@@ -214,6 +224,9 @@ static void hear_looking(struct election *election, struct election_peer *peer,
 	if (vote->vote.zxid == -1 || vote->election_epoch < election->round) {
 		/* What it said in this round it said before it was started again. */
 		peer->received.is_present = false;
+	} else if (overrates_me(election, &vote->vote)) {
+		enter_round(election, vote->election_epoch + 1);
+		propose(election, &election->own);
 	} else if (!election_is_voteless(election)) {
 		take_vote(election, peer, vote);
 	}
@@ -313,7 +326,7 @@ static void note_config(struct election *election, int64_t sid, struct bytes con
 
 	election->heard_version = committed->version;
 	if (peer)
-		peer->has_same_members = false;
+		peer->has_same_members = peer->has_odd_voter = false;
 	/* Nearly always it is the own one; equal bytes say the same. */
 	if (bytes_is_null(config) ||
 	    bytes_equal(config, bytes_of(committed->text, committed->text_size)))
@@ -326,6 +339,8 @@ static void note_config(struct election *election, int64_t sid, struct bytes con
 	if (peer) {
 		peer->config_version = members.version;
 		peer->has_same_members = members_equal(&members, committed);
+		peer->has_odd_voter = members.version == committed->version &&
+				      members_find_odd_voter(&members, committed, &peer->odd_voter);
 	}
 	if (members.version > newest_version(election) && election_is_member(election, sid)) {
 		election->newer_version = members.version;
@@ -357,7 +372,8 @@ static void add_voters(const struct election *election, const struct members *me
 		if (members->members[i].is_observer || sid == election->myid || is_there)
 			continue;
 		peers[*count] = known ? *known : (struct election_peer){.sid = sid};
-		peers[(*count)++].has_same_members = false; /* until it is heard again */
+		peers[*count].has_odd_voter = false; /* both until it is heard again */
+		peers[(*count)++].has_same_members = false;
 	}
 }
 
@@ -462,6 +478,15 @@ void election_appoint(struct election *election, struct zab_vote vote, msec_t no
 	decide(election, &vote, election->round);
 }
 
+/* Whether the peer had voted for what was elected, or had settled on that leader before. */
+static bool has_agreed(const struct election *election, const struct election_peer *peer)
+{
+	if (peer->out_of_election.is_present)
+		return peer->out_of_election.vote.leader == election->elected.leader;
+	return peer->received.is_present &&
+	       election_is_same_vote(&peer->received.vote, &election->elected);
+}
+
 /*
  * A settled server's answer to a voter. Who votes already for what was elected
  * is told that vote, once: beside it, with the epoch that has begun since, the
@@ -472,12 +497,10 @@ static void answer_voter(struct election *election, struct election_peer *peer,
 {
 	bool agrees = notification->election_epoch == election->settled_round &&
 		      election_is_same_vote(&notification->vote, &election->elected);
-	bool has_agreed = peer->received.is_present &&
-			  election_is_same_vote(&peer->received.vote, &election->elected);
 
 	/* Within a round votes only get better: one that is given up was another process's. */
-	peer->has_left =
-		notification->election_epoch != election->settled_round || (has_agreed && !agrees);
+	peer->has_left = notification->election_epoch != election->settled_round ||
+			 (has_agreed(election, peer) && !agrees);
 	if (agrees && !peer->was_confirmed)
 		send_vote(election, peer->sid, &election->elected);
 	else
@@ -534,6 +557,18 @@ static void note_disk(struct election *election, struct election_peer *peer,
 	peer->out_of_election.is_present = false;
 }
 
+/*
+ * Apache servers whose leader was made by a reconfiguration are in no round until the next
+ * election: they say -1 (QuorumPeer.updateVote).
+ */
+static bool is_round(const struct notification *notification)
+{
+	int64_t lowest = notification->state == ZAB_LOOKING ? 0 : -1;
+
+	return notification->election_epoch >= lowest &&
+	       notification->election_epoch <= ELECTION_ROUND_MAX;
+}
+
 void election_notification(struct election *election, int64_t sid, struct bytes bytes,
 			   msec_t now_ms)
 {
@@ -545,7 +580,7 @@ void election_notification(struct election *election, int64_t sid, struct bytes 
 	if (peer)
 		peer->is_heard = true;
 	if (sid == election->myid || notification_read(bytes, &notification) < 0 ||
-	    notification.election_epoch < 0 || notification.election_epoch > ELECTION_ROUND_MAX) {
+	    !is_round(&notification)) {
 		election->ignored++;
 		return;
 	}

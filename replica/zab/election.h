@@ -41,6 +41,8 @@
  *    may have been settled still when that went out, and have dropped it.
  *  - A server that others follow leads only by the vote that it cast in this round, not
  *    by one that it has in common with them from before it was started again.
+ *  - A vote for this server that names more history than it has begins a new round. Java
+ *    takes it over, and finds out as the leader that a follower is ahead.
  *  - A LOOKING voter of the settled round whose vote is the elected one is answered with
  *    that vote, once, and not with the epoch that has begun since: Java takes that for a
  *    better vote, gives up the quorum it has, and waits for its next interval.
@@ -107,6 +109,9 @@ struct election_peer {
 	/* Of its last notification: the configuration that it has. */
 	zxid_t config_version;
 	bool has_same_members;
+	/* By a configuration of our version: who votes here alone, or there alone. */
+	bool has_odd_voter;
+	int64_t odd_voter;
 	/* The peer has another history: neither heard nor voted for. */
 	bool is_stranger;
 	/* This server has settled, and the peer is LOOKING again, or follows or is another leader.

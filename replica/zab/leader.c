@@ -133,19 +133,16 @@ static void send_history(struct zab *zab, struct learner *learner, zxid_t zxid)
 	}
 	for (; i < history->count; i++) {
 		const struct history_entry *entry = history_at(history, i);
-		struct zab_packet packet = zab_plain(ZAB_PROPOSAL, entry->zxid);
 
 		if (entry->zxid > committed && learner->is_observer)
 			break;
 		/* zxid itself may be one of a zxid that counts no transaction: epoch, 0. */
 		ASSERT(last == zxid || history_follows(last, entry->zxid));
-		packet.data = blob_bytes(entry->txn);
-		zab_send_packet(zab, learner->link, &packet);
+		zab_send_txn(zab, learner->link, ZAB_PROPOSAL, entry->zxid, entry->txn);
 		last = entry->zxid;
 		if (entry->zxid > committed)
 			continue;
-		packet = zab_plain(ZAB_COMMIT, entry->zxid);
-		zab_send_packet(zab, learner->link, &packet);
+		zab_send_txn(zab, learner->link, ZAB_COMMIT, entry->zxid, NULL);
 	}
 	learner->sent = last;
 	learner->informed = committed;
@@ -178,6 +175,7 @@ static void sync_by_snapshot(struct zab *zab, struct learner *learner)
 		send_newleader(zab, learner);
 	learner->phase = LEARNER_SNAPSHOT;
 	learner->pin = zab->tree;
+	learner->asked = history_last(&zab->history);
 	learner->deadline_ms = INT64_MAX;
 	zab_emit(zab, ZAB_SEND_SNAPSHOT, NULL)->link = learner->link;
 }
@@ -219,7 +217,8 @@ static void sync_learner(struct zab *zab, struct learner *learner)
 	enum zab_standing standing = peer ? peer->disk.standing : ZAB_MEMBER;
 
 	if (zab->is_master && zxid > last && !is_new_epoch) {
-		/* It has that from another, and this follower will have it soon. */
+		/* The observer has that from another master, and this follower will have it soon.
+		 */
 		leader_drop(zab, learner, LOG_LEVEL_INFO, "is ahead, at 0x%llx",
 			    (unsigned long long)zxid);
 	} else if (zab_is_alone(standing) && !has_last_of(zab, learner, &peer->disk) &&
@@ -306,7 +305,7 @@ static void take_info(struct zab *zab, struct learner *learner, const struct zab
 			    zab_packet_name(packet->type));
 		return;
 	}
-	if (zab_learner_info_read(packet->data, &info) < 0) {
+	if (zab_learner_info_read(packet->data, &info) != 0) {
 		leader_drop(zab, learner, LOG_LEVEL_WARN, "its %s is malformed",
 			    zab_packet_name(packet->type));
 		return;
@@ -447,8 +446,8 @@ static void take_ackepoch(struct zab *zab, struct learner *learner, const struct
 	is_newer = learner->current_epoch > (int64_t)zab->current_epoch ||
 		   (learner->current_epoch == (int64_t)zab->current_epoch &&
 		    learner->last_zxid > lead->history);
-	/* Who has a vote by the last seen configuration alone can't lead in this server's place:
-	 * what it has beyond is on no quorum, and is cut. */
+	/* A server that has a vote by the last seen configuration alone can't lead in this server's
+	 * place: what it has beyond is on no quorum, and is cut. */
 	if (is_early && learner->current_epoch != -1 && is_newer &&
 	    (is_member || !learner->is_voter)) {
 		leader_drop(zab, learner, LOG_LEVEL_WARN,
@@ -605,14 +604,21 @@ static bool has_promises(const struct zab *zab)
 	return zab_is_quorum(zab, &voters);
 }
 
-static bool has_come(const struct zab *zab, int64_t sid, enum learner_phase phase)
+static const struct learner *find_voter(const struct zab *zab, int64_t sid)
 {
 	leader_for_each(zab, learner)
 	{
-		if (learner->sid == sid && learner->is_voter && learner->phase >= phase)
-			return true;
+		if (learner->sid == sid && learner->is_voter)
+			return learner;
 	}
-	return false;
+	return NULL;
+}
+
+static bool has_come(const struct zab *zab, int64_t sid, enum learner_phase phase)
+{
+	const struct learner *learner = find_voter(zab, sid);
+
+	return learner && learner->phase >= phase;
 }
 
 /* Whether those that have promised, or come to a phase, are a quorum without who has no vote. */
@@ -652,7 +658,17 @@ static bool has_enough(const struct zab *zab, enum learner_phase phase)
 	return true;
 }
 
-/* Without the voters that have begun another election, and are not connected. */
+/* Whether the learner's answer to LEADERINFO counts for nobody: a second one doesn't come. */
+static bool has_promised_nothing(const struct zab *zab, const struct learner *learner)
+{
+	return zab->lead.phase == LEAD_PROMISES && learner->phase == LEARNER_PROMISED &&
+	       !has_promised(&zab->lead, learner->sid);
+}
+
+/*
+ * Without the voters that have begun another election and are not connected, and without those
+ * whose promise can't come any more.
+ */
 static bool can_reach_quorum(const struct zab *zab)
 {
 	const struct election *election = &zab->election;
@@ -660,13 +676,12 @@ static bool can_reach_quorum(const struct zab *zab)
 
 	zab_voters_init(zab, &voters);
 	zab_voters_add(&voters, zab->config.myid);
-	for (size_t i = 0; i < election->peer_count; i++)
-		if (!election->peers[i].has_left)
-			zab_voters_add(&voters, election->peers[i].sid);
-	leader_for_each(zab, learner)
-	{
-		if (learner->is_voter)
-			zab_voters_add(&voters, learner->sid);
+	for (size_t i = 0; i < election->peer_count; i++) {
+		const struct election_peer *peer = &election->peers[i];
+		const struct learner *learner = find_voter(zab, peer->sid);
+
+		if (learner ? !has_promised_nothing(zab, learner) : !peer->has_left)
+			zab_voters_add(&voters, peer->sid);
 	}
 	return zab_is_quorum(zab, &voters);
 }

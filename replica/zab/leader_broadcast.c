@@ -19,61 +19,37 @@ static int64_t successor_of(const struct zab *zab)
 	return zab->is_master ? zab->follow.named : zab->lead.successor;
 }
 
-/*
- * COMMIT, or for an observer INFORM, which holds the transaction. That of a reconfig begins with
- * who leads by it. What the packet points to is in data, or the entry's.
+/* The commit of a reconfig begins with who leads by it; an observer's has the transaction behind.
  */
-static struct zab_packet commit_of(const struct zab *zab, const struct history_entry *entry,
-				   bool is_observer, struct buf *data)
+static void commit_reconfig(struct zab *zab, const struct learner *learner,
+			    const struct history_entry *entry)
 {
-	struct zab_packet packet = zab_plain(is_observer ? ZAB_INFORM : ZAB_COMMIT, entry->zxid);
+	struct zab_packet packet = zab_plain(
+		learner->is_observer ? ZAB_INFORMANDACTIVATE : ZAB_COMMITANDACTIVATE, entry->zxid);
+	struct buf data;
 
-	if (is_observer)
-		packet.data = blob_bytes(entry->txn);
-	if (!zab_is_reconfig(zab, entry->txn))
-		return packet;
-	packet.type = is_observer ? ZAB_INFORMANDACTIVATE : ZAB_COMMITANDACTIVATE;
-	buf_reset(data);
-	jute_write_long(data, successor_of(zab));
-	if (is_observer)
-		buf_append(data, entry->txn->bytes, entry->txn->size);
-	packet.data = buf_bytes(data);
-	return packet;
-}
-
-static void note_informed(struct learner *learner, zxid_t zxid)
-{
-	learner->informed = zxid;
-	if (!learner->is_observer)
-		return;
-	ASSERT(zxid > learner->sent);
-	learner->sent = zxid;
+	buf_init(&data, SIZE_MAX);
+	jute_write_long(&data, successor_of(zab));
+	if (learner->is_observer)
+		buf_append(&data, entry->txn->bytes, entry->txn->size);
+	packet.data = buf_bytes(&data);
+	zab_send_packet(zab, learner->link, &packet);
+	buf_release(&data);
 }
 
 static void inform(struct zab *zab, struct learner *learner, const struct history_entry *entry)
 {
-	struct zab_packet packet;
-	struct buf data;
-
-	buf_init(&data, SIZE_MAX);
-	packet = commit_of(zab, entry, learner->is_observer, &data);
-	zab_send_packet(zab, learner->link, &packet);
-	buf_release(&data);
-	note_informed(learner, entry->zxid);
-}
-
-static struct blob *encode_commit(struct zab *zab, const struct history_entry *entry,
-				  bool is_observer)
-{
-	struct zab_packet packet;
-	struct blob *encoded;
-	struct buf data;
-
-	buf_init(&data, SIZE_MAX);
-	packet = commit_of(zab, entry, is_observer, &data);
-	encoded = zab_encode(zab, &packet);
-	buf_release(&data);
-	return encoded;
+	if (zab_is_reconfig(zab, entry->txn))
+		commit_reconfig(zab, learner, entry);
+	else if (learner->is_observer)
+		zab_send_txn(zab, learner->link, ZAB_INFORM, entry->zxid, entry->txn);
+	else
+		zab_send_txn(zab, learner->link, ZAB_COMMIT, entry->zxid, NULL);
+	learner->informed = entry->zxid;
+	if (!learner->is_observer)
+		return;
+	ASSERT(entry->zxid > learner->sent);
+	learner->sent = entry->zxid;
 }
 
 /* COMMIT or INFORM of entries [from, to) to all that are up to date, in their order. */
@@ -81,22 +57,14 @@ static void inform_all(struct zab *zab, size_t from, size_t to)
 {
 	for (size_t i = from; i < to; i++) {
 		const struct history_entry *entry = history_at(&zab->history, i);
-		struct blob *encoded[2] = {NULL, NULL};
 
 		leader_for_each(zab, learner)
 		{
-			bool is_observer = learner->is_observer;
-
 			if (learner->phase != LEARNER_SYNCED)
 				continue;
-			if (!encoded[is_observer])
-				encoded[is_observer] = encode_commit(zab, entry, is_observer);
-			zab_send_encoded(zab, learner->link, encoded[is_observer]);
-			note_informed(learner, entry->zxid);
+			inform(zab, learner, entry);
 			ASSERT(entry->zxid <= learner->sent);
 		}
-		blob_unref(encoded[0]);
-		blob_unref(encoded[1]);
 	}
 }
 
@@ -125,7 +93,7 @@ static void add_ackers(const struct zab *zab, zxid_t zxid, struct zab_voters *vo
 			continue;
 		if (!learner->is_observer && learner->acked >= zxid)
 			zab_voters_add(voters, learner->sid);
-		else if (learner->is_observer && MUTATES(zab, ZAB_MUTATION_OBSERVER_COUNTS))
+		else if (MUTATES(zab, ZAB_MUTATION_OBSERVER_COUNTS) && learner->is_observer)
 			zab_voters_add_any(voters);
 	}
 }
@@ -284,7 +252,7 @@ void leader_established(struct zab *zab)
 	zab->may_deliver = true;
 	zab_advance(zab);
 	zab_activate_members(zab, zab_newest_members(zab), ZAB_NOBODY);
-	/* Its followers learn that from NEWLEADER's configuration, and elect. */
+	/* The followers learn that from NEWLEADER's configuration, and elect. */
 	if (!members_is_voter(&zab->committed_members, zab->config.myid))
 		begin_to_retire(zab, ZAB_NOBODY);
 	zab_log(zab, LOG_LEVEL_INFO, "leads epoch %u from 0x%llx on", zab->lead.epoch,
@@ -298,32 +266,47 @@ void leader_established(struct zab *zab)
 
 void zab_propose(struct zab *zab, zxid_t zxid, struct blob *txn)
 {
-	struct zab_packet packet = zab_plain(ZAB_PROPOSAL, zxid);
-	struct blob *encoded;
-
 	ASSERT(zab->state == ZAB_LEADING && zab->lead.phase == LEAD_ESTABLISHED);
 	ASSERT(zxid == zab_next_zxid(zab));
 	ASSERT(zxid_counter(zxid) < UINT32_MAX);
 	if (zab->is_dead)
 		return;
-	packet.data = blob_bytes(txn);
-	encoded = zab_encode(zab, &packet);
 	leader_for_each(zab, learner)
 	{
 		if (learner->is_observer || learner->phase < LEARNER_SYNCING)
 			continue;
 		ASSERT(learner->sent < zxid);
-		zab_send_encoded(zab, learner->link, encoded);
+		zab_send_txn(zab, learner->link, ZAB_PROPOSAL, zxid, txn);
 		learner->sent = zxid;
 		watch_acks(zab, learner);
 	}
-	blob_unref(encoded);
 	zab->lead.proposed = zxid;
 	zab_append(zab, zxid, txn);
 	leader_check_lag(zab);
 	if (MUTATES(zab, ZAB_MUTATION_LEADER_COUNTS_UNLOGGED))
 		leader_commit(zab);
 	zab_settle(zab);
+}
+
+/*
+ * What the learner still has to get or to acknowledge begins behind the zxid that is returned;
+ * INT64_MAX: it has no part in the broadcast yet.
+ */
+static zxid_t lags_from(const struct learner *learner)
+{
+	switch (learner->phase) {
+	case LEARNER_SNAPSHOT:
+		/* What the leader's tree lacked before is kept without a learner, too. */
+		return learner->asked;
+	case LEARNER_SYNCING:
+		return learner->informed;
+	case LEARNER_ACKED:
+		return learner->is_observer ? learner->informed : INT64_MAX;
+	case LEARNER_SYNCED:
+		return learner->is_observer ? learner->informed : learner->acked;
+	default:
+		return INT64_MAX;
+	}
 }
 
 void leader_check_lag(struct zab *zab)
@@ -334,17 +317,7 @@ void leader_check_lag(struct zab *zab)
 		return;
 	leader_for_each(zab, learner)
 	{
-		zxid_t from = zab->history.base;
-
-		if (learner->phase == LEARNER_SNAPSHOT)
-			from = learner->pin;
-		else if (learner->phase == LEARNER_SYNCING || learner->is_observer)
-			from = learner->informed;
-		else if (learner->phase == LEARNER_SYNCED)
-			from = learner->acked;
-		else
-			continue;
-		if (history_size_after(&zab->history, from) > size_max)
+		if (history_size_after(&zab->history, lags_from(learner)) > size_max)
 			leader_drop(zab, learner, LOG_LEVEL_WARN, "is more than %zu bytes behind",
 				    size_max);
 	}

@@ -253,6 +253,10 @@ static void take_diff(struct zab *zab, zxid_t zxid)
 			  "the leader sent DIFF to a server that has asked for a SNAP");
 		return;
 	}
+	/* The leader has what was written here alone. The log's end won't be that from now on, and
+	 * after a crash nobody could tell where it was. */
+	if (zab_is_alone(zab->standing))
+		zab_set_epochs(zab, zab->accepted_epoch, zab->current_epoch, ZAB_MEMBER);
 	begin_history(zab, zxid);
 }
 

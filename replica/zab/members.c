@@ -390,6 +390,22 @@ bool members_equal(const struct members *a, const struct members *b)
 	return true;
 }
 
+static bool find_missing_voter(const struct members *from, const struct members *in,
+			       int64_t *ret_sid)
+{
+	for (size_t i = 0; i < from->count; i++) {
+		*ret_sid = from->members[i].sid;
+		if (!from->members[i].is_observer && !members_is_voter(in, *ret_sid))
+			return true;
+	}
+	return false;
+}
+
+bool members_find_odd_voter(const struct members *a, const struct members *b, int64_t *ret_sid)
+{
+	return find_missing_voter(a, b, ret_sid) || find_missing_voter(b, a, ret_sid);
+}
+
 bool members_has_at_same_place(const struct members *a, const struct members *b, int64_t sid)
 {
 	return members_is_voter(a, sid) && members_is_voter(b, sid) &&

@@ -70,6 +70,9 @@ size_t members_voter_count(const struct members *members);
 /* Whether sids, roles and addresses are the same (QuorumVerifier.equals). */
 bool members_equal(const struct members *a, const struct members *b);
 
+/* The first that is a voter in one of the two alone; false: there is none. */
+bool members_find_odd_voter(const struct members *a, const struct members *b, int64_t *ret_sid);
+
 /* Whether sid is a voter of both, and its peers find it at the same place. */
 bool members_has_at_same_place(const struct members *a, const struct members *b, int64_t sid);
 

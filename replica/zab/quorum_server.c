@@ -85,6 +85,16 @@ static int parse_role(const char *text, bool *ret_is_observer, char **ret_error)
 	return 0;
 }
 
+/* What would be read as something else from a file or a transaction is part of no name. */
+static int parse_host(const char *text, char **ret_host, char **ret_error)
+{
+	for (const char *at = text; *at; at++)
+		if ((unsigned char)*at <= ' ' || *at == '\\' || *at == '\x7f')
+			return fail(ret_error, mem_printf("'%s' is no host", text));
+	*ret_host = mem_strdup(text);
+	return 0;
+}
+
 /* Appends one host:quorumPort:electionPort[:role]. */
 static int parse_address(struct quorum_server *server, char *text, char **ret_error)
 {
@@ -110,9 +120,10 @@ static int parse_address(struct quorum_server *server, char *text, char **ret_er
 	if (server->address_count > 0 && is_observer != server->is_observer)
 		return fail(ret_error, mem_strdup("its addresses have different roles"));
 	server->is_observer = is_observer;
-	address->host = mem_strdup(parts[0]);
-	server->address_count++;
-	return 0;
+	error = parse_host(parts[0], &address->host, ret_error);
+	if (error == 0)
+		server->address_count++;
+	return error;
 }
 
 static int parse_addresses(struct quorum_server *server, char *text, char **ret_error)
@@ -145,8 +156,8 @@ static int parse_client_part(struct quorum_server *server, char *text, char **re
 		return fail(ret_error, mem_strdup(grammar));
 	if (!parse_port(parts[count - 1], &server->client_port))
 		return fail(ret_error, mem_printf("'%s' is no client port", parts[count - 1]));
-	server->client_host = mem_strdup(count == 2 && *parts[0] ? parts[0] : "0.0.0.0");
-	return 0;
+	return parse_host(count == 2 && *parts[0] ? parts[0] : "0.0.0.0", &server->client_host,
+			  ret_error);
 }
 
 int quorum_server_parse(int64_t id, const char *value, struct quorum_server *ret_server,

@@ -58,7 +58,7 @@ static bool is_last_seen_newer(const struct zab *zab)
 	return zab->last_seen_members.version > zab->committed_members.version;
 }
 
-/* Who votes may be another from now on; the driver keeps both configurations. */
+/* The voters may be others from now on; the driver keeps both configurations. */
 static void follow_up(struct zab *zab)
 {
 	election_set_members(&zab->election, &zab->committed_members,
@@ -115,7 +115,7 @@ enum zab_state zab_learner_role(const struct zab *zab)
 {
 	const struct member *self = members_find(&zab->committed_members, zab->config.myid);
 
-	/* Who is no member follows without a vote, as a server does that is to join. */
+	/* A server that is no member follows without a vote, as one does that is to join. */
 	return self && self->is_observer && !zab_is_voter(zab, zab->config.myid) ? ZAB_OBSERVING
 										 : ZAB_FOLLOWING;
 }

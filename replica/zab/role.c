@@ -147,7 +147,7 @@ static struct zab_vote own_vote(const struct zab *zab)
 		.peer_epoch = zab->current_epoch,
 	};
 
-	/* Who is a voter of the last seen configuration alone supports others, as those that have
+	/* A voter of the last seen configuration alone supports others, as those that have
 	 * not seen it take no vote for it. */
 	if (!members_is_voter(&zab->committed_members, zab->config.myid))
 		return (struct zab_vote){INT64_MIN, INT64_MIN, INT64_MIN};

@@ -7,7 +7,8 @@
  * brought in sync, or until all voters are there and form an ensemble (zab/formation.h):
  * then each votes with what it holds.
  *
- * A server that follows becomes a MEMBER with the durable step behind NEWLEADER. One that
+ * A server that follows becomes a MEMBER with the durable step behind NEWLEADER; one that was
+ * ALONE or FORMING before the first transaction of a DIFF, as the leader has its history. One that
  * leads takes a step when all voters have promised its epoch (an empty one that was told
  * to begin: a quorum of them): EMPTY and COPY become MEMBER then, ALONE becomes FORMING,
  * and MEMBER when a quorum has acknowledged NEWLEADER, before anything is served.

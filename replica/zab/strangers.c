@@ -275,7 +275,7 @@ void zab_keep_out(struct zab *zab, int64_t sid)
 			(long long)sid, (long long)disk->current_epoch, zab->lead.epoch);
 }
 
-/* ---- an election without a vote ---- */
+/* ---- an election that does not end ---- */
 
 static bool is_time_to_say(struct zab *zab, const char *obstacle)
 {
@@ -302,15 +302,42 @@ static void explain_empty(struct zab *zab)
 		(long long)sid);
 }
 
+static const struct election_peer *find_misconfigured(const struct election *election)
+{
+	for (size_t i = 0; i < election->peer_count; i++)
+		if (election->peers[i].has_odd_voter)
+			return &election->peers[i];
+	return NULL;
+}
+
+/* New servers wait for all voters, and each for those of its own configuration. */
+static void explain_other_voters(struct zab *zab, const struct election_peer *peer)
+{
+	bool is_ours = members_is_voter(zab->election.committed, peer->odd_voter);
+
+	if (!is_time_to_say(zab, "voters"))
+		return;
+	zab_log(zab, LOG_LEVEL_WARN,
+		"no leader is found, and server %lld has another configuration than this one: "
+		"server %lld votes by %s lines alone. All servers need the same server lines",
+		(long long)peer->sid, (long long)peer->odd_voter, is_ours ? "this one's" : "its");
+}
+
 void zab_explain_waiting(struct zab *zab)
 {
 	const struct election *election = &zab->election;
+	const struct election_peer *misconfigured = find_misconfigured(election);
 	const char *obstacle;
 	int64_t sid;
 
-	if (zab->state != ZAB_LOOKING || !zab->is_electing || zab->standing == ZAB_MEMBER ||
-	    election->right != ELECTION_NO_VOTE ||
+	if (zab->state != ZAB_LOOKING || !zab->is_electing ||
 	    zab->now_ms < zab->looking_since_ms + EXPLAIN_AFTER_MS)
+		return;
+	if (misconfigured) {
+		explain_other_voters(zab, misconfigured);
+		return;
+	}
+	if (zab->standing == ZAB_MEMBER || election->right != ELECTION_NO_VOTE)
 		return;
 	if (zab->standing == ZAB_EMPTY) {
 		explain_empty(zab);

@@ -264,6 +264,7 @@ struct zab *zab_new(const struct zab_config *config, const struct zab_durable *d
 	history_init(&zab->staged, 0);
 	list_init(&zab->lead.learners);
 	buf_init(&zab->scratch, (size_t)config->data_size_max + ZAB_AUTH_SIZE_MAX + 64);
+	buf_init(&zab->output, (size_t)config->data_size_max + ZAB_AUTH_SIZE_MAX + 64);
 	zab->follow.lost_at_ms = INT64_MAX;
 	election_init(&zab->election, config->myid, &zab->committed_members, notify, zab);
 	if (zab_last_seen(zab))
@@ -306,6 +307,7 @@ void zab_free(struct zab *zab)
 	members_release(&zab->weakened_members);
 #endif
 	buf_release(&zab->scratch);
+	buf_release(&zab->output);
 	free(zab);
 }
 
@@ -352,7 +354,8 @@ void zab_start(struct zab *zab, msec_t now_ms)
 	if (zab_is_alone(zab->standing))
 		zab_mark_end(zab);
 	zab_trim(zab);
-	/* Its transaction never came to the log, and so was not acknowledged here. */
+	/* The configuration's transaction never came to the log, and so was not acknowledged here.
+	 */
 	if (zab->last_seen_members.version > zab->logged)
 		zab_see_members(zab, &zab->committed_members);
 	zab_see_history(zab);

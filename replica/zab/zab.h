@@ -61,7 +61,8 @@
  *  8. History has no gap, neither where it is kept nor where it is sent.
  *  9. A SNAP replaces tree and log as a whole, or not at all.
  * 10. Only a member's disk votes: not an empty one, not a copy (zab/standing.h).
- * 11. Data of another history is neither mixed with this one nor replaced by it (zab/strangers.c).
+ * 11. Data of another history is neither mixed with this one nor replaced by it (zab/strangers.c),
+ *     if both have transactions of one epoch. A leader stays whatever the other has.
  * 12. From UPTODATE on the vote carries the new epoch. Otherwise servers that restart may never
  *     agree with those that did not.
  *
@@ -328,7 +329,7 @@ const struct members *zab_members(const struct zab *zab);
 const struct members *zab_last_seen(const struct zab *zab);
 /* Of a leader: whether those that are up to date with it are a quorum of that configuration. */
 bool zab_is_synced_quorum(const struct zab *zab, const struct members *members);
-/* Who learns from this server, in the order of their connecting; false at the end. *at is 0 before
+/* The learners of this server, in the order of their connecting; false at the end. *at is 0 before
  * the first. */
 bool zab_next_learner(const struct zab *zab, size_t *at, struct zab_learner_status *ret_status);
 

@@ -64,6 +64,7 @@ struct learner {
 	zxid_t last_zxid;      /* of its ACKEPOCH */
 	int32_t current_epoch; /* of its ACKEPOCH; -1: it had accepted this epoch before */
 	zxid_t pin;            /* LEARNER_SNAPSHOT: history above it is kept */
+	zxid_t asked;          /* LEARNER_SNAPSHOT: the end of the history when that began */
 	zxid_t sent;           /* the last transaction that was sent */
 	zxid_t informed;       /* the last COMMIT or INFORM that was sent */
 	zxid_t acked;          /* cumulative, behind its ack of NEWLEADER */
@@ -87,7 +88,7 @@ struct lead {
 	zxid_t proposed;
 	/* What was proposed up to there needs a quorum of the former configuration, too. */
 	zxid_t former_until;
-	/* Who leads by the committed configuration: if that is another, or ZAB_NOBODY, this leader
+	/* The leader by the committed configuration: if that is another, or ZAB_NOBODY, this leader
 	 * commits no more, and goes when its followers have gone, or then. */
 	int64_t successor;
 	msec_t retire_at_ms;
@@ -213,7 +214,7 @@ struct zab {
 	bool is_kept_out; /* the leader's ensemble never had this server's data */
 	bool has_said_kept_out;
 	msec_t said_waiting_ms; /* when an election without a vote was last explained */
-	const char *obstacle;   /* and how */
+	const char *obstacle;   /* what it was explained by */
 	struct lead lead;       /* while LEADING, or is_master */
 	struct follow follow;
 	bool is_master; /* FOLLOWING, and observers may follow */
@@ -222,7 +223,10 @@ struct zab {
 	size_t queue_at;
 	size_t queue_count;
 	size_t queue_capacity;
-	struct buf scratch; /* the packet that is being encoded */
+	struct buf scratch; /* what becomes a blob */
+	struct buf output;  /* the last packet that was taken with an action, which is ... */
+	struct zab_packet taken;
+	bool has_taken;
 
 #ifdef WITH_MUTATIONS
 	enum zab_mutation mutation;
@@ -237,9 +241,11 @@ struct zab_action *zab_emit(struct zab *zab, enum zab_action_type type, struct b
 void zab_log(struct zab *zab, enum log_level level, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 void zab_fatal(struct zab *zab, const char *format, ...) __attribute__((format(printf, 2, 3)));
-struct blob *zab_encode(struct zab *zab, const struct zab_packet *packet);
 void zab_send_packet(struct zab *zab, zab_link_t link, const struct zab_packet *packet);
-void zab_send_encoded(struct zab *zab, zab_link_t link, struct blob *packet);
+/* A packet whose data is a transaction, or null. The blob is referenced, and encoded when the
+ * action is taken. */
+void zab_send_txn(struct zab *zab, zab_link_t link, enum zab_packet_type type, zxid_t zxid,
+		  struct blob *txn);
 /* A packet of a type and a zxid, without data. */
 struct zab_packet zab_plain(enum zab_packet_type type, zxid_t zxid);
 
@@ -263,7 +269,7 @@ bool zab_is_voter(const struct zab *zab, int64_t sid);
 /* ---- reconfig.c ---- */
 
 bool zab_is_reconfig(const struct zab *zab, const struct blob *txn);
-/* Its configuration; false: that can't be read. */
+/* The leader's configuration; false: that can't be read. */
 bool zab_read_reconfig(const struct blob *txn, struct members *ret_members);
 /* The last seen configuration is that one; members are copied here and below. */
 void zab_see_members(struct zab *zab, const struct members *members);
@@ -273,7 +279,7 @@ void zab_note_reconfig(struct zab *zab, zxid_t zxid, const struct blob *txn);
 void zab_see_history(struct zab *zab);
 /* A transaction was delivered: if it is a reconfig, it is the committed configuration. */
 void zab_activate_reconfig(struct zab *zab, const struct history_entry *entry);
-/* That configuration is committed, if it is newer. successor is who leads by it, if that was told.
+/* The configuration is committed, if it is newer. successor is who leads by it, if that was told.
  */
 void zab_activate_members(struct zab *zab, const struct members *members, int64_t successor);
 /* A notification came from sid: a newer configuration in it holds for the election. */
@@ -290,7 +296,7 @@ zxid_t zab_told_version(const struct zab *zab);
 const struct members *zab_newest_members(const struct zab *zab);
 /* The first configuration gets the version of the leader's epoch. */
 void zab_begin_members(struct zab *zab);
-/* Who is to lead by that configuration: the leader itself, unless it has no vote there, or moves.
+/* The leader by that configuration: this one itself, unless it has no vote there, or moves.
  */
 int64_t zab_successor_by(const struct zab *zab, const struct members *members);
 
