@@ -5,7 +5,7 @@
 #include <stddef.h>
 
 /*
- * What a node does in its data directory beside the databases (which are the
+ * What a server does in its data directory beside the databases (which are the
  * store's, replica/store/store.h): it makes the directory, and while it serves, a file
  * says where. So who finds the directory locked can name the address that
  * serves it.

@@ -147,6 +147,33 @@ static int open_files(struct store *store, const struct store_options *options,
 	return error;
 }
 
+static void ignore(void *data)
+{
+}
+
+static void ignore_zxid(zxid_t zxid, void *data)
+{
+}
+
+static void ignore_failure(const char *sentence, void *data)
+{
+}
+
+/* Callbacks that the owner leaves out get ones that do nothing. */
+static struct store_events all_events(const struct store_events *events)
+{
+	return (struct store_events){
+		.notify = events->notify ? events->notify : ignore,
+		.log_durable = events->log_durable ? events->log_durable : ignore_zxid,
+		.epochs_durable = events->epochs_durable ? events->epochs_durable : ignore,
+		.truncated = events->truncated ? events->truncated : ignore,
+		.tree_durable = events->tree_durable ? events->tree_durable : ignore_zxid,
+		.log_took = events->log_took,
+		.tree_took = events->tree_took,
+		.failed = events->failed ? events->failed : ignore_failure,
+	};
+}
+
 static struct store *alloc_store(const struct store_options *options,
 				 const struct store_events *events, void *data)
 {
@@ -157,7 +184,7 @@ static struct store *alloc_store(const struct store_options *options,
 	store->segment_size = options->segment_size;
 	store->gathers = options->gathers;
 	store->is_standalone = options->myid == STORE_MYID_NONE;
-	store->events = *events;
+	store->events = all_events(events);
 	store->data = data;
 	list_init(&store->jobs);
 	store->gather_due_us = INT64_MAX;
@@ -234,7 +261,9 @@ static int replay_txn(zxid_t zxid, struct bytes txn, bool committed, void *data,
 
 	if (!replay->store->is_loaded)
 		store_lag_add(&replay->store->lag, zxid, bytes_size(txn));
-	return replay->loader->txn(zxid, txn, committed, ret_refusal, replay->data);
+	return replay->loader->txn
+		       ? replay->loader->txn(zxid, txn, committed, ret_refusal, replay->data)
+		       : 0;
 }
 
 static int replay_history(zxid_t zxid, struct bytes txn, bool committed, void *data,
@@ -398,7 +427,7 @@ int store_reload(struct store *store, const struct store_loader *loader, void *d
 	struct store_tree_db tree;
 	int error;
 
-	ASSERT(store->is_loaded && store_is_idle(store));
+	ASSERT(store->is_loaded && store_stays_idle(store));
 	error = store_tree_open_to_read(&tree, &store->dir, store->generation, ret_refusal);
 	if (error)
 		return error;
@@ -456,6 +485,8 @@ static void tell_tree(struct store *store, struct store_writeout *written)
 	store->state.tree_digest = written->digest;
 	store->writeout_count--;
 	store_lag_pass(&store->lag, written->zxid);
+	if (store->events.tree_took)
+		store->events.tree_took(written->took_us, store->data);
 	store_writeout_free(written);
 	store->events.tree_durable(store->state.tree_zxid, store->data);
 }
@@ -466,6 +497,8 @@ static void tell_log(struct store *store, const struct store_news *done)
 	gather_durable(&store->gather, done->count, done->took_us, store_now_us());
 	if (done->took_us > store->slowest_us)
 		store->slowest_us = done->took_us;
+	if (store->events.log_took)
+		store->events.log_took(done->took_us, done->count, store->data);
 	if (done->generation == store->staged_generation)
 		store->staged_logged_zxid = done->zxid;
 	else if (done->generation == store->state.generation)

@@ -27,8 +27,8 @@
  * The thread that opened the store (the loop thread) makes every call here, and
  * gets every event, but notify, from store_poll.
  *
- *	store_open(&options, &events, node, &store, &refusal)
- *	store_load(store, &loader, node, &refusal)
+ *	store_open(&options, &events, data, &store, &refusal)
+ *	store_load(store, &loader, data, &refusal)
  *	store_start(store)
  *	...
  *	store_append(store, zxid, txn, committed)	-> log_durable(zxid)
@@ -101,6 +101,7 @@ struct store_options {
 	bool gathers;         /* commits may wait: store_gather_due_us */
 };
 
+/* Any may be NULL, and is then not called. */
 struct store_events {
 	/* Called on a worker's thread when store_poll has something to tell. Must not block. */
 	void (*notify)(void *data);
@@ -115,6 +116,12 @@ struct store_events {
 	void (*truncated)(void *data);
 	/* The tree on disk is that of zxid. */
 	void (*tree_durable)(zxid_t zxid, void *data);
+	/*
+	 * How long the disk took, right before log_durable or tree_durable tells what for; a
+	 * commit of the log had count transactions.
+	 */
+	void (*log_took)(int64_t took_us, size_t count, void *data);
+	void (*tree_took)(int64_t took_us, void *data);
 	/* Something could not be written. The process has to end: say the sentence and exit. */
 	void (*failed)(const char *sentence, void *data);
 };
@@ -179,7 +186,7 @@ int store_open(const struct store_options *options, const struct store_events *e
  * has committed set; a standalone takes the others as committed, too. A new
  * store has no row and no transaction: its tree is that of tree_new.
  *
- * A callback returns 0 or a negative errno, which ends the load. What tree_done
+ * A callback may be NULL; it returns 0 or a negative errno, which ends the load. What tree_done
  * and txn return is passed on with the sentence that they wrote: tree_done
  * compares digest with what the rows gave. Spans are valid during the call.
  *
@@ -190,7 +197,7 @@ int store_open(const struct store_options *options, const struct store_events *e
  * Otherwise as store_open.
  */
 struct store_loader {
-	void (*begin)(size_t row_count, void *data); /* of the tree; may be NULL */
+	void (*begin)(size_t row_count, void *data); /* of the tree */
 	int (*row)(const struct tree_row *row, void *data);
 	int (*session)(session_id_t id, int32_t timeout_ms, void *data);
 	int (*tree_done)(zxid_t zxid, uint64_t digest, struct store_refusal *refusal, void *data);
@@ -368,7 +375,7 @@ void store_write_tree(struct store *store, struct store_writeout *writeout);
  */
 void store_begin_generation(struct store *store, zxid_t base_zxid);
 
-/* Copies. A row or session that comes again replaces the one before; any order of rows is good. */
+/* Copies. Each comes once; any order of rows is good. */
 void store_stage_row(struct store *store, const struct tree_row *row);
 void store_stage_session(struct store *store, session_id_t id, int32_t timeout_ms);
 
@@ -410,6 +417,13 @@ int store_open_snapshot(struct store *store, zxid_t *ret_zxid, struct store_snap
 enum { STORE_SNAPSHOT_WAIT, STORE_SNAPSHOT_PIECE, STORE_SNAPSHOT_END };
 int store_snapshot_read(struct store_snapshot *snapshot, struct bytes *ret_piece,
 			struct store_refusal *ret_refusal);
+
+/* The same on another thread than the loop's, which then is the only one to read: it waits. */
+int store_snapshot_wait(struct store_snapshot *snapshot, struct bytes *ret_piece,
+			struct store_refusal *ret_refusal);
+/* Nobody will read on: who waits gets -ECANCELED. On any thread. */
+void store_cancel_snapshot(struct store_snapshot *snapshot);
+uint64_t store_snapshot_digest(const struct store_snapshot *snapshot);
 
 /* At any time. Takes NULL. */
 void store_close_snapshot(struct store_snapshot *snapshot);

@@ -15,13 +15,13 @@
 enum {
 	/* No disk has larger blocks, and no file system for Linux wants more of O_DIRECT. */
 	BLOCK_SIZE = 4096,
-	/* More is written before its sync. A commit of 256 small transactions takes 60 KiB. */
-	BUFFER_SIZE = 256 << 10,
+	/* A larger commit takes several writes, each of which waits for the disk. */
+	BUFFER_SIZE = 1 << 20,
 	/* SQLite itself never writes more than a page at once, and its VFS can't at 128 KiB. */
 	BELOW_SIZE_MAX = 64 << 10,
-	/* A file grows by as much as it has, within these. */
+	/* A file grows by as much as it has, within these. A commit waits meanwhile. */
 	GROWTH_MIN = 64 << 10,
-	GROWTH_MAX = 4 << 20,
+	GROWTH_MAX = 16 << 20,
 };
 
 /*

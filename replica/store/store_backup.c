@@ -17,15 +17,18 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #include "replica/store/data_dir.h"
 #include "replica/store/store_segment.h"
 #include "replica/store/store_state.h"
+#include "replica/store/store_wal.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 
@@ -140,6 +143,23 @@ static int open_tree(struct backup *backup)
 	return error;
 }
 
+/*
+ * SQLite ends a damaged log without a word where the damage is. A server that runs writes the file
+ * meanwhile, and looked at it when it was started.
+ */
+static int check_wal(const struct backup *backup, const char *path)
+{
+	int fd = open(backup->from.data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	int error = 0;
+
+	/* The lock is the server's (store_dir.h), which waits for it if it comes just now. */
+	if (fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) == 0)
+		error = store_wal_check(path, backup->ret_refusal);
+	if (fd >= 0)
+		(void)close(fd); /* it was only locked */
+	return error;
+}
+
 static int open_logs(struct backup *backup)
 {
 	zxid_t *zxids = NULL;
@@ -154,7 +174,9 @@ static int open_logs(struct backup *backup)
 		struct store_db *log = &backup->logs[i];
 
 		backup->log_count = i + 1;
-		error = open_to_read(log, path, backup->ret_refusal);
+		error = check_wal(backup, path);
+		if (!error)
+			error = open_to_read(log, path, backup->ret_refusal);
 		if (!error)
 			error = store_db_query_number(log, "select count(*) from log", &rows,
 						      backup->ret_refusal);
@@ -370,10 +392,6 @@ static void remove_copy(struct backup *backup)
 
 /* ---- reading it again ---- */
 
-static void ignore_notice(void *data)
-{
-}
-
 static int count_row(const struct tree_row *row, void *data)
 {
 	size_t *count = data;
@@ -382,36 +400,14 @@ static int count_row(const struct tree_row *row, void *data)
 	return 0;
 }
 
-static int take_session(session_id_t id, int32_t timeout_ms, void *data)
-{
-	return 0;
-}
-
-static int take_tree(zxid_t zxid, uint64_t digest, struct store_refusal *ret_refusal, void *data)
-{
-	return 0;
-}
-
-static int take_txn(zxid_t zxid, struct bytes txn, bool committed,
-		    struct store_refusal *ret_refusal, void *data)
-{
-	return 0;
-}
-
 /* As a server does it that is started with the copy. */
 static int read_copy(const char *directory, zxid_t zxid, size_t *ret_count,
 		     struct store_refusal *ret_refusal)
 {
-	static const struct store_events events = {.notify = ignore_notice};
-	static const struct store_loader loader = {
-		.row = count_row,
-		.session = take_session,
-		.tree_done = take_tree,
-		.txn = take_txn,
-	};
+	static const struct store_loader loader = {.row = count_row};
 	struct store_options options = {.data_dir = directory, .myid = STORE_MYID_NONE};
 	struct store *store;
-	int error = store_open(&options, &events, NULL, &store, ret_refusal);
+	int error = store_open(&options, &(struct store_events){0}, NULL, &store, ret_refusal);
 
 	if (error)
 		return error;

@@ -237,14 +237,16 @@ int store_db_check(struct store_db *db, struct store_refusal *ret_refusal)
  * The change begins as a reader. Whoever is then to become a writer gets no lock that
  * another has, and SQLite does not wait for it.
  */
-static int switch_to_wal(struct store_db *db, struct store_refusal *ret_refusal)
+static int switch_journal(struct store_db *db, const char *mode, struct store_refusal *ret_refusal)
 {
+	char *pragma = mem_printf("pragma journal_mode = %s", mode);
 	int error = -EAGAIN;
 
 	for (int i = 0; error == -EAGAIN && (i == 0 || wait_for_others(db, i - 1)); i++)
-		error = expect_text(db, "pragma journal_mode = wal", "wal", ret_refusal);
+		error = expect_text(db, pragma, mode, ret_refusal);
 	if (!error)
 		tell_end_of_wait(db);
+	free(pragma);
 	return error;
 }
 
@@ -298,7 +300,7 @@ static int open_with(struct store_db *db, const char *vfs, const char *path, int
 		error = check_marks(db, ret_refusal);
 	/* Somebody may have changed it while no server ran. */
 	if (!error && (flags & SQLITE_OPEN_READWRITE))
-		error = switch_to_wal(db, ret_refusal);
+		error = switch_journal(db, "wal", ret_refusal);
 	if (error)
 		store_db_close(db);
 	return error;
@@ -314,6 +316,30 @@ int store_db_open_read_only(struct store_db *db, const char *path,
 			    struct store_refusal *ret_refusal)
 {
 	return open_with(db, NULL, path, SQLITE_OPEN_READONLY, ret_refusal);
+}
+
+int store_db_open_to_fill(struct store_db *db, const char *vfs, const char *path,
+			  struct store_refusal *ret_refusal)
+{
+	int error = open_with(db, vfs, path, SQLITE_OPEN_READWRITE, ret_refusal);
+
+	if (error)
+		return error;
+	error = store_db_run(db, "pragma synchronous = off; pragma locking_mode = exclusive",
+			     ret_refusal);
+	if (!error)
+		error = switch_journal(db, "off", ret_refusal);
+	if (error)
+		store_db_close(db);
+	return error;
+}
+
+int store_db_end_filling(struct store_db *db, struct store_refusal *ret_refusal)
+{
+	int error = store_db_run(db, "pragma synchronous = full", ret_refusal);
+
+	/* The file's header changes, and its sync is that of all pages before. */
+	return error ? error : switch_journal(db, "wal", ret_refusal);
 }
 
 void store_db_keep_writing(struct store_db *db)
@@ -376,7 +402,7 @@ int store_db_make(const char *vfs, const char *path, int page_size, const char *
 	if (!error)
 		error = store_db_run(&db, marks, ret_refusal);
 	if (!error)
-		error = switch_to_wal(&db, ret_refusal);
+		error = switch_journal(&db, "wal", ret_refusal);
 	store_db_close(&db);
 	free(marks);
 	return error;

@@ -54,9 +54,17 @@ int store_db_rename(const char *from, const char *to, int directory_fd,
 /* Open one that is there. What it is and its format are checked. */
 int store_db_open(struct store_db *db, const char *vfs, const char *path,
 		  struct store_refusal *ret_refusal);
-/* For who changes nothing in the file: whatever its journal mode is. */
+/* Open it to read alone, whatever its journal mode is. */
 int store_db_open_read_only(struct store_db *db, const char *path,
 			    struct store_refusal *ret_refusal);
+/*
+ * Open a database that doesn't count before it is whole. Nobody else gets into it, each page is
+ * written once, and nothing is durable before store_db_end_filling. That leaves it as all others
+ * are; it is closed next.
+ */
+int store_db_open_to_fill(struct store_db *db, const char *vfs, const char *path,
+			  struct store_refusal *ret_refusal);
+int store_db_end_filling(struct store_db *db, struct store_refusal *ret_refusal);
 /* This connection is the database's only writer from its first write on. */
 void store_db_keep_writing(struct store_db *db);
 /* Take the write lock now, and keep it. */

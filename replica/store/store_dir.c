@@ -26,7 +26,7 @@ enum {
 	/* One that ends in order still writes its tree. */
 	ENDING_WAIT_MS = 60000,
 	LOCK_RETRY_MS = 10,
-	/* Who waits for longer says so. */
+	/* A longer wait is told. */
 	SILENT_WAIT_MS = 1000,
 };
 
@@ -136,7 +136,7 @@ static int make_directory(const char *path, struct store_refusal *ret_refusal)
 	return errno == EEXIST ? 0 : refuse_errno(ret_refusal, path);
 }
 
-/* Who serves a directory has said where, and takes that back when it begins to end. */
+/* The server of a directory has said where it serves, and takes that back when it begins to end. */
 static int patience_ms(const struct store_dir *dir, const char *path)
 {
 	char *address = path == dir->data ? data_dir_read_address(path) : NULL;

@@ -71,7 +71,7 @@ static void stage(struct store *store, const struct tree_change *change, size_t 
 
 void store_stage_row(struct store *store, const struct tree_row *row)
 {
-	struct tree_change change = {.type = TREE_ZNODE_PUT, .row = *row};
+	struct tree_change change = {.type = TREE_ZNODE_PUT, .is_new = true, .row = *row};
 
 	stage(store, &change,
 	      bytes_size(row->path) + bytes_size(row->data) + bytes_size(row->acls.encoded));

@@ -17,7 +17,9 @@
 
 /*
  * A page is a frame of the WAL, which is checksummed and written whole. t/bench/bench-store finds
- * no difference in CPU between 4 and 8 KiB, and the smaller page writes less.
+ * no difference in CPU between 4 and 8 KiB, and the smaller page writes less. Pages of 1 KiB write
+ * 40 % less for commits of one setData of 1 KiB, but take more CPU for large ones, a tenth at
+ * least.
  */
 enum { STORE_SEGMENT_PAGE_SIZE = 4096 };
 

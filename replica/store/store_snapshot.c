@@ -20,7 +20,7 @@
 
 enum {
 	PIECE_SIZE = 1 << 20,
-	/* A full piece, and a node: what came in one transaction, and its Stat. */
+	/* A full piece, and a znode: what came in one transaction, and its Stat. */
 	BUF_SIZE_MAX = 2 * PIECE_SIZE + STORE_TXN_SIZE_MAX,
 	/* SQLite's instructions between two looks at whether it was cancelled. */
 	PROGRESS_COUNT = 10000,
@@ -41,6 +41,7 @@ struct store_snapshot {
 
 	pthread_mutex_t mutex;
 	pthread_cond_t wake; /* the thread waits for room */
+	pthread_cond_t news; /* who takes pieces waits for one */
 	/* under the mutex */
 	struct buf ready;
 	bool is_ready;
@@ -84,6 +85,7 @@ static int put_piece(struct store_snapshot *snapshot)
 	} else {
 		swap(&snapshot->ready, &snapshot->filling);
 		snapshot->is_ready = true;
+		ASSERT(pthread_cond_signal(&snapshot->news) == 0);
 	}
 	unlock(snapshot);
 	buf_reset(&snapshot->filling);
@@ -207,6 +209,7 @@ static void *run(void *data)
 	snapshot->is_over = true;
 	snapshot->error = error;
 	snapshot->refusal = refusal;
+	ASSERT(pthread_cond_signal(&snapshot->news) == 0);
 	unlock(snapshot);
 	snapshot->store->events.notify(snapshot->store->data);
 	return NULL;
@@ -238,6 +241,7 @@ static void release(struct store_snapshot *snapshot)
 	buf_release(&snapshot->ready);
 	buf_release(&snapshot->taken);
 	ASSERT(pthread_cond_destroy(&snapshot->wake) == 0);
+	ASSERT(pthread_cond_destroy(&snapshot->news) == 0);
 	ASSERT(pthread_mutex_destroy(&snapshot->mutex) == 0);
 	free(snapshot);
 }
@@ -252,6 +256,7 @@ static struct store_snapshot *new_snapshot(struct store *store)
 	buf_init(&snapshot->ready, BUF_SIZE_MAX);
 	buf_init(&snapshot->taken, BUF_SIZE_MAX);
 	ASSERT(pthread_cond_init(&snapshot->wake, NULL) == 0);
+	ASSERT(pthread_cond_init(&snapshot->news, NULL) == 0);
 	ASSERT(pthread_mutex_init(&snapshot->mutex, NULL) == 0);
 	return snapshot;
 }
@@ -299,14 +304,38 @@ int store_snapshot_read(struct store_snapshot *snapshot, struct bytes *ret_piece
 	return result;
 }
 
+int store_snapshot_wait(struct store_snapshot *snapshot, struct bytes *ret_piece,
+			struct store_refusal *ret_refusal)
+{
+	bool is_cancelled;
+
+	lock(snapshot);
+	while (!snapshot->is_ready && !snapshot->is_over && !snapshot->is_cancelled)
+		ASSERT(pthread_cond_wait(&snapshot->news, &snapshot->mutex) == 0);
+	is_cancelled = snapshot->is_cancelled;
+	unlock(snapshot);
+	return is_cancelled ? -ECANCELED : store_snapshot_read(snapshot, ret_piece, ret_refusal);
+}
+
+void store_cancel_snapshot(struct store_snapshot *snapshot)
+{
+	lock(snapshot);
+	snapshot->is_cancelled = true;
+	ASSERT(pthread_cond_signal(&snapshot->wake) == 0);
+	ASSERT(pthread_cond_signal(&snapshot->news) == 0);
+	unlock(snapshot);
+}
+
+uint64_t store_snapshot_digest(const struct store_snapshot *snapshot)
+{
+	return snapshot->tree.head.digest;
+}
+
 void store_close_snapshot(struct store_snapshot *snapshot)
 {
 	if (!snapshot)
 		return;
-	lock(snapshot);
-	snapshot->is_cancelled = true;
-	ASSERT(pthread_cond_signal(&snapshot->wake) == 0);
-	unlock(snapshot);
+	store_cancel_snapshot(snapshot);
 	ASSERT(pthread_join(snapshot->thread, NULL) == 0);
 	snapshot->store->snapshot_count--;
 	release(snapshot);

@@ -23,8 +23,11 @@ enum {
 	 * page as written whole whenever a part of it is.
 	 */
 	FILL_SIZE = 8 << 10,
-	/* Synced at a time, so that the log's own syncs don't wait long. */
-	SYNC_SIZE = 8 << 20,
+	/*
+	 * Synced at a time. A commit of the log waits at the disk behind all of it:
+	 * longer with larger steps, and with smaller ones more than one in a hundred do.
+	 */
+	SYNC_SIZE = 16 << 20,
 	/* The disk must have room for so much more than a WAL takes, or it stays as it is. */
 	ROOM_FACTOR = 2,
 	/* What a log that is hardly written to has of a WAL. */

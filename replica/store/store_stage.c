@@ -161,7 +161,8 @@ static int open_staged_tree(struct store *store, uint32_t generation,
 	close_staged_tree(store);
 	error = store_tree_make(&store->dir, generation, STORE_TREE_NOT_WHOLE, ret_refusal);
 	if (!error)
-		error = store_tree_open(&store->staged_tree, &store->dir, generation, ret_refusal);
+		error = store_tree_open_to_fill(&store->staged_tree, &store->dir, generation,
+						ret_refusal);
 	if (error)
 		return error;
 	store->staged_tree.db.is_hurried = &store->is_hurried;
@@ -169,9 +170,7 @@ static int open_staged_tree(struct store *store, uint32_t generation,
 	return 0;
 }
 
-/*
- * Only the last batch gives the tree its zxid; before, it is refused as not
- * whole. Nothing stays in the WAL, where rot could bring back an earlier one.
+/* Only the last batch gives the tree its zxid, and is durable; before, it is refused as not whole.
  */
 static int write_batch(struct store *store, const struct store_stage_batch *batch,
 		       struct store_refusal *ret_refusal)
@@ -183,9 +182,7 @@ static int write_batch(struct store *store, const struct store_stage_batch *batc
 	if (!error)
 		error = store_tree_write(tree, batch->rows, ret_refusal);
 	if (!error && batch->is_last)
-		error = store_db_checkpoint(&tree->db, SQLITE_CHECKPOINT_TRUNCATE, ret_refusal);
-	else if (!error && store_tree_wants_checkpoint(tree))
-		error = store_tree_checkpoint(tree, ret_refusal);
+		error = store_db_end_filling(&tree->db, ret_refusal);
 	if (!error && batch->is_last)
 		close_staged_tree(store);
 	return error;

@@ -237,8 +237,11 @@ int store_tree_set_cache(struct store_tree_db *tree, int size_kib,
 	return error;
 }
 
-int store_tree_open(struct store_tree_db *tree, const struct store_dir *dir, uint32_t generation,
-		    struct store_refusal *ret_refusal)
+typedef int open_fn(struct store_db *db, const char *vfs, const char *path,
+		    struct store_refusal *ret_refusal);
+
+static int open_to_write(struct store_tree_db *tree, const struct store_dir *dir,
+			 uint32_t generation, open_fn *open, struct store_refusal *ret_refusal)
 {
 	char *path = store_dir_tree(dir, generation);
 	int error;
@@ -246,7 +249,7 @@ int store_tree_open(struct store_tree_db *tree, const struct store_dir *dir, uin
 	*tree = (struct store_tree_db){0};
 	error = store_wal_sync(path, ret_refusal);
 	if (!error)
-		error = store_db_open(&tree->db, dir->vfs, path, ret_refusal);
+		error = open(&tree->db, dir->vfs, path, ret_refusal);
 	if (!error)
 		error = store_tree_set_cache(tree, STORE_TREE_CACHE_KIB, ret_refusal);
 	for (size_t i = 0; !error && i < STORE_TREE_STATEMENTS; i++)
@@ -254,15 +257,29 @@ int store_tree_open(struct store_tree_db *tree, const struct store_dir *dir, uin
 					 ret_refusal);
 	if (!error)
 		error = read_head(tree, ret_refusal);
-	if (error) {
+	if (error)
 		store_tree_close(tree);
-	} else {
-		store_db_keep_writing(&tree->db);
-		/* The hook that was there before was none. */
-		(void)sqlite3_wal_hook(tree->db.sqlite, note_commit, tree);
-	}
 	free(path);
 	return error;
+}
+
+int store_tree_open(struct store_tree_db *tree, const struct store_dir *dir, uint32_t generation,
+		    struct store_refusal *ret_refusal)
+{
+	int error = open_to_write(tree, dir, generation, store_db_open, ret_refusal);
+
+	if (error)
+		return error;
+	store_db_keep_writing(&tree->db);
+	/* The hook that was there before was none. */
+	(void)sqlite3_wal_hook(tree->db.sqlite, note_commit, tree);
+	return 0;
+}
+
+int store_tree_open_to_fill(struct store_tree_db *tree, const struct store_dir *dir,
+			    uint32_t generation, struct store_refusal *ret_refusal)
+{
+	return open_to_write(tree, dir, generation, store_db_open_to_fill, ret_refusal);
 }
 
 int store_tree_open_to_read(struct store_tree_db *tree, const struct store_dir *dir,

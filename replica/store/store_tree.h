@@ -36,6 +36,9 @@ int store_tree_make(const struct store_dir *dir, uint32_t generation, zxid_t bas
 /* Opens it and reads the head. */
 int store_tree_open(struct store_tree_db *tree, const struct store_dir *dir, uint32_t generation,
 		    struct store_refusal *ret_refusal);
+/* For the rows of a tree that doesn't count yet (store_db_open_to_fill). */
+int store_tree_open_to_fill(struct store_tree_db *tree, const struct store_dir *dir,
+			    uint32_t generation, struct store_refusal *ret_refusal);
 /*
  * To read it beside the one that writes: the connection is in a read
  * transaction, which the head is of. Nothing is synced, as that was.

@@ -76,7 +76,7 @@ static int load_znode(struct load *load, sqlite3_value **values)
 	if (!error && !store_split_acl(acl, &row.acls))
 		error = store_db_damaged(&load->tree->db, load->ret_refusal, "the ACL of %.*s",
 					 row.path.size, (const char *)row.path.data);
-	if (!error && load->loader->row(&row, load->data) != 0)
+	if (!error && load->loader->row && load->loader->row(&row, load->data) != 0)
 		error = store_db_damaged(&load->tree->db, load->ret_refusal,
 					 "znode %.*s has no place in the tree", row.path.size,
 					 (const char *)row.path.data);
@@ -93,7 +93,8 @@ static int load_session(struct load *load, sqlite3_stmt *statement)
 	snprintf(name, sizeof(name), "0x%" PRIx64, (uint64_t)id);
 	error = check_row(load, sqlite3_column_int64(statement, 2),
 			  store_session_checksum(id, timeout_ms), "session", bytes_of_text(name));
-	if (!error && load->loader->session(id, timeout_ms, load->data) != 0)
+	if (!error && load->loader->session &&
+	    load->loader->session(id, timeout_ms, load->data) != 0)
 		error = store_db_damaged(&load->tree->db, load->ret_refusal,
 					 "session %s has no place in the tree", name);
 	return error;
@@ -215,5 +216,6 @@ int store_tree_load(struct store_tree_db *tree, const struct store_loader *loade
 					"it has %" PRId64
 					" rows; not those that were written, %" PRId64,
 					load.row_count, head->row_count);
-	return loader->tree_done(head->zxid, head->digest, ret_refusal, data);
+	return loader->tree_done ? loader->tree_done(head->zxid, head->digest, ret_refusal, data)
+				 : 0;
 }

@@ -398,6 +398,7 @@ static int make_next(struct store *store, uint32_t generation, struct store_refu
 static int write_tree(struct store *store, struct store_writeout *writeout,
 		      struct store_refusal *ret_refusal)
 {
+	int64_t began_us = store_now_us();
 	int error;
 
 	store->tree.db.is_hurried = &store->is_hurried;
@@ -410,6 +411,7 @@ static int write_tree(struct store *store, struct store_writeout *writeout,
 	}
 	if (error)
 		return error;
+	writeout->took_us = store_now_us() - began_us;
 	store_lock(store);
 	/* The valid generation's, which may be parked. */
 	if (store->parked.generation)
@@ -530,19 +532,35 @@ static bool work_on_tree(struct store *store)
 	return has_worked;
 }
 
+/* With the mutex held. */
+static bool has_nothing_to_do(const struct store *store)
+{
+	return store->jobs_in_hand == 0 && store->news_count == 0 &&
+	       list_is_empty(&store->writeouts) && list_is_empty(&store->written) &&
+	       list_is_empty(&store->stage_batches) && list_is_empty(&store->voids) &&
+	       !has_passed_segment(store);
+}
+
 bool store_is_idle(struct store *store)
 {
 	bool is_idle;
 
 	store_lock(store);
-	is_idle = store->jobs_in_hand == 0 && store->news_count == 0 &&
-		  list_is_empty(&store->writeouts) && list_is_empty(&store->written) &&
-		  list_is_empty(&store->stage_batches) && list_is_empty(&store->voids) &&
-		  !has_passed_segment(store) && !store->is_tree_busy;
+	is_idle = has_nothing_to_do(store) && !store->is_tree_busy;
 	/* The worker may be looking for a task, and find none: then it has nothing else to tell. */
 	store->is_idle_awaited = store->is_tree_busy;
 	store_unlock(store);
 	return is_idle && store->staged_generation == 0;
+}
+
+bool store_stays_idle(struct store *store)
+{
+	bool is_so;
+
+	store_lock(store);
+	is_so = has_nothing_to_do(store);
+	store_unlock(store);
+	return is_so && store->staged_generation == 0;
 }
 
 bool store_work(struct store *store, enum store_worker worker)

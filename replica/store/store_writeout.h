@@ -30,6 +30,7 @@ struct store_writeout {
 	struct list link; /* on its way through the store */
 	zxid_t zxid;
 	uint64_t digest;
+	int64_t took_us; /* to write it; the tree worker's */
 	struct store_change *changes;
 	size_t count;
 	size_t capacity;
