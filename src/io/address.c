@@ -70,3 +70,9 @@ int address_parse(const char *host, uint16_t port, struct sockaddr_storage *ret_
 	}
 	return -EINVAL;
 }
+
+bool address_is_any(const char *host)
+{
+	return !host || strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0 ||
+	       strcmp(host, "0:0:0:0:0:0:0:0") == 0;
+}

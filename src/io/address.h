@@ -1,6 +1,7 @@
 #ifndef IO_ADDRESS_H
 #define IO_ADDRESS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/socket.h>
@@ -24,5 +25,8 @@ uint16_t address_port(const struct sockaddr *address);
  * host is a name.
  */
 int address_parse(const char *host, uint16_t port, struct sockaddr_storage *ret_address);
+
+/* Whether a server listens everywhere that is to listen at host: NULL, "0.0.0.0", "::". */
+bool address_is_any(const char *host);
 
 #endif

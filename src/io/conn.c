@@ -83,7 +83,7 @@ void conn_drop_use(struct conn *conn)
 	free(conn);
 }
 
-void conn_closed_handle(uv_handle_t *handle)
+static void on_handle_closed(uv_handle_t *handle)
 {
 	conn_drop_use(handle->data);
 }
@@ -122,10 +122,10 @@ void conn_destroy(struct conn *conn)
 	loop_flush_remove(&conn->flush);
 	loop_orphan_remove(&conn->orphan);
 	if (conn->has_timer)
-		uv_close((uv_handle_t *)&conn->timer, conn_closed_handle);
+		uv_close((uv_handle_t *)&conn->timer, on_handle_closed);
 	/* connect.c may be closing the handle already, to try the next address. */
 	if (!uv_is_closing((uv_handle_t *)&conn->tcp))
-		uv_close((uv_handle_t *)&conn->tcp, conn_closed_handle);
+		uv_close((uv_handle_t *)&conn->tcp, on_handle_closed);
 }
 
 void conn_fail(struct conn *conn, int error)

@@ -80,6 +80,7 @@ struct conn_callbacks {
 struct conn_options {
 	size_t frame_size_max;
 	size_t output_size_max;                 /* appended and not yet taken by the kernel */
+	size_t output_kept_max;                 /* memory for it that stays; 0: a little */
 	const struct conn_callbacks *callbacks; /* must outlive the conn */
 	struct tls_context
 		*tls;     /* NULL: no TLS, and no work for it. Freed after conn or listener */
@@ -140,6 +141,9 @@ void conn_frame_end(struct conn *conn, size_t begin);
 /* Bytes not yet taken by the kernel. */
 size_t conn_output_size(const struct conn *conn);
 
+/* Whether so much output waits that on_drained will be called when it is gone. */
+bool conn_is_crowded(struct conn *conn);
+
 /* Hand the output to the kernel now, not at the end of the turn. */
 void conn_flush(struct conn *conn);
 
@@ -195,5 +199,7 @@ int listener_open(struct loop *loop, const char *host, uint16_t port, int backlo
 		  struct listener **ret_listener);
 void listener_close(struct listener *listener); /* NULL is ignored; its conns stay */
 uint16_t listener_port(const struct listener *listener);
+/* Of TLS, that are not over. NULL has none. */
+size_t listener_handshake_count(const struct listener *listener);
 
 #endif

@@ -89,9 +89,8 @@ struct conn {
 struct conn *conn_new(struct loop *loop, enum conn_state state, const struct conn_options *options,
 		      void *data);
 
-/* Open the TCP handle; it counts as a use until conn_closed_handle is its close callback. */
+/* Open the TCP handle; it counts as a use until it is closed. */
 void conn_init_tcp(struct conn *conn);
-void conn_closed_handle(uv_handle_t *handle);
 void conn_drop_use(struct conn *conn);
 
 void conn_start_timer(struct conn *conn, uint64_t after_ms, uv_timer_cb on_timer);
@@ -99,7 +98,7 @@ void conn_start_timer(struct conn *conn, uint64_t after_ms, uv_timer_cb on_timer
 /* The TCP handle is connected: read addresses, set options, begin with TLS if there is any. */
 void conn_open(struct conn *conn);
 
-/* It can be read from and written to: the owner is told. */
+/* The connection can be read from and written to: the owner is told. */
 void conn_ready(struct conn *conn);
 
 /* End it by itself: tell the owner, once, and close. */
@@ -120,7 +119,7 @@ void conn_deliver_input(struct conn *conn);
 
 /* conn_write.c: offer the output to the kernel, and do whatever follows from how that went. */
 void conn_settle(struct conn *conn);
-void conn_empty_buffer(struct buf *buffer);
+void conn_empty_buffer(const struct conn *conn, struct buf *buffer);
 
 /* conn_tls.c: begin with TLS; take what comes; make of the output what is to be sent. */
 void conn_secure(struct conn *conn);

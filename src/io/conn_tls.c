@@ -22,7 +22,7 @@ static void begin(struct conn *conn, enum tls_side side)
 
 	size_max += size_max / RECORD_SHARE + HANDSHAKE_SIZE_MAX;
 	conn->tls = tls_new(conn->options.tls, side, &peer, size_max);
-	/* It changes places with the output of TLS. */
+	/* The queue changes places with the output of TLS. */
 	ASSERT(conn->writing.size == 0);
 	buf_release(&conn->writing);
 	buf_init(&conn->writing, size_max);
@@ -121,7 +121,7 @@ int conn_seal(struct conn *conn)
 	if (conn->state == CONN_SECURING)
 		return 0;
 	error = tls_write(conn->tls, buf_bytes(&conn->output));
-	conn_empty_buffer(&conn->output);
+	conn_empty_buffer(conn, &conn->output);
 	if (error == 0 && conn->state == CONN_LINGERING)
 		tls_end(conn->tls);
 	return error;

@@ -11,7 +11,8 @@
 #include "src/base/endian.h"
 
 enum {
-	/* A buffer that a burst made larger than this is given back when it is empty. */
+	/* A buffer that a burst made larger than this is given back when it is empty, as thousands
+	 * of connections may have had one. */
 	KEPT_CAPACITY_MAX = 64 << 10,
 };
 
@@ -49,9 +50,10 @@ void conn_frame_end(struct conn *conn, size_t begin)
 		       (uint32_t)(conn->output.size - begin - CONN_LENGTH_SIZE));
 }
 
-void conn_empty_buffer(struct buf *buffer)
+void conn_empty_buffer(const struct conn *conn, struct buf *buffer)
 {
-	if (buffer->capacity > KEPT_CAPACITY_MAX)
+	if (buffer->capacity > KEPT_CAPACITY_MAX &&
+	    buffer->capacity > conn->options.output_kept_max)
 		buf_release(buffer);
 	else
 		buf_reset(buffer);
@@ -61,7 +63,7 @@ static void on_written(uv_write_t *write, int status)
 {
 	struct conn *conn = write->data;
 
-	conn_empty_buffer(&conn->writing);
+	conn_empty_buffer(conn, &conn->writing);
 	conn->writing_at = 0;
 	if (conn->state == CONN_CLOSED)
 		return;
@@ -109,7 +111,7 @@ static int write_output(struct conn *conn)
 		return taken;
 	if ((size_t)taken < output->size)
 		return write_rest(conn, output, (size_t)taken);
-	conn_empty_buffer(output);
+	conn_empty_buffer(conn, output);
 	return 0;
 }
 
@@ -118,6 +120,12 @@ static void note_crowd(struct conn *conn)
 {
 	if (conn_output_size(conn) > conn->options.output_size_max / 2)
 		conn->crowded = true;
+}
+
+bool conn_is_crowded(struct conn *conn)
+{
+	note_crowd(conn);
+	return conn->crowded;
 }
 
 static void tell_drained(struct conn *conn)

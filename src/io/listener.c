@@ -128,11 +128,6 @@ static int bind_and_listen(struct listener *listener, const struct sockaddr_stor
 	return uv_listen((uv_stream_t *)&listener->tcp, backlog, on_incoming);
 }
 
-static void on_listener_closed(uv_handle_t *handle)
-{
-	free(handle->data);
-}
-
 static int open_at(struct loop *loop, const struct sockaddr_storage *address, int backlog,
 		   const struct listener *form, struct listener **ret_listener)
 {
@@ -179,7 +174,7 @@ void listener_close(struct listener *listener)
 		return;
 	while ((first = list_first(&listener->securing)))
 		conn_close(list_item(first, struct conn, securing));
-	uv_close((uv_handle_t *)&listener->tcp, on_listener_closed);
+	uv_close((uv_handle_t *)&listener->tcp, loop_free_data);
 }
 
 uint16_t listener_port(const struct listener *listener)
@@ -190,4 +185,9 @@ uint16_t listener_port(const struct listener *listener)
 
 	ASSERT(!err);
 	return address_port((struct sockaddr *)&address);
+}
+
+size_t listener_handshake_count(const struct listener *listener)
+{
+	return listener ? listener->securing_count : 0;
 }

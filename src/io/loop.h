@@ -3,6 +3,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <stdlib.h>
 #include <uv.h>
 
 #include "src/base/list.h"
@@ -37,6 +38,12 @@ struct loop {
 };
 
 enum { LOOP_READ_BUFFER_SIZE = 64 << 10 };
+
+/* For uv_close: the handle is in what its data points to, on the heap, and the last use of that. */
+static inline void loop_free_data(uv_handle_t *handle)
+{
+	free(handle->data);
+}
 
 /* Embedded in its owner, which it must not outlive. */
 struct loop_hook {

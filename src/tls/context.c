@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <openssl/err.h>
+#include <openssl/x509v3.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -29,6 +30,7 @@ struct tls_context {
 	SSL_CTX *ssl;
 	BIO_METHOD *pipe_method;
 	struct revocation *revocation;
+	struct responders *responders;  /* NULL: they are not asked */
 	struct stamp stamps[FILES_MAX]; /* as they were read last, or tried */
 };
 
@@ -228,6 +230,80 @@ static int load_trust(SSL_CTX *ssl, const struct tls_options *options, char **re
 	return 0;
 }
 
+static bool is_in_store(X509_STORE_CTX *verification, const X509 *certificate)
+{
+	STACK_OF(X509) *found =
+		X509_STORE_CTX_get1_certs(verification, X509_get_subject_name(certificate));
+	bool is_there = false;
+
+	for (int i = 0; i < sk_X509_num(found); i++)
+		is_there = is_there || X509_cmp(sk_X509_value(found, i), certificate) == 0;
+	sk_X509_pop_free(found, X509_free);
+	return is_there;
+}
+
+/* Has an authority in the trust store signed it? */
+static bool is_signed_by_store(X509_STORE_CTX *verification, X509 *certificate)
+{
+	STACK_OF(X509) *found =
+		X509_STORE_CTX_get1_certs(verification, X509_get_issuer_name(certificate));
+	bool is_signed = false;
+
+	for (int i = 0; i < sk_X509_num(found); i++) {
+		X509 *authority = sk_X509_value(found, i);
+
+		is_signed =
+			is_signed || (X509_check_ca(authority) > 0 &&
+				      X509_verify(certificate, X509_get0_pubkey(authority)) == 1);
+	}
+	sk_X509_pop_free(found, X509_free);
+	return is_signed;
+}
+
+static bool ends_in_store(X509_STORE_CTX *verification, int depth)
+{
+	STACK_OF(X509) *chain = X509_STORE_CTX_get0_chain(verification);
+
+	for (int i = 0; i <= depth; i++)
+		if (is_in_store(verification, sk_X509_value(chain, i)))
+			return true;
+	return false;
+}
+
+/*
+ * Two questions are answered as in Java. What is in the trust store counts as it is, be it an
+ * authority's own or not: when its time is over, too, and without anybody's list that leaves it
+ * out; and those behind it in a chain have nothing to say any more. And who has the name of his
+ * authority is not taken for somebody who has signed himself: a script that makes all certificates
+ * of an ensemble often gives them one name.
+ */
+static int judge(int is_good, X509_STORE_CTX *verification)
+{
+	int depth = X509_STORE_CTX_get_error_depth(verification);
+	bool is_trusted = false;
+
+	if (is_good)
+		return 1;
+	switch (X509_STORE_CTX_get_error(verification)) {
+	case X509_V_ERR_UNABLE_TO_GET_CRL:
+		is_trusted = ends_in_store(verification, depth) || revocation_is_good(verification);
+		break;
+	case X509_V_ERR_CERT_HAS_EXPIRED:
+	case X509_V_ERR_CERT_NOT_YET_VALID:
+		is_trusted = ends_in_store(verification, depth);
+		break;
+	case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
+		is_trusted = is_signed_by_store(verification,
+						X509_STORE_CTX_get_current_cert(verification));
+		break;
+	default:
+		break;
+	}
+	if (is_trusted)
+		X509_STORE_CTX_set_error(verification, X509_V_OK);
+	return is_trusted;
+}
+
 /* ---- the whole ---- */
 
 static int load(const struct tls_context *context, SSL_CTX **ret_ssl, char **ret_error)
@@ -242,9 +318,8 @@ static int load(const struct tls_context *context, SSL_CTX **ret_ssl, char **ret
 	(void)SSL_CTX_set_num_tickets(ssl, 0);                         /* always 1 */
 	(void)SSL_CTX_set_session_cache_mode(ssl, SSL_SESS_CACHE_OFF); /* the mode before */
 	(void)SSL_CTX_set_mode(ssl, SSL_MODE_RELEASE_BUFFERS);         /* all modes */
-	/* As in Java, whatever is in the trust store is trusted, be it an authority's own or not.
-	 */
 	(void)X509_STORE_set_flags(SSL_CTX_get_cert_store(ssl), X509_V_FLAG_PARTIAL_CHAIN);
+	X509_STORE_set_verify_cb(SSL_CTX_get_cert_store(ssl), judge);
 	error = set_protocols(ssl, options->protocols, ret_error);
 	if (error == 0 && options->cipher_suites)
 		error = set_suites(ssl, options->cipher_suites, ret_error);
@@ -333,13 +408,25 @@ const struct tls_options *tls_context_options(const struct tls_context *context)
 	return &context->options;
 }
 
-/* ---- lists of revoked certificates ---- */
+/* ---- revoked certificates ---- */
 
 static void fetch(const char *url, void *data)
 {
 	struct tls_context *context = data;
 
 	context->options.fetch(context, url, context->options.data);
+}
+
+static void ask(struct question *question, void *data)
+{
+	struct tls_context *context = data;
+
+	context->options.ask(context, question, context->options.data);
+}
+
+bool tls_context_answer(struct tls_context *context, struct question *question)
+{
+	return responders_take(context->responders, question);
 }
 
 void tls_context_take_list(struct tls_context *context, const char *url, X509_CRL *list)
@@ -358,10 +445,13 @@ int tls_context_new(const struct tls_options *options, struct tls_context **ret_
 	context->options = *options;
 	(void)look_at_files(
 		context); /* before they are read: what changes meanwhile is seen later */
-	context->revocation = revocation_new(options->fetch ? fetch : NULL, context);
+	context->responders = options->asks_responders ? responders_new(ask, context) : NULL;
+	context->revocation =
+		revocation_new(options->fetch ? fetch : NULL, context->responders, context);
 	error = load(context, &context->ssl, ret_error);
 	if (error < 0) {
 		revocation_free(context->revocation);
+		responders_free(context->responders);
 		free(context);
 		return error;
 	}
@@ -388,6 +478,7 @@ void tls_context_free(struct tls_context *context)
 		return;
 	SSL_CTX_free(context->ssl);
 	revocation_free(context->revocation);
+	responders_free(context->responders);
 	BIO_meth_free(context->pipe_method);
 	free(context);
 }

@@ -4,9 +4,11 @@
 #include <openssl/ssl.h>
 #include <stdbool.h>
 
+#include "src/tls/responders.h"
+
 /*
- * Who we are, whom we trust, and how we speak: what all TLS sessions of one purpose (tls.h) share.
- * It is made of files:
+ * The own identity, whom to trust, and how to speak: what all TLS sessions of one purpose
+ * (tls.h) share. It is made of files:
  *
  *	key store	the own key, its certificate, and those that lead to an authority
  *	trust store	authorities' certificates, and their lists of revoked ones
@@ -43,6 +45,7 @@ struct tls_options {
 	bool checks_client_host; /* a server: is it for where the client is, or one of `hosts`? */
 	bool checks_revocation;  /* every certificate's authority must have a list, which leaves it
 				    out */
+	bool asks_responders;    /* with it: responders come first (revocation.h), by `ask` */
 	bool renews;
 	/* Whose certificates a client may have wherever it is; NULL behind the last. Or NULL. */
 	const char *const *hosts;
@@ -51,6 +54,10 @@ struct tls_options {
 	 * (revocation.h). NULL: lists at URLs do not count.
 	 */
 	void (*fetch)(struct tls_context *context, const char *url, void *data);
+	/*
+	 * Begin to take a question to its responder: question_take, and later tls_context_answer.
+	 */
+	void (*ask)(struct tls_context *context, struct question *question, void *data);
 	/* Changed files were read; error NULL: and count from now on. Or NULL. */
 	void (*on_renewed)(const char *error, void *data);
 	void *data;
@@ -70,6 +77,9 @@ void tls_context_set_hosts(struct tls_context *context, const char *const *hosts
 
 /* Takes the list over. NULL: it could not be had. */
 void tls_context_take_list(struct tls_context *context, const char *url, X509_CRL *list);
+
+/* The question is gone. False: it has no answer that counts. */
+bool tls_context_answer(struct tls_context *context, struct question *question);
 
 /* ---- for tls.c ---- */
 

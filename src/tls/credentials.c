@@ -15,12 +15,12 @@
 #include "src/base/buf.h"
 #include "src/base/endian.h"
 #include "src/base/mem.h"
+#include "src/tls/jks.h"
 
 enum {
 	READ_SIZE = 64 << 10,
 	PASSWORD_SIZE_MAX = 128 << 10,
-	/* What files of Java begin with. */
-	JKS_MAGIC = 0xfeedfeed,
+	/* What a file of Java begins with that keeps its keys as JKS doesn't. */
 	JCEKS_MAGIC = 0xcececece,
 	DER_SEQUENCE = 0x30,
 };
@@ -185,20 +185,17 @@ static bool read_pkcs12(struct credentials *credentials, const struct buf *conte
 
 /* ---- any ---- */
 
-static bool is_javas(const struct buf *content)
+static bool is_jceks(const struct buf *content)
 {
-	uint32_t magic = content->size < 4 ? 0 : endian_get_u32(content->data);
-
-	return magic == (uint32_t)JKS_MAGIC || magic == (uint32_t)JCEKS_MAGIC;
+	return content->size >= 4 && endian_get_u32(content->data) == (uint32_t)JCEKS_MAGIC;
 }
 
-static int refuse_javas(const char *file, char **ret_error)
+static int refuse_jceks(const char *file, char **ret_error)
 {
-	*ret_error = mem_printf(
-		"%s is in Java's own format (JKS); make a PKCS12 file of it, and name that: "
-		"keytool "
-		"-importkeystore -srckeystore %s -destkeystore %s.p12 -deststoretype PKCS12",
-		file, file, file);
+	*ret_error = mem_printf("%s is in Java's format JCEKS; make a PKCS12 file of it, and name "
+				"that: keytool -importkeystore -srckeystore %s -srcstoretype JCEKS "
+				"-destkeystore %s.p12 -deststoretype PKCS12",
+				file, file, file);
 	return -EINVAL;
 }
 
@@ -208,12 +205,15 @@ static int parse(struct credentials *credentials, const char *file, const struct
 	const char *why;
 	bool is_good;
 
-	if (is_javas(content))
-		return refuse_javas(file, ret_error);
+	if (is_jceks(content))
+		return refuse_jceks(file, ret_error);
 	credentials->certificates = sk_X509_new_null();
 	credentials->revoked = sk_X509_CRL_new_null();
 	ERR_clear_error();
-	if (content->size > 0 && content->data[0] == DER_SEQUENCE)
+	if (jks_is_one(buf_bytes(content)))
+		is_good = jks_read(buf_bytes(content), password, &credentials->key,
+				   credentials->certificates, &why);
+	else if (content->size > 0 && content->data[0] == DER_SEQUENCE)
 		is_good = read_pkcs12(credentials, content, password, &why);
 	else
 		is_good = read_pem(credentials, content, password, &why);

@@ -10,7 +10,7 @@
  *
  *	PEM	a private key, certificates, revocation lists, in any order
  *	PKCS12	a private key, certificates
- *	JKS	Java's own: refused, with the command that converts it
+ *	JKS	Java's own, as PKCS12 (tls/jks.h); its other one, JCEKS, is refused
  */
 struct credentials {
 	EVP_PKEY *key;                 /* NULL: there is none */
@@ -27,7 +27,7 @@ void credentials_release(struct credentials *credentials);
 
 /* The first revocation list of a file, PEM or not; NULL: it has none. */
 X509_CRL *credentials_read_crl(const char *file);
-/* That at a URL; blocks for up to CREDENTIALS_FETCH_S, in whatever thread. */
+/* The list at a URL; blocks for up to CREDENTIALS_FETCH_S, in whatever thread. */
 X509_CRL *credentials_fetch_crl(const char *url);
 
 /* A file that has a password alone, perhaps with a line's end behind it. As above. */

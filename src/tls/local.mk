@@ -2,7 +2,9 @@
 src_io_libio_a_SOURCES += \
 	%D%/context.c %D%/context.h \
 	%D%/credentials.c %D%/credentials.h \
+	%D%/jks.c %D%/jks.h \
 	%D%/name.c %D%/name.h \
 	%D%/pipe.c %D%/pipe.h \
+	%D%/responders.c %D%/responders.h \
 	%D%/revocation.c %D%/revocation.h \
 	%D%/tls.c %D%/tls.h

@@ -47,7 +47,7 @@ static bool is_text(const ASN1_STRING *value)
 	}
 }
 
-/* Its encoding, in hexadecimal digits. */
+/* The value's encoding, in hexadecimal digits. */
 static void append_encoded(struct buf *text, const ASN1_STRING *value)
 {
 	ASN1_TYPE any = {.type = ASN1_STRING_type(value)};

@@ -7,9 +7,9 @@
 /* Whom a certificate is about. */
 
 /*
- * Its subject as Java's X500Principal.getName has it, which ACLs of scheme x509 go by:
- * "CN=zk1,O=Example,C=DE", the last part of the certificate's name first. Parts other than CN, C,
- * L, ST, O, OU, STREET, DC and UID are shown as numbers: "1.2.840.113549.1.9.1=#1603614062". The
+ * The certificate's subject as Java's X500Principal.getName has it, which ACLs of scheme x509 go
+ * by: "CN=zk1,O=Example,C=DE", the last part of the certificate's name first. Parts other than CN,
+ * C, L, ST, O, OU, STREET, DC and UID are shown as numbers: "1.2.840.113549.1.9.1=#1603614062". The
  * caller frees it. NULL: it is longer than any that is of use (16 KiB).
  */
 char *name_of_subject(const X509 *certificate);

@@ -20,6 +20,7 @@ struct place {
 
 struct revocation {
 	revocation_fetch *fetch;
+	struct responders *responders;
 	void *data;
 	struct place places[REVOCATION_PLACES_MAX];
 	size_t count;
@@ -163,15 +164,44 @@ static bool is_signed(const X509_STORE_CTX *verification)
 	return true;
 }
 
+static struct revocation *revocation_of(const X509_STORE_CTX *verification)
+{
+	return X509_STORE_get_ex_data(X509_STORE_CTX_get0_store(verification), 0);
+}
+
+static enum verdict ask_responder(const X509_STORE_CTX *verification)
+{
+	struct responders *responders = revocation_of(verification)->responders;
+	STACK_OF(X509) *chain = X509_STORE_CTX_get0_chain(verification);
+	int depth = X509_STORE_CTX_get_error_depth(verification);
+
+	if (!responders || depth + 1 >= sk_X509_num(chain) || !is_signed(verification))
+		return VERDICT_NONE;
+	return responders_judge(responders, sk_X509_value(chain, depth),
+				sk_X509_value(chain, depth + 1));
+}
+
+bool revocation_is_good(X509_STORE_CTX *verification)
+{
+	enum verdict verdict = ask_responder(verification);
+
+	if (verdict == VERDICT_REVOKED)
+		X509_STORE_CTX_set_error(verification, X509_V_ERR_CERT_REVOKED);
+	return verdict == VERDICT_GOOD;
+}
+
 /* ---- what OpenSSL asks ---- */
 
 /* OpenSSL takes the newest that fits, and checks who has signed it. */
 static STACK_OF(X509_CRL) * find_lists(const X509_STORE_CTX *verification, const X509_NAME *issuer)
 {
-	struct revocation *revocation =
-		X509_STORE_get_ex_data(X509_STORE_CTX_get0_store(verification), 0);
-	STACK_OF(X509_CRL) *lists = X509_STORE_CTX_get1_crls(verification, issuer);
+	struct revocation *revocation = revocation_of(verification);
+	STACK_OF(X509_CRL) * lists;
 
+	/* Without any list revocation_is_good has the word. */
+	if (ask_responder(verification) != VERDICT_NONE)
+		return NULL;
+	lists = X509_STORE_CTX_get1_crls(verification, issuer);
 	if (!lists)
 		lists = sk_X509_CRL_new_null();
 	if (is_signed(verification))
@@ -180,34 +210,23 @@ static STACK_OF(X509_CRL) * find_lists(const X509_STORE_CTX *verification, const
 	return lists;
 }
 
-/* An authority that is trusted by itself needs nobody's list. */
-static int judge(int is_good, X509_STORE_CTX *verification)
-{
-	int last = sk_X509_num(X509_STORE_CTX_get0_chain(verification)) - 1;
-
-	if (is_good || X509_STORE_CTX_get_error(verification) != X509_V_ERR_UNABLE_TO_GET_CRL ||
-	    X509_STORE_CTX_get_error_depth(verification) != last)
-		return is_good;
-	X509_STORE_CTX_set_error(verification, X509_V_OK);
-	return 1;
-}
-
 void revocation_check_with(struct revocation *revocation, X509_STORE *store)
 {
 	/* These fail for want of memory only. The first index is the application's. */
 	(void)X509_STORE_set_ex_data(store, 0, revocation);
 	(void)X509_STORE_set_flags(store, X509_V_FLAG_CRL_CHECK | X509_V_FLAG_CRL_CHECK_ALL);
 	X509_STORE_set_lookup_crls(store, find_lists);
-	X509_STORE_set_verify_cb(store, judge);
 }
 
 /* ---- life ---- */
 
-struct revocation *revocation_new(revocation_fetch *fetch, void *data)
+struct revocation *revocation_new(revocation_fetch *fetch, struct responders *responders,
+				  void *data)
 {
 	struct revocation *revocation = mem_zalloc(sizeof(*revocation));
 
 	revocation->fetch = fetch;
+	revocation->responders = responders;
 	revocation->data = data;
 	return revocation;
 }

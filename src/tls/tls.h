@@ -67,7 +67,7 @@ struct buf *tls_output(struct tls *tls);
 
 /* Why it can't go on, as a phrase; "" if it can. */
 const char *tls_error(const struct tls *tls);
-/* Who the peer's certificate is for (name.h); NULL: it has shown none. */
+/* The subject of the peer's certificate (name.h); NULL: it has shown none. */
 const char *tls_subject(const struct tls *tls);
 
 #endif
