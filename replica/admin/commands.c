@@ -1,0 +1,175 @@
+#include "replica/admin/commands.h"
+
+#include <stdio.h>
+#include <string.h>
+
+enum { LINE_SIZE_MAX = 256 };
+
+static const char not_serving[] = "This ZooKeeper instance is not currently serving requests";
+
+/* ---- the table ---- */
+
+/* Commands.java; by their names. */
+static const struct command commands[] = {
+	{.names = {"configuration", "conf", "config"}, .run = command_configuration},
+	{.names = {"connection_stat_reset", "crst"}, .run = command_connection_stat_reset},
+	{.names = {"connections", "cons"}, .run = command_connections},
+	{.names = {"dirs"}, .run = command_dirs},
+	{.names = {"dump"}, .run = command_dump},
+	{.names = {"environment", "env", "envi"}, .run = command_environment, .is_always = true},
+	{.names = {"get_trace_mask", "gtmk"}, .run = command_get_trace_mask, .is_always = true},
+	{.names = {"hash"}, .run = command_hash},
+	{.names = {"initial_configuration", "icfg"}, .run = command_initial_configuration},
+	{.names = {"is_read_only", "isro"}, .run = command_is_read_only},
+	{.names = {"last_snapshot", "lsnp"}, .run = command_last_snapshot},
+	{.names = {"leader", "lead"}, .run = command_leader},
+	{.names = {"monitor", "mntr"},
+	 .run = command_monitor,
+	 .is_public = true,
+	 .is_always = true},
+	{.names = {"observer_connection_stat_reset", "orst"},
+	 .run = command_observer_connection_stat_reset},
+	{.names = {"observers", "obsr"}, .run = command_observers},
+	{.names = {"restore", "rest"}, .run = NULL, .needs_super = true, .is_upload = true},
+	{.names = {"ruok"}, .run = command_ruok, .is_public = true},
+	{.names = {"server_stats", "srvr"}, .run = command_server_stats, .is_public = true},
+	{.names = {"set_trace_mask", "stmk"}, .run = command_set_trace_mask, .is_always = true},
+	{.names = {"snapshot", "snap"}, .run = NULL, .needs_super = true},
+	{.names = {"stat_reset", "srst"}, .run = command_stat_reset},
+	{.names = {"stats", "stat"}, .run = command_stats},
+	{.names = {"system_properties", "sysp"},
+	 .run = command_system_properties,
+	 .is_always = true},
+	{.names = {"voting_view"}, .run = command_voting_view},
+	{.names = {"watch_summary", "wchs"}, .run = command_watch_summary},
+	{.names = {"watches", "wchc"}, .run = command_watches},
+	{.names = {"watches_by_path", "wchp"}, .run = command_watches_by_path},
+	{.names = {"zabstate"}, .run = command_zabstate, .is_always = true},
+};
+
+enum { COMMAND_COUNT = sizeof(commands) / sizeof(commands[0]) };
+
+const struct command *command_at(size_t index)
+{
+	return index < COMMAND_COUNT ? &commands[index] : NULL;
+}
+
+const struct command *command_find(const char *name)
+{
+	for (size_t i = 0; i < COMMAND_COUNT; i++)
+		for (const char *const *at = commands[i].names; *at; at++)
+			if (strcmp(*at, name) == 0)
+				return &commands[i];
+	return NULL;
+}
+
+/* ---- who may ---- */
+
+static int check_super(const struct admin_visitor *visitor, const char **ret_error)
+{
+	if (visitor->is_super)
+		return 200;
+	if (!visitor->has_tried)
+		*ret_error = "Auth info is missing for the command";
+	else if (!visitor->is_known)
+		*ret_error = "Not authenticated";
+	else
+		*ret_error = "Not authorized: this command needs the super user";
+	return visitor->is_known ? 403 : 401;
+}
+
+int command_check(const struct command *command, const struct admin_request *request,
+		  const char **ret_error)
+{
+	const struct admin_visitor *visitor = &request->visitor;
+
+	if (command->needs_super && !visitor->is_super)
+		return check_super(visitor, ret_error);
+	if (visitor->has_tried && !visitor->is_known) {
+		*ret_error = "Not authenticated";
+		return 401;
+	}
+	if (!command->is_public && !visitor->is_local && !visitor->is_super) {
+		*ret_error = "Not authorized: from another machine this command needs the super "
+			     "user";
+		return 403;
+	}
+	if (request->method != (command->is_upload ? ADMIN_POST : ADMIN_GET)) {
+		*ret_error = command->is_upload ? "This command needs POST, with a snapshot"
+						: "This command needs GET";
+		return 405;
+	}
+	return 200;
+}
+
+/* ---- answers ---- */
+
+static void write_end(struct json *json, const char *name, const char *error)
+{
+	json_text(json, "command", name);
+	if (error)
+		json_text(json, "error", error);
+	else
+		json_null(json, "error");
+	json_end(json);
+}
+
+void command_refuse(const char *name, int status, const char *error, struct admin_answer *answer)
+{
+	struct json json;
+
+	answer->status = status;
+	answer->type = "application/json";
+	json_begin(&json, &answer->body);
+	write_end(&json, name, error);
+}
+
+/* What Apache's println writes. */
+static void write_list(const struct admin_view *view, struct admin_answer *answer)
+{
+	answer->type = "text/html; charset=utf-8";
+	for (size_t i = 0; i < COMMAND_COUNT; i++)
+		buf_printf(&answer->body, "<a href=\"%s/%s\">%s</a>\n<br/>\n",
+			   view->settings.command_url, commands[i].names[0], commands[i].names[0]);
+}
+
+static void run(const struct command *command, const struct admin_view *view,
+		const struct admin_request *request, struct admin_answer *answer)
+{
+	struct json json;
+	struct command_call call = {.view = view, .request = request, .json = &json};
+
+	answer->type = "application/json";
+	json_begin(&json, &answer->body);
+	command->run(&call);
+	write_end(&json, command->names[0], call.error);
+}
+
+void command_answer(const struct admin_view *view, const struct admin_request *request,
+		    const char *path, struct admin_answer *answer)
+{
+	const char *name = *path == '/' ? path + 1 : path;
+	const struct command *command = command_find(name);
+	char line[LINE_SIZE_MAX];
+	const char *error = NULL;
+	int status;
+
+	if (!*name) {
+		write_list(view, answer);
+		return;
+	}
+	if (!command) {
+		(void)snprintf(line, sizeof(line), "Unknown command: %s", name); /* or its begin */
+		command_refuse(name, 200, line, answer);
+		return;
+	}
+	status = command_check(command, request, &error);
+	if (status == 405)
+		admin_add_header(answer, "Allow", command->is_upload ? "POST" : "GET, HEAD");
+	if (status != 200)
+		command_refuse(name, status, error, answer);
+	else if (!command->is_always && !replica_is_serving(view->replica))
+		command_refuse(name, 200, not_serving, answer);
+	else
+		run(command, view, request, answer);
+}

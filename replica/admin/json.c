@@ -1,0 +1,180 @@
+#include "replica/admin/json.h"
+
+#include "src/base/assert.h"
+#include "src/base/utf8.h"
+
+void print_average(struct buf *text, uint64_t sum, uint64_t count)
+{
+	uint64_t scaled = count ? (sum * 10000 + count / 2) / count : 0;
+	unsigned decimals = (unsigned)(scaled % 10000);
+	int places = 4;
+
+	while (places > 1 && decimals % 10 == 0) {
+		decimals /= 10;
+		places--;
+	}
+	buf_printf(text, "%llu.%0*u", (unsigned long long)(scaled / 10000), places, decimals);
+}
+
+/* ---- text ---- */
+
+static void append_escaped(struct buf *text, uint8_t c)
+{
+	static const char short_forms[][3] = {
+		['\b'] = "\\b", ['\t'] = "\\t", ['\n'] = "\\n", ['\f'] = "\\f", ['\r'] = "\\r"};
+
+	if (c == '"' || c == '\\')
+		buf_printf(text, "\\%c", c);
+	else if (c < sizeof(short_forms) / sizeof(short_forms[0]) && short_forms[c][0])
+		buf_append_text(text, short_forms[c]);
+	else
+		buf_printf(text, "\\u%04X", c);
+}
+
+static void append_quoted(struct buf *text, struct bytes value)
+{
+	struct buf repaired;
+	size_t from = 0;
+
+	buf_init(&repaired, SIZE_MAX);
+	utf8_append_repaired(&repaired, value);
+	buf_append_text(text, "\"");
+	for (size_t i = 0; i < repaired.size; i++) {
+		uint8_t c = repaired.data[i];
+
+		if (c >= 0x20 && c != '"' && c != '\\')
+			continue;
+		buf_append(text, repaired.data + from, i - from);
+		append_escaped(text, c);
+		from = i + 1;
+	}
+	if (repaired.size > from)
+		buf_append(text, repaired.data + from, repaired.size - from);
+	buf_append_text(text, "\"");
+	buf_release(&repaired);
+}
+
+/* ---- places ---- */
+
+/* Only objects have lines of their own. */
+static void begin_line(struct json *json)
+{
+	buf_append_text(json->text, "\n");
+	for (int i = 0; i < json->depth; i++)
+		if (!json->levels[i].is_array)
+			buf_append_text(json->text, "  ");
+}
+
+/* What stands before a value. */
+static void begin_item(struct json *json, const char *key)
+{
+	int at = json->depth - 1;
+
+	if (at < 0)
+		return;
+	ASSERT(json->levels[at].is_array == !key);
+	if (json->levels[at].has_items)
+		buf_append_text(json->text, ",");
+	json->levels[at].has_items = true;
+	if (!key) {
+		buf_append_text(json->text, " ");
+		return;
+	}
+	begin_line(json);
+	append_quoted(json->text, bytes_of_text(key));
+	buf_append_text(json->text, " : ");
+}
+
+static void begin_level(struct json *json, const char *key, bool is_array)
+{
+	begin_item(json, key);
+	ASSERT(json->depth < JSON_DEPTH_MAX);
+	json->levels[json->depth].is_array = is_array;
+	json->levels[json->depth].has_items = false;
+	json->depth++;
+	buf_append_text(json->text, is_array ? "[" : "{");
+}
+
+static void end_level(struct json *json, bool is_array)
+{
+	bool has_items;
+
+	ASSERT(json->depth > 0);
+	json->depth--;
+	ASSERT(json->levels[json->depth].is_array == is_array);
+	has_items = json->levels[json->depth].has_items;
+	if (has_items && !is_array)
+		begin_line(json);
+	else
+		buf_append_text(json->text, " ");
+	buf_append_text(json->text, is_array ? "]" : "}");
+}
+
+void json_begin(struct json *json, struct buf *text)
+{
+	*json = (struct json){.text = text};
+	begin_level(json, NULL, false);
+}
+
+void json_end(struct json *json)
+{
+	end_level(json, false);
+	ASSERT(json->depth == 0);
+}
+
+void json_begin_object(struct json *json, const char *key)
+{
+	begin_level(json, key, false);
+}
+
+void json_end_object(struct json *json)
+{
+	end_level(json, false);
+}
+
+void json_begin_array(struct json *json, const char *key)
+{
+	begin_level(json, key, true);
+}
+
+void json_end_array(struct json *json)
+{
+	end_level(json, true);
+}
+
+/* ---- values ---- */
+
+void json_int(struct json *json, const char *key, int64_t value)
+{
+	begin_item(json, key);
+	buf_printf(json->text, "%lld", (long long)value);
+}
+
+void json_bool(struct json *json, const char *key, bool value)
+{
+	begin_item(json, key);
+	buf_append_text(json->text, value ? "true" : "false");
+}
+
+void json_null(struct json *json, const char *key)
+{
+	begin_item(json, key);
+	buf_append_text(json->text, "null");
+}
+
+void json_bytes(struct json *json, const char *key, struct bytes value)
+{
+	begin_item(json, key);
+	append_quoted(json->text, value);
+}
+
+void json_text(struct json *json, const char *key, const char *value)
+{
+	json_bytes(json, key, bytes_of_text(value));
+}
+
+void json_average(struct json *json, const char *key, uint64_t sum, uint64_t count)
+{
+	begin_item(json, key);
+	print_average(json->text, sum, count);
+}

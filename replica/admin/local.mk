@@ -1,0 +1,19 @@
+noinst_LIBRARIES += replica/admin/libadmin.a
+replica_admin_libadmin_a_SOURCES = \
+	%D%/commands.c %D%/commands.h \
+	%D%/commands_clients.c \
+	%D%/commands_server.c \
+	%D%/json.c %D%/json.h \
+	%D%/monitor.c %D%/monitor.h \
+	%D%/opcode_names.c %D%/opcode_names.h \
+	%D%/page.c %D%/page.h \
+	%D%/page_overview.c \
+	%D%/page_sessions.c \
+	%D%/page_tree.c \
+	%D%/prometheus.c %D%/prometheus.h \
+	%D%/routes.c %D%/routes.h \
+	%D%/request.c %D%/request.h \
+	%D%/trend.c %D%/trend.h \
+	%D%/view.c %D%/view.h \
+	%D%/warnings.c %D%/warnings.h \
+	%D%/watch_list.c %D%/watch_list.h

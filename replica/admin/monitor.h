@@ -1,0 +1,87 @@
+#ifndef ADMIN_MONITOR_H
+#define ADMIN_MONITOR_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "replica/metrics/metrics.h"
+#include "replica/server/replica.h"
+#include "src/base/buf.h"
+
+/*
+ * What monitoring asks for, under Apache's names: one list of values, of which mntr, the command
+ * monitor and Prometheus get the same in three forms.
+ */
+
+/* Sizes in bytes of what a leader proposed in its epoch; -1 before the first. */
+struct monitor_proposals {
+	int64_t last;
+	int64_t min;
+	int64_t max;
+};
+
+/* What the system says of this process. */
+struct monitor_process {
+	uint64_t open_files;
+	uint64_t open_files_max;
+	uint64_t resident_size; /* bytes, as is the next */
+	uint64_t virtual_size;
+	uint64_t cpu_ms;
+	int64_t started_wall_ms;
+};
+
+struct monitor {
+	const char *version;
+	const char *mode; /* NULL: it serves nobody, and all but the counts is empty */
+	struct server_stats stats;
+	struct zab_status status; /* of an ensemble's member */
+	bool is_member;
+	bool is_leader;
+	struct monitor_proposals proposals;
+	size_t voter_count;
+	bool has_observers; /* of its own, if it follows */
+	size_t connection_count;
+	size_t handshake_count;        /* of TLS, that are not over */
+	uint64_t insecure_visit_count; /* METRIC_INSECURE_VISITS, which another thread counts */
+	uint64_t word_count;           /* four-letter words since srst: each is a packet received */
+	msec_t uptime_ms;
+	msec_t role_ms; /* how long it has had its role */
+	const struct metrics *metrics;
+	struct monitor_process process;
+	bool hides_process; /* from Prometheus (metricsProvider.exportJvmInfo) */
+};
+
+/* What the replica says of itself; the rest stays as it is. */
+void monitor_look(struct monitor *monitor, struct replica *replica);
+
+/* key tells apart what has one name: of ack_latency it is the learner. Else it is NULL. */
+struct monitor_summary {
+	const char *name;
+	const char *key;
+	enum metric_detail detail;
+	const struct summary *summary;
+};
+
+enum monitor_kind { MONITOR_GAUGE, MONITOR_COUNTER };
+
+struct monitor_visitor {
+	void (*number)(void *data, const char *name, enum monitor_kind kind, int64_t value);
+	/* A gauge that is no whole number: sum / count, and 0 for no count. */
+	void (*ratio)(void *data, const char *name, uint64_t sum, uint64_t count);
+	void (*summary)(void *data, const struct monitor_summary *summary);
+};
+void monitor_visit(const struct monitor *monitor, const struct monitor_visitor *visitor,
+		   void *data);
+
+/* "following - broadcast"; NULL: it is no member, or looks for a leader. */
+const char *monitor_peer_state(const struct monitor *monitor);
+
+/* A summary as the numbers that mntr shows of it: avg_NAME, min_NAME and so on. */
+void monitor_visit_summary(const struct monitor_summary *summary,
+			   const struct monitor_visitor *visitor, void *data);
+
+/* The answer to mntr (MonitorCommand, DefaultMetricsProvider). */
+void monitor_write_words(const struct monitor *monitor, struct buf *text);
+
+#endif

@@ -1,0 +1,89 @@
+#include "replica/admin/routes.h"
+
+#include <string.h>
+
+#include "replica/admin/commands.h"
+#include "replica/admin/page.h"
+#include "replica/admin/prometheus.h"
+
+static const char ready_path[] = "/ready";
+
+const char *admin_command_path(const char *command_url, const char *path)
+{
+	size_t size = strlen(command_url);
+
+	if (strncmp(path, command_url, size) != 0 || (path[size] && path[size] != '/'))
+		return NULL;
+	/* With admin.commandURL=/ commands and pages are neighbours. */
+	if (size == 0 && !command_find(path + 1))
+		return NULL;
+	return path + size;
+}
+
+bool admin_is_urgent(const char *command_url, const char *path)
+{
+	const char *command = admin_command_path(command_url, path);
+
+	return strcmp(path, ready_path) == 0 || (command && strcmp(command, "/ruok") == 0);
+}
+
+static const char *find_obstacle(const struct admin_view *view)
+{
+	if (view->is_stopping)
+		return "is stopping";
+	if (replica_is_serving(view->replica))
+		return replica_is_read_only(view->replica)
+			       ? "has no quorum, and serves clients that only read"
+			       : NULL;
+	if (view->monitor.mode)
+		return "leads, and serves no clients (leaderServes)";
+	return replica_zab(view->replica) ? "looks for a leader" : "is not serving yet";
+}
+
+static void answer_ready(const struct admin_view *view, struct admin_answer *answer)
+{
+	const char *obstacle = find_obstacle(view);
+
+	answer->status = obstacle ? 503 : 200;
+	if (obstacle)
+		buf_printf(&answer->body, "not ready: this server %s\n", obstacle);
+	else
+		buf_append_text(&answer->body, "ready\n");
+}
+
+static void refuse(struct admin_answer *answer, int status, const char *text)
+{
+	answer->status = status;
+	buf_append_text(&answer->body, text);
+}
+
+static void answer_get(const struct admin_view *view, const struct admin_request *request,
+		       struct admin_answer *answer)
+{
+	if (strcmp(request->path, "/metrics") == 0) {
+		answer->type = PROMETHEUS_TYPE;
+		prometheus_write(&view->monitor, request, &answer->body);
+	} else if (strcmp(request->path, ready_path) == 0) {
+		answer_ready(view, answer);
+	} else if (!page_answer(view, request, answer)) {
+		refuse(answer, 404, "There is nothing at this path\n");
+	}
+}
+
+void admin_answer(const struct admin_view *view, const struct admin_request *request,
+		  struct admin_answer *answer)
+{
+	const char *command = admin_command_path(view->settings.command_url, request->path);
+
+	answer->type = "text/plain; charset=utf-8";
+	if (request->method == ADMIN_TRACE) {
+		refuse(answer, 403, "TRACE is not allowed\n");
+	} else if (request->method == ADMIN_OTHER || (request->method != ADMIN_GET && !command)) {
+		admin_add_header(answer, "Allow", "GET, HEAD");
+		refuse(answer, 405, "Only GET is allowed here\n");
+	} else if (command) {
+		command_answer(view, request, command, answer);
+	} else {
+		answer_get(view, request, answer);
+	}
+}

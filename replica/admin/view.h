@@ -1,0 +1,121 @@
+#ifndef ADMIN_VIEW_H
+#define ADMIN_VIEW_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "replica/admin/monitor.h"
+#include "replica/admin/request.h"
+#include "replica/admin/trend.h"
+#include "replica/server/replica.h"
+
+/*
+ * Everything that an answer is made of: the replica, which is only looked at, and what its driver
+ * knows beside it. It is valid for the time of one answer.
+ */
+
+/* A client's connection, as its socket is. */
+struct admin_connection {
+	connection_id_t id;
+	const char *address; /* "127.0.0.1:40000" */
+	unsigned interest;   /* SelectionKey's bits: 1 it is read, 4 it has output that waits */
+	bool is_secure;
+	int64_t opened_wall_ms;
+};
+
+/* A learner of this server, with the address of its socket. */
+struct admin_learner {
+	const char *address;
+	int64_t opened_wall_ms;
+	uint64_t queued_count; /* packets that wait to leave, and their bytes */
+	size_t queued_size;
+	uint64_t packets_received;
+	uint64_t packets_sent;
+	uint64_t request_count;
+};
+
+/* A member of the ensemble, as it says of itself (srvr). */
+struct admin_member {
+	int64_t sid;
+	const char *address; /* where it serves clients */
+	bool is_self;
+	bool is_observer;
+	enum {
+		ADMIN_MEMBER_UNKNOWN, /* nobody asked it, or it said nothing that we know */
+		ADMIN_MEMBER_SILENT,  /* it does not answer */
+		ADMIN_MEMBER_LOOKING, /* it serves nobody */
+		ADMIN_MEMBER_SERVES,
+	} state;
+	char mode[16]; /* "leader" ... */
+	zxid_t zxid;
+	uint64_t connection_count;
+};
+
+typedef void admin_pair_fn(void *data, const char *key, const char *value);
+
+/* What is asked for only when an answer needs it. owner is the driver. */
+struct admin_sources {
+	/* False at the end; *at is NULL before the first. */
+	bool (*next_connection)(const void *owner, const void **at,
+				struct admin_connection *ret_connection);
+	bool (*find_learner)(const void *owner, zab_link_t link, struct admin_learner *ret_learner);
+	void (*reset_learners)(const void *owner); /* what went over their links */
+	void (*visit_environment)(const void *owner, admin_pair_fn *visit, void *data);
+	void (*visit_properties)(const void *owner, admin_pair_fn *visit, void *data);
+};
+
+/* The configuration, as far as commands tell it. */
+struct admin_settings {
+	int client_port; /* -1: none, as the next */
+	int secure_client_port;
+	const char *data_dir;
+	const char *log_dir;
+	int tick_ms;
+	int max_client_cnxns;
+	int min_session_timeout_ms;
+	int max_session_timeout_ms;
+	int64_t server_id;
+	int listen_backlog;
+	const char *file_text;            /* zoo.cfg as it was at the start, without its secrets */
+	const struct quorum_server *self; /* NULL: a standalone */
+	const struct auth_rules *auth;
+	bool skips_acls;
+	const char *command_url; /* "/commands" */
+};
+
+struct admin_view {
+	struct monitor monitor;
+	struct replica *replica;
+	struct admin_settings settings;
+	const struct admin_sources *sources;
+	const void *owner;
+	int64_t data_size; /* of the files in data_dir, and in log_dir */
+	int64_t log_size;
+	uint64_t slow_sync_count;           /* beyond fsync.warningthresholdms */
+	zxid_t tree_zxid;                   /* of the tree's database */
+	int64_t tree_wall_ms;               /* when that was written; -1: not known */
+	const struct admin_member *members; /* for the page; of a standalone none */
+	size_t member_count;
+	const struct trend *trend;
+	int room_level; /* of the fullest disk: 0, or how many marks are passed (room.h) */
+	msec_t now_ms;  /* in the time of server_connection_stats */
+	bool is_stopping;
+	/* What commands may change. */
+	struct metrics *metrics;
+	uint64_t *word_count;
+	int64_t *trace_mask;
+};
+
+/* May the visitor read what znode says? */
+bool admin_may_read(const struct admin_view *view, const struct admin_visitor *visitor,
+		    const struct znode *znode);
+
+/*
+ * May the visitor know that there is path, or that somebody waits for it? Its name is what the
+ * znodes above it say.
+ */
+bool admin_may_name(const struct admin_view *view, const struct admin_visitor *visitor,
+		    struct bytes path);
+
+#endif

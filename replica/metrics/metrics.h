@@ -1,0 +1,166 @@
+#ifndef METRICS_METRICS_H
+#define METRICS_METRICS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "replica/metrics/summary.h"
+#include "src/base/msec.h"
+
+/*
+ * What a replica counts and measures while it runs, by the names that Apache's server gives it
+ * (ServerMetrics), since dashboards and alerts ask for those. Each is counted where it happens;
+ * what is a state and not an event (how many znodes there are) is asked for when somebody wants to
+ * know, and not here.
+ *
+ * The owner, replica/io's driver, hands a pointer to all who count. It outlives the servers of all
+ * roles. NULL is good for who does not want to know: then nothing is counted.
+ *
+ * Times are in ms.
+ */
+enum metric_counter {
+	METRIC_PROPOSALS,     /* by this leader */
+	METRIC_WATCH_BYTES,   /* to clients: watches' events */
+	METRIC_THROTTLED_OPS, /* that waited, and were told to come again */
+	METRIC_STALE_REQUESTS_DROPPED,
+	METRIC_LARGE_REQUESTS_REJECTED,
+	METRIC_INSECURE_VISITS, /* without TLS, where the port for HTTP has it */
+	METRIC_CONNECTIONS_REJECTED,
+	METRIC_CLOSED_WITHOUT_SERVER, /* connections, as nobody led */
+	METRIC_SESSIONLESS_EXPIRED,
+	METRIC_LOOKING,             /* elections begun */
+	METRIC_CONNECTIONS_DROPPED, /* ended, by either side */
+	METRIC_LEARNER_PROPOSALS,   /* from the leader */
+	METRIC_DIGEST_MISMATCHES,   /* the server itself keeps their number */
+	METRIC_BYTES_RECEIVED,      /* from clients */
+	METRIC_REQUEST_WAITS,       /* for fewer to be in process */
+	METRIC_ENSEMBLE_RIGHT,      /* clients that named the right ensemble (scheme ensemble) */
+	METRIC_LEARNER_COMMITS,     /* from the leader */
+	METRIC_CONNECTION_REQUESTS, /* for a session, new or known */
+	METRIC_RESPONSE_BYTES,      /* to clients, without watches' events */
+	METRIC_ENSEMBLE_WRONG,      /* or the wrong one */
+	METRIC_DIFFS_SENT,          /* to learners */
+	METRIC_CONNECTION_REVALIDATIONS, /* requests for a known session */
+	METRIC_SNAPSHOTS_SENT,           /* to learners */
+	METRIC_HANDSHAKES_FAILED,        /* TLS */
+	METRIC_COMMITS,                  /* by this leader */
+	METRIC_SESSIONS_EXPIRED,
+	METRIC_LOGGED,              /* transactions, by the thread that writes the log */
+	METRIC_ENSEMBLE_ANY,        /* or there was nothing to compare */
+	METRIC_HANDSHAKES_EXCEEDED, /* TLS, refused as too many others had not ended */
+	METRIC_REVALIDATIONS,       /* of learners' sessions */
+	METRIC_SNAPSHOT_ERRORS,     /* of the command over HTTP, as are the next */
+	METRIC_SNAPSHOTS_LIMITED,
+	METRIC_RESTORE_ERRORS,
+	METRIC_RESTORES_LIMITED,
+	METRIC_PLAIN_LOCAL,  /* connections without TLS, from this machine */
+	METRIC_PLAIN_REMOTE, /* and from others */
+	METRIC_COUNTER_COUNT
+};
+
+enum metric_summary {
+	METRIC_LEADER_UNAVAILABLE_TIME, /* until this server served as a leader */
+	METRIC_CREATED_WATCHES, /* how many watchers an event had, as are those of the other types
+				 */
+	METRIC_TOKENS_MISSING,  /* with connection_throttle_tokens, whenever somebody took some */
+	METRIC_DELETED_WATCHES,
+	METRIC_LOG_LOAD_TIME,      /* of the log at the start, with applying its transactions */
+	METRIC_FOLLOWER_SYNC_TIME, /* from the vote to serving */
+	METRIC_FSYNC_TIME,
+	METRIC_SNAPSHOTS_IN_FLIGHT, /* to learners, whenever one begins */
+	METRIC_SNAPSHOT_TIME,       /* writing the tree's changes to its database */
+	METRIC_UNAVAILABLE_TIME,    /* from the end of a role to the next that serves */
+	METRIC_LOG_TRANSACTIONS,    /* of the log that were applied at the start */
+	METRIC_LOAD_TIME,           /* of all data, at the start */
+	METRIC_ELECTION_TIME,
+	METRIC_BATCH_SIZE, /* transactions that one sync makes durable */
+	METRIC_CHILDREN_WATCHES,
+	METRIC_OBSERVER_SYNC_TIME,
+	METRIC_CHANGED_WATCHES,
+	METRIC_TREE_LOAD_TIME, /* at the start, without the log */
+	METRIC_UPDATE_LATENCY, /* from a request's arrival to its answer, as is that of reads */
+	METRIC_THROTTLE_TIME,  /* that requests waited, with request_throttle_max_requests */
+	METRIC_READ_LATENCY,
+	METRIC_QUORUM_ACK_LATENCY, /* from the proposal to the commit, at the leader */
+	METRIC_COMMIT_LATENCY,     /* from the leader's proposal to its commit's arrival here */
+	METRIC_LOGGED_LATENCY,     /* from the leader's proposal until this server has it on disk */
+	METRIC_PROPOSAL_LATENCY,   /* from the leader's proposal to this server's log */
+	METRIC_PROPAGATION_LATENCY, /* from the leader's proposal to this server's tree */
+	METRIC_FLUSH_TIME,          /* METRIC_FSYNC_TIME, with quantiles */
+	METRIC_RESTORE_TIME,
+	METRIC_SUMMARY_COUNT
+};
+
+/* How many quantiles Apache's server tells (MetricsContext.DetailLevel). */
+enum metric_detail { METRIC_BASIC, METRIC_ADVANCED };
+
+enum {
+	METRICS_WINDOW_MS = 5 * 60 * 1000,
+	/* Proposals whose latency is measured at once; of more, some are left out. */
+	METRICS_PROPOSED_MAX = 4096,
+};
+
+/* When a transaction was proposed. */
+struct metrics_proposed {
+	int64_t zxid;
+	msec_t at_ms;
+};
+
+/* How long a learner takes to have a proposal on its disk: ack_latency. */
+struct metrics_acks {
+	int64_t sid;
+	struct summary summary;
+};
+
+enum { METRICS_ACKS_MAX = 255 };
+
+struct metrics {
+	uint64_t counters[METRIC_COUNTER_COUNT];
+	struct summary summaries[METRIC_SUMMARY_COUNT];
+	uint64_t sync_us; /* the sum of METRIC_FSYNC_TIME, not cut to milliseconds */
+	msec_t window_ms; /* when the present window began; 0: none did */
+	msec_t now_ms;
+	struct metrics_proposed proposed[METRICS_PROPOSED_MAX]; /* by zxid modulo their number */
+	struct metrics_acks *acks[METRICS_ACKS_MAX]; /* in the order of their first; then NULL */
+};
+
+struct metrics *metrics_new(void);
+void metrics_free(struct metrics *metrics);
+
+static inline void metrics_count(struct metrics *metrics, enum metric_counter counter,
+				 uint64_t count)
+{
+	if (metrics)
+		metrics->counters[counter] += count;
+}
+
+static inline void metrics_observe(struct metrics *metrics, enum metric_summary summary,
+				   int64_t value)
+{
+	if (metrics)
+		summary_observe(&metrics->summaries[summary], value);
+}
+
+/* Once a turn of the loop: what is observed until the next is of that time. */
+void metrics_tick(struct metrics *metrics, msec_t now_ms);
+
+/* Proposed by another server, so long ago. */
+void metrics_received(struct metrics *metrics, int64_t zxid, msec_t latency_ms);
+/* All up to zxid is on this server's disk. */
+void metrics_logged(struct metrics *metrics, int64_t zxid);
+/* A leader's transaction, and its commit: METRIC_PROPOSALS, _COMMITS and _QUORUM_ACK_LATENCY. */
+void metrics_proposed(struct metrics *metrics, int64_t zxid);
+void metrics_committed(struct metrics *metrics, int64_t zxid);
+/* A learner has logged all up to zxid. */
+void metrics_acked(struct metrics *metrics, int64_t sid, int64_t zxid);
+
+/* Begin anew, as srst does. */
+void metrics_reset(struct metrics *metrics);
+
+/* Apache's names, in the order of its mntr; NULL: its server tells that number as a state. */
+const char *metric_counter_name(enum metric_counter counter);
+const char *metric_summary_name(enum metric_summary summary);
+enum metric_detail metric_summary_detail(enum metric_summary summary);
+
+#endif
