@@ -4,8 +4,9 @@
 
 # config.h comes first everywhere: it says which extensions of libc are seen.
 AM_CPPFLAGS = -include config.h -I$(top_builddir) -I$(top_srcdir)
-AM_CFLAGS = -std=gnu11 $(WARN_CFLAGS) $(SAN_CFLAGS) $(UV_CFLAGS) $(SQLITE_CFLAGS) $(DEFLATE_CFLAGS) $(CRYPTO_CFLAGS) $(SASL_CFLAGS)
-AM_LDFLAGS = $(SAN_CFLAGS)
+AM_CFLAGS = -std=gnu11 $(WARN_CFLAGS) $(SAN_CFLAGS) $(UV_CFLAGS) $(SQLITE_CFLAGS) $(DEFLATE_CFLAGS) $(CRYPTO_CFLAGS) $(SASL_CFLAGS) $(EDIT_CFLAGS) \
+	$(FUSE_CFLAGS) $(CMOCKA_CFLAGS)
+AM_LDFLAGS = $(SAN_CFLAGS) -Wl,--as-needed
 
 # What is installed stays inside the prefix there.
 AM_DISTCHECK_CONFIGURE_FLAGS = --without-mount-helper-dir
@@ -29,9 +30,11 @@ include src/tls/local.mk
 include src/client/local.mk
 include src/sasl/local.mk
 include src/cli/local.mk
+include replica/metrics/local.mk
 include replica/zab/local.mk
 include replica/tree/local.mk
 include replica/server/local.mk
+include replica/admin/local.mk
 include replica/store/local.mk
 include replica/peers/local.mk
 include replica/apache/local.mk

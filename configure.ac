@@ -26,7 +26,15 @@ PKG_CHECK_MODULES([FUSE], [fuse3 >= 3.14])
 # zlib and snappy read files that Apache's server compressed, piece by piece
 PKG_CHECK_MODULES([DEFLATE], [libdeflate zlib snappy])
 PKG_CHECK_MODULES([CRYPTO], [libcrypto >= 3.0])
+# lines typed into zkcli; under a BSD licence, as readline is not
+PKG_CHECK_MODULES([EDIT], [libedit >= 3.1])
 PKG_CHECK_MODULES([SASL], [libsasl2 >= 2.1.27 krb5-gssapi])
+# commands, metrics and the page of zkfsd
+AC_ARG_WITH([http],
+  [AS_HELP_STRING([--without-http], [zkfsd serves nothing over HTTP, and needs no libmicrohttpd])],
+  [], [with_http=yes])
+AS_IF([test "$with_http" != no], [PKG_CHECK_MODULES([HTTP], [libmicrohttpd >= 0.9.75])])
+AM_CONDITIONAL([HAVE_HTTP], [test "$with_http" != no])
 PKG_CHECK_MODULES([CMOCKA], [cmocka >= 1.1.5], [have_cmocka=yes], [have_cmocka=no])
 AM_CONDITIONAL([HAVE_CMOCKA], [test "$have_cmocka" = yes])
 

@@ -51,8 +51,7 @@ fs_libfs_a_SOURCES = \
 bin_PROGRAMS += zkfs
 zkfs_SOURCES = %D%/main.c
 zkfs_CFLAGS = $(AM_CFLAGS) $(FUSE_CFLAGS)
-zkfs_LDADD = fs/libfs.a src/client/libclient.a src/io/libio.a src/zk/libzk.a src/base/libbase.a \
-	$(FUSE_LIBS) $(UV_LIBS) $(CRYPTO_LIBS)
+zkfs_LDADD = fs/libfs.a $(client_libs) $(FUSE_LIBS) $(CRYPTO_LIBS)
 
 # mount(8) and fstab find it by this name.
 if MOUNT_HELPER

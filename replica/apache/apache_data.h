@@ -90,6 +90,13 @@ int apache_data_load_tree(const struct apache_data *data, bool extended_types,
 			  struct apache_base *ret_base, struct store_refusal *ret_refusal);
 
 /*
+ * Is that file a snapshot, and whole? It is read piece by piece, and nothing of it kept.
+ * *ret_zxid is that of its last transaction; 0 where it doesn't say.
+ */
+int apache_data_check_snapshot(const char *path, zxid_t *ret_zxid,
+			       struct store_refusal *ret_refusal);
+
+/*
  * All transactions behind the base, in order and without a gap. A torn end of the last log is its
  * end. take returns 0, or a negative errno with a sentence, which ends it all.
  */

@@ -35,7 +35,6 @@ enum {
 /* ---- the tree ---- */
 
 struct snapshot_load {
-	const char *path;
 	struct tree *tree;
 	struct progress progress;
 	char *refused; /* the first that has no place in the tree */
@@ -83,26 +82,47 @@ static int feed_file(struct apache_snapshot *snapshot, struct apache_file *file)
 }
 
 /* -EBADMSG without a sentence: the file isn't whole. */
-static int load_file(struct snapshot_load *load, zxid_t *ret_applied_zxid,
-		     struct store_refusal *ret_refusal)
+static int read_snapshot(const char *path, const struct snapshot_handler *handler, void *data,
+			 zxid_t *ret_applied_zxid, struct store_refusal *ret_refusal)
 {
-	static const struct snapshot_handler handler = {.session = take_session, .row = take_row};
 	struct apache_snapshot snapshot;
 	struct apache_file *file;
-	int error = apache_file_open(load->path, &file);
+	int error = apache_file_open(path, &file);
 
 	if (error)
-		return store_refuse(ret_refusal, error, "%s can't be read: %s", load->path,
+		return store_refuse(ret_refusal, error, "%s can't be read: %s", path,
 				    strerror(-error));
-	apache_snapshot_init(&snapshot, FIELD_SIZE_MAX, &handler, load);
+	apache_snapshot_init(&snapshot, FIELD_SIZE_MAX, handler, data);
 	error = feed_file(&snapshot, file);
 	if (!error)
 		error = apache_snapshot_finish(&snapshot, ret_applied_zxid);
 	if (error && error != -EBADMSG)
-		(void)store_refuse(ret_refusal, error, "%s can't be read: %s", load->path,
+		(void)store_refuse(ret_refusal, error, "%s can't be read: %s", path,
 				   strerror(-error));
 	apache_snapshot_release(&snapshot);
 	apache_file_close(file);
+	return error;
+}
+
+static int skip_session(session_id_t id, int32_t timeout_ms, void *data)
+{
+	return 0;
+}
+
+static int skip_row(const struct tree_row *row, void *data)
+{
+	return 0;
+}
+
+int apache_data_check_snapshot(const char *path, zxid_t *ret_zxid,
+			       struct store_refusal *ret_refusal)
+{
+	static const struct snapshot_handler handler = {.session = skip_session, .row = skip_row};
+	int error = read_snapshot(path, &handler, NULL, ret_zxid, ret_refusal);
+
+	if (error == -EBADMSG)
+		return store_refuse(ret_refusal, error,
+				    "it is no snapshot, or not the whole of it");
 	return error;
 }
 
@@ -121,14 +141,15 @@ static size_t guess_znode_count(const char *path)
 static int load_snapshot(const struct apache_file_name *file, bool extended_types,
 			 struct apache_base *ret_base, struct store_refusal *ret_refusal)
 {
-	struct snapshot_load load = {.path = file->path, .tree = tree_new(extended_types)};
+	static const struct snapshot_handler handler = {.session = take_session, .row = take_row};
+	struct snapshot_load load = {.tree = tree_new(extended_types)};
 	zxid_t applied_zxid = 0;
 	int error;
 
 	tree_begin_load(load.tree, guess_znode_count(file->path));
 	progress_begin(&load.progress, "read", "znodes");
 	ret_refusal->text[0] = '\0';
-	error = load_file(&load, &applied_zxid, ret_refusal);
+	error = read_snapshot(file->path, &handler, &load, &applied_zxid, ret_refusal);
 	if (!error && load.refused)
 		error = store_refuse(ret_refusal, -EBADMSG, "%s: %s has no place in a tree",
 				     file->path, load.refused);

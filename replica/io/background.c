@@ -33,7 +33,9 @@ void background_report(int status, const char *sentence)
 	unsigned char byte = (unsigned char)status;
 
 	if (report_fd < 0) {
-		if (*sentence)
+		if (*sentence && log_is_json())
+			log_error("zkfsd", "%s", sentence);
+		else if (*sentence)
 			fprintf(stderr, "zkfsd: %s\n", sentence);
 		return;
 	}

@@ -67,7 +67,7 @@ static void say(const char *what, const struct export_summary *summary)
 static int verify(const struct config *config, const char *dir, struct store_refusal *ret_refusal)
 {
 	char *databases = data_dir_databases(config->data_dir);
-	struct export_summary summary;
+	struct export_summary summary = {0};
 	int error = export_verify(config, &summary, ret_refusal);
 
 	if (!error)
@@ -164,7 +164,7 @@ int by_hand_import(const char *dir, const char *config_file)
 static int export(const struct config *config, const char *dir, struct store_refusal *ret_refusal)
 {
 	bool is_own = strcmp(dir, config->data_dir) == 0;
-	struct export_summary summary;
+	struct export_summary summary = {0};
 	int error = export_data(config, dir, is_own ? config->data_log_dir : dir, &summary,
 				ret_refusal);
 	char *folder;

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "replica/io/config_keys.h"
+#include "replica/io/config_show.h"
 #include "replica/io/configuration_impl.h"
 #include "replica/io/tls_setup.h"
 #include "replica/store/data_dir.h"
@@ -74,50 +74,13 @@ static void write_text(const char *key, const char *value, struct buf *text)
 	buf_append_text(text, "\n");
 }
 
-static void write_list(const struct config_list *list, struct buf *text)
+static void write_value(void *data, const struct config_key *key, const char *name,
+			const char *value)
 {
-	for (size_t i = 0; i < list->count; i++)
-		write_text(list->items[i].key, list->items[i].value, text);
-}
-
-static void write_value(const struct config *config, const struct config_key *key, struct buf *text)
-{
-	const void *field = (const char *)config + key->offset;
-	const char *value;
-
-	switch (key->kind) {
-	case CONFIG_NUMBER:
-		/* What is less than it may be stands for none. */
-		if (*(const int *)field >= key->min)
-			buf_printf(text, "%s=%d\n", key->name, *(const int *)field);
-		break;
-	case CONFIG_LONG:
-		buf_printf(text, "%s=%" PRId64 "\n", key->name, *(const int64_t *)field);
-		break;
-	case CONFIG_SHARE:
-		buf_printf(text, "%s=%g\n", key->name,
-			   (double)*(const int *)field / CONFIG_SHARE_ONE);
-		break;
-	case CONFIG_BOOLEAN:
-		value = *(const bool *)field ? "true" : "false";
-		if (key->reading == CONFIG_IF_YES)
-			value = *(const bool *)field ? "yes" : "no";
-		write_text(key->name, value, text);
-		break;
-	case CONFIG_TEXT:
-	case CONFIG_WORDS:
-		value = *(char *const *)field;
-		if (value && key->is_secret)
-			buf_printf(text, "# %s is set\n", key->name);
-		else if (value && *value)
-			write_text(key->name, value, text);
-		break;
-	case CONFIG_LIST:
-		write_list(field, text);
-		break;
-	default:
-		break;
-	}
+	if (value)
+		write_text(name, value, data);
+	else
+		buf_printf(data, "# %s is set\n", name);
 }
 
 /* Without the last line, their version: it is part of a dynamic file's name. */
@@ -130,14 +93,11 @@ static void write_members(const struct config *config, struct buf *text)
 
 void check_write(const struct config *config, struct buf *text)
 {
-	const struct config_key *key;
-
 	write_role(config, text);
 	write_directory(config, "dataDir", config->data_dir, text);
 	if (strcmp(config->data_log_dir, config->data_dir) != 0)
 		write_directory(config, "dataLogDir", config->data_log_dir, text);
-	for (size_t i = 0; (key = config_key_at(i)); i++)
-		write_value(config, key, text);
+	config_show(config, write_value, text);
 	/* With a dynamic file, the members stand there. */
 	if (config->server_count > 0 && !config->dynamic_config_file)
 		write_members(config, text);

@@ -57,10 +57,10 @@ static size_t find_free_slot(struct clients *clients)
 	return clients->slot_next;
 }
 
-struct client *clients_find(const struct clients *clients, connection_id_t id)
+struct client_socket *clients_find(const struct clients *clients, connection_id_t id)
 {
 	size_t slot = slot_of(id);
-	struct client *client = slot < clients->slot_count ? clients->slots[slot] : NULL;
+	struct client_socket *client = slot < clients->slot_count ? clients->slots[slot] : NULL;
 
 	return client && client->id == id ? client : NULL;
 }
@@ -78,12 +78,12 @@ static const char *limit_reached(const struct clients *clients, const struct cli
 	return NULL;
 }
 
-struct client *clients_add(struct clients *clients, struct conn *conn, msec_t now_ms,
-			   msec_t wall_ms, const char **ret_why)
+struct client_socket *clients_add(struct clients *clients, struct conn *conn, msec_t now_ms,
+				  msec_t wall_ms, const char **ret_why)
 {
 	struct client_host *host = get_host(clients, conn_peer_host(conn));
 	const char *why = limit_reached(clients, host);
-	struct client *client;
+	struct client_socket *client;
 	size_t slot;
 
 	if (why) {
@@ -109,7 +109,7 @@ struct client *clients_add(struct clients *clients, struct conn *conn, msec_t no
 	return client;
 }
 
-void clients_remove(struct clients *clients, struct client *client)
+void clients_remove(struct clients *clients, struct client_socket *client)
 {
 	ASSERT(clients_find(clients, client->id) == client);
 	client->host->count--;
@@ -127,7 +127,7 @@ void clients_remove(struct clients *clients, struct client *client)
 
 /* ---- reading and not reading ---- */
 
-static void update_reading(struct client *client)
+static void update_reading(struct client_socket *client)
 {
 	if (client->paused || client->clogged)
 		conn_pause(client->conn);
@@ -135,13 +135,13 @@ static void update_reading(struct client *client)
 		conn_resume(client->conn);
 }
 
-void clients_set_paused(struct clients *clients, struct client *client, bool paused)
+void clients_set_paused(struct clients *clients, struct client_socket *client, bool paused)
 {
 	client->paused = paused;
 	update_reading(client);
 }
 
-void clients_check_output(struct clients *clients, struct client *client)
+void clients_check_output(struct clients *clients, struct client_socket *client)
 {
 	if (client->clogged || conn_output_size(client->conn) < CLIENTS_CLOGGED_SIZE)
 		return;
@@ -157,7 +157,7 @@ void clients_check_output(struct clients *clients, struct client *client)
 void clients_unclog(struct clients *clients)
 {
 	list_for_each_safe (&clients->clogged, at) {
-		struct client *client = list_item(at, struct client, clogged_link);
+		struct client_socket *client = list_item(at, struct client_socket, clogged_link);
 
 		if (conn_output_size(client->conn) >= CLIENTS_DRAINED_SIZE)
 			continue;
@@ -169,25 +169,26 @@ void clients_unclog(struct clients *clients)
 
 /* ---- looking at them ---- */
 
-struct client *clients_first(const struct clients *clients)
+struct client_socket *clients_first(const struct clients *clients)
 {
 	struct list *first = list_first(&clients->all);
 
-	return first ? list_item(first, struct client, link) : NULL;
+	return first ? list_item(first, struct client_socket, link) : NULL;
 }
 
-struct client *clients_next(const struct clients *clients, const struct client *client)
+struct client_socket *clients_next(const struct clients *clients,
+				   const struct client_socket *client)
 {
 	struct list *next = client->link.next;
 
-	return next == &clients->all ? NULL : list_item(next, struct client, link);
+	return next == &clients->all ? NULL : list_item(next, struct client_socket, link);
 }
 
-struct client *clients_first_nascent(const struct clients *clients)
+struct client_socket *clients_first_nascent(const struct clients *clients)
 {
 	struct list *first = list_first(&clients->nascent);
 
-	return first ? list_item(first, struct client, nascent) : NULL;
+	return first ? list_item(first, struct client_socket, nascent) : NULL;
 }
 
 bool clients_notice_is_due(struct clients_notice *notice, msec_t now_ms, uint64_t *ret_untold_count)
@@ -222,7 +223,8 @@ void clients_check(const struct clients *clients)
 {
 	size_t count = 0, host_total = 0;
 
-	for (struct client *at = clients_first(clients); at; at = clients_next(clients, at)) {
+	for (struct client_socket *at = clients_first(clients); at;
+	     at = clients_next(clients, at)) {
 		ASSERT(clients_find(clients, at->id) == at);
 		ASSERT(at->clogged == list_is_linked(&at->clogged_link));
 		ASSERT(at->host->count > 0);

@@ -47,7 +47,7 @@ struct client_host {
 
 struct driver;
 
-struct client {
+struct client_socket {
 	connection_id_t id;
 	struct driver *driver; /* the owner's */
 	struct conn *conn;     /* NULL once it is closed, which the server is told soon */
@@ -82,7 +82,7 @@ struct clients_notice {
 };
 
 struct clients {
-	struct client **slots;
+	struct client_socket **slots;
 	size_t slot_count;
 	size_t slot_next; /* where the search for a free one begins */
 	size_t count;
@@ -106,27 +106,28 @@ void clients_release(struct clients *clients);
  * A client for an accepted connection, or NULL and in *ret_why a phrase that
  * says which limit is reached; then conn stays the caller's.
  */
-struct client *clients_add(struct clients *clients, struct conn *conn, msec_t now_ms,
-			   msec_t wall_ms, const char **ret_why);
+struct client_socket *clients_add(struct clients *clients, struct conn *conn, msec_t now_ms,
+				  msec_t wall_ms, const char **ret_why);
 /* Frees the client; its conn must be gone. */
-void clients_remove(struct clients *clients, struct client *client);
+void clients_remove(struct clients *clients, struct client_socket *client);
 
 /* NULL if it is gone. */
-struct client *clients_find(const struct clients *clients, connection_id_t id);
+struct client_socket *clients_find(const struct clients *clients, connection_id_t id);
 
 /* The server's wish to read, or not, from it. */
-void clients_set_paused(struct clients *clients, struct client *client, bool paused);
+void clients_set_paused(struct clients *clients, struct client_socket *client, bool paused);
 /* Call it after output was appended. */
-void clients_check_output(struct clients *clients, struct client *client);
+void clients_check_output(struct clients *clients, struct client_socket *client);
 /* Call it once a turn: reads again from those whose output has drained. */
 void clients_unclog(struct clients *clients);
 
 /* In order of arrival; NULL at the end. */
-struct client *clients_first(const struct clients *clients);
-struct client *clients_next(const struct clients *clients, const struct client *client);
+struct client_socket *clients_first(const struct clients *clients);
+struct client_socket *clients_next(const struct clients *clients,
+				   const struct client_socket *client);
 
 /* The client that is without a session for the longest time, or NULL. */
-struct client *clients_first_nascent(const struct clients *clients);
+struct client_socket *clients_first_nascent(const struct clients *clients);
 
 /*
  * Note that something happened. True: it is time for a line in the log, and ret_untold_count is how

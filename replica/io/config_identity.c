@@ -1,4 +1,4 @@
-/* Who is who: the keys of authentication together, as the rules that the server goes by. */
+/* The keys of authentication together, as the rules that the server goes by. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>

@@ -43,7 +43,7 @@
 	SYSTEM_BOOLEAN(prefix "hostnameVerification", field.checks_server_host, CONFIG_IF_TRUE), \
 	SYSTEM_BOOLEAN(prefix "clientHostnameVerification", field.checks_client_host, CONFIG_IF_TRUE), \
 	SYSTEM_BOOLEAN(prefix "crl", field.checks_revocation, CONFIG_IF_TRUE), \
-	REFUSED_IF_TRUE(prefix "ocsp"), \
+	SYSTEM_BOOLEAN(prefix "ocsp", field.asks_responders, CONFIG_IF_TRUE), \
 	REFUSED(prefix "context.supplier.class"), \
 	ABSENT(prefix "handshakeDetectionTimeoutMillis", "5000", "a handshake has 5 seconds")
 #define FIXED(text, how, values) \
@@ -55,8 +55,6 @@
 	{.name = text, .kind = CONFIG_ABSENT, .reading = how, .is_system = true, .value = values, \
 	 .instead = what}
 #define REFUSED(text) {.name = text, .kind = CONFIG_REFUSED, .is_system = true}
-#define REFUSED_IF_TRUE(text) \
-	{.name = text, .kind = CONFIG_REFUSED, .reading = CONFIG_IF_TRUE, .is_system = true}
 
 enum { PORT_MAX = 65535, TICKS_MAX = 1000000 };
 
@@ -89,10 +87,11 @@ static const struct config_key keys[] = {
 	ABSENT("multiAddress.reachabilityCheckEnabled", "true", "a server's addresses are tried in turn"),
 	ABSENT("multiAddress.reachabilityCheckTimeoutMs", "1000", "a server's addresses are tried in turn"),
 	ABSENT("oraclePath", "", "a quorum is a majority, whatever the oracle says"),
-	ABSENT("metricsProvider.className",
-	       "org.apache.zookeeper.metrics.impl.DefaultMetricsProvider "
-	       "org.apache.zookeeper.metrics.impl.NullMetricsProvider",
-	       "monitoring asks by the word mntr"),
+	TEXT("metricsProvider.className", http.metrics_provider),
+	TEXT("metricsProvider.httpHost", http.metrics_address),
+	NUMBER("metricsProvider.httpPort", http.metrics_port, 0, PORT_MAX),
+	{.name = "metricsProvider.exportJvmInfo", .kind = CONFIG_BOOLEAN, .reading = CONFIG_IF_TRUE,
+	 FIELD(http.has_process_metrics)},
 	IGNORED("metricsProvider.*"),
 	IGNORED("autopurge.snapRetainCount"),
 	IGNORED("autopurge.purgeInterval"),
@@ -123,6 +122,7 @@ static const struct config_key keys[] = {
 	SYSTEM_BOOLEAN("extendedTypesEnabled", extended_types, CONFIG_IF_TRUE),
 	SYSTEM_BOOLEAN("skipACL", skip_acl, CONFIG_IF_YES),
 	SYSTEM_BOOLEAN("enforceQuota", enforce_quota, CONFIG_IF_TRUE),
+	SYSTEM_BOOLEAN("audit.enable", has_audit, CONFIG_IF_TRUE),
 	SYSTEM_BOOLEAN("digest.enabled", digest_enabled, CONFIG_IF_TRUE),
 	SYSTEM_NUMBER("znode.container.checkIntervalMs", removal_interval_ms, 1, INT_MAX),
 	SYSTEM_NUMBER("znode.container.maxPerMinute", removals_per_minute, 0, INT_MAX),
@@ -246,11 +246,21 @@ static const struct config_key keys[] = {
 	IGNORED("messageTracker.*"),
 
 	/* ... administration, and what only the Java server is made of */
-	ABSENT_BOOLEAN("admin.enableServer", CONFIG_IF_TRUE, "false", "nothing is served over HTTP"),
-	ABSENT("admin.*", "", "nothing is served over HTTP"),
-	ABSENT_BOOLEAN("audit.enable", CONFIG_IF_TRUE, "false", "no audit log is written"),
+	SYSTEM_BOOLEAN("admin.enableServer", http.is_enabled, CONFIG_IF_TRUE),
+	SYSTEM_TEXT("admin.serverAddress", http.address),
+	SYSTEM_NUMBER("admin.serverPort", http.port, 0, PORT_MAX),
+	SYSTEM_TEXT("admin.commandURL", http.command_url),
+	SYSTEM_NUMBER("admin.idleTimeout", http.idle_timeout_ms, 1, INT_MAX),
+	SYSTEM_BOOLEAN("admin.forceHttps", http.needs_tls, CONFIG_IF_TRUE),
+	SYSTEM_BOOLEAN("admin.portUnification", http.takes_tls, CONFIG_IF_TRUE),
+	IGNORED("admin.httpVersion"),
+	SYSTEM_BOOLEAN("admin.needClientAuth", http.needs_certificates, CONFIG_IF_TRUE),
+	SYSTEM_BOOLEAN("admin.snapshot.enabled", http.gives_snapshots, CONFIG_IF_TRUE),
+	SYSTEM_BOOLEAN("admin.restore.enabled", http.takes_snapshots, CONFIG_IF_TRUE),
+	SYSTEM_NUMBER("admin.rateLimiterIntervalInMS", http.snapshot_interval_ms, 0, INT_MAX),
+	ABSENT("admin.*", "", NULL),
 	IGNORED("audit.*"),
-	ABSENT("com.sun.management.jmxremote.port", "", "there is no JMX; monitoring asks by the word mntr"),
+	ABSENT("com.sun.management.jmxremote.port", "", "there is no JMX; monitoring asks over HTTP, or by the word mntr"),
 	IGNORED("nio.*"),
 	IGNORED("netty.*"),
 	IGNORED("serverCnxnFactory"),

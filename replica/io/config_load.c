@@ -209,8 +209,8 @@ int config_load(struct config *config, const char *file, const char *jvm_flags)
 				  config_parse_dynamic);
 	if (error == 0 && config->reconfig_enabled && config->data_dir && config->server_count > 0)
 		error = load_newer_members(config);
-	if (error == 0 && config->data_dir)
-		error = load_myid(config);
+	if (error == 0 && config->data_dir && config->server_count > 0)
+		error = load_myid(config); /* a single server has no number */
 	if (error == 0)
 		error = config_check(config);
 	if (error == 0)

@@ -203,7 +203,8 @@ static bool is_moot(const struct properties *properties, const char *key)
 {
 	const struct property *admin = properties_find(properties, "admin.enableServer");
 
-	return begins_with(key, "admin.") && admin && strcasecmp(admin->value, "false") == 0;
+	return begins_with(key, "admin.") && admin && strcmp(key, admin->key) != 0 &&
+	       strcasecmp(admin->value, "false") == 0;
 }
 
 static int parse_key(struct config *config, const struct properties *properties,
@@ -538,8 +539,10 @@ int config_check(struct config *config)
 		error = check_client_port(config);
 	if (error == 0)
 		error = config_check_tls(config);
-	if (error == 0)
+	if (error == 0) {
 		check_read_only_mode(config);
+		config_check_http(config);
+	}
 	return error;
 }
 
@@ -582,6 +585,15 @@ void config_init(struct config *config)
 				.learner_section = mem_strdup("QuorumLearner")},
 		.data_dir_autocreate = true,
 		.db_autocreate = true,
+		.http = {.is_enabled = true,
+			 .port = 8080,
+			 .command_url = mem_strdup("/commands"),
+			 .idle_timeout_ms = 30000,
+			 .gives_snapshots = true,
+			 .takes_snapshots = true,
+			 .snapshot_interval_ms = 300000,
+			 .metrics_port = 7000,
+			 .has_process_metrics = true},
 		.leader_serves = true,
 		.peer_connect_timeout_ms = 5000,
 		.initiation_timeout_ms = -1,
@@ -621,6 +633,10 @@ void config_release(struct config *config)
 	free(config->client_port_address);
 	config_release_tls(config);
 	free(config->fourletter_whitelist);
+	free(config->http.address);
+	free(config->http.command_url);
+	free(config->http.metrics_provider);
+	free(config->http.metrics_address);
 	free(config->enforced_schemes);
 	free(config->super_digest);
 	free(config->digest_algorithm);

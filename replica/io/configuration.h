@@ -21,8 +21,9 @@
  * a -D option in $SERVER_JVMFLAGS.
  *
  * What ZooKeeper offers and this version lacks gets a warning when leaving it
- * out does no harm, and is refused when somebody relies on it (OCSP). A value
- * that asks for what this server does anyway gets none.
+ * out does no harm, and is refused when somebody relies on it (an
+ * authentication provider). A value that asks for what this server does anyway
+ * gets none.
  *
  *	struct config config;
  *
@@ -70,6 +71,7 @@ struct config_tls {
 	bool checks_server_host;
 	bool checks_client_host;
 	bool checks_revocation;
+	bool asks_responders;
 	bool renews;
 };
 
@@ -129,9 +131,10 @@ struct config {
 	bool extended_types;
 	bool skip_acl;
 	bool enforce_quota;
+	bool has_audit;
 	bool digest_enabled;
 
-	/* Who is who: config_identity.c makes `auth` and `enforced_schemes` of the rest. */
+	/* Identities: config_identity.c makes `auth` and `enforced_schemes` of the rest. */
 	struct auth_rules auth;
 	char *enforced_schemes; /* NULL: nobody has to authenticate */
 	char *super_digest;     /* NULL: nobody is super by a digest */
@@ -177,6 +180,25 @@ struct config {
 	/* What to do without a server's data: begin with none, or refuse. */
 	bool data_dir_autocreate; /* false: config_load refuses a directory without any */
 	bool db_autocreate;
+
+	/* Over HTTP: commands, metrics and a page; and metrics alone at a port of their own. */
+	struct config_http {
+		bool is_enabled;
+		char *address; /* NULL: all */
+		int port;
+		char *command_url;
+		int idle_timeout_ms;
+		bool needs_tls;          /* admin.forceHttps */
+		bool takes_tls;          /* admin.portUnification */
+		bool needs_certificates; /* of who comes by TLS */
+		bool gives_snapshots;
+		bool takes_snapshots;
+		int snapshot_interval_ms; /* between two, either way */
+		char *metrics_provider;   /* a Java class, by which a port for metrics is wanted */
+		char *metrics_address;
+		int metrics_port;
+		bool has_process_metrics;
+	} http;
 
 	/* The ensemble. */
 	bool leader_serves;
@@ -233,6 +255,9 @@ int config_parse(struct config *config, const char *file, const char *text, size
 int config_parse_dynamic(struct config *config, const char *file, const char *text, size_t size);
 int config_parse_jvm_flags(struct config *config, const char *flags);
 int config_check(struct config *config);
+
+/* Are metrics wanted at a port of their own, as Apache's PrometheusMetricsProvider has them? */
+bool config_has_metrics_port(const struct config *config);
 
 size_t config_voter_count(const struct config *config);
 /* Must this server find a quorum, or does it serve alone? */

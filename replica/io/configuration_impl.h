@@ -44,6 +44,9 @@ void config_init_tls(struct config *config);
 void config_release_tls(struct config *config);
 int config_check_tls(struct config *config);
 
+/* config_http.c */
+void config_check_http(struct config *config);
+
 /* Whoever reads another file with members begins anew. */
 void config_forget_members(struct config *config);
 

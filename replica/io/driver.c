@@ -50,8 +50,9 @@ static void perform_role(struct driver *driver, const struct zab_action *action)
 {
 	log_debug("node", "%s%s", zab_state_name(action->state),
 		  action->is_serving ? ", serving" : "");
-	driver->proposals = (struct fourletter_proposals){-1, -1, -1};
+	driver->proposals = (struct monitor_proposals){-1, -1, -1};
 	driver->role_ms = loop_now_ms(driver->loop);
+	driver_note_role(driver, action);
 	if (action->is_serving)
 		data_dir_forget_bootstrap(driver->config->data_dir);
 }
@@ -85,13 +86,14 @@ static void perform(struct driver *driver, const struct replica_action *action)
 static bool report_closed(struct driver *driver)
 {
 	struct list *first = list_first(&driver->closing);
-	struct client *client;
+	struct client_socket *client;
 	connection_id_t id;
 
 	if (!first)
 		return false;
-	client = list_item(first, struct client, closing);
+	client = list_item(first, struct client_socket, closing);
 	id = client->id;
+	metrics_count(driver->metrics, METRIC_CONNECTIONS_DROPPED, 1);
 	clients_remove(&driver->clients, client);
 	replica_client_closed(driver->replica, id);
 	return true;
@@ -131,6 +133,7 @@ void driver_enter(struct driver *driver)
 	driver->ticked = true;
 	store_cork(driver->store);
 	note_lateness(driver);
+	metrics_tick(driver->metrics, loop_now_ms(driver->loop));
 	replica_tick(driver->replica, loop_now_ms(driver->loop), driver_wall_ms());
 	driver_pump(driver);
 }
@@ -154,7 +157,7 @@ static void on_timer(uv_timer_t *timer)
 
 static void set_timer(struct driver *driver)
 {
-	struct client *nascent = clients_first_nascent(&driver->clients);
+	struct client_socket *nascent = clients_first_nascent(&driver->clients);
 	msec_t now_ms = loop_now_ms(driver->loop);
 	msec_t due_ms = replica_next_tick_ms(driver->replica);
 
@@ -164,6 +167,8 @@ static void set_timer(struct driver *driver)
 	due_ms = min_ms(due_ms, driver_writeout_due_ms(driver));
 	due_ms = min_ms(due_ms, driver_intake_due_ms(driver));
 	due_ms = min_ms(due_ms, driver->room_due_ms);
+	if (driver->move_due_ms != 0)
+		due_ms = min_ms(due_ms, driver->move_due_ms);
 	if (driver->late_turns > 0)
 		due_ms = now_ms;
 	driver->due_ms = due_ms;
@@ -213,6 +218,7 @@ static void run_turn(struct loop_hook *hook)
 	driver_update_peers(driver);
 	driver_write_tree(driver);
 	driver_look_for_room(driver);
+	driver_move_clients_if_due(driver);
 	if (driver->state == DRIVER_STOPPING)
 		finish_stop(driver);
 	set_timer(driver);
@@ -288,8 +294,10 @@ static struct driver *new_driver(struct loop *loop, const struct config *config)
 	list_init(&driver->closing);
 	list_init(&driver->sasl_stepped);
 	list_init(&driver->streams);
-	driver->proposals = (struct fourletter_proposals){-1, -1, -1};
+	driver->proposals = (struct monitor_proposals){-1, -1, -1};
 	driver->trace_mask = FOURLETTER_TRACE_MASK;
+	driver->metrics = metrics_new();
+	driver->tree_wall_ms = -1;
 	clients_init(&driver->clients, config->max_client_cnxns, config->max_cnxns);
 	fourletter_init(&driver->fourletter, config->fourletter_whitelist);
 	return driver;
@@ -303,6 +311,7 @@ static void on_news(uv_poll_t *news, int status, int events)
 
 	(void)!eventfd_read(driver->news_fd, &count); /* that it is not zero is all it says */
 	store_poll(driver->store);
+	driver_update_admin(driver);
 }
 
 /* The driver's memory holds its handles, so it goes with the last of them. */
@@ -344,6 +353,7 @@ static int open_handles(struct driver *driver)
 
 static void release(struct driver *driver)
 {
+	driver_close_admin(driver);
 	driver_close_clients(driver);
 	driver_unlisten(driver);
 	driver_close_peers(driver);
@@ -352,6 +362,7 @@ static void release(struct driver *driver)
 		data_dir_remove_address(driver->data_path);
 	store_close(driver->store);
 	replica_free(driver->replica);
+	metrics_free(driver->metrics);
 	clients_release(&driver->clients);
 	tls_setup_close(&driver->tls);
 	driver_release_servers(&driver->servers);
@@ -377,6 +388,7 @@ int driver_open(struct loop *loop, const struct config *config, struct driver **
 		*ret_error = mem_printf("no event loop: %s", strerror(-error));
 		free(driver->data_path);
 		free(driver->log_path);
+		metrics_free(driver->metrics);
 		if (driver->handle_count > 0)
 			uv_close((uv_handle_t *)&driver->news, on_handle_closed);
 		else
@@ -388,8 +400,11 @@ int driver_open(struct loop *loop, const struct config *config, struct driver **
 		release(driver);
 		return error;
 	}
+	if (!config_is_ensemble(config))
+		data_dir_forget_bootstrap(config->data_dir); /* a member first has to find others */
 	log_info("node", "serves clients at %s; its last transaction is 0x%" PRIx64,
 		 driver->address, (uint64_t)store_state(driver->store)->logged_zxid);
+	driver_open_admin(driver);
 	*ret_driver = driver;
 	return 0;
 }

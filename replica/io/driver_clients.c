@@ -14,13 +14,16 @@ enum {
 	/* A four-letter word's answer. */
 	ANSWER_SIZE_MAX = 64 << 20,
 	REFUSED_LOG_INTERVAL_MS = 1000,
+	/* Between tries to listen where the clients are to be. */
+	MOVE_INTERVAL_MS = 2000,
 	/* Names of ZK_SERVERS_MAX servers: no more than a client takes. */
 	ADDRESSES_SIZE_MAX = 32 << 10,
 };
 
 /* ---- ends ---- */
 
-void driver_close_client(struct driver *driver, struct client *client)
+/* Close it after what was sent; the replica is told when its actions have been performed. */
+static void close_client(struct driver *driver, struct client_socket *client)
 {
 	conn_close_after_flush(client->conn);
 	client->conn = NULL;
@@ -32,7 +35,7 @@ void driver_close_client(struct driver *driver, struct client *client)
  * server catches up with a leader this passes. That a server lost its data, or got older data, can
  * be told by these lines alone.
  */
-static void log_ahead(struct driver *driver, const struct client *client,
+static void log_ahead(struct driver *driver, const struct client_socket *client,
 		      const struct server_action *action)
 {
 	char others[64] = "";
@@ -67,7 +70,7 @@ static void log_refused(struct driver *driver, const struct conn *conn, const ch
 /* An action may still name a connection that is just ending. */
 void driver_perform_client(struct driver *driver, const struct server_action *action)
 {
-	struct client *client = clients_find(&driver->clients, action->connection);
+	struct client_socket *client = clients_find(&driver->clients, action->connection);
 
 	if (!client || !client->conn)
 		return;
@@ -79,7 +82,7 @@ void driver_perform_client(struct driver *driver, const struct server_action *ac
 			log_refused(driver, client->conn, action->why);
 		else if (action->seen_zxid)
 			log_ahead(driver, client, action);
-		driver_close_client(driver, client);
+		close_client(driver, client);
 	} else if (action->type == SERVER_SASL) {
 		driver_step_sasl(driver, client, action->bytes);
 	} else {
@@ -89,7 +92,7 @@ void driver_perform_client(struct driver *driver, const struct server_action *ac
 
 void driver_close_clients(struct driver *driver)
 {
-	struct client *client;
+	struct client_socket *client;
 
 	while ((client = clients_first(&driver->clients))) {
 		if (client->conn) {
@@ -109,7 +112,7 @@ void driver_close_clients(struct driver *driver)
 
 static void on_frame(struct conn *conn, struct bytes frame, void *data)
 {
-	struct client *client = data;
+	struct client_socket *client = data;
 	struct driver *driver = client->driver;
 	connection_id_t id = client->id;
 
@@ -119,13 +122,14 @@ static void on_frame(struct conn *conn, struct bytes frame, void *data)
 	if (!clients_find(&driver->clients, id))
 		return;
 	driver->request_count++;
+	metrics_count(driver->metrics, METRIC_BYTES_RECEIVED, bytes_size(frame) + 4);
 	replica_client_frame(driver->replica, id, frame);
 	driver_pump(driver);
 }
 
 static void on_closed(struct conn *conn, int error, void *data)
 {
-	struct client *client = data;
+	struct client_socket *client = data;
 	struct driver *driver = client->driver;
 
 	if (error == -EMSGSIZE)
@@ -145,15 +149,17 @@ static void on_closed(struct conn *conn, int error, void *data)
 
 static bool on_word(struct conn *conn, const char word[4], struct bytes rest, void *data)
 {
-	struct client *client = data;
+	struct client_socket *client = data;
 	struct driver *driver = client->driver;
 	connection_id_t id = client->id;
+	struct monitor monitor;
 	struct fourletter_view view = {
 		.config = driver->config,
 		.self = driver_self(driver),
 		.clients = &driver->clients,
 		.replica = driver->replica,
-		.proposals = &driver->proposals,
+		.monitor = &monitor,
+		.metrics = driver->metrics,
 		.data_dir = driver->data_path,
 		.log_dir = driver->log_path,
 		.client_port = driver->client_port,
@@ -161,8 +167,6 @@ static bool on_word(struct conn *conn, const char word[4], struct bytes rest, vo
 		.word_count = &driver->word_count,
 		.trace_mask = &driver->trace_mask,
 		.rest = rest,
-		.started_ms = driver->started_ms,
-		.role_ms = driver->role_ms,
 		.now_ms = loop_now_ms(driver->loop),
 		.wall_ms = driver_wall_ms(),
 	};
@@ -175,22 +179,26 @@ static bool on_word(struct conn *conn, const char word[4], struct bytes rest, vo
 		return true;
 	client->said_word = true;
 	driver->word_count++;
+	driver_monitor(driver, &monitor);
 	buf_init(&answer, ANSWER_SIZE_MAX);
 	fourletter_answer(&driver->fourletter, word, &view, &answer);
 	conn_write(conn, buf_bytes(&answer));
 	buf_release(&answer);
-	driver_close_client(driver, client);
+	close_client(driver, client);
 	driver_pump(driver);
 	return true;
 }
 
-/* Its TLS never got so far. */
+/* The connection's TLS never got so far. */
 static void on_refused(struct conn *conn, int error, void *data)
 {
 	const char *why = conn_refusal(conn, error);
+	struct driver *driver = data;
 
+	metrics_count(driver->metrics, METRIC_HANDSHAKES_FAILED, 1);
+	metrics_count(driver->metrics, METRIC_HANDSHAKES_EXCEEDED, error == -EBUSY);
 	if (why)
-		log_refused(data, conn, why);
+		log_refused(driver, conn, why);
 }
 
 static const struct conn_callbacks client_callbacks = {
@@ -203,18 +211,24 @@ static const struct conn_callbacks client_callbacks = {
 static void on_accept(struct listener *listener, struct conn *conn, void *data)
 {
 	struct driver *driver = data;
-	struct client *client;
+	struct client_socket *client;
 	const char *why;
 
 	driver_enter(driver);
 	client = clients_add(&driver->clients, conn, loop_now_ms(driver->loop), driver_wall_ms(),
 			     &why);
 	if (!client) {
+		metrics_count(driver->metrics, METRIC_CONNECTIONS_REJECTED, 1);
 		log_refused(driver, conn, why);
 		conn_close(conn);
 		return;
 	}
 	client->driver = driver;
+	if (!conn_has_tls(conn))
+		metrics_count(driver->metrics,
+			      strncmp(conn_peer_host(conn), "127.", 4) == 0 ? METRIC_PLAIN_LOCAL
+									    : METRIC_PLAIN_REMOTE,
+			      1);
 	if (driver->config->client_keep_alive)
 		conn_set_keep_alive(conn);
 	conn_set_data(conn, client);
@@ -224,7 +238,7 @@ static void on_accept(struct listener *listener, struct conn *conn, void *data)
 	driver_pump(driver);
 }
 
-static bool has_session(const struct driver *driver, const struct client *client)
+static bool has_session(const struct driver *driver, const struct client_socket *client)
 {
 	struct server *server = replica_server(driver->replica);
 	struct server_connection_stats stats;
@@ -237,7 +251,7 @@ static bool has_session(const struct driver *driver, const struct client *client
 void driver_drop_sessionless(struct driver *driver)
 {
 	msec_t before_ms = loop_now_ms(driver->loop) - driver->config->sessionless_timeout_ms;
-	struct client *client;
+	struct client_socket *client;
 
 	while ((client = clients_first_nascent(&driver->clients)) &&
 	       client->opened_ms <= before_ms) {
@@ -245,7 +259,7 @@ void driver_drop_sessionless(struct driver *driver)
 		if (has_session(driver, client))
 			continue;
 		log_debug("client", "%s: asked for no session; closed", conn_peer(client->conn));
-		driver_close_client(driver, client);
+		close_client(driver, client);
 		driver_pump(driver);
 	}
 }
@@ -365,7 +379,7 @@ static bool listens_at(const struct driver *driver, const char *host, int port)
 	return strcmp(driver->client_host, host) == 0;
 }
 
-/* Who listens at all addresses of a port keeps every other listener from it. */
+/* A listener at all addresses of a port keeps every other one from it. */
 static void give_port_up(struct driver *driver)
 {
 	listener_close(driver->listener);
@@ -374,8 +388,10 @@ static void give_port_up(struct driver *driver)
 
 void driver_move_clients(struct driver *driver, const char *host, int port)
 {
+	bool is_known = driver->move_due_ms != 0;
 	char *sentence = NULL;
 
+	driver->move_due_ms = 0;
 	if (listens_at(driver, host, port))
 		return;
 	if (driver->client_port == port)
@@ -384,13 +400,30 @@ void driver_move_clients(struct driver *driver, const char *host, int port)
 		log_info("node", "serves clients at %s", driver->address);
 		return;
 	}
-	log_error("node", "%s; goes on at %s", sentence, driver->address);
+	driver->move_due_ms = loop_now_ms(driver->loop) + MOVE_INTERVAL_MS;
+	if (!is_known)
+		log_error("node",
+			  "%s; the ensemble's configuration has the clients there: until it can, "
+			  "they are served at %s",
+			  sentence, driver->address);
 	free(sentence);
 	if (driver->listener ||
 	    listen_at(driver, driver->client_host, driver->client_port, &sentence) == 0)
 		return;
 	driver_fail(driver, "node", sentence);
 	free(sentence);
+}
+
+void driver_move_clients_if_due(struct driver *driver)
+{
+	const struct quorum_server *self = driver_self(driver);
+
+	if (driver->move_due_ms == 0 || loop_now_ms(driver->loop) < driver->move_due_ms)
+		return;
+	if (self->client_host)
+		driver_move_clients(driver, self->client_host, self->client_port);
+	else
+		driver->move_due_ms = 0; /* by a newer configuration it is where it is */
 }
 
 static int listen_for_tls(struct driver *driver, char **ret_error)
@@ -427,4 +460,5 @@ void driver_unlisten(struct driver *driver)
 	listener_close(driver->secure_listener);
 	driver->listener = NULL;
 	driver->secure_listener = NULL;
+	driver->move_due_ms = 0;
 }

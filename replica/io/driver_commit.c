@@ -62,15 +62,13 @@ static void set_gather_timer(struct driver *driver)
 
 /*
  * How many transactions may be committed on this thread: if nobody waits for anything but that.
- * A leader has to send what it proposes first, and a learner to take what comes next.
+ * A member of an ensemble has to take what comes next from the others.
  */
 static size_t count_to_commit_here(const struct driver *driver)
 {
 	if (!config_is_ensemble(driver->config))
 		return driver->request_count == driver->append_count ? GATHER_GROUP_MAX : 0;
-	return driver->leader_link != ZAB_LINK_NONE && driver->request_count <= driver->append_count
-		       ? 1
-		       : 0;
+	return driver->request_count <= driver->append_count ? 1 : 0;
 }
 
 /* The turn after a commit on this thread, once the sockets were looked into. */
@@ -84,12 +82,17 @@ static void on_looked(uv_idle_t *look)
 
 void driver_commit(struct driver *driver)
 {
+	size_t count_max = count_to_commit_here(driver);
+
+	/* What a leader proposes is written by the others while it writes it, too. */
+	if (driver->links && driver->append_count == 1 && count_max > 0)
+		peers_links_flush(driver->links);
 	/*
 	 * What waits in the sockets was in flight, too, and belongs to the group that
 	 * the next commit waits for. So it is read before this one is told; with an idle
 	 * handle a turn doesn't block.
 	 */
-	if (store_commit(driver->store, count_to_commit_here(driver)))
+	if (store_commit(driver->store, count_max))
 		(void)uv_idle_start(&driver->look, on_looked); /* its callback is no NULL */
 	set_gather_timer(driver);
 }

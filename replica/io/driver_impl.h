@@ -31,6 +31,11 @@
  *	driver_peers.c	the other servers of an ensemble: events and actions
  *	driver_members.c	who these are, where that changes
  *	driver_room.c	how full the disks are
+ *	driver_metrics.c	what is measured of all this
+ *	driver_admin.c	what is served over HTTP
+ *	driver_view.c	and what is looked at for that
+ *	driver_transfer.c	snapshots, as files, that are served or taken there
+ *	driver_restore.c	other data in place of what there is
  *
  * Whoever has an event for the replica calls driver_enter before it and driver_pump
  * after it.
@@ -56,6 +61,8 @@ struct driver {
 	struct listener *secure_listener; /* that of secureClientPort */
 	struct clients clients;
 	struct fourletter fourletter;
+	struct metrics *metrics;
+	struct driver_admin *admin; /* NULL: not yet, or not any more */
 
 	struct loop_hook hook;
 	uv_timer_t timer;
@@ -84,14 +91,21 @@ struct driver {
 	int late_turns;    /* that still come first */
 	msec_t changed_ms; /* since when the tree is ahead of its database; 0: it is not */
 	msec_t started_ms;
-	msec_t role_ms;    /* since when it serves as leader or learner */
-	msec_t refused_ms; /* when a refused connection was last logged */
+	msec_t role_ms; /* since when it serves as leader or learner */
+	/* Since when it has served nobody, and when it knew whom to follow; 0: it serves, or does
+	 * not know. */
+	msec_t unavailable_ms;
+	msec_t voted_ms;
+	uint64_t slow_sync_count; /* beyond fsync.warningthresholdms */
+	int64_t tree_wall_ms;     /* when the tree's database was last written; -1: not known */
+	msec_t refused_ms;        /* when a refused connection was last logged */
 	enum driver_staging staging;
 	bool wants_reload;          /* the tree in memory was given up for one that did not come */
 	zxid_t written;             /* the tree's, in the last write-out */
 	struct room data_room;      /* on the disk of data_path */
 	struct room log_room;       /* on that of log_path, if it is another */
 	msec_t room_due_ms;         /* when they are looked at next */
+	msec_t move_due_ms;         /* when the new place for clients is tried again; 0: never */
 	struct list closing;        /* clients whose end the replica is not told yet */
 	struct login *client_login; /* NULL: clients can't authenticate by SASL */
 	struct list sasl_stepped;   /* clients whose SASL step the replica is not told yet */
@@ -115,8 +129,8 @@ struct driver {
 	zab_link_t lost_link;   /* its end is just being told; NONE: the replica ended it, too */
 	uint64_t connect_count; /* how often it wanted to connect, or not to */
 	bool is_listening;
-	bool is_leader_paused;                 /* nothing is read from it: the disk is behind */
-	struct fourletter_proposals proposals; /* of what it made in this epoch */
+	bool is_leader_paused;              /* nothing is read from it: the disk is behind */
+	struct monitor_proposals proposals; /* of what it made in this epoch */
 };
 
 /* ---- driver.c ---- */
@@ -146,12 +160,15 @@ int driver_refuse(char **ret_error, int error, char *sentence);
 
 int driver_listen(struct driver *driver, char **ret_error);
 void driver_unlisten(struct driver *driver); /* idempotent */
-/* Clients are served there from now on, or, with an error in the log, where they are. */
+/*
+ * Clients are served there from now on; or, with an error in the log, where they are, until that
+ * can be listened on.
+ */
 void driver_move_clients(struct driver *driver, const char *host, int port);
+/* Once a turn. */
+void driver_move_clients_if_due(struct driver *driver);
 /* What the replica wants of a client's connection. */
 void driver_perform_client(struct driver *driver, const struct server_action *action);
-/* Close it after what was sent; the replica is told when its actions have been performed. */
-void driver_close_client(struct driver *driver, struct client *client);
 /* Close those that have had their time and asked for no session. */
 void driver_drop_sessionless(struct driver *driver);
 /* At the end: the replica is not told. */
@@ -164,7 +181,7 @@ int driver_open_sasl(struct driver *driver, char **ret_error);
 const struct peers_sasl_rules *driver_peer_sasl(const struct driver *driver);
 void driver_close_sasl(struct driver *driver);
 /* SERVER_SASL */
-void driver_step_sasl(struct driver *driver, struct client *client, struct bytes token);
+void driver_step_sasl(struct driver *driver, struct client_socket *client, struct bytes token);
 /* Tell the replica of one step. False: it knows all. */
 bool driver_report_sasl(struct driver *driver);
 
@@ -173,9 +190,19 @@ bool driver_report_sasl(struct driver *driver);
 /* Open the store, and make the replica of what is in it. */
 int driver_open_store(struct driver *driver, char **ret_error);
 
+/* ---- driver_restore.c ---- */
+
+/*
+ * What a standalone has is replaced by the snapshot in a file, whose last transaction was zxid; its
+ * clients' connections end. It blocks the loop for as long as a start. 0, or a negative errno with
+ * a sentence: then it goes on with what it had. Not within an event of the replica.
+ */
+int driver_restore(struct driver *driver, const char *path, zxid_t zxid,
+		   struct store_refusal *ret_refusal);
+
 /* ---- driver_store.c ---- */
 
-/* Their data is the driver. */
+/* The callbacks' data is the driver. */
 extern const struct store_events driver_store_events;
 /* An action on the disk; false: it is none. */
 bool driver_perform_store(struct driver *driver, const struct replica_action *action);
@@ -198,6 +225,24 @@ msec_t driver_writeout_due_ms(const struct driver *driver);
 
 /* Once a turn: say what is new about the disks' room. room_due_ms is when it is time again. */
 void driver_look_for_room(struct driver *driver);
+
+/* ---- driver_metrics.c ---- */
+
+/* For store_events. */
+void driver_note_log(int64_t took_us, size_t count, void *data);
+void driver_note_tree(int64_t took_us, void *data);
+/* All that monitoring asks for, but what the system says of this process. */
+void driver_monitor(const struct driver *driver, struct monitor *monitor);
+/* REPLICA_ROLE */
+void driver_note_role(struct driver *driver, const struct zab_action *action);
+
+/* ---- driver_admin.c ---- */
+
+/* When the store has news, and after http has: a snapshot that is given or taken goes on. */
+void driver_update_admin(struct driver *driver);
+/* What can't be served is a warning. */
+void driver_open_admin(struct driver *driver);
+void driver_close_admin(struct driver *driver); /* idempotent */
 
 /* ---- driver_peers.c ---- */
 

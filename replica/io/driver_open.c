@@ -67,7 +67,7 @@ static int look_at_apache_data(struct driver *driver, char **ret_error)
 	bool is_due;
 	int error = takeover_open(driver->config, &takeover, &is_due, &refusal);
 
-	if (error < 0)
+	if (error)
 		return refuse_store(driver, ret_error, error, &refusal);
 	if (is_due)
 		error = take_over(driver, takeover, ret_error);
@@ -96,9 +96,11 @@ int driver_open_store(struct driver *driver, char **ret_error)
 	if (error < 0)
 		return refuse_store(driver, ret_error, error, &refusal);
 	data_dir_remove_address(driver->data_path);
-	error = recovery_run(driver->store, driver->config, &driver->replica, &refusal);
+	error = recovery_run(driver->store, driver->config, driver->metrics, &driver->replica,
+			     &refusal);
 	if (error < 0)
 		return refuse_store(driver, ret_error, error, &refusal);
+	replica_set_metrics(driver->replica, driver->metrics);
 	driver->written = store_state(driver->store)->tree_zxid;
 	return 0;
 }

@@ -6,8 +6,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "replica/io/takeover.h"
 #include "replica/store/data_dir.h"
 #include "src/base/assert.h"
+#include "src/base/endian.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 
@@ -102,6 +104,15 @@ static void begin_waiting_streams(struct driver *driver)
 		begin_stream(driver, waiting);
 }
 
+static void measure_streams(struct driver *driver)
+{
+	int64_t count = 0;
+
+	list_for_each (&driver->streams, at)
+		count++;
+	metrics_observe(driver->metrics, METRIC_SNAPSHOTS_IN_FLIGHT, count);
+}
+
 static void send_snapshot(struct driver *driver, zab_link_t to)
 {
 	struct snapshot_stream *stream = mem_zalloc(sizeof(*stream));
@@ -109,6 +120,7 @@ static void send_snapshot(struct driver *driver, zab_link_t to)
 	ASSERT(!find_stream(driver, to));
 	stream->to = to;
 	list_append(&driver->streams, &stream->link);
+	measure_streams(driver);
 	/* Not from here: an action is not the place for an event. */
 }
 
@@ -272,6 +284,14 @@ static void end_link(struct driver *driver, zab_link_t link)
 	peers_links_end(driver->links, link);
 }
 
+/* A learner gets what it lacks, or loses what it has too much: LearnerHandler's DIFF_COUNT. */
+static bool is_sync_by_log(struct bytes packet)
+{
+	uint32_t type = bytes_size(packet) >= 4 ? endian_get_u32(packet.data) : 0;
+
+	return type == ZAB_DIFF || type == ZAB_TRUNC;
+}
+
 bool driver_perform_peer(struct driver *driver, const struct zab_action *action)
 {
 	/* Leaving the others, it may still want something of them. */
@@ -305,9 +325,12 @@ bool driver_perform_peer(struct driver *driver, const struct zab_action *action)
 		peers_links_disconnect(driver->links);
 		return true;
 	case ZAB_SEND:
+		if (is_sync_by_log(action->bytes))
+			metrics_count(driver->metrics, METRIC_DIFFS_SENT, 1);
 		peers_links_send(driver->links, action->link, action->bytes);
 		return true;
 	case ZAB_SEND_SNAPSHOT:
+		metrics_count(driver->metrics, METRIC_SNAPSHOTS_SENT, 1);
 		send_snapshot(driver, action->link);
 		return true;
 	case ZAB_MEMBERS:
@@ -405,7 +428,13 @@ static void say_who_it_is(const struct driver *driver)
 	if (store_state(driver->store)->standing != ZAB_EMPTY ||
 	    data_dir_may_bootstrap(config->data_dir))
 		return;
-	if (config->db_autocreate)
+	if (takeover_has_old_data(config))
+		log_warn("node",
+			 "has no data but what it had before it served by zkfsd: it votes when a "
+			 "leader has given it theirs. To go on with that old data: zkfsd --import "
+			 "%s %s; a new ensemble begins with an empty file %s/initialize",
+			 config->data_dir, config->file, config->data_dir);
+	else if (config->db_autocreate)
 		log_info("node",
 			 "has no data: it votes when all voters are there and none has data of an "
 			 "ensemble, or when a leader has given it theirs; a new ensemble of fewer "
@@ -426,7 +455,8 @@ static int try_to_listen(struct driver *driver, const struct peers_places *place
 	return error < 0 ? error : open_election(driver, places, ret_error);
 }
 
-/* Who has the port may be about to end, and an address that isn't there yet about to come. */
+/* The process that has the port may be about to end, and an address that isn't there yet about to
+ * come. */
 static int listen_in_time(struct driver *driver, const struct peers_places *places,
 			  char **ret_error)
 {

@@ -1,4 +1,5 @@
-/* Who clients are, by SASL: the server hands their tokens on, and is told what came of them. */
+/* Identities of clients by SASL: the server hands their tokens on, and is told what came of them.
+ */
 #include <errno.h>
 #include <stdlib.h>
 
@@ -97,7 +98,7 @@ const struct peers_sasl_rules *driver_peer_sasl(const struct driver *driver)
 	return driver->peer_sasl.accepts ? &driver->peer_sasl : NULL;
 }
 
-static void log_failed(struct driver *driver, const struct client *client)
+static void log_failed(struct driver *driver, const struct client_socket *client)
 {
 	uint64_t untold_count;
 
@@ -108,7 +109,7 @@ static void log_failed(struct driver *driver, const struct client *client)
 			 (unsigned long long)untold_count);
 }
 
-void driver_step_sasl(struct driver *driver, struct client *client, struct bytes token)
+void driver_step_sasl(struct driver *driver, struct client_socket *client, struct bytes token)
 {
 	struct client_sasl *sasl = &client->sasl;
 
@@ -141,12 +142,12 @@ bool driver_report_sasl(struct driver *driver)
 {
 	struct list *first = list_first(&driver->sasl_stepped);
 	struct server_sasl_step step = {0};
-	struct client *client;
+	struct client_socket *client;
 	char *id = NULL;
 
 	if (!first)
 		return false;
-	client = list_item(first, struct client, sasl.stepped);
+	client = list_item(first, struct client_socket, sasl.stepped);
 	list_remove(first);
 	if (client->sasl.outcome == EXCHANGE_DONE)
 		id = find_id(driver, client->sasl.exchange);

@@ -102,6 +102,8 @@ const struct store_events driver_store_events = {
 	.epochs_durable = on_epochs_durable,
 	.truncated = on_truncated,
 	.tree_durable = on_tree_durable,
+	.log_took = driver_note_log,
+	.tree_took = driver_note_tree,
 	.failed = on_store_failed,
 };
 
@@ -211,7 +213,7 @@ bool driver_store_has_room(struct driver *driver)
 
 static void note_proposal(struct driver *driver, int64_t size)
 {
-	struct fourletter_proposals *proposals = &driver->proposals;
+	struct monitor_proposals *proposals = &driver->proposals;
 
 	if (proposals->last < 0 || size < proposals->min)
 		proposals->min = size;

@@ -24,32 +24,6 @@ struct export
 
 /* ---- our data ---- */
 
-static void on_notify(void *data)
-{
-}
-
-static void on_zxid(zxid_t zxid, void *data)
-{
-}
-
-static void on_done(void *data)
-{
-}
-
-static void on_failed(const char *sentence, void *data)
-{
-}
-
-/* Nothing is written but what a start tidies up, so there is nothing to tell. */
-static const struct store_events store_events = {
-	.notify = on_notify,
-	.log_durable = on_zxid,
-	.epochs_durable = on_done,
-	.truncated = on_done,
-	.tree_durable = on_zxid,
-	.failed = on_failed,
-};
-
 /* A store that isn't there would be made. */
 static int check_store_exists(const struct config *config, struct store_refusal *ret_refusal)
 {
@@ -77,7 +51,9 @@ static int open_export(struct export *export, const struct config *config,
 
 	*export = (struct export){.config = config};
 	if (!error)
-		error = store_open(&options, &store_events, export, &export->store, ret_refusal);
+		/* Nothing is written but what a start tidies up, so there is nothing to tell. */
+		error = store_open(&options, &(struct store_events){0}, export, &export->store,
+				   ret_refusal);
 	if (!error)
 		error = recovery_read(export->store, config, &export->data, ret_refusal);
 	return error;

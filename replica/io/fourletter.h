@@ -4,6 +4,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "replica/admin/monitor.h"
 #include "replica/io/clients.h"
 #include "replica/io/configuration.h"
 #include "replica/server/replica.h"
@@ -23,13 +24,6 @@ struct fourletter {
 
 void fourletter_init(struct fourletter *fourletter, const char *whitelist);
 
-/* Sizes in bytes; -1 before the first. */
-struct fourletter_proposals {
-	int64_t last;
-	int64_t min;
-	int64_t max;
-};
-
 /* ZooTrace's default, which scripts expect. */
 enum { FOURLETTER_TRACE_MASK = 306 };
 
@@ -39,19 +33,21 @@ struct fourletter_view {
 	const struct quorum_server *self; /* its line; NULL: a standalone */
 	const struct clients *clients;
 	struct replica *replica;
-	const struct fourletter_proposals *proposals; /* made in this epoch */
-	const char *data_dir;                         /* where the databases are, and the logs */
+	const struct monitor *monitor; /* but for its process */
+	struct metrics *metrics;
+	const char *data_dir; /* where the databases are, and the logs */
 	const char *log_dir;
 	int client_port; /* -1: none, as below */
 	int secure_client_port;
 	uint64_t *word_count; /* words answered since srst: each is a packet received */
 	int64_t *trace_mask;  /* at first FOURLETTER_TRACE_MASK */
 	struct bytes rest;    /* what came with the word */
-	msec_t started_ms;
-	msec_t role_ms; /* since when it serves in its role */
 	msec_t now_ms;
 	msec_t wall_ms;
 };
+
+/* What a client's socket waits for, as SelectionKey's bits. */
+unsigned fourletter_interest(const struct client_socket *client);
 
 /* Is it a word? Anything else is the length of a frame. */
 bool fourletter_is_word(const char word[4]);
@@ -62,8 +58,5 @@ void fourletter_answer(const struct fourletter *fourletter, const char word[4],
 
 /* "3.9.5-zkfs-0.1.0, built on 2026-11-21 00:00 UTC" */
 const char *fourletter_version(void);
-
-/* sum / count as Java prints an average: up to 4 decimals, at least one. */
-void fourletter_print_average(struct buf *text, uint64_t sum, uint64_t count);
 
 #endif

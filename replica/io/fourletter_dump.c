@@ -197,7 +197,7 @@ static msec_t next_interval(msec_t due_ms, msec_t interval_ms)
 	return (due_ms / interval_ms + 1) * interval_ms;
 }
 
-static msec_t due_of(const struct fourletter_view *view, const struct client *client,
+static msec_t due_of(const struct fourletter_view *view, const struct client_socket *client,
 		     const struct server_connection_stats *stats)
 {
 	msec_t interval_ms = view->config->sessionless_timeout_ms;
@@ -215,7 +215,7 @@ static void print_connections(const struct fourletter_view *view, struct buf *an
 {
 	struct mortals mortals = room_for(view->clients->count);
 
-	for (const struct client *at = clients_first(view->clients); at;
+	for (const struct client_socket *at = clients_first(view->clients); at;
 	     at = clients_next(view->clients, at)) {
 		struct server_connection_stats stats = {0};
 

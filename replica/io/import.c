@@ -32,19 +32,11 @@ static void on_notify(void *data)
 	(void)sem_post(&events->news); /* fails when it was posted two billion times */
 }
 
-static void on_zxid(zxid_t zxid, void *data)
-{
-}
-
 static void on_epochs_durable(void *data)
 {
 	struct import_events *events = data;
 
 	events->is_durable = true;
-}
-
-static void on_truncated(void *data)
-{
 }
 
 static void on_failed(const char *sentence, void *data)
@@ -57,10 +49,7 @@ static void on_failed(const char *sentence, void *data)
 
 static const struct store_events store_events = {
 	.notify = on_notify,
-	.log_durable = on_zxid,
 	.epochs_durable = on_epochs_durable,
-	.truncated = on_truncated,
-	.tree_durable = on_zxid,
 	.failed = on_failed,
 };
 
@@ -93,36 +82,9 @@ void import_close(struct import *import)
 	*import = (struct import){0};
 }
 
-static int skip_row(const struct tree_row *row, void *data)
-{
-	return 0;
-}
-
-static int skip_session(session_id_t id, int32_t timeout_ms, void *data)
-{
-	return 0;
-}
-
-static int skip_tree(zxid_t zxid, uint64_t digest, struct store_refusal *refusal, void *data)
-{
-	return 0;
-}
-
-static int skip_txn(zxid_t zxid, struct bytes txn, bool committed, struct store_refusal *refusal,
-		    void *data)
-{
-	return 0;
-}
-
 int import_load(struct import *import, struct store_refusal *ret_refusal)
 {
-	static const struct store_loader loader = {
-		.row = skip_row,
-		.session = skip_session,
-		.tree_done = skip_tree,
-		.txn = skip_txn,
-	};
-	int error = store_load(import->store, &loader, NULL, ret_refusal);
+	int error = store_load(import->store, &(struct store_loader){0}, NULL, ret_refusal);
 
 	if (!error)
 		store_start(import->store);
@@ -355,6 +317,8 @@ int import_take(struct import *import, const struct apache_data *data, bool may_
 	error = apache_data_load_tree(data, import->config->extended_types, &base, ret_refusal);
 	if (error)
 		return error;
+	if (tree_zxid(base.tree) < import->zxid_min)
+		tree_set_zxid(base.tree, import->zxid_min);
 	error = stage(import, data, &base, may_be_part, end, ret_refusal);
 	if (!error)
 		return install(import, end, base.tree, ret_refusal);
@@ -376,4 +340,33 @@ int import_accept_epoch(struct import *import, int64_t accepted_epoch,
 	import->events->is_durable = false;
 	store_set_epochs(import->store, &epochs);
 	return wait_until(import, is_durable, ret_refusal);
+}
+
+static int64_t greater(int64_t a, int64_t b)
+{
+	return a > b ? a : b;
+}
+
+int import_restore(const struct config *config, const char *path, zxid_t zxid,
+		   struct store_refusal *ret_refusal)
+{
+	struct apache_file_name file = {.zxid = zxid, .path = (char *)path};
+	const struct apache_data data = {.snapshots = &file, .snapshot_count = 1};
+	const struct store_state *state;
+	struct import import;
+	struct apache_end end = {0};
+	int error = import_open(&import, config, ret_refusal);
+
+	if (!error)
+		error = import_load(&import, ret_refusal);
+	if (!error) {
+		state = store_state(import.store);
+		import.zxid_min = state->logged_zxid;
+		end.zxid = greater(zxid, import.zxid_min);
+		end.current_epoch = greater(state->current_epoch, zxid_epoch(end.zxid));
+		end.accepted_epoch = greater(state->accepted_epoch, end.current_epoch);
+		error = import_take(&import, &data, false, &end, ret_refusal);
+	}
+	import_close(&import);
+	return error;
 }

@@ -23,6 +23,7 @@ struct import {
 	const struct config *config;
 	struct store *store;
 	struct import_events *events;
+	zxid_t zxid_min; /* the tree gets at least that zxid */
 };
 
 int import_open(struct import *import, const struct config *config,
@@ -35,6 +36,13 @@ int import_load(struct import *import, struct store_refusal *ret_refusal);
  */
 int import_take(struct import *import, const struct apache_data *data, bool may_be_part,
 		struct apache_end *end, struct store_refusal *ret_refusal);
+/*
+ * What a standalone has is replaced by a snapshot, whose last transaction was zxid. Time does not
+ * go back for its clients: what follows has higher zxids than anything they have seen. The store
+ * must be closed; a failure leaves it as it was.
+ */
+int import_restore(const struct config *config, const char *path, zxid_t zxid,
+		   struct store_refusal *ret_refusal);
 /* Make it durable; nothing else changes. */
 int import_accept_epoch(struct import *import, int64_t accepted_epoch,
 			struct store_refusal *ret_refusal);

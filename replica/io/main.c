@@ -20,6 +20,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "replica/io/audit.h"
 #include "replica/io/background.h"
 #include "replica/io/by_hand.h"
 #include "replica/io/check.h"
@@ -27,6 +28,7 @@
 #include "replica/io/driver.h"
 #include "replica/io/fourletter.h"
 #include "replica/io/log_print.h"
+#include "replica/io/notify.h"
 #include "replica/io/status.h"
 #include "replica/store/store.h"
 #include "src/base/log.h"
@@ -50,13 +52,14 @@ struct options {
 	const char *dir; /* of --import and --export */
 	const char *embedded_dir;
 	bool foreground;
+	bool logs_json;
 	int control_fd; /* -1: none */
 	int port_fd;
 	char *pid_file; /* absolute; NULL: none */
 };
 
 static const char usage[] =
-	"usage: zkfsd [-f] [--pid-file FILE] zoo.cfg\n"
+	"usage: zkfsd [-f] [--pid-file FILE] [--log-format text|json] zoo.cfg\n"
 	"       zkfsd --embedded DIR [--control-fd N] [--port-fd N]\n"
 	"       zkfsd --status | --check | --verify zoo.cfg\n"
 	"       zkfsd --backup DIR | --import DIR | --export DIR zoo.cfg\n"
@@ -71,6 +74,7 @@ static const char usage[] =
 	"                     descriptor, as one line, as soon as it does; behind it, with\n"
 	"                     commas, the other servers of its ensemble\n"
 	"  --pid-file FILE    keep the process id in FILE while it serves\n"
+	"  --log-format json  each line of the log is a JSON object\n"
 	"  --status           ask the server of that configuration which role it has\n"
 	"  --import DIR       take over what Apache's server has in DIR/version-2\n"
 	"  --export DIR       write DIR/version-2, for Apache's server to start from\n"
@@ -191,7 +195,7 @@ static int write_pid_file(const char *name)
 }
 
 /* Everything between the driver's opening and its end. */
-static int run(struct service *service, const struct options *options)
+static int run(struct service *service, const struct config *config, const struct options *options)
 {
 	watch_signals(service);
 	if (options->control_fd >= 0 && watch_control(service, options->control_fd) < 0) {
@@ -209,7 +213,13 @@ static int run(struct service *service, const struct options *options)
 	background_report(0, "");
 	if (!options->foreground)
 		background_detach();
+	notify_manager("READY=1");
+	if (config->has_audit)
+		audit_process("serverStart", "success");
 	loop_run(&service->loop);
+	notify_manager("STOPPING=1");
+	if (config->has_audit)
+		audit_process("serverStop", "invoked");
 	if (options->pid_file)
 		(void)unlink(options->pid_file); /* somebody may have done that already */
 	return 0;
@@ -238,7 +248,7 @@ static int serve(const struct config *config, const struct options *options)
 		background_report(EXIT_REFUSED, sentence);
 		free(sentence);
 	} else {
-		status = run(&service, options);
+		status = run(&service, config, options);
 		if (driver_close(service.driver) < 0)
 			status = EXIT_FAILED;
 		stop_watching(&service);
@@ -267,8 +277,9 @@ static void raise_descriptor_limit(void)
 
 static int load_embedded(struct config *config, const struct options *options)
 {
-	char *text = mem_printf("clientPort=0\nclientPortAddress=127.0.0.1\nmaxClientCnxns=0\n"
-				"tickTime=2000\n4lw.commands.whitelist=*\n");
+	char *text =
+		mem_printf("clientPort=0\nclientPortAddress=127.0.0.1\nmaxClientCnxns=0\n"
+			   "tickTime=2000\n4lw.commands.whitelist=*\nadmin.enableServer=false\n");
 	const char *flags = getenv("SERVER_JVMFLAGS"); /* zkfs -o jute.maxbuffer */
 	int error = flags ? config_parse_jvm_flags(config, flags) : 0;
 
@@ -317,9 +328,11 @@ static int start(const struct options *options)
 	struct config config;
 	int status;
 
+	if (options->logs_json)
+		log_use_json();
 	config_init(&config);
 	if (load_config(&config, options) < 0) {
-		fprintf(stderr, "zkfsd: %s\n", config.error);
+		background_report(EXIT_REFUSED, config.error); /* in the foreground still */
 		config_release(&config);
 		return EXIT_REFUSED;
 	}
@@ -365,7 +378,8 @@ enum {
 	OPTION_EXPORT,
 	OPTION_VERIFY,
 	OPTION_BACKUP,
-	OPTION_CHECK
+	OPTION_CHECK,
+	OPTION_LOG_FORMAT
 };
 
 static const struct option known_options[] = {
@@ -381,6 +395,7 @@ static const struct option known_options[] = {
 	{"backup", required_argument, NULL, OPTION_BACKUP},
 	{"check", no_argument, NULL, OPTION_CHECK},
 	{"log", no_argument, NULL, OPTION_LOG},
+	{"log-format", required_argument, NULL, OPTION_LOG_FORMAT},
 	{"version", no_argument, NULL, OPTION_VERSION},
 	{"help", no_argument, NULL, 'h'},
 	{0},
@@ -416,6 +431,11 @@ static bool parse_options(int argc, char **argv, struct options *options)
 			break;
 		case OPTION_PORT_FD:
 			if (!parse_fd(optarg, &options->port_fd))
+				return false;
+			break;
+		case OPTION_LOG_FORMAT:
+			options->logs_json = strcmp(optarg, "json") == 0;
+			if (!options->logs_json && strcmp(optarg, "text") != 0)
 				return false;
 			break;
 		case OPTION_PID_FILE:

@@ -6,8 +6,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
+#include <uv.h>
 
+#include "replica/io/audit.h"
 #include "replica/io/dynamic_config.h"
+#include "replica/io/takeover.h"
 #include "replica/store/data_dir.h"
 #include "replica/tree/replay.h"
 #include "replica/tree/tree.h"
@@ -34,6 +37,8 @@ struct recovery {
 	struct recovery_txn *log;
 	size_t log_count;
 	size_t log_capacity;
+	size_t history_count; /* of them, which the tree has already */
+	msec_t tree_ms;       /* when it was loaded */
 	/* A reload applies the log as it comes, up to here. */
 	struct replay replay;
 	zxid_t committed_zxid;
@@ -105,6 +110,10 @@ static void configure_server(struct server_config *server, const struct config *
 	server->removal_interval_ms = config->removal_interval_ms;
 	server->removals_per_minute = config->removals_per_minute;
 	server->never_used_max_ms = config->never_used_max_ms;
+	if (config->has_audit) {
+		server->audit = audit_write;
+		server->audit_user = audit_user();
+	}
 }
 
 static void configure_zab(struct zab_config *zab, const struct config *config)
@@ -127,7 +136,7 @@ static void configure_zab(struct zab_config *zab, const struct config *config)
 	zab->observer_pause_ms = config->observer_pause_ms;
 	zab->has_observer_masters = config->observer_master_port > 0;
 	zab->may_bootstrap = data_dir_may_bootstrap(config->data_dir);
-	zab->waits_for_data = !config->db_autocreate;
+	zab->waits_for_data = !config->db_autocreate || takeover_has_old_data(config);
 	buf_init(&text, MEMBERS_TEXT_SIZE_MAX);
 	config_write_members(config, &text);
 	error = members_parse(buf_bytes(&text), &zab->members);
@@ -155,7 +164,8 @@ static struct replica *new_replica(const struct store_state *state, const struct
 		.is_standalone = !config_is_ensemble(config),
 		.keeps_leader_free = !config->leader_serves,
 		.read_only_after_ms = read_only_after_ms(config),
-		.is_standalone_enabled = config->standalone_enabled,
+		.reconfig = {.is_standalone_enabled = config->standalone_enabled,
+			     .may_have_several_addresses = config->multi_address},
 	};
 	const struct zab_durable durable = {
 		.standing = state->standing,
@@ -202,6 +212,12 @@ static int load_session(session_id_t id, int32_t timeout_ms, void *data)
 	return tree_load_session(recovery->tree, id, timeout_ms);
 }
 
+/* The loop's time stands still meanwhile. */
+static msec_t now_ms(void)
+{
+	return (msec_t)(uv_hrtime() / 1000000);
+}
+
 static int finish_tree(zxid_t zxid, uint64_t digest, struct store_refusal *refusal, void *data)
 {
 	struct recovery *recovery = data;
@@ -216,6 +232,7 @@ static int finish_tree(zxid_t zxid, uint64_t digest, struct store_refusal *refus
 	}
 	tree_set_zxid(recovery->tree, zxid);
 	tree_recount_quotas(recovery->tree);
+	recovery->tree_ms = now_ms();
 	return 0;
 }
 
@@ -233,6 +250,9 @@ static int keep_txn(zxid_t zxid, struct bytes txn, bool committed, struct store_
 
 static int keep_history(zxid_t zxid, struct bytes txn, struct store_refusal *refusal, void *data)
 {
+	struct recovery *recovery = data;
+
+	recovery->history_count++;
 	return keep_txn(zxid, txn, true, refusal, data);
 }
 
@@ -263,8 +283,19 @@ static void release_log(struct recovery_txn *log, size_t count)
 	free(log);
 }
 
-int recovery_run(struct store *store, const struct config *config, struct replica **ret_replica,
-		 struct store_refusal *ret_refusal)
+static void measure(const struct recovery *recovery, msec_t began_ms, struct metrics *metrics)
+{
+	msec_t ended_ms = now_ms();
+
+	metrics_observe(metrics, METRIC_LOAD_TIME, ended_ms - began_ms);
+	metrics_observe(metrics, METRIC_TREE_LOAD_TIME, recovery->tree_ms - began_ms);
+	metrics_observe(metrics, METRIC_LOG_LOAD_TIME, ended_ms - recovery->tree_ms);
+	metrics_observe(metrics, METRIC_LOG_TRANSACTIONS,
+			(int64_t)(recovery->log_count - recovery->history_count));
+}
+
+int recovery_run(struct store *store, const struct config *config, struct metrics *metrics,
+		 struct replica **ret_replica, struct store_refusal *ret_refusal)
 {
 	static const struct store_loader loader = {
 		.begin = begin_tree,
@@ -277,6 +308,7 @@ int recovery_run(struct store *store, const struct config *config, struct replic
 	};
 	struct recovery recovery = {.tree = tree_new(config->extended_types)};
 	struct replica *replica = NULL;
+	msec_t began_ms = now_ms();
 	int error = store_load(store, &loader, &recovery, ret_refusal);
 
 	if (error < 0) {
@@ -284,6 +316,7 @@ int recovery_run(struct store *store, const struct config *config, struct replic
 	} else {
 		replica = new_replica(store_state(store), config, recovery.tree);
 		error = recover_log(&recovery, replica, ret_refusal);
+		measure(&recovery, began_ms, metrics);
 	}
 	release_log(recovery.log, recovery.log_count);
 	/* The log's transactions, and what SQLite had, left holes between what stays. */

@@ -16,8 +16,8 @@
  * 0 with a replica that was not started yet, or a negative errno with the
  * sentence in ret_refusal.
  */
-int recovery_run(struct store *store, const struct config *config, struct replica **ret_replica,
-		 struct store_refusal *ret_refusal);
+int recovery_run(struct store *store, const struct config *config, struct metrics *metrics,
+		 struct replica **ret_replica, struct store_refusal *ret_refusal);
 
 /*
  * The tree as it is on disk, and the log's transactions up to committed_zxid applied to

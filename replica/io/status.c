@@ -13,6 +13,7 @@
 #include "replica/store/data_dir.h"
 #include "src/base/buf.h"
 #include "src/base/mem.h"
+#include "src/io/address.h"
 #include "src/tls/tls.h"
 
 enum { STATUS_FAILED = 1, STATUS_REFUSED = 2, TIMEOUT_SECONDS = 10, ANSWER_SIZE_MAX = 64 << 10 };
@@ -167,17 +168,12 @@ static char *find_port(const struct config *config)
 	return port;
 }
 
-static bool is_wildcard(const char *host)
-{
-	return !host || strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0;
-}
-
 static int print_status(const struct config *config)
 {
 	bool is_secure = config->client_port < 0;
 	const char *configured =
 		is_secure ? config->secure_client_port_address : config->client_port_address;
-	const char *host = is_wildcard(configured) ? "localhost" : configured;
+	const char *host = address_is_any(configured) ? "localhost" : configured;
 	char *port = find_port(config);
 	struct buf answer;
 	bool serves;

@@ -56,6 +56,22 @@ static bool is_same(const struct takeover_mark *a, const struct takeover_mark *b
 	       a->current_epoch == b->current_epoch;
 }
 
+bool takeover_has_old_data(const struct config *config)
+{
+	struct store_refusal ignored;
+	struct takeover_mark mark;
+	struct apache_data data = {0};
+	bool is_there;
+
+	if (takeover_mark_read(config->data_dir, &mark, &ignored) < 0 || !mark.exists ||
+	    mark.zxid <= 0)
+		return false;
+	is_there = apache_data_open(&data, config->data_dir, config->data_log_dir, &ignored) == 0 &&
+		   apache_data_is_there(&data);
+	apache_data_release(&data);
+	return is_there;
+}
+
 /* ---- refusals ---- */
 
 static int refuse_old(const struct takeover *takeover, struct store_refusal *ret_refusal)

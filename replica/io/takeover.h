@@ -50,6 +50,12 @@ int takeover_import(const struct config *config, const char *dir,
 /* Set the mark: version-2 in dataDir, as it is now, is what our data was when it was exported. */
 int takeover_note_export(const struct config *config, struct store_refusal *ret_refusal);
 
+/*
+ * Whether version-2 holds what this server had before it served by itself. A member that has lost
+ * zkfs-1 since doesn't begin a new ensemble beside that, unless it is told to.
+ */
+bool takeover_has_old_data(const struct config *config);
+
 /* Do it, if it is due, and set the mark. */
 int takeover_run(struct takeover *takeover, struct store_refusal *ret_refusal);
 void takeover_free(struct takeover *takeover); /* takes NULL */

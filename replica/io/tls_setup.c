@@ -16,13 +16,15 @@ static void on_renewed(const char *error, void *data)
 		log_info("tls", "certificates have changed, and count from now on");
 }
 
-/* ---- lists of revoked certificates ---- */
+/* ---- revoked certificates ---- */
 
+/* A worker of the loop fetches a list, or takes a question to its responder. */
 struct fetch {
 	uv_work_t work;
 	struct tls_context *context;
 	char *url;
 	X509_CRL *list;
+	struct question *question;
 };
 
 static void fetch_list(uv_work_t *work)
@@ -45,16 +47,51 @@ static void on_fetched(uv_work_t *work, int status)
 	free(fetch);
 }
 
+static void take_question(uv_work_t *work)
+{
+	struct fetch *fetch = work->data;
+
+	question_take(fetch->question);
+}
+
+static void on_answered(uv_work_t *work, int status)
+{
+	struct fetch *fetch = work->data;
+
+	if (!tls_context_answer(fetch->context, fetch->question))
+		log_error("tls", "%s: says nothing that counts of a certificate (OCSP)",
+			  fetch->url);
+	tls_context_free(fetch->context);
+	free(fetch->url);
+	free(fetch);
+}
+
 /* The context is kept until it has its answer. */
-static void begin_to_fetch(struct tls_context *context, const char *url, void *data)
+static struct fetch *new_fetch(struct tls_context *context, const char *url)
 {
 	struct fetch *fetch = mem_zalloc(sizeof(*fetch));
-	struct loop *loop = data;
 
 	fetch->work.data = fetch;
 	fetch->context = tls_context_ref(context);
 	fetch->url = mem_strdup(url);
-	(void)uv_queue_work(&loop->uv, &fetch->work, fetch_list, on_fetched); /* always 0 */
+	return fetch;
+}
+
+static void begin_to_fetch(struct tls_context *context, const char *url, void *data)
+{
+	struct loop *loop = data;
+
+	(void)uv_queue_work(&loop->uv, &new_fetch(context, url)->work, fetch_list,
+			    on_fetched); /* always 0 */
+}
+
+static void begin_to_ask(struct tls_context *context, struct question *question, void *data)
+{
+	struct fetch *fetch = new_fetch(context, question_url(question));
+	struct loop *loop = data;
+
+	fetch->question = question;
+	(void)uv_queue_work(&loop->uv, &fetch->work, take_question, on_answered); /* always 0 */
 }
 
 /* ---- contexts ---- */
@@ -94,9 +131,13 @@ static int open_context(const struct config *config, struct loop *loop,
 		.checks_server_host = tls->checks_server_host,
 		.checks_client_host = tls->checks_server_host && tls->checks_client_host,
 		.hosts = hosts,
-		.checks_revocation = tls->checks_revocation,
+		/* As in Java: without an answer lists count, whether they are switched on or not.
+		 */
+		.checks_revocation = tls->checks_revocation || tls->asks_responders,
+		.asks_responders = loop && tls->asks_responders,
 		.renews = tls->renews,
 		.fetch = loop ? begin_to_fetch : NULL,
+		.ask = begin_to_ask,
 		.on_renewed = on_renewed,
 		.data = loop,
 	};
@@ -148,6 +189,25 @@ int tls_setup_open(struct tls_setup *setup, const struct config *config, struct 
 	setup->hosts = list_hosts(config->servers, config->server_count);
 	return open_context(config, loop, &config->quorum_tls, "ssl.quorum.", setup->hosts,
 			    &setup->quorum, ret_error);
+}
+
+int tls_setup_open_admin(const struct config *config, struct loop *loop,
+			 struct tls_context **ret_context, char **ret_error)
+{
+	char client_auth[] = "none", needed[] = "need";
+	struct config_tls tls = config->quorum_tls;
+
+	tls.client_auth = config->http.needs_certificates ? needed : client_auth;
+	tls.checks_client_host = false;
+	tls.renews = true;
+	if (tls.key_store && (tls.trust_store || !config->http.needs_certificates))
+		return open_context(config, loop, &tls, "ssl.quorum.", NULL, ret_context,
+				    ret_error);
+	*ret_error = mem_printf("%s: %s", config->file,
+				tls.key_store ? "admin.needClientAuth needs "
+						"ssl.quorum.trustStore.location"
+					      : "TLS needs ssl.quorum.keyStore.location");
+	return -EINVAL;
 }
 
 void tls_setup_close(struct tls_setup *setup)

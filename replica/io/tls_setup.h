@@ -18,6 +18,12 @@ struct tls_setup {
  */
 int tls_setup_open(struct tls_setup *setup, const struct config *config, struct loop *loop,
 		   char **ret_error);
+/*
+ * For the AdminServer's port, by the keys of ssl.quorum.*, as in Apache's server. The certificates
+ * that are there when a visitor comes count. As above, with one owner.
+ */
+int tls_setup_open_admin(const struct config *config, struct loop *loop,
+			 struct tls_context **ret_context, char **ret_error);
 /* The ensemble's members are others now; they must outlive it, or the next ones. */
 void tls_setup_set_servers(struct tls_setup *setup, const struct quorum_server *servers,
 			   size_t count);

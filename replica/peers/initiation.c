@@ -5,17 +5,12 @@
 #include <string.h>
 
 #include "src/base/endian.h"
+#include "src/io/address.h"
 
 enum { SID_SIZE = 8, HEAD_SIZE = 20, PORT_MAX = 65535 };
 
 #define VERSION_ONE  INT64_C(-65536)
 #define VERSION_MANY INT64_C(-65535)
-
-static bool is_wildcard(const char *host)
-{
-	return strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0 ||
-	       strcmp(host, "0:0:0:0:0:0:0:0") == 0;
-}
 
 /* A name or a literal address: nothing that could be anything else to the resolver. */
 static bool is_host(const char *host)
@@ -61,7 +56,7 @@ static int read_address(char *text, struct initiation *initiation)
 	    read_port(colon + 1, &address.port) < 0)
 		return -EBADMSG;
 	memcpy(address.host, host, strlen(host) + 1);
-	if (!is_wildcard(host) && initiation->address_count < INITIATION_ADDRESSES_MAX)
+	if (!address_is_any(host) && initiation->address_count < INITIATION_ADDRESSES_MAX)
 		initiation->addresses[initiation->address_count++] = address;
 	return 0;
 }

@@ -417,7 +417,7 @@ static size_t on_bytes(struct conn *conn, struct bytes bytes, void *data)
 	return wire->peer ? take_frame(wire, bytes) : take_initiation(wire, bytes);
 }
 
-/* It has said who it is, and need not show it: who has a smaller sid says no more. */
+/* The peer has said who it is, and need not show it: one with a smaller sid says no more. */
 static struct peer *find_caller(const struct wire *wire, struct initiation *ret_initiation)
 {
 	if (!wire->sasl || !peers_sasl_is_optional(wire->sasl) ||
@@ -612,11 +612,6 @@ int peers_election_open(struct loop *loop, const struct peers_election_options *
 }
 
 /* The memory holds the timer's handle, so it goes with that. */
-static void on_timer_closed(uv_handle_t *handle)
-{
-	free(handle->data);
-}
-
 void peers_election_close(struct peers_election *peers)
 {
 	struct list *first;
@@ -635,7 +630,7 @@ void peers_election_close(struct peers_election *peers)
 	}
 	map_release(&peers->peers);
 	loop_hook_remove(&peers->hook);
-	uv_close((uv_handle_t *)&peers->timer, on_timer_closed);
+	uv_close((uv_handle_t *)&peers->timer, loop_free_data);
 }
 
 /* ---- looking at it ---- */

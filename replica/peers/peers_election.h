@@ -108,7 +108,10 @@ void peers_election_close(struct peers_election *peers);
  */
 void peers_election_set_servers(struct peers_election *peers, const struct quorum_server *servers,
 				size_t count);
-/* This server's place has. 0, or a negative errno with a sentence that the caller frees. */
+/*
+ * This server's own place has changed: listens there from now on. 0, or a negative errno with a
+ * sentence that the caller frees.
+ */
 int peers_election_move(struct peers_election *peers, const struct peers_places *places,
 			char **ret_error);
 

@@ -111,7 +111,7 @@ void peer_dial_on_time(struct peer *peer);
 
 /* wire_options: what became of peer->dial. */
 void peer_note_connected(struct conn *conn, void *data);
-/* Its SASL is over: the state says how. */
+/* The link's SASL is over: the state says how. */
 void peer_note_sasl(void *data);
 void peer_note_failed_dial(struct peer *peer, const struct conn *conn, bool is_check, int error);
 /* The peer's wire has ended, by its will or with its process. */

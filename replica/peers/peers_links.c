@@ -15,7 +15,13 @@
 #include "src/base/mem.h"
 #include "src/io/conn.h"
 
-enum { LISTEN_RETRY_MS = 1000 };
+enum {
+	LISTEN_RETRY_MS = 1000,
+	FIRST_PAUSE_MS = 2,
+	FEW_LINKS = 8,
+	/* Under load each turn of the loop writes so much to a link; links are few. */
+	KEPT_SIZE_MAX = 4 << 20,
+};
 
 struct link {
 	struct map_entry by_id;
@@ -25,7 +31,8 @@ struct link {
 	struct list fresh;  /* accepted, and nothing whole has come */
 	msec_t deadline_ms; /* for the first whole thing; for the stream to move on */
 	bool is_streaming;
-	struct buf behind;       /* what follows the stream */
+	struct buf behind; /* what follows the stream */
+	struct peers_links_traffic traffic;
 	struct peers_sasl *sasl; /* NULL: who it is, is known, or nobody asks */
 };
 
@@ -37,6 +44,7 @@ struct dial {
 	const char *host; /* of the last try */
 	msec_t deadline_ms;
 	msec_t retry_at_ms; /* while `link` is NULL */
+	msec_t pause_ms;    /* before that; it doubles */
 	struct link *link;  /* the try that is on its way */
 	bool is_name_told;  /* that it can't be resolved */
 	bool is_tls_told;   /* that TLS fails */
@@ -95,10 +103,17 @@ static void wake_at(struct peers_links *links, msec_t at_ms)
 
 /* ---- links ---- */
 
+/* Each packet asks. Mostly there are as many links as other members, and looking at them is
+ * faster than a hash. */
 static struct link *find_link(const struct peers_links *links, zab_link_t id)
 {
-	struct map_entry *entry = map_find(&links->links, bytes_of(&id, sizeof(id)));
+	struct map_entry *entry = map_first(&links->links);
 
+	if (links->links.count > FEW_LINKS)
+		entry = map_find(&links->links, bytes_of(&id, sizeof(id)));
+	else
+		while (entry && map_item(entry, struct link, by_id)->id != id)
+			entry = map_next(&links->links, entry);
 	return entry ? map_item(entry, struct link, by_id) : NULL;
 }
 
@@ -118,6 +133,7 @@ static void register_link(struct link *link)
 	struct peers_links *links = link->links;
 
 	link->id = ++links->last_id;
+	link->traffic.opened_ms = now_ms(links);
 	map_insert(&links->links, &link->by_id, bytes_of(&link->id, sizeof(link->id)));
 }
 
@@ -195,11 +211,18 @@ static bool take_sasl(struct link *link, struct bytes bytes, size_t *ret_used)
 	return state == PEERS_SASL_DONE && *ret_used == 0;
 }
 
+/* Does a packet of that type begin there? */
+static bool is_packet(struct bytes bytes, enum zab_packet_type type)
+{
+	return bytes_size(bytes) >= 4 && endian_get_u32(bytes.data) == type;
+}
+
 static size_t on_bytes(struct conn *conn, struct bytes bytes, void *data)
 {
 	struct link *link = data;
 	struct peers_links *links = link->links;
 	zab_link_t id = link->id;
+	bool is_request = is_packet(bytes, ZAB_REQUEST);
 	size_t used;
 
 	if (link->sasl && !take_sasl(link, bytes, &used))
@@ -207,8 +230,11 @@ static size_t on_bytes(struct conn *conn, struct bytes bytes, void *data)
 	used = links->events.bytes(id, bytes, links->data);
 
 	link = find_link(links, id);
-	if (link && used > 0)
+	if (link && used > 0) {
 		leave_fresh(link);
+		link->traffic.received_count++;
+		link->traffic.request_count += is_request;
+	}
 	return used;
 }
 
@@ -224,21 +250,26 @@ void peers_links_set_paused(struct peers_links *links, zab_link_t id, bool is_pa
 
 /* ---- output ---- */
 
-static bool is_ping(struct bytes packet)
-{
-	return bytes_size(packet) >= 4 && endian_get_u32(packet.data) == ZAB_PING;
-}
-
 void peers_links_send(struct peers_links *links, zab_link_t id, struct bytes packet)
 {
 	struct link *link = find_link(links, id);
 
 	if (!link)
 		return;
+	link->traffic.sent_count++;
+	if (conn_output_size(link->conn) == 0)
+		link->traffic.queued_count = 0;
+	link->traffic.queued_count++;
 	if (!link->is_streaming)
 		conn_write(link->conn, packet);
-	else if (!is_ping(packet))
+	else if (!is_packet(packet, ZAB_PING))
 		buf_append(&link->behind, packet.data, bytes_size(packet));
+}
+
+void peers_links_flush(struct peers_links *links)
+{
+	map_for_each (&links->links, at)
+		conn_flush(map_item(at, struct link, by_id)->conn);
 }
 
 /* The peer has taken something of the stream. */
@@ -498,12 +529,18 @@ static void connect_if_due(struct peers_links *links)
 	}
 }
 
+/* A follower often knows its leader a moment before that listens, so the first pauses are short. */
 static void retry_dial(struct peers_links *links)
 {
-	links->dial.link = NULL;
-	links->dial.retry_at_ms =
-		now_ms(links) +
-		(links->options.retry_ms > 0 ? links->options.retry_ms : PEERS_LINKS_RETRY_MS);
+	struct dial *dial = &links->dial;
+	msec_t max_ms =
+		links->options.retry_ms > 0 ? links->options.retry_ms : PEERS_LINKS_RETRY_MS;
+
+	dial->link = NULL;
+	dial->pause_ms = dial->pause_ms > 0 ? dial->pause_ms * 2 : FIRST_PAUSE_MS;
+	if (dial->pause_ms > max_ms)
+		dial->pause_ms = max_ms;
+	dial->retry_at_ms = now_ms(links) + dial->pause_ms;
 	connect_if_due(links);
 }
 
@@ -549,7 +586,7 @@ static void on_connected(struct conn *conn, void *data)
 	connect_if_due(links); /* from now on its deadline is ours to see */
 }
 
-/* Who is at the other end is known, or will never be. */
+/* The server at the other end is known, or will never be. */
 static void note_sasl(void *data)
 {
 	struct link *link = data;
@@ -650,6 +687,7 @@ struct peers_links *peers_links_new(struct loop *loop, const struct peers_links_
 	links->dial_options = (struct conn_options){
 		.frame_size_max = options->input_size_max,
 		.output_size_max = options->output_size_max,
+		.output_kept_max = KEPT_SIZE_MAX,
 		.callbacks = &link_callbacks,
 		.tls = options->tls.dials ? options->tls.context : NULL,
 	};
@@ -665,11 +703,6 @@ struct peers_links *peers_links_new(struct loop *loop, const struct peers_links_
 }
 
 /* The memory holds the timer's handle, so it goes with that. */
-static void on_timer_closed(uv_handle_t *handle)
-{
-	free(handle->data);
-}
-
 void peers_links_free(struct peers_links *links)
 {
 	if (!links)
@@ -679,7 +712,7 @@ void peers_links_free(struct peers_links *links)
 	map_for_each (&links->links, entry)
 		drop_link(map_item(entry, struct link, by_id));
 	map_release(&links->links);
-	uv_close((uv_handle_t *)&links->timer, on_timer_closed);
+	uv_close((uv_handle_t *)&links->timer, loop_free_data);
 }
 
 /* ---- looking at it ---- */
@@ -694,6 +727,29 @@ const char *peers_links_address(const struct peers_links *links, zab_link_t id)
 	struct link *link = find_link(links, id);
 
 	return link ? conn_peer(link->conn) : "";
+}
+
+bool peers_links_get_traffic(const struct peers_links *links, zab_link_t id,
+			     struct peers_links_traffic *ret_traffic)
+{
+	struct link *link = find_link(links, id);
+
+	if (!link)
+		return false;
+	*ret_traffic = link->traffic;
+	ret_traffic->queued_size = conn_output_size(link->conn);
+	if (ret_traffic->queued_size == 0)
+		ret_traffic->queued_count = 0;
+	return true;
+}
+
+void peers_links_reset_traffic(struct peers_links *links)
+{
+	map_for_each (&links->links, at) {
+		struct peers_links_traffic *traffic = &map_item(at, struct link, by_id)->traffic;
+
+		traffic->received_count = traffic->request_count = traffic->sent_count = 0;
+	}
 }
 
 size_t peers_links_count(const struct peers_links *links)

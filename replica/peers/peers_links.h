@@ -35,7 +35,7 @@
  */
 enum {
 	PEERS_LINKS_FRESH_MAX = 64,
-	/* Between two tries to connect to the leader. */
+	/* Between two tries to connect to the leader, at most. */
 	PEERS_LINKS_RETRY_MS = 100,
 	/* A stream wants its next chunk when less than that waits to leave. */
 	PEERS_LINKS_STREAM_SIZE = 256 << 10,
@@ -54,7 +54,7 @@ struct peers_links_options {
 	/* For the first whole thing, and for a stream to move on: tickTime * initLimit. */
 	msec_t first_timeout_ms;
 	msec_t connect_timeout_ms;           /* of one try: tickTime * syncLimit */
-	msec_t retry_ms;                     /* between two tries; 0: PEERS_LINKS_RETRY_MS */
+	msec_t retry_ms;                     /* the longest pause; 0: PEERS_LINKS_RETRY_MS */
 	const struct peers_sasl_rules *sasl; /* NULL: nobody authenticates; it must outlive it */
 };
 
@@ -75,10 +75,10 @@ struct peers_links *peers_links_new(struct loop *loop, const struct peers_links_
 /* Takes NULL. What was sent is offered to the kernel; no event comes any more. */
 void peers_links_free(struct peers_links *links);
 
-/* The members have changed. Who is being connected to is tried on where it was. */
+/* The members have changed. A connection that is being made goes on to where its server was. */
 void peers_links_set_servers(struct peers_links *links, const struct quorum_server *servers,
 			     size_t count);
-/* This server's place has: it listens there, if it does. */
+/* This server's own place has changed: if it listens, it does so there from now on. */
 void peers_links_move(struct peers_links *links, const struct peers_places *places);
 
 /* 0, or what the system said with a sentence that the caller frees: can it listen at all? */
@@ -101,6 +101,8 @@ void peers_links_disconnect(struct peers_links *links);
 
 /* Send one whole packet; to a link that is gone it is dropped. */
 void peers_links_send(struct peers_links *links, zab_link_t link, struct bytes packet);
+/* Offer what was sent to the kernel now, and not at the turn's end. No event comes of it. */
+void peers_links_flush(struct peers_links *links);
 void peers_links_end(struct peers_links *links, zab_link_t link);
 /* While a link is paused nothing is read from it, and the peer has to wait. */
 void peers_links_set_paused(struct peers_links *links, zab_link_t link, bool is_paused);
@@ -119,6 +121,20 @@ void peers_links_feed_streams(struct peers_links *links);
 bool peers_links_has(const struct peers_links *links, zab_link_t link);
 /* "/127.0.0.1:40000"; "" if it is gone. */
 const char *peers_links_address(const struct peers_links *links, zab_link_t link);
+/* What went over a link. */
+struct peers_links_traffic {
+	msec_t opened_ms;
+	uint64_t received_count; /* packets, as are the next */
+	uint64_t request_count;  /* REQUESTs among them */
+	uint64_t sent_count;
+	uint64_t queued_count; /* that were sent since nothing waited to leave; 0: nothing waits */
+	size_t queued_size;    /* bytes that wait */
+};
+/* False: the link is gone. */
+bool peers_links_get_traffic(const struct peers_links *links, zab_link_t link,
+			     struct peers_links_traffic *ret_traffic);
+/* Count packets anew. */
+void peers_links_reset_traffic(struct peers_links *links);
 size_t peers_links_count(const struct peers_links *links);
 void peers_links_check(const struct peers_links *links);
 

@@ -21,11 +21,6 @@ struct peers_listen {
 
 /* ---- where ---- */
 
-static bool is_wildcard(const char *host)
-{
-	return strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0;
-}
-
 /* The first address of a host, as text; false: it has none. */
 static bool resolve(const char *host, char ret_text[ADDRESS_TEXT_SIZE])
 {
@@ -41,7 +36,7 @@ static bool resolve(const char *host, char ret_text[ADDRESS_TEXT_SIZE])
 
 static void find_host(struct peers_place *place, const char *host, bool everywhere)
 {
-	if (everywhere || is_wildcard(host) || resolve(host, place->host))
+	if (everywhere || address_is_any(host) || resolve(host, place->host))
 		return;
 	log_warn("peers",
 		 "%s, which is this server's own, can't be resolved; listens for peers on "

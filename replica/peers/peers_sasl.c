@@ -1,17 +1,16 @@
 #include "replica/peers/peers_sasl.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #include "src/base/assert.h"
-#include "src/base/buf.h"
 #include "src/base/endian.h"
 #include "src/base/mem.h"
 #include "src/sasl/exchange.h"
 #include "src/sasl/principal.h"
+#include "src/sasl/steps.h"
 
 enum { MAGIC_SIZE = 8, HEAD_SIZE = 16, ERROR_SIZE = 320 };
 
@@ -22,24 +21,19 @@ enum status { STATUS_GOES_ON = 0, STATUS_SUCCESS = 1, STATUS_ERROR = -1 };
 struct peers_sasl {
 	const struct peers_sasl_rules *rules;
 	struct conn *conn;
-	struct exchange *exchange; /* who accepts: NULL until the other begins */
 	enum peers_sasl_state state;
-	int step_count;
 	char error[ERROR_SIZE];
 
-	/* Who connects: a step may wait for a KDC, so another thread does it. Nothing is read then.
-	 */
-	bool connects;
-	struct loop *loop;
-	uv_work_t work;
-	bool is_working;
-	bool is_freed; /* while it was working */
+	/* The side that accepts. */
+	struct exchange *exchange; /* NULL until the other begins */
+	int step_count;
+
+	/* The side that connects. While a step is taken nothing is read. */
+	struct steps *steps;
 	void (*changed)(void *data);
 	void *data;
-	struct buf token;   /* that the step is given */
-	enum status status; /* and that came with it */
+	enum status status; /* that came with the token of the step */
 	enum exchange_outcome outcome;
-	struct bytes answer;
 };
 
 /* ---- packets ---- */
@@ -105,7 +99,7 @@ static bool is_member(const struct peers_sasl *sasl)
 	return is_found;
 }
 
-/* Who fails, and need not have tried, may go on. */
+/* A peer that fails, and need not have tried, may go on. */
 static void refuse(struct peers_sasl *sasl, const char *why)
 {
 	send_packet(sasl, STATUS_ERROR, bytes_of("", 0));
@@ -163,63 +157,37 @@ static size_t accept_bytes(struct peers_sasl *sasl, struct bytes bytes)
 
 /* ---- who connects ---- */
 
-static void step(uv_work_t *work)
-{
-	struct peers_sasl *sasl = work->data;
-
-	sasl->outcome = exchange_step(sasl->exchange, buf_bytes(&sasl->token), &sasl->answer);
-}
-
 /* What a step has come to, by the status of the packet that it was for. */
-static void finish_step(struct peers_sasl *sasl)
+static void finish_step(struct peers_sasl *sasl, struct bytes answer)
 {
 	if (sasl->outcome == EXCHANGE_FAILED) {
-		fail(sasl, "can't authenticate to it by SASL", exchange_error(sasl->exchange));
+		fail(sasl, "can't authenticate to it by SASL", steps_error(sasl->steps));
 	} else if (sasl->status == STATUS_GOES_ON) {
 		/* The first token may be empty, and no other is null. */
-		send_packet(sasl, STATUS_GOES_ON,
-			    bytes_is_null(sasl->answer) ? bytes_of("", 0) : sasl->answer);
-	} else if (sasl->outcome == EXCHANGE_DONE && bytes_size(sasl->answer) == 0) {
+		send_packet(sasl, STATUS_GOES_ON, bytes_is_null(answer) ? bytes_of("", 0) : answer);
+	} else if (sasl->outcome == EXCHANGE_DONE && bytes_size(answer) == 0) {
 		sasl->state = PEERS_SASL_DONE;
 	} else {
 		fail(sasl, "ends SASL too early", "");
 	}
 }
 
-static void free_now(struct peers_sasl *sasl)
+static void on_step(enum exchange_outcome outcome, struct bytes answer, void *data)
 {
-	exchange_free(sasl->exchange);
-	buf_release(&sasl->token);
-	free(sasl);
-}
+	struct peers_sasl *sasl = data;
 
-static void after_step(uv_work_t *work, int status)
-{
-	struct peers_sasl *sasl = work->data;
-
-	sasl->is_working = false;
-	if (sasl->is_freed) {
-		free_now(sasl);
-		return;
-	}
+	sasl->outcome = outcome;
 	conn_resume(sasl->conn);
-	finish_step(sasl);
+	finish_step(sasl, answer);
 	if (sasl->state != PEERS_SASL_GOES_ON)
 		sasl->changed(sasl->data);
 }
 
 static void begin_step(struct peers_sasl *sasl, enum status status, struct bytes token)
 {
-	int error;
-
 	sasl->status = status;
-	buf_reset(&sasl->token);
-	buf_append(&sasl->token, token.data, bytes_size(token));
-	sasl->work.data = sasl;
-	sasl->is_working = true;
 	conn_pause(sasl->conn);
-	error = uv_queue_work(&sasl->loop->uv, &sasl->work, step, after_step);
-	ASSERT(!error); /* it only fails without a function */
+	steps_take(sasl->steps, token);
 }
 
 static size_t connect_bytes(struct peers_sasl *sasl, struct bytes bytes)
@@ -228,7 +196,7 @@ static size_t connect_bytes(struct peers_sasl *sasl, struct bytes bytes)
 	struct bytes token;
 	size_t used;
 
-	ASSERT(!sasl->is_working);
+	ASSERT(!steps_is_working(sasl->steps));
 	used = read_packet(sasl, bytes, &status, &token);
 	if (used == 0)
 		return 0;
@@ -245,36 +213,15 @@ static size_t connect_bytes(struct peers_sasl *sasl, struct bytes bytes)
 
 /* ---- both ---- */
 
-/* "zkquorum/_HOST", or with a host of its own; a realm is found by the host. */
-static struct exchange *connect_to(const struct peers_sasl_rules *rules, const char *host)
-{
-	struct exchange *exchange;
-	struct principal principal;
-	int error = principal_parse(rules->principal, &principal);
-
-	ASSERT(!error); /* the configuration was checked */
-	if (!principal.host || strcmp(principal.host, "_HOST") == 0) {
-		free(principal.host);
-		principal.host = mem_strdup(host);
-		for (char *at = principal.host; *at; at++)
-			*at = (char)tolower((unsigned char)*at);
-	}
-	exchange = exchange_connect(rules->connects, principal.service, principal.host);
-	principal_release(&principal);
-	return exchange;
-}
-
 struct peers_sasl *peers_sasl_connect(struct loop *loop, const struct peers_sasl_rules *rules,
 				      const char *host, struct conn *conn,
 				      void (*changed)(void *data), void *data)
 {
 	struct peers_sasl *sasl = peers_sasl_accept(rules, conn);
 
-	sasl->connects = true;
-	sasl->loop = loop;
 	sasl->changed = changed;
 	sasl->data = data;
-	sasl->exchange = connect_to(rules, host);
+	sasl->steps = steps_new(loop, rules->connects, rules->principal, host, on_step, sasl);
 	begin_step(sasl, STATUS_GOES_ON, bytes_of("", 0));
 	return sasl;
 }
@@ -285,7 +232,6 @@ struct peers_sasl *peers_sasl_accept(const struct peers_sasl_rules *rules, struc
 
 	sasl->rules = rules;
 	sasl->conn = conn;
-	buf_init(&sasl->token, PEERS_SASL_TOKEN_SIZE_MAX);
 	return sasl;
 }
 
@@ -293,14 +239,14 @@ void peers_sasl_free(struct peers_sasl *sasl)
 {
 	if (!sasl)
 		return;
-	sasl->is_freed = true;
-	if (!sasl->is_working)
-		free_now(sasl);
+	steps_free(sasl->steps);
+	exchange_free(sasl->exchange);
+	free(sasl);
 }
 
 size_t peers_sasl_take(struct peers_sasl *sasl, struct bytes bytes)
 {
-	return sasl->connects ? connect_bytes(sasl, bytes) : accept_bytes(sasl, bytes);
+	return sasl->steps ? connect_bytes(sasl, bytes) : accept_bytes(sasl, bytes);
 }
 
 enum peers_sasl_state peers_sasl_state(const struct peers_sasl *sasl)
@@ -310,7 +256,7 @@ enum peers_sasl_state peers_sasl_state(const struct peers_sasl *sasl)
 
 bool peers_sasl_is_optional(const struct peers_sasl *sasl)
 {
-	return !sasl->connects && !sasl->exchange && !sasl->rules->is_required;
+	return !sasl->steps && !sasl->exchange && !sasl->rules->is_required;
 }
 
 const char *peers_sasl_error(const struct peers_sasl *sasl)

@@ -58,7 +58,7 @@ void peers_sasl_free(struct peers_sasl *sasl); /* takes NULL */
 /* Bytes that came; returns how many were used up. */
 size_t peers_sasl_take(struct peers_sasl *sasl, struct bytes bytes);
 enum peers_sasl_state peers_sasl_state(const struct peers_sasl *sasl);
-/* It has shown nothing yet, and need not: the peer may end its connection without. */
+/* The peer has shown nothing yet, and need not: it may end its connection without. */
 bool peers_sasl_is_optional(const struct peers_sasl *sasl);
 const char *peers_sasl_error(const struct peers_sasl *sasl);
 

@@ -1,8 +1,20 @@
-/* Who a connection is: requests that concern it alone, answered at once, before what waits. */
+/* Authentication: requests about a connection alone, answered at once, before those that wait. */
 #include "replica/server/server_impl.h"
 #include "src/base/assert.h"
 #include "src/zk/opcode.h"
 #include "src/zk/record.h"
+
+/* EnsembleAuthenticationProvider */
+static void count_ensemble(const struct server *server, struct bytes payload, enum zk_code code)
+{
+	enum metric_counter counter = METRIC_ENSEMBLE_RIGHT;
+
+	if (code != ZK_OK)
+		counter = METRIC_ENSEMBLE_WRONG;
+	else if (bytes_size(payload) == 0 || !server->config.auth.ensemble_names)
+		counter = METRIC_ENSEMBLE_ANY;
+	metrics_count(server->config.metrics, counter, 1);
+}
 
 static void take_auth(struct server *server, struct connection *connection, int32_t xid,
 		      struct bytes body)
@@ -16,6 +28,9 @@ static void take_auth(struct server *server, struct connection *connection, int3
 	if (!reader.error)
 		code = auth_add(&connection->auth, &server->config.auth, packet.scheme,
 				packet.auth);
+	if (!reader.error && bytes_equal_text(packet.scheme, "ensemble") &&
+	    auth_has_scheme(&server->config.auth, "ensemble"))
+		count_ensemble(server, packet.auth, code);
 	if (code == ZK_BADARGUMENTS) {
 		server_close_connection(server, connection);
 		return;

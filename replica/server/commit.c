@@ -90,6 +90,7 @@ static void answer(struct server *server, struct connection *connection,
 	/* The leader knows no more than that it doesn't know the session. */
 	if (err != ZK_OK && queued->err != ZK_OK)
 		err = queued->err;
+	audit_answer(server, connection, &queued->request, err);
 	out = reply_begin(server, connection, queued->request.xid, err);
 	if (header->type == ZK_OP_MULTI)
 		write_multi(server, out);
@@ -219,7 +220,15 @@ void commit_apply(struct server *server, const struct txn *txn)
 		tree_set_zxid(server->tree, txn->header.zxid);
 		return;
 	}
+	if (server->role == SERVER_LEARNER)
+		metrics_observe(server->config.metrics, METRIC_COMMIT_LATENCY,
+				server->wall_ms - txn->header.time);
+	if (txn->header.type == ZK_OP_CLOSE_SESSION)
+		audit_session_end(server, txn->header.session_id);
 	apply_txn(&server->apply, txn);
+	watching_count_told(server);
+	metrics_observe(server->config.metrics, METRIC_PROPAGATION_LATENCY,
+			server->wall_ms - txn->header.time);
 	check_digest(server, txn);
 	tree_mark_digest(server->tree);
 	prep_applied(&server->prep, txn->header.zxid);

@@ -20,7 +20,7 @@
  * A client's connection is four records, each with what its layer knows of it:
  *
  *	struct conn		src/io/conn.h		the socket, and bytes on their way
- *	struct client		replica/io/clients.h	its number, address and limits
+ *	struct client_socket	replica/io/clients.h	its number, address and limits
  *	struct replica_client	replica_impl.h		whether a server has it; outlives the roles
  *	struct connection	here			session, requests, watches
  */
@@ -53,7 +53,7 @@ enum pause_reason {
 };
 
 enum {
-	/* What one step may send to one connection: the children of a node of millions. */
+	/* What one step may send to one connection: the children of a znode of millions. */
 	CONNECTION_OUTPUT_SIZE_MAX = 1 << 30,
 	/* Frames that a driver gives though it was asked to pause: those of a read or two. */
 	CONNECTION_HELD_SIZE_MAX = 64 * 1024 * 1024,

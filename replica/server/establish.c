@@ -180,8 +180,8 @@ static void take_over(struct server *server, struct connection *connection, sess
 }
 
 /*
- * Who is cut off can't tell whether it lives. Of one that it has never heard of it says that it
- * doesn't: its client has seen nothing newer, so it has lost no znode by that.
+ * A server that is cut off can't tell whether a session lives. Of one that it has never heard of it
+ * says that it doesn't: its client has seen nothing newer, so it has lost no znode by that.
  */
 static bool is_beyond_reach(const struct server *server, session_id_t session_id)
 {
@@ -232,8 +232,14 @@ static bool has_token(struct server *server, const struct zk_connect_request *re
 {
 	int32_t cost = request->session_id == 0 ? server->config.new_session_cost
 						: server->config.resumed_session_cost;
+	const struct bucket *bucket = &server->bucket;
 
-	return bucket_take(&server->bucket, cost, server->now_ms);
+	if (!bucket_take(&server->bucket, cost, server->now_ms))
+		return false;
+	if (bucket->config.size > 0)
+		metrics_observe(server->config.metrics, METRIC_TOKENS_MISSING,
+				bucket->config.size - bucket->tokens);
+	return true;
 }
 
 /*
@@ -255,7 +261,9 @@ void establish_connect(struct server *server, struct connection *connection, str
 		server_close_connection(server, connection);
 		return;
 	}
+	metrics_count(server->config.metrics, METRIC_CONNECTION_REQUESTS, 1);
 	if (!has_token(server, &request)) {
+		metrics_count(server->config.metrics, METRIC_CONNECTIONS_REJECTED, 1);
 		server_refuse_connection(server, connection,
 					 "more ask for sessions than connection_throttle_tokens "
 					 "allows");
@@ -264,8 +272,10 @@ void establish_connect(struct server *server, struct connection *connection, str
 	list_remove(&connection->unestablished);
 	connection->has_read_only = request.has_read_only;
 	connection->timeout_ms = clamp_timeout(server, request.timeout_ms);
-	if (request.session_id == 0)
+	if (request.session_id == 0) {
 		begin_session(server, connection);
-	else
+	} else {
+		metrics_count(server->config.metrics, METRIC_CONNECTION_REVALIDATIONS, 1);
 		resume_session(server, connection, &request);
+	}
 }

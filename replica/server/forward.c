@@ -70,22 +70,12 @@ void forward_create_session(struct server *server, const struct connection *conn
 
 /* ---- writes ---- */
 
-static bool is_ttl(int32_t flags)
-{
-	return flags == ZK_PERSISTENT_WITH_TTL || flags == ZK_PERSISTENT_SEQUENTIAL_WITH_TTL;
-}
-
-static bool is_ephemeral(int32_t flags)
-{
-	return flags == ZK_EPHEMERAL || flags == ZK_EPHEMERAL_SEQUENTIAL;
-}
-
 /* What the create adds to the paths of the session's ephemerals, if it succeeds. */
 static size_t ephemeral_size_of(const struct request_create *create)
 {
 	size_t size = sizeof(int32_t) + bytes_size(create->path);
 
-	if (!is_ephemeral(create->flags))
+	if (!zk_create_is_ephemeral(create->flags))
 		return 0;
 	return create->flags == ZK_EPHEMERAL_SEQUENTIAL ? size + SEQUENCE_SIZE_MAX : size;
 }
@@ -107,12 +97,6 @@ static enum zk_code judge_size(const struct server *server, const struct connect
 	return ZK_BADARGUMENTS;
 }
 
-static bool is_create(int32_t opcode)
-{
-	return opcode == ZK_OP_CREATE || opcode == ZK_OP_CREATE2 ||
-	       opcode == ZK_OP_CREATE_CONTAINER || opcode == ZK_OP_CREATE_TTL;
-}
-
 static enum zk_code judge_multi(struct bytes body, size_t *ret_ephemeral_size)
 {
 	struct request_multi multi;
@@ -122,7 +106,7 @@ static enum zk_code judge_multi(struct bytes body, size_t *ret_ephemeral_size)
 		return ZK_MARSHALLINGERROR;
 	request_multi_init(&multi, body);
 	while (request_multi_next(&multi, &part))
-		if (is_create(part.opcode))
+		if (zk_opcode_is_create(part.opcode))
 			*ret_ephemeral_size += ephemeral_size_of(&part.create);
 	return ZK_OK;
 }
@@ -141,10 +125,10 @@ static enum zk_code judge(int32_t opcode, struct bytes body, size_t *ret_ephemer
 		return judge_multi(body, ret_ephemeral_size);
 	if (!request_read(opcode, body, &request))
 		return ZK_MARSHALLINGERROR;
-	if (!is_create(opcode))
+	if (!zk_opcode_is_create(opcode))
 		return ZK_OK;
 	if (opcode == ZK_OP_CREATE_TTL &&
-	    (!is_ttl(request.create.flags) || request.create.ttl_ms <= 0 ||
+	    (!zk_create_has_ttl(request.create.flags) || request.create.ttl_ms <= 0 ||
 	     request.create.ttl_ms > ZNODE_TTL_MS_MAX))
 		return ZK_BADARGUMENTS;
 	*ret_ephemeral_size = ephemeral_size_of(&request.create);

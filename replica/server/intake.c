@@ -6,7 +6,7 @@
 #include "src/zk/opcode.h"
 #include "src/zk/record.h"
 
-static bool is_write(int32_t opcode)
+bool intake_is_write(int32_t opcode)
 {
 	switch (opcode) {
 	case ZK_OP_CREATE:
@@ -40,7 +40,8 @@ static size_t large_size_of(const struct server *server, const struct client_req
 struct queued *intake_enqueue(struct server *server, struct connection *connection,
 			      const struct client_request *request, bool keeps_body)
 {
-	struct queued *queued = connection_enqueue(connection, request, keeps_body);
+	bool is_audited = server->config.audit && intake_is_write(request->opcode);
+	struct queued *queued = connection_enqueue(connection, request, keeps_body || is_audited);
 
 	queued->large_size = large_size_of(server, request);
 	server->large_size += queued->large_size;
@@ -178,13 +179,14 @@ static void take_request(struct server *server, struct connection *connection,
 {
 	if (authentication_take(server, connection, request))
 		return;
-	if (is_overdue(server, request))
+	if (is_overdue(server, request)) {
+		metrics_count(server->config.metrics, METRIC_THROTTLED_OPS, 1);
 		intake_refuse(server, connection, request, ZK_THROTTLEDOP);
-	else if (request->opcode == ZK_OP_SYNC && server->role == SERVER_READ_ONLY)
+	} else if (request->opcode == ZK_OP_SYNC && server->role == SERVER_READ_ONLY)
 		intake_refuse(server, connection, request, ZK_NOTREADONLY);
 	else if (request->opcode == ZK_OP_SYNC)
 		take_sync(server, connection, request);
-	else if (is_write(request->opcode))
+	else if (intake_is_write(request->opcode))
 		take_write(server, connection, request);
 	else
 		take_read(server, connection, request);
@@ -236,16 +238,21 @@ static void take_frame(struct server *server, struct connection *connection, str
 	}
 	if (large_size_of(server, &request) + server->large_size >
 	    (size_t)server->config.large_requests_size_max) {
+		metrics_count(server->config.metrics, METRIC_LARGE_REQUESTS_REJECTED, 1);
 		server_refuse_connection(server, connection,
 					 "its large request would pass largeRequestMaxBytes");
 		return;
 	}
 	if (is_stale(server, connection, &request)) {
+		metrics_count(server->config.metrics, METRIC_STALE_REQUESTS_DROPPED, 1);
 		server_refuse_connection(server, connection,
 					 "its request has waited for longer than its session's "
 					 "timeout");
 		return;
 	}
+	if (server->config.request_count_max > 0)
+		metrics_observe(server->config.metrics, METRIC_THROTTLE_TIME,
+				server->now_ms - received_ms);
 	/* The session is being closed: Java drops what comes after, and so the answer's all it
 	 * gets. */
 	if (!server_touch(server, connection))
@@ -262,7 +269,7 @@ static bool waits_for_intake(const struct server *server, const struct connectio
 	if (server->intake || server->role == SERVER_READ_ONLY)
 		return false;
 	return connection->state == CONNECTION_NEW ||
-	       (read_request(frame, 0, &request) && is_write(request.opcode));
+	       (read_request(frame, 0, &request) && intake_is_write(request.opcode));
 }
 
 /* request_throttle_max_requests */
@@ -286,6 +293,7 @@ static bool must_hold(struct server *server, struct connection *connection, stru
 		return false;
 	if (!list_is_linked(&connection->stalled))
 		list_append(&server->stalled, &connection->stalled);
+	metrics_count(server->config.metrics, METRIC_REQUEST_WAITS, 1);
 	server_pause(server, connection, PAUSE_STALLED);
 	return true;
 }

@@ -1,6 +1,7 @@
 noinst_LIBRARIES += replica/server/libserver.a
 server_sources = \
 	%D%/action.c \
+	%D%/audit.c \
 	%D%/authentication.c \
 	%D%/bucket.c %D%/bucket.h \
 	%D%/commit.c \

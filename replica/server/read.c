@@ -366,8 +366,12 @@ static enum zk_code read_who_am_i(struct read *read)
 
 	jute_write_int(read->out, ids.count);
 	for (size_t at = 0; auth_ids_next(&ids, &at, &id);) {
-		jute_write_ustring(read->out, id.scheme);
-		jute_write_ustring(read->out, auth_user(&read->server->config.auth, &id));
+		const struct zk_client_info info = {
+			.scheme = id.scheme,
+			.user = auth_user(&read->server->config.auth, &id),
+		};
+
+		zk_client_info_write(read->out, &info);
 	}
 	return ZK_OK;
 }

@@ -160,7 +160,7 @@ static enum zk_code read_joining(struct next *next, char *word)
 	return code;
 }
 
-/* Who leaves goes first, so that its address is free. */
+/* A server that leaves goes first, so that its address is free. */
 static enum zk_code change(struct next *next, char *leaving, char *joining)
 {
 	enum zk_code code = ZK_OK;
@@ -209,15 +209,18 @@ static void take_all(const struct zk_reconfig_request *request, struct buf *ret_
 
 /* ---- all of it ---- */
 
-static enum zk_code check(const struct zab *zab, bool is_standalone_enabled,
+static enum zk_code check(const struct zab *zab, const struct reconfig_rules *rules,
 			  const struct members *members)
 {
-	if (members_voter_count(members) < (is_standalone_enabled ? 2 : 1))
+	for (size_t i = 0; !rules->may_have_several_addresses && i < members->count; i++)
+		if (strchr(members->members[i].address, '|'))
+			return ZK_BADARGUMENTS;
+	if (members_voter_count(members) < (rules->is_standalone_enabled ? 2 : 1))
 		return ZK_BADARGUMENTS;
 	return zab_is_synced_quorum(zab, members) ? ZK_OK : ZK_NEWCONFIGNOQUORUM;
 }
 
-enum zk_code reconfig_make(const struct zab *zab, bool is_standalone_enabled,
+enum zk_code reconfig_make(const struct zab *zab, const struct reconfig_rules *rules,
 			   const struct zk_reconfig_request *request, zxid_t zxid,
 			   struct buf *ret_text)
 {
@@ -240,8 +243,9 @@ enum zk_code reconfig_make(const struct zab *zab, bool is_standalone_enabled,
 	buf_release(&lines);
 	if (code != ZK_OK)
 		return code;
-	code = check(zab, is_standalone_enabled, &members);
+	code = check(zab, rules, &members);
 	members_write(&members, zxid, ret_text);
 	members_release(&members);
-	return code;
+	/* The text is longer than the client's, perhaps too long for any server to read. */
+	return ret_text->size > MEMBERS_TEXT_SIZE_MAX ? ZK_BADARGUMENTS : code;
 }

@@ -91,7 +91,7 @@ void relay_request(struct server *server, zab_link_t observer, const struct zab_
 	struct zab_request copy = *request;
 
 	server->has_observers = true;
-	/* Its answer names none, so each has to have one. */
+	/* The leader's answer names none, so each has to have one. */
 	if (request->opcode == ZK_OP_SYNC) {
 		forward_relay_sync(server, observer, request, ids);
 		return;

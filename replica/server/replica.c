@@ -134,6 +134,12 @@ void replica_set_tree(struct replica *replica, struct tree *tree)
 	replay_init(&replica->replay, tree);
 }
 
+void replica_set_metrics(struct replica *replica, struct metrics *metrics)
+{
+	ASSERT(!replica->is_started);
+	replica->config.server.metrics = metrics;
+}
+
 void replica_drop_server(struct replica *replica)
 {
 	struct server_stats stats;
@@ -176,8 +182,7 @@ static enum zk_code reconfigure(void *data, const struct zk_reconfig_request *re
 {
 	const struct replica *replica = data;
 
-	return reconfig_make(replica->zab, replica->config.is_standalone_enabled, request, version,
-			     ret_text);
+	return reconfig_make(replica->zab, &replica->config.reconfig, request, version, ret_text);
 }
 
 void replica_tell_voter_count(struct replica *replica)
@@ -218,21 +223,12 @@ void replica_begin_server(struct replica *replica, enum server_role role, uint32
 
 /* ---- cut off from the quorum ---- */
 
-/* A tree that never had an ensemble's data says nothing of it. */
-static bool has_data(const struct replica *replica)
-{
-	struct zab_status status;
-
-	zab_get_status(replica->zab, &status);
-	return status.current_epoch > 0 || tree_zxid(replica->tree) > 0;
-}
-
 /* INT64_MAX: not before something else happens. */
 static msec_t read_only_due_ms(const struct replica *replica)
 {
 	if (!replica->zab || replica->config.read_only_after_ms == 0 || replica->server ||
 	    replica->state != ZAB_LOOKING || !replica->tree || replica->is_staging ||
-	    replica->is_installing || !has_data(replica))
+	    replica->is_installing)
 		return INT64_MAX;
 	return replica->looking_ms + replica->config.read_only_after_ms;
 }
@@ -317,6 +313,7 @@ void replica_link_closed(struct replica *replica, zab_link_t link)
 void replica_logged(struct replica *replica, zxid_t zxid)
 {
 	if (replica->zab) {
+		metrics_logged(replica->config.server.metrics, zxid);
 		zab_logged(replica->zab, zxid);
 		return;
 	}

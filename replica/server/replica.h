@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "replica/server/reconfig.h"
 #include "replica/server/server.h"
 #include "replica/tree/tree.h"
 #include "replica/zab/zab.h"
@@ -13,7 +14,7 @@
 
 /*
  * A whole replica but for its I/O: the consensus core (zab), the tree, and the server of the
- * clients, joined. The node (replica/io) and the simulator (t/sim) drive this
+ * clients, joined. The driver (replica/io) and the simulator (t/sim) drive this
  * one machine, so what the simulator proves is what runs.
  *
  * A step function like its parts: report an event, then take and perform all actions in order.
@@ -60,8 +61,8 @@ struct replica_config {
 	struct server_config server;
 	struct zab_config zab; /* ignored by a standalone */
 	bool is_standalone;
-	bool is_standalone_enabled; /* standaloneEnabled: a reconfig leaves two voters at least */
-	bool keeps_leader_free;     /* zookeeper.leaderServes=no: a leader serves no clients */
+	struct reconfig_rules reconfig;
+	bool keeps_leader_free; /* zookeeper.leaderServes=no: a leader serves no clients */
 	/* readonlymode.enabled: how long there is no leader before clients are served that only
 	 * read; 0: they aren't. */
 	msec_t read_only_after_ms;
@@ -78,6 +79,8 @@ struct replica *replica_new(const struct replica_config *config, const struct za
 void replica_free(struct replica *replica);
 /* 0, or -EBADMSG: it does not decode, or does not follow the one before. */
 int replica_recover(struct replica *replica, zxid_t zxid, struct bytes txn);
+/* Where it counts (metrics.h); before replica_start. */
+void replica_set_metrics(struct replica *replica, struct metrics *metrics);
 void replica_start(struct replica *replica, msec_t now_ms, msec_t wall_ms);
 
 /* ---- events: time ---- */

@@ -107,8 +107,10 @@ static bool is_within_epoch(const struct replica *replica, zxid_t zxid)
 
 static void propose(struct replica *replica, const struct server_action *action)
 {
-	if (leads(replica) && is_within_epoch(replica, action->zxid))
-		zab_propose(replica->zab, action->zxid, action->txn);
+	if (!leads(replica) || !is_within_epoch(replica, action->zxid))
+		return;
+	metrics_proposed(replica->config.server.metrics, action->zxid);
+	zab_propose(replica->zab, action->zxid, action->txn);
 }
 
 static enum taken append(struct replica *replica, const struct server_action *action,
@@ -218,8 +220,10 @@ static void deliver(struct replica *replica, const struct zab_action *action)
 		error = replay_txn(&replica->replay, action->zxid, blob_bytes(action->txn));
 		ASSERT(!error); /* it was looked at when it came */
 	} else if (replica->state == ZAB_LEADING) {
+		metrics_committed(replica->config.server.metrics, action->zxid);
 		server_committed(replica->server, action->zxid);
 	} else {
+		metrics_count(replica->config.server.metrics, METRIC_LEARNER_COMMITS, 1);
 		deliver_to_learner(replica, action);
 	}
 }
@@ -242,6 +246,7 @@ static int take_revalidate(struct replica *replica, zab_link_t link,
 	struct zab_session session;
 	int error = zab_session_read(packet->data, &session);
 
+	metrics_count(replica->config.server.metrics, METRIC_REVALIDATIONS, 1);
 	if (error == 0)
 		server_learner_revalidate(replica->server, link, &session);
 	return error;
@@ -310,11 +315,25 @@ static void pong(struct replica *replica)
 	zab_pong(replica->zab, buf_bytes(&replica->table));
 }
 
-static void note_appended(struct replica *replica, zxid_t zxid)
+/* By the leader's clock, which the transaction's header tells, and ours. */
+static void measure_proposal(struct replica *replica, struct bytes bytes)
 {
+	struct txn_header header;
+
+	if (replica->config.server.metrics && txn_decode_header(bytes, &header) == 0)
+		metrics_received(replica->config.server.metrics, header.zxid,
+				 replica->wall_ms - header.time);
+}
+
+static void note_appended(struct replica *replica, const struct zab_action *action)
+{
+	zxid_t zxid = action->zxid;
+
 	replica->appended = zxid;
-	if (replica->server && replica->state != ZAB_LEADING)
-		server_note_proposed(replica->server, zxid);
+	if (!replica->server || replica->state == ZAB_LEADING)
+		return;
+	measure_proposal(replica, blob_bytes(action->txn));
+	server_note_proposed(replica->server, zxid);
 }
 
 static bool is_for_disk(enum zab_action_type type)
@@ -329,7 +348,7 @@ static void follow(struct replica *replica, struct replica_action *action)
 {
 	switch (action->zab.type) {
 	case ZAB_APPEND:
-		note_appended(replica, action->zab.zxid);
+		note_appended(replica, &action->zab);
 		break;
 	case ZAB_CLOSE:
 		replica_forget_learner(replica, action->zab.link);

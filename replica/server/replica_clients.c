@@ -71,10 +71,12 @@ void replica_client_frame(struct replica *replica, connection_id_t connection, s
 	struct replica_client *client = find(replica, connection);
 
 	ASSERT(client);
-	if (client->is_known)
+	if (client->is_known) {
 		server_frame(replica->server, connection, frame);
-	else if (client->state == CLIENT_WAITING)
+	} else if (client->state == CLIENT_WAITING) {
+		metrics_count(replica->config.server.metrics, METRIC_CLOSED_WITHOUT_SERVER, 1);
 		close_client(replica, client);
+	}
 }
 
 void replica_client_sasl_stepped(struct replica *replica, connection_id_t connection,

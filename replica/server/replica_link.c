@@ -51,6 +51,32 @@ static void keep(struct replica *replica, struct zab_packet *packet)
 	packet->auth = skip(buf_bytes(&replica->packet), bytes_size(packet->data));
 }
 
+/*
+ * An ACK or a COMMIT holds for all transactions before its own. So of a run of them, as a batch
+ * brings, the last one says all. Those of counter 0 are about epochs. Returns the size of the run.
+ */
+static size_t take_run(const struct replica *replica, struct bytes bytes, size_t size,
+		       struct zab_packet *packet)
+{
+	struct zab_packet next;
+	int64_t next_size;
+
+	if ((packet->type != ZAB_ACK && packet->type != ZAB_COMMIT) ||
+	    zxid_counter(packet->zxid) == 0)
+		return size;
+	for (;;) {
+		next_size = zab_packet_read(skip(bytes, size), replica->config.zab.data_size_max,
+					    &next);
+		/* A stranger's may be any number. */
+		if (next_size <= 0 || next.type != packet->type ||
+		    (uint64_t)next.zxid != (uint64_t)packet->zxid + 1 ||
+		    zxid_counter(next.zxid) == 0)
+			return size;
+		*packet = next;
+		size += (size_t)next_size;
+	}
+}
+
 size_t replica_link_bytes(struct replica *replica, zab_link_t link, struct bytes bytes)
 {
 	struct zab_packet packet;
@@ -74,7 +100,11 @@ size_t replica_link_bytes(struct replica *replica, zab_link_t link, struct bytes
 		replica_close_link(replica, link);
 		return bytes_size(bytes);
 	}
+	size = (int64_t)take_run(replica, bytes, (size_t)size, &packet);
 	keep(replica, &packet);
+	if (packet.type == ZAB_ACK && replica->state == ZAB_LEADING)
+		metrics_acked(replica->config.server.metrics, zab_link_sid(replica->zab, link),
+			      packet.zxid);
 	zab_packet(replica->zab, link, &packet);
 	return (size_t)size;
 }

@@ -36,18 +36,40 @@ struct buf *reply_begin(struct server *server, struct connection *connection, in
 	return reply_begin_at(server, connection, xid, tree_zxid(server->tree), err);
 }
 
-void reply_end(struct server *server, struct connection *connection)
+/* The frame's size; 0: it has no room, and the connection ends. */
+static size_t end_frame(struct server *server, struct connection *connection)
 {
 	struct buf *out = &connection->out;
 	size_t size = out->size - connection->frame_at - FRAME_LENGTH_SIZE;
 
 	if (out->error) {
 		server_close_connection(server, connection);
-		return;
+		return 0;
 	}
 	endian_put_u32(out->data + connection->frame_at, (uint32_t)size);
 	connection->stats.packets_sent++;
 	server->stats.packets_sent++;
+	return size;
+}
+
+void reply_end(struct server *server, struct connection *connection)
+{
+	size_t size = end_frame(server, connection);
+	struct server_stats *stats = &server->stats;
+
+	if (size == 0)
+		return;
+	metrics_count(server->config.metrics, METRIC_RESPONSE_BYTES, size);
+	stats->response_size = size;
+	if (stats->response_size_min == 0 || size < stats->response_size_min)
+		stats->response_size_min = size;
+	if (size > stats->response_size_max)
+		stats->response_size_max = size;
+}
+
+void reply_end_event(struct server *server, struct connection *connection)
+{
+	metrics_count(server->config.metrics, METRIC_WATCH_BYTES, end_frame(server, connection));
 }
 
 void reply_cancel(struct server *server, struct connection *connection)
@@ -86,4 +108,9 @@ void reply_count(struct server *server, struct connection *connection,
 	own->last_xid = request->xid;
 	own->last_opcode = request->opcode;
 	own->last_zxid = tree_zxid(server->tree);
+	metrics_observe(server->config.metrics,
+			intake_is_write(request->opcode) || request->opcode == ZK_OP_CREATE_SESSION
+				? METRIC_UPDATE_LATENCY
+				: METRIC_READ_LATENCY,
+			latency_ms);
 }

@@ -318,6 +318,7 @@ static void close_sessionless(struct server *server)
 
 		if (sessionless_end_ms(server, connection) > server->now_ms)
 			return;
+		metrics_count(server->config.metrics, METRIC_SESSIONLESS_EXPIRED, 1);
 		server_close_connection(server, connection);
 	}
 }
@@ -351,6 +352,7 @@ static void expire_sessions(struct server *server)
 
 	while (server->intake &&
 	       (session = session_next_expired(&server->tracker, server->now_ms))) {
+		metrics_count(server->config.metrics, METRIC_SESSIONS_EXPIRED, 1);
 		if (session->is_local)
 			local_end(server, session->id);
 		else

@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "replica/metrics/metrics.h"
 #include "replica/server/bucket.h"
 #include "replica/tree/auth.h"
 #include "replica/tree/prep.h"
@@ -60,6 +61,9 @@
  *     closed as soon as the session moves)
  */
 
+/* A line of the audit log (audit.c), without its end. */
+typedef void server_audit_fn(struct bytes line, bool is_failure, void *data);
+
 struct server_config {
 	uint8_t server_id;          /* the top byte of session ids: myid, or 1 for a standalone */
 	int32_t tick_ms;            /* tickTime */
@@ -85,7 +89,7 @@ struct server_config {
 	bool local_sessions;    /* localSessionsEnabled; of no effect on a standalone */
 	bool upgrades_sessions; /* localSessionsUpgradingEnabled */
 	bool enforce_quota;     /* zookeeper.enforceQuota */
-	/* Who is who. */
+	/* Identities: who a client can prove to be, and who may do everything. */
 	struct auth_rules auth;
 	const char *enforced_schemes; /* enforce.auth.schemes: who is nobody by any of them may ask
 					 for nothing; NULL: everybody may */
@@ -101,6 +105,10 @@ struct server_config {
 	msec_t never_used_max_ms;
 	prep_reconfigure_fn *reconfigure; /* a leader's; NULL: the members are fixed */
 	void *reconfigure_data;
+	struct metrics *metrics; /* what it counts; NULL: nothing */
+	server_audit_fn *audit;  /* NULL: nobody keeps an audit log */
+	void *audit_data;
+	const char *audit_user;        /* whose process this is */
 	session_id_t first_session_id; /* 0: made from server_id and the clock at server_start */
 };
 
@@ -276,6 +284,10 @@ const char *server_take_warning(struct server *server);
 struct server_stats {
 	uint64_t packets_received;
 	uint64_t packets_sent;
+	/* Bytes of replies; 0: there was none. */
+	size_t response_size;
+	size_t response_size_min;
+	size_t response_size_max;
 	/* Of answered requests, from arrival to reply. */
 	msec_t latency_min_ms;
 	msec_t latency_max_ms;

@@ -96,6 +96,13 @@ struct step {
 	size_t packet_at;
 };
 
+/* How many watchers an event has, for the metrics. */
+struct watching_told {
+	enum zk_event_type type;
+	const void *path;
+	uint64_t count;
+};
+
 struct server {
 	struct server_config config;
 	enum server_role role;
@@ -144,6 +151,7 @@ struct server {
 	size_t step_at;
 	size_t step_capacity;
 	struct server_stats stats;
+	struct watching_told told; /* by the event that is just being told */
 #ifdef WITH_MUTATIONS
 	enum server_mutation mutation;
 #endif
@@ -208,9 +216,11 @@ struct queued *intake_enqueue(struct server *server, struct connection *connecti
 			      const struct client_request *request, bool keeps_body);
 /* ... to here: it is answered, or nobody waits for that any more. */
 void intake_dequeue(struct server *server, struct queued *queued);
-/* It makes no transaction; code is the answer, in its turn. */
+/* The request makes no transaction; code is the answer, in its turn. */
 void intake_refuse(struct server *server, struct connection *connection,
 		   const struct client_request *request, enum zk_code code);
+/* Does it make a transaction? */
+bool intake_is_write(int32_t opcode);
 /* May one more request be in process? */
 bool intake_has_room(const struct server *server);
 /* Look at requests that waited until fewer are in process. */
@@ -276,7 +286,7 @@ bool forward_is_harmless(int32_t opcode, struct bytes body);
 void forward_send(struct server *server, const struct zab_request *request,
 		  const struct auth_ids *ids);
 void forward_send_revalidate(struct server *server, const struct zab_session *session);
-/* Its answer goes to the observer. */
+/* The request's answer goes to the observer. */
 void forward_relay_sync(struct server *server, zab_link_t observer,
 			const struct zab_request *request, const struct auth_ids *ids);
 void forward_forget_all(struct server *server);
@@ -288,7 +298,7 @@ bool local_begins(const struct server *server);
 /* The session if it is a local one; else NULL. */
 struct session *local_find(const struct server *server, session_id_t id);
 void local_begin(struct server *server, session_id_t id, int32_t timeout_ms);
-/* It has expired, or is closed by its client, whose connection ends. */
+/* The session has expired, or is closed by its client, whose connection ends. */
 void local_end(struct server *server, session_id_t id);
 /* A local session becomes everybody's, if that is allowed and the request, which is dealt with
  * next, needs it. */
@@ -327,6 +337,16 @@ size_t learners_pending_syncs(const struct server *server);
 void learners_answer(struct server *server);
 void learners_forget_all(struct server *server);
 
+/* ---- audit.c ---- */
+
+enum { AUDIT_LINE_SIZE_MAX = 64 * 1024 };
+
+/* A write is being answered, by what was just applied. Its body was kept (intake_enqueue). */
+void audit_answer(const struct server *server, const struct connection *connection,
+		  const struct client_request *request, enum zk_code err);
+/* The session is about to go, with its ephemerals. */
+void audit_session_end(const struct server *server, session_id_t session_id);
+
 /* ---- commit.c ---- */
 
 /* Apply the transaction, fire its watches, answer those that waited for it. */
@@ -352,6 +372,8 @@ enum zk_code watching_remove(struct server *server, struct connection *connectio
 /* A read's watch. */
 void watching_register(struct server *server, struct connection *connection,
 		       enum watch_table_id table, struct bytes path);
+/* The transaction's last event was told. */
+void watching_count_told(struct server *server);
 /* apply_event_fn, data is the server. */
 void watching_event(void *data, struct watcher *watcher, zxid_t zxid, enum zk_event_type type,
 		    struct bytes path, const struct zk_acls *acls);
@@ -369,6 +391,8 @@ struct buf *reply_begin_at(struct server *server, struct connection *connection,
 /* Without a reply header: the answer to a connect request. */
 struct buf *reply_begin_bare(struct server *server, struct connection *connection);
 void reply_end(struct server *server, struct connection *connection);
+/* The same of a watch's event. */
+void reply_end_event(struct server *server, struct connection *connection);
 /* Take back the frame that was begun. */
 void reply_cancel(struct server *server, struct connection *connection);
 /* A frame of the header alone. */

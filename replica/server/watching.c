@@ -35,7 +35,37 @@ static void send_event(struct server *server, struct connection *connection, zxi
 	if (connection->out.error)
 		connection->is_full = true; /* closed when the tables are not being walked */
 	else
-		reply_end(server, connection);
+		reply_end_event(server, connection);
+}
+
+void watching_count_told(struct server *server)
+{
+	static const struct {
+		enum zk_event_type type;
+		enum metric_summary summary;
+	} summaries[] = {
+		{ZK_EVENT_NODE_CREATED, METRIC_CREATED_WATCHES},
+		{ZK_EVENT_NODE_DELETED, METRIC_DELETED_WATCHES},
+		{ZK_EVENT_NODE_DATA_CHANGED, METRIC_CHANGED_WATCHES},
+		{ZK_EVENT_NODE_CHILDREN_CHANGED, METRIC_CHILDREN_WATCHES},
+	};
+
+	for (size_t i = 0; server->told.count > 0 && i < sizeof(summaries) / sizeof(summaries[0]);
+	     i++)
+		if (summaries[i].type == server->told.type)
+			metrics_observe(server->config.metrics, summaries[i].summary,
+					(int64_t)server->told.count);
+	server->told = (struct watching_told){0};
+}
+
+/* Watchers of one event are told one after the other. */
+static void note_told(struct server *server, enum zk_event_type type, struct bytes path)
+{
+	if (server->told.type != type || server->told.path != path.data)
+		watching_count_told(server);
+	server->told.type = type;
+	server->told.path = path.data;
+	server->told.count++;
 }
 
 void watching_event(void *data, struct watcher *watcher, zxid_t zxid, enum zk_event_type type,
@@ -44,6 +74,7 @@ void watching_event(void *data, struct watcher *watcher, zxid_t zxid, enum zk_ev
 	struct connection *connection = connection_of(watcher);
 	struct server *server = data;
 
+	note_told(server, type, path);
 	if (read_is_permitted(server, connection, acls, ZK_PERM_READ))
 		send_event(server, connection, zxid, type, path);
 }

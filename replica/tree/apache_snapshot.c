@@ -78,11 +78,6 @@ int apache_snapshot_feed(struct apache_snapshot *snapshot, struct bytes bytes, s
 	return 0;
 }
 
-size_t apache_snapshot_rest_size_max(const struct apache_snapshot *snapshot)
-{
-	return snapshot_reader_rest_size_max(&snapshot->tree);
-}
-
 /* ---- behind the tree ---- */
 
 static bool is_sealed(const struct apache_snapshot *snapshot, size_t at)

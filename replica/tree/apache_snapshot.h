@@ -48,7 +48,6 @@ void apache_snapshot_release(struct apache_snapshot *snapshot);
 /* As snapshot_reader_feed; what is behind all parts is taken, and left out. */
 int apache_snapshot_feed(struct apache_snapshot *snapshot, struct bytes bytes,
 			 size_t *ret_consumed);
-size_t apache_snapshot_rest_size_max(const struct apache_snapshot *snapshot);
 
 /*
  * At the file's end: 0 if the first seal is there and right, so that what the handler got is what

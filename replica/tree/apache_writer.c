@@ -42,7 +42,7 @@ static void begin(struct apache_writer *writer, struct buf *buf)
 
 		snapshot_writer_note_acls(&writer->snapshot, &acls);
 	}
-	write_header(buf, APACHE_SNAPSHOT_MAGIC, -1);
+	apache_write_snapshot_header(buf);
 	snapshot_writer_begin(&writer->snapshot, buf, (int32_t)tree_session_count(tree));
 	writer->state = APACHE_WRITER_SESSIONS;
 }
@@ -63,32 +63,56 @@ static void write_sessions(struct apache_writer *writer, struct buf *buf)
 	}
 }
 
-static void write_seal(struct apache_writer *writer, struct buf *buf)
+/* adler is of all that precedes the buf's bytes from begin on; what is returned, of the seal, too.
+ */
+static uint32_t write_seal(struct buf *buf, size_t begin, uint32_t adler)
 {
-	writer->adler = libdeflate_adler32(writer->adler, buf->data, buf->size);
-	jute_write_long(buf, writer->adler);
+	size_t seal;
+
+	if (buf->size > begin)
+		adler = libdeflate_adler32(adler, buf->data + begin, buf->size - begin);
+	seal = buf->size;
+	jute_write_long(buf, adler);
 	jute_write_ustring(buf, bytes_of_text("/"));
+	return libdeflate_adler32(adler, buf->data + seal, buf->size - seal);
 }
 
-/*
- * The first seal is over all pieces, the second over that and the digest's part. The terminator is
- * what snapshot_writer_end writes before its signature, which a file doesn't have.
+void apache_write_tail(struct buf *buf, uint32_t adler, zxid_t zxid, uint64_t digest)
+{
+	size_t begin = buf->size;
+
+	adler = write_seal(buf, begin, adler);
+	begin = buf->size;
+	jute_write_long(buf, zxid);
+	jute_write_int(buf, APACHE_DIGEST_VERSION);
+	jute_write_long(buf, (int64_t)digest);
+	adler = write_seal(buf, begin, adler);
+	begin = buf->size;
+	jute_write_long(buf, zxid);
+	(void)write_seal(buf, begin, adler); /* nothing follows */
+}
+
+uint32_t apache_adler(uint32_t adler, struct bytes bytes)
+{
+	return bytes_size(bytes) > 0 ? libdeflate_adler32(adler, bytes.data, bytes_size(bytes))
+				     : adler;
+}
+
+void apache_write_snapshot_header(struct buf *buf)
+{
+	write_header(buf, APACHE_SNAPSHOT_MAGIC, -1);
+}
+
+/* The terminator is what snapshot_writer_end writes before its signature, which a file doesn't
+ * have.
  */
 static void end(struct apache_writer *writer, struct buf *buf)
 {
-	struct buf tail;
+	uint32_t adler;
 
 	jute_write_ustring(buf, bytes_of_text("/"));
-	write_seal(writer, buf);
-	buf_init(&tail, APACHE_TAIL_SIZE_MAX);
-	writer->adler = libdeflate_adler32(writer->adler, buf->data + buf->size - APACHE_SEAL_SIZE,
-					   APACHE_SEAL_SIZE);
-	jute_write_long(&tail, tree_zxid(writer->tree));
-	jute_write_int(&tail, APACHE_DIGEST_VERSION);
-	jute_write_long(&tail, (int64_t)tree_digest(writer->tree));
-	write_seal(writer, &tail);
-	buf_append(buf, tail.data, tail.size);
-	buf_release(&tail);
+	adler = libdeflate_adler32(writer->adler, buf->data, buf->size);
+	apache_write_tail(buf, adler, tree_zxid(writer->tree), tree_digest(writer->tree));
 	writer->state = APACHE_WRITER_DONE;
 }
 

@@ -40,6 +40,14 @@ void apache_writer_release(struct apache_writer *writer);
 /* Puts the next piece of the snapshot into buf, which is empty; false behind the last. */
 bool apache_writer_next(struct apache_writer *writer, struct buf *buf);
 
+/*
+ * The parts of a snapshot around the stream of snapshot.h, whose signature it lacks: append what
+ * comes before, and behind; adler is that of all in between and before.
+ */
+uint32_t apache_adler(uint32_t adler, struct bytes bytes); /* 1 is that of nothing */
+void apache_write_snapshot_header(struct buf *buf);
+void apache_write_tail(struct buf *buf, uint32_t adler, zxid_t zxid, uint64_t digest);
+
 /* Append what a log begins with, and an entry of it. */
 void apache_write_log_header(struct buf *buf);
 void apache_write_log_entry(struct buf *buf, struct bytes txn);

@@ -6,11 +6,11 @@
 #include <string.h>
 #include <strings.h>
 
-#include "replica/tree/utf8.h"
 #include "replica/tree/x500.h"
 #include "src/base/assert.h"
 #include "src/base/map.h"
 #include "src/base/mem.h"
+#include "src/base/utf8.h"
 #include "src/zk/jute.h"
 
 /* ---- ids ---- */

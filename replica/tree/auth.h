@@ -11,12 +11,12 @@
 #include "src/zk/code.h"
 
 /*
- * Who a connection is, and what an ACL lets it do: the authentication
+ * A connection's ids, and what an ACL lets it do: the authentication
  * providers of ZooKeeper (scheme ip, digest, sasl, x509 and ensemble; world and auth in ACLs,
  * super). A provider is one entry of the table in auth.c.
  */
 
-/* Those that are there only if the configuration names them (authProvider.N). */
+/* Providers that are there only if the configuration names them (authProvider.N). */
 enum auth_provider {
 	AUTH_SASL = 1,     /* ids of scheme sasl count in ACLs */
 	AUTH_ENSEMBLE = 2, /* a client may say which ensemble it means */
@@ -82,7 +82,8 @@ enum zk_code auth_add(struct auth *auth, const struct auth_rules *rules, struct 
 
 /* An id that was found out elsewhere. */
 void auth_add_id(struct auth *auth, const char *scheme, struct bytes id);
-/* Its certificate, which was found to be valid, is for subject (X509AuthenticationProvider). */
+/* The connection's certificate, which was found to be valid, is for subject
+ * (X509AuthenticationProvider). */
 void auth_add_certificate(struct auth *auth, const struct auth_rules *rules, struct bytes subject);
 
 /* Is it one of the words between commas? The blanks around them do not count. */

@@ -26,7 +26,6 @@ replica_tree_libtree_a_SOURCES = \
 	%D%/tree_store.c \
 	%D%/txn.c %D%/txn.h \
 	%D%/txn_text.c %D%/txn_text.h \
-	%D%/utf8.c %D%/utf8.h \
 	%D%/watch.c %D%/watch.h \
 	%D%/znode.c %D%/znode.h \
 	%D%/x500.c %D%/x500.h \

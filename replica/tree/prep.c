@@ -67,13 +67,18 @@ static enum zk_code check_ownership(const struct prep *prep, session_id_t id)
 	return session->is_local ? ZK_EPHEMERALONLOCALSESSION : ZK_OK;
 }
 
-static bool permits(const struct prep *prep, const struct prep_request *request,
-		    const struct overlay_znode *znode, int32_t perms)
+static enum zk_code find_permitted(struct prep *prep, const struct prep_request *request,
+				   struct bytes path, int32_t perms,
+				   struct overlay_znode *ret_znode)
 {
-	struct zk_acls acls = acl_list_acls(znode->acls);
+	struct zk_acls acls;
 
-	return prep->config.skip_acl ||
-	       auth_permits(&prep->config.auth, &request->ids, &acls, perms);
+	if (!overlay_look(&prep->overlay, path, ret_znode))
+		return ZK_NONODE;
+	acls = acl_list_acls(ret_znode->acls);
+	if (prep->config.skip_acl || auth_permits(&prep->config.auth, &request->ids, &acls, perms))
+		return ZK_OK;
+	return ZK_NOAUTH;
 }
 
 /* checkAndIncVersion */
@@ -116,36 +121,21 @@ static bool is_special(struct bytes path)
 
 /* ---- create ---- */
 
-static bool is_sequential(int32_t flags)
-{
-	return flags == ZK_PERSISTENT_SEQUENTIAL || flags == ZK_EPHEMERAL_SEQUENTIAL ||
-	       flags == ZK_PERSISTENT_SEQUENTIAL_WITH_TTL;
-}
-
-static bool is_ephemeral(int32_t flags)
-{
-	return flags == ZK_EPHEMERAL || flags == ZK_EPHEMERAL_SEQUENTIAL;
-}
-
-static bool is_ttl(int32_t flags)
-{
-	return flags == ZK_PERSISTENT_WITH_TTL || flags == ZK_PERSISTENT_SEQUENTIAL_WITH_TTL;
-}
-
 /* CreateMode.fromFlag and validateCreateRequest */
 static enum zk_code check_create_mode(const struct prep *prep, const struct request_create *create)
 {
 	if (create->flags < ZK_PERSISTENT || create->flags > ZK_PERSISTENT_SEQUENTIAL_WITH_TTL)
 		return ZK_BADARGUMENTS;
-	if (is_ttl(create->flags) && !tree_extended_types(prep->tree))
+	if (zk_create_has_ttl(create->flags) && !tree_extended_types(prep->tree))
 		return ZK_UNIMPLEMENTED;
 	/*
 	 * Java lets createTTL with another flag and a negative ttl pass, and dies when it
 	 * applies that.
 	 */
-	if (is_ttl(create->flags) != (create->type == ZK_OP_CREATE_TTL))
+	if (zk_create_has_ttl(create->flags) != (create->type == ZK_OP_CREATE_TTL))
 		return ZK_BADARGUMENTS;
-	if (is_ttl(create->flags) && (create->ttl_ms <= 0 || create->ttl_ms > ZNODE_TTL_MS_MAX))
+	if (zk_create_has_ttl(create->flags) &&
+	    (create->ttl_ms <= 0 || create->ttl_ms > ZNODE_TTL_MS_MAX))
 		return ZK_BADARGUMENTS;
 	return ZK_OK;
 }
@@ -154,7 +144,7 @@ static enum zk_code check_create_mode(const struct prep *prep, const struct requ
 static struct bytes final_path(struct prep *prep, const struct request_create *create,
 			       const struct overlay_znode *parent)
 {
-	if (!is_sequential(create->flags))
+	if (!zk_create_is_sequential(create->flags))
 		return create->path;
 	buf_reset(&prep->path);
 	buf_append(&prep->path, create->path.data, bytes_size(create->path));
@@ -169,7 +159,7 @@ static session_id_t owner_of(const struct prep_request *request,
 		return ZNODE_OWNER_CONTAINER;
 	if (create->type == ZK_OP_CREATE_TTL)
 		return (session_id_t)((uint64_t)ZNODE_OWNER_TTL_BITS | (uint64_t)create->ttl_ms);
-	return is_ephemeral(create->flags) ? request->session_id : 0;
+	return zk_create_is_ephemeral(create->flags) ? request->session_id : 0;
 }
 
 static bool has_room_for_ephemeral(const struct prep *prep, session_id_t session_id,
@@ -215,11 +205,11 @@ static enum zk_code check_place(struct prep *prep, const struct prep_request *re
 				struct overlay_znode *ret_parent)
 {
 	struct overlay_znode existing;
+	enum zk_code code;
 
-	if (!overlay_look(&prep->overlay, parent_path(create->path), ret_parent))
-		return ZK_NONODE;
-	if (!permits(prep, request, ret_parent, ZK_PERM_CREATE))
-		return ZK_NOAUTH;
+	code = find_permitted(prep, request, parent_path(create->path), ZK_PERM_CREATE, ret_parent);
+	if (code != ZK_OK)
+		return code;
 	*ret_path = final_path(prep, create, ret_parent);
 	if (!zk_path_is_valid(*ret_path))
 		return ZK_BADARGUMENTS;
@@ -245,7 +235,7 @@ static enum zk_code prep_create(struct prep *prep, const struct prep_request *re
 	code = check_create_mode(prep, create);
 	if (code == ZK_OK)
 		code = check_session(prep, request);
-	if (code == ZK_OK && is_ephemeral(create->flags))
+	if (code == ZK_OK && zk_create_is_ephemeral(create->flags))
 		code = check_ownership(prep, request->session_id);
 	if (code == ZK_OK && !has_parent_path(create->path))
 		code = ZK_BADARGUMENTS;
@@ -265,7 +255,7 @@ static enum zk_code prep_create(struct prep *prep, const struct prep_request *re
 		.path = path,
 		.data = create->data,
 		.acls = acls,
-		.ephemeral = is_ephemeral(create->flags),
+		.ephemeral = zk_create_is_ephemeral(create->flags),
 		.parent_cversion = (int32_t)((uint32_t)parent.stat.cversion + 1),
 		.ttl_ms = create->ttl_ms,
 	};
@@ -301,10 +291,9 @@ static enum zk_code prep_delete(struct prep *prep, const struct prep_request *re
 		return code;
 	if (!has_parent_path(delete->path) || is_special(delete->path))
 		return ZK_BADARGUMENTS;
-	if (!overlay_look(&prep->overlay, parent_path(delete->path), &parent))
-		return ZK_NONODE;
-	if (!permits(prep, request, &parent, ZK_PERM_DELETE))
-		return ZK_NOAUTH;
+	code = find_permitted(prep, request, parent_path(delete->path), ZK_PERM_DELETE, &parent);
+	if (code != ZK_OK)
+		return code;
 	if (!overlay_look(&prep->overlay, delete->path, &znode))
 		return ZK_NONODE;
 	code = next_version(znode.stat.version, delete->version, &ignored);
@@ -330,10 +319,9 @@ static enum zk_code prep_set_data(struct prep *prep, const struct prep_request *
 		return code;
 	if (!zk_path_is_valid(set->path))
 		return ZK_BADARGUMENTS;
-	if (!overlay_look(&prep->overlay, set->path, &znode))
-		return ZK_NONODE;
-	if (!permits(prep, request, &znode, ZK_PERM_WRITE))
-		return ZK_NOAUTH;
+	code = find_permitted(prep, request, set->path, ZK_PERM_WRITE, &znode);
+	if (code != ZK_OK)
+		return code;
 	code = check_quota(prep, set->path, 0,
 			   (int64_t)bytes_size(set->data) - (int64_t)znode.data_size);
 	if (code == ZK_OK)
@@ -371,10 +359,9 @@ static enum zk_code prep_set_acl(struct prep *prep, const struct prep_request *r
 	code = auth_fix_acls(&prep->config.auth, &request->ids, &set->acls, &prep->acls, &acls);
 	if (code != ZK_OK)
 		return code;
-	if (!overlay_look(&prep->overlay, set->path, &znode))
-		return ZK_NONODE;
-	if (!permits(prep, request, &znode, ZK_PERM_ADMIN))
-		return ZK_NOAUTH;
+	code = find_permitted(prep, request, set->path, ZK_PERM_ADMIN, &znode);
+	if (code != ZK_OK)
+		return code;
 	code = next_version(znode.stat.aversion, set->version, &aversion);
 	if (code != ZK_OK)
 		return code;
@@ -400,10 +387,9 @@ static enum zk_code prep_check(struct prep *prep, const struct prep_request *req
 		return code;
 	if (!zk_path_is_valid(check->path))
 		return ZK_BADARGUMENTS;
-	if (!overlay_look(&prep->overlay, check->path, &znode))
-		return ZK_NONODE;
-	if (!permits(prep, request, &znode, ZK_PERM_READ))
-		return ZK_NOAUTH;
+	code = find_permitted(prep, request, check->path, ZK_PERM_READ, &znode);
+	if (code != ZK_OK)
+		return code;
 	code = next_version(znode.stat.version, check->version, &version);
 	if (code != ZK_OK)
 		return code;
@@ -437,10 +423,10 @@ static enum zk_code prep_reconfig(struct prep *prep, const struct prep_request *
 					&prep->parts);
 	if (code != ZK_OK)
 		return code;
-	if (!overlay_look(&prep->overlay, bytes_of_text(TREE_CONFIG_PATH), &znode))
-		return ZK_NONODE;
-	if (!permits(prep, request, &znode, ZK_PERM_WRITE))
-		return ZK_NOAUTH;
+	code = find_permitted(prep, request, bytes_of_text(TREE_CONFIG_PATH), ZK_PERM_WRITE,
+			      &znode);
+	if (code != ZK_OK)
+		return code;
 	prep->reconfig_zxid = request->zxid;
 	ret_record->type = ZK_OP_RECONFIG;
 	ret_record->set_data = (struct txn_set_data){.path = bytes_of_text(TREE_CONFIG_PATH),

@@ -58,7 +58,7 @@ struct prep {
 	struct buf path;
 	struct buf acls;
 	struct buf parts;
-	/* That a request has passed a soft quota, for the log, until somebody empties it. */
+	/* A request that has passed a soft quota, for the log, until somebody empties it. */
 	struct buf warning;
 	zxid_t reconfig_zxid; /* the last one proposed: there is no other until it is applied */
 };

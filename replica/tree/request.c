@@ -168,8 +168,7 @@ static bool makes_ephemeral(const struct request *request)
 	case ZK_OP_CREATE2:
 	case ZK_OP_CREATE_CONTAINER:
 	case ZK_OP_CREATE_TTL:
-		return request->create.flags == ZK_EPHEMERAL ||
-		       request->create.flags == ZK_EPHEMERAL_SEQUENTIAL;
+		return zk_create_is_ephemeral(request->create.flags);
 	default:
 		return false;
 	}

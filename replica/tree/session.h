@@ -89,8 +89,8 @@ void session_set_owner(struct session_tracker *tracker, session_id_t id, session
 bool session_claim(struct session *session, session_owner_t owner);
 void session_set_closing(struct session_tracker *tracker, struct session *session);
 void session_forget(struct session_tracker *tracker, session_id_t id);
-/* It is over, but known as closing until session_clear_graves is told of until_ms, which never goes
- * back. */
+/* The session is over, but known as closing until session_clear_graves is told of until_ms, which
+ * never goes back. */
 void session_bury(struct session_tracker *tracker, session_id_t id, msec_t until_ms);
 void session_clear_graves(struct session_tracker *tracker, msec_t now_ms);
 

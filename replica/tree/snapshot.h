@@ -85,7 +85,7 @@ enum {
 	SNAPSHOT_NODE_COUNT_MAX = INT32_MAX,
 	/* Of all ACL lists, with what keeping one takes; they are in memory until the end. */
 	SNAPSHOT_ACLS_SIZE_MAX = 256 << 20,
-	/* What a session, a list or a node takes besides its fields of variable size. */
+	/* What a session, a list or a znode takes besides its fields of variable size. */
 	SNAPSHOT_ITEM_HEAD_SIZE_MAX = 128,
 };
 
@@ -99,13 +99,13 @@ struct snapshot_handler {
  * Fed with the bytes of a connection as they come; calls back for every session,
  * then every row, each as soon as it is there in whole. As tolerant as Java
  * (DataTree.deserialize): null data, ephemerals of sessions that the stream
- * does not have, siblings in any order, a list that no node has, an id given
+ * does not have, siblings in any order, a list that no znode has, an id given
  * twice (the later list counts). Whether a path has a place in a tree is for
  * tree_load_row to say.
  *
- * A stream that was written while transactions went on can have a node whose
+ * A stream that was written while transactions went on can have a znode whose
  * list is missing; the transaction that created it follows and sets it
- * (ZOOKEEPER-3306). Until then that node has a list that allows nobody
+ * (ZOOKEEPER-3306). Until then that znode has a list that allows nobody
  * anything.
  */
 struct snapshot_reader {
@@ -130,7 +130,7 @@ struct snapshot_reader {
 };
 
 /*
- * field_size_max bounds a path, a node's data, and an ACL list as a whole
+ * field_size_max bounds a path, a znode's data, and an ACL list as a whole
  * (jute.maxbuffer and what ZooKeeper allows beyond it). handler must live as
  * long as the reader. Who sets ends_with_nodes behind it reads no signature.
  */

@@ -1,5 +1,5 @@
 /*
- * An item (a count, a session, an ACL list, a node, the signature) is read in
+ * An item (a count, a session, an ACL list, a znode, the signature) is read in
  * two steps. A scan goes over its lengths alone and tells whether it is whole,
  * still short of bytes, or no such thing, which can be told before it is whole.
  * What is whole is then read, and can't fail any more.
@@ -81,7 +81,7 @@ static void scan_acls(struct scan *scan)
 	}
 }
 
-/* Whether the path is the terminator, behind which no node follows. */
+/* Whether the path is the terminator, behind which no znode follows. */
 static bool scan_path(struct scan *scan)
 {
 	const uint8_t *begin = scan->at;

@@ -73,7 +73,7 @@ static enum znode_kind kind_of(const struct tree *tree, const struct znode *znod
 	return znode_kind_of(znode_stored_stat(znode).ephemeral_owner, tree->extended_types);
 }
 
-/* Who is to delete it one day finds it: its session, or the leader. */
+/* The znode is found by who is to delete it one day: its session, or the leader. */
 static void enlist(struct tree *tree, struct znode *znode)
 {
 	switch (kind_of(tree, znode)) {

@@ -61,7 +61,7 @@ struct tree_ephemeral {
 
 struct tree;
 
-/* The system node that tells the members of an ensemble; a standalone's is empty. */
+/* The system znode that tells the members of an ensemble; a standalone's is empty. */
 #define TREE_CONFIG_PATH "/zookeeper/config"
 /* Where quotas are: /zookeeper/quota/app/zookeeper_limits makes that of /app. */
 #define TREE_QUOTA_PATH   "/zookeeper/quota"
@@ -224,9 +224,9 @@ void tree_take_changes(struct tree *tree, tree_change_fn *visit, void *data);
 
 /*
  * Put a row of the store into a new tree, parents before children; a row for a
- * system node replaces it. Nothing of it is a change. 0, or -EBADMSG: a path
+ * system znode replaces it. Nothing of it is a change. 0, or -EBADMSG: a path
  * that is not valid, whose parent isn't there or is younger, or that was loaded before; a
- * system node that was created.
+ * system znode that was created.
  * tree_load_session: -EBADMSG for an id that was loaded before.
  */
 int tree_load_row(struct tree *tree, const struct tree_row *row);

@@ -73,9 +73,10 @@ void tree_rewrite(struct tree *tree, struct znode *znode, struct bytes path, str
 /* A znode below /zookeeper/ came into the tree, or is about to go: it may make a quota. */
 void tree_quota_linked(struct tree *tree, struct bytes path);
 void tree_quota_unlinked(struct tree *tree, struct bytes path);
-/* It was created now: it may be the statistics of a quota, which begin with what is there. */
+/* The znode was created now: it may be the statistics of a quota, which begin with what is there.
+ */
 void tree_quota_created(struct tree *tree, struct bytes path);
-/* So much more is at path than there was. */
+/* At path there are so many znodes and bytes of data more than before, or fewer. */
 void tree_quota_count(struct tree *tree, struct bytes path, int64_t count, int64_t bytes);
 void tree_quota_check(const struct tree *tree, struct bytes path, size_t *count);
 

@@ -264,11 +264,6 @@ size_t watches_count(const struct watches *watches)
 	       watches->tables[WATCH_CHILD].watches.count;
 }
 
-size_t watches_path_count(const struct watches *watches)
-{
-	return watches->tables[WATCH_DATA].paths.count + watches->tables[WATCH_CHILD].paths.count;
-}
-
 static void visit_path(const struct watch_path *path, watch_visit_fn *visit, void *data)
 {
 	list_for_each (&path->watches, at)
@@ -281,15 +276,6 @@ void watches_visit(const struct watches *watches, watch_visit_fn *visit, void *d
 	for (int table = 0; table < WATCH_TABLE_COUNT; table++)
 		map_for_each (&watches->tables[table].paths, at)
 			visit_path(map_item(at, struct watch_path, entry), visit, data);
-}
-
-void watcher_visit(const struct watcher *watcher, watch_visit_fn *visit, void *data)
-{
-	list_for_each (&watcher->watches, at) {
-		const struct watch_path *path = list_item(at, struct watch, on_watcher)->path;
-
-		visit(data, bytes_of(path->path, path->size), watcher);
-	}
 }
 
 static void check_watcher(const struct watcher *watcher)

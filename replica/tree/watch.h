@@ -10,7 +10,7 @@
 #include "src/base/map.h"
 
 /*
- * Who watches what (WatchManager of 3.9): two tables keyed by path, data and
+ * Watches (WatchManager of 3.9): two tables keyed by path, data and
  * child. A watcher is a connection. For each table, path and watcher there is
  * one watch with a set of modes; a trigger uses up the standard one only.
  *
@@ -78,14 +78,11 @@ void watch_begin(struct watches *watches);
 void watch_trigger(struct watches *watches, enum watch_table_id table, struct bytes path,
 		   watch_fn *tell, void *data);
 
-size_t watches_count(const struct watches *watches);      /* all watches of both tables */
-size_t watches_path_count(const struct watches *watches); /* paths in both tables */
+size_t watches_count(const struct watches *watches); /* all watches of both tables */
 
 typedef void watch_visit_fn(void *data, struct bytes path, const struct watcher *watcher);
-/* By table, then path, then watcher, each in order of registration (wchp); or one watcher's (wchc).
- */
+/* By table, then path, then watcher, each in order of registration. */
 void watches_visit(const struct watches *watches, watch_visit_fn *visit, void *data);
-void watcher_visit(const struct watcher *watcher, watch_visit_fn *visit, void *data);
 
 void watches_check(const struct watches *watches);
 

@@ -221,29 +221,22 @@ void znode_set_stat(struct znode *znode, const struct znode_stat *stat)
 void znode_stat(const struct znode *znode, bool extended_types, struct zk_stat *ret_stat)
 {
 	struct znode_stat stat = znode_stored_stat(znode);
-
-	znode_stat_show(&stat, (int32_t)znode_child_count(znode), (int32_t)znode->data_size,
-			extended_types, ret_stat);
-}
-
-void znode_stat_show(const struct znode_stat *stat, int32_t child_count, int32_t data_size,
-		     bool extended_types, struct zk_stat *ret_stat)
-{
-	bool ephemeral = znode_kind_of(stat->ephemeral_owner, extended_types) == ZNODE_EPHEMERAL;
+	bool ephemeral = znode_kind_of(stat.ephemeral_owner, extended_types) == ZNODE_EPHEMERAL;
+	int32_t child_count = (int32_t)znode_child_count(znode);
 
 	*ret_stat = (struct zk_stat){
-		.czxid = stat->czxid,
-		.mzxid = stat->mzxid,
-		.ctime = stat->ctime,
-		.mtime = stat->mtime,
-		.version = stat->version,
+		.czxid = stat.czxid,
+		.mzxid = stat.mzxid,
+		.ctime = stat.ctime,
+		.mtime = stat.mtime,
+		.version = stat.version,
 		/* Stored are the creates; every delete of a child makes this one more, too. */
-		.cversion = (int32_t)((uint32_t)stat->cversion * 2 - (uint32_t)child_count),
-		.aversion = stat->aversion,
-		.ephemeral_owner = ephemeral ? stat->ephemeral_owner : 0,
-		.data_length = data_size,
+		.cversion = (int32_t)((uint32_t)stat.cversion * 2 - (uint32_t)child_count),
+		.aversion = stat.aversion,
+		.ephemeral_owner = ephemeral ? stat.ephemeral_owner : 0,
+		.data_length = (int32_t)znode->data_size,
 		.num_children = child_count,
-		.pzxid = stat->pzxid,
+		.pzxid = stat.pzxid,
 	};
 }
 

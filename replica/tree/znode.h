@@ -119,10 +119,8 @@ const struct znode *znode_next_child(const struct znode *znode, const struct zno
 void znode_add_child(struct znode *child);
 void znode_remove_child(struct znode *child);
 
+/* The Stat that clients see. */
 void znode_stat(const struct znode *znode, bool extended_types, struct zk_stat *ret_stat);
-/* The Stat that clients see, of a znode with that many children and bytes of data. */
-void znode_stat_show(const struct znode_stat *stat, int32_t child_count, int32_t data_size,
-		     bool extended_types, struct zk_stat *ret_stat);
 
 /* The digest's two halves, for who predicts it (prep): of path and data, then over the Stat. */
 uint32_t znode_content_crc(struct bytes path, struct bytes data);

@@ -20,6 +20,8 @@
  */
 struct znode_index {
 	struct znode **buckets;
+	/* A Bloom filter a bucket: a search for a missing path mostly reads no znode. */
+	uint16_t *filters;
 	size_t bucket_count;
 	size_t capacity;
 	size_t round;

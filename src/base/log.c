@@ -4,16 +4,20 @@
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <string.h>
 #include <syslog.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "src/base/buf.h"
 #include "src/base/log_file.h"
+#include "src/base/utf8.h"
 
 static struct {
 	enum log_level level;
 	bool to_syslog;
 	bool to_stderr;
+	bool is_json;
 	pthread_mutex_t lock; /* of the log file */
 } sink = {.level = LOG_LEVEL_INFO, .to_stderr = true, .lock = PTHREAD_MUTEX_INITIALIZER};
 
@@ -31,6 +35,16 @@ int log_use_file_too(const char *name, bool takes_stderr)
 	if (error == 0)
 		sink.to_stderr = true;
 	return error;
+}
+
+void log_use_json(void)
+{
+	sink.is_json = true;
+}
+
+bool log_is_json(void)
+{
+	return sink.is_json;
 }
 
 void log_set_level(enum log_level level)
@@ -55,35 +69,78 @@ static int syslog_priority(enum log_level level)
 static void mask_control_characters(char *line)
 {
 	for (; *line; line++)
-		if ((unsigned char)*line < 0x20 || *line == 0x7f)
+		if (((unsigned char)*line < 0x20 && *line != '\t') || *line == 0x7f)
 			*line = '?';
+}
+
+/* ---- the forms of a line ---- */
+
+static void append_plain(struct buf *line, enum log_level level, const char *area,
+			 const char *sentence)
+{
+	struct timespec now;
+	struct tm day;
+
+	clock_gettime(CLOCK_REALTIME, &now);
+	localtime_r(&now.tv_sec, &day);
+	buf_printf(line, "%04d-%02d-%02d %02d:%02d:%02d,%03ld %s %s: %s\n", day.tm_year + 1900,
+		   day.tm_mon + 1, day.tm_mday, day.tm_hour, day.tm_min, day.tm_sec,
+		   now.tv_nsec / 1000000, level_name(level), area, sentence);
+}
+
+/* Of the control characters only tabs are left in it. */
+static void append_json_text(struct buf *line, const char *text)
+{
+	struct buf repaired;
+
+	buf_init(&repaired, SIZE_MAX);
+	utf8_append_repaired(&repaired, bytes_of(text, strlen(text)));
+	for (size_t i = 0; i < repaired.size; i++) {
+		if (repaired.data[i] == '"' || repaired.data[i] == '\\')
+			buf_append_text(line, "\\");
+		if (repaired.data[i] == '\t')
+			buf_append_text(line, "\\t");
+		else
+			buf_append(line, &repaired.data[i], 1);
+	}
+	buf_release(&repaired);
+}
+
+static void append_json(struct buf *line, enum log_level level, const char *area,
+			const char *sentence)
+{
+	struct timespec now;
+	struct tm day;
+
+	clock_gettime(CLOCK_REALTIME, &now);
+	gmtime_r(&now.tv_sec, &day);
+	buf_printf(line,
+		   "{\"time\":\"%04d-%02d-%02dT%02d:%02d:%02d.%03ldZ\",\"level\":\"%s\","
+		   "\"area\":\"%s\",\"message\":\"",
+		   day.tm_year + 1900, day.tm_mon + 1, day.tm_mday, day.tm_hour, day.tm_min,
+		   day.tm_sec, now.tv_nsec / 1000000, level_name(level), area);
+	append_json_text(line, sentence);
+	buf_append_text(line, "\"}\n");
 }
 
 /* One write(2) a line, so that lines of several threads don't mix. */
 static void print_line(enum log_level level, const char *area, const char *sentence)
 {
-	char line[LOG_LINE_SIZE_MAX + 64];
-	struct timespec now;
-	struct tm day;
-	int size;
+	struct buf line;
 
-	clock_gettime(CLOCK_REALTIME, &now);
-	localtime_r(&now.tv_sec, &day);
-	size = snprintf(line, sizeof(line), "%04d-%02d-%02d %02d:%02d:%02d,%03ld %s %s: %s\n",
-			day.tm_year + 1900, day.tm_mon + 1, day.tm_mday, day.tm_hour, day.tm_min,
-			day.tm_sec, now.tv_nsec / 1000000, level_name(level), area, sentence);
-	if (size >= (int)sizeof(line))
-		size = (int)sizeof(line) - 1;
+	buf_init(&line, SIZE_MAX);
+	(sink.is_json ? append_json : append_plain)(&line, level, area, sentence);
 	(void)pthread_mutex_lock(&sink.lock); /* it is a plain one: neither can fail */
 	log_file_look();
 	/* There is nobody to tell that it is gone. */
-	(void)!write(log_file_fd(), line, (size_t)size);
+	(void)!write(log_file_fd(), line.data, line.size);
 	(void)pthread_mutex_unlock(&sink.lock);
+	buf_release(&line);
 }
 
 void log_say(enum log_level level, const char *area, const char *format, ...)
 {
-	char sentence[LOG_LINE_SIZE_MAX - 64];
+	char sentence[LOG_SENTENCE_SIZE_MAX];
 	va_list args;
 
 	if (level > sink.level)

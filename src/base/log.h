@@ -12,16 +12,22 @@
  *
  * The sink is a process-wide choice of main: stderr (the default) or syslog, and
  * beside syslog a file (src/base/log_file.h).
- * Lines are cut at LOG_LINE_SIZE_MAX bytes; control characters in them are
- * printed as '?', so that a peer can't forge lines. Safe from several threads.
+ * A sentence is cut at LOG_SENTENCE_SIZE_MAX bytes; control characters but tabs in
+ * them are printed as '?', so that a peer can't forge lines. Safe from several threads.
  */
 enum log_level { LOG_LEVEL_ERROR, LOG_LEVEL_WARN, LOG_LEVEL_INFO, LOG_LEVEL_DEBUG };
 
-enum { LOG_LINE_SIZE_MAX = 2048 };
+enum { LOG_SENTENCE_SIZE_MAX = 1984 };
 
 void log_use_syslog(const char *program); /* program must live as long as the process */
 /* An absolute name. 0, or a negative errno and no change. */
 int log_use_file_too(const char *name, bool takes_stderr);
+/*
+ * Lines that aren't syslog's are JSON objects: {"time":"2026-11-21T10:00:00.123Z","level":"INFO",
+ * "area":"client","message":"..."}
+ */
+void log_use_json(void);
+bool log_is_json(void);
 void log_set_level(enum log_level level); /* the most talkative level that is printed */
 
 void log_say(enum log_level level, const char *area, const char *format, ...)

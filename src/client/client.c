@@ -8,6 +8,8 @@
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/io/conn.h"
+#include "src/sasl/steps.h"
+#include "src/zk/code.h"
 #include "src/zk/opcode.h"
 
 enum {
@@ -25,18 +27,67 @@ struct client {
 	struct zk_servers servers;
 	struct conn *conn; /* NULL: none */
 	struct tls_context *tls;
+	struct login *login;
+	char *server_principal;
+	struct steps *steps;  /* of SASL on this connection; NULL: none yet, or without it */
+	bool sasl_has_failed; /* on this connection */
 	size_t output_size_max;
 	char *server;
 	char *last_error;
 };
-
-/* ---- what happens on the connection ---- */
 
 static void note_error(struct client *client, const char *what)
 {
 	free(client->last_error);
 	client->last_error = mem_printf("%s: %s", client->server, what);
 }
+
+/* ---- SASL ---- */
+
+static void sasl_failed(struct client *client, const char *what, const char *why)
+{
+	char *text = mem_printf("%s%s%s", what, *why ? ": " : "", why);
+
+	note_error(client, text);
+	free(text);
+	client->sasl_has_failed = true;
+	zk_client_sasl_failed(client->session, loop_now_ms(client->loop));
+}
+
+static void on_step(enum exchange_outcome outcome, struct bytes answer, void *data)
+{
+	struct client *client = data;
+	msec_t now_ms = loop_now_ms(client->loop);
+
+	if (outcome == EXCHANGE_FAILED)
+		sasl_failed(client, "this client can't authenticate by SASL",
+			    steps_error(client->steps));
+	else if (outcome == EXCHANGE_DONE && bytes_size(answer) == 0)
+		zk_client_sasl_done(client->session, now_ms);
+	else
+		zk_client_sasl_answer(client->session, answer, outcome == EXCHANGE_DONE, now_ms);
+}
+
+static void authenticate(struct client *client, const struct zk_server *server,
+			 const struct zk_client_action *action)
+{
+	if (action->code != ZK_OK) {
+		sasl_failed(client, "the server refuses this client's login by SASL", "");
+		return;
+	}
+	if (!client->steps)
+		client->steps = steps_new(client->loop, client->login, client->server_principal,
+					  server->host, on_step, client);
+	steps_take(client->steps, action->bytes);
+}
+
+static void end_sasl(struct client *client)
+{
+	steps_free(client->steps);
+	client->steps = NULL;
+}
+
+/* ---- what happens on the connection ---- */
 
 static void on_connected(struct conn *conn, void *data)
 {
@@ -62,6 +113,7 @@ static void on_closed(struct conn *conn, int error, void *data)
 	struct client *client = data;
 
 	client->conn = NULL;
+	end_sasl(client);
 	note_error(client, conn_insecure(conn) ? conn_insecure(conn) : strerror(-error));
 	zk_client_disconnected(client->session, loop_now_ms(client->loop));
 }
@@ -84,6 +136,7 @@ static void connect_to(struct client *client, const struct zk_server *server)
 	};
 
 	ASSERT(!client->conn);
+	client->sasl_has_failed = false;
 	free(client->server);
 	client->server = mem_printf(strchr(server->host, ':') ? "[%s]:%u" : "%s:%u", server->host,
 				    server->port);
@@ -100,7 +153,11 @@ static void perform(struct client *client, const struct zk_client_action *action
 	case ZK_CLIENT_SEND:
 		conn_write(client->conn, action->bytes);
 		return;
+	case ZK_CLIENT_AUTHENTICATE:
+		authenticate(client, &client->servers.servers[action->server], action);
+		return;
 	case ZK_CLIENT_DISCONNECT:
+		end_sasl(client);
 		conn_close(client->conn);
 		client->conn = NULL;
 		return;
@@ -114,9 +171,15 @@ static bool may_pull(const struct client *client)
 	       conn_output_size(client->conn) <= OUTPUT_PAUSE_SIZE;
 }
 
+/*
+ * Nothing to do but to wake the loop: its hook pumps, and arms the timer for what is next. Until
+ * then the timer stays armed, as a loop with nothing that could happen turns no more.
+ */
 static void on_timer(uv_timer_t *timer)
 {
-	/* Nothing to do but to wake the loop: its hook pumps. */
+	int err = uv_timer_start(timer, on_timer, 1, 0);
+
+	ASSERT(!err);
 }
 
 static void arm_timer(struct client *client, msec_t deadline_ms, msec_t now_ms)
@@ -176,7 +239,9 @@ struct client *client_new(struct loop *loop, const struct zk_servers *servers,
 			options->timeout_ms ? options->timeout_ms : ZK_CLIENT_TIMEOUT_DEFAULT_MS,
 		.frame_size_max = options->frame_size_max,
 		.seed = options->seed ? options->seed : random_seed(),
+		.authenticates = options->sasl,
 		.begins_with_first = options->begins_with_first,
+		.takes_read_only = options->takes_read_only,
 		.onexpire = options->onexpire,
 		.hard = options->hard,
 	};
@@ -184,6 +249,9 @@ struct client *client_new(struct loop *loop, const struct zk_servers *servers,
 
 	client->loop = loop;
 	client->tls = options->tls;
+	client->login = options->sasl;
+	client->server_principal = mem_strdup(options->server_principal ? options->server_principal
+									: "zookeeper/_HOST");
 	client->server = mem_strdup("");
 	client->last_error = mem_strdup("");
 	copy_servers(&client->servers, servers);
@@ -199,22 +267,19 @@ struct client *client_new(struct loop *loop, const struct zk_servers *servers,
 	return client;
 }
 
-static void on_timer_closed(uv_handle_t *handle)
-{
-	free(handle->data);
-}
-
 void client_free(struct client *client)
 {
 	if (!client)
 		return;
+	end_sasl(client);
 	conn_close(client->conn);
 	loop_hook_remove(&client->hook);
 	zk_client_free(client->session);
 	zk_servers_release(&client->servers);
+	free(client->server_principal);
 	free(client->server);
 	free(client->last_error);
-	uv_close((uv_handle_t *)&client->timer, on_timer_closed);
+	uv_close((uv_handle_t *)&client->timer, loop_free_data);
 }
 
 /* ---- the session's operations, with the loop's time ---- */
@@ -229,6 +294,11 @@ int client_submit(struct client *client, struct zk_request *request, zk_client_o
 void client_abandon(struct client *client, uint64_t id)
 {
 	zk_client_abandon(client->session, id);
+}
+
+void client_forget_watches(struct client *client, struct bytes path, int32_t type)
+{
+	zk_client_forget_watches(client->session, path, type);
 }
 
 int client_add_auth(struct client *client, struct bytes scheme, struct bytes auth)
@@ -254,6 +324,11 @@ const char *client_server(const struct client *client)
 const char *client_last_error(const struct client *client)
 {
 	return client->last_error;
+}
+
+const char *client_sasl_error(const struct client *client)
+{
+	return client->sasl_has_failed ? client->last_error : NULL;
 }
 
 const char *client_peer_host(const struct client *client)

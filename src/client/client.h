@@ -5,6 +5,7 @@
 #include <stdint.h>
 
 #include "src/io/loop.h"
+#include "src/sasl/login.h"
 #include "src/zk/client.h"
 #include "src/zk/client_servers.h"
 
@@ -37,8 +38,13 @@ struct client_options {
 	enum zk_onexpire onexpire;
 	bool hard;
 	bool begins_with_first;  /* of the servers, the first is tried before all others */
+	bool takes_read_only;    /* as in zk/client.h */
 	uint64_t seed;           /* 0: one of its own, from the system */
 	struct tls_context *tls; /* NULL: without TLS; it must outlive the client */
+	struct login *sasl;      /* who it is by SASL, or NULL; it must outlive the client */
+	/* With sasl, and for GSSAPI alone: the servers' principal, zookeeper/_HOST if it is NULL.
+	   _HOST is the name by which each server is connected to. */
+	const char *server_principal;
 };
 
 /* The servers are copied. Callbacks as in zk/client.h, the same rules hold. */
@@ -49,10 +55,14 @@ struct client *client_new(struct loop *loop, const struct zk_servers *servers,
 /* Not from within a callback. Without client_close before, the session stays on the server. */
 void client_free(struct client *client);
 
-/* zk_client_submit, zk_client_abandon, zk_client_add_auth, zk_client_close with the loop's time. */
+/*
+ * zk_client_submit, zk_client_abandon, zk_client_forget_watches, zk_client_add_auth and
+ * zk_client_close with the loop's time.
+ */
 int client_submit(struct client *client, struct zk_request *request, zk_client_on_reply *on_reply,
 		  void *data, uint64_t *ret_id);
 void client_abandon(struct client *client, uint64_t id);
+void client_forget_watches(struct client *client, struct bytes path, int32_t type);
 int client_add_auth(struct client *client, struct bytes scheme, struct bytes auth);
 void client_close(struct client *client);
 
@@ -62,6 +72,8 @@ const struct zk_client *client_session(const struct client *client);
 /* "host:port" of the server in use, or tried last; what went wrong last ("" if nothing has). */
 const char *client_server(const struct client *client);
 const char *client_last_error(const struct client *client);
+/* For ZK_CLIENT_AUTH_FAILED: a sentence, if it was SASL that failed; else NULL. */
+const char *client_sasl_error(const struct client *client);
 
 /*
  * Where the connection goes, of all the addresses that the server's name may

@@ -34,7 +34,8 @@ struct exchange {
 /* ---- what Cyrus asks ---- */
 
 /*
- * Its log would go to syslog. What is of less weight may name passwords. A long message is cut.
+ * The library's log would go to syslog. What is of less weight may name passwords. A long message
+ * is cut.
  */
 static int note_why(void *context, int level, const char *message)
 {

@@ -138,47 +138,68 @@ static int find_default_realm(struct login *login, char **ret_error)
 int login_acquire(const struct login *login, gss_cred_id_t *ret_credentials, char **ret_error)
 {
 	bool connects = login->options.side == LOGIN_CONNECTS;
-	gss_key_value_element_desc elements[] = {
-		{connects ? "client_keytab" : "keytab", login->keytab},
-		{"ccache", "MEMORY:zkfs"},
-	};
-	gss_key_value_set_desc store = {.count = connects ? 2 : 1, .elements = elements};
+	gss_key_value_element_desc elements[2];
+	gss_key_value_set_desc store = {.elements = elements};
 	gss_OID_set_desc mechanisms = {.count = 1, .elements = (gss_OID)gss_mech_krb5};
 	OM_uint32 minor, major;
 
+	if (login->keytab)
+		elements[store.count++] = (gss_key_value_element_desc){
+			connects ? "client_keytab" : "keytab", login->keytab};
+	if (connects && (login->keytab || login->ticket_cache))
+		elements[store.count++] = (gss_key_value_element_desc){
+			"ccache", login->keytab ? "MEMORY:zkfs" : login->ticket_cache};
 	major = gss_acquire_cred_from(&minor, login->principal, GSS_C_INDEFINITE, &mechanisms,
 				      connects ? GSS_C_INITIATE : GSS_C_ACCEPT,
-				      login->keytab ? &store : GSS_C_NO_CRED_STORE, ret_credentials,
-				      NULL, NULL);
+				      store.count > 0 ? &store : GSS_C_NO_CRED_STORE,
+				      ret_credentials, NULL, NULL);
 	return GSS_ERROR(major) ? fail(ret_error, gss_error(major, minor)) : 0;
 }
 
-static int take_kerberos(struct login *login, const struct jaas_module *module, char **ret_error)
+static char *copy_option(const struct jaas_module *module, const char *key)
 {
-	const char *text = jaas_option(module, "principal");
-	const char *keytab = jaas_option(module, "keyTab");
+	const char *value = jaas_option(module, key);
+
+	if (value && strncmp(value, "file:", 5) == 0)
+		value += 5;
+	return value ? mem_strdup(value) : NULL;
+}
+
+static int take_principal(struct login *login, const char *text, char **ret_error)
+{
 	struct principal principal;
 	int error;
 
-	if (login->is_kerberos)
-		return fail(ret_error, mem_strdup("it has two principals"));
-	if (!text)
-		return fail(ret_error, mem_strdup("principal is missing"));
 	if (principal_parse(text, &principal) < 0)
 		return fail(ret_error, mem_strdup("principal is none of service/host@REALM"));
 	login->service = principal.service;
 	principal.service = NULL;
 	principal_release(&principal);
-	login->is_kerberos = true;
 	error = find_default_realm(login, ret_error);
-	if (error == 0)
-		error = import_name(text, (gss_OID)GSS_KRB5_NT_PRINCIPAL_NAME, &login->principal,
-				    ret_error);
-	if (keytab && strncmp(keytab, "file:", 5) == 0)
-		keytab += 5;
-	login->keytab = keytab ? mem_strdup(keytab) : NULL;
-	/* Who connects asks a KDC for that, when it has to. */
-	if (error < 0 || login->options.side == LOGIN_CONNECTS)
+	if (error < 0)
+		return error;
+	return import_name(text, (gss_OID)GSS_KRB5_NT_PRINCIPAL_NAME, &login->principal, ret_error);
+}
+
+static int take_kerberos(struct login *login, const struct jaas_module *module, char **ret_error)
+{
+	const char *principal = jaas_option(module, "principal");
+	bool connects = login->options.side == LOGIN_CONNECTS;
+	int error;
+
+	if (login->is_kerberos)
+		return fail(ret_error, mem_strdup("it has two principals"));
+	login->is_kerberos = true;
+	login->keytab = copy_option(module, "keyTab");
+	login->ticket_cache = copy_option(module, "ticketCache");
+	/* Whoever has a ticket is who that says. */
+	if (!principal && connects && !login->keytab)
+		return 0;
+	if (!principal)
+		return fail(ret_error, mem_strdup("principal is missing"));
+	error = take_principal(login, principal, ret_error);
+	/* A client asks a KDC for the rest, when it has to. */
+	if (error < 0 || connects)
 		return error;
 	return login_acquire(login, &login->credentials, ret_error);
 }
@@ -241,6 +262,7 @@ void login_free(struct login *login)
 	(void)gss_release_cred(&minor, &login->credentials); /* takes none, too, as does the next */
 	(void)gss_release_name(&minor, &login->principal);
 	free(login->keytab);
+	free(login->ticket_cache);
 	free(login->service);
 	free(login->default_realm);
 	free(login);

@@ -10,7 +10,8 @@
  *
  *	DigestLoginModule	DIGEST-MD5. Who accepts has the users (user_NAME="PASSWORD"),
  *				who connects is one (username, password)
- *	Krb5LoginModule		GSSAPI, by the principal and its keytab
+ *	Krb5LoginModule		GSSAPI, by the principal and its keytab. Who connects may have a
+ *				ticket instead
  *
  * Exchanges (exchange.h) that are made with it keep it until they end.
  */
@@ -24,7 +25,7 @@ struct login_options {
 	/* Of the user super, in place of the file's (SASLAuthenticationProvider.superPassword); or
 	 * NULL. */
 	const char *super_password;
-	/* Who accepts: may one act for another? Else both names must be the same. */
+	/* For a server: whether one user may act for another. Else both names must be the same. */
 	bool lets_act_for_others;
 };
 
@@ -34,6 +35,13 @@ struct login;
 int login_new(const struct jaas_section *section, const struct login_options *options,
 	      struct login **ret_login, char **ret_error);
 void login_free(struct login *login); /* takes NULL */
+
+/*
+ * The login of a ZooKeeper client: by a section of a JAAS file; or, where file is NULL, by the
+ * ticket that its user has. 0, or a negative errno with a sentence that the caller frees.
+ */
+int login_of_client(const char *file, const char *section, struct login **ret_login,
+		    char **ret_error);
 
 /* "DIGEST-MD5" or "GSSAPI" */
 const char *login_mechanism(const struct login *login);

@@ -27,8 +27,9 @@ struct login {
 	sasl_secret_t *secret;
 	/* GSSAPI */
 	bool is_kerberos;
-	gss_name_t principal;
+	gss_name_t principal;      /* none: of who connects, the ticket's */
 	char *keytab;              /* NULL: the one of Kerberos' configuration */
+	char *ticket_cache;        /* of who connects without a keytab; NULL: as above */
 	gss_cred_id_t credentials; /* of who accepts */
 	char *service;             /* of the principal */
 	char *default_realm;

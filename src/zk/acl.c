@@ -8,7 +8,7 @@
 /* An element is at least its perms and two lengths. */
 enum { ACL_SIZE_MIN = 12 };
 
-void zk_acl_read(struct jute_reader *reader, struct zk_acl *ret_acl)
+static void read_acl(struct jute_reader *reader, struct zk_acl *ret_acl)
 {
 	ret_acl->perms = jute_read_int(reader);
 	ret_acl->scheme = jute_read_ustring(reader);
@@ -30,7 +30,7 @@ struct zk_acls zk_acls_read(struct jute_reader *reader)
 	struct zk_acl acl;
 
 	for (int32_t i = 0; i < count && !reader->error; i++)
-		zk_acl_read(reader, &acl);
+		read_acl(reader, &acl);
 	if (reader->error || count < 0)
 		return acls;
 	acls.count = count;
@@ -52,7 +52,7 @@ bool zk_acls_next(const struct zk_acls *acls, size_t *at, struct zk_acl *ret_acl
 	if (acls->count <= 0 || *at >= size)
 		return false;
 	jute_reader_init(&reader, (const uint8_t *)acls->encoded.data + *at, size - *at, size);
-	zk_acl_read(&reader, ret_acl);
+	read_acl(&reader, ret_acl);
 	ASSERT(!reader.error);
 	*at = size - jute_left(&reader);
 	return true;

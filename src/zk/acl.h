@@ -24,7 +24,6 @@ struct zk_acl {
 	struct bytes id;
 };
 
-void zk_acl_read(struct jute_reader *reader, struct zk_acl *ret_acl);
 void zk_acl_write(struct buf *buf, const struct zk_acl *acl);
 
 /*

@@ -60,6 +60,7 @@ struct zk_client *zk_client_new(const struct zk_client_options *options,
 	list_init(&client->doubt);
 	list_init(&client->waiting);
 	map_init(&client->by_id);
+	buf_init(&client->sasl.token, client->options.frame_size_max);
 	buf_init(&client->output, client->options.frame_size_max + OUTPUT_SPARE_SIZE);
 	return client;
 }
@@ -94,6 +95,7 @@ void zk_client_free(struct zk_client *client)
 		free((void *)client->auths[i].payload.data);
 	}
 	zk_watches_release(&client->watches);
+	buf_release(&client->sasl.token);
 	buf_release(&client->output);
 	free(client->order);
 	free(client);
@@ -120,9 +122,8 @@ static bool is_legal_move(enum zk_client_state from, enum zk_client_state to)
 	case ZK_CLIENT_EXPIRED:
 		return from == ZK_CLIENT_DISCONNECTED;
 	case ZK_CLIENT_AUTH_FAILED:
-		return from == ZK_CLIENT_CONNECTED;
 	case ZK_CLIENT_CLOSED:
-		return from != ZK_CLIENT_CLOSED;
+		return from != ZK_CLIENT_CLOSED && from != to;
 	}
 	return false;
 }
@@ -326,6 +327,11 @@ void zk_client_abandon(struct zk_client *client, uint64_t id)
 	zk_call_free(call);
 }
 
+void zk_client_forget_watches(struct zk_client *client, struct bytes path, int32_t type)
+{
+	zk_watches_remove_type(&client->watches, path, type);
+}
+
 int zk_client_add_auth(struct zk_client *client, struct bytes scheme, struct bytes auth)
 {
 	struct auth *added = &client->auths[client->auth_count];
@@ -335,7 +341,9 @@ int zk_client_add_auth(struct zk_client *client, struct bytes scheme, struct byt
 	if (bytes_size(scheme) + bytes_size(auth) > client->options.frame_size_max / 2)
 		return -EFBIG;
 	added->scheme = bytes_of(bytes_dup(scheme), bytes_size(scheme));
-	added->payload = bytes_of(bytes_dup(auth), bytes_size(auth));
+	/* Nothing is another answer than an empty one. */
+	added->payload =
+		bytes_is_null(auth) ? BYTES_NULL : bytes_of(bytes_dup(auth), bytes_size(auth));
 	client->auth_count++;
 	return 0;
 }
@@ -394,6 +402,16 @@ size_t zk_client_watch_count(const struct zk_client *client)
 size_t zk_client_frame_size_max(const struct zk_client *client)
 {
 	return client->options.frame_size_max;
+}
+
+bool zk_client_is_watching(const struct zk_client *client, struct bytes path, int32_t type)
+{
+	return zk_watches_have_type(&client->watches, path, type);
+}
+
+bool zk_client_is_read_only(const struct zk_client *client)
+{
+	return client->is_read_only;
 }
 
 /* ---- invariants ---- */

@@ -37,7 +37,8 @@
  *     a LATE one may come before it
  *  2. a request is never sent while an earlier one is in doubt
  *  3. callbacks are called only from within zk_client_connected, _failed,
- *     _disconnected, _received, _tick and _close, never from submit or abandon
+ *     _disconnected, _received, _tick, _close, _sasl_done and _sasl_failed, never
+ *     from submit or abandon
  *
  * Callbacks may call submit, abandon, add_auth, close (its CLOSED then comes
  * at the next tick) and every query; not the other inputs, and not free.
@@ -68,6 +69,11 @@ struct zk_client_options {
 	size_t frame_size_max;  /* jute.maxbuffer; 0: the default */
 	uint64_t seed;          /* order of servers, jitter */
 	bool begins_with_first; /* server 0 is nearest: it is tried before all others */
+	/* SASL, on each connection before all else: see ZK_CLIENT_AUTHENTICATE. */
+	bool authenticates;
+	/* Is a server without a quorum, which lets its clients only read, better than none? What it
+	   gives is a session of its own, which ends with the connection. */
+	bool takes_read_only;
 	enum zk_onexpire onexpire;
 	bool hard;
 };
@@ -82,7 +88,7 @@ enum zk_client_state {
 	/* The session expired, or the servers have older data (zk_client_older). RECOVER: a new
 	   session is being asked for; FAIL: final */
 	ZK_CLIENT_EXPIRED,
-	ZK_CLIENT_AUTH_FAILED, /* final: the server refused an add_auth */
+	ZK_CLIENT_AUTH_FAILED, /* final: the server refused an add_auth, or see sasl_failed */
 	ZK_CLIENT_CLOSED,      /* final, and the last callback */
 };
 
@@ -166,6 +172,9 @@ int zk_client_submit(struct zk_client *client, struct zk_request *request, msec_
  */
 void zk_client_abandon(struct zk_client *client, uint64_t id);
 
+/* Forget watches that no server can be asked to remove: they are not set again. */
+void zk_client_forget_watches(struct zk_client *client, struct bytes path, int32_t type);
+
 /*
  * Authenticate now and on every later connection, before all requests.
  * -ENOSPC: ZK_CLIENT_AUTHS_MAX reached.
@@ -181,10 +190,9 @@ void zk_client_close(struct zk_client *client, msec_t now_ms);
 
 /* ---- the owner's side: what happened ---- */
 
-/* The CONNECT that was asked for has succeeded, or not. */
+/* The CONNECT that was asked for has succeeded. */
 void zk_client_connected(struct zk_client *client, msec_t now_ms);
-void zk_client_failed(struct zk_client *client, msec_t now_ms);
-/* The connection has ended by itself; never told of one that DISCONNECT ended. */
+/* The connect has failed, or the connection has ended by itself; not called after DISCONNECT. */
 void zk_client_disconnected(struct zk_client *client, msec_t now_ms);
 
 /*
@@ -195,22 +203,39 @@ void zk_client_disconnected(struct zk_client *client, msec_t now_ms);
  */
 int zk_client_received(struct zk_client *client, struct bytes frame, msec_t now_ms);
 
+/*
+ * What has become of AUTHENTICATE, at any later time; ignored once the connection has ended.
+ *	answer	this token is to be sent, which may be empty. is_last: it was the last step, unless
+ *		the server refuses
+ *	done	nothing is left to be sent
+ *	failed	AUTH_FAILED, if the server has refused, or if there was never a session; else the
+ *		next server is tried
+ */
+void zk_client_sasl_answer(struct zk_client *client, struct bytes token, bool is_last,
+			   msec_t now_ms);
+void zk_client_sasl_done(struct zk_client *client, msec_t now_ms);
+void zk_client_sasl_failed(struct zk_client *client, msec_t now_ms);
+
 /* The time that zk_client_deadline named has come (earlier does no harm). */
 void zk_client_tick(struct zk_client *client, msec_t now_ms);
 
 /* ---- the owner's side: what to do ---- */
 
 enum zk_client_action_type {
-	ZK_CLIENT_CONNECT,    /* to servers[server]; answer with connected or failed */
-	ZK_CLIENT_SEND,       /* bytes, frames with their length words */
-	ZK_CLIENT_DISCONNECT, /* close it, or stop connecting; what still comes from it is not told
-			       */
+	ZK_CLIENT_CONNECT,      /* to servers[server]; answer with connected or disconnected */
+	ZK_CLIENT_SEND,         /* bytes, frames with their length words */
+	ZK_CLIENT_AUTHENTICATE, /* a step of SASL: bytes is the server's token, empty at first; or
+				   it has refused, with a code that is not ZK_OK. Answer with
+				   sasl_answer, sasl_done or sasl_failed */
+	ZK_CLIENT_DISCONNECT,   /* close it, or stop connecting; what still comes from it is not
+				   told */
 };
 
 struct zk_client_action {
 	enum zk_client_action_type type;
-	size_t server;
+	size_t server;      /* CONNECT, AUTHENTICATE */
 	struct bytes bytes; /* valid until the next call with this client */
+	int32_t code;       /* AUTHENTICATE: enum zk_code */
 };
 
 /*
@@ -247,6 +272,14 @@ msec_t zk_client_last_heard(const struct zk_client *client);
 /* Requests without their final reply. */
 size_t zk_client_pending(const struct zk_client *client);
 size_t zk_client_watch_count(const struct zk_client *client);
+/* Does the server hold a watch for this session? type: enum zk_watcher_type */
+bool zk_client_is_watching(const struct zk_client *client, struct bytes path, int32_t type);
+/* Is the server one that lets its clients only read? */
+bool zk_client_is_read_only(const struct zk_client *client);
+/* How many tries to connect were begun since a server last answered a request. */
+size_t zk_client_tries(const struct zk_client *client);
+/* Has the last of them failed, and the next not begun? */
+bool zk_client_has_failed(const struct zk_client *client);
 size_t zk_client_frame_size_max(const struct zk_client *client);
 
 /* Assert the invariants of the lists and counts. */

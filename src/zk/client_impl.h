@@ -15,6 +15,7 @@
  *	client_session.c  connecting, handshake, pings, expiry, closing; actions
  *	client_older.c    servers that refuse the session, as it has seen more than they have
  *	client_receive.c  frames: handshake's answer, events, replies
+ *	client_sasl.c     tokens that show who the client is
  *	client_loss.c     a loss, and what became of the requests in flight
  *	client_outcome.c  the rules of that, without state
  *	client_watches.c  watches that the server holds for us
@@ -60,11 +61,14 @@ struct call {
  *	   |                                    |
  *	   +------------- ASKING <--------------+  a server that has refused the session is asked
  *	                                           what it has (client_older.c)
+ *
+ * With SASL there is PHASE_SASL behind the valid answer.
  */
 enum phase {
 	PHASE_WAITING,
 	PHASE_CONNECTING,
 	PHASE_HANDSHAKE,
+	PHASE_SASL,
 	PHASE_ASKING,
 	PHASE_ESTABLISHED,
 	PHASE_DEAD,
@@ -72,6 +76,24 @@ enum phase {
 
 /* The requests of PHASE_ASKING, by their xids. */
 enum { QUESTION_SYNC = 1, QUESTION_CLOSE, QUESTIONS_END };
+
+enum sasl_step {
+	SASL_STEP_PENDING,  /* the owner is to take one */
+	SASL_STEP_TAKEN,    /* it does */
+	SASL_STEP_ANSWERED, /* its token is to be sent */
+	SASL_STEP_SENT,
+};
+
+enum { SASL_XID = 1 };
+
+struct sasl {
+	struct zk_connect_response response; /* what the server took the session with */
+	uint8_t password[ZK_PASSWORD_SIZE];
+	enum sasl_step step;
+	struct buf token; /* the next one, of either side */
+	bool is_last;     /* SENT: the server's answer is the end */
+	int32_t code;     /* with which it came */
+};
 
 struct auth {
 	struct bytes scheme; /* both are the heap's */
@@ -121,9 +143,11 @@ struct zk_client {
 	msec_t timeout_ms;
 	zxid_t last_zxid;
 	bool handshake_sent;
+	bool is_read_only; /* the server lets its clients only read */
 	struct auth auths[ZK_CLIENT_AUTHS_MAX];
 	size_t auth_count;
 	size_t auths_sent; /* on this connection */
+	struct sasl sasl;
 	struct zk_watches watches;
 
 	/* requests */
@@ -173,20 +197,35 @@ void zk_client_set_now(struct zk_client *client, msec_t now_ms);
 
 /* ---- client_session.c ---- */
 
-/* This try is over, without a session having been established by it. */
+/* An attempt has ended without a session: the next one, with the next server, begins in time. */
 void zk_client_try_next(struct zk_client *client);
 void zk_client_established(struct zk_client *client, const struct zk_connect_response *response);
 void zk_client_expired(struct zk_client *client);
+/* The server takes no such client: for good. */
+void zk_client_refuse_auth(struct zk_client *client);
+/* The next connection begins a new one. */
+void zk_client_forget_session(struct zk_client *client);
 /* Nothing will be tried any more; the connection, if there is one, is closed. */
 void zk_client_die(struct zk_client *client);
 void zk_client_finish_close(struct zk_client *client);
+void zk_client_send_token(struct zk_client *client, struct bytes token,
+			  struct zk_client_action *ret_action);
+
+/* ---- client_sasl.c ---- */
+
+/* The server takes the session, or the one that is to ask it something. */
+void zk_client_shake_hands(struct zk_client *client, const struct zk_connect_response *response);
+/* The answer to a token. 0 or -EBADMSG. */
+int zk_client_sasl_told(struct zk_client *client, const struct zk_reply_header *header,
+			struct jute_reader *body);
+bool zk_client_next_of_sasl(struct zk_client *client, struct zk_client_action *ret_action);
 
 /* ---- client_older.c ---- */
 
 /* The server has closed the connection instead of taking the session. */
 void zk_client_refused(struct zk_client *client);
-/* The answer to the connect request of a question. 0 or -EBADMSG. */
-int zk_client_may_ask(struct zk_client *client, const struct zk_connect_response *response);
+/* The server has taken the session that is to ask it something. */
+void zk_client_ask(struct zk_client *client);
 /* The answer to one of its requests. 0 or -EBADMSG. */
 int zk_client_told(struct zk_client *client, const struct zk_reply_header *header);
 

@@ -115,6 +115,8 @@ void zk_client_lost(struct zk_client *client)
 	ASSERT(client->phase == PHASE_ESTABLISHED);
 	drop_control(client);
 	put_flight_in_doubt(client);
+	if (client->is_read_only)
+		zk_client_forget_session(client);
 	take(client, &client->doubt, is_beyond_telling, &unknown);
 	zk_client_try_next(client);
 	client->patience_end_ms = client->now_ms + client->options.timeout_ms;

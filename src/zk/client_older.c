@@ -52,14 +52,11 @@ void zk_client_refused(struct zk_client *client)
 	}
 }
 
-int zk_client_may_ask(struct zk_client *client, const struct zk_connect_response *response)
+void zk_client_ask(struct zk_client *client)
 {
-	if (response->timeout_ms <= 0)
-		return -EBADMSG;
 	client->phase = PHASE_ASKING;
 	client->question = QUESTION_SYNC;
 	client->auths_sent = 0;
-	return 0;
 }
 
 /* The next session begins with what there is. */

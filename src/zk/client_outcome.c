@@ -19,12 +19,6 @@ static bool read_set(struct jute_reader *reader, struct zk_subject *subject)
 }
 
 /* The server chooses the name of a sequential znode, so a look at the path tells nothing. */
-static bool is_sequential(int32_t flags)
-{
-	return flags == ZK_PERSISTENT_SEQUENTIAL || flags == ZK_EPHEMERAL_SEQUENTIAL ||
-	       flags == ZK_PERSISTENT_SEQUENTIAL_WITH_TTL;
-}
-
 static bool read_create(struct jute_reader *reader, struct zk_subject *subject)
 {
 	struct zk_create_request record;
@@ -32,7 +26,7 @@ static bool read_create(struct jute_reader *reader, struct zk_subject *subject)
 	zk_create_request_read(reader, &record);
 	subject->path = record.path;
 	subject->data = record.data;
-	return !reader->error && !is_sequential(record.flags);
+	return !reader->error && !zk_create_is_sequential(record.flags);
 }
 
 static bool read_path_version(struct jute_reader *reader, struct bytes *ret_path)
@@ -87,12 +81,6 @@ static bool read_rename(struct jute_reader *reader, struct zk_subject *subject)
 	}
 }
 
-static bool is_create(int32_t opcode)
-{
-	return opcode == ZK_OP_CREATE || opcode == ZK_OP_CREATE2 ||
-	       opcode == ZK_OP_CREATE_CONTAINER || opcode == ZK_OP_CREATE_TTL;
-}
-
 static bool read_subject(int32_t opcode, struct jute_reader *reader, struct zk_subject *subject)
 {
 	switch (subject->intent) {
@@ -103,7 +91,7 @@ static bool read_subject(int32_t opcode, struct jute_reader *reader, struct zk_s
 	case ZK_INTENT_CREATE_TRUNCATE:
 	case ZK_INTENT_CREATE_EXCLUSIVE:
 	case ZK_INTENT_CREATE_EPHEMERAL:
-		return is_create(opcode) && read_create(reader, subject);
+		return zk_opcode_is_create(opcode) && read_create(reader, subject);
 	case ZK_INTENT_DELETE:
 		return opcode == ZK_OP_DELETE && read_path_version(reader, &subject->path);
 	case ZK_INTENT_RENAME:

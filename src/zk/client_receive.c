@@ -14,21 +14,20 @@ static int receive_handshake(struct zk_client *client, struct jute_reader *reade
 	struct zk_connect_response response;
 
 	zk_connect_response_read(reader, &response);
-	/* A server in read-only mode, which we never ask for, may answer with an error instead. */
-	if (reader->error || response.read_only || !client->handshake_sent)
+	/* A server in read-only mode may answer with an error instead. */
+	if (reader->error || !client->handshake_sent ||
+	    (response.read_only && !client->options.takes_read_only))
 		return -EBADMSG;
-	if (client->asks)
-		return zk_client_may_ask(client, &response);
 	if (response.timeout_ms <= 0) {
 		/* For a session that was never there it says nothing but "not here". */
-		if (client->session_id == 0)
+		if (client->session_id == 0 || client->asks)
 			return -EBADMSG;
 		zk_client_expired(client);
 		return 0;
 	}
 	if (response.session_id == 0 || bytes_size(response.password) != ZK_PASSWORD_SIZE)
 		return -EBADMSG;
-	zk_client_established(client, &response);
+	zk_client_shake_hands(client, &response);
 	return 0;
 }
 
@@ -52,11 +51,8 @@ static int receive_event(struct zk_client *client, const struct zk_reply_header 
 
 static int receive_auth(struct zk_client *client, const struct zk_reply_header *header)
 {
-	if (header->err == ZK_OK)
-		return 0;
-	zk_client_die(client);
-	zk_client_set_state(client, ZK_CLIENT_AUTH_FAILED, false);
-	zk_client_end_all(client, ZK_OUTCOME_CLOSED, ZK_AUTHFAILED);
+	if (header->err != ZK_OK)
+		zk_client_refuse_auth(client);
 	return 0;
 }
 
@@ -163,6 +159,8 @@ static int receive_frame(struct zk_client *client, struct jute_reader *reader)
 	zk_reply_header_read(reader, &header);
 	if (reader->error)
 		return -EBADMSG;
+	if (client->phase == PHASE_SASL)
+		return zk_client_sasl_told(client, &header, reader);
 	if (client->phase == PHASE_ASKING)
 		return zk_client_told(client, &header);
 	switch (header.xid) {
@@ -185,8 +183,8 @@ int zk_client_received(struct zk_client *client, struct bytes frame, msec_t now_
 
 	zk_client_set_now(client, now_ms);
 	if (client->disconnect_wanted ||
-	    (client->phase != PHASE_HANDSHAKE && client->phase != PHASE_ASKING &&
-	     client->phase != PHASE_ESTABLISHED))
+	    (client->phase != PHASE_HANDSHAKE && client->phase != PHASE_SASL &&
+	     client->phase != PHASE_ASKING && client->phase != PHASE_ESTABLISHED))
 		return 0;
 	client->last_heard_ms = now_ms;
 	jute_reader_init(&reader, frame.data, bytes_size(frame), bytes_size(frame));

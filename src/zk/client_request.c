@@ -96,16 +96,26 @@ void zk_request_remove_watches(struct zk_request *request, struct bytes path, in
 	build_path_type(request, ZK_OP_REMOVE_WATCHES, path, type);
 }
 
-/* ---- writes ---- */
-
-static bool has_ttl(int32_t flags)
+void zk_request_get_ephemerals(struct zk_request *request, struct bytes prefix)
 {
-	return flags == ZK_PERSISTENT_WITH_TTL || flags == ZK_PERSISTENT_SEQUENTIAL_WITH_TTL;
+	build_path(request, ZK_OP_GET_EPHEMERALS, prefix);
 }
+
+void zk_request_get_all_children_number(struct zk_request *request, struct bytes path)
+{
+	build_path(request, ZK_OP_GET_ALL_CHILDREN_NUMBER, path);
+}
+
+void zk_request_who_am_i(struct zk_request *request)
+{
+	zk_request_init(request, ZK_OP_WHO_AM_I, ZK_INTENT_AGAIN);
+}
+
+/* ---- writes ---- */
 
 static int32_t create_opcode(int32_t flags)
 {
-	if (has_ttl(flags))
+	if (zk_create_has_ttl(flags))
 		return ZK_OP_CREATE_TTL;
 	return flags == ZK_CONTAINER ? ZK_OP_CREATE_CONTAINER : ZK_OP_CREATE2;
 }
@@ -133,7 +143,7 @@ void zk_request_create(struct zk_request *request, struct bytes path, struct byt
 	};
 
 	zk_request_init(request, create_opcode(flags), create_intent(flags));
-	if (has_ttl(flags))
+	if (zk_create_has_ttl(flags))
 		zk_create_ttl_request_write(&request->frame, &record);
 	else
 		zk_create_request_write(&request->frame, &record.create);
@@ -173,6 +183,12 @@ void zk_request_set_acl(struct zk_request *request, struct bytes path, const str
 
 	zk_request_init(request, ZK_OP_SET_ACL, version == -1 ? ZK_INTENT_AGAIN : ZK_INTENT_NONE);
 	zk_set_acl_request_write(&request->frame, &record);
+}
+
+void zk_request_reconfig(struct zk_request *request, const struct zk_reconfig_request *record)
+{
+	zk_request_init(request, ZK_OP_RECONFIG, ZK_INTENT_NONE);
+	zk_reconfig_request_write(&request->frame, record);
 }
 
 /* ---- multi ---- */

@@ -106,6 +106,12 @@ void zk_request_sync(struct zk_request *request, struct bytes path);
 void zk_request_add_watch(struct zk_request *request, struct bytes path, int32_t mode);
 /* type: enum zk_watcher_type */
 void zk_request_remove_watches(struct zk_request *request, struct bytes path, int32_t type);
+/* This session's, whose paths begin with those bytes. Reply: jute_strings. */
+void zk_request_get_ephemerals(struct zk_request *request, struct bytes prefix);
+/* How many there are below path. Reply: an int. */
+void zk_request_get_all_children_number(struct zk_request *request, struct bytes path);
+/* Reply: a vector of zk_client_info. */
+void zk_request_who_am_i(struct zk_request *request);
 
 /* ---- writes ---- */
 
@@ -124,6 +130,9 @@ void zk_request_delete(struct zk_request *request, struct bytes path, int32_t ve
 /* Version -1 is any: AGAIN; else NONE. Reply: zk_stat. */
 void zk_request_set_acl(struct zk_request *request, struct bytes path, const struct zk_acls *acls,
 			int32_t version);
+
+/* NONE. Reply: zk_get_data_response, the new configuration. */
+void zk_request_reconfig(struct zk_request *request, const struct zk_reconfig_request *record);
 
 /*
  * multi: begin, add operations in order, end. Intent NONE; a caller that

@@ -76,7 +76,17 @@ static void begin_attempt(struct zk_client *client, struct zk_client_action *ret
 static bool is_trying(const struct zk_client *client)
 {
 	return client->phase == PHASE_CONNECTING || client->phase == PHASE_HANDSHAKE ||
-	       client->phase == PHASE_ASKING;
+	       client->phase == PHASE_SASL || client->phase == PHASE_ASKING;
+}
+
+size_t zk_client_tries(const struct zk_client *client)
+{
+	return client->attempts;
+}
+
+bool zk_client_has_failed(const struct zk_client *client)
+{
+	return client->phase == PHASE_WAITING && client->attempts > 0;
 }
 
 void zk_client_connected(struct zk_client *client, msec_t now_ms)
@@ -86,11 +96,6 @@ void zk_client_connected(struct zk_client *client, msec_t now_ms)
 		return;
 	client->phase = PHASE_HANDSHAKE;
 	client->handshake_sent = false;
-}
-
-void zk_client_failed(struct zk_client *client, msec_t now_ms)
-{
-	zk_client_disconnected(client, now_ms);
 }
 
 void zk_client_disconnected(struct zk_client *client, msec_t now_ms)
@@ -148,6 +153,7 @@ void zk_client_established(struct zk_client *client, const struct zk_connect_res
 	client->phase = PHASE_ESTABLISHED;
 	client->session_id = response->session_id;
 	client->timeout_ms = response->timeout_ms;
+	client->is_read_only = response->read_only;
 	memcpy(client->password, response->password.data, ZK_PASSWORD_SIZE);
 	client->last_ping_ms = client->now_ms;
 	client->patience_is_over = false;
@@ -160,10 +166,15 @@ void zk_client_established(struct zk_client *client, const struct zk_connect_res
 	zk_client_set_state(client, ZK_CLIENT_CONNECTED, new_session);
 }
 
-void zk_client_expired(struct zk_client *client)
+void zk_client_forget_session(struct zk_client *client)
 {
 	client->session_id = 0;
 	memset(client->password, 0, sizeof(client->password));
+}
+
+void zk_client_expired(struct zk_client *client)
+{
+	zk_client_forget_session(client);
 	client->disconnect_wanted = true;
 	if (client->options.onexpire == ZK_ONEXPIRE_FAIL)
 		client->phase = PHASE_DEAD;
@@ -181,6 +192,13 @@ void zk_client_die(struct zk_client *client)
 	if (client->phase != PHASE_WAITING && client->phase != PHASE_DEAD)
 		client->disconnect_wanted = true;
 	client->phase = PHASE_DEAD;
+}
+
+void zk_client_refuse_auth(struct zk_client *client)
+{
+	zk_client_die(client);
+	zk_client_set_state(client, ZK_CLIENT_AUTH_FAILED, false);
+	zk_client_end_all(client, ZK_OUTCOME_CLOSED, ZK_AUTHFAILED);
 }
 
 void zk_client_finish_close(struct zk_client *client)
@@ -230,6 +248,7 @@ static msec_t phase_deadline(const struct zk_client *client)
 		return client->retry_at_ms;
 	case PHASE_CONNECTING:
 	case PHASE_HANDSHAKE:
+	case PHASE_SASL:
 	case PHASE_ASKING:
 		return client->attempt_end_ms;
 	case PHASE_ESTABLISHED:
@@ -297,6 +316,7 @@ static bool send_handshake(struct zk_client *client, struct zk_client_action *re
 		.session_id = client->session_id,
 		.password = bytes_of(client->password, ZK_PASSWORD_SIZE),
 		.has_read_only = true,
+		.read_only = client->options.takes_read_only,
 	};
 
 	if (client->handshake_sent)
@@ -322,6 +342,18 @@ static void send_auth(struct zk_client *client, struct zk_client_action *ret_act
 	(void)begin_frame(client);
 	zk_request_header_write(&client->output, &header);
 	zk_auth_packet_write(&client->output, &packet);
+	end_frame(client, ret_action);
+}
+
+void zk_client_send_token(struct zk_client *client, struct bytes token,
+			  struct zk_client_action *ret_action)
+{
+	const struct zk_request_header header = {.xid = SASL_XID, .opcode = ZK_OP_SASL};
+	const struct zk_sasl_token record = {.token = token};
+
+	(void)begin_frame(client);
+	zk_request_header_write(&client->output, &header);
+	zk_sasl_token_write(&client->output, &record);
 	end_frame(client, ret_action);
 }
 
@@ -470,6 +502,8 @@ bool zk_client_next_action(struct zk_client *client, msec_t now_ms,
 		return true;
 	case PHASE_HANDSHAKE:
 		return send_handshake(client, ret_action);
+	case PHASE_SASL:
+		return zk_client_next_of_sasl(client, ret_action);
 	case PHASE_ASKING:
 		return next_question(client, ret_action);
 	case PHASE_ESTABLISHED:

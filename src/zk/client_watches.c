@@ -34,7 +34,8 @@ void zk_watches_release(struct zk_watches *watches)
 	watches->count = 0;
 }
 
-void zk_watches_add(struct zk_watches *watches, enum zk_watch_table table, struct bytes path)
+/* A watch that is there already stays as it is. */
+static void add(struct zk_watches *watches, enum zk_watch_table table, struct bytes path)
 {
 	size_t size = bytes_size(path);
 	struct watch *watch;
@@ -60,24 +61,38 @@ void zk_watches_remove(struct zk_watches *watches, enum zk_watch_table table, st
 	watches->count--;
 }
 
-/* ---- what replies and events do ---- */
+/* ---- the types that removeWatches has ---- */
 
-/* removeWatches: 3.8 and 3.9 differ in what ANY and the halves mean for persistent ones. */
-static void note_removal(struct zk_watches *watches, struct bytes path, int32_t type)
+/* 3.8 and 3.9 differ in what ANY and the halves mean for persistent ones. */
+static bool is_of_type(enum zk_watch_table table, int32_t type)
 {
-	bool any = type == ZK_WATCHER_ANY;
+	static const int32_t types[ZK_WATCHES_TABLES] = {
+		[ZK_WATCHES_DATA] = ZK_WATCHER_DATA,
+		[ZK_WATCHES_EXIST] = ZK_WATCHER_DATA,
+		[ZK_WATCHES_CHILD] = ZK_WATCHER_CHILDREN,
+		[ZK_WATCHES_PERSISTENT] = ZK_WATCHER_PERSISTENT,
+		[ZK_WATCHES_RECURSIVE] = ZK_WATCHER_PERSISTENT_RECURSIVE,
+	};
 
-	if (any || type == ZK_WATCHER_DATA) {
-		zk_watches_remove(watches, ZK_WATCHES_DATA, path);
-		zk_watches_remove(watches, ZK_WATCHES_EXIST, path);
-	}
-	if (any || type == ZK_WATCHER_CHILDREN)
-		zk_watches_remove(watches, ZK_WATCHES_CHILD, path);
-	if (any || type == ZK_WATCHER_PERSISTENT)
-		zk_watches_remove(watches, ZK_WATCHES_PERSISTENT, path);
-	if (any || type == ZK_WATCHER_PERSISTENT_RECURSIVE)
-		zk_watches_remove(watches, ZK_WATCHES_RECURSIVE, path);
+	return type == ZK_WATCHER_ANY || type == types[table];
 }
+
+void zk_watches_remove_type(struct zk_watches *watches, struct bytes path, int32_t type)
+{
+	for (enum zk_watch_table table = 0; table < ZK_WATCHES_TABLES; table++)
+		if (is_of_type(table, type))
+			zk_watches_remove(watches, table, path);
+}
+
+bool zk_watches_have_type(const struct zk_watches *watches, struct bytes path, int32_t type)
+{
+	for (enum zk_watch_table table = 0; table < ZK_WATCHES_TABLES; table++)
+		if (is_of_type(table, type) && map_find(&watches->tables[table], path))
+			return true;
+	return false;
+}
+
+/* ---- what replies and events do ---- */
 
 static bool is_path_watch(int32_t opcode)
 {
@@ -88,24 +103,24 @@ static bool is_path_watch(int32_t opcode)
 static void note_read(struct zk_watches *watches, int32_t opcode, struct bytes path, int32_t code)
 {
 	if (opcode == ZK_OP_EXISTS && code == ZK_NONODE)
-		zk_watches_add(watches, ZK_WATCHES_EXIST, path);
+		add(watches, ZK_WATCHES_EXIST, path);
 	else if (code != ZK_OK)
 		return;
 	else if (opcode == ZK_OP_GET_DATA || opcode == ZK_OP_EXISTS)
-		zk_watches_add(watches, ZK_WATCHES_DATA, path);
+		add(watches, ZK_WATCHES_DATA, path);
 	else
-		zk_watches_add(watches, ZK_WATCHES_CHILD, path);
+		add(watches, ZK_WATCHES_CHILD, path);
 }
 
 static void note_path_type(struct zk_watches *watches, int32_t opcode,
 			   const struct zk_path_type_request *record)
 {
 	if (opcode == ZK_OP_REMOVE_WATCHES)
-		note_removal(watches, record->path, record->type);
+		zk_watches_remove_type(watches, record->path, record->type);
 	else if (record->type == ZK_WATCH_PERSISTENT)
-		zk_watches_add(watches, ZK_WATCHES_PERSISTENT, record->path);
+		add(watches, ZK_WATCHES_PERSISTENT, record->path);
 	else
-		zk_watches_add(watches, ZK_WATCHES_RECURSIVE, record->path);
+		add(watches, ZK_WATCHES_RECURSIVE, record->path);
 }
 
 void zk_watches_note_reply(struct zk_watches *watches, int32_t opcode, struct bytes record,

@@ -35,9 +35,11 @@ struct zk_watches {
 void zk_watches_init(struct zk_watches *watches);
 void zk_watches_release(struct zk_watches *watches);
 
-/* A watch that is there already stays as it is. */
-void zk_watches_add(struct zk_watches *watches, enum zk_watch_table table, struct bytes path);
 void zk_watches_remove(struct zk_watches *watches, enum zk_watch_table table, struct bytes path);
+
+/* As removeWatches does, and as it looks for them; type: enum zk_watcher_type. */
+void zk_watches_remove_type(struct zk_watches *watches, struct bytes path, int32_t type);
+bool zk_watches_have_type(const struct zk_watches *watches, struct bytes path, int32_t type);
 
 /* What the reply of an answered request says about watches: it registered or removed some. */
 void zk_watches_note_reply(struct zk_watches *watches, int32_t opcode, struct bytes record,

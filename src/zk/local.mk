@@ -7,6 +7,7 @@ src_zk_libzk_a_SOURCES = \
 	%D%/client_older.c \
 	%D%/client_receive.c \
 	%D%/client_request.c %D%/client_request.h \
+	%D%/client_sasl.c \
 	%D%/client_servers.c %D%/client_servers.h \
 	%D%/client_session.c \
 	%D%/client_watches.c %D%/client_watches.h \
@@ -14,5 +15,7 @@ src_zk_libzk_a_SOURCES = \
 	%D%/jute.c %D%/jute.h \
 	%D%/opcode.c %D%/opcode.h \
 	%D%/path.c %D%/path.h \
+	%D%/quota_text.c %D%/quota_text.h \
 	%D%/record.c %D%/record.h \
+	%D%/version.h \
 	%D%/zxid.h

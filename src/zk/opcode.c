@@ -50,3 +50,25 @@ const char *zk_opcode_name(int32_t opcode)
 	}
 	return "unknown";
 }
+
+bool zk_opcode_is_create(int32_t opcode)
+{
+	return opcode == ZK_OP_CREATE || opcode == ZK_OP_CREATE2 ||
+	       opcode == ZK_OP_CREATE_CONTAINER || opcode == ZK_OP_CREATE_TTL;
+}
+
+bool zk_create_is_ephemeral(int32_t flags)
+{
+	return flags == ZK_EPHEMERAL || flags == ZK_EPHEMERAL_SEQUENTIAL;
+}
+
+bool zk_create_is_sequential(int32_t flags)
+{
+	return flags == ZK_PERSISTENT_SEQUENTIAL || flags == ZK_EPHEMERAL_SEQUENTIAL ||
+	       flags == ZK_PERSISTENT_SEQUENTIAL_WITH_TTL;
+}
+
+bool zk_create_has_ttl(int32_t flags)
+{
+	return flags == ZK_PERSISTENT_WITH_TTL || flags == ZK_PERSISTENT_SEQUENTIAL_WITH_TTL;
+}

@@ -1,6 +1,7 @@
 #ifndef ZK_OPCODE_H
 #define ZK_OPCODE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /* ZooDefs.OpCode. The same numbers are the types of transactions. */
@@ -58,6 +59,9 @@ enum zk_create_flags {
 	ZK_PERSISTENT_WITH_TTL = 5,
 	ZK_PERSISTENT_SEQUENTIAL_WITH_TTL = 6,
 };
+bool zk_create_is_ephemeral(int32_t flags);
+bool zk_create_is_sequential(int32_t flags);
+bool zk_create_has_ttl(int32_t flags);
 
 /* Watcher.Event.EventType, as far as servers send it. */
 enum zk_event_type {
@@ -87,5 +91,7 @@ enum { ZK_JUTE_MAXBUFFER_DEFAULT = 0xfffff };
 
 /* ZooKeeper's name for it ("getData"), "unknown" where there is none. */
 const char *zk_opcode_name(int32_t opcode);
+/* create, create2, createContainer, createTTL. */
+bool zk_opcode_is_create(int32_t opcode);
 
 #endif

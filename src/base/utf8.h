@@ -1,5 +1,5 @@
-#ifndef TREE_UTF8_H
-#define TREE_UTF8_H
+#ifndef BASE_UTF8_H
+#define BASE_UTF8_H
 
 #include "src/base/buf.h"
 #include "src/base/bytes.h"

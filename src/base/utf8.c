@@ -1,4 +1,4 @@
-#include "replica/tree/utf8.h"
+#include "src/base/utf8.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,0 +1,84 @@
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "src/base/mem.h"
+#include "src/sasl/exchange.h"
+
+#define BY_TICKET "Client{com.sun.security.auth.module.Krb5LoginModule required;};"
+
+static int parse_file(struct jaas *jaas, const char *file, char **ret_error)
+{
+	FILE *stream = fopen(file, "re");
+	char *text = mem_alloc(JAAS_SIZE_MAX + 1); /* with a byte too many the parser tells */
+	size_t size = stream ? fread(text, 1, JAAS_SIZE_MAX + 1, stream) : 0;
+	int error = 0;
+
+	if (!stream || ferror(stream)) {
+		*ret_error = mem_printf("%s can't be read: %s", file, strerror(errno));
+		error = -EIO;
+	} else if (jaas_parse(jaas, text, size) < 0) {
+		*ret_error = mem_printf("%s:%d: %s", file, jaas->error_line, jaas->error);
+		error = -EINVAL;
+	}
+	if (stream)
+		(void)fclose(stream); /* it was only read */
+	free(text);
+	return error;
+}
+
+static int log_in(const struct jaas_section *section, struct login **ret_login, char **ret_error)
+{
+	const struct login_options options = {
+		.side = LOGIN_CONNECTS,
+		.service = "zookeeper",
+		.host = "zk-sasl-md5",
+	};
+	struct login *login;
+	int error = login_new(section, &options, &login, ret_error);
+
+	if (error < 0)
+		return error;
+	if (!exchange_is_possible(login)) {
+		*ret_error = mem_printf("SASL can't do %s: its module is not installed",
+					login_mechanism(login));
+		login_free(login);
+		return -EINVAL;
+	}
+	*ret_login = login;
+	return 0;
+}
+
+static int log_in_by_file(const char *file, const char *name, const struct jaas *jaas,
+			  struct login **ret_login, char **ret_error)
+{
+	const struct jaas_section *section = jaas_find(jaas, name);
+	char *why;
+	int error;
+
+	if (!section) {
+		*ret_error = mem_printf("%s has no section %s", file, name);
+		return -EINVAL;
+	}
+	error = log_in(section, ret_login, &why);
+	if (error < 0) {
+		*ret_error = mem_printf("%s: section %s: %s", file, name, why);
+		free(why);
+	}
+	return error;
+}
+
+int login_of_client(const char *file, const char *section, struct login **ret_login,
+		    char **ret_error)
+{
+	struct jaas jaas = {0};
+	int error = file ? parse_file(&jaas, file, ret_error)
+			 : jaas_parse(&jaas, BY_TICKET, strlen(BY_TICKET));
+
+	if (error == 0)
+		error = file ? log_in_by_file(file, section, &jaas, ret_login, ret_error)
+			     : log_in(&jaas.sections[0], ret_login, ret_error);
+	jaas_release(&jaas);
+	return error;
+}
