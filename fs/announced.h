@@ -19,6 +19,7 @@ struct announced {
 	zxid_t czxid;
 	zxid_t mzxid; /* 0: of an own change; not known yet */
 	bool has_names;
+	bool names_armed; /* see change_one_shot.c */
 	struct map names;
 	unsigned round;
 };

@@ -58,19 +58,63 @@ static bool is_same_znode(const struct node *node, const struct znode *znode)
 	return node->czxid == 0 || node->czxid == znode->stat.czxid;
 }
 
+static enum retry retry_of_caller(const struct request *request)
+{
+	struct fs *fs = request->fs;
+
+	return retry_of(&fs->retries, request->caller.thread, loop_now_ms(fs->loop));
+}
+
+static void on_replacement(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct query *query = data;
+	struct request *request = query->request;
+
+	/* A first try with O_CREAT needs ESTALE: with ENOENT the kernel would create nothing. */
+	if (code == ZK_NONODE && retry_of_caller(request) != RETRY_OF_OPEN)
+		error = ESTALE;
+	if (code == ZK_OK && znode_is_shown_as_dir(request->fs, znode))
+		error = ESTALE;
+	if (error) {
+		retry_end(&request->fs->retries, request->caller.thread);
+		query_fail(query, error);
+		return;
+	}
+	query->node->stat = znode->stat;
+	request_reply_attr(request, query->node);
+	query_end(query);
+}
+
+/*
+ * A znode that was deleted or made anew is no longer this inode. ESTALE makes the
+ * kernel look the path up once more; a retry is shown the file that has the name now.
+ */
+static void get_gone(struct request *request, struct node *node)
+{
+	struct fs *fs = request->fs;
+
+	if (node->kind != NODE_FILE || node->is_misplaced) {
+		request_reply_error(request, ESTALE);
+	} else if (retry_of_caller(request) == RETRY_NONE) {
+		retry_begin(&fs->retries, request->caller.thread, RETRY_PERHAPS,
+			    loop_now_ms(fs->loop));
+		request_reply_error(request, ESTALE);
+	} else {
+		znode_get_shown(fs, bytes_of_text(node->path), on_replacement,
+				query_begin(request, node));
+	}
+}
+
 static void on_stat(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct query *query = data;
 	struct node *node = query->node;
+	bool is_gone = code == ZK_NONODE || (!error && !is_same_znode(node, znode));
 
-	/*
-	 * A znode that was deleted or made anew is no longer this inode. ESTALE
-	 * makes the kernel look the path up once more; an open file shows the
-	 * attributes that it had.
-	 */
-	if (code == ZK_NONODE || (!error && !is_same_znode(node, znode)))
-		error = node->file ? 0 : ESTALE;
-	if (error)
+	/* An open file shows the attributes that it had. */
+	if (is_gone && !node->file)
+		get_gone(query->request, node);
+	else if (error && !is_gone)
 		request_reply_error(query->request, error);
 	else
 		request_reply_attr(query->request, node);
@@ -116,7 +160,10 @@ void attr_get(struct request *request, struct node *node)
 		return;
 	}
 	if (!node->attached) {
-		request_reply_error(request, ESTALE);
+		if (node->is_replaced)
+			request_reply_attr(request, node);
+		else
+			get_gone(request, node);
 		return;
 	}
 	znode_get(request->fs, bytes_of_text(node->path), ZNODE_STAT, on_stat,
@@ -172,16 +219,13 @@ static void on_touch_value(void *data, int32_t code, int error, struct znode *zn
 	request_submit(query->request, &zk_request, on_touched, query);
 }
 
-/* Committing a file touches it. */
 static void touch(struct request *request, struct node *node)
 {
-	uint64_t size;
+	struct query *query = query_begin(request, node);
 
-	if (file_is_unborn(node) || file_uncommitted_size(node, &size))
-		file_settle(node, on_settled, query_begin(request, node));
-	else
+	if (!file_settle_touched(node, &request->caller, on_settled, query))
 		znode_get(request->fs, bytes_of_text(node->path), ZNODE_DATA, on_touch_value,
-			  query_begin(request, node));
+			  query);
 }
 
 void attr_set(struct request *request, struct node *node, const struct stat *attr, int to_set,
@@ -201,8 +245,6 @@ void attr_set(struct request *request, struct node *node, const struct stat *att
 	}
 	if ((to_set & FUSE_SET_ATTR_MTIME_NOW) && node->attached)
 		touch(request, node);
-	else if (file_is_unborn(node))
-		file_settle(node, on_settled, query_begin(request, node));
 	else
 		attr_get(request, node);
 }

@@ -4,9 +4,11 @@
 #include <string.h>
 
 #include "fs/compare.h"
+#include "fs/contender.h"
 #include "fs/fs.h"
 #include "fs/inject.h"
 #include "fs/inval.h"
+#include "fs/name.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/zk/path.h"
@@ -27,8 +29,7 @@ static void forget(struct fs *fs, enum zk_event_type type, struct bytes path)
 	case ZK_EVENT_NODE_CREATED:
 	case ZK_EVENT_NODE_DELETED:
 		znode_forget(fs, path, ZNODE_STAT | ZNODE_DATA | ZNODE_CHILDREN);
-		if (!bytes_equal_text(path, "/"))
-			znode_forget(fs, zk_path_parent(path), ZNODE_STAT | ZNODE_CHILDREN);
+		znode_listed_anew(fs, path);
 		break;
 	case ZK_EVENT_NODE_DATA_CHANGED:
 		znode_forget(fs, path, ZNODE_STAT | ZNODE_DATA);
@@ -129,6 +130,15 @@ static void own_end(struct fs *fs, struct own *own)
 	free(own);
 }
 
+/* With emptydir, a directory can have become a file while a child of it was being made. */
+static void check_parent(struct fs *fs, struct bytes path)
+{
+	struct node *parent = node_of_key(fs, NODE_FILE, zk_path_parent(path), NULL);
+
+	if (parent && !name_is_contender(zk_path_name(path)))
+		change_check_type(fs, parent);
+}
+
 /* zxid is the txn's, used where the cache has no Stat; or 0. */
 static void own_succeeded(struct fs *fs, struct own *own, enum zk_event_type kind,
 			  struct bytes path, zxid_t zxid)
@@ -146,6 +156,8 @@ static void own_succeeded(struct fs *fs, struct own *own, enum zk_event_type kin
 		change_one_shot_own(fs, kind, path, stat);
 	else
 		drop_own_event(fs, own, kind, path);
+	if (kind == ZK_EVENT_NODE_CREATED)
+		check_parent(fs, path);
 }
 
 void change_own_end(struct fs *fs, enum zk_event_type kind, struct bytes path, bool succeeded)
@@ -228,6 +240,8 @@ void change_event(struct fs *fs, enum zk_event_type type, struct bytes path, zxi
 
 	if (bytes_is_null(path) || !zk_path_is_within(path, bytes_of_text(fs->root_path)))
 		return;
+	if (type == ZK_EVENT_NODE_DELETED && name_is_contender(zk_path_name(path)))
+		contenders_deleted(fs, path);
 	if (fs->znodes.one_shot) {
 		change_one_shot_event(fs, type, path);
 		return;
@@ -287,6 +301,7 @@ void change_use_one_shot(struct fs *fs)
 	fs->znodes.watched = false;
 	fs->znodes.one_shot = true;
 	fs->znodes.on_seen = change_one_shot_seen;
+	fs->znodes.on_held = change_one_shot_held;
 	znode_forget_all(fs);
 	change_compare_all(fs);
 }

@@ -8,6 +8,8 @@
 #include "src/zk/zxid.h"
 
 struct fs;
+struct node;
+struct znode;
 
 /*
  * Changes that others make. A watch event is taken in three steps: the cache
@@ -35,6 +37,17 @@ void change_event(struct fs *fs, enum zk_event_type type, struct bytes path, zxi
 
 /* Use one-shot watches from now on: the server can't hold a recursive one. */
 void change_use_one_shot(struct fs *fs);
+
+/*
+ * A change of node's value is about to be raised, and znode is what the server has
+ * now. False: that isn't this node's value any more, as its null data shows a file
+ * as a directory, and hides .data. What that means for watchers is raised instead.
+ */
+bool change_is_of_value(struct fs *fs, struct node *node, const struct znode *znode);
+/* Raise a new value of path, for the nodes that stand for it now. */
+void change_raise_value(struct fs *fs, struct bytes path);
+/* Ask what the znode of a node is now, and replace the node if its type has changed. */
+void change_check_type(struct fs *fs, struct node *node);
 
 /*
  * Each own write of path stands between a begin and an end. kind is CREATED,

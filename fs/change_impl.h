@@ -58,6 +58,9 @@ void change_tell_observer(struct fs *fs, enum zk_event_type type, struct bytes p
 /* A znode_seen_fn: compare what a reply has shown with what has been told. */
 void change_one_shot_seen(struct fs *fs, struct znode *znode, unsigned parts);
 
+/* A znode_held_fn. */
+void change_one_shot_held(struct fs *fs, struct znode *znode);
+
 void change_one_shot_event(struct fs *fs, enum zk_event_type type, struct bytes path);
 
 /* An own write has become a txn; stat as for compare_own. */

@@ -3,7 +3,10 @@
 #include "fs/announced.h"
 #include "fs/change_impl.h"
 #include "fs/fs.h"
+#include "fs/inject.h"
 #include "fs/inval.h"
+#include "fs/name.h"
+#include "src/zk/code.h"
 #include "src/zk/path.h"
 
 /*
@@ -13,7 +16,17 @@
  * announced when they end: replies come in the order of the requests, so an
  * answer shows the own writes that were sent before the question, and no later
  * ones.
+ *
+ * Who watches a directory hears of changed files that nobody has looked up, too.
+ * So their data watches are armed as soon as the kernel holds the directory.
+ * Nothing is kept of such a file: its event alone tells that it was changed, and
+ * is told when the watch is armed again, so that no change after that is missed.
+ * Until all are armed for the first time, the files' mzxids tell.
  */
+
+/* In larger directories, writes to files that nobody has looked up aren't told. */
+enum { ONE_SHOT_NAMES_MAX = 20000 };
+
 static struct announced *announced_of(struct fs *fs, struct bytes path)
 {
 	struct znode *znode = znode_peek(fs, path);
@@ -40,6 +53,17 @@ static void tell(struct fs *fs, enum zk_event_type type, struct bytes path)
 	change_raise(fs, type, path, node_of_path(fs, path));
 }
 
+/* An event has told of a newer value of a file that the kernel doesn't hold. */
+static void tell_changed(struct fs *fs, struct bytes path)
+{
+	struct znode *znode = znode_peek(fs, path);
+
+	if (!znode || !znode->changed)
+		return;
+	znode->changed = false;
+	tell(fs, ZK_EVENT_NODE_DATA_CHANGED, path);
+}
+
 static void tell_deleted(struct fs *fs, struct bytes path)
 {
 	struct announced *parent = announced_of_parent(fs, path);
@@ -47,6 +71,7 @@ static void tell_deleted(struct fs *fs, struct bytes path)
 	if (parent)
 		announced_remove(parent, zk_path_name(path));
 	forget_announced(znode_peek(fs, path));
+	tell_changed(fs, path);
 	tell(fs, ZK_EVENT_NODE_DELETED, path);
 }
 
@@ -92,6 +117,59 @@ static bool tell_name(void *data, struct bytes name, bool is_there)
 	return !is_left;
 }
 
+/* ---- files that the kernel doesn't hold, in a directory that it holds ---- */
+
+static bool is_watched_by_name(struct fs *fs, struct bytes path)
+{
+	const struct node *dir;
+
+	if (inject_off_reason(fs) || fs_is_root(fs, path) ||
+	    name_is_contender(zk_path_name(path)) || node_of_path_live(fs, path))
+		return false;
+	dir = node_of_path_live(fs, zk_path_parent(path));
+	return dir && node_is_dir(dir);
+}
+
+/* The first time that a live directory's list is seen; new names come by tell_created. */
+static void arm_names(struct fs *fs, struct znode *znode)
+{
+	zxid_t now = zk_client_last_zxid(client_session(fs->client));
+	struct bytes name;
+
+	if (!znode->announced || znode->announced->names_armed ||
+	    znode->children.count > ONE_SHOT_NAMES_MAX)
+		return;
+	znode->announced->names_armed = true;
+	for (size_t at = 0; jute_strings_next(&znode->children, &at, &name);) {
+		char *path = zk_path_join(bytes_of_text(znode->path), name);
+
+		if (is_watched_by_name(fs, bytes_of_text(path))) {
+			znode_arm(fs, bytes_of_text(path));
+			znode_peek(fs, bytes_of_text(path))->changed_after = now;
+		}
+		free(path);
+	}
+}
+
+static void on_list(void *data, int32_t code, int error, struct znode *znode)
+{
+	if (code == ZK_OK)
+		arm_names(data, znode);
+}
+
+/* What has fired while nobody held the directory isn't armed any more. */
+void change_one_shot_held(struct fs *fs, struct znode *znode)
+{
+	if (znode->announced)
+		znode->announced->names_armed = false;
+	if (znode->known & ZNODE_CHILDREN)
+		arm_names(fs, znode);
+	else if (znode->stat.num_children > 0)
+		znode_get(fs, bytes_of_text(znode->path), ZNODE_CHILDREN, on_list, fs);
+}
+
+/* ---- what the kernel holds ---- */
+
 static void see_live(struct fs *fs, struct znode *znode, unsigned parts)
 {
 	struct bytes path = bytes_of_text(znode->path);
@@ -122,14 +200,18 @@ static void see_live(struct fs *fs, struct znode *znode, unsigned parts)
  */
 static void see_unheld(struct znode *znode, unsigned parts)
 {
-	if (znode->announced &&
-	    ((parts & ZNODE_CHILDREN) || znode->announced->czxid != znode->stat.czxid))
+	const struct announced *old = znode->announced;
+
+	if (old && ((parts & ZNODE_CHILDREN) || old->czxid != znode->stat.czxid ||
+		    old->names.count != (size_t)znode->stat.num_children))
 		forget_announced(znode);
 	if (!znode->announced)
 		znode->announced = announced_new(&znode->stat);
 	znode->announced->mzxid = znode->stat.mzxid;
 	if (parts & ZNODE_CHILDREN)
 		announced_compare(znode->announced, &znode->children, NULL, NULL);
+	else if (znode->stat.num_children == 0)
+		znode->announced->has_names = true; /* so a child in the first list is news */
 }
 
 void change_one_shot_seen(struct fs *fs, struct znode *znode, unsigned parts)
@@ -144,6 +226,14 @@ void change_one_shot_seen(struct fs *fs, struct znode *znode, unsigned parts)
 	/* An own end is announced already, though a rename may still have to move the node. */
 	else if (is_live && znode->announced && !is_left_to_own(fs, path))
 		tell_deleted(fs, path);
+	if (znode->changed_after && parts != 0 && znode->stat.mzxid > znode->changed_after)
+		znode->changed = true;
+	if (!is_live)
+		tell_changed(fs, path);
+	znode->changed = false;
+	znode->changed_after = 0;
+	if (is_live && (parts & ZNODE_CHILDREN))
+		arm_names(fs, znode);
 }
 
 static unsigned watches_used_up(enum zk_event_type type)
@@ -158,7 +248,7 @@ static unsigned watches_used_up(enum zk_event_type type)
 	}
 }
 
-void change_one_shot_event(struct fs *fs, enum zk_event_type type, struct bytes path)
+static void look(struct fs *fs, enum zk_event_type type, struct bytes path)
 {
 	const struct node *node = node_of_path_live(fs, path);
 
@@ -169,14 +259,24 @@ void change_one_shot_event(struct fs *fs, enum zk_event_type type, struct bytes 
 	znode_arm(fs, path);
 }
 
+void change_one_shot_event(struct fs *fs, enum zk_event_type type, struct bytes path)
+{
+	look(fs, type, path);
+	if (type != ZK_EVENT_NODE_DATA_CHANGED || !is_watched_by_name(fs, path) ||
+	    is_left_to_own(fs, path))
+		return;
+	znode_arm(fs, path);
+	znode_peek(fs, path)->changed = true;
+}
+
 void change_one_shot_look_again(struct fs *fs, struct bytes path)
 {
 	if (znode_peek_stat(fs, path))
 		change_one_shot_seen(fs, znode_peek(fs, path), ZNODE_STAT);
 	else
-		change_one_shot_event(fs, ZK_EVENT_NODE_DATA_CHANGED, path);
+		look(fs, ZK_EVENT_NODE_DATA_CHANGED, path);
 	if (!bytes_equal_text(path, "/"))
-		change_one_shot_event(fs, ZK_EVENT_NODE_CHILDREN_CHANGED, zk_path_parent(path));
+		look(fs, ZK_EVENT_NODE_CHILDREN_CHANGED, zk_path_parent(path));
 }
 
 void change_one_shot_own(struct fs *fs, enum zk_event_type kind, struct bytes path,

@@ -91,69 +91,98 @@ static void take_deleted(struct fs *fs, struct bytes path, struct node *node)
 	}
 }
 
-/* A changed value. Null data shows a file as a directory, and hides .data, so it is asked for. */
-struct changed_value {
+/* ---- a changed value ---- */
+
+static void data_is_gone(struct fs *fs, struct node *data)
+{
+	const struct node *dir = node_of_path(fs, bytes_of_text(data->path));
+
+	file_gone(data);
+	node_detach(fs, data);
+	inval_inode(fs, data->nodeid);
+	if (dir)
+		inval_entry(fs, dir->nodeid, ".data");
+}
+
+/* Whether the node is of another type than the znode is shown as by now. */
+static bool has_other_type(const struct fs *fs, const struct node *node, const struct znode *znode)
+{
+	return znode_is_shown_as_dir(fs, znode) ? node->kind == NODE_FILE : node->is_empty_dir;
+}
+
+bool change_is_of_value(struct fs *fs, struct node *node, const struct znode *znode)
+{
+	bool is_data = node->kind == NODE_DATA;
+	struct node *shown = is_data ? node_of_path(fs, bytes_of_text(node->path)) : node;
+	bool is_retyped = shown && has_other_type(fs, shown, znode);
+	bool is_gone = is_data && (is_retyped || znode->value->is_null);
+
+	if (is_gone)
+		data_is_gone(fs, node);
+	if (is_retyped)
+		retype(fs, shown);
+	return !is_gone && !is_retyped;
+}
+
+struct silent_change {
 	struct fs *fs;
 	struct node *node; /* held */
 };
 
-static void take_file_value(struct fs *fs, struct node *node, const struct znode *znode)
-{
-	if (znode_is_shown_as_dir(znode))
-		retype(fs, node);
-	else
-		inject_modified(fs, node);
-}
-
-static void take_dir_value(struct fs *fs, struct node *dir, const struct znode *znode)
-{
-	struct bytes path = bytes_of_text(dir->path);
-	struct node *data = node_of_key(fs, NODE_DATA, path, NULL);
-
-	if (!znode->value->is_null) {
-		data = data ? data : node_get(fs, NODE_DATA, path, NULL, 0);
-		node_hold(data);
-		inval_inode(fs, data->nodeid);
-		inject_modified(fs, data);
-		node_drop(fs, data);
-	} else if (data) {
-		file_gone(data);
-		node_detach(fs, data);
-		inval_entry(fs, dir->nodeid, ".data");
-	}
-}
-
 static void on_value(void *data, int32_t code, int error, struct znode *znode)
 {
-	struct changed_value *changed = data;
-	struct node *node = changed->node;
+	struct silent_change *change = data;
 
-	if (code == ZK_OK && node->attached && node_is_live(node)) {
-		if (node_is_dir(node))
-			take_dir_value(changed->fs, node, znode);
-		else
-			take_file_value(changed->fs, node, znode);
-	}
-	node_drop(changed->fs, node);
-	free(changed);
+	if (code == ZK_OK && change->node->attached)
+		(void)change_is_of_value(change->fs, change->node, znode);
+	node_drop(change->fs, change->node);
+	free(change);
 }
 
-static void take_data_changed(struct fs *fs, struct bytes path)
+void change_check_type(struct fs *fs, struct node *node)
+{
+	struct silent_change *change = mem_alloc(sizeof(*change));
+
+	*change = (struct silent_change){.fs = fs, .node = node};
+	node_hold(node);
+	if (node->kind == NODE_DATA)
+		znode_get(fs, bytes_of_text(node->path), ZNODE_STAT | ZNODE_DATA, on_value, change);
+	else
+		znode_get_shown(fs, bytes_of_text(node->path), on_value, change);
+}
+
+static void take_value(struct fs *fs, struct node *node)
+{
+	node_hold(node);
+	inval_inode(fs, node->nodeid);
+	/* Without inotify nothing is raised, but the type may have changed all the same. */
+	if (inject_off_reason(fs))
+		change_check_type(fs, node);
+	else
+		inject_modified(fs, node);
+	node_drop(fs, node);
+}
+
+void change_raise_value(struct fs *fs, struct bytes path)
 {
 	struct node *node = node_of_path_live(fs, path);
-	struct changed_value *changed;
+	struct node *dir;
 
-	if (!node)
+	if (node && node_is_dir(node)) {
+		take_value(fs, node_get(fs, NODE_DATA, path, NULL, 0));
+		inval_inode(fs, node->nodeid);
 		return;
-	inval_inode(fs, node->nodeid);
-	changed = mem_zalloc(sizeof(*changed));
-	changed->fs = fs;
-	changed->node = node;
-	node_hold(node);
-	if (node_is_dir(node))
-		znode_get(fs, path, ZNODE_STAT | ZNODE_DATA, on_value, changed);
-	else
-		znode_get_shown(fs, path, on_value, changed);
+	}
+	if (node) {
+		take_value(fs, node);
+		return;
+	}
+	if (fs_is_root(fs, path) || name_is_contender(zk_path_name(path)))
+		return;
+	/* A watcher of the directory hears of files that nobody has looked up, too. */
+	dir = live_dir(fs, zk_path_parent(path));
+	if (dir)
+		inject_modified_name(fs, dir, path);
 }
 
 void change_raise(struct fs *fs, enum zk_event_type type, struct bytes path, struct node *node)
@@ -166,7 +195,7 @@ void change_raise(struct fs *fs, enum zk_event_type type, struct bytes path, str
 		take_deleted(fs, path, node);
 		break;
 	case ZK_EVENT_NODE_DATA_CHANGED:
-		take_data_changed(fs, path);
+		change_raise_value(fs, path);
 		break;
 	default:
 		break;

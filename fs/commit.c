@@ -6,6 +6,7 @@
 
 #include "fs/access.h"
 #include "fs/change.h"
+#include "fs/inject.h"
 #include "fs/reply.h"
 #include "src/base/assert.h"
 #include "src/base/log.h"
@@ -62,14 +63,23 @@ static void idle_at(struct handle *handle, msec_t when_ms)
 static void update_idle(struct handle *handle)
 {
 	struct fs *fs = handle->file->fs;
-	msec_t idle_ms = fs->options->commit_ms;
+	msec_t now_ms = loop_now_ms(fs->loop);
+	msec_t commit_ms = INT64_MAX;
 
-	if (handle->content.append && (idle_ms == 0 || idle_ms > FILE_APPEND_IDLE_MS))
-		idle_ms = FILE_APPEND_IDLE_MS;
+	if (!handle->content.written)
+		handle->dirty_ms = 0;
+	else if (handle->dirty_ms == 0)
+		handle->dirty_ms = now_ms;
 	if (handle->retry)
 		return;
-	if (handle->content.written && idle_ms > 0)
-		idle_at(handle, loop_now_ms(fs->loop) + idle_ms);
+	if (handle->dirty_ms && fs->options->commit_ms > 0)
+		commit_ms = now_ms + fs->options->commit_ms;
+	/* A busy log never pauses. */
+	if (handle->dirty_ms && handle->content.append &&
+	    commit_ms > handle->dirty_ms + FILE_APPEND_AGE_MS)
+		commit_ms = handle->dirty_ms + FILE_APPEND_AGE_MS;
+	if (commit_ms < INT64_MAX)
+		idle_at(handle, commit_ms > now_ms ? commit_ms : now_ms);
 	else
 		heap_remove(&fs->files->idle, &handle->idle);
 }
@@ -166,6 +176,7 @@ static void finish(struct handle *handle, int error)
 		list_splice(&done, &handle->waiting_next);
 	buf_release(&handle->sent);
 	handle->late = false;
+	handle->fsync_told = false;
 	file->committing = NULL;
 	file_hold(file);
 	handle_hold(handle);
@@ -180,6 +191,26 @@ static void finish(struct handle *handle, int error)
 	file_drop(file);
 }
 
+/* What is written to an unlinked file goes to no server; all its handles go on with it. */
+static void keep_unlinked(struct handle *handle)
+{
+	struct content *content = &handle->content;
+	struct file *file = handle->file;
+	struct zk_stat stat = {.czxid = file->node->czxid, .mtime = handle->written_ms};
+	struct value *value;
+
+	if (!content->committing)
+		content_commit_begin(content);
+	if (content_commit_value(content, file->remains, &handle->sent) != 0) {
+		content_discard(content); /* two have appended too much */
+		return;
+	}
+	value = value_new(buf_bytes(&handle->sent), &stat);
+	content_commit_done(content, value);
+	file_leave(file, value);
+	value_drop(value);
+}
+
 /* Drop all that is uncommitted. Returns the error to tell: none for an unlinked file. */
 static int lose(struct handle *handle, int error)
 {
@@ -188,14 +219,16 @@ static int lose(struct handle *handle, int error)
 	if (file->unborn)
 		file_stillborn(file);
 	if (file->unlinked) {
-		content_discard(&handle->content);
+		keep_unlinked(handle);
 		return 0;
 	}
 	log_warn("file", "%s: what was written to it is lost: %s", file->node->path,
 		 strerror(error));
 	content_commit_failed(&handle->content, error);
-	file->error = error;
-	handle->error = error;
+	if (!handle->fsync_told) {
+		file->error = error;
+		handle->error = error;
+	}
 	return error;
 }
 
@@ -347,7 +380,8 @@ static void on_newest(void *data, int32_t code, int error, struct znode *znode)
 		fail(handle, ESTALE);
 	} else if (code != ZK_OK) {
 		fail(handle, error);
-	} else if (file->unborn && node->kind == NODE_FILE && znode_is_shown_as_dir(znode)) {
+	} else if (file->unborn && node->kind == NODE_FILE &&
+		   znode_is_shown_as_dir(file->fs, znode) && !znode_is_empty_dir(file->fs, znode)) {
 		fail(handle, EISDIR);
 	} else if (!file->unborn && node->czxid && znode->stat.czxid != node->czxid) {
 		file->gone = true;
@@ -445,7 +479,11 @@ static void take_success(struct handle *handle, const struct zk_reply *reply, co
 {
 	struct file *file = handle->file;
 	struct fs *fs = file->fs;
-	struct bytes path_bytes = bytes_of_text(path);
+	struct zk_create2_response created = {.path = bytes_of_text(path)};
+	/* A sequential file has its name only now; the kernel has it in the mode directory. */
+	bool is_named = handle->sent_create && reply_created(reply, &created) && file->unborn &&
+			file->dir->kind == NODE_MODE;
+	struct bytes path_bytes = created.path;
 	struct value *value = NULL;
 	struct zk_stat stat;
 
@@ -464,7 +502,14 @@ static void take_success(struct handle *handle, const struct zk_reply *reply, co
 	} else {
 		access_learn(fs, path_bytes, ZK_PERM_WRITE);
 	}
-	change_own_end(fs, own_change(handle), path_bytes, true);
+	if (is_named)
+		node_move(fs, file->node, path_bytes, created.stat.czxid);
+	change_own_end_as(fs, own_change(handle), bytes_of_text(path), path_bytes, 0);
+	/* An open file may have become a directory, whose .data shows this value. */
+	if (!file->node->attached && !handle->sent_create)
+		change_raise_value(fs, path_bytes);
+	if (is_named)
+		inject_reveal(fs, file->dir, file->shown, file->node);
 	if (file->unborn)
 		file_born(file, value ? value->czxid : reply->zxid);
 	if (file->unlinked && handle->sent_create)
@@ -541,6 +586,9 @@ void handle_release(struct handle *handle)
 {
 	handle->released = true;
 	handle_hold(handle);
+	/* A write of a new file was refused (EFBIG): there never was a value. */
+	if (handle->creates && handle->content.broken && content_is_clean(&handle->content))
+		file_stillborn(handle->file);
 	handle_commit(handle, NULL, NULL);
 	handle_drop(handle);
 }

@@ -5,6 +5,7 @@
 
 #include "fs/file.h"
 #include "fs/fs.h"
+#include "fs/inject.h"
 #include "src/base/list.h"
 #include "src/base/mem.h"
 #include "src/client/client.h"
@@ -18,10 +19,12 @@ struct item {
 	unsigned round;
 	char *path;
 	bool is_name; /* a name in a live directory; else a live node */
+	bool was_known;
 	bool is_dir;
 	zxid_t czxid;             /* of the node */
 	struct jute_strings list; /* of the directory's children, as known before */
 	void *list_memory;
+	struct names *names; /* of a directory whose list has come; or NULL */
 };
 
 /* A note about a path; each map of notes uses some of the fields. */
@@ -52,6 +55,7 @@ struct compare {
 };
 
 static void ask_next(struct compare *compare);
+static void names_free(struct names *names);
 
 static struct item *item_new(struct compare *compare, const char *path)
 {
@@ -70,6 +74,7 @@ static void item_free(struct item *item)
 	list_remove(&item->link);
 	free(item->path);
 	free(item->list_memory);
+	names_free(item->names);
 	free(item);
 }
 
@@ -206,13 +211,32 @@ static void name_set_release(struct name_set *set)
 	free(set->memory);
 }
 
-static void compare_lists(struct item *item, const struct jute_strings *now)
+/*
+ * The names of a directory are compared one by one, for which it waits once more:
+ * there may be many.
+ */
+struct names {
+	struct name_set before;
+	struct jute_strings now;
+	void *now_memory;
+	size_t at;
+};
+
+static void names_free(struct names *names)
+{
+	if (!names)
+		return;
+	name_set_release(&names->before);
+	free(names->now_memory);
+	free(names);
+}
+
+static void tell_gone(const struct item *item, const struct jute_strings *now)
 {
 	struct compare *compare = item->compare;
-	struct name_set before_set, now_set;
+	struct name_set now_set;
 	struct bytes name;
 
-	name_set_init(&before_set, &item->list);
 	name_set_init(&now_set, now);
 	for (size_t at = 0; jute_strings_next(&item->list, &at, &name);) {
 		char *text = zk_path_join(bytes_of_text(item->path), name);
@@ -224,43 +248,112 @@ static void compare_lists(struct item *item, const struct jute_strings *now)
 			tell(compare, ZK_EVENT_NODE_DELETED, text);
 		free(text);
 	}
-	for (size_t at = 0; jute_strings_next(now, &at, &name);) {
-		char *path = zk_path_join(bytes_of_text(item->path), name);
+	name_set_release(&now_set);
+}
 
-		if (!map_find(&before_set.names, name) &&
-		    !node_of_path(compare->fs, bytes_of_text(path))) {
-			struct item *child = item_new(compare, path);
+static void begin_names(struct item *item, const struct jute_strings *now)
+{
+	struct names *names = mem_zalloc(sizeof(*names));
 
-			child->is_name = true;
-			list_append(&compare->waiting, &child->link);
+	name_set_init(&names->before, &item->list);
+	names->now = *now;
+	names->now_memory = mem_dup(now->encoded.data, bytes_size(now->encoded));
+	names->now.encoded.data = names->now_memory;
+	item->names = names;
+}
+
+/* The next name to ask for, as an item; NULL at the end. Live nodes are compared by themselves. */
+static struct item *next_name(struct item *dir)
+{
+	struct names *names = dir->names;
+	struct bytes name;
+
+	while (jute_strings_next(&names->now, &names->at, &name)) {
+		char *path = zk_path_join(bytes_of_text(dir->path), name);
+		struct item *item = NULL;
+
+		if (!node_of_path(dir->compare->fs, bytes_of_text(path))) {
+			item = item_new(dir->compare, path);
+			item->is_name = true;
+			item->was_known = map_find(&names->before.names, name);
 		}
 		free(path);
+		if (item)
+			return item;
 	}
-	name_set_release(&before_set);
-	name_set_release(&now_set);
+	return NULL;
+}
+
+/*
+ * With one-shot watches, the server tells of changed values itself when those are
+ * set again; without inotify, nobody is told.
+ */
+static bool has_watched_values(const struct compare *compare, const struct zk_stat *stat)
+{
+	return stat->num_children > 0 && !compare->fs->znodes.one_shot &&
+	       !inject_off_reason(compare->fs);
 }
 
 static void on_list(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct item *item = data;
+	struct compare *compare = item->compare;
+	bool has_changed;
 
-	if (item->round == item->compare->round && code == ZK_OK &&
-	    znode->stat.pzxid > item->compare->seen_zxid)
-		compare_lists(item, &znode->children);
-	item_done(item);
+	if (item->round != compare->round || code != ZK_OK) {
+		item_done(item);
+		return;
+	}
+	has_changed = znode->stat.pzxid > compare->seen_zxid;
+	if (has_changed)
+		tell_gone(item, &znode->children);
+	if (!has_changed && !has_watched_values(compare, &znode->stat)) {
+		item_done(item);
+		return;
+	}
+	begin_names(item, &znode->children);
+	list_remove(&item->link);
+	list_prepend(&compare->waiting, &item->link);
+	compare->in_flight--;
+	ask_next(compare);
 }
 
 /* ---- one path ---- */
 
-static void compare_name(const struct item *item, int32_t code, const struct znode *znode)
+static bool is_changed(const struct item *item, const struct zk_stat *stat)
 {
 	const struct compare *compare = item->compare;
 	struct bytes path = bytes_of_text(item->path);
 
-	if (code == ZK_OK && znode->stat.czxid > compare->seen_zxid &&
-	    !is_made_by_us(compare, path, &znode->stat) &&
-	    !has_event(compare, ZK_EVENT_NODE_CREATED, path))
-		tell(item->compare, ZK_EVENT_NODE_CREATED, item->path);
+	return stat->mzxid > compare->seen_zxid && !is_changed_by_us(compare, path, stat) &&
+	       !has_event(compare, ZK_EVENT_NODE_DATA_CHANGED, path);
+}
+
+static void compare_name(const struct item *item, int32_t code, const struct znode *znode)
+{
+	struct compare *compare = item->compare;
+	struct bytes path = bytes_of_text(item->path);
+
+	if (code != ZK_OK)
+		return;
+	if (znode->stat.czxid <= compare->seen_zxid) {
+		if (is_changed(item, &znode->stat))
+			tell(compare, ZK_EVENT_NODE_DATA_CHANGED, item->path);
+		return;
+	}
+	if (is_made_by_us(compare, path, &znode->stat) ||
+	    has_event(compare, ZK_EVENT_NODE_CREATED, path))
+		return;
+	if (item->was_known && !map_find(&compare->deleted, path))
+		tell(compare, ZK_EVENT_NODE_DELETED, item->path);
+	tell(compare, ZK_EVENT_NODE_CREATED, item->path);
+}
+
+/* With a note, as the node may be detached by the time that its name's turn comes. */
+static void tell_of_node(const struct item *item, enum zk_event_type type)
+{
+	compare_told(item->compare, type, bytes_of_text(item->path));
+	tell(item->compare, type, item->path);
 }
 
 /* Tell that a live node is gone; false if that was told already, or done by this mount. */
@@ -271,17 +364,8 @@ static bool compare_node_gone(const struct item *item)
 	if (is_gone_by_us(item->compare, path) ||
 	    has_event(item->compare, ZK_EVENT_NODE_DELETED, path))
 		return false;
-	tell(item->compare, ZK_EVENT_NODE_DELETED, item->path);
+	tell_of_node(item, ZK_EVENT_NODE_DELETED);
 	return true;
-}
-
-static bool is_changed(const struct item *item, const struct zk_stat *stat)
-{
-	const struct compare *compare = item->compare;
-	struct bytes path = bytes_of_text(item->path);
-
-	return stat->mzxid > compare->seen_zxid && !is_changed_by_us(compare, path, stat) &&
-	       !has_event(compare, ZK_EVENT_NODE_DATA_CHANGED, path);
 }
 
 static void compare_node(const struct item *item, const struct znode *znode)
@@ -293,9 +377,10 @@ static void compare_node(const struct item *item, const struct znode *znode)
 	if (item->czxid && stat->czxid != item->czxid && !is_made_by_us(compare, path, stat)) {
 		/* After a missed DELETED, the CREATED must come last, even if it was told. */
 		if (compare_node_gone(item) || !has_event(compare, ZK_EVENT_NODE_CREATED, path))
-			tell(compare, ZK_EVENT_NODE_CREATED, item->path);
-	} else if (is_changed(item, stat) || (!item->is_dir && znode_is_shown_as_dir(znode))) {
-		tell(compare, ZK_EVENT_NODE_DATA_CHANGED, item->path);
+			tell_of_node(item, ZK_EVENT_NODE_CREATED);
+	} else if (is_changed(item, stat) ||
+		   (!item->is_dir && znode_is_shown_as_dir(compare->fs, znode))) {
+		tell_of_node(item, ZK_EVENT_NODE_DATA_CHANGED);
 	}
 }
 
@@ -321,12 +406,30 @@ static void on_znode(void *data, int32_t code, int error, struct znode *znode)
 		item_done(item);
 }
 
+/* The next item to ask for; NULL at the end. */
+static struct item *next_item(struct compare *compare)
+{
+	for (struct list *at; (at = list_first(&compare->waiting));) {
+		struct item *item = list_item(at, struct item, link);
+		struct item *name;
+
+		if (!item->names) {
+			list_remove(at);
+			return item;
+		}
+		name = next_name(item);
+		if (name)
+			return name;
+		item_free(item);
+	}
+	return NULL;
+}
+
 static void ask_next(struct compare *compare)
 {
-	while (compare->in_flight < COMPARE_FLIGHT_MAX && !list_is_empty(&compare->waiting)) {
-		struct item *item = list_item(list_first(&compare->waiting), struct item, link);
+	struct item *item;
 
-		list_remove(&item->link);
+	while (compare->in_flight < COMPARE_FLIGHT_MAX && (item = next_item(compare))) {
 		list_append(&compare->asked, &item->link);
 		compare->in_flight++;
 		if (item->is_name)

@@ -15,13 +15,12 @@ struct fs;
  *
  *	a live file or directory	gone: DELETED; made anew: DELETED and CREATED;
  *					a newer value: CHANGED
- *	a name in a live directory	in the old list only: DELETED; in the new one
- *					only, and younger: CREATED
+ *	a name in a live directory	in the old list only: DELETED; younger: CREATED;
+ *					a newer value: CHANGED
  *
  * "Younger" and "newer" compare with the last zxid that was seen while the
  * connection was up: all changes up to that one have been told. Several changes
- * of a path are told as one. Missed are a name that came and went meanwhile, and
- * a newer value of a file that the kernel has forgotten meanwhile.
+ * of a path are told as one. Missed is a name that came and went meanwhile.
  * COMPARE_FLIGHT_MAX questions are in flight at a time.
  *
  * If the connection is lost again before the end, the next comparison starts

@@ -73,6 +73,12 @@ void content_take(struct content *content, struct value *value)
 	content->broken = 0;
 }
 
+void content_doubt(struct content *content)
+{
+	if (content_is_clean(content))
+		content->end_reported = true;
+}
+
 size_t content_size(const struct content *content)
 {
 	return draft_size(&content->draft, bytes_size(shown_base(content)));
@@ -101,12 +107,45 @@ struct bytes content_read(struct content *content, size_t offset, size_t size, s
 	return buf_bytes(scratch);
 }
 
+/* Lay a draft over base. */
+static void lay(const struct draft *draft, struct bytes base, struct buf *ret_bytes)
+{
+	size_t size = draft_size(draft, bytes_size(base));
+	uint8_t *bytes;
+
+	buf_reset(ret_bytes);
+	if (size == 0)
+		return;
+	bytes = buf_extend(ret_bytes, size);
+	ASSERT(bytes);
+	draft_read(draft, base, 0, size, bytes);
+}
+
+void content_copy(const struct content *content, struct buf *ret_bytes)
+{
+	lay(&content->draft, shown_base(content), ret_bytes);
+}
+
 /* ---- writing ---- */
+
+/*
+ * A write was refused, as the value would be too long. The others are no value
+ * without it, so nothing is committed, not even a truncation by open(2).
+ */
+static void refuse_all(struct content *content)
+{
+	draft_release(&content->draft);
+	content->written = false;
+	content->truncating = false;
+	content->broken = EFBIG;
+}
 
 static int edited(struct content *content, int error)
 {
 	if (!error && content->draft.changed)
 		content->written = true;
+	if (error == -EFBIG && !content->append && !content->synchronous)
+		refuse_all(content);
 	return error;
 }
 
@@ -156,20 +195,6 @@ static enum commit_rule choose_rule(const struct content *content)
 	if (content->readable && content->was_read && content->base)
 		return COMMIT_COMPARE;
 	return COMMIT_OVER;
-}
-
-/* Lay a draft over base. */
-static void lay(const struct draft *draft, struct bytes base, struct buf *ret_bytes)
-{
-	size_t size = draft_size(draft, bytes_size(base));
-	uint8_t *bytes;
-
-	buf_reset(ret_bytes);
-	if (size == 0)
-		return;
-	bytes = buf_extend(ret_bytes, size);
-	ASSERT(bytes);
-	draft_read(draft, base, 0, size, bytes);
 }
 
 void content_commit_begin(struct content *content)

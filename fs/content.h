@@ -57,7 +57,8 @@ struct content {
 	bool committing;
 	enum commit_rule rule; /* of the commit that is under way */
 	/*
-	 * broken is the errno of a failed commit, whose bytes are lost. Writing
+	 * broken is the errno of a failed commit, whose bytes are lost, or EFBIG
+	 * after a write that was refused, and the others with it. Writing
 	 * on behind them would leave a hole, so writes are refused with it until
 	 * the handle takes the newest version or is truncated to nothing. It
 	 * stays 0 with O_APPEND and O_SYNC, where no write depends on the
@@ -83,6 +84,9 @@ bool content_wants_newest(const struct content *content, size_t offset);
 /* Make value the base of a clean handle, which holds a reference of its own to it. */
 void content_take(struct content *content, struct value *value);
 
+/* Others may have written: the next read of a clean handle takes the newest version. */
+void content_doubt(struct content *content);
+
 /* The size of what the handle shows, for stat too. */
 size_t content_size(const struct content *content);
 
@@ -92,6 +96,9 @@ size_t content_size(const struct content *content);
  * call.
  */
 struct bytes content_read(struct content *content, size_t offset, size_t size, struct buf *scratch);
+
+/* All that the handle shows; ret_bytes is emptied first. Reading this way has no effect. */
+void content_copy(const struct content *content, struct buf *ret_bytes);
 
 /* ---- writing: 0, -EFBIG, -EAGAIN (commit first: see draft.h), or -broken ---- */
 

@@ -29,8 +29,8 @@ enum {
 enum entry_state { ENTRY_UNKNOWN, ENTRY_ASKED, ENTRY_KNOWN, ENTRY_GONE };
 
 struct entry {
-	char *shown;
-	char *path; /* of the znode; NULL where type and inode are known from the beginning */
+	char *name;    /* as shown; of a znode as it is, for there may be many */
+	bool is_znode; /* else type and inode are known from the beginning */
 	enum entry_state state;
 	mode_t type;
 	uint64_t ino;
@@ -56,7 +56,11 @@ struct stream {
 	size_t asking;
 	unsigned generation; /* of the snapshot */
 	int error;           /* of a question, until a READDIR reports it */
+	zxid_t czxid;        /* of the directory that was listed */
+	bool is_checked;     /* it is still there, though entries have gone */
+	bool is_checking;
 	bool was_read;
+	bool is_listing; /* counted in dir->lister_count */
 	bool released;
 	bool answering;
 	struct list readers;
@@ -67,6 +71,7 @@ struct question {
 	struct stream *stream;
 	size_t index;
 	unsigned generation;
+	unsigned move_count; /* of the directory, when it was asked */
 };
 
 static struct stream *stream_of(const struct fuse_file_info *fi)
@@ -76,10 +81,8 @@ static struct stream *stream_of(const struct fuse_file_info *fi)
 
 static void drop_entries(struct stream *stream)
 {
-	for (size_t i = 0; i < stream->count; i++) {
-		free(stream->entries[i].shown);
-		free(stream->entries[i].path);
-	}
+	for (size_t i = 0; i < stream->count; i++)
+		free(stream->entries[i].name);
 	stream->count = 0;
 	stream->asked = 0;
 	stream->error = 0;
@@ -96,7 +99,8 @@ static void free_if_unused(struct stream *stream)
 	free(stream);
 }
 
-static struct entry *add_entry(struct stream *stream, const char *shown)
+/* The entry owns name. */
+static struct entry *add_entry(struct stream *stream, char *name)
 {
 	struct entry *entry;
 
@@ -106,17 +110,31 @@ static struct entry *add_entry(struct stream *stream, const char *shown)
 			mem_realloc(stream->entries, stream->capacity * sizeof(*stream->entries));
 	}
 	entry = &stream->entries[stream->count++];
-	*entry = (struct entry){.shown = mem_strdup(shown)};
+	*entry = (struct entry){.name = name};
 	return entry;
 }
 
 static void add_known(struct stream *stream, const char *shown, mode_t type, uint64_t ino)
 {
-	struct entry *entry = add_entry(stream, shown);
+	struct entry *entry = add_entry(stream, mem_strdup(shown));
 
 	entry->state = ENTRY_KNOWN;
 	entry->type = type;
 	entry->ino = ino;
+}
+
+/* Whether the stream is still to be read on. inject.c waits for those who list a directory. */
+static void set_listing(struct stream *stream, bool is_listing)
+{
+	struct node *dir = stream->dir;
+
+	if (is_listing)
+		dir->listed_ms = loop_now_ms(stream->fs->loop);
+	if (is_listing && !stream->is_listing)
+		dir->lister_count++;
+	else if (!is_listing && stream->is_listing)
+		dir->lister_count--;
+	stream->is_listing = is_listing;
 }
 
 /* ---- the snapshot ---- */
@@ -154,37 +172,39 @@ static void take_unborn(struct stream *stream)
 	}
 }
 
-static bool is_unborn(const struct fs *fs, struct bytes path)
+/* Where it is now: the directory may have been renamed through this mount. */
+static char *path_of(const struct stream *stream, struct bytes name)
 {
-	const struct node *node = node_of_path(fs, path);
+	return zk_path_join(bytes_of_text(stream->dir->path), name);
+}
 
+/* Another client has made it too: it is listed already. */
+static bool is_unborn(const struct stream *stream, struct bytes name)
+{
+	const struct node *node;
+	char *path;
+
+	if (!file_unborn_first(stream->dir))
+		return false;
+	path = path_of(stream, name);
+	node = node_of_path(stream->fs, bytes_of_text(path));
+	free(path);
 	return node && node->kind == NODE_FILE && file_is_unborn(node);
 }
 
 static void take_children(struct stream *stream, const struct znode *znode)
 {
-	struct bytes dir_path = bytes_of_text(stream->dir->path);
-	bool in_root = node_is_root(stream->dir);
-	char shown[NAME_SIZE_MAX + 1];
 	struct bytes name;
-	char *path;
 
-	for (size_t at = 0; jute_strings_next(&znode->children, &at, &name);) {
-		if (name_is_contender(name))
-			continue;
-		path = zk_path_join(dir_path, name);
-		if (is_unborn(stream->fs, bytes_of_text(path))) {
-			free(path); /* another client has made it too: it is listed already */
-			continue;
-		}
-		name_show(name, in_root, shown);
-		add_entry(stream, shown)->path = path;
-	}
+	for (size_t at = 0; jute_strings_next(&znode->children, &at, &name);)
+		if (!name_is_contender(name) && !is_unborn(stream, name))
+			add_entry(stream, bytes_dup(name))->is_znode = true;
 }
 
 static void take_znode(struct stream *stream, const struct znode *znode)
 {
 	drop_entries(stream);
+	stream->czxid = znode->stat.czxid;
 	take_dots(stream);
 	if (znode->stat.data_length > 0)
 		add_known(stream, ".data", S_IFREG, ino_of_kind(stream, NODE_DATA));
@@ -223,6 +243,7 @@ static struct stream *stream_new(struct fs *fs, struct node *dir)
 
 static void stream_release(struct stream *stream)
 {
+	set_listing(stream, false);
 	stream->released = true;
 	free_if_unused(stream);
 }
@@ -230,6 +251,7 @@ static void stream_release(struct stream *stream)
 static void give_stream(struct request *request, struct stream *stream, struct fuse_file_info *fi)
 {
 	fi->fh = (uintptr_t)stream;
+	set_listing(stream, true);
 	if (!request_reply_open(request, fi))
 		stream_release(stream);
 }
@@ -282,10 +304,9 @@ void dir_release(struct request *request, struct fuse_file_info *fi)
 
 static void answer_readers(struct stream *stream);
 
-static void settle_entry(struct stream *stream, struct entry *entry, int32_t code, int error,
-			 const struct znode *znode)
+static void settle_entry(struct stream *stream, struct entry *entry, struct bytes path,
+			 int32_t code, int error, const struct znode *znode)
 {
-	struct bytes path = bytes_of_text(entry->path);
 	const struct node *node = node_of_path(stream->fs, path);
 	enum node_kind kind;
 
@@ -307,7 +328,7 @@ static void settle_entry(struct stream *stream, struct entry *entry, int32_t cod
 	if (node && node->czxid == znode->stat.czxid && node->kind == NODE_DIR)
 		kind = NODE_DIR;
 	else
-		kind = znode_is_shown_as_dir(znode) ? NODE_DIR : NODE_FILE;
+		kind = znode_is_shown_as_dir(stream->fs, znode) ? NODE_DIR : NODE_FILE;
 	entry->type = kind == NODE_DIR ? S_IFDIR : S_IFREG;
 	if (node && node->kind == kind && (node->czxid == znode->stat.czxid || node->czxid == 0))
 		entry->ino = node->ino;
@@ -315,16 +336,43 @@ static void settle_entry(struct stream *stream, struct entry *entry, int32_t cod
 		entry->ino = node_ino(kind, path, znode->stat.czxid);
 }
 
+static void ask_entry(struct stream *stream, size_t index);
+
+/* The directory was renamed through this mount meanwhile: the entry is where that is now. */
+static bool has_moved(const struct question *question, int32_t code)
+{
+	return code == ZK_NONODE && question->move_count != question->stream->dir->move_count;
+}
+
 static void on_entry(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct question *question = data;
 	struct stream *stream = question->stream;
 
-	if (question->generation == stream->generation)
-		settle_entry(stream, &stream->entries[question->index], code, error, znode);
+	if (question->generation == stream->generation && has_moved(question, code)) {
+		ask_entry(stream, question->index);
+	} else if (question->generation == stream->generation) {
+		struct entry *entry = &stream->entries[question->index];
+		char *path = path_of(stream, bytes_of_text(entry->name));
+
+		settle_entry(stream, entry, bytes_of_text(path), code, error, znode);
+		free(path);
+	}
 	free(question);
 	stream->asking--;
 	answer_readers(stream);
+}
+
+static void ask_entry(struct stream *stream, size_t index)
+{
+	struct question *question = mem_alloc(sizeof(*question));
+	char *path = path_of(stream, bytes_of_text(stream->entries[index].name));
+
+	stream->entries[index].state = ENTRY_ASKED;
+	*question = (struct question){stream, index, stream->generation, stream->dir->move_count};
+	stream->asking++;
+	znode_get_shown(stream->fs, bytes_of_text(path), on_entry, question);
+	free(path);
 }
 
 /* Ask for all entries before end, and for as many more as keep the server busy. */
@@ -334,16 +382,10 @@ static void ask_until(struct stream *stream, size_t end)
 	size_t last = pending < DIR_AHEAD_PENDING_MAX ? end + DIR_AHEAD_MAX : end;
 
 	while (stream->asked < last && stream->asked < stream->count) {
-		struct entry *entry = &stream->entries[stream->asked++];
-		struct question *question;
+		size_t index = stream->asked++;
 
-		if (entry->state != ENTRY_UNKNOWN)
-			continue;
-		entry->state = ENTRY_ASKED;
-		question = mem_alloc(sizeof(*question));
-		*question = (struct question){stream, stream->asked - 1, stream->generation};
-		stream->asking++;
-		znode_get_shown(stream->fs, bytes_of_text(entry->path), on_entry, question);
+		if (stream->entries[index].state == ENTRY_UNKNOWN)
+			ask_entry(stream, index);
 	}
 }
 
@@ -356,6 +398,15 @@ static void reader_free(struct reader *reader)
 	free(reader);
 }
 
+/* buf has room for a shown name. */
+static const char *shown_name(const struct stream *stream, const struct entry *entry, char *buf)
+{
+	if (!entry->is_znode)
+		return entry->name;
+	name_show(bytes_of_text(entry->name), node_is_root(stream->dir), buf);
+	return buf;
+}
+
 static void answer_reader(struct stream *stream, struct reader *reader)
 {
 	struct request *request = reader->request;
@@ -365,17 +416,19 @@ static void answer_reader(struct stream *stream, struct reader *reader)
 	for (size_t i = (size_t)reader->offset; i < reader->end && !request->answered; i++) {
 		const struct entry *entry = &stream->entries[i];
 		struct stat stat = {.st_ino = entry->ino, .st_mode = entry->type};
+		char shown[NAME_SIZE_MAX + 1];
 		size_t size;
 
 		if (entry->state == ENTRY_GONE)
 			continue;
 		ASSERT(entry->state == ENTRY_KNOWN);
 		size = fuse_add_direntry(request->fuse, buf + used, reader->size - used,
-					 entry->shown, &stat, (off_t)i + 1);
+					 shown_name(stream, entry, shown), &stat, (off_t)i + 1);
 		if (size > reader->size - used)
 			break;
 		used += size;
 	}
+	set_listing(stream, used > 0);
 	request_reply_data(request, buf, used);
 	free(buf);
 }
@@ -401,24 +454,66 @@ static bool is_ready(struct stream *stream, struct reader *reader)
 	return true;
 }
 
+static void on_dir(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct stream *stream = data;
+
+	/* Not ENOENT: readdir(3) takes that for the end of the list. */
+	if (code == ZK_NONODE || (!error && znode->stat.czxid != stream->czxid))
+		error = ESTALE;
+	stream->error = error;
+	stream->is_checking = false;
+	stream->is_checked = true;
+	stream->asking--;
+	answer_readers(stream);
+}
+
+/*
+ * Where entries have gone, the directory itself may have: what is left of it is no list, as
+ * rsync --delete would take it for one.
+ */
+static bool must_check_dir(struct stream *stream, const struct reader *reader)
+{
+	bool has_gone = false;
+
+	for (size_t i = (size_t)reader->offset; i < reader->end; i++)
+		has_gone |= stream->entries[i].state == ENTRY_GONE;
+	if (!has_gone || stream->is_checked) {
+		stream->is_checked = false;
+		return false;
+	}
+	stream->is_checking = true;
+	stream->asking++;
+	znode_get(stream->fs, bytes_of_text(stream->dir->path), ZNODE_STAT, on_dir, stream);
+	return true;
+}
+
 /* False: the reader waits for the server. */
 static bool serve_reader(struct stream *stream, struct reader *reader)
 {
 	size_t end;
+	bool was_checked;
+
+	if (stream->is_checking)
+		return false;
 
 	do {
 		end = reader->end;
 		ask_until(stream, end);
 		if (stream->error) {
 			request_reply_error(reader->request, stream->error);
+			set_listing(stream, false);
 			stream->error = 0;
 			return true;
 		}
-		if (is_ready(stream, reader)) {
+		if (is_ready(stream, reader) && !must_check_dir(stream, reader)) {
 			answer_reader(stream, reader);
 			return true;
 		}
-	} while (reader->end > end);
+		if (stream->is_checking)
+			return false;
+		was_checked = stream->is_checked; /* at once, by what is known */
+	} while (was_checked || reader->end > end);
 	return false;
 }
 
@@ -455,6 +550,7 @@ static void begin_reading(struct stream *stream, struct request *request, size_t
 	request_hold(request);
 	list_append(&stream->readers, &reader->link);
 	stream->was_read = true;
+	set_listing(stream, true);
 	answer_readers(stream);
 }
 

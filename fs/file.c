@@ -24,6 +24,7 @@ struct operation {
 	size_t size;
 	void *data; /* WRITE: a copy, owned */
 	bool attr;  /* the answer is the attributes */
+	bool synchronous;
 };
 
 static struct operation *operation_new(struct request *request, struct handle *handle)
@@ -54,19 +55,56 @@ static bool can_refresh(const struct handle *handle)
 	return !file->unborn && !file->gone && !file->unlinked;
 }
 
-static void on_newest(void *data, int32_t code, int error, struct znode *znode)
+/* Give a handle what znode_get has found. Returns the error that is left. */
+static int take_found(struct handle *handle, int32_t code, int error, const struct znode *znode)
 {
-	struct operation *operation = data;
-	struct handle *handle = operation->handle;
 	const struct node *node = handle->file->node;
 	bool is_other = code == ZK_OK && node->czxid && znode->stat.czxid != node->czxid;
 
 	/* A file that was deleted elsewhere can be read on as it was. */
 	if (code == ZK_NONODE || is_other || !can_refresh(handle))
-		error = handle->content.base ? 0 : ESTALE;
-	else if (code == ZK_OK && content_is_clean(&handle->content))
+		return handle->content.base ? 0 : ESTALE;
+	if (code == ZK_OK && content_is_clean(&handle->content))
 		content_take(&handle->content, znode->value);
-	operation->run(operation, error);
+	return error;
+}
+
+struct refreshing {
+	struct handle *handle;
+	file_then_fn then;
+	void *data;
+};
+
+static void on_refreshed(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct refreshing refreshing = *(struct refreshing *)data;
+
+	free(data);
+	error = take_found(refreshing.handle, code, error, znode);
+	content_doubt(&refreshing.handle->content);
+	refreshing.then(refreshing.data, error);
+}
+
+void file_refresh(struct handle *handle, file_then_fn then, void *data)
+{
+	struct refreshing refreshing = {handle, then, data};
+
+	/* A read asks for the newest version by itself; a write can't. */
+	if (handle->writable && handle->content.readable && can_refresh(handle)) {
+		znode_get(handle->file->fs, bytes_of_text(handle->file->node->path),
+			  ZNODE_STAT | ZNODE_DATA, on_refreshed,
+			  mem_dup(&refreshing, sizeof(refreshing)));
+		return;
+	}
+	content_doubt(&handle->content);
+	then(data, 0);
+}
+
+static void on_newest(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct operation *operation = data;
+
+	operation->run(operation, take_found(operation->handle, code, error, znode));
 }
 
 static void take_newest(struct operation *operation)
@@ -77,6 +115,36 @@ static void take_newest(struct operation *operation)
 		  operation);
 }
 
+/* Take what the caller itself, or a process that it descends from, has written. */
+static bool take_draft(struct handle *handle, const struct viewer *caller)
+{
+	const struct handle *draft = handle->writable ? NULL : view_draft(handle->file, caller);
+	struct value *value;
+
+	if (!draft)
+		return false;
+	value = view_value(draft);
+	content_take(&handle->content, value);
+	value_drop(value);
+	return true;
+}
+
+static bool take_remains(struct handle *handle)
+{
+	struct value *remains = handle->file->remains;
+
+	if (remains && remains != handle->content.base)
+		content_take(&handle->content, remains);
+	return remains;
+}
+
+/* Whether the server has to be asked for the newest version before a read at offset. */
+static bool must_ask(struct handle *handle, const struct viewer *caller, size_t offset)
+{
+	return content_wants_newest(&handle->content, offset) && !take_draft(handle, caller) &&
+	       !take_remains(handle) && can_refresh(handle);
+}
+
 /* ---- READ ---- */
 
 static void answer_read(struct request *request, struct handle *handle, size_t offset, size_t size)
@@ -84,6 +152,7 @@ static void answer_read(struct request *request, struct handle *handle, size_t o
 	struct buf scratch;
 	struct bytes bytes;
 
+	handle->read_ms = loop_now_ms(request->fs->loop);
 	buf_init(&scratch, size);
 	bytes = content_read(&handle->content, offset, size, &scratch);
 	request_reply_data(request, bytes.data, bytes_size(bytes));
@@ -100,11 +169,6 @@ static void run_read(struct operation *operation, int error)
 	operation_free(operation);
 }
 
-static bool wants_newest(const struct handle *handle, size_t offset)
-{
-	return can_refresh(handle) && content_wants_newest(&handle->content, offset);
-}
-
 void file_read(struct request *request, struct fuse_file_info *fi, size_t size, off_t offset)
 {
 	struct handle *handle = handle_of(fi);
@@ -114,7 +178,7 @@ void file_read(struct request *request, struct fuse_file_info *fi, size_t size, 
 		request_reply_error(request, EIO);
 		return;
 	}
-	if (!wants_newest(handle, (size_t)offset)) {
+	if (!must_ask(handle, &request->caller, (size_t)offset)) {
 		answer_read(request, handle, (size_t)offset, size);
 		return;
 	}
@@ -165,6 +229,7 @@ static void touch(struct handle *handle)
 {
 	list_remove(&handle->link);
 	list_prepend(&handle->file->handles, &handle->link);
+	handle->written_ms = msec_wall();
 	handle_changed(handle);
 }
 
@@ -199,7 +264,7 @@ static void edit_now(struct operation *operation, int error)
 		return;
 	}
 	touch(handle);
-	if (!error && handle->content.synchronous)
+	if (!error && (handle->content.synchronous || operation->synchronous))
 		commit_then(operation, answer_committed);
 	else
 		answer_committed(operation, error);
@@ -243,12 +308,14 @@ void file_write(struct request *request, struct fuse_file_info *fi, const void *
 {
 	struct handle *handle = handle_of(fi);
 	struct fs *fs = request->fs;
+	/* The kernel adds these for a single write, too (RWF_SYNC, RWF_DSYNC). */
+	bool synchronous = handle->content.synchronous || (fi->flags & (O_SYNC | O_DSYNC));
 	struct operation *operation;
 	int error;
 
 	/* fcntl(F_SETFL) may have changed it. */
 	handle->content.append = fi->flags & O_APPEND;
-	if (!must_wait_for_session(handle) && !handle->content.synchronous) {
+	if (!must_wait_for_session(handle) && !synchronous) {
 		error = check_writable(handle, size);
 		if (!error)
 			error = -write_bytes(handle, bytes_of(data, size), (size_t)offset);
@@ -266,6 +333,7 @@ void file_write(struct request *request, struct fuse_file_info *fi, const void *
 	operation->offset = (size_t)offset;
 	operation->size = size;
 	operation->data = mem_dup(data, size);
+	operation->synchronous = synchronous;
 	if (must_wait_for_session(handle))
 		znode_get(fs, bytes_of_text(handle->file->node->path), ZNODE_STAT, on_live,
 			  operation);
@@ -297,9 +365,20 @@ static void on_revealed(void *data)
 		run_flush(operation, 0);
 }
 
+/* A sequential file has its name once it is made. */
+static void run_named(struct operation *operation, int error)
+{
+	if (error)
+		run_flush(operation, error);
+	else
+		inject_when_revealed(operation->request->fs, operation->handle->file->node,
+				     on_revealed, operation);
+}
+
 static bool flush_commits(const struct request *request, const struct handle *handle)
 {
-	bool has_work = handle->content.written || handle_is_committing(handle);
+	bool has_work = handle->content.written || handle_is_committing(handle) ||
+			(handle->hidden && handle->creates);
 
 	return has_work && opener_flush_commits(handle->opener, fuse_req_ctx(request->fuse)->pid);
 }
@@ -308,10 +387,10 @@ void file_flush(struct request *request, struct fuse_file_info *fi)
 {
 	struct handle *handle = handle_of(fi);
 
-	if (handle->hidden) {
-		struct operation *operation = operation_new(request, handle);
-
-		inject_when_revealed(request->fs, handle->file->node, on_revealed, operation);
+	if (handle->hidden && !handle->creates) {
+		run_named(operation_new(request, handle), 0);
+	} else if (handle->hidden && flush_commits(request, handle)) {
+		commit_then(operation_new(request, handle), run_named);
 	} else if (flush_commits(request, handle)) {
 		commit_then(operation_new(request, handle), run_flush);
 	} else {
@@ -336,6 +415,8 @@ static void run_fsync(void *data, int error)
 	struct zk_request request;
 
 	operation->handle->error = 0;
+	if (error && file->committing && file->committing->late)
+		file->committing->fsync_told = true;
 	if (!error)
 		error = sticky;
 	if (error || file->unlinked) {
@@ -422,7 +503,7 @@ void file_lseek(struct request *request, struct fuse_file_info *fi, off_t offset
 	operation->run = run_lseek;
 	operation->offset = (size_t)offset;
 	operation->attr = whence == SEEK_HOLE;
-	if (!operation->handle->content.base && wants_newest(operation->handle, 0))
+	if (!operation->handle->content.base && must_ask(operation->handle, &request->caller, 0))
 		take_newest(operation);
 	else
 		run_lseek(operation, 0);
@@ -579,7 +660,7 @@ void file_copy_range(struct request *request, struct fuse_file_info *in, off_t i
 	available = request->fs->options->jute_maxbuffer;
 	operation->size = size < available ? size : available;
 	operation->data = copying;
-	if (wants_newest(handle, (size_t)in_offset))
+	if (must_ask(handle, &request->caller, (size_t)in_offset))
 		take_newest(operation);
 	else
 		run_copy(operation, 0);

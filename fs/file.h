@@ -20,12 +20,13 @@
  * written. A handle is committed
  *
  *  - by the FLUSH that the process which opened it sends at close(2)
- *    (fs/opener.h), by fsync, and with O_SYNC by each write(2);
- *  - before the same process opens the file again, and before the file is renamed
- *    or truncated by its path;
- *  - when it has been idle for the time of the option commit; with O_APPEND for
- *    FILE_APPEND_IDLE_MS at the most, for logs are held open;
+ *    (fs/opener.h), by anybody's fsync, and with O_SYNC by each write(2);
+ *  - before the file is opened for writing, renamed, or truncated by its path;
+ *  - with O_APPEND, FILE_APPEND_AGE_MS after the first byte, for logs are held open;
+ *    else when it has been idle for the time of the option commit;
  *  - by RELEASE, and by the end of the mount.
+ *
+ * Until then, fs/view.h says who sees what.
  *
  * The znode of a new file is made together with its value, by the first commit.
  * Only with O_EXCL, in a mode directory, and where the parent isn't known to
@@ -82,23 +83,32 @@ bool file_is_unborn(const struct node *node);
 struct node *file_unborn_first(const struct node *dir);
 struct node *file_unborn_next(const struct node *dir, const struct node *node);
 
-/* The size of the uncommitted value; false if there is none, and the znode's size counts. */
-bool file_uncommitted_size(const struct node *node, uint64_t *ret_size);
-
 /*
  * Settle a file: commit all that is uncommitted, and so make it if it is unborn.
  * then gets 0 or an errno, at once where there is nothing to do.
  */
 typedef void (*file_then_fn)(void *data, int error);
 void file_settle(struct node *node, file_then_fn then, void *data);
+
+/* A clean handle, which the caller holds, goes on from the newest version. */
+void file_refresh(struct handle *handle, file_then_fn then, void *data);
+/*
+ * touch(1) of a file that has uncommitted data, or is unborn: its commit will date
+ * it. Only what the caller has opened and not written to is committed now. False:
+ * it has none, and nothing was done.
+ */
+bool file_settle_touched(struct node *node, const struct viewer *caller, file_then_fn then,
+			 void *data);
 /* Settle all unborn files of a directory. */
 void file_settle_dir(struct node *dir, file_then_fn then, void *data);
 
 /*
- * The node was unlinked through this mount: what is uncommitted is discarded
- * silently, and so are later writes. An unborn file is just gone.
+ * The node was unlinked through this mount. Who has it open reads and writes on, in
+ * the mount's memory alone.
  */
 void file_unlinked(struct node *node);
+/* The handles of node, which the caller holds, are those of successor from now on. */
+void file_move(struct node *node, struct node *successor);
 /* The znode was deleted or made anew elsewhere: later commits fail with ESTALE. */
 void file_gone(struct node *node);
 

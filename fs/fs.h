@@ -9,6 +9,7 @@
 
 #include "fs/node.h"
 #include "fs/options.h"
+#include "fs/retry.h"
 #include "fs/znode.h"
 #include "src/base/bytes.h"
 #include "src/zk/zxid.h"
@@ -23,15 +24,27 @@
  *	                                +--- virtual.c                          .zkfs/
  *	                                         |
  *	                                      znode.c     what is known of znodes
+ *	                                      znode_shown.c, and how they are shown
  *	                                         |
  *	server --- src/client ------------------+
  *	              | watch events
  *	              +--- change.c --- inject.c --- notifier, inval --- kernel
  *
+ * The way of `echo x > f`, for a file that is there:
+ *
+ *	LOOKUP     namespace.c     what znode.c knows of f, or asks the server
+ *	OPEN       open.c          whether f may be written to; a handle without a value
+ *	WRITE      file.c          into the draft of the handle, in content.c
+ *	FLUSH      file.c          by who opened the file, says opener.c: so it is committed,
+ *	           commit.c        by one setData, which src/client sends
+ *	reply      commit.c        znode.c has the new Stat, change.c takes the event for our own,
+ *	                           and close(2) returns
+ *	RELEASE    commit.c        nothing is left to do
+ *
  * Rules that hold everywhere:
  *  1. A FUSE request is answered exactly once, through fs/request.h.
- *  2. No callback of the client and no FUSE handler ever blocks or calls the
- *     kernel about our own mount; that is for the inval thread and the notifier.
+ *  2. No callback of the client and no FUSE handler ever blocks or takes a
+ *     lock of our own mount; that is for the inval thread and the notifier.
  *  3. What a server reply or a watch event says is stored (znode.h) before
  *     anybody is told of it: a racing LOOKUP must see the new state.
  *  4. A znode path is the server's full path, the chroot included. Only
@@ -67,11 +80,13 @@
  *	report       going to the background, and telling the caller what became of it
  *	replica      a zkfsd of our own, as a child process
  *	messages     what that child says on stderr
+ *	secure       TLS and SASL towards the servers
  *	mount        the life of a mount, from the session to the umount
  *	mountpoint   what is mounted where, from /proc/self/mountinfo
  *
  *	ops          dispatches FUSE requests
  *	request      a FUSE request, from its arrival to the end of its work
+ *	retry        which system calls the kernel is repeating after ESTALE
  *	reply        what the reply of a server says
  *	namespace    lookup, create, mknod, mkdir, unlink, rmdir
  *	rename.c     rename of a file
@@ -79,6 +94,7 @@
  *	subtree      a znode with all that is below it, read for that
  *	place        what a shown name in a directory stands for
  *	name         how the name of a znode is shown
+ *	stored_name  names that ZooKeeper doesn't take
  *	attr         stat, chmod, touch, df
  *	xattr        extended attributes: what ZooKeeper knows of a znode
  *	dir          directory streams
@@ -90,13 +106,20 @@
  *	handle       open files and their handles: who holds them, and what they share
  *	commit       commits a handle
  *	settle       commits all of a file, or of several, before something else
+ *	lock         flock and fcntl locks: who has which, and whose close ends it
+ *	lock_query.c   who has one: F_GETLK, and unlink of a locked file
+ *	lock_impl.h    what those two share
+ *	lock_range   the byte ranges that can be locked
+ *	contender    what a lock is on the server
  *	content      what one handle reads, and what it has written
  *	draft        writes that can be laid over any version of a value
  *	opener       which process's close(2) commits a handle
+ *	view         who sees what of a file that is written to
  *	access       whether this session may write to a znode
  *
  *	node         the inodes that the kernel holds
  *	znode        the cache of znodes: what is known to be true now
+ *	znode_shown.c   whether a znode is a file or a directory
  *	value.c      a znode's value, shared by the cache and the handles
  *	change       watch events, told apart from own changes
  *	change_raise.c      what a change means for the kernel
@@ -106,10 +129,10 @@
  *	compare      finds what was changed while the connection was lost
  *	inject       the queue of changes that the notifier repeats on the mount
  *	inject_answer.c     answers the notifier's own requests
- *	command.h    what those two share
+ *	command      the commands for the notifier, and their queues
  *	overflow     directories with more changes than the queue can hold
  *	notifier     the process that does the system calls which raise the events
- *	inval        the thread that makes the kernel forget what it has cached
+ *	inval        makes the kernel forget what it has cached
  */
 struct fs {
 	const struct fs_options *options;
@@ -118,16 +141,19 @@ struct fs {
 	struct client *client; /* src/client: the session, run over the loop */
 	struct znode_cache znodes;
 	struct node_table nodes;
-	struct files *files; /* open files: fs/file.h */
+	struct files *files;           /* open files: fs/file.h */
+	struct contenders *contenders; /* for locks: fs/contender.h */
 	struct change *change;
 	struct inject *inject;
 	struct inval *inval;
 	struct virtual *virtual;      /* state behind .zkfs/ */
 	const char *root_path;        /* the chroot; "/" where there is none */
 	struct list requests;         /* struct request, unanswered, oldest first */
+	struct retries retries;       /* of system calls that were ESTALE */
 	struct tls_context *word_tls; /* for srvr.h; NULL: without TLS */
 	bool session_live;            /* a session is established and its connection is up */
 	bool closing;                 /* the mount is going: dirty files are being committed */
+	uint64_t wait_max_ms;         /* the longest that the kernel lets a request take; 0: any */
 };
 
 static inline bool fs_is_root(const struct fs *fs, struct bytes path)

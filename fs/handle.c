@@ -29,11 +29,6 @@ struct files *files_new(struct fs *fs)
 	return files;
 }
 
-static void on_timer_closed(uv_handle_t *timer)
-{
-	free(timer->data);
-}
-
 static void handle_free(struct handle *handle);
 static void file_free(struct file *file);
 
@@ -52,7 +47,7 @@ void files_free(struct files *files)
 	access_release(&files->access);
 	buf_release(&files->acl_memory);
 	files->fs->files = NULL;
-	uv_close((uv_handle_t *)&files->timer, on_timer_closed);
+	uv_close((uv_handle_t *)&files->timer, loop_free_data);
 }
 
 /* ---- a file ---- */
@@ -68,6 +63,7 @@ struct file *file_of(struct fs *fs, struct node *node)
 	file->node = node;
 	list_init(&file->failed_link);
 	list_init(&file->handles);
+	list_init(&file->locks);
 	list_init(&file->queue);
 	list_init(&file->unborn_link);
 	list_append(&fs->files->all, &file->link);
@@ -76,8 +72,23 @@ struct file *file_of(struct fs *fs, struct node *node)
 	return file;
 }
 
+void file_move(struct node *node, struct node *successor)
+{
+	struct file *file = node->file;
+
+	ASSERT(!successor->file);
+	node_hold(successor);
+	successor->file = file;
+	file->node = successor;
+	node->file = NULL;
+	node->is_replaced = true;
+	node_drop(file->fs, node);
+}
+
 void file_leave_dir(struct file *file)
 {
+	list_for_each (&file->handles, at)
+		list_item(at, struct handle, link)->creates = false;
 	list_remove(&file->unborn_link);
 	free(file->shown);
 	file->shown = NULL;
@@ -102,6 +113,7 @@ static void file_free(struct file *file)
 	unlist_failed(file);
 	list_remove(&file->link);
 	file->node->file = NULL;
+	value_drop(file->remains);
 	node_drop(file->fs, file->node);
 	free(file);
 }
@@ -142,11 +154,22 @@ void file_drop(struct file *file)
 	free_unneeded(file);
 }
 
+void file_leave(struct file *file, struct value *remains)
+{
+	if (remains)
+		value_hold(remains);
+	value_drop(file->remains);
+	file->remains = remains;
+}
+
 int file_take_error(struct file *file)
 {
 	int error = file->error;
 
 	file->error = 0;
+	if (error)
+		list_for_each (&file->handles, at)
+			list_item(at, struct handle, link)->error = 0;
 	return error;
 }
 
@@ -155,7 +178,8 @@ const struct zk_acls *file_acls(const struct fs *fs)
 	return &fs->files->acls;
 }
 
-size_t file_size_max(const struct fs *fs, const char *path)
+/* The longest value that a request about the file can hold. */
+static size_t size_max(const struct fs *fs, const char *path)
 {
 	/* create2: header, path, data, ACL, flags. setData takes less. */
 	size_t overhead =
@@ -216,8 +240,10 @@ struct handle *handle_new(struct file *file, int open_flags, pid_t opener)
 	handle->file = file;
 	handle->opener = opener;
 	handle->writable = (open_flags & O_ACCMODE) != O_RDONLY;
+	handle->written_ms = msec_wall();
+	handle->read_ms = loop_now_ms(file->fs->loop);
 	content_init(&handle->content, open_flags,
-		     handle->writable ? file_size_max(file->fs, file->node->path) : 0);
+		     handle->writable ? size_max(file->fs, file->node->path) : 0);
 	heap_entry_init(&handle->idle);
 	list_init(&handle->queued);
 	list_init(&handle->waiting);
@@ -251,8 +277,8 @@ static void handle_free(struct handle *handle)
 
 bool handle_is_uncommitted(const struct handle *handle)
 {
-	/* An unborn file has one handle, which may be read-only: open(2) allows that. */
-	return handle->file->unborn || !content_is_clean(&handle->content);
+	/* The handle that creates a file may be read-only: open(2) allows that. */
+	return handle->creates || !content_is_clean(&handle->content);
 }
 
 bool handle_is_committing(const struct handle *handle)
@@ -281,21 +307,6 @@ void handle_drop(struct handle *handle)
 	ASSERT(handle->use_count > 0);
 	handle->use_count--;
 	free_unneeded_handle(handle);
-}
-
-bool file_uncommitted_size(const struct node *node, uint64_t *ret_size)
-{
-	if (!node->file)
-		return false;
-	list_for_each (&node->file->handles, at) {
-		struct handle *handle = list_item(at, struct handle, link);
-
-		if (!handle_is_uncommitted(handle))
-			continue;
-		*ret_size = content_size(&handle->content);
-		return true;
-	}
-	return false;
 }
 
 /* Frees nothing: the file may be the last to hold the node that the caller goes on with. */

@@ -10,6 +10,7 @@
 #include "fs/file.h"
 #include "fs/fs.h"
 #include "fs/opener.h"
+#include "fs/view.h"
 #include "src/base/buf.h"
 #include "src/base/heap.h"
 #include "src/base/list.h"
@@ -18,7 +19,7 @@
 
 /*
  * Files and handles: the state behind fs/file.h, private to access.c, file.c,
- * open.c, handle.c, commit.c and settle.c.
+ * open.c, handle.c, commit.c, settle.c, view.c and the locks.
  *
  *  1. A struct file holds its node. It lives while it has handles, is unborn, or has
  *     an error that no fsync has reported.
@@ -33,7 +34,7 @@ enum {
 	FILES_DIRTY_SIZE_MAX = 256 << 20,
 	/* Files kept for an unreported error alone; beyond that, the oldest is forgotten. */
 	FILES_FAILED_MAX = 1024,
-	FILE_APPEND_IDLE_MS = 1000,
+	FILE_APPEND_AGE_MS = 1000,
 	/* The client doesn't tell when its queue has room again, so it is tried after this. */
 	FILE_RETRY_MS = 50,
 };
@@ -57,18 +58,21 @@ struct file {
 	struct fs *fs;
 	struct node *node;         /* held */
 	struct list handles;       /* the one that was written to last comes first */
+	struct list locks;         /* fs/lock.h */
 	struct list queue;         /* handles whose commits wait for the one under way */
 	struct handle *committing; /* the handle whose commit is under way */
 	unsigned use_count;
-	int error;     /* of a failed commit, until an fsync reports it */
-	bool unborn;   /* not on the server yet */
-	bool unlinked; /* through this mount: what is uncommitted is discarded */
-	bool gone;     /* deleted or made anew elsewhere, or never made */
+	int error;             /* of a failed commit, until an fsync reports it */
+	bool unborn;           /* not on the server yet */
+	bool unlinked;         /* through this mount: what is written stays here */
+	struct value *remains; /* unlinked: what it holds, for all its handles; or NULL */
+	bool gone;             /* deleted or made anew elsewhere, or never made */
 	/* While unborn: */
 	struct list unborn_link; /* in dir->unborn */
 	struct node *dir;        /* held */
 	char *shown;             /* its name in dir */
 	int32_t create_flags;    /* enum zk_create_flags */
+	msec_t made_ms;          /* the wall clock */
 };
 
 struct handle {
@@ -77,12 +81,17 @@ struct handle {
 	struct content content;
 	unsigned use_count;
 	pid_t opener; /* the process that opened it; 0: not known, or it can't write */
+	struct viewer viewer;
 	bool writable;
-	bool lost;        /* opened in a session that has expired */
-	bool released;    /* by the kernel */
-	bool hidden;      /* made in a mode directory, and not revealed yet */
-	int error;        /* of a failed commit, until a FLUSH reports it */
-	size_t accounted; /* its part of files->dirty_size */
+	bool creates;      /* the file is unborn, and the commit of this handle makes it */
+	msec_t written_ms; /* the wall clock at the last write, or at open */
+	msec_t read_ms;    /* loop time of open(2), or of the last read */
+	msec_t dirty_ms;   /* loop time of the first write that no commit has taken; 0: none */
+	bool lost;         /* opened in a session that has expired */
+	bool released;     /* by the kernel */
+	bool hidden;       /* made in a mode directory, and not revealed yet */
+	int error;         /* of a failed commit, until a FLUSH reports it */
+	size_t accounted;  /* its part of files->dirty_size */
 	struct heap_entry idle;
 	/* The commit: fs/commit.h. */
 	struct list queued;       /* in file->queue */
@@ -92,6 +101,7 @@ struct handle {
 	int32_t sent_version;
 	char *sent_path; /* while something is in flight */
 	bool sent_create;
+	bool fsync_told; /* that it is late: the same failure isn't reported again */
 	bool late;  /* no server for the timeout: nobody waits for the commit under way any more */
 	bool retry; /* the commit under way waits for room in the client's queue */
 };
@@ -103,15 +113,15 @@ struct file *file_of(struct fs *fs, struct node *node);
 void file_hold(struct file *file);
 void file_drop(struct file *file); /* frees it if nothing needs it */
 
-/* The error that fsync has to report, which is forgotten by this. */
+/* The error that fsync has to report, which is forgotten by this, for close(2) too. */
 int file_take_error(struct file *file);
 
 /* The end of being unborn: the file is on the server, or never will be. */
 void file_born(struct file *file, zxid_t czxid);
 void file_stillborn(struct file *file);
 
-/* The longest value that a request about the file can hold. */
-size_t file_size_max(const struct fs *fs, const char *path);
+/* The file is unlinked, and holds that value (or NULL: none that is known) from now on. */
+void file_leave(struct file *file, struct value *remains);
 
 /* Take an unborn file from the list of its directory: it is born, or gone. */
 void file_leave_dir(struct file *file);

@@ -4,9 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fs/change.h"
 #include "fs/command.h"
 #include "fs/inval.h"
 #include "fs/name.h"
+#include "fs/namespace.h"
 #include "fs/overflow.h"
 #include "fs/place.h"
 #include "fs/znode.h"
@@ -31,13 +33,9 @@ struct inject {
 	struct fs *fs;
 	struct notifier *notifier;
 	const char *off_reason;
-	struct map queues;
-	struct map births;
-	struct heap order;
+	struct commands commands;
 	struct list flushes;
 	struct command *current;
-	uint64_t sequence;
-	size_t count;
 	size_t count_max;
 	struct overflow *overflow;
 	uv_poll_t poll;
@@ -49,140 +47,11 @@ struct inject {
 	unsigned handle_count;
 };
 
-/* ---- names ---- */
+/* ---- queueing ---- */
 
-/* The path of a directory for the notifier: shown names, relative to the root. */
-static char *shown_path(const struct fs *fs, const struct node *dir)
+static void put(struct inject *inject, struct command *command)
 {
-	struct bytes path = bytes_of_text(dir->path);
-	size_t root_size = strcmp(fs->root_path, "/") == 0 ? 0 : strlen(fs->root_path);
-	const char *at = dir->path + root_size;
-	struct buf text;
-	char *result;
-
-	ASSERT((size_t)path.size >= root_size);
-	buf_init(&text, 4 * (NAME_SIZE_MAX + 1) * 4096UL);
-	for (bool first = true; *at; first = false) {
-		char shown[NAME_SIZE_MAX + 1];
-		size_t size;
-
-		at += *at == '/';
-		size = strcspn(at, "/");
-		if (size == 0)
-			break;
-		name_show(bytes_of(at, size), first, shown);
-		buf_printf(&text, "%s%s", first ? "" : "/", shown);
-		at += size;
-	}
-	if (dir->kind == NODE_MODE) {
-		char mode[64];
-
-		name_mode_format(&dir->mode, mode);
-		buf_printf(&text, "%s%s", text.size ? "/" : "", mode);
-	}
-	result = mem_dup(buf_bytes(&text).data, text.size);
-	buf_release(&text);
-	return result;
-}
-
-static char *shown_name(const struct fs *fs, struct bytes path)
-{
-	char shown[NAME_SIZE_MAX + 1];
-
-	place_shown_name(fs, path, shown);
-	return mem_strdup(shown);
-}
-
-/* ---- queues ---- */
-
-static struct queue *queue_get(struct inject *inject, struct node *dir)
-{
-	struct bytes key = bytes_of(&dir->nodeid, sizeof(dir->nodeid));
-	struct map_entry *entry = map_find(&inject->queues, key);
-	struct queue *queue;
-
-	if (entry)
-		return map_item(entry, struct queue, by_nodeid);
-	queue = mem_zalloc(sizeof(*queue));
-	queue->dir = dir;
-	node_hold(dir);
-	list_init(&queue->commands);
-	heap_entry_init(&queue->order);
-	list_init(&queue->looked_at);
-	map_insert(&inject->queues, &queue->by_nodeid, key);
-	return queue;
-}
-
-static void queue_free(struct inject *inject, struct queue *queue)
-{
-	heap_remove(&inject->order, &queue->order);
-	map_remove(&inject->queues, &queue->by_nodeid);
-	node_drop(inject->fs, queue->dir);
-	free(queue);
-}
-
-/* Put a queue where its first command belongs; free it if there is none. */
-static void queue_reorder(struct inject *inject, struct queue *queue)
-{
-	struct list *first = list_first(&queue->commands);
-
-	if (!first)
-		queue_free(inject, queue);
-	else
-		heap_update(&inject->order, &queue->order,
-			    (int64_t)list_item(first, struct command, link)->sequence);
-}
-
-static void end_birth(struct inject *inject, struct command *command)
-{
-	if (command->is_birth)
-		map_remove(&inject->births, &command->by_path);
-	command->is_birth = false;
-}
-
-static void command_free(struct inject *inject, struct command *command)
-{
-	list_remove(&command->link);
-	end_birth(inject, command);
-	if (command->pair)
-		command->pair->pair = NULL;
-	if (command->node) {
-		if (command->kind == COMMAND_MODIFIED)
-			command->node->change_waits = false;
-		node_drop(inject->fs, command->node);
-	}
-	free(command->path);
-	free(command->shown);
-	free(command);
-	inject->count--;
-}
-
-/* NULL where inotify is off. */
-static struct command *command_new(struct fs *fs, enum command_kind kind, struct node *dir,
-				   struct bytes path, struct node *node)
-{
-	struct inject *inject = fs->inject;
-	struct command *command;
-
-	if (inject->off_reason)
-		return NULL;
-	command = mem_zalloc(sizeof(*command));
-	list_init(&command->link);
-	command->kind = kind;
-	command->sequence = ++inject->sequence;
-	command->path = bytes_dup(path);
-	command->node = node;
-	if (node)
-		node_hold(node);
-	command->queue = queue_get(inject, dir);
-	inject->count++;
-	return command;
-}
-
-static void command_queue(struct inject *inject, struct command *command)
-{
-	list_append(&command->queue->commands, &command->link);
-	queue_reorder(inject, command->queue);
+	command_queue(&inject->commands, command, false);
 	inject_pump(inject->fs);
 }
 
@@ -197,7 +66,7 @@ static bool leaves_out(struct inject *inject, struct node *dir)
 		return true;
 	if (inject->fs->znodes.one_shot)
 		return false;
-	if (inject->count >= inject->count_max)
+	if (inject->commands.count >= inject->count_max)
 		overflow_begin(inject->overflow, dir);
 	return overflow_is_marked(inject->overflow, dir);
 }
@@ -208,18 +77,13 @@ static void leave_out(struct inject *inject, struct node *dir, struct bytes path
 	overflow_pump(inject->overflow);
 }
 
-static void queue_created(struct fs *fs, struct node *dir, struct bytes path)
+static void queue_created(struct inject *inject, struct node *dir, struct bytes path)
 {
-	struct command *command = command_new(fs, COMMAND_CREATED, dir, path, NULL);
+	struct commands *commands = &inject->commands;
+	struct command *command = command_new(commands, COMMAND_CREATED, dir, path, NULL, NULL);
 
-	if (!command)
-		return;
-	command->shown = shown_name(fs, path);
-	if (!map_find(&fs->inject->births, path)) {
-		map_insert(&fs->inject->births, &command->by_path, bytes_of_text(command->path));
-		command->is_birth = true;
-	}
-	command_queue(fs->inject, command);
+	command_find_in(command, &commands->births);
+	put(inject, command);
 }
 
 void inject_created(struct fs *fs, struct node *dir, struct bytes path)
@@ -227,34 +91,31 @@ void inject_created(struct fs *fs, struct node *dir, struct bytes path)
 	if (leaves_out(fs->inject, dir))
 		leave_out(fs->inject, dir, path, true);
 	else
-		queue_created(fs, dir, path);
+		queue_created(fs->inject, dir, path);
 }
 
 /* Pair a DELETED with the CREATED that still waits, if there is one: both will be raised. */
-static void meet_birth(struct inject *inject, struct command *deleted)
+static void meet_birth(struct commands *commands, struct command *deleted)
 {
-	struct map_entry *entry = map_find(&inject->births, bytes_of_text(deleted->path));
-	struct command *created;
+	struct command *created = command_find(&commands->births, bytes_of_text(deleted->path));
 
-	if (!entry)
+	if (!created)
 		return;
-	created = map_item(entry, struct command, by_path);
-	end_birth(inject, created);
+	command_find_no_more(created);
 	created->pair = deleted;
 	deleted->pair = created;
 }
 
-static void queue_deleted(struct fs *fs, struct node *dir, struct bytes path, struct node *node,
-			  bool was_dir)
+static void queue_deleted(struct inject *inject, struct node *dir, struct bytes path,
+			  struct node *node, bool was_dir)
 {
-	struct command *command = command_new(fs, COMMAND_DELETED, dir, path, node);
+	struct command *command =
+		command_new(&inject->commands, COMMAND_DELETED, dir, path, NULL, node);
 
-	if (!command)
-		return;
-	command->shown = shown_name(fs, path);
 	command->is_dir = was_dir;
-	meet_birth(fs->inject, command);
-	command_queue(fs->inject, command);
+	command_find_in(command, &inject->commands.ends);
+	meet_birth(&inject->commands, command);
+	put(inject, command);
 }
 
 void inject_deleted(struct fs *fs, struct node *dir, struct bytes path, struct node *node,
@@ -264,19 +125,19 @@ void inject_deleted(struct fs *fs, struct node *dir, struct bytes path, struct n
 	bool is_left_out = leaves_out(fs->inject, dir);
 
 	if (!is_left_out) {
-		queue_deleted(fs, dir, path, node, was_dir);
+		queue_deleted(fs->inject, dir, path, node, was_dir);
 	} else if (node && !fs->inject->off_reason) {
 		/* Watchers of the node itself must hear of it; inodes bound the number. */
 		if (!overflow_knows(overflow, dir, zk_path_name(path)))
-			queue_created(fs, dir, path);
+			queue_created(fs->inject, dir, path);
 		overflow_told(overflow, dir, zk_path_name(path), false);
-		queue_deleted(fs, dir, path, node, was_dir);
+		queue_deleted(fs->inject, dir, path, node, was_dir);
 	} else {
-		char *shown = shown_name(fs, path);
+		char shown[NAME_SIZE_MAX + 1];
 
+		place_shown_name(fs, path, shown);
 		leave_out(fs->inject, dir, path, false);
 		inval_entry(fs, dir->nodeid, shown);
-		free(shown);
 	}
 }
 
@@ -290,18 +151,68 @@ void inject_own(struct fs *fs, struct bytes path, bool is_there)
 		overflow_told(fs->inject->overflow, dir, zk_path_name(path), is_there);
 }
 
-static bool raise_difference(void *data, struct node *dir, struct bytes path, bool is_there)
+void inject_modified(struct fs *fs, struct node *node)
+{
+	struct bytes path = bytes_of_text(node->path);
+	bool is_data = node->kind == NODE_DATA;
+	struct node *dir;
+
+	/* Changes of one value coalesce: the command that waits will show the newest. */
+	if (node->change_waits || fs->inject->off_reason)
+		return;
+	dir = node_of_path(fs, is_data ? path : zk_path_parent(path));
+	if (!dir || !node_is_dir(dir))
+		return;
+	node->change_waits = true;
+	put(fs->inject, command_new(&fs->inject->commands, COMMAND_MODIFIED, dir, path,
+				    is_data ? ".data" : NULL, node));
+}
+
+static void queue_modified_name(struct inject *inject, struct node *dir, struct bytes path)
+{
+	struct commands *commands = &inject->commands;
+	struct command *created = command_find(&commands->births, path);
+	struct command *command;
+
+	/* The CREATED will show this value, or, if that is gone by then, that there was one. */
+	if (created && !created->is_sent) {
+		created->has_data = true;
+		return;
+	}
+	if (command_find(&commands->changes, path))
+		return;
+	command = command_new(commands, COMMAND_MODIFIED, dir, path, NULL, NULL);
+	command_find_in(command, &commands->changes);
+	put(inject, command);
+}
+
+void inject_modified_name(struct fs *fs, struct node *dir, struct bytes path)
+{
+	struct inject *inject = fs->inject;
+
+	if (!leaves_out(inject, dir)) {
+		queue_modified_name(inject, dir, path);
+	} else if (!inject->off_reason) {
+		overflow_changed(inject->overflow, dir, zk_path_name(path));
+		overflow_pump(inject->overflow);
+	}
+}
+
+static bool raise_difference(void *data, struct node *dir, struct bytes path,
+			     enum zk_event_type type)
 {
 	struct inject *inject = data;
 
 	if (inject->off_reason)
 		return true;
-	if (inject->count >= inject->count_max)
+	if (inject->commands.count >= inject->count_max)
 		return false;
-	if (is_there)
-		queue_created(inject->fs, dir, path);
+	if (type == ZK_EVENT_NODE_CREATED)
+		queue_created(inject, dir, path);
+	else if (type == ZK_EVENT_NODE_DELETED)
+		queue_deleted(inject, dir, path, NULL, false);
 	else
-		queue_deleted(inject->fs, dir, path, NULL, false);
+		queue_modified_name(inject, dir, path);
 	return true;
 }
 
@@ -309,42 +220,21 @@ static bool is_drained(void *data, const struct node *dir)
 {
 	const struct inject *inject = data;
 
-	return inject->count <= inject->count_max / 2 && !inject_is_behind(inject->fs, dir);
-}
-
-void inject_modified(struct fs *fs, struct node *node)
-{
-	struct node *dir;
-	struct command *command;
-
-	/* Changes of one value coalesce: the command that waits will show the newest. */
-	if (node->change_waits)
-		return;
-	dir = node_of_path(fs, node->kind == NODE_DATA ? bytes_of_text(node->path)
-						       : zk_path_parent(bytes_of_text(node->path)));
-	if (!dir || !node_is_dir(dir))
-		return;
-	command = command_new(fs, COMMAND_MODIFIED, dir, bytes_of_text(node->path), node);
-	if (!command)
-		return;
-	node->change_waits = true;
-	command->shown = node->kind == NODE_DATA ? mem_strdup(".data")
-						 : shown_name(fs, bytes_of_text(node->path));
-	command_queue(fs->inject, command);
+	return inject->commands.count <= inject->count_max / 2 &&
+	       !inject_is_behind(inject->fs, dir);
 }
 
 void inject_reveal(struct fs *fs, struct node *mode_dir, const char *shown, struct node *node)
 {
-	struct command *command =
-		command_new(fs, COMMAND_REVEAL, mode_dir, bytes_of_text(node->path), node);
+	struct commands *commands = &fs->inject->commands;
 
-	if (!command)
+	if (fs->inject->off_reason)
 		return;
-	command->shown = mem_strdup(shown);
 	/* A close(2) waits for it, so it goes before everything else. */
-	command->sequence = 0;
-	list_prepend(&command->queue->commands, &command->link);
-	queue_reorder(fs->inject, command->queue);
+	command_queue(commands,
+		      command_new(commands, COMMAND_REVEAL, mode_dir, bytes_of_text(node->path),
+				  shown, node),
+		      true);
 	inject_pump(fs);
 }
 
@@ -352,7 +242,7 @@ bool inject_is_behind(const struct fs *fs, const struct node *dir)
 {
 	struct bytes key = bytes_of(&dir->nodeid, sizeof(dir->nodeid));
 
-	return fs->inject && map_find(&fs->inject->queues, key);
+	return fs->inject && map_find(&fs->inject->commands.queues, key);
 }
 
 /* ---- waiting for a reveal ---- */
@@ -363,8 +253,8 @@ static bool is_being_revealed(const struct inject *inject, const struct node *no
 
 	if (current && current->kind == COMMAND_REVEAL && current->node == node)
 		return true;
-	for (struct map_entry *at = map_first(&inject->queues); at;
-	     at = map_next(&inject->queues, at)) {
+	for (struct map_entry *at = map_first(&inject->commands.queues); at;
+	     at = map_next(&inject->commands.queues, at)) {
 		struct queue *queue = map_item(at, struct queue, by_nodeid);
 
 		list_for_each (&queue->commands, link) {
@@ -424,12 +314,12 @@ static void drop_all(struct inject *inject)
 {
 	struct map_entry *entry;
 
-	while ((entry = map_first(&inject->queues))) {
+	while ((entry = map_first(&inject->commands.queues))) {
 		struct queue *queue = map_item(entry, struct queue, by_nodeid);
 
 		list_for_each_safe (&queue->commands, at)
-			command_free(inject, list_item(at, struct command, link));
-		queue_free(inject, queue);
+			command_free(&inject->commands, list_item(at, struct command, link));
+		queue_reorder(&inject->commands, queue); /* it is empty, so this frees it */
 	}
 	run_flushes(inject, NULL);
 }
@@ -485,11 +375,14 @@ static void command_done(struct inject *inject, struct command *command)
 	struct queue *queue = command->queue;
 	struct node *revealed = command->kind == COMMAND_REVEAL ? command->node : NULL;
 
+	/* The type was asked for before the kernel had the node, and may have changed since. */
+	if (!revealed && command->node && command->node->attached)
+		change_check_type(inject->fs, command->node);
 	inject->current = NULL;
 	if (revealed)
 		run_flushes(inject, revealed);
-	command_free(inject, command);
-	queue_reorder(inject, queue);
+	command_free(&inject->commands, command);
+	queue_reorder(&inject->commands, queue);
 	overflow_pump(inject->overflow);
 }
 
@@ -521,9 +414,9 @@ static void perform(struct inject *inject, struct command *command)
 {
 	struct fs *fs = inject->fs;
 	struct node *to_dir = reveal_dir(fs, command);
-	char *dir = shown_path(fs, command->queue->dir);
-	char *to_path = to_dir ? shown_path(fs, to_dir) : NULL;
-	char *to_name = to_dir ? shown_name(fs, bytes_of_text(command->path)) : NULL;
+	char *dir = place_shown_path(fs, command->queue->dir);
+	char *to_path = to_dir ? place_shown_path(fs, to_dir) : NULL;
+	char to_name[NAME_SIZE_MAX + 1] = "";
 	struct notifier_command packet = {
 		.op = op_of(command),
 		.has_data = command->has_data,
@@ -532,65 +425,134 @@ static void perform(struct inject *inject, struct command *command)
 		.to_dir = to_path,
 		.to_name = to_name,
 	};
-	int err = command->kind == COMMAND_REVEAL && !to_dir
-			  ? -ENAMETOOLONG
-			  : notifier_send(inject->notifier, &packet);
+	int err = -ENAMETOOLONG;
 
+	if (to_dir)
+		place_shown_name(fs, bytes_of_text(command->path), to_name);
+	if (command->kind != COMMAND_REVEAL || to_dir)
+		err = notifier_send(inject->notifier, &packet);
 	free(dir);
 	free(to_path);
-	free(to_name);
+	command->is_sent = true;
+	if (command->kind == COMMAND_MODIFIED) {
+		/* A later change needs a command of its own. */
+		command->node->change_waits = false;
+		command_find_no_more(command);
+	}
 	if (err == -ENAMETOOLONG)
 		command_done(inject, command);
 	else if (err)
 		turn_off(inject, "the notifier process is gone; mount again to have them back");
 }
 
+/* The file has gone meanwhile: the change is raised on what its DELETED will delete. */
+static struct node *node_of_end(struct inject *inject, const struct command *command)
+{
+	struct command *deleted =
+		command_find(&inject->commands.ends, bytes_of_text(command->path));
+
+	return deleted ? command_tombstone(inject->fs, deleted) : NULL;
+}
+
+/*
+ * Give a MODIFIED the node that the notifier will find, where the kernel held
+ * none. False: there is nothing to raise.
+ */
+static bool find_modified_node(struct inject *inject, struct command *command, int32_t code,
+			       const struct znode *znode)
+{
+	if (command->is_dir)
+		return false; /* its data is changed in itself */
+	if (code == ZK_OK)
+		command->node = namespace_node(inject->fs, znode);
+	else if (code == ZK_NONODE)
+		command->node = node_of_end(inject, command);
+	else
+		command->node =
+			node_new_detached(inject->fs, NODE_FILE, bytes_of_text(command->path));
+	if (command->node)
+		node_hold(command->node);
+	return command->node != NULL;
+}
+
+static bool may_modify(struct inject *inject, struct command *command, int32_t code,
+		       const struct znode *znode)
+{
+	if (!command->node)
+		return find_modified_node(inject, command, code, znode);
+	return code != ZK_OK || change_is_of_value(inject->fs, command->node, znode);
+}
+
 static void on_znode(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct fs *fs = data;
-	struct command *command = fs->inject->current;
+	struct inject *inject = fs->inject;
+	struct command *command = inject->current;
 
 	if (!command)
 		return; /* inotify was turned off meanwhile */
 	if (code == ZK_OK) {
-		command->is_dir = znode_is_shown_as_dir(znode);
+		command->is_dir = namespace_is_dir(fs, znode);
+		command->is_empty_dir = znode_is_empty_dir(fs, znode);
 		command->has_data = znode->stat.data_length > 0;
 	}
-	perform(fs->inject, command);
+	if (command->kind == COMMAND_MODIFIED && !may_modify(inject, command, code, znode))
+		command_done(inject, command);
+	else
+		perform(inject, command);
 	inject_pump(fs);
 }
 
-/* Whether the znode must be asked for; not one that is known to be gone again. */
-static bool needs_asking(const struct command *command)
+static void ask(struct fs *fs, const struct command *command)
 {
-	if (command->kind == COMMAND_CREATED)
-		return !command->pair || !command->pair->node;
-	return command->kind == COMMAND_MODIFIED;
+	struct bytes path = bytes_of_text(command->path);
+
+	if (command->node && command->node->kind == NODE_DATA)
+		znode_get(fs, path, ZNODE_STAT | ZNODE_DATA, on_znode, fs);
+	else
+		znode_get_shown(fs, path, on_znode, fs);
+}
+
+/* The type of a CREATED needn't be asked for if it is known to be gone again. */
+static void start_created(struct inject *inject, struct command *command)
+{
+	if (!command->pair || !command->pair->node) {
+		ask(inject->fs, command);
+		return;
+	}
+	command->is_dir = command->pair->is_dir;
+	command->has_data = command->has_data || command->pair->node->stat.data_length > 0;
+	perform(inject, command);
+}
+
+static void start_modified(struct inject *inject, struct command *command)
+{
+	struct node *end = node_of_end(inject, command);
+
+	if (command->node && command->node->attached) {
+		ask(inject->fs, command);
+	} else if (command->node && command->node != end) {
+		command_done(inject, command); /* it was removed through this mount */
+	} else if (end) {
+		if (!command->node)
+			node_hold(end);
+		command->node = end;
+		perform(inject, command);
+	} else {
+		ask(inject->fs, command);
+	}
 }
 
 static void start(struct inject *inject, struct command *command)
 {
-	struct fs *fs = inject->fs;
-
 	inject->current = command;
 	list_remove(&command->link);
-	if (command->kind == COMMAND_MODIFIED) {
-		/* A later change needs a command of its own. */
-		command->node->change_waits = false;
-		if (!command->node->attached) {
-			command_done(inject, command);
-			return;
-		}
-	}
-	if (needs_asking(command)) {
-		znode_get_shown(fs, bytes_of_text(command->path), on_znode, fs);
-		return;
-	}
-	if (command->kind == COMMAND_CREATED) {
-		command->is_dir = command->pair->is_dir;
-		command->has_data = command->pair->node->stat.data_length > 0;
-	}
-	perform(inject, command);
+	if (command->kind == COMMAND_CREATED)
+		start_created(inject, command);
+	else if (command->kind == COMMAND_MODIFIED)
+		start_modified(inject, command);
+	else
+		perform(inject, command);
 }
 
 /* ---- whose turn it is ---- */
@@ -615,11 +577,24 @@ static bool is_locked(const struct inject *inject, const struct queue *queue)
 	return command->node && command->node->locked_inode > 0;
 }
 
+/* Whether the next command would delete a directory before the eyes of who is listing it. */
+static bool is_being_listed(const struct queue *queue, msec_t now_ms)
+{
+	const struct command *command =
+		list_item(list_first(&queue->commands), struct command, link);
+
+	return command->kind == COMMAND_DELETED && command->node &&
+	       command->node->lister_count > 0 &&
+	       now_ms - command->node->listed_ms < INJECT_LISTER_MS;
+}
+
 /* Whether a queue may be served: it isn't locked, or has been passed over for long enough. */
 static bool may_serve(struct inject *inject, struct queue *queue)
 {
 	msec_t now_ms = loop_now_ms(inject->fs->loop);
 
+	if (is_being_listed(queue, now_ms))
+		return false;
 	if (!is_locked(inject, queue)) {
 		queue->passed_over_ms = 0;
 		return true;
@@ -645,10 +620,10 @@ static struct queue *choose(struct inject *inject)
 	bool passed_over;
 
 	list_init(&looked_at);
-	while (!chosen && (first = heap_first(&inject->order))) {
+	while (!chosen && (first = heap_first(&inject->commands.order))) {
 		struct queue *queue = list_item(first, struct queue, order);
 
-		heap_remove(&inject->order, first);
+		heap_remove(&inject->commands.order, first);
 		list_append(&looked_at, &queue->looked_at);
 		if (may_serve(inject, queue))
 			chosen = queue;
@@ -656,7 +631,7 @@ static struct queue *choose(struct inject *inject)
 	passed_over = !list_is_empty(&looked_at);
 	list_for_each_safe (&looked_at, at) {
 		list_remove(at);
-		queue_reorder(inject, list_item(at, struct queue, looked_at));
+		queue_reorder(&inject->commands, list_item(at, struct queue, looked_at));
 	}
 	if (!chosen && passed_over)
 		uv_timer_start(&inject->pass_over, on_pass_over, INJECT_PASS_OVER_MS / 4, 0);
@@ -718,11 +693,9 @@ struct inject *inject_new(struct fs *fs)
 
 	inject->fs = fs;
 	inject->off_reason = fs->options->inotify ? NULL : "the mount option noinotify";
-	map_init(&inject->queues);
-	map_init(&inject->births);
+	commands_init(&inject->commands, fs);
 	inject->count_max = INJECT_COUNT_MAX;
 	inject->overflow = overflow_new(fs, raise_difference, is_drained, inject);
-	heap_init(&inject->order);
 	list_init(&inject->flushes);
 	uv_timer_init(&fs->loop->uv, &inject->pass_over);
 	inject->pass_over.data = inject;
@@ -769,9 +742,7 @@ void inject_free(struct inject *inject)
 		return;
 	turn_off(inject, "the mount has ended");
 	overflow_free(inject->overflow);
-	heap_release(&inject->order);
-	map_release(&inject->queues);
-	map_release(&inject->births);
+	commands_release(&inject->commands);
 	inject->fs->inject = NULL;
 	if (inject->has_poll)
 		uv_close((uv_handle_t *)&inject->poll, on_closed);

@@ -17,6 +17,9 @@
  *  1. Each directory has a FIFO. A directory that is locked by an unanswered
  *     request is passed over, but for at most INJECT_PASS_OVER_MS while the server
  *     answers.
+ *     So is one whose next command would delete a directory that somebody is
+ *     listing, for at most INJECT_LISTER_MS after the last read: the kernel shows
+ *     the rest of a deleted directory as empty.
  *  2. The notifier's requests are answered here and change nothing.
  *  3. Beyond INJECT_COUNT_MAX commands, the names of a directory are compared with
  *     the server instead (fs/overflow.h). The other commands are bounded by the
@@ -24,7 +27,7 @@
  *  4. Only one reply waits for the notifier: that to the first FLUSH of a file that
  *     was created in a mode directory (inject_when_revealed).
  */
-enum { INJECT_COUNT_MAX = 100000, INJECT_PASS_OVER_MS = 100 };
+enum { INJECT_COUNT_MAX = 100000, INJECT_PASS_OVER_MS = 100, INJECT_LISTER_MS = 1000 };
 
 struct inject *inject_new(struct fs *fs);
 void inject_free(struct inject *inject);
@@ -45,6 +48,9 @@ void inject_created(struct fs *fs, struct node *dir, struct bytes path);
 void inject_deleted(struct fs *fs, struct node *dir, struct bytes path, struct node *node,
 		    bool was_dir);
 void inject_modified(struct fs *fs, struct node *node);
+/* The same for path in the live directory dir, of which the kernel holds nothing but perhaps a
+ * name. */
+void inject_modified_name(struct fs *fs, struct node *dir, struct bytes path);
 /* Note an own create or delete, which the kernel has raised itself. */
 void inject_own(struct fs *fs, struct bytes path, bool is_there);
 /* The server is back. */

@@ -12,6 +12,7 @@
 #include "fs/inject.h"
 #include "fs/place.h"
 #include "fs/znode.h"
+#include "src/zk/path.h"
 
 /* fi->fh of the handles that the notifier has opened. */
 static const char notifier_handle;
@@ -42,6 +43,18 @@ static void answer_entry(struct fs *fs, fuse_req_t fuse, struct node *node)
 	request_reply_entry(request_begin(fs, fuse), node);
 }
 
+/*
+ * As any lookup: the entry isn't cached if a later command may delete another node
+ * of that name, nor in a mode directory, where the next create would open it.
+ */
+static void answer_child(struct fs *fs, fuse_req_t fuse, struct node *dir, struct node *node)
+{
+	struct request *request = request_begin(fs, fuse);
+
+	request_locks_dir(request, dir);
+	request_reply_entry(request, node);
+}
+
 /* The known node of a name that the current command isn't about: a directory on the way, say. */
 static struct node *known_child(struct fs *fs, struct node *dir, const char *shown)
 {
@@ -62,19 +75,15 @@ static struct node *known_child(struct fs *fs, struct node *dir, const char *sho
 	return node;
 }
 
-/*
- * The node to delete for a znode that is gone: the one that the kernel had, or a
- * new one in its place. The node that is attached at that path now belongs to a
- * later znode, and must not be deleted.
- */
-static struct node *tombstone(struct fs *fs, struct command *command)
+/* Whether an own rename has taken the node from the name that the command is about. */
+static bool has_left_name(const struct command *command, const struct node *node)
 {
-	if (!command->node) {
-		command->node = node_new_detached(fs, command->is_dir ? NODE_DIR : NODE_FILE,
-						  bytes_of_text(command->path));
-		node_hold(command->node);
-	}
-	return command->node;
+	struct bytes path = bytes_of_text(node->path);
+
+	if (command->kind == COMMAND_REVEAL || node->kind == NODE_DATA || !node->attached)
+		return false;
+	return !bytes_equal_text(zk_path_parent(path), command->queue->dir->path) ||
+	       !bytes_equal(zk_path_name(path), zk_path_name(bytes_of_text(command->path)));
 }
 
 bool inject_takes_lookup(struct fs *fs, fuse_req_t fuse, struct node *dir, const char *shown)
@@ -89,13 +98,18 @@ bool inject_takes_lookup(struct fs *fs, fuse_req_t fuse, struct node *dir, const
 	if (!command)
 		node = known_child(fs, dir, shown);
 	else if (command->kind == COMMAND_DELETED)
-		node = tombstone(fs, command);
+		node = command_tombstone(fs, command);
 	else
 		node = command->node;
+	/* A node that was renamed meanwhile must not get its old name back. */
+	if (command && node && has_left_name(command, node))
+		node = NULL;
 	/* The target of a REVEAL isn't there yet for the kernel. */
 	if (!command && current && current->kind == COMMAND_REVEAL && node == current->node)
 		node = NULL;
-	if (node)
+	if (node && (!command || dir->kind == NODE_MODE))
+		answer_child(fs, fuse, dir, node);
+	else if (node)
 		answer_entry(fs, fuse, node);
 	else
 		answer_error(fs, fuse, ENOENT);
@@ -148,6 +162,7 @@ bool inject_takes_mknod(struct fs *fs, fuse_req_t fuse, struct node *dir, const 
 		return true;
 	}
 	command->node = created_node(fs, command, S_ISDIR(mode) ? NODE_DIR : NODE_FILE);
+	command->node->is_empty_dir |= command->is_empty_dir;
 	node_hold(command->node);
 	answer_entry(fs, fuse, command->node);
 	return true;

@@ -9,16 +9,13 @@
 #include "src/base/list.h"
 #include "src/base/mem.h"
 
-/*
- * Beyond this number of jobs, names and attributes end by their lifetimes
- * (node_cache_timeout).
- */
+/* Beyond this number of jobs, names end by their lifetimes (node_cache_timeout). */
 enum { INVAL_COUNT_MAX = 200000 };
 
 struct job {
 	struct list link;
-	uint64_t nodeid;
-	char *shown; /* NULL: the inode itself */
+	uint64_t parent_nodeid;
+	char *shown;
 };
 
 struct inval {
@@ -26,8 +23,7 @@ struct inval {
 	pthread_t thread;
 	pthread_mutex_t mutex;
 	pthread_cond_t changed;
-	struct list inodes;
-	struct list entries;
+	struct list jobs;
 	size_t count;
 	bool stopping;
 };
@@ -39,27 +35,10 @@ static void job_free(struct job *job)
 	free(job);
 }
 
-static void perform(struct inval *inval, const struct job *job)
-{
-	/*
-	 * The results tell whether the kernel held such a thing (ENOENT), which
-	 * doesn't matter. Offset -1 means the attributes only: there are no
-	 * pages, as files are opened with FOPEN_DIRECT_IO.
-	 */
-	if (job->shown)
-		(void)fuse_lowlevel_notify_inval_entry(inval->fuse, job->nodeid, job->shown,
-						       strlen(job->shown));
-	else
-		(void)fuse_lowlevel_notify_inval_inode(inval->fuse, job->nodeid, -1, 0);
-}
-
-/* Inodes go first: they take no lock, and so delay no entry. */
 static struct job *next_job(struct inval *inval)
 {
-	struct list *link = list_first(&inval->inodes);
+	struct list *link = list_first(&inval->jobs);
 
-	if (!link)
-		link = list_first(&inval->entries);
 	if (!link)
 		return NULL;
 	list_remove(link);
@@ -80,7 +59,9 @@ static void *run(void *data)
 			continue;
 		}
 		pthread_mutex_unlock(&inval->mutex);
-		perform(inval, job);
+		/* The result tells whether the kernel held that name, which doesn't matter. */
+		(void)fuse_lowlevel_notify_inval_entry(inval->fuse, job->parent_nodeid, job->shown,
+						       strlen(job->shown));
 		job_free(job);
 		pthread_mutex_lock(&inval->mutex);
 	}
@@ -93,8 +74,7 @@ struct inval *inval_new(struct fs *fs)
 	struct inval *inval = mem_zalloc(sizeof(*inval));
 
 	inval->fuse = fs->fuse;
-	list_init(&inval->inodes);
-	list_init(&inval->entries);
+	list_init(&inval->jobs);
 	pthread_mutex_init(&inval->mutex, NULL);
 	pthread_cond_init(&inval->changed, NULL);
 	ASSERT(pthread_create(&inval->thread, NULL, run, inval) == 0);
@@ -119,31 +99,29 @@ void inval_free(struct inval *inval)
 	free(inval);
 }
 
-static void queue(struct inval *inval, struct list *jobs, uint64_t nodeid, const char *shown)
-{
-	struct job *job;
-
-	pthread_mutex_lock(&inval->mutex);
-	if (inval->count < INVAL_COUNT_MAX) {
-		job = mem_zalloc(sizeof(*job));
-		list_init(&job->link);
-		job->nodeid = nodeid;
-		job->shown = shown ? mem_strdup(shown) : NULL;
-		list_append(jobs, &job->link);
-		inval->count++;
-		pthread_cond_signal(&inval->changed);
-	}
-	pthread_mutex_unlock(&inval->mutex);
-}
-
 void inval_inode(struct fs *fs, uint64_t nodeid)
 {
+	/* Offset -1 means the attributes only: files have no pages, by FOPEN_DIRECT_IO. */
 	if (fs->inval)
-		queue(fs->inval, &fs->inval->inodes, nodeid, NULL);
+		(void)fuse_lowlevel_notify_inval_inode(fs->fuse, nodeid, -1, 0);
 }
 
 void inval_entry(struct fs *fs, uint64_t parent_nodeid, const char *shown)
 {
-	if (fs->inval)
-		queue(fs->inval, &fs->inval->entries, parent_nodeid, shown);
+	struct inval *inval = fs->inval;
+
+	if (!inval)
+		return;
+	pthread_mutex_lock(&inval->mutex);
+	if (inval->count < INVAL_COUNT_MAX) {
+		struct job *job = mem_zalloc(sizeof(*job));
+
+		list_init(&job->link);
+		job->parent_nodeid = parent_nodeid;
+		job->shown = mem_strdup(shown);
+		list_append(&inval->jobs, &job->link);
+		inval->count++;
+		pthread_cond_signal(&inval->changed);
+	}
+	pthread_mutex_unlock(&inval->mutex);
 }

@@ -8,13 +8,15 @@
 struct fs;
 
 /*
- * Invalidation: telling the kernel to forget what it has cached. libfuse's
- * notify functions may wait for locks that a caller of this mount holds until it
- * is answered. So a thread of its own calls them, which shares one queue with
- * the loop and nothing else.
+ * Invalidation: telling the kernel to forget what it has cached.
  *
- * inval_inode takes no lock. inval_entry waits for the directory's lock, so the
- * queue of inodes is served first.
+ * Attributes are invalidated at once, on the loop: the kernel only marks them as
+ * outdated, and waits for nobody (fuse_reverse_inval_inode, without a range of
+ * pages). So no later answer, such as that to a sync, is met with older ones.
+ *
+ * Invalidating a name waits for the directory's lock, which a caller of this
+ * mount may hold until it is answered. So a thread does that, which shares one
+ * queue with the loop and nothing else.
  */
 struct inval *inval_new(struct fs *fs);
 /* Join the thread. The FUSE session must be unmounted, so that no call blocks it. */

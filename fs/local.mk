@@ -1,13 +1,13 @@
 # All of the mount but its main, so that unit tests can link it.
 noinst_LIBRARIES += fs/libfs.a
 fs_libfs_a_CPPFLAGS = $(AM_CPPFLAGS) -DZKFSD_PATH='"$(bindir)/zkfsd"'
-fs_libfs_a_CFLAGS = $(AM_CFLAGS) $(FUSE_CFLAGS)
 fs_libfs_a_SOURCES = \
 	%D%/access.c %D%/access.h \
 	%D%/announced.c %D%/announced.h \
 	%D%/attr.c %D%/attr.h \
 	%D%/commit.c %D%/commit.h \
 	%D%/content.c %D%/content.h \
+	%D%/contender.c %D%/contender.h \
 	%D%/dir.c %D%/dir.h \
 	%D%/draft.c %D%/draft.h \
 	%D%/file.c %D%/file.h %D%/fs.h \
@@ -15,11 +15,13 @@ fs_libfs_a_SOURCES = \
 	%D%/change.c %D%/change.h %D%/change_impl.h \
 	%D%/change_one_shot.c \
 	%D%/change_raise.c \
-	%D%/command.h \
+	%D%/command.c %D%/command.h \
 	%D%/compare.c %D%/compare.h \
 	%D%/inject.c %D%/inject.h \
 	%D%/inject_answer.c \
 	%D%/inval.c %D%/inval.h \
+	%D%/lock.c %D%/lock.h %D%/lock_impl.h %D%/lock_query.c \
+	%D%/lock_range.c %D%/lock_range.h \
 	%D%/messages.c %D%/messages.h \
 	%D%/mount.c %D%/mount.h \
 	%D%/mountpoint.c %D%/mountpoint.h \
@@ -39,18 +41,20 @@ fs_libfs_a_SOURCES = \
 	%D%/reply.c %D%/reply.h \
 	%D%/report.c %D%/report.h \
 	%D%/request.c %D%/request.h \
+	%D%/retry.c %D%/retry.h \
 	%D%/secure.c %D%/secure.h \
 	%D%/settle.c %D%/settle.h \
 	%D%/srvr.c %D%/srvr.h \
+	%D%/stored_name.c %D%/stored_name.h \
 	%D%/subtree.c %D%/subtree.h \
 	%D%/value.c \
+	%D%/view.c %D%/view.h \
 	%D%/virtual.c %D%/virtual.h \
 	%D%/xattr.c %D%/xattr.h \
-	%D%/znode.c %D%/znode.h
+	%D%/znode.c %D%/znode_shown.c %D%/znode.h
 
 bin_PROGRAMS += zkfs
 zkfs_SOURCES = %D%/main.c
-zkfs_CFLAGS = $(AM_CFLAGS) $(FUSE_CFLAGS)
 zkfs_LDADD = fs/libfs.a $(client_libs) $(FUSE_LIBS) $(CRYPTO_LIBS)
 
 # mount(8) and fstab find it by this name.
@@ -62,7 +66,7 @@ uninstall-hook:
 	rm -f '$(DESTDIR)$(mounthelperdir)/mount.zkfs'
 endif
 
-dist_man_MANS += %D%/zkfs.8
+dist_man_MANS += %D%/zkfs.8 %D%/zkfs-recipes.7
 
 # mount.zkfs is zkfs by another name, in the manual too.
 install-data-local: install-manual-link

@@ -76,13 +76,8 @@ struct messages *messages_new(struct loop *loop, int fd, messages_line_fn *on_li
 	return messages;
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-	free(handle->data);
-}
-
 void messages_free(struct messages *messages)
 {
 	if (messages)
-		uv_close((uv_handle_t *)&messages->poll, on_closed);
+		uv_close((uv_handle_t *)&messages->poll, loop_free_data);
 }

@@ -10,10 +10,12 @@
 #include <unistd.h>
 
 #include "fs/change.h"
+#include "fs/contender.h"
 #include "fs/file.h"
 #include "fs/fs.h"
 #include "fs/inject.h"
 #include "fs/inval.h"
+#include "fs/lock.h"
 #include "fs/messages.h"
 #include "fs/mountpoint.h"
 #include "fs/ops.h"
@@ -340,6 +342,7 @@ static void on_lost(struct mount *mount)
 	virtual_disconnected(&mount->fs);
 	znode_forget_all(&mount->fs);
 	change_disconnected(&mount->fs);
+	lock_connection_changed(&mount->fs);
 	if (mount->phase < PHASE_CLOSING)
 		log_warn("session", "the connection to %s is lost (%s); looking for a server",
 			 client_server(mount->fs.client), *why ? why : "it says nothing");
@@ -356,6 +359,8 @@ static void on_connected(struct mount *mount, bool new_session)
 	log_info("session", "%s session 0x%llx at %s", new_session ? "new" : "back with",
 		 (unsigned long long)zk_client_session_id(client_session(mount->fs.client)),
 		 client_server(mount->fs.client));
+	lock_connection_changed(&mount->fs);
+	contenders_resume(&mount->fs);
 	if (mount->phase == PHASE_READY)
 		change_compare_all(&mount->fs);
 }
@@ -378,6 +383,19 @@ static void note_older_data(struct mount *mount)
 		 (unsigned long long)older->seen_zxid, (unsigned long long)older->found_zxid);
 }
 
+/* The server doesn't know the scheme, or these credentials. The session is over. */
+static void take_refusal(struct mount *mount)
+{
+	const char *why = client_sasl_error(mount->fs.client);
+	char *sentence = why ? mem_strdup(why)
+			     : mem_printf("%s refuses what auth= or authfile= say of this client",
+					  client_server(mount->fs.client));
+
+	if (mount->phase >= PHASE_READY)
+		log_error("session", "%s", sentence);
+	fail(mount, FS_EXIT_MOUNT, sentence);
+}
+
 static void on_state(enum zk_client_state state, bool new_session, void *data)
 {
 	struct mount *mount = data;
@@ -387,9 +405,13 @@ static void on_state(enum zk_client_state state, bool new_session, void *data)
 		on_connected(mount, new_session);
 		return;
 	}
+	if (state == ZK_CLIENT_AUTH_FAILED)
+		take_refusal(mount);
 	on_lost(mount);
-	if (state == ZK_CLIENT_EXPIRED)
+	if (state == ZK_CLIENT_EXPIRED) {
 		file_session_lost(&mount->fs);
+		contenders_session_lost(&mount->fs);
+	}
 	if (state == ZK_CLIENT_CLOSED)
 		mount->phase = PHASE_ENDED;
 	if (state == ZK_CLIENT_CLOSED)
@@ -553,6 +575,18 @@ static void watch_signals(struct mount *mount)
 	}
 }
 
+static void authenticate(const struct fs *fs)
+{
+	for (size_t i = 0; i < fs->options->auth_count; i++) {
+		const char *text = fs->options->auths[i];
+		size_t scheme_size = strcspn(text, ":");
+
+		/* The options hold no more than the client takes. */
+		ASSERT(client_add_auth(fs->client, bytes_of(text, scheme_size),
+				       bytes_of_text(text + scheme_size + 1)) == 0);
+	}
+}
+
 static void init_fs(struct mount *mount)
 {
 	const struct fs_options *options = mount->parts->options;
@@ -560,9 +594,12 @@ static void init_fs(struct mount *mount)
 	struct client_options client_options = {
 		.timeout_ms = options->timeout_ms,
 		.frame_size_max = options->jute_maxbuffer,
-		.onexpire = ZK_ONEXPIRE_RECOVER,
+		.onexpire = options->fails_on_expire ? ZK_ONEXPIRE_FAIL : ZK_ONEXPIRE_RECOVER,
+		.hard = options->hard,
 		.begins_with_first = mount->parts->replica->pid != 0,
 		.tls = mount->secure.session,
+		.sasl = mount->secure.sasl,
+		.server_principal = options->principal,
 	};
 	struct zk_client_callbacks callbacks = {
 		.on_state = on_state,
@@ -578,10 +615,13 @@ static void init_fs(struct mount *mount)
 	znode_cache_init(&fs->znodes);
 	node_table_init(fs);
 	fs->files = files_new(fs);
+	fs->contenders = contenders_new(fs);
+	fs->wait_max_ms = mountpoint_request_max_ms();
 	fs->change = change_new(fs);
 	fs->inject = inject_new(fs);
 	fs->virtual = virtual_new(fs);
 	fs->client = client_new(&mount->loop, &mount->servers, &client_options, &callbacks);
+	authenticate(fs);
 	uv_timer_init(&mount->loop.uv, &mount->deadline);
 	mount->deadline.data = mount;
 	uv_timer_start(&mount->deadline, on_connect_deadline, (uint64_t)connect_timeout_ms(options),
@@ -605,9 +645,12 @@ static void release(struct mount *mount)
 	if (fs->fuse)
 		fuse_session_unmount(fs->fuse);
 	inval_free(fs->inval);
+	fs->inval = NULL; /* commits that fail from here on have nothing to invalidate */
 	client_free(fs->client);
 	inject_free(fs->inject);
 	change_free(fs->change);
+	lock_free_all(fs);
+	contenders_free(fs->contenders);
 	files_free(fs->files);
 	virtual_free(fs->virtual);
 	if (fs->fuse)

@@ -152,3 +152,25 @@ int mountpoint_clean(const char *dir)
 	}
 	return 0;
 }
+
+static uint64_t read_seconds(const char *path)
+{
+	FILE *file = fopen(path, "re");
+	unsigned long seconds = 0;
+
+	if (!file)
+		return 0;
+	if (fscanf(file, "%lu", &seconds) != 1)
+		seconds = 0;
+	fclose(file);
+	return seconds;
+}
+
+uint64_t mountpoint_request_max_ms(void)
+{
+	uint64_t usual = read_seconds("/proc/sys/fs/fuse/default_request_timeout");
+	uint64_t most = read_seconds("/proc/sys/fs/fuse/max_request_timeout");
+	uint64_t seconds = usual && (!most || usual < most) ? usual : most;
+
+	return seconds * 800;
+}

@@ -2,6 +2,7 @@
 #define FS_MOUNTPOINT_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 /* Mount points: what is mounted where, from /proc/self/mountinfo. */
 
@@ -20,5 +21,12 @@ bool mountpoint_is_zkfs(const char *dir);
 
 /* Whether path, which need not exist yet, lies on a zkfs mount. */
 bool mountpoint_is_inside_zkfs(const char *path);
+
+/*
+ * How long a request to a FUSE file system may take before the kernel ends the mount, less what
+ * a clean answer needs; 0: as long as it wants. fs.fuse.default_request_timeout and
+ * max_request_timeout, since Linux 6.15.
+ */
+uint64_t mountpoint_request_max_ms(void);
 
 #endif

@@ -21,6 +21,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fs/stored_name.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/zk/opcode.h"
@@ -183,7 +184,7 @@ static void show_digest(struct bytes name, char ret_shown[NAME_SIZE_MAX + 1])
 	*at = '\0';
 }
 
-void name_show(struct bytes name, bool in_root, char ret_shown[NAME_SIZE_MAX + 1])
+static void show(struct bytes name, bool in_root, char ret_shown[NAME_SIZE_MAX + 1])
 {
 	char shown[NAME_SIZE_MAX + 1 + 2];
 	const char *text = name.data;
@@ -211,6 +212,14 @@ void name_show(struct bytes name, bool in_root, char ret_shown[NAME_SIZE_MAX + 1
 	}
 	memcpy(ret_shown, shown, size);
 	ret_shown[size] = '\0';
+}
+
+void name_show(struct bytes name, bool in_root, char ret_shown[NAME_SIZE_MAX + 1])
+{
+	char *read = stored_name_read(name);
+
+	show(read ? bytes_of_text(read) : name, in_root, ret_shown);
+	free(read);
 }
 
 static enum name_meaning parse_special(const char *shown, struct create_mode *ret_mode)
@@ -265,7 +274,7 @@ enum name_meaning name_parse(const char *shown, bool in_root, char **ret_name,
 		size = splice(name, shown, size, 1, 2, "");
 	else
 		size = splice(name, shown, size, 0, 3, ".");
-	*ret_name = mem_dup(name, size);
+	*ret_name = stored_name_of(bytes_of(name, size));
 	return NAME_ZNODE;
 }
 
@@ -326,10 +335,27 @@ void name_mode_format(const struct create_mode *mode, char ret_text[64])
 	ASSERT(at < 64);
 }
 
-bool name_is_contender(struct bytes name)
+/* "%010d" of a counter that wraps to negative numbers, up to the end of the name. */
+static bool parse_number(const char *text, size_t size, int32_t *ret_number)
+{
+	enum { DIGITS_MIN = 10, DIGITS_MAX = 10 };
+	bool negative = size > 0 && *text == '-';
+	size_t digits = size - negative;
+	int64_t number = 0;
+
+	if (size < DIGITS_MIN || digits > DIGITS_MAX ||
+	    count_digits(text + negative, digits) != digits)
+		return false;
+	for (size_t i = 0; i < digits; i++)
+		number = number * 10 + (text[negative + i] - '0');
+	*ret_number = (int32_t)(negative ? -number : number);
+	return true;
+}
+
+bool name_parse_contender(struct bytes name, struct contender_name *ret_parsed)
 {
 	static const char *const marks[] = {"__lock__", "__rlock__"};
-	enum { UUID_SIZE = 32, DIGITS_MIN = 10 };
+	enum { UUID_SIZE = 32 };
 	const char *text = name.data;
 	size_t size = bytes_size(name);
 
@@ -337,16 +363,18 @@ bool name_is_contender(struct bytes name)
 		return false;
 	for (size_t i = 0; i < sizeof(marks) / sizeof(marks[0]); i++) {
 		size_t prefix_size = UUID_SIZE + strlen(marks[i]);
-		const char *number = text + prefix_size;
 
-		if (size < prefix_size + DIGITS_MIN ||
-		    memcmp(text + UUID_SIZE, marks[i], strlen(marks[i])) != 0)
+		if (size < prefix_size || memcmp(text + UUID_SIZE, marks[i], strlen(marks[i])) != 0)
 			continue;
-		/* "%010d": the counter wraps to negative numbers. */
-		if (*number == '-')
-			return count_digits(number + 1, size - prefix_size - 1) ==
-			       size - prefix_size - 1;
-		return count_digits(number, size - prefix_size) == size - prefix_size;
+		ret_parsed->exclusive = i == 0;
+		return parse_number(text + prefix_size, size - prefix_size, &ret_parsed->number);
 	}
 	return false;
+}
+
+bool name_is_contender(struct bytes name)
+{
+	struct contender_name parsed;
+
+	return name_parse_contender(name, &parsed);
 }

@@ -14,6 +14,8 @@
  * shown as "%2E", and a name that looks like such an escape gets "25" behind its
  * '%'. Other percent signs stay: "50%25" is the name "50%25".
  *
+ * What ZooKeeper takes in no name is stored in another form (fs/stored_name.h).
+ *
  * A name that no file can have, or whose shown form is longer than 255 bytes, is
  * shown as its first bytes, cut at a character, then "%~" and the 40 hex digits
  * of the SHA-1 of the whole name. Such a name is found by comparing with the
@@ -43,7 +45,12 @@ int32_t name_mode_flags(const struct create_mode *mode);
 /* ".ephemeral/.sequential", for messages and keys. */
 void name_mode_format(const struct create_mode *mode, char ret_text[64]);
 
-/* Whether it is a lock contender: "<32 hex>__lock__0000000003", or with "__rlock__". */
+/* Whether it is a lock contender: "<32 hex>__lock__0000000003", or with "__rlock__" (shared). */
+struct contender_name {
+	bool exclusive;
+	int32_t number;
+};
+bool name_parse_contender(struct bytes name, struct contender_name *ret_parsed);
 bool name_is_contender(struct bytes name);
 
 #endif

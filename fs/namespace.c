@@ -7,6 +7,7 @@
 #include "fs/change.h"
 #include "fs/file.h"
 #include "fs/inval.h"
+#include "fs/lock.h"
 #include "fs/name.h"
 #include "fs/place.h"
 #include "fs/reply.h"
@@ -79,21 +80,26 @@ static struct bytes op_path(const struct op *op)
 
 /* ---- nodes of znodes ---- */
 
+bool namespace_is_dir(const struct fs *fs, const struct znode *znode)
+{
+	struct bytes path = bytes_of_text(znode->path);
+	const struct node *node = node_of_path(fs, path);
+
+	/* A directory stays one: rm -r must be able to finish with rmdir. */
+	if (node && node->kind == NODE_DIR && node->czxid == znode->stat.czxid)
+		return true;
+	return fs_is_root(fs, path) || znode_is_shown_as_dir(fs, znode);
+}
+
 struct node *namespace_node(struct fs *fs, const struct znode *znode)
 {
 	struct bytes path = bytes_of_text(znode->path);
 	struct node *node = node_of_path(fs, path);
-	bool is_same = node && node->czxid == znode->stat.czxid;
-	enum node_kind kind;
+	enum node_kind kind = namespace_is_dir(fs, znode) ? NODE_DIR : NODE_FILE;
 
 	/* A znode that was made anew elsewhere is not the one that the handles have open. */
-	if (node && node->czxid && !is_same && !node_is_root(node))
+	if (node && node->czxid && node->czxid != znode->stat.czxid && !node_is_root(node))
 		file_gone(node);
-	/* A directory stays one: rm -r must be able to finish with rmdir. */
-	if (fs_is_root(fs, path) || (is_same && node->kind == NODE_DIR))
-		kind = NODE_DIR;
-	else
-		kind = znode_is_shown_as_dir(znode) ? NODE_DIR : NODE_FILE;
 	return node_get(fs, kind, path, NULL, znode->stat.czxid);
 }
 
@@ -135,7 +141,7 @@ static bool is_found_by_mode(const struct op *op, const struct znode *znode)
 		return false;
 	if (op->mode.ephemeral)
 		return znode->stat.ephemeral_owner == session_id;
-	return op->mode.container && znode_is_shown_as_dir(znode);
+	return op->mode.container && znode_is_shown_as_dir(op->fs, znode);
 }
 
 static void on_lookup_znode(void *data, int32_t code, int error, struct znode *znode)
@@ -143,6 +149,8 @@ static void on_lookup_znode(void *data, int32_t code, int error, struct znode *z
 	struct op *op = data;
 	struct node *unborn = unborn_node(op->fs, NODE_FILE, op_path(op));
 
+	if (error && !unborn)
+		retry_end(&op->fs->retries, op->request->caller.thread);
 	if (unborn && error)
 		op_entry(op, unborn);
 	else if (error)
@@ -293,6 +301,7 @@ static void on_made_dir(struct request *request, const struct zk_reply *reply, v
 	node = node_get(fs, NODE_DIR, created.path, NULL, created.stat.czxid);
 	node_hold(node);
 	change_own_end_as(fs, ZK_EVENT_NODE_CREATED, op_path(op), created.path, 0);
+	lock_made_by_name(fs, &request->caller);
 	request_reply_entry(request, node);
 	node_drop(fs, node);
 	op_end(op);
@@ -336,6 +345,15 @@ void namespace_mkdir(struct request *request, struct node *dir, const char *show
 
 /* ---- removing ---- */
 
+/*
+ * The quotas and the configuration of the ensemble. rm -rf of a mount must say that it leaves
+ * them, and what the servers answer (EINVAL) reads for it as "nothing there".
+ */
+static bool is_of_zookeeper(const struct place *place)
+{
+	return place->path && zk_path_is_system(bytes_of_text(place->path));
+}
+
 void namespace_unlinked(struct fs *fs, struct node *node)
 {
 	if (!node)
@@ -354,15 +372,47 @@ static void removed(struct fs *fs, struct bytes path)
 	namespace_unlinked(fs, node_of_path(fs, path));
 }
 
+/* A file has children only as contenders for its lock. */
+static int unlink_errno(int error)
+{
+	return error == ENOTEMPTY ? EBUSY : error;
+}
+
 static void on_unlinked(struct request *request, const struct zk_reply *reply, void *data)
 {
 	struct op *op = data;
-	int error = reply_errno(reply);
+	int error = unlink_errno(reply_errno(reply));
 
 	if (!error)
 		removed(op->fs, op_path(op));
 	change_own_end(op->fs, ZK_EVENT_NODE_DELETED, op_path(op), !error);
 	op_fail(op, error);
+}
+
+static void on_unlinked_locked(struct request *request, const struct zk_reply *reply, void *data)
+{
+	struct op *op = data;
+	size_t at;
+	int32_t code;
+	int error = unlink_errno(reply_multi_errno(reply, &code, &at));
+
+	if (!error)
+		removed(op->fs, op_path(op));
+	change_own_end(op->fs, ZK_EVENT_NODE_DELETED, op_path(op), !error);
+	op_fail(op, error);
+}
+
+/* The holder removes file and lock at once, so that nobody else can have it in between. */
+static void unlink_locked(struct op *op, const struct node *node)
+{
+	struct zk_request zk_request;
+
+	zk_request_multi_begin(&zk_request);
+	lock_add_deletes(node, &zk_request);
+	zk_request_multi_delete(&zk_request, op_path(op), -1);
+	zk_request_multi_end(&zk_request);
+	change_own_begin(op->fs, ZK_EVENT_NODE_DELETED, op_path(op));
+	request_submit(op->request, &zk_request, on_unlinked_locked, op);
 }
 
 static void unlink_znode(struct op *op)
@@ -377,6 +427,10 @@ static void unlink_znode(struct op *op)
 	}
 	if (node && node_is_dir(node)) {
 		op_fail(op, EISDIR);
+		return;
+	}
+	if (node && lock_is_of(node, &op->request->caller)) {
+		unlink_locked(op, node);
 		return;
 	}
 	zk_request_delete(&zk_request, op_path(op), -1);
@@ -418,6 +472,8 @@ static void on_unlink_place(void *data, int error, const struct place *place)
 	struct op *op = data;
 
 	if (!error && place->kind != PLACE_ZNODE && place->kind != PLACE_DATA)
+		error = EPERM;
+	if (!error && is_of_zookeeper(place))
 		error = EPERM;
 	if (error) {
 		op_fail(op, error == EINVAL ? ENOENT : error);
@@ -485,7 +541,7 @@ static void on_rmdir_place(void *data, int error, const struct place *place)
 	struct op *op = data;
 	struct node *node;
 
-	if (!error && place->kind != PLACE_ZNODE)
+	if (!error && (place->kind != PLACE_ZNODE || is_of_zookeeper(place)))
 		error = EPERM;
 	if (error) {
 		op_fail(op, error == EINVAL ? ENOENT : error);

@@ -30,7 +30,8 @@ void namespace_rename_tree(struct request *request, struct bytes from, struct by
 /* The node has lost its name by an own unlink or rename. NULL is fine. */
 void namespace_unlinked(struct fs *fs, struct node *node);
 
-/* The node of a znode, as its type now says; the parts that tell the type are known. */
+/* The type of a znode on this mount, and its node; the parts that tell the type are known. */
+bool namespace_is_dir(const struct fs *fs, const struct znode *znode);
 struct node *namespace_node(struct fs *fs, const struct znode *znode);
 
 /* The type of path has changed: detach its node, and let the kernel look the name up anew. */

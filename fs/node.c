@@ -7,6 +7,7 @@
 #include "fs/file.h"
 #include "fs/fs.h"
 #include "fs/name.h"
+#include "fs/view.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/base/siphash.h"
@@ -114,6 +115,7 @@ static struct node *make_node(struct fs *fs, uint64_t nodeid, enum node_kind kin
 	struct node *node = make_detached(fs, nodeid, kind, path, mode, czxid);
 
 	attach(fs, node);
+	node->is_empty_dir = kind == NODE_DIR && znode_is_empty_dir(fs, node->znode);
 	return node;
 }
 
@@ -214,6 +216,7 @@ void node_move(struct fs *fs, struct node *node, struct bytes path, zxid_t czxid
 	node_detach(fs, node);
 	free(node->path);
 	free(node->key);
+	node->move_count++;
 	if (node->kind == NODE_FILE || node->kind == NODE_DIR)
 		node->czxid = czxid;
 	node->path = new_path;
@@ -290,12 +293,34 @@ uint64_t node_ino(enum node_kind kind, struct bytes path, zxid_t czxid)
 	return ino > FUSE_ROOT_ID && ino != 0xffffffff ? ino : ~ino;
 }
 
-static void set_times(struct stat *stat, const struct zk_stat *zk_stat)
+/*
+ * A time that differs from others in the same millisecond by a count, in microseconds: where
+ * times are floating-point numbers, as in Python, nanoseconds are lost.
+ */
+static struct timespec time_of(msec_t ms, uint32_t count)
 {
-	stat->st_mtim = (struct timespec){.tv_sec = zk_stat->mtime / 1000,
-					  .tv_nsec = zk_stat->mtime % 1000 * 1000000};
-	stat->st_ctim = (struct timespec){.tv_sec = zk_stat->ctime / 1000,
-					  .tv_nsec = zk_stat->ctime % 1000 * 1000000};
+	return (struct timespec){.tv_sec = ms / 1000,
+				 .tv_nsec = ms % 1000 * 1000000 + count % 1000 * 1000};
+}
+
+/*
+ * ctime moves with each change of the value or the ACL, as backups rely on it: the
+ * counts of both are in its microseconds. It is the same on every mount.
+ *
+ * A directory's mtime moves, too, when a name comes or goes. ZooKeeper counts
+ * that (cversion), but keeps no time of it, so it is the time when this mount heard
+ * of it.
+ */
+static void set_times(struct stat *stat, const struct node *node, const struct zk_stat *zk_stat)
+{
+	uint32_t changes = (uint32_t)zk_stat->version + (uint32_t)zk_stat->aversion;
+	uint32_t lists = node->kind == NODE_DIR ? (uint32_t)zk_stat->cversion : 0;
+	msec_t ms = zk_stat->mtime;
+
+	if (node->kind == NODE_DIR && node->znode && node->znode->listed_ms > ms)
+		ms = node->znode->listed_ms;
+	stat->st_mtim = time_of(ms, lists);
+	stat->st_ctim = time_of(ms, changes + lists);
 	stat->st_atim = stat->st_mtim;
 }
 
@@ -320,48 +345,45 @@ static mode_t mode_of(const struct fs *fs, const struct node *node, const struct
 
 static void set_size(const struct node *node, const struct zk_stat *zk_stat, struct stat *stat)
 {
-	uint64_t size = 0;
-
-	if (node->kind == NODE_FILE || node->kind == NODE_DATA) {
-		size = (uint64_t)zk_stat->data_length;
-		/* size stays if all is committed. */
-		(void)file_uncommitted_size(node, &size);
-	}
-	stat->st_size = (off_t)size;
-	stat->st_blocks = (blkcnt_t)((size + STAT_BLOCK_SIZE - 1) / STAT_BLOCK_SIZE);
+	if (node->kind == NODE_FILE || node->kind == NODE_DATA)
+		stat->st_size = zk_stat->data_length;
+	stat->st_blocks = (stat->st_size + STAT_BLOCK_SIZE - 1) / STAT_BLOCK_SIZE;
 }
 
-void node_stat(struct fs *fs, struct node *node, struct stat *ret_stat)
+void node_stat(struct fs *fs, struct node *node, const struct viewer *viewer, struct stat *ret_stat)
 {
+	struct zk_stat seen;
+
 	if (node->znode && (node->znode->known & ZNODE_STAT))
 		node->stat = node->znode->stat;
+	seen = node->stat;
+	view_stat(node, viewer, &seen);
 	*ret_stat = (struct stat){
 		.st_ino = node_is_root(node) ? FUSE_ROOT_ID : node->ino,
-		.st_mode = mode_of(fs, node, &node->stat),
+		.st_mode = mode_of(fs, node, &seen),
 		.st_nlink = node->attached,
 		.st_uid = fs->options->uid,
 		.st_gid = fs->options->gid,
 		.st_blksize = BLOCK_SIZE,
 	};
-	set_times(ret_stat, &node->stat);
-	set_size(node, &node->stat, ret_stat);
+	set_times(ret_stat, node, &seen);
+	set_size(node, &seen, ret_stat);
 }
 
 double node_cache_timeout(const struct fs *fs, const struct node *node)
 {
-	uint64_t size;
-
 	if (!node->znode || !(node->znode->known & ZNODE_STAT) ||
-	    file_uncommitted_size(node, &size))
+	    view_differs(node, &node->znode->stat))
 		return 0;
 	return (double)znode_fresh_ms(fs, node->znode) / 1000;
 }
 
-void node_entry(struct fs *fs, struct node *node, struct fuse_entry_param *ret_entry)
+void node_entry(struct fs *fs, struct node *node, const struct viewer *viewer,
+		struct fuse_entry_param *ret_entry)
 {
 	memset(ret_entry, 0, sizeof(*ret_entry));
 	ret_entry->ino = node->nodeid;
-	node_stat(fs, node, &ret_entry->attr);
+	node_stat(fs, node, viewer, &ret_entry->attr);
 	ret_entry->attr_timeout = node_cache_timeout(fs, node);
 	ret_entry->entry_timeout = ret_entry->attr_timeout;
 }

@@ -7,6 +7,7 @@
 #include "src/base/bytes.h"
 #include "src/base/list.h"
 #include "src/base/map.h"
+#include "src/base/msec.h"
 #include "src/zk/record.h"
 #include "src/zk/zxid.h"
 
@@ -15,6 +16,7 @@ struct znode;
 struct file;
 struct fuse_entry_param;
 struct stat;
+struct viewer;
 
 /*
  * Nodes: the inodes of this mount that the kernel holds. A node lives from the
@@ -64,11 +66,18 @@ struct node {
 	bool attached;
 	struct znode *znode; /* the cache's entry of path, while attached */
 	struct zk_stat stat; /* as shown last, for handles of a deleted znode */
+	zxid_t cached_mzxid; /* of the attributes that the kernel may have cached; 0: none */
 	struct file *file;   /* or NULL; it holds the node (fs/file.h) */
 	unsigned locked_dir; /* unanswered requests whose callers hold the lock of this directory */
 	unsigned locked_inode;
-	struct list unborn; /* NODE_DIR: unborn files in it (fs/file.h) */
-	bool change_waits;  /* in fs/inject.c: a MODIFIED of it is queued */
+	struct list unborn;    /* NODE_DIR, NODE_MODE: unborn files in it (fs/file.h) */
+	bool is_empty_dir;     /* it is a directory by znode_is_empty_dir alone */
+	unsigned lister_count; /* NODE_DIR: streams that are not at their ends */
+	msec_t listed_ms;      /* loop time when one of them was opened or read last */
+	unsigned move_count;   /* by own renames */
+	bool is_replaced;      /* its handles show another file, whose attributes it has */
+	bool is_misplaced;     /* the kernel has it under another file's name (rename.c) */
+	bool change_waits;     /* in fs/inject.c: a MODIFIED of it is queued */
 };
 
 struct node_table {
@@ -133,14 +142,16 @@ uint64_t node_ino(enum node_kind kind, struct bytes path, zxid_t czxid);
 bool node_is_live(const struct node *node);
 
 /*
- * Attributes, from what the cache and the open files know now; and an entry,
- * whose lifetimes are 0 unless watches keep the attributes true
- * (node_cache_timeout).
+ * Attributes, from what the cache and the open files know now, as the viewer sees
+ * them (fs/view.h); and an entry, whose lifetimes are 0 unless watches keep the
+ * attributes true (node_cache_timeout).
  */
-void node_stat(struct fs *fs, struct node *node, struct stat *ret_stat);
-void node_entry(struct fs *fs, struct node *node, struct fuse_entry_param *ret_entry);
+void node_stat(struct fs *fs, struct node *node, const struct viewer *viewer,
+	       struct stat *ret_stat);
+void node_entry(struct fs *fs, struct node *node, const struct viewer *viewer,
+		struct fuse_entry_param *ret_entry);
 
-/* How many seconds the kernel may cache names and attributes; 0 while any are uncommitted. */
+/* How many seconds the kernel may cache names and attributes; 0 while not all see the same. */
 double node_cache_timeout(const struct fs *fs, const struct node *node);
 
 #endif

@@ -96,14 +96,6 @@ static int touch_opened(int dir, const char *name, bool modify)
 	return result;
 }
 
-static int modify(int dir, const char *name)
-{
-	static const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}, {.tv_nsec = UTIME_NOW}};
-	int result = result_of(utimensat(dir, name, times, AT_SYMLINK_NOFOLLOW));
-
-	return result ? result : touch_opened(dir, name, false);
-}
-
 static int make_file(int dir, const char *name, bool has_data)
 {
 	int result = result_of(mknodat(dir, name, S_IFREG | 0666, 0));
@@ -132,7 +124,7 @@ static int perform_in(struct child *child, int dir, const struct notifier_comman
 	case NOTIFIER_MKDIR:
 		return result_of(mkdirat(dir, command->name, 0777));
 	case NOTIFIER_MODIFY:
-		return modify(dir, command->name);
+		return touch_opened(dir, command->name, true);
 	case NOTIFIER_UNLINK:
 		return result_of(unlinkat(dir, command->name, 0));
 	case NOTIFIER_RMDIR:

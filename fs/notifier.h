@@ -27,7 +27,7 @@ enum notifier_op {
 	NOTIFIER_ATTACH, /* path: DIR, absolute; the mount is there now */
 	NOTIFIER_MKNOD,  /* dir/name: CREATE, then OPEN, MODIFY if has_data, CLOSE_WRITE */
 	NOTIFIER_MKDIR,  /* dir/name: CREATE,ISDIR */
-	NOTIFIER_MODIFY, /* dir/name: MODIFY, then OPEN, CLOSE_WRITE */
+	NOTIFIER_MODIFY, /* dir/name: OPEN, MODIFY, CLOSE_WRITE */
 	NOTIFIER_UNLINK, /* dir/name: DELETE */
 	NOTIFIER_RMDIR,  /* dir/name: DELETE,ISDIR */
 	NOTIFIER_RENAME, /* dir/name to to_dir/to_name: MOVED_FROM, MOVED_TO */

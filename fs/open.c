@@ -3,8 +3,8 @@
  *
  *	open     settle what this process has uncommitted, then ask at once for
  *	         the permission to write and for the value, then answer
- *	create   plain: the file is unborn until its first commit (handle.h);
- *	         O_EXCL, a mode directory, a parent that may refuse: made at open
+ *	create   plain or sequential: the file is unborn until its first commit (handle.h);
+ *	         other modes, O_EXCL of a plain name, a parent that may refuse: made at open
  */
 #include "fs/handle.h"
 
@@ -17,7 +17,10 @@
 #include "fs/change.h"
 #include "fs/commit.h"
 #include "fs/inject.h"
+#include "fs/inval.h"
+#include "fs/lock.h"
 #include "fs/name.h"
+#include "fs/namespace.h"
 #include "fs/reply.h"
 #include "fs/settle.h"
 #include "src/base/assert.h"
@@ -32,6 +35,7 @@ struct opening {
 	struct join *join;
 	struct value *value;
 	pid_t thread;
+	enum retry retry;
 	int flags;
 	/* Of a create: */
 	struct node *dir; /* held; NULL: an open without O_CREAT */
@@ -40,6 +44,8 @@ struct opening {
 	struct create_mode mode;
 	bool is_data;
 	bool is_mknod;
+	bool creates;             /* by the first commit */
+	int tries;                /* to open what has replaced the file */
 	struct fuse_file_info fi; /* a copy, as the answer comes after the handler has returned */
 };
 
@@ -47,11 +53,14 @@ static struct opening *opening_new(struct request *request, struct node *node,
 				   const struct fuse_file_info *fi)
 {
 	struct opening *opening = mem_zalloc(sizeof(*opening));
+	struct fs *fs = request->fs;
 
 	request_hold(request);
-	opening->fs = request->fs;
+	opening->fs = fs;
 	opening->request = request;
 	opening->thread = fuse_req_ctx(request->fuse)->pid;
+	opening->retry = retry_of(&fs->retries, opening->thread, loop_now_ms(fs->loop));
+	retry_end(&fs->retries, opening->thread);
 	opening->node = node;
 	if (node)
 		node_hold(node);
@@ -104,7 +113,7 @@ static void untake(struct handle *handle)
 
 	file_hold(file);
 	content_discard(&handle->content);
-	if (file->unborn)
+	if (handle->creates)
 		file_stillborn(file);
 	handle_release(handle);
 	file_drop(file);
@@ -116,9 +125,14 @@ static void answer(struct opening *opening, int flags)
 	struct handle *handle = handle_new(file, flags, opener_of(opening));
 	bool taken;
 
+	handle->viewer = opening->request->caller;
+	handle->creates = opening->creates;
 	if (opening->value && content_is_clean(&handle->content))
 		content_take(&handle->content, opening->value);
 	handle_changed(handle);
+	/* The next fstat(2) has to tell the size of this version. */
+	if (handle->content.base && handle->content.base->mzxid != opening->node->cached_mzxid)
+		inval_inode(opening->fs, opening->node->nodeid);
 	handle->hidden = opening->dir && opening->dir->kind == NODE_MODE;
 	opening->fi.fh = (uintptr_t)handle;
 	opening->fi.direct_io = 1;
@@ -128,7 +142,7 @@ static void answer(struct opening *opening, int flags)
 		taken = request_reply_open(opening->request, &opening->fi);
 	if (!taken)
 		untake(handle);
-	else if (handle->hidden)
+	else if (handle->hidden && !opening->creates)
 		inject_reveal(opening->fs, opening->dir, opening->shown, opening->node);
 	opening_free(opening);
 }
@@ -151,12 +165,77 @@ static bool creates_after_all(struct opening *opening, int error)
 	return true;
 }
 
+static void open_existing(struct opening *opening);
+
+/* The kernel looks the name up anew, and creates the file if it is to (fs/retry.h). */
+static void ask_for_retry(struct opening *opening)
+{
+	struct fs *fs = opening->fs;
+
+	retry_begin(&fs->retries, opening->thread, RETRY_OF_OPEN, loop_now_ms(fs->loop));
+	refuse(opening, ESTALE);
+}
+
+static void on_replacement(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct opening *opening = data;
+	struct node *replaced = opening->node;
+
+	if (code == ZK_NONODE && opening->retry == RETRY_PERHAPS) {
+		ask_for_retry(opening);
+		return;
+	}
+	if (code == ZK_OK && znode_is_shown_as_dir(opening->fs, znode))
+		error = ESTALE;
+	if (error) {
+		refuse(opening, error);
+		return;
+	}
+	opening->node = namespace_node(opening->fs, znode);
+	node_hold(opening->node);
+	/* The kernel has opened the old inode, and asks that for the attributes. */
+	replaced->stat = znode->stat;
+	replaced->is_replaced = true;
+	node_drop(opening->fs, replaced);
+	open_existing(opening);
+}
+
+static void on_replacement_read(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct opening *opening = data;
+
+	if (error && code != ZK_NOAUTH)
+		on_replacement(opening, code, error, znode);
+	else
+		znode_get_shown(opening->fs, bytes_of_text(znode->path), on_replacement, opening);
+}
+
+/*
+ * The file that the kernel has under the name is gone. A retry gets the newest one under the old
+ * inode. Its value is asked for first: that answer fills the cache for the steps that follow, so
+ * that the file can't be replaced again between them.
+ */
+static void open_gone(struct opening *opening)
+{
+	enum { TRIES_MAX = 100 };
+
+	if (opening->retry == RETRY_NONE)
+		ask_for_retry(opening);
+	else if (++opening->tries > TRIES_MAX)
+		refuse(opening, ESTALE);
+	else
+		znode_get(opening->fs, bytes_of_text(opening->node->path), ZNODE_DATA,
+			  on_replacement_read, opening);
+}
+
 static void on_opened(void *data, int error)
 {
 	struct opening *opening = data;
 
 	if (!error)
 		answer(opening, opening->flags);
+	else if (error == ESTALE && !opening->dir && opening->node->kind == NODE_FILE)
+		open_gone(opening);
 	else if (!creates_after_all(opening, error))
 		refuse(opening, error);
 }
@@ -207,19 +286,57 @@ static void on_settled(void *data, int error)
 	join_end(opening->join);
 }
 
+/* touch(1) opens so, to set the times alone; should it write all the same, nothing is lost. */
+static bool is_touching(const struct opening *opening)
+{
+	return (opening->flags & (O_ACCMODE | O_NONBLOCK | O_TRUNC | O_APPEND)) ==
+	       (O_WRONLY | O_NONBLOCK);
+}
+
+/* Nobody's reading or touching makes a part of a value public. */
+static void open_without_writing(struct opening *opening)
+{
+	const struct file *file = opening->node->file;
+	const struct handle *draft = view_draft(file, &opening->request->caller);
+
+	if (draft && !is_writing(opening))
+		opening->value = view_value(draft);
+	if (opening->node->attached && (draft || file->unborn))
+		answer(opening, opening->flags);
+	else
+		on_settled(opening, 0);
+}
+
+/* By way of /proc/self/fd, as /dev/stdin is: the file is there as long as somebody has it open. */
+static void open_unlinked(struct opening *opening)
+{
+	struct value *remains = opening->node->file->remains;
+
+	if (remains && !opening->value)
+		opening->value = value_hold(remains);
+	answer(opening, opening->flags);
+}
+
 static void open_existing(struct opening *opening)
 {
 	struct file *file = opening->node->file;
 
 	if (!file)
 		on_settled(opening, 0);
-	else
+	else if (file->unlinked)
+		open_unlinked(opening);
+	else if (is_writing(opening) && !is_touching(opening))
 		file_settle_of(file, file->unborn ? 0 : opening->thread, on_settled, opening);
+	else
+		open_without_writing(opening);
 }
 
 void file_open(struct request *request, struct node *node, struct fuse_file_info *fi)
 {
-	open_existing(opening_new(request, node, fi));
+	if (node->is_misplaced)
+		request_reply_error(request, ESTALE);
+	else
+		open_existing(opening_new(request, node, fi));
 }
 
 /* ---- creating by the first commit ---- */
@@ -239,8 +356,12 @@ static void create_unborn(struct opening *opening)
 	struct fs *fs = opening->fs;
 	struct file *file;
 
-	opening->node = node_get(fs, opening->is_data ? NODE_DATA : NODE_FILE,
-				 bytes_of_text(opening->path), NULL, 0);
+	/* Any number of sequential ones are being written under one name. */
+	if (opening->mode.sequential)
+		opening->node = node_new_detached(fs, NODE_FILE, bytes_of_text(opening->path));
+	else
+		opening->node = node_get(fs, opening->is_data ? NODE_DATA : NODE_FILE,
+					 bytes_of_text(opening->path), NULL, 0);
 	node_hold(opening->node);
 	file = file_of(fs, opening->node);
 	file->unborn = true;
@@ -248,6 +369,8 @@ static void create_unborn(struct opening *opening)
 	node_hold(file->dir);
 	file->shown = mem_strdup(opening->shown);
 	file->create_flags = create_flags(fs, &opening->mode);
+	file->made_ms = msec_wall();
+	opening->creates = true;
 	list_append(&file->dir->unborn, &file->unborn_link);
 	answer(opening, opening->flags);
 }
@@ -293,7 +416,7 @@ static void on_other(void *data, int32_t code, int error, struct znode *znode)
 
 	if (code != ZK_OK) {
 		refuse(opening, error);
-	} else if (znode_is_shown_as_dir(znode)) {
+	} else if (znode_is_shown_as_dir(fs, znode)) {
 		refuse(opening, opening->mode.ephemeral ? EEXIST : EISDIR);
 	} else if (opening->mode.ephemeral &&
 		   znode->stat.ephemeral_owner !=
@@ -324,6 +447,7 @@ static void take_created(struct opening *opening, const struct zk_reply *reply)
 	if (has_stat)
 		made(opening, created.path, &created.stat);
 	change_own_end_as(opening->fs, ZK_EVENT_NODE_CREATED, path, created.path, 0);
+	lock_made_by_name(opening->fs, &opening->request->caller);
 	if (has_stat)
 		answer_made(opening);
 	else
@@ -442,9 +566,14 @@ static void on_may_create(void *data, int error)
 		refuse(opening, error);
 }
 
-static bool is_plain(const struct create_mode *mode)
+/* Whether open(2) can succeed before the server knows of the file. */
+static bool can_be_unborn(const struct opening *opening)
 {
-	return !mode->ephemeral && !mode->sequential && !mode->container && mode->ttl_ms == 0;
+	const struct create_mode *mode = &opening->mode;
+
+	if (opening->is_mknod || mode->ephemeral || mode->container || mode->ttl_ms != 0)
+		return false;
+	return mode->sequential || !(opening->flags & O_EXCL);
 }
 
 /* An ephemeral can have no children, which must be seen at open(2). */
@@ -460,8 +589,7 @@ static void begin_create(struct opening *opening)
 	struct fs *fs = opening->fs;
 	struct bytes dir_path = bytes_of_text(opening->dir->path);
 
-	if (opening->is_mknod || (opening->flags & O_EXCL) || !is_plain(&opening->mode) ||
-	    parent_is_ephemeral(opening))
+	if (!can_be_unborn(opening) || parent_is_ephemeral(opening))
 		make_now(opening);
 	else if (opening->is_data)
 		access_check_write(fs, dir_path, on_may_create, opening);

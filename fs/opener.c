@@ -6,8 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Room for the first lines: Name (at most 64 escaped bytes), Umask, State, Tgid. */
-enum { STATUS_SIZE = 512 };
+/* Room for the first lines: Name (at most 64 escaped bytes), Umask, State, Tgid, PPid. */
+enum { STATUS_SIZE = 512, ANCESTORS_MAX = 1000 };
 
 /* The text behind "\nkey:\t", or NULL. */
 static const char *field(const char *status, const char *key)
@@ -21,11 +21,13 @@ static struct process parse_status(const char *status)
 {
 	const char *state = field(status, "\nState:\t");
 	const char *group = field(status, "\nTgid:\t");
+	const char *parent = field(status, "\nPPid:\t");
 
-	if (!state || !group)
+	if (!state || !group || !parent)
 		return (struct process){.group = 0};
 	return (struct process){
 		.group = (pid_t)strtol(group, NULL, 10),
+		.parent = (pid_t)strtol(parent, NULL, 10),
 		.is_dead = *state == 'Z' || *state == 'X',
 	};
 }
@@ -80,4 +82,38 @@ bool opener_is_process_of(pid_t opener, pid_t thread)
 	if (opener == 0 || thread <= 0)
 		return false;
 	return thread == opener || process_of_thread(thread).group == opener;
+}
+
+bool opener_is_ancestor(pid_t opener, pid_t thread)
+{
+	pid_t at = thread;
+
+	if (opener == 0 || thread <= 0)
+		return false;
+	/* No chain is that long; one that changes while it is read might have no end. */
+	for (int i = 0; i < ANCESTORS_MAX; i++) {
+		struct process process;
+
+		if (at == opener)
+			return i == 0 || opener != 1;
+		process = process_of_thread(at);
+		if (process.group == opener)
+			return i == 0 || opener != 1;
+		if (process.group == 0 || process.parent == 0)
+			return false;
+		at = process.parent;
+	}
+	return false;
+}
+
+bool opener_is_same_process(pid_t thread, pid_t other)
+{
+	pid_t group;
+
+	if (thread <= 0 || other <= 0)
+		return false;
+	if (thread == other)
+		return true;
+	group = process_of_thread(thread).group;
+	return group != 0 && group == process_of_thread(other).group;
 }

@@ -16,6 +16,7 @@
  */
 struct process {
 	pid_t group;  /* its thread group; 0: no such thread, or not known */
+	pid_t parent; /* the thread group that has made it */
 	bool is_dead; /* a zombie, which has closed its files already */
 };
 
@@ -33,5 +34,12 @@ bool opener_flush_commits(pid_t opener, pid_t caller_thread);
 
 /* Whether the thread belongs to the process `opener`. */
 bool opener_is_process_of(pid_t opener, pid_t thread);
+/*
+ * Whether it belongs to the process `opener` or to a descendant of that. Process 1 has only itself:
+ * it adopts whatever is left behind.
+ */
+bool opener_is_ancestor(pid_t opener, pid_t thread);
+/* Whether two threads belong to one process. */
+bool opener_is_same_process(pid_t thread, pid_t other);
 
 #endif

@@ -10,6 +10,7 @@
 #include "fs/dir.h"
 #include "fs/file.h"
 #include "fs/inject.h"
+#include "fs/lock.h"
 #include "fs/namespace.h"
 #include "fs/request.h"
 #include "fs/virtual.h"
@@ -313,7 +314,7 @@ static void op_flush(fuse_req_t fuse, fuse_ino_t nodeid, struct fuse_file_info *
 	if (node && is_virtual(node))
 		refuse(fuse, 0);
 	else if (node)
-		file_flush(request_begin(fs_of(fuse), fuse), fi);
+		lock_flush(request_begin(fs_of(fuse), fuse), fi);
 }
 
 static void op_fsync(fuse_req_t fuse, fuse_ino_t nodeid, int datasync, struct fuse_file_info *fi)
@@ -333,10 +334,12 @@ static void op_release(fuse_req_t fuse, fuse_ino_t nodeid, struct fuse_file_info
 	if (inject_takes_handle(fs_of(fuse), fuse, fi))
 		return;
 	node = node_or_refuse(fuse, nodeid);
-	if (node && is_virtual(node))
+	if (node && is_virtual(node)) {
 		virtual_release(request_begin(fs_of(fuse), fuse), fi);
-	else if (node)
+	} else if (node) {
+		lock_release(fi);
 		file_release(request_begin(fs_of(fuse), fuse), fi);
+	}
 }
 
 static void op_lseek(fuse_req_t fuse, fuse_ino_t nodeid, off_t offset, int whence,
@@ -389,25 +392,69 @@ static void op_poll(fuse_req_t fuse, fuse_ino_t nodeid, struct fuse_file_info *f
 		(void)fuse_reply_poll(fuse, events);
 }
 
-/*
- * Locks are refused: left to the kernel they would hold on this machine alone,
- * and a program that means to exclude its peers on others would not notice.
- */
+/* ---- locks ---- */
+
+/* False: refused. Only files have handles that locks can belong to. */
+static bool may_lock(fuse_req_t fuse, const struct node *node)
+{
+	if (is_virtual(node))
+		refuse(fuse, ENOLCK);
+	return !is_virtual(node) && may_write(fuse);
+}
+
 static void op_flock(fuse_req_t fuse, fuse_ino_t nodeid, struct fuse_file_info *fi, int operation)
 {
-	refuse(fuse, operation & LOCK_UN ? 0 : ENOLCK);
+	struct node *node = node_or_refuse(fuse, nodeid);
+	/* fi->lock_owner is an address, which the next open(2) may get before the RELEASE. */
+	struct lock_call call = {
+		.owner = {.is_flock = true, .id = fi->fh},
+		.range = LOCK_RANGE_WHOLE,
+		.may_wait = !(operation & LOCK_NB),
+	};
+
+	if (operation & LOCK_EX)
+		call.type = LOCK_TYPE_EXCLUSIVE;
+	else if (operation & LOCK_SH)
+		call.type = LOCK_TYPE_SHARED;
+	if (node && may_lock(fuse, node))
+		lock_set(request_begin(fs_of(fuse), fuse), fi, &call);
+}
+
+static struct lock_call call_of(const struct fuse_file_info *fi, const struct flock *lock)
+{
+	struct lock_call call = {
+		.owner = {.id = fi->lock_owner},
+		.range = lock_range_of(lock->l_start, lock->l_len),
+	};
+
+	if (lock->l_type != F_UNLCK)
+		call.type = lock->l_type == F_WRLCK ? LOCK_TYPE_EXCLUSIVE : LOCK_TYPE_SHARED;
+	return call;
 }
 
 static void op_getlk(fuse_req_t fuse, fuse_ino_t nodeid, struct fuse_file_info *fi,
 		     struct flock *lock)
 {
-	refuse(fuse, ENOLCK);
+	struct node *node = node_or_refuse(fuse, nodeid);
+	struct lock_call call = call_of(fi, lock);
+
+	if (node && (is_virtual(node) || !call.range))
+		refuse(fuse, ENOLCK);
+	else if (node)
+		lock_get(request_begin(fs_of(fuse), fuse), node, &call);
 }
 
 static void op_setlk(fuse_req_t fuse, fuse_ino_t nodeid, struct fuse_file_info *fi,
 		     struct flock *lock, int may_wait)
 {
-	refuse(fuse, lock->l_type == F_UNLCK ? 0 : ENOLCK);
+	struct node *node = node_or_refuse(fuse, nodeid);
+	struct lock_call call = call_of(fi, lock);
+
+	call.may_wait = may_wait;
+	if (node && !call.range)
+		refuse(fuse, lock->l_type == F_UNLCK ? 0 : ENOLCK);
+	else if (node && may_lock(fuse, node))
+		lock_set(request_begin(fs_of(fuse), fuse), fi, &call);
 }
 
 const struct fuse_lowlevel_ops fs_ops = {

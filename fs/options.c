@@ -4,6 +4,7 @@
 #include <getopt.h>
 #include <grp.h>
 #include <limits.h>
+#include <netdb.h>
 #include <pwd.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -14,8 +15,11 @@
 
 #include "config.h"
 #include "src/base/buf.h"
+#include "src/base/bytes.h"
 #include "src/base/mem.h"
+#include "src/sasl/principal.h"
 #include "src/zk/acl.h"
+#include "src/zk/client.h"
 #include "src/zk/client_servers.h"
 #include "src/zk/opcode.h"
 
@@ -30,25 +34,22 @@ static const char usage[] =
 	"                                      (created if the name ends in '/')\n"
 	"\n"
 	"  -f          stay in the foreground\n"
-	"  -o OPTION   timeout=SECONDS ro sync ephemeral commit=SECONDS acl=ACL\n"
+	"  -o OPTION   timeout=SECONDS ro sync ephemeral emptydir commit=SECONDS acl=ACL\n"
 	"              uid=N gid=N fmode=OCTAL dmode=OCTAL allow_other default_permissions\n"
 	"              jute.maxbuffer=BYTES watch=auto|tree|nodes noinotify\n"
-	"              tls ca=FILE cert=FILE key=FILE\n"
+	"              soft|hard onexpire=recover|fail auth=SCHEME:CREDENTIALS authfile=FILE\n"
+	"              tls ca=FILE cert=FILE key=FILE sasl jaas=FILE principal=NAME\n"
 	"  --help, --version\n"
 	"\n"
 	"Unmount with 'umount DIR' or 'fusermount3 -u DIR'. See zkfs(8).\n";
 
 /* Options of mount(8) and fstab that are for others, or that hold anyway. */
 static const char *const ignored_options[] = {
-	"rw",     "defaults", "_netdev",  "nofail",     "noauto",
-	"auto",   "user",     "users",    "owner",      "group",
-	"atime",  "noatime",  "relatime", "norelatime", "nodev",
-	"nosuid", "soft",     "diratime", "nodiratime", "suid",
-	"dev",    "exec",     "nouser",   "silent",     "onexpire=recover",
+	"rw",       "defaults",   "_netdev", "nofail", "noauto",   "auto",
+	"user",     "users",      "owner",   "group",  "atime",    "noatime",
+	"relatime", "norelatime", "nodev",   "nosuid", "diratime", "nodiratime",
+	"suid",     "dev",        "exec",    "nouser", "silent",
 };
-
-/* Options of a later version, which the manual announces. */
-static const char *const coming_options[] = {"hard", "onexpire=fail", "auth", "authfile"};
 
 /* Set the sentence for stderr. Returns status. */
 static int refuse(char **ret_message, int status, char *message)
@@ -215,6 +216,62 @@ static bool set_key(struct fs_options *options, const char *value)
 	return set_file(&options->key, value);
 }
 
+static bool set_jaas(struct fs_options *options, const char *value)
+{
+	return set_file(&options->jaas, value);
+}
+
+static bool set_principal(struct fs_options *options, const char *value)
+{
+	struct principal principal;
+
+	if (!value || principal_parse(value, &principal) < 0)
+		return false;
+	principal_release(&principal);
+	free(options->principal);
+	options->principal = mem_strdup(value);
+	return true;
+}
+
+static bool set_onexpire(struct fs_options *options, const char *value)
+{
+	if (!value || (strcmp(value, "recover") != 0 && strcmp(value, "fail") != 0))
+		return false;
+	options->fails_on_expire = strcmp(value, "fail") == 0;
+	return true;
+}
+
+static bool add_auth(struct fs_options *options, const char *text)
+{
+	const char *colon = text ? strchr(text, ':') : NULL;
+
+	if (!colon || colon == text || options->auth_count == ZK_CLIENT_AUTHS_MAX)
+		return false;
+	options->auths =
+		mem_realloc(options->auths, (options->auth_count + 2) * sizeof(*options->auths));
+	options->auths[options->auth_count++] = mem_strdup(text);
+	options->auths[options->auth_count] = NULL;
+	return true;
+}
+
+/* A line each; empty ones, and those that begin with '#', are passed over. */
+static bool read_authfile(struct fs_options *options, const char *value)
+{
+	FILE *file = value ? fopen(value, "re") : NULL;
+	char *line = NULL;
+	size_t capacity = 0;
+	bool is_good = file != NULL;
+
+	while (is_good && getline(&line, &capacity, file) > 0) {
+		line[strcspn(line, "\r\n")] = '\0';
+		is_good = *line == '\0' || *line == '#' || add_auth(options, line);
+	}
+	free(line);
+	if (file)
+		(void)fclose(file); /* it was only read */
+	return is_good;
+}
+
 static const struct mount_option {
 	const char *name;
 	const char *form; /* for the message about a wrong value */
@@ -229,9 +286,15 @@ static const struct mount_option {
 	{"dmode", "dmode=OCTAL, e.g. dmode=0755", set_dir_mode},
 	{"jute.maxbuffer", "jute.maxbuffer=BYTES, 1024 or more", set_jute_maxbuffer},
 	{"watch", "watch=auto, watch=tree or watch=nodes", set_watch},
+	{"onexpire", "onexpire=recover or onexpire=fail", set_onexpire},
+	{"auth", "auth=SCHEME:CREDENTIALS, e.g. auth=digest:user:password", add_auth},
+	{"authfile", "authfile=FILE, a readable one with SCHEME:CREDENTIALS in each line",
+	 read_authfile},
 	{"ca", "ca=FILE, the certificates of authorities", set_ca},
 	{"cert", "cert=FILE, the certificate to show", set_cert},
 	{"key", "key=FILE, the private key of cert", set_key},
+	{"jaas", "jaas=FILE, a JAAS configuration with a section Client", set_jaas},
+	{"principal", "principal=SERVICE/HOST, whom the servers' tickets are for", set_principal},
 };
 
 /* Options without a value, and the bool that each sets. */
@@ -244,10 +307,14 @@ static const struct flag_option {
 	{"async", offsetof(struct fs_options, sync), false},
 	{"ro", offsetof(struct fs_options, read_only), true},
 	{"ephemeral", offsetof(struct fs_options, ephemeral), true},
+	{"emptydir", offsetof(struct fs_options, emptydir), true},
 	{"allow_other", offsetof(struct fs_options, allow_other), true},
 	{"default_permissions", offsetof(struct fs_options, default_permissions), true},
 	{"noinotify", offsetof(struct fs_options, inotify), false},
+	{"hard", offsetof(struct fs_options, hard), true},
+	{"soft", offsetof(struct fs_options, hard), false},
 	{"tls", offsetof(struct fs_options, tls), true},
+	{"sasl", offsetof(struct fs_options, sasl), true},
 };
 
 static bool is_listed(const char *const *names, size_t count, const char *name)
@@ -263,13 +330,6 @@ static bool is_ignored(const char *option)
 	return strncmp(option, "x-", 2) == 0 || strncmp(option, "comment=", 8) == 0 ||
 	       is_listed(ignored_options, sizeof(ignored_options) / sizeof(*ignored_options),
 			 option);
-}
-
-static bool is_coming(const char *option, const char *name)
-{
-	size_t count = sizeof(coming_options) / sizeof(*coming_options);
-
-	return is_listed(coming_options, count, option) || is_listed(coming_options, count, name);
 }
 
 static const struct mount_option *find_option(const char *name)
@@ -302,11 +362,7 @@ static int apply_option(struct fs_options *options, const char *text, bool slopp
 		*value++ = '\0';
 	option = find_option(name);
 	flag = find_flag(name);
-	if (is_coming(text, name))
-		status = refuse(
-			ret_message, FS_EXIT_USAGE,
-			mem_printf("option '%s' is not in this version yet; leave it out", name));
-	else if (flag && value)
+	if (flag && value)
 		status = refuse(ret_message, FS_EXIT_USAGE,
 				mem_printf("option '%s' is wrong: write it as %s, without a value",
 					   text, name));
@@ -380,6 +436,19 @@ static int check_servers(const char *source, char **ret_message)
 	return FS_EXIT_OK;
 }
 
+/* "localhost", "zk1,zk2/app": without a port a host is told from a mistyped file by being known. */
+static bool begins_with_known_host(const char *source)
+{
+	char *host = bytes_dup(bytes_of(source, strcspn(source, ",/")));
+	struct addrinfo *found = NULL;
+	bool is_known = *host && *host != '.' && getaddrinfo(host, NULL, NULL, &found) == 0;
+
+	if (is_known)
+		freeaddrinfo(found);
+	free(host);
+	return is_known;
+}
+
 static int classify_source(struct fs_options *options, char **ret_message)
 {
 	const char *source = options->source;
@@ -396,9 +465,11 @@ static int classify_source(struct fs_options *options, char **ret_message)
 		options->source_kind = FS_SOURCE_ENSEMBLE;
 	else if (source[size - 1] == '/')
 		options->source_kind = FS_SOURCE_EMBEDDED;
+	else if (begins_with_known_host(source))
+		options->source_kind = FS_SOURCE_ENSEMBLE;
 	else
 		return refuse(ret_message, FS_EXIT_USAGE,
-			      mem_printf("'%s' is no host:port and no file or directory; to have a "
+			      mem_printf("'%s' is no known host, file or directory; to have a "
 					 "new data directory made, write it as '%s/'",
 					 source, source));
 	return options->source_kind == FS_SOURCE_ENSEMBLE ? check_servers(source, ret_message)
@@ -458,6 +529,14 @@ static int check_tls(const struct fs_options *options, char **ret_message)
 	return FS_EXIT_OK;
 }
 
+static int check_sasl(const struct fs_options *options, char **ret_message)
+{
+	if (!options->sasl && (options->jaas || options->principal))
+		return refuse(ret_message, FS_EXIT_USAGE,
+			      mem_strdup("options 'jaas' and 'principal' need option 'sasl'"));
+	return FS_EXIT_OK;
+}
+
 static int take_operands(struct fs_options *options, int count, char **operands, char **ret_message)
 {
 	int status;
@@ -472,6 +551,8 @@ static int take_operands(struct fs_options *options, int count, char **operands,
 	status = classify_source(options, ret_message);
 	if (!status)
 		status = check_tls(options, ret_message);
+	if (!status)
+		status = check_sasl(options, ret_message);
 	return status ? status : resolve_dir(options, operands[1], ret_message);
 }
 
@@ -533,12 +614,17 @@ int fs_options_parse(struct fs_options *options, int argc, char **argv, bool *re
 
 void fs_options_release(struct fs_options *options)
 {
+	for (size_t i = 0; i < options->auth_count; i++)
+		free(options->auths[i]);
+	free(options->auths);
 	free(options->source);
 	free(options->dir);
 	free(options->acl);
 	free(options->ca);
 	free(options->cert);
 	free(options->key);
+	free(options->jaas);
+	free(options->principal);
 	free(options->fsname);
 	*options = (struct fs_options){0};
 }

@@ -26,6 +26,7 @@ struct fs_options {
 	bool fake; /* mount -f: check only */
 	int32_t timeout_ms;
 	bool ephemeral;
+	bool emptydir; /* znodes that are empty, as programs make directories, are shown as such */
 	bool sync;
 	bool read_only;
 	int32_t commit_ms; /* 0: only O_APPEND handles are committed when idle */
@@ -45,6 +46,14 @@ struct fs_options {
 	char *ca;
 	char *cert;
 	char *key;
+	/* SASL. NULL: by the user's Kerberos ticket; the servers are zookeeper/HOST. */
+	bool sasl;
+	char *jaas;
+	char *principal;
+	bool hard;            /* wait for a server for as long as it takes */
+	bool fails_on_expire; /* nothing works any more once the session has expired */
+	char **auths;         /* "scheme:credentials", NULL at the end */
+	size_t auth_count;
 	char *fsname; /* what mount(8) and df show as the source */
 };
 

@@ -16,6 +16,7 @@ struct marked {
 	/* Names left out before the first list: it has the created, and lacks the deleted. */
 	struct announced *created;
 	struct announced *deleted;
+	struct announced *changed; /* names of files with newer values */
 	bool asking;
 	bool failed;   /* the question has failed; overflow_pump repeats it */
 	bool left_out; /* the last comparison found no room for some names */
@@ -45,20 +46,38 @@ static void end(struct marked *marked)
 	announced_free(marked->announced);
 	announced_free(marked->created);
 	announced_free(marked->deleted);
+	announced_free(marked->changed);
 	node_drop(overflow->fs, marked->dir);
 	free(marked);
 }
 
-static bool raise_name(void *data, struct bytes name, bool is_there)
+static bool raise_one(struct marked *marked, struct bytes name, enum zk_event_type type)
 {
-	struct marked *marked = data;
 	struct overflow *overflow = marked->overflow;
 	char *path = zk_path_join(bytes_of_text(marked->dir->path), name);
-	bool raised = overflow->raise(overflow->data, marked->dir, bytes_of_text(path), is_there);
+	bool raised = overflow->raise(overflow->data, marked->dir, bytes_of_text(path), type);
 
 	marked->left_out = marked->left_out || !raised;
 	free(path);
 	return raised;
+}
+
+static bool raise_name(void *data, struct bytes name, bool is_there)
+{
+	return raise_one(data, name, is_there ? ZK_EVENT_NODE_CREATED : ZK_EVENT_NODE_DELETED);
+}
+
+/* Before the differences of the lists: a file that is gone by now was changed first. */
+static void raise_changed(struct marked *marked)
+{
+	map_for_each (&marked->changed->names, at) {
+		struct bytes name = map_entry_key(at);
+
+		/* The CREATED of a name that isn't known yet shows its value. */
+		if (!announced_has(marked->announced, name) ||
+		    raise_one(marked, name, ZK_EVENT_NODE_DATA_CHANGED))
+			announced_remove(marked->changed, name);
+	}
 }
 
 /* Take the first list, without the changes that were left out before it came. */
@@ -90,7 +109,10 @@ static void on_list(void *data, int32_t code, int error, struct znode *znode)
 		return;
 	}
 	marked->left_out = false;
+	marked->asking = true; /* what is raised may end at once, and come back to overflow_pump */
+	raise_changed(marked);
 	announced_compare(marked->announced, &znode->children, raise_name, marked);
+	marked->asking = false;
 	if (!marked->left_out)
 		end(marked);
 }
@@ -115,8 +137,10 @@ void overflow_begin(struct overflow *overflow, struct node *dir)
 	marked->dir = dir;
 	marked->created = announced_new(&(struct zk_stat){0});
 	marked->deleted = announced_new(&(struct zk_stat){0});
+	marked->changed = announced_new(&(struct zk_stat){0});
 	announced_compare(marked->created, &JUTE_STRINGS_NULL, NULL, NULL);
 	announced_compare(marked->deleted, &JUTE_STRINGS_NULL, NULL, NULL);
+	announced_compare(marked->changed, &JUTE_STRINGS_NULL, NULL, NULL);
 	node_hold(dir);
 	map_insert(&overflow->marked, &marked->by_nodeid,
 		   bytes_of(&dir->nodeid, sizeof(dir->nodeid)));
@@ -142,6 +166,14 @@ void overflow_left_out(struct overflow *overflow, const struct node *dir, struct
 		announced_remove(marked->created, name);
 	else
 		announced_add(marked->deleted, name);
+}
+
+void overflow_changed(struct overflow *overflow, const struct node *dir, struct bytes name)
+{
+	struct marked *marked = find(overflow, dir);
+
+	if (marked)
+		announced_add(marked->changed, name);
 }
 
 bool overflow_knows(const struct overflow *overflow, const struct node *dir, struct bytes name)

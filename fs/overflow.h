@@ -4,6 +4,7 @@
 #include <stdbool.h>
 
 #include "src/base/bytes.h"
+#include "src/zk/opcode.h"
 
 struct fs;
 struct node;
@@ -20,12 +21,13 @@ struct node;
  *
  * Replies come in the order of the events. So the first list, without the
  * changes that were left out before it came, is what will have been raised when
- * the directory has been drained.
+ * the directory has been drained. The names of changed files are kept besides.
  */
 struct overflow;
 
-/* Raise that path has been created or deleted. False: there is no room for it now. */
-typedef bool (*overflow_raise_fn)(void *data, struct node *dir, struct bytes path, bool is_there);
+/* Raise that path has been created, deleted or changed. False: there is no room for it now. */
+typedef bool (*overflow_raise_fn)(void *data, struct node *dir, struct bytes path,
+				  enum zk_event_type type);
 /* Whether all that waits for this directory has been raised, and there is room. */
 typedef bool (*overflow_is_drained_fn)(void *data, const struct node *dir);
 
@@ -40,6 +42,8 @@ void overflow_begin(struct overflow *overflow, struct node *dir);
 bool overflow_is_marked(const struct overflow *overflow, const struct node *dir);
 void overflow_left_out(struct overflow *overflow, const struct node *dir, struct bytes name,
 		       bool is_there);
+/* The value of a file in it was changed: that is raised once, when the directory is drained. */
+void overflow_changed(struct overflow *overflow, const struct node *dir, struct bytes name);
 
 /* Whether the watchers know this name. The end of a name that they don't know isn't raised. */
 bool overflow_knows(const struct overflow *overflow, const struct node *dir, struct bytes name);

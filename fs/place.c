@@ -6,6 +6,8 @@
 
 #include "fs/fs.h"
 #include "fs/name.h"
+#include "src/base/assert.h"
+#include "src/base/buf.h"
 #include "src/base/mem.h"
 #include "src/zk/path.h"
 
@@ -21,6 +23,39 @@ struct search {
 void place_shown_name(const struct fs *fs, struct bytes path, char ret_shown[])
 {
 	name_show(zk_path_name(path), fs_is_root(fs, zk_path_parent(path)), ret_shown);
+}
+
+char *place_shown_path(const struct fs *fs, const struct node *dir)
+{
+	struct bytes path = bytes_of_text(dir->path);
+	size_t root_size = strcmp(fs->root_path, "/") == 0 ? 0 : strlen(fs->root_path);
+	const char *at = dir->path + root_size;
+	struct buf text;
+	char *result;
+
+	ASSERT((size_t)path.size >= root_size);
+	buf_init(&text, 4 * (NAME_SIZE_MAX + 1) * 4096UL);
+	for (bool first = true; *at; first = false) {
+		char shown[NAME_SIZE_MAX + 1];
+		size_t size;
+
+		at += *at == '/';
+		size = strcspn(at, "/");
+		if (size == 0)
+			break;
+		name_show(bytes_of(at, size), first, shown);
+		buf_printf(&text, "%s%s", first ? "" : "/", shown);
+		at += size;
+	}
+	if (dir->kind == NODE_MODE) {
+		char mode[64];
+
+		name_mode_format(&dir->mode, mode);
+		buf_printf(&text, "%s%s", text.size ? "/" : "", mode);
+	}
+	result = mem_dup(buf_bytes(&text).data, text.size);
+	buf_release(&text);
+	return result;
 }
 
 static char *find_shown(const struct search *search, const struct znode *znode)

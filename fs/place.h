@@ -50,4 +50,7 @@ int place_parse(const struct fs *fs, const struct node *dir, const char *shown,
 /* The shown name of a znode in its directory. */
 void place_shown_name(const struct fs *fs, struct bytes path, char ret_shown[]);
 
+/* The path of a directory, relative to the root, in shown names. The caller frees it. */
+char *place_shown_path(const struct fs *fs, const struct node *dir);
+
 #endif

@@ -119,20 +119,24 @@ static void move_node(struct renaming *renaming, struct bytes path, zxid_t czxid
 		node_move(fs, renaming->source, path, czxid);
 		return;
 	case TARGET_MODE:
-		/*
-		 * The kernel has it in the mode directory now, where each name
-		 * is free to be made again.
-		 */
-		node_move(fs, renaming->source, path, czxid);
-		if (!renaming->source->file)
-			node_detach(fs, renaming->source);
+		if (!renaming->mode.sequential) {
+			node_move(fs, renaming->source, path, czxid);
+			break;
+		}
+		/* The name that the kernel has it under is free for the next file. */
+		if (renaming->source->file)
+			file_move(renaming->source, node_get(fs, NODE_FILE, path, NULL, czxid));
+		node_detach(fs, renaming->source);
+		renaming->source->is_misplaced = true;
 		break;
 	case TARGET_DATA:
 		/* The inode of a file can't become that of .data. */
 		namespace_unlinked(fs, renaming->source);
+		renaming->source->is_misplaced = true;
 		break;
 	}
 	/* ESTALE tells the kernel at once that the entry is outdated, and this removes it. */
+	inval_inode(fs, renaming->source->nodeid);
 	inval_entry(fs, renaming->to_dir->nodeid, renaming->to_shown);
 }
 
@@ -179,7 +183,9 @@ static void target_created(struct renaming *renaming, const struct zk_reply *rep
 
 	renaming->to = given ? given : mem_strdup(asked);
 	znode_forget(fs, to_path(renaming), ZNODE_STAT | ZNODE_DATA);
-	znode_forget(fs, zk_path_parent(to_path(renaming)), ZNODE_STAT | ZNODE_CHILDREN);
+	if (renaming->value->size == 0)
+		znode_made_as_file(fs, to_path(renaming), czxid);
+	znode_listed_anew(fs, to_path(renaming));
 	move_node(renaming, to_path(renaming), czxid);
 	change_own_end(fs, ZK_EVENT_NODE_DELETED, from_path(renaming), true);
 	change_own_end_as(fs, ZK_EVENT_NODE_CREATED, bytes_of_text(asked), to_path(renaming),
@@ -195,6 +201,10 @@ static void renamed(struct renaming *renaming, const struct zk_reply *reply)
 		target_created(renaming, reply);
 	else
 		target_set(renaming, reply);
+	/* Others may just have made a directory of the source, or of the target. */
+	if (renaming->source && renaming->source->attached &&
+	    (renaming->value->is_null || renaming->target == TARGET_FILE))
+		change_check_type(renaming->fs, renaming->source);
 	finish(renaming, 0);
 }
 
@@ -441,7 +451,8 @@ static int take_source(struct renaming *renaming, const struct place *place)
 		return EXDEV;
 	if (place->kind != PLACE_ZNODE)
 		return EPERM;
-	if (name_is_contender(zk_path_name(bytes_of_text(place->path))))
+	if (name_is_contender(zk_path_name(bytes_of_text(place->path))) ||
+	    zk_path_is_system(bytes_of_text(place->path)))
 		return EPERM;
 	renaming->from = mem_strdup(place->path);
 	renaming->source = node_of_path(renaming->fs, from_path(renaming));

@@ -13,6 +13,7 @@
 
 #include "fs/change.h"
 #include "fs/file.h"
+#include "fs/inval.h"
 #include "fs/name.h"
 #include "fs/namespace.h"
 #include "fs/reply.h"
@@ -96,18 +97,21 @@ static void end_own(struct tree_renaming *renaming, bool succeeded, zxid_t czxid
 	}
 }
 
-static void forget_all(struct tree_renaming *renaming)
+/* The cache forgets both trees, but not which of the new znodes are empty files. */
+static void forget_all(struct tree_renaming *renaming, zxid_t czxid)
 {
 	struct fs *fs = renaming->fs;
 	const unsigned all = ZNODE_STAT | ZNODE_DATA | ZNODE_CHILDREN;
 
-	znode_forget(fs, zk_path_parent(bytes_of_text(renaming->to)), ZNODE_STAT | ZNODE_CHILDREN);
+	znode_listed_anew(fs, bytes_of_text(renaming->to));
 	list_for_each (&renaming->subtree->items, at) {
 		struct subtree_item *item = list_item(at, struct subtree_item, link);
 		char *path = new_path(renaming, item->path);
 
 		znode_deleted(fs, bytes_of_text(item->path));
 		znode_forget(fs, bytes_of_text(path), all);
+		if (item->is_file && item->value->size == 0)
+			znode_made_as_file(fs, bytes_of_text(path), czxid);
 		free(path);
 	}
 }
@@ -128,6 +132,25 @@ static void move_nodes(struct tree_renaming *renaming, zxid_t czxid)
 			continue;
 		path = new_path(renaming, node->path);
 		node_move(fs, node, bytes_of_text(path), czxid);
+		inval_inode(fs, node->nodeid);
+		free(path);
+	}
+}
+
+/* A change that came just before the rename is raised for the old path, where no node is left. */
+static void check_types(struct tree_renaming *renaming)
+{
+	struct fs *fs = renaming->fs;
+
+	list_for_each (&renaming->subtree->items, at) {
+		struct subtree_item *item = list_item(at, struct subtree_item, link);
+		char *path = new_path(renaming, item->path);
+		struct node *node = node_of_key(fs, NODE_FILE, bytes_of_text(path), NULL);
+
+		if (!node && item->value->is_null)
+			node = node_of_key(fs, NODE_DATA, bytes_of_text(path), NULL);
+		if (node && !item->is_file)
+			change_check_type(fs, node);
 		free(path);
 	}
 }
@@ -137,9 +160,10 @@ static void renamed(struct tree_renaming *renaming, const struct zk_reply *reply
 {
 	zxid_t czxid = reply->outcome == ZK_OUTCOME_REPLIED ? reply->zxid : reply->stat.czxid;
 
-	forget_all(renaming);
+	forget_all(renaming, czxid);
 	move_nodes(renaming, czxid);
 	end_own(renaming, true, czxid);
+	check_types(renaming);
 	finish(renaming, 0);
 }
 

@@ -52,17 +52,12 @@ static void unlock(struct request *request)
 		inject_pump(fs);
 }
 
-static void on_timer_closed(uv_handle_t *handle)
-{
-	free(handle->data);
-}
-
 static void end_deadline(struct request *request)
 {
 	if (!request->deadline)
 		return;
 	request->deadline->request = NULL;
-	uv_close((uv_handle_t *)&request->deadline->timer, on_timer_closed);
+	uv_close((uv_handle_t *)&request->deadline->timer, loop_free_data);
 	request->deadline = NULL;
 }
 
@@ -138,6 +133,8 @@ struct request *request_begin(struct fs *fs, fuse_req_t fuse)
 
 	request->fs = fs;
 	request->fuse = fuse;
+	request->caller =
+		(struct viewer){.thread = fuse_req_ctx(fuse)->pid, .user = fuse_req_ctx(fuse)->uid};
 	request->begun_ms = loop_now_ms(fs->loop);
 	list_append(&fs->requests, &request->link);
 	/* on_interrupt may come from within. */
@@ -268,7 +265,8 @@ static void fill_entry(struct request *request, struct node *node,
 {
 	const struct node *dir = request->dirs[0];
 
-	node_entry(request->fs, node, ret_entry);
+	node_entry(request->fs, node, &request->caller, ret_entry);
+	node->cached_mzxid = ret_entry->attr_timeout > 0 ? node->stat.mzxid : 0;
 	if (dir && (dir->kind == NODE_MODE || inject_is_behind(request->fs, dir)))
 		ret_entry->entry_timeout = 0;
 }
@@ -324,11 +322,14 @@ void request_reply_attr(struct request *request, struct node *node)
 {
 	fuse_req_t fuse = begin_answer(request);
 	struct stat stat;
+	double timeout;
 
 	if (!fuse)
 		return;
-	node_stat(request->fs, node, &stat);
-	(void)fuse_reply_attr(fuse, &stat, node_cache_timeout(request->fs, node));
+	node_stat(request->fs, node, &request->caller, &stat);
+	timeout = node_cache_timeout(request->fs, node);
+	node->cached_mzxid = timeout > 0 ? node->stat.mzxid : 0;
+	(void)fuse_reply_attr(fuse, &stat, timeout);
 	end_answer(request);
 }
 
@@ -379,6 +380,16 @@ void request_reply_offset(struct request *request, off_t offset)
 	if (!fuse)
 		return;
 	(void)fuse_reply_lseek(fuse, offset);
+	end_answer(request);
+}
+
+void request_reply_lock(struct request *request, const struct flock *lock)
+{
+	fuse_req_t fuse = begin_answer(request);
+
+	if (!fuse)
+		return;
+	(void)fuse_reply_lock(fuse, lock);
 	end_answer(request);
 }
 

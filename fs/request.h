@@ -5,6 +5,7 @@
 #include <stdint.h>
 
 #include "fs/fs.h"
+#include "fs/view.h"
 #include "src/base/buf.h"
 #include "src/client/client.h"
 
@@ -31,6 +32,7 @@ struct request {
 	struct list link; /* in fs->requests while unanswered */
 	struct fs *fs;
 	fuse_req_t fuse;
+	struct viewer caller;
 	struct node *dirs[2];
 	struct node *inode;
 	bool renames_between_dirs;
@@ -77,6 +79,7 @@ void request_reply_data(struct request *request, const void *data, size_t size);
 void request_reply_xattr_size(struct request *request, size_t size);
 void request_reply_statfs(struct request *request, const struct statvfs *statfs);
 void request_reply_offset(struct request *request, off_t offset);
+void request_reply_lock(struct request *request, const struct flock *lock);
 
 /* Answer every waiting caller with error: the mount is ending. */
 void request_fail_all(struct fs *fs, int error);

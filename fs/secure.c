@@ -10,7 +10,7 @@ static void on_renewed(const char *error, void *data)
 		log_info("session", "certificates have changed, and count from now on");
 }
 
-int secure_open(struct secure *secure, const struct fs_options *options, char **ret_message)
+static int open_tls(struct secure *secure, const struct fs_options *options, char **ret_message)
 {
 	struct tls_options tls = {
 		.key_store.name = options->cert,
@@ -32,8 +32,20 @@ int secure_open(struct secure *secure, const struct fs_options *options, char **
 	return FS_EXIT_OK;
 }
 
+int secure_open(struct secure *secure, const struct fs_options *options, char **ret_message)
+{
+	int status = open_tls(secure, options, ret_message);
+
+	if (status != FS_EXIT_OK || !options->sasl)
+		return status;
+	if (login_of_client(options->jaas, "Client", &secure->sasl, ret_message) < 0)
+		return FS_EXIT_CONFIG;
+	return FS_EXIT_OK;
+}
+
 void secure_close(struct secure *secure)
 {
+	login_free(secure->sasl);
 	tls_context_free(secure->session);
 	tls_context_free(secure->word);
 }

@@ -2,11 +2,12 @@
 #define FS_SECURE_H
 
 #include "fs/options.h"
+#include "src/sasl/login.h"
 #include "src/tls/context.h"
 
 /*
- * TLS towards the servers, as the options tls, ca, cert and key have it. Renewed files count from
- * the next connection on.
+ * TLS and SASL towards the servers, as the options tls, ca, cert, key, sasl and jaas have it.
+ * Renewed files of TLS count from the next connection on.
  */
 struct secure {
 	/* Both NULL without the option. */
@@ -14,6 +15,7 @@ struct secure {
 	/* For a word to the server that the session is with, by its address: its name was checked.
 	 */
 	struct tls_context *word;
+	struct login *sasl; /* NULL without the option */
 };
 
 /* FS_EXIT_OK, or an exit status with a sentence that the caller frees. options must outlive it. */

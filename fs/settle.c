@@ -119,6 +119,20 @@ void file_settle_dir(struct node *dir, file_then_fn then, void *data)
 	join_end(join);
 }
 
+bool file_settle_touched(struct node *node, const struct viewer *caller, file_then_fn then,
+			 void *data)
+{
+	struct handle *draft = node->file ? view_draft(node->file, caller) : NULL;
+
+	if (!draft && !file_is_unborn(node))
+		return false;
+	if (draft && !draft->content.written && opener_is_process_of(draft->opener, caller->thread))
+		handle_commit(draft, then, data);
+	else
+		then(data, 0);
+	return true;
+}
+
 /* Hold all files: an error that is kept may push another file out of the list. */
 static struct file **collect_files(struct files *files, size_t *ret_count)
 {
@@ -153,6 +167,20 @@ void file_commit_all(struct fs *fs, file_then_fn then, void *data)
 
 /* ---- the end of a name, and of a session ---- */
 
+/* The newest version that a handle has read, or NULL. */
+static struct value *newest_base(const struct file *file)
+{
+	struct value *newest = NULL;
+
+	list_for_each (&file->handles, at) {
+		struct value *base = list_item(at, struct handle, link)->content.base;
+
+		if (base && (!newest || base->mzxid > newest->mzxid))
+			newest = base;
+	}
+	return newest;
+}
+
 void file_unlinked(struct node *node)
 {
 	struct file *file = node->file;
@@ -165,7 +193,8 @@ void file_unlinked(struct node *node)
 	/* If its create is under way, that decides (commit.c). */
 	if (file->unborn && !file->committing)
 		file_leave_dir(file);
-	/* The file is unlinked, so this discards. */
+	file_leave(file, newest_base(file));
+	/* The file is unlinked, so this sends nothing. */
 	file_settle_of(file, 0, NULL, NULL);
 	file_drop(file);
 }

@@ -167,15 +167,10 @@ struct srvr *srvr_new(struct loop *loop, struct tls_context *tls, srvr_on_answer
 	return srvr;
 }
 
-static void on_timer_closed(uv_handle_t *handle)
-{
-	free(handle->data);
-}
-
 void srvr_free(struct srvr *srvr)
 {
 	if (!srvr)
 		return;
 	stop_asking(srvr);
-	uv_close((uv_handle_t *)&srvr->deadline, on_timer_closed);
+	uv_close((uv_handle_t *)&srvr->deadline, loop_free_data);
 }

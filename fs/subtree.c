@@ -91,6 +91,7 @@ static void on_value(void *data, int32_t code, int error, struct znode *znode)
 		fail(subtree, EPERM);
 	} else {
 		item->value = value_hold(znode->value);
+		item->is_file = !znode_is_shown_as_dir(fs, znode);
 		item->stat = znode->stat;
 		add_size(subtree, item->value->size);
 	}

@@ -14,6 +14,7 @@ struct subtree_item {
 	struct list link;
 	char *path;
 	struct value *value;
+	bool is_file; /* shown as one */
 	struct zk_stat stat;
 	struct buf acl_buf;
 	struct zk_acls acls;

@@ -18,6 +18,8 @@ struct value *value_new(struct bytes data, const struct zk_stat *stat)
 		.czxid = stat->czxid,
 		.mzxid = stat->mzxid,
 		.version = stat->version,
+		.aversion = stat->aversion,
+		.mtime = stat->mtime,
 		.is_null = bytes_is_null(data),
 		.size = size,
 	};

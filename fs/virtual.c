@@ -101,6 +101,8 @@ static void await(struct opened *opened, struct request *request, size_t size, o
 	request_hold(request);
 	request->data = waiting;
 	request->on_withdraw = on_withdraw;
+	if (request->fs->wait_max_ms)
+		request_wait_at_most(request, request->fs->wait_max_ms);
 }
 
 /* ---- status ---- */
@@ -123,6 +125,8 @@ static void print_status(const struct fs *fs, struct buf *buf)
 	buf_printf(buf, "session 0x%" PRIx64 "\n", (uint64_t)zk_client_session_id(session));
 	buf_printf(buf, "state %s\n", zk_client_state_name(zk_client_state(session)));
 	buf_printf(buf, "server %s\n", client_server(fs->client));
+	if (zk_client_state(session) != ZK_CLIENT_CONNECTED && *client_last_error(fs->client))
+		buf_printf(buf, "error %s\n", client_last_error(fs->client));
 	buf_printf(buf, "mode %s\n", srvr_mode(fs->virtual->srvr));
 	buf_printf(buf, "timeout_ms %" PRId64 "\n", zk_client_timeout_ms(session));
 	buf_printf(buf, "last_heard_ms %" PRId64 "\n",

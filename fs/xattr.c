@@ -306,8 +306,10 @@ static void on_settled(void *data, int error)
 
 static void run(struct op *op)
 {
-	/* An unborn file has no Stat and no ACL yet. */
-	if (file_is_unborn(op->node))
+	/* An unborn file has no Stat and no ACL yet. Reading one doesn't make it public. */
+	if (file_is_unborn(op->node) && op->action == ACTION_GET)
+		op_fail(op, ENODATA);
+	else if (file_is_unborn(op->node))
 		file_settle(op->node, on_settled, op);
 	else
 		on_settled(op, 0);

@@ -25,7 +25,6 @@
 
 #include "fs/announced.h"
 #include "fs/fs.h"
-#include "fs/name.h"
 #include "fs/reply.h"
 #include "fs/request.h"
 #include "src/base/assert.h"
@@ -128,6 +127,12 @@ static bool is_busy(const struct znode *znode)
 	       list_is_linked(&znode->arming);
 }
 
+/* Whether it tells what no server knows. */
+static bool is_remembered(const struct znode *znode)
+{
+	return znode->listed_ms || znode->file_czxid;
+}
+
 /*
  * Drop memory, least recently used first; then entries that no node uses. Only a
  * few entries are looked at each time, for all may be in use.
@@ -138,10 +143,11 @@ static void shrink(struct znode_cache *cache)
 
 	for (int i = 0; i < SCAN_MAX; i++) {
 		bool too_big = cache->size > ZNODE_CACHE_SIZE_MAX;
+		bool too_many = cache->by_path.count > ZNODE_COUNT_MAX;
 		struct list *oldest = list_first(&cache->lru);
 		struct znode *znode;
 
-		if (!oldest || (!too_big && cache->by_path.count <= ZNODE_COUNT_MAX))
+		if (!oldest || (!too_big && !too_many))
 			return;
 		list_remove(oldest);
 		list_append(&cache->lru, oldest);
@@ -152,7 +158,7 @@ static void shrink(struct znode_cache *cache)
 			set_value(cache, znode, NULL);
 			set_children(cache, znode, NULL);
 		}
-		if (znode->use_count == 0)
+		if (znode->use_count == 0 && (too_many || !znode->file_czxid))
 			entry_free(cache, znode);
 	}
 }
@@ -185,6 +191,7 @@ void znode_cache_init(struct znode_cache *cache)
 	cache->one_shot = false;
 	cache->arming_count = 0;
 	cache->on_seen = NULL;
+	cache->on_held = NULL;
 }
 
 void znode_cache_release(struct znode_cache *cache)
@@ -221,7 +228,8 @@ void znode_unuse(struct fs *fs, struct znode *znode)
 {
 	ASSERT(znode->use_count > 0);
 	/* An entry with known parts may be of use again. */
-	if (--znode->use_count == 0 && znode->known == 0 && !is_busy(znode))
+	if (--znode->use_count == 0 && znode->known == 0 && !is_remembered(znode) &&
+	    !is_busy(znode))
 		entry_free(&fs->znodes, znode);
 }
 
@@ -257,9 +265,20 @@ bool znode_is_fresh(const struct fs *fs, const struct znode *znode)
 	return znode_fresh_ms(fs, znode) > 0;
 }
 
+/* Names that came or went without an event are dated by the answer that shows it. */
+static void date_list(struct znode *znode, const struct zk_stat *stat)
+{
+	if (znode->exists && znode->stat.czxid != stat->czxid)
+		znode->listed_ms = 0;
+	else if (znode->exists && znode->stat.pzxid != stat->pzxid && !znode->is_listed_ms_new)
+		znode->listed_ms = msec_wall();
+	znode->is_listed_ms_new = false;
+}
+
 /* The zxids of a new Stat tell whether the value and the list from before still hold. */
 static void set_stat(struct znode *znode, const struct zk_stat *stat)
 {
+	date_list(znode, stat);
 	znode->exists = true;
 	znode->stat = *stat;
 	znode->known = ZNODE_STAT;
@@ -279,19 +298,36 @@ static void set_missing(struct fs *fs, struct znode *znode)
 	znode->exists = false;
 	znode->readable = false;
 	znode->known = 0;
+	znode->file_czxid = 0;
 	memset(&znode->stat, 0, sizeof(znode->stat));
 }
 
-static void forget_parent(struct fs *fs, struct bytes path)
+void znode_listed_anew(struct fs *fs, struct bytes path)
 {
-	if (!bytes_equal_text(path, "/"))
-		znode_forget(fs, zk_path_parent(path), ZNODE_STAT | ZNODE_CHILDREN);
+	struct znode *dir;
+
+	if (bytes_equal_text(path, "/"))
+		return;
+	znode_forget(fs, zk_path_parent(path), ZNODE_STAT | ZNODE_CHILDREN);
+	dir = entry_find(fs, zk_path_parent(path));
+	if (!dir)
+		return;
+	dir->listed_ms = msec_wall();
+	dir->is_listed_ms_new = true;
+}
+
+void znode_made_as_file(struct fs *fs, struct bytes path, zxid_t czxid)
+{
+	if (fs->options->emptydir)
+		entry_get(fs, path)->file_czxid = czxid;
 }
 
 void znode_created(struct fs *fs, struct bytes path, struct bytes data, const struct zk_stat *stat)
 {
 	struct znode *znode = entry_get(fs, path);
 
+	if (!bytes_is_null(data) && data.size == 0)
+		znode_made_as_file(fs, path, stat->czxid);
 	set_stat(znode, stat);
 	set_value(&fs->znodes, znode, value_new(data, stat));
 	set_children(&fs->znodes, znode, &(struct jute_strings){.encoded = {.data = ""}});
@@ -301,7 +337,7 @@ void znode_created(struct fs *fs, struct bytes path, struct bytes data, const st
 	znode->checked_ms = loop_now_ms(fs->loop);
 	/* With another ACL this session may lack READ, and so events. */
 	znode->readable = strcmp(fs->options->acl, "world:anyone:cdrwa") == 0;
-	forget_parent(fs, path);
+	znode_listed_anew(fs, path);
 	shrink(&fs->znodes);
 }
 
@@ -337,7 +373,7 @@ void znode_deleted(struct fs *fs, struct bytes path)
 
 	if (znode)
 		set_missing(fs, znode);
-	forget_parent(fs, path);
+	znode_listed_anew(fs, path);
 }
 
 void znode_forget(struct fs *fs, struct bytes path, unsigned parts)
@@ -366,7 +402,7 @@ void znode_forget_all(struct fs *fs)
 		struct znode *znode = map_item(at, struct znode, by_path);
 
 		znode->known = 0;
-		if (znode->use_count == 0 && !is_busy(znode))
+		if (znode->use_count == 0 && !is_remembered(znode) && !is_busy(znode))
 			entry_free(&fs->znodes, znode);
 	}
 }
@@ -542,6 +578,8 @@ static void on_reply(const struct zk_reply *reply, void *data)
 		set_missing(fs, znode);
 	else if (code == ZK_NOAUTH)
 		znode->readable = false;
+	if (question != ASK_EXISTS)
+		znode->refused = code == ZK_NOAUTH;
 
 	/* Keep the entry while its callbacks run. */
 	znode->use_count++;
@@ -661,22 +699,25 @@ void znode_disarm(struct fs *fs, struct bytes path, unsigned watches)
 /* Ask the next question that arms a watch. True if it was sent, or isn't needed. */
 static bool arm(struct fs *fs, struct znode *znode)
 {
+	unsigned wanted = znode->use_count > 0 ? ZNODE_BOTH_WATCHES : ZNODE_DATA_WATCH;
 	enum question question = ASK_EXISTS;
 	struct asking *asking;
+	int error;
 
-	if (!(znode->armed & ZNODE_CHILD_WATCH))
+	if (wanted & ~znode->armed & ZNODE_CHILD_WATCH)
 		question = ASK_CHILDREN;
 	/* A question in flight arms its watch, and its answer asks for the other one. */
-	if (znode->armed == ZNODE_BOTH_WATCHES || (znode->asked & (unsigned)question))
+	if ((znode->armed & wanted) == wanted || (znode->asked & (unsigned)question))
 		return true;
 	asking = mem_zalloc(sizeof(*asking));
 	asking->fs = fs;
 	asking->znode = znode;
 	asking->question = question;
 	asking->is_arming = true;
-	if (submit(fs, asking, true) != 0) {
+	error = submit(fs, asking, true);
+	if (error) {
 		free(asking);
-		return false;
+		return error == -ENOSPC; /* the client keeps no more watches: go on without */
 	}
 	znode->asked |= question;
 	fs->znodes.arming_count++;
@@ -710,77 +751,12 @@ void znode_arm(struct fs *fs, struct bytes path)
 	arm_next(fs);
 }
 
-void znode_held(struct fs *fs, const struct znode *znode)
+void znode_held(struct fs *fs, struct znode *znode)
 {
-	if (fs->znodes.one_shot && znode && znode->armed != ZNODE_BOTH_WATCHES)
-		znode_arm(fs, znode_path(znode));
-}
-
-/* ---- files and directories ---- */
-
-static bool all_are_contenders(const struct znode *znode)
-{
-	struct bytes name;
-
-	for (size_t at = 0; jute_strings_next(&znode->children, &at, &name);) {
-		if (!name_is_contender(name))
-			return false;
-	}
-	return true;
-}
-
-/* Whether it has a child that makes it a directory. */
-static bool has_real_child(const struct znode *znode)
-{
-	if (znode->stat.num_children == 0)
-		return false;
-	if (znode->stat.num_children > ZNODE_CONTENDERS_MAX || !(znode->known & ZNODE_CHILDREN))
-		return true;
-	return !all_are_contenders(znode);
-}
-
-bool znode_is_shown_as_dir(const struct znode *znode)
-{
-	if (has_real_child(znode))
-		return true;
-	return znode->stat.data_length == 0 && (znode->known & ZNODE_DATA) && znode->value->is_null;
-}
-
-struct showing {
-	struct fs *fs;
-	znode_then_fn then;
-	void *data;
-};
-
-/* The parts that are still needed to tell the type; 0 if it is known. */
-static unsigned missing_to_show(const struct znode *znode)
-{
-	if (znode->stat.num_children > 0 && znode->stat.num_children <= ZNODE_CONTENDERS_MAX &&
-	    !(znode->known & ZNODE_CHILDREN))
-		return ZNODE_CHILDREN;
-	if (!has_real_child(znode) && znode->stat.data_length == 0 && !(znode->known & ZNODE_DATA))
-		return ZNODE_DATA;
-	return 0;
-}
-
-static void on_show(void *data, int32_t code, int error, struct znode *znode)
-{
-	struct showing *showing = data;
-	struct showing done = *showing;
-	unsigned missing = code == ZK_OK && znode->readable ? missing_to_show(znode) : 0;
-
-	if (missing) {
-		znode_get(showing->fs, znode_path(znode), missing, on_show, showing);
+	if (!fs->znodes.one_shot || !znode)
 		return;
-	}
-	free(showing);
-	done.then(done.data, code, error, znode);
-}
-
-void znode_get_shown(struct fs *fs, struct bytes path, znode_then_fn then, void *data)
-{
-	struct showing *showing = mem_alloc(sizeof(*showing));
-
-	*showing = (struct showing){.fs = fs, .then = then, .data = data};
-	znode_get(fs, path, ZNODE_STAT, on_show, showing);
+	if (znode->armed != ZNODE_BOTH_WATCHES)
+		znode_arm(fs, znode_path(znode));
+	if (fs->znodes.on_held)
+		fs->znodes.on_held(fs, znode);
 }

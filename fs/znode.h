@@ -49,6 +49,8 @@ struct value {
 	zxid_t czxid; /* the znode that it belongs to */
 	zxid_t mzxid;
 	int32_t version;
+	int32_t aversion;
+	msec_t mtime;
 	bool is_null;
 	size_t size;
 	uint8_t data[];
@@ -91,6 +93,7 @@ struct znode {
 	unsigned asked; /* questions in flight */
 	bool exists;    /* meaningful while ZNODE_STAT is known */
 	bool readable;  /* data and children may be read, as far as is known */
+	bool refused;   /* the last read got NOAUTH; EXISTS sets neither this nor readable */
 	struct zk_stat stat;
 	struct value *value;          /* of stat.mzxid while ZNODE_DATA is known; or NULL */
 	struct jute_strings children; /* while ZNODE_CHILDREN is known */
@@ -98,15 +101,28 @@ struct znode {
 	zxid_t children_pzxid; /* of the Stat that the list came with */
 	int32_t children_cversion;
 	msec_t checked_ms; /* loop time of the last reply about it */
+	/*
+	 * The wall clock when this mount has heard of a name that came or went; 0: of
+	 * none yet. pzxid, which the Stat has, is no time. is_listed_ms_new: the Stat
+	 * that shows the change is still to come.
+	 */
+	msec_t listed_ms;
+	bool is_listed_ms_new;
+	zxid_t file_czxid; /* of the empty file that this mount has made here; 0: none */
 	struct list waiting;
-	unsigned use_count;          /* nodes that stand for it */
-	unsigned armed;              /* ZNODE_*_WATCH that the server holds */
-	struct list arming;          /* in cache->to_arm, while a watch is to be armed */
+	unsigned use_count; /* nodes that stand for it */
+	unsigned armed;     /* ZNODE_*_WATCH that the server holds */
+	struct list arming; /* in cache->to_arm, while a watch is to be armed */
+	/* For change_one_shot.c: what the next answer tells watchers of. */
+	bool changed;                /* an event has told of a newer value */
+	zxid_t changed_after;        /* a value is newer if its mzxid is above this; 0: not asked */
 	struct announced *announced; /* owned; used by change_one_shot.c; or NULL */
 };
 
 /* A reply has told what a znode is now, and brought these parts; 0: it doesn't exist. */
 typedef void (*znode_seen_fn)(struct fs *fs, struct znode *znode, unsigned parts);
+/* The kernel begins to hold the znode's node. */
+typedef void (*znode_held_fn)(struct fs *fs, struct znode *znode);
 
 struct znode_cache {
 	struct map by_path;
@@ -117,6 +133,7 @@ struct znode_cache {
 	struct list to_arm;
 	size_t arming_count;   /* questions in flight that only arm watches */
 	znode_seen_fn on_seen; /* one_shot: runs for each reply, before those who asked */
+	znode_held_fn on_held; /* one_shot */
 };
 
 void znode_cache_init(struct znode_cache *cache);
@@ -159,6 +176,13 @@ void znode_set(struct fs *fs, struct bytes path, struct value *value, const stru
 void znode_set_replied(struct fs *fs, struct bytes path, struct bytes data,
 		       const struct zk_reply *reply);
 void znode_deleted(struct fs *fs, struct bytes path);
+/* A name came or went in the directory of path. */
+void znode_listed_anew(struct fs *fs, struct bytes path);
+/*
+ * The znode of that czxid was made here as a file, so with the option emptydir, too, it is one
+ * while it is empty. znode_created says so itself.
+ */
+void znode_made_as_file(struct fs *fs, struct bytes path, zxid_t czxid);
 
 /* Forget these parts, and the Stat with them: after a watch event, or in doubt. */
 void znode_forget(struct fs *fs, struct bytes path, unsigned parts);
@@ -171,11 +195,14 @@ void znode_forget_zxids(struct fs *fs);
 
 /* One-shot watches: an event has used these up, and nothing is known of the znode any more. */
 void znode_disarm(struct fs *fs, struct bytes path, unsigned watches);
-/* One-shot watches: ask for the znode, which arms its watches again and calls on_seen. */
+/*
+ * One-shot watches: ask for the znode, which arms its watches again and calls
+ * on_seen. Where no node stands for it, that is the data watch alone.
+ */
 void znode_arm(struct fs *fs, struct bytes path);
 
 /* One-shot watches: the kernel begins to hold the znode's node, so they are armed. */
-void znode_held(struct fs *fs, const struct znode *znode);
+void znode_held(struct fs *fs, struct znode *znode);
 
 /* Whether what is known may be used: connected, watched, and heard from the server lately. */
 bool znode_is_fresh(const struct fs *fs, const struct znode *znode);
@@ -188,10 +215,18 @@ msec_t znode_fresh_ms(const struct fs *fs, const struct znode *znode);
 
 /*
  * Whether the znode is shown as a directory: it has children other than lock
- * contenders (fs/name.h), or null data. Needs ZNODE_STAT, ZNODE_CHILDREN if it
- * has children, and ZNODE_DATA if its length is 0. A znode that can't be read is
- * a file unless it has children.
+ * contenders (fs/name.h), or null data; with the option emptydir also if it is as
+ * programs make their directories (znode_is_empty_dir). Needs ZNODE_STAT,
+ * ZNODE_CHILDREN if it has children, and ZNODE_DATA if its length is 0. A znode
+ * that can't be read is a file unless it has children.
  */
-bool znode_is_shown_as_dir(const struct znode *znode);
+bool znode_is_shown_as_dir(const struct fs *fs, const struct znode *znode);
+
+/*
+ * With the option emptydir: whether the znode is shown as a directory for being
+ * empty alone. It has no children, its data is empty and was never set, and it was
+ * not made here as a file. When it gets a value, it is a file.
+ */
+bool znode_is_empty_dir(const struct fs *fs, const struct znode *znode);
 
 #endif

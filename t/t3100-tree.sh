@@ -76,6 +76,22 @@ test_expect_success 'a directory stream is a snapshot: removing while listing mi
 	EOF
 EOT
 
+test_expect_success 'names that ZooKeeper takes in no znode: emoji, Latin-1; control characters are refused' - <<\EOT
+	mkdir m1/odd &&
+	for name in 'smile \360\237\230\200' 'caf\351' '100%% \356\200\200' '=zkfs=%%E9'
+	do
+		printf "$name" >name &&
+		cp name "m1/odd/$(cat name)" &&
+		wait_for 5 'cmp name "m2/odd/$(cat name)"' || return 1
+	done &&
+	zk ls /odd && test_equal "$(ls m1/odd | od -c)" "$(ls m2/odd | od -c)" &&
+	test_equal 4 "$(ls m2/odd | wc -l)" &&
+	zk exists /odd/=zkfs=caf%E9 &&
+	cp -a m2/odd copied && diff -r copied m1/odd &&
+	test_fails_with 'Invalid argument' touch "$(printf 'm1/odd/a\001')" &&
+	rm -r m2/odd && ! zk exists /odd
+EOT
+
 test_expect_success 'names that are not there are ENOENT, and seen once they are' - <<\EOT
 	test_fails_with 'No such file or directory' cat m1/later &&
 	zk create /later now &&
@@ -189,11 +205,50 @@ test_expect_success 'rename of a file that is gone elsewhere is ENOENT' - <<\EOT
 	! zk exists /other
 EOT
 
-test_expect_success 'links, symlinks, pipes: EPERM' - <<\EOT
-	test_fails_with 'Operation not permitted' ln m1/kept m1/hard &&
-	test_fails_with 'Operation not permitted' ln -s kept m1/soft &&
-	test_fails_with 'Operation not permitted' mkfifo m1/pipe &&
-	test_equal 1 "$(stat -c %h m1/kept)"
+test_expect_success 'what ZooKeeper has no place for answers as the manual says' - <<\EOT
+	"$PYTHON" - m1 <<-\EOF
+	import ctypes, errno, fcntl, mmap, os, socket, stat, sys
+	os.chdir(sys.argv[1])
+	libc = ctypes.CDLL(None, use_errno=True)
+	def call(function, *args):
+	    if function(*args) < 0:
+	        raise OSError(ctypes.get_errno(), "")
+	open("other", "w").close()
+	file = os.open("kept", os.O_RDWR)
+	before = os.stat("kept")
+	AT_FDCWD, RENAME_EXCHANGE, FALLOC_FL_KEEP_SIZE = -100, 2, 1
+	for expected, function, *args in (
+	    (errno.EPERM, os.link, "kept", "new"),
+	    (errno.EPERM, os.symlink, "kept", "new"),
+	    (errno.EPERM, os.mkfifo, "new"),
+	    (errno.EPERM, os.mknod, "new", stat.S_IFCHR, os.makedev(1, 3)),
+	    (errno.EPERM, socket.socket(socket.AF_UNIX).bind, "new"),
+	    (0, os.chmod, "kept", 0o600),
+	    (0, os.chown, "kept", 1, 1),
+	    (0, os.utime, "kept", (1, 1)),
+	    (errno.EOPNOTSUPP, os.setxattr, "kept", "user.other", b""),
+	    (errno.EOPNOTSUPP, os.setxattr, "kept", "system.posix_acl_access", b"\2\0\0\0"),
+	    (errno.ENODEV, mmap.mmap, file, 1),
+	    (errno.ENOLCK, fcntl.lockf, file, fcntl.LOCK_EX, 1, 1),
+	    (errno.EOPNOTSUPP, os.open, ".", os.O_TMPFILE | os.O_RDWR),
+	    (errno.EOPNOTSUPP, call, libc.fallocate, file, FALLOC_FL_KEEP_SIZE,
+	     ctypes.c_long(0), ctypes.c_long(1)),
+	    (errno.EINVAL, call, libc.renameat2, AT_FDCWD, b"kept", AT_FDCWD, b"other",
+	     RENAME_EXCHANGE),
+	    (errno.EFBIG, os.pwrite, file, b"x", 1 << 20),
+	    (errno.EFBIG, os.truncate, "kept", 1 << 20),
+	):
+	    try:
+	        function(*args)
+	        answered = 0
+	    except OSError as error:
+	        answered = error.errno
+	    assert answered == expected, (function, args, answered, expected)
+	after = os.stat("kept")
+	assert after.st_nlink == 1 and not os.path.exists("new")
+	assert (after.st_mode, after.st_uid, after.st_mtime) == \
+	       (before.st_mode, before.st_uid, before.st_mtime)
+	EOF
 EOT
 
 test_expect_success 'children of an ephemeral: ENOTDIR' - <<\EOT

@@ -105,6 +105,71 @@ test_expect_success 'a tree that is larger than a request arrives by copy' - <<\
 	rm -r m1/big2
 EOT
 
+test_expect_success 'open and stat of a file that others replace all the time: always one of them' - <<\EOT
+	echo value >m1/replaced &&
+	wait_for 5 'test -e m2/replaced' &&
+	timeout 60 "$PYTHON" - "$server_addr" <<-\EOF
+	import multiprocessing, os, sys, time
+	from kazoo.client import KazooClient
+	def replace_by_mv(mount):
+	    while time.monotonic() < end:
+	        with open(mount + "/new-" + mount, "w") as file:
+	            file.write("value\n")
+	        os.rename(mount + "/new-" + mount, mount + "/replaced")
+	def replace_by_multi(server):
+	    client = KazooClient(server)
+	    client.start()
+	    while time.monotonic() < end:
+	        multi = client.transaction()
+	        multi.delete("/replaced")
+	        multi.create("/replaced", b"value\n")
+	        multi.commit()
+	    client.stop()
+	def read(mount):
+	    os.nice(10)  # to be overtaken between the requests of one system call
+	    while time.monotonic() < end:
+	        assert open(mount + "/replaced").read() == "value\n"
+	        assert os.stat(mount + "/replaced").st_size == 6
+	for replace, places in (replace_by_mv, ["m1", "m2"]), (replace_by_multi, sys.argv[1:] * 2):
+	    end = time.monotonic() + 2
+	    with multiprocessing.Pool(10) as pool:
+	        writers = pool.map_async(replace, places, 1)
+	        pool.map(read, ["m1", "m2"] * 4, 1)
+	        writers.get()
+	EOF
+EOT
+
+test_expect_success 'a directory that is being renamed lists whole, or is an error' - <<\EOT
+	mkdir m1/dir0 && for i in $(seq 100); do echo x >m1/dir0/f$i || return 1; done &&
+	wait_for 5 'test "$(ls m2/dir0 | wc -l)" = 100' &&
+	timeout 60 "$PYTHON" - <<-\EOF
+	import multiprocessing, os, time
+	end = time.monotonic() + 2
+	def lister(mount):
+	    seen = set()
+	    while time.monotonic() < end:
+	        try:
+	            seen.add(len(os.listdir(mount + "/dir0")))
+	        except OSError:
+	            pass
+	    assert seen <= {100}, (mount, seen)
+	with multiprocessing.Pool(2) as pool:
+	    listers = pool.map_async(lister, ["m1", "m2"])
+	    here, there = "m1/dir0", "m1/dir1"
+	    while time.monotonic() < end:
+	        os.rename(here, there)
+	        here, there = there, here
+	    listers.get()
+	EOF
+EOT
+
+test_expect_success 'nothing of /zookeeper is removed or moved: EPERM, which rm -rf tells' - <<\EOT
+	test_fails_with 'Operation not permitted' rm -rf m1/zookeeper &&
+	test_fails_with 'Operation not permitted' rmdir m1/zookeeper &&
+	test_fails_with 'Operation not permitted' mv m1/zookeeper/quota m1/quota &&
+	zk exists /zookeeper/quota
+EOT
+
 test_expect_success 'an ephemeral moves within the session that owns it, and stays one' - <<\EOT
 	echo me >m1/.ephemeral/member &&
 	mv m1/member m1/member2 &&
@@ -115,7 +180,7 @@ test_expect_success 'an ephemeral moves within the session that owns it, and sta
 EOT
 
 test_expect_success 'mv FILE D/.data makes it the value of D' - <<\EOT
-	mkdir m1/holder &&
+	mkdir m1/holder && wait_for 5 "test -d m2/holder" &&
 	echo held >m1/value &&
 	mv m1/value m1/holder/.data &&
 	test_equal held "$(zk get /holder)" &&
@@ -155,6 +220,42 @@ test_expect_success 'a name in a sequence is a new one each time, whether or not
 	done &&
 	test_equal 6 "$(zk ls /queue | wc -l)" &&
 	test_equal "$(printf '1\n1\n2\n2\n3\n3')" "$(cat m1/queue/job-*)"
+EOT
+
+# For a moment after a rename the kernel has the moved file under the name that it was moved to.
+test_expect_success 'a write right behind a mv to the same name is not one to the moved file' - <<\EOT
+	mkdir m1/hurry m1/hurry/queue &&
+	zk run <<-\EOF
+	import os, pathlib
+	os.chdir("m1/hurry")
+	def move_and_write(target, stays_open):
+	    pathlib.Path("prepared").write_text("moved")
+	    with open("prepared") as moved:
+	        if not stays_open:
+	            moved.close()
+	        os.rename("prepared", target)
+	        pathlib.Path(target).write_text("written")
+	for turn in range(100):
+	    move_and_write("queue/.sequential/job-", turn % 2)
+	    move_and_write(".data", turn % 2)
+	    assert zk.get("/hurry")[0] == b"written", turn
+	jobs = [job.read_text() for job in sorted(pathlib.Path("queue").iterdir())]
+	assert jobs == ["moved", "written"] * 100, jobs
+	EOF
+EOT
+
+test_expect_success 'a file that is moved into a sequence while it is open is written to there' - <<\EOT
+	mkdir m1/later &&
+	"$PYTHON" - m1 <<-\EOF &&
+	import os, sys
+	os.chdir(sys.argv[1])
+	with open("prepared", "wb", buffering=0) as job:
+	    job.write(b"before")
+	    os.rename("prepared", "later/.sequential/job-")
+	    os.fstat(job.fileno())
+	    job.write(b" and after")
+	EOF
+	test_equal 'before and after' "$(zk get /later/job-0000000000)"
 EOT
 
 test_expect_success 'RENAME_EXCHANGE: EINVAL' - <<\EOT

@@ -115,6 +115,73 @@ test_expect_success 'a file that is open while it becomes a directory goes on be
 	test_equal 'still here' "$(cat <&4)"
 EOT
 
+# ---------------------------------------------------------------- emptydir
+
+test_expect_success 'emptydir: what ensure_path made can be entered, filled, copied, moved and removed' - <<\EOT
+	mount_zkfs e1 emptydir &&
+	mount_zkfs e2 emptydir &&
+	echo 'zk.ensure_path("/tree/a/b"); zk.ensure_path("/tree/c")' | zk run &&
+	test -f m1/tree/c &&
+	test_equal "$(printf 'tree\ntree/a\ntree/a/b\ntree/c')" \
+		"$(cd e1 && find tree -type d | sort)" &&
+	(cd e1/tree/a/b && test_equal '' "$(ls -A)" && mkdir d && echo x >d/f) &&
+	cp -r e1/tree/a e1/tree/c &&
+	test_equal x "$(cat e2/tree/c/a/b/d/f)" &&
+	echo 'zk.ensure_path("/tree/e/f")' | zk run &&
+	mv e1/tree/e e1/tree/g &&
+	rmdir e1/tree/g/f &&
+	rm -r e1/tree &&
+	! zk exists /tree
+EOT
+
+# are_files PATH...: they were looked up anew, and are listed as files.
+are_files () {
+	for each in "$@"
+	do
+		test_equal "$each" "$(find "${each%/*}" -path "$each" -type f)" && test -f "$each" || return 1
+	done
+}
+
+test_expect_success 'emptydir: the empty files of this mount stay files, with all that tools do to them' - <<\EOT
+	mkdir e1/made from &&
+	touch e1/made/touched &&
+	are_files e1/made/touched &&
+	echo x >e1/made/touched && : >e1/made/touched &&
+	are_files e1/made/touched e2/made/touched &&
+	temporary=$(mktemp -p e1/made) &&
+	are_files "$temporary" &&
+	echo x >"$temporary" &&
+	test_equal x "$(cat "$temporary")" &&
+	touch from/one from/two &&
+	tar -cf - from | tar -xf - -C e1/made &&
+	are_files e1/made/from/one e1/made/from/two &&
+	mv e1/made/from/one e1/made/one &&
+	mv e1/made/from e1/made/to &&
+	are_files e1/made/one e1/made/to/two &&
+	rm -r e1/made/to &&
+	: >e1/.ephemeral/member &&
+	are_files e1/member e2/member
+EOT
+
+test_expect_success VIM 'emptydir: vim saves an empty file, and one that was empty' - <<\EOT
+	touch e1/vimmed &&
+	timeout 60 vim.tiny -u NONE -i NONE -es -c 'set backup backupskip=' -c wq e1/vimmed &&
+	are_files e1/vimmed &&
+	timeout 60 vim.tiny -u NONE -i NONE -es -c 's/^/one/' -c wq e1/vimmed &&
+	test_equal one "$(zk get /vimmed)"
+EOT
+
+test_expect_success 'emptydir: an empty file of others becomes one here when it gets a value' - <<\EOT
+	touch m1/late &&
+	test -d e1/late &&
+	echo value >m1/late &&
+	wait_for 5 'test "$(cat e1/late)" = value' &&
+	mkdir m1/held &&
+	test -d e1/held &&
+	echo value >m1/held/.data &&
+	wait_for 5 'test "$(cat e1/held/.data)" = value'
+EOT
+
 # ---------------------------------------------------------------- names
 
 test_expect_success 'znode names that mean something here are escaped, one to one' - <<\EOT

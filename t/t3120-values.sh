@@ -9,11 +9,27 @@ lines=${TEST_APPEND_LINES:-250}
 test -z "${TEST_LONG-}" || lines=1000
 
 # python ARG...: Python from stdin, with a deadline. sees(PATH, BYTES): another mount hears of a
-# change a little later than the server; this waits for it.
+# change a little later than the server; this waits for it. stranger(PATH, OUTPUT): what a process
+# prints that doesn't descend from this one.
 python () {
 	{
 		cat <<-\EOF &&
-		import time
+		import os, subprocess, time
+		def stranger(path, expected, command='cat "$1"'):
+		    out, into = os.pipe()
+		    child = os.fork()
+		    if child == 0:
+		        parent = os.getpid()
+		        if os.fork() == 0:
+		            while os.getppid() == parent:
+		                time.sleep(0.001)
+		            os.write(into, subprocess.run(["sh", "-c", command, "sh", path],
+		                                          stdout=subprocess.PIPE).stdout)
+		        os._exit(0)
+		    os.close(into)
+		    os.waitpid(child, 0)
+		    seen = open(out, "rb").read()
+		    assert seen == expected, (path, seen, expected)
 		def sees(path, value, seconds=5):
 		    end = time.monotonic() + seconds
 		    while True:
@@ -186,11 +202,64 @@ test_expect_success 'while it has uncommitted data, others and other processes r
 	fd = os.open(path, os.O_WRONLY | os.O_TRUNC)
 	os.write(fd, b"not yet")
 	sees(path.replace("m1", "m2"), b"committed\n")
-	assert subprocess.check_output(["cat", path]) == b"committed\n"
+	stranger(path, b"committed\n")
 	assert os.fstat(fd).st_size == 7
 	os.close(fd)
 	EOF
 	test_equal 'not yet' "$(zk get /hidden)"
+EOT
+
+test_expect_success 'its own process and its children read what it has written, and nothing is committed by that' - <<\EOT
+	python m1/passed <<-\EOF &&
+	import os, subprocess, sys, tempfile, time
+	path = sys.argv[1]
+	def child(command):
+	    return subprocess.check_output(["sh", "-c", command, "sh", path])
+	def try_all(fd, before):
+	    os.write(fd, b"one\n")
+	    assert child('cat "$1"; stat -c %s "$1"') == b"one\n4\n"
+	    assert open(path).read() == "one\n"
+	    os.write(fd, b"two\n")
+	    assert child('cat "$1"; touch "$1"; stat -c %s "$1"') == b"one\ntwo\n8\n"
+	    assert abs(os.stat(path).st_mtime - time.time()) < 60, "not dated now"
+	    stranger(path, before)
+	fd = os.open(path, os.O_WRONLY | os.O_CREAT)
+	try_all(fd, b"")
+	assert not os.path.exists(path.replace("m1", "m2")), "a part is public"
+	os.close(fd)
+	fd = os.open(path, os.O_WRONLY | os.O_TRUNC)
+	try_all(fd, b"one\ntwo\n")
+	os.close(fd)
+	with tempfile.NamedTemporaryFile(dir=os.path.dirname(path)) as file:
+	    file.write(b"x" * 100000)
+	    file.flush()
+	    assert subprocess.check_output(["wc", "-c", file.name]).split()[0] == b"100000"
+	EOF
+	test_equal 1 "$(zk stat /passed version)"
+EOT
+
+test_expect_success 'who reads a version is told its size and its times, whatever others write meanwhile' - <<\EOT
+	echo long enough >m1/sized &&
+	python m1/sized <<-\EOF
+	import os, subprocess, sys, time
+	path = sys.argv[1]
+	# A handle's read is recent for half a second, which the others may need all of.
+	for i in range(20):
+	    fd = os.open(path, os.O_RDONLY)
+	    begun = time.monotonic()
+	    before = os.fstat(fd)
+	    stranger(path, b"", 'echo new >"$1"')
+	    after = os.fstat(fd)
+	    if time.monotonic() - begun < 0.4:
+	        break
+	    stranger(path, b"", 'echo long enough >"$1"')
+	    os.close(fd)
+	assert (after.st_size, after.st_ctime_ns) == (before.st_size, before.st_ctime_ns)
+	assert os.read(fd, 12) == b"long enough\n"
+	assert os.fstat(fd).st_size == 12
+	assert os.read(fd, 12) == b""
+	assert os.fstat(fd).st_size == 4, "what comes next is the newest"
+	EOF
 EOT
 
 test_expect_success 'a reader that has it open reads one version to its end, then the newest' - <<\EOT
@@ -293,6 +362,37 @@ test_expect_success '4 writers on 2 mounts >> their lines: all are there, whole,
 	done
 EOT
 
+test_expect_success '100 processes on one mount: each meets its own values, and all get their turns' - <<\EOT
+	mkdir m1/hundred &&
+	timeout 120 "$PYTHON" - <<-\EOF
+	import multiprocessing, os
+	def work(me):
+	    mine = "m1/hundred/%d" % me
+	    start.wait()
+	    for i in range(2):
+	        value = "%d %d\n" % (me, i)
+	        with open(mine, "w") as file:
+	            file.write(value)
+	        with open("m1/hundred/log", "a") as file:
+	            file.write(value)
+	        assert open(mine).read() == value
+	        assert os.path.getsize(mine) == len(value)
+	        assert str(me) in os.listdir("m1/hundred")
+	start = multiprocessing.Barrier(100)
+	jobs = [multiprocessing.Process(target=work, args=(me,)) for me in range(100)]
+	for job in jobs:
+	    job.start()
+	for job in jobs:
+	    job.join()
+	assert all(job.exitcode == 0 for job in jobs), [job.exitcode for job in jobs]
+	lines = open("m2/hundred/log").read().splitlines()
+	assert len(lines) == 200, len(lines)
+	for me in range(100):
+	    mine = [line for line in lines if line.split()[0] == str(me)]
+	    assert mine == ["%d %d" % (me, i) for i in range(2)], mine
+	EOF
+EOT
+
 test_expect_success 'O_APPEND ignores the offset: two handles that took turns lose nothing' - <<\EOT
 	printf A >m1/turns &&
 	python m1/turns m2/turns <<-\EOF &&
@@ -304,6 +404,15 @@ test_expect_success 'O_APPEND ignores the offset: two handles that took turns lo
 	    os.write(two, b"2"); os.fsync(two)
 	EOF
 	test_equal A12121212121212121212 "$(zk get /turns)"
+EOT
+
+test_expect_success 'an O_APPEND handle that is written to all the time is committed each second' - <<\EOT
+	{ timeout 60 sh -c 'exec >>m1/log; while :; do echo line; sleep 0.1; done' & } &&
+	writer=$! &&
+	wait_for 5 'grep line m2/log' &&
+	lines=$(wc -l <m2/log) &&
+	wait_for 5 "test \"\$(wc -l <m2/log)\" -gt $lines" &&
+	kill "$writer"
 EOT
 
 test_expect_success 'an O_APPEND handle that is held open is committed when idle for a second' - <<\EOT
@@ -430,6 +539,31 @@ test_expect_success 'a file unlinked through this mount goes on for its handle, 
 	! zk exists /temporary
 EOT
 
+test_expect_success 'and so for all who have it open, whenever it was written and synced' - <<\EOT
+	python m1/temporary <<-\EOF &&
+	import os, sys
+	path = sys.argv[1]
+	def shows(fd, value):
+	    assert os.pread(fd, 10, 0) == value, os.pread(fd, 10, 0)
+	    assert os.fstat(fd).st_size == len(value)
+	for before in (None, b"was"):
+	    if before:
+	        open(path, "wb").write(before)
+	    fd = os.open(path, os.O_RDWR | os.O_CREAT)
+	    os.write(fd, b"one")
+	    os.unlink(path)
+	    shows(fd, b"one")
+	    log = os.open("/dev/fd/%d" % fd, os.O_WRONLY | os.O_APPEND)
+	    os.write(log, b" two")
+	    os.fsync(log)
+	    shows(fd, b"one two")
+	    os.ftruncate(fd, 5)
+	    os.fsync(fd)
+	    assert open("/dev/fd/%d" % fd, "rb").read() == b"one t"
+	EOF
+	! zk exists /temporary
+EOT
+
 test_expect_success 'a new znode of that name is not written by a handle of the old one' - <<\EOT
 	echo old >m1/reborn &&
 	python m1/reborn <<-EOF &&
@@ -519,6 +653,31 @@ test_expect_success 'a value over the limit is EFBIG at write, and nothing is ch
 	echo small >m1/big &&
 	test_fails_with 'File too large' dd if=/dev/zero of=m1/big bs=1M count=2 conv=notrunc &&
 	test_equal small "$(zk get /big)" &&
+	test_fails_with 'File too large' dd if=/dev/zero of=m1/big bs=64k count=32 &&
+	test_equal 'small 0' "$(zk get /big) $(zk stat /big version)" &&
+	test_fails_with 'File too large' dd if=/dev/zero of=m1/new-big bs=64k count=32 &&
+	! test -e m1/new-big && ! zk exists /new-big &&
+	python m1/big <<-\EOF &&
+	import errno, os, sys
+	def refused(fd):
+	    try:
+	        for i in range(2):
+	            os.write(fd, b"x" * 600000)
+	    except OSError as error:
+	        assert error.errno == errno.EFBIG, error
+	    else:
+	        sys.exit("it was written")
+	fd = os.open(sys.argv[1], os.O_WRONLY | os.O_APPEND)
+	refused(fd); os.write(fd, b"b"); os.close(fd)
+	assert open(sys.argv[1]).read() == "small\n" + "x" * 600000 + "b"
+	open(sys.argv[1], "w").write("small\nab")
+	fd = os.open(sys.argv[1], os.O_WRONLY | os.O_TRUNC)
+	os.write(fd, b"x"); refused(fd); os.close(fd)
+	assert open(sys.argv[1]).read() == "small\nab"
+	fd = os.open(sys.argv[1], os.O_WRONLY)
+	refused(fd); os.ftruncate(fd, 0); os.pwrite(fd, b"anew", 0); os.close(fd)
+	assert open(sys.argv[1]).read() == "anew"
+	EOF
 	test_fails_with 'File too large' truncate -s 10M m1/big &&
 	echo fine >m1/big &&
 	test_equal fine "$(zk get /big)"

@@ -57,6 +57,32 @@ test_expect_success 'D/.sequential/NAME: NAME and ten digits that count up' - <<
 	test_equal 0 "$(zk stat "/d/$(sed -n 1p q)" ephemeralOwner)"
 EOT
 
+test_expect_success 'cp and mv from elsewhere make a sequential file with its value, in one transaction' - <<\EOT
+	mkdir m1/whole && echo value >local &&
+	cp local m1/whole/.sequential/a- && mv local m1/whole/.sequential/a- &&
+	echo value | cp /dev/stdin m1/whole/.sequential/a- &&
+	zk run <<-\EOF
+	names = zk.get_children("/whole")
+	assert len(names) == 3, names
+	for name in names:
+	    data, stat = zk.get("/whole/" + name)
+	    assert data == b"value\n" and stat.version == 0, (name, data, stat)
+	EOF
+EOT
+
+test_expect_success 'sequential files that are written under one name at once are files of their own' - <<\EOT
+	mkdir m1/many && seq 20 >numbers &&
+	for i in $(cat numbers)
+	do
+		{ { wait_for 20 'test -e go'; echo $i; } | cp /dev/stdin m1/many/.sequential/n- & } &&
+		writers="${writers-} $!" || return 1
+	done &&
+	wait_for 10 'test "$(readlink /proc/[0-9]*/fd/* | grep -c many/.sequential/n-)" = 20' &&
+	test -z "$(ls m1/many)" && touch go && wait $writers &&
+	cat m1/many/n-* | sort -n >actual && test_cmp numbers actual &&
+	test_equal 20 "$(zk ls /many | grep -c '^n-[0-9]\{10\}$')"
+EOT
+
 test_expect_success 'readlink of the descriptor names the file that was made' - <<\EOT
 	{ exec 3>m1/d/.sequential/item-; } &&
 	test_when_finished 'exec 3>&-' &&
@@ -131,6 +157,31 @@ test_expect_success 'umount of one mount: its ephemerals vanish from the other w
 	wait_for 1 '! test -e m2/x' &&
 	wait_for 2 '! test -e m2/d/member' &&
 	test -e m2/d/lasting
+EOT
+
+test_expect_success 'six processes that queue under one name at once lose no job' - <<\EOT
+	mkdir m2/crowd &&
+	"$PYTHON" - m2 <<-\EOF
+	import multiprocessing, os, pathlib, sys
+	os.chdir(sys.argv[1])
+	target = pathlib.Path("crowd/.sequential/job-")
+	def put(number):
+	    if number % 3 == 0:
+	        target.write_text(str(number))
+	    elif number % 3 == 1:
+	        with open(target, "w") as job:
+	            os.close(os.dup(job.fileno()))
+	            path = os.getxattr("/proc/self/fd/%d" % job.fileno(), "user.zk.path")
+	            job.write(str(number))
+	        assert open(b"." + path).read() == str(number)
+	    else:
+	        pathlib.Path("ready-%d" % number).write_text(str(number))
+	        os.rename("ready-%d" % number, target)
+	with multiprocessing.Pool(6) as pool:
+	    pool.map(put, range(900))
+	jobs = sorted(int(job.read_text()) for job in pathlib.Path("crowd").iterdir())
+	assert jobs == list(range(900)), set(range(900)) - set(jobs)
+	EOF
 EOT
 
 test_done

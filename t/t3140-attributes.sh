@@ -87,10 +87,52 @@ test_expect_success 'what the ACL refuses is EACCES' - <<\EOT
 	test_fails_with 'Permission denied' cat m1/withdrawn
 EOT
 
-test_expect_success 'mtime and ctime are those of the znode' - <<\EOT
+test_expect_success 'auth and authfile: who the session is for ACLs; what the server refuses ends the mount' - <<\EOT
+	printf '# who we are\n\ndigest:me:secret\n' >auth &&
+	mount_zkfs m3 authfile=auth,acl=auth::cdrwa &&
+	echo mine >m3/mine && umount_zkfs m3 &&
+	wait_for 5 'cat m1/mine 2>&1 | grep "Permission denied"' &&
+	mount_zkfs m3 auth=digest:me:secret && test_equal mine "$(cat m3/mine)" && umount_zkfs m3 &&
+	refused 32 'refuses' "$builddir/zkfs" -o auth=nonsense:x "$server_addr" m3 &&
+	refused 1 'authfile=FILE' "$builddir/zkfs" -o authfile=missing "$server_addr" m3
+EOT
+
+test_expect_success 'mtime is that of the znode; ctime moves with each change of value or ACL, and is the same on all mounts' - <<\EOT
 	echo now >m1/timed &&
 	test_equal "$(($(zk stat /timed mtime) / 1000))" "$(stat -c %Y m1/timed)" &&
-	test_equal "$(($(zk stat /timed mtime) / 1000))" "$(stat -c %Y m2/timed)"
+	test_equal "$(($(zk stat /timed mtime) / 1000))" "$(stat -c %Y m2/timed)" &&
+	stat -c %z m1/timed >ctimes &&
+	setfattr -n user.zk.acl -v world:anyone:cdra m1/timed &&
+	stat -c %z m1/timed >>ctimes &&
+	setfattr -n user.zk.acl -v world:anyone:cdrwa m1/timed &&
+	stat -c %z m1/timed >>ctimes &&
+	zk run <<-\EOF &&
+	t = zk.transaction()
+	t.set_data("/timed", b"not")
+	t.set_data("/timed", b"one")
+	t.commit()
+	EOF
+	wait_for 5 'test "$(cat m1/timed)" = one' &&
+	stat -c %z m1/timed >>ctimes &&
+	sort -u ctimes >sorted &&
+	test_cmp ctimes sorted &&
+	test_equal 4 "$(wc -l <sorted)" &&
+	umount_zkfs m2 && mount_zkfs m2 &&
+	test_equal "$(stat -c %z m1/timed)" "$(stat -c %z m2/timed)"
+EOT
+
+test_expect_success "a directory's mtime moves when an entry comes, goes or is renamed, here or elsewhere" - <<\EOT
+	mkdir m1/dated &&
+	wait_for 5 'test -e m2/dated' &&
+	for change in 'echo x >m1/dated/a' 'mv m1/dated/a m1/dated/b' 'rm m1/dated/b' \
+		'zk create /dated/c x' 'zk delete /dated/c'
+	do
+		was1=$(stat -c %y m1/dated) was2=$(stat -c %y m2/dated) &&
+		now=$(date +%s) &&
+		eval "$change" &&
+		wait_for 5 'test "$(stat -c %y m1/dated)" \> "$was1" && test "$(stat -c %y m2/dated)" \> "$was2"' &&
+		test "$(stat -c %Y m1/dated)" -ge "$now" || return 1
+	done
 EOT
 
 test_expect_success 'touch of an existing file is setData of the same value' - <<\EOT

@@ -136,6 +136,109 @@ test_expect_success GIT 'git: a repository in the mount' - <<\EOT
 	test_equal content "$(cat cloned/file)"
 EOT
 
+test_expect_success 'make builds anew what depends on a file or a directory that others have changed' - <<\EOT
+	mkdir m1/built m1/built/parts &&
+	echo 1 >m1/built/source &&
+	printf '%s\n' 'target: source parts' '	cat source >target; ls parts >>target' >m1/built/Makefile &&
+	make -C m1/built && make -q -C m1/built &&
+	zk set /built/source 2 &&
+	wait_for 5 '! make -q -C m1/built' && make -C m1/built && make -q -C m1/built &&
+	zk create /built/parts/part x &&
+	wait_for 5 '! make -q -C m1/built' && make -C m1/built && make -q -C m1/built &&
+	printf '2part\n' >expected &&
+	test_cmp expected m1/built/target
+EOT
+
+test_expect_success 'python imports a module that somebody else wrote a moment ago' - <<\EOT
+	mkdir m1/modules &&
+	PYTHONPATH=m1/modules timeout 60 "$PYTHON" - m2/modules <<-\EOF
+	import importlib, os, sys, time
+	for i in range(20):
+	    name = "late%d" % i
+	    try:
+	        importlib.import_module(name)
+	        sys.exit("it isn't there yet")
+	    except ImportError:
+	        pass
+	    with open(os.path.join(sys.argv[1], name + ".py"), "w") as module:
+	        module.write("value = %d" % i)
+	    end = time.monotonic() + 5
+	    while not os.path.exists("m1/modules/%s.py" % name) and time.monotonic() < end:
+	        time.sleep(0.001)
+	    assert importlib.import_module(name).value == i
+	EOF
+EOT
+
+# rewrite MOUNT: 4 processes write the 20 files of busy anew, in pieces, until stop is there. A value
+# is one letter, repeated.
+rewrite () {
+	for writer in 1 2 3 4
+	do
+		timeout 60 "$PYTHON" - "$1/busy" "$writer" <<-\EOF &
+		import os, random, string, sys
+		prng = random.Random(int(sys.argv[2]))
+		while not os.path.exists("stop"):
+		    letter = prng.choice(string.ascii_lowercase)
+		    with open("%s/f%d" % (sys.argv[1], prng.randrange(20)), "w") as file:
+		        for i in range(prng.randrange(1, 20)):
+		            file.write(letter * 3000)
+		            file.flush()
+		EOF
+	done
+}
+
+# are_whole DIR: each of the 20 files has one letter alone.
+are_whole () {
+	"$PYTHON" - "$1" <<-\EOF
+	import sys
+	for i in range(20):
+	    value = open("%s/f%d" % (sys.argv[1], i)).read()
+	    assert len(set(value)) == 1, (sys.argv[1], i, len(value), value[:10], value[-10:])
+	EOF
+}
+
+test_expect_success 'tar, rsync and 20 readers of files that 4 processes rewrite: whole values, no warnings' - <<\EOT
+	mkdir m1/busy &&
+	for i in $(seq 0 19); do echo | tr '\n' a >m1/busy/f$i || return 1; done &&
+	wait_for 5 'test -s m2/busy/f19' &&
+	test_when_finished "touch stop" &&
+	rewrite m1 &&
+	for i in $(seq 10)
+	do
+		for mount in m1 m2
+		do
+			rm -rf copy && mkdir copy copy/tar &&
+			tar -cf copy.tar -C $mount/busy . 2>warnings &&
+			tar -xf copy.tar -C copy/tar && are_whole copy/tar &&
+			rsync -a $mount/busy/ copy/rsync 2>>warnings && are_whole copy/rsync &&
+			test_equal "" "$(cat warnings)" || return 1
+		done
+	done &&
+	timeout 100 "$PYTHON" - <<-\EOF
+	import multiprocessing, time
+	def reads(number):
+	    end = time.monotonic() + 3
+	    while time.monotonic() < end:
+	        for mount in "m1", "m2":
+	            value = open("%s/busy/f%d" % (mount, number)).read()
+	            assert len(set(value)) == 1 and len(value) in (1, *range(3000, 60000, 3000)), value[:10]
+	with multiprocessing.Pool(20) as pool:
+	    pool.map(reads, range(20))
+	EOF
+EOT
+
+test_expect_success BORG 'borg saves what has changed, though size and second are the same' - <<\EOT
+	export BORG_BASE_DIR="$PWD/borg" BORG_UNKNOWN_UNENCRYPTED_REPO_ACCESS_IS_OK=yes &&
+	mkdir m1/saved && echo one >m1/saved/f &&
+	borg init -e none repo &&
+	borg create repo::1 m1/saved &&
+	zk set /saved/f 'two
+' &&
+	wait_for 5 'test "$(cat m1/saved/f)" = two' &&
+	borg create repo::2 m1/saved &&
+	test_equal two "$(borg extract --stdout repo::2 m1/saved/f)"
+EOT
+
 test_expect_success 'rm -rf of trees with data on inner nodes' - <<\EOT
 	rm -rf m1/tree m2/copied m1/untarred m1/rsynced &&
 	zk ls / >names &&

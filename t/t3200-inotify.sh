@@ -117,22 +117,7 @@ test_expect_success 'a file that becomes a directory: a DELETE and a CREATE' - <
 EOT
 
 test_expect_success 'own changes: what the kernel raised, and nothing twice' - <<\EOT
-	mkdir local &&
-	for where in local m2/w
-	do
-		watch "out-${where%/w}" $events $where &&
-		echo 1 >$where/own &&
-		echo 2 1<>$where/own &&
-		echo 3 >>$where/own &&
-		mkdir $where/own-dir &&
-		mv $where/own $where/own2 &&
-		rm $where/own2 &&
-		rmdir $where/own-dir &&
-		after_a_marker "out-${where%/w}" $where &&
-		unwatch || return 1
-	done &&
-	sed s,local,m2/w, out-local.before >expected &&
-	test_cmp expected out-m2.before
+	own_changes_are_raised_once m2/w $events
 EOT
 
 test_expect_success 'own changes in a loop, mixed with those of others: each once' - <<\EOT
@@ -194,9 +179,30 @@ test_expect_success "$burst remote creates under load: none is lost, none comes 
 	unwatch
 EOT
 
+test_expect_success "writes and deletes of $burst files that nobody has looked up: each is told, in order" - <<\EOT
+	mount_zkfs m3 &&
+	watch out -e close_write -e delete m3/burst &&
+	zk run "$burst" <<-\EOF &&
+	count = int(args[0])
+	for start in range(0, count, 500):
+	    names = ["/burst/n%06d" % i for i in range(start, min(start + 500, count))]
+	    for r in [zk.set_async(name, b"new") for name in names]:
+	        r.get()
+	    for r in [zk.delete_async(name) for name in names]:
+	        r.get()
+	EOF
+	wait_for 120 "test \"\$(wc -l <out)\" -ge $((2 * burst))" &&
+	sort -k 2,2 -s out | paste - - | grep -c '^CLOSE_WRITE,CLOSE .*	DELETE ' >pairs &&
+	test_equal "$burst $((2 * burst))" "$(cat pairs) $(wc -l <out)" &&
+	unwatch &&
+	umount_zkfs m3
+EOT
+
 test_expect_success 'many remote changes of few files: who reads at each event ends with the last values' - <<\EOT
 	watch out -e close_write m2/burst &&
 	zk run <<-\EOF &&
+	for i in range(20):
+	    zk.create("/burst/n%06d" % i, b"")
 	for n in range(100):
 	    for r in [zk.set_async("/burst/n%06d" % i, b"%d" % n) for i in range(20)]:
 	        r.get()

@@ -1,5 +1,5 @@
 #!/bin/sh
-test_description='made anew: a name that is deleted and created again while the notifier is behind'
+test_description='names that are made anew, moved, or change their type while the notifier is behind'
 . "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
 test_on_both_servers
 test_skip_file_without FUSE,KAZOO,INOTIFYWAIT
@@ -13,6 +13,100 @@ test_expect_success 'a mount' - <<\EOT
 	zk create /w/f 0 &&
 	zk create /w/d &&
 	zk create /w/d/c ''
+EOT
+
+test_expect_success 'a redirection makes the file anew that another client has just deleted, each time' - <<\EOT
+	mkdir m/again && hold_notifier m &&
+	for name in 1 2 3
+	do
+		echo old >m/again/$name && cat m/again/$name || return 1
+	done &&
+	{
+		for name in 1 2 3
+		do
+			zk delete /again/$name && sync m && echo new >m/again/$name &&
+			test_equal new "$(zk get /again/$name)" || return 1
+		done
+	} 4<m/again/1 6<m/again/2 7<m/again/3
+EOT
+
+test_expect_success 'a directory that was seen before its creation was raised stays one' - <<\EOT
+	mkdir m/late && watch out -e create -e delete m/late && hold_notifier m &&
+	zk create /late/first && zk create /late/d && test -d m/late/d &&
+	zk set /late/d value && sync m &&
+	kill -s CONT "$notifier" && after_a_marker out m/late &&
+	test_grep 'CREATE,ISDIR m/late/d' out.before &&
+	test_equal value "$(cat m/late/d/.data)"
+EOT
+
+test_expect_success 'a znode whose type changes while its creation is raised has the new one' - <<\EOT
+	mount_for_now e emptydir && watch out -e create e/late &&
+	hold_notifier e && zk create /late/parent value && sync e && zk create /late/parent/child &&
+	sync e && kill -s CONT "$notifier" &&
+	wait_for 10 'grep "CREATE,ISDIR e/late/parent" out' && test -d e/late/parent/child &&
+	hold_notifier e && zk create /late/filled '' && sync e && zk set /late/filled value &&
+	sync e && kill -s CONT "$notifier" &&
+	wait_for 10 'grep "CREATE e/late/filled" out' && test_equal value "$(cat e/late/filled)"
+EOT
+
+test_expect_success 'a file that is moved while its change is raised leaves its old name free' - <<\EOT
+	echo 1 >m/late/from && watch out -e create -e delete m/late && hold_notifier m &&
+	zk set /late/from 2 && sync m && mv m/late/from m/late/to && cat m/late/to &&
+	kill -s CONT "$notifier" && after_a_marker out m/late &&
+	echo 3 >m/late/from &&
+	test_equal '3 2' "$(zk get /late/from) $(zk get /late/to)"
+EOT
+
+test_expect_success 'a file whose name is shown cut is not taken for a moved one' - <<\EOT
+	long=/late/$(printf %0300d 0) && zk create "$long" 1 &&
+	mount_for_now fresh && watch out -e close_write fresh/late &&
+	zk set "$long" 2 && wait_for 10 'grep %~ out'
+EOT
+
+# types_are_checked MOUNT: a check of a type takes two round trips at most. To poll instead would
+# succeed without any check, when the kernel's cache ends.
+types_are_checked () {
+	sync "$1" && sync "$1"
+}
+
+test_expect_success 'what has become null just before a mv is shown so at its new place' - <<\EOT
+	mkdir m/late/tree && echo x >m/late/tree/f && echo x >m/late/tree/.data &&
+	cat m/late/tree/f m/late/tree/.data && hold_notifier m && zk create /late/ahead &&
+	echo 'zk.set("/late/tree", None); zk.set("/late/tree/f", None)' | zk run &&
+	mv m/late/tree m/late/moved && types_are_checked m &&
+	test -d m/late/moved/f && ! test -e m/late/moved/.data
+EOT
+
+test_expect_success 'a write to an open file that has become a directory shows in its .data' - <<\EOT
+	echo x >m/late/open &&
+	{
+		zk create /late/open/child && wait_for 5 'test -s m/late/open/.data' && echo y >&4
+	} 4>>m/late/open &&
+	test_equal 4 "$(stat -c %s m/late/open/.data)"
+EOT
+
+test_expect_success 'emptydir: a child makes a directory again of what became a file meanwhile' - <<\EOT
+	mount_for_now e emptydir && zk create /late/twice '' &&
+	zk run <<-\EOF &&
+	import os
+	with open("e/late/twice/child", "w") as child:
+	    child.write("x")
+	    zk.set("/late/twice", b"value")
+	    wait_for(5, lambda: os.path.isfile("e/late/twice"))
+	EOF
+	types_are_checked e && test -d e/late/twice
+EOT
+
+test_expect_success 'after sync, stat shows what others have changed' - <<\EOT
+	echo >m/late/grows && hold_notifier m &&
+	zk run <<-\EOF
+	import os
+	root = os.open("m", os.O_RDONLY)
+	for size in range(1, 500):
+	    zk.set("/late/grows", b"x" * size)
+	    os.fsync(root)
+	    assert os.stat("m/late/grows").st_size == size, size
+	EOF
 EOT
 
 # Each round replaces both in one transaction: at no moment is one of them not there.

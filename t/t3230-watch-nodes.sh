@@ -24,6 +24,20 @@ test_expect_success 'a mount that watches by node' - <<\EOT
 	ls m/w
 EOT
 
+test_expect_success 'an empty directory is one while its watch is being armed' - <<\EOT
+	zk run <<-\EOF &&
+	names = ["", *("/%d" % d for d in range(20))]
+	names += ["/%d/%d" % (d, i) for d in range(20) for i in range(100)]
+	for made in [zk.create_async("/arming" + name, None) for name in names]:
+	    made.get()
+	EOF
+	mount_for_now arming watch=nodes &&
+	for dir in $(seq 0 19)
+	do
+		test -d arming/arming/$dir/50 && test -d arming/arming/$dir/99 || return 1
+	done
+EOT
+
 test_expect_success 'create, setData and delete of a file by a client' - <<\EOT
 	watch out $events m/w &&
 	zk create /w/f value &&
@@ -96,22 +110,7 @@ test_expect_success 'a file that is watched and made anew: a DELETE and a CREATE
 EOT
 
 test_expect_success 'own changes: what the kernel raised, and nothing twice' - <<\EOT
-	mkdir local &&
-	for where in local m/w
-	do
-		watch "out-${where%/w}" $events $where &&
-		echo 1 >$where/own &&
-		echo 2 1<>$where/own &&
-		echo 3 >>$where/own &&
-		mkdir $where/own-dir &&
-		mv $where/own $where/own2 &&
-		rm $where/own2 &&
-		rmdir $where/own-dir &&
-		after_a_marker "out-${where%/w}" $where &&
-		unwatch || return 1
-	done &&
-	sed s,local,m/w, out-local.before >expected &&
-	test_cmp expected out-m.before
+	own_changes_are_raised_once m/w $events
 EOT
 
 test_expect_success 'after own changes, those of others are still raised' - <<\EOT
@@ -142,16 +141,19 @@ raised_when_back () {
 	start_proxy proxy &&
 	mount_zkfs m3 "watch=nodes,timeout=$1" "$(cat proxy/addr)" &&
 	touch m3/.ephemeral/here &&
-	zk create /w/old x && zk create /w/kept x && zk create /w/same x &&
-	wait_for 5 'test -e m3/w/old' && ls -l m3/w && cat m3/w/kept m3/w/same &&
+	for name in old kept same unseen
+	do
+		zk create /w/$name x || return 1
+	done &&
+	wait_for 5 'test -e m3/w/old' && cat m3/w/kept m3/w/same &&
 	watch out -e create -e delete -e modify m3/w &&
 	stop_proxy proxy &&
 	wait_for 10 'test "$(status_of m3 state)" = DISCONNECTED' &&
-	zk delete /w/old && zk set /w/kept y && zk create /w/new x &&
+	zk delete /w/old && zk set /w/kept y && zk create /w/new x && zk set /w/unseen y &&
 	wait_for 20 "$2" &&
 	start_proxy proxy &&
 	wait_for 20 'grep "DELETE m3/w/old" out && grep "MODIFY m3/w/kept" out &&
-		grep "CREATE m3/w/new" out' &&
+		grep "CREATE m3/w/new" out && grep "MODIFY m3/w/unseen" out' &&
 	! grep same out &&
 	zk set /w/same z &&
 	wait_for 10 'grep "MODIFY m3/w/same" out' &&
@@ -168,6 +170,23 @@ test_expect_success 'and when it is back with another session, as the first has 
 	zk rmr /w && zk create /w &&
 	stop_proxy proxy &&
 	raised_when_back 2 '! zk exists /here' &&
+	umount_zkfs m3
+EOT
+
+test_expect_success "writes of $burst files that nobody has looked up, in a directory that is watched" - <<\EOT
+	zk run "$burst" <<-\EOF &&
+	zk.create("/quiet")
+	for r in [zk.create_async("/quiet/n%06d" % i, b"") for i in range(int(args[0]))]:
+	    r.get()
+	EOF
+	mount_zkfs m3 watch=nodes &&
+	watch out -e close_write m3/quiet &&
+	zk run "$burst" <<-\EOF &&
+	for r in [zk.set_async("/quiet/n%06d" % i, b"new") for i in range(int(args[0]))]:
+	    r.get()
+	EOF
+	wait_for 60 "test \"\$(sort -u out | wc -l)\" -ge $burst" &&
+	unwatch &&
 	umount_zkfs m3
 EOT
 

@@ -360,4 +360,21 @@ test_expect_success 'kill -9 of the server in the midst of appends: none that wa
 	test_equal 0 "$(grep -cv '^line [0-9]*$' journal)"
 EOT
 
+test_expect_success 'hard waits for a server; with onexpire=fail nothing works after the session' - <<\EOT
+	start_proxy p9 &&
+	mount_zkfs m8 timeout=2,hard "$(cat p9/addr)" &&
+	mount_zkfs m9 timeout=2,onexpire=fail "$(cat p9/addr)" &&
+	touch m9/.ephemeral/short && echo x >m9/long &&
+	stop_proxy p9 &&
+	{ /bin/echo waited >m8/waited & } &&
+	writer=$! &&
+	wait_for 20 '! zk exists /short' &&
+	alive "$writer" &&
+	start_proxy p9 &&
+	wait "$writer" && test_equal waited "$(zk get /waited)" &&
+	wait_for 10 'cat m9/long 2>&1 | grep Input/output' &&
+	test_fails_with 'Input/output error' ls m9 &&
+	umount_zkfs m8 && umount_zkfs m9
+EOT
+
 test_done

@@ -5,9 +5,11 @@
 #include <string.h>
 
 #include "fs/change.h"
+#include "fs/contender.h"
 #include "fs/file.h"
 #include "fs/inject.h"
 #include "fs/inval.h"
+#include "fs/view.h"
 #include "fs/znode.h"
 #include "t/unit/cmocka.h"
 #include "t/unit/fake-znodes.h"
@@ -52,6 +54,19 @@ void inject_modified(struct fs *fs, struct node *node)
 	note("MODIFY", node->path);
 }
 
+void inject_modified_name(struct fs *fs, struct node *dir, struct bytes path)
+{
+	char *text = bytes_dup(path);
+
+	note("MODIFY", text);
+	free(text);
+}
+
+const char *inject_off_reason(const struct fs *fs)
+{
+	return NULL;
+}
+
 /* ---- the other neighbours ---- */
 
 void inject_own(struct fs *fs, struct bytes path, bool is_there)
@@ -70,6 +85,14 @@ void inval_entry(struct fs *fs, uint64_t parent_nodeid, const char *shown)
 {
 }
 
+void contenders_deleted(struct fs *fs, struct bytes path)
+{
+}
+
+void file_move(struct node *node, struct node *successor)
+{
+}
+
 void file_gone(struct node *node)
 {
 }
@@ -79,7 +102,11 @@ bool file_is_unborn(const struct node *node)
 	return false;
 }
 
-bool file_uncommitted_size(const struct node *node, uint64_t *ret_size)
+void view_stat(const struct node *node, const struct viewer *viewer, struct zk_stat *stat)
+{
+}
+
+bool view_differs(const struct node *node, const struct zk_stat *stat)
 {
 	return false;
 }

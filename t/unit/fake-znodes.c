@@ -194,7 +194,7 @@ static void write_answer(struct buf *buf, int32_t opcode, const struct fake_znod
 	}
 }
 
-void fake_znodes_answer(void)
+static void answer_oldest(void)
 {
 	struct zk_reply reply = {.outcome = ZK_OUTCOME_REPLIED, .zxid = zxid_last, .sent = true};
 	struct list *at = list_first(&asked);
@@ -221,7 +221,7 @@ void fake_znodes_answer(void)
 void fake_znodes_answer_all(void)
 {
 	while (fake_znodes_asked() > 0)
-		fake_znodes_answer();
+		answer_oldest();
 }
 
 /* ---- what fs/znode.c needs besides ---- */

@@ -25,9 +25,7 @@ struct zk_stat fake_znodes_stat(const char *path);
 
 /* How many questions wait. */
 size_t fake_znodes_asked(void);
-/* The oldest one is answered. */
-void fake_znodes_answer(void);
-/* So are all, and those that the answers lead to. */
+/* All of them are answered, and those that the answers lead to. */
 void fake_znodes_answer_all(void);
 
 #endif

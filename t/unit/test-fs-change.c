@@ -108,6 +108,22 @@ static void what_changed_while_it_was_away_is_raised(void **state)
 	assert_raised("MODIFY /d/f, DELETE /d/old, CREATE /d/new");
 }
 
+/* The kernel holds their directory, which may be watched. */
+static void what_changed_of_files_that_nobody_looked_up_is_raised(void **state)
+{
+	fake_znodes_create("/d/same");
+	event(ZK_EVENT_NODE_CREATED, "/d/same");
+	assert_raised("CREATE /d/same");
+	fake_znodes_set("/d/old");
+	event(ZK_EVENT_NODE_DATA_CHANGED, "/d/old");
+	assert_raised("MODIFY /d/old");
+	lose_connection();
+	fake_znodes_set("/d/old");
+	reconnect();
+	fake_znodes_answer_all();
+	assert_raised("MODIFY /d/old");
+}
+
 static void own_writes_in_the_midst_of_a_comparison_are_no_differences(void **state)
 {
 	lose_connection();
@@ -308,7 +324,7 @@ static void an_event_and_its_difference_are_raised_once(void **state)
 	assert_raised("MODIFY /d/f");
 }
 
-/* Its end came before the watch, its new beginning behind it. */
+/* The znode's end came before the watch, its new beginning behind it. */
 static void a_missed_end_comes_before_the_events(void **state)
 {
 	lose_connection();
@@ -355,6 +371,23 @@ static void an_own_write_that_succeeds_takes_one_event(void **state)
 }
 
 /* ---- one-shot watches: what an answer shows while an own write is in flight ---- */
+
+static void a_file_that_nobody_looked_up_is_raised_when_its_watch_is_armed_again(void **state)
+{
+	for (int i = 0; i < 2; i++) {
+		fake_znodes_set("/d/old");
+		event(ZK_EVENT_NODE_DATA_CHANGED, "/d/old");
+		assert_raised("");
+		fake_znodes_answer_all();
+		assert_raised("MODIFY /d/old");
+	}
+	fake_znodes_set("/d/old");
+	event(ZK_EVENT_NODE_DATA_CHANGED, "/d/old");
+	fake_znodes_delete("/d/old");
+	event(ZK_EVENT_NODE_CHILDREN_CHANGED, "/d");
+	fake_znodes_answer_all();
+	assert_raised("MODIFY /d/old, DELETE /d/old");
+}
 
 static void a_value_seen_while_an_own_set_failed_is_raised(void **state)
 {
@@ -445,7 +478,7 @@ static void what_was_made_anew_before_an_own_set_is_raised(void **state)
 	assert_raised("DELETE /d/f, CREATE /d/f");
 }
 
-/* Its own reply has told what it is; the caller goes on with that. */
+/* The create's reply has told what the znode is; the caller goes on with that. */
 static void an_own_create_is_known_though_its_name_was_seen_before(void **state)
 {
 	struct zk_stat stat;
@@ -563,6 +596,21 @@ static void it_is_no_difference_itself(void **state)
 	assert_raised("");
 }
 
+/* The Stat of /d/old is known from arming its watch, and its list is not. */
+static void a_first_child_right_behind_a_lookup_is_raised(void **state)
+{
+	struct node *node = node_get(fs, NODE_DIR, bytes_of_text("/d/old"), NULL,
+				     fake_znodes_stat("/d/old").czxid);
+
+	node->znode->stat = fake_znodes_stat("/d/old");
+	fs->znodes.on_seen(fs, node->znode, ZNODE_STAT);
+	node->lookup_count = 1;
+	znode_held(fs, node->znode);
+	fake_znodes_create("/d/old/x");
+	fake_znodes_answer_all();
+	assert_raised("CREATE /d/old/x");
+}
+
 #define test(name)          cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 #define test_one_shot(name) cmocka_unit_test_setup_teardown(name, set_up_one_shot, tear_down)
 
@@ -570,6 +618,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		test(what_changed_while_it_was_away_is_raised),
+		test(what_changed_of_files_that_nobody_looked_up_is_raised),
 		test(own_writes_in_the_midst_of_a_comparison_are_no_differences),
 		test(own_delete_of_what_is_held_is_no_difference),
 		test(what_others_set_after_an_own_set_is_raised),
@@ -591,6 +640,7 @@ int main(void)
 		test_one_shot(what_changed_while_it_was_away_is_raised),
 		test_one_shot(own_writes_in_the_midst_of_a_comparison_are_no_differences),
 		test_one_shot(own_delete_of_what_is_held_is_no_difference),
+		test_one_shot(a_file_that_nobody_looked_up_is_raised_when_its_watch_is_armed_again),
 		test_one_shot(a_value_seen_while_an_own_set_failed_is_raised),
 		test_one_shot(a_name_seen_while_an_own_create_failed_is_raised),
 		test_one_shot(an_end_seen_while_an_own_write_failed_is_raised),
@@ -602,6 +652,7 @@ int main(void)
 		test_one_shot(what_others_set_right_after_it_is_raised),
 		test_one_shot(what_others_set_right_after_a_create_is_raised),
 		test_one_shot(what_others_create_in_it_before_its_first_list_is_raised),
+		test_one_shot(a_first_child_right_behind_a_lookup_is_raised),
 		test_one_shot(it_is_not_raised_itself),
 		test(what_others_set_right_after_it_is_a_difference),
 		test(it_is_no_difference_itself),

@@ -8,6 +8,7 @@
 #include "fs/change.h"
 #include "fs/commit.h"
 #include "fs/handle.h"
+#include "fs/inject.h"
 #include "fs/inval.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
@@ -132,7 +133,12 @@ void znode_forget(struct fs *fs, struct bytes path, unsigned parts)
 {
 }
 
-bool znode_is_shown_as_dir(const struct znode *znode)
+bool znode_is_empty_dir(const struct fs *fs, const struct znode *znode)
+{
+	return false;
+}
+
+bool znode_is_shown_as_dir(const struct fs *fs, const struct znode *znode)
 {
 	return znode->stat.num_children > 0;
 }
@@ -170,6 +176,24 @@ void change_own_end(struct fs *fs, enum zk_event_type kind, struct bytes path, b
 {
 	world.own_ended++;
 	world.own_succeeded += succeeded;
+}
+
+void change_own_end_as(struct fs *fs, enum zk_event_type kind, struct bytes path,
+		       struct bytes real_path, zxid_t zxid)
+{
+	change_own_end(fs, kind, path, true);
+}
+
+void node_move(struct fs *fs, struct node *node, struct bytes path, zxid_t czxid)
+{
+}
+
+void change_raise_value(struct fs *fs, struct bytes path)
+{
+}
+
+void inject_reveal(struct fs *fs, struct node *mode_dir, const char *shown, struct node *node)
+{
 }
 
 /* ---- the story's words ---- */
@@ -229,6 +253,7 @@ static struct handle *created(int flags)
 
 	world.node.czxid = 0;
 	file->unborn = true;
+	handle->creates = true;
 	file->dir = &world.dir;
 	node_hold(&world.dir);
 	file->shown = mem_strdup("f");

@@ -5,10 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fs/change.h"
 #include "fs/file.h"
 #include "fs/fs.h"
 #include "fs/inject.h"
 #include "fs/inval.h"
+#include "fs/namespace.h"
+#include "fs/view.h"
 #include "src/zk/code.h"
 
 /*
@@ -30,6 +33,7 @@ static struct {
 	uv_poll_t *poll;
 	bool is_answered; /* the notifier has something to say */
 	bool is_busy;
+	bool is_gone;  /* what the server is asked for */
 	char last[64]; /* the last command: dir/name */
 	unsigned performed;
 } world;
@@ -115,14 +119,38 @@ void znode_get(struct fs *fs, struct bytes path, unsigned want, znode_then_fn th
 
 void znode_get_shown(struct fs *fs, struct bytes path, znode_then_fn then, void *data)
 {
-	struct znode znode = {.known = ZNODE_STAT, .exists = true};
+	char *text = bytes_dup(path);
+	struct znode znode = {.known = ZNODE_STAT, .exists = true, .path = text};
 
-	then(data, ZK_OK, 0, &znode);
+	if (world.is_gone)
+		then(data, ZK_NONODE, ENOENT, NULL);
+	else
+		then(data, ZK_OK, 0, &znode);
+	free(text);
 }
 
-bool znode_is_shown_as_dir(const struct znode *znode)
+bool znode_is_empty_dir(const struct fs *fs, const struct znode *znode)
 {
 	return false;
+}
+
+bool namespace_is_dir(const struct fs *fs, const struct znode *znode)
+{
+	return false;
+}
+
+struct node *namespace_node(struct fs *fs, const struct znode *znode)
+{
+	return node_get(fs, NODE_FILE, bytes_of_text(znode->path), NULL, 1);
+}
+
+void change_check_type(struct fs *fs, struct node *node)
+{
+}
+
+bool change_is_of_value(struct fs *fs, struct node *node, const struct znode *znode)
+{
+	return true;
 }
 
 bool file_is_unborn(const struct node *node)
@@ -130,7 +158,11 @@ bool file_is_unborn(const struct node *node)
 	return false;
 }
 
-bool file_uncommitted_size(const struct node *node, uint64_t *ret_size)
+void view_stat(const struct node *node, const struct viewer *viewer, struct zk_stat *stat)
+{
+}
+
+bool view_differs(const struct node *node, const struct zk_stat *stat)
 {
 	return false;
 }
@@ -263,7 +295,7 @@ static void directory_that_is_unlocked_is_served_at_once_and_locked_again_waits_
 	performed(2, "a/2");
 }
 
-/* Its lock is released by an answer of the server's, which doesn't come. */
+/* The directory's lock is released by an answer of the server's, which doesn't come. */
 static void locked_directory_is_passed_over_as_long_as_there_is_no_server(void **state)
 {
 	world.fs.session_live = false;
@@ -296,6 +328,92 @@ static void locked_inode_holds_back_its_own_change_alone(void **state)
 	node_drop(&world.fs, f);
 }
 
+static void delete_listed(struct node *dir)
+{
+	dir->lister_count = 1;
+	dir->listed_ms = world.now_ms;
+	inject_deleted(&world.fs, world.a, bytes_of_text(dir->path), dir, true);
+}
+
+static void directory_that_is_being_listed_is_deleted_when_that_ends_or_pauses(void **state)
+{
+	struct node *first = make(NODE_DIR, "/root/a/first");
+	struct node *second = make(NODE_DIR, "/root/a/second");
+
+	delete_listed(first);
+	create(world.b, "/root/b/flows");
+	performed(1, "b/flows");
+	notifier_is_ready();
+	advance(INJECT_LISTER_MS / 2);
+	performed(1, "b/flows");
+	first->lister_count = 0;
+	inject_pump(&world.fs);
+	performed(2, "a/first");
+	notifier_is_ready();
+
+	delete_listed(second);
+	advance(INJECT_LISTER_MS - 1);
+	performed(2, "a/first");
+	advance(1);
+	performed(3, "a/second");
+	notifier_is_ready();
+	node_drop(&world.fs, first);
+	node_drop(&world.fs, second);
+}
+
+static void modify(struct node *dir, const char *path)
+{
+	inject_modified_name(&world.fs, dir, bytes_of_text(path));
+}
+
+static void changes_of_a_file_that_nobody_looked_up_coalesce_until_one_is_raised(void **state)
+{
+	create(world.b, "/root/b/busy");
+	modify(world.a, "/root/a/f");
+	modify(world.a, "/root/a/f");
+	modify(world.a, "/root/a/g");
+	performed(1, "b/busy");
+	notifier_is_ready();
+	performed(2, "a/f");
+	modify(world.a, "/root/a/f");
+	notifier_is_ready();
+	performed(3, "a/g");
+	notifier_is_ready();
+	performed(4, "a/f");
+	notifier_is_ready();
+	performed(4, "a/f");
+}
+
+static void change_of_a_file_whose_creation_waits_is_shown_by_that(void **state)
+{
+	create(world.b, "/root/b/busy");
+	create(world.a, "/root/a/f");
+	modify(world.a, "/root/a/f");
+	notifier_is_ready();
+	performed(2, "a/f");
+	modify(world.a, "/root/a/f");
+	notifier_is_ready();
+	performed(3, "a/f");
+	notifier_is_ready();
+	performed(3, "a/f");
+}
+
+/* Nobody asks the server for a file that is gone, and what is there now isn't touched. */
+static void change_of_a_file_that_is_gone_is_raised_before_its_end(void **state)
+{
+	create(world.b, "/root/b/busy");
+	modify(world.a, "/root/a/f");
+	inject_deleted(&world.fs, world.a, bytes_of_text("/root/a/f"), NULL, false);
+	world.is_gone = true;
+	notifier_is_ready();
+	performed(2, "a/f");
+	notifier_is_ready();
+	performed(3, "a/f");
+	modify(world.a, "/root/a/f");
+	notifier_is_ready();
+	performed(3, "a/f");
+}
+
 static void one_directory_keeps_its_order_though_its_first_is_held_back(void **state)
 {
 	struct node *f = make(NODE_FILE, "/root/a/f");
@@ -322,6 +440,10 @@ int main(void)
 		TEST(directory_that_is_unlocked_is_served_at_once_and_locked_again_waits_anew),
 		TEST(locked_directory_is_passed_over_as_long_as_there_is_no_server),
 		TEST(locked_inode_holds_back_its_own_change_alone),
+		TEST(directory_that_is_being_listed_is_deleted_when_that_ends_or_pauses),
+		TEST(changes_of_a_file_that_nobody_looked_up_coalesce_until_one_is_raised),
+		TEST(change_of_a_file_whose_creation_waits_is_shown_by_that),
+		TEST(change_of_a_file_that_is_gone_is_raised_before_its_end),
 		TEST(one_directory_keeps_its_order_though_its_first_is_held_back),
 	};
 

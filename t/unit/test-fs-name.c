@@ -5,6 +5,7 @@
 
 #include "fs/name.h"
 #include "src/base/prng.h"
+#include "src/zk/path.h"
 
 #define HEX40 "0123456789abcdef0123456789abcdef01234567"
 
@@ -190,18 +191,20 @@ static void no_name_breaks_a_listing(void **state)
 /* Names of the pieces that escapes are made of meet every rule by and by. */
 static void make_odd_name(struct prng *prng, char ret_name[32 * 48 + 1])
 {
-	static const char *const pieces[] = {
-		".",    "%",     "25",           "2E",         "2e",         "~",
-		HEX40,  "data",  ".data",        ".ephemeral", ".container", ".ttl=7",
-		"zkfs", ".zkfs", "\xe2\x82\xac", "a",          ".sequential"};
+	static const char *const pieces[] = {".",           "%",          "25",           "2E",
+					     "2e",          "~",          HEX40,          "data",
+					     ".data",       ".ephemeral", ".container",   ".ttl=7",
+					     "zkfs",        ".zkfs",      "\xe2\x82\xac", "a",
+					     ".sequential", "=zkfs=",     "%E9",          "%3D"};
 	uint64_t count = prng_below(prng, 100) == 0 ? 32 : 1 + prng_below(prng, 6);
+	bool is_plain = prng_below(prng, 2);
 
 	ret_name[0] = '\0';
 	for (uint64_t i = 0; i < count; i++) {
 		uint64_t which = prng_below(prng, sizeof(pieces) / sizeof(pieces[0]) + 4);
 		char byte[2] = {(char)(1 + prng_below(prng, 255)), '\0'};
 
-		if (byte[0] == '/')
+		if (byte[0] == '/' || (is_plain && (byte[0] < 0x20 || byte[0] == 0x7f)))
 			byte[0] = '.';
 		strcat(ret_name, which < sizeof(pieces) / sizeof(pieces[0]) ? pieces[which] : byte);
 	}
@@ -223,6 +226,8 @@ static void each_name_is_shown_and_found_again(void **state)
 		make_odd_name(&prng, name);
 		name_show(bytes_of_text(name), in_root, shown);
 		assert_in_range(strlen(shown), 1, NAME_SIZE_MAX);
+		if (!zk_path_name_is_valid(bytes_of_text(name)))
+			continue; /* no znode has it */
 		meaning = name_parse(shown, in_root, &parsed, &mode);
 		if (meaning == NAME_DIGEST) {
 			assert_true(strlen(name) > NAME_SIZE_MAX - 2);
@@ -233,7 +238,7 @@ static void each_name_is_shown_and_found_again(void **state)
 		assert_string_equal(parsed, name);
 		free(parsed);
 	}
-	assert_in_range(long_count, 100, 10000);
+	assert_in_range(long_count, 20, 10000);
 }
 
 /* So that what is created under a name is listed under it. */
@@ -279,6 +284,23 @@ static void modes_compose(void **state)
 	assert_false(name_mode_compose(&ephemeral, &container, &both));
 }
 
+static void what_zookeeper_takes_in_no_name_is_stored_behind_a_mark(void **state)
+{
+	assert_pair("=zkfs=caf%E9", "caf\xe9", false);
+	assert_pair("=zkfs=%F0%9F%98%80.txt", "\xf0\x9f\x98\x80.txt", false);
+	assert_pair("=zkfs=100%25 %EE%80%80", "100% \xee\x80\x80", true);
+	assert_pair("=zkfs=.%FF", ".\xff", true);
+	/* A file that is named so, and names that only look so. */
+	assert_pair("=zkfs=%3Dzkfs=caf%25E9", "=zkfs=caf%E9", false);
+	assert_pair("=zkfs=caf%e9", "=zkfs=caf%e9", false);
+	assert_pair("=zkfs=caf%C3%A9", "=zkfs=caf%C3%A9", false);
+	assert_pair("=zkfs=", "=zkfs=", false);
+	assert_pair("=zkfs=%E", "=zkfs=%E", false);
+	assert_pair("caf\xc3\xa9", "caf\xc3\xa9", false);
+	assert_pair("a\x01", "a\x01", false);
+	assert_pair("\xff\xc2\x85", "\xff\xc2\x85", false);
+}
+
 static void lock_contenders_are_known_by_their_names(void **state)
 {
 #define UUID "0123456789abcdef0123456789abcdef"
@@ -320,6 +342,7 @@ int main(void)
 		cmocka_unit_test(each_name_is_shown_and_found_again),
 		cmocka_unit_test(each_shown_name_is_the_form_of_what_it_means),
 		cmocka_unit_test(modes_compose),
+		cmocka_unit_test(what_zookeeper_takes_in_no_name_is_stored_behind_a_mark),
 		cmocka_unit_test(lock_contenders_are_known_by_their_names),
 	};
 

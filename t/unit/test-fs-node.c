@@ -7,6 +7,7 @@
 #include "fs/file.h"
 #include "fs/fs.h"
 #include "fs/node.h"
+#include "fs/view.h"
 #include "src/base/mem.h"
 
 /* ---- what node.c asks of its neighbours ---- */
@@ -16,7 +17,8 @@ static unsigned use_count;
 static msec_t fresh_ms;
 static const struct node *unborn;
 static const struct node *dirty;
-static uint64_t dirty_size;
+static int32_t dirty_size;
+static const struct viewer somebody = {.thread = 1};
 
 struct znode *znode_use(struct fs *fs, struct bytes path)
 {
@@ -30,6 +32,11 @@ void znode_unuse(struct fs *fs, struct znode *znode)
 	use_count--;
 }
 
+bool znode_is_empty_dir(const struct fs *fs, const struct znode *znode)
+{
+	return false;
+}
+
 msec_t znode_fresh_ms(const struct fs *fs, const struct znode *znode)
 {
 	return fresh_ms;
@@ -40,12 +47,15 @@ bool file_is_unborn(const struct node *node)
 	return node == unborn;
 }
 
-bool file_uncommitted_size(const struct node *node, uint64_t *ret_size)
+void view_stat(const struct node *node, const struct viewer *viewer, struct zk_stat *stat)
 {
-	if (node != dirty)
-		return false;
-	*ret_size = dirty_size;
-	return true;
+	if (node == dirty)
+		stat->data_length = dirty_size;
+}
+
+bool view_differs(const struct node *node, const struct zk_stat *stat)
+{
+	return node == dirty;
 }
 
 /* ---- */
@@ -249,7 +259,7 @@ static void stat_shows_the_znode(void **state)
 	the_znode.exists = true;
 	the_znode.stat = (struct zk_stat){
 		.czxid = 5, .mtime = 1700000000123, .ctime = 1600000000456, .data_length = 1025};
-	node_stat(&fs, node, &stat);
+	node_stat(&fs, node, &somebody, &stat);
 	assert_int_equal(stat.st_mode, S_IFREG | 0640);
 	assert_int_equal(stat.st_size, 1025);
 	assert_int_equal(stat.st_blocks, 3);
@@ -259,17 +269,55 @@ static void stat_shows_the_znode(void **state)
 	assert_int_equal(stat.st_gid, 34);
 	assert_int_equal(stat.st_mtim.tv_sec, 1700000000);
 	assert_int_equal(stat.st_mtim.tv_nsec, 123000000);
-	assert_int_equal(stat.st_ctim.tv_sec, 1600000000);
+	assert_int_equal(stat.st_ctim.tv_sec, 1700000000);
+	assert_int_equal(stat.st_ctim.tv_nsec, 123000000);
 
 	the_znode.stat.ephemeral_owner = 42;
-	node_stat(&fs, node, &stat);
+	node_stat(&fs, node, &somebody, &stat);
 	assert_int_equal(stat.st_mode, S_IFREG | S_ISVTX | 0640);
 
 	/* What is gone shows as it last was. */
 	node_detach(&fs, node);
-	node_stat(&fs, node, &stat);
+	node_stat(&fs, node, &somebody, &stat);
 	assert_int_equal(stat.st_nlink, 0);
 	assert_int_equal(stat.st_size, 1025);
+}
+
+static void ctime_moves_with_each_change_of_value_or_acl(void **state)
+{
+	struct node *node = look_up(NODE_FILE, "/root/a", 5);
+	struct stat stat;
+
+	the_znode.known = ZNODE_STAT;
+	the_znode.stat =
+		(struct zk_stat){.czxid = 5, .mtime = 1700000000123, .version = 7, .aversion = 2};
+	node_stat(&fs, node, &somebody, &stat);
+	assert_int_equal(stat.st_ctim.tv_nsec, 123009000);
+	assert_int_equal(stat.st_mtim.tv_nsec, 123000000);
+	/* The version wraps to a negative one. */
+	the_znode.stat.version = INT32_MIN;
+	node_stat(&fs, node, &somebody, &stat);
+	assert_in_range(stat.st_ctim.tv_nsec, 123000000, 123999999);
+}
+
+static void mtime_of_a_directory_moves_when_a_name_comes_or_goes(void **state)
+{
+	struct node *node = look_up(NODE_DIR, "/root/d", 5);
+	struct stat stat;
+
+	the_znode.known = ZNODE_STAT;
+	the_znode.stat = (struct zk_stat){.czxid = 5, .mtime = 1700000000123, .cversion = 3};
+	the_znode.listed_ms = 0;
+	node_stat(&fs, node, &somebody, &stat);
+	assert_int_equal(stat.st_mtim.tv_sec, 1700000000);
+	assert_int_equal(stat.st_mtim.tv_nsec, 123003000);
+	the_znode.listed_ms = 1700000009001;
+	the_znode.stat.cversion = 4;
+	node_stat(&fs, node, &somebody, &stat);
+	assert_int_equal(stat.st_mtim.tv_sec, 1700000009);
+	assert_int_equal(stat.st_mtim.tv_nsec, 1004000);
+	assert_int_equal(stat.st_ctim.tv_sec, 1700000009);
+	the_znode.listed_ms = 0;
 }
 
 static void uncommitted_size_is_shown_and_not_cached(void **state)
@@ -280,14 +328,14 @@ static void uncommitted_size_is_shown_and_not_cached(void **state)
 
 	the_znode.known = ZNODE_STAT;
 	fresh_ms = 2500;
-	node_entry(&fs, node, &entry);
+	node_entry(&fs, node, &somebody, &entry);
 	assert_true(entry.attr_timeout > 2.4 && entry.attr_timeout < 2.6);
 	assert_true(entry.entry_timeout == entry.attr_timeout);
 	assert_int_equal(entry.ino, node->nodeid);
 
 	dirty = node;
 	dirty_size = 7;
-	node_stat(&fs, node, &stat);
+	node_stat(&fs, node, &somebody, &stat);
 	assert_int_equal(stat.st_size, 7);
 	assert_true(node_cache_timeout(&fs, node) == 0);
 
@@ -313,6 +361,8 @@ int main(void)
 		test(moved_node_keeps_its_number),
 		test(ino_tells_paths_and_lives_apart),
 		test(stat_shows_the_znode),
+		test(ctime_moves_with_each_change_of_value_or_acl),
+		test(mtime_of_a_directory_moves_when_a_name_comes_or_goes),
 		test(uncommitted_size_is_shown_and_not_cached),
 	};
 

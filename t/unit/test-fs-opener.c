@@ -19,15 +19,35 @@ static void the_opener_s_flush_commits_and_its_living_children_s_does_not(void *
 		struct process leader;
 		bool commits;
 	} rows[] = {
-		{"the opener itself", OPENER, {OPENER, false}, {OPENER, false}, true},
-		{"a child of a living opener", OPENER, {CHILD, false}, {OPENER, false}, false},
-		{"a dying child of a living opener", OPENER, {CHILD, true}, {OPENER, false}, false},
-		{"a child, the opener is a zombie", OPENER, {CHILD, false}, {OPENER, true}, true},
-		{"a child, the opener is gone", OPENER, {CHILD, false}, {0, false}, true},
-		{"a child, the id is another's thread", OPENER, {CHILD, false}, {300, false}, true},
-		{"a caller that can't be known", OPENER, {0, false}, {OPENER, false}, true},
-		{"an opener that can't be known", 0, {CHILD, false}, {0, false}, true},
-		{"neither can be known", 0, {0, false}, {0, false}, true},
+		{"the opener itself", OPENER, {OPENER, 1, false}, {OPENER, 1, false}, true},
+		{"a child of a living opener",
+		 OPENER,
+		 {CHILD, OPENER, false},
+		 {OPENER, 1, false},
+		 false},
+		{"a dying child of a living opener",
+		 OPENER,
+		 {CHILD, OPENER, true},
+		 {OPENER, 1, false},
+		 false},
+		{"a child, the opener is a zombie",
+		 OPENER,
+		 {CHILD, OPENER, false},
+		 {OPENER, 1, true},
+		 true},
+		{"a child, the opener is gone",
+		 OPENER,
+		 {CHILD, OPENER, false},
+		 {0, 0, false},
+		 true},
+		{"a child, the id is another's thread",
+		 OPENER,
+		 {CHILD, OPENER, false},
+		 {300, 1, false},
+		 true},
+		{"a caller that can't be known", OPENER, {0, 0, false}, {OPENER, 1, false}, true},
+		{"an opener that can't be known", 0, {CHILD, OPENER, false}, {0, 0, false}, true},
+		{"neither can be known", 0, {0, 0, false}, {0, 0, false}, true},
 	};
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
@@ -81,6 +101,10 @@ static void a_living_parent_keeps_the_decision(void **state)
 	assert_false(opener_flush_commits(parent, getpid()));
 	assert_false(opener_is_process_of(parent, getpid()));
 	assert_false(opener_is_process_of(0, getpid()));
+	assert_true(opener_is_ancestor(parent, getpid()));
+	assert_false(opener_is_ancestor(getpid(), parent));
+	assert_false(opener_is_ancestor(1, getpid()));
+	assert_false(opener_is_ancestor(0, getpid()));
 	assert_int_equal(process_of_thread(0).group, 0);
 }
 

@@ -9,6 +9,7 @@
 #include "fs/file.h"
 #include "fs/fs.h"
 #include "fs/overflow.h"
+#include "fs/view.h"
 #include "src/base/buf.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
@@ -30,6 +31,11 @@ void znode_unuse(struct fs *fs, struct znode *znode)
 {
 }
 
+bool znode_is_empty_dir(const struct fs *fs, const struct znode *znode)
+{
+	return false;
+}
+
 msec_t znode_fresh_ms(const struct fs *fs, const struct znode *znode)
 {
 	return 0;
@@ -49,7 +55,11 @@ bool file_is_unborn(const struct node *node)
 	return false;
 }
 
-bool file_uncommitted_size(const struct node *node, uint64_t *ret_size)
+void view_stat(const struct node *node, const struct viewer *viewer, struct zk_stat *stat)
+{
+}
+
+bool view_differs(const struct node *node, const struct zk_stat *stat)
 {
 	return false;
 }
@@ -61,7 +71,14 @@ static char raised[1000];
 static int room;
 static bool drained;
 
-static bool raise_one(void *data, struct node *of, struct bytes path, bool is_there)
+static char mark_of(enum zk_event_type type)
+{
+	if (type == ZK_EVENT_NODE_DATA_CHANGED)
+		return '*';
+	return type == ZK_EVENT_NODE_CREATED ? '+' : '-';
+}
+
+static bool raise_one(void *data, struct node *of, struct bytes path, enum zk_event_type type)
 {
 	struct bytes name = zk_path_name(path);
 
@@ -70,7 +87,7 @@ static bool raise_one(void *data, struct node *of, struct bytes path, bool is_th
 		return false;
 	room--;
 	snprintf(raised + strlen(raised), sizeof(raised) - strlen(raised), "%s%c%.*s",
-		 *raised ? " " : "", is_there ? '+' : '-', (int)name.size, (const char *)name.data);
+		 *raised ? " " : "", mark_of(type), (int)name.size, (const char *)name.data);
 	return true;
 }
 
@@ -206,6 +223,26 @@ static void what_has_been_told_otherwise_is_not_told_again(void **state)
 	assert_string_equal(raised, "+c");
 }
 
+static void changed_files_are_told_once_and_before_they_are_gone(void **state)
+{
+	begin();
+	overflow_changed(overflow, dir, bytes_of_text("b"));
+	answer("a b c");
+	overflow_changed(overflow, dir, bytes_of_text("a"));
+	overflow_changed(overflow, dir, bytes_of_text("a"));
+	overflow_changed(overflow, dir, bytes_of_text("new"));
+	drained = true;
+	overflow_pump(overflow);
+	room = 2;
+	answer("b c new");
+	assert_string_equal(raised, "*b *a");
+	room = 100;
+	overflow_pump(overflow);
+	answer("b c new");
+	assert_string_equal(raised, "*b *a -a +new");
+	assert_false(overflow_is_marked(overflow, dir));
+}
+
 static void a_lost_connection_costs_another_question(void **state)
 {
 	begin();
@@ -240,6 +277,7 @@ int main(void)
 		test(what_was_left_out_is_told_when_all_before_it_was_raised),
 		test(what_there_is_no_room_for_is_told_next_time),
 		test(what_has_been_told_otherwise_is_not_told_again),
+		test(changed_files_are_told_once_and_before_they_are_gone),
 		test(a_lost_connection_costs_another_question),
 		test(the_end_of_the_directory_ends_it),
 	};

@@ -83,7 +83,7 @@ struct node *namespace_node(struct fs *of, const struct znode *znode)
 {
 	struct bytes path = map_entry_key(&znode->by_path);
 
-	return node_get(of, znode_is_shown_as_dir(znode) ? NODE_DIR : NODE_FILE, path, NULL,
+	return node_get(of, znode_is_shown_as_dir(of, znode) ? NODE_DIR : NODE_FILE, path, NULL,
 			znode->stat.czxid);
 }
 

@@ -103,7 +103,7 @@ static void take(void *data, int32_t code, int error, struct znode *znode)
 		return;
 	answer->known = znode->known;
 	answer->stat = znode->stat;
-	answer->is_dir = znode_is_shown_as_dir(znode);
+	answer->is_dir = znode_is_shown_as_dir(&fs, znode);
 	if (znode->known & ZNODE_DATA)
 		memcpy(answer->text, znode->value->data, znode->value->size);
 }
@@ -533,6 +533,36 @@ static void a_loss_of_the_connection_forgets_all(void **state)
 	assert_int_equal(fs.znodes.by_path.count, 0);
 }
 
+static void ask_empty(struct answer *answer, const char *path)
+{
+	ask_shown(answer, path);
+	reply_children(path, "", 0);
+	reply_data(path, bytes_of("", 0), 1, 0);
+	assert_int_equal(answer->count, 1);
+}
+
+static void with_emptydir_only_what_was_made_here_is_an_empty_file(void **state)
+{
+	struct answer answer;
+
+	options.emptydir = true;
+	ask_empty(&answer, "/theirs");
+	assert_true(answer.is_dir);
+
+	znode_created(&fs, bytes_of_text("/ours"), bytes_of("", 0), &(struct zk_stat){.czxid = 1});
+	znode_forget_all(&fs);
+	ask_shown(&answer, "/ours");
+	reply_exists("/ours", stat_of(0, 0, 0));
+	assert_int_equal(answer.count, 1);
+	assert_false(answer.is_dir);
+
+	/* Deleted, and made anew by others. */
+	znode_deleted(&fs, bytes_of_text("/ours"));
+	ask_empty(&answer, "/ours");
+	assert_true(answer.is_dir);
+	options.emptydir = false;
+}
+
 #define test(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -552,6 +582,7 @@ int main(void)
 		test(own_set_is_known),
 		test(a_type_is_told_by_children_and_null),
 		test(contenders_make_no_directory),
+		test(with_emptydir_only_what_was_made_here_is_an_empty_file),
 		test(what_can_not_be_read_is_shown_all_the_same),
 		test(memory_is_bounded_and_the_latest_stays),
 		test(a_loss_of_the_connection_forgets_all),

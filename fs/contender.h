@@ -1,0 +1,76 @@
+#ifndef FS_CONTENDER_H
+#define FS_CONTENDER_H
+
+#include <stdbool.h>
+
+#include "src/base/bytes.h"
+
+struct contender_name;
+struct fs;
+struct jute_strings;
+
+/*
+ * Contenders for a cluster-wide lock, as ZooKeeper's lock recipe has them. A lock
+ * is a znode, here that of a file; who wants it makes an ephemeral sequential child,
+ * named as kazoo names them, so that its Lock, WriteLock and ReadLock take part:
+ *
+ *	<32 hex digits>__lock__0000000012	exclusive: waits for all before it
+ *	<32 hex digits>__rlock__0000000013	shared: waits for the exclusive ones
+ *
+ * Each waits for the end of its predecessor alone, so an unlock wakes one.
+ *
+ *	CREATING ---> LOOKING ---> HELD ---> ENDING
+ *	                | ^
+ *	                v |
+ *	              WAITING
+ */
+struct contenders;
+struct contender;
+
+struct contenders *contenders_new(struct fs *fs);
+/* Call it after the client is gone. */
+void contenders_free(struct contenders *contenders);
+
+struct contest {
+	struct bytes path; /* of the znode whose lock it is */
+	bool exclusive;
+	bool may_wait;
+	const struct contender *beside; /* held by the caller, and not waited for; or NULL */
+	const char *who;                /* for people: kazoo's contenders() shows it */
+};
+
+/*
+ * Contend for a lock. then runs once, never before this returns: with 0
+ * it is held until contender_end; else it has ended, and the caller must not use it again:
+ *
+ *	EWOULDBLOCK  another has it, and may_wait is false
+ *	EDEADLK      an earlier one waits for beside, so neither would get its turn
+ *	ENOLCK       an ephemeral znode can't have contenders
+ *	EIO          the session has expired
+ *	others       what the server, or its absence, says
+ */
+typedef void (*contender_then_fn)(void *data, int error);
+struct contender *contender_new(struct fs *fs, const struct contest *contest,
+				contender_then_fn then, void *data);
+
+/* One that is held gets another user, and needs another contender_end. */
+struct contender *contender_share(struct contender *contender);
+
+/* Release the lock, or withdraw: then doesn't run any more. */
+void contender_end(struct contender *contender);
+
+/* The znode of one that is held. */
+struct bytes contender_path(const struct contender *contender);
+bool contender_is_exclusive(const struct contender *contender);
+
+/* Whether anybody's contender has to wait for another of these names. */
+bool contender_waits(const struct contender_name *contender, const struct jute_strings *names);
+
+/* A znode was deleted: who waits for it looks again. */
+void contenders_deleted(struct fs *fs, struct bytes path);
+/* The connection is back: events may have been missed. */
+void contenders_resume(struct fs *fs);
+/* The session has expired, and with it all contenders of this mount. */
+void contenders_session_lost(struct fs *fs);
+
+#endif

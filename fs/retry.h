@@ -1,0 +1,46 @@
+#ifndef FS_RETRY_H
+#define FS_RETRY_H
+
+#include <stddef.h>
+#include <sys/types.h>
+
+#include "src/base/msec.h"
+
+/*
+ * Which threads have used up the kernel's retry. When a request about a file that is
+ * gone is answered with ESTALE, the kernel looks the name up anew and repeats the
+ * system call, but only once: a second ESTALE goes to the program. Where others
+ * replace a file all the time, the second try meets a file that is gone as well, and
+ * is answered from the one that has the name now.
+ *
+ * FUSE doesn't mark the second try, so the threads that were told ESTALE are noted.
+ */
+enum retry {
+	RETRY_NONE,
+	/*
+	 * A getattr was ESTALE. If it checked the permission for an open(2), more requests
+	 * follow; a stat(2) is content with the lookup, and ends unseen.
+	 */
+	RETRY_PERHAPS,
+	/* An open was ESTALE. The retry ends with an open, a create, or a lookup that fails. */
+	RETRY_OF_OPEN,
+};
+
+/* Notes beyond that count or age are dropped, the oldest first. */
+enum { RETRY_COUNT_MAX = 1024, RETRY_MS_MAX = 10 * 1000 };
+
+/* All zeros is empty. */
+struct retries {
+	struct retry_note {
+		pid_t thread;
+		enum retry retry;
+		msec_t begun_ms;
+	} notes[RETRY_COUNT_MAX]; /* oldest first */
+	size_t count;
+};
+
+void retry_begin(struct retries *retries, pid_t thread, enum retry retry, msec_t now_ms);
+enum retry retry_of(struct retries *retries, pid_t thread, msec_t now_ms);
+void retry_end(struct retries *retries, pid_t thread);
+
+#endif

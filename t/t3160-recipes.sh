@@ -1,0 +1,235 @@
+#!/bin/sh
+test_description='zkfs-recipes(7): its scripts and its kazoo programs do together what the page says'
+. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+test_on_both_servers
+test_skip_file_without FUSE,KAZOO,INOTIFYWAIT,RSYNC
+
+mount=m1
+address=''
+lock=leader
+
+# block NAME: that program out of the page, for $mount, $address and the election $lock.
+block () {
+	awk -v mark=".\\\\\" $1" '
+		$0 == mark { marked = 1 }
+		marked && /^\.Ed/ { exit }
+		inside { print }
+		marked && /^\.Bd/ { inside = 1 }
+	' "$srcdir/fs/zkfs-recipes.7" |
+	sed "s|\\\\e|\\\\|g; s|/zk\\>|$TEST_WORK/$mount|g; s|/srv/|$TEST_WORK/srv/|g
+		s|\"zk1:2181[^\"]*\"|\"$address\", timeout=4|
+		s|zk1:2181[^ ]*|$address|; s|app/leader|app/$lock|g"
+}
+
+# own NAME COMMAND: what that word of the page stands for, in scripts and, with a job on stdin, in
+# Python. It runs in the directory of its machine, $HOST.
+own () {
+	printf '#!/bin/sh\n%s\n' "$2" >"bin/$1" &&
+	chmod +x "bin/$1"
+}
+
+# program MACHINE NAME: prints the name of the file that has it.
+program () {
+	mkdir -p "$1" &&
+	case $2 in
+	*.py) { block setup.py && cat own.py && block "$2"; } ;;
+	*) block "$2" ;;
+	esac >"$1/$2" &&
+	test -s "$1/$2"
+}
+
+# start MACHINE NAME: the program of that name runs there, in a process group of its own.
+start () {
+	program "$1" "$2" &&
+	case $2 in
+	*.py) start_with=$PYTHON ;;
+	*) start_with="sh" ;;
+	esac &&
+	launch "$1" env -C "$1" HOST="$1" PATH="$TEST_WORK/bin:$PATH" setsid "$start_with" "$2"
+}
+
+# ends MACHINE: its program does, by itself; returns its status.
+ends () {
+	ends_pid=$(cat "$1/pid") &&
+	wait_for 10 "! alive $ends_pid" &&
+	wait "$ends_pid"
+}
+
+# crash MACHINE: all that it has started is gone at once.
+crash () {
+	kill -9 "-$(cat "$1/pid")" &&
+	! wait "$(cat "$1/pid")"
+}
+
+# on MOUNT COMMAND...: for the other one.
+on () {
+	mount=$1
+	shift
+	"$@"
+	on_status=$?
+	mount=m1
+	return "$on_status"
+}
+
+# zkcli COMMAND...: quicker than zk.
+zkcli () {
+	"$builddir/zkcli" -q -server "$server_addr" "$@"
+}
+
+# contenders N PATH: so many hold, or wait for, that lock.
+contenders () {
+	wait_for 10 "test \"\$(zkcli ls $2 | grep -o __lock__ | wc -l)\" = $1"
+}
+
+test_expect_success 'the mount, and the directories' - <<\EOT
+	mkdir bin && own hostname 'echo "$HOST"' &&
+	cat >own.py <<-\EOF &&
+	import subprocess
+	def own(name):
+	    return lambda job=b"": subprocess.run([name], input=job).returncode == 0
+	healthy, reload, backup, handle, restart = map(own, "healthy reload backup handle restart".split())
+	def lead():
+	    open("leads", "w").close()
+	    time.sleep(60)
+	socket.gethostname = lambda: os.environ["HOST"]
+	EOF
+	start_server && start_proxy proxy &&
+	address=$server_addr &&
+	mount () {
+		mount_zkfs "${6##*/}" "$4" "$5"
+	} &&
+	block setup.sh >setup && . ./setup &&
+	mount_zkfs m2 hard,timeout=4 "$(cat proxy/addr)" &&
+	test_equal 7 "$(ls m2 | grep -vc zookeeper)"
+EOT
+
+test_expect_success 'election: one leads, and the next when that is killed, or cut off, and has ended' - <<\EOT
+	own lead 'touch leads; exec sleep 60' &&
+	on m2 start a leader.sh && wait_for 10 'test -e a/leads' &&
+	start b leader.py && contenders 2 /app/leader &&
+	lock=other address=$(cat proxy/addr) && start c leader.py && wait_for 10 'test -e c/leads' &&
+	address=$server_addr && start d leader.sh && contenders 2 /app/other &&
+	test_equal 'a c' "$(cat m1/app/leader) $(cat m1/app/other)" &&
+	! test -e b/leads && ! test -e d/leads &&
+	silence "$(cat proxy/pid)" &&
+	wait_for 20 'test -e b/leads' && ! alive "$(cat a/pid)" &&
+	wait_for 20 'test -e d/leads' && ! alive "$(cat c/pid)" &&
+	kill -s CONT "$(cat proxy/pid)" &&
+	start e leader.py && contenders 2 /app/other && ! test -e e/leads &&
+	kill -9 "$(cat d/pid)" && wait_for 10 'test -e e/leads' &&
+	test_equal 'b e' "$(cat m1/app/leader) $(cat m1/app/other)" &&
+	crash b && crash e
+EOT
+
+# services LINE...: these are listed, in the end.
+services () {
+	wait_for 10 "test '$*' = \"\$(echo \$(sh a/services.sh | sort))\""
+}
+
+test_expect_success 'registry: who is healthy is listed' - <<\EOT
+	own healthy '! test -e sick' &&
+	program a services.sh && program a services.py &&
+	start a register.sh && start b register.py &&
+	services a:8080 b:8080 &&
+	test_equal 'a:8080 b:8080' "$(echo $("$PYTHON" a/services.py | sort))" &&
+	touch a/sick b/sick && services && rm a/sick b/sick && services a:8080 b:8080 &&
+	kill "$(cat a/pid)" && services b:8080 &&
+	crash b && services
+EOT
+
+test_expect_success 'configuration: each version is loaded once, whoever sets it' - <<\EOT
+	own reload 'cat web.conf >>loaded' &&
+	echo 1 >web.conf && cp web.conf m2/config/web &&
+	start a config.sh && start b config.py &&
+	wait_for 10 'grep 1 a/loaded && grep 1 b/loaded' &&
+	echo x >m2/config/other && echo 2 >web.conf && cp web.conf m2/config/web &&
+	wait_for 10 'grep 2 a/loaded && grep 2 b/loaded' &&
+	zk set /config/web '3
+' &&
+	wait_for 10 'grep 3 a/loaded && grep 3 b/loaded' &&
+	test_equal '1 2 3 1 2 3' "$(echo $(cat a/loaded b/loaded))" &&
+	crash a && crash b
+EOT
+
+test_expect_success 'cron: of all machines one does the job, and another one if that crashes' - <<\EOT
+	own backup 'echo "$HOST begins" >>../backups
+		until test -e ../go; do sleep 0.05; done; echo "$HOST ends" >>../backups' &&
+	start a cron.sh && wait_for 10 'grep a backups' &&
+	start b cron.py && contenders 2 /cron/backup &&
+	on m2 start c cron.sh && contenders 3 /cron/backup &&
+	crash a && wait_for 10 'grep b backups' && touch go &&
+	ends b && ends c && rm m1/cron/backup &&
+	start a cron.sh && ends a && start b cron.py && ends b &&
+	test_equal 'a begins b begins b ends a begins a ends' "$(echo $(cat backups))"
+EOT
+
+test_expect_success 'barrier: all wait until it is removed' - <<\EOT
+	touch m2/app/barrier &&
+	start a barrier.sh && start b barrier.py &&
+	wait_for 10 'grep -qsz "^$TEST_WORK/m1/app/barrier" /proc/[0-9]*/cmdline' &&
+	wait_for 10 'four_letter $server_port wchp | grep /app/barrier' &&
+	alive "$(cat a/pid)" && alive "$(cat b/pid)" &&
+	rm m2/app/barrier && ends a && ends b
+EOT
+
+test_expect_success 'queue: each job is done once, and after a crash again' - <<\EOT
+	own handle 'job=$(cat "$@" || echo nothing) && cat && echo "$job" >>../done
+		until test "$job" != crash || test -e ../crashed; do sleep 0.05; done' &&
+	program a put.sh && program a put.py &&
+	echo crash | sh a/put.sh &&
+	start a work.sh && wait_for 10 'grep crash done' && crash a && touch crashed &&
+	for i in 1 2; do echo "sh $i" | sh a/put.sh && echo "py $i" | "$PYTHON" a/put.py || return 1; done &&
+	start b work.py && wait_for 20 'test "$(wc -l <done)" = 5' &&
+	start a work.sh && wait_for 10 'test "$(wc -l <done)" = 6' &&
+	test_equal 'crash sh 1 py 1 sh 2 py 2 crash' "$(echo $(cat done))" &&
+	on m2 start c work.sh &&
+	for i in 3 4 5 6 7 8; do echo "sh $i" | sh a/put.sh || return 1; done &&
+	wait_for 10 'test "$(wc -l <done)" -ge 12 && test -z "$(find m1/jobs m1/taken m1/tmp -type f)"' &&
+	test_equal 'sh 3 sh 4 sh 5 sh 6 sh 7 sh 8' "$(echo $(sed 1,6d done | sort))" &&
+	crash a && crash b && crash c
+EOT
+
+test_expect_success 'rolling restart: one after the other, and none after one that does not come back' - <<\EOT
+	own restart 'touch down; echo "$HOST down" >>../restarts' &&
+	own healthy 'if rm down 2>/dev/null; then exit 1; fi; echo "$HOST up" >>../restarts' &&
+	start a restart.sh && start b restart.py && ends a && ends b &&
+	test_equal 'down up down up' "$(echo $(cut -d ' ' -f 2 restarts))" &&
+	test_equal 2 "$(cut -d ' ' -f 1 restarts | uniq | wc -l)" &&
+	own healthy false && rm restarts &&
+	start a restart.sh && wait_for 10 'grep a restarts' && crash a &&
+	start b restart.py && on m2 start c restart.sh &&
+	test_status 1 ends b && test_grep '^a has not come back' b/log &&
+	test_status 1 ends c && test_grep '^a has not come back' c/log &&
+	own healthy true &&
+	start a restart.sh && ends a && start b restart.py && ends b &&
+	test_equal 'a down a down b down' "$(echo $(cat restarts))"
+EOT
+
+test_expect_success 'mirror: the directory is the same, and what was so is not written' - <<\EOT
+	program a mirror.sh && program a mirror.py && mkdir -p srv/config &&
+	echo x >m1/config/stale && echo 1 >srv/config/web && echo 2 >'srv/config/name with blanks' && echo 3 >srv/config/old &&
+	sh a/mirror.sh && diff -r srv/config m1/config &&
+	was=$(zk stat /config/web mzxid) &&
+	echo 4 >'srv/config/name with blanks' && echo 5 >srv/config/new && rm srv/config/old &&
+	"$PYTHON" a/mirror.py && wait_for 5 'diff -r srv/config m1/config' &&
+	echo 6 >srv/config/new &&
+	watch out -e create -e moved_to -e delete m2/config &&
+	sh a/mirror.sh && diff -r srv/config m1/config && after_a_marker out m2/config &&
+	test_equal "" "$(cat out.before)" &&
+	test_equal "$was" "$(zk stat /config/web mzxid)"
+EOT
+
+test_expect_success 'backup: both put back all but ephemerals' - <<\EOT
+	program a save.sh && program a load.sh && program a load.py &&
+	echo data >m1/web/.data && mkdir m1/web/null && touch m1/web/empty &&
+	echo x >'m1/web/.ephemeral/e[a]*' && echo x >'m1/web/lasting e[a]' &&
+	sh a/save.sh && rm 'm1/web/e[a]*' && cp -r m1 saved &&
+	tar -tzf zk.tgz >list && test_grep lasting list && ! grep zookeeper list &&
+	for load in "sh a/load.sh" "$PYTHON a/load.py"
+	do
+		rm -r m1/web m1/config && echo changed >m1/cron/backup && $load &&
+		wait_for 5 'diff -r saved m1' || return 1
+	done
+EOT
+
+test_done
