@@ -1,0 +1,27 @@
+# All of the shell but its main, so that unit tests can link it.
+noinst_LIBRARIES += src/cli/libcli.a
+src_cli_libcli_a_SOURCES = \
+	%D%/arguments.c %D%/arguments.h \
+	%D%/command.c %D%/command.h \
+	%D%/command_acl.c \
+	%D%/command_config.c \
+	%D%/command_quota.c \
+	%D%/command_session.c \
+	%D%/command_watch.c \
+	%D%/command_znode.c \
+	%D%/completion.c %D%/completion.h \
+	%D%/editor.c %D%/editor.h \
+	%D%/input.c %D%/input.h \
+	%D%/messages.c %D%/messages.h \
+	%D%/session.c %D%/session.h \
+	%D%/settings.c %D%/settings.h \
+	%D%/shell.c %D%/shell.h \
+	%D%/show.c %D%/show.h \
+	%D%/walk.c %D%/walk.h \
+	%D%/words.c %D%/words.h
+
+bin_PROGRAMS += zkcli
+zkcli_SOURCES = %D%/main.c
+zkcli_LDADD = src/cli/libcli.a $(client_libs) $(EDIT_LIBS) $(CRYPTO_LIBS)
+
+dist_man_MANS += %D%/zkcli.1

@@ -1,0 +1,287 @@
+#include "src/cli/command.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static const struct option options_add_watch[] = {{.name = "m", .has_value = true}, {0}};
+static const struct option options_config[] = {{.name = "s"}, {.name = "w"}, {.name = "c"}, {0}};
+static const struct option options_create[] = {
+	{.name = "e"}, {.name = "s"}, {.name = "c"}, {.name = "t", .has_value = true}, {0}};
+static const struct option options_delete[] = {{.name = "v", .has_value = true}, {0}};
+static const struct option options_deleteall[] = {{.name = "b", .has_value = true}, {0}};
+static const struct option options_delquota[] = {{.name = "n", .is_one_of = true},
+						 {.name = "b", .is_one_of = true},
+						 {.name = "N", .is_one_of = true},
+						 {.name = "B", .is_one_of = true},
+						 {0}};
+static const struct option options_get[] = {
+	{.name = "s"}, {.name = "w"}, {.name = "b"}, {.name = "x"}, {0}};
+static const struct option options_get_acl[] = {{.name = "s"}, {0}};
+static const struct option options_ls[] = {
+	{.name = "?"}, {.name = "s"}, {.name = "w"}, {.name = "R"}, {0}};
+static const struct option options_reconfig[] = {{.name = "s"},
+						 {.name = "v", .has_value = true},
+						 {.name = "file", .has_value = true},
+						 {.name = "members", .has_value = true},
+						 {.name = "add", .has_value = true},
+						 {.name = "remove", .has_value = true},
+						 {0}};
+static const struct option options_removewatches[] = {{.name = "c"},
+						      {.name = "d"},
+						      {.name = "p"},
+						      {.name = "r"},
+						      {.name = "a"},
+						      {.name = "l"},
+						      {0}};
+static const struct option options_set[] = {
+	{.name = "s"}, {.name = "v", .has_value = true}, {.name = "b"}, {0}};
+static const struct option options_set_acl[] = {
+	{.name = "s"}, {.name = "v", .has_value = true}, {.name = "R"}, {0}};
+static const struct option options_setquota[] = {
+	{.name = "n", .has_value = true, .is_one_of = true},
+	{.name = "b", .has_value = true, .is_one_of = true},
+	{.name = "N", .has_value = true, .is_one_of = true},
+	{.name = "B", .has_value = true, .is_one_of = true},
+	{0}};
+static const struct option options_stat[] = {{.name = "w"}, {0}};
+
+/* Names and usages are Apache's, letter by letter. */
+const struct command commands[] = {
+	{.name = "addWatch",
+	 .usage = "[-m mode] path # optional mode is one of [PERSISTENT, PERSISTENT_RECURSIVE] - "
+		  "default is PERSISTENT_RECURSIVE",
+	 .options = options_add_watch,
+	 .operands_min = 1,
+	 .operands_max = 1,
+	 .run = command_add_watch},
+	{.name = "addauth", .usage = "scheme auth", .operands_min = 1, .run = command_addauth},
+	{.name = "close", .usage = "", .run = command_close},
+	{.name = "config",
+	 .usage = "[-c] [-w] [-s]",
+	 .options = options_config,
+	 .run = command_config},
+	{.name = "connect", .usage = "host:port", .run = command_connect, .is_local = true},
+	{.name = "create",
+	 .usage = "[-s] [-e] [-c] [-t ttl] path [data] [acl]",
+	 .options = options_create,
+	 .operands_min = 1,
+	 .run = command_create},
+	{.name = "delete",
+	 .usage = "[-v version] path",
+	 .options = options_delete,
+	 .operands_min = 1,
+	 .run = command_delete},
+	{.name = "deleteall",
+	 .usage = "path [-b batch size]",
+	 .options = options_deleteall,
+	 .operands_min = 1,
+	 .run = command_deleteall},
+	{.name = "delquota",
+	 .usage = "[-n|-b|-N|-B] path",
+	 .options = options_delquota,
+	 .operands_min = 1,
+	 .run = command_delquota},
+	{.name = "exit", .usage = "", .run = command_quit, .is_local = true, .instead = ""},
+	{.name = "get",
+	 .usage = "[-s] [-w] [-b] [-x] path",
+	 .details = " -b   Output data in base64 format\n"
+		    " -s   Print znode stats additionally\n"
+		    " -w   Watch for changes on the znode\n"
+		    " -x   Output data in hexdump format\n",
+	 .options = options_get,
+	 .operands_min = 1,
+	 .run = command_get},
+	{.name = "getAcl",
+	 .usage = "[-s] path",
+	 .options = options_get_acl,
+	 .operands_min = 1,
+	 .run = command_get_acl},
+	{.name = "getAllChildrenNumber",
+	 .usage = "path",
+	 .operands_min = 1,
+	 .run = command_get_all_children_number},
+	{.name = "getEphemerals", .usage = "path", .run = command_get_ephemerals},
+	{.name = "history", .usage = "", .run = command_history, .is_local = true},
+	{.name = "listquota", .usage = "path", .operands_min = 1, .run = command_listquota},
+	{.name = "ls", .usage = "[-s] [-w] [-R] path", .options = options_ls, .run = command_ls},
+	{.name = "ls2",
+	 .usage = "path [watch]",
+	 .options = options_ls,
+	 .operands_min = 1,
+	 .run = command_ls2,
+	 .instead = "'ls2' has been deprecated. Please use 'ls [-s] path' instead."},
+	{.name = "printwatches", .usage = "on|off", .run = command_printwatches, .is_local = true},
+	{.name = "quit", .usage = "", .run = command_quit, .is_local = true},
+	{.name = "reconfig",
+	 .usage = "[-s] [-v version] [[-file path] | [-members serverID=host:port1:port2;port3"
+		  "[,...]*]] | [-add serverId=host:port1:port2;port3[,...]]* [-remove serverId"
+		  "[,...]*]",
+	 .options = options_reconfig,
+	 .run = command_reconfig},
+	{.name = "redo", .usage = "cmdno", .run = command_redo, .is_local = true},
+	{.name = "removewatches",
+	 .usage = "path [-c|-d|-a] [-l]",
+	 .options = options_removewatches,
+	 .operands_min = 1,
+	 .run = command_removewatches},
+	{.name = "rmr",
+	 .usage = "path",
+	 .options = options_deleteall,
+	 .operands_min = 1,
+	 .run = command_deleteall,
+	 .instead = "The command 'rmr' has been deprecated. Please use 'deleteall' instead."},
+	{.name = "set",
+	 .usage = "path data [-s] [-v version] [-b]",
+	 .details = " -b         Supply data in base64 format\n"
+		    " -s         Print znode stats additionally\n"
+		    " -v <arg>   Set with an expected version\n",
+	 .options = options_set,
+	 .operands_min = 2,
+	 .run = command_set},
+	{.name = "setAcl",
+	 .usage = "[-s] [-v version] [-R] path acl",
+	 .options = options_set_acl,
+	 .operands_min = 2,
+	 .run = command_set_acl},
+	{.name = "setquota",
+	 .usage = "-n|-b|-N|-B val path",
+	 .options = options_setquota,
+	 .choice = "[-n num soft quota, -b bytes soft quota, -N num hard quota, -B bytes hard "
+		   "quota]",
+	 .operands_min = 1,
+	 .run = command_setquota},
+	{.name = "stat",
+	 .usage = "[-w] path",
+	 .options = options_stat,
+	 .operands_min = 1,
+	 .run = command_stat},
+	{.name = "sync", .usage = "path", .operands_min = 1, .run = command_sync},
+	{.name = "version", .usage = "", .operands_max = COMMAND_HAS_NONE, .run = command_version},
+	{.name = "whoami", .usage = "", .run = command_whoami},
+	{.name = NULL},
+};
+
+static const struct command *find(const char *name)
+{
+	const struct command *command = commands;
+
+	while (command->name && strcmp(command->name, name) != 0)
+		command++;
+	return command->name ? command : NULL;
+}
+
+static void print_help(struct shell *shell)
+{
+	fflush(stdout);
+	fputs("ZooKeeper -server host:port -client-configuration properties-file cmd args\n",
+	      stderr);
+	for (const struct command *command = commands; command->name; command++)
+		if (!command->instead)
+			fprintf(stderr, "\t%s %s\n", command->name, command->usage);
+}
+
+static int fail_usage(struct shell *shell, const struct command *command)
+{
+	if (command->details)
+		return shell_fail(shell, "%s %s\n%s", command->name, command->usage,
+				  command->details);
+	return shell_fail(shell, "%s %s", command->name, command->usage);
+}
+
+static bool has_too_many(const struct command *command, const struct arguments *arguments)
+{
+	if (command->operands_max == COMMAND_HAS_NONE)
+		return arguments->count > 0;
+	return command->operands_max && arguments->count > (size_t)command->operands_max;
+}
+
+static int check(struct shell *shell, const struct command *command,
+		 const struct arguments *arguments)
+{
+	if (command->choice && !arguments_have_any(arguments))
+		return shell_fail(shell, "Missing required option: %s", command->choice);
+	if (arguments->count < command->operands_min || has_too_many(command, arguments))
+		return fail_usage(shell, command);
+	return SHELL_OK;
+}
+
+static int run_found(struct shell *shell, const struct command *command, const struct words *words)
+{
+	struct arguments arguments;
+	char *error = NULL;
+	int status;
+
+	if (arguments_parse(&arguments, command->options, words, &error) < 0) {
+		status = shell_fail(shell, "%s", error);
+		free(error);
+		return status;
+	}
+	status = check(shell, command, &arguments);
+	if (status == SHELL_OK)
+		status = command->run(shell, &arguments);
+	arguments_release(&arguments);
+	return status;
+}
+
+int command_run(struct shell *shell, const struct words *words)
+{
+	const struct command *command = find(words->items[0]);
+
+	if (!command) {
+		print_help(shell);
+		(void)shell_fail(shell, "Command not found: Command not found %s", words->items[0]);
+		return SHELL_NO_COMMAND;
+	}
+	if (!command->is_local && (!shell->session || !session_is_alive(shell->session))) {
+		buf_append_text(&shell->out, "Not connected\n");
+		shell_print(shell);
+		return SHELL_OK;
+	}
+	if (command->instead && *command->instead)
+		(void)shell_fail(shell, "%s", command->instead);
+	return run_found(shell, command, words);
+}
+
+/* ---- what they share ---- */
+
+bool command_number(const char *text, int64_t min, int64_t max, int64_t *ret_number)
+{
+	char *end;
+	long long number;
+
+	/* strtoll takes blanks before it. */
+	if (!strchr("+-0123456789", *text) || !*text)
+		return false;
+	errno = 0;
+	number = strtoll(text, &end, 10);
+	if (errno || *end || end == text || number < min || number > max)
+		return false;
+	*ret_number = number;
+	return true;
+}
+
+bool command_version_option(struct shell *shell, const char *text, int32_t *ret_version)
+{
+	int64_t version = -1;
+
+	if (text && !command_number(text, INT32_MIN, INT32_MAX, &version)) {
+		(void)shell_fail(shell, "%s is no version: it is a whole number", text);
+		return false;
+	}
+	*ret_version = (int32_t)version;
+	return true;
+}
+
+void command_print_stat(struct shell *shell, struct answer *answer)
+{
+	if (!answer->is_resolved) {
+		zk_stat_read(&answer->body, &answer->stat);
+		answer->has_stat = !answer->body.error;
+	}
+	if (!answer->has_stat)
+		return;
+	show_stat(&shell->out, &answer->stat);
+	shell_print(shell);
+}

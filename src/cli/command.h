@@ -1,0 +1,66 @@
+#ifndef CLI_COMMAND_H
+#define CLI_COMMAND_H
+
+#include "src/cli/arguments.h"
+#include "src/cli/shell.h"
+
+/*
+ * The shell's commands: one row of a table and one small function each. A function gets options and
+ * operands that fit its usage, prints what it has to say, and returns a status.
+ */
+typedef int command_function(struct shell *shell, const struct arguments *arguments);
+
+enum { COMMAND_HAS_NONE = -1 };
+
+struct command {
+	const char *name;
+	const char *usage;   /* behind the name */
+	const char *details; /* lines below it where it was used wrongly; or NULL */
+	const struct option *options;
+	const char *choice; /* one of the options is needed: what they are; or NULL */
+	size_t operands_min;
+	int operands_max; /* 0: any number; COMMAND_HAS_NONE */
+	command_function *run;
+	bool is_local;       /* needs no session */
+	const char *instead; /* a name of before 3.5: what to use now. Help leaves it out */
+};
+
+int command_run(struct shell *shell, const struct words *words);
+
+/* The table, by name; a row without a name ends it. */
+extern const struct command commands[];
+
+/* command_session.c */
+command_function command_addauth, command_close, command_connect, command_history,
+	command_printwatches, command_quit, command_redo, command_version, command_whoami;
+/* command_znode.c */
+command_function command_create, command_delete, command_deleteall, command_get, command_ls,
+	command_ls2, command_get_all_children_number, command_get_ephemerals, command_set,
+	command_stat, command_sync;
+/* command_acl.c */
+command_function command_get_acl, command_set_acl;
+/* command_quota.c */
+command_function command_delquota, command_listquota, command_setquota;
+/* command_watch.c */
+command_function command_add_watch, command_removewatches;
+/* command_config.c */
+command_function command_config, command_reconfig;
+
+/* ---- what they share ---- */
+
+/* A whole number, perhaps with a sign, from min on; false: it is none, or too large for max. */
+bool command_number(const char *text, int64_t min, int64_t max, int64_t *ret_number);
+
+/*
+ * The version in that option, or -1 (any). False, once it was said what is wrong.
+ */
+bool command_version_option(struct shell *shell, const char *text, int32_t *ret_version);
+
+/* "world:anyone:r,..." as Apache's shell takes it: what can't be read is said, and left out. */
+void command_acls(struct shell *shell, const char *text, struct buf *encoded,
+		  struct zk_acls *ret_acls);
+
+/* Print the Stat that the answer to a set or a setAcl is. */
+void command_print_stat(struct shell *shell, struct answer *answer);
+
+#endif

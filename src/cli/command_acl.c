@@ -1,0 +1,167 @@
+/* The commands on who may do what to a znode. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "src/cli/command.h"
+#include "src/cli/messages.h"
+#include "src/cli/walk.h"
+#include "src/zk/code.h"
+
+/* ---- an ACL as text ---- */
+
+static int32_t read_perms(struct shell *shell, const char *at, const char *end)
+{
+	static const struct {
+		char letter;
+		int32_t perm;
+	} letters[] = {
+		{'r', ZK_PERM_READ},   {'w', ZK_PERM_WRITE}, {'c', ZK_PERM_CREATE},
+		{'d', ZK_PERM_DELETE}, {'a', ZK_PERM_ADMIN},
+	};
+	int32_t perms = 0;
+
+	for (; at < end; at++) {
+		size_t i = 0;
+
+		while (i < sizeof(letters) / sizeof(letters[0]) && letters[i].letter != *at)
+			i++;
+		if (i < sizeof(letters) / sizeof(letters[0]))
+			perms |= letters[i].perm;
+		else
+			(void)shell_fail(shell, "Unknown perm type: %c", *at);
+	}
+	return perms;
+}
+
+static bool read_entry(struct shell *shell, const char *at, const char *end, struct buf *encoded)
+{
+	const char *first = memchr(at, ':', (size_t)(end - at));
+	const char *last = memrchr(at, ':', (size_t)(end - at));
+	struct zk_acl acl;
+
+	if (!first || first == last) {
+		(void)shell_fail(shell, "%.*s does not have the form scheme:id:perm",
+				 (int)(end - at), at);
+		return false;
+	}
+	acl = (struct zk_acl){
+		.perms = read_perms(shell, last + 1, end),
+		.scheme = bytes_of(at, (size_t)(first - at)),
+		.id = bytes_of(first + 1, (size_t)(last - first - 1)),
+	};
+	zk_acl_write(encoded, &acl);
+	return true;
+}
+
+/* Ids with commas (x509) are understood where all of the text is right. */
+void command_acls(struct shell *shell, const char *text, struct buf *encoded,
+		  struct zk_acls *ret_acls)
+{
+	int32_t count = 0;
+
+	if (zk_acls_parse(text, encoded, ret_acls) == 0)
+		return;
+	for (const char *at = text; *at;) {
+		const char *end = strchrnul(at, ',');
+
+		count += read_entry(shell, at, end, encoded);
+		at = *end ? end + 1 : end;
+	}
+	*ret_acls = (struct zk_acls){.count = count, .encoded = buf_bytes(encoded)};
+}
+
+/* ---- the commands ---- */
+
+int command_get_acl(struct shell *shell, const struct arguments *arguments)
+{
+	char *whole = shell_path(shell, arguments->operands[0]);
+	struct zk_get_acl_response response;
+	struct zk_request request;
+	struct answer answer;
+	int status = SHELL_OK;
+
+	if (!whole)
+		return SHELL_FAILED;
+	zk_request_get_acl(&request, bytes_of_text(whole));
+	free(whole);
+	if (session_ask(shell->session, &request, &answer) == ZK_OK) {
+		zk_get_acl_response_read(&answer.body, &response);
+		show_acls(&shell->out, &response.acls);
+		if (arguments_have(arguments, "s"))
+			show_stat(&shell->out, &response.stat);
+		shell_print(shell);
+	} else {
+		status = shell_fail_code(shell, &answer, arguments->operands[0]);
+	}
+	answer_release(&answer);
+	return status;
+}
+
+struct change {
+	struct zk_acls acls;
+	int32_t version;
+};
+
+static int32_t set_acl(struct shell *shell, const char *path, const struct change *change,
+		       struct answer *answer)
+{
+	char *whole = session_path(shell->session, path);
+	struct zk_request request;
+
+	zk_request_set_acl(&request, bytes_of_text(whole), &change->acls, change->version);
+	free(whole);
+	return session_ask(shell->session, &request, answer);
+}
+
+/* As Apache's, it goes on after a failure, says so between the output, and succeeds. */
+static int set_one_of_many(struct shell *shell, const char *path, void *data)
+{
+	struct answer answer;
+
+	if (set_acl(shell, path, data, &answer) != ZK_OK) {
+		message_of_exception(&shell->out, answer.code, bytes_of_text(path));
+		buf_append_text(&shell->out, "\n");
+		shell_print(shell);
+	}
+	answer_release(&answer);
+	return SHELL_OK;
+}
+
+static int set_one(struct shell *shell, const char *path, const struct change *change,
+		   bool shows_stat)
+{
+	char *whole = shell_path(shell, path);
+	struct answer answer;
+	int status = SHELL_OK;
+
+	if (!whole)
+		return SHELL_FAILED;
+	free(whole);
+	if (set_acl(shell, path, change, &answer) != ZK_OK)
+		status = shell_fail_code(shell, &answer, path);
+	else if (shows_stat)
+		command_print_stat(shell, &answer);
+	answer_release(&answer);
+	return status;
+}
+
+int command_set_acl(struct shell *shell, const struct arguments *arguments)
+{
+	const char *path = arguments->operands[0];
+	struct change change;
+	struct buf encoded;
+	int status;
+
+	buf_init(&encoded, SIZE_MAX);
+	command_acls(shell, arguments->operands[1], &encoded, &change.acls);
+	if (!command_version_option(shell, arguments_value(arguments, "v"), &change.version))
+		status = SHELL_FAILED;
+	else if (change.acls.count == 0)
+		status = shell_fail_code(shell, &(struct answer){.code = ZK_INVALIDACL}, NULL);
+	else if (arguments_have(arguments, "R"))
+		status = walk(shell, path, false, set_one_of_many, &change);
+	else
+		status = set_one(shell, path, &change, arguments_have(arguments, "s"));
+	buf_release(&encoded);
+	return status;
+}

@@ -1,0 +1,343 @@
+#include "src/cli/editor.h"
+
+#include <errno.h>
+#include <histedit.h>
+#include <locale.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include <wchar.h>
+
+#include "src/base/mem.h"
+#include "src/cli/command.h"
+#include "src/cli/completion.h"
+#include "src/cli/input.h"
+#include "src/zk/code.h"
+#include "src/zk/path.h"
+
+enum {
+	/* Keys that stand for what no key does: see bind_keys. */
+	KEY_DRAW_AGAIN = 0x1e,
+	KEY_EMPTY_LINE = 0x1f,
+	NAMES_SHOWN_MAX = 100,
+	PROMPT_WAIT_MS = 500,
+};
+
+struct editor {
+	struct shell *shell;
+	EditLine *line;
+	History *history;
+	char *prompt;
+	bool is_reading; /* a line is on the screen */
+	bool draws_again;
+	bool ends_line;
+	mbstate_t partial; /* a character of which bytes are missing */
+};
+
+/* Set by Ctrl-C while a line is read. */
+static volatile sig_atomic_t is_interrupted;
+
+static void on_interrupt(int number)
+{
+	is_interrupted = 1;
+}
+
+static struct editor *editor_of(EditLine *line)
+{
+	void *editor = NULL;
+
+	(void)el_get(line, EL_CLIENTDATA, &editor); /* was set */
+	return editor;
+}
+
+/* ---- keys ---- */
+
+/* Ctrl-C: the line is emptied, and ends. */
+static bool take_interrupt(struct editor *editor, wchar_t *ret_key)
+{
+	if (editor->ends_line) {
+		editor->ends_line = false;
+		*ret_key = '\n';
+		return true;
+	}
+	if (!is_interrupted)
+		return false;
+	is_interrupted = 0;
+	editor->ends_line = true;
+	*ret_key = KEY_EMPTY_LINE;
+	return true;
+}
+
+static int read_key(EditLine *line, wchar_t *ret_key)
+{
+	struct editor *editor = editor_of(line);
+
+	for (;;) {
+		char byte;
+		size_t size;
+
+		if (take_interrupt(editor, ret_key))
+			return 1;
+		if (editor->draws_again) {
+			editor->draws_again = false;
+			*ret_key = KEY_DRAW_AGAIN;
+			return 1;
+		}
+		if (!input_wait(&editor->shell->loop, &editor->draws_again))
+			continue;
+		if (read(STDIN_FILENO, &byte, 1) != 1)
+			return errno == EINTR ? -1 : 0;
+		size = mbrtowc(ret_key, &byte, 1, &editor->partial);
+		if (size == (size_t)-1)
+			memset(&editor->partial, 0, sizeof(editor->partial));
+		else if (size != (size_t)-2)
+			return 1;
+	}
+}
+
+/* ---- events ---- */
+
+static void on_event_begins(void *data)
+{
+	struct editor *editor = data;
+
+	if (editor->is_reading)
+		fputs("\r\033[K", stdout);
+}
+
+static void on_event_ends(void *data)
+{
+	struct editor *editor = data;
+
+	editor->draws_again = editor->is_reading;
+}
+
+/* ---- completion ---- */
+
+static bool begins_with(struct bytes name, struct bytes prefix)
+{
+	return bytes_size(name) >= bytes_size(prefix) &&
+	       memcmp(name.data, prefix.data, bytes_size(prefix)) == 0;
+}
+
+static void find_commands(struct bytes prefix, struct words *names)
+{
+	for (const struct command *command = commands; command->name; command++)
+		if (!command->instead && begins_with(bytes_of_text(command->name), prefix))
+			words_add(names, bytes_of_text(command->name));
+}
+
+static int compare(const void *a, const void *b)
+{
+	return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+static void find_children(struct session *session, struct bytes parent, struct bytes prefix,
+			  struct words *names)
+{
+	struct zk_get_children2_response response;
+	struct zk_request request;
+	struct answer answer;
+	struct bytes name;
+	char *inside = bytes_dup(parent);
+	char *whole = session_path(session, inside);
+
+	zk_request_get_children2(&request, bytes_of_text(whole), false);
+	if (session_ask(session, &request, &answer) == ZK_OK) {
+		zk_get_children2_response_read(&answer.body, &response);
+		for (size_t at = 0; jute_strings_next(&response.children, &at, &name);)
+			if (begins_with(name, prefix))
+				words_add(names, name);
+	}
+	answer_release(&answer);
+	free(whole);
+	free(inside);
+	if (names->count > 0)
+		qsort(names->items, names->count, sizeof(*names->items), compare);
+}
+
+/* Is the server there at all? Nobody wants to wait for a completion. */
+static bool may_ask(const struct shell *shell)
+{
+	return shell->session && zk_client_state(client_session(session_client(shell->session))) ==
+					 ZK_CLIENT_CONNECTED;
+}
+
+static void list_names(struct editor *editor, const struct words *names)
+{
+	struct buf *out = &editor->shell->out;
+
+	buf_append_text(out, "\n");
+	for (size_t i = 0; i < names->count && i < NAMES_SHOWN_MAX; i++)
+		buf_printf(out, "%s%s", i > 0 ? "  " : "", names->items[i]);
+	if (names->count > NAMES_SHOWN_MAX)
+		buf_printf(out, "  ... and %zu more", names->count - NAMES_SHOWN_MAX);
+	buf_append_text(out, "\n");
+	shell_print(editor->shell);
+	fflush(stdout);
+}
+
+/* A blank would end the word, unless it is in quotes. */
+static size_t typable_size(const struct completion *completion, const char *name, size_t size)
+{
+	size_t blank = strcspn(name, " \t\n\v\f\r");
+
+	return completion->is_quoted || size <= blank ? size : blank;
+}
+
+/* What all candidates have goes into the line; where that is nothing, they are shown. */
+static unsigned char insert(struct editor *editor, const struct completion *completion,
+			    const struct words *names, size_t typed_size)
+{
+	size_t size = typable_size(completion, names->items[0], completion_common_size(names));
+	char *rest = bytes_dup(bytes_of(names->items[0] + typed_size, size - typed_size));
+	unsigned char result = CC_REFRESH;
+
+	if (*rest) {
+		(void)el_insertstr(editor->line, rest); /* a full line stays as it is */
+	} else if (names->count > 1 || names->items[0][size]) {
+		list_names(editor, names);
+		result = CC_REDISPLAY;
+	}
+	if (names->count == 1 && completion->is_command)
+		(void)el_insertstr(editor->line, " ");
+	free(rest);
+	return result;
+}
+
+static unsigned char complete(EditLine *line, int key)
+{
+	struct editor *editor = editor_of(line);
+	const LineInfo *info = el_line(line);
+	struct completion completion =
+		completion_of(bytes_of(info->buffer, (size_t)(info->cursor - info->buffer)));
+	struct words names = {0};
+	struct bytes name = completion.word;
+	struct bytes parent;
+	unsigned char result = CC_ERROR;
+
+	if (completion.is_command) {
+		find_commands(name, &names);
+	} else if (completion.is_path && may_ask(editor->shell)) {
+		completion_split(completion.word, &parent, &name);
+		find_children(editor->shell->session, parent, name, &names);
+	}
+	if (names.count > 0)
+		result = insert(editor, &completion, &names, bytes_size(name));
+	words_release(&names);
+	return result;
+}
+
+/* ---- life ---- */
+
+static char *prompt_of(EditLine *line)
+{
+	return editor_of(line)->prompt;
+}
+
+/* The two keys of our own; all others are the user's to change in ~/.editrc. */
+static void bind_keys(EditLine *line)
+{
+	(void)el_set(line, EL_EDITOR, "emacs");
+	(void)el_set(line, EL_ADDFN, "zk-complete", "complete a command or a znode", complete);
+	(void)el_set(line, EL_BIND, "^I", "zk-complete", NULL);
+	(void)el_set(line, EL_BIND, "^R", "em-inc-search-prev", NULL);
+	(void)el_source(line, NULL);
+	(void)el_set(line, EL_BIND, "^^", "ed-redisplay", NULL);
+	(void)el_set(line, EL_BIND, "^_", "em-kill-line", NULL);
+}
+
+static bool is_editable(void)
+{
+	const char *terminal = getenv("TERM");
+
+	return isatty(STDIN_FILENO) && isatty(STDOUT_FILENO) && terminal && *terminal &&
+	       strcmp(terminal, "dumb") != 0;
+}
+
+struct editor *editor_new(struct shell *shell)
+{
+	struct editor *editor;
+	HistEvent event;
+
+	if (!is_editable())
+		return NULL;
+	(void)setlocale(LC_CTYPE, ""); /* without one, letters are bytes */
+	editor = mem_zalloc(sizeof(*editor));
+	editor->shell = shell;
+	editor->line = el_init("zkcli", stdin, stdout, stderr);
+	if (!editor->line) {
+		free(editor);
+		return NULL;
+	}
+	editor->history = history_init();
+	(void)history(editor->history, &event, H_SETSIZE, SHELL_HISTORY_MAX);
+	(void)el_set(editor->line, EL_CLIENTDATA, editor);
+	(void)el_set(editor->line, EL_PROMPT, prompt_of);
+	(void)el_set(editor->line, EL_HIST, history, editor->history);
+	(void)el_set(editor->line, EL_GETCFN, read_key);
+	bind_keys(editor->line);
+	shell->on_event_begins = on_event_begins;
+	shell->on_event_ends = on_event_ends;
+	shell->data = editor;
+	return editor;
+}
+
+void editor_free(struct editor *editor)
+{
+	if (!editor)
+		return;
+	editor->shell->on_event_begins = NULL;
+	editor->shell->on_event_ends = NULL;
+	el_end(editor->line);
+	history_end(editor->history);
+	free(editor->prompt);
+	free(editor);
+}
+
+/* ---- lines ---- */
+
+static void make_prompt(struct editor *editor)
+{
+	struct shell *shell = editor->shell;
+
+	/* So that it mostly says CONNECTED. */
+	if (session_is_alive(shell->session))
+		(void)session_wait_connected(shell->session, PROMPT_WAIT_MS, false);
+	free(editor->prompt);
+	editor->prompt = shell_prompt(shell);
+}
+
+/* Only while a line is typed: a command that takes too long ends with the program. */
+static void catch_interrupts(struct sigaction *ret_before)
+{
+	struct sigaction action = {.sa_handler = on_interrupt};
+
+	is_interrupted = 0;
+	(void)sigaction(SIGINT, &action, ret_before); /* fails for no valid signal */
+}
+
+struct bytes editor_next(struct editor *editor)
+{
+	struct sigaction before;
+	HistEvent event;
+	const char *line;
+	int size = 0;
+
+	make_prompt(editor);
+	catch_interrupts(&before);
+	editor->is_reading = true;
+	/* el_gets does it behind the prompt: what is typed in between would be echoed twice. */
+	(void)el_set(editor->line, EL_PREP_TERM, 1);
+	line = el_gets(editor->line, &size);
+	editor->is_reading = false;
+	editor->draws_again = false;
+	(void)sigaction(SIGINT, &before, NULL);
+	if (!line || size <= 0)
+		return BYTES_NULL;
+	if (size > 1)
+		(void)history(editor->history, &event, H_ENTER, line);
+	return bytes_of(line, (size_t)(line[size - 1] == '\n' ? size - 1 : size));
+}

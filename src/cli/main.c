@@ -1,0 +1,149 @@
+/*
+ * zkcli: the shell of ZooKeeper. See zkcli(1).
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "src/cli/command.h"
+#include "src/cli/editor.h"
+#include "src/cli/input.h"
+#include "src/cli/settings.h"
+#include "src/cli/shell.h"
+#include "src/zk/version.h"
+
+static void run_command(struct shell *shell)
+{
+	struct words words = {0};
+
+	for (int i = 0; i < shell->settings->command_count; i++)
+		words_add(&words, bytes_of_text(shell->settings->command[i]));
+	shell_run(shell, &words);
+	words_release(&words);
+}
+
+static void run_editor(struct shell *shell, struct editor *editor)
+{
+	while (!shell->is_ended) {
+		struct bytes line = editor_next(editor);
+
+		if (bytes_is_null(line)) {
+			putchar('\n');
+			shell->is_ended = true; /* as quit: somebody has left */
+		} else {
+			shell_run_line(shell, line);
+			fflush(stdout);
+		}
+	}
+}
+
+/* Somebody who types sees a prompt, whatever the terminal can do. */
+static void prompt(struct shell *shell)
+{
+	char *text;
+
+	if (isatty(STDIN_FILENO)) {
+		text = shell_prompt(shell);
+		fputs(text, stdout);
+		free(text);
+	}
+	fflush(stdout);
+}
+
+static void run_input(struct shell *shell)
+{
+	struct input input = {0};
+	enum input_result result = INPUT_LINE;
+
+	while (!shell->is_ended && (result == INPUT_LINE || result == INPUT_TOO_LONG)) {
+		struct bytes line;
+
+		prompt(shell);
+		result = input_next(&input, &shell->loop, &line);
+		if (result == INPUT_LINE)
+			shell_run_line(shell, line);
+		else if (result == INPUT_TOO_LONG)
+			shell->status = shell_fail(shell,
+						   "a line is longer than %d bytes: nothing "
+						   "was done",
+						   INPUT_LINE_SIZE_MAX);
+		else if (result == INPUT_ERROR)
+			shell->status = shell_fail(shell, "zkcli: standard input can't be read");
+	}
+	input_release(&input);
+}
+
+static void run_lines(struct shell *shell)
+{
+	struct editor *editor = editor_new(shell);
+
+	if (!shell->settings->is_quiet)
+		printf("Welcome to ZooKeeper!\nJLine support is %s\n",
+		       editor ? "enabled" : "disabled");
+	fflush(stdout);
+	if (editor)
+		run_editor(shell, editor);
+	else
+		run_input(shell);
+	editor_free(editor);
+}
+
+static int run(const struct settings *settings)
+{
+	struct shell *shell = malloc(sizeof(*shell)); /* its history is long */
+	int status;
+
+	if (!shell || shell_init(shell, settings) != SHELL_OK)
+		return SHELL_FAILED;
+	if (!settings->is_quiet)
+		printf("Connecting to %s\n", settings->server);
+	shell->status = shell_connect(shell, NULL);
+	if (shell->status == SHELL_OK && settings->command)
+		run_command(shell);
+	else if (shell->status == SHELL_OK)
+		run_lines(shell);
+	status = shell->status;
+	shell_release(shell);
+	free(shell);
+	return status;
+}
+
+/* What was not written was not done. */
+static int finish_output(int status)
+{
+	if (fflush(stdout) == 0 && !ferror(stdout))
+		return status;
+	perror("zkcli: standard output");
+	return status ? status : SHELL_FAILED;
+}
+
+static void print_usage(void)
+{
+	puts("zkcli [-server HOST:PORT[,...][/CHROOT]] [-timeout MILLISECONDS] [-r] [-q]\n"
+	     "      [-waitforconnection] [-client-configuration FILE] [COMMAND [ARGUMENT...]]\n"
+	     "\n"
+	     "Without a command it reads commands, one a line:");
+	for (const struct command *command = commands; command->name; command++)
+		if (!command->instead)
+			printf("    %s %s\n", command->name, command->usage);
+	puts("\nzkcli(1) says more.");
+}
+
+int main(int argc, char **argv)
+{
+	struct settings settings;
+	char *error = NULL;
+	int status = settings_read(&settings, argc, argv, getenv("CLIENT_JVMFLAGS"), &error);
+
+	if (status)
+		fprintf(stderr, "%s\n", error);
+	else if (settings.is_help)
+		print_usage();
+	else if (settings.is_version)
+		puts("zkcli " ZK_VERSION);
+	else
+		status = run(&settings);
+	free(error);
+	settings_release(&settings);
+	return finish_output(status);
+}

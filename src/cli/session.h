@@ -1,0 +1,87 @@
+#ifndef CLI_SESSION_H
+#define CLI_SESSION_H
+
+#include <stdbool.h>
+
+#include "src/cli/show.h"
+#include "src/client/client.h"
+#include "src/zk/client_servers.h"
+#include "src/zk/record.h"
+
+/*
+ * A client session for a program that does one thing after the other: to wait for an answer turns
+ * the loop, which keeps the session alive meanwhile.
+ *
+ *	struct answer answer;
+ *
+ *	zk_request_get_data(&request, path, false);
+ *	if (session_ask(session, &request, &answer) == ZK_OK)
+ *		zk_get_data_response_read(&answer.body, &response);
+ *	answer_release(&answer);
+ *
+ * Apache's client fails a request once a try to connect has failed. Here each of the servers is
+ * tried first; and what was under way when a connection broke goes on with the next one.
+ */
+struct session;
+
+struct session_options {
+	const struct zk_servers *servers;
+	struct client_options client;
+	/* Not called from within a callback of the client's; NULL for none. */
+	void (*on_event)(const struct event *event, void *data);
+	void *data;
+};
+
+struct session *session_open(struct loop *loop, const struct session_options *options);
+
+/*
+ * Close it, and wait for that; or, if leaves, let the server find out that nobody is there: then
+ * ephemeral znodes stay for the session's timeout. Takes NULL.
+ */
+void session_end(struct session *session, bool leaves);
+/* The first half: the session is closed, and can still be looked at. */
+void session_close(struct session *session);
+
+/* Can it be asked for anything? Not once it was closed, has expired, or was refused. */
+bool session_is_alive(const struct session *session);
+/* As Apache's prompt has it: CONNECTING, CONNECTED, CONNECTEDREADONLY, CLOSED, AUTH_FAILED. */
+const char *session_state(const struct session *session);
+struct client *session_client(const struct session *session);
+
+/*
+ * A chroot is the beginning of all paths, which the user never sees. The whole path, for the caller
+ * to free; and the user's, of one that may lie outside (the configuration): it stays whole then.
+ */
+char *session_path(const struct session *session, const char *path);
+struct bytes session_path_inside(const struct session *session, struct bytes path);
+
+/*
+ * Wait until it is connected: true; or until the time is over, or, unless it is patient, every
+ * server was tried once.
+ */
+bool session_wait_connected(struct session *session, msec_t timeout_ms, bool is_patient);
+
+struct answer {
+	int32_t code;
+	struct jute_reader body; /* where code is ZK_OK, and it was not resolved */
+	bool is_resolved;        /* done, and its answer was lost: has_stat, or nothing more */
+	bool has_stat;
+	struct zk_stat stat;
+	const char *reason; /* NULL, or what there is to say besides; valid until the next call */
+
+	/* for session.c */
+	bool is_done;
+	struct buf frame;
+	uint64_t id;
+	size_t tries;
+};
+
+/* Begin; the answer must stay where it is until session_wait returns or it is abandoned. */
+void session_begin(struct session *session, struct zk_request *request, struct answer *answer);
+int32_t session_wait(struct session *session, struct answer *answer);
+int32_t session_ask(struct session *session, struct zk_request *request, struct answer *answer);
+/* Nobody waits for it any more. */
+void session_abandon(struct session *session, struct answer *answer);
+void answer_release(struct answer *answer);
+
+#endif

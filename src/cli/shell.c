@@ -1,0 +1,237 @@
+#include "src/cli/shell.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "src/base/mem.h"
+#include "src/cli/command.h"
+#include "src/cli/messages.h"
+#include "src/zk/code.h"
+
+/* ---- what is printed ---- */
+
+static void write_out(const struct shell *shell, struct bytes text)
+{
+	struct buf visible;
+
+	if (!shell->is_terminal) {
+		(void)fwrite(text.data, 1, bytes_size(text), stdout); /* main looks for errors */
+		return;
+	}
+	buf_init(&visible, SIZE_MAX);
+	show_for_terminal(&visible, text);
+	(void)fwrite(visible.data, 1, visible.size, stdout);
+	buf_release(&visible);
+}
+
+void shell_print(struct shell *shell)
+{
+	write_out(shell, buf_bytes(&shell->out));
+	buf_reset(&shell->out);
+}
+
+int shell_fail(struct shell *shell, const char *format, ...)
+{
+	va_list arguments;
+
+	fflush(stdout);
+	va_start(arguments, format);
+	vfprintf(stderr, format, arguments);
+	va_end(arguments);
+	fputc('\n', stderr);
+	return SHELL_FAILED;
+}
+
+int shell_fail_code(struct shell *shell, const struct answer *answer, const char *path)
+{
+	struct buf text;
+
+	buf_init(&text, SIZE_MAX);
+	message_of_code(&text, answer->code, bytes_of_text(path));
+	(void)shell_fail(shell, "%.*s", (int)text.size, (const char *)text.data);
+	buf_release(&text);
+	if (answer->reason)
+		(void)shell_fail(shell, "%s", answer->reason);
+	return SHELL_FAILED;
+}
+
+char *shell_path(struct shell *shell, const char *path)
+{
+	struct buf text;
+	bool is_bad;
+
+	buf_init(&text, SIZE_MAX);
+	is_bad = message_of_path(&text, bytes_of_text(path));
+	if (is_bad)
+		(void)shell_fail(shell, "%.*s", (int)text.size, (const char *)text.data);
+	buf_release(&text);
+	return is_bad ? NULL : session_path(shell->session, path);
+}
+
+/* ---- the session ---- */
+
+static bool is_shown(const struct shell *shell, const struct event *event)
+{
+	return shell->prints_watches && !(shell->settings->is_quiet && bytes_is_null(event->path));
+}
+
+static void on_event(const struct event *event, void *data)
+{
+	struct shell *shell = data;
+	struct buf text;
+
+	if (!is_shown(shell, event))
+		return;
+	if (shell->on_event_begins)
+		shell->on_event_begins(shell->data);
+	buf_init(&text, SIZE_MAX);
+	show_event(&text, event);
+	write_out(shell, buf_bytes(&text));
+	fflush(stdout);
+	buf_release(&text);
+	if (shell->on_event_ends)
+		shell->on_event_ends(shell->data);
+}
+
+static void end_session(struct shell *shell)
+{
+	session_end(shell->session, shell->has_ephemerals && !shell->is_ended);
+	shell->session = NULL;
+	shell->has_ephemerals = false;
+}
+
+static void begin_session(struct shell *shell, const struct zk_servers *servers)
+{
+	const struct settings *settings = shell->settings;
+	const struct session_options options = {
+		.servers = servers,
+		.client = {.timeout_ms = settings->timeout_ms,
+			   .frame_size_max = settings->frame_size_max,
+			   .takes_read_only = settings->takes_read_only,
+			   .onexpire = ZK_ONEXPIRE_FAIL,
+			   .tls = settings->tls,
+			   .sasl = settings->sasl,
+			   .server_principal = settings->server_principal},
+		.on_event = on_event,
+		.data = shell,
+	};
+
+	shell->session = session_open(&shell->loop, &options);
+}
+
+int shell_connect(struct shell *shell, const char *server)
+{
+	struct zk_servers servers;
+	char *copy = mem_strdup(server ? server : shell->server);
+	char *error = NULL;
+	int status = SHELL_OK;
+
+	if (zk_servers_parse(copy, &servers, &error) < 0) {
+		status = shell_fail(shell, "%s", error);
+		free(error);
+		free(copy);
+		return status;
+	}
+	/* Only the end of the program leaves ephemeral znodes to the session's timeout. */
+	shell->has_ephemerals = false;
+	end_session(shell);
+	free(shell->server);
+	shell->server = copy;
+	begin_session(shell, &servers);
+	zk_servers_release(&servers);
+	if (shell->settings->waits_for_connection &&
+	    !session_wait_connected(shell->session, shell->settings->timeout_ms, true))
+		status = shell_fail(shell, "KeeperErrorCode = ConnectionLoss\n%s",
+				    client_last_error(session_client(shell->session)));
+	return status;
+}
+
+/* ---- lines ---- */
+
+static char **place(const struct shell *shell, size_t number)
+{
+	return (char **)&shell->history[number % SHELL_HISTORY_MAX];
+}
+
+const char *shell_line(const struct shell *shell, long number)
+{
+	if (number < 0 || (size_t)number > shell->line_count ||
+	    shell->line_count - (size_t)number >= SHELL_HISTORY_MAX)
+		return NULL;
+	return *place(shell, (size_t)number);
+}
+
+char *shell_prompt(const struct shell *shell)
+{
+	return mem_printf("[zk: %s(%s) %zu] ", shell->server, session_state(shell->session),
+			  shell->line_count);
+}
+
+void shell_set_line(struct shell *shell, const char *line)
+{
+	char **kept = place(shell, shell->line_count);
+	char *copy = mem_strdup(line);
+
+	free(*kept);
+	*kept = copy;
+}
+
+void shell_run(struct shell *shell, const struct words *words)
+{
+	shell->status = command_run(shell, words);
+}
+
+void shell_run_line(struct shell *shell, struct bytes line)
+{
+	struct words words;
+	const char *error;
+	char *text;
+
+	if (words_parse(&words, line, &error) < 0) {
+		shell->status = shell_fail(shell, "%s", error);
+	} else if (words.count == 0) {
+		return;
+	}
+	text = bytes_dup(line);
+	shell_set_line(shell, text);
+	free(text);
+	if (words.count > 0)
+		shell_run(shell, &words);
+	shell->line_count++;
+	free(*place(shell, shell->line_count));
+	*place(shell, shell->line_count) = NULL;
+	words_release(&words);
+}
+
+/* ---- life ---- */
+
+int shell_init(struct shell *shell, const struct settings *settings)
+{
+	int err;
+
+	*shell = (struct shell){
+		.settings = settings,
+		.server = mem_strdup(settings->server),
+		.prints_watches = true,
+		.is_terminal = isatty(STDOUT_FILENO),
+	};
+	buf_init(&shell->out, SIZE_MAX);
+	err = loop_init(&shell->loop);
+	if (err)
+		return shell_fail(shell, "zkcli: %s", uv_strerror(err));
+	return SHELL_OK;
+}
+
+void shell_release(struct shell *shell)
+{
+	shell->prints_watches = false; /* an end is no event, but for that which quit has printed */
+	end_session(shell);
+	for (size_t i = 0; i < SHELL_HISTORY_MAX; i++)
+		free(shell->history[i]);
+	free(shell->server);
+	buf_release(&shell->out);
+	(void)loop_release(&shell->loop); /* the program ends */
+}

@@ -1,0 +1,73 @@
+#ifndef CLI_SHELL_H
+#define CLI_SHELL_H
+
+#include <stdbool.h>
+
+#include "src/cli/session.h"
+#include "src/cli/settings.h"
+#include "src/cli/words.h"
+
+/*
+ * The shell between its commands (cli/command.h) and its input: one session at a time, where output
+ * goes, what was typed, and the status of the last command, which is the program's in the end.
+ */
+enum { SHELL_OK = 0, SHELL_FAILED = 1, SHELL_NO_COMMAND = 127 };
+
+/* Lines that history and redo know; those before are forgotten. */
+enum { SHELL_HISTORY_MAX = 10000 };
+
+struct shell {
+	struct loop loop;
+	const struct settings *settings;
+	char *server;            /* the connect string, as it was typed */
+	struct session *session; /* NULL: there never was one */
+	bool prints_watches;
+	bool has_ephemerals; /* a znode was made that ends with the session */
+	bool is_ended;       /* by quit */
+	int status;
+
+	char *history[SHELL_HISTORY_MAX]; /* line n is at n modulo the maximum */
+	size_t line_count;                /* the number of the line that is next */
+
+	/* For the line editor: an event is about to be printed, and was printed. Or NULL. */
+	void (*on_event_begins)(void *data);
+	void (*on_event_ends)(void *data);
+	void *data;
+	struct buf out; /* what shell_print prints next */
+	bool is_terminal;
+};
+
+int shell_init(struct shell *shell, const struct settings *settings);
+/* The session is closed, but for one with ephemeral znodes that ends without a quit. */
+void shell_release(struct shell *shell);
+
+/* End the session there is, and begin one with these servers; NULL: with the same. A status. */
+int shell_connect(struct shell *shell, const char *server);
+
+/* Run a line, and remember it. */
+void shell_run_line(struct shell *shell, struct bytes line);
+/* Run a command; it is no line of the history. */
+void shell_run(struct shell *shell, const struct words *words);
+/* In the history, this line was another one (redo). */
+void shell_set_line(struct shell *shell, const char *line);
+/* "[zk: host:2181(CONNECTED) 7] ", for the caller to free. */
+char *shell_prompt(const struct shell *shell);
+/* Line n of the history; NULL: it is not known (any more). */
+const char *shell_line(const struct shell *shell, long number);
+
+/* ---- for commands ---- */
+
+/* Print what is in shell->out, and empty it. */
+void shell_print(struct shell *shell);
+
+/* A sentence for standard error; returns SHELL_FAILED. */
+int shell_fail(struct shell *shell, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* The same for a result of the server's, about the path as the user names it (or NULL). */
+int shell_fail_code(struct shell *shell, const struct answer *answer, const char *path);
+
+/*
+ * The whole path of what the user calls path, for the caller to free; NULL, once it was said that
+ * there is no such path.
+ */
+char *shell_path(struct shell *shell, const char *path);
+#endif
