@@ -1,3 +1,4 @@
+#!/usr/bin/env bash
 # shellcheck shell=bash disable=SC2034,SC2154 # the scripts that read it give and take them
 # zkEnv.sh: what the zk*.sh scripts share, and zkfs when it starts a server of a zoo.cfg; they read
 # it from where they are. It finds the configuration, and reads the options that people have set for

@@ -4,9 +4,9 @@
 #
 #	zkServer-initialize.sh [--configfile FILE] [--myid N] [--force]
 #
-# It makes dataDir and dataLogDir, writes N to dataDir/myid (or removes a myid that was there), and
-# makes the empty file dataDir/initialize, by which zkfsd knows that its having no data is how the
-# ensemble begins, and votes at once.
+# The script makes dataDir and dataLogDir, writes N to dataDir/myid (or removes a myid that was
+# there), and makes the empty file dataDir/initialize, by which zkfsd knows that its having no data
+# is how the ensemble begins, and votes at once.
 #
 # Directories that hold a server's data are refused; with --force the data of zkfsd is removed. What
 # Apache's server has there (version-2) is never touched.

@@ -20,11 +20,11 @@ prereq_HELPER () {
 
 test_expect_success 'programs and manual pages are where they belong' - <<\EOT
 	make_in_build install &&
-	for program in zkfs zkfsd zkServer.sh zkServer-initialize.sh zkEnv.sh
+	for program in zkfs zkfsd zkcli zkCli.sh zkServer.sh zkServer-initialize.sh zkEnv.sh
 	do
 		test -x "root$prefix/bin/$program" || { echo "no $program" >&2; return 1; }
 	done &&
-	for page in man8/zkfs.8 man8/mount.zkfs.8 man8/zkfsd.8 man7/zkfsd-migrate.7 man5/zoo.cfg.5
+	for page in man1/zkcli.1 man8/zkfs.8 man8/mount.zkfs.8 man8/zkfsd.8 man7/zkfs-recipes.7 man7/zkfsd-migrate.7 man5/zoo.cfg.5
 	do
 		test -s "root$prefix/share/man/$page" || { echo "no $page" >&2; return 1; }
 	done
@@ -36,6 +36,7 @@ EOT
 
 test_expect_success 'what is installed runs' - <<\EOT
 	"root$prefix/bin/zkfs" --version &&
+	"root$prefix/bin/zkCli.sh" --version &&
 	"root$prefix/bin/zkfsd" --version
 EOT
 
