@@ -6,6 +6,8 @@
 #	check/		what must hold
 #	scenario/	what lies behind an ensemble, and cases that are played on purpose
 #	store/		the real store on a disk that loses what was not synced
+mutable = $(AM_CPPFLAGS) -DWITH_MUTATIONS
+
 check_LIBRARIES += %D%/libsim.a
 t_sim_libsim_a_SOURCES = \
 	%D%/world/actions.c \
@@ -23,10 +25,18 @@ t_sim_libsim_a_SOURCES = \
 	%D%/core/core.c %D%/core/core.h \
 	%D%/core/ensemble.c %D%/core/ensemble.h \
 	%D%/core/puppet.c %D%/core/puppet.h \
+	%D%/core/reconfigure.c %D%/core/reconfigure.h \
 	%D%/core/server.c %D%/core/server.h \
 	%D%/check/check.c %D%/check/check.h %D%/check/check-impl.h \
 	%D%/check/history.c %D%/check/history.h \
 	%D%/check/promise.c \
+	%D%/check/tree.c %D%/check/tree.h \
+	%D%/replica/client.c %D%/replica/client.h %D%/replica/client-impl.h \
+	%D%/replica/ensemble.c %D%/replica/ensemble.h \
+	%D%/replica/replica.c %D%/replica/replica.h \
+	%D%/replica/rows.c %D%/replica/rows.h \
+	%D%/replica/watch.c \
+	%D%/replica/wire.c \
 	%D%/scenario/life.c %D%/scenario/life.h \
 	%D%/scenario/operator.c %D%/scenario/operator.h \
 	%D%/scenario/past.c %D%/scenario/past.h \
@@ -34,51 +44,23 @@ t_sim_libsim_a_SOURCES = \
 	%D%/scenario/strangers.c %D%/scenario/strangers.h \
 	%D%/command.c %D%/command.h \
 	%D%/run.c %D%/run.h
-t_sim_libsim_a_CPPFLAGS = $(AM_CPPFLAGS) -DWITH_MUTATIONS
-sim_libs = t/sim/libsim.a replica/zab/libzab-mutable.a src/zk/libzk.a src/base/libbase.a
-
-check_LIBRARIES += %D%/libwhole.a
-t_sim_libwhole_a_SOURCES = \
-	%D%/replica/client.c %D%/replica/client.h %D%/replica/client-impl.h \
-	%D%/replica/ensemble.c %D%/replica/ensemble.h \
-	%D%/replica/replica.c %D%/replica/replica.h \
-	%D%/replica/rows.c %D%/replica/rows.h \
-	%D%/replica/watch.c \
-	%D%/replica/wire.c \
-	%D%/check/tree.c %D%/check/tree.h
-t_sim_libwhole_a_CPPFLAGS = $(AM_CPPFLAGS) -DWITH_MUTATIONS
-whole_libs = t/sim/libwhole.a t/sim/libsim.a replica/server/libserver-mutable.a replica/tree/libtree.a \
-	replica/zab/libzab-mutable.a src/zk/libzk.a src/base/libbase.a $(DEFLATE_LIBS) $(CRYPTO_LIBS)
+t_sim_libsim_a_CPPFLAGS = $(mutable)
+sim_libs = t/sim/libsim.a replica/server/libserver-mutable.a replica/metrics/libmetrics.a replica/tree/libtree.a \
+	replica/zab/libzab-mutable.a src/zk/libzk.a src/base/libbase.a $(DEFLATE_LIBS) $(CRYPTO_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += %D%/zabsim %D%/replicasim
-t_sim_zabsim_SOURCES = %D%/zabsim.c
-t_sim_zabsim_CPPFLAGS = $(AM_CPPFLAGS) -DWITH_MUTATIONS
+t_sim_zabsim_CPPFLAGS = $(mutable)
 t_sim_zabsim_LDADD = $(sim_libs)
-t_sim_replicasim_SOURCES = %D%/replicasim.c
-t_sim_replicasim_CPPFLAGS = $(AM_CPPFLAGS) -DWITH_MUTATIONS
-t_sim_replicasim_LDADD = $(whole_libs)
+t_sim_replicasim_CPPFLAGS = $(mutable)
+t_sim_replicasim_LDADD = $(sim_libs)
 
 if HAVE_CMOCKA
-check_PROGRAMS += %D%/scenario/test-scenarios
-TESTS += %D%/scenario/test-scenarios
-t_sim_scenario_test_scenarios_SOURCES = %D%/scenario/test-scenarios.c t/unit/cmocka.h
-t_sim_scenario_test_scenarios_CPPFLAGS = $(AM_CPPFLAGS) -DWITH_MUTATIONS
-t_sim_scenario_test_scenarios_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-t_sim_scenario_test_scenarios_LDADD = $(sim_libs) $(CMOCKA_LIBS)
-
-check_PROGRAMS += %D%/scenario/test-formations
-TESTS += %D%/scenario/test-formations
-t_sim_scenario_test_formations_SOURCES = %D%/scenario/test-formations.c t/unit/cmocka.h
-t_sim_scenario_test_formations_CPPFLAGS = $(AM_CPPFLAGS) -DWITH_MUTATIONS
-t_sim_scenario_test_formations_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-t_sim_scenario_test_formations_LDADD = $(sim_libs) $(CMOCKA_LIBS)
-
-check_PROGRAMS += %D%/store/test-store-crash
-TESTS += %D%/store/test-store-crash
-t_sim_store_test_store_crash_SOURCES = %D%/store/test-store-crash.c %D%/store/crash-vfs.c %D%/store/crash-vfs.h \
-	%D%/store/store-rig.c %D%/store/store-rig.h t/unit/cmocka.h
-t_sim_store_test_store_crash_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+sim_tests = %D%/scenario/test-scenarios %D%/scenario/test-formations %D%/store/test-store-crash
+check_PROGRAMS += $(sim_tests)
+TESTS += $(sim_tests)
+t_sim_scenario_test_scenarios_CPPFLAGS = $(mutable)
+t_sim_scenario_test_scenarios_LDADD = $(sim_libs)
+t_sim_scenario_test_formations_CPPFLAGS = $(mutable)
+t_sim_scenario_test_formations_LDADD = $(sim_libs)
 t_sim_store_test_store_crash_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=rename -Wl,--wrap=fsync
-t_sim_store_test_store_crash_LDADD = replica/store/libstore.a replica/tree/libtree.a src/zk/libzk.a \
-	src/base/libbase.a $(SQLITE_LIBS) $(DEFLATE_LIBS) $(CMOCKA_LIBS)
 endif

@@ -41,12 +41,14 @@ static void count(const struct sim_ensemble *ensemble, struct sim_tally *tally)
 	ensemble->kind->count(ensemble, tally);
 }
 
-static void recover(struct sim_ensemble *ensemble)
+static void recover(struct sim_ensemble *ensemble, bool is_reconfigured)
 {
 	int64_t until_us = ensemble->world.now_us + SIM_RECOVERY_MS_MAX * INT64_C(1000);
 
 	sim_trace(&ensemble->world, 0, "repaired", 0, 0, 0);
 	if (sim_ensemble_need(ensemble, sim_ensemble_has_leader, until_us, "no leader") &&
+	    (!is_reconfigured || sim_ensemble_need(ensemble, sim_operator_is_content, until_us,
+						   "not every server is a voter again")) &&
 	    sim_ensemble_need(ensemble, sim_ensemble_is_whole, until_us, "not every server serves"))
 		ensemble->kind->recover(ensemble, until_us);
 }
@@ -73,7 +75,7 @@ void sim_run(const struct sim_kind *kind, const struct sim_options *options,
 	if (story.goes_on && !world->has_failed) {
 		sim_faults_stop(faults);
 		admin.is_done = true;
-		recover(ensemble);
+		recover(ensemble, story.is_reconfigured);
 	}
 	*ret_outcome = (struct sim_outcome){
 		.is_good = !world->has_failed || world->is_moot,

@@ -33,7 +33,7 @@ void tear_down(struct fixture *fixture);
 
 struct zab_vote vote_of(int64_t leader, zxid_t zxid, int64_t peer_epoch);
 
-/* It looks, with this vote for itself. */
+/* The server looks, with this vote for itself. */
 void start(struct fixture *fixture, zxid_t zxid, int64_t peer_epoch);
 
 /* What a peer says: all of it; with the own configuration; and as 3.4 does, in 40 bytes. */

@@ -33,12 +33,12 @@ struct server {
 	struct election election;
 	struct apache_election apache;
 
-	/* Its disk. */
+	/* The server's disk. */
 	zxid_t zxid;
 	int64_t epoch;
 	bool is_empty;
 
-	/* Its role. */
+	/* The server's role. */
 	int64_t leader;
 	bool is_established;
 	msec_t role_ms; /* since when it has it, or its quorum */

@@ -1,6 +1,7 @@
+#include "replica/zab/election_votes.h"
 #include "t/unit/election-fixture.h"
 
-/* Who is answered, who votes, and what is told to the operator. */
+/* The rules of elections: who is answered, who votes, and what is told to the operator. */
 
 /* ---- answers ---- */
 
@@ -56,6 +57,25 @@ static void who_votes_for_what_was_elected_is_told_that_once(void **state)
 	tear_down(&f);
 }
 
+/* Rounds begin at 1 again with each process, so the leader's new one may be the settled one. */
+static void a_joined_leader_that_looks_again_has_left(void **state)
+{
+	struct fixture f;
+	struct zab_vote elected;
+
+	set_up(&f, THREE, 2);
+	start(&f, -1, 0);
+	start(&f, -1, 0);
+	say(&f, 1, ZAB_FOLLOWING, vote_of(3, 0, 0), 1);
+	say(&f, 3, ZAB_LEADING, vote_of(3, 0, 0), 1);
+	assert_true(election_decided(&f.election, &elected));
+	election_settle(&f.election, ZAB_FOLLOWING, elected);
+	assert_false(election_find_peer(&f.election, 3)->has_left);
+	say(&f, 3, ZAB_LOOKING, vote_of(3, -1, 0), 1);
+	assert_true(election_find_peer(&f.election, 3)->has_left);
+	tear_down(&f);
+}
+
 static void a_leader_answers_that_it_leads(void **state)
 {
 	struct fixture f;
@@ -108,7 +128,10 @@ static void a_vote_for_a_stranger_counts_for_nobody(void **state)
 	start(&f, 5, 1);
 	say(&f, 2, ZAB_LOOKING, vote_of(7, 99, 9), 1);
 	SILENCE(&f);
-	/* It may be none by a newer configuration; then 2 waits for a vote of its round. */
+	/*
+	 * The stranger may be a member by a newer configuration; then 2 waits for a vote
+	 * of its round.
+	 */
 	say(&f, 2, ZAB_LOOKING, vote_of(9, 99, 9), 5);
 	assert_int_equal(f.election.round, 5);
 	assert_sent(&f, 0, 2, ZAB_LOOKING, vote_of(1, 5, 1), 5);
@@ -116,9 +139,27 @@ static void a_vote_for_a_stranger_counts_for_nobody(void **state)
 	say(&f, 2, ZAB_FOLLOWING, vote_of(9, 99, 9), 5);
 	say(&f, 3, ZAB_FOLLOWING, vote_of(9, 99, 9), 5);
 	assert_int_equal(leader(&f), 0);
-	/* It is told the round nevertheless. */
+	/* Server 2 is told the round nevertheless. */
 	say(&f, 2, ZAB_LOOKING, vote_of(7, 99, 9), 0);
 	assert_int_equal(f.sent_count, 1);
+	tear_down(&f);
+}
+
+/* The server's log was cut, and it started again, in the round that it had voted in. */
+static void a_vote_for_a_history_that_is_gone_ends_the_round(void **state)
+{
+	struct fixture f;
+	struct zab_vote elected;
+
+	set_up(&f, THREE, 3);
+	start(&f, 0x300000009, 4);
+	f.sent_count = 0;
+	say(&f, 1, ZAB_LOOKING, vote_of(3, 0x400000002, 4), 5);
+	assert_broadcast(&f, vote_of(3, 0x300000009, 4), 6);
+	say(&f, 1, ZAB_LOOKING, vote_of(1, 0x400000001, 4), 6);
+	advance(&f, ELECTION_FINALIZE_MS);
+	assert_true(election_decided(&f.election, &elected));
+	assert_int_equal(elected.leader, 1);
 	tear_down(&f);
 }
 
@@ -195,7 +236,7 @@ static void an_empty_store_does_not_vote(void **state)
 	advance(&f, 10000);
 	assert_broadcast(&f, vote_of(1, -1, 0), 1);
 	assert_int_equal(leader(&f), 0);
-	/* It joins what has formed without it. */
+	/* The empty server joins what has formed without it. */
 	say(&f, 2, ZAB_FOLLOWING, vote_of(3, 0x100000005, 2), 4);
 	assert_int_equal(leader(&f), 0);
 	say(&f, 3, ZAB_LEADING, vote_of(3, 0x100000005, 2), 4);
@@ -212,7 +253,7 @@ static void an_empty_store_is_no_part_of_a_quorum(void **state)
 	start(&f, -1, 0);
 	say(&f, 3, ZAB_LEADING, vote_of(3, 0x100000005, 1), 1);
 	assert_int_equal(leader(&f), 0);
-	/* They follow it still, from before its disk was lost. */
+	/* The others follow server 1 still, from before its disk was lost. */
 	say(&f, 2, ZAB_FOLLOWING, vote_of(1, 0x100000005, 1), 1);
 	say(&f, 3, ZAB_FOLLOWING, vote_of(1, 0x100000005, 1), 1);
 	assert_int_equal(leader(&f), 0);
@@ -273,7 +314,7 @@ static void an_empty_store_waits_for_the_last_voter(void **state)
 	SILENCE(&f);
 	say(&f, 5, ZAB_FOLLOWING, vote_of(4, 0, 0), 1);
 	SILENCE(&f);
-	/* It hasn't; but what was heard in an earlier election is not heard. */
+	/* Votes that were heard in an earlier election don't count in this one. */
 	start(&f, -1, 0);
 	say(&f, 5, ZAB_LOOKING, vote_of(5, 0, 0), 2);
 	SILENCE(&f);
@@ -303,6 +344,11 @@ static void an_old_vote_that_is_sent_again_lets_no_empty_store_vote(void **state
 	/* A connection that is lost and made again begins anew. */
 	say(&f, 1, ZAB_LOOKING, vote_of(1, 0, 0), 1);
 	election_set_reachable(&f.election, 2, ELECTION_UNREACHABLE, f.now_ms);
+	election_set_reachable(&f.election, 2, ELECTION_REACHABLE, f.now_ms);
+	f.sent_count = 0;
+	say(&f, 2, ZAB_LOOKING, vote_of(2, 0, 0), 1);
+	SILENCE(&f);
+	/* So does one that replaces another without a loss. */
 	election_set_reachable(&f.election, 2, ELECTION_REACHABLE, f.now_ms);
 	f.sent_count = 0;
 	say(&f, 2, ZAB_LOOKING, vote_of(2, 0, 0), 1);
@@ -448,7 +494,7 @@ static void both_configurations_must_agree_while_one_is_proposed(void **state)
 	say(&f, 4, ZAB_LOOKING, vote_of(1, 5, 1), 2);
 	assert_true(f.election.is_finalizing);
 
-	/* Who has left has no vote, and is not voted for. */
+	/* A server that has left has no vote, and is not voted for. */
 	say(&f, 5, ZAB_LOOKING, vote_of(5, 9, 1), 2);
 	assert_broadcast(&f, vote_of(5, 9, 1), 2);
 	say(&f, 2, ZAB_LOOKING, vote_of(5, 9, 1), 2);
@@ -466,9 +512,11 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_settled_server_answers_who_is_looking),
 		cmocka_unit_test(who_votes_for_what_was_elected_is_told_that_once),
+		cmocka_unit_test(a_joined_leader_that_looks_again_has_left),
 		cmocka_unit_test(a_leader_answers_that_it_leads),
 		cmocka_unit_test(strangers_and_observers_are_answered_and_not_counted),
 		cmocka_unit_test(a_vote_for_a_stranger_counts_for_nobody),
+		cmocka_unit_test(a_vote_for_a_history_that_is_gone_ends_the_round),
 		cmocka_unit_test(malformed_messages_are_counted_and_dropped),
 		cmocka_unit_test(an_observer_follows_what_the_voters_decide),
 		cmocka_unit_test(an_empty_store_does_not_vote),

@@ -37,6 +37,8 @@ static void the_best_wins_in_any_order_of_messages(void **state)
 		int64_t expected;
 
 		world_init(&world, seed, seed % 2 ? 3 : 5, DELAY_MS);
+		/* Nobody waits for the vote of a server that is said to be out of reach. */
+		world.net.is_truthful = true;
 		choose_disks(&world);
 		expected = best(&world)->sid;
 		boot_all(&world);
@@ -48,7 +50,7 @@ static void the_best_wins_in_any_order_of_messages(void **state)
 	report("all at once", &figures);
 }
 
-/* Who is of Apache's kind: the bits of mix. */
+/* The bits of mix say which servers are of Apache's kind. */
 static void run_with_faults(struct figures *figures, uint64_t seed, int64_t count, unsigned mix,
 			    msec_t limit_ms)
 {

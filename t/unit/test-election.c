@@ -111,7 +111,7 @@ static void the_first_vote_of_a_round_is_answered_once(void **state)
 	assert_sent(&f, 0, 1, ZAB_LOOKING, vote_of(5, 5, 0), 1);
 	say(&f, 1, ZAB_LOOKING, vote_of(1, 2, 0), 1);
 	SILENCE(&f);
-	/* It was following an old leader when the proposal reached it. */
+	/* Server 2 was following an old leader when the proposal reached it. */
 	say(&f, 2, ZAB_FOLLOWING, vote_of(3, 1, 0), 0);
 	SILENCE(&f);
 	say(&f, 2, ZAB_LOOKING, vote_of(2, 1, 0), 1);
@@ -166,7 +166,7 @@ static void a_quorum_is_not_waited_on_when_nobody_else_can_speak(void **state)
 	assert_int_equal(leader(&f), 3);
 	tear_down(&f);
 
-	/* Who was waited for turns out not to be there. */
+	/* The server that was waited for turns out not to be there. */
 	set_up(&f, THREE, 2);
 	reach(&f, 3, ELECTION_REACHABLE);
 	start(&f, 5, 0);
@@ -200,7 +200,7 @@ static void a_quorum_that_is_lost_is_not_waited_on(void **state)
 	start(&f, 5, 0);
 	say(&f, 1, ZAB_LOOKING, vote_of(2, 5, 0), 1);
 	advance(&f, 150);
-	/* It was started again, with an empty disk. */
+	/* Server 1 was started again, with an empty disk. */
 	say(&f, 1, ZAB_LOOKING, vote_of(1, -1, 0), 1);
 	advance(&f, 50);
 	assert_int_equal(leader(&f), 0);
@@ -314,6 +314,24 @@ static void settled_votes_may_differ_in_zxid_and_round(void **state)
 	tear_down(&f);
 }
 
+static void a_leader_by_a_reconfiguration_is_in_no_round(void **state)
+{
+	struct fixture f;
+
+	set_up(&f, THREE, 1);
+	start(&f, 0xd00000204, 13);
+	say(&f, 2, ZAB_FOLLOWING, vote_of(3, 0xd00000204, 14), 14);
+	say(&f, 3, ZAB_LOOKING, vote_of(3, 0xd00000204, 14), -1);
+	assert_int_equal(f.election.ignored, 1);
+	say(&f, 3, ZAB_LEADING, vote_of(3, 0xd00000201, 14), -2);
+	assert_int_equal(f.election.ignored, 2);
+	assert_int_equal(leader(&f), 0);
+	say(&f, 3, ZAB_LEADING, vote_of(3, 0xd00000201, 14), -1);
+	assert_int_equal(leader(&f), 3);
+	assert_int_equal(f.election.settled_round, f.election.round);
+	tear_down(&f);
+}
+
 /* ZOOKEEPER-1732, 1818: but not in the epoch, or in the leader. */
 static void settled_votes_must_agree_in_leader_and_epoch(void **state)
 {
@@ -384,7 +402,7 @@ static void a_vote_of_the_same_round_may_be_settled_already(void **state)
 	assert_int_equal(leader(&f), 3);
 	tear_down(&f);
 
-	/* It leads in that round; but not by a vote of ours. */
+	/* Server 3 leads in that round; but not by a vote of ours. */
 	set_up(&f, THREE, 1);
 	start(&f, 6, 0);
 	say(&f, 3, ZAB_LEADING, vote_of(3, 5, 0), 1);
@@ -418,7 +436,7 @@ static void who_was_followed_before_a_restart_does_not_lead(void **state)
 	say(&f, 2, ZAB_FOLLOWING, vote_of(1, 0x100000003, 2), 1);
 	say(&f, 3, ZAB_FOLLOWING, vote_of(1, 0x100000003, 2), 1);
 	assert_int_equal(leader(&f), 0);
-	/* They notice, and look. */
+	/* The followers notice, and look. */
 	say(&f, 2, ZAB_LOOKING, vote_of(1, 0x200000007, 2), 2);
 	say(&f, 3, ZAB_LOOKING, vote_of(1, 0x200000007, 2), 2);
 	assert_int_equal(leader(&f), 1);
@@ -488,6 +506,7 @@ int main(void)
 		cmocka_unit_test(a_joiner_needs_the_leader_and_a_quorum_that_follows),
 		cmocka_unit_test(a_leader_that_follows_another_is_none),
 		cmocka_unit_test(settled_votes_may_differ_in_zxid_and_round),
+		cmocka_unit_test(a_leader_by_a_reconfiguration_is_in_no_round),
 		cmocka_unit_test(settled_votes_must_agree_in_leader_and_epoch),
 		cmocka_unit_test(with_a_version_0_peer_the_leader_alone_must_agree),
 		cmocka_unit_test(a_vote_of_the_same_round_may_be_settled_already),

@@ -135,9 +135,14 @@ zxid_t sim_check_last_up_to(const struct sim_check *check, zxid_t zxid)
 	return count > 0 ? check->history[count - 1].zxid : 0;
 }
 
+static zxid_t last_of(const struct sim_check *check)
+{
+	return check->count > 0 ? check->history[check->count - 1].zxid : 0;
+}
+
 static void append(struct sim_check *check, int64_t sid, zxid_t zxid, uint64_t hash)
 {
-	zxid_t last = sim_check_last(check);
+	zxid_t last = last_of(check);
 	bool follows = zxid == last + 1 ||
 		       (zxid_epoch(zxid) > zxid_epoch(last) && zxid_counter(zxid) == 1);
 
@@ -217,11 +222,6 @@ size_t sim_check_count(const struct sim_check *check)
 	return check->count;
 }
 
-zxid_t sim_check_last(const struct sim_check *check)
-{
-	return check->count > 0 ? check->history[check->count - 1].zxid : 0;
-}
-
 bool sim_check_is_current(const struct sim_check *check, int64_t sid)
 {
 	return check->servers[sid].position == check->count;
@@ -281,7 +281,7 @@ static void check_leader(struct sim_check *check, int64_t sid, uint32_t number)
 		sim_fail(check->world,
 			 "server %" PRId64
 			 " leads epoch %u without the history before it, up to 0x%" PRIx64,
-			 sid, number, sim_check_last(check));
+			 sid, number, last_of(check));
 	epoch->leader = sid;
 	if (number > check->established)
 		check->established = number;

@@ -30,7 +30,7 @@
  *  7. currentEpoch says that the log begins as its leader's did.
  *  8. What is elected, or serves, has a quorum behind it.
  *
- * What the transactions do is for others to check: core/history.h, check/tree.h.
+ * What the transactions do is for others to check: check/history.h, check/tree.h.
  *
  * All functions take NULL for the checker: a scenario with puppets judges for itself.
  */
@@ -53,14 +53,13 @@ void sim_check_add_disk(struct sim_check *check, int64_t sid, const struct sim_d
 
 /* The server has what was at zxid, by a tree that was read, or a snapshot: so many transactions. */
 size_t sim_check_restored(struct sim_check *check, int64_t sid, zxid_t zxid);
-/* It delivers the next one, whose place in the history is returned: the last, where it is new. */
+/* A server delivers a transaction. Returns its place in the history: the last, if it is new. */
 size_t sim_check_delivered(struct sim_check *check, int64_t sid, zxid_t zxid, struct bytes txn);
 void sim_check_proposed(struct sim_check *check, int64_t sid, zxid_t zxid);
-/* Its place; as many as there are, where it is not in the history. */
+/* The place of a zxid in the history; the history's length, if it is not there. */
 size_t sim_check_place(const struct sim_check *check, zxid_t zxid);
 
 size_t sim_check_count(const struct sim_check *check);
-zxid_t sim_check_last(const struct sim_check *check);
 /* Everything delivered there? */
 bool sim_check_is_current(const struct sim_check *check, int64_t sid);
 
@@ -99,9 +98,9 @@ void sim_check_heard(struct sim_check *check, int64_t sid, int64_t from,
 		     const struct notification *notification);
 void sim_check_notified(struct sim_check *check, int64_t sid, int64_t to,
 			const struct notification *notification, bool is_serving, bool was_wiped);
-/* It looks again: who knows whom it follows is told anew. */
+/* A server looks again: whom it follows will be told anew. */
 void sim_check_looking(struct sim_check *check, int64_t sid);
-/* Its process is gone, with all that it has heard. */
+/* A server's process is gone, with all that it has heard. */
 void sim_check_down(struct sim_check *check, int64_t sid);
 
 #endif

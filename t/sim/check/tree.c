@@ -200,11 +200,6 @@ zxid_t whole_check_last(const struct whole_check *check)
 	return check->count > 0 ? check->history[check->count - 1].zxid : 0;
 }
 
-size_t whole_check_count(const struct whole_check *check)
-{
-	return check->count;
-}
-
 /* The last entry that is not above it; NULL: all are. */
 static const struct entry *find(const struct whole_check *check, zxid_t zxid)
 {
@@ -398,7 +393,7 @@ void whole_check_sent(struct whole_check *check, session_id_t id, uint64_t conne
 	session->sent[session->sent_count++] = (struct sent){.connection = connection, .xid = xid};
 }
 
-/* It has no effect; a multi says so in each of its parts. */
+/* A refused transaction has no effect; a multi says so in each of its parts. */
 static bool is_refused(const struct txn *txn)
 {
 	struct txn_record part;

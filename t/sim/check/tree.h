@@ -39,21 +39,20 @@ void whole_check_free(struct whole_check *check);
 
 /* ---- replicas ---- */
 
-/* It has applied that transaction; the ones before are known. */
+/* A server has applied that transaction; the ones before are known. */
 void whole_check_delivered(struct whole_check *check, int64_t sid, zxid_t zxid, struct blob *txn);
-/* Its tree, at the tree's zxid. */
+/* A server's tree, at the tree's zxid. */
 void whole_check_tree(struct whole_check *check, int64_t sid, const struct tree *tree);
 /* The same, Stat for Stat, at the end of the history. */
 void whole_check_final(struct whole_check *check, int64_t sid, const struct tree *tree);
 zxid_t whole_check_last(const struct whole_check *check);
-size_t whole_check_count(const struct whole_check *check);
 
 /* ---- a leader's sessions, in the time of its clock ---- */
 
 void whole_check_leads(struct whole_check *check, int64_t sid, msec_t now_ms);
 void whole_check_touched(struct whole_check *check, int64_t sid, session_id_t id, msec_t now_ms);
 void whole_check_proposed(struct whole_check *check, int64_t sid, struct bytes txn, msec_t now_ms);
-/* It welcomes a session, new or not, with its tree at that zxid. */
+/* A server welcomes a session, new or not, with its tree at that zxid. */
 void whole_check_welcomed(struct whole_check *check, int64_t sid, session_id_t id, zxid_t zxid);
 /* At the end of the history. */
 bool whole_check_is_open(const struct whole_check *check, session_id_t id);

@@ -59,7 +59,7 @@ struct blob *sim_request_encode(const struct sim_request *request)
 	return blob;
 }
 
-bool sim_request_decode(struct bytes bytes, struct sim_request *ret_request)
+static bool decode_request(struct bytes bytes, struct sim_request *ret_request)
 {
 	const uint8_t *at = bytes.data;
 
@@ -108,7 +108,7 @@ bool sim_txn_decode(struct bytes bytes, struct sim_request *ret_request, int64_t
 	tail = (const uint8_t *)bytes.data + bytes.size;
 	*ret_leader = (int64_t)endian_get_u64(tail);
 	*ret_zxid = (zxid_t)endian_get_u64(tail + 8);
-	return sim_request_decode(bytes, ret_request);
+	return decode_request(bytes, ret_request);
 }
 
 /* ---- state ---- */

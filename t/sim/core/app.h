@@ -47,7 +47,6 @@ struct sim_request {
 };
 
 struct blob *sim_request_encode(const struct sim_request *request);
-bool sim_request_decode(struct bytes bytes, struct sim_request *ret_request);
 
 /* What a leader proposes. */
 struct blob *sim_txn_encode(struct bytes request, int64_t leader, zxid_t zxid);

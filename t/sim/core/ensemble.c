@@ -4,6 +4,7 @@
 
 #include "replica/zab/mutation.h"
 #include "src/base/mem.h"
+#include "t/sim/core/reconfigure.h"
 #include "t/sim/run.h"
 
 struct crowd {
@@ -96,6 +97,14 @@ static void recover(struct sim_ensemble *ensemble, int64_t until_us)
 				"not every server has the whole history");
 }
 
+static void reconfigure(struct sim_ensemble *ensemble, const char *server_lines)
+{
+	struct sim_host *leader = sim_ensemble_leader(ensemble);
+
+	if (leader)
+		(void)sim_reconfigure(leader, server_lines); /* or another time */
+}
+
 static void count(const struct sim_ensemble *ensemble, struct sim_tally *tally)
 {
 	for (int i = 0; i < ensemble->client_count; i++)
@@ -150,7 +159,7 @@ const struct sim_kind sim_small_servers = {
 	.end = end,
 	.let_ask = let_ask,
 	.client_count_max = SIM_CLIENTS_MAX,
-	.is_reconfigurable = true,
+	.reconfigure = reconfigure,
 	.story_one_in = 2,
 	.recover = recover,
 	.count = count,

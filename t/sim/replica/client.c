@@ -163,7 +163,7 @@ static void forget_made(struct whole_client *client)
 	map_release(&client->made);
 }
 
-/* Who holds a lock must be one. */
+/* A lock has one holder at most. */
 static void check_ephemeral(const struct asked *asked, const struct zk_reply *reply)
 {
 	struct whole_client *client = asked->client;
@@ -543,7 +543,7 @@ static void move(struct whole_client *client)
 	whole_client_pump(client);
 }
 
-/* Its machine sleeps; the servers hear no more of it. */
+/* The client's machine sleeps; the servers hear no more of it. */
 static void fall_asleep(struct whole_client *client)
 {
 	if (!client->link)
@@ -654,6 +654,24 @@ bool whole_client_is_idle(const struct whole_client *client)
 	return client->client && !client->is_closing && !client->is_asleep &&
 	       zk_client_pending(client->client) == 0 &&
 	       zk_client_state(client->client) == ZK_CLIENT_CONNECTED;
+}
+
+bool whole_client_reconfigure(struct whole_client *client, const char *server_lines)
+{
+	const struct zk_reconfig_request record = {.new_members = bytes_of_text(server_lines),
+						   .current_config_id = -1};
+	struct zk_request request;
+
+	if (client->is_asleep)
+		sim_timer_set(client->world, &client->think, client->world->now_us);
+	if (!client->client || client->is_asleep || client->is_closing ||
+	    zk_client_state(client->client) != ZK_CLIENT_CONNECTED)
+		return false;
+	zk_request_init(&request, ZK_OP_RECONFIG, ZK_INTENT_NONE);
+	zk_reconfig_request_write(&request.frame, &record);
+	submit(client, &request, "/zookeeper/config", false, BYTES_NULL);
+	whole_client_pump(client);
+	return true;
 }
 
 static void read_watched(struct whole_client *client, enum whole_watch type, struct bytes path)

@@ -80,12 +80,14 @@ void whole_client_init(struct whole_client *client, struct sim_world *world, str
 		       uint64_t seed);
 void whole_client_release(struct whole_client *client);
 
-/* It never sleeps any more. */
+/* The client never sleeps any more. */
 void whole_client_awake(struct whole_client *client);
-/* It is connected, and nothing is asked. */
+/* The client is connected, and nothing is asked. */
 bool whole_client_is_idle(const struct whole_client *client);
 /* At the end of the history. */
 void whole_client_check_refused(struct whole_client *client);
+/* Ask for a configuration with these lines. False: it is not connected; but it wakes up. */
+bool whole_client_reconfigure(struct whole_client *client, const char *server_lines);
 /* Read everything that it watches, so that what it should have been told shows. */
 void whole_client_read_all(struct whole_client *client);
 

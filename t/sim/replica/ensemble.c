@@ -202,6 +202,21 @@ static void recover(struct sim_ensemble *ensemble, int64_t until_us)
 
 /* ---- the rest of a kind ---- */
 
+static void reconfigure(struct sim_ensemble *ensemble, const char *server_lines)
+{
+	struct crowd *crowd = crowd_of(ensemble);
+	uint64_t first;
+
+	if (ensemble->client_count == 0)
+		return;
+	first = prng_below(&ensemble->chance, (uint64_t)ensemble->client_count);
+	for (int i = 0; i < ensemble->client_count; i++)
+		if (whole_client_reconfigure(&crowd->clients[(first + (uint64_t)i) %
+							     (uint64_t)ensemble->client_count],
+					     server_lines))
+			return;
+}
+
 static void count(const struct sim_ensemble *ensemble, struct sim_tally *tally)
 {
 	const struct crowd *crowd = crowd_of(ensemble);
@@ -244,6 +259,7 @@ static const char *mutation_name(int mutation)
 }
 
 const struct sim_kind sim_whole_replicas = {
+	.reads_streams = true,
 	.name = "replicasim",
 	.mutation_name = mutation_name,
 	.new_host = new_host,
@@ -253,6 +269,7 @@ const struct sim_kind sim_whole_replicas = {
 	.let_ask = let_ask,
 	.client_count_max = CLIENTS_MAX,
 	.story_one_in = 4,
+	.reconfigure = reconfigure,
 	.recover = recover,
 	.count = count,
 };

@@ -156,7 +156,7 @@ static void recover(struct whole_replica *replica)
 static bool begin(struct sim_host *host, struct zab_durable *durable)
 {
 	struct whole_replica *replica = whole_replica_of(host);
-	const struct replica_config config = {
+	struct replica_config config = {
 		.server = replica->server,
 		.zab = host->config,
 		.read_only_after_ms = replica->read_only_after_ms,
@@ -165,6 +165,8 @@ static bool begin(struct sim_host *host, struct zab_durable *durable)
 
 	if (!tree)
 		return false;
+	/* Clients have no password that would let them. */
+	config.server.reconfig_enabled = config.server.skip_acl = host->config.may_reconfigure;
 	if (durable->tree_zxid != 0)
 		durable->tree_digest = tree_digest(tree);
 	replica->replica = replica_new(&config, durable, tree);
@@ -399,6 +401,21 @@ static void note_sessions(struct whole_replica *replica, const struct zab_packet
 					    sim_host_now_ms(&replica->host));
 }
 
+/* A run of COMMITs may be taken at once (replica_link_bytes). */
+static void note_commits(struct sim_link *link, size_t size_max, struct bytes bytes)
+{
+	struct zab_packet packet;
+	int64_t size;
+
+	while ((size = zab_packet_read(bytes, size_max, &packet)) > 0) {
+		if (packet.type != ZAB_COMMIT)
+			return;
+		sim_check_received(&link->talk, &packet);
+		bytes = bytes_of((const uint8_t *)bytes.data + size,
+				 bytes_size(bytes) - (size_t)size);
+	}
+}
+
 static size_t peer_step(struct whole_replica *replica, struct sim_link *link)
 {
 	struct sim_host *host = &replica->host;
@@ -412,6 +429,7 @@ static size_t peer_step(struct whole_replica *replica, struct sim_link *link)
 		sim_stream_moves(host);
 	} else if (zab_packet_read(bytes, host->config.data_size_max, &packet) > 0) {
 		sim_check_received(&link->talk, &packet);
+		note_commits(link, host->config.data_size_max, bytes);
 		note_sessions(replica, &packet);
 	}
 	consumed = replica_link_bytes(replica->replica, number, bytes);

@@ -27,6 +27,7 @@ static bool is_write(int32_t opcode)
 	case ZK_OP_SET_DATA:
 	case ZK_OP_SET_ACL:
 	case ZK_OP_MULTI:
+	case ZK_OP_RECONFIG:
 	case ZK_OP_CLOSE_SESSION:
 		return true;
 	default:
@@ -93,6 +94,9 @@ static void perform(struct whole_client *client, const struct zk_client_action *
 	case ZK_CLIENT_SEND:
 		ASSERT(client->link);
 		send_frames(client, action->bytes);
+		break;
+	case ZK_CLIENT_AUTHENTICATE:
+		ASSERT(false); /* it is not asked for */
 		break;
 	case ZK_CLIENT_DISCONNECT:
 		sim_trace(client->world, client->node, "disconnect", 0, 0, 0);
@@ -170,10 +174,12 @@ static void note_frame(struct whole_client *client, struct bytes frame)
 		sim_fail(client->world,
 			 "client %" PRId64 " is answered at 0x%" PRIx64 " after 0x%" PRIx64,
 			 client->node, header.zxid, client->seen);
+	/* A ping shows nothing, and no client asks its next server to have come that far. */
+	if (header.xid == ZK_XID_PING)
+		return;
 	if (header.zxid > client->seen)
 		client->seen = header.zxid;
-	if (header.xid != ZK_XID_PING)
-		note_reply(client, &header);
+	note_reply(client, &header);
 }
 
 static void take_frame(struct whole_client *client, struct bytes frame)
@@ -215,7 +221,7 @@ static void connected(struct whole_client *client, uint64_t link)
 	if (link)
 		zk_client_connected(client->client, whole_client_now_ms(client));
 	else
-		zk_client_failed(client->client, whole_client_now_ms(client));
+		zk_client_disconnected(client->client, whole_client_now_ms(client));
 	whole_client_pump(client);
 }
 

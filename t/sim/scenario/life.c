@@ -31,17 +31,26 @@ void life_need(struct sim_ensemble *ensemble, sim_condition_fn *condition, const
 				ensemble->world.now_us + SIM_RECOVERY_MS_MAX * INT64_C(1000), what);
 }
 
-void life_commit(struct sim_ensemble *ensemble, int64_t more)
+static void await_commit(struct sim_ensemble *ensemble)
 {
 	struct sim_world *world = &ensemble->world;
-	size_t count = sim_check_count(ensemble->check) + (size_t)more;
+	size_t before = sim_check_count(ensemble->check);
 	int64_t end_us = world->now_us + SIM_RECOVERY_MS_MAX * INT64_C(1000);
 
-	while (sim_check_count(ensemble->check) < count && world->now_us < end_us &&
+	while (sim_check_count(ensemble->check) == before && world->now_us < end_us &&
 	       sim_world_step(world))
 		;
-	if (sim_check_count(ensemble->check) < count)
+	if (sim_check_count(ensemble->check) == before)
 		sim_fail(world, "no write commits in time");
+}
+
+/* Each commit has a deadline of its own: the clients may all rest for seconds between two. */
+void life_commit(struct sim_ensemble *ensemble, int64_t more)
+{
+	size_t count = sim_check_count(ensemble->check) + (size_t)more;
+
+	while (sim_check_count(ensemble->check) < count && !ensemble->world.has_failed)
+		await_commit(ensemble);
 }
 
 /* Let epochs and histories grow, by leaders that end. */

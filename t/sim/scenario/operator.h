@@ -1,12 +1,11 @@
 #ifndef T_SIM_SCENARIO_OPERATOR_H
 #define T_SIM_SCENARIO_OPERATOR_H
 
-#include "src/zk/zxid.h"
 #include "t/sim/world/ensemble.h"
 
 /*
  * An operator who reconfigures the ensemble again and again, as the seed says: servers leave and
- * join, voters become observers, the leader is removed. Only cores are asked (core/core.h).
+ * join, voters become observers, the leader is removed.
  */
 struct sim_operator {
 	struct sim_ensemble *ensemble;
@@ -18,7 +17,7 @@ struct sim_operator {
 void sim_operator_init(struct sim_operator *admin, struct sim_ensemble *ensemble, uint64_t seed);
 void sim_operator_release(struct sim_operator *admin);
 
-/* Ask a leader for that configuration. 0: it can't now, or refuses; else the zxid. */
-zxid_t sim_reconfigure(struct sim_host *leader, const char *server_lines);
+/* When it is done: every server is a voter again, and no other configuration is on its way. */
+sim_condition_fn sim_operator_is_content;
 
 #endif

@@ -11,7 +11,6 @@ enum {
 	STARTS_MAX = 4,
 	PAUSE_TICKS_MAX = 4,
 	LIFE_US_MAX = 500 * 1000,
-	WRITE_MS_MAX = 300,
 	MIXED_ONE_IN = 4,
 	/* initLimit is so long that a server that waits for it is found out. */
 	INIT_TICKS = 1000,
@@ -38,12 +37,21 @@ static int64_t serve_ms_max(const struct sim_ensemble *ensemble)
 	       SERVE_MESSAGES * ensemble->net.delay_us_max / 1000;
 }
 
+/* The time begins anew if the simulator has spoiled a snapshot in it. */
 static void expect_in(struct sim_ensemble *ensemble, int64_t ms_max, sim_condition_fn *condition,
 		      const char *what)
 {
-	if (!sim_ensemble_wait(ensemble, condition, ms_max))
-		sim_fail(&ensemble->world, "%s %" PRId64 " ms after the last start that it takes",
-			 what, ms_max);
+	enum { WAITS_MAX = 5 };
+	uint64_t spoiled;
+	int waits = 0;
+
+	do {
+		spoiled = ensemble->world.spoiled_snapshots;
+		if (sim_ensemble_wait(ensemble, condition, ms_max))
+			return;
+	} while (spoiled != ensemble->world.spoiled_snapshots && ++waits < WAITS_MAX);
+	sim_fail(&ensemble->world, "%s %" PRId64 " ms after the last start that it takes", what,
+		 ms_max);
 }
 
 static void expect(struct sim_ensemble *ensemble, sim_condition_fn *condition, const char *what)
@@ -127,6 +135,13 @@ static bool has_another_leader(struct sim_ensemble *ensemble)
 	return leader && !leader->disk.is_stuck;
 }
 
+static bool is_stall_felt(struct sim_ensemble *ensemble)
+{
+	struct sim_host *leader = sim_ensemble_leader(ensemble);
+
+	return !leader || !leader->disk.is_stuck || sim_disk_pending(&leader->disk) > 0;
+}
+
 static void tell_stalled(struct sim_ensemble *ensemble)
 {
 	struct sim_world *world = &ensemble->world;
@@ -142,10 +157,12 @@ static void tell_stalled(struct sim_ensemble *ensemble)
 	if (!stalled || ensemble->voter_count < 3)
 		return;
 	sim_disk_set_stuck(&stalled->disk, true);
-	/* A leader notices its disk only when something waits for it: a client writes now and then.
-	 */
-	sim_world_run_until(world, world->now_us + (limit_ms + WRITE_MS_MAX) * 1000);
-	expect(ensemble, has_another_leader, "nobody leads but the server that can't write");
+	/* A leader notices its disk only when something waits for it, and clients may sleep. */
+	if (sim_ensemble_wait(ensemble, is_stall_felt, SIM_RECOVERY_MS_MAX)) {
+		sim_world_run_until(world, world->now_us + limit_ms * 1000);
+		expect(ensemble, has_another_leader,
+		       "nobody leads but the server that can't write");
+	}
 	sim_disk_set_stuck(&stalled->disk, false);
 	/* A follower of it that heard nothing of the others waits for syncLimit, too. */
 	if (!sim_ensemble_wait(ensemble, sim_ensemble_is_whole, SIM_RECOVERY_MS_MAX))
@@ -238,8 +255,7 @@ void sim_story_tell(struct sim_ensemble *ensemble, enum sim_story story,
 {
 	if (story == SIM_STORY_ANY)
 		story = draw(ensemble);
-	if (ensemble->voter_count < stories[story].voters_min ||
-	    (stories[story].is_reconfigured && !ensemble->kind->is_reconfigurable))
+	if (ensemble->voter_count < stories[story].voters_min)
 		story = SIM_STORY_NEW;
 	sim_trace(&ensemble->world, 0, stories[story].name, 0, 0, 0);
 	if (stories[story].is_mixed && sim_one_in(&ensemble->chance, MIXED_ONE_IN))

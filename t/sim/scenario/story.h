@@ -15,7 +15,7 @@ enum sim_story {
 	/* All disks are new. */
 	SIM_STORY_NEW,
 	/*
-	 * Its servers were started several times, at random moments: each time a leader
+	 * The servers were started several times, at random moments: each time a leader
 	 * serves within ticks of a quorum being there, and each server within ticks of its start.
 	 */
 	SIM_STORY_STARTS,
@@ -50,7 +50,7 @@ enum sim_story {
 	/* Two voters have worked alone: nobody serves, and both keep their data. */
 	SIM_STORY_TWO_ALONE,
 	/*
-	 * Its members change again and again while things break. What is promised depends on
+	 * The members change again and again while things break. What is promised depends on
 	 * whom each server takes for a voter; what is lost doesn't. Told only when it is asked for.
 	 */
 	SIM_STORY_RECONFIGURED,

@@ -60,6 +60,8 @@ static void meet(struct sim_ensemble *ensemble)
 	    (sim_check_epoch(ensemble->check) != epoch || !sim_ensemble_is_whole(ensemble)))
 		sim_fail(world, "epoch %u has ended for a disk of another history", epoch);
 	life_commit(ensemble, 1);
+	for (int i = 0; i < ensemble->count; i++)
+		ensemble->hosts[i]->has_met = true;
 }
 
 void sim_strangers_earlier(struct sim_ensemble *ensemble)
@@ -98,7 +100,7 @@ static bool has_founded(struct sim_ensemble *ensemble)
 	return true;
 }
 
-/* Its ensemble has begun: a quorum has its data. */
+/* The founder's ensemble has begun: a quorum has its data. */
 static bool has_quorum(const struct sim_ensemble *ensemble, const struct sim_host *founder)
 {
 	int count = 0;
@@ -115,7 +117,7 @@ void sim_strangers_left_out(struct sim_ensemble *ensemble)
 	life_alone(ensemble, founder);
 	life_without_word(ensemble);
 	sim_ensemble_start(ensemble);
-	/* It leads a new epoch, and nobody has the data yet; or not even that. */
+	/* The founder leads a new epoch, and nobody has the data yet; or not even that. */
 	if (sim_one_in(&ensemble->chance, 4))
 		life_go_on(ensemble);
 	else

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "src/base/assert.h"
 #include "src/base/buf.h"
@@ -217,7 +218,7 @@ static void log_durable(zxid_t zxid, void *data)
 
 	ASSERT(!rig->has_failed);
 	if (rig->has_before && !rig->is_staging) {
-		/* It was appended before the truncation that is in hand. */
+		/* The transaction was appended before the truncation that is in hand. */
 		ASSERT(n > rig->before.durable && n <= rig->before.appended);
 		rig->before.durable = n;
 		rig->now.durable = n < rig->truncated_to ? n : rig->truncated_to;
@@ -701,10 +702,19 @@ void rig_work(struct rig *rig)
 
 /* ---- directories ---- */
 
+unsigned rig_stride(void)
+{
+	const char *text = getenv("STORE_EVERY");
+	unsigned stride = text ? (unsigned)strtoul(text, NULL, 10) : 1;
+
+	return stride > 0 ? stride : 1;
+}
+
 char *rig_make_dir(void)
 {
+	const char *memory = access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp";
 	const char *base = getenv("TMPDIR");
-	char *dir = mem_printf("%s/zkfs-store-XXXXXX", base ? base : "/tmp");
+	char *dir = mem_printf("%s/zkfs-store-XXXXXX", base ? base : memory);
 
 	ASSERT(mkdtemp(dir));
 	return dir;

@@ -101,7 +101,13 @@ void rig_work(struct rig *rig);
 
 zxid_t rig_zxid(unsigned n);
 
-/* A new directory below TMPDIR; the caller frees the name. */
+/*
+ * 1; or N with STORE_EVERY=N, for builds that are slow: what breaks a store at all places in turn
+ * does so at every Nth.
+ */
+unsigned rig_stride(void);
+
+/* A new directory below TMPDIR, or in memory, which is quicker; the caller frees the name. */
 char *rig_make_dir(void);
 void rig_remove_dir(const char *dir);
 /* What kill -9 would leave of it. from may be in use. */

@@ -13,8 +13,7 @@
  *
  * and it goes on, through another crash, to an end without one.
  *
- * STORE_CRASH_SEEDS=N lives more lives; with STORE_CRASH_EVERY=N, which is for builds that are
- * slow, the crash is at every Nth change only.
+ * STORE_CRASH_SEEDS=N lives more lives.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -40,15 +39,6 @@ enum {
 	SEGMENT_SIZE_SMALL = 2500,
 	SEGMENT_SIZE_LARGE = 12000,
 };
-
-/* A number of the environment's, not less than the least. */
-static unsigned number_of(const char *name, unsigned least)
-{
-	const char *text = getenv(name);
-	unsigned number = text ? (unsigned)strtoul(text, NULL, 10) : least;
-
-	return number > least ? number : least;
-}
 
 /* At which changes lives are crashed and failed: 1, 1 + stride, 1 + 2 * stride, ... */
 static unsigned stride = 1;
@@ -403,9 +393,10 @@ static void crash_must_be_survived(uint64_t seed)
 
 static void test_every_crash_is_survived(void **state)
 {
-	unsigned seeds = number_of("STORE_CRASH_SEEDS", SEEDS_MIN);
+	const char *more = getenv("STORE_CRASH_SEEDS");
+	unsigned seeds = more ? (unsigned)strtoul(more, NULL, 10) : 0;
 
-	for (unsigned seed = 1; seed <= seeds; seed++)
+	for (unsigned seed = 1; seed <= SEEDS_MIN || seed <= seeds; seed++)
 		crash_must_be_survived(seed);
 	print_message("# %u WALs kept, %u truncations, %u generations installed, %u aborted\n",
 		      wals_kept, truncations, installations, abortions);
@@ -560,7 +551,7 @@ static void test_a_full_disk_stops_nothing_that_has_its_room(void **state)
 	}
 	assert_false(rig.has_failed);
 	assert_int_equal(rig.now.durable, 13);
-	/* It fails when it needs the room, and not before. */
+	/* The store fails when it needs the room, and not before. */
 	for (unsigned i = 0; i < 200 && !rig.has_failed; i++) {
 		rig_append(&rig, 3);
 		rig_work(&rig);
@@ -625,9 +616,6 @@ int main(void)
 		cmocka_unit_test(test_a_disk_that_was_full_is_used_again),
 	};
 
-	stride = number_of("STORE_CRASH_EVERY", 1);
-	/* Nothing is synced, so memory does as well; a machine without it takes longer. */
-	if (!getenv("TMPDIR") && access("/dev/shm", W_OK) == 0)
-		setenv("TMPDIR", "/dev/shm", 1);
+	stride = rig_stride();
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "replica/zab/marks.h"
 #include "t/sim/world/host.h"
 #include "t/sim/world/mail.h"
 
@@ -114,20 +115,55 @@ static void unlisten(struct sim_host *host)
 	sim_net_listen(host->net, host->sid, SIM_MASTER_PORT, false);
 }
 
+static void read_marks(const struct sim_disk *disk, struct marks *ret_marks)
+{
+	struct bytes bytes = blob_bytes(disk->marks);
+	struct jute_reader reader;
+
+	jute_reader_init(&reader, bytes.data, bytes_size(bytes), bytes_size(bytes));
+	marks_read(&reader, ret_marks); /* none, if none were stored */
+}
+
+/* Whether the disks have a transaction, each its own or the same, at one zxid. */
+static bool are_comparable(const struct sim_disk *disk, const struct sim_disk *other)
+{
+	struct marks marks, other_marks;
+
+	read_marks(disk, &marks);
+	read_marks(other, &other_marks);
+	for (size_t i = 0; i < marks.count; i++)
+		if (marks_find(&other_marks, marks.marks[i].zxid) ||
+		    sim_disk_row(other, marks.marks[i].zxid))
+			return true;
+	for (size_t i = 0; i < other_marks.count; i++)
+		if (sim_disk_row(disk, other_marks.marks[i].zxid))
+			return true;
+	for (size_t i = 0; i < disk->valid.row_count; i++)
+		if (sim_disk_row(other, disk->valid.rows[i].zxid))
+			return true;
+	return false;
+}
+
 /*
- * A disk of an earlier version may have nothing that tells its history from another. They count as
- * the same then, and who is behind may follow. But nothing replaces the only copy.
+ * A disk of an earlier version may have nothing that tells its history from another; and two
+ * ensembles may never have written in the same epoch. They count as the same then, and who is
+ * behind may follow. But nothing replaces the only copy.
  */
 static bool is_unknown_stranger(const struct sim_host *host, int64_t leader)
 {
 	const struct sim_disk *disk = &host->disk;
-	const struct sim_disk *other;
+	const struct sim_host *other;
 
 	if (!host->servers)
 		return false;
-	other = &host->servers[leader - 1]->disk;
-	return other->has_forgotten || (disk->has_forgotten && !disk->is_only_copy &&
-					disk->current_epoch <= other->current_epoch);
+	other = host->servers[leader - 1];
+	/* A leader that doesn't serve yet may choose an epoch that is not behind the disk's. */
+	if (disk->is_only_copy ||
+	    (disk->current_epoch > other->disk.current_epoch && other->is_serving))
+		return other->disk.has_forgotten;
+	return other->disk.has_forgotten || disk->has_forgotten ||
+	       (host->has_met && host->must_not_serve != other->must_not_serve &&
+		!are_comparable(disk, &other->disk));
 }
 
 static void connect_to(struct sim_host *host, const struct zab_action *action)

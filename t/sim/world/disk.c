@@ -571,11 +571,6 @@ void sim_disk_release(struct sim_disk *disk)
 	set_marks(disk, NULL);
 }
 
-bool sim_disk_is_empty(const struct sim_disk *disk)
-{
-	return disk->standing == ZAB_EMPTY;
-}
-
 zxid_t sim_disk_logged(const struct sim_disk *disk)
 {
 	return generation_last(&disk->valid);

@@ -131,8 +131,6 @@ void sim_disk_copy_release(struct sim_disk_copy *copy);
 void sim_disk_restore(struct sim_disk *disk, const struct sim_disk_copy *copy,
 		      enum zab_standing standing);
 
-/* Whether the disk was never in sync with an epoch, whatever it has promised or logged. */
-bool sim_disk_is_empty(const struct sim_disk *disk);
 /* The last zxid that is durable in the valid log. */
 zxid_t sim_disk_logged(const struct sim_disk *disk);
 /* The lower bound of what is committed. */

@@ -104,6 +104,7 @@ static void make_net(struct sim_ensemble *ensemble)
 
 	sim_net_init(net, &ensemble->world, prng_next(&ensemble->chance));
 	net->is_orderly = options->is_plain || options->is_scripted;
+	net->is_stream = ensemble->kind->reads_streams;
 	if (options->is_scripted) {
 		net->delay_us_min = 1;
 		net->delay_us_max = SCRIPTED_US_MAX;

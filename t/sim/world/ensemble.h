@@ -51,8 +51,10 @@ struct sim_kind {
 	void (*end)(struct sim_ensemble *ensemble);
 	void (*let_ask)(struct sim_ensemble *ensemble, bool may_ask);
 	int client_count_max;
-	/* Its servers are cores, whose members an operator can change. */
-	bool is_reconfigurable;
+	/* The servers take a link's bytes as they come, not packet by packet. */
+	bool reads_streams;
+	/* Ask for a configuration with these lines; another time, if that can't be now. */
+	void (*reconfigure)(struct sim_ensemble *ensemble, const char *server_lines);
 
 	/* One of so many seeds tells of more than new disks (scenario/story.h). */
 	uint64_t story_one_in;

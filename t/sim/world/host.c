@@ -252,7 +252,7 @@ void sim_host_write_tree(struct sim_host *host)
 	blob_unref(tree);
 }
 
-/* It follows behind, when it pleases. */
+/* The tree on disk follows behind the log, at a pace of its own. */
 static void write_tree(void *data)
 {
 	struct sim_host *host = data;

@@ -27,14 +27,14 @@ struct sim_program {
 	bool (*begin)(struct sim_host *host, struct zab_durable *durable);
 	void (*end)(struct sim_host *host);
 	void (*tick)(struct sim_host *host);
-	/* It is not told of links that are closed here. */
+	/* The program is not told of links that are closed here. */
 	void (*tell)(struct sim_host *host, const struct sim_event *event);
 	/* Perform one action, most by sim_host_perform; false: there is none. */
 	bool (*act)(struct sim_host *host);
 	/* A turn is over, but for what the program does by itself (sim_host_act). */
 	void (*rest)(struct sim_host *host);
 	msec_t (*next_tick_ms)(const struct sim_host *host);
-	/* Its tree for the disk. The zxid is 0 while there is none. */
+	/* The program's tree for the disk. The zxid is 0 while there is none. */
 	zxid_t (*tree_zxid)(const struct sim_host *host);
 	struct blob *(*save_tree)(struct sim_host *host);
 	struct blob *(*new_tree)(const struct sim_host *host); /* of a disk that has none */
@@ -69,6 +69,9 @@ struct sim_host {
 	bool was_wiped;
 	/* The disk's history is not the ensemble's, or can't be known to be whole. */
 	bool must_not_serve;
+	/* The ensemble has held against others' disks. Once all of it was down, nothing may tell
+	 * the two apart. */
+	bool has_met;
 	/* A server of an earlier version, or Apache's, neither tells of its disk nor hears of
 	 * others'. */
 	bool is_reticent;

@@ -138,6 +138,8 @@ static void pair_connect(struct pair *pair)
 {
 	pair->is_connected = true;
 	pair->gives_up_us = 0;
+	/* Each new connection is news: its first message may be an old one. */
+	pair->told_low = pair->told_high = TOLD_NOTHING;
 	tell(pair, true);
 	for (int i = 0; i < 2; i++) {
 		struct slot *slot = i == 0 ? &pair->up : &pair->down;
@@ -195,7 +197,7 @@ static void pair_replace(struct pair *pair)
 {
 	pair_break(pair);
 	pair_call_back(pair);
-	if (sim_one_in(&pair->net->chance, 2))
+	if (sim_one_in(&pair->net->chance, 2) && !pair->net->is_truthful)
 		tell_one(pair, pair->low, false);
 }
 

@@ -12,9 +12,9 @@
  * answered by one of the higher server, so where both dial at the same time a connection that is
  * there is replaced: what was under way on it is lost.
  *
- * A process is told whom it reaches, and that it does not: soon where the peer's machine says so,
- * after a while where nothing answers. Half of the processes whose connection is replaced are told
- * that the peer is out of reach, and the opposite a moment later.
+ * A process is told of each new connection, as replica/peers/peers_election.h promises, and whom it
+ * does not reach: soon where the peer's machine says so, after a while where nothing answers. Half
+ * of the processes whose connection is replaced are first told that the peer is out of reach.
  *
  * Part of the network (net.h), which owns it.
  */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "src/base/assert.h"
+#include "src/base/buf.h"
 #include "src/base/mem.h"
 #include "t/sim/world/mail.h"
 
@@ -192,6 +193,29 @@ static void hand_over(struct link *link, int end, const struct parcel *parcel)
 	sim_net_tell(&link->net->nodes[link->ends[end].sid], event);
 }
 
+/* All that has arrived behind the parcel joins it. */
+static void join(struct way *way, struct parcel *parcel)
+{
+	struct blob *all;
+	struct buf bytes;
+
+	buf_init(&bytes, SIZE_MAX);
+	buf_append(&bytes, parcel->blob->bytes, parcel->blob->size);
+	list_for_each_safe (&way->parcels, at) {
+		struct parcel *next = list_item(at, struct parcel, link);
+
+		if (!next->blob || next->ready_us > way->link->net->world->now_us)
+			break;
+		buf_append(&bytes, next->blob->bytes, next->blob->size);
+		list_remove(at);
+		parcel_free(next);
+	}
+	all = blob_new(buf_bytes(&bytes));
+	blob_unref(parcel->blob);
+	parcel->blob = all;
+	buf_release(&bytes);
+}
+
 /* The first parcel of a way, unless something is in its way; who removes that wakes the way. */
 static void deliver(void *data)
 {
@@ -214,6 +238,8 @@ static void deliver(void *data)
 	}
 	parcel = list_item(list_first(&way->parcels), struct parcel, link);
 	list_remove(&parcel->link);
+	if (net->is_stream && parcel->blob)
+		join(way, parcel);
 	link->is_delivering = true;
 	hand_over(link, end, parcel);
 	link->is_delivering = false;

@@ -64,6 +64,9 @@ struct sim_net {
 	struct sim_node nodes[SIM_NET_NODES_MAX];
 	int cuts[SIM_NET_NODES_MAX][SIM_NET_NODES_MAX]; /* from, to */
 	bool is_orderly;                                /* no election connection is replaced */
+	bool is_truthful;                               /* a replaced one is never told as a loss */
+	bool is_stream; /* what has arrived on a link is told at once, as a socket's reader gets it
+			 */
 	struct list links;
 	uint64_t last_link;
 	struct sim_mail *mail;

@@ -54,7 +54,10 @@ void sim_stream_cancel(struct sim_host *host, uint64_t link)
 /* Whether something goes wrong that does so once in a while. */
 static bool goes_wrong(struct sim_host *host, uint64_t one_in)
 {
-	return !host->is_scripted && sim_one_in(&host->chance, one_in);
+	bool is_spoiled = !host->is_scripted && sim_one_in(&host->chance, one_in);
+
+	host->world->spoiled_snapshots += is_spoiled;
+	return is_spoiled;
 }
 
 static struct blob *damage(struct blob *blob)

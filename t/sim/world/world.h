@@ -25,6 +25,7 @@ struct sim_world {
 	int64_t now_us;
 	struct heap timers;
 	uint64_t steps;
+	uint64_t spoiled_snapshots; /* damaged or cut on purpose (stream.c) */
 	uint64_t trace_hash;
 	bool is_tracing;
 	bool has_failed; /* or has ended before */
