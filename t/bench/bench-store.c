@@ -44,39 +44,10 @@ static void log_durable(zxid_t zxid, void *data)
 	((struct bench *)data)->durable = zxid;
 }
 
-static void epochs_durable(void *data)
-{
-}
-
-static void tree_durable(zxid_t zxid, void *data)
-{
-}
-
 static void failed(const char *sentence, void *data)
 {
 	fprintf(stderr, "%s\n", sentence);
 	exit(1);
-}
-
-static int load_row(const struct tree_row *row, void *data)
-{
-	return 0;
-}
-
-static int load_session(session_id_t id, int32_t timeout_ms, void *data)
-{
-	return 0;
-}
-
-static int tree_done(zxid_t zxid, uint64_t digest, struct store_refusal *refusal, void *data)
-{
-	return 0;
-}
-
-static int load_txn(zxid_t zxid, struct bytes txn, bool committed, struct store_refusal *refusal,
-		    void *data)
-{
-	return 0;
 }
 
 static void wait_for_news(struct bench *bench)
@@ -179,15 +150,7 @@ int main(int argc, char **argv)
 	static const struct store_events events = {
 		.notify = notify,
 		.log_durable = log_durable,
-		.epochs_durable = epochs_durable,
-		.tree_durable = tree_durable,
 		.failed = failed,
-	};
-	static const struct store_loader loader = {
-		.row = load_row,
-		.session = load_session,
-		.tree_done = tree_done,
-		.txn = load_txn,
 	};
 	struct store_options options = {.data_dir = argv[1], .myid = STORE_MYID_NONE};
 	struct store_refusal refusal;
@@ -198,7 +161,7 @@ int main(int argc, char **argv)
 		return 1;
 	}
 	if (store_open(&options, &events, &bench, &bench.store, &refusal) != 0 ||
-	    store_load(bench.store, &loader, &bench, &refusal) != 0) {
+	    store_load(bench.store, &(struct store_loader){0}, &bench, &refusal) != 0) {
 		fprintf(stderr, "%s\n", refusal.text);
 		return 2;
 	}

@@ -16,7 +16,7 @@ uint64_t clock_us(void);
 
 /* A request's frame from its length to its header; where it begins. Its record follows. */
 size_t begin_frame(struct buf *output, int32_t xid, int32_t opcode);
-/* It ends where output does: puts its length in. */
+/* The frame ends where output does: put its length in. */
 void end_frame(struct buf *output, size_t begin);
 
 /* What a new session begins with: a frame that asks for 30 seconds. */

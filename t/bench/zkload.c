@@ -14,6 +14,8 @@
  * longest_gap_ms (between two replies to writes) count errors.
  *
  * With $ZKLOAD_TLS, a file with a key, its certificate and the authority's, all of it goes by TLS.
+ * With $ZKLOAD_RATE, no more requests than that are sent a second, on average since the start: so
+ * the latencies of a faster and a slower server can be compared at the same work.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -89,6 +91,8 @@ struct load {
 	uint64_t seconds;
 	uint64_t reply_max; /* 0: by time */
 	uint64_t replies;
+	uint64_t rate_max; /* a second; 0: any */
+	uint64_t started_us;
 	struct session sessions[CONNECTIONS_MAX];
 	unsigned session_count;
 	unsigned ready_count;
@@ -107,6 +111,7 @@ struct load {
 	uint64_t counter;
 	struct histogram histogram;
 	uv_timer_t timer;
+	uv_timer_t pacer;
 	struct loop_hook end_of_turn;
 };
 
@@ -230,6 +235,33 @@ static void send_next(struct session *session)
 			      is_write ? &load->set_frames[node] : &load->get_frames[node]);
 }
 
+static bool is_ahead(const struct load *load)
+{
+	return load->rate_max > 0 &&
+	       load->counter > (load->now_us - load->started_us) * load->rate_max / 1000000;
+}
+
+static void fill_window(struct session *session)
+{
+	while (session->count < session->window && !is_ahead(session->load))
+		send_next(session);
+}
+
+/* The first session changes, so that a limited rate is spread over all. */
+static void fill_windows(struct load *load)
+{
+	uint64_t first = load->counter;
+
+	load->now_us = clock_us();
+	for (unsigned i = 0; i < load->session_count; i++)
+		fill_window(&load->sessions[(first + i) % load->session_count]);
+}
+
+static void on_pace(uv_timer_t *timer)
+{
+	fill_windows(timer->data);
+}
+
 /* ---- replies ---- */
 
 static void count_reply(struct load *load, const struct flight *flight, int32_t err)
@@ -249,14 +281,14 @@ static void count_reply(struct load *load, const struct flight *flight, int32_t 
 static void start_all(struct load *load)
 {
 	load->running = true;
-	load->now_us = clock_us();
+	load->started_us = clock_us();
 	if (load->reply_max) {
 		load->measuring = true;
-		load->begin_us = load->now_us;
+		load->begin_us = load->started_us;
 	}
-	for (unsigned i = 0; i < load->session_count; i++)
-		while (load->sessions[i].count < load->sessions[i].window)
-			send_next(&load->sessions[i]);
+	if (load->rate_max > 0)
+		uv_timer_start(&load->pacer, on_pace, 1, 1);
+	fill_windows(load);
 }
 
 /*
@@ -312,7 +344,7 @@ static void on_frame(struct conn *conn, struct bytes frame, void *data)
 	count_reply(load, &session->flights[session->first], header.err);
 	session->first = (session->first + 1) % session->window;
 	session->count--;
-	send_next(session);
+	fill_window(session);
 }
 
 static void on_connected(struct conn *conn, void *data)
@@ -438,7 +470,7 @@ static unsigned long parse_number(const char *text, unsigned long max)
 	unsigned long number = strtoul(text, &end, 10);
 
 	if (*end || number == 0 || number > max)
-		die("SIZE, IN_FLIGHT and SECONDS are positive numbers");
+		die("SIZE, IN_FLIGHT, SECONDS and $ZKLOAD_RATE are positive numbers");
 	return number;
 }
 
@@ -457,6 +489,7 @@ static void parse_end(struct load *load, char *text)
 int main(int argc, char **argv)
 {
 	static struct load load;
+	const char *rate = getenv("ZKLOAD_RATE");
 	char *error;
 
 	if (argc != 6)
@@ -468,6 +501,7 @@ int main(int argc, char **argv)
 	load.size = parse_number(argv[3], 1 << 20);
 	load.in_flight = (unsigned)parse_number(argv[4], 65536);
 	parse_end(&load, argv[5]);
+	load.rate_max = rate ? parse_number(rate, 10000000) : 0;
 	load.node_count = load.in_flight < NODE_COUNT_MAX ? load.in_flight : NODE_COUNT_MAX;
 	load.value = mem_alloc(load.size);
 	memset(load.value, 'z', load.size);
@@ -478,6 +512,8 @@ int main(int argc, char **argv)
 	connect_all(&load);
 	uv_timer_init(&load.loop.uv, &load.timer);
 	load.timer.data = &load;
+	uv_timer_init(&load.loop.uv, &load.pacer);
+	load.pacer.data = &load;
 	uv_timer_start(&load.timer, on_wait_for_start, 10, 0);
 	loop_run(&load.loop);
 	print_result(&load);
