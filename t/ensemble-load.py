@@ -101,7 +101,8 @@ class Session(threading.Thread):
         try:
             while not self.end.is_set():
                 self.live()
-        except Exception as error:  # whatever it is, it is the test's result
+        # Whatever it is, it is the test's result. fail() by itself would end this thread alone.
+        except (Exception, SystemExit) as error:
             self.error = "session %d: %s: %s" % (self.number, type(error).__name__, error)
 
     def live(self):

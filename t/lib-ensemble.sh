@@ -52,7 +52,8 @@ start_member () {
 	done
 }
 
-# let_lead N: it leads, however often another has to stop for that. Nobody writes meanwhile.
+# let_lead N: N leads, however often another has to stop for that, and all that run serve again.
+# Nobody writes meanwhile.
 let_lead () {
 	let_try=0
 	until test "$(leader)" = "$1"
@@ -63,6 +64,10 @@ let_lead () {
 		stop_member "$let_leader" &&
 		wait_for 30 "test -n \"\$(leader)\"" &&
 		start_member "$(cat "$let_leader/kind")" "$let_leader" || return 1
+	done
+	for let_at in $members
+	do
+		! test -e "$let_at/pid" || serves "$let_at" || return 1
 	done
 }
 

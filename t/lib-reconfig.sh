@@ -2,7 +2,7 @@
 # Ensembles that are reconfigured, beside lib-ensemble.sh: members are written with client parts, and
 # all of them know who is super.
 
-# Who may do anything: "super:secret".
+# The user who may do anything: "super:secret".
 super=super:lK75jTNcA+U9vtVEw5vB51mj/w4=
 
 # configure N MEMBER...: its zoo.cfg has these members.

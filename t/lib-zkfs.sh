@@ -318,6 +318,14 @@ mount_pid () {
 	done
 }
 
+# hold_notifier NAME: the mount repeats no change of others in the kernel until notifier gets CONT,
+# with the end of the body at the latest.
+hold_notifier () {
+	notifier=$(mount_pids "$1" | grep -vx "$(mount_pid "$1")") &&
+	test_when_finished "kill -s CONT $notifier" &&
+	silence "$notifier"
+}
+
 # status_of NAME KEY: that value in NAME/.zkfs/status.
 status_of () {
 	sed -n "s/^$2 //p" "$1/.zkfs/status"
@@ -381,4 +389,27 @@ after_a_marker () {
 	fi &&
 	wait_for 10 "grep -q 'DELETE $2/$marker' $1" &&
 	sed "/$marker/d" "$1" >"$1.before"
+}
+
+# own_changes_are_raised_once DIR INOTIFYWAIT-ARGUMENT...: of what is done in DIR, in a mount, the same
+# is raised as in a directory of the disk.
+own_changes_are_raised_once () {
+	own_in=$1
+	shift
+	mkdir local &&
+	for where in local "$own_in"
+	do
+		watch "out-${where%%/*}" "$@" "$where" &&
+		echo 1 >"$where/own" &&
+		echo 2 1<>"$where/own" &&
+		echo 3 >>"$where/own" &&
+		mkdir "$where/own-dir" &&
+		mv "$where/own" "$where/own2" &&
+		rm "$where/own2" &&
+		rmdir "$where/own-dir" &&
+		after_a_marker "out-${where%%/*}" "$where" &&
+		unwatch || return 1
+	done &&
+	sed "s,local,$own_in," out-local.before >expected &&
+	test_cmp expected "out-${own_in%%/*}.before"
 }

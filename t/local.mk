@@ -25,80 +25,97 @@ LONG_SH_TESTS = \
 	%D%/t3200-inotify.sh \
 	%D%/t4150-observer-masters.sh \
 	%D%/t4040-full-disk.sh \
+	%D%/t2002-same-answers.sh \
+	%D%/t4020-snapshot-killed.sh \
+	%D%/t2080-tls.sh \
+	%D%/t2060-sasl.sh \
+	%D%/t2040-backup.sh \
+	%D%/t4050-config.sh \
+	%D%/t2110-sessions.sh \
 	%D%/t4000-ensemble.sh
 
+# These run in the other one alone: with sanitizers they take twice as long.
+SLOW_SH_TESTS = \
+	%D%/t2300-takeover.sh \
+	%D%/t3150-tools.sh \
+	%D%/t3120-values.sh \
+	%D%/t4220-takeover.sh \
+	%D%/t4200-migration.sh \
+	%D%/t4330-growth.sh \
+	%D%/t3160-recipes.sh \
+	%D%/t4350-reconfig-mixed.sh \
+	%D%/t4360-grow-and-shrink.sh \
+	%D%/t4110-removal.sh \
+	%D%/t4140-read-only.sh \
+	%D%/t4340-reconfig.sh \
+	%D%/t4120-quotas.sh \
+	%D%/t2310-export.sh \
+	%D%/t4130-local-sessions.sh \
+	%D%/t4210-upgrade.sh \
+	%D%/t2100-client-session.sh
+
 # Shell tests, numbered by area: 00 the project itself, 2x the replica and its protocol, 3x the mount, 4x ensembles.
-SH_TESTS = $(LONG_SH_TESTS) \
+SH_TESTS = $(LONG_SH_TESTS) $(SLOW_SH_TESTS) \
 	%D%/t0000-harness.sh \
 	%D%/t0001-layers.sh \
 	%D%/t0010-install.sh \
+	%D%/t0020-package.sh \
 	%D%/t2000-clients.sh \
 	%D%/t2001-wire.sh \
-	%D%/t2002-same-answers.sh \
 	%D%/t2010-zkfsd.sh \
 	%D%/t2020-store.sh \
-	%D%/t2040-backup.sh \
 	%D%/t2050-identity.sh \
-	%D%/t2060-sasl.sh \
 	%D%/t2070-kerberos.sh \
-	%D%/t2080-tls.sh \
-	%D%/t2100-client-session.sh \
-	%D%/t2110-sessions.sh \
 	%D%/t2120-throttles.sh \
 	%D%/t2200-consensus.sh \
 	%D%/t2210-whole-replicas.sh \
-	%D%/t2300-takeover.sh \
-	%D%/t2310-export.sh \
 	%D%/t2320-takeover-files.sh \
+	%D%/t2400-http.sh \
+	%D%/t2410-page.sh \
+	%D%/t2420-zkcli.sh \
 	%D%/t2900-kill9.sh \
 	%D%/t3000-mount.sh \
 	%D%/t3100-tree.sh \
 	%D%/t3105-rename.sh \
 	%D%/t3110-types.sh \
-	%D%/t3120-values.sh \
 	%D%/t3130-create-modes.sh \
 	%D%/t3140-attributes.sh \
-	%D%/t3150-tools.sh \
 	%D%/t3210-end-of-mount.sh \
 	%D%/t3220-made-anew.sh \
 	%D%/t3230-watch-nodes.sh \
+	%D%/t3250-locks.sh \
 	%D%/t3310-killed-mount.sh \
 	%D%/t3400-embedded.sh \
 	%D%/t3500-tls.sh \
 	%D%/t4010-killed.sh \
-	%D%/t4020-snapshot-killed.sh \
 	%D%/t4030-partition.sh \
 	%D%/t4045-frozen-disk.sh \
-	%D%/t4050-config.sh \
 	%D%/t4060-words.sh \
 	%D%/t4070-scripts.sh \
 	%D%/t4072-options.sh \
 	%D%/t4090-sasl.sh \
-	%D%/t4110-removal.sh \
-	%D%/t4120-quotas.sh \
-	%D%/t4130-local-sessions.sh \
-	%D%/t4140-read-only.sh \
-	%D%/t4200-migration.sh \
-	%D%/t4210-upgrade.sh \
-	%D%/t4220-takeover.sh \
 	%D%/t4300-nodes.sh \
 	%D%/t4310-old-disk.sh \
-	%D%/t4320-starts.sh \
-	%D%/t4330-growth.sh \
-	%D%/t4340-reconfig.sh \
-	%D%/t4350-reconfig-mixed.sh
+	%D%/t4320-starts.sh
 
 # The simulations are long, too.
 include t/sim/local.mk
 TESTS += $(SH_TESTS)
 EXTRA_DIST += $(SH_TESTS) %D%/test-lib.sh %D%/lib-zkfs.sh %D%/lib-ensemble.sh %D%/lib-tls.sh %D%/lib-sim.sh \
 	%D%/ensemble-load.py %D%/zk.py %D%/proxy.py %D%/raw.py %D%/peer.py %D%/others.py \
-	%D%/same-answers.py %D%/whole-tree.py %D%/apache-data.py \
+	%D%/browser.py %D%/same-answers.py %D%/whole-tree.py %D%/apache-data.py \
 	%D%/lib-reconfig.sh %D%/lib-takeover.sh
 
 check_PROGRAMS += %D%/kill-load
-t_kill_load_SOURCES = %D%/kill-load.c
-t_kill_load_LDADD = src/zk/libzk.a src/base/libbase.a
+
+# What the programs here link, unless they say else: each takes what it needs out of these.
+LDADD = t/unit/libfixtures.a \
+	replica/io/libreplicaio.a replica/apache/libapache.a replica/peers/libpeers.a replica/store/libstore.a \
+	replica/admin/libadmin.a replica/server/libserver.a replica/metrics/libmetrics.a \
+	replica/zab/libzab.a replica/tree/libtree.a fs/libfs.a src/cli/libcli.a src/client/libclient.a \
+	src/io/libio.a src/sasl/libsasl.a src/zk/libzk.a src/base/libbase.a \
+	$(UV_LIBS) $(SQLITE_LIBS) $(CRYPTO_LIBS) $(DEFLATE_LIBS) $(SASL_LIBS) $(HTTP_LIBS) $(EDIT_LIBS) \
+	$(FUSE_LIBS) $(CMOCKA_LIBS)
 
 # What failed or killed tests left; a mount among it is not entered.
 clean-local: clean-trash

@@ -1,10 +1,10 @@
-# same-answers.py cut|odd|long|words|identity|sasl|random|quotas PORT PORT [SEED COUNT]
+# same-answers.py cut|odd|long|words|identity|sasl|time|random|quotas PORT PORT [SEED COUNT]
 #
 # Sends the same requests to two servers, the first of them Apache's, and stops
 # at the first answer or event that differs. What may differ is left out: clocks,
 # session ids, the order of children, and what 3.8 and 3.9 do in different ways
-# (the zxid of events, several watch modes on one path, checkWatches). With quotas, which both
-# servers are to enforce, the whole trees are compared at the end.
+# (the zxid of events, several watch modes on one path, checkWatches). After a random conversation,
+# also one of quotas, which both servers are to enforce, the whole trees are compared.
 
 import hashlib
 import random
@@ -12,6 +12,7 @@ import re
 import socket
 import struct
 import sys
+import time
 
 CREATE, DELETE, EXISTS, GET_DATA, SET_DATA, GET_ACL, SET_ACL, GET_CHILDREN, SYNC = range(1, 10)
 PING, GET_CHILDREN2, CHECK, MULTI, CREATE2, RECONFIG = 11, 12, 13, 14, 15, 16
@@ -54,11 +55,27 @@ END = integer(-1) + YES + integer(-1)
 
 
 class Connection:
-    def __init__(self, port):
+    def __init__(self, port, session=0, password=bytes(16), timeout_ms=10000):
+        self.port = port
         self.socket = socket.create_connection(("127.0.0.1", port))
         self.socket.settimeout(10)
-        self.send(integer(0) + long(0) + integer(10000) + long(0) + string(bytes(16)) + NO)
-        self.receive()
+        self.send(integer(0) + long(0) + integer(timeout_ms) + long(session) + string(password) +
+                  NO)
+        reader = Reader(self.receive())
+        self.greeting = reader.integer(), reader.integer()
+        self.session, self.password = reader.long(), reader.string()
+
+    def again(self):
+        self.socket.close()
+        return Connection(self.port, self.session, self.password)
+
+    def is_open(self):
+        try:
+            self.send(integer(-2) + integer(PING))
+            self.receive()
+            return True
+        except (EOFError, ConnectionError):
+            return False
 
     def send(self, body):
         self.socket.sendall(integer(len(body)) + body)
@@ -303,7 +320,7 @@ def said(port, conversation):
     return got
 
 
-# Who somebody is, by all that the two servers were told to take for it.
+# A client's identity, by all that the two servers were told to take for it.
 def identity_conversations():
     hers = string("/hers"), acls([(31, "auth", "")])
     yield [(GET_DATA, string("/") + NO), (WHO_AM_I, b"")]
@@ -400,10 +417,16 @@ PLAIN, STANDARD, PERSISTENT = range(3)
 
 
 class Conversation:
-    def __init__(self, seed):
+    def __init__(self, seed, ports):
         self.random = random.Random(seed)
+        self.ports = ports
         self.watch_mode = seed % 2
         self.zxid = 0
+        # Before 3.9 exists asks for no permission: either all may read, or nobody asks it.
+        is_old = answer_to(ports[0], b"srvr").startswith(b"Zookeeper version: 3.8")
+        self.asks_exists = not is_old or seed % 4 < 2
+        self.acls = [entries for entries in ODD_ACLS if not is_old or not self.asks_exists or any(
+            perms & 1 and scheme == "world" for perms, scheme, _ in entries or [])]
 
     def path(self):
         if self.random.random() < 0.04:
@@ -412,7 +435,12 @@ class Conversation:
         return "".join("/" + self.random.choice("abc") for _ in range(depth))
 
     def acl(self):
-        return OPEN if self.random.random() < 0.7 else self.random.choice(ODD_ACLS)
+        return OPEN if self.random.random() < 0.7 else self.random.choice(self.acls)
+
+    # 3.9 refuses a multi with a null ACL as a whole, and 3.8 that part of it.
+    def create_part(self, flags):
+        body = self.create(flags)
+        return self.create_part(flags) if body[-8:-4] == integer(-1) else body
 
     def value(self, _path):
         return self.random.choice([None, "", "x", "hello world"])
@@ -433,8 +461,8 @@ class Conversation:
         return string(path) + string(self.value(path)) + integer(self.version())
 
     def multi(self):
-        records = {CREATE: lambda: self.create([0, 0, 1, 2, 3, 4]),
-                   CREATE_CONTAINER: lambda: self.create([4]), DELETE: self.versioned,
+        records = {CREATE: lambda: self.create_part([0, 0, 1, 2, 3, 4]),
+                   CREATE_CONTAINER: lambda: self.create_part([4]), DELETE: self.versioned,
                    CHECK: self.versioned, SET_DATA: self.set_data}
         body = b""
         for _ in range(self.random.randrange(5)):
@@ -475,8 +503,8 @@ class Conversation:
             AUTH: lambda: integer(0) + string(self.random.choice(["digest", "ip"])) + string(
                 self.random.choice(["u:p", "v:q"])),
         }
-        reads = [EXISTS, GET_DATA, GET_ACL, GET_CHILDREN, GET_CHILDREN2, SYNC, GET_EPHEMERALS,
-                 GET_ALL_CHILDREN_NUMBER]
+        reads = [EXISTS if self.asks_exists else GET_DATA, GET_DATA, GET_ACL, GET_CHILDREN,
+                 GET_CHILDREN2, SYNC, GET_EPHEMERALS, GET_ALL_CHILDREN_NUMBER]
         records.update((opcode, lambda: self.read(role)) for opcode in reads)
         if role == STANDARD:
             records[SET_WATCHES] = self.set_watches
@@ -489,14 +517,20 @@ class Conversation:
         opcode = self.random.choice(list(records) + often)
         return opcode, records[opcode]()
 
-    # One request, or many at once: but those whose effect on what is behind them depends on
-    # how soon Apache applies them (setACL), or that may be answered before their turn (auth).
+    # A request's effect on later ones depends on how soon Apache applies it (setACL, and a
+    # container that was asked for as an ephemeral), or it may be answered before its turn (auth).
+    @staticmethod
+    def goes_alone(opcode, body):
+        return opcode in (SET_ACL, AUTH) or (
+            opcode == CREATE_CONTAINER and body[-4:] in (integer(1), integer(3)))
+
+    # One request, or many at once.
     def batch(self, role, first_xid):
         count = self.random.choice([1, 1, 1, 20])
         requests = []
         while len(requests) < count:
             opcode, body = self.request(role)
-            if count == 1 or opcode not in (SET_ACL, AUTH):
+            if count == 1 or not self.goes_alone(opcode, body):
                 xid = first_xid + len(requests)
                 requests.append((opcode, integer(xid) + integer(opcode) + body))
         return requests
@@ -513,10 +547,38 @@ class Conversation:
         self.zxid = max(self.zxid, said[-1][-1][1])
         return said
 
-    def hold(self, ports, count):
-        servers = [[Connection(port) for _ in range(3)] for port in ports]
+    # One comes back to its session, or moves it while the old connection is open; or it is
+    # refused, for a wrong password or for a session that there never was. Whom that has cut off
+    # comes back, too.
+    def come_back(self, servers):
+        role, way = self.random.randrange(3), self.random.choice(["again", "moved", "liar", "lost"])
+        outcomes = []
+        for connections in servers:
+            old = connections[role]
+            if way == "again":
+                old.socket.close()
+            new = Connection(old.port, old.session + (99 if way == "lost" else 0),
+                             bytes(16) if way == "liar" else old.password)
+            outcome = [new.greeting, new.session == old.session, new.password == old.password,
+                       new.is_open()]
+            if way in ("again", "moved"):
+                connections[role] = new
+            else:
+                new.socket.close()
+            for at, connection in enumerate(connections):
+                outcome.append(connection.is_open())
+                if not outcome[-1]:
+                    connections[at] = connection.again()
+            outcomes.append(outcome)
+        if outcomes[0] != outcomes[1]:
+            sys.exit(f"{way}:\nApache {outcomes[0]}\nours   {outcomes[1]}")
+
+    def hold(self, count):
+        servers = [[Connection(port) for _ in range(3)] for port in self.ports]
         xid = 1
         while xid < count:
+            if self.random.random() < 0.02:
+                self.come_back(servers)
             role = self.random.randrange(3)
             requests = self.batch(role, xid)
             for apache, ours in zip(*(self.say(server, role, requests) for server in servers)):
@@ -541,8 +603,8 @@ STATS = ["count=0,bytes=0", "", ",", "bytes=7;x=3,count=+2", "a==4,count=1=2;byt
 
 
 class QuotaConversation(Conversation):
-    def __init__(self, seed):
-        super().__init__(seed)
+    def __init__(self, seed, ports):
+        super().__init__(seed, ports)
         self.planned = []
 
     def limited(self):
@@ -600,21 +662,65 @@ def compare_trees(ports):
             sys.exit(f"{key}:\nApache {apache.get(key)}\nours   {ours.get(key)}")
 
 
-if sys.argv[1] == "cut":
-    compare_malformed([int(port) for port in sys.argv[2:4]])
-elif sys.argv[1] == "long":
-    compare_long([int(port) for port in sys.argv[2:4]])
-elif sys.argv[1] == "words":
-    compare_words([int(port) for port in sys.argv[2:4]])
-elif sys.argv[1] == "odd":
-    compare_conversations([int(port) for port in sys.argv[2:4]], odd_conversations())
-elif sys.argv[1] == "sasl":
-    compare_conversations([int(port) for port in sys.argv[2:4]], sasl_conversations())
-elif sys.argv[1] == "identity":
-    compare_conversations([int(port) for port in sys.argv[2:4]], identity_conversations())
-elif sys.argv[1] == "quotas":
-    QuotaConversation(int(sys.argv[4])).hold([int(port) for port in sys.argv[2:4]],
-                                             int(sys.argv[5]))
-    compare_trees([int(port) for port in sys.argv[2:4]])
-else:
-    Conversation(int(sys.argv[4])).hold([int(port) for port in sys.argv[2:4]], int(sys.argv[5]))
+# ---------------------------------------------------------------- what time does
+
+# Containers and znodes with a time to live, in each other; some are written to, and then some
+# deleted. All at once, so that nothing goes before the last is there.
+def make_removable(connections, seed):
+    chance = random.Random(seed)
+    paths = ["/root"]
+    requests = [(CREATE, string("/root") + string("") + acls(OPEN) + integer(0))]
+    for number in range(200):
+        paths.append(f"{chance.choice(paths)}/{number}")
+        head = string(paths[-1]) + string("x") + acls(OPEN)
+        requests.append(chance.choice([
+            (CREATE, head + integer(0)), (CREATE_CONTAINER, head + integer(4)),
+            (CREATE_TTL, head + integer(5) + long(chance.choice([1000, 1500, 10**9])))]))
+    requests += [(SET_DATA, string(path) + string("y") + integer(-1))
+                 for path in chance.sample(paths, 20)]
+    requests += [(DELETE, string(path) + integer(-1)) for path in chance.sample(paths, 100)]
+    for connection in connections:
+        for opcode, body in requests:
+            connection.send(integer(1) + integer(opcode) + body)
+    for connection in connections:
+        for opcode, _ in requests:
+            answers(connection, opcode)
+
+
+# The order in which they go is nobody's: what is left is the same, with the same versions.
+def left(connection):
+    return {path: (record[0], record[1][4:8]) for (path, opcode), (_, record, _) in
+            tree(connection).items() if record and opcode == GET_DATA and path.startswith("/root")}
+
+
+def compare_removal(ports):
+    connections = [Connection(port, timeout_ms=30000) for port in ports]
+    make_removable(connections, 1)
+    time.sleep(1.5)  # nothing is older than it may get
+    before, after, end = None, [left(each) for each in connections], time.monotonic() + 20
+    while (after[0] != after[1] or before != after) and time.monotonic() < end:
+        time.sleep(0.3)
+        before, after = after, [left(each) for each in connections]
+    if after[0] != after[1]:
+        sys.exit(f"Apache {after[0]}\nours   {after[1]}")
+
+
+CONVERSATIONS = {"odd": odd_conversations, "sasl": sasl_conversations,
+                 "identity": identity_conversations}
+COMPARISONS = {"cut": compare_malformed, "long": compare_long, "words": compare_words,
+               "time": compare_removal}
+
+
+def main(mode, *numbers):
+    ports = [int(number) for number in numbers[:2]]
+    if mode in COMPARISONS:
+        COMPARISONS[mode](ports)
+    elif mode in CONVERSATIONS:
+        compare_conversations(ports, CONVERSATIONS[mode]())
+    else:
+        seed, count = int(numbers[2]), int(numbers[3])
+        (QuotaConversation if mode == "quotas" else Conversation)(seed, ports).hold(count)
+        compare_trees(ports)
+
+
+main(*sys.argv[1:])

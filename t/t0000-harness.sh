@@ -41,6 +41,15 @@ test_expect_success 'a body that fails is not ok, shown with its trace, and the 
 	test_equal 1 "$(cat status)"
 EOT
 
+test_expect_success 'TEST_SKIP leaves out a point, or a file' - <<\EOT
+	printf '%s\n' 'test_expect_success fine true' 'test_expect_success broken false' test_done >two &&
+	(export TEST_SKIP='other inner.2' && run_file <two) &&
+	test_grep '^ok 1 - fine$' tap &&
+	test_grep '^ok 2 - broken # SKIP' tap &&
+	(export TEST_SKIP=inner && run_file <two) &&
+	test_equal '1..0 # SKIP TEST_SKIP' "$(cat tap)"
+EOT
+
 test_expect_success 'a failure is not hidden by a forgotten &&' - <<\EOT
 	run_file <<-\EOF &&
 	test_expect_success 'unchained' '

@@ -8,27 +8,31 @@ src/base
 src/zk		src/base
 src/tls		src/base
 src/io		src/base src/tls
-src/client	src/base src/zk src/tls src/io
-src/cli		src/base src/zk src/io src/client
-src/sasl	src/base
+src/sasl	src/base src/io
+src/client	src/base src/zk src/tls src/io src/sasl
+src/cli		src/base src/zk src/tls src/io src/sasl src/client
 replica/zab	src/base src/zk
 replica/tree	src/base src/zk
-replica/server	src/base src/zk replica/zab replica/tree
+replica/metrics	src/base
+replica/server	src/base src/zk replica/zab replica/tree replica/metrics
 replica/store	src/base src/zk replica/zab replica/tree
 replica/peers	src/base src/zk src/tls src/io src/sasl replica/zab
 replica/apache	src/base src/zk replica/tree replica/store
-replica/io	src/base src/zk src/tls src/io src/client src/sasl replica/zab replica/tree replica/server replica/store replica/peers replica/apache
-fs		src/base src/zk src/tls src/io src/client
+replica/admin	src/base src/zk replica/zab replica/tree replica/metrics replica/server
+replica/io	src/base src/zk src/tls src/io src/client src/sasl replica/zab replica/tree replica/metrics replica/server replica/admin replica/store replica/peers replica/apache
+fs		src/base src/zk src/tls src/io src/sasl src/client
 '
 
 # A library's headers (what they begin with), then the folders that may include them.
 libraries='
-uv.h		src/io src/client src/cli replica/peers replica/io fs
+uv.h		src/io src/sasl src/client src/cli replica/peers replica/io fs
+microhttpd.h	replica/io
 sqlite3.h	replica/store
 fuse		fs
 sasl/		src/sasl
 gssapi/		src/sasl
-openssl/	src/zk src/tls replica/tree replica/io fs
+openssl/	src/zk src/tls src/cli replica/tree replica/io fs
+histedit.h	src/cli
 libdeflate.h	replica/tree replica/store
 zlib.h		replica/apache
 snappy-c.h	replica/apache
@@ -36,7 +40,7 @@ cmocka.h
 '
 
 # What is the same function of its arguments on every replica, and nothing else.
-pure='src/zk replica/zab replica/tree replica/server'
+pure='src/zk replica/zab replica/tree replica/metrics replica/server replica/admin'
 pure_headers='errno.h inttypes.h limits.h stdarg.h stdbool.h stddef.h stdint.h stdio.h stdlib.h
 	string.h strings.h arpa/inet.h openssl/evp.h openssl/sha.h libdeflate.h'
 impure_calls='time gettimeofday clock_gettime clock timespec_get localtime gmtime strftime

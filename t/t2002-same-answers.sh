@@ -16,7 +16,7 @@ test_expect_success 'both serve' '
 # Watches are standard and persistent with an even seed, standard and recursive with an odd one.
 for seed in ${TEST_LONG:+1 2 3 4 5 6 7 8} 9 10
 do
-	test_expect_success "a random conversation, seed $seed" '
+	test_expect_success "a random conversation, whose sessions move and come back, and the same tree, seed $seed" '
 		stop_server apache && stop_server ours && rm -rf apache ours &&
 		start_apache apache && start_zkfsd ours &&
 		same_answers random '$seed' 3000
@@ -38,6 +38,15 @@ test_expect_success 'requests that are cut, too long, or have lengths that are n
 
 test_expect_success 'the trace mask, by the words gtmk and stmk' '
 	same_answers words
+'
+
+test_expect_success 'what is left when time has removed containers and znodes with a time to live' '
+	stop_server apache && stop_server ours && rm -rf apache ours &&
+	JAVA_TOOL_OPTIONS="-Dznode.container.checkIntervalMs=100 -Dzookeeper.extendedTypesEnabled=true" &&
+	export JAVA_TOOL_OPTIONS &&
+	start_apache apache &&
+	start_zkfsd ours znode.container.checkIntervalMs=100 extendedTypesEnabled=true &&
+	same_answers time
 '
 
 # Before Java 18 the server takes credentials in the encoding of its locale.

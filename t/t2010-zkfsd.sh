@@ -288,6 +288,70 @@ test_expect_success 'words that the whitelist leaves out say so, srvr is always 
 	stop_zkfsd words
 '
 
+# The writes of a script, by zkcli, and what the log says of them, without what differs each time.
+test_expect_success 'audit.enable: a line for each write has who did it, and Apache'"'"'s words' - <<\EOT
+	start_zkfsd audit audit.enable=true &&
+	test_status 1 "$builddir/zkcli" -q -server "$server_addr" <<-\END &&
+		addauth digest bob:secret
+		create /a x
+		create /a x
+		create -s -e /a/e- x
+		set /a y
+		setAcl /a world:anyone:cdrwa,digest:bob:hash:r
+		deleteall /a
+		delete /none
+		quit
+	END
+	stop_zkfsd audit &&
+	sed -n "s/^.* \([A-Z]*\) audit: /\1 /p" audit/log |
+		sed "s/session=0x[0-9a-f]*/S/; s/user=127.0.0.1,bob	ip=127.0.0.1/U/; s/user=$(id -un)/ME/
+			s/operation=//; s/result=//" | tr "\t" " " >actual &&
+	cat >expected <<-\END &&
+		INFO ME serverStart success
+		INFO S U create znode=/a znode_type=persistent success
+		ERROR S U create znode=/a znode_type=persistent failure
+		INFO S U create znode=/a/e-0000000000 znode_type=ephemeral_sequential success
+		INFO S U setData znode=/a success
+		INFO S U setAcl znode=/a acl=world:anyone:cdrwa,digest:bob:x:r success
+		INFO S U delete znode=/a/e-0000000000 success
+		INFO S U delete znode=/a success
+		ERROR S U delete znode=/none failure
+		INFO ME serverStop invoked
+	END
+	test_cmp expected actual
+EOT
+
+prereq_PID_NAMESPACE () {
+	unshare --pid --fork true 2>/dev/null || { echo "no PID namespaces"; return 1; }
+}
+
+test_expect_success PID_NAMESPACE 'as process 1 it tells its manager, logs JSON, and ends in order at SIGTERM' - <<\EOT
+	write_zoo_cfg contained &&
+	cat >manager.py <<-\PYTHON &&
+	import socket
+	manager = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+	manager.bind("contained/manager")
+	for _ in range(2):
+	    print(manager.recv(100).decode(), flush=True)
+	PYTHON
+	{ "$PYTHON" manager.py >states & } &&
+	wait_for 10 "test -e contained/manager" &&
+	{ NOTIFY_SOCKET=$PWD/contained/manager unshare --pid --fork \
+		"$builddir/zkfsd" -f --log-format json contained/zoo.cfg 2>json & } &&
+	shell=$! &&
+	wait_for 10 "grep -qx READY=1 states" &&
+	kill "$(ps -o pid= --ppid "$shell")" &&
+	wait "$shell" &&
+	wait_for 10 "grep -qx STOPPING=1 states" &&
+	"$PYTHON" - json <<-\PYTHON
+	import json, sys
+	lines = [json.loads(line) for line in open(sys.argv[1])]
+	assert all(set(line) == {"time", "level", "area", "message"} for line in lines)
+	assert lines[0]["message"].startswith("serves clients at 127.0.0.1:"), lines
+	assert lines[-1]["message"] == "ended in order", lines
+	PYTHON
+EOT
+
 test_expect_success 'who does not read its replies is not read from, and harms nobody' - <<\EOT
 	start_zkfsd slow &&
 	cat "$srcdir/t/raw.py" - <<-\EOF | "$PYTHON" - "$server_port" "$server_pid" &&

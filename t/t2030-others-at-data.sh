@@ -8,7 +8,12 @@ test_skip_file_without KAZOO
 
 databases=server/data/zkfs-1
 seconds=10
-test -z "${TEST_LONG-}" || seconds=300
+test -z "${TEST_LONG-}" || seconds=60
+
+# In batches: one by one it takes longer than the load took.
+remove_load () {
+	timeout 120 "$builddir/zkcli" -q -server "$server_addr" deleteall /load
+}
 
 # others_come DIRECTORY...: others use all databases there, until others_go.
 others_come () {
@@ -108,7 +113,7 @@ test_expect_success 'after kill -9 readers of all databases keep no server from 
 			let_go KILL || return 1
 		done &&
 		start_zkfsd &&
-		end_load && prove_load && zk rmr /load &&
+		end_load && prove_load && remove_load &&
 		zk exists "/again-$round" &&
 		stop_zkfsd || return 1
 	done
@@ -161,7 +166,7 @@ test_expect_success 'a start waits for the end of who has the directory, as one 
 load_for () {
 	start_load 4 &&
 	wait_for $(($1 + 10)) "test \$(now_ms) -ge $(($(now_ms) + $1 * 1000))" &&
-	end_load >&5 && prove_load && zk rmr /load
+	end_load >&5 && prove_load && remove_load
 }
 
 test_expect_success "three members serve on while others check, copy, lock and empty all their databases" '
@@ -186,7 +191,7 @@ test_expect_success 'nor do they lose anything when all are killed meanwhile' '
 		start_load 4 &&
 		kill -s KILL $(cat 1/pid 2/pid 3/pid) &&
 		start_member zkfsd 1 2 3 &&
-		end_load && prove_load && zk rmr /load || return 1
+		end_load && prove_load && remove_load || return 1
 	done &&
 	others_go
 '

@@ -81,6 +81,21 @@ test_expect_success 'a server that was stopped, or killed, is copied Stat for St
 	done
 '
 
+test_expect_success 'a log that was damaged while no server ran is refused, not cut short' '
+	zk create /canary this-canary-is-in-the-log &&
+	zk create /behind it &&
+	zk create /and-that it &&
+	stop_zkfsd server KILL &&
+	log=$(grep -la this-canary-is-in-the-log server/data/zkfs-1/log.*) &&
+	cp "$log" whole &&
+	at=$(grep -abo this-canary-is-in-the-log "$log" | head -n 1 | cut -d : -f 1) &&
+	printf X | dd of="$log" bs=1 seek="$at" conv=notrunc &&
+	test_fails_with "$(basename "${log%-wal}")" backup damaged server/zoo.cfg &&
+	test ! -e damaged/zkfs-1/state.db &&
+	cat whole >"$log" &&
+	start_zkfsd
+'
+
 test_expect_success 'a log of its own directory is in the copy' '
 	start_zkfsd apart "dataLogDir=$PWD/apart/deep/log" &&
 	zk create /a 1 &&

@@ -27,7 +27,11 @@ test_expect_success 'without any option' '
 test_expect_success 'digests of another algorithm, and the names of the ensemble' '
 	both DigestAuthenticationProvider.digestAlg=SHA3-256 "ensembleAuthName=one, two" \
 		"authProvider.1=$PROVIDER.EnsembleAuthenticationProvider" &&
-	same_identities
+	same_identities &&
+	four_letter "$(cat apache/port)" mntr | grep ensemble_auth | sort >expected &&
+	four_letter "$(cat ours/port)" mntr | grep ensemble_auth | sort >counts &&
+	test_grep "fail	[1-9]" counts &&
+	test_cmp expected counts
 '
 
 test_expect_success 'an ensemble without a name' '

@@ -120,6 +120,56 @@ test_expect_success FUSE 'a mount, which has no SASL, is refused with the cause'
 	test_grep "^zkfs: .*wants its clients to authenticate" err
 '
 
+# zkcli PORT WORD...: as whoever CLIENT_JVMFLAGS say.
+zkcli () {
+	timeout 60 "$builddir/zkcli" -q -timeout 5000 -server "127.0.0.1:$1" "$2"
+}
+
+test_expect_success 'zkcli has its section of the file, as zkCli.sh has, at both servers' '
+	sed s/bobsecret/wrongsecret/ jaas.conf >wrong.conf &&
+	for name in apache ours
+	do
+		port=$(cat $name/port) &&
+		CLIENT_JVMFLAGS=$SERVER_JVMFLAGS zkcli "$port" whoami >out &&
+		test_grep "sasl: bob" out &&
+		CLIENT_JVMFLAGS="-Djava.security.auth.login.config=wrong.conf" &&
+		export CLIENT_JVMFLAGS &&
+		test_fails_with "login by SASL" zkcli "$port" whoami &&
+		CLIENT_JVMFLAGS="$SERVER_JVMFLAGS -Dzookeeper.sasl.clientconfig=None" &&
+		test_fails_with "has no section None: going on without SASL" zkcli "$port" whoami &&
+		CLIENT_JVMFLAGS="$SERVER_JVMFLAGS -Dzookeeper.sasl.client=false" &&
+		test_fails_with "failed to authenticate" zkcli "$port" whoami || return 1
+	done &&
+	unset CLIENT_JVMFLAGS
+'
+
+test_expect_success FUSE 'a mount has it by an option, and authenticates anew when it comes back' '
+	for name in apache ours
+	do
+		server=127.0.0.1:$(cat $name/port) &&
+		refused 32 "refuses this client.s login by SASL" \
+			"$builddir/zkfs" -o sasl,jaas=wrong.conf "$server" d &&
+		mount_for_now $name.mnt "sasl,jaas=$TEST_WORK/jaas.conf,acl=auth::cdrwa" "$server" &&
+		echo one >$name.mnt/f &&
+		test_equal "sasl:bob:cdrwa" "$(getfattr --only-values -n user.zk.acl $name.mnt/f)" ||
+			return 1
+	done &&
+	cat ours.mnt/.zkfs/status >said && ps -ww -o args= -p "$(mount_pids ours.mnt | head -n 1)" >>said &&
+	test_grep zkfs said && ! grep secret said &&
+	stop_server ours && start_zkfsd ours &&
+	wait_for 20 "test_equal one \"\$(cat ours.mnt/f)\""
+'
+
+test_expect_success FUSE 'what is wrong with the options of SASL is told' '
+	refused 1 "need option .sasl" "$builddir/zkfs" -o jaas=jaas.conf "$server_addr" d &&
+	refused 1 "principal=SERVICE/HOST" "$builddir/zkfs" -o sasl,principal=a/b/c "$server_addr" d &&
+	refused 2 "missing.conf can.t be read" "$builddir/zkfs" -o sasl,jaas=missing.conf \
+		"$server_addr" d &&
+	printf "Server {\n};\n" >other.conf &&
+	refused 2 "other.conf has no section Client" "$builddir/zkfs" -o sasl,jaas=other.conf \
+		"$server_addr" d
+'
+
 test_expect_success 'the client of Apache has its section of the same file' '
 	timeout 60 java -cp /usr/share/java/zookeeper.jar org.apache.zookeeper.ZooKeeperMain \
 		-server "$server_addr" whoami >out 2>&1 &&

@@ -118,6 +118,44 @@ test_expect_success 'the client of Apache logs in by its keytab' '
 	test_grep "sasl: client" out
 '
 
+test_expect_success 'zkcli logs in by its keytab, or has a ticket, at both servers' '
+	cat >ticket.conf <<-END &&
+	Client {
+		com.sun.security.auth.module.Krb5LoginModule required useTicketCache=true;
+	};
+	END
+	for name in apache ours
+	do
+		for file in jaas.conf ticket.conf
+		do
+			CLIENT_JVMFLAGS="-Djava.security.auth.login.config=$TEST_WORK/$file" &&
+			export CLIENT_JVMFLAGS &&
+			timeout 60 "$builddir/zkcli" -q -server "127.0.0.1:$(cat $name/port)" whoami >out &&
+			test_grep "sasl: client" out || return 1
+		done
+	done &&
+	unset CLIENT_JVMFLAGS
+'
+
+test_expect_success FUSE 'a mount has the ticket of its user, and says what is wrong without one' '
+	mount_for_now mnt sasl,acl=auth::cdrwa &&
+	echo one >mnt/f &&
+	getfattr --only-values -n user.zk.acl mnt/f >out && test_grep "^sasl:client" out &&
+	mkdir d &&
+	refused 32 "can.t authenticate by SASL" env KRB5CCNAME=FILE:none "$builddir/zkfs" -o sasl \
+		"$server_addr" d &&
+	refused 32 "can.t authenticate by SASL" "$builddir/zkfs" -o sasl,principal=other/host \
+		"$server_addr" d
+'
+
+test_expect_success FUSE 'a mount whose ticket is gone says so, and goes on with the next one' '
+	mount_for_now mnt sasl &&
+	mv tickets ended && stop_server ours && start_zkfsd ours &&
+	wait_for 20 "grep \"^error .*can.t authenticate by SASL\" mnt/.zkfs/status" &&
+	mv ended tickets &&
+	wait_for 20 "test_equal one \"\$(cat mnt/f)\""
+'
+
 QUORUM_SASL="quorum.auth.enableSasl=true quorum.auth.learnerRequireSasl=true
 	quorum.auth.serverRequireSasl=true quorum.auth.kerberos.servicePrincipal=zkquorum/_HOST"
 

@@ -39,6 +39,16 @@ test_expect_success 'each port serves its clients' '
 	test_equal two "$(zk get /plain)"
 '
 
+test_expect_success 'zkcli takes the options of Java clients, and their file' '
+	flags="-Dzookeeper.client.secure=true -Dzookeeper.ssl.keyStore.location=$PWD/tls/alice.pem
+		-Dzookeeper.ssl.trustStore.location=$PWD/tls/ca.pem" &&
+	test_equal two "$(CLIENT_JVMFLAGS=$flags "$builddir/zkcli" -q -server "localhost:$secure_port" get /plain)" &&
+	printf "%s\n" $flags | sed "s/^-D//" >client.properties &&
+	"$builddir/zkcli" -q -client-configuration client.properties -server "localhost:$secure_port" whoami >out &&
+	test_grep "^x509: CN=alice,O=Example$" out &&
+	test_fails_with "ConnectionLoss for /" "$builddir/zkcli" -q -server "localhost:$secure_port" ls /
+'
+
 test_expect_success 'a certificate is an identity, which ACLs name' '
 	as alice secured run <<-END &&
 		from kazoo.security import make_acl
@@ -112,6 +122,21 @@ test_expect_success 'a key store may be PKCS12, its password in a file' '
 	test_equal secret "$(as alice secured get /hers)"
 '
 
+prereq_KEYTOOL () { needs_program keytool; }
+
+test_expect_success KEYTOOL "key and trust store may be Java's own" '
+	stop_server server &&
+	keytool -importkeystore -srckeystore tls/server.p12 -srcstorepass secret \
+		-destkeystore tls/server.jks -deststoretype JKS -deststorepass secret &&
+	keytool -importcert -noprompt -alias ca -file tls/ca.pem \
+		-keystore tls/ca.jks -storetype JKS -storepass trusted &&
+	sed -i -e "/^ssl.keyStore.location/s/p12$/jks/" \
+		-e "/^ssl.trustStore.location/s/pem$/jks/" server/zoo.cfg &&
+	echo "ssl.trustStore.password=trusted" >>server/zoo.cfg &&
+	start_server server &&
+	test_equal secret "$(as alice secured get /hers)"
+'
+
 test "$TEST_SERVER" = zkfsd || test_done
 
 test_expect_success 'a thousand half handshakes take little memory, and keep nobody out' '
@@ -180,6 +205,44 @@ test_expect_success 'who is revoked is sent away, by a list that is here or at a
 	! tls_word $secure_port ruok bob
 '
 
+# The authority's responder, on loopback: "openssl ocsp" listens at every address.
+cat >responder.py <<\END
+import http.server, subprocess, sys
+class Responder(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        with open("request.der", "wb") as file:
+            file.write(self.rfile.read(int(self.headers["Content-Length"])))
+        subprocess.run(["openssl", "ocsp", "-index", "tls/index", "-CA", "tls/ca.pem", "-rsigner",
+                        "tls/ca.pem", "-rkey", "tls/ca.key", "-reqin", "request.der", "-respout",
+                        "response.der", "-ndays", "1"], check=True)
+        with open("response.der", "rb") as file:
+            answer = file.read()
+        self.send_response(200)
+        self.send_header("Content-Type", "application/ocsp-response")
+        self.send_header("Content-Length", str(len(answer)))
+        self.end_headers()
+        self.wfile.write(answer)
+http.server.HTTPServer(("127.0.0.1", int(sys.argv[1])), Responder).serve_forever()
+END
+
+test_expect_success 'who is revoked is sent away, by the word of a responder' '
+	free_port && mkdir ocsp &&
+	launch ocsp "$PYTHON" responder.py "$ret_port" &&
+	printf "authorityInfoAccess=OCSP;URI:http://127.0.0.1:%s/\nsubjectAltName=IP:127.0.0.1\n" \
+		"$ret_port" >tls/responder &&
+	make_certificate erin "" -extfile tls/responder &&
+	make_certificate frank "" -extfile tls/responder &&
+	openssl ca -config tls/ca.cnf -revoke tls/frank.crt &&
+	stop_server server &&
+	cp tls/ca.pem tls/trusted.pem &&
+	sed -i "s/^ssl.crl=.*/ssl.ocsp=true/" server/zoo.cfg &&
+	start_server server &&
+	wait_for 20 "tls_word $secure_port ruok erin" &&
+	wait_for 20 "! tls_word $secure_port ruok frank 2>err && grep CERTIFICATE_REVOKED err" &&
+	! tls_word $secure_port ruok alice 2>err && ! grep CERTIFICATE_REVOKED err &&
+	sed -i "/^ssl.ocsp=/d" server/zoo.cfg
+'
+
 test_expect_success 'a server for TLS alone tells its status' '
 	stop_server server &&
 	sed -i -e "/^clientPort/d" -e "/^client.portUnification/d" server/zoo.cfg &&
@@ -195,8 +258,8 @@ test_expect_success 'a server for TLS alone tells its status' '
 test_expect_success 'what is wrong with the files is said before anything is served' '
 	write_zoo_cfg bad secureClientPort=0 "$(tls_lines)" &&
 	"$builddir/zkfsd" --check bad/zoo.cfg &&
-	printf "\376\355\376\355\0\0\0\2" >tls/server.jks &&
-	sed -i "/^ssl.keyStore/s/pem$/jks/" bad/zoo.cfg &&
+	printf "\316\316\316\316\0\0\0\2" >tls/server.jceks &&
+	sed -i "/^ssl.keyStore/s/pem$/jceks/" bad/zoo.cfg &&
 	refused 2 "keytool -importkeystore" "$builddir/zkfsd" --check bad/zoo.cfg &&
 	refused 2 "keytool -importkeystore" "$builddir/zkfsd" -f bad/zoo.cfg
 '

@@ -26,6 +26,8 @@ test_expect_success 'a connect without a token is closed, and one comes back wit
 	    assert time.monotonic() - begun < 10
 	    time.sleep(0.1)
 	END
+	four_letter "$server_port" mntr >mntr &&
+	test_grep "^zk_max_connection_token_deficit	2$" mntr &&
 	stop_server few
 '
 

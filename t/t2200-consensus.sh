@@ -80,7 +80,7 @@ story_of () {
 	wait-for-gone) echo starts ;;
 	stalled-leads) echo stalled ;;
 	old-quorum-suffices) echo reconfigured ;;
-	activate-early) echo reconfigured --seed 901 ;;
+	activate-early) echo reconfigured --seed 3101 ;;
 	*) echo new ;;
 	esac
 }

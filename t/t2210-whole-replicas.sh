@@ -38,6 +38,11 @@ test_expect_success 'seeds in which things break for long' '
 	holds --seed 100001 --ms 30000
 '
 
+test_expect_success 'members change again and again, and nothing is lost' '
+	seeds=$((seeds / 10)) &&
+	holds --story reconfigured
+'
+
 test_expect_success 'the same seed is the same run, byte for byte' '
 	seed_is_a_run
 '

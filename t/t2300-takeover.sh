@@ -1,6 +1,7 @@
 #!/bin/sh
 test_description='a standalone takes over the data of an Apache server'
 : "${TEST_TIMEOUT:=300}"
+test -z "${TEST_LONG-}" || TEST_TIMEOUT=1800
 . "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
 . "$srcdir/t/lib-zkfs.sh"
 . "$srcdir/t/lib-takeover.sh"
@@ -178,10 +179,11 @@ test_expect_success 'where Apache has served since, both are named' '
 	! zk exists /since
 '
 
-test_expect_success 'initialize says that version-2 is not to be taken' '
+test_expect_success 'initialize says that version-2 is not to be taken, and goes when that is done' '
 	begin new &&
 	touch new/data/initialize &&
 	start_zkfsd new &&
+	test ! -e new/data/initialize &&
 	! zk exists /many
 '
 

@@ -60,6 +60,12 @@ test_expect_success 'a server alone serves nobody, and says so' '
 	answers zk1 srvr "^This ZooKeeper instance is not currently serving requests$" &&
 	answers zk1 mntr "^This ZooKeeper instance is not currently serving requests$" &&
 	answers zk1 isro null &&
+	"$PYTHON" - "$(cat zk1/port)" <<-\EOF &&
+		import socket, sys
+		client = socket.create_connection(("127.0.0.1", int(sys.argv[1])), 10)
+		client.sendall(b"\0\0\0\4abcd")
+		assert client.recv(1) == b""
+	EOF
 	answers zk1 envi "^zookeeper.version="
 '
 
@@ -81,6 +87,7 @@ test_expect_success 'four-letter words name the roles' '
 		answers "$name" stat "^Mode: follower$" &&
 		answers "$name" mntr "^zk_server_state	follower$" || return 1
 	done &&
+	answers zk1 mntr "^zk_cnxn_closed_without_zk_server_running	1$" &&
 	answers zk2 conf "^serverId=2$" &&
 	answers zk2 conf "^electionPort=$(cat zk2/election_port)$" &&
 	answers zk2 conf \
@@ -102,6 +109,8 @@ test_expect_success 'a follower answers each write with its own result' '
 	test_fails_with BadVersionError zk_at "$name" set /a x 77 &&
 	zk_at "$name" create -s /seq- x >out &&
 	test_grep "^/seq-000000000[0-9]$" out &&
+	answers "$name" mntr "^zk_cnt_commit_propagation_latency	[1-9]" &&
+	answers "$name" mntr "^zk_cnt_proposal_ack_creation_latency	[1-9]" &&
 	zk_at "$name" run <<-\EOF
 		t = zk.transaction()
 		t.create("/multi", b"1")

@@ -41,7 +41,7 @@ killed_at () {
 		wait_for 60 "! alive $(cat 1/pid) || test -n \"\$(mode_of 1)\"" || return 1
 		if alive "$(cat 1/pid)"
 		then
-			# It serves: there was no such step left.
+			# The member serves: there was no such step left.
 			{ pkill -TERM -P "$(cat 1/pid)" || :; } &&
 			wait_for 20 "! alive $(cat 1/pid)" || return 1
 			survived=$((survived + 1))

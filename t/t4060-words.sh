@@ -68,7 +68,8 @@ keys () {
 }
 
 # same_shape WORD: both kinds say the same in every role, but for numbers, dates, paths, and the order of
-# what is in hash tables. Into how many buckets of one kind the times of expiry fall is a matter of time.
+# what is in hash tables. Into how many buckets of one kind the times of expiry fall is a matter of time, and
+# so is whether a client's last operation is a ping.
 same_shape () {
 	for role in leader follower observer
 	do
@@ -80,6 +81,7 @@ same_shape () {
 				-e "s/Sets ([0-9]*)/Sets (N)/" \
 				-e "s/version: .*, built on 20.*/version: V, built on D/" \
 				-e "s/=\/.*/=PATH/" \
+				-e "s/lop=[A-Z]*/lop=OP/" \
 				-e "s/0x[0-9a-f]*/0xN/g" \
 				-e "/Sets/!s/[0-9][0-9.]*/N/g" \
 				"$kind.$role.$1" | sort |
@@ -98,12 +100,16 @@ test_expect_success 'one of zkfsd says its words' '
 	capture zkfsd
 '
 
-test_expect_success 'mntr: the keys that both have are in the same order' '
+# The order is that of a hash table of Apache 3.8, and another in other releases.
+prereq_APACHE_38 () { test -z "${APACHE_CLASSPATH-}" || { echo "another Apache than Debian's"; return 1; }; }
+
+test_expect_success APACHE_38 'mntr: the keys that both have are in the same order' '
 	for role in leader follower observer
 	do
 		keys $role &&
 		grep -Fx -f zkfsd.keys apache.keys >expected &&
-		test_cmp expected zkfsd.keys || return 1
+		grep -Fx -f apache.keys zkfsd.keys >actual &&
+		test_cmp expected actual || return 1
 	done
 '
 

@@ -19,7 +19,8 @@ write_jaas () {
 }
 
 write_jaas jaas.conf quorumsecret
-SERVER_JVMFLAGS="-Djava.security.auth.login.config=$TEST_WORK/jaas.conf"
+# Apache 3.9 has no DIGEST-MD5 in its FIPS mode, which is on by default.
+SERVER_JVMFLAGS="-Dzookeeper.fips-mode=false -Djava.security.auth.login.config=$TEST_WORK/jaas.conf"
 export SERVER_JVMFLAGS
 
 test_expect_success 'an Apache server follows a zkfsd' '

@@ -130,4 +130,26 @@ test_expect_success APACHE 'Apache'\''s own client reads there, and writes nothi
 	test_grep "Not a read-only call" java.out
 '
 
+# begin_alone KIND: a new member of three, and no other; what a reader finds there is in KIND.found.
+begin_alone () {
+	rm -rf 1 2 3 &&
+	make_ensemble 3 localSessionsEnabled=true readonlymode.enabled=true &&
+	launch_member "$1" 1 &&
+	wait_for 30 "test \"\$(mode_of 1)\" = read-only" &&
+	"$PYTHON" - "127.0.0.1:$(cat 1/port)" >"$1.found" <<-\END &&
+	import sys
+	from kazoo.client import KazooClient
+	reader = KazooClient(sys.argv[1], timeout=4, read_only=True)
+	reader.start(30)
+	print(reader.client_state, sorted(reader.get_children("/")), sorted(reader.get_children("/zookeeper")))
+	reader.stop()
+	END
+	stop_member 1
+}
+
+test_expect_success APACHE 'a member that never had data shows the tree of a new ensemble, as Apache'\''s does' '
+	begin_alone apache && begin_alone zkfsd &&
+	test_cmp apache.found zkfsd.found
+'
+
 test_done

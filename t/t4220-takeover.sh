@@ -62,6 +62,27 @@ test_expect_success 'a member whose zkfs-1 is moved away does not vote with its 
 	test_equal yes "$(zk_at 1 get /answered)"
 '
 
+test_expect_success 'if all have lost zkfs-1, they begin nothing beside their old version-2' '
+	stop_ensemble &&
+	for at in $members
+	do
+		mv $at/data/zkfs-1 $at/lost || return 1
+		launch_member zkfsd $at || return 1
+	done &&
+	for at in $members
+	do
+		wait_for 20 "grep \"before it served by zkfsd\" $at/log && grep -c \"is connected\" $at/log | grep -v ^1$" || return 1
+	done &&
+	! wait_for 1 "test -n \"\$(mode_of 1)\$(mode_of 2)\$(mode_of 3)\"" &&
+	stop_ensemble &&
+	for at in $members
+	do
+		rm -r $at/data/zkfs-1 && mv $at/lost $at/data/zkfs-1 || return 1
+	done &&
+	start_member zkfsd $members &&
+	test_equal yes "$(zk_at 1 get /answered)"
+'
+
 test_expect_success 'after a time as an Apache server, a member goes on with what that has logged' '
 	stop_member 1 &&
 	start_member apache 1 &&

@@ -29,8 +29,8 @@ test_expect_success 'each node is one command, and the namespace is one' '
 	mount_node 1 timeout=4 && mount_node 2 timeout=4 && mount_node 3 timeout=4 &&
 	wait_for 60 "node_is_mounted 1 && node_is_mounted 2 && node_is_mounted 3" &&
 	echo hello >m1/file && sync m1/file &&
-	sync m2/file && test_equal hello "$(cat m2/file)" &&
-	sync m3/file && test_equal hello "$(cat m3/file)"
+	sync m2 && test_equal hello "$(cat m2/file)" &&
+	sync m3 && test_equal hello "$(cat m3/file)"
 '
 
 # leads N...: the one of these servers that leads, if the others follow, and if the mounts of each

@@ -19,7 +19,7 @@ test_expect_success 'three serve, and two more follow them that are to join' '
 	start_load 4
 '
 
-test_expect_success 'nobody but super may do it, and not without a quorum, nor from another version' '
+test_expect_success 'nobody but super may do it, and not without a quorum, from another version, or what no server would start with' '
 	test_fails_with NoAuthError zk_at 1 run <<-\EOF &&
 		zk.reconfig(joining=None, leaving="3", new_members=None)
 	EOF
@@ -29,6 +29,7 @@ test_expect_success 'nobody but super may do it, and not without a quorum, nor f
 		zk.reconfig(joining=None, leaving="3", new_members=None, from_config=5)
 	EOF
 	test_fails_with BadArgumentsError reconfigure 2 "" "2,3" &&
+	test_fails_with BadArgumentsError reconfigure 2 "$(line_of 4 | sed "s/;/|127.0.0.2:1:2;/")" "" &&
 	all_have_voters "1 2 3" "1 2 3"
 '
 
@@ -67,6 +68,23 @@ test_expect_success 'a member moves, and listens at all addresses, and then at o
 	wait_for 20 "! is_reached 127.0.0.2/$client" &&
 	serves $moved &&
 	kill_member $moved && start_member zkfsd $moved
+'
+
+test_expect_success 'a client port that is taken is told, and had as soon as it is free' '
+	free_port && taken=$ret_port && mkdir other &&
+	launch other "$PYTHON" -c "
+import signal, socket
+held = socket.create_server((\"127.0.0.1\", $taken))
+print(held, flush=True)
+signal.pause()" &&
+	wait_for 10 "test -s other/log" &&
+	sed -i "s/^\(server.$moved=.*;\).*/\1127.0.0.1:$taken/" servers.cfg &&
+	reconfigure "$(leader)" "$(line_of $moved)" "" &&
+	wait_for 20 "grep -q \"port $taken: Address already in use; .* they are served at\" $moved/log" &&
+	serves $moved &&
+	stop_server other &&
+	wait_for 20 "is_reached 127.0.0.1/$taken" &&
+	echo "$taken" >$moved/port && serves $moved
 '
 
 test_expect_success 'the leader is removed: another one leads at once' '

@@ -8,13 +8,16 @@ test_skip_file_without KAZOO,APACHE
 
 SERVER_JVMFLAGS="-Dzookeeper.DigestAuthenticationProvider.superDigest=$super"
 
-# grow_and_shrink LEADER: it leads three, 4 joins, the leader is removed, and joins again.
+# grow_and_shrink LEADER: it leads three, 4 joins, the leader is removed, and joins again. Server 1 is
+# away then, and comes back to those whose leader no election has made.
 grow_and_shrink () {
 	let_lead "$1" &&
 	reconfigure "$(a_follower)" "$(line_of 4)" "" &&
 	all_have_voters "1 2 3 4" "1 2 3 4" &&
+	stop_member 1 &&
 	reconfigure "$1" "" "$1" &&
 	wait_for 30 "test -n \"\$(leader)\" && test \"\$(leader)\" != $1" &&
+	start_member zkfsd 1 &&
 	all_have_voters "$(all_but "$1" | paste -s -d " ")" "1 2 3 4" &&
 	reconfigure "$(leader)" "$(line_of "$1")" "" &&
 	all_have_voters "1 2 3 4" "1 2 3 4" &&

@@ -28,7 +28,7 @@
 # failure, -k keeps the directory, -s NAME takes only that server.
 # Environment: srcdir and builddir (make check sets both), TEST_TIMEOUT (seconds
 # for a file and server), TEST_PORT_BASE (the first of its ports), TEST_LONG (the long
-# forms of tests that have one).
+# forms of tests that have one), TEST_SKIP (files and points to leave out: "t4100 t3250.7").
 
 LC_ALL=C
 TZ=UTC
@@ -43,16 +43,18 @@ TEST_PORTS=50
 
 # ---------------------------------------------------------------- for bodies
 
-# wait_for SECONDS CONDITION: evaluates CONDITION until it is true.
+# wait_for SECONDS CONDITION: evaluates CONDITION until it is true; if it never is, its last
+# output is shown.
 wait_for () {
 	case $- in *x*) { set +x; } 2>/dev/null; wait_trace=1 ;; *) wait_trace= ;; esac
 	wait_until=$(($(now_ms) + $1 * 1000))
 	wait_result=0
-	until eval "$2" >/dev/null 2>&1
+	until eval "$2" >"$TEST_STATE/waited" 2>&1
 	do
 		if test "$(now_ms)" -ge "$wait_until"
 		then
 			echo "waited $1 seconds in vain for: $2" >&2
+			tail -n 10 "$TEST_STATE/waited" >&2
 			wait_result=1
 			break
 		fi
@@ -153,6 +155,7 @@ test_expect_success () {
 	test_count=$((test_count + 1))
 	test_claim="$test_count - ${TEST_SERVER:+$TEST_SERVER: }$1"
 	echo "$test_claim" >"$TEST_STATE/claim"
+	! test_is_skipped ".$test_count" || missing_reason=TEST_SKIP
 	if test -n "$missing_reason"
 	then
 		echo "ok $test_claim # SKIP $missing_reason"
@@ -238,6 +241,15 @@ test_missing () {
 	return 1
 }
 
+# test_is_skipped [.POINT]: TEST_SKIP names this file, or that point of it.
+test_is_skipped () {
+	skipped_file=${0##*/}
+	case " ${TEST_SKIP-} " in
+	*" ${skipped_file%%[-.]*}${1-} "*) ;;
+	*) return 1 ;;
+	esac
+}
+
 # test_skip_file_without PREREQ,...: the rest of the file (on this server) is one skipped point.
 test_skip_file_without () {
 	test_missing "$1" || return 0
@@ -295,6 +307,7 @@ prereq_KAZOO () {
 prereq_INOTIFYWAIT () { needs_program inotifywait; }
 prereq_XATTR () { needs_program getfattr && needs_program setfattr; }
 prereq_RSYNC () { needs_program rsync; }
+prereq_BORG () { needs_program borg; }
 prereq_VIM () { needs_program vim.tiny; }
 prereq_STRACE () { needs_program strace; }
 prereq_NETNS () {
@@ -448,6 +461,11 @@ do
 	shift
 done
 
+if test_is_skipped
+then
+	echo "1..0 # SKIP TEST_SKIP"
+	exit 0
+fi
 test_file=$(cd "$(dirname "$0")" && pwd)/$(basename "$0")
 test_name=$(basename "$0" .sh)
 TEST_STATE=$(cd "$builddir" && pwd)/t/trash.$test_name

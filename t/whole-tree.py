@@ -25,7 +25,9 @@ BATCH = 1000
 
 
 def connect(hosts, timeout=10):
-    zk = KazooClient(hosts=hosts, timeout=timeout)
+    # The client looks for the server more often than a session may be away.
+    zk = KazooClient(hosts=hosts, timeout=timeout, connection_retry={
+        "max_tries": -1, "delay": 0.1, "max_delay": 1})
     zk.start(timeout=15)
     zk.add_auth("digest", "ann:secret")
     return zk

@@ -49,7 +49,7 @@ static int read_snapshot(const uint8_t *data, size_t size, size_t piece_size, st
 		ASSERT(consumed <= end - begin);
 		begin += consumed;
 		if (!error)
-			ASSERT(end - begin < apache_snapshot_rest_size_max(&snapshot));
+			ASSERT(end - begin < snapshot_reader_rest_size_max(&snapshot.tree));
 	}
 	if (!error)
 		error = apache_snapshot_finish(&snapshot, &taken->applied_zxid);

@@ -180,7 +180,7 @@ static void pump(struct session *s)
 			/* The first of a connection is no request: it begins with version 0. */
 			if (zk_client_state(s->client) == ZK_CLIENT_CONNECTED)
 				note_sent(s, action.bytes);
-		} else {
+		} else if (action.type == ZK_CLIENT_DISCONNECT) {
 			ASSERT(s->is_connecting || s->is_connected);
 			disconnect(s);
 		}
@@ -308,11 +308,24 @@ static void run_step(struct session *s, uint8_t step)
 	case 'c':
 		connected(s);
 		break;
+	case 'd':
+		zk_client_sasl_done(s->client, s->now_ms);
+		break;
 	case 'e':
 		event(s, next_byte(s) % 6);
 		break;
+	case 'f':
+		zk_client_sasl_failed(s->client, s->now_ms);
+		break;
+	case 'g':
+		reply_with(s, 1, ZK_OK, 1);
+		break;
 	case 'h':
 		handshake(s, 1, TIMEOUT_MS);
+		break;
+	case 'i':
+		zk_client_sasl_answer(s->client, bytes_of_text("token"), next_byte(s) & 1,
+				      s->now_ms);
 		break;
 	case 'l':
 		lost(s);
@@ -328,6 +341,9 @@ static void run_step(struct session *s, uint8_t step)
 		break;
 	case 'q':
 		zk_client_close(s->client, s->now_ms);
+		break;
+	case 'r':
+		reply_with(s, 1, ZK_AUTHFAILED, 0);
 		break;
 	case 's':
 		(void)zk_client_add_auth(s->client, bytes_of_text("digest"), bytes_of_text("u:p"));
@@ -373,12 +389,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct zk_client_callbacks callbacks = {
 		.on_state = on_state, .on_event = on_event, .data = s};
 	struct zk_client_options options = {.server_count = 2, .timeout_ms = TIMEOUT_MS};
+	uint8_t choice;
 
 	if (size > STEPS_MAX)
 		return 0;
 	session = (struct session){.at = data, .end = data + size};
 	options.hard = next_byte(s) & 1;
-	options.onexpire = next_byte(s) & 1 ? ZK_ONEXPIRE_FAIL : ZK_ONEXPIRE_RECOVER;
+	choice = next_byte(s);
+	options.onexpire = choice & 1 ? ZK_ONEXPIRE_FAIL : ZK_ONEXPIRE_RECOVER;
+	options.authenticates = choice & 8;
 	s->client = zk_client_new(&options, &callbacks, s->now_ms);
 	pump(s);
 	while (s->at < s->end) {

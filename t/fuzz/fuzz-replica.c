@@ -32,7 +32,7 @@
  */
 enum { LINK_COUNT = 2, CLIENT_COUNT = 2, TICK_MS = 200, DATA_SIZE_MAX = 1 << 20 };
 
-/* Who belongs to the ensemble: the replica is server 1. */
+/* The members of the ensemble: the replica is server 1. */
 static const char leader[] = "server.1=a:1:2:participant\nserver.2=b:1:2:observer\n"
 			     "server.3=c:1:2:observer\nversion=0";
 static const char follower[] = "server.1=a:1:2:participant\nserver.2=b:1:2:participant\nversion=0";
@@ -107,7 +107,7 @@ static void store_append(struct store *store, zxid_t zxid, struct blob *txn)
 	store->zxids[store->log_count++] = zxid;
 }
 
-/* Its tree, with what is committed applied. */
+/* The replica's tree, with what is committed applied. */
 static struct tree *load(const struct world *world)
 {
 	struct tree *tree = tree_copy(world->store.tree, false);

@@ -6,6 +6,7 @@
 #include "replica/tree/snapshot.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
+#include "t/unit/tree-copy.h"
 
 /*
  * What a learner reads behind SNAP. The input's first byte says in what pieces
@@ -70,47 +71,6 @@ static int read_stream(struct bytes stream, size_t piece_size, struct taken *tak
 	return error;
 }
 
-static struct tree_row row_of(const struct znode *znode, struct buf *path)
-{
-	return (struct tree_row){
-		.path = znode_path(znode, path),
-		.data = znode_data(znode),
-		.acls = acl_list_acls(znode->acls),
-		.stat = znode_stored_stat(znode),
-	};
-}
-
-static void write_tree(const struct tree *tree, struct buf *stream)
-{
-	struct snapshot_writer writer;
-	struct tree_row row;
-	struct buf path;
-
-	buf_init(&path, INT32_MAX);
-	snapshot_writer_init(&writer);
-	for (const struct znode *at = tree_walk_next(tree, NULL); at;
-	     at = tree_walk_next(tree, at)) {
-		row = row_of(at, &path);
-		snapshot_writer_note_acls(&writer, &row.acls);
-	}
-	snapshot_writer_begin(&writer, stream, (int32_t)tree_session_count(tree));
-	for (const struct tree_session *at = tree_next_session(tree, NULL); at;
-	     at = tree_next_session(tree, at))
-		if (at->open)
-			snapshot_writer_session(&writer, stream, at->id, at->timeout_ms);
-	while (snapshot_writer_acls(&writer, stream))
-		;
-	for (const struct znode *at = tree_walk_next(tree, NULL); at;
-	     at = tree_walk_next(tree, at)) {
-		row = row_of(at, &path);
-		snapshot_writer_row(&writer, stream, &row);
-	}
-	snapshot_writer_end(&writer, stream);
-	snapshot_writer_release(&writer);
-	buf_release(&path);
-	ASSERT(!stream->error);
-}
-
 static void check_trip(const struct tree *tree)
 {
 	struct taken taken = {.tree = tree_new(true)};
@@ -119,7 +79,7 @@ static void check_trip(const struct tree *tree)
 	bool done;
 
 	buf_init(&stream, 4 * FUZZ_SIZE_MAX);
-	write_tree(tree, &stream);
+	tree_write_stream(tree, &stream);
 	ASSERT(read_stream(buf_bytes(&stream), stream.size, &taken, &done, &consumed) == 0);
 	ASSERT(done && consumed == stream.size && !taken.is_refused);
 	ASSERT(tree_digest(taken.tree) == tree_digest(tree));

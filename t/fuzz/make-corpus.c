@@ -435,6 +435,18 @@ static const char *const configs[] = {
 	"tickTime=99999999999\nclientPort=-1\nserver.x=a\nserver.1=:::\n",
 };
 
+/* Over HTTP, and in znodes. */
+static const char *const said[] = {
+	"digest super:test",
+	"digest ",
+	"Basic c3VwZXI6dGVzdA==",
+	"Basic =====",
+	"127.0.0.1:8080",
+	"http://[::1]:8080",
+	"</bdi><script>alert('\"&amp;')</script>",
+	"\xff\xed\xa0\x80\xe2\x80\xae \x01\\",
+};
+
 static const char *const logins[] = {
 	"Server {\n  org.apache.zookeeper.server.auth.DigestLoginModule required\n"
 	"  user_super=\"adminsecret\" // all\n  user_bob=\"b\\\"o\\101\\n\";\n};\n",
@@ -443,12 +455,28 @@ static const char *const logins[] = {
 	"\xef\xbb\xbfS{m sufficient a=b;m optional;};A\n{}\n;",
 };
 
+static const char *const lines[] = {
+	"create -s -e /a \"two words\" world:anyone:cdrwa",
+	"set /a 'it is' -v3 -s",
+	"reconfig -add server.4=zk4:2888:3888;2181 -n 5",
+	"ls /a/./b /a//b /.. /\303\251 -- -s",
+	"get \"/open",
+};
+
 static const char *const memberships[] = {
 	"server.1=a:1:2\nserver.2=b:1:2:participant;2181\nserver.3=[::1]:1:2:observer;h:1\n"
 	"version=10000000a",
 	"server.1=a:1:2|b:3:4\nserver.2=c:1:2\nserver.3=d:1:2\nserver.4=e:1:2\nserver.5=f:1:2\n"
 	"group.1=1:2:3\ngroup.2=4:5\nweight.1=2\nweight.5=0\n",
 	"# one\n! two\n server.1 : a\\:1\\:2\\:obs\\\n  erver\nserver.\\u0032 b:1:2\n",
+};
+
+/* The members that join, those that leave, or all (fuzz-reconfig.c). */
+static const char *const reconfigs[] = {
+	"server.3=zk3:2888:3888:participant;2181, 4=[::1]:1:2;h:3\f2\f",
+	"server.2=zk1:2888:3888;2181\f1, 2\f",
+	"\f\fserver.1=zk1:2888:3888;2181,server.2=b:1:2|c:3:4:observer\n",
+	"\f\fserver.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\ngroup.1=1:2:3\nweight.1=3\n",
 };
 
 /* Scripts of fuzz-client.c: two options, then a letter a step. */
@@ -460,6 +488,7 @@ static const char *const scripts[] = {
 	"01ch34a0a1ltzcx",
 	"00ch0349ltzcx3tzchoAAoAAq",
 	"10sch03tztztzpA3lt\177t\177t\177t\177t\177t\177choAyA",
+	"08chi0gAAA0i1gAAAltzchdoAAAAltzchfltzchi0rA0q",
 	"00ch89w\024\377\377\377\377\377\377\377\377\377\377\377\377\0\0\0\0\0",
 };
 
@@ -469,12 +498,28 @@ static void add_texts(const char *fuzzer, const char *const *list, size_t count)
 		add(fuzzer, (int)i + 1, nothing, bytes_of_text(list[i]));
 }
 
+/* A configuration that is as long as one may be, and becomes longer when a server writes it. */
+static void add_long_reconfig(void)
+{
+	enum { SIZE_MAX_OF_MEMBERS = 64 * 1024 };
+	static const char begin[] = "\f\fserver.1=", end[] = ":1:2";
+	struct buf text;
+
+	buf_init(&text, 2 * SIZE_MAX_OF_MEMBERS);
+	buf_append_text(&text, begin);
+	while (text.size < SIZE_MAX_OF_MEMBERS + 2 - strlen(end))
+		buf_append_text(&text, "a");
+	buf_append_text(&text, end);
+	add("reconfig", 0, nothing, buf_bytes(&text));
+	buf_release(&text);
+}
+
 int main(int argc, char **argv)
 {
 	static const char *const fuzzers[] = {
-		"request",  "response", "txn",    "apply",  "snapshot", "server",
-		"text",     "config",   "client", "packet", "members",  "notification",
-		"election", "replica",  "apache", "jaas",
+		"request", "response", "txn",    "apply",   "snapshot",     "server",   "text",
+		"config",  "client",   "packet", "members", "notification", "election", "replica",
+		"apache",  "jaas",     "jks",    "admin",   "reconfig",     "cli",
 	};
 
 	if (argc != 2) {
@@ -494,13 +539,19 @@ int main(int argc, char **argv)
 	add_packets();
 	add_notifications();
 	add_texts("members", memberships, sizeof(memberships) / sizeof(memberships[0]));
+	add_texts("reconfig", reconfigs, sizeof(reconfigs) / sizeof(reconfigs[0]));
+	add_long_reconfig();
 	add_conversations('>', REPLICA_LEADS);
 	add_conversations('<', REPLICA_FOLLOWS);
 	add_clients(REPLICA_LEADS);
 	add_clients(REPLICA_FOLLOWS);
 	add_texts("text", texts, sizeof(texts) / sizeof(texts[0]));
 	add_texts("config", configs, sizeof(configs) / sizeof(configs[0]));
+	add_texts("admin", said, sizeof(said) / sizeof(said[0]));
 	add_texts("jaas", logins, sizeof(logins) / sizeof(logins[0]));
+	add_texts("cli", lines, sizeof(lines) / sizeof(lines[0]));
+	/* One without an entry; the regressions have a whole one. */
+	add("jks", 1, nothing, bytes_of("\xfe\xed\xfe\xed\0\0\0\2\0\0\0\0", 12));
 	add_texts("client", scripts, sizeof(scripts) / sizeof(scripts[0]));
 	return 0;
 }

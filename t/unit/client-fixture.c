@@ -107,6 +107,12 @@ void pump(struct world *w)
 			assert_true(w->is_connected);
 			buf_append(&w->wire, action.bytes.data, bytes_size(action.bytes));
 			break;
+		case ZK_CLIENT_AUTHENTICATE:
+			w->sasl_steps++;
+			w->sasl_code = action.code;
+			buf_reset(&w->sasl_token);
+			buf_append(&w->sasl_token, action.bytes.data, bytes_size(action.bytes));
+			break;
 		case ZK_CLIENT_DISCONNECT:
 			assert_true(w->is_connecting || w->is_connected);
 			w->is_connecting = false;
@@ -230,6 +236,19 @@ void send_event(struct world *w, int32_t type, const char *path, zxid_t zxid)
 	buf_release(&body);
 }
 
+int answer_token(struct world *w, const char *token)
+{
+	const struct zk_sasl_token record = {.token = text(token)};
+	struct buf body;
+	int err;
+
+	buf_init(&body, 1 << 20);
+	zk_sasl_token_write(&body, &record);
+	err = answer_xid(w, w->header.xid, 0, ZK_OK, &body);
+	buf_release(&body);
+	return err;
+}
+
 int answer_handshake(struct world *w, session_id_t session_id, int32_t timeout_ms)
 {
 	struct zk_connect_response response = {
@@ -322,6 +341,7 @@ struct world *begin(const struct zk_client_options *options)
 	w->now_ms = 1000000;
 	buf_init(&w->wire, 64 << 20);
 	buf_init(&w->frame, 64 << 20);
+	buf_init(&w->sasl_token, 64 << 20);
 	w->client = zk_client_new(options ? options : &defaults, &callbacks, w->now_ms);
 	pump(w);
 	return w;
@@ -345,6 +365,7 @@ void finish(struct world *w)
 	zk_client_free(w->client);
 	buf_release(&w->wire);
 	buf_release(&w->frame);
+	buf_release(&w->sasl_token);
 	free(w->event_path);
 	free(w);
 }

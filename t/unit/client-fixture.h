@@ -40,6 +40,9 @@ struct world {
 	unsigned connects;
 	unsigned disconnects;
 	struct buf wire; /* sent, and not yet taken by the test */
+	unsigned sasl_steps;
+	struct buf sasl_token; /* of the last step */
+	int32_t sasl_code;
 
 	/* the frame taken last */
 	struct buf frame;
@@ -103,6 +106,8 @@ void answer_stat(struct world *w, zxid_t zxid, const struct zk_stat *stat);
 void send_event(struct world *w, int32_t type, const char *path, zxid_t zxid);
 struct zk_connect_request take_handshake(struct world *w);
 int answer_handshake(struct world *w, session_id_t session_id, int32_t timeout_ms);
+/* To a token of SASL. */
+int answer_token(struct world *w, const char *token);
 
 /* ---- both together ---- */
 

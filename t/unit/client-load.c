@@ -182,7 +182,7 @@ static void append_line(struct load *load)
 {
 	struct zk_request request;
 
-	/* It is sent whole each time; kept short, so that speed is not what is tested. */
+	/* The log is sent whole each time; kept short, so that speed is not what is tested. */
 	if (load->log.size > 4096)
 		buf_reset(&load->log);
 	buf_printf(&load->log, "%u\n", ++load->lines);

@@ -3,6 +3,7 @@
 
 #include "replica/peers/peers_election.h"
 #include "src/base/buf.h"
+#include "t/unit/turn.h"
 
 /*
  * The election connections over real loopback sockets. The peers are plain
@@ -34,13 +35,6 @@ int peers_teardown(void **state);
 
 /* One turn of the loop; the test fails if it began too long ago. */
 void turn(struct fixture *f, uint64_t begin_ms);
-#define turn_until(f, condition)                                                                   \
-	do {                                                                                       \
-		uint64_t begin_ms_ = uv_hrtime() / 1000000;                                        \
-		while (!(condition))                                                               \
-			turn(f, begin_ms_);                                                        \
-	} while (0)
-
 /* ---- the server under test ---- */
 
 /* The index of that server. */
@@ -53,7 +47,7 @@ void peer_listens(struct fixture *f, int64_t sid);
  */
 int listen_and_be_dead(struct fixture *f, int64_t sid, int fillers[ACCEPTED_MAX]);
 void close_dead(int fd, const int fillers[ACCEPTED_MAX]);
-/* Its port is closed, and its connection fd, if that is no -1. */
+/* The peer's port is closed, and its connection fd, if that is no -1. */
 void peer_is_killed(struct fixture *f, int64_t sid, int fd);
 void start(struct fixture *f);
 void sends(struct fixture *f, int64_t sid, const char *text);

@@ -65,10 +65,7 @@ void raw_send(int fd, const void *data, size_t size)
 uint16_t raw_free_port(void)
 {
 	int fd = raw_socket();
-	uint16_t port;
 
 	raw_bind(fd, 0);
-	port = raw_port(fd);
-	close(fd);
-	return port;
+	return raw_port(fd);
 }

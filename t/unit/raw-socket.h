@@ -16,7 +16,10 @@ int raw_listen(uint16_t port);
 int raw_connect(uint16_t port);
 void raw_send(int fd, const void *data, size_t size); /* all of it, at once */
 
-/* A port that is free, and that nobody listens on. */
+/*
+ * A port that nobody listens on, for a socket with SO_REUSEADDR. Another stays bound to it until
+ * the test ends, so that the kernel gives it to no other program meanwhile.
+ */
 uint16_t raw_free_port(void);
 
 #endif

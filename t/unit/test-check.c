@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "replica/io/check.h"
+#include "replica/io/config_show.h"
 #include "src/base/mem.h"
 #include "t/unit/cmocka.h"
 
@@ -66,6 +67,32 @@ static void a_secret_is_not_told(void **state)
 	free(said);
 }
 
+static void a_shown_configuration_has_no_secret(void **state)
+{
+	static const char text[] = "# as it was\n"
+				   "dataDir=/d\n"
+				   "#ssl.keyStore.password=one\n"
+				   "  ssl.trustStore.password : tw\\\no\n"
+				   "DigestAuthenticationProvider.superDigest=super:three\n"
+				   "my.pass\\u0077ord four\n"
+				   "clientPort=1";
+	struct buf shown;
+	char *said;
+
+	buf_init(&shown, 1 << 16);
+	config_hide_secrets(text, strlen(text), &shown);
+	said = bytes_dup(buf_bytes(&shown));
+	assert_string_equal(said, "# as it was\n"
+				  "dataDir=/d\n"
+				  "#ssl.keyStore.password=********\n"
+				  "ssl.trustStore.password=********\n"
+				  "DigestAuthenticationProvider.superDigest=********\n"
+				  "my.password=********\n"
+				  "clientPort=1");
+	free(said);
+	buf_release(&shown);
+}
+
 static const char ensemble[] = "dataDir=/usr\nclientPort=2181\ninitLimit=10\nsyncLimit=5\n"
 			       "server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2:observer\n";
 
@@ -96,6 +123,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_server_alone_tells_its_values_with_defaults),
 		cmocka_unit_test(a_secret_is_not_told),
+		cmocka_unit_test(a_shown_configuration_has_no_secret),
 		cmocka_unit_test(a_member_tells_who_it_is),
 		cmocka_unit_test(what_it_says_is_a_configuration_that_says_the_same),
 	};

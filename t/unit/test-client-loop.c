@@ -248,7 +248,7 @@ static void idle_session_is_kept_by_pings(void **state)
 	assert_int_equal(f->state, ZK_CLIENT_CONNECTED);
 }
 
-/* Its socket is full: that must hold back requests, not the end of the connection. */
+/* The client's socket is full: that must hold back requests, not the end of the connection. */
 static void server_that_reads_nothing_is_left(void **state)
 {
 	struct fixture *f = *state;

@@ -188,7 +188,7 @@ static void with_onexpire_fail_it_is_the_end(void **state)
 	finish(w);
 }
 
-/* It has expired in the ordinary way, and then the data are replaced. */
+/* The session has expired in the ordinary way, and then the data are replaced. */
 static void an_expired_session_gets_over_older_data_too(void **state)
 {
 	struct world *w = begin_established(NULL);

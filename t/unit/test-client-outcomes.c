@@ -387,7 +387,7 @@ static void on_reply(const struct zk_reply *reply, void *data)
 	lane->knows = false;
 }
 
-/* Its user reads before he writes. What he sees can be old by the time he does. */
+/* A lane reads before it writes. What it sees can be old by then. */
 static void take_a_look(struct world *w, struct lane *lane)
 {
 	const struct node *node = node_of(w, bytes_of_text(lane->path));

@@ -53,7 +53,7 @@ static void all_servers_are_tried_in_turn_with_growing_delays(void **state)
 		assert_true(w->is_connecting);
 		seen[w->server] = true;
 		w->is_connecting = false;
-		zk_client_failed(w->client, w->now_ms);
+		zk_client_disconnected(w->client, w->now_ms);
 		pump(w);
 		if (i < 2)
 			advance(w, 20);
@@ -67,7 +67,7 @@ static void all_servers_are_tried_in_turn_with_growing_delays(void **state)
 		assert_true(w->now_ms - begin_ms >= 24);
 		assert_true(w->now_ms - begin_ms <= 1001);
 		w->is_connecting = false;
-		zk_client_failed(w->client, w->now_ms);
+		zk_client_disconnected(w->client, w->now_ms);
 		pump(w);
 	}
 	assert_true(w->now_ms - begin_ms >= 500);
@@ -312,7 +312,7 @@ static void soft_requests_end_together_when_no_server_is_found(void **state)
 	assert_int_equal(try_submit(w, &request, 4, NULL), -ETIMEDOUT);
 	/* The late one is told its outcome after all; the dropped ones are not sent. */
 	w->is_connecting = false;
-	zk_client_failed(w->client, w->now_ms);
+	zk_client_disconnected(w->client, w->now_ms);
 	come_back(w);
 	take(w, ZK_OP_SET_DATA);
 	assert_true(bytes_equal_text(taken_path(w), "/sent"));
@@ -364,7 +364,7 @@ static void hard_requests_wait_on(void **state)
 	submit_get(w, "/later", false, 3);
 	assert_int_equal(w->note_count, 0);
 	w->is_connecting = false;
-	zk_client_failed(w->client, w->now_ms);
+	zk_client_disconnected(w->client, w->now_ms);
 	come_back(w);
 	take(w, ZK_OP_SET_DATA);
 	take(w, ZK_OP_GET_DATA);

@@ -14,7 +14,7 @@ enum { CONNS_MAX = 8, TURNS_MAX = 100000 };
 static struct loop loop;
 static struct listener *listener;
 static struct clients clients;
-static struct client *accepted[CONNS_MAX];
+static struct client_socket *accepted[CONNS_MAX];
 static struct conn *peers[CONNS_MAX]; /* NULL once the server has closed it */
 static int accepted_count, refused_count, peer_count;
 static const char *refused_why;
@@ -44,7 +44,7 @@ static const struct conn_callbacks peer_side = {.on_bytes = on_bytes, .on_closed
 
 static void on_accept(struct listener *from, struct conn *conn, void *data)
 {
-	struct client *client = clients_add(&clients, conn, 1, 2, &refused_why);
+	struct client_socket *client = clients_add(&clients, conn, 1, 2, &refused_why);
 
 	clients_check(&clients);
 	if (client) {
@@ -81,7 +81,7 @@ static void join(void)
 		loop_turn(&loop, true);
 }
 
-static void leave(struct client *client)
+static void leave(struct client_socket *client)
 {
 	conn_close(client->conn);
 	clients_remove(&clients, client);
@@ -144,7 +144,7 @@ static void the_limit_of_all_counts_every_host(void **state)
 
 static void they_are_listed_in_the_order_in_which_they_came(void **state)
 {
-	struct client *at;
+	struct client_socket *at;
 
 	set_up(0, 0);
 	for (int i = 0; i < 3; i++)

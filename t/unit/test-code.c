@@ -49,7 +49,7 @@ static void codes_become_errnos(void **state)
 		assert_int_equal(zk_code_errno(rows[i].code), rows[i].errnum);
 }
 
-/* Who gets it would believe that the file is gone. */
+/* A caller that gets ENOENT would believe that the file is gone. */
 static void only_nonode_is_enoent_and_only_ok_is_none(void **state)
 {
 	for (int32_t code = -200; code < 200; code++) {

@@ -188,7 +188,6 @@ static void what_the_server_does_anyway_gets_no_warning(void **state)
 		{"localSessionsEnabled", "false"},
 		{"observerMasterPort", "0"},
 		{"readonlymode.enabled", "false"},
-		{"audit.enable", "false"},
 		{"enforceQuota", "false"},
 		{"enforceQuota", "true"},
 		{"fastleader.maxNotificationInterval", "60000"},
@@ -414,9 +413,6 @@ static void what_this_version_lacks_is_a_warning_or_refused(void **state)
 {
 	struct config config;
 
-	expect_warning(MINIMAL "admin.serverPort=8081\n",
-		       "zoo.cfg:3: admin.serverPort: has no effect in this version: nothing is "
-		       "served over HTTP");
 	expect_error(MINIMAL "electionAlg=1\n", "zoo.cfg:3: electionAlg: only 3 is supported");
 	assert_int_equal(parse(&config, MINIMAL "sslQuorum=false\n"), 0);
 	assert_int_equal(config.warning_count, 0);
@@ -447,6 +443,36 @@ static void a_port_for_tls_needs_certificates(void **state)
 	assert_int_equal(parse(&config, MINIMAL "ssl.keyStore.location=/unused\n"), 0);
 	assert_false(auth_has_scheme(&config.auth, "x509"));
 	config_release(&config);
+}
+
+static void http_is_served_unless_it_is_switched_off(void **state)
+{
+	struct config config;
+
+	assert_int_equal(parse(&config, MINIMAL), 0);
+	assert_true(config.http.is_enabled);
+	assert_int_equal(config.http.port, 8080);
+	assert_false(config_has_metrics_port(&config));
+	config_release(&config);
+	assert_int_equal(parse(&config, MINIMAL "admin.enableServer=false\n"), 0);
+	assert_false(config.http.is_enabled);
+	config_release(&config);
+	assert_int_equal(parse(&config, MINIMAL "admin.serverPort=81\nadmin.commandURL=cmd/\n"
+						"metricsProvider.className=org.apache.zookeeper."
+						"metrics.prometheus.PrometheusMetricsProvider\n"),
+			 0);
+	assert_int_equal(config.http.port, 81);
+	assert_string_equal(config.http.command_url, "/cmd");
+	assert_true(config_has_metrics_port(&config));
+	assert_int_equal(config.warning_count, 0);
+	config_release(&config);
+	expect_warning(
+		MINIMAL "admin.needClientAuth=true\n",
+		"zoo.cfg: admin.needClientAuth: needs admin.forceHttps=true, as only TLS has "
+		"certificates; until then nothing is served there");
+	expect_warning(MINIMAL "admin.needClientAuth=true\nadmin.portUnification=true\n",
+		       "zoo.cfg: admin.needClientAuth: who comes without TLS shows no certificate, "
+		       "and is served all the same; admin.forceHttps=true ends that");
 }
 
 static void options_that_only_java_needs_are_silent(void **state)
@@ -506,17 +532,22 @@ static void loading_reads_the_dynamic_file_and_myid(void **state)
 	free(text);
 }
 
-static void a_bad_myid_names_its_file(void **state)
+static void a_bad_myid_names_its_file_where_one_is_needed(void **state)
 {
 	struct config config;
 	char *text = mem_printf("dataDir=%s\nclientPort=2181\n", directory);
+	char *ensemble = mem_printf("%sserver.1=a:1:2\nserver.2=b:1:2\n", text);
 	char *sentence = mem_printf("%s/myid:1: myid: 'one' is no number", directory);
 
-	write_file("zoo.cfg", text);
+	write_file("zoo.cfg", ensemble);
 	write_file("myid", "one\n");
 	assert_int_equal(load(&config), -EINVAL);
 	assert_string_equal(config.error, sentence);
 	config_release(&config);
+	write_file("zoo.cfg", text);
+	assert_int_equal(load(&config), 0);
+	config_release(&config);
+	free(ensemble);
 	free(sentence);
 	free(text);
 }
@@ -641,9 +672,10 @@ int main(void)
 		cmocka_unit_test(an_unknown_key_is_a_warning),
 		cmocka_unit_test(what_this_version_lacks_is_a_warning_or_refused),
 		cmocka_unit_test(a_port_for_tls_needs_certificates),
+		cmocka_unit_test(http_is_served_unless_it_is_switched_off),
 		cmocka_unit_test(options_that_only_java_needs_are_silent),
 		cmocka_unit_test(loading_reads_the_dynamic_file_and_myid),
-		cmocka_unit_test(a_bad_myid_names_its_file),
+		cmocka_unit_test(a_bad_myid_names_its_file_where_one_is_needed),
 		cmocka_unit_test(files_with_a_mark_and_windows_lines_are_read),
 		cmocka_unit_test(a_refusal_names_the_keys_that_nobody_knows),
 		cmocka_unit_test(without_autocreate_a_directory_without_data_is_refused),

@@ -1,8 +1,8 @@
 /*
- * Whom a commit on the loop thread waits for: those, too, whose requests came
- * while the one before was under way. A driver on a real loop, and two
- * clients, one request each. A turn may be late for what it is to show,
- * so each is tried until it shows it.
+ * Commits on the loop thread. Whom they wait for: those, too, whose requests came
+ * while the one before was under way; and that a leader sends before it commits. Drivers
+ * on a real loop, and two clients, one request each. A turn may be late for what it is
+ * to show, so each is tried until it shows it.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -11,8 +11,7 @@
 #include <unistd.h>
 
 #include "replica/io/configuration.h"
-#include "replica/io/driver.h"
-#include "replica/store/store.h"
+#include "replica/io/driver_impl.h"
 #include "src/base/endian.h"
 #include "src/base/mem.h"
 #include "src/zk/opcode.h"
@@ -21,21 +20,30 @@
 #include "t/unit/cmocka.h"
 #include "t/unit/raw-socket.h"
 
-enum { TRIES_MAX = 300, SESSION_TIMEOUT_MS = 30000 };
+enum { TRIES_MAX = 300, SESSION_TIMEOUT_MS = 30000, SERVER_COUNT = 3, LINKS_MAX = 100 };
+
+struct node {
+	char *directory;
+	uint16_t client_port;
+	struct config config;
+	struct driver *driver;
+};
 
 struct world {
-	char *directory;
-	struct config config;
 	struct loop loop;
-	struct driver *driver;
+	struct node nodes[SERVER_COUNT];
+	int node_count;
 	int clients[2];
 };
 
 /* ---- commits, seen from where the driver asks for them ---- */
 
 static struct {
-	unsigned count; /* on this thread */
-	int sender;     /* who sends a request during the next one; -1: nobody */
+	unsigned count;              /* on this thread */
+	int sender;                  /* who sends a request during the next one; -1: nobody */
+	const struct driver *leader; /* NULL: none is looked at */
+	unsigned leader_count;       /* of count, the leader's */
+	size_t leader_unsent;        /* what waited to leave when these began */
 } commits = {.sender = -1};
 
 bool __real_store_commit(struct store *store, size_t count_max);
@@ -43,13 +51,28 @@ bool __wrap_store_commit(struct store *store, size_t count_max);
 
 static void send_set(int fd);
 
+static size_t size_to_send(const struct driver *driver)
+{
+	struct peers_links_traffic traffic;
+	size_t size = 0;
+
+	for (zab_link_t link = 1; link <= LINKS_MAX; link++)
+		if (peers_links_get_traffic(driver->links, link, &traffic))
+			size += traffic.queued_size;
+	return size;
+}
+
 bool __wrap_store_commit(struct store *store, size_t count_max)
 {
+	bool is_leader = commits.leader && commits.leader->store == store;
+	size_t unsent = is_leader ? size_to_send(commits.leader) : 0;
 	int sender = commits.sender;
 
 	if (!__real_store_commit(store, count_max))
 		return false;
 	commits.count++;
+	commits.leader_count += is_leader;
+	commits.leader_unsent += unsent;
 	commits.sender = -1;
 	if (sender >= 0)
 		send_set(sender);
@@ -120,29 +143,96 @@ static void wait_for_replies(struct world *world)
 
 /* ---- the world ---- */
 
-static int setup(void **state)
+/* The line of each, for all of them; nothing for one that is alone. */
+static void append_servers(struct buf *text, int count)
+{
+	for (int i = 0; count > 1 && i < count; i++)
+		buf_printf(text, "server.%d=127.0.0.1:%u:%u\n", i + 1, raw_free_port(),
+			   raw_free_port());
+}
+
+static void open_node(struct world *world, int at, struct bytes servers)
+{
+	struct node *node = &world->nodes[at];
+	struct config *config = &node->config;
+	struct buf text;
+	char *error;
+
+	node->directory = rig_make_dir();
+	node->client_port = raw_free_port();
+	buf_init(&text, 4096);
+	buf_printf(&text, "dataDir=%s\nclientPort=%u\nclientPortAddress=127.0.0.1\n",
+		   node->directory, node->client_port);
+	buf_printf(&text, "initLimit=10\nsyncLimit=5\nadmin.enableServer=false\n%.*s",
+		   (int)servers.size, (const char *)servers.data);
+	config_init(config);
+	assert_int_equal(config_parse(config, "zoo.cfg", (char *)text.data, text.size), 0);
+	config->myid = at + 1;
+	assert_int_equal(config_check(config), 0);
+	buf_release(&text);
+	if (driver_open(&world->loop, config, &node->driver, &error) != 0)
+		fail_msg("%s", error);
+}
+
+static const struct node *find_leader(struct world *world)
+{
+	for (int i = 0; i < world->node_count; i++)
+		if (strcmp(replica_mode(world->nodes[i].driver->replica), "leader") == 0)
+			return &world->nodes[i];
+	return NULL;
+}
+
+static bool all_serve(struct world *world)
+{
+	for (int i = 0; i < world->node_count; i++)
+		if (!replica_is_serving(world->nodes[i].driver->replica))
+			return false;
+	return true;
+}
+
+static struct world *new_world(int node_count)
 {
 	struct world *world = mem_zalloc(sizeof(*world));
-	uint16_t port = raw_free_port();
-	char *error;
-	char *text;
+	struct buf servers;
 
-	world->directory = rig_make_dir();
-	text = mem_printf("dataDir=%s\nclientPort=%u\nclientPortAddress=127.0.0.1\n",
-			  world->directory, port);
-	config_init(&world->config);
-	assert_int_equal(config_parse(&world->config, "zoo.cfg", text, strlen(text)), 0);
-	assert_int_equal(config_check(&world->config), 0);
-	free(text);
+	buf_init(&servers, 1024);
+	append_servers(&servers, node_count);
 	assert_int_equal(loop_init(&world->loop), 0);
-	if (driver_open(&world->loop, &world->config, &world->driver, &error) != 0)
-		fail_msg("%s", error);
+	for (int i = 0; i < node_count; i++)
+		open_node(world, i, buf_bytes(&servers));
+	buf_release(&servers);
+	world->node_count = node_count;
+	while (!all_serve(world))
+		loop_turn(&world->loop, true);
+	return world;
+}
+
+static void connect_clients(struct world *world, const struct node *node)
+{
 	for (int i = 0; i < 2; i++) {
-		world->clients[i] = raw_connect(port);
+		world->clients[i] = raw_connect(node->client_port);
 		send_connect(world->clients[i]);
 		wait_for_reply(world, world->clients[i]);
 	}
 	commits.count = 0;
+}
+
+static int setup_alone(void **state)
+{
+	struct world *world = new_world(1);
+
+	connect_clients(world, &world->nodes[0]);
+	*state = world;
+	return 0;
+}
+
+static int setup_ensemble(void **state)
+{
+	struct world *world = new_world(SERVER_COUNT);
+	const struct node *leader = find_leader(world);
+
+	connect_clients(world, leader);
+	commits.leader = leader->driver;
 	*state = world;
 	return 0;
 }
@@ -151,15 +241,21 @@ static int teardown(void **state)
 {
 	struct world *world = *state;
 
+	commits.leader = NULL;
 	for (int i = 0; i < 2; i++)
 		close(world->clients[i]);
-	driver_stop(world->driver);
-	loop_run(&world->loop);
-	assert_int_equal(driver_close(world->driver), 0);
+	for (int i = 0; i < world->node_count; i++) {
+		struct node *node = &world->nodes[i];
+
+		driver_stop(node->driver);
+		while (!driver_is_over(node->driver))
+			loop_turn(&world->loop, true);
+		assert_int_equal(driver_close(node->driver), 0);
+		config_release(&node->config);
+		rig_remove_dir(node->directory);
+		free(node->directory);
+	}
 	assert_int_equal(loop_release(&world->loop), 0);
-	config_release(&world->config);
-	rig_remove_dir(world->directory);
-	free(world->directory);
 	free(world);
 	return 0;
 }
@@ -197,16 +293,29 @@ static void test_who_came_during_a_commit_waits_for_its_clients(void **state)
 	fail_msg("not in any of %d tries", TRIES_MAX);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+static void test_a_leader_sends_a_lone_transaction_and_commits_it_itself(void **state)
+{
+	struct world *world = *state;
+
+	for (int try = 0; try < TRIES_MAX && commits.leader_count == 0; try++) {
+		send_set(world->clients[0]);
+		wait_for_reply(world, world->clients[0]);
+	}
+	/* As above: its followers do the same. */
+	if (commits.count == 0)
+		skip();
+	assert_int_not_equal(commits.leader_count, 0);
+	assert_int_equal(commits.leader_unsent, 0);
+}
+
+#define TEST(name, setup) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		TEST(test_who_came_during_a_commit_waits_for_its_clients),
+		TEST(test_who_came_during_a_commit_waits_for_its_clients, setup_alone),
+		TEST(test_a_leader_sends_a_lone_transaction_and_commits_it_itself, setup_ensemble),
 	};
 
-	/* Memory is a quick disk. */
-	if (!getenv("TMPDIR") && access("/dev/shm", W_OK) == 0)
-		setenv("TMPDIR", "/dev/shm", 1);
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

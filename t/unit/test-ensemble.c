@@ -327,7 +327,7 @@ static void test_sync_before_a_write_does_not_hold_it_up(void **state)
 	}
 	fake_expect_reply(a, 1, 1, ZK_OK);
 	fake_expect_reply(a, 1, 2, ZK_OK);
-	/* It was asked before the write. */
+	/* The read was asked before the write. */
 	fake_expect_reply(a, 1, 3, ZK_NONODE);
 	fake_expect_reply(a, 1, 4, ZK_OK);
 	/* SYNC comes late, and is no other's. */

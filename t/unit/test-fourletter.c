@@ -1,6 +1,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "replica/admin/json.h"
 #include "replica/io/fourletter.h"
 #include "t/unit/cmocka.h"
 
@@ -9,7 +10,7 @@ static void expect_average(uint64_t sum, uint64_t count, const char *text)
 	struct buf buf;
 
 	buf_init(&buf, 64);
-	fourletter_print_average(&buf, sum, count);
+	print_average(&buf, sum, count);
 	buf_append(&buf, "", 1);
 	assert_string_equal((const char *)buf.data, text);
 	buf_release(&buf);

@@ -78,7 +78,7 @@ static struct run clients(size_t count, int64_t turn_us, int64_t think_us, bool 
 		.gathers = gathers,
 	};
 
-	/* They begin one by one: nobody puts them in step. */
+	/* The clients begin one by one: nobody puts them in step. */
 	for (size_t i = 0; i < count; i++)
 		run.due_us[i] = (int64_t)(i * COMMIT_US / 2 + 1);
 	for (int64_t now_us = 1; now_us <= RUN_US; now_us++) {
@@ -117,7 +117,7 @@ static void test_one_client_never_waits(void **state)
 	assert_in_range(run.commit_count, RUN_US / (COMMIT_US + 26), RUN_US / (COMMIT_US + 24));
 }
 
-/* They come back later than a commit would be worth waiting. */
+/* The clients come back later than a commit would be worth waiting. */
 static void test_who_does_not_come_is_forgotten(void **state)
 {
 	struct run run = clients(4, 5, 4 * COMMIT_US, true);

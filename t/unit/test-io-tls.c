@@ -12,6 +12,7 @@
 #include "src/io/conn.h"
 #include "t/unit/certificates.h"
 #include "t/unit/cmocka.h"
+#include "t/unit/turn.h"
 
 enum { DEADLINE_MS = 10000, FRAME_SIZE_MAX = 4 << 20, OUTPUT_SIZE_MAX = 16 << 20, MANY = 1000 };
 
@@ -105,13 +106,6 @@ static void turn(struct fixture *f, uint64_t begin_ms)
 		fail_msg("the condition did not come true in time");
 	loop_turn(&f->loop, false);
 }
-
-#define turn_until(f, condition)                                                                   \
-	do {                                                                                       \
-		uint64_t begin_ms_ = uv_hrtime() / 1000000;                                        \
-		while (!(condition))                                                               \
-			turn(f, begin_ms_);                                                        \
-	} while (0)
 
 static struct conn_options options_of(struct fixture *f, int side)
 {

@@ -16,6 +16,7 @@
 #include "src/io/address.h"
 #include "src/io/conn.h"
 #include "t/unit/cmocka.h"
+#include "t/unit/turn.h"
 
 enum { DEADLINE_MS = 10000, FRAME_SIZE_MAX = 4096, OUTPUT_SIZE_MAX = 1 << 20 };
 
@@ -139,13 +140,6 @@ static void turn(struct fixture *f, uint64_t begin_ms)
 		fail_msg("the condition did not come true in time");
 	loop_turn(&f->loop, false);
 }
-
-#define turn_until(f, condition)                                                                   \
-	do {                                                                                       \
-		uint64_t begin_ms_ = uv_hrtime() / 1000000;                                        \
-		while (!(condition))                                                               \
-			turn(f, begin_ms_);                                                        \
-	} while (0)
 
 static int connect_peer(uint16_t port)
 {
@@ -456,7 +450,7 @@ static void large_output_arrives_whole_and_drains(void **state)
 	buf_release(&got);
 }
 
-/* Who has stopped because of it must hear of it, however fast it went. */
+/* A writer that has stopped for full output must hear of the drain, however fast it went. */
 static void drained_is_told_also_when_the_kernel_took_all_at_once(void **state)
 {
 	struct fixture *f = *state;

@@ -19,6 +19,7 @@
 #include "src/base/mem.h"
 #include "t/unit/cmocka.h"
 #include "t/unit/raw-socket.h"
+#include "t/unit/turn.h"
 
 enum { DEADLINE_MS = 10000, STEP_SIZE = 3, OUTPUT_SIZE_MAX = 8 << 20 };
 
@@ -30,7 +31,7 @@ struct fixture {
 	struct peers_links *links;
 	uint16_t port;
 	uint16_t leader_port;
-	bool is_feeding; /* feed_streams is called at each turn */
+	bool is_feeding; /* peers_links_feed_streams is called at each turn */
 
 	zab_link_t accepted; /* the last */
 	zab_link_t connected;
@@ -107,13 +108,6 @@ static void turn(struct fixture *f, uint64_t begin_ms)
 		peers_links_feed_streams(f->links);
 	peers_links_check(f->links);
 }
-
-#define turn_until(f, condition)                                                                   \
-	do {                                                                                       \
-		uint64_t begin_ms_ = uv_hrtime() / 1000000;                                        \
-		while (!(condition))                                                               \
-			turn(f, begin_ms_);                                                        \
-	} while (0)
 
 static const struct peers_links_events events = {
 	.accepted = note_accepted,
@@ -310,6 +304,27 @@ static void what_was_sent_before_an_end_arrives(void **state)
 	assert_true(bytes_equal_text(buf_bytes(&got), "last words"));
 	buf_release(&got);
 	close(fd);
+}
+
+/* A busy machine can delay any one attempt, so one of many has to be prompt. */
+static void a_leader_that_listens_a_moment_later_is_reached_a_moment_later(void **state)
+{
+	struct fixture *f = *state;
+	bool is_prompt = false;
+
+	for (int attempt = 0; attempt < 20 && !is_prompt; attempt++) {
+		msec_t begun_ms = loop_now_ms(&f->loop);
+		int listener;
+
+		f->connected = ZAB_LINK_NONE;
+		peers_links_connect(f->links, 2, begun_ms + 60000);
+		turn_until(f, loop_now_ms(&f->loop) > begun_ms + 5);
+		listener = raw_listen(f->leader_port);
+		turn_until(f, f->connected != ZAB_LINK_NONE);
+		is_prompt = loop_now_ms(&f->loop) < begun_ms + PEERS_LINKS_RETRY_MS;
+		close(listener);
+	}
+	assert_true(is_prompt);
 }
 
 static void connecting_goes_on_until_the_leader_listens(void **state)
@@ -544,6 +559,7 @@ int main(void)
 		TEST(a_paused_link_is_read_again_later),
 		TEST(a_link_may_be_ended_within_its_bytes),
 		TEST(what_was_sent_before_an_end_arrives),
+		TEST(a_leader_that_listens_a_moment_later_is_reached_a_moment_later),
 		TEST(connecting_goes_on_until_the_leader_listens),
 		TEST(connecting_ends_at_its_deadline),
 		TEST(connecting_can_be_taken_back),

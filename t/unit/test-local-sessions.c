@@ -182,7 +182,7 @@ static void the_first_ephemeral_makes_it_everybodys(void **state)
 		assert_int_equal(stats_of(ensemble, node).local_session_count, 0);
 		assert_int_equal(stats_of(ensemble, B).session_count, 1);
 		assert_true(exists(ensemble, B, "/e"));
-		/* It moves as any other, and ends with its znodes. */
+		/* The session moves as any other, and ends with its znodes. */
 		assert_int_equal(return_to(ensemble, B, 1, id), id);
 		fake_request_bare(fake_node(ensemble, B), 1, ZK_OP_CLOSE_SESSION);
 		fake_ensemble_pump(ensemble);
@@ -226,7 +226,7 @@ static void one_in_a_multi_does_so_too(void **state)
 	assert_int_equal(stats_of(ensemble, B).session_count, 1);
 }
 
-/* Its leader hears of it only by its server. */
+/* The leader hears of the session only by its server. */
 static void who_was_upgraded_is_kept_alive(void **state)
 {
 	struct fake_ensemble *ensemble = *state;

@@ -199,7 +199,7 @@ static void a_port_that_closes_after_the_connection_is_noticed(void **state)
 	assert_int_equal(f->unreachable_count, 1);
 }
 
-/* Its machine is off, or its address was given up: nobody refuses. */
+/* The peer's machine is off, or its address was given up: nobody refuses. */
 static void who_does_not_answer_any_more_is_unreachable_soon(void **state)
 {
 	struct fixture *f = *state;
@@ -217,7 +217,7 @@ static void who_does_not_answer_any_more_is_unreachable_soon(void **state)
 
 /* ---- calls ---- */
 
-/* It was started again at another address, and is still dialed where it was. */
+/* The peer was started again at another address, and is still dialed where it was. */
 static void who_calls_is_dialed_there_though_it_is_being_dialed_elsewhere(void **state)
 {
 	struct fixture *f = *state;

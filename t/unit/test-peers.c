@@ -246,8 +246,11 @@ static void a_smaller_servers_call_ends_the_older_connection(void **state)
 	peer_sees_the_end(f, older);
 	newer = peer_accepts(f, f->listeners[at(1)]);
 	peer_sees_initiation(f, newer);
-	/* It may have lost the last message with the connection. */
+	/* The peer may have lost the last message with the connection. */
 	peer_sees_frame(f, newer, "vote");
+	/* The peer's first frame may be such an old one too, so each connection is told. */
+	assert_int_equal(f->reach_count, 2);
+	assert_int_equal(f->unreachable_count, 0);
 	close(newer);
 }
 

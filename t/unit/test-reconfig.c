@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "t/sim/scenario/operator.h"
+#include "t/sim/core/reconfigure.h"
 #include "t/unit/cmocka.h"
 #include "t/unit/zab-cluster.h"
 

@@ -159,7 +159,7 @@ static void who_has_gone_gets_none_and_the_next_one_its_own(void **state)
 	expect_silence(follower);
 }
 
-/* It would come behind what its client has asked for at the other. */
+/* A write at the old server would come behind what its client has asked for at the other. */
 static void who_has_moved_writes_no_more_where_it_was(void **state)
 {
 	struct follower *follower = *state;

@@ -107,7 +107,7 @@ static void come(struct chaos *chaos, struct client *client)
 		return;
 	client->sid = sid;
 	chaos->move_count++;
-	/* Who moves sees what it saw: by sync, as lastZxidSeen is not sent here. */
+	/* A client that moves sees what it saw: by sync, as lastZxidSeen is not sent here. */
 	fake_read(driver, id, ZK_OP_SYNC, "/", false);
 	cluster_settle(cluster);
 	if (!driver->replica || driver->connections[id].is_closed ||
@@ -200,7 +200,7 @@ static void run(uint64_t seed)
 	(void)cluster_await(cluster, CLUSTER_NODE_COUNT);
 	cluster_settle(cluster);
 	assert_true(cluster_agrees(cluster));
-	/* It was about something. */
+	/* The run has had writes and moves to judge. */
 	assert_true(chaos->write_count > 10);
 	assert_true(chaos->move_count > CLIENT_COUNT);
 	sim_ensemble_release(cluster);

@@ -40,7 +40,10 @@ static void test_transactions_beyond_the_end_of_an_epoch_are_dropped(void **stat
 	assert_int_equal(tree_zxid(replica_tree(driver->replica)), 0x1fffffffc);
 	for (connection_id_t id = 1; id <= SESSIONS; id++)
 		fake_close(driver, id);
-	/* They expire together, and the leader closes them all at once, whatever room there is. */
+	/*
+	 * The sessions expire together, and the leader closes them all at once, whatever
+	 * room there is.
+	 */
 	while (sim_ensemble_host(cluster, leader)->epoch == 1) {
 		cluster_run(cluster, 20);
 		cluster_settle(cluster);

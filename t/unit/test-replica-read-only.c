@@ -161,14 +161,21 @@ static void it_ends_when_there_is_a_quorum(void **state)
 	assert_true(cluster_agrees(cluster));
 }
 
-static void who_never_had_data_has_nothing_to_show(void **state)
+static void who_never_had_data_shows_the_tree_of_a_new_ensemble(void **state)
 {
 	struct sim_ensemble *cluster = *state;
 
 	cluster_start(cluster, 1);
 	cluster_run(cluster, AFTER_MS);
-	cluster_run(cluster, AFTER_MS);
-	assert_null(mode(cluster, 1));
+	cluster_run(cluster, 200);
+	assert_string_equal(mode(cluster, 1), "read-only");
+	cluster_driver(cluster, 1)->reads_only = true;
+	assert_int_not_equal(cluster_connect(cluster, 1, 1, 0), 0);
+	assert_int_equal(read_at(cluster, 1, 1, "/zookeeper"), ZK_OK);
+	cluster_start(cluster, 2);
+	cluster_start(cluster, 3);
+	(void)cluster_await(cluster, CLUSTER_NODE_COUNT);
+	assert_true(fake_is_closed(cluster_driver(cluster, 1), 1));
 }
 
 int main(void)
@@ -178,7 +185,7 @@ int main(void)
 		READ_ONLY(it_reads_and_refuses_to_write),
 		READ_ONLY(only_local_sessions_are_served),
 		READ_ONLY(it_ends_when_there_is_a_quorum),
-		READ_ONLY(who_never_had_data_has_nothing_to_show),
+		READ_ONLY(who_never_had_data_shows_the_tree_of_a_new_ensemble),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

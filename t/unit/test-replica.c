@@ -219,7 +219,7 @@ static void test_leader_changes_and_sessions_go_on(void **state)
 	create(cluster, first, 1, "/of-the-leaders", ZK_EPHEMERAL);
 	create(cluster, follower, 1, "/of-the-followers", ZK_EPHEMERAL);
 	cluster_stop(cluster, first);
-	/* Its client hears of it by the end of the connection. */
+	/* The follower's client hears of it by the end of the connection. */
 	cluster_run(cluster, 200);
 	assert_true(is_closed(cluster, follower, 1));
 	second = cluster_await(cluster, 2);
@@ -305,7 +305,7 @@ static void test_empty_server_gets_a_snapshot(void **state)
 	assert_int_not_equal(id, 0);
 	create(cluster, empty, 1, "/a/b", 0);
 	assert_true(cluster_agrees(cluster));
-	/* It is on its disk now. */
+	/* The snapshot is on its disk now. */
 	cluster_stop(cluster, empty);
 	cluster_start(cluster, empty);
 	(void)cluster_await(cluster, 3);
@@ -385,7 +385,7 @@ static const char config_text[] = "server.1=127.0.0.1:2001:3001:participant\n"
 				  "server.3=127.0.0.1:2003:3003:participant\n"
 				  "version=0";
 
-/* It is in the tree of sid; when it was written there. */
+/* The configuration is in the tree of sid; returns when it was written there. */
 static msec_t expect_config(struct sim_ensemble *cluster, int64_t sid)
 {
 	struct tree *tree = replica_tree(cluster_replica(cluster, sid));
@@ -413,7 +413,7 @@ static void test_every_server_tells_its_configuration(void **state)
 	for (int64_t sid = 1; sid <= CLUSTER_NODE_COUNT; sid++)
 		(void)expect_config(cluster, sid);
 	assert_int_equal(begun_ms, started_ms);
-	/* It is in the store from the first write-out on, and written anew at each start. */
+	/* The znode is in the store from the first write-out on, and written anew at each start. */
 	assert_int_not_equal(cluster_connect(cluster, leader, 1, 0), 0);
 	create(cluster, leader, 1, "/a", 0);
 	cluster_write_tree(cluster, other);

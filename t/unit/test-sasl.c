@@ -65,7 +65,7 @@ static void expect(const char *client_options, enum exchange_outcome expected)
 	else
 		assert_true(*exchange_error(server));
 	assert_null(strstr(exchange_error(server), "secret"));
-	/* It does not begin anew. */
+	/* An exchange that is over does not begin anew. */
 	assert_int_equal(exchange_step(server, bytes_of("", 0), &token), EXCHANGE_FAILED);
 	exchange_free(server);
 	exchange_free(client);

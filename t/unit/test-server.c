@@ -64,7 +64,10 @@ static void test_event_goes_before_the_answers_of_its_zxid(void **state)
 	fake_commit_all(driver);
 	fake_expect_event(driver, 1, ZK_EVENT_NODE_CREATED, "/a");
 	fake_expect_reply(driver, 1, 2, ZK_OK);
-	/* Its own write was answered before the other's was applied: so was the read behind it. */
+	/*
+	 * Client 1's write was answered before the other's was applied: so was the read
+	 * behind it.
+	 */
 	fake_expect_reply(driver, 1, 3, ZK_NONODE);
 }
 
@@ -197,7 +200,7 @@ static int requests_until_paused(struct fake_driver *driver)
 	return count;
 }
 
-/* They take 1 + 1/(voters - 1) of the limit together. */
+/* The voters take 1 + 1/(voters - 1) of the limit together. */
 static void test_voters_share_what_may_be_in_process(void **state)
 {
 	static const struct {

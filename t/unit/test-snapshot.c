@@ -9,6 +9,7 @@
 #include "src/base/prng.h"
 #include "src/zk/jute.h"
 #include "t/unit/cmocka.h"
+#include "t/unit/tree-copy.h"
 #include "t/unit/vectors.h"
 
 #define BEN_WAS_HERE "\0\0\0\012BenWasHere"
@@ -325,47 +326,6 @@ static void test_bytes_one_by_one(void **state)
 
 /* ---- writing ---- */
 
-static struct tree_row row_of(const struct znode *znode, struct buf *path)
-{
-	return (struct tree_row){
-		.path = znode_path(znode, path),
-		.data = znode_data(znode),
-		.acls = acl_list_acls(znode->acls),
-		.stat = znode_stored_stat(znode),
-	};
-}
-
-static void write_tree(const struct tree *tree, struct buf *stream)
-{
-	struct snapshot_writer writer;
-	struct tree_row row;
-	struct buf path;
-
-	buf_init(&path, INT32_MAX);
-	snapshot_writer_init(&writer);
-	for (const struct znode *at = tree_walk_next(tree, NULL); at;
-	     at = tree_walk_next(tree, at)) {
-		row = row_of(at, &path);
-		snapshot_writer_note_acls(&writer, &row.acls);
-	}
-	snapshot_writer_begin(&writer, stream, (int32_t)tree_session_count(tree));
-	for (const struct tree_session *at = tree_next_session(tree, NULL); at;
-	     at = tree_next_session(tree, at))
-		if (at->open)
-			snapshot_writer_session(&writer, stream, at->id, at->timeout_ms);
-	while (snapshot_writer_acls(&writer, stream))
-		;
-	for (const struct znode *at = tree_walk_next(tree, NULL); at;
-	     at = tree_walk_next(tree, at)) {
-		row = row_of(at, &path);
-		snapshot_writer_row(&writer, stream, &row);
-	}
-	snapshot_writer_end(&writer, stream);
-	snapshot_writer_release(&writer);
-	buf_release(&path);
-	assert_int_equal(stream->error, 0);
-}
-
 static void test_a_captured_tree_is_written_as_it_was_read(void **state)
 {
 	struct taken first, second;
@@ -377,13 +337,13 @@ static void test_a_captured_tree_is_written_as_it_was_read(void **state)
 	taken_init(&first);
 	taken_init(&second);
 	must_read(buf_bytes(&stream), &first);
-	write_tree(first.tree, &again);
+	tree_write_stream(first.tree, &again);
 	must_read(buf_bytes(&again), &second);
 	assert_int_equal(tree_digest(second.tree), 0x4ac6fc046);
 	assert_int_equal(second.row_count, 11);
 	assert_int_equal(second.session_count, 5);
 	buf_reset(&stream);
-	write_tree(second.tree, &stream);
+	tree_write_stream(second.tree, &stream);
 	assert_true(bytes_equal(buf_bytes(&stream), buf_bytes(&again)));
 	taken_release(&first);
 	taken_release(&second);
@@ -467,7 +427,7 @@ static void test_any_tree_makes_the_round_trip(void **state)
 		prng_init(&prng, seed);
 		grow_tree(tree, &prng, 200);
 		buf_init(&stream, STREAM_SIZE_MAX);
-		write_tree(tree, &stream);
+		tree_write_stream(tree, &stream);
 		taken_init(&taken);
 		read_in_pieces(buf_bytes(&stream), 1 + prng_below(&prng, 2000), &taken);
 		assert_int_equal(tree_digest(taken.tree), tree_digest(tree));

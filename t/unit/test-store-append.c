@@ -15,9 +15,9 @@
 #include "t/unit/cmocka.h"
 
 enum {
-	FILE_SIZE_MAX = 4 << 20,
+	FILE_SIZE_MAX = 12 << 20,
 	/* Some are larger than what is gathered. */
-	WRITE_SIZE_MAX = 700 << 10,
+	WRITE_SIZE_MAX = 2200 << 10,
 	PAGE_SIZE_MAX = 64 << 10,
 	ROUNDS = 400,
 };
@@ -363,7 +363,7 @@ static void test_a_commit_is_within_the_length_that_was_synced(void **state)
 		assert_true(synced.length >= world->size);
 	}
 	must_be_in_the_file(world);
-	/* It grew to 2 MiB in steps that double. */
+	/* The file grew to 2 MiB in steps that double. */
 	assert_in_range(synced.calls - calls_before, 2, 8);
 	close_wal(world);
 }
@@ -428,7 +428,7 @@ static void test_blocks_that_are_too_small_are_written_below(void **state)
 	close_wal(world);
 }
 
-/* That it is full has a sentence of its own. */
+/* A full disk has a sentence of its own. */
 static void test_a_failed_write_fails_the_sync(void **state)
 {
 	struct world *world = *state;

@@ -126,7 +126,7 @@ static void test_one_waits_for_the_other(void **state)
 	append(rig, 1);
 	assert_true(store_gather_due_us(rig->store) == INT64_MAX);
 	wait_until_durable(rig);
-	/* They share a row. */
+	/* Both transactions share a row. */
 	assert_int_equal(count_rows(rig), rows + 1);
 	must_hold_all(rig);
 }
@@ -180,6 +180,5 @@ int main(void)
 						store_teardown),
 	};
 
-	(void)setenv("TMPDIR", "/dev/shm", 1);
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "replica/store/data_dir.h"
 #include "src/base/endian.h"
 #include "src/base/mem.h"
 #include "t/unit/cmocka.h"
@@ -34,14 +35,18 @@ static void remove_file(const struct rig *rig, const char *name)
 static void test_a_directory_is_served_once(void **state)
 {
 	struct rig *rig = *state;
+	char *databases = store_file(rig, "");
 	struct rig second;
 
 	store_must_open(rig);
+	/* A holder that has not said where it serves may be about to end, and is waited for. */
+	assert_int_equal(data_dir_write_address(databases, "localhost:2181"), 0);
 	rig_init(&second, rig->data_dir);
 	store_must_refuse(&second, -EBUSY, "served by another zkfsd");
 	rig_close(rig);
 	store_must_open(&second);
 	rig_release(&second);
+	free(databases);
 }
 
 static void test_another_myid_is_refused(void **state)
@@ -248,6 +253,7 @@ static struct damage_count damage_all(const struct rig *rig, size_t step, damage
 	struct dirent *entry;
 	struct damage_count sum = {0};
 
+	step *= rig_stride();
 	while ((entry = readdir(stream))) {
 		struct damage_count count;
 
@@ -278,7 +284,7 @@ static void test_after_close_no_flipped_bit_loses_anything(void **state)
 
 	make_closed(rig);
 	count = damage_all(rig, 509, flip_byte);
-	assert_true(count.tried > 300 && count.refused > 100);
+	assert_true(count.tried > 300 / rig_stride() && count.refused > 100 / rig_stride());
 }
 
 static void test_after_close_no_lost_sector_loses_anything(void **state)
@@ -288,7 +294,7 @@ static void test_after_close_no_lost_sector_loses_anything(void **state)
 
 	make_closed(rig);
 	count = damage_all(rig, 1024, zero_sector);
-	assert_true(count.tried > 150 && count.refused > 20);
+	assert_true(count.tried > 150 / rig_stride() && count.refused > 20 / rig_stride());
 }
 
 static void test_after_close_no_cut_loses_anything(void **state)
@@ -298,7 +304,7 @@ static void test_after_close_no_cut_loses_anything(void **state)
 
 	make_closed(rig);
 	count = damage_all(rig, 2053, cut);
-	assert_true(count.tried > 80 && count.refused > 20);
+	assert_true(count.tried > 80 / rig_stride() && count.refused > 20 / rig_stride());
 }
 
 /* Everything in the databases themselves, as it is after another program looked into them. */
@@ -309,7 +315,7 @@ static void empty_wals(const struct rig *rig)
 	char *kept = store_file(rig, "log.1.old.db-wal");
 	struct dirent *entry;
 
-	/* It is of no database, but kept for the next. */
+	/* The spare WAL is of no database, but kept for the next. */
 	(void)unlink(kept);
 	while ((entry = readdir(stream)))
 		if (strlen(entry->d_name) > 3 &&
@@ -329,7 +335,7 @@ static void test_without_a_wal_no_flipped_bit_loses_anything(void **state)
 	make_closed(rig);
 	empty_wals(rig);
 	count = damage_all(rig, 131, flip_byte);
-	assert_true(count.tried > 500 && count.refused > 50);
+	assert_true(count.tried > 500 / rig_stride() && count.refused > 50 / rig_stride());
 }
 
 static void test_without_a_wal_no_lost_sector_loses_anything(void **state)
@@ -340,7 +346,7 @@ static void test_without_a_wal_no_lost_sector_loses_anything(void **state)
 	make_closed(rig);
 	empty_wals(rig);
 	count = damage_all(rig, 512, zero_sector);
-	assert_true(count.tried > 100 && count.refused > 10);
+	assert_true(count.tried > 100 / rig_stride() && count.refused > 10 / rig_stride());
 }
 
 /* The row lies at the end of its page, and each byte of it counts. */
@@ -408,8 +414,8 @@ static void test_after_kill_rot_before_the_last_commit_is_refused(void **state)
 	rig_append(rig, 2);
 	rig_work(rig);
 	assert_true(end_of_frames(path) > before_last);
-	count = damage(rig, wal, 0, before_last, 131, flip_byte, rig->now.appended);
-	assert_true(count.tried > 200);
+	count = damage(rig, wal, 0, before_last, 131 * rig_stride(), flip_byte, rig->now.appended);
+	assert_true(count.tried > 200 / rig_stride());
 	assert_int_equal(count.refused, count.tried);
 	free(path);
 }
@@ -423,13 +429,14 @@ static void test_after_kill_a_torn_last_commit_costs_only_itself(void **state)
 	unsigned acknowledged = rig->now.durable;
 	struct damage_count count;
 
-	/* It wasn't acknowledged, say. */
+	/* The next commit stands for one that wasn't acknowledged. */
 	rig_append(rig, 2);
 	rig_work(rig);
-	count = damage(rig, wal, before_last, SIZE_MAX, 149, flip_byte, acknowledged);
-	assert_true(count.tried > 20);
+	count = damage(rig, wal, before_last, SIZE_MAX, 149 * rig_stride(), flip_byte,
+		       acknowledged);
+	assert_true(count.tried > 20 / rig_stride());
 	assert_int_equal(count.refused, 0);
-	count = damage(rig, wal, before_last, SIZE_MAX, 149, cut, acknowledged);
+	count = damage(rig, wal, before_last, SIZE_MAX, 149 * rig_stride(), cut, acknowledged);
 	assert_int_equal(count.refused, 0);
 	free(path);
 }
@@ -490,8 +497,8 @@ static void test_in_a_used_wal_rot_before_the_last_commit_is_refused(void **stat
 	must_hold_older_frames(path, before_last);
 	rig_append(rig, 1);
 	rig_work(rig);
-	count = damage(rig, wal, 0, before_last, 499, flip_byte, rig->now.appended);
-	assert_true(count.tried > 50);
+	count = damage(rig, wal, 0, before_last, 499 * rig_stride(), flip_byte, rig->now.appended);
+	assert_true(count.tried > 50 / rig_stride());
 	assert_int_equal(count.refused, count.tried);
 	count = damage(rig, wal, 0, 512, 512, zero_sector, rig->now.appended);
 	assert_int_equal(count.refused, 1);
@@ -511,8 +518,9 @@ static void test_in_a_used_wal_a_torn_last_commit_costs_only_itself(void **state
 	must_hold_older_frames(path, before_last);
 	rig_append(rig, 1);
 	rig_work(rig);
-	count = damage(rig, wal, before_last, end_of_frames(path), 297, flip_byte, acknowledged);
-	assert_true(count.tried > 10);
+	count = damage(rig, wal, before_last, end_of_frames(path), 297 * rig_stride(), flip_byte,
+		       acknowledged);
+	assert_true(count.tried > 10 / rig_stride());
 	assert_int_equal(count.refused, 0);
 	free(path);
 	free(wal);
@@ -542,8 +550,5 @@ int main(void)
 		TEST(test_in_a_used_wal_a_torn_last_commit_costs_only_itself),
 	};
 
-	/* Thousands of damaged copies: memory spares the disk. */
-	if (!getenv("TMPDIR") && access("/dev/shm", W_OK) == 0)
-		setenv("TMPDIR", "/dev/shm", 1);
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -244,14 +244,15 @@ static void test_staging_has_a_limit(void **state)
 {
 	struct rig *rig = *state;
 	static const char value[100000];
-	struct tree_row row = {.path = bytes_of_text("/p00"),
-			       .data = bytes_of(value, sizeof(value)),
-			       .acls = {.count = -1}};
+	struct tree_row row = {.data = bytes_of(value, sizeof(value)), .acls = {.count = -1}};
+	char path[16];
 	unsigned count = 0;
 
 	store_must_open(rig);
 	store_begin_generation(rig->store, 5);
 	while (store_can_stage(rig->store) && count < 1000) {
+		(void)snprintf(path, sizeof(path), "/p%03u", count); /* it fits */
+		row.path = bytes_of_text(path);
 		store_stage_row(rig->store, &row);
 		count++;
 	}
@@ -302,21 +303,6 @@ struct told_history {
 	bool has_gap;
 };
 
-static int ignore_row(const struct tree_row *row, void *data)
-{
-	return 0;
-}
-
-static int ignore_session(session_id_t id, int32_t timeout_ms, void *data)
-{
-	return 0;
-}
-
-static int ignore_tree(zxid_t zxid, uint64_t digest, struct store_refusal *refusal, void *data)
-{
-	return 0;
-}
-
 static int take_txn(zxid_t zxid, struct bytes txn, bool committed, struct store_refusal *refusal,
 		    void *data)
 {
@@ -345,9 +331,6 @@ static struct told_history history_of(struct rig *rig, size_t size_max)
 {
 	struct told_history told = {0};
 	struct store_loader loader = {
-		.row = ignore_row,
-		.session = ignore_session,
-		.tree_done = ignore_tree,
 		.txn = take_txn,
 		.history = take_history,
 		.history_size_max = size_max,

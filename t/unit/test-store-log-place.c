@@ -38,7 +38,7 @@ static enum store_log_place place(const struct rig *rig)
 	return store_state(rig->store)->log_place;
 }
 
-/* It goes on from there as ever. */
+/* The store goes on from there as ever. */
 static void must_go_on(struct rig *rig)
 {
 	unsigned loaded = rig->loaded;
@@ -100,7 +100,7 @@ static void test_a_standalone_is_refused_until_it_is_told_that_the_log_is_lost(v
 	store_must_open(rig);
 	assert_int_equal(place(rig), STORE_LOG_LOST);
 	assert_int_equal(rig->loaded, 20);
-	/* It was said once, of this loss. */
+	/* The consent was given once, for this loss. */
 	assert_int_not_equal(access(consent, F_OK), 0);
 	must_go_on(rig);
 	free(consent);
@@ -160,7 +160,7 @@ static void test_a_log_beside_the_data_moves_to_its_own_directory(void **state)
 static void test_a_log_beside_the_data_moves_to_another_disk(void **state)
 {
 	struct rig *rig = *state;
-	char *other = mem_strdup("/dev/shm/zkfs-store-XXXXXX");
+	char *other = mem_strdup("/var/tmp/zkfs-store-XXXXXX");
 	struct stat of_data, of_other;
 
 	if (!mkdtemp(other)) {

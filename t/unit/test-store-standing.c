@@ -171,7 +171,7 @@ static void test_a_start_alone_says_that_the_data_of_a_forming_server_counts(voi
 	assert_int_equal(standing(rig), ZAB_ALONE);
 }
 
-/* Its tree has that part then, and an empty one's has nothing. */
+/* The store's tree has that part then, and an empty one's has nothing. */
 static void test_a_start_alone_takes_the_part_of_a_history_for_whole(void **state)
 {
 	struct rig *rig = *state;
@@ -250,7 +250,7 @@ static void write_as_before(const struct rig *rig, int64_t myid, int64_t current
 	store_db_close(&db);
 }
 
-/* Its table, too. */
+/* Make the state that of an older release, with the columns that it had. */
 static void make_older(const struct rig *rig, int64_t myid, int64_t current_epoch)
 {
 	struct store_db db;

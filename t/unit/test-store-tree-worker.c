@@ -96,7 +96,10 @@ static void test_a_segment_that_the_tree_has_passed_goes_when_the_next_begins(vo
 	store_start(rig->store);
 	wait_until(rig, has_next_segment);
 	for (unsigned round = 0; round < ROUNDS; round++) {
+		/* One commit: the last of several could begin a segment that asks for no next. */
+		store_cork(rig->store);
 		rig_append(rig, FULL);
+		store_uncork(rig->store);
 		wait_until(rig, has_next_segment);
 		rig_write_tree(rig, rig->now.durable);
 		wait_until(rig, is_settled);

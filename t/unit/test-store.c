@@ -238,7 +238,7 @@ static void add_numbered(struct store_writeout *writeout, unsigned n, bool is_ne
 	blob_unref(change.blob);
 }
 
-/* They come in the order of their numbers. */
+/* Rows come in the order of their numbers. */
 static int expect_numbered(const struct tree_row *row, void *data)
 {
 	char path[16], text[16];
@@ -256,24 +256,11 @@ static int expect_no_session(session_id_t id, int32_t timeout_ms, void *data)
 	return -EBADMSG;
 }
 
-static int take_tree_done(zxid_t zxid, uint64_t digest, struct store_refusal *refusal, void *data)
-{
-	return 0;
-}
-
-static int take_txn(zxid_t zxid, struct bytes txn, bool committed, struct store_refusal *refusal,
-		    void *data)
-{
-	return 0;
-}
-
 /* From none to more than SQLite gets at a time, beside rows that were there before. */
 static void test_any_number_of_new_rows_is_written(void **state)
 {
 	static const struct store_loader loader = {.row = expect_numbered,
-						   .session = expect_no_session,
-						   .tree_done = take_tree_done,
-						   .txn = take_txn};
+						   .session = expect_no_session};
 	struct rig *rig = *state;
 	unsigned written = 0;
 
@@ -445,7 +432,7 @@ static void test_the_wal_of_a_segment_that_is_gone_is_used_again(void **state)
 	assert_true(rig->loaded > 10);
 }
 
-/* It sees the segment as it was, to its end. */
+/* A reader sees the segment as it was, to its end. */
 static void test_a_wal_that_is_read_is_not_used_again(void **state)
 {
 	struct rig *rig = *state;

@@ -26,7 +26,7 @@ static void a_bucket_fills_with_time(void **state)
 	assert_false(bucket_take(&bucket, 1, 1100));
 	assert_true(bucket_take(&bucket, 2, 1101));
 	assert_false(bucket_take(&bucket, 1, 1101));
-	/* It never holds more than it can, however long that was. */
+	/* The bucket never holds more than its size, however long it rests. */
 	assert_true(bucket_take(&bucket, 5, INT64_C(1) << 50));
 	assert_false(bucket_take(&bucket, 1, INT64_C(1) << 50));
 }

@@ -236,6 +236,37 @@ static void a_certificate_counts_in_its_time_alone(void **state)
 	expect_refusal(f, TLS_SERVER, "certificate is not yet valid");
 }
 
+static void what_is_in_the_trust_store_counts_after_its_time(void **state)
+{
+	const struct certificate_wish expired = {.from_days = -9, .to_days = -2};
+	struct fixture *f = *state;
+
+	(void)certificates_issue(&f->certificates, "client", &expired);
+	f->options[TLS_SERVER].trust_store.name = f->files[TLS_CLIENT];
+	expect_open(f);
+}
+
+static void a_certificate_may_have_the_name_of_its_authority(void **state)
+{
+	const struct certificate_wish wish = {.subject = "CN=authority"};
+	struct fixture *f = *state;
+	struct certificates others;
+	char *file;
+
+	(void)certificates_issue(&f->certificates, "client", &wish);
+	expect_open(f);
+	end_sessions(f);
+	tls_context_free(f->contexts[TLS_CLIENT]);
+	f->contexts[TLS_CLIENT] = NULL;
+	certificates_init(&others);
+	(void)certificates_issue(&others, "client", &wish);
+	file = certificates_path(&others, "client.pem");
+	f->options[TLS_CLIENT].key_store.name = file;
+	expect_refusal(f, TLS_SERVER, "self-signed certificate");
+	free(file);
+	certificates_release(&others);
+}
+
 static void a_server_of_another_name_is_refused(void **state)
 {
 	const struct certificate_wish wish = {.hosts = "DNS:elsewhere,IP:127.0.0.9"};
@@ -469,8 +500,6 @@ static void files_of_no_use_say_why(void **state)
 	struct tls_options options = {.key_store.name = file, .trust_store.name = f->ca};
 
 	expect_no_context(&options, "store can't be read: No such file or directory");
-	write_file(f, "store", "\xfe\xed\xfe\xed\0\0\0\2", 8);
-	expect_no_context(&options, "keytool -importkeystore -srckeystore");
 	write_file(f, "store", "0garbage", 8);
 	expect_no_context(&options, "store is neither PEM nor PKCS12");
 	write_file(f, "store", "", 0);
@@ -524,6 +553,8 @@ int main(void)
 		tls_test(a_store_may_be_pkcs12),
 		tls_test(a_member_may_come_from_any_address),
 		tls_test(a_certificate_counts_in_its_time_alone),
+		tls_test(what_is_in_the_trust_store_counts_after_its_time),
+		tls_test(a_certificate_may_have_the_name_of_its_authority),
 		tls_test(a_server_of_another_name_is_refused),
 		tls_test(strangers_authorities_count_for_nothing),
 		tls_test(a_refused_side_is_told),

@@ -396,7 +396,7 @@ static void store(void *data, const struct tree_change *change)
 		row->data = NULL;
 		row->stat = change->row.stat;
 	}
-	/* It is the key of the row that this one takes the place of. */
+	/* The czxid is the key of the row that this one takes the place of. */
 	assert_int_equal(change->row.stat.czxid, row->stat.czxid);
 	free(row->data);
 	row->data = bytes_dup(change->row.data);

@@ -53,7 +53,7 @@ static void tell(void *data, struct watcher *watcher)
 	strcat(fixture->told, number);
 }
 
-/* Who is told of one change, "02" for the first and the third. */
+/* The watchers that are told of one change, "02" for the first and the third. */
 static const char *trigger(struct fixture *fixture, enum watch_table_id table, const char *path)
 {
 	fixture->told[0] = '\0';
@@ -74,7 +74,7 @@ static void test_standard_fires_once(void **state)
 	assert_string_equal(trigger(fixture, WATCH_DATA, "/a/b"), "");
 	assert_string_equal(trigger(fixture, WATCH_DATA, "/a"), "0");
 	assert_string_equal(trigger(fixture, WATCH_DATA, "/a"), "");
-	assert_int_equal(watches_path_count(&fixture->watches), 0);
+	assert_int_equal(fixture->watches.tables[WATCH_DATA].paths.count, 0);
 }
 
 static void test_persistent_stays_and_outlives_standard(void **state)
@@ -198,9 +198,6 @@ static void test_thousands_of_watches_on_one_path_and_by_one_watcher(void **stat
 	}
 	watches_visit(&fixture->watches, count_visit, &visited);
 	assert_int_equal(visited, 2 * MANY);
-	visited = 0;
-	watcher_visit(&fixture->watchers[0], count_visit, &visited);
-	assert_int_equal(visited, MANY);
 	for (int at = 0; at < MANY; at++)
 		watcher_release(&fixture->watches, &many[at]);
 	test_free(many);

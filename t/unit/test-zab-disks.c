@@ -92,7 +92,7 @@ static void an_old_disk_is_known_when_the_logs_are_gone(void **state)
 	assert_applied(3, "old old old old");
 }
 
-/* Its epochs are lower than theirs by now. */
+/* The old disk's epochs are lower than the ensemble's by now. */
 static void an_old_disk_does_not_follow_what_it_never_had(void **state)
 {
 	(void)state;

@@ -160,7 +160,39 @@ static void new_servers_do_not_elect_one_that_waits_for_data(void **state)
 	}
 }
 
-/* It asks every two seconds in the end, and a leader waits for one: they may miss each other. */
+/*
+ * All five voters are new, and the first epoch needs promises of three. 1 and 2 never hear each
+ * other, so they follow whom the others elect, but have no vote. 4 is started again before it could
+ * promise, and has none either.
+ */
+static void a_leader_whose_followers_can_not_promise_elects_again(void **state)
+{
+	msec_t began_ms;
+
+	(void)state;
+	for (int64_t sid = 1; sid <= 5; sid++)
+		node(sid)->config.may_bootstrap = false;
+	sim_net_cut(&cluster.net, 1, 2);
+	sim_net_cut(&cluster.net, 2, 1);
+	hold(4, true);
+	start_all();
+	while (node(3)->disk.accepted_epoch == 0)
+		run_for(10);
+	assert_int_equal(node(5)->state, ZAB_LEADING);
+	crash(4);
+	hold(4, false);
+	start(4);
+	sim_net_mend(&cluster.net, 1, 2);
+	sim_net_mend(&cluster.net, 2, 1);
+	began_ms = cluster_now_ms(&cluster);
+	cluster_await(&cluster, 5);
+	assert_in_range(cluster_now_ms(&cluster) - began_ms, 0, 1000);
+}
+
+/*
+ * The server asks every two seconds in the end, and a leader waits for one: they
+ * may miss each other.
+ */
 static void who_waits_for_data_hears_at_once_of_a_leader(void **state)
 {
 	(void)state;
@@ -293,6 +325,36 @@ static void lead_in_turns(int64_t a, int64_t b)
 	cluster_await(&cluster, 2);
 }
 
+/* The founder ends anywhere while it catches up, and the others' logs go on without it. */
+static void who_formed_an_ensemble_and_ends_while_it_catches_up_comes_back(void **state)
+{
+	(void)state;
+	for (size_t writes = 0; writes < 8; writes++) {
+		tear_down(NULL);
+		set_up(NULL);
+		for (int64_t sid = 1; sid <= 3; sid++)
+			node(sid)->disk.rows = SIM_ROWS_DROPPED;
+		grow_from_2();
+		put_tree(2, 2, "a b");
+		node(2)->disk.valid.base = 2;
+		end_founder_before_it_knows();
+		for (int i = 0; i < 5; i++)
+			propose(cluster_await(&cluster, 2), "c");
+		hold(2, true);
+		start(2);
+		for (size_t i = 0; i < writes; i++) {
+			run_for(500);
+			sync_some(2, 1);
+		}
+		crash(2);
+		hold(2, false);
+		lead_in_turns(1, 3);
+		start(2);
+		cluster_await(&cluster, 3);
+		assert_applied(2, "a b c c c c c c c");
+	}
+}
+
 /* The end of its history came behind the SNAP, and then the others' logs went on without it. */
 static void who_formed_an_ensemble_is_known_when_the_logs_are_gone(void **state)
 {
@@ -318,7 +380,7 @@ static void a_disk_that_was_lost_since_ends_the_formation(void **state)
 	run_for(10000);
 	assert_int_equal(cluster_leader(&cluster, 1), 0);
 	assert_true(times_said(2, "Server 3 has a new or an older disk"));
-	/* Its operator says that its data counts. */
+	/* The operator of server 2 says that its data counts. */
 	crash(2);
 	write_alone(2, "c");
 	start(2);
@@ -371,7 +433,7 @@ static void two_that_have_written_alone_are_not_mixed(void **state)
 	assert_applied(3, "a b");
 }
 
-/* Its directory was copied to the others, at different times. */
+/* One server's directory was copied to the others, at different times. */
 static void the_same_data_on_all_is_one_history(void **state)
 {
 	(void)state;
@@ -495,6 +557,7 @@ static void a_copy_does_not_lead_beside_the_same_data(void **state)
 }
 
 #define TEST(name)          cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+#define TEST_FIVE(name)     cmocka_unit_test_setup_teardown(name, set_up_five, tear_down)
 #define TEST_OBSERVER(name) cmocka_unit_test_setup_teardown(name, set_up_observer, tear_down)
 
 int main(void)
@@ -509,10 +572,12 @@ int main(void)
 		TEST(an_ensemble_that_was_begun_is_not_stopped_by_other_data),
 		TEST(who_was_told_to_begin_and_comes_late_has_its_vote),
 		TEST(new_servers_do_not_elect_one_that_waits_for_data),
+		TEST_FIVE(a_leader_whose_followers_can_not_promise_elects_again),
 		TEST(who_waits_for_data_hears_at_once_of_a_leader),
 		TEST(new_servers_that_wait_for_data_form_nothing_by_themselves),
 		TEST(an_interrupted_formation_goes_on),
 		TEST(who_formed_an_ensemble_comes_back_to_it),
+		TEST(who_formed_an_ensemble_and_ends_while_it_catches_up_comes_back),
 		TEST(who_formed_an_ensemble_is_known_when_the_logs_are_gone),
 		TEST(a_disk_that_was_lost_since_ends_the_formation),
 		TEST(an_ensemble_that_was_begun_without_the_data_does_not_replace_it),

@@ -199,7 +199,7 @@ static void test_looking_peers_are_told_the_new_epoch(void **state)
 	assert_int_equal(rig.note.vote.peer_epoch, 2);
 }
 
-/* Its TRUNC would be the sign of a loss, if it were the leader. */
+/* The master's TRUNC would be the sign of a loss, if it were the leader. */
 static void test_observer_leaves_a_master_that_is_behind(void **state)
 {
 	struct zab_vote vote = {.leader = 3, .zxid = 0x100000001, .peer_epoch = 1};
@@ -315,7 +315,7 @@ static void test_silent_leader_is_left(void **state)
 	assert_trace("close 7, looking 0");
 }
 
-/* Its vote for itself was counted, and meanwhile it has found who leads. */
+/* The elected server's vote for itself was counted, and meanwhile it has found who leads. */
 static void test_elected_server_that_follows_another_is_left(void **state)
 {
 	struct zab_vote vote = {.leader = 3, .zxid = 0x100000002, .peer_epoch = 1};

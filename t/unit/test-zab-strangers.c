@@ -1,5 +1,5 @@
 /*
- * Who comes to a leader's quorum port and is none of its ensemble: a server of another one, a
+ * Strangers at a leader's quorum port: a server of another one, a
  * program that has learnt the protocol. It may be answered, but nothing that it says is counted.
  */
 #include <stdio.h>
@@ -76,7 +76,7 @@ static void vote_for_us(struct rig *rig, int64_t sid)
 	buf_release(&buf);
 }
 
-/* It leads, and has heard of nobody who follows. */
+/* The server leads, and has heard of nobody who follows. */
 static int setup(void **state)
 {
 	const struct zab_durable durable = {.accepted_epoch = 1, .current_epoch = 1};

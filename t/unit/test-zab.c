@@ -452,7 +452,7 @@ static void test_learner_that_acknowledges_nothing_is_dropped(void **state)
 	zab_get_status(core(leader)->zab, &status);
 	assert_int_equal(status.state, ZAB_LEADING);
 	assert_int_equal(status.synced_follower_count, 1);
-	/* It does not come back before its log is durable. */
+	/* The learner does not come back before its log is durable. */
 	assert_int_equal(node(stuck)->state, ZAB_LOOKING);
 	hold(stuck, false);
 	cluster_await(&cluster, 3);
@@ -473,6 +473,48 @@ static void test_learner_that_falls_far_behind_is_dropped(void **state)
 		propose(leader, "a");
 	assert_int_equal(node(stuck)->state, ZAB_LOOKING);
 	assert_int_equal(applied_count(leader), 20);
+}
+
+/* What its tree lacks on the disk stays in memory, whether somebody wants a snapshot or not. */
+static void come_to_a_leader_behind(int64_t late)
+{
+	int64_t leader;
+
+	for (int64_t sid = 1; sid <= 4; sid++) {
+		node(sid)->config.pinned_size_max = 1000;
+		node(sid)->config.history_count_max = 1;
+	}
+	leader = begin();
+	if (late == 0)
+		late = follower_of(leader);
+	crash(late);
+	sim_host_wipe(node(late));
+	propose(leader, "a");
+	propose(leader, "a");
+	write_tree(leader);
+	for (int i = 0; i < 20; i++)
+		propose(leader, "a");
+	node(leader)->is_scripted = false; /* its stream takes time */
+	start(late);
+	for (int ms = 0; !node(late)->is_serving; ms++) {
+		assert_true(ms < 1000);
+		(void)begin_propose(leader, "a"); /* its zxid is not of interest */
+		run_for(1);
+	}
+	assert_int_equal(node(late)->counts.installs, 1);
+	assert_int_equal(times_said(leader, "bytes behind"), 0);
+}
+
+static void test_follower_comes_to_a_leader_that_is_behind_with_its_tree(void **state)
+{
+	(void)state;
+	come_to_a_leader_behind(0);
+}
+
+static void test_observer_comes_to_a_leader_that_is_behind_with_its_tree(void **state)
+{
+	(void)state;
+	come_to_a_leader_behind(4);
 }
 
 static void test_intake_is_bounded(void **state)
@@ -518,7 +560,7 @@ static void test_last_counter_of_an_epoch_is_never_used(void **state)
 		hold(sid, true);
 	assert_int_equal(begin_propose(leader, "b"), 0x1fffffffe);
 	cluster_settle(&cluster);
-	/* It leads until that is committed, and takes nothing more. */
+	/* The leader leads until that is committed, and takes nothing more. */
 	assert_int_equal(node(leader)->state, ZAB_LEADING);
 	assert_false(zab_can_propose(core(leader)->zab));
 	for (int64_t sid = 1; sid <= 3; sid++) {
@@ -573,6 +615,12 @@ int main(void)
 		zab_test(test_leader_without_a_quorum_steps_down),
 		zab_test(test_learner_that_acknowledges_nothing_is_dropped),
 		zab_test(test_learner_that_falls_far_behind_is_dropped),
+		cmocka_unit_test_setup_teardown(
+			test_follower_comes_to_a_leader_that_is_behind_with_its_tree,
+			set_up_observer, tear_down),
+		cmocka_unit_test_setup_teardown(
+			test_observer_comes_to_a_leader_that_is_behind_with_its_tree,
+			set_up_observer, tear_down),
 		zab_test(test_intake_is_bounded),
 		cmocka_unit_test_setup_teardown(test_last_counter_of_an_epoch_is_never_used,
 						set_up_observer, tear_down),

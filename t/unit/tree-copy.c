@@ -1,5 +1,6 @@
 #include "t/unit/tree-copy.h"
 
+#include "replica/tree/snapshot.h"
 #include "src/base/assert.h"
 
 struct tree_row tree_copy_row(const struct znode *znode, struct buf *path)
@@ -42,4 +43,35 @@ struct tree *tree_copy(const struct tree *tree, bool extended_types)
 	buf_release(&path);
 	tree_set_zxid(copy, tree_zxid(tree));
 	return copy;
+}
+
+void tree_write_stream(const struct tree *tree, struct buf *stream)
+{
+	struct snapshot_writer writer;
+	struct tree_row row;
+	struct buf path;
+
+	buf_init(&path, INT32_MAX);
+	snapshot_writer_init(&writer);
+	for (const struct znode *at = tree_walk_next(tree, NULL); at;
+	     at = tree_walk_next(tree, at)) {
+		row = tree_copy_row(at, &path);
+		snapshot_writer_note_acls(&writer, &row.acls);
+	}
+	snapshot_writer_begin(&writer, stream, (int32_t)tree_session_count(tree));
+	for (const struct tree_session *at = tree_next_session(tree, NULL); at;
+	     at = tree_next_session(tree, at))
+		if (at->open)
+			snapshot_writer_session(&writer, stream, at->id, at->timeout_ms);
+	while (snapshot_writer_acls(&writer, stream))
+		;
+	for (const struct znode *at = tree_walk_next(tree, NULL); at;
+	     at = tree_walk_next(tree, at)) {
+		row = tree_copy_row(at, &path);
+		snapshot_writer_row(&writer, stream, &row);
+	}
+	snapshot_writer_end(&writer, stream);
+	snapshot_writer_release(&writer);
+	buf_release(&path);
+	ASSERT(!stream->error);
 }

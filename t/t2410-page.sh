@@ -1,0 +1,84 @@
+#!/bin/sh
+test_description='the page of zkfsd in a browser: members, sessions and the tree, while a member is killed'
+. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+
+prereq_CHROMIUM () { needs_program chromium; }
+test_skip_file_without KAZOO,CHROMIUM
+
+# browse [ARG...]: Python from stdin with the pages of a; see t/browser.py.
+browse () {
+	timeout 100 "$PYTHON" "$srcdir/t/browser.py" "http://127.0.0.1:$http_port" "$@"
+}
+
+test_expect_success 'an ensemble serves, and its first member a page' '
+	client_parts=yes &&
+	write_ensemble a b c &&
+	free_port && http_port=$ret_port &&
+	sed -i "s/^admin.enableServer=false/admin.serverPort=$http_port/" a/zoo.cfg &&
+	launch_zkfsd a b c &&
+	wait_for_modes a b c &&
+	zk_at a run <<-\EOF
+		from kazoo.security import make_digest_acl
+		zk.create("/<script>document.title=1", b"")
+		zk.create("/a&b", b"<img src=x onerror=document.title=1>")
+		zk.create("/a&b/100%\"", b"\0\1")
+		zk.add_auth("digest", "me:mine")
+		zk.create("/closed", b"hidden", acl=[make_digest_acl("me", "mine", all=True)])
+	EOF
+'
+
+cat >watch.py <<'EOF'
+zk.get("/a&b", watch=print)
+print("watches", flush=True)
+wait_for(90, lambda: zk.exists("/over"))
+EOF
+
+test_expect_success 'it shows what there is, as text, and what is wrong' '
+	test_when_finished "zk_at a create /over x" &&
+	{ zk_at a run <watch.py >watching 2>&1 & } &&
+	wait_for 10 "grep watches watching" &&
+	browse "$(cat b/pid)" <<-\EOF
+		import os
+		import signal
+
+		open("/")
+		roles = [cell for cell in text().split() if cell in ("leader", "follower")]
+		assert sorted(roles[1:]) == ["follower", "follower", "leader"], text()
+		assert "Nothing is wrong here" in text(), text()
+		assert html().count("<polyline") == 4
+
+		click("Sessions")
+		assert "/a&b" in text() and "EXIS" in text(), text()
+
+		click("Tree")
+		assert "<script>document.title=1" in text(), text()
+		click("a&b")
+		assert "<img src=x onerror=document.title=1>" in text(), text()
+		click("100%\"")
+		assert "00 01" in text(), text()
+		click("/")
+		click("closed")
+		assert "nothing here that you may read" in text() and "hidden" not in html(), text()
+		assert evaluate("document.title").startswith("Server 1"), "a name was taken for markup"
+
+		os.kill(int(args[0]), signal.SIGKILL)
+		click("Overview")
+		def is_missed():
+		    open("/")
+		    return "Server 2 does not answer" in text() and "If one more voter fails" in text()
+		wait_for(20, is_missed)
+
+		backs = set()
+		for width in 390, 1200:
+		    for scheme in "light", "dark":
+		        emulate(width, scheme)
+		        for path in "/", "/sessions", "/tree":
+		            open(path)
+		            wide = evaluate("document.documentElement.scrollWidth")
+		            assert wide <= width, (path, width, wide)
+		        backs.add(evaluate("getComputedStyle(document.body).backgroundColor"))
+		assert len(backs) == 2, backs
+	EOF
+'
+
+test_done
