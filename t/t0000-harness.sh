@@ -177,8 +177,8 @@ test_expect_success 'free_port gives each port once, and none that is taken' - <
 	test "$first" != "$second" &&
 	echo "$first $first" >"$TEST_STATE/ports" &&
 	{ "$PYTHON" -c "
-import socket, sys, time
-s = socket.socket(); s.bind(('127.0.0.1', $first)); s.listen()
+import socket, time
+held = socket.create_server(('127.0.0.1', $first))
 open('bound', 'w').close()
 while True: time.sleep(9)" & } &&
 	wait_for 10 'test -e bound' &&

@@ -125,7 +125,8 @@ $test_cleanup"
 }
 
 # free_port: sets ret_port to a port that nothing listens on, not given out before, of
-# the block that only this test file has.
+# the block that only this test file has. Connections of the file that had the block
+# before may be in TIME_WAIT still, so a listener needs SO_REUSEADDR.
 free_port () {
 	read -r port_first ret_port <"$TEST_STATE/ports" || return 1
 	while grep -qi ":$(printf %04x "$ret_port") [0-9A-F]*:0000 0A" /proc/net/tcp /proc/net/tcp6
