@@ -14,12 +14,4 @@ void attr_get(struct request *request, struct node *node);
 void attr_set(struct request *request, struct node *node, const struct stat *attr, int to_set,
 	      struct fuse_file_info *fi);
 
-/*
- * df(1). Within a quota: its limits, and what is used of them. Else the number
- * of znodes, and a size that stands for "no limit": no server tells one, df
- * hides a mount of size 0, and programs check for free space. The latter is also
- * the answer while no server is connected.
- */
-void attr_statfs(struct request *request, struct node *node);
-
 #endif

@@ -95,7 +95,8 @@
  *	place        what a shown name in a directory stands for
  *	name         how the name of a znode is shown
  *	stored_name  names that ZooKeeper doesn't take
- *	attr         stat, chmod, touch, df
+ *	attr         stat, chmod, touch
+ *	statfs       df
  *	xattr        extended attributes: what ZooKeeper knows of a znode
  *	dir          directory streams
  *	virtual      the files of .zkfs/

@@ -45,6 +45,7 @@ fs_libfs_a_SOURCES = \
 	%D%/secure.c %D%/secure.h \
 	%D%/settle.c %D%/settle.h \
 	%D%/srvr.c %D%/srvr.h \
+	%D%/statfs.c %D%/statfs.h \
 	%D%/stored_name.c %D%/stored_name.h \
 	%D%/subtree.c %D%/subtree.h \
 	%D%/value.c \

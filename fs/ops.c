@@ -13,6 +13,7 @@
 #include "fs/lock.h"
 #include "fs/namespace.h"
 #include "fs/request.h"
+#include "fs/statfs.h"
 #include "fs/virtual.h"
 #include "fs/xattr.h"
 
@@ -193,7 +194,7 @@ static void op_statfs(fuse_req_t fuse, fuse_ino_t nodeid)
 	struct node *node = node_or_refuse(fuse, nodeid);
 
 	if (node)
-		attr_statfs(request_begin(fs_of(fuse), fuse), node);
+		statfs_get(request_begin(fs_of(fuse), fuse), node);
 }
 
 static void op_getxattr(fuse_req_t fuse, fuse_ino_t nodeid, const char *name, size_t size)

@@ -168,6 +168,16 @@ test_expect_success 'df in a quota shows its limits, and what is left of them' -
 	test_equal "10 8 5 3" "$(stat -f -c "%b %f %c %d" m1/quoted/f)"
 EOT
 
+test_expect_success 'df reads a quota as servers do: by whole names, and the last of each' - <<\EOT
+	mkdir m1/requoted &&
+	zk run <<-\END &&
+	zk.create("/zookeeper/quota/requoted")
+	zk.create("/zookeeper/quota/requoted/zookeeper_limits", b"discount=3,count=4,count=7,bytes=-1")
+	zk.create("/zookeeper/quota/requoted/zookeeper_stats", b"count=0,bytes=0")
+	END
+	test_equal 7 "$(stat -f -c %c m1/requoted)"
+EOT
+
 test_expect_success 'st_blksize is 1 MiB' - <<\EOT
 	test_equal 1048576 "$(stat -c %o m1/d/f)"
 EOT
