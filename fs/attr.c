@@ -146,6 +146,7 @@ static void get_root(struct request *request, struct node *root)
 
 void attr_get(struct request *request, struct node *node)
 {
+	node = request_follow(request, node);
 	if (node_is_root(node)) {
 		get_root(request, node);
 		return;
@@ -230,6 +231,9 @@ void attr_set(struct request *request, struct node *node, const struct stat *att
 		request_reply_error(request, EPERM);
 		return;
 	}
+	/* A truncate(2) that meets a moved file has come by an outdated name. */
+	if (fi || !(to_set & FUSE_SET_ATTR_SIZE))
+		node = request_follow(request, node);
 	if (to_set & FUSE_SET_ATTR_SIZE) {
 		file_truncate(request, node, fi, attr->st_size);
 		return;

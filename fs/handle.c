@@ -82,6 +82,7 @@ void file_move(struct node *node, struct node *successor)
 	file->node = successor;
 	node->file = NULL;
 	node->is_replaced = true;
+	node->successor = successor->nodeid;
 	node_drop(file->fs, node);
 }
 

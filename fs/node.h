@@ -75,6 +75,7 @@ struct node {
 	unsigned lister_count; /* NODE_DIR: streams that are not at their ends */
 	msec_t listed_ms;      /* loop time when one of them was opened or read last */
 	unsigned move_count;   /* by own renames */
+	uint64_t successor;    /* the nodeid that its handles went to (file_move), or 0 */
 	bool is_replaced;      /* its handles show another file, whose attributes it has */
 	bool is_misplaced;     /* the kernel has it under another file's name (rename.c) */
 	bool change_waits;     /* in fs/inject.c: a MODIFIED of it is queued */

@@ -152,6 +152,16 @@ void request_locks_dir(struct request *request, struct node *dir)
 	node_hold(dir);
 }
 
+struct node *request_follow(struct request *request, struct node *node)
+{
+	struct node *successor = node->successor ? node_find(request->fs, node->successor) : NULL;
+
+	if (!successor || !successor->file)
+		return node;
+	request->moved_ino = node->ino;
+	return successor;
+}
+
 void request_locks_inode(struct request *request, struct node *node)
 {
 	ASSERT(!request->answered && !request->inode);
@@ -327,8 +337,13 @@ void request_reply_attr(struct request *request, struct node *node)
 	if (!fuse)
 		return;
 	node_stat(request->fs, node, &request->caller, &stat);
-	timeout = node_cache_timeout(request->fs, node);
-	node->cached_mzxid = timeout > 0 ? node->stat.mzxid : 0;
+	if (request->moved_ino) {
+		stat.st_ino = request->moved_ino;
+		timeout = 0; /* changes of the znode invalidate another inode */
+	} else {
+		timeout = node_cache_timeout(request->fs, node);
+		node->cached_mzxid = timeout > 0 ? node->stat.mzxid : 0;
+	}
 	(void)fuse_reply_attr(fuse, &stat, timeout);
 	end_answer(request);
 }

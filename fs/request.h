@@ -35,6 +35,7 @@ struct request {
 	struct viewer caller;
 	struct node *dirs[2];
 	struct node *inode;
+	uint64_t moved_ino; /* of the node that request_follow has left, or 0 */
 	bool renames_between_dirs;
 	bool answered;
 	unsigned in_flight;
@@ -49,6 +50,12 @@ struct request {
 struct request *request_begin(struct fs *fs, fuse_req_t fuse);
 void request_locks_dir(struct request *request, struct node *dir);
 void request_locks_inode(struct request *request, struct node *node);
+
+/*
+ * The node whose attributes the request is about: the one that has the handles of node now
+ * (file_move), or node itself. The kernel names no handle in fstat(2) and its kin.
+ */
+struct node *request_follow(struct request *request, struct node *node);
 
 /* Let the caller wait no longer than that: on_withdraw runs then, and the answer is ETIMEDOUT. */
 void request_wait_at_most(struct request *request, uint64_t ms);

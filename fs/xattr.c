@@ -135,11 +135,11 @@ static struct op *op_begin(struct request *request, struct node *node, enum acti
 	struct op *op = mem_zalloc(sizeof(*op));
 
 	op->request = request;
-	op->node = node;
+	op->node = request_follow(request, node);
 	op->action = action;
 	op->name = mem_strdup(name);
 	request_hold(request);
-	node_hold(node);
+	node_hold(op->node);
 	return op;
 }
 

@@ -258,6 +258,28 @@ test_expect_success 'a file that is moved into a sequence while it is open is wr
 	test_equal 'before and after' "$(zk get /later/job-0000000000)"
 EOT
 
+test_expect_success 'its descriptor has the attributes of the file in the sequence, and its name' - <<\EOT
+	mkdir m1/queued &&
+	"$PYTHON" - <<-\EOF
+	import os
+	job = os.open("m1/prepared", os.O_WRONLY | os.O_CREAT)
+	os.write(job, b"before")
+	inode = os.fstat(job).st_ino
+	os.rename("m1/prepared", "m1/queued/.sequential/job-")
+	os.write(job, b" and after")
+	for step in os.fstat, os.fsync, os.utime, lambda job: os.fchmod(job, 0o600):
+	    step(job)
+	    stat = os.fstat(job)
+	    assert (stat.st_size, stat.st_nlink, stat.st_ino) == (16, 1, inode), (step, stat)
+	assert os.getxattr(job, "user.zk.path") == b"/queued/job-0000000000"
+	os.ftruncate(job, 3)
+	os.fsync(job)
+	assert (os.fstat(job).st_size, os.fstat(job).st_ino) == (3, inode)
+	os.unlink("m1/queued/job-0000000000")
+	assert os.fstat(job).st_nlink == 0
+	EOF
+EOT
+
 test_expect_success 'RENAME_EXCHANGE: EINVAL' - <<\EOT
 	echo 1 >m1/x &&
 	echo 2 >m1/y &&
