@@ -15,8 +15,13 @@
 enum {
 	/* No disk has larger blocks, and no file system for Linux wants more of O_DIRECT. */
 	BLOCK_SIZE = 4096,
+	/*
+	 * The disk is given a list of the pieces of memory that a write lies in, and is a third
+	 * faster with one huge page than with many of 4 KiB. Without huge pages all works alike.
+	 */
+	HUGE_PAGE_SIZE = 2 << 20,
 	/* A larger commit takes several writes, each of which waits for the disk. */
-	BUFFER_SIZE = 1 << 20,
+	BUFFER_SIZE = HUGE_PAGE_SIZE,
 	/* SQLite itself never writes more than a page at once, and its VFS can't at 128 KiB. */
 	BELOW_SIZE_MAX = 64 << 10,
 	/* A file grows by as much as it has, within these. A commit waits meanwhile. */
@@ -37,6 +42,7 @@ enum {
  */
 struct append_file {
 	sqlite3_file base;
+	struct store_append_vfs *vfs;
 	int fd;        /* past the page cache; -1: through below */
 	bool is_dirty; /* below has to sync, too */
 	int64_t length;
@@ -55,6 +61,29 @@ static struct append_file *file_of(sqlite3_file *base)
 static int64_t end_of(const struct append_file *file)
 {
 	return file->begin + (int64_t)file->size;
+}
+
+/* ---- buffers ---- */
+
+/* NULL: there is no memory. */
+static uint8_t *take_buffer(struct store_append_vfs *append)
+{
+	uint8_t *buffer = append->idle_buffer;
+
+	append->idle_buffer = NULL;
+	if (buffer)
+		return buffer;
+	buffer = aligned_alloc(HUGE_PAGE_SIZE, BUFFER_SIZE);
+	if (buffer && append->is_direct)
+		(void)madvise(buffer, BUFFER_SIZE, MADV_HUGEPAGE);
+	return buffer;
+}
+
+/* The next WAL gets it: for a new huge page the kernel may first have to compact memory. */
+static void keep_buffer(struct store_append_vfs *append, uint8_t *buffer)
+{
+	free(append->idle_buffer);
+	append->idle_buffer = buffer;
 }
 
 /* ---- writing ---- */
@@ -130,6 +159,7 @@ static int64_t grow(const struct append_file *file, int64_t end)
 	zeros = mmap(NULL, size, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 	if (zeros == MAP_FAILED)
 		return end;
+	(void)madvise(zeros, size, MADV_HUGEPAGE);
 	count = pwrite(file->fd, zeros, size, end);
 	(void)munmap(zeros, size); /* it was mapped */
 	return count > 0 ? end + count : end;
@@ -223,7 +253,7 @@ static int close_file(sqlite3_file *base)
 
 	/* What wasn't synced is of a commit that failed. */
 	close_direct(file);
-	free(file->buffer);
+	keep_buffer(file->vfs, file->buffer);
 	return file->below->pMethods->xClose(file->below);
 }
 
@@ -325,18 +355,19 @@ static const sqlite3_io_methods methods = {
 
 /* ---- the VFS ---- */
 
-static int open_wal(const struct store_append_vfs *append, const char *path,
-		    struct append_file *file, int flags, int *ret_flags)
+static int open_wal(struct store_append_vfs *append, const char *path, struct append_file *file,
+		    int flags, int *ret_flags)
 {
 	sqlite3_vfs *below = append->below;
 	struct stat made;
 	int code;
 
-	*file = (struct append_file){.fd = -1, .below = (sqlite3_file *)(file + 1)};
+	*file = (struct append_file){.vfs = append, .fd = -1, .below = (sqlite3_file *)(file + 1)};
 	code = below->xOpen(below, path, file->below, flags, ret_flags);
 	if (code != SQLITE_OK)
 		return code;
-	if (posix_memalign((void **)&file->buffer, BLOCK_SIZE, BUFFER_SIZE) != 0) {
+	file->buffer = take_buffer(append);
+	if (!file->buffer) {
 		(void)file->below->pMethods->xClose(file->below); /* nothing was written */
 		return SQLITE_NOMEM;
 	}
@@ -353,7 +384,7 @@ static int open_wal(const struct store_append_vfs *append, const char *path,
 static int open_file(sqlite3_vfs *vfs, const char *path, sqlite3_file *file, int flags,
 		     int *ret_flags)
 {
-	const struct store_append_vfs *append = (const struct store_append_vfs *)vfs;
+	struct store_append_vfs *append = (struct store_append_vfs *)vfs;
 
 	if (flags & SQLITE_OPEN_WAL)
 		return open_wal(append, path, file_of(file), flags, ret_flags);
@@ -383,5 +414,6 @@ void store_append_vfs_release(struct store_append_vfs *append)
 {
 	if (append->below)
 		ASSERT(sqlite3_vfs_unregister(&append->vfs) == SQLITE_OK);
+	free(append->idle_buffer);
 	*append = (struct store_append_vfs){0};
 }

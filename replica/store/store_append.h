@@ -3,6 +3,7 @@
 
 #include <sqlite3.h>
 #include <stdbool.h>
+#include <stdint.h>
 
 /*
  * An SQLite VFS for the log's writer. SQLite writes each frame of a WAL by two
@@ -25,11 +26,13 @@
  *	  the buffer. Others, who read the WAL through the page cache, see it then.
  *	- A file system without O_DIRECT, and a VFS that a test puts below, get the
  *	  same writes by xWrite and xSync.
+ *	- One thread at a time opens and closes WALs.
  */
 struct store_append_vfs {
 	sqlite3_vfs vfs; /* vfs.zName is the name to open a database with */
 	sqlite3_vfs *below;
 	bool is_direct;
+	uint8_t *idle_buffer; /* of the WAL that was closed last, or NULL */
 	char name[32];
 };
 
