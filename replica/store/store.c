@@ -144,6 +144,7 @@ static int open_files(struct store *store, const struct store_options *options,
 		note_state(store, options->myid, log_place);
 	if (!error && store->segment_size == 0)
 		store->segment_size = choose_segment_size(&store->dir);
+	store->append_vfs.full_size = (int64_t)store_segment_wal_size(store->segment_size);
 	return error;
 }
 

@@ -24,7 +24,7 @@ enum {
 	BUFFER_SIZE = HUGE_PAGE_SIZE,
 	/* SQLite itself never writes more than a page at once, and its VFS can't at 128 KiB. */
 	BELOW_SIZE_MAX = 64 << 10,
-	/* A file grows by as much as it has, within these. A commit waits meanwhile. */
+	/* The bounds of a step by which a file grows. A commit waits meanwhile. */
 	GROWTH_MIN = 64 << 10,
 	GROWTH_MAX = 16 << 20,
 };
@@ -136,11 +136,15 @@ static void close_direct(struct append_file *file)
 	file->fd = -1;
 }
 
-static int64_t growth_at(int64_t end)
+/* Steps double up to the full size, and begin anew behind it: mostly one commit goes there. */
+static int64_t growth_at(int64_t end, int64_t full_size)
 {
-	if (end < GROWTH_MIN)
+	int64_t distance = end < full_size ? full_size - end : end - full_size;
+	int64_t size = end < distance ? end : distance;
+
+	if (size < GROWTH_MIN)
 		return GROWTH_MIN;
-	return end < GROWTH_MAX ? end / BLOCK_SIZE * BLOCK_SIZE : GROWTH_MAX;
+	return size < GROWTH_MAX ? size / BLOCK_SIZE * BLOCK_SIZE : GROWTH_MAX;
 }
 
 /*
@@ -149,7 +153,7 @@ static int64_t growth_at(int64_t end)
  */
 static int64_t grow(const struct append_file *file, int64_t end)
 {
-	size_t size = (size_t)growth_at(end);
+	size_t size = (size_t)growth_at(end, file->vfs->full_size);
 	ssize_t count = 0;
 	struct stat now;
 	void *zeros;

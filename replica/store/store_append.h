@@ -32,6 +32,7 @@ struct store_append_vfs {
 	sqlite3_vfs vfs; /* vfs.zName is the name to open a database with */
 	sqlite3_vfs *below;
 	bool is_direct;
+	int64_t full_size;    /* set by the owner: WALs end soon behind it; 0: not known */
 	uint8_t *idle_buffer; /* of the WAL that was closed last, or NULL */
 	char name[32];
 };

@@ -394,6 +394,22 @@ static void test_a_wal_that_was_made_ahead_costs_one_write_a_commit(void **state
 	close_wal(world);
 }
 
+static void test_a_wal_hardly_grows_beyond_its_full_size(void **state)
+{
+	struct world *world = *state;
+
+	need_direct(world);
+	open_wal(world, NULL);
+	world->append.full_size = 3 << 20;
+	while (world->size <= world->append.full_size) {
+		assert_int_equal(append(world, 50000), SQLITE_OK);
+		assert_int_equal(sync_wal(world), SQLITE_OK);
+	}
+	assert_in_range(synced.length, world->size, world->size + (128 << 10));
+	must_be_in_the_file(world);
+	close_wal(world);
+}
+
 /* The zeros behind a commit hold nothing. */
 static void test_a_disk_without_room_to_grow_takes_what_fits(void **state)
 {
@@ -550,6 +566,7 @@ int main(void)
 		TEST(test_a_sync_makes_its_commit_appear_and_nothing_before),
 		TEST(test_a_commit_is_within_the_length_that_was_synced),
 		TEST(test_a_wal_that_was_made_ahead_costs_one_write_a_commit),
+		TEST(test_a_wal_hardly_grows_beyond_its_full_size),
 		TEST(test_a_disk_without_room_to_grow_takes_what_fits),
 		TEST(test_blocks_that_are_too_small_are_written_below),
 		TEST(test_a_failed_write_fails_the_sync),
