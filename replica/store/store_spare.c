@@ -27,7 +27,7 @@ enum {
 	 * Synced at a time. A commit of the log waits at the disk behind all of it:
 	 * longer with larger steps, and with smaller ones more than one in a hundred do.
 	 */
-	SYNC_SIZE = 16 << 20,
+	SYNC_SIZE = 8 << 20,
 	/* The disk must have room for so much more than a WAL takes, or it stays as it is. */
 	ROOM_FACTOR = 2,
 	/* What a log that is hardly written to has of a WAL. */
