@@ -53,7 +53,7 @@ void store_tree_close(struct store_tree_db *tree);
  * the inner pages, less than 1 MiB for a million znodes.
  */
 enum {
-	STORE_TREE_CACHE_KIB = 4 << 10,
+	STORE_TREE_CACHE_KIB = 1 << 10,
 	/* A load looks at each page once. Its pages would stay among the znodes' memory. */
 	STORE_TREE_LOAD_CACHE_KIB = 512,
 };
