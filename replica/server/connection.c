@@ -42,11 +42,11 @@ void connection_free(struct connection *connection)
 	free(connection);
 }
 
-struct queued *connection_enqueue(struct connection *connection,
+struct queued *connection_enqueue(struct connection *connection, struct spool *spool,
 				  const struct client_request *request, bool keeps_body)
 {
 	size_t size = keeps_body ? bytes_size(request->body) : 0;
-	struct queued *queued = mem_alloc(sizeof(*queued) + size);
+	struct queued *queued = spool_alloc(spool, sizeof(*queued) + size);
 
 	memset(queued, 0, sizeof(*queued));
 	list_init(&queued->sync);
@@ -75,7 +75,7 @@ void connection_dequeue(struct connection *connection, struct queued *queued)
 		queued->asked->queued = NULL;
 	connection->queue_count--;
 	connection->ephemeral_size -= queued->ephemeral_size;
-	free(queued);
+	spool_free(queued);
 }
 
 int connection_hold(struct connection *connection, struct bytes frame, msec_t now_ms)

@@ -11,6 +11,7 @@
 #include "src/base/heap.h"
 #include "src/base/list.h"
 #include "src/base/map.h"
+#include "src/base/spool.h"
 #include "src/zk/code.h"
 
 /*
@@ -137,7 +138,7 @@ struct connection *connection_new(connection_id_t id, const char *address, msec_
 void connection_free(struct connection *connection);
 
 /* A read or a sync is carried out later, and needs its body then. */
-struct queued *connection_enqueue(struct connection *connection,
+struct queued *connection_enqueue(struct connection *connection, struct spool *spool,
 				  const struct client_request *request, bool keeps_body);
 /* The oldest request, or NULL. */
 struct queued *connection_first(const struct connection *connection);

@@ -41,7 +41,8 @@ struct queued *intake_enqueue(struct server *server, struct connection *connecti
 			      const struct client_request *request, bool keeps_body)
 {
 	bool is_audited = server->config.audit && intake_is_write(request->opcode);
-	struct queued *queued = connection_enqueue(connection, request, keeps_body || is_audited);
+	struct queued *queued = connection_enqueue(connection, &server->in_process, request,
+						   keeps_body || is_audited);
 
 	queued->large_size = large_size_of(server, request);
 	server->large_size += queued->large_size;

@@ -3,11 +3,8 @@
  * everything proposed before; the transaction goes to the log (a leader's zab stands between);
  * committed, it is applied, and only then its client is answered.
  */
-#include <stdlib.h>
-
 #include "replica/server/server_impl.h"
 #include "src/base/assert.h"
-#include "src/base/mem.h"
 #include "src/zk/opcode.h"
 #include "src/zk/record.h"
 
@@ -19,7 +16,7 @@ static void forget(struct proposal *proposal)
 {
 	list_remove(&proposal->link);
 	blob_unref(proposal->txn);
-	free(proposal);
+	spool_free(proposal);
 }
 
 void proposal_forget_all(struct server *server)
@@ -31,12 +28,12 @@ void proposal_forget_all(struct server *server)
 /* server->txn holds the transaction of the next zxid. */
 static void propose(struct server *server)
 {
-	struct proposal *proposal = mem_zalloc(sizeof(*proposal));
+	struct proposal *proposal = spool_alloc(&server->in_process, sizeof(*proposal));
 	struct server_action append = {.type = SERVER_APPEND};
 
 	ASSERT(!server->txn.error);
 	proposal->zxid = ++server->proposed;
-	proposal->txn = blob_new(buf_bytes(&server->txn));
+	proposal->txn = blob_new_spooled(&server->txns, buf_bytes(&server->txn));
 	list_append(&server->proposals, &proposal->link);
 	append.zxid = proposal->zxid;
 	append.txn = proposal->txn;

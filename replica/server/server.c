@@ -54,6 +54,8 @@ struct server *server_new(const struct server_config *config, struct tree *tree)
 	list_init(&server->stalled);
 	heap_init(&server->silences);
 	list_init(&server->proposals);
+	spool_init(&server->in_process, SPOOL_CHUNK_SMALL);
+	spool_init(&server->txns, SPOOL_CHUNK_LARGE);
 	list_init(&server->syncs);
 	list_init(&server->asked_syncs);
 	list_init(&server->relayed);
@@ -94,6 +96,8 @@ void server_free(struct server *server)
 		prep_release(&server->prep);
 		session_tracker_release(&server->tracker);
 	}
+	spool_release(&server->in_process);
+	spool_release(&server->txns);
 	apply_release(&server->apply);
 	watches_release(&server->watches);
 	buf_release(&server->txn);

@@ -30,6 +30,7 @@ void overlay_init(struct overlay *overlay, struct tree *tree, struct session_tra
 	*overlay = (struct overlay){.tree = tree, .tracker = tracker, .digest = tree_digest(tree)};
 	map_init(&overlay->entries);
 	list_init(&overlay->by_zxid);
+	spool_init(&overlay->spool, SPOOL_CHUNK_SMALL);
 }
 
 static void put_acls(struct overlay *overlay, bool exists, const struct overlay_znode *znode)
@@ -44,7 +45,7 @@ static void free_entry(struct overlay *overlay, struct overlay_entry *entry)
 	map_remove(&overlay->entries, &entry->entry);
 	list_remove(&entry->by_zxid);
 	list_remove(&entry->by_owner);
-	free(entry);
+	spool_free(entry);
 }
 
 static void forget_undos(struct overlay *overlay)
@@ -60,6 +61,7 @@ void overlay_release(struct overlay *overlay)
 	list_for_each_safe (&overlay->by_zxid, at)
 		free_entry(overlay, list_item(at, struct overlay_entry, by_zxid));
 	map_release(&overlay->entries);
+	spool_release(&overlay->spool);
 	free(overlay->undos);
 }
 
@@ -159,7 +161,8 @@ static void move_to(struct overlay *overlay, struct overlay_entry *entry, bool e
 
 static struct overlay_entry *add_entry(struct overlay *overlay, struct bytes path)
 {
-	struct overlay_entry *entry = mem_alloc(sizeof(*entry) + bytes_size(path));
+	struct overlay_entry *entry =
+		spool_alloc(&overlay->spool, sizeof(*entry) + bytes_size(path));
 
 	memset(entry, 0, sizeof(*entry));
 	entry->path_size = (uint32_t)bytes_size(path);

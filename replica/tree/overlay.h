@@ -8,6 +8,7 @@
 #include "replica/tree/tree.h"
 #include "src/base/list.h"
 #include "src/base/map.h"
+#include "src/base/spool.h"
 
 /*
  * The tree as it will be once everything proposed is applied: the tree itself,
@@ -41,6 +42,7 @@ struct overlay {
 	struct session_tracker *tracker;
 	struct map entries;
 	struct list by_zxid;
+	struct spool spool; /* the entries' memory */
 	uint64_t digest;
 	/* What to undo: the states before each change since overlay_begin. */
 	struct overlay_undo *undos;

@@ -136,8 +136,7 @@ struct bytes znode_data(const struct znode *znode)
 void znode_set_data(struct znode *znode, struct bytes path, struct bytes data)
 {
 	char *room = znode->name + znode->name_size;
-	struct blob *old = znode_blob(znode);
-	struct blob *blob;
+	struct blob *blob = znode_blob(znode);
 
 	znode->content_crc = znode_content_crc(path, data);
 	znode->data_size = (uint32_t)bytes_size(data);
@@ -147,11 +146,12 @@ void znode_set_data(struct znode *znode, struct bytes path, struct bytes data)
 		znode->data = ZNODE_DATA_INLINE;
 		memmove(room, data.data, znode->data_size);
 	} else {
-		blob = blob_new(data);
+		blob = blob_replace(blob, data);
 		znode->data = ZNODE_DATA_BLOB;
 		memcpy(room, &blob, sizeof(blob));
+		return;
 	}
-	blob_unref(old);
+	blob_unref(blob);
 }
 
 /* ---- Stat ---- */

@@ -75,7 +75,7 @@ static bool take_txn(struct zab *zab, zxid_t zxid, struct bytes txn)
 			  (unsigned long long)zxid, (unsigned long long)last);
 		return false;
 	}
-	blob = blob_new(txn);
+	blob = blob_new_spooled(&zab->txns, txn);
 	zab_append(zab, zxid, blob);
 	blob_unref(blob);
 	if (zab->is_master)

@@ -263,6 +263,7 @@ struct zab *zab_new(const struct zab_config *config, const struct zab_durable *d
 	history_init(&zab->history, durable->tree_zxid);
 	history_init(&zab->staged, 0);
 	list_init(&zab->lead.learners);
+	spool_init(&zab->txns, SPOOL_CHUNK_LARGE);
 	buf_init(&zab->scratch, (size_t)config->data_size_max + ZAB_AUTH_SIZE_MAX + 64);
 	buf_init(&zab->output, (size_t)config->data_size_max + ZAB_AUTH_SIZE_MAX + 64);
 	zab->follow.lost_at_ms = INT64_MAX;
@@ -306,6 +307,7 @@ void zab_free(struct zab *zab)
 #ifdef WITH_MUTATIONS
 	members_release(&zab->weakened_members);
 #endif
+	spool_release(&zab->txns);
 	buf_release(&zab->scratch);
 	buf_release(&zab->output);
 	free(zab);

@@ -219,6 +219,8 @@ struct zab {
 	struct follow follow;
 	bool is_master; /* FOLLOWING, and observers may follow */
 
+	struct spool txns; /* the blobs of what a leader sends */
+
 	struct zab_queued *queue;
 	size_t queue_at;
 	size_t queue_count;

@@ -16,5 +16,6 @@ src_base_libbase_a_SOURCES = \
 	%D%/prng.c %D%/prng.h \
 	%D%/properties.c %D%/properties.h \
 	%D%/siphash.c %D%/siphash.h \
+	%D%/spool.c %D%/spool.h \
 	%D%/text.c %D%/text.h \
 	%D%/utf8.c %D%/utf8.h

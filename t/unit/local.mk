@@ -77,6 +77,7 @@ unit_tests = \
 	%D%/test-server-vectors \
 	%D%/test-session \
 	%D%/test-snapshot \
+	%D%/test-spool \
 	%D%/test-store \
 	%D%/test-store-append \
 	%D%/test-store-commit \
