@@ -13,12 +13,19 @@ struct bytes tree_stored_path(struct bytes path)
 	return bytes_equal_text(path, "/") ? bytes_of("", 0) : path;
 }
 
+struct znode_key tree_key(const struct tree *tree, struct bytes path)
+{
+	return znode_index_key(&tree->index, tree_stored_path(path));
+}
+
 struct znode *tree_find_mutable(const struct tree *tree, struct bytes path)
 {
+	struct znode_key key;
+
 	if (bytes_is_null(path))
 		return NULL;
-	path = tree_stored_path(path);
-	return znode_index_find(&tree->index, path.data, bytes_size(path));
+	key = tree_key(tree, path);
+	return znode_index_find(&tree->index, &key);
 }
 
 const struct znode *tree_find(const struct tree *tree, struct bytes path)
@@ -29,10 +36,13 @@ const struct znode *tree_find(const struct tree *tree, struct bytes path)
 struct znode *tree_find_parent(const struct tree *tree, struct bytes path)
 {
 	const char *slash = memrchr(path.data, '/', bytes_size(path));
+	struct znode_key key;
 
 	if (!slash)
 		return NULL;
-	return znode_index_find(&tree->index, path.data, (size_t)(slash - (const char *)path.data));
+	key = znode_index_key(&tree->index,
+			      bytes_of(path.data, (size_t)(slash - (const char *)path.data)));
+	return znode_index_find(&tree->index, &key);
 }
 
 /* ---- the sums over all znodes ---- */
@@ -122,18 +132,18 @@ static void empty(struct tree *tree, struct znode *znode)
 	acl_cache_put(&tree->acls, znode->acls);
 }
 
-struct znode *tree_link(struct tree *tree, struct znode *parent, const struct tree_row *row)
+struct znode *tree_link(struct tree *tree, struct znode *parent, const struct znode_key *key,
+			const struct tree_row *row)
 {
-	struct bytes path = tree_stored_path(row->path);
-	struct znode *znode = znode_new(parent, path, row->data, row->stat.czxid, row->stat.ctime);
+	struct znode *znode =
+		znode_new(parent, key->path, row->data, row->stat.czxid, row->stat.ctime);
 
-	znode_index_prepare(&tree->index, znode, path);
 	if (parent)
 		znode_add_child(znode);
 	fill(tree, znode, row);
-	znode_index_insert(&tree->index, znode);
+	znode_index_insert(&tree->index, key, znode);
 	if (!znode->digested)
-		tree_quota_linked(tree, path);
+		tree_quota_linked(tree, key->path);
 	return znode;
 }
 
@@ -146,12 +156,14 @@ void tree_replace(struct tree *tree, struct znode *znode, const struct tree_row 
 
 static void unlink_leaf(struct tree *tree, struct znode *znode)
 {
+	const struct znode_key key = tree_key(tree, znode_path(znode, &tree->path));
+
 	ASSERT(znode_child_count(znode) == 0);
+	znode_index_remove(&tree->index, &key, znode);
 	if (!znode->digested)
-		tree_quota_unlinked(tree, znode_path(znode, &tree->path));
+		tree_quota_unlinked(tree, key.path);
 	changes_note_znode_deleted(&tree->changes, znode);
 	empty(tree, znode);
-	znode_index_remove(&tree->index, znode);
 	if (tree->loaded == znode)
 		tree->loaded = NULL;
 	if (znode->parent)
@@ -195,8 +207,9 @@ static void add_system_znode(struct tree *tree, const char *path, struct zk_acls
 		.stat = {.aversion = aversion},
 	};
 	struct znode *parent = path[1] == '\0' ? NULL : tree_find_parent(tree, row.path);
+	const struct znode_key key = tree_key(tree, row.path);
 
-	changes_note_znode(&tree->changes, tree_link(tree, parent, &row));
+	changes_note_znode(&tree->changes, tree_link(tree, parent, &key, &row));
 }
 
 struct tree *tree_new(bool extended_types)
@@ -363,7 +376,8 @@ static bool has_quotas(const struct tree *tree)
 	return tree->quotas.count > 0;
 }
 
-static void create_below(struct tree *tree, struct znode *parent, const struct tree_create *create)
+static void create_below(struct tree *tree, struct znode *parent, const struct znode_key *key,
+			 const struct tree_create *create)
 {
 	struct tree_row row = {
 		.path = create->path,
@@ -376,7 +390,7 @@ static void create_below(struct tree *tree, struct znode *parent, const struct t
 			 .mtime = create->time_ms,
 			 .ephemeral_owner = create->ephemeral_owner},
 	};
-	struct znode *znode = tree_link(tree, parent, &row);
+	struct znode *znode = tree_link(tree, parent, key, &row);
 
 	changes_note_znode(&tree->changes, znode);
 	if (!znode->digested)
@@ -387,8 +401,9 @@ static void create_below(struct tree *tree, struct znode *parent, const struct t
 
 enum zk_code tree_create(struct tree *tree, const struct tree_create *create)
 {
+	const struct znode_key key = tree_key(tree, create->path);
 	struct znode *parent = tree_find_parent(tree, create->path);
-	struct znode *existing = tree_find_mutable(tree, create->path);
+	struct znode *existing = znode_index_find(&tree->index, &key);
 	int32_t cversion = create->parent_cversion;
 
 	/*
@@ -406,7 +421,7 @@ enum zk_code tree_create(struct tree *tree, const struct tree_create *create)
 	if (cversion == -1)
 		cversion = plus_one(znode_stored_stat(parent).cversion);
 	raise_parent(tree, parent, cversion, create->zxid);
-	create_below(tree, parent, create);
+	create_below(tree, parent, &key, create);
 	return ZK_OK;
 }
 

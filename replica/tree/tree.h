@@ -230,12 +230,12 @@ void tree_take_changes(struct tree *tree, tree_change_fn *visit, void *data);
  * tree_load_session: -EBADMSG for an id that was loaded before.
  */
 int tree_load_row(struct tree *tree, const struct tree_row *row);
-/*
- * A faster tree_load_row for about count rows in ascending order of (czxid, path), and nothing else
- * in between; -EBADMSG for one that is out of order, too. None is looked for before it is put into
- * an index that is larger than the CPU's caches.
- */
+/* Room for about count rows, before the first. */
 void tree_begin_load(struct tree *tree, size_t count);
+/*
+ * tree_load_row for rows in ascending order of (czxid, path), and nothing else in between; -EBADMSG
+ * for one that is out of order, too.
+ */
 int tree_load_next(struct tree *tree, const struct tree_row *row);
 int tree_load_session(struct tree *tree, session_id_t id, int32_t timeout_ms);
 

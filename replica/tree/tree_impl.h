@@ -39,13 +39,18 @@ enum { TREE_SYSTEM_ZNODES = 4 };
 
 /* "/" is stored as "". */
 struct bytes tree_stored_path(struct bytes path);
+struct znode_key tree_key(const struct tree *tree, struct bytes path);
 struct znode *tree_find_mutable(const struct tree *tree, struct bytes path);
 
 /* The znode above path, whether or not path is there; NULL for none. */
 struct znode *tree_find_parent(const struct tree *tree, struct bytes path);
 
-/* Put a new znode below parent (NULL for the root) into index, list, sums and session. */
-struct znode *tree_link(struct tree *tree, struct znode *parent, const struct tree_row *row);
+/*
+ * Put a new znode below parent (NULL for the root) into index, list, sums and session. key is that
+ * of the row's path.
+ */
+struct znode *tree_link(struct tree *tree, struct znode *parent, const struct znode_key *key,
+			const struct tree_row *row);
 
 /* Give a znode that is linked already everything that row says. */
 void tree_replace(struct tree *tree, struct znode *znode, const struct tree_row *row);

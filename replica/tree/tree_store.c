@@ -108,22 +108,24 @@ static void set_loaded(struct tree *tree, struct znode *znode, struct bytes path
 	buf_append(&tree->loaded_path, path.data, bytes_size(path));
 }
 
-static int load_new(struct tree *tree, const struct tree_row *row)
+static int load_new(struct tree *tree, struct znode *parent, const struct znode_key *key,
+		    const struct tree_row *row)
 {
-	struct znode *parent = find_place(tree, row->path);
-
 	if (!parent || parent->czxid > row->stat.czxid)
 		return -EBADMSG;
-	set_loaded(tree, tree_link(tree, parent, row), row->path);
+	set_loaded(tree, tree_link(tree, parent, key, row), row->path);
 	return 0;
 }
 
 int tree_load_row(struct tree *tree, const struct tree_row *row)
 {
-	struct znode *znode = tree_find_mutable(tree, row->path);
+	const struct znode_key key = tree_key(tree, row->path);
+	struct znode *parent = find_place(tree, row->path);
+	struct znode *znode =
+		bytes_is_null(row->path) ? NULL : znode_index_find(&tree->index, &key);
 
 	if (!znode)
-		return load_new(tree, row);
+		return load_new(tree, parent, &key, row);
 	/* A system znode: nobody can create one. */
 	if (znode->stored || row->stat.czxid != znode->czxid ||
 	    (znode == tree->root && row->stat.ephemeral_owner != 0))
@@ -149,15 +151,7 @@ static bool ascends(const struct tree *tree, const struct tree_row *row)
 
 int tree_load_next(struct tree *tree, const struct tree_row *row)
 {
-	int error;
-
-	if (!ascends(tree, row))
-		return -EBADMSG;
-	/* The system znodes, of which "/" is the first row, are there already. */
-	if (!tree->loaded || zk_path_is_system(row->path))
-		return tree_load_row(tree, row);
-	error = load_new(tree, row);
-	return error || !znode_index_has_twin(tree->loaded) ? error : -EBADMSG;
+	return ascends(tree, row) ? tree_load_row(tree, row) : -EBADMSG;
 }
 
 int tree_load_session(struct tree *tree, session_id_t id, int32_t timeout_ms)

@@ -45,17 +45,11 @@ enum {
 
 /*
  * Read freely; only tree.c and its parts write. A tree is as large as its
- * znodes, and most of them are persistent leaves that nobody changed: 92 bytes,
+ * znodes, and most of them are persistent leaves that nobody changed: 78 bytes,
  * name and data besides, in one allocation. What the others need more is apart.
  */
 struct znode {
-	/* What a look into the index reads is together. */
-	struct znode *chain; /* of the hash bucket */
-	uint32_t hash;
-	uint32_t name_size; /* 0 for the root */
-
-	struct znode *parent; /* NULL for the root */
-	struct list sibling;  /* among parent's children */
+	struct list sibling; /* among parent's children */
 	struct znode_rest *rest;
 	struct acl_list *acls;
 	zxid_t czxid;
@@ -64,8 +58,11 @@ struct znode {
 	uint32_t digest;      /* of its content and Stat, as they were last summed up */
 	uint32_t dirty;       /* index into the tree's changes plus one, 0 for clean */
 	uint32_t data_size;   /* 0 for null */
-	uint16_t room;        /* what can be inline */
-	uint8_t data;         /* enum znode_data */
+	/* What a search reads is together. */
+	struct znode *parent; /* NULL for the root */
+	uint32_t name_size;   /* 0 for the root */
+	uint16_t room : 9;    /* what can be inline */
+	uint16_t data : 2;    /* enum znode_data */
 	bool stored : 1;      /* the last write-out, or the load, had it */
 	bool digested : 1;    /* znode_is_digested */
 	char name[];          /* and room bytes: the data, or the pointer to its blob */

@@ -7,182 +7,166 @@
 #include "src/base/mem.h"
 #include "src/base/siphash.h"
 
-enum {
-	BUCKET_COUNT_MIN = 16,
-	/* So many splits pass while memory brings a znode. */
-	FETCH_DISTANCE = 4,
-};
-
 void znode_index_init(struct znode_index *index)
 {
-	*index = (struct znode_index){
-		.buckets = mem_zalloc(BUCKET_COUNT_MIN * sizeof(struct znode *)),
-		.filters = mem_zalloc(BUCKET_COUNT_MIN * sizeof(uint16_t)),
-		.bucket_count = BUCKET_COUNT_MIN,
-		.capacity = BUCKET_COUNT_MIN,
-		.round = BUCKET_COUNT_MIN,
-	};
+	*index = (struct znode_index){0};
 	/* Clients choose the paths, so not the hashes. */
 	siphash_process_key(index->hash_key);
 }
 
 void znode_index_release(struct znode_index *index)
 {
-	free(index->buckets);
-	free(index->filters);
+	for (size_t i = 0; i < ZNODE_INDEX_PARTS; i++)
+		free(index->parts[i].znodes);
 	*index = (struct znode_index){0};
 }
 
-static uint32_t hash_of(const struct znode_index *index, const char *path, size_t size)
+/* ---- slots ---- */
+
+/* Where a search begins. It rises with the hash, so growing moves the slots in their order. */
+static uint32_t home_of(const struct znode_index_part *part, uint32_t hash)
 {
-	return (uint32_t)siphash(index->hash_key, path, size);
+	return (uint32_t)((uint64_t)hash * part->capacity >> 32);
 }
 
-static size_t bucket_of(const struct znode_index *index, uint32_t hash)
+static uint32_t next_of(const struct znode_index_part *part, uint32_t at)
 {
-	size_t at = hash & (index->round * 2 - 1);
-
-	return at < index->bucket_count ? at : at - index->round;
+	return at + 1 < part->capacity ? at + 1 : 0;
 }
 
-/* A znode's two bits in a filter, by the top of its hash: the bottom chooses the bucket. */
-static uint16_t bits_of(uint32_t hash)
+static uint32_t steps_between(const struct znode_index_part *part, uint32_t from, uint32_t to)
 {
-	return (uint16_t)(1u << (hash >> 28) | 1u << (hash >> 24 & 15));
+	return to >= from ? to - from : to + part->capacity - from;
+}
+
+static void put(struct znode_index_part *part, uint32_t hash, struct znode *znode)
+{
+	uint32_t at = home_of(part, hash);
+
+	while (part->hashes[at] != 0)
+		at = next_of(part, at);
+	part->hashes[at] = hash;
+	part->znodes[at] = znode;
+	part->count++;
+}
+
+/* What a search would no longer reach moves up (Knuth, volume 3, 6.4, algorithm R). */
+static void take_out(struct znode_index_part *part, uint32_t gap)
+{
+	for (uint32_t at = next_of(part, gap); part->hashes[at] != 0; at = next_of(part, at)) {
+		uint32_t home = home_of(part, part->hashes[at]);
+
+		if (steps_between(part, home, at) < steps_between(part, gap, at))
+			continue;
+		part->hashes[gap] = part->hashes[at];
+		part->znodes[gap] = part->znodes[at];
+		gap = at;
+	}
+	part->hashes[gap] = 0;
+	part->count--;
+}
+
+/* ---- growing ---- */
+
+/* With four fifths of them taken, a search in vain reads 13 hashes: a cache line or two. */
+static size_t slots_for(size_t count)
+{
+	return count + count / 4 + 1;
+}
+
+static void grow(struct znode_index_part *part, size_t capacity)
+{
+	const struct znode_index_part old = *part;
+
+	ASSERT(capacity <= INT32_MAX);
+	*part = (struct znode_index_part){.capacity = (uint32_t)capacity};
+	part->znodes = mem_alloc(capacity * (sizeof(*part->znodes) + sizeof(*part->hashes)));
+	part->hashes = (uint32_t *)(part->znodes + capacity);
+	memset(part->hashes, 0, capacity * sizeof(*part->hashes));
+	for (uint32_t at = 0; at < old.capacity; at++)
+		if (old.hashes[at] != 0)
+			put(part, old.hashes[at], old.znodes[at]);
+	free(old.znodes);
+}
+
+void znode_index_reserve(struct znode_index *index, size_t count)
+{
+	size_t share = count / ZNODE_INDEX_PARTS;
+	/* By chance some parts get more than their share. */
+	size_t capacity = slots_for(share + share / 16);
+
+	for (size_t i = 0; i < ZNODE_INDEX_PARTS; i++)
+		if (share > 0 && capacity > index->parts[i].capacity)
+			grow(&index->parts[i], capacity);
+}
+
+/* ---- paths ---- */
+
+struct znode_key znode_index_key(const struct znode_index *index, struct bytes path)
+{
+	uint64_t hash = siphash(index->hash_key, path.data, bytes_size(path));
+	const struct znode_key key = {
+		.path = path,
+		.part = (uint32_t)(hash >> 32) % ZNODE_INDEX_PARTS,
+		.hash = (uint32_t)hash | 1,
+	};
+	const struct znode_index_part *part = &index->parts[key.part];
+
+	if (part->capacity > 0) {
+		__builtin_prefetch(&part->hashes[home_of(part, key.hash)]);
+		__builtin_prefetch(&part->znodes[home_of(part, key.hash)]);
+	}
+	return key;
 }
 
 /* From its end, name by name. */
-static bool has_path(const struct znode *znode, const char *path, size_t size)
+static bool has_path(const struct znode *znode, struct bytes path)
 {
+	const char *text = path.data;
+	size_t size = bytes_size(path);
+
 	for (; znode->parent; znode = znode->parent) {
 		if (size <= znode->name_size)
 			return false;
 		size -= znode->name_size;
-		if (memcmp(path + size, znode->name, znode->name_size) != 0 || path[--size] != '/')
+		if (memcmp(text + size, znode->name, znode->name_size) != 0 || text[--size] != '/')
 			return false;
 	}
 	return size == 0;
 }
 
-struct znode *znode_index_find(const struct znode_index *index, const char *path, size_t size)
+struct znode *znode_index_find(const struct znode_index *index, const struct znode_key *key)
 {
-	uint32_t hash = hash_of(index, path, size);
-	size_t bucket = bucket_of(index, hash);
+	const struct znode_index_part *part = &index->parts[key->part];
 
-	/* A path that isn't there is mostly about to be created. */
-	__builtin_prefetch(&index->buckets[bucket]);
-	if (bits_of(hash) & ~index->filters[bucket])
+	if (part->count == 0)
 		return NULL;
-	for (struct znode *at = index->buckets[bucket]; at; at = at->chain)
-		if (at->hash == hash && has_path(at, path, size))
-			return at;
+	for (uint32_t at = home_of(part, key->hash); part->hashes[at] != 0; at = next_of(part, at))
+		if (part->hashes[at] == key->hash && has_path(part->znodes[at], key->path))
+			return part->znodes[at];
 	return NULL;
 }
 
-static void chain_in(struct znode_index *index, struct znode *znode)
+void znode_index_insert(struct znode_index *index, const struct znode_key *key, struct znode *znode)
 {
-	size_t bucket = bucket_of(index, znode->hash);
+	struct znode_index_part *part = &index->parts[key->part];
+	size_t needed = slots_for((size_t)part->count + 1);
 
-	znode->chain = index->buckets[bucket];
-	index->buckets[bucket] = znode;
-	index->filters[bucket] |= bits_of(znode->hash);
-}
-
-/* Ask memory for the znode at that depth of a chain; those before it were asked for earlier. */
-static void fetch(const struct znode_index *index, size_t bucket, size_t depth)
-{
-	const struct znode *znode = bucket < index->bucket_count ? index->buckets[bucket] : NULL;
-
-	for (; znode && depth > 0; depth--)
-		znode = znode->chain;
-	__builtin_prefetch(znode, 1); /* takes NULL */
-}
-
-static void empty(struct znode_index *index, size_t bucket)
-{
-	index->buckets[bucket] = NULL;
-	index->filters[bucket] = 0;
-}
-
-/* Add one bucket, and divide the one that was its znodes' between the two. */
-static void split_bucket(struct znode_index *index)
-{
-	size_t source = index->bucket_count - index->round;
-	struct znode *left = index->buckets[source];
-	struct znode *next;
-
-	for (size_t depth = 0; depth < 3; depth++)
-		fetch(index, source + (3 - depth) * FETCH_DISTANCE, depth);
-	if (index->bucket_count == index->capacity) {
-		index->capacity *= 2;
-		index->buckets =
-			mem_realloc(index->buckets, index->capacity * sizeof(struct znode *));
-		index->filters = mem_realloc(index->filters, index->capacity * sizeof(uint16_t));
-	}
-	empty(index, source);
-	empty(index, index->bucket_count++);
-	for (; left; left = next) {
-		next = left->chain;
-		chain_in(index, left);
-	}
-	if (index->bucket_count == index->round * 2)
-		index->round *= 2;
-}
-
-void znode_index_prepare(const struct znode_index *index, struct znode *znode, struct bytes path)
-{
-	znode->hash = hash_of(index, path.data, bytes_size(path));
-	/* These are random places of large tables, which no cache has. */
-	__builtin_prefetch(&index->buckets[bucket_of(index, znode->hash)], 1);
-	__builtin_prefetch(&index->filters[bucket_of(index, znode->hash)], 1);
-}
-
-/* Three buckets for four znodes: with their filters that is less than a pointer a znode. */
-static size_t buckets_for(size_t count)
-{
-	return count - count / 4;
-}
-
-void znode_index_insert(struct znode_index *index, struct znode *znode)
-{
-	if (buckets_for(index->count) >= index->bucket_count)
-		split_bucket(index);
-	chain_in(index, znode);
+	if (needed > part->capacity)
+		grow(part, needed + needed / 2);
+	put(part, key->hash, znode);
 	index->count++;
 }
 
-static bool is_same_path(const struct znode *a, const struct znode *b)
+void znode_index_remove(struct znode_index *index, const struct znode_key *key,
+			const struct znode *znode)
 {
-	return a->hash == b->hash && a->parent == b->parent && a->name_size == b->name_size &&
-	       memcmp(a->name, b->name, a->name_size) == 0;
-}
+	struct znode_index_part *part = &index->parts[key->part];
+	uint32_t at = home_of(part, key->hash);
 
-bool znode_index_has_twin(const struct znode *znode)
-{
-	for (const struct znode *at = znode->chain; at; at = at->chain)
-		if (is_same_path(at, znode))
-			return true;
-	return false;
-}
-
-void znode_index_reserve(struct znode_index *index, size_t count)
-{
-	while (index->bucket_count < buckets_for(count))
-		split_bucket(index);
-}
-
-void znode_index_remove(struct znode_index *index, struct znode *znode)
-{
-	size_t bucket = bucket_of(index, znode->hash);
-	struct znode **at = &index->buckets[bucket];
-
-	while (*at && *at != znode)
-		at = &(*at)->chain;
-	ASSERT(*at == znode);
-	*at = znode->chain;
-	znode->chain = NULL;
+	ASSERT(part->count > 0);
+	for (; part->hashes[at] != key->hash || part->znodes[at] != znode; at = next_of(part, at))
+		ASSERT(part->hashes[at] != 0);
+	take_out(part, at);
 	index->count--;
-	index->filters[bucket] = 0;
-	for (const struct znode *left = index->buckets[bucket]; left; left = left->chain)
-		index->filters[bucket] |= bits_of(left->hash);
 }

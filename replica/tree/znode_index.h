@@ -8,23 +8,29 @@
 #include "replica/tree/znode.h"
 
 /*
- * Znodes by path: a hash table of its own rather than base/map, because a znode
- * needs one pointer for it instead of 48 bytes, and because it grows bucket by
- * bucket (linear hashing: Litwin, 1980), so that no insertion into a table of
- * millions waits for a rehash of all of it.
+ * Znodes by path: a hash table of its own rather than base/map, because most of a large tree is in
+ * no cache of the CPU. The hashes stand side by side (open addressing, linear probing), so a search
+ * reads no znode but the one that it finds, and growing reads none at all. A znode takes 15 to 23
+ * bytes of it.
+ *
+ * It is in parts that grow one by one, so that no insertion into a table of millions waits until
+ * all of it is moved.
  *
  * Invariants:
- *  1. round is a power of two, and round <= bucket_count < 2 * round
- *  2. buckets below bucket_count - round are split already: their znodes, and those of the
- *     buckets from round on, are placed by one more bit of the hash
+ *  1. a slot is free if its hash is 0; a part that has slots has a free one
+ *  2. no slot is free from where a znode's hash points to up to the znode's, around the part's end
  */
+enum { ZNODE_INDEX_PARTS = 256 };
+
+struct znode_index_part {
+	uint32_t *hashes;
+	struct znode **znodes; /* owns the memory of both */
+	uint32_t capacity;
+	uint32_t count;
+};
+
 struct znode_index {
-	struct znode **buckets;
-	/* A Bloom filter a bucket: a search for a missing path mostly reads no znode. */
-	uint16_t *filters;
-	size_t bucket_count;
-	size_t capacity;
-	size_t round;
+	struct znode_index_part parts[ZNODE_INDEX_PARTS];
 	size_t count;
 	uint64_t hash_key[2];
 };
@@ -32,21 +38,26 @@ struct znode_index {
 void znode_index_init(struct znode_index *index);
 /* The znodes are not touched. */
 void znode_index_release(struct znode_index *index);
-
-/* path as it is stored: "" for the root. NULL if it isn't there. */
-struct znode *znode_index_find(const struct znode_index *index, const char *path, size_t size);
-/* Set the znode's hash from its path, and begin to fetch its place into the CPU's cache. */
-void znode_index_prepare(const struct znode_index *index, struct znode *znode, struct bytes path);
-/* The znode must be prepared, and its path not be in the index. */
-void znode_index_insert(struct znode_index *index, struct znode *znode);
-/*
- * Of the one that was inserted last: was its path there all the same? That is less than a
- * look before it, as the place was gone to.
- */
-bool znode_index_has_twin(const struct znode *znode);
-/* Grow for count znodes at once: split while it is empty, no bucket has any to move. */
+/* Grow for about count znodes at once. */
 void znode_index_reserve(struct znode_index *index, size_t count);
-/* The znode must be in the index. */
-void znode_index_remove(struct znode_index *index, struct znode *znode);
+
+/* A path as it is stored, "" for the root, with its hash. It is valid as long as the path. */
+struct znode_key {
+	struct bytes path;
+	uint32_t part;
+	uint32_t hash;
+};
+
+/* The key's place is asked of memory: what is done before the key is used costs no time. */
+struct znode_key znode_index_key(const struct znode_index *index, struct bytes path);
+
+/* NULL if it isn't there. */
+struct znode *znode_index_find(const struct znode_index *index, const struct znode_key *key);
+/* The znode has that path, which is not in the index. */
+void znode_index_insert(struct znode_index *index, const struct znode_key *key,
+			struct znode *znode);
+/* The znode has that path, and is in the index. */
+void znode_index_remove(struct znode_index *index, const struct znode_key *key,
+			const struct znode *znode);
 
 #endif

@@ -97,6 +97,7 @@ unit_tests = \
 	%D%/test-zab-learner \
 	%D%/test-zab-strangers \
 	%D%/test-zab-vectors \
+	%D%/test-znode-index \
 	$(cluster_tests)
 check_PROGRAMS += $(unit_tests)
 TESTS += $(unit_tests)
