@@ -10,7 +10,8 @@ static struct step *add_step(struct server *server, const struct server_action *
 	server->steps = mem_grow(server->steps, server->step_count, &server->step_capacity,
 				 sizeof(*server->steps));
 	step = &server->steps[server->step_count++];
-	*step = (struct step){.action = *action};
+	step->action = *action;
+	step->packet_at = 0;
 	return step;
 }
 

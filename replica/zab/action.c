@@ -6,18 +6,30 @@
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 
-struct zab_action *zab_emit(struct zab *zab, enum zab_action_type type, struct blob *owned)
+static struct zab_queued *enqueue(struct zab *zab, enum zab_action_type type, struct blob *owned)
 {
-	struct zab_queued *queued;
-
 	zab->queue =
 		mem_grow(zab->queue, zab->queue_count, &zab->queue_capacity, sizeof(*zab->queue));
-	queued = &zab->queue[zab->queue_count++];
-	*queued = (struct zab_queued){
-		.action = {.type = type, .bytes = BYTES_NULL},
-		.owned = owned,
-	};
-	return &queued->action;
+	zab->queue[zab->queue_count] = (struct zab_queued){.type = type, .owned = owned};
+	return &zab->queue[zab->queue_count++];
+}
+
+struct zab_action *zab_emit(struct zab *zab, enum zab_action_type type, struct blob *owned)
+{
+	struct zab_action *action = spool_alloc(&zab->wholes, sizeof(*action));
+
+	*action = (struct zab_action){.type = type, .bytes = BYTES_NULL};
+	enqueue(zab, type, owned)->whole = action;
+	return action;
+}
+
+void zab_emit_txn(struct zab *zab, enum zab_action_type type, zxid_t zxid, struct blob *txn,
+		  zxid_t committed)
+{
+	struct zab_queued *queued = enqueue(zab, type, blob_ref(txn));
+
+	queued->zxid = zxid;
+	queued->committed = committed;
 }
 
 /* A proposal goes to each follower, one behind the other, and is encoded for the first. */
@@ -36,20 +48,50 @@ static struct bytes encode_taken(struct zab *zab, const struct zab_packet *packe
 	return buf_bytes(&zab->output);
 }
 
-bool zab_take_action(struct zab *zab, struct zab_action *ret_action)
+/* Field by field: to clear a whole action takes longer than all else that is done with it. */
+static void spell_out(struct zab *zab, const struct zab_queued *queued,
+		      struct zab_action *ret_action)
 {
-	if (zab->queue_at < zab->queue_count) {
-		*ret_action = zab->queue[zab->queue_at++].action;
-		if (ret_action->type == ZAB_SEND && bytes_is_null(ret_action->bytes))
-			ret_action->bytes = encode_taken(zab, &ret_action->packet);
-		return true;
-	}
-	for (size_t i = 0; i < zab->queue_count; i++)
+	struct zab_packet packet;
+
+	ret_action->type = queued->type;
+	ret_action->link = queued->link;
+	ret_action->zxid = queued->zxid;
+	ret_action->committed = queued->committed;
+	ret_action->txn = queued->owned;
+	if (queued->type != ZAB_SEND)
+		return;
+	packet = zab_plain(queued->packet, queued->zxid);
+	packet.data = blob_bytes(queued->owned);
+	ret_action->bytes = encode_taken(zab, &packet);
+}
+
+void zab_forget_actions(struct zab *zab)
+{
+	for (size_t i = 0; i < zab->queue_count; i++) {
 		blob_unref(zab->queue[i].owned);
+		if (zab->queue[i].whole)
+			spool_free(zab->queue[i].whole);
+	}
 	zab->queue_at = 0;
 	zab->queue_count = 0;
 	zab->has_taken = false; /* another transaction may be where that one was */
-	return false;
+}
+
+bool zab_take_action(struct zab *zab, struct zab_action *ret_action)
+{
+	const struct zab_queued *queued;
+
+	if (zab->queue_at == zab->queue_count) {
+		zab_forget_actions(zab);
+		return false;
+	}
+	queued = &zab->queue[zab->queue_at++];
+	if (queued->whole)
+		*ret_action = *queued->whole;
+	else
+		spell_out(zab, queued, ret_action);
+	return true;
 }
 
 static void emit_text(struct zab *zab, enum zab_action_type type, enum log_level level,
@@ -111,12 +153,11 @@ struct zab_packet zab_plain(enum zab_packet_type type, zxid_t zxid)
 void zab_send_txn(struct zab *zab, zab_link_t link, enum zab_packet_type type, zxid_t zxid,
 		  struct blob *txn)
 {
-	struct zab_action *action = zab_emit(zab, ZAB_SEND, blob_ref(txn));
+	struct zab_queued *queued = enqueue(zab, ZAB_SEND, blob_ref(txn));
 
-	action->link = link;
-	action->packet = zab_plain(type, zxid);
-	if (txn)
-		action->packet.data = blob_bytes(txn);
+	queued->packet = type;
+	queued->link = link;
+	queued->zxid = zxid;
 }
 
 void zab_send_packet(struct zab *zab, zab_link_t link, const struct zab_packet *packet)

@@ -96,6 +96,8 @@ size_t history_after(const struct history *history, zxid_t zxid)
 	size_t low = 0, high = history->count;
 	size_t after;
 
+	if (zxid <= history->base)
+		return 0;
 	if (count_back(history, zxid, &after))
 		return after;
 	while (low < high) {

@@ -68,16 +68,12 @@ static void note_mark(struct zab *zab, zxid_t zxid, const struct blob *txn)
 
 void zab_append(struct zab *zab, zxid_t zxid, struct blob *txn)
 {
-	struct zab_action *action;
-
 	history_append(zab_log_of(zab), zxid, txn);
 	note_mark(zab, zxid, txn);
 	/* Before the transaction is on disk: a start tells from the log whether it came to that. */
 	zab_note_reconfig(zab, zxid, txn);
-	action = zab_emit(zab, ZAB_APPEND, blob_ref(txn));
-	action->zxid = zxid;
-	action->txn = txn;
-	action->committed = zab->is_staging ? zab->staged.base : zab->committed;
+	zab_emit_txn(zab, ZAB_APPEND, zxid, txn,
+		     zab->is_staging ? zab->staged.base : zab->committed);
 }
 
 bool zab_may_count(const struct zab *zab)
@@ -144,13 +140,10 @@ void zab_advance(struct zab *zab)
 		return;
 	for (size_t i = history_after(&zab->history, zab->delivered); i < zab->history.count; i++) {
 		const struct history_entry *entry = history_at(&zab->history, i);
-		struct zab_action *action;
 
 		if (entry->zxid > target)
 			break;
-		action = zab_emit(zab, ZAB_DELIVER, blob_ref(entry->txn));
-		action->zxid = entry->zxid;
-		action->txn = entry->txn;
+		zab_emit_txn(zab, ZAB_DELIVER, entry->zxid, entry->txn, 0);
 		zab->delivered = entry->zxid;
 		zab_activate_reconfig(zab, entry);
 	}
@@ -264,6 +257,7 @@ struct zab *zab_new(const struct zab_config *config, const struct zab_durable *d
 	history_init(&zab->staged, 0);
 	list_init(&zab->lead.learners);
 	spool_init(&zab->txns, SPOOL_CHUNK_LARGE);
+	spool_init(&zab->wholes, SPOOL_CHUNK_SMALL);
 	buf_init(&zab->scratch, (size_t)config->data_size_max + ZAB_AUTH_SIZE_MAX + 64);
 	buf_init(&zab->output, (size_t)config->data_size_max + ZAB_AUTH_SIZE_MAX + 64);
 	zab->follow.lost_at_ms = INT64_MAX;
@@ -291,8 +285,8 @@ void zab_free(struct zab *zab)
 		list_remove(link);
 		free(list_item(link, struct learner, link_in_list));
 	}
-	for (size_t i = 0; i < zab->queue_count; i++)
-		blob_unref(zab->queue[i].owned);
+	zab_forget_actions(zab);
+	spool_release(&zab->wholes);
 	free(zab->queue);
 	zab_forget_held(zab);
 	free(zab->held);

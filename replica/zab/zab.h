@@ -294,7 +294,7 @@ struct zab_action {
 	const char *text;
 };
 
-/* False when there is none left. */
+/* False when there is none left. Fields that an action's type does not name may be anything. */
 bool zab_take_action(struct zab *zab, struct zab_action *ret_action);
 
 /* ---- what an operator sees ---- */

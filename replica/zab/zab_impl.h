@@ -148,9 +148,18 @@ struct zab_stranger {
 	int64_t its_epoch; /* then its currentEpoch */
 };
 
+/*
+ * An action that waits to be taken. A batch brings several for each transaction, which wait in a
+ * short form: as whole actions they would push the tree out of the CPU's cache.
+ */
 struct zab_queued {
-	struct zab_action action;
-	struct blob *owned; /* what action.bytes, txn or text is in */
+	enum zab_action_type type;
+	enum zab_packet_type packet; /* SEND */
+	zab_link_t link;             /* SEND */
+	zxid_t zxid;
+	zxid_t committed;         /* APPEND */
+	struct blob *owned;       /* what the action's bytes, txn or text is in */
+	struct zab_action *whole; /* in the spool of wholes; NULL: the above says all */
 };
 
 /* A notification that waits for the election to begin. */
@@ -225,6 +234,7 @@ struct zab {
 	size_t queue_at;
 	size_t queue_count;
 	size_t queue_capacity;
+	struct spool wholes;
 	struct buf scratch; /* what becomes a blob */
 	struct buf output;  /* the last packet that was taken with an action, which is ... */
 	struct zab_packet taken;
@@ -240,6 +250,11 @@ struct zab {
 
 /* A new action, zeroed but for its type. It takes over the reference owned (may be NULL). */
 struct zab_action *zab_emit(struct zab *zab, enum zab_action_type type, struct blob *owned);
+/* APPEND or DELIVER. The blob is referenced. */
+void zab_emit_txn(struct zab *zab, enum zab_action_type type, zxid_t zxid, struct blob *txn,
+		  zxid_t committed);
+/* Those that were taken, and those that were not. */
+void zab_forget_actions(struct zab *zab);
 void zab_log(struct zab *zab, enum log_level level, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 void zab_fatal(struct zab *zab, const char *format, ...) __attribute__((format(printf, 2, 3)));
