@@ -7,6 +7,9 @@
 #include "src/base/assert.h"
 #include "src/zk/path.h"
 
+/* So many changes are visited while memory brings a znode. */
+enum { FETCH_DISTANCE = 8 };
+
 size_t tree_change_count(const struct tree *tree)
 {
 	return tree->changes.live;
@@ -54,11 +57,22 @@ static void show_slot(const struct change_slot *slot, struct buf *path, struct t
 	}
 }
 
+/* What changed some time ago is in no cache of the CPU any more. */
+static void fetch(const struct change_slot *slot)
+{
+	if (slot->type != SLOT_ZNODE)
+		return;
+	__builtin_prefetch(slot->znode);
+	__builtin_prefetch(slot->znode->name);
+}
+
 void tree_take_changes(struct tree *tree, tree_change_fn *visit, void *data)
 {
 	struct tree_change change;
 
 	for (size_t at = 0; at < tree->changes.count; at++) {
+		if (at + FETCH_DISTANCE < tree->changes.count)
+			fetch(&tree->changes.slots[at + FETCH_DISTANCE]);
 		if (tree->changes.slots[at].type == SLOT_NONE)
 			continue;
 		show_slot(&tree->changes.slots[at], &tree->path, &change);

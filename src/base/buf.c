@@ -31,32 +31,21 @@ void buf_reset(struct buf *buf)
 }
 
 /* Doubling keeps the cost of n appends at O(n); the maximum is never passed. */
-static void grow(struct buf *buf, size_t size)
+bool buf_make_room(struct buf *buf, size_t size)
 {
 	size_t capacity = buf->capacity > CAPACITY_MIN ? buf->capacity : CAPACITY_MIN;
 
-	while (capacity < size)
+	if (buf->error || size > buf->size_max - buf->size) {
+		buf->error = -ENOBUFS;
+		return false;
+	}
+	while (capacity < buf->size + size)
 		capacity *= 2;
 	if (capacity > buf->size_max)
 		capacity = buf->size_max;
 	buf->data = mem_realloc(buf->data, capacity);
 	buf->capacity = capacity;
-	ASSERT(size <= buf->capacity);
-}
-
-void *buf_extend(struct buf *buf, size_t size)
-{
-	uint8_t *begin;
-
-	if (buf->error || size > buf->size_max - buf->size) {
-		buf->error = -ENOBUFS;
-		return NULL;
-	}
-	if (buf->size + size > buf->capacity || !buf->data)
-		grow(buf, buf->size + size);
-	begin = buf->data + buf->size;
-	buf->size += size;
-	return begin;
+	return true;
 }
 
 void buf_append(struct buf *buf, const void *data, size_t size)

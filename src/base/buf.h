@@ -44,11 +44,23 @@ void buf_append(struct buf *buf, const void *data, size_t size);
 void buf_append_text(struct buf *buf, const char *text);
 void buf_printf(struct buf *buf, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
+/* For buf_extend: room for size more bytes, or false and the sticky error. */
+bool buf_make_room(struct buf *buf, size_t size);
+
 /*
  * Make size more bytes and return where they begin, for the caller to fill at
- * once; NULL (and the sticky error) if that would pass size_max.
+ * once; NULL (and the sticky error) if that would pass size_max. Inline, as
+ * every field that is encoded comes here.
  */
-void *buf_extend(struct buf *buf, size_t size);
+static inline void *buf_extend(struct buf *buf, size_t size)
+{
+	bool has_room = buf->data && !buf->error && size <= buf->capacity - buf->size;
+
+	if (!has_room && !buf_make_room(buf, size))
+		return NULL;
+	buf->size += size;
+	return buf->data + buf->size - size;
+}
 
 /* Cut to size bytes, which must not be more than there are. */
 void buf_truncate(struct buf *buf, size_t size);

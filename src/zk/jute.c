@@ -3,7 +3,6 @@
 #include <errno.h>
 
 #include "src/base/assert.h"
-#include "src/base/endian.h"
 
 /* No field of the protocol is longer, whatever jute.maxbuffer is set to. */
 enum { FIELD_SIZE_MAX = INT32_MAX };
@@ -21,32 +20,14 @@ void jute_reader_init(struct jute_reader *reader, const void *data, size_t size,
 	};
 }
 
-size_t jute_left(const struct jute_reader *reader)
-{
-	return (size_t)(reader->end - reader->at);
-}
-
 void jute_fail(struct jute_reader *reader)
 {
 	reader->error = -EBADMSG;
 }
 
-/* The next size bytes, or NULL (and the sticky error) where there are fewer. */
-static const uint8_t *take(struct jute_reader *reader, size_t size)
-{
-	const uint8_t *at = reader->at;
-
-	if (reader->error || size > jute_left(reader)) {
-		jute_fail(reader);
-		return NULL;
-	}
-	reader->at += size;
-	return at;
-}
-
 int8_t jute_read_byte(struct jute_reader *reader)
 {
-	const uint8_t *at = take(reader, 1);
+	const uint8_t *at = jute_take(reader, 1);
 
 	return at ? (int8_t)*at : 0;
 }
@@ -54,20 +35,6 @@ int8_t jute_read_byte(struct jute_reader *reader)
 bool jute_read_boolean(struct jute_reader *reader)
 {
 	return jute_read_byte(reader) != 0;
-}
-
-int32_t jute_read_int(struct jute_reader *reader)
-{
-	const uint8_t *at = take(reader, 4);
-
-	return at ? (int32_t)endian_get_u32(at) : 0;
-}
-
-int64_t jute_read_long(struct jute_reader *reader)
-{
-	const uint8_t *at = take(reader, 8);
-
-	return at ? (int64_t)endian_get_u64(at) : 0;
 }
 
 struct bytes jute_read_buffer(struct jute_reader *reader)
@@ -81,7 +48,7 @@ struct bytes jute_read_buffer(struct jute_reader *reader)
 		jute_fail(reader);
 		return BYTES_NULL;
 	}
-	at = take(reader, (size_t)size);
+	at = jute_take(reader, (size_t)size);
 	return at ? bytes_of(at, (size_t)size) : BYTES_NULL;
 }
 
@@ -114,22 +81,6 @@ void jute_write_byte(struct buf *buf, int8_t value)
 void jute_write_boolean(struct buf *buf, bool value)
 {
 	jute_write_byte(buf, value ? 1 : 0);
-}
-
-void jute_write_int(struct buf *buf, int32_t value)
-{
-	uint8_t *at = buf_extend(buf, 4);
-
-	if (at)
-		endian_put_u32(at, (uint32_t)value);
-}
-
-void jute_write_long(struct buf *buf, int64_t value)
-{
-	uint8_t *at = buf_extend(buf, 8);
-
-	if (at)
-		endian_put_u64(at, (uint64_t)value);
 }
 
 void jute_write_buffer(struct buf *buf, struct bytes value)

@@ -7,6 +7,7 @@
 
 #include "src/base/buf.h"
 #include "src/base/bytes.h"
+#include "src/base/endian.h"
 
 /*
  * Jute, ZooKeeper's binary encoding: big-endian numbers, no tags, no padding.
@@ -36,13 +37,43 @@ struct jute_reader {
 
 void jute_reader_init(struct jute_reader *reader, const void *data, size_t size,
 		      size_t field_size_max);
-size_t jute_left(const struct jute_reader *reader);
 void jute_fail(struct jute_reader *reader);
+
+static inline size_t jute_left(const struct jute_reader *reader)
+{
+	return (size_t)(reader->end - reader->at);
+}
+
+/* The next size bytes, or NULL (and the sticky error) where there are fewer. */
+static inline const uint8_t *jute_take(struct jute_reader *reader, size_t size)
+{
+	const uint8_t *at = reader->at;
+
+	if (reader->error || size > jute_left(reader)) {
+		jute_fail(reader);
+		return NULL;
+	}
+	reader->at += size;
+	return at;
+}
+
+/* Numbers are read and written inline: a write passes a hundred of them on its way. */
+static inline int32_t jute_read_int(struct jute_reader *reader)
+{
+	const uint8_t *at = jute_take(reader, 4);
+
+	return at ? (int32_t)endian_get_u32(at) : 0;
+}
+
+static inline int64_t jute_read_long(struct jute_reader *reader)
+{
+	const uint8_t *at = jute_take(reader, 8);
+
+	return at ? (int64_t)endian_get_u64(at) : 0;
+}
 
 int8_t jute_read_byte(struct jute_reader *reader);
 bool jute_read_boolean(struct jute_reader *reader);
-int32_t jute_read_int(struct jute_reader *reader);
-int64_t jute_read_long(struct jute_reader *reader);
 struct bytes jute_read_buffer(struct jute_reader *reader);
 struct bytes jute_read_ustring(struct jute_reader *reader);
 
@@ -53,10 +84,24 @@ struct bytes jute_read_ustring(struct jute_reader *reader);
  */
 int32_t jute_read_count(struct jute_reader *reader, size_t element_size_min);
 
+static inline void jute_write_int(struct buf *buf, int32_t value)
+{
+	uint8_t *at = buf_extend(buf, 4);
+
+	if (at)
+		endian_put_u32(at, (uint32_t)value);
+}
+
+static inline void jute_write_long(struct buf *buf, int64_t value)
+{
+	uint8_t *at = buf_extend(buf, 8);
+
+	if (at)
+		endian_put_u64(at, (uint64_t)value);
+}
+
 void jute_write_byte(struct buf *buf, int8_t value);
 void jute_write_boolean(struct buf *buf, bool value);
-void jute_write_int(struct buf *buf, int32_t value);
-void jute_write_long(struct buf *buf, int64_t value);
 void jute_write_buffer(struct buf *buf, struct bytes value);
 void jute_write_ustring(struct buf *buf, struct bytes value);
 
