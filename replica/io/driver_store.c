@@ -21,8 +21,11 @@ enum {
 	 */
 	WRITEOUT_COUNT = 4000,
 	WRITEOUT_SIZE = 4 << 20,
-	/* The part of the greatest lag at which an idle tree worker is given what there is. */
-	WRITEOUT_LAG_SHARE = 4,
+	/*
+	 * The lag at which an idle tree worker is given what there is: late, as each time the same
+	 * znodes are written again, but so that it is done before intake slows.
+	 */
+	WRITEOUT_LAG = PACE_LAG_FREE / 5 * 4,
 	/* Log bytes that wait for the disk at which new transactions have to wait, too. */
 	APPEND_QUEUE_SIZE = 64 << 20,
 	/* Changes of the tree that wait for a write-out, at which a leader has to wait. */
@@ -144,11 +147,8 @@ msec_t driver_intake_due_ms(const struct driver *driver)
  */
 static bool is_tree_far_behind(const struct driver *driver)
 {
-	struct store_lag lag = store_lag(driver->store);
-
 	return !store_is_writing_tree(driver->store) &&
-	       (lag.count >= STORE_LAG_COUNT_MAX / WRITEOUT_LAG_SHARE ||
-		lag.size >= lag.size_max / WRITEOUT_LAG_SHARE);
+	       pace_lag(store_lag(driver->store)) >= WRITEOUT_LAG;
 }
 
 static bool is_writeout_due(const struct driver *driver, const struct tree *tree)
