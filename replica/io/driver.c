@@ -9,6 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "replica/io/memory.h"
 #include "replica/store/data_dir.h"
 #include "src/base/assert.h"
 #include "src/base/log.h"
@@ -218,6 +219,7 @@ static void run_turn(struct loop_hook *hook)
 	driver_update_peers(driver);
 	driver_write_tree(driver);
 	driver_look_for_room(driver);
+	memory_follow_heap(&driver->heap_end);
 	driver_move_clients_if_due(driver);
 	if (driver->state == DRIVER_STOPPING)
 		finish_stop(driver);

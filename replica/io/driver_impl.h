@@ -110,6 +110,7 @@ struct driver {
 	struct login *client_login; /* NULL: clients can't authenticate by SASL */
 	struct list sasl_stepped;   /* clients whose SASL step the replica is not told yet */
 	struct peers_sasl_rules peer_sasl; /* accepts NULL: servers don't authenticate */
+	char *heap_end;                    /* memory_follow_heap */
 	uint64_t word_count;
 	int64_t trace_mask; /* of the words gtmk and stmk */
 	char *client_host;  /* of listener, as it was configured; NULL: all addresses */

@@ -39,6 +39,7 @@ replica_io_libreplicaio_a_SOURCES = \
 	%D%/import.c %D%/import.h \
 	%D%/log_print.c %D%/log_print.h \
 	%D%/process.c %D%/process.h \
+	%D%/memory.c %D%/memory.h \
 	%D%/notify.c %D%/notify.h \
 	%D%/recovery.c %D%/recovery.h \
 	%D%/room.c %D%/room.h \

@@ -12,7 +12,6 @@
 #include <fcntl.h>
 #include <getopt.h>
 #include <limits.h>
-#include <malloc.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -28,6 +27,7 @@
 #include "replica/io/driver.h"
 #include "replica/io/fourletter.h"
 #include "replica/io/log_print.h"
+#include "replica/io/memory.h"
 #include "replica/io/notify.h"
 #include "replica/io/status.h"
 #include "replica/store/store.h"
@@ -38,12 +38,6 @@
 #define RESOLVER_THREADS "16"
 
 enum { EXIT_USAGE = 1, EXIT_FAILED = 1, EXIT_REFUSED = 2 };
-
-enum {
-	KEPT_MEMORY_SIZE = 16 << 20,
-	/* A table of that size is moved by the system, not copied. */
-	MAPPED_MEMORY_SIZE = 4 << 20,
-};
 
 struct options {
 	int what; /* an option that is a command of its own, or 0 */
@@ -312,17 +306,6 @@ static int load_config(struct config *config, const struct options *options)
 	return error;
 }
 
-/*
- * Bursts come and go: what glibc gave back to the system after one, it would get back in the next,
- * page fault by page fault. Neither call can fail.
- */
-static void tune_memory(void)
-{
-	(void)mallopt(M_MMAP_THRESHOLD, MAPPED_MEMORY_SIZE);
-	(void)mallopt(M_TRIM_THRESHOLD, KEPT_MEMORY_SIZE);
-	store_tune_memory();
-}
-
 static int start(const struct options *options)
 {
 	struct config config;
@@ -342,7 +325,7 @@ static int start(const struct options *options)
 		log_warnings(&config); /* in the log, too */
 	}
 	raise_descriptor_limit();
-	tune_memory();
+	memory_tune();
 	/* Each name of a server that is being dialed has a thread: none waits for another's. */
 	if (config_is_ensemble(&config))
 		(void)setenv("UV_THREADPOOL_SIZE", RESOLVER_THREADS, 0); /* fails without memory */

@@ -55,6 +55,7 @@ unit_tests = \
 	%D%/test-links \
 	%D%/test-local-sessions \
 	%D%/test-log-file \
+	%D%/test-memory \
 	%D%/test-pace \
 	%D%/test-path \
 	%D%/test-peers \
