@@ -112,9 +112,10 @@ void replica_connected(struct replica *replica, zab_link_t link);
 void replica_link_closed(struct replica *replica, zab_link_t link);
 /*
  * Bytes that came on a link: packets, or a snapshot stream. Handles at most ONE step of them (a
- * packet, or a piece of the stream) and returns how many bytes were consumed, so that the actions
- * can be performed between; call again while it returns more than 0 and bytes are left. 0: not
- * whole yet. A malformed one closes the link by an action, and consumes everything.
+ * packet, a run of ACKs or COMMITs, or a piece of the stream) and returns how many bytes were
+ * consumed, so that the actions can be performed between; call again while it returns more than 0
+ * and bytes are left. 0: not whole yet. A malformed one closes the link by an action, and consumes
+ * everything.
  */
 size_t replica_link_bytes(struct replica *replica, zab_link_t link, struct bytes bytes);
 

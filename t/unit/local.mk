@@ -139,6 +139,7 @@ cluster_tests = \
 	%D%/test-replica-chaos \
 	%D%/test-replica-epoch \
 	%D%/test-replica-read-only \
+	%D%/test-replica-runs \
 	%D%/test-zab \
 	%D%/test-zab-disks \
 	%D%/test-zab-growth \
@@ -156,6 +157,8 @@ t_unit_test_replica_epoch_CPPFLAGS = $(mutable)
 t_unit_test_replica_epoch_LDADD = $(cluster_libs)
 t_unit_test_replica_read_only_CPPFLAGS = $(mutable)
 t_unit_test_replica_read_only_LDADD = $(cluster_libs)
+t_unit_test_replica_runs_CPPFLAGS = $(mutable)
+t_unit_test_replica_runs_LDADD = $(cluster_libs)
 t_unit_test_zab_CPPFLAGS = $(mutable)
 t_unit_test_zab_LDADD = $(cluster_libs)
 t_unit_test_zab_disks_CPPFLAGS = $(mutable)
