@@ -1,7 +1,9 @@
 # Benchmarks: built by make check, run by hand (t/bench/bench, t/bench/bench-mount).
-check_PROGRAMS += %D%/bench-store %D%/etcdload %D%/fsload %D%/nullfs %D%/zkload %D%/zkmany
+check_PROGRAMS += %D%/bench-store %D%/etcdload %D%/fsload %D%/nullfs %D%/nullquorum \
+	%D%/zkload %D%/zkmany
 load_tool = %D%/tool.c %D%/tool.h
 t_bench_etcdload_SOURCES = %D%/etcdload.c $(load_tool)
+t_bench_nullquorum_SOURCES = %D%/nullquorum.c $(load_tool)
 t_bench_zkload_SOURCES = %D%/zkload.c $(load_tool)
 t_bench_zkmany_SOURCES = %D%/zkmany.c $(load_tool)
 
