@@ -123,6 +123,20 @@ test_expect_success SQLITE3 'sqlite3 reads the databases while it serves' '
 	zk delete /seen-by-sqlite
 '
 
+test_expect_success 'the tree on disk follows writes that never pause' '
+	zk create /restless 0 &&
+	zk run <<-\EOF &&
+	import sqlite3
+	db = sqlite3.connect("file:server/data/zkfs-1/tree.1.db?mode=ro", uri=True)
+	def is_written():
+	    zk.set("/restless", b"1")
+	    return db.execute("select 1 from znode where path = ? and version > 0",
+	                      ("/restless",)).fetchall()
+	wait_for(20, is_written)
+	EOF
+	zk delete /restless
+'
+
 test_expect_success '--log prints the transactions of a running server, one a line' '
 	zk create /logged value &&
 	zk set /logged other &&

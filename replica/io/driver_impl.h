@@ -86,10 +86,12 @@ struct driver {
 	bool ticked; /* replica_tick was called in this turn */
 	bool intake;
 	struct pace pace;
-	msec_t timer_ms;   /* what the timer is set to */
-	msec_t due_ms;     /* and was to be done by then */
-	int late_turns;    /* that still come first */
-	msec_t changed_ms; /* since when the tree is ahead of its database; 0: it is not */
+	msec_t timer_ms;        /* what the timer is set to */
+	msec_t due_ms;          /* and was to be done by then */
+	int late_turns;         /* that still come first */
+	msec_t changed_ms;      /* since when the tree is ahead of its database; 0: it is not */
+	msec_t last_changed_ms; /* and since when it is at last_changed */
+	zxid_t last_changed;
 	msec_t started_ms;
 	msec_t role_ms; /* since when it serves as leader or learner */
 	/* Since when it has served nobody, and when it knew whom to follow; 0: it serves, or does

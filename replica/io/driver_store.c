@@ -13,8 +13,12 @@
 #include "src/base/mem.h"
 
 enum {
-	/* How long a change waits for the tree's database, if it is not one of very many. */
-	WRITEOUT_INTERVAL_MS = 500,
+	/*
+	 * Changes that are not very many go to the tree's database when no other has come for a
+	 * while, or after some time at the latest. Commits of the log wait behind each write-out.
+	 */
+	WRITEOUT_QUIET_MS = 500,
+	WRITEOUT_INTERVAL_MS = 3000,
 	/*
 	 * Changes that are worth a write-out of their own. It is one transaction, and
 	 * whoever waits for the disk waits for all of it: some ten ms.
@@ -151,10 +155,18 @@ static bool is_tree_far_behind(const struct driver *driver)
 	       pace_lag(store_lag(driver->store)) >= WRITEOUT_LAG;
 }
 
+static msec_t due_by_time_ms(const struct driver *driver)
+{
+	msec_t quiet_ms = driver->last_changed_ms + WRITEOUT_QUIET_MS;
+	msec_t latest_ms = driver->changed_ms + WRITEOUT_INTERVAL_MS;
+
+	return quiet_ms < latest_ms ? quiet_ms : latest_ms;
+}
+
 static bool is_writeout_due(const struct driver *driver, const struct tree *tree)
 {
 	return driver->state != DRIVER_SERVING ||
-	       loop_now_ms(driver->loop) - driver->changed_ms >= WRITEOUT_INTERVAL_MS ||
+	       loop_now_ms(driver->loop) >= due_by_time_ms(driver) ||
 	       tree_change_count(tree) >= WRITEOUT_COUNT ||
 	       tree_change_size(tree) >= WRITEOUT_SIZE || is_tree_far_behind(driver);
 }
@@ -180,6 +192,9 @@ void driver_write_tree(struct driver *driver)
 		store_hurry(driver->store);
 	if (!tree || tree_zxid(tree) == driver->written)
 		return;
+	if (driver->changed_ms == 0 || tree_zxid(tree) != driver->last_changed)
+		driver->last_changed_ms = loop_now_ms(driver->loop);
+	driver->last_changed = tree_zxid(tree);
 	if (driver->changed_ms == 0)
 		driver->changed_ms = loop_now_ms(driver->loop);
 	if (store_can_write_tree(driver->store) && is_writeout_due(driver, tree))
@@ -190,7 +205,7 @@ msec_t driver_writeout_due_ms(const struct driver *driver)
 {
 	if (driver->changed_ms == 0 || !store_can_write_tree(driver->store))
 		return INT64_MAX;
-	return driver->changed_ms + WRITEOUT_INTERVAL_MS;
+	return due_by_time_ms(driver);
 }
 
 /*
