@@ -140,7 +140,7 @@ static void open_sasl(struct settings *settings)
 	const char *file = find(settings, "java.security.auth.login.config");
 	const char *section = find(settings, "zookeeper.sasl.clientconfig");
 	const char *kerberos_file = find(settings, "java.security.krb5.conf");
-	char *error;
+	char *error = NULL;
 
 	if (!file || !is_true(settings, "zookeeper.sasl.client", true))
 		return;
