@@ -19,9 +19,9 @@ kept () {
 test_expect_success 'an Apache server with znodes of every kind, and a session that holds ephemerals' '
 	start_apache server extendedTypesEnabled=true maxSessionTimeout=30000 snapCount=2000 &&
 	whole_tree make "$server_addr" "$znodes" &&
-	{ whole_tree hold "$server_addr" "$PWD/taken" >held 2>&1 & } &&
+	{ whole_tree hold "$server_addr" "$PWD/taken" >holder.log 2>&1 & } &&
 	holder=$! &&
-	wait_for 10 "grep holds held" &&
+	wait_for 10 "grep holds holder.log" &&
 	whole_tree show "$server_addr" >expected &&
 	stop_server server &&
 	kept server/data/version-2 >before
@@ -37,7 +37,7 @@ test_expect_success 'zkfsd in its place has the same tree, Stat for Stat' '
 test_expect_success 'the session goes on, with its ephemerals' '
 	touch taken &&
 	wait "$holder" &&
-	test_grep "^held" held
+	test_grep "^held" holder.log
 '
 
 test_expect_success 'version-2 is as it was' '

@@ -14,9 +14,9 @@ test -z "${TEST_LONG-}" || znodes=100000
 test_expect_success 'a zkfsd with znodes of every kind, and a session that holds ephemerals' '
 	start_zkfsd server extendedTypesEnabled=true maxSessionTimeout=30000 &&
 	whole_tree make "$server_addr" "$znodes" &&
-	{ whole_tree hold "$server_addr" "$PWD/taken" >held 2>&1 & } &&
+	{ whole_tree hold "$server_addr" "$PWD/taken" >holder.log 2>&1 & } &&
 	holder=$! &&
-	wait_for 10 "grep holds held" &&
+	wait_for 10 "grep holds holder.log" &&
 	whole_tree show "$server_addr" >expected
 '
 
@@ -42,7 +42,7 @@ test_expect_success 'an Apache server in its place starts from an export, Stat f
 test_expect_success 'the session goes on, with its ephemerals' '
 	touch taken &&
 	wait "$holder" &&
-	test_grep "^held" held &&
+	test_grep "^held" holder.log &&
 	whole_tree show "$server_addr" >expected &&
 	stop_server server
 '

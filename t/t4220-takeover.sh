@@ -22,9 +22,9 @@ test_expect_success 'three Apache servers, and a session that holds ephemerals' 
 	all=$(address_of $members | paste -sd, -) &&
 	start_member apache 1 2 3 &&
 	whole_tree make "$all" 5000 &&
-	{ whole_tree hold "$all" "$PWD/taken" >held 2>&1 & } &&
+	{ whole_tree hold "$all" "$PWD/taken" >holder.log 2>&1 & } &&
 	holder=$! &&
-	wait_for 10 "grep holds held" &&
+	wait_for 10 "grep holds holder.log" &&
 	whole_tree show "$all" >expected &&
 	stop_ensemble &&
 	for at in $members
@@ -42,7 +42,7 @@ test_expect_success 'three zkfsd in their place have the same tree, Stat for Sta
 test_expect_success 'the session goes on, with its ephemerals' '
 	touch taken &&
 	wait "$holder" &&
-	test_grep "^held" held
+	test_grep "^held" holder.log
 '
 
 test_expect_success 'none needed a snapshot: all began with what they had logged' '

@@ -92,7 +92,9 @@ def show(hosts):
 
 
 def hold(hosts, file):
-    zk = connect(hosts, timeout=30)
+    # A standalone Apache server that is starting may neither answer a connection nor close it.
+    # kazoo waits for an answer as long as the session lasts, divided by the number of hosts.
+    zk = connect(hosts if "," in hosts else ",".join([hosts] * 3), timeout=30)
     session = zk.client_id[0]
     for name in "/held", "/own/held":
         zk.create(name, b"", ephemeral=True)
