@@ -234,6 +234,13 @@ test_expect_success 'without a block of ports a file says so, and ends' - <<\EOT
 	test_equal 1 "$(cat status)"
 EOT
 
+test_expect_success 'a skip of cmocka is no failure; its failures and its status stay' - <<\EOT
+	printf '%s\n' 'not ok 1 # SKIP one' 'not ok 2 - two' >said &&
+	test_status 3 "$srcdir/t/cmocka-tap.sh" sh -c 'cat said; exit 3' >tap &&
+	printf '%s\n' 'ok 1 # SKIP one' 'not ok 2 - two' >expected &&
+	test_cmp expected tap
+EOT
+
 test_expect_success 'the helpers that look for failures can fail' - <<\EOT
 	test_fails_with 'No such file' cat nowhere &&
 	! test_fails_with 'No such file' true &&

@@ -34,11 +34,22 @@ static bool wants_huge_pages(const void *address)
 	return wants;
 }
 
+static bool can_have_huge_pages(void)
+{
+#ifdef __SANITIZE_ADDRESS__
+	return false; /* the sanitizer's malloc has no heap that grows */
+#else
+	return access("/sys/kernel/mm/transparent_hugepage", F_OK) == 0;
+#endif
+}
+
 static void what_the_heap_grows_by_wants_huge_pages_and_its_beginning_does_not(void **state)
 {
 	void *blocks[BLOCK_COUNT];
 	char *heap_end = NULL;
 
+	if (!can_have_huge_pages())
+		skip();
 	memory_tune();
 	for (size_t i = 0; i < BLOCK_COUNT; i++) {
 		blocks[i] = mem_alloc(BLOCK_SIZE);
@@ -50,16 +61,6 @@ static void what_the_heap_grows_by_wants_huge_pages_and_its_beginning_does_not(v
 		free(blocks[i]);
 }
 
-/* NULL: it can. */
-static const char *why_it_cannot_run(void)
-{
-#ifdef __SANITIZE_ADDRESS__
-	return "the sanitizer's malloc has no heap that grows";
-#else
-	return access("/sys/kernel/mm/transparent_hugepage", F_OK) != 0 ? "no huge pages" : NULL;
-#endif
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -67,10 +68,5 @@ int main(void)
 			what_the_heap_grows_by_wants_huge_pages_and_its_beginning_does_not),
 	};
 
-	/* Not by cmocka's skip, which TAP gets as "not ok". */
-	if (why_it_cannot_run()) {
-		printf("1..0 # SKIP %s\n", why_it_cannot_run());
-		return 0;
-	}
 	return cmocka_run_group_tests_name("memory", tests, NULL, NULL);
 }

@@ -71,6 +71,9 @@ static void a_queue_takes_no_more_memory_the_longer_it_runs(void **state)
 	size_t before = mallinfo2().uordblks;
 	struct spool spool;
 
+#ifdef __SANITIZE_ADDRESS__
+	skip(); /* mallinfo2 does not see the sanitizer's malloc */
+#endif
 	spool_init(&spool, CHUNK_SIZE);
 	for (size_t i = 0; i < 100000; i++) {
 		if (i >= ITEM_COUNT)
