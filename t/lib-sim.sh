@@ -1,10 +1,10 @@
 # shellcheck shell=sh
-# What the tests of the simulators share. Who reads this has set simulator, to the program, and
-# seeds, to how many it runs; with TEST_LONG there are many.
+# What the tests of the simulators share. Who reads this has set simulator, to the program.
 
-# holds OPTION...: everything that has to hold does, in all seeds; else the replay command is shown.
+# holds SEEDS [OPTION...]: everything that has to hold does, in so many seeds; else the replay command
+# is shown.
 holds () {
-	"$simulator" --seeds "$seeds" "$@" >out 2>&1 || { tail -n 3 out; return 1; }
+	"$simulator" --seeds "$@" >out 2>&1 || { tail -n 3 out; return 1; }
 }
 
 # finds SEEDS MUTATION [OPTION...]: one of so many seeds shows that something is wrong, and how to see

@@ -10,25 +10,22 @@ seeds=${ZABSIM_SEEDS:-1000}
 test -z "${TEST_LONG:-}" || seeds=6000
 
 test_expect_success 'seeds of three and five voters, with and without observers' '
-	holds
+	holds "$seeds"
 '
 
 test_expect_success 'seeds of one voter, of two, and of four' '
-	seeds=$((seeds / 10)) &&
-	holds --servers 1+1 &&
-	holds --servers 2+1 &&
-	holds --servers 4+0
+	holds $((seeds / 10)) --servers 1+1 &&
+	holds $((seeds / 10)) --servers 2+1 &&
+	holds $((seeds / 10)) --servers 4+0
 '
 
 test_expect_success 'seeds in which things break for long' '
-	seeds=$((seeds / 20)) &&
-	holds --seed 100001 --ms 30000
+	holds $((seeds / 20)) --seed 100001 --ms 30000
 '
 
 # tells STORY: a tenth of the seeds, with what lies behind the ensemble in all of them.
 tells () {
-	seeds=$((seeds / 10)) &&
-	holds --story "$1"
+	holds $((seeds / 10)) --story "$1"
 }
 
 test_expect_success 'a leader serves within ticks of a quorum being started, and all others follow' '
@@ -61,6 +58,10 @@ test_expect_success 'two single servers with data are no ensemble, and keep it' 
 
 test_expect_success 'members change again and again, and nothing is lost' '
 	tells reconfigured
+'
+
+test_expect_success 'a run of no seeds is refused' '
+	test_fails_with usage "$simulator" --seeds 0
 '
 
 test_expect_success 'the same seed is the same run, byte for byte' '

@@ -15,7 +15,7 @@ count () {
 }
 
 test_expect_success 'seeds of three and five voters, with and without observers' '
-	holds
+	holds "$seeds"
 '
 
 test_expect_success 'they meet what they are there for' '
@@ -27,20 +27,17 @@ test_expect_success 'they meet what they are there for' '
 '
 
 test_expect_success 'seeds of one voter, of two, and of four' '
-	seeds=$((seeds / 12)) &&
-	holds --servers 1+1 &&
-	holds --servers 2+1 &&
-	holds --servers 4+0
+	holds $((seeds / 12)) --servers 1+1 &&
+	holds $((seeds / 12)) --servers 2+1 &&
+	holds $((seeds / 12)) --servers 4+0
 '
 
 test_expect_success 'seeds in which things break for long' '
-	seeds=$((seeds / 20)) &&
-	holds --seed 100001 --ms 30000
+	holds $((seeds / 20)) --seed 100001 --ms 30000
 '
 
 test_expect_success 'members change again and again, and nothing is lost' '
-	seeds=$((seeds / 10)) &&
-	holds --story reconfigured
+	holds $((seeds / 10)) --story reconfigured
 '
 
 test_expect_success 'the same seed is the same run, byte for byte' '

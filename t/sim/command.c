@@ -90,6 +90,8 @@ static void parse(char **argv, struct arguments *arguments)
 			options->seed = number(kind, *++argv, UINT64_MAX);
 		} else if (!strcmp(*argv, "--seeds")) {
 			arguments->seeds = number(kind, *++argv, UINT64_MAX);
+			if (arguments->seeds == 0)
+				usage(kind);
 		} else if (!strcmp(*argv, "--ms")) {
 			options->chaos_ms = (int64_t)number(kind, *++argv, INT32_MAX);
 		} else if (!strcmp(*argv, "--servers")) {
