@@ -14,7 +14,7 @@ test_expect_success 'seeds of three and five voters, with and without observers'
 '
 
 test_expect_success 'seeds of one voter, of two, and of four' '
-	holds $((seeds / 10)) --servers 1+1 &&
+	holds $((seeds / 2)) --servers 1+1 &&
 	holds $((seeds / 10)) --servers 2+1 &&
 	holds $((seeds / 10)) --servers 4+0
 '

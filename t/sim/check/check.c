@@ -333,6 +333,21 @@ static void check_same_log(struct sim_check *check, int64_t sid, uint32_t number
 	}
 }
 
+static bool voter_is(const struct sim_check *check, int64_t sid, int64_t wanted)
+{
+	return sid == wanted;
+}
+
+/* A leader that is a quorum by itself has nobody to offer its epoch to: it accepts it. */
+static void note_lone_offer(struct sim_check *check, int64_t sid)
+{
+	struct sim_epoch *epoch =
+		sim_check_epoch_of(check, check->servers[sid].disk->accepted_epoch);
+
+	if (epoch->offerer == 0 && sim_check_quorum(check, voter_is, sid))
+		epoch->offerer = sid;
+}
+
 void sim_check_epochs(struct sim_check *check, int64_t sid, bool may_lead)
 {
 	struct sim_witness *server;
@@ -341,6 +356,8 @@ void sim_check_epochs(struct sim_check *check, int64_t sid, bool may_lead)
 
 	if (!check || check->only_consequences)
 		return;
+	if (may_lead)
+		note_lone_offer(check, sid);
 	server = &check->servers[sid];
 	number = server->disk->current_epoch;
 	epoch = sim_check_epoch_of(check, number);
