@@ -3,6 +3,8 @@
 #include "src/base/buf.h"
 
 enum { THINK_MS_MAX = 900, TEXT_SIZE_MAX = 4096, OBSERVER_ONE_IN = 5, ABSENT_ONE_IN = 4 };
+/* The last change has to get through, also where clients leave a leader room only now and then. */
+enum { INSIST_MS_MAX = 50 };
 
 /* ---- what the operator wants ---- */
 
@@ -52,12 +54,13 @@ static void turn(void *data)
 	struct sim_operator *admin = data;
 	struct sim_ensemble *ensemble = admin->ensemble;
 	struct sim_world *world = &ensemble->world;
+	int64_t think_ms_max = admin->is_done ? INSIST_MS_MAX : THINK_MS_MAX;
 	struct buf text;
 
 	if (world->has_failed)
 		return;
 	sim_timer_set(world, &admin->timer,
-		      world->now_us + sim_between(&admin->chance, 1, THINK_MS_MAX) * 1000);
+		      world->now_us + sim_between(&admin->chance, 1, think_ms_max) * 1000);
 	if (admin->is_done && sim_operator_is_content(ensemble))
 		return;
 	buf_init(&text, TEXT_SIZE_MAX);
