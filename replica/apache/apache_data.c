@@ -36,6 +36,14 @@ static bool parse_name(const char *name, const char *prefix, bool may_be_compres
 	return digits[size] == '\0';
 }
 
+zxid_t apache_data_snapshot_zxid(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+	zxid_t zxid;
+
+	return parse_name(slash ? slash + 1 : path, "snapshot.", true, &zxid) ? zxid : 0;
+}
+
 static void add_file(struct apache_file_name **files, size_t *count, const char *dir,
 		     const char *name, zxid_t zxid)
 {
@@ -112,21 +120,32 @@ static int look_for_log(struct apache_data *data, struct store_refusal *ret_refu
 	return error;
 }
 
-int apache_data_open(struct apache_data *data, const char *data_dir, const char *log_dir,
-		     struct store_refusal *ret_refusal)
+static int list_all(struct apache_data *data, struct store_refusal *ret_refusal)
 {
-	int error;
+	int error = list(data->snapshot_dir, "snapshot.", true, &data->snapshots,
+			 &data->snapshot_count, ret_refusal);
 
-	*data = (struct apache_data){
-		.snapshot_dir = mem_printf("%s/version-2", data_dir),
-		.log_dir = mem_printf("%s/version-2", log_dir),
-	};
-	error = list(data->snapshot_dir, "snapshot.", true, &data->snapshots, &data->snapshot_count,
-		     ret_refusal);
 	if (!error)
 		error = list(data->log_dir, "log.", false, &data->logs, &data->log_count,
 			     ret_refusal);
 	return error ? error : look_for_log(data, ret_refusal);
+}
+
+int apache_data_open(struct apache_data *data, const char *data_dir, const char *log_dir,
+		     struct store_refusal *ret_refusal)
+{
+	*data = (struct apache_data){
+		.snapshot_dir = mem_printf("%s/version-2", data_dir),
+		.log_dir = mem_printf("%s/version-2", log_dir),
+	};
+	return list_all(data, ret_refusal);
+}
+
+int apache_data_open_folder(struct apache_data *data, const char *dir,
+			    struct store_refusal *ret_refusal)
+{
+	*data = (struct apache_data){.snapshot_dir = mem_strdup(dir), .log_dir = mem_strdup(dir)};
+	return list_all(data, ret_refusal);
 }
 
 void apache_data_release(struct apache_data *data)

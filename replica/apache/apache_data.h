@@ -49,7 +49,13 @@ struct apache_end {
 /* List both folders; neither needs to be there. It can be released after an error, too. */
 int apache_data_open(struct apache_data *data, const char *data_dir, const char *log_dir,
 		     struct store_refusal *ret_refusal);
+/* The same for one folder with snapshots and logs, whose name need not be version-2. */
+int apache_data_open_folder(struct apache_data *data, const char *dir,
+			    struct store_refusal *ret_refusal);
 void apache_data_release(struct apache_data *data);
+
+/* The zxid in a snapshot's file name, or 0 if the name has none. */
+zxid_t apache_data_snapshot_zxid(const char *path);
 
 /* Is there anything that an Apache server would start from? */
 bool apache_data_is_there(const struct apache_data *data);
@@ -89,6 +95,10 @@ struct apache_base {
 int apache_data_load_tree(const struct apache_data *data, bool extended_types,
 			  struct apache_base *ret_base, struct store_refusal *ret_refusal);
 
+/* The same for one file under any name. An incomplete file is refused. */
+int apache_data_load_snapshot(const char *path, bool extended_types, struct apache_base *ret_base,
+			      struct store_refusal *ret_refusal);
+
 /*
  * Is that file a snapshot, and whole? It is read piece by piece, and nothing of it kept.
  * *ret_zxid is that of its last transaction; 0 where it doesn't say.
@@ -102,5 +112,9 @@ int apache_data_check_snapshot(const char *path, zxid_t *ret_zxid,
  */
 int apache_data_read_logs(const struct apache_data *data, struct apache_base *base,
 			  apache_txn_fn *take, void *take_data, struct store_refusal *ret_refusal);
+
+/* Apply those transactions to the base's tree. After an error it is the tree at last_zxid. */
+int apache_data_apply_logs(const struct apache_data *data, struct apache_base *base,
+			   struct store_refusal *ret_refusal);
 
 #endif

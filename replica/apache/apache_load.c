@@ -21,6 +21,7 @@
 #include "replica/apache/progress.h"
 #include "replica/store/store.h"
 #include "replica/tree/apache_snapshot.h"
+#include "replica/tree/replay.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 
@@ -166,6 +167,21 @@ static int load_snapshot(const struct apache_file_name *file, bool extended_type
 	if (applied_zxid > ret_base->committed_zxid)
 		ret_base->committed_zxid = applied_zxid;
 	return 0;
+}
+
+int apache_data_load_snapshot(const char *path, bool extended_types, struct apache_base *ret_base,
+			      struct store_refusal *ret_refusal)
+{
+	const struct apache_file_name file = {.zxid = apache_data_snapshot_zxid(path),
+					      .path = (char *)path};
+	struct apache_base base = {0};
+	int error = load_snapshot(&file, extended_types, &base, ret_refusal);
+
+	if (error && !ret_refusal->text[0])
+		return store_refuse(ret_refusal, error, "%s is not a complete snapshot", path);
+	if (!error)
+		*ret_base = base;
+	return error;
 }
 
 int apache_data_load_tree(const struct apache_data *data, bool extended_types,
@@ -319,5 +335,25 @@ int apache_data_read_logs(const struct apache_data *data, struct apache_base *ba
 				    "%s: no snapshot that is whole reaches zxid 0x%" PRIx64
 				    ", nor does the log behind one",
 				    data->snapshot_dir, (uint64_t)base->passed_zxid);
+	return error;
+}
+
+static int apply(zxid_t zxid, struct bytes txn, void *data, struct store_refusal *ret_refusal)
+{
+	if (replay_txn(data, zxid, txn) == 0)
+		return 0;
+	return store_refuse(ret_refusal, -EBADMSG, "the transaction 0x%" PRIx64 " can't be applied",
+			    (uint64_t)zxid);
+}
+
+int apache_data_apply_logs(const struct apache_data *data, struct apache_base *base,
+			   struct store_refusal *ret_refusal)
+{
+	struct replay replay;
+	int error;
+
+	replay_init(&replay, base->tree);
+	error = apache_data_read_logs(data, base, apply, &replay, ret_refusal);
+	replay_release(&replay);
 	return error;
 }

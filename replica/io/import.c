@@ -8,7 +8,6 @@
 
 #include "replica/apache/progress.h"
 #include "replica/store/store.h"
-#include "replica/tree/replay.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 
@@ -203,15 +202,6 @@ static int append(zxid_t zxid, struct bytes txn, void *data, struct store_refusa
 		     : 0;
 }
 
-/* A standalone's, which is committed: nothing of it needs to be kept, however long it is. */
-static int apply(zxid_t zxid, struct bytes txn, void *data, struct store_refusal *ret_refusal)
-{
-	if (replay_txn(data, zxid, txn) == 0)
-		return 0;
-	return store_refuse(ret_refusal, -EBADMSG, "the transaction 0x%" PRIx64 " can't be applied",
-			    (uint64_t)zxid);
-}
-
 /* ---- all ---- */
 
 /* The epoch goes with what is there: data that lacks more must not look newer. */
@@ -223,17 +213,15 @@ static void end_at(struct apache_end *end, zxid_t zxid)
 		end->current_epoch = zxid_epoch(zxid);
 }
 
-static int read_logs(const struct apache_data *data, struct apache_base *base, bool may_be_part,
-		     apache_txn_fn *take, void *take_data, struct apache_end *end,
-		     struct store_refusal *ret_refusal)
+/* error is the result of reading the logs. */
+static int end_logs(int error, const struct apache_base *base, bool may_be_part,
+		    struct apache_end *end, const struct store_refusal *refusal)
 {
-	int error = apache_data_read_logs(data, base, take, take_data, ret_refusal);
-
 	if (!error && base->has_gap)
 		end->is_part = true;
 	if (error != -EBADMSG || !may_be_part || base->last_zxid == 0)
 		return error;
-	log_error("takeover", "%s", ret_refusal->text);
+	log_error("takeover", "%s", refusal->text);
 	end_at(end, base->last_zxid);
 	return 0;
 }
@@ -241,13 +229,8 @@ static int read_logs(const struct apache_data *data, struct apache_base *base, b
 static int apply_logs(const struct apache_data *data, struct apache_base *base, bool may_be_part,
 		      struct apache_end *end, struct store_refusal *ret_refusal)
 {
-	struct replay replay;
-	int error;
-
-	replay_init(&replay, base->tree);
-	error = read_logs(data, base, may_be_part, apply, &replay, end, ret_refusal);
-	replay_release(&replay);
-	return error;
+	return end_logs(apache_data_apply_logs(data, base, ret_refusal), base, may_be_part, end,
+			ret_refusal);
 }
 
 static int append_logs(struct import *import, const struct apache_data *data,
@@ -255,8 +238,9 @@ static int append_logs(struct import *import, const struct apache_data *data,
 		       struct store_refusal *ret_refusal)
 {
 	struct log log = {.import = import, .committed_zxid = base->committed_zxid};
+	int error = apache_data_read_logs(data, base, append, &log, ret_refusal);
 
-	return read_logs(data, base, may_be_part, append, &log, end, ret_refusal);
+	return end_logs(error, base, may_be_part, end, ret_refusal);
 }
 
 /*
@@ -271,21 +255,43 @@ static enum zab_standing standing_of(const struct import *import, const struct a
 }
 
 /* The tree is freed. */
-static int install(struct import *import, const struct apache_end *end, struct tree *tree,
+static int install(struct import *import, const struct store_epochs *epochs, struct tree *tree,
 		   struct store_refusal *ret_refusal)
 {
-	const struct store_epochs epochs = {
+	import->events->is_durable = false;
+	store_install_generation(import->store, tree_digest(tree), epochs);
+	/* Freeing a large tree takes as long as reading it; the store's workers are still busy. */
+	tree_free(tree);
+	return wait_until(import, is_durable, ret_refusal);
+}
+
+static struct store_epochs epochs_of(const struct import *import, const struct apache_end *end)
+{
+	return (struct store_epochs){
 		.accepted_epoch = end->accepted_epoch,
 		.current_epoch = end->current_epoch,
 		.standing = standing_of(import, end),
 		.marks = bytes_of("", 0),
 	};
+}
 
-	import->events->is_durable = false;
-	store_install_generation(import->store, tree_digest(tree), &epochs);
-	/* Freeing a large tree takes as long as reading it; the store's workers are still busy. */
+static int stage_tree(struct import *import, const struct tree *tree,
+		      struct store_refusal *ret_refusal)
+{
+	store_begin_generation(import->store, tree_zxid(tree));
+	stage_sessions(import, tree);
+	return stage_znodes(import, tree, ret_refusal);
+}
+
+int import_install_tree(struct import *import, struct tree *tree, const struct store_epochs *epochs,
+			struct store_refusal *ret_refusal)
+{
+	int error = stage_tree(import, tree, ret_refusal);
+
+	if (!error)
+		return install(import, epochs, tree, ret_refusal);
 	tree_free(tree);
-	return wait_until(import, is_durable, ret_refusal);
+	return error;
 }
 
 static int stage(struct import *import, const struct apache_data *data, struct apache_base *base,
@@ -298,9 +304,7 @@ static int stage(struct import *import, const struct apache_data *data, struct a
 		error = apply_logs(data, base, may_be_part, end, ret_refusal);
 	if (error)
 		return error;
-	store_begin_generation(import->store, tree_zxid(base->tree));
-	stage_sessions(import, base->tree);
-	error = stage_znodes(import, base->tree, ret_refusal);
+	error = stage_tree(import, base->tree, ret_refusal);
 	if (!error && is_ensemble)
 		error = append_logs(import, data, base, may_be_part, end, ret_refusal);
 	if (error && !import->events->has_failed)
@@ -320,8 +324,11 @@ int import_take(struct import *import, const struct apache_data *data, bool may_
 	if (tree_zxid(base.tree) < import->zxid_min)
 		tree_set_zxid(base.tree, import->zxid_min);
 	error = stage(import, data, &base, may_be_part, end, ret_refusal);
-	if (!error)
-		return install(import, end, base.tree, ret_refusal);
+	if (!error) {
+		const struct store_epochs epochs = epochs_of(import, end);
+
+		return install(import, &epochs, base.tree, ret_refusal);
+	}
 	tree_free(base.tree);
 	return error;
 }

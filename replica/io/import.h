@@ -37,6 +37,12 @@ int import_load(struct import *import, struct store_refusal *ret_refusal);
 int import_take(struct import *import, const struct apache_data *data, bool may_be_part,
 		struct apache_end *end, struct store_refusal *ret_refusal);
 /*
+ * Make the tree, at its zxid and with an empty log, the store's new generation. The generation is
+ * durable when the call returns. The tree is freed, also after an error.
+ */
+int import_install_tree(struct import *import, struct tree *tree, const struct store_epochs *epochs,
+			struct store_refusal *ret_refusal);
+/*
  * What a standalone has is replaced by a snapshot, whose last transaction was zxid. Time does not
  * go back for its clients: what follows has higher zxids than anything they have seen. The store
  * must be closed; a failure leaves it as it was.

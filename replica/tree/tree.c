@@ -268,6 +268,23 @@ void tree_set_zxid(struct tree *tree, zxid_t zxid)
 	tree->zxid = zxid;
 }
 
+static zxid_t later(zxid_t a, zxid_t b)
+{
+	return a > b ? a : b;
+}
+
+zxid_t tree_highest_zxid(const struct tree *tree)
+{
+	zxid_t highest = tree->zxid;
+
+	for (const struct znode *at = tree->root; at; at = tree_walk_next(tree, at)) {
+		const struct znode_stat stat = znode_stored_stat(at);
+
+		highest = later(later(highest, stat.czxid), later(stat.mzxid, stat.pzxid));
+	}
+	return highest;
+}
+
 uint64_t tree_digest(const struct tree *tree)
 {
 	return tree->digest;

@@ -74,6 +74,8 @@ void tree_free(struct tree *tree);
 
 zxid_t tree_zxid(const struct tree *tree); /* of the last transaction applied */
 void tree_set_zxid(struct tree *tree, zxid_t zxid);
+/* The highest of tree_zxid and of every czxid, mzxid and pzxid; O(znodes). */
+zxid_t tree_highest_zxid(const struct tree *tree);
 uint64_t tree_digest(const struct tree *tree);
 
 /* The digests at the last TREE_MARK_COUNT_MAX zxids that TREE_MARK_INTERVAL divides, by which an

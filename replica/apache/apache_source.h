@@ -1,0 +1,26 @@
+#ifndef REPLICA_APACHE_APACHE_SOURCE_H
+#define REPLICA_APACHE_APACHE_SOURCE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "replica/store/store.h"
+#include "replica/tree/tree.h"
+
+/* Data in Apache's format that an operator names, read into memory as a whole. */
+struct apache_source {
+	struct tree *tree; /* its zxid is at least every czxid, mzxid and pzxid in it */
+	int64_t epoch;     /* the highest of the tree's zxid and the folder's epoch files */
+};
+
+/*
+ * path is a snapshot file, a version-2 folder under any name, or a folder that contains version-2.
+ * A folder yields its newest complete snapshot with all later transactions applied.
+ *
+ * The caller frees the tree. An error is a negative errno with a sentence: -EBADMSG if data is
+ * damaged or missing, -ENOENT if the folder has no snapshot and no log.
+ */
+int apache_source_load(const char *path, bool extended_types, struct apache_source *ret_source,
+		       struct store_refusal *ret_refusal);
+
+#endif
