@@ -16,6 +16,7 @@ src_zk_libzk_a_SOURCES = \
 	%D%/opcode.c %D%/opcode.h \
 	%D%/path.c %D%/path.h \
 	%D%/quota_text.c %D%/quota_text.h \
+	%D%/recall.c %D%/recall.h \
 	%D%/record.c %D%/record.h \
 	%D%/version.h \
 	%D%/zxid.h

@@ -37,6 +37,7 @@ static const struct {
 	{ZK_OP_SET_WATCHES2, "setWatches2"},
 	{ZK_OP_ADD_WATCH, "addWatch"},
 	{ZK_OP_WHO_AM_I, "whoAmI"},
+	{ZK_OP_RECALL, "recall"},
 	{ZK_OP_CREATE_SESSION, "createSession"},
 	{ZK_OP_CLOSE_SESSION, "closeSession"},
 	{ZK_OP_ERROR, "error"},
