@@ -114,6 +114,13 @@ static void note_name(struct peer *peer, const char *why)
 		 dialed_host(peer, &port), why);
 }
 
+static const char *explain_failure(const struct conn *conn, int error)
+{
+	if (conn_unresolved(conn))
+		return "its name does not resolve";
+	return conn_insecure(conn) ? conn_insecure(conn) : strerror(-error);
+}
+
 void peer_note_failed_dial(struct peer *peer, const struct conn *conn, bool is_check, int error)
 {
 	if (peer->has_called) {
@@ -132,7 +139,7 @@ void peer_note_failed_dial(struct peer *peer, const struct conn *conn, bool is_c
 	}
 	if (peer->reach != ELECTION_UNREACHABLE)
 		log_info("election", "server %" PRId64 " can't be reached: %s", peer->sid,
-			 conn_insecure(conn) ? conn_insecure(conn) : strerror(-error));
+			 explain_failure(conn, error));
 	pause_dialing(peer);
 	peer_tell_reach_if_news(peer, ELECTION_UNREACHABLE);
 }

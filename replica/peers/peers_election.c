@@ -66,6 +66,13 @@ static struct peer *find_peer(const struct peers_election *peers, int64_t sid)
 	return entry ? map_item(entry, struct peer, by_sid) : NULL;
 }
 
+static void set_server(struct peer *peer, const struct quorum_server *server)
+{
+	peers_names_free(peer->names);
+	peer->names = server ? peers_names_new(peer->peers->loop, server) : NULL;
+	peer->server = server;
+}
+
 static struct peer *add_peer(struct peers_election *peers, int64_t sid,
 			     const struct quorum_server *server)
 {
@@ -73,7 +80,7 @@ static struct peer *add_peer(struct peers_election *peers, int64_t sid,
 
 	peer->sid = sid;
 	peer->peers = peers;
-	peer->server = server;
+	set_server(peer, server);
 	peer->pause_ms = PEERS_REDIAL_MS_MIN;
 	peer->lost_pause_ms = PEERS_REDIAL_MS_MIN;
 	buf_init(&peer->slot, PEERS_FRAME_SIZE_MAX);
@@ -90,6 +97,7 @@ static void free_peer(struct peer *peer)
 	map_remove(&peer->peers->peers, &peer->by_sid);
 	if (!peer->server)
 		peer->peers->stranger_count--;
+	peers_names_free(peer->names);
 	buf_release(&peer->slot);
 	buf_release(&peer->last);
 	free(peer);
@@ -247,6 +255,7 @@ void peer_adopt(struct peer *peer, struct wire *wire)
 	peer->dial_at_ms = 0;
 	peer->is_called = false;
 	peer->has_called = false;
+	peers_names_refresh(peer->names);
 	if (peer->server)
 		log_info("election", "server %" PRId64 " is connected, %s", peer->sid,
 			 conn_peer(wire->conn));
@@ -521,7 +530,7 @@ static const struct quorum_server *find_server(const struct peers_election *peer
 
 static void become_stranger(struct peer *peer)
 {
-	peer->server = NULL;
+	set_server(peer, NULL);
 	peer->reach = ELECTION_UNKNOWN;
 	peer->address_at = 0;
 	if (++peer->peers->stranger_count > PEERS_STRANGERS_MAX) {
@@ -539,7 +548,7 @@ static void become_member(struct peer *peer, const struct quorum_server *server)
 		peer->is_reach_due = peer->wire != NULL;
 		peers_wake_at(peer->peers, 0);
 	}
-	peer->server = server;
+	set_server(peer, server);
 	peer->address_at = 0;
 }
 

@@ -32,7 +32,7 @@
  * not gone yet. On a new connection with an empty slot the last message goes
  * again. While the slot is full and nobody is connected, it is dialed, again
  * and again, with pauses that grow. All are dialed side by side, and their names
- * are resolved anew each time.
+ * are looked up each time; peers_names.h keeps the last known addresses.
  *
  * Reach is about the server, not about one connection: two that dial each other at once
  * drop one for another, and that is no loss. So when a connection ends, the server's port

@@ -5,6 +5,7 @@
 
 #include "replica/peers/initiation.h"
 #include "replica/peers/peers_election.h"
+#include "replica/peers/peers_names.h"
 #include "replica/peers/sparse_log.h"
 #include "src/base/buf.h"
 #include "src/base/list.h"
@@ -41,6 +42,7 @@ struct peer {
 	int64_t sid;
 	struct peers_election *peers;
 	const struct quorum_server *server; /* NULL: a stranger */
+	struct peers_names *names;          /* of server */
 	struct wire *wire;
 	struct wire *dial;
 	/* Where it asked to be called back; a configured one's is forgotten after the call. */

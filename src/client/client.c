@@ -8,6 +8,7 @@
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/io/conn.h"
+#include "src/io/resolver.h"
 #include "src/sasl/steps.h"
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"
@@ -25,7 +26,9 @@ struct client {
 	uv_timer_t timer; /* to the session's deadline */
 	struct zk_client *session;
 	struct zk_servers servers;
-	struct conn *conn; /* NULL: none */
+	struct resolver_watch names[ZK_SERVERS_MAX]; /* of those servers that have a name */
+	size_t server_at;                            /* the one in use, or tried last */
+	struct conn *conn;                           /* NULL: none */
 	struct tls_context *tls;
 	struct login *login;
 	char *server_principal;
@@ -34,12 +37,55 @@ struct client {
 	size_t output_size_max;
 	char *server;
 	char *last_error;
+	char *wait_error; /* what is wrong as long as conn waits for an address; or NULL */
 };
 
 static void note_error(struct client *client, const char *what)
 {
 	free(client->last_error);
 	client->last_error = mem_printf("%s: %s", client->server, what);
+}
+
+/* ---- names ---- */
+
+/* All names are kept resolved, as the next server may be needed when DNS is down. */
+static void keep_names(struct client *client)
+{
+	for (size_t i = 0; i < client->servers.count; i++) {
+		const char *host = client->servers.servers[i].host;
+
+		if (!address_is_literal(host))
+			resolver_keep(client->loop, &client->names[i], host, NULL, NULL);
+	}
+}
+
+static char *explain_unresolved(const struct client *client, const char *why)
+{
+	return mem_printf("%s: the name can't be resolved: %s", client->server, why);
+}
+
+static void note_unresolved(struct client *client, const char *why)
+{
+	free(client->last_error);
+	client->last_error = explain_unresolved(client, why);
+}
+
+/* If look-ups fail too, the server may have moved, so the message says both. */
+static void note_network_error(struct client *client, int error)
+{
+	const char *lookup_error = NULL;
+	char *text;
+
+	if (!address_is_literal(client->servers.servers[client->server_at].host))
+		lookup_error = resolver_result(&client->names[client->server_at])->error;
+	if (!lookup_error) {
+		note_error(client, strerror(-error));
+		return;
+	}
+	text = mem_printf("%s at the last known address; the name can't be resolved: %s",
+			  strerror(-error), lookup_error);
+	note_error(client, text);
+	free(text);
 }
 
 /* ---- SASL ---- */
@@ -114,7 +160,12 @@ static void on_closed(struct conn *conn, int error, void *data)
 
 	client->conn = NULL;
 	end_sasl(client);
-	note_error(client, conn_insecure(conn) ? conn_insecure(conn) : strerror(-error));
+	if (conn_unresolved(conn))
+		note_unresolved(client, conn_unresolved(conn));
+	else if (conn_insecure(conn))
+		note_error(client, conn_insecure(conn));
+	else
+		note_network_error(client, error);
 	zk_client_disconnected(client->session, loop_now_ms(client->loop));
 }
 
@@ -126,8 +177,9 @@ static const struct conn_callbacks conn_callbacks = {
 
 /* ---- what the session wants ---- */
 
-static void connect_to(struct client *client, const struct zk_server *server)
+static void connect_to(struct client *client, size_t server_at)
 {
+	const struct zk_server *server = &client->servers.servers[server_at];
 	const struct conn_options options = {
 		.frame_size_max = CLIENT_REPLY_SIZE_MAX,
 		.output_size_max = client->output_size_max,
@@ -137,18 +189,23 @@ static void connect_to(struct client *client, const struct zk_server *server)
 
 	ASSERT(!client->conn);
 	client->sasl_has_failed = false;
+	client->server_at = server_at;
 	free(client->server);
 	client->server = mem_printf(strchr(server->host, ':') ? "[%s]:%u" : "%s:%u", server->host,
 				    server->port);
 	client->conn = conn_connect(client->loop, server->host, server->port, CONNECT_TIMEOUT_MS,
 				    &options, client);
+	free(client->wait_error);
+	client->wait_error = NULL;
+	if (conn_unresolved(client->conn))
+		client->wait_error = explain_unresolved(client, conn_unresolved(client->conn));
 }
 
 static void perform(struct client *client, const struct zk_client_action *action)
 {
 	switch (action->type) {
 	case ZK_CLIENT_CONNECT:
-		connect_to(client, &client->servers.servers[action->server]);
+		connect_to(client, action->server);
 		return;
 	case ZK_CLIENT_SEND:
 		conn_write(client->conn, action->bytes);
@@ -157,6 +214,8 @@ static void perform(struct client *client, const struct zk_client_action *action
 		authenticate(client, &client->servers.servers[action->server], action);
 		return;
 	case ZK_CLIENT_DISCONNECT:
+		if (client->conn && conn_unresolved(client->conn))
+			note_unresolved(client, conn_unresolved(client->conn));
 		end_sasl(client);
 		conn_close(client->conn);
 		client->conn = NULL;
@@ -255,6 +314,7 @@ struct client *client_new(struct loop *loop, const struct zk_servers *servers,
 	client->server = mem_strdup("");
 	client->last_error = mem_strdup("");
 	copy_servers(&client->servers, servers);
+	keep_names(client);
 	client->session = zk_client_new(&session_options, callbacks, loop_now_ms(loop));
 	/* Wherever pulling stops there is room for one more frame. */
 	client->output_size_max =
@@ -275,10 +335,13 @@ void client_free(struct client *client)
 	conn_close(client->conn);
 	loop_hook_remove(&client->hook);
 	zk_client_free(client->session);
+	for (size_t i = 0; i < client->servers.count; i++)
+		resolver_unwatch(&client->names[i]);
 	zk_servers_release(&client->servers);
 	free(client->server_principal);
 	free(client->server);
 	free(client->last_error);
+	free(client->wait_error);
 	uv_close((uv_handle_t *)&client->timer, loop_free_data);
 }
 
@@ -323,6 +386,9 @@ const char *client_server(const struct client *client)
 
 const char *client_last_error(const struct client *client)
 {
+	/* A caller with a short deadline may ask before the first try is over. */
+	if (!*client->last_error && client->conn && conn_unresolved(client->conn))
+		return client->wait_error;
 	return client->last_error;
 }
 

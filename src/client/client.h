@@ -22,7 +22,8 @@
  *	client_free(client);
  *
  * Everything runs on the loop's thread. Nothing is connected before the loop
- * turns.
+ * turns. The servers' names are kept resolved in the background, and their
+ * last known addresses are used while DNS fails (io/resolver.h).
  */
 struct client;
 

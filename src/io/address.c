@@ -71,8 +71,46 @@ int address_parse(const char *host, uint16_t port, struct sockaddr_storage *ret_
 	return -EINVAL;
 }
 
+bool address_is_literal(const char *host)
+{
+	struct sockaddr_storage address;
+
+	return address_parse(host, 0, &address) == 0;
+}
+
 bool address_is_any(const char *host)
 {
 	return !host || strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0 ||
 	       strcmp(host, "0:0:0:0:0:0:0:0") == 0;
+}
+
+void address_set_port(union address *address, uint16_t port)
+{
+	if (address->any.sa_family == AF_INET6)
+		address->v6.sin6_port = htons(port);
+	else
+		address->v4.sin_port = htons(port);
+}
+
+void address_list_add(struct address_list *list, const struct sockaddr *address)
+{
+	if (list->count == ADDRESS_LIST_MAX || address_list_has(list, address))
+		return;
+	if (address->sa_family == AF_INET)
+		memcpy(&list->items[list->count++], address, sizeof(struct sockaddr_in));
+	else if (address->sa_family == AF_INET6)
+		memcpy(&list->items[list->count++], address, sizeof(struct sockaddr_in6));
+}
+
+bool address_list_has(const struct address_list *list, const struct sockaddr *address)
+{
+	char wanted[ADDRESS_TEXT_SIZE], item[ADDRESS_TEXT_SIZE];
+
+	address_host(address, wanted);
+	for (size_t i = 0; i < list->count; i++) {
+		address_host(&list->items[i].any, item);
+		if (strcmp(item, wanted) == 0)
+			return true;
+	}
+	return false;
 }

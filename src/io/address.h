@@ -1,6 +1,7 @@
 #ifndef IO_ADDRESS_H
 #define IO_ADDRESS_H
 
+#include <netinet/in.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -26,7 +27,31 @@ uint16_t address_port(const struct sockaddr *address);
  */
 int address_parse(const char *host, uint16_t port, struct sockaddr_storage *ret_address);
 
+bool address_is_literal(const char *host);
+
 /* Whether a server listens everywhere that is to listen at host: NULL, "0.0.0.0", "::". */
 bool address_is_any(const char *host);
+
+/* ---- the addresses of a host ---- */
+
+union address {
+	struct sockaddr any;
+	struct sockaddr_in v4;
+	struct sockaddr_in6 v6;
+};
+
+enum { ADDRESS_LIST_MAX = 64 };
+
+struct address_list {
+	size_t count;
+	union address items[ADDRESS_LIST_MAX];
+};
+
+void address_set_port(union address *address, uint16_t port);
+
+/* Leaves out duplicates, families other than IPv4 and IPv6, and whatever exceeds the maximum. */
+void address_list_add(struct address_list *list, const struct sockaddr *address);
+/* Ports are ignored, and an IPv4-mapped address equals its IPv4 address. */
+bool address_list_has(const struct address_list *list, const struct sockaddr *address);
 
 #endif

@@ -99,11 +99,13 @@ enum {
 /*
  * Resolve host and try its addresses in turn, all within timeout_ms. Errors,
  * those of the resolver too (-EHOSTUNREACH: no such name), come by on_closed.
+ * While look-ups fail or are slow, the last known addresses of a name are
+ * used, if somebody keeps that name (resolver.h).
  */
 struct conn *conn_connect(struct loop *loop, const char *host, uint16_t port, uint64_t timeout_ms,
 			  const struct conn_options *options, void *data);
 
-/* For on_closed: what the resolver said of conn_connect's host; NULL: that was not the cause. */
+/* Why no address of conn_connect's host is known, or NULL. Also valid in on_closed. */
 const char *conn_unresolved(const struct conn *conn);
 
 /* For on_closed and on_refused: why TLS has failed, as a phrase; NULL: that was not the cause. */

@@ -33,8 +33,7 @@ enum conn_state {
  *  2. writing holds bytes only while the uv_write of them is on its way
  *  3. input holds bytes only of a frame whose end has not come, or while paused
  *  4. listener is there exactly from accepting to handing out
- *  5. the memory goes when `uses` is 0: one for each open handle and for a
- *     resolution on its way
+ *  5. the memory goes when `uses` is 0: one for each open handle
  */
 struct conn {
 	struct loop *loop;
@@ -74,15 +73,10 @@ struct conn {
 	uint16_t peer_port;
 
 	/* connect.c's */
-	char *host; /* with TLS: what was dialed */
-	uv_getaddrinfo_t resolution;
+	char *host;              /* with TLS: what was dialed */
+	struct dialing *dialing; /* NULL: it is accepted, connected or closed */
 	uv_connect_t connection;
-	struct addrinfo *addresses;
-	const struct addrinfo *next_address;
-	struct sockaddr_storage literal; /* instead of addresses, where host was no name */
-	bool literal_is_next;
-	int connect_error;    /* why the last address failed */
-	int resolution_error; /* libuv's UV_EAI_...; 0: the name has addresses */
+	const char *unresolved;
 };
 
 /* In the given state, with no handle open yet. */

@@ -7,4 +7,6 @@ src_io_libio_a_SOURCES = \
 	%D%/conn_write.c \
 	%D%/connect.c \
 	%D%/listener.c \
-	%D%/loop.c %D%/loop.h
+	%D%/lookup.c %D%/lookup.h \
+	%D%/loop.c %D%/loop.h \
+	%D%/resolver.c %D%/resolver.h

@@ -4,6 +4,7 @@
 
 #include "src/base/assert.h"
 #include "src/base/mem.h"
+#include "src/io/resolver.h"
 
 /*
  * Hooks run from a marker on: the list's links are kept valid over removal of
@@ -66,6 +67,7 @@ int loop_init(struct loop *loop)
 	list_init(&loop->flushes);
 	list_init(&loop->orphans);
 	loop->again = false;
+	loop->resolver = NULL;
 	loop->read_buffer = mem_alloc(LOOP_READ_BUFFER_SIZE);
 	err = uv_prepare_init(&loop->uv, &loop->prepare);
 	ASSERT(!err); /* these two can't fail */
@@ -78,7 +80,7 @@ int loop_init(struct loop *loop)
 
 /*
  * A closed handle's callback needs a turn; a request that a thread has begun
- * (a name being resolved) ends by itself, and is waited for. Anything else
+ * (a step of SASL, say) ends by itself, and is waited for. Anything else
  * that is still alive has been forgotten by its owner.
  */
 int loop_release(struct loop *loop)
@@ -92,6 +94,8 @@ int loop_release(struct loop *loop)
 		list_remove(link);
 		orphan->end(orphan);
 	}
+	resolver_free(loop->resolver);
+	loop->resolver = NULL;
 	uv_close((uv_handle_t *)&loop->prepare, NULL);
 	loop_turn(loop, false);
 	while ((err = uv_loop_close(&loop->uv)) == UV_EBUSY && loop->uv.active_reqs.count > 0)

@@ -20,7 +20,7 @@
  * answers to all requests of a turn leave in one write, and a state machine
  * is pumped once for all inputs of the turn.
  *
- *	1. timers        2. completions of getaddrinfo, workers; reads
+ *	1. timers        2. completions of look-ups, workers; reads
  *	3. hooks, again while loop_again was called        4. connections write
  *
  * Everything is called on the thread that runs the loop. Own handles are
@@ -33,8 +33,9 @@ struct loop {
 	struct list flushes; /* of struct loop_flush: see below */
 	struct list orphans; /* of struct loop_orphan: see below */
 	bool again;
-	uint64_t conn_count; /* connections that were ever connected */
-	void *read_buffer;   /* shared by all connections of the loop */
+	uint64_t conn_count;       /* connections that were ever connected */
+	struct resolver *resolver; /* NULL until a name is looked up (resolver.h) */
+	void *read_buffer;         /* shared by all connections of the loop */
 };
 
 enum { LOOP_READ_BUFFER_SIZE = 64 << 10 };
@@ -55,8 +56,8 @@ int loop_init(struct loop *loop);
 
 /*
  * All handles that live on the loop must have been closed by their owners, but
- * for orphans, which end here; their close callbacks run here, and names still
- * being resolved are waited for. 0, or -EBUSY if somebody forgot one: then its
+ * for orphans, which end here; their close callbacks run here, and running
+ * workers are waited for. 0, or -EBUSY if somebody forgot one: then its
  * memory stays.
  */
 int loop_release(struct loop *loop);
