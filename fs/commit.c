@@ -328,11 +328,6 @@ static void send_set(struct handle *handle, const struct value *newest, int32_t 
 
 /* ---- the newest version ---- */
 
-static bool same_bytes(const struct value *a, const struct value *b)
-{
-	return a->size == b->size && memcmp(a->data, b->data, a->size) == 0;
-}
-
 /* Whether the file was renamed after its base was read: it has another znode and version then. */
 static bool base_has_moved(const struct handle *handle)
 {
@@ -342,22 +337,29 @@ static bool base_has_moved(const struct handle *handle)
 	return node->czxid != 0 && base->czxid != node->czxid;
 }
 
-static void lay_over(struct handle *handle, const struct value *newest)
+/* Whether the znode holds the version that the handle has read, or a rename's copy of it. */
+static bool holds_base(const struct handle *handle, const struct zk_stat *stat)
+{
+	if (base_has_moved(handle))
+		return stat->mzxid == handle->moved_mzxid;
+	return stat->mzxid == handle->content.base->mzxid;
+}
+
+static void lay_over(struct handle *handle, const struct znode *newest)
 {
 	switch (handle->content.rule) {
 	case COMMIT_WHOLE:
 		send_set(handle, NULL, -1);
 		return;
 	case COMMIT_COMPARE:
-		/* After a rename, equal bytes show that nobody else has written. */
-		if (same_bytes(newest, handle->content.base))
-			send_set(handle, NULL, newest->version);
+		if (holds_base(handle, &newest->stat))
+			send_set(handle, NULL, newest->stat.version);
 		else
 			fail(handle, ESTALE);
 		return;
 	case COMMIT_OVER:
 	case COMMIT_APPEND:
-		send_set(handle, newest, newest->version);
+		send_set(handle, newest->value, newest->value->version);
 		return;
 	}
 }
@@ -389,7 +391,8 @@ static void on_newest(void *data, int32_t code, int error, struct znode *znode)
 	} else {
 		if (file->unborn)
 			file_born(file, znode->stat.czxid);
-		lay_over(handle, znode->value);
+		file->unverified = false;
+		lay_over(handle, znode);
 	}
 }
 
@@ -400,6 +403,9 @@ static void get_newest(struct handle *handle)
 	bool may_be_dir = file->unborn && file->node->kind == NODE_FILE;
 	unsigned want = ZNODE_STAT | ZNODE_DATA | (may_be_dir ? ZNODE_CHILDREN : 0u);
 
+	/* A file that may only be written to can be replaced as a whole. */
+	if (!file->unborn && handle->content.rule == COMMIT_WHOLE)
+		want = ZNODE_STAT;
 	handle->sent_path = mem_strdup(file->node->path);
 	znode_get(file->fs, bytes_of_text(file->node->path), want, on_newest, handle);
 }
@@ -415,8 +421,8 @@ static void proceed(struct handle *handle)
 		fail(handle, ESTALE);
 	else if (file->unborn && file->node->kind == NODE_FILE)
 		send_create(handle);
-	else if (file->unborn)
-		get_newest(handle); /* D/.data: D may have got data meanwhile */
+	else if (file->unborn || file->unverified)
+		get_newest(handle); /* unborn, it is D/.data: D may have got data meanwhile */
 	else if (handle->content.rule == COMMIT_WHOLE)
 		send_set(handle, NULL, -1);
 	else if (handle->content.rule == COMMIT_COMPARE && !base_has_moved(handle))

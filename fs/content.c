@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <string.h>
 
 #include "src/base/assert.h"
 
@@ -11,6 +12,7 @@ void content_init(struct content *content, int open_flags, size_t size_max)
 
 	*content = (struct content){
 		.readable = access == O_RDONLY || access == O_RDWR,
+		.writable = access != O_RDONLY,
 		.append = open_flags & O_APPEND,
 		.synchronous = open_flags & (O_SYNC | O_DSYNC),
 		.truncating = open_flags & O_TRUNC,
@@ -57,11 +59,31 @@ bool content_is_clean(const struct content *content)
 
 /* ---- reading ---- */
 
+static bool starts_again(const struct content *content, size_t offset)
+{
+	return !content->base || content->doubted || (offset == 0 && content->first_read_done);
+}
+
 bool content_wants_newest(const struct content *content, size_t offset)
 {
+	bool compares = content->writable && !content->append;
+
 	if (!content_is_clean(content))
 		return false;
-	return !content->base || content->end_reported || (offset == 0 && content->first_read_done);
+	return starts_again(content, offset) || (content->end_reported && !compares);
+}
+
+static bool extends(const struct value *value, const struct value *base)
+{
+	return value == base ||
+	       (value->size >= base->size && memcmp(value->data, base->data, base->size) == 0);
+}
+
+void content_offer(struct content *content, struct value *value, size_t offset)
+{
+	if (content_wants_newest(content, offset) &&
+	    (starts_again(content, offset) || extends(value, content->base)))
+		content_take(content, value);
 }
 
 void content_take(struct content *content, struct value *value)
@@ -70,13 +92,14 @@ void content_take(struct content *content, struct value *value)
 	set_base(content, value);
 	content->first_read_done = false;
 	content->end_reported = false;
+	content->doubted = false;
 	content->broken = 0;
 }
 
 void content_doubt(struct content *content)
 {
 	if (content_is_clean(content))
-		content->end_reported = true;
+		content->doubted = true;
 }
 
 size_t content_size(const struct content *content)
@@ -92,6 +115,7 @@ struct bytes content_read(struct content *content, size_t offset, size_t size, s
 
 	content->was_read = true;
 	content->first_read_done = true;
+	content->doubted = false;
 	buf_reset(scratch);
 	if (offset >= end || size == 0) {
 		content->end_reported |= size > 0;
@@ -187,14 +211,14 @@ int content_extend(struct content *content, size_t size)
 
 static enum commit_rule choose_rule(const struct content *content)
 {
-	if (content->truncating)
+	bool compares = content->readable && content->was_read && content->base;
+
+	if (content->truncating && !compares)
 		return COMMIT_WHOLE;
 	/* In a draft with a size of its own, appended bytes have a position. */
 	if (content->append)
 		return content->draft.sized ? COMMIT_OVER : COMMIT_APPEND;
-	if (content->readable && content->was_read && content->base)
-		return COMMIT_COMPARE;
-	return COMMIT_OVER;
+	return compares ? COMMIT_COMPARE : COMMIT_OVER;
 }
 
 void content_commit_begin(struct content *content)
@@ -232,6 +256,8 @@ void content_commit_done(struct content *content, struct value *committed)
 	ASSERT(content->committing);
 	end_commit(content);
 	set_base(content, committed);
+	if (content->rule == COMMIT_WHOLE)
+		content->was_read = false; /* it has read only its own draft so far */
 	if (content->append)
 		content->truncating = false;
 }

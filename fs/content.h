@@ -22,8 +22,12 @@
  *	base       the version of the value that the handle reads
  *
  * Reading. A read shows one version. Only a clean handle changes to the newest
- * version, and only for a read at offset 0 or for one after the end was reported
- * (content_wants_newest, content_take).
+ * version (content_wants_newest, content_offer), and only
+ *
+ *  - for a read at offset 0, and for the first read after a granted lock;
+ *  - after the end was reported, if the newest version extends its own. A handle
+ *    whose commit compares never does this: it would compare with a version that
+ *    the program has not seen.
  *
  * Writing. A commit writes a whole value, by one setData or create. Its rule
  * says what the draft is laid over, and which version the server has to compare:
@@ -36,8 +40,9 @@
  *	APPEND    O_APPEND                        newest    of the newest; retried
  *
  * With O_APPEND and O_TRUNC, WHOLE holds until the truncation is committed, then
- * APPEND. With O_APPEND and O_RDWR, APPEND holds. An own commit makes its result
- * the base.
+ * APPEND. With O_RDWR and O_TRUNC, COMPARE holds once the truncation is committed
+ * and the handle has been read. With O_APPEND and O_RDWR, APPEND holds. An own
+ * commit makes its result the base.
  *
  * Invariants:
  *  1. view is there exactly while a commit is under way
@@ -47,12 +52,14 @@ enum commit_rule { COMMIT_WHOLE, COMMIT_COMPARE, COMMIT_OVER, COMMIT_APPEND };
 
 struct content {
 	bool readable;
+	bool writable;
 	bool append;      /* fcntl(F_SETFL) may change it */
 	bool synchronous; /* each write is committed, and its failure told, at once */
 	bool truncating;  /* opened with O_TRUNC; O_APPEND: until that is committed */
 	bool was_read;
 	bool first_read_done; /* the value taken at open has been used */
 	bool end_reported;
+	bool doubted; /* the next read takes the newest version, whatever it is */
 	bool written; /* the draft holds more than the truncation by open(2) */
 	bool committing;
 	enum commit_rule rule; /* of the commit that is under way */
@@ -84,7 +91,10 @@ bool content_wants_newest(const struct content *content, size_t offset);
 /* Make value the base of a clean handle, which holds a reference of its own to it. */
 void content_take(struct content *content, struct value *value);
 
-/* Others may have written: the next read of a clean handle takes the newest version. */
+/* Take value for a read at offset, if the rules above allow it. */
+void content_offer(struct content *content, struct value *value, size_t offset);
+
+/* A lock was granted: the next read of a clean handle takes the newest version. */
 void content_doubt(struct content *content);
 
 /* The size of what the handle shows, for stat too. */

@@ -55,8 +55,9 @@ static bool can_refresh(const struct handle *handle)
 	return !file->unborn && !file->gone && !file->unlinked;
 }
 
-/* Give a handle what znode_get has found. Returns the error that is left. */
-static int take_found(struct handle *handle, int32_t code, int error, const struct znode *znode)
+/* Offer a handle what znode_get has found, for a read at offset. Returns the remaining error. */
+static int take_found(struct handle *handle, size_t offset, int32_t code, int error,
+		      const struct znode *znode)
 {
 	const struct node *node = handle->file->node;
 	bool is_other = code == ZK_OK && node->czxid && znode->stat.czxid != node->czxid;
@@ -64,8 +65,8 @@ static int take_found(struct handle *handle, int32_t code, int error, const stru
 	/* A file that was deleted elsewhere can be read on as it was. */
 	if (code == ZK_NONODE || is_other || !can_refresh(handle))
 		return handle->content.base ? 0 : ESTALE;
-	if (code == ZK_OK && content_is_clean(&handle->content))
-		content_take(&handle->content, znode->value);
+	if (code == ZK_OK)
+		content_offer(&handle->content, znode->value, offset);
 	return error;
 }
 
@@ -80,7 +81,8 @@ static void on_refreshed(void *data, int32_t code, int error, struct znode *znod
 	struct refreshing refreshing = *(struct refreshing *)data;
 
 	free(data);
-	error = take_found(refreshing.handle, code, error, znode);
+	content_doubt(&refreshing.handle->content);
+	error = take_found(refreshing.handle, 0, code, error, znode);
 	content_doubt(&refreshing.handle->content);
 	refreshing.then(refreshing.data, error);
 }
@@ -104,7 +106,8 @@ static void on_newest(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct operation *operation = data;
 
-	operation->run(operation, take_found(operation->handle, code, error, znode));
+	operation->run(operation,
+		       take_found(operation->handle, operation->offset, code, error, znode));
 }
 
 static void take_newest(struct operation *operation)
@@ -116,7 +119,7 @@ static void take_newest(struct operation *operation)
 }
 
 /* Take what the caller itself, or a process that it descends from, has written. */
-static bool take_draft(struct handle *handle, const struct viewer *caller)
+static bool take_draft(struct handle *handle, const struct viewer *caller, size_t offset)
 {
 	const struct handle *draft = handle->writable ? NULL : view_draft(handle->file, caller);
 	struct value *value;
@@ -124,25 +127,26 @@ static bool take_draft(struct handle *handle, const struct viewer *caller)
 	if (!draft)
 		return false;
 	value = view_value(draft);
-	content_take(&handle->content, value);
+	content_offer(&handle->content, value, offset);
 	value_drop(value);
 	return true;
 }
 
-static bool take_remains(struct handle *handle)
+static bool take_remains(struct handle *handle, size_t offset)
 {
 	struct value *remains = handle->file->remains;
 
 	if (remains && remains != handle->content.base)
-		content_take(&handle->content, remains);
+		content_offer(&handle->content, remains, offset);
 	return remains;
 }
 
 /* Whether the server has to be asked for the newest version before a read at offset. */
 static bool must_ask(struct handle *handle, const struct viewer *caller, size_t offset)
 {
-	return content_wants_newest(&handle->content, offset) && !take_draft(handle, caller) &&
-	       !take_remains(handle) && can_refresh(handle);
+	return content_wants_newest(&handle->content, offset) &&
+	       !take_draft(handle, caller, offset) && !take_remains(handle, offset) &&
+	       can_refresh(handle);
 }
 
 /* ---- READ ---- */

@@ -112,6 +112,12 @@ void file_move(struct node *node, struct node *successor);
 /* The znode was deleted or made anew elsewhere: later commits fail with ESTALE. */
 void file_gone(struct node *node);
 
+/* An own rename has copied that version of the node's file, by the txn zxid (0: not known). */
+void file_renamed(struct node *node, const struct value *copied, zxid_t zxid);
+
+/* The connection is lost: each file is looked at again before it is written to. */
+void file_disconnected(struct fs *fs);
+
 /* The session has expired: the handles that were opened in it answer EIO from now on. */
 void file_session_lost(struct fs *fs);
 

@@ -67,6 +67,7 @@ struct file {
 	bool unlinked;         /* through this mount: what is written stays here */
 	struct value *remains; /* unlinked: what it holds, for all its handles; or NULL */
 	bool gone;             /* deleted or made anew elsewhere, or never made */
+	bool unverified;       /* the connection was lost: the path may name another znode by now */
 	/* While unborn: */
 	struct list unborn_link; /* in dir->unborn */
 	struct node *dir;        /* held */
@@ -83,15 +84,16 @@ struct handle {
 	pid_t opener; /* the process that opened it; 0: not known, or it can't write */
 	struct viewer viewer;
 	bool writable;
-	bool creates;      /* the file is unborn, and the commit of this handle makes it */
-	msec_t written_ms; /* the wall clock at the last write, or at open */
-	msec_t read_ms;    /* loop time of open(2), or of the last read */
-	msec_t dirty_ms;   /* loop time of the first write that no commit has taken; 0: none */
-	bool lost;         /* opened in a session that has expired */
-	bool released;     /* by the kernel */
-	bool hidden;       /* made in a mode directory, and not revealed yet */
-	int error;         /* of a failed commit, until a FLUSH reports it */
-	size_t accounted;  /* its part of files->dirty_size */
+	bool creates;       /* the file is unborn, and the commit of this handle makes it */
+	msec_t written_ms;  /* the wall clock at the last write, or at open */
+	msec_t read_ms;     /* loop time of open(2), or of the last read */
+	msec_t dirty_ms;    /* loop time of the first write that no commit has taken; 0: none */
+	bool lost;          /* opened in a session that has expired */
+	bool released;      /* by the kernel */
+	bool hidden;        /* made in a mode directory, and not revealed yet */
+	int error;          /* of a failed commit, until a FLUSH reports it */
+	size_t accounted;   /* its part of files->dirty_size */
+	zxid_t moved_mzxid; /* of the copy of its base that an own rename has made; or 0 */
 	struct heap_entry idle;
 	/* The commit: fs/commit.h. */
 	struct list queued;       /* in file->queue */

@@ -342,6 +342,7 @@ static void on_lost(struct mount *mount)
 	virtual_disconnected(&mount->fs);
 	znode_forget_all(&mount->fs);
 	change_disconnected(&mount->fs);
+	file_disconnected(&mount->fs);
 	lock_connection_changed(&mount->fs);
 	if (mount->phase < PHASE_CLOSING)
 		log_warn("session", "the connection to %s is lost (%s); looking for a server",
@@ -350,6 +351,8 @@ static void on_lost(struct mount *mount)
 
 static void on_connected(struct mount *mount, bool new_session)
 {
+	/* Replies that were recalled after the loss tell of the past. */
+	znode_forget_all(&mount->fs);
 	mount->fs.session_live = true;
 	virtual_connected(&mount->fs);
 	if (mount->phase == PHASE_CONNECTING) {

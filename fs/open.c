@@ -447,7 +447,8 @@ static void take_created(struct opening *opening, const struct zk_reply *reply)
 	if (has_stat)
 		made(opening, created.path, &created.stat);
 	change_own_end_as(opening->fs, ZK_EVENT_NODE_CREATED, path, created.path, 0);
-	lock_made_by_name(opening->fs, &opening->request->caller);
+	if (has_stat)
+		lock_made_by_name(opening->fs, opening->node, &opening->request->caller);
 	if (has_stat)
 		answer_made(opening);
 	else

@@ -168,6 +168,7 @@ static void target_set(struct renaming *renaming, const struct zk_reply *reply)
 	zk_multi_header_read(&set.body, &header);
 	(void)reply_stat(&set, &stat); /* czxid 0: not known */
 	znode_set_replied(fs, to_path(renaming), value_data(renaming->value), &set);
+	file_renamed(renaming->source, renaming->value, stat.mzxid);
 	move_node(renaming, to_path(renaming), stat.czxid);
 	change_own_end(fs, ZK_EVENT_NODE_DELETED, from_path(renaming), true);
 	change_own_end(fs, ZK_EVENT_NODE_DATA_CHANGED, to_path(renaming), true);
@@ -186,6 +187,7 @@ static void target_created(struct renaming *renaming, const struct zk_reply *rep
 	if (renaming->value->size == 0)
 		znode_made_as_file(fs, to_path(renaming), czxid);
 	znode_listed_anew(fs, to_path(renaming));
+	file_renamed(renaming->source, renaming->value, czxid);
 	move_node(renaming, to_path(renaming), czxid);
 	change_own_end(fs, ZK_EVENT_NODE_DELETED, from_path(renaming), true);
 	change_own_end_as(fs, ZK_EVENT_NODE_CREATED, bytes_of_text(asked), to_path(renaming),

@@ -124,6 +124,13 @@ static void move_nodes(struct tree_renaming *renaming, zxid_t czxid)
 	struct bytes from = bytes_of_text(renaming->from);
 
 	namespace_unlinked(fs, node_of_path(fs, bytes_of_text(renaming->to)));
+	list_for_each (&renaming->subtree->items, at) {
+		const struct subtree_item *item = list_item(at, struct subtree_item, link);
+		struct bytes path = bytes_of_text(item->path);
+
+		file_renamed(node_of_path(fs, path), item->value, czxid);
+		file_renamed(node_of_key(fs, NODE_DATA, path, NULL), item->value, czxid);
+	}
 	map_for_each (&fs->nodes.by_id, at) {
 		struct node *node = map_item(at, struct node, by_id);
 		char *path;

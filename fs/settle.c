@@ -199,6 +199,25 @@ void file_unlinked(struct node *node)
 	file_drop(file);
 }
 
+void file_renamed(struct node *node, const struct value *copied, zxid_t zxid)
+{
+	if (!node || !node->file)
+		return;
+	list_for_each (&node->file->handles, at) {
+		struct handle *handle = list_item(at, struct handle, link);
+		const struct value *base = handle->content.base;
+
+		if (base && (base->mzxid == copied->mzxid || handle->moved_mzxid == copied->mzxid))
+			handle->moved_mzxid = zxid;
+	}
+}
+
+void file_disconnected(struct fs *fs)
+{
+	list_for_each (&fs->files->all, at)
+		list_item(at, struct file, link)->unverified = true;
+}
+
 void file_session_lost(struct fs *fs)
 {
 	list_for_each (&fs->files->all, at) {

@@ -43,7 +43,7 @@ static bool reads_old_version(const struct handle *handle, const struct zk_stat 
 	enum { READING_MS = 500 };
 	const struct content *content = &handle->content;
 
-	return !handle->writable && content->base && !content->end_reported &&
+	return !handle->writable && content->base && !content->end_reported && !content->doubted &&
 	       content->base->mzxid != newest->mzxid &&
 	       loop_now_ms(handle->file->fs->loop) - handle->read_ms < READING_MS;
 }

@@ -286,7 +286,7 @@ test_expect_success 'a reader that has it open reads one version to its end, the
 	        rest += piece
 	    assert first + rest == old, (writer, first + rest)
 	    more = os.read(fd, 4000)
-	    assert more == new[1000:], (writer, len(more))
+	    assert more == b"", (writer, len(more))
 	    os.lseek(fd, 0, 0)
 	    assert os.read(fd, 4000) == new, writer
 	    os.close(fd)

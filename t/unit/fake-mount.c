@@ -93,6 +93,10 @@ void file_move(struct node *node, struct node *successor)
 {
 }
 
+void file_renamed(struct node *node, const struct value *copied, zxid_t zxid)
+{
+}
+
 void file_gone(struct node *node)
 {
 }
