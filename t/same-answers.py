@@ -152,8 +152,8 @@ class Reader:
                 MULTI: self.results, MULTI_READ: self.results}.get(opcode, lambda: None)()
 
 
-def shown(opcode, frame):
-    reader = Reader(frame)
+def shown(opcode, frame, make_reader=Reader):
+    reader = make_reader(frame)
     xid, zxid, code = reader.integer(), reader.long(), reader.integer()
     if xid == -1:
         return "event", reader.integer(), reader.integer(), reader.string(), reader.data
@@ -723,4 +723,5 @@ def main(mode, *numbers):
         compare_trees(ports)
 
 
-main(*sys.argv[1:])
+if __name__ == "__main__":
+    main(*sys.argv[1:])

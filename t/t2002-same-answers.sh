@@ -32,6 +32,10 @@ do
 	'
 done
 
+test_expect_success 'requests of all kinds that are pipelined' '
+	"$PYTHON" "$srcdir/t/pipelined.py" 1 "$(cat apache/port)" "$(cat ours/port)"
+'
+
 test_expect_success 'requests that are cut, too long, or have lengths that are none' '
 	same_answers cut
 '

@@ -105,6 +105,10 @@ do
 		let_lead 3
 	'
 
+	test_expect_success "$kind leads: all members answer pipelined requests alike" '
+		"$PYTHON" "$srcdir/t/pipelined.py" 1 $(cat 1/port 2/port 3/port)
+	'
+
 	test_expect_success "$kind leads: members are killed in turn under load" '
 		start_load 4 &&
 		killed_in_turn &&
@@ -190,6 +194,7 @@ do
 		begin_all &&
 		let_lead 3 &&
 		test_equal "observer observer" "$(mode_of 4) $(mode_of 5)" &&
+		"$PYTHON" "$srcdir/t/pipelined.py" 2 $(cat 1/port 2/port 3/port 4/port 5/port) &&
 		start_load 5 &&
 		for member in 4 5
 		do

@@ -102,6 +102,7 @@ test_expect_success 'a leader without followers serves them itself' '
 # both_follow N: the observers do, and their clients notice nothing.
 both_follow () {
 	wait_for 60 "test \"\$(master_of 4)\" = $1 && test \"\$(master_of 5)\" = $1" &&
+	"$PYTHON" "$srcdir/t/pipelined.py" "$1" "$(cat "$1/port")" "$(cat 4/port)" "$(cat 5/port)" &&
 	clients_of 4 5 &&
 	clients_of 5 4
 }

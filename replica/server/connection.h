@@ -80,7 +80,7 @@ struct queued {
 	enum {
 		QUEUED_COMMIT,    /* a write: its transaction, zxid, is proposed */
 		QUEUED_FORWARDED, /* a learner's write: its transaction is above zxid */
-		QUEUED_ASKED,     /* a learner's sync: the leader has not answered */
+		QUEUED_ASKED,     /* sync: the leader, or its quorum, has not answered */
 		QUEUED_ZXID,      /* sync: everything up to zxid has to be applied */
 		QUEUED_READ,      /* waits for what is before it */
 		QUEUED_FAILED,    /* made no transaction: err is the answer */

@@ -220,12 +220,17 @@ void forward_relay_sync(struct server *server, zab_link_t observer,
 
 static void ask_sync(struct server *server, struct queued *queued, struct bytes body)
 {
+	const struct server_action own = {.type = SERVER_SYNC, .link = ZAB_LINK_NONE};
 	struct asked_sync *asked = add_asked(server);
 
 	asked->queued = queued;
 	queued->kind = QUEUED_ASKED;
 	queued->asked = asked;
-	send_for(server, queued->connection, queued->request.xid, ZK_OP_SYNC, body);
+	queued->zxid = server->proposed;
+	if (server->role == SERVER_LEADER)
+		server_emit(server, &own);
+	else
+		send_for(server, queued->connection, queued->request.xid, ZK_OP_SYNC, body);
 }
 
 void forward_sync(struct server *server, struct connection *connection,
@@ -280,7 +285,7 @@ static void forget_sync(struct asked_sync *asked)
 
 /*
  * The leader's commits came before it on the link, but not all may be logged here yet. What is
- * proposed now includes them.
+ * proposed now includes them. A leader itself knows what was proposed before the sync.
  */
 bool forward_synced(struct server *server)
 {
@@ -299,7 +304,8 @@ bool forward_synced(struct server *server)
 		return true;
 	queued->asked = NULL;
 	queued->kind = QUEUED_ZXID;
-	queued->zxid = server->proposed;
+	if (server->role == SERVER_LEARNER)
+		queued->zxid = server->proposed;
 	if (queued->zxid > server_applied(server))
 		list_append(&server->syncs, &queued->sync);
 	else

@@ -123,7 +123,10 @@ static void take_read(struct server *server, struct connection *connection,
 	queued->kind = QUEUED_READ;
 }
 
-/* sync is answered when everything proposed before it, by whomever, is applied. */
+/*
+ * sync is answered when everything proposed before it, by whomever, is applied. In an ensemble the
+ * leader's quorum has to confirm it first (zab_sync).
+ */
 static void take_sync(struct server *server, struct connection *connection,
 		      const struct client_request *request)
 {
@@ -133,7 +136,12 @@ static void take_sync(struct server *server, struct connection *connection,
 		take_read(server, connection, request);
 		return;
 	}
-	if (server->role == SERVER_LEARNER) {
+	if (MUTATES(server, SERVER_MUTATION_SYNC_UNCONFIRMED) && server->role == SERVER_LEADER &&
+	    list_is_empty(&server->proposals)) {
+		take_read(server, connection, request);
+		return;
+	}
+	if (server->role != SERVER_STANDALONE) {
 		forward_sync(server, connection, request);
 		return;
 	}

@@ -40,13 +40,9 @@ void learners_send_sync(struct server *server, zab_link_t link)
 
 static void send_answer(struct server *server, const struct learner_wait *wait)
 {
-	struct buf *data;
+	struct buf *data =
+		server_packet_begin(server, SERVER_TO_LEARNER, wait->learner, ZAB_REVALIDATE);
 
-	if (wait->type == LEARNER_SYNC) {
-		learners_send_sync(server, wait->learner);
-		return;
-	}
-	data = server_packet_begin(server, SERVER_TO_LEARNER, wait->learner, ZAB_REVALIDATE);
 	zab_revalidated_write(data, wait->session_id, wait->is_valid);
 	server_packet_end(server, NULL);
 }
@@ -85,28 +81,28 @@ void learners_answer(struct server *server)
 	}
 }
 
-/* Syncs wait in the order of their zxids. */
 size_t learners_pending_syncs(const struct server *server)
 {
 	size_t count = 0;
-	zxid_t last = 0;
 
-	list_for_each (&server->learner_waits, at) {
-		const struct learner_wait *wait = list_item(at, struct learner_wait, link);
-
-		if (wait->type != LEARNER_SYNC || wait->zxid == last)
-			continue;
-		last = wait->zxid;
-		count++;
-	}
+	list_for_each (&server->proposals, at)
+		count += list_item(at, struct proposal, link)->is_awaited;
 	return count;
 }
 
+/* The core answers it: only the core can put a SYNC between two commits. */
 static void take_sync(struct server *server, zab_link_t link)
 {
-	const struct learner_wait sync = {.type = LEARNER_SYNC, .learner = link};
+	const struct server_action sync = {.type = SERVER_SYNC, .link = link};
+	bool is_idle = list_is_empty(&server->proposals);
 
-	answer_in_turn(server, &sync);
+	if (!is_idle)
+		list_item(server->proposals.prev, struct proposal, link)->is_awaited = true;
+	if ((MUTATES(server, SERVER_MUTATION_SYNC_UNCONFIRMED) && is_idle) ||
+	    (MUTATES(server, SERVER_MUTATION_SYNC_OVERTAKES) && !is_idle))
+		learners_send_sync(server, link);
+	else
+		server_emit(server, &sync);
 }
 
 /* ---- writes ---- */
@@ -127,7 +123,10 @@ static bool is_session_id(const struct server *server, session_id_t id)
 	return znode_kind_of(id, tree_extended_types(server->tree)) == ZNODE_EPHEMERAL;
 }
 
-/* The learner has chosen the id. Whoever proposes one that is there already tries to steal it. */
+/*
+ * The learner has chosen the id. Whoever proposes one that is there already tries to steal it. The
+ * transaction has cxid 0, so it would not answer a request with another one.
+ */
 static void create_session(struct server *server, zab_link_t link,
 			   const struct zab_request *request, struct prep_request *prep)
 {
@@ -143,6 +142,8 @@ static void create_session(struct server *server, zab_link_t link,
 		proposal_refuse(server, prep, ZK_BADARGUMENTS);
 	else if (session_find(&server->tracker, request->session_id))
 		proposal_refuse(server, prep, ZK_SESSIONEXPIRED);
+	else if (request->cxid != 0)
+		proposal_refuse(server, prep, ZK_BADARGUMENTS);
 	else
 		proposal_create_session(server, request->session_id, timeout_ms, link);
 }
@@ -292,7 +293,11 @@ static struct held_request *copy_request(const struct zab_request *request,
 static void hold(struct server *server, zab_link_t link, const struct zab_request *request,
 		 const struct auth_ids *ids)
 {
-	const struct server_action close = {.type = SERVER_CLOSE_LEARNER, .link = link};
+	const struct server_action close = {
+		.type = SERVER_CLOSE_LEARNER,
+		.link = link,
+		.why = "more of its requests wait than are kept",
+	};
 	struct held_learner *learner = find_or_add(server, link);
 	struct held_request *held = copy_request(request, ids);
 
@@ -353,7 +358,6 @@ void learners_take_request(struct server *server, zab_link_t link,
 void learners_revalidate(struct server *server, zab_link_t link, const struct zab_session *session)
 {
 	const struct learner_wait answer = {
-		.type = LEARNER_REVALIDATE,
 		.learner = link,
 		.session_id = session->id,
 		.is_valid = !local_find(server, session->id) &&

@@ -23,6 +23,8 @@ enum server_mutation {
 	SERVER_MUTATION_FORGET_SET_WATCHES, /* setWatches registers nothing */
 	SERVER_MUTATION_STAGE_NO_SESSIONS,  /* a snapshot's sessions do not reach the store */
 	SERVER_MUTATION_OLD_OWNER_WRITES, /* a session that has moved may write from where it was */
+	SERVER_MUTATION_SYNC_UNCONFIRMED, /* an idle leader answers sync without its quorum */
+	SERVER_MUTATION_SYNC_OVERTAKES,   /* SYNC is sent before the commits of earlier requests */
 	SERVER_MUTATION_COUNT,
 };
 

@@ -34,6 +34,7 @@ static void propose(struct server *server)
 	ASSERT(!server->txn.error);
 	proposal->zxid = ++server->proposed;
 	proposal->txn = blob_new_spooled(&server->txns, buf_bytes(&server->txn));
+	proposal->is_awaited = false;
 	list_append(&server->proposals, &proposal->link);
 	append.zxid = proposal->zxid;
 	append.txn = proposal->txn;

@@ -131,11 +131,10 @@ static enum taken append(struct replica *replica, const struct server_action *ac
 }
 
 /* The server has forgotten it by itself. */
-static void cut_learner(struct replica *replica, zab_link_t link)
+static void cut_learner(struct replica *replica, zab_link_t link, const char *why)
 {
-	replica_log(replica, LOG_LEVEL_WARN,
-		    "learner %lld: more of its requests wait than are kept",
-		    (long long)zab_link_sid(replica->zab, link));
+	replica_log(replica, LOG_LEVEL_WARN, "learner %lld: %s",
+		    (long long)zab_link_sid(replica->zab, link), why);
 	put_close(replica, link);
 	zab_link_closed(replica->zab, link);
 }
@@ -155,12 +154,15 @@ static enum taken take_server(struct replica *replica, struct replica_action *re
 	switch (action.type) {
 	case SERVER_APPEND:
 		return append(replica, &action, ret_action);
+	case SERVER_SYNC:
+		zab_sync(replica->zab, action.link);
+		return TAKEN_DONE;
 	case SERVER_TO_LEARNER:
 	case SERVER_TO_LEADER:
 		zab_send(replica->zab, action.link, &action.packet);
 		return TAKEN_DONE;
 	case SERVER_CLOSE_LEARNER:
-		cut_learner(replica, action.link);
+		cut_learner(replica, action.link, action.why);
 		return TAKEN_DONE;
 	case SERVER_CLOSE:
 		replica_note_client_closed(replica, action.connection);
@@ -288,6 +290,13 @@ static int receive_from_leader(struct replica *replica, const struct zab_packet 
 	return error;
 }
 
+/* Without a link it is the core's answer to a sync of the leader's own clients. */
+static bool is_from_learner(const struct replica *replica, zab_link_t link)
+{
+	return link != ZAB_LINK_NONE &&
+	       (replica->state == ZAB_LEADING || zab_link_sid(replica->zab, link) >= 0);
+}
+
 static void receive(struct replica *replica, const struct zab_action *action)
 {
 	const struct zab_packet *packet = &action->packet;
@@ -295,7 +304,7 @@ static void receive(struct replica *replica, const struct zab_action *action)
 
 	if (!replica->server)
 		return;
-	if (replica->state == ZAB_LEADING || zab_link_sid(replica->zab, action->link) >= 0)
+	if (is_from_learner(replica, action->link))
 		error = receive_from_learner(replica, action->link, packet);
 	else
 		error = receive_from_leader(replica, packet);

@@ -536,7 +536,7 @@ bool server_synced(struct server *server)
 	bool is_known;
 
 	server_begin_event(server);
-	ASSERT(server->role == SERVER_LEARNER);
+	ASSERT(server->role == SERVER_LEARNER || server->role == SERVER_LEADER);
 	is_known = forward_synced(server);
 	intake_unstall(server);
 	return is_known;
@@ -709,8 +709,9 @@ void server_check(const struct server *server)
 	if (server->role != SERVER_LEADER)
 		ASSERT(server->learners.count == 0 && list_is_empty(&server->learner_waits));
 	if (server->role != SERVER_LEARNER)
-		ASSERT(server->touched.count == 0 && list_is_empty(&server->asked_syncs) &&
-		       server->silences.count == 0);
+		ASSERT(server->touched.count == 0 && server->silences.count == 0);
+	if (server->role != SERVER_LEADER && server->role != SERVER_LEARNER)
+		ASSERT(list_is_empty(&server->asked_syncs));
 	map_for_each (&server->connections, at) {
 		const struct connection *connection = map_item(at, struct connection, by_id);
 

@@ -200,8 +200,8 @@ void server_set_intake(struct server *server, bool allowed);
 /*
  * A REQUEST that came by link: a write is proposed as if a client here had sent it, but that
  * what is refused makes an error transaction, whatever the reason, since the learner waits for
- * one; a sync is answered by SYNC once all that is proposed now is applied; anything else is
- * dropped, as Java has it. ids are NULL where the packet's authinfo is null.
+ * one; a sync becomes a SERVER_SYNC; anything else is dropped, as Java has it. ids are NULL where
+ * the packet's authinfo is null.
  */
 void server_learner_request(struct server *server, zab_link_t link,
 			    const struct zab_request *request, const struct auth_ids *ids);
@@ -221,7 +221,8 @@ void server_learner_closed(struct server *server, zab_link_t link);
 void server_deliver(struct server *server, zxid_t zxid, struct bytes txn);
 /*
  * SYNC: the oldest sync that was sent is answered, once everything known to be proposed now is
- * applied. False: none was sent.
+ * applied. False: none was sent. On a leader this is the answer to its oldest SERVER_SYNC without a
+ * link.
  */
 bool server_synced(struct server *server);
 /* The answer to a REVALIDATE. */
@@ -251,10 +252,14 @@ enum server_action_type {
 	SERVER_SASL,
 	/* Propose txn (a standalone: append it to the log); server_committed when that is done. */
 	SERVER_APPEND,
-	/* Send packet to the learner at link: REVALIDATE's answer, SYNC. */
+	/*
+	 * Of a leader: have the core answer a sync (zab_sync) of the learner at link, or with
+	 * ZAB_LINK_NONE one of a client here -> server_synced.
+	 */
+	SERVER_SYNC,
+	/* Send packet to the learner at link: REVALIDATE's answer; a follower's SYNC. */
 	SERVER_TO_LEARNER,
-	/* Close link: more REQUESTs of that learner wait than are kept. No server_learner_closed
-	   follows. */
+	/* Close link, and log why. No server_learner_closed follows. */
 	SERVER_CLOSE_LEARNER,
 	/* Send packet to the leader: REQUEST, REVALIDATE. */
 	SERVER_TO_LEADER,
@@ -266,9 +271,9 @@ struct server_action {
 	struct bytes bytes; /* SEND, SASL: valid until the next event */
 	zxid_t zxid;        /* APPEND; CLOSE: the last that is applied here */
 	zxid_t seen_zxid;   /* CLOSE: the client has seen this one, and was refused for it; or 0 */
-	const char *why;    /* CLOSE: for the log; or NULL */
+	const char *why;    /* CLOSE: for the log, or NULL; CLOSE_LEARNER */
 	struct blob *txn;   /* APPEND: take a reference to keep it beyond the next event */
-	zab_link_t link;    /* TO_LEARNER, CLOSE_LEARNER */
+	zab_link_t link;    /* SYNC, TO_LEARNER, CLOSE_LEARNER */
 	struct zab_packet packet; /* TO_LEARNER, TO_LEADER: valid until the next event */
 };
 

@@ -42,9 +42,11 @@ struct proposal {
 	struct list link;
 	zxid_t zxid;
 	struct blob *txn;
+	bool is_awaited; /* by a learner's sync */
 };
 
-/* A sync that was sent to the leader. SYNC names none: the oldest is meant. */
+/* A sync that was sent to the leader, or to a leader's core. SYNC names none: the oldest is meant.
+ */
 struct asked_sync {
 	struct list link;
 	struct queued *queued; /* NULL: its client is gone, or was an observer's */
@@ -66,13 +68,12 @@ struct held_learner {
 	size_t held_size;
 };
 
-/* What a learner is answered when zxid is applied. */
+/* The answer to a learner's REVALIDATE, which is sent when zxid is applied. */
 struct learner_wait {
 	struct list link;
-	enum { LEARNER_SYNC, LEARNER_REVALIDATE } type;
 	zab_link_t learner;
 	zxid_t zxid;
-	session_id_t session_id; /* REVALIDATE, as is the next */
+	session_id_t session_id;
 	bool is_valid;
 };
 
@@ -128,7 +129,7 @@ struct server {
 	struct spool in_process; /* struct queued and struct proposal */
 	struct spool txns;       /* the proposals' blobs, which a history keeps for longer */
 	struct list syncs;       /* struct queued that wait for their zxid, in its order */
-	struct list asked_syncs; /* of a learner */
+	struct list asked_syncs; /* of a learner or a leader */
 	/* Of a follower. */
 	bool has_observers;
 	struct list relayed; /* what they asked the leader */
@@ -264,6 +265,7 @@ void removal_tick(struct server *server);
 
 void forward_write(struct server *server, struct connection *connection,
 		   const struct client_request *request);
+/* The sync waits for the leader's SYNC; on a leader, for that of its own core. */
 void forward_sync(struct server *server, struct connection *connection,
 		  const struct client_request *request);
 /* Before that transaction is applied: answer the syncs that wait in front of its request. */

@@ -52,26 +52,24 @@ static void inform(struct zab *zab, struct learner *learner, const struct histor
 	learner->sent = entry->zxid;
 }
 
-/* COMMIT or INFORM of entries [from, to) to all that are up to date, in their order. */
-static void inform_all(struct zab *zab, size_t from, size_t to)
+/* COMMIT or INFORM to all that are up to date, in their order. */
+static void inform_all(struct zab *zab, const struct history_entry *entry)
 {
-	for (size_t i = from; i < to; i++) {
-		const struct history_entry *entry = history_at(&zab->history, i);
-
-		leader_for_each(zab, learner)
-		{
-			if (learner->phase != LEARNER_SYNCED)
-				continue;
-			inform(zab, learner, entry);
-			ASSERT(entry->zxid <= learner->sent);
-		}
+	leader_for_each(zab, learner)
+	{
+		if (learner->phase != LEARNER_SYNCED)
+			continue;
+		inform(zab, learner, entry);
+		ASSERT(entry->zxid <= learner->sent);
 	}
 }
 
 void leader_inform(struct zab *zab, zxid_t known_before)
 {
-	inform_all(zab, history_after(&zab->history, known_before),
-		   history_after(&zab->history, zab->known));
+	size_t end = history_after(&zab->history, zab->known);
+
+	for (size_t i = history_after(&zab->history, known_before); i < end; i++)
+		inform_all(zab, history_at(&zab->history, i));
 }
 
 static zxid_t own_ack(const struct zab *zab)
@@ -102,6 +100,12 @@ static void add_ackers(const struct zab *zab, zxid_t zxid, struct zab_voters *vo
 static bool needs_former(const struct zab *zab)
 {
 	return zab->known < zab->lead.former_until;
+}
+
+bool leader_is_quorum(const struct zab *zab, const struct zab_voters *voters)
+{
+	return zab_is_quorum(zab, voters) &&
+	       (!needs_former(zab) || zab_voters_are_quorum_of(voters, &zab->former_members));
 }
 
 static bool is_acked(const struct zab *zab, zxid_t zxid)
@@ -192,8 +196,14 @@ static bool commit_some(struct zab *zab)
 	from = history_after(&zab->history, zab->known);
 	to = end_of_quorum(zab, from, history_after(&zab->history, acked));
 	zab->known = history_at(&zab->history, to - 1)->zxid;
-	inform_all(zab, from, to);
+	for (size_t i = from; i < to; i++) {
+		const struct history_entry *entry = history_at(&zab->history, i);
+
+		leader_sync_before_commit(zab, entry->zxid);
+		inform_all(zab, entry);
+	}
 	zab_advance(zab);
+	leader_sync_advance(zab);
 	return true;
 }
 
@@ -238,6 +248,7 @@ void leader_uptodate(struct zab *zab, struct learner *learner)
 		inform(zab, learner, history_at(history, i));
 	}
 	watch_acks(zab, learner);
+	leader_sync_ask(zab, learner);
 	zab_trim(zab);
 	zab_log(zab, LOG_LEVEL_INFO, "learner %lld: is up to date at 0x%llx",
 		(long long)learner->sid, (unsigned long long)learner->informed);
@@ -250,6 +261,7 @@ void leader_established(struct zab *zab)
 	zab->lead.check_at_ms = zab->now_ms + zab->config.tick_ms;
 	zab->known = leader_committed(zab);
 	zab->may_deliver = true;
+	leader_sync_reset(zab);
 	zab_advance(zab);
 	zab_activate_members(zab, zab_newest_members(zab), ZAB_NOBODY);
 	/* The followers learn that from NEWLEADER's configuration, and elect. */
@@ -353,6 +365,7 @@ void leader_broadcast_packet(struct zab *zab, struct learner *learner,
 			leader_drop(zab, learner, LOG_LEVEL_WARN, "its PING is malformed");
 			return;
 		}
+		leader_sync_take_ping(zab, learner, packet->zxid);
 		break;
 	case ZAB_REQUEST:
 	case ZAB_REVALIDATE:
@@ -395,8 +408,7 @@ static void check_quorum(struct zab *zab)
 		else if (MUTATES(zab, ZAB_MUTATION_OBSERVER_COUNTS))
 			zab_voters_add_any(&voters);
 	}
-	if (!zab_is_quorum(zab, &voters) ||
-	    (needs_former(zab) && !zab_voters_are_quorum_of(&voters, &zab->former_members)))
+	if (!leader_is_quorum(zab, &voters))
 		zab_leave(zab, LOG_LEVEL_WARN, "no quorum follows any more: steps down");
 	zab->lead.check_at_ms = zab->now_ms + zab->config.tick_ms;
 }
@@ -440,6 +452,7 @@ void leader_tick(struct zab *zab)
 	}
 	if (!zab->is_master)
 		watch_own_log(zab);
+	leader_sync_advance(zab); /* a new configuration may need fewer answers */
 	if (zab->now_ms >= lead->ping_at_ms)
 		ping(zab);
 	if (zab->now_ms >= lead->check_at_ms)

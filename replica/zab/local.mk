@@ -8,6 +8,7 @@ zab_sources = \
 	%D%/history.c %D%/history.h \
 	%D%/leader.c \
 	%D%/leader_broadcast.c \
+	%D%/leader_sync.c \
 	%D%/learner.c \
 	%D%/learner_broadcast.c \
 	%D%/marks.c %D%/marks.h \

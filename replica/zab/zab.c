@@ -288,6 +288,7 @@ void zab_free(struct zab *zab)
 	zab_forget_actions(zab);
 	spool_release(&zab->wholes);
 	free(zab->queue);
+	free(zab->syncs.waiting);
 	zab_forget_held(zab);
 	free(zab->held);
 	free(zab->strangers);

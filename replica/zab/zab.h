@@ -65,6 +65,8 @@
  *     if both have transactions of one epoch. A leader stays whatever the other has.
  * 12. From UPTODATE on the vote carries the new epoch. Otherwise servers that restart may never
  *     agree with those that did not.
+ * 13. A learner gets the answers to its requests, commits and SYNCs alike, in the order of the
+ *     requests. Only a leader that a quorum still follows answers a sync (zab/leader_sync.c).
  *
  * Invariants (zab_check):
  *  1. the four zxids are in order, and history (zab/history.h) is contiguous from its base to
@@ -211,6 +213,14 @@ zxid_t zab_next_zxid(const struct zab *zab);
  * last counter of an epoch is never used: the leader steps down first.
  */
 void zab_propose(struct zab *zab, zxid_t zxid, struct blob *txn);
+
+/*
+ * Leading and established: a sync has arrived from the learner at link, or (ZAB_LINK_NONE) from a
+ * client of this server. The core answers it once a quorum has confirmed that this server still
+ * leads and everything proposed so far is committed, and before it commits anything later: with a
+ * SYNC on the link, or with a ZAB_RECEIVED of a SYNC whose link is ZAB_LINK_NONE.
+ */
+void zab_sync(struct zab *zab, zab_link_t link);
 
 /* Send a packet of the application's (REQUEST, REVALIDATE, SYNC) to a learner, or to the leader
  * (link ignored while there are no learners; else NONE). Dropped where the link is gone. */

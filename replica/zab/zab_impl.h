@@ -17,6 +17,7 @@
  *	strangers.c          servers whose disks are of another ensemble
  *	leader.c             a leader until its epoch is established; each learner's sync
  *	leader_broadcast.c   proposals, acks, commits, pings, deadlines
+ *	leader_sync.c        a leader's answers to syncs
  *	master.c             a follower that observers follow
  *	learner.c            a learner until UPTODATE
  *	learner_broadcast.c  afterwards
@@ -70,6 +71,7 @@ struct learner {
 	zxid_t acked;          /* cumulative, behind its ack of NEWLEADER */
 	zxid_t watched;        /* a PROPOSAL whose ack is overdue at watched_until_ms; 0: none */
 	msec_t watched_until_ms;
+	int64_t confirmed;  /* the last round of PINGs that it has answered (leader_sync.c) */
 	msec_t deadline_ms; /* INT64_MAX while its stream is on the way */
 };
 
@@ -104,6 +106,27 @@ struct lead {
 	msec_t log_until_ms;
 	msec_t ping_at_ms;
 	msec_t check_at_ms;
+};
+
+/* Syncs of one link that wait for the same things. */
+struct zab_sync {
+	zab_link_t link; /* ZAB_LINK_NONE: of the leader's own clients */
+	zxid_t after;    /* the last transaction that was proposed before them */
+	int64_t round;   /* the first round of PINGs that begins after them */
+	size_t count;
+};
+
+/*
+ * The syncs that a leader has not answered, oldest first. A link has at most one entry for each
+ * outstanding proposal and each of two rounds.
+ */
+struct zab_syncs {
+	struct zab_sync *waiting; /* [first, end) */
+	size_t first;
+	size_t end;
+	size_t capacity;
+	int64_t asked;     /* the last round that was begun */
+	int64_t confirmed; /* the last that a quorum has answered: asked, or the one before */
 };
 
 /* ---- a learner's side ---- */
@@ -225,6 +248,7 @@ struct zab {
 	msec_t said_waiting_ms; /* when an election without a vote was last explained */
 	const char *obstacle;   /* what it was explained by */
 	struct lead lead;       /* while LEADING, or is_master */
+	struct zab_syncs syncs; /* while LEADING */
 	struct follow follow;
 	bool is_master; /* FOLLOWING, and observers may follow */
 
@@ -410,6 +434,8 @@ void leader_established(struct zab *zab);
 void leader_uptodate(struct zab *zab, struct learner *learner);
 void leader_broadcast_packet(struct zab *zab, struct learner *learner,
 			     const struct zab_packet *packet);
+/* Whether the voters are a quorum of every configuration that has a say in the next commit. */
+bool leader_is_quorum(const struct zab *zab, const struct zab_voters *voters);
 /* An ack has come, the own one included: commit what a quorum has. */
 void leader_commit(struct zab *zab);
 /* Tell all that are up to date what is known to be committed now, and wasn't before. */
@@ -420,6 +446,19 @@ bool leader_retire(struct zab *zab);
 void leader_check_lag(struct zab *zab);
 void leader_tick(struct zab *zab);
 msec_t leader_next_tick_ms(const struct zab *zab);
+
+/* ---- leader_sync.c ---- */
+
+/* An epoch is established: forget the syncs of an earlier one. */
+void leader_sync_reset(struct zab *zab);
+/* Send the learner the PING of the round in flight, if there is one and the learner can vote. */
+void leader_sync_ask(struct zab *zab, const struct learner *learner);
+/* The learner has answered a PING that carried zxid. */
+void leader_sync_take_ping(struct zab *zab, struct learner *learner, zxid_t zxid);
+/* A quorum has acknowledged zxid, and its commit is sent next: answer all syncs before it. */
+void leader_sync_before_commit(struct zab *zab, zxid_t zxid);
+/* Answer the syncs that wait for nothing any more, and begin a round for those that need one. */
+void leader_sync_advance(struct zab *zab);
 
 /* ---- master.c ---- */
 

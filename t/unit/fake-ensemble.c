@@ -82,6 +82,35 @@ static void append(struct fake_ensemble *ensemble, const struct server_action *a
 	tell_learners(ensemble, action->zxid, false);
 }
 
+/* The leader's own syncs are answered by way of its to_learner. */
+static void answer_syncs(struct fake_ensemble *ensemble)
+{
+	const struct zab_packet packet = {.type = ZAB_SYNC, .data = BYTES_NULL, .auth_count = -1};
+
+	for (int at = 0; at < FAKE_NODE_COUNT; at++) {
+		struct fake_node *node = &ensemble->nodes[at];
+
+		list_for_each_safe (&node->syncs, link) {
+			struct fake_message *sync = list_item(link, struct fake_message, link);
+
+			if (zxid_counter(sync->zxid) > ensemble->committed_count)
+				break;
+			list_remove(&sync->link);
+			sync->packet = packet;
+			list_append(&node->to_learner, &sync->link);
+		}
+	}
+}
+
+static void hold_sync(struct fake_ensemble *ensemble, zab_link_t link)
+{
+	struct fake_node *node =
+		link == ZAB_LINK_NONE ? &ensemble->nodes[FAKE_LEADER] : by_link(ensemble, link);
+
+	queue_news(&node->syncs, fake_proposed(ensemble), false);
+	answer_syncs(ensemble);
+}
+
 static void divert(void *data, const struct server_action *action)
 {
 	struct fake_node *node = data;
@@ -95,6 +124,10 @@ static void divert(void *data, const struct server_action *action)
 	case SERVER_TO_LEARNER:
 		assert_ptr_equal(node, &ensemble->nodes[FAKE_LEADER]);
 		queue_packet(&by_link(ensemble, action->link)->to_learner, &action->packet);
+		break;
+	case SERVER_SYNC:
+		assert_ptr_equal(node, &ensemble->nodes[FAKE_LEADER]);
+		hold_sync(ensemble, action->link);
 		break;
 	case SERVER_CLOSE_LEARNER:
 		by_link(ensemble, action->link)->is_cut = true;
@@ -120,6 +153,7 @@ void fake_ensemble_init(struct fake_ensemble *ensemble, const struct server_conf
 		node->link = (zab_link_t)at;
 		list_init(&node->to_leader);
 		list_init(&node->to_learner);
+		list_init(&node->syncs);
 		fake_driver_init_as(&node->driver, &own,
 				    at == FAKE_LEADER ? SERVER_LEADER : SERVER_LEARNER, FAKE_EPOCH,
 				    tree_new(config->extended_types), divert, node);
@@ -144,6 +178,7 @@ void fake_ensemble_release(struct fake_ensemble *ensemble)
 	for (int at = 0; at < FAKE_NODE_COUNT; at++) {
 		drop_all(&ensemble->nodes[at].to_leader);
 		drop_all(&ensemble->nodes[at].to_learner);
+		drop_all(&ensemble->nodes[at].syncs);
 		fake_driver_release(&ensemble->nodes[at].driver);
 	}
 	for (size_t at = 0; at < ensemble->log_count; at++)
@@ -243,7 +278,10 @@ void fake_ensemble_commit(struct fake_ensemble *ensemble, size_t count)
 	for (; count > 0 && ensemble->committed_count < ensemble->log_count; count--) {
 		zxid_t zxid = zxid_make(FAKE_EPOCH, (uint32_t)++ensemble->committed_count);
 
+		while (deliver_from(&ensemble->nodes[FAKE_LEADER], false))
+			;
 		tell_learners(ensemble, zxid, true);
+		answer_syncs(ensemble);
 		server_committed(leader->server, zxid);
 		fake_perform_all(leader);
 	}

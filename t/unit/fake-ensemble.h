@@ -18,6 +18,7 @@ struct fake_node {
 	bool is_observer;       /* it hears of no proposal before that is committed */
 	struct list to_leader;  /* struct fake_message: packets */
 	struct list to_learner; /* packets, proposals and commits */
+	struct list syncs;      /* its syncs, until what was proposed before them is committed */
 };
 
 struct fake_ensemble {

@@ -369,12 +369,15 @@ static void test_what_a_lost_learner_waited_for_is_forgotten(void **state)
 {
 	struct fake_ensemble *ensemble = *state;
 	struct fake_driver *leader = fake_node(ensemble, LEADER);
+	uint8_t password[ZK_PASSWORD_SIZE];
+	session_id_t id;
 
 	(void)fake_ensemble_connect(ensemble, LEADER, 1);
-	(void)fake_ensemble_connect(ensemble, A, 1);
+	id = fake_ensemble_connect(ensemble, A, 2);
 	ensemble->is_slow = true;
 	fake_create(leader, 1, "/a", "x", 0);
-	fake_read(fake_node(ensemble, A), 1, ZK_OP_SYNC, "/", false);
+	session_password(id, password);
+	fake_send_connect(fake_node(ensemble, A), 1, id, bytes_of(password, sizeof(password)), 0);
 	fake_ensemble_pump(ensemble);
 	server_learner_closed(leader->server, ensemble->nodes[A].link);
 	fake_perform_all(leader);
@@ -416,6 +419,7 @@ struct capture {
 	struct fake_driver driver;
 	struct buf sent;
 	struct buf sent_before;
+	zab_link_t synced; /* of the last SERVER_SYNC */
 	struct vectors vectors;
 };
 
@@ -424,7 +428,9 @@ static void capture(void *data, const struct server_action *action)
 	struct capture *all = data;
 	struct buf before = all->sent;
 
-	if (action->type == SERVER_APPEND)
+	if (action->type == SERVER_SYNC)
+		all->synced = action->link;
+	if (action->type == SERVER_APPEND || action->type == SERVER_SYNC)
 		return;
 	assert_true(action->type == SERVER_TO_LEADER || action->type == SERVER_TO_LEARNER);
 	all->sent = all->sent_before;
@@ -579,6 +585,17 @@ static void test_leaders_packets_are_apaches(void **state)
 	packet = read_vector(all, '>', "REQUEST sync");
 	assert_int_equal(zab_request_read(packet.data, &asked), 0);
 	server_learner_request(server, 1, &asked, NULL);
+	fake_perform_all(&all->driver);
+	assert_int_equal(all->synced, 1);
+	/* The core answers it. A follower passes that packet on to its observer. */
+	capture_release(all);
+	all = test_calloc(1, sizeof(*all));
+	capture_init(all, SERVER_LEARNER);
+	packet = read_vector(all, '>', "REQUEST sync");
+	assert_int_equal(zab_request_read(packet.data, &asked), 0);
+	server_learner_request(all->driver.server, 1, &asked, NULL);
+	fake_perform_all(&all->driver);
+	assert_true(server_synced(all->driver.server));
 	fake_perform_all(&all->driver);
 	expect_captured(all, '<', "SYNC");
 	capture_release(all);

@@ -238,6 +238,112 @@ static void test_ping_without_a_table_ends_the_connection(void **state)
 	assert_trace("close b");
 }
 
+/* ---- sync ---- */
+
+/* The answer to the PING of that round. */
+static void confirm(zab_link_t link, int64_t round)
+{
+	hear_data(link, ZAB_PING, -round, bytes_of("", 0));
+}
+
+static void join_3(enum zab_packet_type type, int64_t sid)
+{
+	info(LINK_3, sid, type, 1, 0);
+	ackepoch(LINK_3, 0x100000002, 1);
+	(void)take_trace(); /* other tests tell */
+	hear(LINK_3, ZAB_ACK, 0x200000000);
+}
+
+static void test_sync_needs_an_answer_to_a_later_ping(void **state)
+{
+	(void)state;
+	lead_with_1();
+	zab_sync(rig.zab, LINK_1);
+	assert_trace("1:PING ffffffffffffffff");
+	zab_sync(rig.zab, ZAB_LINK_NONE);
+	zab_sync(rig.zab, LINK_1);
+	zab_sync(rig.zab, LINK_1);
+	assert_trace("");
+	/* Neither a periodic PING nor a round that has not begun counts. */
+	hear_data(LINK_1, ZAB_PING, 0x200000000, bytes_of("", 0));
+	confirm(LINK_1, 2);
+	assert_trace("received 5, received 5");
+	confirm(LINK_1, 1);
+	assert_trace("1:PING fffffffffffffffe, 1:SYNC 0, received 5");
+	confirm(LINK_1, 1);
+	assert_trace("received 5");
+	confirm(LINK_1, 2);
+	assert_trace("received 7, 1:SYNC 0, 1:SYNC 0, received 5");
+}
+
+static void test_sync_stands_between_the_commits_of_one_ack(void **state)
+{
+	(void)state;
+	lead_with_1();
+	propose();
+	zab_sync(rig.zab, LINK_1);
+	propose();
+	zab_sync(rig.zab, LINK_1);
+	zab_logged(rig.zab, 0x200000002);
+	(void)take_trace(); /* proposals, and the first round */
+	hear(LINK_1, ZAB_ACK, 0x200000002);
+	assert_trace("1:COMMIT 200000001, 1:SYNC 0, 1:COMMIT 200000002, deliver 200000001, "
+		     "deliver 200000002");
+	/* The last sync arrived after both proposals, so their ack says nothing about it. */
+	confirm(LINK_1, 1);
+	assert_trace("1:PING fffffffffffffffe, received 5");
+	confirm(LINK_1, 2);
+	assert_trace("1:SYNC 0, received 5");
+}
+
+static void test_confirmed_sync_waits_for_earlier_proposals(void **state)
+{
+	(void)state;
+	lead_with_1();
+	propose();
+	zab_logged(rig.zab, 0x200000001);
+	zab_sync(rig.zab, LINK_1);
+	confirm(LINK_1, 1);
+	assert_trace("1:PROPOSAL 200000001, append 200000001, 1:PING ffffffffffffffff, received 5");
+	hear(LINK_1, ZAB_ACK, 0x200000001);
+	assert_trace("1:COMMIT 200000001, deliver 200000001, 1:SYNC 0");
+}
+
+static void test_observer_confirms_no_sync(void **state)
+{
+	(void)state;
+	lead_with_1();
+	join_3(ZAB_OBSERVERINFO, OBSERVER);
+	zab_sync(rig.zab, LINK_3);
+	confirm(LINK_3, 1);
+	assert_trace("3:UPTODATE ffffffffffffffff, 1:PING ffffffffffffffff, received 5");
+	confirm(LINK_1, 1);
+	assert_trace("3:SYNC 0, received 5");
+}
+
+static void test_sync_of_a_lost_learner_is_not_answered(void **state)
+{
+	(void)state;
+	lead_with_1();
+	join_3(ZAB_FOLLOWERINFO, 3);
+	zab_sync(rig.zab, LINK_3);
+	zab_link_closed(rig.zab, LINK_3);
+	(void)take_trace(); /* the round */
+	confirm(LINK_1, 1);
+	assert_trace("received 5");
+}
+
+static void test_follower_that_joins_confirms_the_round_in_flight(void **state)
+{
+	(void)state;
+	lead_with_1();
+	zab_sync(rig.zab, ZAB_LINK_NONE);
+	join_3(ZAB_FOLLOWERINFO, 3);
+	assert_trace("3:UPTODATE ffffffffffffffff, 3:PING ffffffffffffffff");
+	confirm(LINK_3, 1);
+	assert_trace("received 7, received 5");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -253,6 +359,12 @@ int main(void)
 		order_test(test_unknown_zxids_are_answered_with_a_snapshot),
 		order_test(test_strangers_are_refused),
 		order_test(test_ping_without_a_table_ends_the_connection),
+		order_test(test_sync_needs_an_answer_to_a_later_ping),
+		order_test(test_sync_stands_between_the_commits_of_one_ack),
+		order_test(test_confirmed_sync_waits_for_earlier_proposals),
+		order_test(test_observer_confirms_no_sync),
+		order_test(test_sync_of_a_lost_learner_is_not_answered),
+		order_test(test_follower_that_joins_confirms_the_round_in_flight),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

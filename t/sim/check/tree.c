@@ -68,6 +68,7 @@ struct whole_check {
 	size_t expired;
 	size_t removed;
 	zxid_t acknowledged;
+	int64_t confirmed_us;
 	/* Of the transaction at hand. */
 	struct map noted; /* struct noted */
 };
@@ -650,6 +651,17 @@ size_t whole_check_removed(const struct whole_check *check)
 }
 
 /* ---- what clients are told ---- */
+
+void whole_check_confirm(struct whole_check *check, int64_t at_us)
+{
+	if (at_us > check->confirmed_us)
+		check->confirmed_us = at_us;
+}
+
+int64_t whole_check_confirmed_us(const struct whole_check *check)
+{
+	return check->confirmed_us;
+}
 
 zxid_t whole_check_acknowledged(const struct whole_check *check)
 {

@@ -70,6 +70,9 @@ void whole_check_answered(struct whole_check *check, session_id_t id, int32_t xi
 			  zxid_t zxid, int32_t err);
 /* The highest zxid that any client was told of a write of its own. */
 zxid_t whole_check_acknowledged(const struct whole_check *check);
+/* A leader has heard from a whole quorum at that time or later; and the latest such time. */
+void whole_check_confirm(struct whole_check *check, int64_t at_us);
+int64_t whole_check_confirmed_us(const struct whole_check *check);
 
 struct whole_version {
 	zxid_t zxid; /* since when */

@@ -36,6 +36,7 @@ struct asked {
 	bool is_ephemeral;   /* and not sequential */
 	uint64_t data_hash;  /* of a setData, and a create that is not sequential; 0: of others */
 	zxid_t acknowledged; /* of a sync: what anybody knew then */
+	int64_t asked_us;
 };
 
 /* An ephemeral of a session, and how often the client was told that it has created it. */
@@ -121,13 +122,18 @@ static void take_read(const struct asked *asked, const struct zk_reply *reply)
 
 static void take_sync(const struct asked *asked, const struct zk_reply *reply)
 {
-	if (reply->code != ZK_OK || zxid_epoch(reply->zxid) < zxid_epoch(asked->acknowledged))
+	if (reply->code != ZK_OK)
 		return;
 	if (reply->zxid < asked->acknowledged)
 		sim_fail(asked->client->world,
 			 "client %" PRId64 ": a sync is answered at 0x%" PRIx64 ", but 0x%" PRIx64
 			 " was acknowledged before",
 			 asked->client->node, reply->zxid, asked->acknowledged);
+	else if (whole_check_confirmed_us(asked->client->check) < asked->asked_us)
+		sim_fail(asked->client->world,
+			 "client %" PRId64
+			 ": a sync is answered, but no leader has heard from a quorum since",
+			 asked->client->node);
 }
 
 static void asked_free(struct asked *asked)
@@ -247,6 +253,7 @@ static void submit(struct whole_client *client, struct zk_request *request, cons
 	asked->has_watch = has_watch;
 	asked->is_ephemeral = request->intent == ZK_INTENT_CREATE_EPHEMERAL;
 	asked->data_hash = bytes_is_null(data) ? 0 : whole_check_hash(data);
+	asked->asked_us = client->world->now_us;
 	asked->acknowledged = whole_check_acknowledged(client->check);
 	(void)snprintf(asked->path, sizeof(asked->path), "%s", path);
 	list_append(&client->asked, &asked->list);

@@ -21,8 +21,8 @@
  *    either; a write's is the one of its transaction
  * and in what it is told:
  *  - a read is what the model has at its zxid, Stat for Stat; so it has the own writes
- *  - a sync shows what anybody was told of before it was asked for, but for the epoch of a
- *    leader that has been left
+ *  - a sync shows what anybody was told of before it was asked for, whoever leads by then,
+ *    and is answered only after a leader has heard from a quorum
  *  - the event of a watch comes before the read that shows the change
  *  - what was resolved after a loss was done, and what timed out was not, nor is it ever
  *  - of two creates of one ephemeral no more are told as done than were

@@ -253,6 +253,8 @@ static const char *mutation_name(int mutation)
 		[SERVER_MUTATION_FORGET_SET_WATCHES] = "forget-set-watches",
 		[SERVER_MUTATION_STAGE_NO_SESSIONS] = "stage-no-sessions",
 		[SERVER_MUTATION_OLD_OWNER_WRITES] = "old-owner-writes",
+		[SERVER_MUTATION_SYNC_UNCONFIRMED] = "sync-unconfirmed",
+		[SERVER_MUTATION_SYNC_OVERTAKES] = "sync-overtakes",
 	};
 
 	return mutation < SERVER_MUTATION_COUNT ? names[mutation] : NULL;

@@ -349,6 +349,35 @@ static bool report_closed(struct whole_replica *replica)
 	return false;
 }
 
+struct heard {
+	const struct whole_replica *replica;
+	int64_t since_us;
+};
+
+static bool was_heard(const void *data, int64_t sid)
+{
+	const struct heard *heard = data;
+
+	return sid < SIM_NODES_MAX && heard->replica->heard_us[sid] >= heard->since_us;
+}
+
+/* Since when a leader has heard from a quorum: no sync that was asked later may be answered. */
+static void note_quorum(struct whole_replica *replica)
+{
+	const struct members *members = zab_members(replica_zab(replica->replica));
+
+	if (!replica->check || !leads(replica))
+		return;
+	replica->heard_us[replica->host.sid] = replica->host.world->now_us;
+	for (int sid = 1; sid < SIM_NODES_MAX; sid++) {
+		const struct heard heard = {replica, replica->heard_us[sid]};
+
+		if (heard.since_us > whole_check_confirmed_us(replica->check) &&
+		    members_is_quorum(members, was_heard, &heard))
+			whole_check_confirm(replica->check, heard.since_us);
+	}
+}
+
 static bool act(struct sim_host *host)
 {
 	struct whole_replica *replica = whole_replica_of(host);
@@ -356,6 +385,7 @@ static bool act(struct sim_host *host)
 	bool is_any = replica_take_action(replica->replica, &action);
 
 	look(replica);
+	note_quorum(replica);
 	if (!is_any)
 		return report_closed(replica);
 	switch (action.type) {
@@ -431,6 +461,7 @@ static size_t peer_step(struct whole_replica *replica, struct sim_link *link)
 		sim_check_received(&link->talk, &packet);
 		note_commits(link, host->config.data_size_max, bytes);
 		note_sessions(replica, &packet);
+		replica->heard_us[link->peer] = host->world->now_us;
 	}
 	consumed = replica_link_bytes(replica->replica, number, bytes);
 	if (is_stream && replica->replica->receiving != number)

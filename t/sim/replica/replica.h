@@ -30,9 +30,10 @@ struct whole_replica {
 	/* A process. */
 	struct replica *replica; /* NULL: it is down */
 	struct whole_rows tables[2];
-	struct whole_rows *rows;   /* what is on the disk, or being written to it */
-	struct whole_rows *staged; /* of a snapshot that streams in */
-	zxid_t seen;               /* of the tree, as the checkers know it */
+	struct whole_rows *rows;         /* what is on the disk, or being written to it */
+	struct whole_rows *staged;       /* of a snapshot that streams in */
+	zxid_t seen;                     /* of the tree, as the checkers know it */
+	int64_t heard_us[SIM_NODES_MAX]; /* by sid: when its last packet arrived */
 	struct sim_timer reload;
 };
 

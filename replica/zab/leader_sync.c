@@ -1,0 +1,168 @@
+/*
+ * A leader's answers to syncs: when they may leave, and where they stand among the commits.
+ *
+ * A leader that has been replaced may not know it yet, and lacks what its successor has committed.
+ * So it answers a sync only after a quorum has shown, later than the sync arrived, that it still
+ * follows. No successor can have been established before that, since its quorum has a server in
+ * common with this one. There are two proofs, and neither needs a clock:
+ *
+ *  - A quorum has acknowledged a transaction that was proposed after the sync.
+ *  - A quorum has answered a PING that was sent after the sync. Every follower copies the zxid
+ *    field of a PING into its answer and makes no other use of it (Learner.ping), so these PINGs
+ *    carry the number of their round there, negated. One round is in flight at a time; the syncs
+ *    that arrive meanwhile share the next.
+ *
+ * Apache's learners keep all requests that they have forwarded in one queue, and hang unless the
+ * answers come in that order (CommitProcessor.run). So a SYNC leaves after the commit of everything
+ * that was proposed before the sync, and before the commit of anything later. Such a later commit
+ * is the first of the two proofs, so no commit ever waits for a round.
+ */
+#include <string.h>
+
+#include "replica/zab/zab_impl.h"
+#include "src/base/mem.h"
+
+/* ---- the queue ---- */
+
+static struct zab_sync *first_waiting(const struct zab_syncs *syncs)
+{
+	return syncs->first < syncs->end ? &syncs->waiting[syncs->first] : NULL;
+}
+
+/* An entry of the link's that waits for the same things, or NULL. */
+static struct zab_sync *find_equal(const struct zab_syncs *syncs, const struct zab_sync *sync)
+{
+	for (size_t i = syncs->end; i > syncs->first; i--) {
+		struct zab_sync *other = &syncs->waiting[i - 1];
+
+		if (other->after != sync->after || other->round != sync->round)
+			return NULL;
+		if (other->link == sync->link)
+			return other;
+	}
+	return NULL;
+}
+
+static void add_waiting(struct zab_syncs *syncs, const struct zab_sync *sync)
+{
+	struct zab_sync *equal = find_equal(syncs, sync);
+
+	if (equal) {
+		equal->count++;
+		return;
+	}
+	if (syncs->first > syncs->end / 2) {
+		syncs->end -= syncs->first;
+		memmove(syncs->waiting, syncs->waiting + syncs->first, syncs->end * sizeof(*sync));
+		syncs->first = 0;
+	}
+	syncs->waiting = mem_grow(syncs->waiting, syncs->end, &syncs->capacity, sizeof(*sync));
+	syncs->waiting[syncs->end++] = *sync;
+}
+
+static void answer_first(struct zab *zab)
+{
+	const struct zab_sync *sync = &zab->syncs.waiting[zab->syncs.first++];
+	const struct zab_packet packet = zab_plain(ZAB_SYNC, 0);
+
+	for (size_t i = 0; i < sync->count; i++) {
+		if (sync->link == ZAB_LINK_NONE)
+			zab_emit(zab, ZAB_RECEIVED, NULL)->packet = packet;
+		else
+			zab_send(zab, sync->link, &packet);
+	}
+}
+
+/* ---- rounds of PINGs ---- */
+
+void leader_sync_ask(struct zab *zab, const struct learner *learner)
+{
+	const struct zab_packet ping = zab_plain(ZAB_PING, -zab->syncs.asked);
+
+	if (zab->state == ZAB_LEADING && zab->syncs.asked > zab->syncs.confirmed &&
+	    learner->phase == LEARNER_SYNCED && !learner->is_observer)
+		zab_send_packet(zab, learner->link, &ping);
+}
+
+static bool is_round_confirmed(const struct zab *zab)
+{
+	struct zab_voters voters;
+
+	zab_voters_init(zab, &voters);
+	zab_voters_add(&voters, zab->config.myid);
+	leader_for_each(zab, learner)
+	{
+		if (!learner->is_observer && learner->confirmed == zab->syncs.asked)
+			zab_voters_add(&voters, learner->sid);
+	}
+	return leader_is_quorum(zab, &voters);
+}
+
+static void advance_rounds(struct zab *zab)
+{
+	struct zab_syncs *syncs = &zab->syncs;
+
+	while (syncs->asked == syncs->confirmed || is_round_confirmed(zab)) {
+		syncs->confirmed = syncs->asked;
+		if (!first_waiting(syncs) || syncs->waiting[syncs->end - 1].round <= syncs->asked)
+			return;
+		syncs->asked++;
+		leader_for_each(zab, learner) leader_sync_ask(zab, learner);
+	}
+}
+
+/* ---- events ---- */
+
+void leader_sync_reset(struct zab *zab)
+{
+	zab->syncs =
+		(struct zab_syncs){.waiting = zab->syncs.waiting, .capacity = zab->syncs.capacity};
+}
+
+static bool leads(const struct zab *zab)
+{
+	return !zab->is_dead && zab->state == ZAB_LEADING && zab->lead.phase == LEAD_ESTABLISHED;
+}
+
+void leader_sync_advance(struct zab *zab)
+{
+	const struct zab_sync *sync;
+
+	if (!leads(zab))
+		return;
+	advance_rounds(zab);
+	while ((sync = first_waiting(&zab->syncs)) && sync->round <= zab->syncs.confirmed &&
+	       sync->after <= zab->known)
+		answer_first(zab);
+}
+
+void leader_sync_before_commit(struct zab *zab, zxid_t zxid)
+{
+	const struct zab_sync *sync;
+
+	while ((sync = first_waiting(&zab->syncs)) && sync->after < zxid)
+		answer_first(zab);
+}
+
+void leader_sync_take_ping(struct zab *zab, struct learner *learner, zxid_t zxid)
+{
+	if (zxid >= 0 || zxid != -zab->syncs.asked)
+		return;
+	learner->confirmed = zab->syncs.asked;
+	leader_sync_advance(zab);
+}
+
+void zab_sync(struct zab *zab, zab_link_t link)
+{
+	const struct zab_sync sync = {
+		.link = link,
+		.after = zab_appended(zab),
+		.round = zab->syncs.asked + 1,
+		.count = 1,
+	};
+
+	if (!leads(zab))
+		return;
+	add_waiting(&zab->syncs, &sync);
+	leader_sync_advance(zab);
+}
