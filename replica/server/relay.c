@@ -5,7 +5,9 @@
  *
  * To the leader their clients' sessions are this server's, so it can't refuse what an observer
  * still sends for a session whose client has moved to another one, or here: it would come behind
- * what that client has asked for since. That is for this server to do. Nobody waits for an answer.
+ * what that client has asked for since. That is for this server to do. An Apache observer
+ * answers nothing more until it has a transaction for that request, and the client's new connection
+ * could take such a transaction for its own. So the observer's link is closed instead.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -85,6 +87,18 @@ static void make_harmless(struct zab_request *request)
 	request->body = bytes_of(body, sizeof(body));
 }
 
+static void close_observer(struct server *server, zab_link_t observer)
+{
+	const struct server_action close = {
+		.type = SERVER_CLOSE_LEARNER,
+		.link = observer,
+		.why = "sent a write for a session that has moved away: closes the connection",
+	};
+
+	relay_forget(server, observer);
+	server_emit(server, &close);
+}
+
 void relay_request(struct server *server, zab_link_t observer, const struct zab_request *request,
 		   const struct auth_ids *ids)
 {
@@ -96,8 +110,10 @@ void relay_request(struct server *server, zab_link_t observer, const struct zab_
 		forward_relay_sync(server, observer, request, ids);
 		return;
 	}
-	if (has_moved(server, request->session_id, observer))
+	if (has_moved(server, request->session_id, observer)) {
+		close_observer(server, observer);
 		return;
+	}
 	make_harmless(&copy);
 	forward_send(server, &copy, ids);
 }

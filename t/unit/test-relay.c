@@ -6,7 +6,7 @@
 #include "t/unit/cmocka.h"
 #include "t/unit/fake-driver.h"
 
-enum { ONE = 11, OTHER = 12, EPOCH = 7, PACKETS_MAX = 16 };
+enum { ONE = 11, OTHER = 12, EPOCH = 7, PACKETS_MAX = 16, CLOSED = -1 /* as a packet's type */ };
 
 struct follower {
 	struct fake_driver driver;
@@ -30,6 +30,11 @@ static void divert(void *data, const struct server_action *action)
 	int at = follower->count++;
 
 	assert_true(at < PACKETS_MAX);
+	if (action->type == SERVER_CLOSE_LEARNER) {
+		follower->packets[at].observer = action->link;
+		follower->packets[at].type = CLOSED;
+		return;
+	}
 	assert_true(action->type == SERVER_TO_LEADER || action->type == SERVER_TO_LEARNER);
 	follower->packets[at].type = packet->type;
 	if (action->type == SERVER_TO_LEARNER) {
@@ -159,7 +164,10 @@ static void who_has_gone_gets_none_and_the_next_one_its_own(void **state)
 	expect_silence(follower);
 }
 
-/* A write at the old server would come behind what its client has asked for at the other. */
+/*
+ * A write at the old server would come behind what its client has asked for at the other. An Apache
+ * observer would hang if it were only dropped.
+ */
 static void who_has_moved_writes_no_more_where_it_was(void **state)
 {
 	struct follower *follower = *state;
@@ -168,7 +176,9 @@ static void who_has_moved_writes_no_more_where_it_was(void **state)
 	revalidate(follower, OTHER, 5);
 	follower->taken = follower->count;
 	write(follower, ONE, 5);
+	expect(follower, ONE, CLOSED, 0);
 	request(follower, ONE, 5, ZK_OP_CLOSE_SESSION, bytes_of("", 0));
+	expect(follower, ONE, CLOSED, 0);
 	expect_silence(follower);
 	write(follower, OTHER, 5);
 	expect(follower, ZAB_LINK_NONE, ZAB_REQUEST, ZK_OP_DELETE);
@@ -189,6 +199,7 @@ static void who_comes_from_an_observer_writes_here_alone(void **state)
 	fake_send_connect(&follower->driver, 1, 5, bytes_of(password, sizeof(password)), 0);
 	follower->taken = follower->count;
 	write(follower, ONE, 5);
+	expect(follower, ONE, CLOSED, 0);
 	expect_silence(follower);
 	/* And back. */
 	revalidate(follower, ONE, 5);
