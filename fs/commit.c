@@ -134,7 +134,7 @@ void handle_commit(struct handle *handle, file_then_fn then, void *data)
 
 	if (frozen && handle->late) {
 		if (then)
-			then(data, ETIMEDOUT);
+			then(data, EIO);
 		return;
 	}
 	if (!handle_is_uncommitted(handle) && !handle_is_committing(handle)) {
@@ -156,7 +156,7 @@ void handle_await(struct handle *handle, file_then_fn then, void *data)
 	if (handle->file->committing != handle)
 		then(data, 0);
 	else if (handle->late)
-		then(data, ETIMEDOUT);
+		then(data, EIO);
 	else
 		add_waiter(&handle->waiting, then, data);
 }
@@ -301,9 +301,6 @@ static void send_create(struct handle *handle)
 	}
 	zk_request_create(&request, bytes_of_text(file->node->path), buf_bytes(&handle->sent),
 			  &file->fs->files->acls, file->create_flags, 0);
-	if (request.intent == ZK_INTENT_CREATE_EXCLUSIVE)
-		request.intent = handle->content.rule == COMMIT_WHOLE ? ZK_INTENT_CREATE_TRUNCATE
-								      : ZK_INTENT_CREATE;
 	handle->sent_create = true;
 	submit(handle, &request);
 }
@@ -319,8 +316,6 @@ static void send_set(struct handle *handle, const struct value *newest, int32_t 
 	}
 	zk_request_set_data(&request, bytes_of_text(handle->file->node->path),
 			    buf_bytes(&handle->sent), version);
-	if (handle->content.rule == COMMIT_APPEND)
-		request.intent = ZK_INTENT_APPEND;
 	handle->sent_create = false;
 	handle->sent_version = version;
 	submit(handle, &request);
@@ -456,7 +451,7 @@ static void start_next(struct file *file)
 static bool stat_of_reply(const struct handle *handle, const struct zk_reply *reply,
 			  struct zk_stat *ret_stat)
 {
-	/* An append may be resolved by a newer value that begins with the same bytes. */
+	/* An ephemeral may be resolved by its owner after another client has set it. */
 	int32_t version = handle->sent_create ? 0 : handle->sent_version + 1;
 	struct zk_create2_response created;
 	bool has_stat = handle->sent_create ? reply_created(reply, &created)
@@ -527,9 +522,6 @@ static void take_success(struct handle *handle, const struct zk_reply *reply, co
 
 static int outcome_errno(const struct handle *handle, const struct zk_reply *reply)
 {
-	if (reply->outcome == ZK_OUTCOME_UNKNOWN)
-		log_error("file", "%s: the connection was lost; outcome unknown",
-			  handle->file->node->path);
 	/* The file of a handle was there, so it has been deleted. */
 	if (reply->outcome == ZK_OUTCOME_REPLIED && reply->code == ZK_NONODE &&
 	    !handle->sent_create)
@@ -565,7 +557,7 @@ static void take_late(struct handle *handle)
 {
 	handle_hold(handle);
 	handle->late = true;
-	wake(&handle->waiting, ETIMEDOUT);
+	wake(&handle->waiting, EIO); /* the change may have been made */
 	wake(&handle->waiting_next, ETIMEDOUT);
 	time_out_queue(handle->file);
 	handle_drop(handle);
@@ -576,6 +568,7 @@ static void on_reply(const struct zk_reply *reply, void *data)
 	struct handle *handle = data;
 	char *path = handle->sent_path;
 
+	reply_log_unknown(reply, path);
 	if (reply->outcome == ZK_OUTCOME_LATE) {
 		take_late(handle);
 		return;

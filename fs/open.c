@@ -483,8 +483,6 @@ static void create_now(struct opening *opening)
 	zk_request_create(&request, path, bytes_of("", 0), &fs->files->acls,
 			  create_flags(fs, &opening->mode), opening->mode.ttl_ms);
 	request.session_bound = true;
-	if (request.intent == ZK_INTENT_CREATE_EXCLUSIVE && may_be_other_s(opening))
-		request.intent = ZK_INTENT_CREATE;
 	change_own_begin(fs, ZK_EVENT_NODE_CREATED, path);
 	request_submit(opening->request, &request, on_created, opening);
 }

@@ -266,8 +266,6 @@ static void submit(struct renaming *renaming, const struct zk_acls *acls)
 		finish(renaming, EXDEV);
 		return;
 	}
-	/* After a lost connection, nothing tells which name a sequential create was given. */
-	zk_request.intent = renaming->mode.sequential ? ZK_INTENT_NONE : ZK_INTENT_RENAME;
 	zk_request.session_bound = renaming->mode.ephemeral;
 	change_own_begin(fs, ZK_EVENT_NODE_DELETED, from_path(renaming));
 	change_own_begin(fs, target_event(renaming), to_path(renaming));

@@ -224,7 +224,7 @@ static void add_creates(struct tree_renaming *renaming, struct zk_request *zk_re
 	}
 }
 
-/* The last delete is that of the source itself, as ZK_INTENT_RENAME wants it. */
+/* The last delete is that of the source itself: if it is still there, nothing was moved. */
 static void add_deletes(struct tree_renaming *renaming, struct zk_request *zk_request)
 {
 	struct list *items = &renaming->subtree->items;
@@ -258,7 +258,6 @@ static void on_subtree(void *data, int error, struct subtree *subtree)
 		finish(renaming, EXDEV);
 		return;
 	}
-	zk_request.intent = ZK_INTENT_RENAME;
 	begin_own(renaming);
 	request_submit(renaming->request, &zk_request, on_multi, renaming);
 }

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 
+#include "src/base/log.h"
 #include "src/zk/code.h"
 
 int reply_errno(const struct zk_reply *reply)
@@ -11,14 +12,36 @@ int reply_errno(const struct zk_reply *reply)
 	case ZK_OUTCOME_RESOLVED:
 		return zk_code_errno(reply->code);
 	case ZK_OUTCOME_TIMED_OUT:
-	case ZK_OUTCOME_LATE:
 		return ETIMEDOUT;
+	case ZK_OUTCOME_LATE:
 	case ZK_OUTCOME_UNKNOWN:
+	case ZK_OUTCOME_DROPPED:
+	case ZK_OUTCOME_NOT_SENT:
 	case ZK_OUTCOME_EXPIRED:
 	case ZK_OUTCOME_CLOSED:
 		break;
 	}
 	return EIO;
+}
+
+bool reply_is_unknown(const struct zk_reply *reply)
+{
+	if (reply->outcome == ZK_OUTCOME_EXPIRED || reply->outcome == ZK_OUTCOME_CLOSED)
+		return reply->sent;
+	return reply->outcome == ZK_OUTCOME_UNKNOWN || reply->outcome == ZK_OUTCOME_LATE;
+}
+
+void reply_log_unknown(const struct zk_reply *reply, const char *path)
+{
+	const char *why = "the session ended before the reply came";
+
+	if (!reply_is_unknown(reply))
+		return;
+	if (reply->outcome == ZK_OUTCOME_UNKNOWN)
+		why = "the connection was lost, and no server can tell whether the change was made";
+	else if (reply->outcome == ZK_OUTCOME_LATE)
+		why = "the connection was lost, and no server has answered within the timeout";
+	log_error("fs", "%s: outcome unknown: %s", path, why);
 }
 
 int reply_multi_errno(const struct zk_reply *reply, int32_t *ret_code, size_t *ret_at)

@@ -10,15 +10,20 @@
 
 /*
  * Replies: what the final reply to a request says. Where the reply itself was
- * lost, the client may have found that the request was done (RESOLVED); there is
- * a Stat then, but no body.
+ * lost, the client may know only that the request was applied (RESOLVED); there is
+ * no body then, and a Stat only for a create.
  */
 
 /*
- * The positive errno of a final reply, 0 for success: the code's where there is
- * one, ETIMEDOUT (TIMED_OUT), EIO (UNKNOWN, EXPIRED, CLOSED).
+ * The positive errno of a reply, 0 for success: the code's where there is one,
+ * ETIMEDOUT (TIMED_OUT), or EIO.
  */
 int reply_errno(const struct zk_reply *reply);
+
+/* For a change: whether it may have been applied, although the reply is no success. */
+bool reply_is_unknown(const struct zk_reply *reply);
+/* If so, log "outcome unknown" with the path of the znode and the reason. */
+void reply_log_unknown(const struct zk_reply *reply, const char *path);
 
 /* The same of a multi: the errno of the operation that failed, with its code and position. */
 int reply_multi_errno(const struct zk_reply *reply, int32_t *ret_code, size_t *ret_at);

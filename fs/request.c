@@ -2,14 +2,16 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "fs/inject.h"
 #include "fs/node.h"
+#include "fs/reply.h"
 #include "src/base/assert.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/zk/client_outcome.h"
 #include "src/zk/code.h"
-#include "src/zk/opcode.h"
 
 /*
  * After a signal, the answer under way has this time to arrive. Any signal
@@ -17,6 +19,9 @@
  * expect EINTR from a file system.
  */
 enum { INTERRUPT_GRACE_MS = 100 };
+
+/* A change has longer: if its wait ends, the caller does not learn whether it was made. */
+enum { INTERRUPT_CHANGE_GRACE_MS = 1000 };
 
 /* The end of a caller's wait. It lives until its timer has been closed. */
 struct deadline {
@@ -85,6 +90,12 @@ static void withdraw(struct request *request, int error)
 {
 	if (request->answered)
 		return;
+	request->withdrawn = true;
+	if (request->changing) {
+		log_error("fs", "%s: outcome unknown: the wait for the reply has ended (%s)",
+			  request->changing, strerror(error));
+		error = EIO;
+	}
 	request_hold(request);
 	if (request->on_withdraw)
 		request->on_withdraw(request, error);
@@ -119,12 +130,13 @@ static void set_deadline(struct request *request, uint64_t ms, int error)
 static void on_interrupt(fuse_req_t fuse, void *data)
 {
 	struct request *request = data;
+	uint64_t grace_ms = request->changing ? INTERRUPT_CHANGE_GRACE_MS : INTERRUPT_GRACE_MS;
 
 	(void)fuse;
 	if (request->answered || request->interrupted)
 		return;
 	request->interrupted = true;
-	set_deadline(request, request->fs->session_live ? INTERRUPT_GRACE_MS : 0, EINTR);
+	set_deadline(request, request->fs->session_live ? grace_ms : 0, EINTR);
 }
 
 struct request *request_begin(struct fs *fs, fuse_req_t fuse)
@@ -194,8 +206,20 @@ struct submission {
 	struct request *request;
 	request_then_fn then;
 	void *data;
-	int32_t opcode;
+	char *path; /* of the znode that it changes; NULL for a read */
 };
+
+static void end_submission(struct submission *submission, const struct zk_reply *reply)
+{
+	struct request *request = submission->request;
+
+	if (request->changing == submission->path)
+		request->changing = NULL;
+	submission->then(request, reply, submission->data);
+	free(submission->path);
+	free(submission);
+	request_drop(request);
+}
 
 static void on_reply(const struct zk_reply *reply, void *data)
 {
@@ -206,32 +230,36 @@ static void on_reply(const struct zk_reply *reply, void *data)
 		withdraw(request, ETIMEDOUT);
 		return;
 	}
-	if (reply->outcome == ZK_OUTCOME_UNKNOWN)
-		log_warn("fs", "outcome unknown: the connection was lost during a %s",
-			 zk_opcode_name(submission->opcode));
-	submission->then(request, reply, submission->data);
-	free(submission);
-	request_drop(request);
+	if (submission->path && !request->withdrawn)
+		reply_log_unknown(reply, submission->path);
+	end_submission(submission, reply);
 }
 
 void request_submit(struct request *request, struct zk_request *zk_request, request_then_fn then,
 		    void *data)
 {
-	struct zk_reply refused = {.outcome = ZK_OUTCOME_TIMED_OUT, .code = ZK_CONNECTIONLOSS};
+	const struct zk_reply refused = {.outcome = ZK_OUTCOME_TIMED_OUT,
+					 .code = ZK_CONNECTIONLOSS};
 	struct submission *submission = mem_alloc(sizeof(*submission));
+	struct zk_change change;
 	uint64_t id;
-	int error;
+	int error = -EINTR;
 
-	*submission = (struct submission){
-		.request = request, .then = then, .data = data, .opcode = zk_request->opcode};
+	*submission = (struct submission){.request = request, .then = then, .data = data};
+	if (zk_change_read(zk_request->opcode, zk_request_body(zk_request), &change))
+		submission->path = bytes_dup(change.path);
 	request_hold(request);
-	error = client_submit(request->fs->client, zk_request, on_reply, submission, &id);
-	if (!error)
-		return;
-	request_reply_error(request, -error);
-	then(request, &refused, data);
-	free(submission);
-	request_drop(request);
+	/* The caller has been told that nothing was done. */
+	if (submission->path && request->withdrawn)
+		zk_request_release(zk_request);
+	else
+		error = client_submit(request->fs->client, zk_request, on_reply, submission, &id);
+	if (error) {
+		request_reply_error(request, -error);
+		end_submission(submission, &refused);
+	} else if (submission->path) {
+		request->changing = submission->path;
+	}
 }
 
 /*

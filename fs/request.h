@@ -17,6 +17,10 @@
  * still runs, because own changes must be known whether or not somebody still
  * waits for them. A reply after the first one is dropped silently.
  *
+ * EINTR and ETIMEDOUT from request_submit mean that nothing was changed. So while a
+ * change is under way, the answer is EIO instead and the log says "outcome unknown";
+ * and no change is submitted after the caller has stopped waiting.
+ *
  * While it is unanswered, a request counts in the nodes whose kernel lock its
  * caller holds, so that the notifier passes those over (fs/inject.h):
  *   request_locks_dir    lookup, readdir, create, mknod, mkdir, unlink, rmdir, rename
@@ -38,6 +42,8 @@ struct request {
 	uint64_t moved_ino; /* of the node that request_follow has left, or 0 */
 	bool renames_between_dirs;
 	bool answered;
+	bool withdrawn;       /* answered because the caller stopped waiting */
+	const char *changing; /* the path of the change that is under way, or NULL */
 	unsigned in_flight;
 	bool interrupted;          /* by a signal: the wait ends soon */
 	struct deadline *deadline; /* the latest end of the wait, or NULL */
@@ -67,7 +73,7 @@ void request_drop(struct request *request);
 /*
  * Send to the server (client_submit: zk_request is taken over); then runs
  * exactly once, with the final outcome: a LATE one answers the caller with
- * ETIMEDOUT and is not passed on. If the client refuses at once (too large, no
+ * EIO and is not passed on. If the client refuses at once (too large, no
  * server), the caller is answered with that errno and then runs before this
  * returns, with ZK_OUTCOME_TIMED_OUT: it has had no effect.
  */

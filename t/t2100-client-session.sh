@@ -12,7 +12,7 @@ start_load () {
 	wait_for 30 "grep -qx ready $load_name/out"
 }
 
-# load_count FIELD: 2 are the writes done, 3 those that were resolved after a loss.
+# load_count FIELD: 2 are the writes done, 3 those whose lost reply was found, 4 the unknown.
 load_count () {
 	awk -v field="$1" '$1 == "done" { count = $field } END { print count + 0 }' "$load_name/out"
 }
@@ -43,7 +43,7 @@ test_expect_success 'a server, and a way to it that can be cut' '
 test_expect_success 'every write is done once while connections are cut' '
 	start_load cut "$(cat way/addr)" &&
 	cuts=0 &&
-	while test "$cuts" -lt 10 || test "$(load_count 3)" -lt 5
+	while test "$cuts" -lt 10 || test "$(($(load_count 3) + $(load_count 4)))" -lt 5
 	do
 		test "$cuts" -lt 100 &&
 		load_goes_on &&
@@ -53,7 +53,7 @@ test_expect_success 'every write is done once while connections are cut' '
 	done &&
 	load_goes_on &&
 	stop_load &&
-	echo "$cuts cuts, $(load_count 3) writes resolved"
+	echo "$cuts cuts, $(load_count 3) writes resolved, $(load_count 4) unknown"
 '
 
 test_expect_success 'every write is done once while the server is killed and comes back' '

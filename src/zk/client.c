@@ -54,6 +54,7 @@ struct zk_client *zk_client_new(const struct zk_client_options *options,
 	client->timeout_ms = options->timeout_ms;
 	prng_init(&client->prng, options->seed);
 	shuffle(client);
+	client->inquiry.asked = mem_zalloc(options->server_count * sizeof(bool));
 	zk_watches_init(&client->watches);
 	list_init(&client->control);
 	list_init(&client->flight);
@@ -97,6 +98,7 @@ void zk_client_free(struct zk_client *client)
 	zk_watches_release(&client->watches);
 	buf_release(&client->sasl.token);
 	buf_release(&client->output);
+	free(client->inquiry.asked);
 	free(client->order);
 	free(client);
 }
@@ -167,6 +169,8 @@ struct call *zk_call_new(enum call_kind kind, struct zk_request *request)
 	call->opcode = request->opcode;
 	call->intent = request->intent;
 	call->session_bound = request->session_bound;
+	call->connection_bound = request->connection_bound;
+	call->losses = request->losses;
 	call->frame = request->frame;
 	buf_init(&request->frame, 0);
 	return call;
@@ -201,6 +205,17 @@ bool zk_call_is_read(const struct call *call)
 	}
 }
 
+bool zk_call_is_repeatable(const struct call *call)
+{
+	return call->intent == ZK_INTENT_AGAIN || zk_call_is_read(call);
+}
+
+struct bytes zk_call_record(const struct call *call)
+{
+	return bytes_of(call->frame.data + ZK_REQUEST_HEAD_SIZE,
+			call->frame.size - ZK_REQUEST_HEAD_SIZE);
+}
+
 /* The user has no more part in it. */
 static void forget(struct zk_client *client, struct call *call)
 {
@@ -223,7 +238,8 @@ void zk_client_end_call(struct zk_client *client, struct call *call, struct zk_r
 {
 	ASSERT(call->kind == CALL_REQUEST);
 	forget(client, call);
-	reply->sent = call->sent;
+	reply->sent = call->sent && !call->cleared;
+	reply->losses = call->losses;
 	tell(client, call, reply);
 	zk_call_free(call);
 }
@@ -240,8 +256,11 @@ void zk_client_end_list(struct zk_client *client, struct list *calls, enum zk_ou
 	}
 }
 
-static void drop_own(struct list *calls)
+/* Returns how many there were. */
+static size_t drop_own(struct list *calls)
 {
+	size_t count = 0;
+
 	list_for_each_safe (calls, at) {
 		struct call *call = list_item(at, struct call, link);
 
@@ -249,15 +268,22 @@ static void drop_own(struct list *calls)
 			continue;
 		list_remove(at);
 		zk_call_free(call);
+		count++;
 	}
+	return count;
+}
+
+void zk_client_drop_own(struct zk_client *client)
+{
+	(void)drop_own(&client->control);
+	client->flight_count -= drop_own(&client->flight);
 }
 
 void zk_client_end_all(struct zk_client *client, enum zk_outcome outcome, int32_t code)
 {
 	struct list ended;
 
-	drop_own(&client->control);
-	drop_own(&client->flight);
+	zk_client_drop_own(client);
 	client->flight_count = 0;
 	list_init(&ended);
 	list_splice(&ended, &client->flight);
@@ -379,6 +405,11 @@ zxid_t zk_client_last_zxid(const struct zk_client *client)
 	return client->last_zxid;
 }
 
+zxid_t zk_client_seen_zxid(const struct zk_client *client)
+{
+	return client->passed_zxid > client->last_zxid ? client->passed_zxid : client->last_zxid;
+}
+
 const struct zk_client_older *zk_client_older(const struct zk_client *client)
 {
 	return &client->older;
@@ -444,7 +475,8 @@ void zk_client_check(const struct zk_client *client)
 
 	count_list(client, &client->flight, &tally);
 	ASSERT(tally.calls == client->flight_count);
-	ASSERT(tally.calls == 0 || client->phase == PHASE_ESTABLISHED);
+	ASSERT(tally.calls == 0 || client->phase == PHASE_ESTABLISHED ||
+	       client->phase == PHASE_INQUIRY);
 	count_list(client, &client->doubt, &tally);
 	count_list(client, &client->waiting, &tally);
 	ASSERT(tally.requests == client->request_count);

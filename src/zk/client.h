@@ -23,10 +23,14 @@
  *    when the connection is lost, begins a new one after an expiry;
  *  - sends requests in the order of submission, and hands out their replies in
  *    that order;
- *  - after a loss registers all watches again (setWatches2), authenticates
- *    again, and finds out what became of each request in flight (the table in
- *    zk/client_request.h). A request in flight at two losses in a row is then
- *    sent alone; a third loss makes its outcome UNKNOWN;
+ *  - after a loss authenticates again, and finds out what became of each write in
+ *    flight: a zkfsd recalls its reply (zk/recall.h), on other servers the znodes
+ *    may prove it (zk/client_outcome.h). A write that is not sent again gets its
+ *    final reply then: before CONNECTED, and before the requests that are. That
+ *    reply tells of the past, and no watch covers it;
+ *  - then registers all watches again (setWatches2), and sends again the reads
+ *    and the writes that had no effect. A request in flight at two losses in a
+ *    row is then sent alone; after six it is DROPPED;
  *  - begins a new session, too, when the whole ensemble has come back with older
  *    data than it has seen, and so would refuse it for ever;
  *  - ends waiting requests when no server has been found for the timeout
@@ -35,7 +39,8 @@
  * Invariants:
  *  1. each submitted request gets exactly one final reply, unless abandoned;
  *     a LATE one may come before it
- *  2. a request is never sent while an earlier one is in doubt
+ *  2. a request is never sent while an earlier one is in doubt, and a write is
+ *     applied at most once
  *  3. callbacks are called only from within zk_client_connected, _failed,
  *     _disconnected, _received, _tick, _close, _sasl_done and _sasl_failed, never
  *     from submit or abandon
@@ -98,10 +103,12 @@ const char *zk_client_state_name(enum zk_client_state state);
 
 enum zk_outcome {
 	ZK_OUTCOME_REPLIED,   /* answered: code, zxid and, if code is ZK_OK, body */
-	ZK_OUTCOME_RESOLVED,  /* the answer was lost; the server shows that it was done. code ZK_OK,
-				 no body; has_stat where a read told (never for DELETE) */
-	ZK_OUTCOME_UNKNOWN,   /* the answer was lost, and nothing tells. code: what was found, or
-				 ZK_CONNECTIONLOSS */
+	ZK_OUTCOME_RESOLVED,  /* applied, but the body of the reply is lost. code ZK_OK; a create
+				 has_stat */
+	ZK_OUTCOME_UNKNOWN,   /* the reply was lost, and nothing proves what became of the write */
+	ZK_OUTCOME_DROPPED,   /* every connection that carried it broke. It has had no effect */
+	ZK_OUTCOME_NOT_SENT,  /* connection_bound, and its connection is gone. It has had no effect
+			       */
 	ZK_OUTCOME_TIMED_OUT, /* soft, final: no server for the timeout. It has had no effect and
 				 never will */
 	ZK_OUTCOME_LATE,      /* soft, not final: no server for the timeout, but it was sent before
@@ -114,8 +121,9 @@ enum zk_outcome {
 struct zk_reply {
 	enum zk_outcome outcome;
 	int32_t code;            /* enum zk_code */
-	zxid_t zxid;             /* the reply header's, or of the state that was found; 0: none */
-	bool sent;               /* it went out at least once */
+	zxid_t zxid;             /* the reply header's, or of the write's transaction; 0: none */
+	bool sent;               /* it went out, and is not proven to have had no effect */
+	unsigned losses;         /* connections that broke while it was in flight */
 	struct jute_reader body; /* valid during the callback */
 	bool has_stat;
 	struct zk_stat stat;

@@ -16,19 +16,25 @@
  *	client_older.c    servers that refuse the session, as it has seen more than they have
  *	client_receive.c  frames: handshake's answer, events, replies
  *	client_sasl.c     tokens that show who the client is
- *	client_loss.c     a loss, and what became of the requests in flight
- *	client_outcome.c  the rules of that, without state
+ *	client_loss.c     a loss, which puts the requests in flight in doubt
+ *	client_inquiry.c  what became of the writes among them
+ *	client_outcome.c  what znodes prove about such a write, without state
  *	client_watches.c  watches that the server holds for us
  */
 
-/* A loss is counted against what was in flight: twice, then alone; a third time is too much. */
-enum { LOSSES_ALONE = 2, LOSSES_MAX = 3 };
+/*
+ * A loss is counted against what was in flight. After two, a request is sent alone. After six it
+ * is taken to be their cause: a server closes the connection when a request is too long for it.
+ */
+enum { LOSSES_ALONE = 2, LOSSES_MAX = 6 };
 
 enum call_kind {
 	CALL_REQUEST, /* the user's; all others are the session's own */
 	CALL_SET_WATCHES,
+	CALL_BARRIER, /* of the inquiry, as are the next three */
 	CALL_SYNC,
-	CALL_PROBE, /* about the first call in doubt */
+	CALL_RECALL,
+	CALL_PROBE,
 	CALL_CLOSE,
 };
 
@@ -42,12 +48,14 @@ struct call {
 	int32_t xid; /* of the last time it was sent */
 	enum zk_intent intent;
 	bool session_bound;
+	bool connection_bound;
 	bool sent;    /* at least once */
 	bool late;    /* its caller has been told LATE */
 	bool cleared; /* in doubt, and sure to have had no effect: only to be sent again */
 	unsigned losses;
-	zxid_t base;
-	enum zk_probe_step probe_step;
+	zxid_t base;          /* its transaction, if there is one, is later */
+	struct call *about;   /* RECALL, PROBE: the write in doubt */
+	bool looks_at_parent; /* PROBE */
 	struct buf frame;
 	zk_client_on_reply *on_reply;
 	void *data;
@@ -62,7 +70,8 @@ struct call {
  *	   +------------- ASKING <--------------+  a server that has refused the session is asked
  *	                                           what it has (client_older.c)
  *
- * With SASL there is PHASE_SASL behind the valid answer.
+ * The valid answer is followed by PHASE_SASL with SASL, and by PHASE_INQUIRY if writes are in
+ * doubt. A loss in these two is a try that failed.
  */
 enum phase {
 	PHASE_WAITING,
@@ -70,6 +79,7 @@ enum phase {
 	PHASE_HANDSHAKE,
 	PHASE_SASL,
 	PHASE_ASKING,
+	PHASE_INQUIRY,
 	PHASE_ESTABLISHED,
 	PHASE_DEAD,
 };
@@ -95,6 +105,15 @@ struct sasl {
 	int32_t code;     /* with which it came */
 };
 
+/* The search for a server that knows what became of a write. */
+struct inquiry {
+	bool has_met_recall; /* a server of this ensemble has offered it */
+	bool *asked;         /* by server: it has answered since the loss, and did not know */
+	size_t asked_count;
+	unsigned begun_count; /* inquiries that passed the barrier since one was concluded */
+	msec_t search_end_ms; /* valid if asked_count > 0 */
+};
+
 struct auth {
 	struct bytes scheme; /* both are the heap's */
 	struct bytes payload;
@@ -103,11 +122,11 @@ struct auth {
 /*
  * Invariants:
  *  1. a user's call is in exactly one of waiting, flight, doubt, and in by_id
- *  2. flight is empty unless ESTABLISHED
+ *  2. control and flight are empty unless ESTABLISHED or INQUIRY
  *  3. calls of control, flight, doubt and waiting, one after the other, are in
  *     the order in which the server shall see them; nothing of waiting is sent
  *     while doubt holds a call
- *  4. a probe in flight is about the first call of doubt, and alone
+ *  4. in INQUIRY they hold only its questions, at most one about each call of doubt
  *  5. request_count and byte_count are those of the user's calls
  */
 struct zk_client {
@@ -141,7 +160,9 @@ struct zk_client {
 	session_id_t session_id;
 	uint8_t password[ZK_PASSWORD_SIZE];
 	msec_t timeout_ms;
-	zxid_t last_zxid;
+	zxid_t last_zxid;   /* of the last reply; the watches have told everything up to it */
+	zxid_t passed_zxid; /* of the last write or inquiry: all in flight comes after it */
+	zxid_t pinged_zxid; /* of the last ping on this connection */
 	bool handshake_sent;
 	bool is_read_only; /* the server lets its clients only read */
 	struct auth auths[ZK_CLIENT_AUTHS_MAX];
@@ -161,6 +182,7 @@ struct zk_client {
 	int32_t last_xid;
 	size_t request_count;
 	size_t byte_count;
+	struct inquiry inquiry;
 
 	/* a session that nobody takes */
 	bool is_refused;       /* by somebody, since it was established or a server was asked */
@@ -182,6 +204,9 @@ void zk_client_set_state(struct zk_client *client, enum zk_client_state state, b
 
 /* Does nothing the server does for it change anything? Then it can be dropped, or done twice. */
 bool zk_call_is_read(const struct call *call);
+/* A read, or a write that can't succeed. */
+bool zk_call_is_repeatable(const struct call *call);
+struct bytes zk_call_record(const struct call *call);
 struct call *zk_call_new(enum call_kind kind, struct zk_request *request);
 void zk_call_free(struct call *call);
 
@@ -191,6 +216,10 @@ void zk_client_end_call(struct zk_client *client, struct call *call, struct zk_r
 void zk_client_end_list(struct zk_client *client, struct list *calls, enum zk_outcome outcome,
 			int32_t code);
 void zk_client_end_all(struct zk_client *client, enum zk_outcome outcome, int32_t code);
+/* The session's own calls end with the connection. */
+void zk_client_drop_own(struct zk_client *client);
+/* The greatest zxid that the user has been shown. */
+zxid_t zk_client_seen_zxid(const struct zk_client *client);
 
 /* The owner's time; it never goes back. */
 void zk_client_set_now(struct zk_client *client, msec_t now_ms);
@@ -199,7 +228,9 @@ void zk_client_set_now(struct zk_client *client, msec_t now_ms);
 
 /* An attempt has ended without a session: the next one, with the next server, begins in time. */
 void zk_client_try_next(struct zk_client *client);
-void zk_client_established(struct zk_client *client, const struct zk_connect_response *response);
+/* The server has taken the session: the inquiry begins, or the session is established. */
+void zk_client_accepted(struct zk_client *client, const struct zk_connect_response *response);
+void zk_client_established(struct zk_client *client, bool new_session);
 void zk_client_expired(struct zk_client *client);
 /* The server takes no such client: for good. */
 void zk_client_refuse_auth(struct zk_client *client);
@@ -233,13 +264,22 @@ int zk_client_told(struct zk_client *client, const struct zk_reply_header *heade
 
 /* The established connection is gone. */
 void zk_client_lost(struct zk_client *client);
-/* The call that is to be sent next among those in doubt; NULL: wait. May be a probe. */
-struct call *zk_client_next_in_doubt(struct zk_client *client);
-void zk_client_note_answered(struct zk_client *client, struct call *call, zxid_t zxid);
-void zk_client_probe_answered(struct zk_client *client, struct call *probe,
-			      const struct zk_reply_header *header, struct jute_reader *body);
+/* Take those that chosen() says out of calls, in their order. */
+void zk_client_take_calls(struct zk_client *client, struct list *calls,
+			  bool (*chosen)(const struct zk_client *client, const struct call *call),
+			  struct list *ret_taken);
 void zk_client_expire_calls(struct zk_client *client);
 /* Soft: no server for the timeout. */
 void zk_client_end_patience(struct zk_client *client);
+
+/* ---- client_inquiry.c ---- */
+
+/* No server has been asked about this loss. */
+void zk_client_reset_inquiry(struct zk_client *client);
+/* The session has resumed. False: no write is in doubt. */
+bool zk_client_begin_inquiry(struct zk_client *client);
+/* The answer to a question, which has left the flight. 0, -EBADMSG or -EACCES. */
+int zk_client_inquiry_told(struct zk_client *client, const struct call *question,
+			   const struct zk_reply_header *header, struct jute_reader *body);
 
 #endif

@@ -32,7 +32,8 @@ static msec_t refusal_max_ms(const struct zk_client *client)
 
 static bool has_refused_for_long(const struct zk_client *client)
 {
-	return client->last_zxid != 0 && client->refused_tries >= client->options.server_count &&
+	return zk_client_seen_zxid(client) != 0 &&
+	       client->refused_tries >= client->options.server_count &&
 	       client->now_ms - client->refused_ms >= refusal_max_ms(client);
 }
 
@@ -63,9 +64,10 @@ void zk_client_ask(struct zk_client *client)
 static void go_back(struct zk_client *client)
 {
 	client->older.count++;
-	client->older.seen_zxid = client->last_zxid;
+	client->older.seen_zxid = zk_client_seen_zxid(client);
 	client->older.found_zxid = client->found_zxid;
 	client->last_zxid = client->found_zxid;
+	client->passed_zxid = 0;
 	client->has_void_watches = true;
 	if (client->state == ZK_CLIENT_DISCONNECTED)
 		zk_client_expired(client);
@@ -83,7 +85,7 @@ int zk_client_told(struct zk_client *client, const struct zk_reply_header *heade
 		return 0;
 	client->is_refused = false;
 	client->disconnect_wanted = true;
-	if (client->found_zxid < client->last_zxid)
+	if (client->found_zxid < zk_client_seen_zxid(client))
 		go_back(client);
 	else
 		zk_client_try_next(client);

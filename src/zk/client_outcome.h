@@ -10,32 +10,47 @@
 #include "src/zk/zxid.h"
 
 /*
- * The table of zk/client_request.h as functions: what became of a request
- * whose answer was lost. No state, no session: the session asks what to look
- * at, reads it, and asks again with what it found.
+ * What the znodes prove about a write whose reply was lost, where no server recalls that reply
+ * (zk/recall.h). They are read after a sync. "Old" is a zxid that is not above `base`, and so
+ * belongs to a transaction before the write.
+ *
+ *	operation         the znode shows                                  proof
+ *	---------------   ----------------------------------------------   ---------
+ *	any               absent, and the parent's pzxid is old            no effect
+ *	sequential create the parent's pzxid is old                        no effect
+ *	create, delete    an old czxid                                     no effect
+ *	ephemeral create  a new czxid, and this session as its owner       applied
+ *	setData           an old mzxid                                     no effect
+ *	setData(v)        an old czxid, and a version up to v              no effect
+ *	                  an old czxid, version v + 1, and other bytes     no effect
+ *	setACL(v)         an old czxid, and an aversion up to v, or 0      no effect
+ *
+ * Nothing else is a proof. Another client may write the same bytes, delete the same znode, or
+ * delete the znode that the write created. A multi is atomic, so its last change stands for it.
  */
 
-/* The parts of a request that its outcome hangs on. Spans point into the request. */
-struct zk_subject {
-	enum zk_intent intent; /* NONE if the record is not what its intent needs */
-	struct bytes path;     /* of a RENAME: the target */
-	struct bytes source;   /* of a RENAME */
-	struct bytes data;
-	int32_t version;
-	zxid_t base; /* the last zxid seen when it was sent */
-	session_id_t session_id;
+/* An operation that changes a znode. The spans point into the request. */
+struct zk_change {
+	int32_t opcode;
+	struct bytes path;
+	struct bytes data; /* setData */
+	int32_t version;   /* setData, setACL, delete */
+	int32_t flags;     /* create */
 };
 
-void zk_subject_read(int32_t opcode, enum zk_intent intent, struct bytes record,
-		     struct zk_subject *ret_subject);
+/* The change that a request makes, or the last one of a multi. False: the record has none. */
+bool zk_change_read(int32_t opcode, struct bytes record, struct zk_change *ret_change);
 
-/* Does nothing but a read of the server's state tell? */
-bool zk_intent_needs_probe(enum zk_intent intent);
+struct zk_doubt {
+	struct zk_change change;
+	zxid_t base;
+	/* The session, if no other request of it can have created the znode; else 0. */
+	session_id_t creator;
+	bool looks_at_parent;
+};
 
-/* What to read: a getData or an exists. RENAME looks at its source first, then at its target. */
-enum zk_probe_step { ZK_PROBE_FIRST, ZK_PROBE_TARGET };
-void zk_subject_probe(const struct zk_subject *subject, enum zk_probe_step step,
-		      struct zk_request *ret_request);
+/* The read that may give a proof: a getData or an exists, without a watch. */
+void zk_doubt_probe(const struct zk_doubt *doubt, struct zk_request *ret_request);
 
 struct zk_finding {
 	bool absent;
@@ -43,23 +58,17 @@ struct zk_finding {
 	struct bytes data; /* null after an exists */
 };
 
-enum zk_verdict {
-	ZK_VERDICT_AGAIN, /* it had no effect, or the server will say so: send it again */
-	ZK_VERDICT_DONE,
-	ZK_VERDICT_EXISTS, /* CREATE_TRUNCATE: somebody's node is there, to be set */
-	ZK_VERDICT_LOOK_AT_TARGET,
-	ZK_VERDICT_UNKNOWN,
+/* Decode the reply to a probe. False if it is neither a znode nor NONODE. */
+bool zk_finding_read(int32_t opcode, int32_t err, struct jute_reader *body,
+		     struct zk_finding *ret_finding);
+
+enum zk_proof {
+	ZK_PROOF_NONE,
+	ZK_PROOF_NO_EFFECT,
+	ZK_PROOF_APPLIED,
+	ZK_PROOF_AT_PARENT, /* probe again, with looks_at_parent */
 };
-enum zk_verdict zk_subject_judge(const struct zk_subject *subject, enum zk_probe_step step,
-				 const struct zk_finding *finding);
 
-/* Decode the answer to a probe. False if it does not decode. */
-bool zk_finding_read(int32_t opcode, struct jute_reader *body, struct zk_finding *ret_finding);
-
-/*
- * The zxid of the request's own transaction, where what was found names it; 0
- * otherwise. Requests sent behind it can only have come later.
- */
-zxid_t zk_subject_own_zxid(const struct zk_subject *subject, const struct zk_finding *finding);
+enum zk_proof zk_doubt_judge(const struct zk_doubt *doubt, const struct zk_finding *finding);
 
 #endif

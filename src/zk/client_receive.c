@@ -102,12 +102,10 @@ static void request_answered(struct zk_client *client, struct call *call,
 		.zxid = header->zxid,
 		.body = *body,
 	};
-	struct bytes record = bytes_of(call->frame.data + ZK_REQUEST_HEAD_SIZE,
-				       call->frame.size - ZK_REQUEST_HEAD_SIZE);
 
-	zk_watches_note_reply(&client->watches, call->opcode, record, header->err);
-	if (header->err == ZK_OK)
-		zk_client_note_answered(client, call, header->zxid);
+	zk_watches_note_reply(&client->watches, call->opcode, zk_call_record(call), header->err);
+	if (header->err == ZK_OK && !zk_call_is_read(call) && header->zxid > client->passed_zxid)
+		client->passed_zxid = header->zxid;
 	zk_client_end_call(client, call, &reply);
 }
 
@@ -119,14 +117,10 @@ static int own_answered(struct zk_client *client, struct call *call,
 
 	if (call->kind == CALL_SET_WATCHES)
 		set_watches_answered(client, call, header->err);
-	else if (call->kind == CALL_PROBE)
-		zk_client_probe_answered(client, call, header, body);
 	else if (call->kind == CALL_CLOSE)
 		zk_client_finish_close(client);
-	else if (header->err == ZK_SESSIONCLOSEDREQUIRESASLAUTH)
-		err = -EACCES;
-	else if (header->err != ZK_OK)
-		err = -EBADMSG; /* without the sync nothing that is read here tells anything */
+	else
+		err = zk_client_inquiry_told(client, call, header, body);
 	zk_call_free(call);
 	return err;
 }
@@ -141,7 +135,8 @@ static int receive_reply(struct zk_client *client, const struct zk_reply_header 
 		return -EBADMSG;
 	list_remove(&call->link);
 	client->flight_count--;
-	if (header->zxid > client->last_zxid)
+	/* The watches are not set again yet, so the events up to that zxid are still to come. */
+	if (client->phase != PHASE_INQUIRY && header->zxid > client->last_zxid)
 		client->last_zxid = header->zxid;
 	if (call->kind != CALL_REQUEST)
 		return own_answered(client, call, header, body);
@@ -167,6 +162,7 @@ static int receive_frame(struct zk_client *client, struct jute_reader *reader)
 	case ZK_XID_NOTIFICATION:
 		return receive_event(client, &header, reader);
 	case ZK_XID_PING:
+		client->pinged_zxid = header.zxid;
 		client->attempts = 0;
 		return 0;
 	case ZK_XID_AUTH:
@@ -182,9 +178,8 @@ int zk_client_received(struct zk_client *client, struct bytes frame, msec_t now_
 	int err;
 
 	zk_client_set_now(client, now_ms);
-	if (client->disconnect_wanted ||
-	    (client->phase != PHASE_HANDSHAKE && client->phase != PHASE_SASL &&
-	     client->phase != PHASE_ASKING && client->phase != PHASE_ESTABLISHED))
+	if (client->disconnect_wanted || client->phase == PHASE_WAITING ||
+	    client->phase == PHASE_CONNECTING || client->phase == PHASE_DEAD)
 		return 0;
 	client->last_heard_ms = now_ms;
 	jute_reader_init(&reader, frame.data, bytes_size(frame), bytes_size(frame));

@@ -120,20 +120,6 @@ static int32_t create_opcode(int32_t flags)
 	return flags == ZK_CONTAINER ? ZK_OP_CREATE_CONTAINER : ZK_OP_CREATE2;
 }
 
-static enum zk_intent create_intent(int32_t flags)
-{
-	switch (flags) {
-	case ZK_PERSISTENT_SEQUENTIAL:
-	case ZK_EPHEMERAL_SEQUENTIAL:
-	case ZK_PERSISTENT_SEQUENTIAL_WITH_TTL:
-		return ZK_INTENT_NONE; /* nothing tells which of the numbers would be ours */
-	case ZK_EPHEMERAL:
-		return ZK_INTENT_CREATE_EPHEMERAL;
-	default:
-		return ZK_INTENT_CREATE_EXCLUSIVE;
-	}
-}
-
 void zk_request_create(struct zk_request *request, struct bytes path, struct bytes data,
 		       const struct zk_acls *acls, int32_t flags, int64_t ttl_ms)
 {
@@ -142,7 +128,7 @@ void zk_request_create(struct zk_request *request, struct bytes path, struct byt
 		.ttl_ms = ttl_ms,
 	};
 
-	zk_request_init(request, create_opcode(flags), create_intent(flags));
+	zk_request_init(request, create_opcode(flags), ZK_INTENT_NONE);
 	if (zk_create_has_ttl(flags))
 		zk_create_ttl_request_write(&request->frame, &record);
 	else
@@ -159,7 +145,7 @@ static void append_set_data(struct buf *buf, struct bytes path, struct bytes dat
 void zk_request_set_data(struct zk_request *request, struct bytes path, struct bytes data,
 			 int32_t version)
 {
-	zk_request_init(request, ZK_OP_SET_DATA, version == -1 ? ZK_INTENT_AGAIN : ZK_INTENT_SET);
+	zk_request_init(request, ZK_OP_SET_DATA, ZK_INTENT_NONE);
 	append_set_data(&request->frame, path, data, version);
 }
 
@@ -172,7 +158,7 @@ static void append_path_version(struct buf *buf, struct bytes path, int32_t vers
 
 void zk_request_delete(struct zk_request *request, struct bytes path, int32_t version)
 {
-	zk_request_init(request, ZK_OP_DELETE, ZK_INTENT_DELETE);
+	zk_request_init(request, ZK_OP_DELETE, ZK_INTENT_NONE);
 	append_path_version(&request->frame, path, version);
 }
 
@@ -181,7 +167,7 @@ void zk_request_set_acl(struct zk_request *request, struct bytes path, const str
 {
 	struct zk_set_acl_request record = {.path = path, .acls = *acls, .version = version};
 
-	zk_request_init(request, ZK_OP_SET_ACL, version == -1 ? ZK_INTENT_AGAIN : ZK_INTENT_NONE);
+	zk_request_init(request, ZK_OP_SET_ACL, ZK_INTENT_NONE);
 	zk_set_acl_request_write(&request->frame, &record);
 }
 

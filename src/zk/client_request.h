@@ -25,49 +25,10 @@
  * Paths are whole: the client session knows no chroot.
  */
 
-/*
- * What is true of a request whose answer was lost, and so how the server's
- * state, read after a sync, tells its outcome. "Base" is the last zxid that
- * this session had seen when the request was sent.
- *
- *	intent      the server shows                     so
- *	---------   ----------------------------------   -------------------------
- *	NONE                                             UNKNOWN, at the loss
- *	AGAIN                                            sent again
- *	SET         the expected version                 sent again
- *	            one more, our bytes                  RESOLVED
- *	            one more, other bytes                sent again (BADVERSION)
- *	APPEND      as SET; any newer value that
- *	            begins with ours                     RESOLVED
- *	CREATE      absent                               sent again
- *	            not newer than base                  sent again (NODEEXISTS)
- *	            newer, version 0, our bytes          RESOLVED
- *	CREATE_TRUNCATE  as CREATE; else                 REPLIED with NODEEXISTS, for
- *	                                                 the caller to set it
- *	CREATE_EXCLUSIVE absent, or not newer than base  sent again
- *	CREATE_EPHEMERAL newer, owned by this session    RESOLVED
- *	            else                                 sent again
- *	DELETE      gone                                 RESOLVED
- *	            not newer than base                  sent again
- *	RENAME      source not newer than base           sent again
- *	            source gone, target newer, our bytes RESOLVED
- *	any         anything else                        UNKNOWN
- *
- * "Sent again (BADVERSION)" is certain: that request can't have been applied,
- * and the server says so itself.
- */
+/* What may be done with a request whose reply was lost. */
 enum zk_intent {
-	ZK_INTENT_NONE,  /* no rule: sequential creates, setACL with a version, other multis */
-	ZK_INTENT_AGAIN, /* applied twice is as applied once: reads, sync, unconditional set */
-	ZK_INTENT_SET,   /* setData with a version */
-	ZK_INTENT_APPEND,
-	ZK_INTENT_CREATE,           /* O_CREAT without O_EXCL */
-	ZK_INTENT_CREATE_TRUNCATE,  /* the same, with O_TRUNC */
-	ZK_INTENT_CREATE_EXCLUSIVE, /* mkdir, O_EXCL: of two makers one must lose */
-	ZK_INTENT_CREATE_EPHEMERAL,
-	ZK_INTENT_DELETE,
-	ZK_INTENT_RENAME, /* a multi: its first create or setData is the target, its last delete the
-			     source */
+	ZK_INTENT_NONE,  /* it is sent again only if it is proven to have had no effect */
+	ZK_INTENT_AGAIN, /* it can't change anything, so it is sent again: reads, sync */
 };
 
 struct zk_request {
@@ -80,6 +41,13 @@ struct zk_request {
 	 * (never sent, or a read) is sent in the new session.
 	 */
 	bool session_bound;
+	/*
+	 * Is sent only on the connection that exists when it is submitted. On a later one it ends
+	 * NOT_SENT, after CONNECTED, unless it was applied. A request that takes its place begins
+	 * with the losses of that reply.
+	 */
+	bool connection_bound;
+	unsigned losses;
 	struct buf frame; /* room for length, xid and opcode, then the record */
 };
 
@@ -113,30 +81,28 @@ void zk_request_get_all_children_number(struct zk_request *request, struct bytes
 /* Reply: a vector of zk_client_info. */
 void zk_request_who_am_i(struct zk_request *request);
 
-/* ---- writes ---- */
+/* ---- writes: NONE ---- */
 
 /*
  * create2, createContainer or createTTL, as flags say (ttl_ms is looked at
- * for the TTL modes only). Intent: NONE for a sequential one, CREATE_EPHEMERAL
- * for an ephemeral one, else CREATE_EXCLUSIVE. Reply: zk_create2_response.
+ * for the TTL modes only). Reply: zk_create2_response.
  */
 void zk_request_create(struct zk_request *request, struct bytes path, struct bytes data,
 		       const struct zk_acls *acls, int32_t flags, int64_t ttl_ms);
-/* Version -1 is any: AGAIN; else SET. Reply: zk_stat. */
+/* Version -1 is any. Reply: zk_stat. */
 void zk_request_set_data(struct zk_request *request, struct bytes path, struct bytes data,
 			 int32_t version);
-/* DELETE. No reply record. */
+/* No reply record. */
 void zk_request_delete(struct zk_request *request, struct bytes path, int32_t version);
-/* Version -1 is any: AGAIN; else NONE. Reply: zk_stat. */
+/* Version -1 is any. Reply: zk_stat. */
 void zk_request_set_acl(struct zk_request *request, struct bytes path, const struct zk_acls *acls,
 			int32_t version);
 
-/* NONE. Reply: zk_get_data_response, the new configuration. */
+/* Reply: zk_get_data_response, the new configuration. */
 void zk_request_reconfig(struct zk_request *request, const struct zk_reconfig_request *record);
 
 /*
- * multi: begin, add operations in order, end. Intent NONE; a caller that
- * renames says so itself. Reply: for each operation a zk_multi_header and its
+ * multi: begin, add operations in order, end. Reply: for each operation a zk_multi_header and its
  * record, or its error; zk_multi_reply_error finds the one that failed.
  */
 void zk_request_multi_begin(struct zk_request *request);

@@ -19,7 +19,7 @@ static void take_session(struct zk_client *client)
 	if (client->asks)
 		zk_client_ask(client);
 	else
-		zk_client_established(client, &client->sasl.response);
+		zk_client_accepted(client, &client->sasl.response);
 }
 
 void zk_client_shake_hands(struct zk_client *client, const struct zk_connect_response *response)

@@ -40,6 +40,7 @@ static msec_t backoff(struct zk_client *client)
 
 void zk_client_try_next(struct zk_client *client)
 {
+	zk_client_drop_own(client);
 	client->phase = PHASE_WAITING;
 	client->asks = false;
 	client->retry_at_ms = client->now_ms + backoff(client);
@@ -76,7 +77,8 @@ static void begin_attempt(struct zk_client *client, struct zk_client_action *ret
 static bool is_trying(const struct zk_client *client)
 {
 	return client->phase == PHASE_CONNECTING || client->phase == PHASE_HANDSHAKE ||
-	       client->phase == PHASE_SASL || client->phase == PHASE_ASKING;
+	       client->phase == PHASE_SASL || client->phase == PHASE_ASKING ||
+	       client->phase == PHASE_INQUIRY;
 }
 
 size_t zk_client_tries(const struct zk_client *client)
@@ -137,33 +139,42 @@ static void queue_set_watches(struct zk_client *client)
 		client->has_void_watches = false;
 }
 
-/* What was committed before the loss must be seen by the reads that judge it. */
-static void queue_sync(struct zk_client *client)
+static bool is_connection_bound(const struct zk_client *client, const struct call *call)
 {
-	struct zk_request request;
-
-	zk_request_sync(&request, bytes_of_text("/"));
-	list_append(&client->control, &zk_call_new(CALL_SYNC, &request)->link);
+	return call->connection_bound;
 }
 
-void zk_client_established(struct zk_client *client, const struct zk_connect_response *response)
+void zk_client_established(struct zk_client *client, bool new_session)
+{
+	struct list bound;
+	struct list bound_waiting;
+
+	zk_client_take_calls(client, &client->doubt, is_connection_bound, &bound);
+	zk_client_take_calls(client, &client->waiting, is_connection_bound, &bound_waiting);
+	list_splice(&bound, &bound_waiting);
+	client->phase = PHASE_ESTABLISHED;
+	client->last_ping_ms = client->now_ms;
+	client->patience_is_over = false;
+	queue_set_watches(client);
+	zk_client_set_state(client, ZK_CLIENT_CONNECTED, new_session);
+	zk_client_end_list(client, &bound, ZK_OUTCOME_NOT_SENT, ZK_CONNECTIONLOSS);
+}
+
+void zk_client_accepted(struct zk_client *client, const struct zk_connect_response *response)
 {
 	bool new_session = response->session_id != client->session_id;
 
-	client->phase = PHASE_ESTABLISHED;
 	client->session_id = response->session_id;
 	client->timeout_ms = response->timeout_ms;
 	client->is_read_only = response->read_only;
 	memcpy(client->password, response->password.data, ZK_PASSWORD_SIZE);
-	client->last_ping_ms = client->now_ms;
-	client->patience_is_over = false;
 	client->is_refused = false;
 	client->found_zxid = 0;
+	client->pinged_zxid = 0;
 	client->auths_sent = 0;
-	queue_set_watches(client);
-	if (!list_is_empty(&client->doubt))
-		queue_sync(client);
-	zk_client_set_state(client, ZK_CLIENT_CONNECTED, new_session);
+	/* A new session inherits only the writes that were sent to a read-only server. */
+	if (new_session || !zk_client_begin_inquiry(client))
+		zk_client_established(client, new_session);
 }
 
 void zk_client_forget_session(struct zk_client *client)
@@ -251,6 +262,8 @@ static msec_t phase_deadline(const struct zk_client *client)
 	case PHASE_SASL:
 	case PHASE_ASKING:
 		return client->attempt_end_ms;
+	case PHASE_INQUIRY:
+		return silence_end(client);
 	case PHASE_ESTABLISHED:
 		ping_ms = ping_at(client);
 		silence_ms = silence_end(client);
@@ -278,7 +291,7 @@ void zk_client_tick(struct zk_client *client, msec_t now_ms)
 	if (client->phase == PHASE_ESTABLISHED && now_ms >= silence_end(client)) {
 		client->disconnect_wanted = true;
 		zk_client_lost(client);
-	} else if (is_trying(client) && now_ms >= client->attempt_end_ms) {
+	} else if (is_trying(client) && now_ms >= phase_deadline(client)) {
 		client->disconnect_wanted = true;
 		zk_client_try_next(client);
 	}
@@ -309,9 +322,9 @@ static void end_frame(struct zk_client *client, struct zk_client_action *ret_act
 static bool send_handshake(struct zk_client *client, struct zk_client_action *ret_action)
 {
 	static const uint8_t no_password[ZK_PASSWORD_SIZE];
+	zxid_t seen_zxid = zk_client_seen_zxid(client);
 	struct zk_connect_request record = {
-		.last_zxid_seen = client->found_zxid > client->last_zxid ? client->found_zxid
-									 : client->last_zxid,
+		.last_zxid_seen = client->found_zxid > seen_zxid ? client->found_zxid : seen_zxid,
 		.timeout_ms = (int32_t)client->options.timeout_ms,
 		.session_id = client->session_id,
 		.password = bytes_of(client->password, ZK_PASSWORD_SIZE),
@@ -409,7 +422,10 @@ static void send_call(struct zk_client *client, struct call *call,
 	list_remove(&call->link);
 	list_append(&client->flight, &call->link);
 	client->flight_count++;
-	call->base = client->last_zxid;
+	/* Pings keep the base of an idle session recent: the later it is, the more can be proven.
+	 */
+	call->base =
+		client->pinged_zxid > client->last_zxid ? client->pinged_zxid : client->last_zxid;
 	call->sent = true;
 	call->cleared = false;
 	call->xid = call->kind == CALL_SET_WATCHES ? ZK_XID_SET_WATCHES : next_xid(client);
@@ -454,12 +470,14 @@ static bool is_trying_alone(const struct zk_client *client)
 
 static struct call *next_call(struct zk_client *client)
 {
+	struct call *again = first_call(&client->doubt);
+
 	if (!list_is_empty(&client->control))
 		return first_call(&client->control);
-	if (is_trying_alone(client))
+	if (client->phase == PHASE_INQUIRY || is_trying_alone(client))
 		return NULL;
-	if (!list_is_empty(&client->doubt))
-		return zk_client_next_in_doubt(client);
+	if (again)
+		return again->losses >= LOSSES_ALONE && client->flight_count > 0 ? NULL : again;
 	if (!list_is_empty(&client->waiting))
 		return client->flight_count < ZK_CLIENT_FLIGHT_MAX ? first_call(&client->waiting)
 								   : NULL;
@@ -479,7 +497,7 @@ static bool next_send(struct zk_client *client, struct zk_client_action *ret_act
 		send_call(client, call, ret_action);
 		return true;
 	}
-	if (client->now_ms < ping_at(client))
+	if (client->phase == PHASE_INQUIRY || client->now_ms < ping_at(client))
 		return false;
 	send_ping(client, ret_action);
 	return true;
@@ -506,6 +524,7 @@ bool zk_client_next_action(struct zk_client *client, msec_t now_ms,
 		return zk_client_next_of_sasl(client, ret_action);
 	case PHASE_ASKING:
 		return next_question(client, ret_action);
+	case PHASE_INQUIRY:
 	case PHASE_ESTABLISHED:
 		return next_send(client, ret_action);
 	case PHASE_CONNECTING:

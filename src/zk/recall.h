@@ -16,6 +16,7 @@
  *
  *	client                                   server
  *	connect, with the old session     -->
+ *	multi(check "/")                  -->
  *	sync(ZK_RECALL_PATH)              -->
  *	                                  <--    the path, then the offer
  *	recall(xid, since), for each      -->
@@ -38,8 +39,7 @@
  *  3. A change of leader closes all connections. The new epoch begins with every transaction of
  *     the old one that will ever be committed.
  * Apache's leader gives the same guarantees, but may answer a sync after it has been replaced.
- * Such a leader commits nothing. A client therefore sends a request again with the same xid, and
- * keeps its `since`: the next recall covers both copies.
+ * Such a leader commits nothing, so the client first sends a transaction that changes nothing.
  *
  * Memory. A server remembers the last ZK_RECALL_COUNT replies of a session, within a limit for all
  * sessions. It knows the zxid after which its record of a session is complete. If that is later

@@ -8,6 +8,7 @@
 #include "src/zk/client.h"
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"
+#include "src/zk/recall.h"
 
 /*
  * A client session whose user, network and server do what the input says, a
@@ -97,14 +98,13 @@ static void build(uint8_t kind, struct zk_request *request)
 	case '4':
 	case '5':
 		zk_request_set_data(request, path, data, 1);
-		request->intent = kind == '4' ? ZK_INTENT_SET : ZK_INTENT_APPEND;
+		request->connection_bound = kind == '5';
 		break;
 	case '6':
 		zk_request_create(request, path, data, &acls, ZK_EPHEMERAL, 0);
 		break;
 	case '7':
 		zk_request_create(request, path, data, &acls, ZK_PERSISTENT, 0);
-		request->intent = ZK_INTENT_CREATE_TRUNCATE;
 		break;
 	case '8':
 		zk_request_delete(request, path, -1);
@@ -114,7 +114,6 @@ static void build(uint8_t kind, struct zk_request *request)
 		zk_request_multi_create(request, path, data, &acls, ZK_PERSISTENT);
 		zk_request_multi_delete(request, bytes_of_text("/from"), -1);
 		zk_request_multi_end(request);
-		request->intent = ZK_INTENT_RENAME;
 		break;
 	}
 }
@@ -153,7 +152,8 @@ static void note_sent(struct session *s, struct bytes frame)
 	int32_t opcode = (int32_t)endian_get_u32(at + 8);
 
 	ASSERT(endian_get_u32(at) == bytes_size(frame) - 4);
-	if (opcode == ZK_OP_PING || opcode == ZK_OP_AUTH)
+	/* The first frame of a connection is no request: it begins with version 0. */
+	if (xid == 0 || opcode == ZK_OP_PING || opcode == ZK_OP_AUTH || opcode == ZK_OP_SASL)
 		return;
 	ASSERT(s->flight_end < FLIGHT_MAX);
 	s->flight[s->flight_end++] = xid;
@@ -177,9 +177,7 @@ static void pump(struct session *s)
 			s->is_connecting = true;
 		} else if (action.type == ZK_CLIENT_SEND) {
 			ASSERT(s->is_connected);
-			/* The first of a connection is no request: it begins with version 0. */
-			if (zk_client_state(s->client) == ZK_CLIENT_CONNECTED)
-				note_sent(s, action.bytes);
+			note_sent(s, action.bytes);
 		} else if (action.type == ZK_CLIENT_DISCONNECT) {
 			ASSERT(s->is_connecting || s->is_connected);
 			disconnect(s);
@@ -242,10 +240,19 @@ static void append_body(struct session *s, uint8_t kind, struct buf *frame)
 		.stat = {.czxid = next_byte(s), .mzxid = next_byte(s), .version = kind % 4},
 	};
 
-	if (kind % 2)
+	if (kind == 'O') {
+		jute_write_ustring(frame, bytes_of_text(ZK_RECALL_PATH));
+		zk_recall_offer_write(frame);
+	} else if (kind == 'V') {
+		zk_recall_response_write(frame,
+					 &(struct zk_recall_response){.verdict = next_byte(s) % 5,
+								      .zxid = response.stat.mzxid,
+								      .body = response.data});
+	} else if (kind % 2) {
 		zk_get_data_response_write(frame, &response);
-	else
+	} else {
 		zk_stat_write(frame, &response.stat);
+	}
 }
 
 static void reply_with(struct session *s, int32_t xid, int32_t err, uint8_t kind)

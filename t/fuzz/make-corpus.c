@@ -484,6 +484,7 @@ static const char *const scripts[] = {
 	"00ch0123456789oAAAnAAoAAAnAoBBBnAnAnAnAnAq",
 	"00ch3456789lt\177choAnAnAnAnAoAAAoBBBoCCCoDDDnAnAnAnAq",
 	"00ch4ltzcholtzcholtzcho5ltzchoAoAAAoAAAq",
+	"00ch34569ltzchoAAAAoOAAAoVAAA4oVAAA0oVAAA3oVAAA2oVAAA3oBABBoAAAAq",
 	"00ch012onnnoAAoe1e2e3e4ltzchoAuAltzchq",
 	"01ch34a0a1ltzcx",
 	"00ch0349ltzcx3tzchoAAoAAq",

@@ -24,6 +24,8 @@ static void note_reply(const struct zk_reply *reply, void *data)
 		.has_stat = reply->has_stat,
 		.stat = reply->stat,
 		.body_size = jute_left(&reply->body),
+		.losses = reply->losses,
+		.state = w->state,
 		.tag = (uintptr_t)data,
 	};
 	if (w->abandon_in_callback)
@@ -317,8 +319,28 @@ void come_back(struct world *w)
 {
 	establish(w, SESSION);
 	assert_false(w->new_session);
-	take(w, ZK_OP_SYNC);
+}
+
+void come_back_to_inquiry(struct world *w, bool recalls)
+{
+	const struct zk_path_record path = {.path = text(ZK_RECALL_PATH)};
+	struct buf body;
+
+	accept_connection(w);
+	(void)take_handshake(w);
+	assert_int_equal(answer_handshake(w, SESSION, TIMEOUT_MS), 0);
+	take(w, ZK_OP_MULTI);
 	answer(w, BASE + 50, ZK_OK);
+	take(w, ZK_OP_SYNC);
+	assert_true(bytes_equal(taken_path(w), path.path));
+	assert_true(nothing_is_sent(w));
+	assert_int_equal(w->state, ZK_CLIENT_DISCONNECTED);
+	buf_init(&body, 1 << 10);
+	zk_path_record_write(&body, &path);
+	if (recalls)
+		zk_recall_offer_write(&body);
+	assert_int_equal(answer_xid(w, w->header.xid, BASE + 50, ZK_OK, &body), 0);
+	buf_release(&body);
 }
 
 void expire(struct world *w)
@@ -372,40 +394,39 @@ void finish(struct world *w)
 
 /* ---- a write whose answer was lost ---- */
 
-void build_write(struct zk_request *request, enum zk_intent intent)
+struct zk_recall_request take_recall(struct world *w)
 {
-	struct zk_acls acls = zk_acls_open();
-	int32_t flags = intent == ZK_INTENT_CREATE_EPHEMERAL ? ZK_EPHEMERAL : ZK_PERSISTENT;
+	struct zk_recall_request request;
 
-	switch (intent) {
-	case ZK_INTENT_SET:
-	case ZK_INTENT_APPEND:
-		zk_request_set_data(request, text("/n"), text("ours"), EXPECTED);
-		break;
-	case ZK_INTENT_AGAIN:
-		zk_request_set_data(request, text("/n"), text("ours"), -1);
-		break;
-	case ZK_INTENT_DELETE:
-		zk_request_delete(request, text("/n"), -1);
-		break;
-	case ZK_INTENT_RENAME:
-		zk_request_multi_begin(request);
-		zk_request_multi_check(request, text("/from"), EXPECTED);
-		zk_request_multi_create(request, text("/to"), text("ours"), &acls, ZK_PERSISTENT);
-		zk_request_multi_create(request, text("/to/x"), text("x"), &acls, ZK_PERSISTENT);
-		zk_request_multi_delete(request, text("/from/x"), -1);
-		zk_request_multi_delete(request, text("/from"), -1);
-		zk_request_multi_end(request);
-		break;
-	case ZK_INTENT_NONE:
-		zk_request_create(request, text("/n"), text("ours"), &acls,
-				  ZK_PERSISTENT_SEQUENTIAL, 0);
-		break;
-	default:
-		zk_request_create(request, text("/n"), text("ours"), &acls, flags, 0);
-		break;
+	take(w, ZK_OP_RECALL);
+	zk_recall_request_read(&w->record, &request);
+	assert_false(w->record.error);
+	return request;
+}
+
+void answer_recall(struct world *w, int32_t verdict, zxid_t zxid, int32_t err,
+		   const struct buf *body)
+{
+	const struct zk_recall_response response = {.verdict = verdict,
+						    .zxid = zxid,
+						    .err = err,
+						    .body = body ? buf_bytes(body) : BYTES_NULL};
+	struct buf record;
+
+	buf_init(&record, 1 << 20);
+	zk_recall_response_write(&record, &response);
+	assert_int_equal(answer_xid(w, w->header.xid, BASE + 50, ZK_OK, &record), 0);
+	buf_release(&record);
+}
+
+void come_back_unapplied(struct world *w, size_t count)
+{
+	come_back_to_inquiry(w, true);
+	while (count-- > 0) {
+		(void)take_recall(w);
+		answer_recall(w, ZK_RECALL_NOT_APPLIED, 0, ZK_OK, NULL);
 	}
-	request->intent = intent;
+	assert_int_equal(w->state, ZK_CLIENT_CONNECTED);
 }
 
 void show_node(struct world *w, const struct node *node)
@@ -414,6 +435,8 @@ void show_node(struct world *w, const struct node *node)
 		.czxid = node->czxid,
 		.mzxid = node->mzxid ? node->mzxid : node->czxid,
 		.version = node->version,
+		.aversion = node->aversion,
+		.pzxid = node->pzxid,
 		.ephemeral_owner = node->owner,
 	};
 
@@ -432,5 +455,4 @@ void take_probe(struct world *w, const char *path)
 	assert_true(w->header.opcode == ZK_OP_EXISTS || w->header.opcode == ZK_OP_GET_DATA);
 	assert_true(bytes_equal_text(taken_path(w), path));
 	assert_false(jute_read_boolean(&w->record)); /* it leaves no watch behind */
-	assert_true(nothing_is_sent(w));
 }

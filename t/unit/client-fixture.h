@@ -3,6 +3,7 @@
 
 #include "src/base/buf.h"
 #include "src/zk/client.h"
+#include "src/zk/recall.h"
 #include "src/zk/record.h"
 #include "t/unit/cmocka.h"
 
@@ -26,6 +27,8 @@ struct note {
 	bool has_stat;
 	struct zk_stat stat;
 	size_t body_size;
+	unsigned losses;
+	enum zk_client_state state; /* when it was told */
 	uint64_t tag;
 };
 
@@ -116,8 +119,10 @@ void accept_connection(struct world *w);
 /* And the server takes it as this session. */
 void establish(struct world *w, session_id_t session_id);
 void lose(struct world *w);
-/* The same session on a new connection, its sync answered. */
+/* The same session on a new connection; no write is in doubt. */
 void come_back(struct world *w);
+/* The same with a write in doubt: the barrier and the sync are answered, with the offer or not. */
+void come_back_to_inquiry(struct world *w, bool recalls);
 /* A new connection, and the server knows the session no more. */
 void expire(struct world *w);
 
@@ -134,10 +139,16 @@ struct node {
 	int32_t version;
 	session_id_t owner;
 	const char *data; /* NULL: null */
+	zxid_t pzxid;
+	int32_t aversion;
 };
 
-/* The request of this intent, with "ours" as its data. */
-void build_write(struct zk_request *request, enum zk_intent intent);
+/* The session asks for a lost reply, and gets this verdict. body may be NULL. */
+struct zk_recall_request take_recall(struct world *w);
+void answer_recall(struct world *w, int32_t verdict, zxid_t zxid, int32_t err,
+		   const struct buf *body);
+/* The inquiry at a server that recalls, which says of so many writes that they were not applied. */
+void come_back_unapplied(struct world *w, size_t count);
 /* The session asks whether a write to path was done, and is shown this. */
 void take_probe(struct world *w, const char *path);
 void show_node(struct world *w, const struct node *node);

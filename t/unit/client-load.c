@@ -7,8 +7,11 @@
  *	the appender	ROOT/log gets a line "1", "2", ... by versioned sets
  *	LANES lanes	create ROOT/N, set it, delete it, again and again
  *
- * Prints "ready", a line "done COUNT RESOLVED" now and then (writes answered, and those of them
- * that were resolved after a loss), and at the end "exact" or what is wrong. Exits 0 only if exact.
+ * Where an outcome is unknown, it reads the znode: nobody else writes there.
+ *
+ * Prints "ready", a line "done COUNT RESOLVED UNKNOWN" now and then (writes answered, those of them
+ * whose reply was lost and found, and those whose outcome was unknown), and at the end "exact" or
+ *what is wrong. Exits 0 only if exact.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -51,6 +54,7 @@ struct load {
 
 	unsigned answered;
 	unsigned resolved;
+	unsigned unknown;
 	unsigned last_told;
 };
 
@@ -72,11 +76,11 @@ static bool is_done(struct load *load, const char *what, const struct zk_reply *
 		return false;
 	}
 	load->answered++;
-	if (reply->outcome == ZK_OUTCOME_RESOLVED)
+	if (zk_client_state(client_session(load->client)) != ZK_CLIENT_CONNECTED)
 		load->resolved++;
 	if (load->answered - load->last_told >= TELL_EVERY) {
 		load->last_told = load->answered;
-		printf("done %u %u\n", load->answered, load->resolved);
+		printf("done %u %u %u\n", load->answered, load->resolved, load->unknown);
 		(void)fflush(stdout); /* who reads it waits for the line */
 	}
 	return true;
@@ -137,6 +141,25 @@ static void go_idle(struct load *load)
 
 /* ---- work ---- */
 
+static void look(struct load *load, const char *path, zk_client_on_reply *on_reply, void *data)
+{
+	struct zk_request request;
+
+	load->unknown++;
+	zk_request_exists(&request, bytes_of_text(path), false);
+	submit(load, &request, on_reply, data);
+}
+
+/* From the reply to look(); -1: there is no znode. */
+static int32_t version_of(const struct zk_reply *reply)
+{
+	struct jute_reader body = reply->body;
+	struct zk_stat stat;
+
+	zk_stat_read(&body, &stat);
+	return reply->code == ZK_OK ? stat.version : -1;
+}
+
 static void on_lane_reply(const struct zk_reply *reply, void *data);
 
 static void send_step(struct lane *lane)
@@ -148,7 +171,6 @@ static void send_step(struct lane *lane)
 	switch (lane->step) {
 	case STEP_CREATE:
 		zk_request_create(&request, path, bytes_of_text("made"), &acls, ZK_PERSISTENT, 0);
-		request.intent = ZK_INTENT_CREATE;
 		break;
 	case STEP_SET:
 		zk_request_set_data(&request, path, bytes_of_text("set"), 0);
@@ -160,12 +182,8 @@ static void send_step(struct lane *lane)
 	submit(lane->load, &request, on_lane_reply, lane);
 }
 
-static void on_lane_reply(const struct zk_reply *reply, void *data)
+static void next_step(struct lane *lane)
 {
-	struct lane *lane = data;
-
-	if (!is_done(lane->load, lane->path, reply))
-		return;
 	lane->step++;
 	if (lane->step == STEP_IDLE && lane->load->stopping) {
 		go_idle(lane->load);
@@ -176,33 +194,74 @@ static void on_lane_reply(const struct zk_reply *reply, void *data)
 	send_step(lane);
 }
 
+static void on_lane_seen(const struct zk_reply *reply, void *data)
+{
+	struct lane *lane = data;
+
+	/* Before each step, the version is one less than its number. */
+	if (version_of(reply) == (int32_t)lane->step - 1)
+		send_step(lane);
+	else
+		next_step(lane);
+}
+
+static void on_lane_reply(const struct zk_reply *reply, void *data)
+{
+	struct lane *lane = data;
+
+	if (reply->outcome == ZK_OUTCOME_UNKNOWN)
+		look(lane->load, lane->path, on_lane_seen, lane);
+	else if (is_done(lane->load, lane->path, reply))
+		next_step(lane);
+}
+
 static void on_appended(const struct zk_reply *reply, void *data);
 
-static void append_line(struct load *load)
+static void send_log(struct load *load)
 {
 	struct zk_request request;
 
+	zk_request_set_data(&request, bytes_of_text(load->log_path), buf_bytes(&load->log),
+			    load->version);
+	submit(load, &request, on_appended, load);
+}
+
+static void append_line(struct load *load)
+{
 	/* The log is sent whole each time; kept short, so that speed is not what is tested. */
 	if (load->log.size > 4096)
 		buf_reset(&load->log);
 	buf_printf(&load->log, "%u\n", ++load->lines);
-	zk_request_set_data(&request, bytes_of_text(load->log_path), buf_bytes(&load->log),
-			    load->version);
-	request.intent = ZK_INTENT_APPEND;
-	submit(load, &request, on_appended, load);
+	send_log(load);
+}
+
+static void next_line(struct load *load)
+{
+	load->version++;
+	if (load->stopping)
+		go_idle(load);
+	else
+		append_line(load);
+}
+
+static void on_log_seen(const struct zk_reply *reply, void *data)
+{
+	struct load *load = data;
+
+	if (version_of(reply) == load->version)
+		send_log(load);
+	else
+		next_line(load);
 }
 
 static void on_appended(const struct zk_reply *reply, void *data)
 {
 	struct load *load = data;
 
-	if (!is_done(load, "append", reply))
-		return;
-	load->version++;
-	if (load->stopping)
-		go_idle(load);
-	else
-		append_line(load);
+	if (reply->outcome == ZK_OUTCOME_UNKNOWN)
+		look(load, load->log_path, on_log_seen, load);
+	else if (is_done(load, "append", reply))
+		next_line(load);
 }
 
 static void on_log_made(const struct zk_reply *reply, void *data)
@@ -294,7 +353,7 @@ static int run(struct load *load, const struct zk_servers *servers)
 		free(load->lanes[i].path);
 	if (load->wrong)
 		return 1;
-	printf("done %u %u\nexact\n", load->answered, load->resolved);
+	printf("done %u %u %u\nexact\n", load->answered, load->resolved, load->unknown);
 	return 0;
 }
 

@@ -1,16 +1,185 @@
-/* The order of the client session's requests when connections end, once and again. */
+/* The client session when connections end: recalled replies, order, and repeated losses. */
 #include <errno.h>
 
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"
 #include "t/unit/client-fixture.h"
 
-/* ---- order and repeated losses ---- */
+enum { LOSSES_MAX = 6 };
 
-static void judging_keeps_the_order_of_requests(void **state)
+/* A session whose setData of /n was in flight when the connection was lost. */
+static struct world *begin_in_doubt(void)
 {
 	struct world *w = begin_established(NULL);
-	const struct node ours = {true, NEW, NEW, EXPECTED + 1, 0, "ours"};
+
+	submit_set(w, "/n", -1, 1);
+	pump(w);
+	lose(w);
+	return w;
+}
+
+/* ---- recall ---- */
+
+static void a_recalled_reply_comes_whole_and_before_connected(void **state)
+{
+	const struct zk_create2_response created = {.path = text("/q-0000000007")};
+	struct world *w = begin_established(NULL);
+	struct zk_recall_request asked;
+	struct buf body;
+	int32_t xid;
+
+	submit_create(w, "/q-", ZK_PERSISTENT_SEQUENTIAL, 1);
+	pump(w);
+	take(w, ZK_OP_CREATE2);
+	xid = w->header.xid;
+	lose(w);
+	come_back_to_inquiry(w, true);
+	asked = take_recall(w);
+	assert_int_equal(asked.xid, xid);
+	assert_int_equal(asked.since, BASE);
+	buf_init(&body, 1 << 10);
+	zk_create2_response_write(&body, &created);
+	answer_recall(w, ZK_RECALL_REPLIED, NEW, ZK_OK, &body);
+	assert_int_equal(w->notes[0].outcome, ZK_OUTCOME_REPLIED);
+	assert_int_equal(w->notes[0].zxid, NEW);
+	assert_int_equal(w->notes[0].body_size, body.size);
+	assert_int_equal(w->notes[0].state, ZK_CLIENT_DISCONNECTED);
+	assert_int_equal(w->state, ZK_CLIENT_CONNECTED);
+	assert_true(nothing_is_sent(w));
+	/* The next server must have that write. */
+	lose(w);
+	accept_connection(w);
+	assert_int_equal(take_handshake(w).last_zxid_seen, BASE + 50);
+	buf_release(&body);
+	finish(w);
+}
+
+static void a_recalled_failure_is_not_sent_again(void **state)
+{
+	struct world *w = begin_in_doubt();
+
+	come_back_to_inquiry(w, true);
+	(void)take_recall(w);
+	answer_recall(w, ZK_RECALL_REPLIED, NEW, ZK_BADVERSION, NULL);
+	assert_int_equal(w->notes[0].outcome, ZK_OUTCOME_REPLIED);
+	assert_int_equal(w->notes[0].code, ZK_BADVERSION);
+	assert_true(nothing_is_sent(w));
+	finish(w);
+}
+
+static void a_reply_without_its_stat_is_resolved(void **state)
+{
+	struct world *w = begin_in_doubt();
+
+	come_back_to_inquiry(w, true);
+	(void)take_recall(w);
+	answer_recall(w, ZK_RECALL_REPLIED_WITHOUT_STAT, NEW, ZK_OK, NULL);
+	assert_int_equal(w->notes[0].outcome, ZK_OUTCOME_RESOLVED);
+	assert_int_equal(w->notes[0].code, ZK_OK);
+	assert_false(w->notes[0].has_stat);
+	finish(w);
+}
+
+static void the_inquiry_makes_no_watch_miss_an_event(void **state)
+{
+	struct world *w = begin_established(NULL);
+
+	submit_get(w, "/watched", true, 1);
+	submit_set(w, "/n", -1, 2);
+	pump(w);
+	take(w, ZK_OP_GET_DATA);
+	answer_data(w, BASE, text("x"), &(struct zk_stat){.czxid = OLD});
+	lose(w);
+	come_back_unapplied(w, 1);
+	take(w, ZK_OP_SET_WATCHES);
+	assert_int_equal(jute_read_long(&w->record), BASE);
+	take(w, ZK_OP_SET_DATA);
+	finish(w);
+}
+
+static void a_malformed_verdict_is_another_try(void **state)
+{
+	const struct zk_recall_response response = {.verdict = 4, .body = BYTES_NULL};
+	struct world *w = begin_in_doubt();
+	struct buf body;
+
+	come_back_to_inquiry(w, true);
+	(void)take_recall(w);
+	buf_init(&body, 1 << 10);
+	zk_recall_response_write(&body, &response);
+	assert_int_equal(answer_xid(w, w->header.xid, NEW, ZK_OK, &body), -EBADMSG);
+	assert_int_equal(w->note_count, 0);
+	come_back_unapplied(w, 1);
+	buf_release(&body);
+	finish(w);
+}
+
+/* ---- a server that does not know ---- */
+
+static void come_back_to_a_gap(struct world *w)
+{
+	come_back_to_inquiry(w, true);
+	(void)take_recall(w);
+	answer_recall(w, ZK_RECALL_UNKNOWN, 0, ZK_OK, NULL);
+	take_probe(w, "/n");
+	show_node(w, &(struct node){.present = true, .czxid = OLD, .mzxid = NEW});
+}
+
+static void after_a_gap_another_server_is_asked(void **state)
+{
+	struct world *w = begin_in_doubt();
+	size_t first;
+
+	come_back_to_a_gap(w);
+	first = w->server;
+	assert_false(w->is_connected);
+	assert_int_equal(w->note_count, 0);
+	come_back_to_inquiry(w, true);
+	assert_int_not_equal(w->server, first);
+	(void)take_recall(w);
+	answer_recall(w, ZK_RECALL_REPLIED, NEW, ZK_OK, NULL);
+	assert_int_equal(w->notes[0].outcome, ZK_OUTCOME_REPLIED);
+	finish(w);
+}
+
+static void it_is_unknown_when_no_server_knows(void **state)
+{
+	struct world *w = begin_in_doubt();
+
+	for (int i = 0; i < 3; i++) {
+		assert_int_equal(w->note_count, 0);
+		come_back_to_a_gap(w);
+	}
+	assert_int_equal(w->notes[0].outcome, ZK_OUTCOME_UNKNOWN);
+	assert_int_equal(w->state, ZK_CLIENT_CONNECTED);
+	assert_true(nothing_is_sent(w));
+	finish(w);
+}
+
+static void the_search_ends_although_the_other_servers_are_down(void **state)
+{
+	struct world *w = begin_in_doubt();
+	msec_t begun_ms = w->now_ms;
+
+	come_back_to_a_gap(w);
+	while (w->note_count == 0) {
+		for (int i = 0; i < 2; i++) {
+			accept_connection(w);
+			lose(w);
+		}
+		come_back_to_a_gap(w);
+	}
+	assert_int_equal(w->notes[0].outcome, ZK_OUTCOME_UNKNOWN);
+	assert_in_range(w->now_ms - begun_ms, TIMEOUT_MS / 2, TIMEOUT_MS);
+	assert_int_equal(w->state, ZK_CLIENT_CONNECTED);
+	finish(w);
+}
+
+/* ---- order and repeated losses ---- */
+
+static void what_is_sent_again_keeps_its_order(void **state)
+{
+	struct world *w = begin_established(NULL);
 
 	submit_create(w, "/n", ZK_PERSISTENT, 1);
 	submit_get(w, "/n", false, 2);
@@ -18,114 +187,33 @@ static void judging_keeps_the_order_of_requests(void **state)
 	pump(w);
 	lose(w);
 	submit_get(w, "/late", false, 4);
-	come_back(w);
-	take_probe(w, "/n");
-	show_node(w, &(struct node){.present = false});
-	/* Sent again, the read behind it; the set is looked at when both are answered. */
+	come_back_unapplied(w, 2);
 	take(w, ZK_OP_CREATE2);
 	answer(w, NEW, ZK_OK);
 	take(w, ZK_OP_GET_DATA);
-	assert_true(nothing_is_sent(w));
 	answer(w, NEW, ZK_NONODE);
-	take_probe(w, "/n");
-	show_node(w, &ours);
+	take(w, ZK_OP_SET_DATA);
+	answer(w, NEW + 1, ZK_OK);
 	take(w, ZK_OP_GET_DATA);
 	assert_true(bytes_equal_text(taken_path(w), "/late"));
-	answer(w, BASE + 60, ZK_NONODE);
+	answer(w, NEW + 1, ZK_NONODE);
 	assert_int_equal(w->note_count, 4);
 	for (uint64_t i = 0; i < 4; i++)
 		assert_int_equal(w->notes[i].tag, i + 1);
 	finish(w);
 }
 
-static void second_loss_keeps_the_order_of_requests(void **state)
+static void a_write_that_was_sent_again_is_asked_for_by_its_new_xid(void **state)
 {
-	struct world *w = begin_established(NULL);
+	struct world *w = begin_in_doubt();
+	int32_t xid;
 
-	submit_set(w, "/a", -1, 1);
-	submit_set(w, "/b", 3, 2);
-	pump(w);
-	lose(w);
-	come_back(w);
+	come_back_unapplied(w, 1);
 	take(w, ZK_OP_SET_DATA);
-	assert_true(nothing_is_sent(w));
+	xid = w->header.xid;
 	lose(w);
-	come_back(w);
-	take(w, ZK_OP_SET_DATA);
-	assert_true(bytes_equal_text(taken_path(w), "/a"));
-	answer(w, BASE + 51, ZK_OK);
-	take_probe(w, "/b");
-	finish(w);
-}
-
-/* The first is sent again, and makes it: the second must not take that for its own. */
-static void a_request_that_was_sent_again_is_no_proof_for_the_next_one(void **state)
-{
-	const struct node made = {true, BASE + 60, BASE + 60, 0, SESSION, "ours"};
-	struct world *w = begin_established(NULL);
-	struct zk_request request;
-
-	build_write(&request, ZK_INTENT_CREATE_EPHEMERAL);
-	submit(w, &request, 1);
-	build_write(&request, ZK_INTENT_CREATE_EPHEMERAL);
-	submit(w, &request, 2);
-	pump(w);
-	lose(w);
-	come_back(w);
-	take_probe(w, "/n");
-	show_node(w, &(struct node){false, 0, 0, 0, 0, NULL});
-	take(w, ZK_OP_CREATE2);
-	answer(w, BASE + 60, ZK_OK);
-	take_probe(w, "/n");
-	show_node(w, &made);
-	take(w, ZK_OP_CREATE2);
-	answer(w, BASE + 61, ZK_NODEEXISTS);
-	assert_int_equal(w->notes[1].outcome, ZK_OUTCOME_REPLIED);
-	assert_int_equal(w->notes[1].code, ZK_NODEEXISTS);
-	finish(w);
-}
-
-/* ... nor one that was answered before the loss. */
-static void a_request_that_was_answered_is_no_proof_for_the_next_one(void **state)
-{
-	const struct node made = {true, BASE + 30, BASE + 30, 0, SESSION, "ours"};
-	struct world *w = begin_established(NULL);
-	struct zk_request request;
-
-	build_write(&request, ZK_INTENT_CREATE_EPHEMERAL);
-	submit(w, &request, 1);
-	build_write(&request, ZK_INTENT_CREATE_EPHEMERAL);
-	submit(w, &request, 2);
-	pump(w);
-	take(w, ZK_OP_CREATE2);
-	answer(w, BASE + 30, ZK_OK);
-	lose(w);
-	come_back(w);
-	take_probe(w, "/n");
-	show_node(w, &made);
-	take(w, ZK_OP_CREATE2);
-	finish(w);
-}
-
-/* What came behind a request that was done was done later still. */
-static void a_resolved_request_makes_the_next_ones_base_newer(void **state)
-{
-	struct world *w = begin_established(NULL);
-	struct zk_request request;
-
-	build_write(&request, ZK_INTENT_CREATE);
-	submit(w, &request, 1);
-	zk_request_delete(&request, text("/n"), -1);
-	submit(w, &request, 2);
-	pump(w);
-	lose(w);
-	come_back(w);
-	take_probe(w, "/n");
-	show_node(w, &(struct node){true, NEW, NEW, 0, 0, "ours"});
-	assert_int_equal(w->notes[0].outcome, ZK_OUTCOME_RESOLVED);
-	take_probe(w, "/n");
-	show_node(w, &(struct node){true, NEW, NEW, 0, 0, "ours"});
-	take(w, ZK_OP_DELETE);
+	come_back_to_inquiry(w, true);
+	assert_int_equal(take_recall(w).xid, xid);
 	finish(w);
 }
 
@@ -137,12 +225,12 @@ static void after_two_losses_a_request_is_sent_alone(void **state)
 	submit_set(w, "/b", -1, 2);
 	pump(w);
 	lose(w);
-	come_back(w);
+	come_back_unapplied(w, 2);
 	take(w, ZK_OP_SET_DATA);
 	take(w, ZK_OP_SET_DATA);
 	lose(w);
 	submit_get(w, "/c", false, 3);
-	come_back(w);
+	come_back_unapplied(w, 2);
 	take(w, ZK_OP_SET_DATA);
 	assert_true(bytes_equal_text(taken_path(w), "/a"));
 	assert_true(nothing_is_sent(w));
@@ -156,65 +244,55 @@ static void after_two_losses_a_request_is_sent_alone(void **state)
 }
 
 /* The one that kills connections hits its limit; those that were only near it go on. */
-static void third_loss_makes_it_unknown_and_frees_the_rest(void **state)
+static void a_read_that_breaks_every_connection_is_dropped(void **state)
 {
 	struct world *w = begin_established(NULL);
 
 	submit_get(w, "/poison", false, 1);
-	submit_set(w, "/b", -1, 2);
+	submit_get(w, "/b", false, 2);
 	pump(w);
-	lose(w);
-	come_back(w);
-	lose(w);
-	come_back(w);
-	take(w, ZK_OP_GET_DATA);
-	assert_true(nothing_is_sent(w));
-	lose(w);
-	assert_int_equal(w->note_count, 1);
-	assert_int_equal(w->notes[0].tag, 1);
-	assert_int_equal(w->notes[0].outcome, ZK_OUTCOME_UNKNOWN);
-	come_back(w);
-	take(w, ZK_OP_SET_DATA);
-	answer(w, BASE + 51, ZK_OK);
-	assert_int_equal(w->notes[1].outcome, ZK_OUTCOME_REPLIED);
-	finish(w);
-}
-
-static void losses_while_being_judged_count(void **state)
-{
-	struct world *w = begin_established(NULL);
-
-	submit_set(w, "/a", 1, 1);
-	pump(w);
-	lose(w);
-	for (int i = 0; i < 2; i++) {
-		come_back(w);
-		take_probe(w, "/a");
+	for (int i = 0; i < LOSSES_MAX; i++) {
+		assert_int_equal(w->note_count, 0);
 		lose(w);
+		come_back(w);
 	}
 	assert_int_equal(w->note_count, 1);
-	assert_int_equal(w->notes[0].outcome, ZK_OUTCOME_UNKNOWN);
+	assert_int_equal(w->notes[0].tag, 1);
+	assert_int_equal(w->notes[0].outcome, ZK_OUTCOME_DROPPED);
+	take(w, ZK_OP_GET_DATA);
+	assert_true(bytes_equal_text(taken_path(w), "/b"));
 	finish(w);
 }
 
-static void loss_of_a_request_sent_again_is_judged_again(void **state)
+static void such_a_write_is_dropped_only_after_the_inquiry(void **state)
 {
-	struct world *w = begin_established(NULL);
+	struct world *w = begin_in_doubt();
 
-	submit_set(w, "/a", EXPECTED, 1);
-	pump(w);
-	lose(w);
-	come_back(w);
-	take_probe(w, "/a");
-	show_node(w, &(struct node){true, OLD, OLD, EXPECTED, 0, "old"});
-	take(w, ZK_OP_SET_DATA);
-	lose(w);
-	come_back(w);
-	take_probe(w, "/a");
-	show_node(w, &(struct node){true, OLD, NEW, EXPECTED + 1, 0, "ours"});
-	assert_int_equal(w->note_count, 1);
-	assert_int_equal(w->notes[0].outcome, ZK_OUTCOME_RESOLVED);
-	assert_int_equal(w->notes[0].stat.version, EXPECTED + 1);
+	for (int i = 1; i < LOSSES_MAX; i++) {
+		come_back_unapplied(w, 1);
+		take(w, ZK_OP_SET_DATA);
+		lose(w);
+	}
+	assert_int_equal(w->note_count, 0);
+	come_back_unapplied(w, 1);
+	assert_int_equal(w->notes[0].outcome, ZK_OUTCOME_DROPPED);
+	assert_false(w->notes[0].sent);
+	assert_true(nothing_is_sent(w));
+	finish(w);
+}
+
+static void a_probe_that_breaks_every_connection_is_given_up(void **state)
+{
+	struct world *w = begin_in_doubt();
+
+	for (int i = 0; i < LOSSES_MAX; i++) {
+		come_back_to_inquiry(w, false);
+		take_probe(w, "/n");
+		lose(w);
+	}
+	come_back_to_inquiry(w, false);
+	assert_int_equal(w->notes[0].outcome, ZK_OUTCOME_UNKNOWN);
+	assert_int_equal(w->state, ZK_CLIENT_CONNECTED);
 	finish(w);
 }
 
@@ -224,26 +302,63 @@ static void requests_not_yet_sent_are_never_in_doubt(void **state)
 
 	lose(w);
 	submit_create(w, "/a-", ZK_PERSISTENT_SEQUENTIAL, 1);
-	establish(w, SESSION);
+	come_back(w);
 	take(w, ZK_OP_CREATE2);
 	answer(w, BASE + 1, ZK_OK);
 	assert_int_equal(w->notes[0].outcome, ZK_OUTCOME_REPLIED);
 	finish(w);
 }
 
+static void submit_bound(struct world *w, unsigned losses, uint64_t tag)
+{
+	struct zk_request request;
+
+	zk_request_delete(&request, text("/n"), -1);
+	request.connection_bound = true;
+	request.losses = losses;
+	submit(w, &request, tag);
+	pump(w);
+}
+
+static void a_request_bound_to_its_connection_is_sent_on_no_other(void **state)
+{
+	struct world *w = begin_established(NULL);
+
+	submit_bound(w, LOSSES_MAX - 2, 1);
+	lose(w);
+	submit_bound(w, 0, 2);
+	come_back_unapplied(w, 1);
+	assert_true(nothing_is_sent(w));
+	for (int i = 0; i < 2; i++) {
+		assert_int_equal(w->notes[i].outcome, ZK_OUTCOME_NOT_SENT);
+		assert_int_equal(w->notes[i].state, ZK_CLIENT_CONNECTED);
+	}
+	submit_bound(w, w->notes[0].losses, 3);
+	lose(w);
+	come_back_unapplied(w, 1);
+	assert_int_equal(w->notes[2].outcome, ZK_OUTCOME_DROPPED);
+	finish(w);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(judging_keeps_the_order_of_requests),
-		cmocka_unit_test(second_loss_keeps_the_order_of_requests),
-		cmocka_unit_test(a_request_that_was_sent_again_is_no_proof_for_the_next_one),
-		cmocka_unit_test(a_request_that_was_answered_is_no_proof_for_the_next_one),
-		cmocka_unit_test(a_resolved_request_makes_the_next_ones_base_newer),
+		cmocka_unit_test(a_recalled_reply_comes_whole_and_before_connected),
+		cmocka_unit_test(a_recalled_failure_is_not_sent_again),
+		cmocka_unit_test(a_reply_without_its_stat_is_resolved),
+		cmocka_unit_test(the_inquiry_makes_no_watch_miss_an_event),
+		cmocka_unit_test(a_malformed_verdict_is_another_try),
+		cmocka_unit_test(after_a_gap_another_server_is_asked),
+		cmocka_unit_test(it_is_unknown_when_no_server_knows),
+		cmocka_unit_test(the_search_ends_although_the_other_servers_are_down),
+		cmocka_unit_test(what_is_sent_again_keeps_its_order),
+		cmocka_unit_test(a_write_that_was_sent_again_is_asked_for_by_its_new_xid),
 		cmocka_unit_test(after_two_losses_a_request_is_sent_alone),
-		cmocka_unit_test(third_loss_makes_it_unknown_and_frees_the_rest),
-		cmocka_unit_test(losses_while_being_judged_count),
-		cmocka_unit_test(loss_of_a_request_sent_again_is_judged_again),
+		cmocka_unit_test(a_read_that_breaks_every_connection_is_dropped),
+		cmocka_unit_test(such_a_write_is_dropped_only_after_the_inquiry),
+		cmocka_unit_test(a_probe_that_breaks_every_connection_is_given_up),
 		cmocka_unit_test(requests_not_yet_sent_are_never_in_doubt),
+		cmocka_unit_test(a_request_bound_to_its_connection_is_sent_on_no_other),
 	};
 
 	return cmocka_run_group_tests_name("losses", tests, NULL, NULL);

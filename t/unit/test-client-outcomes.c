@@ -4,8 +4,7 @@
  * each write; connections end at any moment, with some requests applied and
  * their answers lost. Each seed is a run of its own.
  *
- * Values are "N;" for write number N; an append adds its own to the value that
- * it knows.
+ * Other clients write the same bytes, and delete and create the same znodes.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,10 +17,11 @@
 #include "src/zk/client.h"
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"
+#include "src/zk/recall.h"
 #include "src/zk/record.h"
 #include "t/unit/cmocka.h"
 
-enum { PATHS = 4, WRITES_MAX = 4096, STEPS = 6000, SEEDS = 300, TIMEOUT_MS = 6000, SESSION = 9 };
+enum { PATHS = 4, STEPS = 6000, SEEDS = 300, TIMEOUT_MS = 6000, SESSION = 9 };
 
 struct node {
 	bool present;
@@ -37,17 +37,25 @@ struct lane {
 	bool knows; /* what follows is what the server has, or had when it last told */
 	bool present;
 	int32_t version;
-	struct buf data;
 
-	uint32_t write; /* the one on its way */
-	int32_t opcode;
-	enum zk_intent intent;
+	/* The write on its way, as the server saw it. */
+	unsigned applied;
+	int32_t xid;
+	zxid_t zxid;
+	int32_t code;
+};
+
+struct tally {
+	unsigned outcomes[ZK_OUTCOME_CLOSED + 1];
+	unsigned sent_again;
+	unsigned recalled;
 };
 
 struct world {
 	struct prng prng;
 	msec_t now_ms;
 	bool has_others; /* somebody else writes the same znodes */
+	bool recalls;
 
 	struct zk_client *client;
 	bool is_connecting;
@@ -57,11 +65,10 @@ struct world {
 
 	zxid_t zxid;
 	struct node nodes[PATHS];
-	unsigned applied[WRITES_MAX];
-	uint32_t write_count;
+	zxid_t pzxid; /* of the root */
 
 	struct lane lanes[PATHS];
-	unsigned outcomes[ZK_OUTCOME_CLOSED + 1];
+	struct tally *tally;
 };
 
 /* ---- the model of a server ---- */
@@ -75,22 +82,10 @@ static struct node *node_of(struct world *w, struct bytes path)
 	return NULL;
 }
 
-/* The number of the last write in the value: the one that brings it. */
-static uint32_t write_of(struct bytes data)
+/* Few values, so that equal bytes are common. */
+static struct bytes some_value(struct world *w)
 {
-	const char *text = data.data;
-	uint32_t number = 0;
-	uint32_t last = 0;
-
-	for (size_t i = 0; i < bytes_size(data); i++) {
-		if (text[i] == ';') {
-			last = number;
-			number = 0;
-		} else {
-			number = number * 10 + (uint32_t)(text[i] - '0');
-		}
-	}
-	return last;
+	return bytes_of_text(prng_below(&w->prng, 2) ? "a" : "b");
 }
 
 static void put_value(struct node *node, struct bytes data)
@@ -107,6 +102,7 @@ static int32_t apply_create(struct world *w, const struct zk_create_request *req
 		return ZK_NODEEXISTS;
 	node->present = true;
 	node->stat = (struct zk_stat){.czxid = w->zxid, .mzxid = w->zxid};
+	w->pzxid = w->zxid;
 	if (request->flags == ZK_EPHEMERAL)
 		node->stat.ephemeral_owner = SESSION;
 	put_value(node, request->data);
@@ -132,39 +128,68 @@ static int32_t apply_delete(struct world *w, struct node *node)
 	if (!node->present)
 		return ZK_NONODE;
 	node->present = false;
+	w->pzxid = w->zxid;
 	return ZK_OK;
 }
 
-/* A write of the session: every one takes a zxid. */
-static int32_t apply(struct world *w, int32_t opcode, struct jute_reader *record)
+static int32_t apply_record(struct world *w, int32_t opcode, struct jute_reader *record)
 {
 	struct zk_create_request create;
 	struct zk_set_data_request set;
-	struct zk_path_version_request delete;
-	int32_t code;
 
-	w->zxid++;
 	switch (opcode) {
 	case ZK_OP_CREATE2:
 		zk_create_request_read(record, &create);
-		code = apply_create(w, &create);
-		w->applied[write_of(create.data)] += code == ZK_OK;
-		return code;
+		return apply_create(w, &create);
 	case ZK_OP_SET_DATA:
 		zk_set_data_request_read(record, &set);
-		code = apply_set(w, &set);
-		w->applied[write_of(set.data)] += code == ZK_OK;
-		return code;
+		return apply_set(w, &set);
 	case ZK_OP_DELETE:
-		/* A delete carries no value; its lane knows which write it is. */
-		zk_path_version_request_read(record, &delete);
-		code = apply_delete(w, node_of(w, delete.path));
-		w->applied[w->lanes[node_of(w, delete.path) - w->nodes].write] += code == ZK_OK;
-		return code;
+		return apply_delete(w, node_of(w, jute_read_ustring(record)));
 	default:
 		fail_msg("the model has no opcode %d", opcode);
 		return ZK_UNIMPLEMENTED;
 	}
+}
+
+/* A write of the session: every one takes a zxid. */
+static int32_t apply(struct world *w, const struct zk_request_header *header,
+		     struct jute_reader *record)
+{
+	struct jute_reader path = *record;
+	struct lane *lane = &w->lanes[node_of(w, jute_read_ustring(&path)) - w->nodes];
+
+	assert_true(lane->busy);
+	lane->xid = header->xid;
+	lane->zxid = ++w->zxid;
+	lane->code = apply_record(w, header->opcode, record);
+	lane->applied += lane->code == ZK_OK;
+	return lane->code;
+}
+
+static void recall(struct world *w, struct jute_reader *record, struct buf *body)
+{
+	struct zk_recall_response response = {.verdict = ZK_RECALL_NOT_APPLIED, .body = BYTES_NULL};
+	struct zk_recall_request request;
+
+	assert_true(w->recalls);
+	zk_recall_request_read(record, &request);
+	for (size_t i = 0; i < PATHS; i++) {
+		if (w->lanes[i].xid != request.xid)
+			continue;
+		assert_true(w->lanes[i].zxid > request.since);
+		response.verdict = ZK_RECALL_REPLIED;
+		response.zxid = w->lanes[i].zxid;
+		response.err = w->lanes[i].code;
+	}
+	zk_recall_response_write(body, &response);
+}
+
+static void answer_sync(struct world *w, struct jute_reader *record, struct buf *body)
+{
+	jute_write_ustring(body, jute_read_ustring(record));
+	if (w->recalls)
+		zk_recall_offer_write(body);
 }
 
 static int32_t look(struct world *w, int32_t opcode, struct jute_reader *record, struct buf *body)
@@ -175,6 +200,10 @@ static int32_t look(struct world *w, int32_t opcode, struct jute_reader *record,
 
 	zk_path_watch_request_read(record, &request);
 	node = node_of(w, request.path);
+	if (!node) {
+		zk_stat_write(body, &(struct zk_stat){.pzxid = w->pzxid});
+		return ZK_OK;
+	}
 	if (!node->present)
 		return ZK_NONODE;
 	response.data = buf_bytes(&node->data);
@@ -245,8 +274,14 @@ static bool serve_one(struct world *w)
 	} else {
 		if (is_look(header.opcode))
 			code = look(w, header.opcode, &record, &body);
-		else if (header.opcode != ZK_OP_SYNC && header.opcode != ZK_OP_PING)
-			code = apply(w, header.opcode, &record);
+		else if (header.opcode == ZK_OP_RECALL)
+			recall(w, &record, &body);
+		else if (header.opcode == ZK_OP_SYNC)
+			answer_sync(w, &record, &body);
+		else if (header.opcode == ZK_OP_MULTI)
+			w->zxid++; /* the barrier */
+		else if (header.opcode != ZK_OP_PING)
+			code = apply(w, &header, &record);
 		answer(w, header.xid, code, &body);
 	}
 	buf_consume(&w->to_server, 4 + size);
@@ -263,16 +298,14 @@ static void other_client_writes(struct world *w)
 	if (!node->present && what < 2) {
 		node->present = true;
 		node->stat = (struct zk_stat){.czxid = w->zxid, .mzxid = w->zxid};
-		put_value(node, bytes_of_text("0;"));
+		w->pzxid = w->zxid;
+		put_value(node, some_value(w));
 	} else if (node->present && what == 0) {
-		node->present = false;
+		(void)apply_delete(w, node); /* it is present */
 	} else if (node->present) {
 		node->stat.version++;
 		node->stat.mzxid = w->zxid;
-		/* Appends, as another node of the cluster would, or puts a value of its own. */
-		if (what == 1)
-			buf_reset(&node->data);
-		buf_append_text(&node->data, "0;");
+		put_value(node, some_value(w));
 	}
 }
 
@@ -341,48 +374,21 @@ static void pass_time(struct world *w)
 
 /* ---- the user, and the claims ---- */
 
-static void check_alone(const struct lane *lane, const struct zk_reply *reply, unsigned applied)
-{
-	bool is_done = reply->code == ZK_OK && reply->outcome != ZK_OUTCOME_UNKNOWN;
-
-	if (is_done && lane->intent == ZK_INTENT_AGAIN)
-		assert_true(applied >= 1);
-	else if (is_done)
-		assert_int_equal(applied, 1);
-	else if (reply->outcome != ZK_OUTCOME_UNKNOWN)
-		fail_msg("%s: refused with %s, though nobody else was there", lane->path,
-			 zk_code_name(reply->code));
-	else if (lane->intent != ZK_INTENT_AGAIN)
-		assert_true(applied <= 1);
-}
-
-/* Others can undo a write and leave no trace; of a versioned set all is known even so. */
-static void check_among_others(const struct lane *lane, const struct zk_reply *reply,
-			       unsigned applied)
-{
-	bool is_versioned = lane->intent == ZK_INTENT_SET || lane->intent == ZK_INTENT_APPEND;
-
-	if (reply->outcome == ZK_OUTCOME_RESOLVED && lane->intent != ZK_INTENT_DELETE)
-		assert_true(applied >= 1);
-	if (!is_versioned)
-		return;
-	assert_true(applied <= 1);
-	if (reply->outcome != ZK_OUTCOME_UNKNOWN)
-		assert_int_equal(applied, reply->code == ZK_OK);
-}
-
 static void on_reply(const struct zk_reply *reply, void *data)
 {
 	struct lane *lane = data;
 	struct world *w = lane->world;
-	unsigned applied = w->applied[lane->write];
+	bool is_connected = zk_client_state(w->client) == ZK_CLIENT_CONNECTED;
 
 	assert_true(lane->busy);
-	w->outcomes[reply->outcome]++;
-	if (w->has_others)
-		check_among_others(lane, reply, applied);
-	else
-		check_alone(lane, reply, applied);
+	assert_true(lane->applied <= 1);
+	if (reply->outcome != ZK_OUTCOME_UNKNOWN)
+		assert_int_equal(lane->applied, reply->code == ZK_OK);
+	if (reply->outcome == ZK_OUTCOME_REPLIED && !w->has_others)
+		assert_int_equal(reply->code, ZK_OK);
+	w->tally->outcomes[reply->outcome]++;
+	w->tally->sent_again += is_connected && reply->losses > 0;
+	w->tally->recalled += !is_connected && reply->outcome == ZK_OUTCOME_REPLIED;
 	lane->busy = false;
 	lane->knows = false;
 }
@@ -395,48 +401,28 @@ static void take_a_look(struct world *w, struct lane *lane)
 	lane->knows = true;
 	lane->present = node->present;
 	lane->version = node->stat.version;
-	buf_reset(&lane->data);
-	buf_append(&lane->data, node->data.data, node->data.size);
 }
 
-static void build_create(struct lane *lane, struct zk_request *request)
-{
-	static const enum zk_intent intents[] = {ZK_INTENT_CREATE, ZK_INTENT_CREATE_TRUNCATE,
-						 ZK_INTENT_CREATE_EXCLUSIVE,
-						 ZK_INTENT_CREATE_EPHEMERAL};
-	enum zk_intent intent = intents[prng_below(&lane->world->prng, 4)];
-	int32_t flags = intent == ZK_INTENT_CREATE_EPHEMERAL ? ZK_EPHEMERAL : ZK_PERSISTENT;
-	char *value = mem_printf("%u;", lane->write);
-	struct zk_acls acls = zk_acls_open();
-
-	zk_request_create(request, bytes_of_text(lane->path), bytes_of_text(value), &acls, flags,
-			  0);
-	request->intent = intent;
-	free(value);
-}
-
-static void build_change(struct lane *lane, struct zk_request *request)
+static void build(struct world *w, const struct lane *lane, struct zk_request *request)
 {
 	struct bytes path = bytes_of_text(lane->path);
-	uint64_t what = prng_below(&lane->world->prng, 5);
+	struct zk_acls acls = zk_acls_open();
+	uint64_t what = prng_below(&w->prng, 4);
 
-	if (what == 0) {
+	if (!lane->present)
+		zk_request_create(request, path, some_value(w), &acls,
+				  what < 2 ? ZK_EPHEMERAL : ZK_PERSISTENT, 0);
+	else if (what == 0)
 		zk_request_delete(request, path, -1);
-		return;
-	}
-	if (what != 1)
-		buf_reset(&lane->data);
-	buf_printf(&lane->data, "%u;", lane->write);
-	zk_request_set_data(request, path, buf_bytes(&lane->data), what == 2 ? -1 : lane->version);
-	if (what == 1)
-		request->intent = ZK_INTENT_APPEND;
+	else
+		zk_request_set_data(request, path, some_value(w), what == 1 ? -1 : lane->version);
 }
 
 static void write_something(struct world *w, struct lane *lane)
 {
 	struct zk_request request;
 
-	if (lane->busy || w->write_count + 1 >= WRITES_MAX)
+	if (lane->busy)
 		return;
 	if (!lane->knows) {
 		/* He asks the server over the same session: so he has seen what it has seen. */
@@ -444,13 +430,8 @@ static void write_something(struct world *w, struct lane *lane)
 			return;
 		take_a_look(w, lane);
 	}
-	lane->write = ++w->write_count;
-	if (lane->present)
-		build_change(lane, &request);
-	else
-		build_create(lane, &request);
-	lane->opcode = request.opcode;
-	lane->intent = request.intent;
+	build(w, lane, &request);
+	lane->applied = 0;
 	lane->busy = true;
 	assert_int_equal(zk_client_submit(w->client, &request, w->now_ms, on_reply, lane, NULL), 0);
 }
@@ -506,7 +487,7 @@ static void finish(struct world *w)
 	assert_int_equal(zk_client_pending(w->client), 0);
 }
 
-static void run_seed(uint64_t seed, bool has_others, unsigned outcomes[ZK_OUTCOME_CLOSED + 1])
+static void run_seed(uint64_t seed, bool recalls, struct tally *tally)
 {
 	const struct zk_client_options options = {
 		.server_count = 1, .timeout_ms = TIMEOUT_MS, .seed = seed, .hard = true};
@@ -515,60 +496,64 @@ static void run_seed(uint64_t seed, bool has_others, unsigned outcomes[ZK_OUTCOM
 	struct world *w = mem_zalloc(sizeof(*w));
 
 	prng_init(&w->prng, seed);
-	w->has_others = has_others;
+	w->has_others = seed % 4 != 0;
+	w->recalls = recalls;
+	w->tally = tally;
 	w->client = zk_client_new(&options, &callbacks, 0);
 	buf_init(&w->to_server, 64 << 20);
 	buf_init(&w->to_client, 64 << 20);
 	for (size_t i = 0; i < PATHS; i++) {
 		w->lanes[i].world = w;
 		(void)snprintf(w->lanes[i].path, sizeof(w->lanes[i].path), "/%u", (unsigned)i);
-		buf_init(&w->lanes[i].data, 1 << 20);
 		buf_init(&w->nodes[i].data, 1 << 20);
 	}
 	for (int i = 0; i < STEPS; i++)
 		step(w);
 	finish(w);
-	for (size_t i = 0; i <= ZK_OUTCOME_CLOSED; i++)
-		outcomes[i] += w->outcomes[i];
-	for (size_t i = 0; i < PATHS; i++) {
-		buf_release(&w->lanes[i].data);
+	for (size_t i = 0; i < PATHS; i++)
 		buf_release(&w->nodes[i].data);
-	}
 	zk_client_free(w->client);
 	buf_release(&w->to_server);
 	buf_release(&w->to_client);
 	free(w);
 }
 
-static void run_seeds(bool has_others)
+static struct tally run_seeds(bool recalls)
 {
-	unsigned outcomes[ZK_OUTCOME_CLOSED + 1] = {0};
+	struct tally tally = {.recalled = 0};
 
 	for (uint64_t seed = 1; seed <= SEEDS; seed++)
-		run_seed(seed, has_others, outcomes);
-	print_message("# %u replied, %u resolved, %u unknown\n", outcomes[ZK_OUTCOME_REPLIED],
-		      outcomes[ZK_OUTCOME_RESOLVED], outcomes[ZK_OUTCOME_UNKNOWN]);
+		run_seed(seed, recalls, &tally);
+	print_message("# %u replied (%u sent again, %u recalled), %u resolved, %u unknown\n",
+		      tally.outcomes[ZK_OUTCOME_REPLIED], tally.sent_again, tally.recalled,
+		      tally.outcomes[ZK_OUTCOME_RESOLVED], tally.outcomes[ZK_OUTCOME_UNKNOWN]);
 	/* Otherwise nothing was tested. */
-	assert_true(outcomes[ZK_OUTCOME_REPLIED] > 10000);
-	assert_true(outcomes[ZK_OUTCOME_RESOLVED] > 1000);
-	assert_true(outcomes[ZK_OUTCOME_UNKNOWN] > 100);
+	assert_true(tally.outcomes[ZK_OUTCOME_REPLIED] > 10000);
+	assert_true(tally.sent_again > 1000);
+	return tally;
 }
 
-static void alone_every_write_that_is_done_was_applied_once(void **state)
+static void by_proofs_no_write_is_applied_twice_or_told_wrongly(void **state)
 {
-	run_seeds(false);
+	struct tally tally = run_seeds(false);
+
+	assert_true(tally.outcomes[ZK_OUTCOME_RESOLVED] > 100);
+	assert_true(tally.outcomes[ZK_OUTCOME_UNKNOWN] > 100);
 }
 
-static void among_others_no_versioned_set_is_applied_twice_or_told_wrongly(void **state)
+static void with_recall_no_outcome_is_unknown_either(void **state)
 {
-	run_seeds(true);
+	struct tally tally = run_seeds(true);
+
+	assert_true(tally.recalled > 1000);
+	assert_int_equal(tally.outcomes[ZK_OUTCOME_UNKNOWN], 0);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(alone_every_write_that_is_done_was_applied_once),
-		cmocka_unit_test(among_others_no_versioned_set_is_applied_twice_or_told_wrongly),
+		cmocka_unit_test(by_proofs_no_write_is_applied_twice_or_told_wrongly),
+		cmocka_unit_test(with_recall_no_outcome_is_unknown_either),
 	};
 
 	return cmocka_run_group_tests_name("client-outcomes", tests, NULL, NULL);

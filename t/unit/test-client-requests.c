@@ -244,7 +244,7 @@ static void probe_answer_that_does_not_decode_leaves_it_unknown(void **state)
 	submit_set(w, "/a", 4, 1);
 	pump(w);
 	lose(w);
-	come_back(w);
+	come_back_to_inquiry(w, false);
 	take(w, ZK_OP_GET_DATA);
 	answer(w, BASE + 50, ZK_OK);
 	assert_int_equal(w->notes[0].outcome, ZK_OUTCOME_UNKNOWN);

@@ -313,7 +313,7 @@ static void soft_requests_end_together_when_no_server_is_found(void **state)
 	/* The late one is told its outcome after all; the dropped ones are not sent. */
 	w->is_connecting = false;
 	zk_client_disconnected(w->client, w->now_ms);
-	come_back(w);
+	come_back_unapplied(w, 1);
 	take(w, ZK_OP_SET_DATA);
 	assert_true(bytes_equal_text(taken_path(w), "/sent"));
 	answer(w, BASE + 51, ZK_OK);
@@ -365,7 +365,7 @@ static void hard_requests_wait_on(void **state)
 	assert_int_equal(w->note_count, 0);
 	w->is_connecting = false;
 	zk_client_disconnected(w->client, w->now_ms);
-	come_back(w);
+	come_back_unapplied(w, 1);
 	take(w, ZK_OP_SET_DATA);
 	take(w, ZK_OP_GET_DATA);
 	take(w, ZK_OP_GET_DATA);
@@ -402,8 +402,6 @@ static void expiry_ends_writes_in_flight_and_recovers(void **state)
 	assert_int_equal(handshake.last_zxid_seen, BASE);
 	assert_int_equal(answer_handshake(w, SESSION + 1, TIMEOUT_MS), 0);
 	assert_true(w->new_session);
-	take(w, ZK_OP_SYNC);
-	answer(w, BASE + 50, ZK_OK);
 	take(w, ZK_OP_GET_DATA);
 	take(w, ZK_OP_SET_DATA);
 	assert_true(bytes_equal_text(taken_path(w), "/waiting"));

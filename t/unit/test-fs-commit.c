@@ -359,7 +359,6 @@ static void an_append_is_laid_over_whatever_was_faster(void **state)
 	writes(handle, "mine\n");
 	handle_commit(handle, remember, &error);
 	assert_sent(1, "1\nmine\n", 3);
-	assert_int_equal(world.submitted[0].intent, ZK_INTENT_APPEND);
 	znode_is("1\n2\n", 4);
 	answer_code(ZK_BADVERSION);
 	assert_sent(2, "1\n2\nmine\n", 4);
@@ -382,7 +381,6 @@ static void what_was_read_and_changed_elsewhere_is_stale_and_sticks(void **state
 	writes(handle, "!");
 	handle_commit(handle, remember, &error);
 	assert_sent(1, "41!", 3);
-	assert_int_equal(world.submitted[0].intent, ZK_INTENT_SET);
 	answer_code(ZK_BADVERSION);
 	assert_int_equal(error, ESTALE);
 	assert_int_equal(world.count, 1);
@@ -401,7 +399,6 @@ static void a_new_file_appears_with_its_value(void **state)
 	writes(handle, "value");
 	handle_commit(handle, remember, &error);
 	assert_int_equal(world.submitted[0].opcode, ZK_OP_CREATE2);
-	assert_int_equal(world.submitted[0].intent, ZK_INTENT_CREATE);
 	assert_sent(1, "value", 0);
 	assert_true(file_is_unborn(&world.node));
 	answer_ok(0);
@@ -417,7 +414,6 @@ static void a_file_that_nothing_was_written_to_is_made_at_release(void **state)
 	struct handle *handle = created(O_WRONLY | O_TRUNC);
 
 	handle_release(handle);
-	assert_int_equal(world.submitted[0].intent, ZK_INTENT_CREATE_TRUNCATE);
 	assert_sent(1, "", 0);
 	answer_ok(0);
 	assert_null(world.node.file);
@@ -500,9 +496,9 @@ static void a_late_commit_ends_the_waits_and_is_sent_once(void **state)
 	writes(handle, "x");
 	handle_commit(handle, remember, &first);
 	answer_outcome(ZK_OUTCOME_LATE);
-	assert_int_equal(first, ETIMEDOUT);
+	assert_int_equal(first, EIO);
 	handle_commit(handle, remember, &second); /* the FLUSH of close(2) */
-	assert_int_equal(second, ETIMEDOUT);
+	assert_int_equal(second, EIO);
 	handle_release(handle);
 	assert_int_equal(world.count, 1);
 	assert_non_null(world.node.file); /* until it is known */
@@ -538,7 +534,7 @@ static void a_resolved_outcome_is_success(void **state)
 				  .stat = {.czxid = 5, .version = 4}});
 	assert_int_equal(error, 0);
 	assert_int_equal(handle->content.base->version, 4);
-	/* By a newer value that begins with ours: what that is has to be read. */
+	/* With the Stat of a newer value: what that is has to be read. */
 	writes(handle, "3");
 	handle_commit(handle, remember, &error);
 	answer(&(struct zk_reply){.outcome = ZK_OUTCOME_RESOLVED,

@@ -7,6 +7,7 @@
 
 #include "src/base/assert.h"
 #include "src/base/mem.h"
+#include "src/zk/client_outcome.h"
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"
 #include "t/sim/replica/client-impl.h"
@@ -185,12 +186,22 @@ static void check_ephemeral(const struct asked *asked, const struct zk_reply *re
 			 client->node, asked->path);
 }
 
-/* What it was, was found out after a loss. */
-static void check_outcome(const struct asked *asked, enum zk_outcome outcome)
+/* Whether the reply was lost, and the write was found to have been applied. */
+static bool is_resolved(const struct asked *asked, const struct zk_reply *reply)
+{
+	size_t at;
+
+	if (reply->code != ZK_OK || zk_client_state(asked->client->client) == ZK_CLIENT_CONNECTED)
+		return false;
+	return reply->outcome == ZK_OUTCOME_RESOLVED || asked->opcode != ZK_OP_MULTI ||
+	       zk_multi_reply_error(reply->body, &at) == ZK_OK;
+}
+
+static void check_outcome(const struct asked *asked, const struct zk_reply *reply)
 {
 	struct whole_client *client = asked->client;
 
-	if (outcome == ZK_OUTCOME_RESOLVED && asked->data_hash != 0 &&
+	if (is_resolved(asked, reply) && asked->data_hash != 0 &&
 	    !whole_check_had(client->check, bytes_of_text(asked->path), asked->data_hash))
 		sim_fail(client->world,
 			 "client %" PRId64 ": %s of %s was resolved as done, and was not",
@@ -220,7 +231,7 @@ static void on_reply(const struct zk_reply *reply, void *data)
 	if (reply->outcome == ZK_OUTCOME_LATE)
 		return;
 	client->counts.unknown += reply->outcome == ZK_OUTCOME_UNKNOWN;
-	client->counts.resolved += reply->outcome == ZK_OUTCOME_RESOLVED;
+	client->counts.resolved += is_resolved(asked, reply);
 	if (reply->outcome == ZK_OUTCOME_REPLIED) {
 		if (asked->opcode == ZK_OP_GET_DATA || asked->opcode == ZK_OP_EXISTS ||
 		    asked->opcode == ZK_OP_GET_CHILDREN2)
@@ -231,8 +242,9 @@ static void on_reply(const struct zk_reply *reply, void *data)
 	if (asked->is_ephemeral)
 		check_ephemeral(asked, reply);
 	else
-		check_outcome(asked, reply->outcome);
-	if (asked->data_hash != 0 && reply->outcome == ZK_OUTCOME_TIMED_OUT) {
+		check_outcome(asked, reply);
+	if (asked->data_hash != 0 &&
+	    (reply->outcome == ZK_OUTCOME_TIMED_OUT || reply->outcome == ZK_OUTCOME_DROPPED)) {
 		list_remove(&asked->list);
 		list_append(&client->refused, &asked->list);
 	} else {
@@ -247,11 +259,14 @@ static void submit(struct whole_client *client, struct zk_request *request, cons
 		   bool has_watch, struct bytes data)
 {
 	struct asked *asked = mem_zalloc(sizeof(*asked));
+	struct zk_change change;
 
 	asked->client = client;
 	asked->opcode = request->opcode;
 	asked->has_watch = has_watch;
-	asked->is_ephemeral = request->intent == ZK_INTENT_CREATE_EPHEMERAL;
+	asked->is_ephemeral = request->opcode == ZK_OP_CREATE2 &&
+			      zk_change_read(request->opcode, zk_request_body(request), &change) &&
+			      change.flags == ZK_EPHEMERAL;
 	asked->data_hash = bytes_is_null(data) ? 0 : whole_check_hash(data);
 	asked->asked_us = client->world->now_us;
 	asked->acknowledged = whole_check_acknowledged(client->check);
