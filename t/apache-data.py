@@ -5,7 +5,9 @@ usage: apache-data.py snapshot DIR ZXID PATH...     DIR/version-2/snapshot.ZXID 
        apache-data.py log DIR ZXID=PATH[*SIZE]...   DIR/version-2/log.ZXID with their creates
 
 Zxids are hexadecimal, znodes have SIZE bytes of data, or none, and an open ACL. A path's parent
-comes before it. In a snapshot PATH*COUNT is PATH0, PATH1 and so on.
+comes before it. In a snapshot PATH*COUNT is PATH0, PATH1 and so on, and PATH@CZXID[,OWNER] has
+that czxid and ephemeral owner. A last argument digest=ZXID[,ERROR] adds the tree's digest, plus
+ERROR, as that of ZXID.
 """
 import os
 import struct
@@ -33,16 +35,34 @@ def expand(paths):
         yield from (path + str(i) for i in range(int(count))) if count else [path]
 
 
+def sealed(data):
+    return data + struct.pack(">q", zlib.adler32(data)) + ustring("/")
+
+
+def numbers(text):
+    """Two hexadecimal numbers; one that is left out is 0."""
+    first, _, second = text.partition(",")
+    return int(first or "0", 16), int(second or "0", 16)
+
+
 def snapshot(folder, zxid, *paths):
-    stat = struct.pack(">qqqqiiiqq", 0, 0, 0, 0, 0, 0, 0, 0, 0)
+    tail = paths[-1].partition("digest=")[2] if paths else ""
+    digest = 0
     data = bytearray(struct.pack(">iiq", 0x5a4b534e, 2, -1))
     data += struct.pack(">i", 0)  # sessions
     data += struct.pack(">iqi", 1, 1, 1) + OPEN
-    for path in ["", "/zookeeper", "/zookeeper/quota", *expand(paths)]:
-        data += ustring(path) + struct.pack(">iq", 0, 1) + stat
-    data += ustring("/")
+    for path in ["", "/zookeeper", "/zookeeper/quota", *expand(paths[:-1] if tail else paths)]:
+        path, _, stat = path.partition("@")
+        czxid, owner = numbers(stat)
+        data += ustring(path) + struct.pack(">iqQQ28xQQ", 0, 1, czxid, czxid, owner, czxid)
+        if not path.startswith("/zookeeper/"):
+            digest += zlib.crc32(path.encode() + struct.pack(">QQQ28xQ", *[czxid] * 3, owner))
+    data = sealed(data + ustring("/"))
+    if tail:
+        digest_zxid, error = numbers(tail)
+        data = sealed(data + struct.pack(">QiQ", digest_zxid, 2, digest + error))
     with open_file(folder, "snapshot." + zxid) as file:
-        file.write(data + struct.pack(">q", zlib.adler32(data)) + ustring("/"))
+        file.write(data)
 
 
 def log(folder, *creates):
@@ -51,7 +71,7 @@ def log(folder, *creates):
         for create in creates:
             zxid, _, path = create.partition("=")
             path, _, size = path.partition("*")
-            txn = struct.pack(">qiqqi", 0, 0, int(zxid, 16), TIME_MS, 1) + ustring(path)
+            txn = struct.pack(">qiQqi", 0, 0, int(zxid, 16), TIME_MS, 1) + ustring(path)
             txn += ustring("x" * int(size or 0)) + struct.pack(">i", 1) + OPEN
             txn += struct.pack(">?i", False, -1)
             file.write(struct.pack(">qi", zlib.adler32(txn), len(txn)) + txn + b"B")

@@ -296,6 +296,19 @@ test_expect_success 'a snapshot has all that was answered, and takes the place o
 	zk_at zkfsd create /after x
 '
 
+test_expect_success 'after a restore a server is ahead of its znodes, and of clients of the lost server' '
+	"$PYTHON" "$srcdir/t/apache-data.py" snapshot nameless 0 /app@700000005 &&
+	with_http zkfsd fresh &&
+	http fresh POST nameless/version-2/snapshot.0 /commands/restore \
+		Authorization "digest super:test" &&
+	zk_at fresh create /app/new x &&
+	test "$(zk_at fresh stat /app/new czxid)" -gt $((0x100 << 32)) &&
+	stop_zkfsd fresh &&
+	start_zkfsd fresh &&
+	zk_at fresh exists /app/new &&
+	stop_zkfsd fresh
+'
+
 # by_tls NAME [CERTIFICATE]: takes a snapshot of such a server, and gives it back, by TLS; the serial
 # number of its certificate.
 by_tls () {

@@ -30,6 +30,8 @@ static bool parse_name(const char *name, const char *prefix, bool may_be_compres
 	if (size == 0 || size > 16)
 		return false;
 	*ret_zxid = (zxid_t)strtoull(digits, NULL, 16);
+	if (*ret_zxid < 0)
+		return false;
 	if (may_be_compressed &&
 	    (strcmp(digits + size, ".gz") == 0 || strcmp(digits + size, ".snappy") == 0))
 		return true;
@@ -227,7 +229,7 @@ static int note_last(zxid_t zxid, struct bytes txn, void *data, struct store_ref
 {
 	zxid_t *last = data;
 
-	if (zxid > *last)
+	if (zxid > *last && zxid_epoch(zxid) <= APACHE_EPOCH_MAX)
 		*last = zxid;
 	return 0;
 }

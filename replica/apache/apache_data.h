@@ -8,6 +8,7 @@
 
 #include "replica/apache/apache_log_file.h"
 #include "replica/store/store.h"
+#include "replica/tree/apache_snapshot.h"
 #include "replica/tree/tree.h"
 #include "src/zk/zxid.h"
 
@@ -37,6 +38,9 @@ struct apache_data {
 	bool lacks_log; /* see apache_data_lacks_log */
 };
 
+/* A zxid is a signed number, and a history needs an epoch after its last. */
+enum { APACHE_EPOCH_MAX = INT32_MAX - 1 };
+
 /* Where a history ends, as a vote has it. */
 struct apache_end {
 	int64_t current_epoch;
@@ -59,6 +63,10 @@ zxid_t apache_data_snapshot_zxid(const char *path);
 
 /* Is there anything that an Apache server would start from? */
 bool apache_data_is_there(const struct apache_data *data);
+
+/* Whether the newest snapshot has more than a new server's tree, or may have. It is read in part.
+ */
+bool apache_data_has_znodes(const struct apache_data *data);
 
 /*
  * A log in a folder of its own is missing altogether, as if its disk were not mounted: a snapshot
@@ -91,6 +99,12 @@ struct apache_base {
 	 * (ZOOKEEPER-4541).
 	 */
 	bool has_gap;
+	bool has_data;     /* the snapshot has more than a new server's tree */
+	zxid_t named_zxid; /* the last transaction by the snapshot's contents; 0 if it names none */
+	struct apache_digest digest; /* the snapshot's */
+	/* Set by apache_data_apply_logs: the last comparison with one of Apache's digests. */
+	enum { APACHE_DIGEST_UNKNOWN, APACHE_DIGEST_AGREES, APACHE_DIGEST_DIFFERS } comparison;
+	zxid_t compared_zxid; /* where the digests last agreed, or since when they differ */
 };
 int apache_data_load_tree(const struct apache_data *data, bool extended_types,
 			  struct apache_base *ret_base, struct store_refusal *ret_refusal);
@@ -113,8 +127,18 @@ int apache_data_check_snapshot(const char *path, zxid_t *ret_zxid,
 int apache_data_read_logs(const struct apache_data *data, struct apache_base *base,
 			  apache_txn_fn *take, void *take_data, struct store_refusal *ret_refusal);
 
-/* Apply those transactions to the base's tree. After an error it is the tree at last_zxid. */
+/*
+ * Apply those transactions to the base's tree, and pass each on to take, which may be NULL. The log
+ * names the transactions that did not fit the tree, and says whether the result has Apache's
+ * digest. After an error the tree is that of last_zxid.
+ */
 int apache_data_apply_logs(const struct apache_data *data, struct apache_base *base,
-			   struct store_refusal *ret_refusal);
+			   apache_txn_fn *take, void *take_data, struct store_refusal *ret_refusal);
+
+/*
+ * Raise the tree's zxid to every zxid that its znodes and its snapshot name, and above 0 if it has
+ * data. -EBADMSG if that leaves no zxids for further transactions.
+ */
+int apache_base_raise_zxid(struct apache_base *base, struct store_refusal *ret_refusal);
 
 #endif

@@ -21,9 +21,10 @@
 #include "replica/apache/progress.h"
 #include "replica/store/store.h"
 #include "replica/tree/apache_snapshot.h"
-#include "replica/tree/replay.h"
+#include "replica/tree/txn.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/zk/opcode.h"
 
 enum {
 	/* Whoever wrote it may have had a larger jute.maxbuffer. */
@@ -31,7 +32,25 @@ enum {
 	/* With a short path and little data. */
 	ZNODE_SIZE_IN_FILE = 128,
 	GUESSED_COUNT_MAX = 4 << 20,
+	/* A new server's snapshot is smaller, even with the configuration of a large ensemble. */
+	NEW_SNAPSHOT_SIZE_MAX = 4096,
 };
+
+static int check_zxid(zxid_t zxid, struct store_refusal *ret_refusal)
+{
+	if (zxid_epoch(zxid) <= APACHE_EPOCH_MAX)
+		return 0;
+	return store_refuse(ret_refusal, -EBADMSG,
+			    "zxid 0x%" PRIx64 " is too high: no epoch can follow it",
+			    (uint64_t)zxid);
+}
+
+static uint64_t file_size(const char *path)
+{
+	struct stat file;
+
+	return stat(path, &file) < 0 ? 0 : (uint64_t)file.st_size;
+}
 
 /* ---- the tree ---- */
 
@@ -39,7 +58,26 @@ struct snapshot_load {
 	struct tree *tree;
 	struct progress progress;
 	char *refused; /* the first that has no place in the tree */
+	bool has_data;
 };
+
+/* What a snapshot says after its tree. */
+struct snapshot_tail {
+	zxid_t zxid;
+	struct apache_digest digest;
+};
+
+/* Whether a server that was never used has that row. It writes its configuration by itself. */
+static bool is_initial(const struct tree_row *row)
+{
+	if (bytes_equal_text(row->path, TREE_CONFIG_PATH))
+		return true;
+	if (!bytes_equal_text(row->path, "/") && !bytes_equal_text(row->path, "/zookeeper") &&
+	    !bytes_equal_text(row->path, TREE_QUOTA_PATH))
+		return false;
+	return bytes_size(row->data) == 0 && row->stat.pzxid == 0 && row->stat.mzxid == 0 &&
+	       row->stat.aversion == 0;
+}
 
 /* Whether the snapshot is whole is known at its end: only then what was refused is told. */
 static int take_session(session_id_t id, int32_t timeout_ms, void *data)
@@ -58,6 +96,7 @@ static int take_row(const struct tree_row *row, void *data)
 	if (tree_load_row(load->tree, row) < 0 && !load->refused)
 		load->refused =
 			mem_printf("znode %.*s", row->path.size, (const char *)row->path.data);
+	load->has_data = load->has_data || !is_initial(row);
 	progress_add(&load->progress);
 	return 0;
 }
@@ -84,7 +123,7 @@ static int feed_file(struct apache_snapshot *snapshot, struct apache_file *file)
 
 /* -EBADMSG without a sentence: the file isn't whole. */
 static int read_snapshot(const char *path, const struct snapshot_handler *handler, void *data,
-			 zxid_t *ret_applied_zxid, struct store_refusal *ret_refusal)
+			 struct snapshot_tail *ret_tail, struct store_refusal *ret_refusal)
 {
 	struct apache_snapshot snapshot;
 	struct apache_file *file;
@@ -96,7 +135,9 @@ static int read_snapshot(const char *path, const struct snapshot_handler *handle
 	apache_snapshot_init(&snapshot, FIELD_SIZE_MAX, handler, data);
 	error = feed_file(&snapshot, file);
 	if (!error)
-		error = apache_snapshot_finish(&snapshot, ret_applied_zxid);
+		error = apache_snapshot_finish(&snapshot, &ret_tail->zxid);
+	if (!error)
+		ret_tail->digest = apache_snapshot_digest(&snapshot);
 	if (error && error != -EBADMSG)
 		(void)store_refuse(ret_refusal, error, "%s can't be read: %s", path,
 				   strerror(-error));
@@ -119,12 +160,38 @@ int apache_data_check_snapshot(const char *path, zxid_t *ret_zxid,
 			       struct store_refusal *ret_refusal)
 {
 	static const struct snapshot_handler handler = {.session = skip_session, .row = skip_row};
-	int error = read_snapshot(path, &handler, NULL, ret_zxid, ret_refusal);
+	struct snapshot_tail tail = {0};
+	int error = read_snapshot(path, &handler, NULL, &tail, ret_refusal);
 
+	if (!error)
+		*ret_zxid = tail.zxid;
 	if (error == -EBADMSG)
 		return store_refuse(ret_refusal, error,
 				    "it is no snapshot, or not the whole of it");
 	return error;
+}
+
+static int stop_at_data(const struct tree_row *row, void *data)
+{
+	return is_initial(row) ? 0 : -EEXIST;
+}
+
+/* A crash can tear a new server's snapshot, so a small damaged file counts as empty. */
+static bool may_have_data(const char *path)
+{
+	static const struct snapshot_handler handler = {.session = skip_session,
+							.row = stop_at_data};
+	struct store_refusal ignored;
+	struct snapshot_tail tail;
+	int error = read_snapshot(path, &handler, NULL, &tail, &ignored);
+
+	return error == -EBADMSG ? file_size(path) > NEW_SNAPSHOT_SIZE_MAX : error != 0;
+}
+
+bool apache_data_has_znodes(const struct apache_data *data)
+{
+	return data->snapshot_count > 0 &&
+	       may_have_data(data->snapshots[data->snapshot_count - 1].path);
 }
 
 /*
@@ -133,10 +200,9 @@ int apache_data_check_snapshot(const char *path, zxid_t *ret_zxid,
  */
 static size_t guess_znode_count(const char *path)
 {
-	struct stat file;
-	size_t count = stat(path, &file) < 0 ? 0 : (size_t)file.st_size / ZNODE_SIZE_IN_FILE;
+	uint64_t count = file_size(path) / ZNODE_SIZE_IN_FILE;
 
-	return count < GUESSED_COUNT_MAX ? count : GUESSED_COUNT_MAX;
+	return count < GUESSED_COUNT_MAX ? (size_t)count : GUESSED_COUNT_MAX;
 }
 
 static int load_snapshot(const struct apache_file_name *file, bool extended_types,
@@ -144,16 +210,18 @@ static int load_snapshot(const struct apache_file_name *file, bool extended_type
 {
 	static const struct snapshot_handler handler = {.session = take_session, .row = take_row};
 	struct snapshot_load load = {.tree = tree_new(extended_types)};
-	zxid_t applied_zxid = 0;
+	struct snapshot_tail tail = {0};
 	int error;
 
 	tree_begin_load(load.tree, guess_znode_count(file->path));
 	progress_begin(&load.progress, "read", "znodes");
 	ret_refusal->text[0] = '\0';
-	error = read_snapshot(file->path, &handler, &load, &applied_zxid, ret_refusal);
+	error = read_snapshot(file->path, &handler, &load, &tail, ret_refusal);
 	if (!error && load.refused)
 		error = store_refuse(ret_refusal, -EBADMSG, "%s: %s has no place in a tree",
 				     file->path, load.refused);
+	if (!error)
+		error = check_zxid(file->zxid, ret_refusal);
 	free(load.refused);
 	if (error) {
 		tree_free(load.tree);
@@ -164,8 +232,12 @@ static int load_snapshot(const struct apache_file_name *file, bool extended_type
 	ret_base->tree = load.tree;
 	ret_base->is_of_snapshot = true;
 	ret_base->zxid = file->zxid;
-	if (applied_zxid > ret_base->committed_zxid)
-		ret_base->committed_zxid = applied_zxid;
+	ret_base->has_data = load.has_data;
+	ret_base->named_zxid = tail.zxid;
+	ret_base->digest = tail.digest;
+	/* A snapshot.0 that names a zxid is a backup: the log beside it counts from 0 again. */
+	if (file->zxid > 0 && tail.zxid > ret_base->committed_zxid)
+		ret_base->committed_zxid = tail.zxid;
 	return 0;
 }
 
@@ -179,9 +251,11 @@ int apache_data_load_snapshot(const char *path, bool extended_types, struct apac
 
 	if (error && !ret_refusal->text[0])
 		return store_refuse(ret_refusal, error, "%s is not a complete snapshot", path);
-	if (!error)
-		*ret_base = base;
-	return error;
+	if (error)
+		return error;
+	base.committed_zxid = base.zxid; /* no log is expected */
+	*ret_base = base;
+	return 0;
 }
 
 int apache_data_load_tree(const struct apache_data *data, bool extended_types,
@@ -201,6 +275,10 @@ int apache_data_load_tree(const struct apache_data *data, bool extended_types,
 			return error;
 		if (!error)
 			break;
+		if (file->zxid == 0 && may_have_data(file->path))
+			return store_refuse(ret_refusal, -EBADMSG,
+					    "%s is damaged, and no log can replace its znodes",
+					    file->path);
 		log_warn("takeover", "%s is not whole, and is passed over", file->path);
 		if (file->zxid > base.passed_zxid)
 			base.passed_zxid = file->zxid;
@@ -211,6 +289,21 @@ int apache_data_load_tree(const struct apache_data *data, bool extended_types,
 	return 0;
 }
 
+int apache_base_raise_zxid(struct apache_base *base, struct store_refusal *ret_refusal)
+{
+	zxid_t zxid = tree_highest_zxid(base->tree);
+	int error;
+
+	if (zxid < base->named_zxid)
+		zxid = base->named_zxid;
+	if (zxid == 0 && base->has_data)
+		zxid = 1;
+	error = check_zxid(zxid, ret_refusal);
+	if (!error)
+		tree_set_zxid(base->tree, zxid);
+	return error;
+}
+
 /* ---- the log ---- */
 
 struct chain {
@@ -218,7 +311,9 @@ struct chain {
 	zxid_t last;     /* taken, or the base's */
 	bool has_passed; /* the zxid of the snapshot that was passed over */
 	bool begins_file;
-	bool is_strict; /* the file before may have had more */
+	bool is_strict;    /* the file before may have had more */
+	size_t late_count; /* of transactions whose zxid was not above the one before */
+	zxid_t late_zxid;  /* the first of them */
 	apache_txn_fn *take;
 	void *data;
 	struct progress progress;
@@ -239,6 +334,18 @@ static bool follows(const struct chain *chain, zxid_t zxid)
 		       : zxid_epoch(zxid) > zxid_epoch(chain->last);
 }
 
+/* What the snapshot covers is expected, and a failed request changes nothing. */
+static void note_late(struct chain *chain, zxid_t zxid, struct bytes txn)
+{
+	struct txn_header header;
+
+	if (chain->last == chain->base->zxid || txn_decode_header(txn, &header) < 0 ||
+	    header.type == ZK_OP_ERROR)
+		return;
+	if (chain->late_count++ == 0)
+		chain->late_zxid = zxid;
+}
+
 /*
  * A file was written in one go, so what it has is all that there was. The zxid of an error can come
  * twice (PrepRequestProcessor).
@@ -246,14 +353,18 @@ static bool follows(const struct chain *chain, zxid_t zxid)
 static int take_txn(zxid_t zxid, struct bytes txn, void *data, struct store_refusal *ret_refusal)
 {
 	struct chain *chain = data;
-	int error;
+	int error = check_zxid(zxid, ret_refusal);
 
+	if (error)
+		return error;
 	if (zxid == chain->base->passed_zxid)
 		chain->has_passed = true;
 	if (zxid == chain->last)
 		chain->begins_file = false;
-	if (zxid <= chain->last)
+	if (zxid <= chain->last) {
+		note_late(chain, zxid, txn);
 		return 0;
+	}
 	if (!chain->begins_file && !follows(chain, zxid))
 		chain->base->has_gap = true;
 	else if (!follows(chain, zxid))
@@ -325,6 +436,11 @@ int apache_data_read_logs(const struct apache_data *data, struct apache_base *ba
 	for (size_t i = find_first_log(data, base->zxid); !error && i < data->log_count; i++)
 		error = read_file(&chain, &data->logs[i], i + 1 == data->log_count, ret_refusal);
 	base->last_zxid = chain.last;
+	if (chain.late_count > 0)
+		log_warn("takeover",
+			 "transactions that repeat a zxid or are out of order: %zu, the first is "
+			 "0x%" PRIx64 "; they are skipped",
+			 chain.late_count, (uint64_t)chain.late_zxid);
 	if (!error && is_short(&chain))
 		return store_refuse(
 			ret_refusal, -EBADMSG,
@@ -335,25 +451,5 @@ int apache_data_read_logs(const struct apache_data *data, struct apache_base *ba
 				    "%s: no snapshot that is whole reaches zxid 0x%" PRIx64
 				    ", nor does the log behind one",
 				    data->snapshot_dir, (uint64_t)base->passed_zxid);
-	return error;
-}
-
-static int apply(zxid_t zxid, struct bytes txn, void *data, struct store_refusal *ret_refusal)
-{
-	if (replay_txn(data, zxid, txn) == 0)
-		return 0;
-	return store_refuse(ret_refusal, -EBADMSG, "the transaction 0x%" PRIx64 " can't be applied",
-			    (uint64_t)zxid);
-}
-
-int apache_data_apply_logs(const struct apache_data *data, struct apache_base *base,
-			   struct store_refusal *ret_refusal)
-{
-	struct replay replay;
-	int error;
-
-	replay_init(&replay, base->tree);
-	error = apache_data_read_logs(data, base, apply, &replay, ret_refusal);
-	replay_release(&replay);
 	return error;
 }

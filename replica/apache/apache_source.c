@@ -13,17 +13,34 @@ static int64_t greater(int64_t a, int64_t b)
 	return a > b ? a : b;
 }
 
+/* The base's tree becomes the source's, or is freed. */
+static int finish(const struct apache_data *data, struct apache_base *base, int64_t epoch,
+		  struct apache_source *ret_source, struct store_refusal *ret_refusal)
+{
+	int error = apache_data_apply_logs(data, base, NULL, NULL, ret_refusal);
+
+	if (!error)
+		error = apache_base_raise_zxid(base, ret_refusal);
+	if (error) {
+		tree_free(base->tree);
+		return error;
+	}
+	*ret_source = (struct apache_source){
+		.tree = base->tree,
+		.epoch = greater(epoch, zxid_epoch(tree_zxid(base->tree))),
+		.contradicts_digest = base->comparison == APACHE_DIGEST_DIFFERS,
+	};
+	return 0;
+}
+
 static int load_file(const char *path, bool extended_types, struct apache_source *ret_source,
 		     struct store_refusal *ret_refusal)
 {
+	static const struct apache_data no_logs = {0};
 	struct apache_base base;
 	int error = apache_data_load_snapshot(path, extended_types, &base, ret_refusal);
 
-	if (error)
-		return error;
-	tree_set_zxid(base.tree, greater(base.zxid, base.committed_zxid));
-	*ret_source = (struct apache_source){.tree = base.tree};
-	return 0;
+	return error ? error : finish(&no_logs, &base, 0, ret_source, ret_refusal);
 }
 
 static int load_history(const struct apache_data *data, bool extended_types,
@@ -39,15 +56,7 @@ static int load_history(const struct apache_data *data, bool extended_types,
 	error = apache_data_find_end(data, &end, ret_refusal);
 	if (!error)
 		error = apache_data_load_tree(data, extended_types, &base, ret_refusal);
-	if (error)
-		return error;
-	error = apache_data_apply_logs(data, &base, ret_refusal);
-	if (error) {
-		tree_free(base.tree);
-		return error;
-	}
-	*ret_source = (struct apache_source){.tree = base.tree, .epoch = end.accepted_epoch};
-	return 0;
+	return error ? error : finish(data, &base, end.accepted_epoch, ret_source, ret_refusal);
 }
 
 static int load_folder(const char *path, bool extended_types, struct apache_source *ret_source,
@@ -69,19 +78,12 @@ static int load_folder(const char *path, bool extended_types, struct apache_sour
 int apache_source_load(const char *path, bool extended_types, struct apache_source *ret_source,
 		       struct store_refusal *ret_refusal)
 {
-	struct apache_source source = {0};
 	struct stat status;
 	int error = stat(path, &status) < 0 ? -errno : 0;
 
 	if (error)
 		return store_refuse(ret_refusal, error, "%s can't be read: %s", path,
 				    strerror(-error));
-	error = S_ISDIR(status.st_mode) ? load_folder(path, extended_types, &source, ret_refusal)
-					: load_file(path, extended_types, &source, ret_refusal);
-	if (error)
-		return error;
-	tree_set_zxid(source.tree, tree_highest_zxid(source.tree));
-	source.epoch = greater(source.epoch, zxid_epoch(tree_zxid(source.tree)));
-	*ret_source = source;
-	return 0;
+	return S_ISDIR(status.st_mode) ? load_folder(path, extended_types, ret_source, ret_refusal)
+				       : load_file(path, extended_types, ret_source, ret_refusal);
 }

@@ -9,8 +9,10 @@
 
 /* Data in Apache's format that an operator names, read into memory as a whole. */
 struct apache_source {
-	struct tree *tree; /* its zxid is at least every czxid, mzxid and pzxid in it */
-	int64_t epoch;     /* the highest of the tree's zxid and the folder's epoch files */
+	struct tree *tree;       /* its zxid is at least every czxid, mzxid and pzxid in it */
+	int64_t epoch;           /* the highest of the tree's zxid and the folder's epoch files */
+	bool contradicts_digest; /* the tree does not have the source's digest; the log says so too
+				  */
 };
 
 /*

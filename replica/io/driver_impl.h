@@ -196,12 +196,11 @@ int driver_open_store(struct driver *driver, char **ret_error);
 /* ---- driver_restore.c ---- */
 
 /*
- * What a standalone has is replaced by the snapshot in a file, whose last transaction was zxid; its
+ * What a standalone has is replaced by the snapshot in a file; its
  * clients' connections end. It blocks the loop for as long as a start. 0, or a negative errno with
  * a sentence: then it goes on with what it had. Not within an event of the replica.
  */
-int driver_restore(struct driver *driver, const char *path, zxid_t zxid,
-		   struct store_refusal *ret_refusal);
+int driver_restore(struct driver *driver, const char *path, struct store_refusal *ret_refusal);
 
 /* ---- driver_store.c ---- */
 

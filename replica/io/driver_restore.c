@@ -44,8 +44,7 @@ static int open_data(struct driver *driver, char **ret_error)
 	return 0;
 }
 
-int driver_restore(struct driver *driver, const char *path, zxid_t zxid,
-		   struct store_refusal *ret_refusal)
+int driver_restore(struct driver *driver, const char *path, struct store_refusal *ret_refusal)
 {
 	msec_t began_ms = (msec_t)(uv_hrtime() / 1000000);
 	char *sentence = NULL;
@@ -56,7 +55,7 @@ int driver_restore(struct driver *driver, const char *path, zxid_t zxid,
 		return store_refuse(ret_refusal, -ESHUTDOWN, "this server is stopping");
 	log_warn("node", "a snapshot replaces what this server has (restore)");
 	close_data(driver);
-	error = import_restore(driver->config, path, zxid, ret_refusal);
+	error = import_restore(driver->config, path, ret_refusal);
 	if (open_data(driver, &sentence) < 0) {
 		/* The store has the one or the other, and the next start will find it. */
 		driver_fail(driver, "node", sentence);

@@ -257,7 +257,7 @@ static void finish_restore(struct transfer *transfer)
 
 	if (!transfer->error) {
 		atomic_store(&transfer->is_restoring, true);
-		transfer->error = driver_restore(driver, name, transfer->zxid, &transfer->refusal);
+		transfer->error = driver_restore(driver, name, &transfer->refusal);
 		atomic_store(&transfer->is_restoring, false);
 	}
 	free(name);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "replica/apache/apache_source.h"
 #include "replica/apache/progress.h"
 #include "replica/store/store.h"
 #include "src/base/log.h"
@@ -14,6 +15,8 @@
 enum {
 	/* Bytes of the log that wait for the disk at which reading waits, too. */
 	QUEUE_SIZE_MAX = 32 << 20,
+	/* Each election since a snapshot was taken has used up an epoch. */
+	RESTORE_EPOCH_MARGIN = 1000,
 };
 
 /* What the store tells. Its workers wake this thread up, which waits for them. */
@@ -204,6 +207,11 @@ static int append(zxid_t zxid, struct bytes txn, void *data, struct store_refusa
 
 /* ---- all ---- */
 
+static int64_t greater(int64_t a, int64_t b)
+{
+	return a > b ? a : b;
+}
+
 /* The epoch goes with what is there: data that lacks more must not look newer. */
 static void end_at(struct apache_end *end, zxid_t zxid)
 {
@@ -213,34 +221,43 @@ static void end_at(struct apache_end *end, zxid_t zxid)
 		end->current_epoch = zxid_epoch(zxid);
 }
 
-/* error is the result of reading the logs. */
-static int end_logs(int error, const struct apache_base *base, bool may_be_part,
-		    struct apache_end *end, const struct store_refusal *refusal)
+/* Apply the log to the base's tree. With a log, append the transactions to it as well. */
+static int read_logs(const struct apache_data *data, struct apache_base *base, struct log *log,
+		     bool may_be_part, struct apache_end *end, struct store_refusal *ret_refusal)
 {
+	int error = apache_data_apply_logs(data, base, log ? append : NULL, log, ret_refusal);
+
 	if (!error && base->has_gap)
 		end->is_part = true;
 	if (error != -EBADMSG || !may_be_part || base->last_zxid == 0)
 		return error;
-	log_error("takeover", "%s", refusal->text);
+	log_error("takeover", "%s", ret_refusal->text);
 	end_at(end, base->last_zxid);
 	return 0;
 }
 
-static int apply_logs(const struct apache_data *data, struct apache_base *base, bool may_be_part,
-		      struct apache_end *end, struct store_refusal *ret_refusal)
+/*
+ * New transactions get zxids above those of all znodes. The result is no point in the history of an
+ * ensemble any more.
+ */
+static int raise_zxid(struct apache_base *base, struct apache_end *end,
+		      struct store_refusal *ret_refusal)
 {
-	return end_logs(apache_data_apply_logs(data, base, ret_refusal), base, may_be_part, end,
-			ret_refusal);
-}
+	zxid_t before = tree_zxid(base->tree);
+	int error = apache_base_raise_zxid(base, ret_refusal);
 
-static int append_logs(struct import *import, const struct apache_data *data,
-		       struct apache_base *base, bool may_be_part, struct apache_end *end,
-		       struct store_refusal *ret_refusal)
-{
-	struct log log = {.import = import, .committed_zxid = base->committed_zxid};
-	int error = apache_data_read_logs(data, base, append, &log, ret_refusal);
-
-	return end_logs(error, base, may_be_part, end, ret_refusal);
+	if (error || tree_zxid(base->tree) == before)
+		return error;
+	end->zxid = tree_zxid(base->tree);
+	end->current_epoch = greater(end->current_epoch, zxid_epoch(end->zxid));
+	end->has_epochs = false;
+	end->is_part = end->is_part || end->current_epoch > 0;
+	log_info("takeover",
+		 "the history ends at zxid 0x%" PRIx64
+		 ", but its snapshot is a backup from a longer one: this server continues after "
+		 "0x%" PRIx64,
+		 (uint64_t)before, (uint64_t)end->zxid);
+	return 0;
 }
 
 /*
@@ -254,12 +271,12 @@ static enum zab_standing standing_of(const struct import *import, const struct a
 	return end->has_epochs ? ZAB_MEMBER : ZAB_ALONE;
 }
 
-/* The tree is freed. */
+/* The digest is that of the staged tree. The tree is freed. */
 static int install(struct import *import, const struct store_epochs *epochs, struct tree *tree,
-		   struct store_refusal *ret_refusal)
+		   uint64_t digest, struct store_refusal *ret_refusal)
 {
 	import->events->is_durable = false;
-	store_install_generation(import->store, tree_digest(tree), epochs);
+	store_install_generation(import->store, digest, epochs);
 	/* Freeing a large tree takes as long as reading it; the store's workers are still busy. */
 	tree_free(tree);
 	return wait_until(import, is_durable, ret_refusal);
@@ -268,7 +285,8 @@ static int install(struct import *import, const struct store_epochs *epochs, str
 static struct store_epochs epochs_of(const struct import *import, const struct apache_end *end)
 {
 	return (struct store_epochs){
-		.accepted_epoch = end->accepted_epoch,
+		.accepted_epoch = greater(end->accepted_epoch,
+					  greater(end->current_epoch, zxid_epoch(end->zxid))),
 		.current_epoch = end->current_epoch,
 		.standing = standing_of(import, end),
 		.marks = bytes_of("", 0),
@@ -289,48 +307,82 @@ int import_install_tree(struct import *import, struct tree *tree, const struct s
 	int error = stage_tree(import, tree, ret_refusal);
 
 	if (!error)
-		return install(import, epochs, tree, ret_refusal);
+		return install(import, epochs, tree, tree_digest(tree), ret_refusal);
 	tree_free(tree);
 	return error;
 }
 
-static int stage(struct import *import, const struct apache_data *data, struct apache_base *base,
-		 bool may_be_part, struct apache_end *end, struct store_refusal *ret_refusal)
+/* A history that no ensemble has written is committed: its log is applied, and not kept. */
+static int stage_applied(struct import *import, const struct apache_data *data,
+			 struct apache_base *base, bool may_be_part, struct apache_end *end,
+			 uint64_t *ret_digest, struct store_refusal *ret_refusal)
 {
-	bool is_ensemble = config_is_ensemble(import->config);
-	int error = 0;
+	int error = read_logs(data, base, NULL, may_be_part, end, ret_refusal);
 
-	if (!is_ensemble)
-		error = apply_logs(data, base, may_be_part, end, ret_refusal);
+	if (!error)
+		error = raise_zxid(base, end, ret_refusal);
 	if (error)
 		return error;
-	error = stage_tree(import, base->tree, ret_refusal);
-	if (!error && is_ensemble)
-		error = append_logs(import, data, base, may_be_part, end, ret_refusal);
+	*ret_digest = tree_digest(base->tree);
+	return stage_tree(import, base->tree, ret_refusal);
+}
+
+/* A member's log can end in transactions that were never committed, so it stays a log. */
+static int stage_logged(struct import *import, const struct apache_data *data,
+			struct apache_base *base, bool may_be_part, struct apache_end *end,
+			uint64_t *ret_digest, struct store_refusal *ret_refusal)
+{
+	struct log log = {.import = import, .committed_zxid = base->committed_zxid};
+	int error = stage_tree(import, base->tree, ret_refusal);
+
+	*ret_digest = tree_digest(base->tree);
+	if (!error)
+		error = read_logs(data, base, &log, may_be_part, end, ret_refusal);
 	if (error && !import->events->has_failed)
 		store_abort_generation(import->store);
 	return error;
 }
 
+/*
+ * A leader takes the tree at zxid 0 for empty, and would send an empty member only the log. So a
+ * backup named snapshot.0 gets the zxid at which the first epoch after it began.
+ */
+static void date_backup(const struct apache_data *data, struct apache_base *base,
+			const struct apache_end *end)
+{
+	int64_t epoch = end->zxid > 0 && data->log_count > 0 ? zxid_epoch(data->logs[0].zxid)
+							     : end->current_epoch;
+
+	tree_set_zxid(base->tree, zxid_make((uint32_t)epoch, 0));
+}
+
 int import_take(struct import *import, const struct apache_data *data, bool may_be_part,
 		struct apache_end *end, struct store_refusal *ret_refusal)
 {
+	bool keeps_log = config_is_ensemble(import->config);
+	struct store_epochs epochs;
 	struct apache_base base;
+	uint64_t digest = 0;
 	int error;
 
 	error = apache_data_load_tree(data, import->config->extended_types, &base, ret_refusal);
 	if (error)
 		return error;
-	if (tree_zxid(base.tree) < import->zxid_min)
-		tree_set_zxid(base.tree, import->zxid_min);
-	error = stage(import, data, &base, may_be_part, end, ret_refusal);
-	if (!error) {
-		const struct store_epochs epochs = epochs_of(import, end);
-
-		return install(import, &epochs, base.tree, ret_refusal);
+	if (keeps_log && base.zxid == 0 && base.has_data) {
+		date_backup(data, &base, end);
+		keeps_log = end->current_epoch > 0;
 	}
-	tree_free(base.tree);
-	return error;
+	error = keeps_log
+			? stage_logged(import, data, &base, may_be_part, end, &digest, ret_refusal)
+			: stage_applied(import, data, &base, may_be_part, end, &digest,
+					ret_refusal);
+	if (error) {
+		tree_free(base.tree);
+		return error;
+	}
+	end->zxid = greater(end->zxid, tree_zxid(base.tree));
+	epochs = epochs_of(import, end);
+	return install(import, &epochs, base.tree, digest, ret_refusal);
 }
 
 int import_accept_epoch(struct import *import, int64_t accepted_epoch,
@@ -349,31 +401,40 @@ int import_accept_epoch(struct import *import, int64_t accepted_epoch,
 	return wait_until(import, is_durable, ret_refusal);
 }
 
-static int64_t greater(int64_t a, int64_t b)
+static int restore_source(struct import *import, const struct apache_source *source,
+			  struct store_refusal *ret_refusal)
 {
-	return a > b ? a : b;
+	const struct store_state *state = store_state(import->store);
+	int64_t known = greater(source->epoch,
+				greater(state->accepted_epoch, zxid_epoch(state->logged_zxid)));
+	const struct store_epochs epochs = {
+		.accepted_epoch = known + RESTORE_EPOCH_MARGIN,
+		.current_epoch = known + RESTORE_EPOCH_MARGIN,
+		.standing = ZAB_ALONE,
+		.marks = bytes_of("", 0),
+	};
+
+	if (epochs.current_epoch > APACHE_EPOCH_MAX) {
+		tree_free(source->tree);
+		return store_refuse(ret_refusal, -EBADMSG,
+				    "epoch %" PRId64 " is too high to continue after it", known);
+	}
+	tree_set_zxid(source->tree, zxid_make((uint32_t)epochs.current_epoch, 0));
+	return import_install_tree(import, source->tree, &epochs, ret_refusal);
 }
 
-int import_restore(const struct config *config, const char *path, zxid_t zxid,
-		   struct store_refusal *ret_refusal)
+int import_restore(const struct config *config, const char *path, struct store_refusal *ret_refusal)
 {
-	struct apache_file_name file = {.zxid = zxid, .path = (char *)path};
-	const struct apache_data data = {.snapshots = &file, .snapshot_count = 1};
-	const struct store_state *state;
+	struct apache_source source;
 	struct import import;
-	struct apache_end end = {0};
 	int error = import_open(&import, config, ret_refusal);
 
 	if (!error)
 		error = import_load(&import, ret_refusal);
-	if (!error) {
-		state = store_state(import.store);
-		import.zxid_min = state->logged_zxid;
-		end.zxid = greater(zxid, import.zxid_min);
-		end.current_epoch = greater(state->current_epoch, zxid_epoch(end.zxid));
-		end.accepted_epoch = greater(state->accepted_epoch, end.current_epoch);
-		error = import_take(&import, &data, false, &end, ret_refusal);
-	}
+	if (!error)
+		error = apache_source_load(path, config->extended_types, &source, ret_refusal);
+	if (!error)
+		error = restore_source(&import, &source, ret_refusal);
 	import_close(&import);
 	return error;
 }

@@ -23,7 +23,6 @@ struct import {
 	const struct config *config;
 	struct store *store;
 	struct import_events *events;
-	zxid_t zxid_min; /* the tree gets at least that zxid */
 };
 
 int import_open(struct import *import, const struct config *config,
@@ -43,11 +42,11 @@ int import_take(struct import *import, const struct apache_data *data, bool may_
 int import_install_tree(struct import *import, struct tree *tree, const struct store_epochs *epochs,
 			struct store_refusal *ret_refusal);
 /*
- * What a standalone has is replaced by a snapshot, whose last transaction was zxid. Time does not
- * go back for its clients: what follows has higher zxids than anything they have seen. The store
- * must be closed; a failure leaves it as it was.
+ * Replace a standalone's data by a snapshot file. The server continues in an epoch well above the
+ * snapshot's and its own, so clients that saw transactions after the snapshot can connect. The
+ * store must be closed; a failure leaves it as it was.
  */
-int import_restore(const struct config *config, const char *path, zxid_t zxid,
+int import_restore(const struct config *config, const char *path,
 		   struct store_refusal *ret_refusal);
 /* Make it durable; nothing else changes. */
 int import_accept_epoch(struct import *import, int64_t accepted_epoch,

@@ -161,7 +161,7 @@ static int decide_on_old(const struct takeover *takeover, struct store_refusal *
 static bool has_history(const struct takeover *takeover)
 {
 	return takeover->end.zxid != 0 || takeover->end.current_epoch != 0 ||
-	       apache_data_lacks_log(&takeover->data);
+	       apache_data_lacks_log(&takeover->data) || apache_data_has_znodes(&takeover->data);
 }
 
 static int decide_on_new(struct takeover *takeover, struct store_refusal *ret_refusal)

@@ -186,6 +186,9 @@ int store_open(const struct store_options *options, const struct store_events *e
  * has committed set; a standalone takes the others as committed, too. A new
  * store has no row and no transaction: its tree is that of tree_new.
  *
+ * Parents come first if row answers -ENOENT for a znode whose parent it lacks, as tree_load_next
+ * does: that row comes again later. Otherwise the order is that of czxid and path.
+ *
  * A callback may be NULL; it returns 0 or a negative errno, which ends the load. What tree_done
  * and txn return is passed on with the sentence that they wrote: tree_done
  * compares digest with what the rows gave. Spans are valid during the call.

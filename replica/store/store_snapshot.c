@@ -13,10 +13,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "replica/store/path_set.h"
 #include "replica/store/store_tree.h"
 #include "replica/store/store_work.h"
 #include "replica/tree/snapshot.h"
 #include "src/base/mem.h"
+#include "src/zk/path.h"
 
 enum {
 	PIECE_SIZE = 1 << 20,
@@ -34,7 +36,9 @@ struct store_snapshot {
 	/* the thread's */
 	struct snapshot_writer writer;
 	struct buf filling;
-	bool has_acls; /* they were written */
+	bool has_acls;           /* they were written */
+	struct path_set written; /* the stream must have parents before their children */
+	struct path_set put_off; /* until the rows after them were written */
 
 	/* the loop thread's */
 	struct buf taken;
@@ -120,6 +124,18 @@ static int write_acls(struct store_snapshot *snapshot)
 	return error;
 }
 
+/* The root's czxid is always 0. */
+static bool precedes_parent(const struct store_snapshot *snapshot, const struct tree_row *row)
+{
+	struct bytes parent;
+
+	if (bytes_size(row->path) <= 1 || *(const char *)row->path.data != '/')
+		return false;
+	parent = zk_path_parent(row->path);
+	return bytes_equal_text(parent, "/") ? row->stat.czxid < 0
+					     : !path_set_has(&snapshot->written, parent);
+}
+
 static int write_row(const struct tree_row *row, void *data)
 {
 	struct store_snapshot *snapshot = data;
@@ -127,6 +143,12 @@ static int write_row(const struct tree_row *row, void *data)
 
 	if (error)
 		return error;
+	/* If the parent is missing the second time too, the receiver refuses the stream. */
+	if (precedes_parent(snapshot, row) && !path_set_has(&snapshot->put_off, row->path)) {
+		path_set_add(&snapshot->put_off, row->path);
+		return -ENOENT;
+	}
+	path_set_add(&snapshot->written, row->path);
 	snapshot_writer_row(&snapshot->writer, &snapshot->filling, row);
 	return put_if_full(snapshot);
 }
@@ -237,6 +259,8 @@ static void release(struct store_snapshot *snapshot)
 {
 	store_tree_close(&snapshot->tree);
 	snapshot_writer_release(&snapshot->writer);
+	path_set_release(&snapshot->written);
+	path_set_release(&snapshot->put_off);
 	buf_release(&snapshot->filling);
 	buf_release(&snapshot->ready);
 	buf_release(&snapshot->taken);
@@ -252,6 +276,8 @@ static struct store_snapshot *new_snapshot(struct store *store)
 
 	snapshot->store = store;
 	snapshot_writer_init(&snapshot->writer);
+	path_set_init(&snapshot->written);
+	path_set_init(&snapshot->put_off);
 	buf_init(&snapshot->filling, BUF_SIZE_MAX);
 	buf_init(&snapshot->ready, BUF_SIZE_MAX);
 	buf_init(&snapshot->taken, BUF_SIZE_MAX);

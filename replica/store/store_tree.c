@@ -16,7 +16,7 @@
  * acl is a vector<ACL> as on the wire, or null; the Stat is as ZooKeeper's
  * StatPersisted has it. Numbers wrap into SQLite's signed ones.
  *
- * A znode's czxid never changes, and a new one's is above all others: rows in
+ * A znode's czxid never changes, and a new one's is usually above all others: rows in
  * its order are written one behind the other at the end of the table. In order
  * of paths each would go to a page of its own, or tear one apart in the middle.
  * The path tells apart what one transaction created.

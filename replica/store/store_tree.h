@@ -60,7 +60,11 @@ enum {
 int store_tree_set_cache(struct store_tree_db *tree, int size_kib,
 			 struct store_refusal *ret_refusal);
 
-/* The sessions, then row by row in order of czxid and path; then whether all of it was there. */
+/*
+ * The sessions, then row by row in order of czxid and path; then whether all of it was there. A row
+ * for which the loader returns -ENOENT, because its parent has a higher czxid and has not come yet,
+ * is offered again after the others, in order of paths.
+ */
 int store_tree_load(struct store_tree_db *tree, const struct store_loader *loader, void *data,
 		    struct store_refusal *ret_refusal);
 

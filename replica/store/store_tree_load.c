@@ -1,9 +1,18 @@
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include "replica/store/store_tree.h"
 #include "src/base/assert.h"
 #include "src/base/endian.h"
+#include "src/base/mem.h"
+
+struct key {
+	zxid_t czxid;
+	char *path;
+};
 
 /* What the rows add up to must be what the head says. */
 struct load {
@@ -13,7 +22,14 @@ struct load {
 	struct store_refusal *ret_refusal;
 	int64_t row_count;
 	uint64_t checksum_sum;
-	int error; /* of the znode that ended the statement */
+	int error;         /* of the znode that ended the statement */
+	zxid_t last_czxid; /* with last_path, the key of the row before */
+	struct buf last_path;
+	/* Znodes that came before their parents. They are read again after all others. */
+	struct key *early;
+	size_t early_count;
+	size_t early_capacity;
+	bool is_reading_again;
 };
 
 static int check_row(struct load *load, int64_t stored, uint32_t computed, const char *table,
@@ -50,6 +66,44 @@ static struct bytes value_bytes(sqlite3_value *value)
 	return sqlite3_value_type(value) == SQLITE_NULL ? BYTES_NULL : bytes_of("", 0);
 }
 
+/* SQLite does not notice when a damaged page has its keys out of order. */
+static int check_order(struct load *load, const struct tree_row *row)
+{
+	bool ascends = row->stat.czxid != load->last_czxid
+			       ? row->stat.czxid > load->last_czxid
+			       : bytes_compare(buf_bytes(&load->last_path), row->path) < 0;
+
+	if (!ascends)
+		return store_db_damaged(&load->tree->db, load->ret_refusal,
+					"znode %.*s is out of order", row->path.size,
+					(const char *)row->path.data);
+	load->last_czxid = row->stat.czxid;
+	buf_reset(&load->last_path);
+	buf_append(&load->last_path, row->path.data, bytes_size(row->path));
+	return 0;
+}
+
+/* A row that is put off counts in the sums when it is read again. */
+static int offer_row(struct load *load, const struct tree_row *row, uint32_t checksum)
+{
+	int error = load->loader->row ? load->loader->row(row, load->data) : 0;
+
+	if (error == -ENOENT && !load->is_reading_again) {
+		load->early = mem_grow(load->early, load->early_count, &load->early_capacity,
+				       sizeof(*load->early));
+		load->early[load->early_count++] =
+			(struct key){.czxid = row->stat.czxid, .path = bytes_dup(row->path)};
+		load->row_count--;
+		load->checksum_sum -= checksum;
+		return 0;
+	}
+	if (error)
+		return store_db_damaged(&load->tree->db, load->ret_refusal,
+					"znode %.*s has no place in the tree", row->path.size,
+					(const char *)row->path.data);
+	return 0;
+}
+
 static int load_znode(struct load *load, sqlite3_value **values)
 {
 	struct tree_row row = {
@@ -69,18 +123,15 @@ static int load_znode(struct load *load, sqlite3_value **values)
 			},
 	};
 	struct bytes acl = value_bytes(values[2]);
-	int error;
+	uint32_t checksum = store_row_checksum(&row, acl);
+	int error = check_row(load, sqlite3_value_int64(values[12]), checksum, "znode", row.path);
 
-	error = check_row(load, sqlite3_value_int64(values[12]), store_row_checksum(&row, acl),
-			  "znode", row.path);
+	if (!error && !load->is_reading_again)
+		error = check_order(load, &row);
 	if (!error && !store_split_acl(acl, &row.acls))
 		error = store_db_damaged(&load->tree->db, load->ret_refusal, "the ACL of %.*s",
 					 row.path.size, (const char *)row.path.data);
-	if (!error && load->loader->row && load->loader->row(&row, load->data) != 0)
-		error = store_db_damaged(&load->tree->db, load->ret_refusal,
-					 "znode %.*s has no place in the tree", row.path.size,
-					 (const char *)row.path.data);
-	return error;
+	return error ? error : offer_row(load, &row, checksum);
 }
 
 static int load_session(struct load *load, sqlite3_stmt *statement)
@@ -166,6 +217,48 @@ static int choose_query(struct load *load, const char **ret_sql)
 	return error;
 }
 
+static int compare_paths(const void *a, const void *b)
+{
+	return strcmp(((const struct key *)a)->path, ((const struct key *)b)->path);
+}
+
+static int read_again(struct load *load, sqlite3_stmt *statement, const struct key *key)
+{
+	int code = sqlite3_bind_text(statement, 2, key->path, -1, SQLITE_STATIC);
+	int error = 0;
+
+	if (code == SQLITE_OK)
+		code = sqlite3_bind_int64(statement, 1, key->czxid);
+	if (code == SQLITE_OK)
+		code = sqlite3_step(statement);
+	/* A row that is not found again is missing from the sums. */
+	if (code != SQLITE_ROW && code != SQLITE_DONE)
+		error = load->error ? load->error
+				    : store_db_refuse(&load->tree->db, load->ret_refusal);
+	(void)sqlite3_reset(statement); /* it repeats the result of the step */
+	return error;
+}
+
+/* In the order of paths a parent comes before its children. */
+static int each_early_znode(struct load *load)
+{
+	sqlite3_stmt *statement;
+	int error;
+
+	if (load->early_count == 0)
+		return 0;
+	error = store_db_prepare(&load->tree->db, LOAD_ZNODE "znode where czxid = ?1 and path = ?2",
+				 &statement, load->ret_refusal);
+	if (error)
+		return error;
+	qsort(load->early, load->early_count, sizeof(*load->early), compare_paths);
+	load->is_reading_again = true;
+	for (size_t i = 0; !error && i < load->early_count; i++)
+		error = read_again(load, statement, &load->early[i]);
+	(void)sqlite3_finalize(statement);
+	return error;
+}
+
 static int each_znode(struct load *load)
 {
 	sqlite3 *sqlite = load->tree->db.sqlite;
@@ -180,7 +273,15 @@ static int each_znode(struct load *load)
 				       take_znode, NULL, NULL);
 	if (code != SQLITE_OK)
 		return store_db_refuse(&load->tree->db, load->ret_refusal);
+	load->last_czxid = INT64_MIN;
+	buf_init(&load->last_path, INT32_MAX);
 	error = each_row(load, sql, skip_result);
+	if (!error)
+		error = each_early_znode(load);
+	buf_release(&load->last_path);
+	for (size_t i = 0; i < load->early_count; i++)
+		free(load->early[i].path);
+	free(load->early);
 	/* Without a function it takes one away, which can't fail as no statement is left. */
 	code = sqlite3_create_function(sqlite, "load_znode", ZNODE_COLUMN_COUNT, SQLITE_UTF8, NULL,
 				       NULL, NULL, NULL);

@@ -131,3 +131,17 @@ int apache_snapshot_finish(const struct apache_snapshot *snapshot, zxid_t *ret_a
 	*ret_applied_zxid = zxid;
 	return 0;
 }
+
+struct apache_digest apache_snapshot_digest(const struct apache_snapshot *snapshot)
+{
+	const uint8_t *part = snapshot->tail + APACHE_SEAL_SIZE;
+	struct apache_digest digest = {0};
+
+	/* A server that has applied nothing since its start writes zxid 0 and no real digest. */
+	(void)read_part(snapshot, APACHE_SEAL_SIZE, digest_size(snapshot, APACHE_SEAL_SIZE),
+			&digest.zxid);
+	digest.is_known = digest.zxid > 0 && endian_get_u32(part + 8) == APACHE_DIGEST_VERSION;
+	if (digest.is_known)
+		digest.value = endian_get_u64(part + DIGEST_HEAD_SIZE);
+	return digest;
+}

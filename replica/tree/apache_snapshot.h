@@ -56,4 +56,14 @@ int apache_snapshot_feed(struct apache_snapshot *snapshot, struct bytes bytes,
  */
 int apache_snapshot_finish(const struct apache_snapshot *snapshot, zxid_t *ret_applied_zxid);
 
+/* The digest that Apache's tree had after the transaction zxid. */
+struct apache_digest {
+	bool is_known; /* the file has one, of the version that tree_digest computes */
+	zxid_t zxid;
+	uint64_t value;
+};
+
+/* After apache_snapshot_finish has returned 0. */
+struct apache_digest apache_snapshot_digest(const struct apache_snapshot *snapshot);
+
 #endif

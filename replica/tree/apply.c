@@ -231,6 +231,8 @@ static enum zk_code apply_operation(struct apply *apply, const struct txn_header
 		return tree_set_acls(apply->tree, record->set_acl.path, &record->set_acl.acls,
 				     record->set_acl.version);
 	case ZK_OP_CREATE_SESSION:
+		if (!tree_session_id_is_valid(header->session_id))
+			return ZK_BADARGUMENTS;
 		tree_open_session(apply->tree, header->session_id,
 				  record->create_session.timeout_ms);
 		return ZK_OK;
@@ -336,4 +338,12 @@ void apply_txn(struct apply *apply, const struct txn *txn)
 	else
 		apply_record(apply, &txn->header, &txn->record);
 	tree_set_zxid(apply->tree, txn->header.zxid);
+}
+
+const struct apply_outcome *apply_find_failure(const struct apply *apply)
+{
+	for (size_t at = 0; at < apply->outcome_count; at++)
+		if (apply->outcomes[at].type != ZK_OP_ERROR && apply->outcomes[at].err != ZK_OK)
+			return &apply->outcomes[at];
+	return NULL;
 }

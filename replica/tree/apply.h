@@ -50,4 +50,10 @@ void apply_release(struct apply *apply);
 /* The transaction's zxid must be above the tree's; it is the tree's afterwards. */
 void apply_txn(struct apply *apply, const struct txn *txn);
 
+/*
+ * The first operation of the last transaction that succeeded at its leader and did not fit this
+ * tree; NULL if there is none.
+ */
+const struct apply_outcome *apply_find_failure(const struct apply *apply);
+
 #endif

@@ -5,6 +5,7 @@
 
 #include "src/base/assert.h"
 #include "src/base/mem.h"
+#include "src/zk/path.h"
 
 struct overlay_entry {
 	struct map_entry entry;
@@ -217,6 +218,20 @@ void overlay_put(struct overlay *overlay, zxid_t zxid, struct bytes path,
 void overlay_delete(struct overlay *overlay, zxid_t zxid, struct bytes path)
 {
 	change(overlay, zxid, path, false, NULL);
+}
+
+void overlay_delete_subtree(struct overlay *overlay, zxid_t zxid, struct bytes path)
+{
+	const struct znode *top = tree_find(overlay->tree, path);
+	struct buf below;
+
+	map_for_each (&overlay->entries, at)
+		if (zk_path_is_within(map_entry_key(at), path))
+			overlay_delete(overlay, zxid, map_entry_key(at));
+	buf_init(&below, INT32_MAX);
+	for (const struct znode *at = top; at; at = tree_next_within(at, top))
+		overlay_delete(overlay, zxid, znode_path(at, &below));
+	buf_release(&below);
 }
 
 void overlay_begin(struct overlay *overlay)

@@ -61,6 +61,8 @@ bool overlay_look(const struct overlay *overlay, struct bytes path,
 void overlay_put(struct overlay *overlay, zxid_t zxid, struct bytes path,
 		 const struct overlay_znode *znode);
 void overlay_delete(struct overlay *overlay, zxid_t zxid, struct bytes path);
+/* Delete the znode and all below it; O(those znodes and the whole overlay). */
+void overlay_delete_subtree(struct overlay *overlay, zxid_t zxid, struct bytes path);
 
 /* From overlay_begin on, changes can be taken back. */
 void overlay_begin(struct overlay *overlay);

@@ -245,7 +245,7 @@ static enum zk_code prep_create(struct prep *prep, const struct prep_request *re
 				     &acls);
 	if (code == ZK_OK)
 		code = check_place(prep, request, create, &path, &parent);
-	if (code == ZK_OK && owner == request->session_id &&
+	if (code == ZK_OK && owner != 0 && owner == request->session_id &&
 	    !has_room_for_ephemeral(prep, owner, path))
 		code = ZK_BADARGUMENTS;
 	if (code != ZK_OK)
@@ -462,6 +462,17 @@ static void delete_one(void *data, struct bytes path)
 	jute_write_ustring(data, path);
 }
 
+/* An ephemeral from foreign data can have children, which tree_delete removes with it. */
+static void put_ephemeral_deleted(struct prep *prep, zxid_t zxid, struct bytes path)
+{
+	struct overlay_znode znode;
+	bool has_children = overlay_look(&prep->overlay, path, &znode) && znode.child_count > 0;
+
+	put_deleted(prep, zxid, path);
+	if (has_children)
+		overlay_delete_subtree(&prep->overlay, zxid, path);
+}
+
 /* Takes every ephemeral out of the overlay, listed in the transaction or not. */
 static void put_all_deleted(struct prep *prep, const struct prep_request *request)
 {
@@ -473,7 +484,7 @@ static void put_all_deleted(struct prep *prep, const struct prep_request *reques
 	overlay_visit_ephemerals(&prep->overlay, request->session_id, delete_one, &paths);
 	jute_reader_init(&reader, paths.data, paths.size, paths.size);
 	while (jute_left(&reader) > 0)
-		put_deleted(prep, request->zxid, jute_read_ustring(&reader));
+		put_ephemeral_deleted(prep, request->zxid, jute_read_ustring(&reader));
 	buf_release(&paths);
 }
 

@@ -38,6 +38,11 @@ int replay_txn(struct replay *replay, zxid_t zxid, struct bytes bytes)
 	if (txn.header.zxid != zxid || zxid <= tree_zxid(tree))
 		return -EBADMSG;
 	apply_txn(&replay->apply, &txn);
+	replay->last = txn;
+	if (apply_find_failure(&replay->apply)) {
+		replay->unfit++;
+		replay->unfit_zxid = zxid;
+	}
 	compare_digest(replay, &txn, tree_digest(tree));
 	if (replay->is_settled)
 		tree_mark_digest(tree);

@@ -25,6 +25,9 @@ struct replay {
 	bool is_settled;   /* one has agreed */
 	size_t unsettled;  /* that did not, before */
 	size_t mismatches; /* behind it */
+	size_t unfit;      /* transactions for which apply_find_failure found something */
+	zxid_t unfit_zxid; /* the last of them */
+	struct txn last;   /* the transaction of the last replay_txn; valid as long as its bytes */
 };
 
 /* The tree must outlive it. */

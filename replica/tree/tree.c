@@ -7,6 +7,7 @@
 #include "replica/tree/tree_impl.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
+#include "src/zk/path.h"
 
 struct bytes tree_stored_path(struct bytes path)
 {
@@ -43,6 +44,20 @@ struct znode *tree_find_parent(const struct tree *tree, struct bytes path)
 	key = znode_index_key(&tree->index,
 			      bytes_of(path.data, (size_t)(slash - (const char *)path.data)));
 	return znode_index_find(&tree->index, &key);
+}
+
+bool tree_name_is_valid(struct bytes name)
+{
+	size_t size = bytes_size(name);
+
+	return size > 0 && !bytes_equal_text(name, ".") && !bytes_equal_text(name, "..") &&
+	       !memchr(name.data, '\0', size);
+}
+
+bool tree_is_permanent(const struct tree *tree, const struct znode *znode)
+{
+	return znode == tree->root ||
+	       (znode->parent == tree->root && bytes_equal_text(znode_name(znode), "zookeeper"));
 }
 
 /* ---- the sums over all znodes ---- */
@@ -172,9 +187,10 @@ static void unlink_leaf(struct tree *tree, struct znode *znode)
 }
 
 /*
- * A delete finds children only in the replay over a snapshot that was taken
+ * A delete finds children in the replay over a snapshot that was taken
  * while transactions went on: they were created again below a later znode of
- * that path, and their creates follow.
+ * that path, and their creates follow. An ephemeral has children if it was a
+ * TTL znode before extended types were switched off.
  */
 static void unlink_subtree(struct tree *tree, struct znode *top)
 {
@@ -423,12 +439,10 @@ enum zk_code tree_create(struct tree *tree, const struct tree_create *create)
 	struct znode *existing = znode_index_find(&tree->index, &key);
 	int32_t cversion = create->parent_cversion;
 
-	/*
-	 * A parent from the future, in the replay over a snapshot that was taken while
-	 * transactions went on: what is created below the one before it goes before it comes.
-	 */
-	if (!existing && (!parent || parent->czxid > create->zxid))
+	if (!existing && !parent)
 		return ZK_NONODE;
+	if (!existing && !tree_name_is_valid(zk_path_name(create->path)))
+		return ZK_BADARGUMENTS;
 	if (existing) {
 		acl_cache_put(&tree->acls, existing->acls);
 		existing->acls = acl_cache_get(&tree->acls, &create->acls);
@@ -454,7 +468,7 @@ enum zk_code tree_delete(struct tree *tree, struct bytes path, zxid_t zxid)
 		znode_get_rest(parent)->pzxid = zxid;
 		end_change(tree, parent);
 	}
-	if (!znode || znode == tree->root)
+	if (!znode || tree_is_permanent(tree, znode))
 		return ZK_NONODE;
 	size = znode->data_size;
 	is_leaf = znode_child_count(znode) == 0;

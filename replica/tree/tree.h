@@ -34,11 +34,13 @@
  *  2. digest is the sum over znode_digest of all znodes outside /zookeeper/
  *  3. a normal ephemeral is in its session's map of ephemerals, nothing else is
  *  4. a znode's dirty index names the entry of changes that names the znode
- *  5. a znode's czxid is not below its parent's, and never changes: in the order of (czxid,
- *     path), which is the store's, parents come first
+ *  5. every name in a path is valid by tree_name_is_valid
  *  6. a container or TTL znode is among the removables, nothing else is
  *  7. there is a quota for each zookeeper_limits below /zookeeper/quota/, and no other
  * tree_check proves them all.
+ *
+ * The zxids in a Stat have no order. Apache's server counts from 0 again when it starts from a
+ * backup named snapshot.0, so a czxid can be below the parent's and above the tree's zxid.
  */
 
 /* A session that was created and not closed, or that still owns ephemerals. */
@@ -96,6 +98,12 @@ size_t tree_znode_count(const struct tree *tree);
 size_t tree_ephemeral_count(const struct tree *tree);
 uint64_t tree_data_size(const struct tree *tree); /* bytes of all paths and data */
 
+/*
+ * Whether a znode can have that name. This allows more characters than a client may use in a new
+ * name, because Apache's servers before 3.5 allowed more.
+ */
+bool tree_name_is_valid(struct bytes name);
+
 /* NULL if it isn't there. Valid until the next change. */
 const struct znode *tree_find(const struct tree *tree, struct bytes path);
 
@@ -116,6 +124,9 @@ const struct znode *tree_walk_next(const struct tree *tree, const struct znode *
 void tree_rewind_removables(struct tree *tree);
 const struct znode *tree_next_removable(struct tree *tree);
 
+/* The znode after this one in that order among those below top, which is the first. */
+const struct znode *tree_next_within(const struct znode *znode, const struct znode *top);
+
 /* ---- changes: the effects of one transaction's parts ---- */
 
 struct tree_create {
@@ -129,12 +140,12 @@ struct tree_create {
 };
 
 /*
- * ZK_OK, ZK_NONODE (no parent, or only one that is created later), or
- * ZK_NODEEXISTS, which gives the existing znode the new ACL. The path must be valid.
+ * ZK_OK, ZK_NONODE (no parent), ZK_BADARGUMENTS (a name that no znode can have), or
+ * ZK_NODEEXISTS, which gives the existing znode the new ACL.
  */
 enum zk_code tree_create(struct tree *tree, const struct tree_create *create);
 
-/* ZK_OK, or ZK_NONODE, with the parent's pzxid raised all the same. */
+/* ZK_OK, or ZK_NONODE, with the parent's pzxid raised all the same. / and /zookeeper stay. */
 enum zk_code tree_delete(struct tree *tree, struct bytes path, zxid_t zxid);
 
 enum zk_code tree_set_data(struct tree *tree, struct bytes path, struct bytes data, int32_t version,
@@ -174,6 +185,8 @@ void tree_recount_quotas(struct tree *tree);
 
 /* ---- sessions ---- */
 
+/* As the owner of a znode, 0 and INT64_MIN mean a persistent znode and a container. */
+bool tree_session_id_is_valid(session_id_t id);
 void tree_open_session(struct tree *tree, session_id_t id, int32_t timeout_ms);
 /* Ephemerals that the session has left stay. */
 void tree_close_session(struct tree *tree, session_id_t id);
@@ -226,18 +239,14 @@ void tree_take_changes(struct tree *tree, tree_change_fn *visit, void *data);
 
 /*
  * Put a row of the store into a new tree, parents before children; a row for a
- * system znode replaces it. Nothing of it is a change. 0, or -EBADMSG: a path
- * that is not valid, whose parent isn't there or is younger, or that was loaded before; a
- * system znode that was created.
- * tree_load_session: -EBADMSG for an id that was loaded before.
+ * system znode replaces it. Nothing of it is a change. 0, or -EBADMSG: a path that is not valid,
+ * whose parent isn't there, or that was loaded before; / with a czxid; / or /zookeeper with an
+ * owner. tree_load_session: -EBADMSG for an id that was loaded before or that no session can have.
  */
 int tree_load_row(struct tree *tree, const struct tree_row *row);
 /* Room for about count rows, before the first. */
 void tree_begin_load(struct tree *tree, size_t count);
-/*
- * tree_load_row for rows in ascending order of (czxid, path), and nothing else in between; -EBADMSG
- * for one that is out of order, too.
- */
+/* tree_load_row for store_load: -ENOENT if the parent isn't there, which asks for the row again. */
 int tree_load_next(struct tree *tree, const struct tree_row *row);
 int tree_load_session(struct tree *tree, session_id_t id, int32_t timeout_ms);
 

@@ -16,8 +16,7 @@ struct tree {
 	struct map quotas;                /* by the path that each is for */
 	struct changes changes;
 	struct znode *root;
-	/* The last row's znode, by tree_load_row or tree_load_next, or NULL; and its stored path.
-	 */
+	/* The znode of the last tree_load_row, or NULL; and its stored path. */
 	struct znode *loaded;
 	struct buf loaded_path;
 	struct buf path; /* for znode_path, for a moment */
@@ -52,6 +51,9 @@ struct znode *tree_find_parent(const struct tree *tree, struct bytes path);
 struct znode *tree_link(struct tree *tree, struct znode *parent, const struct znode_key *key,
 			const struct tree_row *row);
 
+/* The root and /zookeeper count in the digest and are in every new tree: they can't be deleted. */
+bool tree_is_permanent(const struct tree *tree, const struct znode *znode);
+
 /* Give a znode that is linked already everything that row says. */
 void tree_replace(struct tree *tree, struct znode *znode, const struct tree_row *row);
 
@@ -66,9 +68,6 @@ void tree_release_sessions(struct tree *tree);
 /* A container or TTL znode comes, or goes. */
 void tree_add_removable(struct tree *tree, const struct znode *znode);
 void tree_drop_removable(struct tree *tree, const struct znode *znode);
-/* The next of top's subtree in the order of tree_walk_next, which begins with top; NULL at the end.
- */
-const struct znode *tree_next_within(const struct znode *znode, const struct znode *top);
 
 /* New data, and the Stat as it was. */
 void tree_rewrite(struct tree *tree, struct znode *znode, struct bytes path, struct bytes data);

@@ -42,6 +42,11 @@ static void drop_if_unused(struct tree *tree, struct tree_session *session)
 	free(session);
 }
 
+bool tree_session_id_is_valid(session_id_t id)
+{
+	return id != 0 && id != ZNODE_OWNER_CONTAINER;
+}
+
 void tree_open_session(struct tree *tree, session_id_t id, int32_t timeout_ms)
 {
 	struct tree_session *session = find_or_add(tree, id);

@@ -10,6 +10,10 @@
 /* So many changes are visited while memory brings a znode. */
 enum { FETCH_DISTANCE = 8 };
 
+/* The count of rows comes from a file, which can be wrong. Beyond this the index grows by itself.
+ */
+enum { RESERVED_COUNT_MAX = 1 << 24 };
+
 size_t tree_change_count(const struct tree *tree)
 {
 	return tree->changes.live;
@@ -99,18 +103,14 @@ static bool is_beside(const struct tree *tree, const char *path, size_t above)
 	return memcmp(last->data, path, above) == 0;
 }
 
-/* The parent that a row of that path is to have; NULL if it isn't there, or the path not valid. */
+/* The parent that a row of that path is to have; NULL if it isn't there. */
 static struct znode *find_place(const struct tree *tree, struct bytes path)
 {
-	const char *text = path.data;
-	const char *slash = bytes_size(path) > 0 ? memrchr(text, '/', bytes_size(path)) : NULL;
-	size_t above = slash ? (size_t)(slash - text) : 0;
+	size_t above = bytes_size(path) - bytes_size(zk_path_name(path)) - 1;
 
-	/* With the parent's path all of it is valid. */
-	if (!slash || !zk_path_name_is_valid(bytes_of(slash + 1, bytes_size(path) - above - 1)))
-		return NULL;
 	/* Mostly it is the last row's. */
-	return is_beside(tree, text, above) ? tree->loaded->parent : tree_find_parent(tree, path);
+	return is_beside(tree, path.data, above) ? tree->loaded->parent
+						 : tree_find_parent(tree, path);
 }
 
 static void set_loaded(struct tree *tree, struct znode *znode, struct bytes path)
@@ -122,57 +122,58 @@ static void set_loaded(struct tree *tree, struct znode *znode, struct bytes path
 	buf_append(&tree->loaded_path, path.data, bytes_size(path));
 }
 
-static int load_new(struct tree *tree, struct znode *parent, const struct znode_key *key,
-		    const struct tree_row *row)
+static int load_new(struct tree *tree, const struct znode_key *key, const struct tree_row *row)
 {
-	if (!parent || parent->czxid > row->stat.czxid)
+	struct znode *parent;
+
+	/* With the parent's path all of it is valid. */
+	if (*(const char *)row->path.data != '/' || !tree_name_is_valid(zk_path_name(row->path)))
 		return -EBADMSG;
+	parent = find_place(tree, row->path);
+	if (!parent)
+		return -ENOENT;
 	set_loaded(tree, tree_link(tree, parent, key, row), row->path);
 	return 0;
 }
 
-int tree_load_row(struct tree *tree, const struct tree_row *row)
+int tree_load_next(struct tree *tree, const struct tree_row *row)
 {
-	const struct znode_key key = tree_key(tree, row->path);
-	struct znode *parent = find_place(tree, row->path);
-	struct znode *znode =
-		bytes_is_null(row->path) ? NULL : znode_index_find(&tree->index, &key);
+	struct znode_key key;
+	struct znode *znode;
 
+	if (bytes_size(row->path) == 0)
+		return -EBADMSG;
+	key = tree_key(tree, row->path);
+	znode = znode_index_find(&tree->index, &key);
 	if (!znode)
-		return load_new(tree, parent, &key, row);
-	/* A system znode: nobody can create one. */
-	if (znode->stored || row->stat.czxid != znode->czxid ||
-	    (znode == tree->root && row->stat.ephemeral_owner != 0))
+		return load_new(tree, &key, row);
+	/* What is there and was not loaded is a system znode. */
+	if (znode->stored || (znode == tree->root && row->stat.czxid != 0) ||
+	    (tree_is_permanent(tree, znode) && row->stat.ephemeral_owner != 0))
 		return -EBADMSG;
 	tree_replace(tree, znode, row);
 	set_loaded(tree, znode, row->path);
 	return 0;
 }
 
+int tree_load_row(struct tree *tree, const struct tree_row *row)
+{
+	int error = tree_load_next(tree, row);
+
+	return error == -ENOENT ? -EBADMSG : error;
+}
+
 void tree_begin_load(struct tree *tree, size_t count)
 {
 	ASSERT(tree->index.count == TREE_SYSTEM_ZNODES);
-	znode_index_reserve(&tree->index, count);
-}
-
-/* Does the row come behind the last in the order of the store's key? */
-static bool ascends(const struct tree *tree, const struct tree_row *row)
-{
-	if (!tree->loaded || tree->loaded->czxid != row->stat.czxid)
-		return !tree->loaded || tree->loaded->czxid < row->stat.czxid;
-	return bytes_compare(buf_bytes(&tree->loaded_path), tree_stored_path(row->path)) < 0;
-}
-
-int tree_load_next(struct tree *tree, const struct tree_row *row)
-{
-	return ascends(tree, row) ? tree_load_row(tree, row) : -EBADMSG;
+	znode_index_reserve(&tree->index, count < RESERVED_COUNT_MAX ? count : RESERVED_COUNT_MAX);
 }
 
 int tree_load_session(struct tree *tree, session_id_t id, int32_t timeout_ms)
 {
 	const struct tree_session *session = tree_find_session(tree, id);
 
-	if (session && session->open)
+	if (!tree_session_id_is_valid(id) || (session && session->open))
 		return -EBADMSG;
 	tree_open_session(tree, id, timeout_ms);
 	tree_set_session_stored(tree, id);
@@ -231,7 +232,7 @@ static void check_znode(const struct tree *tree, const struct znode *znode, stru
 
 	ASSERT(tree_find(tree, path) == znode);
 	ASSERT((znode->parent == NULL) == (znode == tree->root));
-	ASSERT(!znode->parent || znode->parent->czxid <= znode->czxid);
+	ASSERT(!znode->parent || tree_name_is_valid(znode_name(znode)));
 	while ((child = znode_next_child(znode, child))) {
 		ASSERT(child->parent == znode);
 		child_count++;

@@ -142,8 +142,9 @@ static void test_replay_is_tolerant(void **state)
 	assert_int_equal(stat.pzxid, 12);
 	assert_int_equal(tree_delete(tree, text("/p/gone"), 11), ZK_NONODE);
 	assert_int_equal(znode_stored_stat(tree_find(tree, text("/p"))).pzxid, 12);
-	/* A parent from the future: what is created below the one before it is gone by then. */
-	assert_int_equal(create(tree, "/p/a/x", "", 0, 1, 8, 1), ZK_NONODE);
+	/* A parent from the future: as in Apache's tree the child is made, and its delete follows.
+	 */
+	assert_int_equal(create(tree, "/p/a/x", "", 0, 1, 8, 1), ZK_OK);
 	/* A delete that finds children: they come again. */
 	assert_int_equal(tree_delete(tree, text("/p"), 13), ZK_OK);
 	assert_null(tree_find(tree, text("/p/a")));
@@ -414,8 +415,7 @@ static int by_key(const void *a, const void *b)
 }
 
 /* Load what is in the store, and find the same tree. */
-static void expect_load_finds_it(struct model *model,
-				 int (*load)(struct tree *tree, const struct tree_row *row))
+static void expect_load_finds_it(struct model *model)
 {
 	struct tree *loaded = tree_new(false);
 
@@ -427,8 +427,8 @@ static void expect_load_finds_it(struct model *model,
 					     .acls = zk_acls_open(),
 					     .stat = model->rows[at].stat};
 
-		assert_int_equal(load(loaded, &row), 0);
-		assert_int_equal(load(loaded, &row), -EBADMSG);
+		assert_int_equal(tree_load_row(loaded, &row), 0);
+		assert_int_equal(tree_load_row(loaded, &row), -EBADMSG);
 	}
 	assert_int_equal(tree_change_count(loaded), 0);
 	assert_int_equal(tree_digest(loaded), tree_digest(model->tree));
@@ -444,8 +444,7 @@ static void expect_store_follows(struct model *model)
 	tree_take_changes(model->tree, store, model);
 	assert_int_equal(tree_change_count(model->tree), 0);
 	assert_int_equal(tree_change_size(model->tree), 0);
-	expect_load_finds_it(model, tree_load_row);
-	expect_load_finds_it(model, tree_load_next);
+	expect_load_finds_it(model);
 }
 
 static void test_random_changes_against_a_model(void **state)
@@ -530,6 +529,7 @@ static void test_load_refuses_what_makes_no_tree(void **state)
 	struct tree *tree = tree_new(false);
 	struct tree_row row = {.path = text("/a/b"), .data = text(""), .acls = zk_acls_open()};
 
+	assert_int_equal(tree_load_next(tree, &row), -ENOENT);
 	assert_int_equal(tree_load_row(tree, &row), -EBADMSG);
 	row.path = text("/a/");
 	assert_int_equal(tree_load_row(tree, &row), -EBADMSG);
@@ -540,27 +540,40 @@ static void test_load_refuses_what_makes_no_tree(void **state)
 	row = (struct tree_row){.path = text("/"), .acls = zk_acls_open(), .data = text("")};
 	row.stat.ephemeral_owner = 7;
 	assert_int_equal(tree_load_row(tree, &row), -EBADMSG);
+	row.path = text("/zookeeper");
+	assert_int_equal(tree_load_row(tree, &row), -EBADMSG);
 	row.stat.ephemeral_owner = 0;
+	row.path = text("/");
 	row.stat.czxid = 1;
 	assert_int_equal(tree_load_row(tree, &row), -EBADMSG);
-	row.stat.czxid = 0;
-	assert_int_equal(tree_load_next(tree, &row), 0);
-	row.path = text("/a/b");
-	row.stat.czxid = 1;
-	assert_int_equal(tree_load_next(tree, &row), -EBADMSG);
-	row.path = text("/c");
-	row.stat.czxid = 3;
-	assert_int_equal(tree_load_next(tree, &row), 0);
-	assert_int_equal(tree_load_next(tree, &row), -EBADMSG);
-	row.path = text("/b");
-	assert_int_equal(tree_load_next(tree, &row), -EBADMSG);
-	row.path = text("/d");
-	row.stat.czxid = 2;
-	assert_int_equal(tree_load_next(tree, &row), -EBADMSG);
-	row.path = text("/c/older");
+	row.path = text("/..");
 	assert_int_equal(tree_load_row(tree, &row), -EBADMSG);
+	row.path = bytes_of("/a\0b", 4);
+	assert_int_equal(tree_load_row(tree, &row), -EBADMSG);
+	assert_int_equal(tree_load_session(tree, 0, 4000), -EBADMSG);
 	assert_int_equal(tree_load_session(tree, 5, 4000), 0);
 	assert_int_equal(tree_load_session(tree, 5, 4000), -EBADMSG);
+	tree_check(tree);
+	tree_free(tree);
+}
+
+static void test_zxids_of_znodes_need_no_order(void **state)
+{
+	struct tree *tree = tree_new(false);
+	struct tree_row row = {
+		.path = text("/app"), .acls = zk_acls_open(), .stat = {.czxid = 203}};
+	struct tree_create new = {.path = text("/app/new"), .acls = zk_acls_open(), .zxid = 2};
+
+	assert_int_equal(tree_load_row(tree, &row), 0);
+	row.path = text("/app/older");
+	row.stat.czxid = 1;
+	assert_int_equal(tree_load_row(tree, &row), 0);
+	row.path = text(TREE_CONFIG_PATH);
+	assert_int_equal(tree_load_row(tree, &row), 0);
+	assert_int_equal(tree_create(tree, &new), ZK_OK);
+	new.path = text("/app/");
+	assert_int_equal(tree_create(tree, &new), ZK_BADARGUMENTS);
+	assert_int_equal(tree_highest_zxid(tree), 203);
 	tree_check(tree);
 	tree_free(tree);
 }
@@ -570,12 +583,12 @@ static void test_load_refuses_a_path_that_comes_again(void **state)
 	struct tree *tree = tree_new(false);
 	struct tree_row row = {.path = text("/"), .acls = zk_acls_open(), .data = text("")};
 
-	assert_int_equal(tree_load_next(tree, &row), 0);
+	assert_int_equal(tree_load_row(tree, &row), 0);
 	row.path = text("/c");
 	row.stat.czxid = 3;
-	assert_int_equal(tree_load_next(tree, &row), 0);
+	assert_int_equal(tree_load_row(tree, &row), 0);
 	row.stat.czxid = 4;
-	assert_int_equal(tree_load_next(tree, &row), -EBADMSG);
+	assert_int_equal(tree_load_row(tree, &row), -EBADMSG);
 	tree_free(tree);
 }
 
@@ -717,6 +730,7 @@ int main(void)
 		cmocka_unit_test(test_changes_of_sessions),
 		cmocka_unit_test(test_short_lived_znodes_leave_no_change),
 		cmocka_unit_test(test_load_refuses_what_makes_no_tree),
+		cmocka_unit_test(test_zxids_of_znodes_need_no_order),
 		cmocka_unit_test(test_load_refuses_a_path_that_comes_again),
 		cmocka_unit_test(test_data_of_every_size_is_kept),
 		cmocka_unit_test(test_a_path_is_found_name_by_name),
