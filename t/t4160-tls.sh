@@ -13,7 +13,7 @@ test_expect_success 'certificates' '
 	do
 		make_certificate $name || return 1
 	done &&
-	make_certificate elsewhere DNS:elsewhere
+	make_certificate elsewhere "DNS:*.elsewhere.invalid"
 '
 
 # own_stores N...: each has its own certificate.

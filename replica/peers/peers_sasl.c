@@ -11,6 +11,7 @@
 #include "src/sasl/exchange.h"
 #include "src/sasl/principal.h"
 #include "src/sasl/steps.h"
+#include "src/tls/name.h"
 
 enum { MAGIC_SIZE = 8, HEAD_SIZE = 16, ERROR_SIZE = 320 };
 
@@ -81,6 +82,16 @@ static size_t read_packet(struct peers_sasl *sasl, struct bytes bytes, enum stat
 
 /* ---- who accepts ---- */
 
+/* A server line may end the name in a dot, which a principal usually does not. */
+static bool is_same_host(const char *of_principal, const char *of_server)
+{
+	char *relative = name_without_dot(of_server);
+	bool is_same = strcmp(of_principal, of_server) == 0 || strcmp(of_principal, relative) == 0;
+
+	free(relative);
+	return is_same;
+}
+
 /* A principal's host must be one of the ensemble's. */
 static bool is_member(const struct peers_sasl *sasl)
 {
@@ -94,7 +105,7 @@ static bool is_member(const struct peers_sasl *sasl)
 		return false;
 	for (size_t i = 0; principal.host && i < rules->server_count; i++)
 		is_found = is_found ||
-			   strcmp(principal.host, rules->servers[i].addresses[0].host) == 0;
+			   is_same_host(principal.host, rules->servers[i].addresses[0].host);
 	principal_release(&principal);
 	return is_found;
 }

@@ -117,6 +117,7 @@ void conn_destroy(struct conn *conn)
 {
 	ASSERT(conn->state != CONN_CLOSED);
 	conn_cancel_connecting(conn);
+	conn_cancel_name_check(conn);
 	listener_forget(conn);
 	conn->state = CONN_CLOSED;
 	loop_flush_remove(&conn->flush);

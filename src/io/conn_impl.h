@@ -62,7 +62,8 @@ struct conn {
 	uv_shutdown_t shutdown;
 	bool crowded; /* output has passed half its maximum: on_drained is owed */
 
-	struct tls *tls; /* NULL: it is plain, or has not said what it is */
+	struct tls *tls;               /* NULL: it is plain, or has not said what it is */
+	struct name_check *name_check; /* conn_names.c's, while SECURING; or NULL */
 	struct listener *listener;
 	struct list securing; /* on the listener's list, and ... */
 	msec_t heard_ms;      /* when its last bytes came */
@@ -119,6 +120,12 @@ void conn_empty_buffer(const struct conn *conn, struct buf *buffer);
 void conn_secure(struct conn *conn);
 void conn_take_secured(struct conn *conn, const uint8_t *data, size_t size);
 int conn_seal(struct conn *conn);
+/* A name of the peer's certificate has resolved to its address. */
+void conn_admit_secured(struct conn *conn);
+
+/* conn_names.c: ends in conn_admit_secured or conn_fail, unless it is cancelled. */
+void conn_check_names(struct conn *conn, const struct name_list *names);
+void conn_cancel_name_check(struct conn *conn);
 
 /*
  * listener.c: its handshake may begin, or it has ended; goes on; is over, or given up; hand

@@ -40,6 +40,34 @@ static void fail(struct conn *conn, int error)
 	conn_fail(conn, error);
 }
 
+/* Decrypts all that was received into the input. Returns 0, or the error of tls_read. */
+static int fill_input(struct conn *conn)
+{
+	int got;
+
+	do {
+		size_t size = conn->input.size;
+		void *at = buf_extend(&conn->input, TLS_RECORD_SIZE_MAX);
+
+		ASSERT(at);
+		got = tls_read(conn->tls, at, TLS_RECORD_SIZE_MAX);
+		buf_truncate(&conn->input, size + (got > 0 ? (size_t)got : 0));
+	} while (got > 0);
+	return got;
+}
+
+/* What came with the handshake is in the loop's buffer, so it is saved; nothing more is read. */
+static void wait_for_names(struct conn *conn)
+{
+	int error = fill_input(conn);
+
+	conn_stop_reading(conn);
+	if (error < 0 && error != -ECONNRESET)
+		fail(conn, error);
+	else
+		conn_check_names(conn, tls_unproven_names(conn->tls));
+}
+
 static void go_on(struct conn *conn)
 {
 	int result = tls_handshake(conn->tls);
@@ -47,6 +75,8 @@ static void go_on(struct conn *conn)
 	loop_flush_add(conn->loop, &conn->flush);
 	if (result > 0)
 		conn_ready(conn);
+	else if (tls_unproven_names(conn->tls)->count > 0)
+		wait_for_names(conn);
 	else if (result < 0)
 		fail(conn, result);
 }
@@ -78,16 +108,8 @@ static void take_plain(struct conn *conn, const uint8_t *data, size_t size)
 
 static void decrypt(struct conn *conn)
 {
-	int got;
+	int got = fill_input(conn);
 
-	do {
-		size_t size = conn->input.size;
-		void *at = buf_extend(&conn->input, TLS_RECORD_SIZE_MAX);
-
-		ASSERT(at);
-		got = tls_read(conn->tls, at, TLS_RECORD_SIZE_MAX);
-		buf_truncate(&conn->input, size + (got > 0 ? (size_t)got : 0));
-	} while (got > 0);
 	conn_deliver_input(conn);
 	/* New keys, say, are answered. */
 	if (conn->state == CONN_OPEN && tls_output(conn->tls)->size > 0)
@@ -95,6 +117,14 @@ static void decrypt(struct conn *conn)
 	/* What the owner does not want yet comes before the end: conn_go_on_reading. */
 	if (got < 0 && conn->state == CONN_OPEN && !(got == -ECONNRESET && conn->paused))
 		fail(conn, got);
+}
+
+void conn_admit_secured(struct conn *conn)
+{
+	tls_accept_host(conn->tls);
+	conn_ready(conn);
+	if (conn->state == CONN_OPEN)
+		decrypt(conn);
 }
 
 void conn_take_secured(struct conn *conn, const uint8_t *data, size_t size)

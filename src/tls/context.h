@@ -47,7 +47,10 @@ struct tls_options {
 				    out */
 	bool asks_responders;    /* with it: responders come first (revocation.h), by `ask` */
 	bool renews;
-	/* Whose certificates a client may have wherever it is; NULL behind the last. Or NULL. */
+	/*
+	 * Whose certificates a client may have wherever it is; NULL behind the last. Or NULL. With
+	 * hosts, other names are accepted where they resolve to the client (tls_unproven_names).
+	 */
 	const char *const *hosts;
 	/*
 	 * Begin to fetch a list of revoked certificates: tls_context_take_list follows, later

@@ -1,12 +1,15 @@
 #include "src/tls/name.h"
 
+#include <arpa/inet.h>
 #include <openssl/objects.h>
 #include <openssl/x509v3.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "src/base/buf.h"
+#include "src/base/mem.h"
 
-enum { NAME_SIZE_MAX = 16 << 10, OID_SIZE = 128 };
+enum { NAME_SIZE_MAX = 16 << 10, OID_SIZE = 128, HOST_SIZE_MAX = 254 };
 
 /* ---- the subject ---- */
 
@@ -136,6 +139,23 @@ char *name_of_subject(const X509 *certificate)
 
 /* ---- the host ---- */
 
+char *name_without_dot(const char *host)
+{
+	size_t size = strlen(host);
+
+	return bytes_dup(bytes_of(host, size > 1 && host[size - 1] == '.' ? size - 1 : size));
+}
+
+static bool is_for_name(X509 *certificate, const char *name)
+{
+	char *relative = name_without_dot(name);
+	bool is_for_it = X509_check_host(certificate, name, 0, 0, NULL) == 1 ||
+			 X509_check_host(certificate, relative, 0, 0, NULL) == 1;
+
+	free(relative);
+	return is_for_it;
+}
+
 bool name_is_for_host(X509 *certificate, const char *host)
 {
 	int is_for_address;
@@ -145,7 +165,58 @@ bool name_is_for_host(X509 *certificate, const char *host)
 	is_for_address = X509_check_ip_asc(certificate, host, 0);
 	/* -2: host is no address. */
 	if (is_for_address == -2)
-		return X509_check_host(certificate, host, 0, 0, NULL) == 1;
+		return is_for_name(certificate, host);
 	return is_for_address == 1 ||
 	       X509_check_host(certificate, host, 0, X509_CHECK_FLAG_NO_WILDCARDS, NULL) == 1;
+}
+
+/* ---- all hosts ---- */
+
+/* The resolver would take "127.1" or "7" for an address. */
+static bool is_host_name(const char *text, size_t size)
+{
+	static const char allowed[] =
+		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
+	struct in_addr address;
+
+	return strspn(text, allowed) == size && text[0] != '.' && !inet_aton(text, &address);
+}
+
+static void add_name(struct name_list *list, X509 *certificate, const ASN1_STRING *value)
+{
+	size_t size = (size_t)ASN1_STRING_length(value);
+	char *name;
+
+	if (list->count == NAME_LIST_MAX || size == 0 || size > HOST_SIZE_MAX)
+		return;
+	name = bytes_dup(bytes_of(ASN1_STRING_get0_data(value), size));
+	if (is_host_name(name, size) && name_is_for_host(certificate, name))
+		list->names[list->count++] = name;
+	else
+		free(name);
+}
+
+void name_list_init(struct name_list *list, X509 *certificate)
+{
+	GENERAL_NAMES *others = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
+	const X509_NAME *subject = X509_get_subject_name(certificate);
+	int common_at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
+
+	list->count = 0;
+	for (int i = 0; i < sk_GENERAL_NAME_num(others); i++) {
+		const GENERAL_NAME *other = sk_GENERAL_NAME_value(others, i);
+
+		if (other->type == GEN_DNS)
+			add_name(list, certificate, other->d.dNSName);
+	}
+	GENERAL_NAMES_free(others);
+	if (list->count == 0 && common_at >= 0)
+		add_name(list, certificate,
+			 X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, common_at)));
+}
+
+void name_list_release(struct name_list *list)
+{
+	while (list->count > 0)
+		free(list->names[--list->count]);
 }

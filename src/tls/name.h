@@ -16,8 +16,22 @@ char *name_of_subject(const X509 *certificate);
 
 /*
  * Is it for that host: a name, or an address as text? Where it names no hosts as alternatives, the
- * common name counts.
+ * common name counts. A name may end in a dot.
  */
 bool name_is_for_host(X509 *certificate, const char *host);
+
+/* The host without the dot that ends an absolute name. The caller frees it. */
+char *name_without_dot(const char *host);
+
+enum { NAME_LIST_MAX = 32 };
+
+struct name_list {
+	size_t count;
+	char *names[NAME_LIST_MAX];
+};
+
+/* The first names that the certificate is for and that can be looked up: no wildcards. */
+void name_list_init(struct name_list *list, X509 *certificate);
+void name_list_release(struct name_list *list);
 
 #endif

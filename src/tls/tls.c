@@ -21,6 +21,7 @@ struct tls {
 	struct pipe pipe;
 	char *error;
 	char *subject;
+	struct name_list unproven;
 };
 
 /* ---- what went wrong ---- */
@@ -95,6 +96,8 @@ static int take_certificate(struct tls *tls)
 		return fail(tls, mem_strdup("its certificate's name is too long"));
 	if (!checks_host || is_right_host(tls, certificate))
 		return 1;
+	if (tls->side == TLS_SERVER && tls->options->hosts)
+		name_list_init(&tls->unproven, certificate);
 	return fail(tls, mem_printf("its certificate, of %s, is not for %s", tls->subject,
 				    tls->side == TLS_CLIENT ? tls->host : tls->address));
 }
@@ -106,6 +109,26 @@ int tls_handshake(struct tls *tls)
 	ERR_clear_error();
 	result = SSL_do_handshake(tls->ssl);
 	return result == 1 ? take_certificate(tls) : judge(tls, result);
+}
+
+const struct name_list *tls_unproven_names(const struct tls *tls)
+{
+	return &tls->unproven;
+}
+
+void tls_accept_host(struct tls *tls)
+{
+	ASSERT(tls->unproven.count > 0);
+	name_list_release(&tls->unproven);
+	free(tls->error);
+	tls->error = NULL;
+}
+
+void tls_note_unresolved(struct tls *tls, const char *name, const char *why)
+{
+	ASSERT(tls->unproven.count > 0);
+	(void)fail(tls, mem_printf("%s; its name %s can't be resolved: %s", tls->error, name,
+				   why)); /* it has failed already */
 }
 
 /* ---- bytes ---- */
@@ -188,13 +211,18 @@ static int verify_mode(const struct tls *tls)
 	return SSL_VERIFY_NONE;
 }
 
-/* A server with several names shows the certificate of the one that was dialed. */
+/*
+ * A server with several names shows the certificate of the one that was dialed.
+ * RFC 6066, section 3, forbids a dot at the end of the name, and Java refuses one.
+ */
 static void tell_host(struct tls *tls)
 {
 	ASN1_OCTET_STRING *address = a2i_IPADDRESS(tls->host);
+	char *name = name_without_dot(tls->host);
 
 	if (!address)
-		(void)SSL_set_tlsext_host_name(tls->ssl, tls->host); /* fails for what is no name */
+		(void)SSL_set_tlsext_host_name(tls->ssl, name); /* fails for what is no name */
+	free(name);
 	ASN1_OCTET_STRING_free(address);
 }
 
@@ -236,5 +264,6 @@ void tls_free(struct tls *tls)
 	free(tls->address);
 	free(tls->error);
 	free(tls->subject);
+	name_list_release(&tls->unproven);
 	free(tls);
 }

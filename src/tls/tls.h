@@ -7,6 +7,7 @@
 #include "src/base/buf.h"
 #include "src/base/bytes.h"
 #include "src/tls/context.h"
+#include "src/tls/name.h"
 
 /*
  * One side of a TLS session, as a step: bytes that came go in, plain ones come out, and what is to
@@ -59,6 +60,17 @@ int tls_read(struct tls *tls, void *data, size_t size);
 int tls_write(struct tls *tls, struct bytes bytes);
 /* The last that is said: nothing follows. Only when it is open; idempotent. */
 void tls_end(struct tls *tls);
+
+/*
+ * A context with `hosts` also takes a client whose certificate has a name that resolves to the
+ * client's address. This module looks nothing up, so tls_handshake refuses such a client, and these
+ * are then the names; in all other cases there are none. The caller may look them up, and may call
+ * tls_read meanwhile, but must not act on the bytes. tls_accept_host withdraws the refusal, and
+ * tls_note_unresolved adds to its reason.
+ */
+const struct name_list *tls_unproven_names(const struct tls *tls);
+void tls_accept_host(struct tls *tls);
+void tls_note_unresolved(struct tls *tls, const char *name, const char *why);
 
 /* The peer has said so: nothing more comes. */
 bool tls_has_ended(const struct tls *tls);
