@@ -576,16 +576,7 @@ void peers_election_set_servers(struct peers_election *peers, const struct quoru
 int peers_election_move(struct peers_election *peers, const struct peers_places *places,
 			char **ret_error)
 {
-	struct peers_listen *listen;
-	int error;
-
-	peers_listen_close(peers->listen);
-	peers->listen = NULL;
-	error = peers_listen_open(peers->loop, places, PEERS_ELECTION_PORT, &wire_options,
-				  on_accept, peers, &listen, ret_error);
-	if (error == 0)
-		peers->listen = listen;
-	return error;
+	return peers_listen_open(peers->listen, places, PEERS_ELECTION_PORT, ret_error);
 }
 
 int peers_election_open(struct loop *loop, const struct peers_election_options *options,
@@ -593,11 +584,8 @@ int peers_election_open(struct loop *loop, const struct peers_election_options *
 			struct peers_election **ret_peers, char **ret_error)
 {
 	struct peers_election *peers = mem_zalloc(sizeof(*peers));
-	struct conn_options listen_options = wire_options;
 	int error;
 
-	listen_options.tls = options->tls.context;
-	listen_options.takes_plain = options->tls.takes_plain;
 	peers->loop = loop;
 	peers->options = *options;
 	peers->events = *events;
@@ -610,8 +598,8 @@ int peers_election_open(struct loop *loop, const struct peers_election_options *
 	peers->timer.data = peers;
 	loop_hook_add(loop, &peers->hook, unclog);
 	add_members(peers);
-	error = peers_listen_open(loop, options->places, PEERS_ELECTION_PORT, &listen_options,
-				  on_accept, peers, &peers->listen, ret_error);
+	peers->listen = peers_listen_new(loop, &wire_options, &options->tls, on_accept, peers);
+	error = peers_election_move(peers, options->places, ret_error);
 	if (error < 0) {
 		peers_election_close(peers);
 		return error;
@@ -627,7 +615,7 @@ void peers_election_close(struct peers_election *peers)
 
 	if (!peers)
 		return;
-	peers_listen_close(peers->listen);
+	peers_listen_free(peers->listen);
 	while ((first = list_first(&peers->half_open)))
 		wire_drop(list_item(first, struct wire, half_open));
 	map_for_each (&peers->peers, entry) {

@@ -56,7 +56,6 @@ struct peers_links {
 	struct peers_places places;
 	struct peers_links_events events;
 	void *data;
-	struct conn_options listen_options;
 	struct conn_options dial_options;
 	struct map links;
 	zab_link_t last_id;
@@ -426,14 +425,13 @@ static void listen_if_wanted(struct peers_links *links)
 	char *sentence;
 	int error;
 
-	if (!links->should_listen || links->listen)
+	if (!links->should_listen || peers_listen_is_open(links->listen))
 		return;
 	if (links->listen_at_ms > now_ms(links)) {
 		wake_at(links, links->listen_at_ms);
 		return;
 	}
-	error = peers_listen_open(links->loop, &links->places, links->port, &links->listen_options,
-				  on_accept, links, &links->listen, &sentence);
+	error = peers_listen_open(links->listen, &links->places, links->port, &sentence);
 	if (error == 0)
 		return;
 	log_error("quorum", "%s; tries again", sentence);
@@ -444,12 +442,11 @@ static void listen_if_wanted(struct peers_links *links)
 
 int peers_links_try_to_listen(struct peers_links *links, char **ret_error)
 {
-	struct peers_listen *listen;
-	int error = peers_listen_open(links->loop, &links->places, PEERS_QUORUM_PORT,
-				      &links->listen_options, on_accept, links, &listen, ret_error);
+	int error;
 
-	if (error == 0)
-		peers_listen_close(listen);
+	ASSERT(!links->should_listen);
+	error = peers_listen_open(links->listen, &links->places, PEERS_QUORUM_PORT, ret_error);
+	peers_listen_close(links->listen);
 	return error;
 }
 
@@ -475,7 +472,6 @@ void peers_links_unlisten(struct peers_links *links)
 	links->should_listen = false;
 	links->listen_at_ms = 0;
 	peers_listen_close(links->listen);
-	links->listen = NULL;
 }
 
 /* ---- connecting ---- */
@@ -691,9 +687,8 @@ struct peers_links *peers_links_new(struct loop *loop, const struct peers_links_
 		.callbacks = &link_callbacks,
 		.tls = options->tls.dials ? options->tls.context : NULL,
 	};
-	links->listen_options = links->dial_options;
-	links->listen_options.tls = options->tls.context;
-	links->listen_options.takes_plain = options->tls.takes_plain;
+	links->listen =
+		peers_listen_new(loop, &links->dial_options, &options->tls, on_accept, links);
 	links->timer_ms = INT64_MAX;
 	map_init(&links->links);
 	list_init(&links->fresh);
@@ -707,7 +702,7 @@ void peers_links_free(struct peers_links *links)
 {
 	if (!links)
 		return;
-	peers_links_unlisten(links);
+	peers_listen_free(links->listen);
 	peers_links_disconnect(links);
 	map_for_each (&links->links, entry)
 		drop_link(map_item(entry, struct link, by_id));

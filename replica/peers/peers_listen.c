@@ -16,6 +16,7 @@ struct peers_listen {
 	size_t count;
 	struct listener *listeners[QUORUM_SERVER_ADDRESSES_MAX];
 	struct loop *loop;
+	struct conn_options options;
 	struct sparse_log refused;
 };
 
@@ -94,41 +95,34 @@ static bool is_covered(const struct peers_places *places, size_t at, enum peers_
 	return false;
 }
 
-static int listen_at(struct loop *loop, const struct peers_place *place, enum peers_port port,
-		     const struct conn_options *options, struct peers_listen *listen)
+static int listen_at(struct peers_listen *listen, const struct peers_place *place,
+		     enum peers_port port)
 {
 	const char *host = *place->host ? place->host : NULL;
 	struct listener **ret_listener = &listen->listeners[listen->count];
-	int error = listener_open(loop, host, place->ports[port], SOMAXCONN, options, on_accept,
-				  listen, ret_listener);
+	int error = listener_open(listen->loop, host, place->ports[port], SOMAXCONN,
+				  &listen->options, on_accept, listen, ret_listener);
 
 	if (error == -EADDRNOTAVAIL && host) {
 		log_warn("peers",
 			 "%s, which is this server's own, is no address of this machine; "
 			 "listens for peers on all addresses",
 			 host);
-		error = listener_open(loop, NULL, place->ports[port], SOMAXCONN, options, on_accept,
-				      listen, ret_listener);
+		error = listener_open(listen->loop, NULL, place->ports[port], SOMAXCONN,
+				      &listen->options, on_accept, listen, ret_listener);
 	}
 	if (error == 0)
 		listen->count++;
 	return error;
 }
 
-int peers_listen_open(struct loop *loop, const struct peers_places *places, enum peers_port port,
-		      const struct conn_options *options, peers_listen_on_accept *accept,
-		      void *data, struct peers_listen **ret_listen, char **ret_error)
+int peers_listen_open(struct peers_listen *listen, const struct peers_places *places,
+		      enum peers_port port, char **ret_error)
 {
-	struct peers_listen *listen = mem_zalloc(sizeof(*listen));
-
-	listen->loop = loop;
-	listen->on_accept = accept;
-	listen->data = data;
+	peers_listen_close(listen);
 	for (size_t i = 0; i < places->count; i++) {
 		const struct peers_place *place = &places->places[i];
-		int error = is_covered(places, i, port)
-				    ? 0
-				    : listen_at(loop, place, port, options, listen);
+		int error = is_covered(places, i, port) ? 0 : listen_at(listen, place, port);
 
 		if (error < 0) {
 			*ret_error = mem_printf("can't listen for peers on %s port %u: %s",
@@ -138,15 +132,39 @@ int peers_listen_open(struct loop *loop, const struct peers_places *places, enum
 			return error;
 		}
 	}
-	*ret_listen = listen;
 	return 0;
 }
 
 void peers_listen_close(struct peers_listen *listen)
 {
+	while (listen->count > 0)
+		listener_close(listen->listeners[--listen->count]);
+}
+
+bool peers_listen_is_open(const struct peers_listen *listen)
+{
+	return listen->count > 0;
+}
+
+struct peers_listen *peers_listen_new(struct loop *loop, const struct conn_options *options,
+				      const struct peers_tls *tls, peers_listen_on_accept *accept,
+				      void *data)
+{
+	struct peers_listen *listen = mem_zalloc(sizeof(*listen));
+
+	listen->loop = loop;
+	listen->options = *options;
+	listen->options.tls = tls->context;
+	listen->options.takes_plain = tls->takes_plain;
+	listen->on_accept = accept;
+	listen->data = data;
+	return listen;
+}
+
+void peers_listen_free(struct peers_listen *listen)
+{
 	if (!listen)
 		return;
-	for (size_t i = 0; i < listen->count; i++)
-		listener_close(listen->listeners[i]);
+	peers_listen_close(listen);
 	free(listen);
 }

@@ -46,11 +46,23 @@ struct peers_listen;
 /* Takes conn over. */
 typedef void peers_listen_on_accept(struct conn *conn, void *data);
 
-/* 0, or what the system said, with a sentence that the caller frees. options are copied. */
-int peers_listen_open(struct loop *loop, const struct peers_places *places, enum peers_port port,
-		      const struct conn_options *options, peers_listen_on_accept *on_accept,
-		      void *data, struct peers_listen **ret_listen, char **ret_error);
-void peers_listen_close(struct peers_listen *listen); /* takes NULL */
+/*
+ * A port that can be opened, closed and moved. TLS is given once, here, and replaces that of
+ * options, so a port cannot be reopened without it. options and tls are copied.
+ */
+struct peers_listen *peers_listen_new(struct loop *loop, const struct conn_options *options,
+				      const struct peers_tls *tls,
+				      peers_listen_on_accept *on_accept, void *data);
+void peers_listen_free(struct peers_listen *listen); /* takes NULL */
+
+/*
+ * Listens at these places instead of any earlier ones. Returns 0, or a negative errno with a
+ * sentence that the caller frees; the port is closed then.
+ */
+int peers_listen_open(struct peers_listen *listen, const struct peers_places *places,
+		      enum peers_port port, char **ret_error);
+void peers_listen_close(struct peers_listen *listen);
+bool peers_listen_is_open(const struct peers_listen *listen);
 
 /* The on_refused of the options' callbacks. */
 void peers_listen_note_refused(struct conn *conn, int error, void *data);
