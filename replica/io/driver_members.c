@@ -110,7 +110,7 @@ static void move_peers(struct driver *driver, const struct quorum_server *to)
 	struct peers_places places;
 	char *sentence = NULL;
 
-	peers_places_find(&places, to, driver->config->quorum_listen_on_all_ips,
+	peers_places_find(driver->loop, &places, to, driver->config->quorum_listen_on_all_ips,
 			  (uint16_t)driver->config->observer_master_port);
 	peers_links_move(driver->links, &places);
 	if (peers_election_move(driver->election, &places, &sentence) < 0)

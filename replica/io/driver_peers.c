@@ -480,7 +480,8 @@ int driver_open_peers(struct driver *driver, char **ret_error)
 	if (!config_is_ensemble(driver->config))
 		return 0;
 	driver_begin_servers(driver);
-	peers_places_find(&places, driver_self(driver), driver->config->quorum_listen_on_all_ips,
+	peers_places_find(driver->loop, &places, driver_self(driver),
+			  driver->config->quorum_listen_on_all_ips,
 			  (uint16_t)driver->config->observer_master_port);
 	open_links(driver, &places);
 	error = listen_in_time(driver, &places, ret_error);

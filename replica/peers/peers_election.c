@@ -507,13 +507,21 @@ static void on_accept(struct conn *conn, void *data)
 
 /* ---- life ---- */
 
+static void set_self(struct peers_election *peers, const struct quorum_server *self)
+{
+	ASSERT(self);
+	peers_names_free(peers->own_names);
+	peers->own_names = peers_names_new(peers->loop, self);
+	peers->self = self;
+}
+
 static void add_members(struct peers_election *peers)
 {
 	for (size_t i = 0; i < peers->options.server_count; i++) {
 		const struct quorum_server *server = &peers->options.servers[i];
 
 		if (server->id == peers->options.myid)
-			peers->self = server;
+			set_self(peers, server);
 		else
 			(void)add_peer(peers, server->id, server);
 	}
@@ -557,8 +565,7 @@ void peers_election_set_servers(struct peers_election *peers, const struct quoru
 {
 	peers->options.servers = servers;
 	peers->options.server_count = count;
-	peers->self = find_server(peers, peers->options.myid);
-	ASSERT(peers->self);
+	set_self(peers, find_server(peers, peers->options.myid));
 	map_for_each (&peers->peers, entry) {
 		struct peer *peer = map_item(entry, struct peer, by_sid);
 		const struct quorum_server *server = find_server(peers, peer->sid);
@@ -626,6 +633,7 @@ void peers_election_close(struct peers_election *peers)
 		free_peer(peer);
 	}
 	map_release(&peers->peers);
+	peers_names_free(peers->own_names);
 	loop_hook_remove(&peers->hook);
 	uv_close((uv_handle_t *)&peers->timer, loop_free_data);
 }

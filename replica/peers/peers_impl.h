@@ -69,6 +69,7 @@ struct peers_election {
 	struct peers_election_events events;
 	void *data;
 	const struct quorum_server *self;
+	struct peers_names *own_names; /* known in advance, for peers_places_find */
 	struct peers_listen *listen;
 	struct map peers; /* of struct peer, by sid */
 	size_t stranger_count;

@@ -1,7 +1,6 @@
 #include "replica/peers/peers_listen.h"
 
 #include <errno.h>
-#include <netdb.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -9,6 +8,7 @@
 #include "replica/peers/sparse_log.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/io/resolver.h"
 
 struct peers_listen {
 	peers_listen_on_accept *on_accept;
@@ -22,31 +22,25 @@ struct peers_listen {
 
 /* ---- where ---- */
 
-/* The first address of a host, as text; false: it has none. */
-static bool resolve(const char *host, char ret_text[ADDRESS_TEXT_SIZE])
+static void find_host(struct loop *loop, struct peers_place *place, const char *host,
+		      bool everywhere)
 {
-	struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE};
-	struct addrinfo *found;
+	union address address;
 
-	if (getaddrinfo(host, NULL, &hints, &found) != 0)
-		return false;
-	address_host(found->ai_addr, ret_text);
-	freeaddrinfo(found);
-	return true;
-}
-
-static void find_host(struct peers_place *place, const char *host, bool everywhere)
-{
-	if (everywhere || address_is_any(host) || resolve(host, place->host))
+	if (everywhere || address_is_any(host))
 		return;
+	if (resolver_first_address(loop, host, &address) == 0) {
+		address_host(&address.any, place->host);
+		return;
+	}
 	log_warn("peers",
 		 "%s, which is this server's own, can't be resolved; listens for peers on "
 		 "all addresses",
 		 host);
 }
 
-void peers_places_find(struct peers_places *ret_places, const struct quorum_server *self,
-		       bool everywhere, uint16_t master_port)
+void peers_places_find(struct loop *loop, struct peers_places *ret_places,
+		       const struct quorum_server *self, bool everywhere, uint16_t master_port)
 {
 	*ret_places = (struct peers_places){.count = self->address_count};
 	for (size_t i = 0; i < self->address_count; i++) {
@@ -56,7 +50,7 @@ void peers_places_find(struct peers_places *ret_places, const struct quorum_serv
 		place->ports[PEERS_QUORUM_PORT] = (uint16_t)at->quorum_port;
 		place->ports[PEERS_ELECTION_PORT] = (uint16_t)at->election_port;
 		place->ports[PEERS_MASTER_PORT] = master_port;
-		find_host(place, at->host, everywhere);
+		find_host(loop, place, at->host, everywhere);
 	}
 }
 

@@ -30,9 +30,9 @@ struct peers_places {
 	struct peers_place places[QUORUM_SERVER_ADDRESSES_MAX];
 };
 
-/* May block, to resolve names. master_port is observerMasterPort, or 0. */
-void peers_places_find(struct peers_places *ret_places, const struct quorum_server *self,
-		       bool everywhere, uint16_t master_port);
+/* Blocks for a name that is not known yet. master_port is observerMasterPort, or 0. */
+void peers_places_find(struct loop *loop, struct peers_places *ret_places,
+		       const struct quorum_server *self, bool everywhere, uint16_t master_port);
 
 /* TLS between servers (sslQuorum, portUnification). All zero: there is none. */
 struct peers_tls {

@@ -193,7 +193,7 @@ typedef void listener_on_accept(struct listener *listener, struct conn *conn, vo
 
 /*
  * host NULL or "0.0.0.0" or "::": all addresses, IPv4 and IPv6; port 0: any
- * free one. A name is resolved here and now (only at start-up may this block).
+ * free one. A name that is not known yet blocks (resolver_first_address).
  * 0, or what the system said (-EADDRINUSE, -EACCES, -EADDRNOTAVAIL ...).
  */
 int listener_open(struct loop *loop, const char *host, uint16_t port, int backlog,

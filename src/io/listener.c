@@ -1,5 +1,4 @@
 #include <errno.h>
-#include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,6 +6,7 @@
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/io/conn_impl.h"
+#include "src/io/resolver.h"
 
 struct listener {
 	struct loop *loop;
@@ -101,19 +101,16 @@ static bool is_any(const char *host)
 static int resolve_now(struct loop *loop, const char *host, uint16_t port,
 		       struct sockaddr_storage *ret_address)
 {
-	struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE};
-	uv_getaddrinfo_t resolution;
+	union address address;
+	int err;
 
 	if (!address_parse(host, port, ret_address))
 		return 0;
-	if (uv_getaddrinfo(&loop->uv, &resolution, NULL, host, NULL, &hints))
-		return -EADDRNOTAVAIL;
-	memcpy(ret_address, resolution.addrinfo->ai_addr, resolution.addrinfo->ai_addrlen);
-	uv_freeaddrinfo(resolution.addrinfo);
-	if (ret_address->ss_family == AF_INET6)
-		((struct sockaddr_in6 *)(void *)ret_address)->sin6_port = htons(port);
-	else
-		((struct sockaddr_in *)(void *)ret_address)->sin_port = htons(port);
+	err = resolver_first_address(loop, host, &address);
+	if (err)
+		return err;
+	address_set_port(&address, port);
+	memcpy(ret_address, &address, sizeof(address));
 	return 0;
 }
 

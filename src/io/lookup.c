@@ -59,21 +59,18 @@ static void free_lookup(struct lookup *lookup)
 
 /* ---- on a thread ---- */
 
-static void resolve(struct lookup *lookup)
+const char *lookup_now(const char *name, struct address_list *addresses)
 {
 	const struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
 	struct addrinfo *found;
-	int error = getaddrinfo(lookup->name, NULL, &hints, &found);
+	int error = getaddrinfo(name, NULL, &hints, &found);
 
-	if (error) {
-		lookup->error = gai_strerror(error);
-		return;
-	}
+	if (error)
+		return gai_strerror(error);
 	for (const struct addrinfo *at = found; at; at = at->ai_next)
-		address_list_add(&lookup->addresses, at->ai_addr);
+		address_list_add(addresses, at->ai_addr);
 	freeaddrinfo(found);
-	if (lookup->addresses.count == 0)
-		lookup->error = "The name has no IP address";
+	return addresses->count > 0 ? NULL : "The name has no IP address";
 }
 
 static void *run(void *data)
@@ -81,7 +78,7 @@ static void *run(void *data)
 	struct lookup *lookup = data;
 	struct lookups *lookups = lookup->lookups;
 
-	resolve(lookup);
+	lookup->error = lookup_now(lookup->name, &lookup->addresses);
 	lock(lookups);
 	if (lookups->is_closed) {
 		free_lookup(lookup);

@@ -24,4 +24,7 @@ void lookups_free(struct lookups *lookups);
 /* Returns 0, and on_done follows in a later turn; or a negative errno if no thread can start. */
 int lookups_begin(struct lookups *lookups, const char *name, void *data);
 
+/* Blocks, and adds to an empty list. Returns NULL, or an error as in lookup_on_done. */
+const char *lookup_now(const char *name, struct address_list *addresses);
+
 #endif

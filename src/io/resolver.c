@@ -1,5 +1,6 @@
 #include "src/io/resolver.h"
 
+#include <errno.h>
 #include <stdlib.h>
 
 #include "src/base/assert.h"
@@ -209,4 +210,30 @@ void resolver_refresh(struct resolver_watch *watch)
 const struct resolution *resolver_result(const struct resolver_watch *watch)
 {
 	return &watch->name->resolution;
+}
+
+/* ---- without a watch ---- */
+
+static const struct address_list *known_addresses(const struct resolver *resolver, const char *text)
+{
+	struct map_entry *entry = resolver ? map_find(&resolver->names, bytes_of_text(text)) : NULL;
+	const struct resolver_name *name;
+
+	if (!entry)
+		return NULL;
+	name = map_item(entry, struct resolver_name, entry);
+	if (list_is_empty(&name->watches) || name->resolution.addresses.count == 0)
+		return NULL;
+	return &name->resolution.addresses;
+}
+
+int resolver_first_address(struct loop *loop, const char *host, union address *ret_address)
+{
+	const struct address_list *known = known_addresses(loop->resolver, host);
+	struct address_list found = {0};
+
+	if (!known && lookup_now(host, &found) != NULL)
+		return -EADDRNOTAVAIL;
+	*ret_address = known ? known->items[0] : found.items[0];
+	return 0;
 }

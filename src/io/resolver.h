@@ -63,6 +63,12 @@ void resolver_refresh(struct resolver_watch *watch);
 /* The result is valid as long as the watch is. */
 const struct resolution *resolver_result(const struct resolver_watch *watch);
 
+/*
+ * The first address of a name, for listening there. It is the last known one if somebody watches
+ * the name; otherwise this blocks for a look-up. Returns 0, or -EADDRNOTAVAIL.
+ */
+int resolver_first_address(struct loop *loop, const char *host, union address *ret_address);
+
 /* For loop_release. Takes NULL. */
 void resolver_free(struct resolver *resolver);
 

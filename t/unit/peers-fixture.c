@@ -111,7 +111,7 @@ void start(struct fixture *f)
 	};
 	char *error = NULL;
 
-	peers_places_find(&places, &f->servers[at(MYID)], false, 0);
+	peers_places_find(&f->loop, &places, &f->servers[at(MYID)], false, 0);
 	assert_int_equal(peers_election_open(&f->loop, &options, &events, f, &f->peers, &error), 0);
 }
 

@@ -132,7 +132,7 @@ static int setup(void **state)
 		f->servers[i].addresses[0].host = mem_strdup("127.0.0.1");
 		f->servers[i].addresses[0].quorum_port = i == 0 ? f->port : f->leader_port;
 	}
-	peers_places_find(&f->places, &f->servers[0], false, 0);
+	peers_places_find(&f->loop, &f->places, &f->servers[0], false, 0);
 	f->options = (struct peers_links_options){
 		.servers = f->servers,
 		.server_count = 2,

@@ -289,7 +289,7 @@ static void open_side(struct ensemble *ensemble, int i)
 	char *error = NULL;
 
 	*side = (struct side){.ensemble = ensemble, .sid = i + 1};
-	peers_places_find(&places, &ensemble->servers[i], false, 0);
+	peers_places_find(&ensemble->loop, &places, &ensemble->servers[i], false, 0);
 	assert_int_equal(
 		peers_election_open(&ensemble->loop, &options, &events, side, &side->peers, &error),
 		0);

@@ -182,7 +182,7 @@ static void a_port_that_is_taken_is_told(void **state)
 						 .places = &places};
 	char *error = NULL;
 
-	peers_places_find(&places, &f->servers[at(MYID)], false, 0);
+	peers_places_find(&f->loop, &places, &f->servers[at(MYID)], false, 0);
 	assert_int_equal(peers_election_open(&f->loop, &options, &events, f, &f->peers, &error),
 			 -EADDRINUSE);
 	assert_non_null(strstr(error, "can't listen for peers on 127.0.0.1 port"));
