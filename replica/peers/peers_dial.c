@@ -13,6 +13,7 @@
  */
 #include "replica/peers/peers_impl.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -140,6 +141,9 @@ void peer_note_failed_dial(struct peer *peer, const struct conn *conn, bool is_c
 	if (peer->reach != ELECTION_UNREACHABLE)
 		log_info("election", "server %" PRId64 " can't be reached: %s", peer->sid,
 			 explain_failure(conn, error));
+	/* A dial that has waited for its whole timeout needs no long pause after it. */
+	if (error == -ETIMEDOUT)
+		peer->pause_ms = PEERS_REDIAL_MS_MIN;
 	pause_dialing(peer);
 	peer_tell_reach_if_news(peer, ELECTION_UNREACHABLE);
 }
@@ -260,6 +264,19 @@ static void end_check_if_due(struct peer *peer)
 	peer->dial_at_ms = peers_now_ms(peer->peers) + take_pause(&peer->lost_pause_ms);
 }
 
+/* The network has lost the last message. Unless a newer one waits, it is to be sent again. */
+static void take_last_back(struct peer *peer)
+{
+	struct buf empty = peer->slot;
+
+	if (peer->is_full || !peer->has_last)
+		return;
+	peer->slot = peer->last;
+	peer->last = empty;
+	peer->is_full = true;
+	peer->has_last = false;
+}
+
 void peer_lose(struct peer *peer, msec_t lasted_ms, int error)
 {
 	if (!peer->server) {
@@ -268,6 +285,8 @@ void peer_lose(struct peer *peer, msec_t lasted_ms, int error)
 	}
 	log_debug("election", "the connection to server %" PRId64 " has ended: %s", peer->sid,
 		  strerror(-error));
+	if (error == -ETIMEDOUT || error == -EHOSTUNREACH || error == -ENETUNREACH)
+		take_last_back(peer);
 	if (lasted_ms > PEERS_REDIAL_MS_MAX)
 		peer->lost_pause_ms = PEERS_REDIAL_MS_MIN;
 	peer->address_at = 0;

@@ -238,6 +238,13 @@ void peers_election_send(struct peers_election *peers, int64_t sid, struct bytes
 	peer_dial_if_wanted(peer);
 }
 
+static msec_t acknowledge_ms(const struct peers_election *peers)
+{
+	msec_t timeout_ms = peers->options.connect_timeout_ms;
+
+	return timeout_ms > PEERS_ACKNOWLEDGE_MS_MIN ? timeout_ms : PEERS_ACKNOWLEDGE_MS_MIN;
+}
+
 void peer_adopt(struct peer *peer, struct wire *wire)
 {
 	if (peer->wire != wire)
@@ -248,6 +255,7 @@ void peer_adopt(struct peer *peer, struct wire *wire)
 	leave_half_open(wire);
 	if (peer->peers->options.keeps_alive)
 		conn_set_keep_alive(wire->conn);
+	conn_limit_backoff(wire->conn, acknowledge_ms(peer->peers));
 	wire->peer = peer;
 	wire->begin_ms = peers_now_ms(peer->peers);
 	peer->wire = wire;

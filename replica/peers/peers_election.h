@@ -40,6 +40,10 @@
  * soon as the kernel there says so, or has not answered for PEERS_CHECK_TIMEOUT_MS. Where
  * somebody listens nothing is told, and unless a newer connection comes, one is made.
  *
+ * A connection that loses its packets is ended after a few seconds, and its last message goes back
+ * into the slot. So the server is dialed until the network is back, and TCP's back-off is not
+ * waited for.
+ *
  * A server that is not configured is a stranger. As in ZooKeeper it may connect
  * (or be called back) and is answered, which is how observers not listed, and
  * servers about to join, learn who leads. A stranger is forgotten with its
@@ -54,6 +58,9 @@ enum {
 	PEERS_STRANGERS_MAX = 64,
 	PEERS_HALF_OPEN_MAX = 64,
 	PEERS_CONNECT_TIMEOUT_MS = 5000,
+	/* A connection ends when a message is unacknowledged this long, or for the connect timeout.
+	 */
+	PEERS_ACKNOWLEDGE_MS_MIN = 5000,
 	/* Between two rounds of dialing one server. */
 	PEERS_REDIAL_MS_MIN = 100,
 	PEERS_REDIAL_MS_MAX = 3000,

@@ -131,6 +131,9 @@ static void register_link(struct link *link)
 {
 	struct peers_links *links = link->links;
 
+	/* The replica's own limits are shorter, so they decide when a silent link ends. */
+	conn_limit_backoff(link->conn,
+			   links->options.first_timeout_ms + links->options.connect_timeout_ms);
 	link->id = ++links->last_id;
 	link->traffic.opened_ms = now_ms(links);
 	map_insert(&links->links, &link->by_id, bytes_of(&link->id, sizeof(link->id)));

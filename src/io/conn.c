@@ -5,11 +5,17 @@
  */
 #include "src/io/conn_impl.h"
 
+#include <limits.h>
+#include <netinet/tcp.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "src/base/assert.h"
 #include "src/base/mem.h"
+
+#ifndef TCP_RTO_MAX_MS
+#define TCP_RTO_MAX_MS 44 /* Linux 6.15; the C library may be older than the kernel */
+#endif
 
 /* ---- life ---- */
 
@@ -187,6 +193,19 @@ void conn_set_keep_alive(struct conn *conn)
 	/* These fail only where the next read fails too. */
 	if (uv_fileno((const uv_handle_t *)&conn->tcp, &fd) == 0)
 		(void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
+}
+
+void conn_limit_backoff(struct conn *conn, msec_t timeout_ms)
+{
+	const int timeout = timeout_ms < INT_MAX ? (int)timeout_ms : INT_MAX;
+	const int pause_ms_max = 1000;
+	uv_os_fd_t fd;
+
+	if (uv_fileno((const uv_handle_t *)&conn->tcp, &fd) != 0)
+		return;
+	/* The connection also works on a kernel that lacks an option. */
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout, sizeof(timeout));
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_RTO_MAX_MS, &pause_ms_max, sizeof(pause_ms_max));
 }
 
 void conn_set_data(struct conn *conn, void *data)

@@ -123,6 +123,13 @@ enum { CONN_LINGER_MS = 5000 };
 /* The kernel asks, as its own settings say, whether a silent peer is still there. */
 void conn_set_keep_alive(struct conn *conn);
 
+/*
+ * TCP doubles its pauses between retransmissions, up to minutes, so a connection can stay silent
+ * long after the network is back. With this it ends when data has been unacknowledged or unread for
+ * timeout_ms. Until then, Linux 6.15 and later retransmit at least once a second.
+ */
+void conn_limit_backoff(struct conn *conn, msec_t timeout_ms);
+
 /* The owner's pointer that callbacks get; an accepted conn begins with the listener's. */
 void conn_set_data(struct conn *conn, void *data);
 
