@@ -3,6 +3,7 @@ test_description='ensembles, mounts and zkcli go on while DNS fails or is slow, 
 . "${srcdir:-$(dirname "$0")/..}/t/lib-names.sh"
 . "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
 . "$srcdir/t/lib-ensemble.sh"
+. "$srcdir/t/lib-reconfig.sh"
 
 test_skip_file_without OWN_NAMES
 
@@ -137,6 +138,22 @@ test_expect_success 'an address that drops all packets does not hide the next on
 	set_name both.test 10.213.8.2 10.213.8.1 &&
 	timeout 20 "$builddir/zkcli" -server "both.test:$(cat 1/port)" ls / &&
 	stop_ensemble
+'
+
+test_expect_success KAZOO 'a member can be removed while its name is being looked up' '
+	rm -r 1 2 3 &&
+	client_parts=yes make_ensemble 3 reconfigEnabled=true \
+		"DigestAuthenticationProvider.superDigest=$super" &&
+	sed -i "s/^server.3=127.0.0.1/server.3=gone.test/" 1/zoo.cfg 2/zoo.cfg &&
+	touch 1/data/initialize 2/data/initialize &&
+	dns_is 3 &&
+	start_member zkfsd 1 2 &&
+	reconfigure 1 "" 3 &&
+	has_answers "$(cat 1/pid)" &&
+	has_answers "$(cat 2/pid)" &&
+	all_have_voters "1 2" "1 2" &&
+	stop_member 1 &&
+	stop_member 2
 '
 
 test_done

@@ -549,6 +549,11 @@ static void become_stranger(struct peer *peer)
 	set_server(peer, NULL);
 	peer->reach = ELECTION_UNKNOWN;
 	peer->address_at = 0;
+	/* A stranger has no address but those that it has called from. */
+	if (peer->called_count == 0) {
+		wire_drop(peer->dial);
+		peer->has_called = false;
+	}
 	if (++peer->peers->stranger_count > PEERS_STRANGERS_MAX) {
 		wire_drop(peer->wire);
 		wire_drop(peer->dial);
