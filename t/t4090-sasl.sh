@@ -122,4 +122,15 @@ test_expect_success 'servers that need not authenticate yet take both kinds' '
 	start_member zkfsd 3 && same_trees
 '
 
+test_expect_success 'a joining server with the smallest number finds the leader where SASL is required' '
+	stop_ensemble &&
+	rm -r 1 2 3 &&
+	make_ensemble 3 quorum.auth.enableSasl=true quorum.auth.learnerRequireSasl=true \
+		quorum.auth.serverRequireSasl=true reconfigEnabled=true &&
+	sed -i "/^server.1=/d" 2/zoo.cfg 3/zoo.cfg &&
+	start_member zkfsd 2 3 &&
+	start_member zkfsd 1 &&
+	test_equal follower "$(mode_of 1)"
+'
+
 test_done

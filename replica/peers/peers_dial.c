@@ -167,6 +167,18 @@ static void finish_call(struct wire *wire)
 	peer_tell_reach_if_news(peer, ELECTION_REACHABLE);
 }
 
+/* A call that came meanwhile is answered. A stranger may be gone after this. */
+static void give_up_sasl(struct peer *peer)
+{
+	wire_drop(peer->dial);
+	if (peer->has_called) {
+		dial_back(peer);
+		return;
+	}
+	pause_dialing(peer);
+	peer_forget_if_stranger(peer);
+}
+
 void peer_note_sasl(void *data)
 {
 	struct wire *wire = data;
@@ -184,8 +196,7 @@ void peer_note_sasl(void *data)
 		finish_call(wire);
 		return;
 	}
-	wire_drop(wire);
-	pause_dialing(peer);
+	give_up_sasl(peer);
 }
 
 void peer_note_connected(struct conn *conn, void *data)
@@ -194,6 +205,8 @@ void peer_note_connected(struct conn *conn, void *data)
 	struct peer *peer = wire->peer;
 	struct peers_election *peers = wire->peers;
 	const struct peers_sasl_rules *sasl = peers->options.sasl;
+	const char *host;
+	uint16_t port;
 
 	wire->number = conn_number(conn);
 	peer->is_name_unknown = false;
@@ -205,14 +218,14 @@ void peer_note_connected(struct conn *conn, void *data)
 	}
 	initiation_write(conn_output(conn), peers->self, peers->options.tells_all_addresses);
 	conn_flush(conn);
-	/* As an Apache server: a stranger, who may have no SASL, is called without. */
-	if (!sasl || !sasl->connects || !peer->server) {
+	/* A stranger is called back the way it called: it may have no SASL, or may require it. */
+	if (!sasl || !sasl->connects || (!peer->server && !peer->called_with_sasl)) {
 		finish_call(wire);
 		return;
 	}
 	wire->begin_ms = peers_now_ms(peers);
-	wire->sasl = peers_sasl_connect(peers->loop, sasl, peer->server->addresses[0].host, conn,
-					peer_note_sasl, wire);
+	host = peer->server ? peer->server->addresses[0].host : dialed_host(peer, &port);
+	wire->sasl = peers_sasl_connect(peers->loop, sasl, host, conn, peer_note_sasl, wire);
 	peers_wake_at(peers, wire->begin_ms + peers->options.initiation_timeout_ms);
 }
 
@@ -294,24 +307,25 @@ void peer_lose(struct peer *peer, msec_t lasted_ms, int error)
 }
 
 /* A peer that says nothing more of SASL. */
-static void end_sasl_if_due(struct peer *peer)
+static bool is_sasl_overdue(struct peer *peer)
 {
 	msec_t due_ms;
 
 	if (!peer->dial || !peer->dial->sasl)
-		return;
+		return false;
 	due_ms = peer->dial->begin_ms + peer->peers->options.initiation_timeout_ms;
-	if (due_ms > peers_now_ms(peer->peers)) {
-		peers_wake_at(peer->peers, due_ms);
-		return;
-	}
-	wire_drop(peer->dial);
-	pause_dialing(peer);
+	if (due_ms <= peers_now_ms(peer->peers))
+		return true;
+	peers_wake_at(peer->peers, due_ms);
+	return false;
 }
 
 void peer_dial_on_time(struct peer *peer)
 {
-	end_sasl_if_due(peer);
+	if (is_sasl_overdue(peer)) {
+		give_up_sasl(peer);
+		return;
+	}
 	end_check_if_due(peer);
 	dial_back_if_due(peer);
 	peer_dial_if_wanted(peer);

@@ -341,6 +341,7 @@ static bool welcome(struct wire *wire, const struct initiation *initiation)
 		wire_drop(wire);
 		return false;
 	}
+	peer->called_with_sasl = wire->had_sasl;
 	wire_drop(wire);
 	call_back(peer, initiation);
 	return false;
@@ -383,6 +384,7 @@ static bool take_sasl(struct wire *wire, struct bytes bytes, size_t *ret_used)
 		refuse(wire, "%s", peers_sasl_error(wire->sasl));
 		return false;
 	}
+	wire->had_sasl = !peers_sasl_is_optional(wire->sasl);
 	peers_sasl_free(wire->sasl);
 	wire->sasl = NULL;
 	initiation = *wire->initiation; /* the wire may go */
@@ -460,8 +462,10 @@ static void on_closed(struct conn *conn, int error, void *data)
 		log_debug("election", "%s: closed before it said who it is: %s", conn_peer(conn),
 			  strerror(-error));
 	wire_free(wire);
-	if (caller)
+	if (caller) {
+		caller->called_with_sasl = false;
 		call_back(caller, &initiation);
+	}
 	if (was_dial)
 		peer_note_failed_dial(peer, conn, was_check, error);
 	else if (peer)

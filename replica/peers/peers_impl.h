@@ -34,6 +34,7 @@ struct wire {
 	bool is_check;
 	bool is_held;                  /* a check that is connected */
 	struct peers_sasl *sasl;       /* NULL: nobody asks who it is, or all is said */
+	bool had_sasl;                 /* accepted: it has authenticated */
 	struct initiation *initiation; /* accepted: what it has said before that */
 };
 
@@ -48,13 +49,14 @@ struct peer {
 	/* Where it asked to be called back; a configured one's is forgotten after the call. */
 	struct initiation_address called[INITIATION_ADDRESSES_MAX];
 	size_t called_count;
-	size_t address_at;    /* of both lists, one behind the other: which is dialed next */
-	bool is_name_unknown; /* the resolver said so, and it was told */
-	bool is_called;       /* it is to be dialed, whether there is a message or not */
-	bool has_called;      /* while it was being dialed, which may fail, or take long */
-	msec_t dial_at_ms;    /* not before that */
-	msec_t pause_ms;      /* behind the next round of dialing */
-	msec_t lost_pause_ms; /* before the dialing behind the next lost wire */
+	bool called_with_sasl; /* it authenticated in that call */
+	size_t address_at;     /* of both lists, one behind the other: which is dialed next */
+	bool is_name_unknown;  /* the resolver said so, and it was told */
+	bool is_called;        /* it is to be dialed, whether there is a message or not */
+	bool has_called;       /* while it was being dialed, which may fail, or take long */
+	msec_t dial_at_ms;     /* not before that */
+	msec_t pause_ms;       /* behind the next round of dialing */
+	msec_t lost_pause_ms;  /* before the dialing behind the next lost wire */
 	struct buf slot;
 	bool is_full; /* the slot */
 	struct buf last;
@@ -109,7 +111,7 @@ size_t peer_address_count(const struct peer *peer);
 void peer_dial_if_wanted(struct peer *peer);
 /* Answer the peer's call (peer->called), which names an address. */
 void peer_dial_back(struct peer *peer);
-/* Dial, or dial back, if that is due. */
+/* Dial, or dial back, if that is due. A stranger may be gone then. */
 void peer_dial_on_time(struct peer *peer);
 
 /* wire_options: what became of peer->dial. */
