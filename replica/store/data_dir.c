@@ -92,7 +92,28 @@ int data_dir_write_file(const char *path, const char *text)
 
 int data_dir_rename(const char *from, const char *to)
 {
-	return rename(from, to) < 0 ? -errno : sync_parent(to);
+	int error = rename(from, to) < 0 ? -errno : sync_parent(to);
+
+	return error ? error : sync_parent(from);
+}
+
+int data_dir_lock_new(const char *path, int *ret_fd)
+{
+	int error = make_one(path);
+	int fd;
+
+	if (error)
+		return error;
+	fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	if (fd < 0)
+		return -errno;
+	if (flock(fd, LOCK_EX | LOCK_NB) < 0) {
+		error = -errno;
+		(void)close(fd); /* nothing was written through it */
+		return error;
+	}
+	*ret_fd = fd;
+	return 0;
 }
 
 char *data_dir_databases(const char *path)

@@ -20,8 +20,14 @@ int data_dir_make(const char *path);
  */
 int data_dir_write_file(const char *path, const char *text);
 
-/* Durably, in one folder. To a folder that isn't empty: -ENOTEMPTY or -EEXIST. */
+/* Durably, on one file system. To a folder that isn't empty: -ENOTEMPTY or -EEXIST. */
 int data_dir_rename(const char *from, const char *to);
+
+/*
+ * Makes a folder for work in progress if it is missing, and locks it until *ret_fd is closed.
+ * 0 or a negative errno; -EWOULDBLOCK if another process has the lock.
+ */
+int data_dir_lock_new(const char *path, int *ret_fd);
 
 /* Where the databases are: path/zkfs-1. The caller frees it. */
 char *data_dir_databases(const char *path);

@@ -15,7 +15,9 @@ replica_store_libstore_a_SOURCES = \
 	%D%/store_lag.c %D%/store_lag.h \
 	%D%/store_log_place.c %D%/store_log_place.h \
 	%D%/store_read_log.c \
+	%D%/store_reader.c %D%/store_reader.h \
 	%D%/store_recover.c %D%/store_recover.h \
+	%D%/store_replace.c %D%/store_replace.h \
 	%D%/store_segment.c %D%/store_segment.h \
 	%D%/store_snapshot.c \
 	%D%/store_spare.c %D%/store_spare.h \

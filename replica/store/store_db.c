@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <libdeflate.h>
+#include <libgen.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,6 +13,7 @@
 #include "replica/store/others.h"
 #include "replica/store/store_wal.h"
 #include "src/base/assert.h"
+#include "src/base/buf.h"
 #include "src/base/endian.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -270,12 +272,44 @@ static int check_marks(struct store_db *db, struct store_refusal *ret_refusal)
 	return error;
 }
 
+/*
+ * SQLite can't read a database in WAL mode where it can't create the missing WAL, as on read-only
+ * media. No server has such a database open, so it can be declared immutable.
+ */
+static bool is_immutable(const char *path)
+{
+	char *wal = mem_printf("%s-wal", path);
+	char *copy = mem_strdup(path);
+	bool is_so = access(wal, F_OK) < 0 && access(dirname(copy), W_OK) < 0;
+
+	free(copy);
+	free(wal);
+	return is_so;
+}
+
+static char *immutable_uri(const char *path)
+{
+	struct buf uri;
+
+	buf_init(&uri, SIZE_MAX);
+	buf_append_text(&uri, "file:");
+	for (const char *at = path; *at; at++)
+		buf_printf(&uri, "%%%02x", (unsigned char)*at);
+	buf_append(&uri, "?immutable=1", sizeof("?immutable=1"));
+	return (char *)uri.data;
+}
+
 static int connect_to(struct store_db *db, const char *vfs, const char *path, int flags,
 		      struct store_refusal *ret_refusal)
 {
+	char *uri = flags & SQLITE_OPEN_READONLY && is_immutable(path) ? immutable_uri(path) : NULL;
+	int code;
+
 	db->path = mem_strdup(path);
-	flags |= SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE;
-	if (sqlite3_open_v2(path, &db->sqlite, flags, vfs) != SQLITE_OK)
+	flags |= SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE | (uri ? SQLITE_OPEN_URI : 0);
+	code = sqlite3_open_v2(uri ? uri : path, &db->sqlite, flags, vfs);
+	free(uri);
+	if (code != SQLITE_OK)
 		return store_db_refuse(db, ret_refusal);
 	/* This can't fail on an open connection. */
 	(void)sqlite3_busy_handler(db->sqlite, wait_for_others, db);

@@ -166,6 +166,17 @@ static bool wait_for_lock(const struct store_dir *dir, const char *path, int fd)
 	return true;
 }
 
+/* The process that had the lock may have been a restore, which moves the directory aside. */
+static bool is_still_at(const char *path, int fd)
+{
+	struct stat opened, named;
+
+	if (fstat(fd, &opened) < 0 || stat(path, &named) < 0)
+		return false;
+	errno = ESTALE;
+	return opened.st_dev == named.st_dev && opened.st_ino == named.st_ino;
+}
+
 static int lock_directory(const struct store_dir *dir, const char *path, int *ret_fd,
 			  struct store_refusal *ret_refusal)
 {
@@ -175,7 +186,7 @@ static int lock_directory(const struct store_dir *dir, const char *path, int *re
 	if (fd < 0)
 		return refuse_errno(ret_refusal, path);
 	/* The sync is for names that a process made which was killed before it synced them. */
-	if (wait_for_lock(dir, path, fd) && fsync(fd) == 0) {
+	if (wait_for_lock(dir, path, fd) && is_still_at(path, fd) && fsync(fd) == 0) {
 		*ret_fd = fd;
 		return 0;
 	}

@@ -52,9 +52,10 @@
 	"checksum integer not null, " STANDING ", " LOG_ENDS ", " ADDED_TO ", " MARKS              \
 	", " ADDED_CHECKSUM ") strict"
 
-#define COLUMNS                                                                                    \
+#define FIRST_COLUMNS                                                                              \
 	"myid, accepted_epoch, current_epoch, generation, base_zxid, segment_zxid, logged_zxid, "  \
-	"truncate_zxid, checksum, standing, log_ends, added_to, added_checksum, marks"
+	"truncate_zxid, checksum"
+#define COLUMNS FIRST_COLUMNS ", standing, log_ends, added_to, added_checksum, marks"
 
 enum {
 	PAGE_SIZE = 4096,
@@ -225,15 +226,15 @@ static void read_marks(sqlite3_stmt *statement, struct store_marks *ret_marks)
 		memcpy(ret_marks->bytes, stored.data, ret_marks->size);
 }
 
-static int read_row(struct store_state_db *state, struct store_refusal *ret_refusal)
+static int read_row(struct store_state_db *state, const char *sql,
+		    struct store_refusal *ret_refusal)
 {
 	struct store_marks marks;
 	int64_t values[NUMBER_COUNT];
 	sqlite3_stmt *statement;
 	int error;
 
-	error = store_db_prepare(&state->db, "select " COLUMNS " from state where id = 1",
-				 &statement, ret_refusal);
+	error = store_db_prepare(&state->db, sql, &statement, ret_refusal);
 	if (error)
 		return error;
 	switch (sqlite3_step(statement)) {
@@ -255,22 +256,34 @@ static int read_row(struct store_state_db *state, struct store_refusal *ret_refu
 	return error;
 }
 
+static int count_added_columns(struct store_state_db *state, int64_t *ret_count,
+			       struct store_refusal *ret_refusal)
+{
+	return store_db_query_number(&state->db,
+				     "select count(*) from pragma_table_info('state') "
+				     "where name = 'standing'",
+				     ret_count, ret_refusal);
+}
+
+static uint32_t checksum_of_defaults(void)
+{
+	const int64_t defaults[NUMBER_COUNT] = {[STANDING_AT] = STORE_STANDING_UNKNOWN};
+	const struct store_marks none = {0};
+
+	return added_checksum_of(defaults, &none);
+}
+
 /*
  * One transaction: a crash leaves the table as it was, or as it is to be. The WAL
  * is emptied before it for the reason that store_state_open has.
  */
 static int add_columns(struct store_state_db *state, struct store_refusal *ret_refusal)
 {
-	const int64_t defaults[NUMBER_COUNT] = {[STANDING_AT] = STORE_STANDING_UNKNOWN};
-	const struct store_marks none = {0};
 	int64_t count;
 	char *add;
 	int error;
 
-	error = store_db_query_number(&state->db,
-				      "select count(*) from pragma_table_info('state') "
-				      "where name = 'standing'",
-				      &count, ret_refusal);
+	error = count_added_columns(state, &count, ret_refusal);
 	if (error || count > 0)
 		return error;
 	error = store_db_checkpoint(&state->db, SQLITE_CHECKPOINT_TRUNCATE, ret_refusal);
@@ -278,7 +291,7 @@ static int add_columns(struct store_state_db *state, struct store_refusal *ret_r
 		return error;
 	add = mem_printf("begin immediate; " ADD_COLUMNS
 			 "; update state set added_checksum = %" PRIu32 "; commit",
-			 added_checksum_of(defaults, &none));
+			 checksum_of_defaults());
 	error = store_db_run(&state->db, add, ret_refusal);
 	free(add);
 	return error;
@@ -303,13 +316,39 @@ int store_state_open(struct store_state_db *state, const struct store_dir *dir,
 	if (!error)
 		error = add_columns(state, ret_refusal);
 	if (!error)
-		error = read_row(state, ret_refusal);
+		error = read_row(state, "select " COLUMNS " from state where id = 1", ret_refusal);
 	if (!error)
 		error = store_db_checkpoint(&state->db, SQLITE_CHECKPOINT_TRUNCATE, ret_refusal);
 	if (!error)
 		error = prepare_update(state, ret_refusal);
 	if (error)
 		store_state_close(state);
+	free(path);
+	return error;
+}
+
+int store_state_read(const struct store_dir *dir, struct store_state_row *ret_row,
+		     struct store_refusal *ret_refusal)
+{
+	char *path = store_dir_state(dir);
+	char *with_defaults = mem_printf("select " FIRST_COLUMNS ", %d, 0, 0, %" PRIu32
+					 ", x'' from state where id = 1",
+					 STORE_STANDING_UNKNOWN, checksum_of_defaults());
+	struct store_state_db state = {0};
+	int64_t count;
+	int error = store_db_open_read_only(&state.db, path, ret_refusal);
+
+	if (!error)
+		error = count_added_columns(&state, &count, ret_refusal);
+	if (!error)
+		error = read_row(&state,
+				 count > 0 ? "select " COLUMNS " from state where id = 1"
+					   : with_defaults,
+				 ret_refusal);
+	if (!error)
+		*ret_row = state.row;
+	store_state_close(&state);
+	free(with_defaults);
 	free(path);
 	return error;
 }

@@ -48,6 +48,9 @@ int store_state_make(const struct store_dir *dir, const struct store_state_row *
  */
 int store_state_open(struct store_state_db *state, const struct store_dir *dir,
 		     struct store_refusal *ret_refusal);
+/* Reads the row, as any zkfsd left it, and changes nothing. A server may be running. */
+int store_state_read(const struct store_dir *dir, struct store_state_row *ret_row,
+		     struct store_refusal *ret_refusal);
 /* Takes one that is all zeros. */
 void store_state_close(struct store_state_db *state);
 

@@ -282,14 +282,15 @@ int store_tree_open_to_fill(struct store_tree_db *tree, const struct store_dir *
 	return open_to_write(tree, dir, generation, store_db_open_to_fill, ret_refusal);
 }
 
-int store_tree_open_to_read(struct store_tree_db *tree, const struct store_dir *dir,
-			    uint32_t generation, struct store_refusal *ret_refusal)
+static int open_to_read(struct store_tree_db *tree, const struct store_dir *dir,
+			uint32_t generation, bool is_read_only, struct store_refusal *ret_refusal)
 {
 	char *path = store_dir_tree(dir, generation);
 	int error;
 
 	*tree = (struct store_tree_db){0};
-	error = store_db_open(&tree->db, dir->vfs, path, ret_refusal);
+	error = is_read_only ? store_db_open_read_only(&tree->db, path, ret_refusal)
+			     : store_db_open(&tree->db, dir->vfs, path, ret_refusal);
 	if (!error)
 		error = store_db_run(&tree->db, "begin", ret_refusal);
 	if (!error)
@@ -298,6 +299,18 @@ int store_tree_open_to_read(struct store_tree_db *tree, const struct store_dir *
 		store_tree_close(tree);
 	free(path);
 	return error;
+}
+
+int store_tree_open_to_read(struct store_tree_db *tree, const struct store_dir *dir,
+			    uint32_t generation, struct store_refusal *ret_refusal)
+{
+	return open_to_read(tree, dir, generation, false, ret_refusal);
+}
+
+int store_tree_open_read_only(struct store_tree_db *tree, const struct store_dir *dir,
+			      uint32_t generation, struct store_refusal *ret_refusal)
+{
+	return open_to_read(tree, dir, generation, true, ret_refusal);
 }
 
 void store_tree_close(struct store_tree_db *tree)

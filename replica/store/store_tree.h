@@ -45,6 +45,9 @@ int store_tree_open_to_fill(struct store_tree_db *tree, const struct store_dir *
  */
 int store_tree_open_to_read(struct store_tree_db *tree, const struct store_dir *dir,
 			    uint32_t generation, struct store_refusal *ret_refusal);
+/* The same for another process than the server, which may lack the permission to write. */
+int store_tree_open_read_only(struct store_tree_db *tree, const struct store_dir *dir,
+			      uint32_t generation, struct store_refusal *ret_refusal);
 /* Takes one that is all zeros. */
 void store_tree_close(struct store_tree_db *tree);
 

@@ -236,7 +236,8 @@ static int open_wal(struct wal *wal, const char *database, struct store_refusal 
 	wal->file = fopen(wal->name, "re");
 	if (!wal->file && errno == ENOENT)
 		return 0;
-	if (!wal->file || fsync(fileno(wal->file)) != 0)
+	/* Read-only media, where backups are kept, have nothing to sync. */
+	if (!wal->file || (fsync(fileno(wal->file)) != 0 && errno != EROFS && errno != EINVAL))
 		error = store_refuse(ret_refusal, -errno, "%s: %s", wal->name, strerror(errno));
 	return error;
 }

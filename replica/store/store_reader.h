@@ -1,0 +1,53 @@
+#ifndef REPLICA_STORE_STORE_READER_H
+#define REPLICA_STORE_STORE_READER_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "replica/store/store.h"
+#include "replica/store/store_segment.h"
+#include "replica/store/store_state.h"
+#include "replica/store/store_tree.h"
+
+/*
+ * A consistent view of a store's databases that changes none of them. A server may be writing
+ * them meanwhile, and they may be on a read-only file system.
+ *
+ * The view is the tree at one zxid, and every transaction that was logged after it when the
+ * reader was opened, whether it is known to be committed or not.
+ */
+struct store_files {
+	const char *data; /* the zkfs-1 folder with state.db and the tree */
+	const char *log;  /* the zkfs-1 folder with the log; it may be the same */
+	bool is_locked;   /* the caller holds the lock, so no server is writing */
+};
+
+struct store_reader {
+	struct store_dir dir; /* not locked: only its names are used */
+	bool is_locked;
+	struct store_state_row state;
+	struct store_tree_db tree;
+	struct store_db *logs; /* oldest first */
+	size_t log_count;
+};
+
+/* Errors are those of store_open, and -ENOENT if there is no store. Close it after an error too. */
+int store_reader_open(struct store_reader *reader, const struct store_files *files,
+		      struct store_refusal *ret_refusal);
+void store_reader_close(struct store_reader *reader);
+
+/*
+ * Visits the rows that end after the tree's zxid, and their transactions. The first row may begin
+ * with transactions that the tree already has. A gap, or a log that ends too early, is -EBADMSG.
+ */
+int store_reader_read_log(struct store_reader *reader, store_row_fn *on_row, store_txn_fn *on_txn,
+			  void *data, struct store_refusal *ret_refusal);
+
+/* Reads everything as store_load does, without history. Every transaction counts as committed. */
+int store_reader_load(struct store_reader *reader, const struct store_loader *loader, void *data,
+		      struct store_refusal *ret_refusal);
+
+/* Whether it is the store of an ensemble member that has not received any data yet. */
+bool store_reader_is_empty_member(const struct store_reader *reader);
+
+#endif

@@ -1,0 +1,285 @@
+#include "replica/store/store_replace.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "replica/store/data_dir.h"
+#include "src/base/log.h"
+#include "src/base/mem.h"
+
+#define ASIDE_PREFIX "before-restore-"
+
+enum { DIRECTORY_MODE = 0750, NAME_SIZE_MAX = 64 };
+
+static int refuse_path(struct store_refusal *ret_refusal, int error, const char *path)
+{
+	return store_refuse(ret_refusal, error, "%s: %s", path, strerror(-error));
+}
+
+static bool has_entry(const char *directory, const char *name)
+{
+	char *path = mem_printf("%s/%s", directory, name);
+	bool is_there = access(path, F_OK) == 0;
+
+	free(path);
+	return is_there;
+}
+
+/* ---- owners ---- */
+
+/* Operators restore as root, and the server runs as the user who owns its directory. */
+static int give_to_owner_of(const char *model, const char *directory,
+			    struct store_refusal *ret_refusal)
+{
+	struct dirent *entry;
+	struct stat owner;
+	DIR *stream;
+	int error = 0;
+
+	if (geteuid() != 0 || stat(model, &owner) < 0 || owner.st_uid == 0)
+		return 0;
+	stream = opendir(directory);
+	if (!stream)
+		return refuse_path(ret_refusal, -errno, directory);
+	while (!error && (entry = readdir(stream)))
+		if (strcmp(entry->d_name, "..") != 0 &&
+		    fchownat(dirfd(stream), entry->d_name, owner.st_uid, owner.st_gid,
+			     AT_SYMLINK_NOFOLLOW) < 0)
+			error = refuse_path(ret_refusal, -errno, directory);
+	(void)closedir(stream); /* it was only read */
+	return error;
+}
+
+static int make_directory(const char *parent, const char *path, struct store_refusal *ret_refusal)
+{
+	if (mkdir(path, DIRECTORY_MODE) < 0 && errno != EEXIST)
+		return refuse_path(ret_refusal, -errno, path);
+	return give_to_owner_of(parent, path, ret_refusal);
+}
+
+/* ---- the moves, each of which can be repeated ---- */
+
+static int move_databases(const char *from_dir, const char *to_dir,
+			  struct store_refusal *ret_refusal)
+{
+	char *from = data_dir_databases(from_dir);
+	char *to = data_dir_databases(to_dir);
+	int error = data_dir_rename(from, to);
+
+	if (error)
+		(void)store_refuse(ret_refusal, error, "%s can't be moved to %s: %s", from, to,
+				   strerror(-error));
+	free(from);
+	free(to);
+	return error;
+}
+
+static int move_aside(const char *directory, const char *name, struct store_refusal *ret_refusal)
+{
+	char *databases = data_dir_databases(directory);
+	char *aside = mem_printf("%s/%s", directory, name);
+	bool has_files = rmdir(databases) < 0 && errno != ENOENT;
+	int error = 0;
+
+	if (has_files)
+		error = make_directory(directory, aside, ret_refusal);
+	if (has_files && !error)
+		error = move_databases(directory, aside, ret_refusal);
+	free(aside);
+	free(databases);
+	return error;
+}
+
+static int swap(const struct store_replacement *replacement, const char *name,
+		struct store_refusal *ret_refusal)
+{
+	char *log = data_dir_databases(replacement->log_dir);
+	int error = move_aside(replacement->data_dir, name, ret_refusal);
+
+	if (!error)
+		error = move_aside(replacement->log_dir, name, ret_refusal);
+	/* If both directories are one, the new store takes the place of this empty folder. */
+	if (!error)
+		error = make_directory(replacement->log_dir, log, ret_refusal);
+	if (!error)
+		error = move_databases(replacement->staging, replacement->data_dir, ret_refusal);
+	free(log);
+	return error;
+}
+
+/* ---- the decision ---- */
+
+static char *decision_file(const struct store_replacement *replacement)
+{
+	return mem_printf("%s/old-data", replacement->staging);
+}
+
+/* 0, -ENOENT if nothing was decided, or another error with a sentence. */
+static int read_decision(const char *path, char name[NAME_SIZE_MAX],
+			 struct store_refusal *ret_refusal)
+{
+	FILE *file = fopen(path, "re");
+	bool is_name;
+
+	if (!file)
+		return refuse_path(ret_refusal, -errno, path);
+	is_name = fgets(name, NAME_SIZE_MAX, file) &&
+		  strncmp(name, ASIDE_PREFIX, strlen(ASIDE_PREFIX)) == 0 && !strchr(name, '/');
+	(void)fclose(file); /* it was only read */
+	return is_name ? 0 : store_refuse(ret_refusal, -EBADMSG, "%s is damaged", path);
+}
+
+static int carry_out(const struct store_replacement *replacement, const char *name,
+		     struct store_refusal *ret_refusal)
+{
+	char *staged = data_dir_databases(replacement->staging);
+	char *decision = decision_file(replacement);
+	int error = store_dir_has(staged) ? swap(replacement, name, ret_refusal) : 0;
+
+	if (!error) {
+		error = data_dir_write_file(decision, NULL);
+		if (error)
+			(void)refuse_path(ret_refusal, error, decision);
+	}
+	free(decision);
+	free(staged);
+	return error;
+}
+
+static int complete_earlier(const struct store_replacement *replacement,
+			    struct store_refusal *ret_refusal)
+{
+	char *decision = decision_file(replacement);
+	char name[NAME_SIZE_MAX];
+	int error = read_decision(decision, name, ret_refusal);
+
+	free(decision);
+	if (error)
+		return error == -ENOENT ? 0 : error;
+	log_warn("store", "completing a restore that was interrupted; any older data goes to %s/%s",
+		 replacement->data_dir, name);
+	return carry_out(replacement, name, ret_refusal);
+}
+
+static void choose_name(const struct store_replacement *replacement, char name[NAME_SIZE_MAX])
+{
+	time_t now = time(NULL);
+	char stamp[20] = "";
+	struct tm parts;
+
+	if (gmtime_r(&now, &parts))
+		(void)strftime(stamp, sizeof(stamp), "%Y%m%dT%H%M%SZ", &parts);
+	(void)snprintf(name, NAME_SIZE_MAX, ASIDE_PREFIX "%s", stamp);
+	for (unsigned number = 2;
+	     has_entry(replacement->data_dir, name) || has_entry(replacement->log_dir, name);
+	     number++)
+		(void)snprintf(name, NAME_SIZE_MAX, ASIDE_PREFIX "%s-%u", stamp, number);
+}
+
+static char *find_aside(const char *directory, const char *name)
+{
+	return has_entry(directory, name) ? mem_printf("%s/%s", directory, name) : NULL;
+}
+
+int store_replace_commit(struct store_replacement *replacement, struct store_refusal *ret_refusal)
+{
+	char *staged = data_dir_databases(replacement->staging);
+	char *decision = decision_file(replacement);
+	char name[NAME_SIZE_MAX];
+	int error = give_to_owner_of(replacement->data_dir, staged, ret_refusal);
+
+	choose_name(replacement, name);
+	if (!error) {
+		error = data_dir_write_file(decision, name);
+		if (error)
+			(void)refuse_path(ret_refusal, error, decision);
+	}
+	if (!error)
+		error = carry_out(replacement, name, ret_refusal);
+	replacement->data_aside = find_aside(replacement->data_dir, name);
+	if (strcmp(replacement->log_dir, replacement->data_dir) != 0)
+		replacement->log_aside = find_aside(replacement->log_dir, name);
+	free(decision);
+	free(staged);
+	return error;
+}
+
+/* ---- life ---- */
+
+static void init(struct store_replacement *replacement, const char *data_dir, const char *log_dir)
+{
+	*replacement = (struct store_replacement){
+		.data_dir = data_dir,
+		.log_dir = log_dir,
+		.staging = mem_printf("%s/restore.new", data_dir),
+		.staging_fd = -1,
+		.old = {.data_fd = -1, .log_fd = -1},
+	};
+}
+
+static int take_staging(struct store_replacement *replacement, struct store_refusal *ret_refusal)
+{
+	int error = data_dir_lock_new(replacement->staging, &replacement->staging_fd);
+
+	if (error == -EWOULDBLOCK)
+		return store_refuse(ret_refusal, -EBUSY, "a restore into %s is running",
+				    replacement->data_dir);
+	if (error)
+		return refuse_path(ret_refusal, error, replacement->staging);
+	error = complete_earlier(replacement, ret_refusal);
+	if (!error)
+		data_dir_remove_databases(replacement->staging);
+	return error;
+}
+
+int store_replace_begin(struct store_replacement *replacement, const char *data_dir,
+			const char *log_dir, struct store_refusal *ret_refusal)
+{
+	const struct store_options options = {.data_dir = data_dir, .log_dir = log_dir};
+	int error;
+
+	init(replacement, data_dir, log_dir);
+	error = take_staging(replacement, ret_refusal);
+	if (!error)
+		error = give_to_owner_of(data_dir, replacement->staging, ret_refusal);
+	return error ? error : store_dir_open(&replacement->old, &options, ret_refusal);
+}
+
+void store_replace_end(struct store_replacement *replacement)
+{
+	struct store_dir *old = &replacement->old;
+
+	if (replacement->staging_fd >= 0 && !has_entry(replacement->staging, "old-data")) {
+		data_dir_remove_databases(replacement->staging);
+		(void)rmdir(replacement->staging); /* one that stays has no effect */
+	}
+	/* Locking made these folders. The log's stays if a new store has come. */
+	if (old->is_new && rmdir(old->data) == 0)
+		(void)rmdir(old->log);
+	store_dir_close(old);
+	if (replacement->staging_fd >= 0)
+		(void)close(replacement->staging_fd); /* it was only locked */
+	free(replacement->staging);
+	free(replacement->data_aside);
+	free(replacement->log_aside);
+}
+
+int store_replace_resume(const char *data_dir, const char *log_dir,
+			 struct store_refusal *ret_refusal)
+{
+	struct store_replacement replacement;
+	int error = 0;
+
+	init(&replacement, data_dir, log_dir);
+	if (store_dir_has(replacement.staging))
+		error = take_staging(&replacement, ret_refusal);
+	store_replace_end(&replacement);
+	return error;
+}
