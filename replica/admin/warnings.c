@@ -19,7 +19,7 @@ struct warnings {
 static void __attribute__((format(printf, 2, 3)))
 say(const struct warnings *warnings, const char *format, ...)
 {
-	char text[512];
+	char text[2 * ZAB_REASON_SIZE_MAX];
 	va_list args;
 
 	va_start(args, format);
@@ -34,9 +34,14 @@ static void look_for_leader(const struct warnings *warnings)
 {
 	const struct admin_view *view = warnings->view;
 	size_t voter_count = view->monitor.voter_count, answering = 0;
+	char reason[ZAB_REASON_SIZE_MAX];
 
 	if (view->monitor.is_member || !replica_zab(view->replica))
 		return;
+	if (zab_why_no_leader(replica_zab(view->replica), reason)) {
+		say(warnings, "This server has no leader, and takes no writes: %s.", reason);
+		return;
+	}
 	for (size_t i = 0; i < view->member_count; i++)
 		answering +=
 			!view->members[i].is_observer &&

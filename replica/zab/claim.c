@@ -13,6 +13,7 @@ void claim_write(struct buf *buf, const struct claim *claim)
 	jute_write_int(buf, (int32_t)claim->current_epoch);
 	jute_write_long(buf, claim->logged);
 	marks_write(buf, &claim->marks);
+	identity_write(buf, &claim->identity);
 }
 
 bool claim_read(struct bytes bytes, struct claim *ret_claim)
@@ -30,6 +31,7 @@ bool claim_read(struct bytes bytes, struct claim *ret_claim)
 	claim.current_epoch = (uint32_t)jute_read_int(&reader);
 	claim.logged = jute_read_long(&reader);
 	marks_read(&reader, &claim.marks);
+	claim.identity = identity_read(&reader);
 	if (reader.error || standing < ZAB_MEMBER || standing > ZAB_COPY || part < CLAIM_FORMS ||
 	    part > CLAIM_WAITS)
 		return false;

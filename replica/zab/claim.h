@@ -4,6 +4,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "replica/zab/identity.h"
 #include "replica/zab/marks.h"
 #include "replica/zab/standing.h"
 #include "src/base/buf.h"
@@ -22,7 +23,7 @@ enum claim_part {
  * (FastLeaderElection.WorkerReceiver):
  *
  *	int "zkfs" | int standing | int part | int acceptedEpoch | int currentEpoch |
- *	long logged | int count, count * (long zxid, long hash)
+ *	long logged | int count, count * (long zxid, long hash) | identity (zab/identity.h)
  *
  * A later version may add fields behind it.
  */
@@ -34,6 +35,7 @@ struct claim {
 	zxid_t logged; /* the last transaction of the log; of an empty disk 0 */
 	/* Of the epochs' first transactions, and of the last one where its bytes are at hand. */
 	struct marks marks;
+	struct identity identity;
 };
 
 void claim_write(struct buf *buf, const struct claim *claim);

@@ -83,6 +83,7 @@ struct election_disk {
 	int64_t current_epoch; /* not claimed: at most this */
 	zxid_t logged;
 	struct marks marks;
+	struct identity identity;
 };
 
 struct election_vote {

@@ -43,6 +43,7 @@ void formation_note(struct election_peer *peer, const struct notification *notif
 			.current_epoch = claim->current_epoch,
 			.logged = claim->logged,
 			.marks = claim->marks,
+			.identity = claim->identity,
 		};
 	} else if (notification->state == ZAB_LOOKING &&
 		   (is_own || !peer->disk.is_known || peer->disk.is_claimed ||

@@ -186,7 +186,7 @@ static bool has_last_of(const struct zab *zab, const struct learner *learner,
 {
 	const struct mark *last = marks_find(&disk->marks, learner->last_zxid);
 
-	return last && zab_compare_mark(zab, last) == MARKS_SAME;
+	return zab_has_source_of(zab, disk) || (last && zab_compare_mark(zab, last) == MARKS_SAME);
 }
 
 /*
@@ -274,11 +274,15 @@ void leader_snapshot_sent(struct zab *zab, struct learner *learner)
 static void send_leaderinfo(struct zab *zab, struct learner *learner)
 {
 	struct zab_packet packet = zab_plain(ZAB_LEADERINFO, zxid_make(zab->lead.epoch, 0));
-	uint8_t version[4];
+	struct buf data;
 
-	endian_put_u32(version, ZAB_PROTOCOL_VERSION);
-	packet.data = bytes_of(version, sizeof(version));
+	buf_init(&data, 4 + IDENTITY_SIZE);
+	jute_write_int(&data, ZAB_PROTOCOL_VERSION);
+	if (zab->lead.identity.id != 0)
+		identity_write(&data, &zab->lead.identity);
+	packet.data = buf_bytes(&data);
 	zab_send_packet(zab, learner->link, &packet);
+	buf_release(&data);
 	learner->phase = LEARNER_PROMISING;
 }
 
@@ -441,6 +445,10 @@ static void take_ackepoch(struct zab *zab, struct learner *learner, const struct
 			    zab_packet_name(packet->type));
 		return;
 	}
+	if (zab_keeps_out_older(zab, learner->sid, packet->zxid)) {
+		leader_drop(zab, learner, LOG_LEVEL_DEBUG, "has another history");
+		return;
+	}
 	learner->last_zxid = packet->zxid;
 	learner->current_epoch = (int32_t)endian_get_u32(packet->data.data);
 	is_newer = learner->current_epoch > (int64_t)zab->current_epoch ||
@@ -552,13 +560,18 @@ void leader_begin(struct zab *zab)
 	ASSERT(list_is_empty(&zab->lead.learners));
 	zab->lead = (struct lead){
 		.history = zab->logged,
+		.identity = zab->identity,
 		.lonely_until_ms = zab->now_ms + lonely_limit_ms(zab),
 		.successor = zab->config.myid,
 		.retire_at_ms = INT64_MAX,
 	};
 	list_init(&zab->lead.learners);
+	if (zab->standing != ZAB_MEMBER && zab->standing != ZAB_FORMING)
+		zab->lead.identity.id = zab->config.founding_id;
 	if (zab->accepted_epoch > zab->accepted_max)
 		zab->accepted_max = zab->accepted_epoch;
+	if (zab_members_epoch(zab) > zab->accepted_max)
+		zab->accepted_max = zab_members_epoch(zab);
 	enter(zab, LEAD_DISCOVERY);
 	zab_emit(zab, ZAB_LISTEN, NULL);
 }
@@ -721,6 +734,12 @@ static void fix_epoch(struct zab *zab)
 	enter(zab, LEAD_ACCEPTING);
 }
 
+static void enter_epoch(struct zab *zab, enum zab_standing standing)
+{
+	zab->next_identity = zab->lead.identity;
+	zab_set_epochs(zab, zab->lead.epoch, zab->lead.epoch, standing);
+}
+
 /*
  * Data that was written alone is given away only when its own disk says so. Otherwise this server,
  * back after a crash, could begin without what the others did with that data, if they lost it.
@@ -733,7 +752,7 @@ static bool may_share_history(struct zab *zab)
 	    (zab->standing == ZAB_FORMING && zab->current_epoch == epoch))
 		return true;
 	if (zab->pending_count == 0)
-		zab_set_epochs(zab, epoch, epoch, ZAB_FORMING);
+		enter_epoch(zab, ZAB_FORMING);
 	return false;
 }
 
@@ -763,7 +782,7 @@ bool leader_advance(struct zab *zab)
 		    !may_share_history(zab))
 			return false;
 		if (zab->current_epoch != lead->epoch)
-			zab_set_epochs(zab, lead->epoch, lead->epoch, ZAB_MEMBER);
+			enter_epoch(zab, ZAB_MEMBER);
 		enter(zab, LEAD_SYNC);
 		leader_for_each(zab, learner) if (learner->phase == LEARNER_PROMISED)
 			sync_learner(zab, learner);
@@ -773,7 +792,7 @@ bool leader_advance(struct zab *zab)
 		    !has_quorum(zab, LEARNER_ACKED))
 			return false;
 		if (zab->standing != ZAB_MEMBER) {
-			zab_set_epochs(zab, lead->epoch, lead->epoch, ZAB_MEMBER);
+			enter_epoch(zab, ZAB_MEMBER);
 			return true;
 		}
 		enter(zab, LEAD_ESTABLISHED);

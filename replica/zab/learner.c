@@ -183,10 +183,23 @@ static void stay_out(struct zab *zab, const char *why)
 	zab_leave(
 		zab, zab->has_said_kept_out ? 0 : 2,
 		"server %lld leads an ensemble in epoch %u %s: this server stays out, and nothing "
-		"of its data is replaced. If that data is to be given up: stop this server, move "
-		"zkfs-1 in its dataDir (and dataLogDir) away, and start it again",
+		"of its data is replaced. " ZAB_STRANGER_ADVICE,
 		(long long)zab->follow.leader, zab->follow.epoch, why);
 	zab->has_said_kept_out = true;
+}
+
+/* A leader that knows no identity continues a member's history, so the member keeps its own. */
+static struct identity identity_under(const struct zab *zab, const struct zab_packet *leaderinfo)
+{
+	bool is_member = zab->standing == ZAB_MEMBER || zab->standing == ZAB_FORMING;
+	size_t size = bytes_size(leaderinfo->data);
+	struct jute_reader reader;
+	struct identity told;
+
+	jute_reader_init(&reader, leaderinfo->data.data, size, size);
+	(void)jute_read_int(&reader); /* the protocol's version */
+	told = identity_read(&reader);
+	return told.id == 0 && is_member && zab->logged > 0 ? zab->identity : told;
 }
 
 static void take_leaderinfo(struct zab *zab, const struct zab_packet *packet)
@@ -199,6 +212,7 @@ static void take_leaderinfo(struct zab *zab, const struct zab_packet *packet)
 		return;
 	}
 	zab->follow.epoch = epoch;
+	zab->follow.identity = identity_under(zab, packet);
 	if (is_left_behind(zab, epoch < zab->current_epoch))
 		return;
 	if (epoch < zab->current_epoch) {
@@ -248,15 +262,21 @@ static void need_snapshot(struct zab *zab, const char *why)
 
 static void take_diff(struct zab *zab, zxid_t zxid)
 {
+	bool has_other_id = zab->standing == ZAB_MEMBER && zab->identity.id != 0 &&
+			    zab->identity.id != zab->follow.identity.id;
+
 	if (needs_snapshot(zab) && zab_appended(zab) > 0) {
 		zab_leave(zab, LOG_LEVEL_ERROR,
 			  "the leader sent DIFF to a server that has asked for a SNAP");
 		return;
 	}
 	/* The leader has what was written here alone. The log's end won't be that from now on, and
-	 * after a crash nobody could tell where it was. */
-	if (zab_is_alone(zab->standing))
+	 * after a crash nobody could tell where it was. Likewise, the leader's transactions must
+	 * not be found under the ID of a founding that failed. */
+	if (zab_is_alone(zab->standing) || has_other_id) {
+		zab->next_identity = zab->follow.identity;
 		zab_set_epochs(zab, zab->accepted_epoch, zab->current_epoch, ZAB_MEMBER);
+	}
 	begin_history(zab, zxid);
 }
 

@@ -6,6 +6,7 @@ zab_sources = \
 	%D%/election_votes.c %D%/election_votes.h \
 	%D%/formation.c %D%/formation.h \
 	%D%/history.c %D%/history.h \
+	%D%/identity.c %D%/identity.h \
 	%D%/leader.c \
 	%D%/leader_broadcast.c \
 	%D%/leader_sync.c \
@@ -24,6 +25,7 @@ zab_sources = \
 	%D%/standing.h \
 	%D%/strangers.c \
 	%D%/status.c \
+	%D%/waiting.c \
 	%D%/zab.c %D%/zab.h \
 	%D%/zab_impl.h
 replica_zab_libzab_a_SOURCES = $(zab_sources)

@@ -21,6 +21,8 @@
  * What can be compared long after the log is gone are the first transactions of the
  * epochs: each history that has the epoch has one with counter 1. Their marks are kept
  * with the epochs, of the newest epochs and of the oldest.
+ *
+ * Marks matter where a server does not know its ensemble's ID (zab/identity.h).
  */
 enum { MARKS_MAX = 24, MARKS_SIZE_MAX = 4 + MARKS_MAX * 16 };
 

@@ -15,6 +15,7 @@ void master_begin(struct zab *zab)
 		.phase = LEAD_ESTABLISHED,
 		.epoch = zab->follow.epoch,
 		.proposed = zab->known,
+		.identity = zab->identity,
 		.deadline_ms = INT64_MAX,
 		.lonely_until_ms = INT64_MAX,
 		.ping_at_ms = zab->now_ms + zab->config.tick_ms / 2,

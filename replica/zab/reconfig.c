@@ -216,6 +216,16 @@ const struct members *zab_newest_members(const struct zab *zab)
 	return is_last_seen_newer(zab) ? &zab->last_seen_members : &zab->committed_members;
 }
 
+/* The configuration's files outlive the data, which may have been replaced with older data. */
+uint32_t zab_members_epoch(const struct zab *zab)
+{
+	zxid_t version = zab_newest_members(zab)->version;
+
+	if (zab->config.members_floor > version)
+		version = zab->config.members_floor;
+	return zab->config.may_reconfigure && version > 0 ? zxid_epoch(version - 1) : 0;
+}
+
 void zab_begin_members(struct zab *zab)
 {
 	struct members members;

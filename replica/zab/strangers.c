@@ -1,20 +1,14 @@
 /*
  * Disks of another ensemble: an old one that comes back to servers that were begun anew,
  * a standalone's data beside that of others. Nothing here decides which is right; the
- * operator is told, on both sides, what to do with the one that is to be given up.
+ * log on both sides tells the operator, who has to choose.
  */
 #include <inttypes.h>
 #include <stdlib.h>
 
 #include "replica/zab/election_votes.h"
-#include "replica/zab/formation.h"
 #include "replica/zab/zab_impl.h"
 #include "src/base/mem.h"
-
-/* An election that others can't decide is explained after a while, and then each minute. */
-enum { EXPLAIN_AFTER_MS = 3000, EXPLAIN_EVERY_MS = 60000 };
-
-#define WAY_OUT "stop it, move zkfs-1 in its dataDir (and dataLogDir) away, and start it again"
 
 /* ---- who is one ---- */
 
@@ -44,6 +38,37 @@ static void forget(struct zab *zab, int64_t sid)
 
 	if (known)
 		*known = zab->strangers[--zab->stranger_count];
+}
+
+/* ---- identities ---- */
+
+struct identity_holder zab_own_holder(const struct zab *zab)
+{
+	return (struct identity_holder){
+		.identity = zab->identity,
+		.standing = zab->standing,
+		.accepted_epoch = zab->accepted_epoch,
+		.current_epoch = zab->current_epoch,
+		.logged = zab->logged,
+	};
+}
+
+static struct identity_holder holder_of(const struct election_disk *disk)
+{
+	return (struct identity_holder){
+		.identity = disk->identity,
+		.standing = disk->standing,
+		.current_epoch = disk->current_epoch,
+		.logged = disk->logged,
+	};
+}
+
+bool zab_has_source_of(const struct zab *zab, const struct election_disk *disk)
+{
+	struct identity_holder own = zab_own_holder(zab);
+	struct identity_holder peer = holder_of(disk);
+
+	return identity_shares_source(&peer, &own);
 }
 
 /* ---- marks ---- */
@@ -88,7 +113,11 @@ static bool is_lasting(const struct zab *zab, const struct election_disk *leader
 bool zab_has_our_end(const struct zab *zab, const struct election_disk *disk)
 {
 	const struct mark *end = marks_find(&disk->marks, zab->logged);
+	struct identity_holder own = zab_own_holder(zab);
+	struct identity_holder peer = holder_of(disk);
 
+	if (identity_is_freshly_restored(&own))
+		return identity_shares_source(&own, &peer);
 	return end && zab_compare_mark(zab, end) == MARKS_SAME;
 }
 
@@ -127,6 +156,7 @@ void zab_take_over_marks(struct zab *zab, int64_t leader)
 			marks_add(&marks, &mark);
 	}
 	zab->marks = marks;
+	zab->next_identity = zab->follow.identity;
 }
 
 void zab_store_marks(struct zab *zab)
@@ -164,6 +194,7 @@ void zab_write_claim(const struct zab *zab, int64_t sid, struct buf *buf)
 
 	if (zab->standing != ZAB_EMPTY) {
 		claim.marks = zab->marks;
+		claim.identity = zab->identity;
 		if (find_mark(zab, zab->logged, &own))
 			marks_add(&claim.marks, &own);
 	}
@@ -215,15 +246,57 @@ static bool is_other_history(const struct zab *zab, const struct claim *claim,
 	return zab_is_alone(zab->standing) && zab_is_alone(claim->standing) && !is_same;
 }
 
+static void say_other_history(struct zab *zab, const struct zab_stranger *stranger,
+			      enum identity_conflict conflict)
+{
+	static const char *const reasons[] = {
+		[IDENTITY_OTHER_ENSEMBLE] = "it belongs to another ensemble",
+		[IDENTITY_PEER_NOT_RESTORED] = "this server's data comes from a restore or "
+					       "recovery, and its data does not "
+					       "come from the same",
+		[IDENTITY_PEER_RESTORED] = "its data comes from a restore or recovery, and this "
+					   "server's data does not come from the same",
+	};
+	long long sid = stranger->sid;
+
+	if (conflict != IDENTITY_NO_CONFLICT)
+		zab_log(zab, LOG_LEVEL_WARN,
+			"server %lld has another history than this server: %s. Neither follows the "
+			"other or counts its votes. " ZAB_STRANGER_ADVICE,
+			sid, reasons[conflict]);
+	else if (stranger->mark.zxid != 0)
+		zab_log(zab, LOG_LEVEL_WARN,
+			"server %lld has another history than this server: 0x%llx is another "
+			"transaction there. Neither follows the other or counts its "
+			"votes. " ZAB_STRANGER_ADVICE,
+			sid, (unsigned long long)stranger->mark.zxid);
+	else
+		zab_log(zab, LOG_LEVEL_WARN,
+			"server %lld has data that was written without an ensemble, as this server "
+			"has, and nothing shows that it is the same. " ZAB_STRANGER_ADVICE,
+			sid);
+}
+
 bool zab_judge(void *data, int64_t sid, const struct claim *claim)
 {
 	struct zab *zab = data;
 	const struct zab_stranger *known = find(zab, sid);
 	struct zab_stranger stranger = {.sid = sid};
+	const struct identity_holder own = zab_own_holder(zab);
+	const struct identity_holder peer = {
+		.identity = claim->identity,
+		.standing = claim->standing,
+		.current_epoch = claim->current_epoch,
+		.logged = claim->logged,
+	};
+	enum identity_conflict conflict = identity_compare(&own, &peer);
+	bool is_same_source =
+		identity_shares_source(&own, &peer) || identity_shares_source(&peer, &own);
 
 	if (MUTATES(zab, ZAB_MUTATION_IGNORE_MARKS))
 		return false;
-	if (!is_other_history(zab, claim, &stranger.mark)) {
+	if (conflict == IDENTITY_NO_CONFLICT &&
+	    (is_same_source || !is_other_history(zab, claim, &stranger.mark))) {
 		/* What told them apart may be gone from memory; or the own history was replaced. */
 		if (known && known->mark.zxid != 0 && claims(claim, &known->mark) &&
 		    zab_compare_mark(zab, &known->mark) != MARKS_SAME)
@@ -235,122 +308,54 @@ bool zab_judge(void *data, int64_t sid, const struct claim *claim)
 	if (known && !known->is_kept_out)
 		return true;
 	remember(zab, &stranger);
-	if (stranger.mark.zxid != 0)
-		zab_log(zab, LOG_LEVEL_WARN,
-			"server %lld has another history than this server: 0x%llx is another "
-			"transaction there. Neither follows the other or counts its votes. The one "
-			"whose data is to be given up: " WAY_OUT,
-			(long long)sid, (unsigned long long)stranger.mark.zxid);
-	else
-		zab_log(zab, LOG_LEVEL_WARN,
-			"server %lld has data that was written without an ensemble, as this server "
-			"has, and nothing shows that it is the same. The one whose data is to be "
-			"given up: " WAY_OUT,
-			(long long)sid);
+	say_other_history(zab, &stranger, conflict);
+	return true;
+}
+
+/* False: the log already says that this server stays out with its data of that epoch. */
+static bool is_newly_kept_out(struct zab *zab, int64_t sid, int64_t its_epoch)
+{
+	const struct zab_stranger *known = find(zab, sid);
+
+	if (known && known->is_kept_out && known->its_epoch == its_epoch)
+		return false;
+	remember(zab,
+		 &(struct zab_stranger){.sid = sid, .is_kept_out = true, .its_epoch = its_epoch});
 	return true;
 }
 
 void zab_keep_out(struct zab *zab, int64_t sid)
 {
-	const struct zab_stranger *known = find(zab, sid);
 	const struct election_disk *disk = &election_find_peer(&zab->election, sid)->disk;
-	struct zab_stranger stranger = {
-		.sid = sid,
-		.is_kept_out = true,
-		.its_epoch = disk->current_epoch,
-	};
 
-	if (known && known->is_kept_out && known->its_epoch == stranger.its_epoch)
+	if (!is_newly_kept_out(zab, sid, disk->current_epoch))
 		return;
-	remember(zab, &stranger);
 	if (zab_is_alone(disk->standing))
 		zab_log(zab, LOG_LEVEL_WARN,
 			"server %lld has data that it wrote without an ensemble, and that this one "
-			"doesn't have: it stays out. To let it in without that data: " WAY_OUT,
+			"doesn't have: it stays out. " ZAB_STRANGER_ADVICE,
 			(long long)sid);
 	else
 		zab_log(zab, LOG_LEVEL_WARN,
 			"server %lld has data of epoch %lld, which this ensemble, in epoch %u, "
-			"never had: it stays out. To let it in without that data: " WAY_OUT,
+			"never had: it stays out. " ZAB_STRANGER_ADVICE,
 			(long long)sid, (long long)disk->current_epoch, zab->lead.epoch);
 }
 
-/* ---- an election that does not end ---- */
-
-static bool is_time_to_say(struct zab *zab, const char *obstacle)
+/* Observers, Apache's servers and earlier versions show their old data only in ACKEPOCH. */
+bool zab_keeps_out_older(struct zab *zab, int64_t sid, zxid_t zxid)
 {
-	if (!obstacle ||
-	    (obstacle == zab->obstacle && zab->now_ms < zab->said_waiting_ms + EXPLAIN_EVERY_MS))
+	const struct election_peer *peer = election_find_peer(&zab->election, sid);
+
+	if (!identity_is_after(&zab->lead.identity, zxid) ||
+	    (peer && zab_has_source_of(zab, &peer->disk)) ||
+	    MUTATES(zab, ZAB_MUTATION_IGNORE_MARKS))
 		return false;
-	zab->obstacle = obstacle;
-	zab->said_waiting_ms = zab->now_ms;
+	if (members_find(&zab->committed_members, sid) &&
+	    is_newly_kept_out(zab, sid, zxid_epoch(zxid)))
+		zab_log(zab, LOG_LEVEL_WARN,
+			"server %lld has data up to zxid 0x%llx, from before this ensemble was "
+			"restored or recovered: it stays out. " ZAB_STRANGER_ADVICE,
+			(long long)sid, (unsigned long long)zxid);
 	return true;
-}
-
-/* Only who was told to begin an ensemble has to say why it doesn't. */
-static void explain_empty(struct zab *zab)
-{
-	int64_t sid;
-
-	if (!zab->election.may_bootstrap || !formation_waits_for_data(&zab->election, &sid) ||
-	    !is_time_to_say(zab, "data"))
-		return;
-	zab_log(zab, LOG_LEVEL_WARN,
-		"doesn't begin a new ensemble, though it was told to: server %lld has data for it, "
-		"and all voters have to be there. To begin without that data: stop that server, "
-		"and start this one again",
-		(long long)sid);
-}
-
-static const struct election_peer *find_misconfigured(const struct election *election)
-{
-	for (size_t i = 0; i < election->peer_count; i++)
-		if (election->peers[i].has_odd_voter)
-			return &election->peers[i];
-	return NULL;
-}
-
-/* New servers wait for all voters, and each for those of its own configuration. */
-static void explain_other_voters(struct zab *zab, const struct election_peer *peer)
-{
-	bool is_ours = members_is_voter(zab->election.committed, peer->odd_voter);
-
-	if (!is_time_to_say(zab, "voters"))
-		return;
-	zab_log(zab, LOG_LEVEL_WARN,
-		"no leader is found, and server %lld has another configuration than this one: "
-		"server %lld votes by %s lines alone. All servers need the same server lines",
-		(long long)peer->sid, (long long)peer->odd_voter, is_ours ? "this one's" : "its");
-}
-
-void zab_explain_waiting(struct zab *zab)
-{
-	const struct election *election = &zab->election;
-	const struct election_peer *misconfigured = find_misconfigured(election);
-	const char *obstacle;
-	int64_t sid;
-
-	if (zab->state != ZAB_LOOKING || !zab->is_electing ||
-	    zab->now_ms < zab->looking_since_ms + EXPLAIN_AFTER_MS)
-		return;
-	if (misconfigured) {
-		explain_other_voters(zab, misconfigured);
-		return;
-	}
-	if (zab->standing == ZAB_MEMBER || election->right != ELECTION_NO_VOTE)
-		return;
-	if (zab->standing == ZAB_EMPTY) {
-		explain_empty(zab);
-		return;
-	}
-	obstacle = formation_obstacle(election, &sid);
-	if (!is_time_to_say(zab, obstacle))
-		return;
-	zab_log(zab, LOG_LEVEL_WARN,
-		"%s: it has a vote when all voters are there to form an ensemble, or when a leader "
-		"has brought it in sync. Server %lld %s",
-		zab->standing == ZAB_COPY
-			? "this server's data is a copy, or may lack its last transactions"
-			: "this server's data was written without an ensemble",
-		(long long)sid, obstacle);
 }

@@ -93,6 +93,7 @@ void zab_set_epochs(struct zab *zab, uint32_t accepted_epoch, uint32_t current_e
 	zab->has_new_mark = false;
 	buf_reset(&zab->scratch);
 	marks_write(&zab->scratch, &zab->marks);
+	identity_write(&zab->scratch, &zab->next_identity);
 	marks = blob_new(buf_bytes(&zab->scratch));
 	action = zab_emit(zab, is_install ? ZAB_INSTALL_SNAPSHOT : ZAB_SET_EPOCHS, marks);
 	action->bytes = blob_bytes(marks);
@@ -108,6 +109,7 @@ void zab_set_epochs(struct zab *zab, uint32_t accepted_epoch, uint32_t current_e
 		.appended = zab_appended(zab),
 		.is_install = is_install,
 		.standing = standing,
+		.identity = zab->next_identity,
 	};
 }
 
@@ -224,6 +226,13 @@ static void read_marks(struct zab *zab, struct bytes marks)
 
 	jute_reader_init(&reader, marks.data, bytes_size(marks), bytes_size(marks));
 	marks_read(&reader, &zab->marks);
+	zab->identity = zab->next_identity = identity_read(&reader);
+}
+
+void zab_write_restored(struct buf *buf, uint64_t source, zxid_t restored_zxid)
+{
+	marks_write(buf, &(struct marks){0});
+	identity_write(buf, &(struct identity){.source = source, .restored_zxid = restored_zxid});
 }
 
 struct zab *zab_new(const struct zab_config *config, const struct zab_durable *durable)
@@ -541,6 +550,7 @@ void zab_epochs_durable(struct zab *zab)
 		zab->pending[i] = zab->pending[i + 1];
 	zab->accepted_epoch = done.accepted_epoch;
 	zab->current_epoch = done.current_epoch;
+	zab->identity = done.identity;
 	if (zab->standing != ZAB_MEMBER)
 		zab->standing = done.standing;
 	if (done.is_install) {

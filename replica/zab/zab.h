@@ -62,7 +62,8 @@
  *  9. A SNAP replaces tree and log as a whole, or not at all.
  * 10. Only a member's disk votes: not an empty one, not a copy (zab/standing.h).
  * 11. Data of another history is neither mixed with this one nor replaced by it (zab/strangers.c),
- *     if both have transactions of one epoch. A leader stays whatever the other has.
+ *     if their identities differ (zab/identity.h) or both have transactions of one epoch. A leader
+ *     stays whatever the other has.
  * 12. From UPTODATE on the vote carries the new epoch. Otherwise servers that restart may never
  *     agree with those that did not.
  * 13. A learner gets the answers to its requests, commits and SYNCs alike, in the order of the
@@ -115,6 +116,8 @@ struct zab_config {
 	struct members last_seen;
 	/* An empty store takes no part in forming an ensemble, unless it may bootstrap. */
 	bool waits_for_data;
+	/* A random number: the ID of an ensemble that this server founds. 0: it founds none. */
+	uint64_t founding_id;
 };
 /* ZooKeeper's sample values, members empty. history_*_max are ours: 32 MiB, 100,000. */
 void zab_config_init(struct zab_config *config);
@@ -139,6 +142,9 @@ struct zab_durable {
 };
 
 struct zab;
+
+/* Writes zab_durable.marks for a server that was just restored (zab/identity.h). */
+void zab_write_restored(struct buf *buf, uint64_t source, zxid_t restored_zxid);
 
 /*
  * Life: zab_new, zab_recover for every transaction that the log still holds (from any
@@ -248,7 +254,7 @@ enum zab_action_type {
 	ZAB_APPEND,     /* zxid, txn, and committed: a lower bound to store with it (in a staged
 			   generation its base) -> zab_logged */
 	ZAB_SET_EPOCHS, /* both epochs, standing, and bytes (zab_durable.marks, at most
-			   MARKS_SIZE_MAX) in one commit -> zab_epochs_durable */
+			   MARKS_SIZE_MAX + IDENTITY_SIZE) in one commit -> zab_epochs_durable */
 	ZAB_TRUNCATE,   /* drop the log above zxid -> zab_truncated */
 	/* Snapshots. */
 	ZAB_SEND_SNAPSHOT,    /* to link -> zab_snapshot_opened, then zab_snapshot_sent */
@@ -333,6 +339,9 @@ struct zab_status {
 	msec_t election_ms;       /* how long the last election took */
 };
 void zab_get_status(const struct zab *zab, struct zab_status *ret_status);
+/* While no leader is known: a sentence that says why, and what helps. False: that is unknown. */
+enum { ZAB_REASON_SIZE_MAX = 512 };
+bool zab_why_no_leader(const struct zab *zab, char text[ZAB_REASON_SIZE_MAX]);
 /* The committed configuration, valid until the next ZAB_MEMBERS. */
 const struct members *zab_members(const struct zab *zab);
 /* One that is proposed and not committed yet; NULL: there is none. */

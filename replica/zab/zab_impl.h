@@ -15,6 +15,7 @@
  *	quorum.c             sets of voters
  *	reconfig.c           configurations that change
  *	strangers.c          servers whose disks are of another ensemble
+ *	waiting.c            why an election does not end
  *	leader.c             a leader until its epoch is established; each learner's sync
  *	leader_broadcast.c   proposals, acks, commits, pings, deadlines
  *	leader_sync.c        a leader's answers to syncs
@@ -38,6 +39,7 @@ struct zab_pending {
 	zxid_t appended; /* and so becomes durable with it */
 	bool is_install;
 	enum zab_standing standing;
+	struct identity identity;
 };
 
 /* ---- what a leader knows of one link to its quorum port ---- */
@@ -88,6 +90,8 @@ struct lead {
 	uint32_t epoch; /* 0: not fixed yet */
 	zxid_t history; /* the last that was logged when we began to lead */
 	zxid_t proposed;
+	struct identity
+		identity; /* of this epoch: the own one, or a new one if this leader founds */
 	/* What was proposed up to there needs a quorum of the former configuration, too. */
 	zxid_t former_until;
 	/* The leader by the committed configuration: if that is another, or ZAB_NOBODY, this leader
@@ -147,12 +151,13 @@ struct follow {
 	enum follow_phase phase;
 	int64_t leader;
 	zab_link_t link;
-	uint32_t epoch;  /* of LEADERINFO */
-	zxid_t snapshot; /* of SNAP; else INT64_MIN */
-	zxid_t acked;    /* proposals above it are to be acked, once logged */
-	zxid_t pinged;   /* of the last PING, for its answer */
-	bool has_warned; /* of COMMITANDACTIVATE */
-	int64_t named;   /* by it: who leads from that reconfig on */
+	uint32_t epoch;           /* of LEADERINFO */
+	struct identity identity; /* what this server has once it has the leader's history */
+	zxid_t snapshot;          /* of SNAP; else INT64_MIN */
+	zxid_t acked;             /* proposals above it are to be acked, once logged */
+	zxid_t pinged;            /* of the last PING, for its answer */
+	bool has_warned;          /* of COMMITANDACTIVATE */
+	int64_t named;            /* by it: who leads from that reconfig on */
 	zxid_t named_at;
 	msec_t lost_at_ms;  /* CONNECTING: the leader is out of reach then; INT64_MAX: it is not */
 	msec_t deadline_ms; /* INT64_MAX while a stream comes in */
@@ -163,7 +168,7 @@ struct follow {
 /* No server's id. */
 #define ZAB_NOBODY ((int64_t)-1)
 
-/* A voter whose data is not this ensemble's, as far as that was told to the operator. */
+/* A member whose data is not this ensemble's, as far as that was told to the operator. */
 struct zab_stranger {
 	int64_t sid;
 	struct mark mark;  /* of a transaction that is another one here; zxid 0: there is none */
@@ -213,10 +218,12 @@ struct zab {
 	zxid_t committed;
 	zxid_t delivered;
 	zxid_t tree;
-	bool may_deliver;   /* established, or UPTODATE */
-	struct marks marks; /* of the first transactions of epochs */
-	bool has_new_mark;  /* since they were stored with the epochs */
-	uint64_t digest;    /* of the tree that it began with */
+	bool may_deliver;              /* established, or UPTODATE */
+	struct marks marks;            /* of the first transactions of epochs */
+	struct identity identity;      /* as it is durable */
+	struct identity next_identity; /* what zab_set_epochs stores */
+	bool has_new_mark;             /* since they were stored with the epochs */
+	uint64_t digest;               /* of the tree that it began with */
 
 	struct zab_pending pending[ZAB_PENDING_MAX];
 	size_t pending_count;
@@ -241,12 +248,12 @@ struct zab {
 	struct election election;
 	struct zab_held *held; /* at most one a member */
 	size_t held_count;
-	struct zab_stranger *strangers; /* at most one a voter */
+	struct zab_stranger *strangers; /* at most one a member */
 	size_t stranger_count;
 	bool is_kept_out; /* the leader's ensemble never had this server's data */
 	bool has_said_kept_out;
-	msec_t said_waiting_ms; /* when an election without a vote was last explained */
-	const char *obstacle;   /* what it was explained by */
+	msec_t said_waiting_ms; /* when an election that does not end was last explained */
+	char said_waiting[ZAB_REASON_SIZE_MAX];
 	struct lead lead;       /* while LEADING, or is_master */
 	struct zab_syncs syncs; /* while LEADING */
 	struct follow follow;
@@ -335,6 +342,8 @@ enum zab_state zab_learner_role(const struct zab *zab);
  */
 zxid_t zab_told_version(const struct zab *zab);
 const struct members *zab_newest_members(const struct zab *zab);
+/* The epoch that a leader must exceed, so that a reconfig gets a higher version than any before. */
+uint32_t zab_members_epoch(const struct zab *zab);
 /* The first configuration gets the version of the leader's epoch. */
 void zab_begin_members(struct zab *zab);
 /* The leader by that configuration: this one itself, unless it has no vote there, or moves.
@@ -383,6 +392,12 @@ void zab_forget_held_of(struct zab *zab, int64_t sid);
 
 /* ---- strangers.c ---- */
 
+/* The end of every message about data that stays out. */
+#define ZAB_STRANGER_ADVICE                                                                        \
+	"That data may be the only copy: read \"Two histories\" in zkfsd-operations(7) before "    \
+	"you "                                                                                     \
+	"stop a server and move zkfs-1 in its dataDir aside"
+
 /* What this server says of its disk to sid; the bytes go behind a notification. */
 void zab_write_claim(const struct zab *zab, int64_t sid, struct buf *buf);
 /* election_judge_fn: says so, once, where it has another history. */
@@ -402,7 +417,15 @@ enum marks_relation zab_compare_mark(const struct zab *zab, const struct mark *m
 bool zab_is_alone(enum zab_standing standing);
 /* The learner sid has data that this leader's ensemble doesn't have: says so, once. */
 void zab_keep_out(struct zab *zab, int64_t sid);
-/* Says why there is no election, from time to time, where others can't know that. */
+/* Whether a learner's data, which ends at zxid, predates this ensemble's restore. Says so, once. */
+bool zab_keeps_out_older(struct zab *zab, int64_t sid, zxid_t zxid);
+struct identity_holder zab_own_holder(const struct zab *zab);
+/* Whether who says that of its disk is freshly restored from the source that this server has. */
+bool zab_has_source_of(const struct zab *zab, const struct election_disk *disk);
+
+/* ---- waiting.c ---- */
+
+/* Logs zab_why_no_leader from time to time. */
 void zab_explain_waiting(struct zab *zab);
 
 /* ---- leader.c ---- */

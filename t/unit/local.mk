@@ -143,6 +143,7 @@ cluster_tests = \
 	%D%/test-zab \
 	%D%/test-zab-disks \
 	%D%/test-zab-growth \
+	%D%/test-zab-identity \
 	%D%/test-zab-masters
 
 t_unit_test_election_world_CPPFLAGS = $(mutable)
@@ -165,6 +166,8 @@ t_unit_test_zab_disks_CPPFLAGS = $(mutable)
 t_unit_test_zab_disks_LDADD = $(cluster_libs)
 t_unit_test_zab_growth_CPPFLAGS = $(mutable)
 t_unit_test_zab_growth_LDADD = $(cluster_libs)
+t_unit_test_zab_identity_CPPFLAGS = $(mutable)
+t_unit_test_zab_identity_LDADD = $(cluster_libs)
 t_unit_test_zab_masters_CPPFLAGS = $(mutable)
 t_unit_test_zab_masters_LDADD = $(cluster_libs)
 t_unit_test_election_world_SOURCES = %D%/test-election-world.c \

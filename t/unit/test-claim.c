@@ -74,8 +74,12 @@ static void what_is_no_claim_is_none(void **state)
 	(void)state;
 	buf_init(&buf, 4096);
 	claim_write(&buf, &claim);
-	for (size_t size = 0; size < buf.size; size++)
+	for (size_t size = 0; size < buf.size - IDENTITY_SIZE; size++)
 		assert_false(claim_read(bytes_of(buf.data, size), &untouched));
+	/* The claim of an earlier version ends before the identity. */
+	claim.identity.id = 5;
+	assert_true(claim_read(bytes_of(buf.data, buf.size - IDENTITY_SIZE), &claim));
+	assert_int_equal(claim.identity.id, 0);
 	assert_true(claim_read(buf_bytes(&buf), &claim));
 	buf.data[7] = ZAB_COPY + 1; /* a standing of a later version */
 	assert_false(claim_read(buf_bytes(&buf), &untouched));

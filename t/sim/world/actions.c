@@ -78,6 +78,11 @@ static const char *notify_name(enum zab_state state)
 	return names[state];
 }
 
+static bool is_reticent_with(const struct sim_host *host, int64_t sid)
+{
+	return host->is_reticent || (host->servers && host->servers[sid - 1]->is_reticent);
+}
+
 static void notify(struct sim_host *host, const struct zab_action *action)
 {
 	struct notification notification;
@@ -92,7 +97,7 @@ static void notify(struct sim_host *host, const struct zab_action *action)
 		  notification.vote.leader, notification.vote.zxid);
 	sim_check_notified(host->check, host->sid, action->sid, &notification, host->is_serving,
 			   host->was_wiped);
-	if (host->is_reticent || (host->servers && host->servers[action->sid - 1]->is_reticent))
+	if (is_reticent_with(host, action->sid))
 		bytes.size -= notification.rest.size;
 	sim_mail_send(host->net->mail, host->sid, action->sid, bytes);
 }
@@ -115,22 +120,26 @@ static void unlisten(struct sim_host *host)
 	sim_net_listen(host->net, host->sid, SIM_MASTER_PORT, false);
 }
 
-static void read_marks(const struct sim_disk *disk, struct marks *ret_marks)
+/* Returns the ID of the disk's ensemble. */
+static uint64_t read_marks(const struct sim_disk *disk, struct marks *ret_marks)
 {
 	struct bytes bytes = blob_bytes(disk->marks);
 	struct jute_reader reader;
 
 	jute_reader_init(&reader, bytes.data, bytes_size(bytes), bytes_size(bytes));
 	marks_read(&reader, ret_marks); /* none, if none were stored */
+	return identity_read(&reader).id;
 }
 
-/* Whether the disks have a transaction, each its own or the same, at one zxid. */
+/* Whether both disks have an ID, or a transaction (each its own or the same) at one zxid. */
 static bool are_comparable(const struct sim_disk *disk, const struct sim_disk *other)
 {
 	struct marks marks, other_marks;
+	uint64_t id = read_marks(disk, &marks);
+	uint64_t other_id = read_marks(other, &other_marks);
 
-	read_marks(disk, &marks);
-	read_marks(other, &other_marks);
+	if (id != 0 && other_id != 0)
+		return true;
 	for (size_t i = 0; i < marks.count; i++)
 		if (marks_find(&other_marks, marks.marks[i].zxid) ||
 		    sim_disk_row(other, marks.marks[i].zxid))
@@ -177,6 +186,18 @@ static void connect_to(struct sim_host *host, const struct zab_action *action)
 			sim_host_world_us(host, action->deadline_ms));
 }
 
+static void send_without_identity(struct sim_host *host, const struct sim_link *link,
+				  struct zab_packet leaderinfo)
+{
+	struct buf bytes;
+
+	leaderinfo.data.size = 4;
+	buf_init(&bytes, 64);
+	zab_packet_write(&bytes, &leaderinfo);
+	sim_net_send(host->net, link->number, buf_bytes(&bytes));
+	buf_release(&bytes);
+}
+
 static void send_packet(struct sim_host *host, const struct zab_action *action)
 {
 	struct sim_link *link = sim_host_link(host, action->link);
@@ -194,7 +215,10 @@ static void send_packet(struct sim_host *host, const struct zab_action *action)
 	sim_check_sent(host->check, host->sid, &link->talk, &packet);
 	link->talk.is_streaming = link->talk.is_streaming || packet.type == ZAB_SNAP;
 	host->counts.diffs += packet.type == ZAB_DIFF;
-	sim_net_send(host->net, link->number, bytes);
+	if (packet.type == ZAB_LEADERINFO && is_reticent_with(host, link->peer))
+		send_without_identity(host, link, packet);
+	else
+		sim_net_send(host->net, link->number, bytes);
 }
 
 static void close_link(struct sim_host *host, uint64_t number)

@@ -361,6 +361,8 @@ void sim_host_start(struct sim_host *host)
 	if (host->world->has_failed)
 		return; /* nothing begins any more */
 	add_self(host);
+	host->config.founding_id =
+		host->is_reticent ? 0 : (uint64_t)host->world->now_us << 8 | (uint64_t)host->sid;
 	sim_disk_open(disk, on_event, host);
 	sim_trace(host->world, host->sid, "start", sim_disk_logged(disk), durable.committed_zxid,
 		  durable.tree_zxid);

@@ -1,0 +1,240 @@
+/* Explains to the operator why an election does not end, and what ends it. */
+#include <stdio.h>
+#include <string.h>
+
+#include "replica/zab/formation.h"
+#include "replica/zab/zab_impl.h"
+
+/* The first explanation comes after a pause, a new one as soon, and the same one each minute. */
+enum { EXPLAIN_AFTER_MS = 3000, EXPLAIN_EVERY_MS = 60000, LISTED_MAX = 6 };
+
+#define MANUAL "zkfsd-operations(7)"
+
+/* ---- who is there ---- */
+
+enum presence {
+	PRESENCE_VOTES,   /* it has the ensemble's data */
+	PRESENCE_EMPTY,   /* it has no data and no vote */
+	PRESENCE_NO_VOTE, /* it has a copy, or data that no ensemble has */
+	PRESENCE_STRANGER,
+	PRESENCE_SILENT,
+	PRESENCE_COUNT,
+};
+
+struct census {
+	struct zab_voters by_presence[PRESENCE_COUNT];
+	int64_t newest; /* of those with the ensemble's data; ZAB_NOBODY */
+	const struct election_disk *newest_disk;
+};
+
+static enum presence presence_of(const struct election_disk *disk)
+{
+	if (disk->standing == ZAB_MEMBER)
+		return PRESENCE_VOTES;
+	return disk->standing == ZAB_EMPTY ? PRESENCE_EMPTY : PRESENCE_NO_VOTE;
+}
+
+static bool is_newer(const struct election_disk *disk, const struct election_disk *than)
+{
+	if (disk->current_epoch != than->current_epoch)
+		return disk->current_epoch > than->current_epoch;
+	return disk->logged > than->logged;
+}
+
+static void count(struct census *census, int64_t sid, enum presence presence,
+		  const struct election_disk *disk)
+{
+	zab_voters_add(&census->by_presence[presence], sid);
+	if (presence != PRESENCE_VOTES ||
+	    (census->newest_disk && !is_newer(disk, census->newest_disk)))
+		return;
+	census->newest = sid;
+	census->newest_disk = disk;
+}
+
+static void take_census(const struct zab *zab, struct census *ret_census)
+{
+	const struct election *election = &zab->election;
+
+	*ret_census = (struct census){.newest = ZAB_NOBODY};
+	if (zab_is_voter(zab, zab->config.myid))
+		count(ret_census, zab->config.myid, presence_of(&election->disk), &election->disk);
+	for (size_t i = 0; i < election->peer_count; i++) {
+		const struct election_peer *peer = &election->peers[i];
+		enum presence presence = presence_of(&peer->disk);
+
+		if (!peer->disk.is_known || peer->reach == ELECTION_UNREACHABLE)
+			presence = PRESENCE_SILENT;
+		else if (peer->is_stranger)
+			presence = PRESENCE_STRANGER;
+		count(ret_census, peer->sid, presence, &peer->disk);
+	}
+}
+
+/* " Empty, without a vote: servers 2, 3." */
+static void list(struct buf *text, const char *title, const struct zab_voters *voters)
+{
+	if (voters->count == 0)
+		return;
+	buf_printf(text, " %s: server%s", title, voters->count > 1 ? "s" : "");
+	for (size_t i = 0; i < voters->count && i < LISTED_MAX; i++)
+		buf_printf(text, "%s %lld", i > 0 ? "," : "", (long long)voters->sids[i]);
+	buf_append_text(text, voters->count > LISTED_MAX ? " and more." : ".");
+}
+
+static void list_those_without_vote(struct buf *text, const struct census *census)
+{
+	list(text, "Empty, without a vote", &census->by_presence[PRESENCE_EMPTY]);
+	list(text, "With data but without a vote", &census->by_presence[PRESENCE_NO_VOTE]);
+	list(text, "With another history", &census->by_presence[PRESENCE_STRANGER]);
+	list(text, "Not answering", &census->by_presence[PRESENCE_SILENT]);
+}
+
+/* ---- the reasons; each writes nothing if it does not apply ---- */
+
+/* New servers wait for all voters, and each for those of its own configuration. */
+static void explain_other_voters(const struct zab *zab, const struct census *census,
+				 struct buf *text)
+{
+	const struct election *election = &zab->election;
+
+	for (size_t i = 0; i < election->peer_count && text->size == 0; i++) {
+		const struct election_peer *peer = &election->peers[i];
+
+		if (peer->has_odd_voter)
+			buf_printf(text,
+				   "no leader is found, and server %lld has another configuration "
+				   "than this one: server %lld votes by %s lines alone. All "
+				   "servers need the same server lines",
+				   (long long)peer->sid, (long long)peer->odd_voter,
+				   members_is_voter(election->committed, peer->odd_voter)
+					   ? "this one's"
+					   : "its");
+	}
+}
+
+static void explain_data_without_vote(const struct zab *zab, const struct census *census,
+				      struct buf *text)
+{
+	struct identity_holder own = zab_own_holder(zab);
+	const char *obstacle;
+	int64_t sid;
+
+	if (zab->standing == ZAB_MEMBER || zab->standing == ZAB_EMPTY ||
+	    zab->election.right != ELECTION_NO_VOTE)
+		return;
+	obstacle = formation_obstacle(&zab->election, &sid);
+	if (!obstacle)
+		return;
+	if (identity_is_freshly_restored(&own)) {
+		buf_printf(text,
+			   "this server's data was restored: it has a vote when all voters are "
+			   "there, each empty or restored from the same source. Server %lld %s",
+			   (long long)sid, obstacle);
+		return;
+	}
+	buf_printf(text,
+		   "%s: it has a vote when all voters are there to form an ensemble, or when a "
+		   "leader has brought it in sync. Server %lld %s",
+		   zab->standing == ZAB_COPY
+			   ? "this server's data is a copy, or may lack its last transactions"
+			   : "this server's data was written without an ensemble",
+		   (long long)sid, obstacle);
+	if (census->newest != ZAB_NOBODY)
+		buf_append_text(text, ". If a quorum of disks is lost for good, zkfsd --recover "
+				      "continues from one survivor: see " MANUAL);
+}
+
+static void explain_initialize(const struct zab *zab, const struct census *census, struct buf *text)
+{
+	int64_t sid;
+
+	if (zab->standing == ZAB_EMPTY && zab->election.right == ELECTION_NO_VOTE &&
+	    zab->election.may_bootstrap && formation_waits_for_data(&zab->election, &sid))
+		buf_printf(text,
+			   "this server does not begin an empty ensemble in spite of the file "
+			   "initialize, because server %lld has data for it. That data is served "
+			   "when all "
+			   "voters are running",
+			   (long long)sid);
+}
+
+static void explain_too_few_members(const struct zab *zab, const struct census *census,
+				    struct buf *text)
+{
+	if (census->newest == ZAB_NOBODY ||
+	    zab_is_quorum(zab, &census->by_presence[PRESENCE_VOTES]))
+		return;
+	buf_append_text(text, "no leader can be elected: the voters that have the ensemble's data "
+			      "are no quorum.");
+	list_those_without_vote(text, census);
+	buf_printf(text,
+		   " Bring back a server with its data. If that is lost for good, stop the "
+		   "survivor with the newest data (here server %lld, zxid 0x%llx) and run zkfsd "
+		   "--recover on it: see " MANUAL,
+		   (long long)census->newest, (unsigned long long)census->newest_disk->logged);
+}
+
+static void explain_empty(const struct zab *zab, const struct census *census, struct buf *text)
+{
+	if (zab->standing != ZAB_EMPTY || zab->election.right != ELECTION_NO_VOTE ||
+	    census->newest != ZAB_NOBODY || census->by_presence[PRESENCE_SILENT].count == 0)
+		return;
+	buf_append_text(text, "this server has no data: it waits for a leader, or for all voters "
+			      "to form an ensemble.");
+	list(text, "Not answering", &census->by_presence[PRESENCE_SILENT]);
+	buf_append_text(text, " If a quorum of disks was lost, run zkfsd --recover on a survivor "
+			      "and start it: see " MANUAL);
+}
+
+static void find_reason(const struct zab *zab, struct buf *text)
+{
+	static void (*const reasons[])(const struct zab *, const struct census *, struct buf *) = {
+		explain_other_voters, explain_data_without_vote,
+		explain_initialize,   explain_too_few_members,
+		explain_empty,
+	};
+	struct census census;
+
+	take_census(zab, &census);
+	for (size_t i = 0; i < sizeof(reasons) / sizeof(reasons[0]) && text->size == 0; i++)
+		reasons[i](zab, &census, text);
+}
+
+/* ---- saying it ---- */
+
+static bool is_waiting(const struct zab *zab)
+{
+	return zab->state == ZAB_LOOKING && zab->is_electing &&
+	       zab->now_ms >= zab->looking_since_ms + EXPLAIN_AFTER_MS;
+}
+
+bool zab_why_no_leader(const struct zab *zab, char text[ZAB_REASON_SIZE_MAX])
+{
+	struct buf reason;
+
+	text[0] = '\0';
+	if (zab->state != ZAB_LOOKING || !zab->is_electing)
+		return false;
+	buf_init(&reason, (size_t)4 * ZAB_REASON_SIZE_MAX);
+	find_reason(zab, &reason);
+	if (reason.size > 0)
+		(void)snprintf(text, ZAB_REASON_SIZE_MAX, "%.*s", (int)reason.size,
+			       (const char *)reason.data); /* a long one is cut */
+	buf_release(&reason);
+	return text[0] != '\0';
+}
+
+void zab_explain_waiting(struct zab *zab)
+{
+	msec_t silent_ms = zab->now_ms - zab->said_waiting_ms;
+	char text[ZAB_REASON_SIZE_MAX];
+
+	if (!is_waiting(zab) || (zab->said_waiting[0] && silent_ms < EXPLAIN_AFTER_MS) ||
+	    !zab_why_no_leader(zab, text) ||
+	    (strcmp(text, zab->said_waiting) == 0 && silent_ms < EXPLAIN_EVERY_MS))
+		return;
+	memcpy(zab->said_waiting, text, sizeof(text));
+	zab->said_waiting_ms = zab->now_ms;
+	zab_log(zab, LOG_LEVEL_WARN, "%s", text);
+}
