@@ -160,10 +160,25 @@ static void print_tally(const struct sim_tally *tally, int64_t virtual_ms, int64
 	printf("; recovered after %" PRId64 " ms at the most\n", recovery_ms);
 }
 
+/* An abandoned seed has shown little, so a run may have only few: one, and 1 in 100 more. */
+static int judge_abandoned(const struct arguments *arguments, uint64_t count, uint64_t first_seed)
+{
+	struct sim_options options = arguments->options;
+
+	if (count <= 1 + arguments->seeds / 100)
+		return 0;
+	options.seed = first_seed;
+	set_replay(arguments->kind, &options);
+	printf("%" PRIu64 " of %" PRIu64 " seeds were abandoned, more than 1 %%; the first: %s",
+	       count, arguments->seeds, replay);
+	return 1;
+}
+
 int sim_command(const struct sim_kind *kind, char **argv)
 {
 	struct arguments arguments = {.kind = kind, .seeds = 1};
 	struct sim_outcome sum = {0};
+	uint64_t abandoned_count = 0, first_abandoned = 0;
 
 	sim_options_init(&arguments.options);
 	parse(argv, &arguments);
@@ -186,6 +201,8 @@ int sim_command(const struct sim_kind *kind, char **argv)
 			printf("seed %" PRIu64 ": %s: %s", options.seed, outcome.failure, replay);
 			return 1;
 		}
+		if (outcome.is_abandoned && abandoned_count++ == 0)
+			first_abandoned = options.seed;
 		for (size_t at = 0; at < outcome.tally.row_count; at++)
 			sim_tally_add(&sum.tally, outcome.tally.rows[at].what,
 				      outcome.tally.rows[at].count);
@@ -195,5 +212,5 @@ int sim_command(const struct sim_kind *kind, char **argv)
 	}
 	printf("%" PRIu64 " seeds: ", arguments.seeds);
 	print_tally(&sum.tally, sum.virtual_ms, sum.recovery_ms);
-	return 0;
+	return judge_abandoned(&arguments, abandoned_count, first_abandoned);
 }

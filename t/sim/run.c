@@ -79,6 +79,7 @@ void sim_run(const struct sim_kind *kind, const struct sim_options *options,
 	}
 	*ret_outcome = (struct sim_outcome){
 		.is_good = !world->has_failed || world->is_moot,
+		.is_abandoned = world->is_moot,
 		.trace_hash = world->trace_hash,
 		.virtual_ms = world->now_us / 1000,
 		.recovery_ms = (ensemble->recovered_us - repaired_us) / 1000,
@@ -86,6 +87,9 @@ void sim_run(const struct sim_kind *kind, const struct sim_options *options,
 	memcpy(ret_outcome->failure, world->failure, sizeof(world->failure));
 	count(ensemble, &ret_outcome->tally);
 	sim_tally_add(&ret_outcome->tally, "wipes", faults->was_wiped);
+	sim_tally_add(&ret_outcome->tally, "waits extended", world->extended_waits);
+	sim_tally_add(&ret_outcome->tally, "stalls not felt", world->unfelt_stalls);
+	sim_tally_add(&ret_outcome->tally, "abandoned", world->is_moot);
 	sim_operator_release(&admin);
 	sim_faults_release(faults);
 	sim_ensemble_release(ensemble);

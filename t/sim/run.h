@@ -25,6 +25,7 @@ void sim_tally_add(struct sim_tally *tally, const char *what, uint64_t count);
 
 struct sim_outcome {
 	bool is_good;
+	bool is_abandoned; /* by sim_end: it has shown no fault, but it has not run to its end */
 	char failure[512];
 	uint64_t trace_hash;
 	int64_t virtual_ms;

@@ -47,6 +47,7 @@ static void expect_in(struct sim_ensemble *ensemble, int64_t ms_max, sim_conditi
 
 	do {
 		spoiled = ensemble->world.spoiled_snapshots;
+		ensemble->world.extended_waits += waits > 0;
 		if (sim_ensemble_wait(ensemble, condition, ms_max))
 			return;
 	} while (spoiled != ensemble->world.spoiled_snapshots && ++waits < WAITS_MAX);
@@ -162,6 +163,8 @@ static void tell_stalled(struct sim_ensemble *ensemble)
 		sim_world_run_until(world, world->now_us + limit_ms * 1000);
 		expect(ensemble, has_another_leader,
 		       "nobody leads but the server that can't write");
+	} else {
+		world->unfelt_stalls++;
 	}
 	sim_disk_set_stuck(&stalled->disk, false);
 	/* A follower of it that heard nothing of the others waits for syncLimit, too. */
@@ -261,7 +264,8 @@ void sim_story_tell(struct sim_ensemble *ensemble, enum sim_story story,
 	if (stories[story].is_mixed && sim_one_in(&ensemble->chance, MIXED_ONE_IN))
 		mix(ensemble);
 	stories[story].tell(ensemble);
-	*ret_end = (struct sim_story_end){.goes_on = !stories[story].ends_there,
+	*ret_end = (struct sim_story_end){.goes_on = !stories[story].ends_there &&
+						     sim_strangers_stay_apart(ensemble),
 					  .keeps_disks = stories[story].keeps_disks,
 					  .is_reconfigured = stories[story].is_reconfigured};
 }

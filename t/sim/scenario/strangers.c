@@ -64,6 +64,30 @@ static void meet(struct sim_ensemble *ensemble)
 		ensemble->hosts[i]->has_met = true;
 }
 
+/*
+ * A disk of the first release has neither an ID nor marks. All that zkfsd-operations(7) promises is
+ * that it stays out while its epoch is higher than the ensemble's.
+ */
+static void forget_where_epochs_tell(struct sim_ensemble *ensemble)
+{
+	for (int i = 0; i < ensemble->count; i++) {
+		struct sim_host *host = ensemble->hosts[i];
+
+		if (host->must_not_serve && !host->is_up &&
+		    host->disk.current_epoch > sim_check_epoch(ensemble->check))
+			sim_disk_forget(&host->disk);
+	}
+}
+
+bool sim_strangers_stay_apart(const struct sim_ensemble *ensemble)
+{
+	for (int i = 0; i < ensemble->count; i++)
+		if (ensemble->hosts[i]->disk.has_forgotten &&
+		    !ensemble->hosts[i]->disk.is_only_copy)
+			return false;
+	return true;
+}
+
 void sim_strangers_earlier(struct sim_ensemble *ensemble)
 {
 	int old_count = (int)life_draw(ensemble, 1, (ensemble->voter_count - 1) / 2);
@@ -85,10 +109,10 @@ void sim_strangers_earlier(struct sim_ensemble *ensemble)
 
 		if (host->is_observer)
 			host->must_not_serve = sim_one_in(&ensemble->chance, 3);
-		if (host->must_not_serve && forgets)
-			sim_disk_forget(&host->disk);
 	}
 	begin_without_them(ensemble);
+	if (forgets)
+		forget_where_epochs_tell(ensemble);
 	meet(ensemble);
 }
 
@@ -127,7 +151,9 @@ void sim_strangers_left_out(struct sim_ensemble *ensemble)
 	sim_ensemble_crash(ensemble);
 	founder->disk.is_only_copy = !has_quorum(ensemble, founder);
 	founder->must_not_serve = true;
-	if (sim_one_in(&ensemble->chance, 2))
+	/* The first release, which kept no marks, had no standing between ALONE and MEMBER. */
+	if (sim_one_in(&ensemble->chance, 2) && founder->disk.is_only_copy &&
+	    founder->disk.standing == ZAB_ALONE)
 		sim_disk_forget(&founder->disk);
 	begin_without_them(ensemble);
 	meet(ensemble);

@@ -12,4 +12,7 @@ void sim_strangers_earlier(struct sim_ensemble *ensemble);
 void sim_strangers_left_out(struct sim_ensemble *ensemble);
 void sim_strangers_two_alone(struct sim_ensemble *ensemble);
 
+/* False: a disk is kept out only by its epoch, so nothing is promised after further elections. */
+bool sim_strangers_stay_apart(const struct sim_ensemble *ensemble);
+
 #endif

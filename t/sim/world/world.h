@@ -27,6 +27,9 @@ struct sim_world {
 	uint64_t steps;
 	uint64_t spoiled_snapshots; /* damaged or cut on purpose (stream.c) */
 	uint64_t trace_hash;
+	/* Checks that a story has weakened or left out, for the tally. */
+	uint64_t extended_waits;
+	uint64_t unfelt_stalls;
 	bool is_tracing;
 	bool has_failed; /* or has ended before */
 	bool is_moot;    /* ... for what nobody can do anything about */
@@ -67,7 +70,7 @@ void sim_trace_bytes(struct sim_world *world, struct bytes bytes);
 void sim_fail(struct sim_world *world, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 
-/* What comes from here on is nobody's fault: the run ends, and is good. */
+/* The product promises nothing from here on: the run ends, and is counted as abandoned. */
 void sim_end(struct sim_world *world);
 
 /* ---- chance ---- */
