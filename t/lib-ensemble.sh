@@ -15,7 +15,7 @@ make_ensemble () {
 }
 
 # The first release, whose data and whose peers every later one has to go on with. scripts/test builds it.
-released_zkfsd=$srcdir/build/released/zkfsd
+released_zkfsd=$srcdir/build/released/b577ddf/zkfsd
 
 prereq_RELEASED () {
 	test -x "$released_zkfsd" || { echo "$released_zkfsd, which scripts/test builds"; return 1; }
