@@ -143,10 +143,11 @@ int apache_data_open(struct apache_data *data, const char *data_dir, const char 
 	return list_all(data, ret_refusal);
 }
 
-int apache_data_open_folder(struct apache_data *data, const char *dir,
+int apache_data_open_folder(struct apache_data *data, const char *dir, const char *log_dir,
 			    struct store_refusal *ret_refusal)
 {
-	*data = (struct apache_data){.snapshot_dir = mem_strdup(dir), .log_dir = mem_strdup(dir)};
+	*data = (struct apache_data){.snapshot_dir = mem_strdup(dir),
+				     .log_dir = mem_strdup(log_dir)};
 	return list_all(data, ret_refusal);
 }
 

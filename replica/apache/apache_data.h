@@ -53,8 +53,8 @@ struct apache_end {
 /* List both folders; neither needs to be there. It can be released after an error, too. */
 int apache_data_open(struct apache_data *data, const char *data_dir, const char *log_dir,
 		     struct store_refusal *ret_refusal);
-/* The same for one folder with snapshots and logs, whose name need not be version-2. */
-int apache_data_open_folder(struct apache_data *data, const char *dir,
+/* The same for the folders themselves, whose names need not be version-2. */
+int apache_data_open_folder(struct apache_data *data, const char *dir, const char *log_dir,
 			    struct store_refusal *ret_refusal);
 void apache_data_release(struct apache_data *data);
 

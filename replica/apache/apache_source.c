@@ -59,14 +59,15 @@ static int load_history(const struct apache_data *data, bool extended_types,
 	return error ? error : finish(data, &base, end.accepted_epoch, ret_source, ret_refusal);
 }
 
-static int load_folder(const char *path, bool extended_types, struct apache_source *ret_source,
-		       struct store_refusal *ret_refusal)
+static int load_folder(const char *path, const char *log_path, bool extended_types,
+		       struct apache_source *ret_source, struct store_refusal *ret_refusal)
 {
 	char *inner = mem_printf("%s/version-2", path);
 	struct stat status;
-	const char *dir = lstat(inner, &status) == 0 ? inner : path;
 	struct apache_data data;
-	int error = apache_data_open_folder(&data, dir, ret_refusal);
+	int error = lstat(inner, &status) == 0
+			    ? apache_data_open(&data, path, log_path, ret_refusal)
+			    : apache_data_open_folder(&data, path, log_path, ret_refusal);
 
 	if (!error)
 		error = load_history(&data, extended_types, ret_source, ret_refusal);
@@ -75,8 +76,8 @@ static int load_folder(const char *path, bool extended_types, struct apache_sour
 	return error;
 }
 
-int apache_source_load(const char *path, bool extended_types, struct apache_source *ret_source,
-		       struct store_refusal *ret_refusal)
+int apache_source_load(const char *path, const char *log_path, bool extended_types,
+		       struct apache_source *ret_source, struct store_refusal *ret_refusal)
 {
 	struct stat status;
 	int error = stat(path, &status) < 0 ? -errno : 0;
@@ -84,6 +85,7 @@ int apache_source_load(const char *path, bool extended_types, struct apache_sour
 	if (error)
 		return store_refuse(ret_refusal, error, "%s can't be read: %s", path,
 				    strerror(-error));
-	return S_ISDIR(status.st_mode) ? load_folder(path, extended_types, ret_source, ret_refusal)
-				       : load_file(path, extended_types, ret_source, ret_refusal);
+	return S_ISDIR(status.st_mode)
+		       ? load_folder(path, log_path, extended_types, ret_source, ret_refusal)
+		       : load_file(path, extended_types, ret_source, ret_refusal);
 }

@@ -17,12 +17,13 @@ struct apache_source {
 
 /*
  * path is a snapshot file, a version-2 folder under any name, or a folder that contains version-2.
- * A folder yields its newest complete snapshot with all later transactions applied.
+ * A folder yields its newest complete snapshot with all later transactions applied. log_path is
+ * the folder that corresponds to it below dataLogDir, or path again.
  *
  * The caller frees the tree. An error is a negative errno with a sentence: -EBADMSG if data is
  * damaged or missing, -ENOENT if the folder has no snapshot and no log.
  */
-int apache_source_load(const char *path, bool extended_types, struct apache_source *ret_source,
-		       struct store_refusal *ret_refusal);
+int apache_source_load(const char *path, const char *log_path, bool extended_types,
+		       struct apache_source *ret_source, struct store_refusal *ret_refusal);
 
 #endif

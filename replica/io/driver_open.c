@@ -7,6 +7,7 @@
 #include "replica/io/recovery.h"
 #include "replica/io/takeover.h"
 #include "replica/store/data_dir.h"
+#include "replica/store/store_replace.h"
 #include "src/base/mem.h"
 
 static int make_directories(struct driver *driver, char **ret_error)
@@ -88,8 +89,12 @@ int driver_open_store(struct driver *driver, char **ret_error)
 	struct store_refusal refusal = {0};
 	int error = make_directories(driver, ret_error);
 
-	if (error == 0)
-		error = look_at_apache_data(driver, ret_error);
+	if (error < 0)
+		return error;
+	error = store_replace_resume(options.data_dir, options.log_dir, &refusal);
+	if (error < 0)
+		return driver_refuse(ret_error, error, mem_strdup(refusal.text));
+	error = look_at_apache_data(driver, ret_error);
 	if (error < 0)
 		return error;
 	error = store_open(&options, &driver_store_events, driver, &driver->store, &refusal);

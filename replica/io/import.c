@@ -432,7 +432,8 @@ int import_restore(const struct config *config, const char *path, struct store_r
 	if (!error)
 		error = import_load(&import, ret_refusal);
 	if (!error)
-		error = apache_source_load(path, config->extended_types, &source, ret_refusal);
+		error = apache_source_load(path, path, config->extended_types, &source,
+					   ret_refusal);
 	if (!error)
 		error = restore_source(&import, &source, ret_refusal);
 	import_close(&import);

@@ -42,6 +42,8 @@ replica_io_libreplicaio_a_SOURCES = \
 	%D%/memory.c %D%/memory.h \
 	%D%/notify.c %D%/notify.h \
 	%D%/recovery.c %D%/recovery.h \
+	%D%/restore.c %D%/restore.h \
+	%D%/restore_source.c %D%/restore_source.h \
 	%D%/room.c %D%/room.h \
 	%D%/survey.c %D%/survey.h \
 	%D%/snapshot_file.c %D%/snapshot_file.h \

@@ -29,6 +29,7 @@
 #include "replica/io/log_print.h"
 #include "replica/io/memory.h"
 #include "replica/io/notify.h"
+#include "replica/io/restore.h"
 #include "replica/io/status.h"
 #include "replica/store/store.h"
 #include "src/base/log.h"
@@ -43,7 +44,8 @@ struct options {
 	int what; /* an option that is a command of its own, or 0 */
 	char **operands;
 	int operand_count;
-	const char *dir; /* of --import and --export */
+	const char *dir;   /* of --backup, --restore, --import and --export */
+	int64_t epoch_min; /* of --restore and --recover; 0: none */
 	const char *embedded_dir;
 	bool foreground;
 	bool logs_json;
@@ -57,6 +59,8 @@ static const char usage[] =
 	"       zkfsd --embedded DIR [--control-fd N] [--port-fd N]\n"
 	"       zkfsd --status | --check | --verify zoo.cfg\n"
 	"       zkfsd --backup DIR | --import DIR | --export DIR zoo.cfg\n"
+	"       zkfsd --restore SOURCE | --recover [--epoch N] zoo.cfg\n"
+	"       zkfsd --verify SOURCE\n"
 	"       zkfsd --log FILE...\n"
 	"       zkfsd --version | --help\n"
 	"\n"
@@ -72,9 +76,15 @@ static const char usage[] =
 	"  --status           ask the server of that configuration which role it has\n"
 	"  --import DIR       take over what Apache's server has in DIR/version-2\n"
 	"  --export DIR       write DIR/version-2, for Apache's server to start from\n"
-	"  --verify           read all data, and tell whether it is whole\n"
+	"  --verify           read all data of a stopped server or of SOURCE, check it,\n"
+	"                     and say what it holds\n"
 	"  --backup DIR       copy what the server of that configuration has, running or\n"
 	"                     not, to DIR: a dataDir for another\n"
+	"  --restore SOURCE   give a stopped server the data of SOURCE: a backup, a\n"
+	"                     snapshot file or a version-2 folder\n"
+	"  --recover          make a stopped server's data the ensemble's, after a\n"
+	"                     quorum of disks is lost\n"
+	"  --epoch N          with these two, continue from epoch N or higher\n"
 	"  --check            say what that configuration would do, with all defaults\n"
 	"  --log FILE...      print the transactions in segments of the log\n";
 
@@ -349,6 +359,20 @@ static bool parse_fd(const char *text, int *ret_fd)
 	return true;
 }
 
+/* Decimal, or hexadecimal after 0x, as zxids are printed. */
+static bool parse_epoch(const char *text, int64_t *ret_epoch)
+{
+	char *end;
+	long long epoch = strtoll(text, &end, strncmp(text, "0x", 2) == 0 ? 16 : 10);
+
+	if (*end || epoch < 1 || epoch > RESTORE_EPOCH_MAX) {
+		fprintf(stderr, "zkfsd: --epoch takes a number from 1 to %d\n", RESTORE_EPOCH_MAX);
+		return false;
+	}
+	*ret_epoch = epoch;
+	return true;
+}
+
 enum {
 	OPTION_EMBEDDED = 256,
 	OPTION_CONTROL_FD,
@@ -361,6 +385,9 @@ enum {
 	OPTION_EXPORT,
 	OPTION_VERIFY,
 	OPTION_BACKUP,
+	OPTION_RESTORE,
+	OPTION_RECOVER,
+	OPTION_EPOCH,
 	OPTION_CHECK,
 	OPTION_LOG_FORMAT
 };
@@ -376,6 +403,9 @@ static const struct option known_options[] = {
 	{"export", required_argument, NULL, OPTION_EXPORT},
 	{"verify", no_argument, NULL, OPTION_VERIFY},
 	{"backup", required_argument, NULL, OPTION_BACKUP},
+	{"restore", required_argument, NULL, OPTION_RESTORE},
+	{"recover", no_argument, NULL, OPTION_RECOVER},
+	{"epoch", required_argument, NULL, OPTION_EPOCH},
 	{"check", no_argument, NULL, OPTION_CHECK},
 	{"log", no_argument, NULL, OPTION_LOG},
 	{"log-format", required_argument, NULL, OPTION_LOG_FORMAT},
@@ -425,13 +455,19 @@ static bool parse_options(int argc, char **argv, struct options *options)
 			free(options->pid_file);
 			options->pid_file = absolute_path(optarg);
 			break;
+		case OPTION_EPOCH:
+			if (!parse_epoch(optarg, &options->epoch_min))
+				return false;
+			break;
 		case OPTION_BACKUP:
+		case OPTION_RESTORE:
 		case OPTION_IMPORT:
 		case OPTION_EXPORT:
 			options->dir = optarg;
 			options->what = option;
 			break;
 		case OPTION_LOG:
+		case OPTION_RECOVER:
 		case OPTION_VERIFY:
 		case OPTION_STATUS:
 		case OPTION_CHECK:
@@ -445,7 +481,9 @@ static bool parse_options(int argc, char **argv, struct options *options)
 	}
 	options->operands = argv + optind;
 	options->operand_count = argc - optind;
-	return true;
+	if (options->what == OPTION_RECOVER)
+		return !options->dir;
+	return options->epoch_min == 0 || options->what == OPTION_RESTORE;
 }
 
 static int complain(void)
@@ -461,6 +499,9 @@ static int run_by_hand(const struct options *options)
 	switch (options->what) {
 	case OPTION_BACKUP:
 		return by_hand_backup(options->dir, options->operands[0]);
+	case OPTION_RESTORE:
+	case OPTION_RECOVER:
+		return by_hand_restore(options->dir, options->epoch_min, options->operands[0]);
 	case OPTION_IMPORT:
 		return by_hand_import(options->dir, options->operands[0]);
 	case OPTION_EXPORT:
@@ -483,6 +524,8 @@ int main(int argc, char **argv)
 	case OPTION_BACKUP:
 	case OPTION_IMPORT:
 	case OPTION_EXPORT:
+	case OPTION_RESTORE:
+	case OPTION_RECOVER:
 	case OPTION_VERIFY:
 		return run_by_hand(&options);
 	case OPTION_CHECK:

@@ -135,6 +135,8 @@ static void configure_zab(struct zab_config *zab, const struct config *config)
 	zab->followers_wait_ms = config->followers_wait_ms;
 	zab->observer_pause_ms = config->observer_pause_ms;
 	zab->has_observer_masters = config->observer_master_port > 0;
+	/* Without random numbers it stays 0, and the ensemble has no ID. */
+	(void)uv_random(NULL, NULL, &zab->founding_id, sizeof(zab->founding_id), 0, NULL);
 	zab->may_bootstrap = data_dir_may_bootstrap(config->data_dir);
 	zab->waits_for_data = !config->db_autocreate || takeover_has_old_data(config);
 	buf_init(&text, MEMBERS_TEXT_SIZE_MAX);
@@ -379,16 +381,17 @@ static int replay_or_keep(zxid_t zxid, struct bytes txn, bool committed,
 	return replay_txn(&recovery->replay, zxid, txn) == 0 ? 0 : refuse_txn(zxid, refusal);
 }
 
+static const struct store_loader offline_loader = {
+	.begin = begin_tree,
+	.row = load_row,
+	.session = load_session,
+	.tree_done = finish_tree,
+	.txn = replay_or_keep,
+};
+
 int recovery_read(struct store *store, const struct config *config, struct recovery_data *ret_data,
 		  struct store_refusal *ret_refusal)
 {
-	static const struct store_loader loader = {
-		.begin = begin_tree,
-		.row = load_row,
-		.session = load_session,
-		.tree_done = finish_tree,
-		.txn = replay_or_keep,
-	};
 	struct recovery recovery = {
 		.tree = tree_new(config->extended_types),
 		.keeps_tail = config_is_ensemble(config),
@@ -396,13 +399,29 @@ int recovery_read(struct store *store, const struct config *config, struct recov
 	int error;
 
 	replay_init(&recovery.replay, recovery.tree);
-	error = store_load(store, &loader, &recovery, ret_refusal);
+	error = store_load(store, &offline_loader, &recovery, ret_refusal);
 	replay_release(&recovery.replay);
 	*ret_data = (struct recovery_data){
 		.tree = recovery.tree,
 		.tail = recovery.log,
 		.tail_count = recovery.log_count,
 	};
+	return error;
+}
+
+int recovery_read_whole(struct store_reader *reader, bool extended_types, struct tree **ret_tree,
+			struct store_refusal *ret_refusal)
+{
+	struct recovery recovery = {.tree = tree_new(extended_types)};
+	int error;
+
+	replay_init(&recovery.replay, recovery.tree);
+	error = store_reader_load(reader, &offline_loader, &recovery, ret_refusal);
+	replay_release(&recovery.replay);
+	if (error)
+		tree_free(recovery.tree);
+	else
+		*ret_tree = recovery.tree;
 	return error;
 }
 

@@ -4,6 +4,7 @@
 #include "replica/io/configuration.h"
 #include "replica/server/replica.h"
 #include "replica/store/store.h"
+#include "replica/store/store_reader.h"
 #include "replica/tree/tree.h"
 #include "src/base/blob.h"
 
@@ -41,6 +42,9 @@ struct recovery_data {
 };
 int recovery_read(struct store *store, const struct config *config, struct recovery_data *ret_data,
 		  struct store_refusal *ret_refusal);
+/* The tree with the whole log applied, committed or not. The caller frees it. */
+int recovery_read_whole(struct store_reader *reader, bool extended_types, struct tree **ret_tree,
+			struct store_refusal *ret_refusal);
 void recovery_data_release(struct recovery_data *data); /* takes a zeroed one */
 
 #endif
