@@ -2,112 +2,26 @@
  * What is committed: the tree changes, watches fire, and whoever waited for it is answered
  * (FinalRequestProcessor).
  */
+#include "replica/server/answer.h"
 #include "replica/server/server_impl.h"
 #include "src/base/assert.h"
 #include "src/zk/opcode.h"
-#include "src/zk/record.h"
 
 /* ---- answers ---- */
 
-static void write_create2(struct buf *out, const struct apply_outcome *outcome)
+static void answer(struct server *server, struct connection *connection, const struct txn *txn,
+		   const struct queued *queued)
 {
-	const struct zk_create2_response response = {.path = outcome->path, .stat = outcome->stat};
-
-	zk_create2_response_write(out, &response);
-}
-
-/* reconfig is answered like getData: with the configuration as it is now. */
-static struct bytes outcome_data(const struct server *server, const struct apply_outcome *outcome)
-{
-	const struct znode *znode = tree_find(server->tree, outcome->path);
-
-	return znode ? znode_data(znode) : BYTES_NULL;
-}
-
-static void write_outcome(const struct server *server, struct buf *out,
-			  const struct apply_outcome *outcome)
-{
-	const struct zk_path_record path = {.path = outcome->path};
-
-	switch (outcome->type) {
-	case ZK_OP_CREATE:
-		zk_path_record_write(out, &path);
-		break;
-	case ZK_OP_CREATE2:
-	case ZK_OP_CREATE_CONTAINER:
-	case ZK_OP_CREATE_TTL:
-		write_create2(out, outcome);
-		break;
-	case ZK_OP_RECONFIG:
-		jute_write_buffer(out, outcome_data(server, outcome));
-		zk_stat_write(out, &outcome->stat);
-		break;
-	case ZK_OP_SET_DATA:
-	case ZK_OP_SET_ACL:
-		zk_stat_write(out, &outcome->stat);
-		break;
-	default:
-		break; /* delete, check, closeSession: the header says it all */
-	}
-}
-
-static int32_t result_type(const struct apply_outcome *outcome)
-{
-	if (outcome->type == ZK_OP_CREATE_CONTAINER || outcome->type == ZK_OP_CREATE_TTL)
-		return ZK_OP_CREATE2;
-	return outcome->type;
-}
-
-static void write_part(const struct server *server, struct buf *out,
-		       const struct apply_outcome *outcome)
-{
-	const struct zk_multi_header header = {.type = result_type(outcome),
-					       .err = outcome->type == ZK_OP_ERROR ? outcome->err
-										   : ZK_OK};
-
-	zk_multi_header_write(out, &header);
-	if (outcome->type == ZK_OP_ERROR)
-		jute_write_int(out, outcome->err);
-	else
-		write_outcome(server, out, outcome);
-}
-
-static void write_multi(struct server *server, struct buf *out)
-{
-	const struct zk_multi_header end = {.type = -1, .done = true, .err = -1};
-
-	for (size_t at = 0; at < server->apply.outcome_count; at++)
-		write_part(server, out, &server->apply.outcomes[at]);
-	zk_multi_header_write(out, &end);
-}
-
-static void answer(struct server *server, struct connection *connection,
-		   const struct txn_header *header, const struct queued *queued)
-{
-	enum zk_code err = header->type == ZK_OP_MULTI ? ZK_OK : server->apply.outcomes[0].err;
-	struct buf *out;
+	const struct answer reply = answer_of(txn, &server->apply);
+	enum zk_code err = answer_code(&reply);
 
 	/* The leader knows no more than that it doesn't know the session. */
 	if (err != ZK_OK && queued->err != ZK_OK)
 		err = queued->err;
 	audit_answer(server, connection, &queued->request, err);
-	out = reply_begin(server, connection, queued->request.xid, err);
-	if (header->type == ZK_OP_MULTI)
-		write_multi(server, out);
-	else if (err == ZK_OK)
-		write_outcome(server, out, &server->apply.outcomes[0]);
+	answer_write(&reply, reply_begin(server, connection, queued->request.xid, err));
 	reply_count(server, connection, &queued->request);
 	reply_end(server, connection);
-}
-
-/* The session has moved away, and the client has not noticed: it is told by the end of this
- * connection alone. */
-static bool has_moved(const struct server *server)
-{
-	for (size_t at = 0; at < server->apply.outcome_count; at++)
-		if (server->apply.outcomes[at].err == ZK_SESSIONMOVED)
-			return true;
-	return false;
 }
 
 static bool is_answer(const struct queued *queued, const struct txn_header *header)
@@ -119,20 +33,23 @@ static bool is_answer(const struct queued *queued, const struct txn_header *head
 
 /* The request that made this transaction stands at the head of its queue, if its client is still
  * here. */
-static void answer_origin(struct server *server, const struct txn_header *header)
+static void answer_origin(struct server *server, const struct txn *txn)
 {
+	const struct txn_header *header = &txn->header;
 	struct connection *connection = establish_find(server, header->session_id);
 	struct queued *first = connection ? connection_first(connection) : NULL;
 	bool is_end;
 
 	if (!first || !is_answer(first, header))
 		return;
-	if (has_moved(server)) {
+	/* The session has moved away, and the client has not noticed: it is told by the end of this
+	 * connection alone. */
+	if (answer_is_refused(txn, ZK_SESSIONMOVED)) {
 		server_close_connection(server, connection);
 		return;
 	}
 	is_end = first->request.opcode == ZK_OP_CLOSE_SESSION;
-	answer(server, connection, header, first);
+	answer(server, connection, txn, first);
 	if (is_end && connection->state != CONNECTION_CLOSED)
 		server_close_connection(server, connection);
 	if (connection->state == CONNECTION_CLOSED)
@@ -213,7 +130,7 @@ static void follow_session(struct server *server, const struct txn_header *heade
 void commit_apply(struct server *server, const struct txn *txn)
 {
 	if (server->role == SERVER_LEARNER)
-		forward_settle_syncs(server, &txn->header);
+		forward_settle_syncs(server, txn);
 	if (MUTATES(server, SERVER_MUTATION_CLOSE_UNAPPLIED) && server->role == SERVER_LEARNER &&
 	    txn->header.type == ZK_OP_CLOSE_SESSION &&
 	    !establish_find(server, txn->header.session_id)) {
@@ -232,7 +149,9 @@ void commit_apply(struct server *server, const struct txn *txn)
 	check_digest(server, txn);
 	tree_mark_digest(server->tree);
 	prep_applied(&server->prep, txn->header.zxid);
-	answer_origin(server, &txn->header);
+	if (server->config.recall)
+		recall_log_add(server->config.recall, txn, &server->apply);
+	answer_origin(server, txn);
 	follow_session(server, &txn->header);
 	answer_syncs(server);
 	learners_answer(server);

@@ -119,6 +119,7 @@ struct connection {
 	uint64_t touch_round; /* of a learner: the last in which the session was touched */
 	bool is_full;       /* its watches or its output passed their maximum: it is to be closed */
 	bool has_read_only; /* the connect request had the byte, so the response has it */
+	bool was_offered_recall; /* by a sync, so all earlier writes of its session are applied */
 	struct auth auth;
 	int32_t sasl_xid;      /* while PAUSE_SASL, as is the next */
 	struct buf sasl_token; /* SERVER_SASL names it */

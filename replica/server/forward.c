@@ -19,6 +19,7 @@
  */
 #include <stdlib.h>
 
+#include "replica/server/answer.h"
 #include "replica/server/server_impl.h"
 #include "replica/tree/request.h"
 #include "src/base/assert.h"
@@ -340,14 +341,22 @@ static void settle(struct queued *queued)
  * The leader had the sync before the write behind it, so what the sync is to wait for was
  * proposed before the write, and is applied: the answer needs no SYNC, which can come later
  * than the COMMIT. Nor may it wait: the write's turn is now.
+ *
+ * A refusal for a session that has moved proves nothing: it may be that of an older request with
+ * the same cxid. It ends the connection in either case.
  */
-void forward_settle_syncs(struct server *server, const struct txn_header *header)
+void forward_settle_syncs(struct server *server, const struct txn *txn)
 {
+	const struct txn_header *header = &txn->header;
 	struct connection *connection = establish_find(server, header->session_id);
 	struct queued *write = connection ? first_forwarded(connection) : NULL;
 
 	if (!write || !forward_is_answer(write, header))
 		return;
+	if (answer_is_refused(txn, ZK_SESSIONMOVED)) {
+		server_close_connection(server, connection);
+		return;
+	}
 	list_for_each (&connection->queue, at) {
 		if (at == &write->link)
 			break;

@@ -15,13 +15,15 @@
 /* REQUESTs of one learner that wait until transactions may be made again. */
 enum { HELD_SIZE_MAX = 64 * 1024 * 1024 };
 
-/* A REQUEST, with its body and ids behind it. */
+/* A REQUEST, with its body and ids behind it; or a REVALIDATE that came after one. */
 struct held_request {
 	struct list link;
 	struct zab_request request;
 	struct auth_ids ids;
 	bool has_ids;
-	size_t size; /* with the struct */
+	bool is_revalidate;
+	struct zab_session session; /* of a REVALIDATE */
+	size_t size;                /* with the struct */
 	uint8_t bytes[];
 };
 
@@ -222,6 +224,26 @@ static void take_request(struct server *server, zab_link_t link, const struct za
 	}
 }
 
+/*
+ * The answer waits for what the session asked for before, so that its client finds that done,
+ * and the learner doesn't take it for what the client asks for next (forward.c).
+ */
+static void take_revalidate(struct server *server, zab_link_t link,
+			    const struct zab_session *session)
+{
+	const struct learner_wait answer = {
+		.learner = link,
+		.session_id = session->id,
+		.is_valid = !local_find(server, session->id) &&
+			    session_touch(&server->tracker, session->id, session->timeout_ms,
+					  server->now_ms),
+	};
+
+	if (answer.is_valid)
+		move_session(server, link, session->id);
+	answer_in_turn(server, &answer);
+}
+
 /* ---- what waits ---- */
 
 static struct held_learner *find_learner(const struct server *server, zab_link_t link)
@@ -290,8 +312,7 @@ static struct held_request *copy_request(const struct zab_request *request,
 	return held;
 }
 
-static void hold(struct server *server, zab_link_t link, const struct zab_request *request,
-		 const struct auth_ids *ids)
+static void hold(struct server *server, zab_link_t link, struct held_request *held)
 {
 	const struct server_action close = {
 		.type = SERVER_CLOSE_LEARNER,
@@ -299,7 +320,6 @@ static void hold(struct server *server, zab_link_t link, const struct zab_reques
 		.why = "more of its requests wait than are kept",
 	};
 	struct held_learner *learner = find_or_add(server, link);
-	struct held_request *held = copy_request(request, ids);
 
 	learner->held_size += held->size;
 	list_append(&learner->held, &held->link);
@@ -315,8 +335,11 @@ static void take_held(struct server *server, struct held_learner *learner)
 		const struct held_request *held =
 			list_item(list_first(&learner->held), struct held_request, link);
 
-		take_request(server, learner->link, &held->request,
-			     held->has_ids ? &held->ids : NULL);
+		if (held->is_revalidate)
+			take_revalidate(server, learner->link, &held->session);
+		else
+			take_request(server, learner->link, &held->request,
+				     held->has_ids ? &held->ids : NULL);
 		drop_first_held(learner);
 	}
 	forget_learner(server, learner);
@@ -335,7 +358,7 @@ void learners_take_request(struct server *server, zab_link_t link,
 
 	if (MUTATES(server, SERVER_MUTATION_FORWARD_REORDERS) && server->intake && !learner &&
 	    request->opcode == ZK_OP_SET_DATA) {
-		hold(server, link, request, ids);
+		hold(server, link, copy_request(request, ids));
 		return;
 	}
 	if (MUTATES(server, SERVER_MUTATION_FORWARD_REORDERS) && server->intake && learner) {
@@ -344,7 +367,7 @@ void learners_take_request(struct server *server, zab_link_t link,
 		return;
 	}
 	if (!server->intake || learner)
-		hold(server, link, request, ids);
+		hold(server, link, copy_request(request, ids));
 	else
 		take_request(server, link, request, ids);
 }
@@ -352,22 +375,22 @@ void learners_take_request(struct server *server, zab_link_t link,
 /* ---- sessions ---- */
 
 /*
- * The answer waits for what the session asked for before, so that its client finds that done,
- * and the learner doesn't take it for what the client asks for next (forward.c).
+ * A REVALIDATE must not overtake the REQUESTs that are held. It would give the session back to
+ * their link, and let a write pass that another server has reported as not applied.
  */
 void learners_revalidate(struct server *server, zab_link_t link, const struct zab_session *session)
 {
-	const struct learner_wait answer = {
-		.learner = link,
-		.session_id = session->id,
-		.is_valid = !local_find(server, session->id) &&
-			    session_touch(&server->tracker, session->id, session->timeout_ms,
-					  server->now_ms),
-	};
+	struct held_request *held;
 
-	if (answer.is_valid)
-		move_session(server, link, session->id);
-	answer_in_turn(server, &answer);
+	if (!find_learner(server, link)) {
+		take_revalidate(server, link, session);
+		return;
+	}
+	held = mem_zalloc(sizeof(*held));
+	held->size = sizeof(*held);
+	held->is_revalidate = true;
+	held->session = *session;
+	hold(server, link, held);
 }
 
 /* A follower tells its leader what observers tell it. */

@@ -1,6 +1,7 @@
 noinst_LIBRARIES += replica/server/libserver.a
 server_sources = \
 	%D%/action.c \
+	%D%/answer.c %D%/answer.h \
 	%D%/audit.c \
 	%D%/authentication.c \
 	%D%/bucket.c %D%/bucket.h \
@@ -14,6 +15,7 @@ server_sources = \
 	%D%/mutation.h \
 	%D%/proposal.c \
 	%D%/read.c \
+	%D%/recall_log.c %D%/recall_log.h \
 	%D%/reconfig.c %D%/reconfig.h \
 	%D%/relay.c \
 	%D%/removal.c \

@@ -289,7 +289,7 @@ static void write_parts(struct read *read)
 	zk_multi_header_write(read->out, &end);
 }
 
-/* ---- sync, ping, getEphemerals, whoAmI ---- */
+/* ---- sync, recall, ping, getEphemerals, whoAmI ---- */
 
 static enum zk_code read_sync(struct read *read)
 {
@@ -298,6 +298,32 @@ static enum zk_code read_sync(struct read *read)
 	if (!read_path(read, true, &record.path))
 		return ZK_MARSHALLINGERROR;
 	zk_path_record_write(read->out, &record);
+	if (read->server->config.recall &&
+	    bytes_equal(record.path, bytes_of_text(ZK_RECALL_PATH))) {
+		zk_recall_offer_write(read->out);
+		read->connection->was_offered_recall = true;
+	}
+	return ZK_OK;
+}
+
+static enum zk_code read_recall(struct read *read)
+{
+	const struct server *server = read->server;
+	struct zk_recall_response response;
+	struct zk_recall_request request;
+	struct jute_reader reader;
+
+	if (!server->config.recall)
+		return ZK_UNIMPLEMENTED;
+	jute_reader_init(&reader, read->body.data, bytes_size(read->body), bytes_size(read->body));
+	zk_recall_request_read(&reader, &request);
+	if (reader.error)
+		return ZK_MARSHALLINGERROR;
+	response = recall_log_find(server->config.recall, read->connection->session_id, &request);
+	if (response.verdict == ZK_RECALL_NOT_APPLIED &&
+	    !(read->connection->was_offered_recall && server->is_fenced))
+		response.verdict = ZK_RECALL_UNKNOWN;
+	zk_recall_response_write(read->out, &response);
 	return ZK_OK;
 }
 
@@ -410,6 +436,7 @@ static const struct {
 	{ZK_OP_GET_CHILDREN2, read_get_children2},
 	{ZK_OP_GET_ACL, read_get_acl},
 	{ZK_OP_SYNC, read_sync},
+	{ZK_OP_RECALL, read_recall},
 	{ZK_OP_GET_EPHEMERALS, read_get_ephemerals},
 	{ZK_OP_GET_ALL_CHILDREN_NUMBER, read_get_all_children_number},
 	{ZK_OP_WHO_AM_I, read_who_am_i},

@@ -24,6 +24,7 @@ struct replica *replica_new(const struct replica_config *config, const struct za
 	replica->committed = config->is_standalone ? INT64_MAX : durable->committed_zxid;
 	replica->appended = tree_zxid(tree);
 	replay_init(&replica->replay, tree);
+	recall_log_init(&replica->recall, RECALL_LOG_SIZE_MAX, tree_zxid(tree));
 	map_init(&replica->clients);
 	list_init(&replica->waiting);
 	buf_init(&replica->packet, SIZE_MAX);
@@ -44,6 +45,7 @@ void replica_free(struct replica *replica)
 	server_free(replica->server);
 	zab_free(replica->zab);
 	replica_free_clients(replica);
+	recall_log_release(&replica->recall);
 	replay_release(&replica->replay);
 	if (replica->tree)
 		tree_free(replica->tree);
@@ -69,6 +71,41 @@ static int recover_history(struct replica *replica, zxid_t zxid, struct bytes tx
 	return error;
 }
 
+/* The recall log begins with the oldest transaction that the log still has. */
+static void recall_history(struct replica *replica, zxid_t zxid, struct bytes bytes)
+{
+	struct txn txn;
+
+	if (zxid <= replica->recall.last)
+		recall_log_reset(&replica->recall, zxid - 1);
+	if (txn_decode(bytes, &txn) == 0 && txn.header.zxid == zxid)
+		recall_log_add(&replica->recall, &txn, NULL);
+	else
+		recall_log_reset(&replica->recall, zxid);
+}
+
+/* The log's history may end before the tree's zxid. */
+static void recall_from_tree(struct replica *replica)
+{
+	if (replica->recall.last != tree_zxid(replica->tree))
+		recall_log_reset(&replica->recall, tree_zxid(replica->tree));
+}
+
+/* Until a digest has agreed, the tree may hold the effects of later transactions (replay.h). */
+int replica_replay(struct replica *replica, zxid_t zxid, struct bytes bytes)
+{
+	const struct apply *apply = replica->replay.is_settled ? &replica->replay.apply : NULL;
+	struct txn txn;
+	int error = txn_decode(bytes, &txn);
+
+	recall_from_tree(replica);
+	if (error == 0)
+		error = replay_txn(&replica->replay, zxid, bytes);
+	if (error == 0)
+		recall_log_add(&replica->recall, &txn, apply);
+	return error;
+}
+
 int replica_recover(struct replica *replica, zxid_t zxid, struct bytes txn)
 {
 	int error = recover_history(replica, zxid, txn);
@@ -79,12 +116,14 @@ int replica_recover(struct replica *replica, zxid_t zxid, struct bytes txn)
 		return error;
 	if (zxid > replica->appended)
 		replica->appended = zxid;
-	if (zxid <= tree_zxid(replica->tree))
+	if (zxid <= tree_zxid(replica->tree)) {
+		recall_history(replica, zxid, txn);
 		return 0;
+	}
 	/* The tail waits for an epoch; but what is in it must be of use then. */
 	if (zxid > replica->committed)
 		return txn_decode(txn, &decoded) == 0 && decoded.header.zxid == zxid ? 0 : -EBADMSG;
-	return replay_txn(&replica->replay, zxid, txn);
+	return replica_replay(replica, zxid, txn);
 }
 
 /*
@@ -196,6 +235,13 @@ void replica_tell_voter_count(struct replica *replica)
 					       : 0);
 }
 
+/* An observer master of Apache's lets all its observers write for the same session. */
+static void tell_fenced(struct replica *replica)
+{
+	if (replica->server && replica->zab)
+		server_set_fenced(replica->server, !zab_has_foreign_master(replica->zab));
+}
+
 void replica_begin_server(struct replica *replica, enum server_role role, uint32_t epoch)
 {
 	struct server_config config = replica->config.server;
@@ -207,11 +253,14 @@ void replica_begin_server(struct replica *replica, enum server_role role, uint32
 	if (role == SERVER_LEADER)
 		config.reconfigure = reconfigure;
 	config.reconfigure_data = replica;
+	recall_from_tree(replica);
+	config.recall = &replica->recall;
 	replica->server = server_new(&config, replica->tree);
 	if (role != SERVER_READ_ONLY)
 		count_mismatches(replica);
 	server_set_digest_mismatches(replica->server, replica->digest_mismatches);
 	replica_tell_voter_count(replica);
+	tell_fenced(replica);
 #ifdef WITH_MUTATIONS
 	server_set_mutation(replica->server, replica->mutation);
 #endif
@@ -283,6 +332,7 @@ void replica_set_intake(struct replica *replica, bool allowed)
 void replica_notification(struct replica *replica, int64_t sid, struct bytes bytes)
 {
 	zab_notification(replica->zab, sid, bytes);
+	tell_fenced(replica);
 }
 
 void replica_set_reachable(struct replica *replica, int64_t sid, enum election_reach reach)
@@ -422,6 +472,7 @@ void replica_check(const struct replica *replica)
 	struct zab_status status;
 
 	check_clients(replica);
+	recall_log_check(&replica->recall);
 	if (replica->server)
 		server_check(replica->server);
 	if (!replica->zab)

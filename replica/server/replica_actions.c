@@ -219,7 +219,7 @@ static void deliver(struct replica *replica, const struct zab_action *action)
 
 	replica->committed = action->zxid;
 	if (!replica->server) {
-		error = replay_txn(&replica->replay, action->zxid, blob_bytes(action->txn));
+		error = replica_replay(replica, action->zxid, blob_bytes(action->txn));
 		ASSERT(!error); /* it was looked at when it came */
 	} else if (replica->state == ZAB_LEADING) {
 		metrics_committed(replica->config.server.metrics, action->zxid);

@@ -54,6 +54,7 @@ struct replica {
 	struct zab *zab;            /* NULL: a standalone */
 	struct tree *tree;          /* NULL: dropped, the other one is not there yet */
 	struct replay replay;       /* of the tree, while nothing is served */
+	struct recall_log recall;   /* of all that the tree has had applied */
 	struct server *server;      /* NULL: nothing is served */
 	uint64_t digest_mismatches; /* of the servers and trees before */
 	bool is_started;
@@ -104,6 +105,8 @@ struct replica {
 void replica_set_tree(struct replica *replica, struct tree *tree);
 /* /zookeeper/config of a tree that came from the disk or a leader says what is configured here. */
 void replica_set_config(struct replica *replica);
+/* Apply a committed transaction while nothing is served. 0 or -EBADMSG, as replay_txn. */
+int replica_replay(struct replica *replica, zxid_t zxid, struct bytes txn);
 /* The voters are others now. */
 void replica_tell_voter_count(struct replica *replica);
 /* A role ends: its server goes, and who was connected to it. */

@@ -130,6 +130,7 @@ void replica_install_snapshot(struct replica *replica, struct replica_action *ac
 	replica->is_staging = false;
 	replica->is_installing = true;
 	replica->committed = action->zab.zxid;
+	recall_log_reset(&replica->recall, action->zab.zxid);
 }
 
 /* The disk has the old tree; what came of the new one is void there as here. */

@@ -46,6 +46,7 @@ struct server *server_new(const struct server_config *config, struct tree *tree)
 	server->config = *config;
 	server->tree = tree;
 	server->intake = true;
+	server->is_fenced = true;
 	watches_init(&server->watches);
 	map_init(&server->connections);
 	map_init(&server->by_session);
@@ -205,6 +206,11 @@ void server_set_voter_count(struct server *server, size_t count)
 	server->outstanding_limit = server->config.outstanding_limit;
 	if (count > 2)
 		server->outstanding_limit /= (uint32_t)count - 1;
+}
+
+void server_set_fenced(struct server *server, bool is_fenced)
+{
+	server->is_fenced = is_fenced;
 }
 
 uint64_t server_digest_mismatches(const struct server *server)

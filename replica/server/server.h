@@ -7,6 +7,7 @@
 
 #include "replica/metrics/metrics.h"
 #include "replica/server/bucket.h"
+#include "replica/server/recall_log.h"
 #include "replica/tree/auth.h"
 #include "replica/tree/prep.h"
 #include "replica/tree/session.h"
@@ -105,8 +106,9 @@ struct server_config {
 	msec_t never_used_max_ms;
 	prep_reconfigure_fn *reconfigure; /* a leader's; NULL: the members are fixed */
 	void *reconfigure_data;
-	struct metrics *metrics; /* what it counts; NULL: nothing */
-	server_audit_fn *audit;  /* NULL: nobody keeps an audit log */
+	struct recall_log *recall; /* is given what is applied; NULL: recall is not offered */
+	struct metrics *metrics;   /* what it counts; NULL: nothing */
+	server_audit_fn *audit;    /* NULL: nobody keeps an audit log */
 	void *audit_data;
 	const char *audit_user;        /* whose process this is */
 	session_id_t first_session_id; /* 0: made from server_id and the clock at server_start */
@@ -143,6 +145,12 @@ uint64_t server_digest_mismatches(const struct server *server);
  * observer or alone, a server has all of it.
  */
 void server_set_voter_count(struct server *server, size_t count);
+
+/*
+ * Whether the requests of a session's old connection are refused once the session has moved here.
+ * At first they are. Where they may not be, a recall never says "not applied".
+ */
+void server_set_fenced(struct server *server, bool is_fenced);
 
 /* ---- events ---- */
 

@@ -29,6 +29,8 @@
  *	relay.c       a follower's: what its observers send goes on to the leader
  *	removal.c     containers and TTL znodes, which go in time
  *	commit.c      what is committed: applied, answered
+ *	answer.c      the reply to a write
+ *	recall_log.c  the last replies of all sessions, for clients that have lost them
  *	read.c        requests that the replica answers from its tree
  *	watching.c    requests about watches, and the events
  *	reply.c       the bytes that go to a connection
@@ -110,6 +112,7 @@ struct server {
 	zxid_t epoch_zxid; /* all that is at or below it was applied when the role began */
 	bool started;
 	bool intake;
+	bool is_fenced; /* server_set_fenced */
 	msec_t now_ms;
 	msec_t wall_ms;
 	struct tree *tree;
@@ -269,7 +272,7 @@ void forward_write(struct server *server, struct connection *connection,
 void forward_sync(struct server *server, struct connection *connection,
 		  const struct client_request *request);
 /* Before that transaction is applied: answer the syncs that wait in front of its request. */
-void forward_settle_syncs(struct server *server, const struct txn_header *header);
+void forward_settle_syncs(struct server *server, const struct txn *txn);
 /* The oldest sync that was forwarded has its answer. False: there is none. */
 bool forward_synced(struct server *server);
 void forward_create_session(struct server *server, const struct connection *connection);

@@ -3,6 +3,7 @@
  * load for the leader. To its observers a follower is what an established leader is: it brings each
  * to its state, and informs them of what is committed. It proposes nothing, and waits for no acks.
  */
+#include "replica/zab/election_votes.h"
 #include "replica/zab/zab_impl.h"
 #include "src/base/assert.h"
 
@@ -43,6 +44,14 @@ void master_inform(struct zab *zab, zxid_t known_before)
 		return;
 	leader_inform(zab, known_before);
 	zab->lead.proposed = zab->known;
+}
+
+bool zab_has_foreign_master(const struct zab *zab)
+{
+	const struct election_peer *master = election_find_peer(&zab->election, zab->follow.leader);
+
+	return zab->state == ZAB_OBSERVING && zab->follow.leader != zab->vote.leader &&
+	       !(master && master->disk.is_claimed);
 }
 
 static size_t count_others(const struct members *members, int64_t leader)

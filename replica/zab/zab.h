@@ -352,6 +352,9 @@ bool zab_is_synced_quorum(const struct zab *zab, const struct members *members);
  * the first. */
 bool zab_next_learner(const struct zab *zab, size_t *at, struct zab_learner_status *ret_status);
 
+/* Whether this is an observer that follows a follower which has not shown to be a zkfsd. */
+bool zab_has_foreign_master(const struct zab *zab);
+
 /* The sid behind an accepted link, or -1. */
 int64_t zab_link_sid(const struct zab *zab, zab_link_t link);
 

@@ -253,6 +253,47 @@ static void test_sync_of_who_is_gone_or_turned_away_is_nobody_elses(void **state
 	expect_reply(b, 2, 1, ZK_OK);
 }
 
+/* The client tried A again before it went to B, and A's packets reach the leader late. */
+static void test_late_revalidate_does_not_let_a_held_write_pass(void **state)
+{
+	struct fake_ensemble *ensemble = *state;
+	struct fake_driver *leader = fake_node(ensemble, LEADER);
+	session_id_t id = connect(ensemble, A, 1);
+
+	fake_intake(leader, false);
+	send_return(ensemble, B, 1, id);
+	fake_ensemble_pump(ensemble);
+	fake_create(fake_node(ensemble, A), 1, "/late", "x", 0);
+	send_return(ensemble, A, 2, id);
+	fake_ensemble_pump(ensemble);
+	fake_intake(leader, true);
+	fake_ensemble_pump(ensemble);
+	assert_null(tree_find(leader->tree, bytes_of_text("/late")));
+	assert_int_equal(fake_take_session(fake_node(ensemble, A), 2), id);
+}
+
+/* The refusal is that of the old connection's write, which has the same cxid. */
+static void test_refusal_of_an_old_write_answers_no_sync(void **state)
+{
+	struct fake_ensemble *ensemble = *state;
+	struct fake_driver *b = fake_node(ensemble, B);
+	session_id_t id = connect(ensemble, A, 1);
+
+	send_return(ensemble, B, 1, id);
+	fake_ensemble_pump(ensemble);
+	assert_int_equal(fake_take_session(b, 1), id);
+	ensemble->is_slow = true;
+	fake_node(ensemble, A)->connections[1].xid = 1;
+	fake_create(fake_node(ensemble, A), 1, "/old", "x", 0);
+	fake_ensemble_pump(ensemble);
+	fake_ensemble_commit(ensemble, 1);
+	fake_read(b, 1, ZK_OP_SYNC, "/", false);
+	fake_create(b, 1, "/new", "x", 0);
+	assert_true(fake_ensemble_deliver_one(ensemble, 2 * B));
+	fake_expect_nothing(b, 1);
+	assert_true(fake_is_closed(b, 1));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -265,6 +306,8 @@ int main(void)
 		RETURN(test_session_is_resumed_by_both_answers_in_either_order),
 		RETURN(test_requests_behind_the_connect_request_are_taken_in_order),
 		RETURN(test_sync_of_who_is_gone_or_turned_away_is_nobody_elses),
+		RETURN(test_late_revalidate_does_not_let_a_held_write_pass),
+		RETURN(test_refusal_of_an_old_write_answers_no_sync),
 	};
 
 	return cmocka_run_group_tests_name("ensemble-return", tests, NULL, NULL);
