@@ -215,12 +215,13 @@ static void on_touch_value(void *data, int32_t code, int error, struct znode *zn
 	request_submit(query->request, &zk_request, on_touched, query);
 }
 
-static void touch(struct request *request, struct node *node)
+static void touch(void *data, int error)
 {
-	struct query *query = query_begin(request, node);
+	struct query *query = data;
+	struct request *request = query->request;
 
-	if (!file_settle_touched(node, &request->caller, on_settled, query))
-		znode_get(request->fs, bytes_of_text(node->path), ZNODE_DATA, on_touch_value,
+	if (!file_settle_touched(query->node, &request->caller, on_settled, query))
+		znode_get(request->fs, bytes_of_text(query->node->path), ZNODE_DATA, on_touch_value,
 			  query);
 }
 
@@ -243,7 +244,7 @@ void attr_set(struct request *request, struct node *node, const struct stat *att
 		return;
 	}
 	if ((to_set & FUSE_SET_ATTR_MTIME_NOW) && node->attached)
-		touch(request, node);
+		file_after_released(request->fs, touch, query_begin(request, node));
 	else
 		attr_get(request, node);
 }

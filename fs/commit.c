@@ -116,12 +116,43 @@ static void wake(struct list *list, int error)
 	}
 }
 
+static void take_turn(struct handle *handle)
+{
+	handle->turn = ++handle->file->fs->files->queued_count;
+	list_append(&handle->file->queue, &handle->queued);
+}
+
+/* Only an earlier turn is waited for, so no two commits wait for each other. */
+static bool follows_released(const struct handle *handle)
+{
+	list_for_each (&handle->file->fs->files->released, at) {
+		const struct handle *other = list_item(at, struct handle, released_link);
+
+		if (other->file != handle->file && other->turn < handle->turn && !other->late &&
+		    handle_is_committing(other))
+			return true;
+	}
+	return false;
+}
+
+static void start_blocked(struct files *files)
+{
+	struct list blocked;
+
+	list_init(&blocked);
+	list_splice(&blocked, &files->blocked);
+	for (struct list *at; (at = list_first(&blocked));) {
+		list_remove(at);
+		start_next(list_item(at, struct file, blocked_link));
+	}
+}
+
 static void enqueue(struct handle *handle)
 {
 	struct file *file = handle->file;
 
 	ASSERT(!handle_is_committing(handle));
-	list_append(&file->queue, &handle->queued);
+	take_turn(handle);
 	if (file->committing && file->committing->late)
 		time_out_queue(file);
 	else
@@ -183,9 +214,10 @@ static void finish(struct handle *handle, int error)
 	handle_changed(handle);
 	if (!list_is_empty(&handle->waiting_next)) {
 		list_splice(&handle->waiting, &handle->waiting_next);
-		list_append(&file->queue, &handle->queued);
+		take_turn(handle);
 	}
 	start_next(file);
+	start_blocked(file->fs->files);
 	wake(&done, error);
 	handle_drop(handle);
 	file_drop(file);
@@ -434,6 +466,11 @@ static void start_next(struct file *file)
 	if (file->committing || !first)
 		return;
 	handle = list_item(first, struct handle, queued);
+	list_remove(&file->blocked_link);
+	if (follows_released(handle)) {
+		list_append(&file->fs->files->blocked, &file->blocked_link);
+		return;
+	}
 	list_remove(&handle->queued);
 	file->committing = handle;
 	if (!handle_is_uncommitted(handle)) {
@@ -560,6 +597,7 @@ static void take_late(struct handle *handle)
 	wake(&handle->waiting, EIO); /* the change may have been made */
 	wake(&handle->waiting_next, ETIMEDOUT);
 	time_out_queue(handle->file);
+	start_blocked(handle->file->fs->files);
 	handle_drop(handle);
 }
 
@@ -589,5 +627,7 @@ void handle_release(struct handle *handle)
 	if (handle->creates && handle->content.broken && content_is_clean(&handle->content))
 		file_stillborn(handle->file);
 	handle_commit(handle, NULL, NULL);
+	if (handle_is_committing(handle) && !list_is_linked(&handle->released_link))
+		list_append(&handle->file->fs->files->released, &handle->released_link);
 	handle_drop(handle);
 }

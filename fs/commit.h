@@ -22,6 +22,10 @@
  *	        |                    |
  *	        +------ outcome -----+
  *
+ * Nobody waits for the commit that a RELEASE begins, although the close(2) has
+ * returned. So later commits of other files wait for it, and so do the other
+ * changes (file_after_released).
+ *
  * The mount never repeats a request that was sent: the client finds out what
  * became of it, and that outcome ends the commit. It goes on when a caller stops
  * waiting (EINTR, ETIMEDOUT). A failed commit loses all that is uncommitted of

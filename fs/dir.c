@@ -602,15 +602,23 @@ static void on_synced(struct request *request, const struct zk_reply *reply, voi
 	request_reply_error(request, reply_errno(reply));
 }
 
-void dir_sync(struct request *request, struct node *dir)
+static void send_sync(void *data, int error)
 {
+	struct request *request = data;
 	struct zk_request zk_request;
 
+	/* The events of all changes that the leader had made come before this reply. */
+	zk_request_sync(&zk_request, bytes_of_text(request->fs->root_path));
+	request_submit(request, &zk_request, on_synced, NULL);
+	request_drop(request);
+}
+
+void dir_sync(struct request *request, struct node *dir)
+{
 	if (dir->kind != NODE_DIR) {
 		request_reply_error(request, 0);
 		return;
 	}
-	/* The events of all changes that the leader had made come before this reply. */
-	zk_request_sync(&zk_request, bytes_of_text(dir->path));
-	request_submit(request, &zk_request, on_synced, NULL);
+	request_hold(request);
+	file_after_released(request->fs, send_sync, request);
 }

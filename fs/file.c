@@ -381,10 +381,15 @@ static void run_named(struct operation *operation, int error)
 
 static bool flush_commits(const struct request *request, const struct handle *handle)
 {
-	bool has_work = handle->content.written || handle_is_committing(handle) ||
-			(handle->hidden && handle->creates);
+	pid_t closer = request->caller.thread;
+	bool has_bytes = handle->content.written || handle_is_committing(handle) ||
+			 (handle->hidden && handle->creates);
+	bool is_emptied = handle_is_uncommitted(handle) && !handle->content.broken;
 
-	return has_work && opener_flush_commits(handle->opener, fuse_req_ctx(request->fuse)->pid);
+	if (has_bytes && opener_flush_commits(handle->opener, closer))
+		return true;
+	return (has_bytes || is_emptied) &&
+	       holder_none_is_left(&handle->held, closer, handle->opener);
 }
 
 void file_flush(struct request *request, struct fuse_file_info *fi)
@@ -441,13 +446,16 @@ static void wait_for_file(struct operation *operation)
 {
 	struct handle *handle = operation->handle;
 	struct file *file = handle->file;
-	struct join *join;
+	struct join *join = join_begin(run_fsync, operation);
 
+	join_wait(join);
+	file_after_released(file->fs, join_done, join);
 	if (!handle->writable) {
-		file_settle_of(file, 0, run_fsync, operation);
+		join_wait(join);
+		file_settle_of(file, 0, join_done, join);
+		join_end(join);
 		return;
 	}
-	join = join_begin(run_fsync, operation);
 	if (file->committing && file->committing != handle) {
 		join_wait(join);
 		handle_await(file->committing, join_done, join);

@@ -21,6 +21,8 @@
  *
  *  - by the FLUSH that the process which opened it sends at close(2)
  *    (fs/opener.h), by anybody's fsync, and with O_SYNC by each write(2);
+ *  - by the FLUSH of its last descriptor (fs/holder.h): only that one commits a
+ *    file that was created or emptied, and not written to;
  *  - before the file is opened for writing, renamed, or truncated by its path;
  *  - with O_APPEND, FILE_APPEND_AGE_MS after the first byte, for logs are held open;
  *    else when it has been idle for the time of the option commit;
@@ -89,6 +91,12 @@ struct node *file_unborn_next(const struct node *dir, const struct node *node);
  */
 typedef void (*file_then_fn)(void *data, int error);
 void file_settle(struct node *node, file_then_fn then, void *data);
+
+/*
+ * Run then, with 0, when the commits of files that are closed already have ended. What a program
+ * does after close(2) must not overtake them.
+ */
+void file_after_released(struct fs *fs, file_then_fn then, void *data);
 
 /* A clean handle, which the caller holds, goes on from the newest version. */
 void file_refresh(struct handle *handle, file_then_fn then, void *data);

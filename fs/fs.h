@@ -115,6 +115,7 @@
  *	content      what one handle reads, and what it has written
  *	draft        writes that can be laid over any version of a value
  *	opener       which process's close(2) commits a handle
+ *	holder       whether a close(2) was the last one
  *	view         who sees what of a file that is written to
  *	access       whether this session may write to a znode
  *

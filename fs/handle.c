@@ -19,6 +19,8 @@ struct files *files_new(struct fs *fs)
 	files->fs = fs;
 	list_init(&files->all);
 	list_init(&files->failed);
+	list_init(&files->released);
+	list_init(&files->blocked);
 	heap_init(&files->idle);
 	map_init(&files->access);
 	buf_init(&files->acl_memory, ZK_JUTE_MAXBUFFER_DEFAULT);
@@ -62,6 +64,7 @@ struct file *file_of(struct fs *fs, struct node *node)
 	file->fs = fs;
 	file->node = node;
 	list_init(&file->failed_link);
+	list_init(&file->blocked_link);
 	list_init(&file->handles);
 	list_init(&file->locks);
 	list_init(&file->queue);
@@ -112,6 +115,7 @@ static void file_free(struct file *file)
 	if (file->unborn)
 		file_leave_dir(file);
 	unlist_failed(file);
+	list_remove(&file->blocked_link);
 	list_remove(&file->link);
 	file->node->file = NULL;
 	value_drop(file->remains);
@@ -247,6 +251,7 @@ struct handle *handle_new(struct file *file, int open_flags, pid_t opener)
 		     handle->writable ? size_max(file->fs, file->node->path) : 0);
 	heap_entry_init(&handle->idle);
 	list_init(&handle->queued);
+	list_init(&handle->released_link);
 	list_init(&handle->waiting);
 	list_init(&handle->waiting_next);
 	buf_init(&handle->sent, SIZE_MAX);
@@ -269,6 +274,7 @@ static void handle_free(struct handle *handle)
 	heap_remove(&files->idle, &handle->idle);
 	files->dirty_size -= handle->accounted;
 	list_remove(&handle->queued);
+	list_remove(&handle->released_link);
 	list_remove(&handle->link);
 	content_release(&handle->content);
 	buf_release(&handle->sent);

@@ -9,6 +9,7 @@
 #include "fs/content.h"
 #include "fs/file.h"
 #include "fs/fs.h"
+#include "fs/holder.h"
 #include "fs/opener.h"
 #include "fs/view.h"
 #include "src/base/buf.h"
@@ -45,7 +46,11 @@ struct files {
 	struct list failed; /* struct file, without handles, oldest first */
 	size_t failed_count;
 	size_t dirty_size;
-	struct heap idle; /* struct handle, by the time of its next commit or retry */
+	struct list
+		released; /* struct handle: the kernel has released it, and it is being committed */
+	struct list blocked;   /* struct file: its next commit waits for one of those */
+	uint64_t queued_count; /* of commits, ever */
+	struct heap idle;      /* struct handle, by the time of its next commit or retry */
 	uv_timer_t timer;
 	struct map access; /* fs/access.h */
 	struct buf acl_memory;
@@ -55,6 +60,7 @@ struct files {
 struct file {
 	struct list link;
 	struct list failed_link;
+	struct list blocked_link;
 	struct fs *fs;
 	struct node *node;         /* held */
 	struct list handles;       /* the one that was written to last comes first */
@@ -83,6 +89,7 @@ struct handle {
 	unsigned use_count;
 	pid_t opener; /* the process that opened it; 0: not known, or it can't write */
 	struct viewer viewer;
+	struct held_file held;
 	bool writable;
 	bool creates;       /* the file is unborn, and the commit of this handle makes it */
 	msec_t written_ms;  /* the wall clock at the last write, or at open */
@@ -96,7 +103,9 @@ struct handle {
 	zxid_t moved_mzxid; /* of the copy of its base that an own rename has made; or 0 */
 	struct heap_entry idle;
 	/* The commit: fs/commit.h. */
-	struct list queued;       /* in file->queue */
+	struct list queued; /* in file->queue */
+	uint64_t turn;      /* files->queued_count when it was queued */
+	struct list released_link;
 	struct list waiting;      /* for the commit that is queued or under way */
 	struct list waiting_next; /* for the commit after that */
 	struct buf sent;

@@ -12,6 +12,7 @@ fs_libfs_a_SOURCES = \
 	%D%/draft.c %D%/draft.h \
 	%D%/file.c %D%/file.h %D%/fs.h \
 	%D%/handle.c %D%/handle.h \
+	%D%/holder.c %D%/holder.h \
 	%D%/change.c %D%/change.h %D%/change_impl.h \
 	%D%/change_one_shot.c \
 	%D%/change_raise.c \

@@ -202,6 +202,8 @@ static void release(struct lock *lock, struct request *request, const struct fus
 	lock->state = LOCK_RELEASING;
 	join_wait(join);
 	handle_commit(lock->handle, join_done, join);
+	join_wait(join);
+	file_after_released(lock->handle->file->fs, join_done, join);
 	settle_process(lock->handle->file, lock->process, join);
 	if (lock->opener != lock->process)
 		settle_process(lock->handle->file, lock->opener, join);

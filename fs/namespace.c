@@ -30,6 +30,7 @@ struct op {
 	mode_t file_type; /* mknod */
 	struct fuse_file_info fi;
 	int tries;
+	place_then_fn on_place;
 };
 
 static struct op *op_begin(struct request *request, struct node *dir, const char *shown)
@@ -64,6 +65,20 @@ static void op_entry(struct op *op, struct node *node)
 {
 	request_reply_entry(op->request, node);
 	op_end(op);
+}
+
+static void on_turn(void *data, int error)
+{
+	struct op *op = data;
+
+	place_find(op->fs, op->dir, op->shown, op->on_place, op);
+}
+
+/* Find the place of a name that is to be changed, after the files that were closed before. */
+static void op_change(struct op *op, place_then_fn on_place)
+{
+	op->on_place = on_place;
+	file_after_released(op->fs, on_turn, op);
 }
 
 static void op_take_place(struct op *op, const struct place *place)
@@ -266,7 +281,7 @@ void namespace_create(struct request *request, struct node *dir, const char *sho
 	struct op *op = op_begin(request, dir, shown);
 
 	op->fi = *fi;
-	place_find(request->fs, dir, shown, on_create_place, op);
+	op_change(op, on_create_place);
 }
 
 void namespace_mknod(struct request *request, struct node *dir, const char *shown, mode_t mode)
@@ -279,7 +294,7 @@ void namespace_mknod(struct request *request, struct node *dir, const char *show
 	}
 	op = op_begin(request, dir, shown);
 	op->file_type = S_IFREG;
-	place_find(request->fs, dir, shown, on_create_place, op);
+	op_change(op, on_create_place);
 }
 
 static void on_made_dir(struct request *request, const struct zk_reply *reply, void *data)
@@ -340,7 +355,7 @@ static void on_mkdir_place(void *data, int error, const struct place *place)
 
 void namespace_mkdir(struct request *request, struct node *dir, const char *shown)
 {
-	place_find(request->fs, dir, shown, on_mkdir_place, op_begin(request, dir, shown));
+	op_change(op_begin(request, dir, shown), on_mkdir_place);
 }
 
 /* ---- removing ---- */
@@ -488,7 +503,7 @@ static void on_unlink_place(void *data, int error, const struct place *place)
 
 void namespace_unlink(struct request *request, struct node *dir, const char *shown)
 {
-	place_find(request->fs, dir, shown, on_unlink_place, op_begin(request, dir, shown));
+	op_change(op_begin(request, dir, shown), on_unlink_place);
 }
 
 static void on_rmdir_stat(void *data, int32_t code, int error, struct znode *znode);
@@ -560,5 +575,5 @@ static void on_rmdir_place(void *data, int error, const struct place *place)
 
 void namespace_rmdir(struct request *request, struct node *dir, const char *shown)
 {
-	place_find(request->fs, dir, shown, on_rmdir_place, op_begin(request, dir, shown));
+	op_change(op_begin(request, dir, shown), on_rmdir_place);
 }

@@ -34,6 +34,7 @@ struct opening {
 	struct node *node;       /* held; NULL while it is being created */
 	struct join *join;
 	struct value *value;
+	uint64_t ino; /* of the inode that the kernel opens; 0: it is that of node */
 	pid_t thread;
 	enum retry retry;
 	int flags;
@@ -62,6 +63,7 @@ static struct opening *opening_new(struct request *request, struct node *node,
 	opening->retry = retry_of(&fs->retries, opening->thread, loop_now_ms(fs->loop));
 	retry_end(&fs->retries, opening->thread);
 	opening->node = node;
+	opening->ino = node ? node->ino : 0;
 	if (node)
 		node_hold(node);
 	if (fi) {
@@ -127,6 +129,11 @@ static void answer(struct opening *opening, int flags)
 
 	handle->viewer = opening->request->caller;
 	handle->creates = opening->creates;
+	handle->held = (struct held_file){
+		.ino = opening->ino ? opening->ino : opening->node->ino,
+		.flags = flags,
+		.last_pid = is_writing(opening) || opening->creates ? holder_last_pid() : 0,
+	};
 	if (opening->value && content_is_clean(&handle->content))
 		content_take(&handle->content, opening->value);
 	handle_changed(handle);

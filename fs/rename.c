@@ -422,6 +422,18 @@ static void rename_dir(struct renaming *renaming)
 	release(renaming);
 }
 
+static void on_turn(void *data, int error)
+{
+	struct renaming *renaming = data;
+
+	if (renaming->source && node_is_dir(renaming->source))
+		rename_dir(renaming);
+	else if (renaming->source)
+		file_settle(renaming->source, on_source_settled, renaming);
+	else
+		on_source_settled(renaming, 0);
+}
+
 static void on_to_place(void *data, int error, const struct place *place)
 {
 	struct renaming *renaming = data;
@@ -433,15 +445,10 @@ static void on_to_place(void *data, int error, const struct place *place)
 		finish(renaming, 0);
 		return;
 	}
-	if (error) {
+	if (error)
 		finish(renaming, error);
-	} else if (renaming->source && node_is_dir(renaming->source)) {
-		rename_dir(renaming);
-	} else if (renaming->source) {
-		file_settle(renaming->source, on_source_settled, renaming);
-	} else {
-		on_source_settled(renaming, 0);
-	}
+	else
+		file_after_released(renaming->fs, on_turn, renaming);
 }
 
 /* For .data it is EXDEV: mv(1) copies it, and removes it afterwards. */

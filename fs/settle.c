@@ -108,6 +108,26 @@ void file_settle(struct node *node, file_then_fn then, void *data)
 		then(data, 0);
 }
 
+static void join_anyway(void *join, int error)
+{
+	join_done(join, 0); /* the file keeps the error for fsync */
+}
+
+void file_after_released(struct fs *fs, file_then_fn then, void *data)
+{
+	struct join *join = join_begin(then, data);
+
+	list_for_each (&fs->files->released, at) {
+		struct handle *handle = list_item(at, struct handle, released_link);
+
+		if (!handle_is_committing(handle))
+			continue;
+		join_wait(join);
+		handle_commit(handle, join_anyway, join);
+	}
+	join_end(join);
+}
+
 void file_settle_dir(struct node *dir, file_then_fn then, void *data)
 {
 	struct join *join = join_begin(then, data);

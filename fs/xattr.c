@@ -311,6 +311,8 @@ static void run(struct op *op)
 		op_fail(op, ENODATA);
 	else if (file_is_unborn(op->node))
 		file_settle(op->node, on_settled, op);
+	else if (op->action != ACTION_GET)
+		file_after_released(op->request->fs, on_settled, op);
 	else
 		on_settled(op, 0);
 }

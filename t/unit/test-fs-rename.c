@@ -73,6 +73,11 @@ void file_settle(struct node *node, file_then_fn then, void *data)
 	then(data, 0);
 }
 
+void file_after_released(struct fs *of, file_then_fn then, void *data)
+{
+	then(data, 0);
+}
+
 void namespace_unlinked(struct fs *of, struct node *node)
 {
 	if (node)

@@ -1,0 +1,37 @@
+#ifndef FS_HOLDER_H
+#define FS_HOLDER_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+/*
+ * Holders: the processes that still have a descriptor of an open file. The kernel sends FLUSH for
+ * every descriptor that is closed, and does not say whether it was the last one. A shell sends one
+ * before the first write of a redirection (open, dup2, close). /proc tells the two apart, because
+ * the descriptor has left the caller's table before the FLUSH is sent.
+ *
+ * A descriptor can be with the process that opened the file, or with a process that was started
+ * after that. One that was passed over a socket to an older process is not found.
+ *
+ * Only /proc/PID/fdinfo is read, which never waits for a file system.
+ */
+struct held_file {
+	uint64_t ino;   /* as the kernel knows it */
+	int flags;      /* of open(2) */
+	pid_t last_pid; /* holder_last_pid() at open(2) */
+};
+
+/* A search that needs more descriptors than this has no answer. */
+enum { HOLDER_DESCRIPTORS_MAX = 16384 };
+
+/* The process id that was given out last; 0 if that is not known. */
+pid_t holder_last_pid(void);
+
+/*
+ * Whether it is known that the file has no descriptor left: not with the thread that closes it,
+ * not with its opener (0: none), and not with a younger process. False where /proc does not tell.
+ */
+bool holder_none_is_left(const struct held_file *file, pid_t closer, pid_t opener);
+
+#endif
