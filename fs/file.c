@@ -276,6 +276,12 @@ static void edit_now(struct operation *operation, int error)
 
 /* ---- WRITE ---- */
 
+static void note_owner(struct handle *handle, const struct fuse_file_info *fi)
+{
+	if (!handle->first_owner)
+		handle->first_owner = fi->lock_owner;
+}
+
 static int write_bytes(struct handle *handle, struct bytes bytes, size_t offset)
 {
 	if (handle->content.append)
@@ -317,6 +323,7 @@ void file_write(struct request *request, struct fuse_file_info *fi, const void *
 	struct operation *operation;
 	int error;
 
+	note_owner(handle, fi);
 	/* fcntl(F_SETFL) may have changed it. */
 	handle->content.append = fi->flags & O_APPEND;
 	if (!must_wait_for_session(handle) && !synchronous) {
@@ -379,13 +386,16 @@ static void run_named(struct operation *operation, int error)
 				     on_revealed, operation);
 }
 
-static bool flush_commits(const struct request *request, const struct handle *handle)
+static bool flush_commits(const struct request *request, const struct handle *handle,
+			  uint64_t owner)
 {
 	pid_t closer = request->caller.thread;
 	bool has_bytes = handle->content.written || handle_is_committing(handle) ||
 			 (handle->hidden && handle->creates);
 	bool is_emptied = handle_is_uncommitted(handle) && !handle->content.broken;
 
+	if (handle->writable && handle->opener == 0)
+		return has_bytes && owner == handle->first_owner;
 	if (has_bytes && opener_flush_commits(handle->opener, closer))
 		return true;
 	return (has_bytes || is_emptied) &&
@@ -396,11 +406,12 @@ void file_flush(struct request *request, struct fuse_file_info *fi)
 {
 	struct handle *handle = handle_of(fi);
 
+	note_owner(handle, fi);
 	if (handle->hidden && !handle->creates) {
 		run_named(operation_new(request, handle), 0);
-	} else if (handle->hidden && flush_commits(request, handle)) {
+	} else if (handle->hidden && flush_commits(request, handle, fi->lock_owner)) {
 		commit_then(operation_new(request, handle), run_named);
-	} else if (flush_commits(request, handle)) {
+	} else if (flush_commits(request, handle, fi->lock_owner)) {
 		commit_then(operation_new(request, handle), run_flush);
 	} else {
 		request_reply_error(request, handle->error);

@@ -134,6 +134,7 @@
  *	command      the commands for the notifier, and their queues
  *	overflow     directories with more changes than the queue can hold
  *	notifier     the process that does the system calls which raise the events
+ *	reach        how that process gets at the directories of the mount
  *	inval        makes the kernel forget what it has cached
  */
 struct fs {
@@ -155,6 +156,7 @@ struct fs {
 	struct tls_context *word_tls; /* for srvr.h; NULL: without TLS */
 	bool session_live;            /* a session is established and its connection is up */
 	bool closing;                 /* the mount is going: dirty files are being committed */
+	const char *callers_fault;    /* what /proc fails to tell of writers; NULL: nothing */
 	uint64_t wait_max_ms;         /* the longest that the kernel lets a request take; 0: any */
 };
 

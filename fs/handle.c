@@ -17,6 +17,7 @@ struct files *files_new(struct fs *fs)
 	struct files *files = mem_zalloc(sizeof(*files));
 
 	files->fs = fs;
+	files->sees_holders = holder_can_tell();
 	list_init(&files->all);
 	list_init(&files->failed);
 	list_init(&files->released);

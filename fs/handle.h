@@ -46,6 +46,7 @@ struct files {
 	struct list failed; /* struct file, without handles, oldest first */
 	size_t failed_count;
 	size_t dirty_size;
+	bool sees_holders; /* holder_can_tell() */
 	struct list
 		released; /* struct handle: the kernel has released it, and it is being committed */
 	struct list blocked;   /* struct file: its next commit waits for one of those */
@@ -90,6 +91,7 @@ struct handle {
 	pid_t opener; /* the process that opened it; 0: not known, or it can't write */
 	struct viewer viewer;
 	struct held_file held;
+	uint64_t first_owner; /* the lock owner of its first WRITE or FLUSH; 0: none yet */
 	bool writable;
 	bool creates;       /* the file is unborn, and the commit of this handle makes it */
 	msec_t written_ms;  /* the wall clock at the last write, or at open */

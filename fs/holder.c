@@ -98,6 +98,14 @@ static enum finding look_at_process(struct search *search, pid_t process)
 	return finding;
 }
 
+bool holder_can_tell(void)
+{
+	static const struct held_file no_file;
+	struct search search = {.file = &no_file};
+
+	return look_at_process(&search, getpid()) != FOUND_HIDDEN;
+}
+
 /* Process ids are given out in a cycle. */
 static bool is_between(pid_t pid, pid_t after, pid_t last)
 {

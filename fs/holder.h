@@ -25,6 +25,9 @@ struct held_file {
 /* A search that needs more descriptors than this has no answer. */
 enum { HOLDER_DESCRIPTORS_MAX = 16384 };
 
+/* Whether /proc names the files of descriptors at all. */
+bool holder_can_tell(void);
+
 /* The process id that was given out last; 0 if that is not known. */
 pid_t holder_last_pid(void);
 

@@ -670,7 +670,7 @@ static void on_notifier(uv_poll_t *poll, int status, int events)
 		return;
 	}
 	if (result == -ENODEV) {
-		turn_off(inject, "the mount is no longer at its directory");
+		turn_off(inject, "the notifier process finds no mount point any more");
 		return;
 	}
 	if (!inject->attached && result < 0) {

@@ -36,6 +36,7 @@ fs_libfs_a_SOURCES = \
 	%D%/options.c %D%/options.h \
 	%D%/overflow.c %D%/overflow.h \
 	%D%/place.c %D%/place.h \
+	%D%/reach.c %D%/reach.h \
 	%D%/rename.c \
 	%D%/rename_tree.c \
 	%D%/replica.c %D%/replica.h \

@@ -2,20 +2,19 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/openat2.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
-#include <sys/sysmacros.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
+
+#include "fs/reach.h"
 
 /* A command is one packet: a byte op, a byte has_data, then four names that end by '\0'. */
 enum { HEADER_SIZE = 2, NAME_COUNT = 4 };
@@ -24,57 +23,8 @@ enum { HEADER_SIZE = 2, NAME_COUNT = 4 };
 
 struct child {
 	int socket;
-	int mountinfo;
-	int clone; /* as root: the root of the private clone; else -1 */
-	char *dir;
-	dev_t device;
-	uint64_t mount_id;
-	bool attached;
+	struct reach reach;
 };
-
-static int open_beneath(int root, const char *path, int flags)
-{
-	struct open_how how = {
-		.flags = (uint64_t)flags | O_CLOEXEC,
-		.resolve = RESOLVE_BENEATH | RESOLVE_NO_XDEV | RESOLVE_NO_SYMLINKS,
-	};
-	long fd = syscall(SYS_openat2, root, *path ? path : ".", &how, sizeof(how));
-
-	return fd < 0 ? -errno : (int)fd;
-}
-
-/* Open the root of the mount; -ENODEV for ever once something else was found at DIR. */
-static int open_root(struct child *child)
-{
-	struct stat stat_buf;
-	int fd;
-
-	if (child->clone >= 0)
-		return fcntl(child->clone, F_DUPFD_CLOEXEC, 0);
-	if (!child->attached)
-		return -ENODEV;
-	fd = open(child->dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
-	if (fd < 0)
-		return -errno;
-	if (fstat(fd, &stat_buf) < 0 || stat_buf.st_dev != child->device) {
-		child->attached = false;
-		close(fd);
-		return -ENODEV;
-	}
-	return fd;
-}
-
-static int open_dir(struct child *child, const char *path)
-{
-	int root = open_root(child);
-	int fd;
-
-	if (root < 0)
-		return root;
-	fd = open_beneath(root, path, O_PATH | O_DIRECTORY);
-	close(root);
-	return fd;
-}
 
 static int result_of(int call)
 {
@@ -106,7 +56,7 @@ static int make_file(int dir, const char *name, bool has_data)
 static int rename_to(struct child *child, int dir, const char *name, const char *to_path,
 		     const char *to_name)
 {
-	int to_dir = open_dir(child, to_path);
+	int to_dir = reach_open(&child->reach, to_path);
 	int result;
 
 	if (to_dir < 0)
@@ -136,43 +86,19 @@ static int perform_in(struct child *child, int dir, const struct notifier_comman
 	}
 }
 
-/* As root, act on a clone: its paths can't lead to another mount. */
-static void clone_mount(struct child *child)
-{
-	long fd = syscall(SYS_open_tree, AT_FDCWD, child->dir, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
-
-	if (fd >= 0)
-		child->clone = (int)fd;
-}
-
 /*
- * Look path up once. A name that the kernel knows is found without the lock of
- * its directory, which a create may hold for as long as no server answers; so
- * .zkfs/status can be read meanwhile.
+ * Look .zkfs up once, which also shows that the mount can be reached. A name that
+ * the kernel knows is found without the lock of its directory, which a create may
+ * hold for as long as no server answers; so .zkfs/status can be read meanwhile.
  */
-static void make_known(struct child *child, const char *path)
-{
-	int fd = open_dir(child, path);
-
-	if (fd >= 0)
-		close(fd);
-}
-
 static int attach(struct child *child, const char *dir)
 {
-	struct statx statx_buf;
+	int error = reach_attach(&child->reach, dir);
+	int fd = error ? error : reach_open(&child->reach, ".zkfs");
 
-	free(child->dir);
-	child->dir = strdup(dir);
-	if (!child->dir ||
-	    statx(AT_FDCWD, dir, AT_NO_AUTOMOUNT, STATX_MNT_ID | STATX_TYPE, &statx_buf) < 0)
-		return -errno;
-	child->device = makedev(statx_buf.stx_dev_major, statx_buf.stx_dev_minor);
-	child->mount_id = statx_buf.stx_mnt_id;
-	child->attached = true;
-	clone_mount(child);
-	child->mountinfo = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
-	make_known(child, ".zkfs");
+	if (fd < 0)
+		return fd;
+	close(fd);
 	return 0;
 }
 
@@ -183,45 +109,12 @@ static int perform(struct child *child, const struct notifier_command *command)
 
 	if (command->op == NOTIFIER_ATTACH)
 		return attach(child, command->dir);
-	dir = open_dir(child, command->dir);
+	dir = reach_open(&child->reach, command->dir);
 	if (dir < 0)
 		return dir;
 	result = perform_in(child, dir, command);
 	close(dir);
 	return result;
-}
-
-/* Whether the mount is still listed, with the device that it had. */
-static bool mount_is_listed(const struct child *child)
-{
-	FILE *file = fopen("/proc/self/mountinfo", "re");
-	char *line = NULL;
-	size_t capacity = 0;
-	bool listed = false;
-
-	if (!file)
-		return true; /* it isn't known, so go on */
-	while (!listed && getline(&line, &capacity, file) > 0) {
-		unsigned long id;
-		unsigned major_number, minor_number;
-
-		if (sscanf(line, "%lu %*u %u:%u", &id, &major_number, &minor_number) == 3)
-			listed = id == child->mount_id &&
-				 makedev(major_number, minor_number) == child->device;
-	}
-	free(line);
-	fclose(file);
-	return listed;
-}
-
-static void look_at_mounts(struct child *child)
-{
-	if (!child->attached || mount_is_listed(child))
-		return;
-	child->attached = false;
-	if (child->clone >= 0)
-		close(child->clone);
-	child->clone = -1;
 }
 
 static bool decode(const char *packet, size_t size, struct notifier_command *ret_command)
@@ -279,9 +172,11 @@ static void close_all_but(int fd)
 
 static _Noreturn void child_main(int socket)
 {
-	struct child child = {.socket = socket, .mountinfo = -1, .clone = -1};
+	struct child child = {.socket = socket};
 	bool serving = true;
+	time_t checked = 0; /* commands must not keep the looks at other namespaces away */
 
+	reach_init(&child.reach);
 	close_all_but(socket);
 	/* The notifier ends with its socket; signals from the terminal are for the daemon. */
 	signal(SIGINT, SIG_IGN);
@@ -294,13 +189,16 @@ static _Noreturn void child_main(int socket)
 	while (serving) {
 		struct pollfd fds[2] = {
 			{.fd = child.socket, .events = POLLIN},
-			{.fd = child.mountinfo, .events = POLLPRI},
+			{.fd = child.reach.mountinfo, .events = POLLPRI},
 		};
+		int wait_ms = child.reach.is_elsewhere ? REACH_POLL_MS : -1;
 
-		if (poll(fds, 2, -1) < 0 && errno != EINTR)
+		if (poll(fds, 2, wait_ms) < 0 && errno != EINTR)
 			break;
-		if (fds[1].revents)
-			look_at_mounts(&child);
+		if (fds[1].revents || (child.reach.is_elsewhere && time(NULL) != checked)) {
+			checked = time(NULL);
+			reach_check(&child.reach);
+		}
 		if (fds[0].revents)
 			serving = serve_one(&child);
 	}

@@ -14,11 +14,7 @@
  * socket and (as root) a private clone of the mount, and ends when the socket
  * closes.
  *
- * The notifier never touches another filesystem. As root it acts on the clone
- * (open_tree(2)), which it drops as soon as /proc/self/mountinfo no longer lists
- * the mount: the clone neither makes umount(8) fail with EBUSY nor outlives the
- * mount. Without root, every command opens DIR and compares st_dev. Paths are
- * resolved beneath that, following no link and crossing no mount.
+ * The notifier never touches another file system: see fs/reach.h.
  *
  * One command is in flight at a time. All file names are shown names, relative
  * to the mount's root; "" is the root itself.

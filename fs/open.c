@@ -24,6 +24,7 @@
 #include "fs/reply.h"
 #include "fs/settle.h"
 #include "src/base/assert.h"
+#include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 #include "src/zk/path.h"
@@ -101,11 +102,33 @@ static bool is_writing(const struct opening *opening)
 
 /* ---- answering ---- */
 
+/* Say once that /proc does not tell what fs/opener.h and fs/holder.h need. */
+static void check_writer(struct fs *fs, pid_t thread, pid_t process)
+{
+	if (fs->callers_fault)
+		return;
+	if (thread == 0)
+		fs->callers_fault = "hidden: a writer is outside of the mount's pid namespace";
+	else if (process == 0)
+		fs->callers_fault = "hidden: /proc does not show a writer";
+	else if (!fs->files->sees_holders)
+		fs->callers_fault = "hidden: /proc does not show which files a writer has open";
+	else
+		return;
+	log_warn("mount", "callers are %s; see CONTAINERS in zkfs(8)", fs->callers_fault);
+}
+
 static pid_t opener_of(const struct opening *opening)
 {
+	pid_t process;
+
 	if ((opening->flags & O_ACCMODE) == O_RDONLY)
 		return 0;
-	return process_of_thread(opening->thread).group;
+	process = process_of_thread(opening->thread).group;
+	/* A caller that was killed while it waited is missing from /proc, too. */
+	if (!opening->request->answered)
+		check_writer(opening->fs, opening->thread, process);
+	return process;
 }
 
 /* Release a handle that the kernel didn't take: its caller is gone. */

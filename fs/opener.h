@@ -12,7 +12,10 @@
  * long as it lives.
  *
  * FUSE names callers by thread id, as seen from the mount's pid namespace; 0 for
- * one that can't be seen from here.
+ * one that can't be seen from here. For such callers fs/file.c compares lock
+ * owners instead: each process has its own, but OPEN does not carry it. So the
+ * first process that closes a descriptor of the handle, or writes to it, is taken
+ * for the opener. In a redirection that is the shell.
  */
 struct process {
 	pid_t group;  /* its thread group; 0: no such thread, or not known */

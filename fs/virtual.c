@@ -139,6 +139,7 @@ static void print_status(const struct fs *fs, struct buf *buf)
 	buf_printf(buf, "watch %s\n", watch_text(fs));
 	buf_printf(buf, "inotify %s%s\n", off_reason ? "off: " : "on",
 		   off_reason ? off_reason : "");
+	buf_printf(buf, "callers %s\n", fs->callers_fault ? fs->callers_fault : "visible");
 	buf_printf(buf, "inodes %zu\n", fs->nodes.by_id.count);
 	buf_printf(buf, "cached_znodes %zu\n", fs->znodes.by_path.count);
 	buf_printf(buf, "cached_bytes %zu\n", fs->znodes.size);
