@@ -207,6 +207,7 @@ static void finish(struct handle *handle, int error)
 		list_splice(&done, &handle->waiting_next);
 	buf_release(&handle->sent);
 	handle->late = false;
+	handle->losses = 0;
 	handle->fsync_told = false;
 	file->committing = NULL;
 	file_hold(file);
@@ -305,6 +306,9 @@ static void submit(struct handle *handle, struct zk_request *request)
 
 	/* In another session it would be another client's write. */
 	request->session_bound = true;
+	/* After a lost connection the path may name another znode, with the same version. */
+	request->connection_bound = !handle->sent_create;
+	request->losses = handle->losses;
 	handle->sent_path = mem_strdup(file->node->path);
 	change_own_begin(fs, own_change(handle), bytes_of_text(handle->sent_path));
 	error = client_submit(fs->client, request, on_reply, handle, &id);
@@ -500,6 +504,21 @@ static bool stat_of_reply(const struct handle *handle, const struct zk_reply *re
 	return true;
 }
 
+/* Without a Stat, a commit that compared still knows the version that it has made; else NULL. */
+static struct value *value_to_compare(const struct handle *handle, const struct zk_reply *reply)
+{
+	struct zk_stat stat = {
+		.czxid = handle->file->node->czxid,
+		.mzxid = reply->zxid,
+		.mtime = handle->written_ms,
+		.version = handle->sent_version + 1,
+	};
+
+	if (handle->content.rule != COMMIT_COMPARE || handle->sent_create)
+		return NULL;
+	return value_new(buf_bytes(&handle->sent), &stat);
+}
+
 /* Delete a file that was unlinked while its create was under way. */
 static void delete_again(struct fs *fs, const char *path)
 {
@@ -533,6 +552,7 @@ static void take_success(struct handle *handle, const struct zk_reply *reply, co
 			znode_set(fs, path_bytes, value, &stat);
 	} else {
 		znode_forget(fs, path_bytes, ZNODE_STAT | ZNODE_DATA);
+		value = value_to_compare(handle, reply);
 	}
 	if (handle->sent_create) {
 		access_learn_created(fs, path_bytes);
@@ -575,7 +595,11 @@ static void take_failure(struct handle *handle, const struct zk_reply *reply, co
 
 	znode_forget(fs, bytes_of_text(path), ZNODE_STAT | ZNODE_DATA);
 	change_own_end(fs, own_change(handle), bytes_of_text(path), false);
-	if (code == ZK_NONODE && moved) {
+	if (reply->outcome == ZK_OUTCOME_NOT_SENT) {
+		handle->losses = reply->losses;
+		handle->late = false;
+		get_newest(handle);
+	} else if (code == ZK_NONODE && moved) {
 		proceed(handle); /* an own rename was faster */
 	} else if (code == ZK_NODEEXISTS && handle->sent_create) {
 		get_newest(handle);

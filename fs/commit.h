@@ -26,10 +26,10 @@
  * returned. So later commits of other files wait for it, and so do the other
  * changes (file_after_released).
  *
- * The mount never repeats a request that was sent: the client finds out what
- * became of it, and that outcome ends the commit. It goes on when a caller stops
- * waiting (EINTR, ETIMEDOUT). A failed commit loses all that is uncommitted of
- * the handle, is logged once, and is reported by the next fsync of the file.
+ * After a lost connection the client finds out what became of a request. A setData
+ * that was not applied is sent again only after a look at the znode. A commit goes on when a caller
+ *stops waiting (EINTR, ETIMEDOUT). A failed commit loses all that is uncommitted of the handle, is
+ *logged once, and is reported by the next fsync of the file.
  */
 
 /*

@@ -112,6 +112,7 @@ struct handle {
 	struct list waiting_next; /* for the commit after that */
 	struct buf sent;
 	int32_t sent_version;
+	unsigned losses; /* of connections that carried the commit under way */
 	char *sent_path; /* while something is in flight */
 	bool sent_create;
 	bool fsync_told; /* that it is late: the same failure isn't reported again */

@@ -57,6 +57,7 @@ struct renaming {
 	struct value *value; /* of the source */
 	struct zk_stat stat; /* the source's */
 	int tries;
+	unsigned losses; /* of connections that carried the multi */
 };
 
 static void begin_anew(struct renaming *renaming);
@@ -235,7 +236,9 @@ static void on_multi(struct request *request, const struct zk_reply *reply, void
 	}
 	change_own_end(fs, ZK_EVENT_NODE_DELETED, from_path(renaming), false);
 	change_own_end(fs, target_event(renaming), to_path(renaming), false);
-	if (reply->outcome == ZK_OUTCOME_REPLIED && is_worth_another_try(renaming, code, at)) {
+	renaming->losses = reply->losses;
+	if (reply->outcome == ZK_OUTCOME_NOT_SENT ||
+	    (reply->outcome == ZK_OUTCOME_REPLIED && is_worth_another_try(renaming, code, at))) {
 		begin_anew(renaming);
 		return;
 	}
@@ -267,6 +270,9 @@ static void submit(struct renaming *renaming, const struct zk_acls *acls)
 		return;
 	}
 	zk_request.session_bound = renaming->mode.ephemeral;
+	/* After a lost connection the source may be another znode, with the same version. */
+	zk_request.connection_bound = true;
+	zk_request.losses = renaming->losses;
 	change_own_begin(fs, ZK_EVENT_NODE_DELETED, from_path(renaming));
 	change_own_begin(fs, target_event(renaming), to_path(renaming));
 	request_submit(renaming->request, &zk_request, on_multi, renaming);

@@ -35,6 +35,7 @@ struct tree_renaming {
 	int32_t target_version;
 	struct subtree *subtree;
 	int tries;
+	unsigned losses; /* of connections that carried the multi */
 };
 
 static void look_at_target(struct tree_renaming *renaming);
@@ -193,8 +194,10 @@ static void on_multi(struct request *request, const struct zk_reply *reply, void
 		return;
 	}
 	end_own(renaming, false, 0);
-	if (reply->outcome != ZK_OUTCOME_REPLIED || !is_changed(code) ||
-	    ++renaming->tries >= RENAME_TREE_TRIES_MAX) {
+	renaming->losses = reply->losses;
+	if (reply->outcome != ZK_OUTCOME_NOT_SENT &&
+	    (reply->outcome != ZK_OUTCOME_REPLIED || !is_changed(code) ||
+	     ++renaming->tries >= RENAME_TREE_TRIES_MAX)) {
 		finish(renaming, error);
 		return;
 	}
@@ -258,6 +261,10 @@ static void on_subtree(void *data, int error, struct subtree *subtree)
 		finish(renaming, EXDEV);
 		return;
 	}
+	/* After a lost connection the source may consist of other znodes, with the same versions.
+	 */
+	zk_request.connection_bound = true;
+	zk_request.losses = renaming->losses;
 	begin_own(renaming);
 	request_submit(renaming->request, &zk_request, on_multi, renaming);
 }
