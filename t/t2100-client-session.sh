@@ -24,7 +24,7 @@ load_goes_on () {
 	alive "$load_pid"
 }
 
-# stop_load: it ends by itself, and says that all was exact.
+# stop_load: it ends by itself, and says that all was exact. zkfsd leaves no outcome unknown.
 stop_load () {
 	kill "$load_pid" &&
 	load_status=0 &&
@@ -32,7 +32,8 @@ stop_load () {
 	cat "$load_name/err" >&2 &&
 	tail -n 3 "$load_name/out" >&2 &&
 	test_equal 0 "$load_status" &&
-	test_grep '^exact$' "$load_name/out"
+	test_grep '^exact$' "$load_name/out" &&
+	{ test "$TEST_SERVER" = apache || test_equal 0 "$(load_count 4)"; }
 }
 
 test_expect_success 'a server, and a way to it that can be cut' '

@@ -1,0 +1,169 @@
+#!/usr/bin/python3
+"""A relay between one client and its servers that loses the frames it is told to lose.
+
+A fault hits one request, and then breaks that connection:
+
+    request   the request never reaches the server
+    reply     the server answers it, and the reply is lost
+    cut       the server gets it, and the connection breaks at once
+    late      it reaches the old server only after the client has moved on
+
+relay.py SEED MEAN PORT...: prints the connect string for the servers on these loopback ports, and
+hits one of MEAN requests until SIGTERM. Then it prints how many changes each kind of fault hit.
+"""
+import collections
+import random
+import signal
+import socket
+import struct
+import sys
+import threading
+
+KINDS = ("request", "reply", "cut", "late")
+CHANGES = {1, 2, 5, 7, 14, 15, 19, 21}
+PING = 11
+
+# It hits the request after `skip` others. A late one is delivered after `delay` further replies.
+Fault = collections.namedtuple("Fault", "skip kind delay")
+
+
+def random_faults(rng, skip_max):
+    """One fault, and sometimes one or two more while the client recovers from it."""
+    skips = [skip_max] + [6] * rng.choice((0, 0, 0, 1, 2))
+    return [Fault(rng.randrange(skip), rng.choice(KINDS), rng.randrange(5)) for skip in skips]
+
+
+def frames(connection):
+    with connection.makefile("rb") as stream:
+        while len(head := stream.read(4)) == 4 and not head.isalpha():
+            size = struct.unpack(">i", head)[0]
+            if len(body := stream.read(size)) < size:
+                return
+            yield head + body
+
+
+def hang_up(*connections):
+    for connection in connections:
+        try:
+            connection.shutdown(socket.SHUT_RDWR)
+        except OSError:
+            pass  # the other end was faster
+
+
+def spawn(function, *arguments):
+    threading.Thread(target=function, args=arguments, daemon=True).start()
+
+
+class Link:
+    """One connection of the client, and the one to the server that stands for it."""
+
+    def __init__(self, relay, near, far):
+        self.relay, self.near, self.far = relay, near, far
+        self.lost_xid = None  # the connection breaks instead of passing on this reply
+        for end in near, far:
+            end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        spawn(self.pass_requests)
+        spawn(self.pass_replies)
+
+    def pass_requests(self):
+        try:
+            for frame in frames(self.near):
+                fault = self.relay.fault_for(frame) if self.lost_xid is None else None
+                kind = fault and fault.kind
+                if kind == "late":
+                    self.relay.hold(self.far, frame, fault.delay)
+                    hang_up(self.near)
+                    return
+                if kind in ("reply", "cut"):
+                    self.lost_xid = frame[4:8]
+                if kind != "request":
+                    self.far.sendall(frame)
+                if kind in ("request", "cut"):
+                    break
+        except OSError:
+            pass
+        hang_up(self.near, self.far)
+
+    def pass_replies(self):
+        try:
+            for frame in frames(self.far):
+                if frame[4:8] == self.lost_xid:
+                    break
+                self.near.sendall(frame)
+                self.relay.count_reply()
+        except OSError:
+            pass
+        hang_up(self.near)
+
+
+class Relay:
+    def __init__(self, ports, more_faults=list):
+        """more_faults() is called whenever the plan is used up."""
+        self.lock = threading.Lock()
+        self.faults, self.more_faults = [], more_faults
+        self.held = []  # [replies to wait for, connection, frame]
+        self.hits = collections.Counter()  # by kind, of changes
+        listeners = [socket.create_server(("127.0.0.1", 0)) for _ in ports]
+        self.address = ",".join("127.0.0.1:%d" % one.getsockname()[1] for one in listeners)
+        for listener, port in zip(listeners, ports):
+            spawn(self.accept, listener, port)
+
+    def accept(self, listener, port):
+        while True:
+            near = listener.accept()[0]
+            try:
+                Link(self, near, socket.create_connection(("127.0.0.1", port)))
+            except OSError:
+                near.close()
+
+    def plan(self, faults):
+        with self.lock:
+            self.faults = list(faults)
+
+    def fault_for(self, frame):
+        xid, opcode = struct.unpack(">ii", frame[4:12])
+        with self.lock:
+            self.faults = self.faults or self.more_faults()
+            if not self.faults or (xid != 0 and opcode == PING):
+                return None
+            fault = self.faults.pop(0)
+            if fault.skip > 0:
+                self.faults.insert(0, fault._replace(skip=fault.skip - 1))
+                return None
+            self.hits[fault.kind] += xid != 0 and opcode in CHANGES
+            return fault
+
+    def hold(self, connection, frame, delay):
+        with self.lock:
+            self.held.append([delay, connection, frame])
+
+    def count_reply(self):
+        with self.lock:
+            due = [one for one in self.held if one[0] == 0]
+            self.held = [[delay - 1, *rest] for delay, *rest in self.held if delay > 0]
+        for _, connection, frame in due:
+            try:
+                connection.sendall(frame)
+                connection.shutdown(socket.SHUT_WR)
+            except OSError:
+                pass  # the server has closed the old connection
+
+
+def main():
+    seed, mean, *ports = map(int, sys.argv[1:])
+    rng = random.Random(seed)
+
+    def more_faults():
+        # The client gets something done between two plans: six losses in a row would fail a write.
+        first, *rest = random_faults(rng, 2 * mean - 20)
+        return [first._replace(skip=first.skip + 10), *rest[:1]]
+
+    signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
+    relay = Relay(ports, more_faults)
+    print(relay.address, flush=True)
+    signal.sigwait([signal.SIGTERM])
+    print(*("%s %d" % (kind, relay.hits[kind]) for kind in KINDS), sep="\n")
+
+
+if __name__ == "__main__":
+    main()
