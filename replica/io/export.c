@@ -13,7 +13,9 @@
 #include "replica/store/data_dir.h"
 #include "replica/store/store.h"
 #include "replica/tree/apache_writer.h"
+#include "replica/tree/txn.h"
 #include "src/base/mem.h"
+#include "src/zk/opcode.h"
 
 struct export
 {
@@ -144,6 +146,23 @@ struct log_writer {
 	size_t at; /* the next; the header comes with the first */
 };
 
+/*
+ * Apache's server truncates its log after the first record at or above the leader's zxid
+ * (FileTxnLog.truncate). Without a record for the snapshot's zxid it would keep the first
+ * transaction of the tail. This record is never applied, because the snapshot covers it.
+ */
+static void write_anchor(struct buf *buf, zxid_t zxid)
+{
+	const struct txn txn = {.header = {.zxid = zxid, .type = ZK_OP_ERROR},
+				.record = {.type = ZK_OP_ERROR}};
+	struct buf bytes;
+
+	buf_init(&bytes, SIZE_MAX);
+	txn_encode(&bytes, &txn);
+	apache_write_log_entry(buf, buf_bytes(&bytes));
+	buf_release(&bytes);
+}
+
 static bool fill_log(struct buf *buf, void *data)
 {
 	struct log_writer *writer = data;
@@ -152,6 +171,8 @@ static bool fill_log(struct buf *buf, void *data)
 		return false;
 	if (writer->at == 0)
 		apache_write_log_header(buf);
+	if (writer->at == 0 && tree_zxid(writer->data->tree) > 0)
+		write_anchor(buf, tree_zxid(writer->data->tree));
 	apache_write_log_entry(buf, blob_bytes(writer->data->tail[writer->at++].txn));
 	return true;
 }
@@ -160,12 +181,14 @@ static int write_log(const struct export *export, const char *dir,
 		     struct store_refusal *ret_refusal)
 {
 	struct log_writer writer = {.data = &export->data};
+	zxid_t zxid = tree_zxid(export->data.tree);
 	char *path;
 	int error;
 
 	if (export->data.tail_count == 0)
 		return 0;
-	path = mem_printf("%s/log.%" PRIx64, dir, (uint64_t) export->data.tail[0].zxid);
+	path = mem_printf("%s/log.%" PRIx64, dir,
+			  (uint64_t)(zxid > 0 ? zxid : export->data.tail[0].zxid));
 	error = write_file(path, fill_log, &writer, ret_refusal);
 	free(path);
 	return error;
