@@ -104,6 +104,32 @@ test_expect_success 'an ensemble starts from snapshot.0 on every member' '
 	stop_ensemble
 '
 
+test_expect_success 'an ensemble starts from logs in which a zxid is left out' '
+	apache_data snapshot gap 100000005 /a &&
+	apache_data log gap 100000006=/b 100000008=/c &&
+	printf 1 >gap/version-2/currentEpoch &&
+	new_ensemble gap 1 2 3 &&
+	start_member zkfsd 1 2 3 &&
+	test_equal "a b c zookeeper" "$(zk_at 1 ls / | xargs)" &&
+	stop_ensemble
+'
+
+test_expect_success 'an exported log begins with a record for the zxid of its snapshot' '
+	apache_data snapshot tail 100000005 /a &&
+	apache_data log tail 100000006=/b &&
+	printf 1 >tail/version-2/currentEpoch &&
+	new_ensemble tail &&
+	"$builddir/zkfsd" --import tail 1/zoo.cfg &&
+	"$builddir/zkfsd" --export anchored 1/zoo.cfg &&
+	test_equal 0000000100000005 \
+		"$(od -An -tx1 -j40 -N8 anchored/version-2/log.100000005 | tr -d " ")" &&
+	write_zoo_cfg anchor &&
+	"$builddir/zkfsd" --import anchored anchor/zoo.cfg &&
+	start_zkfsd anchor &&
+	zk exists /b &&
+	stop_zkfsd anchor
+'
+
 test_expect_success 'an empty member gets snapshot.0 and what followed it' '
 	apache_data log backup 100000001=/app/child 100000002=/app/child/grandchild &&
 	printf 1 >backup/version-2/currentEpoch &&

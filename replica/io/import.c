@@ -9,6 +9,7 @@
 #include "replica/apache/apache_source.h"
 #include "replica/apache/progress.h"
 #include "replica/store/store.h"
+#include "replica/zab/history.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 
@@ -190,13 +191,20 @@ static void stage_sessions(struct import *import, const struct tree *tree)
 struct log {
 	struct import *import;
 	zxid_t committed_zxid;
+	zxid_t last_zxid;
+	bool has_gap; /* nothing is appended from there on */
 };
 
 static int append(zxid_t zxid, struct bytes txn, void *data, struct store_refusal *ret_refusal)
 {
 	struct log *log = data;
-	int error = wait_until(log->import, has_room, ret_refusal);
+	int error;
 
+	log->has_gap = log->has_gap || !history_follows(log->last_zxid, zxid);
+	log->last_zxid = zxid;
+	if (log->has_gap)
+		return 0;
+	error = wait_until(log->import, has_room, ret_refusal);
 	if (error)
 		return error;
 	error = store_append(log->import->store, zxid, txn, log->committed_zxid);
@@ -332,15 +340,21 @@ static int stage_logged(struct import *import, const struct apache_data *data,
 			struct apache_base *base, bool may_be_part, struct apache_end *end,
 			uint64_t *ret_digest, struct store_refusal *ret_refusal)
 {
-	struct log log = {.import = import, .committed_zxid = base->committed_zxid};
+	struct log log = {.import = import,
+			  .committed_zxid = base->committed_zxid,
+			  .last_zxid = tree_zxid(base->tree)};
 	int error = stage_tree(import, base->tree, ret_refusal);
 
 	*ret_digest = tree_digest(base->tree);
 	if (!error)
 		error = read_logs(data, base, &log, may_be_part, end, ret_refusal);
-	if (error && !import->events->has_failed)
+	if ((error || log.has_gap) && !import->events->has_failed)
 		store_abort_generation(import->store);
-	return error;
+	if (error || !log.has_gap)
+		return error;
+	/* Our log can't have a gap, so the tree with all transactions takes its place. */
+	*ret_digest = tree_digest(base->tree);
+	return stage_tree(import, base->tree, ret_refusal);
 }
 
 /*

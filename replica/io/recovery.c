@@ -159,6 +159,45 @@ static msec_t read_only_after_ms(const struct config *config)
 							     : READ_ONLY_AFTER_MS_MIN;
 }
 
+/* Each file has passed its checksums, but they may come from different stores or from a tool. */
+static const char *find_contradiction(const struct store_state *state, const struct config *config)
+{
+	if (state->current_epoch < 0 || state->accepted_epoch < state->current_epoch ||
+	    state->accepted_epoch > INT32_MAX)
+		return "its epochs are out of range";
+	if (state->base_zxid < 0 || state->tree_zxid < state->base_zxid ||
+	    state->committed_zxid < state->tree_zxid || state->logged_zxid < state->committed_zxid)
+		return "the zxids of its tree and its log contradict each other";
+	if (state->logged_zxid > zxid_make(INT32_MAX, INT32_MAX))
+		return "its last zxid leaves no zxids for further transactions";
+	if (config_is_ensemble(config) && state->standing == ZAB_EMPTY &&
+	    (state->current_epoch > 0 || state->tree_zxid > 0))
+		return "it is recorded as empty, but has data";
+	return NULL;
+}
+
+static int load_store(struct store *store, const struct config *config,
+		      const struct store_loader *loader, struct recovery *recovery,
+		      struct store_refusal *ret_refusal)
+{
+	int error = store_load(store, loader, recovery, ret_refusal);
+	const char *contradiction = error ? NULL : find_contradiction(store_state(store), config);
+
+	if (contradiction)
+		return store_refuse(ret_refusal, -EBADMSG, "%s/zkfs-%d is damaged: %s",
+				    config->data_dir, STORE_FORMAT, contradiction);
+	return error;
+}
+
+/* A standalone's zxids can run into a later epoch, and a new epoch must be above all of them. */
+static uint32_t accepted_epoch_of(const struct store_state *state)
+{
+	uint32_t logged_epoch = zxid_epoch(state->logged_zxid);
+
+	return state->accepted_epoch > logged_epoch ? (uint32_t)state->accepted_epoch
+						    : logged_epoch;
+}
+
 static struct replica *new_replica(const struct store_state *state, const struct config *config,
 				   struct tree *tree)
 {
@@ -172,7 +211,7 @@ static struct replica *new_replica(const struct store_state *state, const struct
 	const struct zab_durable durable = {
 		.standing = state->standing,
 		.marks = bytes_of(state->marks.bytes, state->marks.size),
-		.accepted_epoch = (uint32_t)state->accepted_epoch,
+		.accepted_epoch = accepted_epoch_of(state),
 		.current_epoch = (uint32_t)state->current_epoch,
 		.base_zxid = state->base_zxid,
 		.tree_zxid = state->tree_zxid,
@@ -311,7 +350,7 @@ int recovery_run(struct store *store, const struct config *config, struct metric
 	struct recovery recovery = {.tree = tree_new(config->extended_types)};
 	struct replica *replica = NULL;
 	msec_t began_ms = now_ms();
-	int error = store_load(store, &loader, &recovery, ret_refusal);
+	int error = load_store(store, config, &loader, &recovery, ret_refusal);
 
 	if (error < 0) {
 		tree_free(recovery.tree);

@@ -80,7 +80,8 @@ static int put_piece(struct store_snapshot *snapshot)
 {
 	int error = 0;
 
-	ASSERT(!snapshot->filling.error);
+	if (snapshot->filling.error)
+		return -EMSGSIZE;
 	lock(snapshot);
 	while (snapshot->is_ready && !snapshot->is_cancelled)
 		ASSERT(pthread_cond_wait(&snapshot->wake, &snapshot->mutex) == 0);
@@ -100,7 +101,8 @@ static int put_piece(struct store_snapshot *snapshot)
 
 static int put_if_full(struct store_snapshot *snapshot)
 {
-	return snapshot->filling.size >= PIECE_SIZE ? put_piece(snapshot) : 0;
+	return snapshot->filling.size >= PIECE_SIZE || snapshot->filling.error ? put_piece(snapshot)
+									       : 0;
 }
 
 static int write_session(session_id_t id, int32_t timeout_ms, void *data)
@@ -226,6 +228,10 @@ static void *run(void *data)
 	sqlite3_progress_handler(snapshot->tree.db.sqlite, PROGRESS_COUNT, look_for_cancel,
 				 snapshot);
 	error = write_stream(snapshot, &refusal);
+	if (snapshot->filling.error)
+		error = store_refuse(&refusal, -EMSGSIZE,
+				     "%s has a znode that is too large to send",
+				     snapshot->tree.db.path);
 
 	lock(snapshot);
 	snapshot->is_over = true;

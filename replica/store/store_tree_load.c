@@ -6,8 +6,8 @@
 
 #include "replica/store/store_tree.h"
 #include "src/base/assert.h"
-#include "src/base/endian.h"
 #include "src/base/mem.h"
+#include "src/zk/jute.h"
 
 struct key {
 	zxid_t czxid;
@@ -46,15 +46,15 @@ static int check_row(struct load *load, int64_t stored, uint32_t computed, const
 
 bool store_split_acl(struct bytes acl, struct zk_acls *ret_acls)
 {
+	struct jute_reader reader;
+
 	if (bytes_is_null(acl)) {
 		*ret_acls = (struct zk_acls){.count = -1, .encoded = {.data = "", .size = 0}};
 		return true;
 	}
-	if (acl.size < 4)
-		return false;
-	ret_acls->count = (int32_t)endian_get_u32(acl.data);
-	ret_acls->encoded = bytes_of((const uint8_t *)acl.data + 4, (size_t)acl.size - 4);
-	return ret_acls->count >= 0;
+	jute_reader_init(&reader, acl.data, bytes_size(acl), bytes_size(acl));
+	*ret_acls = zk_acls_read(&reader);
+	return !reader.error && jute_left(&reader) == 0 && ret_acls->count >= 0;
 }
 
 static struct bytes value_bytes(sqlite3_value *value)
