@@ -20,6 +20,8 @@ fuzzers = \
 	%D%/fuzz-notification \
 	%D%/fuzz-election \
 	%D%/fuzz-apache \
+	%D%/fuzz-takeover \
+	%D%/fuzz-backup \
 	%D%/fuzz-jaas \
 	%D%/fuzz-jks \
 	%D%/fuzz-admin \
@@ -27,6 +29,11 @@ fuzzers = \
 
 check_PROGRAMS += $(fuzzers) %D%/make-corpus
 check_DATA = %D%/corpus.stamp
+
+scratch_server = %D%/scratch-server.c %D%/scratch-server.h
+t_fuzz_fuzz_takeover_SOURCES = %D%/fuzz-takeover.c $(scratch_server)
+t_fuzz_fuzz_backup_SOURCES = %D%/fuzz-backup.c $(scratch_server)
+t_fuzz_make_corpus_SOURCES = %D%/make-corpus.c %D%/corpus-folders.c %D%/corpus-folders.h
 
 if FUZZERS
 fuzz_ldflags = $(AM_LDFLAGS) -fsanitize=fuzzer
@@ -46,6 +53,8 @@ t_fuzz_fuzz_reconfig_LDFLAGS = $(fuzz_ldflags)
 t_fuzz_fuzz_notification_LDFLAGS = $(fuzz_ldflags)
 t_fuzz_fuzz_election_LDFLAGS = $(fuzz_ldflags)
 t_fuzz_fuzz_apache_LDFLAGS = $(fuzz_ldflags)
+t_fuzz_fuzz_takeover_LDFLAGS = $(fuzz_ldflags)
+t_fuzz_fuzz_backup_LDFLAGS = $(fuzz_ldflags)
 t_fuzz_fuzz_jaas_LDFLAGS = $(fuzz_ldflags)
 t_fuzz_fuzz_jks_LDFLAGS = $(fuzz_ldflags)
 t_fuzz_fuzz_admin_LDFLAGS = $(fuzz_ldflags)

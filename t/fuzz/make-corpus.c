@@ -10,6 +10,7 @@
 #include "src/base/endian.h"
 #include "src/base/mem.h"
 #include "src/zk/opcode.h"
+#include "t/fuzz/corpus-folders.h"
 #include "t/unit/vectors.h"
 
 /*
@@ -515,12 +516,25 @@ static void add_long_reconfig(void)
 	buf_release(&text);
 }
 
+static void add_made(const char *fuzzer, corpus_input_fn *make)
+{
+	struct buf input;
+
+	buf_init(&input, 1 << 20);
+	for (int number = 0; make(number, &input); number++) {
+		add(fuzzer, number, nothing, buf_bytes(&input));
+		buf_reset(&input);
+	}
+	buf_release(&input);
+}
+
 int main(int argc, char **argv)
 {
 	static const char *const fuzzers[] = {
-		"request", "response", "txn",    "apply",   "snapshot",     "server",   "text",
-		"config",  "client",   "packet", "members", "notification", "election", "replica",
-		"apache",  "jaas",     "jks",    "admin",   "reconfig",     "cli",
+		"request",  "response", "txn",      "apply",  "snapshot", "server",
+		"text",     "config",   "client",   "packet", "members",  "notification",
+		"election", "replica",  "apache",   "jaas",   "jks",      "admin",
+		"reconfig", "cli",      "takeover", "backup",
 	};
 
 	if (argc != 2) {
@@ -536,6 +550,8 @@ int main(int argc, char **argv)
 	add_snapshots();
 	add_files("vectors-snapshot.txt", 0);
 	add_files("vectors-log.txt", 100);
+	add_made("takeover", corpus_takeover);
+	add_made("backup", corpus_backup);
 	add_exchanges();
 	add_packets();
 	add_notifications();
