@@ -210,9 +210,14 @@ static struct recall_reply *predict_reply(struct recall_log *log, const struct t
 
 /* ---- the log ---- */
 
-void recall_log_init(struct recall_log *log, size_t size_max, zxid_t zxid)
+void recall_log_init(struct recall_log *log, bool has_local_sessions, zxid_t zxid)
 {
-	*log = (struct recall_log){.size_max = size_max, .floor = zxid, .last = zxid};
+	*log = (struct recall_log){
+		.has_local_sessions = has_local_sessions,
+		.size_max = RECALL_LOG_SIZE_MAX,
+		.floor = zxid,
+		.last = zxid,
+	};
 	map_init(&log->sessions);
 	list_init(&log->by_age);
 	buf_init(&log->body, SIZE_MAX);
@@ -235,9 +240,21 @@ void recall_log_release(struct recall_log *log)
 /* A request that was refused for its session's sake has had no effect, and may be sent again. */
 static bool is_worth_recalling(const struct txn *txn)
 {
-	return txn->header.session_id != 0 && txn->header.type != ZK_OP_CREATE_SESSION &&
-	       !answer_is_refused(txn, ZK_SESSIONMOVED) &&
+	return txn->header.session_id != 0 && !answer_is_refused(txn, ZK_SESSIONMOVED) &&
 	       !answer_is_refused(txn, ZK_SESSIONEXPIRED);
+}
+
+/*
+ * No reply of a new session is missing, even if its client has seen no zxid yet. But a local
+ * session may have written before it became a global one.
+ */
+static void begin_session(struct recall_log *log, session_id_t id)
+{
+	if (log->has_local_sessions || find_session(log, id))
+		return;
+	add_session(log, id)->floor = 0;
+	if (log->size > log->size_max)
+		shrink(log);
 }
 
 void recall_log_add(struct recall_log *log, const struct txn *txn, const struct apply *apply)
@@ -248,7 +265,9 @@ void recall_log_add(struct recall_log *log, const struct txn *txn, const struct 
 
 	ASSERT(txn->header.zxid > log->last);
 	log->last = txn->header.zxid;
-	if (txn->header.type == ZK_OP_CLOSE_SESSION) {
+	if (txn->header.type == ZK_OP_CREATE_SESSION) {
+		begin_session(log, id);
+	} else if (txn->header.type == ZK_OP_CLOSE_SESSION) {
 		if ((closed = find_session(log, id)))
 			drop_session(log, closed);
 	} else if (is_worth_recalling(txn) && apply) {

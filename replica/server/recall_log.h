@@ -1,6 +1,7 @@
 #ifndef SERVER_RECALL_LOG_H
 #define SERVER_RECALL_LOG_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 #include "replica/tree/apply.h"
@@ -30,13 +31,14 @@ struct recall_log {
 	size_t size_max;
 	zxid_t floor; /* of the sessions that are not in the map */
 	zxid_t last;  /* the last transaction that it was given, or floor */
+	bool has_local_sessions;
 	struct buf body;
 };
 
 enum { RECALL_LOG_SIZE_MAX = 32 << 20 };
 
 /* The next transaction that it is given is the one after zxid. */
-void recall_log_init(struct recall_log *log, size_t size_max, zxid_t zxid);
+void recall_log_init(struct recall_log *log, bool has_local_sessions, zxid_t zxid);
 void recall_log_release(struct recall_log *log);
 /* Transactions up to zxid were missed: forget everything, and continue after zxid. */
 void recall_log_reset(struct recall_log *log, zxid_t zxid);

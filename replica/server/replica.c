@@ -24,7 +24,7 @@ struct replica *replica_new(const struct replica_config *config, const struct za
 	replica->committed = config->is_standalone ? INT64_MAX : durable->committed_zxid;
 	replica->appended = tree_zxid(tree);
 	replay_init(&replica->replay, tree);
-	recall_log_init(&replica->recall, RECALL_LOG_SIZE_MAX, tree_zxid(tree));
+	recall_log_init(&replica->recall, config->server.local_sessions, tree_zxid(tree));
 	map_init(&replica->clients);
 	list_init(&replica->waiting);
 	buf_init(&replica->packet, SIZE_MAX);

@@ -9,7 +9,7 @@ static struct recall_log recall;
 
 static int setup(void **state)
 {
-	recall_log_init(&recall, RECALL_LOG_SIZE_MAX, START);
+	recall_log_init(&recall, false, START);
 	return 0;
 }
 
@@ -72,6 +72,17 @@ static void test_gap_is_unknown(void **state)
 	assert_int_equal(verdict(QUIET, 8, zxid + 5), ZK_RECALL_NOT_APPLIED);
 }
 
+static void test_new_session_has_no_gap_unless_it_may_have_been_local(void **state)
+{
+	const struct txn_record create = {.type = ZK_OP_CREATE_SESSION};
+
+	(void)add(QUIET, 0, create);
+	assert_int_equal(verdict(QUIET, 1, 0), ZK_RECALL_NOT_APPLIED);
+	recall.has_local_sessions = true;
+	(void)add(BUSY, 0, create);
+	assert_int_equal(verdict(BUSY, 1, 0), ZK_RECALL_UNKNOWN);
+}
+
 static void test_sessions_that_are_gone_leave_nothing(void **state)
 {
 	(void)refuse(QUIET, 1, ZK_NONODE);
@@ -126,6 +137,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		RECALL(test_reply_is_found_by_session_xid_and_since),
 		RECALL(test_gap_is_unknown),
+		RECALL(test_new_session_has_no_gap_unless_it_may_have_been_local),
 		RECALL(test_sessions_that_are_gone_leave_nothing),
 		RECALL(test_session_keeps_its_last_replies),
 		RECALL(test_busy_sessions_do_not_push_out_a_quiet_one),
