@@ -262,6 +262,51 @@ static void a_pause_holds_frames_and_the_end_back(void **state)
 	assert_true(bytes_equal_text(buf_bytes(&f->server.seen), "ab"));
 }
 
+static void greet_and_close(struct conn *conn, void *data)
+{
+	struct end *end = data;
+
+	send_frame(conn, "hello", 5);
+	conn_close_after_flush(conn);
+	end->conn = NULL;
+}
+
+static const struct conn_callbacks hasty_callbacks = {
+	.on_connected = greet_and_close,
+	.on_frame = note_frame,
+	.on_closed = note_closed,
+};
+
+/* As a joining server does that has the lower number: it says who it is, and closes. */
+static void frames_and_the_end_wait_until_the_name_is_proven(void **state)
+{
+	static const char *const members[] = {"zk1", NULL};
+	const struct certificate_wish wish = {.hosts = "DNS:localhost"};
+	struct fixture *f = *state;
+	struct conn_options server, client;
+	char *error = "";
+
+	(void)certificates_issue(&f->certificates, "client", &wish);
+	for (int i = 0; i < 2; i++) {
+		const struct tls_options options = {.key_store.name = f->files[i],
+						    .trust_store.name = f->files[2],
+						    .checks_client_host = true,
+						    .hosts = members};
+
+		tls_context_free(f->contexts[i]);
+		assert_int_equal(tls_context_new(&options, &f->contexts[i], &error), 0);
+	}
+	server = options_of(f, 1);
+	client = options_of(f, 0);
+	client.callbacks = &hasty_callbacks;
+	listen_with(f, &server);
+	dial_with(f, &client);
+	turn_until(f, f->server.closed_with != 0);
+	assert_int_equal(f->server.closed_with, -ECONNRESET);
+	assert_true(bytes_equal_text(buf_bytes(&f->server.seen), "hello"));
+	assert_int_equal(f->refused_count, 0);
+}
+
 static void who_does_not_read_is_closed(void **state)
 {
 	struct fixture *f = *state;
@@ -380,6 +425,7 @@ int main(void)
 		io_test(frames_pass_both_ways),
 		io_test(large_frames_arrive_whole_and_before_the_end),
 		io_test(a_pause_holds_frames_and_the_end_back),
+		io_test(frames_and_the_end_wait_until_the_name_is_proven),
 		io_test(who_does_not_read_is_closed),
 		io_test(words_are_answered),
 		io_test(one_port_takes_both),
