@@ -6,6 +6,7 @@
 
 #include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/io/work_queue.h"
 #include "src/tls/credentials.h"
 
 static void on_renewed(const char *error, void *data)
@@ -18,80 +19,91 @@ static void on_renewed(const char *error, void *data)
 
 /* ---- revoked certificates ---- */
 
+/*
+ * For each context, of which a server has up to three. The pool of a member has more threads than
+ * that, so that its SASL steps never wait for a responder.
+ */
+enum { FETCHES_RUNNING_MAX = 4 };
+
 /* A worker of the loop fetches a list, or takes a question to its responder. */
 struct fetch {
-	uv_work_t work;
+	struct work work;
 	struct tls_context *context;
 	char *url;
 	X509_CRL *list;
 	struct question *question;
 };
 
-static void fetch_list(uv_work_t *work)
-{
-	struct fetch *fetch = work->data;
-
-	fetch->list = credentials_fetch_crl(fetch->url);
-}
-
-static void on_fetched(uv_work_t *work, int status)
-{
-	struct fetch *fetch = work->data;
-
-	if (!fetch->list)
-		log_error("tls", "%s: no list of revoked certificates can be had there",
-			  fetch->url);
-	tls_context_take_list(fetch->context, fetch->url, fetch->list);
-	tls_context_free(fetch->context);
-	free(fetch->url);
-	free(fetch);
-}
-
-static void take_question(uv_work_t *work)
-{
-	struct fetch *fetch = work->data;
-
-	question_take(fetch->question);
-}
-
-static void on_answered(uv_work_t *work, int status)
-{
-	struct fetch *fetch = work->data;
-
-	if (!tls_context_answer(fetch->context, fetch->question))
-		log_error("tls", "%s: says nothing that counts of a certificate (OCSP)",
-			  fetch->url);
-	tls_context_free(fetch->context);
-	free(fetch->url);
-	free(fetch);
-}
-
 /* The context is kept until it has its answer. */
 static struct fetch *new_fetch(struct tls_context *context, const char *url)
 {
 	struct fetch *fetch = mem_zalloc(sizeof(*fetch));
 
-	fetch->work.data = fetch;
 	fetch->context = tls_context_ref(context);
 	fetch->url = mem_strdup(url);
 	return fetch;
 }
 
-static void begin_to_fetch(struct tls_context *context, const char *url, void *data)
+static void free_fetch(struct fetch *fetch)
 {
-	struct loop *loop = data;
-
-	(void)uv_queue_work(&loop->uv, &new_fetch(context, url)->work, fetch_list,
-			    on_fetched); /* always 0 */
+	tls_context_free(fetch->context);
+	free(fetch->url);
+	free(fetch);
 }
 
-static void begin_to_ask(struct tls_context *context, struct question *question, void *data)
+static void fetch_list(struct work *work)
+{
+	struct fetch *fetch = list_item(work, struct fetch, work);
+
+	fetch->list = credentials_fetch_crl(fetch->url);
+}
+
+static void on_fetched(struct work *work, bool has_run)
+{
+	struct fetch *fetch = list_item(work, struct fetch, work);
+
+	if (!fetch->list && has_run)
+		log_error("tls", "%s: no list of revoked certificates can be had there",
+			  fetch->url);
+	tls_context_take_list(fetch->context, fetch->url, fetch->list);
+	free_fetch(fetch);
+}
+
+static void take_question(struct work *work)
+{
+	question_take(list_item(work, struct fetch, work)->question);
+}
+
+static void on_answered(struct work *work, bool has_run)
+{
+	struct fetch *fetch = list_item(work, struct fetch, work);
+
+	if (!tls_context_answer(fetch->context, fetch->question) && has_run)
+		log_error("tls", "%s: says nothing that counts of a certificate (OCSP)",
+			  fetch->url);
+	free_fetch(fetch);
+}
+
+static void begin_to_fetch(struct tls_context *context, const char *url, void *queue)
+{
+	struct fetch *fetch = new_fetch(context, url);
+
+	fetch->work = (struct work){.run = fetch_list, .done = on_fetched};
+	work_queue_add(queue, &fetch->work);
+}
+
+static void begin_to_ask(struct tls_context *context, struct question *question, void *queue)
 {
 	struct fetch *fetch = new_fetch(context, question_url(question));
-	struct loop *loop = data;
 
 	fetch->question = question;
-	(void)uv_queue_work(&loop->uv, &fetch->work, take_question, on_answered); /* always 0 */
+	fetch->work = (struct work){.run = take_question, .done = on_answered};
+	work_queue_add(queue, &fetch->work);
+}
+
+static void free_queue(void *queue)
+{
+	work_queue_free(queue);
 }
 
 /* ---- contexts ---- */
@@ -139,7 +151,8 @@ static int open_context(const struct config *config, struct loop *loop,
 		.fetch = loop ? begin_to_fetch : NULL,
 		.ask = begin_to_ask,
 		.on_renewed = on_renewed,
-		.data = loop,
+		.on_freed = free_queue,
+		.data = loop ? work_queue_new(loop, FETCHES_RUNNING_MAX) : NULL,
 	};
 	char *sentence;
 	int error = tls_context_new(&options, ret_context, &sentence);
@@ -147,6 +160,7 @@ static int open_context(const struct config *config, struct loop *loop,
 	if (error < 0) {
 		*ret_error = mem_printf("%s: %s*: %s", config->file, prefix, sentence);
 		free(sentence);
+		free_queue(options.data);
 	}
 	return error;
 }

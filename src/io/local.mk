@@ -10,4 +10,5 @@ src_io_libio_a_SOURCES = \
 	%D%/listener.c \
 	%D%/lookup.c %D%/lookup.h \
 	%D%/loop.c %D%/loop.h \
-	%D%/resolver.c %D%/resolver.h
+	%D%/resolver.c %D%/resolver.h \
+	%D%/work_queue.c %D%/work_queue.h

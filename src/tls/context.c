@@ -480,5 +480,7 @@ void tls_context_free(struct tls_context *context)
 	revocation_free(context->revocation);
 	responders_free(context->responders);
 	BIO_meth_free(context->pipe_method);
+	if (context->options.on_freed)
+		context->options.on_freed(context->options.data);
 	free(context);
 }

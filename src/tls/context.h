@@ -63,6 +63,8 @@ struct tls_options {
 	void (*ask)(struct tls_context *context, struct question *question, void *data);
 	/* Changed files were read; error NULL: and count from now on. Or NULL. */
 	void (*on_renewed)(const char *error, void *data);
+	/* The last owner has freed the context, and data is not used any more. Or NULL. */
+	void (*on_freed)(void *data);
 	void *data;
 };
 
