@@ -78,7 +78,7 @@ enum input_result input_next(struct input *input, struct loop *loop, struct byte
 
 	for (;;) {
 		size_t left = input->end - input->begin;
-		char *line = input->buffer + input->begin;
+		char *line = left > 0 ? input->buffer + input->begin : NULL;
 		char *end = left > seen ? memchr(line + seen, '\n', left - seen) : NULL;
 		ssize_t size;
 

@@ -21,16 +21,17 @@ static int fail(char **ret_error, char *sentence)
 
 static void set_user(struct login *login, const char *name, const char *password)
 {
-	struct user *user = login->users;
+	struct user *user;
+	size_t at = 0;
 
-	while (user < login->users + login->user_count && strcmp(user->name, name) != 0)
-		user++;
-	if (user == login->users + login->user_count) {
+	while (at < login->user_count && strcmp(login->users[at].name, name) != 0)
+		at++;
+	if (at == login->user_count) {
 		login->users = mem_grow(login->users, login->user_count, &login->user_capacity,
 					sizeof(*user));
-		user = &login->users[login->user_count++];
-		*user = (struct user){.name = mem_strdup(name)};
+		login->users[login->user_count++] = (struct user){.name = mem_strdup(name)};
 	}
+	user = &login->users[at];
 	free(user->password);
 	user->password = mem_strdup(password);
 }
