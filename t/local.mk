@@ -49,6 +49,7 @@ SLOW_SH_TESTS = \
 	%D%/t4110-removal.sh \
 	%D%/t4140-read-only.sh \
 	%D%/t4340-reconfig.sh \
+	%D%/t4390-operations.sh \
 	%D%/t4120-quotas.sh \
 	%D%/t2310-export.sh \
 	%D%/t4130-local-sessions.sh \
@@ -97,7 +98,9 @@ SH_TESTS = $(LONG_SH_TESTS) $(SLOW_SH_TESTS) \
 	%D%/t4090-sasl.sh \
 	%D%/t4300-nodes.sh \
 	%D%/t4310-old-disk.sh \
-	%D%/t4320-starts.sh
+	%D%/t4320-starts.sh \
+	%D%/t4370-restore.sh \
+	%D%/t4380-recover.sh
 
 # The simulations are long, too.
 include t/sim/local.mk
@@ -105,7 +108,7 @@ TESTS += $(SH_TESTS)
 EXTRA_DIST += $(SH_TESTS) %D%/test-lib.sh %D%/lib-zkfs.sh %D%/lib-ensemble.sh %D%/lib-tls.sh %D%/lib-sim.sh \
 	%D%/ensemble-load.py %D%/zk.py %D%/proxy.py %D%/raw.py %D%/peer.py %D%/others.py \
 	%D%/browser.py %D%/same-answers.py %D%/whole-tree.py %D%/apache-data.py \
-	%D%/lib-reconfig.sh %D%/lib-takeover.sh %D%/cmocka-tap.sh
+	%D%/lib-reconfig.sh %D%/lib-restore.sh %D%/lib-takeover.sh %D%/cmocka-tap.sh
 
 check_PROGRAMS += %D%/kill-load
 

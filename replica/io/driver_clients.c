@@ -50,8 +50,8 @@ static void log_ahead(struct driver *driver, const struct client_socket *client,
 			       (unsigned long long)untold_count);
 	log_warn("client",
 		 "%s: refused: it has seen zxid 0x%llx, and the last one here is 0x%llx: this "
-		 "server "
-		 "is behind, or its data are older than the client's%s",
+		 "server is behind, or its data are older than the client's (see Restore in "
+		 "zkfsd-operations(7))%s",
 		 conn_peer(client->conn), (unsigned long long)action->seen_zxid,
 		 (unsigned long long)action->zxid, others);
 }

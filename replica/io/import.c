@@ -8,6 +8,7 @@
 
 #include "replica/apache/apache_source.h"
 #include "replica/apache/progress.h"
+#include "replica/io/restore.h"
 #include "replica/store/store.h"
 #include "replica/zab/history.h"
 #include "src/base/log.h"
@@ -16,8 +17,6 @@
 enum {
 	/* Bytes of the log that wait for the disk at which reading waits, too. */
 	QUEUE_SIZE_MAX = 32 << 20,
-	/* Each election since a snapshot was taken has used up an epoch. */
-	RESTORE_EPOCH_MARGIN = 1000,
 };
 
 /* What the store tells. Its workers wake this thread up, which waits for them. */
@@ -428,7 +427,7 @@ static int restore_source(struct import *import, const struct apache_source *sou
 		.marks = bytes_of("", 0),
 	};
 
-	if (epochs.current_epoch > APACHE_EPOCH_MAX) {
+	if (epochs.current_epoch > RESTORE_EPOCH_MAX) {
 		tree_free(source->tree);
 		return store_refuse(ret_refusal, -EBADMSG,
 				    "epoch %" PRId64 " is too high to continue after it", known);
