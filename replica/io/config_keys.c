@@ -190,8 +190,8 @@ static const struct config_key keys[] = {
 		       "a client's certificate is compared with its address alone"),
 	TLS_KEYS("ssl.quorum.", quorum_tls),
 	ABSENT_BOOLEAN("ssl.quorum.allowReverseDnsLookup", CONFIG_IF_TRUE, "false",
-		       "a server's certificate is compared with its address and with the names in "
-		       "the server lines"),
+		       "a server's certificate is compared with its address and with the server lines, "
+		       "and its names are looked up"),
 	FIXED("ssl.authProvider", CONFIG_AS_IT_IS, "x509"),
 	IGNORED("ssl.*"),
 	SYSTEM_BOOLEAN("client.portUnification", client_port_unification, CONFIG_IF_TRUE),

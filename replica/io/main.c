@@ -36,7 +36,7 @@
 #include "src/base/mem.h"
 #include "src/io/loop.h"
 
-#define RESOLVER_THREADS "16"
+#define WORKER_THREADS "16"
 
 enum { EXIT_USAGE = 1, EXIT_FAILED = 1, EXIT_REFUSED = 2 };
 
@@ -336,10 +336,10 @@ static int start(const struct options *options)
 	}
 	raise_descriptor_limit();
 	memory_tune();
-	/* Each name of a server that is being dialed has a thread: none waits for another's. */
+	/* Logins of servers share libuv's threads with requests for OCSP and revocation lists. */
 	if (config_is_ensemble(&config))
-		(void)setenv("UV_THREADPOOL_SIZE", RESOLVER_THREADS, 0); /* fails without memory */
-	(void)signal(SIGPIPE, SIG_IGN);                                  /* can't fail */
+		(void)setenv("UV_THREADPOOL_SIZE", WORKER_THREADS, 0); /* fails without memory */
+	(void)signal(SIGPIPE, SIG_IGN);                                /* can't fail */
 	status = serve(&config, options);
 	config_release(&config);
 	return status;
