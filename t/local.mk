@@ -72,6 +72,7 @@ SH_TESTS = $(LONG_SH_TESTS) $(SLOW_SH_TESTS) \
 	%D%/t2200-consensus.sh \
 	%D%/t2210-whole-replicas.sh \
 	%D%/t2320-takeover-files.sh \
+	%D%/t2330-takeover-trees.sh \
 	%D%/t2400-http.sh \
 	%D%/t2410-page.sh \
 	%D%/t2420-zkcli.sh \
@@ -80,11 +81,14 @@ SH_TESTS = $(LONG_SH_TESTS) $(SLOW_SH_TESTS) \
 	%D%/t3100-tree.sh \
 	%D%/t3105-rename.sh \
 	%D%/t3110-types.sh \
+	%D%/t3121-compare-and-set.sh \
+	%D%/t3122-close.sh \
 	%D%/t3130-create-modes.sh \
 	%D%/t3140-attributes.sh \
 	%D%/t3210-end-of-mount.sh \
 	%D%/t3220-made-anew.sh \
 	%D%/t3230-watch-nodes.sh \
+	%D%/t3240-containers.sh \
 	%D%/t3250-locks.sh \
 	%D%/t3310-killed-mount.sh \
 	%D%/t3400-embedded.sh \
@@ -100,7 +104,12 @@ SH_TESTS = $(LONG_SH_TESTS) $(SLOW_SH_TESTS) \
 	%D%/t4310-old-disk.sh \
 	%D%/t4320-starts.sh \
 	%D%/t4370-restore.sh \
-	%D%/t4380-recover.sh
+	%D%/t4380-recover.sh \
+	%D%/t4500-names.sh \
+	%D%/t4502-tls-members.sh \
+	%D%/t4504-long-partition.sh \
+	%D%/t4520-sync.sh \
+	%D%/t4530-recall.sh
 
 # The simulations are long, too.
 include t/sim/local.mk
@@ -108,7 +117,10 @@ TESTS += $(SH_TESTS)
 EXTRA_DIST += $(SH_TESTS) %D%/test-lib.sh %D%/lib-zkfs.sh %D%/lib-ensemble.sh %D%/lib-tls.sh %D%/lib-sim.sh \
 	%D%/ensemble-load.py %D%/zk.py %D%/proxy.py %D%/raw.py %D%/peer.py %D%/others.py \
 	%D%/browser.py %D%/same-answers.py %D%/whole-tree.py %D%/apache-data.py \
-	%D%/lib-reconfig.sh %D%/lib-restore.sh %D%/lib-takeover.sh %D%/cmocka-tap.sh
+	%D%/lib-reconfig.sh %D%/lib-restore.sh %D%/lib-takeover.sh %D%/cmocka-tap.sh \
+	%D%/lib-names.sh \
+	%D%/name-server.py \
+	%D%/pipelined.py
 
 check_PROGRAMS += %D%/kill-load
 

@@ -65,6 +65,7 @@ unit_tests = \
 	%D%/test-prep \
 	%D%/test-properties \
 	%D%/test-quota \
+	%D%/test-recall-log \
 	%D%/test-records \
 	%D%/test-relay \
 	%D%/test-replay \
