@@ -21,9 +21,11 @@ enum {
 	GZIP_WINDOW_BITS = 15 + 16, /* 16: with gzip's header */
 };
 
+enum compression { PLAIN, GZIP, SNAPPY };
+
 struct apache_file {
 	int fd;
-	enum { PLAIN, GZIP, SNAPPY } kind;
+	enum compression kind;
 	uint8_t *input; /* read; Snappy's from input_at on is not yet uncompressed */
 	size_t input_at;
 	size_t input_size;
@@ -42,6 +44,17 @@ static bool ends_with(const char *text, const char *end)
 	return size >= strlen(end) && strcmp(text + size - strlen(end), end) == 0;
 }
 
+/* A snapshot that an operator has downloaded or renamed can have any name. */
+static enum compression compression_of(const char *path, int fd)
+{
+	uint8_t begin[2] = {0};
+
+	(void)!pread(fd, begin, sizeof(begin), 0); /* the first read reports an error */
+	if (ends_with(path, ".gz") || memcmp(begin, "\x1f\x8b", 2) == 0)
+		return GZIP;
+	return ends_with(path, ".snappy") || memcmp(begin, "\x82S", 2) == 0 ? SNAPPY : PLAIN;
+}
+
 int apache_file_open(const char *path, struct apache_file **ret_file)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -51,7 +64,7 @@ int apache_file_open(const char *path, struct apache_file **ret_file)
 		return -errno;
 	file = mem_zalloc(sizeof(*file));
 	file->fd = fd;
-	file->kind = ends_with(path, ".gz") ? GZIP : ends_with(path, ".snappy") ? SNAPPY : PLAIN;
+	file->kind = compression_of(path, fd);
 	file->input_capacity = file->output_capacity = PIECE_SIZE;
 	file->input = mem_alloc(file->input_capacity);
 	file->output = mem_alloc(file->output_capacity);
