@@ -258,6 +258,7 @@ void store_replace_end(struct store_replacement *replacement)
 
 	if (replacement->staging_fd >= 0 && !has_entry(replacement->staging, "old-data")) {
 		data_dir_remove_databases(replacement->staging);
+		(void)unlinkat(replacement->staging_fd, "old-data.new", 0); /* left by a crash */
 		(void)rmdir(replacement->staging); /* one that stays has no effect */
 	}
 	/* Locking made these folders. The log's stays if a new store has come. */
