@@ -312,8 +312,15 @@ static void take_trunc(struct zab *zab, zxid_t zxid)
 
 static void take_snap(struct zab *zab, zxid_t zxid)
 {
-	struct zab_action *action = zab_emit(zab, ZAB_RECEIVE_SNAPSHOT, NULL);
+	struct zab_action *action;
 
+	/* A negative zxid has an epoch above all others. */
+	if (zxid_epoch(zxid) > zab->follow.epoch) {
+		zab_leave(zab, LOG_LEVEL_WARN, "SNAP at 0x%llx from the leader of epoch %u",
+			  (unsigned long long)zxid, zab->follow.epoch);
+		return;
+	}
+	action = zab_emit(zab, ZAB_RECEIVE_SNAPSHOT, NULL);
 	action->link = zab->follow.link;
 	action->zxid = zxid;
 	zab_log(zab, LOG_LEVEL_INFO, "server %lld sends its tree at 0x%llx, by SNAP",

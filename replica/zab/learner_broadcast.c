@@ -67,6 +67,11 @@ static bool take_txn(struct zab *zab, zxid_t zxid, struct bytes txn)
 			send_ack(zab, zxid);
 		return false;
 	}
+	if (zxid_epoch(zxid) > zab->follow.epoch) {
+		zab_leave(zab, LOG_LEVEL_ERROR, "transaction 0x%llx from the leader of epoch %u",
+			  (unsigned long long)zxid, zab->follow.epoch);
+		return false;
+	}
 	if (!history_follows(last, zxid)) {
 		/* If what we have can't be continued, only a SNAP will do. */
 		if (zab->follow.phase == FOLLOW_HISTORY)

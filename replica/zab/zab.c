@@ -267,8 +267,9 @@ struct zab *zab_new(const struct zab_config *config, const struct zab_durable *d
 	list_init(&zab->lead.learners);
 	spool_init(&zab->txns, SPOOL_CHUNK_LARGE);
 	spool_init(&zab->wholes, SPOOL_CHUNK_SMALL);
-	buf_init(&zab->scratch, (size_t)config->data_size_max + ZAB_AUTH_SIZE_MAX + 64);
-	buf_init(&zab->output, (size_t)config->data_size_max + ZAB_AUTH_SIZE_MAX + 64);
+	/* The log can hold transactions from a time with a larger data_size_max. */
+	buf_init(&zab->scratch, INT32_MAX);
+	buf_init(&zab->output, INT32_MAX);
 	zab->follow.lost_at_ms = INT64_MAX;
 	election_init(&zab->election, config->myid, &zab->committed_members, notify, zab);
 	if (zab_last_seen(zab))

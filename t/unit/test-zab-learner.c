@@ -166,6 +166,31 @@ static void test_broken_snapshot_leaves_the_old_log(void **state)
 	assert_int_equal(rig.note.vote.zxid, 0x100000002);
 }
 
+static void refuse_beyond_the_epoch(enum zab_packet_type type, zxid_t zxid)
+{
+	start(2, 2);
+	promise();
+	if (type == ZAB_PROPOSAL)
+		hear(LEADER_LINK, ZAB_DIFF, 0x100000002);
+	hear(LEADER_LINK, type, zxid);
+	assert_trace("close 7, looking 0");
+}
+
+static void test_snapshot_of_a_later_epoch_is_refused(void **state)
+{
+	refuse_beyond_the_epoch(ZAB_SNAP, 0x300000001);
+}
+
+static void test_snapshot_at_a_negative_zxid_is_refused(void **state)
+{
+	refuse_beyond_the_epoch(ZAB_SNAP, -5);
+}
+
+static void test_transaction_of_a_later_epoch_is_refused(void **state)
+{
+	refuse_beyond_the_epoch(ZAB_PROPOSAL, 0x300000001);
+}
+
 static void test_looking_waits_for_the_own_log(void **state)
 {
 	(void)state;
@@ -360,6 +385,9 @@ int main(void)
 		order_test(test_snapshot_is_installed_with_its_history_or_not_at_all),
 		order_test(test_proposals_that_a_snapshot_holds_are_left_out),
 		order_test(test_broken_snapshot_leaves_the_old_log),
+		order_test(test_snapshot_of_a_later_epoch_is_refused),
+		order_test(test_snapshot_at_a_negative_zxid_is_refused),
+		order_test(test_transaction_of_a_later_epoch_is_refused),
 		order_test(test_looking_waits_for_the_own_log),
 		order_test(test_looking_peers_are_told_the_new_epoch),
 		order_test(test_observer_leaves_a_master_that_is_behind),
