@@ -93,6 +93,8 @@ SH_TESTS = $(LONG_SH_TESTS) $(SLOW_SH_TESTS) \
 	%D%/t3310-killed-mount.sh \
 	%D%/t3400-embedded.sh \
 	%D%/t3500-tls.sh \
+	%D%/t3600-model.sh \
+	%D%/t3610-exactly-once.sh \
 	%D%/t4010-killed.sh \
 	%D%/t4030-partition.sh \
 	%D%/t4045-frozen-disk.sh \
@@ -120,7 +122,10 @@ EXTRA_DIST += $(SH_TESTS) %D%/test-lib.sh %D%/lib-zkfs.sh %D%/lib-ensemble.sh %D
 	%D%/lib-reconfig.sh %D%/lib-restore.sh %D%/lib-takeover.sh %D%/cmocka-tap.sh \
 	%D%/lib-names.sh \
 	%D%/name-server.py \
-	%D%/pipelined.py
+	%D%/pipelined.py \
+	%D%/model/history.py \
+	%D%/model/play.py \
+	%D%/model/relay.py
 
 check_PROGRAMS += %D%/kill-load
 
