@@ -67,13 +67,20 @@ static void close_export(struct export *export)
 	store_close(export->store);
 }
 
-static void summarize(const struct export *export, struct export_summary *ret_summary)
+/* The counts are those at the last logged zxid, so the tail is applied to the tree. */
+static int summarize(struct export *export, struct export_summary *ret_summary,
+		     struct store_refusal *ret_refusal)
 {
+	int error = recovery_apply_tail(&export->data, ret_refusal);
+
+	if (error)
+		return error;
 	*ret_summary = (struct export_summary){
 		.zxid = store_state(export->store)->logged_zxid,
 		.znode_count = tree_znode_count(export->data.tree),
 		.session_count = tree_session_count(export->data.tree),
 	};
+	return 0;
 }
 
 /* ---- files ---- */
@@ -315,7 +322,7 @@ int export_data(const struct config *config, const char *data_dir, const char *l
 	if (!error)
 		error = write_folder(&export, data_dir, true, is_one, ret_refusal);
 	if (!error)
-		summarize(&export, ret_summary);
+		error = summarize(&export, ret_summary, ret_refusal);
 	close_export(&export);
 	return error;
 }
@@ -327,7 +334,7 @@ int export_verify(const struct config *config, struct export_summary *ret_summar
 	int error = open_export(&export, config, ret_refusal);
 
 	if (!error)
-		summarize(&export, ret_summary);
+		error = summarize(&export, ret_summary, ret_refusal);
 	close_export(&export);
 	return error;
 }

@@ -464,6 +464,19 @@ int recovery_read_whole(struct store_reader *reader, bool extended_types, struct
 	return error;
 }
 
+int recovery_apply_tail(struct recovery_data *data, struct store_refusal *ret_refusal)
+{
+	struct replay replay;
+	int error = 0;
+
+	replay_init(&replay, data->tree);
+	for (size_t i = 0; !error && i < data->tail_count; i++)
+		if (replay_txn(&replay, data->tail[i].zxid, blob_bytes(data->tail[i].txn)) < 0)
+			error = refuse_txn(data->tail[i].zxid, ret_refusal);
+	replay_release(&replay);
+	return error;
+}
+
 void recovery_data_release(struct recovery_data *data)
 {
 	release_log(data->tail, data->tail_count);

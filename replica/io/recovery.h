@@ -45,6 +45,8 @@ int recovery_read(struct store *store, const struct config *config, struct recov
 /* The tree with the whole log applied, committed or not. The caller frees it. */
 int recovery_read_whole(struct store_reader *reader, bool extended_types, struct tree **ret_tree,
 			struct store_refusal *ret_refusal);
+/* Apply the tail to the tree, once. */
+int recovery_apply_tail(struct recovery_data *data, struct store_refusal *ret_refusal);
 void recovery_data_release(struct recovery_data *data); /* takes a zeroed one */
 
 #endif
