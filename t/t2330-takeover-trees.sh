@@ -110,6 +110,7 @@ test_expect_success 'an ensemble starts from logs in which a zxid is left out' '
 	printf 1 >gap/version-2/currentEpoch &&
 	new_ensemble gap 1 2 3 &&
 	start_member zkfsd 1 2 3 &&
+	test_grep "skips from zxid 0x100000006 to 0x100000008" 1/log &&
 	test_equal "a b c zookeeper" "$(zk_at 1 ls / | xargs)" &&
 	stop_ensemble
 '
@@ -120,6 +121,8 @@ test_expect_success 'an exported log begins with a record for the zxid of its sn
 	printf 1 >tail/version-2/currentEpoch &&
 	new_ensemble tail &&
 	"$builddir/zkfsd" --import tail 1/zoo.cfg &&
+	"$builddir/zkfsd" --verify 1/zoo.cfg >verified 2>&1 &&
+	test_grep "6 znodes.*0x100000006" verified &&
 	"$builddir/zkfsd" --export anchored 1/zoo.cfg &&
 	test_equal 0000000100000005 \
 		"$(od -An -tx1 -j40 -N8 anchored/version-2/log.100000005 | tr -d " ")" &&

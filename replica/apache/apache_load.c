@@ -334,6 +334,17 @@ static bool follows(const struct chain *chain, zxid_t zxid)
 		       : zxid_epoch(zxid) > zxid_epoch(chain->last);
 }
 
+static void note_gap(struct chain *chain, zxid_t zxid)
+{
+	if (!chain->base->has_gap)
+		log_warn(
+			"takeover",
+			"the log skips from zxid 0x%" PRIx64 " to 0x%" PRIx64
+			": a failed request used up the zxids between, or transactions are missing",
+			(uint64_t)chain->last, (uint64_t)zxid);
+	chain->base->has_gap = true;
+}
+
 /* What the snapshot covers is expected, and a failed request changes nothing. */
 static void note_late(struct chain *chain, zxid_t zxid, struct bytes txn)
 {
@@ -366,7 +377,7 @@ static int take_txn(zxid_t zxid, struct bytes txn, void *data, struct store_refu
 		return 0;
 	}
 	if (!chain->begins_file && !follows(chain, zxid))
-		chain->base->has_gap = true;
+		note_gap(chain, zxid);
 	else if (!follows(chain, zxid))
 		return store_refuse(ret_refusal, -EBADMSG,
 				    "transactions are missing between zxid 0x%" PRIx64
