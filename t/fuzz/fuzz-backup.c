@@ -13,9 +13,9 @@
 #include "t/fuzz/scratch-server.h"
 
 /*
- * A zkfs-1 folder, which is also what a backup is, gets damaged and is then served. The input is a
- * byte of SCRATCH_ flags, then edits: a byte for the table, one for the column, one for the row, a
- * letter, a long, and a buffer.
+ * A zkfs-1 folder, which is also what a backup is, is damaged, then served or restored. The input
+ *is a byte of SCRATCH_ flags, then edits: a byte for the table, one for the column, one for the
+ *row, a letter, a long, and a buffer.
  *
  *	N	the value becomes the long		A	the long is added to the value
  *	B	the value becomes the buffer		Z	the value becomes null
@@ -218,7 +218,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	jute_reader_init(&reader, data + 1, size - 1, FUZZ_SIZE_MAX);
 	for (; count < EDIT_COUNT_MAX && read_edit(&reader, &edit); count++)
 		apply_edit(&config, &edit, !(data[0] & KEEPS_CHECKSUMS));
-	ASSERT(scratch_serve(&config) || count > 0);
+	if (data[0] & SCRATCH_RESTORES)
+		scratch_restore(&config, config.data_dir);
+	else
+		ASSERT(scratch_serve(&config) || count > 0);
 	scratch_release(&config);
 	return 0;
 }

@@ -13,7 +13,7 @@
 #include "t/fuzz/scratch-server.h"
 
 /*
- * A version-2 folder is read as the source of a restore, imported, and served. The input is a byte
+ * A version-2 folder is restored or imported, and then served. The input is a byte
  * of SCRATCH_ flags, then parts: a letter, a long, and a buffer. The checksums are made here, so
  * that the contents get past them.
  *
@@ -120,7 +120,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	jute_reader_init(&reader, data + 1, size - 1, FUZZ_SIZE_MAX);
 	write_parts(&config, &reader);
 	read_as_source(&config);
-	if (takeover_import(&config, config.data_dir, &refusal) == 0)
+	if (data[0] & SCRATCH_RESTORES)
+		scratch_restore(&config, config.data_dir);
+	else if (takeover_import(&config, config.data_dir, &refusal) == 0)
 		ASSERT(scratch_serve(&config));
 	else
 		ASSERT(refusal.text[0]);

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "replica/io/recovery.h"
+#include "replica/io/restore.h"
 #include "replica/tree/snapshot.h"
 #include "src/base/assert.h"
 #include "src/base/log.h"
@@ -356,4 +357,17 @@ bool scratch_serve(const struct config *config)
 	if (!node.has_failed)
 		check_restart(config, zxid, digest);
 	return !node.has_failed;
+}
+
+void scratch_restore(const struct config *config, const char *source)
+{
+	const struct restore_request request = {.source = source};
+	struct store_refusal refusal = {0};
+	struct restore_report report;
+
+	if (restore_run(config, &request, &report, &refusal) == 0)
+		ASSERT(scratch_serve(config));
+	else
+		ASSERT(refusal.text[0]);
+	restore_report_release(&report);
 }

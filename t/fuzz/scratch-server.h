@@ -10,7 +10,13 @@
  * For fuzzers of files: a server whose data folder is temporary, with its real store and replica
  * but without sockets. It is a standalone, or the only member of an ensemble.
  */
-enum { SCRATCH_MEMBER = 1, SCRATCH_EXTENDED_TYPES = 2, SCRATCH_CHECKS_ACLS = 4 };
+enum {
+	SCRATCH_MEMBER = 1,
+	SCRATCH_EXTENDED_TYPES = 2,
+	SCRATCH_CHECKS_ACLS = 4,
+	SCRATCH_RESTORES = 8,
+	/* by scratch_restore */
+};
 
 void scratch_init(struct config *config, unsigned flags);
 void scratch_release(struct config *config); /* removes the folder */
@@ -26,5 +32,8 @@ void scratch_append(const struct config *config, const char *name, struct bytes 
  * stored tree, and the next start finds the tree that the server had.
  */
 bool scratch_serve(const struct config *config);
+
+/* zkfsd --restore, or --recover if source is NULL. Claims that what it accepts can be served. */
+void scratch_restore(const struct config *config, const char *source);
 
 #endif
