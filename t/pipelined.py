@@ -7,7 +7,9 @@
 
 import importlib
 import random
+import socket
 import sys
+import time
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 
@@ -91,8 +93,8 @@ def converse(port, bursts):
                 while (answer := zk.shown(opcode, connection.receive().replace(root, ROOT),
                                           Reader))[0] == "event":
                     got.append(answer)
-            except (OSError, EOFError) as error:
-                sys.exit(f"port {port}: no answer to request {xid}, operation {opcode}: {error!r}")
+            except socket.timeout:
+                sys.exit(f"port {port}: no answer to request {xid}, operation {opcode}")
             if answer[0] != xid or answer[1] < last_zxid:
                 sys.exit(f"port {port}: {answer} answers request {xid}, after zxid {last_zxid}")
             last_zxid = answer[1]
@@ -102,11 +104,24 @@ def converse(port, bursts):
     return got
 
 
+# On a slow machine a learner may miss syncLimit, and close its connections. One that hangs never
+# finishes a conversation, however often that is begun.
+def converse_whole(port, bursts):
+    end = time.monotonic() + 2 * PATIENCE_S
+    while True:
+        try:
+            return converse(port, bursts)
+        except (EOFError, ConnectionError) as error:
+            if time.monotonic() > end:
+                sys.exit(f"port {port}: no conversation comes to its end: {error!r}")
+            time.sleep(0.1)
+
+
 def main(seed, *ports):
     bursts = make_bursts(int(seed))
     ports = [int(port) for port in ports] * SESSIONS
     with ThreadPoolExecutor(len(ports)) as pool:
-        results = list(pool.map(lambda port: converse(port, bursts), ports))
+        results = list(pool.map(lambda port: converse_whole(port, bursts), ports))
     for port, got in zip(ports, results):
         for first, other in zip(results[0], got):
             if first != other:
