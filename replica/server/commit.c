@@ -103,7 +103,8 @@ static void check_digest(struct server *server, const struct txn *txn)
 		ASSERT(!differs);
 		return;
 	}
-	if (!differs || !server->config.digest_enabled)
+	/* A transaction that does not fit the tree shows a difference without any digest. */
+	if (!(differs && server->config.digest_enabled) && !apply_find_failure(&server->apply))
 		return;
 	server->digest_mismatches++;
 	server->digest_mismatch_zxid = txn->header.zxid;

@@ -209,6 +209,13 @@ static void count_mismatches(struct replica *replica)
 		replica_log(replica, LOG_LEVEL_INFO,
 			    "the snapshot held part of %zu transactions behind it",
 			    replica->replay.unsettled);
+	if (replica->replay.unfit > 0)
+		replica_log(
+			replica, LOG_LEVEL_WARN,
+			"transactions that can't be applied: %zu, the last is 0x%llx; that is "
+			"harmless after a snapshot that Apache's server took while they arrived",
+			replica->replay.unfit, (unsigned long long)replica->replay.unfit_zxid);
+	replica->replay.unfit = 0;
 	replica->digest_mismatches += count;
 	replica->replay.is_settled = true;
 	replica->replay.unsettled = 0;

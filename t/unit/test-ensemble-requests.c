@@ -410,6 +410,22 @@ static void test_wrong_digest_of_the_leader_is_counted(void **state)
 	buf_release(&bytes);
 }
 
+static void test_transaction_that_does_not_fit_is_counted_without_a_digest(void **state)
+{
+	struct fake_driver *a = fake_node(*state, A);
+	struct txn txn = {
+		.header = {.session_id = 1, .zxid = zxid_make(FAKE_EPOCH, 1), .type = ZK_OP_DELETE},
+		.record = {.type = ZK_OP_DELETE, .delete = {bytes_of_text("/none")}},
+	};
+	struct buf bytes = fake_record();
+
+	txn_encode(&bytes, &txn);
+	server_deliver(a->server, txn.header.zxid, buf_bytes(&bytes));
+	fake_perform_all(a);
+	assert_int_equal(server_digest_mismatches(a->server), 1);
+	buf_release(&bytes);
+}
+
 /* ---- bytes, as Apache's servers sent them ---- */
 
 static const session_id_t CAPTURED_SESSION = 0x0300000000000001;
@@ -619,6 +635,7 @@ int main(void)
 		ENSEMBLE(test_learner_that_sends_on_and_on_is_cut),
 		ENSEMBLE(test_what_a_lost_learner_waited_for_is_forgotten),
 		ENSEMBLE(test_wrong_digest_of_the_leader_is_counted),
+		ENSEMBLE(test_transaction_that_does_not_fit_is_counted_without_a_digest),
 		cmocka_unit_test(test_learners_packets_are_apaches),
 		cmocka_unit_test(test_leaders_packets_are_apaches),
 	};
