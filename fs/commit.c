@@ -255,8 +255,8 @@ static int lose(struct handle *handle, int error)
 		keep_unlinked(handle);
 		return 0;
 	}
-	log_warn("file", "%s: what was written to it is lost: %s", file->node->path,
-		 strerror(error));
+	log_warn("file", "%s: what was written to it %s lost: %s", file->node->path,
+		 error == EIO ? "may be" : "is", strerror(error));
 	content_commit_failed(&handle->content, error);
 	if (!handle->fsync_told) {
 		file->error = error;

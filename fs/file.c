@@ -214,6 +214,7 @@ static void on_committed(void *data, int error)
 {
 	struct operation *operation = data;
 
+	request_awaits_change(operation->request, NULL);
 	/* The caller is told of the error; the file keeps it for fsync. */
 	if (error)
 		operation->handle->error = 0;
@@ -224,6 +225,7 @@ static void commit_then(struct operation *operation,
 			void (*run)(struct operation *operation, int error))
 {
 	operation->run = run;
+	request_awaits_change(operation->request, operation->handle->file->node->path);
 	handle_commit(operation->handle, on_committed, operation);
 }
 

@@ -46,6 +46,7 @@ fs_libfs_a_SOURCES = \
 	%D%/retry.c %D%/retry.h \
 	%D%/secure.c %D%/secure.h \
 	%D%/settle.c %D%/settle.h \
+	%D%/signals.c %D%/signals.h \
 	%D%/srvr.c %D%/srvr.h \
 	%D%/statfs.c %D%/statfs.h \
 	%D%/stored_name.c %D%/stored_name.h \

@@ -6,7 +6,9 @@
 
 #include "fs/inject.h"
 #include "fs/node.h"
+#include "fs/options.h"
 #include "fs/reply.h"
+#include "fs/signals.h"
 #include "src/base/assert.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -20,9 +22,6 @@
  */
 enum { INTERRUPT_GRACE_MS = 100 };
 
-/* A change has longer: if its wait ends, the caller does not learn whether it was made. */
-enum { INTERRUPT_CHANGE_GRACE_MS = 1000 };
-
 /* The end of a caller's wait. It lives until its timer has been closed. */
 struct deadline {
 	uv_timer_t timer;
@@ -32,8 +31,10 @@ struct deadline {
 
 static void free_if_done(struct request *request)
 {
-	if (request->answered && request->in_flight == 0)
-		free(request);
+	if (!request->answered || request->in_flight > 0)
+		return;
+	free(request->changing);
+	free(request);
 }
 
 /* The caller has its answer, and so frees its locks. */
@@ -103,11 +104,29 @@ static void withdraw(struct request *request, int error)
 	request_drop(request);
 }
 
+/*
+ * A caller that survives its signal is to learn what became of its change, as on a local disk. So
+ * it waits on, but no longer than for a server.
+ */
+static bool outlasts_signal(const struct request *request)
+{
+	const struct fs *fs = request->fs;
+
+	return request->changing && request->interrupted &&
+	       loop_now_ms(fs->loop) - request->interrupted_ms < fs->options->timeout_ms &&
+	       !signals_are_fatal(request->caller.thread);
+}
+
 static void on_deadline(uv_timer_t *timer)
 {
 	struct deadline *deadline = timer->data;
 
-	if (deadline->request)
+	if (!deadline->request)
+		return;
+	/* The kernel tells of the first signal only, so a fatal one is looked for again. */
+	if (outlasts_signal(deadline->request))
+		(void)uv_timer_start(timer, on_deadline, INTERRUPT_GRACE_MS, 0); /* it is open */
+	else
 		withdraw(deadline->request, deadline->error);
 }
 
@@ -130,13 +149,13 @@ static void set_deadline(struct request *request, uint64_t ms, int error)
 static void on_interrupt(fuse_req_t fuse, void *data)
 {
 	struct request *request = data;
-	uint64_t grace_ms = request->changing ? INTERRUPT_CHANGE_GRACE_MS : INTERRUPT_GRACE_MS;
 
 	(void)fuse;
 	if (request->answered || request->interrupted)
 		return;
 	request->interrupted = true;
-	set_deadline(request, request->fs->session_live ? grace_ms : 0, EINTR);
+	request->interrupted_ms = loop_now_ms(request->fs->loop);
+	set_deadline(request, request->fs->session_live ? INTERRUPT_GRACE_MS : 0, EINTR);
 }
 
 struct request *request_begin(struct fs *fs, fuse_req_t fuse)
@@ -188,6 +207,12 @@ void request_wait_at_most(struct request *request, uint64_t ms)
 		set_deadline(request, ms, ETIMEDOUT);
 }
 
+void request_awaits_change(struct request *request, const char *path)
+{
+	free(request->changing);
+	request->changing = path ? mem_strdup(path) : NULL;
+}
+
 void request_hold(struct request *request)
 {
 	request->in_flight++;
@@ -213,8 +238,8 @@ static void end_submission(struct submission *submission, const struct zk_reply 
 {
 	struct request *request = submission->request;
 
-	if (request->changing == submission->path)
-		request->changing = NULL;
+	if (submission->path)
+		request_awaits_change(request, NULL);
 	submission->then(request, reply, submission->data);
 	free(submission->path);
 	free(submission);
@@ -258,7 +283,7 @@ void request_submit(struct request *request, struct zk_request *zk_request, requ
 		request_reply_error(request, -error);
 		end_submission(submission, &refused);
 	} else if (submission->path) {
-		request->changing = submission->path;
+		request_awaits_change(request, submission->path);
 	}
 }
 

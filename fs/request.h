@@ -19,7 +19,8 @@
  *
  * EINTR and ETIMEDOUT from request_submit mean that nothing was changed. So while a
  * change is under way, the answer is EIO instead and the log says "outcome unknown";
- * and no change is submitted after the caller has stopped waiting.
+ * and no change is submitted after the caller has stopped waiting. To keep that rare,
+ * only a fatal signal ends the wait for a change before the timeout.
  *
  * While it is unanswered, a request counts in the nodes whose kernel lock its
  * caller holds, so that the notifier passes those over (fs/inject.h):
@@ -42,10 +43,11 @@ struct request {
 	uint64_t moved_ino; /* of the node that request_follow has left, or 0 */
 	bool renames_between_dirs;
 	bool answered;
-	bool withdrawn;       /* answered because the caller stopped waiting */
-	const char *changing; /* the path of the change that is under way, or NULL */
+	bool withdrawn; /* answered because the caller stopped waiting */
+	char *changing; /* the path of the change that is under way, or NULL */
 	unsigned in_flight;
-	bool interrupted;          /* by a signal: the wait ends soon */
+	bool interrupted; /* by a signal: the wait ends soon */
+	msec_t interrupted_ms;
 	struct deadline *deadline; /* the latest end of the wait, or NULL */
 	msec_t begun_ms;
 	/* Runs once if the caller stops waiting (EINTR, ETIMEDOUT), before the answer. */
@@ -65,6 +67,9 @@ struct node *request_follow(struct request *request, struct node *node);
 
 /* Let the caller wait no longer than that: on_withdraw runs then, and the answer is ETIMEDOUT. */
 void request_wait_at_most(struct request *request, uint64_t ms);
+
+/* The answer now depends on a change of that znode; NULL: no longer. request_submit calls this. */
+void request_awaits_change(struct request *request, const char *path);
 
 /* Keep the request while something other than request_submit will come back to it. */
 void request_hold(struct request *request);

@@ -10,6 +10,11 @@ A fault hits one request, and then breaks that connection:
 
 relay.py SEED MEAN PORT...: prints the connect string for the servers on these loopback ports, and
 hits one of MEAN requests until SIGTERM. Then it prints how many changes each kind of fault hit.
+With a MEAN of 0, signals direct it, and each is confirmed by a line:
+
+    USR1      the reply to the next change is lost, and new connections are refused ("closed")
+    USR2      connections are accepted again
+    HUP       prints the opcodes of the requests since the last HUP
 """
 import collections
 import random
@@ -88,6 +93,8 @@ class Link:
         try:
             for frame in frames(self.far):
                 if frame[4:8] == self.lost_xid:
+                    if self.relay.is_closed:
+                        print("closed", flush=True)
                     break
                 self.near.sendall(frame)
                 self.relay.count_reply()
@@ -102,6 +109,8 @@ class Relay:
         self.lock = threading.Lock()
         self.faults, self.more_faults = [], more_faults
         self.held = []  # [replies to wait for, connection, frame]
+        self.is_armed = self.is_closed = False
+        self.opcodes = collections.deque(maxlen=100)
         self.hits = collections.Counter()  # by kind, of changes
         listeners = [socket.create_server(("127.0.0.1", 0)) for _ in ports]
         self.address = ",".join("127.0.0.1:%d" % one.getsockname()[1] for one in listeners)
@@ -111,6 +120,9 @@ class Relay:
     def accept(self, listener, port):
         while True:
             near = listener.accept()[0]
+            if self.is_closed:
+                near.close()
+                continue
             try:
                 Link(self, near, socket.create_connection(("127.0.0.1", port)))
             except OSError:
@@ -122,15 +134,22 @@ class Relay:
 
     def fault_for(self, frame):
         xid, opcode = struct.unpack(">ii", frame[4:12])
+        is_change = xid != 0 and opcode in CHANGES
+        if xid != 0 and opcode == PING:
+            return None
         with self.lock:
+            self.opcodes.append(opcode)
+            if self.is_armed and is_change:
+                self.is_armed, self.is_closed = False, True
+                self.faults = [Fault(0, "reply", 0)]
             self.faults = self.faults or self.more_faults()
-            if not self.faults or (xid != 0 and opcode == PING):
+            if not self.faults:
                 return None
             fault = self.faults.pop(0)
             if fault.skip > 0:
                 self.faults.insert(0, fault._replace(skip=fault.skip - 1))
                 return None
-            self.hits[fault.kind] += xid != 0 and opcode in CHANGES
+            self.hits[fault.kind] += is_change
             return fault
 
     def hold(self, connection, frame, delay):
@@ -158,10 +177,18 @@ def main():
         first, *rest = random_faults(rng, 2 * mean - 20)
         return [first._replace(skip=first.skip + 10), *rest[:1]]
 
-    signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
-    relay = Relay(ports, more_faults)
+    signals = [signal.SIGTERM, signal.SIGUSR1, signal.SIGUSR2, signal.SIGHUP]
+    signal.pthread_sigmask(signal.SIG_BLOCK, signals)
+    relay = Relay(ports, more_faults if mean else list)
     print(relay.address, flush=True)
-    signal.sigwait([signal.SIGTERM])
+    while (number := signal.sigwait(signals)) != signal.SIGTERM:
+        with relay.lock:
+            if number == signal.SIGHUP:
+                print("opcodes", *relay.opcodes, flush=True)
+                relay.opcodes.clear()
+            else:
+                relay.is_armed, relay.is_closed = number == signal.SIGUSR1, False
+                print("armed" if relay.is_armed else "open", flush=True)
     print(*("%s %d" % (kind, relay.hits[kind]) for kind in KINDS), sep="\n")
 
 

@@ -1,0 +1,15 @@
+#ifndef FS_SIGNALS_H
+#define FS_SIGNALS_H
+
+#include <stdbool.h>
+#include <sys/types.h>
+
+/*
+ * FUSE_INTERRUPT does not say which signal has interrupted a caller, but /proc does.
+ *
+ * Whether a signal is pending for the thread that will end its process. False if the thread can't
+ * be seen from here.
+ */
+bool signals_are_fatal(pid_t thread);
+
+#endif

@@ -1,0 +1,189 @@
+#!/bin/sh
+test_description='the reply to a change is lost: what the caller is told after a restart, a gap, a signal or a timeout'
+. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "$srcdir/t/lib-ensemble.sh"
+test_on_both_servers
+test_skip_file_without FUSE,KAZOO
+
+# mount_by_relay NAME OPTIONS PORT...: the relay of the helpers below is that of this mount.
+mount_by_relay () {
+	relay=relay-$1
+	relay_mount=$1
+	relay_options=$2
+	shift 2
+	mkdir "$relay" &&
+	launch "$relay" "$PYTHON" -B "$srcdir/t/model/relay.py" 0 0 "$@" &&
+	wait_for 20 "grep 127.0.0.1 $relay/log" &&
+	mount_zkfs "$relay_mount" "$relay_options" "$(cat "$relay/log")"
+}
+
+# tell_relay SIGNAL WORD: and waits for the line that confirms it.
+tell_relay () {
+	: >"$relay/log" &&
+	kill -s "$1" "$(cat "$relay/pid")" &&
+	wait_for 20 "grep ^$2 $relay/log"
+}
+
+# lose_reply COMMAND: it runs in the background as $caller. When this returns, its first change has
+# been applied, and the mount can't reach a server.
+lose_reply () {
+	tell_relay USR1 armed &&
+	{ sh -c "exec $1" 2>caller.err & } &&
+	caller=$! &&
+	wait_for 20 "grep ^closed $relay/log"
+}
+
+reconnect () {
+	tell_relay USR2 open
+}
+
+# ends_unknown PATH: the caller gets EIO, and the log of its mount names the path.
+ends_unknown () {
+	! wait "$caller" &&
+	test_grep 'Input/output error' caller.err &&
+	test_grep " $1: outcome unknown" "$relay_mount.log"
+}
+
+# A program that handles SIGUSR1, and appends with O_SYNC: after EINTR, Python would write again.
+cat >append.py <<'EOF'
+import os, signal, sys
+signal.signal(signal.SIGUSR1, lambda *_: None)
+file = os.open(sys.argv[1], os.O_WRONLY | os.O_APPEND | os.O_SYNC)
+os.write(file, b"+")
+os.close(file)
+EOF
+
+test_expect_success 'a mount behind a relay' '
+	start_server &&
+	zk create /f 1 &&
+	mount_by_relay m timeout=30,noinotify "$server_port"
+'
+
+# 5 is setData. The mount may read the file or its ACL before it, but nothing follows.
+test_expect_success 'without a loss, a write is one request and needs no barrier' '
+	cat m/f &&
+	tell_relay HUP opcodes &&
+	/bin/echo 2 >m/f &&
+	tell_relay HUP opcodes &&
+	test_grep "^opcodes\( [346]\)* 5$" "$relay/log"
+'
+
+test_expect_success 'the owner proves that an ephemeral was created' '
+	lose_reply "touch m/.ephemeral/mine" &&
+	reconnect &&
+	wait "$caller" &&
+	test_equal "$(($(status_of m session)))" "$(zk stat /mine ephemeralOwner)"
+'
+
+test_expect_success 'a write is not repeated over a newer value, and the mount shows that value' '
+	echo A >value &&
+	lose_reply "cp value m/f" &&
+	zk set /f B &&
+	reconnect &&
+	if test "$TEST_SERVER" = apache
+	then
+		ends_unknown /f
+	else
+		wait "$caller"
+	fi &&
+	test_equal B "$(zk get /f)" &&
+	test_equal B "$(cat m/f)"
+'
+
+test_expect_success 'a fatal signal ends the wait at once, and the log says what is unknown' '
+	lose_reply "mkdir m/killed" &&
+	kill "$caller" &&
+	wait_for 10 "! alive $caller" &&
+	test_grep " /killed: outcome unknown" m.log &&
+	reconnect &&
+	wait_for 20 "test -d m/killed"
+'
+
+test_expect_success 'without a server for the timeout, the error is EIO and not ETIMEDOUT' '
+	mount_by_relay short timeout=3 "$server_port" &&
+	lose_reply "mkdir short/late" &&
+	ends_unknown /late &&
+	reconnect &&
+	wait_for 20 "test -d short/late" &&
+	lose_reply "cp value short/f" &&
+	ends_unknown /f &&
+	umount_zkfs short
+'
+
+test_expect_success 'so it is when the session expires first' '
+	mount_by_relay hard timeout=3,hard "$server_port" &&
+	touch hard/.ephemeral/alive &&
+	lose_reply "rmdir hard/late" &&
+	wait_for 30 "! zk exists /alive" &&
+	reconnect &&
+	ends_unknown /late &&
+	umount_zkfs hard
+'
+
+test "$TEST_SERVER" = zkfsd || test_done
+
+relay='relay-m'
+relay_mount=m
+
+# The deadline of the first look at the signal has long passed when the server is back.
+test_expect_success 'a caller that handles its signal waits for the outcome' '
+	zk set /f 1 &&
+	sync m &&
+	lose_reply "$PYTHON append.py m/f" &&
+	kill -s USR1 "$caller" &&
+	stop_server &&
+	start_server &&
+	reconnect &&
+	wait "$caller" &&
+	test_equal 1+ "$(zk get /f)"
+'
+
+# After TERM the server has written its tree, so it knows the reply only from its log.
+for signal in TERM KILL
+do
+	test_expect_success "every kind of change succeeds once across a restart by $signal" '
+		d=m/$signal &&
+		for command in "mkdir $d" "tee $d/a <value" "tee -a $d/a <value" "mv $d/a $d/b" \
+			"cp value $d/c" "mv $d/b $d/c" "tee $d/.sequential/q- <value" \
+			"mv $d/c $d/.sequential/r-" "mv $d $d-moved" "rm $d-moved/q-*"
+		do
+			lose_reply "$command" &&
+			stop_server server "$signal" &&
+			start_server &&
+			reconnect &&
+			wait "$caller" || { cat caller.err; return 1; }
+		done &&
+		test_equal 1 "$(ls "$d-moved" | wc -l)" &&
+		test_equal "A A" "$(cat "$d-moved"/r-* | xargs)"
+	'
+done
+
+recall=10001
+
+# Members 1 and 2 get a gap, and only member 3 remembers.
+test_expect_success 'a server that has received a snapshot does not know, and another is asked' '
+	make_ensemble 3 commitLogCount=1 &&
+	start_member zkfsd 1 2 3 &&
+	zk_at 1 create /log "" &&
+	mount_by_relay e timeout=40 $(cat 1/port 2/port 3/port) &&
+	lose_reply "$PYTHON append.py e/log" &&
+	for at in 1 2
+	do
+		stop_member "$at" &&
+		wait_for 30 "test -n \"\$(leader)\"" &&
+		rm -r "$at"/data/zkfs-* &&
+		start_member zkfsd "$at" &&
+		zk_at "$at" create "/after-$at" || return 1
+	done &&
+	stop_member 3 &&
+	wait_for_modes 1 2 &&
+	reconnect &&
+	wait_for 30 "kill -s HUP $(cat relay-e/pid) && grep \"^opcodes.* $recall\" relay-e/log" &&
+	alive "$caller" &&
+	start_member zkfsd 3 &&
+	wait "$caller" &&
+	test_equal + "$(cat e/log)" &&
+	! grep "outcome unknown" e.log
+'
+
+test_done
