@@ -80,7 +80,8 @@ static const char *notify_name(enum zab_state state)
 
 static bool is_reticent_with(const struct sim_host *host, int64_t sid)
 {
-	return host->is_reticent || (host->servers && host->servers[sid - 1]->is_reticent);
+	return host->is_reticent ||
+	       (host->servers && host->servers[sid - 1] && host->servers[sid - 1]->is_reticent);
 }
 
 static void notify(struct sim_host *host, const struct zab_action *action)
