@@ -95,6 +95,7 @@ SH_TESTS = $(LONG_SH_TESTS) $(SLOW_SH_TESTS) \
 	%D%/t3500-tls.sh \
 	%D%/t3600-model.sh \
 	%D%/t3610-exactly-once.sh \
+	%D%/t3620-lost-replies.sh \
 	%D%/t4010-killed.sh \
 	%D%/t4030-partition.sh \
 	%D%/t4045-frozen-disk.sh \
@@ -110,6 +111,7 @@ SH_TESTS = $(LONG_SH_TESTS) $(SLOW_SH_TESTS) \
 	%D%/t4500-names.sh \
 	%D%/t4502-tls-members.sh \
 	%D%/t4504-long-partition.sh \
+	%D%/t4506-silent-responder.sh \
 	%D%/t4520-sync.sh \
 	%D%/t4530-recall.sh
 
