@@ -26,7 +26,7 @@ test_expect_success 'the checker rejects lost updates, double writes and false e
 '
 
 test_expect_success 'every history of three mounts of one server keeps the promises' '
-	start_server &&
+	start_server server maxSessionTimeout=60000 &&
 	play "$seed" "$server_port" &&
 	stop_server
 '
@@ -35,7 +35,7 @@ test_expect_success 'every history of three mounts of one server keeps the promi
 if test "$TEST_SERVER" = zkfsd || test -n "${TEST_LONG-}"
 then
 	test_expect_success 'so does every history in an ensemble' '
-		make_ensemble 3 &&
+		make_ensemble 3 maxSessionTimeout=60000 &&
 		start_member "$TEST_SERVER" 1 2 3 &&
 		play "$((seed + 1))" $(cat 1/port 2/port 3/port)
 	'

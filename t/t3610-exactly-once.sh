@@ -75,7 +75,7 @@ end_appending () {
 }
 
 test_expect_success 'three mounts append the same lines while leaders are killed' '
-	make_ensemble 3 &&
+	make_ensemble 3 maxSessionTimeout=60000 &&
 	start_member zkfsd 1 2 3 &&
 	for at in 1 2 3
 	do
@@ -97,7 +97,7 @@ rounds=300
 kills=4
 
 test_expect_success 'so do two while their only server is killed or stopped' '
-	start_zkfsd &&
+	start_zkfsd server maxSessionTimeout=60000 &&
 	mount_by_relay s1 4 "$server_port" &&
 	mount_by_relay s2 5 "$server_port" &&
 	start_appending s1 s2 &&

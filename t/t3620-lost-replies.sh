@@ -54,7 +54,7 @@ os.close(file)
 EOF
 
 test_expect_success 'a mount behind a relay' '
-	start_server &&
+	start_server server maxSessionTimeout=60000 &&
 	zk create /f 1 &&
 	mount_by_relay m timeout=30,noinotify "$server_port"
 '
@@ -162,7 +162,7 @@ recall=10001
 
 # Members 1 and 2 get a gap, and only member 3 remembers.
 test_expect_success 'a server that has received a snapshot does not know, and another is asked' '
-	make_ensemble 3 commitLogCount=1 &&
+	make_ensemble 3 commitLogCount=1 maxSessionTimeout=60000 &&
 	start_member zkfsd 1 2 3 &&
 	zk_at 1 create /log "" &&
 	mount_by_relay e timeout=40 $(cat 1/port 2/port 3/port) &&
