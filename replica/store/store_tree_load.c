@@ -53,7 +53,7 @@ bool store_split_acl(struct bytes acl, struct zk_acls *ret_acls)
 		return true;
 	}
 	jute_reader_init(&reader, acl.data, bytes_size(acl), bytes_size(acl));
-	*ret_acls = zk_acls_read(&reader);
+	*ret_acls = acl_list_read(&reader);
 	return !reader.error && jute_left(&reader) == 0 && ret_acls->count >= 0;
 }
 

@@ -73,3 +73,14 @@ struct zk_acls acl_list_acls(const struct acl_list *list)
 	return (struct zk_acls){.count = list->count,
 				.encoded = bytes_of(list->encoded, list->size)};
 }
+
+struct zk_acls acl_list_read(struct jute_reader *reader)
+{
+	const struct zk_acls acls = zk_acls_read(reader);
+	struct zk_acl acl;
+
+	for (size_t at = 0; zk_acls_next(&acls, &at, &acl);)
+		if (bytes_is_null(acl.scheme) || bytes_is_null(acl.id))
+			jute_fail(reader);
+	return acls;
+}

@@ -34,4 +34,10 @@ void acl_cache_put(struct acl_cache *cache, struct acl_list *list);
 /* Valid as long as the list is. */
 struct zk_acls acl_list_acls(const struct acl_list *list);
 
+/*
+ * zk_acls_read for a list that is to be in a tree. The reader also fails for a null scheme or id,
+ * which a snapshot can't carry and Apache's tree can't hold.
+ */
+struct zk_acls acl_list_read(struct jute_reader *reader);
+
 #endif

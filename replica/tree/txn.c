@@ -2,6 +2,7 @@
 
 #include <errno.h>
 
+#include "replica/tree/acl_cache.h"
 #include "src/base/assert.h"
 #include "src/base/endian.h"
 
@@ -66,7 +67,7 @@ static void create_read(struct jute_reader *reader, int32_t type, struct txn_cre
 {
 	ret_create->path = jute_read_ustring(reader);
 	ret_create->data = jute_read_buffer(reader);
-	ret_create->acls = zk_acls_read(reader);
+	ret_create->acls = acl_list_read(reader);
 	ret_create->ephemeral = has_ephemeral(type) && jute_read_boolean(reader);
 	ret_create->parent_cversion = jute_read_int(reader);
 	ret_create->ttl_ms = type == ZK_OP_CREATE_TTL ? jute_read_long(reader) : 0;
@@ -89,7 +90,7 @@ static void create_v0_read(struct jute_reader *reader, struct txn_create *ret_cr
 {
 	ret_create->path = jute_read_ustring(reader);
 	ret_create->data = jute_read_buffer(reader);
-	ret_create->acls = zk_acls_read(reader);
+	ret_create->acls = acl_list_read(reader);
 	ret_create->ephemeral = jute_read_boolean(reader);
 	ret_create->parent_cversion = -1;
 	ret_create->ttl_ms = 0;
@@ -112,7 +113,7 @@ static void set_data_write(struct buf *buf, const struct txn_set_data *set_data)
 static void set_acl_read(struct jute_reader *reader, struct txn_set_acl *ret_set_acl)
 {
 	ret_set_acl->path = jute_read_ustring(reader);
-	ret_set_acl->acls = zk_acls_read(reader);
+	ret_set_acl->acls = acl_list_read(reader);
 	ret_set_acl->version = jute_read_int(reader);
 }
 

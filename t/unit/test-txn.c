@@ -460,6 +460,24 @@ static void the_largest_is_what_apache_reads(void **state)
 	assert_int_equal(txn_ephemeral_size_max(1048575), 2097150 - 48);
 }
 
+static void an_acl_with_a_null_id_is_refused(void **state)
+{
+	struct txn txn = {
+		.header = {.type = ZK_OP_SET_ACL},
+		.record = {.type = ZK_OP_SET_ACL,
+			   .set_acl = {.path = SPAN("/a"),
+				       .acls = {.count = 1,
+						.encoded = SPAN(
+							"\0\0\0\1\0\0\0\2ip\377\377\377\377")}}},
+	};
+	struct buf buf;
+
+	buf_init(&buf, SIZE_MAX_TEST);
+	txn_encode(&buf, &txn);
+	assert_int_equal(txn_decode(buf_bytes(&buf), &txn), -EBADMSG);
+	buf_release(&buf);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -472,6 +490,7 @@ int main(void)
 		cmocka_unit_test(a_failed_multi_sent_again_is_read),
 		cmocka_unit_test(what_no_server_can_read_is_refused),
 		cmocka_unit_test(a_multi_of_other_than_its_own_types_is_refused),
+		cmocka_unit_test(an_acl_with_a_null_id_is_refused),
 		cmocka_unit_test(the_header_is_read_alone),
 		cmocka_unit_test(the_largest_is_what_apache_reads),
 		cmocka_unit_test(a_line_says_what_a_transaction_does),
