@@ -44,6 +44,7 @@ void scratch_init(struct config *config, unsigned flags)
 	log_set_level(LOG_LEVEL_ERROR);
 	config_init(config);
 	ASSERT(config_parse(config, "zoo.cfg", text, strlen(text)) == 0);
+	config->path = mem_printf("%s/zoo.cfg", dir);
 	if (flags & SCRATCH_MEMBER)
 		config->myid = 1;
 	ASSERT(config_check(config) == 0);
