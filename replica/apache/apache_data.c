@@ -210,7 +210,7 @@ static int read_epoch(const struct apache_data *data, const char *name, struct e
 	int error = file ? 0 : -errno;
 
 	if (file && (fscanf(file, "%" SCNd64, &epoch.number) != 1 || epoch.number < 0 ||
-		     epoch.number > INT32_MAX)) {
+		     epoch.number > APACHE_EPOCH_MAX)) {
 		epoch.is_damaged = true;
 		log_warn("takeover", "%s has no epoch", path);
 	}
