@@ -1,0 +1,29 @@
+"""Crashes and lost disks that the ensemble survives."""
+from .step import step
+
+
+@step(2)
+def kill_some(life, dice):
+    ensemble = life.ensemble
+    first = ensemble.pick(dice)
+    others = ensemble.all_but(first)
+    for member in [first, *dice.sample(others, dice.randint(0, len(others) // 2))]:
+        member.kill()
+    if len(set(ensemble.voters) - set(ensemble.running)) <= ensemble.spare_voter_count:
+        life.clients.see_progress()
+    ensemble.start(dice)
+
+
+@step(1.5)
+def kill_all(life, dice):
+    life.ensemble.kill()
+    life.ensemble.start(dice)
+
+
+@step(3, when=lambda life: life.ensemble.dispensable)
+def replace_a_disk(life, dice):
+    member = life.ensemble.pick(dice, life.ensemble.dispensable)
+    member.kill()
+    member.new_disk()
+    life.clients.see_progress()
+    life.ensemble.start(dice)
