@@ -154,19 +154,19 @@ EOT
 
 test_expect_success 'a commit that was lost with its connection is not sent to a file created since' - <<\EOT
 	printf old >m1/lost &&
-	{ exec 5<>m1/lost; } &&
-	test_equal old "$(cat <&5)" &&
+	{ exec 4<>m1/lost; } &&
+	test_equal old "$(cat <&4)" &&
 	sync m1 &&
 	printf own >own &&
 	silence "$(cat proxy/pid)" &&
-	{ dd if=own conv=fsync 2>said >&5 & } &&
+	{ dd if=own conv=fsync 2>said >&4 & } &&
 	writer=$! &&
 	wait_for 10 'test "$(status_of m1 pending)" != 0' &&
 	echo 'zk.delete("/lost"); zk.create("/lost", b"new")' | zk run &&
 	stop_proxy proxy &&
 	start_proxy proxy &&
 	! wait "$writer" &&
-	exec 5>&- &&
+	exec 4>&- &&
 	test_equal new "$(zk get /lost)"
 EOT
 
