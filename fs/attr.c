@@ -66,7 +66,7 @@ static void on_replacement(void *data, int32_t code, int error, struct znode *zn
 	struct request *request = query->request;
 
 	/* A first try with O_CREAT needs ESTALE: with ENOENT the kernel would create nothing. */
-	if (code == ZK_NONODE && retry_of_caller(request) != RETRY_OF_OPEN)
+	if (code == ZK_NONODE && retry_of_caller(request) < RETRY_OF_OPEN)
 		error = ESTALE;
 	if (code == ZK_OK && znode_is_shown_as_dir(request->fs, znode))
 		error = ESTALE;
@@ -75,9 +75,17 @@ static void on_replacement(void *data, int32_t code, int error, struct znode *zn
 		query_fail(query, error);
 		return;
 	}
-	query->node->stat = znode->stat;
+	if (!query->node->file)
+		query->node->stat = znode->stat;
 	request_reply_attr(request, query->node);
 	query_end(query);
+}
+
+/* Show the file that has the name of a detached node now. */
+static void get_newest(struct request *request, struct node *node)
+{
+	znode_get_shown(request->fs, bytes_of_text(node->path), on_replacement,
+			query_begin(request, node));
 }
 
 /*
@@ -95,8 +103,7 @@ static void get_gone(struct request *request, struct node *node)
 			    loop_now_ms(fs->loop));
 		request_reply_error(request, ESTALE);
 	} else {
-		znode_get_shown(fs, bytes_of_text(node->path), on_replacement,
-				query_begin(request, node));
+		get_newest(request, node);
 	}
 }
 
@@ -156,7 +163,9 @@ void attr_get(struct request *request, struct node *node)
 		return;
 	}
 	if (!node->attached) {
-		if (node->is_replaced)
+		if (node->is_former)
+			get_newest(request, node);
+		else if (node->is_replaced)
 			request_reply_attr(request, node);
 		else
 			get_gone(request, node);
@@ -239,7 +248,7 @@ void attr_set(struct request *request, struct node *node, const struct stat *att
 		file_truncate(request, node, fi, attr->st_size);
 		return;
 	}
-	if (!node->attached && !node->file) {
+	if (!node->attached && !node->file && !node->is_former) {
 		request_reply_error(request, ESTALE);
 		return;
 	}

@@ -5,9 +5,11 @@
 
 #include "fs/compare.h"
 #include "fs/contender.h"
+#include "fs/former.h"
 #include "fs/fs.h"
 #include "fs/inject.h"
 #include "fs/inval.h"
+#include "fs/moves.h"
 #include "fs/name.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
@@ -151,6 +153,7 @@ static void own_succeeded(struct fs *fs, struct own *own, enum zk_event_type kin
 	if (kind != ZK_EVENT_NODE_DATA_CHANGED)
 		inject_own(fs, path, kind == ZK_EVENT_NODE_CREATED);
 	compare_own(fs->change->compare, kind, path, stat);
+	former_tell(fs, kind, path);
 	drop_differences(fs, own, kind, path);
 	if (fs->znodes.one_shot)
 		change_one_shot_own(fs, kind, path, stat);
@@ -247,6 +250,8 @@ void change_event(struct fs *fs, enum zk_event_type type, struct bytes path, zxi
 		return;
 	}
 	forget(fs, type, path);
+	if (moves_event(fs->change->moves, type, path, zxid))
+		return;
 	change_tell_observer(fs, type, path, zxid);
 	own = own_of_event(fs->change, type, path);
 	if (own)
@@ -315,6 +320,8 @@ struct change *change_new(struct fs *fs)
 	change->fs = fs;
 	map_init(&change->own);
 	change->compare = compare_new(fs, on_difference, fs);
+	change->moves = moves_new(fs);
+	fs->znodes.on_answered = former_answered;
 	return change;
 }
 
@@ -335,5 +342,6 @@ void change_free(struct change *change)
 	}
 	map_release(&change->own);
 	compare_free(change->compare);
+	moves_free(change->moves);
 	free(change);
 }

@@ -15,11 +15,13 @@
  *	change_raise.c      what a change means for the kernel, and for those who watch
  */
 struct compare;
+struct moves;
 
 struct change {
 	struct fs *fs;
 	struct map own; /* struct own, by path */
 	struct compare *compare;
+	struct moves *moves;
 	change_observer_fn observe; /* or NULL */
 	void *observer_data;
 };

@@ -3,6 +3,7 @@
 #include "fs/change_impl.h"
 #include "fs/compare.h"
 #include "fs/file.h"
+#include "fs/former.h"
 #include "fs/fs.h"
 #include "fs/inject.h"
 #include "fs/inval.h"
@@ -187,6 +188,7 @@ void change_raise_value(struct fs *fs, struct bytes path)
 
 void change_raise(struct fs *fs, enum zk_event_type type, struct bytes path, struct node *node)
 {
+	former_tell(fs, type, path);
 	switch (type) {
 	case ZK_EVENT_NODE_CREATED:
 		take_created(fs, path);

@@ -1,6 +1,7 @@
 #include "fs/command.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "fs/fs.h"
 #include "fs/name.h"
@@ -103,6 +104,12 @@ struct node *command_tombstone(struct fs *fs, struct command *deleted)
 	return deleted->node;
 }
 
+bool command_moves_into(const struct command *command, const struct node *dir)
+{
+	return command && command->to_dir && command->to_dir->kind == dir->kind &&
+	       strcmp(command->to_dir->path, dir->path) == 0;
+}
+
 void command_free(struct commands *commands, struct command *command)
 {
 	list_remove(&command->link);
@@ -112,8 +119,12 @@ void command_free(struct commands *commands, struct command *command)
 	if (command->node) {
 		if (command->kind == COMMAND_MODIFIED)
 			command->node->change_waits = false;
+		if (command->kind == COMMAND_FORMER && !command->is_sent)
+			command->node->former_waits = false;
 		node_drop(commands->fs, command->node);
 	}
+	if (command->to_dir)
+		node_drop(commands->fs, command->to_dir);
 	free(command->path);
 	free(command->shown);
 	free(command);

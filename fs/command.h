@@ -25,7 +25,14 @@ struct notifier;
  *
  *	queued ---> asking (what is the znode now?) ---> performing ---> done
  */
-enum command_kind { COMMAND_CREATED, COMMAND_DELETED, COMMAND_MODIFIED, COMMAND_REVEAL };
+enum command_kind {
+	COMMAND_CREATED,
+	COMMAND_DELETED,
+	COMMAND_MODIFIED,
+	COMMAND_REVEAL,
+	COMMAND_FORMER, /* MODIFIED of a former inode, which gets a name in .zkfs for that */
+	COMMAND_MOVED,  /* path is the target's; shown and the queue are the source's */
+};
 
 struct command {
 	struct list link;
@@ -36,6 +43,8 @@ struct command {
 	char *shown; /* its name in the queue's directory */
 	/* Held; NULL until the notifier asks for it, where the kernel has none. */
 	struct node *node;
+	struct node *to_dir; /* MOVED: held */
+	bool has_stand_in;   /* MOVED: the kernel has just been given it as the source */
 	bool is_dir;
 	bool is_empty_dir; /* a directory by znode_is_empty_dir alone */
 	bool has_data;
@@ -97,6 +106,14 @@ void command_queue(struct commands *commands, struct command *command, bool firs
 
 /* Put a queue where its first command belongs; free it if there is none. */
 void queue_reorder(struct commands *commands, struct queue *queue);
+
+/* Queue a command, and go on with the work. */
+void inject_put(struct fs *fs, struct command *command);
+/* NULL where changes of dir (or NULL) are left out: inotify is off, or too many wait. */
+struct commands *inject_commands_for(struct fs *fs, struct node *dir);
+
+/* Whether dir is where the command moves something to, or has taken that directory's path. */
+bool command_moves_into(const struct command *command, const struct node *dir);
 
 /* The command that is with the notifier, or NULL; the notifier, NULL before it is attached. */
 struct command *inject_current(const struct fs *fs);

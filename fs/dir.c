@@ -333,7 +333,7 @@ static void settle_entry(struct stream *stream, struct entry *entry, struct byte
 	if (node && node->kind == kind && (node->czxid == znode->stat.czxid || node->czxid == 0))
 		entry->ino = node->ino;
 	else
-		entry->ino = node_ino(kind, path, znode->stat.czxid);
+		entry->ino = node_ino_of_znode(znode, path, znode->stat.czxid);
 }
 
 static void ask_entry(struct stream *stream, size_t index);

@@ -8,6 +8,7 @@
 #include "fs/commit.h"
 #include "fs/handle.h"
 #include "fs/inject.h"
+#include "fs/inval.h"
 #include "fs/reply.h"
 #include "fs/settle.h"
 #include "src/base/assert.h"
@@ -182,6 +183,8 @@ void file_read(struct request *request, struct fuse_file_info *fi, size_t size, 
 		request_reply_error(request, EIO);
 		return;
 	}
+	if (!fi->lock_owner && file_read_pages(request, handle, size, (size_t)offset))
+		return;
 	if (!must_ask(handle, &request->caller, (size_t)offset)) {
 		answer_read(request, handle, (size_t)offset, size);
 		return;
@@ -384,8 +387,8 @@ static void run_named(struct operation *operation, int error)
 	if (error)
 		run_flush(operation, error);
 	else
-		inject_when_revealed(operation->request->fs, operation->handle->file->node,
-				     on_revealed, operation);
+		inject_when_done(operation->request->fs, operation->handle->file->node, on_revealed,
+				 operation);
 }
 
 static bool flush_commits(const struct request *request, const struct handle *handle,
@@ -490,6 +493,15 @@ void file_fsync(struct request *request, struct fuse_file_info *fi)
 
 void file_release(struct request *request, struct fuse_file_info *fi)
 {
+	const struct handle *handle = handle_of(fi);
+	const struct file *file = handle->file;
+
+	/*
+	 * What sendfile(2) has sent stays in the socket as these very pages. If they were still in
+	 * the cache, a shorter version would make the kernel zero their ends.
+	 */
+	if (file->paged && handle_is_alone(handle))
+		inval_pages(request->fs, file->node->nodeid);
 	/* Nobody waits for the answer to a RELEASE. */
 	request_reply_error(request, 0);
 	handle_release(handle_of(fi));

@@ -15,6 +15,7 @@
  * Regular files are opened with FOPEN_DIRECT_IO, so every read(2) and write(2)
  * comes here, and each handle has a value of its own (fs/content.h). The page
  * cache belongs to the inode: it would show one handle pieces of two versions.
+ * Some system calls use it all the same (fs/pages.c).
  *
  * Open, write and close are one setData, so that nobody sees a value half
  * written. A handle is committed
@@ -62,6 +63,8 @@ void file_open(struct request *request, struct node *node, struct fuse_file_info
 void file_create(struct request *request, struct node *dir, const char *shown_name,
 		 struct bytes path, const struct create_mode *mode, struct fuse_file_info *fi);
 void file_read(struct request *request, struct fuse_file_info *fi, size_t size, off_t offset);
+/* In pages.c. False: the handle reads what is not committed, as file_read gives it. */
+bool file_read_pages(struct request *request, struct handle *handle, size_t size, size_t offset);
 void file_write(struct request *request, struct fuse_file_info *fi, const void *data, size_t size,
 		off_t offset);
 void file_flush(struct request *request, struct fuse_file_info *fi);
@@ -119,6 +122,12 @@ void file_unlinked(struct node *node);
 void file_move(struct node *node, struct node *successor);
 /* The znode was deleted or made anew elsewhere: later commits fail with ESTALE. */
 void file_gone(struct node *node);
+
+/*
+ * The txn zxid (0: one that nothing has shown yet) has replaced the file in its znode. True: it has
+ * handles, and is gone for them; the node keeps their value.
+ */
+bool file_replaced(struct node *node, zxid_t zxid);
 
 /* An own rename has copied that version of the node's file, by the txn zxid (0: not known). */
 void file_renamed(struct node *node, const struct value *copied, zxid_t zxid);

@@ -57,6 +57,7 @@
  *	           or a file of .zkfs/. The kernel names it by its nodeid
  *	live       of a node: the kernel holds it, so an inotify watch can be on it
  *	detached   of a node: it has no name any more, though handles may be open
+ *	former     of a detached node: a mv elsewhere has replaced its file, in the same znode
  *	shown      as users see it: a shown name, a znode shown as a directory
  *	mode directory   .ephemeral, .sequential, ...: what is created in it is of that mode
  *	unborn     of a file: created here, and not on the server yet; its first commit
@@ -104,6 +105,7 @@
  *
  *	file         read, write, flush, fsync, truncate of open files
  *	open.c       open and create
+ *	pages.c      reads that fill the page cache: sendfile, splice, mmap, exec
  *	handle       open files and their handles: who holds them, and what they share
  *	commit       commits a handle
  *	settle       commits all of a file, or of several, before something else
@@ -127,10 +129,14 @@
  *	change_raise.c      what a change means for the kernel
  *	change_one_shot.c   changes found by one-shot watches
  *	change_impl.h       what those three share
+ *	moves        recognizes the mv of another client
+ *	witness      how a mv makes itself known to other mounts
+ *	former       inodes of files that were replaced while they were open
  *	announced    what has been told of one znode
  *	compare      finds what was changed while the connection was lost
  *	inject       the queue of changes that the notifier repeats on the mount
  *	inject_answer.c     answers the notifier's own requests
+ *	inject_move.c       queues what a mv elsewhere raises
  *	command      the commands for the notifier, and their queues
  *	overflow     directories with more changes than the queue can hold
  *	notifier     the process that does the system calls which raise the events

@@ -73,6 +73,8 @@ struct file *file_of(struct fs *fs, struct node *node)
 	list_append(&fs->files->all, &file->link);
 	node_hold(node);
 	node->file = file;
+	file->gone = node->is_former;
+	file_leave(file, node->remains);
 	return file;
 }
 
@@ -120,6 +122,7 @@ static void file_free(struct file *file)
 	list_remove(&file->link);
 	file->node->file = NULL;
 	value_drop(file->remains);
+	value_drop(file->paged);
 	node_drop(file->fs, file->node);
 	free(file);
 }
@@ -166,6 +169,19 @@ void file_leave(struct file *file, struct value *remains)
 		value_hold(remains);
 	value_drop(file->remains);
 	file->remains = remains;
+}
+
+struct value *file_newest_value(const struct file *file)
+{
+	struct value *newest = file->paged;
+
+	list_for_each (&file->handles, at) {
+		struct value *base = list_item(at, struct handle, link)->content.base;
+
+		if (base && (!newest || base->mzxid > newest->mzxid))
+			newest = base;
+	}
+	return newest;
 }
 
 int file_take_error(struct file *file)
@@ -277,10 +293,25 @@ static void handle_free(struct handle *handle)
 	list_remove(&handle->queued);
 	list_remove(&handle->released_link);
 	list_remove(&handle->link);
+	if (handle->runs) {
+		handle->runs->running_count--;
+		node_drop(file->fs, handle->runs);
+	}
 	content_release(&handle->content);
 	buf_release(&handle->sent);
 	free(handle->sent_path);
 	free(handle);
+}
+
+bool handle_is_alone(const struct handle *handle)
+{
+	list_for_each (&handle->file->handles, at) {
+		const struct handle *other = list_item(at, struct handle, link);
+
+		if (other != handle && !other->released)
+			return false;
+	}
+	return !handle->file->node->is_replaced;
 }
 
 bool handle_is_uncommitted(const struct handle *handle)
@@ -320,6 +351,25 @@ void handle_drop(struct handle *handle)
 /* Frees nothing: the file may be the last to hold the node that the caller goes on with. */
 void file_gone(struct node *node)
 {
-	if (node->file && !node->file->unborn)
-		node->file->gone = true;
+	struct file *file = node->file;
+
+	if (!file || file->unborn)
+		return;
+	file->gone = true;
+	if (!file->remains)
+		file_leave(file, file_newest_value(file));
+}
+
+bool file_replaced(struct node *node, zxid_t zxid)
+{
+	struct file *file = node->file;
+	const struct value *newest = file ? file_newest_value(file) : NULL;
+
+	if (!file || file->unborn || list_is_empty(&file->handles))
+		return false;
+	if (zxid && newest && newest->mzxid >= zxid)
+		return false; /* the new file is open already */
+	file_gone(node);
+	node->remains = file->remains ? value_hold(file->remains) : NULL;
+	return true;
 }

@@ -20,7 +20,7 @@
 
 /*
  * Files and handles: the state behind fs/file.h, private to access.c, file.c,
- * open.c, handle.c, commit.c, settle.c, view.c and the locks.
+ * open.c, pages.c, handle.c, commit.c, settle.c, view.c and the locks.
  *
  *  1. A struct file holds its node. It lives while it has handles, is unborn, or has
  *     an error that no fsync has reported.
@@ -72,7 +72,8 @@ struct file {
 	int error;             /* of a failed commit, until an fsync reports it */
 	bool unborn;           /* not on the server yet */
 	bool unlinked;         /* through this mount: what is written stays here */
-	struct value *remains; /* unlinked: what it holds, for all its handles; or NULL */
+	struct value *remains; /* unlinked or gone: what it holds, for all its handles; or NULL */
+	struct value *paged;   /* the newest value that went into the page cache; or NULL */
 	bool gone;             /* deleted or made anew elsewhere, or never made */
 	bool unverified;       /* the connection was lost: the path may name another znode by now */
 	/* While unborn: */
@@ -92,6 +93,7 @@ struct handle {
 	struct viewer viewer;
 	struct held_file held;
 	uint64_t first_owner; /* the lock owner of its first WRITE or FLUSH; 0: none yet */
+	struct node *runs;    /* held: the inode that execve(2) has opened by it; or NULL */
 	bool writable;
 	bool creates;       /* the file is unborn, and the commit of this handle makes it */
 	msec_t written_ms;  /* the wall clock at the last write, or at open */
@@ -137,6 +139,9 @@ void file_stillborn(struct file *file);
 /* The file is unlinked, and holds that value (or NULL: none that is known) from now on. */
 void file_leave(struct file *file, struct value *remains);
 
+/* The newest version that a handle or the page cache has, or NULL. */
+struct value *file_newest_value(const struct file *file);
+
 /* Take an unborn file from the list of its directory: it is born, or gone. */
 void file_leave_dir(struct file *file);
 
@@ -146,6 +151,9 @@ struct handle *handle_new(struct file *file, int open_flags, pid_t opener);
 void handle_hold(struct handle *handle);
 void handle_drop(struct handle *handle); /* frees it if nothing needs it */
 struct handle *handle_of(const struct fuse_file_info *fi);
+
+/* Whether the kernel has no other handle of the inode, and so can have no READ of it in flight. */
+bool handle_is_alone(const struct handle *handle);
 
 /* Whether the server lacks anything of it: bytes, a truncation, or the file itself. */
 bool handle_is_uncommitted(const struct handle *handle);

@@ -21,7 +21,7 @@
 #include "src/zk/code.h"
 #include "src/zk/path.h"
 
-/* A FLUSH that waits until its file has been revealed. */
+/* A request that waits until the notifier is done with its file. */
 struct flush {
 	struct list link;
 	struct node *node;
@@ -69,6 +69,21 @@ static bool leaves_out(struct inject *inject, struct node *dir)
 	if (inject->commands.count >= inject->count_max)
 		overflow_begin(inject->overflow, dir);
 	return overflow_is_marked(inject->overflow, dir);
+}
+
+struct commands *inject_commands_for(struct fs *fs, struct node *dir)
+{
+	struct inject *inject = fs->inject;
+	bool is_left_out =
+		dir ? leaves_out(inject, dir) || inject->commands.count >= inject->count_max
+		    : inject->off_reason != NULL;
+
+	return is_left_out ? NULL : &inject->commands;
+}
+
+void inject_put(struct fs *fs, struct command *command)
+{
+	put(fs->inject, command);
 }
 
 static void leave_out(struct inject *inject, struct node *dir, struct bytes path, bool is_there)
@@ -242,16 +257,17 @@ bool inject_is_behind(const struct fs *fs, const struct node *dir)
 {
 	struct bytes key = bytes_of(&dir->nodeid, sizeof(dir->nodeid));
 
-	return fs->inject && map_find(&fs->inject->commands.queues, key);
+	return fs->inject && (map_find(&fs->inject->commands.queues, key) ||
+			      command_moves_into(fs->inject->current, dir));
 }
 
-/* ---- waiting for a reveal ---- */
+/* ---- waiting for the notifier ---- */
 
-static bool is_being_revealed(const struct inject *inject, const struct node *node)
+static bool is_at(const struct inject *inject, const struct node *node)
 {
 	const struct command *current = inject->current;
 
-	if (current && current->kind == COMMAND_REVEAL && current->node == node)
+	if (current && current->node == node && current->is_sent)
 		return true;
 	for (struct map_entry *at = map_first(&inject->commands.queues); at;
 	     at = map_next(&inject->commands.queues, at)) {
@@ -269,11 +285,11 @@ static bool is_being_revealed(const struct inject *inject, const struct node *no
 	return false;
 }
 
-void inject_when_revealed(struct fs *fs, struct node *node, void (*then)(void *data), void *data)
+void inject_when_done(struct fs *fs, struct node *node, void (*then)(void *data), void *data)
 {
 	struct flush *flush;
 
-	if (!is_being_revealed(fs->inject, node)) {
+	if (!is_at(fs->inject, node)) {
 		then(data);
 		return;
 	}
@@ -373,14 +389,16 @@ struct command *inject_current(const struct fs *fs)
 static void command_done(struct inject *inject, struct command *command)
 {
 	struct queue *queue = command->queue;
-	struct node *revealed = command->kind == COMMAND_REVEAL ? command->node : NULL;
 
 	/* The type was asked for before the kernel had the node, and may have changed since. */
-	if (!revealed && command->node && command->node->attached)
+	if (command->kind != COMMAND_REVEAL && command->node && command->node->attached)
 		change_check_type(inject->fs, command->node);
 	inject->current = NULL;
-	if (revealed)
-		run_flushes(inject, revealed);
+	if (command->node)
+		run_flushes(inject, command->node);
+	/* The name in .zkfs would keep the kernel from forgetting the inode. */
+	if (command->kind == COMMAND_FORMER)
+		inval_entry(inject->fs, queue->dir->nodeid, command->shown);
 	command_free(&inject->commands, command);
 	queue_reorder(&inject->commands, queue);
 	overflow_pump(inject->overflow);
@@ -394,32 +412,53 @@ static enum notifier_op op_of(const struct command *command)
 	case COMMAND_DELETED:
 		return command->is_dir ? NOTIFIER_RMDIR : NOTIFIER_UNLINK;
 	case COMMAND_MODIFIED:
+	case COMMAND_FORMER:
 		return NOTIFIER_MODIFY;
 	case COMMAND_REVEAL:
+	case COMMAND_MOVED:
 		return NOTIFIER_RENAME;
 	}
 	ASSERT(!"a kind that is in the list");
 	return NOTIFIER_MODIFY;
 }
 
-/* The real directory of a file that is to be revealed; NULL for other commands. */
-static struct node *reveal_dir(const struct fs *fs, const struct command *command)
+static bool is_running(const struct fs *fs, const struct command *command)
+{
+	const struct node *node =
+		command->node ? command->node : node_of_path(fs, bytes_of_text(command->path));
+
+	return node && node->running_count > 0;
+}
+
+/* Whether the kernel may have another inode under a name of the command than it is about. */
+static bool must_look_again(const struct fs *fs, const struct command *command)
+{
+	const struct znode *znode = command->node ? command->node->znode : NULL;
+
+	return command->kind == COMMAND_MOVED ||
+	       (command->kind == COMMAND_MODIFIED && znode && !list_is_empty(&znode->formers));
+}
+
+/* The directory that the command moves something to, or NULL. */
+static struct node *target_dir(const struct fs *fs, const struct command *command)
 {
 	if (command->kind != COMMAND_REVEAL)
-		return NULL;
+		return command->to_dir;
 	return node_of_path(fs, zk_path_parent(bytes_of_text(command->path)));
 }
 
 static void perform(struct inject *inject, struct command *command)
 {
 	struct fs *fs = inject->fs;
-	struct node *to_dir = reveal_dir(fs, command);
+	struct node *to_dir = target_dir(fs, command);
 	char *dir = place_shown_path(fs, command->queue->dir);
 	char *to_path = to_dir ? place_shown_path(fs, to_dir) : NULL;
 	char to_name[NAME_SIZE_MAX + 1] = "";
 	struct notifier_command packet = {
 		.op = op_of(command),
 		.has_data = command->has_data,
+		.is_running = is_running(fs, command),
+		.looks_again = must_look_again(fs, command),
 		.dir = dir,
 		.name = command->shown,
 		.to_dir = to_path,
@@ -434,6 +473,8 @@ static void perform(struct inject *inject, struct command *command)
 	free(dir);
 	free(to_path);
 	command->is_sent = true;
+	if (command->kind == COMMAND_FORMER)
+		command->node->former_waits = false;
 	if (command->kind == COMMAND_MODIFIED) {
 		/* A later change needs a command of its own. */
 		command->node->change_waits = false;
@@ -475,9 +516,20 @@ static bool find_modified_node(struct inject *inject, struct command *command, i
 	return command->node != NULL;
 }
 
+/* A change is raised under its name on the inode that has the name now. */
+static void leave_former(struct inject *inject, struct command *command)
+{
+	if (!command->node || !command->node->is_former)
+		return;
+	command->node->change_waits = false;
+	node_drop(inject->fs, command->node);
+	command->node = NULL;
+}
+
 static bool may_modify(struct inject *inject, struct command *command, int32_t code,
 		       const struct znode *znode)
 {
+	leave_former(inject, command);
 	if (!command->node)
 		return find_modified_node(inject, command, code, znode);
 	return code != ZK_OK || change_is_of_value(inject->fs, command->node, znode);
@@ -529,6 +581,7 @@ static void start_modified(struct inject *inject, struct command *command)
 {
 	struct node *end = node_of_end(inject, command);
 
+	leave_former(inject, command);
 	if (command->node && command->node->attached) {
 		ask(inject->fs, command);
 	} else if (command->node && command->node != end) {
@@ -551,6 +604,8 @@ static void start(struct inject *inject, struct command *command)
 		start_created(inject, command);
 	else if (command->kind == COMMAND_MODIFIED)
 		start_modified(inject, command);
+	else if (command->kind == COMMAND_MOVED && !command->is_dir)
+		ask(inject->fs, command);
 	else
 		perform(inject, command);
 }
@@ -572,7 +627,9 @@ static bool is_locked(const struct inject *inject, const struct queue *queue)
 
 	if (queue->dir->locked_dir > 0)
 		return true;
-	if (command->kind == COMMAND_REVEAL)
+	if (command->to_dir && command->to_dir->locked_dir > 0)
+		return true;
+	if (command->kind == COMMAND_REVEAL || (command->to_dir && command->to_dir != queue->dir))
 		return renames_are_unanswered(inject->fs);
 	return command->node && command->node->locked_inode > 0;
 }

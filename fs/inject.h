@@ -7,6 +7,7 @@
 #include "fs/fs.h"
 #include "fs/notifier.h"
 #include "fs/request.h"
+#include "src/zk/opcode.h"
 
 /*
  * Raising inotify events. inotify shows only what passes the kernel's VFS, and
@@ -24,8 +25,9 @@
  *  3. Beyond INJECT_COUNT_MAX commands, the names of a directory are compared with
  *     the server instead (fs/overflow.h). The other commands are bounded by the
  *     inodes that the kernel holds.
- *  4. Only one reply waits for the notifier: that to the first FLUSH of a file that
- *     was created in a mode directory (inject_when_revealed).
+ *  4. Only two replies wait for the notifier (inject_when_done): that to the first
+ *     FLUSH of a file that was created in a mode directory, and that to the OPEN of
+ *     a program that is about to run.
  */
 enum { INJECT_COUNT_MAX = 100000, INJECT_PASS_OVER_MS = 100, INJECT_LISTER_MS = 1000 };
 
@@ -51,6 +53,15 @@ void inject_modified(struct fs *fs, struct node *node);
 /* The same for path in the live directory dir, of which the kernel holds nothing but perhaps a
  * name. */
 void inject_modified_name(struct fs *fs, struct node *dir, struct bytes path);
+/* Raise a DATA_CHANGED or a DELETED on a former inode (fs/former.h), and in no directory. */
+void inject_former(struct fs *fs, struct node *node, enum zk_event_type type);
+/*
+ * Raise IN_MOVED_FROM and IN_MOVED_TO, and nothing else: the kernel moves a stand-in, and
+ * looks both names up again afterwards. A directory that isn't live is NULL. Where
+ * is_dir is false, the type is asked for.
+ */
+void inject_moved(struct fs *fs, struct node *dir, struct bytes path, struct node *to_dir,
+		  struct bytes to_path, bool is_dir);
 /* Note an own create or delete, which the kernel has raised itself. */
 void inject_own(struct fs *fs, struct bytes path, bool is_there);
 /* The server is back. */
@@ -65,8 +76,8 @@ bool inject_is_behind(const struct fs *fs, const struct node *dir);
 
 /* Reveal a file that was created as mode_dir/shown: move the kernel's entry to its real name. */
 void inject_reveal(struct fs *fs, struct node *mode_dir, const char *shown, struct node *node);
-/* Run then when the file is revealed, or that was given up; at once if nothing is under way. */
-void inject_when_revealed(struct fs *fs, struct node *node, void (*then)(void *data), void *data);
+/* Run then when the file is revealed, and the notifier is not at it; at once if that is so. */
+void inject_when_done(struct fs *fs, struct node *node, void (*then)(void *data), void *data);
 
 /* The notifier's requests. fs/ops.c asks these first; true: the request was answered here. */
 bool inject_takes_lookup(struct fs *fs, fuse_req_t fuse, struct node *dir, const char *shown);

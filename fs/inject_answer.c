@@ -10,6 +10,7 @@
 
 #include "fs/command.h"
 #include "fs/inject.h"
+#include "fs/name.h"
 #include "fs/place.h"
 #include "fs/znode.h"
 #include "src/zk/path.h"
@@ -86,6 +87,18 @@ static bool has_left_name(const struct command *command, const struct node *node
 	       !bytes_equal(zk_path_name(path), zk_path_name(bytes_of_text(command->path)));
 }
 
+/* Whether the name is the one that the current command moves its stand-in to. */
+static bool is_target(const struct fs *fs, const struct node *dir, const char *shown)
+{
+	const struct command *current = inject_current(fs);
+	char target[NAME_SIZE_MAX + 1];
+
+	if (!command_moves_into(current, dir))
+		return false;
+	place_shown_name(fs, bytes_of_text(current->path), target);
+	return strcmp(target, shown) == 0;
+}
+
 bool inject_takes_lookup(struct fs *fs, fuse_req_t fuse, struct node *dir, const char *shown)
 {
 	const struct command *current = inject_current(fs);
@@ -95,9 +108,11 @@ bool inject_takes_lookup(struct fs *fs, fuse_req_t fuse, struct node *dir, const
 	if (!is_notifier(fs, fuse))
 		return false;
 	command = command_for(fs, dir, shown);
+	if (command && command->kind == COMMAND_MOVED)
+		command->has_stand_in = true;
 	if (!command)
-		node = known_child(fs, dir, shown);
-	else if (command->kind == COMMAND_DELETED)
+		node = is_target(fs, dir, shown) ? NULL : known_child(fs, dir, shown);
+	else if (command->kind == COMMAND_DELETED || command->kind == COMMAND_MOVED)
 		node = command_tombstone(fs, command);
 	else
 		node = command->node;
@@ -156,6 +171,9 @@ bool inject_takes_mknod(struct fs *fs, fuse_req_t fuse, struct node *dir, const 
 
 	if (!is_notifier(fs, fuse))
 		return false;
+	/* This comes right before the rename, which must look its source up once more. */
+	if (is_target(fs, dir, shown))
+		inject_current(fs)->has_stand_in = false;
 	command = command_for(fs, dir, shown);
 	if (!command || command->kind != COMMAND_CREATED || command->node) {
 		answer_error(fs, fuse, EEXIST);
@@ -176,7 +194,8 @@ bool inject_takes_remove(struct fs *fs, fuse_req_t fuse, struct node *dir, const
 	if (!is_notifier(fs, fuse))
 		return false;
 	command = command_for(fs, dir, shown);
-	removes = command && (command->kind == COMMAND_DELETED || command->kind == COMMAND_REVEAL);
+	removes = command && (command->kind == COMMAND_DELETED || command->kind == COMMAND_REVEAL ||
+			      command->has_stand_in);
 	answer_error(fs, fuse, removes ? 0 : ENOENT);
 	return true;
 }

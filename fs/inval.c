@@ -101,9 +101,29 @@ void inval_free(struct inval *inval)
 
 void inval_inode(struct fs *fs, uint64_t nodeid)
 {
-	/* Offset -1 means the attributes only: files have no pages, by FOPEN_DIRECT_IO. */
+	/* Offset -1 means the attributes only. */
 	if (fs->inval)
 		(void)fuse_lowlevel_notify_inval_inode(fs->fuse, nodeid, -1, 0);
+}
+
+void inval_pages(struct fs *fs, uint64_t nodeid)
+{
+	if (fs->inval)
+		(void)fuse_lowlevel_notify_inval_inode(fs->fuse, nodeid, 0, 0);
+}
+
+/* The kernel extends a file for bytes that are stored in it, so the last one is. */
+void inval_size(struct fs *fs, uint64_t nodeid, struct bytes value)
+{
+	struct fuse_bufvec last = FUSE_BUFVEC_INIT(1);
+	uint8_t byte;
+
+	if (!fs->inval || bytes_size(value) == 0)
+		return;
+	byte = ((const uint8_t *)value.data)[value.size - 1];
+	last.buf[0].mem = &byte;
+	/* The call fails for an inode that the kernel doesn't have yet. */
+	(void)fuse_lowlevel_notify_store(fs->fuse, nodeid, value.size - 1, &last, 0);
 }
 
 void inval_entry(struct fs *fs, uint64_t parent_nodeid, const char *shown)

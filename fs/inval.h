@@ -23,6 +23,14 @@ struct inval *inval_new(struct fs *fs);
 void inval_free(struct inval *inval);
 
 void inval_inode(struct fs *fs, uint64_t nodeid);
+/*
+ * These two wait for locked pages, and run on the loop: call them only for an inode
+ * that can have no READ in flight. inval_size makes the kernel's size at least that
+ * of value; execve(2) and sendfile(2) use it without asking.
+ */
+void inval_pages(struct fs *fs, uint64_t nodeid);
+void inval_size(struct fs *fs, uint64_t nodeid, struct bytes value);
+
 void inval_entry(struct fs *fs, uint64_t parent_nodeid, const char *shown);
 
 #endif

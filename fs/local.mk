@@ -11,6 +11,7 @@ fs_libfs_a_SOURCES = \
 	%D%/dir.c %D%/dir.h \
 	%D%/draft.c %D%/draft.h \
 	%D%/file.c %D%/file.h %D%/fs.h \
+	%D%/former.c %D%/former.h \
 	%D%/handle.c %D%/handle.h \
 	%D%/holder.c %D%/holder.h \
 	%D%/change.c %D%/change.h %D%/change_impl.h \
@@ -20,12 +21,14 @@ fs_libfs_a_SOURCES = \
 	%D%/compare.c %D%/compare.h \
 	%D%/inject.c %D%/inject.h \
 	%D%/inject_answer.c \
+	%D%/inject_move.c \
 	%D%/inval.c %D%/inval.h \
 	%D%/lock.c %D%/lock.h %D%/lock_impl.h %D%/lock_query.c \
 	%D%/lock_range.c %D%/lock_range.h \
 	%D%/messages.c %D%/messages.h \
 	%D%/mount.c %D%/mount.h \
 	%D%/mountpoint.c %D%/mountpoint.h \
+	%D%/moves.c %D%/moves.h \
 	%D%/name.c %D%/name.h \
 	%D%/namespace.c %D%/namespace.h \
 	%D%/node.c %D%/node.h \
@@ -35,6 +38,7 @@ fs_libfs_a_SOURCES = \
 	%D%/opener.c %D%/opener.h \
 	%D%/options.c %D%/options.h \
 	%D%/overflow.c %D%/overflow.h \
+	%D%/pages.c \
 	%D%/place.c %D%/place.h \
 	%D%/reach.c %D%/reach.h \
 	%D%/rename.c \
@@ -54,6 +58,7 @@ fs_libfs_a_SOURCES = \
 	%D%/value.c \
 	%D%/view.c %D%/view.h \
 	%D%/virtual.c %D%/virtual.h \
+	%D%/witness.c %D%/witness.h \
 	%D%/xattr.c %D%/xattr.h \
 	%D%/znode.c %D%/znode_shown.c %D%/znode.h
 

@@ -329,7 +329,7 @@ static void contend(struct lock *lock)
 	char host[64] = "";
 	char *who;
 
-	if (give_up(lock, file->node->attached ? 0 : ESTALE))
+	if (give_up(lock, file->node->attached || file->node->former_of ? 0 : ESTALE))
 		return;
 	if (own) {
 		lock->contender = contender_share(own);

@@ -159,6 +159,14 @@ static bool is_found_by_mode(const struct op *op, const struct znode *znode)
 	return op->mode.container && znode_is_shown_as_dir(op->fs, znode);
 }
 
+static void note_found(struct fs *fs, pid_t thread)
+{
+	msec_t now_ms = loop_now_ms(fs->loop);
+
+	if (retry_of(&fs->retries, thread, now_ms) == RETRY_OF_OPEN)
+		retry_begin(&fs->retries, thread, RETRY_FOUND, now_ms);
+}
+
 static void on_lookup_znode(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct op *op = data;
@@ -166,6 +174,8 @@ static void on_lookup_znode(void *data, int32_t code, int error, struct znode *z
 
 	if (error && !unborn)
 		retry_end(&op->fs->retries, op->request->caller.thread);
+	if (!error && !namespace_is_dir(op->fs, znode))
+		note_found(op->fs, op->request->caller.thread);
 	if (unborn && error)
 		op_entry(op, unborn);
 	else if (error)

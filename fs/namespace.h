@@ -34,7 +34,8 @@ void namespace_unlinked(struct fs *fs, struct node *node);
 bool namespace_is_dir(const struct fs *fs, const struct znode *znode);
 struct node *namespace_node(struct fs *fs, const struct znode *znode);
 
-/* The type of path has changed: detach its node, and let the kernel look the name up anew. */
+/* The node of path no longer fits its znode: detach its node, and let the kernel look the name up
+ * anew. */
 void namespace_retyped(struct fs *fs, struct bytes path);
 
 #endif

@@ -52,8 +52,18 @@ static struct node *find_key(const struct fs *fs, const char *key)
 	return found ? map_item(found, struct node, by_key) : NULL;
 }
 
-static void node_release(struct node *node)
+void node_leave_formers(struct fs *fs, struct node *node)
 {
+	list_remove(&node->former_link);
+	if (node->former_of)
+		znode_unuse(fs, node->former_of);
+	node->former_of = NULL;
+}
+
+static void node_release(struct fs *fs, struct node *node)
+{
+	node_leave_formers(fs, node);
+	value_drop(node->remains);
 	free(node->path);
 	free(node->key);
 	free(node);
@@ -104,6 +114,7 @@ static struct node *make_detached(struct fs *fs, uint64_t nodeid, enum node_kind
 	else
 		node->ino = node_ino(kind, path, czxid);
 	list_init(&node->unborn);
+	list_init(&node->former_link);
 	node->path = bytes_dup(path);
 	map_insert(&fs->nodes.by_id, &node->by_id, bytes_of(&node->nodeid, sizeof(node->nodeid)));
 	return node;
@@ -115,6 +126,8 @@ static struct node *make_node(struct fs *fs, uint64_t nodeid, enum node_kind kin
 	struct node *node = make_detached(fs, nodeid, kind, path, mode, czxid);
 
 	attach(fs, node);
+	if (kind == NODE_FILE && czxid && node->znode)
+		node->ino = node_ino_of_znode(node->znode, path, czxid);
 	node->is_empty_dir = kind == NODE_DIR && znode_is_empty_dir(fs, node->znode);
 	return node;
 }
@@ -139,7 +152,7 @@ void node_table_release(struct fs *fs)
 
 		detach(fs, node);
 		map_remove(&fs->nodes.by_id, &node->by_id);
-		node_release(node);
+		node_release(fs, node);
 	}
 	map_release(&fs->nodes.by_key);
 	map_release(&fs->nodes.by_id);
@@ -232,7 +245,7 @@ static void free_unreferenced(struct fs *fs, struct node *node)
 	ASSERT(!node->file && list_is_empty(&node->unborn));
 	node_detach(fs, node);
 	map_remove(&fs->nodes.by_id, &node->by_id);
-	node_release(node);
+	node_release(fs, node);
 }
 
 void node_hold(struct node *node)
@@ -291,6 +304,14 @@ uint64_t node_ino(enum node_kind kind, struct bytes path, zxid_t czxid)
 	ino = siphash(key, path.data, bytes_size(path));
 	/* 0 reads as "no entry", 1 is the root's, and the last is libfuse's "unknown". */
 	return ino > FUSE_ROOT_ID && ino != 0xffffffff ? ino : ~ino;
+}
+
+uint64_t node_ino_of_znode(const struct znode *znode, struct bytes path, zxid_t czxid)
+{
+	/* The count goes where a zxid has the unused bits of its epoch. */
+	uint64_t salt = (uint64_t)znode->replaced_count << 48;
+
+	return node_ino(NODE_FILE, path, (zxid_t)((uint64_t)czxid ^ salt));
 }
 
 /*
@@ -354,14 +375,16 @@ void node_stat(struct fs *fs, struct node *node, const struct viewer *viewer, st
 {
 	struct zk_stat seen;
 
-	if (node->znode && (node->znode->known & ZNODE_STAT))
+	/* An open file keeps its attributes when another znode has taken its path. */
+	if (node->znode && (node->znode->known & ZNODE_STAT) &&
+	    (!node->file || !node->czxid || node->czxid == node->znode->stat.czxid))
 		node->stat = node->znode->stat;
 	seen = node->stat;
 	view_stat(node, viewer, &seen);
 	*ret_stat = (struct stat){
 		.st_ino = node_is_root(node) ? FUSE_ROOT_ID : node->ino,
 		.st_mode = mode_of(fs, node, &seen),
-		.st_nlink = node->attached,
+		.st_nlink = node->attached || node->former_of,
 		.st_uid = fs->options->uid,
 		.st_gid = fs->options->gid,
 		.st_blksize = BLOCK_SIZE,

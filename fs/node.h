@@ -16,6 +16,7 @@ struct znode;
 struct file;
 struct fuse_entry_param;
 struct stat;
+struct value;
 struct viewer;
 
 /*
@@ -30,7 +31,8 @@ struct viewer;
  *     unusable for the kernel from then on. A znode that is shown as the other type
  *     gets a new node; the old one is detached.
  *  4. A detached node has no name any more: its znode is gone, was created anew
- *     (another czxid), or is shown as another type. Operations on it are ENOENT or
+ *     (another czxid), was replaced by a mv (fs/former.h), or is shown as another type.
+ *     Operations on it are ENOENT or
  *     ESTALE, except for open handles and for rmdir of a former directory.
  */
 enum node_kind {
@@ -70,15 +72,22 @@ struct node {
 	struct file *file;   /* or NULL; it holds the node (fs/file.h) */
 	unsigned locked_dir; /* unanswered requests whose callers hold the lock of this directory */
 	unsigned locked_inode;
-	struct list unborn;    /* NODE_DIR, NODE_MODE: unborn files in it (fs/file.h) */
-	bool is_empty_dir;     /* it is a directory by znode_is_empty_dir alone */
-	unsigned lister_count; /* NODE_DIR: streams that are not at their ends */
-	msec_t listed_ms;      /* loop time when one of them was opened or read last */
-	unsigned move_count;   /* by own renames */
-	uint64_t successor;    /* the nodeid that its handles went to (file_move), or 0 */
-	bool is_replaced;      /* its handles show another file, whose attributes it has */
-	bool is_misplaced;     /* the kernel has it under another file's name (rename.c) */
-	bool change_waits;     /* in fs/inject.c: a MODIFIED of it is queued */
+	struct list unborn;     /* NODE_DIR, NODE_MODE: unborn files in it (fs/file.h) */
+	bool is_empty_dir;      /* it is a directory by znode_is_empty_dir alone */
+	unsigned lister_count;  /* NODE_DIR: streams that are not at their ends */
+	msec_t listed_ms;       /* loop time when one of them was opened or read last */
+	unsigned move_count;    /* by own renames */
+	uint64_t successor;     /* the nodeid that its handles went to (file_move), or 0 */
+	bool is_replaced;       /* its handles show another file, whose attributes it has */
+	bool is_misplaced;      /* the kernel has it under another file's name (rename.c) */
+	unsigned running_count; /* handles that execve(2) has opened, or is opening */
+	/* See fs/former.h. */
+	bool is_former;
+	struct value *remains;   /* the value that its handles had last; or NULL */
+	struct znode *former_of; /* in use; NULL: its changes are not raised on this node */
+	struct list former_link; /* in former_of->formers */
+	bool former_waits;       /* in fs/inject.c: a FORMER of it is queued */
+	bool change_waits;       /* in fs/inject.c: a MODIFIED of it is queued */
 };
 
 struct node_table {
@@ -128,6 +137,9 @@ void node_forget(struct fs *fs, struct node *node, uint64_t lookup_count);
 /* Detach a node. It stays until the kernel has forgotten it. Idempotent. */
 void node_detach(struct fs *fs, struct node *node);
 
+/* Changes of its znode are no longer raised on a former inode. Idempotent. */
+void node_leave_formers(struct fs *fs, struct node *node);
+
 /* The node was renamed through this mount, and stands for path from now on. */
 void node_move(struct fs *fs, struct node *node, struct bytes path, zxid_t czxid);
 
@@ -138,6 +150,9 @@ bool node_has_znode(const struct node *node);
 
 /* The inode number of a thing that has no node yet: readdir and stat must agree. */
 uint64_t node_ino(enum node_kind kind, struct bytes path, zxid_t czxid);
+
+/* The same for the file or directory that a znode is shown as. */
+uint64_t node_ino_of_znode(const struct znode *znode, struct bytes path, zxid_t czxid);
 
 /* Whether the kernel holds the node, so that an inotify watch or a cached name can be on it. */
 bool node_is_live(const struct node *node);

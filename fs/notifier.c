@@ -16,8 +16,8 @@
 
 #include "fs/reach.h"
 
-/* A command is one packet: a byte op, a byte has_data, then four names that end by '\0'. */
-enum { HEADER_SIZE = 2, NAME_COUNT = 4 };
+/* A command is one packet: a byte op, a byte for each flag, then four names that end by '\0'. */
+enum { HEADER_SIZE = 4, NAME_COUNT = 4 };
 
 /* ---- the child ---- */
 
@@ -32,12 +32,15 @@ static int result_of(int call)
 }
 
 /* OPEN, MODIFY if asked for, CLOSE_WRITE. */
-static int touch_opened(int dir, const char *name, bool modify)
+static int touch(int dir, const struct notifier_command *command, bool modify)
 {
 	static const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}, {.tv_nsec = UTIME_NOW}};
-	int fd = openat(dir, name, O_WRONLY | O_NOFOLLOW | O_CLOEXEC);
 	int result = 0;
+	int fd;
 
+	if (command->is_running)
+		return result_of(utimensat(dir, command->name, times, AT_SYMLINK_NOFOLLOW));
+	fd = openat(dir, command->name, O_WRONLY | O_NOFOLLOW | O_CLOEXEC);
 	if (fd < 0)
 		return -errno;
 	if (modify)
@@ -46,41 +49,50 @@ static int touch_opened(int dir, const char *name, bool modify)
 	return result;
 }
 
-static int make_file(int dir, const char *name, bool has_data)
+static int make_file(int dir, const struct notifier_command *command)
 {
-	int result = result_of(mknodat(dir, name, S_IFREG | 0666, 0));
+	int result = result_of(mknodat(dir, command->name, S_IFREG | 0666, 0));
 
-	return result ? result : touch_opened(dir, name, has_data);
+	return result ? result : touch(dir, command, command->has_data);
 }
 
-static int rename_to(struct child *child, int dir, const char *name, const char *to_path,
-		     const char *to_name)
+/* An exclusive create makes the kernel look up even a cached name. The mount refuses it. */
+static void look_again(int dir, const char *name)
 {
-	int to_dir = reach_open(&child->reach, to_path);
+	(void)mknodat(dir, name, S_IFREG | 0666, 0);
+}
+
+static int rename_to(struct child *child, int dir, const struct notifier_command *command)
+{
+	int to_dir = reach_open(&child->reach, command->to_dir);
 	int result;
 
 	if (to_dir < 0)
 		return to_dir;
-	result = result_of(renameat(dir, name, to_dir, to_name));
+	if (command->looks_again)
+		look_again(to_dir, command->to_name);
+	result = result_of(renameat(dir, command->name, to_dir, command->to_name));
 	close(to_dir);
 	return result;
 }
 
 static int perform_in(struct child *child, int dir, const struct notifier_command *command)
 {
+	if (command->looks_again)
+		look_again(dir, command->name);
 	switch (command->op) {
 	case NOTIFIER_MKNOD:
-		return make_file(dir, command->name, command->has_data);
+		return make_file(dir, command);
 	case NOTIFIER_MKDIR:
 		return result_of(mkdirat(dir, command->name, 0777));
 	case NOTIFIER_MODIFY:
-		return touch_opened(dir, command->name, true);
+		return touch(dir, command, true);
 	case NOTIFIER_UNLINK:
 		return result_of(unlinkat(dir, command->name, 0));
 	case NOTIFIER_RMDIR:
 		return result_of(unlinkat(dir, command->name, AT_REMOVEDIR));
 	case NOTIFIER_RENAME:
-		return rename_to(child, dir, command->name, command->to_dir, command->to_name);
+		return rename_to(child, dir, command);
 	default:
 		return -EINVAL;
 	}
@@ -133,6 +145,8 @@ static bool decode(const char *packet, size_t size, struct notifier_command *ret
 	*ret_command = (struct notifier_command){
 		.op = (enum notifier_op)packet[0],
 		.has_data = packet[1] != 0,
+		.is_running = packet[2] != 0,
+		.looks_again = packet[3] != 0,
 		.dir = names[0],
 		.name = names[1],
 		.to_dir = names[2],
@@ -267,6 +281,8 @@ int notifier_send(struct notifier *notifier, const struct notifier_command *comm
 		return -ENAMETOOLONG;
 	packet[0] = (char)command->op;
 	packet[1] = command->has_data;
+	packet[2] = command->is_running;
+	packet[3] = command->looks_again;
 	size = put_name(packet, size, command->dir);
 	size = put_name(packet, size, command->name);
 	size = put_name(packet, size, command->to_dir);

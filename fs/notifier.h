@@ -32,6 +32,8 @@ enum notifier_op {
 struct notifier_command {
 	enum notifier_op op;
 	bool has_data;
+	bool is_running;  /* as a program: it can't be opened for writing, so MODIFY comes alone */
+	bool looks_again; /* the kernel must not use what it has cached of the names */
 	const char *dir;
 	const char *name;
 	const char *to_dir;

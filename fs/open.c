@@ -29,10 +29,14 @@
 #include "src/zk/code.h"
 #include "src/zk/path.h"
 
+/* __FMODE_EXEC: the kernel leaves it in the flags of a file that execve(2) opens. */
+enum { OPEN_TO_RUN = 0x20 };
+
 struct opening {
 	struct fs *fs;
 	struct request *request; /* held */
 	struct node *node;       /* held; NULL while it is being created */
+	struct node *runs;       /* held: the inode that execve(2) opens; or NULL */
 	struct join *join;
 	struct value *value;
 	uint64_t ino; /* of the inode that the kernel opens; 0: it is that of node */
@@ -80,6 +84,10 @@ static void opening_free(struct opening *opening)
 
 	if (opening->node)
 		node_drop(fs, opening->node);
+	if (opening->runs) {
+		opening->runs->running_count--;
+		node_drop(fs, opening->runs);
+	}
 	if (opening->dir)
 		node_drop(fs, opening->dir);
 	value_drop(opening->value);
@@ -152,6 +160,8 @@ static void answer(struct opening *opening, int flags)
 
 	handle->viewer = opening->request->caller;
 	handle->creates = opening->creates;
+	handle->runs = opening->runs;
+	opening->runs = NULL;
 	handle->held = (struct held_file){
 		.ino = opening->ino ? opening->ino : opening->node->ino,
 		.flags = flags,
@@ -161,8 +171,12 @@ static void answer(struct opening *opening, int flags)
 		content_take(&handle->content, opening->value);
 	handle_changed(handle);
 	/* The next fstat(2) has to tell the size of this version. */
-	if (handle->content.base && handle->content.base->mzxid != opening->node->cached_mzxid)
+	if (handle->content.base && handle->content.base->mzxid != opening->node->cached_mzxid) {
+		if (handle_is_alone(handle))
+			inval_size(opening->fs, opening->node->nodeid,
+				   value_data(handle->content.base));
 		inval_inode(opening->fs, opening->node->nodeid);
+	}
 	handle->hidden = opening->dir && opening->dir->kind == NODE_MODE;
 	opening->fi.fh = (uintptr_t)handle;
 	opening->fi.direct_io = 1;
@@ -240,6 +254,20 @@ static void on_replacement_read(void *data, int32_t code, int error, struct znod
 		znode_get_shown(opening->fs, bytes_of_text(znode->path), on_replacement, opening);
 }
 
+/* A file that had the name during this open(2) can be read as it was, beside its other handles. */
+static bool opens_remains(struct opening *opening)
+{
+	const struct node *node = opening->node;
+	struct value *remains = node->file ? node->file->remains : node->remains;
+
+	if (opening->retry != RETRY_FOUND || is_writing(opening) || !remains)
+		return false;
+	value_drop(opening->value);
+	opening->value = value_hold(remains);
+	answer(opening, opening->flags);
+	return true;
+}
+
 /*
  * The file that the kernel has under the name is gone. A retry gets the newest one under the old
  * inode. Its value is asked for first: that answer fills the cache for the steps that follow, so
@@ -249,6 +277,8 @@ static void open_gone(struct opening *opening)
 {
 	enum { TRIES_MAX = 100 };
 
+	if (opens_remains(opening))
+		return;
 	if (opening->retry == RETRY_NONE)
 		ask_for_retry(opening);
 	else if (++opening->tries > TRIES_MAX)
@@ -277,7 +307,7 @@ static int check_identity(const struct node *node, const struct znode *znode)
 
 	if (node->kind == NODE_DATA)
 		return is_null ? ENOENT : 0;
-	if (node->czxid && node->czxid != znode->stat.czxid)
+	if (node->is_former || (node->czxid && node->czxid != znode->stat.czxid))
 		return ESTALE;
 	return is_null ? ESTALE : 0;
 }
@@ -361,12 +391,35 @@ static void open_existing(struct opening *opening)
 		open_without_writing(opening);
 }
 
+static void open_to_run(void *data)
+{
+	struct opening *opening = data;
+
+	/* At the end of the mount, the client is gone by now. */
+	if (opening->request->answered)
+		opening_free(opening);
+	else
+		open_existing(opening);
+}
+
 void file_open(struct request *request, struct node *node, struct fuse_file_info *fi)
 {
-	if (node->is_misplaced)
+	struct opening *opening;
+
+	if (node->is_misplaced) {
 		request_reply_error(request, ESTALE);
-	else
-		open_existing(opening_new(request, node, fi));
+		return;
+	}
+	opening = opening_new(request, node, fi);
+	if (!(fi->flags & OPEN_TO_RUN)) {
+		open_existing(opening);
+		return;
+	}
+	opening->runs = node;
+	node_hold(node);
+	node->running_count++;
+	/* While the notifier has the file open for writing, execve(2) would fail with ETXTBSY. */
+	inject_when_done(request->fs, node, open_to_run, opening);
 }
 
 /* ---- creating by the first commit ---- */

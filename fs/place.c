@@ -47,6 +47,8 @@ char *place_shown_path(const struct fs *fs, const struct node *dir)
 		buf_printf(&text, "%s%s", first ? "" : "/", shown);
 		at += size;
 	}
+	if (dir->kind == NODE_ZKFS)
+		buf_append_text(&text, ".zkfs");
 	if (dir->kind == NODE_MODE) {
 		char mode[64];
 

@@ -8,6 +8,9 @@
  *	.data of D    set D to the value, delete source
  *	in a mode     create as the mode says, delete source
  *
+ * Between the two, a witness is created and deleted where the target can have one
+ * (fs/witness.h).
+ *
  * The delete names the version of the value that was read. Whoever is faster
  * makes the whole fail, and it begins anew with what is there then:
  *
@@ -29,12 +32,13 @@
 #include "fs/place.h"
 #include "fs/reply.h"
 #include "fs/subtree.h"
+#include "fs/witness.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 #include "src/zk/path.h"
 
-enum { RENAME_TRIES_MAX = 5 };
+enum { RENAME_TRIES_MAX = 5, WITNESS_OPERATIONS = 2 };
 
 enum target {
 	TARGET_ABSENT,
@@ -56,6 +60,9 @@ struct renaming {
 	struct create_mode mode;
 	struct value *value; /* of the source */
 	struct zk_stat stat; /* the source's */
+	bool has_witness;    /* in the multi that was sent last */
+	bool omits_witness;  /* the server has refused it */
+	size_t source_at;    /* the position of the source's delete in that multi */
 	int tries;
 	unsigned losses; /* of connections that carried the multi */
 };
@@ -173,6 +180,9 @@ static void target_set(struct renaming *renaming, const struct zk_reply *reply)
 	move_node(renaming, to_path(renaming), stat.czxid);
 	change_own_end(fs, ZK_EVENT_NODE_DELETED, from_path(renaming), true);
 	change_own_end(fs, ZK_EVENT_NODE_DATA_CHANGED, to_path(renaming), true);
+	/* The Stat in the reply does not show the witness yet. */
+	if (renaming->has_witness)
+		znode_forget(fs, to_path(renaming), ZNODE_STAT);
 }
 
 /* The target has the source's ACL, so whether it may be read isn't known: nothing is kept. */
@@ -211,12 +221,12 @@ static void renamed(struct renaming *renaming, const struct zk_reply *reply)
 	finish(renaming, 0);
 }
 
-/* Whether the multi failed by a change. Operation 0 is on the target, 1 deletes the source. */
+/* Whether the multi failed by a change. Operation 0 is on the target. */
 static bool is_worth_another_try(const struct renaming *renaming, int32_t code, size_t at)
 {
 	if (renaming->tries >= RENAME_TRIES_MAX)
 		return false;
-	if (at == 1)
+	if (at == renaming->source_at)
 		return code == ZK_BADVERSION;
 	return (renaming->target == TARGET_ABSENT && code == ZK_NODEEXISTS) ||
 	       (renaming->target == TARGET_FILE && code == ZK_NONODE);
@@ -237,33 +247,78 @@ static void on_multi(struct request *request, const struct zk_reply *reply, void
 	change_own_end(fs, ZK_EVENT_NODE_DELETED, from_path(renaming), false);
 	change_own_end(fs, target_event(renaming), to_path(renaming), false);
 	renaming->losses = reply->losses;
+	/* The target's ACL or a quota may forbid the witness. */
+	if (reply->outcome == ZK_OUTCOME_REPLIED && renaming->has_witness &&
+	    at < renaming->source_at && at + WITNESS_OPERATIONS >= renaming->source_at) {
+		renaming->omits_witness = true;
+		begin_anew(renaming);
+		return;
+	}
 	if (reply->outcome == ZK_OUTCOME_NOT_SENT ||
 	    (reply->outcome == ZK_OUTCOME_REPLIED && is_worth_another_try(renaming, code, at))) {
 		begin_anew(renaming);
 		return;
 	}
 	/* The children of a file are lock contenders. */
-	if (code == ZK_NOTEMPTY && at == 1)
+	if (code == ZK_NOTEMPTY && at == renaming->source_at)
 		error = EBUSY;
 	finish(renaming, error);
 }
 
 /* ---- the multi ---- */
 
+static bool can_have_witness(const struct renaming *renaming)
+{
+	return !renaming->omits_witness && renaming->target != TARGET_DATA &&
+	       !renaming->mode.ephemeral && !renaming->mode.sequential;
+}
+
+static void add_witness(struct renaming *renaming, struct zk_request *zk_request)
+{
+	const struct witness witness = {
+		.session = (uint64_t)zk_client_session_id(client_session(renaming->fs->client)),
+		.source_hash = witness_hash(from_path(renaming)),
+	};
+	const struct zk_acls open = zk_acls_open();
+	char *path = witness_path(to_path(renaming), &witness);
+
+	zk_request_multi_create(zk_request, bytes_of_text(path), bytes_of("", 0), &open, 0);
+	zk_request_multi_delete(zk_request, bytes_of_text(path), -1);
+	renaming->source_at += WITNESS_OPERATIONS;
+	free(path);
+}
+
+static void build(struct renaming *renaming, const struct zk_acls *acls,
+		  struct zk_request *ret_request)
+{
+	struct bytes data = value_data(renaming->value);
+
+	zk_request_multi_begin(ret_request);
+	if (acls)
+		zk_request_multi_create(ret_request, to_path(renaming), data, acls,
+					name_mode_flags(&renaming->mode));
+	else
+		zk_request_multi_set_data(ret_request, to_path(renaming), data, -1);
+	renaming->source_at = 1;
+	if (renaming->has_witness)
+		add_witness(renaming, ret_request);
+	/* The client proves by the last operation that a lost multi was not applied. */
+	zk_request_multi_delete(ret_request, from_path(renaming), renaming->stat.version);
+	zk_request_multi_end(ret_request);
+}
+
 static void submit(struct renaming *renaming, const struct zk_acls *acls)
 {
 	struct fs *fs = renaming->fs;
-	struct bytes data = value_data(renaming->value);
 	struct zk_request zk_request;
 
-	zk_request_multi_begin(&zk_request);
-	if (acls)
-		zk_request_multi_create(&zk_request, to_path(renaming), data, acls,
-					name_mode_flags(&renaming->mode));
-	else
-		zk_request_multi_set_data(&zk_request, to_path(renaming), data, -1);
-	zk_request_multi_delete(&zk_request, from_path(renaming), renaming->stat.version);
-	zk_request_multi_end(&zk_request);
+	renaming->has_witness = can_have_witness(renaming);
+	build(renaming, acls, &zk_request);
+	if (renaming->has_witness && zk_request_size(&zk_request) > fs->options->jute_maxbuffer) {
+		zk_request_release(&zk_request);
+		renaming->has_witness = false;
+		build(renaming, acls, &zk_request);
+	}
 	if (zk_request_size(&zk_request) > fs->options->jute_maxbuffer) {
 		zk_request_release(&zk_request);
 		finish(renaming, EXDEV);

@@ -24,6 +24,8 @@ enum retry {
 	RETRY_PERHAPS,
 	/* An open was ESTALE. The retry ends with an open, a create, or a lookup that fails. */
 	RETRY_OF_OPEN,
+	/* The same, and its lookup has found a file: that one had the name during this open(2). */
+	RETRY_FOUND,
 };
 
 /* Notes beyond that count or age are dropped, the oldest first. */

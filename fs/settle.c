@@ -187,20 +187,6 @@ void file_commit_all(struct fs *fs, file_then_fn then, void *data)
 
 /* ---- the end of a name, and of a session ---- */
 
-/* The newest version that a handle has read, or NULL. */
-static struct value *newest_base(const struct file *file)
-{
-	struct value *newest = NULL;
-
-	list_for_each (&file->handles, at) {
-		struct value *base = list_item(at, struct handle, link)->content.base;
-
-		if (base && (!newest || base->mzxid > newest->mzxid))
-			newest = base;
-	}
-	return newest;
-}
-
 void file_unlinked(struct node *node)
 {
 	struct file *file = node->file;
@@ -213,7 +199,7 @@ void file_unlinked(struct node *node)
 	/* If its create is under way, that decides (commit.c). */
 	if (file->unborn && !file->committing)
 		file_leave_dir(file);
-	file_leave(file, newest_base(file));
+	file_leave(file, file_newest_value(file));
 	/* The file is unlinked, so this sends nothing. */
 	file_settle_of(file, 0, NULL, NULL);
 	file_drop(file);

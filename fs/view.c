@@ -76,14 +76,19 @@ void view_stat(const struct node *node, const struct viewer *viewer, struct zk_s
 		*stat = (struct zk_stat){.mtime = file->made_ms};
 		return;
 	}
+	/* The kernel has one size for the pages of all handles. */
+	if (file->paged || !view_differs(node, stat))
+		return;
+	/* The handle that the process has opened last decides. */
 	list_for_each (&file->handles, at) {
 		const struct handle *handle = list_item(at, struct handle, link);
 
-		if (reads_old_version(handle, stat) &&
-		    opener_is_same_process(handle->viewer.thread, viewer->thread)) {
+		if (handle->writable ||
+		    !opener_is_same_process(handle->viewer.thread, viewer->thread))
+			continue;
+		if (reads_old_version(handle, stat))
 			show_value(handle->content.base, stat);
-			return;
-		}
+		return;
 	}
 }
 

@@ -103,6 +103,7 @@ static struct znode *entry_new(struct znode_cache *cache, struct bytes path)
 	znode->children = JUTE_STRINGS_NULL;
 	list_init(&znode->waiting);
 	list_init(&znode->arming);
+	list_init(&znode->formers);
 	list_init(&znode->lru);
 	list_append(&cache->lru, &znode->lru);
 	map_insert(&cache->by_path, &znode->by_path, bytes_of_text(znode->path));
@@ -130,7 +131,7 @@ static bool is_busy(const struct znode *znode)
 /* Whether it tells what no server knows. */
 static bool is_remembered(const struct znode *znode)
 {
-	return znode->listed_ms || znode->file_czxid;
+	return znode->listed_ms || znode->file_czxid || znode->replaced_count;
 }
 
 /*
@@ -192,6 +193,7 @@ void znode_cache_init(struct znode_cache *cache)
 	cache->arming_count = 0;
 	cache->on_seen = NULL;
 	cache->on_held = NULL;
+	cache->on_answered = NULL;
 }
 
 void znode_cache_release(struct znode_cache *cache)
@@ -585,6 +587,8 @@ static void on_reply(const struct zk_reply *reply, void *data)
 	znode->use_count++;
 	if (sets_watch)
 		note_armed(fs, znode, question, error, code);
+	if (!error && znode->use_count > 1 && fs->znodes.on_answered)
+		fs->znodes.on_answered(fs, znode);
 	if (code == ZK_NOAUTH && question != ASK_EXISTS && falls_back_to_exists(fs, znode))
 		wake_unreadable(fs, znode, question);
 	else

@@ -110,9 +110,11 @@ struct znode {
 	bool is_listed_ms_new;
 	zxid_t file_czxid; /* of the empty file that this mount has made here; 0: none */
 	struct list waiting;
-	unsigned use_count; /* nodes that stand for it */
-	unsigned armed;     /* ZNODE_*_WATCH that the server holds */
-	struct list arming; /* in cache->to_arm, while a watch is to be armed */
+	unsigned use_count;      /* nodes that stand for it */
+	struct list formers;     /* struct node: see fs/former.h */
+	unsigned replaced_count; /* of former inodes that a mv has left: part of the inode number */
+	unsigned armed;          /* ZNODE_*_WATCH that the server holds */
+	struct list arming;      /* in cache->to_arm, while a watch is to be armed */
 	/* For change_one_shot.c: what the next answer tells watchers of. */
 	bool changed;                /* an event has told of a newer value */
 	zxid_t changed_after;        /* a value is newer if its mzxid is above this; 0: not asked */
@@ -121,6 +123,8 @@ struct znode {
 
 /* A reply has told what a znode is now, and brought these parts; 0: it doesn't exist. */
 typedef void (*znode_seen_fn)(struct fs *fs, struct znode *znode, unsigned parts);
+/* A reply has told the Stat of a znode that a node stands for. */
+typedef void (*znode_answered_fn)(struct fs *fs, struct znode *znode);
 /* The kernel begins to hold the znode's node. */
 typedef void (*znode_held_fn)(struct fs *fs, struct znode *znode);
 
@@ -131,9 +135,10 @@ struct znode_cache {
 	bool watched;  /* the recursive watch is set: events cover all that is readable */
 	bool one_shot; /* no recursive watch: one-shot watches cover what was asked about */
 	struct list to_arm;
-	size_t arming_count;   /* questions in flight that only arm watches */
-	znode_seen_fn on_seen; /* one_shot: runs for each reply, before those who asked */
-	znode_held_fn on_held; /* one_shot */
+	size_t arming_count;           /* questions in flight that only arm watches */
+	znode_seen_fn on_seen;         /* one_shot: runs for each reply, before those who asked */
+	znode_held_fn on_held;         /* one_shot */
+	znode_answered_fn on_answered; /* runs after on_seen, before those who asked; or NULL */
 };
 
 void znode_cache_init(struct znode_cache *cache);

@@ -7,10 +7,13 @@
 #include "fs/change.h"
 #include "fs/contender.h"
 #include "fs/file.h"
+#include "fs/former.h"
 #include "fs/inject.h"
 #include "fs/inval.h"
 #include "fs/view.h"
 #include "fs/znode.h"
+#include "src/base/mem.h"
+#include "src/zk/client.h"
 #include "t/unit/cmocka.h"
 #include "t/unit/fake-znodes.h"
 
@@ -62,6 +65,16 @@ void inject_modified_name(struct fs *fs, struct node *dir, struct bytes path)
 	free(text);
 }
 
+void inject_moved(struct fs *fs, struct node *dir, struct bytes path, struct node *to_dir,
+		  struct bytes to_path, bool is_dir)
+{
+	char *text = mem_printf("%.*s to %.*s", path.size, (const char *)path.data, to_path.size,
+				(const char *)to_path.data);
+
+	note("MOVE", text);
+	free(text);
+}
+
 const char *inject_off_reason(const struct fs *fs)
 {
 	return NULL;
@@ -83,6 +96,23 @@ void inval_inode(struct fs *fs, uint64_t nodeid)
 
 void inval_entry(struct fs *fs, uint64_t parent_nodeid, const char *shown)
 {
+}
+
+void former_replaced(struct fs *fs, struct bytes path, zxid_t zxid)
+{
+}
+
+void former_answered(struct fs *fs, struct znode *znode)
+{
+}
+
+void former_tell(struct fs *fs, enum zk_event_type type, struct bytes path)
+{
+}
+
+session_id_t zk_client_session_id(const struct zk_client *client)
+{
+	return 1;
 }
 
 void contenders_deleted(struct fs *fs, struct bytes path)

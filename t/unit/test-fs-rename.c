@@ -54,11 +54,6 @@ void request_submit(struct request *sender, struct zk_request *zk_request, reque
 	zk_request_release(zk_request);
 }
 
-session_id_t zk_client_session_id(const struct zk_client *client)
-{
-	return 1;
-}
-
 void place_find(struct fs *of, struct node *dir, const char *shown, place_then_fn then, void *data)
 {
 	struct place place = {.kind = PLACE_ZNODE};

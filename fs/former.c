@@ -1,0 +1,83 @@
+#include "fs/former.h"
+
+#include "fs/file.h"
+#include "fs/fs.h"
+#include "fs/inject.h"
+#include "fs/inval.h"
+#include "fs/namespace.h"
+#include "fs/witness.h"
+
+static size_t count_formers(const struct znode *znode)
+{
+	size_t count = 0;
+
+	list_for_each (&znode->formers, at)
+		count++;
+	return count;
+}
+
+/* False: nothing is open that has to be kept. */
+static bool retire(struct fs *fs, struct node *node, zxid_t zxid)
+{
+	struct znode *znode = node->znode;
+
+	if (!file_replaced(node, zxid))
+		return false;
+	node->is_former = true;
+	if (count_formers(znode) < FORMER_COUNT_MAX) {
+		node->former_of = znode_use(fs, bytes_of_text(node->path));
+		list_append(&znode->formers, &node->former_link);
+		inject_former(fs, node, ZK_EVENT_NODE_DATA_CHANGED);
+	}
+	namespace_retyped(fs, bytes_of_text(node->path));
+	inval_inode(fs, node->nodeid);
+	return true;
+}
+
+void former_replaced(struct fs *fs, struct bytes path, zxid_t zxid)
+{
+	struct node *node = node_of_key(fs, NODE_FILE, path, NULL);
+	struct znode *znode;
+
+	if (!node)
+		return;
+	znode = znode_use(fs, path);
+	if (retire(fs, node, zxid))
+		znode->replaced_count++;
+	znode_unuse(fs, znode);
+}
+
+void former_answered(struct fs *fs, struct znode *znode)
+{
+	struct bytes path = bytes_of_text(znode->path);
+	const struct zk_stat *stat = &znode->stat;
+	struct node *node = node_of_key(fs, NODE_FILE, path, NULL);
+
+	if (!node || node->stat.czxid != stat->czxid || node->stat.mzxid >= stat->mzxid)
+		return;
+	node_hold(node);
+	if (witness_is_shown_by(stat))
+		former_replaced(fs, path, stat->mzxid);
+	else if (node->running_count > 0)
+		(void)retire(fs, node, stat->mzxid); /* the inode number stays */
+	if (node->attached)
+		node->stat = *stat; /* each version is looked at once */
+	node_drop(fs, node);
+}
+
+void former_tell(struct fs *fs, enum zk_event_type type, struct bytes path)
+{
+	struct znode *znode = znode_peek(fs, path);
+
+	if (!znode || list_is_empty(&znode->formers) || type == ZK_EVENT_NODE_CREATED)
+		return;
+	znode = znode_use(fs, path);
+	list_for_each_safe (&znode->formers, at) {
+		struct node *node = list_item(at, struct node, former_link);
+
+		if (type == ZK_EVENT_NODE_DELETED)
+			node_leave_formers(fs, node);
+		inject_former(fs, node, type);
+	}
+	znode_unuse(fs, znode);
+}

@@ -1,0 +1,39 @@
+#ifndef FS_WITNESS_H
+#define FS_WITNESS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "src/base/bytes.h"
+#include "src/zk/record.h"
+
+/*
+ * The witness of a mv. To other mounts, the multi of a mv looks like a write that a delete happens
+ * to follow: servers before 3.9 send no zxid with an event, and one-shot watches and a comparison
+ * after a lost connection see only the result. So the multi also creates a child of the target,
+ * and deletes it again. No client can ever list or read that child, but it leaves two traces:
+ *
+ *  - its events, whose name says which session has moved which source;
+ *  - a Stat of the target whose pzxid equals its mzxid, until the next write or lock.
+ *
+ * The name has the form of a lock contender, which all releases of the mount ignore:
+ *
+ *	session:16 hex | hash of the source's path:16 hex | "__rlock__2147483647"
+ */
+struct witness {
+	uint64_t session;
+	uint64_t source_hash;
+};
+
+uint64_t witness_hash(struct bytes source_path);
+
+/* The path of the witness below target. The caller frees it. */
+char *witness_path(struct bytes target, const struct witness *witness);
+
+/* False: path is that of no witness. */
+bool witness_parse(struct bytes path, struct witness *ret_witness);
+
+/* Whether the last change of the value was a mv over an existing file. */
+bool witness_is_shown_by(const struct zk_stat *stat);
+
+#endif
