@@ -5,7 +5,7 @@ test_on_both_servers
 test_skip_file_without FUSE,KAZOO,INOTIFYWAIT,ROOT
 
 prereq_NAMESPACES () {
-	unshare -m -p -f --mount-proc true 2>/dev/null || { echo "no namespaces"; return 1; }
+	unshare -m -p -f true 2>/dev/null || { echo "no namespaces"; return 1; }
 }
 
 # refuse.py ERRNO NUMBER COMMAND...: runs COMMAND, for which that system call fails.
@@ -33,6 +33,17 @@ mount_by () {
 		"$TEST_WORK/$by_name" >"$by_name.log" 2>&1 & } &&
 	wait_for 30 "grep 'is mounted at' $by_name.log"
 }
+
+# container.sh COMMAND...: for a new mount namespace. Its copies of other tests' mounts would keep
+# those alive.
+cat >container.sh <<\EOF
+grep " - fuse" /proc/self/mountinfo | cut -d " " -f 5 | grep -vF "$PWD/" |
+while read -r copy
+do
+	umount -c -l -n "$(printf %b "$copy" | head -n 1)" 2>/dev/null
+done
+exec "$@"
+EOF
 
 # is_told FILE: the watcher that writes to FILE hears of a new file in /conf/deep.
 is_told () {
@@ -79,7 +90,8 @@ done
 
 test_expect_success NAMESPACES 'so does one in another mount namespace, whose end ends the mount' - <<\EOT
 	mount_by m1 env &&
-	{ unshare -m inotifywait -m --format '%e %w%f' -e close_write m1/conf/deep >out 2>err & } &&
+	{ unshare -m sh container.sh inotifywait -m --format '%e %w%f' -e close_write m1/conf/deep \
+		>out 2>err & } &&
 	container=$! &&
 	wait_for 10 'grep established err' &&
 	umount m1 &&
@@ -90,9 +102,9 @@ EOT
 
 test_expect_success NAMESPACES 'a mount that cannot be reached any more says so once' - <<\EOT
 	mount_by m1 "$PYTHON" refuse.py EPERM $open_tree &&
-	{ unshare -m inotifywait -m m1/conf/deep >out 2>err & } &&
+	{ unshare -m sh container.sh inotifywait -m m1/conf/deep >out2 2>err2 & } &&
 	container=$! &&
-	wait_for 10 'grep established err' &&
+	wait_for 10 'grep established err2' &&
 	umount m1 &&
 	zk create /conf/deep/unheard x &&
 	wait_for 10 "grep '^inotify off: ' /proc/$container/cwd/m1/.zkfs/status" &&
