@@ -93,6 +93,7 @@
  *	rename.c     rename of a file
  *	rename_tree.c   rename of a directory
  *	subtree      a znode with all that is below it, read for that
+ *	protect      whether a rename would let others read a value
  *	place        what a shown name in a directory stands for
  *	name         how the name of a znode is shown
  *	stored_name  names that ZooKeeper doesn't take

@@ -40,6 +40,7 @@ fs_libfs_a_SOURCES = \
 	%D%/overflow.c %D%/overflow.h \
 	%D%/pages.c \
 	%D%/place.c %D%/place.h \
+	%D%/protect.c %D%/protect.h \
 	%D%/reach.c %D%/reach.h \
 	%D%/rename.c \
 	%D%/rename_tree.c \

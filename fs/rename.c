@@ -5,20 +5,22 @@
  *	------        ----------
  *	absent        create target with the value and the ACL, delete source
  *	a file        set target to the value, delete source
+ *	a file with   delete target, create it with the value and the ACL, delete source:
+ *	more readers  a multi can't hold a setACL (fs/protect.h)
  *	.data of D    set D to the value, delete source
  *	in a mode     create as the mode says, delete source
  *
- * Between the two, a witness is created and deleted where the target can have one
+ * Before the source is deleted, a witness is created and deleted where the target can have one
  * (fs/witness.h).
  *
  * The delete names the version of the value that was read. Whoever is faster
  * makes the whole fail, and it begins anew with what is there then:
  *
  *	find both places -> settle the source -> read the source -> look at the target
- *	     -> read the ACL (absent only) -> multi
+ *	     -> read the source's ACL -> unless that is public, an existing target's -> multi
  *
  * A directory goes to rename_tree.c. What doesn't go this way is EXDEV: mv(1)
- * copies then.
+ * copies then. If that copy would have more readers, it is EACCES.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -30,8 +32,8 @@
 #include "fs/name.h"
 #include "fs/namespace.h"
 #include "fs/place.h"
+#include "fs/protect.h"
 #include "fs/reply.h"
-#include "fs/subtree.h"
 #include "fs/witness.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
@@ -43,6 +45,7 @@ enum { RENAME_TRIES_MAX = 5, WITNESS_OPERATIONS = 2 };
 enum target {
 	TARGET_ABSENT,
 	TARGET_FILE,
+	TARGET_EXPOSED, /* a file with more readers than the source has */
 	TARGET_DATA,
 	TARGET_MODE,
 };
@@ -63,6 +66,9 @@ struct renaming {
 	bool has_witness;    /* in the multi that was sent last */
 	bool omits_witness;  /* the server has refused it */
 	size_t source_at;    /* the position of the source's delete in that multi */
+	struct buf acl_memory;
+	struct zk_acls acls; /* the source's */
+	bool must_copy;      /* no multi can do it */
 	int tries;
 	unsigned losses; /* of connections that carried the multi */
 };
@@ -87,6 +93,7 @@ static void release(struct renaming *renaming)
 		node_drop(fs, renaming->source);
 	node_drop(fs, renaming->to_dir);
 	value_drop(renaming->value);
+	buf_release(&renaming->acl_memory);
 	request_drop(renaming->request);
 	free(renaming->to_shown);
 	free(renaming->from);
@@ -104,9 +111,9 @@ static void finish(struct renaming *renaming, int error)
 
 static enum zk_event_type target_event(const struct renaming *renaming)
 {
-	bool creates = renaming->target == TARGET_ABSENT || renaming->target == TARGET_MODE;
+	bool sets = renaming->target == TARGET_FILE || renaming->target == TARGET_DATA;
 
-	return creates ? ZK_EVENT_NODE_CREATED : ZK_EVENT_NODE_DATA_CHANGED;
+	return sets ? ZK_EVENT_NODE_DATA_CHANGED : ZK_EVENT_NODE_CREATED;
 }
 
 /* Move the source's node to the target. The node that was there has no name any more. */
@@ -124,6 +131,7 @@ static void move_node(struct renaming *renaming, struct bytes path, zxid_t czxid
 	switch (renaming->target) {
 	case TARGET_ABSENT:
 	case TARGET_FILE:
+	case TARGET_EXPOSED:
 		node_move(fs, renaming->source, path, czxid);
 		return;
 	case TARGET_MODE:
@@ -194,6 +202,8 @@ static void target_created(struct renaming *renaming, const struct zk_reply *rep
 	char *given = renaming->mode.sequential ? read_created_path(reply) : NULL;
 
 	renaming->to = given ? given : mem_strdup(asked);
+	if (renaming->target == TARGET_EXPOSED)
+		znode_deleted(fs, to_path(renaming));
 	znode_forget(fs, to_path(renaming), ZNODE_STAT | ZNODE_DATA);
 	if (renaming->value->size == 0)
 		znode_made_as_file(fs, to_path(renaming), czxid);
@@ -201,6 +211,8 @@ static void target_created(struct renaming *renaming, const struct zk_reply *rep
 	file_renamed(renaming->source, renaming->value, czxid);
 	move_node(renaming, to_path(renaming), czxid);
 	change_own_end(fs, ZK_EVENT_NODE_DELETED, from_path(renaming), true);
+	if (renaming->target == TARGET_EXPOSED)
+		change_own_end(fs, ZK_EVENT_NODE_DELETED, to_path(renaming), true);
 	change_own_end_as(fs, ZK_EVENT_NODE_CREATED, bytes_of_text(asked), to_path(renaming),
 			  czxid);
 	free(asked);
@@ -229,7 +241,8 @@ static bool is_worth_another_try(const struct renaming *renaming, int32_t code, 
 	if (at == renaming->source_at)
 		return code == ZK_BADVERSION;
 	return (renaming->target == TARGET_ABSENT && code == ZK_NODEEXISTS) ||
-	       (renaming->target == TARGET_FILE && code == ZK_NONODE);
+	       ((renaming->target == TARGET_FILE || renaming->target == TARGET_EXPOSED) &&
+		code == ZK_NONODE);
 }
 
 static void on_multi(struct request *request, const struct zk_reply *reply, void *data)
@@ -246,6 +259,8 @@ static void on_multi(struct request *request, const struct zk_reply *reply, void
 	}
 	change_own_end(fs, ZK_EVENT_NODE_DELETED, from_path(renaming), false);
 	change_own_end(fs, target_event(renaming), to_path(renaming), false);
+	if (renaming->target == TARGET_EXPOSED)
+		change_own_end(fs, ZK_EVENT_NODE_DELETED, to_path(renaming), false);
 	renaming->losses = reply->losses;
 	/* The target's ACL or a quota may forbid the witness. */
 	if (reply->outcome == ZK_OUTCOME_REPLIED && renaming->has_witness &&
@@ -260,7 +275,7 @@ static void on_multi(struct request *request, const struct zk_reply *reply, void
 		return;
 	}
 	/* The children of a file are lock contenders. */
-	if (code == ZK_NOTEMPTY && at == renaming->source_at)
+	if (code == ZK_NOTEMPTY)
 		error = EBUSY;
 	finish(renaming, error);
 }
@@ -288,18 +303,21 @@ static void add_witness(struct renaming *renaming, struct zk_request *zk_request
 	free(path);
 }
 
-static void build(struct renaming *renaming, const struct zk_acls *acls,
-		  struct zk_request *ret_request)
+static void build(struct renaming *renaming, struct zk_request *ret_request)
 {
 	struct bytes data = value_data(renaming->value);
 
 	zk_request_multi_begin(ret_request);
-	if (acls)
-		zk_request_multi_create(ret_request, to_path(renaming), data, acls,
+	renaming->source_at = 1;
+	if (renaming->target == TARGET_EXPOSED) {
+		zk_request_multi_delete(ret_request, to_path(renaming), -1);
+		renaming->source_at++;
+	}
+	if (target_event(renaming) == ZK_EVENT_NODE_CREATED)
+		zk_request_multi_create(ret_request, to_path(renaming), data, &renaming->acls,
 					name_mode_flags(&renaming->mode));
 	else
 		zk_request_multi_set_data(ret_request, to_path(renaming), data, -1);
-	renaming->source_at = 1;
 	if (renaming->has_witness)
 		add_witness(renaming, ret_request);
 	/* The client proves by the last operation that a lost multi was not applied. */
@@ -307,21 +325,26 @@ static void build(struct renaming *renaming, const struct zk_acls *acls,
 	zk_request_multi_end(ret_request);
 }
 
-static void submit(struct renaming *renaming, const struct zk_acls *acls)
+static void leave_to_copy(struct renaming *renaming)
+{
+	finish(renaming, protect_allows(&renaming->acls, file_acls(renaming->fs)) ? EXDEV : EACCES);
+}
+
+static void submit(struct renaming *renaming)
 {
 	struct fs *fs = renaming->fs;
 	struct zk_request zk_request;
 
 	renaming->has_witness = can_have_witness(renaming);
-	build(renaming, acls, &zk_request);
+	build(renaming, &zk_request);
 	if (renaming->has_witness && zk_request_size(&zk_request) > fs->options->jute_maxbuffer) {
 		zk_request_release(&zk_request);
 		renaming->has_witness = false;
-		build(renaming, acls, &zk_request);
+		build(renaming, &zk_request);
 	}
 	if (zk_request_size(&zk_request) > fs->options->jute_maxbuffer) {
 		zk_request_release(&zk_request);
-		finish(renaming, EXDEV);
+		leave_to_copy(renaming);
 		return;
 	}
 	zk_request.session_bound = renaming->mode.ephemeral;
@@ -329,33 +352,76 @@ static void submit(struct renaming *renaming, const struct zk_acls *acls)
 	zk_request.connection_bound = true;
 	zk_request.losses = renaming->losses;
 	change_own_begin(fs, ZK_EVENT_NODE_DELETED, from_path(renaming));
+	if (renaming->target == TARGET_EXPOSED)
+		change_own_begin(fs, ZK_EVENT_NODE_DELETED, to_path(renaming));
 	change_own_begin(fs, target_event(renaming), to_path(renaming));
 	request_submit(renaming->request, &zk_request, on_multi, renaming);
 }
 
-static void on_acl(struct request *request, const struct zk_reply *reply, void *data)
+/* ---- the ACLs ---- */
+
+static void create_target(struct renaming *renaming)
+{
+	if (renaming->target != TARGET_MODE)
+		renaming->mode.ephemeral = renaming->stat.ephemeral_owner != 0;
+	if (protect_is_masked(&renaming->acls))
+		leave_to_copy(renaming);
+	else
+		submit(renaming);
+}
+
+static void on_target_acl(struct request *request, const struct zk_reply *reply, void *data)
 {
 	struct renaming *renaming = data;
 	struct zk_get_acl_response response;
 	int error = reply_acl(reply, &response);
 
-	if (!error && subtree_acls_are_masked(&response.acls))
-		error = EXDEV;
-	if (error)
+	if (!error && protect_allows(&renaming->acls, &response.acls)) {
+		submit(renaming);
+	} else if (error && error != EACCES && error != ENOENT) {
 		finish(renaming, error);
-	else
-		submit(renaming, &response.acls);
+	} else if (renaming->target == TARGET_DATA) {
+		finish(renaming, error ? error : EACCES); /* a directory can't be created again */
+	} else {
+		renaming->target = error == ENOENT ? TARGET_ABSENT : TARGET_EXPOSED;
+		create_target(renaming);
+	}
 }
 
-static void create_target(struct renaming *renaming)
+static void on_source_acl(struct request *request, const struct zk_reply *reply, void *data)
+{
+	struct renaming *renaming = data;
+	struct zk_get_acl_response response;
+	struct zk_request zk_request;
+	int error = reply_acl(reply, &response);
+
+	if (error) {
+		finish(renaming, error);
+		return;
+	}
+	buf_reset(&renaming->acl_memory);
+	buf_append(&renaming->acl_memory, response.acls.encoded.data,
+		   bytes_size(response.acls.encoded));
+	renaming->acls = response.acls;
+	renaming->acls.encoded.data = renaming->acl_memory.data;
+	if (renaming->must_copy) {
+		leave_to_copy(renaming);
+	} else if (target_event(renaming) == ZK_EVENT_NODE_CREATED) {
+		create_target(renaming);
+	} else if (protect_is_public(&renaming->acls)) {
+		submit(renaming);
+	} else {
+		zk_request_get_acl(&zk_request, to_path(renaming));
+		request_submit(request, &zk_request, on_target_acl, renaming);
+	}
+}
+
+static void read_acls(struct renaming *renaming)
 {
 	struct zk_request zk_request;
 
-	if (renaming->target == TARGET_ABSENT)
-		renaming->mode =
-			(struct create_mode){.ephemeral = renaming->stat.ephemeral_owner != 0};
 	zk_request_get_acl(&zk_request, from_path(renaming));
-	request_submit(renaming->request, &zk_request, on_acl, renaming);
+	request_submit(renaming->request, &zk_request, on_source_acl, renaming);
 }
 
 /* ---- looking at source and target ---- */
@@ -366,7 +432,7 @@ static void on_target(void *data, int32_t code, int error, struct znode *znode)
 
 	if (code == ZK_NONODE) {
 		renaming->target = TARGET_ABSENT;
-		create_target(renaming);
+		read_acls(renaming);
 	} else if (error) {
 		finish(renaming, error);
 	} else if (renaming->no_replace) {
@@ -375,7 +441,8 @@ static void on_target(void *data, int32_t code, int error, struct znode *znode)
 		finish(renaming, EISDIR);
 	} else {
 		renaming->target = TARGET_FILE;
-		submit(renaming, NULL);
+		renaming->mode.ephemeral = false;
+		read_acls(renaming);
 	}
 }
 
@@ -393,16 +460,9 @@ static void look_at_target(struct renaming *renaming)
 	struct fs *fs = renaming->fs;
 	struct node *node;
 
-	switch (renaming->target) {
-	case TARGET_DATA:
-		submit(renaming, NULL);
+	if (renaming->target == TARGET_DATA || renaming->target == TARGET_MODE) {
+		read_acls(renaming);
 		return;
-	case TARGET_MODE:
-		create_target(renaming);
-		return;
-	case TARGET_ABSENT:
-	case TARGET_FILE:
-		break;
 	}
 	node = node_of_path(fs, to_path(renaming));
 	if (node && file_is_unborn(node)) {
@@ -460,8 +520,7 @@ static int take_target(struct renaming *renaming, const struct place *place)
 		return EPERM;
 	} else if (place->has_mode) {
 		/* Not every server can create these in a multi. */
-		if (place->mode.container || place->mode.ttl_ms)
-			return EXDEV;
+		renaming->must_copy |= place->mode.container || place->mode.ttl_ms;
 		renaming->target = TARGET_MODE;
 		renaming->mode = place->mode;
 	}
@@ -487,7 +546,9 @@ static void on_turn(void *data, int error)
 {
 	struct renaming *renaming = data;
 
-	if (renaming->source && node_is_dir(renaming->source))
+	if (renaming->must_copy && !(renaming->source && file_is_unborn(renaming->source)))
+		read_acls(renaming);
+	else if (renaming->source && node_is_dir(renaming->source))
 		rename_dir(renaming);
 	else if (renaming->source)
 		file_settle(renaming->source, on_source_settled, renaming);
@@ -501,7 +562,7 @@ static void on_to_place(void *data, int error, const struct place *place)
 
 	if (!error)
 		error = take_target(renaming, place);
-	if (!error && renaming->target != TARGET_DATA &&
+	if (!error && !renaming->must_copy && renaming->target != TARGET_DATA &&
 	    bytes_equal(from_path(renaming), to_path(renaming))) {
 		finish(renaming, 0);
 		return;
@@ -515,9 +576,8 @@ static void on_to_place(void *data, int error, const struct place *place)
 /* For .data it is EXDEV: mv(1) copies it, and removes it afterwards. */
 static int take_source(struct renaming *renaming, const struct place *place)
 {
-	if (place->kind == PLACE_DATA)
-		return EXDEV;
-	if (place->kind != PLACE_ZNODE)
+	renaming->must_copy = place->kind == PLACE_DATA;
+	if (place->kind != PLACE_ZNODE && place->kind != PLACE_DATA)
 		return EPERM;
 	if (name_is_contender(zk_path_name(bytes_of_text(place->path))) ||
 	    zk_path_is_system(bytes_of_text(place->path)))
@@ -554,6 +614,7 @@ void namespace_rename(struct request *request, struct node *dir, const char *sho
 		return;
 	}
 	renaming = mem_zalloc(sizeof(*renaming));
+	buf_init(&renaming->acl_memory, SIZE_MAX); /* a reply bounds it */
 	renaming->request = request;
 	renaming->fs = request->fs;
 	renaming->to_dir = to_dir;

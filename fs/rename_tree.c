@@ -258,7 +258,7 @@ static void on_subtree(void *data, int error, struct subtree *subtree)
 	zk_request_multi_end(&zk_request);
 	if (zk_request_size(&zk_request) > renaming->fs->options->jute_maxbuffer) {
 		zk_request_release(&zk_request);
-		finish(renaming, EXDEV);
+		finish(renaming, subtree_copy_errno(subtree));
 		return;
 	}
 	/* After a lost connection the source may consist of other znodes, with the same versions.

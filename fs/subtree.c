@@ -6,6 +6,7 @@
 
 #include "fs/file.h"
 #include "fs/name.h"
+#include "fs/protect.h"
 #include "fs/reply.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
@@ -19,20 +20,6 @@ enum {
 };
 
 static void add_item(struct subtree *subtree, char *path);
-
-bool subtree_acls_are_masked(const struct zk_acls *acls)
-{
-	struct zk_acl acl;
-
-	for (size_t at = 0; zk_acls_next(acls, &at, &acl);) {
-		size_t size = bytes_size(acl.id);
-
-		if (bytes_equal_text(acl.scheme, "digest") && size >= 2 &&
-		    memcmp((const char *)acl.id.data + size - 2, ":x", 2) == 0)
-			return true;
-	}
-	return false;
-}
 
 void subtree_free(struct subtree *subtree)
 {
@@ -61,6 +48,8 @@ static void one_less(struct subtree *subtree)
 	ASSERT(subtree->pending > 0);
 	if (--subtree->pending > 0)
 		return;
+	if (subtree->must_copy)
+		fail(subtree, subtree_copy_errno(subtree));
 	if (!subtree->error) {
 		subtree->then(subtree->data, 0, subtree);
 		return;
@@ -73,7 +62,7 @@ static void add_size(struct subtree *subtree, size_t size)
 {
 	subtree->size += size;
 	if (subtree->size > subtree->size_max)
-		fail(subtree, EXDEV);
+		subtree->must_copy = true;
 }
 
 /* ---- the answers about an item ---- */
@@ -109,6 +98,8 @@ static void on_children(void *data, int32_t code, int error, struct znode *znode
 	for (size_t at = 0; !subtree->error && jute_strings_next(&znode->children, &at, &name);) {
 		if (name_is_contender(name))
 			fail(subtree, EBUSY);
+		else if (subtree->count >= SUBTREE_COUNT_MAX)
+			subtree->must_copy = true;
 		else
 			add_item(subtree, zk_path_join(bytes_of_text(item->path), name));
 	}
@@ -122,11 +113,11 @@ static void on_acl(struct request *request, const struct zk_reply *reply, void *
 	struct zk_get_acl_response response;
 	int error = reply_acl(reply, &response);
 
-	if (!error && subtree_acls_are_masked(&response.acls))
-		error = EXDEV;
 	if (error) {
 		fail(subtree, error);
 	} else {
+		subtree->must_copy |= protect_is_masked(&response.acls);
+		subtree->is_protected |= !protect_allows(&response.acls, file_acls(request->fs));
 		buf_append(&item->acl_buf, response.acls.encoded.data,
 			   bytes_size(response.acls.encoded));
 		item->acls = response.acls;
@@ -147,10 +138,13 @@ static void on_settled(void *data, int error)
 	if (error)
 		fail(subtree, error);
 	if (!subtree->error) {
-		subtree->pending += 3;
+		subtree->pending += 2;
 		zk_request_get_acl(&zk_request, path);
 		request_submit(subtree->request, &zk_request, on_acl, item);
-		znode_get(fs, path, ZNODE_DATA, on_value, item);
+		if (!subtree->must_copy) {
+			subtree->pending++;
+			znode_get(fs, path, ZNODE_DATA, on_value, item);
+		}
 		znode_get(fs, path, ZNODE_CHILDREN, on_children, item);
 	}
 	one_less(subtree);
@@ -168,8 +162,7 @@ static void add_item(struct subtree *subtree, char *path)
 	buf_init(&item->acl_buf, ACL_SIZE_MAX);
 	list_init(&item->link);
 	list_append(&subtree->items, &item->link);
-	if (++subtree->count > SUBTREE_COUNT_MAX)
-		fail(subtree, EXDEV);
+	subtree->count++;
 	add_size(subtree, 2 * strlen(path) + ITEM_OVERHEAD);
 
 	subtree->pending++;

@@ -1,6 +1,8 @@
 #ifndef FS_SUBTREE_H
 #define FS_SUBTREE_H
 
+#include <errno.h>
+
 #include "fs/request.h"
 
 /*
@@ -30,6 +32,9 @@ struct subtree {
 	size_t size_max;
 	unsigned pending;
 	int error;
+	bool must_copy;    /* no request can hold it; only its ACLs are still read */
+	bool is_protected; /* a copy, which gets the ACL of the option acl, would have more readers
+			    */
 	void (*then)(void *data, int error, struct subtree *subtree);
 	void *data;
 };
@@ -39,6 +44,7 @@ struct subtree {
  * it frees; or NULL and
  *
  *	EXDEV  larger than size_max or SUBTREE_COUNT_MAX, or with an ACL that is masked
+ *	EACCES the same, where the copy that mv(1) would make is less protected
  *	EBUSY  it has a lock contender
  *	EPERM  another session's ephemeral is in it
  */
@@ -46,7 +52,10 @@ void subtree_read(struct request *request, struct bytes path, size_t size_max,
 		  void (*then)(void *data, int error, struct subtree *subtree), void *data);
 void subtree_free(struct subtree *subtree);
 
-/* Without ADMIN the server shows "user:x" for a digest (GetACL): such ACLs can't be set again. */
-bool subtree_acls_are_masked(const struct zk_acls *acls);
+/* What to answer for a subtree that one request can't move. */
+static inline int subtree_copy_errno(const struct subtree *subtree)
+{
+	return subtree->is_protected ? EACCES : EXDEV;
+}
 
 #endif

@@ -87,9 +87,10 @@ struct node *namespace_node(struct fs *of, const struct znode *znode)
 			znode->stat.czxid);
 }
 
-bool subtree_acls_are_masked(const struct zk_acls *acls)
+const struct zk_acls *file_acls(const struct fs *of)
 {
-	return false;
+	fail();
+	return NULL;
 }
 
 struct node *file_unborn_first(const struct node *dir)
@@ -198,6 +199,20 @@ static void reply_multi(struct buf *buf, zxid_t zxid)
 	buf_release(buf);
 }
 
+static void reply_acl(void)
+{
+	struct zk_get_acl_response response = {0};
+	struct zk_reply zk_reply = {.outcome = ZK_OUTCOME_REPLIED};
+	struct buf buf;
+
+	response.acls = zk_acls_open();
+	buf_init(&buf, BODY_SIZE_MAX);
+	zk_get_acl_response_write(&buf, &response);
+	jute_reader_init(&zk_reply.body, buf.data, buf.size, BODY_SIZE_MAX);
+	reply(ZK_OP_GET_ACL, &zk_reply);
+	buf_release(&buf);
+}
+
 /* The reply has come; what is asked from now on isn't answered yet. */
 static void rename_onto(const char *target)
 {
@@ -208,6 +223,7 @@ static void rename_onto(const char *target)
 
 	namespace_rename(&request, dir, "f", dir, target, 0);
 	fake_znodes_answer_all();
+	reply_acl();
 	fake_znodes_begin_multi();
 	fake_znodes_delete("/d/f");
 	fake_znodes_set(path);
@@ -220,20 +236,6 @@ static void rename_onto(const char *target)
 	write_result(&buf, ZK_OP_DELETE);
 	reply_multi(&buf, stat.mzxid);
 	free(path);
-}
-
-static void reply_acl(void)
-{
-	struct zk_get_acl_response response = {0};
-	struct zk_reply zk_reply = {.outcome = ZK_OUTCOME_REPLIED};
-	struct buf buf;
-
-	response.acls.encoded = bytes_of("", 0);
-	buf_init(&buf, BODY_SIZE_MAX);
-	zk_get_acl_response_write(&buf, &response);
-	jute_reader_init(&zk_reply.body, buf.data, buf.size, BODY_SIZE_MAX);
-	reply(ZK_OP_GET_ACL, &zk_reply);
-	buf_release(&buf);
 }
 
 static void write_created(struct buf *buf, const char *path)
