@@ -38,6 +38,12 @@ void access_release(struct map *entries)
 	map_release(entries);
 }
 
+void access_forget_all(struct fs *fs)
+{
+	access_release(&fs->files->access);
+	map_init(&fs->files->access);
+}
+
 static bool is_of(const struct access *access, const struct zk_stat *stat)
 {
 	return stat && access->czxid == stat->czxid && access->aversion == stat->aversion;

@@ -36,6 +36,8 @@ void access_learn(struct fs *fs, struct bytes path, int32_t perm);
 /* The mount has created the znode, with the ACL of its option acl. */
 void access_learn_created(struct fs *fs, struct bytes path);
 
+void access_forget_all(struct fs *fs);
+
 void access_release(struct map *entries);
 
 #endif

@@ -8,7 +8,6 @@
 #include "fs/file.h"
 #include "fs/name.h"
 #include "fs/place.h"
-#include "fs/reply.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
@@ -593,32 +592,4 @@ void dir_read(struct request *request, struct fuse_file_info *fi, size_t size, o
 	stream->asking++;
 	znode_get(stream->fs, bytes_of_text(stream->dir->path), ZNODE_CHILDREN, on_rewound,
 		  rewinding);
-}
-
-/* ---- sync ---- */
-
-static void on_synced(struct request *request, const struct zk_reply *reply, void *data)
-{
-	request_reply_error(request, reply_errno(reply));
-}
-
-static void send_sync(void *data, int error)
-{
-	struct request *request = data;
-	struct zk_request zk_request;
-
-	/* The events of all changes that the leader had made come before this reply. */
-	zk_request_sync(&zk_request, bytes_of_text(request->fs->root_path));
-	request_submit(request, &zk_request, on_synced, NULL);
-	request_drop(request);
-}
-
-void dir_sync(struct request *request, struct node *dir)
-{
-	if (dir->kind != NODE_DIR) {
-		request_reply_error(request, 0);
-		return;
-	}
-	request_hold(request);
-	file_after_released(request->fs, send_sync, request);
 }

@@ -11,6 +11,7 @@
 #include "fs/inval.h"
 #include "fs/reply.h"
 #include "fs/settle.h"
+#include "fs/sync.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
@@ -428,7 +429,9 @@ static void on_server_synced(struct request *request, const struct zk_reply *rep
 {
 	struct operation *operation = data;
 
-	(void)request; /* it is operation->request */
+	/* sync(1) opens for reading. A writer's fsync must not make its next write dearer. */
+	if (!operation->handle->writable)
+		sync_forget_acls(request->fs);
 	answer_committed(operation, reply_errno(reply));
 }
 

@@ -101,6 +101,7 @@
  *	statfs       df
  *	xattr        extended attributes: what ZooKeeper knows of a znode
  *	dir          directory streams
+ *	sync         fsync of a directory
  *	virtual      the files of .zkfs/
  *	srvr         asks a server for its part in the ensemble, for .zkfs/status
  *
@@ -162,9 +163,10 @@ struct fs {
 	struct retries retries;       /* of system calls that were ESTALE */
 	struct tls_context *word_tls; /* for srvr.h; NULL: without TLS */
 	bool session_live;            /* a session is established and its connection is up */
-	bool closing;                 /* the mount is going: dirty files are being committed */
-	const char *callers_fault;    /* what /proc fails to tell of writers; NULL: nothing */
-	uint64_t wait_max_ms;         /* the longest that the kernel lets a request take; 0: any */
+	bool syncs_by_txn; /* the server of this connection does not confirm a sync: fs/sync.h */
+	bool closing;      /* the mount is going: dirty files are being committed */
+	const char *callers_fault; /* what /proc fails to tell of writers; NULL: nothing */
+	uint64_t wait_max_ms;      /* the longest that the kernel lets a request take; 0: any */
 };
 
 static inline bool fs_is_root(const struct fs *fs, struct bytes path)

@@ -56,6 +56,7 @@ fs_libfs_a_SOURCES = \
 	%D%/statfs.c %D%/statfs.h \
 	%D%/stored_name.c %D%/stored_name.h \
 	%D%/subtree.c %D%/subtree.h \
+	%D%/sync.c %D%/sync.h \
 	%D%/value.c \
 	%D%/view.c %D%/view.h \
 	%D%/virtual.c %D%/virtual.h \

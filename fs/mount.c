@@ -339,6 +339,7 @@ static void on_lost(struct mount *mount)
 	if (!mount->fs.session_live)
 		return;
 	mount->fs.session_live = false;
+	mount->fs.syncs_by_txn = false;
 	virtual_disconnected(&mount->fs);
 	znode_forget_all(&mount->fs);
 	change_disconnected(&mount->fs);

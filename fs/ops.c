@@ -14,6 +14,7 @@
 #include "fs/namespace.h"
 #include "fs/request.h"
 #include "fs/statfs.h"
+#include "fs/sync.h"
 #include "fs/virtual.h"
 #include "fs/xattr.h"
 
@@ -261,7 +262,7 @@ static void op_fsyncdir(fuse_req_t fuse, fuse_ino_t nodeid, int datasync, struct
 	struct node *dir = node_or_refuse(fuse, nodeid);
 
 	if (dir)
-		dir_sync(request_begin(fs_of(fuse), fuse), dir);
+		sync_dir(request_begin(fs_of(fuse), fuse), dir);
 }
 
 /* ---- values ---- */

@@ -188,6 +188,7 @@ void znode_cache_init(struct znode_cache *cache)
 	list_init(&cache->lru);
 	list_init(&cache->to_arm);
 	cache->size = 0;
+	cache->round = 0;
 	cache->watched = false;
 	cache->one_shot = false;
 	cache->arming_count = 0;
@@ -246,6 +247,17 @@ static bool is_covered(const struct fs *fs, const struct znode *znode)
 	return fs->session_live && is_watched && znode->exists && znode->readable;
 }
 
+static void note_checked(const struct fs *fs, struct znode *znode)
+{
+	znode->checked_ms = loop_now_ms(fs->loop);
+	znode->checked_round = fs->znodes.round;
+}
+
+void znode_check_again(struct fs *fs)
+{
+	fs->znodes.round++;
+}
+
 msec_t znode_fresh_ms(const struct fs *fs, const struct znode *znode)
 {
 	const struct zk_client *session = client_session(fs->client);
@@ -256,7 +268,7 @@ msec_t znode_fresh_ms(const struct fs *fs, const struct znode *znode)
 	if (!is_covered(fs, znode))
 		return 0;
 	/* No event tells of a changed ACL, after which other events may fail to come. */
-	if (now_ms - znode->checked_ms > timeout_ms)
+	if (now_ms - znode->checked_ms > timeout_ms || znode->checked_round != fs->znodes.round)
 		return 0;
 	left_ms = timeout_ms / 3 - (now_ms - zk_client_last_heard(session));
 	return left_ms > 0 ? left_ms : 0;
@@ -281,6 +293,8 @@ static void date_list(struct znode *znode, const struct zk_stat *stat)
 static void set_stat(struct znode *znode, const struct zk_stat *stat)
 {
 	date_list(znode, stat);
+	if (znode->stat.aversion != stat->aversion)
+		znode->readable = false;
 	znode->exists = true;
 	znode->stat = *stat;
 	znode->known = ZNODE_STAT;
@@ -336,7 +350,7 @@ void znode_created(struct fs *fs, struct bytes path, struct bytes data, const st
 	znode->children_pzxid = stat->pzxid;
 	znode->children_cversion = stat->cversion;
 	znode->known = ZNODE_STAT | ZNODE_DATA | ZNODE_CHILDREN;
-	znode->checked_ms = loop_now_ms(fs->loop);
+	note_checked(fs, znode);
 	/* With another ACL this session may lack READ, and so events. */
 	znode->readable = strcmp(fs->options->acl, "world:anyone:cdrwa") == 0;
 	znode_listed_anew(fs, path);
@@ -350,7 +364,7 @@ void znode_set(struct fs *fs, struct bytes path, struct value *value, const stru
 	if (value)
 		set_value(&fs->znodes, znode, value_hold(value));
 	set_stat(znode, stat);
-	znode->checked_ms = loop_now_ms(fs->loop);
+	note_checked(fs, znode);
 	shrink(&fs->znodes);
 }
 
@@ -526,9 +540,9 @@ static int store_answer(struct fs *fs, struct znode *znode, enum question questi
 	} else if (question == ASK_DATA) {
 		set_value(&fs->znodes, znode, value_new(data.data, &stat));
 	}
+	set_stat(znode, &stat);
 	if (question != ASK_EXISTS)
 		znode->readable = true;
-	set_stat(znode, &stat);
 	znode->known |= parts_of(question);
 	return 0;
 }
@@ -571,7 +585,7 @@ static void on_reply(const struct zk_reply *reply, void *data)
 	}
 	if (reply->outcome == ZK_OUTCOME_REPLIED) {
 		code = reply->code;
-		znode->checked_ms = loop_now_ms(fs->loop);
+		note_checked(fs, znode);
 	}
 
 	if (error == 0)

@@ -100,7 +100,8 @@ struct znode {
 	void *children_memory;
 	zxid_t children_pzxid; /* of the Stat that the list came with */
 	int32_t children_cversion;
-	msec_t checked_ms; /* loop time of the last reply about it */
+	msec_t checked_ms;      /* loop time of the last reply about it */
+	unsigned checked_round; /* the cache's round at that reply */
 	/*
 	 * The wall clock when this mount has heard of a name that came or went; 0: of
 	 * none yet. pzxid, which the Stat has, is no time. is_listed_ms_new: the Stat
@@ -132,8 +133,9 @@ struct znode_cache {
 	struct map by_path;
 	struct list lru;
 	size_t size;
-	bool watched;  /* the recursive watch is set: events cover all that is readable */
-	bool one_shot; /* no recursive watch: one-shot watches cover what was asked about */
+	unsigned round; /* counts znode_check_again */
+	bool watched;   /* the recursive watch is set: events cover all that is readable */
+	bool one_shot;  /* no recursive watch: one-shot watches cover what was asked about */
 	struct list to_arm;
 	size_t arming_count;           /* questions in flight that only arm watches */
 	znode_seen_fn on_seen;         /* one_shot: runs for each reply, before those who asked */
@@ -193,6 +195,8 @@ void znode_made_as_file(struct fs *fs, struct bytes path, zxid_t czxid);
 void znode_forget(struct fs *fs, struct bytes path, unsigned parts);
 /* After an own setACL: whether the znode may still be read has to be asked. */
 void znode_doubt(struct fs *fs, struct bytes path);
+/* Nothing is fresh until the server has been asked about it again: an ACL may have changed. */
+void znode_check_again(struct fs *fs);
 /* Forget all parts of all znodes: the connection is lost. */
 void znode_forget_all(struct fs *fs);
 /* The servers count another history now: no zxid tells that something is the same. */
