@@ -449,6 +449,12 @@ static bool begins_with_known_host(const char *source)
 	return is_known;
 }
 
+/* Its first name need not resolve, as long as another one does. */
+static bool is_list_of_hosts(const char *source)
+{
+	return source[0] != '.' && source[strcspn(source, ",/")] == ',';
+}
+
 static int classify_source(struct fs_options *options, char **ret_message)
 {
 	const char *source = options->source;
@@ -465,7 +471,7 @@ static int classify_source(struct fs_options *options, char **ret_message)
 		options->source_kind = FS_SOURCE_ENSEMBLE;
 	else if (source[size - 1] == '/')
 		options->source_kind = FS_SOURCE_EMBEDDED;
-	else if (begins_with_known_host(source))
+	else if (is_list_of_hosts(source) || begins_with_known_host(source))
 		options->source_kind = FS_SOURCE_ENSEMBLE;
 	else
 		return refuse(ret_message, FS_EXIT_USAGE,
