@@ -82,7 +82,8 @@ def describe(life, error):
         f"---- {life.folder / 'story'}",
         *[event for event in life.story if "====" in event][:-1],
         story[story.rfind("\n", 0, story.rfind("====")) + 1:],
-        f"To replay it: TEST_SEEDS={life.seed} {os.environ['srcdir']}/t/t4400-life.sh -v"])
+        f"To replay it: cd {os.environ['builddir']} && "
+        f"TEST_SEEDS={life.seed} {Path(os.environ['srcdir'], 't/t4400-life.sh')} -v"])
 
 
 def take_ports(shares):
