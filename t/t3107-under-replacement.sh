@@ -8,7 +8,7 @@ rounds=100
 test -z "${TEST_LONG-}" || rounds=1000
 
 test_expect_success 'two mounts of one server' - <<\EOT
-	start_server &&
+	start_server server forceSync=no &&
 	mount_zkfs m1 &&
 	mount_zkfs m2 fmode=0755
 EOT
