@@ -7,6 +7,7 @@
 
 struct fs;
 struct node;
+struct request;
 struct znode;
 
 /*
@@ -31,6 +32,19 @@ void former_replaced(struct fs *fs, struct bytes path, zxid_t zxid);
 
 /* A znode_answered_fn: a Stat shows a mv (fs/witness.h) or a change that no event has told. */
 void former_answered(struct fs *fs, struct znode *znode);
+
+/*
+ * stat(2) of a name that the kernel still has for a former inode can't be told from fstat(2), and
+ * would show the old file. Only the inval thread can remove that name, and a sync holds the very
+ * lock that the thread needs. But with default_permissions the kernel asks for the attributes of
+ * a directory before it looks at a name in it. So that request waits for the thread, though for at
+ * most FORMER_WAIT_MS, because its caller may hold the lock too.
+ *
+ * True: then runs later. False: there is nothing to wait for.
+ */
+enum { FORMER_WAIT_MS = 200 };
+bool former_holds_back(struct request *request, struct node *dir,
+		       void (*then)(struct request *request, struct node *dir));
 
 /* The znode at path has changed or is deleted, whoever did it: raise that on its former inodes. */
 void former_tell(struct fs *fs, enum zk_event_type type, struct bytes path);

@@ -25,6 +25,8 @@ struct inval {
 	pthread_cond_t changed;
 	struct list jobs;
 	size_t count;
+	uint64_t queued_count; /* used by the loop alone */
+	uint64_t done_count;
 	bool stopping;
 };
 
@@ -64,6 +66,7 @@ static void *run(void *data)
 						       strlen(job->shown));
 		job_free(job);
 		pthread_mutex_lock(&inval->mutex);
+		inval->done_count++;
 	}
 	pthread_mutex_unlock(&inval->mutex);
 	return NULL;
@@ -141,7 +144,25 @@ void inval_entry(struct fs *fs, uint64_t parent_nodeid, const char *shown)
 		job->shown = mem_strdup(shown);
 		list_append(&inval->jobs, &job->link);
 		inval->count++;
+		inval->queued_count++;
 		pthread_cond_signal(&inval->changed);
 	}
 	pthread_mutex_unlock(&inval->mutex);
+}
+
+uint64_t inval_queued_count(const struct fs *fs)
+{
+	return fs->inval ? fs->inval->queued_count : 0;
+}
+
+uint64_t inval_done_count(const struct fs *fs)
+{
+	uint64_t count;
+
+	if (!fs->inval)
+		return UINT64_MAX;
+	pthread_mutex_lock(&fs->inval->mutex);
+	count = fs->inval->done_count;
+	pthread_mutex_unlock(&fs->inval->mutex);
+	return count;
 }

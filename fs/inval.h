@@ -33,4 +33,8 @@ void inval_size(struct fs *fs, uint64_t nodeid, struct bytes value);
 
 void inval_entry(struct fs *fs, uint64_t parent_nodeid, const char *shown);
 
+/* The number of names that have been queued, and the number that the thread is done with. */
+uint64_t inval_queued_count(const struct fs *fs);
+uint64_t inval_done_count(const struct fs *fs);
+
 #endif

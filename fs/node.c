@@ -395,7 +395,7 @@ void node_stat(struct fs *fs, struct node *node, const struct viewer *viewer, st
 
 double node_cache_timeout(const struct fs *fs, const struct node *node)
 {
-	if (!node->znode || !(node->znode->known & ZNODE_STAT) ||
+	if (!node->znode || !(node->znode->known & ZNODE_STAT) || node->stale_until ||
 	    view_differs(node, &node->znode->stat))
 		return 0;
 	return (double)znode_fresh_ms(fs, node->znode) / 1000;

@@ -82,6 +82,7 @@ struct node {
 	bool is_misplaced;      /* the kernel has it under another file's name (rename.c) */
 	unsigned running_count; /* handles that execve(2) has opened, or is opening */
 	/* See fs/former.h. */
+	uint64_t stale_until; /* NODE_DIR: the inval_done_count that ends a former's name; or 0 */
 	bool is_former;
 	struct value *remains;   /* the value that its handles had last; or NULL */
 	struct znode *former_of; /* in use; NULL: its changes are not raised on this node */

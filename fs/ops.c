@@ -9,6 +9,7 @@
 #include "fs/attr.h"
 #include "fs/dir.h"
 #include "fs/file.h"
+#include "fs/former.h"
 #include "fs/inject.h"
 #include "fs/lock.h"
 #include "fs/namespace.h"
@@ -176,9 +177,13 @@ static void op_link(fuse_req_t fuse, fuse_ino_t nodeid, fuse_ino_t to_parent, co
 static void op_getattr(fuse_req_t fuse, fuse_ino_t nodeid, struct fuse_file_info *fi)
 {
 	struct node *node = node_or_refuse(fuse, nodeid);
+	struct request *request;
 
-	if (node && !inject_takes_attr(fs_of(fuse), fuse, node))
-		attr_get(request_begin(fs_of(fuse), fuse), node);
+	if (!node || inject_takes_attr(fs_of(fuse), fuse, node))
+		return;
+	request = request_begin(fs_of(fuse), fuse);
+	if (!former_holds_back(request, node, attr_get))
+		attr_get(request, node);
 }
 
 static void op_setattr(fuse_req_t fuse, fuse_ino_t nodeid, struct stat *attr, int to_set,

@@ -139,6 +139,17 @@ test_expect_success 'what sendfile has put into a socket is not changed by a sho
 	EOF
 EOT
 
+test_expect_success ROOT 'after sync, stat shows the new file while the old one is open' - <<\EOT
+	story tree <<-\EOF
+	replace(b"")
+	for size in range(1, 100):
+	    handle = os.open(path, os.O_RDONLY)
+	    replace(b"x" * size)
+	    assert (os.stat(path).st_size, os.fstat(handle).st_size) == (size, size - 1)
+	    os.close(handle)
+	EOF
+EOT
+
 test_expect_success 'a handle that is opened after a file has grown sends all of it' - <<\EOT
 	story tree <<-\EOF
 	write(b"short")
