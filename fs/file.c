@@ -27,6 +27,7 @@ struct operation {
 	void *data; /* WRITE: a copy, owned */
 	bool attr;  /* the answer is the attributes */
 	bool synchronous;
+	bool commits; /* fsync: its own commit goes through the leader, as a sync would */
 };
 
 static struct operation *operation_new(struct request *request, struct handle *handle)
@@ -447,7 +448,7 @@ static void run_fsync(void *data, int error)
 		file->committing->fsync_told = true;
 	if (!error)
 		error = sticky;
-	if (error || file->unlinked) {
+	if (error || file->unlinked || operation->commits) {
 		answer_committed(operation, error);
 		return;
 	}
@@ -479,6 +480,8 @@ static void wait_for_file(struct operation *operation)
 		join_wait(join);
 		handle_await(file->committing, join_done, join);
 	}
+	/* A commit that began before this call is no barrier for it. */
+	operation->commits = !draft_is_empty(&handle->content.draft);
 	join_wait(join);
 	handle_commit(handle, join_done, join);
 	join_end(join);

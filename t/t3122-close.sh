@@ -52,6 +52,26 @@ test_expect_success FDINFO_INO 'a child that has the last descriptor commits by 
 	EOF
 EOT
 
+test_expect_success 'an fsync that commits sends nothing else that could fail' - <<\EOT
+	zk run "$server_port" <<-\EOF
+	import os, re, socket
+	session = re.search("session (0x.*)", open("m1/.zkfs/status").read())[1]
+	def last_operation():
+	    with socket.create_connection(("127.0.0.1", int(args[0]))) as server:
+	        server.sendall(b"cons")
+	        return re.search("sid=%s,lop=([A-Z]*)" % session, server.makefile().read())[1]
+	handle = os.open("m1/synced", os.O_WRONLY | os.O_CREAT | os.O_APPEND)
+	for _ in range(5):
+	    os.write(handle, b"line")
+	    os.fsync(handle)
+	    assert last_operation() != "SYNC"
+	def a_bare_fsync_syncs():
+	    os.fsync(handle)
+	    return last_operation() == "SYNC"
+	wait_for(10, a_bare_fsync_syncs)
+	EOF
+EOT
+
 test_expect_success 'a redirection is one version, in each shell' - <<\EOT
 	for shell in sh bash
 	do
