@@ -72,8 +72,10 @@ def client_port_lines(server):
     lines = [f"{key}={server.ports.client}", f"{key}Address=127.0.0.1"]
     if "TLS" in server.features:
         lines += [f"client.portUnification={str(not has_only_tls(server)).lower()}",
+                  *store_lines("ssl"),
+                  # Only Apache's server needs these two.
                   "serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory",
-                  *store_lines("ssl")]
+                  "authProvider.x509=org.apache.zookeeper.server.auth.X509AuthenticationProvider"]
     return lines
 
 
