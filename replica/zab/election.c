@@ -46,6 +46,13 @@ static void broadcast(struct election *election)
 	election->resend_at_ms = election->now_ms + election->resend_ms;
 }
 
+static void resend_soon(struct election *election)
+{
+	election->resend_ms = election->resend_min_ms;
+	if (election->resend_at_ms > election->now_ms + election->resend_ms)
+		election->resend_at_ms = election->now_ms + election->resend_ms;
+}
+
 /* ---- deciding ---- */
 
 static void decide(struct election *election, const struct zab_vote *vote, int64_t election_epoch)
@@ -74,22 +81,11 @@ static bool all_have_voted(const struct election *election, const struct electio
 	return true;
 }
 
-/*
- * In a formation others know the best before it votes itself: it has to hear all of them LOOKING,
- * and would not know that it leads. And it may have lost its disk since: then it doesn't lead by
- * what that held.
- */
-static bool has_leader_voted(const struct election *election, const struct election_vote *vote)
+/* An observer, or a server that begins an ensemble, takes the word of the voters for it. */
+static bool has_leader_voted(const struct election *election)
 {
-	const struct election_peer *leader =
-		election_find_peer(election, election->proposal.leader);
-
-	if (election->right != ELECTION_FORMS)
-		return true;
-	if (!leader)
-		return election_is_same_vote(&election->proposal, &election->own);
-	return leader->received.is_present &&
-	       election_votes_match(ELECTION_RECEIVED, &leader->received, vote);
+	return election->right == ELECTION_BEGINS || election->own.leader != election->myid ||
+	       election_has_leader_voted(election);
 }
 
 /* Does a quorum agree with the proposal, and was that so for long enough? */
@@ -98,7 +94,7 @@ static void count_votes(struct election *election)
 	struct election_vote vote = election_own_ballot(election);
 
 	if (!vote.is_present || !election_is_quorum(election, ELECTION_RECEIVED, &vote) ||
-	    !has_leader_voted(election, &vote)) {
+	    !has_leader_voted(election)) {
 		election->is_finalizing = false;
 		return;
 	}
@@ -127,6 +123,61 @@ static void enter_round(struct election *election, int64_t round)
 		election->peers[i].received.is_present = false;
 }
 
+/* The vote of a server that has heard no other. */
+static struct zab_vote first_vote(const struct election *election)
+{
+	struct zab_vote vote = election->own;
+
+	if (election->candidacy.is_aside)
+		vote.zxid = -1;
+	return vote;
+}
+
+static void propose_first(struct election *election)
+{
+	struct zab_vote vote = first_vote(election);
+
+	propose(election, &vote);
+}
+
+static bool prefers(const struct election *election, const struct zab_vote *vote,
+		    const struct zab_vote *than)
+{
+	return candidacy_accepts(election, vote) && election_is_better(election, vote, than);
+}
+
+/* Within a round votes only get better, so a vote is taken back by a new round. */
+static void vote_again(struct election *election, int64_t round)
+{
+	enter_round(election, round);
+	election->resend_ms = election->resend_min_ms;
+	propose_first(election);
+}
+
+/* Every event ends with this: the votes are counted, and the candidacy is reviewed. */
+static void review(struct election *election)
+{
+	while (election_is_searching(election)) {
+		count_votes(election);
+		if (election->is_decided)
+			return;
+		switch (candidacy_review(election)) {
+		case CANDIDACY_STAY:
+			return;
+		case CANDIDACY_WITHDRAW:
+		case CANDIDACY_NEW_ROUND:
+			election->floor = first_vote(election);
+			vote_again(election, election->round + 1);
+			break;
+		case CANDIDACY_STAND:
+			election->floor = election->own;
+			if (election_is_better(election, &election->own, &election->proposal))
+				propose_first(election);
+			break;
+		}
+	}
+}
+
 /*
  * A LOOKING vote of this round or a later one, from a server that votes, while
  * this one does. Whose vote is the first of the round may have been settled
@@ -140,10 +191,10 @@ static void take_vote(struct election *election, struct election_peer *peer,
 
 	if (vote->election_epoch > election->round) {
 		enter_round(election, vote->election_epoch);
-		propose(election, election_is_better(election, &vote->vote, &election->floor)
+		propose(election, prefers(election, &vote->vote, &election->floor)
 					  ? &vote->vote
 					  : &election->floor);
-	} else if (election_is_better(election, &vote->vote, &election->proposal)) {
+	} else if (prefers(election, &vote->vote, &election->proposal)) {
 		propose(election, &vote->vote);
 	} else if (is_first) {
 		send_to(election, peer->sid);
@@ -215,26 +266,56 @@ static bool overrates_me(const struct election *election, const struct zab_vote 
 	       election_is_better(election, vote, &election->own);
 }
 
+/* The peer stands aside, and may have begun a round to take its vote back. */
+static bool has_withdrawn(const struct election *election, const struct election_peer *peer)
+{
+	if (peer->looking.vote.zxid != -1 || peer->looking.election_epoch <= election->round ||
+	    election->right != ELECTION_MEMBER)
+		return false;
+	return election->proposal.leader == peer->sid ||
+	       (!election->is_finalizing && peer->disk.is_claimed &&
+		peer->disk.standing == ZAB_MEMBER);
+}
+
+/* Apache's servers ignore the round of a vote with zxid -1: only a real vote brings them here. */
+static void call_to_round(struct election *election, const struct election_peer *peer)
+{
+	const struct zab_vote *vote = &peer->looking.vote;
+
+	if (election->candidacy.is_aside && election->proposal.zxid == -1 && vote->zxid != -1 &&
+	    vote->leader == peer->sid && prefers(election, vote, &election->proposal))
+		propose(election, vote);
+}
+
 static void hear_looking(struct election *election, struct election_peer *peer,
 			 const struct election_vote *vote, bool is_first)
 {
 	peer->looking = *vote;
 	peer->is_looking_fresh = !is_first;
 	peer->out_of_election.is_present = false;
-	if (vote->vote.zxid == -1 || vote->election_epoch < election->round) {
+	if (has_withdrawn(election, peer)) {
+		vote_again(election, vote->election_epoch);
+	} else if (vote->vote.zxid == -1 || vote->election_epoch < election->round) {
 		/* What it said in this round it said before it was started again. */
 		peer->received.is_present = false;
+		call_to_round(election, peer);
 	} else if (overrates_me(election, &vote->vote)) {
-		enter_round(election, vote->election_epoch + 1);
-		propose(election, &election->own);
+		vote_again(election, vote->election_epoch + 1);
 	} else if (!election_is_voteless(election)) {
 		take_vote(election, peer, vote);
 	}
 	try_to_vote(election);
-	count_votes(election);
 }
 
 /* ---- the votes of settled servers ---- */
+
+static void join(struct election *election, const struct election_vote *vote)
+{
+	if (candidacy_puts_off(election, &vote->vote, vote->election_epoch))
+		resend_soon(election);
+	else
+		decide(election, &vote->vote, vote->election_epoch);
+}
 
 /*
  * The last seen configuration has no say: its transaction may be forgotten, and who is led already
@@ -245,7 +326,7 @@ static void join_if_agreed(struct election *election, enum election_set set,
 {
 	if (!election->is_decided && election_is_committed_quorum(election, set, vote) &&
 	    election_is_leader_confirmed(election, set, vote))
-		decide(election, &vote->vote, vote->election_epoch);
+		join(election, vote);
 }
 
 /* FastLeaderElection.receivedFollowingNotification */
@@ -260,8 +341,8 @@ static void hear_settled(struct election *election, struct election_peer *peer,
 	}
 	peer->out_of_election = *vote;
 	join_if_agreed(election, ELECTION_OUT_OF_ELECTION, vote);
-	if (!election->is_decided)
-		count_votes(election);
+	if (!election->is_decided && election_takes_leaders_word(election, peer, vote))
+		join(election, vote);
 }
 
 /*
@@ -275,7 +356,6 @@ static void join_round(struct election *election, const struct election_vote *vo
 		return;
 	enter_round(election, vote->election_epoch);
 	propose(election, &election->floor);
-	count_votes(election);
 }
 
 static void hear(struct election *election, struct election_peer *peer,
@@ -396,8 +476,8 @@ void election_set_members(struct election *election, const struct members *commi
 	if (!election_is_searching(election))
 		return;
 	if (!election_is_voter(election, election->proposal.leader))
-		propose(election, &election->own);
-	count_votes(election);
+		propose_first(election);
+	review(election);
 }
 
 /* ---- life and events ---- */
@@ -413,6 +493,7 @@ void election_init(struct election *election, int64_t myid, const struct members
 		.resend_max_ms = ELECTION_RESEND_MS_MAX,
 	};
 	election->disk.standing = ZAB_EMPTY;
+	candidacy_init(&election->candidacy);
 	buf_init(&election->message, NOTIFICATION_SIZE_MAX);
 	election_set_members(election, committed, NULL);
 }
@@ -428,8 +509,7 @@ void election_set_bootstrap(struct election *election, bool is_allowed)
 {
 	election->may_bootstrap = is_allowed;
 	try_to_vote(election);
-	if (election_is_searching(election))
-		count_votes(election);
+	review(election);
 }
 
 void election_set_disk(struct election *election, const struct election_disk *disk)
@@ -447,6 +527,7 @@ void election_start(struct election *election, struct zab_vote own, msec_t now_m
 			.sid = peer->sid,
 			.reach = peer->reach,
 			.is_heard = peer->is_heard,
+			.is_looking = peer->is_looking,
 			.had_data = peer->had_data,
 			.is_stranger = peer->is_stranger,
 		};
@@ -456,12 +537,13 @@ void election_start(struct election *election, struct zab_vote own, msec_t now_m
 	election->is_decided = false;
 	election->round++;
 	election->own = own;
-	election->floor = own;
 	election->right = own.zxid == -1 ? ELECTION_NO_VOTE : ELECTION_MEMBER;
+	candidacy_begin(election);
+	election->floor = first_vote(election);
 	election->resend_ms = election->resend_min_ms;
-	propose(election, &election->own);
+	propose_first(election);
 	try_to_vote(election);
-	count_votes(election);
+	review(election);
 }
 
 void election_appoint(struct election *election, struct zab_vote vote, msec_t now_ms)
@@ -585,8 +667,10 @@ void election_notification(struct election *election, int64_t sid, struct bytes 
 		return;
 	}
 	note_config(election, sid, notification.config);
-	if (peer)
+	if (peer) {
 		note_disk(election, peer, &notification);
+		candidacy_note(election, peer, &notification);
+	}
 	if (!peer)
 		answer_nonvoter(election, sid, &notification);
 	else if (election_is_searching(election) && !peer->is_stranger)
@@ -596,6 +680,7 @@ void election_notification(struct election *election, int64_t sid, struct bytes 
 	if (election->state == ZAB_OBSERVING && notification.state == ZAB_LOOKING &&
 	    election->heard_version < election->committed->version)
 		send_to(election, sid); /* by its configuration it may know nobody else */
+	review(election);
 }
 
 void election_set_reachable(struct election *election, int64_t sid, enum election_reach reach,
@@ -612,11 +697,9 @@ void election_set_reachable(struct election *election, int64_t sid, enum electio
 		return;
 	if (reach == ELECTION_REACHABLE) {
 		send_to(election, sid);
-		election->resend_ms = election->resend_min_ms;
-		if (election->resend_at_ms > now_ms + election->resend_ms)
-			election->resend_at_ms = now_ms + election->resend_ms;
+		resend_soon(election);
 	}
-	count_votes(election);
+	review(election);
 }
 
 /* Voters tell each other when an election begins; who has no vote has to ask. */
@@ -633,7 +716,7 @@ void election_tick(struct election *election, msec_t now_ms)
 	election->now_ms = now_ms;
 	if (!election_is_searching(election))
 		return;
-	count_votes(election);
+	review(election);
 	if (election->is_decided || now_ms < election->resend_at_ms)
 		return;
 	election->resend_ms *= 2;
@@ -644,11 +727,13 @@ void election_tick(struct election *election, msec_t now_ms)
 
 msec_t election_next_tick_ms(const struct election *election)
 {
+	msec_t next_ms = candidacy_next_tick_ms(election);
+
 	if (!election_is_searching(election))
 		return INT64_MAX;
-	if (election->is_finalizing && election->finalize_at_ms < election->resend_at_ms)
-		return election->finalize_at_ms;
-	return election->resend_at_ms;
+	if (election->is_finalizing && election->finalize_at_ms < next_ms)
+		next_ms = election->finalize_at_ms;
+	return election->resend_at_ms < next_ms ? election->resend_at_ms : next_ms;
 }
 
 bool election_counts(const struct election *election)
@@ -666,14 +751,19 @@ bool election_decided(const struct election *election, struct zab_vote *ret_vote
 	return true;
 }
 
-/* Servers without a vote ask rarely, and a leader may need them for a formation. */
-static void tell_voteless(struct election *election)
+/*
+ * Servers without a vote ask rarely, and a leader may need them for a formation. A voter that hears
+ * only its leader cannot count the quorum itself.
+ */
+static void tell_waiting(struct election *election)
 {
 	for (size_t i = 0; i < election->peer_count; i++) {
 		const struct election_peer *peer = &election->peers[i];
 
-		if (peer->looking.is_present && (peer->looking.vote.zxid == -1 ||
-						 !members_is_voter(election->committed, peer->sid)))
+		if (peer->looking.is_present &&
+		    (peer->looking.vote.zxid == -1 ||
+		     !members_is_voter(election->committed, peer->sid) ||
+		     (election->state == ZAB_LEADING && peer->disk.is_claimed)))
 			send_to(election, peer->sid);
 	}
 }
@@ -690,39 +780,5 @@ void election_settle(struct election *election, enum zab_state state, struct zab
 	election->proposal = vote;
 	election->is_decided = false;
 	if (is_new && state != ZAB_OBSERVING)
-		tell_voteless(election);
-}
-
-/* ---- invariants ---- */
-
-static void check_peer(const struct election *election, const struct election_peer *peer)
-{
-	const struct election_vote *received = &peer->received;
-
-	ASSERT(peer->sid != election->myid && election_is_voter(election, peer->sid));
-	ASSERT(!peer->looking.is_present || peer->looking.state == ZAB_LOOKING);
-	ASSERT(!peer->looking.is_present || !peer->out_of_election.is_present);
-	ASSERT(!peer->out_of_election.is_present || peer->out_of_election.state == ZAB_FOLLOWING ||
-	       peer->out_of_election.state == ZAB_LEADING);
-	if (!election_is_searching(election) || !received->is_present)
-		return;
-	ASSERT(received->election_epoch == election->round);
-	ASSERT(received->state != ZAB_OBSERVING);
-	ASSERT(received->state != ZAB_LOOKING || received->vote.zxid != -1);
-	ASSERT(received->state != ZAB_LOOKING || !election_is_voteless(election));
-}
-
-void election_check(const struct election *election)
-{
-	for (size_t i = 0; i < election->peer_count; i++) {
-		ASSERT(i == 0 || election->peers[i - 1].sid < election->peers[i].sid);
-		check_peer(election, &election->peers[i]);
-	}
-	ASSERT(election->round >= election->settled_round && election->settled_round >= 0);
-	ASSERT(!election->is_decided || election->state == ZAB_LOOKING);
-	ASSERT(!election->is_finalizing || election_is_searching(election));
-	ASSERT(election_is_voteless(election) == (election->right == ELECTION_NO_VOTE) ||
-	       election->round == 0);
-	ASSERT(!election_is_voteless(election) || !election_is_searching(election) ||
-	       election_is_same_vote(&election->proposal, &election->own));
+		tell_waiting(election);
 }

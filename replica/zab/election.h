@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "replica/zab/candidacy.h"
 #include "replica/zab/claim.h"
 #include "replica/zab/members.h"
 #include "replica/zab/notification.h"
@@ -32,6 +33,11 @@
  * is reachable or unknown, and silent, is waited for until finalizeWait is over.
  *
  * Where it differs from Java, beside that:
+ *  - A member that cannot win, or that too few can follow, stands aside (candidacy.h).
+ *  - A leader is elected only after its own vote has come. A vote for a server that stays
+ *    unheard is given up by a new round.
+ *  - A member follows a server that says that it leads, without hearing the rest of that
+ *    quorum, if it has voted for that server in this round or stands aside.
  *  - Own and others' votes never go back to an earlier round: Java sets its clock
  *    back when it joins an ensemble of an earlier one. What is answered afterwards
  *    has the ensemble's round either way.
@@ -99,6 +105,7 @@ struct election_peer {
 	int64_t sid;
 	enum election_reach reach;
 	bool is_heard;                        /* since its connection was made or lost last */
+	bool is_looking;                      /* by its last message, in any election */
 	bool is_looking_fresh;                /* looking is not the first that came on it */
 	struct election_vote looking;         /* while it is LOOKING, whether it counts or not */
 	struct election_vote received;        /* recvset: of this round */
@@ -162,6 +169,7 @@ struct election {
 	bool is_finalizing; /* a quorum agrees, until finalize_at_ms */
 	msec_t finalize_at_ms;
 	bool is_decided;
+	struct candidacy candidacy;
 	bool may_bootstrap;  /* see election_set_bootstrap */
 	bool waits_for_data; /* an empty store, unless it may bootstrap */
 #ifdef WITH_MUTATIONS

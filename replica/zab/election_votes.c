@@ -88,7 +88,7 @@ bool election_votes_match(enum election_set set, const struct election_vote *a,
 struct election_vote election_own_ballot(const struct election *election)
 {
 	return (struct election_vote){
-		.is_present = !election_is_voteless(election),
+		.is_present = election->proposal.zxid != -1,
 		.state = ZAB_LOOKING,
 		.vote = election->proposal,
 		.election_epoch = election->round,
@@ -96,7 +96,40 @@ struct election_vote election_own_ballot(const struct election *election)
 	};
 }
 
+/*
+ * Others pass its vote on, also when it has gone or cannot be reached from here. In a formation
+ * others know the best before it votes itself: it has to hear all of them LOOKING, and would not
+ * know that it leads. And it may have lost its disk since: then it doesn't lead by what that held.
+ */
+bool election_has_leader_voted(const struct election *election)
+{
+	const struct election_peer *leader =
+		election_find_peer(election, election->proposal.leader);
+	struct election_vote vote = election_own_ballot(election);
+
+	if (!leader)
+		return election->right != ELECTION_FORMS ||
+		       election_is_same_vote(&election->proposal, &election->own);
+	return leader->received.is_present &&
+	       election_votes_match(ELECTION_RECEIVED, &leader->received, &vote);
+}
+
+bool election_has_lost_elector(const struct election *election)
+{
+	for (size_t i = 0; i < election->peer_count; i++)
+		if (election->peers[i].has_left && election->peers[i].received.is_present)
+			return true;
+	return false;
+}
+
 /* ---- quorums ---- */
+
+bool election_are_quorum(const struct election *election,
+			 bool (*is_in)(const void *data, int64_t sid), const void *data)
+{
+	return members_is_quorum(election->committed, is_in, data) &&
+	       (!election->last_seen || members_is_quorum(election->last_seen, is_in, data));
+}
 
 struct tally {
 	const struct election *election;
@@ -144,8 +177,7 @@ bool election_is_quorum(const struct election *election, enum election_set set,
 {
 	struct tally tally = {.election = election, .set = set, .vote = vote};
 
-	return election_is_committed_quorum(election, set, vote) &&
-	       (!election->last_seen || members_is_quorum(election->last_seen, has_voted, &tally));
+	return election_are_quorum(election, has_voted, &tally);
 }
 
 /*
@@ -165,4 +197,25 @@ bool election_is_leader_confirmed(const struct election *election, enum election
 	leader = election_find_peer(election, vote->vote.leader);
 	return leader && vote_in(leader, set)->is_present &&
 	       vote_in(leader, set)->state == ZAB_LEADING;
+}
+
+/*
+ * A member may reach the leader and too few of its other followers. It follows the leader that it
+ * has just voted for; and, once it stands aside, a leader whose epoch it could accept. It must not
+ * say that it follows a leader that it knows to be deposed, even for a moment: a server that has
+ * lost its disk counts those who say so.
+ */
+bool election_takes_leaders_word(const struct election *election, const struct election_peer *peer,
+				 const struct election_vote *vote)
+{
+	if (vote->state != ZAB_LEADING || vote->vote.leader != peer->sid ||
+	    !peer->disk.is_claimed || election->right != ELECTION_MEMBER ||
+	    election->own.leader != election->myid)
+		return false;
+	if (vote->election_epoch == election->round &&
+	    election_is_same_vote(&vote->vote, &election->proposal) &&
+	    peer->disk.current_epoch == vote->vote.peer_epoch)
+		return true;
+	return election->candidacy.is_aside &&
+	       vote->vote.peer_epoch >= election->disk.accepted_epoch;
 }

@@ -35,6 +35,13 @@ bool election_votes_match(enum election_set set, const struct election_vote *a,
 			  const struct election_vote *b);
 /* The proposal as a vote; not present while it may not vote. */
 struct election_vote election_own_ballot(const struct election *election);
+/* Whether the server that is proposed has cast that vote itself, in this round. */
+bool election_has_leader_voted(const struct election *election);
+/* Whether a voter that took part in the election that this server settled by has left since. */
+bool election_has_lost_elector(const struct election *election);
+/* Whether the voters for which is_in holds could elect a leader. */
+bool election_are_quorum(const struct election *election,
+			 bool (*is_in)(const void *data, int64_t sid), const void *data);
 /* Have enough voted like vote, in the committed configuration, or in both? */
 bool election_is_committed_quorum(const struct election *election, enum election_set set,
 				  const struct election_vote *vote);
@@ -43,5 +50,8 @@ bool election_is_quorum(const struct election *election, enum election_set set,
 /* May the leader of a settled vote be followed, or be this server? */
 bool election_is_leader_confirmed(const struct election *election, enum election_set set,
 				  const struct election_vote *vote);
+/* Whether a settled vote is that of a leader that may be followed without hearing its quorum. */
+bool election_takes_leaders_word(const struct election *election, const struct election_peer *peer,
+				 const struct election_vote *vote);
 
 #endif

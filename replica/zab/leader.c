@@ -79,6 +79,7 @@ void leader_drop(struct zab *zab, struct learner *learner, enum log_level level,
 	zab_log(zab, level, "learner %lld: %s", (long long)learner->sid, text);
 	if (learner->link != ZAB_LINK_NONE)
 		zab_emit(zab, ZAB_CLOSE, NULL)->link = learner->link;
+	leader_note_silence(zab, learner);
 	learner->phase = LEARNER_GONE;
 }
 
@@ -537,18 +538,6 @@ void leader_packet(struct zab *zab, struct learner *learner, const struct zab_pa
 
 /* ---- the phases ---- */
 
-/* Apache's followers connect within a second after an election. */
-enum { LONELY_TICKS = 2, LONELY_MS_MIN = 1000 };
-
-static msec_t lonely_limit_ms(const struct zab *zab)
-{
-	msec_t limit_ms = LONELY_TICKS * zab->config.tick_ms;
-
-	if (zab->config.followers_wait_ms > 0)
-		return zab->config.followers_wait_ms;
-	return limit_ms > LONELY_MS_MIN ? limit_ms : LONELY_MS_MIN;
-}
-
 static void enter(struct zab *zab, enum lead_phase phase)
 {
 	zab->lead.phase = phase;
@@ -561,7 +550,9 @@ void leader_begin(struct zab *zab)
 	zab->lead = (struct lead){
 		.history = zab->logged,
 		.identity = zab->identity,
-		.lonely_until_ms = zab->now_ms + lonely_limit_ms(zab),
+		.lonely_until_ms = zab->now_ms + leader_first_lonely_limit_ms(zab),
+		.began_ms = zab->now_ms,
+		.silence_ms = INT64_MIN,
 		.successor = zab->config.myid,
 		.retire_at_ms = INT64_MAX,
 	};
@@ -680,20 +671,23 @@ static bool has_promised_nothing(const struct zab *zab, const struct learner *le
 
 /*
  * Without the voters that have begun another election and are not connected, and without those
- * whose promise can't come any more.
+ * whose promise can't come any more. Once a voter that elected this leader has left, those that
+ * took no part are not waited for either: they may be cut off.
  */
 static bool can_reach_quorum(const struct zab *zab)
 {
 	const struct election *election = &zab->election;
+	bool has_lost_elector = election_has_lost_elector(election);
 	struct zab_voters voters;
 
 	zab_voters_init(zab, &voters);
 	zab_voters_add(&voters, zab->config.myid);
 	for (size_t i = 0; i < election->peer_count; i++) {
 		const struct election_peer *peer = &election->peers[i];
+		bool may_come = !peer->has_left && (peer->received.is_present || !has_lost_elector);
 		const struct learner *learner = find_voter(zab, peer->sid);
 
-		if (learner ? !has_promised_nothing(zab, learner) : !peer->has_left)
+		if (learner ? !has_promised_nothing(zab, learner) : may_come)
 			zab_voters_add(&voters, peer->sid);
 	}
 	return zab_is_quorum(zab, &voters);
@@ -709,7 +703,7 @@ static bool is_deserted(struct zab *zab)
 	if (has_enough(zab, LEARNER_INFORMED))
 		lead->lonely_until_ms = INT64_MAX;
 	else if (lead->lonely_until_ms == INT64_MAX)
-		lead->lonely_until_ms = zab->now_ms + lonely_limit_ms(zab);
+		lead->lonely_until_ms = zab->now_ms + leader_lonely_limit_ms(zab);
 	if (zab->now_ms < lead->lonely_until_ms && can_reach_quorum(zab))
 		return false;
 	zab_leave(zab, LOG_LEVEL_WARN,

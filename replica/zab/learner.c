@@ -27,6 +27,8 @@ enum {
 	/* An elected leader listens at once; but the way may be long. */
 	OBSERVER_CONNECT_TICKS = 2,
 	OBSERVER_CONNECT_MS_MIN = 1000,
+	/* Longer than a new leader waits for its followers: the leader notices first. */
+	FOLLOWER_CONNECT_MS_MIN = CANDIDACY_PATIENCE_MS_MIN + 3 * ELECTION_FINALIZE_MS,
 };
 
 static void set_deadline(struct zab *zab, msec_t limit_ms)
@@ -41,16 +43,36 @@ static void enter(struct zab *zab, enum follow_phase phase)
 }
 
 /* Voters whose vote gets better tell only voters: an observer may wait for one that never leads. */
-static msec_t connect_limit_ms(const struct zab *zab)
+static msec_t observer_connect_limit_ms(const struct zab *zab)
 {
 	msec_t limit_ms = OBSERVER_CONNECT_TICKS * zab->config.tick_ms;
+
+	return limit_ms > OBSERVER_CONNECT_MS_MIN ? limit_ms : OBSERVER_CONNECT_MS_MIN;
+}
+
+/*
+ * An Apache leader loads its data before it listens. One that makes claims listens at once, and
+ * the others may need this server for an election while it waits for a leader that is cut off.
+ */
+static msec_t follower_connect_limit_ms(const struct zab *zab)
+{
+	const struct election_peer *leader = election_find_peer(&zab->election, zab->follow.leader);
+	msec_t limit_ms = zab_sync_limit_ms(zab);
+
+	if (!leader || !leader->disk.is_claimed || zab->config.connect_limit > 0)
+		return INT64_MAX;
+	return limit_ms > FOLLOWER_CONNECT_MS_MIN ? limit_ms : FOLLOWER_CONNECT_MS_MIN;
+}
+
+static msec_t connect_limit_ms(const struct zab *zab)
+{
+	msec_t limit_ms = zab->state == ZAB_OBSERVING ? observer_connect_limit_ms(zab)
+						      : follower_connect_limit_ms(zab);
 	msec_t limit_max_ms = zab->config.connect_limit > 0
 				      ? zab->config.connect_limit * zab->config.tick_ms
 				      : zab_init_limit_ms(zab);
 
-	if (limit_ms < OBSERVER_CONNECT_MS_MIN)
-		limit_ms = OBSERVER_CONNECT_MS_MIN;
-	return zab->state == ZAB_OBSERVING && limit_ms < limit_max_ms ? limit_ms : limit_max_ms;
+	return limit_ms < limit_max_ms ? limit_ms : limit_max_ms;
 }
 
 void learner_begin(struct zab *zab, int64_t leader)

@@ -1,14 +1,17 @@
 noinst_LIBRARIES += replica/zab/libzab.a
 zab_sources = \
 	%D%/action.c \
+	%D%/candidacy.c %D%/candidacy.h \
 	%D%/claim.c %D%/claim.h \
 	%D%/election.c %D%/election.h \
+	%D%/election_check.c \
 	%D%/election_votes.c %D%/election_votes.h \
 	%D%/formation.c %D%/formation.h \
 	%D%/history.c %D%/history.h \
 	%D%/identity.c %D%/identity.h \
 	%D%/leader.c \
 	%D%/leader_broadcast.c \
+	%D%/leader_patience.c \
 	%D%/leader_sync.c \
 	%D%/learner.c \
 	%D%/learner_broadcast.c \

@@ -126,6 +126,8 @@ static void leave_role(struct zab *zab)
 	zab->is_leaving = false;
 	zab->look_at_ms = next_look_ms(zab);
 	zab->is_kept_out = false;
+	if (zab->state == ZAB_LEADING && leader_was_cut_off(zab))
+		candidacy_fail(&zab->election, zab->now_ms);
 	if (zab->state == ZAB_LEADING)
 		leader_end(zab);
 	else if (zab->state != ZAB_LOOKING)
@@ -189,6 +191,7 @@ static bool begin_election(struct zab *zab)
 		return true;
 	}
 	election_set_disk(&zab->election, &disk);
+	zab->election.candidacy.patience_ms_max = leader_lonely_limit_ms(zab);
 	if (zab->appointed != ZAB_NOBODY)
 		election_appoint(&zab->election, vote_for_appointed(zab), zab->now_ms);
 	else
@@ -198,10 +201,21 @@ static bool begin_election(struct zab *zab)
 	return true;
 }
 
+static void explain_aside(struct zab *zab)
+{
+	if (!zab->election.candidacy.is_aside || zab->has_said_aside)
+		return;
+	zab->has_said_aside = true;
+	zab_log(zab, LOG_LEVEL_INFO,
+		"too few voters have elected or followed this server: it lets another one lead, "
+		"and tries again when it hears a quorum that has no leader");
+}
+
 static bool look(struct zab *zab)
 {
 	if (!zab->is_electing)
 		return begin_election(zab);
+	explain_aside(zab);
 	if (!election_decided(&zab->election, &zab->vote))
 		return hear_oldest_held(zab);
 	zab->is_electing = false;
@@ -227,6 +241,8 @@ static bool look(struct zab *zab)
 void zab_serve(struct zab *zab, uint32_t epoch)
 {
 	zab->has_said_kept_out = false;
+	zab->has_said_aside = false;
+	candidacy_succeed(&zab->election.candidacy);
 	/* Else servers that restart may never agree with those that didn't. */
 	if (!MUTATES(zab, ZAB_MUTATION_STALE_VOTE)) {
 		zab->vote.peer_epoch = epoch;

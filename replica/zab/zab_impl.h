@@ -17,6 +17,7 @@
  *	strangers.c          servers whose disks are of another ensemble
  *	waiting.c            why an election does not end
  *	leader.c             a leader until its epoch is established; each learner's sync
+ *	leader_patience.c    how long it waits for voters
  *	leader_broadcast.c   proposals, acks, commits, pings, deadlines
  *	leader_sync.c        a leader's answers to syncs
  *	master.c             a follower that observers follow
@@ -104,6 +105,8 @@ struct lead {
 	size_t promise_count;
 	msec_t deadline_ms;     /* of the phase */
 	msec_t lonely_until_ms; /* too few are connected; INT64_MAX: enough are */
+	msec_t began_ms;
+	msec_t silence_ms; /* when a voter was last dropped for not answering */
 	/* Established, while the own log has something to write: it moves on from there in time. */
 	bool is_log_busy;
 	zxid_t log_at;
@@ -252,6 +255,7 @@ struct zab {
 	size_t stranger_count;
 	bool is_kept_out; /* the leader's ensemble never had this server's data */
 	bool has_said_kept_out;
+	bool has_said_aside;    /* since this server last served */
 	msec_t said_waiting_ms; /* when an election that does not end was last explained */
 	char said_waiting[ZAB_REASON_SIZE_MAX];
 	struct lead lead;       /* while LEADING, or is_master */
@@ -450,6 +454,16 @@ void leader_snapshot_opened(struct zab *zab, struct learner *learner, zxid_t zxi
 void leader_snapshot_sent(struct zab *zab, struct learner *learner);
 /* The last zxid that a learner is told to be committed. */
 zxid_t leader_committed(const struct zab *zab);
+
+/* ---- leader_patience.c ---- */
+
+/* How long a leader waits for enough followers: at most, and when it has just been elected. */
+msec_t leader_lonely_limit_ms(const struct zab *zab);
+msec_t leader_first_lonely_limit_ms(const struct zab *zab);
+/* Call for each learner that is dropped. */
+void leader_note_silence(struct zab *zab, const struct learner *learner);
+/* Whether the leadership that ends now ends because too few voters could reach this server. */
+bool leader_was_cut_off(const struct zab *zab);
 
 /* ---- leader_broadcast.c ---- */
 

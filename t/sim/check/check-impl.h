@@ -21,6 +21,7 @@ struct sim_epoch {
 /* What a server has heard last from another, and how it answered while it served. */
 struct sim_heard {
 	uint32_t votes; /* bit n: it was heard to vote for n, ever */
+	bool has_led;   /* it has said so itself */
 	bool is_looking;
 	struct zab_vote vote;
 	int64_t round;

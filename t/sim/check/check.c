@@ -249,6 +249,10 @@ void sim_check_elected(struct sim_check *check, int64_t sid, int64_t leader)
 	if (!check || check->only_consequences)
 		return;
 	electors.heard = check->servers[sid].heard;
+	/* A member may take the leader's word, for which the leader was checked. */
+	if (sid != leader && electors.heard[leader].has_led &&
+	    check->servers[sid].disk->standing == ZAB_MEMBER)
+		return;
 	if (!members_is_quorum(&check->members, elector_has, &electors))
 		sim_fail(check->world,
 			 "server %" PRId64 " takes %" PRId64

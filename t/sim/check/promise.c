@@ -224,6 +224,7 @@ void sim_check_heard(struct sim_check *check, int64_t sid, int64_t from,
 	if (notification->vote.leader > 0 && notification->vote.leader < SIM_NODES_MAX)
 		heard->votes |= UINT32_C(1) << notification->vote.leader;
 	heard->is_looking = notification->state == ZAB_LOOKING;
+	heard->has_led = heard->has_led || notification->state == ZAB_LEADING;
 	heard->vote = notification->vote;
 	heard->round = notification->election_epoch;
 }
