@@ -36,6 +36,11 @@ test_expect_success 'a leader whose disk does not write gives up the lead in syn
 	tells stalled
 '
 
+test_expect_success 'a connected quorum writes in time, whatever the rest of the network does' '
+	tells severed &&
+	holds $((seeds / 5)) --story severed --servers 5+0
+'
+
 test_expect_success 'disks of an earlier ensemble never serve, and end no epoch' '
 	tells earlier
 '
@@ -79,6 +84,7 @@ story_of () {
 	lagging-leads) echo survivors ;;
 	yield-to-old-disk|forming-ends-early|replace-alone) echo left-out ;;
 	wait-for-gone) echo starts ;;
+	never-aside) echo severed ;;
 	stalled-leads) echo stalled ;;
 	old-quorum-suffices) echo reconfigured ;;
 	activate-early) echo reconfigured --seed 3101 ;;

@@ -37,6 +37,10 @@ test_expect_success 'seeds in which things break for long' '
 	holds $((seeds / 20)) --seed 100001 --ms 30000
 '
 
+test_expect_success 'a connected quorum serves in time, whatever the rest of the network does' '
+	holds $((seeds / 20)) --story severed
+'
+
 test_expect_success 'members change again and again, and nothing is lost' '
 	holds $((seeds / 10)) --story reconfigured
 '

@@ -18,6 +18,7 @@ t_sim_libsim_a_SOURCES = \
 	%D%/world/host.c %D%/world/host.h \
 	%D%/world/mail.c %D%/world/mail.h \
 	%D%/world/net.c %D%/world/net.h \
+	%D%/world/shapes.c %D%/world/shapes.h \
 	%D%/world/stream.c \
 	%D%/world/world.c %D%/world/world.h \
 	%D%/core/app.c %D%/core/app.h \
@@ -40,6 +41,7 @@ t_sim_libsim_a_SOURCES = \
 	%D%/scenario/life.c %D%/scenario/life.h \
 	%D%/scenario/operator.c %D%/scenario/operator.h \
 	%D%/scenario/past.c %D%/scenario/past.h \
+	%D%/scenario/severed.c %D%/scenario/severed.h \
 	%D%/scenario/story.c %D%/scenario/story.h \
 	%D%/scenario/strangers.c %D%/scenario/strangers.h \
 	%D%/command.c %D%/command.h \

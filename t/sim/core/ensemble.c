@@ -11,6 +11,7 @@ struct crowd {
 	struct sim_history *history;
 	struct sim_client clients[SIM_CLIENTS_MAX];
 	size_t transactions; /* when everything was repaired */
+	int32_t probes;
 };
 
 struct sim_client *sim_clients_of(const struct sim_ensemble *ensemble)
@@ -72,6 +73,22 @@ static void let_ask(struct sim_ensemble *ensemble, bool may_ask)
 {
 	for (int i = 0; i < ensemble->client_count; i++)
 		sim_clients_of(ensemble)[i].is_stopped = !may_ask;
+}
+
+/* Each probe opens a session that no client has: a transaction like any other. */
+static void probe(struct sim_ensemble *ensemble)
+{
+	struct crowd *crowd = ensemble->crowd;
+
+	for (int i = 0; i < ensemble->count; i++) {
+		struct sim_host *host = ensemble->hosts[i];
+		struct sim_request request = {.session = SIM_CLIENTS_MAX + 1, .opcode = SIM_OPEN};
+
+		request.cxid = ++crowd->probes;
+		request.attachment = (uint32_t)request.cxid;
+		if (host->is_serving && !sim_host_is_paused(host))
+			sim_server_ask(sim_server_of(host), &request);
+	}
 }
 
 /* ---- a run ---- */
@@ -145,6 +162,7 @@ static const char *mutation_name(int mutation)
 		[ZAB_MUTATION_STALLED_LEADS] = "stalled-leads",
 		[ZAB_MUTATION_OLD_QUORUM_SUFFICES] = "old-quorum-suffices",
 		[ZAB_MUTATION_ACTIVATE_EARLY] = "activate-early",
+		[ZAB_MUTATION_NEVER_ASIDE] = "never-aside",
 	};
 
 	return mutation < ZAB_MUTATION_COUNT ? names[mutation] : NULL;
@@ -158,6 +176,7 @@ const struct sim_kind sim_small_servers = {
 	.begin = begin,
 	.end = end,
 	.let_ask = let_ask,
+	.probe = probe,
 	.client_count_max = SIM_CLIENTS_MAX,
 	.reconfigure = reconfigure,
 	.story_one_in = 2,

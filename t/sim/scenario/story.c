@@ -5,6 +5,7 @@
 #include "t/sim/run.h"
 #include "t/sim/scenario/life.h"
 #include "t/sim/scenario/past.h"
+#include "t/sim/scenario/severed.h"
 #include "t/sim/scenario/strangers.h"
 
 enum {
@@ -218,6 +219,10 @@ static const struct {
 				    .tell = tell_reconfigured,
 				    .keeps_disks = true,
 				    .is_reconfigured = true},
+	[SIM_STORY_SEVERED] = {.name = "severed",
+			       .tell = sim_severed_tell,
+			       .is_mixed = true,
+			       .voters_min = 3},
 	[SIM_STORY_COPIES] = {.name = "copies", .tell = sim_past_copies},
 	[SIM_STORY_SURVIVORS] = {.name = "survivors",
 				 .tell = sim_past_survivors,

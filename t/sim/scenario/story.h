@@ -49,6 +49,8 @@ enum sim_story {
 	SIM_STORY_SURVIVORS,
 	/* Two voters have worked alone: nobody serves, and both keep their data. */
 	SIM_STORY_TWO_ALONE,
+	/* The network stays broken, but a quorum is connected: it writes in time (severed.h). */
+	SIM_STORY_SEVERED,
 	/*
 	 * The members change again and again while things break. What is promised depends on
 	 * whom each server takes for a voter; what is lost doesn't. Told only when it is asked for.

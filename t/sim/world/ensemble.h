@@ -50,6 +50,8 @@ struct sim_kind {
 	void (*begin)(struct sim_ensemble *ensemble);
 	void (*end)(struct sim_ensemble *ensemble);
 	void (*let_ask)(struct sim_ensemble *ensemble, bool may_ask);
+	/* Ask each server that serves for a write whose answer nobody waits for. May be NULL. */
+	void (*probe)(struct sim_ensemble *ensemble);
 	int client_count_max;
 	/* The servers take a link's bytes as they come, not packet by packet. */
 	bool reads_streams;

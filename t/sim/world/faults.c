@@ -1,8 +1,7 @@
 #include "t/sim/world/faults.h"
 
-#include <string.h>
-
 #include "src/base/assert.h"
+#include "t/sim/world/shapes.h"
 
 enum {
 	PACE_US_MIN = 20 * 1000,
@@ -21,6 +20,7 @@ enum fault_type {
 	FAULT_PARTITION,
 	FAULT_ISOLATE,
 	FAULT_ONE_WAY,
+	FAULT_SHAPE,
 	FAULT_BREAK,
 	FAULT_SLOW_DISK,
 	FAULT_FULL_DISK,
@@ -34,19 +34,13 @@ enum fault_type {
 static const char *fault_name(enum fault_type type)
 {
 	static const char *const names[] = {
-		[FAULT_CRASH] = "fault: crash",
-		[FAULT_CRASH_LATER] = "fault: crash later",
-		[FAULT_POWER] = "fault: power",
-		[FAULT_PARTITION] = "fault: partition",
-		[FAULT_ISOLATE] = "fault: isolate",
-		[FAULT_ONE_WAY] = "fault: one way",
-		[FAULT_BREAK] = "fault: break",
-		[FAULT_SLOW_DISK] = "fault: slow disk",
-		[FAULT_FULL_DISK] = "fault: full disk",
-		[FAULT_PAUSE] = "fault: pause",
-		[FAULT_WIPE] = "fault: wipe",
-		[FAULT_COPY] = "fault: copy",
-		[FAULT_STUCK_DISK] = "fault: stuck disk",
+		[FAULT_CRASH] = "fault: crash",         [FAULT_CRASH_LATER] = "fault: crash later",
+		[FAULT_POWER] = "fault: power",         [FAULT_PARTITION] = "fault: partition",
+		[FAULT_ISOLATE] = "fault: isolate",     [FAULT_ONE_WAY] = "fault: one way",
+		[FAULT_SHAPE] = "fault: shape",         [FAULT_BREAK] = "fault: break",
+		[FAULT_SLOW_DISK] = "fault: slow disk", [FAULT_FULL_DISK] = "fault: full disk",
+		[FAULT_PAUSE] = "fault: pause",         [FAULT_WIPE] = "fault: wipe",
+		[FAULT_COPY] = "fault: copy",           [FAULT_STUCK_DISK] = "fault: stuck disk",
 	};
 
 	return names[type];
@@ -54,8 +48,7 @@ static const char *fault_name(enum fault_type type)
 
 static void cut(struct sim_fault *fault, int64_t from, int64_t to)
 {
-	fault->cuts[from][to]++;
-	sim_net_cut(&fault->faults->ensemble->net, from, to);
+	sim_net_obstruct(&fault->faults->ensemble->net, &fault->obstacles, SIM_CUT, from, to);
 }
 
 static void crash(struct sim_faults *faults, struct sim_host *host)
@@ -173,6 +166,9 @@ static void begin(struct sim_fault *fault)
 	case FAULT_ONE_WAY:
 		cut_one_way(fault);
 		break;
+	case FAULT_SHAPE:
+		sim_shape_draw(ensemble, &faults->chance, host->sid, 0, &fault->obstacles);
+		break;
 	case FAULT_BREAK:
 		sim_net_break_one(&ensemble->net);
 		break;
@@ -212,10 +208,7 @@ static void repair(void *data)
 	ASSERT(fault->is_active);
 	fault->is_active = false;
 	sim_trace(&ensemble->world, host->sid, "repair", fault->type, 0, 0);
-	for (int from = 1; from < SIM_NET_NODES_MAX; from++)
-		for (int to = 1; to < SIM_NET_NODES_MAX; to++)
-			if (fault->cuts[from][to] > 0)
-				sim_net_mend(&ensemble->net, from, to);
+	sim_net_clear(&ensemble->net, &fault->obstacles);
 	switch ((enum fault_type)fault->type) {
 	case FAULT_SLOW_DISK:
 		sim_disk_set_slowness(&host->disk, 1);
@@ -268,7 +261,6 @@ static void next_fault(void *data)
 	fault->is_active = true;
 	fault->host = choose_target(faults);
 	fault->type = (int)prng_below(&faults->chance, FAULT_COUNT);
-	memset(fault->cuts, 0, sizeof(fault->cuts));
 	sim_trace(world, fault->host->sid, fault_name(fault->type), 0, 0, 0);
 	sim_timer_set(world, &fault->repair,
 		      world->now_us + sim_between(&faults->chance, SHORT_US_MIN,

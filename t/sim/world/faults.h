@@ -13,6 +13,7 @@
  *  - a process crashes: at once, or between two actions; a word of it is heard or not
  *  - all voters crash at one moment (the power fails)
  *  - a partition in two halves; a server cut off; one direction of one path cut
+ *  - a bridge, a ring, a blocked port, a name that fails or changes (shapes.h)
  *  - a link breaks
  *  - a disk is slow, or full, or stuck
  *  - a process pauses
@@ -26,7 +27,7 @@ struct sim_fault {
 	bool is_active;
 	int type;
 	struct sim_host *host;
-	int cuts[SIM_NET_NODES_MAX][SIM_NET_NODES_MAX];
+	struct sim_obstacles obstacles;
 	struct sim_timer repair;
 };
 

@@ -52,10 +52,22 @@ struct sim_mail {
 	struct pair pairs[SIM_NODES_MAX][SIM_NODES_MAX]; /* [low][high] */
 };
 
+static bool is_way_cut(const struct sim_net *net, int64_t from, int64_t to)
+{
+	return sim_net_is_cut(net, from, to) || sim_net_has(net, SIM_ELECTION_BLOCKED, from, to) ||
+	       sim_net_has(net, SIM_ELECTION_BLOCKED, to, from);
+}
+
 static bool is_cut(const struct pair *pair)
 {
-	return sim_net_is_cut(pair->net, pair->low, pair->high) ||
-	       sim_net_is_cut(pair->net, pair->high, pair->low);
+	return is_way_cut(pair->net, pair->low, pair->high) ||
+	       is_way_cut(pair->net, pair->high, pair->low);
+}
+
+/* Only a connection that the higher server makes stays. */
+static bool can_dial(const struct pair *pair)
+{
+	return !is_cut(pair) && !sim_net_has(pair->net, SIM_NAME_UNKNOWN, pair->high, pair->low);
 }
 
 static void slot_set(struct blob **slot, struct blob *blob)
@@ -84,7 +96,7 @@ static void slot_arrive(void *data)
 	struct sim_node *to = &net->nodes[slot->to];
 	struct blob *blob;
 
-	if (sim_net_is_cut(net, slot->from, slot->to))
+	if (is_way_cut(net, slot->from, slot->to))
 		return; /* sim_mail_path_changed sets the timer again */
 	if (to->paused_until_us > net->world->now_us) {
 		sim_timer_set(net->world, &slot->timer, to->paused_until_us);
@@ -230,7 +242,7 @@ static void pair_turn(void *data)
 				pair_replace(pair);
 			return;
 		}
-	} else if (low->is_up && high->is_up && !is_cut(pair)) {
+	} else if (low->is_up && high->is_up && can_dial(pair)) {
 		pair_dial(pair);
 		return;
 	} else if (!is_cut(pair) || now_us - pair->failing_since_us >= CONNECT_TIMEOUT_US) {
@@ -312,7 +324,7 @@ void sim_mail_path_changed(struct sim_mail *mail, int64_t from, int64_t to)
 		return;
 	pair = pair_of(mail, from, to);
 	slot = from < to ? &pair->up : &pair->down;
-	if (!sim_net_is_cut(net, from, to)) {
+	if (!is_way_cut(net, from, to)) {
 		if (slot->flying && !sim_timer_is_set(&slot->timer))
 			sim_timer_set(net->world, &slot->timer,
 				      net->world->now_us + sim_net_delay_us(net));

@@ -85,9 +85,20 @@ int64_t sim_net_delay_us(struct sim_net *net)
 	return sim_one_in(&net->chance, 20) ? delay_us * 10 : delay_us;
 }
 
+bool sim_net_has(const struct sim_net *net, enum sim_obstacle obstacle, int64_t from, int64_t to)
+{
+	return net->obstacles.counts[obstacle][from][to] > 0;
+}
+
 bool sim_net_is_cut(const struct sim_net *net, int64_t from, int64_t to)
 {
-	return net->cuts[from][to] > 0;
+	return sim_net_has(net, SIM_CUT, from, to);
+}
+
+bool sim_net_carries(const struct sim_net *net, int64_t from, int64_t to)
+{
+	return !sim_net_is_cut(net, from, to) && !sim_net_is_cut(net, to, from) &&
+	       !sim_net_has(net, SIM_QUORUM_BLOCKED, from, to);
 }
 
 /* ---- links ---- */
@@ -230,7 +241,8 @@ static void deliver(void *data)
 		way_empty(way);
 		return;
 	}
-	if (way->is_held || sim_net_is_cut(net, link->ends[!end].sid, node->sid))
+	if (way->is_held || sim_net_is_cut(net, link->ends[!end].sid, node->sid) ||
+	    sim_net_has(net, SIM_QUORUM_BLOCKED, link->ends[0].sid, link->ends[1].sid))
 		return;
 	if (node->paused_until_us > net->world->now_us) {
 		sim_timer_set(net->world, &way->timer, node->paused_until_us);
@@ -308,8 +320,8 @@ static void try_to_connect(void *data)
 	struct sim_node *node = data;
 	struct sim_net *net = node->net;
 	struct sim_node *to = node_of(net, node->connecting_to);
-	bool is_cut =
-		sim_net_is_cut(net, node->sid, to->sid) || sim_net_is_cut(net, to->sid, node->sid);
+	bool is_cut = !sim_net_carries(net, node->sid, to->sid) ||
+		      sim_net_has(net, SIM_NAME_UNKNOWN, node->sid, to->sid);
 
 	if (node->paused_until_us > net->world->now_us) {
 		sim_timer_set(net->world, &node->connect_timer, node->paused_until_us);
@@ -414,25 +426,66 @@ void sim_net_pause(struct sim_net *net, int64_t sid, int64_t until_us)
 	node_of(net, sid)->paused_until_us = until_us;
 }
 
+static void tell_mail(struct sim_net *net, enum sim_obstacle obstacle, int64_t from, int64_t to)
+{
+	if (obstacle == SIM_CUT || obstacle == SIM_ELECTION_BLOCKED)
+		sim_mail_path_changed(net->mail, from, to);
+	if (obstacle == SIM_ELECTION_BLOCKED)
+		sim_mail_path_changed(net->mail, to, from);
+}
+
+static void add_obstacle(struct sim_net *net, enum sim_obstacle obstacle, int64_t from, int64_t to)
+{
+	ASSERT(net->obstacles.counts[obstacle][from][to] < UINT8_MAX);
+	net->obstacles.counts[obstacle][from][to]++;
+	tell_mail(net, obstacle, from, to);
+}
+
+static void remove_obstacle(struct sim_net *net, enum sim_obstacle obstacle, int64_t from,
+			    int64_t to)
+{
+	ASSERT(sim_net_has(net, obstacle, from, to));
+	if (--net->obstacles.counts[obstacle][from][to] > 0)
+		return;
+	tell_mail(net, obstacle, from, to);
+	list_for_each (&net->links, at) {
+		struct link *link = list_item(at, struct link, list);
+
+		for (int end = 0; end < 2; end++) {
+			if (link->ends[end].sid != to || link->ends[!end].sid != from)
+				continue;
+			way_wake(&link->ways[end]);
+			if (obstacle == SIM_QUORUM_BLOCKED)
+				way_wake(&link->ways[!end]);
+		}
+	}
+}
+
 void sim_net_cut(struct sim_net *net, int64_t from, int64_t to)
 {
-	net->cuts[from][to]++;
-	sim_mail_path_changed(net->mail, from, to);
+	add_obstacle(net, SIM_CUT, from, to);
 }
 
 void sim_net_mend(struct sim_net *net, int64_t from, int64_t to)
 {
-	ASSERT(net->cuts[from][to] > 0);
-	if (--net->cuts[from][to] > 0)
-		return;
-	sim_mail_path_changed(net->mail, from, to);
-	list_for_each (&net->links, at) {
-		struct link *link = list_item(at, struct link, list);
+	remove_obstacle(net, SIM_CUT, from, to);
+}
 
-		for (int end = 0; end < 2; end++)
-			if (link->ends[end].sid == to && link->ends[!end].sid == from)
-				way_wake(&link->ways[end]);
-	}
+void sim_net_obstruct(struct sim_net *net, struct sim_obstacles *own, enum sim_obstacle obstacle,
+		      int64_t from, int64_t to)
+{
+	own->counts[obstacle][from][to]++;
+	add_obstacle(net, obstacle, from, to);
+}
+
+void sim_net_clear(struct sim_net *net, struct sim_obstacles *own)
+{
+	for (int obstacle = 0; obstacle < SIM_OBSTACLE_COUNT; obstacle++)
+		for (int from = 1; from < SIM_NET_NODES_MAX; from++)
+			for (int to = 1; to < SIM_NET_NODES_MAX; to++)
+				for (uint8_t *count = &own->counts[obstacle][from][to]; *count > 0;
+				     --*count)
+					remove_obstacle(net, (enum sim_obstacle)obstacle, from, to);
 }
 
 /* Both ends hear it, and nothing else of what was under way. */

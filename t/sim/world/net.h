@@ -27,6 +27,10 @@
  *  - a path (from, to) is cut: what is under way stays there, in order, until it is mended
  *    (TCP tries again); a connection over it can neither be made nor seen to end.
  *    A partition is cuts both ways; cuts are counted.
+ *  - a port is blocked: like a cut both ways, but only for the links that one server makes to
+ *    another, or only for the election connection between the two
+ *  - a server does not know another's address, because the name fails or has changed: its
+ *    connections stay, and it can make no new one
  *  - a link breaks: both ends hear it, what was under way is lost
  *  - a process pauses: what comes for it waits
  *  - a process ends: what it sent arrives up to some point, then the end of the link
@@ -40,6 +44,20 @@ enum {
 
 /* Where a server accepts links: a leader's learners, and the observers of a follower. */
 enum sim_port { SIM_QUORUM_PORT, SIM_MASTER_PORT, SIM_PORT_COUNT };
+
+/* What can lie between one node and another. */
+enum sim_obstacle {
+	SIM_CUT,
+	SIM_QUORUM_BLOCKED, /* and the port for observers */
+	SIM_ELECTION_BLOCKED,
+	SIM_NAME_UNKNOWN,
+	SIM_OBSTACLE_COUNT,
+};
+
+/* How many of each kind there are: from, to. */
+struct sim_obstacles {
+	uint8_t counts[SIM_OBSTACLE_COUNT][SIM_NET_NODES_MAX][SIM_NET_NODES_MAX];
+};
 
 struct sim_node {
 	struct sim_net *net;
@@ -62,9 +80,9 @@ struct sim_net {
 	int64_t delay_us_min;
 	int64_t delay_us_max;
 	struct sim_node nodes[SIM_NET_NODES_MAX];
-	int cuts[SIM_NET_NODES_MAX][SIM_NET_NODES_MAX]; /* from, to */
-	bool is_orderly;                                /* no election connection is replaced */
-	bool is_truthful;                               /* a replaced one is never told as a loss */
+	struct sim_obstacles obstacles;
+	bool is_orderly;  /* no election connection is replaced */
+	bool is_truthful; /* a replaced one is never told as a loss */
 	bool is_stream; /* what has arrived on a link is told at once, as a socket's reader gets it
 			 */
 	struct list links;
@@ -100,6 +118,13 @@ void sim_net_hold(struct sim_net *net, uint64_t link, bool is_held);
 void sim_net_cut(struct sim_net *net, int64_t from, int64_t to);
 void sim_net_mend(struct sim_net *net, int64_t from, int64_t to);
 bool sim_net_is_cut(const struct sim_net *net, int64_t from, int64_t to);
+/* Add an obstacle, and note it in own. sim_net_clear removes all that are noted there. */
+void sim_net_obstruct(struct sim_net *net, struct sim_obstacles *own, enum sim_obstacle obstacle,
+		      int64_t from, int64_t to);
+void sim_net_clear(struct sim_net *net, struct sim_obstacles *own);
+bool sim_net_has(const struct sim_net *net, enum sim_obstacle obstacle, int64_t from, int64_t to);
+/* Whether a link that from has made to the other carries packets both ways. */
+bool sim_net_carries(const struct sim_net *net, int64_t from, int64_t to);
 /* Break all links between the two. */
 void sim_net_break(struct sim_net *net, int64_t sid, int64_t other);
 /* Break one of all, if there is one. */

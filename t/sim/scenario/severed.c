@@ -1,0 +1,215 @@
+#include "t/sim/scenario/severed.h"
+
+#include <inttypes.h>
+
+#include "t/sim/scenario/life.h"
+#include "t/sim/world/faults.h"
+#include "t/sim/world/shapes.h"
+
+enum {
+	ROUNDS_MAX = 3,
+	ELECTION_MS = 2000,
+	MIXED_ELECTION_MS = 3000,
+	STAR_MS_PER_VOTER = 700,
+	MESSAGES = 40, /* in sequence, from a failure to the next write */
+	DISK_SYNCS = 10,
+	DRIFT_PERCENT = 5,
+	PROBE_US = 50 * 1000,
+	CHAOS_US_MAX = 2000 * 1000,
+};
+
+static bool is_mixed(const struct sim_ensemble *ensemble)
+{
+	for (int i = 0; i < ensemble->voter_count; i++)
+		if (ensemble->hosts[i]->is_reticent)
+			return true;
+	return false;
+}
+
+/* ---- the measure ---- */
+
+static bool supports(const void *data, int64_t sid)
+{
+	const struct sim_host *leader = data;
+	const struct sim_host *host = leader->servers[sid - 1];
+
+	return host->is_serving && host->epoch == leader->epoch &&
+	       sim_net_carries(leader->net, sid, leader->sid);
+}
+
+static bool can_commit(struct sim_ensemble *ensemble)
+{
+	const struct sim_host *leader = sim_ensemble_leader(ensemble);
+
+	return leader && members_is_quorum(&ensemble->members, supports, leader);
+}
+
+static int64_t limit_us(const struct sim_ensemble *ensemble, int64_t more_ms)
+{
+	const struct zab_config *config = &ensemble->hosts[0]->config;
+	int64_t timers_ms = config->sync_limit * config->tick_ms +
+			    (is_mixed(ensemble) ? MIXED_ELECTION_MS : ELECTION_MS) + more_ms;
+	int64_t sync_us = 0;
+
+	for (int i = 0; i < ensemble->voter_count; i++)
+		if (ensemble->hosts[i]->disk.sync_us_max > sync_us)
+			sync_us = ensemble->hosts[i]->disk.sync_us_max;
+	return timers_ms * 10 * (100 + DRIFT_PERCENT) + MESSAGES * ensemble->net.delay_us_max +
+	       DISK_SYNCS * sync_us;
+}
+
+/* The time starts again when the simulator has spoiled a snapshot. */
+static void expect_writes(struct sim_ensemble *ensemble, int64_t more_ms)
+{
+	struct sim_world *world = &ensemble->world;
+	int64_t gap_us_max = limit_us(ensemble, more_ms);
+	int64_t end_us = world->now_us + gap_us_max * 3 / 2;
+	int64_t written_us = world->now_us;
+	bool has_written = false;
+
+	while (!world->has_failed && (world->now_us < end_us || !has_written)) {
+		size_t count = sim_check_count(ensemble->check);
+		uint64_t spoiled = world->spoiled_snapshots;
+
+		if (ensemble->kind->probe)
+			ensemble->kind->probe(ensemble);
+		sim_world_run_until(world, world->now_us + PROBE_US);
+		has_written = ensemble->kind->probe ? sim_check_count(ensemble->check) > count
+						    : can_commit(ensemble);
+		if (has_written || spoiled != world->spoiled_snapshots)
+			written_us = world->now_us;
+		else if (world->now_us - written_us > gap_us_max)
+			sim_fail(world,
+				 "a quorum is connected, and has not written for %" PRId64 " ms",
+				 gap_us_max / 1000);
+	}
+	if (!ensemble->kind->probe)
+		life_commit(ensemble, 1);
+}
+
+/* ---- the shapes ---- */
+
+/* Most often the leader is left out, and next the voter that would win a tie. */
+static sim_servers_t draw_quorum(struct sim_ensemble *ensemble, int64_t *ret_victim)
+{
+	const struct sim_host *leader = sim_ensemble_leader(ensemble);
+	int count = ensemble->voter_count;
+	sim_servers_t quorum = (UINT32_C(2) << count) - 2;
+	int64_t sid = leader && life_draw(ensemble, 0, 2) ? leader->sid : count;
+
+	for (int left_out = 0; left_out < (count - 1) / 2; sid = life_draw(ensemble, 1, count)) {
+		if (!(quorum >> sid & 1))
+			continue;
+		quorum &= ~(UINT32_C(1) << sid);
+		*ret_victim = sid;
+		left_out++;
+	}
+	return quorum;
+}
+
+/* A fault of the network alone may go unnoticed without an election. */
+static void perhaps_crash_leader(struct sim_ensemble *ensemble, sim_servers_t quorum)
+{
+	struct sim_host *leader = sim_ensemble_leader(ensemble);
+	bool is_needed;
+
+	if (!leader || sim_one_in(&ensemble->chance, 2))
+		return;
+	is_needed = quorum >> leader->sid & 1;
+	sim_host_crash(leader, !is_needed && sim_one_in(&ensemble->chance, 2));
+	if (is_needed || sim_one_in(&ensemble->chance, 2))
+		sim_host_start(leader);
+}
+
+static void spare_quorum(struct sim_ensemble *ensemble, struct sim_obstacles *obstacles)
+{
+	int64_t victim = 0;
+	sim_servers_t quorum = draw_quorum(ensemble, &victim);
+
+	for (int64_t shapes = life_draw(ensemble, 1, 2); shapes > 0; shapes--)
+		sim_shape_draw(ensemble, &ensemble->chance, victim, quorum, obstacles);
+	perhaps_crash_leader(ensemble, quorum);
+}
+
+static bool have_same_logs(struct sim_ensemble *ensemble)
+{
+	for (int i = 0; i < ensemble->voter_count; i++) {
+		const struct sim_disk *disk = &ensemble->hosts[i]->disk;
+
+		if (sim_disk_appending(disk) > 0 ||
+		    sim_disk_logged(disk) != sim_disk_logged(&ensemble->hosts[0]->disk))
+			return false;
+	}
+	return sim_ensemble_is_whole(ensemble);
+}
+
+/* Only the hub can lead, and only if it has all that a quorum has. */
+static void make_star(struct sim_ensemble *ensemble, struct sim_obstacles *obstacles)
+{
+	ensemble->kind->let_ask(ensemble, false);
+	life_need(ensemble, have_same_logs, "the voters' logs are not the same");
+	sim_shape_star(ensemble, life_draw_voter(ensemble)->sid, obstacles);
+	ensemble->kind->let_ask(ensemble, true);
+}
+
+static void break_for_a_while(struct sim_ensemble *ensemble)
+{
+	struct sim_faults faults;
+
+	sim_faults_init(&faults, ensemble, prng_next(&ensemble->chance));
+	faults.keeps_disks = true;
+	sim_world_run_until(&ensemble->world,
+			    ensemble->world.now_us + life_draw(ensemble, 0, CHAOS_US_MAX));
+	if (!ensemble->world.has_failed)
+		sim_faults_stop(&faults);
+	for (int i = 0; i < ensemble->count; i++)
+		if (sim_host_is_paused(ensemble->hosts[i]))
+			sim_world_run_until(&ensemble->world, ensemble->hosts[i]->paused_until_us);
+	sim_faults_release(&faults);
+}
+
+/* Returns how many milliseconds more than usual an election may take. */
+static int64_t sever(struct sim_ensemble *ensemble, struct sim_obstacles *obstacles)
+{
+	const struct zab_config *config = &ensemble->hosts[0]->config;
+	/* In a ring or a star followers take their leader's word, for which it must make claims. */
+	bool is_sparse = ensemble->voter_count <= 5 && !is_mixed(ensemble);
+	int64_t choice = life_draw(ensemble, is_sparse ? 0 : 2, 9);
+
+	if (choice == 0) {
+		make_star(ensemble, obstacles);
+		return (int64_t)ensemble->voter_count * STAR_MS_PER_VOTER;
+	}
+	if (choice == 1) {
+		sim_shape_ring(ensemble, &ensemble->chance, obstacles);
+		perhaps_crash_leader(ensemble, UINT32_MAX);
+		return 0;
+	}
+	if (choice > 4) {
+		spare_quorum(ensemble, obstacles);
+		return 0;
+	}
+	break_for_a_while(ensemble);
+	if (!ensemble->world.has_failed)
+		spare_quorum(ensemble, obstacles);
+	return (config->init_limit + config->sync_limit) * config->tick_ms;
+}
+
+void sim_severed_tell(struct sim_ensemble *ensemble)
+{
+	struct sim_obstacles obstacles = {0};
+
+	life_begin(ensemble);
+	for (int64_t rounds = life_draw(ensemble, 1, ROUNDS_MAX);
+	     rounds > 0 && !ensemble->world.has_failed; rounds--) {
+		expect_writes(ensemble, sever(ensemble, &obstacles));
+		sim_net_clear(&ensemble->net, &obstacles);
+		if (ensemble->world.has_failed)
+			return;
+		sim_trace(&ensemble->world, 0, "mended", 0, 0, 0);
+		sim_ensemble_start(ensemble);
+		life_need(ensemble, sim_ensemble_is_whole, "not every server is back");
+		life_go_on(ensemble);
+		life_need(ensemble, sim_ensemble_is_whole, "not every server has stayed");
+	}
+}
