@@ -31,6 +31,7 @@ t_sim_libsim_a_SOURCES = \
 	%D%/check/check.c %D%/check/check.h %D%/check/check-impl.h \
 	%D%/check/history.c %D%/check/history.h \
 	%D%/check/promise.c \
+	%D%/check/strict.c %D%/check/strict.h \
 	%D%/check/tree.c %D%/check/tree.h \
 	%D%/replica/client.c %D%/replica/client.h %D%/replica/client-impl.h \
 	%D%/replica/ensemble.c %D%/replica/ensemble.h \

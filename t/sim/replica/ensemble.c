@@ -162,7 +162,10 @@ static void check_all(struct sim_ensemble *ensemble)
 	for (int i = 0; i < ensemble->count && !ensemble->world.has_failed; i++) {
 		struct sim_host *host = ensemble->hosts[i];
 		struct replica *replica = whole_replica_of(host)->replica;
+		const struct sim_strict *strict = &whole_replica_of(host)->strict;
 
+		if (sim_host_link(host, strict->link))
+			sim_strict_check_answered(strict);
 		replica_check(replica);
 		if (!host->must_not_serve)
 			whole_check_final(crowd->check, host->sid, replica_tree(replica));

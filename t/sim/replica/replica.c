@@ -324,6 +324,8 @@ static void perform_zab(struct whole_replica *replica, const struct replica_acti
 		stage_nothing(replica);
 	else if (action->zab.type == ZAB_INSTALL_SNAPSHOT)
 		install(replica, action);
+	else if (action->zab.type == ZAB_SEND && replica->check)
+		sim_strict_sent(&replica->strict, action->zab.link, action->zab.bytes);
 	if (action->zab.type == ZAB_MEMBERS)
 		sim_host_keep_members(host, zab_members(replica_zab(replica->replica)),
 				      zab_last_seen(replica_zab(replica->replica)));
@@ -464,6 +466,8 @@ static size_t peer_step(struct whole_replica *replica, struct sim_link *link)
 		replica->heard_us[link->peer] = host->world->now_us;
 	}
 	consumed = replica_link_bytes(replica->replica, number, bytes);
+	if (!is_stream && replica->check)
+		sim_strict_received(&replica->strict, number, bytes_of(bytes.data, consumed));
 	if (is_stream && replica->replica->receiving != number)
 		sim_stream_received(host);
 	return consumed;
@@ -637,6 +641,7 @@ void whole_replica_init(struct whole_replica *replica, struct sim_world *world, 
 
 	*replica = (struct whole_replica){.server = *server};
 	replica->server.server_id = (uint8_t)config->myid;
+	sim_strict_init(&replica->strict, world, config->myid);
 	replica->rows = &replica->tables[0];
 	replica->staged = &replica->tables[1];
 	whole_rows_init(replica->rows);
@@ -650,6 +655,7 @@ void whole_replica_init(struct whole_replica *replica, struct sim_world *world, 
 void whole_replica_release(struct whole_replica *replica)
 {
 	sim_host_release(&replica->host);
+	sim_strict_release(&replica->strict);
 	whole_rows_release(replica->rows);
 	whole_rows_release(replica->staged);
 }

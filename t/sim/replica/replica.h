@@ -3,6 +3,7 @@
 
 #include "replica/server/mutation.h"
 #include "replica/server/replica.h"
+#include "t/sim/check/strict.h"
 #include "t/sim/check/tree.h"
 #include "t/sim/replica/rows.h"
 #include "t/sim/world/host.h"
@@ -35,6 +36,7 @@ struct whole_replica {
 	zxid_t seen;                     /* of the tree, as the checkers know it */
 	int64_t heard_us[SIM_NODES_MAX]; /* by sid: when its last packet arrived */
 	struct sim_timer reload;
+	struct sim_strict strict;
 };
 
 struct whole_replica *whole_replica_of(const struct sim_host *host);
