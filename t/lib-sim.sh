@@ -1,10 +1,14 @@
 # shellcheck shell=sh
 # What the tests of the simulators share. Who reads this has set simulator, to the program.
 
+# Long runs try other seeds each time; TEST_SEED repeats one. Other runs always try the same.
+test -z "${TEST_LONG-}" || : "${TEST_SEED:=$(od -A n -N 4 -t u4 /dev/urandom | tr -d ' ')}"
+test -z "${TEST_SEED-}" || echo "# the first seed is TEST_SEED=$TEST_SEED"
+
 # holds SEEDS [OPTION...]: everything that has to hold does, in so many seeds; else the replay command
 # is shown.
 holds () {
-	"$simulator" --seeds "$@" >out 2>&1 || { tail -n 3 out; return 1; }
+	"$simulator" --seeds "$@" ${TEST_SEED:+--seed "$TEST_SEED"} >out 2>&1 || { tail -n 3 out; return 1; }
 }
 
 # finds SEEDS MUTATION [OPTION...]: one of so many seeds shows that something is wrong, and how to see
