@@ -113,7 +113,9 @@ SH_TESTS = $(LONG_SH_TESTS) $(SLOW_SH_TESTS) \
 	%D%/t4504-long-partition.sh \
 	%D%/t4506-silent-responder.sh \
 	%D%/t4520-sync.sh \
-	%D%/t4530-recall.sh
+	%D%/t4530-recall.sh \
+	%D%/t4540-severed.sh \
+	%D%/t4560-changed-lines.sh
 
 # The simulations are long, too.
 include t/sim/local.mk

@@ -41,6 +41,10 @@ test_expect_success 'a connected quorum writes in time, whatever the rest of the
 	holds $((seeds / 5)) --story severed --servers 5+0
 '
 
+test_expect_success 'static server lines change one server at a time, and there is one history' '
+	tells resized
+'
+
 test_expect_success 'disks of an earlier ensemble never serve, and end no epoch' '
 	tells earlier
 '
@@ -85,6 +89,7 @@ story_of () {
 	yield-to-old-disk|forming-ends-early|replace-alone) echo left-out ;;
 	wait-for-gone) echo starts ;;
 	never-aside) echo severed ;;
+	new-lines-suffice) echo resized ;;
 	stalled-leads) echo stalled ;;
 	old-quorum-suffices) echo reconfigured ;;
 	activate-early) echo reconfigured --seed 3101 ;;

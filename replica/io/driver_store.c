@@ -36,6 +36,8 @@ enum {
 	CHANGES_SIZE_MAX = 64 << 20,
 };
 
+_Static_assert((int)ZAB_MARKS_SIZE_MAX <= (int)STORE_MARKS_SIZE_MAX, "the store keeps all marks");
+
 /* ---- events ---- */
 
 /* Of a staged log the replica hears when the generation is installed. */

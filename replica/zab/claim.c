@@ -14,6 +14,7 @@ void claim_write(struct buf *buf, const struct claim *claim)
 	jute_write_long(buf, claim->logged);
 	marks_write(buf, &claim->marks);
 	identity_write(buf, &claim->identity);
+	rosters_write(buf, &claim->rosters);
 }
 
 bool claim_read(struct bytes bytes, struct claim *ret_claim)
@@ -32,6 +33,7 @@ bool claim_read(struct bytes bytes, struct claim *ret_claim)
 	claim.logged = jute_read_long(&reader);
 	marks_read(&reader, &claim.marks);
 	claim.identity = identity_read(&reader);
+	claim.rosters = rosters_read(&reader);
 	if (reader.error || standing < ZAB_MEMBER || standing > ZAB_COPY || part < CLAIM_FORMS ||
 	    part > CLAIM_WAITS)
 		return false;

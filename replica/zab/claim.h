@@ -6,6 +6,7 @@
 
 #include "replica/zab/identity.h"
 #include "replica/zab/marks.h"
+#include "replica/zab/roster.h"
 #include "replica/zab/standing.h"
 #include "src/base/buf.h"
 #include "src/base/bytes.h"
@@ -23,7 +24,8 @@ enum claim_part {
  * (FastLeaderElection.WorkerReceiver):
  *
  *	int "zkfs" | int standing | int part | int acceptedEpoch | int currentEpoch |
- *	long logged | int count, count * (long zxid, long hash) | identity (zab/identity.h)
+ *	long logged | int count, count * (long zxid, long hash) | identity (zab/identity.h) |
+ *	rosters (zab/roster.h)
  *
  * A later version may add fields behind it.
  */
@@ -36,6 +38,7 @@ struct claim {
 	/* Of the epochs' first transactions, and of the last one where its bytes are at hand. */
 	struct marks marks;
 	struct identity identity;
+	struct rosters rosters;
 };
 
 void claim_write(struct buf *buf, const struct claim *claim);

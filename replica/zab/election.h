@@ -90,6 +90,7 @@ struct election_disk {
 	zxid_t logged;
 	struct marks marks;
 	struct identity identity;
+	struct rosters rosters;
 };
 
 struct election_vote {

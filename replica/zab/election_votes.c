@@ -1,5 +1,7 @@
 #include "replica/zab/election_votes.h"
 
+#include "replica/zab/mutation.h"
+
 /* ---- who is who ---- */
 
 bool election_is_voter(const struct election *election, int64_t sid)
@@ -168,8 +170,22 @@ bool election_is_committed_quorum(const struct election *election, enum election
 				  const struct election_vote *vote)
 {
 	struct tally tally = {.election = election, .set = set, .vote = vote};
+	const struct rosters *rosters = &election->disk.rosters;
 
-	return members_is_quorum(election->committed, has_voted, &tally);
+	/* A server whose lines have just changed returns to the leader of its former lines. */
+	return members_is_quorum(election->committed, has_voted, &tally) ||
+	       (rosters->count > 0 && !rosters_find_unmet(rosters, has_voted, &tally));
+}
+
+/* The candidate could not establish its epoch without them (zab/roster.h). */
+static bool has_former_voters(const struct tally *tally)
+{
+	const struct election *election = tally->election;
+	const struct election_peer *peer = election_find_peer(election, tally->vote->vote.leader);
+	const struct election_disk *disk = peer ? &peer->disk : &election->disk;
+
+	return MUTATES(election, ZAB_MUTATION_NEW_LINES_SUFFICE) ||
+	       !rosters_find_unmet(&disk->rosters, has_voted, tally);
 }
 
 bool election_is_quorum(const struct election *election, enum election_set set,
@@ -177,7 +193,7 @@ bool election_is_quorum(const struct election *election, enum election_set set,
 {
 	struct tally tally = {.election = election, .set = set, .vote = vote};
 
-	return election_are_quorum(election, has_voted, &tally);
+	return election_are_quorum(election, has_voted, &tally) && has_former_voters(&tally);
 }
 
 /*

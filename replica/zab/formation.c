@@ -44,6 +44,7 @@ void formation_note(struct election_peer *peer, const struct notification *notif
 			.logged = claim->logged,
 			.marks = claim->marks,
 			.identity = claim->identity,
+			.rosters = claim->rosters,
 		};
 	} else if (notification->state == ZAB_LOOKING &&
 		   (is_own || !peer->disk.is_known || peer->disk.is_claimed ||
@@ -82,6 +83,34 @@ static const char *disk_obstacle(const struct election_disk *disk, int64_t epoch
 	return NULL;
 }
 
+static bool is_member(const void *data, int64_t sid)
+{
+	const struct election *election = data;
+	const struct election_peer *peer = election_find_peer(election, sid);
+
+	if (sid == election->myid)
+		return election->disk.standing == ZAB_MEMBER;
+	return peer && peer->disk.standing == ZAB_MEMBER;
+}
+
+/* Whether the newest members served under other lines, and a majority of those is here. */
+static bool has_grown(const struct election *election, int64_t epoch)
+{
+	for (size_t i = 0; i <= election->peer_count; i++) {
+		const struct election_disk *disk =
+			i < election->peer_count ? &election->peers[i].disk : &election->disk;
+
+		if (disk->standing == ZAB_EMPTY ||
+		    (disk->standing == ZAB_MEMBER && disk->current_epoch < epoch))
+			continue;
+		if (disk->standing != ZAB_MEMBER ||
+		    rosters_match(&disk->rosters, election->committed) ||
+		    rosters_find_unmet(&disk->rosters, is_member, election))
+			return false;
+	}
+	return true;
+}
+
 const char *formation_obstacle(const struct election *election, int64_t *ret_sid)
 {
 	const char *obstacle = NULL;
@@ -97,7 +126,8 @@ const char *formation_obstacle(const struct election *election, int64_t *ret_sid
 			obstacle = "is not heard, or not looking for a leader";
 	}
 	epoch = last_epoch(election);
-	if (obstacle || epoch < 0 || MUTATES(election, ZAB_MUTATION_LAGGING_LEADS))
+	if (obstacle || epoch < 0 || has_grown(election, epoch) ||
+	    MUTATES(election, ZAB_MUTATION_LAGGING_LEADS))
 		return obstacle;
 	for (size_t i = 0; i < election->peer_count && !obstacle; i++) {
 		*ret_sid = election->peers[i].sid;

@@ -275,12 +275,16 @@ void leader_snapshot_sent(struct zab *zab, struct learner *learner)
 static void send_leaderinfo(struct zab *zab, struct learner *learner)
 {
 	struct zab_packet packet = zab_plain(ZAB_LEADERINFO, zxid_make(zab->lead.epoch, 0));
+	bool is_joint = zab->lead.phase != LEAD_ESTABLISHED &&
+			!rosters_match(&zab->rosters, &zab->committed_members);
 	struct buf data;
 
-	buf_init(&data, 4 + IDENTITY_SIZE);
+	buf_init(&data, 4 + IDENTITY_SIZE + ROSTERS_SIZE_MAX);
 	jute_write_int(&data, ZAB_PROTOCOL_VERSION);
-	if (zab->lead.identity.id != 0)
+	if (zab->lead.identity.id != 0 || is_joint)
 		identity_write(&data, &zab->lead.identity);
+	if (is_joint)
+		rosters_write(&data, &zab->rosters);
 	packet.data = buf_bytes(&data);
 	zab_send_packet(zab, learner->link, &packet);
 	buf_release(&data);
@@ -711,6 +715,28 @@ static bool is_deserted(struct zab *zab)
 	return true;
 }
 
+static bool has_roster_space(struct zab *zab)
+{
+	struct rosters rosters = zab->rosters;
+
+	if (rosters_add(&rosters, &zab->committed_members))
+		return true;
+	zab_leave(zab, LOG_LEVEL_ERROR,
+		  "the server lines have changed too often without an epoch being established: go "
+		  "back to the previous lines first");
+	return false;
+}
+
+static void establish(struct zab *zab)
+{
+	struct rosters own = {0};
+
+	(void)rosters_add(&own, &zab->committed_members); /* it is the first */
+	zab_settle_rosters(zab, &own);
+	enter(zab, LEAD_ESTABLISHED);
+	leader_established(zab);
+}
+
 /* A number that nobody in the quorum has accepted before. */
 static void fix_epoch(struct zab *zab)
 {
@@ -731,6 +757,7 @@ static void fix_epoch(struct zab *zab)
 static void enter_epoch(struct zab *zab, enum zab_standing standing)
 {
 	zab->next_identity = zab->lead.identity;
+	(void)rosters_add(&zab->rosters, &zab->committed_members); /* has_roster_space */
 	zab_set_epochs(zab, zab->lead.epoch, zab->lead.epoch, standing);
 }
 
@@ -762,7 +789,8 @@ bool leader_advance(struct zab *zab)
 			zab_fatal(zab, "acceptedEpoch %u leaves no epoch", zab->accepted_max);
 		if (zab->is_dead || !has_enough(zab, LEARNER_INFORMED))
 			return false;
-		fix_epoch(zab);
+		if (has_roster_space(zab))
+			fix_epoch(zab);
 		return true;
 	case LEAD_ACCEPTING:
 		if (zab->accepted_epoch != lead->epoch || zab->pending_count > 0)
@@ -789,8 +817,7 @@ bool leader_advance(struct zab *zab)
 			enter_epoch(zab, ZAB_MEMBER);
 			return true;
 		}
-		enter(zab, LEAD_ESTABLISHED);
-		leader_established(zab);
+		establish(zab);
 		return true;
 	case LEAD_ESTABLISHED:
 		return leader_retire(zab);

@@ -211,7 +211,7 @@ static void stay_out(struct zab *zab, const char *why)
 }
 
 /* A leader that knows no identity continues a member's history, so the member keeps its own. */
-static struct identity identity_under(const struct zab *zab, const struct zab_packet *leaderinfo)
+static void read_leaderinfo(struct zab *zab, const struct zab_packet *leaderinfo)
 {
 	bool is_member = zab->standing == ZAB_MEMBER || zab->standing == ZAB_FORMING;
 	size_t size = bytes_size(leaderinfo->data);
@@ -221,7 +221,8 @@ static struct identity identity_under(const struct zab *zab, const struct zab_pa
 	jute_reader_init(&reader, leaderinfo->data.data, size, size);
 	(void)jute_read_int(&reader); /* the protocol's version */
 	told = identity_read(&reader);
-	return told.id == 0 && is_member && zab->logged > 0 ? zab->identity : told;
+	zab->follow.identity = told.id == 0 && is_member && zab->logged > 0 ? zab->identity : told;
+	zab->follow.joint = rosters_read(&reader);
 }
 
 static void take_leaderinfo(struct zab *zab, const struct zab_packet *packet)
@@ -234,7 +235,7 @@ static void take_leaderinfo(struct zab *zab, const struct zab_packet *packet)
 		return;
 	}
 	zab->follow.epoch = epoch;
-	zab->follow.identity = identity_under(zab, packet);
+	read_leaderinfo(zab, packet);
 	if (is_left_behind(zab, epoch < zab->current_epoch))
 		return;
 	if (epoch < zab->current_epoch) {
@@ -428,6 +429,9 @@ static void take_config(struct zab *zab, struct bytes text)
 
 	if (bytes_size(text) <= 1 || members_parse(text, &members) < 0)
 		return;
+	/* A leader that sends rosters has made sure that its own fits. */
+	(void)rosters_add(&zab->follow.joint, &members);
+	(void)rosters_add(&zab->follow.leaders, &members);
 	if (zab->config.may_reconfigure) {
 		zab_see_members(zab, members.version > zab->committed_members.version
 					     ? &members
@@ -471,6 +475,7 @@ static void take_newleader(struct zab *zab, const struct zab_packet *packet)
 	/* What has come with its COMMIT is never acknowledged. */
 	zab->follow.acked = zab->known;
 	zab_take_over_marks(zab, zab->follow.leader);
+	zab->rosters = zab->follow.joint;
 	/* One durable step behind all that was appended, or a crash would leave a vote that is too
 	 * high. */
 	zab_set_epochs(zab, accepted_epoch, zab->follow.epoch, ZAB_MEMBER);
@@ -506,6 +511,7 @@ static void take_uptodate(struct zab *zab)
 {
 	zab->follow.phase = FOLLOW_BROADCAST;
 	set_deadline(zab, zab_sync_limit_ms(zab));
+	zab_settle_rosters(zab, &zab->follow.leaders);
 	zab->may_deliver = true;
 	zab_advance(zab);
 	if (has_committed_config(zab))

@@ -25,6 +25,7 @@ zab_sources = \
 	%D%/quorum_server.c %D%/quorum_server.h \
 	%D%/reconfig.c \
 	%D%/role.c \
+	%D%/roster.c %D%/roster.h \
 	%D%/standing.h \
 	%D%/strangers.c \
 	%D%/status.c \

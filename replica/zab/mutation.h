@@ -43,6 +43,7 @@ enum zab_mutation {
 	ZAB_MUTATION_OLD_QUORUM_SUFFICES, /* a proposed configuration has no say */
 	ZAB_MUTATION_ACTIVATE_EARLY,      /* who comes takes it for the committed one */
 	ZAB_MUTATION_NEVER_ASIDE,         /* a server that cannot lead goes on standing */
+	ZAB_MUTATION_NEW_LINES_SUFFICE,   /* the former static server lines have no say */
 	ZAB_MUTATION_COUNT,
 };
 

@@ -64,6 +64,10 @@ bool zab_is_quorum(const struct zab *zab, const struct zab_voters *voters)
 #endif
 	if (!members_is_quorum(&zab->committed_members, has_voter, voters))
 		return false;
+	if (zab->state == ZAB_LEADING && zab->lead.phase != LEAD_ESTABLISHED &&
+	    !MUTATES(zab, ZAB_MUTATION_NEW_LINES_SUFFICE) &&
+	    rosters_find_unmet(&zab->rosters, has_voter, voters))
+		return false;
 	return !is_last_seen_newer(zab) || MUTATES(zab, ZAB_MUTATION_OLD_QUORUM_SUFFICES) ||
 	       members_is_quorum(&zab->last_seen_members, has_voter, voters);
 }
@@ -77,4 +81,13 @@ bool zab_is_voter(const struct zab *zab, int64_t sid)
 {
 	return members_is_voter(&zab->committed_members, sid) ||
 	       (is_last_seen_newer(zab) && members_is_voter(&zab->last_seen_members, sid));
+}
+
+void zab_settle_rosters(struct zab *zab, const struct rosters *established)
+{
+	size_t count_before = zab->rosters.count;
+
+	zab->rosters = zab->config.may_reconfigure ? (struct rosters){0} : *established;
+	if (zab->rosters.count != count_before)
+		zab->has_new_mark = true;
 }

@@ -1,7 +1,9 @@
 /* Explains to the operator why an election does not end, and what ends it. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "replica/zab/election_votes.h"
 #include "replica/zab/formation.h"
 #include "replica/zab/zab_impl.h"
 
@@ -71,14 +73,24 @@ static void take_census(const struct zab *zab, struct census *ret_census)
 	}
 }
 
+static int compare_sids(const void *a, const void *b)
+{
+	int64_t left = *(const int64_t *)a, right = *(const int64_t *)b;
+
+	return (left > right) - (left < right);
+}
+
 /* " Empty, without a vote: servers 2, 3." */
 static void list(struct buf *text, const char *title, const struct zab_voters *voters)
 {
+	struct zab_voters sorted = *voters;
+
 	if (voters->count == 0)
 		return;
+	qsort(sorted.sids, sorted.count, sizeof(sorted.sids[0]), compare_sids);
 	buf_printf(text, " %s: server%s", title, voters->count > 1 ? "s" : "");
 	for (size_t i = 0; i < voters->count && i < LISTED_MAX; i++)
-		buf_printf(text, "%s %lld", i > 0 ? "," : "", (long long)voters->sids[i]);
+		buf_printf(text, "%s %lld", i > 0 ? "," : "", (long long)sorted.sids[i]);
 	buf_append_text(text, voters->count > LISTED_MAX ? " and more." : ".");
 }
 
@@ -91,6 +103,32 @@ static void list_those_without_vote(struct buf *text, const struct census *censu
 }
 
 /* ---- the reasons; each writes nothing if it does not apply ---- */
+
+static bool could_vote_for_me(const void *data, int64_t sid)
+{
+	const struct election *election = data;
+	const struct election_peer *peer = election_find_peer(election, sid);
+
+	return sid == election->myid || (peer && peer->reach != ELECTION_UNREACHABLE &&
+					 peer->is_looking && peer->disk.standing == ZAB_MEMBER);
+}
+
+static void explain_changed_lines(const struct zab *zab, const struct census *census,
+				  struct buf *text)
+{
+	const struct roster *unmet =
+		rosters_find_unmet(&zab->rosters, could_vote_for_me, &zab->election);
+
+	if (!unmet || rosters_match(&zab->rosters, &zab->committed_members))
+		return;
+	buf_append_text(text, "the server lines differ from those under which this server last "
+			      "served. To rule out two leaders, it waits for a majority of these "
+			      "voters too: ");
+	roster_write_text(text, unmet);
+	buf_append_text(text,
+			". Restart them with the same lines. If they are lost for good, zkfsd "
+			"--recover continues without them: see " MANUAL);
+}
 
 /* New servers wait for all voters, and each for those of its own configuration. */
 static void explain_other_voters(const struct zab *zab, const struct census *census,
@@ -190,9 +228,8 @@ static void explain_empty(const struct zab *zab, const struct census *census, st
 static void find_reason(const struct zab *zab, struct buf *text)
 {
 	static void (*const reasons[])(const struct zab *, const struct census *, struct buf *) = {
-		explain_other_voters, explain_data_without_vote,
-		explain_initialize,   explain_too_few_members,
-		explain_empty,
+		explain_changed_lines, explain_other_voters,    explain_data_without_vote,
+		explain_initialize,    explain_too_few_members, explain_empty,
 	};
 	struct census census;
 

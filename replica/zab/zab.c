@@ -94,6 +94,7 @@ void zab_set_epochs(struct zab *zab, uint32_t accepted_epoch, uint32_t current_e
 	buf_reset(&zab->scratch);
 	marks_write(&zab->scratch, &zab->marks);
 	identity_write(&zab->scratch, &zab->next_identity);
+	rosters_write(&zab->scratch, &zab->rosters);
 	marks = blob_new(buf_bytes(&zab->scratch));
 	action = zab_emit(zab, is_install ? ZAB_INSTALL_SNAPSHOT : ZAB_SET_EPOCHS, marks);
 	action->bytes = blob_bytes(marks);
@@ -219,6 +220,19 @@ void zab_config_init(struct zab_config *config)
 	};
 }
 
+/*
+ * A server without a vote waits for all voters anyway, the only voter starts alone as a standalone
+ * does, and a configuration with a version is changed by reconfig.
+ */
+static bool is_bound_by_rosters(const struct zab *zab)
+{
+	const struct members *members = &zab->committed_members;
+
+	return (zab->standing == ZAB_MEMBER || zab->standing == ZAB_FORMING) &&
+	       members_voter_count(members) > 1 &&
+	       !(zab->config.may_reconfigure && members->version > 0);
+}
+
 /* Without them only what the log still has can be compared. */
 static void read_marks(struct zab *zab, struct bytes marks)
 {
@@ -227,6 +241,10 @@ static void read_marks(struct zab *zab, struct bytes marks)
 	jute_reader_init(&reader, marks.data, bytes_size(marks), bytes_size(marks));
 	marks_read(&reader, &zab->marks);
 	zab->identity = zab->next_identity = identity_read(&reader);
+	if (is_bound_by_rosters(zab))
+		zab->rosters = rosters_read(&reader);
+	else if (zab->standing == ZAB_MEMBER && members_voter_count(&zab->committed_members) == 1)
+		(void)rosters_add(&zab->rosters, &zab->committed_members); /* the only voter's */
 }
 
 void zab_write_restored(struct buf *buf, uint64_t source, zxid_t restored_zxid)

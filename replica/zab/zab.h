@@ -66,6 +66,8 @@
  *     stays whatever the other has.
  * 12. From UPTODATE on the vote carries the new epoch. Otherwise servers that restart may never
  *     agree with those that did not.
+ * 13. After the static server lines have changed, an epoch needs a majority of the former voters
+ *     too (zab/roster.h).
  * 13. A learner gets the answers to its requests, commits and SYNCs alike, in the order of the
  *     requests. Only a leader that a quorum still follows answers a sync (zab/leader_sync.c).
  *
@@ -121,6 +123,9 @@ struct zab_config {
 };
 /* ZooKeeper's sample values, members empty. history_*_max are ours: 32 MiB, 100,000. */
 void zab_config_init(struct zab_config *config);
+
+/* Marks, identity and rosters are stored together. */
+enum { ZAB_MARKS_SIZE_MAX = MARKS_SIZE_MAX + IDENTITY_SIZE + ROSTERS_SIZE_MAX };
 
 /* What the disk holds at start. */
 struct zab_durable {
@@ -254,7 +259,7 @@ enum zab_action_type {
 	ZAB_APPEND,     /* zxid, txn, and committed: a lower bound to store with it (in a staged
 			   generation its base) -> zab_logged */
 	ZAB_SET_EPOCHS, /* both epochs, standing, and bytes (zab_durable.marks, at most
-			   MARKS_SIZE_MAX + IDENTITY_SIZE) in one commit -> zab_epochs_durable */
+			   ZAB_MARKS_SIZE_MAX) in one commit -> zab_epochs_durable */
 	ZAB_TRUNCATE,   /* drop the log above zxid -> zab_truncated */
 	/* Snapshots. */
 	ZAB_SEND_SNAPSHOT,    /* to link -> zab_snapshot_opened, then zab_snapshot_sent */

@@ -156,6 +156,8 @@ struct follow {
 	zab_link_t link;
 	uint32_t epoch;           /* of LEADERINFO */
 	struct identity identity; /* what this server has once it has the leader's history */
+	struct rosters joint;     /* of LEADERINFO: they count until the epoch is established */
+	struct rosters leaders;   /* of NEWLEADER: the only one from UPTODATE on */
 	zxid_t snapshot;          /* of SNAP; else INT64_MIN */
 	zxid_t acked;             /* proposals above it are to be acked, once logged */
 	zxid_t pinged;            /* of the last PING, for its answer */
@@ -224,6 +226,7 @@ struct zab {
 	bool may_deliver;              /* established, or UPTODATE */
 	struct marks marks;            /* of the first transactions of epochs */
 	struct identity identity;      /* as it is durable */
+	struct rosters rosters;        /* stored with the marks */
 	struct identity next_identity; /* what zab_set_epochs stores */
 	bool has_new_mark;             /* since they were stored with the epochs */
 	uint64_t digest;               /* of the tree that it began with */
@@ -317,6 +320,8 @@ void zab_voters_add_any(struct zab_voters *voters); /* a mutation's: one more th
 bool zab_is_quorum(const struct zab *zab, const struct zab_voters *voters);
 bool zab_voters_are_quorum_of(const struct zab_voters *voters, const struct members *members);
 bool zab_is_voter(const struct zab *zab, int64_t sid);
+/* The epoch is established with these rosters, so former ones no longer count. */
+void zab_settle_rosters(struct zab *zab, const struct rosters *established);
 
 /* ---- reconfig.c ---- */
 

@@ -42,6 +42,7 @@ t_sim_libsim_a_SOURCES = \
 	%D%/scenario/life.c %D%/scenario/life.h \
 	%D%/scenario/operator.c %D%/scenario/operator.h \
 	%D%/scenario/past.c %D%/scenario/past.h \
+	%D%/scenario/resized.c %D%/scenario/resized.h \
 	%D%/scenario/severed.c %D%/scenario/severed.h \
 	%D%/scenario/story.c %D%/scenario/story.h \
 	%D%/scenario/strangers.c %D%/scenario/strangers.h \

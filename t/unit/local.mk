@@ -28,6 +28,7 @@ unit_tests = \
 	%D%/test-driver-commit \
 	%D%/test-dynamic-config \
 	%D%/test-election \
+	%D%/test-election-aside \
 	%D%/test-election-rules \
 	%D%/test-ensemble \
 	%D%/test-ensemble-requests \

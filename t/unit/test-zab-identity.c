@@ -11,7 +11,7 @@ static void restore(int64_t sid, uint64_t source, uint32_t epoch, const char *te
 	zxid_t zxid = zxid_make(epoch, 0);
 	struct buf marks;
 
-	buf_init(&marks, MARKS_SIZE_MAX + IDENTITY_SIZE);
+	buf_init(&marks, ZAB_MARKS_SIZE_MAX);
 	zab_write_restored(&marks, source, zxid);
 	copy.marks = blob_new(buf_bytes(&marks));
 	copy.valid.base = copy.valid.tree_zxid = zxid;
@@ -56,12 +56,15 @@ static void lose_marks(int64_t sid)
 {
 	struct sim_disk *disk = &node(sid)->disk;
 	struct bytes stored = blob_bytes(disk->marks);
+	struct jute_reader reader;
+	struct marks lost;
 	struct buf marks;
 
-	buf_init(&marks, MARKS_SIZE_MAX + IDENTITY_SIZE);
+	jute_reader_init(&reader, stored.data, bytes_size(stored), bytes_size(stored));
+	marks_read(&reader, &lost);
+	buf_init(&marks, ZAB_MARKS_SIZE_MAX);
 	marks_write(&marks, &(struct marks){0});
-	buf_append(&marks, (const uint8_t *)stored.data + stored.size - IDENTITY_SIZE,
-		   IDENTITY_SIZE);
+	buf_append(&marks, reader.at, jute_left(&reader));
 	blob_unref(disk->marks);
 	disk->marks = blob_new(buf_bytes(&marks));
 	buf_release(&marks);

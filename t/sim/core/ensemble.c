@@ -133,6 +133,7 @@ static const char *mutation_name(int mutation)
 	static const char *const names[ZAB_MUTATION_COUNT] = {
 		[ZAB_MUTATION_NONE] = "none",
 		[ZAB_MUTATION_SKIP_ACCEPTED_EPOCH] = "skip-accepted-epoch",
+		[ZAB_MUTATION_NEW_LINES_SUFFICE] = "new-lines-suffice",
 		[ZAB_MUTATION_EPOCH_BEFORE_HISTORY] = "epoch-before-history",
 		[ZAB_MUTATION_ACK_NEWLEADER_EARLY] = "ack-newleader-early",
 		[ZAB_MUTATION_ACK_EARLY] = "ack-early",

@@ -5,6 +5,7 @@
 #include "t/sim/run.h"
 #include "t/sim/scenario/life.h"
 #include "t/sim/scenario/past.h"
+#include "t/sim/scenario/resized.h"
 #include "t/sim/scenario/severed.h"
 #include "t/sim/scenario/strangers.h"
 
@@ -223,6 +224,10 @@ static const struct {
 			       .tell = sim_severed_tell,
 			       .is_mixed = true,
 			       .voters_min = 3},
+	[SIM_STORY_RESIZED] = {.name = "resized",
+			       .tell = sim_resized_tell,
+			       .voters_min = 3,
+			       .ends_there = true},
 	[SIM_STORY_COPIES] = {.name = "copies", .tell = sim_past_copies},
 	[SIM_STORY_SURVIVORS] = {.name = "survivors",
 				 .tell = sim_past_survivors,

@@ -51,6 +51,8 @@ enum sim_story {
 	SIM_STORY_TWO_ALONE,
 	/* The network stays broken, but a quorum is connected: it writes in time (severed.h). */
 	SIM_STORY_SEVERED,
+	/* The static server lines change one server at a time, and back: there is one history. */
+	SIM_STORY_RESIZED,
 	/*
 	 * The members change again and again while things break. What is promised depends on
 	 * whom each server takes for a voter; what is lost doesn't. Told only when it is asked for.
