@@ -72,6 +72,15 @@ test_expect_success 'names that only Apache 3.4 allowed, and ephemerals with chi
 	stop_zkfsd old
 '
 
+test_expect_success 'a restore removes ephemerals below ephemerals of other sessions' '
+	write_zoo_cfg nested &&
+	apache_data snapshot source 9 /outer@1,a /outer/inner@2,b /other@3,c /kept@4 &&
+	"$builddir/zkfsd" --restore source nested/zoo.cfg &&
+	start_zkfsd nested &&
+	test_equal "kept zookeeper" "$(zk ls / | xargs)" &&
+	stop_zkfsd nested
+'
+
 test_expect_success 'a wrong digest, and transactions that are skipped, are reported' '
 	write_zoo_cfg unfit &&
 	apache_data snapshot unfit/data 5 /a@5 digest=5,1 &&

@@ -119,6 +119,10 @@ test_expect_success 'a source that is damaged or missing changes nothing' '
 	test_status 2 zkfsd --restore missing 1/zoo.cfg &&
 	test_fails_with "takes a number" zkfsd --restore backup-1 --epoch 0 1/zoo.cfg &&
 	test_fails_with usage: zkfsd --backup x --epoch 5 1/zoo.cfg &&
+	test_fails_with usage: zkfsd --restore "" 1/zoo.cfg &&
+	mv 1/data/zkfs-1 1/linked && ln -s ../linked 1/data/zkfs-1 &&
+	test_fails_with "is a link or a mount point" zkfsd --restore backup-1 1/zoo.cfg &&
+	rm 1/data/zkfs-1 && mv 1/linked 1/data/zkfs-1 &&
 	ls -R 1/data >after &&
 	test_cmp before after
 '
@@ -232,7 +236,8 @@ test_expect_success ROOT 'a backup on read-only media is restored for the owner 
 	mkdir media &&
 	rm -f backup-1/zkfs-1/*-wal backup-1/zkfs-1/*-shm &&
 	mount --bind -o ro backup-1 media &&
-	chown -R nobody alone/data alone/txlog &&
+	chown -R nobody alone/data &&
+	rm -r alone/txlog &&
 	restore media alone &&
 	umount media &&
 	test_equal "" "$(find alone/data/zkfs-1 alone/txlog/zkfs-1 ! -user nobody)"

@@ -115,4 +115,45 @@ do
 	'
 done
 
+test_expect_success 'replacements that never begin an empty ensemble join a recovered one' '
+	stop_ensemble &&
+	wipe 2 3 &&
+	printf "%s\n" db.autocreate=false readonlymode.enabled=true localSessionsEnabled=true |
+		tee -a 1/zoo.cfg 2/zoo.cfg 3/zoo.cfg &&
+	launch_in_order 2 3 &&
+	wait_for 30 "says 2 \"db.autocreate=false.*zkfsd --recover\"" &&
+	launch_in_order 1 &&
+	wait_for 30 "test \$(mode_of 1) = read-only && test -z \"\$(mode_of 2)\"" &&
+	stop_member 1 &&
+	zkfsd --recover 1/zoo.cfg &&
+	launch_member zkfsd 1 &&
+	wait_for_modes 1 2 3 &&
+	zk_at 2 exists /kept
+'
+
+test_expect_success 'a server stops serving its data read-only when a peer is recovered' '
+	stop_member 1 && stop_member 2 &&
+	wait_for 30 "test \$(mode_of 3) = read-only" &&
+	zkfsd --recover 1/zoo.cfg &&
+	launch_member zkfsd 1 &&
+	wait_for 30 "test -z \"\$(mode_of 3)\"" &&
+	stop_member 1 && stop_member 3
+'
+
+test_expect_success 'a survivor whose log is lost is recovered once the operator agrees' '
+	wipe 2 3 &&
+	launch_in_order 1 2 3 &&
+	wait_for_modes 1 2 3 &&
+	zk_at 1 create /in-the-log x &&
+	kill_member 1 && kill_member 2 && kill_member 3 &&
+	wipe 2 3 &&
+	rm 1/data/zkfs-1/log.* &&
+	test_fails_with "an empty file log-is-lost" zkfsd --recover 1/zoo.cfg &&
+	: >1/data/zkfs-1/log-is-lost &&
+	zkfsd --recover 1/zoo.cfg &&
+	launch_in_order 1 2 3 &&
+	wait_for_modes 1 2 3 &&
+	zk_at 2 exists /kept
+'
+
 test_done

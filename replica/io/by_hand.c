@@ -17,6 +17,7 @@
 #include "replica/io/takeover.h"
 #include "replica/store/data_dir.h"
 #include "replica/store/store_backup.h"
+#include "replica/store/store_replace.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/io/conn.h"
@@ -60,6 +61,11 @@ static int run(command_fn *command, struct arguments arguments, const char *conf
 		status = STATUS_REFUSED;
 	} else if (command(&config, &arguments, &refusal) < 0) {
 		fprintf(stderr, "zkfsd: %s\n", refusal.text);
+		if (store_replace_is_pending(config.data_dir))
+			fprintf(stderr,
+				"zkfsd: a restore into %s is unfinished; the next start of "
+				"the server completes it\n",
+				config.data_dir);
 		status = STATUS_REFUSED;
 	}
 	config_release(&config);
@@ -240,7 +246,8 @@ static void say_restored(const struct config *config, const char *source,
 	       report->removed_count);
 	printf("The history continues from epoch %" PRId64 ".\n", report->epoch);
 	if (config_is_ensemble(config))
-		printf("Start all voters, in any order. Each of the others must be empty%s.\n",
+		printf("Start all voters, in any order. Every other server, observers included, "
+		       "must be empty%s.\n",
 		       source ? " or restored from the same source" : "");
 }
 

@@ -10,6 +10,7 @@
 #include "replica/io/configuration_impl.h"
 #include "replica/io/tls_setup.h"
 #include "replica/store/data_dir.h"
+#include "replica/store/store_replace.h"
 
 enum { CHECK_FAILED = 1, CHECK_REFUSED = 2, TEXT_SIZE_MAX = 1 << 20 };
 
@@ -44,7 +45,9 @@ static void write_directory(const struct config *config, const char *key, const 
 	bool is_apaches = config_directory_has(directory, "version-2");
 	const char *state = "has no server's data";
 
-	if (is_own && is_apaches)
+	if (store_replace_is_pending(config->data_dir))
+		state = "has an unfinished restore, which a start completes";
+	else if (is_own && is_apaches)
 		state = "has data of zkfsd, and older data of Apache's server (version-2)";
 	else if (is_own)
 		state = "has data of zkfsd";

@@ -494,7 +494,8 @@ static int complain(void)
 
 static int run_by_hand(const struct options *options)
 {
-	if (options->operand_count != 1)
+	/* An unset variable in a script must not stand for the current directory. */
+	if (options->operand_count != 1 || (options->dir && !*options->dir))
 		return complain();
 	switch (options->what) {
 	case OPTION_BACKUP:

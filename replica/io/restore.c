@@ -12,6 +12,7 @@
 #include "replica/store/data_dir.h"
 #include "replica/store/store_replace.h"
 #include "replica/zab/zab.h"
+#include "src/base/mem.h"
 #include "src/base/siphash.h"
 
 static int64_t greater(int64_t a, int64_t b)
@@ -89,18 +90,22 @@ static size_t expire_session(struct tree *tree, session_id_t id, zxid_t zxid)
 	return count;
 }
 
+/* Removing an ephemeral that has children can end other sessions, so the ids are listed first. */
 static size_t expire_sessions(struct tree *tree, zxid_t zxid)
 {
-	const struct tree_session *next = tree_next_session(tree, NULL);
+	session_id_t *ids = NULL;
+	size_t id_count = 0;
+	size_t capacity = 0;
 	size_t count = 0;
 
-	while (next) {
-		const struct tree_session *session = next;
-
-		next = tree_next_session(tree, session);
-		if (!stands_for_ttl(session))
-			count += expire_session(tree, session->id, zxid);
+	for (const struct tree_session *at = NULL; (at = tree_next_session(tree, at));) {
+		ids = mem_grow(ids, id_count, &capacity, sizeof(*ids));
+		if (!stands_for_ttl(at))
+			ids[id_count++] = at->id;
 	}
+	for (size_t i = 0; i < id_count; i++)
+		count += expire_session(tree, ids[i], zxid);
+	free(ids);
 	return count;
 }
 

@@ -1,6 +1,7 @@
 #include "replica/io/restore_source.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,6 +12,7 @@
 #include "replica/io/configuration_impl.h"
 #include "replica/io/recovery.h"
 #include "replica/store/data_dir.h"
+#include "src/base/log.h"
 #include "src/base/mem.h"
 
 bool restore_source_is_one(const char *path)
@@ -37,13 +39,30 @@ bool restore_source_is_one(const char *path)
 	       !strstr(slash ? slash : path, ".cfg");
 }
 
+static void advise_on_log(const struct store_reader *reader, struct store_refusal *ret_refusal)
+{
+	const struct store_refusal cause = *ret_refusal;
+
+	(void)store_refuse(
+		ret_refusal, -EBADMSG,
+		"%.250s. If the log is elsewhere, copy its files beside state.db. If it is "
+		"lost, an empty file log-is-lost there gives up everything after zxid "
+		"0x%" PRIx64,
+		cause.text, (uint64_t)reader->tree.head.zxid);
+}
+
 int restore_source_load_store(const struct store_files *files, bool extended_types,
 			      struct restore_source *ret_source, struct store_refusal *ret_refusal)
 {
+	struct store_files wanted = *files;
 	struct store_reader reader;
 	struct tree *tree;
-	int error = store_reader_open(&reader, files, ret_refusal);
+	int error;
 
+	wanted.skips_log = config_directory_has(files->data, "log-is-lost");
+	if (wanted.skips_log)
+		log_warn("store", "%s/log-is-lost is there, so the log is not read", files->data);
+	error = store_reader_open(&reader, &wanted, ret_refusal);
 	if (!error && store_reader_is_empty_member(&reader))
 		error = store_refuse(ret_refusal, -ENOENT,
 				     "%s has no data: its server has not received any from its "
@@ -54,6 +73,8 @@ int restore_source_load_store(const struct store_files *files, bool extended_typ
 	if (!error)
 		*ret_source =
 			(struct restore_source){.tree = tree, .epoch = reader.state.accepted_epoch};
+	else if (reader.has_bad_log)
+		advise_on_log(&reader, ret_refusal);
 	store_reader_close(&reader);
 	return error;
 }

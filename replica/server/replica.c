@@ -284,7 +284,7 @@ static msec_t read_only_due_ms(const struct replica *replica)
 {
 	if (!replica->zab || replica->config.read_only_after_ms == 0 || replica->server ||
 	    replica->state != ZAB_LOOKING || !replica->tree || replica->is_staging ||
-	    replica->is_installing)
+	    replica->is_installing || !zab_has_readable_data(replica->zab))
 		return INT64_MAX;
 	return replica->looking_ms + replica->config.read_only_after_ms;
 }
@@ -315,6 +315,8 @@ void replica_tick(struct replica *replica, msec_t now_ms, msec_t wall_ms)
 		server_tick(replica->server, now_ms, wall_ms);
 	if (replica->zab)
 		zab_tick(replica->zab, now_ms);
+	if (replica_is_read_only(replica) && !zab_has_readable_data(replica->zab))
+		replica_drop_server(replica);
 	begin_read_only(replica);
 }
 

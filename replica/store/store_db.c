@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -273,16 +274,20 @@ static int check_marks(struct store_db *db, struct store_refusal *ret_refusal)
 }
 
 /*
- * SQLite can't read a database in WAL mode where it can't create the missing WAL, as on read-only
- * media. No server has such a database open, so it can be declared immutable.
+ * SQLite can't read a database in WAL mode where it can't create the WAL and its index, as on
+ * read-only media. No server has such a database open, so it can be declared immutable.
  */
 static bool is_immutable(const char *path)
 {
 	char *wal = mem_printf("%s-wal", path);
+	char *index = mem_printf("%s-shm", path);
 	char *copy = mem_strdup(path);
-	bool is_so = access(wal, F_OK) < 0 && access(dirname(copy), W_OK) < 0;
+	struct stat status;
+	bool is_unused = stat(wal, &status) < 0 || (status.st_size == 0 && access(index, F_OK) < 0);
+	bool is_so = is_unused && access(dirname(copy), W_OK) < 0;
 
 	free(copy);
+	free(index);
 	free(wal);
 	return is_so;
 }

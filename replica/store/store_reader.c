@@ -164,10 +164,12 @@ static int open_databases(struct store_reader *reader, struct store_refusal *ret
 	if (!error)
 		error = store_tree_open_read_only(&reader->tree, &reader->dir,
 						  reader->state.generation, ret_refusal);
-	if (!error)
-		error = open_logs(reader, ret_refusal);
+	if (error || reader->skips_log)
+		return error;
+	error = open_logs(reader, ret_refusal);
 	if (!error)
 		error = check_log_reaches_tree(reader, ret_refusal);
+	reader->has_bad_log = error != 0;
 	return error ? error : check_unchanged(reader, ret_refusal);
 }
 
@@ -195,6 +197,7 @@ int store_reader_open(struct store_reader *reader, const struct store_files *fil
 			.data_fd = -1,
 			.log_fd = -1},
 		.is_locked = files->is_locked,
+		.skips_log = files->skips_log,
 	};
 	state = store_dir_state(&reader->dir);
 	error = store_dir_has(state) ? 0 : -errno;
@@ -323,5 +326,9 @@ int store_reader_load(struct store_reader *reader, const struct store_loader *lo
 	struct load load = {.loader = loader, .data = data, .tree_zxid = reader->tree.head.zxid};
 	int error = store_tree_load(&reader->tree, loader, data, ret_refusal);
 
-	return error ? error : store_reader_read_log(reader, NULL, load_txn, &load, ret_refusal);
+	if (error || reader->skips_log)
+		return error;
+	error = store_reader_read_log(reader, NULL, load_txn, &load, ret_refusal);
+	reader->has_bad_log = error != 0;
+	return error;
 }

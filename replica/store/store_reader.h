@@ -20,13 +20,16 @@ struct store_files {
 	const char *data; /* the zkfs-1 folder with state.db and the tree */
 	const char *log;  /* the zkfs-1 folder with the log; it may be the same */
 	bool is_locked;   /* the caller holds the lock, so no server is writing */
+	bool skips_log;   /* the operator has given the log up: the view is the tree alone */
 };
 
 struct store_reader {
 	struct store_dir dir; /* not locked: only its names are used */
 	bool is_locked;
+	bool skips_log;
 	struct store_state_row state;
 	struct store_tree_db tree;
+	bool has_bad_log;      /* an error was the log's; the tree could be opened */
 	struct store_db *logs; /* oldest first */
 	size_t log_count;
 };

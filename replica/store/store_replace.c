@@ -57,11 +57,11 @@ static int give_to_owner_of(const char *model, const char *directory,
 	return error;
 }
 
-static int make_directory(const char *parent, const char *path, struct store_refusal *ret_refusal)
+static int make_directory(const char *model, const char *path, struct store_refusal *ret_refusal)
 {
 	if (mkdir(path, DIRECTORY_MODE) < 0 && errno != EEXIST)
 		return refuse_path(ret_refusal, -errno, path);
-	return give_to_owner_of(parent, path, ret_refusal);
+	return give_to_owner_of(model, path, ret_refusal);
 }
 
 /* ---- the moves, each of which can be repeated ---- */
@@ -107,10 +107,32 @@ static int swap(const struct store_replacement *replacement, const char *name,
 		error = move_aside(replacement->log_dir, name, ret_refusal);
 	/* If both directories are one, the new store takes the place of this empty folder. */
 	if (!error)
-		error = make_directory(replacement->log_dir, log, ret_refusal);
+		error = make_directory(replacement->data_dir, log, ret_refusal);
 	if (!error)
 		error = move_databases(replacement->staging, replacement->data_dir, ret_refusal);
 	free(log);
+	return error;
+}
+
+/* What would make a move fail is refused while nothing has been moved yet. */
+static int check_movable(const char *directory, struct store_refusal *ret_refusal)
+{
+	char *databases = data_dir_databases(directory);
+	struct stat outer, inner;
+	int error = 0;
+
+	if (access(directory, W_OK) < 0 || stat(directory, &outer) < 0)
+		error = refuse_path(ret_refusal, -errno, directory);
+	else if (lstat(databases, &inner) < 0)
+		error = errno == ENOENT ? 0 : refuse_path(ret_refusal, -errno, databases);
+	else if (!S_ISDIR(inner.st_mode) || inner.st_dev != outer.st_dev)
+		error = store_refuse(ret_refusal, -EXDEV,
+				     "%s is a link or a mount point, and can't be moved aside: put "
+				     "the link or the mount at %s instead",
+				     databases, directory);
+	else if (access(databases, W_OK) < 0)
+		error = refuse_path(ret_refusal, -errno, databases);
+	free(databases);
 	return error;
 }
 
@@ -248,6 +270,10 @@ int store_replace_begin(struct store_replacement *replacement, const char *data_
 	init(replacement, data_dir, log_dir);
 	error = take_staging(replacement, ret_refusal);
 	if (!error)
+		error = check_movable(data_dir, ret_refusal);
+	if (!error)
+		error = check_movable(log_dir, ret_refusal);
+	if (!error)
 		error = give_to_owner_of(data_dir, replacement->staging, ret_refusal);
 	return error ? error : store_dir_open(&replacement->old, &options, ret_refusal);
 }
@@ -283,4 +309,9 @@ int store_replace_resume(const char *data_dir, const char *log_dir,
 		error = take_staging(&replacement, ret_refusal);
 	store_replace_end(&replacement);
 	return error;
+}
+
+bool store_replace_is_pending(const char *data_dir)
+{
+	return has_entry(data_dir, "restore.new/old-data");
 }

@@ -44,5 +44,6 @@ void store_replace_end(struct store_replacement *replacement);
 /* For a starting server: completes a replacement that was interrupted, if there is one. */
 int store_replace_resume(const char *data_dir, const char *log_dir,
 			 struct store_refusal *ret_refusal);
+bool store_replace_is_pending(const char *data_dir);
 
 #endif

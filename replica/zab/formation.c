@@ -161,12 +161,25 @@ bool formation_waits_for_data(const struct election *election, int64_t *ret_sid)
 	return is_data_about;
 }
 
+/* Restored data is what a server waits for that must not begin an empty ensemble. */
+static bool has_restored_peer(const struct election *election)
+{
+	for (size_t i = 0; i < election->peer_count; i++) {
+		const struct election_disk *disk = &election->peers[i].disk;
+
+		if (disk->identity.source != 0 &&
+		    (disk->standing == ZAB_ALONE || disk->standing == ZAB_FORMING))
+			return true;
+	}
+	return false;
+}
+
 enum election_right formation_right(const struct election *election)
 {
 	int64_t sid;
 
 	if (election->waits_for_data && !election->may_bootstrap &&
-	    election->disk.standing == ZAB_EMPTY)
+	    election->disk.standing == ZAB_EMPTY && !has_restored_peer(election))
 		return ELECTION_NO_VOTE;
 	if (election->may_bootstrap && election->disk.standing == ZAB_EMPTY &&
 	    !formation_waits_for_data(election, &sid))

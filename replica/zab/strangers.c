@@ -40,6 +40,17 @@ static void forget(struct zab *zab, int64_t sid)
 		*known = zab->strangers[--zab->stranger_count];
 }
 
+bool zab_has_readable_data(const struct zab *zab)
+{
+	for (size_t i = 0; i < zab->stranger_count; i++)
+		if (zab->strangers[i].is_restored)
+			return false;
+	for (size_t i = 0; zab->standing == ZAB_EMPTY && i < zab->election.peer_count; i++)
+		if (zab->election.peers[i].disk.logged > 0)
+			return false;
+	return true;
+}
+
 /* ---- identities ---- */
 
 struct identity_holder zab_own_holder(const struct zab *zab)
@@ -308,6 +319,7 @@ bool zab_judge(void *data, int64_t sid, const struct claim *claim)
 	}
 	if (known && !known->is_kept_out)
 		return true;
+	stranger.is_restored = conflict == IDENTITY_PEER_RESTORED;
 	remember(zab, &stranger);
 	say_other_history(zab, &stranger, conflict);
 	return true;

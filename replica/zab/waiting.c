@@ -216,10 +216,18 @@ static void explain_too_few_members(const struct zab *zab, const struct census *
 static void explain_empty(const struct zab *zab, const struct census *census, struct buf *text)
 {
 	if (zab->standing != ZAB_EMPTY || zab->election.right != ELECTION_NO_VOTE ||
-	    census->newest != ZAB_NOBODY || census->by_presence[PRESENCE_SILENT].count == 0)
+	    census->newest != ZAB_NOBODY)
 		return;
-	buf_append_text(text, "this server has no data: it waits for a leader, or for all voters "
-			      "to form an ensemble.");
+	if (zab->election.waits_for_data)
+		buf_append_text(text,
+				"this server has no data, and db.autocreate=false or an old "
+				"version-2 keeps it from forming a new ensemble: it waits for "
+				"a leader, or for a restored server.");
+	else if (census->by_presence[PRESENCE_SILENT].count > 0)
+		buf_append_text(text, "this server has no data: it waits for a leader, or for all "
+				      "voters to form an ensemble.");
+	else
+		return;
 	list(text, "Not answering", &census->by_presence[PRESENCE_SILENT]);
 	buf_append_text(text, " If a quorum of disks was lost, run zkfsd --recover on a survivor "
 			      "and start it: see " MANUAL);

@@ -344,6 +344,8 @@ struct zab_status {
 	msec_t election_ms;       /* how long the last election took */
 };
 void zab_get_status(const struct zab *zab, struct zab_status *ret_status);
+/* For read-only mode. False: a peer has data and this server has none, or a peer was restored. */
+bool zab_has_readable_data(const struct zab *zab);
 /* While no leader is known: a sentence that says why, and what helps. False: that is unknown. */
 enum { ZAB_REASON_SIZE_MAX = 512 };
 bool zab_why_no_leader(const struct zab *zab, char text[ZAB_REASON_SIZE_MAX]);

@@ -177,6 +177,7 @@ struct follow {
 struct zab_stranger {
 	int64_t sid;
 	struct mark mark;  /* of a transaction that is another one here; zxid 0: there is none */
+	bool is_restored;  /* it has started a new history after this server's data */
 	bool is_kept_out;  /* as a learner, for data that this ensemble doesn't have */
 	int64_t its_epoch; /* then its currentEpoch */
 };
