@@ -113,4 +113,37 @@ test_expect_success 'the only voter of its lines starts alone' '
 	agree 1
 '
 
+# begin_again LINE...: five new servers, whose configurations have these lines too.
+begin_again () {
+	for member in $members
+	do
+		! test -e "$member/pid" || stop_member "$member" || return 1
+	done &&
+	rm -r $members &&
+	make_ensemble 5 "$@" &&
+	writes=0
+}
+
+# refuse_to_lead VOTERS N...: the first of them waits for these voters, and none of them serves.
+refuse_to_lead () {
+	wait_for 30 "says $2 \"voters too: $1\\.\"" &&
+	shift &&
+	for refuse_at
+	do
+		test -z "$(mode_of "$refuse_at")" || return 1
+	done
+}
+
+test_expect_success 'lines that replace a lost dynamic configuration are changed lines' '
+	begin_again reconfigEnabled=true &&
+	cp 1/zoo.cfg 1/static.cfg && cp 2/zoo.cfg 2/static.cfg &&
+	roll "1 2 3 4 5" 1 2 3 4 5 &&
+	agree 1 2 3 4 5 &&
+	stop_ensemble &&
+	rm [12]/zoo.cfg.dynamic.* &&
+	cp 1/static.cfg 1/zoo.cfg && cp 2/static.cfg 2/zoo.cfg &&
+	roll "1 2 3" 1 2 &&
+	refuse_to_lead "1, 2, 3, 4, 5" 1 2
+'
+
 test_done

@@ -275,15 +275,16 @@ void leader_snapshot_sent(struct zab *zab, struct learner *learner)
 static void send_leaderinfo(struct zab *zab, struct learner *learner)
 {
 	struct zab_packet packet = zab_plain(ZAB_LEADERINFO, zxid_make(zab->lead.epoch, 0));
-	bool is_joint = zab->lead.phase != LEAD_ESTABLISHED &&
-			!rosters_match(&zab->rosters, &zab->committed_members);
+	/* Otherwise the learner takes the roster from NEWLEADER, which has this server's lines. */
+	bool has_rosters = zab->is_master ? zab->rosters.count > 0
+					  : !rosters_match(&zab->rosters, &zab->committed_members);
 	struct buf data;
 
 	buf_init(&data, 4 + IDENTITY_SIZE + ROSTERS_SIZE_MAX);
 	jute_write_int(&data, ZAB_PROTOCOL_VERSION);
-	if (zab->lead.identity.id != 0 || is_joint)
+	if (zab->lead.identity.id != 0 || has_rosters)
 		identity_write(&data, &zab->lead.identity);
-	if (is_joint)
+	if (has_rosters)
 		rosters_write(&data, &zab->rosters);
 	packet.data = buf_bytes(&data);
 	zab_send_packet(zab, learner->link, &packet);
@@ -729,10 +730,9 @@ static bool has_roster_space(struct zab *zab)
 
 static void establish(struct zab *zab)
 {
-	struct rosters own = {0};
+	struct rosters own = rosters_of(&zab->committed_members);
 
-	(void)rosters_add(&own, &zab->committed_members); /* it is the first */
-	zab_settle_rosters(zab, &own);
+	zab_set_rosters(zab, &own);
 	enter(zab, LEAD_ESTABLISHED);
 	leader_established(zab);
 }

@@ -223,6 +223,9 @@ static void read_leaderinfo(struct zab *zab, const struct zab_packet *leaderinfo
 	told = identity_read(&reader);
 	zab->follow.identity = told.id == 0 && is_member && zab->logged > 0 ? zab->identity : told;
 	zab->follow.joint = rosters_read(&reader);
+	if (zab->follow.leader != zab->vote.leader && zab->follow.joint.count == 0)
+		zab->follow.joint = zab->rosters;
+	zab->follow.leaders = zab->follow.joint;
 }
 
 static void take_leaderinfo(struct zab *zab, const struct zab_packet *packet)
@@ -429,9 +432,11 @@ static void take_config(struct zab *zab, struct bytes text)
 
 	if (bytes_size(text) <= 1 || members_parse(text, &members) < 0)
 		return;
-	/* A leader that sends rosters has made sure that its own fits. */
-	(void)rosters_add(&zab->follow.joint, &members);
-	(void)rosters_add(&zab->follow.leaders, &members);
+	/* An observer master's lines may be others than the leader's. */
+	if (zab->follow.leader == zab->vote.leader) {
+		(void)rosters_add(&zab->follow.joint, &members); /* the leader has checked that */
+		zab->follow.leaders = rosters_of(&members);
+	}
 	if (zab->config.may_reconfigure) {
 		zab_see_members(zab, members.version > zab->committed_members.version
 					     ? &members
@@ -475,7 +480,7 @@ static void take_newleader(struct zab *zab, const struct zab_packet *packet)
 	/* What has come with its COMMIT is never acknowledged. */
 	zab->follow.acked = zab->known;
 	zab_take_over_marks(zab, zab->follow.leader);
-	zab->rosters = zab->follow.joint;
+	zab_set_rosters(zab, &zab->follow.joint);
 	/* One durable step behind all that was appended, or a crash would leave a vote that is too
 	 * high. */
 	zab_set_epochs(zab, accepted_epoch, zab->follow.epoch, ZAB_MEMBER);
@@ -511,7 +516,7 @@ static void take_uptodate(struct zab *zab)
 {
 	zab->follow.phase = FOLLOW_BROADCAST;
 	set_deadline(zab, zab_sync_limit_ms(zab));
-	zab_settle_rosters(zab, &zab->follow.leaders);
+	zab_set_rosters(zab, &zab->follow.leaders);
 	zab->may_deliver = true;
 	zab_advance(zab);
 	if (has_committed_config(zab))

@@ -83,11 +83,14 @@ bool zab_is_voter(const struct zab *zab, int64_t sid)
 	       (is_last_seen_newer(zab) && members_is_voter(&zab->last_seen_members, sid));
 }
 
-void zab_settle_rosters(struct zab *zab, const struct rosters *established)
+/* A configuration that reconfig maintains is its own roster, in case its files get lost. */
+void zab_set_rosters(struct zab *zab, const struct rosters *rosters)
 {
-	size_t count_before = zab->rosters.count;
+	struct rosters next = *rosters;
 
-	zab->rosters = zab->config.may_reconfigure ? (struct rosters){0} : *established;
-	if (zab->rosters.count != count_before)
+	if (zab->config.may_reconfigure && zab->committed_members.version > 0)
+		next = rosters_of(&zab->committed_members);
+	if (!rosters_equal(&next, &zab->rosters))
 		zab->has_new_mark = true;
+	zab->rosters = next;
 }

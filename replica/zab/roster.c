@@ -31,6 +31,20 @@ static bool roster_of(const struct members *members, struct roster *ret_roster)
 	return true;
 }
 
+struct rosters rosters_of(const struct members *members)
+{
+	struct rosters rosters = {0};
+
+	rosters.count = roster_of(members, &rosters.rosters[0]);
+	return rosters;
+}
+
+bool rosters_equal(const struct rosters *a, const struct rosters *b)
+{
+	return a->count == b->count &&
+	       memcmp(a->rosters, b->rosters, a->count * sizeof(a->rosters[0])) == 0;
+}
+
 bool rosters_add(struct rosters *rosters, const struct members *members)
 {
 	struct roster roster;
@@ -48,10 +62,9 @@ bool rosters_add(struct rosters *rosters, const struct members *members)
 
 bool rosters_match(const struct rosters *rosters, const struct members *members)
 {
-	struct roster roster;
+	struct rosters own = rosters_of(members);
 
-	return rosters->count == 0 || (rosters->count == 1 && roster_of(members, &roster) &&
-				       is_same(&rosters->rosters[0], &roster));
+	return rosters->count == 0 || rosters_equal(rosters, &own);
 }
 
 static bool is_majority(const struct roster *roster, members_has_fn *has, const void *data)

@@ -24,7 +24,6 @@
  * This is joint consensus (Ongaro and Ousterhout 2014, section 6), with an epoch as its entry.
  *
  * There is no roster, and so no protection, with groups or with a server ID above ROSTER_SID_MAX.
- * A configuration that reconfig maintains needs none.
  */
 enum {
 	ROSTER_SID_MAX = 255,
@@ -43,6 +42,9 @@ struct rosters {
 	struct roster rosters[ROSTERS_MAX];
 };
 
+/* The roster of members alone, or none if they have none. */
+struct rosters rosters_of(const struct members *members);
+bool rosters_equal(const struct rosters *a, const struct rosters *b);
 /* Adds the roster of members, if they have one and it is new. False: there is no space for it. */
 bool rosters_add(struct rosters *rosters, const struct members *members);
 /* Whether all of them, if any, are the roster of members. */

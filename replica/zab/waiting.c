@@ -126,7 +126,8 @@ static void explain_changed_lines(const struct zab *zab, const struct census *ce
 			      "voters too: ");
 	roster_write_text(text, unmet);
 	buf_append_text(text,
-			". Restart them with the same lines. If they are lost for good, zkfsd "
+			". Restart them with the same lines; if too few of them are still voters, "
+			"go back and shrink in steps. If they are lost for good, zkfsd "
 			"--recover continues without them: see " MANUAL);
 }
 

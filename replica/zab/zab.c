@@ -220,17 +220,16 @@ void zab_config_init(struct zab_config *config)
 	};
 }
 
-/*
- * A server without a vote waits for all voters anyway, the only voter starts alone as a standalone
- * does, and a configuration with a version is changed by reconfig.
- */
-static bool is_bound_by_rosters(const struct zab *zab)
+/* A server without a vote waits for all voters anyway, and the only voter starts alone. */
+static void read_rosters(struct zab *zab, struct jute_reader *reader)
 {
-	const struct members *members = &zab->committed_members;
+	struct rosters rosters = rosters_read(reader);
 
-	return (zab->standing == ZAB_MEMBER || zab->standing == ZAB_FORMING) &&
-	       members_voter_count(members) > 1 &&
-	       !(zab->config.may_reconfigure && members->version > 0);
+	if (zab->standing != ZAB_MEMBER && zab->standing != ZAB_FORMING)
+		return;
+	if (members_voter_count(&zab->committed_members) == 1)
+		rosters = rosters_of(&zab->committed_members);
+	zab_set_rosters(zab, &rosters);
 }
 
 /* Without them only what the log still has can be compared. */
@@ -241,10 +240,7 @@ static void read_marks(struct zab *zab, struct bytes marks)
 	jute_reader_init(&reader, marks.data, bytes_size(marks), bytes_size(marks));
 	marks_read(&reader, &zab->marks);
 	zab->identity = zab->next_identity = identity_read(&reader);
-	if (is_bound_by_rosters(zab))
-		zab->rosters = rosters_read(&reader);
-	else if (zab->standing == ZAB_MEMBER && members_voter_count(&zab->committed_members) == 1)
-		(void)rosters_add(&zab->rosters, &zab->committed_members); /* the only voter's */
+	read_rosters(zab, &reader);
 }
 
 void zab_write_restored(struct buf *buf, uint64_t source, zxid_t restored_zxid)

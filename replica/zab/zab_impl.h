@@ -321,8 +321,8 @@ void zab_voters_add_any(struct zab_voters *voters); /* a mutation's: one more th
 bool zab_is_quorum(const struct zab *zab, const struct zab_voters *voters);
 bool zab_voters_are_quorum_of(const struct zab_voters *voters, const struct members *members);
 bool zab_is_voter(const struct zab *zab, int64_t sid);
-/* The epoch is established with these rosters, so former ones no longer count. */
-void zab_settle_rosters(struct zab *zab, const struct rosters *established);
+/* They are stored with the next epochs, or by zab_store_marks. */
+void zab_set_rosters(struct zab *zab, const struct rosters *rosters);
 
 /* ---- reconfig.c ---- */
 

@@ -195,6 +195,38 @@ static void nobody_follows_them_but_observers(void **state)
 	assert_all_applied("a");
 }
 
+/* The observers are about to vote, and their only master already has the lines for that. */
+static void observers_do_not_take_their_masters_lines_for_the_leaders(void **state)
+{
+	struct members five;
+
+	sim_ensemble_members(&five, 1, OTHER_OBSERVER, OTHER_OBSERVER);
+	node(1)->config.has_observer_masters = false;
+	node(2)->config.has_observer_masters = false;
+	start(1);
+	start(2);
+	start(3);
+	propose(cluster_await(&cluster, VOTER_COUNT), "a");
+	crash(3);
+	cluster_await(&cluster, 2);
+	node(3)->config.members = five;
+	start(3);
+	cluster_await(&cluster, VOTER_COUNT);
+	start_all();
+	run_for(120000);
+	assert_int_equal(master_of(OBSERVER), 3);
+	assert_int_equal(master_of(OTHER_OBSERVER), 3);
+	crash_all();
+	for (int64_t sid = 3; sid <= OTHER_OBSERVER; sid++) {
+		node(sid)->config.members = five;
+		start(sid);
+	}
+	run_for(20000);
+	assert_int_equal(cluster_leader(&cluster, 1), 0);
+	crash_all();
+	members_release(&five);
+}
+
 int main(void)
 {
 #define MASTERS(name) cmocka_unit_test_setup_teardown(name, set_up_masters, tear_down)
@@ -205,6 +237,7 @@ int main(void)
 		MASTERS(without_them_observers_follow_the_leader),
 		MASTERS(they_cut_nobodys_log),
 		MASTERS(nobody_follows_them_but_observers),
+		MASTERS(observers_do_not_take_their_masters_lines_for_the_leaders),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
