@@ -121,6 +121,7 @@ t_unit_test_zab_learner_SOURCES = %D%/test-zab-learner.c $(zab_order)
 
 election_fixture = %D%/election-fixture.c %D%/election-fixture.h
 t_unit_test_election_SOURCES = %D%/test-election.c $(election_fixture)
+t_unit_test_election_aside_SOURCES = %D%/test-election-aside.c $(election_fixture)
 t_unit_test_election_rules_SOURCES = %D%/test-election-rules.c $(election_fixture)
 
 # Clusters live in the simulators' world, whose cores have mutations.
