@@ -153,7 +153,7 @@ void sim_strangers_left_out(struct sim_ensemble *ensemble)
 	founder->must_not_serve = true;
 	/* The first release, which kept no marks, had no standing between ALONE and MEMBER. */
 	if (sim_one_in(&ensemble->chance, 2) && founder->disk.is_only_copy &&
-	    founder->disk.standing == ZAB_ALONE)
+	    founder->disk.standing != ZAB_FORMING)
 		sim_disk_forget(&founder->disk);
 	begin_without_them(ensemble);
 	meet(ensemble);
