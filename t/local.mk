@@ -37,6 +37,7 @@ LONG_SH_TESTS = \
 
 # These run in the other one alone: with sanitizers they take twice as long.
 SLOW_SH_TESTS = \
+	%D%/t4400-life.sh \
 	%D%/t2300-takeover.sh \
 	%D%/t3150-tools.sh \
 	%D%/t3120-values.sh \
@@ -78,13 +79,18 @@ SH_TESTS = $(LONG_SH_TESTS) $(SLOW_SH_TESTS) \
 	%D%/t2420-zkcli.sh \
 	%D%/t2900-kill9.sh \
 	%D%/t3000-mount.sh \
+	%D%/t3010-host-list.sh \
 	%D%/t3100-tree.sh \
 	%D%/t3105-rename.sh \
+	%D%/t3106-replaced.sh \
+	%D%/t3107-under-replacement.sh \
+	%D%/t3108-protected-mv.sh \
 	%D%/t3110-types.sh \
 	%D%/t3121-compare-and-set.sh \
 	%D%/t3122-close.sh \
 	%D%/t3130-create-modes.sh \
 	%D%/t3140-attributes.sh \
+	%D%/t3141-sync.sh \
 	%D%/t3210-end-of-mount.sh \
 	%D%/t3220-made-anew.sh \
 	%D%/t3230-watch-nodes.sh \
@@ -129,7 +135,25 @@ EXTRA_DIST += $(SH_TESTS) %D%/test-lib.sh %D%/lib-zkfs.sh %D%/lib-ensemble.sh %D
 	%D%/pipelined.py \
 	%D%/model/history.py \
 	%D%/model/play.py \
-	%D%/model/relay.py
+	%D%/model/relay.py \
+	%D%/life/__init__.py \
+	%D%/life/__main__.py \
+	%D%/life/clients.py \
+	%D%/life/config.py \
+	%D%/life/ensemble.py \
+	%D%/life/expect.py \
+	%D%/life/life.py \
+	%D%/life/model.py \
+	%D%/life/server.py \
+	%D%/life/steps/__init__.py \
+	%D%/life/steps/backups.py \
+	%D%/life/steps/crashes.py \
+	%D%/life/steps/members.py \
+	%D%/life/steps/mistakes.py \
+	%D%/life/steps/programs.py \
+	%D%/life/steps/restores.py \
+	%D%/life/steps/step.py \
+	%D%/replacing.py
 
 check_PROGRAMS += %D%/kill-load
 
