@@ -422,14 +422,6 @@ static enum notifier_op op_of(const struct command *command)
 	return NOTIFIER_MODIFY;
 }
 
-static bool is_running(const struct fs *fs, const struct command *command)
-{
-	const struct node *node =
-		command->node ? command->node : node_of_path(fs, bytes_of_text(command->path));
-
-	return node && node->running_count > 0;
-}
-
 /* Whether the kernel may have another inode under a name of the command than it is about. */
 static bool must_look_again(const struct fs *fs, const struct command *command)
 {
@@ -457,7 +449,7 @@ static void perform(struct inject *inject, struct command *command)
 	struct notifier_command packet = {
 		.op = op_of(command),
 		.has_data = command->has_data,
-		.is_running = is_running(fs, command),
+		.is_running = command->node && command->node->running_count > 0,
 		.looks_again = must_look_again(fs, command),
 		.dir = dir,
 		.name = command->shown,

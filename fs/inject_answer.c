@@ -180,6 +180,9 @@ bool inject_takes_mknod(struct fs *fs, fuse_req_t fuse, struct node *dir, const 
 		return true;
 	}
 	command->node = created_node(fs, command, S_ISDIR(mode) ? NODE_DIR : NODE_FILE);
+	/* The notifier opens the new file for writing, which a running program would refuse. */
+	if (command->node->running_count > 0)
+		command->node = node_new_detached(fs, NODE_FILE, bytes_of_text(command->path));
 	command->node->is_empty_dir |= command->is_empty_dir;
 	node_hold(command->node);
 	answer_entry(fs, fuse, command->node);

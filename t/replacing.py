@@ -1,9 +1,10 @@
 #!/usr/bin/python3
 """Replaces a page, a program and a script by mv, while another mount serves and runs them.
 
-replacing.py WRITING_MOUNT READING_MOUNT PORT ROUNDS
+replacing.py WRITING_MOUNT READING_MOUNT PORT ROUNDS [ACL...]
 
 The page is served with sendfile(2): by nginx where that is installed, else by this program.
+The new files get the ACLs in turn.
 """
 import concurrent.futures
 import http.client
@@ -31,7 +32,8 @@ SHELL = pathlib.Path("/bin/sh").read_bytes()
 TRUE = pathlib.Path("/bin/true").read_bytes()
 
 writing, reading = sys.argv[1:3]
-port, rounds = map(int, sys.argv[3:])
+port, rounds = map(int, sys.argv[3:5])
+acls = [acl.encode() for acl in sys.argv[5:]]
 done = threading.Event()
 
 
@@ -49,6 +51,8 @@ def replace_all(number):
     files = {"page": page(number), "script": script(number), "program": (SHELL, TRUE)[number % 2]}
     for name, value in files.items():
         pathlib.Path(writing, "new").write_bytes(value)
+        if acls:
+            os.setxattr(f"{writing}/new", "user.zk.acl", acls[number % len(acls)])
         os.rename(f"{writing}/new", f"{writing}/{name}")
 
 
@@ -104,12 +108,9 @@ def run_program():
     return output
 
 
-def repeat(step):
-    """Returns the number of steps, and of the versions that they have met."""
-    results = [step()]
+def repeat(step, versions):
     while not done.is_set():
-        results.append(step())
-    return step.__name__, len(results), len(set(results))
+        versions.add(step())
 
 
 def main():
@@ -121,19 +122,22 @@ def main():
     stop_server = start_server()
     with concurrent.futures.ThreadPoolExecutor(5) as pool:
         steps = fetch_page, fetch_page, fetch_page, run_script, run_program
-        users = [pool.submit(repeat, step) for step in steps]
+        met = [set() for _ in steps]
+        users = [pool.submit(repeat, step, versions) for step, versions in zip(steps, met)]
         try:
-            for number in range(1, rounds + 1):
+            number = 0
+            # A user ends early only by a failure. Each has to meet more than one version.
+            while ((number < rounds or min(map(len, met)) < 2)
+                   and not any(user.done() for user in users)):
+                number += 1
                 replace_all(number)
-            done.set()
-            counts = [user.result() for user in users]
         finally:
             done.set()
             concurrent.futures.wait(users)
             stop_server()
-    print(counts)
+    for user in users:
+        user.result()
     assert oldest.communicate(b"echo $((6 * 7))\n")[0] == b"42\n"
-    assert all(versions > 1 for _, _, versions in counts), "a user has met one version only"
 
 
 main()
