@@ -395,6 +395,27 @@ static void lay_over(struct handle *handle, const struct znode *newest)
 	}
 }
 
+/*
+ * The handle has read a file that was not there, and a rival has created it first. It has seen the
+ * rival's version only if that is still empty. With nothing to write, only its next commit fails.
+ */
+static void compare_with_absent(struct handle *handle, const struct znode *rival)
+{
+	enum { VERSION_IMPOSSIBLE = INT32_MIN };
+	bool is_untouched = rival->stat.data_length == 0 && rival->stat.version == 0;
+	struct zk_stat unseen = {.czxid = rival->stat.czxid, .version = VERSION_IMPOSSIBLE};
+	struct value *base = value_new(bytes_of("", 0), is_untouched ? &rival->stat : &unseen);
+
+	content_commit_compares(&handle->content, base);
+	if (draft_is_empty(&handle->content.sending)) {
+		content_commit_done(&handle->content, base);
+		finish(handle, 0);
+	} else {
+		lay_over(handle, rival);
+	}
+	value_drop(base);
+}
+
 static void on_newest(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct handle *handle = data;
@@ -420,10 +441,17 @@ static void on_newest(void *data, int32_t code, int error, struct znode *znode)
 		file->gone = true;
 		fail(handle, ESTALE);
 	} else {
+		bool has_read_absent = file->unborn && node->kind == NODE_FILE &&
+				       handle->content.was_read &&
+				       handle->content.rule == COMMIT_OVER;
+
 		if (file->unborn)
 			file_born(file, znode->stat.czxid);
 		file->unverified = false;
-		lay_over(handle, znode);
+		if (has_read_absent)
+			compare_with_absent(handle, znode);
+		else
+			lay_over(handle, znode);
 	}
 }
 

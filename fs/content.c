@@ -216,8 +216,8 @@ static enum commit_rule choose_rule(const struct content *content)
 	if (content->truncating && !compares)
 		return COMMIT_WHOLE;
 	/* In a draft with a size of its own, appended bytes have a position. */
-	if (content->append)
-		return content->draft.sized ? COMMIT_OVER : COMMIT_APPEND;
+	if (content->append && !content->draft.sized)
+		return COMMIT_APPEND;
 	return compares ? COMMIT_COMPARE : COMMIT_OVER;
 }
 
@@ -251,11 +251,22 @@ static void end_commit(struct content *content)
 	content->committing = false;
 }
 
-void content_commit_done(struct content *content, struct value *committed)
+void content_commit_compares(struct content *content, struct value *base)
 {
 	ASSERT(content->committing);
+	set_base(content, base);
+	content->rule = COMMIT_COMPARE;
+}
+
+void content_commit_done(struct content *content, struct value *committed)
+{
+	bool keeps_base = content->rule == COMMIT_APPEND && content->was_read && content->base &&
+			  !(committed && extends(committed, content->base));
+
+	ASSERT(content->committing);
 	end_commit(content);
-	set_base(content, committed);
+	if (!keeps_base)
+		set_base(content, committed);
 	if (content->rule == COMMIT_WHOLE)
 		content->was_read = false; /* it has read only its own draft so far */
 	if (content->append)

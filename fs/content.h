@@ -41,8 +41,9 @@
  *
  * With O_APPEND and O_TRUNC, WHOLE holds until the truncation is committed, then
  * APPEND. With O_RDWR and O_TRUNC, COMPARE holds once the truncation is committed
- * and the handle has been read. With O_APPEND and O_RDWR, APPEND holds. An own
- * commit makes its result the base.
+ * and the handle has been read. With O_APPEND and O_RDWR, APPEND holds, but a
+ * truncation after a read is COMPARE. An own commit makes its result the base,
+ * except that a reader keeps its own if its append went to an unrelated value.
  *
  * Invariants:
  *  1. view is there exactly while a commit is under way
@@ -128,6 +129,9 @@ void content_commit_begin(struct content *content);
 /* The value to send, laid over newest (NULL: nothing) if the rule says so. 0 or -EFBIG. */
 int content_commit_value(const struct content *content, const struct value *newest,
 			 struct buf *ret_bytes);
+
+/* The commit under way compares with base after all: it was to create a file that is there. */
+void content_commit_compares(struct content *content, struct value *base);
 
 /* The commit succeeded: committed is the new base, and gets a reference; NULL: not known. */
 void content_commit_done(struct content *content, struct value *committed);

@@ -108,6 +108,32 @@ test_expect_success 'after own renames the version is compared, and not the byte
 	EOF
 EOT
 
+test_expect_success 'a read of a file that the open has created is compared too' - <<\EOT
+	story <<-\EOF
+	for name, rivals, syncs in ("n1", b"1", False), ("n2", b"1", True), ("n3", b"", False):
+	    handle = os.open("m1/" + name, os.O_RDWR | os.O_CREAT)
+	    assert os.read(handle, 9) == b""
+	    rival_writes(name, rivals)
+	    if syncs:
+	        os.fsync(handle)
+	    assert commit_is_stale(handle) == bool(rivals), name
+	    assert zk.get("/" + name)[0] == (rivals or b"!")
+	EOF
+EOT
+
+test_expect_success 'with O_APPEND, a truncation compares, and an append mixes no versions' - <<\EOT
+	story <<-\EOF
+	handle = opened("both", b"AAAA", os.O_RDWR | os.O_APPEND)
+	assert os.read(handle, 2) == b"AA"
+	rival_writes("both", b"cccc")
+	os.write(handle, b"z")
+	os.fsync(handle)
+	assert os.pread(handle, 99, 2) == b"AA"
+	os.ftruncate(handle, 0)
+	assert commit_is_stale(handle) and zk.get("/both")[0] == b"ccccz"
+	EOF
+EOT
+
 # The mount has no connection from the first word of the script to the second.
 commits_while_away () {
 	rm -f said && mkfifo go && { exec 4<>go; } && rm go &&

@@ -444,6 +444,7 @@ static void a_value_that_grew_elsewhere_can_be_too_long_to_append_to(void **stat
 
 /* Random work on one handle while others write, beside what the rules say. */
 struct world {
+	struct model_value base;
 	struct model_value server;
 	int32_t version;
 	struct model_value seen;  /* what the handle must show */
@@ -465,7 +466,7 @@ static void world_take(struct world *world)
 
 	content_take(&world->content, value);
 	value_drop(value);
-	world->seen = world->server;
+	world->seen = world->base = world->server;
 }
 
 static void world_set(struct world *world, const struct model_value *value)
@@ -531,7 +532,12 @@ static void world_commit(struct world *world)
 		committed = world_value(world);
 		content_commit_done(content, committed);
 		value_drop(committed);
-		world->seen = expected;
+		/* A reader keeps its version if its append went to an unrelated value. */
+		if (content->rule != COMMIT_APPEND || !content->was_read ||
+		    (expected.size >= world->base.size &&
+		     memcmp(expected.bytes, world->base.bytes, world->base.size) == 0))
+			world->base = expected;
+		world->seen = world->base;
 	}
 	world->uncommitted.count = 0;
 	value_drop(newest);
