@@ -213,7 +213,9 @@ static void finish(struct handle *handle, int error)
 	file_hold(file);
 	handle_hold(handle);
 	handle_changed(handle);
-	if (!list_is_empty(&handle->waiting_next)) {
+	/* A handle that was released while its commit was late still has a draft. */
+	if (!list_is_empty(&handle->waiting_next) ||
+	    (handle->released && handle_is_uncommitted(handle))) {
 		list_splice(&handle->waiting, &handle->waiting_next);
 		take_turn(handle);
 	}
@@ -646,8 +648,8 @@ static void take_late(struct handle *handle)
 {
 	handle_hold(handle);
 	handle->late = true;
-	wake(&handle->waiting, EIO); /* the change may have been made */
-	wake(&handle->waiting_next, ETIMEDOUT);
+	wake(&handle->waiting, EIO);      /* the change may have been made */
+	wake(&handle->waiting_next, EIO); /* their bytes follow if it was */
 	time_out_queue(handle->file);
 	start_blocked(handle->file->fs->files);
 	handle_drop(handle);
@@ -664,6 +666,8 @@ static void on_reply(const struct zk_reply *reply, void *data)
 		return;
 	}
 	handle->sent_path = NULL;
+	if (reply->outcome == ZK_OUTCOME_REPLIED)
+		handle->losses = 0; /* the request does not break connections */
 	if (reply_errno(reply) == 0)
 		take_success(handle, reply, path);
 	else

@@ -261,7 +261,7 @@ static void on_multi(struct request *request, const struct zk_reply *reply, void
 	change_own_end(fs, target_event(renaming), to_path(renaming), false);
 	if (renaming->target == TARGET_EXPOSED)
 		change_own_end(fs, ZK_EVENT_NODE_DELETED, to_path(renaming), false);
-	renaming->losses = reply->losses;
+	renaming->losses = reply->outcome == ZK_OUTCOME_REPLIED ? 0 : reply->losses;
 	/* The target's ACL or a quota may forbid the witness. */
 	if (reply->outcome == ZK_OUTCOME_REPLIED && renaming->has_witness &&
 	    at < renaming->source_at && at + WITNESS_OPERATIONS >= renaming->source_at) {

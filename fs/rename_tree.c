@@ -194,7 +194,7 @@ static void on_multi(struct request *request, const struct zk_reply *reply, void
 		return;
 	}
 	end_own(renaming, false, 0);
-	renaming->losses = reply->losses;
+	renaming->losses = reply->outcome == ZK_OUTCOME_REPLIED ? 0 : reply->losses;
 	if (reply->outcome != ZK_OUTCOME_NOT_SENT &&
 	    (reply->outcome != ZK_OUTCOME_REPLIED || !is_changed(code) ||
 	     ++renaming->tries >= RENAME_TREE_TRIES_MAX)) {
