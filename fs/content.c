@@ -81,9 +81,12 @@ static bool extends(const struct value *value, const struct value *base)
 
 void content_offer(struct content *content, struct value *value, size_t offset)
 {
-	if (content_wants_newest(content, offset) &&
-	    (starts_again(content, offset) || extends(value, content->base)))
+	if (!content_wants_newest(content, offset))
+		return;
+	if (starts_again(content, offset) || extends(value, content->base))
 		content_take(content, value);
+	else
+		content->is_outdated = true;
 }
 
 void content_take(struct content *content, struct value *value)
@@ -92,6 +95,7 @@ void content_take(struct content *content, struct value *value)
 	set_base(content, value);
 	content->first_read_done = false;
 	content->end_reported = false;
+	content->is_outdated = false;
 	content->doubted = false;
 	content->broken = 0;
 }

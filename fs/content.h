@@ -60,8 +60,10 @@ struct content {
 	bool was_read;
 	bool first_read_done; /* the value taken at open has been used */
 	bool end_reported;
-	bool doubted; /* the next read takes the newest version, whatever it is */
-	bool written; /* the draft holds more than the truncation by open(2) */
+	bool is_outdated; /* a read at the end has met a newest version that does not extend its own
+			   */
+	bool doubted;     /* the next read takes the newest version, whatever it is */
+	bool written;     /* the draft holds more than the truncation by open(2) */
 	bool committing;
 	enum commit_rule rule; /* of the commit that is under way */
 	/*

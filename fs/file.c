@@ -162,6 +162,9 @@ static void answer_read(struct request *request, struct handle *handle, size_t o
 	handle->read_ms = loop_now_ms(request->fs->loop);
 	buf_init(&scratch, size);
 	bytes = content_read(&handle->content, offset, size, &scratch);
+	handle->looks_truncated = handle->content.is_outdated && bytes_size(bytes) == 0;
+	if (handle->looks_truncated)
+		inval_inode(request->fs, handle->file->node->nodeid);
 	request_reply_data(request, bytes.data, bytes_size(bytes));
 	buf_release(&scratch);
 }

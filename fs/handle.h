@@ -94,6 +94,7 @@ struct handle {
 	struct held_file held;
 	uint64_t first_owner; /* the lock owner of its first WRITE or FLUSH; 0: none yet */
 	struct node *runs;    /* held: the inode that execve(2) has opened by it; or NULL */
+	bool looks_truncated; /* to the next stat of its process: fs/view.h */
 	bool writable;
 	bool creates;       /* the file is unborn, and the commit of this handle makes it */
 	msec_t written_ms;  /* the wall clock at the last write, or at open */

@@ -81,13 +81,16 @@ void view_stat(const struct node *node, const struct viewer *viewer, struct zk_s
 		return;
 	/* The handle that the process has opened last decides. */
 	list_for_each (&file->handles, at) {
-		const struct handle *handle = list_item(at, struct handle, link);
+		struct handle *handle = list_item(at, struct handle, link);
 
 		if (handle->writable ||
 		    !opener_is_same_process(handle->viewer.thread, viewer->thread))
 			continue;
 		if (reads_old_version(handle, stat))
 			show_value(handle->content.base, stat);
+		else if (handle->looks_truncated)
+			stat->data_length = 0;
+		handle->looks_truncated = false;
 		return;
 	}
 }
@@ -101,7 +104,8 @@ bool view_differs(const struct node *node, const struct zk_stat *stat)
 	list_for_each (&node->file->handles, at) {
 		const struct handle *handle = list_item(at, struct handle, link);
 
-		if (is_draft(handle) || reads_old_version(handle, stat))
+		if (is_draft(handle) || reads_old_version(handle, stat) ||
+		    handle->content.is_outdated)
 			return true;
 	}
 	return false;

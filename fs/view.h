@@ -19,6 +19,8 @@ struct value;
  *	of the same user
  *	who has it open and is reading it	the version that it reads: fstat(2)
  *						tells how much that will be
+ *	who reads on at the end of a		an empty one, at one stat: tail -f
+ *	version that was rewritten		then starts again at offset 0
  *	everybody, of an unborn file		an empty one
  *
  * So a temporary file can be written and passed to a command, and nobody else

@@ -134,6 +134,22 @@ test_expect_success 'with O_APPEND, a truncation compares, and an append mixes n
 	EOF
 EOT
 
+test_expect_success 'tail goes on after a rewrite that is not shorter' - <<\EOT
+	for follows in -f -F
+	do
+		echo old1 >m1/tailed &&
+		{ tail -s 0.1 $follows m1/tailed >tailed$follows & } &&
+		tail=$! &&
+		wait_for 10 "grep old1 tailed$follows" &&
+		zk set /tailed "$(printf 'new1\nnew2\n.')" &&
+		wait_for 10 "grep new2 tailed$follows" &&
+		sync m1 && echo more >>m1/tailed &&
+		wait_for 10 "grep more tailed$follows" &&
+		kill "$tail" &&
+		printf '%s\n' old1 new1 new2 .more | test_cmp - tailed$follows || return 1
+	done
+EOT
+
 # The mount has no connection from the first word of the script to the second.
 commits_while_away () {
 	rm -f said && mkfifo go && { exec 4<>go; } && rm go &&
