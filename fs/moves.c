@@ -60,15 +60,13 @@ static struct node *live_dir_of(struct fs *fs, struct bytes path)
 	return dir && node_is_dir(dir) ? dir : NULL;
 }
 
-static void take_move(struct fs *fs, const struct run *run, struct bytes source, zxid_t zxid)
+static void take_move(struct fs *fs, const struct run *run, struct bytes source)
 {
 	struct bytes target = bytes_of_text(run->target);
 	const struct node *node = node_of_path(fs, target);
 
 	if (run->replaces && node && node_is_dir(node))
 		return; /* the data of a directory was set */
-	if (run->replaces)
-		former_replaced(fs, target, zxid);
 	inject_moved(fs, live_dir_of(fs, source), source, live_dir_of(fs, target), target,
 		     run->count > 1);
 }
@@ -80,8 +78,7 @@ static void answered(struct question *question)
 	if (--question->pending > 0)
 		return;
 	if (question->target_zxid != 0 && question->target_zxid == question->source_zxid)
-		take_move(question->moves->fs, &question->run, bytes_of_text(question->source),
-			  question->target_zxid);
+		take_move(question->moves->fs, &question->run, bytes_of_text(question->source));
 	question->moves->asking_count--;
 	end_run(&question->run);
 	free(question->source);
@@ -124,12 +121,9 @@ static bool is_worth_asking(const struct moves *moves, struct bytes source)
 {
 	struct fs *fs = moves->fs;
 	struct bytes target = bytes_of_text(moves->run.target);
-	const struct node *node = node_of_path(fs, target);
 
 	if (moves->asking_count >= MOVES_ASKING_MAX)
 		return false;
-	if (node && node->file)
-		return true;
 	return !inject_off_reason(fs) && (live_dir_of(fs, source) || live_dir_of(fs, target));
 }
 
@@ -163,7 +157,7 @@ static void take_source(struct moves *moves, struct bytes source)
 	    zk_path_is_within(source, target))
 		return;
 	if (run->has_witness ? run->source_hash == witness_hash(source) : run->zxid > 0)
-		take_move(moves->fs, run, source, 0);
+		take_move(moves->fs, run, source);
 	else if (!run->has_witness && is_worth_asking(moves, source))
 		ask(moves, source);
 }

@@ -22,8 +22,9 @@ struct fs;
  * Those Stats are asked for, at most MOVES_ASKING_MAX pairs at a time, and prove nothing once
  * either has changed again.
  *
- * For a mv, the target's open handles keep the old file (fs/former.h), and IN_MOVED_FROM and
- * IN_MOVED_TO are raised in addition to the events of the single changes.
+ * For a mv, IN_MOVED_FROM and IN_MOVED_TO are raised in addition to the events of the single
+ * changes. Only a witness takes the file from the target's open handles (fs/former.h): any client
+ * may set one znode and delete another in a multi.
  */
 enum { MOVES_ASKING_MAX = 64 };
 

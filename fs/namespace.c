@@ -440,9 +440,28 @@ static void unlink_locked(struct op *op, const struct node *node)
 	request_submit(op->request, &zk_request, on_unlinked_locked, op);
 }
 
+/* The node through which the caller has the znode's lock: node, a former inode, or NULL. */
+static const struct node *find_locked(const struct op *op, const struct node *node)
+{
+	const struct znode *znode = znode_peek(op->fs, op_path(op));
+
+	if (node && lock_is_of(node, &op->request->caller))
+		return node;
+	if (!znode)
+		return NULL;
+	list_for_each (&znode->formers, at) {
+		const struct node *former = list_item(at, struct node, former_link);
+
+		if (lock_is_of(former, &op->request->caller))
+			return former;
+	}
+	return NULL;
+}
+
 static void unlink_znode(struct op *op)
 {
 	struct node *node = node_of_path(op->fs, op_path(op));
+	const struct node *locked;
 	struct zk_request zk_request;
 
 	if (node && file_is_unborn(node)) {
@@ -454,8 +473,9 @@ static void unlink_znode(struct op *op)
 		op_fail(op, EISDIR);
 		return;
 	}
-	if (node && lock_is_of(node, &op->request->caller)) {
-		unlink_locked(op, node);
+	locked = find_locked(op, node);
+	if (locked) {
+		unlink_locked(op, locked);
 		return;
 	}
 	zk_request_delete(&zk_request, op_path(op), -1);

@@ -150,6 +150,33 @@ test_expect_success ROOT 'after sync, stat shows the new file while the old one 
 	EOF
 EOT
 
+test_expect_success 'a multi that writes and deletes takes the file from no handle' - <<\EOT
+	story tree <<-\EOF
+	write(b"1")
+	log = os.open(path, os.O_RDWR | os.O_APPEND)
+	multi = zk.transaction()
+	multi.set_data("/" + name, b"2")
+	multi.delete(zk.create("/task"))
+	multi.commit()
+	sync()
+	sync()
+	os.write(log, b"3")
+	os.fsync(log)
+	assert os.pread(log, 9, 0) == b"23"
+	EOF
+EOT
+
+test_expect_success 'who has the lock through a replaced file may remove the name' - <<\EOT
+	story tree <<-\EOF
+	write(b"old")
+	handle = os.open(path, os.O_RDONLY)
+	replace(b"new")
+	fcntl.flock(handle, fcntl.LOCK_EX)
+	os.unlink(path)
+	assert not zk.exists("/" + name)
+	EOF
+EOT
+
 test_expect_success 'a handle that is opened after a file has grown sends all of it' - <<\EOT
 	story tree <<-\EOF
 	write(b"short")
