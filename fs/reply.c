@@ -13,9 +13,10 @@ int reply_errno(const struct zk_reply *reply)
 		return zk_code_errno(reply->code);
 	case ZK_OUTCOME_TIMED_OUT:
 		return ETIMEDOUT;
+	case ZK_OUTCOME_DROPPED:
+		return ECONNABORTED;
 	case ZK_OUTCOME_LATE:
 	case ZK_OUTCOME_UNKNOWN:
-	case ZK_OUTCOME_DROPPED:
 	case ZK_OUTCOME_NOT_SENT:
 	case ZK_OUTCOME_EXPIRED:
 	case ZK_OUTCOME_CLOSED:

@@ -16,7 +16,7 @@
 
 /*
  * The positive errno of a reply, 0 for success: the code's where there is one,
- * ETIMEDOUT (TIMED_OUT), or EIO.
+ * ETIMEDOUT (TIMED_OUT), ECONNABORTED (DROPPED), or EIO.
  */
 int reply_errno(const struct zk_reply *reply);
 

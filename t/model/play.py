@@ -38,8 +38,9 @@ GAMES = [
           ("mkdir", "dir", None), ("rmdir", "dir", None), ("enqueue", "q-", b"job")]),
 ]
 
-# The errors that a rival can cause. Any other but EIO is wrong in itself.
+# The errors that a rival can cause. Any other but LOSSES is wrong in itself.
 REFUSALS = {errno.ENOENT, errno.EEXIST, errno.ESTALE}
+LOSSES = {errno.EIO, errno.ECONNABORTED}
 
 WRITE_FLAGS = {"write": os.O_TRUNC, "enqueue": os.O_TRUNC, "append": os.O_APPEND,
                "create": os.O_EXCL, "claim": os.O_EXCL}
@@ -103,8 +104,8 @@ class Mount:
         try:
             perform(self.name + directory, verb, name, argument, seen)
         except OSError as error:
-            assert error.errno in REFUSALS or error.errno == errno.EIO, (verb, error)
-            outcome, detail = UNKNOWN if error.errno == errno.EIO else FAILED, error.strerror
+            assert error.errno in REFUSALS | LOSSES, (verb, error)
+            outcome, detail = UNKNOWN if error.errno in LOSSES else FAILED, error.strerror
         return Call(verb, name, argument, outcome, begun, time.monotonic(),
                     seen[0] if seen else None, self.name, detail)
 

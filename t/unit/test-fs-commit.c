@@ -702,6 +702,18 @@ static void what_waits_after_a_late_commit_is_unknown_and_follows_it(void **stat
 	answer_ok(2);
 }
 
+static void what_broke_every_connection_has_a_definite_error(void **state)
+{
+	struct handle *handle = opened(O_WRONLY | O_TRUNC, "", 0);
+	int error = WAITING;
+
+	writes(handle, "a");
+	handle_commit(handle, remember, &error);
+	world.submitted[0].on_reply(&(struct zk_reply){.outcome = ZK_OUTCOME_DROPPED}, handle);
+	assert_int_equal(error, ECONNABORTED);
+	handle_release(handle);
+}
+
 static void what_was_removed_elsewhere_is_stale(void **state)
 {
 	struct handle *handle = opened(O_WRONLY | O_TRUNC, "", 0);
@@ -783,6 +795,7 @@ int main(void)
 		story(what_was_unlinked_is_discarded_silently),
 		story(what_was_unlinked_while_it_was_born_is_deleted_again),
 		story(what_waits_after_a_late_commit_is_unknown_and_follows_it),
+		story(what_broke_every_connection_has_a_definite_error),
 		story(what_was_removed_elsewhere_is_stale),
 		story(a_handle_of_an_expired_session_writes_no_more),
 		story(all_that_is_open_is_committed_at_the_end),
