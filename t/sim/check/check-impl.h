@@ -12,7 +12,7 @@ struct sim_entry {
 };
 
 struct sim_epoch {
-	int64_t offerer;     /* who sent LEADERINFO first, or needed none; 0: nobody */
+	uint64_t offerers;   /* a bit for each who sent LEADERINFO, or needed none */
 	int64_t candidate;   /* who sent NEWLEADER; 0: nobody */
 	int64_t leader;      /* who established it; 0: nobody */
 	zxid_t initial_zxid; /* where its history begins: the last that the candidate had */

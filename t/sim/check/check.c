@@ -348,8 +348,8 @@ static void note_lone_offer(struct sim_check *check, int64_t sid)
 	struct sim_epoch *epoch =
 		sim_check_epoch_of(check, check->servers[sid].disk->accepted_epoch);
 
-	if (epoch->offerer == 0 && sim_check_quorum(check, voter_is, sid))
-		epoch->offerer = sid;
+	if (epoch->offerers == 0 && sim_check_quorum(check, voter_is, sid))
+		epoch->offerers = UINT64_C(1) << sid;
 }
 
 void sim_check_epochs(struct sim_check *check, int64_t sid, bool may_lead)
@@ -371,7 +371,7 @@ void sim_check_epochs(struct sim_check *check, int64_t sid, bool may_lead)
 	/* One can be of the moment between a TRUNC and the epoch that it was for. */
 	if (server->disk->standing == ZAB_COPY)
 		return;
-	may_lead = may_lead || epoch->offerer == sid; /* it has given up meanwhile */
+	may_lead = may_lead || epoch->offerers >> sid & 1; /* it has given up meanwhile */
 	if (may_lead && (epoch->candidate == 0 || epoch->candidate == sid))
 		return;
 	if (epoch->candidate == 0)

@@ -170,8 +170,7 @@ void sim_check_sent(struct sim_check *check, int64_t sid, struct sim_talk *talk,
 		break;
 	case ZAB_LEADERINFO:
 		talk->epoch = zxid_epoch(packet->zxid);
-		if (sim_check_epoch_of(check, talk->epoch)->offerer == 0)
-			sim_check_epoch_of(check, talk->epoch)->offerer = sid;
+		sim_check_epoch_of(check, talk->epoch)->offerers |= UINT64_C(1) << sid;
 		if (disk->accepted_epoch < talk->epoch)
 			sim_fail(check->world,
 				 "server %" PRId64
