@@ -1,6 +1,5 @@
 /*
- * A leader until its epoch is established (Apache's Leader.lead and LearnerHandler.run),
- * and how each learner is brought to its state:
+ * A leader until its epoch is established (Apache's Leader.lead and LearnerHandler.run):
  *
  *	DISCOVERY   a quorum has told its acceptedEpoch: the epoch is the highest + 1
  *	ACCEPTING   the own acceptedEpoch is durable -> LEADERINFO
@@ -94,180 +93,6 @@ void leader_sweep(struct zab *zab)
 		free(learner);
 		zab->lead.learner_count--;
 	}
-}
-
-/* ---- the sync of one learner ---- */
-
-zxid_t leader_committed(const struct zab *zab)
-{
-	return zab->known > zab->lead.history ? zab->known : zab->lead.history;
-}
-
-static void send_newleader(struct zab *zab, struct learner *learner)
-{
-	struct zab_packet packet = zab_plain(ZAB_NEWLEADER, zxid_make(zab->lead.epoch, 0));
-	/* A learner takes that for committed at UPTODATE. What is proposed in this epoch it gets as
-	 * a transaction. */
-	const struct members *members =
-		zab->lead.phase == LEAD_ESTABLISHED && !MUTATES(zab, ZAB_MUTATION_ACTIVATE_EARLY)
-			? &zab->committed_members
-			: zab_newest_members(zab);
-
-	packet.data = bytes_of(members->text, members->text_size);
-	zab_send_packet(zab, learner->link, &packet);
-}
-
-/*
- * All above zxid: what was logged when we began to lead and what is committed since with its
- * COMMIT; to a follower, also the proposals that are outstanding.
- */
-static void send_history(struct zab *zab, struct learner *learner, zxid_t zxid)
-{
-	const struct history *history = &zab->history;
-	zxid_t committed = leader_committed(zab);
-	zxid_t last = zxid;
-	size_t i = history_after(history, zxid);
-
-	if (MUTATES(zab, ZAB_MUTATION_DIFF_WITH_HOLE) && i + 1 < history->count) {
-		i++;
-		last = history_at(history, i - 1)->zxid;
-	}
-	for (; i < history->count; i++) {
-		const struct history_entry *entry = history_at(history, i);
-
-		if (entry->zxid > committed && learner->is_observer)
-			break;
-		/* zxid itself may be one of a zxid that counts no transaction: epoch, 0. */
-		ASSERT(last == zxid || history_follows(last, entry->zxid));
-		zab_send_txn(zab, learner->link, ZAB_PROPOSAL, entry->zxid, entry->txn);
-		last = entry->zxid;
-		if (entry->zxid > committed)
-			continue;
-		zab_send_txn(zab, learner->link, ZAB_COMMIT, entry->zxid, NULL);
-	}
-	learner->sent = last;
-	learner->informed = committed;
-}
-
-static void start_forwarding(struct zab *zab, struct learner *learner)
-{
-	if (!MUTATES(zab, ZAB_MUTATION_NEWLEADER_BEFORE_SNAP) || learner->phase != LEARNER_SNAPSHOT)
-		send_newleader(zab, learner);
-	learner->phase = LEARNER_SYNCING;
-	learner->deadline_ms = zab->now_ms + zab_init_limit_ms(zab) + zab_sync_limit_ms(zab);
-}
-
-static void sync_by(struct zab *zab, struct learner *learner, enum zab_packet_type type,
-		    zxid_t zxid, zxid_t from)
-{
-	struct zab_packet packet = zab_plain(type, zxid);
-
-	zab_log(zab, LOG_LEVEL_INFO, "learner %lld: at 0x%llx, %s(0x%llx)", (long long)learner->sid,
-		(unsigned long long)learner->last_zxid, zab_packet_name(type),
-		(unsigned long long)zxid);
-	zab_send_packet(zab, learner->link, &packet);
-	send_history(zab, learner, from);
-	start_forwarding(zab, learner);
-}
-
-static void sync_by_snapshot(struct zab *zab, struct learner *learner)
-{
-	if (MUTATES(zab, ZAB_MUTATION_NEWLEADER_BEFORE_SNAP))
-		send_newleader(zab, learner);
-	learner->phase = LEARNER_SNAPSHOT;
-	learner->pin = zab->tree;
-	learner->asked = history_last(&zab->history);
-	learner->deadline_ms = INT64_MAX;
-	zab_emit(zab, ZAB_SEND_SNAPSHOT, NULL)->link = learner->link;
-}
-
-/* Whether our history has the learner's last transaction: that itself, not another at its zxid. */
-static bool has_last_of(const struct zab *zab, const struct learner *learner,
-			const struct election_disk *disk)
-{
-	const struct mark *last = marks_find(&disk->marks, learner->last_zxid);
-
-	return zab_has_source_of(zab, disk) || (last && zab_compare_mark(zab, last) == MARKS_SAME);
-}
-
-/*
- * The learner's data was written without an ensemble, and is not replaced. A TRUNC, which takes
- * nothing, tells it so, and it leaves (is_replacing_alone in learner.c).
- */
-static void refuse_alone(struct zab *zab, struct learner *learner)
-{
-	struct zab_packet packet = zab_plain(ZAB_TRUNC, learner->last_zxid);
-
-	zab_keep_out(zab, learner->sid);
-	zab_send_packet(zab, learner->link, &packet);
-	learner->deadline_ms = zab->now_ms + zab_sync_limit_ms(zab);
-}
-
-/*
- * LearnerHandler.syncFollower's decision. The window is without a gap, so a zxid within
- * it that it does not hold is one of an epoch that we know to have ended before it (SNAP),
- * or of no transaction: epoch, 0.
- */
-static void sync_learner(struct zab *zab, struct learner *learner)
-{
-	const struct history *history = &zab->history;
-	zxid_t last = leader_committed(zab);
-	zxid_t zxid = learner->last_zxid;
-	bool is_new_epoch = zxid_counter(zxid) == 0;
-	const struct election_peer *peer = election_find_peer(&zab->election, learner->sid);
-	enum zab_standing standing = peer ? peer->disk.standing : ZAB_MEMBER;
-
-	if (zab->is_master && zxid > last && !is_new_epoch) {
-		/* The observer has that from another master, and this follower will have it soon.
-		 */
-		leader_drop(zab, learner, LOG_LEVEL_INFO, "is ahead, at 0x%llx",
-			    (unsigned long long)zxid);
-	} else if (zab_is_alone(standing) && !has_last_of(zab, learner, &peer->disk) &&
-		   !MUTATES(zab, ZAB_MUTATION_REPLACE_ALONE)) {
-		refuse_alone(zab, learner);
-	} else if (standing == ZAB_COPY) {
-		sync_by_snapshot(zab, learner);
-	} else if (zxid <= 0 &&
-		   (last == 0 || (history->base == 0 && learner->current_epoch == 0))) {
-		/* The learner is empty, and the window begins at the first transaction ever. */
-		sync_by(zab, learner, ZAB_DIFF, last, 0);
-	} else if (zxid <= 0) {
-		sync_by_snapshot(zab, learner);
-	} else if (zxid == last) {
-		sync_by(zab, learner, ZAB_DIFF, last, last);
-	} else if (zxid > last && !is_new_epoch) {
-		sync_by(zab, learner, ZAB_TRUNC, last, last);
-	} else if (zxid < last && zxid >= history->base &&
-		   (is_new_epoch || history_has(history, zxid))) {
-		sync_by(zab, learner, ZAB_DIFF, last, zxid);
-	} else {
-		sync_by_snapshot(zab, learner);
-	}
-}
-
-void leader_snapshot_opened(struct zab *zab, struct learner *learner, zxid_t zxid)
-{
-	struct zab_packet packet = zab_plain(ZAB_SNAP, zxid);
-
-	if (learner->phase != LEARNER_SNAPSHOT)
-		return;
-	ASSERT(zxid >= learner->pin);
-	ASSERT(zxid <= zab->delivered);
-	learner->pin = zxid;
-	zab_log(zab, LOG_LEVEL_INFO, "learner %lld: at 0x%llx, SNAP(0x%llx)",
-		(long long)learner->sid, (unsigned long long)learner->last_zxid,
-		(unsigned long long)zxid);
-	zab_send_packet(zab, learner->link, &packet);
-}
-
-/* NEWLEADER follows the last byte of the stream: the learner acknowledges all before it. */
-void leader_snapshot_sent(struct zab *zab, struct learner *learner)
-{
-	if (learner->phase != LEARNER_SNAPSHOT)
-		return;
-	send_history(zab, learner, learner->pin);
-	start_forwarding(zab, learner);
-	zab_trim(zab);
 }
 
 /* ---- the handshake ---- */
@@ -484,7 +309,7 @@ static void take_ackepoch(struct zab *zab, struct learner *learner, const struct
 		return;
 	}
 	if (lead->phase >= LEAD_SYNC)
-		sync_learner(zab, learner);
+		leader_catch_up(zab, learner);
 }
 
 static bool is_newleaders(const struct zab *zab, zxid_t zxid)
@@ -807,7 +632,7 @@ bool leader_advance(struct zab *zab)
 			enter_epoch(zab, ZAB_MEMBER);
 		enter(zab, LEAD_SYNC);
 		leader_for_each(zab, learner) if (learner->phase == LEARNER_PROMISED)
-			sync_learner(zab, learner);
+			leader_catch_up(zab, learner);
 		return true;
 	case LEAD_SYNC:
 		if (zab->current_epoch != lead->epoch || zab->pending_count > 0 ||

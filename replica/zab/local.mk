@@ -11,6 +11,7 @@ zab_sources = \
 	%D%/identity.c %D%/identity.h \
 	%D%/leader.c \
 	%D%/leader_broadcast.c \
+	%D%/leader_catch_up.c \
 	%D%/leader_patience.c \
 	%D%/leader_sync.c \
 	%D%/learner.c \

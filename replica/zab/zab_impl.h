@@ -16,7 +16,8 @@
  *	reconfig.c           configurations that change
  *	strangers.c          servers whose disks are of another ensemble
  *	waiting.c            why an election does not end
- *	leader.c             a leader until its epoch is established; each learner's sync
+ *	leader.c             a leader until its epoch is established
+ *	leader_catch_up.c    how it brings a learner to its own state
  *	leader_patience.c    how long it waits for voters
  *	leader_broadcast.c   proposals, acks, commits, pings, deadlines
  *	leader_sync.c        a leader's answers to syncs
@@ -456,6 +457,10 @@ void leader_accept(struct zab *zab, zab_link_t link);
 void leader_packet(struct zab *zab, struct learner *learner, const struct zab_packet *packet);
 void leader_drop(struct zab *zab, struct learner *learner, enum log_level level, const char *format,
 		 ...) __attribute__((format(printf, 4, 5)));
+
+/* ---- leader_catch_up.c ---- */
+
+void leader_catch_up(struct zab *zab, struct learner *learner);
 void leader_snapshot_opened(struct zab *zab, struct learner *learner, zxid_t zxid);
 void leader_snapshot_sent(struct zab *zab, struct learner *learner);
 /* The last zxid that a learner is told to be committed. */
