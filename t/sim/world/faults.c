@@ -273,7 +273,7 @@ void sim_faults_init(struct sim_faults *faults, struct sim_ensemble *ensemble, u
 {
 	*faults = (struct sim_faults){.ensemble = ensemble};
 	prng_init(&faults->chance, seed);
-	faults->pace_us_max = sim_between(&faults->chance, 60 * 1000, 800 * 1000);
+	faults->pace_us_max = sim_between(&faults->chance, 60 * INT64_C(1000), 800 * INT64_C(1000));
 	sim_timer_init(&faults->next, next_fault, faults);
 	for (int i = 0; i < SIM_FAULTS_MAX; i++) {
 		faults->active[i].faults = faults;
