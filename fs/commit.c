@@ -207,6 +207,7 @@ static void finish(struct handle *handle, int error)
 		list_splice(&done, &handle->waiting_next);
 	buf_release(&handle->sent);
 	handle->late = false;
+	handle->unlocked = false;
 	handle->losses = 0;
 	handle->fsync_told = false;
 	file->committing = NULL;
@@ -616,6 +617,16 @@ static int outcome_errno(const struct handle *handle, const struct zk_reply *rep
 	return reply_errno(reply);
 }
 
+/*
+ * Nothing waits for a late commit, so the unlock or the change that followed its close is sent
+ * first. Sent again, the commit could overwrite the next holder's value. An append can't.
+ */
+static bool is_overtaken(const struct handle *handle)
+{
+	return handle->late &&
+	       (handle->unlocked || (handle->released && handle->content.rule != COMMIT_APPEND));
+}
+
 static void take_failure(struct handle *handle, const struct zk_reply *reply, const char *path)
 {
 	struct file *file = handle->file;
@@ -625,7 +636,9 @@ static void take_failure(struct handle *handle, const struct zk_reply *reply, co
 
 	znode_forget(fs, bytes_of_text(path), ZNODE_STAT | ZNODE_DATA);
 	change_own_end(fs, own_change(handle), bytes_of_text(path), false);
-	if (reply->outcome == ZK_OUTCOME_NOT_SENT) {
+	if (reply->outcome == ZK_OUTCOME_NOT_SENT && is_overtaken(handle)) {
+		fail(handle, ETIMEDOUT);
+	} else if (reply->outcome == ZK_OUTCOME_NOT_SENT) {
 		handle->losses = reply->losses;
 		handle->late = false;
 		get_newest(handle);

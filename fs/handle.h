@@ -118,6 +118,7 @@ struct handle {
 	unsigned losses; /* of connections that carried the commit under way */
 	char *sent_path; /* while something is in flight */
 	bool sent_create;
+	bool unlocked;   /* a lock of this mount has ended while the commit under way was late */
 	bool fsync_told; /* that it is late: the same failure isn't reported again */
 	bool late;  /* no server for the timeout: nobody waits for the commit under way any more */
 	bool retry; /* the commit under way waits for room in the client's queue */

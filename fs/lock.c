@@ -166,6 +166,7 @@ static void on_committed(void *data, int error)
 
 	(void)error; /* the file keeps it for fsync, and the handle for close */
 	file_hold(file);
+	file_unlocked(file->fs);
 	end(releasing->lock);
 	if (!request) {
 		free(releasing);

@@ -224,6 +224,16 @@ void file_disconnected(struct fs *fs)
 		list_item(at, struct file, link)->unverified = true;
 }
 
+void file_unlocked(struct fs *fs)
+{
+	list_for_each (&fs->files->all, at) {
+		struct handle *handle = list_item(at, struct file, link)->committing;
+
+		if (handle && handle->late)
+			handle->unlocked = true;
+	}
+}
+
 void file_session_lost(struct fs *fs)
 {
 	list_for_each (&fs->files->all, at) {

@@ -20,4 +20,7 @@ void join_end(struct join *join);
 /* Settle only what the process of this thread has written; all for thread 0. */
 void file_settle_of(struct file *file, pid_t thread, file_then_fn then, void *data);
 
+/* A lock ends now. Commits that are late must not be sent again after that. */
+void file_unlocked(struct fs *fs);
+
 #endif

@@ -122,6 +122,39 @@ test_expect_success 'so it is when the session expires first' '
 
 test "$TEST_SERVER" = zkfsd || test_done
 
+# The holder of a lock, whose commit begins when the file go is there.
+cat >holder.py <<'EOF'
+import fcntl, os, sys, time
+file = os.open(sys.argv[1], os.O_RDWR)
+fcntl.flock(file, fcntl.LOCK_EX)
+os.read(file, 3)
+os.pwrite(file, b"new", 0)
+print("holds", flush=True)
+while not os.path.exists("go"):
+    time.sleep(0.01)
+os.close(file)
+EOF
+
+# The session survives, since a server that starts gives each its whole timeout.
+test_expect_success 'a commit that timed out is not sent again after its lock is released' '
+	zk create /locked old &&
+	mount_zkfs direct timeout=8 &&
+	session=$(status_of direct session) &&
+	{ "$PYTHON" holder.py direct/locked >holder.out 2>caller.err & } &&
+	caller=$! &&
+	wait_for 20 "grep holds holder.out" &&
+	silence "$(cat server/pid)" &&
+	: >go &&
+	! wait "$caller" &&
+	stop_server server KILL &&
+	start_server &&
+	wait_for 30 "flock -n direct/locked true" &&
+	test_equal "$session" "$(status_of direct session)" &&
+	sync direct &&
+	test_equal old "$(zk get /locked)" &&
+	umount_zkfs direct
+'
+
 relay='relay-m'
 relay_mount=m
 
