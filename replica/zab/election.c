@@ -309,9 +309,13 @@ static void hear_looking(struct election *election, struct election_peer *peer,
 
 /* ---- the votes of settled servers ---- */
 
+/* Only the leader's own round names its attempt: its followers may report other rounds. */
 static void join(struct election *election, const struct election_vote *vote)
 {
-	if (candidacy_puts_off(election, &vote->vote, vote->election_epoch))
+	const struct election_peer *leader = election_find_peer(election, vote->vote.leader);
+	int64_t round = leader ? leader->out_of_election.election_epoch : vote->election_epoch;
+
+	if (candidacy_puts_off(election, &vote->vote, round))
 		resend_soon(election);
 	else
 		decide(election, &vote->vote, vote->election_epoch);

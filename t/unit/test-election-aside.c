@@ -127,6 +127,24 @@ static void aside_it_follows_an_older_history_only_once_that_is_established(void
 	tear_down(&f);
 }
 
+/* After a reconfig has named the leader, each server reports a round of its own. */
+static void aside_it_rejoins_servers_that_report_different_rounds(void **state)
+{
+	struct fixture f;
+
+	set_up(&f, THREE, 3);
+	candidacy_fail(&f.election, f.now_ms);
+	start(&f, 7, 1);
+	for (int i = 0; i < 20 && leader(&f) == 0; i++) {
+		say(&f, 1, ZAB_FOLLOWING, vote_of(2, 6, 1), 4);
+		if (leader(&f) == 0)
+			say(&f, 2, ZAB_LEADING, vote_of(2, 6, 1), 5);
+		advance(&f, ELECTION_RESEND_MS_MIN);
+	}
+	assert_int_equal(leader(&f), 2);
+	tear_down(&f);
+}
+
 static void a_member_of_epoch_0_never_stands_aside_as_it_would_look_empty(void **state)
 {
 	struct fixture f;
@@ -149,6 +167,7 @@ int main(void)
 		cmocka_unit_test(a_server_that_is_not_heard_itself_is_not_elected),
 		cmocka_unit_test(a_voter_whose_candidate_withdraws_votes_again),
 		cmocka_unit_test(aside_it_follows_an_older_history_only_once_that_is_established),
+		cmocka_unit_test(aside_it_rejoins_servers_that_report_different_rounds),
 		cmocka_unit_test(a_member_of_epoch_0_never_stands_aside_as_it_would_look_empty),
 	};
 
