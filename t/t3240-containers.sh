@@ -29,6 +29,7 @@ mount_by () {
 	by_name=$1 &&
 	shift &&
 	mkdir -p "$by_name" &&
+	rm -f "$by_name.log" &&
 	{ TEST_MOUNT=$TEST_WORK/$by_name "$@" "$builddir/zkfs" -f "$server_addr" \
 		"$TEST_WORK/$by_name" >"$by_name.log" 2>&1 & } &&
 	wait_for 30 "grep 'is mounted at' $by_name.log"
