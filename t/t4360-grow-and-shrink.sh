@@ -1,5 +1,6 @@
 #!/bin/sh
 test_description='one server becomes three, five, and one again under load, with zkfsd alone and mixed with Apache'
+: "${TEST_TIMEOUT:=600}"
 . "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
 . "$srcdir/t/lib-ensemble.sh"
 . "$srcdir/t/lib-reconfig.sh"
