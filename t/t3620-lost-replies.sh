@@ -193,21 +193,27 @@ done
 
 recall=10001
 
+# skips_by_snapshot N ZXID: member N loses its data, and the leader, member 3, sends it a snapshot
+# that includes ZXID. That fails until the leader has written ZXID to its stored tree.
+skips_by_snapshot () {
+	stop_member "$1" &&
+	rm -r "$1"/data/zkfs-* &&
+	start_member zkfsd "$1" &&
+	sent=$(sed -n "s/.* learner $1: at .* SNAP(\(.*\))/\1/p" 3/log | tail -n 1) &&
+	test "$((${sent:-0}))" -ge "$2"
+}
+
 # Members 1 and 2 get a gap, and only member 3 remembers.
 test_expect_success 'a server that has received a snapshot does not know, and another is asked' '
 	make_ensemble 3 commitLogCount=1 maxSessionTimeout=60000 &&
 	start_member zkfsd 1 2 3 &&
+	let_lead 3 &&
 	zk_at 1 create /log "" &&
 	mount_by_relay e timeout=40 $(cat 1/port 2/port 3/port) &&
 	lose_reply "$PYTHON append.py e/log" &&
-	for at in 1 2
-	do
-		stop_member "$at" &&
-		wait_for 30 "test -n \"\$(leader)\"" &&
-		rm -r "$at"/data/zkfs-* &&
-		start_member zkfsd "$at" &&
-		zk_at "$at" create "/after-$at" || return 1
-	done &&
+	written=$(zk_at 3 stat /log mzxid) &&
+	wait_for 30 "skips_by_snapshot 1 $written" &&
+	wait_for 30 "skips_by_snapshot 2 $written" &&
 	stop_member 3 &&
 	wait_for_modes 1 2 &&
 	reconnect &&
