@@ -311,6 +311,12 @@ static void on_root_answer(const struct zk_reply *reply, void *data)
 		     mem_printf("the ensemble at %s has no znode %s; create it first, or leave the "
 				"chroot out",
 				client_server(mount->fs.client), mount->fs.root_path));
+	else if (reply->outcome == ZK_OUTCOME_REPLIED &&
+		 reply->code == ZK_SESSIONCLOSEDREQUIRESASLAUTH)
+		fail(mount, FS_EXIT_MOUNT,
+		     mem_printf("%s wants its clients to authenticate by a scheme that this mount "
+				"does not use (enforce.auth.schemes, SASL)",
+				client_server(mount->fs.client)));
 	else if (reply->outcome != ZK_OUTCOME_REPLIED)
 		fail(mount, FS_EXIT_MOUNT,
 		     mem_printf("the connection to %s was lost before the mount was there",
