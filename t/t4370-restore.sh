@@ -65,11 +65,18 @@ test_expect_success 'a leader, a follower and an observer are backed up while th
 	done
 '
 
+# zkfsd_killed_at_rename N ARGUMENT...: LeakSanitizer can't run under strace.
+zkfsd_killed_at_rename () {
+	killed_at=$1
+	shift
+	ASAN_OPTIONS="${ASAN_OPTIONS-}:detect_leaks=0" strace -f -o trace \
+		-e inject=rename:signal=KILL:when="$killed_at" "$builddir/zkfsd" "$@"
+}
+
 test_expect_success STRACE 'a backup that is killed looks unfinished, and the next one succeeds' '
 	for count in 1 2
 	do
-		! strace -f -o trace -e inject=rename:signal=KILL:when=$count \
-			"$builddir/zkfsd" --backup killed 2/zoo.cfg &&
+		! zkfsd_killed_at_rename $count --backup killed 2/zoo.cfg &&
 		test ! -e killed/zkfs-1 &&
 		test_fails_with "did not finish" zkfsd --verify killed || return 1
 	done &&
@@ -219,8 +226,7 @@ test_expect_success 'a single server is restored over damaged data, and has no m
 test_expect_success STRACE 'after a kill at any step, a server has its former or the restored data' '
 	echo "dataLogDir=$PWD/alone/txlog" >>alone/zoo.cfg &&
 	count=0 outcomes= &&
-	until strace -f -o trace -e inject=rename:signal=KILL:when=$((count += 1)) \
-		"$builddir/zkfsd" --restore backup-1 alone/zoo.cfg
+	until zkfsd_killed_at_rename $((count += 1)) --restore backup-1 alone/zoo.cfg
 	do
 		start_zkfsd alone &&
 		outcomes="$outcomes $(zk get /value)" &&
