@@ -560,9 +560,12 @@ static void test_load_refuses_what_makes_no_tree(void **state)
 static void test_zxids_of_znodes_need_no_order(void **state)
 {
 	struct tree *tree = tree_new(false);
-	struct tree_row row = {
-		.path = text("/app"), .acls = zk_acls_open(), .stat = {.czxid = 203}};
-	struct tree_create new = {.path = text("/app/new"), .acls = zk_acls_open(), .zxid = 2};
+	struct tree_row row = {.path = text("/app"),
+			       .data = BYTES_NULL,
+			       .acls = zk_acls_open(),
+			       .stat = {.czxid = 203}};
+	struct tree_create new = {
+		.path = text("/app/new"), .data = BYTES_NULL, .acls = zk_acls_open(), .zxid = 2};
 
 	assert_int_equal(tree_load_row(tree, &row), 0);
 	row.path = text("/app/older");
