@@ -34,8 +34,7 @@ void namespace_unlinked(struct fs *fs, struct node *node);
 bool namespace_is_dir(const struct fs *fs, const struct znode *znode);
 struct node *namespace_node(struct fs *fs, const struct znode *znode);
 
-/* The node of path no longer fits its znode: detach its node, and let the kernel look the name up
- * anew. */
+/* The node of path no longer fits its znode: detach it, so that the kernel looks it up again. */
 void namespace_retyped(struct fs *fs, struct bytes path);
 
 #endif

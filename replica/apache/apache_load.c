@@ -235,7 +235,7 @@ static int load_snapshot(const struct apache_file_name *file, bool extended_type
 	ret_base->has_data = load.has_data;
 	ret_base->named_zxid = tail.zxid;
 	ret_base->digest = tail.digest;
-	/* A snapshot.0 that names a zxid is a backup: the log beside it counts from 0 again. */
+	/* A snapshot.0 that names a zxid is a backup: its log starts again at zxid 0. */
 	if (file->zxid > 0 && tail.zxid > ret_base->committed_zxid)
 		ret_base->committed_zxid = tail.zxid;
 	return 0;

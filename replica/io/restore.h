@@ -37,7 +37,7 @@ struct restore_report {
 	msec_t time_ms;
 	size_t znode_count;
 	size_t session_count;
-	/* What was made of it. */
+	/* The result of the restore. */
 	size_t removed_count; /* ephemerals */
 	int64_t epoch;
 	char *data_aside; /* where the former data is; NULL: there was none */

@@ -51,7 +51,7 @@ struct peer {
 	size_t called_count;
 	bool called_with_sasl; /* it authenticated in that call */
 	size_t address_at;     /* of both lists, one behind the other: which is dialed next */
-	bool is_name_unknown;  /* the resolver said so, and it was told */
+	bool is_name_unknown;  /* the name did not resolve, and that was logged */
 	bool is_called;        /* it is to be dialed, whether there is a message or not */
 	bool has_called;       /* while it was being dialed, which may fail, or take long */
 	msec_t dial_at_ms;     /* not before that */

@@ -42,8 +42,7 @@ static void answer_origin(struct server *server, const struct txn *txn)
 
 	if (!first || !is_answer(first, header))
 		return;
-	/* The session has moved away, and the client has not noticed: it is told by the end of this
-	 * connection alone. */
+	/* The session has moved to another server. Closing this connection tells the client. */
 	if (answer_is_refused(txn, ZK_SESSIONMOVED)) {
 		server_close_connection(server, connection);
 		return;
