@@ -30,6 +30,7 @@ include src/tls/local.mk
 include src/client/local.mk
 include src/sasl/local.mk
 include src/cli/local.mk
+include src/man/local.mk
 include replica/metrics/local.mk
 include replica/zab/local.mk
 include replica/tree/local.mk

@@ -76,15 +76,3 @@ install-exec-hook:
 uninstall-hook:
 	rm -f '$(DESTDIR)$(mounthelperdir)/mount.zkfs'
 endif
-
-dist_man_MANS += %D%/zkfs.8 %D%/zkfs-recipes.7
-
-# mount.zkfs is zkfs by another name, in the manual too.
-install-data-local: install-manual-link
-uninstall-local: uninstall-manual-link
-.PHONY: install-manual-link uninstall-manual-link
-install-manual-link:
-	$(MKDIR_P) '$(DESTDIR)$(man8dir)'
-	ln -sf zkfs.8 '$(DESTDIR)$(man8dir)/mount.zkfs.8'
-uninstall-manual-link:
-	rm -f '$(DESTDIR)$(man8dir)/mount.zkfs.8'

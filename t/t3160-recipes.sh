@@ -15,7 +15,7 @@ block () {
 		marked && /^\.Ed/ { exit }
 		inside { print }
 		marked && /^\.Bd/ { inside = 1 }
-	' "$srcdir/fs/zkfs-recipes.7" |
+	' "$srcdir/src/man/zkfs-recipes.7" |
 	sed "s|\\\\e|\\\\|g; s|/zk\\>|$TEST_WORK/$mount|g; s|/srv/|$TEST_WORK/srv/|g
 		s|\"zk1:2181[^\"]*\"|\"$address\", timeout=4|
 		s|zk1:2181[^ ]*|$address|; s|app/leader|app/$lock|g"

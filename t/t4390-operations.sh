@@ -13,7 +13,7 @@ example () {
 		is_inside && /^\.Bd/ { is_shown = ++number == wanted; next }
 		/^\.Ed/ { is_shown = 0 }
 		is_shown { if (sub(/\\e$/, "")) printf "%s", $0; else print }
-	' "$srcdir/replica/io/zkfsd-operations.7" | sed 's/\\e/\\/g'
+	' "$srcdir/src/man/zkfsd-operations.7" | sed 's/\\e/\\/g'
 }
 
 # on N COMMAND: on the machine of member N, where N/bin has the programs that are installed.

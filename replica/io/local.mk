@@ -77,5 +77,3 @@ zkfsd_LDADD = \
 	src/zk/libzk.a \
 	src/base/libbase.a \
 	$(UV_LIBS) $(SQLITE_LIBS) $(CRYPTO_LIBS) $(DEFLATE_LIBS) $(SASL_LIBS) $(HTTP_LIBS)
-
-dist_man_MANS += %D%/zkfsd.8 %D%/zkfsd-migrate.7 %D%/zkfsd-operations.7 %D%/zoo.cfg.5

@@ -23,5 +23,3 @@ src_cli_libcli_a_SOURCES = \
 bin_PROGRAMS += zkcli
 zkcli_SOURCES = %D%/main.c
 zkcli_LDADD = src/cli/libcli.a $(client_libs) $(EDIT_LIBS) $(CRYPTO_LIBS)
-
-dist_man_MANS += %D%/zkcli.1

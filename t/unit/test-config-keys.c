@@ -36,7 +36,7 @@ static const char *const others[] = {"fips-mode",
 static char *read_page(void)
 {
 	const char *srcdir = getenv("srcdir");
-	char *name = mem_printf("%s/replica/io/zoo.cfg.5", srcdir ? srcdir : ".");
+	char *name = mem_printf("%s/src/man/zoo.cfg.5", srcdir ? srcdir : ".");
 	FILE *file = fopen(name, "re");
 	char *text = mem_zalloc(1 << 20);
 
