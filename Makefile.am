@@ -39,7 +39,12 @@ include replica/admin/local.mk
 include replica/store/local.mk
 include replica/peers/local.mk
 include replica/apache/local.mk
-include replica/io/local.mk
+include replica/config/local.mk
+include replica/system/local.mk
+include replica/data/local.mk
+include replica/http/local.mk
+include replica/driver/local.mk
+include replica/zkfsd/local.mk
 include fs/local.mk
 include scripts/local.mk
 include t/local.mk

@@ -158,13 +158,8 @@ EXTRA_DIST += $(SH_TESTS) %D%/test-lib.sh %D%/lib-zkfs.sh %D%/lib-ensemble.sh %D
 check_PROGRAMS += %D%/kill-load
 
 # What the programs here link, unless they say else: each takes what it needs out of these.
-LDADD = t/unit/libfixtures.a \
-	replica/io/libreplicaio.a replica/apache/libapache.a replica/peers/libpeers.a replica/store/libstore.a \
-	replica/admin/libadmin.a replica/server/libserver.a replica/metrics/libmetrics.a \
-	replica/zab/libzab.a replica/tree/libtree.a fs/libfs.a src/cli/libcli.a src/client/libclient.a \
-	src/io/libio.a src/sasl/libsasl.a src/zk/libzk.a src/base/libbase.a \
-	$(UV_LIBS) $(SQLITE_LIBS) $(CRYPTO_LIBS) $(DEFLATE_LIBS) $(SASL_LIBS) $(HTTP_LIBS) $(EDIT_LIBS) \
-	$(FUSE_LIBS) $(CMOCKA_LIBS)
+LDADD = t/unit/libfixtures.a $(server_libs) fs/libfs.a src/cli/libcli.a $(client_libs) \
+	$(CRYPTO_LIBS) $(EDIT_LIBS) $(FUSE_LIBS) $(CMOCKA_LIBS)
 
 # What failed or killed tests left; a mount among it is not entered.
 clean-local: clean-trash

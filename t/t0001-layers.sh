@@ -19,19 +19,24 @@ replica/store	src/base src/zk replica/zab replica/tree
 replica/peers	src/base src/zk src/tls src/io src/sasl replica/zab
 replica/apache	src/base src/zk replica/tree replica/store
 replica/admin	src/base src/zk replica/zab replica/tree replica/metrics replica/server
-replica/io	src/base src/zk src/tls src/io src/client src/sasl replica/zab replica/tree replica/metrics replica/server replica/admin replica/store replica/peers replica/apache
+replica/config	src/base src/zk src/sasl replica/zab replica/tree replica/store
+replica/system	src/base replica/admin replica/store
+replica/data	src/base src/zk replica/zab replica/tree replica/server replica/store replica/apache replica/config replica/system
+replica/http	src/base src/tls src/io replica/admin
+replica/driver	src/base src/zk src/tls src/io src/client src/sasl replica/zab replica/tree replica/metrics replica/server replica/admin replica/store replica/peers replica/apache replica/config replica/system replica/data replica/http
+replica/zkfsd	src/base src/tls src/io src/client replica/tree replica/store replica/config replica/system replica/data replica/driver
 fs		src/base src/zk src/tls src/io src/sasl src/client
 '
 
 # A library's headers (what they begin with), then the folders that may include them.
 libraries='
-uv.h		src/io src/sasl src/client src/cli replica/peers replica/io fs
-microhttpd.h	replica/io
+uv.h		src/io src/sasl src/client src/cli replica/peers replica/data replica/http replica/driver fs
+microhttpd.h	replica/http
 sqlite3.h	replica/store
 fuse		fs
 sasl/		src/sasl
 gssapi/		src/sasl
-openssl/	src/zk src/tls src/cli replica/tree replica/io fs
+openssl/	src/zk src/tls src/cli replica/tree fs
 histedit.h	src/cli
 libdeflate.h	replica/tree replica/store
 zlib.h		replica/apache
@@ -193,7 +198,7 @@ test_expect_success 'a header of a layer above is a breach' - <<\EOT
 	refuses src/zk '#include "src/io/loop.h"' 'src/zk may not include' &&
 	refuses replica/tree '#  include "replica/zab/zab.h"' 'replica/tree may not include' &&
 	refuses fs '#include "replica/tree/tree.h"' 'fs may not include' &&
-	refuses replica/io '#include "fs/fs.h"' 'replica/io may not include' &&
+	refuses replica/driver '#include "fs/fs.h"' 'replica/driver may not include' &&
 	refuses fs '#include "fs.h"' '"fs.h" is included without its folder' &&
 	accepts fs '#include "fs/fs.h"' &&
 	accepts replica/server '#include "replica/tree/tree.h"'
@@ -202,9 +207,9 @@ EOT
 test_expect_success 'a library in another layer than its own is a breach' - <<\EOT
 	refuses src/base '#include <uv.h>' 'src/base may not include <uv.h>' &&
 	refuses fs '#include <sqlite3.h>' 'fs may not include' &&
-	refuses replica/io '#include <fuse3/fuse_lowlevel.h>' 'replica/io may not include' &&
+	refuses replica/driver '#include <fuse3/fuse_lowlevel.h>' 'replica/driver may not include' &&
 	refuses fs '#include <cmocka.h>' 'fs may not include' &&
-	refuses replica/io '#include <sqlite3.h>' 'replica/io may not include' &&
+	refuses replica/driver '#include <sqlite3.h>' 'replica/driver may not include' &&
 	accepts replica/store '#include <sqlite3.h>'
 EOT
 

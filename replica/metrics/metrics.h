@@ -14,7 +14,7 @@
  * what is a state and not an event (how many znodes there are) is asked for when somebody wants to
  * know, and not here.
  *
- * The owner, replica/io's driver, hands a pointer to all who count. It outlives the servers of all
+ * The owner, replica/driver, hands a pointer to all who count. It outlives the servers of all
  * roles. NULL is good for who does not want to know: then nothing is counted.
  *
  * Times are in ms.

@@ -21,7 +21,7 @@
  * A client's connection is four records, each with what its layer knows of it:
  *
  *	struct conn		src/io/conn.h		the socket, and bytes on their way
- *	struct client_socket	replica/io/clients.h	its number, address and limits
+ *	struct client_socket	replica/driver/clients.h	its number, address and limits
  *	struct replica_client	replica_impl.h		whether a server has it; outlives the roles
  *	struct connection	here			session, requests, watches
  */

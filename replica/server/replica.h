@@ -14,7 +14,7 @@
 
 /*
  * A whole replica but for its I/O: the consensus core (zab), the tree, and the server of the
- * clients, joined. The driver (replica/io) and the simulator (t/sim) drive this
+ * clients, joined. The driver (replica/driver) and the simulator (t/sim) drive this
  * one machine, so what the simulator proves is what runs.
  *
  * A step function like its parts: report an event, then take and perform all actions in order.
@@ -34,14 +34,14 @@
  *
  * The way of a client's setData, in the server that leads:
  *
- *	socket     replica/io/driver_clients.c  a frame
+ *	socket     replica/driver/driver_clients.c  a frame
  *	intake     server/intake.c              behind the connection's earlier requests
  *	proposal   server/proposal.c, tree/prep.c   checked: a transaction with the next zxid
  *	broadcast  zab/leader_broadcast.c       PROPOSAL to the learners, APPEND to the log
- *	log        replica/io/driver_store.c    durable; likewise at the learners, which send ACK
- *	commit     zab/leader_broadcast.c       by a quorum: COMMIT, and DELIVER
- *	tree       server/commit.c, tree/apply.c    applied, and watches fire
- *	reply      server/reply.c               to the socket, at the end of the turn
+ *	log        replica/driver/driver_store.c    durable; likewise at the learners, which send
+ *ACK commit     zab/leader_broadcast.c       by a quorum: COMMIT, and DELIVER tree server/commit.c,
+ *tree/apply.c    applied, and watches fire reply      server/reply.c               to the socket,
+ *at the end of the turn
  *
  * A learner's client goes from intake to server/forward.c and the leader, whose server/learners.c
  * takes it to proposal; the learner replies when the transaction has come back and is applied.

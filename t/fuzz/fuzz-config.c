@@ -1,6 +1,6 @@
 #include "t/fuzz/fuzz.h"
 
-#include "replica/io/configuration.h"
+#include "replica/config/configuration.h"
 #include "src/base/assert.h"
 
 /*

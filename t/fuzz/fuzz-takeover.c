@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "replica/apache/apache_source.h"
-#include "replica/io/takeover.h"
+#include "replica/data/takeover.h"
 #include "replica/tree/apache_writer.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"

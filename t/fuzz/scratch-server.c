@@ -7,8 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "replica/io/recovery.h"
-#include "replica/io/restore.h"
+#include "replica/data/recovery.h"
+#include "replica/data/restore.h"
 #include "replica/tree/snapshot.h"
 #include "src/base/assert.h"
 #include "src/base/log.h"

@@ -3,7 +3,7 @@
 
 #include <stdbool.h>
 
-#include "replica/io/configuration.h"
+#include "replica/config/configuration.h"
 #include "src/base/bytes.h"
 
 /*

@@ -3,7 +3,7 @@
 
 #include <stdint.h>
 
-#include "replica/io/configuration.h"
+#include "replica/config/configuration.h"
 
 /* What every configuration needs. */
 #define MINIMAL "dataDir=/d\nclientPort=2181\n"

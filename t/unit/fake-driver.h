@@ -9,7 +9,7 @@
 #include "src/base/buf.h"
 
 /*
- * The driver of a server in memory: what replica/io does with sockets and
+ * The driver of a server in memory: what replica/driver does with sockets and
  * SQLite. Appended transactions are durable at once, or when told; time stands
  * still until it is moved. After each event it takes all actions, and looks at
  * the server's invariants.

@@ -1,8 +1,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replica/io/check.h"
-#include "replica/io/config_show.h"
+#include "replica/config/config_show.h"
+#include "replica/zkfsd/check.h"
 #include "src/base/mem.h"
 #include "t/unit/cmocka.h"
 

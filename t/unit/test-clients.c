@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replica/io/clients.h"
+#include "replica/driver/clients.h"
 #include "src/base/mem.h"
 #include "src/io/conn.h"
 #include "src/io/loop.h"

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replica/io/configuration.h"
+#include "replica/config/configuration.h"
 #include "src/base/mem.h"
 #include "t/unit/cmocka.h"
 #include "t/unit/config-fixture.h"

@@ -2,7 +2,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "replica/io/configuration_impl.h"
+#include "replica/config/configuration_impl.h"
 #include "t/unit/cmocka.h"
 #include "t/unit/config-fixture.h"
 

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replica/io/config_keys.h"
+#include "replica/config/config_keys.h"
 #include "src/base/mem.h"
 #include "t/unit/cmocka.h"
 

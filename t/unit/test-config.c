@@ -4,7 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "replica/io/configuration.h"
+#include "replica/config/configuration.h"
 #include "src/base/mem.h"
 #include "t/unit/cmocka.h"
 #include "t/unit/config-fixture.h"

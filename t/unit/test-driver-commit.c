@@ -10,8 +10,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "replica/io/configuration.h"
-#include "replica/io/driver_impl.h"
+#include "replica/config/configuration.h"
+#include "replica/driver/driver_impl.h"
 #include "src/base/endian.h"
 #include "src/base/mem.h"
 #include "src/zk/opcode.h"

@@ -5,7 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "replica/io/dynamic_config.h"
+#include "replica/config/dynamic_config.h"
 #include "src/base/mem.h"
 #include "t/unit/cmocka.h"
 

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "replica/admin/json.h"
-#include "replica/io/fourletter.h"
+#include "replica/driver/fourletter.h"
 #include "t/unit/cmocka.h"
 
 static void expect_average(uint64_t sum, uint64_t count, const char *text)

@@ -1,5 +1,5 @@
 /* Which parts of the heap the system is asked huge pages for. */
-#include "replica/io/memory.h"
+#include "replica/system/memory.h"
 
 #include <stdbool.h>
 #include <stdio.h>

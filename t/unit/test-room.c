@@ -1,5 +1,5 @@
 /* A disk that fills is told of a few times, and not again and again. */
-#include "replica/io/room.h"
+#include "replica/system/room.h"
 #include "t/unit/cmocka.h"
 
 #define MIB (UINT64_C(1) << 20)

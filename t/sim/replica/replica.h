@@ -9,8 +9,8 @@
 #include "t/sim/world/host.h"
 
 /*
- * A whole replica (server/replica.h) in a host, which performs its actions as the node (replica/io)
- * does on real disks and networks. The checker looks at the tree after each.
+ * A whole replica (server/replica.h) in a host, which performs its actions as the node
+ * (replica/driver) does on real disks and networks. The checker looks at the tree after each.
  *
  * Bytes come in pieces: a packet, a piece of a snapshot's stream, a client's frames.
  */

@@ -1,0 +1,176 @@
+/* The keys of authentication together, as the rules that the server goes by. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "replica/config/configuration_impl.h"
+#include "src/base/mem.h"
+#include "src/sasl/principal.h"
+
+/* ---- authProvider.N ---- */
+
+/* ip and digest are there anyhow. */
+static unsigned provider_of(const char *class_name)
+{
+	static const struct {
+		const char *name;
+		enum auth_provider provider;
+	} classes[] = {
+		{"org.apache.zookeeper.server.auth.EnsembleAuthenticationProvider", AUTH_ENSEMBLE},
+		{"org.apache.zookeeper.server.auth.SASLAuthenticationProvider", AUTH_SASL},
+		{"org.apache.zookeeper.server.auth.X509AuthenticationProvider", AUTH_X509},
+	};
+
+	for (size_t i = 0; i < sizeof(classes) / sizeof(classes[0]); i++)
+		if (strcmp(class_name, classes[i].name) == 0)
+			return classes[i].provider;
+	return 0;
+}
+
+static int make_rules(struct config *config)
+{
+	struct auth_rules *rules = &config->auth;
+
+	*rules = (struct auth_rules){
+		.without_digest = !config->has_digest,
+		.super_digest = config->super_digest,
+		.ensemble_names = config->ensemble_names,
+		.any_sasl_user = config->any_sasl_user,
+		.x509_super_user = config->x509_super_user,
+	};
+	/* QuorumPeerConfig.configureSSLAuth */
+	if (config->secure_client_port >= 0 || config->client_port_unification)
+		rules->providers |= AUTH_X509;
+	for (size_t i = 0; i < config->auth_providers.count; i++)
+		rules->providers |= provider_of(config->auth_providers.items[i].value);
+	if (!config->digest_algorithm)
+		return 0;
+	rules->digest = auth_digest_find(config->digest_algorithm);
+	if (rules->digest)
+		return 0;
+	return config_fail(config,
+			   &(struct place){.file = config->file,
+					   .key = "DigestAuthenticationProvider.digestAlg"},
+			   "there is no algorithm '%s'", config->digest_algorithm);
+}
+
+/* ---- enforce.auth (AuthenticationHelper) ---- */
+
+static int check_schemes(struct config *config)
+{
+	struct place place = {.file = config->file, .key = "enforce.auth.schemes"};
+	char *text = mem_strdup(config->enforced_schemes);
+	char *rest = text;
+	char *scheme;
+	int error = 0;
+
+	while (error == 0 && (scheme = strsep(&rest, ","))) {
+		scheme += strspn(scheme, " \t");
+		scheme[strcspn(scheme, " \t")] = '\0';
+		if (!auth_has_scheme(&config->auth, scheme))
+			error = config_fail(config, &place,
+					    "'%s' is no scheme that an authProvider.N has here",
+					    scheme);
+	}
+	free(text);
+	return error;
+}
+
+static int check_enforced(struct config *config)
+{
+	free(config->enforced_schemes);
+	config->enforced_schemes = config->require_sasl ? mem_strdup("sasl") : NULL;
+	if (config->require_sasl && !auth_has_scheme(&config->auth, "sasl"))
+		return config_fail_missing(config, "sessionRequireClientSASLAuth",
+					   "true needs an authProvider.N that is the class "
+					   "org.apache.zookeeper.server.auth."
+					   "SASLAuthenticationProvider");
+	if (config->require_sasl || !config->enforce_auth)
+		return 0;
+	if (!config->enforce_auth_schemes)
+		return config_fail_missing(config, "enforce.auth.schemes",
+					   "is missing, and enforce.auth.enabled is true");
+	config->enforced_schemes = mem_strdup(config->enforce_auth_schemes);
+	return check_schemes(config);
+}
+
+/* ---- SASL ---- */
+
+static void name_super_users(struct config *config)
+{
+	const struct config_list *list = &config->sasl_super_users;
+
+	free(config->sasl_super_names);
+	config->sasl_super_names = mem_zalloc((list->count + 1) * sizeof(char *));
+	for (size_t i = 0; i < list->count; i++)
+		config->sasl_super_names[i] = list->items[i].value;
+}
+
+int config_parse_jaas(struct config *config, const char *file, const char *text, size_t size)
+{
+	if (jaas_parse(&config->jaas, text, size) < 0) {
+		free(config->error);
+		config->error =
+			mem_printf("%s:%d: %s", file, config->jaas.error_line, config->jaas.error);
+		return -EINVAL;
+	}
+	config->client_login = jaas_find(&config->jaas, config->jaas_server_section);
+	return config_find_quorum_logins(config);
+}
+
+static int find_quorum_login(struct config *config, const char *name,
+			     const struct jaas_section **ret_section)
+{
+	const struct place place = {.file = config->file, .key = "quorum.auth.enableSasl"};
+
+	*ret_section = jaas_find(&config->jaas, name);
+	if (*ret_section)
+		return 0;
+	return config_fail(config, &place,
+			   "true needs a section %s of the JAAS file that "
+			   "-Djava.security.auth.login.config names",
+			   name);
+}
+
+int config_find_quorum_logins(struct config *config)
+{
+	struct config_quorum_sasl *sasl = &config->quorum_sasl;
+	int error;
+
+	if (!sasl->is_enabled)
+		return 0;
+	error = find_quorum_login(config, sasl->server_section, &sasl->server_login);
+	if (error == 0)
+		error = find_quorum_login(config, sasl->learner_section, &sasl->learner_login);
+	return error;
+}
+
+/* As QuorumPeerConfig has it: whoever asks this of others must do it himself. */
+static int check_quorum_sasl(struct config *config)
+{
+	const struct config_quorum_sasl *sasl = &config->quorum_sasl;
+	struct principal principal;
+
+	if (sasl->is_required && !sasl->authenticates)
+		return config_fail_missing(config, "quorum.auth.serverRequireSasl",
+					   "true needs quorum.auth.learnerRequireSasl=true");
+	if (sasl->authenticates && !sasl->is_enabled)
+		return config_fail_missing(config, "quorum.auth.learnerRequireSasl",
+					   "true needs quorum.auth.enableSasl=true");
+	if (principal_parse(sasl->principal, &principal) < 0)
+		return config_fail_missing(config, "quorum.auth.kerberos.servicePrincipal",
+					   "is none of service/host, service/_HOST and "
+					   "service/host@REALM");
+	principal_release(&principal);
+	return 0;
+}
+
+int config_check_identity(struct config *config)
+{
+	int error = make_rules(config);
+
+	name_super_users(config);
+	if (error == 0)
+		error = check_enforced(config);
+	return error < 0 ? error : check_quorum_sasl(config);
+}

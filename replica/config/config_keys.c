@@ -1,0 +1,374 @@
+#include "replica/config/config_keys.h"
+
+#include <ctype.h>
+#include <string.h>
+
+#include "replica/config/configuration.h"
+
+/* clang-format off */
+#define FIELD(field) .offset = offsetof(struct config, field)
+#define NUMBER(text, field, low, high) \
+	{.name = text, .kind = CONFIG_NUMBER, FIELD(field), .min = low, .max = high}
+#define BOOLEAN(text, field) \
+	{.name = text, .kind = CONFIG_BOOLEAN, .reading = CONFIG_STRICT, FIELD(field)}
+#define TEXT(text, field) {.name = text, .kind = CONFIG_TEXT, FIELD(field)}
+#define SYSTEM_NUMBER(text, field, low, high) \
+	{.name = text, .kind = CONFIG_NUMBER, .is_system = true, FIELD(field), .min = low, .max = high}
+#define BENT_NUMBER(text, field, low) \
+	{.name = text, .kind = CONFIG_NUMBER, .is_system = true, .is_bent = true, FIELD(field), \
+	 .min = low, .max = INT_MAX}
+#define SHARE(text, field) {.name = text, .kind = CONFIG_SHARE, .is_system = true, FIELD(field)}
+#define SYSTEM_BOOLEAN(text, field, how) \
+	{.name = text, .kind = CONFIG_BOOLEAN, .reading = how, .is_system = true, FIELD(field)}
+#define SYSTEM_TEXT(text, field) {.name = text, .kind = CONFIG_TEXT, .is_system = true, FIELD(field)}
+#define SECRET_TEXT(text, field) \
+	{.name = text, .kind = CONFIG_TEXT, .is_system = true, .is_secret = true, FIELD(field)}
+#define SYSTEM_LIST(text, field, words) \
+	{.name = text, .kind = CONFIG_LIST, .is_system = true, FIELD(field), .value = words}
+#define PROVIDER(name) "org.apache.zookeeper.server.auth." name "AuthenticationProvider"
+/* What ssl.* and ssl.quorum.* have in common. */
+#define TLS_KEYS(prefix, field) \
+	SYSTEM_TEXT(prefix "keyStore.location", field.key_store), \
+	SECRET_TEXT(prefix "keyStore.password", field.key_password), \
+	SYSTEM_TEXT(prefix "keyStore.passwordPath", field.key_password_file), \
+	IGNORED(prefix "keyStore.type"), /* the content tells */ \
+	SYSTEM_TEXT(prefix "trustStore.location", field.trust_store), \
+	SECRET_TEXT(prefix "trustStore.password", field.trust_password), \
+	SYSTEM_TEXT(prefix "trustStore.passwordPath", field.trust_password_file), \
+	IGNORED(prefix "trustStore.type"), \
+	SYSTEM_TEXT(prefix "protocol", field.protocol), \
+	SYSTEM_TEXT(prefix "enabledProtocols", field.enabled_protocols), \
+	SYSTEM_TEXT(prefix "ciphersuites", field.cipher_suites), \
+	SYSTEM_TEXT(prefix "clientAuth", field.client_auth), \
+	SYSTEM_BOOLEAN(prefix "hostnameVerification", field.checks_server_host, CONFIG_IF_TRUE), \
+	SYSTEM_BOOLEAN(prefix "clientHostnameVerification", field.checks_client_host, CONFIG_IF_TRUE), \
+	SYSTEM_BOOLEAN(prefix "crl", field.checks_revocation, CONFIG_IF_TRUE), \
+	SYSTEM_BOOLEAN(prefix "ocsp", field.asks_responders, CONFIG_IF_TRUE), \
+	REFUSED(prefix "context.supplier.class"), \
+	ABSENT(prefix "handshakeDetectionTimeoutMillis", "5000", "a handshake has 5 seconds")
+#define FIXED(text, how, values) \
+	{.name = text, .kind = CONFIG_FIXED, .reading = how, .is_system = true, .value = values}
+#define IGNORED(text) {.name = text, .kind = CONFIG_IGNORED, .is_system = true}
+#define ABSENT(text, values, what) \
+	{.name = text, .kind = CONFIG_ABSENT, .is_system = true, .value = values, .instead = what}
+#define ABSENT_BOOLEAN(text, how, values, what) \
+	{.name = text, .kind = CONFIG_ABSENT, .reading = how, .is_system = true, .value = values, \
+	 .instead = what}
+#define REFUSED(text) {.name = text, .kind = CONFIG_REFUSED, .is_system = true}
+
+enum { PORT_MAX = 65535, TICKS_MAX = 1000000 };
+
+static const struct config_key keys[] = {
+	/* QuorumPeerConfig.parseProperties */
+	TEXT("dataDir", data_dir),
+	TEXT("dataLogDir", data_log_dir),
+	NUMBER("clientPort", client_port, 0, PORT_MAX),
+	TEXT("clientPortAddress", client_port_address),
+	NUMBER("clientPortListenBacklog", listen_backlog, INT_MIN, INT_MAX),
+	NUMBER("tickTime", tick_time_ms, 1, 3600000),
+	NUMBER("initLimit", init_limit_ticks, 0, TICKS_MAX),
+	NUMBER("syncLimit", sync_limit_ticks, 0, TICKS_MAX),
+	NUMBER("maxClientCnxns", max_client_cnxns, INT_MIN, INT_MAX),
+	NUMBER("minSessionTimeout", min_session_timeout_ms, -1, INT_MAX),
+	NUMBER("maxSessionTimeout", max_session_timeout_ms, -1, INT_MAX),
+	TEXT("dynamicConfigFile", dynamic_config_file),
+	BOOLEAN("standaloneEnabled", standalone_enabled),
+	BOOLEAN("reconfigEnabled", reconfig_enabled),
+	SYSTEM_BOOLEAN("multiAddress.enabled", multi_address, CONFIG_STRICT),
+	BOOLEAN("quorumListenOnAllIPs", quorum_listen_on_all_ips),
+	FIXED("electionAlg", CONFIG_AS_IT_IS, "3"),
+	IGNORED("peerType"), /* checked by configuration.c; the own server line decides */
+	NUMBER("connectToLearnerMasterLimit", connect_limit_ticks, 0, TICKS_MAX),
+	ABSENT("syncEnabled", "true", "an observer, too, keeps its data on disk"),
+	BOOLEAN("localSessionsEnabled", local_sessions),
+	BOOLEAN("localSessionsUpgradingEnabled", upgrades_sessions),
+	{.name = "observerMasterPort", .kind = CONFIG_NUMBER, .is_bent = true,
+	 FIELD(observer_master_port), .min = 0, .max = PORT_MAX},
+	ABSENT("multiAddress.reachabilityCheckEnabled", "true", "a server's addresses are tried in turn"),
+	ABSENT("multiAddress.reachabilityCheckTimeoutMs", "1000", "a server's addresses are tried in turn"),
+	ABSENT("oraclePath", "", "a quorum is a majority, whatever the oracle says"),
+	TEXT("metricsProvider.className", http.metrics_provider),
+	TEXT("metricsProvider.httpHost", http.metrics_address),
+	NUMBER("metricsProvider.httpPort", http.metrics_port, 0, PORT_MAX),
+	{.name = "metricsProvider.exportJvmInfo", .kind = CONFIG_BOOLEAN, .reading = CONFIG_IF_TRUE,
+	 FIELD(http.has_process_metrics)},
+	IGNORED("metricsProvider.*"),
+	IGNORED("autopurge.snapRetainCount"),
+	IGNORED("autopurge.purgeInterval"),
+	IGNORED("quorum.cnxn.threads.size"),
+	IGNORED("jvm.*"),
+	NUMBER("secureClientPort", secure_client_port, 0, PORT_MAX),
+	TEXT("secureClientPortAddress", secure_client_port_address),
+	BOOLEAN("sslQuorum", quorum_has_tls),
+	BOOLEAN("portUnification", quorum_port_unification),
+	BOOLEAN("sslQuorumReloadCertFiles", quorum_tls.renews),
+	BOOLEAN("quorum.auth.enableSasl", quorum_sasl.is_enabled),
+	BOOLEAN("quorum.auth.serverRequireSasl", quorum_sasl.is_required),
+	BOOLEAN("quorum.auth.learnerRequireSasl", quorum_sasl.authenticates),
+	TEXT("quorum.auth.kerberos.servicePrincipal", quorum_sasl.principal),
+	TEXT("quorum.auth.server.saslLoginContext", quorum_sasl.server_section),
+	TEXT("quorum.auth.learner.saslLoginContext", quorum_sasl.learner_section),
+
+	/* System properties: clients and requests */
+	{.name = "jute.maxbuffer", .kind = CONFIG_NUMBER, .is_system = true, .is_bent = true,
+	 FIELD(jute_maxbuffer_size), .min = 0, .max = 1 << 30},
+	ABSENT("jute.maxbuffer.extrasize", "", "servers take twice jute.maxbuffer from each other"),
+	{.name = "4lw.commands.whitelist", .kind = CONFIG_WORDS, .is_system = true,
+	 FIELD(fourletter_whitelist)},
+	BENT_NUMBER("globalOutstandingLimit", global_outstanding_limit, 0),
+	SYSTEM_NUMBER("commitLogCount", commit_log_count, 1, INT_MAX),
+	SYSTEM_NUMBER("maxCnxns", max_cnxns, INT_MIN, INT_MAX),
+	SYSTEM_NUMBER("nio.sessionlessCnxnTimeout", sessionless_timeout_ms, 1, INT_MAX),
+	SYSTEM_BOOLEAN("extendedTypesEnabled", extended_types, CONFIG_IF_TRUE),
+	SYSTEM_BOOLEAN("skipACL", skip_acl, CONFIG_IF_YES),
+	SYSTEM_BOOLEAN("enforceQuota", enforce_quota, CONFIG_IF_TRUE),
+	SYSTEM_BOOLEAN("audit.enable", has_audit, CONFIG_IF_TRUE),
+	SYSTEM_BOOLEAN("digest.enabled", digest_enabled, CONFIG_IF_TRUE),
+	SYSTEM_NUMBER("znode.container.checkIntervalMs", removal_interval_ms, 1, INT_MAX),
+	SYSTEM_NUMBER("znode.container.maxPerMinute", removals_per_minute, 0, INT_MAX),
+	{.name = "znode.container.maxNeverUsedIntervalMs", .kind = CONFIG_LONG, .is_system = true,
+	 FIELD(never_used_max_ms)},
+	SYSTEM_BOOLEAN("readonlymode.enabled", read_only_mode, CONFIG_IF_TRUE),
+	BENT_NUMBER("request_throttle_max_requests", request_count_max, 0),
+	SYSTEM_BOOLEAN("request_throttle_drop_stale", drop_stale_requests, CONFIG_IF_TRUE),
+	SYSTEM_BOOLEAN("request_stale_latency_check", check_stale_latency, CONFIG_IF_TRUE),
+	ABSENT_BOOLEAN("request_stale_connection_check", CONFIG_IF_TRUE, "true",
+		       "what a closed connection still had to ask for is dropped"),
+	IGNORED("request_throttle_stall_time"),
+	IGNORED("request_throttler.shutdownTimeout"),
+	BENT_NUMBER("throttled_op_wait_time", request_wait_max_ms, 0),
+	SYSTEM_NUMBER("largeRequestThreshold", large_request_threshold, INT_MIN, INT_MAX),
+	SYSTEM_NUMBER("largeRequestMaxBytes", large_requests_size_max, 1, INT_MAX),
+	BENT_NUMBER("connection_throttle_tokens", connect_tokens, 0),
+	BENT_NUMBER("connection_throttle_fill_time", connect_fill_ms, 1),
+	BENT_NUMBER("connection_throttle_fill_count", connect_fill_count, 0),
+	BENT_NUMBER("connection_throttle_freeze_time", connect_freeze_ms, -1),
+	SHARE("connection_throttle_drop_increase", connect_drop_increase),
+	SHARE("connection_throttle_drop_decrease", connect_drop_decrease),
+	SHARE("connection_throttle_decrease_ratio", connect_full_share),
+	SYSTEM_BOOLEAN("connection_throttle_weight_enabled", connect_weighs, CONFIG_IF_TRUE),
+	BENT_NUMBER("connection_throttle_global_session_weight", global_session_weight, 1),
+	BENT_NUMBER("connection_throttle_local_session_weight", local_session_weight, 1),
+	BENT_NUMBER("connection_throttle_renew_session_weight", renewed_session_weight, 1),
+	IGNORED("enableEagerACLCheck"),
+	ABSENT_BOOLEAN("emulate353TTLNodes", CONFIG_IF_TRUE, "false",
+		       "znodes with a time to live are as since 3.5.4"),
+	SYSTEM_BOOLEAN("clientTcpKeepAlive", client_keep_alive, CONFIG_IF_TRUE),
+	SYSTEM_BOOLEAN("tcpKeepAlive", peer_keep_alive, CONFIG_IF_TRUE),
+
+	/* ... who may do what */
+	SECRET_TEXT("DigestAuthenticationProvider.superDigest", super_digest),
+	SYSTEM_TEXT("DigestAuthenticationProvider.digestAlg", digest_algorithm),
+	SYSTEM_BOOLEAN("DigestAuthenticationProvider.enabled", has_digest, CONFIG_IF_TRUE),
+	SYSTEM_LIST("authProvider.*", auth_providers,
+		    PROVIDER("Digest") " " PROVIDER("IP") " " PROVIDER("Ensemble") " "
+		    PROVIDER("SASL") " " PROVIDER("X509")),
+	SYSTEM_TEXT("ensembleAuthName", ensemble_names),
+	SYSTEM_BOOLEAN("enforce.auth.enabled", enforce_auth, CONFIG_IF_TRUE),
+	SYSTEM_TEXT("enforce.auth.schemes", enforce_auth_schemes),
+	SYSTEM_BOOLEAN("sessionRequireClientSASLAuth", require_sasl, CONFIG_IF_TRUE),
+	SYSTEM_BOOLEAN("allowSaslFailedClients", keeps_sasl_failed, CONFIG_IF_TRUE),
+	SYSTEM_LIST("superUser", sasl_super_users, NULL),
+	SYSTEM_LIST("superUser.*", sasl_super_users, NULL),
+	SYSTEM_TEXT("letAnySaslUserDoX", any_sasl_user),
+	SYSTEM_TEXT("java.security.auth.login.config", jaas_file),
+	SYSTEM_TEXT("java.security.krb5.conf", kerberos_file),
+	SYSTEM_TEXT("sasl.serverconfig", jaas_server_section),
+	SECRET_TEXT("SASLAuthenticationProvider.superPassword", sasl_super_password),
+	SYSTEM_BOOLEAN("kerberos.removeHostFromPrincipal", principals_without_host, CONFIG_IF_TRUE),
+	SYSTEM_BOOLEAN("kerberos.removeRealmFromPrincipal", principals_without_realm, CONFIG_IF_TRUE),
+	FIXED("security.auth_to_local", CONFIG_AS_IT_IS, "DEFAULT"),
+	SYSTEM_TEXT("X509AuthenticationProvider.superUser", x509_super_user),
+	IGNORED("IPAuthenticationProvider.usexforwardedfor"),
+	IGNORED("requireKerberosConfig"),
+	IGNORED("kerberos.*"),
+	IGNORED("sasl.*"),
+
+	/* ... TLS */
+	TLS_KEYS("ssl.", client_tls),
+	ABSENT_BOOLEAN("ssl.allowReverseDnsLookup", CONFIG_IF_TRUE, "false",
+		       "a client's certificate is compared with its address alone"),
+	TLS_KEYS("ssl.quorum.", quorum_tls),
+	ABSENT_BOOLEAN("ssl.quorum.allowReverseDnsLookup", CONFIG_IF_TRUE, "false",
+		       "a server's certificate is compared with its address and with the server lines, "
+		       "and its names are looked up"),
+	FIXED("ssl.authProvider", CONFIG_AS_IT_IS, "x509"),
+	IGNORED("ssl.*"),
+	SYSTEM_BOOLEAN("client.portUnification", client_port_unification, CONFIG_IF_TRUE),
+	SYSTEM_BOOLEAN("client.certReload", client_tls.renews, CONFIG_IF_TRUE),
+	ABSENT("netty.server.outstandingHandshake.limit", "-1 250 256",
+	       "a port has at most 256 TLS handshakes at once"),
+	IGNORED("client.*"),
+	IGNORED("clientCnxnSocket"),
+	IGNORED("fips-mode"),
+
+	/* ... the disk: this store has its own ways */
+	SYSTEM_BOOLEAN("datadir.autocreate", data_dir_autocreate, CONFIG_IF_TRUE),
+	SYSTEM_BOOLEAN("db.autocreate", db_autocreate, CONFIG_IF_TRUE),
+	ABSENT_BOOLEAN("forceSync", CONFIG_IF_NO, "true", "every write is on disk before it is answered"),
+	SYSTEM_NUMBER("fsync.warningthresholdms", slow_commit_ms, 0, INT_MAX),
+	IGNORED("snapCount"),
+	IGNORED("snapSizeLimitInKb"),
+	IGNORED("snapshot.trust.empty"),
+	IGNORED("snapshot.compression.method"),
+	IGNORED("snapshotSizeFactor"),
+	IGNORED("txnLogSizeLimitInKb"),
+	IGNORED("preAllocSize"),
+	IGNORED("flushDelay"),
+	IGNORED("maxWriteQueuePollTime"),
+	IGNORED("maxBatchSize"),
+	IGNORED("serializeLastProcessedZxid.enabled"),
+	IGNORED("closeSessionTxn.enabled"),
+
+	/* ... the ensemble */
+	SYSTEM_BOOLEAN("leaderServes", leader_serves, CONFIG_IF_NO),
+	SYSTEM_NUMBER("cnxTimeout", peer_connect_timeout_ms, 1, INT_MAX),
+	BENT_NUMBER("quorumCnxnTimeoutMs", initiation_timeout_ms, -1),
+	BENT_NUMBER("electionPortBindRetry", bind_tries_max, 0),
+	SYSTEM_NUMBER("fastleader.minNotificationInterval", resend_min_ms, 1, INT_MAX / 2),
+	SYSTEM_NUMBER("fastleader.maxNotificationInterval", resend_max_ms, 1, INT_MAX / 2),
+	BENT_NUMBER("leader.maxTimeToWaitForEpoch", followers_wait_ms, -1),
+	BENT_NUMBER("leader.maxConcurrentSnapSyncs", snapshots_max, 1),
+	ABSENT("leader.maxConcurrentDiffSyncs", "100", "what is sent then is in memory, and costs little"),
+	IGNORED("leader.*"),
+	BENT_NUMBER("leaderConnectDelayDuringRetryMs", leader_retry_ms, 1),
+	BENT_NUMBER("observer.reconnectDelayMs", observer_pause_ms, 0),
+	ABSENT("observer.election.DelayMs", "200", "an observer looks for a leader at once"),
+	ABSENT_BOOLEAN("observer.syncEnabled", CONFIG_IF_TRUE, "true",
+		       "an observer, too, keeps its data on disk"),
+	IGNORED("observerMaster.*"),
+	ABSENT_BOOLEAN("forceSnapshotSync", CONFIG_IF_TRUE, "false", "a server is sent what it lacks"),
+	IGNORED("learner.asyncSending"),
+	IGNORED("learner.closeSocketAsync"),
+	IGNORED("follower.nodelay"),
+	IGNORED("follower.skipLearnerRequestToNextProcessor"),
+	IGNORED("forward_learner_requests_to_commit_processor_disabled"),
+	IGNORED("messageTracker.*"),
+
+	/* ... administration, and what only the Java server is made of */
+	SYSTEM_BOOLEAN("admin.enableServer", http.is_enabled, CONFIG_IF_TRUE),
+	SYSTEM_TEXT("admin.serverAddress", http.address),
+	SYSTEM_NUMBER("admin.serverPort", http.port, 0, PORT_MAX),
+	SYSTEM_TEXT("admin.commandURL", http.command_url),
+	SYSTEM_NUMBER("admin.idleTimeout", http.idle_timeout_ms, 1, INT_MAX),
+	SYSTEM_BOOLEAN("admin.forceHttps", http.needs_tls, CONFIG_IF_TRUE),
+	SYSTEM_BOOLEAN("admin.portUnification", http.takes_tls, CONFIG_IF_TRUE),
+	IGNORED("admin.httpVersion"),
+	SYSTEM_BOOLEAN("admin.needClientAuth", http.needs_certificates, CONFIG_IF_TRUE),
+	SYSTEM_BOOLEAN("admin.snapshot.enabled", http.gives_snapshots, CONFIG_IF_TRUE),
+	SYSTEM_BOOLEAN("admin.restore.enabled", http.takes_snapshots, CONFIG_IF_TRUE),
+	SYSTEM_NUMBER("admin.rateLimiterIntervalInMS", http.snapshot_interval_ms, 0, INT_MAX),
+	ABSENT("admin.*", "", NULL),
+	IGNORED("audit.*"),
+	ABSENT("com.sun.management.jmxremote.port", "", "there is no JMX; monitoring asks over HTTP, or by the word mntr"),
+	IGNORED("nio.*"),
+	IGNORED("netty.*"),
+	IGNORED("serverCnxnFactory"),
+	IGNORED("commitProcessor.*"),
+	IGNORED("maxResponseCacheSize"),
+	IGNORED("maxGetChildrenResponseCacheSize"),
+	IGNORED("watchManagerName"),
+	IGNORED("watcherClean*"),
+	IGNORED("maxInProcessingDeadWatchers"),
+	IGNORED("bitHashCacheSize"),
+	IGNORED("intBufferStartingSizeBytes"),
+	IGNORED("pathStats.*"),
+	IGNORED("jmx.*"),
+	IGNORED("log.*"),
+	IGNORED("root.logger"),
+	IGNORED("console.threshold"),
+};
+/* clang-format on */
+
+enum { KEY_COUNT = sizeof(keys) / sizeof(keys[0]) };
+
+static bool matches(const struct config_key *key, const char *name)
+{
+	size_t size = strlen(key->name);
+
+	if (key->name[size - 1] == '*')
+		return strncmp(key->name, name, size - 1) == 0;
+	return strcmp(key->name, name) == 0;
+}
+
+static const struct config_key *find(const char *name)
+{
+	for (size_t i = 0; i < KEY_COUNT; i++)
+		if (matches(&keys[i], name))
+			return &keys[i];
+	return NULL;
+}
+
+const struct config_key *config_key_find(const char *name)
+{
+	static const char prefix[] = "zookeeper.";
+	const struct config_key *key = find(name);
+
+	if (key || strncmp(name, prefix, sizeof(prefix) - 1) != 0)
+		return key;
+	key = find(name + sizeof(prefix) - 1);
+	return key && key->is_system ? key : NULL;
+}
+
+const struct config_key *config_key_at(size_t index)
+{
+	return index < KEY_COUNT ? &keys[index] : NULL;
+}
+
+/* ---- typing mistakes ---- */
+
+enum { NAME_SIZE_MAX = 64, MISTAKES_MAX = 2 };
+
+static size_t smallest(size_t a, size_t b, size_t c)
+{
+	size_t smaller = a < b ? a : b;
+
+	return smaller < c ? smaller : c;
+}
+
+/* Letters to put in, leave out or replace (Levenshtein), whatever their case. */
+static size_t count_mistakes(const char *typed, const char *meant)
+{
+	size_t row[NAME_SIZE_MAX + 1];
+	size_t meant_size = strlen(meant);
+
+	for (size_t i = 0; i <= meant_size; i++)
+		row[i] = i;
+	for (size_t i = 0; typed[i]; i++) {
+		size_t diagonal = row[0];
+
+		row[0] = i + 1;
+		for (size_t j = 0; j < meant_size; j++) {
+			bool is_equal = tolower((unsigned char)typed[i]) ==
+					tolower((unsigned char)meant[j]);
+			size_t best = smallest(diagonal + !is_equal, row[j] + 1, row[j + 1] + 1);
+
+			diagonal = row[j + 1];
+			row[j + 1] = best;
+		}
+	}
+	return row[meant_size];
+}
+
+const char *config_key_guess(const char *name)
+{
+	const char *guess = NULL;
+	size_t fewest = MISTAKES_MAX + 1;
+
+	/* A short name is two mistakes away from any other. */
+	if (strlen(name) <= 2 * MISTAKES_MAX || strlen(name) > NAME_SIZE_MAX)
+		return NULL;
+	for (size_t i = 0; i < KEY_COUNT; i++) {
+		size_t size = strlen(keys[i].name);
+		size_t mistakes;
+
+		if (keys[i].name[size - 1] == '*' || size > NAME_SIZE_MAX)
+			continue;
+		mistakes = count_mistakes(name, keys[i].name);
+		if (mistakes < fewest) {
+			fewest = mistakes;
+			guess = keys[i].name;
+		}
+	}
+	return guess;
+}

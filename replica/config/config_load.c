@@ -1,0 +1,223 @@
+/* The files of a configuration: zoo.cfg, its dynamic file, myid; and whether its directories are
+ * there. */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "replica/config/configuration_impl.h"
+#include "replica/config/dynamic_config.h"
+#include "replica/store/data_dir.h"
+#include "src/base/mem.h"
+#include "src/base/properties.h"
+#include "src/base/text.h"
+
+enum { MYID_SIZE_MAX = 4096 };
+
+/* The caller frees *ret_text. */
+static int read_file(const char *file, size_t size_max, char **ret_text, size_t *ret_size)
+{
+	int fd = open(file, O_RDONLY | O_CLOEXEC);
+	size_t size = 0;
+	ssize_t got = 1;
+	char *text;
+
+	if (fd < 0)
+		return -errno;
+	text = mem_alloc(size_max + 1);
+	while (got > 0 && size <= size_max) {
+		got = read(fd, text + size, size_max + 1 - size);
+		if (got > 0)
+			size += (size_t)got;
+	}
+	(void)close(fd); /* nothing was written */
+	if (got != 0) {
+		int error = got < 0 ? -errno : -EFBIG;
+
+		free(text);
+		return error;
+	}
+	*ret_text = text;
+	*ret_size = size;
+	return 0;
+}
+
+static int fail_to_read(struct config *config, const char *file, int error)
+{
+	free(config->error);
+	config->error = mem_printf("%s: can't be read: %s", file, strerror(-error));
+	return -EINVAL;
+}
+
+static int load_text(struct config *config, const char *file, size_t size_max,
+		     int (*parse)(struct config *config, const char *file, const char *text,
+				  size_t size))
+{
+	char *text;
+	size_t size;
+	int error = read_file(file, size_max, &text, &size);
+
+	if (error < 0)
+		return fail_to_read(config, file, error);
+	error = parse(config, file, text, size);
+	free(text);
+	return error;
+}
+
+/* myid is one line with a number. */
+static int parse_myid(struct config *config, const char *file, const char *text, size_t size)
+{
+	struct place place = {.file = file, .line = 1, .key = "myid"};
+	struct buf decoded;
+	char *copy, *line;
+	int error = 0;
+
+	buf_init(&decoded, 2 * MYID_SIZE_MAX);
+	text_decode(&decoded, text, size);
+	copy = bytes_dup(buf_bytes(&decoded));
+	buf_release(&decoded);
+	line = copy ? copy + strspn(copy, " \t") : "";
+	if (copy)
+		line[strcspn(line, " \t\r\n")] = '\0';
+	if (!config_parse_id(line, &config->myid))
+		error = config_fail(config, &place, "'%s' is no number", line);
+	free(copy);
+	return error;
+}
+
+/* dataDir/myid may be missing. */
+static int load_myid(struct config *config)
+{
+	char *file = mem_printf("%s/myid", config->data_dir);
+	char *text;
+	size_t size;
+	int error = read_file(file, MYID_SIZE_MAX, &text, &size);
+
+	if (error == -ENOENT) {
+		error = 0;
+	} else if (error < 0) {
+		error = fail_to_read(config, file, error);
+	} else {
+		error = parse_myid(config, file, text, size);
+		free(text);
+	}
+	free(file);
+	return error;
+}
+
+/* ---- datadir.autocreate=false ---- */
+
+bool config_directory_has(const char *directory, const char *name)
+{
+	char *path = mem_printf("%s/%s", directory, name);
+	bool is_there = access(path, F_OK) == 0;
+
+	free(path);
+	return is_there;
+}
+
+/*
+ * As FileTxnSnapLog has it, what must be there is not the directory but a server's data in it: the
+ * directory is there, and empty, when a disk is not mounted on it.
+ */
+static int check_directory(struct config *config, const char *key, const char *directory)
+{
+	char *databases = data_dir_databases(directory);
+	bool is_there =
+		access(databases, F_OK) == 0 || config_directory_has(directory, "version-2");
+
+	free(databases);
+	if (is_there)
+		return 0;
+	return config_fail(config, &(struct place){.file = config->file, .key = key},
+			   "%s has no server's data, and datadir.autocreate=false forbids to begin "
+			   "there; is its disk mounted? A new server begins by "
+			   "zkServer-initialize.sh",
+			   directory);
+}
+
+static int check_directories(struct config *config)
+{
+	int error;
+
+	if (config->data_dir_autocreate || data_dir_may_bootstrap(config->data_dir))
+		return 0;
+	error = check_directory(config, "dataDir", config->data_dir);
+	return error < 0 ? error : check_directory(config, "dataLogDir", config->data_log_dir);
+}
+
+/* ---- SASL ---- */
+
+/* A path, or a URL of one; Java's "=PATH" says that no other file counts, and none does. */
+static int load_jaas(struct config *config)
+{
+	const char *file = config->jaas_file;
+
+	if (!file)
+		return config_find_quorum_logins(config);
+	if (*file == '=')
+		file++;
+	if (strncmp(file, "file:", 5) == 0)
+		file += 5;
+	return load_text(config, file, JAAS_SIZE_MAX, config_parse_jaas);
+}
+
+/* ---- members that a reconfig has left in dataDir ---- */
+
+static int load_newer_members(struct config *config)
+{
+	char *file = dynamic_config_find(config, config_version(config));
+	int error;
+
+	if (!file)
+		return 0;
+	config_warn(config, &(struct place){.file = config->file, .key = "server.N"},
+		    "the members are those of %s, to which the ensemble was reconfigured; to have "
+		    "those of this file again, move that one away",
+		    file);
+	config_forget_members(config);
+	error = load_text(config, file, PROPERTIES_SIZE_MAX, config_parse_dynamic);
+	free(config->dynamic_config_file);
+	config->dynamic_config_file = file;
+	return error;
+}
+
+/* ---- all of it ---- */
+
+/* A refused start says one sentence, so that names misspelled keys, too. */
+static void add_unknown_keys(struct config *config)
+{
+	char *error = config->error;
+
+	if (!config->unknown_keys)
+		return;
+	config->error = mem_printf("%s; nobody knows %s", error, config->unknown_keys);
+	free(error);
+}
+
+int config_load(struct config *config, const char *file, const char *jvm_flags)
+{
+	int error = jvm_flags ? config_parse_jvm_flags(config, jvm_flags) : 0;
+
+	if (error == 0)
+		error = load_text(config, file, PROPERTIES_SIZE_MAX, config_parse);
+	config->path = mem_strdup(file);
+	config_make_absolute(&config->path);
+	if (error == 0 && config->dynamic_config_file)
+		error = load_text(config, config->dynamic_config_file, PROPERTIES_SIZE_MAX,
+				  config_parse_dynamic);
+	if (error == 0 && config->reconfig_enabled && config->data_dir && config->server_count > 0)
+		error = load_newer_members(config);
+	if (error == 0 && config->data_dir && config->server_count > 0)
+		error = load_myid(config); /* a single server has no number */
+	if (error == 0)
+		error = config_check(config);
+	if (error == 0)
+		error = load_jaas(config);
+	if (error == 0)
+		error = check_directories(config);
+	if (error < 0)
+		add_unknown_keys(config);
+	return error;
+}

@@ -1,0 +1,125 @@
+/* ssl.*: what it has to say for the ports that are switched on. */
+#include <errno.h>
+#include <stdlib.h>
+#include <strings.h>
+
+#include "replica/config/configuration_impl.h"
+#include "src/base/mem.h"
+
+void config_init_tls(struct config *config)
+{
+	config->client_tls = (struct config_tls){
+		.client_auth = mem_strdup("need"),
+		.checks_server_host = true,
+	};
+	config->quorum_tls = (struct config_tls){
+		.client_auth = mem_strdup("need"),
+		.checks_server_host = true,
+		.checks_client_host = true,
+	};
+}
+
+static void release(struct config_tls *tls)
+{
+	free(tls->key_store);
+	free(tls->key_password);
+	free(tls->key_password_file);
+	free(tls->trust_store);
+	free(tls->trust_password);
+	free(tls->trust_password_file);
+	free(tls->protocol);
+	free(tls->enabled_protocols);
+	free(tls->cipher_suites);
+	free(tls->client_auth);
+}
+
+void config_release_tls(struct config *config)
+{
+	release(&config->client_tls);
+	release(&config->quorum_tls);
+	free(config->secure_client_port_address);
+}
+
+/* An empty value is as good as none. */
+static void forget_if_empty(char **text)
+{
+	if (*text && !**text) {
+		free(*text);
+		*text = NULL;
+	}
+}
+
+static void normalize(struct config_tls *tls)
+{
+	char **const files[] = {&tls->key_store, &tls->key_password_file, &tls->trust_store,
+				&tls->trust_password_file};
+
+	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
+		forget_if_empty(files[i]);
+		config_make_absolute(files[i]);
+	}
+	if (!*tls->client_auth) {
+		free(tls->client_auth);
+		tls->client_auth = mem_strdup("need");
+	}
+}
+
+static int check_auth(struct config *config, const char *key, const char *value)
+{
+	if (strcasecmp(value, "need") == 0 || strcasecmp(value, "want") == 0 ||
+	    strcasecmp(value, "none") == 0)
+		return 0;
+	return config_fail_missing(config, key, "is none of need, want and none");
+}
+
+static int check_clients(struct config *config, const char *key)
+{
+	const struct config_tls *tls = &config->client_tls;
+	bool needs = strcasecmp(tls->client_auth, "need") == 0;
+
+	if (!tls->key_store)
+		return config_fail_missing(config, key, "needs ssl.keyStore.location");
+	if (check_auth(config, "ssl.clientAuth", tls->client_auth) < 0)
+		return -EINVAL;
+	if (needs && !tls->trust_store)
+		return config_fail_missing(config, key,
+					   "needs ssl.trustStore.location, as clients have to show "
+					   "certificates (ssl.clientAuth=none: they don't)");
+	return 0;
+}
+
+/* Each server dials others, and is dialed. */
+static int check_quorum(struct config *config, const char *key)
+{
+	if (!config->quorum_tls.key_store)
+		return config_fail_missing(config, key, "needs ssl.quorum.keyStore.location");
+	if (!config->quorum_tls.trust_store)
+		return config_fail_missing(config, key, "needs ssl.quorum.trustStore.location");
+	return check_auth(config, "ssl.quorum.clientAuth", config->quorum_tls.client_auth);
+}
+
+static int check_ports_of_clients(struct config *config)
+{
+	if (config->secure_client_port < 0 && config->secure_client_port_address)
+		return config_fail_missing(config, "secureClientPortAddress",
+					   "needs secureClientPort");
+	if (config->secure_client_port >= 0)
+		return check_clients(config, "secureClientPort");
+	if (config->client_port_unification)
+		return check_clients(config, "client.portUnification");
+	return 0;
+}
+
+int config_check_tls(struct config *config)
+{
+	int error;
+
+	normalize(&config->client_tls);
+	normalize(&config->quorum_tls);
+	error = check_ports_of_clients(config);
+	if (error < 0 || !config_is_ensemble(config))
+		return error;
+	if (config->quorum_has_tls)
+		return check_quorum(config, "sslQuorum");
+	return config->quorum_port_unification ? check_quorum(config, "portUnification") : 0;
+}

@@ -1,0 +1,662 @@
+#include "replica/config/configuration.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include "replica/config/config_keys.h"
+#include "replica/config/configuration_impl.h"
+#include "replica/zab/members.h"
+#include "src/base/mem.h"
+#include "src/base/properties.h"
+#include "src/zk/opcode.h"
+
+/* ---- sentences ---- */
+
+static char *sentence_at(const struct place *place, const char *format, va_list args)
+{
+	char text[1024];
+
+	(void)vsnprintf(text, sizeof(text), format, args); /* a long value is cut */
+	if (place->line > 0)
+		return mem_printf("%s:%d: %s: %s", place->file, place->line, place->key, text);
+	return mem_printf("%s: %s: %s", place->file, place->key, text);
+}
+
+int config_fail(struct config *config, const struct place *place, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	free(config->error);
+	config->error = sentence_at(place, format, args);
+	va_end(args);
+	return -EINVAL;
+}
+
+int config_fail_missing(struct config *config, const char *key, const char *what)
+{
+	return config_fail(config, &(struct place){.file = config->file, .key = key}, "%s", what);
+}
+
+void config_warn(struct config *config, const struct place *place, const char *format, ...)
+{
+	va_list args;
+
+	if (config->warning_count == CONFIG_WARNINGS_MAX)
+		return;
+	if (config->warning_count == CONFIG_WARNINGS_MAX - 1)
+		format = "is not the last key with something to say of it";
+	va_start(args, format);
+	config->warnings[config->warning_count++] = sentence_at(place, format, args);
+	va_end(args);
+}
+
+/* ---- server.N, weight.N, group.N ---- */
+
+static bool begins_with(const char *key, const char *prefix)
+{
+	return strncmp(key, prefix, strlen(prefix)) == 0;
+}
+
+static struct quorum_server *find_server(struct config *config, int64_t id)
+{
+	for (size_t i = 0; i < config->server_count; i++)
+		if (config->servers[i].id == id)
+			return &config->servers[i];
+	return NULL;
+}
+
+static int add_server(struct config *config, const struct place *place, const char *value)
+{
+	const char *number = strchr(place->key, '.') + 1;
+	struct quorum_server *server;
+	char *why;
+	int64_t id;
+
+	if (!config_parse_id(number, &id))
+		return config_fail(config, place, "'%s' is no server's number, as in server.1",
+				   number);
+	if (find_server(config, id))
+		return config_fail(config, place, "server %lld is there twice", (long long)id);
+	if (config->server_count == CONFIG_SERVERS_MAX)
+		return config_fail(config, place, "more than %d servers", CONFIG_SERVERS_MAX);
+	server = &config->servers[config->server_count];
+	if (quorum_server_parse(id, value, server, &why) < 0) {
+		(void)config_fail(config, place, "%s", why);
+		free(why);
+		return -EINVAL;
+	}
+	server->line = place->line;
+	config->server_count++;
+	if (server->address_count > 1 && !config->multi_address)
+		return config_fail(config, place,
+				   "several addresses need multiAddress.enabled=true");
+	return 0;
+}
+
+/* What it names is checked with all the rest, by config_check. */
+static int add_group(struct config *config, const struct place *place, const char *value)
+{
+	int64_t id;
+
+	if (!config_parse_id(strchr(place->key, '.') + 1, &id) || !*value ||
+	    strspn(value, "0123456789:") != strlen(value))
+		return config_fail(config, place, "needs group.N=A:B:C, numbers of servers");
+	if (config->group_count == CONFIG_GROUPS_MAX)
+		return config_fail(config, place, "more than %d groups", CONFIG_GROUPS_MAX);
+	config->groups[config->group_count++] =
+		(struct config_group){.id = id, .members = mem_strdup(value)};
+	return 0;
+}
+
+static int set_weight(struct config *config, const struct place *place, const char *value)
+{
+	struct quorum_server *server;
+	int64_t id, weight;
+
+	if (!config_parse_id(strchr(place->key, '.') + 1, &id) || !config_parse_id(value, &weight))
+		return config_fail(config, place, "needs weight.N=W, two numbers");
+	server = find_server(config, id);
+	if (server)
+		server->weight = weight;
+	else
+		config_warn(config, place, "there is no server.%lld", (long long)id);
+	return 0;
+}
+
+/* QuorumHierarchical: a weight makes the quorum one of groups, which then hold every voter. */
+static int check_weights(struct config *config, const char *file,
+			 const struct properties *properties)
+{
+	if (config->group_count > 0 || config_voter_count(config) == 0)
+		return 0;
+	for (size_t i = 0; i < properties->count; i++) {
+		const struct property *at = &properties->entries[i];
+		struct place place = {file, at->line, at->key};
+
+		if (begins_with(at->key, "weight."))
+			return config_fail(config, &place,
+					   "weights count within groups, and there is no line "
+					   "group.N");
+	}
+	return 0;
+}
+
+static bool is_member_key(const char *key)
+{
+	return begins_with(key, "server.") || begins_with(key, "weight.") ||
+	       begins_with(key, "group.");
+}
+
+/* Weights name servers, wherever in the file these stand; so servers go first. */
+static int parse_members(struct config *config, const char *file,
+			 const struct properties *properties)
+{
+	static const char *const passes[] = {"server.", "weight.", "group."};
+	int error = 0;
+
+	for (size_t pass = 0; pass < 3; pass++) {
+		for (size_t i = 0; i < properties->count && error == 0; i++) {
+			const struct property *at = &properties->entries[i];
+			struct place place = {file, at->line, at->key};
+
+			if (!begins_with(at->key, passes[pass]))
+				continue;
+			if (pass == 0)
+				error = add_server(config, &place, at->value);
+			else if (pass == 1)
+				error = set_weight(config, &place, at->value);
+			else
+				error = add_group(config, &place, at->value);
+		}
+	}
+	return error < 0 ? error : check_weights(config, file, properties);
+}
+
+void config_forget_members(struct config *config)
+{
+	for (size_t i = 0; i < config->server_count; i++)
+		quorum_server_release(&config->servers[i]);
+	for (size_t i = 0; i < config->group_count; i++)
+		free(config->groups[i].members);
+	config->server_count = config->group_count = 0;
+}
+
+/* ---- the texts ---- */
+
+static int set_peer_type(struct config *config, const struct place *place, const char *value)
+{
+	config->is_observer = strcasecmp(value, "observer") == 0;
+	if (config->is_observer || strcasecmp(value, "participant") == 0)
+		return 0;
+	return config_fail(config, place, "'%s' is neither participant nor observer", value);
+}
+
+/* What tunes a part that is switched off has no effect for Apache's server either. */
+static bool is_moot(const struct properties *properties, const char *key)
+{
+	const struct property *admin = properties_find(properties, "admin.enableServer");
+
+	return begins_with(key, "admin.") && admin && strcmp(key, admin->key) != 0 &&
+	       strcasecmp(admin->value, "false") == 0;
+}
+
+static int parse_key(struct config *config, const struct properties *properties,
+		     const struct place *place, const char *value)
+{
+	if (is_member_key(place->key) || !config_key_find(place->key) ||
+	    is_moot(properties, place->key))
+		return 0;
+	if (strcmp(place->key, "peerType") == 0)
+		return set_peer_type(config, place, value);
+	return config_set(config, place, value);
+}
+
+/* Before anything can be refused: a key that is missing may be there under a wrong name. */
+static void find_unknown_keys(struct config *config, const char *file,
+			      const struct properties *properties)
+{
+	for (size_t i = 0; i < properties->count; i++) {
+		const struct property *at = &properties->entries[i];
+
+		if (!is_member_key(at->key) && !config_key_find(at->key))
+			config_warn_unknown(config, &(struct place){file, at->line, at->key});
+	}
+}
+
+/* Apache's server takes this key from -D alone; here the file wins, as for all the others. */
+static void compare_maxbuffer(struct config *config, const char *file,
+			      const struct properties *properties, int size_of_flags)
+{
+	const struct property *at = properties_find(properties, "jute.maxbuffer");
+
+	if (at && size_of_flags != ZK_JUTE_MAXBUFFER_DEFAULT &&
+	    size_of_flags != config->jute_maxbuffer_size)
+		config_warn(config, &(struct place){file, at->line, at->key},
+			    "%d counts, and not the %d of -Djute.maxbuffer, which Apache's server "
+			    "would take",
+			    config->jute_maxbuffer_size, size_of_flags);
+}
+
+static int parse_properties(struct config *config, const char *file, const char *text, size_t size,
+			    struct properties *properties)
+{
+	if (properties_parse(properties, text, size) == 0)
+		return 0;
+	free(config->error);
+	config->error = mem_printf("%s:%d: %s", file, properties->error_line, properties->error);
+	return -EINVAL;
+}
+
+int config_parse(struct config *config, const char *file, const char *text, size_t size)
+{
+	struct properties properties;
+	int size_of_flags = config->jute_maxbuffer_size;
+	int error;
+
+	free(config->file);
+	config->file = mem_strdup(file);
+	properties_init(&properties);
+	error = parse_properties(config, file, text, size, &properties);
+	if (error == 0)
+		find_unknown_keys(config, file, &properties);
+	for (size_t i = 0; error == 0 && i < properties.count; i++) {
+		const struct property *at = &properties.entries[i];
+		struct place place = {file, at->line, at->key};
+
+		if (config->dynamic_config_file && is_member_key(at->key))
+			error = config_fail(config, &place, "belongs into dynamicConfigFile %s",
+					    config->dynamic_config_file);
+		else
+			error = parse_key(config, &properties, &place, at->value);
+	}
+	if (error == 0)
+		error = parse_members(config, file, &properties);
+	if (error == 0 && config->dynamic_config_file && config->server_count > 0)
+		error = config_fail_missing(
+			config, "dynamicConfigFile",
+			"there are server lines beside it, which belong into it");
+	if (error == 0)
+		compare_maxbuffer(config, file, &properties, size_of_flags);
+	properties_release(&properties);
+	return error;
+}
+
+int config_parse_dynamic(struct config *config, const char *file, const char *text, size_t size)
+{
+	struct properties properties;
+	int error;
+
+	properties_init(&properties);
+	error = parse_properties(config, file, text, size, &properties);
+	for (size_t i = 0; error == 0 && i < properties.count; i++) {
+		const struct property *at = &properties.entries[i];
+		struct place place = {file, at->line, at->key};
+
+		if (strcmp(at->key, "version") == 0)
+			error = config_fail(config, &place,
+					    "the version is part of the file's name");
+		else if (!is_member_key(at->key))
+			error = config_fail(config, &place,
+					    "only server, group and weight belong into this file");
+	}
+	if (error == 0)
+		error = parse_members(config, file, &properties);
+	properties_release(&properties);
+	return error;
+}
+
+/* Of the options for java only -Dname=value is for the server. */
+static int parse_jvm_flag(struct config *config, char *flag)
+{
+	static const char prefix[] = "zookeeper.";
+	struct place place = {.file = "$SERVER_JVMFLAGS", .key = flag + 2};
+	const struct config_key *key;
+	char *value;
+
+	if (begins_with(flag, "-javaagent:")) {
+		place.key = "-javaagent";
+		config_warn(config, &place, "there is no JVM that could load it");
+		return 0;
+	}
+	value = strchr(flag, '=');
+	if (!begins_with(flag, "-D") || !value)
+		return 0;
+	*value++ = '\0';
+	key = config_key_find(place.key);
+	if (key && key->is_system)
+		return config_set(config, &place, value);
+	if (!begins_with(place.key, prefix))
+		return 0;
+	if (config_key_find(place.key + sizeof(prefix) - 1))
+		config_warn(config, &place, "has no effect: it is taken from zoo.cfg alone");
+	else
+		config_warn_unknown(config, &place);
+	return 0;
+}
+
+int config_parse_jvm_flags(struct config *config, const char *flags)
+{
+	char *text = mem_strdup(flags);
+	char *rest = text;
+	char *flag;
+	int error = 0;
+
+	while (error == 0 && (flag = strsep(&rest, " \t\r\n")))
+		error = parse_jvm_flag(config, flag);
+	free(text);
+	return error;
+}
+
+/* ---- what the keys say together ---- */
+
+size_t config_voter_count(const struct config *config)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < config->server_count; i++)
+		count += !config->servers[i].is_observer;
+	return count;
+}
+
+bool config_is_ensemble(const struct config *config)
+{
+	size_t voters = config_voter_count(config);
+
+	return voters > 1 || (voters == 1 && !config->standalone_enabled);
+}
+
+const struct quorum_server *config_self(const struct config *config)
+{
+	const struct quorum_server *self = config->servers;
+
+	while (self->id != config->myid)
+		self++;
+	return self;
+}
+
+static void warn_of(struct config *config, const char *key, const char *what)
+{
+	config_warn(config, &(struct place){.file = config->file, .key = key}, "%s", what);
+}
+
+static int check_sessions(struct config *config)
+{
+	if (config->tick_time_ms > INT_MAX / 20)
+		return config_fail_missing(config, "tickTime", "is too large");
+	if (config->min_session_timeout_ms == -1)
+		config->min_session_timeout_ms = 2 * config->tick_time_ms;
+	if (config->max_session_timeout_ms == -1)
+		config->max_session_timeout_ms = 20 * config->tick_time_ms;
+	if (config->min_session_timeout_ms > config->max_session_timeout_ms)
+		return config_fail_missing(config, "minSessionTimeout",
+					   "is larger than maxSessionTimeout");
+	return 0;
+}
+
+/* Whoever points dataDir at the wrong place finds no myid there, or another's. */
+static int check_identity(struct config *config)
+{
+	struct place place = {.file = config->file, .key = "dataDir"};
+	struct buf text;
+	struct members members;
+	int error;
+
+	if (config->myid < 0 && access(config->data_dir, F_OK) < 0)
+		return config_fail(
+			config, &place,
+			"%s is not there; a server of an ensemble needs it, with a file myid "
+			"that holds the N of its own server.N line",
+			config->data_dir);
+	if (config->myid < 0)
+		return config_fail(
+			config, &place,
+			"%s has no file myid; it holds the N of this server's own server.N line",
+			config->data_dir);
+	if (!find_server(config, config->myid))
+		return config_fail(config, &place, "%s/myid says %lld, but there is no server.%lld",
+				   config->data_dir, (long long)config->myid,
+				   (long long)config->myid);
+	if (config->extended_types && config->myid > 254)
+		return config_fail(config, &place,
+				   "%s/myid says %lld; with extendedTypesEnabled 254 is the "
+				   "largest",
+				   config->data_dir, (long long)config->myid);
+	buf_init(&text, MEMBERS_TEXT_SIZE_MAX);
+	config_write_members(config, &text);
+	error = text.error ? text.error : members_parse(buf_bytes(&text), &members);
+	buf_release(&text);
+	if (error < 0)
+		return config_fail_missing(
+			config, config->group_count ? "group.N" : "server.N",
+			config->group_count ? "the groups must hold every participant once, and "
+					      "servers that are there"
+					    : "the lines are too long");
+	members_release(&members);
+	return 0;
+}
+
+static int check_ensemble(struct config *config)
+{
+	if (config->server_count > 0 && config_voter_count(config) == 0)
+		return config_fail_missing(config, "server.N", "observers without participants");
+	if (!config_is_ensemble(config)) {
+		if (config->server_count > 1)
+			return config_fail_missing(config, "server.N",
+						   "a single participant can't have observers");
+		if (!config->standalone_enabled)
+			warn_of(config, "standaloneEnabled",
+				"false has no effect: there is no line server.N, so this server "
+				"is alone");
+		return 0;
+	}
+	if (config->init_limit_ticks == 0)
+		return config_fail_missing(config, "initLimit", "is missing");
+	if (config->sync_limit_ticks == 0)
+		return config_fail_missing(config, "syncLimit", "is missing");
+	return check_identity(config);
+}
+
+/* As QuorumPeerConfig.setupClientPort: the own line's client part is the client port. */
+static int check_client_port(struct config *config)
+{
+	struct quorum_server *self = find_server(config, config->myid);
+
+	if (!self && config->server_count == 1)
+		self = &config->servers[0];
+	if (self && self->client_host) {
+		if (config->client_port >= 0 && config->client_port != self->client_port)
+			return config_fail_missing(
+				config, "clientPort",
+				"contradicts the client part of the own server line");
+		config->is_client_port_of_line = config->client_port < 0;
+		config->client_port = self->client_port;
+		if (strcmp(self->client_host, "0.0.0.0") != 0) {
+			free(config->client_port_address);
+			config->client_port_address = mem_strdup(self->client_host);
+		}
+	}
+	if (config->client_port < 0 && config->client_port_address)
+		return config_fail_missing(config, "clientPortAddress", "needs clientPort");
+	if (config->client_port < 0 && config->secure_client_port < 0)
+		return config_fail_missing(config, "clientPort", "is missing");
+	return 0;
+}
+
+void config_make_absolute(char **path)
+{
+	char here[PATH_MAX];
+	char *absolute;
+
+	if (!*path || **path == '/' || !**path || !getcwd(here, sizeof(here)))
+		return;
+	absolute = mem_printf("%s/%s", here, *path);
+	free(*path);
+	*path = absolute;
+}
+
+/* Clients of a server that only reads look for another by isro (FourLetterCommands.isEnabled). */
+static void check_read_only_mode(struct config *config)
+{
+	char *words = config->fourletter_whitelist;
+
+	if (!config->read_only_mode)
+		return;
+	config->fourletter_whitelist = mem_printf("%s%sisro", words, *words ? "," : "");
+	free(words);
+	if (config_is_ensemble(config) && !config->local_sessions)
+		warn_of(config, "readonlymode.enabled",
+			"without a quorum no session can begin, as localSessionsEnabled is false");
+}
+
+int config_check(struct config *config)
+{
+	int error;
+
+	if (!config->data_dir || !*config->data_dir)
+		return config_fail_missing(config, "dataDir", "is missing");
+	if (!config->data_log_dir || !*config->data_log_dir) {
+		free(config->data_log_dir);
+		config->data_log_dir = mem_strdup(config->data_dir);
+	}
+	if (config->skip_acl)
+		warn_of(config, "skipACL",
+			"yes: whoever can connect may read and write everything, whatever its ACL");
+	config_make_absolute(&config->data_dir);
+	config_make_absolute(&config->data_log_dir);
+	error = check_sessions(config);
+	if (error == 0)
+		error = config_check_identity(config);
+	if (error == 0)
+		error = check_ensemble(config);
+	if (error == 0)
+		error = check_client_port(config);
+	if (error == 0)
+		error = config_check_tls(config);
+	if (error == 0) {
+		check_read_only_mode(config);
+		config_check_http(config);
+	}
+	return error;
+}
+
+/* ---- life cycle ---- */
+
+void config_init(struct config *config)
+{
+	*config = (struct config){
+		.file = mem_strdup(""),
+		.client_port = -1,
+		.secure_client_port = -1,
+		.listen_backlog = -1,
+		.max_client_cnxns = 60,
+		.sessionless_timeout_ms = 10000,
+		.jute_maxbuffer_size = ZK_JUTE_MAXBUFFER_DEFAULT,
+		.global_outstanding_limit = 1000,
+		.removal_interval_ms = 60000,
+		.removals_per_minute = 10000,
+		.commit_log_count = 100000,
+		.drop_stale_requests = true,
+		.large_request_threshold = -1,
+		.large_requests_size_max = 100 * 1024 * 1024,
+		.connect_fill_ms = 1,
+		.connect_fill_count = 1,
+		.connect_freeze_ms = -1,
+		.connect_drop_increase = CONFIG_SHARE_ONE / 50,
+		.connect_drop_decrease = CONFIG_SHARE_ONE / 500,
+		.global_session_weight = 3,
+		.local_session_weight = 1,
+		.renewed_session_weight = 2,
+		.fourletter_whitelist = mem_strdup(""),
+		.tick_time_ms = 3000,
+		.min_session_timeout_ms = -1,
+		.max_session_timeout_ms = -1,
+		.digest_enabled = true,
+		.has_digest = true,
+		.jaas_server_section = mem_strdup("Server"),
+		.quorum_sasl = {.principal = mem_strdup("zkquorum/localhost"),
+				.server_section = mem_strdup("QuorumServer"),
+				.learner_section = mem_strdup("QuorumLearner")},
+		.data_dir_autocreate = true,
+		.db_autocreate = true,
+		.http = {.is_enabled = true,
+			 .port = 8080,
+			 .command_url = mem_strdup("/commands"),
+			 .idle_timeout_ms = 30000,
+			 .gives_snapshots = true,
+			 .takes_snapshots = true,
+			 .snapshot_interval_ms = 300000,
+			 .metrics_port = 7000,
+			 .has_process_metrics = true},
+		.leader_serves = true,
+		.peer_connect_timeout_ms = 5000,
+		.initiation_timeout_ms = -1,
+		.bind_tries_max = 1,
+		.resend_min_ms = 200,
+		.resend_max_ms = 60000,
+		.followers_wait_ms = -1,
+		.snapshots_max = 4,
+		.leader_retry_ms = 100,
+		.slow_commit_ms = 1000,
+		.standalone_enabled = true,
+		.servers = mem_zalloc(CONFIG_SERVERS_MAX * sizeof(struct quorum_server)),
+		.myid = -1,
+	};
+	config_init_tls(config);
+}
+
+static void release_list(struct config_list *list)
+{
+	for (size_t i = 0; i < list->count; i++) {
+		free(list->items[i].key);
+		free(list->items[i].value);
+	}
+	free(list->items);
+}
+
+void config_release(struct config *config)
+{
+	config_forget_members(config);
+	for (size_t i = 0; i < config->warning_count; i++)
+		free(config->warnings[i]);
+	free(config->servers);
+	free(config->file);
+	free(config->path);
+	free(config->data_dir);
+	free(config->data_log_dir);
+	free(config->client_port_address);
+	config_release_tls(config);
+	free(config->fourletter_whitelist);
+	free(config->http.address);
+	free(config->http.command_url);
+	free(config->http.metrics_provider);
+	free(config->http.metrics_address);
+	free(config->enforced_schemes);
+	free(config->super_digest);
+	free(config->digest_algorithm);
+	free(config->ensemble_names);
+	free(config->x509_super_user);
+	release_list(&config->auth_providers);
+	free(config->enforce_auth_schemes);
+	release_list(&config->sasl_super_users);
+	free(config->sasl_super_names);
+	free(config->any_sasl_user);
+	free(config->sasl_super_password);
+	free(config->jaas_file);
+	free(config->jaas_server_section);
+	free(config->kerberos_file);
+	free(config->quorum_sasl.principal);
+	free(config->quorum_sasl.server_section);
+	free(config->quorum_sasl.learner_section);
+	jaas_release(&config->jaas);
+	free(config->dynamic_config_file);
+	free(config->unknown_keys);
+	free(config->error);
+	*config = (struct config){0};
+}

@@ -1,0 +1,62 @@
+#ifndef REPLICA_IO_CONFIGURATION_IMPL_H
+#define REPLICA_IO_CONFIGURATION_IMPL_H
+
+#include "replica/config/configuration.h"
+
+/*
+ * What the files of the configuration share: configuration.c (the texts, and what they say
+ * together), config_value.c (the value of a key), config_identity.c (who is who),
+ * config_load.c (files).
+ */
+
+/* Where a key stands; line 0 when it is the absence of a key that is wrong. */
+struct place {
+	const char *file;
+	int line;
+	const char *key;
+};
+
+/* Sets config->error, and returns -EINVAL. */
+int config_fail(struct config *config, const struct place *place, const char *format, ...)
+	__attribute__((format(printf, 3, 4)));
+
+/* config_fail for a key that is missing, or for what several lines say together. */
+int config_fail_missing(struct config *config, const char *key, const char *what);
+
+void config_warn(struct config *config, const struct place *place, const char *format, ...)
+	__attribute__((format(printf, 3, 4)));
+
+/* A server's id or weight: decimal digits and nothing else. */
+bool config_parse_id(const char *text, int64_t *ret_id);
+
+/* Takes the value of a key that is no server, group or weight. 0 or -EINVAL. */
+int config_set(struct config *config, const struct place *place, const char *value);
+
+/* What the keys of authentication say together. 0 or -EINVAL. */
+int config_check_identity(struct config *config);
+/* The JAAS file, once: its sections are those that the keys name. 0 or -EINVAL. */
+int config_parse_jaas(struct config *config, const char *file, const char *text, size_t size);
+/* What quorum.auth.enableSasl needs of it; without any file, too. 0 or -EINVAL. */
+int config_find_quorum_logins(struct config *config);
+
+/* config_tls.c: what ssl.* needs for what is switched on. */
+void config_init_tls(struct config *config);
+void config_release_tls(struct config *config);
+int config_check_tls(struct config *config);
+
+/* config_http.c */
+void config_check_http(struct config *config);
+
+/* Whoever reads another file with members begins anew. */
+void config_forget_members(struct config *config);
+
+/* The daemon changes its directory, so a relative path is that of the start. */
+void config_make_absolute(char **path);
+
+/* Is there a file of that name in the directory? */
+bool config_directory_has(const char *directory, const char *name);
+
+/* The warning of a key that nobody knows. */
+void config_warn_unknown(struct config *config, const struct place *place);
+
+#endif

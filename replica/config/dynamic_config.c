@@ -1,0 +1,369 @@
+#include "replica/config/dynamic_config.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "replica/store/data_dir.h"
+#include "src/base/buf.h"
+#include "src/base/mem.h"
+#include "src/base/properties.h"
+
+enum { TEXT_SIZE_MAX = 2 * PROPERTIES_SIZE_MAX };
+
+#define NEXT "next"
+
+/* ---- names ---- */
+
+static const char *name_of(const struct config *config)
+{
+	return strrchr(config->path, '/') + 1;
+}
+
+/* "zoo.cfg.dynamic.100000000", beside zoo.cfg or in dataDir. */
+static char *beside(const struct config *config, const char *suffix)
+{
+	return mem_printf("%s.dynamic.%s", config->path, suffix);
+}
+
+static char *in_data_dir(const struct config *config, const char *suffix)
+{
+	return mem_printf("%s/%s.dynamic.%s", config->data_dir, name_of(config), suffix);
+}
+
+uint64_t dynamic_config_version(const char *file)
+{
+	const char *dot = strrchr(file, '.');
+	size_t size = dot ? strlen(dot + 1) : 0;
+
+	if (size < 1 || size > 16 || strspn(dot + 1, "0123456789abcdefABCDEF") != size)
+		return 0;
+	return strtoull(dot + 1, NULL, 16);
+}
+
+/* ---- texts ---- */
+
+static char *read_text(const char *path)
+{
+	FILE *file = fopen(path, "re");
+	struct buf text;
+	char piece[4096];
+	size_t size;
+	char *copy = NULL;
+
+	if (!file)
+		return NULL;
+	buf_init(&text, PROPERTIES_SIZE_MAX);
+	while ((size = fread(piece, 1, sizeof(piece), file)) > 0)
+		buf_append(&text, piece, size);
+	if (!ferror(file) && !text.error && !memchr(text.data, '\0', text.size))
+		copy = bytes_dup(bytes_of(text.data, text.size));
+	(void)fclose(file); /* it was only read */
+	buf_release(&text);
+	return copy;
+}
+
+static int compare_lines(const void *a, const void *b)
+{
+	return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+/* The lines in the order of their bytes, without an end of line behind the last. */
+static char *sort_lines(char *text)
+{
+	size_t capacity = 1, count = 0;
+	struct buf sorted;
+	char **lines;
+	char *copy;
+
+	for (const char *at = text; *at; at++)
+		capacity += *at == '\n';
+	lines = mem_alloc(capacity * sizeof(*lines));
+	for (char *line; (line = strsep(&text, "\n"));)
+		if (*line)
+			lines[count++] = line;
+	qsort(lines, count, sizeof(*lines), compare_lines);
+	buf_init(&sorted, TEXT_SIZE_MAX);
+	for (size_t i = 0; i < count; i++)
+		buf_printf(&sorted, i > 0 ? "\n%s" : "%s", lines[i]);
+	copy = bytes_dup(buf_bytes(&sorted));
+	free(lines);
+	buf_release(&sorted);
+	return copy;
+}
+
+/* The version is part of the file's name, but of the next one's. */
+static char *write_members(const struct members *members, bool has_version)
+{
+	struct buf text;
+	char *lines, *sorted;
+
+	buf_init(&text, TEXT_SIZE_MAX);
+	members_write(members, members->version, &text);
+	lines = bytes_dup(buf_bytes(&text));
+	buf_release(&text);
+	if (!has_version)
+		*strstr(lines, "version=") = '\0';
+	sorted = sort_lines(lines);
+	free(lines);
+	return sorted;
+}
+
+/* ---- zoo.cfg ---- */
+
+static bool begins_with(const char *text, const char *prefix)
+{
+	return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+static bool stands_in_dynamic(const char *key, bool has_client_part)
+{
+	return begins_with(key, "server.") || begins_with(key, "group.") ||
+	       begins_with(key, "weight.") || strcmp(key, "dynamicConfigFile") == 0 ||
+	       strcmp(key, "peerType") == 0 ||
+	       (has_client_part &&
+		(strcmp(key, "clientPort") == 0 || strcmp(key, "clientPortAddress") == 0));
+}
+
+static bool is_continued(const char *line, size_t size)
+{
+	size_t backslashes = 0;
+
+	while (size > 0 && (line[size - 1] == '\n' || line[size - 1] == '\r'))
+		size--;
+	while (size > backslashes && line[size - backslashes - 1] == '\\')
+		backslashes++;
+	return backslashes % 2 == 1;
+}
+
+static size_t line_size(const char *text)
+{
+	const char *end = strchr(text, '\n');
+
+	return end ? (size_t)(end + 1 - text) : strlen(text);
+}
+
+/* A key with its value, over all the lines that they take; or a comment, or an empty line. */
+static size_t entry_size(const char *text)
+{
+	char first = text[strspn(text, " \t\f")];
+	size_t size = line_size(text);
+	size_t last = size;
+
+	if (first == '#' || first == '!')
+		return size;
+	while (is_continued(text + size - last, last) && text[size]) {
+		last = line_size(text + size);
+		size += last;
+	}
+	return size;
+}
+
+static bool is_dropped(const char *entry, size_t size, bool has_client_part)
+{
+	struct properties properties;
+	bool is_dropped;
+
+	properties_init(&properties);
+	is_dropped = properties_parse(&properties, entry, size) == 0 && properties.count == 1 &&
+		     stands_in_dynamic(properties.entries[0].key, has_client_part);
+	properties_release(&properties);
+	return is_dropped;
+}
+
+static char *edit(const char *text, const char *dynamic_file, bool has_client_part)
+{
+	struct buf edited;
+	char *copy;
+
+	buf_init(&edited, TEXT_SIZE_MAX);
+	for (size_t size; *text; text += size) {
+		size = entry_size(text);
+		if (!is_dropped(text, size, has_client_part))
+			buf_append(&edited, text, size);
+	}
+	if (edited.size > 0 && edited.data[edited.size - 1] != '\n')
+		buf_append_text(&edited, "\n");
+	buf_append_text(&edited, "dynamicConfigFile=");
+	for (; *dynamic_file; dynamic_file++)
+		buf_printf(&edited, *dynamic_file == '\\' ? "\\%c" : "%c", *dynamic_file);
+	buf_append_text(&edited, "\n");
+	copy = bytes_dup(buf_bytes(&edited));
+	buf_release(&edited);
+	return copy;
+}
+
+static bool has_client_part(const struct config *config, const struct members *members)
+{
+	const struct member *self = members_find(members, config->myid);
+
+	return self && strchr(self->address, ';');
+}
+
+static bool has_dynamic_file(const char *text)
+{
+	struct properties properties;
+	bool has_file;
+
+	properties_init(&properties);
+	has_file = properties_parse(&properties, text, strlen(text)) == 0 &&
+		   properties_find(&properties, "dynamicConfigFile");
+	properties_release(&properties);
+	return has_file;
+}
+
+static int point_to(const struct config *config, const struct members *members, const char *file)
+{
+	char *text = read_text(config->path);
+	char *edited, *kept;
+	int error = 0;
+	bool is_first;
+
+	if (!text)
+		return -EACCES;
+	is_first = !has_dynamic_file(text);
+	edited = edit(text, file, has_client_part(config, members));
+	kept = mem_printf("%s.bak", config->path);
+	if (is_first)
+		error = data_dir_write_file(kept, text);
+	if (error == 0)
+		error = data_dir_write_file(config->path, edited);
+	free(kept);
+	free(edited);
+	free(text);
+	return error;
+}
+
+/* ---- storing ---- */
+
+static int fail(char **ret_error, const char *path, int error)
+{
+	*ret_error = mem_printf("the ensemble's new configuration can't be written to %s: %s", path,
+				strerror(-error));
+	return error;
+}
+
+int dynamic_config_store(const struct config *config, const struct members *members,
+			 char **ret_error)
+{
+	char *version = mem_printf("%" PRIx64, (uint64_t)members->version);
+	char *file = beside(config, version);
+	char *text = write_members(members, false);
+	int error = data_dir_write_file(file, text);
+
+	if (error == 0) {
+		error = point_to(config, members, file);
+		if (error < 0)
+			(void)unlink(file); /* nothing names it */
+	}
+	if (error < 0) {
+		free(file);
+		file = in_data_dir(config, version);
+		error = data_dir_write_file(file, text);
+	}
+	if (error < 0)
+		error = fail(ret_error, file, error);
+	free(version);
+	free(file);
+	free(text);
+	return error;
+}
+
+static void remove_next(const struct config *config)
+{
+	char *files[] = {beside(config, NEXT), in_data_dir(config, NEXT)};
+
+	for (size_t i = 0; i < 2; i++) {
+		if (access(files[i], F_OK) == 0)
+			(void)data_dir_write_file(files[i], NULL); /* an old one has no effect */
+		free(files[i]);
+	}
+}
+
+int dynamic_config_store_next(const struct config *config, const struct members *members,
+			      char **ret_error)
+{
+	char *file, *text;
+	int error;
+
+	remove_next(config);
+	if (!members)
+		return 0;
+	file = beside(config, NEXT);
+	text = write_members(members, true);
+	error = data_dir_write_file(file, text);
+	if (error < 0) {
+		free(file);
+		file = in_data_dir(config, NEXT);
+		error = data_dir_write_file(file, text);
+	}
+	if (error < 0)
+		error = fail(ret_error, file, error);
+	free(file);
+	free(text);
+	return error;
+}
+
+/* ---- at a start ---- */
+
+static char *find_newest(const struct config *config, const char *in, uint64_t version)
+{
+	char *prefix = mem_printf("%s.dynamic.", name_of(config));
+	DIR *directory = opendir(in);
+	char *newest = NULL;
+	struct dirent *at;
+
+	while (directory && (at = readdir(directory))) {
+		if (!begins_with(at->d_name, prefix) ||
+		    dynamic_config_version(at->d_name) <= version)
+			continue;
+		version = dynamic_config_version(at->d_name);
+		free(newest);
+		newest = mem_printf("%s/%s", in, at->d_name);
+	}
+	if (directory)
+		(void)closedir(directory); /* it was only read */
+	free(prefix);
+	return newest;
+}
+
+char *dynamic_config_find(const struct config *config, uint64_t version)
+{
+	return find_newest(config, config->data_dir, version);
+}
+
+uint64_t dynamic_config_newest(const struct config *config)
+{
+	size_t size = (size_t)(name_of(config) - config->path);
+	char *folder = mem_printf("%.*s", (int)size, config->path);
+	char *files[] = {find_newest(config, folder, 0), find_newest(config, config->data_dir, 0)};
+	uint64_t newest = 0;
+
+	for (size_t i = 0; i < 2; i++) {
+		if (files[i] && dynamic_config_version(files[i]) > newest)
+			newest = dynamic_config_version(files[i]);
+		free(files[i]);
+	}
+	free(folder);
+	return newest;
+}
+
+bool dynamic_config_load_next(const struct config *config, struct members *ret_members)
+{
+	char *files[] = {beside(config, NEXT), in_data_dir(config, NEXT)};
+	bool is_found = false;
+
+	for (size_t i = 0; i < 2; i++) {
+		char *text = is_found ? NULL : read_text(files[i]);
+
+		is_found =
+			is_found || (text && members_parse(bytes_of_text(text), ret_members) == 0);
+		free(text);
+		free(files[i]);
+	}
+	return is_found;
+}

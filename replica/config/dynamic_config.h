@@ -1,0 +1,41 @@
+#ifndef REPLICA_IO_DYNAMIC_CONFIG_H
+#define REPLICA_IO_DYNAMIC_CONFIG_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "replica/config/configuration.h"
+#include "replica/zab/members.h"
+
+/*
+ * The files of a configuration that may change while the ensemble runs (reconfigEnabled), with the
+ * names and forms that Apache's servers know (QuorumPeerConfig):
+ *
+ *	zoo.cfg.dynamic.100000000  the members, by the version that they have since
+ *	zoo.cfg.dynamic.next       those that are proposed, as long as they are
+ *	zoo.cfg                    without members, and with dynamicConfigFile=...
+ *	zoo.cfg.bak                what it was before that
+ *
+ * Comments and all other keys of zoo.cfg stay. Where it can't be written, as that of a package
+ * often can't, it stays as it is, and the other files are in dataDir: the newest one there counts
+ * from the next start on, if it is newer than what zoo.cfg says.
+ */
+
+/* Durable when it returns. 0, or a negative errno with a sentence that the caller frees. */
+int dynamic_config_store(const struct config *config, const struct members *members,
+			 char **ret_error);
+/* NULL: nothing is proposed any more. */
+int dynamic_config_store_next(const struct config *config, const struct members *members,
+			      char **ret_error);
+
+/* The newest file in dataDir above that version, which the caller frees; NULL: there is none. */
+char *dynamic_config_find(const struct config *config, uint64_t version);
+/* The highest version of which there is a file, in dataDir or beside zoo.cfg; 0: none. */
+uint64_t dynamic_config_newest(const struct config *config);
+/* What was proposed when the last process ended; false: nothing was. */
+bool dynamic_config_load_next(const struct config *config, struct members *ret_members);
+
+/* The version in the name of a dynamic file; 0: there is none (getVersionFromFilename). */
+uint64_t dynamic_config_version(const char *file);
+
+#endif

@@ -1,0 +1,13 @@
+noinst_LIBRARIES += replica/config/libconfig.a
+replica_config_libconfig_a_SOURCES = \
+	%D%/config_http.c \
+	%D%/config_identity.c \
+	%D%/config_keys.c %D%/config_keys.h \
+	%D%/config_load.c \
+	%D%/config_members.c \
+	%D%/config_show.h \
+	%D%/config_tls.c \
+	%D%/config_value.c \
+	%D%/configuration.c %D%/configuration.h \
+	%D%/configuration_impl.h \
+	%D%/dynamic_config.c %D%/dynamic_config.h

@@ -1,0 +1,340 @@
+#include "replica/data/export.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "replica/data/recovery.h"
+#include "replica/store/data_dir.h"
+#include "replica/store/store.h"
+#include "replica/tree/apache_writer.h"
+#include "replica/tree/txn.h"
+#include "src/base/mem.h"
+#include "src/zk/opcode.h"
+
+struct export
+{
+	const struct config *config;
+	struct store *store;
+	struct recovery_data data;
+};
+
+/* ---- our data ---- */
+
+/* A store that isn't there would be made. */
+static int check_store_exists(const struct config *config, struct store_refusal *ret_refusal)
+{
+	char *databases = data_dir_databases(config->data_dir);
+	char *state = mem_printf("%s/state.db", databases);
+	int error = access(state, F_OK) < 0 ? -errno : 0;
+
+	if (error)
+		(void)store_refuse(ret_refusal, error, "there is no data in %s: %s", databases,
+				   strerror(-error));
+	free(state);
+	free(databases);
+	return error;
+}
+
+static int open_export(struct export *export, const struct config *config,
+		       struct store_refusal *ret_refusal)
+{
+	const struct store_options options = {
+		.data_dir = config->data_dir,
+		.log_dir = config->data_log_dir,
+		.myid = config_is_ensemble(config) ? config->myid : STORE_MYID_NONE,
+	};
+	int error = check_store_exists(config, ret_refusal);
+
+	*export = (struct export){.config = config};
+	if (!error)
+		/* Nothing is written but what a start tidies up, so there is nothing to tell. */
+		error = store_open(&options, &(struct store_events){0}, export, &export->store,
+				   ret_refusal);
+	if (!error)
+		error = recovery_read(export->store, config, &export->data, ret_refusal);
+	return error;
+}
+
+static void close_export(struct export *export)
+{
+	recovery_data_release(&export->data);
+	store_close(export->store);
+}
+
+/* The counts are those at the last logged zxid, so the tail is applied to the tree. */
+static int summarize(struct export *export, struct export_summary *ret_summary,
+		     struct store_refusal *ret_refusal)
+{
+	int error = recovery_apply_tail(&export->data, ret_refusal);
+
+	if (error)
+		return error;
+	*ret_summary = (struct export_summary){
+		.zxid = store_state(export->store)->logged_zxid,
+		.znode_count = tree_znode_count(export->data.tree),
+		.session_count = tree_session_count(export->data.tree),
+	};
+	return 0;
+}
+
+/* ---- files ---- */
+
+static int refuse_file(const char *path, int error, struct store_refusal *ret_refusal)
+{
+	return store_refuse(ret_refusal, error, "%s can't be written: %s", path, strerror(-error));
+}
+
+static int write_all(int fd, struct buf *buf)
+{
+	size_t at = 0;
+
+	while (at < buf->size) {
+		ssize_t size = write(fd, buf->data + at, buf->size - at);
+
+		if (size < 0 && errno != EINTR)
+			return -errno;
+		at += size > 0 ? (size_t)size : 0;
+	}
+	buf_reset(buf);
+	return 0;
+}
+
+/* fill puts the next piece into buf; false behind the last. */
+typedef bool fill_fn(struct buf *buf, void *data);
+
+static int write_file(const char *path, fill_fn *fill, void *data,
+		      struct store_refusal *ret_refusal)
+{
+	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+	struct buf buf;
+	int error = 0;
+
+	if (fd < 0)
+		return refuse_file(path, -errno, ret_refusal);
+	buf_init(&buf, SIZE_MAX);
+	while (!error && fill(&buf, data))
+		error = write_all(fd, &buf);
+	if (!error && fsync(fd) < 0)
+		error = -errno;
+	if (close(fd) < 0 && !error)
+		error = -errno;
+	buf_release(&buf);
+	return error ? refuse_file(path, error, ret_refusal) : 0;
+}
+
+static bool fill_snapshot(struct buf *buf, void *data)
+{
+	return apache_writer_next(data, buf);
+}
+
+static int write_snapshot(const struct export *export, const char *dir,
+			  struct store_refusal *ret_refusal)
+{
+	char *path =
+		mem_printf("%s/snapshot.%" PRIx64, dir, (uint64_t)tree_zxid(export->data.tree));
+	struct apache_writer writer;
+	int error;
+
+	apache_writer_init(&writer, export->data.tree);
+	error = write_file(path, fill_snapshot, &writer, ret_refusal);
+	apache_writer_release(&writer);
+	free(path);
+	return error;
+}
+
+struct log_writer {
+	const struct recovery_data *data;
+	size_t at; /* the next; the header comes with the first */
+};
+
+/*
+ * Apache's server truncates its log after the first record at or above the leader's zxid
+ * (FileTxnLog.truncate). Without a record for the snapshot's zxid it would keep the first
+ * transaction of the tail. This record is never applied, because the snapshot covers it.
+ */
+static void write_anchor(struct buf *buf, zxid_t zxid)
+{
+	const struct txn txn = {.header = {.zxid = zxid, .type = ZK_OP_ERROR},
+				.record = {.type = ZK_OP_ERROR}};
+	struct buf bytes;
+
+	buf_init(&bytes, SIZE_MAX);
+	txn_encode(&bytes, &txn);
+	apache_write_log_entry(buf, buf_bytes(&bytes));
+	buf_release(&bytes);
+}
+
+static bool fill_log(struct buf *buf, void *data)
+{
+	struct log_writer *writer = data;
+
+	if (writer->at == writer->data->tail_count)
+		return false;
+	if (writer->at == 0)
+		apache_write_log_header(buf);
+	if (writer->at == 0 && tree_zxid(writer->data->tree) > 0)
+		write_anchor(buf, tree_zxid(writer->data->tree));
+	apache_write_log_entry(buf, blob_bytes(writer->data->tail[writer->at++].txn));
+	return true;
+}
+
+static int write_log(const struct export *export, const char *dir,
+		     struct store_refusal *ret_refusal)
+{
+	struct log_writer writer = {.data = &export->data};
+	zxid_t zxid = tree_zxid(export->data.tree);
+	char *path;
+	int error;
+
+	if (export->data.tail_count == 0)
+		return 0;
+	path = mem_printf("%s/log.%" PRIx64, dir,
+			  (uint64_t)(zxid > 0 ? zxid : export->data.tail[0].zxid));
+	error = write_file(path, fill_log, &writer, ret_refusal);
+	free(path);
+	return error;
+}
+
+static int write_epoch(const char *dir, const char *name, int64_t epoch,
+		       struct store_refusal *ret_refusal)
+{
+	char *path = mem_printf("%s/%s", dir, name);
+	char *text = mem_printf("%" PRId64, epoch);
+	int error = data_dir_write_file(path, text);
+
+	if (error)
+		(void)refuse_file(path, error, ret_refusal);
+	free(text);
+	free(path);
+	return error;
+}
+
+/* A standalone that was never part of an ensemble has none. */
+static int write_epochs(const struct export *export, const char *dir,
+			struct store_refusal *ret_refusal)
+{
+	const struct store_state *state = store_state(export->store);
+	int error;
+
+	if (state->accepted_epoch == 0 && !config_is_ensemble(export->config))
+		return 0;
+	error = write_epoch(dir, "acceptedEpoch", state->accepted_epoch, ret_refusal);
+	return error ? error : write_epoch(dir, "currentEpoch", state->current_epoch, ret_refusal);
+}
+
+/* ---- folders ---- */
+
+/* What an export that was interrupted left. */
+static int empty_folder(const char *path, struct store_refusal *ret_refusal)
+{
+	DIR *dir = opendir(path);
+	struct dirent *entry;
+	int error = 0;
+
+	if (!dir)
+		return refuse_file(path, -errno, ret_refusal);
+	while (!error && (entry = readdir(dir)))
+		if (entry->d_name[0] != '.' && unlinkat(dirfd(dir), entry->d_name, 0) < 0)
+			error = refuse_file(path, -errno, ret_refusal);
+	(void)closedir(dir); /* it was only read */
+	return error;
+}
+
+/* An empty folder makes room for the one that comes. */
+static int check_folder(const char *parent, struct store_refusal *ret_refusal)
+{
+	char *path = mem_printf("%s/version-2", parent);
+	int error = rmdir(path) < 0 && errno != ENOENT ? -errno : 0;
+
+	if (error == -EEXIST || error == -ENOTEMPTY)
+		(void)store_refuse(ret_refusal, error, "%s holds data already", path);
+	else if (error)
+		(void)refuse_file(path, error, ret_refusal);
+	free(path);
+	return error;
+}
+
+/* The folder is made under another name, and gets its own when it is whole. */
+static int write_folder(const struct export *export, const char *parent, bool has_tree,
+			bool has_log, struct store_refusal *ret_refusal)
+{
+	char *path = mem_printf("%s/version-2", parent);
+	char *made = mem_printf("%s.new", path);
+	int error = data_dir_make(made);
+
+	if (error)
+		(void)refuse_file(made, error, ret_refusal);
+	if (!error)
+		error = empty_folder(made, ret_refusal);
+	if (!error && has_log)
+		error = write_log(export, made, ret_refusal);
+	if (!error && has_tree)
+		error = write_epochs(export, made, ret_refusal);
+	if (!error && has_tree)
+		error = write_snapshot(export, made, ret_refusal);
+	if (!error)
+		error = data_dir_rename(made, path);
+	if (error && !ret_refusal->text[0])
+		(void)refuse_file(path, error, ret_refusal);
+	free(made);
+	free(path);
+	return error;
+}
+
+/* An Apache server votes with whatever it has. */
+static int check_standing(const struct export *export, struct store_refusal *ret_refusal)
+{
+	switch (store_state(export->store)->standing) {
+	case ZAB_EMPTY:
+		return store_refuse(ret_refusal, -ENOENT, "there is no data in %s/zkfs-%d",
+				    export->config->data_dir, STORE_FORMAT);
+	case ZAB_COPY:
+		return store_refuse(ret_refusal, -EBADMSG,
+				    "%s/zkfs-%d may lack what was answered: start this server in "
+				    "its ensemble first",
+				    export->config->data_dir, STORE_FORMAT);
+	default:
+		return 0;
+	}
+}
+
+int export_data(const struct config *config, const char *data_dir, const char *log_dir,
+		struct export_summary *ret_summary, struct store_refusal *ret_refusal)
+{
+	bool is_one = strcmp(data_dir, log_dir) == 0;
+	struct export export;
+	int error = open_export(&export, config, ret_refusal);
+
+	if (!error)
+		error = check_standing(&export, ret_refusal);
+	if (!error)
+		error = check_folder(data_dir, ret_refusal);
+	if (!error && !is_one)
+		error = check_folder(log_dir, ret_refusal);
+	if (!error && !is_one)
+		error = write_folder(&export, log_dir, false, true, ret_refusal);
+	if (!error)
+		error = write_folder(&export, data_dir, true, is_one, ret_refusal);
+	if (!error)
+		error = summarize(&export, ret_summary, ret_refusal);
+	close_export(&export);
+	return error;
+}
+
+int export_verify(const struct config *config, struct export_summary *ret_summary,
+		  struct store_refusal *ret_refusal)
+{
+	struct export export;
+	int error = open_export(&export, config, ret_refusal);
+
+	if (!error)
+		error = summarize(&export, ret_summary, ret_refusal);
+	close_export(&export);
+	return error;
+}

@@ -1,0 +1,30 @@
+#ifndef REPLICA_IO_EXPORT_H
+#define REPLICA_IO_EXPORT_H
+
+#include "replica/config/configuration.h"
+#include "replica/store/store.h"
+#include "replica/tree/tree.h"
+#include "src/zk/zxid.h"
+
+/*
+ * Our data as files from which Apache's server, 3.4 to 3.9, starts (apache_data.h): one snapshot,
+ * the epochs of a member, and, in a log, what is not known to be committed. Nobody may serve the
+ * data meanwhile.
+ *
+ * data_dir/version-2 and log_dir/version-2 must be empty or missing; each is there as a whole or
+ * not at all, that of data_dir last.
+ */
+struct export_summary {
+	zxid_t zxid; /* the last transaction, the log's included */
+	size_t znode_count;
+	size_t session_count;
+};
+
+int export_data(const struct config *config, const char *data_dir, const char *log_dir,
+		struct export_summary *ret_summary, struct store_refusal *ret_refusal);
+
+/* Only read it all: whether it is whole. */
+int export_verify(const struct config *config, struct export_summary *ret_summary,
+		  struct store_refusal *ret_refusal);
+
+#endif

@@ -1,0 +1,10 @@
+noinst_LIBRARIES += replica/data/libdata.a
+replica_data_libdata_a_SOURCES = \
+	%D%/export.c %D%/export.h \
+	%D%/import.c %D%/import.h \
+	%D%/recovery.c %D%/recovery.h \
+	%D%/restore.c %D%/restore.h \
+	%D%/restore_source.c %D%/restore_source.h \
+	%D%/snapshot_file.c %D%/snapshot_file.h \
+	%D%/takeover.c %D%/takeover.h \
+	%D%/takeover_mark.c %D%/takeover_mark.h

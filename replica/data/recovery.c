@@ -1,0 +1,485 @@
+#include "replica/data/recovery.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <malloc.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+#include <uv.h>
+
+#include "replica/config/dynamic_config.h"
+#include "replica/data/takeover.h"
+#include "replica/store/data_dir.h"
+#include "replica/system/audit.h"
+#include "replica/tree/replay.h"
+#include "replica/tree/tree.h"
+#include "replica/zab/members.h"
+#include "src/base/assert.h"
+#include "src/base/blob.h"
+#include "src/base/mem.h"
+
+enum {
+	STANDALONE_SERVER_ID = 1,
+	/* What a transaction can have beyond the request that it was made of. */
+	PACKET_EXTRA_SIZE = 1 << 20,
+	/* What a leader can give a learner at once, instead of a snapshot. */
+	HISTORY_SIZE_MAX = 32 << 20,
+	/* QuorumPeer: a search for a leader takes as long at least before it is one in vain. */
+	READ_ONLY_AFTER_MS_MIN = 2000,
+};
+
+struct recovery {
+	struct tree *tree;
+	uint64_t row_count;
+	/* A transaction waits until the whole log was seen: only then it is known what is
+	 * committed. */
+	struct recovery_txn *log;
+	size_t log_count;
+	size_t log_capacity;
+	size_t history_count; /* of them, which the tree has already */
+	msec_t tree_ms;       /* when it was loaded */
+	/* A reload applies the log as it comes, up to here. */
+	struct replay replay;
+	zxid_t committed_zxid;
+	bool keeps_tail; /* what is not known to be committed is not applied */
+};
+
+/* ---- configuration ---- */
+
+static int32_t larger(int32_t a, int32_t b)
+{
+	return a > b ? a : b;
+}
+
+/* What the file says is of global sessions, so with weights it holds as many times more. */
+static int32_t weigh(int32_t count, int32_t weight)
+{
+	return count > INT32_MAX / weight ? INT32_MAX : count * weight;
+}
+
+/* BlueThrottle, ZooKeeperServer.processConnectRequest */
+static void configure_throttles(struct server_config *server, const struct config *config)
+{
+	int32_t local = config->connect_weighs ? config->local_session_weight : 1;
+	int32_t global = config->connect_weighs ? larger(config->global_session_weight, local) : 1;
+
+	server->request_count_max = config->request_count_max;
+	server->drops_stale_requests = config->drop_stale_requests && config->check_stale_latency;
+	server->request_wait_max_ms = config->request_wait_max_ms;
+	server->large_request_threshold = config->large_request_threshold;
+	server->large_requests_size_max = config->large_requests_size_max;
+	server->connects = (struct bucket_config){
+		.size = weigh(config->connect_tokens, global),
+		.fill_ms = config->connect_fill_ms,
+		.fill_count = weigh(config->connect_fill_count, global),
+		.freeze_ms = config->connect_freeze_ms,
+		.drop_increase = config->connect_drop_increase,
+		.drop_decrease = config->connect_drop_decrease,
+		.full_share = config->connect_full_share,
+	};
+	server->new_session_cost = config->local_sessions ? local : global;
+	server->resumed_session_cost =
+		config->connect_weighs ? larger(config->renewed_session_weight, local) : 1;
+}
+
+static void configure_server(struct server_config *server, const struct config *config)
+{
+	server_config_init(server);
+	server->server_id =
+		config_is_ensemble(config) ? (uint8_t)config->myid : STANDALONE_SERVER_ID;
+	server->tick_ms = config->tick_time_ms;
+	server->timeout_min_ms = config->min_session_timeout_ms;
+	server->timeout_max_ms = config->max_session_timeout_ms;
+	server->jute_maxbuffer = (uint32_t)config->jute_maxbuffer_size;
+	server->outstanding_limit = (uint32_t)config->global_outstanding_limit;
+	server->sessionless_timeout_ms = config->sessionless_timeout_ms;
+	configure_throttles(server, config);
+	server->extended_types = config->extended_types;
+	server->digest_enabled = config->digest_enabled;
+	server->skip_acl = config->skip_acl;
+	server->reconfig_enabled = config->reconfig_enabled;
+	server->local_sessions = config->local_sessions;
+	server->upgrades_sessions = config->upgrades_sessions;
+	server->enforce_quota = config->enforce_quota;
+	server->auth = config->auth;
+	server->enforced_schemes = config->enforced_schemes;
+	server->has_sasl = config->client_login;
+	server->keeps_sasl_failed = config->keeps_sasl_failed;
+	server->sasl_super_users = config->sasl_super_names;
+	server->removal_interval_ms = config->removal_interval_ms;
+	server->removals_per_minute = config->removals_per_minute;
+	server->never_used_max_ms = config->never_used_max_ms;
+	if (config->has_audit) {
+		server->audit = audit_write;
+		server->audit_user = audit_user();
+	}
+}
+
+static void configure_zab(struct zab_config *zab, const struct config *config)
+{
+	struct buf text;
+	int error;
+
+	zab_config_init(zab);
+	zab->myid = config->myid;
+	zab->tick_ms = config->tick_time_ms;
+	zab->init_limit = config->init_limit_ticks;
+	zab->sync_limit = config->sync_limit_ticks;
+	zab->data_size_max = 2 * (uint32_t)config->jute_maxbuffer_size + PACKET_EXTRA_SIZE;
+	zab->history_size_max = HISTORY_SIZE_MAX;
+	zab->history_count_max = (size_t)config->commit_log_count;
+	zab->connect_limit = config->connect_limit_ticks;
+	zab->resend_min_ms = config->resend_min_ms;
+	zab->resend_max_ms = config->resend_max_ms;
+	zab->followers_wait_ms = config->followers_wait_ms;
+	zab->observer_pause_ms = config->observer_pause_ms;
+	zab->has_observer_masters = config->observer_master_port > 0;
+	/* Without random numbers it stays 0, and the ensemble has no ID. */
+	(void)uv_random(NULL, NULL, &zab->founding_id, sizeof(zab->founding_id), 0, NULL);
+	zab->may_bootstrap = data_dir_may_bootstrap(config->data_dir);
+	zab->waits_for_data = !config->db_autocreate || takeover_has_old_data(config);
+	buf_init(&text, MEMBERS_TEXT_SIZE_MAX);
+	config_write_members(config, &text);
+	error = members_parse(buf_bytes(&text), &zab->members);
+	ASSERT(!error); /* config_check has tried it */
+	buf_release(&text);
+	zab->may_reconfigure = config->reconfig_enabled;
+	if (!config->reconfig_enabled)
+		return;
+	zab->members_floor = (zxid_t)dynamic_config_newest(config);
+	(void)dynamic_config_load_next(config, &zab->last_seen); /* mostly there is none */
+}
+
+static msec_t read_only_after_ms(const struct config *config)
+{
+	if (!config->read_only_mode)
+		return 0;
+	return config->tick_time_ms > READ_ONLY_AFTER_MS_MIN ? config->tick_time_ms
+							     : READ_ONLY_AFTER_MS_MIN;
+}
+
+/* Each file has passed its checksums, but they may come from different stores or from a tool. */
+static const char *find_contradiction(const struct store_state *state, const struct config *config)
+{
+	if (state->current_epoch < 0 || state->accepted_epoch < state->current_epoch ||
+	    state->accepted_epoch > INT32_MAX)
+		return "its epochs are out of range";
+	if (state->base_zxid < 0 || state->tree_zxid < state->base_zxid ||
+	    state->committed_zxid < state->tree_zxid || state->logged_zxid < state->committed_zxid)
+		return "the zxids of its tree and its log contradict each other";
+	if (state->logged_zxid > zxid_make(INT32_MAX, INT32_MAX))
+		return "its last zxid leaves no zxids for further transactions";
+	if (config_is_ensemble(config) && state->standing == ZAB_EMPTY &&
+	    (state->current_epoch > 0 || state->tree_zxid > 0))
+		return "it is recorded as empty, but has data";
+	return NULL;
+}
+
+static int load_store(struct store *store, const struct config *config,
+		      const struct store_loader *loader, struct recovery *recovery,
+		      struct store_refusal *ret_refusal)
+{
+	int error = store_load(store, loader, recovery, ret_refusal);
+	const char *contradiction = error ? NULL : find_contradiction(store_state(store), config);
+
+	if (contradiction)
+		return store_refuse(ret_refusal, -EBADMSG, "%s/zkfs-%d is damaged: %s",
+				    config->data_dir, STORE_FORMAT, contradiction);
+	return error;
+}
+
+/* A standalone's zxids can run into a later epoch, and a new epoch must be above all of them. */
+static uint32_t accepted_epoch_of(const struct store_state *state)
+{
+	uint32_t logged_epoch = zxid_epoch(state->logged_zxid);
+
+	return state->accepted_epoch > logged_epoch ? (uint32_t)state->accepted_epoch
+						    : logged_epoch;
+}
+
+static struct replica *new_replica(const struct store_state *state, const struct config *config,
+				   struct tree *tree)
+{
+	struct replica_config replica_config = {
+		.is_standalone = !config_is_ensemble(config),
+		.keeps_leader_free = !config->leader_serves,
+		.read_only_after_ms = read_only_after_ms(config),
+		.reconfig = {.is_standalone_enabled = config->standalone_enabled,
+			     .may_have_several_addresses = config->multi_address},
+	};
+	const struct zab_durable durable = {
+		.standing = state->standing,
+		.marks = bytes_of(state->marks.bytes, state->marks.size),
+		.accepted_epoch = accepted_epoch_of(state),
+		.current_epoch = (uint32_t)state->current_epoch,
+		.base_zxid = state->base_zxid,
+		.tree_zxid = state->tree_zxid,
+		.tree_digest = state->tree_digest,
+		.committed_zxid = state->committed_zxid,
+	};
+	struct replica *replica;
+
+	configure_server(&replica_config.server, config);
+	if (!replica_config.is_standalone)
+		configure_zab(&replica_config.zab, config);
+	replica = replica_new(&replica_config, &durable, tree);
+	members_release(&replica_config.zab.members);
+	members_release(&replica_config.zab.last_seen);
+	return replica;
+}
+
+/* ---- what the store has ---- */
+
+static void begin_tree(size_t row_count, void *data)
+{
+	struct recovery *recovery = data;
+
+	tree_begin_load(recovery->tree, row_count);
+}
+
+static int load_row(const struct tree_row *row, void *data)
+{
+	struct recovery *recovery = data;
+
+	recovery->row_count++;
+	return tree_load_next(recovery->tree, row);
+}
+
+static int load_session(session_id_t id, int32_t timeout_ms, void *data)
+{
+	struct recovery *recovery = data;
+
+	return tree_load_session(recovery->tree, id, timeout_ms);
+}
+
+/* The loop's time stands still meanwhile. */
+static msec_t now_ms(void)
+{
+	return (msec_t)(uv_hrtime() / 1000000);
+}
+
+static int finish_tree(zxid_t zxid, uint64_t digest, struct store_refusal *refusal, void *data)
+{
+	struct recovery *recovery = data;
+
+	/* A new store has no rows, and nobody has computed a digest for it. */
+	if (recovery->row_count > 0 && tree_digest(recovery->tree) != digest) {
+		(void)snprintf(refusal->text, sizeof(refusal->text),
+			       "the tree at zxid 0x%" PRIx64 " has digest %" PRIu64 ", not %" PRIu64
+			       " as was stored with it: the database is damaged",
+			       (uint64_t)zxid, tree_digest(recovery->tree), digest);
+		return -EBADMSG;
+	}
+	tree_set_zxid(recovery->tree, zxid);
+	tree_recount_quotas(recovery->tree);
+	recovery->tree_ms = now_ms();
+	return 0;
+}
+
+static int keep_txn(zxid_t zxid, struct bytes txn, bool committed, struct store_refusal *refusal,
+		    void *data)
+{
+	struct recovery *recovery = data;
+
+	recovery->log = mem_grow(recovery->log, recovery->log_count, &recovery->log_capacity,
+				 sizeof(*recovery->log));
+	recovery->log[recovery->log_count++] =
+		(struct recovery_txn){.zxid = zxid, .txn = blob_new(txn)};
+	return 0;
+}
+
+static int keep_history(zxid_t zxid, struct bytes txn, struct store_refusal *refusal, void *data)
+{
+	struct recovery *recovery = data;
+
+	recovery->history_count++;
+	return keep_txn(zxid, txn, true, refusal, data);
+}
+
+static int refuse_txn(zxid_t zxid, struct store_refusal *refusal)
+{
+	(void)snprintf(refusal->text, sizeof(refusal->text),
+		       "the transaction 0x%" PRIx64 " in the log can't be applied: it is damaged",
+		       (uint64_t)zxid);
+	return -EBADMSG;
+}
+
+static int recover_log(const struct recovery *recovery, struct replica *replica,
+		       struct store_refusal *refusal)
+{
+	for (size_t i = 0; i < recovery->log_count; i++) {
+		const struct recovery_txn *at = &recovery->log[i];
+
+		if (replica_recover(replica, at->zxid, blob_bytes(at->txn)) < 0)
+			return refuse_txn(at->zxid, refusal);
+	}
+	return 0;
+}
+
+static void release_log(struct recovery_txn *log, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		blob_unref(log[i].txn);
+	free(log);
+}
+
+static void measure(const struct recovery *recovery, msec_t began_ms, struct metrics *metrics)
+{
+	msec_t ended_ms = now_ms();
+
+	metrics_observe(metrics, METRIC_LOAD_TIME, ended_ms - began_ms);
+	metrics_observe(metrics, METRIC_TREE_LOAD_TIME, recovery->tree_ms - began_ms);
+	metrics_observe(metrics, METRIC_LOG_LOAD_TIME, ended_ms - recovery->tree_ms);
+	metrics_observe(metrics, METRIC_LOG_TRANSACTIONS,
+			(int64_t)(recovery->log_count - recovery->history_count));
+}
+
+int recovery_run(struct store *store, const struct config *config, struct metrics *metrics,
+		 struct replica **ret_replica, struct store_refusal *ret_refusal)
+{
+	static const struct store_loader loader = {
+		.begin = begin_tree,
+		.row = load_row,
+		.session = load_session,
+		.tree_done = finish_tree,
+		.history = keep_history,
+		.history_size_max = HISTORY_SIZE_MAX,
+		.txn = keep_txn,
+	};
+	struct recovery recovery = {.tree = tree_new(config->extended_types)};
+	struct replica *replica = NULL;
+	msec_t began_ms = now_ms();
+	int error = load_store(store, config, &loader, &recovery, ret_refusal);
+
+	if (error < 0) {
+		tree_free(recovery.tree);
+	} else {
+		replica = new_replica(store_state(store), config, recovery.tree);
+		error = recover_log(&recovery, replica, ret_refusal);
+		measure(&recovery, began_ms, metrics);
+	}
+	release_log(recovery.log, recovery.log_count);
+	/* The log's transactions, and what SQLite had, left holes between what stays. */
+	(void)malloc_trim(0);
+	if (error < 0)
+		replica_free(replica);
+	else
+		*ret_replica = replica;
+	return error;
+}
+
+/* ---- once more ---- */
+
+static int replay_committed(zxid_t zxid, struct bytes txn, bool committed,
+			    struct store_refusal *refusal, void *data)
+{
+	struct recovery *recovery = data;
+
+	if (zxid > recovery->committed_zxid || replay_txn(&recovery->replay, zxid, txn) == 0)
+		return 0;
+	return refuse_txn(zxid, refusal);
+}
+
+int recovery_reload(struct store *store, const struct config *config, zxid_t committed_zxid,
+		    struct tree **ret_tree, struct store_refusal *ret_refusal)
+{
+	static const struct store_loader loader = {
+		.begin = begin_tree,
+		.row = load_row,
+		.session = load_session,
+		.tree_done = finish_tree,
+		.txn = replay_committed,
+	};
+	struct recovery recovery = {
+		.tree = tree_new(config->extended_types),
+		.committed_zxid = committed_zxid,
+	};
+	int error;
+
+	replay_init(&recovery.replay, recovery.tree);
+	error = store_reload(store, &loader, &recovery, ret_refusal);
+	replay_release(&recovery.replay);
+	if (error < 0)
+		tree_free(recovery.tree);
+	else
+		*ret_tree = recovery.tree;
+	return error;
+}
+
+/* ---- without a replica ---- */
+
+/* A standalone's log is committed as a whole. */
+static int replay_or_keep(zxid_t zxid, struct bytes txn, bool committed,
+			  struct store_refusal *refusal, void *data)
+{
+	struct recovery *recovery = data;
+
+	if (recovery->keeps_tail && !committed)
+		return keep_txn(zxid, txn, committed, refusal, data);
+	return replay_txn(&recovery->replay, zxid, txn) == 0 ? 0 : refuse_txn(zxid, refusal);
+}
+
+static const struct store_loader offline_loader = {
+	.begin = begin_tree,
+	.row = load_row,
+	.session = load_session,
+	.tree_done = finish_tree,
+	.txn = replay_or_keep,
+};
+
+int recovery_read(struct store *store, const struct config *config, struct recovery_data *ret_data,
+		  struct store_refusal *ret_refusal)
+{
+	struct recovery recovery = {
+		.tree = tree_new(config->extended_types),
+		.keeps_tail = config_is_ensemble(config),
+	};
+	int error;
+
+	replay_init(&recovery.replay, recovery.tree);
+	error = store_load(store, &offline_loader, &recovery, ret_refusal);
+	replay_release(&recovery.replay);
+	*ret_data = (struct recovery_data){
+		.tree = recovery.tree,
+		.tail = recovery.log,
+		.tail_count = recovery.log_count,
+	};
+	return error;
+}
+
+int recovery_read_whole(struct store_reader *reader, bool extended_types, struct tree **ret_tree,
+			struct store_refusal *ret_refusal)
+{
+	struct recovery recovery = {.tree = tree_new(extended_types)};
+	int error;
+
+	replay_init(&recovery.replay, recovery.tree);
+	error = store_reader_load(reader, &offline_loader, &recovery, ret_refusal);
+	replay_release(&recovery.replay);
+	if (error)
+		tree_free(recovery.tree);
+	else
+		*ret_tree = recovery.tree;
+	return error;
+}
+
+int recovery_apply_tail(struct recovery_data *data, struct store_refusal *ret_refusal)
+{
+	struct replay replay;
+	int error = 0;
+
+	replay_init(&replay, data->tree);
+	for (size_t i = 0; !error && i < data->tail_count; i++)
+		if (replay_txn(&replay, data->tail[i].zxid, blob_bytes(data->tail[i].txn)) < 0)
+			error = refuse_txn(data->tail[i].zxid, ret_refusal);
+	replay_release(&replay);
+	return error;
+}
+
+void recovery_data_release(struct recovery_data *data)
+{
+	release_log(data->tail, data->tail_count);
+	tree_free(data->tree);
+	*data = (struct recovery_data){0};
+}

@@ -1,0 +1,52 @@
+#ifndef REPLICA_IO_RECOVERY_H
+#define REPLICA_IO_RECOVERY_H
+
+#include "replica/config/configuration.h"
+#include "replica/server/replica.h"
+#include "replica/store/store.h"
+#include "replica/store/store_reader.h"
+#include "replica/tree/tree.h"
+#include "src/base/blob.h"
+
+/*
+ * From what the store has on disk to a replica that holds the same: the tree is
+ * loaded and its digest compared, then it gets the transactions of the log, of
+ * which it applies those that are known to be committed. A standalone takes
+ * its whole log as committed: nobody else could know better.
+ *
+ * 0 with a replica that was not started yet, or a negative errno with the
+ * sentence in ret_refusal.
+ */
+int recovery_run(struct store *store, const struct config *config, struct metrics *metrics,
+		 struct replica **ret_replica, struct store_refusal *ret_refusal);
+
+/*
+ * The tree as it is on disk, and the log's transactions up to committed_zxid applied to
+ * it: for a replica that gave its own up. The store must be idle (store_reload).
+ */
+int recovery_reload(struct store *store, const struct config *config, zxid_t committed_zxid,
+		    struct tree **ret_tree, struct store_refusal *ret_refusal);
+
+/*
+ * For commands that don't serve: the tree with all that is known to be committed, which for a
+ * standalone is the whole log, and the transactions behind it. The store must not be loaded yet.
+ */
+struct recovery_txn {
+	zxid_t zxid;
+	struct blob *txn;
+};
+struct recovery_data {
+	struct tree *tree;
+	struct recovery_txn *tail;
+	size_t tail_count;
+};
+int recovery_read(struct store *store, const struct config *config, struct recovery_data *ret_data,
+		  struct store_refusal *ret_refusal);
+/* The tree with the whole log applied, committed or not. The caller frees it. */
+int recovery_read_whole(struct store_reader *reader, bool extended_types, struct tree **ret_tree,
+			struct store_refusal *ret_refusal);
+/* Apply the tail to the tree, once. */
+int recovery_apply_tail(struct recovery_data *data, struct store_refusal *ret_refusal);
+void recovery_data_release(struct recovery_data *data); /* takes a zeroed one */
+
+#endif

@@ -1,0 +1,253 @@
+#include "replica/data/restore.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "replica/apache/apache_data.h"
+#include "replica/config/dynamic_config.h"
+#include "replica/data/import.h"
+#include "replica/data/restore_source.h"
+#include "replica/data/takeover.h"
+#include "replica/store/data_dir.h"
+#include "replica/store/store_replace.h"
+#include "replica/zab/zab.h"
+#include "src/base/mem.h"
+#include "src/base/siphash.h"
+
+static int64_t greater(int64_t a, int64_t b)
+{
+	return a > b ? a : b;
+}
+
+static bool is_observer(const struct config *config)
+{
+	return config_is_ensemble(config) && config_self(config)->is_observer;
+}
+
+/* ---- the epoch ---- */
+
+/* Damage is the usual reason for a restore, so what can't be read is left out. */
+static int64_t epoch_known_here(const struct config *config, const struct store_dir *old)
+{
+	int64_t epoch = greater(zxid_epoch((zxid_t)config_version(config)),
+				zxid_epoch((zxid_t)dynamic_config_newest(config)));
+	struct store_refusal ignored;
+	struct store_state_row state;
+	struct apache_data data;
+	struct apache_end end;
+
+	if (store_state_read(old, &state, &ignored) == 0)
+		epoch = greater(epoch,
+				greater(state.accepted_epoch, zxid_epoch(state.logged_zxid)));
+	if (apache_data_open(&data, config->data_dir, config->data_log_dir, &ignored) == 0 &&
+	    apache_data_is_there(&data) && apache_data_find_end(&data, &end, &ignored) == 0)
+		epoch = greater(epoch, end.accepted_epoch);
+	apache_data_release(&data);
+	return epoch;
+}
+
+static int choose_epoch(int64_t known, int64_t epoch_min, int64_t *ret_epoch,
+			struct store_refusal *ret_refusal)
+{
+	if (known > RESTORE_EPOCH_MAX - RESTORE_EPOCH_MARGIN)
+		return store_refuse(ret_refusal, -ERANGE,
+				    "epoch %" PRId64 " leaves too few epochs for a new history",
+				    known);
+	*ret_epoch = greater(known + RESTORE_EPOCH_MARGIN, epoch_min);
+	return 0;
+}
+
+/* ---- the tree ---- */
+
+/* Equal on every server that restores the same data, in whatever form. Never 0. */
+static uint64_t digest_of(const struct tree *tree)
+{
+	const uint64_t key[2] = {tree_digest(tree), (uint64_t)tree_zxid(tree)};
+
+	return siphash(key, "", 0) | 1;
+}
+
+/* Without extendedTypesEnabled, a TTL znode looks like the ephemeral of a closed session. */
+static bool stands_for_ttl(const struct tree_session *session)
+{
+	return !session->open && (uint64_t)session->id >> 56 == 0xff;
+}
+
+/* Returns how many ephemerals that has removed. */
+static size_t expire_session(struct tree *tree, session_id_t id, zxid_t zxid)
+{
+	const struct tree_session *session;
+	size_t count = 0;
+
+	for (; (session = tree_find_session(tree, id)) && session->ephemerals.count > 0; count++) {
+		char *path = bytes_dup(map_entry_key(map_first(&session->ephemerals)));
+
+		(void)tree_delete(tree, bytes_of_text(path), zxid); /* it is there */
+		free(path);
+	}
+	tree_close_session(tree, id);
+	return count;
+}
+
+/* Removing an ephemeral that has children can end other sessions, so the ids are listed first. */
+static size_t expire_sessions(struct tree *tree, zxid_t zxid)
+{
+	session_id_t *ids = NULL;
+	size_t id_count = 0;
+	size_t capacity = 0;
+	size_t count = 0;
+
+	for (const struct tree_session *at = NULL; (at = tree_next_session(tree, at));) {
+		ids = mem_grow(ids, id_count, &capacity, sizeof(*ids));
+		if (!stands_for_ttl(at))
+			ids[id_count++] = at->id;
+	}
+	for (size_t i = 0; i < id_count; i++)
+		count += expire_session(tree, ids[i], zxid);
+	free(ids);
+	return count;
+}
+
+/* A member writes its configuration there when it starts; a single server has none. */
+static void forget_members(struct tree *tree)
+{
+	const struct znode *znode = tree_find(tree, bytes_of_text(TREE_CONFIG_PATH));
+
+	if (znode && bytes_size(znode_data(znode)) > 0)
+		(void)tree_set_data(tree, bytes_of_text(TREE_CONFIG_PATH), bytes_of("", 0), 0, 0,
+				    0); /* it is there */
+}
+
+/* ---- the new store ---- */
+
+/* Takes the tree. */
+static int install(struct import *import, struct tree *tree, struct restore_report *report,
+		   struct store_refusal *ret_refusal)
+{
+	zxid_t zxid = zxid_make((uint32_t)report->epoch, 0);
+	struct store_epochs epochs = {
+		.accepted_epoch = report->epoch,
+		.current_epoch = report->epoch,
+		.standing = ZAB_ALONE,
+	};
+	struct buf marks;
+	int error;
+
+	buf_init(&marks, STORE_MARKS_SIZE_MAX);
+	zab_write_restored(&marks, digest_of(tree), zxid);
+	epochs.marks = buf_bytes(&marks);
+	report->removed_count = expire_sessions(tree, zxid);
+	forget_members(tree);
+	tree_set_zxid(tree, zxid);
+	error = import_install_tree(import, tree, &epochs, ret_refusal);
+	buf_release(&marks);
+	return error;
+}
+
+/* Takes the tree. */
+static int make_store(const struct config *config, char *directory, struct tree *tree,
+		      struct restore_report *report, struct store_refusal *ret_refusal)
+{
+	struct config staging = *config;
+	struct import import;
+	int error;
+
+	staging.data_dir = staging.data_log_dir = directory;
+	error = import_open(&import, &staging, ret_refusal);
+	if (!error)
+		error = import_load(&import, ret_refusal);
+	if (!error && !is_observer(config))
+		error = install(&import, tree, report, ret_refusal);
+	else
+		tree_free(tree);
+	import_close(&import);
+	return error;
+}
+
+/* ---- all of it ---- */
+
+static int load(const struct config *config, const struct restore_request *request,
+		const struct store_dir *old, struct restore_source *ret_source,
+		struct store_refusal *ret_refusal)
+{
+	const struct store_files own = {.data = old->data, .log = old->log, .is_locked = true};
+
+	if (request->source)
+		return restore_source_load(request->source, config, ret_source, ret_refusal);
+	if (is_observer(config))
+		return store_refuse(ret_refusal, -EINVAL,
+				    "server %" PRId64
+				    " is an observer, which can't lead: back it up "
+				    "with --backup, and give that to a voter with --restore",
+				    config->myid);
+	if (old->is_new)
+		return store_refuse(ret_refusal, -ENOENT,
+				    "there is no data to recover in %s: run this on the server "
+				    "that still has its data",
+				    config->data_dir);
+	return restore_source_load_store(&own, config->extended_types, ret_source, ret_refusal);
+}
+
+static int prepare(const struct config *config, const struct restore_request *request,
+		   const struct store_replacement *replacement, struct restore_report *report,
+		   struct store_refusal *ret_refusal)
+{
+	struct restore_source source = {0};
+	int64_t known;
+	int error = load(config, request, &replacement->old, &source, ret_refusal);
+
+	if (error)
+		return error;
+	report->zxid = tree_zxid(source.tree);
+	report->time_ms = restore_source_time_ms(&source);
+	report->znode_count = tree_znode_count(source.tree);
+	report->session_count = tree_session_count(source.tree);
+	known = greater(source.epoch, zxid_epoch(tree_highest_zxid(source.tree)));
+	known = greater(known, epoch_known_here(config, &replacement->old));
+	error = choose_epoch(known, request->epoch_min, &report->epoch, ret_refusal);
+	if (!error)
+		return make_store(config, replacement->staging, source.tree, report, ret_refusal);
+	tree_free(source.tree);
+	return error;
+}
+
+static int commit(const struct config *config, struct store_replacement *replacement,
+		  struct store_refusal *ret_refusal)
+{
+	int error;
+
+	/* A change of the members that was only proposed belongs to the old history. */
+	(void)dynamic_config_store_next(config, NULL, NULL); /* removing it reports no error */
+	error = store_replace_commit(replacement, ret_refusal);
+	if (error)
+		return error;
+	data_dir_forget_bootstrap(config->data_dir);
+	/* A version-2 in dataDir is older than the new data, and must not be taken over. */
+	return takeover_note_export(config, ret_refusal);
+}
+
+int restore_run(const struct config *config, const struct restore_request *request,
+		struct restore_report *ret_report, struct store_refusal *ret_refusal)
+{
+	struct store_replacement replacement;
+	int error = store_replace_begin(&replacement, config->data_dir, config->data_log_dir,
+					ret_refusal);
+
+	*ret_report = (struct restore_report){0};
+	if (!error)
+		error = prepare(config, request, &replacement, ret_report, ret_refusal);
+	if (!error)
+		error = commit(config, &replacement, ret_refusal);
+	ret_report->data_aside = replacement.data_aside;
+	ret_report->log_aside = replacement.log_aside;
+	replacement.data_aside = replacement.log_aside = NULL;
+	store_replace_end(&replacement);
+	return error;
+}
+
+void restore_report_release(struct restore_report *report)
+{
+	free(report->data_aside);
+	free(report->log_aside);
+}

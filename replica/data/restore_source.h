@@ -1,0 +1,40 @@
+#ifndef REPLICA_IO_RESTORE_SOURCE_H
+#define REPLICA_IO_RESTORE_SOURCE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "replica/config/configuration.h"
+#include "replica/store/store_reader.h"
+#include "replica/tree/tree.h"
+
+/* What --restore, --recover and --verify read, as a whole and without changing it. */
+struct restore_source {
+	struct tree *tree; /* with every transaction that the source has logged */
+	int64_t epoch;     /* the highest that the source knows */
+};
+
+/* Whether path is a folder or a snapshot file, and so no configuration. */
+bool restore_source_is_one(const char *path);
+
+/*
+ * path is absolute, and one of these:
+ *
+ *	a folder that contains zkfs-1, such as a backup, or zkfs-1 itself
+ *	a folder that contains version-2, or version-2 itself
+ *	a snapshot file in Apache's format
+ *
+ * config may be NULL. If path is inside its dataDir, the log is at the same place in its
+ *dataLogDir. The caller frees the tree.
+ */
+int restore_source_load(const char *path, const struct config *config,
+			struct restore_source *ret_source, struct store_refusal *ret_refusal);
+
+/* The same for a store of zkfsd. */
+int restore_source_load_store(const struct store_files *files, bool extended_types,
+			      struct restore_source *ret_source, struct store_refusal *ret_refusal);
+
+/* When the newest znode was written; 0 if none was. */
+msec_t restore_source_time_ms(const struct restore_source *source);
+
+#endif

@@ -1,0 +1,524 @@
+#include "replica/data/takeover.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "replica/apache/apache_data.h"
+#include "replica/data/import.h"
+#include "replica/data/takeover_mark.h"
+#include "replica/store/data_dir.h"
+#include "replica/store/store.h"
+#include "src/base/log.h"
+#include "src/base/mem.h"
+
+enum plan {
+	PLAN_NOTHING,
+	PLAN_TAKE,
+	/* A member's: what it accepted as an Apache server binds it still. */
+	PLAN_TAKE_ACCEPTED_EPOCH,
+};
+
+struct takeover {
+	const struct config *config;
+	bool had_store; /* before this start */
+	struct import import;
+	struct apache_data data;
+	struct apache_end end;     /* of data */
+	struct takeover_mark mark; /* as it was found */
+	struct takeover_mark now;  /* as it is to be */
+	enum plan plan;
+	bool replaces;   /* data of ours that was served */
+	bool is_by_hand; /* the operator has said that it shall be */
+	bool is_import;  /* and it is not this dataDir's version-2 */
+};
+
+static bool is_ensemble(const struct takeover *takeover)
+{
+	return config_is_ensemble(takeover->config);
+}
+
+static const struct store_state *own(const struct takeover *takeover)
+{
+	return store_state(takeover->import.store);
+}
+
+static bool has_own_data(const struct takeover *takeover)
+{
+	return own(takeover)->standing != ZAB_EMPTY;
+}
+
+static bool is_same(const struct takeover_mark *a, const struct takeover_mark *b)
+{
+	return a->exists == b->exists && a->is_pending == b->is_pending && a->zxid == b->zxid &&
+	       a->current_epoch == b->current_epoch;
+}
+
+bool takeover_has_old_data(const struct config *config)
+{
+	struct store_refusal ignored;
+	struct takeover_mark mark;
+	struct apache_data data = {0};
+	bool is_there;
+
+	if (takeover_mark_read(config->data_dir, &mark, &ignored) < 0 || !mark.exists ||
+	    mark.zxid <= 0)
+		return false;
+	is_there = apache_data_open(&data, config->data_dir, config->data_log_dir, &ignored) == 0 &&
+		   apache_data_is_there(&data);
+	apache_data_release(&data);
+	return is_there;
+}
+
+/* ---- refusals ---- */
+
+static int refuse_old(const struct takeover *takeover, struct store_refusal *ret_refusal)
+{
+	const char *dir = takeover->config->data_dir;
+
+	return store_refuse(ret_refusal, -EBADMSG,
+			    "%s/zkfs-%d is missing, and %s, up to zxid 0x%" PRIx64
+			    ", is older than what was served from it; to begin with that all the "
+			    "same: zkfsd --import %s %s; to begin empty: mv %s %s.old",
+			    dir, STORE_FORMAT, takeover->data.snapshot_dir,
+			    (uint64_t)takeover->end.zxid, dir, takeover->config->file,
+			    takeover->data.snapshot_dir, takeover->data.snapshot_dir);
+}
+
+static int refuse_both(const struct takeover *takeover, struct store_refusal *ret_refusal)
+{
+	const char *apache = takeover->data.snapshot_dir;
+	const char *dir = takeover->config->data_dir;
+	char *ours = data_dir_databases(dir);
+
+	(void)store_refuse(
+		ret_refusal, -EBADMSG,
+		"Apache's server has served since: %s ends at zxid 0x%" PRIx64 ", %s at 0x%" PRIx64
+		"; to go on with Apache's: mv %s %s.old && zkfsd --import %s %s; "
+		"to go on with ours: mv %s %s.old",
+		apache, (uint64_t)takeover->end.zxid, ours, (uint64_t)own(takeover)->logged_zxid,
+		ours, ours, dir, takeover->config->file, apache, apache);
+	free(ours);
+	return -EBADMSG;
+}
+
+/* ---- what to do ---- */
+
+/* As votes are compared: the epoch first. */
+static bool ends_above(const struct takeover *takeover, int64_t current_epoch, zxid_t zxid)
+{
+	if (takeover->end.current_epoch != current_epoch)
+		return takeover->end.current_epoch > current_epoch;
+	return takeover->end.zxid > zxid;
+}
+
+/*
+ * Part of what was there when this server served last: old files were removed, or dataLogDir is
+ * another now. An Apache server that has begun anew since has written its files since.
+ */
+static bool is_rest(const struct takeover *takeover)
+{
+	const struct takeover_mark *mark = &takeover->mark;
+
+	return mark->exists && !mark->is_pending &&
+	       !ends_above(takeover, mark->current_epoch, mark->zxid) &&
+	       !apache_data_has_changed(&takeover->data, &mark->time);
+}
+
+static int choose_between(struct takeover *takeover, struct store_refusal *ret_refusal)
+{
+	if (!is_ensemble(takeover))
+		return refuse_both(takeover, ret_refusal);
+	takeover->replaces =
+		ends_above(takeover, own(takeover)->current_epoch, own(takeover)->logged_zxid);
+	takeover->plan = takeover->replaces ? PLAN_TAKE : PLAN_TAKE_ACCEPTED_EPOCH;
+	log_info("takeover",
+		 "Apache's server has served since: its data ends at epoch %" PRId64
+		 " zxid 0x%" PRIx64 ", ours at epoch %" PRId64 " zxid 0x%" PRIx64
+		 "; goes on with %s",
+		 takeover->end.current_epoch, (uint64_t)takeover->end.zxid,
+		 own(takeover)->current_epoch, (uint64_t)own(takeover)->logged_zxid,
+		 takeover->plan == PLAN_TAKE ? "Apache's" : "ours");
+	return 0;
+}
+
+/* version-2 is what it was when this server served last, or part of it. */
+static int decide_on_old(const struct takeover *takeover, struct store_refusal *ret_refusal)
+{
+	if (takeover->had_store || data_dir_may_bootstrap(takeover->config->data_dir))
+		return 0;
+	if (!is_ensemble(takeover))
+		return refuse_old(takeover, ret_refusal);
+	log_warn("takeover",
+		 "%s is older than what this server had: it begins empty, without a vote",
+		 takeover->data.snapshot_dir);
+	return 0;
+}
+
+/* A server that was started and never used has none, and a vote for nothing is none. */
+static bool has_history(const struct takeover *takeover)
+{
+	return takeover->end.zxid != 0 || takeover->end.current_epoch != 0 ||
+	       apache_data_lacks_log(&takeover->data) || apache_data_has_znodes(&takeover->data);
+}
+
+static int decide_on_new(struct takeover *takeover, struct store_refusal *ret_refusal)
+{
+	const char *apache = takeover->data.snapshot_dir;
+
+	takeover->replaces = takeover->mark.is_replacing;
+	if (takeover->mark.is_pending)
+		takeover->plan = PLAN_TAKE; /* it was decided on, and is to be finished */
+	else if (has_own_data(takeover) && takeover->mark.exists)
+		return choose_between(takeover, ret_refusal);
+	else if (has_own_data(takeover))
+		/* Nothing tells which is newer: one can have begun anew beside the other. */
+		log_warn("takeover",
+			 "goes on with its own data, up to zxid 0x%" PRIx64
+			 "; Apache's in %s, up to 0x%" PRIx64 ", is left as it is",
+			 (uint64_t)own(takeover)->logged_zxid, apache,
+			 (uint64_t)takeover->end.zxid);
+	else if (data_dir_may_bootstrap(takeover->config->data_dir))
+		log_info("takeover", "%s is not taken over: %s/initialize says that this is new",
+			 apache, takeover->config->data_dir);
+	else
+		takeover->plan = has_history(takeover) ? PLAN_TAKE : PLAN_TAKE_ACCEPTED_EPOCH;
+	return 0;
+}
+
+static int refuse_pending(const struct takeover *takeover, struct store_refusal *ret_refusal)
+{
+	char *ours = data_dir_databases(takeover->config->data_dir);
+
+	(void)store_refuse(ret_refusal, -EBADMSG,
+			   "%s was being taken over when that was interrupted, and is gone: bring "
+			   "it back, or begin without it: mv %s %s.old",
+			   takeover->data.snapshot_dir, ours, ours);
+	free(ours);
+	return -EBADMSG;
+}
+
+static int refuse_import(const struct takeover *takeover, struct store_refusal *ret_refusal)
+{
+	const struct config *config = takeover->config;
+	char *ours = data_dir_databases(config->data_dir);
+
+	(void)store_refuse(ret_refusal, -EBADMSG,
+			   "an import into %s was interrupted: do it again, by zkfsd --import DIR "
+			   "%s, or begin without it: mv %s %s.old",
+			   ours, config->file, ours, ours);
+	free(ours);
+	return -EBADMSG;
+}
+
+/* The own store is read only where it matters, as that takes as long as a start. */
+static int decide(struct takeover *takeover, struct store_refusal *ret_refusal)
+{
+	int error;
+
+	if (takeover->mark.is_import && takeover->had_store)
+		return refuse_import(takeover, ret_refusal);
+	if (takeover->mark.is_import)
+		takeover->mark.is_pending = false;
+	takeover->now = (struct takeover_mark){.exists = true, .zxid = TAKEOVER_MARK_NOTHING};
+	if (!apache_data_is_there(&takeover->data))
+		return takeover->mark.is_pending && takeover->had_store
+			       ? refuse_pending(takeover, ret_refusal)
+			       : 0;
+	error = apache_data_find_end(&takeover->data, &takeover->end, ret_refusal);
+	if (error)
+		return error;
+	takeover->now.current_epoch = takeover->end.current_epoch;
+	takeover->now.zxid = takeover->end.zxid;
+	if (is_rest(takeover)) {
+		takeover->now = takeover->mark;
+		takeover->now.is_import = false;
+	}
+	if (is_same(&takeover->mark, &takeover->now))
+		return decide_on_old(takeover, ret_refusal);
+	error = import_open(&takeover->import, takeover->config, ret_refusal);
+	if (!error)
+		error = import_load(&takeover->import, ret_refusal);
+	return error ? error : decide_on_new(takeover, ret_refusal);
+}
+
+/* A store that can't be reached counts as there: opening it tells why. */
+static bool has_store(const struct config *config)
+{
+	char *databases = data_dir_databases(config->data_dir);
+	char *state = mem_printf("%s/state.db", databases);
+	bool exists = access(state, F_OK) == 0 || errno != ENOENT;
+
+	free(state);
+	free(databases);
+	return exists;
+}
+
+int takeover_open(const struct config *config, struct takeover **ret_takeover, bool *ret_is_due,
+		  struct store_refusal *ret_refusal)
+{
+	struct takeover *takeover = mem_zalloc(sizeof(*takeover));
+	int error;
+
+	takeover->config = config;
+	takeover->had_store = has_store(config);
+	error = apache_data_open(&takeover->data, config->data_dir, config->data_log_dir,
+				 ret_refusal);
+	if (!error)
+		error = takeover_mark_read(config->data_dir, &takeover->mark, ret_refusal);
+	if (!error)
+		error = decide(takeover, ret_refusal);
+	if (error) {
+		takeover_free(takeover);
+		return error;
+	}
+	*ret_is_due = takeover->plan == PLAN_TAKE;
+	*ret_takeover = takeover;
+	return 0;
+}
+
+void takeover_free(struct takeover *takeover)
+{
+	if (!takeover)
+		return;
+	import_close(&takeover->import);
+	apache_data_release(&takeover->data);
+	free(takeover);
+}
+
+/* ---- doing it ---- */
+
+static int64_t greater(int64_t a, int64_t b)
+{
+	return a > b ? a : b;
+}
+
+/* A member gets what it lacks from the others. */
+static int check_log(const struct takeover *takeover, struct store_refusal *ret_refusal)
+{
+	const char *dir = takeover->config->data_dir;
+
+	if (is_ensemble(takeover) || takeover->is_by_hand ||
+	    !apache_data_lacks_log(&takeover->data))
+		return 0;
+	return store_refuse(ret_refusal, -EBADMSG,
+			    "%s has no log: is its disk mounted, and dataLogDir right? To begin "
+			    "with the snapshot alone: zkfsd --import %s %s",
+			    takeover->data.log_dir, dir, takeover->config->file);
+}
+
+/* Until the port was taken, Apache's server may have gone on to write. */
+static int look_again(struct takeover *takeover, struct store_refusal *ret_refusal)
+{
+	const struct config *config = takeover->config;
+	int error;
+
+	apache_data_release(&takeover->data);
+	error = apache_data_open(&takeover->data, config->data_dir, config->data_log_dir,
+				 ret_refusal);
+	if (!error)
+		error = apache_data_find_end(&takeover->data, &takeover->end, ret_refusal);
+	takeover->now.current_epoch = takeover->end.current_epoch;
+	takeover->now.zxid = takeover->end.zxid;
+	return error;
+}
+
+static int take(struct takeover *takeover, struct store_refusal *ret_refusal)
+{
+	struct apache_end *end = &takeover->end;
+	int error;
+
+	log_info("takeover", "takes over %s", takeover->data.snapshot_dir);
+	end->accepted_epoch = greater(end->accepted_epoch, own(takeover)->accepted_epoch);
+	/* A standalone looks at no epochs, but an ensemble that it becomes part of does. */
+	if (!is_ensemble(takeover)) {
+		end->current_epoch = greater(end->current_epoch, zxid_epoch(end->zxid));
+		end->accepted_epoch = greater(end->accepted_epoch, end->current_epoch);
+	}
+	error = check_log(takeover, ret_refusal);
+	if (error)
+		return error;
+	error = import_take(&takeover->import, &takeover->data,
+			    takeover->is_by_hand || (is_ensemble(takeover) && !takeover->replaces),
+			    end, ret_refusal);
+	if (!error)
+		log_info("takeover", "has taken over everything up to zxid 0x%" PRIx64 "%s",
+			 (uint64_t)own(takeover)->logged_zxid,
+			 own(takeover)->standing == ZAB_COPY
+				 ? ", and has no vote: some may be missing"
+				 : "");
+	return error;
+}
+
+/*
+ * A member without anything gets all from the others. With data of its own it refuses: it may have
+ * acknowledged more as an Apache server.
+ */
+static int give_up(const struct takeover *takeover, struct store_refusal *ret_refusal)
+{
+	if (!is_ensemble(takeover) || takeover->replaces || takeover->is_by_hand)
+		return -EBADMSG;
+	log_error("takeover", "%s", ret_refusal->text);
+	log_warn("takeover", "%s is not taken over: this server begins empty, without a vote",
+		 takeover->data.snapshot_dir);
+	return 0;
+}
+
+/* The mark says meanwhile that what is in the store doesn't count yet. */
+static int take_marked(struct takeover *takeover, struct store_refusal *ret_refusal)
+{
+	const char *data_dir = takeover->config->data_dir;
+	struct takeover_mark pending = takeover->now;
+	struct store_refusal ignored;
+	int error;
+
+	pending.is_pending = true;
+	pending.is_replacing = takeover->replaces;
+	pending.is_import = takeover->is_import;
+	error = takeover_mark_write(data_dir, &pending, ret_refusal);
+	if (error)
+		return error;
+	error = take(takeover, ret_refusal);
+	if (error == -EBADMSG)
+		error = give_up(takeover, ret_refusal);
+	/* If that fails, the next start tries once more. */
+	if (error && !takeover->mark.is_pending)
+		(void)takeover_mark_write(data_dir, &takeover->mark, &ignored);
+	return error;
+}
+
+static int take_accepted_epoch(struct takeover *takeover, struct store_refusal *ret_refusal)
+{
+	int64_t epoch = takeover->end.accepted_epoch;
+
+	return epoch > own(takeover)->accepted_epoch
+		       ? import_accept_epoch(&takeover->import, epoch, ret_refusal)
+		       : 0;
+}
+
+/* Without version-2 there is nothing yet that the mark would guard against. */
+static int set_mark(const struct takeover *takeover, struct store_refusal *ret_refusal)
+{
+	int error;
+
+	if (takeover->plan != PLAN_TAKE && !takeover->mark.is_import &&
+	    is_same(&takeover->mark, &takeover->now))
+		return 0;
+	error = takeover_mark_write(takeover->config->data_dir, &takeover->now, ret_refusal);
+	if (!error || apache_data_is_there(&takeover->data))
+		return error;
+	log_warn("takeover", "%s", ret_refusal->text);
+	return 0;
+}
+
+/*
+ * A store that was made for nothing goes: the next start would take it for one that has served, and
+ * what is staged in it can have filled the disk.
+ */
+static void end_import(struct takeover *takeover, int error)
+{
+	const struct config *config = takeover->config;
+	bool is_for_nothing = error && takeover->import.store && !takeover->had_store;
+
+	import_close(&takeover->import);
+	if (!is_for_nothing)
+		return;
+	data_dir_remove_databases(config->data_dir);
+	if (strcmp(config->data_log_dir, config->data_dir) != 0)
+		data_dir_remove_databases(config->data_log_dir);
+}
+
+int takeover_run(struct takeover *takeover, struct store_refusal *ret_refusal)
+{
+	int error = 0;
+
+	if (takeover->plan == PLAN_TAKE && !takeover->is_by_hand)
+		error = look_again(takeover, ret_refusal);
+	if (!error && takeover->plan == PLAN_TAKE)
+		error = take_marked(takeover, ret_refusal);
+	else if (takeover->plan == PLAN_TAKE_ACCEPTED_EPOCH)
+		error = take_accepted_epoch(takeover, ret_refusal);
+	end_import(takeover, error);
+	return error ? error : set_mark(takeover, ret_refusal);
+}
+
+/* ---- by hand ---- */
+
+/* The end of version-2 in the configuration's own dataDir. */
+static int find_now(struct takeover *takeover, struct store_refusal *ret_refusal)
+{
+	const struct config *config = takeover->config;
+	struct apache_data data;
+	struct apache_end end = {.zxid = TAKEOVER_MARK_NOTHING};
+	int error = apache_data_open(&data, config->data_dir, config->data_log_dir, ret_refusal);
+
+	if (!error && apache_data_is_there(&data))
+		error = apache_data_find_end(&data, &end, ret_refusal);
+	apache_data_release(&data);
+	takeover->now = (struct takeover_mark){
+		.exists = true, .current_epoch = end.current_epoch, .zxid = end.zxid};
+	return error;
+}
+
+static int check_import(const struct takeover *takeover, struct store_refusal *ret_refusal)
+{
+	if (!apache_data_is_there(&takeover->data))
+		return store_refuse(ret_refusal, -ENOENT, "%s has no data of Apache's server",
+				    takeover->data.snapshot_dir);
+	if (has_own_data(takeover) && !takeover->mark.is_pending)
+		return store_refuse(ret_refusal, -EEXIST, "%s/zkfs-%d holds data already",
+				    takeover->config->data_dir, STORE_FORMAT);
+	return 0;
+}
+
+/* With dataDir itself, its logs may be elsewhere. */
+static int open_import(struct takeover *takeover, const char *dir,
+		       struct store_refusal *ret_refusal)
+{
+	const struct config *config = takeover->config;
+	bool is_own = strcmp(dir, config->data_dir) == 0;
+	int error = apache_data_open(&takeover->data, dir, is_own ? config->data_log_dir : dir,
+				     ret_refusal);
+
+	takeover->is_import = !is_own;
+	if (!error)
+		error = apache_data_find_end(&takeover->data, &takeover->end, ret_refusal);
+	if (!error)
+		error = find_now(takeover, ret_refusal);
+	if (!error)
+		error = takeover_mark_read(config->data_dir, &takeover->mark, ret_refusal);
+	if (!error)
+		error = import_open(&takeover->import, config, ret_refusal);
+	if (!error)
+		error = import_load(&takeover->import, ret_refusal);
+	return error;
+}
+
+int takeover_import(const struct config *config, const char *dir, struct store_refusal *ret_refusal)
+{
+	struct takeover *takeover = mem_zalloc(sizeof(*takeover));
+	int error;
+
+	takeover->config = config;
+	takeover->had_store = has_store(config);
+	takeover->plan = PLAN_TAKE;
+	takeover->is_by_hand = true;
+	error = open_import(takeover, dir, ret_refusal);
+	if (!error)
+		error = check_import(takeover, ret_refusal);
+	if (!error)
+		error = takeover_run(takeover, ret_refusal);
+	end_import(takeover, error);
+	takeover_free(takeover);
+	return error;
+}
+
+int takeover_note_export(const struct config *config, struct store_refusal *ret_refusal)
+{
+	struct takeover takeover = {.config = config};
+	int error = find_now(&takeover, ret_refusal);
+
+	return error ? error : takeover_mark_write(config->data_dir, &takeover.now, ret_refusal);
+}

@@ -1,0 +1,431 @@
+#include "replica/driver/driver_impl.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "replica/store/data_dir.h"
+#include "replica/system/memory.h"
+#include "src/base/assert.h"
+#include "src/base/log.h"
+#include "src/base/mem.h"
+
+enum {
+	/* The loop was held up if it does what was due by such a part of a tick too late. */
+	LATE_SHARE = 4,
+	LATE_TURNS = 3,
+};
+
+msec_t driver_wall_ms(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_REALTIME, &now);
+	return (msec_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}
+
+/* ---- actions ---- */
+
+/* Nothing that was not durable has been answered, so going on is the only mistake left. */
+void driver_fail(struct driver *driver, const char *area, const char *sentence)
+{
+	if (driver->state == DRIVER_FAILED)
+		return;
+	log_error(area, "%s", sentence);
+	driver->state = DRIVER_FAILED;
+	loop_stop(driver->loop);
+}
+
+bool driver_is_over(const struct driver *driver)
+{
+	return driver->state == DRIVER_FAILED || driver->state == DRIVER_STOPPED;
+}
+
+/* What an operator is to know of it, the core says. */
+static void perform_role(struct driver *driver, const struct zab_action *action)
+{
+	log_debug("node", "%s%s", zab_state_name(action->state),
+		  action->is_serving ? ", serving" : "");
+	driver->proposals = (struct monitor_proposals){-1, -1, -1};
+	driver->role_ms = loop_now_ms(driver->loop);
+	driver_note_role(driver, action);
+	if (action->is_serving)
+		data_dir_forget_bootstrap(driver->config->data_dir);
+}
+
+static bool perform_rest(struct driver *driver, const struct zab_action *action)
+{
+	if (action->type == ZAB_LOG)
+		log_say(action->level, "zab", "%s", action->text);
+	else if (action->type == ZAB_FATAL)
+		driver_fail(driver, "zab", action->text);
+	else
+		return driver_perform_peer(driver, action);
+	return true;
+}
+
+static void perform(struct driver *driver, const struct replica_action *action)
+{
+	bool is_done;
+
+	if (action->type == REPLICA_CLIENT)
+		driver_perform_client(driver, &action->client);
+	else if (action->type == REPLICA_ROLE)
+		perform_role(driver, &action->zab);
+	else if (!driver_perform_store(driver, action)) {
+		is_done = perform_rest(driver, &action->zab);
+		ASSERT(is_done);
+	}
+}
+
+/* False if no connection was closed since the last call. */
+static bool report_closed(struct driver *driver)
+{
+	struct list *first = list_first(&driver->closing);
+	struct client_socket *client;
+	connection_id_t id;
+
+	if (!first)
+		return false;
+	client = list_item(first, struct client_socket, closing);
+	id = client->id;
+	metrics_count(driver->metrics, METRIC_CONNECTIONS_DROPPED, 1);
+	clients_remove(&driver->clients, client);
+	replica_client_closed(driver->replica, id);
+	return true;
+}
+
+void driver_pump(struct driver *driver)
+{
+	struct replica_action action;
+
+	do {
+		while (driver->state != DRIVER_FAILED &&
+		       replica_take_action(driver->replica, &action))
+			perform(driver, &action);
+	} while (driver_report_sasl(driver) || report_closed(driver));
+}
+
+/*
+ * A process that was stopped, or waited for its disk, finds that sessions' time is over while
+ * their clients' pings wait in the sockets. So these are looked at first, and in some turns
+ * more, for who has to connect anew: with no intake nothing expires.
+ */
+static void note_lateness(struct driver *driver)
+{
+	msec_t late_ms = loop_now_ms(driver->loop) - driver->due_ms;
+
+	if (late_ms <= driver->config->tick_time_ms / LATE_SHARE || driver->late_turns > 0)
+		return;
+	driver->late_turns = LATE_TURNS;
+	driver_update_intake(driver);
+}
+
+/* What a turn appends goes to the log together, at its end. */
+void driver_enter(struct driver *driver)
+{
+	if (driver->ticked)
+		return;
+	driver->ticked = true;
+	store_cork(driver->store);
+	note_lateness(driver);
+	metrics_tick(driver->metrics, loop_now_ms(driver->loop));
+	replica_tick(driver->replica, loop_now_ms(driver->loop), driver_wall_ms());
+	driver_pump(driver);
+}
+
+/* ---- turns ---- */
+
+static msec_t min_ms(msec_t a, msec_t b)
+{
+	return a < b ? a : b;
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+	struct driver *driver = timer->data;
+
+	/* The hook of this turn does what is due; between two timers the sockets are looked at. */
+	driver->timer_ms = 0;
+	if (driver->late_turns > 0)
+		driver->late_turns--;
+}
+
+static void set_timer(struct driver *driver)
+{
+	struct client_socket *nascent = clients_first_nascent(&driver->clients);
+	msec_t now_ms = loop_now_ms(driver->loop);
+	msec_t due_ms = replica_next_tick_ms(driver->replica);
+
+	if (nascent)
+		due_ms =
+			min_ms(due_ms, nascent->opened_ms + driver->config->sessionless_timeout_ms);
+	due_ms = min_ms(due_ms, driver_writeout_due_ms(driver));
+	due_ms = min_ms(due_ms, driver_intake_due_ms(driver));
+	due_ms = min_ms(due_ms, driver->room_due_ms);
+	if (driver->move_due_ms != 0)
+		due_ms = min_ms(due_ms, driver->move_due_ms);
+	if (driver->late_turns > 0)
+		due_ms = now_ms;
+	driver->due_ms = due_ms;
+	if (due_ms == driver->timer_ms)
+		return;
+	driver->timer_ms = due_ms;
+	if (due_ms == INT64_MAX)
+		(void)uv_timer_stop(&driver->timer); /* never fails */
+	else
+		(void)uv_timer_start(&driver->timer, on_timer,
+				     due_ms > now_ms ? (uint64_t)(due_ms - now_ms) : 0, 0);
+}
+
+/* Is all that was begun on disk? What is left of a snapshot's stream is void. */
+static bool is_all_written(struct driver *driver)
+{
+	struct tree *tree = replica_tree(driver->replica);
+
+	if (driver->staging == DRIVER_STAGING_ROWS)
+		return true;
+	if (store_queue_size(driver->store) > 0 || driver->staging != DRIVER_STAGING_NOTHING)
+		return false;
+	return !tree ||
+	       (!store_is_writing_tree(driver->store) && tree_zxid(tree) == driver->written);
+}
+
+static void finish_stop(struct driver *driver)
+{
+	if (!is_all_written(driver))
+		return;
+	driver->state = DRIVER_STOPPED;
+	loop_stop(driver->loop);
+}
+
+static void run_turn(struct loop_hook *hook)
+{
+	struct driver *driver = list_item(hook, struct driver, hook);
+
+	if (driver_is_over(driver))
+		return;
+	driver_enter(driver);
+	driver_drop_sessionless(driver);
+	clients_unclog(&driver->clients);
+	driver_warn_of_slow_disk(driver);
+	driver_update_intake(driver);
+	driver_reload_if_wanted(driver);
+	driver_update_peers(driver);
+	driver_write_tree(driver);
+	driver_look_for_room(driver);
+	memory_follow_heap(&driver->heap_end);
+	driver_move_clients_if_due(driver);
+	if (driver->state == DRIVER_STOPPING)
+		finish_stop(driver);
+	set_timer(driver);
+	driver->ticked = false;
+	driver_commit(driver);
+}
+
+int driver_refuse(char **ret_error, int error, char *sentence)
+{
+	*ret_error = sentence;
+	return error;
+}
+
+/* ---- life cycle ---- */
+
+static void say_where_log_was(const struct driver *driver)
+{
+	const struct store_state *state = store_state(driver->store);
+	uint64_t zxid = (uint64_t)state->tree_zxid;
+
+	if (state->log_place == STORE_LOG_MOVED)
+		log_info("store", "the log was in %s, and is in %s now", driver->data_path,
+			 driver->log_path);
+	else if (state->log_place == STORE_LOG_NOT_NEEDED)
+		log_warn("store",
+			 "%s had no log, and gets a new one: nothing is lost, as the last "
+			 "transaction, 0x%" PRIx64 ", is in %s",
+			 driver->log_path, zxid, driver->data_path);
+	else if (state->log_place == STORE_LOG_LOST)
+		log_warn("store",
+			 "%s is missing, with all that was written behind zxid 0x%" PRIx64 ": %s",
+			 driver->log_path, zxid,
+			 config_is_ensemble(driver->config)
+				 ? "this server has no vote until a leader has given it that"
+				 : "this server goes on without, as log-is-lost says");
+}
+
+static int start(struct driver *driver, char **ret_error)
+{
+	int error = tls_setup_open(&driver->tls, driver->config, driver->loop, ret_error);
+
+	if (error == 0)
+		error = driver_open_sasl(driver, ret_error);
+	if (error == 0)
+		error = driver_open_store(driver, ret_error);
+	if (error == 0)
+		say_where_log_was(driver);
+	if (error == 0)
+		error = driver_listen(driver, ret_error);
+	if (error == 0)
+		error = driver_open_peers(driver, ret_error);
+	if (error < 0)
+		return error;
+	driver->started_ms = loop_now_ms(driver->loop);
+	store_start(driver->store);
+	replica_start(driver->replica, driver->started_ms, driver_wall_ms());
+	driver_pump(driver);
+	return driver->state == DRIVER_FAILED
+		       ? driver_refuse(ret_error, -EIO, mem_strdup("it can't go on"))
+		       : 0;
+}
+
+static struct driver *new_driver(struct loop *loop, const struct config *config)
+{
+	struct driver *driver = mem_zalloc(sizeof(*driver));
+
+	driver->loop = loop;
+	driver->config = config;
+	driver->intake = true;
+	driver->due_ms = INT64_MAX;
+	driver->data_path = data_dir_databases(config->data_dir);
+	driver->log_path = data_dir_databases(config->data_log_dir);
+	list_init(&driver->closing);
+	list_init(&driver->sasl_stepped);
+	list_init(&driver->streams);
+	driver->proposals = (struct monitor_proposals){-1, -1, -1};
+	driver->trace_mask = FOURLETTER_TRACE_MASK;
+	driver->metrics = metrics_new();
+	driver->tree_wall_ms = -1;
+	clients_init(&driver->clients, config->max_client_cnxns, config->max_cnxns);
+	fourletter_init(&driver->fourletter, config->fourletter_whitelist);
+	return driver;
+}
+
+/* The store's workers have done something. */
+static void on_news(uv_poll_t *news, int status, int events)
+{
+	struct driver *driver = news->data;
+	eventfd_t count;
+
+	(void)!eventfd_read(driver->news_fd, &count); /* that it is not zero is all it says */
+	store_poll(driver->store);
+	driver_update_admin(driver);
+}
+
+/* The driver's memory holds its handles, so it goes with the last of them. */
+static void on_handle_closed(uv_handle_t *handle)
+{
+	struct driver *driver = handle->data;
+
+	if (--driver->handle_count == 0)
+		free(driver);
+}
+
+static int open_handles(struct driver *driver)
+{
+	int error;
+
+	driver->news_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
+	if (driver->news_fd < 0)
+		return -errno;
+	error = uv_poll_init(&driver->loop->uv, &driver->news, driver->news_fd);
+	if (error < 0) {
+		(void)close(driver->news_fd);
+		return error;
+	}
+	driver->news.data = driver;
+	driver->handle_count = 1;
+	error = driver_open_gather(driver);
+	if (error < 0) {
+		(void)close(driver->news_fd);
+		return error;
+	}
+	/* These fail for a handle that is closing only. */
+	(void)uv_poll_start(&driver->news, UV_READABLE, on_news);
+	(void)uv_timer_init(&driver->loop->uv, &driver->timer);
+	driver->timer.data = driver;
+	driver->handle_count = 4;
+	loop_hook_add(driver->loop, &driver->hook, run_turn);
+	return 0;
+}
+
+static void release(struct driver *driver)
+{
+	driver_close_admin(driver);
+	driver_close_clients(driver);
+	driver_unlisten(driver);
+	driver_close_peers(driver);
+	driver_close_sasl(driver);
+	if (driver->store && driver->replica)
+		data_dir_remove_address(driver->data_path);
+	store_close(driver->store);
+	replica_free(driver->replica);
+	metrics_free(driver->metrics);
+	clients_release(&driver->clients);
+	tls_setup_close(&driver->tls);
+	driver_release_servers(&driver->servers);
+	free(driver->data_path);
+	free(driver->log_path);
+	free(driver->address);
+	free(driver->client_host);
+	loop_hook_remove(&driver->hook);
+	(void)uv_poll_stop(&driver->news); /* always 0 */
+	(void)close(driver->news_fd);
+	uv_close((uv_handle_t *)&driver->news, on_handle_closed);
+	driver_close_gather(driver, on_handle_closed);
+	uv_close((uv_handle_t *)&driver->timer, on_handle_closed);
+}
+
+int driver_open(struct loop *loop, const struct config *config, struct driver **ret_driver,
+		char **ret_error)
+{
+	struct driver *driver = new_driver(loop, config);
+	int error = open_handles(driver);
+
+	if (error < 0) {
+		*ret_error = mem_printf("no event loop: %s", strerror(-error));
+		free(driver->data_path);
+		free(driver->log_path);
+		metrics_free(driver->metrics);
+		if (driver->handle_count > 0)
+			uv_close((uv_handle_t *)&driver->news, on_handle_closed);
+		else
+			free(driver);
+		return error;
+	}
+	error = start(driver, ret_error);
+	if (error < 0) {
+		release(driver);
+		return error;
+	}
+	if (!config_is_ensemble(config))
+		data_dir_forget_bootstrap(config->data_dir); /* a member first has to find others */
+	log_info("node", "serves clients at %s; its last transaction is 0x%" PRIx64,
+		 driver->address, (uint64_t)store_state(driver->store)->logged_zxid);
+	driver_open_admin(driver);
+	*ret_driver = driver;
+	return 0;
+}
+
+void driver_stop(struct driver *driver)
+{
+	if (driver->state != DRIVER_SERVING)
+		return;
+	log_info("node", "stops");
+	driver->state = DRIVER_STOPPING;
+	data_dir_remove_address(driver->data_path);
+	driver_unlisten(driver);
+	driver_close_peers(driver);
+}
+
+int driver_close(struct driver *driver)
+{
+	int error = driver->state == DRIVER_FAILED ? -EIO : 0;
+
+	release(driver);
+	return error;
+}

@@ -1,0 +1,50 @@
+#ifndef REPLICA_IO_DRIVER_H
+#define REPLICA_IO_DRIVER_H
+
+#include <stdbool.h>
+
+#include "replica/config/configuration.h"
+#include "src/io/loop.h"
+
+/*
+ * One replica as it runs: the driver that puts the pure server on a loop, a
+ * store and client connections.
+ *
+ * What the server wants done (replica/server/server.h, actions) becomes writes
+ * to connections and appends to the log; what the log has made durable becomes
+ * server_committed; and behind it the tree follows, in batches, on the disk.
+ *
+ * One turn of the loop reads from all connections that have something, hands
+ * what they proposed to the log worker as one group, and sends each
+ * connection's replies in one write.
+ *
+ *	driver_open(&loop, &config, &driver, &error)	it serves
+ *	loop_run(&loop);
+ *	status = driver_close(driver);
+ *
+ * driver_stop (from a signal, or a pipe that ended) lets loop_run return once
+ * everything is on disk; a store that fails lets it return at once.
+ */
+struct driver;
+
+/*
+ * 0 when it serves. Otherwise a negative errno and in *ret_error a sentence
+ * that the caller frees. The config must outlive the driver.
+ */
+int driver_open(struct loop *loop, const struct config *config, struct driver **ret_driver,
+		char **ret_error);
+
+/* No new work; finish what was begun, write the tree out, stop the loop. Idempotent. */
+void driver_stop(struct driver *driver);
+
+/* Release everything. 0 if it was stopped in order, else -EIO: the store had failed. */
+int driver_close(struct driver *driver);
+
+/*
+ * "host:port" where clients of this machine reach it, an IPv6 address in brackets, and behind it,
+ * with commas, where clients reach the other servers of its ensemble: the client part of a server's
+ * line, or the own client port on its host. The caller frees it.
+ */
+char *driver_addresses(const struct driver *driver);
+
+#endif

@@ -1,0 +1,271 @@
+/* What zkfsd serves over HTTP: who asks, and for what (replica/admin/routes.h), meets the driver.
+ */
+#include "replica/driver/driver_admin.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "replica/admin/commands.h"
+#include "replica/admin/page.h"
+#include "replica/admin/routes.h"
+#include "replica/config/config_show.h"
+#include "replica/driver/tls_setup.h"
+#include "replica/system/process.h"
+#include "src/base/log.h"
+#include "src/base/mem.h"
+#include "src/base/properties.h"
+
+struct page_wait {
+	struct list link;
+	struct http_exchange *exchange;
+};
+
+/* ---- exchanges ---- */
+
+/* The command that the request is for, by its own name; NULL: it is for none. */
+static const struct command *find_command(const struct driver *driver,
+					  const struct admin_request *request)
+{
+	const char *path = admin_command_path(driver->config->http.command_url, request->path);
+
+	return path && *path ? command_find(path + 1) : NULL;
+}
+
+/* The loop has no time to say that the server is well. */
+static bool tell_of_restore(struct http_exchange *exchange, const struct command *command)
+{
+	static const char text[] = "This server takes a snapshot in (restore)";
+
+	if (command) {
+		command_refuse(command->names[0], 200, text, &exchange->answer);
+	} else {
+		exchange->answer.status = 503;
+		buf_printf(&exchange->answer.body, "not ready: %s\n", text);
+	}
+	return true;
+}
+
+static bool begin(struct http_exchange *exchange, void *data)
+{
+	const struct driver *driver = data;
+	const struct command *command = find_command(driver, &exchange->request);
+	struct driver_sight *sight = mem_zalloc(sizeof(*sight));
+
+	exchange->data = sight;
+	exchange->is_urgent =
+		admin_is_urgent(driver->config->http.command_url, exchange->request.path);
+	if (exchange->is_urgent && transfer_is_restoring(driver->admin->transfer))
+		return tell_of_restore(exchange, command);
+	if (exchange->is_urgent)
+		return false;
+	exchange->takes_long = command && !command->run && exchange->request.visitor.is_super;
+	process_look(&sight->process);
+	sight->data_size = process_directory_size(driver->data_path);
+	sight->log_size = process_directory_size(driver->log_path);
+	return command && command->is_upload && transfer_begin(driver->admin->transfer, exchange);
+}
+
+static void end(struct http_exchange *exchange, void *data)
+{
+	free(exchange->data);
+}
+
+/* Snapshots take their time. True: it is answered. */
+static bool answer_transfer(struct driver *driver, const struct command *command,
+			    struct http_exchange *exchange)
+{
+	const char *error = NULL;
+	int status = command_check(command, &exchange->request, &error);
+
+	if (status == 200)
+		return transfer_answer(driver->admin->transfer, command->names[0], exchange);
+	command_refuse(command->names[0], status, error, &exchange->answer);
+	return true;
+}
+
+static void answer_now(struct driver *driver, struct http_exchange *exchange)
+{
+	struct admin_view view;
+
+	driver_look(driver, exchange->data, &view);
+	admin_answer(&view, &exchange->request, &exchange->answer);
+}
+
+static void end_waits(struct driver *driver)
+{
+	list_for_each_safe (&driver->admin->waiting, at) {
+		struct page_wait *wait = list_item(at, struct page_wait, link);
+
+		list_remove(at);
+		if (driver->state == DRIVER_SERVING)
+			answer_now(driver, wait->exchange);
+		else
+			wait->exchange->answer.status = 503;
+		http_finish(driver->admin->http, wait->exchange);
+		free(wait);
+	}
+}
+
+/* The others have said how they are, or had their time. */
+static void on_surveyed(void *data)
+{
+	end_waits(data);
+}
+
+/* False: nobody needs to be asked. */
+static bool wait_for_others(struct driver *driver, struct http_exchange *exchange)
+{
+	const struct config *config = driver->config;
+	struct page_wait *wait;
+
+	if (!page_needs_members(exchange->request.path) || !config_is_ensemble(config) ||
+	    !survey_begin(driver->admin->survey, driver->servers.servers, driver->servers.count,
+			  config->myid, config->client_port))
+		return false;
+	wait = mem_alloc(sizeof(*wait));
+	wait->exchange = exchange;
+	list_append(&driver->admin->waiting, &wait->link);
+	return true;
+}
+
+static bool answer(struct http_exchange *exchange, void *data)
+{
+	struct driver *driver = data;
+	const struct command *command = find_command(driver, &exchange->request);
+
+	if (driver_is_over(driver)) {
+		exchange->answer.status = 503;
+		return true;
+	}
+	driver_enter(driver);
+	if (command && !command->run)
+		return answer_transfer(driver, command, exchange);
+	if (wait_for_others(driver, exchange))
+		return false;
+	answer_now(driver, exchange);
+	return true;
+}
+
+static const struct http_events events = {.begin = begin, .end = end, .answer = answer};
+
+/* At the port for metrics there is nothing else. */
+static bool begin_metrics(struct http_exchange *exchange, void *data)
+{
+	if (exchange->request.method == ADMIN_GET &&
+	    strcmp(exchange->request.path, "/metrics") == 0)
+		return begin(exchange, data);
+	exchange->answer.status = exchange->request.method == ADMIN_GET ? 404 : 405;
+	buf_append_text(&exchange->answer.body, "Metrics are at /metrics\n");
+	return true;
+}
+
+static const struct http_events metrics_events = {
+	.begin = begin_metrics, .end = end, .answer = answer};
+
+/* ---- life ---- */
+
+static char *read_file_text(const struct config *config)
+{
+	FILE *file = config->path ? fopen(config->path, "re") : NULL;
+	char *text = mem_alloc(PROPERTIES_SIZE_MAX);
+	struct buf shown;
+	size_t size = 0;
+	char *copy;
+
+	buf_init(&shown, (size_t)2 * PROPERTIES_SIZE_MAX);
+	if (file) {
+		size = fread(text, 1, PROPERTIES_SIZE_MAX, file);
+		(void)fclose(file); /* it was only read */
+	}
+	config_hide_secrets(text, size, &shown);
+	copy = bytes_dup(bytes_of(shown.data, shown.size));
+	buf_release(&shown);
+	free(text);
+	return copy;
+}
+
+static int open_tls(struct loop *loop, const void *data, struct tls_context **ret_context,
+		    char **ret_error)
+{
+	return tls_setup_open_admin(data, loop, ret_context, ret_error);
+}
+
+/* A port that is taken is no reason to leave clients alone. */
+static struct http *open_port(struct driver *driver, const char *what, const char *host, int port,
+			      const struct http_events *port_events)
+{
+	const struct config_http *config = &driver->config->http;
+	bool has_tls = port_events == &events && (config->needs_tls || config->takes_tls);
+	const struct http_options options = {
+		.host = host,
+		.port = port,
+		.idle_timeout_ms = config->idle_timeout_ms,
+		.auth = &driver->config->auth,
+		.open_tls = has_tls ? open_tls : NULL,
+		.tls_data = driver->config,
+		.takes_plain = !config->needs_tls,
+	};
+	struct http *http = NULL;
+	char *error;
+
+	if (http_open(driver->loop, &options, port_events, driver, &http, &error) < 0) {
+		log_warn("http", "%s; goes on without %s", error, what);
+		free(error);
+		return NULL;
+	}
+	log_info("http", "serves %s at port %d", what, http_port(http));
+	return http;
+}
+
+static void on_clock(uv_timer_t *clock)
+{
+	struct driver *driver = clock->data;
+
+	trend_take(&driver->admin->trend, driver->metrics, loop_now_ms(driver->loop));
+}
+
+void driver_open_admin(struct driver *driver)
+{
+	const struct config_http *config = &driver->config->http;
+
+	driver->admin = mem_zalloc(sizeof(*driver->admin));
+	driver->admin->file_text = read_file_text(driver->config);
+	driver->admin->transfer = transfer_new(driver);
+	driver->admin->survey = survey_new(driver->loop, on_surveyed, driver);
+	list_init(&driver->admin->waiting);
+	(void)uv_timer_init(&driver->loop->uv, &driver->admin->clock); /* always 0 */
+	driver->admin->clock.data = driver;
+	if (config->is_enabled)
+		driver->admin->http = open_port(driver, "the AdminServer (admin.serverPort)",
+						config->address, config->port, &events);
+	if (driver->admin->http) /* it has a callback */
+		(void)uv_timer_start(&driver->admin->clock, on_clock, TREND_INTERVAL_MS,
+				     TREND_INTERVAL_MS);
+	if (config_has_metrics_port(driver->config))
+		driver->admin->metrics =
+			open_port(driver, "metrics (metricsProvider.httpPort)",
+				  config->metrics_address, config->metrics_port, &metrics_events);
+}
+
+void driver_update_admin(struct driver *driver)
+{
+	if (driver->admin && !driver_is_over(driver))
+		transfer_update(driver->admin->transfer, driver->admin->http);
+}
+
+void driver_close_admin(struct driver *driver)
+{
+	if (!driver->admin)
+		return;
+	end_waits(driver);
+	transfer_stop(driver->admin->transfer, driver->admin->http);
+	http_close(driver->admin->http);
+	http_close(driver->admin->metrics);
+	transfer_free(driver->admin->transfer);
+	survey_free(driver->admin->survey);
+	free(driver->admin->file_text);
+	driver->admin->clock.data = driver->admin;
+	uv_close((uv_handle_t *)&driver->admin->clock, loop_free_data);
+	driver->admin = NULL;
+}

@@ -1,0 +1,32 @@
+#ifndef REPLICA_IO_DRIVER_ADMIN_H
+#define REPLICA_IO_DRIVER_ADMIN_H
+
+#include "replica/admin/view.h"
+#include "replica/driver/driver_impl.h"
+#include "replica/driver/driver_transfer.h"
+#include "replica/driver/survey.h"
+#include "replica/http/http.h"
+
+/* What driver_admin.c, which answers, and driver_view.c, which looks, share. */
+struct driver_admin {
+	struct http *http;
+	struct http *metrics; /* the port for metrics alone */
+	struct transfer *transfer;
+	struct survey *survey;
+	struct list waiting; /* struct page_wait: exchanges that the survey's end lets go on */
+	struct trend trend;
+	uv_timer_t clock; /* of the trend */
+	char *file_text;  /* zoo.cfg at the start, without its secrets */
+};
+
+/* What the HTTP thread has looked at for an exchange. */
+struct driver_sight {
+	struct monitor_process process;
+	int64_t data_size;
+	int64_t log_size;
+};
+
+/* Everything that an answer is made of, as it is now. */
+void driver_look(struct driver *driver, const struct driver_sight *sight, struct admin_view *view);
+
+#endif

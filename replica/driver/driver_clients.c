@@ -1,0 +1,464 @@
+#include "replica/driver/driver_impl.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+
+#include "replica/store/data_dir.h"
+#include "src/base/log.h"
+#include "src/base/mem.h"
+#include "src/zk/client_servers.h"
+
+enum {
+	/* A four-letter word's answer. */
+	ANSWER_SIZE_MAX = 64 << 20,
+	REFUSED_LOG_INTERVAL_MS = 1000,
+	/* Between tries to listen where the clients are to be. */
+	MOVE_INTERVAL_MS = 2000,
+	/* Names of ZK_SERVERS_MAX servers: no more than a client takes. */
+	ADDRESSES_SIZE_MAX = 32 << 10,
+};
+
+/* ---- ends ---- */
+
+/* Close it after what was sent; the replica is told when its actions have been performed. */
+static void close_client(struct driver *driver, struct client_socket *client)
+{
+	conn_close_after_flush(client->conn);
+	client->conn = NULL;
+	list_append(&driver->closing, &client->closing);
+}
+
+/*
+ * A client that has seen more than this server tries again for ever, here and elsewhere. While the
+ * server catches up with a leader this passes. That a server lost its data, or got older data, can
+ * be told by these lines alone.
+ */
+static void log_ahead(struct driver *driver, const struct client_socket *client,
+		      const struct server_action *action)
+{
+	char others[64] = "";
+	uint64_t untold_count;
+
+	if (!clients_notice_is_due(&driver->clients.ahead, loop_now_ms(driver->loop),
+				   &untold_count))
+		return;
+	if (untold_count > 0)
+		(void)snprintf(others, sizeof(others),
+			       "; so were %llu more since the last such line",
+			       (unsigned long long)untold_count);
+	log_warn("client",
+		 "%s: refused: it has seen zxid 0x%llx, and the last one here is 0x%llx: this "
+		 "server is behind, or its data are older than the client's (see Restore in "
+		 "zkfsd-operations(7))%s",
+		 conn_peer(client->conn), (unsigned long long)action->seen_zxid,
+		 (unsigned long long)action->zxid, others);
+}
+
+/* A flood of connections shall not be a flood of lines. */
+static void log_refused(struct driver *driver, const struct conn *conn, const char *why)
+{
+	msec_t now_ms = loop_now_ms(driver->loop);
+
+	if (driver->refused_ms != 0 && now_ms - driver->refused_ms < REFUSED_LOG_INTERVAL_MS)
+		return;
+	driver->refused_ms = now_ms;
+	log_warn("client", "%s: refused: %s", conn_peer(conn), why);
+}
+
+/* An action may still name a connection that is just ending. */
+void driver_perform_client(struct driver *driver, const struct server_action *action)
+{
+	struct client_socket *client = clients_find(&driver->clients, action->connection);
+
+	if (!client || !client->conn)
+		return;
+	if (action->type == SERVER_SEND) {
+		conn_write(client->conn, action->bytes);
+		clients_check_output(&driver->clients, client);
+	} else if (action->type == SERVER_CLOSE) {
+		if (action->why)
+			log_refused(driver, client->conn, action->why);
+		else if (action->seen_zxid)
+			log_ahead(driver, client, action);
+		close_client(driver, client);
+	} else if (action->type == SERVER_SASL) {
+		driver_step_sasl(driver, client, action->bytes);
+	} else {
+		clients_set_paused(&driver->clients, client, action->type == SERVER_PAUSE);
+	}
+}
+
+void driver_close_clients(struct driver *driver)
+{
+	struct client_socket *client;
+
+	while ((client = clients_first(&driver->clients))) {
+		if (client->conn) {
+			conn_flush(client->conn);
+			conn_close(client->conn);
+		}
+		clients_remove(&driver->clients, client);
+	}
+}
+
+/*
+ * ---- events ----
+ *
+ * driver_enter may end any client: at the end of a role, or of a session. So who
+ * has called it looks whether the client is still there.
+ */
+
+static void on_frame(struct conn *conn, struct bytes frame, void *data)
+{
+	struct client_socket *client = data;
+	struct driver *driver = client->driver;
+	connection_id_t id = client->id;
+
+	if (driver->state != DRIVER_SERVING)
+		return;
+	driver_enter(driver);
+	if (!clients_find(&driver->clients, id))
+		return;
+	driver->request_count++;
+	metrics_count(driver->metrics, METRIC_BYTES_RECEIVED, bytes_size(frame) + 4);
+	replica_client_frame(driver->replica, id, frame);
+	driver_pump(driver);
+}
+
+static void on_closed(struct conn *conn, int error, void *data)
+{
+	struct client_socket *client = data;
+	struct driver *driver = client->driver;
+
+	if (error == -EMSGSIZE)
+		log_warn("client",
+			 "%s: sent a frame of more than %d bytes (jute.maxbuffer); closed",
+			 conn_peer(conn), driver->config->jute_maxbuffer_size);
+	else if (error == -ENOBUFS)
+		log_warn("client", "%s: did not read %d bytes of replies; closed", conn_peer(conn),
+			 CLIENTS_OUTPUT_SIZE_MAX);
+	else
+		log_debug("client", "%s: closed: %s", conn_peer(conn), strerror(-error));
+	client->conn = NULL;
+	list_append(&driver->closing, &client->closing);
+	driver_enter(driver);
+	driver_pump(driver);
+}
+
+static bool on_word(struct conn *conn, const char word[4], struct bytes rest, void *data)
+{
+	struct client_socket *client = data;
+	struct driver *driver = client->driver;
+	connection_id_t id = client->id;
+	struct monitor monitor;
+	struct fourletter_view view = {
+		.config = driver->config,
+		.self = driver_self(driver),
+		.clients = &driver->clients,
+		.replica = driver->replica,
+		.monitor = &monitor,
+		.metrics = driver->metrics,
+		.data_dir = driver->data_path,
+		.log_dir = driver->log_path,
+		.client_port = driver->client_port,
+		.secure_client_port = driver->secure_client_port,
+		.word_count = &driver->word_count,
+		.trace_mask = &driver->trace_mask,
+		.rest = rest,
+		.now_ms = loop_now_ms(driver->loop),
+		.wall_ms = driver_wall_ms(),
+	};
+	struct buf answer;
+
+	if (!fourletter_is_word(word))
+		return false;
+	driver_enter(driver);
+	if (!clients_find(&driver->clients, id))
+		return true;
+	client->said_word = true;
+	driver->word_count++;
+	driver_monitor(driver, &monitor);
+	buf_init(&answer, ANSWER_SIZE_MAX);
+	fourletter_answer(&driver->fourletter, word, &view, &answer);
+	conn_write(conn, buf_bytes(&answer));
+	buf_release(&answer);
+	close_client(driver, client);
+	driver_pump(driver);
+	return true;
+}
+
+/* The connection's TLS never got so far. */
+static void on_refused(struct conn *conn, int error, void *data)
+{
+	const char *why = conn_refusal(conn, error);
+	struct driver *driver = data;
+
+	metrics_count(driver->metrics, METRIC_HANDSHAKES_FAILED, 1);
+	metrics_count(driver->metrics, METRIC_HANDSHAKES_EXCEEDED, error == -EBUSY);
+	if (why)
+		log_refused(driver, conn, why);
+}
+
+static const struct conn_callbacks client_callbacks = {
+	.on_frame = on_frame,
+	.on_word = on_word,
+	.on_refused = on_refused,
+	.on_closed = on_closed,
+};
+
+static void on_accept(struct listener *listener, struct conn *conn, void *data)
+{
+	struct driver *driver = data;
+	struct client_socket *client;
+	const char *why;
+
+	driver_enter(driver);
+	client = clients_add(&driver->clients, conn, loop_now_ms(driver->loop), driver_wall_ms(),
+			     &why);
+	if (!client) {
+		metrics_count(driver->metrics, METRIC_CONNECTIONS_REJECTED, 1);
+		log_refused(driver, conn, why);
+		conn_close(conn);
+		return;
+	}
+	client->driver = driver;
+	if (!conn_has_tls(conn))
+		metrics_count(driver->metrics,
+			      strncmp(conn_peer_host(conn), "127.", 4) == 0 ? METRIC_PLAIN_LOCAL
+									    : METRIC_PLAIN_REMOTE,
+			      1);
+	if (driver->config->client_keep_alive)
+		conn_set_keep_alive(conn);
+	conn_set_data(conn, client);
+	replica_client_opened(driver->replica, client->id, conn_peer_host(conn));
+	if (conn_peer_subject(conn))
+		replica_client_certified(driver->replica, client->id, conn_peer_subject(conn));
+	driver_pump(driver);
+}
+
+static bool has_session(const struct driver *driver, const struct client_socket *client)
+{
+	struct server *server = replica_server(driver->replica);
+	struct server_connection_stats stats;
+
+	return server && server_get_connection_stats(server, client->id, &stats) &&
+	       stats.session_id != 0;
+}
+
+/* zookeeper.nio.sessionlessCnxnTimeout: who connects and asks for no session may not stay. */
+void driver_drop_sessionless(struct driver *driver)
+{
+	msec_t before_ms = loop_now_ms(driver->loop) - driver->config->sessionless_timeout_ms;
+	struct client_socket *client;
+
+	while ((client = clients_first_nascent(&driver->clients)) &&
+	       client->opened_ms <= before_ms) {
+		list_remove(&client->nascent);
+		if (has_session(driver, client))
+			continue;
+		log_debug("client", "%s: asked for no session; closed", conn_peer(client->conn));
+		close_client(driver, client);
+		driver_pump(driver);
+	}
+}
+
+/* ---- listening ---- */
+
+/* NULL is, too. */
+static bool is_any_address(const char *host)
+{
+	return !host || strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0;
+}
+
+static char *make_address(const char *host, int port)
+{
+	if (is_any_address(host))
+		host = "127.0.0.1";
+	return mem_printf(strchr(host, ':') ? "[%s]:%d" : "%s:%d", host, port);
+}
+
+static void append_address(struct buf *text, const struct config *config,
+			   const struct quorum_server *server)
+{
+	const char *host = server->client_host;
+
+	if (is_any_address(host))
+		host = server->addresses[0].host;
+	buf_printf(text, strchr(host, ':') ? ",[%s]:%d" : ",%s:%d", host,
+		   server->client_host ? server->client_port : config->client_port);
+}
+
+char *driver_addresses(const struct driver *driver)
+{
+	const struct driver_servers *servers = &driver->servers;
+	size_t count = 1;
+	struct buf text;
+	char *addresses;
+
+	buf_init(&text, ADDRESSES_SIZE_MAX);
+	buf_append_text(&text, driver->address);
+	for (size_t i = 0; i < servers->count; i++)
+		if (&servers->servers[i] != driver_self(driver) && ++count <= ZK_SERVERS_MAX)
+			append_address(&text, driver->config, &servers->servers[i]);
+	addresses = bytes_dup(buf_bytes(&text));
+	buf_release(&text);
+	return addresses;
+}
+
+static int open_listener(struct driver *driver, const char *host, int port, bool is_secure,
+			 struct listener **ret_listener, char **ret_error)
+{
+	const struct config *config = driver->config;
+	int backlog = config->listen_backlog > 0 ? config->listen_backlog : SOMAXCONN;
+	struct conn_options options = {
+		.frame_size_max = (size_t)config->jute_maxbuffer_size,
+		.output_size_max = CLIENTS_OUTPUT_SIZE_MAX,
+		.callbacks = &client_callbacks,
+		.tls = is_secure || config->client_port_unification ? driver->tls.clients : NULL,
+		.takes_plain = !is_secure,
+	};
+	int error = listener_open(driver->loop, host, (uint16_t)port, backlog, &options, on_accept,
+				  driver, ret_listener);
+
+	if (error < 0)
+		return driver_refuse(ret_error, error,
+				     mem_printf("can't listen on %s port %d: %s",
+						host ? host : "any address,", port,
+						strerror(-error)));
+	return 0;
+}
+
+/* What others on this machine find in dataDir. */
+static int tell_address(struct driver *driver, const char *host, int port, char **ret_error)
+{
+	char *address = make_address(host, port);
+	int error = data_dir_write_address(driver->data_path, address);
+
+	if (error < 0) {
+		free(address);
+		return driver_refuse(ret_error, error,
+				     mem_printf("%s: can't be written to: %s", driver->data_path,
+						strerror(-error)));
+	}
+	free(driver->address);
+	driver->address = address;
+	return 0;
+}
+
+/* In place of the listener that is there. */
+static int listen_at(struct driver *driver, const char *host, int port, char **ret_error)
+{
+	struct listener *listener;
+	char *copy;
+	int error = open_listener(driver, host, port, false, &listener, ret_error);
+
+	if (error < 0)
+		return error;
+	error = tell_address(driver, host, listener_port(listener), ret_error);
+	if (error < 0) {
+		listener_close(listener);
+		return error;
+	}
+	copy = host ? mem_strdup(host) : NULL;
+	listener_close(driver->listener);
+	free(driver->client_host);
+	driver->listener = listener;
+	driver->client_host = copy;
+	driver->client_port = listener_port(listener);
+	return 0;
+}
+
+static bool listens_at(const struct driver *driver, const char *host, int port)
+{
+	if (driver->client_port != port)
+		return false;
+	if (is_any_address(host) || is_any_address(driver->client_host))
+		return is_any_address(host) && is_any_address(driver->client_host);
+	return strcmp(driver->client_host, host) == 0;
+}
+
+/* A listener at all addresses of a port keeps every other one from it. */
+static void give_port_up(struct driver *driver)
+{
+	listener_close(driver->listener);
+	driver->listener = NULL;
+}
+
+void driver_move_clients(struct driver *driver, const char *host, int port)
+{
+	bool is_known = driver->move_due_ms != 0;
+	char *sentence = NULL;
+
+	driver->move_due_ms = 0;
+	if (listens_at(driver, host, port))
+		return;
+	if (driver->client_port == port)
+		give_port_up(driver);
+	if (listen_at(driver, host, port, &sentence) == 0) {
+		log_info("node", "serves clients at %s", driver->address);
+		return;
+	}
+	driver->move_due_ms = loop_now_ms(driver->loop) + MOVE_INTERVAL_MS;
+	if (!is_known)
+		log_error("node",
+			  "%s; the ensemble's configuration has the clients there: until it can, "
+			  "they are served at %s",
+			  sentence, driver->address);
+	free(sentence);
+	if (driver->listener ||
+	    listen_at(driver, driver->client_host, driver->client_port, &sentence) == 0)
+		return;
+	driver_fail(driver, "node", sentence);
+	free(sentence);
+}
+
+void driver_move_clients_if_due(struct driver *driver)
+{
+	const struct quorum_server *self = driver_self(driver);
+
+	if (driver->move_due_ms == 0 || loop_now_ms(driver->loop) < driver->move_due_ms)
+		return;
+	if (self->client_host)
+		driver_move_clients(driver, self->client_host, self->client_port);
+	else
+		driver->move_due_ms = 0; /* by a newer configuration it is where it is */
+}
+
+static int listen_for_tls(struct driver *driver, char **ret_error)
+{
+	const char *host = driver->config->secure_client_port_address;
+	int error = open_listener(driver, host, driver->config->secure_client_port, true,
+				  &driver->secure_listener, ret_error);
+
+	if (error < 0)
+		return error;
+	driver->secure_client_port = listener_port(driver->secure_listener);
+	if (driver->listener)
+		return 0;
+	return tell_address(driver, host, driver->secure_client_port, ret_error);
+}
+
+int driver_listen(struct driver *driver, char **ret_error)
+{
+	const struct config *config = driver->config;
+	int error = 0;
+
+	driver->client_port = driver->secure_client_port = -1;
+	if (config->client_port >= 0)
+		error = listen_at(driver, config->client_port_address, config->client_port,
+				  ret_error);
+	if (error == 0 && config->secure_client_port >= 0)
+		error = listen_for_tls(driver, ret_error);
+	return error;
+}
+
+void driver_unlisten(struct driver *driver)
+{
+	listener_close(driver->listener);
+	listener_close(driver->secure_listener);
+	driver->listener = NULL;
+	driver->secure_listener = NULL;
+	driver->move_due_ms = 0;
+}

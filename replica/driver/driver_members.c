@@ -1,0 +1,160 @@
+/* The ensemble's configuration has changed: files, connections and listeners follow. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "replica/config/dynamic_config.h"
+#include "replica/driver/driver_impl.h"
+#include "src/base/assert.h"
+#include "src/base/log.h"
+#include "src/base/mem.h"
+
+/* ---- files ---- */
+
+/* What is told, acknowledged or committed from here on depends on it: so it has to be on disk. */
+static void store_members(struct driver *driver)
+{
+	const struct zab *zab = replica_zab(driver->replica);
+	const struct members *members = zab_members(zab);
+	char *sentence = NULL;
+	int error = 0;
+
+	if (members->version != driver->members_version)
+		error = dynamic_config_store(driver->config, members, &sentence);
+	if (error == 0)
+		error = dynamic_config_store_next(driver->config, zab_last_seen(zab), &sentence);
+	if (error == 0)
+		driver->members_version = members->version;
+	else
+		driver_fail(driver, "node", sentence);
+	free(sentence);
+}
+
+/* ---- who is connected to ---- */
+
+static struct quorum_server *find(const struct driver_servers *servers, int64_t sid)
+{
+	for (size_t i = 0; i < servers->count; i++)
+		if (servers->servers[i].id == sid)
+			return &servers->servers[i];
+	return NULL;
+}
+
+static void add(struct driver_servers *servers, const struct members *members)
+{
+	for (size_t i = 0; members && i < members->count; i++) {
+		const struct member *member = &members->members[i];
+		char *why;
+		int error;
+
+		if (find(servers, member->sid))
+			continue;
+		error = quorum_server_parse(member->sid, member->address,
+					    &servers->servers[servers->count], &why);
+		ASSERT(error == 0); /* members_parse has read it */
+		servers->count++;
+	}
+}
+
+/* By GSSAPI, who connects is to be of one of their hosts. */
+static void tell_sasl(struct driver *driver)
+{
+	driver->peer_sasl.servers = driver->servers.servers;
+	driver->peer_sasl.server_count = driver->servers.count;
+}
+
+void driver_begin_servers(struct driver *driver)
+{
+	const struct config *config = driver->config;
+	struct driver_servers *servers = &driver->servers;
+
+	servers->servers = mem_zalloc((config->server_count + 1) * sizeof(*servers->servers));
+	for (size_t i = 0; i < config->server_count; i++)
+		quorum_server_copy(&servers->servers[servers->count++], &config->servers[i]);
+	driver->members_version = (zxid_t)config_version(config);
+	tell_sasl(driver);
+}
+
+void driver_release_servers(struct driver_servers *servers)
+{
+	for (size_t i = 0; i < servers->count; i++)
+		quorum_server_release(&servers->servers[i]);
+	free(servers->servers);
+	*servers = (struct driver_servers){0};
+}
+
+/* A server that was removed goes on where it is. */
+static void keep_self(struct driver_servers *servers, const struct driver_servers *before,
+		      int64_t myid)
+{
+	if (!find(servers, myid))
+		quorum_server_copy(&servers->servers[servers->count++], find(before, myid));
+}
+
+const struct quorum_server *driver_self(const struct driver *driver)
+{
+	return find(&driver->servers, driver->config->myid);
+}
+
+/* ---- where it listens ---- */
+
+/* Of a line without a client part clientPort is the place, and nobody else's business. */
+static bool is_same_client_place(const struct quorum_server *a, const struct quorum_server *b)
+{
+	return !b->client_host || (a->client_host && strcmp(a->client_host, b->client_host) == 0 &&
+				   a->client_port == b->client_port);
+}
+
+static void move_peers(struct driver *driver, const struct quorum_server *to)
+{
+	struct peers_places places;
+	char *sentence = NULL;
+
+	peers_places_find(driver->loop, &places, to, driver->config->quorum_listen_on_all_ips,
+			  (uint16_t)driver->config->observer_master_port);
+	peers_links_move(driver->links, &places);
+	if (peers_election_move(driver->election, &places, &sentence) < 0)
+		driver_fail(driver, "node", sentence);
+	free(sentence);
+}
+
+static bool is_same_election_place(const struct quorum_server *a, const struct quorum_server *b)
+{
+	if (!quorum_server_is_at_same_place(a, b))
+		return false;
+	for (size_t i = 0; i < a->address_count; i++)
+		if (a->addresses[i].election_port != b->addresses[i].election_port)
+			return false;
+	return true;
+}
+
+/* ---- all of it ---- */
+
+void driver_follow_members(struct driver *driver)
+{
+	const struct zab *zab = replica_zab(driver->replica);
+	const struct members *last_seen = zab_last_seen(zab);
+	struct driver_servers before = driver->servers;
+	struct driver_servers *servers = &driver->servers;
+	int64_t myid = driver->config->myid;
+	size_t count_max = zab_members(zab)->count + (last_seen ? last_seen->count : 0) + 1;
+	const struct quorum_server *old_self = find(&before, myid);
+	const struct quorum_server *self;
+
+	store_members(driver);
+	*servers = (struct driver_servers){
+		.servers = mem_zalloc(count_max * sizeof(*servers->servers))};
+	add(servers, zab_members(zab));
+	add(servers, last_seen);
+	keep_self(servers, &before, myid);
+	self = find(servers, myid);
+	peers_links_set_servers(driver->links, servers->servers, servers->count);
+	peers_election_set_servers(driver->election, servers->servers, servers->count);
+	tls_setup_set_servers(&driver->tls, servers->servers, servers->count);
+	tell_sasl(driver);
+	if (!is_same_election_place(old_self, self))
+		move_peers(driver, self);
+	if (!is_same_client_place(old_self, self))
+		driver_move_clients(driver, self->client_host, self->client_port);
+	driver_release_servers(&before);
+}

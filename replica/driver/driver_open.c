@@ -1,0 +1,111 @@
+/* What a driver opens before it serves: its directories and its store. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "replica/data/recovery.h"
+#include "replica/data/takeover.h"
+#include "replica/driver/driver_impl.h"
+#include "replica/store/data_dir.h"
+#include "replica/store/store_replace.h"
+#include "src/base/mem.h"
+
+static int make_directories(struct driver *driver, char **ret_error)
+{
+	const struct config *config = driver->config;
+	int error = data_dir_make(config->data_dir);
+
+	if (error < 0)
+		return driver_refuse(ret_error, error,
+				     mem_printf("%s: dataDir: %s can't be made: %s", config->file,
+						config->data_dir, strerror(-error)));
+	error = data_dir_make(config->data_log_dir);
+	if (error < 0)
+		return driver_refuse(ret_error, error,
+				     mem_printf("%s: dataLogDir: %s can't be made: %s",
+						config->file, config->data_log_dir,
+						strerror(-error)));
+	return 0;
+}
+
+/* The sentence of a refusal; of a directory that is in use, with the address that serves it. */
+static int refuse_store(struct driver *driver, char **ret_error, int error,
+			const struct store_refusal *refusal)
+{
+	char *address = error == -EBUSY ? data_dir_read_address(driver->data_path) : NULL;
+
+	if (address)
+		*ret_error = mem_printf("%s; it serves at %s", refusal->text, address);
+	else
+		*ret_error = mem_strdup(refusal->text);
+	free(address);
+	return error;
+}
+
+/*
+ * The process that has the client port is the only server here: Apache's has let its data go, and
+ * no other can begin to change it meanwhile.
+ */
+static int take_over(struct driver *driver, struct takeover *takeover, char **ret_error)
+{
+	struct store_refusal refusal = {0};
+	int error = driver_listen(driver, ret_error);
+
+	if (error == 0 && takeover_run(takeover, &refusal) < 0)
+		error = driver_refuse(ret_error, -EBADMSG, mem_strdup(refusal.text));
+	/* The driver listens again once it can answer. */
+	driver_unlisten(driver);
+	free(driver->address);
+	driver->address = NULL;
+	uv_update_time(&driver->loop->uv); /* it can have taken long */
+	return error;
+}
+
+static int look_at_apache_data(struct driver *driver, char **ret_error)
+{
+	struct store_refusal refusal = {0};
+	struct takeover *takeover;
+	bool is_due;
+	int error = takeover_open(driver->config, &takeover, &is_due, &refusal);
+
+	if (error)
+		return refuse_store(driver, ret_error, error, &refusal);
+	if (is_due)
+		error = take_over(driver, takeover, ret_error);
+	else if (takeover_run(takeover, &refusal) < 0)
+		error = driver_refuse(ret_error, -EBADMSG, mem_strdup(refusal.text));
+	takeover_free(takeover);
+	return error;
+}
+
+int driver_open_store(struct driver *driver, char **ret_error)
+{
+	struct store_options options = {
+		.data_dir = driver->config->data_dir,
+		.log_dir = driver->config->data_log_dir,
+		.myid = config_is_ensemble(driver->config) ? driver->config->myid : STORE_MYID_NONE,
+		.gathers = true,
+	};
+	struct store_refusal refusal = {0};
+	int error = make_directories(driver, ret_error);
+
+	if (error < 0)
+		return error;
+	error = store_replace_resume(options.data_dir, options.log_dir, &refusal);
+	if (error < 0)
+		return driver_refuse(ret_error, error, mem_strdup(refusal.text));
+	error = look_at_apache_data(driver, ret_error);
+	if (error < 0)
+		return error;
+	error = store_open(&options, &driver_store_events, driver, &driver->store, &refusal);
+	if (error < 0)
+		return refuse_store(driver, ret_error, error, &refusal);
+	data_dir_remove_address(driver->data_path);
+	error = recovery_run(driver->store, driver->config, driver->metrics, &driver->replica,
+			     &refusal);
+	if (error < 0)
+		return refuse_store(driver, ret_error, error, &refusal);
+	replica_set_metrics(driver->replica, driver->metrics);
+	driver->written = store_state(driver->store)->tree_zxid;
+	return 0;
+}

@@ -1,0 +1,506 @@
+#include "replica/driver/driver_impl.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "replica/data/takeover.h"
+#include "replica/store/data_dir.h"
+#include "src/base/assert.h"
+#include "src/base/endian.h"
+#include "src/base/log.h"
+#include "src/base/mem.h"
+
+enum {
+	/* Of one link. What a leader keeps for a learner's DIFF, what is proposed and not yet
+	   committed, and room beside both. */
+	LINK_OUTPUT_SIZE_MAX = 256 << 20,
+	/* Of a packet, or of a field of a snapshot, that is not whole yet. */
+	LINK_INPUT_EXTRA_SIZE = 4 << 20,
+	BIND_RETRY_SECONDS = 1,
+};
+
+/* ---- snapshots for learners ---- */
+
+struct snapshot_stream {
+	struct list link; /* on driver->streams, the oldest first */
+	zab_link_t to;
+	struct store_snapshot *snapshot; /* NULL: it waits until fewer are on their way */
+};
+
+static struct snapshot_stream *find_stream(const struct driver *driver, zab_link_t to)
+{
+	list_for_each (&driver->streams, at) {
+		struct snapshot_stream *stream = list_item(at, struct snapshot_stream, link);
+
+		if (stream->to == to)
+			return stream;
+	}
+	return NULL;
+}
+
+static void free_stream(struct snapshot_stream *stream)
+{
+	list_remove(&stream->link);
+	store_close_snapshot(stream->snapshot);
+	free(stream);
+}
+
+/* The link has gone, and what was on its way. */
+static void drop_stream(struct driver *driver, zab_link_t to)
+{
+	struct snapshot_stream *stream = find_stream(driver, to);
+
+	if (stream)
+		free_stream(stream);
+}
+
+/* A learner whose stream ends early connects again. */
+static void fail_stream(struct driver *driver, struct snapshot_stream *stream, const char *why)
+{
+	zab_link_t to = stream->to;
+
+	log_error("store", "a snapshot can't be read for %s: %s",
+		  peers_links_address(driver->links, to), why);
+	free_stream(stream);
+	peers_links_end(driver->links, to);
+	replica_link_closed(driver->replica, to);
+	driver_pump(driver);
+}
+
+static void begin_stream(struct driver *driver, struct snapshot_stream *stream)
+{
+	struct store_refusal refusal = {0};
+	zab_link_t to = stream->to;
+	zxid_t zxid;
+
+	if (store_open_snapshot(driver->store, &zxid, &stream->snapshot, &refusal) < 0) {
+		fail_stream(driver, stream, refusal.text);
+		return;
+	}
+	log_info("quorum", "%s: is sent a snapshot of 0x%" PRIx64,
+		 peers_links_address(driver->links, to), (uint64_t)zxid);
+	/* The core sends SNAP; what is sent from then on has to wait. */
+	replica_snapshot_opened(driver->replica, to, zxid);
+	driver_pump(driver);
+	peers_links_begin_stream(driver->links, to);
+}
+
+static void begin_waiting_streams(struct driver *driver)
+{
+	struct snapshot_stream *waiting = NULL;
+	int count = 0;
+
+	list_for_each (&driver->streams, at) {
+		struct snapshot_stream *stream = list_item(at, struct snapshot_stream, link);
+
+		count += stream->snapshot != NULL;
+		if (!waiting && !stream->snapshot)
+			waiting = stream;
+	}
+	if (waiting && count < driver->config->snapshots_max)
+		begin_stream(driver, waiting);
+}
+
+static void measure_streams(struct driver *driver)
+{
+	int64_t count = 0;
+
+	list_for_each (&driver->streams, at)
+		count++;
+	metrics_observe(driver->metrics, METRIC_SNAPSHOTS_IN_FLIGHT, count);
+}
+
+static void send_snapshot(struct driver *driver, zab_link_t to)
+{
+	struct snapshot_stream *stream = mem_zalloc(sizeof(*stream));
+
+	ASSERT(!find_stream(driver, to));
+	stream->to = to;
+	list_append(&driver->streams, &stream->link);
+	measure_streams(driver);
+	/* Not from here: an action is not the place for an event. */
+}
+
+static void end_stream(struct driver *driver, struct snapshot_stream *stream)
+{
+	zab_link_t to = stream->to;
+
+	free_stream(stream);
+	peers_links_end_stream(driver->links, to);
+	replica_snapshot_sent(driver->replica, to);
+	driver_pump(driver);
+}
+
+static bool on_wants_chunk(zab_link_t link, void *data)
+{
+	struct driver *driver = data;
+	struct snapshot_stream *stream = find_stream(driver, link);
+	struct store_refusal refusal = {0};
+	struct bytes piece;
+	int state;
+
+	if (!stream || driver_is_over(driver))
+		return false;
+	state = store_snapshot_read(stream->snapshot, &piece, &refusal);
+	if (state == STORE_SNAPSHOT_PIECE)
+		peers_links_chunk(driver->links, link, piece);
+	else if (state == STORE_SNAPSHOT_END)
+		end_stream(driver, stream);
+	else if (state < 0)
+		fail_stream(driver, stream, refusal.text);
+	return state != STORE_SNAPSHOT_WAIT;
+}
+
+/* ---- events: the election ---- */
+
+/* Apache's server drops the message alone, but what comes behind it is no better. */
+static bool is_notification(struct bytes frame)
+{
+	struct notification notification;
+
+	return notification_read(frame, &notification) == 0;
+}
+
+static void on_notification(int64_t sid, struct bytes frame, void *data)
+{
+	struct driver *driver = data;
+
+	if (driver_is_over(driver))
+		return;
+	driver_enter(driver);
+	replica_notification(driver->replica, sid, frame);
+	driver_pump(driver);
+}
+
+static void on_reach(int64_t sid, enum election_reach reach, void *data)
+{
+	struct driver *driver = data;
+
+	if (driver_is_over(driver))
+		return;
+	driver_enter(driver);
+	replica_set_reachable(driver->replica, sid, reach);
+	driver_pump(driver);
+}
+
+/* ---- events: links ---- */
+
+static void on_link_accepted(zab_link_t link, void *data)
+{
+	struct driver *driver = data;
+
+	if (driver_is_over(driver))
+		return;
+	driver_enter(driver);
+	if (!driver->is_listening) {
+		peers_links_end(driver->links, link);
+		return;
+	}
+	replica_link_accepted(driver->replica, link);
+	driver_pump(driver);
+}
+
+static void on_link_connected(zab_link_t link, void *data)
+{
+	struct driver *driver = data;
+	uint64_t connect_count = driver->connect_count;
+
+	if (driver_is_over(driver))
+		return;
+	driver_enter(driver);
+	/* The core gave this attempt up in this very turn. */
+	if (driver->connect_count != connect_count) {
+		peers_links_end(driver->links, link);
+		return;
+	}
+	driver->leader_link = link;
+	driver->is_leader_paused = false;
+	replica_connected(driver->replica, link);
+	driver_pump(driver);
+}
+
+static void on_link_closed(zab_link_t link, void *data)
+{
+	struct driver *driver = data;
+
+	drop_stream(driver, link);
+	if (driver_is_over(driver))
+		return;
+	driver->lost_link = link;
+	driver_enter(driver);
+	if (driver->lost_link != ZAB_LINK_NONE)
+		replica_link_closed(driver->replica, link);
+	driver->lost_link = ZAB_LINK_NONE;
+	driver_pump(driver);
+}
+
+/* The disk is behind what the leader sends: it has to wait. */
+static void pause_leader(struct driver *driver)
+{
+	if (driver->leader_link == ZAB_LINK_NONE || driver->is_leader_paused ||
+	    driver_store_has_room(driver))
+		return;
+	driver->is_leader_paused = true;
+	peers_links_set_paused(driver->links, driver->leader_link, true);
+}
+
+static void resume_leader(struct driver *driver)
+{
+	if (!driver->is_leader_paused || !driver_store_has_room(driver))
+		return;
+	driver->is_leader_paused = false;
+	peers_links_set_paused(driver->links, driver->leader_link, false);
+}
+
+static size_t on_link_bytes(zab_link_t link, struct bytes bytes, void *data)
+{
+	struct driver *driver = data;
+	size_t used;
+
+	if (driver_is_over(driver))
+		return bytes_size(bytes);
+	driver_enter(driver);
+	if (!peers_links_has(driver->links, link))
+		return bytes_size(bytes);
+	used = replica_link_bytes(driver->replica, link, bytes);
+	driver_pump(driver);
+	if (link == driver->leader_link)
+		pause_leader(driver);
+	return used;
+}
+
+/* ---- actions ---- */
+
+static void end_link(struct driver *driver, zab_link_t link)
+{
+	if (link == driver->leader_link)
+		driver->leader_link = ZAB_LINK_NONE;
+	if (link == driver->lost_link)
+		driver->lost_link = ZAB_LINK_NONE;
+	drop_stream(driver, link);
+	peers_links_end(driver->links, link);
+}
+
+/* A learner gets what it lacks, or loses what it has too much: LearnerHandler's DIFF_COUNT. */
+static bool is_sync_by_log(struct bytes packet)
+{
+	uint32_t type = bytes_size(packet) >= 4 ? endian_get_u32(packet.data) : 0;
+
+	return type == ZAB_DIFF || type == ZAB_TRUNC;
+}
+
+bool driver_perform_peer(struct driver *driver, const struct zab_action *action)
+{
+	/* Leaving the others, it may still want something of them. */
+	if (!driver->links || !driver->election)
+		return true;
+	switch (action->type) {
+	case ZAB_NOTIFY:
+		peers_election_send(driver->election, action->sid, action->bytes);
+		return true;
+	case ZAB_LISTEN:
+		driver->is_listening = true;
+		if (action->is_master)
+			peers_links_listen_for_observers(driver->links);
+		else
+			peers_links_listen(driver->links);
+		return true;
+	case ZAB_UNLISTEN:
+		driver->is_listening = false;
+		peers_links_unlisten(driver->links);
+		return true;
+	case ZAB_CONNECT:
+		driver->connect_count++;
+		if (action->is_master)
+			peers_links_connect_as_observer(driver->links, action->sid,
+							action->deadline_ms);
+		else
+			peers_links_connect(driver->links, action->sid, action->deadline_ms);
+		return true;
+	case ZAB_DISCONNECT:
+		driver->connect_count++;
+		peers_links_disconnect(driver->links);
+		return true;
+	case ZAB_SEND:
+		if (is_sync_by_log(action->bytes))
+			metrics_count(driver->metrics, METRIC_DIFFS_SENT, 1);
+		peers_links_send(driver->links, action->link, action->bytes);
+		return true;
+	case ZAB_SEND_SNAPSHOT:
+		metrics_count(driver->metrics, METRIC_SNAPSHOTS_SENT, 1);
+		send_snapshot(driver, action->link);
+		return true;
+	case ZAB_MEMBERS:
+		driver_follow_members(driver);
+		return true;
+	case ZAB_CLOSE:
+		end_link(driver, action->link);
+		return true;
+	default:
+		return false;
+	}
+}
+
+void driver_update_peers(struct driver *driver)
+{
+	if (!driver->links)
+		return;
+	resume_leader(driver);
+	begin_waiting_streams(driver);
+	peers_links_feed_streams(driver->links);
+}
+
+/* ---- life ---- */
+
+static struct peers_tls tls_of(const struct driver *driver)
+{
+	return (struct peers_tls){
+		.context = driver->tls.quorum,
+		.dials = driver->config->quorum_has_tls,
+		.takes_plain = driver->config->quorum_port_unification,
+	};
+}
+
+static void open_links(struct driver *driver, const struct peers_places *places)
+{
+	static const struct peers_links_events events = {
+		.accepted = on_link_accepted,
+		.connected = on_link_connected,
+		.bytes = on_link_bytes,
+		.closed = on_link_closed,
+		.wants_chunk = on_wants_chunk,
+	};
+	const struct config *config = driver->config;
+	const struct peers_links_options options = {
+		.servers = driver->servers.servers,
+		.server_count = driver->servers.count,
+		.places = places,
+		.tls = tls_of(driver),
+		.input_size_max = 2 * (size_t)config->jute_maxbuffer_size + LINK_INPUT_EXTRA_SIZE,
+		.output_size_max = LINK_OUTPUT_SIZE_MAX,
+		.first_timeout_ms = (msec_t)config->tick_time_ms * config->init_limit_ticks,
+		.connect_timeout_ms = (msec_t)config->tick_time_ms * config->sync_limit_ticks,
+		.retry_ms = config->leader_retry_ms,
+		.sasl = driver_peer_sasl(driver),
+	};
+
+	driver->links = peers_links_new(driver->loop, &options, &events, driver);
+}
+
+static int open_election(struct driver *driver, const struct peers_places *places, char **ret_error)
+{
+	static const struct peers_election_events events = {
+		.is_notification = is_notification,
+		.notification = on_notification,
+		.reach = on_reach,
+	};
+	const struct config *config = driver->config;
+	const struct peers_election_options options = {
+		.servers = driver->servers.servers,
+		.server_count = driver->servers.count,
+		.myid = config->myid,
+		.places = places,
+		.tls = tls_of(driver),
+		.tells_all_addresses = config->multi_address,
+		.initiation_timeout_ms =
+			config->initiation_timeout_ms > 0
+				? config->initiation_timeout_ms
+				: (msec_t)config->tick_time_ms * config->sync_limit_ticks,
+		.connect_timeout_ms = config->peer_connect_timeout_ms,
+		.keeps_alive = config->peer_keep_alive,
+		.sasl = driver_peer_sasl(driver),
+	};
+
+	return peers_election_open(driver->loop, &options, &events, driver, &driver->election,
+				   ret_error);
+}
+
+static void say_who_it_is(const struct driver *driver)
+{
+	const struct config *config = driver->config;
+
+	log_info("node", "is server %" PRId64 " of an ensemble of %zu, %zu of them voters",
+		 config->myid, config->server_count, config_voter_count(config));
+	/* Whoever starts two of three new servers, and waits, reads this. */
+	if (store_state(driver->store)->standing != ZAB_EMPTY ||
+	    data_dir_may_bootstrap(config->data_dir))
+		return;
+	if (takeover_has_old_data(config))
+		log_warn("node",
+			 "has no data but what it had before it served by zkfsd: it votes when a "
+			 "leader has given it theirs. To go on with that old data: zkfsd --import "
+			 "%s %s; a new ensemble begins with an empty file %s/initialize",
+			 config->data_dir, config->file, config->data_dir);
+	else if (config->db_autocreate)
+		log_info("node",
+			 "has no data: it votes when all voters are there and none has data of an "
+			 "ensemble, or when a leader has given it theirs; a new ensemble of fewer "
+			 "begins with an empty file %s/initialize",
+			 config->data_dir);
+	else
+		log_info(
+			"node",
+			"has no data, and db.autocreate is false: it votes when a leader has given "
+			"it theirs; a new ensemble begins with an empty file %s/initialize",
+			config->data_dir);
+}
+
+static int try_to_listen(struct driver *driver, const struct peers_places *places, char **ret_error)
+{
+	int error = peers_links_try_to_listen(driver->links, ret_error);
+
+	return error < 0 ? error : open_election(driver, places, ret_error);
+}
+
+/* The process that has the port may be about to end, and an address that isn't there yet about to
+ * come. */
+static int listen_in_time(struct driver *driver, const struct peers_places *places,
+			  char **ret_error)
+{
+	int tries_max = driver->config->bind_tries_max;
+	int error = try_to_listen(driver, places, ret_error);
+
+	for (int tries = 1; error < 0 && (tries_max == 0 || tries < tries_max); tries++) {
+		log_warn("peers", "%s; tries again", *ret_error);
+		free(*ret_error);
+		(void)sleep(BIND_RETRY_SECONDS); /* a signal ends the process, or only the wait */
+		error = try_to_listen(driver, places, ret_error);
+	}
+	return error;
+}
+
+int driver_open_peers(struct driver *driver, char **ret_error)
+{
+	struct peers_places places;
+	int error;
+
+	if (!config_is_ensemble(driver->config))
+		return 0;
+	driver_begin_servers(driver);
+	peers_places_find(driver->loop, &places, driver_self(driver),
+			  driver->config->quorum_listen_on_all_ips,
+			  (uint16_t)driver->config->observer_master_port);
+	open_links(driver, &places);
+	error = listen_in_time(driver, &places, ret_error);
+	if (error == 0)
+		say_who_it_is(driver);
+	/* The databases may have taken long to open, and the own names to resolve. */
+	loop_catch_up(driver->loop);
+	return error;
+}
+
+void driver_close_peers(struct driver *driver)
+{
+	struct list *first;
+
+	while ((first = list_first(&driver->streams)))
+		free_stream(list_item(first, struct snapshot_stream, link));
+	peers_links_free(driver->links);
+	peers_election_close(driver->election);
+	driver->links = NULL;
+	driver->election = NULL;
+	driver->leader_link = ZAB_LINK_NONE;
+}

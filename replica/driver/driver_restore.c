@@ -1,0 +1,71 @@
+/* A standalone goes on with other data, as if it had been started anew with them. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "replica/data/import.h"
+#include "replica/driver/driver_impl.h"
+#include "replica/store/data_dir.h"
+#include "src/base/assert.h"
+#include "src/base/log.h"
+#include "src/base/mem.h"
+
+/* What was answered is in the log, and the store finishes what was appended. */
+static void close_data(struct driver *driver)
+{
+	driver_close_clients(driver);
+	driver_unlisten(driver);
+	data_dir_remove_address(driver->data_path);
+	if (driver->ticked)
+		store_uncork(driver->store);
+	driver->ticked = false;
+	(void)uv_idle_stop(&driver->look); /* always 0 */
+	store_close(driver->store);
+	replica_free(driver->replica);
+	driver->store = NULL;
+	driver->replica = NULL;
+}
+
+static int open_data(struct driver *driver, char **ret_error)
+{
+	int error = driver_open_store(driver, ret_error);
+
+	if (!error)
+		error = driver_listen(driver, ret_error);
+	if (error)
+		return error;
+	loop_catch_up(driver->loop); /* it can have taken long */
+	driver->changed_ms = 0;
+	driver->request_count = driver->append_count = 0;
+	driver->pace = (struct pace){0};
+	store_start(driver->store);
+	replica_start(driver->replica, loop_now_ms(driver->loop), driver_wall_ms());
+	replica_set_intake(driver->replica, driver->intake);
+	return 0;
+}
+
+int driver_restore(struct driver *driver, const char *path, struct store_refusal *ret_refusal)
+{
+	msec_t began_ms = (msec_t)(uv_hrtime() / 1000000);
+	char *sentence = NULL;
+	int error;
+
+	ASSERT(!config_is_ensemble(driver->config));
+	if (driver->state != DRIVER_SERVING)
+		return store_refuse(ret_refusal, -ESHUTDOWN, "this server is stopping");
+	log_warn("node", "a snapshot replaces what this server has (restore)");
+	close_data(driver);
+	error = import_restore(driver->config, path, ret_refusal);
+	if (open_data(driver, &sentence) < 0) {
+		/* The store has the one or the other, and the next start will find it. */
+		driver_fail(driver, "node", sentence);
+		free(sentence);
+		return store_refuse(ret_refusal, -EIO, "the data can't be opened again");
+	}
+	driver_pump(driver);
+	metrics_observe(driver->metrics, METRIC_RESTORE_TIME,
+			(msec_t)(uv_hrtime() / 1000000) - began_ms);
+	log_info("node", "goes on with %s data; serves clients at %s",
+		 error ? "its old" : "the snapshot's", driver->address);
+	return error;
+}

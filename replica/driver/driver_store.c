@@ -1,0 +1,351 @@
+#include "replica/driver/driver_impl.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/eventfd.h>
+
+#include "replica/data/recovery.h"
+#include "replica/store/data_dir.h"
+#include "src/base/log.h"
+#include "src/base/mem.h"
+
+enum {
+	/*
+	 * Changes that are not very many go to the tree's database when no other has come for a
+	 * while, or after some time at the latest. Commits of the log wait behind each write-out.
+	 */
+	WRITEOUT_QUIET_MS = 500,
+	WRITEOUT_INTERVAL_MS = 3000,
+	/*
+	 * Changes that are worth a write-out of their own. It is one transaction, and
+	 * whoever waits for the disk waits for all of it: some ten ms.
+	 */
+	WRITEOUT_COUNT = 4000,
+	WRITEOUT_SIZE = 4 << 20,
+	/*
+	 * The lag at which an idle tree worker is given what there is: late, as each time the same
+	 * znodes are written again, but so that it is done before intake slows.
+	 */
+	WRITEOUT_LAG = PACE_LAG_FREE / 5 * 4,
+	/* Log bytes that wait for the disk at which new transactions have to wait, too. */
+	APPEND_QUEUE_SIZE = 64 << 20,
+	/* Changes of the tree that wait for a write-out, at which a leader has to wait. */
+	CHANGES_SIZE_MAX = 64 << 20,
+};
+
+_Static_assert((int)ZAB_MARKS_SIZE_MAX <= (int)STORE_MARKS_SIZE_MAX, "the store keeps all marks");
+
+/* ---- events ---- */
+
+/* Of a staged log the replica hears when the generation is installed. */
+static void on_log_durable(zxid_t zxid, void *data)
+{
+	struct driver *driver = data;
+
+	driver->request_count = 0;
+	driver->append_count = 0;
+	if (driver->state == DRIVER_FAILED || driver->staging != DRIVER_STAGING_NOTHING)
+		return;
+	driver_enter(driver);
+	replica_logged(driver->replica, zxid);
+	driver_pump(driver);
+}
+
+/* From a generation that is being replaced nothing more is told. */
+static void on_tree_durable(zxid_t zxid, void *data)
+{
+	struct driver *driver = data;
+
+	pace_passed(&driver->pace, loop_now_ms(driver->loop), pace_lag(store_lag(driver->store)));
+	log_debug("store", "the tree's database is at zxid 0x%" PRIx64, (uint64_t)zxid);
+	if (driver->state == DRIVER_FAILED || driver->staging == DRIVER_STAGING_INSTALLED)
+		return;
+	driver_enter(driver);
+	replica_tree_durable(driver->replica, zxid);
+	driver_pump(driver);
+}
+
+static void on_epochs_durable(void *data)
+{
+	struct driver *driver = data;
+
+	if (driver->state == DRIVER_FAILED)
+		return;
+	if (driver->staging == DRIVER_STAGING_INSTALLED)
+		driver->staging = DRIVER_STAGING_NOTHING;
+	driver_enter(driver);
+	replica_epochs_durable(driver->replica);
+	driver_pump(driver);
+}
+
+static void on_truncated(void *data)
+{
+	struct driver *driver = data;
+
+	if (driver->state == DRIVER_FAILED)
+		return;
+	driver_enter(driver);
+	replica_truncated(driver->replica);
+	driver_pump(driver);
+}
+
+static void on_store_failed(const char *sentence, void *data)
+{
+	driver_fail(data, "store", sentence);
+}
+
+/* On a worker's thread. */
+static void on_store_notify(void *data)
+{
+	struct driver *driver = data;
+
+	(void)!eventfd_write(driver->news_fd, 1); /* can't fail: the loop empties the counter */
+}
+
+const struct store_events driver_store_events = {
+	.notify = on_store_notify,
+	.log_durable = on_log_durable,
+	.epochs_durable = on_epochs_durable,
+	.truncated = on_truncated,
+	.tree_durable = on_tree_durable,
+	.log_took = driver_note_log,
+	.tree_took = driver_note_tree,
+	.failed = on_store_failed,
+};
+
+/* ---- pace ---- */
+
+void driver_warn_of_slow_disk(struct driver *driver)
+{
+	int64_t slowest_ms = store_take_slowest_us(driver->store) / 1000;
+
+	if (slowest_ms > driver->config->slow_commit_ms)
+		log_warn("store",
+			 "writing to the log took %" PRId64 " ms, and whoever writes has waited "
+			 "for it (fsync.warningthresholdms)",
+			 slowest_ms);
+}
+
+/* New transactions wait while the disk is behind: restarts stay short, and memory bounded. */
+void driver_update_intake(struct driver *driver)
+{
+	bool is_admitted = pace_admits(&driver->pace, loop_now_ms(driver->loop),
+				       pace_lag(store_lag(driver->store)));
+	bool intake = driver->state == DRIVER_SERVING && is_admitted && driver->late_turns == 0 &&
+		      store_queue_size(driver->store) < APPEND_QUEUE_SIZE;
+
+	if (intake == driver->intake)
+		return;
+	driver->intake = intake;
+	replica_set_intake(driver->replica, intake);
+	driver_pump(driver);
+}
+
+msec_t driver_intake_due_ms(const struct driver *driver)
+{
+	return pace_due_ms(&driver->pace, loop_now_ms(driver->loop));
+}
+
+/* Few znodes that change often are written seldom; but then the log, and not they, sets the pace.
+ */
+static bool is_tree_far_behind(const struct driver *driver)
+{
+	return !store_is_writing_tree(driver->store) &&
+	       pace_lag(store_lag(driver->store)) >= WRITEOUT_LAG;
+}
+
+static msec_t due_by_time_ms(const struct driver *driver)
+{
+	msec_t quiet_ms = driver->last_changed_ms + WRITEOUT_QUIET_MS;
+	msec_t latest_ms = driver->changed_ms + WRITEOUT_INTERVAL_MS;
+
+	return quiet_ms < latest_ms ? quiet_ms : latest_ms;
+}
+
+static bool is_writeout_due(const struct driver *driver, const struct tree *tree)
+{
+	return driver->state != DRIVER_SERVING ||
+	       loop_now_ms(driver->loop) >= due_by_time_ms(driver) ||
+	       tree_change_count(tree) >= WRITEOUT_COUNT ||
+	       tree_change_size(tree) >= WRITEOUT_SIZE || is_tree_far_behind(driver);
+}
+
+static void hand_tree_over(struct driver *driver, struct tree *tree)
+{
+	struct store_writeout *writeout = store_writeout_new(tree_zxid(tree), tree_digest(tree));
+
+	if (!store_is_writing_tree(driver->store))
+		pace_begin(&driver->pace, loop_now_ms(driver->loop));
+	tree_take_changes(tree, store_writeout_add, writeout);
+	driver->written = tree_zxid(tree);
+	driver->changed_ms = 0;
+	store_write_tree(driver->store, writeout);
+}
+
+/* The tree is behind its log on disk, but what was applied is in the log: it may be written. */
+void driver_write_tree(struct driver *driver)
+{
+	struct tree *tree = replica_tree(driver->replica);
+
+	if (driver->state == DRIVER_STOPPING)
+		store_hurry(driver->store);
+	if (!tree || tree_zxid(tree) == driver->written)
+		return;
+	if (driver->changed_ms == 0 || tree_zxid(tree) != driver->last_changed)
+		driver->last_changed_ms = loop_now_ms(driver->loop);
+	driver->last_changed = tree_zxid(tree);
+	if (driver->changed_ms == 0)
+		driver->changed_ms = loop_now_ms(driver->loop);
+	if (store_can_write_tree(driver->store) && is_writeout_due(driver, tree))
+		hand_tree_over(driver, tree);
+}
+
+msec_t driver_writeout_due_ms(const struct driver *driver)
+{
+	if (driver->changed_ms == 0 || !store_can_write_tree(driver->store))
+		return INT64_MAX;
+	return due_by_time_ms(driver);
+}
+
+/*
+ * What a leader sends goes to the log's queue or to the stage, and what is committed to the tree in
+ * memory, whose changes wait for the ones before them to be written. None may grow without an end.
+ */
+bool driver_store_has_room(struct driver *driver)
+{
+	struct tree *tree = replica_tree(driver->replica);
+
+	if (store_queue_size(driver->store) >= APPEND_QUEUE_SIZE)
+		return false;
+	if (driver->staging == DRIVER_STAGING_ROWS)
+		return store_can_stage(driver->store);
+	return !tree || store_can_write_tree(driver->store) ||
+	       tree_change_size(tree) < CHANGES_SIZE_MAX;
+}
+
+/* ---- actions ---- */
+
+static void note_proposal(struct driver *driver, int64_t size)
+{
+	struct monitor_proposals *proposals = &driver->proposals;
+
+	if (proposals->last < 0 || size < proposals->min)
+		proposals->min = size;
+	if (size > proposals->max)
+		proposals->max = size;
+	proposals->last = size;
+}
+
+static void append(struct driver *driver, const struct zab_action *action)
+{
+	int error = store_append(driver->store, action->zxid, blob_bytes(action->txn),
+				 action->committed);
+	char sentence[128];
+
+	note_proposal(driver, action->txn->size);
+	driver->append_count++;
+	if (error == 0)
+		return;
+	(void)snprintf(sentence, sizeof(sentence),
+		       "transaction 0x%" PRIx64 " can't be appended to the log: %s",
+		       (uint64_t)action->zxid, strerror(-error));
+	driver_fail(driver, "store", sentence);
+}
+
+static struct store_epochs epochs_of(const struct zab_action *action)
+{
+	return (struct store_epochs){
+		.accepted_epoch = action->accepted_epoch,
+		.current_epoch = action->current_epoch,
+		.standing = action->standing,
+		.marks = action->bytes,
+	};
+}
+
+/* The tree in memory is the staged one, and was written with it. */
+static void install(struct driver *driver, const struct replica_action *action)
+{
+	const struct store_epochs epochs = epochs_of(&action->zab);
+
+	driver->staging = DRIVER_STAGING_INSTALLED;
+	driver->written = action->zab.zxid;
+	driver->changed_ms = 0;
+	store_install_generation(driver->store, action->digest, &epochs);
+}
+
+static void perform_on_disk(struct driver *driver, const struct replica_action *action)
+{
+	const struct zab_action *zab = &action->zab;
+	struct store_epochs epochs;
+
+	switch (zab->type) {
+	case ZAB_APPEND:
+		append(driver, zab);
+		break;
+	case ZAB_SET_EPOCHS:
+		epochs = epochs_of(zab);
+		store_set_epochs(driver->store, &epochs);
+		break;
+	case ZAB_TRUNCATE:
+		store_truncate(driver->store, zab->zxid);
+		break;
+	case ZAB_RECEIVE_SNAPSHOT:
+		driver->staging = DRIVER_STAGING_ROWS;
+		store_begin_generation(driver->store, zab->zxid);
+		break;
+	case ZAB_INSTALL_SNAPSHOT:
+		install(driver, action);
+		break;
+	case ZAB_ABORT_SNAPSHOT:
+		driver->staging = DRIVER_STAGING_NOTHING;
+		store_abort_generation(driver->store);
+		break;
+	default:
+		ASSERT(false);
+	}
+}
+
+bool driver_perform_store(struct driver *driver, const struct replica_action *action)
+{
+	switch (action->type) {
+	case REPLICA_DISK:
+		perform_on_disk(driver, action);
+		return true;
+	case REPLICA_STAGE_SESSION:
+		store_stage_session(driver->store, action->session.id, action->session.timeout_ms);
+		return true;
+	case REPLICA_STAGE_ROW:
+		store_stage_row(driver->store, &action->row);
+		return true;
+	case REPLICA_RELOAD:
+		driver->wants_reload = true;
+		return true;
+	default:
+		return false;
+	}
+}
+
+/* Once the aborted generation is out of the way. It takes as long as a start. */
+void driver_reload_if_wanted(struct driver *driver)
+{
+	struct store_refusal refusal = {0};
+	struct tree *tree;
+
+	if (!driver->wants_reload || driver->state != DRIVER_SERVING ||
+	    !store_is_idle(driver->store))
+		return;
+	driver->wants_reload = false;
+	log_info("store", "loads its own tree again");
+	if (recovery_reload(driver->store, driver->config, replica_committed(driver->replica),
+			    &tree, &refusal) < 0) {
+		driver_fail(driver, "store", refusal.text);
+		return;
+	}
+	driver->written = store_state(driver->store)->tree_zxid;
+	driver->changed_ms = 0;
+	replica_reloaded(driver->replica, tree);
+	driver_pump(driver);
+}

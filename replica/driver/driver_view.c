@@ -1,0 +1,178 @@
+/* What the driver knows, as answers over HTTP want it (replica/admin/view.h). */
+#include <stdio.h>
+#include <string.h>
+
+#include "replica/config/config_show.h"
+#include "replica/driver/driver_admin.h"
+#include "replica/system/environment.h"
+
+/* ---- sources ---- */
+
+static bool next_connection(const void *owner, const void **at,
+			    struct admin_connection *ret_connection)
+{
+	const struct driver *driver = owner;
+	const struct client_socket *client =
+		*at ? clients_next(&driver->clients, *at) : clients_first(&driver->clients);
+
+	/* One without a socket is just ending. */
+	while (client && !client->conn)
+		client = clients_next(&driver->clients, client);
+	if (!client)
+		return false;
+	*at = client;
+	*ret_connection = (struct admin_connection){
+		.id = client->id,
+		.address = conn_peer(client->conn) + 1, /* without Java's slash */
+		.interest = fourletter_interest(client),
+		.is_secure = conn_has_tls(client->conn),
+		.opened_wall_ms = client->opened_wall_ms,
+	};
+	return true;
+}
+
+static bool find_learner(const void *owner, zab_link_t link, struct admin_learner *ret_learner)
+{
+	const struct driver *driver = owner;
+	struct peers_links_traffic traffic;
+
+	if (!driver->links || !peers_links_get_traffic(driver->links, link, &traffic))
+		return false;
+	*ret_learner = (struct admin_learner){
+		.address = peers_links_address(driver->links, link),
+		.opened_wall_ms =
+			driver_wall_ms() - (loop_now_ms(driver->loop) - traffic.opened_ms),
+		.queued_count = traffic.queued_count,
+		.queued_size = traffic.queued_size,
+		.packets_received = traffic.received_count,
+		.packets_sent = traffic.sent_count,
+		.request_count = traffic.request_count,
+	};
+	return true;
+}
+
+static void reset_learners(const void *owner)
+{
+	const struct driver *driver = owner;
+
+	if (driver->links)
+		peers_links_reset_traffic(driver->links);
+}
+
+static void visit_environment(const void *owner, admin_pair_fn *visit, void *data)
+{
+	environment_visit(fourletter_version(), visit, data);
+}
+
+struct property_visit {
+	admin_pair_fn *visit;
+	void *data;
+};
+
+/* System properties begin with "zookeeper.", but for those that have another beginning of their
+ * own.
+ */
+static void visit_property(void *data, const struct config_key *key, const char *name,
+			   const char *value)
+{
+	static const char *const own[] = {"jute.", "java.", "znode.", "readonlymode."};
+	const struct property_visit *visit = data;
+	char full[128];
+
+	if (key && !key->is_system)
+		return;
+	for (size_t i = 0; i < sizeof(own) / sizeof(own[0]); i++)
+		if (strncmp(name, own[i], strlen(own[i])) == 0) {
+			visit->visit(visit->data, name, value ? value : "********");
+			return;
+		}
+	(void)snprintf(full, sizeof(full), "zookeeper.%s", name); /* a long one is cut */
+	visit->visit(visit->data, full, value ? value : "********");
+}
+
+static void visit_properties(const void *owner, admin_pair_fn *visit, void *data)
+{
+	const struct driver *driver = owner;
+	struct property_visit properties = {.visit = visit, .data = data};
+
+	config_show(driver->config, visit_property, &properties);
+}
+
+static const struct admin_sources sources = {
+	.next_connection = next_connection,
+	.find_learner = find_learner,
+	.reset_learners = reset_learners,
+	.visit_environment = visit_environment,
+	.visit_properties = visit_properties,
+};
+
+/* ---- the view ---- */
+
+static void set_settings(const struct driver *driver, struct admin_settings *settings)
+{
+	const struct config *config = driver->config;
+
+	*settings = (struct admin_settings){
+		.client_port = driver->client_port,
+		.secure_client_port = driver->secure_client_port,
+		.data_dir = driver->data_path,
+		.log_dir = driver->log_path,
+		.tick_ms = config->tick_time_ms,
+		.max_client_cnxns = config->max_client_cnxns,
+		.min_session_timeout_ms = config->min_session_timeout_ms,
+		.max_session_timeout_ms = config->max_session_timeout_ms,
+		.server_id = config_is_ensemble(config) ? config->myid : 0,
+		.listen_backlog = config->listen_backlog,
+		.file_text = driver->admin->file_text,
+		.self = driver_self(driver),
+		.auth = &config->auth,
+		.skips_acls = config->skip_acl,
+		.command_url = config->http.command_url,
+	};
+}
+
+/* This server knows better than its own port does. */
+static void add_members(struct driver *driver, struct admin_view *view)
+{
+	struct admin_member *members = survey_members(driver->admin->survey, &view->member_count);
+
+	for (size_t i = 0; i < view->member_count; i++) {
+		if (!members[i].is_self)
+			continue;
+		members[i].state = view->monitor.mode ? ADMIN_MEMBER_SERVES : ADMIN_MEMBER_LOOKING;
+		(void)snprintf(members[i].mode, sizeof(members[i].mode), "%s",
+			       view->monitor.mode ? view->monitor.mode : ""); /* it fits */
+		members[i].zxid = view->monitor.stats.zxid;
+		members[i].connection_count = view->monitor.connection_count;
+	}
+	view->members = members;
+}
+
+void driver_look(struct driver *driver, const struct driver_sight *sight, struct admin_view *view)
+{
+	*view = (struct admin_view){
+		.replica = driver->replica,
+		.sources = &sources,
+		.owner = driver,
+		.data_size = sight->data_size,
+		.log_size = sight->log_size,
+		.slow_sync_count = driver->slow_sync_count,
+		.tree_zxid = store_state(driver->store)->tree_zxid,
+		.tree_wall_ms = driver->tree_wall_ms,
+		.is_stopping = driver->state != DRIVER_SERVING,
+		.trend = &driver->admin->trend,
+		.room_level = driver->data_room.level > driver->log_room.level
+				      ? driver->data_room.level
+				      : driver->log_room.level,
+		.now_ms = loop_now_ms(driver->loop),
+		.metrics = driver->metrics,
+		.word_count = &driver->word_count,
+		.trace_mask = &driver->trace_mask,
+	};
+	driver_monitor(driver, &view->monitor);
+	view->monitor.process = sight->process;
+	view->monitor.hides_process = !driver->config->http.has_process_metrics;
+	view->monitor.process.started_wall_ms = driver_wall_ms() - view->monitor.uptime_ms;
+	set_settings(driver, &view->settings);
+	add_members(driver, view);
+}

@@ -1,0 +1,378 @@
+#include <config.h> /* of configure: the one in quotes is zoo.cfg's */
+
+#include "replica/driver/fourletter.h"
+
+#include <string.h>
+
+#include "replica/admin/json.h"
+#include "replica/admin/opcode_names.h"
+#include "replica/admin/watch_list.h"
+#include "replica/driver/fourletter_dump.h"
+#include "replica/system/environment.h"
+#include "replica/system/process.h"
+#include "src/base/endian.h"
+#include "src/zk/version.h"
+
+static const char version[] = ZK_VERSION;
+
+/* AbstractFourLetterCommand.ZK_NOT_SERVING, and which words are answered all the same. */
+static const char not_serving[] = "This ZooKeeper instance is not currently serving requests\n";
+static const char answered_always[] = "envi gtmk isro ruok stmk";
+
+const char *fourletter_version(void)
+{
+	return version;
+}
+
+/* ---- srvr, stat, cons ---- */
+
+static void print_version(const struct fourletter_view *view, struct buf *answer)
+{
+	buf_printf(answer, "Zookeeper version: %s\n", version);
+	if (replica_is_read_only(view->replica))
+		buf_append_text(answer, "READ-ONLY mode; serving only read-only clients\n");
+}
+
+static bool is_leader(const struct fourletter_view *view)
+{
+	return strcmp(replica_mode(view->replica), "leader") == 0;
+}
+
+static void print_server(const struct fourletter_view *view, struct buf *answer)
+{
+	const struct monitor_proposals *proposals = &view->monitor->proposals;
+	struct server_stats stats;
+
+	server_get_stats(replica_server(view->replica), &stats);
+	buf_printf(answer, "Latency min/avg/max: %lld/", (long long)stats.latency_min_ms);
+	print_average(answer, stats.latency_sum_ms, stats.latency_count);
+	buf_printf(answer, "/%lld\n", (long long)stats.latency_max_ms);
+	buf_printf(answer, "Received: %llu\n",
+		   (unsigned long long)(stats.packets_received + *view->word_count));
+	buf_printf(answer, "Sent: %llu\n", (unsigned long long)stats.packets_sent);
+	buf_printf(answer, "Connections: %zu\n", view->clients->count);
+	buf_printf(answer, "Outstanding: %llu\n", (unsigned long long)stats.outstanding);
+	buf_printf(answer, "Zxid: 0x%llx\n", (unsigned long long)stats.zxid);
+	buf_printf(answer, "Mode: %s\n", replica_mode(view->replica));
+	buf_printf(answer, "Node count: %zu\n", stats.znode_count);
+	if (is_leader(view))
+		buf_printf(answer, "Proposal sizes last/min/max: %lld/%lld/%lld\n",
+			   (long long)proposals->last, (long long)proposals->min,
+			   (long long)proposals->max);
+}
+
+static void answer_srvr(const struct fourletter_view *view, struct buf *answer)
+{
+	print_version(view, answer);
+	print_server(view, answer);
+}
+
+/* SelectionKey's bits: 1 reads, 4 has output that waits; the asking one does neither. */
+unsigned fourletter_interest(const struct client_socket *client)
+{
+	if (client->said_word)
+		return 0;
+	return (conn_is_paused(client->conn) ? 0U : 1U) |
+	       (conn_output_size(client->conn) > 0 ? 4U : 0U);
+}
+
+static void print_session(const struct client_socket *client,
+			  const struct server_connection_stats *stats, struct buf *answer)
+{
+	uint64_t average = stats->latency_count ? stats->latency_sum_ms / stats->latency_count : 0;
+
+	buf_printf(answer, ",sid=0x%llx,lop=%s,est=%lld,to=%d",
+		   (unsigned long long)stats->session_id, opcode_short_name(stats->last_opcode),
+		   (long long)client->opened_wall_ms, stats->timeout_ms);
+	if (stats->last_xid >= 0)
+		buf_printf(answer, ",lcxid=0x%x", (unsigned)stats->last_xid);
+	buf_printf(answer, ",lzxid=0x%llx,lresp=%lld,llat=%lld,minlat=%lld,avglat=%llu,maxlat=%lld",
+		   (unsigned long long)stats->last_zxid, (long long)stats->last_reply_ms,
+		   (long long)stats->last_latency_ms, (long long)stats->latency_min_ms,
+		   (unsigned long long)average, (long long)stats->latency_max_ms);
+}
+
+static void print_connection(const struct fourletter_view *view, const struct client_socket *client,
+			     bool in_full, struct buf *answer)
+{
+	struct server_connection_stats stats = {0};
+
+	/* A connection that the server has given up already keeps zeros. */
+	(void)server_get_connection_stats(replica_server(view->replica), client->id, &stats);
+	buf_printf(answer, " %s[%x](queued=%llu,recved=%llu,sent=%llu", conn_peer(client->conn),
+		   fourletter_interest(client), (unsigned long long)stats.outstanding,
+		   (unsigned long long)(stats.packets_received + client->said_word),
+		   (unsigned long long)stats.packets_sent);
+	if (in_full && stats.session_id != 0)
+		print_session(client, &stats, answer);
+	buf_append_text(answer, ")\n");
+}
+
+static void print_connections(const struct fourletter_view *view, bool in_full, struct buf *answer)
+{
+	for (struct client_socket *at = clients_first(view->clients); at;
+	     at = clients_next(view->clients, at))
+		print_connection(view, at, in_full, answer);
+}
+
+static void answer_stat(const struct fourletter_view *view, struct buf *answer)
+{
+	print_version(view, answer);
+	buf_append_text(answer, "Clients:\n");
+	print_connections(view, false, answer);
+	buf_append_text(answer, "\n");
+	print_server(view, answer);
+}
+
+static void answer_cons(const struct fourletter_view *view, struct buf *answer)
+{
+	print_connections(view, true, answer);
+	buf_append_text(answer, "\n");
+}
+
+/* ---- what takes one line ---- */
+
+static void answer_ruok(const struct fourletter_view *view, struct buf *answer)
+{
+	buf_append_text(answer, "imok");
+}
+
+static void answer_isro(const struct fourletter_view *view, struct buf *answer)
+{
+	const char *text = "null";
+
+	if (replica_is_read_only(view->replica))
+		text = "ro";
+	else if (replica_is_serving(view->replica))
+		text = "rw";
+	buf_append_text(answer, text);
+}
+
+/* Nothing is traced, whatever the mask is. */
+static void answer_gtmk(const struct fourletter_view *view, struct buf *answer)
+{
+	buf_printf(answer, "%lld", (long long)*view->trace_mask);
+}
+
+/* Apache's server, too, answers nothing to a mask that does not come with the word. */
+static void answer_stmk(const struct fourletter_view *view, struct buf *answer)
+{
+	if (bytes_size(view->rest) < sizeof(uint64_t))
+		return;
+	*view->trace_mask = (int64_t)endian_get_u64(view->rest.data);
+	answer_gtmk(view, answer);
+}
+
+static void answer_crst(const struct fourletter_view *view, struct buf *answer)
+{
+	server_reset_connection_stats(replica_server(view->replica));
+	buf_append_text(answer, "Connection stats reset.\n");
+}
+
+static void answer_srst(const struct fourletter_view *view, struct buf *answer)
+{
+	server_reset_stats(replica_server(view->replica));
+	metrics_reset(view->metrics);
+	*view->word_count = 0;
+	buf_append_text(answer, "Server stats reset.\n");
+}
+
+/* ---- conf, dirs, envi ---- */
+
+static void answer_dirs(const struct fourletter_view *view, struct buf *answer)
+{
+	buf_printf(answer, "datadir_size: %lld\nlogdir_size: %lld\n",
+		   process_directory_size(view->data_dir), process_directory_size(view->log_dir));
+}
+
+static void print_ensemble(const struct fourletter_view *view, struct buf *answer)
+{
+	const struct config *config = view->config;
+	const struct quorum_server *self = view->self;
+	const struct members *members = zab_members(replica_zab(view->replica));
+
+	buf_printf(answer, "serverId=%lld\n", (long long)config->myid);
+	buf_printf(answer, "initLimit=%d\nsyncLimit=%d\nelectionAlg=3\n", config->init_limit_ticks,
+		   config->sync_limit_ticks);
+	buf_printf(answer, "electionPort=%d\nquorumPort=%d\npeerType=%d\n",
+		   self->addresses[0].election_port, self->addresses[0].quorum_port,
+		   self->is_observer);
+	if (replica_is_read_only(view->replica))
+		return;
+	buf_append_text(answer, "membership: \n");
+	buf_append(answer, members->text, members->text_size);
+}
+
+static void answer_conf(const struct fourletter_view *view, struct buf *answer)
+{
+	const struct config *config = view->config;
+
+	buf_printf(answer, "clientPort=%d\n", view->client_port);
+	buf_printf(answer, "secureClientPort=%d\n", view->secure_client_port);
+	buf_printf(answer, "dataDir=%s\n", view->data_dir);
+	buf_printf(answer, "dataDirSize=%lld\n", process_directory_size(view->data_dir));
+	buf_printf(answer, "dataLogDir=%s\n", view->log_dir);
+	buf_printf(answer, "dataLogSize=%lld\n", process_directory_size(view->log_dir));
+	buf_printf(answer, "tickTime=%d\n", config->tick_time_ms);
+	buf_printf(answer, "maxClientCnxns=%d\n", config->max_client_cnxns);
+	buf_printf(answer, "minSessionTimeout=%d\n", config->min_session_timeout_ms);
+	buf_printf(answer, "maxSessionTimeout=%d\n", config->max_session_timeout_ms);
+	buf_printf(answer, "clientPortListenBacklog=%d\n", config->listen_backlog);
+	if (view->self)
+		print_ensemble(view, answer);
+	else
+		buf_append_text(answer, "serverId=0\n");
+}
+
+static void print_pair(void *data, const char *key, const char *value)
+{
+	buf_printf(data, "%s=%s\n", key, value);
+}
+
+static void answer_envi(const struct fourletter_view *view, struct buf *answer)
+{
+	buf_append_text(answer, "Environment:\n");
+	environment_visit(version, print_pair, answer);
+}
+
+/* ---- mntr ---- */
+
+static void answer_mntr(const struct fourletter_view *view, struct buf *answer)
+{
+	struct monitor monitor = *view->monitor;
+
+	process_look(&monitor.process);
+	monitor_write_words(&monitor, answer);
+}
+
+/* ---- wchs, wchc, wchp: the data table's watches, as in Java ---- */
+
+static void print_session_id(struct buf *answer, const char *before, session_id_t id)
+{
+	buf_printf(answer, "%s0x%llx\n", before, (unsigned long long)id);
+}
+
+static void print_path(struct buf *answer, const char *before, struct bytes path)
+{
+	buf_append_text(answer, before);
+	buf_append(answer, path.data, bytes_size(path));
+	buf_append_text(answer, "\n");
+}
+
+static void answer_wchs(const struct fourletter_view *view, struct buf *answer)
+{
+	struct watch_summary summary;
+
+	watch_summarize(replica_server(view->replica), &summary);
+	buf_printf(answer, "%zu connections watching %zu paths\nTotal watches:%zu\n",
+		   summary.session_count, summary.path_count, summary.watch_count);
+}
+
+static void answer_wchc(const struct fourletter_view *view, struct buf *answer)
+{
+	struct watch_list list;
+
+	watch_list_init_by_session(&list, replica_server(view->replica));
+	for (size_t i = 0; i < list.count; i++) {
+		if (watch_list_begins_session(&list, i))
+			print_session_id(answer, "", list.rows[i].session_id);
+		print_path(answer, "\t", list.rows[i].path);
+	}
+	buf_append_text(answer, "\n");
+	watch_list_release(&list);
+}
+
+static void answer_wchp(const struct fourletter_view *view, struct buf *answer)
+{
+	struct watch_list list;
+
+	watch_list_init(&list, replica_server(view->replica));
+	for (size_t i = 0; i < list.count; i++) {
+		if (watch_list_begins_path(&list, i))
+			print_path(answer, "", list.rows[i].path);
+		print_session_id(answer, "\t", list.rows[i].session_id);
+	}
+	buf_append_text(answer, "\n");
+	watch_list_release(&list);
+}
+
+/* ---- hash ---- */
+
+static void answer_hash(const struct fourletter_view *view, struct buf *answer)
+{
+	const struct tree *tree = replica_tree(view->replica);
+	const struct tree_mark *mark;
+
+	for (size_t at = 0; (mark = tree_get_mark(tree, at)); at++)
+		buf_printf(answer, "%llx: %lld\n", (unsigned long long)mark->zxid,
+			   (long long)mark->digest);
+}
+
+/* ---- the table ---- */
+
+struct word {
+	char name[5];
+	void (*answer)(const struct fourletter_view *view, struct buf *answer);
+};
+
+/* FourLetterCommands */
+static const struct word words[] = {
+	{"conf", answer_conf}, {"cons", answer_cons},     {"crst", answer_crst},
+	{"dirs", answer_dirs}, {"dump", fourletter_dump}, {"envi", answer_envi},
+	{"gtmk", answer_gtmk}, {"ruok", answer_ruok},     {"stmk", answer_stmk},
+	{"srst", answer_srst}, {"srvr", answer_srvr},     {"stat", answer_stat},
+	{"wchc", answer_wchc}, {"wchp", answer_wchp},     {"wchs", answer_wchs},
+	{"mntr", answer_mntr}, {"isro", answer_isro},     {"hash", answer_hash},
+};
+
+enum { WORD_COUNT = sizeof(words) / sizeof(words[0]) };
+
+static int find_word(const char name[4])
+{
+	for (int i = 0; i < WORD_COUNT; i++)
+		if (memcmp(words[i].name, name, 4) == 0)
+			return i;
+	return -1;
+}
+
+bool fourletter_is_word(const char word[4])
+{
+	return find_word(word) >= 0;
+}
+
+static void allow(struct fourletter *fourletter, const char *name, size_t size)
+{
+	int word = size == 4 ? find_word(name) : -1;
+
+	if (size == 1 && *name == '*')
+		fourletter->allowed = UINT32_MAX;
+	else if (word >= 0)
+		fourletter->allowed |= UINT32_C(1) << word;
+}
+
+void fourletter_init(struct fourletter *fourletter, const char *whitelist)
+{
+	fourletter->allowed = 0;
+	allow(fourletter, "srvr", 4);
+	while (*whitelist) {
+		size_t size = strcspn(whitelist, ", \t");
+
+		allow(fourletter, whitelist, size);
+		whitelist += size;
+		whitelist += strspn(whitelist, ", \t");
+	}
+}
+
+void fourletter_answer(const struct fourletter *fourletter, const char word[4],
+		       const struct fourletter_view *view, struct buf *answer)
+{
+	int index = find_word(word);
+
+	if (!(fourletter->allowed >> index & 1))
+		buf_printf(answer, "%.4s is not executed because it is not in the whitelist.\n",
+			   word);
+	else if (!strstr(answered_always, words[index].name) && !replica_is_serving(view->replica))
+		buf_append_text(answer, not_serving);
+	else
+		words[index].answer(view, answer);
+}

@@ -1,0 +1,62 @@
+#ifndef REPLICA_IO_FOURLETTER_H
+#define REPLICA_IO_FOURLETTER_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "replica/admin/monitor.h"
+#include "replica/config/configuration.h"
+#include "replica/driver/clients.h"
+#include "replica/server/replica.h"
+#include "src/base/buf.h"
+
+/*
+ * The four-letter words: what a connection says instead of a connect request,
+ * and is answered in plain text (FourLetterCommands, server.command). The
+ * texts are Apache's byte for byte, because scripts parse them.
+ *
+ * 4lw.commands.whitelist says which are executed: a comma list, or '*' for all;
+ * srvr always is.
+ */
+struct fourletter {
+	uint32_t allowed; /* a bit a word, in the order of the table */
+};
+
+void fourletter_init(struct fourletter *fourletter, const char *whitelist);
+
+/* ZooTrace's default, which scripts expect. */
+enum { FOURLETTER_TRACE_MASK = 306 };
+
+/* Everything that an answer is made of. */
+struct fourletter_view {
+	const struct config *config;
+	const struct quorum_server *self; /* its line; NULL: a standalone */
+	const struct clients *clients;
+	struct replica *replica;
+	const struct monitor *monitor; /* but for its process */
+	struct metrics *metrics;
+	const char *data_dir; /* where the databases are, and the logs */
+	const char *log_dir;
+	int client_port; /* -1: none, as below */
+	int secure_client_port;
+	uint64_t *word_count; /* words answered since srst: each is a packet received */
+	int64_t *trace_mask;  /* at first FOURLETTER_TRACE_MASK */
+	struct bytes rest;    /* what came with the word */
+	msec_t now_ms;
+	msec_t wall_ms;
+};
+
+/* What a client's socket waits for, as SelectionKey's bits. */
+unsigned fourletter_interest(const struct client_socket *client);
+
+/* Is it a word? Anything else is the length of a frame. */
+bool fourletter_is_word(const char word[4]);
+
+/* Appends the answer to a word. */
+void fourletter_answer(const struct fourletter *fourletter, const char word[4],
+		       const struct fourletter_view *view, struct buf *answer);
+
+/* "3.9.5-zkfs-0.1.0, built on 2026-11-21 00:00 UTC" */
+const char *fourletter_version(void);
+
+#endif

@@ -1,0 +1,22 @@
+noinst_LIBRARIES += replica/driver/libdriver.a
+replica_driver_libdriver_a_SOURCES = \
+	%D%/clients.c %D%/clients.h \
+	%D%/driver.c %D%/driver.h \
+	%D%/driver_admin.c %D%/driver_admin.h \
+	%D%/driver_clients.c \
+	%D%/driver_commit.c \
+	%D%/driver_impl.h \
+	%D%/driver_members.c \
+	%D%/driver_metrics.c \
+	%D%/driver_open.c \
+	%D%/driver_peers.c \
+	%D%/driver_restore.c \
+	%D%/driver_room.c \
+	%D%/driver_sasl.c \
+	%D%/driver_store.c \
+	%D%/driver_transfer.c %D%/driver_transfer.h \
+	%D%/driver_view.c \
+	%D%/fourletter.c %D%/fourletter.h \
+	%D%/fourletter_dump.c %D%/fourletter_dump.h \
+	%D%/survey.c %D%/survey.h \
+	%D%/tls_setup.c %D%/tls_setup.h

@@ -1,0 +1,33 @@
+#ifndef REPLICA_IO_TLS_SETUP_H
+#define REPLICA_IO_TLS_SETUP_H
+
+#include "replica/config/configuration.h"
+#include "src/io/loop.h"
+#include "src/tls/context.h"
+
+/* TLS as the configuration has it: what connections go by. */
+struct tls_setup {
+	struct tls_context *clients; /* NULL: no port for them has TLS */
+	struct tls_context *quorum;  /* NULL: nor have those of servers */
+	const char **hosts;          /* of the ensemble's servers, NULL behind the last */
+};
+
+/*
+ * Reads the files. 0, or -EINVAL with a sentence that the caller frees. The config must outlive it.
+ * Lists of revoked certificates are fetched by a worker of the loop; NULL: they are not.
+ */
+int tls_setup_open(struct tls_setup *setup, const struct config *config, struct loop *loop,
+		   char **ret_error);
+/*
+ * For the AdminServer's port, by the keys of ssl.quorum.*, as in Apache's server. The certificates
+ * that are there when a visitor comes count. As above, with one owner.
+ */
+int tls_setup_open_admin(const struct config *config, struct loop *loop,
+			 struct tls_context **ret_context, char **ret_error);
+/* The ensemble's members are others now; they must outlive it, or the next ones. */
+void tls_setup_set_servers(struct tls_setup *setup, const struct quorum_server *servers,
+			   size_t count);
+/* Connections may still be closing. */
+void tls_setup_close(struct tls_setup *setup);
+
+#endif

@@ -1,0 +1,271 @@
+#include "replica/http/http.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "replica/http/http_front.h"
+#include "replica/http/http_impl.h"
+#include "replica/http/http_listen.h"
+#include "src/base/mem.h"
+
+enum {
+	/* Loop time that may be overdrawn, so that a few cheap requests need no timer. */
+	DEBT_US_MAX = 1000,
+};
+
+int64_t http_now_us(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	return (int64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000;
+}
+
+/* ---- the loop ---- */
+
+void http_wake_loop(struct http *http)
+{
+	(void)eventfd_write(http->wake_fd, 1); /* it fails only when it is full, and so awake */
+}
+
+static struct job *take_job(struct http *http, struct job_queue *queue)
+{
+	struct list *first;
+
+	pthread_mutex_lock(&http->mutex);
+	first = list_first(&queue->jobs);
+	if (first)
+		list_remove(first);
+	pthread_mutex_unlock(&http->mutex);
+	return first ? list_item(first, struct job, link) : NULL;
+}
+
+static void finish(struct job *job)
+{
+	job->state = JOB_ANSWERED;
+	MHD_resume_connection(job->connection);
+}
+
+void http_finish(struct http *http, struct http_exchange *exchange)
+{
+	finish(list_item(exchange, struct job, exchange));
+}
+
+static void serve(struct http *http);
+
+static void on_timer(uv_timer_t *timer)
+{
+	serve(timer->data);
+}
+
+/*
+ * One request; the next in another turn, and not before this one's time is paid for. Returns how
+ * long that is, where it holds the queue up; else INT64_MAX.
+ */
+static int64_t serve_queue(struct http *http, struct job_queue *queue)
+{
+	int64_t begun_us = http_now_us();
+	struct job *job;
+
+	if (queue->free_us > begun_us + DEBT_US_MAX)
+		return queue->free_us - begun_us;
+	job = take_job(http, queue);
+	if (!job)
+		return INT64_MAX;
+	if (http->events->answer(&job->exchange, http->data))
+		finish(job);
+	if (queue->free_us < begun_us)
+		queue->free_us = begun_us;
+	queue->free_us += (http_now_us() - begun_us) * HTTP_SHARE;
+	http_wake_loop(http);
+	return INT64_MAX;
+}
+
+static void serve(struct http *http)
+{
+	int64_t urgent_us = serve_queue(http, &http->urgent);
+	int64_t waiting_us = serve_queue(http, &http->waiting);
+	int64_t wait_us = urgent_us < waiting_us ? urgent_us : waiting_us;
+
+	if (wait_us != INT64_MAX) /* it fails without a callback only */
+		(void)uv_timer_start(&http->timer, on_timer, (uint64_t)wait_us / 1000, 0);
+}
+
+static void on_wake(uv_poll_t *wake, int status, int events)
+{
+	struct http *http = wake->data;
+	eventfd_t count;
+
+	(void)!eventfd_read(http->wake_fd, &count); /* that it is not zero is all it says */
+	serve(http);
+}
+
+/* ---- life ---- */
+
+static const char no_thread[] = "the thread for HTTP can't be started";
+
+static void on_message(void *data, const char *format, va_list args)
+{
+	/* What clients do wrong is theirs to know. */
+}
+
+/* fd: where it listens; -1: nowhere, as the front does. */
+static struct MHD_Daemon *start_daemon(struct http *http, int fd)
+{
+	const struct http_options *options = &http->options;
+
+	return MHD_start_daemon(
+		MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME |
+			MHD_USE_ERROR_LOG | (fd < 0 ? MHD_USE_NO_LISTEN_SOCKET : 0),
+		0, NULL, NULL, http_on_request, http, MHD_OPTION_EXTERNAL_LOGGER, on_message, NULL,
+		MHD_OPTION_CONNECTION_LIMIT, (unsigned)HTTP_CONNECTIONS_MAX,
+		MHD_OPTION_PER_IP_CONNECTION_LIMIT, (unsigned)HTTP_CONNECTIONS_OF_ONE_MAX,
+		MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)HTTP_REQUEST_SIZE_MAX,
+		MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)(options->idle_timeout_ms + 999) / 1000,
+		MHD_OPTION_NOTIFY_COMPLETED, http_on_completed, http, MHD_OPTION_NOTIFY_CONNECTION,
+		http_on_connection, http, MHD_OPTION_SIGPIPE_HANDLED_BY_APP, 1,
+		fd < 0 ? MHD_OPTION_END : MHD_OPTION_LISTEN_SOCKET, fd, MHD_OPTION_END);
+}
+
+char *http_cannot_listen(const struct http_options *options, int error)
+{
+	return mem_printf("can't listen on %s, port %d: %s",
+			  options->host ? options->host : "0.0.0.0", options->port,
+			  strerror(-error));
+}
+
+static int start_behind_front(struct http *http, char **ret_error)
+{
+	int error = http_front_open(&http->options, &http->front, ret_error);
+
+	if (error < 0)
+		return error;
+	http->port = http_front_port(http->front);
+	http->daemon = start_daemon(http, -1);
+	if (http->daemon && http_front_start(http->front, http->daemon) == 0)
+		return 0;
+	http_front_close(http->front);
+	if (http->daemon)
+		MHD_stop_daemon(http->daemon);
+	*ret_error = mem_strdup(no_thread);
+	return -EIO;
+}
+
+static int start(struct http *http, char **ret_error)
+{
+	int fd;
+
+	if (http->options.open_tls)
+		return start_behind_front(http, ret_error);
+	fd = http_listen(http->options.host, http->options.port, &http->port);
+	if (fd < 0) {
+		*ret_error = http_cannot_listen(&http->options, fd);
+		return fd;
+	}
+	http->daemon = start_daemon(http, fd);
+	if (http->daemon)
+		return 0;
+	(void)close(fd);
+	*ret_error = mem_strdup(no_thread);
+	return -EIO;
+}
+
+static void on_handle_closed(uv_handle_t *handle)
+{
+	struct http *http = handle->data;
+
+	if (--http->handle_count > 0)
+		return;
+	pthread_mutex_destroy(&http->mutex);
+	free(http);
+}
+
+static void close_handles(struct http *http)
+{
+	(void)uv_poll_stop(&http->wake); /* always 0 */
+	(void)close(http->wake_fd);
+	uv_close((uv_handle_t *)&http->wake, on_handle_closed);
+	uv_close((uv_handle_t *)&http->timer, on_handle_closed);
+}
+
+static int open_handles(struct http *http, struct loop *loop)
+{
+	int error;
+
+	http->wake_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
+	if (http->wake_fd < 0)
+		return -errno;
+	error = uv_poll_init(&loop->uv, &http->wake, http->wake_fd);
+	if (error < 0) {
+		(void)close(http->wake_fd);
+		return error;
+	}
+	http->wake.data = http->timer.data = http;
+	http->handle_count = 2;
+	/* These fail for a handle that is closing only. */
+	(void)uv_poll_start(&http->wake, UV_READABLE, on_wake);
+	(void)uv_timer_init(&loop->uv, &http->timer);
+	return 0;
+}
+
+int http_open(struct loop *loop, const struct http_options *options,
+	      const struct http_events *events, void *data, struct http **ret_http,
+	      char **ret_error)
+{
+	struct http *http = mem_zalloc(sizeof(*http));
+	int error;
+
+	http->options = *options;
+	http->events = events;
+	http->data = data;
+	list_init(&http->lines);
+	list_init(&http->urgent.jobs);
+	list_init(&http->waiting.jobs);
+	(void)gethostname(http->hostname, sizeof(http->hostname) - 1); /* or there is none */
+	error = open_handles(http, loop);
+	if (error < 0) {
+		free(http);
+		*ret_error = mem_printf("no event loop: %s", strerror(-error));
+		return error;
+	}
+	pthread_mutex_init(&http->mutex, NULL); /* always 0 */
+	error = start(http, ret_error);
+	if (error < 0) {
+		close_handles(http);
+		return error;
+	}
+	*ret_http = http;
+	return 0;
+}
+
+int http_port(const struct http *http)
+{
+	return http->port;
+}
+
+uint64_t http_insecure_count(const struct http *http)
+{
+	return http && http->front ? http_front_insecure_count(http->front) : 0;
+}
+
+void http_close(struct http *http)
+{
+	struct job *job;
+
+	if (!http)
+		return;
+	pthread_mutex_lock(&http->mutex);
+	http->is_closing = true;
+	pthread_mutex_unlock(&http->mutex);
+	while ((job = take_job(http, &http->urgent)) || (job = take_job(http, &http->waiting))) {
+		http_say(&job->exchange.answer, 503, "This server is stopping\n");
+		finish(job);
+	}
+	http_front_close(http->front);
+	MHD_stop_daemon(http->daemon);
+	close_handles(http);
+}

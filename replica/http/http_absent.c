@@ -1,0 +1,31 @@
+/* http.h of a zkfsd that was built without libmicrohttpd. */
+#include <errno.h>
+
+#include "replica/http/http.h"
+#include "src/base/mem.h"
+
+int http_open(struct loop *loop, const struct http_options *options,
+	      const struct http_events *events, void *data, struct http **ret_http,
+	      char **ret_error)
+{
+	*ret_error = mem_strdup("this zkfsd was built without HTTP");
+	return -ENOTSUP;
+}
+
+int http_port(const struct http *http)
+{
+	return -1;
+}
+
+uint64_t http_insecure_count(const struct http *http)
+{
+	return 0;
+}
+
+void http_finish(struct http *http, struct http_exchange *exchange)
+{
+}
+
+void http_close(struct http *http)
+{
+}

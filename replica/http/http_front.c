@@ -1,0 +1,304 @@
+#include "replica/http/http_front.h"
+
+#include <errno.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "replica/http/http_impl.h"
+#include "src/base/mem.h"
+#include "src/io/address.h"
+#include "src/io/conn.h"
+
+enum {
+	PIECE_SIZE = 16 << 10,
+	/* Of an answer that its visitor does not read; libmicrohttpd keeps the rest. */
+	OUTPUT_SIZE_MAX = 256 << 10,
+	/* On their way to libmicrohttpd: it makes room for each, and has some to spare. */
+	ARRIVALS_MAX = (HTTP_CONNECTIONS_MAX - HTTP_CONNECTIONS_FREE_MAX) / 2,
+	ARRIVAL_MS_MAX = 1000,
+};
+
+struct http_front {
+	struct loop loop;
+	struct tls_context *tls;
+	struct listener *listener;
+	struct list passages;
+	uv_async_t end;
+	pthread_t thread;
+	bool is_running;
+	struct MHD_Daemon *daemon;
+	_Atomic uint64_t insecure_count;
+	int64_t sent_count;          /* connections that were sent to it ... */
+	_Atomic int64_t taken_count; /* ... and came */
+};
+
+/* A visitor, and the socket at whose other end libmicrohttpd is. */
+struct passage {
+	struct list link;
+	struct conn *conn;
+	int fd;
+	uv_poll_t poll;
+	bool is_full; /* it takes no more of what the visitor says */
+};
+
+/* ---- passages ---- */
+
+static void on_poll_closed(uv_handle_t *poll)
+{
+	free(poll->data);
+}
+
+/* The caller lets go of the visitor. */
+static void end_passage(struct passage *passage)
+{
+	list_remove(&passage->link);
+	(void)uv_poll_stop(&passage->poll); /* always 0 */
+	(void)close(passage->fd);
+	uv_close((uv_handle_t *)&passage->poll, on_poll_closed);
+}
+
+/* One piece of the answer. False: there is no more. */
+static bool take_answer(struct passage *passage)
+{
+	uint8_t piece[PIECE_SIZE];
+	ssize_t size = recv(passage->fd, piece, sizeof(piece), MSG_DONTWAIT);
+
+	if (size > 0)
+		conn_write(passage->conn, bytes_of(piece, (size_t)size));
+	return size > 0 || (size < 0 && (errno == EAGAIN || errno == EINTR));
+}
+
+static void on_poll(uv_poll_t *poll, int status, int events);
+
+/* An answer is taken while its visitor reads it. */
+static void look_again(struct passage *passage)
+{
+	int events = (conn_is_crowded(passage->conn) ? 0 : UV_READABLE) |
+		     (passage->is_full ? UV_WRITABLE : 0);
+
+	(void)uv_poll_start(&passage->poll, events, on_poll); /* fails for one that is closing */
+}
+
+static void on_poll(uv_poll_t *poll, int status, int events)
+{
+	struct passage *passage = poll->data;
+
+	if ((status < 0 || (events & UV_READABLE)) && !take_answer(passage)) {
+		conn_close_after_flush(passage->conn);
+		end_passage(passage);
+		return;
+	}
+	if (events & UV_WRITABLE) {
+		passage->is_full = false;
+		conn_resume(passage->conn);
+	}
+	look_again(passage);
+}
+
+/* ---- visitors ---- */
+
+static size_t on_bytes(struct conn *conn, struct bytes bytes, void *data)
+{
+	struct passage *passage = data;
+	ssize_t size =
+		send(passage->fd, bytes.data, bytes_size(bytes), MSG_DONTWAIT | MSG_NOSIGNAL);
+
+	if (size >= 0)
+		return (size_t)size;
+	if (errno != EAGAIN && errno != EINTR)
+		return bytes_size(bytes); /* the other end is closed, and on_poll hears of it */
+	passage->is_full = true;
+	conn_pause(conn);
+	look_again(passage);
+	return 0;
+}
+
+static void on_drained(struct conn *conn, void *data)
+{
+	look_again(data);
+}
+
+static void on_closed(struct conn *conn, int error, void *data)
+{
+	end_passage(data);
+}
+
+static const struct conn_callbacks callbacks = {
+	.on_bytes = on_bytes, .on_drained = on_drained, .on_closed = on_closed};
+
+/* libmicrohttpd makes room for each that comes, which takes a moment, and refuses who is too many.
+ */
+static bool is_crowded(const struct http_front *front)
+{
+	int64_t on_their_way = front->sent_count - atomic_load(&front->taken_count);
+	const union MHD_DaemonInfo *there =
+		MHD_get_daemon_info(front->daemon, MHD_DAEMON_INFO_CURRENT_CONNECTIONS);
+
+	return on_their_way >= ARRIVALS_MAX ||
+	       there->num_connections + on_their_way >= HTTP_CONNECTIONS_MAX;
+}
+
+/* The rest waits in the kernel's queue, as where the port is libmicrohttpd's own. */
+static void wait_for_others(struct http_front *front)
+{
+	for (int ms = 0; ms < ARRIVAL_MS_MAX && is_crowded(front); ms++)
+		(void)usleep(1000); /* or less */
+	/* libmicrohttpd has refused some all the same, which will never be taken. */
+	if (is_crowded(front))
+		front->sent_count = atomic_load(&front->taken_count);
+}
+
+void http_front_note_taken(struct http_front *front)
+{
+	if (front)
+		atomic_fetch_add(&front->taken_count, 1);
+}
+
+static bool hand_over(struct http_front *front, const struct conn *conn, int fd)
+{
+	struct sockaddr_storage address;
+
+	if (address_parse(conn_peer_host(conn), conn_peer_port(conn), &address) < 0) {
+		(void)close(fd);
+		return false;
+	}
+	wait_for_others(front);
+	/* libmicrohttpd closes a socket that it refuses. */
+	if (MHD_add_connection(front->daemon, fd, (const struct sockaddr *)&address,
+			       sizeof(address)) != MHD_YES)
+		return false;
+	front->sent_count++;
+	return true;
+}
+
+static void on_accept(struct listener *listener, struct conn *conn, void *data)
+{
+	struct http_front *front = data;
+	struct passage *passage;
+	int ends[2];
+
+	atomic_fetch_add(&front->insecure_count, !conn_has_tls(conn));
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends) < 0) {
+		conn_close(conn);
+		return;
+	}
+	if (!hand_over(front, conn, ends[1])) {
+		(void)close(ends[0]);
+		conn_close(conn);
+		return;
+	}
+	passage = mem_zalloc(sizeof(*passage));
+	passage->conn = conn;
+	passage->fd = ends[0];
+	passage->poll.data = passage;
+	list_append(&front->passages, &passage->link);
+	(void)uv_poll_init(&front->loop.uv, &passage->poll, ends[0]); /* it is a socket */
+	conn_set_data(conn, passage);
+	look_again(passage);
+}
+
+/* ---- life ---- */
+
+static void on_end(uv_async_t *end)
+{
+	struct http_front *front = end->data;
+
+	list_for_each_safe (&front->passages, at) {
+		struct passage *passage = list_item(at, struct passage, link);
+
+		conn_close(passage->conn);
+		end_passage(passage);
+	}
+	listener_close(front->listener);
+	uv_close((uv_handle_t *)end, NULL);
+	loop_stop(&front->loop);
+}
+
+static void *run(void *data)
+{
+	struct http_front *front = data;
+
+	http_be_nice();
+	loop_run(&front->loop);
+	return NULL;
+}
+
+static int start_to_listen(struct http_front *front, const struct http_options *options)
+{
+	const struct conn_options of_conns = {
+		.frame_size_max = LOOP_READ_BUFFER_SIZE,
+		.output_size_max = OUTPUT_SIZE_MAX,
+		.callbacks = &callbacks,
+		.tls = front->tls,
+		.takes_plain = options->takes_plain,
+	};
+
+	return listener_open(&front->loop, options->host, (uint16_t)options->port, SOMAXCONN,
+			     &of_conns, on_accept, front, &front->listener);
+}
+
+int http_front_open(const struct http_options *options, struct http_front **ret_front,
+		    char **ret_error)
+{
+	struct http_front *front = mem_zalloc(sizeof(*front));
+	int error = loop_init(&front->loop);
+
+	if (error < 0) {
+		free(front);
+		*ret_error = mem_printf("no event loop: %s", strerror(-error));
+		return error;
+	}
+	list_init(&front->passages);
+	front->end.data = front;
+	(void)uv_async_init(&front->loop.uv, &front->end, on_end); /* the loop has its descriptor */
+	error = options->open_tls(&front->loop, options->tls_data, &front->tls, ret_error);
+	if (error == 0) {
+		error = start_to_listen(front, options);
+		if (error < 0)
+			*ret_error = http_cannot_listen(options, error);
+	}
+	if (error < 0)
+		http_front_close(front);
+	else
+		*ret_front = front;
+	return error;
+}
+
+int http_front_port(const struct http_front *front)
+{
+	return listener_port(front->listener);
+}
+
+uint64_t http_front_insecure_count(const struct http_front *front)
+{
+	return atomic_load(&front->insecure_count);
+}
+
+int http_front_start(struct http_front *front, struct MHD_Daemon *daemon)
+{
+	int error;
+
+	front->daemon = daemon;
+	error = pthread_create(&front->thread, NULL, run, front);
+	front->is_running = error == 0;
+	return -error;
+}
+
+void http_front_close(struct http_front *front)
+{
+	if (!front)
+		return;
+	if (front->is_running) {
+		(void)uv_async_send(&front->end); /* always 0 */
+		(void)pthread_join(front->thread, NULL);
+	} else {
+		on_end(&front->end);
+	}
+	(void)loop_release(&front->loop); /* what is left are orphans */
+	tls_context_free(front->tls);
+	free(front);
+}

@@ -1,0 +1,35 @@
+#ifndef REPLICA_IO_HTTP_FRONT_H
+#define REPLICA_IO_HTTP_FRONT_H
+
+#include <microhttpd.h>
+
+#include "replica/http/http.h"
+
+/*
+ * The port of HTTP where visitors come by TLS. It is that of the ports for clients (src/io/conn.h),
+ * with certificates that are renewed and asked for as there, in a thread of its own:
+ *
+ *	visitor -> front: TLS -> a pair of sockets -> libmicrohttpd
+ *
+ * libmicrohttpd is told the visitor's address.
+ * Whoever libmicrohttpd lets go, or refuses, is let go here.
+ */
+struct http_front;
+
+/*
+ * Begin to listen. 0, or a negative errno with a sentence that the caller frees. The options
+ * must outlive it.
+ */
+int http_front_open(const struct http_options *options, struct http_front **ret_front,
+		    char **ret_error);
+int http_front_port(const struct http_front *front);
+/* On any thread: how many came without TLS. */
+uint64_t http_front_insecure_count(const struct http_front *front);
+/* Visitors come in. 0, or a negative errno. The daemon must outlive it. */
+int http_front_start(struct http_front *front, struct MHD_Daemon *daemon);
+/* On the daemon's thread: it has one more connection. Takes NULL. */
+void http_front_note_taken(struct http_front *front);
+/* Ends all connections. Takes NULL. */
+void http_front_close(struct http_front *front);
+
+#endif

@@ -1,0 +1,111 @@
+#ifndef REPLICA_IO_HTTP_IMPL_H
+#define REPLICA_IO_HTTP_IMPL_H
+
+#include <microhttpd.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdint.h>
+#include <uv.h>
+
+#include "replica/http/http.h"
+#include "src/base/list.h"
+
+/*
+ * What the parts of HTTP share:
+ *
+ *	http.c		life; the loop's side
+ *	http_request.c	the HTTP thread: requests, as libmicrohttpd brings them
+ *	http_answer.c	and what goes back
+ *	http_lines.c	and connections, of which the slow ones make room
+ *	http_front.c	the port, where it has TLS
+ */
+
+/*
+ * A connection's request on its way. `state` is the HTTP thread's but while the connection is
+ * suspended: then the request is the loop's.
+ */
+struct job {
+	struct http_exchange exchange;
+	struct http *http;
+	struct MHD_Connection *connection;
+	struct list link; /* on http->urgent or http->waiting */
+	enum { JOB_READS, JOB_WAITS, JOB_ANSWERED } state;
+	uint64_t body_size;
+};
+
+/* A connection, for who looks which one makes room for another. */
+struct line {
+	struct list link; /* on http->lines; the one where something new began last is last */
+	int fd;
+	bool is_held;  /* it keeps its place whatever comes */
+	bool is_ended; /* by us */
+};
+
+/* Requests that wait for the loop. Each queue pays for its own, so a long dump delays no probe. */
+struct job_queue {
+	struct list jobs; /* under http->mutex */
+	int64_t free_us;  /* the loop's: when the time that they took is paid for */
+};
+
+struct http {
+	struct http_options options;
+	const struct http_events *events;
+	void *data;
+	struct MHD_Daemon *daemon;
+	struct http_front *front; /* NULL: the port is the daemon's own */
+	int port;
+	char hostname[256];
+	atomic_size_t answers_size; /* that were not read yet */
+
+	/* The HTTP thread's. */
+	struct list lines;
+	size_t line_count; /* that were not ended */
+	bool is_nice;
+
+	pthread_mutex_t mutex; /* of the two lists, and is_closing */
+	struct job_queue urgent;
+	struct job_queue waiting;
+	bool is_closing;
+
+	/* The loop's. */
+	int wake_fd;
+	uv_poll_t wake;
+	uv_timer_t timer;
+	int handle_count;
+};
+
+int64_t http_now_us(void);
+
+/* ---- http.c ---- */
+
+/* On any thread: there is a request for it. */
+void http_wake_loop(struct http *http);
+
+/* A sentence that the caller frees. */
+char *http_cannot_listen(const struct http_options *options, int error);
+
+/* ---- http_request.c: libmicrohttpd's callbacks ---- */
+
+/* The thread that calls gives way: two that want one processor are not equal. */
+void http_be_nice(void);
+
+enum MHD_Result http_on_request(void *data, struct MHD_Connection *connection, const char *path,
+				const char *method, const char *version, const char *bytes,
+				size_t *size, void **state);
+void http_on_completed(void *data, struct MHD_Connection *connection, void **state,
+		       enum MHD_RequestTerminationCode code);
+
+/* ---- http_answer.c ---- */
+
+enum MHD_Result http_reply(struct job *job);
+/* Text alone is the answer. */
+void http_say(struct admin_answer *answer, int status, const char *text);
+
+/* ---- http_lines.c ---- */
+
+void http_on_connection(void *data, struct MHD_Connection *connection, void **socket_context,
+			enum MHD_ConnectionNotificationCode code);
+/* A request begins or ends on the connection. is_held: it keeps its place whatever comes. */
+void http_hold_line(struct http *http, struct MHD_Connection *connection, bool is_held);
+
+#endif

@@ -1,0 +1,206 @@
+#include "replica/system/background.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <syslog.h>
+#include <unistd.h>
+
+#include "replica/store/data_dir.h"
+#include "src/base/log.h"
+#include "src/base/mem.h"
+
+/*
+ * Where the child tells its parent how the start went: an exit status as one
+ * byte, then the sentence. -1 in the foreground.
+ */
+static int report_fd = -1;
+
+/* Whoever names a folder for the log has all there that the server says, as by Apache's script. */
+static bool is_stderr_kept;
+
+static const char *last_directory; /* see background_keep_log_in; or NULL */
+
+void background_report(int status, const char *sentence)
+{
+	unsigned char byte = (unsigned char)status;
+
+	if (report_fd < 0) {
+		if (*sentence && log_is_json())
+			log_error("zkfsd", "%s", sentence);
+		else if (*sentence)
+			fprintf(stderr, "zkfsd: %s\n", sentence);
+		return;
+	}
+	/* A parent that is gone has nobody to tell. */
+	(void)!write(report_fd, &byte, 1);
+	(void)!write(report_fd, sentence, strlen(sentence));
+	(void)close(report_fd);
+	report_fd = -1;
+}
+
+static size_t read_all(int fd, char *text, size_t size_max)
+{
+	size_t size = 0;
+	ssize_t got = 1;
+
+	while (size < size_max && got != 0) {
+		got = read(fd, text + size, size_max - size);
+		if (got < 0 && errno != EINTR)
+			break;
+		if (got > 0)
+			size += (size_t)got;
+	}
+	return size;
+}
+
+/* The parent: waits for the report, says it, and ends with its status. */
+_Noreturn static void relay_report(int fd)
+{
+	char text[4096];
+	size_t size = read_all(fd, text, sizeof(text) - 1);
+
+	text[size] = '\0';
+	if (size == 0) {
+		fprintf(stderr, "zkfsd: ended before it served\n");
+		_exit(EXIT_FAILURE);
+	}
+	if (size > 1)
+		fprintf(stderr, "zkfsd: %s\n", text + 1);
+	_exit((unsigned char)text[0]);
+}
+
+/* ---- the log ---- */
+
+/* syslog(3) never says that nobody listens, as in most containers. */
+static bool has_syslog(void)
+{
+	struct sockaddr_un address = {.sun_family = AF_UNIX, .sun_path = _PATH_LOG};
+	int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	bool is_there;
+
+	if (fd < 0)
+		return false;
+	is_there = connect(fd, (struct sockaddr *)&address, sizeof(address)) == 0 ||
+		   errno == EPROTOTYPE; /* it wants a stream, which syslog(3) tries next */
+	(void)close(fd);                /* nothing was sent */
+	return is_there;
+}
+
+static char *absolute(char *name)
+{
+	char here[PATH_MAX];
+	char *path;
+
+	if (*name == '/' || !getcwd(here, sizeof(here)))
+		return name;
+	path = mem_printf("%s/%s", here, name);
+	free(name);
+	return path;
+}
+
+void background_keep_log_in(const char *directory)
+{
+	last_directory = directory;
+}
+
+/* The caller frees it; NULL: there shall be none. */
+static char *log_file_name(void)
+{
+	const char *directory = getenv("ZOO_LOG_DIR");
+	const char *name = getenv("ZOO_LOG_FILE");
+	const char *user = getenv("USER");
+	char host[256] = "";
+
+	if ((!directory || !*directory) && !has_syslog())
+		directory = last_directory;
+	if (!directory || !*directory)
+		return NULL;
+	if (name && *name)
+		return absolute(mem_printf("%s/%s", directory, name));
+	(void)gethostname(host, sizeof(host) - 1); /* a long name is cut */
+	return absolute(
+		mem_printf("%s/zookeeper-%s-server-%s.log", directory, user ? user : "", host));
+}
+
+/* The parent tries, since it still has a terminal for the answer. Apache's script makes the folder.
+ */
+static bool can_log_to(char *name)
+{
+	char *slash = strrchr(name, '/');
+	int error, fd;
+
+	*slash = '\0';
+	error = *name ? data_dir_make(name) : 0;
+	*slash = '/';
+	fd = error < 0 ? -1 : open(name, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0644);
+	if (fd < 0) {
+		log_warn("zkfsd", "%s can't be written to, so there is no log file: %s", name,
+			 strerror(error < 0 ? -error : errno));
+		return false;
+	}
+	(void)close(fd); /* nothing was written */
+	return true;
+}
+
+static void open_log(const char *file)
+{
+	const char *directory = getenv("ZOO_LOG_DIR");
+	bool is_named = directory && *directory;
+	bool to_syslog = has_syslog();
+
+	if (to_syslog || !file)
+		log_use_syslog("zkfsd");
+	/* The file could be opened a moment ago; if not now, syslog has to do. */
+	is_stderr_kept = file && log_use_file_too(file, is_named) == 0 && is_named;
+}
+
+/* ---- going there ---- */
+
+void background_enter(void)
+{
+	char *log_file = log_file_name();
+	int fds[2];
+	pid_t pid;
+
+	if (log_file && !can_log_to(log_file)) {
+		free(log_file);
+		log_file = NULL;
+	}
+
+	if (pipe2(fds, O_CLOEXEC) < 0 || (pid = fork()) < 0) {
+		fprintf(stderr, "zkfsd: can't fork: %s\n", strerror(errno));
+		exit(EXIT_FAILURE);
+	}
+	if (pid > 0) {
+		(void)close(fds[1]);
+		relay_report(fds[0]);
+	}
+	(void)close(fds[0]);
+	(void)setsid(); /* can't fail: the child of a fork leads no group */
+	report_fd = fds[1];
+	(void)signal(SIGHUP, SIG_IGN); /* can't fail */
+	open_log(log_file);
+	free(log_file);
+}
+
+void background_detach(void)
+{
+	int fd = open("/dev/null", O_RDWR | O_CLOEXEC);
+
+	if (chdir("/") < 0)
+		log_warn("zkfsd", "stays in the directory that it was started in: %s",
+			 strerror(errno));
+	if (fd < 0)
+		return;
+	for (int at = STDIN_FILENO; at <= (is_stderr_kept ? STDOUT_FILENO : STDERR_FILENO); at++)
+		(void)dup2(fd, at); /* both descriptors are good */
+	(void)close(fd);
+}

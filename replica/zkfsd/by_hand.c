@@ -1,0 +1,304 @@
+#include "replica/zkfsd/by_hand.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "replica/config/configuration.h"
+#include "replica/data/export.h"
+#include "replica/data/restore.h"
+#include "replica/data/restore_source.h"
+#include "replica/data/takeover.h"
+#include "replica/store/data_dir.h"
+#include "replica/store/store_backup.h"
+#include "replica/store/store_replace.h"
+#include "src/base/log.h"
+#include "src/base/mem.h"
+#include "src/io/conn.h"
+#include "src/io/loop.h"
+
+enum { STATUS_REFUSED = 2 };
+
+struct arguments {
+	const char *dir; /* absolute, or NULL */
+	int64_t epoch_min;
+};
+
+/* What one of the commands does. */
+typedef int command_fn(const struct config *config, const struct arguments *arguments,
+		       struct store_refusal *ret_refusal);
+
+static char *absolute_path(const char *dir)
+{
+	char path[PATH_MAX];
+
+	/* A directory that isn't there yet is made below the current one. */
+	if (realpath(dir, path))
+		return mem_strdup(path);
+	if (*dir == '/' || !getcwd(path, sizeof(path)))
+		return mem_strdup(dir);
+	return mem_printf("%s/%s", path, dir);
+}
+
+static int run(command_fn *command, struct arguments arguments, const char *config_file)
+{
+	struct store_refusal refusal = {0};
+	char *path = arguments.dir ? absolute_path(arguments.dir) : NULL;
+	struct config config;
+	int status = 0;
+
+	arguments.dir = path;
+	config_init(&config);
+	log_set_level(LOG_LEVEL_WARN);
+	if (config_load(&config, config_file, getenv("SERVER_JVMFLAGS")) < 0) {
+		fprintf(stderr, "zkfsd: %s\n", config.error);
+		status = STATUS_REFUSED;
+	} else if (command(&config, &arguments, &refusal) < 0) {
+		fprintf(stderr, "zkfsd: %s\n", refusal.text);
+		if (store_replace_is_pending(config.data_dir))
+			fprintf(stderr,
+				"zkfsd: a restore into %s is unfinished; the next start of "
+				"the server completes it\n",
+				config.data_dir);
+		status = STATUS_REFUSED;
+	}
+	config_release(&config);
+	free(path);
+	return status;
+}
+
+static void say(const char *what, const struct export_summary *summary)
+{
+	printf("%s: %zu znodes and %zu sessions, up to zxid 0x%" PRIx64 "\n", what,
+	       summary->znode_count, summary->session_count, (uint64_t)summary->zxid);
+}
+
+static int verify(const struct config *config, const struct arguments *arguments,
+		  struct store_refusal *ret_refusal)
+{
+	char *databases = data_dir_databases(config->data_dir);
+	struct export_summary summary = {0};
+	int error = export_verify(config, &summary, ret_refusal);
+
+	if (!error)
+		say(databases, &summary);
+	free(databases);
+	return error;
+}
+
+static void say_time(msec_t time_ms)
+{
+	time_t seconds = (time_t)(time_ms / 1000);
+	char text[64];
+	struct tm parts;
+
+	if (time_ms > 0 && gmtime_r(&seconds, &parts) &&
+	    strftime(text, sizeof(text), "%Y-%m-%d %H:%M:%S UTC", &parts) > 0)
+		printf("The newest znode was written at %s.\n", text);
+	else
+		printf("No znode has a time.\n");
+}
+
+static int verify_source(const char *name)
+{
+	struct store_refusal refusal = {0};
+	struct restore_source source;
+	char *path = absolute_path(name);
+	int error;
+
+	log_set_level(LOG_LEVEL_WARN);
+	error = restore_source_load(path, NULL, &source, &refusal);
+	if (error) {
+		fprintf(stderr, "zkfsd: %s\n", refusal.text);
+	} else {
+		say(path,
+		    &(struct export_summary){.zxid = tree_zxid(source.tree),
+					     .znode_count = tree_znode_count(source.tree),
+					     .session_count = tree_session_count(source.tree)});
+		say_time(restore_source_time_ms(&source));
+		tree_free(source.tree);
+	}
+	free(path);
+	return error ? STATUS_REFUSED : 0;
+}
+
+int by_hand_verify(const char *name)
+{
+	return restore_source_is_one(name) ? verify_source(name)
+					   : run(verify, (struct arguments){0}, name);
+}
+
+static int backup(const struct config *config, const struct arguments *arguments,
+		  struct store_refusal *ret_refusal)
+{
+	const char *dir = arguments->dir;
+	struct store_backup_summary summary;
+	int error =
+		store_backup(config->data_dir, config->data_log_dir, dir, &summary, ret_refusal);
+
+	if (!error)
+		printf("%s has a copy of %s up to zxid 0x%" PRIx64 ", with %zu znodes at 0x%" PRIx64
+		       "\n",
+		       dir, config->data_dir, (uint64_t)summary.last_zxid, summary.znode_count,
+		       (uint64_t)summary.tree_zxid);
+	return error;
+}
+
+int by_hand_backup(const char *dir, const char *config_file)
+{
+	return run(backup, (struct arguments){.dir = dir}, config_file);
+}
+
+/* ---- import ---- */
+
+static void refuse_conn(struct listener *listener, struct conn *conn, void *data)
+{
+	conn_close(conn); /* none comes: the loop doesn't run */
+}
+
+/* An Apache server that runs has the port, and goes on to write what would be read here. */
+static int check_port(const struct config *config, struct store_refusal *ret_refusal)
+{
+	static const struct conn_options options = {0};
+	struct listener *listener = NULL;
+	bool is_secure = config->client_port < 0;
+	int port = is_secure ? config->secure_client_port : config->client_port;
+	struct loop loop;
+	int error = loop_init(&loop);
+
+	if (error)
+		return store_refuse(ret_refusal, error, "the event loop can't be made");
+	error = listener_open(
+		&loop, is_secure ? config->secure_client_port_address : config->client_port_address,
+		(uint16_t)port, 1, &options, refuse_conn, NULL, &listener);
+	if (error)
+		(void)store_refuse(ret_refusal, error,
+				   "port %d: %s: the server of that configuration has to be "
+				   "stopped first",
+				   port, strerror(-error));
+	listener_close(listener);
+	(void)loop_release(&loop); /* the listener was all there was */
+	return error;
+}
+
+static int make_dirs(const struct config *config, struct store_refusal *ret_refusal)
+{
+	int error = data_dir_make(config->data_dir);
+
+	if (!error)
+		error = data_dir_make(config->data_log_dir);
+	return error ? store_refuse(ret_refusal, error, "%s can't be made: %s", config->data_dir,
+				    strerror(-error))
+		     : 0;
+}
+
+static int import(const struct config *config, const struct arguments *arguments,
+		  struct store_refusal *ret_refusal)
+{
+	int error = check_port(config, ret_refusal);
+
+	if (!error)
+		error = make_dirs(config, ret_refusal);
+	if (!error)
+		error = takeover_import(config, arguments->dir, ret_refusal);
+	return error ? error : verify(config, NULL, ret_refusal);
+}
+
+int by_hand_import(const char *dir, const char *config_file)
+{
+	return run(import, (struct arguments){.dir = dir}, config_file);
+}
+
+/* ---- restore and recover ---- */
+
+static void say_aside(const struct restore_report *report)
+{
+	if (report->data_aside)
+		printf("The data that this server had is now in %s.\n", report->data_aside);
+	if (report->log_aside)
+		printf("The log that this server had is now in %s.\n", report->log_aside);
+}
+
+static void say_restored(const struct config *config, const char *source,
+			 const struct restore_report *report)
+{
+	say(source ? source : config->data_dir,
+	    &(struct export_summary){.zxid = report->zxid,
+				     .znode_count = report->znode_count,
+				     .session_count = report->session_count});
+	say_time(report->time_ms);
+	say_aside(report);
+	if (config_is_ensemble(config) && config_self(config)->is_observer) {
+		printf("This server is an observer, so it is now empty and gets the data from the "
+		       "voters.\nRestore at least one voter too.\n");
+		return;
+	}
+	printf("%s Later writes %s missing, even if they were acknowledged.\n",
+	       source ? "This data is restored." : "This data is now the ensemble's.",
+	       source ? "are" : "may be");
+	printf("All sessions are expired, and %zu ephemeral znodes are removed.\n",
+	       report->removed_count);
+	printf("The history continues from epoch %" PRId64 ".\n", report->epoch);
+	if (config_is_ensemble(config))
+		printf("Start all voters, in any order. Every other server, observers included, "
+		       "must be empty%s.\n",
+		       source ? " or restored from the same source" : "");
+}
+
+static int restore(const struct config *config, const struct arguments *arguments,
+		   struct store_refusal *ret_refusal)
+{
+	const struct restore_request request = {.source = arguments->dir,
+						.epoch_min = arguments->epoch_min};
+	struct restore_report report = {0};
+	int error = check_port(config, ret_refusal);
+
+	if (!error)
+		error = make_dirs(config, ret_refusal);
+	if (!error)
+		error = restore_run(config, &request, &report, ret_refusal);
+	if (!error)
+		say_restored(config, request.source, &report);
+	else
+		say_aside(&report);
+	restore_report_release(&report);
+	return error;
+}
+
+int by_hand_restore(const char *source, int64_t epoch_min, const char *config_file)
+{
+	return run(restore, (struct arguments){.dir = source, .epoch_min = epoch_min}, config_file);
+}
+
+/* ---- export ---- */
+
+static int export(const struct config *config, const struct arguments *arguments,
+		  struct store_refusal *ret_refusal)
+{
+	const char *dir = arguments->dir;
+	bool is_own = strcmp(dir, config->data_dir) == 0;
+	struct export_summary summary = {0};
+	int error = export_data(config, dir, is_own ? config->data_log_dir : dir, &summary,
+				ret_refusal);
+	char *folder;
+
+	if (!error && is_own)
+		error = takeover_note_export(config, ret_refusal);
+	if (error)
+		return error;
+	folder = mem_printf("%s/version-2", dir);
+	say(folder, &summary);
+	free(folder);
+	return 0;
+}
+
+int by_hand_export(const char *dir, const char *config_file)
+{
+	return run(export, (struct arguments){.dir = dir}, config_file);
+}

@@ -1,0 +1,149 @@
+#include "replica/zkfsd/check.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "replica/config/config_show.h"
+#include "replica/config/configuration_impl.h"
+#include "replica/driver/tls_setup.h"
+#include "replica/store/data_dir.h"
+#include "replica/store/store_replace.h"
+
+enum { CHECK_FAILED = 1, CHECK_REFUSED = 2, TEXT_SIZE_MAX = 1 << 20 };
+
+/* ---- comments ---- */
+
+static void write_role(const struct config *config, struct buf *text)
+{
+	if (!config_is_ensemble(config)) {
+		buf_append_text(text, "# serves alone\n");
+		return;
+	}
+	buf_printf(text, "# is server %" PRId64 ", %s, of an ensemble of %zu with %zu voters\n",
+		   config->myid, config_self(config)->is_observer ? "an observer" : "a participant",
+		   config->server_count, config_voter_count(config));
+}
+
+/* See takeover.h. */
+static const char *apaches_state(const char *data_dir)
+{
+	if (config_directory_has(data_dir, "served-by-zkfs"))
+		return "has old data of Apache's server (version-2), and none of zkfsd";
+	if (data_dir_may_bootstrap(data_dir))
+		return "has data of Apache's server (version-2), which initialize leaves out";
+	return "has data of Apache's server (version-2), which a start takes over";
+}
+
+static void write_directory(const struct config *config, const char *key, const char *directory,
+			    struct buf *text)
+{
+	char *databases = data_dir_databases(directory);
+	bool is_own = access(databases, F_OK) == 0;
+	bool is_apaches = config_directory_has(directory, "version-2");
+	const char *state = "has no server's data";
+
+	if (store_replace_is_pending(config->data_dir))
+		state = "has an unfinished restore, which a start completes";
+	else if (is_own && is_apaches)
+		state = "has data of zkfsd, and older data of Apache's server (version-2)";
+	else if (is_own)
+		state = "has data of zkfsd";
+	else if (is_apaches)
+		state = apaches_state(config->data_dir);
+	else if (access(directory, F_OK) < 0)
+		state = "is not there yet";
+	buf_printf(text, "# %s %s\n", key, state);
+	free(databases);
+}
+
+/* ---- values ---- */
+
+/* A line of properties: a backslash, a blank at its beginning and a line's end would be lost
+ * without an escape. */
+static void write_text(const char *key, const char *value, struct buf *text)
+{
+	buf_printf(text, "%s=", key);
+	for (const char *at = value; *at; at++) {
+		if (*at == '\\' || (at == value && *at == ' '))
+			buf_append_text(text, "\\");
+		if (*at == '\n')
+			buf_append_text(text, "\\n");
+		else
+			buf_append(text, at, 1);
+	}
+	buf_append_text(text, "\n");
+}
+
+static void write_value(void *data, const struct config_key *key, const char *name,
+			const char *value)
+{
+	if (value)
+		write_text(name, value, data);
+	else
+		buf_printf(data, "# %s is set\n", name);
+}
+
+/* Without the last line, their version: it is part of a dynamic file's name. */
+static void write_members(const struct config *config, struct buf *text)
+{
+	config_write_members(config, text);
+	while (text->size > 0 && text->data[text->size - 1] != '\n')
+		buf_truncate(text, text->size - 1);
+}
+
+void check_write(const struct config *config, struct buf *text)
+{
+	write_role(config, text);
+	write_directory(config, "dataDir", config->data_dir, text);
+	if (strcmp(config->data_log_dir, config->data_dir) != 0)
+		write_directory(config, "dataLogDir", config->data_log_dir, text);
+	config_show(config, write_value, text);
+	/* With a dynamic file, the members stand there. */
+	if (config->server_count > 0 && !config->dynamic_config_file)
+		write_members(config, text);
+}
+
+/* Keys and certificates, which only a start reads otherwise. */
+static int check_files(struct config *config)
+{
+	struct tls_setup setup = {0};
+	char *sentence;
+	int error = tls_setup_open(&setup, config, NULL, &sentence);
+
+	tls_setup_close(&setup);
+	if (error < 0) {
+		free(config->error);
+		config->error = sentence;
+	}
+	return error;
+}
+
+int check_print(const char *config_file)
+{
+	struct config config;
+	struct buf text;
+	int status = CHECK_REFUSED;
+	int error;
+
+	config_init(&config);
+	buf_init(&text, TEXT_SIZE_MAX);
+	error = config_load(&config, config_file, getenv("SERVER_JVMFLAGS"));
+	for (size_t i = 0; i < config.warning_count; i++)
+		fprintf(stderr, "zkfsd: %s\n", config.warnings[i]);
+	if (error == 0)
+		error = check_files(&config);
+	if (error < 0) {
+		fprintf(stderr, "zkfsd: %s\n", config.error);
+	} else {
+		check_write(&config, &text);
+		status = fwrite(text.data, 1, text.size, stdout) == text.size && fflush(stdout) == 0
+				 ? 0
+				 : CHECK_FAILED;
+	}
+	buf_release(&text);
+	config_release(&config);
+	return status;
+}

@@ -1,0 +1,548 @@
+/*
+ * zkfsd: one replica. It reads its configuration, goes to the background once
+ * it serves, and ends in order at SIGTERM, SIGINT, or the end of a control pipe.
+ *
+ * Exit status: 0 after an end in order, 1 for a wrong command line or what
+ * failed while it ran, 2 when it can't start as it was configured: a bad
+ * zoo.cfg, a directory in use or damaged, a port that is taken.
+ */
+#include <config.h> /* of configure: the one in quotes is zoo.cfg's */
+
+#include <errno.h>
+#include <fcntl.h>
+#include <getopt.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "replica/config/configuration.h"
+#include "replica/data/restore.h"
+#include "replica/driver/driver.h"
+#include "replica/driver/fourletter.h"
+#include "replica/store/store.h"
+#include "replica/system/audit.h"
+#include "replica/system/background.h"
+#include "replica/system/memory.h"
+#include "replica/system/notify.h"
+#include "replica/zkfsd/by_hand.h"
+#include "replica/zkfsd/check.h"
+#include "replica/zkfsd/log_print.h"
+#include "replica/zkfsd/status.h"
+#include "src/base/log.h"
+#include "src/base/mem.h"
+#include "src/io/loop.h"
+
+#define WORKER_THREADS "16"
+
+enum { EXIT_USAGE = 1, EXIT_FAILED = 1, EXIT_REFUSED = 2 };
+
+struct options {
+	int what; /* an option that is a command of its own, or 0 */
+	char **operands;
+	int operand_count;
+	const char *dir;   /* of --backup, --restore, --import and --export */
+	int64_t epoch_min; /* of --restore and --recover; 0: none */
+	const char *embedded_dir;
+	bool foreground;
+	bool logs_json;
+	int control_fd; /* -1: none */
+	int port_fd;
+	char *pid_file; /* absolute; NULL: none */
+};
+
+static const char usage[] =
+	"usage: zkfsd [-f] [--pid-file FILE] [--log-format text|json] zoo.cfg\n"
+	"       zkfsd --embedded DIR [--control-fd N] [--port-fd N]\n"
+	"       zkfsd --status | --check | --verify zoo.cfg\n"
+	"       zkfsd --backup DIR | --import DIR | --export DIR zoo.cfg\n"
+	"       zkfsd --restore SOURCE | --recover [--epoch N] zoo.cfg\n"
+	"       zkfsd --verify SOURCE\n"
+	"       zkfsd --log FILE...\n"
+	"       zkfsd --version | --help\n"
+	"\n"
+	"  -f, --foreground   stay in the foreground, log to stderr\n"
+	"  --embedded DIR     a standalone server with its data in DIR, on 127.0.0.1\n"
+	"                     at a free port; stays in the foreground\n"
+	"  --control-fd N     end when the pipe at this descriptor is closed\n"
+	"  --port-fd N        write where it serves clients, host:port, to this\n"
+	"                     descriptor, as one line, as soon as it does; behind it, with\n"
+	"                     commas, the other servers of its ensemble\n"
+	"  --pid-file FILE    keep the process id in FILE while it serves\n"
+	"  --log-format json  each line of the log is a JSON object\n"
+	"  --status           ask the server of that configuration which role it has\n"
+	"  --import DIR       take over what Apache's server has in DIR/version-2\n"
+	"  --export DIR       write DIR/version-2, for Apache's server to start from\n"
+	"  --verify           read all data of a stopped server or of SOURCE, check it,\n"
+	"                     and say what it holds\n"
+	"  --backup DIR       copy what the server of that configuration has, running or\n"
+	"                     not, to DIR: a dataDir for another\n"
+	"  --restore SOURCE   give a stopped server the data of SOURCE: a backup, a\n"
+	"                     snapshot file or a version-2 folder\n"
+	"  --recover          make a stopped server's data the ensemble's, after a\n"
+	"                     quorum of disks is lost\n"
+	"  --epoch N          with these two, continue from epoch N or higher\n"
+	"  --check            say what that configuration would do, with all defaults\n"
+	"  --log FILE...      print the transactions in segments of the log\n";
+
+/* ---- what ends it ---- */
+
+struct service {
+	struct loop loop;
+	struct driver *driver;
+	uv_signal_t signals[3];
+	uv_pipe_t control;
+	bool has_control;
+};
+
+static void on_signal(uv_signal_t *handle, int number)
+{
+	struct service *service = handle->data;
+
+	driver_stop(service->driver);
+}
+
+static void on_control_buffer(uv_handle_t *handle, size_t size, uv_buf_t *ret_buffer)
+{
+	static char nothing[64];
+
+	*ret_buffer = uv_buf_init(nothing, sizeof(nothing));
+}
+
+static void on_control_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer)
+{
+	struct service *service = stream->data;
+
+	if (size >= 0)
+		return;
+	(void)uv_read_stop(stream); /* never fails */
+	driver_stop(service->driver);
+}
+
+/* Under nohup(1) the end of the terminal is not the server's end. */
+static bool is_hangup_ignored(void)
+{
+	struct sigaction action;
+
+	return sigaction(SIGHUP, NULL, &action) == 0 && action.sa_handler == SIG_IGN;
+}
+
+static void watch_signals(struct service *service)
+{
+	static const int numbers[] = {SIGTERM, SIGINT, SIGHUP};
+
+	for (int i = 0; i < 3; i++) {
+		uv_signal_t *handle = &service->signals[i];
+
+		/* These fail for a bad number only. */
+		(void)uv_signal_init(&service->loop.uv, handle);
+		handle->data = service;
+		if (numbers[i] != SIGHUP || !is_hangup_ignored())
+			(void)uv_signal_start(handle, on_signal, numbers[i]);
+	}
+}
+
+static int watch_control(struct service *service, int fd)
+{
+	int error = uv_pipe_init(&service->loop.uv, &service->control, 0);
+
+	service->control.data = service;
+	service->has_control = true;
+	if (error == 0)
+		error = uv_pipe_open(&service->control, fd);
+	if (error == 0)
+		error = uv_read_start((uv_stream_t *)&service->control, on_control_buffer,
+				      on_control_read);
+	return error;
+}
+
+static void stop_watching(struct service *service)
+{
+	for (int i = 0; i < 3; i++)
+		uv_close((uv_handle_t *)&service->signals[i], NULL);
+	if (service->has_control)
+		uv_close((uv_handle_t *)&service->control, NULL);
+}
+
+/* ---- serving ---- */
+
+static int write_line(int fd, const char *text)
+{
+	char *line = mem_printf("%s\n", text);
+	ssize_t size = write(fd, line, strlen(line));
+	int error = size == (ssize_t)strlen(line) ? 0 : -EIO;
+
+	free(line);
+	return error;
+}
+
+static int tell_addresses(const struct service *service, int fd)
+{
+	char *addresses = driver_addresses(service->driver);
+	int error = write_line(fd, addresses);
+
+	free(addresses);
+	return error;
+}
+
+static int write_pid_file(const char *name)
+{
+	FILE *file = fopen(name, "we");
+
+	if (!file)
+		return -errno;
+	(void)fprintf(file, "%ld\n", (long)getpid()); /* fclose tells */
+	return fclose(file) == 0 ? 0 : -errno;
+}
+
+/* Everything between the driver's opening and its end. */
+static int run(struct service *service, const struct config *config, const struct options *options)
+{
+	watch_signals(service);
+	if (options->control_fd >= 0 && watch_control(service, options->control_fd) < 0) {
+		background_report(EXIT_USAGE, "--control-fd is no pipe");
+		return EXIT_USAGE;
+	}
+	if (options->port_fd >= 0 && tell_addresses(service, options->port_fd) < 0) {
+		background_report(EXIT_USAGE, "--port-fd can't be written to");
+		return EXIT_USAGE;
+	}
+	if (options->pid_file && write_pid_file(options->pid_file) < 0) {
+		background_report(EXIT_USAGE, "--pid-file can't be written");
+		return EXIT_USAGE;
+	}
+	background_report(0, "");
+	if (!options->foreground)
+		background_detach();
+	notify_manager("READY=1");
+	if (config->has_audit)
+		audit_process("serverStart", "success");
+	loop_run(&service->loop);
+	notify_manager("STOPPING=1");
+	if (config->has_audit)
+		audit_process("serverStop", "invoked");
+	if (options->pid_file)
+		(void)unlink(options->pid_file); /* somebody may have done that already */
+	return 0;
+}
+
+static int serve(const struct config *config, const struct options *options)
+{
+	struct service service = {0};
+	char *sentence;
+	int status = EXIT_REFUSED;
+	int error = loop_init(&service.loop);
+
+	if (error < 0) {
+		background_report(EXIT_FAILED, "the event loop can't be made");
+		return EXIT_FAILED;
+	}
+	/* A mount of its own server speaks no TLS to it. */
+	if (options->port_fd >= 0 && config->client_port < 0) {
+		(void)loop_release(&service.loop); /* nothing is on it */
+		background_report(EXIT_REFUSED, "clientPort is missing, which a mount of this "
+						"server needs");
+		return EXIT_REFUSED;
+	}
+	error = driver_open(&service.loop, config, &service.driver, &sentence);
+	if (error < 0) {
+		background_report(EXIT_REFUSED, sentence);
+		free(sentence);
+	} else {
+		status = run(&service, config, options);
+		if (driver_close(service.driver) < 0)
+			status = EXIT_FAILED;
+		stop_watching(&service);
+	}
+	if (loop_release(&service.loop) < 0)
+		log_error("zkfsd", "a handle was left on the loop");
+	if (status == 0)
+		log_info("zkfsd", "ended in order");
+	return status;
+}
+
+/* A connection is a descriptor, so take as many as there may be. */
+static void raise_descriptor_limit(void)
+{
+	struct rlimit limit;
+
+	if (getrlimit(RLIMIT_NOFILE, &limit) < 0 || limit.rlim_cur == limit.rlim_max)
+		return;
+	limit.rlim_cur = limit.rlim_max;
+	if (setrlimit(RLIMIT_NOFILE, &limit) < 0)
+		log_warn("zkfsd", "the limit of open files stays at %llu: %s",
+			 (unsigned long long)limit.rlim_cur, strerror(errno));
+}
+
+/* ---- configurations ---- */
+
+static int load_embedded(struct config *config, const struct options *options)
+{
+	char *text =
+		mem_printf("clientPort=0\nclientPortAddress=127.0.0.1\nmaxClientCnxns=0\n"
+			   "tickTime=2000\n4lw.commands.whitelist=*\nadmin.enableServer=false\n");
+	const char *flags = getenv("SERVER_JVMFLAGS"); /* zkfs -o jute.maxbuffer */
+	int error = flags ? config_parse_jvm_flags(config, flags) : 0;
+
+	if (error == 0)
+		error = config_parse(config, "--embedded", text, strlen(text));
+	free(text);
+	if (error < 0)
+		return error;
+	/* Not by the text: a directory's name may hold anything. */
+	config->data_dir = mem_strdup(options->embedded_dir);
+	return config_check(config);
+}
+
+static void log_warnings(const struct config *config)
+{
+	for (size_t i = 0; i < config->warning_count; i++)
+		log_warn("config", "%s", config->warnings[i]);
+}
+
+static int load_config(struct config *config, const struct options *options)
+{
+	int error;
+
+	if (options->embedded_dir)
+		error = load_embedded(config, options);
+	else
+		error = config_load(config, options->operands[0], getenv("SERVER_JVMFLAGS"));
+	if (error == 0)
+		log_warnings(config);
+	return error;
+}
+
+static int start(const struct options *options)
+{
+	struct config config;
+	int status;
+
+	if (options->logs_json)
+		log_use_json();
+	config_init(&config);
+	if (load_config(&config, options) < 0) {
+		background_report(EXIT_REFUSED, config.error); /* in the foreground still */
+		config_release(&config);
+		return EXIT_REFUSED;
+	}
+	if (!options->foreground) {
+		background_keep_log_in(config.data_dir);
+		background_enter();
+		log_warnings(&config); /* in the log, too */
+	}
+	raise_descriptor_limit();
+	memory_tune();
+	/* Logins of servers share libuv's threads with requests for OCSP and revocation lists. */
+	if (config_is_ensemble(&config))
+		(void)setenv("UV_THREADPOOL_SIZE", WORKER_THREADS, 0); /* fails without memory */
+	(void)signal(SIGPIPE, SIG_IGN);                                /* can't fail */
+	status = serve(&config, options);
+	config_release(&config);
+	return status;
+}
+
+/* ---- the command line ---- */
+
+/* An open descriptor. */
+static bool parse_fd(const char *text, int *ret_fd)
+{
+	char *end;
+	long fd = strtol(text, &end, 10);
+
+	if (!*text || *end || fd < 0 || fd > INT_MAX || fcntl((int)fd, F_GETFD) < 0)
+		return false;
+	*ret_fd = (int)fd;
+	return true;
+}
+
+/* Decimal, or hexadecimal after 0x, as zxids are printed. */
+static bool parse_epoch(const char *text, int64_t *ret_epoch)
+{
+	char *end;
+	long long epoch = strtoll(text, &end, strncmp(text, "0x", 2) == 0 ? 16 : 10);
+
+	if (*end || epoch < 1 || epoch > RESTORE_EPOCH_MAX) {
+		fprintf(stderr, "zkfsd: --epoch takes a number from 1 to %d\n", RESTORE_EPOCH_MAX);
+		return false;
+	}
+	*ret_epoch = epoch;
+	return true;
+}
+
+enum {
+	OPTION_EMBEDDED = 256,
+	OPTION_CONTROL_FD,
+	OPTION_PORT_FD,
+	OPTION_LOG,
+	OPTION_VERSION,
+	OPTION_PID_FILE,
+	OPTION_STATUS,
+	OPTION_IMPORT,
+	OPTION_EXPORT,
+	OPTION_VERIFY,
+	OPTION_BACKUP,
+	OPTION_RESTORE,
+	OPTION_RECOVER,
+	OPTION_EPOCH,
+	OPTION_CHECK,
+	OPTION_LOG_FORMAT
+};
+
+static const struct option known_options[] = {
+	{"foreground", no_argument, NULL, 'f'},
+	{"embedded", required_argument, NULL, OPTION_EMBEDDED},
+	{"control-fd", required_argument, NULL, OPTION_CONTROL_FD},
+	{"port-fd", required_argument, NULL, OPTION_PORT_FD},
+	{"pid-file", required_argument, NULL, OPTION_PID_FILE},
+	{"status", no_argument, NULL, OPTION_STATUS},
+	{"import", required_argument, NULL, OPTION_IMPORT},
+	{"export", required_argument, NULL, OPTION_EXPORT},
+	{"verify", no_argument, NULL, OPTION_VERIFY},
+	{"backup", required_argument, NULL, OPTION_BACKUP},
+	{"restore", required_argument, NULL, OPTION_RESTORE},
+	{"recover", no_argument, NULL, OPTION_RECOVER},
+	{"epoch", required_argument, NULL, OPTION_EPOCH},
+	{"check", no_argument, NULL, OPTION_CHECK},
+	{"log", no_argument, NULL, OPTION_LOG},
+	{"log-format", required_argument, NULL, OPTION_LOG_FORMAT},
+	{"version", no_argument, NULL, OPTION_VERSION},
+	{"help", no_argument, NULL, 'h'},
+	{0},
+};
+
+/* In the background the server changes its directory, and removes the file by its name later. */
+static char *absolute_path(const char *path)
+{
+	char here[PATH_MAX];
+
+	if (*path == '/' || !getcwd(here, sizeof(here)))
+		return mem_strdup(path);
+	return mem_printf("%s/%s", here, path);
+}
+
+/* False: the usage is the answer. */
+static bool parse_options(int argc, char **argv, struct options *options)
+{
+	int option;
+
+	while ((option = getopt_long(argc, argv, "fh", known_options, NULL)) != -1) {
+		switch (option) {
+		case 'f':
+			options->foreground = true;
+			break;
+		case OPTION_EMBEDDED:
+			options->embedded_dir = optarg;
+			options->foreground = true;
+			break;
+		case OPTION_CONTROL_FD:
+			if (!parse_fd(optarg, &options->control_fd))
+				return false;
+			break;
+		case OPTION_PORT_FD:
+			if (!parse_fd(optarg, &options->port_fd))
+				return false;
+			break;
+		case OPTION_LOG_FORMAT:
+			options->logs_json = strcmp(optarg, "json") == 0;
+			if (!options->logs_json && strcmp(optarg, "text") != 0)
+				return false;
+			break;
+		case OPTION_PID_FILE:
+			free(options->pid_file);
+			options->pid_file = absolute_path(optarg);
+			break;
+		case OPTION_EPOCH:
+			if (!parse_epoch(optarg, &options->epoch_min))
+				return false;
+			break;
+		case OPTION_BACKUP:
+		case OPTION_RESTORE:
+		case OPTION_IMPORT:
+		case OPTION_EXPORT:
+			options->dir = optarg;
+			options->what = option;
+			break;
+		case OPTION_LOG:
+		case OPTION_RECOVER:
+		case OPTION_VERIFY:
+		case OPTION_STATUS:
+		case OPTION_CHECK:
+		case OPTION_VERSION:
+		case 'h':
+			options->what = option;
+			break;
+		default:
+			return false;
+		}
+	}
+	options->operands = argv + optind;
+	options->operand_count = argc - optind;
+	if (options->what == OPTION_RECOVER)
+		return !options->dir;
+	return options->epoch_min == 0 || options->what == OPTION_RESTORE;
+}
+
+static int complain(void)
+{
+	fputs(usage, stderr);
+	return EXIT_USAGE;
+}
+
+static int run_by_hand(const struct options *options)
+{
+	/* An unset variable in a script must not stand for the current directory. */
+	if (options->operand_count != 1 || (options->dir && !*options->dir))
+		return complain();
+	switch (options->what) {
+	case OPTION_BACKUP:
+		return by_hand_backup(options->dir, options->operands[0]);
+	case OPTION_RESTORE:
+	case OPTION_RECOVER:
+		return by_hand_restore(options->dir, options->epoch_min, options->operands[0]);
+	case OPTION_IMPORT:
+		return by_hand_import(options->dir, options->operands[0]);
+	case OPTION_EXPORT:
+		return by_hand_export(options->dir, options->operands[0]);
+	default:
+		return by_hand_verify(options->operands[0]);
+	}
+}
+
+int main(int argc, char **argv)
+{
+	struct options options = {.control_fd = -1, .port_fd = -1};
+	int status;
+
+	if (!parse_options(argc, argv, &options))
+		return complain();
+	switch (options.what) {
+	case OPTION_STATUS:
+		return options.operand_count == 1 ? status_print(options.operands[0]) : complain();
+	case OPTION_BACKUP:
+	case OPTION_IMPORT:
+	case OPTION_EXPORT:
+	case OPTION_RESTORE:
+	case OPTION_RECOVER:
+	case OPTION_VERIFY:
+		return run_by_hand(&options);
+	case OPTION_CHECK:
+		return options.operand_count == 1 ? check_print(options.operands[0]) : complain();
+	case OPTION_LOG:
+		return options.operand_count > 0 ? log_print(options.operands) : complain();
+	case OPTION_VERSION:
+		printf("zkfsd %s (Zookeeper version: %s)\n", PACKAGE_VERSION, fourletter_version());
+		return 0;
+	case 'h':
+		fputs(usage, stdout);
+		return 0;
+	}
+	if (options.operand_count != (options.embedded_dir ? 0 : 1))
+		return complain();
+	status = start(&options);
+	free(options.pid_file);
+	return status;
+}
