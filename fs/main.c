@@ -10,10 +10,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "fs/core/options.h"
+#include "fs/events/notifier.h"
 #include "fs/mount.h"
 #include "fs/mountpoint.h"
-#include "fs/notifier.h"
-#include "fs/options.h"
 #include "fs/replica.h"
 #include "fs/report.h"
 #include "src/base/mem.h"

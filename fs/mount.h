@@ -1,8 +1,8 @@
 #ifndef FS_MOUNT_H
 #define FS_MOUNT_H
 
-#include "fs/notifier.h"
-#include "fs/options.h"
+#include "fs/core/options.h"
+#include "fs/events/notifier.h"
 #include "fs/replica.h"
 #include "fs/report.h"
 

@@ -6,18 +6,18 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 
-#include "fs/attr.h"
-#include "fs/dir.h"
-#include "fs/file.h"
-#include "fs/former.h"
-#include "fs/inject.h"
-#include "fs/lock.h"
-#include "fs/namespace.h"
-#include "fs/request.h"
-#include "fs/statfs.h"
-#include "fs/sync.h"
-#include "fs/virtual.h"
-#include "fs/xattr.h"
+#include "fs/core/request.h"
+#include "fs/events/former.h"
+#include "fs/events/inject.h"
+#include "fs/file/file.h"
+#include "fs/file/sync.h"
+#include "fs/lock/lock.h"
+#include "fs/names/attr.h"
+#include "fs/names/dir.h"
+#include "fs/names/namespace.h"
+#include "fs/names/statfs.h"
+#include "fs/names/virtual.h"
+#include "fs/names/xattr.h"
 
 static struct fs *fs_of(fuse_req_t fuse)
 {

@@ -1,10 +1,10 @@
 #ifndef FS_OPS_H
 #define FS_OPS_H
 
-#include "fs/fs.h"
+#include "fs/core/fs.h"
 
 /*
- * FUSE operations. Each request goes first to fs/inject.h, which answers the
+ * FUSE operations. Each request goes first to fs/events/inject.h, which answers the
  * notifier's own requests, then to the module that it belongs to. The user data
  * of the FUSE session is the mount's struct fs. INIT belongs to fs/mount.c.
  */

@@ -3,7 +3,7 @@
 
 #include <sys/types.h>
 
-#include "fs/options.h"
+#include "fs/core/options.h"
 
 /*
  * The replica of this mount, where SOURCE is a data directory or a zoo.cfg:

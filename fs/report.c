@@ -8,7 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "fs/options.h"
+#include "fs/core/options.h"
 #include "src/base/log.h"
 
 /* A report is the status in decimal, a blank, and the sentence; then the pipe is closed. */

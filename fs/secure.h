@@ -1,7 +1,7 @@
 #ifndef FS_SECURE_H
 #define FS_SECURE_H
 
-#include "fs/options.h"
+#include "fs/core/options.h"
 #include "src/sasl/login.h"
 #include "src/tls/context.h"
 

@@ -25,18 +25,23 @@ replica/data	src/base src/zk replica/zab replica/tree replica/server replica/sto
 replica/http	src/base src/tls src/io replica/admin
 replica/driver	src/base src/zk src/tls src/io src/client src/sasl replica/zab replica/tree replica/metrics replica/server replica/admin replica/store replica/peers replica/apache replica/config replica/system replica/data replica/http
 replica/zkfsd	src/base src/tls src/io src/client replica/tree replica/store replica/config replica/system replica/data replica/driver
-fs		src/base src/zk src/tls src/io src/sasl src/client
+fs/core		src/base src/zk src/tls src/io src/sasl src/client fs/core fs/file fs/lock fs/events fs/names
+fs/file		src/base src/zk src/tls src/io src/sasl src/client fs/core fs/file fs/lock fs/events fs/names
+fs/lock		src/base src/zk src/tls src/io src/sasl src/client fs/core fs/file fs/lock fs/events fs/names
+fs/events	src/base src/zk src/tls src/io src/sasl src/client fs/core fs/file fs/lock fs/events fs/names
+fs/names	src/base src/zk src/tls src/io src/sasl src/client fs/core fs/file fs/lock fs/events fs/names
+fs		src/base src/zk src/tls src/io src/sasl src/client fs/core fs/file fs/lock fs/events fs/names
 '
 
 # A library's headers (what they begin with), then the folders that may include them.
 libraries='
-uv.h		src/io src/sasl src/client src/cli replica/peers replica/data replica/http replica/driver fs
+uv.h		src/io src/sasl src/client src/cli replica/peers replica/data replica/http replica/driver fs fs/core fs/file fs/lock fs/events fs/names
 microhttpd.h	replica/http
 sqlite3.h	replica/store
-fuse		fs
+fuse		fs fs/core fs/file fs/lock fs/events fs/names
 sasl/		src/sasl
 gssapi/		src/sasl
-openssl/	src/zk src/tls src/cli replica/tree fs
+openssl/	src/zk src/tls src/cli replica/tree fs fs/core fs/file fs/lock fs/events fs/names
 histedit.h	src/cli
 libdeflate.h	replica/tree replica/store
 zlib.h		replica/apache
@@ -198,9 +203,9 @@ test_expect_success 'a header of a layer above is a breach' - <<\EOT
 	refuses src/zk '#include "src/io/loop.h"' 'src/zk may not include' &&
 	refuses replica/tree '#  include "replica/zab/zab.h"' 'replica/tree may not include' &&
 	refuses fs '#include "replica/tree/tree.h"' 'fs may not include' &&
-	refuses replica/driver '#include "fs/fs.h"' 'replica/driver may not include' &&
+	refuses replica/driver '#include "fs/core/fs.h"' 'replica/driver may not include' &&
 	refuses fs '#include "fs.h"' '"fs.h" is included without its folder' &&
-	accepts fs '#include "fs/fs.h"' &&
+	accepts fs '#include "fs/core/fs.h"' &&
 	accepts replica/server '#include "replica/tree/tree.h"'
 EOT
 

@@ -4,14 +4,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/change.h"
-#include "fs/contender.h"
-#include "fs/file.h"
-#include "fs/former.h"
-#include "fs/inject.h"
-#include "fs/inval.h"
-#include "fs/view.h"
-#include "fs/znode.h"
+#include "fs/core/inval.h"
+#include "fs/core/znode.h"
+#include "fs/events/change.h"
+#include "fs/events/former.h"
+#include "fs/events/inject.h"
+#include "fs/file/file.h"
+#include "fs/file/view.h"
+#include "fs/lock/contender.h"
 #include "src/base/mem.h"
 #include "src/zk/client.h"
 #include "t/unit/cmocka.h"

@@ -3,7 +3,7 @@
 
 #include <stdbool.h>
 
-#include "fs/fs.h"
+#include "fs/core/fs.h"
 
 /*
  * A mount of the server in fake-znodes.h: the cache, the nodes, and what hears

@@ -1,7 +1,7 @@
 #include "t/unit/cmocka.h"
 
-#include "fs/change.h"
-#include "fs/znode.h"
+#include "fs/core/znode.h"
+#include "fs/events/change.h"
 #include "t/unit/fake-mount.h"
 #include "t/unit/fake-znodes.h"
 

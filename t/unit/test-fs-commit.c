@@ -5,11 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/change.h"
-#include "fs/commit.h"
-#include "fs/handle.h"
-#include "fs/inject.h"
-#include "fs/inval.h"
+#include "fs/core/inval.h"
+#include "fs/events/change.h"
+#include "fs/events/inject.h"
+#include "fs/file/commit.h"
+#include "fs/file/handle.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"

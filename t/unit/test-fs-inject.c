@@ -5,13 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/change.h"
-#include "fs/file.h"
-#include "fs/fs.h"
-#include "fs/inject.h"
-#include "fs/inval.h"
-#include "fs/namespace.h"
-#include "fs/view.h"
+#include "fs/core/fs.h"
+#include "fs/core/inval.h"
+#include "fs/events/change.h"
+#include "fs/events/inject.h"
+#include "fs/file/file.h"
+#include "fs/file/view.h"
+#include "fs/names/namespace.h"
 #include "src/zk/code.h"
 
 /*

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/name.h"
+#include "fs/core/name.h"
 #include "src/base/prng.h"
 #include "src/zk/path.h"
 

@@ -4,10 +4,10 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "fs/file.h"
-#include "fs/fs.h"
-#include "fs/node.h"
-#include "fs/view.h"
+#include "fs/core/fs.h"
+#include "fs/core/node.h"
+#include "fs/file/file.h"
+#include "fs/file/view.h"
 #include "src/base/mem.h"
 
 /* ---- what node.c asks of its neighbours ---- */

@@ -6,7 +6,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "fs/opener.h"
+#include "fs/file/opener.h"
 
 enum { OPENER = 100, CHILD = 200 };
 

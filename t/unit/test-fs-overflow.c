@@ -5,11 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/announced.h"
-#include "fs/file.h"
-#include "fs/fs.h"
-#include "fs/overflow.h"
-#include "fs/view.h"
+#include "fs/core/announced.h"
+#include "fs/core/fs.h"
+#include "fs/events/overflow.h"
+#include "fs/file/file.h"
+#include "fs/file/view.h"
 #include "src/base/buf.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"

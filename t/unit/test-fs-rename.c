@@ -3,12 +3,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/change.h"
-#include "fs/file.h"
-#include "fs/namespace.h"
-#include "fs/place.h"
-#include "fs/subtree.h"
-#include "fs/znode.h"
+#include "fs/core/place.h"
+#include "fs/core/znode.h"
+#include "fs/events/change.h"
+#include "fs/file/file.h"
+#include "fs/names/namespace.h"
+#include "fs/names/subtree.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"

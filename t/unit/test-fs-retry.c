@@ -1,6 +1,6 @@
 #include "t/unit/cmocka.h"
 
-#include "fs/retry.h"
+#include "fs/core/retry.h"
 
 static void each_thread_has_its_own_retry(void **state)
 {

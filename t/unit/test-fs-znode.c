@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/fs.h"
-#include "fs/request.h"
-#include "fs/znode.h"
+#include "fs/core/fs.h"
+#include "fs/core/request.h"
+#include "fs/core/znode.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"

@@ -1,0 +1,178 @@
+#ifndef FS_FS_H
+#define FS_FS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define FUSE_USE_VERSION 312
+#include <fuse_lowlevel.h>
+
+#include "fs/core/node.h"
+#include "fs/core/options.h"
+#include "fs/core/retry.h"
+#include "fs/core/znode.h"
+#include "src/base/bytes.h"
+#include "src/zk/zxid.h"
+
+/*
+ * A mount: a FUSE daemon that shows the znodes of an ensemble as files and
+ * directories. All of it runs on one thread, the loop's; the two helpers that may
+ * block on the kernel (fs/core/inval.h, fs/events/notifier.h) share no state with it.
+ *
+ *	kernel --- mount.c --- ops.c ---+--- namespace.c attr.c dir.c xattr.c   names
+ *	                                +--- file.c commit.c                    values
+ *	                                +--- virtual.c                          .zkfs/
+ *	                                         |
+ *	                                      znode.c     what is known of znodes
+ *	                                      znode_shown.c, and how they are shown
+ *	                                         |
+ *	server --- src/client ------------------+
+ *	              | watch events
+ *	              +--- change.c --- inject.c --- notifier, inval --- kernel
+ *
+ * The way of `echo x > f`, for a file that is there:
+ *
+ *	LOOKUP     namespace.c     what znode.c knows of f, or asks the server
+ *	OPEN       open.c          whether f may be written to; a handle without a value
+ *	WRITE      file.c          into the draft of the handle, in content.c
+ *	FLUSH      file.c          by who opened the file, says opener.c: so it is committed,
+ *	           commit.c        by one setData, which src/client sends
+ *	reply      commit.c        znode.c has the new Stat, change.c takes the event for our own,
+ *	                           and close(2) returns
+ *	RELEASE    commit.c        nothing is left to do
+ *
+ * Rules that hold everywhere:
+ *  1. A FUSE request is answered exactly once, through fs/core/request.h.
+ *  2. No callback of the client and no FUSE handler ever blocks or takes a
+ *     lock of our own mount; that is for the inval thread and the notifier.
+ *  3. What a server reply or a watch event says is stored (znode.h) before
+ *     anybody is told of it: a racing LOOKUP must see the new state.
+ *  4. A znode path is the server's full path, the chroot included. Only
+ *     fs/core/name.h knows how names are shown.
+ *
+ * Words, each for one thing in this folder:
+ *
+ *	znode      what the ensemble stores at a path
+ *	node       an inode of this mount: a znode, a directory's .data, a mode directory,
+ *	           or a file of .zkfs/. The kernel names it by its nodeid
+ *	live       of a node: the kernel holds it, so an inotify watch can be on it
+ *	detached   of a node: it has no name any more, though handles may be open
+ *	former     of a detached node: a mv elsewhere has replaced its file, in the same znode
+ *	shown      as users see it: a shown name, a znode shown as a directory
+ *	mode directory   .ephemeral, .sequential, ...: what is created in it is of that mode
+ *	unborn     of a file: created here, and not on the server yet; its first commit
+ *	           makes the znode. Stillborn: that failed, or is not wanted any more
+ *	commit     one write to the server of all that a handle has written
+ *	settle     to commit what is uncommitted of a file before something else is done
+ *	           with it
+ *	own        made through this mount: the kernel has raised its inotify events
+ *	raise      to have the kernel raise the inotify events of what others changed
+ *	tell       to raise a change and to write it to the readers of .zkfs/events.
+ *	           Announced is what they have been told up to now
+ *	reveal     to move a file that was created in a mode directory to its real name,
+ *	           in the kernel's eyes
+ *	one-shot   of watches: each ends with its first event. They are used where the
+ *	           server has no recursive watch, and with the option watch=nodes
+ *
+ * Modules (x is x.c with x.h), from the command to the kernel:
+ *
+ *	main.c       the order in which the parts of a mount begin and end
+ *	options      the command line
+ *	report       going to the background, and telling the caller what became of it
+ *	replica      a zkfsd of our own, as a child process
+ *	messages     what that child says on stderr
+ *	secure       TLS and SASL towards the servers
+ *	mount        the life of a mount, from the session to the umount
+ *	mountpoint   what is mounted where, from /proc/self/mountinfo
+ *
+ *	ops          dispatches FUSE requests
+ *	request      a FUSE request, from its arrival to the end of its work
+ *	retry        which system calls the kernel is repeating after ESTALE
+ *	reply        what the reply of a server says
+ *	namespace    lookup, create, mknod, mkdir, unlink, rmdir
+ *	rename.c     rename of a file
+ *	rename_tree.c   rename of a directory
+ *	subtree      a znode with all that is below it, read for that
+ *	protect      whether a rename would let others read a value
+ *	place        what a shown name in a directory stands for
+ *	name         how the name of a znode is shown
+ *	stored_name  names that ZooKeeper doesn't take
+ *	attr         stat, chmod, touch
+ *	statfs       df
+ *	xattr        extended attributes: what ZooKeeper knows of a znode
+ *	dir          directory streams
+ *	sync         fsync of a directory
+ *	virtual      the files of .zkfs/
+ *	srvr         asks a server for its part in the ensemble, for .zkfs/status
+ *
+ *	file         read, write, flush, fsync, truncate of open files
+ *	open.c       open and create
+ *	pages.c      reads that fill the page cache: sendfile, splice, mmap, exec
+ *	handle       open files and their handles: who holds them, and what they share
+ *	commit       commits a handle
+ *	settle       commits all of a file, or of several, before something else
+ *	lock         flock and fcntl locks: who has which, and whose close ends it
+ *	lock_query.c   who has one: F_GETLK, and unlink of a locked file
+ *	lock_impl.h    what those two share
+ *	lock_range   the byte ranges that can be locked
+ *	contender    what a lock is on the server
+ *	content      what one handle reads, and what it has written
+ *	draft        writes that can be laid over any version of a value
+ *	opener       which process's close(2) commits a handle
+ *	holder       whether a close(2) was the last one
+ *	view         who sees what of a file that is written to
+ *	access       whether this session may write to a znode
+ *
+ *	node         the inodes that the kernel holds
+ *	znode        the cache of znodes: what is known to be true now
+ *	znode_shown.c   whether a znode is a file or a directory
+ *	value.c      a znode's value, shared by the cache and the handles
+ *	change       watch events, told apart from own changes
+ *	change_raise.c      what a change means for the kernel
+ *	change_one_shot.c   changes found by one-shot watches
+ *	change_impl.h       what those three share
+ *	moves        recognizes the mv of another client
+ *	witness      how a mv makes itself known to other mounts
+ *	former       inodes of files that were replaced while they were open
+ *	announced    what has been told of one znode
+ *	compare      finds what was changed while the connection was lost
+ *	inject       the queue of changes that the notifier repeats on the mount
+ *	inject_answer.c     answers the notifier's own requests
+ *	inject_move.c       queues what a mv elsewhere raises
+ *	command      the commands for the notifier, and their queues
+ *	overflow     directories with more changes than the queue can hold
+ *	notifier     the process that does the system calls which raise the events
+ *	reach        how that process gets at the directories of the mount
+ *	inval        makes the kernel forget what it has cached
+ */
+struct fs {
+	const struct fs_options *options;
+	struct loop *loop;
+	struct fuse_session *fuse;
+	struct client *client; /* src/client: the session, run over the loop */
+	struct znode_cache znodes;
+	struct node_table nodes;
+	struct files *files;           /* open files: fs/file/file.h */
+	struct contenders *contenders; /* for locks: fs/lock/contender.h */
+	struct change *change;
+	struct inject *inject;
+	struct inval *inval;
+	struct virtual *virtual;      /* state behind .zkfs/ */
+	const char *root_path;        /* the chroot; "/" where there is none */
+	struct list requests;         /* struct request, unanswered, oldest first */
+	struct retries retries;       /* of system calls that were ESTALE */
+	struct tls_context *word_tls; /* for srvr.h; NULL: without TLS */
+	bool session_live;            /* a session is established and its connection is up */
+	bool syncs_by_txn; /* the server of this connection does not confirm a sync: fs/file/sync.h
+			    */
+	bool closing;      /* the mount is going: dirty files are being committed */
+	const char *callers_fault; /* what /proc fails to tell of writers; NULL: nothing */
+	uint64_t wait_max_ms;      /* the longest that the kernel lets a request take; 0: any */
+};
+
+static inline bool fs_is_root(const struct fs *fs, struct bytes path)
+{
+	return bytes_equal_text(path, fs->root_path);
+}
+
+#endif

@@ -1,0 +1,17 @@
+fs_libfs_a_SOURCES += \
+	%D%/announced.c %D%/announced.h \
+	%D%/fs.h \
+	%D%/inval.c %D%/inval.h \
+	%D%/name.c %D%/name.h \
+	%D%/node.c %D%/node.h \
+	%D%/options.c %D%/options.h \
+	%D%/place.c %D%/place.h \
+	%D%/reply.c %D%/reply.h \
+	%D%/request.c %D%/request.h \
+	%D%/retry.c %D%/retry.h \
+	%D%/signals.c %D%/signals.h \
+	%D%/stored_name.c %D%/stored_name.h \
+	%D%/value.c \
+	%D%/witness.c %D%/witness.h \
+	%D%/znode.c %D%/znode.h \
+	%D%/znode_shown.c

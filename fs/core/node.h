@@ -1,0 +1,174 @@
+#ifndef FS_NODE_H
+#define FS_NODE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "src/base/bytes.h"
+#include "src/base/list.h"
+#include "src/base/map.h"
+#include "src/base/msec.h"
+#include "src/zk/record.h"
+#include "src/zk/zxid.h"
+
+struct fs;
+struct znode;
+struct file;
+struct fuse_entry_param;
+struct stat;
+struct value;
+struct viewer;
+
+/*
+ * Nodes: the inodes of this mount that the kernel holds. A node lives from the
+ * reply that first names it until the kernel has forgotten it as often as it was
+ * named (FORGET), and while it is held (node_hold).
+ *
+ *  1. Nodeids come from a counter and are never used twice; 1 is the root.
+ *  2. At most one attached node stands for a path and kind; a lookup gives that node,
+ *     or a new one.
+ *  3. A node never changes its type (file or directory): an inode that did would be
+ *     unusable for the kernel from then on. A znode that is shown as the other type
+ *     gets a new node; the old one is detached.
+ *  4. A detached node has no name any more: its znode is gone, was created anew
+ *     (another czxid), was replaced by a mv (fs/events/former.h), or is shown as another type.
+ *     Operations on it are ENOENT or
+ *     ESTALE, except for open handles and for rmdir of a former directory.
+ */
+enum node_kind {
+	NODE_FILE,   /* a znode shown as a regular file */
+	NODE_DIR,    /* a znode shown as a directory */
+	NODE_DATA,   /* D/.data, the data of directory D */
+	NODE_MODE,   /* D/.ephemeral, D/.sequential, ... : how to create below D */
+	NODE_ZKFS,   /* .zkfs, in the root only */
+	NODE_STATUS, /* .zkfs/status */
+	NODE_EVENTS, /* .zkfs/events */
+};
+
+/* How a name below a mode directory is created; all false for plain names. */
+struct create_mode {
+	bool ephemeral;
+	bool sequential;
+	bool container;
+	int64_t ttl_ms; /* 0: none */
+};
+
+struct node {
+	struct map_entry by_id;
+	struct map_entry by_key; /* in the table only while attached */
+	uint64_t nodeid;
+	uint64_t lookup_count; /* references that the kernel holds */
+	unsigned hold_count;   /* by node_hold */
+	enum node_kind kind;
+	struct create_mode mode; /* NODE_MODE */
+	char *path;              /* the znode's; NODE_DATA and NODE_MODE: of D; owned */
+	char *key;               /* of by_key; owned */
+	uint64_t ino;
+	zxid_t czxid; /* of the znode; 0 while the file is unborn */
+	bool attached;
+	struct znode *znode; /* the cache's entry of path, while attached */
+	struct zk_stat stat; /* as shown last, for handles of a deleted znode */
+	zxid_t cached_mzxid; /* of the attributes that the kernel may have cached; 0: none */
+	struct file *file;   /* or NULL; it holds the node (fs/file/file.h) */
+	unsigned locked_dir; /* unanswered requests whose callers hold the lock of this directory */
+	unsigned locked_inode;
+	struct list unborn;     /* NODE_DIR, NODE_MODE: unborn files in it (fs/file/file.h) */
+	bool is_empty_dir;      /* it is a directory by znode_is_empty_dir alone */
+	unsigned lister_count;  /* NODE_DIR: streams that are not at their ends */
+	msec_t listed_ms;       /* loop time when one of them was opened or read last */
+	unsigned move_count;    /* by own renames */
+	uint64_t successor;     /* the nodeid that its handles went to (file_move), or 0 */
+	bool is_replaced;       /* its handles show another file, whose attributes it has */
+	bool is_misplaced;      /* the kernel has it under another file's name (rename.c) */
+	unsigned running_count; /* handles that execve(2) has opened, or is opening */
+	/* See fs/events/former.h. */
+	uint64_t stale_until; /* NODE_DIR: the inval_done_count that ends a former's name; or 0 */
+	bool is_former;
+	struct value *remains;   /* the value that its handles had last; or NULL */
+	struct znode *former_of; /* in use; NULL: its changes are not raised on this node */
+	struct list former_link; /* in former_of->formers */
+	bool former_waits;       /* in fs/events/inject.c: a FORMER of it is queued */
+	bool change_waits;       /* in fs/events/inject.c: a MODIFIED of it is queued */
+};
+
+struct node_table {
+	struct map by_id;
+	struct map by_key;
+	uint64_t nodeid_next;
+};
+
+/* Make the root too: nodeid 1, a directory for fs->root_path. */
+void node_table_init(struct fs *fs);
+/* Free all nodes, at the end of the mount, whatever references there are. */
+void node_table_release(struct fs *fs);
+
+/* The node of a nodeid; NULL is a fault of the kernel's or of zkfs: answer ESTALE. */
+struct node *node_find(const struct fs *fs, uint64_t nodeid);
+
+/* The attached node of a path, be it a file or a directory, or NULL. */
+struct node *node_of_path(const struct fs *fs, struct bytes path);
+/* The same, if it is live. */
+struct node *node_of_path_live(const struct fs *fs, struct bytes path);
+/* The attached node of that kind for path, or NULL. mode is for NODE_MODE only. */
+struct node *node_of_key(const struct fs *fs, enum node_kind kind, struct bytes path,
+			 const struct create_mode *mode);
+
+/*
+ * The attached node of that kind for path, made if need be. An attached node of
+ * another type or czxid is detached first. czxid is 0 for kinds that have no
+ * znode of their own, and for an unborn file.
+ *
+ * A new node has no references: hold it, or name it in a reply before anything
+ * else can happen (request_reply_entry frees it if the kernel doesn't take it).
+ */
+struct node *node_get(struct fs *fs, enum node_kind kind, struct bytes path,
+		      const struct create_mode *mode, zxid_t czxid);
+
+/*
+ * A node that is detached from the beginning. It stands for what was at path and
+ * is gone, beside the node that is attached there now. It has no references, as
+ * above.
+ */
+struct node *node_new_detached(struct fs *fs, enum node_kind kind, struct bytes path);
+
+void node_hold(struct node *node);
+void node_drop(struct fs *fs, struct node *node);
+void node_forget(struct fs *fs, struct node *node, uint64_t lookup_count);
+
+/* Detach a node. It stays until the kernel has forgotten it. Idempotent. */
+void node_detach(struct fs *fs, struct node *node);
+
+/* Changes of its znode are no longer raised on a former inode. Idempotent. */
+void node_leave_formers(struct fs *fs, struct node *node);
+
+/* The node was renamed through this mount, and stands for path from now on. */
+void node_move(struct fs *fs, struct node *node, struct bytes path, zxid_t czxid);
+
+bool node_is_dir(const struct node *node);
+bool node_is_root(const struct node *node);
+/* Whether the kind of node shows a znode. */
+bool node_has_znode(const struct node *node);
+
+/* The inode number of a thing that has no node yet: readdir and stat must agree. */
+uint64_t node_ino(enum node_kind kind, struct bytes path, zxid_t czxid);
+
+/* The same for the file or directory that a znode is shown as. */
+uint64_t node_ino_of_znode(const struct znode *znode, struct bytes path, zxid_t czxid);
+
+/* Whether the kernel holds the node, so that an inotify watch or a cached name can be on it. */
+bool node_is_live(const struct node *node);
+
+/*
+ * Attributes, from what the cache and the open files know now, as the viewer sees
+ * them (fs/file/view.h); and an entry, whose lifetimes are 0 unless watches keep the
+ * attributes true (node_cache_timeout).
+ */
+void node_stat(struct fs *fs, struct node *node, const struct viewer *viewer,
+	       struct stat *ret_stat);
+void node_entry(struct fs *fs, struct node *node, const struct viewer *viewer,
+		struct fuse_entry_param *ret_entry);
+
+/* How many seconds the kernel may cache names and attributes; 0 while not all see the same. */
+double node_cache_timeout(const struct fs *fs, const struct node *node);
+
+#endif

@@ -1,0 +1,636 @@
+#include "fs/core/options.h"
+
+#include <errno.h>
+#include <getopt.h>
+#include <grp.h>
+#include <limits.h>
+#include <netdb.h>
+#include <pwd.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "config.h"
+#include "src/base/buf.h"
+#include "src/base/bytes.h"
+#include "src/base/mem.h"
+#include "src/sasl/principal.h"
+#include "src/zk/acl.h"
+#include "src/zk/client.h"
+#include "src/zk/client_servers.h"
+#include "src/zk/opcode.h"
+
+static const char usage[] =
+	"usage: zkfs [-f] [-o OPTION[,OPTION...]] SOURCE DIR\n"
+	"       mount -t zkfs SOURCE DIR [-o OPTION...]\n"
+	"\n"
+	"Mount the namespace of a ZooKeeper ensemble at DIR. SOURCE is\n"
+	"  host:port[,host:port...][/chroot]   an ensemble to connect to\n"
+	"  a file, e.g. /etc/zkfs/zoo.cfg      the node to be, replica and mount in one\n"
+	"  a directory, e.g. /var/lib/zkfs/    an embedded replica with its data there\n"
+	"                                      (created if the name ends in '/')\n"
+	"\n"
+	"  -f          stay in the foreground\n"
+	"  -o OPTION   timeout=SECONDS ro sync ephemeral emptydir commit=SECONDS acl=ACL\n"
+	"              uid=N gid=N fmode=OCTAL dmode=OCTAL allow_other default_permissions\n"
+	"              jute.maxbuffer=BYTES watch=auto|tree|nodes noinotify\n"
+	"              soft|hard onexpire=recover|fail auth=SCHEME:CREDENTIALS authfile=FILE\n"
+	"              tls ca=FILE cert=FILE key=FILE sasl jaas=FILE principal=NAME\n"
+	"  --help, --version\n"
+	"\n"
+	"Unmount with 'umount DIR' or 'fusermount3 -u DIR'. See zkfs(8).\n";
+
+/* Options of mount(8) and fstab that are for others, or that hold anyway. */
+static const char *const ignored_options[] = {
+	"rw",       "defaults",   "_netdev", "nofail", "noauto",   "auto",
+	"user",     "users",      "owner",   "group",  "atime",    "noatime",
+	"relatime", "norelatime", "nodev",   "nosuid", "diratime", "nodiratime",
+	"suid",     "dev",        "exec",    "nouser", "silent",
+};
+
+/* Set the sentence for stderr. Returns status. */
+static int refuse(char **ret_message, int status, char *message)
+{
+	free(*ret_message);
+	*ret_message = message;
+	return status;
+}
+
+static bool parse_number(const char *text, int base, unsigned long max, unsigned long *ret_number)
+{
+	char *end;
+	unsigned long number;
+
+	if (!text || *text < '0' || *text > '9')
+		return false;
+	errno = 0;
+	number = strtoul(text, &end, base);
+	if (errno || *end || number > max)
+		return false;
+	*ret_number = number;
+	return true;
+}
+
+/* Seconds, with decimals, as milliseconds: "10", "2.5". */
+static bool parse_seconds(const char *text, int32_t *ret_ms)
+{
+	char *end;
+	double seconds;
+
+	if (!text || !*text)
+		return false;
+	seconds = strtod(text, &end);
+	if (*end || !(seconds > 0) || seconds > 86400)
+		return false;
+	*ret_ms = (int32_t)(seconds * 1000);
+	return *ret_ms > 0;
+}
+
+static bool set_timeout(struct fs_options *options, const char *value)
+{
+	return parse_seconds(value, &options->timeout_ms);
+}
+
+static bool set_commit(struct fs_options *options, const char *value)
+{
+	return parse_seconds(value, &options->commit_ms);
+}
+
+static bool set_acl(struct fs_options *options, const char *value)
+{
+	struct zk_acls acls;
+	struct buf memory;
+	bool valid;
+
+	buf_init(&memory, ZK_JUTE_MAXBUFFER_DEFAULT);
+	valid = value && zk_acls_parse(value, &memory, &acls) == 0;
+	buf_release(&memory);
+	if (!valid)
+		return false;
+	free(options->acl);
+	options->acl = mem_strdup(value);
+	return true;
+}
+
+static bool set_uid(struct fs_options *options, const char *value)
+{
+	const struct passwd *user = value ? getpwnam(value) : NULL;
+	unsigned long number;
+
+	if (user)
+		options->uid = user->pw_uid;
+	else if (parse_number(value, 10, UINT32_MAX - 1, &number))
+		options->uid = (uid_t)number;
+	else
+		return false;
+	return true;
+}
+
+static bool set_gid(struct fs_options *options, const char *value)
+{
+	const struct group *group = value ? getgrnam(value) : NULL;
+	unsigned long number;
+
+	if (group)
+		options->gid = group->gr_gid;
+	else if (parse_number(value, 10, UINT32_MAX - 1, &number))
+		options->gid = (gid_t)number;
+	else
+		return false;
+	return true;
+}
+
+static bool set_mode(const char *value, mode_t *ret_mode)
+{
+	unsigned long number;
+
+	if (!parse_number(value, 8, 0777, &number))
+		return false;
+	*ret_mode = (mode_t)number;
+	return true;
+}
+
+static bool set_file_mode(struct fs_options *options, const char *value)
+{
+	return set_mode(value, &options->file_mode);
+}
+
+static bool set_dir_mode(struct fs_options *options, const char *value)
+{
+	return set_mode(value, &options->dir_mode);
+}
+
+/* A smaller buffer holds no useful request; no server takes a larger one. */
+enum { JUTE_MAXBUFFER_MIN = 1024, JUTE_MAXBUFFER_MAX = 1 << 30 };
+
+static bool set_jute_maxbuffer(struct fs_options *options, const char *value)
+{
+	unsigned long number;
+
+	if (!parse_number(value, 10, JUTE_MAXBUFFER_MAX, &number) || number < JUTE_MAXBUFFER_MIN)
+		return false;
+	options->jute_maxbuffer = number;
+	return true;
+}
+
+static bool set_watch(struct fs_options *options, const char *value)
+{
+	static const char *const names[] = {"auto", "tree", "nodes"};
+
+	for (size_t i = 0; value && i < sizeof(names) / sizeof(*names); i++) {
+		if (strcmp(value, names[i]) == 0) {
+			options->watch = (enum fs_watch)i;
+			return true;
+		}
+	}
+	return false;
+}
+
+/* zkfs may look at it again after it went to the background. */
+static bool set_file(char **file, const char *value)
+{
+	if (!value || !*value)
+		return false;
+	free(*file);
+	*file = realpath(value, NULL);
+	if (!*file)
+		*file = mem_strdup(value); /* its error is told when it is read */
+	return true;
+}
+
+static bool set_ca(struct fs_options *options, const char *value)
+{
+	return set_file(&options->ca, value);
+}
+
+static bool set_cert(struct fs_options *options, const char *value)
+{
+	return set_file(&options->cert, value);
+}
+
+static bool set_key(struct fs_options *options, const char *value)
+{
+	return set_file(&options->key, value);
+}
+
+static bool set_jaas(struct fs_options *options, const char *value)
+{
+	return set_file(&options->jaas, value);
+}
+
+static bool set_principal(struct fs_options *options, const char *value)
+{
+	struct principal principal;
+
+	if (!value || principal_parse(value, &principal) < 0)
+		return false;
+	principal_release(&principal);
+	free(options->principal);
+	options->principal = mem_strdup(value);
+	return true;
+}
+
+static bool set_onexpire(struct fs_options *options, const char *value)
+{
+	if (!value || (strcmp(value, "recover") != 0 && strcmp(value, "fail") != 0))
+		return false;
+	options->fails_on_expire = strcmp(value, "fail") == 0;
+	return true;
+}
+
+static bool add_auth(struct fs_options *options, const char *text)
+{
+	const char *colon = text ? strchr(text, ':') : NULL;
+
+	if (!colon || colon == text || options->auth_count == ZK_CLIENT_AUTHS_MAX)
+		return false;
+	options->auths =
+		mem_realloc(options->auths, (options->auth_count + 2) * sizeof(*options->auths));
+	options->auths[options->auth_count++] = mem_strdup(text);
+	options->auths[options->auth_count] = NULL;
+	return true;
+}
+
+/* A line each; empty ones, and those that begin with '#', are passed over. */
+static bool read_authfile(struct fs_options *options, const char *value)
+{
+	FILE *file = value ? fopen(value, "re") : NULL;
+	char *line = NULL;
+	size_t capacity = 0;
+	bool is_good = file != NULL;
+
+	while (is_good && getline(&line, &capacity, file) > 0) {
+		line[strcspn(line, "\r\n")] = '\0';
+		is_good = *line == '\0' || *line == '#' || add_auth(options, line);
+	}
+	free(line);
+	if (file)
+		(void)fclose(file); /* it was only read */
+	return is_good;
+}
+
+static const struct mount_option {
+	const char *name;
+	const char *form; /* for the message about a wrong value */
+	bool (*set)(struct fs_options *options, const char *value);
+} mount_options[] = {
+	{"timeout", "timeout=SECONDS, e.g. timeout=10", set_timeout},
+	{"commit", "commit=SECONDS, e.g. commit=5", set_commit},
+	{"acl", "acl=SCHEME:ID:PERMS, e.g. acl=world:anyone:cdrwa", set_acl},
+	{"uid", "uid=NUMBER or uid=NAME of a user of this machine", set_uid},
+	{"gid", "gid=NUMBER or gid=NAME of a group of this machine", set_gid},
+	{"fmode", "fmode=OCTAL, e.g. fmode=0644", set_file_mode},
+	{"dmode", "dmode=OCTAL, e.g. dmode=0755", set_dir_mode},
+	{"jute.maxbuffer", "jute.maxbuffer=BYTES, 1024 or more", set_jute_maxbuffer},
+	{"watch", "watch=auto, watch=tree or watch=nodes", set_watch},
+	{"onexpire", "onexpire=recover or onexpire=fail", set_onexpire},
+	{"auth", "auth=SCHEME:CREDENTIALS, e.g. auth=digest:user:password", add_auth},
+	{"authfile", "authfile=FILE, a readable one with SCHEME:CREDENTIALS in each line",
+	 read_authfile},
+	{"ca", "ca=FILE, the certificates of authorities", set_ca},
+	{"cert", "cert=FILE, the certificate to show", set_cert},
+	{"key", "key=FILE, the private key of cert", set_key},
+	{"jaas", "jaas=FILE, a JAAS configuration with a section Client", set_jaas},
+	{"principal", "principal=SERVICE/HOST, whom the servers' tickets are for", set_principal},
+};
+
+/* Options without a value, and the bool that each sets. */
+static const struct flag_option {
+	const char *name;
+	size_t offset;
+	bool value;
+} flag_options[] = {
+	{"sync", offsetof(struct fs_options, sync), true},
+	{"async", offsetof(struct fs_options, sync), false},
+	{"ro", offsetof(struct fs_options, read_only), true},
+	{"ephemeral", offsetof(struct fs_options, ephemeral), true},
+	{"emptydir", offsetof(struct fs_options, emptydir), true},
+	{"allow_other", offsetof(struct fs_options, allow_other), true},
+	{"default_permissions", offsetof(struct fs_options, default_permissions), true},
+	{"noinotify", offsetof(struct fs_options, inotify), false},
+	{"hard", offsetof(struct fs_options, hard), true},
+	{"soft", offsetof(struct fs_options, hard), false},
+	{"tls", offsetof(struct fs_options, tls), true},
+	{"sasl", offsetof(struct fs_options, sasl), true},
+};
+
+static bool is_listed(const char *const *names, size_t count, const char *name)
+{
+	for (size_t i = 0; i < count; i++)
+		if (strcmp(names[i], name) == 0)
+			return true;
+	return false;
+}
+
+static bool is_ignored(const char *option)
+{
+	return strncmp(option, "x-", 2) == 0 || strncmp(option, "comment=", 8) == 0 ||
+	       is_listed(ignored_options, sizeof(ignored_options) / sizeof(*ignored_options),
+			 option);
+}
+
+static const struct mount_option *find_option(const char *name)
+{
+	for (size_t i = 0; i < sizeof(mount_options) / sizeof(*mount_options); i++)
+		if (strcmp(mount_options[i].name, name) == 0)
+			return &mount_options[i];
+	return NULL;
+}
+
+static const struct flag_option *find_flag(const char *name)
+{
+	for (size_t i = 0; i < sizeof(flag_options) / sizeof(*flag_options); i++)
+		if (strcmp(flag_options[i].name, name) == 0)
+			return &flag_options[i];
+	return NULL;
+}
+
+/* Apply one "name" or "name=value". sloppy (mount -s): unknown ones are skipped. */
+static int apply_option(struct fs_options *options, const char *text, bool sloppy,
+			char **ret_message)
+{
+	char *name = mem_strdup(text);
+	char *value = strchr(name, '=');
+	const struct mount_option *option;
+	const struct flag_option *flag;
+	int status = FS_EXIT_OK;
+
+	if (value)
+		*value++ = '\0';
+	option = find_option(name);
+	flag = find_flag(name);
+	if (flag && value)
+		status = refuse(ret_message, FS_EXIT_USAGE,
+				mem_printf("option '%s' is wrong: write it as %s, without a value",
+					   text, name));
+	else if (flag)
+		*(bool *)((char *)options + flag->offset) = flag->value;
+	else if (option && !option->set(options, value))
+		status = refuse(
+			ret_message, FS_EXIT_USAGE,
+			mem_printf("option '%s' is wrong: write it as %s", text, option->form));
+	else if (!option && !is_ignored(text) && !sloppy)
+		status = refuse(ret_message, FS_EXIT_USAGE,
+				mem_printf("unknown option '%s'; see 'zkfs --help'", text));
+	free(name);
+	return status;
+}
+
+static int apply_option_list(struct fs_options *options, const char *list, bool sloppy,
+			     char **ret_message)
+{
+	char *copy = mem_strdup(list);
+	char *rest = copy;
+	int status = FS_EXIT_OK;
+
+	/* An ACL has commas itself; its further entries have a colon before any '='. */
+	for (char *text; status == FS_EXIT_OK && (text = strsep(&rest, ","));) {
+		while (strncmp(text, "acl=", 4) == 0 && rest) {
+			const char *end = strchrnul(rest, ',');
+			const char *colon = memchr(rest, ':', (size_t)(end - rest));
+
+			if (!colon || memchr(rest, '=', (size_t)(colon - rest)))
+				break;
+			rest[-1] = ',';
+			if (!*end) {
+				rest = NULL;
+			} else {
+				rest[end - rest] = '\0';
+				rest = (char *)end + 1;
+			}
+		}
+		if (*text)
+			status = apply_option(options, text, sloppy, ret_message);
+	}
+	free(copy);
+	return status;
+}
+
+static void set_defaults(struct fs_options *options)
+{
+	*options = (struct fs_options){
+		.timeout_ms = 10000,
+		.acl = mem_strdup("world:anyone:cdrwa"),
+		.uid = geteuid(),
+		.gid = getegid(),
+		.file_mode = 0644,
+		.dir_mode = 0755,
+		.allow_other = geteuid() == 0,
+		.default_permissions = geteuid() == 0,
+		.jute_maxbuffer = ZK_JUTE_MAXBUFFER_DEFAULT,
+		.inotify = true,
+	};
+}
+
+static int check_servers(const char *source, char **ret_message)
+{
+	struct zk_servers servers;
+	char *error;
+
+	if (zk_servers_parse(source, &servers, &error) != 0)
+		return refuse(ret_message, FS_EXIT_USAGE, error);
+	zk_servers_release(&servers);
+	return FS_EXIT_OK;
+}
+
+/* "localhost", "zk1,zk2/app": without a port a host is told from a mistyped file by being known. */
+static bool begins_with_known_host(const char *source)
+{
+	char *host = bytes_dup(bytes_of(source, strcspn(source, ",/")));
+	struct addrinfo *found = NULL;
+	bool is_known = *host && *host != '.' && getaddrinfo(host, NULL, NULL, &found) == 0;
+
+	if (is_known)
+		freeaddrinfo(found);
+	free(host);
+	return is_known;
+}
+
+/* Its first name need not resolve, as long as another one does. */
+static bool is_list_of_hosts(const char *source)
+{
+	return source[0] != '.' && source[strcspn(source, ",/")] == ',';
+}
+
+static int classify_source(struct fs_options *options, char **ret_message)
+{
+	const char *source = options->source;
+	size_t size = strlen(source);
+	struct stat stat_buf;
+
+	if (size == 0)
+		return refuse(ret_message, FS_EXIT_USAGE,
+			      mem_strdup("SOURCE is empty; see 'zkfs --help'"));
+	if (stat(source, &stat_buf) == 0)
+		options->source_kind =
+			S_ISDIR(stat_buf.st_mode) ? FS_SOURCE_EMBEDDED : FS_SOURCE_CONFIG;
+	else if (strchr(source, ':') && source[0] != '/' && source[0] != '.')
+		options->source_kind = FS_SOURCE_ENSEMBLE;
+	else if (source[size - 1] == '/')
+		options->source_kind = FS_SOURCE_EMBEDDED;
+	else if (is_list_of_hosts(source) || begins_with_known_host(source))
+		options->source_kind = FS_SOURCE_ENSEMBLE;
+	else
+		return refuse(ret_message, FS_EXIT_USAGE,
+			      mem_printf("'%s' is no known host, file or directory; to have a "
+					 "new data directory made, write it as '%s/'",
+					 source, source));
+	return options->source_kind == FS_SOURCE_ENSEMBLE ? check_servers(source, ret_message)
+							  : FS_EXIT_OK;
+}
+
+/*
+ * DIR as an absolute path. A mount whose daemon died answers every call on it
+ * with ENOTCONN; it is named by its parent then, to be cleaned up.
+ */
+static int resolve_dir(struct fs_options *options, const char *dir, char **ret_message)
+{
+	char resolved[PATH_MAX];
+	struct stat stat_buf;
+	char *copy;
+	char *slash;
+
+	if (realpath(dir, resolved)) {
+		options->dir = mem_strdup(resolved);
+		if (stat(resolved, &stat_buf) < 0 || S_ISDIR(stat_buf.st_mode))
+			return FS_EXIT_OK;
+		errno = ENOTDIR;
+	}
+	if (errno != ENOTCONN)
+		return refuse(ret_message, FS_EXIT_MOUNT,
+			      mem_printf("%s: %s; make the directory first", dir, strerror(errno)));
+	copy = mem_strdup(dir);
+	for (size_t size = strlen(copy); size > 1 && copy[size - 1] == '/'; size--)
+		copy[size - 1] = '\0';
+	slash = strrchr(copy, '/');
+	if (slash)
+		*slash = '\0';
+	if (realpath(slash ? (*copy ? copy : "/") : ".", resolved))
+		options->dir = mem_printf("%s/%s", strcmp(resolved, "/") == 0 ? "" : resolved,
+					  slash ? slash + 1 : copy);
+	free(copy);
+	if (!options->dir)
+		return refuse(ret_message, FS_EXIT_MOUNT,
+			      mem_printf("%s: %s", dir, strerror(ENOTCONN)));
+	return FS_EXIT_OK;
+}
+
+/* A mount of its own server would speak TLS to 127.0.0.1, which no certificate is for. */
+static int check_tls(const struct fs_options *options, char **ret_message)
+{
+	if (!options->tls && (options->ca || options->cert || options->key))
+		return refuse(ret_message, FS_EXIT_USAGE,
+			      mem_strdup("options 'ca', 'cert' and 'key' need option 'tls'"));
+	if (options->key && !options->cert)
+		return refuse(ret_message, FS_EXIT_USAGE,
+			      mem_strdup("option 'key' needs option 'cert'"));
+	if (options->tls && options->source_kind != FS_SOURCE_ENSEMBLE)
+		return refuse(
+			ret_message, FS_EXIT_USAGE,
+			mem_strdup("option 'tls' is for servers that run already: write SOURCE "
+				   "as host:port"));
+	return FS_EXIT_OK;
+}
+
+static int check_sasl(const struct fs_options *options, char **ret_message)
+{
+	if (!options->sasl && (options->jaas || options->principal))
+		return refuse(ret_message, FS_EXIT_USAGE,
+			      mem_strdup("options 'jaas' and 'principal' need option 'sasl'"));
+	return FS_EXIT_OK;
+}
+
+static int take_operands(struct fs_options *options, int count, char **operands, char **ret_message)
+{
+	int status;
+
+	if (count != 2)
+		return refuse(ret_message, FS_EXIT_USAGE,
+			      mem_printf("SOURCE and DIR are needed, %d operand%s given; see "
+					 "'zkfs --help'",
+					 count, count == 1 ? " was" : "s were"));
+	options->source = mem_strdup(operands[0]);
+	options->fsname = mem_strdup(operands[0]);
+	status = classify_source(options, ret_message);
+	if (!status)
+		status = check_tls(options, ret_message);
+	if (!status)
+		status = check_sasl(options, ret_message);
+	return status ? status : resolve_dir(options, operands[1], ret_message);
+}
+
+static bool is_mount_helper(const char *program)
+{
+	const char *slash = strrchr(program, '/');
+
+	return strncmp(slash ? slash + 1 : program, "mount.", 6) == 0;
+}
+
+int fs_options_parse(struct fs_options *options, int argc, char **argv, bool *ret_done,
+		     char **ret_message)
+{
+	static const struct option long_options[] = {
+		{"help", no_argument, NULL, 'h'},
+		{"version", no_argument, NULL, 'V'},
+		{0},
+	};
+	bool helper = is_mount_helper(argv[0]);
+	const char *lists[64];
+	size_t list_count = 0;
+	bool sloppy = false;
+	int status = FS_EXIT_OK;
+	int c;
+
+	*ret_done = false;
+	*ret_message = NULL;
+	set_defaults(options);
+	opterr = 0;
+	optind = 1;
+	while ((c = getopt_long(argc, argv, helper ? "sfnvN:t:o:" : "fho:V", long_options, NULL)) !=
+	       -1) {
+		if (c == 'h' || c == 'V') {
+			if (c == 'h')
+				fputs(usage, stdout);
+			else
+				puts("zkfs " PACKAGE_VERSION);
+			*ret_done = true;
+			return FS_EXIT_OK;
+		}
+		if (c == '?')
+			return refuse(ret_message, FS_EXIT_USAGE,
+				      mem_printf("'%s' is no option, or lacks its value; see "
+						 "'zkfs --help'",
+						 argv[optind - 1]));
+		if (c == 'f' && helper)
+			options->fake = true;
+		else if (c == 'f')
+			options->foreground = true;
+		else if (c == 's')
+			sloppy = true;
+		else if (c == 'o' && list_count < sizeof(lists) / sizeof(*lists))
+			lists[list_count++] = optarg;
+	}
+	for (size_t i = 0; i < list_count && status == FS_EXIT_OK; i++)
+		status = apply_option_list(options, lists[i], sloppy, ret_message);
+	return status ? status : take_operands(options, argc - optind, argv + optind, ret_message);
+}
+
+void fs_options_release(struct fs_options *options)
+{
+	for (size_t i = 0; i < options->auth_count; i++)
+		free(options->auths[i]);
+	free(options->auths);
+	free(options->source);
+	free(options->dir);
+	free(options->acl);
+	free(options->ca);
+	free(options->cert);
+	free(options->key);
+	free(options->jaas);
+	free(options->principal);
+	free(options->fsname);
+	*options = (struct fs_options){0};
+}

@@ -1,0 +1,468 @@
+#include "fs/core/request.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "fs/core/node.h"
+#include "fs/core/options.h"
+#include "fs/core/reply.h"
+#include "fs/core/signals.h"
+#include "fs/events/inject.h"
+#include "src/base/assert.h"
+#include "src/base/log.h"
+#include "src/base/mem.h"
+#include "src/zk/client_outcome.h"
+#include "src/zk/code.h"
+
+/*
+ * After a signal, the answer under way has this time to arrive. Any signal
+ * interrupts a caller that waits for FUSE, SIGCHLD too, and programs don't
+ * expect EINTR from a file system.
+ */
+enum { INTERRUPT_GRACE_MS = 100 };
+
+/* The end of a caller's wait. It lives until its timer has been closed. */
+struct deadline {
+	uv_timer_t timer;
+	struct request *request; /* NULL: answered meanwhile */
+	int error;               /* what the caller gets then */
+};
+
+static void free_if_done(struct request *request)
+{
+	if (!request->answered || request->in_flight > 0)
+		return;
+	free(request->changing);
+	free(request);
+}
+
+/* The caller has its answer, and so frees its locks. */
+static void unlock(struct request *request)
+{
+	struct fs *fs = request->fs;
+
+	for (int i = 0; i < 2; i++) {
+		if (!request->dirs[i])
+			continue;
+		ASSERT(request->dirs[i]->locked_dir > 0);
+		request->dirs[i]->locked_dir--;
+		node_drop(fs, request->dirs[i]);
+	}
+	if (request->inode) {
+		ASSERT(request->inode->locked_inode > 0);
+		request->inode->locked_inode--;
+		node_drop(fs, request->inode);
+	}
+	if (request->dirs[0] || request->inode)
+		inject_pump(fs);
+}
+
+static void end_deadline(struct request *request)
+{
+	if (!request->deadline)
+		return;
+	request->deadline->request = NULL;
+	uv_close((uv_handle_t *)&request->deadline->timer, loop_free_data);
+	request->deadline = NULL;
+}
+
+/* Begin an answer: give it to the result, then call end_answer. NULL: there was one before. */
+static fuse_req_t begin_answer(struct request *request)
+{
+	fuse_req_t fuse = request->fuse;
+
+	if (request->answered)
+		return NULL;
+	request->answered = true;
+	request->fuse = NULL;
+	list_remove(&request->link);
+	end_deadline(request);
+	return fuse;
+}
+
+static void end_answer(struct request *request)
+{
+	unlock(request);
+	free_if_done(request);
+}
+
+static void withdraw(struct request *request, int error)
+{
+	if (request->answered)
+		return;
+	request->withdrawn = true;
+	if (request->changing) {
+		log_error("fs", "%s: outcome unknown: the wait for the reply has ended (%s)",
+			  request->changing, strerror(error));
+		error = EIO;
+	}
+	request_hold(request);
+	if (request->on_withdraw)
+		request->on_withdraw(request, error);
+	request_reply_error(request, error);
+	request_drop(request);
+}
+
+/*
+ * A caller that survives its signal is to learn what became of its change, as on a local disk. So
+ * it waits on, but no longer than for a server.
+ */
+static bool outlasts_signal(const struct request *request)
+{
+	const struct fs *fs = request->fs;
+
+	return request->changing && request->interrupted &&
+	       loop_now_ms(fs->loop) - request->interrupted_ms < fs->options->timeout_ms &&
+	       !signals_are_fatal(request->caller.thread);
+}
+
+static void on_deadline(uv_timer_t *timer)
+{
+	struct deadline *deadline = timer->data;
+
+	if (!deadline->request)
+		return;
+	/* The kernel tells of the first signal only, so a fatal one is looked for again. */
+	if (outlasts_signal(deadline->request))
+		(void)uv_timer_start(timer, on_deadline, INTERRUPT_GRACE_MS, 0); /* it is open */
+	else
+		withdraw(deadline->request, deadline->error);
+}
+
+/* Set the end of the wait, or change it. */
+static void set_deadline(struct request *request, uint64_t ms, int error)
+{
+	struct deadline *deadline = request->deadline;
+
+	if (!deadline) {
+		deadline = request->deadline = mem_zalloc(sizeof(*deadline));
+		deadline->request = request;
+		/* Both calls fail only for a closed handle or without a callback. */
+		(void)uv_timer_init(&request->fs->loop->uv, &deadline->timer);
+		deadline->timer.data = deadline;
+	}
+	deadline->error = error;
+	(void)uv_timer_start(&deadline->timer, on_deadline, ms, 0);
+}
+
+static void on_interrupt(fuse_req_t fuse, void *data)
+{
+	struct request *request = data;
+
+	(void)fuse;
+	if (request->answered || request->interrupted)
+		return;
+	request->interrupted = true;
+	request->interrupted_ms = loop_now_ms(request->fs->loop);
+	set_deadline(request, request->fs->session_live ? INTERRUPT_GRACE_MS : 0, EINTR);
+}
+
+struct request *request_begin(struct fs *fs, fuse_req_t fuse)
+{
+	struct request *request = mem_zalloc(sizeof(*request));
+
+	request->fs = fs;
+	request->fuse = fuse;
+	request->caller =
+		(struct viewer){.thread = fuse_req_ctx(fuse)->pid, .user = fuse_req_ctx(fuse)->uid};
+	request->begun_ms = loop_now_ms(fs->loop);
+	list_append(&fs->requests, &request->link);
+	/* on_interrupt may come from within. */
+	fuse_req_interrupt_func(fuse, on_interrupt, request);
+	return request;
+}
+
+void request_locks_dir(struct request *request, struct node *dir)
+{
+	struct node **free_slot = request->dirs[0] ? &request->dirs[1] : &request->dirs[0];
+
+	ASSERT(!request->answered && !*free_slot);
+	*free_slot = dir;
+	dir->locked_dir++;
+	node_hold(dir);
+}
+
+struct node *request_follow(struct request *request, struct node *node)
+{
+	struct node *successor = node->successor ? node_find(request->fs, node->successor) : NULL;
+
+	if (!successor || !successor->file)
+		return node;
+	request->moved_ino = node->ino;
+	return successor;
+}
+
+void request_locks_inode(struct request *request, struct node *node)
+{
+	ASSERT(!request->answered && !request->inode);
+	request->inode = node;
+	node->locked_inode++;
+	node_hold(node);
+}
+
+void request_wait_at_most(struct request *request, uint64_t ms)
+{
+	if (!request->answered && !request->interrupted)
+		set_deadline(request, ms, ETIMEDOUT);
+}
+
+void request_awaits_change(struct request *request, const char *path)
+{
+	free(request->changing);
+	request->changing = path ? mem_strdup(path) : NULL;
+}
+
+void request_hold(struct request *request)
+{
+	request->in_flight++;
+}
+
+void request_drop(struct request *request)
+{
+	ASSERT(request->in_flight > 0);
+	request->in_flight--;
+	free_if_done(request);
+}
+
+/* ---- the server ---- */
+
+struct submission {
+	struct request *request;
+	request_then_fn then;
+	void *data;
+	char *path; /* of the znode that it changes; NULL for a read */
+};
+
+static void end_submission(struct submission *submission, const struct zk_reply *reply)
+{
+	struct request *request = submission->request;
+
+	if (submission->path)
+		request_awaits_change(request, NULL);
+	submission->then(request, reply, submission->data);
+	free(submission->path);
+	free(submission);
+	request_drop(request);
+}
+
+static void on_reply(const struct zk_reply *reply, void *data)
+{
+	struct submission *submission = data;
+	struct request *request = submission->request;
+
+	if (reply->outcome == ZK_OUTCOME_LATE) {
+		withdraw(request, ETIMEDOUT);
+		return;
+	}
+	if (submission->path && !request->withdrawn)
+		reply_log_unknown(reply, submission->path);
+	end_submission(submission, reply);
+}
+
+void request_submit(struct request *request, struct zk_request *zk_request, request_then_fn then,
+		    void *data)
+{
+	const struct zk_reply refused = {.outcome = ZK_OUTCOME_TIMED_OUT,
+					 .code = ZK_CONNECTIONLOSS};
+	struct submission *submission = mem_alloc(sizeof(*submission));
+	struct zk_change change;
+	uint64_t id;
+	int error = -EINTR;
+
+	*submission = (struct submission){.request = request, .then = then, .data = data};
+	if (zk_change_read(zk_request->opcode, zk_request_body(zk_request), &change))
+		submission->path = bytes_dup(change.path);
+	request_hold(request);
+	/* The caller has been told that nothing was done. */
+	if (submission->path && request->withdrawn)
+		zk_request_release(zk_request);
+	else
+		error = client_submit(request->fs->client, zk_request, on_reply, submission, &id);
+	if (error) {
+		request_reply_error(request, -error);
+		end_submission(submission, &refused);
+	} else if (submission->path) {
+		request_awaits_change(request, submission->path);
+	}
+}
+
+/*
+ * ---- answers ----
+ *
+ * libfuse's reply functions fail with ENOENT if the caller is gone. That matters
+ * only where a reference or a handle would have gone with the answer.
+ */
+
+void request_reply_error(struct request *request, int error)
+{
+	fuse_req_t fuse = begin_answer(request);
+
+	if (!fuse)
+		return;
+	(void)fuse_reply_err(fuse, error);
+	end_answer(request);
+}
+
+/* The kernel gets a reference. */
+static void take(struct fs *fs, struct node *node)
+{
+	if (node->lookup_count++ == 0)
+		znode_held(fs, node->znode);
+}
+
+/* The kernel didn't take the reference, if taken is false. */
+static void untake(struct fs *fs, struct node *node, bool taken)
+{
+	node_forget(fs, node, node_is_root(node) || taken ? 0 : 1);
+}
+
+/*
+ * The kernel may not cache the entry in two cases. A name in a mode directory is
+ * found only by its maker; others create anew, or get EEXIST. And while the
+ * notifier has changes of the directory to repeat, it must look up which node it
+ * deletes (inject_is_behind).
+ */
+static void fill_entry(struct request *request, struct node *node,
+		       struct fuse_entry_param *ret_entry)
+{
+	const struct node *dir = request->dirs[0];
+
+	node_entry(request->fs, node, &request->caller, ret_entry);
+	node->cached_mzxid = ret_entry->attr_timeout > 0 ? node->stat.mzxid : 0;
+	if (dir && (dir->kind == NODE_MODE || inject_is_behind(request->fs, dir)))
+		ret_entry->entry_timeout = 0;
+}
+
+void request_reply_entry(struct request *request, struct node *node)
+{
+	struct fs *fs = request->fs;
+	fuse_req_t fuse = begin_answer(request);
+	struct fuse_entry_param entry;
+
+	if (!fuse) {
+		node_forget(fs, node, 0);
+		return;
+	}
+	fill_entry(request, node, &entry);
+	take(fs, node);
+	untake(fs, node, fuse_reply_entry(fuse, &entry) == 0);
+	end_answer(request);
+}
+
+bool request_reply_create(struct request *request, struct node *node, struct fuse_file_info *fi)
+{
+	struct fs *fs = request->fs;
+	fuse_req_t fuse = begin_answer(request);
+	struct fuse_entry_param entry;
+	bool taken;
+
+	if (!fuse) {
+		node_forget(fs, node, 0);
+		return false;
+	}
+	fill_entry(request, node, &entry);
+	take(fs, node);
+	taken = fuse_reply_create(fuse, &entry, fi) == 0;
+	untake(fs, node, taken);
+	end_answer(request);
+	return taken;
+}
+
+bool request_reply_open(struct request *request, struct fuse_file_info *fi)
+{
+	fuse_req_t fuse = begin_answer(request);
+	bool taken;
+
+	if (!fuse)
+		return false;
+	taken = fuse_reply_open(fuse, fi) == 0;
+	end_answer(request);
+	return taken;
+}
+
+void request_reply_attr(struct request *request, struct node *node)
+{
+	fuse_req_t fuse = begin_answer(request);
+	struct stat stat;
+	double timeout;
+
+	if (!fuse)
+		return;
+	node_stat(request->fs, node, &request->caller, &stat);
+	if (request->moved_ino) {
+		stat.st_ino = request->moved_ino;
+		timeout = 0; /* changes of the znode invalidate another inode */
+	} else {
+		timeout = node_cache_timeout(request->fs, node);
+		node->cached_mzxid = timeout > 0 ? node->stat.mzxid : 0;
+	}
+	(void)fuse_reply_attr(fuse, &stat, timeout);
+	end_answer(request);
+}
+
+void request_reply_write(struct request *request, size_t size)
+{
+	fuse_req_t fuse = begin_answer(request);
+
+	if (!fuse)
+		return;
+	(void)fuse_reply_write(fuse, size);
+	end_answer(request);
+}
+
+void request_reply_data(struct request *request, const void *data, size_t size)
+{
+	fuse_req_t fuse = begin_answer(request);
+
+	if (!fuse)
+		return;
+	(void)fuse_reply_buf(fuse, data, size);
+	end_answer(request);
+}
+
+void request_reply_xattr_size(struct request *request, size_t size)
+{
+	fuse_req_t fuse = begin_answer(request);
+
+	if (!fuse)
+		return;
+	(void)fuse_reply_xattr(fuse, size);
+	end_answer(request);
+}
+
+void request_reply_statfs(struct request *request, const struct statvfs *statfs)
+{
+	fuse_req_t fuse = begin_answer(request);
+
+	if (!fuse)
+		return;
+	(void)fuse_reply_statfs(fuse, statfs);
+	end_answer(request);
+}
+
+void request_reply_offset(struct request *request, off_t offset)
+{
+	fuse_req_t fuse = begin_answer(request);
+
+	if (!fuse)
+		return;
+	(void)fuse_reply_lseek(fuse, offset);
+	end_answer(request);
+}
+
+void request_reply_lock(struct request *request, const struct flock *lock)
+{
+	fuse_req_t fuse = begin_answer(request);
+
+	if (!fuse)
+		return;
+	(void)fuse_reply_lock(fuse, lock);
+	end_answer(request);
+}
+
+void request_fail_all(struct fs *fs, int error)
+{
+	for (struct list *at; (at = list_first(&fs->requests));)
+		withdraw(list_item(at, struct request, link), error);
+}

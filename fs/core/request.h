@@ -1,0 +1,105 @@
+#ifndef FS_REQUEST_H
+#define FS_REQUEST_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "fs/core/fs.h"
+#include "fs/file/view.h"
+#include "src/base/buf.h"
+#include "src/client/client.h"
+
+/*
+ * A FUSE request from its arrival until both its answer has been given and the
+ * work that it began has ended. The two may come in either order: a signal
+ * (FUSE_INTERRUPT) or a timeout answers the caller at once with EINTR or
+ * ETIMEDOUT, while what was sent to the server goes on and its continuation
+ * still runs, because own changes must be known whether or not somebody still
+ * waits for them. A reply after the first one is dropped silently.
+ *
+ * EINTR and ETIMEDOUT from request_submit mean that nothing was changed. So while a
+ * change is under way, the answer is EIO instead and the log says "outcome unknown";
+ * and no change is submitted after the caller has stopped waiting. To keep that rare,
+ * only a fatal signal ends the wait for a change before the timeout.
+ *
+ * While it is unanswered, a request counts in the nodes whose kernel lock its
+ * caller holds, so that the notifier passes those over (fs/events/inject.h):
+ *   request_locks_dir    lookup, readdir, create, mknod, mkdir, unlink, rmdir, rename
+ *   request_locks_inode  write, fsync, setattr, fallocate
+ *
+ * Life cycle: request_begin, any number of request_submit (each keeps it alive
+ * until its continuation has returned), one request_reply_*; it is freed when
+ * it is answered and nothing is in flight for it.
+ */
+struct request;
+
+struct request {
+	struct list link; /* in fs->requests while unanswered */
+	struct fs *fs;
+	fuse_req_t fuse;
+	struct viewer caller;
+	struct node *dirs[2];
+	struct node *inode;
+	uint64_t moved_ino; /* of the node that request_follow has left, or 0 */
+	bool renames_between_dirs;
+	bool answered;
+	bool withdrawn; /* answered because the caller stopped waiting */
+	char *changing; /* the path of the change that is under way, or NULL */
+	unsigned in_flight;
+	bool interrupted; /* by a signal: the wait ends soon */
+	msec_t interrupted_ms;
+	struct deadline *deadline; /* the latest end of the wait, or NULL */
+	msec_t begun_ms;
+	/* Runs once if the caller stops waiting (EINTR, ETIMEDOUT), before the answer. */
+	void (*on_withdraw)(struct request *request, int error);
+	void *data; /* the handler's own state; freed by the handler's last continuation */
+};
+
+struct request *request_begin(struct fs *fs, fuse_req_t fuse);
+void request_locks_dir(struct request *request, struct node *dir);
+void request_locks_inode(struct request *request, struct node *node);
+
+/*
+ * The node whose attributes the request is about: the one that has the handles of node now
+ * (file_move), or node itself. The kernel names no handle in fstat(2) and its kin.
+ */
+struct node *request_follow(struct request *request, struct node *node);
+
+/* Let the caller wait no longer than that: on_withdraw runs then, and the answer is ETIMEDOUT. */
+void request_wait_at_most(struct request *request, uint64_t ms);
+
+/* The answer now depends on a change of that znode; NULL: no longer. request_submit calls this. */
+void request_awaits_change(struct request *request, const char *path);
+
+/* Keep the request while something other than request_submit will come back to it. */
+void request_hold(struct request *request);
+void request_drop(struct request *request);
+
+/*
+ * Send to the server (client_submit: zk_request is taken over); then runs
+ * exactly once, with the final outcome: a LATE one answers the caller with
+ * EIO and is not passed on. If the client refuses at once (too large, no
+ * server), the caller is answered with that errno and then runs before this
+ * returns, with ZK_OUTCOME_TIMED_OUT: it has had no effect.
+ */
+typedef void (*request_then_fn)(struct request *request, const struct zk_reply *reply, void *data);
+void request_submit(struct request *request, struct zk_request *zk_request, request_then_fn then,
+		    void *data);
+
+void request_reply_error(struct request *request, int error); /* 0: success without a body */
+void request_reply_entry(struct request *request, struct node *node);
+/* False if the kernel didn't take the handle, as its caller is gone: release it then. */
+bool request_reply_create(struct request *request, struct node *node, struct fuse_file_info *fi);
+bool request_reply_open(struct request *request, struct fuse_file_info *fi);
+void request_reply_attr(struct request *request, struct node *node);
+void request_reply_write(struct request *request, size_t size);
+void request_reply_data(struct request *request, const void *data, size_t size);
+void request_reply_xattr_size(struct request *request, size_t size);
+void request_reply_statfs(struct request *request, const struct statvfs *statfs);
+void request_reply_offset(struct request *request, off_t offset);
+void request_reply_lock(struct request *request, const struct flock *lock);
+
+/* Answer every waiting caller with error: the mount is ending. */
+void request_fail_all(struct fs *fs, int error);
+
+#endif

@@ -1,0 +1,43 @@
+#include "fs/core/retry.h"
+
+static struct retry_note *find(struct retries *retries, pid_t thread)
+{
+	for (size_t i = 0; i < retries->count; i++)
+		if (retries->notes[i].thread == thread)
+			return &retries->notes[i];
+	return NULL;
+}
+
+static void drop(struct retries *retries, struct retry_note *note)
+{
+	const struct retry_note *last = &retries->notes[--retries->count];
+
+	for (; note < last; note++)
+		note[0] = note[1];
+}
+
+void retry_begin(struct retries *retries, pid_t thread, enum retry retry, msec_t now_ms)
+{
+	retry_end(retries, thread);
+	if (retries->count == RETRY_COUNT_MAX)
+		drop(retries, &retries->notes[0]);
+	retries->notes[retries->count++] = (struct retry_note){thread, retry, now_ms};
+}
+
+enum retry retry_of(struct retries *retries, pid_t thread, msec_t now_ms)
+{
+	const struct retry_note *note;
+
+	while (retries->count > 0 && now_ms - retries->notes[0].begun_ms > RETRY_MS_MAX)
+		drop(retries, &retries->notes[0]);
+	note = find(retries, thread);
+	return note ? note->retry : RETRY_NONE;
+}
+
+void retry_end(struct retries *retries, pid_t thread)
+{
+	struct retry_note *note = find(retries, thread);
+
+	if (note)
+		drop(retries, note);
+}

@@ -1,0 +1,54 @@
+#include "fs/core/witness.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "fs/core/name.h"
+#include "src/base/mem.h"
+#include "src/base/siphash.h"
+#include "src/zk/path.h"
+
+enum { NUMBER_SIZE = 16, NUMBERS_SIZE = 2 * NUMBER_SIZE, HEXADECIMAL = 16 };
+
+static const char suffix[] = "__rlock__2147483647";
+
+uint64_t witness_hash(struct bytes source_path)
+{
+	static const uint64_t key[2]; /* all mounts must get the same hash */
+
+	return siphash(key, source_path.data, bytes_size(source_path));
+}
+
+char *witness_path(struct bytes target, const struct witness *witness)
+{
+	return mem_printf("%.*s/%016" PRIx64 "%016" PRIx64 "%s", target.size,
+			  (const char *)target.data, witness->session, witness->source_hash,
+			  suffix);
+}
+
+static uint64_t number_at(const char *digits)
+{
+	char text[NUMBER_SIZE + 1] = "";
+
+	memcpy(text, digits, NUMBER_SIZE);
+	return strtoull(text, NULL, HEXADECIMAL);
+}
+
+bool witness_parse(struct bytes path, struct witness *ret_witness)
+{
+	struct bytes name = zk_path_name(path);
+	const char *text = name.data;
+
+	if (!name_is_contender(name) ||
+	    !bytes_equal_text(bytes_of(text + NUMBERS_SIZE, bytes_size(name) - NUMBERS_SIZE),
+			      suffix))
+		return false;
+	*ret_witness = (struct witness){number_at(text), number_at(text + NUMBER_SIZE)};
+	return true;
+}
+
+bool witness_is_shown_by(const struct zk_stat *stat)
+{
+	return stat->pzxid == stat->mzxid && stat->mzxid != stat->czxid;
+}

@@ -1,0 +1,241 @@
+#ifndef FS_ZNODE_H
+#define FS_ZNODE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "src/base/bytes.h"
+#include "src/base/list.h"
+#include "src/base/map.h"
+#include "src/zk/jute.h"
+#include "src/zk/record.h"
+
+struct announced;
+struct fs;
+struct zk_reply;
+
+/*
+ * The cache of znodes. Each part of an entry (Stat, data, children) is either
+ * known to be true, or not known:
+ *
+ *  - A reply makes a part known: ZooKeeper sends the event of every earlier change
+ *    before a reply that shows it (DataTree triggers the watches while it applies
+ *    the txn).
+ *  - A watch event makes it unknown, as does the loss of the connection, or a third
+ *    of the session timeout without a byte from the server.
+ *  - A part that no watch covers (no READ permission; before the watch is set) is
+ *    known only during the callbacks of the reply that brought it.
+ *
+ * So a read that is answered from the cache shows all that the server has told,
+ * and when the server falls silent, such answers end after a third of the
+ * session timeout.
+ *
+ * Memory is bounded: values and child lists are dropped, least recently used
+ * first, beyond ZNODE_CACHE_SIZE_MAX bytes; entries that no node uses beyond
+ * ZNODE_COUNT_MAX.
+ */
+enum { ZNODE_CACHE_SIZE_MAX = 64 << 20, ZNODE_COUNT_MAX = 200000 };
+
+/*
+ * Lock contenders don't make a directory, so a list of children is fetched to
+ * see whether all are contenders. A znode with more children than this is a
+ * directory anyway.
+ */
+enum { ZNODE_CONTENDERS_MAX = 10000 };
+
+/* A value is immutable and shared: the cache and open handles hold references. */
+struct value {
+	unsigned reference_count;
+	zxid_t czxid; /* the znode that it belongs to */
+	zxid_t mzxid;
+	int32_t version;
+	int32_t aversion;
+	msec_t mtime;
+	bool is_null;
+	size_t size;
+	uint8_t data[];
+};
+
+struct value *value_new(struct bytes data, const struct zk_stat *stat);
+struct value *value_hold(struct value *value);
+void value_drop(struct value *value); /* NULL is fine */
+struct bytes value_data(const struct value *value);
+
+enum {
+	ZNODE_STAT = 1,     /* exists, and its Stat */
+	ZNODE_DATA = 2,     /* the value too */
+	ZNODE_CHILDREN = 4, /* the names of its children too */
+};
+
+/*
+ * One-shot watches that the server holds for this session on a znode: without a
+ * recursive watch, every question sets one. A data watch tells of its value and
+ * its end, a child watch of its children's names and its end. While both are
+ * armed, what is known of the znode is covered.
+ */
+enum {
+	ZNODE_DATA_WATCH = 1,
+	ZNODE_CHILD_WATCH = 2,
+	ZNODE_BOTH_WATCHES = ZNODE_DATA_WATCH | ZNODE_CHILD_WATCH,
+	/* The largest number of questions in flight that only arm watches. */
+	ZNODE_ARMING_MAX = 512,
+};
+
+/*
+ * The entry of a znode. A value or list that isn't known any more is kept until
+ * memory is needed: the zxids of a later Stat tell whether it still holds.
+ */
+struct znode {
+	struct map_entry by_path;
+	struct list lru;
+	char *path;     /* owned */
+	unsigned known; /* ZNODE_* that are known to be true */
+	unsigned asked; /* questions in flight */
+	bool exists;    /* meaningful while ZNODE_STAT is known */
+	bool readable;  /* data and children may be read, as far as is known */
+	bool refused;   /* the last read got NOAUTH; EXISTS sets neither this nor readable */
+	struct zk_stat stat;
+	struct value *value;          /* of stat.mzxid while ZNODE_DATA is known; or NULL */
+	struct jute_strings children; /* while ZNODE_CHILDREN is known */
+	void *children_memory;
+	zxid_t children_pzxid; /* of the Stat that the list came with */
+	int32_t children_cversion;
+	msec_t checked_ms;      /* loop time of the last reply about it */
+	unsigned checked_round; /* the cache's round at that reply */
+	/*
+	 * The wall clock when this mount has heard of a name that came or went; 0: of
+	 * none yet. pzxid, which the Stat has, is no time. is_listed_ms_new: the Stat
+	 * that shows the change is still to come.
+	 */
+	msec_t listed_ms;
+	bool is_listed_ms_new;
+	zxid_t file_czxid; /* of the empty file that this mount has made here; 0: none */
+	struct list waiting;
+	unsigned use_count;      /* nodes that stand for it */
+	struct list formers;     /* struct node: see fs/events/former.h */
+	unsigned replaced_count; /* of former inodes that a mv has left: part of the inode number */
+	unsigned armed;          /* ZNODE_*_WATCH that the server holds */
+	struct list arming;      /* in cache->to_arm, while a watch is to be armed */
+	/* For change_one_shot.c: what the next answer tells watchers of. */
+	bool changed;                /* an event has told of a newer value */
+	zxid_t changed_after;        /* a value is newer if its mzxid is above this; 0: not asked */
+	struct announced *announced; /* owned; used by change_one_shot.c; or NULL */
+};
+
+/* A reply has told what a znode is now, and brought these parts; 0: it doesn't exist. */
+typedef void (*znode_seen_fn)(struct fs *fs, struct znode *znode, unsigned parts);
+/* A reply has told the Stat of a znode that a node stands for. */
+typedef void (*znode_answered_fn)(struct fs *fs, struct znode *znode);
+/* The kernel begins to hold the znode's node. */
+typedef void (*znode_held_fn)(struct fs *fs, struct znode *znode);
+
+struct znode_cache {
+	struct map by_path;
+	struct list lru;
+	size_t size;
+	unsigned round; /* counts znode_check_again */
+	bool watched;   /* the recursive watch is set: events cover all that is readable */
+	bool one_shot;  /* no recursive watch: one-shot watches cover what was asked about */
+	struct list to_arm;
+	size_t arming_count;           /* questions in flight that only arm watches */
+	znode_seen_fn on_seen;         /* one_shot: runs for each reply, before those who asked */
+	znode_held_fn on_held;         /* one_shot */
+	znode_answered_fn on_answered; /* runs after on_seen, before those who asked; or NULL */
+};
+
+void znode_cache_init(struct znode_cache *cache);
+void znode_cache_release(struct znode_cache *cache);
+
+/*
+ * Get the wanted parts of a znode. then runs once: before this returns if they
+ * are known, else when the server has answered.
+ *
+ *	code ZK_OK      the parts are in znode until then returns
+ *	code ZK_NONODE  it doesn't exist (znode may be NULL)
+ *	other           error is what to answer; znode may be NULL
+ *
+ * Equal questions in flight are asked once.
+ */
+typedef void (*znode_then_fn)(void *data, int32_t code, int error, struct znode *znode);
+void znode_get(struct fs *fs, struct bytes path, unsigned want, znode_then_fn then, void *data);
+
+/* The same for ZNODE_STAT and the parts that znode_is_shown_as_dir needs. */
+void znode_get_shown(struct fs *fs, struct bytes path, znode_then_fn then, void *data);
+
+/* The entry of path, or NULL, without asking. Its `known` tells which parts are true. */
+struct znode *znode_peek(const struct fs *fs, struct bytes path);
+/* The Stat that is known to be true, or NULL. */
+static inline const struct zk_stat *znode_peek_stat(const struct fs *fs, struct bytes path)
+{
+	const struct znode *znode = znode_peek(fs, path);
+
+	return znode && (znode->known & ZNODE_STAT) && znode->exists ? &znode->stat : NULL;
+}
+
+/* Keep the entry: a node stands for it. Each use is ended by one unuse. */
+struct znode *znode_use(struct fs *fs, struct bytes path);
+void znode_unuse(struct fs *fs, struct znode *znode);
+
+/* Own changes: the reply to an own write has told what is true from now on. */
+void znode_created(struct fs *fs, struct bytes path, struct bytes data, const struct zk_stat *stat);
+void znode_set(struct fs *fs, struct bytes path, struct value *value, const struct zk_stat *stat);
+/* The same from the reply to a setData of data; where that has no Stat, nothing is known. */
+void znode_set_replied(struct fs *fs, struct bytes path, struct bytes data,
+		       const struct zk_reply *reply);
+void znode_deleted(struct fs *fs, struct bytes path);
+/* A name came or went in the directory of path. */
+void znode_listed_anew(struct fs *fs, struct bytes path);
+/*
+ * The znode of that czxid was made here as a file, so with the option emptydir, too, it is one
+ * while it is empty. znode_created says so itself.
+ */
+void znode_made_as_file(struct fs *fs, struct bytes path, zxid_t czxid);
+
+/* Forget these parts, and the Stat with them: after a watch event, or in doubt. */
+void znode_forget(struct fs *fs, struct bytes path, unsigned parts);
+/* After an own setACL: whether the znode may still be read has to be asked. */
+void znode_doubt(struct fs *fs, struct bytes path);
+/* Nothing is fresh until the server has been asked about it again: an ACL may have changed. */
+void znode_check_again(struct fs *fs);
+/* Forget all parts of all znodes: the connection is lost. */
+void znode_forget_all(struct fs *fs);
+/* The servers count another history now: no zxid tells that something is the same. */
+void znode_forget_zxids(struct fs *fs);
+
+/* One-shot watches: an event has used these up, and nothing is known of the znode any more. */
+void znode_disarm(struct fs *fs, struct bytes path, unsigned watches);
+/*
+ * One-shot watches: ask for the znode, which arms its watches again and calls
+ * on_seen. Where no node stands for it, that is the data watch alone.
+ */
+void znode_arm(struct fs *fs, struct bytes path);
+
+/* One-shot watches: the kernel begins to hold the znode's node, so they are armed. */
+void znode_held(struct fs *fs, struct znode *znode);
+
+/* Whether what is known may be used: connected, watched, and heard from the server lately. */
+bool znode_is_fresh(const struct fs *fs, const struct znode *znode);
+
+/*
+ * How many milliseconds what is known may still be used without a byte from the
+ * server: a third of the session timeout since the last one. 0: not at all.
+ */
+msec_t znode_fresh_ms(const struct fs *fs, const struct znode *znode);
+
+/*
+ * Whether the znode is shown as a directory: it has children other than lock
+ * contenders (fs/core/name.h), or null data; with the option emptydir also if it is as
+ * programs make their directories (znode_is_empty_dir). Needs ZNODE_STAT,
+ * ZNODE_CHILDREN if it has children, and ZNODE_DATA if its length is 0. A znode
+ * that can't be read is a file unless it has children.
+ */
+bool znode_is_shown_as_dir(const struct fs *fs, const struct znode *znode);
+
+/*
+ * With the option emptydir: whether the znode is shown as a directory for being
+ * empty alone. It has no children, its data is empty and was never set, and it was
+ * not made here as a file. When it gets a value, it is a file.
+ */
+bool znode_is_empty_dir(const struct fs *fs, const struct znode *znode);
+
+#endif

@@ -1,0 +1,91 @@
+/* Whether a znode is shown as a file or as a directory. */
+#include <stdlib.h>
+
+#include "fs/core/fs.h"
+#include "fs/core/name.h"
+#include "fs/core/znode.h"
+#include "src/base/mem.h"
+#include "src/zk/code.h"
+
+static bool all_are_contenders(const struct znode *znode)
+{
+	struct bytes name;
+
+	for (size_t at = 0; jute_strings_next(&znode->children, &at, &name);) {
+		if (!name_is_contender(name))
+			return false;
+	}
+	return true;
+}
+
+/* Whether it has a child that makes it a directory. */
+static bool has_real_child(const struct znode *znode)
+{
+	if (znode->stat.num_children == 0)
+		return false;
+	if (znode->stat.num_children > ZNODE_CONTENDERS_MAX || !(znode->known & ZNODE_CHILDREN))
+		return true;
+	return !all_are_contenders(znode);
+}
+
+bool znode_is_empty_dir(const struct fs *fs, const struct znode *znode)
+{
+	const struct zk_stat *stat = &znode->stat;
+
+	if (!fs->options->emptydir || !(znode->known & ZNODE_DATA) || znode->value->is_null)
+		return false;
+	/* What was set to nothing was written to, and an ephemeral can have no children. */
+	return stat->data_length == 0 && stat->num_children == 0 && stat->version == 0 &&
+	       stat->ephemeral_owner == 0 && stat->czxid != znode->file_czxid;
+}
+
+bool znode_is_shown_as_dir(const struct fs *fs, const struct znode *znode)
+{
+	if (has_real_child(znode) || znode_is_empty_dir(fs, znode))
+		return true;
+	return znode->stat.data_length == 0 && (znode->known & ZNODE_DATA) && znode->value->is_null;
+}
+
+struct showing {
+	struct fs *fs;
+	unsigned asked; /* the parts that were asked for last */
+	znode_then_fn then;
+	void *data;
+};
+
+/* The parts that are still needed to tell the type; 0 if it is known. */
+static unsigned missing_to_show(const struct znode *znode)
+{
+	if (znode->stat.num_children > 0 && znode->stat.num_children <= ZNODE_CONTENDERS_MAX &&
+	    !(znode->known & ZNODE_CHILDREN))
+		return ZNODE_CHILDREN;
+	if (!has_real_child(znode) && znode->stat.data_length == 0 && !(znode->known & ZNODE_DATA))
+		return ZNODE_DATA;
+	return 0;
+}
+
+static void on_show(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct showing *showing = data;
+	struct showing done = *showing;
+	unsigned missing = code == ZK_OK && !znode->refused ? missing_to_show(znode) : 0;
+
+	/* A znode that may not be read is shown by its Stat alone. */
+	if (code == ZK_NOAUTH && showing->asked != ZNODE_STAT)
+		missing = ZNODE_STAT;
+	showing->asked = missing;
+	if (missing) {
+		znode_get(showing->fs, bytes_of_text(znode->path), missing, on_show, showing);
+		return;
+	}
+	free(showing);
+	done.then(done.data, code, error, znode);
+}
+
+void znode_get_shown(struct fs *fs, struct bytes path, znode_then_fn then, void *data)
+{
+	struct showing *showing = mem_alloc(sizeof(*showing));
+
+	*showing = (struct showing){.fs = fs, .asked = ZNODE_STAT, .then = then, .data = data};
+	znode_get(fs, path, ZNODE_STAT, on_show, showing);
+}

@@ -1,0 +1,347 @@
+#include "fs/events/change_impl.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "fs/core/fs.h"
+#include "fs/core/inval.h"
+#include "fs/core/name.h"
+#include "fs/events/compare.h"
+#include "fs/events/former.h"
+#include "fs/events/inject.h"
+#include "fs/events/moves.h"
+#include "fs/lock/contender.h"
+#include "src/base/assert.h"
+#include "src/base/mem.h"
+#include "src/zk/path.h"
+
+struct held_event {
+	struct list link;
+	enum zk_event_type type;
+	bool is_difference;
+	char *path;        /* the own write's, maybe with a sequence behind it */
+	struct node *node; /* what was at path when the event came; held; or NULL */
+};
+
+/* ---- the cache ---- */
+
+static void forget(struct fs *fs, enum zk_event_type type, struct bytes path)
+{
+	switch (type) {
+	case ZK_EVENT_NODE_CREATED:
+	case ZK_EVENT_NODE_DELETED:
+		znode_forget(fs, path, ZNODE_STAT | ZNODE_DATA | ZNODE_CHILDREN);
+		znode_listed_anew(fs, path);
+		break;
+	case ZK_EVENT_NODE_DATA_CHANGED:
+		znode_forget(fs, path, ZNODE_STAT | ZNODE_DATA);
+		break;
+	case ZK_EVENT_NODE_CHILDREN_CHANGED:
+		znode_forget(fs, path, ZNODE_STAT | ZNODE_CHILDREN);
+		break;
+	default:
+		break;
+	}
+}
+
+/* ---- own writes ---- */
+
+void change_own_begin(struct fs *fs, enum zk_event_type kind, struct bytes path)
+{
+	struct own *own = change_own_find(fs->change, path);
+
+	if (!own) {
+		own = mem_zalloc(sizeof(*own));
+		own->path = bytes_dup(path);
+		list_init(&own->held);
+		map_insert(&fs->change->own, &own->by_path, bytes_of_text(own->path));
+	}
+	own->in_flight++;
+}
+
+static void held_free(struct fs *fs, struct held_event *held)
+{
+	list_remove(&held->link);
+	if (held->node)
+		node_drop(fs, held->node);
+	free(held->path);
+	free(held);
+}
+
+static bool is_held(const struct held_event *held, enum zk_event_type type, struct bytes path)
+{
+	return held->type == type && bytes_equal_text(path, held->path);
+}
+
+/* The own write's event was sent right before the reply, so it is the last one of its kind. */
+static void drop_own_event(struct fs *fs, struct own *own, enum zk_event_type kind,
+			   struct bytes path)
+{
+	for (struct list *at = own->held.prev; at != &own->held; at = at->prev) {
+		struct held_event *held = list_item(at, struct held_event, link);
+
+		if (held->is_difference || !is_held(held, kind, path))
+			continue;
+		held_free(fs, held);
+		return;
+	}
+}
+
+/* Differences may show the own write itself, or a change that has coalesced with it. */
+static void drop_differences(struct fs *fs, struct own *own, enum zk_event_type kind,
+			     struct bytes path)
+{
+	list_for_each_safe (&own->held, at) {
+		struct held_event *held = list_item(at, struct held_event, link);
+
+		if (held->is_difference && is_held(held, kind, path))
+			held_free(fs, held);
+	}
+}
+
+/* The node of a held event, unless an own rename has moved it since. */
+static struct node *held_node(const struct held_event *held)
+{
+	return held->node && strcmp(held->node->path, held->path) == 0 ? held->node : NULL;
+}
+
+static void take_event(struct fs *fs, enum zk_event_type type, struct bytes path, struct node *node)
+{
+	compare_told(fs->change->compare, type, path);
+	change_raise(fs, type, path, node);
+}
+
+static void own_end(struct fs *fs, struct own *own)
+{
+	ASSERT(own->in_flight > 0);
+	if (--own->in_flight > 0)
+		return;
+	map_remove(&fs->change->own, &own->by_path);
+	for (struct list *at; (at = list_first(&own->held));) {
+		struct held_event *held = list_item(at, struct held_event, link);
+
+		if (held->is_difference)
+			change_raise(fs, held->type, bytes_of_text(held->path), held_node(held));
+		else
+			take_event(fs, held->type, bytes_of_text(held->path), held_node(held));
+		held_free(fs, held);
+	}
+	if (own->differs)
+		change_one_shot_look_again(fs, bytes_of_text(own->path));
+	free(own->path);
+	free(own);
+}
+
+/* With emptydir, a directory can have become a file while a child of it was being made. */
+static void check_parent(struct fs *fs, struct bytes path)
+{
+	struct node *parent = node_of_key(fs, NODE_FILE, zk_path_parent(path), NULL);
+
+	if (parent && !name_is_contender(zk_path_name(path)))
+		change_check_type(fs, parent);
+}
+
+/* zxid is the txn's, used where the cache has no Stat; or 0. */
+static void own_succeeded(struct fs *fs, struct own *own, enum zk_event_type kind,
+			  struct bytes path, zxid_t zxid)
+{
+	const struct zk_stat as_written = {.czxid = zxid, .mzxid = zxid};
+	const struct zk_stat *stat = znode_peek_stat(fs, path);
+
+	if (!stat && zxid)
+		stat = &as_written;
+	if (kind != ZK_EVENT_NODE_DATA_CHANGED)
+		inject_own(fs, path, kind == ZK_EVENT_NODE_CREATED);
+	compare_own(fs->change->compare, kind, path, stat);
+	former_tell(fs, kind, path);
+	drop_differences(fs, own, kind, path);
+	if (fs->znodes.one_shot)
+		change_one_shot_own(fs, kind, path, stat);
+	else
+		drop_own_event(fs, own, kind, path);
+	if (kind == ZK_EVENT_NODE_CREATED)
+		check_parent(fs, path);
+}
+
+void change_own_end(struct fs *fs, enum zk_event_type kind, struct bytes path, bool succeeded)
+{
+	struct own *own = change_own_find(fs->change, path);
+
+	ASSERT(own);
+	if (succeeded)
+		own_succeeded(fs, own, kind, path, 0);
+	own_end(fs, own);
+}
+
+void change_own_end_as(struct fs *fs, enum zk_event_type kind, struct bytes path,
+		       struct bytes real_path, zxid_t zxid)
+{
+	struct own *own = change_own_find(fs->change, path);
+
+	ASSERT(own);
+	own_succeeded(fs, own, kind, real_path, zxid);
+	own_end(fs, own);
+}
+
+static struct held_event *held_new(struct fs *fs, enum zk_event_type type, struct bytes path)
+{
+	struct held_event *held = mem_zalloc(sizeof(*held));
+
+	list_init(&held->link);
+	held->type = type;
+	held->path = bytes_dup(path);
+	held->node = node_of_path(fs, path);
+	if (held->node)
+		node_hold(held->node);
+	return held;
+}
+
+/* A difference is not held if the same event is already. */
+static void hold_difference(struct fs *fs, struct own *own, enum zk_event_type type,
+			    struct bytes path)
+{
+	struct held_event *difference;
+
+	list_for_each (&own->held, at)
+		if (is_held(list_item(at, struct held_event, link), type, path))
+			return;
+	difference = held_new(fs, type, path);
+	difference->is_difference = true;
+	/* A DELETED without an event was missed, and so came before all events. */
+	if (type == ZK_EVENT_NODE_DELETED)
+		list_prepend(&own->held, &difference->link);
+	else
+		list_append(&own->held, &difference->link);
+}
+
+/*
+ * Find the own write that may have caused an event. The event of a sequential
+ * create names the path that was asked for, and a sequence behind it: "%010d" of
+ * a counter that wraps.
+ */
+static struct own *own_of_event(const struct change *change, enum zk_event_type type,
+				struct bytes path)
+{
+	enum { SEQUENCE_SIZE = 10, SEQUENCE_SIZE_MAX = 11 };
+	struct own *own = change_own_find(change, path);
+
+	if (own || type != ZK_EVENT_NODE_CREATED || change->own.count == 0)
+		return own;
+	for (int32_t size = SEQUENCE_SIZE; !own && size <= SEQUENCE_SIZE_MAX; size++) {
+		if (path.size > size)
+			own = change_own_find(change,
+					      bytes_of(path.data, (size_t)(path.size - size)));
+	}
+	return own;
+}
+
+/* ---- events ---- */
+
+void change_event(struct fs *fs, enum zk_event_type type, struct bytes path, zxid_t zxid)
+{
+	struct own *own;
+
+	if (bytes_is_null(path) || !zk_path_is_within(path, bytes_of_text(fs->root_path)))
+		return;
+	if (type == ZK_EVENT_NODE_DELETED && name_is_contender(zk_path_name(path)))
+		contenders_deleted(fs, path);
+	if (fs->znodes.one_shot) {
+		change_one_shot_event(fs, type, path);
+		return;
+	}
+	forget(fs, type, path);
+	if (moves_event(fs->change->moves, type, path, zxid))
+		return;
+	change_tell_observer(fs, type, path, zxid);
+	own = own_of_event(fs->change, type, path);
+	if (own)
+		list_append(&own->held, &held_new(fs, type, path)->link);
+	else
+		take_event(fs, type, path, node_of_path(fs, path));
+}
+
+/* ---- a lost connection ---- */
+
+void change_disconnected(struct fs *fs)
+{
+	compare_interrupted(fs->change->compare);
+	/* Only attributes, which takes no lock; cached names end by their lifetimes. */
+	for (struct map_entry *at = map_first(&fs->nodes.by_id); at;
+	     at = map_next(&fs->nodes.by_id, at)) {
+		struct node *node = map_item(at, struct node, by_id);
+
+		if (node_is_live(node))
+			inval_inode(fs, node->nodeid);
+	}
+}
+
+void change_went_back(struct fs *fs)
+{
+	compare_went_back(fs->change->compare);
+	znode_forget_zxids(fs);
+}
+
+void change_compare_all(struct fs *fs)
+{
+	compare_begin(fs->change->compare);
+	inject_resume(fs);
+}
+
+static void on_difference(void *data, enum zk_event_type type, struct bytes path)
+{
+	struct fs *fs = data;
+	struct own *own = change_own_find(fs->change, path);
+
+	/* With one-shot watches, each answer is compared when it comes (change_one_shot.c). */
+	if (fs->znodes.one_shot)
+		return;
+	if (own)
+		hold_difference(fs, own, type, path);
+	else
+		change_raise(fs, type, path, node_of_path(fs, path));
+}
+
+void change_use_one_shot(struct fs *fs)
+{
+	fs->znodes.watched = false;
+	fs->znodes.one_shot = true;
+	fs->znodes.on_seen = change_one_shot_seen;
+	fs->znodes.on_held = change_one_shot_held;
+	znode_forget_all(fs);
+	change_compare_all(fs);
+}
+
+/* ---- life ---- */
+
+struct change *change_new(struct fs *fs)
+{
+	struct change *change = mem_zalloc(sizeof(*change));
+
+	change->fs = fs;
+	map_init(&change->own);
+	change->compare = compare_new(fs, on_difference, fs);
+	change->moves = moves_new(fs);
+	fs->znodes.on_answered = former_answered;
+	return change;
+}
+
+void change_free(struct change *change)
+{
+	struct map_entry *entry;
+
+	if (!change)
+		return;
+	while ((entry = map_first(&change->own))) {
+		struct own *own = map_item(entry, struct own, by_path);
+
+		map_remove(&change->own, &own->by_path);
+		list_for_each_safe (&own->held, at)
+			held_free(change->fs, list_item(at, struct held_event, link));
+		free(own->path);
+		free(own);
+	}
+	map_release(&change->own);
+	compare_free(change->compare);
+	moves_free(change->moves);
+	free(change);
+}

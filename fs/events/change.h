@@ -1,0 +1,84 @@
+#ifndef FS_CHANGE_H
+#define FS_CHANGE_H
+
+#include <stdbool.h>
+
+#include "src/base/bytes.h"
+#include "src/zk/opcode.h"
+#include "src/zk/zxid.h"
+
+struct fs;
+struct node;
+struct znode;
+
+/*
+ * Changes that others make. A watch event is taken in three steps: the cache
+ * forgets what is no longer true (fs/core/znode.h), the kernel is told to forget it
+ * too (fs/core/inval.h), and the inotify event that a local change would have raised
+ * is raised by repeating the change on the mount (fs/events/inject.h).
+ *
+ * Events of own changes must raise nothing: the kernel has raised them already.
+ * They are recognised by their place, as 3.8 sends no zxid with an event:
+ * ZooKeeper sends the event of a txn right before the reply to its writer. So
+ * events about a path with an own write in flight are held back, and when that
+ * succeeds, the last one of its kind is its own. Differences that the comparison
+ * after a lost connection finds (fs/events/compare.h) are held back in the same way.
+ *
+ * All this is so with a recursive watch. With one-shot watches on what the
+ * kernel holds, an event makes the mount ask the server again, and the answer is
+ * compared with what has been told (fs/core/announced.h). A difference that is found
+ * while an own write of the path is in flight is looked at again when that ends.
+ */
+struct change *change_new(struct fs *fs);
+void change_free(struct change *change);
+
+/* Take a watch event from the client. zxid is -1 where the server doesn't tell. */
+void change_event(struct fs *fs, enum zk_event_type type, struct bytes path, zxid_t zxid);
+
+/* Use one-shot watches from now on: the server can't hold a recursive one. */
+void change_use_one_shot(struct fs *fs);
+
+/*
+ * A change of node's value is about to be raised, and znode is what the server has
+ * now. False: that isn't this node's value any more, as its null data shows a file
+ * as a directory, and hides .data. What that means for watchers is raised instead.
+ */
+bool change_is_of_value(struct fs *fs, struct node *node, const struct znode *znode);
+/* Raise a new value of path, for the nodes that stand for it now. */
+void change_raise_value(struct fs *fs, struct bytes path);
+/* Ask what the znode of a node is now, and replace the node if its type has changed. */
+void change_check_type(struct fs *fs, struct node *node);
+
+/*
+ * Each own write of path stands between a begin and an end. kind is CREATED,
+ * DELETED or DATA_CHANGED of enum zk_event_type; a rename is two writes. Begin
+ * before the write is submitted; end in its continuation, after the cache was
+ * told. succeeded: the write has become a txn.
+ */
+void change_own_begin(struct fs *fs, enum zk_event_type kind, struct bytes path);
+void change_own_end(struct fs *fs, enum zk_event_type kind, struct bytes path, bool succeeded);
+/*
+ * End a write that has succeeded, and was begun as path. real_path is what was
+ * made: for a sequential create it has the digits. zxid is the txn's, where the
+ * reply has no Stat to tell the cache; else 0.
+ */
+void change_own_end_as(struct fs *fs, enum zk_event_type kind, struct bytes path,
+		       struct bytes real_path, zxid_t zxid);
+
+/* The connection is back: compare what the kernel holds with the server, raise differences. */
+void change_compare_all(struct fs *fs);
+/* The connection is lost: the kernel must drop the attributes that it has cached. */
+void change_disconnected(struct fs *fs);
+/*
+ * The servers have come back with older data than before. Their zxids count
+ * another history, so an equal zxid no longer means equal data.
+ * change_compare_all follows.
+ */
+void change_went_back(struct fs *fs);
+
+/* Call observe for every event below the root, own changes included. There is one observer. */
+typedef void (*change_observer_fn)(void *data, enum zk_event_type type, struct bytes path,
+				   zxid_t zxid);
+void change_observe(struct fs *fs, change_observer_fn observe, void *data);
+
+#endif

@@ -1,0 +1,219 @@
+#include <stdlib.h>
+
+#include "fs/core/fs.h"
+#include "fs/core/inval.h"
+#include "fs/core/name.h"
+#include "fs/events/change_impl.h"
+#include "fs/events/compare.h"
+#include "fs/events/former.h"
+#include "fs/events/inject.h"
+#include "fs/file/file.h"
+#include "src/base/mem.h"
+#include "src/zk/code.h"
+#include "src/zk/path.h"
+
+static struct node *live_dir(struct fs *fs, struct bytes path)
+{
+	struct node *node = node_of_path_live(fs, path);
+
+	return node && node_is_dir(node) ? node : NULL;
+}
+
+/* The type has changed: another inode for the kernel, a DELETE and a CREATE for watchers. */
+static void retype(struct fs *fs, struct node *node)
+{
+	struct bytes path = bytes_of_text(node->path);
+	struct node *dir = fs_is_root(fs, path) ? NULL : live_dir(fs, zk_path_parent(path));
+
+	if (!dir)
+		return;
+	node_hold(node);
+	inject_deleted(fs, dir, path, node, node_is_dir(node));
+	node_detach(fs, node);
+	inject_created(fs, dir, path);
+	/* The next stat gets ESTALE, and the kernel looks the name up again. */
+	inval_inode(fs, node->nodeid);
+	node_drop(fs, node);
+}
+
+static void take_created(struct fs *fs, struct bytes path)
+{
+	struct node *parent;
+
+	if (fs_is_root(fs, path) || name_is_contender(zk_path_name(path)))
+		return;
+	parent = node_of_path_live(fs, zk_path_parent(path));
+	if (!parent)
+		return;
+	inval_inode(fs, parent->nodeid);
+	if (node_is_dir(parent))
+		inject_created(fs, parent, path);
+	else
+		retype(fs, parent);
+}
+
+/* Detach a node, and its .data with it. The .data of a detached node belongs to a later znode. */
+static void detach_with_parts(struct fs *fs, struct node *node)
+{
+	struct node *data = NULL;
+
+	if (node->attached)
+		data = node_of_key(fs, NODE_DATA, bytes_of_text(node->path), NULL);
+	if (data) {
+		file_gone(data);
+		node_detach(fs, data);
+	}
+	file_gone(node);
+	node_detach(fs, node);
+}
+
+/* node is what was at path until then, or NULL. */
+static void take_deleted(struct fs *fs, struct bytes path, struct node *node)
+{
+	struct node *parent = fs_is_root(fs, path) ? NULL : live_dir(fs, zk_path_parent(path));
+	struct node *newer = node_of_path(fs, path);
+
+	if (name_is_contender(zk_path_name(path)))
+		return;
+	compare_deleted(fs->change->compare, path);
+	if (node)
+		node_hold(node);
+	if (parent) {
+		inval_inode(fs, parent->nodeid);
+		inject_deleted(fs, parent, path, node, node && node_is_dir(node));
+		/* An own create has been faster: the CREATE must come last. */
+		if (newer && newer != node)
+			inject_created(fs, parent, path);
+	}
+	if (node) {
+		inval_inode(fs, node->nodeid);
+		detach_with_parts(fs, node);
+		node_drop(fs, node);
+	}
+}
+
+/* ---- a changed value ---- */
+
+static void data_is_gone(struct fs *fs, struct node *data)
+{
+	const struct node *dir = node_of_path(fs, bytes_of_text(data->path));
+
+	file_gone(data);
+	node_detach(fs, data);
+	inval_inode(fs, data->nodeid);
+	if (dir)
+		inval_entry(fs, dir->nodeid, ".data");
+}
+
+/* Whether the node is of another type than the znode is shown as by now. */
+static bool has_other_type(const struct fs *fs, const struct node *node, const struct znode *znode)
+{
+	return znode_is_shown_as_dir(fs, znode) ? node->kind == NODE_FILE : node->is_empty_dir;
+}
+
+bool change_is_of_value(struct fs *fs, struct node *node, const struct znode *znode)
+{
+	bool is_data = node->kind == NODE_DATA;
+	struct node *shown = is_data ? node_of_path(fs, bytes_of_text(node->path)) : node;
+	bool is_retyped = shown && has_other_type(fs, shown, znode);
+	bool is_gone = is_data && (is_retyped || znode->value->is_null);
+
+	if (is_gone)
+		data_is_gone(fs, node);
+	if (is_retyped)
+		retype(fs, shown);
+	return !is_gone && !is_retyped;
+}
+
+struct silent_change {
+	struct fs *fs;
+	struct node *node; /* held */
+};
+
+static void on_value(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct silent_change *change = data;
+
+	if (code == ZK_OK && change->node->attached)
+		(void)change_is_of_value(change->fs, change->node, znode);
+	node_drop(change->fs, change->node);
+	free(change);
+}
+
+void change_check_type(struct fs *fs, struct node *node)
+{
+	struct silent_change *change = mem_alloc(sizeof(*change));
+
+	*change = (struct silent_change){.fs = fs, .node = node};
+	node_hold(node);
+	if (node->kind == NODE_DATA)
+		znode_get(fs, bytes_of_text(node->path), ZNODE_STAT | ZNODE_DATA, on_value, change);
+	else
+		znode_get_shown(fs, bytes_of_text(node->path), on_value, change);
+}
+
+static void take_value(struct fs *fs, struct node *node)
+{
+	node_hold(node);
+	inval_inode(fs, node->nodeid);
+	/* Without inotify nothing is raised, but the type may have changed all the same. */
+	if (inject_off_reason(fs))
+		change_check_type(fs, node);
+	else
+		inject_modified(fs, node);
+	node_drop(fs, node);
+}
+
+void change_raise_value(struct fs *fs, struct bytes path)
+{
+	struct node *node = node_of_path_live(fs, path);
+	struct node *dir;
+
+	if (node && node_is_dir(node)) {
+		take_value(fs, node_get(fs, NODE_DATA, path, NULL, 0));
+		inval_inode(fs, node->nodeid);
+		return;
+	}
+	if (node) {
+		take_value(fs, node);
+		return;
+	}
+	if (fs_is_root(fs, path) || name_is_contender(zk_path_name(path)))
+		return;
+	/* A watcher of the directory hears of files that nobody has looked up, too. */
+	dir = live_dir(fs, zk_path_parent(path));
+	if (dir)
+		inject_modified_name(fs, dir, path);
+}
+
+void change_raise(struct fs *fs, enum zk_event_type type, struct bytes path, struct node *node)
+{
+	former_tell(fs, type, path);
+	switch (type) {
+	case ZK_EVENT_NODE_CREATED:
+		take_created(fs, path);
+		break;
+	case ZK_EVENT_NODE_DELETED:
+		take_deleted(fs, path, node);
+		break;
+	case ZK_EVENT_NODE_DATA_CHANGED:
+		change_raise_value(fs, path);
+		break;
+	default:
+		break;
+	}
+}
+
+/* ---- .zkfs/events ---- */
+
+void change_observe(struct fs *fs, change_observer_fn observe, void *data)
+{
+	fs->change->observe = observe;
+	fs->change->observer_data = data;
+}
+
+void change_tell_observer(struct fs *fs, enum zk_event_type type, struct bytes path, zxid_t zxid)
+{
+	if (fs->change->observe)
+		fs->change->observe(fs->change->observer_data, type, path, zxid);
+}

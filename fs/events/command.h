@@ -1,0 +1,122 @@
+#ifndef FS_COMMAND_H
+#define FS_COMMAND_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "src/base/bytes.h"
+#include "src/base/heap.h"
+#include "src/base/list.h"
+#include "src/base/map.h"
+#include "src/base/msec.h"
+
+struct fs;
+struct node;
+struct notifier;
+
+/*
+ * Commands for the notifier, and their queues: shared by fs/events/inject.c, which
+ * chooses and performs them, and fs/events/inject_answer.c, which answers the requests
+ * that come from them.
+ *
+ * Each directory has a FIFO of commands; the directory whose first command is
+ * the oldest is served first. One command at a time is with the notifier:
+ *
+ *	queued ---> asking (what is the znode now?) ---> performing ---> done
+ */
+enum command_kind {
+	COMMAND_CREATED,
+	COMMAND_DELETED,
+	COMMAND_MODIFIED,
+	COMMAND_REVEAL,
+	COMMAND_FORMER, /* MODIFIED of a former inode, which gets a name in .zkfs for that */
+	COMMAND_MOVED,  /* path is the target's; shown and the queue are the source's */
+};
+
+struct command {
+	struct list link;
+	enum command_kind kind;
+	uint64_t sequence;
+	struct queue *queue;
+	char *path;  /* the znode's */
+	char *shown; /* its name in the queue's directory */
+	/* Held; NULL until the notifier asks for it, where the kernel has none. */
+	struct node *node;
+	struct node *to_dir; /* MOVED: held */
+	bool has_stand_in;   /* MOVED: the kernel has just been given it as the source */
+	bool is_dir;
+	bool is_empty_dir; /* a directory by znode_is_empty_dir alone */
+	bool has_data;
+	bool is_sent; /* the notifier is at it: a later change isn't shown by it any more */
+	/*
+	 * by_path finds the first command of its kind for a path. A CREATED that
+	 * waits is paired with the DELETED of the same znode. The two share one
+	 * detached node: by the time they are performed, that name belongs to
+	 * another znode, or to none. A MODIFIED between them has that node, too.
+	 */
+	struct map_entry by_path;
+	struct map *found_in; /* the map that has by_path, or NULL */
+	struct command *pair;
+};
+
+struct queue {
+	struct map_entry by_nodeid;
+	struct heap_entry order; /* by the sequence of the first command */
+	struct list looked_at;   /* used by choose() in fs/events/inject.c alone */
+	struct node *dir;        /* held */
+	struct list commands;
+	msec_t passed_over_ms; /* since when it is passed over; 0: it isn't */
+};
+
+struct commands {
+	struct fs *fs;
+	struct map queues; /* by the directory's nodeid */
+	/* By path: */
+	struct map births;  /* CREATED */
+	struct map changes; /* MODIFIED of files that had no node; later changes coalesce with it */
+	struct map ends;    /* DELETED */
+	struct heap order;
+	uint64_t sequence;
+	size_t count;
+};
+
+void commands_init(struct commands *commands, struct fs *fs);
+void commands_release(struct commands *commands); /* the queues must be empty */
+
+/* A command for the queue of dir. It is in none yet. shown NULL: the name that path is shown by. */
+struct command *command_new(struct commands *commands, enum command_kind kind, struct node *dir,
+			    struct bytes path, const char *shown, struct node *node);
+void command_free(struct commands *commands, struct command *command);
+
+/* Let map find the command by its path, unless it has another one. */
+void command_find_in(struct command *command, struct map *map);
+void command_find_no_more(struct command *command);
+struct command *command_find(const struct map *map, struct bytes path);
+
+/*
+ * The node to delete for a znode that is gone: the one that the kernel had, or a
+ * new one in its place. The node that is attached at that path now belongs to a
+ * later znode, and must not be deleted.
+ */
+struct node *command_tombstone(struct fs *fs, struct command *deleted);
+
+/* Behind the others of its directory; first: before them, and before all other directories. */
+void command_queue(struct commands *commands, struct command *command, bool first);
+
+/* Put a queue where its first command belongs; free it if there is none. */
+void queue_reorder(struct commands *commands, struct queue *queue);
+
+/* Queue a command, and go on with the work. */
+void inject_put(struct fs *fs, struct command *command);
+/* NULL where changes of dir (or NULL) are left out: inotify is off, or too many wait. */
+struct commands *inject_commands_for(struct fs *fs, struct node *dir);
+
+/* Whether dir is where the command moves something to, or has taken that directory's path. */
+bool command_moves_into(const struct command *command, const struct node *dir);
+
+/* The command that is with the notifier, or NULL; the notifier, NULL before it is attached. */
+struct command *inject_current(const struct fs *fs);
+const struct notifier *inject_notifier(const struct fs *fs);
+
+#endif

@@ -1,0 +1,156 @@
+#include "fs/events/former.h"
+
+#include "fs/core/fs.h"
+#include "fs/core/inval.h"
+#include "fs/core/request.h"
+#include "fs/core/witness.h"
+#include "fs/events/inject.h"
+#include "fs/file/file.h"
+#include "fs/names/namespace.h"
+#include "src/base/mem.h"
+#include "src/zk/path.h"
+
+static size_t count_formers(const struct znode *znode)
+{
+	size_t count = 0;
+
+	list_for_each (&znode->formers, at)
+		count++;
+	return count;
+}
+
+/* False: nothing is open that has to be kept. */
+static bool retire(struct fs *fs, struct node *node, zxid_t zxid)
+{
+	struct node *dir = node_of_path_live(fs, zk_path_parent(bytes_of_text(node->path)));
+	struct znode *znode = node->znode;
+
+	if (!file_replaced(node, zxid))
+		return false;
+	node->is_former = true;
+	if (count_formers(znode) < FORMER_COUNT_MAX) {
+		node->former_of = znode_use(fs, bytes_of_text(node->path));
+		list_append(&znode->formers, &node->former_link);
+		inject_former(fs, node, ZK_EVENT_NODE_DATA_CHANGED);
+	}
+	namespace_retyped(fs, bytes_of_text(node->path));
+	inval_inode(fs, node->nodeid);
+	if (dir && fs->options->default_permissions) {
+		dir->stale_until = inval_queued_count(fs);
+		inval_inode(fs, dir->nodeid);
+	}
+	return true;
+}
+
+void former_replaced(struct fs *fs, struct bytes path, zxid_t zxid)
+{
+	struct node *node = node_of_key(fs, NODE_FILE, path, NULL);
+	struct znode *znode;
+
+	if (!node)
+		return;
+	znode = znode_use(fs, path);
+	if (retire(fs, node, zxid))
+		znode->replaced_count++;
+	znode_unuse(fs, znode);
+}
+
+void former_answered(struct fs *fs, struct znode *znode)
+{
+	struct bytes path = bytes_of_text(znode->path);
+	const struct zk_stat *stat = &znode->stat;
+	struct node *node = node_of_key(fs, NODE_FILE, path, NULL);
+
+	if (!node || node->stat.czxid != stat->czxid || node->stat.mzxid >= stat->mzxid)
+		return;
+	node_hold(node);
+	if (witness_is_shown_by(stat))
+		former_replaced(fs, path, stat->mzxid);
+	else if (node->running_count > 0)
+		(void)retire(fs, node, stat->mzxid); /* the inode number stays */
+	if (node->attached)
+		node->stat = *stat; /* each version is looked at once */
+	node_drop(fs, node);
+}
+
+void former_tell(struct fs *fs, enum zk_event_type type, struct bytes path)
+{
+	struct znode *znode = znode_peek(fs, path);
+
+	if (!znode || list_is_empty(&znode->formers) || type == ZK_EVENT_NODE_CREATED)
+		return;
+	znode = znode_use(fs, path);
+	list_for_each_safe (&znode->formers, at) {
+		struct node *node = list_item(at, struct node, former_link);
+
+		if (type == ZK_EVENT_NODE_DELETED)
+			node_leave_formers(fs, node);
+		inject_former(fs, node, type);
+	}
+	znode_unuse(fs, znode);
+}
+
+/* ---- waiting until the kernel has forgotten the name ---- */
+
+struct wait {
+	uv_timer_t timer;
+	struct request *request; /* held */
+	struct node *dir;        /* held */
+	uint64_t until;
+	void (*then)(struct request *request, struct node *dir);
+};
+
+static void end_wait(struct wait *wait)
+{
+	struct request *request = wait->request;
+
+	node_drop(request->fs, wait->dir);
+	request_drop(request);
+	uv_close((uv_handle_t *)&wait->timer, loop_free_data);
+}
+
+static void on_withdraw(struct request *request, int error)
+{
+	end_wait(request->data);
+}
+
+static void on_tick(uv_timer_t *timer)
+{
+	struct wait *wait = timer->data;
+	struct request *request = wait->request;
+	struct fs *fs = request->fs;
+
+	if (inval_done_count(fs) < wait->until &&
+	    loop_now_ms(fs->loop) - request->begun_ms < FORMER_WAIT_MS)
+		return;
+	/* Also after the longest wait: only one request for each replacement is slow then. */
+	if (wait->dir->stale_until == wait->until)
+		wait->dir->stale_until = 0;
+	request->on_withdraw = NULL;
+	wait->then(request, wait->dir);
+	end_wait(wait);
+}
+
+bool former_holds_back(struct request *request, struct node *dir,
+		       void (*then)(struct request *request, struct node *dir))
+{
+	struct fs *fs = request->fs;
+	struct wait *wait;
+
+	if (dir->stale_until && inval_done_count(fs) >= dir->stale_until)
+		dir->stale_until = 0;
+	if (!dir->stale_until)
+		return false;
+	wait = mem_alloc(sizeof(*wait));
+	*wait = (struct wait){
+		.request = request, .dir = dir, .until = dir->stale_until, .then = then};
+	request_hold(request);
+	node_hold(dir);
+	request->data = wait;
+	request->on_withdraw = on_withdraw;
+	/* Both calls fail only for a closed handle or without a callback. */
+	(void)uv_timer_init(&fs->loop->uv, &wait->timer);
+	wait->timer.data = wait;
+	(void)uv_timer_start(&wait->timer, on_tick, 1, 1);
+	return true;
+}

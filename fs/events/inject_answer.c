@@ -1,0 +1,223 @@
+/*
+ * Answers to the notifier's requests. These change nothing: a request that
+ * belongs to the current command is answered as the command needs it, any other
+ * from what is known.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "fs/core/name.h"
+#include "fs/core/place.h"
+#include "fs/core/znode.h"
+#include "fs/events/command.h"
+#include "fs/events/inject.h"
+#include "src/zk/path.h"
+
+/* fi->fh of the handles that the notifier has opened. */
+static const char notifier_handle;
+
+static bool is_notifier(const struct fs *fs, fuse_req_t fuse)
+{
+	const struct notifier *notifier = inject_notifier(fs);
+
+	return notifier && notifier->pid > 0 && fuse_req_ctx(fuse)->pid == notifier->pid;
+}
+
+static struct command *command_for(const struct fs *fs, const struct node *dir, const char *shown)
+{
+	struct command *command = inject_current(fs);
+
+	if (!command || command->queue->dir != dir || strcmp(command->shown, shown) != 0)
+		return NULL;
+	return command;
+}
+
+static void answer_error(struct fs *fs, fuse_req_t fuse, int error)
+{
+	request_reply_error(request_begin(fs, fuse), error);
+}
+
+static void answer_entry(struct fs *fs, fuse_req_t fuse, struct node *node)
+{
+	request_reply_entry(request_begin(fs, fuse), node);
+}
+
+/*
+ * As any lookup: the entry isn't cached if a later command may delete another node
+ * of that name, nor in a mode directory, where the next create would open it.
+ */
+static void answer_child(struct fs *fs, fuse_req_t fuse, struct node *dir, struct node *node)
+{
+	struct request *request = request_begin(fs, fuse);
+
+	request_locks_dir(request, dir);
+	request_reply_entry(request, node);
+}
+
+/* The known node of a name that the current command isn't about: a directory on the way, say. */
+static struct node *known_child(struct fs *fs, struct node *dir, const char *shown)
+{
+	struct place place;
+	struct node *node = NULL;
+
+	if (place_parse(fs, dir, shown, &place) != 0)
+		return NULL;
+	if (place.kind == PLACE_ZNODE)
+		node = node_of_path(fs, bytes_of_text(place.path));
+	else if (place.kind == PLACE_MODE)
+		node = node_of_key(fs, NODE_MODE, bytes_of_text(place.path), &place.mode);
+	else if (place.kind == PLACE_DATA)
+		node = node_of_key(fs, NODE_DATA, bytes_of_text(place.path), NULL);
+	else if (place.kind == PLACE_ZKFS)
+		node = node_get(fs, NODE_ZKFS, bytes_of_text(fs->root_path), NULL, 0);
+	free(place.path);
+	return node;
+}
+
+/* Whether an own rename has taken the node from the name that the command is about. */
+static bool has_left_name(const struct command *command, const struct node *node)
+{
+	struct bytes path = bytes_of_text(node->path);
+
+	if (command->kind == COMMAND_REVEAL || node->kind == NODE_DATA || !node->attached)
+		return false;
+	return !bytes_equal_text(zk_path_parent(path), command->queue->dir->path) ||
+	       !bytes_equal(zk_path_name(path), zk_path_name(bytes_of_text(command->path)));
+}
+
+/* Whether the name is the one that the current command moves its stand-in to. */
+static bool is_target(const struct fs *fs, const struct node *dir, const char *shown)
+{
+	const struct command *current = inject_current(fs);
+	char target[NAME_SIZE_MAX + 1];
+
+	if (!command_moves_into(current, dir))
+		return false;
+	place_shown_name(fs, bytes_of_text(current->path), target);
+	return strcmp(target, shown) == 0;
+}
+
+bool inject_takes_lookup(struct fs *fs, fuse_req_t fuse, struct node *dir, const char *shown)
+{
+	const struct command *current = inject_current(fs);
+	struct command *command;
+	struct node *node;
+
+	if (!is_notifier(fs, fuse))
+		return false;
+	command = command_for(fs, dir, shown);
+	if (command && command->kind == COMMAND_MOVED)
+		command->has_stand_in = true;
+	if (!command)
+		node = is_target(fs, dir, shown) ? NULL : known_child(fs, dir, shown);
+	else if (command->kind == COMMAND_DELETED || command->kind == COMMAND_MOVED)
+		node = command_tombstone(fs, command);
+	else
+		node = command->node;
+	/* A node that was renamed meanwhile must not get its old name back. */
+	if (command && node && has_left_name(command, node))
+		node = NULL;
+	/* The target of a REVEAL isn't there yet for the kernel. */
+	if (!command && current && current->kind == COMMAND_REVEAL && node == current->node)
+		node = NULL;
+	if (node && (!command || dir->kind == NODE_MODE))
+		answer_child(fs, fuse, dir, node);
+	else if (node)
+		answer_entry(fs, fuse, node);
+	else
+		answer_error(fs, fuse, ENOENT);
+	return true;
+}
+
+bool inject_takes_attr(struct fs *fs, fuse_req_t fuse, struct node *node)
+{
+	if (!is_notifier(fs, fuse))
+		return false;
+	request_reply_attr(request_begin(fs, fuse), node);
+	return true;
+}
+
+/* The node of a znode that is gone again. Its DELETED comes later, and has the same node. */
+static struct node *short_lived(struct fs *fs, struct command *command, enum node_kind kind)
+{
+	struct command *deleted = command->pair;
+
+	if (deleted->node && deleted->node->kind == kind)
+		return deleted->node;
+	if (deleted->node)
+		node_drop(fs, deleted->node);
+	deleted->node = node_new_detached(fs, kind, bytes_of_text(command->path));
+	node_hold(deleted->node);
+	deleted->is_dir = kind == NODE_DIR;
+	return deleted->node;
+}
+
+static struct node *created_node(struct fs *fs, struct command *command, enum node_kind kind)
+{
+	struct bytes path = bytes_of_text(command->path);
+	const struct zk_stat *stat = znode_peek_stat(fs, path);
+
+	if (command->pair)
+		return short_lived(fs, command, kind);
+	return node_get(fs, kind, path, NULL, stat ? stat->czxid : 0);
+}
+
+bool inject_takes_mknod(struct fs *fs, fuse_req_t fuse, struct node *dir, const char *shown,
+			mode_t mode)
+{
+	struct command *command;
+
+	if (!is_notifier(fs, fuse))
+		return false;
+	/* This comes right before the rename, which must look its source up once more. */
+	if (is_target(fs, dir, shown))
+		inject_current(fs)->has_stand_in = false;
+	command = command_for(fs, dir, shown);
+	if (!command || command->kind != COMMAND_CREATED || command->node) {
+		answer_error(fs, fuse, EEXIST);
+		return true;
+	}
+	command->node = created_node(fs, command, S_ISDIR(mode) ? NODE_DIR : NODE_FILE);
+	/* The notifier opens the new file for writing, which a running program would refuse. */
+	if (command->node->running_count > 0)
+		command->node = node_new_detached(fs, NODE_FILE, bytes_of_text(command->path));
+	command->node->is_empty_dir |= command->is_empty_dir;
+	node_hold(command->node);
+	answer_entry(fs, fuse, command->node);
+	return true;
+}
+
+bool inject_takes_remove(struct fs *fs, fuse_req_t fuse, struct node *dir, const char *shown)
+{
+	const struct command *command;
+	bool removes;
+
+	if (!is_notifier(fs, fuse))
+		return false;
+	command = command_for(fs, dir, shown);
+	removes = command && (command->kind == COMMAND_DELETED || command->kind == COMMAND_REVEAL ||
+			      command->has_stand_in);
+	answer_error(fs, fuse, removes ? 0 : ENOENT);
+	return true;
+}
+
+bool inject_takes_open(struct fs *fs, fuse_req_t fuse, struct node *node, struct fuse_file_info *fi)
+{
+	if (!is_notifier(fs, fuse))
+		return false;
+	fi->fh = (uintptr_t)&notifier_handle;
+	fi->direct_io = 1;
+	fi->noflush = 1;
+	request_reply_open(request_begin(fs, fuse), fi);
+	return true;
+}
+
+bool inject_takes_handle(struct fs *fs, fuse_req_t fuse, struct fuse_file_info *fi)
+{
+	if (!fi || fi->fh != (uintptr_t)&notifier_handle)
+		return false;
+	answer_error(fs, fuse, 0);
+	return true;
+}

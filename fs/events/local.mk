@@ -1,0 +1,15 @@
+fs_libfs_a_SOURCES += \
+	%D%/change.c %D%/change.h \
+	%D%/change_impl.h \
+	%D%/change_one_shot.c \
+	%D%/change_raise.c \
+	%D%/command.c %D%/command.h \
+	%D%/compare.c %D%/compare.h \
+	%D%/former.c %D%/former.h \
+	%D%/inject.c %D%/inject.h \
+	%D%/inject_answer.c \
+	%D%/inject_move.c \
+	%D%/moves.c %D%/moves.h \
+	%D%/notifier.c %D%/notifier.h \
+	%D%/overflow.c %D%/overflow.h \
+	%D%/reach.c %D%/reach.h

@@ -1,0 +1,70 @@
+#ifndef FS_NOTIFIER_H
+#define FS_NOTIFIER_H
+
+#include <limits.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+/*
+ * The notifier: a child process that does system calls on the mount, so that the
+ * kernel raises the inotify events of changes that others made. It is no thread,
+ * because a thread that waits for its own daemon when that is killed would keep
+ * /dev/fuse open for ever, and every user of the mount in D state. It holds one
+ * socket and (as root) a private clone of the mount, and ends when the socket
+ * closes.
+ *
+ * The notifier never touches another file system: see fs/events/reach.h.
+ *
+ * One command is in flight at a time. All file names are shown names, relative
+ * to the mount's root; "" is the root itself.
+ */
+enum notifier_op {
+	NOTIFIER_ATTACH, /* path: DIR, absolute; the mount is there now */
+	NOTIFIER_MKNOD,  /* dir/name: CREATE, then OPEN, MODIFY if has_data, CLOSE_WRITE */
+	NOTIFIER_MKDIR,  /* dir/name: CREATE,ISDIR */
+	NOTIFIER_MODIFY, /* dir/name: OPEN, MODIFY, CLOSE_WRITE */
+	NOTIFIER_UNLINK, /* dir/name: DELETE */
+	NOTIFIER_RMDIR,  /* dir/name: DELETE,ISDIR */
+	NOTIFIER_RENAME, /* dir/name to to_dir/to_name: MOVED_FROM, MOVED_TO */
+};
+
+struct notifier_command {
+	enum notifier_op op;
+	bool has_data;
+	bool is_running;  /* as a program: it can't be opened for writing, so MODIFY comes alone */
+	bool looks_again; /* the kernel must not use what it has cached of the names */
+	const char *dir;
+	const char *name;
+	const char *to_dir;
+	const char *to_name;
+};
+
+/* The four names of a command together; no system call takes longer ones. */
+enum { NOTIFIER_COMMAND_SIZE_MAX = 4 * PATH_MAX };
+
+struct notifier {
+	pid_t pid; /* 0: there is none */
+	int fd;    /* -1: there is none; one int32 (a negative errno or 0) comes back a command */
+};
+
+/*
+ * Fork the notifier. Call it before there are threads, loops, or an open
+ * /dev/fuse; the child closes everything but its socket. 0 or a negative errno.
+ */
+int notifier_start(struct notifier *notifier);
+
+/* Close the socket and reap the child, which ends by itself. */
+void notifier_stop(struct notifier *notifier);
+
+/*
+ * Send one command; the previous one must have been answered. -ENAMETOOLONG for
+ * a name that no system call takes, another negative errno when the process is
+ * gone.
+ */
+int notifier_send(struct notifier *notifier, const struct notifier_command *command);
+
+/* Receive a result (0 or a negative errno). 0, -EAGAIN (not yet) or -EPIPE (process is gone). */
+int notifier_receive(struct notifier *notifier, int *ret_result);
+
+#endif

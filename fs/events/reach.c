@@ -1,0 +1,256 @@
+#include "fs/events/reach.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/openat2.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+#include "src/base/mem.h"
+
+enum { DIR_FLAGS = O_PATH | O_DIRECTORY | O_CLOEXEC, DECIMAL = 10, OCTAL = 8 };
+
+static const char own_mountinfo[] = "/proc/self/mountinfo";
+
+/* ---- paths ---- */
+
+/* Returns the descriptor, or -EXDEV for a directory of another file system. */
+static int open_on_device(const struct reach *reach, int dir, const char *path)
+{
+	int fd = openat(dir, path, DIR_FLAGS | O_NOFOLLOW);
+	struct stat stat_buf;
+
+	if (fd < 0)
+		return -errno;
+	if (fstat(fd, &stat_buf) == 0 && stat_buf.st_dev == reach->device)
+		return fd;
+	close(fd);
+	return -EXDEV;
+}
+
+/* Seccomp filters and emulators may lack openat2(2). No shown name is "..". */
+static int walk(const struct reach *reach, int root, const char *path)
+{
+	char *names = mem_strdup(path);
+	char *rest = names;
+	int dir = open_on_device(reach, root, strsep(&rest, "/"));
+
+	while (dir >= 0 && rest) {
+		int next = open_on_device(reach, dir, strsep(&rest, "/"));
+
+		close(dir);
+		dir = next;
+	}
+	free(names);
+	return dir;
+}
+
+static int open_beneath(const struct reach *reach, int root, const char *path)
+{
+	struct open_how how = {
+		.flags = DIR_FLAGS,
+		.resolve = RESOLVE_BENEATH | RESOLVE_NO_XDEV | RESOLVE_NO_SYMLINKS,
+	};
+	const char *relative = *path ? path : ".";
+	long fd = syscall(SYS_openat2, root, relative, &how, sizeof(how));
+
+	if (fd >= 0)
+		return (int)fd;
+	return errno == ENOSYS || errno == EPERM ? walk(reach, root, relative) : -errno;
+}
+
+/* -ENODEV: the file system is not at that mount point. */
+static int open_at_mount_point(const struct reach *reach, const char *mount_point, const char *path)
+{
+	int root = open_on_device(reach, AT_FDCWD, mount_point);
+	int fd;
+
+	if (root < 0)
+		return -ENODEV;
+	fd = open_beneath(reach, root, path);
+	close(root);
+	return fd;
+}
+
+/* ---- mountinfo ---- */
+
+/* The mounts of one device in a mountinfo file. */
+struct listing {
+	FILE *file; /* NULL: it can't be read */
+	dev_t device;
+	char *line;
+	size_t capacity;
+	char *root; /* of the current mount, within the file system */
+	char *mount_point;
+};
+
+static struct listing listing_open(const char *path, dev_t device)
+{
+	return (struct listing){.file = fopen(path, "re"), .device = device};
+}
+
+static void listing_close(struct listing *listing)
+{
+	free(listing->line);
+	if (listing->file)
+		(void)fclose(listing->file); /* nothing was written */
+}
+
+/* The kernel writes blanks and backslashes as a backslash and three octal digits. */
+static char *unescape(char *text)
+{
+	char *to = text;
+
+	for (const char *at = text; *at; to++) {
+		if (*at == '\\' && strnlen(at, 4) == 4) {
+			*to = (char)strtol((char[]){at[1], at[2], at[3], '\0'}, NULL, OCTAL);
+			at += 4;
+		} else {
+			*to = *at++;
+		}
+	}
+	*to = '\0';
+	return text;
+}
+
+static bool listing_next(struct listing *listing)
+{
+	enum { FIELD_DEVICE = 2, FIELD_ROOT, FIELD_MOUNT_POINT, FIELD_COUNT };
+	char device[32];
+
+	(void)snprintf(device, sizeof(device), "%u:%u", major(listing->device),
+		       minor(listing->device));
+	while (listing->file && getline(&listing->line, &listing->capacity, listing->file) > 0) {
+		char *rest = listing->line;
+		char *fields[FIELD_COUNT];
+
+		for (int i = 0; i < FIELD_COUNT; i++)
+			fields[i] = strsep(&rest, " ");
+		if (!rest || strcmp(fields[FIELD_DEVICE], device) != 0)
+			continue;
+		listing->root = unescape(fields[FIELD_ROOT]);
+		listing->mount_point = unescape(fields[FIELD_MOUNT_POINT]);
+		return true;
+	}
+	return false;
+}
+
+static bool is_listed(const char *mountinfo, dev_t device)
+{
+	struct listing listing = listing_open(mountinfo, device);
+	bool found = listing_next(&listing);
+
+	listing_close(&listing);
+	return found;
+}
+
+/* Processes of one namespace mostly follow each other, and only the first of those is read. */
+static bool is_listed_elsewhere(dev_t device)
+{
+	DIR *proc = opendir("/proc");
+	const struct dirent *entry;
+	ino_t last_namespace = 0;
+	bool found = false;
+
+	if (!proc)
+		return false;
+	while (!found && (entry = readdir(proc))) {
+		long pid = strtol(entry->d_name, NULL, DECIMAL);
+		struct stat namespace;
+		char path[64];
+
+		(void)snprintf(path, sizeof(path), "/proc/%ld/ns/mnt", pid);
+		if (stat(path, &namespace) < 0 || namespace.st_ino == last_namespace)
+			continue;
+		last_namespace = namespace.st_ino;
+		(void)snprintf(path, sizeof(path), "/proc/%ld/mountinfo", pid);
+		found = is_listed(path, device);
+	}
+	(void)closedir(proc); /* nothing was written */
+	return found;
+}
+
+/* -ENOENT: the mount shows another part of the tree. */
+static int open_in_listed(const struct reach *reach, const struct listing *listing,
+			  const char *path)
+{
+	const char *root = listing->root + 1; /* without the first slash */
+	size_t size = strlen(root);
+
+	if (size > 0 && (strncmp(path, root, size) != 0 || (path[size] != '/' && path[size])))
+		return -ENOENT;
+	return open_at_mount_point(reach, listing->mount_point, path + size + (path[size] == '/'));
+}
+
+static int open_at_any_mount_point(const struct reach *reach, const char *path)
+{
+	struct listing listing = listing_open(own_mountinfo, reach->device);
+	int fd = -ENODEV;
+
+	while (fd < 0 && listing_next(&listing)) {
+		int opened = open_in_listed(reach, &listing, path);
+
+		if (opened != -ENODEV)
+			fd = opened;
+	}
+	listing_close(&listing);
+	return fd;
+}
+
+/* ---- the mount ---- */
+
+void reach_init(struct reach *reach)
+{
+	*reach = (struct reach){.mountinfo = -1, .clone = -1};
+}
+
+int reach_attach(struct reach *reach, const char *dir)
+{
+	struct stat stat_buf;
+
+	if (stat(dir, &stat_buf) < 0)
+		return -errno;
+	reach->dir = mem_strdup(dir);
+	reach->device = stat_buf.st_dev;
+	reach->is_attached = true;
+	reach->mountinfo = open(own_mountinfo, O_RDONLY | O_CLOEXEC);
+	/* Without mountinfo, nothing would tell when the clone has to go. */
+	if (reach->mountinfo >= 0)
+		reach->clone = (int)syscall(SYS_open_tree, AT_FDCWD, dir,
+					    OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
+	reach_check(reach);
+	return 0;
+}
+
+void reach_check(struct reach *reach)
+{
+	reach->is_elsewhere = false;
+	if (!reach->is_attached || reach->mountinfo < 0 || is_listed(own_mountinfo, reach->device))
+		return;
+	reach->is_elsewhere = reach->clone >= 0 && is_listed_elsewhere(reach->device);
+	if (reach->is_elsewhere)
+		return;
+	reach->is_attached = false;
+	if (reach->clone >= 0)
+		close(reach->clone);
+	reach->clone = -1;
+}
+
+int reach_open(const struct reach *reach, const char *path)
+{
+	int fd;
+
+	if (!reach->is_attached)
+		return -ENODEV;
+	if (reach->clone >= 0)
+		return open_beneath(reach, reach->clone, path);
+	fd = open_at_mount_point(reach, reach->dir, path);
+	return fd == -ENODEV ? open_at_any_mount_point(reach, path) : fd;
+}

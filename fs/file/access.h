@@ -1,0 +1,43 @@
+#ifndef FS_ACCESS_H
+#define FS_ACCESS_H
+
+#include <stdint.h>
+
+#include "fs/core/fs.h"
+#include "fs/file/file.h"
+#include "src/base/bytes.h"
+
+/*
+ * Access: whether this session may write to a znode, or create below it. Shells
+ * ignore what close(2) returns, so a refusal must be seen at open(2). No request
+ * tells that by itself, and the ACL alone doesn't either: the server may ignore
+ * ACLs (skipACL), and decides itself which ids this session has. So:
+ *
+ *  - what the ACL allows `world:anyone`, and what this session has done lately, is
+ *    allowed;
+ *  - else the server is asked by a setData with a version that no znode has: it
+ *    checks the permission before the version (PrepRequestProcessor).
+ *
+ * Only permission is remembered, never a refusal: for a session timeout, as no
+ * event tells of a changed ACL, and while the znode's Stat shows the same czxid
+ * and aversion.
+ */
+enum { ACCESS_COUNT_MAX = 10000 };
+
+/* then gets 0, EACCES, or the errno of another failure. */
+void access_check_write(struct fs *fs, struct bytes path, file_then_fn then, void *data);
+
+/* then gets 0 if children are known to be allowed, EACCES if that isn't known. */
+void access_check_create(struct fs *fs, struct bytes path, file_then_fn then, void *data);
+
+/* This session has just done what perm (ZK_PERM_WRITE or ZK_PERM_CREATE) allows. */
+void access_learn(struct fs *fs, struct bytes path, int32_t perm);
+
+/* The mount has created the znode, with the ACL of its option acl. */
+void access_learn_created(struct fs *fs, struct bytes path);
+
+void access_forget_all(struct fs *fs);
+
+void access_release(struct map *entries);
+
+#endif

@@ -1,0 +1,702 @@
+#include "fs/file/commit.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "fs/core/reply.h"
+#include "fs/events/change.h"
+#include "fs/events/inject.h"
+#include "fs/file/access.h"
+#include "src/base/assert.h"
+#include "src/base/log.h"
+#include "src/base/mem.h"
+#include "src/zk/code.h"
+#include "src/zk/path.h"
+
+struct waiter {
+	struct list link;
+	file_then_fn then;
+	void *data;
+};
+
+static void start_next(struct file *file);
+static void time_out_queue(struct file *file);
+static void proceed(struct handle *handle);
+
+/* ---- idle handles ---- */
+
+/* Commit the handles that have been idle long enough, and retry what found no room. */
+static void on_idle(uv_timer_t *timer)
+{
+	struct files *files = timer->data;
+	msec_t now_ms = loop_now_ms(files->fs->loop);
+	struct heap_entry *first;
+
+	while ((first = heap_first(&files->idle)) && first->key <= now_ms) {
+		struct handle *handle = list_item(first, struct handle, idle);
+
+		heap_remove(&files->idle, first);
+		if (handle->retry) {
+			ASSERT(handle->file->committing == handle && !handle->sent_path);
+			handle->retry = false;
+			proceed(handle);
+		} else {
+			handle_commit(handle, NULL, NULL);
+		}
+	}
+	if (first)
+		/* Fails for a closing timer alone. */
+		(void)uv_timer_start(timer, on_idle, (uint64_t)(first->key - now_ms), 0);
+}
+
+static void idle_at(struct handle *handle, msec_t when_ms)
+{
+	struct files *files = handle->file->fs->files;
+	msec_t now_ms = loop_now_ms(files->fs->loop);
+
+	heap_update(&files->idle, &handle->idle, when_ms);
+	if (heap_first(&files->idle) == &handle->idle)
+		(void)uv_timer_start(&files->timer, on_idle, (uint64_t)(when_ms - now_ms), 0);
+}
+
+static void update_idle(struct handle *handle)
+{
+	struct fs *fs = handle->file->fs;
+	msec_t now_ms = loop_now_ms(fs->loop);
+	msec_t commit_ms = INT64_MAX;
+
+	if (!handle->content.written)
+		handle->dirty_ms = 0;
+	else if (handle->dirty_ms == 0)
+		handle->dirty_ms = now_ms;
+	if (handle->retry)
+		return;
+	if (handle->dirty_ms && fs->options->commit_ms > 0)
+		commit_ms = now_ms + fs->options->commit_ms;
+	/* A busy log never pauses. */
+	if (handle->dirty_ms && handle->content.append &&
+	    commit_ms > handle->dirty_ms + FILE_APPEND_AGE_MS)
+		commit_ms = handle->dirty_ms + FILE_APPEND_AGE_MS;
+	if (commit_ms < INT64_MAX)
+		idle_at(handle, commit_ms > now_ms ? commit_ms : now_ms);
+	else
+		heap_remove(&fs->files->idle, &handle->idle);
+}
+
+void handle_changed(struct handle *handle)
+{
+	struct file *file = handle->file;
+	size_t memory = content_memory(&handle->content);
+
+	file->fs->files->dirty_size += memory - handle->accounted;
+	handle->accounted = memory;
+	update_idle(handle);
+}
+
+/* ---- waiting ---- */
+
+static void add_waiter(struct list *list, file_then_fn then, void *data)
+{
+	struct waiter *waiter = mem_alloc(sizeof(*waiter));
+
+	*waiter = (struct waiter){.then = then, .data = data};
+	list_append(list, &waiter->link);
+}
+
+static void wake(struct list *list, int error)
+{
+	for (struct list *at; (at = list_first(list));) {
+		struct waiter waiter = *list_item(at, struct waiter, link);
+
+		list_remove(at);
+		free(list_item(at, struct waiter, link));
+		if (waiter.then)
+			waiter.then(waiter.data, error);
+	}
+}
+
+static void take_turn(struct handle *handle)
+{
+	handle->turn = ++handle->file->fs->files->queued_count;
+	list_append(&handle->file->queue, &handle->queued);
+}
+
+/* Only an earlier turn is waited for, so no two commits wait for each other. */
+static bool follows_released(const struct handle *handle)
+{
+	list_for_each (&handle->file->fs->files->released, at) {
+		const struct handle *other = list_item(at, struct handle, released_link);
+
+		if (other->file != handle->file && other->turn < handle->turn && !other->late &&
+		    handle_is_committing(other))
+			return true;
+	}
+	return false;
+}
+
+static void start_blocked(struct files *files)
+{
+	struct list blocked;
+
+	list_init(&blocked);
+	list_splice(&blocked, &files->blocked);
+	for (struct list *at; (at = list_first(&blocked));) {
+		list_remove(at);
+		start_next(list_item(at, struct file, blocked_link));
+	}
+}
+
+static void enqueue(struct handle *handle)
+{
+	struct file *file = handle->file;
+
+	ASSERT(!handle_is_committing(handle));
+	take_turn(handle);
+	if (file->committing && file->committing->late)
+		time_out_queue(file);
+	else
+		start_next(file);
+}
+
+void handle_commit(struct handle *handle, file_then_fn then, void *data)
+{
+	bool frozen = handle->file->committing == handle;
+
+	if (frozen && handle->late) {
+		if (then)
+			then(data, EIO);
+		return;
+	}
+	if (!handle_is_uncommitted(handle) && !handle_is_committing(handle)) {
+		if (then)
+			then(data, 0);
+		return;
+	}
+	if (frozen && !draft_is_empty(&handle->content.draft)) {
+		add_waiter(&handle->waiting_next, then, data);
+		return;
+	}
+	add_waiter(&handle->waiting, then, data);
+	if (!handle_is_committing(handle))
+		enqueue(handle);
+}
+
+void handle_await(struct handle *handle, file_then_fn then, void *data)
+{
+	if (handle->file->committing != handle)
+		then(data, 0);
+	else if (handle->late)
+		then(data, EIO);
+	else
+		add_waiter(&handle->waiting, then, data);
+}
+
+/* ---- the end of a commit ---- */
+
+/* End the commit under way, whose content knows the outcome: begin the next, then wake all. */
+static void finish(struct handle *handle, int error)
+{
+	struct file *file = handle->file;
+	struct list done;
+
+	ASSERT(file->committing == handle && !handle->sent_path);
+	list_init(&done);
+	list_splice(&done, &handle->waiting);
+	if (error)
+		list_splice(&done, &handle->waiting_next);
+	buf_release(&handle->sent);
+	handle->late = false;
+	handle->unlocked = false;
+	handle->losses = 0;
+	handle->fsync_told = false;
+	file->committing = NULL;
+	file_hold(file);
+	handle_hold(handle);
+	handle_changed(handle);
+	/* A handle that was released while its commit was late still has a draft. */
+	if (!list_is_empty(&handle->waiting_next) ||
+	    (handle->released && handle_is_uncommitted(handle))) {
+		list_splice(&handle->waiting, &handle->waiting_next);
+		take_turn(handle);
+	}
+	start_next(file);
+	start_blocked(file->fs->files);
+	wake(&done, error);
+	handle_drop(handle);
+	file_drop(file);
+}
+
+/* What is written to an unlinked file goes to no server; all its handles go on with it. */
+static void keep_unlinked(struct handle *handle)
+{
+	struct content *content = &handle->content;
+	struct file *file = handle->file;
+	struct zk_stat stat = {.czxid = file->node->czxid, .mtime = handle->written_ms};
+	struct value *value;
+
+	if (!content->committing)
+		content_commit_begin(content);
+	if (content_commit_value(content, file->remains, &handle->sent) != 0) {
+		content_discard(content); /* two have appended too much */
+		return;
+	}
+	value = value_new(buf_bytes(&handle->sent), &stat);
+	content_commit_done(content, value);
+	file_leave(file, value);
+	value_drop(value);
+}
+
+/* Drop all that is uncommitted. Returns the error to tell: none for an unlinked file. */
+static int lose(struct handle *handle, int error)
+{
+	struct file *file = handle->file;
+
+	if (file->unborn)
+		file_stillborn(file);
+	if (file->unlinked) {
+		keep_unlinked(handle);
+		return 0;
+	}
+	log_warn("file", "%s: what was written to it %s lost: %s", file->node->path,
+		 error == EIO ? "may be" : "is", strerror(error));
+	content_commit_failed(&handle->content, error);
+	if (!handle->fsync_told) {
+		file->error = error;
+		handle->error = error;
+	}
+	return error;
+}
+
+static void fail(struct handle *handle, int error)
+{
+	finish(handle, lose(handle, error));
+}
+
+/*
+ * The commit under way is late: no server has been found for the timeout. So the
+ * queued ones, which were never sent, fail; the one under way goes on.
+ */
+static void time_out_queue(struct file *file)
+{
+	file_hold(file);
+	for (struct list *at; file->committing && (at = list_first(&file->queue));) {
+		struct handle *handle = list_item(at, struct handle, queued);
+
+		list_remove(at);
+		handle_hold(handle);
+		wake(&handle->waiting, lose(handle, ETIMEDOUT));
+		handle_drop(handle);
+	}
+	file_drop(file);
+}
+
+/* ---- sending ---- */
+
+static void on_reply(const struct zk_reply *reply, void *data);
+
+static enum zk_event_type own_change(const struct handle *handle)
+{
+	return handle->sent_create ? ZK_EVENT_NODE_CREATED : ZK_EVENT_NODE_DATA_CHANGED;
+}
+
+static void submit(struct handle *handle, struct zk_request *request)
+{
+	struct file *file = handle->file;
+	struct fs *fs = file->fs;
+	uint64_t id;
+	int error;
+
+	/* In another session it would be another client's write. */
+	request->session_bound = true;
+	/* After a lost connection the path may name another znode, with the same version. */
+	request->connection_bound = !handle->sent_create;
+	request->losses = handle->losses;
+	handle->sent_path = mem_strdup(file->node->path);
+	change_own_begin(fs, own_change(handle), bytes_of_text(handle->sent_path));
+	error = client_submit(fs->client, request, on_reply, handle, &id);
+	if (!error)
+		return;
+	change_own_end(fs, own_change(handle), bytes_of_text(handle->sent_path), false);
+	free(handle->sent_path);
+	handle->sent_path = NULL;
+	if (error != -EAGAIN) {
+		fail(handle, error == -ESHUTDOWN ? EIO : -error);
+		return;
+	}
+	handle->retry = true;
+	idle_at(handle, loop_now_ms(fs->loop) + FILE_RETRY_MS);
+}
+
+static void send_create(struct handle *handle)
+{
+	struct file *file = handle->file;
+	struct zk_request request;
+	int error = content_commit_value(&handle->content, NULL, &handle->sent);
+
+	if (error) {
+		fail(handle, -error);
+		return;
+	}
+	zk_request_create(&request, bytes_of_text(file->node->path), buf_bytes(&handle->sent),
+			  &file->fs->files->acls, file->create_flags, 0);
+	handle->sent_create = true;
+	submit(handle, &request);
+}
+
+static void send_set(struct handle *handle, const struct value *newest, int32_t version)
+{
+	struct zk_request request;
+	int error = content_commit_value(&handle->content, newest, &handle->sent);
+
+	if (error) {
+		fail(handle, -error);
+		return;
+	}
+	zk_request_set_data(&request, bytes_of_text(handle->file->node->path),
+			    buf_bytes(&handle->sent), version);
+	handle->sent_create = false;
+	handle->sent_version = version;
+	submit(handle, &request);
+}
+
+/* ---- the newest version ---- */
+
+/* Whether the file was renamed after its base was read: it has another znode and version then. */
+static bool base_has_moved(const struct handle *handle)
+{
+	const struct value *base = handle->content.base;
+	const struct node *node = handle->file->node;
+
+	return node->czxid != 0 && base->czxid != node->czxid;
+}
+
+/* Whether the znode holds the version that the handle has read, or a rename's copy of it. */
+static bool holds_base(const struct handle *handle, const struct zk_stat *stat)
+{
+	if (base_has_moved(handle))
+		return stat->mzxid == handle->moved_mzxid;
+	return stat->mzxid == handle->content.base->mzxid;
+}
+
+static void lay_over(struct handle *handle, const struct znode *newest)
+{
+	switch (handle->content.rule) {
+	case COMMIT_WHOLE:
+		send_set(handle, NULL, -1);
+		return;
+	case COMMIT_COMPARE:
+		if (holds_base(handle, &newest->stat))
+			send_set(handle, NULL, newest->stat.version);
+		else
+			fail(handle, ESTALE);
+		return;
+	case COMMIT_OVER:
+	case COMMIT_APPEND:
+		send_set(handle, newest->value, newest->value->version);
+		return;
+	}
+}
+
+/*
+ * The handle has read a file that was not there, and a rival has created it first. It has seen the
+ * rival's version only if that is still empty. With nothing to write, only its next commit fails.
+ */
+static void compare_with_absent(struct handle *handle, const struct znode *rival)
+{
+	enum { VERSION_IMPOSSIBLE = INT32_MIN };
+	bool is_untouched = rival->stat.data_length == 0 && rival->stat.version == 0;
+	struct zk_stat unseen = {.czxid = rival->stat.czxid, .version = VERSION_IMPOSSIBLE};
+	struct value *base = value_new(bytes_of("", 0), is_untouched ? &rival->stat : &unseen);
+
+	content_commit_compares(&handle->content, base);
+	if (draft_is_empty(&handle->content.sending)) {
+		content_commit_done(&handle->content, base);
+		finish(handle, 0);
+	} else {
+		lay_over(handle, rival);
+	}
+	value_drop(base);
+}
+
+static void on_newest(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct handle *handle = data;
+	struct file *file = handle->file;
+	struct node *node = file->node;
+	bool moved = strcmp(handle->sent_path, node->path) != 0;
+
+	free(handle->sent_path);
+	handle->sent_path = NULL;
+	if (file->unlinked || file->gone || handle->lost || moved) {
+		proceed(handle);
+	} else if (code == ZK_NONODE && file->unborn && node->kind == NODE_FILE) {
+		send_create(handle); /* it was there for a moment only */
+	} else if (code == ZK_NONODE) {
+		file->gone = true;
+		fail(handle, ESTALE);
+	} else if (code != ZK_OK) {
+		fail(handle, error);
+	} else if (file->unborn && node->kind == NODE_FILE &&
+		   znode_is_shown_as_dir(file->fs, znode) && !znode_is_empty_dir(file->fs, znode)) {
+		fail(handle, EISDIR);
+	} else if (!file->unborn && node->czxid && znode->stat.czxid != node->czxid) {
+		file->gone = true;
+		fail(handle, ESTALE);
+	} else {
+		bool has_read_absent = file->unborn && node->kind == NODE_FILE &&
+				       handle->content.was_read &&
+				       handle->content.rule == COMMIT_OVER;
+
+		if (file->unborn)
+			file_born(file, znode->stat.czxid);
+		file->unverified = false;
+		if (has_read_absent)
+			compare_with_absent(handle, znode);
+		else
+			lay_over(handle, znode);
+	}
+}
+
+static void get_newest(struct handle *handle)
+{
+	struct file *file = handle->file;
+	/* The children tell whether a znode that was made meanwhile is a file. */
+	bool may_be_dir = file->unborn && file->node->kind == NODE_FILE;
+	unsigned want = ZNODE_STAT | ZNODE_DATA | (may_be_dir ? ZNODE_CHILDREN : 0u);
+
+	/* A file that may only be written to can be replaced as a whole. */
+	if (!file->unborn && handle->content.rule == COMMIT_WHOLE)
+		want = ZNODE_STAT;
+	handle->sent_path = mem_strdup(file->node->path);
+	znode_get(file->fs, bytes_of_text(file->node->path), want, on_newest, handle);
+}
+
+/* Send what is frozen, in the way that the present state of the file asks for. */
+static void proceed(struct handle *handle)
+{
+	struct file *file = handle->file;
+
+	if (file->unlinked || handle->lost)
+		fail(handle, EIO);
+	else if (file->gone)
+		fail(handle, ESTALE);
+	else if (file->unborn && file->node->kind == NODE_FILE)
+		send_create(handle);
+	else if (file->unborn || file->unverified)
+		get_newest(handle); /* unborn, it is D/.data: D may have got data meanwhile */
+	else if (handle->content.rule == COMMIT_WHOLE)
+		send_set(handle, NULL, -1);
+	else if (handle->content.rule == COMMIT_COMPARE && !base_has_moved(handle))
+		send_set(handle, NULL, handle->content.base->version);
+	else
+		get_newest(handle);
+}
+
+static void start_next(struct file *file)
+{
+	struct list *first = list_first(&file->queue);
+	struct handle *handle;
+
+	if (file->committing || !first)
+		return;
+	handle = list_item(first, struct handle, queued);
+	list_remove(&file->blocked_link);
+	if (follows_released(handle)) {
+		list_append(&file->fs->files->blocked, &file->blocked_link);
+		return;
+	}
+	list_remove(&handle->queued);
+	file->committing = handle;
+	if (!handle_is_uncommitted(handle)) {
+		finish(handle, 0); /* another commit has made the file meanwhile */
+		return;
+	}
+	content_commit_begin(&handle->content);
+	handle_changed(handle);
+	proceed(handle);
+}
+
+/* ---- outcomes ---- */
+
+/* The Stat of what was written; false if the reply has none, or that of a newer version. */
+static bool stat_of_reply(const struct handle *handle, const struct zk_reply *reply,
+			  struct zk_stat *ret_stat)
+{
+	/* An ephemeral may be resolved by its owner after another client has set it. */
+	int32_t version = handle->sent_create ? 0 : handle->sent_version + 1;
+	struct zk_create2_response created;
+	bool has_stat = handle->sent_create ? reply_created(reply, &created)
+					    : reply_stat(reply, &created.stat);
+
+	if (!has_stat || (reply->outcome == ZK_OUTCOME_RESOLVED && created.stat.version != version))
+		return false;
+	*ret_stat = created.stat;
+	return true;
+}
+
+/* Without a Stat, a commit that compared still knows the version that it has made; else NULL. */
+static struct value *value_to_compare(const struct handle *handle, const struct zk_reply *reply)
+{
+	struct zk_stat stat = {
+		.czxid = handle->file->node->czxid,
+		.mzxid = reply->zxid,
+		.mtime = handle->written_ms,
+		.version = handle->sent_version + 1,
+	};
+
+	if (handle->content.rule != COMMIT_COMPARE || handle->sent_create)
+		return NULL;
+	return value_new(buf_bytes(&handle->sent), &stat);
+}
+
+/* Delete a file that was unlinked while its create was under way. */
+static void delete_again(struct fs *fs, const char *path)
+{
+	struct zk_request request;
+	uint64_t id;
+
+	zk_request_delete(&request, bytes_of_text(path), 0);
+	request.session_bound = true;
+	znode_deleted(fs, bytes_of_text(path));
+	if (client_submit(fs->client, &request, NULL, NULL, &id) != 0)
+		log_warn("file", "%s: it was unlinked while it was being created, and stays", path);
+}
+
+static void take_success(struct handle *handle, const struct zk_reply *reply, const char *path)
+{
+	struct file *file = handle->file;
+	struct fs *fs = file->fs;
+	struct zk_create2_response created = {.path = bytes_of_text(path)};
+	/* A sequential file has its name only now; the kernel has it in the mode directory. */
+	bool is_named = handle->sent_create && reply_created(reply, &created) && file->unborn &&
+			file->dir->kind == NODE_MODE;
+	struct bytes path_bytes = created.path;
+	struct value *value = NULL;
+	struct zk_stat stat;
+
+	if (stat_of_reply(handle, reply, &stat)) {
+		value = value_new(buf_bytes(&handle->sent), &stat);
+		if (handle->sent_create)
+			znode_created(fs, path_bytes, buf_bytes(&handle->sent), &stat);
+		else
+			znode_set(fs, path_bytes, value, &stat);
+	} else {
+		znode_forget(fs, path_bytes, ZNODE_STAT | ZNODE_DATA);
+		value = value_to_compare(handle, reply);
+	}
+	if (handle->sent_create) {
+		access_learn_created(fs, path_bytes);
+		access_learn(fs, zk_path_parent(path_bytes), ZK_PERM_CREATE);
+	} else {
+		access_learn(fs, path_bytes, ZK_PERM_WRITE);
+	}
+	if (is_named)
+		node_move(fs, file->node, path_bytes, created.stat.czxid);
+	change_own_end_as(fs, own_change(handle), bytes_of_text(path), path_bytes, 0);
+	/* An open file may have become a directory, whose .data shows this value. */
+	if (!file->node->attached && !handle->sent_create)
+		change_raise_value(fs, path_bytes);
+	if (is_named)
+		inject_reveal(fs, file->dir, file->shown, file->node);
+	if (file->unborn)
+		file_born(file, value ? value->czxid : reply->zxid);
+	if (file->unlinked && handle->sent_create)
+		delete_again(fs, path);
+	content_commit_done(&handle->content, value);
+	finish(handle, 0);
+	value_drop(value);
+}
+
+static int outcome_errno(const struct handle *handle, const struct zk_reply *reply)
+{
+	/* The file of a handle was there, so it has been deleted. */
+	if (reply->outcome == ZK_OUTCOME_REPLIED && reply->code == ZK_NONODE &&
+	    !handle->sent_create)
+		return ESTALE;
+	return reply_errno(reply);
+}
+
+/*
+ * Nothing waits for a late commit, so the unlock or the change that followed its close is sent
+ * first. Sent again, the commit could overwrite the next holder's value. An append can't.
+ */
+static bool is_overtaken(const struct handle *handle)
+{
+	return handle->late &&
+	       (handle->unlocked || (handle->released && handle->content.rule != COMMIT_APPEND));
+}
+
+static void take_failure(struct handle *handle, const struct zk_reply *reply, const char *path)
+{
+	struct file *file = handle->file;
+	struct fs *fs = file->fs;
+	int32_t code = reply->outcome == ZK_OUTCOME_REPLIED ? reply->code : ZK_OK;
+	bool moved = strcmp(path, file->node->path) != 0;
+
+	znode_forget(fs, bytes_of_text(path), ZNODE_STAT | ZNODE_DATA);
+	change_own_end(fs, own_change(handle), bytes_of_text(path), false);
+	if (reply->outcome == ZK_OUTCOME_NOT_SENT && is_overtaken(handle)) {
+		fail(handle, ETIMEDOUT);
+	} else if (reply->outcome == ZK_OUTCOME_NOT_SENT) {
+		handle->losses = reply->losses;
+		handle->late = false;
+		get_newest(handle);
+	} else if (code == ZK_NONODE && moved) {
+		proceed(handle); /* an own rename was faster */
+	} else if (code == ZK_NODEEXISTS && handle->sent_create) {
+		get_newest(handle);
+	} else if (code == ZK_BADVERSION &&
+		   (handle->content.rule == COMMIT_OVER || handle->content.rule == COMMIT_APPEND)) {
+		get_newest(handle); /* lay it over the version that was faster */
+	} else {
+		if (code == ZK_NONODE && !handle->sent_create)
+			file->gone = true;
+		fail(handle, outcome_errno(handle, reply));
+	}
+}
+
+/* No server has been found for the timeout: the waits end, the commit doesn't. */
+static void take_late(struct handle *handle)
+{
+	handle_hold(handle);
+	handle->late = true;
+	wake(&handle->waiting, EIO);      /* the change may have been made */
+	wake(&handle->waiting_next, EIO); /* their bytes follow if it was */
+	time_out_queue(handle->file);
+	start_blocked(handle->file->fs->files);
+	handle_drop(handle);
+}
+
+static void on_reply(const struct zk_reply *reply, void *data)
+{
+	struct handle *handle = data;
+	char *path = handle->sent_path;
+
+	reply_log_unknown(reply, path);
+	if (reply->outcome == ZK_OUTCOME_LATE) {
+		take_late(handle);
+		return;
+	}
+	handle->sent_path = NULL;
+	if (reply->outcome == ZK_OUTCOME_REPLIED)
+		handle->losses = 0; /* the request does not break connections */
+	if (reply_errno(reply) == 0)
+		take_success(handle, reply, path);
+	else
+		take_failure(handle, reply, path);
+	free(path);
+}
+
+void handle_release(struct handle *handle)
+{
+	handle->released = true;
+	handle_hold(handle);
+	/* A write of a new file was refused (EFBIG): there never was a value. */
+	if (handle->creates && handle->content.broken && content_is_clean(&handle->content))
+		file_stillborn(handle->file);
+	handle_commit(handle, NULL, NULL);
+	if (handle_is_committing(handle) && !list_is_linked(&handle->released_link))
+		list_append(&handle->file->fs->files->released, &handle->released_link);
+	handle_drop(handle);
+}

@@ -1,0 +1,713 @@
+#include "fs/file/file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "fs/core/inval.h"
+#include "fs/core/reply.h"
+#include "fs/events/inject.h"
+#include "fs/file/commit.h"
+#include "fs/file/handle.h"
+#include "fs/file/settle.h"
+#include "fs/file/sync.h"
+#include "src/base/assert.h"
+#include "src/base/mem.h"
+#include "src/zk/code.h"
+
+/* An operation on a handle that waits for the server. It holds its request and handle. */
+struct operation {
+	struct request *request;
+	struct handle *handle;
+	void (*run)(struct operation *operation, int error);
+	int (*edit)(const struct operation *operation); /* for edit_now */
+	size_t offset;
+	size_t size;
+	void *data; /* WRITE: a copy, owned */
+	bool attr;  /* the answer is the attributes */
+	bool synchronous;
+	bool commits; /* fsync: its own commit goes through the leader, as a sync would */
+};
+
+static struct operation *operation_new(struct request *request, struct handle *handle)
+{
+	struct operation *operation = mem_zalloc(sizeof(*operation));
+
+	request_hold(request);
+	handle_hold(handle);
+	operation->request = request;
+	operation->handle = handle;
+	return operation;
+}
+
+static void operation_free(struct operation *operation)
+{
+	handle_drop(operation->handle);
+	request_drop(operation->request);
+	free(operation->data);
+	free(operation);
+}
+
+/* ---- the newest version ---- */
+
+static bool can_refresh(const struct handle *handle)
+{
+	const struct file *file = handle->file;
+
+	return !file->unborn && !file->gone && !file->unlinked;
+}
+
+/* Offer a handle what znode_get has found, for a read at offset. Returns the remaining error. */
+static int take_found(struct handle *handle, size_t offset, int32_t code, int error,
+		      const struct znode *znode)
+{
+	const struct node *node = handle->file->node;
+	bool is_other = code == ZK_OK && node->czxid && znode->stat.czxid != node->czxid;
+
+	/* A file that was deleted elsewhere can be read on as it was. */
+	if (code == ZK_NONODE || is_other || !can_refresh(handle))
+		return handle->content.base ? 0 : ESTALE;
+	if (code == ZK_OK)
+		content_offer(&handle->content, znode->value, offset);
+	return error;
+}
+
+struct refreshing {
+	struct handle *handle;
+	file_then_fn then;
+	void *data;
+};
+
+static void on_refreshed(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct refreshing refreshing = *(struct refreshing *)data;
+
+	free(data);
+	content_doubt(&refreshing.handle->content);
+	error = take_found(refreshing.handle, 0, code, error, znode);
+	content_doubt(&refreshing.handle->content);
+	refreshing.then(refreshing.data, error);
+}
+
+void file_refresh(struct handle *handle, file_then_fn then, void *data)
+{
+	struct refreshing refreshing = {handle, then, data};
+
+	/* A read asks for the newest version by itself; a write can't. */
+	if (handle->writable && handle->content.readable && can_refresh(handle)) {
+		znode_get(handle->file->fs, bytes_of_text(handle->file->node->path),
+			  ZNODE_STAT | ZNODE_DATA, on_refreshed,
+			  mem_dup(&refreshing, sizeof(refreshing)));
+		return;
+	}
+	content_doubt(&handle->content);
+	then(data, 0);
+}
+
+static void on_newest(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct operation *operation = data;
+
+	operation->run(operation,
+		       take_found(operation->handle, operation->offset, code, error, znode));
+}
+
+static void take_newest(struct operation *operation)
+{
+	const struct file *file = operation->handle->file;
+
+	znode_get(file->fs, bytes_of_text(file->node->path), ZNODE_STAT | ZNODE_DATA, on_newest,
+		  operation);
+}
+
+/* Take what the caller itself, or a process that it descends from, has written. */
+static bool take_draft(struct handle *handle, const struct viewer *caller, size_t offset)
+{
+	const struct handle *draft = handle->writable ? NULL : view_draft(handle->file, caller);
+	struct value *value;
+
+	if (!draft)
+		return false;
+	value = view_value(draft);
+	content_offer(&handle->content, value, offset);
+	value_drop(value);
+	return true;
+}
+
+static bool take_remains(struct handle *handle, size_t offset)
+{
+	struct value *remains = handle->file->remains;
+
+	if (remains && remains != handle->content.base)
+		content_offer(&handle->content, remains, offset);
+	return remains;
+}
+
+/* Whether the server has to be asked for the newest version before a read at offset. */
+static bool must_ask(struct handle *handle, const struct viewer *caller, size_t offset)
+{
+	return content_wants_newest(&handle->content, offset) &&
+	       !take_draft(handle, caller, offset) && !take_remains(handle, offset) &&
+	       can_refresh(handle);
+}
+
+/* ---- READ ---- */
+
+static void answer_read(struct request *request, struct handle *handle, size_t offset, size_t size)
+{
+	struct buf scratch;
+	struct bytes bytes;
+
+	handle->read_ms = loop_now_ms(request->fs->loop);
+	buf_init(&scratch, size);
+	bytes = content_read(&handle->content, offset, size, &scratch);
+	handle->looks_truncated = handle->content.is_outdated && bytes_size(bytes) == 0;
+	if (handle->looks_truncated)
+		inval_inode(request->fs, handle->file->node->nodeid);
+	request_reply_data(request, bytes.data, bytes_size(bytes));
+	buf_release(&scratch);
+}
+
+static void run_read(struct operation *operation, int error)
+{
+	if (error)
+		request_reply_error(operation->request, error);
+	else
+		answer_read(operation->request, operation->handle, operation->offset,
+			    operation->size);
+	operation_free(operation);
+}
+
+void file_read(struct request *request, struct fuse_file_info *fi, size_t size, off_t offset)
+{
+	struct handle *handle = handle_of(fi);
+	struct operation *operation;
+
+	if (handle->lost) {
+		request_reply_error(request, EIO);
+		return;
+	}
+	if (!fi->lock_owner && file_read_pages(request, handle, size, (size_t)offset))
+		return;
+	if (!must_ask(handle, &request->caller, (size_t)offset)) {
+		answer_read(request, handle, (size_t)offset, size);
+		return;
+	}
+	operation = operation_new(request, handle);
+	operation->run = run_read;
+	operation->offset = (size_t)offset;
+	operation->size = size;
+	take_newest(operation);
+}
+
+/* ---- committing, and answering then ---- */
+
+static void answer_committed(struct operation *operation, int error)
+{
+	struct request *request = operation->request;
+
+	if (error)
+		request_reply_error(request, error);
+	else if (operation->attr)
+		request_reply_attr(request, operation->handle->file->node);
+	else if (operation->size > 0)
+		request_reply_write(request, operation->size);
+	else
+		request_reply_error(request, 0);
+	operation_free(operation);
+}
+
+static void on_committed(void *data, int error)
+{
+	struct operation *operation = data;
+
+	request_awaits_change(operation->request, NULL);
+	/* The caller is told of the error; the file keeps it for fsync. */
+	if (error)
+		operation->handle->error = 0;
+	operation->run(operation, error);
+}
+
+static void commit_then(struct operation *operation,
+			void (*run)(struct operation *operation, int error))
+{
+	operation->run = run;
+	request_awaits_change(operation->request, operation->handle->file->node->path);
+	handle_commit(operation->handle, on_committed, operation);
+}
+
+/* ---- editing ---- */
+
+static void touch(struct handle *handle)
+{
+	list_remove(&handle->link);
+	list_prepend(&handle->file->handles, &handle->link);
+	handle->written_ms = msec_wall();
+	handle_changed(handle);
+}
+
+/* The errors that don't depend on the data. */
+static int check_writable(const struct handle *handle, size_t size)
+{
+	const struct file *file = handle->file;
+
+	if (handle->lost)
+		return EIO;
+	if (file->gone)
+		return ESTALE;
+	if (file->fs->files->dirty_size + size > FILES_DIRTY_SIZE_MAX)
+		return ENOSPC;
+	return 0;
+}
+
+/* Edit, commit if the handle is synchronous, answer, and free the operation. */
+static void edit_now(struct operation *operation, int error)
+{
+	struct handle *handle = operation->handle;
+
+	if (error) {
+		answer_committed(operation, error);
+		return;
+	}
+	error = check_writable(handle, operation->size);
+	if (!error)
+		error = -operation->edit(operation);
+	if (error == EAGAIN) {
+		commit_then(operation, edit_now); /* what was appended goes first */
+		return;
+	}
+	touch(handle);
+	if (!error && (handle->content.synchronous || operation->synchronous))
+		commit_then(operation, answer_committed);
+	else
+		answer_committed(operation, error);
+}
+
+/* ---- WRITE ---- */
+
+static void note_owner(struct handle *handle, const struct fuse_file_info *fi)
+{
+	if (!handle->first_owner)
+		handle->first_owner = fi->lock_owner;
+}
+
+static int write_bytes(struct handle *handle, struct bytes bytes, size_t offset)
+{
+	if (handle->content.append)
+		return content_append(&handle->content, bytes);
+	return content_write(&handle->content, offset, bytes);
+}
+
+static int edit_write(const struct operation *operation)
+{
+	return write_bytes(operation->handle, bytes_of(operation->data, operation->size),
+			   operation->offset);
+}
+
+static void on_live(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct operation *operation = data;
+
+	(void)znode; /* the server has answered: that is enough */
+	if (code == ZK_OK || code == ZK_NONODE || code == ZK_NOAUTH)
+		error = 0;
+	edit_now(operation, error);
+}
+
+/* Without a session, the first write has to fail: errors of later ones are often ignored. */
+static bool must_wait_for_session(struct handle *handle)
+{
+	if (handle->file->fs->session_live)
+		return false;
+	return !handle->content.written && !handle->lost;
+}
+
+void file_write(struct request *request, struct fuse_file_info *fi, const void *data, size_t size,
+		off_t offset)
+{
+	struct handle *handle = handle_of(fi);
+	struct fs *fs = request->fs;
+	/* The kernel adds these for a single write, too (RWF_SYNC, RWF_DSYNC). */
+	bool synchronous = handle->content.synchronous || (fi->flags & (O_SYNC | O_DSYNC));
+	struct operation *operation;
+	int error;
+
+	note_owner(handle, fi);
+	/* fcntl(F_SETFL) may have changed it. */
+	handle->content.append = fi->flags & O_APPEND;
+	if (!must_wait_for_session(handle) && !synchronous) {
+		error = check_writable(handle, size);
+		if (!error)
+			error = -write_bytes(handle, bytes_of(data, size), (size_t)offset);
+		if (error != EAGAIN) {
+			touch(handle);
+			if (error)
+				request_reply_error(request, error);
+			else
+				request_reply_write(request, size);
+			return;
+		}
+	}
+	operation = operation_new(request, handle);
+	operation->edit = edit_write;
+	operation->offset = (size_t)offset;
+	operation->size = size;
+	operation->data = mem_dup(data, size);
+	operation->synchronous = synchronous;
+	if (must_wait_for_session(handle))
+		znode_get(fs, bytes_of_text(handle->file->node->path), ZNODE_STAT, on_live,
+			  operation);
+	else
+		edit_now(operation, 0);
+}
+
+/* ---- FLUSH, FSYNC, RELEASE ---- */
+
+static void run_flush(struct operation *operation, int error)
+{
+	struct handle *handle = operation->handle;
+
+	if (!error)
+		error = handle->error;
+	handle->error = 0;
+	answer_committed(operation, error);
+}
+
+/* The file is revealed. It may have been written to meanwhile, or flushed by another process. */
+static void on_revealed(void *data)
+{
+	struct operation *operation = data;
+
+	operation->handle->hidden = false;
+	if (operation->handle->content.written)
+		commit_then(operation, run_flush);
+	else
+		run_flush(operation, 0);
+}
+
+/* A sequential file has its name once it is made. */
+static void run_named(struct operation *operation, int error)
+{
+	if (error)
+		run_flush(operation, error);
+	else
+		inject_when_done(operation->request->fs, operation->handle->file->node, on_revealed,
+				 operation);
+}
+
+static bool flush_commits(const struct request *request, const struct handle *handle,
+			  uint64_t owner)
+{
+	pid_t closer = request->caller.thread;
+	bool has_bytes = handle->content.written || handle_is_committing(handle) ||
+			 (handle->hidden && handle->creates);
+	bool is_emptied = handle_is_uncommitted(handle) && !handle->content.broken;
+
+	if (handle->writable && handle->opener == 0)
+		return has_bytes && owner == handle->first_owner;
+	if (has_bytes && opener_flush_commits(handle->opener, closer))
+		return true;
+	return (has_bytes || is_emptied) &&
+	       holder_none_is_left(&handle->held, closer, handle->opener);
+}
+
+void file_flush(struct request *request, struct fuse_file_info *fi)
+{
+	struct handle *handle = handle_of(fi);
+
+	note_owner(handle, fi);
+	if (handle->hidden && !handle->creates) {
+		run_named(operation_new(request, handle), 0);
+	} else if (handle->hidden && flush_commits(request, handle, fi->lock_owner)) {
+		commit_then(operation_new(request, handle), run_named);
+	} else if (flush_commits(request, handle, fi->lock_owner)) {
+		commit_then(operation_new(request, handle), run_flush);
+	} else {
+		request_reply_error(request, handle->error);
+		handle->error = 0;
+	}
+}
+
+static void on_server_synced(struct request *request, const struct zk_reply *reply, void *data)
+{
+	struct operation *operation = data;
+
+	/* sync(1) opens for reading. A writer's fsync must not make its next write dearer. */
+	if (!operation->handle->writable)
+		sync_forget_acls(request->fs);
+	answer_committed(operation, reply_errno(reply));
+}
+
+static void run_fsync(void *data, int error)
+{
+	struct operation *operation = data;
+	struct file *file = operation->handle->file;
+	int sticky = file_take_error(file);
+	struct zk_request request;
+
+	operation->handle->error = 0;
+	if (error && file->committing && file->committing->late)
+		file->committing->fsync_told = true;
+	if (!error)
+		error = sticky;
+	if (error || file->unlinked || operation->commits) {
+		answer_committed(operation, error);
+		return;
+	}
+	/* After ZooKeeper's sync, reads are as new as the leader was. */
+	zk_request_sync(&request, bytes_of_text(file->node->path));
+	request_submit(operation->request, &request, on_server_synced, operation);
+}
+
+/*
+ * For a writer, commit its own bytes and wait for commits of others that are
+ * under way; committing what others have half written would show it. A reader
+ * (sync(1) is one) has all writes of the file committed.
+ */
+static void wait_for_file(struct operation *operation)
+{
+	struct handle *handle = operation->handle;
+	struct file *file = handle->file;
+	struct join *join = join_begin(run_fsync, operation);
+
+	join_wait(join);
+	file_after_released(file->fs, join_done, join);
+	if (!handle->writable) {
+		join_wait(join);
+		file_settle_of(file, 0, join_done, join);
+		join_end(join);
+		return;
+	}
+	if (file->committing && file->committing != handle) {
+		join_wait(join);
+		handle_await(file->committing, join_done, join);
+	}
+	/* A commit that began before this call is no barrier for it. */
+	operation->commits = !draft_is_empty(&handle->content.draft);
+	join_wait(join);
+	handle_commit(handle, join_done, join);
+	join_end(join);
+}
+
+void file_fsync(struct request *request, struct fuse_file_info *fi)
+{
+	struct handle *handle = handle_of(fi);
+
+	if (handle->lost)
+		request_reply_error(request, EIO);
+	else
+		wait_for_file(operation_new(request, handle));
+}
+
+void file_release(struct request *request, struct fuse_file_info *fi)
+{
+	const struct handle *handle = handle_of(fi);
+	const struct file *file = handle->file;
+
+	/*
+	 * What sendfile(2) has sent stays in the socket as these very pages. If they were still in
+	 * the cache, a shorter version would make the kernel zero their ends.
+	 */
+	if (file->paged && handle_is_alone(handle))
+		inval_pages(request->fs, file->node->nodeid);
+	/* Nobody waits for the answer to a RELEASE. */
+	request_reply_error(request, 0);
+	handle_release(handle_of(fi));
+}
+
+/* ---- sizes and ranges ---- */
+
+static void run_lseek(struct operation *operation, int error)
+{
+	off_t size = (off_t)content_size(&operation->handle->content);
+	off_t offset = (off_t)operation->offset;
+
+	/* A value has no holes but the one behind its end. */
+	if (!error && offset >= size)
+		error = ENXIO;
+	if (error)
+		request_reply_error(operation->request, error);
+	else
+		request_reply_offset(operation->request, operation->attr ? size : offset);
+	operation_free(operation);
+}
+
+void file_lseek(struct request *request, struct fuse_file_info *fi, off_t offset, int whence)
+{
+	struct operation *operation;
+
+	if (whence != SEEK_DATA && whence != SEEK_HOLE) {
+		request_reply_error(request, EINVAL);
+		return;
+	}
+	if (offset < 0) {
+		request_reply_error(request, ENXIO);
+		return;
+	}
+	operation = operation_new(request, handle_of(fi));
+	operation->run = run_lseek;
+	operation->offset = (size_t)offset;
+	operation->attr = whence == SEEK_HOLE;
+	if (!operation->handle->content.base && must_ask(operation->handle, &request->caller, 0))
+		take_newest(operation);
+	else
+		run_lseek(operation, 0);
+}
+
+/* For the next two, offset is the new size. */
+static int edit_truncate(const struct operation *operation)
+{
+	return content_truncate(&operation->handle->content, operation->offset);
+}
+
+static int edit_extend(const struct operation *operation)
+{
+	return content_extend(&operation->handle->content, operation->offset);
+}
+
+void file_fallocate(struct request *request, struct fuse_file_info *fi, int mode, off_t offset,
+		    off_t size)
+{
+	struct operation *operation;
+
+	if (mode != 0) {
+		request_reply_error(request, EOPNOTSUPP);
+		return;
+	}
+	operation = operation_new(request, handle_of(fi));
+	operation->edit = edit_extend;
+	operation->offset = (size_t)offset + (size_t)size;
+	edit_now(operation, 0);
+}
+
+/* ---- truncate by path: a handle of its own, committed at once ---- */
+
+static void on_truncated(struct operation *operation, int error)
+{
+	handle_release(operation->handle);
+	answer_committed(operation, error);
+}
+
+struct truncation {
+	struct request *request; /* held */
+	struct node *node;       /* held */
+	size_t size;
+};
+
+static void on_settled(void *data, int error)
+{
+	struct truncation truncation = *(struct truncation *)data;
+	struct request *request = truncation.request;
+	struct node *node = truncation.node;
+	struct fs *fs = request->fs;
+	struct operation *operation;
+	struct handle *handle;
+
+	free(data);
+	if (!error && !node->attached)
+		error = ESTALE;
+	if (error) {
+		request_reply_error(request, error);
+	} else {
+		handle = handle_new(file_of(fs, node), O_WRONLY, 0);
+		operation = operation_new(request, handle);
+		operation->attr = true;
+		error = -content_truncate(&handle->content, truncation.size);
+		handle_changed(handle);
+		if (error)
+			on_truncated(operation, error);
+		else
+			commit_then(operation, on_truncated);
+	}
+	node_drop(fs, node);
+	request_drop(request);
+}
+
+void file_truncate(struct request *request, struct node *node, struct fuse_file_info *fi,
+		   off_t size)
+{
+	struct operation *operation;
+	struct truncation *truncation;
+
+	if (fi) {
+		operation = operation_new(request, handle_of(fi));
+		operation->attr = true;
+		operation->edit = edit_truncate;
+		operation->offset = (size_t)size;
+		edit_now(operation, 0);
+		return;
+	}
+	truncation = mem_alloc(sizeof(*truncation));
+	*truncation = (struct truncation){.request = request, .node = node, .size = (size_t)size};
+	request_hold(request);
+	node_hold(node);
+	file_settle(node, on_settled, truncation);
+}
+
+/* ---- copy_file_range ---- */
+
+struct copying {
+	struct handle *out; /* held */
+	size_t out_offset;
+};
+
+static void run_copy(struct operation *operation, int error)
+{
+	struct copying *copying = operation->data;
+	struct handle *out = copying->out;
+	size_t out_offset = copying->out_offset;
+	struct buf scratch;
+	struct bytes bytes;
+	struct operation *writing;
+
+	if (error) {
+		request_reply_error(operation->request, error);
+	} else {
+		buf_init(&scratch, operation->size);
+		bytes = content_read(&operation->handle->content, operation->offset,
+				     operation->size, &scratch);
+		writing = operation_new(operation->request, out);
+		writing->edit = edit_write;
+		writing->offset = out_offset;
+		writing->size = bytes_size(bytes);
+		writing->data = mem_dup(bytes.data, bytes_size(bytes));
+		buf_release(&scratch);
+		if (writing->size > 0) {
+			edit_now(writing, 0);
+		} else {
+			request_reply_write(writing->request, 0);
+			operation_free(writing);
+		}
+	}
+	operation_free(operation);
+	handle_drop(out);
+}
+
+void file_copy_range(struct request *request, struct fuse_file_info *in, off_t in_offset,
+		     struct fuse_file_info *out, off_t out_offset, size_t size)
+{
+	struct handle *handle = handle_of(in);
+	struct operation *operation;
+	struct copying *copying;
+	size_t available;
+
+	if (handle->lost) {
+		request_reply_error(request, EIO);
+		return;
+	}
+	operation = operation_new(request, handle);
+	copying = mem_alloc(sizeof(*copying));
+	*copying = (struct copying){.out = handle_of(out), .out_offset = (size_t)out_offset};
+	handle_hold(copying->out);
+	operation->run = run_copy;
+	operation->offset = (size_t)in_offset;
+	/* cp asks for far more than a value can have. */
+	available = request->fs->options->jute_maxbuffer;
+	operation->size = size < available ? size : available;
+	operation->data = copying;
+	if (must_ask(handle, &request->caller, (size_t)in_offset))
+		take_newest(operation);
+	else
+		run_copy(operation, 0);
+}

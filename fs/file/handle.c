@@ -1,0 +1,375 @@
+#include "fs/file/handle.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "fs/core/inval.h"
+#include "fs/file/access.h"
+#include "src/base/assert.h"
+#include "src/base/mem.h"
+#include "src/zk/opcode.h"
+
+/* ---- all files of the mount ---- */
+
+struct files *files_new(struct fs *fs)
+{
+	struct files *files = mem_zalloc(sizeof(*files));
+
+	files->fs = fs;
+	files->sees_holders = holder_can_tell();
+	list_init(&files->all);
+	list_init(&files->failed);
+	list_init(&files->released);
+	list_init(&files->blocked);
+	heap_init(&files->idle);
+	map_init(&files->access);
+	buf_init(&files->acl_memory, ZK_JUTE_MAXBUFFER_DEFAULT);
+	/* The options were checked when they were read. */
+	ASSERT(zk_acls_parse(fs->options->acl, &files->acl_memory, &files->acls) == 0);
+	(void)uv_timer_init(&fs->loop->uv, &files->timer); /* never fails */
+	files->timer.data = files;
+	return files;
+}
+
+static void handle_free(struct handle *handle);
+static void file_free(struct file *file);
+
+void files_free(struct files *files)
+{
+	if (!files)
+		return;
+	for (struct list *at; (at = list_first(&files->all));) {
+		struct file *file = list_item(at, struct file, link);
+
+		for (struct list *link; (link = list_first(&file->handles));)
+			handle_free(list_item(link, struct handle, link));
+		file_free(file);
+	}
+	heap_release(&files->idle);
+	access_release(&files->access);
+	buf_release(&files->acl_memory);
+	files->fs->files = NULL;
+	uv_close((uv_handle_t *)&files->timer, loop_free_data);
+}
+
+/* ---- a file ---- */
+
+struct file *file_of(struct fs *fs, struct node *node)
+{
+	struct file *file = node->file;
+
+	if (file)
+		return file;
+	file = mem_zalloc(sizeof(*file));
+	file->fs = fs;
+	file->node = node;
+	list_init(&file->failed_link);
+	list_init(&file->blocked_link);
+	list_init(&file->handles);
+	list_init(&file->locks);
+	list_init(&file->queue);
+	list_init(&file->unborn_link);
+	list_append(&fs->files->all, &file->link);
+	node_hold(node);
+	node->file = file;
+	file->gone = node->is_former;
+	file_leave(file, node->remains);
+	return file;
+}
+
+void file_move(struct node *node, struct node *successor)
+{
+	struct file *file = node->file;
+
+	ASSERT(!successor->file);
+	node_hold(successor);
+	successor->file = file;
+	file->node = successor;
+	node->file = NULL;
+	node->is_replaced = true;
+	node->successor = successor->nodeid;
+	node_drop(file->fs, node);
+}
+
+void file_leave_dir(struct file *file)
+{
+	list_for_each (&file->handles, at)
+		list_item(at, struct handle, link)->creates = false;
+	list_remove(&file->unborn_link);
+	free(file->shown);
+	file->shown = NULL;
+	node_drop(file->fs, file->dir);
+	file->dir = NULL;
+	file->unborn = false;
+}
+
+static void unlist_failed(struct file *file)
+{
+	if (!list_is_linked(&file->failed_link))
+		return;
+	list_remove(&file->failed_link);
+	file->fs->files->failed_count--;
+}
+
+static void file_free(struct file *file)
+{
+	ASSERT(list_is_empty(&file->handles));
+	if (file->unborn)
+		file_leave_dir(file);
+	unlist_failed(file);
+	list_remove(&file->blocked_link);
+	list_remove(&file->link);
+	file->node->file = NULL;
+	value_drop(file->remains);
+	value_drop(file->paged);
+	node_drop(file->fs, file->node);
+	free(file);
+}
+
+/* Keep a file without handles for its error. */
+static void keep_failed(struct file *file)
+{
+	struct files *files = file->fs->files;
+
+	if (list_is_linked(&file->failed_link))
+		return;
+	list_append(&files->failed, &file->failed_link);
+	if (++files->failed_count > FILES_FAILED_MAX)
+		file_free(list_item(list_first(&files->failed), struct file, failed_link));
+}
+
+static void free_unneeded(struct file *file)
+{
+	if (file->use_count > 0 || !list_is_empty(&file->handles))
+		return;
+	ASSERT(!file->unborn && !file->committing);
+	if (file->error && file->node->attached)
+		keep_failed(file);
+	else
+		file_free(file);
+}
+
+void file_hold(struct file *file)
+{
+	file->use_count++;
+	unlist_failed(file);
+}
+
+void file_drop(struct file *file)
+{
+	ASSERT(file->use_count > 0);
+	file->use_count--;
+	free_unneeded(file);
+}
+
+void file_leave(struct file *file, struct value *remains)
+{
+	if (remains)
+		value_hold(remains);
+	value_drop(file->remains);
+	file->remains = remains;
+}
+
+struct value *file_newest_value(const struct file *file)
+{
+	struct value *newest = file->paged;
+
+	list_for_each (&file->handles, at) {
+		struct value *base = list_item(at, struct handle, link)->content.base;
+
+		if (base && (!newest || base->mzxid > newest->mzxid))
+			newest = base;
+	}
+	return newest;
+}
+
+int file_take_error(struct file *file)
+{
+	int error = file->error;
+
+	file->error = 0;
+	if (error)
+		list_for_each (&file->handles, at)
+			list_item(at, struct handle, link)->error = 0;
+	return error;
+}
+
+const struct zk_acls *file_acls(const struct fs *fs)
+{
+	return &fs->files->acls;
+}
+
+/* The longest value that a request about the file can hold. */
+static size_t size_max(const struct fs *fs, const char *path)
+{
+	/* create2: header, path, data, ACL, flags. setData takes less. */
+	size_t overhead =
+		8 + (4 + strlen(path)) + 4 + (4 + bytes_size(fs->files->acls.encoded)) + 4;
+
+	return fs->options->jute_maxbuffer > overhead ? fs->options->jute_maxbuffer - overhead : 0;
+}
+
+/* ---- unborn files ---- */
+
+bool file_is_unborn(const struct node *node)
+{
+	return node->file && node->file->unborn;
+}
+
+static struct node *unborn_at(const struct node *dir, const struct list *link)
+{
+	return link == &dir->unborn ? NULL : list_item(link, struct file, unborn_link)->node;
+}
+
+struct node *file_unborn_first(const struct node *dir)
+{
+	return unborn_at(dir, dir->unborn.next);
+}
+
+struct node *file_unborn_next(const struct node *dir, const struct node *node)
+{
+	return unborn_at(dir, node->file->unborn_link.next);
+}
+
+void file_born(struct file *file, zxid_t czxid)
+{
+	ASSERT(file->unborn);
+	file->node->czxid = czxid;
+	/* The Stat of the directory has changed only now. */
+	inval_inode(file->fs, file->dir->nodeid);
+	file_leave_dir(file);
+}
+
+void file_stillborn(struct file *file)
+{
+	ASSERT(file->unborn);
+	file->gone = true;
+	inval_entry(file->fs, file->dir->nodeid, file->shown);
+	file_leave_dir(file);
+	node_detach(file->fs, file->node);
+}
+
+/* ---- a handle ---- */
+
+struct handle *handle_new(struct file *file, int open_flags, pid_t opener)
+{
+	struct handle *handle = mem_zalloc(sizeof(*handle));
+
+	if (file->fs->options->sync)
+		open_flags |= O_SYNC;
+	unlist_failed(file);
+	handle->file = file;
+	handle->opener = opener;
+	handle->writable = (open_flags & O_ACCMODE) != O_RDONLY;
+	handle->written_ms = msec_wall();
+	handle->read_ms = loop_now_ms(file->fs->loop);
+	content_init(&handle->content, open_flags,
+		     handle->writable ? size_max(file->fs, file->node->path) : 0);
+	heap_entry_init(&handle->idle);
+	list_init(&handle->queued);
+	list_init(&handle->released_link);
+	list_init(&handle->waiting);
+	list_init(&handle->waiting_next);
+	buf_init(&handle->sent, SIZE_MAX);
+	list_prepend(&file->handles, &handle->link);
+	return handle;
+}
+
+struct handle *handle_of(const struct fuse_file_info *fi)
+{
+	return (struct handle *)(uintptr_t)fi->fh;
+}
+
+static void handle_free(struct handle *handle)
+{
+	struct file *file = handle->file;
+	struct files *files = file->fs->files;
+
+	if (file->committing == handle)
+		file->committing = NULL; /* only at the end of the mount */
+	heap_remove(&files->idle, &handle->idle);
+	files->dirty_size -= handle->accounted;
+	list_remove(&handle->queued);
+	list_remove(&handle->released_link);
+	list_remove(&handle->link);
+	if (handle->runs) {
+		handle->runs->running_count--;
+		node_drop(file->fs, handle->runs);
+	}
+	content_release(&handle->content);
+	buf_release(&handle->sent);
+	free(handle->sent_path);
+	free(handle);
+}
+
+bool handle_is_alone(const struct handle *handle)
+{
+	list_for_each (&handle->file->handles, at) {
+		const struct handle *other = list_item(at, struct handle, link);
+
+		if (other != handle && !other->released)
+			return false;
+	}
+	return !handle->file->node->is_replaced;
+}
+
+bool handle_is_uncommitted(const struct handle *handle)
+{
+	/* The handle that creates a file may be read-only: open(2) allows that. */
+	return handle->creates || !content_is_clean(&handle->content);
+}
+
+bool handle_is_committing(const struct handle *handle)
+{
+	return list_is_linked(&handle->queued) || handle->file->committing == handle;
+}
+
+static void free_unneeded_handle(struct handle *handle)
+{
+	struct file *file = handle->file;
+
+	if (!handle->released || handle->use_count > 0 || handle_is_committing(handle) ||
+	    handle_is_uncommitted(handle))
+		return;
+	handle_free(handle);
+	free_unneeded(file);
+}
+
+void handle_hold(struct handle *handle)
+{
+	handle->use_count++;
+}
+
+void handle_drop(struct handle *handle)
+{
+	ASSERT(handle->use_count > 0);
+	handle->use_count--;
+	free_unneeded_handle(handle);
+}
+
+/* Frees nothing: the file may be the last to hold the node that the caller goes on with. */
+void file_gone(struct node *node)
+{
+	struct file *file = node->file;
+
+	if (!file || file->unborn)
+		return;
+	file->gone = true;
+	if (!file->remains)
+		file_leave(file, file_newest_value(file));
+}
+
+bool file_replaced(struct node *node, zxid_t zxid)
+{
+	struct file *file = node->file;
+	const struct value *newest = file ? file_newest_value(file) : NULL;
+
+	if (!file || file->unborn || list_is_empty(&file->handles))
+		return false;
+	if (zxid && newest && newest->mzxid >= zxid)
+		return false; /* the new file is open already */
+	file_gone(node);
+	node->remains = file->remains ? value_hold(file->remains) : NULL;
+	return true;
+}

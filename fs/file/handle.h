@@ -1,0 +1,166 @@
+#ifndef FS_HANDLE_H
+#define FS_HANDLE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <uv.h>
+
+#include "fs/core/fs.h"
+#include "fs/file/content.h"
+#include "fs/file/file.h"
+#include "fs/file/holder.h"
+#include "fs/file/opener.h"
+#include "fs/file/view.h"
+#include "src/base/buf.h"
+#include "src/base/heap.h"
+#include "src/base/list.h"
+#include "src/base/map.h"
+#include "src/zk/acl.h"
+
+/*
+ * Files and handles: the state behind fs/file/file.h, private to access.c, file.c,
+ * open.c, pages.c, handle.c, commit.c, settle.c, view.c and the locks.
+ *
+ *  1. A struct file holds its node. It lives while it has handles, is unborn, or has
+ *     an error that no fsync has reported.
+ *  2. A handle lives until it is released and all that was written through it is
+ *     known to be committed or lost.
+ *  3. One handle of a file commits at a time: two appends of this mount needn't
+ *     compete for the version.
+ *  4. What is uncommitted is bounded by jute.maxbuffer for a handle, and by
+ *     FILES_DIRTY_SIZE_MAX for all together: a write beyond it is ENOSPC.
+ */
+enum {
+	FILES_DIRTY_SIZE_MAX = 256 << 20,
+	/* Files kept for an unreported error alone; beyond that, the oldest is forgotten. */
+	FILES_FAILED_MAX = 1024,
+	FILE_APPEND_AGE_MS = 1000,
+	/* The client doesn't tell when its queue has room again, so it is tried after this. */
+	FILE_RETRY_MS = 50,
+};
+
+struct files {
+	struct fs *fs;
+	struct list all;    /* struct file */
+	struct list failed; /* struct file, without handles, oldest first */
+	size_t failed_count;
+	size_t dirty_size;
+	bool sees_holders; /* holder_can_tell() */
+	struct list
+		released; /* struct handle: the kernel has released it, and it is being committed */
+	struct list blocked;   /* struct file: its next commit waits for one of those */
+	uint64_t queued_count; /* of commits, ever */
+	struct heap idle;      /* struct handle, by the time of its next commit or retry */
+	uv_timer_t timer;
+	struct map access; /* fs/file/access.h */
+	struct buf acl_memory;
+	struct zk_acls acls; /* of what is created */
+};
+
+struct file {
+	struct list link;
+	struct list failed_link;
+	struct list blocked_link;
+	struct fs *fs;
+	struct node *node;         /* held */
+	struct list handles;       /* the one that was written to last comes first */
+	struct list locks;         /* fs/lock/lock.h */
+	struct list queue;         /* handles whose commits wait for the one under way */
+	struct handle *committing; /* the handle whose commit is under way */
+	unsigned use_count;
+	int error;             /* of a failed commit, until an fsync reports it */
+	bool unborn;           /* not on the server yet */
+	bool unlinked;         /* through this mount: what is written stays here */
+	struct value *remains; /* unlinked or gone: what it holds, for all its handles; or NULL */
+	struct value *paged;   /* the newest value that went into the page cache; or NULL */
+	bool gone;             /* deleted or made anew elsewhere, or never made */
+	bool unverified;       /* the connection was lost: the path may name another znode by now */
+	/* While unborn: */
+	struct list unborn_link; /* in dir->unborn */
+	struct node *dir;        /* held */
+	char *shown;             /* its name in dir */
+	int32_t create_flags;    /* enum zk_create_flags */
+	msec_t made_ms;          /* the wall clock */
+};
+
+struct handle {
+	struct list link; /* in file->handles */
+	struct file *file;
+	struct content content;
+	unsigned use_count;
+	pid_t opener; /* the process that opened it; 0: not known, or it can't write */
+	struct viewer viewer;
+	struct held_file held;
+	uint64_t first_owner; /* the lock owner of its first WRITE or FLUSH; 0: none yet */
+	struct node *runs;    /* held: the inode that execve(2) has opened by it; or NULL */
+	bool looks_truncated; /* to the next stat of its process: fs/file/view.h */
+	bool writable;
+	bool creates;       /* the file is unborn, and the commit of this handle makes it */
+	msec_t written_ms;  /* the wall clock at the last write, or at open */
+	msec_t read_ms;     /* loop time of open(2), or of the last read */
+	msec_t dirty_ms;    /* loop time of the first write that no commit has taken; 0: none */
+	bool lost;          /* opened in a session that has expired */
+	bool released;      /* by the kernel */
+	bool hidden;        /* made in a mode directory, and not revealed yet */
+	int error;          /* of a failed commit, until a FLUSH reports it */
+	size_t accounted;   /* its part of files->dirty_size */
+	zxid_t moved_mzxid; /* of the copy of its base that an own rename has made; or 0 */
+	struct heap_entry idle;
+	/* The commit: fs/file/commit.h. */
+	struct list queued; /* in file->queue */
+	uint64_t turn;      /* files->queued_count when it was queued */
+	struct list released_link;
+	struct list waiting;      /* for the commit that is queued or under way */
+	struct list waiting_next; /* for the commit after that */
+	struct buf sent;
+	int32_t sent_version;
+	unsigned losses; /* of connections that carried the commit under way */
+	char *sent_path; /* while something is in flight */
+	bool sent_create;
+	bool unlocked;   /* a lock of this mount has ended while the commit under way was late */
+	bool fsync_told; /* that it is late: the same failure isn't reported again */
+	bool late;  /* no server for the timeout: nobody waits for the commit under way any more */
+	bool retry; /* the commit under way waits for room in the client's queue */
+};
+
+/* ---- files ---- */
+
+/* The file of a node, made if need be. */
+struct file *file_of(struct fs *fs, struct node *node);
+void file_hold(struct file *file);
+void file_drop(struct file *file); /* frees it if nothing needs it */
+
+/* The error that fsync has to report, which is forgotten by this, for close(2) too. */
+int file_take_error(struct file *file);
+
+/* The end of being unborn: the file is on the server, or never will be. */
+void file_born(struct file *file, zxid_t czxid);
+void file_stillborn(struct file *file);
+
+/* The file is unlinked, and holds that value (or NULL: none that is known) from now on. */
+void file_leave(struct file *file, struct value *remains);
+
+/* The newest version that a handle or the page cache has, or NULL. */
+struct value *file_newest_value(const struct file *file);
+
+/* Take an unborn file from the list of its directory: it is born, or gone. */
+void file_leave_dir(struct file *file);
+
+/* ---- handles ---- */
+
+struct handle *handle_new(struct file *file, int open_flags, pid_t opener);
+void handle_hold(struct handle *handle);
+void handle_drop(struct handle *handle); /* frees it if nothing needs it */
+struct handle *handle_of(const struct fuse_file_info *fi);
+
+/* Whether the kernel has no other handle of the inode, and so can have no READ of it in flight. */
+bool handle_is_alone(const struct handle *handle);
+
+/* Whether the server lacks anything of it: bytes, a truncation, or the file itself. */
+bool handle_is_uncommitted(const struct handle *handle);
+
+/* Whether a commit of the handle is queued or under way. */
+bool handle_is_committing(const struct handle *handle);
+
+#endif

@@ -1,0 +1,150 @@
+#include "fs/file/holder.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+/* The lines that are needed come first: pos, flags, mnt_id, and since Linux 5.14 ino. */
+enum { TEXT_SIZE = 256, OCTAL = 8, DECIMAL = 10 };
+
+/* The flags that tell two opens of one file apart. */
+enum { TELLING_FLAGS = O_ACCMODE | O_APPEND };
+
+enum finding { FOUND_NONE, FOUND_HOLDER, FOUND_HIDDEN };
+
+struct search {
+	const struct held_file *file;
+	int flags_mask;
+	unsigned descriptor_count;
+};
+
+/* Read the beginning of a file of /proc as a string. 0 or a negative errno. */
+static int read_text(int dir, const char *path, char ret_text[TEXT_SIZE])
+{
+	int fd = openat(dir, path, O_RDONLY | O_CLOEXEC);
+	ssize_t size;
+	int error;
+
+	if (fd < 0)
+		return -errno;
+	size = read(fd, ret_text, TEXT_SIZE - 1);
+	error = size < 0 ? -errno : 0;
+	(void)close(fd); /* nothing was written */
+	ret_text[size < 0 ? 0 : size] = '\0';
+	return error;
+}
+
+pid_t holder_last_pid(void)
+{
+	char text[TEXT_SIZE] = "";
+	const char *last;
+
+	if (read_text(AT_FDCWD, "/proc/loadavg", text) != 0)
+		return 0;
+	last = strrchr(text, ' ');
+	return last ? (pid_t)strtol(last, NULL, DECIMAL) : 0;
+}
+
+/* A 32-bit kernel folds the two halves of an inode number into one. */
+static bool is_ino(uint64_t shown, uint64_t ino)
+{
+	return shown == ino || shown == (uint32_t)(ino ^ ino >> 32);
+}
+
+static enum finding look_at_descriptor(struct search *search, int dir, const char *name)
+{
+	char text[TEXT_SIZE] = "";
+	const char *flags;
+	const char *ino;
+	long differences;
+	int error;
+
+	if (++search->descriptor_count > HOLDER_DESCRIPTORS_MAX)
+		return FOUND_HOLDER; /* there may be one */
+	error = read_text(dir, name, text);
+	if (error == -ENOENT)
+		return FOUND_NONE; /* it was closed meanwhile */
+	flags = strstr(text, "\nflags:");
+	ino = strstr(text, "\nino:");
+	if (!flags || !ino)
+		return FOUND_HIDDEN;
+	if (!is_ino(strtoull(ino + strlen("\nino:"), NULL, DECIMAL), search->file->ino))
+		return FOUND_NONE;
+	differences = strtol(flags + strlen("\nflags:"), NULL, OCTAL) ^
+		      (search->file->flags & TELLING_FLAGS);
+	return differences & search->flags_mask ? FOUND_NONE : FOUND_HOLDER;
+}
+
+static enum finding look_at_process(struct search *search, pid_t process)
+{
+	enum finding finding = FOUND_NONE;
+	const struct dirent *entry;
+	char path[64];
+	DIR *dir;
+
+	(void)snprintf(path, sizeof(path), "/proc/%d/fdinfo", (int)process);
+	dir = opendir(path);
+	if (!dir)
+		return FOUND_HIDDEN;
+	while (finding == FOUND_NONE && (entry = readdir(dir))) {
+		if (entry->d_name[0] != '.')
+			finding = look_at_descriptor(search, dirfd(dir), entry->d_name);
+	}
+	(void)closedir(dir); /* nothing was written */
+	return finding;
+}
+
+bool holder_can_tell(void)
+{
+	static const struct held_file no_file;
+	struct search search = {.file = &no_file};
+
+	return look_at_process(&search, getpid()) != FOUND_HIDDEN;
+}
+
+/* Process ids are given out in a cycle. */
+static bool is_between(pid_t pid, pid_t after, pid_t last)
+{
+	return after <= last ? pid > after && pid <= last : pid > after || pid <= last;
+}
+
+/* A younger process that can't be looked at has ended, or belongs to another user. */
+static bool a_younger_may_hold(struct search *search)
+{
+	pid_t after = search->file->last_pid;
+	pid_t last = holder_last_pid();
+	const struct dirent *entry;
+	bool holds = false;
+	DIR *proc;
+
+	if (last == after)
+		return last == 0;
+	proc = opendir("/proc");
+	if (!proc)
+		return true;
+	while (!holds && (entry = readdir(proc))) {
+		pid_t pid = (pid_t)strtol(entry->d_name, NULL, DECIMAL);
+
+		if (pid > 0 && is_between(pid, after, last))
+			holds = look_at_process(search, pid) == FOUND_HOLDER;
+	}
+	(void)closedir(proc); /* nothing was written */
+	return holds;
+}
+
+bool holder_none_is_left(const struct held_file *file, pid_t closer, pid_t opener)
+{
+	struct search search = {.file = file, .flags_mask = TELLING_FLAGS};
+
+	if (opener != 0 && opener != closer && look_at_process(&search, opener) != FOUND_NONE)
+		return false;
+	if (look_at_process(&search, closer) != FOUND_NONE)
+		return false;
+	/* A child that is about to run another program has such descriptors for a moment only. */
+	search.flags_mask |= O_CLOEXEC;
+	return !a_younger_may_hold(&search);
+}

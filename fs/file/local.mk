@@ -1,0 +1,14 @@
+fs_libfs_a_SOURCES += \
+	%D%/access.c %D%/access.h \
+	%D%/commit.c %D%/commit.h \
+	%D%/content.c %D%/content.h \
+	%D%/draft.c %D%/draft.h \
+	%D%/file.c %D%/file.h \
+	%D%/handle.c %D%/handle.h \
+	%D%/holder.c %D%/holder.h \
+	%D%/open.c \
+	%D%/opener.c %D%/opener.h \
+	%D%/pages.c \
+	%D%/settle.c %D%/settle.h \
+	%D%/sync.c %D%/sync.h \
+	%D%/view.c %D%/view.h

@@ -1,0 +1,26 @@
+#ifndef FS_SETTLE_H
+#define FS_SETTLE_H
+
+#include "fs/file/handle.h"
+
+/*
+ * Settling: committing all that is uncommitted of a file, or of several, before
+ * something else is done. fs/file/file.h has the functions for other modules.
+ */
+
+/* ---- waiting for several things ---- */
+
+struct join;
+/* A join runs then after join_end, and a join_done for each join_wait. */
+struct join *join_begin(file_then_fn then, void *data);
+void join_wait(struct join *join);
+void join_done(void *join, int error); /* a file_then_fn; the first error counts */
+void join_end(struct join *join);
+
+/* Settle only what the process of this thread has written; all for thread 0. */
+void file_settle_of(struct file *file, pid_t thread, file_then_fn then, void *data);
+
+/* A lock ends now. Commits that are late must not be sent again after that. */
+void file_unlocked(struct fs *fs);
+
+#endif

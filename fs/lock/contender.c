@@ -1,0 +1,550 @@
+#include "fs/lock/contender.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+
+#include "fs/core/fs.h"
+#include "fs/core/name.h"
+#include "fs/core/reply.h"
+#include "fs/file/file.h"
+#include "src/base/assert.h"
+#include "src/base/log.h"
+#include "src/base/mem.h"
+#include "src/client/client.h"
+#include "src/zk/code.h"
+#include "src/zk/opcode.h"
+#include "src/zk/path.h"
+
+enum { ID_SIZE = 16, RETRY_MS = 200 };
+
+enum state { CREATING, LOOKING, WAITING, HELD, ENDING };
+
+struct contenders {
+	struct fs *fs;
+	struct list all;
+	uv_timer_t retry; /* for what could not be sent, or was without effect */
+};
+
+struct contender {
+	struct list link;
+	struct fs *fs;
+	enum state state;
+	char *lock; /* the znode that it contends for */
+	char id[2 * ID_SIZE + 1];
+	char *path;            /* its own znode's; NULL until that is known */
+	char *predecessor;     /* WAITING */
+	char *beside;          /* the name of the contender that it passes over, or NULL */
+	unsigned sharer_count; /* users beyond the first */
+	bool exclusive;
+	bool may_wait;
+	bool is_asking;       /* a request is in flight */
+	bool is_uncertain;    /* the answer to the create was lost */
+	bool must_look_again; /* the predecessor ended while a request was in flight */
+	bool is_lost;
+	int failed; /* an errno to tell when the timer runs */
+	char *who;
+	contender_then_fn then; /* NULL once it has run */
+	void *data;
+};
+
+static void act(struct contender *contender);
+
+static void contender_free(struct contender *contender)
+{
+	list_remove(&contender->link);
+	free(contender->lock);
+	free(contender->path);
+	free(contender->predecessor);
+	free(contender->beside);
+	free(contender->who);
+	free(contender);
+}
+
+static void tell(struct contender *contender, int error)
+{
+	contender_then_fn then = contender->then;
+
+	contender->then = NULL;
+	if (then)
+		then(contender->data, error);
+}
+
+/* Remove its znode, if it has one; then it is freed. */
+void contender_end(struct contender *contender)
+{
+	if (contender->sharer_count > 0) {
+		contender->sharer_count--;
+		return;
+	}
+	contender->then = NULL;
+	/* A create under way decides what there is to remove. */
+	if (contender->state == CREATING && contender->is_asking) {
+		contender->may_wait = false;
+		return;
+	}
+	contender->state = ENDING;
+	if (!contender->is_asking)
+		act(contender);
+}
+
+static void fail(struct contender *contender, int error)
+{
+	tell(contender, error);
+	contender_end(contender);
+}
+
+/* ---- the client ---- */
+
+static void on_retry(uv_timer_t *timer)
+{
+	contenders_resume(((struct contenders *)timer->data)->fs);
+}
+
+static void retry_in(struct contender *contender, uint64_t ms)
+{
+	/* Fails for a closing timer alone. */
+	(void)uv_timer_start(&contender->fs->contenders->retry, on_retry, ms, 0);
+}
+
+static void submit(struct contender *contender, struct zk_request *request,
+		   zk_client_on_reply *on_reply)
+{
+	uint64_t id;
+	int error;
+
+	request->session_bound = true;
+	contender->is_asking = true;
+	error = client_submit(contender->fs->client, request, on_reply, contender, &id);
+	if (!error)
+		return;
+	contender->is_asking = false;
+	if (error != -EAGAIN && contender->then)
+		contender->failed = error == -ESHUTDOWN ? EIO : -error;
+	/* Whoever has given up isn't told, but its znode must go as soon as there is a server. */
+	retry_in(contender, contender->failed ? 0 : RETRY_MS);
+}
+
+/*
+ * The part of each answer that is the same for all: false if it isn't the last one, or
+ * if the contender is at its end.
+ */
+static bool take_answer(struct contender *contender, const struct zk_reply *reply)
+{
+	if (reply->outcome == ZK_OUTCOME_LATE) {
+		/* The caller has waited long enough; what was sent goes on. */
+		tell(contender, ETIMEDOUT);
+		return false;
+	}
+	contender->is_asking = false;
+	if (reply->outcome == ZK_OUTCOME_EXPIRED) {
+		tell(contender, EIO);
+		contender_free(contender);
+		return false;
+	}
+	return true;
+}
+
+/* ---- CREATING ---- */
+
+static void on_created(const struct zk_reply *reply, void *data)
+{
+	struct contender *contender = data;
+	struct zk_create2_response created;
+	int error;
+
+	if (!take_answer(contender, reply))
+		return;
+	if (reply->outcome == ZK_OUTCOME_UNKNOWN) {
+		contender->is_uncertain = true;
+		contender->state = LOOKING;
+		act(contender);
+		return;
+	}
+	error = reply_errno(reply);
+	if (!error && !reply_created(reply, &created))
+		error = EIO;
+	if (error) {
+		tell(contender, reply->code == ZK_NOCHILDRENFOREPHEMERALS ? ENOLCK : error);
+		contender_free(contender);
+		return;
+	}
+	contender->path = bytes_dup(created.path);
+	contender->state = contender->then ? LOOKING : ENDING;
+	act(contender);
+}
+
+static void send_create(struct contender *contender)
+{
+	struct zk_request request;
+	char *path = mem_printf("%s%s%s%s", contender->lock,
+				strcmp(contender->lock, "/") == 0 ? "" : "/", contender->id,
+				contender->exclusive ? "__lock__" : "__rlock__");
+
+	zk_request_create(&request, bytes_of_text(path), bytes_of_text(contender->who),
+			  file_acls(contender->fs), ZK_EPHEMERAL_SEQUENTIAL, 0);
+	free(path);
+	submit(contender, &request, on_created);
+}
+
+/* ---- LOOKING ---- */
+
+/* The counter wraps, so the difference tells which was earlier. */
+static bool is_earlier(const struct contender_name *a, const struct contender_name *b)
+{
+	return (int32_t)((uint32_t)a->number - (uint32_t)b->number) < 0;
+}
+
+static bool holds_up(const struct contender_name *a, const struct contender_name *b)
+{
+	return is_earlier(a, b) && (a->exclusive || b->exclusive);
+}
+
+bool contender_waits(const struct contender_name *contender, const struct jute_strings *names)
+{
+	struct contender_name other;
+	struct bytes name;
+
+	for (size_t at = 0; jute_strings_next(names, &at, &name);)
+		if (name_parse_contender(name, &other) && holds_up(&other, contender))
+			return true;
+	return false;
+}
+
+struct found {
+	struct bytes own;    /* null: it isn't there */
+	struct bytes before; /* the last one that holds it up; null: none */
+	bool is_behind_writer;
+};
+
+static struct found find(const struct contender *contender, const struct jute_strings *names)
+{
+	struct found found = {.own = BYTES_NULL, .before = BYTES_NULL};
+	struct contender_name own = {0};
+	struct contender_name before = {0};
+	struct contender_name other;
+	struct bytes name;
+
+	for (size_t at = 0; jute_strings_next(names, &at, &name);)
+		if (bytes_size(name) > strlen(contender->id) &&
+		    memcmp(name.data, contender->id, strlen(contender->id)) == 0 &&
+		    name_parse_contender(name, &own))
+			found.own = name;
+	for (size_t at = 0; !bytes_is_null(found.own) && jute_strings_next(names, &at, &name);) {
+		if (!name_parse_contender(name, &other) || !holds_up(&other, &own) ||
+		    (contender->beside && bytes_equal_text(name, contender->beside)))
+			continue;
+		found.is_behind_writer |= other.exclusive;
+		if (bytes_is_null(found.before) || is_earlier(&before, &other)) {
+			found.before = name;
+			before = other;
+		}
+	}
+	return found;
+}
+
+static void take_list(struct contender *contender, const struct jute_strings *names)
+{
+	struct found found = find(contender, names);
+
+	if (bytes_is_null(found.own)) {
+		/* The contender's znode was never made; or somebody has removed it. */
+		free(contender->path);
+		contender->path = NULL;
+		if (contender->is_uncertain && contender->then) {
+			contender->is_uncertain = false;
+			contender->state = CREATING;
+			act(contender);
+		} else {
+			tell(contender, EIO);
+			contender_free(contender);
+		}
+		return;
+	}
+	contender->is_uncertain = false;
+	if (!contender->path)
+		contender->path = zk_path_join(bytes_of_text(contender->lock), found.own);
+	if (!contender->then) {
+		contender_end(contender);
+	} else if (bytes_is_null(found.before)) {
+		contender->state = HELD;
+		tell(contender, 0);
+	} else if (!contender->may_wait) {
+		fail(contender, EWOULDBLOCK);
+	} else if (contender->beside && found.is_behind_writer) {
+		fail(contender, EDEADLK);
+	} else {
+		free(contender->predecessor);
+		contender->predecessor = zk_path_join(bytes_of_text(contender->lock), found.before);
+		contender->state = WAITING;
+		act(contender);
+	}
+}
+
+static void on_list(const struct zk_reply *reply, void *data)
+{
+	struct contender *contender = data;
+	struct zk_get_children2_response list;
+	struct jute_reader body = reply->body;
+	int error;
+
+	if (!take_answer(contender, reply))
+		return;
+	error = reply_errno(reply);
+	if (!error) {
+		zk_get_children2_response_read(&body, &list);
+		error = body.error ? EIO : 0;
+	}
+	if (contender->state == ENDING)
+		act(contender); /* it was given up meanwhile */
+	else if (!error)
+		take_list(contender, &list.children);
+	else if (contender->then)
+		fail(contender, error == ENOENT ? ESTALE : error);
+	else if (reply->outcome == ZK_OUTCOME_REPLIED)
+		contender_free(contender); /* the file is gone, and so all in it */
+	else
+		retry_in(contender, RETRY_MS);
+}
+
+static void send_list(struct contender *contender)
+{
+	struct zk_request request;
+
+	zk_request_get_children2(&request, bytes_of_text(contender->lock), false);
+	submit(contender, &request, on_list);
+}
+
+/* After a lost answer the server must know all that the leader has done. */
+static void on_synced(const struct zk_reply *reply, void *data)
+{
+	struct contender *contender = data;
+
+	if (!take_answer(contender, reply))
+		return;
+	if (contender->state == ENDING)
+		contender->state = LOOKING; /* for what there is to remove */
+	send_list(contender);
+}
+
+static void look(struct contender *contender)
+{
+	struct zk_request request;
+
+	if (!contender->is_uncertain) {
+		send_list(contender);
+		return;
+	}
+	zk_request_sync(&request, bytes_of_text(contender->lock));
+	submit(contender, &request, on_synced);
+}
+
+/* ---- WAITING: a recursive watch tells of the end of the predecessor, or one of its own ---- */
+
+static void on_watched(const struct zk_reply *reply, void *data)
+{
+	struct contender *contender = data;
+
+	if (!take_answer(contender, reply))
+		return;
+	if (contender->state == ENDING || !contender->then) {
+		contender_end(contender);
+	} else if (reply->code == ZK_NOAUTH) {
+		/* No watch tells of a znode that this session may not read. */
+		retry_in(contender, RETRY_MS);
+	} else if (reply_errno(reply) || contender->must_look_again) {
+		contender->must_look_again = false;
+		contender->state = LOOKING;
+		act(contender);
+	}
+}
+
+static void wait(struct contender *contender)
+{
+	struct zk_request request;
+
+	/* getData: of a missing znode, exists would leave a watch for ever. */
+	zk_request_get_data(&request, bytes_of_text(contender->predecessor),
+			    contender->fs->znodes.one_shot);
+	submit(contender, &request, on_watched);
+}
+
+/* ---- ENDING ---- */
+
+static void on_deleted(const struct zk_reply *reply, void *data)
+{
+	struct contender *contender = data;
+
+	if (!take_answer(contender, reply))
+		return;
+	if (reply->outcome != ZK_OUTCOME_REPLIED || reply->code == ZK_THROTTLEDOP) {
+		retry_in(contender, RETRY_MS);
+		return;
+	}
+	if (reply->code != ZK_OK && reply->code != ZK_NONODE)
+		log_error("lock", "%s stays locked until this session ends: deleting %s: %s",
+			  contender->lock, contender->path, strerror(reply_errno(reply)));
+	contender_free(contender);
+}
+
+static void send_delete(struct contender *contender)
+{
+	struct zk_request request;
+
+	if (contender->is_lost || (!contender->path && !contender->is_uncertain)) {
+		contender_free(contender);
+		return;
+	}
+	if (!contender->path) {
+		contender->state = LOOKING; /* for what there is to remove */
+		look(contender);
+		return;
+	}
+	zk_request_delete(&request, bytes_of_text(contender->path), -1);
+	submit(contender, &request, on_deleted);
+}
+
+/* ---- all states ---- */
+
+/* Do what the state asks for. Nothing is in flight. It may free the contender. */
+static void act(struct contender *contender)
+{
+	ASSERT(!contender->is_asking);
+	switch (contender->state) {
+	case CREATING:
+		send_create(contender);
+		return;
+	case LOOKING:
+		look(contender);
+		return;
+	case WAITING:
+		wait(contender);
+		return;
+	case HELD:
+		return;
+	case ENDING:
+		send_delete(contender);
+		return;
+	}
+}
+
+static void make_id(struct contender *contender)
+{
+	uint8_t bytes[ID_SIZE];
+
+	ASSERT(getrandom(bytes, sizeof(bytes), 0) == sizeof(bytes));
+	for (size_t i = 0; i < ID_SIZE; i++)
+		(void)sprintf(contender->id + 2 * i, "%02x", bytes[i]);
+}
+
+struct contender *contender_new(struct fs *fs, const struct contest *contest,
+				contender_then_fn then, void *data)
+{
+	struct contender *contender = mem_zalloc(sizeof(*contender));
+
+	contender->fs = fs;
+	contender->state = CREATING;
+	contender->lock = bytes_dup(contest->path);
+	contender->exclusive = contest->exclusive;
+	contender->may_wait = contest->may_wait;
+	if (contest->beside)
+		contender->beside = bytes_dup(zk_path_name(contender_path(contest->beside)));
+	contender->who = mem_strdup(contest->who);
+	contender->then = then;
+	contender->data = data;
+	make_id(contender);
+	list_init(&contender->link);
+	list_append(&fs->contenders->all, &contender->link);
+	send_create(contender);
+	return contender;
+}
+
+struct bytes contender_path(const struct contender *contender)
+{
+	return bytes_of_text(contender->path);
+}
+
+struct contender *contender_share(struct contender *contender)
+{
+	ASSERT(contender->state == HELD);
+	contender->sharer_count++;
+	return contender;
+}
+
+bool contender_is_exclusive(const struct contender *contender)
+{
+	return contender->exclusive;
+}
+
+void contenders_deleted(struct fs *fs, struct bytes path)
+{
+	list_for_each_safe (&fs->contenders->all, at) {
+		struct contender *contender = list_item(at, struct contender, link);
+
+		if (contender->state != WAITING || !bytes_equal_text(path, contender->predecessor))
+			continue;
+		if (contender->is_asking) {
+			contender->must_look_again = true;
+			continue;
+		}
+		contender->state = LOOKING;
+		act(contender);
+	}
+}
+
+void contenders_resume(struct fs *fs)
+{
+	list_for_each_safe (&fs->contenders->all, at) {
+		struct contender *contender = list_item(at, struct contender, link);
+
+		int failed = contender->failed;
+
+		contender->failed = 0;
+		if (failed)
+			fail(contender, failed);
+		if (failed || contender->is_asking || contender->state == HELD)
+			continue;
+		if (contender->state == WAITING)
+			contender->state = LOOKING;
+		act(contender);
+	}
+}
+
+void contenders_session_lost(struct fs *fs)
+{
+	list_for_each_safe (&fs->contenders->all, at) {
+		struct contender *contender = list_item(at, struct contender, link);
+
+		contender->is_lost = contender->state == HELD;
+		/* What is in flight ends by itself, as EXPIRED. */
+		if (contender->is_asking || contender->is_lost)
+			continue;
+		tell(contender, EIO);
+		contender_free(contender);
+	}
+}
+
+/* ---- life ---- */
+
+struct contenders *contenders_new(struct fs *fs)
+{
+	struct contenders *contenders = mem_zalloc(sizeof(*contenders));
+
+	contenders->fs = fs;
+	list_init(&contenders->all);
+	(void)uv_timer_init(&fs->loop->uv, &contenders->retry); /* never fails */
+	contenders->retry.data = contenders;
+	return contenders;
+}
+
+void contenders_free(struct contenders *contenders)
+{
+	if (!contenders)
+		return;
+	list_for_each_safe (&contenders->all, at)
+		contender_free(list_item(at, struct contender, link));
+	contenders->fs->contenders = NULL;
+	uv_close((uv_handle_t *)&contenders->retry, loop_free_data);
+}

@@ -1,0 +1,520 @@
+/* Taking, converting and releasing locks. */
+#include "fs/lock/lock.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "fs/core/inval.h"
+#include "fs/core/reply.h"
+#include "fs/file/commit.h"
+#include "fs/file/settle.h"
+#include "fs/lock/lock_impl.h"
+#include "src/base/mem.h"
+#include "src/zk/code.h"
+
+static void contend_queued(struct file *file);
+
+static struct lock *find_in_state(const struct file *file, enum lock_state state)
+{
+	list_for_each (&file->locks, at) {
+		struct lock *lock = list_item(at, struct lock, link);
+
+		/* The analyzer doesn't see that a lock leaves the list before it is freed. */
+		if (lock->state == state) /* NOLINT(clang-analyzer-unix.Malloc) */
+			return lock;
+	}
+	return NULL;
+}
+
+static struct lock *find_held(const struct file *file, struct lock_owner owner)
+{
+	list_for_each (&file->locks, at) {
+		struct lock *lock = list_item(at, struct lock, link);
+
+		if (lock_is_owned_by(lock, owner) && lock_is_held(lock))
+			return lock;
+	}
+	return NULL;
+}
+
+static struct lock *find_awaited(const struct file *file, struct lock_owner owner)
+{
+	list_for_each (&file->locks, at) {
+		struct lock *lock = list_item(at, struct lock, link);
+
+		if (lock_is_owned_by(lock, owner) && !list_is_empty(&lock->callers))
+			return lock;
+	}
+	return NULL;
+}
+
+static void end(struct lock *lock)
+{
+	struct handle *handle = lock->handle;
+
+	list_remove(&lock->link);
+	if (lock->contender)
+		contender_end(lock->contender);
+	free(lock);
+	handle_drop(handle);
+}
+
+/* ---- who waits for a lock ---- */
+
+struct caller {
+	struct list link; /* in lock->callers */
+	struct lock *lock;
+	struct request *request; /* unanswered */
+};
+
+/*
+ * A wait for a lock lasts for as long as there is a server, unless the kernel ends a mount
+ * whose requests take too long.
+ */
+static void limit_wait(struct request *request)
+{
+	const struct fs *fs = request->fs;
+	uint64_t limit_ms = fs->wait_max_ms ? fs->wait_max_ms : UINT64_MAX;
+	uint64_t waited_ms = (uint64_t)(loop_now_ms(fs->loop) - request->begun_ms);
+
+	if (limit_ms != UINT64_MAX)
+		limit_ms = limit_ms > waited_ms ? limit_ms - waited_ms : 0;
+	if (!fs->session_live && !fs->options->hard && limit_ms > (uint64_t)fs->options->timeout_ms)
+		limit_ms = (uint64_t)fs->options->timeout_ms;
+	request_wait_at_most(request, limit_ms);
+}
+
+static struct request *caller_end(struct caller *caller)
+{
+	struct request *request = caller->request;
+
+	request->on_withdraw = NULL;
+	list_remove(&caller->link);
+	free(caller);
+	return request;
+}
+
+/* A signal, or no server for too long. In the other states, the next step ends the lock. */
+static void on_withdraw(struct request *request, int error)
+{
+	struct caller *caller = request->data;
+	struct lock *lock = caller->lock;
+
+	(void)error; /* the request is answered with it */
+	caller_end(caller);
+	if (list_is_empty(&lock->callers) && lock->state == LOCK_CONTENDING)
+		end(lock);
+}
+
+static void add_caller(struct lock *lock, struct request *request)
+{
+	struct caller *caller = mem_alloc(sizeof(*caller));
+
+	*caller = (struct caller){.lock = lock, .request = request};
+	list_append(&lock->callers, &caller->link);
+	request->data = caller;
+	request->on_withdraw = on_withdraw;
+	limit_wait(request);
+}
+
+static void answer(struct lock *lock, int error)
+{
+	list_for_each_safe (&lock->callers, at)
+		request_reply_error(caller_end(list_item(at, struct caller, link)), error);
+}
+
+/* End a lock that has failed, or that nobody waits for any more. */
+static bool give_up(struct lock *lock, int error)
+{
+	if (!error && !list_is_empty(&lock->callers))
+		return false;
+	answer(lock, error);
+	end(lock);
+	return true;
+}
+
+/* ---- releasing a lock ---- */
+
+struct releasing {
+	struct lock *lock;
+	struct request *request;     /* held; NULL: nobody waits */
+	struct fuse_file_info flush; /* of the request, if that is a FLUSH; else fh is 0 */
+};
+
+static void on_released(struct request *request, const struct zk_reply *reply, void *data)
+{
+	struct releasing *releasing = data;
+
+	(void)reply; /* without a server, the lock ends with the session at the latest */
+	/* The handle of a caller that has stopped waiting may be gone. */
+	if (releasing->flush.fh && !request->answered)
+		file_flush(request, &releasing->flush);
+	else
+		request_reply_error(request, 0);
+	request_drop(request);
+	free(releasing);
+}
+
+static void on_committed(void *data, int error)
+{
+	struct releasing *releasing = data;
+	struct request *request = releasing->request;
+	struct file *file = releasing->lock->handle->file;
+	struct zk_request exists;
+
+	(void)error; /* the file keeps it for fsync, and the handle for close */
+	file_hold(file);
+	file_unlocked(file->fs);
+	end(releasing->lock);
+	if (!request) {
+		free(releasing);
+	} else if (request->answered || !file->fs->session_live) {
+		on_released(request, NULL, releasing);
+	} else {
+		/* A session is answered in order, so by then the lock is free for all mounts. */
+		zk_request_exists(&exists, bytes_of_text(file->node->path), false);
+		request_submit(request, &exists, on_released, releasing);
+	}
+	contend_queued(file);
+	file_drop(file);
+}
+
+static void settle_process(struct file *file, pid_t process, struct join *join)
+{
+	if (process == 0)
+		return;
+	join_wait(join);
+	file_settle_of(file, process, join_done, join);
+}
+
+/* Commit what was written under a lock, end it, and answer. request and flush may be NULL. */
+static void release(struct lock *lock, struct request *request, const struct fuse_file_info *flush)
+{
+	struct releasing *releasing = mem_alloc(sizeof(*releasing));
+	struct join *join = join_begin(on_committed, releasing);
+
+	*releasing = (struct releasing){.lock = lock, .request = request};
+	if (flush)
+		releasing->flush = *flush;
+	if (request)
+		request_hold(request);
+	lock->state = LOCK_RELEASING;
+	join_wait(join);
+	handle_commit(lock->handle, join_done, join);
+	join_wait(join);
+	file_after_released(lock->handle->file->fs, join_done, join);
+	settle_process(lock->handle->file, lock->process, join);
+	if (lock->opener != lock->process)
+		settle_process(lock->handle->file, lock->opener, join);
+	join_end(join);
+}
+
+void lock_flush(struct request *request, struct fuse_file_info *fi)
+{
+	struct lock_owner owner = {.id = fi->lock_owner};
+	struct lock *lock = find_held(handle_of(fi)->file, owner);
+
+	if (lock)
+		release(lock, request, fi);
+	else
+		file_flush(request, fi);
+}
+
+static struct lock *find_of_handle(const struct handle *handle)
+{
+	list_for_each (&handle->file->locks, at) {
+		struct lock *lock = list_item(at, struct lock, link);
+
+		if (lock->handle == handle && lock->state == LOCK_HELD)
+			return lock;
+	}
+	return NULL;
+}
+
+void lock_release(const struct fuse_file_info *fi)
+{
+	for (struct lock *lock; (lock = find_of_handle(handle_of(fi)));)
+		release(lock, NULL, NULL);
+}
+
+/* ---- what a process has already ---- */
+
+/* Two open file descriptions exclude each other, in one process, too. */
+static bool has_rival_at(const struct lock *lock, const struct contender *contender)
+{
+	list_for_each (&lock->handle->file->locks, at) {
+		const struct lock *other = list_item(at, struct lock, link);
+
+		if (other->contender == contender &&
+		    other->owner.is_flock == lock->owner.is_flock &&
+		    other->owner.id != lock->owner.id)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * A contender of that type which the lock must not wait for: its owner's, or the one that its
+ * process has by the other system call.
+ */
+static struct contender *find_own(const struct lock *lock, bool exclusive)
+{
+	list_for_each (&lock->handle->file->locks, at) {
+		const struct lock *other = list_item(at, struct lock, link);
+		bool is_of_process = other->process && other->process == lock->process;
+
+		if (lock_is_held(other) && contender_is_exclusive(other->contender) == exclusive &&
+		    (lock_is_owned_by(other, lock->owner) ||
+		     (is_of_process && !has_rival_at(lock, other->contender))))
+			return other->contender;
+	}
+	return NULL;
+}
+
+/* ---- taking a lock ---- */
+
+static void grant(void *data, int error)
+{
+	struct lock *lock = data;
+	struct file *file = lock->handle->file;
+	struct lock *converted = find_held(file, lock->owner);
+
+	if (give_up(lock, lock->handle->lost ? EIO : error))
+		return;
+	lock->state = LOCK_HELD;
+	/* lseek(SEEK_END) goes by the size that the kernel has cached. */
+	inval_inode(file->fs, file->node->nodeid);
+	if (converted)
+		release(converted,
+			caller_end(list_item(list_first(&lock->callers), struct caller, link)),
+			NULL);
+	answer(lock, 0);
+}
+
+/* What others have written under the lock is read from now on, and written over, as in NFS. */
+static void refresh(struct lock *lock)
+{
+	lock->state = LOCK_REFRESHING;
+	if (find_held(lock->handle->file, lock->owner))
+		grant(lock, 0);
+	else
+		file_refresh(lock->handle, grant, lock);
+}
+
+static void on_contended(void *data, int error)
+{
+	struct lock *lock = data;
+	bool is_refused = error == EWOULDBLOCK || error == EDEADLK;
+	/* An exclusive lock stays so while a writer waits, which would else be next. */
+	struct contender *kept = is_refused ? find_own(lock, true) : NULL;
+
+	if (error)
+		lock->contender = kept ? contender_share(kept) : NULL;
+	if (!give_up(lock, kept ? 0 : error))
+		refresh(lock);
+}
+
+static void contend(struct lock *lock)
+{
+	struct file *file = lock->handle->file;
+	bool exclusive = lock->ranges.exclusive != 0;
+	struct contender *own = find_own(lock, exclusive);
+	struct contest contest = {
+		.path = bytes_of_text(file->node->path),
+		.exclusive = exclusive,
+		.may_wait = lock->may_wait,
+		.beside = find_own(lock, !exclusive),
+	};
+	char host[64] = "";
+	char *who;
+
+	if (give_up(lock, file->node->attached || file->node->former_of ? 0 : ESTALE))
+		return;
+	if (own) {
+		lock->contender = contender_share(own);
+		refresh(lock);
+		return;
+	}
+	(void)gethostname(host, sizeof(host) - 1); /* the name is for people alone */
+	contest.who = who = mem_printf("%s pid %d", host, (int)lock->process);
+	lock->state = LOCK_CONTENDING;
+	lock->contender = contender_new(file->fs, &contest, on_contended, lock);
+	free(who);
+}
+
+/* Releases go first: close(2) doesn't wait for them, and LOCK_NB behind it has to succeed. */
+static void contend_queued(struct file *file)
+{
+	struct lock *lock;
+
+	file_hold(file);
+	while (!find_in_state(file, LOCK_RELEASING) && (lock = find_in_state(file, LOCK_QUEUED)))
+		contend(lock);
+	file_drop(file);
+}
+
+static void on_settled(void *data, int error)
+{
+	struct lock *lock = data;
+
+	if (give_up(lock, error))
+		return;
+	lock->state = LOCK_QUEUED;
+	contend_queued(lock->handle->file);
+}
+
+static void take(struct request *request, struct handle *handle, const struct lock_call *call,
+		 struct lock_ranges ranges)
+{
+	struct file *file = handle->file;
+	struct lock *lock = mem_alloc(sizeof(*lock));
+
+	*lock = (struct lock){
+		.handle = handle,
+		.state = LOCK_SETTLING,
+		.owner = call->owner,
+		.ranges = ranges,
+		.may_wait = call->may_wait,
+		.process = process_of_thread(request->caller.thread).group,
+		.opener = process_of_thread(handle->viewer.thread).group,
+	};
+	handle_hold(handle);
+	list_init(&lock->callers);
+	list_append(&file->locks, &lock->link);
+	add_caller(lock, request);
+	/* A contender is a child of the file's znode, so that must be there. */
+	file_settle_of(file, file->unborn ? 0 : request->caller.thread, on_settled, lock);
+}
+
+void lock_made_by_name(struct fs *fs, const struct node *made, const struct viewer *caller)
+{
+	const char *suffix = strrchr(made->path, '.');
+	const struct node *node;
+
+	if (!suffix || strchr(suffix, '/') || (!node_is_dir(made) && strcmp(suffix, ".lock") != 0))
+		return;
+	node = node_of_path(fs, bytes_of(made->path, (size_t)(suffix - made->path)));
+	if (!node || !node->file)
+		return;
+	list_for_each (&node->file->handles, at) {
+		struct handle *handle = list_item(at, struct handle, link);
+
+		if (handle->writable && handle->content.was_read &&
+		    (handle->opener == 0 || opener_is_ancestor(handle->opener, caller->thread)))
+			content_doubt(&handle->content);
+	}
+}
+
+/* ---- asking for a lock again ---- */
+
+static void on_synced(struct request *request, const struct zk_reply *reply, void *data)
+{
+	(void)data;
+	if (reply_errno(reply))
+		request_reply_error(request, reply_errno(reply));
+}
+
+static void on_confirmed(struct request *request, const struct zk_reply *reply, void *data)
+{
+	(void)data;
+	request_reply_error(request, reply->code == ZK_NONODE ? EIO : reply_errno(reply));
+}
+
+/*
+ * A holder that asks for its lock again wants to know whether that is still so. Only the leader can
+ * tell: it may have ended the session of a mount that is cut off, and an operator may have deleted
+ * the contender. Half of the session's timeout leaves the caller time to stop before another can
+ * have the lock.
+ */
+static void confirm(struct request *request, const struct lock *lock)
+{
+	msec_t timeout_ms = zk_client_timeout_ms(client_session(request->fs->client));
+	struct zk_request sync;
+	struct zk_request exists;
+
+	zk_request_sync(&sync, contender_path(lock->contender));
+	zk_request_exists(&exists, contender_path(lock->contender), false);
+	sync.session_bound = exists.session_bound = true;
+	request_wait_at_most(request, (uint64_t)timeout_ms / 2);
+	request_hold(request);
+	request_submit(request, &sync, on_synced, NULL);
+	request_submit(request, &exists, on_confirmed, NULL);
+	request_drop(request);
+}
+
+/* ---- the system calls ---- */
+
+/* The owner has no lock of that type, and wants one. */
+static void ask(struct request *request, struct handle *handle, const struct lock_call *call,
+		struct lock_ranges ranges)
+{
+	struct lock *held = find_held(handle->file, call->owner);
+	struct lock *awaited = find_awaited(handle->file, call->owner);
+
+	if (!awaited) {
+		if (held && call->owner.is_flock && call->type == LOCK_TYPE_EXCLUSIVE)
+			release(held, NULL, NULL);
+		take(request, handle, call, ranges);
+	} else if (!call->may_wait) {
+		request_reply_error(request, EWOULDBLOCK);
+	} else if (awaited->may_wait && awaited->ranges.locked == ranges.locked &&
+		   awaited->ranges.exclusive == ranges.exclusive) {
+		add_caller(awaited, request);
+	} else {
+		request_reply_error(request, EDEADLK); /* another thread asks for another lock */
+	}
+}
+
+void lock_set(struct request *request, struct fuse_file_info *fi, const struct lock_call *call)
+{
+	struct handle *handle = handle_of(fi);
+	struct lock *held = find_held(handle->file, call->owner);
+	struct lock_ranges before = held ? held->ranges : (struct lock_ranges){0};
+	struct lock_ranges after = lock_ranges_set(before, call->range, call->type);
+
+	if (handle->lost && call->type != LOCK_TYPE_NONE) {
+		request_reply_error(request, EIO);
+	} else if (held && !after.locked) {
+		release(held, request, NULL);
+	} else if (!after.locked) {
+		request_reply_error(request, 0); /* another thread may wait for it, and goes on */
+	} else if (!held || lock_ranges_type(after) != lock_ranges_type(before)) {
+		ask(request, handle, call, after);
+	} else {
+		held->ranges = after;
+		if (call->range == LOCK_RANGE_WHOLE && !handle->file->unlinked)
+			confirm(request, held);
+		else
+			request_reply_error(request, 0);
+	}
+}
+
+/* ---- all locks of the mount ---- */
+
+void lock_connection_changed(struct fs *fs)
+{
+	list_for_each (&fs->files->all, at) {
+		struct file *file = list_item(at, struct file, link);
+
+		list_for_each (&file->locks, link) {
+			struct lock *lock = list_item(link, struct lock, link);
+
+			list_for_each (&lock->callers, caller)
+				limit_wait(list_item(caller, struct caller, link)->request);
+		}
+	}
+}
+
+void lock_free_all(struct fs *fs)
+{
+	list_for_each (&fs->files->all, at) {
+		struct file *file = list_item(at, struct file, link);
+
+		list_for_each_safe (&file->locks, link) {
+			list_remove(link);
+			free(list_item(link, struct lock, link));
+		}
+	}
+}

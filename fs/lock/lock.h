@@ -1,0 +1,77 @@
+#ifndef FS_LOCK_H
+#define FS_LOCK_H
+
+#include <stdbool.h>
+
+#include "fs/core/fs.h"
+#include "fs/core/request.h"
+#include "fs/lock/lock_range.h"
+
+/*
+ * Locks: flock(2), and fcntl(2) locks (fs/lock/lock_range.h), hold cluster-wide. Each is a
+ * contender of its own (fs/lock/contender.h), so those of one mount exclude each other
+ * as those of several do.
+ *
+ *  1. An owner is an open file description (flock, and F_OFD_SETLK), or a process
+ *     (fcntl), as the kernel names it. It has one lock of a file. For another type it
+ *     takes a second one, and releases the first when it has that: no writer comes in
+ *     between, and a failure leaves what it had. Only flock(LOCK_EX) releases first, as
+ *     Linux does.
+ *  2. A process that takes a file's lock in both ways, as mail programs do, doesn't
+ *     wait for itself.
+ *  3. What the owner has written to the file is committed before its lock is released.
+ *  4. A lock ends with the close of its descriptor, with its process, and with the
+ *     session; in the latter case its handle gives EIO from then on.
+ *  5. Taking a lock that the owner has already asks the ensemble whether it still has it.
+ */
+struct lock_owner {
+	bool is_flock;
+	uint64_t id; /* flock: the handle; fcntl: fi->lock_owner */
+};
+
+/* The arguments of flock(2) or fcntl(2). */
+struct lock_call {
+	struct lock_owner owner;
+	unsigned range; /* LOCK_RANGE_*, not empty */
+	enum lock_type type;
+	bool may_wait; /* false: EWOULDBLOCK if others have it */
+};
+
+/* Set the lock of an owner, and answer. */
+void lock_set(struct request *request, struct fuse_file_info *fi, const struct lock_call *call);
+
+/*
+ * The caller has made a directory, or a file with O_EXCL. A directory FILE.SUFFIX and a file
+ * FILE.lock are how sqlite3 -vfs unix-dotfile and mailboxes lock FILE. So the handles of FILE that
+ * the caller has open for reading and writing show the newest version next, as after a granted
+ * flock.
+ */
+void lock_made_by_name(struct fs *fs, const struct node *made, const struct viewer *caller);
+
+/* F_GETLK: which lock would keep an owner from having one of that type? */
+void lock_get(struct request *request, struct node *node, const struct lock_call *call);
+
+/*
+ * A close(2): the locks that a process has by fcntl end, after what it has written is
+ * committed; then FLUSH is answered as without them.
+ */
+void lock_flush(struct request *request, struct fuse_file_info *fi);
+
+/* The kernel releases a handle: so are the locks that were taken through it. */
+void lock_release(const struct fuse_file_info *fi);
+
+/*
+ * Whether the caller, or a process that it descends from, holds all locks that this mount has
+ * of the file and is not releasing. Then unlink(2) removes them together with it: lock_add_deletes
+ * adds them to a multi.
+ */
+bool lock_is_of(const struct node *node, const struct viewer *caller);
+void lock_add_deletes(const struct node *node, struct zk_request *request);
+
+/* The connection is lost, or back: how long callers wait depends on it. */
+void lock_connection_changed(struct fs *fs);
+
+/* The mount is ending, and its client is gone. */
+void lock_free_all(struct fs *fs);
+
+#endif

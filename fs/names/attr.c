@@ -1,0 +1,259 @@
+#include "fs/names/attr.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "fs/core/reply.h"
+#include "fs/events/change.h"
+#include "fs/file/file.h"
+#include "src/base/mem.h"
+#include "src/zk/code.h"
+
+/* How long the attributes of the root wait for a silent server. */
+enum { PATIENCE_MS = 1000 };
+
+/* A question about a node, which it holds: the caller may be gone before the answer comes. */
+struct query {
+	struct request *request;
+	struct node *node;
+	struct value *value; /* touch */
+};
+
+static struct query *query_begin(struct request *request, struct node *node)
+{
+	struct query *query = mem_zalloc(sizeof(*query));
+
+	query->request = request;
+	query->node = node;
+	request_hold(request);
+	node_hold(node);
+	return query;
+}
+
+static void query_end(struct query *query)
+{
+	struct request *request = query->request;
+
+	node_drop(request->fs, query->node);
+	value_drop(query->value);
+	request_drop(request);
+	free(query);
+}
+
+static void query_fail(struct query *query, int error)
+{
+	request_reply_error(query->request, error);
+	query_end(query);
+}
+
+/* ---- getattr ---- */
+
+static bool is_same_znode(const struct node *node, const struct znode *znode)
+{
+	return node->czxid == 0 || node->czxid == znode->stat.czxid;
+}
+
+static enum retry retry_of_caller(const struct request *request)
+{
+	struct fs *fs = request->fs;
+
+	return retry_of(&fs->retries, request->caller.thread, loop_now_ms(fs->loop));
+}
+
+static void on_replacement(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct query *query = data;
+	struct request *request = query->request;
+
+	/* A first try with O_CREAT needs ESTALE: with ENOENT the kernel would create nothing. */
+	if (code == ZK_NONODE && retry_of_caller(request) < RETRY_OF_OPEN)
+		error = ESTALE;
+	if (code == ZK_OK && znode_is_shown_as_dir(request->fs, znode))
+		error = ESTALE;
+	if (error) {
+		retry_end(&request->fs->retries, request->caller.thread);
+		query_fail(query, error);
+		return;
+	}
+	if (!query->node->file)
+		query->node->stat = znode->stat;
+	request_reply_attr(request, query->node);
+	query_end(query);
+}
+
+/* Show the file that has the name of a detached node now. */
+static void get_newest(struct request *request, struct node *node)
+{
+	znode_get_shown(request->fs, bytes_of_text(node->path), on_replacement,
+			query_begin(request, node));
+}
+
+/*
+ * A znode that was deleted or made anew is no longer this inode. ESTALE makes the
+ * kernel look the path up once more; a retry is shown the file that has the name now.
+ */
+static void get_gone(struct request *request, struct node *node)
+{
+	struct fs *fs = request->fs;
+
+	if (node->kind != NODE_FILE || node->is_misplaced) {
+		request_reply_error(request, ESTALE);
+	} else if (retry_of_caller(request) == RETRY_NONE) {
+		retry_begin(&fs->retries, request->caller.thread, RETRY_PERHAPS,
+			    loop_now_ms(fs->loop));
+		request_reply_error(request, ESTALE);
+	} else {
+		get_newest(request, node);
+	}
+}
+
+static void on_stat(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct query *query = data;
+	struct node *node = query->node;
+	bool is_gone = code == ZK_NONODE || (!error && !is_same_znode(node, znode));
+
+	/* An open file shows the attributes that it had. */
+	if (is_gone && !node->file)
+		get_gone(query->request, node);
+	else if (error && !is_gone)
+		request_reply_error(query->request, error);
+	else
+		request_reply_attr(query->request, node);
+	query_end(query);
+}
+
+static void give_as_known(struct request *request, int error)
+{
+	struct query *query = request->data;
+
+	request_reply_attr(request, query->node);
+}
+
+/*
+ * The kernel asks for the root's mode on the way to everything below it, and
+ * .zkfs/status must be readable while no server answers. So the root's
+ * attributes are those known last if the server is silent; only its times can be
+ * outdated, and the kernel doesn't cache them.
+ */
+static void get_root(struct request *request, struct node *root)
+{
+	struct query *query;
+
+	if (!request->fs->session_live) {
+		request_reply_attr(request, root);
+		return;
+	}
+	query = query_begin(request, root);
+	request->data = query;
+	request->on_withdraw = give_as_known;
+	request_wait_at_most(request, PATIENCE_MS);
+	znode_get(request->fs, bytes_of_text(root->path), ZNODE_STAT, on_stat, query);
+}
+
+void attr_get(struct request *request, struct node *node)
+{
+	node = request_follow(request, node);
+	if (node_is_root(node)) {
+		get_root(request, node);
+		return;
+	}
+	if (!node_has_znode(node) || file_is_unborn(node) || (!node->attached && node->file)) {
+		request_reply_attr(request, node);
+		return;
+	}
+	if (!node->attached) {
+		if (node->is_former)
+			get_newest(request, node);
+		else if (node->is_replaced)
+			request_reply_attr(request, node);
+		else
+			get_gone(request, node);
+		return;
+	}
+	znode_get(request->fs, bytes_of_text(node->path), ZNODE_STAT, on_stat,
+		  query_begin(request, node));
+}
+
+/* ---- setattr ---- */
+
+static void on_settled(void *data, int error)
+{
+	struct query *query = data;
+
+	if (error) {
+		query_fail(query, error);
+		return;
+	}
+	attr_get(query->request, query->node);
+	query_end(query);
+}
+
+static void on_touched(struct request *request, const struct zk_reply *reply, void *data)
+{
+	struct query *query = data;
+	struct fs *fs = request->fs;
+	struct bytes path = bytes_of_text(query->node->path);
+	int error = reply_errno(reply);
+
+	if (!error)
+		znode_set_replied(fs, path, value_data(query->value), reply);
+	change_own_end(fs, ZK_EVENT_NODE_DATA_CHANGED, path, !error);
+	/* Another client has just set the value, and so touched it. */
+	if (reply->code == ZK_BADVERSION)
+		znode_forget(fs, path, ZNODE_STAT | ZNODE_DATA);
+	on_settled(query, reply->code == ZK_BADVERSION ? 0 : error);
+}
+
+static void on_touch_value(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct query *query = data;
+	struct zk_request zk_request;
+	struct bytes path;
+
+	if (!error && !is_same_znode(query->node, znode))
+		error = ESTALE;
+	if (error) {
+		query_fail(query, error);
+		return;
+	}
+	path = bytes_of_text(query->node->path);
+	query->value = value_hold(znode->value);
+	zk_request_set_data(&zk_request, path, value_data(query->value), znode->stat.version);
+	change_own_begin(query->request->fs, ZK_EVENT_NODE_DATA_CHANGED, path);
+	request_submit(query->request, &zk_request, on_touched, query);
+}
+
+static void touch(void *data, int error)
+{
+	struct query *query = data;
+	struct request *request = query->request;
+
+	if (!file_settle_touched(query->node, &request->caller, on_settled, query))
+		znode_get(request->fs, bytes_of_text(query->node->path), ZNODE_DATA, on_touch_value,
+			  query);
+}
+
+void attr_set(struct request *request, struct node *node, const struct stat *attr, int to_set,
+	      struct fuse_file_info *fi)
+{
+	if (!node_has_znode(node)) {
+		request_reply_error(request, EPERM);
+		return;
+	}
+	/* A truncate(2) that meets a moved file has come by an outdated name. */
+	if (fi || !(to_set & FUSE_SET_ATTR_SIZE))
+		node = request_follow(request, node);
+	if (to_set & FUSE_SET_ATTR_SIZE) {
+		file_truncate(request, node, fi, attr->st_size);
+		return;
+	}
+	if (!node->attached && !node->file && !node->is_former) {
+		request_reply_error(request, ESTALE);
+		return;
+	}
+	if ((to_set & FUSE_SET_ATTR_MTIME_NOW) && node->attached)
+		file_after_released(request->fs, touch, query_begin(request, node));
+	else
+		attr_get(request, node);
+}

@@ -1,0 +1,595 @@
+#include "fs/names/dir.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "fs/core/name.h"
+#include "fs/core/place.h"
+#include "fs/file/file.h"
+#include "src/base/assert.h"
+#include "src/base/mem.h"
+#include "src/zk/code.h"
+#include "src/zk/path.h"
+
+enum {
+	/* The largest number of entries in an answer, whatever room the kernel has. */
+	DIR_WINDOW_MAX = 512,
+	/* Stats are asked for this many entries ahead of the reader, if few requests wait. */
+	DIR_AHEAD_MAX = 512,
+	DIR_AHEAD_PENDING_MAX = ZK_CLIENT_FLIGHT_MAX,
+	/* The smallest entry that the kernel is given: its header, and a name padded to 8 bytes. */
+	DIR_ENTRY_SIZE_MIN = 32,
+	/* "." and ".." come first. */
+	DIR_DOTS = 2,
+};
+
+enum entry_state { ENTRY_UNKNOWN, ENTRY_ASKED, ENTRY_KNOWN, ENTRY_GONE };
+
+struct entry {
+	char *name;    /* as shown; of a znode as it is, for there may be many */
+	bool is_znode; /* else type and inode are known from the beginning */
+	enum entry_state state;
+	mode_t type;
+	uint64_t ino;
+};
+
+/* A READDIR that waits for the types of the entries it will return. */
+struct reader {
+	struct list link;
+	struct request *request;
+	size_t size;
+	off_t offset;
+	size_t at;  /* the first entry that may still be unknown */
+	size_t end; /* more than this don't fit */
+};
+
+struct stream {
+	struct fs *fs;
+	struct node *dir;
+	struct entry *entries;
+	size_t count;
+	size_t capacity;
+	size_t asked; /* the entries before this one are asked for, or known */
+	size_t asking;
+	unsigned generation; /* of the snapshot */
+	int error;           /* of a question, until a READDIR reports it */
+	zxid_t czxid;        /* of the directory that was listed */
+	bool is_checked;     /* it is still there, though entries have gone */
+	bool is_checking;
+	bool was_read;
+	bool is_listing; /* counted in dir->lister_count */
+	bool released;
+	bool answering;
+	struct list readers;
+};
+
+/* A question about the Stat of an entry. */
+struct question {
+	struct stream *stream;
+	size_t index;
+	unsigned generation;
+	unsigned move_count; /* of the directory, when it was asked */
+};
+
+static struct stream *stream_of(const struct fuse_file_info *fi)
+{
+	return (struct stream *)(uintptr_t)fi->fh;
+}
+
+static void drop_entries(struct stream *stream)
+{
+	for (size_t i = 0; i < stream->count; i++)
+		free(stream->entries[i].name);
+	stream->count = 0;
+	stream->asked = 0;
+	stream->error = 0;
+	stream->generation++;
+}
+
+static void free_if_unused(struct stream *stream)
+{
+	if (!stream->released || stream->asking > 0 || !list_is_empty(&stream->readers))
+		return;
+	drop_entries(stream);
+	free(stream->entries);
+	node_drop(stream->fs, stream->dir);
+	free(stream);
+}
+
+/* The entry owns name. */
+static struct entry *add_entry(struct stream *stream, char *name)
+{
+	struct entry *entry;
+
+	if (stream->count == stream->capacity) {
+		stream->capacity = stream->capacity ? 2 * stream->capacity : 64;
+		stream->entries =
+			mem_realloc(stream->entries, stream->capacity * sizeof(*stream->entries));
+	}
+	entry = &stream->entries[stream->count++];
+	*entry = (struct entry){.name = name};
+	return entry;
+}
+
+static void add_known(struct stream *stream, const char *shown, mode_t type, uint64_t ino)
+{
+	struct entry *entry = add_entry(stream, mem_strdup(shown));
+
+	entry->state = ENTRY_KNOWN;
+	entry->type = type;
+	entry->ino = ino;
+}
+
+/* Whether the stream is still to be read on. inject.c waits for those who list a directory. */
+static void set_listing(struct stream *stream, bool is_listing)
+{
+	struct node *dir = stream->dir;
+
+	if (is_listing)
+		dir->listed_ms = loop_now_ms(stream->fs->loop);
+	if (is_listing && !stream->is_listing)
+		dir->lister_count++;
+	else if (!is_listing && stream->is_listing)
+		dir->lister_count--;
+	stream->is_listing = is_listing;
+}
+
+/* ---- the snapshot ---- */
+
+static uint64_t ino_of_kind(const struct stream *stream, enum node_kind kind)
+{
+	struct bytes path = bytes_of_text(stream->dir->path);
+	const struct node *node = node_of_key(stream->fs, kind, path, NULL);
+
+	return node ? node->ino : node_ino(kind, path, 0);
+}
+
+static void take_dots(struct stream *stream)
+{
+	const struct node *dir = stream->dir;
+	const struct node *parent = dir;
+
+	if (!node_is_root(dir) && dir->kind == NODE_DIR)
+		parent = node_of_path(stream->fs, zk_path_parent(bytes_of_text(dir->path)));
+	add_known(stream, ".", S_IFDIR, node_is_root(dir) ? FUSE_ROOT_ID : dir->ino);
+	add_known(stream, "..", S_IFDIR,
+		  !parent || node_is_root(parent) ? FUSE_ROOT_ID : parent->ino);
+}
+
+static void take_unborn(struct stream *stream)
+{
+	char shown[NAME_SIZE_MAX + 1];
+
+	for (struct node *node = file_unborn_first(stream->dir); node;
+	     node = file_unborn_next(stream->dir, node)) {
+		if (!node->attached || node->kind != NODE_FILE)
+			continue;
+		place_shown_name(stream->fs, bytes_of_text(node->path), shown);
+		add_known(stream, shown, S_IFREG, node->ino);
+	}
+}
+
+/* Where it is now: the directory may have been renamed through this mount. */
+static char *path_of(const struct stream *stream, struct bytes name)
+{
+	return zk_path_join(bytes_of_text(stream->dir->path), name);
+}
+
+/* Another client has made it too: it is listed already. */
+static bool is_unborn(const struct stream *stream, struct bytes name)
+{
+	const struct node *node;
+	char *path;
+
+	if (!file_unborn_first(stream->dir))
+		return false;
+	path = path_of(stream, name);
+	node = node_of_path(stream->fs, bytes_of_text(path));
+	free(path);
+	return node && node->kind == NODE_FILE && file_is_unborn(node);
+}
+
+static void take_children(struct stream *stream, const struct znode *znode)
+{
+	struct bytes name;
+
+	for (size_t at = 0; jute_strings_next(&znode->children, &at, &name);)
+		if (!name_is_contender(name) && !is_unborn(stream, name))
+			add_entry(stream, bytes_dup(name))->is_znode = true;
+}
+
+static void take_znode(struct stream *stream, const struct znode *znode)
+{
+	drop_entries(stream);
+	stream->czxid = znode->stat.czxid;
+	take_dots(stream);
+	if (znode->stat.data_length > 0)
+		add_known(stream, ".data", S_IFREG, ino_of_kind(stream, NODE_DATA));
+	take_unborn(stream);
+	take_children(stream, znode);
+}
+
+static void take_virtual(struct stream *stream)
+{
+	drop_entries(stream);
+	take_dots(stream);
+	if (stream->dir->kind == NODE_ZKFS) {
+		add_known(stream, "events", S_IFREG, ino_of_kind(stream, NODE_EVENTS));
+		add_known(stream, "status", S_IFREG, ino_of_kind(stream, NODE_STATUS));
+	}
+}
+
+/* ---- opendir ---- */
+
+struct opendir {
+	struct request *request;
+	struct stream *stream;
+	struct fuse_file_info fi;
+};
+
+static struct stream *stream_new(struct fs *fs, struct node *dir)
+{
+	struct stream *stream = mem_zalloc(sizeof(*stream));
+
+	stream->fs = fs;
+	stream->dir = dir;
+	node_hold(dir);
+	list_init(&stream->readers);
+	return stream;
+}
+
+static void stream_release(struct stream *stream)
+{
+	set_listing(stream, false);
+	stream->released = true;
+	free_if_unused(stream);
+}
+
+static void give_stream(struct request *request, struct stream *stream, struct fuse_file_info *fi)
+{
+	fi->fh = (uintptr_t)stream;
+	set_listing(stream, true);
+	if (!request_reply_open(request, fi))
+		stream_release(stream);
+}
+
+static void on_opened(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct opendir *opendir = data;
+	struct request *request = opendir->request;
+	struct stream *stream = opendir->stream;
+
+	if (error) {
+		request_reply_error(request, error);
+		stream_release(stream);
+	} else {
+		take_znode(stream, znode);
+		give_stream(request, stream, &opendir->fi);
+	}
+	request_drop(request);
+	free(opendir);
+}
+
+void dir_open(struct request *request, struct node *dir, struct fuse_file_info *fi)
+{
+	struct stream *stream;
+	struct opendir *opendir;
+
+	if (!dir->attached) {
+		request_reply_error(request, ESTALE);
+		return;
+	}
+	stream = stream_new(request->fs, dir);
+	if (dir->kind != NODE_DIR) {
+		take_virtual(stream);
+		give_stream(request, stream, fi);
+		return;
+	}
+	opendir = mem_alloc(sizeof(*opendir));
+	*opendir = (struct opendir){.request = request, .stream = stream, .fi = *fi};
+	request_hold(request);
+	znode_get(request->fs, bytes_of_text(dir->path), ZNODE_CHILDREN, on_opened, opendir);
+}
+
+void dir_release(struct request *request, struct fuse_file_info *fi)
+{
+	stream_release(stream_of(fi));
+	request_reply_error(request, 0);
+}
+
+/* ---- types ---- */
+
+static void answer_readers(struct stream *stream);
+
+static void settle_entry(struct stream *stream, struct entry *entry, struct bytes path,
+			 int32_t code, int error, const struct znode *znode)
+{
+	const struct node *node = node_of_path(stream->fs, path);
+	enum node_kind kind;
+
+	if (code == ZK_NONODE) {
+		entry->state = ENTRY_GONE;
+		return;
+	}
+	entry->state = ENTRY_KNOWN;
+	if (error == EACCES) {
+		/* Without READ its type isn't known: type stays 0 (DT_UNKNOWN). */
+		entry->ino = node_ino(NODE_FILE, path, 0);
+		return;
+	}
+	if (error) {
+		stream->error = error;
+		return;
+	}
+	/* A directory stays one until the kernel has forgotten it (namespace_node). */
+	if (node && node->czxid == znode->stat.czxid && node->kind == NODE_DIR)
+		kind = NODE_DIR;
+	else
+		kind = znode_is_shown_as_dir(stream->fs, znode) ? NODE_DIR : NODE_FILE;
+	entry->type = kind == NODE_DIR ? S_IFDIR : S_IFREG;
+	if (node && node->kind == kind && (node->czxid == znode->stat.czxid || node->czxid == 0))
+		entry->ino = node->ino;
+	else
+		entry->ino = node_ino_of_znode(znode, path, znode->stat.czxid);
+}
+
+static void ask_entry(struct stream *stream, size_t index);
+
+/* The directory was renamed through this mount meanwhile: the entry is where that is now. */
+static bool has_moved(const struct question *question, int32_t code)
+{
+	return code == ZK_NONODE && question->move_count != question->stream->dir->move_count;
+}
+
+static void on_entry(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct question *question = data;
+	struct stream *stream = question->stream;
+
+	if (question->generation == stream->generation && has_moved(question, code)) {
+		ask_entry(stream, question->index);
+	} else if (question->generation == stream->generation) {
+		struct entry *entry = &stream->entries[question->index];
+		char *path = path_of(stream, bytes_of_text(entry->name));
+
+		settle_entry(stream, entry, bytes_of_text(path), code, error, znode);
+		free(path);
+	}
+	free(question);
+	stream->asking--;
+	answer_readers(stream);
+}
+
+static void ask_entry(struct stream *stream, size_t index)
+{
+	struct question *question = mem_alloc(sizeof(*question));
+	char *path = path_of(stream, bytes_of_text(stream->entries[index].name));
+
+	stream->entries[index].state = ENTRY_ASKED;
+	*question = (struct question){stream, index, stream->generation, stream->dir->move_count};
+	stream->asking++;
+	znode_get_shown(stream->fs, bytes_of_text(path), on_entry, question);
+	free(path);
+}
+
+/* Ask for all entries before end, and for as many more as keep the server busy. */
+static void ask_until(struct stream *stream, size_t end)
+{
+	size_t pending = zk_client_pending(client_session(stream->fs->client));
+	size_t last = pending < DIR_AHEAD_PENDING_MAX ? end + DIR_AHEAD_MAX : end;
+
+	while (stream->asked < last && stream->asked < stream->count) {
+		size_t index = stream->asked++;
+
+		if (stream->entries[index].state == ENTRY_UNKNOWN)
+			ask_entry(stream, index);
+	}
+}
+
+/* ---- readdir ---- */
+
+static void reader_free(struct reader *reader)
+{
+	list_remove(&reader->link);
+	request_drop(reader->request);
+	free(reader);
+}
+
+/* buf has room for a shown name. */
+static const char *shown_name(const struct stream *stream, const struct entry *entry, char *buf)
+{
+	if (!entry->is_znode)
+		return entry->name;
+	name_show(bytes_of_text(entry->name), node_is_root(stream->dir), buf);
+	return buf;
+}
+
+static void answer_reader(struct stream *stream, struct reader *reader)
+{
+	struct request *request = reader->request;
+	char *buf = mem_alloc(reader->size);
+	size_t used = 0;
+
+	for (size_t i = (size_t)reader->offset; i < reader->end && !request->answered; i++) {
+		const struct entry *entry = &stream->entries[i];
+		struct stat stat = {.st_ino = entry->ino, .st_mode = entry->type};
+		char shown[NAME_SIZE_MAX + 1];
+		size_t size;
+
+		if (entry->state == ENTRY_GONE)
+			continue;
+		ASSERT(entry->state == ENTRY_KNOWN);
+		size = fuse_add_direntry(request->fuse, buf + used, reader->size - used,
+					 shown_name(stream, entry, shown), &stat, (off_t)i + 1);
+		if (size > reader->size - used)
+			break;
+		used += size;
+	}
+	set_listing(stream, used > 0);
+	request_reply_data(request, buf, used);
+	free(buf);
+}
+
+/*
+ * Whether the types of all entries that are to be answered are known. Each that
+ * is gone is replaced by a later one, as an answer without any entry would end
+ * the listing.
+ */
+static bool is_ready(struct stream *stream, struct reader *reader)
+{
+	if (reader->end > stream->count)
+		reader->end = stream->count;
+	while (reader->at < reader->end) {
+		enum entry_state state = stream->entries[reader->at].state;
+
+		if (state != ENTRY_KNOWN && state != ENTRY_GONE)
+			return false;
+		reader->at++;
+		if (state == ENTRY_GONE && reader->end < stream->count)
+			reader->end++;
+	}
+	return true;
+}
+
+static void on_dir(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct stream *stream = data;
+
+	/* Not ENOENT: readdir(3) takes that for the end of the list. */
+	if (code == ZK_NONODE || (!error && znode->stat.czxid != stream->czxid))
+		error = ESTALE;
+	stream->error = error;
+	stream->is_checking = false;
+	stream->is_checked = true;
+	stream->asking--;
+	answer_readers(stream);
+}
+
+/*
+ * Where entries have gone, the directory itself may have: what is left of it is no list, as
+ * rsync --delete would take it for one.
+ */
+static bool must_check_dir(struct stream *stream, const struct reader *reader)
+{
+	bool has_gone = false;
+
+	for (size_t i = (size_t)reader->offset; i < reader->end; i++)
+		has_gone |= stream->entries[i].state == ENTRY_GONE;
+	if (!has_gone || stream->is_checked) {
+		stream->is_checked = false;
+		return false;
+	}
+	stream->is_checking = true;
+	stream->asking++;
+	znode_get(stream->fs, bytes_of_text(stream->dir->path), ZNODE_STAT, on_dir, stream);
+	return true;
+}
+
+/* False: the reader waits for the server. */
+static bool serve_reader(struct stream *stream, struct reader *reader)
+{
+	size_t end;
+	bool was_checked;
+
+	if (stream->is_checking)
+		return false;
+
+	do {
+		end = reader->end;
+		ask_until(stream, end);
+		if (stream->error) {
+			request_reply_error(reader->request, stream->error);
+			set_listing(stream, false);
+			stream->error = 0;
+			return true;
+		}
+		if (is_ready(stream, reader) && !must_check_dir(stream, reader)) {
+			answer_reader(stream, reader);
+			return true;
+		}
+		if (stream->is_checking)
+			return false;
+		was_checked = stream->is_checked; /* at once, by what is known */
+	} while (was_checked || reader->end > end);
+	return false;
+}
+
+static void answer_readers(struct stream *stream)
+{
+	/* A question that is answered at once comes back here from within ask_until. */
+	if (stream->answering)
+		return;
+	stream->answering = true;
+	list_for_each_safe (&stream->readers, at) {
+		struct reader *reader = list_item(at, struct reader, link);
+
+		if (serve_reader(stream, reader))
+			reader_free(reader);
+	}
+	stream->answering = false;
+	free_if_unused(stream);
+}
+
+static void begin_reading(struct stream *stream, struct request *request, size_t size, off_t offset)
+{
+	struct reader *reader = mem_zalloc(sizeof(*reader));
+	size_t begin = (size_t)offset < stream->count ? (size_t)offset : stream->count;
+	size_t room = size / DIR_ENTRY_SIZE_MIN + 1;
+
+	if (room > DIR_WINDOW_MAX)
+		room = DIR_WINDOW_MAX;
+	reader->request = request;
+	reader->size = size;
+	reader->offset = (off_t)begin;
+	reader->at = begin;
+	reader->end = stream->count - begin < room ? stream->count : begin + room;
+	list_init(&reader->link);
+	request_hold(request);
+	list_append(&stream->readers, &reader->link);
+	stream->was_read = true;
+	set_listing(stream, true);
+	answer_readers(stream);
+}
+
+struct rewinding {
+	struct stream *stream;
+	struct request *request;
+	size_t size;
+};
+
+static void on_rewound(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct rewinding *rewinding = data;
+	struct stream *stream = rewinding->stream;
+	struct request *request = rewinding->request;
+
+	if (error) {
+		request_reply_error(request, error);
+	} else {
+		take_znode(stream, znode);
+		begin_reading(stream, request, rewinding->size, 0);
+	}
+	stream->asking--;
+	request_drop(request);
+	free(rewinding);
+	free_if_unused(stream);
+}
+
+void dir_read(struct request *request, struct fuse_file_info *fi, size_t size, off_t offset)
+{
+	struct stream *stream = stream_of(fi);
+	struct rewinding *rewinding;
+
+	if (offset > 0 || !stream->was_read || stream->dir->kind != NODE_DIR) {
+		begin_reading(stream, request, size, offset);
+		return;
+	}
+	rewinding = mem_alloc(sizeof(*rewinding));
+	*rewinding = (struct rewinding){stream, request, size};
+	request_hold(request);
+	stream->asking++;
+	znode_get(stream->fs, bytes_of_text(stream->dir->path), ZNODE_CHILDREN, on_rewound,
+		  rewinding);
+}

@@ -1,0 +1,609 @@
+#include "fs/names/namespace.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#include "fs/core/inval.h"
+#include "fs/core/name.h"
+#include "fs/core/place.h"
+#include "fs/core/reply.h"
+#include "fs/events/change.h"
+#include "fs/file/file.h"
+#include "fs/lock/lock.h"
+#include "src/base/mem.h"
+#include "src/zk/code.h"
+#include "src/zk/path.h"
+
+/* The number of tries of an rmdir whose directory's data is changed meanwhile. */
+enum { RMDIR_TRIES_MAX = 5 };
+
+/* An operation on a name. It holds its request: an interrupted caller may be answered already. */
+struct op {
+	struct request *request;
+	struct fs *fs;
+	struct node *dir;
+	char *shown;
+	char *path; /* the znode's, once the place is known */
+	bool has_mode;
+	struct create_mode mode;
+	mode_t file_type; /* mknod */
+	struct fuse_file_info fi;
+	int tries;
+	place_then_fn on_place;
+};
+
+static struct op *op_begin(struct request *request, struct node *dir, const char *shown)
+{
+	struct op *op = mem_zalloc(sizeof(*op));
+
+	op->request = request;
+	op->fs = request->fs;
+	op->dir = dir;
+	op->shown = mem_strdup(shown);
+	request_hold(request);
+	node_hold(dir);
+	return op;
+}
+
+static void op_end(struct op *op)
+{
+	node_drop(op->fs, op->dir);
+	request_drop(op->request);
+	free(op->shown);
+	free(op->path);
+	free(op);
+}
+
+static void op_fail(struct op *op, int error)
+{
+	request_reply_error(op->request, error);
+	op_end(op);
+}
+
+static void op_entry(struct op *op, struct node *node)
+{
+	request_reply_entry(op->request, node);
+	op_end(op);
+}
+
+static void on_turn(void *data, int error)
+{
+	struct op *op = data;
+
+	place_find(op->fs, op->dir, op->shown, op->on_place, op);
+}
+
+/* Find the place of a name that is to be changed, after the files that were closed before. */
+static void op_change(struct op *op, place_then_fn on_place)
+{
+	op->on_place = on_place;
+	file_after_released(op->fs, on_turn, op);
+}
+
+static void op_take_place(struct op *op, const struct place *place)
+{
+	op->path = mem_strdup(place->path);
+	op->has_mode = place->has_mode;
+	op->mode = place->mode;
+}
+
+static struct bytes op_path(const struct op *op)
+{
+	return bytes_of_text(op->path);
+}
+
+/* ---- nodes of znodes ---- */
+
+bool namespace_is_dir(const struct fs *fs, const struct znode *znode)
+{
+	struct bytes path = bytes_of_text(znode->path);
+	const struct node *node = node_of_path(fs, path);
+
+	/* A directory stays one: rm -r must be able to finish with rmdir. */
+	if (node && node->kind == NODE_DIR && node->czxid == znode->stat.czxid)
+		return true;
+	return fs_is_root(fs, path) || znode_is_shown_as_dir(fs, znode);
+}
+
+struct node *namespace_node(struct fs *fs, const struct znode *znode)
+{
+	struct bytes path = bytes_of_text(znode->path);
+	struct node *node = node_of_path(fs, path);
+	enum node_kind kind = namespace_is_dir(fs, znode) ? NODE_DIR : NODE_FILE;
+
+	/* A znode that was made anew elsewhere is not the one that the handles have open. */
+	if (node && node->czxid && node->czxid != znode->stat.czxid && !node_is_root(node))
+		file_gone(node);
+	return node_get(fs, kind, path, NULL, znode->stat.czxid);
+}
+
+void namespace_retyped(struct fs *fs, struct bytes path)
+{
+	struct node *node = node_of_path(fs, path);
+	struct node *parent;
+	char shown[NAME_SIZE_MAX + 1];
+
+	if (!node || node_is_root(node))
+		return;
+	node_detach(fs, node);
+	parent = node_of_path_live(fs, zk_path_parent(path));
+	if (!parent)
+		return;
+	place_shown_name(fs, path, shown);
+	inval_entry(fs, parent->nodeid, shown);
+}
+
+/* ---- lookup ---- */
+
+static struct node *unborn_node(const struct fs *fs, enum node_kind kind, struct bytes path)
+{
+	struct node *node = node_of_key(fs, kind, path, NULL);
+
+	return node && file_is_unborn(node) ? node : NULL;
+}
+
+/*
+ * Below a mode directory a lookup finds nothing, so that names can be created,
+ * but for two cases: an ephemeral of this session, and a directory that is to
+ * hold another one (mkdir -p D/.container/a/b).
+ */
+static bool is_found_by_mode(const struct op *op, const struct znode *znode)
+{
+	session_id_t session_id = zk_client_session_id(client_session(op->fs->client));
+
+	if (op->mode.sequential)
+		return false;
+	if (op->mode.ephemeral)
+		return znode->stat.ephemeral_owner == session_id;
+	return op->mode.container && znode_is_shown_as_dir(op->fs, znode);
+}
+
+static void note_found(struct fs *fs, pid_t thread)
+{
+	msec_t now_ms = loop_now_ms(fs->loop);
+
+	if (retry_of(&fs->retries, thread, now_ms) == RETRY_OF_OPEN)
+		retry_begin(&fs->retries, thread, RETRY_FOUND, now_ms);
+}
+
+static void on_lookup_znode(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct op *op = data;
+	struct node *unborn = unborn_node(op->fs, NODE_FILE, op_path(op));
+
+	if (error && !unborn)
+		retry_end(&op->fs->retries, op->request->caller.thread);
+	if (!error && !namespace_is_dir(op->fs, znode))
+		note_found(op->fs, op->request->caller.thread);
+	if (unborn && error)
+		op_entry(op, unborn);
+	else if (error)
+		op_fail(op, error);
+	else if (op->has_mode && !is_found_by_mode(op, znode))
+		op_fail(op, ENOENT);
+	else
+		op_entry(op, namespace_node(op->fs, znode));
+}
+
+static void on_lookup_data(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct op *op = data;
+	struct node *unborn = unborn_node(op->fs, NODE_DATA, op_path(op));
+
+	if (unborn)
+		op_entry(op, unborn);
+	else if (error)
+		op_fail(op, error);
+	else if (znode->stat.data_length == 0 && (znode->known & ZNODE_DATA) &&
+		 znode->value->is_null)
+		op_fail(op, ENOENT);
+	else
+		op_entry(op, node_get(op->fs, NODE_DATA, op_path(op), NULL, 0));
+}
+
+static void lookup_znode(struct op *op)
+{
+	struct node *unborn = unborn_node(op->fs, NODE_FILE, op_path(op));
+
+	if (unborn && !op->has_mode)
+		op_entry(op, unborn);
+	else if (op->has_mode && !op->mode.ephemeral && !op->mode.container)
+		op_fail(op, ENOENT);
+	else
+		znode_get_shown(op->fs, op_path(op), on_lookup_znode, op);
+}
+
+static void on_lookup_place(void *data, int error, const struct place *place)
+{
+	struct op *op = data;
+	struct fs *fs = op->fs;
+
+	if (error) {
+		op_fail(op, error == EINVAL ? ENOENT : error);
+		return;
+	}
+	switch (place->kind) {
+	case PLACE_ZNODE:
+		op_take_place(op, place);
+		lookup_znode(op);
+		return;
+	case PLACE_DATA:
+		op_take_place(op, place);
+		znode_get(fs, op_path(op), ZNODE_DATA, on_lookup_data, op);
+		return;
+	case PLACE_MODE:
+		op_entry(op, node_get(fs, NODE_MODE, bytes_of_text(place->path), &place->mode, 0));
+		return;
+	case PLACE_ZKFS:
+		op_entry(op, node_get(fs, NODE_ZKFS, bytes_of_text(fs->root_path), NULL, 0));
+		return;
+	case PLACE_STATUS:
+		op_entry(op, node_get(fs, NODE_STATUS, bytes_of_text(fs->root_path), NULL, 0));
+		return;
+	case PLACE_EVENTS:
+		op_entry(op, node_get(fs, NODE_EVENTS, bytes_of_text(fs->root_path), NULL, 0));
+		return;
+	}
+}
+
+void namespace_lookup(struct request *request, struct node *dir, const char *shown)
+{
+	place_find(request->fs, dir, shown, on_lookup_place, op_begin(request, dir, shown));
+}
+
+/* ---- making ---- */
+
+/* Refuse a path that no znode can have; the server would do so after a round trip. */
+static int check_new_path(const struct place *place)
+{
+	if (place->kind != PLACE_ZNODE)
+		return place->kind == PLACE_DATA ? 0 : EPERM;
+	return zk_path_name_is_valid(zk_path_name(bytes_of_text(place->path))) ? 0 : EINVAL;
+}
+
+static void on_create_place(void *data, int error, const struct place *place)
+{
+	struct op *op = data;
+	struct create_mode mode = {0};
+
+	if (op->dir->kind == NODE_ZKFS)
+		error = EPERM;
+	if (!error)
+		error = check_new_path(place);
+	if (!error && place->has_mode)
+		mode = place->mode;
+	/* A container is made to hold children, so it is no file. */
+	if (!error && mode.container)
+		error = EPERM;
+	if (error) {
+		op_fail(op, error);
+		return;
+	}
+	file_create(op->request, op->dir, op->shown, bytes_of_text(place->path), &mode,
+		    op->file_type ? NULL : &op->fi);
+	op_end(op);
+}
+
+void namespace_create(struct request *request, struct node *dir, const char *shown,
+		      struct fuse_file_info *fi)
+{
+	struct op *op = op_begin(request, dir, shown);
+
+	op->fi = *fi;
+	op_change(op, on_create_place);
+}
+
+void namespace_mknod(struct request *request, struct node *dir, const char *shown, mode_t mode)
+{
+	struct op *op;
+
+	if (!S_ISREG(mode)) {
+		request_reply_error(request, EPERM);
+		return;
+	}
+	op = op_begin(request, dir, shown);
+	op->file_type = S_IFREG;
+	op_change(op, on_create_place);
+}
+
+static void on_made_dir(struct request *request, const struct zk_reply *reply, void *data)
+{
+	struct op *op = data;
+	struct fs *fs = op->fs;
+	struct zk_create2_response created = {.path = op_path(op)};
+	int error = reply_errno(reply);
+	struct node *node;
+
+	if (!error && !reply_created(reply, &created))
+		error = EIO;
+	if (error) {
+		change_own_end(fs, ZK_EVENT_NODE_CREATED, op_path(op), false);
+		op_fail(op, error);
+		return;
+	}
+	znode_created(fs, created.path, BYTES_NULL, &created.stat);
+	node = node_get(fs, NODE_DIR, created.path, NULL, created.stat.czxid);
+	node_hold(node);
+	change_own_end_as(fs, ZK_EVENT_NODE_CREATED, op_path(op), created.path, 0);
+	lock_made_by_name(fs, node, &request->caller);
+	request_reply_entry(request, node);
+	node_drop(fs, node);
+	op_end(op);
+}
+
+static void make_dir(struct op *op)
+{
+	struct zk_request zk_request;
+
+	zk_request_create(&zk_request, op_path(op), BYTES_NULL, file_acls(op->fs),
+			  name_mode_flags(&op->mode), op->mode.ttl_ms);
+	change_own_begin(op->fs, ZK_EVENT_NODE_CREATED, op_path(op));
+	request_submit(op->request, &zk_request, on_made_dir, op);
+}
+
+static void on_mkdir_place(void *data, int error, const struct place *place)
+{
+	struct op *op = data;
+
+	if (op->dir->kind == NODE_ZKFS)
+		error = EPERM;
+	if (!error)
+		error = check_new_path(place);
+	/* An ephemeral can't have children; .data is no znode of its own. */
+	if (!error && (place->kind == PLACE_DATA || (place->has_mode && place->mode.ephemeral)))
+		error = EPERM;
+	if (error) {
+		op_fail(op, error);
+		return;
+	}
+	op_take_place(op, place);
+	if (!op->has_mode)
+		op->mode = (struct create_mode){0};
+	make_dir(op);
+}
+
+void namespace_mkdir(struct request *request, struct node *dir, const char *shown)
+{
+	op_change(op_begin(request, dir, shown), on_mkdir_place);
+}
+
+/* ---- removing ---- */
+
+/*
+ * The quotas and the configuration of the ensemble. rm -rf of a mount must say that it leaves
+ * them, and what the servers answer (EINVAL) reads for it as "nothing there".
+ */
+static bool is_of_zookeeper(const struct place *place)
+{
+	return place->path && zk_path_is_system(bytes_of_text(place->path));
+}
+
+void namespace_unlinked(struct fs *fs, struct node *node)
+{
+	if (!node)
+		return;
+	node_hold(node);
+	file_unlinked(node);
+	node_detach(fs, node);
+	node_drop(fs, node);
+}
+
+/* The znode of path was deleted by this mount. */
+static void removed(struct fs *fs, struct bytes path)
+{
+	znode_deleted(fs, path);
+	namespace_unlinked(fs, node_of_key(fs, NODE_DATA, path, NULL));
+	namespace_unlinked(fs, node_of_path(fs, path));
+}
+
+/* A file has children only as contenders for its lock. */
+static int unlink_errno(int error)
+{
+	return error == ENOTEMPTY ? EBUSY : error;
+}
+
+static void on_unlinked(struct request *request, const struct zk_reply *reply, void *data)
+{
+	struct op *op = data;
+	int error = unlink_errno(reply_errno(reply));
+
+	if (!error)
+		removed(op->fs, op_path(op));
+	change_own_end(op->fs, ZK_EVENT_NODE_DELETED, op_path(op), !error);
+	op_fail(op, error);
+}
+
+static void on_unlinked_locked(struct request *request, const struct zk_reply *reply, void *data)
+{
+	struct op *op = data;
+	size_t at;
+	int32_t code;
+	int error = unlink_errno(reply_multi_errno(reply, &code, &at));
+
+	if (!error)
+		removed(op->fs, op_path(op));
+	change_own_end(op->fs, ZK_EVENT_NODE_DELETED, op_path(op), !error);
+	op_fail(op, error);
+}
+
+/* The holder removes file and lock at once, so that nobody else can have it in between. */
+static void unlink_locked(struct op *op, const struct node *node)
+{
+	struct zk_request zk_request;
+
+	zk_request_multi_begin(&zk_request);
+	lock_add_deletes(node, &zk_request);
+	zk_request_multi_delete(&zk_request, op_path(op), -1);
+	zk_request_multi_end(&zk_request);
+	change_own_begin(op->fs, ZK_EVENT_NODE_DELETED, op_path(op));
+	request_submit(op->request, &zk_request, on_unlinked_locked, op);
+}
+
+/* The node through which the caller has the znode's lock: node, a former inode, or NULL. */
+static const struct node *find_locked(const struct op *op, const struct node *node)
+{
+	const struct znode *znode = znode_peek(op->fs, op_path(op));
+
+	if (node && lock_is_of(node, &op->request->caller))
+		return node;
+	if (!znode)
+		return NULL;
+	list_for_each (&znode->formers, at) {
+		const struct node *former = list_item(at, struct node, former_link);
+
+		if (lock_is_of(former, &op->request->caller))
+			return former;
+	}
+	return NULL;
+}
+
+static void unlink_znode(struct op *op)
+{
+	struct node *node = node_of_path(op->fs, op_path(op));
+	const struct node *locked;
+	struct zk_request zk_request;
+
+	if (node && file_is_unborn(node)) {
+		namespace_unlinked(op->fs, node);
+		op_fail(op, 0);
+		return;
+	}
+	if (node && node_is_dir(node)) {
+		op_fail(op, EISDIR);
+		return;
+	}
+	locked = find_locked(op, node);
+	if (locked) {
+		unlink_locked(op, locked);
+		return;
+	}
+	zk_request_delete(&zk_request, op_path(op), -1);
+	change_own_begin(op->fs, ZK_EVENT_NODE_DELETED, op_path(op));
+	request_submit(op->request, &zk_request, on_unlinked, op);
+}
+
+static void on_data_removed(struct request *request, const struct zk_reply *reply, void *data)
+{
+	struct op *op = data;
+	struct fs *fs = op->fs;
+	int error = reply_errno(reply);
+
+	if (!error) {
+		znode_set_replied(fs, op_path(op), BYTES_NULL, reply);
+		namespace_unlinked(fs, node_of_key(fs, NODE_DATA, op_path(op), NULL));
+	}
+	change_own_end(fs, ZK_EVENT_NODE_DATA_CHANGED, op_path(op), !error);
+	op_fail(op, error);
+}
+
+static void unlink_data(struct op *op)
+{
+	struct node *unborn = unborn_node(op->fs, NODE_DATA, op_path(op));
+	struct zk_request zk_request;
+
+	if (unborn) {
+		namespace_unlinked(op->fs, unborn);
+		op_fail(op, 0);
+		return;
+	}
+	zk_request_set_data(&zk_request, op_path(op), BYTES_NULL, -1);
+	change_own_begin(op->fs, ZK_EVENT_NODE_DATA_CHANGED, op_path(op));
+	request_submit(op->request, &zk_request, on_data_removed, op);
+}
+
+static void on_unlink_place(void *data, int error, const struct place *place)
+{
+	struct op *op = data;
+
+	if (!error && place->kind != PLACE_ZNODE && place->kind != PLACE_DATA)
+		error = EPERM;
+	if (!error && is_of_zookeeper(place))
+		error = EPERM;
+	if (error) {
+		op_fail(op, error == EINVAL ? ENOENT : error);
+		return;
+	}
+	op_take_place(op, place);
+	if (place->kind == PLACE_DATA)
+		unlink_data(op);
+	else
+		unlink_znode(op);
+}
+
+void namespace_unlink(struct request *request, struct node *dir, const char *shown)
+{
+	op_change(op_begin(request, dir, shown), on_unlink_place);
+}
+
+static void on_rmdir_stat(void *data, int32_t code, int error, struct znode *znode);
+
+static void on_rmdir_done(struct request *request, const struct zk_reply *reply, void *data)
+{
+	struct op *op = data;
+	int error = reply_errno(reply);
+
+	if (!error)
+		removed(op->fs, op_path(op));
+	change_own_end(op->fs, ZK_EVENT_NODE_DELETED, op_path(op), !error);
+	if (reply->code == ZK_BADVERSION && ++op->tries < RMDIR_TRIES_MAX) {
+		znode_forget(op->fs, op_path(op), ZNODE_STAT | ZNODE_DATA);
+		znode_get(op->fs, op_path(op), ZNODE_STAT, on_rmdir_stat, op);
+		return;
+	}
+	op_fail(op, error);
+}
+
+/* With the version, a directory that has got data since is not deleted. */
+static void on_rmdir_stat(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct op *op = data;
+	struct zk_request zk_request;
+
+	if (!error && znode->stat.data_length > 0)
+		error = ENOTEMPTY;
+	if (error) {
+		op_fail(op, error);
+		return;
+	}
+	zk_request_delete(&zk_request, op_path(op), znode->stat.version);
+	change_own_begin(op->fs, ZK_EVENT_NODE_DELETED, op_path(op));
+	request_submit(op->request, &zk_request, on_rmdir_done, op);
+}
+
+static void on_rmdir_settled(void *data, int error)
+{
+	struct op *op = data;
+
+	if (error)
+		op_fail(op, error);
+	else
+		znode_get(op->fs, op_path(op), ZNODE_STAT, on_rmdir_stat, op);
+}
+
+static void on_rmdir_place(void *data, int error, const struct place *place)
+{
+	struct op *op = data;
+	struct node *node;
+
+	if (!error && (place->kind != PLACE_ZNODE || is_of_zookeeper(place)))
+		error = EPERM;
+	if (error) {
+		op_fail(op, error == EINVAL ? ENOENT : error);
+		return;
+	}
+	op_take_place(op, place);
+	node = node_of_path(op->fs, op_path(op));
+	if (node && !node_is_dir(node))
+		op_fail(op, ENOTDIR);
+	else if (node)
+		/* Unborn files in it are made now, and so make the rmdir fail. */
+		file_settle_dir(node, on_rmdir_settled, op);
+	else
+		on_rmdir_settled(op, 0);
+}
+
+void namespace_rmdir(struct request *request, struct node *dir, const char *shown)
+{
+	op_change(op_begin(request, dir, shown), on_rmdir_place);
+}

@@ -1,0 +1,40 @@
+#ifndef FS_NAMESPACE_H
+#define FS_NAMESPACE_H
+
+#include "fs/core/request.h"
+
+/*
+ * Names: looking up, making, removing and renaming. Each function takes over a
+ * request that has been begun and names the directories whose locks its caller
+ * holds.
+ *
+ * The server decides whether a name is there, and whether a directory is empty.
+ * Nothing is ever removed recursively.
+ */
+void namespace_lookup(struct request *request, struct node *dir, const char *shown);
+void namespace_create(struct request *request, struct node *dir, const char *shown,
+		      struct fuse_file_info *fi);
+void namespace_mknod(struct request *request, struct node *dir, const char *shown, mode_t mode);
+void namespace_mkdir(struct request *request, struct node *dir, const char *shown);
+void namespace_unlink(struct request *request, struct node *dir, const char *shown);
+void namespace_rmdir(struct request *request, struct node *dir, const char *shown);
+
+/* In rename.c. */
+void namespace_rename(struct request *request, struct node *dir, const char *shown,
+		      struct node *to_dir, const char *to_shown, unsigned flags);
+
+/* In rename_tree.c: the rename of a directory, once both places are known. */
+void namespace_rename_tree(struct request *request, struct bytes from, struct bytes to,
+			   bool no_replace);
+
+/* The node has lost its name by an own unlink or rename. NULL is fine. */
+void namespace_unlinked(struct fs *fs, struct node *node);
+
+/* The type of a znode on this mount, and its node; the parts that tell the type are known. */
+bool namespace_is_dir(const struct fs *fs, const struct znode *znode);
+struct node *namespace_node(struct fs *fs, const struct znode *znode);
+
+/* The node of path no longer fits its znode: detach it, so that the kernel looks it up again. */
+void namespace_retyped(struct fs *fs, struct bytes path);
+
+#endif

@@ -1,0 +1,626 @@
+/*
+ * rename(2) of a file, as one multi:
+ *
+ *	target        operations
+ *	------        ----------
+ *	absent        create target with the value and the ACL, delete source
+ *	a file        set target to the value, delete source
+ *	a file with   delete target, create it with the value and the ACL, delete source:
+ *	more readers  a multi can't hold a setACL (fs/names/protect.h)
+ *	.data of D    set D to the value, delete source
+ *	in a mode     create as the mode says, delete source
+ *
+ * Before the source is deleted, a witness is created and deleted where the target can have one
+ * (fs/core/witness.h).
+ *
+ * The delete names the version of the value that was read. Whoever is faster
+ * makes the whole fail, and it begins anew with what is there then:
+ *
+ *	find both places -> settle the source -> read the source -> look at the target
+ *	     -> read the source's ACL -> unless that is public, an existing target's -> multi
+ *
+ * A directory goes to rename_tree.c. What doesn't go this way is EXDEV: mv(1)
+ * copies then. If that copy would have more readers, it is EACCES.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "fs/core/inval.h"
+#include "fs/core/name.h"
+#include "fs/core/place.h"
+#include "fs/core/reply.h"
+#include "fs/core/witness.h"
+#include "fs/events/change.h"
+#include "fs/file/file.h"
+#include "fs/names/namespace.h"
+#include "fs/names/protect.h"
+#include "src/base/assert.h"
+#include "src/base/mem.h"
+#include "src/zk/code.h"
+#include "src/zk/path.h"
+
+enum { RENAME_TRIES_MAX = 5, WITNESS_OPERATIONS = 2 };
+
+enum target {
+	TARGET_ABSENT,
+	TARGET_FILE,
+	TARGET_EXPOSED, /* a file with more readers than the source has */
+	TARGET_DATA,
+	TARGET_MODE,
+};
+
+struct renaming {
+	struct request *request;
+	struct fs *fs;
+	struct node *to_dir; /* held */
+	char *to_shown;
+	bool no_replace;
+	char *from;          /* the source's path */
+	struct node *source; /* held; NULL if the kernel holds none */
+	char *to;            /* the target's path; in a sequential mode without the digits */
+	enum target target;
+	struct create_mode mode;
+	struct value *value; /* of the source */
+	struct zk_stat stat; /* the source's */
+	bool has_witness;    /* in the multi that was sent last */
+	bool omits_witness;  /* the server has refused it */
+	size_t source_at;    /* the position of the source's delete in that multi */
+	struct buf acl_memory;
+	struct zk_acls acls; /* the source's */
+	bool must_copy;      /* no multi can do it */
+	int tries;
+	unsigned losses; /* of connections that carried the multi */
+};
+
+static void begin_anew(struct renaming *renaming);
+
+static struct bytes from_path(const struct renaming *renaming)
+{
+	return bytes_of_text(renaming->from);
+}
+
+static struct bytes to_path(const struct renaming *renaming)
+{
+	return bytes_of_text(renaming->to);
+}
+
+static void release(struct renaming *renaming)
+{
+	struct fs *fs = renaming->fs;
+
+	if (renaming->source)
+		node_drop(fs, renaming->source);
+	node_drop(fs, renaming->to_dir);
+	value_drop(renaming->value);
+	buf_release(&renaming->acl_memory);
+	request_drop(renaming->request);
+	free(renaming->to_shown);
+	free(renaming->from);
+	free(renaming->to);
+	free(renaming);
+}
+
+static void finish(struct renaming *renaming, int error)
+{
+	request_reply_error(renaming->request, error);
+	release(renaming);
+}
+
+/* ---- after the multi ---- */
+
+static enum zk_event_type target_event(const struct renaming *renaming)
+{
+	bool sets = renaming->target == TARGET_FILE || renaming->target == TARGET_DATA;
+
+	return sets ? ZK_EVENT_NODE_DATA_CHANGED : ZK_EVENT_NODE_CREATED;
+}
+
+/* Move the source's node to the target. The node that was there has no name any more. */
+static void move_node(struct renaming *renaming, struct bytes path, zxid_t czxid)
+{
+	struct fs *fs = renaming->fs;
+	struct node *replaced = renaming->target == TARGET_DATA
+					? node_of_key(fs, NODE_DATA, path, NULL)
+					: node_of_path(fs, path);
+
+	if (replaced != renaming->source)
+		namespace_unlinked(fs, replaced);
+	if (!renaming->source)
+		return;
+	switch (renaming->target) {
+	case TARGET_ABSENT:
+	case TARGET_FILE:
+	case TARGET_EXPOSED:
+		node_move(fs, renaming->source, path, czxid);
+		return;
+	case TARGET_MODE:
+		if (!renaming->mode.sequential) {
+			node_move(fs, renaming->source, path, czxid);
+			break;
+		}
+		/* The name that the kernel has it under is free for the next file. */
+		if (renaming->source->file)
+			file_move(renaming->source, node_get(fs, NODE_FILE, path, NULL, czxid));
+		node_detach(fs, renaming->source);
+		renaming->source->is_misplaced = true;
+		break;
+	case TARGET_DATA:
+		/* The inode of a file can't become that of .data. */
+		namespace_unlinked(fs, renaming->source);
+		renaming->source->is_misplaced = true;
+		break;
+	}
+	/* ESTALE tells the kernel at once that the entry is outdated, and this removes it. */
+	inval_inode(fs, renaming->source->nodeid);
+	inval_entry(fs, renaming->to_dir->nodeid, renaming->to_shown);
+}
+
+/* The path of the znode that a sequential create has made. */
+static char *read_created_path(const struct zk_reply *reply)
+{
+	struct jute_reader body = reply->body;
+	struct zk_create2_response created2 = {0};
+	struct zk_path_record created = {0};
+	struct zk_multi_header header;
+
+	zk_multi_header_read(&body, &header);
+	if (header.type == ZK_OP_CREATE2) {
+		zk_create2_response_read(&body, &created2);
+		created.path = created2.path;
+	} else {
+		zk_path_record_read(&body, &created);
+	}
+	return body.error || bytes_is_null(created.path) ? NULL : bytes_dup(created.path);
+}
+
+static void target_set(struct renaming *renaming, const struct zk_reply *reply)
+{
+	struct fs *fs = renaming->fs;
+	struct zk_reply set = *reply;
+	struct zk_multi_header header;
+	struct zk_stat stat = {0};
+
+	zk_multi_header_read(&set.body, &header);
+	(void)reply_stat(&set, &stat); /* czxid 0: not known */
+	znode_set_replied(fs, to_path(renaming), value_data(renaming->value), &set);
+	file_renamed(renaming->source, renaming->value, stat.mzxid);
+	move_node(renaming, to_path(renaming), stat.czxid);
+	change_own_end(fs, ZK_EVENT_NODE_DELETED, from_path(renaming), true);
+	change_own_end(fs, ZK_EVENT_NODE_DATA_CHANGED, to_path(renaming), true);
+	/* The Stat in the reply does not show the witness yet. */
+	if (renaming->has_witness)
+		znode_forget(fs, to_path(renaming), ZNODE_STAT);
+}
+
+/* The target has the source's ACL, so whether it may be read isn't known: nothing is kept. */
+static void target_created(struct renaming *renaming, const struct zk_reply *reply)
+{
+	struct fs *fs = renaming->fs;
+	zxid_t czxid = reply->outcome == ZK_OUTCOME_REPLIED ? reply->zxid : reply->stat.czxid;
+	char *asked = renaming->to;
+	char *given = renaming->mode.sequential ? read_created_path(reply) : NULL;
+
+	renaming->to = given ? given : mem_strdup(asked);
+	if (renaming->target == TARGET_EXPOSED)
+		znode_deleted(fs, to_path(renaming));
+	znode_forget(fs, to_path(renaming), ZNODE_STAT | ZNODE_DATA);
+	if (renaming->value->size == 0)
+		znode_made_as_file(fs, to_path(renaming), czxid);
+	znode_listed_anew(fs, to_path(renaming));
+	file_renamed(renaming->source, renaming->value, czxid);
+	move_node(renaming, to_path(renaming), czxid);
+	change_own_end(fs, ZK_EVENT_NODE_DELETED, from_path(renaming), true);
+	if (renaming->target == TARGET_EXPOSED)
+		change_own_end(fs, ZK_EVENT_NODE_DELETED, to_path(renaming), true);
+	change_own_end_as(fs, ZK_EVENT_NODE_CREATED, bytes_of_text(asked), to_path(renaming),
+			  czxid);
+	free(asked);
+}
+
+/* The nodes are moved before events of later changes come, which are about the new ones. */
+static void renamed(struct renaming *renaming, const struct zk_reply *reply)
+{
+	znode_deleted(renaming->fs, from_path(renaming));
+	if (target_event(renaming) == ZK_EVENT_NODE_CREATED)
+		target_created(renaming, reply);
+	else
+		target_set(renaming, reply);
+	/* Others may just have made a directory of the source, or of the target. */
+	if (renaming->source && renaming->source->attached &&
+	    (renaming->value->is_null || renaming->target == TARGET_FILE))
+		change_check_type(renaming->fs, renaming->source);
+	finish(renaming, 0);
+}
+
+/* Whether the multi failed by a change. Operation 0 is on the target. */
+static bool is_worth_another_try(const struct renaming *renaming, int32_t code, size_t at)
+{
+	if (renaming->tries >= RENAME_TRIES_MAX)
+		return false;
+	if (at == renaming->source_at)
+		return code == ZK_BADVERSION;
+	return (renaming->target == TARGET_ABSENT && code == ZK_NODEEXISTS) ||
+	       ((renaming->target == TARGET_FILE || renaming->target == TARGET_EXPOSED) &&
+		code == ZK_NONODE);
+}
+
+static void on_multi(struct request *request, const struct zk_reply *reply, void *data)
+{
+	struct renaming *renaming = data;
+	struct fs *fs = renaming->fs;
+	int32_t code;
+	size_t at;
+	int error = reply_multi_errno(reply, &code, &at);
+
+	if (!error) {
+		renamed(renaming, reply);
+		return;
+	}
+	change_own_end(fs, ZK_EVENT_NODE_DELETED, from_path(renaming), false);
+	change_own_end(fs, target_event(renaming), to_path(renaming), false);
+	if (renaming->target == TARGET_EXPOSED)
+		change_own_end(fs, ZK_EVENT_NODE_DELETED, to_path(renaming), false);
+	renaming->losses = reply->outcome == ZK_OUTCOME_REPLIED ? 0 : reply->losses;
+	/* The target's ACL or a quota may forbid the witness. */
+	if (reply->outcome == ZK_OUTCOME_REPLIED && renaming->has_witness &&
+	    at < renaming->source_at && at + WITNESS_OPERATIONS >= renaming->source_at) {
+		renaming->omits_witness = true;
+		begin_anew(renaming);
+		return;
+	}
+	if (reply->outcome == ZK_OUTCOME_NOT_SENT ||
+	    (reply->outcome == ZK_OUTCOME_REPLIED && is_worth_another_try(renaming, code, at))) {
+		begin_anew(renaming);
+		return;
+	}
+	/* The children of a file are lock contenders. */
+	if (code == ZK_NOTEMPTY)
+		error = EBUSY;
+	finish(renaming, error);
+}
+
+/* ---- the multi ---- */
+
+static bool can_have_witness(const struct renaming *renaming)
+{
+	return !renaming->omits_witness && renaming->target != TARGET_DATA &&
+	       !renaming->mode.ephemeral && !renaming->mode.sequential;
+}
+
+static void add_witness(struct renaming *renaming, struct zk_request *zk_request)
+{
+	const struct witness witness = {
+		.session = (uint64_t)zk_client_session_id(client_session(renaming->fs->client)),
+		.source_hash = witness_hash(from_path(renaming)),
+	};
+	const struct zk_acls open = zk_acls_open();
+	char *path = witness_path(to_path(renaming), &witness);
+
+	zk_request_multi_create(zk_request, bytes_of_text(path), bytes_of("", 0), &open, 0);
+	zk_request_multi_delete(zk_request, bytes_of_text(path), -1);
+	renaming->source_at += WITNESS_OPERATIONS;
+	free(path);
+}
+
+static void build(struct renaming *renaming, struct zk_request *ret_request)
+{
+	struct bytes data = value_data(renaming->value);
+
+	zk_request_multi_begin(ret_request);
+	renaming->source_at = 1;
+	if (renaming->target == TARGET_EXPOSED) {
+		zk_request_multi_delete(ret_request, to_path(renaming), -1);
+		renaming->source_at++;
+	}
+	if (target_event(renaming) == ZK_EVENT_NODE_CREATED)
+		zk_request_multi_create(ret_request, to_path(renaming), data, &renaming->acls,
+					name_mode_flags(&renaming->mode));
+	else
+		zk_request_multi_set_data(ret_request, to_path(renaming), data, -1);
+	if (renaming->has_witness)
+		add_witness(renaming, ret_request);
+	/* The client proves by the last operation that a lost multi was not applied. */
+	zk_request_multi_delete(ret_request, from_path(renaming), renaming->stat.version);
+	zk_request_multi_end(ret_request);
+}
+
+static void leave_to_copy(struct renaming *renaming)
+{
+	finish(renaming, protect_allows(&renaming->acls, file_acls(renaming->fs)) ? EXDEV : EACCES);
+}
+
+static void submit(struct renaming *renaming)
+{
+	struct fs *fs = renaming->fs;
+	struct zk_request zk_request;
+
+	renaming->has_witness = can_have_witness(renaming);
+	build(renaming, &zk_request);
+	if (renaming->has_witness && zk_request_size(&zk_request) > fs->options->jute_maxbuffer) {
+		zk_request_release(&zk_request);
+		renaming->has_witness = false;
+		build(renaming, &zk_request);
+	}
+	if (zk_request_size(&zk_request) > fs->options->jute_maxbuffer) {
+		zk_request_release(&zk_request);
+		leave_to_copy(renaming);
+		return;
+	}
+	zk_request.session_bound = renaming->mode.ephemeral;
+	/* After a lost connection the source may be another znode, with the same version. */
+	zk_request.connection_bound = true;
+	zk_request.losses = renaming->losses;
+	change_own_begin(fs, ZK_EVENT_NODE_DELETED, from_path(renaming));
+	if (renaming->target == TARGET_EXPOSED)
+		change_own_begin(fs, ZK_EVENT_NODE_DELETED, to_path(renaming));
+	change_own_begin(fs, target_event(renaming), to_path(renaming));
+	request_submit(renaming->request, &zk_request, on_multi, renaming);
+}
+
+/* ---- the ACLs ---- */
+
+static void create_target(struct renaming *renaming)
+{
+	if (renaming->target != TARGET_MODE)
+		renaming->mode.ephemeral = renaming->stat.ephemeral_owner != 0;
+	if (protect_is_masked(&renaming->acls))
+		leave_to_copy(renaming);
+	else
+		submit(renaming);
+}
+
+static void on_target_acl(struct request *request, const struct zk_reply *reply, void *data)
+{
+	struct renaming *renaming = data;
+	struct zk_get_acl_response response;
+	int error = reply_acl(reply, &response);
+
+	if (!error && protect_allows(&renaming->acls, &response.acls)) {
+		submit(renaming);
+	} else if (error && error != EACCES && error != ENOENT) {
+		finish(renaming, error);
+	} else if (renaming->target == TARGET_DATA) {
+		finish(renaming, error ? error : EACCES); /* a directory can't be created again */
+	} else {
+		renaming->target = error == ENOENT ? TARGET_ABSENT : TARGET_EXPOSED;
+		create_target(renaming);
+	}
+}
+
+static void on_source_acl(struct request *request, const struct zk_reply *reply, void *data)
+{
+	struct renaming *renaming = data;
+	struct zk_get_acl_response response;
+	struct zk_request zk_request;
+	int error = reply_acl(reply, &response);
+
+	if (error) {
+		finish(renaming, error);
+		return;
+	}
+	buf_reset(&renaming->acl_memory);
+	buf_append(&renaming->acl_memory, response.acls.encoded.data,
+		   bytes_size(response.acls.encoded));
+	renaming->acls = response.acls;
+	renaming->acls.encoded.data = renaming->acl_memory.data;
+	if (renaming->must_copy) {
+		leave_to_copy(renaming);
+	} else if (target_event(renaming) == ZK_EVENT_NODE_CREATED) {
+		create_target(renaming);
+	} else if (protect_is_public(&renaming->acls)) {
+		submit(renaming);
+	} else {
+		zk_request_get_acl(&zk_request, to_path(renaming));
+		request_submit(request, &zk_request, on_target_acl, renaming);
+	}
+}
+
+static void read_acls(struct renaming *renaming)
+{
+	struct zk_request zk_request;
+
+	zk_request_get_acl(&zk_request, from_path(renaming));
+	request_submit(renaming->request, &zk_request, on_source_acl, renaming);
+}
+
+/* ---- looking at source and target ---- */
+
+static void on_target(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct renaming *renaming = data;
+
+	if (code == ZK_NONODE) {
+		renaming->target = TARGET_ABSENT;
+		read_acls(renaming);
+	} else if (error) {
+		finish(renaming, error);
+	} else if (renaming->no_replace) {
+		finish(renaming, EEXIST);
+	} else if (namespace_node(renaming->fs, znode)->kind == NODE_DIR) {
+		finish(renaming, EISDIR);
+	} else {
+		renaming->target = TARGET_FILE;
+		renaming->mode.ephemeral = false;
+		read_acls(renaming);
+	}
+}
+
+static void on_target_settled(void *data, int error)
+{
+	struct renaming *renaming = data;
+
+	/* Handles of the target are about to lose their name, and keep their errors. */
+	(void)error;
+	znode_get_shown(renaming->fs, to_path(renaming), on_target, renaming);
+}
+
+static void look_at_target(struct renaming *renaming)
+{
+	struct fs *fs = renaming->fs;
+	struct node *node;
+
+	if (renaming->target == TARGET_DATA || renaming->target == TARGET_MODE) {
+		read_acls(renaming);
+		return;
+	}
+	node = node_of_path(fs, to_path(renaming));
+	if (node && file_is_unborn(node)) {
+		if (renaming->no_replace)
+			finish(renaming, EEXIST);
+		else
+			file_settle(node, on_target_settled, renaming);
+		return;
+	}
+	znode_get_shown(fs, to_path(renaming), on_target, renaming);
+}
+
+static void on_source(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct renaming *renaming = data;
+	session_id_t session_id = zk_client_session_id(client_session(renaming->fs->client));
+
+	if (!error && znode->stat.ephemeral_owner && znode->stat.ephemeral_owner != session_id)
+		error = EPERM;
+	if (error) {
+		finish(renaming, error);
+		return;
+	}
+	value_drop(renaming->value);
+	renaming->value = value_hold(znode->value);
+	renaming->stat = znode->stat;
+	look_at_target(renaming);
+}
+
+static void on_source_settled(void *data, int error)
+{
+	struct renaming *renaming = data;
+
+	if (error)
+		finish(renaming, error);
+	else
+		znode_get(renaming->fs, from_path(renaming), ZNODE_DATA, on_source, renaming);
+}
+
+static void begin_anew(struct renaming *renaming)
+{
+	renaming->tries++;
+	znode_forget(renaming->fs, from_path(renaming), ZNODE_STAT | ZNODE_DATA);
+	znode_forget(renaming->fs, to_path(renaming), ZNODE_STAT | ZNODE_DATA);
+	on_source_settled(renaming, 0);
+}
+
+/* ---- the places ---- */
+
+static int take_target(struct renaming *renaming, const struct place *place)
+{
+	if (place->kind == PLACE_DATA) {
+		renaming->target = TARGET_DATA;
+	} else if (place->kind != PLACE_ZNODE) {
+		return EPERM;
+	} else if (place->has_mode) {
+		/* Not every server can create these in a multi. */
+		renaming->must_copy |= place->mode.container || place->mode.ttl_ms;
+		renaming->target = TARGET_MODE;
+		renaming->mode = place->mode;
+	}
+	renaming->to = mem_strdup(place->path);
+	if (place->kind == PLACE_ZNODE && !zk_path_name_is_valid(zk_path_name(to_path(renaming))))
+		return EINVAL;
+	return 0;
+}
+
+/* A sequential mode is refused: the paths below the directory aren't known beforehand. */
+static void rename_dir(struct renaming *renaming)
+{
+	if (renaming->target == TARGET_DATA || renaming->target == TARGET_MODE) {
+		finish(renaming, EPERM);
+		return;
+	}
+	namespace_rename_tree(renaming->request, from_path(renaming), to_path(renaming),
+			      renaming->no_replace);
+	release(renaming);
+}
+
+static void on_turn(void *data, int error)
+{
+	struct renaming *renaming = data;
+
+	if (renaming->must_copy && !(renaming->source && file_is_unborn(renaming->source)))
+		read_acls(renaming);
+	else if (renaming->source && node_is_dir(renaming->source))
+		rename_dir(renaming);
+	else if (renaming->source)
+		file_settle(renaming->source, on_source_settled, renaming);
+	else
+		on_source_settled(renaming, 0);
+}
+
+static void on_to_place(void *data, int error, const struct place *place)
+{
+	struct renaming *renaming = data;
+
+	if (!error)
+		error = take_target(renaming, place);
+	if (!error && !renaming->must_copy && renaming->target != TARGET_DATA &&
+	    bytes_equal(from_path(renaming), to_path(renaming))) {
+		finish(renaming, 0);
+		return;
+	}
+	if (error)
+		finish(renaming, error);
+	else
+		file_after_released(renaming->fs, on_turn, renaming);
+}
+
+/* For .data it is EXDEV: mv(1) copies it, and removes it afterwards. */
+static int take_source(struct renaming *renaming, const struct place *place)
+{
+	renaming->must_copy = place->kind == PLACE_DATA;
+	if (place->kind != PLACE_ZNODE && place->kind != PLACE_DATA)
+		return EPERM;
+	if (name_is_contender(zk_path_name(bytes_of_text(place->path))) ||
+	    zk_path_is_system(bytes_of_text(place->path)))
+		return EPERM;
+	renaming->from = mem_strdup(place->path);
+	renaming->source = node_of_path(renaming->fs, from_path(renaming));
+	if (renaming->source)
+		node_hold(renaming->source);
+	return 0;
+}
+
+static void on_from_place(void *data, int error, const struct place *place)
+{
+	struct renaming *renaming = data;
+
+	if (!error)
+		error = take_source(renaming, place);
+	else if (error == EINVAL)
+		error = ENOENT;
+	if (error)
+		finish(renaming, error);
+	else
+		place_find(renaming->fs, renaming->to_dir, renaming->to_shown, on_to_place,
+			   renaming);
+}
+
+void namespace_rename(struct request *request, struct node *dir, const char *shown,
+		      struct node *to_dir, const char *to_shown, unsigned flags)
+{
+	struct renaming *renaming;
+
+	if (flags & ~(unsigned)RENAME_NOREPLACE) {
+		request_reply_error(request, EINVAL);
+		return;
+	}
+	renaming = mem_zalloc(sizeof(*renaming));
+	buf_init(&renaming->acl_memory, SIZE_MAX); /* a reply bounds it */
+	renaming->request = request;
+	renaming->fs = request->fs;
+	renaming->to_dir = to_dir;
+	renaming->to_shown = mem_strdup(to_shown);
+	renaming->no_replace = flags & RENAME_NOREPLACE;
+	request_hold(request);
+	node_hold(to_dir);
+	place_find(renaming->fs, dir, shown, on_from_place, renaming);
+}

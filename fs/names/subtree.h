@@ -1,0 +1,61 @@
+#ifndef FS_SUBTREE_H
+#define FS_SUBTREE_H
+
+#include <errno.h>
+
+#include "fs/core/request.h"
+
+/*
+ * A subtree: a znode with all that is below it, read to be made anew elsewhere
+ * in one transaction. It is no snapshot: the transaction has to name each
+ * version, and begins anew if one has changed.
+ */
+enum { SUBTREE_COUNT_MAX = 2000 };
+
+struct subtree_item {
+	struct list link;
+	char *path;
+	struct value *value;
+	bool is_file; /* shown as one */
+	struct zk_stat stat;
+	struct buf acl_buf;
+	struct zk_acls acls;
+	struct subtree *subtree;
+	unsigned missing;
+};
+
+struct subtree {
+	struct request *request; /* held */
+	struct list items;       /* parents before their children */
+	size_t count;
+	size_t size; /* of its creates and deletes in a request, at least */
+	size_t size_max;
+	unsigned pending;
+	int error;
+	bool must_copy;    /* no request can hold it; only its ACLs are still read */
+	bool is_protected; /* a copy, which gets the ACL of the option acl, would have more readers
+			    */
+	void (*then)(void *data, int error, struct subtree *subtree);
+	void *data;
+};
+
+/*
+ * Read a subtree, after settling the files in it. then gets the subtree, which
+ * it frees; or NULL and
+ *
+ *	EXDEV  larger than size_max or SUBTREE_COUNT_MAX, or with an ACL that is masked
+ *	EACCES the same, where the copy that mv(1) would make is less protected
+ *	EBUSY  it has a lock contender
+ *	EPERM  another session's ephemeral is in it
+ */
+void subtree_read(struct request *request, struct bytes path, size_t size_max,
+		  void (*then)(void *data, int error, struct subtree *subtree), void *data);
+void subtree_free(struct subtree *subtree);
+
+/* What to answer for a subtree that one request can't move. */
+static inline int subtree_copy_errno(const struct subtree *subtree)
+{
+	return subtree->is_protected ? EACCES : EXDEV;
+}
+
+#endif

@@ -1,0 +1,409 @@
+#include "fs/names/virtual.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "fs/events/change.h"
+#include "fs/events/inject.h"
+#include "fs/names/srvr.h"
+#include "src/base/assert.h"
+#include "src/base/buf.h"
+#include "src/base/mem.h"
+
+enum { LINE_SIZE_MAX = 4096, STATUS_SIZE_MAX = 64 << 10 };
+
+/* An open file. text is that of status, once printed; or the events that have not been read. */
+struct opened {
+	struct list link; /* in virtual->opened */
+	struct fs *fs;
+	bool is_stream;
+	struct buf text;
+	uint64_t lost_count; /* lines for which there was no room */
+	struct list waiting; /* reads that wait for a line, or for the mode */
+	struct fuse_pollhandle *poll;
+};
+
+struct waiting_read {
+	struct list link;
+	struct opened *opened;
+	struct request *request;
+	size_t size;
+	off_t offset; /* status only */
+};
+
+struct virtual
+{
+	struct fs *fs;
+	struct list opened;
+	struct srvr *srvr;
+};
+
+static struct opened *opened_of(const struct fuse_file_info *fi)
+{
+	return (struct opened *)(uintptr_t)fi->fh;
+}
+
+static void wake_poll(struct opened *opened)
+{
+	struct fuse_pollhandle *poll = opened->poll;
+
+	opened->poll = NULL;
+	if (!poll)
+		return;
+	/*
+	 * The loop may send this notification itself: it takes no lock that a
+	 * caller of this mount could hold. It fails for a file that nobody has
+	 * open any more.
+	 */
+	(void)fuse_lowlevel_notify_poll(poll);
+	fuse_pollhandle_destroy(poll);
+}
+
+static void opened_free(struct opened *opened)
+{
+	ASSERT(list_is_empty(&opened->waiting));
+	list_remove(&opened->link);
+	if (opened->poll)
+		fuse_pollhandle_destroy(opened->poll);
+	buf_release(&opened->text);
+	free(opened);
+}
+
+/* ---- reads that wait ---- */
+
+static void waiting_free(struct waiting_read *waiting)
+{
+	struct request *request = waiting->request;
+
+	list_remove(&waiting->link);
+	request->on_withdraw = NULL;
+	free(waiting);
+	request_drop(request);
+}
+
+static void on_withdraw(struct request *request, int error)
+{
+	waiting_free(request->data);
+}
+
+static void await(struct opened *opened, struct request *request, size_t size, off_t offset)
+{
+	struct waiting_read *waiting = mem_alloc(sizeof(*waiting));
+
+	*waiting = (struct waiting_read){
+		.opened = opened, .request = request, .size = size, .offset = offset};
+	list_init(&waiting->link);
+	list_append(&opened->waiting, &waiting->link);
+	request_hold(request);
+	request->data = waiting;
+	request->on_withdraw = on_withdraw;
+	if (request->fs->wait_max_ms)
+		request_wait_at_most(request, request->fs->wait_max_ms);
+}
+
+/* ---- status ---- */
+
+static const char *watch_text(const struct fs *fs)
+{
+	if (fs->znodes.one_shot)
+		return "nodes";
+	return fs->znodes.watched ? "tree" : "none";
+}
+
+static void print_status(const struct fs *fs, struct buf *buf)
+{
+	const struct zk_client *session = client_session(fs->client);
+	const struct zk_client_older *older = zk_client_older(session);
+	const char *off_reason = inject_off_reason(fs);
+
+	buf_printf(buf, "source %s\n", fs->options->source);
+	buf_printf(buf, "root %s\n", fs->root_path);
+	buf_printf(buf, "session 0x%" PRIx64 "\n", (uint64_t)zk_client_session_id(session));
+	buf_printf(buf, "state %s\n", zk_client_state_name(zk_client_state(session)));
+	buf_printf(buf, "server %s\n", client_server(fs->client));
+	if (zk_client_state(session) != ZK_CLIENT_CONNECTED && *client_last_error(fs->client))
+		buf_printf(buf, "error %s\n", client_last_error(fs->client));
+	buf_printf(buf, "mode %s\n", srvr_mode(fs->virtual->srvr));
+	buf_printf(buf, "timeout_ms %" PRId64 "\n", zk_client_timeout_ms(session));
+	buf_printf(buf, "last_heard_ms %" PRId64 "\n",
+		   loop_now_ms(fs->loop) - zk_client_last_heard(session));
+	buf_printf(buf, "zxid 0x%" PRIx64 "\n", (uint64_t)zk_client_last_zxid(session));
+	if (older->count > 0)
+		buf_printf(buf, "older_data 0x%" PRIx64 " after 0x%" PRIx64 "\n",
+			   (uint64_t)older->found_zxid, (uint64_t)older->seen_zxid);
+	buf_printf(buf, "pending %zu\n", zk_client_pending(session));
+	buf_printf(buf, "watch %s\n", watch_text(fs));
+	buf_printf(buf, "inotify %s%s\n", off_reason ? "off: " : "on",
+		   off_reason ? off_reason : "");
+	buf_printf(buf, "callers %s\n", fs->callers_fault ? fs->callers_fault : "visible");
+	buf_printf(buf, "inodes %zu\n", fs->nodes.by_id.count);
+	buf_printf(buf, "cached_znodes %zu\n", fs->znodes.by_path.count);
+	buf_printf(buf, "cached_bytes %zu\n", fs->znodes.size);
+}
+
+static void give_status(const struct opened *opened, struct request *request, size_t size,
+			off_t offset)
+{
+	size_t begin = (size_t)offset < opened->text.size ? (size_t)offset : opened->text.size;
+	size_t left = opened->text.size - begin;
+
+	request_reply_data(request, opened->text.data + begin, left < size ? left : size);
+}
+
+static void read_status(struct request *request, struct opened *opened, size_t size, off_t offset)
+{
+	if (opened->text.size == 0 && srvr_is_asking(opened->fs->virtual->srvr)) {
+		await(opened, request, size, offset);
+		return;
+	}
+	if (opened->text.size == 0)
+		print_status(opened->fs, &opened->text);
+	give_status(opened, request, size, offset);
+}
+
+static void serve_status(struct opened *opened)
+{
+	struct list *at = list_first(&opened->waiting);
+
+	if (at && opened->text.size == 0)
+		print_status(opened->fs, &opened->text);
+	for (; at; at = list_first(&opened->waiting)) {
+		struct waiting_read *waiting = list_item(at, struct waiting_read, link);
+
+		give_status(opened, waiting->request, waiting->size, waiting->offset);
+		waiting_free(waiting);
+	}
+}
+
+/* The mode is known, or can't be found out. */
+static void on_mode(void *data)
+{
+	struct virtual *virtual = data;
+
+	list_for_each (&virtual->opened, at) {
+		struct opened *opened = list_item(at, struct opened, link);
+
+		if (!opened->is_stream)
+			serve_status(opened);
+	}
+}
+
+void virtual_connected(struct fs *fs)
+{
+	srvr_ask(fs->virtual->srvr, client_peer_host(fs->client), client_peer_port(fs->client));
+}
+
+void virtual_disconnected(struct fs *fs)
+{
+	srvr_forget(fs->virtual->srvr);
+	on_mode(fs->virtual);
+}
+
+static void ask_again(struct fs *fs)
+{
+	struct srvr *srvr = fs->virtual->srvr;
+
+	if (fs->session_live && !srvr_is_asking(srvr) &&
+	    srvr_age_ms(srvr) > VIRTUAL_MODE_AGE_MAX_MS)
+		virtual_connected(fs);
+}
+
+/* ---- events ---- */
+
+static const char *event_name(enum zk_event_type type)
+{
+	switch (type) {
+	case ZK_EVENT_NODE_CREATED:
+		return "CREATED";
+	case ZK_EVENT_NODE_DELETED:
+		return "DELETED";
+	case ZK_EVENT_NODE_DATA_CHANGED:
+		return "CHANGED";
+	case ZK_EVENT_NODE_CHILDREN_CHANGED: /* the event of the child itself tells more */
+	case ZK_EVENT_NONE:
+		break;
+	}
+	return NULL;
+}
+
+static void add_lost(struct opened *opened)
+{
+	if (opened->lost_count == 0)
+		return;
+	buf_printf(&opened->text, "- LOST %" PRIu64 "\n", opened->lost_count);
+	opened->lost_count = 0;
+}
+
+static void add_line(struct opened *opened, const char *line, size_t size)
+{
+	/* Room is kept for the line that tells of lost ones. */
+	if (opened->lost_count > 0 ||
+	    opened->text.size + size > VIRTUAL_QUEUE_SIZE_MAX - LINE_SIZE_MAX) {
+		opened->lost_count++;
+		return;
+	}
+	buf_append(&opened->text, line, size);
+}
+
+static void give(struct opened *opened, struct request *request, size_t size)
+{
+	size_t given = opened->text.size < size ? opened->text.size : size;
+
+	request_reply_data(request, opened->text.data, given);
+	buf_consume(&opened->text, given);
+	if (opened->text.size == 0)
+		add_lost(opened);
+}
+
+static void serve(struct opened *opened)
+{
+	for (struct list *at; opened->text.size > 0 && (at = list_first(&opened->waiting));) {
+		struct waiting_read *waiting = list_item(at, struct waiting_read, link);
+
+		give(opened, waiting->request, waiting->size);
+		waiting_free(waiting);
+	}
+	if (opened->text.size > 0)
+		wake_poll(opened);
+}
+
+/* The path without the chroot. */
+static struct bytes path_in_mount(const struct fs *fs, struct bytes path)
+{
+	size_t root_size = strcmp(fs->root_path, "/") == 0 ? 0 : strlen(fs->root_path);
+
+	if ((size_t)path.size <= root_size)
+		return bytes_of_text("/");
+	return bytes_of((const char *)path.data + root_size, (size_t)path.size - root_size);
+}
+
+static void on_event(void *data, enum zk_event_type type, struct bytes path, zxid_t zxid)
+{
+	struct virtual *virtual = data;
+	const char *name = event_name(type);
+	struct bytes shown = path_in_mount(virtual->fs, path);
+	struct buf line;
+
+	if (!name || list_is_empty(&virtual->opened))
+		return;
+	buf_init(&line, VIRTUAL_QUEUE_SIZE_MAX);
+	if (zxid > 0)
+		buf_printf(&line, "0x%" PRIx64 " %s ", (uint64_t)zxid, name);
+	else
+		buf_printf(&line, "- %s ", name);
+	for (int32_t i = 0; i < shown.size; i++) {
+		char byte = ((const char *)shown.data)[i];
+
+		buf_append(&line, byte == '\n' ? "?" : &byte, 1);
+	}
+	buf_append(&line, "\n", 1);
+	list_for_each (&virtual->opened, at) {
+		struct opened *opened = list_item(at, struct opened, link);
+
+		if (!opened->is_stream)
+			continue;
+		add_line(opened, (const char *)line.data, line.size);
+		serve(opened);
+	}
+	buf_release(&line);
+}
+
+static void read_events(struct request *request, struct opened *opened,
+			const struct fuse_file_info *fi, size_t size)
+{
+	if (opened->text.size > 0) {
+		give(opened, request, size);
+		return;
+	}
+	if (fi->flags & O_NONBLOCK) {
+		request_reply_error(request, EAGAIN);
+		return;
+	}
+	await(opened, request, size, 0);
+}
+
+/* ---- both ---- */
+
+void virtual_open(struct request *request, struct node *node, struct fuse_file_info *fi)
+{
+	struct fs *fs = request->fs;
+	struct opened *opened;
+
+	if ((fi->flags & O_ACCMODE) != O_RDONLY || (fi->flags & O_TRUNC)) {
+		request_reply_error(request, EACCES);
+		return;
+	}
+	opened = mem_zalloc(sizeof(*opened));
+	opened->fs = fs;
+	opened->is_stream = node->kind == NODE_EVENTS;
+	list_init(&opened->waiting);
+	list_init(&opened->link);
+	list_append(&fs->virtual->opened, &opened->link);
+	buf_init(&opened->text, opened->is_stream ? VIRTUAL_QUEUE_SIZE_MAX : STATUS_SIZE_MAX);
+	if (!opened->is_stream)
+		ask_again(fs);
+
+	fi->fh = (uintptr_t)opened;
+	fi->direct_io = 1;
+	fi->nonseekable = opened->is_stream;
+	if (!request_reply_open(request, fi))
+		opened_free(opened);
+}
+
+void virtual_read(struct request *request, struct node *node, struct fuse_file_info *fi,
+		  size_t size, off_t offset)
+{
+	if (node->kind == NODE_EVENTS)
+		read_events(request, opened_of(fi), fi, size);
+	else
+		read_status(request, opened_of(fi), size, offset);
+}
+
+void virtual_release(struct request *request, struct fuse_file_info *fi)
+{
+	opened_free(opened_of(fi));
+	request_reply_error(request, 0);
+}
+
+unsigned virtual_poll(struct node *node, struct fuse_file_info *fi, struct fuse_pollhandle *poll)
+{
+	struct opened *opened = opened_of(fi);
+
+	if (node->kind != NODE_EVENTS || opened->text.size > 0) {
+		if (poll)
+			fuse_pollhandle_destroy(poll);
+		return POLLIN | POLLRDNORM;
+	}
+	if (poll) {
+		if (opened->poll)
+			fuse_pollhandle_destroy(opened->poll);
+		opened->poll = poll;
+	}
+	return 0;
+}
+
+struct virtual *virtual_new(struct fs *fs)
+{
+	struct virtual *virtual = mem_zalloc(sizeof(*virtual));
+
+	virtual->fs = fs;
+	list_init(&virtual->opened);
+	virtual->srvr = srvr_new(fs->loop, fs->word_tls, on_mode, virtual);
+	change_observe(fs, on_event, virtual);
+	return virtual;
+}
+
+/* Files that were not released are freed here; request_fail_all has ended their reads. */
+void virtual_free(struct virtual *virtual)
+{
+	if (!virtual)
+		return;
+	for (struct list *at; (at = list_first(&virtual->opened));)
+		opened_free(list_item(at, struct opened, link));
+	srvr_free(virtual->srvr);
+	free(virtual);
+}
