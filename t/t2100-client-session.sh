@@ -7,7 +7,7 @@ test_on_both_servers
 start_load () {
 	load_name=$1
 	mkdir -p "$load_name" &&
-	"$builddir/t/unit/client-load" "$2" "/$1" >"$load_name/out" 2>"$load_name/err" &
+	"$builddir/t/unit/zk/client-load" "$2" "/$1" >"$load_name/out" 2>"$load_name/err" &
 	load_pid=$!
 	wait_for 30 "grep -qx ready $load_name/out"
 }

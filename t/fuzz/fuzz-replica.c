@@ -11,7 +11,7 @@
 #include "src/base/endian.h"
 #include "src/base/list.h"
 #include "src/base/mem.h"
-#include "t/unit/tree-copy.h"
+#include "t/unit/lib/tree-copy.h"
 
 /*
  * Strange peers of a replica. The first byte says whether it leads (0: alone among observers) or

@@ -6,7 +6,7 @@
 #include "replica/tree/snapshot.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
-#include "t/unit/tree-copy.h"
+#include "t/unit/lib/tree-copy.h"
 
 /*
  * What a learner reads behind SNAP. The input's first byte says in what pieces

@@ -64,8 +64,8 @@ else
 TESTS += $(fuzzers)
 endif
 
-%D%/corpus.stamp: %D%/make-corpus$(EXEEXT) t/unit/vectors-client.txt t/unit/vectors-log.txt \
-		t/unit/vectors-snapshot.txt t/unit/vectors-quorum.txt t/unit/vectors-election.txt
+%D%/corpus.stamp: %D%/make-corpus$(EXEEXT) t/unit/lib/vectors-client.txt t/unit/lib/vectors-log.txt \
+		t/unit/lib/vectors-snapshot.txt t/unit/lib/vectors-quorum.txt t/unit/lib/vectors-election.txt
 	$(AM_V_GEN)rm -rf %D%/corpus && \
 	srcdir='$(abs_top_srcdir)' %D%/make-corpus$(EXEEXT) %D%/corpus && \
 	: >$@

@@ -11,11 +11,11 @@
 #include "src/base/mem.h"
 #include "src/zk/opcode.h"
 #include "t/fuzz/corpus-folders.h"
-#include "t/unit/vectors.h"
+#include "t/unit/lib/vectors.h"
 
 /*
  * make-corpus DIR: makes the fuzzers' first inputs, DIR/FUZZER/NUMBER, from
- * what was captured (t/unit/vectors-*.txt) and from the texts below.
+ * what was captured (t/unit/lib/vectors-*.txt) and from the texts below.
  */
 static const char *directory;
 static const struct bytes nothing = {.data = "", .size = 0};

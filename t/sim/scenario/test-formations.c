@@ -9,7 +9,7 @@
 #include "src/base/mem.h"
 #include "t/sim/core/ensemble.h"
 #include "t/sim/scenario/life.h"
-#include "t/unit/cmocka.h"
+#include "t/unit/lib/cmocka.h"
 
 enum { WAIT_MS = 8000, VOTERS = 3, SEEDS = 12 };
 

@@ -12,7 +12,7 @@
 #include "t/sim/core/ensemble.h"
 #include "t/sim/core/puppet.h"
 #include "t/sim/run.h"
-#include "t/unit/cmocka.h"
+#include "t/unit/lib/cmocka.h"
 
 enum { WAIT_MS = 8000 };
 

@@ -25,7 +25,7 @@
 #include "src/base/prng.h"
 #include "t/sim/store/crash-vfs.h"
 #include "t/sim/store/store-rig.h"
-#include "t/unit/cmocka.h"
+#include "t/unit/lib/cmocka.h"
 
 enum {
 	ROUNDS = 18,

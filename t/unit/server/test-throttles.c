@@ -1,0 +1,216 @@
+/* What holds clients back: tokens for connects, limits for requests in process. */
+#include "replica/server/bucket.h"
+#include "src/zk/opcode.h"
+#include "t/unit/server/server-fixture.h"
+
+static struct server_config defaults(void)
+{
+	struct server_config config;
+
+	server_config_init(&config);
+	return config;
+}
+
+/* ---- the bucket ---- */
+
+static void a_bucket_fills_with_time(void **state)
+{
+	const struct bucket_config config = {
+		.size = 5, .fill_ms = 100, .fill_count = 2, .freeze_ms = -1};
+	struct bucket bucket;
+
+	bucket_init(&bucket, &config, 1000, 1);
+	assert_true(bucket_take(&bucket, 3, 1000));
+	assert_false(bucket_take(&bucket, 3, 1000));
+	assert_true(bucket_take(&bucket, 2, 1000));
+	assert_false(bucket_take(&bucket, 1, 1100));
+	assert_true(bucket_take(&bucket, 2, 1101));
+	assert_false(bucket_take(&bucket, 1, 1101));
+	/* The bucket never holds more than its size, however long it rests. */
+	assert_true(bucket_take(&bucket, 5, INT64_C(1) << 50));
+	assert_false(bucket_take(&bucket, 1, INT64_C(1) << 50));
+}
+
+static int count_taken(struct bucket *bucket, msec_t from_ms, int count)
+{
+	int taken = 0;
+
+	for (int at = 0; at < count; at++)
+		taken += bucket_take(bucket, 1, from_ms + at);
+	return taken;
+}
+
+static void chance_grows_while_it_is_empty_and_goes_when_it_is_full(void **state)
+{
+	const struct bucket_config config = {.size = 10,
+					     .fill_ms = 10,
+					     .fill_count = 1,
+					     .freeze_ms = 5,
+					     .drop_increase = BUCKET_CERTAIN / 10,
+					     .drop_decrease = BUCKET_CERTAIN / 10,
+					     .full_share = BUCKET_CERTAIN / 2};
+	struct bucket bucket;
+
+	bucket_init(&bucket, &config, 0, 1);
+	assert_in_range(count_taken(&bucket, 0, 1000), 50, 110);
+	assert_true(bucket.drop_chance > 0);
+	for (int at = 1; at <= 20; at++)
+		(void)bucket_take(&bucket, 1, 1000 + at * 1000);
+	assert_int_equal(bucket.drop_chance, 0);
+}
+
+/* ---- connects ---- */
+
+static void who_connects_without_a_token_is_closed(void **state)
+{
+	struct server_config config = defaults();
+	struct fake_driver *driver;
+
+	config.connects = (struct bucket_config){
+		.size = 4, .fill_ms = 1000, .fill_count = 2, .freeze_ms = -1};
+	config.new_session_cost = 2;
+	server_start_anew(state, &config);
+	driver = *state;
+	(void)fake_connect(driver, 1);
+	(void)fake_connect(driver, 2);
+	fake_send_connect(driver, 3, 0, BYTES_NULL, 0);
+	assert_true(fake_is_closed(driver, 3));
+	assert_non_null(driver->connections[3].close.why);
+	fake_expect_nothing(driver, 3);
+	assert_int_equal(driver->log_count, 2);
+	fake_advance(driver, 1001);
+	(void)fake_connect(driver, 4);
+}
+
+/* ---- requests ---- */
+
+static void limit_requests(void **state, int32_t count_max)
+{
+	struct server_config config = defaults();
+
+	config.request_count_max = count_max;
+	config.drops_stale_requests = true;
+	server_start_anew(state, &config);
+}
+
+static void others_wait_while_as_many_are_in_process_as_may_be(void **state)
+{
+	struct fake_driver *driver;
+
+	limit_requests(state, 2);
+	driver = *state;
+	for (connection_id_t id = 1; id <= 3; id++)
+		(void)fake_connect(driver, id);
+	driver->is_slow = true;
+	fake_create(driver, 1, "/a", "x", 0);
+	fake_create(driver, 2, "/b", "x", 0);
+	assert_int_equal(driver->log_count, 5);
+	fake_create(driver, 3, "/c", "x", 0);
+	fake_read(driver, 1, ZK_OP_EXISTS, "/a", false);
+	fake_create(driver, 3, "/d", "x", 0);
+	assert_true(driver->connections[1].is_paused);
+	assert_true(driver->connections[3].is_paused);
+	assert_int_equal(driver->log_count, 5);
+	fake_commit(driver, 4);
+	fake_expect_reply(driver, 1, 1, ZK_OK);
+	assert_int_equal(driver->log_count, 6); /* /c, which waited first */
+	fake_commit_all(driver);
+	fake_expect_reply(driver, 2, 1, ZK_OK);
+	fake_expect_reply(driver, 1, 2, ZK_OK);
+	fake_commit_all(driver);
+	fake_expect_reply(driver, 3, 1, ZK_OK);
+	fake_expect_reply(driver, 3, 2, ZK_OK);
+	assert_false(driver->connections[1].is_paused);
+	assert_false(driver->connections[3].is_paused);
+}
+
+/* Nothing else may happen for long: who waits goes on with the next tick, which is due at once. */
+static void the_end_of_a_connection_makes_room(void **state)
+{
+	struct fake_driver *driver;
+
+	limit_requests(state, 1);
+	driver = *state;
+	(void)fake_connect(driver, 1);
+	(void)fake_connect(driver, 2);
+	driver->is_slow = true;
+	fake_create(driver, 1, "/a", "x", 0);
+	fake_create(driver, 2, "/b", "x", 0);
+	assert_int_equal(driver->log_count, 3);
+	fake_close(driver, 1);
+	assert_int_equal(server_next_tick_ms(driver->server), driver->now_ms);
+	fake_advance(driver, 0);
+	assert_int_equal(driver->log_count, 4);
+}
+
+static void who_has_waited_for_too_long_is_refused_or_closed(void **state)
+{
+	struct server_config config = defaults();
+	struct fake_driver *driver;
+
+	config.request_count_max = 1;
+	config.drops_stale_requests = true;
+	config.request_wait_max_ms = 1000;
+	server_start_anew(state, &config);
+	driver = *state;
+	for (connection_id_t id = 1; id <= 3; id++)
+		(void)fake_connect(driver, id);
+	driver->is_slow = true;
+	fake_create(driver, 1, "/a", "x", 0);
+	fake_create(driver, 2, "/b", "x", 0);
+	fake_request_bare(driver, 2, ZK_OP_PING);
+	fake_advance(driver, 1001);
+	fake_commit_all(driver);
+	fake_expect_reply(driver, 2, 1, ZK_THROTTLEDOP);
+	fake_expect_reply(driver, 2, ZK_XID_PING, ZK_OK);
+	assert_int_equal(driver->log_count, 4);
+	fake_create(driver, 1, "/c", "x", 0);
+	fake_create(driver, 3, "/d", "x", 0);
+	fake_request_bare(driver, 1, ZK_OP_PING);
+	for (int at = 0; at < 3; at++)
+		fake_advance(driver, 3500);
+	fake_commit_all(driver);
+	assert_true(fake_is_closed(driver, 3));
+}
+
+static void large_requests_in_process_have_a_maximum(void **state)
+{
+	static const char text[] = "0123456789012345678901234567890123456789";
+	struct server_config config = defaults();
+	struct fake_driver *driver;
+
+	config.large_request_threshold = 60;
+	config.large_requests_size_max = 200;
+	server_start_anew(state, &config);
+	driver = *state;
+	for (connection_id_t id = 1; id <= 3; id++)
+		(void)fake_connect(driver, id);
+	driver->is_slow = true;
+	fake_create(driver, 1, "/a", text, 0); /* 81 bytes */
+	fake_create(driver, 2, "/b", text, 0);
+	fake_create(driver, 3, "/c", "", 0); /* 41: that is none */
+	assert_false(fake_is_closed(driver, 3));
+	fake_create(driver, 3, "/d", text, 0);
+	assert_true(fake_is_closed(driver, 3));
+	fake_commit_all(driver);
+	fake_expect_reply(driver, 1, 1, ZK_OK);
+	fake_create(driver, 2, "/d", text, 0);
+	fake_commit_all(driver);
+	fake_expect_reply(driver, 2, 1, ZK_OK);
+	fake_expect_reply(driver, 2, 2, ZK_OK);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_bucket_fills_with_time),
+		cmocka_unit_test(chance_grows_while_it_is_empty_and_goes_when_it_is_full),
+		TEST(who_connects_without_a_token_is_closed),
+		TEST(others_wait_while_as_many_are_in_process_as_may_be),
+		TEST(the_end_of_a_connection_makes_room),
+		TEST(who_has_waited_for_too_long_is_refused_or_closed),
+		TEST(large_requests_in_process_have_a_maximum),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

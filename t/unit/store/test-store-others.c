@@ -1,0 +1,215 @@
+/* Another process at the store's databases, which does what SQLite lets it do. */
+#include <inttypes.h>
+#include <sqlite3.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "src/base/mem.h"
+#include "t/unit/lib/cmocka.h"
+#include "t/unit/store/store-fixture.h"
+
+/* ---- the other process ---- */
+
+struct other {
+	pid_t pid;
+	FILE *to;
+	FILE *from;
+};
+
+/* A line is `open PATH`, or a statement, which stays at its first row. The answer: SQLite's code.
+ */
+static int obey(const char *line)
+{
+	static sqlite3 *sqlite;
+	static sqlite3_stmt *statement;
+	int code;
+
+	if (strncmp(line, "open ", 5) == 0)
+		return sqlite3_open_v2(line + 5, &sqlite, SQLITE_OPEN_READWRITE, NULL);
+	(void)sqlite3_finalize(statement); /* it repeats what was answered */
+	code = sqlite3_prepare_v2(sqlite, line, -1, &statement, NULL);
+	return code == SQLITE_OK ? sqlite3_step(statement) : code;
+}
+
+static void serve(FILE *from, FILE *to)
+{
+	char line[512];
+
+	while (fgets(line, sizeof(line), from)) {
+		line[strcspn(line, "\n")] = '\0';
+		fprintf(to, "%d\n", obey(line));
+		fflush(to);
+	}
+	_exit(0);
+}
+
+/* Before this process opens anything: SQLite's locks are a process's, and its notes of them are
+ * inherited. */
+static struct other begin_other(void)
+{
+	struct other other;
+	int to[2], from[2];
+
+	assert_int_equal(pipe(to), 0);
+	assert_int_equal(pipe(from), 0);
+	other.pid = fork();
+	assert_true(other.pid >= 0);
+	if (other.pid == 0) {
+		close(to[1]);
+		close(from[0]);
+		serve(fdopen(to[0], "r"), fdopen(from[1], "w"));
+	}
+	close(to[0]);
+	close(from[1]);
+	other.to = fdopen(to[1], "w");
+	other.from = fdopen(from[0], "r");
+	return other;
+}
+
+static int tell(struct other *other, const char *line)
+{
+	int code;
+
+	fprintf(other->to, "%s\n", line);
+	fflush(other->to);
+	assert_int_equal(fscanf(other->from, "%d", &code), 1);
+	return code;
+}
+
+static void must_open(struct other *other, const struct rig *rig, const char *name)
+{
+	char *path = store_file(rig, name);
+	char *line = mem_printf("open %s", path);
+
+	assert_int_equal(tell(other, line), SQLITE_OK);
+	free(line);
+	free(path);
+}
+
+static void must_open_log(struct other *other, const struct rig *rig)
+{
+	char *name = mem_printf("log.1.%016" PRIx64 ".db", (uint64_t)rig_zxid(1));
+
+	must_open(other, rig, name);
+	free(name);
+}
+
+static void end_other(struct other *other)
+{
+	int status;
+
+	fclose(other->to);
+	fclose(other->from);
+	assert_int_equal(waitpid(other->pid, &status, 0), other->pid);
+	assert_int_equal(status, 0);
+}
+
+/* ---- the tests ---- */
+
+static void test_who_has_written_keeps_others_from_it(void **state)
+{
+	static const char *const names[] = {"state.db", "tree.1.db"};
+	struct rig *rig = *state;
+	struct other other = begin_other();
+
+	store_must_open(rig);
+	rig_append(rig, 3);
+	rig_work(rig);
+	rig_write_tree(rig, rig->now.durable);
+	rig_work(rig);
+	for (size_t i = 0; i < 3; i++) {
+		if (i < 2)
+			must_open(&other, rig, names[i]);
+		else
+			must_open_log(&other, rig);
+		assert_int_equal(tell(&other, "select * from sqlite_schema"), SQLITE_ROW);
+		assert_int_equal(tell(&other, "begin immediate"), SQLITE_BUSY);
+		assert_int_equal(tell(&other, "pragma wal_checkpoint(truncate)"), SQLITE_ROW);
+		rig_append(rig, 1);
+		rig_work(rig);
+	}
+	store_must_come_back(rig);
+	end_other(&other);
+}
+
+static void test_a_reader_of_the_state_is_not_waited_for(void **state)
+{
+	struct rig *rig = *state;
+	struct other other = begin_other();
+
+	store_must_open(rig);
+	rig_append(rig, 3);
+	rig_set_epochs(rig);
+	rig_work(rig);
+	must_open(&other, rig, "state.db");
+	assert_int_equal(tell(&other, "select * from state"), SQLITE_ROW);
+	for (unsigned i = 0; i < 3; i++) {
+		rig_append(rig, 1);
+		rig_set_epochs(rig);
+		rig_work(rig);
+		store_must_come_back(rig);
+	}
+	end_other(&other);
+	store_must_come_back(rig);
+}
+
+/* Their locks are on another wal-index than those of who opens it by its new name. */
+static void test_the_wal_that_others_opened_before_it_had_a_name_is_not_used(void **state)
+{
+	struct rig *rig = *state;
+	struct other other = begin_other();
+	unsigned count;
+
+	rig->segment_size = 4000;
+	store_must_open(rig);
+	rig_append(rig, 1);
+	rig_work(rig);
+	must_open(&other, rig, "log.1.next.db");
+	assert_int_equal(tell(&other, "select * from sqlite_schema"), SQLITE_ROW);
+	count = store_count_segments(rig);
+	while (store_count_segments(rig) == count) {
+		rig_append(rig, 1);
+		rig_work(rig);
+	}
+	assert_int_equal(tell(&other, "pragma wal_checkpoint(truncate)"), SQLITE_ROW);
+	rig_append(rig, 1);
+	rig_work(rig);
+	store_must_come_back(rig);
+	end_other(&other);
+}
+
+static void test_a_log_is_cut_while_others_read_it(void **state)
+{
+	struct rig *rig = *state;
+	struct other other = begin_other();
+
+	store_must_open(rig);
+	rig_append(rig, 9);
+	rig_work(rig);
+	must_open_log(&other, rig);
+	assert_int_equal(tell(&other, "select * from log"), SQLITE_ROW);
+	rig_truncate(rig, 4);
+	rig_work(rig);
+	rig_append(rig, 3);
+	rig_work(rig);
+	store_must_come_back(rig);
+	end_other(&other);
+	store_must_come_back(rig);
+}
+
+#define TEST(function) cmocka_unit_test_setup_teardown(function, store_setup, store_teardown)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(test_who_has_written_keeps_others_from_it),
+		TEST(test_a_reader_of_the_state_is_not_waited_for),
+		TEST(test_the_wal_that_others_opened_before_it_had_a_name_is_not_used),
+		TEST(test_a_log_is_cut_while_others_read_it),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,139 @@
+/* What a server says of its disk, and the marks that tell histories apart. */
+#include "replica/zab/claim.h"
+
+#include "replica/zab/notification.h"
+#include "t/unit/lib/cmocka.h"
+
+static struct mark mark(zxid_t zxid)
+{
+	return (struct mark){.zxid = zxid, .hash = (uint64_t)zxid * 3};
+}
+
+static void add(struct marks *marks, zxid_t zxid)
+{
+	struct mark added = mark(zxid);
+
+	marks_add(marks, &added);
+}
+
+static struct claim some_claim(void)
+{
+	struct claim claim = {
+		.standing = ZAB_FORMING,
+		.part = CLAIM_WAITS,
+		.accepted_epoch = 9,
+		.current_epoch = 7,
+		.logged = 0x700000003,
+	};
+
+	add(&claim.marks, 0x100000001);
+	add(&claim.marks, 0x700000003);
+	add(&claim.marks, 0x700000001);
+	return claim;
+}
+
+/* FastLeaderElection.WorkerReceiver reads the configuration's bytes, and no more. */
+static void a_claim_is_behind_what_others_read(void **state)
+{
+	struct notification notification = {
+		.vote = {1, 2, 3},
+		.version = NOTIFICATION_VERSION,
+		.config = bytes_of_text("config"),
+	};
+	struct claim claim = some_claim();
+	struct notification read;
+	struct claim again;
+	struct buf buf;
+
+	(void)state;
+	buf_init(&buf, 4096);
+	notification_write(&buf, &notification);
+	assert_int_equal(notification_read(buf_bytes(&buf), &read), 0);
+	assert_false(claim_read(read.rest, &again));
+	claim_write(&buf, &claim);
+	assert_int_equal(notification_read(buf_bytes(&buf), &read), 0);
+	assert_true(bytes_equal_text(read.config, "config"));
+	assert_true(claim_read(read.rest, &again));
+	assert_int_equal(again.standing, ZAB_FORMING);
+	assert_int_equal(again.part, CLAIM_WAITS);
+	assert_int_equal(again.accepted_epoch, 9);
+	assert_int_equal(again.current_epoch, 7);
+	assert_int_equal(again.logged, 0x700000003);
+	assert_int_equal(again.marks.count, 3);
+	assert_int_equal(again.marks.marks[0].zxid, 0x700000003);
+	assert_int_equal(again.marks.marks[2].hash, 0x300000003);
+	buf_release(&buf);
+}
+
+static void what_is_no_claim_is_none(void **state)
+{
+	struct claim claim = some_claim();
+	struct claim untouched = {.accepted_epoch = 77};
+	struct buf buf;
+
+	(void)state;
+	buf_init(&buf, 4096);
+	claim_write(&buf, &claim);
+	for (size_t size = 0; size < buf.size - IDENTITY_SIZE; size++)
+		assert_false(claim_read(bytes_of(buf.data, size), &untouched));
+	/* The claim of an earlier version ends before the identity. */
+	claim.identity.id = 5;
+	assert_true(claim_read(bytes_of(buf.data, buf.size - IDENTITY_SIZE), &claim));
+	assert_int_equal(claim.identity.id, 0);
+	assert_true(claim_read(buf_bytes(&buf), &claim));
+	buf.data[7] = ZAB_COPY + 1; /* a standing of a later version */
+	assert_false(claim_read(buf_bytes(&buf), &untouched));
+	buf.data[7] = ZAB_COPY;
+	buf.data[3] ^= 1;
+	assert_false(claim_read(buf_bytes(&buf), &untouched));
+	assert_int_equal(untouched.accepted_epoch, 77);
+	buf_release(&buf);
+}
+
+static void marks_of_the_newest_epochs_and_of_the_oldest_stay(void **state)
+{
+	struct marks marks = {0};
+
+	(void)state;
+	for (uint32_t epoch = 1; epoch <= 3 * MARKS_MAX; epoch++) {
+		add(&marks, zxid_make(epoch, 1));
+		add(&marks, zxid_make(epoch, 1));
+	}
+	assert_int_equal(marks.count, MARKS_MAX);
+	assert_int_equal(marks.marks[0].zxid, zxid_make(3 * MARKS_MAX, 1));
+	assert_int_equal(marks.marks[MARKS_MAX - 2].zxid, zxid_make(2 * MARKS_MAX + 2, 1));
+	assert_int_equal(marks.marks[MARKS_MAX - 1].zxid, zxid_make(1, 1));
+	assert_null(marks_find(&marks, zxid_make(2, 1)));
+	assert_int_equal(marks_find(&marks, zxid_make(1, 1))->hash, 0x300000003);
+	marks_truncate(&marks, zxid_make(2 * MARKS_MAX + 2, 0));
+	assert_int_equal(marks.count, 1);
+	marks_truncate(&marks, 0);
+	assert_int_equal(marks.count, 0);
+}
+
+/* Some of Apache's servers encode again what follows the header. */
+static void a_mark_is_of_the_header_alone(void **state)
+{
+	struct blob *a = blob_new(bytes_of_text("0123456789abcdef0123456789abcdef and this"));
+	struct blob *b = blob_new(bytes_of_text("0123456789abcdef0123456789abcdef or that"));
+	struct blob *c = blob_new(bytes_of_text("0123456789abcdef0123456789abcdeF and this"));
+
+	(void)state;
+	assert_true(mark_of(1, a).hash == mark_of(1, b).hash);
+	assert_true(mark_of(1, a).hash != mark_of(1, c).hash);
+	blob_unref(a);
+	blob_unref(b);
+	blob_unref(c);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_claim_is_behind_what_others_read),
+		cmocka_unit_test(what_is_no_claim_is_none),
+		cmocka_unit_test(marks_of_the_newest_epochs_and_of_the_oldest_stay),
+		cmocka_unit_test(a_mark_is_of_the_header_alone),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

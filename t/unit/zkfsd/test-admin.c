@@ -1,0 +1,270 @@
+#include <stdlib.h>
+#include <string.h>
+
+#include "replica/admin/commands.h"
+#include "replica/admin/json.h"
+#include "replica/admin/monitor.h"
+#include "replica/admin/prometheus.h"
+#include "replica/metrics/summary.h"
+#include "t/unit/lib/cmocka.h"
+
+static void expect_text(struct buf *buf, const char *text)
+{
+	char *said = bytes_dup(buf_bytes(buf));
+
+	assert_string_equal(said, text);
+	free(said);
+	buf_release(buf);
+}
+
+/* ---- json.h ---- */
+
+static void objects_have_lines_and_arrays_have_none(void **state)
+{
+	struct json json;
+	struct buf buf;
+
+	buf_init(&buf, 4096);
+	json_begin(&json, &buf);
+	json_begin_array(&json, "connections");
+	for (int i = 1; i <= 2; i++) {
+		json_begin_object(&json, NULL);
+		json_int(&json, "id", i);
+		json_end_object(&json);
+	}
+	json_end_array(&json);
+	json_begin_array(&json, "ids");
+	json_int(&json, NULL, -1);
+	json_int(&json, NULL, 2);
+	json_end_array(&json);
+	json_begin_array(&json, "none");
+	json_end_array(&json);
+	json_begin_object(&json, "nothing");
+	json_end_object(&json);
+	json_average(&json, "average", 4, 3);
+	json_bool(&json, "is_so", true);
+	json_null(&json, "error");
+	json_end(&json);
+	expect_text(&buf, "{\n"
+			  "  \"connections\" : [ {\n"
+			  "    \"id\" : 1\n"
+			  "  }, {\n"
+			  "    \"id\" : 2\n"
+			  "  } ],\n"
+			  "  \"ids\" : [ -1, 2 ],\n"
+			  "  \"none\" : [ ],\n"
+			  "  \"nothing\" : { },\n"
+			  "  \"average\" : 1.3333,\n"
+			  "  \"is_so\" : true,\n"
+			  "  \"error\" : null\n"
+			  "}");
+}
+
+static void text_in_json_stays_text(void **state)
+{
+	struct json json;
+	struct buf buf;
+
+	buf_init(&buf, 4096);
+	json_begin(&json, &buf);
+	json_bytes(&json, "a\"b", bytes_of("\\\n\x01\xff</script>\xc3\xbc", 15));
+	json_end(&json);
+	expect_text(&buf, "{\n  \"a\\\"b\" : \"\\\\\\n\\u0001\xef\xbf\xbd</script>\xc3\xbc\"\n}");
+}
+
+/* ---- summary.h ---- */
+
+static void small_numbers_have_exact_quantiles_and_large_ones_near(void **state)
+{
+	struct summary summary = {0};
+
+	assert_int_equal(summary_quantile(&summary, 500), -1);
+	for (int i = 1; i <= 10; i++)
+		summary_observe(&summary, i);
+	assert_int_equal(summary_quantile(&summary, 500), 5);
+	assert_int_equal(summary_quantile(&summary, 900), 9);
+	assert_int_equal(summary_quantile(&summary, 999), 10);
+	for (int64_t value = 16; value < INT64_C(1) << 35; value = value * 5 / 4 + 1) {
+		struct summary one = {0};
+
+		summary_observe(&one, value);
+		assert_true(summary_quantile(&one, 500) <= value);
+		assert_true(summary_quantile(&one, 500) > value - value / 8 - 1);
+	}
+	summary_observe(&summary, INT64_MAX / 2);
+	summary_observe(&summary, -5);
+	assert_int_equal(summary.min, 0);
+	assert_int_equal(summary.max, INT64_MAX / 2);
+	assert_int_equal(summary.count, 12);
+}
+
+static void quantiles_forget_what_is_old(void **state)
+{
+	struct summary summary = {0};
+
+	summary_observe(&summary, 9);
+	for (int i = 1; i < SUMMARY_WINDOW_COUNT; i++)
+		summary_turn(&summary);
+	assert_int_equal(summary_quantile(&summary, 500), 9);
+	summary_turn(&summary);
+	assert_int_equal(summary_quantile(&summary, 500), -1);
+	assert_int_equal(summary.count, 1);
+}
+
+/* ---- who asks ---- */
+
+static void expect_local(bool is_local, const char *address, const char *host,
+			 const char *forwarded, const char *site)
+{
+	const struct admin_origin origin = {.address = address,
+					    .host = host,
+					    .forwarded = forwarded,
+					    .fetch_site = site,
+					    .hostname = "zk1"};
+
+	assert_int_equal(admin_is_local(&origin), is_local);
+}
+
+static void only_who_speaks_for_this_machine_is_local(void **state)
+{
+	expect_local(true, "127.0.0.1", NULL, NULL, NULL);
+	expect_local(true, "::1", "localhost:8080", NULL, "none");
+	expect_local(true, "::ffff:127.0.0.1", "[::1]:8080", NULL, "same-origin");
+	expect_local(true, "127.0.1.1", "ZK1:8080", NULL, NULL);
+	expect_local(false, "10.0.0.1", "localhost", NULL, NULL);
+	expect_local(false, "127.0.0.1", "localhost", "for=10.0.0.1", NULL);
+	/* A name of elsewhere that leads here, and a page of elsewhere that sends the browser. */
+	expect_local(false, "127.0.0.1", "evil.example:8080", NULL, NULL);
+	expect_local(false, "127.0.0.1", "127.0.0.1.evil.example", NULL, NULL);
+	expect_local(false, "127.0.0.1", "localhost", NULL, "cross-site");
+}
+
+static void who_sent_a_browser_here_gets_nothing_for_its_password(void **state)
+{
+	struct admin_origin origin = {.host = "zk1:8080"};
+
+	assert_false(admin_is_foreign(&origin));
+	origin.page = "http://zk1:8080";
+	assert_false(admin_is_foreign(&origin));
+	origin.page = "http://zk1:8081";
+	assert_true(admin_is_foreign(&origin));
+	origin.page = "null";
+	assert_true(admin_is_foreign(&origin));
+	origin.page = NULL;
+	origin.fetch_site = "same-site";
+	assert_true(admin_is_foreign(&origin));
+}
+
+static int check(const char *name, enum admin_method method, bool is_local,
+		 const char *authorization)
+{
+	/* "super:test" */
+	const struct auth_rules rules = {.super_digest = "super:D/InIHSb7yEEbrWz8b9l71RjZJU="};
+	struct admin_request request = {.method = method};
+	const char *error = NULL;
+	int status;
+
+	admin_visitor_init(&request.visitor, &rules, is_local, authorization);
+	status = command_check(command_find(name), &request, &error);
+	assert_int_equal(status == 200, error == NULL);
+	admin_visitor_release(&request.visitor);
+	return status;
+}
+
+static void others_see_how_the_server_is_and_super_all(void **state)
+{
+	static const char super[] = "digest super:test",
+			  super_in_browser[] = "Basic c3VwZXI6dGVzdA==";
+
+	assert_int_equal(check("ruok", ADMIN_GET, false, NULL), 200);
+	assert_int_equal(check("mntr", ADMIN_GET, false, NULL), 200);
+	assert_int_equal(check("srvr", ADMIN_GET, false, NULL), 200);
+	assert_int_equal(check("cons", ADMIN_GET, false, NULL), 403);
+	assert_int_equal(check("cons", ADMIN_GET, true, NULL), 200);
+	assert_int_equal(check("cons", ADMIN_GET, false, "digest anybody:test"), 403);
+	assert_int_equal(check("cons", ADMIN_GET, false, super), 200);
+	assert_int_equal(check("cons", ADMIN_GET, false, super_in_browser), 200);
+	assert_int_equal(check("cons", ADMIN_GET, true, "Bearer x"), 401);
+	assert_int_equal(check("snap", ADMIN_GET, true, NULL), 401);
+	assert_int_equal(check("snap", ADMIN_GET, true, "digest"), 401);
+	assert_int_equal(check("snap", ADMIN_GET, true, "digest anybody:test"), 403);
+	assert_int_equal(check("snap", ADMIN_GET, false, super), 200);
+	assert_int_equal(check("rest", ADMIN_GET, false, super), 405);
+	assert_int_equal(check("rest", ADMIN_POST, false, super), 200);
+	assert_int_equal(check("ruok", ADMIN_POST, true, NULL), 405);
+}
+
+static void every_command_is_found_by_all_its_names(void **state)
+{
+	const struct command *command;
+
+	for (size_t i = 0; (command = command_at(i)); i++)
+		for (const char *const *name = command->names; *name; name++)
+			assert_ptr_equal(command_find(*name), command);
+	assert_null(command_find(""));
+	assert_null(command_find("ruo"));
+}
+
+/* ---- monitor.h ---- */
+
+static void monitoring_gets_the_same_values_in_each_form(void **state)
+{
+	struct metrics *metrics = metrics_new();
+	struct monitor monitor = {.version = "V", .mode = "standalone", .metrics = metrics};
+	const struct admin_request request = {.arguments = {{"name[]", "fsynctime"},
+							    {"name[]", "znode_count"},
+							    {"name[]", "readlatency"}},
+					      .argument_count = 3};
+	struct buf buf;
+	char *words;
+
+	monitor.stats.znode_count = 5;
+	metrics_observe(metrics, METRIC_FSYNC_TIME, 3);
+	metrics_observe(metrics, METRIC_FSYNC_TIME, 4);
+	buf_init(&buf, 1 << 20);
+	prometheus_write(&monitor, &request, &buf);
+	expect_text(&buf, "# HELP znode_count znode_count\n"
+			  "# TYPE znode_count gauge\n"
+			  "znode_count 5.0\n"
+			  "# HELP fsynctime fsynctime\n"
+			  "# TYPE fsynctime summary\n"
+			  "fsynctime{quantile=\"0.5\",} 3.0\n"
+			  "fsynctime_count 2.0\n"
+			  "fsynctime_sum 7.0\n"
+			  "# HELP readlatency readlatency\n"
+			  "# TYPE readlatency summary\n"
+			  "readlatency{quantile=\"0.5\",} NaN\n"
+			  "readlatency{quantile=\"0.9\",} NaN\n"
+			  "readlatency{quantile=\"0.99\",} NaN\n"
+			  "readlatency_count 0.0\n"
+			  "readlatency_sum 0.0\n");
+	buf_init(&buf, 1 << 20);
+	monitor_write_words(&monitor, &buf);
+	words = bytes_dup(buf_bytes(&buf));
+	assert_non_null(strstr(words, "zk_version\tV\nzk_server_state\tstandalone\n"));
+	assert_non_null(strstr(words, "\nzk_znode_count\t5\n"));
+	assert_non_null(strstr(words, "\nzk_avg_fsynctime\t3.5\nzk_min_fsynctime\t3\n"
+				      "zk_max_fsynctime\t4\nzk_cnt_fsynctime\t2\n"
+				      "zk_sum_fsynctime\t7\n"));
+	assert_non_null(strstr(words, "\nzk_p999_readlatency\t0\n"));
+	free(words);
+	buf_release(&buf);
+	metrics_free(metrics);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(objects_have_lines_and_arrays_have_none),
+		cmocka_unit_test(text_in_json_stays_text),
+		cmocka_unit_test(small_numbers_have_exact_quantiles_and_large_ones_near),
+		cmocka_unit_test(quantiles_forget_what_is_old),
+		cmocka_unit_test(only_who_speaks_for_this_machine_is_local),
+		cmocka_unit_test(who_sent_a_browser_here_gets_nothing_for_its_password),
+		cmocka_unit_test(others_see_how_the_server_is_and_super_all),
+		cmocka_unit_test(every_command_is_found_by_all_its_names),
+		cmocka_unit_test(monitoring_gets_the_same_values_in_each_form),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

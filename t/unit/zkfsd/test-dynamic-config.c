@@ -1,0 +1,221 @@
+/* The files that say what an ensemble was reconfigured to. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "replica/config/dynamic_config.h"
+#include "src/base/mem.h"
+#include "t/unit/lib/cmocka.h"
+
+#define MEMBERS                                                                                    \
+	"server.10=d:1:2:participant;0.0.0.0:2181\n"                                               \
+	"server.1=a:1:2:participant;0.0.0.0:2181\n"                                                \
+	"server.2=b:1:2:observer;0.0.0.0:2181\n"                                                   \
+	"server.3=c:1:2:participant;0.0.0.0:2181\n"
+
+static char directory[64];
+
+static char *path_of(const char *name)
+{
+	static char path[4][256];
+	static int at;
+
+	at = (at + 1) % 4;
+	(void)snprintf(path[at], sizeof(path[at]), "%s/%s", directory, name);
+	return path[at];
+}
+
+static void write_file(const char *name, const char *text)
+{
+	FILE *file = fopen(path_of(name), "w");
+
+	assert_non_null(file);
+	assert_true(fputs(text, file) >= 0);
+	assert_int_equal(fclose(file), 0);
+}
+
+static void assert_file(const char *name, const char *text)
+{
+	char is[4096];
+	FILE *file = fopen(path_of(name), "r");
+
+	assert_non_null(file);
+	is[fread(is, 1, sizeof(is) - 1, file)] = '\0';
+	assert_int_equal(fclose(file), 0);
+	assert_string_equal(is, text);
+}
+
+static int set_up(void **state)
+{
+	(void)state;
+	(void)snprintf(directory, sizeof(directory), "/tmp/zkfs-dynamic.XXXXXX");
+	assert_non_null(mkdtemp(directory));
+	assert_int_equal(mkdir(path_of("data"), 0700), 0);
+	write_file("data/myid", "1\n");
+	return 0;
+}
+
+static int tear_down(void **state)
+{
+	char command[128];
+
+	(void)state;
+	(void)snprintf(command, sizeof(command), "rm -r %s", directory);
+	return system(command); /* NOLINT(cert-env33-c): its only word is mkdtemp's */
+}
+
+/* zoo.cfg with these lines, and what every ensemble has. */
+static void write_config(const char *lines)
+{
+	char *text = mem_printf("%s\ndataDir=%s/data\ninitLimit=5\nsyncLimit=2\n"
+				"reconfigEnabled=true\n",
+				lines, directory);
+
+	write_file("zoo.cfg", text);
+	free(text);
+}
+
+static void load(struct config *config)
+{
+	config_init(config);
+	if (config_load(config, path_of("zoo.cfg"), NULL) < 0)
+		fail_msg("%s", config->error);
+}
+
+static void store(const struct config *config, const char *text)
+{
+	struct members members;
+	char *sentence = NULL;
+
+	assert_int_equal(members_parse(bytes_of_text(text), &members), 0);
+	if (dynamic_config_store(config, &members, &sentence) < 0)
+		fail_msg("%s", sentence);
+	members_release(&members);
+}
+
+static void all_but_the_members_stays_in_zoo_cfg(void **state)
+{
+	struct config config;
+	char *expected;
+
+	(void)state;
+	write_config("# mine\nserver.1=a:1:2;2181\r\n  server.2 = b:1:2;2181\n"
+		     "server.3=c:1:2\\\n  ;2181\n\ntickTime=2000\nclientPort=2181\n! more\\\n"
+		     "clientPortListenBacklog=7\npeerType=participant");
+	load(&config);
+	store(&config, MEMBERS "version=200000001");
+	assert_file("zoo.cfg.dynamic.200000001", "server.10=d:1:2:participant;0.0.0.0:2181\n"
+						 "server.1=a:1:2:participant;0.0.0.0:2181\n"
+						 "server.2=b:1:2:observer;0.0.0.0:2181\n"
+						 "server.3=c:1:2:participant;0.0.0.0:2181");
+	expected = mem_printf("# mine\n\ntickTime=2000\n! more\\\nclientPortListenBacklog=7\n"
+			      "dataDir=%s/data\ninitLimit=5\nsyncLimit=2\nreconfigEnabled=true\n"
+			      "dynamicConfigFile=%s/zoo.cfg.dynamic.200000001\n",
+			      directory, directory);
+	assert_file("zoo.cfg", expected);
+	free(expected);
+	config_release(&config);
+	load(&config);
+	assert_int_equal(config.server_count, 4);
+	assert_int_equal(config_version(&config), 0x200000001);
+	assert_int_equal(config.client_port, 2181);
+	config_release(&config);
+}
+
+static void what_it_was_is_kept_once(void **state)
+{
+	struct config config;
+	char *before;
+
+	(void)state;
+	write_config("server.1=a:1:2;2181\nserver.2=b:1:2;2181\nserver.3=c:1:2;2181\n");
+	load(&config);
+	store(&config, MEMBERS "version=100000000");
+	store(&config, MEMBERS "version=100000005");
+	before = mem_printf("server.1=a:1:2;2181\nserver.2=b:1:2;2181\nserver.3=c:1:2;2181\n\n"
+			    "dataDir=%s/data\ninitLimit=5\nsyncLimit=2\nreconfigEnabled=true\n",
+			    directory);
+	assert_file("zoo.cfg.bak", before);
+	free(before);
+	config_release(&config);
+	load(&config);
+	assert_int_equal(config_version(&config), 0x100000005);
+	config_release(&config);
+}
+
+/* A client port that is not in the members' lines stays where it is. */
+static void a_client_port_of_zoo_cfg_stays(void **state)
+{
+	struct config config;
+
+	(void)state;
+	write_config("server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\nclientPort=2182\n");
+	load(&config);
+	store(&config, "server.1=a:1:2\nserver.2=b:1:2\nversion=1");
+	config_release(&config);
+	load(&config);
+	assert_int_equal(config.client_port, 2182);
+	assert_int_equal(config.server_count, 2);
+	config_release(&config);
+}
+
+/* Where a file can't be made; as root every mode lets it be. */
+static void a_zoo_cfg_that_cannot_be_written_stays(void **state)
+{
+	struct config config;
+
+	(void)state;
+	write_config("server.1=a:1:2;2181\nserver.2=b:1:2;2181\nserver.3=c:1:2;2181\n");
+	assert_int_equal(mkdir(path_of("zoo.cfg.new"), 0700), 0);
+	load(&config);
+	store(&config, MEMBERS "version=100000000");
+	store(&config, MEMBERS "version=200000003");
+	assert_int_not_equal(access(path_of("zoo.cfg.dynamic.200000003"), F_OK), 0);
+	assert_int_equal(access(path_of("data/zoo.cfg.dynamic.200000003"), F_OK), 0);
+	config_release(&config);
+	load(&config);
+	assert_int_equal(config.server_count, 4);
+	assert_int_equal(config_version(&config), 0x200000003);
+	assert_int_equal(config.warning_count, 1);
+	assert_non_null(strstr(config.warnings[0], "data/zoo.cfg.dynamic.200000003"));
+	config_release(&config);
+}
+
+static void what_is_proposed_is_found_again(void **state)
+{
+	struct config config;
+	struct members next, found;
+	char *sentence;
+
+	(void)state;
+	write_config("server.1=a:1:2;2181\nserver.2=b:1:2;2181\nserver.3=c:1:2;2181\n");
+	load(&config);
+	assert_false(dynamic_config_load_next(&config, &found));
+	assert_int_equal(members_parse(bytes_of_text(MEMBERS "version=7"), &next), 0);
+	assert_int_equal(dynamic_config_store_next(&config, &next, &sentence), 0);
+	assert_true(dynamic_config_load_next(&config, &found));
+	assert_int_equal(found.version, 7);
+	assert_true(members_equal(&found, &next));
+	assert_int_equal(dynamic_config_store_next(&config, NULL, &sentence), 0);
+	members_release(&found);
+	assert_false(dynamic_config_load_next(&config, &found));
+	members_release(&next);
+	config_release(&config);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(all_but_the_members_stays_in_zoo_cfg),
+		TEST(what_it_was_is_kept_once),
+		TEST(a_client_port_of_zoo_cfg_stays),
+		TEST(a_zoo_cfg_that_cannot_be_written_stays),
+		TEST(what_is_proposed_is_found_again),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
