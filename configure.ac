@@ -3,7 +3,8 @@ AC_INIT([zkfs], [0.1.0], [], [zkfs])
 AC_CONFIG_SRCDIR([src/base/buf.h])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_HEADERS([config.h])
-AM_INIT_AUTOMAKE([1.16 foreign subdir-objects -Wall -Wno-override dist-xz no-dist-gzip])
+# The rules of the tests (t/local.mk) need GNU make.
+AM_INIT_AUTOMAKE([1.16 foreign subdir-objects -Wall -Wno-override -Wno-portability dist-xz no-dist-gzip])
 AC_REQUIRE_AUX_FILE([tap-driver.sh])
 AM_SILENT_RULES([yes])
 

@@ -70,6 +70,7 @@ SH_TESTS = $(LONG_SH_TESTS) $(SLOW_SH_TESTS) \
 	%D%/t2050-identity.sh \
 	%D%/t2070-kerberos.sh \
 	%D%/t2120-throttles.sh \
+	%D%/t2190-seeds.sh \
 	%D%/t2200-consensus.sh \
 	%D%/t2210-whole-replicas.sh \
 	%D%/t2320-takeover-files.sh \
@@ -157,9 +158,21 @@ EXTRA_DIST += $(SH_TESTS) %D%/test-lib.sh %D%/lib-zkfs.sh %D%/lib-ensemble.sh %D
 
 check_PROGRAMS += %D%/kill-load
 
-# What the programs here link, unless they say else: each takes what it needs out of these.
-LDADD = t/unit/libfixtures.a $(server_libs) fs/libfs.a src/cli/libcli.a $(client_libs) \
-	$(CRYPTO_LIBS) $(EDIT_LIBS) $(FUSE_LIBS) $(CMOCKA_LIBS)
+# A test program links the LDADD of its folder: the pattern with the longest folder applies. It
+# depends on those libraries alone, so a change relinks only the programs that it can affect.
+%D%/%: LDADD = t/unit/lib/libshared.a $(zkfsd_LDADD) $(FUSE_LIBS)
+tree_libs = replica/tree/libtree.a src/zk/libzk.a src/base/libbase.a $(DEFLATE_LIBS) $(CRYPTO_LIBS)
+.SECONDEXPANSION:
+$(check_PROGRAMS): $$(filter %.a,$$(LDADD))
+
+# $(run_only) TESTS='...' runs tests that are built already, and builds no others.
+run_only = $(MAKE) $(AM_MAKEFLAGS) check-TESTS check_PROGRAMS= check_LIBRARIES= check_DATA=
+
+# make quick runs the tests that need neither root nor Java and take seconds each.
+quick_scripts = %D%/t0001-layers.sh %D%/t2190-seeds.sh
+.PHONY: quick
+quick: $(unit_tests) $(fuzzers) $(check_DATA) %D%/sim/zabsim %D%/sim/replicasim
+	+@$(run_only) TESTS='$(unit_tests) $(fuzzers) $(quick_scripts)'
 
 # What failed or killed tests left; a mount among it is not entered.
 clean-local: clean-trash

@@ -3,7 +3,7 @@
 #include "src/base/assert.h"
 #include "src/base/buf.h"
 #include "src/zk/record.h"
-#include "t/unit/zk/roundtrip.h"
+#include "t/unit/lib/roundtrip.h"
 
 /*
  * What a server reads from a client: a frame without its length word. The input

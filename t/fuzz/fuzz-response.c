@@ -4,7 +4,7 @@
 #include "src/base/buf.h"
 #include "src/zk/code.h"
 #include "src/zk/record.h"
-#include "t/unit/zk/roundtrip.h"
+#include "t/unit/lib/roundtrip.h"
 
 /*
  * What a client reads from a server. The input is the opcode that is answered

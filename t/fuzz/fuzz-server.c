@@ -15,7 +15,7 @@
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"
 #include "src/zk/record.h"
-#include "t/unit/zk/roundtrip.h"
+#include "t/unit/lib/roundtrip.h"
 
 /*
  * Strangers at the door of a standalone server. The input is a run of events,

@@ -30,37 +30,19 @@ fuzzers = \
 check_PROGRAMS += $(fuzzers) %D%/make-corpus
 check_DATA = %D%/corpus.stamp
 
+check_LIBRARIES += %D%/libdriver.a
+t_fuzz_libdriver_a_SOURCES = %D%/driver.c %D%/fuzz.h
+%D%/%: LDADD = t/fuzz/libdriver.a t/unit/lib/libshared.a src/cli/libcli.a $(zkfsd_LDADD) $(EDIT_LIBS)
+
 scratch_server = %D%/scratch-server.c %D%/scratch-server.h
 t_fuzz_fuzz_takeover_SOURCES = %D%/fuzz-takeover.c $(scratch_server)
 t_fuzz_fuzz_backup_SOURCES = %D%/fuzz-backup.c $(scratch_server)
 t_fuzz_make_corpus_SOURCES = %D%/make-corpus.c %D%/corpus-folders.c %D%/corpus-folders.h
 
 if FUZZERS
-fuzz_ldflags = $(AM_LDFLAGS) -fsanitize=fuzzer
-t_fuzz_fuzz_request_LDFLAGS = $(fuzz_ldflags)
-t_fuzz_fuzz_response_LDFLAGS = $(fuzz_ldflags)
-t_fuzz_fuzz_txn_LDFLAGS = $(fuzz_ldflags)
-t_fuzz_fuzz_apply_LDFLAGS = $(fuzz_ldflags)
-t_fuzz_fuzz_snapshot_LDFLAGS = $(fuzz_ldflags)
-t_fuzz_fuzz_server_LDFLAGS = $(fuzz_ldflags)
-t_fuzz_fuzz_replica_LDFLAGS = $(fuzz_ldflags)
-t_fuzz_fuzz_text_LDFLAGS = $(fuzz_ldflags)
-t_fuzz_fuzz_config_LDFLAGS = $(fuzz_ldflags)
-t_fuzz_fuzz_client_LDFLAGS = $(fuzz_ldflags)
-t_fuzz_fuzz_packet_LDFLAGS = $(fuzz_ldflags)
-t_fuzz_fuzz_members_LDFLAGS = $(fuzz_ldflags)
-t_fuzz_fuzz_reconfig_LDFLAGS = $(fuzz_ldflags)
-t_fuzz_fuzz_notification_LDFLAGS = $(fuzz_ldflags)
-t_fuzz_fuzz_election_LDFLAGS = $(fuzz_ldflags)
-t_fuzz_fuzz_apache_LDFLAGS = $(fuzz_ldflags)
-t_fuzz_fuzz_takeover_LDFLAGS = $(fuzz_ldflags)
-t_fuzz_fuzz_backup_LDFLAGS = $(fuzz_ldflags)
-t_fuzz_fuzz_jaas_LDFLAGS = $(fuzz_ldflags)
-t_fuzz_fuzz_jks_LDFLAGS = $(fuzz_ldflags)
-t_fuzz_fuzz_admin_LDFLAGS = $(fuzz_ldflags)
-t_fuzz_fuzz_cli_LDFLAGS = $(fuzz_ldflags)
+$(fuzzers): private AM_LDFLAGS += -fsanitize=fuzzer
 else
-# Their main is that of driver.c, in t/unit/libfixtures.a.
+# Their main is that of driver.c, in libdriver.a.
 TESTS += $(fuzzers)
 endif
 

@@ -51,20 +51,24 @@ t_sim_libsim_a_SOURCES = \
 t_sim_libsim_a_CPPFLAGS = $(mutable)
 sim_libs = t/sim/libsim.a replica/server/libserver-mutable.a replica/metrics/libmetrics.a replica/tree/libtree.a \
 	replica/zab/libzab-mutable.a src/zk/libzk.a src/base/libbase.a $(DEFLATE_LIBS) $(CRYPTO_LIBS) $(CMOCKA_LIBS)
+%D%/%: LDADD = $(sim_libs)
 
 check_PROGRAMS += %D%/zabsim %D%/replicasim
 t_sim_zabsim_CPPFLAGS = $(mutable)
-t_sim_zabsim_LDADD = $(sim_libs)
 t_sim_replicasim_CPPFLAGS = $(mutable)
-t_sim_replicasim_LDADD = $(sim_libs)
 
 if HAVE_CMOCKA
+check_LIBRARIES += %D%/store/librig.a
+t_sim_store_librig_a_SOURCES = \
+	%D%/store/crash-vfs.c %D%/store/crash-vfs.h \
+	%D%/store/store-rig.c %D%/store/store-rig.h
+%D%/store/%: LDADD = t/sim/store/librig.a replica/store/libstore.a replica/zab/libzab.a \
+	$(tree_libs) $(SQLITE_LIBS) $(CMOCKA_LIBS)
+
 sim_tests = %D%/scenario/test-scenarios %D%/scenario/test-formations %D%/store/test-store-crash
 check_PROGRAMS += $(sim_tests)
 TESTS += $(sim_tests)
 t_sim_scenario_test_scenarios_CPPFLAGS = $(mutable)
-t_sim_scenario_test_scenarios_LDADD = $(sim_libs)
 t_sim_scenario_test_formations_CPPFLAGS = $(mutable)
-t_sim_scenario_test_formations_LDADD = $(sim_libs)
 t_sim_store_test_store_crash_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=rename -Wl,--wrap=fsync
 endif

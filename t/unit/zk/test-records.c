@@ -9,8 +9,8 @@
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"
 #include "src/zk/record.h"
+#include "t/unit/lib/roundtrip.h"
 #include "t/unit/lib/vectors.h"
-#include "t/unit/zk/roundtrip.h"
 
 /*
  * Captured frames, taken apart and put together again. A frame is its length

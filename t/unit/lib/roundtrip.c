@@ -1,4 +1,4 @@
-#include "t/unit/zk/roundtrip.h"
+#include "t/unit/lib/roundtrip.h"
 
 #include <stddef.h>
 

@@ -1,0 +1,16 @@
+#!/bin/sh
+test_description='a few seeds of each simulator, for make quick; t2200 and t2210 run many'
+. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "$srcdir/t/lib-sim.sh"
+
+simulator=$builddir/t/sim/zabsim
+test_expect_success 'the consensus core keeps its invariants in 50 seeds' '
+	holds 50
+'
+
+simulator=$builddir/t/sim/replicasim
+test_expect_success 'whole replicas and their clients keep their invariants in 50 seeds' '
+	holds 50
+'
+
+test_done

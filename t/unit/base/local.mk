@@ -1,0 +1,8 @@
+# Tests of src/base.
+unit_tests += \
+	%D%/test-base \
+	%D%/test-log-file \
+	%D%/test-properties \
+	%D%/test-spool
+
+%D%/%: LDADD = src/base/libbase.a $(CMOCKA_LIBS)

@@ -1,0 +1,5 @@
+# Tests of src/cli.
+unit_tests += \
+	%D%/test-cli
+
+%D%/%: LDADD = $(zkcli_LDADD) $(CMOCKA_LIBS)

@@ -1,0 +1,21 @@
+# Tests of fs.
+unit_tests += \
+	%D%/test-fs-change \
+	%D%/test-fs-commit \
+	%D%/test-fs-content \
+	%D%/test-fs-inject \
+	%D%/test-fs-messages \
+	%D%/test-fs-name \
+	%D%/test-fs-node \
+	%D%/test-fs-opener \
+	%D%/test-fs-overflow \
+	%D%/test-fs-rename \
+	%D%/test-fs-retry \
+	%D%/test-fs-znode
+
+%D%/%: LDADD = $(zkfs_LDADD) $(CMOCKA_LIBS)
+
+# These tests replace modules of the product with fakes.
+fake_mount = %D%/fake-mount.c %D%/fake-mount.h %D%/fake-znodes.c %D%/fake-znodes.h
+t_unit_fs_test_fs_change_SOURCES = %D%/test-fs-change.c $(fake_mount)
+t_unit_fs_test_fs_rename_SOURCES = %D%/test-fs-rename.c $(fake_mount)

@@ -1,0 +1,12 @@
+# Tests of replica/tree.
+unit_tests += \
+	%D%/test-apache-files \
+	%D%/test-auth \
+	%D%/test-session \
+	%D%/test-snapshot \
+	%D%/test-tree \
+	%D%/test-txn \
+	%D%/test-watch \
+	%D%/test-znode-index
+
+%D%/%: LDADD = t/unit/lib/libshared.a $(tree_libs) $(CMOCKA_LIBS)

@@ -1,0 +1,37 @@
+# Tests of replica/zab.
+unit_tests += \
+	%D%/test-claim \
+	%D%/test-election \
+	%D%/test-election-aside \
+	%D%/test-election-rules \
+	%D%/test-history \
+	%D%/test-zab-codecs \
+	%D%/test-zab-leader \
+	%D%/test-zab-learner \
+	%D%/test-zab-strangers \
+	%D%/test-zab-vectors
+
+%D%/%: LDADD = t/unit/lib/libshared.a replica/zab/libzab.a \
+	src/zk/libzk.a src/base/libbase.a $(CRYPTO_LIBS) $(CMOCKA_LIBS)
+
+zab_order = %D%/zab-order.c %D%/zab-order.h
+t_unit_zab_test_zab_leader_SOURCES = %D%/test-zab-leader.c $(zab_order)
+t_unit_zab_test_zab_learner_SOURCES = %D%/test-zab-learner.c $(zab_order)
+
+election_fixture = %D%/election-fixture.c %D%/election-fixture.h
+t_unit_zab_test_election_SOURCES = %D%/test-election.c $(election_fixture)
+t_unit_zab_test_election_aside_SOURCES = %D%/test-election-aside.c $(election_fixture)
+t_unit_zab_test_election_rules_SOURCES = %D%/test-election-rules.c $(election_fixture)
+
+# These tests run consensus cores in the simulators' world.
+cluster_tests += \
+	%D%/test-election-world \
+	%D%/test-reconfig \
+	%D%/test-zab \
+	%D%/test-zab-disks \
+	%D%/test-zab-growth \
+	%D%/test-zab-identity \
+	%D%/test-zab-masters
+t_unit_zab_test_election_world_CPPFLAGS = $(mutable)
+t_unit_zab_test_election_world_SOURCES = %D%/test-election-world.c \
+	%D%/apache-election.c %D%/apache-election.h %D%/election-world.c %D%/election-world.h

@@ -1,0 +1,24 @@
+# Tests of replica/admin, config, driver, http, metrics, system and zkfsd.
+unit_tests += \
+	%D%/test-admin \
+	%D%/test-check \
+	%D%/test-clients \
+	%D%/test-config \
+	%D%/test-config-ensemble \
+	%D%/test-config-identity \
+	%D%/test-config-keys \
+	%D%/test-driver-commit \
+	%D%/test-dynamic-config \
+	%D%/test-fourletter \
+	%D%/test-memory \
+	%D%/test-room
+
+%D%/%: LDADD = t/unit/zkfsd/libfixtures.a t/sim/store/librig.a t/unit/lib/libshared.a \
+	$(zkfsd_LDADD) $(CMOCKA_LIBS)
+
+check_LIBRARIES += %D%/libfixtures.a
+t_unit_zkfsd_libfixtures_a_SOURCES = \
+	%D%/config-fixture.c %D%/config-fixture.h
+
+# This test intercepts the driver's commits.
+t_unit_zkfsd_test_driver_commit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=store_commit
