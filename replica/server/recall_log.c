@@ -7,16 +7,28 @@
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 
-enum { BODY_SIZE_KEPT = 16 << 10 };
+enum { BODY_SIZE_KEPT = 16 << 10, BATCH_CAPACITY_MAX = 4 << 10 };
 
 struct recall_reply {
-	struct recall_reply *next; /* the session's next newer one */
 	zxid_t zxid;
 	int32_t xid;
 	int32_t err;
 	uint32_t body_size;
 	bool lacks_stats;
-	uint8_t body[];
+	_Alignas(zxid_t) uint8_t body[];
+};
+
+/*
+ * Consecutive replies of one session, which are allocated and dropped together. This is on the
+ * path of every write, where an allocation for each reply costs a tenth of the rate.
+ */
+struct recall_batch {
+	struct recall_batch *next; /* the session's next newer one */
+	zxid_t last;
+	size_t count;
+	size_t used;
+	size_t capacity;
+	_Alignas(struct recall_reply) uint8_t replies[];
 };
 
 struct recall_session {
@@ -24,8 +36,8 @@ struct recall_session {
 	struct list by_age;
 	session_id_t id;
 	zxid_t floor;
-	struct recall_reply *oldest; /* NULL: it has none */
-	struct recall_reply *newest; /* valid while there is an oldest */
+	struct recall_batch *oldest; /* NULL: it has none */
+	struct recall_batch *newest; /* valid while there is an oldest */
 	size_t count;
 	size_t size; /* with the struct */
 };
@@ -52,23 +64,38 @@ static struct recall_session *add_session(struct recall_log *log, session_id_t i
 	return session;
 }
 
+/* The bytes that a reply takes in a batch, with the padding that aligns the next one. */
 static size_t size_of(const struct recall_reply *reply)
 {
-	return sizeof(*reply) + reply->body_size;
+	const size_t unit = _Alignof(struct recall_reply);
+
+	return sizeof(*reply) + (reply->body_size + unit - 1) / unit * unit;
 }
 
-/* Drop its oldest replies until it is within size_max and ZK_RECALL_COUNT, or has none. */
+/* The reply at offset *at, which then moves to the next one; NULL at the end of the batch. */
+static const struct recall_reply *next_reply(const struct recall_batch *batch, size_t *at)
+{
+	const struct recall_reply *reply = (const void *)(batch->replies + *at);
+
+	if (*at == batch->used)
+		return NULL;
+	*at += size_of(reply);
+	return reply;
+}
+
+/* Drop its oldest batches while it exceeds size_max, or has ZK_RECALL_COUNT newer replies. */
 static void trim(struct recall_log *log, struct recall_session *session, size_t size_max)
 {
-	while (session->oldest && (session->size > size_max || session->count > ZK_RECALL_COUNT)) {
-		struct recall_reply *reply = session->oldest;
+	struct recall_batch *batch;
 
-		session->oldest = reply->next;
-		session->floor = reply->zxid;
-		session->count--;
-		session->size -= size_of(reply);
-		log->size -= size_of(reply);
-		free(reply);
+	while ((batch = session->oldest) &&
+	       (session->size > size_max || session->count - batch->count >= ZK_RECALL_COUNT)) {
+		session->oldest = batch->next;
+		session->floor = batch->last;
+		session->count -= batch->count;
+		session->size -= sizeof(*batch) + batch->capacity;
+		log->size -= sizeof(*batch) + batch->capacity;
+		free(batch);
 	}
 }
 
@@ -81,6 +108,12 @@ static void drop_session(struct recall_log *log, struct recall_session *session)
 	free(session);
 }
 
+/* A session keeps so much when the log is full. */
+static size_t share_of(const struct recall_log *log)
+{
+	return log->size_max / 2 / log->sessions.count;
+}
+
 /*
  * The shares add up to half of the maximum, so one pass is always enough. It frees a quarter, which
  * makes passes rare. A session is dropped whole only if there are too many for their bare structs:
@@ -88,7 +121,7 @@ static void drop_session(struct recall_log *log, struct recall_session *session)
  */
 static void shrink(struct recall_log *log)
 {
-	size_t share = log->size_max / 2 / log->sessions.count;
+	size_t share = share_of(log);
 
 	list_for_each_safe (&log->by_age, at) {
 		struct recall_session *session = list_item(at, struct recall_session, by_age);
@@ -104,43 +137,69 @@ static void shrink(struct recall_log *log)
 	}
 }
 
-static struct recall_reply *new_reply(struct recall_log *log, const struct answer *answer)
+/* A batch is a small part of its session and of a share, so that little is wasted or lost. */
+static void add_batch(struct recall_log *log, struct recall_session *session, size_t size_min)
 {
-	struct recall_reply *reply;
+	size_t capacity = (session->size < share_of(log) ? session->size : share_of(log)) / 8;
+	struct recall_batch *batch;
 
+	if (capacity > BATCH_CAPACITY_MAX)
+		capacity = BATCH_CAPACITY_MAX;
+	if (capacity < size_min)
+		capacity = size_min;
+	batch = mem_alloc(sizeof(*batch) + capacity);
+	*batch = (struct recall_batch){.capacity = capacity};
+	if (session->oldest)
+		session->newest->next = batch;
+	else
+		session->oldest = batch;
+	session->newest = batch;
+	session->size += sizeof(*batch) + capacity;
+	log->size += sizeof(*batch) + capacity;
+}
+
+/* Append the reply, whose body is log->body. */
+static void append(struct recall_log *log, struct recall_session *session,
+		   const struct recall_reply *reply)
+{
+	size_t size = size_of(reply);
+	struct recall_batch *batch;
+
+	if (!session->oldest || session->newest->used + size > session->newest->capacity)
+		add_batch(log, session, size);
+	batch = session->newest;
+	memcpy(batch->replies + batch->used, reply, sizeof(*reply));
+	if (reply->body_size > 0)
+		memcpy(batch->replies + batch->used + sizeof(*reply), log->body.data,
+		       reply->body_size);
+	batch->used += size;
+	batch->last = reply->zxid;
+	batch->count++;
+	session->count++;
+}
+
+static void add_reply(struct recall_log *log, const struct answer *answer, bool lacks_stats)
+{
+	const struct txn_header *header = &answer->txn->header;
+	struct recall_session *session = find_session(log, header->session_id);
+	struct recall_reply reply = {
+		.zxid = header->zxid,
+		.xid = header->cxid,
+		.err = answer_code(answer),
+		.lacks_stats = lacks_stats,
+	};
+
+	if (!session)
+		session = add_session(log, header->session_id);
+	list_remove(&session->by_age);
+	list_append(&log->by_age, &session->by_age);
 	answer_write(answer, &log->body);
 	ASSERT(!log->body.error);
-	reply = mem_alloc(sizeof(*reply) + log->body.size);
-	*reply = (struct recall_reply){
-		.zxid = answer->txn->header.zxid,
-		.xid = answer->txn->header.cxid,
-		.err = answer_code(answer),
-		.body_size = (uint32_t)log->body.size,
-	};
-	if (reply->body_size > 0)
-		memcpy(reply->body, log->body.data, reply->body_size);
+	reply.body_size = (uint32_t)log->body.size;
+	append(log, session, &reply);
 	if (log->body.capacity > BODY_SIZE_KEPT)
 		buf_release(&log->body);
 	buf_reset(&log->body);
-	return reply;
-}
-
-static void add_reply(struct recall_log *log, session_id_t id, struct recall_reply *reply)
-{
-	struct recall_session *session = find_session(log, id);
-
-	if (!session)
-		session = add_session(log, id);
-	list_remove(&session->by_age);
-	list_append(&log->by_age, &session->by_age);
-	if (session->oldest)
-		session->newest->next = reply;
-	else
-		session->oldest = reply;
-	session->newest = reply;
-	session->count++;
-	session->size += size_of(reply);
-	log->size += size_of(reply);
 	trim(log, session, SIZE_MAX);
 	if (log->size > log->size_max)
 		shrink(log);
@@ -192,7 +251,7 @@ static bool predict_multi(const struct txn *txn, struct apply_outcome *ret_outco
 	return is_complete || has_failed;
 }
 
-static struct recall_reply *predict_reply(struct recall_log *log, const struct txn *txn)
+static void add_predicted_reply(struct recall_log *log, const struct txn *txn)
 {
 	bool is_multi = txn->header.type == ZK_OP_MULTI;
 	size_t count = is_multi && txn->record.multi.count > 0 ? (size_t)txn->record.multi.count
@@ -201,11 +260,9 @@ static struct recall_reply *predict_reply(struct recall_log *log, const struct t
 	bool is_complete = is_multi ? predict_multi(txn, outcomes)
 				    : predict(&txn->header, &txn->record, outcomes);
 	const struct answer answer = {.txn = txn, .outcomes = outcomes, .outcome_count = count};
-	struct recall_reply *reply = new_reply(log, &answer);
 
-	reply->lacks_stats = !is_complete;
+	add_reply(log, &answer, !is_complete);
 	free(outcomes);
-	return reply;
 }
 
 /* ---- the log ---- */
@@ -272,9 +329,9 @@ void recall_log_add(struct recall_log *log, const struct txn *txn, const struct 
 			drop_session(log, closed);
 	} else if (is_worth_recalling(txn) && apply) {
 		answer = answer_of(txn, apply);
-		add_reply(log, id, new_reply(log, &answer));
+		add_reply(log, &answer, false);
 	} else if (is_worth_recalling(txn)) {
-		add_reply(log, id, predict_reply(log, txn));
+		add_predicted_reply(log, txn);
 	}
 }
 
@@ -283,10 +340,12 @@ static const struct recall_reply *find_reply(const struct recall_session *sessio
 					     const struct zk_recall_request *request)
 {
 	const struct recall_reply *found = NULL;
+	const struct recall_reply *reply;
 
-	for (const struct recall_reply *reply = session->oldest; reply; reply = reply->next)
-		if (reply->xid == request->xid && reply->zxid > request->since)
-			found = reply;
+	for (const struct recall_batch *batch = session->oldest; batch; batch = batch->next)
+		for (size_t at = 0; (reply = next_reply(batch, &at));)
+			if (reply->xid == request->xid && reply->zxid > request->since)
+				found = reply;
 	return found;
 }
 
@@ -316,15 +375,20 @@ static void check_session(const struct recall_log *log, const struct recall_sess
 	size_t size = sizeof(*session);
 	size_t count = 0;
 
-	for (const struct recall_reply *reply = session->oldest; reply; reply = reply->next) {
-		ASSERT(reply->zxid > zxid);
-		zxid = reply->zxid;
-		size += size_of(reply);
-		count++;
+	for (const struct recall_batch *batch = session->oldest; batch; batch = batch->next) {
+		const struct recall_reply *reply;
+
+		for (size_t at = 0; (reply = next_reply(batch, &at)); count++) {
+			ASSERT(reply->zxid > zxid);
+			zxid = reply->zxid;
+		}
+		ASSERT(zxid == batch->last);
+		size += sizeof(*batch) + batch->capacity;
 	}
 	ASSERT(zxid <= log->last);
 	ASSERT(size == session->size);
-	ASSERT(count == session->count && count <= ZK_RECALL_COUNT);
+	ASSERT(count == session->count);
+	ASSERT(!session->oldest || count - session->oldest->count < ZK_RECALL_COUNT);
 }
 
 void recall_log_check(const struct recall_log *log)

@@ -16,9 +16,9 @@
  * often comes after a change of leader. It is given every committed transaction, in order.
  *
  * A session's floor is the zxid after which none of its replies is missing. Dropping a reply raises
- * the floor of that session alone. A session keeps at most ZK_RECALL_COUNT replies, and none after
- * it is closed. Beyond size_max, the sessions that have not written for the longest time are cut
- * to an equal share, so a busy session does not push out the replies of a quiet one.
+ * the floor of that session alone. A session keeps its last ZK_RECALL_COUNT replies and a few more,
+ * and none after it is closed. Beyond size_max, the sessions that have not written for the longest
+ * time are cut to an equal share, so a busy session does not push out the replies of a quiet one.
  *
  * Invariants (recall_log_check):
  *  1. size is the memory of all sessions and replies, and at most size_max

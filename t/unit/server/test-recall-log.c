@@ -103,6 +103,22 @@ static void test_session_keeps_its_last_replies(void **state)
 	assert_int_equal(verdict(QUIET, 1, START), ZK_RECALL_NOT_APPLIED);
 }
 
+static void test_long_session_keeps_its_last_replies_in_steady_memory(void **state)
+{
+	enum { COUNT = 10 * ZK_RECALL_COUNT };
+	size_t size_when_full = 0;
+
+	for (int32_t xid = 1; xid <= COUNT; xid++) {
+		(void)refuse(BUSY, xid, ZK_NONODE);
+		if (xid == ZK_RECALL_COUNT)
+			size_when_full = recall.size;
+		if (xid >= ZK_RECALL_COUNT && xid % 7 == 0)
+			assert_int_equal(verdict(BUSY, xid - ZK_RECALL_COUNT + 1, START),
+					 ZK_RECALL_REPLIED);
+	}
+	assert_in_range(recall.size, 1, size_when_full + size_when_full / 4);
+}
+
 static void test_busy_sessions_do_not_push_out_a_quiet_one(void **state)
 {
 	recall.size_max = SMALL_SIZE_MAX;
@@ -140,6 +156,7 @@ int main(void)
 		RECALL(test_new_session_has_no_gap_unless_it_may_have_been_local),
 		RECALL(test_sessions_that_are_gone_leave_nothing),
 		RECALL(test_session_keeps_its_last_replies),
+		RECALL(test_long_session_keeps_its_last_replies_in_steady_memory),
 		RECALL(test_busy_sessions_do_not_push_out_a_quiet_one),
 		RECALL(test_countless_sessions_stay_within_the_maximum),
 	};
