@@ -244,9 +244,9 @@ test_expect_success 'a value is text or bytes, and a path of thousands of names 
 		zk.create("/lines", b"one\r\ntwo")
 		zk.create("/bytes", b"a\0b")
 	EOF
-	http zkfsd GET "/tree?path=/lines" >out &&
+	http zkfsd GET "/tree?path=/lines" Authorization "digest super:test" >out &&
 	test_grep "one.$" out &&
-	http zkfsd GET "/tree?path=/bytes" >out &&
+	http zkfsd GET "/tree?path=/bytes" Authorization "digest super:test" >out &&
 	test_grep "61 00 62" out &&
 	http zkfsd GET "/tree?path=$(printf "/a%.0s" $(seq 5000))" >out &&
 	test "$(wc -c <out)" -lt 1000000

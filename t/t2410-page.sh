@@ -14,7 +14,7 @@ test_expect_success 'an ensemble serves, and its first member a page' '
 	client_parts=yes &&
 	write_ensemble a b c &&
 	free_port && http_port=$ret_port &&
-	sed -i "s/^admin.enableServer=false/admin.serverPort=$http_port/" a/zoo.cfg &&
+	sed -i "s/^admin.enableServer=false/admin.serverPort=$http_port\nadmin.showValues=true/" a/zoo.cfg &&
 	launch_zkfsd a b c &&
 	wait_for_modes a b c &&
 	zk_at a run <<-\EOF

@@ -12,10 +12,12 @@ static const char not_serving[] = "This ZooKeeper instance is not currently serv
 /* Commands.java; by their names. */
 static const struct command commands[] = {
 	{.names = {"configuration", "conf", "config"}, .run = command_configuration},
-	{.names = {"connection_stat_reset", "crst"}, .run = command_connection_stat_reset},
-	{.names = {"connections", "cons"}, .run = command_connections},
+	{.names = {"connection_stat_reset", "crst"},
+	 .run = command_connection_stat_reset,
+	 .changes_state = true},
+	{.names = {"connections", "cons"}, .run = command_connections, .access = COMMAND_NAMES},
 	{.names = {"dirs"}, .run = command_dirs},
-	{.names = {"dump"}, .run = command_dump},
+	{.names = {"dump"}, .run = command_dump, .access = COMMAND_NAMES},
 	{.names = {"environment", "env", "envi"}, .run = command_environment, .is_always = true},
 	{.names = {"get_trace_mask", "gtmk"}, .run = command_get_trace_mask, .is_always = true},
 	{.names = {"hash"}, .run = command_hash},
@@ -25,25 +27,38 @@ static const struct command commands[] = {
 	{.names = {"leader", "lead"}, .run = command_leader},
 	{.names = {"monitor", "mntr"},
 	 .run = command_monitor,
-	 .is_public = true,
+	 .access = COMMAND_PUBLIC,
 	 .is_always = true},
 	{.names = {"observer_connection_stat_reset", "orst"},
-	 .run = command_observer_connection_stat_reset},
+	 .run = command_observer_connection_stat_reset,
+	 .changes_state = true},
 	{.names = {"observers", "obsr"}, .run = command_observers},
-	{.names = {"restore", "rest"}, .run = NULL, .needs_super = true, .is_upload = true},
-	{.names = {"ruok"}, .run = command_ruok, .is_public = true},
-	{.names = {"server_stats", "srvr"}, .run = command_server_stats, .is_public = true},
-	{.names = {"set_trace_mask", "stmk"}, .run = command_set_trace_mask, .is_always = true},
-	{.names = {"snapshot", "snap"}, .run = NULL, .needs_super = true},
-	{.names = {"stat_reset", "srst"}, .run = command_stat_reset},
-	{.names = {"stats", "stat"}, .run = command_stats},
+	{.names = {"restore", "rest"},
+	 .run = NULL,
+	 .access = COMMAND_SUPER,
+	 .changes_state = true,
+	 .is_upload = true},
+	{.names = {"ruok"}, .run = command_ruok, .access = COMMAND_PUBLIC},
+	{.names = {"server_stats", "srvr"}, .run = command_server_stats, .access = COMMAND_PUBLIC},
+	{.names = {"set_trace_mask", "stmk"},
+	 .run = command_set_trace_mask,
+	 .changes_state = true,
+	 .is_always = true},
+	{.names = {"snapshot", "snap"},
+	 .run = NULL,
+	 .access = COMMAND_SUPER,
+	 .changes_state = true},
+	{.names = {"stat_reset", "srst"}, .run = command_stat_reset, .changes_state = true},
+	{.names = {"stats", "stat"}, .run = command_stats, .access = COMMAND_NAMES},
 	{.names = {"system_properties", "sysp"},
 	 .run = command_system_properties,
 	 .is_always = true},
 	{.names = {"voting_view"}, .run = command_voting_view},
 	{.names = {"watch_summary", "wchs"}, .run = command_watch_summary},
-	{.names = {"watches", "wchc"}, .run = command_watches},
-	{.names = {"watches_by_path", "wchp"}, .run = command_watches_by_path},
+	{.names = {"watches", "wchc"}, .run = command_watches, .access = COMMAND_NAMES},
+	{.names = {"watches_by_path", "wchp"},
+	 .run = command_watches_by_path,
+	 .access = COMMAND_NAMES},
 	{.names = {"zabstate"}, .run = command_zabstate, .is_always = true},
 };
 
@@ -78,22 +93,41 @@ static int check_super(const struct admin_visitor *visitor, const char **ret_err
 	return visitor->is_known ? 403 : 401;
 }
 
-int command_check(const struct command *command, const struct admin_request *request,
-		  const char **ret_error)
+static int check_access(const struct command *command, const struct admin_visitor *visitor,
+			const char **ret_error)
 {
-	const struct admin_visitor *visitor = &request->visitor;
-
-	if (command->needs_super && !visitor->is_super)
+	if (command->access == COMMAND_SUPER)
 		return check_super(visitor, ret_error);
 	if (visitor->has_tried && !visitor->is_known) {
 		*ret_error = "Not authenticated";
 		return 401;
 	}
-	if (!command->is_public && !visitor->is_local && !visitor->is_super) {
+	if (command->access != COMMAND_PUBLIC && !visitor->is_local && !visitor->is_super) {
 		*ret_error = "Not authorized: from another machine this command needs the super "
 			     "user";
 		return 403;
 	}
+	if (command->access == COMMAND_NAMES && !visitor->sees_names) {
+		*ret_error = "Not authorized: clients of this server must authenticate, so this "
+			     "command needs a login (curl -u super:PASSWORD)";
+		return visitor->is_known ? 403 : 401;
+	}
+	return 200;
+}
+
+int command_check(const struct command *command, const struct admin_request *request,
+		  const char **ret_error)
+{
+	int status;
+
+	if (command->changes_state && request->visitor.is_suspect) {
+		*ret_error = "Not authorized: this command changes the server, and another site "
+			     "could make a browser send it; use curl";
+		return 403;
+	}
+	status = check_access(command, &request->visitor, ret_error);
+	if (status != 200)
+		return status;
 	if (request->method != (command->is_upload ? ADMIN_POST : ADMIN_GET)) {
 		*ret_error = command->is_upload ? "This command needs POST, with a snapshot"
 						: "This command needs GET";
@@ -164,6 +198,7 @@ void command_answer(const struct admin_view *view, const struct admin_request *r
 		return;
 	}
 	status = command_check(command, request, &error);
+	answer->asks_for_name = status == 401;
 	if (status == 405)
 		admin_add_header(answer, "Allow", command->is_upload ? "POST" : "GET, HEAD");
 	if (status != 200)

@@ -6,8 +6,7 @@
 
 /*
  * The commands of Apache's AdminServer (Commands): GET COMMAND_URL/NAME is answered in JSON, with
- * the same fields. What everybody may ask for is how the server is; the rest is for this machine
- * and for super.
+ * the same fields.
  */
 struct command_call {
 	const struct admin_view *view;
@@ -17,14 +16,21 @@ struct command_call {
 	char text[160];    /* room for it */
 };
 
+enum command_access {
+	COMMAND_LOCAL,  /* for this machine and for super */
+	COMMAND_PUBLIC, /* for everybody */
+	COMMAND_NAMES,  /* it shows paths, sessions or clients: admin_visitor.sees_names */
+	COMMAND_SUPER,
+};
+
 struct command {
 	const char
 		*names[4]; /* the first is its own, the others are short forms; NULL behind them */
 	void (*run)(struct command_call *call);
-	bool is_public; /* everybody may ask for it */
-	bool is_always; /* answered by a server that serves nobody, too */
-	bool needs_super;
-	bool is_upload; /* POST, and no other way */
+	enum command_access access;
+	bool changes_state; /* refused to a browser that another site may have sent */
+	bool is_always;     /* answered by a server that serves nobody, too */
+	bool is_upload;     /* POST, and no other way */
 };
 
 /* By any of its names; NULL: there is none. */

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "replica/admin/access.h"
 #include "replica/admin/commands.h"
 #include "replica/admin/opcode_names.h"
 #include "replica/admin/watch_list.h"

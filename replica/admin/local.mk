@@ -1,8 +1,10 @@
 noinst_LIBRARIES += replica/admin/libadmin.a
 replica_admin_libadmin_a_SOURCES = \
+	%D%/access.c %D%/access.h \
 	%D%/commands.c %D%/commands.h \
 	%D%/commands_clients.c \
 	%D%/commands_server.c \
+	%D%/html.c %D%/html.h \
 	%D%/json.c %D%/json.h \
 	%D%/monitor.c %D%/monitor.h \
 	%D%/opcode_names.c %D%/opcode_names.h \
@@ -14,6 +16,6 @@ replica_admin_libadmin_a_SOURCES = \
 	%D%/routes.c %D%/routes.h \
 	%D%/request.c %D%/request.h \
 	%D%/trend.c %D%/trend.h \
-	%D%/view.c %D%/view.h \
+	%D%/view.h \
 	%D%/warnings.c %D%/warnings.h \
 	%D%/watch_list.c %D%/watch_list.h

@@ -4,80 +4,6 @@
 #include <string.h>
 
 #include "replica/zab/quorum_server.h"
-#include "src/base/utf8.h"
-
-/* ---- HTML ---- */
-
-static void append_character(struct buf *html, uint8_t c)
-{
-	switch (c) {
-	case '&':
-		buf_append_text(html, "&amp;");
-		break;
-	case '<':
-		buf_append_text(html, "&lt;");
-		break;
-	case '>':
-		buf_append_text(html, "&gt;");
-		break;
-	case '"':
-		buf_append_text(html, "&quot;");
-		break;
-	case '\'':
-		buf_append_text(html, "&#39;");
-		break;
-	case '\n':
-	case '\r':
-	case '\t':
-		buf_append(html, &c, 1);
-		break;
-	default:
-		if (c < 0x20 || c == 0x7f)
-			buf_append_text(html, "\xef\xbf\xbd");
-		else
-			buf_append(html, &c, 1);
-	}
-}
-
-void html_text(struct buf *html, struct bytes text)
-{
-	struct buf repaired;
-
-	buf_init(&repaired, SIZE_MAX);
-	utf8_append_repaired(&repaired, text);
-	/* What reads from right to left turns nothing around it. */
-	buf_append_text(html, "<bdi>");
-	for (size_t i = 0; i < repaired.size; i++)
-		append_character(html, repaired.data[i]);
-	buf_append_text(html, "</bdi>");
-	buf_release(&repaired);
-}
-
-void html_url(struct buf *html, struct bytes text)
-{
-	static const char plain[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
-				    "0123456789-._~/";
-	const uint8_t *at = text.data;
-
-	for (size_t i = 0; i < bytes_size(text); i++)
-		if (at[i] && strchr(plain, at[i]))
-			buf_append(html, &at[i], 1);
-		else
-			buf_printf(html, "%%%02X", at[i]);
-}
-
-void html_begin_table(struct buf *html, const char *const *columns)
-{
-	buf_append_text(html, "<div class=scroll><table><thead><tr>");
-	for (; *columns; columns++)
-		buf_printf(html, "<th>%s", *columns);
-	buf_append_text(html, "</thead><tbody>\n");
-}
-
-void html_end_table(struct buf *html)
-{
-	buf_append_text(html, "</tbody></table></div>\n");
-}
 
 /* ---- what all pages have ---- */
 
@@ -159,6 +85,17 @@ static uint32_t sum_of(const struct admin_visitor *visitor)
 	return sum;
 }
 
+/* The link leads back to the page that it is on. */
+static void write_login_link(const struct admin_request *request, const char *text,
+			     struct buf *html)
+{
+	buf_append_text(html, "<a href=\"/login?next=");
+	html_url(html, bytes_of_text(request->path));
+	if (request->visitor.is_known)
+		buf_printf(html, "&amp;instead-of=%lu", (unsigned long)sum_of(&request->visitor));
+	buf_printf(html, "\">%s</a>", text);
+}
+
 static void begin(const struct admin_view *view, const struct admin_request *request,
 		  const struct tab *tab, struct buf *html)
 {
@@ -174,11 +111,7 @@ static void begin(const struct admin_view *view, const struct admin_request *req
 	for (size_t i = 0; i < TAB_COUNT; i++)
 		buf_printf(html, "<a href=\"%s\"%s>%s</a>", tabs[i].path,
 			   &tabs[i] == tab ? " aria-current=page" : "", tabs[i].name);
-	if (request->visitor.is_known)
-		buf_printf(html, "<a href=\"/login?instead-of=%lu\">Log in as another</a>",
-			   (unsigned long)sum_of(&request->visitor));
-	else
-		buf_append_text(html, "<a href=\"/login\">Log in</a>");
+	write_login_link(request, request->visitor.is_known ? "Switch user" : "Log in", html);
 	buf_append_text(html, "</nav></header>\n<main>\n");
 }
 
@@ -192,17 +125,57 @@ static void end(const struct admin_view *view, struct buf *html)
 static void begin_login(const struct admin_request *request, struct admin_answer *answer)
 {
 	const char *unwanted = admin_argument(request, "instead-of");
+	const char *next_path = admin_argument(request, "next");
+	const struct tab *next = next_path ? find_tab(next_path) : NULL;
 
 	if (request->visitor.is_known &&
 	    (!unwanted || strtoul(unwanted, NULL, 10) != sum_of(&request->visitor))) {
 		answer->status = 303;
-		admin_add_header(answer, "Location", "/");
+		admin_add_header(answer, "Location", next ? next->path : "/");
 		return;
 	}
 	answer->status = 401;
 	answer->asks_for_name = true;
 	buf_append_text(&answer->body,
 			"Name and password are those of ZooKeeper's scheme digest (addauth)\n");
+}
+
+/* ---- access ---- */
+
+void page_explain_login(const struct admin_view *view, const struct admin_request *request,
+			struct buf *html)
+{
+	if (!view->settings.auth->super_digest) {
+		buf_append_text(html, "This server has no super user yet. Put the output of "
+				      "<code>zkcli digest super</code> into zoo.cfg as "
+				      "<code>DigestAuthenticationProvider.superDigest</code>, and "
+				      "restart the server. Then ");
+		write_login_link(request, "log in", html);
+		buf_append_text(html, ".");
+		return;
+	}
+	if (request->visitor.is_known)
+		buf_append_text(html, "Your name and password are not those of the super user. ");
+	write_login_link(request, "Log in", html);
+	buf_append_text(html,
+			" as the super user "
+			"(<code>DigestAuthenticationProvider.superDigest</code> in zoo.cfg).");
+}
+
+bool page_check_access(const struct admin_view *view, const struct admin_request *request,
+		       struct buf *html)
+{
+	if (request->visitor.sees_names)
+		return true;
+	buf_printf(html, "<div class=notice id=access><h2>This page needs a login</h2><p>%s<p>",
+		   request->visitor.is_local
+			   ? "Clients of this server must authenticate, so names and sessions are "
+			     "not public here either."
+			   : "From another machine or another site, only the super user sees names "
+			     "and sessions.");
+	page_explain_login(view, request, html);
+	buf_append_text(html, "</div>\n");
+	return false;
 }
 
 /* ---- answers ---- */

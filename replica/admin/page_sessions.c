@@ -1,6 +1,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "replica/admin/access.h"
 #include "replica/admin/opcode_names.h"
 #include "replica/admin/page.h"
 #include "replica/admin/watch_list.h"
@@ -87,13 +88,9 @@ static void write_watches(const struct admin_view *view, const struct admin_requ
 void page_sessions(const struct admin_view *view, const struct admin_request *request,
 		   struct buf *html)
 {
-	if (!request->visitor.is_local && !request->visitor.is_super) {
-		buf_printf(html,
-			   "<p id=clients>%zu clients are connected. From another machine only the "
-			   "super user sees who they are%s.</p>\n",
-			   view->monitor.connection_count,
-			   request->visitor.is_known ? ", and that is not who you are" : "");
-	} else if (!replica_is_serving(view->replica)) {
+	if (!page_check_access(view, request, html))
+		return;
+	if (!replica_is_serving(view->replica)) {
 		buf_append_text(html, "<p id=clients>This server serves nobody now.</p>\n");
 	} else {
 		write_connections(view, html);

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "replica/admin/access.h"
 #include "replica/admin/page.h"
 #include "src/base/utf8.h"
 
@@ -193,21 +194,21 @@ bool page_tree(const struct admin_view *view, const struct admin_request *reques
 	const struct tree *tree = replica_tree(view->replica);
 	const struct znode *znode = tree ? tree_find(tree, path) : NULL;
 
-	/* The port for clients may be closed to those who reach this one. */
-	if (!request->visitor.is_local && !request->visitor.is_super) {
-		buf_append_text(html,
-				"<p id=data>From another machine only the super user sees the "
-				"znodes.</p>\n");
+	if (!page_check_access(view, request, html))
 		return true;
-	}
 	write_path(html, path);
-	if (!znode || !admin_may_name(view, &request->visitor, path) ||
-	    !admin_may_read(view, &request->visitor, znode)) {
+	if (!znode || !admin_may_read(view, &request->visitor, znode)) {
 		buf_append_text(html, "<p id=data>There is nothing here that you may read.</p>\n");
 		return false;
 	}
 	write_stat(html, znode);
-	write_data(html, znode_data(znode));
+	if (admin_may_see_value(view, &request->visitor, znode)) {
+		write_data(html, znode_data(znode));
+	} else if (znode->data_size > 0) {
+		buf_append_text(html, "<p id=data>Values need a login, or "
+				      "<code>admin.showValues=true</code> in zoo.cfg. ");
+		page_explain_login(view, request, html);
+	}
 	write_children(html, znode, path, read_first(request), tree_extended_types(tree));
 	return true;
 }

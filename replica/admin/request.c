@@ -77,7 +77,8 @@ static bool is_at_host(const char *page, const char *host)
 	return at && host && strcasecmp(at + 3, host) == 0;
 }
 
-bool admin_is_foreign(const struct admin_origin *origin)
+/* The browser says that a page of another site sent it. */
+static bool is_foreign(const struct admin_origin *origin)
 {
 	const char *site = origin->fetch_site;
 
@@ -86,10 +87,37 @@ bool admin_is_foreign(const struct admin_origin *origin)
 	return origin->page && !is_at_host(origin->page, origin->host);
 }
 
-bool admin_is_local(const struct admin_origin *origin)
+static bool is_local(const struct admin_origin *origin)
 {
-	return is_loopback(origin->address) && !origin->forwarded && !admin_is_foreign(origin) &&
+	return is_loopback(origin->address) && !origin->forwarded && !is_foreign(origin) &&
 	       (!origin->host || is_own_host(origin->host, origin->hostname));
+}
+
+/*
+ * A page can suppress Origin and Referer, and browsers send Sec-Fetch-Site only over HTTPS and to
+ * localhost. A page can't change User-Agent in a request to another site. PowerShell's begins like
+ * a browser's.
+ */
+static bool is_browser(const struct admin_origin *origin)
+{
+	const char *agent = origin->agent ? origin->agent : "";
+
+	return origin->fetch_site || origin->page || origin->referrer ||
+	       (strncmp(agent, "Mozilla/", 8) == 0 && !strstr(agent, "PowerShell/"));
+}
+
+/*
+ * A browser is suspect unless it says that one of our own pages sent it. "none" is not enough: that
+ * value survives a redirect from another site. After DNS rebinding, a foreign page is of the same
+ * origin, but its host name is not ours.
+ */
+static bool is_suspect(const struct admin_origin *origin)
+{
+	bool is_from_own_page =
+		origin->fetch_site && strcmp(origin->fetch_site, "same-origin") == 0 &&
+		!is_foreign(origin) && origin->host && is_own_host(origin->host, origin->hostname);
+
+	return is_browser(origin) && !is_from_own_page;
 }
 
 /* ---- who it is ---- */
@@ -122,13 +150,12 @@ static void decode_base64(const char *text, struct buf *buf)
 	}
 }
 
-static bool has_scheme(const struct auth *auth, const char *scheme)
+static bool find_id(const struct auth *auth, const char *scheme, struct auth_id *ret_id)
 {
 	struct auth_ids ids = auth_get_ids(auth);
-	struct auth_id id;
 
-	for (size_t at = 0; auth_ids_next(&ids, &at, &id);)
-		if (bytes_equal_text(id.scheme, scheme))
+	for (size_t at = 0; auth_ids_next(&ids, &at, ret_id);)
+		if (bytes_equal_text(ret_id->scheme, scheme))
 			return true;
 	return false;
 }
@@ -154,15 +181,36 @@ static bool authenticate(struct admin_visitor *visitor, const struct auth_rules 
 	return is_known;
 }
 
-void admin_visitor_init(struct admin_visitor *visitor, const struct auth_rules *rules,
-			bool is_local, const char *authorization)
+/* HTTP has only the scheme digest, so that is the only demand that a visitor can meet. */
+static bool passes_client_port(const struct admin_visitor *visitor, const struct admin_rules *rules)
 {
-	*visitor = (struct admin_visitor){.is_local = is_local, .has_tried = authorization != NULL};
+	if (rules->needs_certificates)
+		return false;
+	return !rules->enforced_schemes ||
+	       (visitor->is_known &&
+		auth_names_have(rules->enforced_schemes, bytes_of_text("digest")));
+}
+
+void admin_visitor_init(struct admin_visitor *visitor, const struct admin_rules *rules,
+			const struct admin_origin *origin, const char *authorization)
+{
+	struct auth_id id;
+
+	*visitor = (struct admin_visitor){.is_local = is_local(origin),
+					  .is_suspect = is_suspect(origin),
+					  .has_tried = authorization && !is_foreign(origin)};
 	auth_init(&visitor->auth, bytes_of_text(""));
-	if (!authorization)
-		return;
-	visitor->is_known = authenticate(visitor, rules, authorization);
-	visitor->is_super = visitor->is_known && has_scheme(&visitor->auth, "super");
+	visitor->is_known = visitor->has_tried && authenticate(visitor, rules->auth, authorization);
+	visitor->is_super = visitor->is_known && find_id(&visitor->auth, "super", &id);
+	visitor->sees_names =
+		visitor->is_super || (visitor->is_local && passes_client_port(visitor, rules));
+}
+
+struct bytes admin_visitor_id(const struct admin_visitor *visitor)
+{
+	struct auth_id id;
+
+	return find_id(&visitor->auth, "digest", &id) ? id.id : BYTES_NULL;
 }
 
 void admin_visitor_release(struct admin_visitor *visitor)

@@ -21,16 +21,22 @@ struct admin_argument {
 	char *value;
 };
 
-/*
- * A visitor. Everybody may see how the server is; the rest is for this machine and for super, and
- * what an ACL protects is for whom it lets.
- */
+/* Who sent a request. access.h says what a visitor may see. */
 struct admin_visitor {
 	struct auth auth; /* nobody's while it has not authenticated */
-	bool is_local;    /* on this machine, and not by way of another (admin_is_local) */
+	bool is_local;    /* it comes from this machine, and nothing shows that it was relayed */
+	bool is_suspect;  /* it is a browser that a page of another site may have sent here */
 	bool has_tried;   /* to authenticate */
-	bool is_known;    /* and has succeeded */
+	bool is_known;    /* and has an id: any name and password make one */
 	bool is_super;
+	bool sees_names; /* of znodes; also sessions, and the addresses of clients */
+};
+
+/* What the client port demands of a client. */
+struct admin_rules {
+	const struct auth_rules *auth;
+	const char *enforced_schemes; /* NULL: clients need not authenticate */
+	bool needs_certificates;      /* clients are served only by mutual TLS */
 };
 
 struct admin_request {
@@ -46,8 +52,10 @@ struct admin_origin {
 	const char *address; /* the peer's, as text */
 	const char *host;
 	const char *forwarded;  /* any header by which a proxy tells of another client */
-	const char *fetch_site; /* Sec-Fetch-Site, of a browser, as is the next */
+	const char *fetch_site; /* Sec-Fetch-Site */
 	const char *page;       /* Origin */
+	const char *referrer;   /* Referer */
+	const char *agent;      /* User-Agent */
 	const char *hostname;   /* this machine's own */
 };
 
@@ -75,23 +83,15 @@ void admin_print_header(struct admin_answer *answer, const char *name, const cha
 const char *admin_argument(const struct admin_request *request, const char *key);
 
 /*
- * Has a page of elsewhere made a browser send it? The browser may add name and password by itself,
- * so these count for nothing then.
- */
-bool admin_is_foreign(const struct admin_origin *origin);
-
-/*
- * A page of elsewhere, opened in a browser on this machine, can send requests here; so can a proxy,
- * for everybody. Neither speaks for this machine.
- */
-bool admin_is_local(const struct admin_origin *origin);
-
-/*
  * authorization: the header; "digest name:password", as Apache's AdminServer takes it, or "Basic",
- * as browsers send it, for the same. NULL: there is none.
+ * as browsers send it, for the same. NULL: there is none. It is ignored in a request that is known
+ * to come from another site, because browsers add cached credentials by themselves.
  */
-void admin_visitor_init(struct admin_visitor *visitor, const struct auth_rules *rules,
-			bool is_local, const char *authorization);
+void admin_visitor_init(struct admin_visitor *visitor, const struct admin_rules *rules,
+			const struct admin_origin *origin, const char *authorization);
 void admin_visitor_release(struct admin_visitor *visitor);
+
+/* The id of scheme digest, "name:hash"; null without a login. */
+struct bytes admin_visitor_id(const struct admin_visitor *visitor);
 
 #endif

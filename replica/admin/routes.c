@@ -15,7 +15,7 @@ const char *admin_command_path(const char *command_url, const char *path)
 	if (strncmp(path, command_url, size) != 0 || (path[size] && path[size] != '/'))
 		return NULL;
 	/* With admin.commandURL=/ commands and pages are neighbours. */
-	if (size == 0 && !command_find(path + 1))
+	if (size == 0 && (!*path || !command_find(path + 1)))
 		return NULL;
 	return path + size;
 }

@@ -81,6 +81,7 @@ struct admin_settings {
 	const struct quorum_server *self; /* NULL: a standalone */
 	const struct auth_rules *auth;
 	bool skips_acls;
+	bool shows_values;       /* admin.showValues */
 	const char *command_url; /* "/commands" */
 };
 
@@ -106,16 +107,5 @@ struct admin_view {
 	uint64_t *word_count;
 	int64_t *trace_mask;
 };
-
-/* May the visitor read what znode says? */
-bool admin_may_read(const struct admin_view *view, const struct admin_visitor *visitor,
-		    const struct znode *znode);
-
-/*
- * May the visitor know that there is path, or that somebody waits for it? Its name is what the
- * znodes above it say.
- */
-bool admin_may_name(const struct admin_view *view, const struct admin_visitor *visitor,
-		    struct bytes path);
 
 #endif

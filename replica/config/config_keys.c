@@ -255,6 +255,7 @@ static const struct config_key keys[] = {
 	SYSTEM_BOOLEAN("admin.portUnification", http.takes_tls, CONFIG_IF_TRUE),
 	IGNORED("admin.httpVersion"),
 	SYSTEM_BOOLEAN("admin.needClientAuth", http.needs_certificates, CONFIG_IF_TRUE),
+	SYSTEM_BOOLEAN("admin.showValues", http.shows_values, CONFIG_IF_TRUE),
 	SYSTEM_BOOLEAN("admin.snapshot.enabled", http.gives_snapshots, CONFIG_IF_TRUE),
 	SYSTEM_BOOLEAN("admin.restore.enabled", http.takes_snapshots, CONFIG_IF_TRUE),
 	SYSTEM_NUMBER("admin.rateLimiterIntervalInMS", http.snapshot_interval_ms, 0, INT_MAX),

@@ -191,6 +191,7 @@ struct config {
 		bool needs_tls;          /* admin.forceHttps */
 		bool takes_tls;          /* admin.portUnification */
 		bool needs_certificates; /* of who comes by TLS */
+		bool shows_values;       /* of znodes, without a login */
 		bool gives_snapshots;
 		bool takes_snapshots;
 		int snapshot_interval_ms; /* between two, either way */

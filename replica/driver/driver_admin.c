@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "replica/admin/commands.h"
 #include "replica/admin/page.h"
@@ -191,6 +192,16 @@ static int open_tls(struct loop *loop, const void *data, struct tls_context **re
 	return tls_setup_open_admin(data, loop, ret_context, ret_error);
 }
 
+static struct admin_rules rules_of(const struct config *config)
+{
+	return (struct admin_rules){
+		.auth = &config->auth,
+		.enforced_schemes = config->enforced_schemes,
+		.needs_certificates = config->client_port < 0 &&
+				      strcasecmp(config->client_tls.client_auth, "need") == 0,
+	};
+}
+
 /* A port that is taken is no reason to leave clients alone. */
 static struct http *open_port(struct driver *driver, const char *what, const char *host, int port,
 			      const struct http_events *port_events)
@@ -201,7 +212,7 @@ static struct http *open_port(struct driver *driver, const char *what, const cha
 		.host = host,
 		.port = port,
 		.idle_timeout_ms = config->idle_timeout_ms,
-		.auth = &driver->config->auth,
+		.rules = rules_of(driver->config),
 		.open_tls = has_tls ? open_tls : NULL,
 		.tls_data = driver->config,
 		.takes_plain = !config->needs_tls,

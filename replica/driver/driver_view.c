@@ -127,6 +127,7 @@ static void set_settings(const struct driver *driver, struct admin_settings *set
 		.self = driver_self(driver),
 		.auth = &config->auth,
 		.skips_acls = config->skip_acl,
+		.shows_values = config->http.shows_values,
 		.command_url = config->http.command_url,
 	};
 }

@@ -71,7 +71,7 @@ struct http_options {
 	const char *host; /* NULL, "0.0.0.0" or "::": all addresses */
 	int port;         /* 0: any free one */
 	int idle_timeout_ms;
-	const struct auth_rules *auth;
+	struct admin_rules rules;
 	/*
 	 * NULL: there is no TLS. Otherwise how it goes; 0, or a negative errno with a sentence that
 	 * the caller frees. The loop is that of the thread which uses it.

@@ -56,6 +56,13 @@ static void add_headers(struct MHD_Response *response, const struct admin_answer
 	}
 }
 
+/* For one day, as Apache's JettyAdminServer does. */
+static void require_https(struct MHD_Response *response)
+{
+	(void)MHD_add_response_header(response, "Strict-Transport-Security", /* as above */
+				      "max-age=86400; includeSubDomains");
+}
+
 void http_say(struct admin_answer *answer, int status, const char *text)
 {
 	buf_reset(&answer->body);
@@ -77,6 +84,8 @@ enum MHD_Result http_reply(struct job *job)
 	if (!response)
 		return MHD_NO;
 	add_headers(response, answer);
+	if (job->http->options.open_tls && !job->http->options.takes_plain)
+		require_https(response);
 	result = MHD_queue_response(job->connection, (unsigned)answer->status, response);
 	MHD_destroy_response(response);
 	return result;

@@ -161,15 +161,19 @@ void http_front_note_taken(struct http_front *front)
 static bool hand_over(struct http_front *front, const struct conn *conn, int fd)
 {
 	struct sockaddr_storage address;
+	socklen_t size;
 
 	if (address_parse(conn_peer_host(conn), conn_peer_port(conn), &address) < 0) {
 		(void)close(fd);
 		return false;
 	}
+	/* libmicrohttpd applies its limit per address only if the size is exactly the family's. */
+	size = address.ss_family == AF_INET ? sizeof(struct sockaddr_in)
+					    : sizeof(struct sockaddr_in6);
 	wait_for_others(front);
 	/* libmicrohttpd closes a socket that it refuses. */
-	if (MHD_add_connection(front->daemon, fd, (const struct sockaddr *)&address,
-			       sizeof(address)) != MHD_YES)
+	if (MHD_add_connection(front->daemon, fd, (const struct sockaddr *)&address, size) !=
+	    MHD_YES)
 		return false;
 	front->sent_count++;
 	return true;

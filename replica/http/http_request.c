@@ -72,15 +72,16 @@ static void identify(struct job *job)
 		.host = header(connection, "Host"),
 		.fetch_site = header(connection, "Sec-Fetch-Site"),
 		.page = header(connection, "Origin"),
+		.referrer = header(connection, "Referer"),
+		.agent = header(connection, "User-Agent"),
 		.hostname = job->http->hostname,
 	};
 
 	print_peer(connection, address, sizeof(address));
 	for (size_t i = 0; i < 4 && !origin.forwarded; i++)
 		origin.forwarded = header(connection, of_proxies[i]);
-	admin_visitor_init(&job->exchange.request.visitor, job->http->options.auth,
-			   admin_is_local(&origin),
-			   admin_is_foreign(&origin) ? NULL : header(connection, "Authorization"));
+	admin_visitor_init(&job->exchange.request.visitor, &job->http->options.rules, &origin,
+			   header(connection, "Authorization"));
 }
 
 static struct job *begin_job(struct http *http, struct MHD_Connection *connection, const char *path,

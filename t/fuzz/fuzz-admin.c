@@ -1,8 +1,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "replica/admin/html.h"
 #include "replica/admin/json.h"
-#include "replica/admin/page.h"
 #include "replica/admin/request.h"
 #include "src/base/assert.h"
 #include "t/fuzz/fuzz.h"
@@ -50,14 +50,17 @@ static void check_json(struct bytes text)
 
 static void check_visitor(const char *header)
 {
-	const struct auth_rules rules = {.super_digest = "super:nothing has this digest"};
-	const struct admin_origin origin = {
-		.address = "10.0.0.1", .host = header, .page = header, .fetch_site = header};
+	const struct auth_rules auth = {.super_digest = "super:nothing has this digest"};
+	const struct admin_rules rules = {.auth = &auth};
+	struct admin_origin origin = {.address = "10.0.0.1", .host = header, .agent = header};
 	struct admin_visitor visitor;
 
-	ASSERT(!admin_is_local(&origin));
-	admin_visitor_init(&visitor, &rules, false, header);
-	ASSERT(visitor.has_tried && !visitor.is_super);
+	admin_visitor_init(&visitor, &rules, &origin, header);
+	ASSERT(visitor.has_tried && !visitor.is_super && !visitor.is_local);
+	admin_visitor_release(&visitor);
+	origin.page = origin.fetch_site = header;
+	admin_visitor_init(&visitor, &rules, &origin, header);
+	ASSERT(!visitor.is_super && !visitor.is_local);
 	admin_visitor_release(&visitor);
 }
 

@@ -5,6 +5,7 @@
 #include "replica/admin/json.h"
 #include "replica/admin/monitor.h"
 #include "replica/admin/prometheus.h"
+#include "replica/admin/routes.h"
 #include "replica/metrics/summary.h"
 #include "t/unit/lib/cmocka.h"
 
@@ -113,6 +114,12 @@ static void quantiles_forget_what_is_old(void **state)
 
 /* ---- who asks ---- */
 
+/* "super:test" */
+static const struct auth_rules auth = {.super_digest = "super:D/InIHSb7yEEbrWz8b9l71RjZJU="};
+static const struct admin_rules open_server = {.auth = &auth};
+static const char super[] = "digest super:test", super_in_browser[] = "Basic c3VwZXI6dGVzdA==";
+static const char chromium[] = "Mozilla/5.0 (X11; Linux x86_64) Chrome/140.0.0.0";
+
 static void expect_local(bool is_local, const char *address, const char *host,
 			 const char *forwarded, const char *site)
 {
@@ -121,8 +128,11 @@ static void expect_local(bool is_local, const char *address, const char *host,
 					    .forwarded = forwarded,
 					    .fetch_site = site,
 					    .hostname = "zk1"};
+	struct admin_visitor visitor;
 
-	assert_int_equal(admin_is_local(&origin), is_local);
+	admin_visitor_init(&visitor, &open_server, &origin, NULL);
+	assert_int_equal(visitor.is_local, is_local);
+	admin_visitor_release(&visitor);
 }
 
 static void only_who_speaks_for_this_machine_is_local(void **state)
@@ -139,43 +149,111 @@ static void only_who_speaks_for_this_machine_is_local(void **state)
 	expect_local(false, "127.0.0.1", "localhost", NULL, "cross-site");
 }
 
-static void who_sent_a_browser_here_gets_nothing_for_its_password(void **state)
+static int check_at(const struct admin_rules *rules, const char *name, enum admin_method method,
+		    struct admin_origin origin, const char *authorization)
 {
-	struct admin_origin origin = {.host = "zk1:8080"};
-
-	assert_false(admin_is_foreign(&origin));
-	origin.page = "http://zk1:8080";
-	assert_false(admin_is_foreign(&origin));
-	origin.page = "http://zk1:8081";
-	assert_true(admin_is_foreign(&origin));
-	origin.page = "null";
-	assert_true(admin_is_foreign(&origin));
-	origin.page = NULL;
-	origin.fetch_site = "same-site";
-	assert_true(admin_is_foreign(&origin));
-}
-
-static int check(const char *name, enum admin_method method, bool is_local,
-		 const char *authorization)
-{
-	/* "super:test" */
-	const struct auth_rules rules = {.super_digest = "super:D/InIHSb7yEEbrWz8b9l71RjZJU="};
 	struct admin_request request = {.method = method};
 	const char *error = NULL;
 	int status;
 
-	admin_visitor_init(&request.visitor, &rules, is_local, authorization);
+	origin.address = origin.address ? origin.address : "127.0.0.1";
+	origin.hostname = "zk1";
+	admin_visitor_init(&request.visitor, rules, &origin, authorization);
 	status = command_check(command_find(name), &request, &error);
 	assert_int_equal(status == 200, error == NULL);
 	admin_visitor_release(&request.visitor);
 	return status;
 }
 
+static int check(const char *name, enum admin_method method, bool is_local,
+		 const char *authorization)
+{
+	const struct admin_origin origin = {.address = is_local ? "127.0.0.1" : "10.0.0.1"};
+
+	return check_at(&open_server, name, method, origin, authorization);
+}
+
+static void a_request_from_another_site_gets_nothing_for_its_password(void **state)
+{
+	static const struct admin_origin origins[] = {
+		{.host = "zk1:8080", .page = "http://zk1:8081"},
+		{.host = "zk1:8080", .page = "null"},
+		{.host = "zk1:8080", .fetch_site = "same-site"},
+	};
+	const struct admin_origin own = {.host = "zk1:8080", .page = "http://zk1:8080"};
+
+	assert_int_equal(check_at(&open_server, "cons", ADMIN_GET, own, super), 200);
+	for (size_t i = 0; i < sizeof(origins) / sizeof(origins[0]); i++)
+		assert_int_equal(check_at(&open_server, "cons", ADMIN_GET, origins[i], super), 403);
+}
+
+static void expect_changes(int status, struct admin_origin origin)
+{
+	static const char *const names[] = {"srst", "crst", "orst", "stmk", "snap"};
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+		assert_int_equal(
+			check_at(&open_server, names[i], ADMIN_GET, origin, super_in_browser),
+			status);
+	assert_int_equal(check_at(&open_server, "rest", ADMIN_POST, origin, super_in_browser),
+			 status);
+}
+
+static void no_other_site_can_make_a_browser_change_the_server(void **state)
+{
+	static const struct admin_origin refused[] = {
+		/* An image without a referrer, over plain HTTP. */
+		{.host = "zk1:8080", .agent = chromium},
+		{.host = "zk1:8080", .referrer = "http://other.example/"},
+		/* A form. */
+		{.host = "zk1:8080", .page = "http://other.example"},
+		/* A redirect from an address that the user typed. */
+		{.host = "localhost:8080", .fetch_site = "none"},
+		/* DNS rebinding; also through a proxy that replaces Host. */
+		{.host = "other.example", .page = "http://other.example"},
+		{.host = "other.example", .fetch_site = "same-origin"},
+		{.host = "127.0.0.1:8080", .agent = chromium},
+	};
+	static const struct admin_origin allowed[] = {
+		{.host = "zk1.example.org:8080", .agent = "curl/7.88.1"},
+		{.host = "zk1:8080", .agent = "Mozilla/5.0 (Windows NT 10.0) PowerShell/7.4.0"},
+		{.host = "localhost:8080", .agent = chromium, .fetch_site = "same-origin"},
+	};
+
+	for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++)
+		expect_changes(403, refused[i]);
+	for (size_t i = 0; i < sizeof(allowed) / sizeof(allowed[0]); i++)
+		expect_changes(200, allowed[i]);
+}
+
+static void where_clients_must_authenticate_names_need_a_login(void **state)
+{
+	static const char *const names[] = {"cons", "dump", "stat", "wchc", "wchp"};
+	const struct admin_rules sasl = {.auth = &auth, .enforced_schemes = "sasl"};
+	const struct admin_rules digest = {.auth = &auth, .enforced_schemes = "sasl, digest"};
+	const struct admin_rules tls = {.auth = &auth, .needs_certificates = true};
+	const struct admin_origin local = {0};
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+		assert_int_equal(check_at(&sasl, names[i], ADMIN_GET, local, NULL), 401);
+		assert_int_equal(check_at(&sasl, names[i], ADMIN_GET, local, "digest a:b"), 403);
+		assert_int_equal(check_at(&sasl, names[i], ADMIN_GET, local, super), 200);
+		assert_int_equal(check_at(&digest, names[i], ADMIN_GET, local, NULL), 401);
+		assert_int_equal(check_at(&digest, names[i], ADMIN_GET, local, "digest a:b"), 200);
+		assert_int_equal(check_at(&tls, names[i], ADMIN_GET, local, "digest a:b"), 403);
+		assert_int_equal(check_at(&tls, names[i], ADMIN_GET, local, super), 200);
+	}
+	assert_int_equal(check_at(&sasl, "mntr", ADMIN_GET, local, NULL), 200);
+}
+
+static void an_empty_path_is_no_command(void **state)
+{
+	assert_null(admin_command_path("", "\0ruok"));
+	assert_string_equal(admin_command_path("", "/ruok"), "/ruok");
+}
+
 static void others_see_how_the_server_is_and_super_all(void **state)
 {
-	static const char super[] = "digest super:test",
-			  super_in_browser[] = "Basic c3VwZXI6dGVzdA==";
-
 	assert_int_equal(check("ruok", ADMIN_GET, false, NULL), 200);
 	assert_int_equal(check("mntr", ADMIN_GET, false, NULL), 200);
 	assert_int_equal(check("srvr", ADMIN_GET, false, NULL), 200);
@@ -260,7 +338,10 @@ int main(void)
 		cmocka_unit_test(small_numbers_have_exact_quantiles_and_large_ones_near),
 		cmocka_unit_test(quantiles_forget_what_is_old),
 		cmocka_unit_test(only_who_speaks_for_this_machine_is_local),
-		cmocka_unit_test(who_sent_a_browser_here_gets_nothing_for_its_password),
+		cmocka_unit_test(a_request_from_another_site_gets_nothing_for_its_password),
+		cmocka_unit_test(no_other_site_can_make_a_browser_change_the_server),
+		cmocka_unit_test(where_clients_must_authenticate_names_need_a_login),
+		cmocka_unit_test(an_empty_path_is_no_command),
 		cmocka_unit_test(others_see_how_the_server_is_and_super_all),
 		cmocka_unit_test(every_command_is_found_by_all_its_names),
 		cmocka_unit_test(monitoring_gets_the_same_values_in_each_form),
