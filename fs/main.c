@@ -66,7 +66,7 @@ static int run(const struct fs_options *options, struct report *report)
 		.replica = &replica,
 		.report = report,
 	};
-	char *message = NULL;
+	struct error why;
 	int status = check_places(options, report);
 
 	if (status)
@@ -75,8 +75,11 @@ static int run(const struct fs_options *options, struct report *report)
 		(void)notifier_start(
 			&notifier); /* if it fails, .zkfs/status says that inotify is off */
 	if (options->source_kind != FS_SOURCE_ENSEMBLE)
-		status = replica_start(&replica, options, &message);
-	status = status ? refuse(report, status, message) : mount_run(&parts);
+		status = replica_start(&replica, options, &why);
+	if (status)
+		report_failure(report, status, why.text);
+	else
+		status = mount_run(&parts);
 	notifier_stop(&notifier);
 	replica_stop(&replica);
 	return status;
@@ -86,13 +89,12 @@ int main(int argc, char **argv)
 {
 	struct fs_options options;
 	struct report report;
-	char *message = NULL;
+	struct error why;
 	bool done = false;
-	int status = fs_options_parse(&options, argc, argv, &done, &message);
+	int status = fs_options_parse(&options, argc, argv, &done, &why);
 
 	if (status) {
-		fprintf(stderr, "zkfs: %s\n", message);
-		free(message);
+		fprintf(stderr, "zkfs: %s\n", why.text);
 	} else if (!done && !options.fake) {
 		report_init(&report, !options.foreground);
 		status = run(&options, &report);

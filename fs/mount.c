@@ -547,28 +547,24 @@ static int parse_servers(struct mount *mount)
 {
 	const struct mount_parts *parts = mount->parts;
 	const char *text = parts->replica->pid ? parts->replica->servers : parts->options->source;
-	char *error = NULL;
-	char *sentence;
+	struct error why;
 
-	if (zk_servers_parse(text, &mount->servers, &error) == 0)
+	if (zk_servers_parse(text, &mount->servers, &why) == 0)
 		return FS_EXIT_OK;
-	sentence = mem_printf("SOURCE %s", error);
-	report_failure(parts->report, FS_EXIT_USAGE, sentence);
-	free(sentence);
-	free(error);
+	error_set(&why, FS_EXIT_USAGE, "SOURCE %s", why.text);
+	report_failure(parts->report, FS_EXIT_USAGE, why.text);
 	return FS_EXIT_USAGE;
 }
 
 static int open_secure(struct mount *mount)
 {
-	char *sentence;
-	int status = secure_open(&mount->secure, mount->parts->options, &sentence);
+	struct error why;
+	int status = secure_open(&mount->secure, mount->parts->options, &why);
 
 	if (status != FS_EXIT_OK) {
 		secure_close(&mount->secure);
 		zk_servers_release(&mount->servers);
-		report_failure(mount->parts->report, status, sentence);
-		free(sentence);
+		report_failure(mount->parts->report, status, why.text);
 	}
 	return status;
 }

@@ -196,7 +196,7 @@ static char *last_sentence(const struct buf *messages)
 }
 
 static int explain_failure(struct replica *replica, const struct fs_options *options,
-			   struct buf *messages, char **ret_message)
+			   struct buf *messages, struct error *ret_error)
 {
 	char *sentence;
 
@@ -206,15 +206,18 @@ static int explain_failure(struct replica *replica, const struct fs_options *opt
 		;
 	sentence = last_sentence(messages);
 	replica_stop(replica);
-	*ret_message = *sentence ? mem_strdup(sentence)
-				 : mem_printf("the replica of %s did not start; run 'zkfsd -f' on "
-					      "it to see why",
-					      options->source);
+	if (*sentence)
+		error_set(ret_error, FS_EXIT_CONFIG, "%s", sentence);
+	else
+		error_set(ret_error, FS_EXIT_CONFIG,
+			  "the replica of %s did not start; run 'zkfsd -f' on it to see why",
+			  options->source);
 	free(sentence);
 	return FS_EXIT_CONFIG;
 }
 
-int replica_start(struct replica *replica, const struct fs_options *options, char **ret_message)
+int replica_start(struct replica *replica, const struct fs_options *options,
+		  struct error *ret_error)
 {
 	struct start start;
 	struct buf servers, messages;
@@ -229,9 +232,8 @@ int replica_start(struct replica *replica, const struct fs_options *options, cha
 		close_pair(start.control);
 		close_pair(start.port);
 		close_pair(start.messages);
-		*ret_message = mem_printf("can't start the replica of %s: %s", options->source,
-					  strerror(errno));
-		status = FS_EXIT_MOUNT;
+		status = error_set(ret_error, FS_EXIT_MOUNT, "can't start the replica of %s: %s",
+				   options->source, strerror(errno));
 		goto out;
 	}
 	if (replica->pid == 0)
@@ -244,7 +246,7 @@ int replica_start(struct replica *replica, const struct fs_options *options, cha
 	if (wait_until_it_serves(&start, &servers, &messages))
 		replica->servers = mem_dup(servers.data, servers.size - 1);
 	else
-		status = explain_failure(replica, options, &messages, ret_message);
+		status = explain_failure(replica, options, &messages, ret_error);
 	close(start.port[0]);
 out:
 	buf_release(&servers);

@@ -4,6 +4,7 @@
 #include <sys/types.h>
 
 #include "fs/core/options.h"
+#include "src/base/error.h"
 
 /*
  * The replica of this mount, where SOURCE is a data directory or a zoo.cfg:
@@ -24,9 +25,10 @@ struct replica {
 /*
  * Start the replica and wait until it serves. Where that of an earlier mount still holds the
  * data and is ending, zkfsd waits for its end. Returns 0, or FS_EXIT_CONFIG or FS_EXIT_MOUNT
- * with one sentence in ret_message.
+ * with one sentence in ret_error.
  */
-int replica_start(struct replica *replica, const struct fs_options *options, char **ret_message);
+int replica_start(struct replica *replica, const struct fs_options *options,
+		  struct error *ret_error);
 
 /* Close the control pipe and wait for the replica's end. One that was not started is fine. */
 void replica_stop(struct replica *replica);

@@ -10,7 +10,8 @@ static void on_renewed(const char *error, void *data)
 		log_info("session", "certificates have changed, and count from now on");
 }
 
-static int open_tls(struct secure *secure, const struct fs_options *options, char **ret_message)
+static int open_tls(struct secure *secure, const struct fs_options *options,
+		    struct error *ret_error)
 {
 	struct tls_options tls = {
 		.key_store.name = options->cert,
@@ -23,22 +24,22 @@ static int open_tls(struct secure *secure, const struct fs_options *options, cha
 
 	if (!options->tls)
 		return FS_EXIT_OK;
-	if (tls_context_new(&tls, &secure->session, ret_message) < 0)
+	if (tls_context_new(&tls, &secure->session, ret_error) < 0)
 		return FS_EXIT_CONFIG;
 	tls.checks_server_host = false;
 	tls.on_renewed = NULL;
-	if (tls_context_new(&tls, &secure->word, ret_message) < 0)
+	if (tls_context_new(&tls, &secure->word, ret_error) < 0)
 		return FS_EXIT_CONFIG;
 	return FS_EXIT_OK;
 }
 
-int secure_open(struct secure *secure, const struct fs_options *options, char **ret_message)
+int secure_open(struct secure *secure, const struct fs_options *options, struct error *ret_error)
 {
-	int status = open_tls(secure, options, ret_message);
+	int status = open_tls(secure, options, ret_error);
 
 	if (status != FS_EXIT_OK || !options->sasl)
 		return status;
-	if (login_of_client(options->jaas, "Client", &secure->sasl, ret_message) < 0)
+	if (login_of_client(options->jaas, "Client", &secure->sasl, ret_error) < 0)
 		return FS_EXIT_CONFIG;
 	return FS_EXIT_OK;
 }

@@ -2,6 +2,7 @@
 #define FS_SECURE_H
 
 #include "fs/core/options.h"
+#include "src/base/error.h"
 #include "src/sasl/login.h"
 #include "src/tls/context.h"
 
@@ -18,8 +19,8 @@ struct secure {
 	struct login *sasl; /* NULL without the option */
 };
 
-/* FS_EXIT_OK, or an exit status with a sentence that the caller frees. options must outlive it. */
-int secure_open(struct secure *secure, const struct fs_options *options, char **ret_message);
+/* FS_EXIT_OK, or an exit status with a sentence. options must outlive it. */
+int secure_open(struct secure *secure, const struct fs_options *options, struct error *ret_error);
 void secure_close(struct secure *secure);
 
 #endif

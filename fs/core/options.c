@@ -51,14 +51,6 @@ static const char *const ignored_options[] = {
 	"suid",     "dev",        "exec",    "nouser", "silent",
 };
 
-/* Set the sentence for stderr. Returns status. */
-static int refuse(char **ret_message, int status, char *message)
-{
-	free(*ret_message);
-	*ret_message = message;
-	return status;
-}
-
 static bool parse_number(const char *text, int base, unsigned long max, unsigned long *ret_number)
 {
 	char *end;
@@ -350,7 +342,7 @@ static const struct flag_option *find_flag(const char *name)
 
 /* Apply one "name" or "name=value". sloppy (mount -s): unknown ones are skipped. */
 static int apply_option(struct fs_options *options, const char *text, bool sloppy,
-			char **ret_message)
+			struct error *ret_error)
 {
 	char *name = mem_strdup(text);
 	char *value = strchr(name, '=');
@@ -363,24 +355,23 @@ static int apply_option(struct fs_options *options, const char *text, bool slopp
 	option = find_option(name);
 	flag = find_flag(name);
 	if (flag && value)
-		status = refuse(ret_message, FS_EXIT_USAGE,
-				mem_printf("option '%s' is wrong: write it as %s, without a value",
-					   text, name));
+		status = error_set(ret_error, FS_EXIT_USAGE,
+				   "option '%s' is wrong: write it as %s, without a value", text,
+				   name);
 	else if (flag)
 		*(bool *)((char *)options + flag->offset) = flag->value;
 	else if (option && !option->set(options, value))
-		status = refuse(
-			ret_message, FS_EXIT_USAGE,
-			mem_printf("option '%s' is wrong: write it as %s", text, option->form));
+		status = error_set(ret_error, FS_EXIT_USAGE, "option '%s' is wrong: write it as %s",
+				   text, option->form);
 	else if (!option && !is_ignored(text) && !sloppy)
-		status = refuse(ret_message, FS_EXIT_USAGE,
-				mem_printf("unknown option '%s'; see 'zkfs --help'", text));
+		status = error_set(ret_error, FS_EXIT_USAGE,
+				   "unknown option '%s'; see 'zkfs --help'", text);
 	free(name);
 	return status;
 }
 
 static int apply_option_list(struct fs_options *options, const char *list, bool sloppy,
-			     char **ret_message)
+			     struct error *ret_error)
 {
 	char *copy = mem_strdup(list);
 	char *rest = copy;
@@ -403,7 +394,7 @@ static int apply_option_list(struct fs_options *options, const char *list, bool 
 			}
 		}
 		if (*text)
-			status = apply_option(options, text, sloppy, ret_message);
+			status = apply_option(options, text, sloppy, ret_error);
 	}
 	free(copy);
 	return status;
@@ -425,13 +416,12 @@ static void set_defaults(struct fs_options *options)
 	};
 }
 
-static int check_servers(const char *source, char **ret_message)
+static int check_servers(const char *source, struct error *ret_error)
 {
 	struct zk_servers servers;
-	char *error;
 
-	if (zk_servers_parse(source, &servers, &error) != 0)
-		return refuse(ret_message, FS_EXIT_USAGE, error);
+	if (zk_servers_parse(source, &servers, ret_error) != 0)
+		return FS_EXIT_USAGE;
 	zk_servers_release(&servers);
 	return FS_EXIT_OK;
 }
@@ -455,15 +445,14 @@ static bool is_list_of_hosts(const char *source)
 	return source[0] != '.' && source[strcspn(source, ",/")] == ',';
 }
 
-static int classify_source(struct fs_options *options, char **ret_message)
+static int classify_source(struct fs_options *options, struct error *ret_error)
 {
 	const char *source = options->source;
 	size_t size = strlen(source);
 	struct stat stat_buf;
 
 	if (size == 0)
-		return refuse(ret_message, FS_EXIT_USAGE,
-			      mem_strdup("SOURCE is empty; see 'zkfs --help'"));
+		return error_set(ret_error, FS_EXIT_USAGE, "SOURCE is empty; see 'zkfs --help'");
 	if (stat(source, &stat_buf) == 0)
 		options->source_kind =
 			S_ISDIR(stat_buf.st_mode) ? FS_SOURCE_EMBEDDED : FS_SOURCE_CONFIG;
@@ -474,11 +463,11 @@ static int classify_source(struct fs_options *options, char **ret_message)
 	else if (is_list_of_hosts(source) || begins_with_known_host(source))
 		options->source_kind = FS_SOURCE_ENSEMBLE;
 	else
-		return refuse(ret_message, FS_EXIT_USAGE,
-			      mem_printf("'%s' is no known host, file or directory; to have a "
-					 "new data directory made, write it as '%s/'",
-					 source, source));
-	return options->source_kind == FS_SOURCE_ENSEMBLE ? check_servers(source, ret_message)
+		return error_set(ret_error, FS_EXIT_USAGE,
+				 "'%s' is no known host, file or directory; to have a "
+				 "new data directory made, write it as '%s/'",
+				 source, source);
+	return options->source_kind == FS_SOURCE_ENSEMBLE ? check_servers(source, ret_error)
 							  : FS_EXIT_OK;
 }
 
@@ -486,7 +475,7 @@ static int classify_source(struct fs_options *options, char **ret_message)
  * DIR as an absolute path. A mount whose daemon died answers every call on it
  * with ENOTCONN; it is named by its parent then, to be cleaned up.
  */
-static int resolve_dir(struct fs_options *options, const char *dir, char **ret_message)
+static int resolve_dir(struct fs_options *options, const char *dir, struct error *ret_error)
 {
 	char resolved[PATH_MAX];
 	struct stat stat_buf;
@@ -500,8 +489,8 @@ static int resolve_dir(struct fs_options *options, const char *dir, char **ret_m
 		errno = ENOTDIR;
 	}
 	if (errno != ENOTCONN)
-		return refuse(ret_message, FS_EXIT_MOUNT,
-			      mem_printf("%s: %s; make the directory first", dir, strerror(errno)));
+		return error_set(ret_error, FS_EXIT_MOUNT, "%s: %s; make the directory first", dir,
+				 strerror(errno));
 	copy = mem_strdup(dir);
 	for (size_t size = strlen(copy); size > 1 && copy[size - 1] == '/'; size--)
 		copy[size - 1] = '\0';
@@ -513,53 +502,51 @@ static int resolve_dir(struct fs_options *options, const char *dir, char **ret_m
 					  slash ? slash + 1 : copy);
 	free(copy);
 	if (!options->dir)
-		return refuse(ret_message, FS_EXIT_MOUNT,
-			      mem_printf("%s: %s", dir, strerror(ENOTCONN)));
+		return error_set(ret_error, FS_EXIT_MOUNT, "%s: %s", dir, strerror(ENOTCONN));
 	return FS_EXIT_OK;
 }
 
 /* A mount of its own server would speak TLS to 127.0.0.1, which no certificate is for. */
-static int check_tls(const struct fs_options *options, char **ret_message)
+static int check_tls(const struct fs_options *options, struct error *ret_error)
 {
 	if (!options->tls && (options->ca || options->cert || options->key))
-		return refuse(ret_message, FS_EXIT_USAGE,
-			      mem_strdup("options 'ca', 'cert' and 'key' need option 'tls'"));
+		return error_set(ret_error, FS_EXIT_USAGE,
+				 "options 'ca', 'cert' and 'key' need option 'tls'");
 	if (options->key && !options->cert)
-		return refuse(ret_message, FS_EXIT_USAGE,
-			      mem_strdup("option 'key' needs option 'cert'"));
+		return error_set(ret_error, FS_EXIT_USAGE, "option 'key' needs option 'cert'");
 	if (options->tls && options->source_kind != FS_SOURCE_ENSEMBLE)
-		return refuse(
-			ret_message, FS_EXIT_USAGE,
-			mem_strdup("option 'tls' is for servers that run already: write SOURCE "
-				   "as host:port"));
+		return error_set(ret_error, FS_EXIT_USAGE,
+				 "option 'tls' is for servers that run already: write SOURCE "
+				 "as host:port");
 	return FS_EXIT_OK;
 }
 
-static int check_sasl(const struct fs_options *options, char **ret_message)
+static int check_sasl(const struct fs_options *options, struct error *ret_error)
 {
 	if (!options->sasl && (options->jaas || options->principal))
-		return refuse(ret_message, FS_EXIT_USAGE,
-			      mem_strdup("options 'jaas' and 'principal' need option 'sasl'"));
+		return error_set(ret_error, FS_EXIT_USAGE,
+				 "options 'jaas' and 'principal' need option 'sasl'");
 	return FS_EXIT_OK;
 }
 
-static int take_operands(struct fs_options *options, int count, char **operands, char **ret_message)
+static int take_operands(struct fs_options *options, int count, char **operands,
+			 struct error *ret_error)
 {
 	int status;
 
 	if (count != 2)
-		return refuse(ret_message, FS_EXIT_USAGE,
-			      mem_printf("SOURCE and DIR are needed, %d operand%s given; see "
-					 "'zkfs --help'",
-					 count, count == 1 ? " was" : "s were"));
+		return error_set(ret_error, FS_EXIT_USAGE,
+				 "SOURCE and DIR are needed, %d operand%s given; see "
+				 "'zkfs --help'",
+				 count, count == 1 ? " was" : "s were");
 	options->source = mem_strdup(operands[0]);
 	options->fsname = mem_strdup(operands[0]);
-	status = classify_source(options, ret_message);
+	status = classify_source(options, ret_error);
 	if (!status)
-		status = check_tls(options, ret_message);
+		status = check_tls(options, ret_error);
 	if (!status)
-		status = check_sasl(options, ret_message);
-	return status ? status : resolve_dir(options, operands[1], ret_message);
+		status = check_sasl(options, ret_error);
+	return status ? status : resolve_dir(options, operands[1], ret_error);
 }
 
 static bool is_mount_helper(const char *program)
@@ -570,7 +557,7 @@ static bool is_mount_helper(const char *program)
 }
 
 int fs_options_parse(struct fs_options *options, int argc, char **argv, bool *ret_done,
-		     char **ret_message)
+		     struct error *ret_error)
 {
 	static const struct option long_options[] = {
 		{"help", no_argument, NULL, 'h'},
@@ -585,7 +572,6 @@ int fs_options_parse(struct fs_options *options, int argc, char **argv, bool *re
 	int c;
 
 	*ret_done = false;
-	*ret_message = NULL;
 	set_defaults(options);
 	opterr = 0;
 	optind = 1;
@@ -600,10 +586,10 @@ int fs_options_parse(struct fs_options *options, int argc, char **argv, bool *re
 			return FS_EXIT_OK;
 		}
 		if (c == '?')
-			return refuse(ret_message, FS_EXIT_USAGE,
-				      mem_printf("'%s' is no option, or lacks its value; see "
-						 "'zkfs --help'",
-						 argv[optind - 1]));
+			return error_set(ret_error, FS_EXIT_USAGE,
+					 "'%s' is no option, or lacks its value; see "
+					 "'zkfs --help'",
+					 argv[optind - 1]);
 		if (c == 'f' && helper)
 			options->fake = true;
 		else if (c == 'f')
@@ -614,8 +600,8 @@ int fs_options_parse(struct fs_options *options, int argc, char **argv, bool *re
 			lists[list_count++] = optarg;
 	}
 	for (size_t i = 0; i < list_count && status == FS_EXIT_OK; i++)
-		status = apply_option_list(options, lists[i], sloppy, ret_message);
-	return status ? status : take_operands(options, argc - optind, argv + optind, ret_message);
+		status = apply_option_list(options, lists[i], sloppy, ret_error);
+	return status ? status : take_operands(options, argc - optind, argv + optind, ret_error);
 }
 
 void fs_options_release(struct fs_options *options)

@@ -6,6 +6,8 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "src/base/error.h"
+
 /*
  * The command line of zkfs and of mount.zkfs, which zkfs(8) describes, checked and
  * with its defaults filled in. Strings are owned by the struct.
@@ -67,11 +69,11 @@ enum {
 
 /*
  * Parse the command line. Returns 0, or an exit status with one sentence for
- * stderr in ret_message, which the caller frees. --help and --version print and
+ * stderr in ret_error. --help and --version print and
  * set *ret_done.
  */
 int fs_options_parse(struct fs_options *options, int argc, char **argv, bool *ret_done,
-		     char **ret_message);
+		     struct error *ret_error);
 void fs_options_release(struct fs_options *options);
 
 #endif

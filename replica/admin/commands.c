@@ -80,59 +80,55 @@ const struct command *command_find(const char *name)
 
 /* ---- who may ---- */
 
-static int check_super(const struct admin_visitor *visitor, const char **ret_error)
+static int check_super(const struct admin_visitor *visitor, struct error *ret_error)
 {
 	if (visitor->is_super)
 		return 200;
-	if (!visitor->has_tried)
-		*ret_error = "Auth info is missing for the command";
-	else if (!visitor->is_known)
-		*ret_error = "Not authenticated";
-	else
-		*ret_error = "Not authorized: this command needs the super user";
-	return visitor->is_known ? 403 : 401;
+	if (visitor->is_known)
+		return error_set(ret_error, 403,
+				 "Not authorized: this command needs the super user");
+	return error_set(ret_error, 401,
+			 visitor->has_tried ? "Not authenticated"
+					    : "Auth info is missing for the command");
 }
 
 static int check_access(const struct command *command, const struct admin_visitor *visitor,
-			const char **ret_error)
+			struct error *ret_error)
 {
 	if (command->access == COMMAND_SUPER)
 		return check_super(visitor, ret_error);
-	if (visitor->has_tried && !visitor->is_known) {
-		*ret_error = "Not authenticated";
-		return 401;
-	}
-	if (command->access != COMMAND_PUBLIC && !visitor->is_local && !visitor->is_super) {
-		*ret_error = "Not authorized: from another machine this command needs the super "
-			     "user";
-		return 403;
-	}
-	if (command->access == COMMAND_NAMES && !visitor->sees_names) {
-		*ret_error = "Not authorized: clients of this server must authenticate, so this "
-			     "command needs a login (curl -u super:PASSWORD)";
-		return visitor->is_known ? 403 : 401;
-	}
+	if (visitor->has_tried && !visitor->is_known)
+		return error_set(ret_error, 401, "Not authenticated");
+	if (command->access != COMMAND_PUBLIC && !visitor->is_local && !visitor->is_super)
+		return error_set(
+			ret_error, 403,
+			"Not authorized: from another machine this command needs the super "
+			"user");
+	if (command->access == COMMAND_NAMES && !visitor->sees_names)
+		return error_set(
+			ret_error, visitor->is_known ? 403 : 401,
+			"Not authorized: clients of this server must authenticate, so this "
+			"command needs a login (curl -u super:PASSWORD)");
 	return 200;
 }
 
 int command_check(const struct command *command, const struct admin_request *request,
-		  const char **ret_error)
+		  struct error *ret_error)
 {
 	int status;
 
-	if (command->changes_state && request->visitor.is_suspect) {
-		*ret_error = "Not authorized: this command changes the server, and another site "
-			     "could make a browser send it; use curl";
-		return 403;
-	}
+	if (command->changes_state && request->visitor.is_suspect)
+		return error_set(
+			ret_error, 403,
+			"Not authorized: this command changes the server, and another site "
+			"could make a browser send it; use curl");
 	status = check_access(command, &request->visitor, ret_error);
 	if (status != 200)
 		return status;
-	if (request->method != (command->is_upload ? ADMIN_POST : ADMIN_GET)) {
-		*ret_error = command->is_upload ? "This command needs POST, with a snapshot"
-						: "This command needs GET";
-		return 405;
-	}
+	if (request->method != (command->is_upload ? ADMIN_POST : ADMIN_GET))
+		return error_set(ret_error, 405,
+				 command->is_upload ? "This command needs POST, with a snapshot"
+						    : "This command needs GET");
 	return 200;
 }
 
@@ -185,7 +181,7 @@ void command_answer(const struct admin_view *view, const struct admin_request *r
 	const char *name = *path == '/' ? path + 1 : path;
 	const struct command *command = command_find(name);
 	char line[LINE_SIZE_MAX];
-	const char *error = NULL;
+	struct error why;
 	int status;
 
 	if (!*name) {
@@ -197,12 +193,12 @@ void command_answer(const struct admin_view *view, const struct admin_request *r
 		command_refuse(name, 200, line, answer);
 		return;
 	}
-	status = command_check(command, request, &error);
+	status = command_check(command, request, &why);
 	answer->asks_for_name = status == 401;
 	if (status == 405)
 		admin_add_header(answer, "Allow", command->is_upload ? "POST" : "GET, HEAD");
 	if (status != 200)
-		command_refuse(name, status, error, answer);
+		command_refuse(name, status, why.text, answer);
 	else if (!command->is_always && !replica_is_serving(view->replica))
 		command_refuse(name, 200, not_serving, answer);
 	else

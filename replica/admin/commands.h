@@ -3,6 +3,7 @@
 
 #include "replica/admin/json.h"
 #include "replica/admin/view.h"
+#include "src/base/error.h"
 
 /*
  * The commands of Apache's AdminServer (Commands): GET COMMAND_URL/NAME is answered in JSON, with
@@ -43,7 +44,7 @@ const struct command *command_at(size_t index);
  * comes by another method than its own is refused, too.
  */
 int command_check(const struct command *command, const struct admin_request *request,
-		  const char **ret_error);
+		  struct error *ret_error);
 
 /* The answer to a path below COMMAND_URL: "/ruok", or "" and "/" for the list of all. */
 void command_answer(const struct admin_view *view, const struct admin_request *request,

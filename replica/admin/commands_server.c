@@ -263,12 +263,10 @@ static void write_member(struct json *json, const struct member *member)
 	struct place client;
 	struct places places;
 	char key[24];
-	char *error;
+	struct error why;
 
-	if (quorum_server_parse(member->sid, member->address, &server, &error) < 0) {
-		free(error); /* the text was read when it came */
-		return;
-	}
+	if (quorum_server_parse(member->sid, member->address, &server, &why) < 0)
+		return; /* the text was read when it came */
 	(void)snprintf(key, sizeof(key), "%" PRId64, member->sid);
 	json_begin_object(json, key);
 	places = places_of(&server, false);

@@ -65,18 +65,17 @@ static int compare_files(const void *a, const void *b)
 }
 
 /* A link that leads nowhere is no missing folder: the disk behind it is not there. */
-static int refuse_folder(const char *dir, int error, struct store_refusal *ret_refusal)
+static int refuse_folder(const char *dir, int error, struct error *ret_error)
 {
 	struct stat link;
 
 	if (error == -ENOENT && lstat(dir, &link) < 0 && errno == ENOENT)
 		return 0;
-	return store_refuse(ret_refusal, error, "%s can't be read: %s", dir, strerror(-error));
+	return error_set(ret_error, error, "%s can't be read: %s", dir, strerror(-error));
 }
 
 static int list(const char *dir, const char *prefix, bool may_be_compressed,
-		struct apache_file_name **ret_files, size_t *ret_count,
-		struct store_refusal *ret_refusal)
+		struct apache_file_name **ret_files, size_t *ret_count, struct error *ret_error)
 {
 	DIR *stream = opendir(dir);
 	struct dirent *entry;
@@ -84,15 +83,14 @@ static int list(const char *dir, const char *prefix, bool may_be_compressed,
 	int error;
 
 	if (!stream)
-		return refuse_folder(dir, -errno, ret_refusal);
+		return refuse_folder(dir, -errno, ret_error);
 	for (errno = 0; (entry = readdir(stream)); errno = 0)
 		if (parse_name(entry->d_name, prefix, may_be_compressed, &zxid))
 			add_file(ret_files, ret_count, dir, entry->d_name, zxid);
 	error = -errno;
 	(void)closedir(stream); /* it was only read */
 	if (error)
-		return store_refuse(ret_refusal, error, "%s can't be read: %s", dir,
-				    strerror(-error));
+		return error_set(ret_error, error, "%s can't be read: %s", dir, strerror(-error));
 	if (*ret_count > 0)
 		qsort(*ret_files, *ret_count, sizeof(**ret_files), compare_files);
 	return 0;
@@ -105,7 +103,7 @@ static void free_files(struct apache_file_name *files, size_t count)
 	free(files);
 }
 
-static int look_for_log(struct apache_data *data, struct store_refusal *ret_refusal)
+static int look_for_log(struct apache_data *data, struct error *ret_error)
 {
 	struct apache_file_name *beside = NULL;
 	size_t beside_count = 0;
@@ -113,7 +111,7 @@ static int look_for_log(struct apache_data *data, struct store_refusal *ret_refu
 
 	if (data->log_count > 0 || strcmp(data->snapshot_dir, data->log_dir) == 0)
 		return 0;
-	error = list(data->snapshot_dir, "log.", false, &beside, &beside_count, ret_refusal);
+	error = list(data->snapshot_dir, "log.", false, &beside, &beside_count, ret_error);
 	free_files(beside, beside_count);
 	data->lacks_log =
 		beside_count > 0 ||
@@ -122,33 +120,33 @@ static int look_for_log(struct apache_data *data, struct store_refusal *ret_refu
 	return error;
 }
 
-static int list_all(struct apache_data *data, struct store_refusal *ret_refusal)
+static int list_all(struct apache_data *data, struct error *ret_error)
 {
 	int error = list(data->snapshot_dir, "snapshot.", true, &data->snapshots,
-			 &data->snapshot_count, ret_refusal);
+			 &data->snapshot_count, ret_error);
 
 	if (!error)
 		error = list(data->log_dir, "log.", false, &data->logs, &data->log_count,
-			     ret_refusal);
-	return error ? error : look_for_log(data, ret_refusal);
+			     ret_error);
+	return error ? error : look_for_log(data, ret_error);
 }
 
 int apache_data_open(struct apache_data *data, const char *data_dir, const char *log_dir,
-		     struct store_refusal *ret_refusal)
+		     struct error *ret_error)
 {
 	*data = (struct apache_data){
 		.snapshot_dir = mem_printf("%s/version-2", data_dir),
 		.log_dir = mem_printf("%s/version-2", log_dir),
 	};
-	return list_all(data, ret_refusal);
+	return list_all(data, ret_error);
 }
 
 int apache_data_open_folder(struct apache_data *data, const char *dir, const char *log_dir,
-			    struct store_refusal *ret_refusal)
+			    struct error *ret_error)
 {
 	*data = (struct apache_data){.snapshot_dir = mem_strdup(dir),
 				     .log_dir = mem_strdup(log_dir)};
-	return list_all(data, ret_refusal);
+	return list_all(data, ret_error);
 }
 
 void apache_data_release(struct apache_data *data)
@@ -202,7 +200,7 @@ struct epoch {
 
 /* A decimal number (QuorumPeer.readLongFromFile). */
 static int read_epoch(const struct apache_data *data, const char *name, struct epoch *ret_epoch,
-		      struct store_refusal *ret_refusal)
+		      struct error *ret_error)
 {
 	char *path = mem_printf("%s/%s", data->snapshot_dir, name);
 	FILE *file = fopen(path, "re");
@@ -215,8 +213,7 @@ static int read_epoch(const struct apache_data *data, const char *name, struct e
 		log_warn("takeover", "%s has no epoch", path);
 	}
 	if (error && error != -ENOENT)
-		error = store_refuse(ret_refusal, error, "%s can't be read: %s", path,
-				     strerror(-error));
+		error = error_set(ret_error, error, "%s can't be read: %s", path, strerror(-error));
 	else
 		error = 0;
 	if (file)
@@ -226,7 +223,7 @@ static int read_epoch(const struct apache_data *data, const char *name, struct e
 	return error;
 }
 
-static int note_last(zxid_t zxid, struct bytes txn, void *data, struct store_refusal *ret_refusal)
+static int note_last(zxid_t zxid, struct bytes txn, void *data, struct error *ret_error)
 {
 	zxid_t *last = data;
 
@@ -236,16 +233,14 @@ static int note_last(zxid_t zxid, struct bytes txn, void *data, struct store_ref
 }
 
 /* A file can have no entry: the server ended before it wrote the first. */
-static int find_last_zxid(const struct apache_data *data, zxid_t *ret_zxid,
-			  struct store_refusal *ret_refusal)
+static int find_last_zxid(const struct apache_data *data, zxid_t *ret_zxid, struct error *ret_error)
 {
 	enum apache_log_end end;
 	zxid_t last = 0;
 	int error = 0;
 
 	for (size_t i = data->log_count; !error && last == 0 && i-- > 0;) {
-		error = apache_log_file_read(data->logs[i].path, note_last, &last, &end,
-					     ret_refusal);
+		error = apache_log_file_read(data->logs[i].path, note_last, &last, &end, ret_error);
 		/* The takeover reads this file again, and decides what its damage means. */
 		if (error == -EBADMSG)
 			error = 0;
@@ -262,16 +257,16 @@ static int find_last_zxid(const struct apache_data *data, zxid_t *ret_zxid,
  * Without its epochs an ensemble's data comes from a backup, and others may have more.
  */
 int apache_data_find_end(const struct apache_data *data, struct apache_end *ret_end,
-			 struct store_refusal *ret_refusal)
+			 struct error *ret_error)
 {
 	struct epoch current, accepted;
 	struct apache_end end = {0};
-	int error = find_last_zxid(data, &end.zxid, ret_refusal);
+	int error = find_last_zxid(data, &end.zxid, ret_error);
 
 	if (!error)
-		error = read_epoch(data, "currentEpoch", &current, ret_refusal);
+		error = read_epoch(data, "currentEpoch", &current, ret_error);
 	if (!error)
-		error = read_epoch(data, "acceptedEpoch", &accepted, ret_refusal);
+		error = read_epoch(data, "acceptedEpoch", &accepted, ret_error);
 	if (error)
 		return error;
 	end.has_epochs = current.exists;

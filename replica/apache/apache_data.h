@@ -52,10 +52,10 @@ struct apache_end {
 
 /* List both folders; neither needs to be there. It can be released after an error, too. */
 int apache_data_open(struct apache_data *data, const char *data_dir, const char *log_dir,
-		     struct store_refusal *ret_refusal);
+		     struct error *ret_error);
 /* The same for the folders themselves, whose names need not be version-2. */
 int apache_data_open_folder(struct apache_data *data, const char *dir, const char *log_dir,
-			    struct store_refusal *ret_refusal);
+			    struct error *ret_error);
 void apache_data_release(struct apache_data *data);
 
 /* The zxid in a snapshot's file name, or 0 if the name has none. */
@@ -77,7 +77,7 @@ bool apache_data_lacks_log(const struct apache_data *data);
 
 /* Looks at the epochs and the last log only; what is damaged there ends it, and is no error. */
 int apache_data_find_end(const struct apache_data *data, struct apache_end *ret_end,
-			 struct store_refusal *ret_refusal);
+			 struct error *ret_error);
 
 /* Whether a file was written after that time. */
 bool apache_data_has_changed(const struct apache_data *data, const struct timespec *time);
@@ -107,25 +107,24 @@ struct apache_base {
 	zxid_t compared_zxid; /* where the digests last agreed, or since when they differ */
 };
 int apache_data_load_tree(const struct apache_data *data, bool extended_types,
-			  struct apache_base *ret_base, struct store_refusal *ret_refusal);
+			  struct apache_base *ret_base, struct error *ret_error);
 
 /* The same for one file under any name. An incomplete file is refused. */
 int apache_data_load_snapshot(const char *path, bool extended_types, struct apache_base *ret_base,
-			      struct store_refusal *ret_refusal);
+			      struct error *ret_error);
 
 /*
  * Is that file a snapshot, and whole? It is read piece by piece, and nothing of it kept.
  * *ret_zxid is that of its last transaction; 0 where it doesn't say.
  */
-int apache_data_check_snapshot(const char *path, zxid_t *ret_zxid,
-			       struct store_refusal *ret_refusal);
+int apache_data_check_snapshot(const char *path, zxid_t *ret_zxid, struct error *ret_error);
 
 /*
  * All transactions behind the base, in order and without a gap. A torn end of the last log is its
  * end. take returns 0, or a negative errno with a sentence, which ends it all.
  */
 int apache_data_read_logs(const struct apache_data *data, struct apache_base *base,
-			  apache_txn_fn *take, void *take_data, struct store_refusal *ret_refusal);
+			  apache_txn_fn *take, void *take_data, struct error *ret_error);
 
 /*
  * Apply those transactions to the base's tree, and pass each on to take, which may be NULL. The log
@@ -133,12 +132,12 @@ int apache_data_read_logs(const struct apache_data *data, struct apache_base *ba
  * digest. After an error the tree is that of last_zxid.
  */
 int apache_data_apply_logs(const struct apache_data *data, struct apache_base *base,
-			   apache_txn_fn *take, void *take_data, struct store_refusal *ret_refusal);
+			   apache_txn_fn *take, void *take_data, struct error *ret_error);
 
 /*
  * Raise the tree's zxid to every zxid that its znodes and its snapshot name, and above 0 if it has
  * data. -EBADMSG if that leaves no zxids for further transactions.
  */
-int apache_base_raise_zxid(struct apache_base *base, struct store_refusal *ret_refusal);
+int apache_base_raise_zxid(struct apache_base *base, struct error *ret_error);
 
 #endif

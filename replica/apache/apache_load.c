@@ -36,13 +36,12 @@ enum {
 	NEW_SNAPSHOT_SIZE_MAX = 4096,
 };
 
-static int check_zxid(zxid_t zxid, struct store_refusal *ret_refusal)
+static int check_zxid(zxid_t zxid, struct error *ret_error)
 {
 	if (zxid_epoch(zxid) <= APACHE_EPOCH_MAX)
 		return 0;
-	return store_refuse(ret_refusal, -EBADMSG,
-			    "zxid 0x%" PRIx64 " is too high: no epoch can follow it",
-			    (uint64_t)zxid);
+	return error_set(ret_error, -EBADMSG,
+			 "zxid 0x%" PRIx64 " is too high: no epoch can follow it", (uint64_t)zxid);
 }
 
 static uint64_t file_size(const char *path)
@@ -123,15 +122,14 @@ static int feed_file(struct apache_snapshot *snapshot, struct apache_file *file)
 
 /* -EBADMSG without a sentence: the file isn't whole. */
 static int read_snapshot(const char *path, const struct snapshot_handler *handler, void *data,
-			 struct snapshot_tail *ret_tail, struct store_refusal *ret_refusal)
+			 struct snapshot_tail *ret_tail, struct error *ret_error)
 {
 	struct apache_snapshot snapshot;
 	struct apache_file *file;
 	int error = apache_file_open(path, &file);
 
 	if (error)
-		return store_refuse(ret_refusal, error, "%s can't be read: %s", path,
-				    strerror(-error));
+		return error_set(ret_error, error, "%s can't be read: %s", path, strerror(-error));
 	apache_snapshot_init(&snapshot, FIELD_SIZE_MAX, handler, data);
 	error = feed_file(&snapshot, file);
 	if (!error)
@@ -139,8 +137,7 @@ static int read_snapshot(const char *path, const struct snapshot_handler *handle
 	if (!error)
 		ret_tail->digest = apache_snapshot_digest(&snapshot);
 	if (error && error != -EBADMSG)
-		(void)store_refuse(ret_refusal, error, "%s can't be read: %s", path,
-				   strerror(-error));
+		(void)error_set(ret_error, error, "%s can't be read: %s", path, strerror(-error));
 	apache_snapshot_release(&snapshot);
 	apache_file_close(file);
 	return error;
@@ -156,18 +153,16 @@ static int skip_row(const struct tree_row *row, void *data)
 	return 0;
 }
 
-int apache_data_check_snapshot(const char *path, zxid_t *ret_zxid,
-			       struct store_refusal *ret_refusal)
+int apache_data_check_snapshot(const char *path, zxid_t *ret_zxid, struct error *ret_error)
 {
 	static const struct snapshot_handler handler = {.session = skip_session, .row = skip_row};
 	struct snapshot_tail tail = {0};
-	int error = read_snapshot(path, &handler, NULL, &tail, ret_refusal);
+	int error = read_snapshot(path, &handler, NULL, &tail, ret_error);
 
 	if (!error)
 		*ret_zxid = tail.zxid;
 	if (error == -EBADMSG)
-		return store_refuse(ret_refusal, error,
-				    "it is no snapshot, or not the whole of it");
+		return error_set(ret_error, error, "it is no snapshot, or not the whole of it");
 	return error;
 }
 
@@ -181,7 +176,7 @@ static bool may_have_data(const char *path)
 {
 	static const struct snapshot_handler handler = {.session = skip_session,
 							.row = stop_at_data};
-	struct store_refusal ignored;
+	struct error ignored;
 	struct snapshot_tail tail;
 	int error = read_snapshot(path, &handler, NULL, &tail, &ignored);
 
@@ -206,7 +201,7 @@ static size_t guess_znode_count(const char *path)
 }
 
 static int load_snapshot(const struct apache_file_name *file, bool extended_types,
-			 struct apache_base *ret_base, struct store_refusal *ret_refusal)
+			 struct apache_base *ret_base, struct error *ret_error)
 {
 	static const struct snapshot_handler handler = {.session = take_session, .row = take_row};
 	struct snapshot_load load = {.tree = tree_new(extended_types)};
@@ -215,13 +210,13 @@ static int load_snapshot(const struct apache_file_name *file, bool extended_type
 
 	tree_begin_load(load.tree, guess_znode_count(file->path));
 	progress_begin(&load.progress, "read", "znodes");
-	ret_refusal->text[0] = '\0';
-	error = read_snapshot(file->path, &handler, &load, &tail, ret_refusal);
+	ret_error->text[0] = '\0';
+	error = read_snapshot(file->path, &handler, &load, &tail, ret_error);
 	if (!error && load.refused)
-		error = store_refuse(ret_refusal, -EBADMSG, "%s: %s has no place in a tree",
-				     file->path, load.refused);
+		error = error_set(ret_error, -EBADMSG, "%s: %s has no place in a tree", file->path,
+				  load.refused);
 	if (!error)
-		error = check_zxid(file->zxid, ret_refusal);
+		error = check_zxid(file->zxid, ret_error);
 	free(load.refused);
 	if (error) {
 		tree_free(load.tree);
@@ -242,15 +237,15 @@ static int load_snapshot(const struct apache_file_name *file, bool extended_type
 }
 
 int apache_data_load_snapshot(const char *path, bool extended_types, struct apache_base *ret_base,
-			      struct store_refusal *ret_refusal)
+			      struct error *ret_error)
 {
 	const struct apache_file_name file = {.zxid = apache_data_snapshot_zxid(path),
 					      .path = (char *)path};
 	struct apache_base base = {0};
-	int error = load_snapshot(&file, extended_types, &base, ret_refusal);
+	int error = load_snapshot(&file, extended_types, &base, ret_error);
 
-	if (error && !ret_refusal->text[0])
-		return store_refuse(ret_refusal, error, "%s is not a complete snapshot", path);
+	if (error && !ret_error->text[0])
+		return error_set(ret_error, error, "%s is not a complete snapshot", path);
 	if (error)
 		return error;
 	base.committed_zxid = base.zxid; /* no log is expected */
@@ -259,7 +254,7 @@ int apache_data_load_snapshot(const char *path, bool extended_types, struct apac
 }
 
 int apache_data_load_tree(const struct apache_data *data, bool extended_types,
-			  struct apache_base *ret_base, struct store_refusal *ret_refusal)
+			  struct apache_base *ret_base, struct error *ret_error)
 {
 	struct apache_base base = {0};
 
@@ -270,15 +265,15 @@ int apache_data_load_tree(const struct apache_data *data, bool extended_types,
 		/* The name says that transactions up to this zxid had been applied. */
 		if (file->zxid > base.committed_zxid)
 			base.committed_zxid = file->zxid;
-		error = load_snapshot(file, extended_types, &base, ret_refusal);
-		if (error && ret_refusal->text[0])
+		error = load_snapshot(file, extended_types, &base, ret_error);
+		if (error && ret_error->text[0])
 			return error;
 		if (!error)
 			break;
 		if (file->zxid == 0 && may_have_data(file->path))
-			return store_refuse(ret_refusal, -EBADMSG,
-					    "%s is damaged, and no log can replace its znodes",
-					    file->path);
+			return error_set(ret_error, -EBADMSG,
+					 "%s is damaged, and no log can replace its znodes",
+					 file->path);
 		log_warn("takeover", "%s is not whole, and is passed over", file->path);
 		if (file->zxid > base.passed_zxid)
 			base.passed_zxid = file->zxid;
@@ -289,7 +284,7 @@ int apache_data_load_tree(const struct apache_data *data, bool extended_types,
 	return 0;
 }
 
-int apache_base_raise_zxid(struct apache_base *base, struct store_refusal *ret_refusal)
+int apache_base_raise_zxid(struct apache_base *base, struct error *ret_error)
 {
 	zxid_t zxid = tree_highest_zxid(base->tree);
 	int error;
@@ -298,7 +293,7 @@ int apache_base_raise_zxid(struct apache_base *base, struct store_refusal *ret_r
 		zxid = base->named_zxid;
 	if (zxid == 0 && base->has_data)
 		zxid = 1;
-	error = check_zxid(zxid, ret_refusal);
+	error = check_zxid(zxid, ret_error);
 	if (!error)
 		tree_set_zxid(base->tree, zxid);
 	return error;
@@ -361,10 +356,10 @@ static void note_late(struct chain *chain, zxid_t zxid, struct bytes txn)
  * A file was written in one go, so what it has is all that there was. The zxid of an error can come
  * twice (PrepRequestProcessor).
  */
-static int take_txn(zxid_t zxid, struct bytes txn, void *data, struct store_refusal *ret_refusal)
+static int take_txn(zxid_t zxid, struct bytes txn, void *data, struct error *ret_error)
 {
 	struct chain *chain = data;
-	int error = check_zxid(zxid, ret_refusal);
+	int error = check_zxid(zxid, ret_error);
 
 	if (error)
 		return error;
@@ -379,13 +374,13 @@ static int take_txn(zxid_t zxid, struct bytes txn, void *data, struct store_refu
 	if (!chain->begins_file && !follows(chain, zxid))
 		note_gap(chain, zxid);
 	else if (!follows(chain, zxid))
-		return store_refuse(ret_refusal, -EBADMSG,
-				    "transactions are missing between zxid 0x%" PRIx64
-				    " and 0x%" PRIx64,
-				    (uint64_t)chain->last, (uint64_t)zxid);
+		return error_set(ret_error, -EBADMSG,
+				 "transactions are missing between zxid 0x%" PRIx64
+				 " and 0x%" PRIx64,
+				 (uint64_t)chain->last, (uint64_t)zxid);
 	chain->begins_file = false;
 	chain->is_strict = false;
-	error = chain->take(zxid, txn, chain->data, ret_refusal);
+	error = chain->take(zxid, txn, chain->data, ret_error);
 	if (!error)
 		chain->last = zxid;
 	progress_add(&chain->progress);
@@ -404,13 +399,13 @@ static size_t find_first_log(const struct apache_data *data, zxid_t zxid)
 }
 
 static int read_file(struct chain *chain, const struct apache_file_name *file, bool is_last,
-		     struct store_refusal *ret_refusal)
+		     struct error *ret_error)
 {
 	enum apache_log_end end;
 	int error;
 
 	chain->begins_file = true;
-	error = apache_log_file_read(file->path, take_txn, chain, &end, ret_refusal);
+	error = apache_log_file_read(file->path, take_txn, chain, &end, ret_error);
 	if (error)
 		return error;
 	if (end == APACHE_LOG_DAMAGED && is_last)
@@ -432,7 +427,7 @@ static bool is_short(const struct chain *chain)
 }
 
 int apache_data_read_logs(const struct apache_data *data, struct apache_base *base,
-			  apache_txn_fn *take, void *take_data, struct store_refusal *ret_refusal)
+			  apache_txn_fn *take, void *take_data, struct error *ret_error)
 {
 	struct chain chain = {
 		.base = base,
@@ -445,7 +440,7 @@ int apache_data_read_logs(const struct apache_data *data, struct apache_base *ba
 
 	progress_begin(&chain.progress, "read", "transactions");
 	for (size_t i = find_first_log(data, base->zxid); !error && i < data->log_count; i++)
-		error = read_file(&chain, &data->logs[i], i + 1 == data->log_count, ret_refusal);
+		error = read_file(&chain, &data->logs[i], i + 1 == data->log_count, ret_error);
 	base->last_zxid = chain.last;
 	if (chain.late_count > 0)
 		log_warn("takeover",
@@ -453,14 +448,14 @@ int apache_data_read_logs(const struct apache_data *data, struct apache_base *ba
 			 "0x%" PRIx64 "; they are skipped",
 			 chain.late_count, (uint64_t)chain.late_zxid);
 	if (!error && is_short(&chain))
-		return store_refuse(
-			ret_refusal, -EBADMSG,
+		return error_set(
+			ret_error, -EBADMSG,
 			"%s: the log ends at zxid 0x%" PRIx64 ", but 0x%" PRIx64 " was applied",
 			data->log_dir, (uint64_t)chain.last, (uint64_t)base->committed_zxid);
 	if (!error && !chain.has_passed)
-		return store_refuse(ret_refusal, -EBADMSG,
-				    "%s: no snapshot that is whole reaches zxid 0x%" PRIx64
-				    ", nor does the log behind one",
-				    data->snapshot_dir, (uint64_t)base->passed_zxid);
+		return error_set(ret_error, -EBADMSG,
+				 "%s: no snapshot that is whole reaches zxid 0x%" PRIx64
+				 ", nor does the log behind one",
+				 data->snapshot_dir, (uint64_t)base->passed_zxid);
 	return error;
 }

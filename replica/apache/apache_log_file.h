@@ -6,8 +6,7 @@
 #include "src/zk/zxid.h"
 
 /* 0, or a negative errno with a sentence, which ends the reading. */
-typedef int apache_txn_fn(zxid_t zxid, struct bytes txn, void *data,
-			  struct store_refusal *ret_refusal);
+typedef int apache_txn_fn(zxid_t zxid, struct bytes txn, void *data, struct error *ret_error);
 
 /* How a log file ends. */
 enum apache_log_end {
@@ -18,10 +17,10 @@ enum apache_log_end {
 
 /*
  * Read one log file (replica/tree/apache_log.h) up to the first entry that isn't whole. After
- * DAMAGED ret_refusal says where that is. -EBADMSG: it is no such file, or has an entry that is no
+ * DAMAGED ret_error says where that is. -EBADMSG: it is no such file, or has an entry that is no
  * transaction.
  */
 int apache_log_file_read(const char *path, apache_txn_fn *take, void *data,
-			 enum apache_log_end *ret_end, struct store_refusal *ret_refusal);
+			 enum apache_log_end *ret_end, struct error *ret_error);
 
 #endif

@@ -58,21 +58,20 @@ static void note_unfit(struct run *run, zxid_t zxid, const struct apply_outcome 
 			 zk_code_name(outcome->err));
 }
 
-static int apply(zxid_t zxid, struct bytes bytes, void *data, struct store_refusal *ret_refusal)
+static int apply(zxid_t zxid, struct bytes bytes, void *data, struct error *ret_error)
 {
 	struct run *run = data;
 	const struct apply_outcome *failure;
 
 	if (replay_txn(&run->replay, zxid, bytes) < 0)
-		return store_refuse(ret_refusal, -EBADMSG,
-				    "the transaction 0x%" PRIx64 " can't be applied",
-				    (uint64_t)zxid);
+		return error_set(ret_error, -EBADMSG,
+				 "the transaction 0x%" PRIx64 " can't be applied", (uint64_t)zxid);
 	failure = apply_find_failure(&run->replay.apply);
 	if (failure)
 		note_unfit(run, zxid, failure);
 	compare_with_snapshot(run->base, zxid);
 	compare_with_txn(run->base, &run->replay.last);
-	return run->take ? run->take(zxid, bytes, run->take_data, ret_refusal) : 0;
+	return run->take ? run->take(zxid, bytes, run->take_data, ret_error) : 0;
 }
 
 static void report_unfit(const struct run *run)
@@ -114,7 +113,7 @@ static void report_comparison(const struct apache_base *base)
 }
 
 int apache_data_apply_logs(const struct apache_data *data, struct apache_base *base,
-			   apache_txn_fn *take, void *take_data, struct store_refusal *ret_refusal)
+			   apache_txn_fn *take, void *take_data, struct error *ret_error)
 {
 	struct run run = {.base = base, .take = take, .take_data = take_data};
 	int error;
@@ -124,7 +123,7 @@ int apache_data_apply_logs(const struct apache_data *data, struct apache_base *b
 	if (base->zxid == 0)
 		base->digest.is_known = false;
 	replay_init(&run.replay, base->tree);
-	error = apache_data_read_logs(data, base, apply, &run, ret_refusal);
+	error = apache_data_read_logs(data, base, apply, &run, ret_error);
 	replay_release(&run.replay);
 	report_unfit(&run);
 	if (!error)

@@ -24,6 +24,6 @@ struct apache_source {
  * damaged or missing, -ENOENT if the folder has no snapshot and no log.
  */
 int apache_source_load(const char *path, const char *log_path, bool extended_types,
-		       struct apache_source *ret_source, struct store_refusal *ret_refusal);
+		       struct apache_source *ret_source, struct error *ret_error);
 
 #endif

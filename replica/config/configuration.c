@@ -76,7 +76,7 @@ static int add_server(struct config *config, const struct place *place, const ch
 {
 	const char *number = strchr(place->key, '.') + 1;
 	struct quorum_server *server;
-	char *why;
+	struct error why;
 	int64_t id;
 
 	if (!config_parse_id(number, &id))
@@ -87,11 +87,8 @@ static int add_server(struct config *config, const struct place *place, const ch
 	if (config->server_count == CONFIG_SERVERS_MAX)
 		return config_fail(config, place, "more than %d servers", CONFIG_SERVERS_MAX);
 	server = &config->servers[config->server_count];
-	if (quorum_server_parse(id, value, server, &why) < 0) {
-		(void)config_fail(config, place, "%s", why);
-		free(why);
-		return -EINVAL;
-	}
+	if (quorum_server_parse(id, value, server, &why) < 0)
+		return config_fail(config, place, "%s", why.text);
 	server->line = place->line;
 	config->server_count++;
 	if (server->address_count > 1 && !config->multi_address)

@@ -240,15 +240,15 @@ static int point_to(const struct config *config, const struct members *members, 
 
 /* ---- storing ---- */
 
-static int fail(char **ret_error, const char *path, int error)
+static int fail(struct error *ret_error, const char *path, int error)
 {
-	*ret_error = mem_printf("the ensemble's new configuration can't be written to %s: %s", path,
-				strerror(-error));
-	return error;
+	return error_set(ret_error, error,
+			 "the ensemble's new configuration can't be written to %s: %s", path,
+			 strerror(-error));
 }
 
 int dynamic_config_store(const struct config *config, const struct members *members,
-			 char **ret_error)
+			 struct error *ret_error)
 {
 	char *version = mem_printf("%" PRIx64, (uint64_t)members->version);
 	char *file = beside(config, version);
@@ -285,7 +285,7 @@ static void remove_next(const struct config *config)
 }
 
 int dynamic_config_store_next(const struct config *config, const struct members *members,
-			      char **ret_error)
+			      struct error *ret_error)
 {
 	char *file, *text;
 	int error;

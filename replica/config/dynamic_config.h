@@ -6,6 +6,7 @@
 
 #include "replica/config/configuration.h"
 #include "replica/zab/members.h"
+#include "src/base/error.h"
 
 /*
  * The files of a configuration that may change while the ensemble runs (reconfigEnabled), with the
@@ -21,12 +22,12 @@
  * from the next start on, if it is newer than what zoo.cfg says.
  */
 
-/* Durable when it returns. 0, or a negative errno with a sentence that the caller frees. */
+/* Durable when it returns. 0, or a negative errno with a sentence. */
 int dynamic_config_store(const struct config *config, const struct members *members,
-			 char **ret_error);
+			 struct error *ret_error);
 /* NULL: nothing is proposed any more. */
 int dynamic_config_store_next(const struct config *config, const struct members *members,
-			      char **ret_error);
+			      struct error *ret_error);
 
 /* The newest file in dataDir above that version, which the caller frees; NULL: there is none. */
 char *dynamic_config_find(const struct config *config, uint64_t version);

@@ -27,37 +27,36 @@ struct export
 /* ---- our data ---- */
 
 /* A store that isn't there would be made. */
-static int check_store_exists(const struct config *config, struct store_refusal *ret_refusal)
+static int check_store_exists(const struct config *config, struct error *ret_error)
 {
 	char *databases = data_dir_databases(config->data_dir);
 	char *state = mem_printf("%s/state.db", databases);
 	int error = access(state, F_OK) < 0 ? -errno : 0;
 
 	if (error)
-		(void)store_refuse(ret_refusal, error, "there is no data in %s: %s", databases,
-				   strerror(-error));
+		(void)error_set(ret_error, error, "there is no data in %s: %s", databases,
+				strerror(-error));
 	free(state);
 	free(databases);
 	return error;
 }
 
-static int open_export(struct export *export, const struct config *config,
-		       struct store_refusal *ret_refusal)
+static int open_export(struct export *export, const struct config *config, struct error *ret_error)
 {
 	const struct store_options options = {
 		.data_dir = config->data_dir,
 		.log_dir = config->data_log_dir,
 		.myid = config_is_ensemble(config) ? config->myid : STORE_MYID_NONE,
 	};
-	int error = check_store_exists(config, ret_refusal);
+	int error = check_store_exists(config, ret_error);
 
 	*export = (struct export){.config = config};
 	if (!error)
 		/* Nothing is written but what a start tidies up, so there is nothing to tell. */
 		error = store_open(&options, &(struct store_events){0}, export, &export->store,
-				   ret_refusal);
+				   ret_error);
 	if (!error)
-		error = recovery_read(export->store, config, &export->data, ret_refusal);
+		error = recovery_read(export->store, config, &export->data, ret_error);
 	return error;
 }
 
@@ -69,9 +68,9 @@ static void close_export(struct export *export)
 
 /* The counts are those at the last logged zxid, so the tail is applied to the tree. */
 static int summarize(struct export *export, struct export_summary *ret_summary,
-		     struct store_refusal *ret_refusal)
+		     struct error *ret_error)
 {
-	int error = recovery_apply_tail(&export->data, ret_refusal);
+	int error = recovery_apply_tail(&export->data, ret_error);
 
 	if (error)
 		return error;
@@ -85,9 +84,9 @@ static int summarize(struct export *export, struct export_summary *ret_summary,
 
 /* ---- files ---- */
 
-static int refuse_file(const char *path, int error, struct store_refusal *ret_refusal)
+static int refuse_file(const char *path, int error, struct error *ret_error)
 {
-	return store_refuse(ret_refusal, error, "%s can't be written: %s", path, strerror(-error));
+	return error_set(ret_error, error, "%s can't be written: %s", path, strerror(-error));
 }
 
 static int write_all(int fd, struct buf *buf)
@@ -108,15 +107,14 @@ static int write_all(int fd, struct buf *buf)
 /* fill puts the next piece into buf; false behind the last. */
 typedef bool fill_fn(struct buf *buf, void *data);
 
-static int write_file(const char *path, fill_fn *fill, void *data,
-		      struct store_refusal *ret_refusal)
+static int write_file(const char *path, fill_fn *fill, void *data, struct error *ret_error)
 {
 	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
 	struct buf buf;
 	int error = 0;
 
 	if (fd < 0)
-		return refuse_file(path, -errno, ret_refusal);
+		return refuse_file(path, -errno, ret_error);
 	buf_init(&buf, SIZE_MAX);
 	while (!error && fill(&buf, data))
 		error = write_all(fd, &buf);
@@ -125,7 +123,7 @@ static int write_file(const char *path, fill_fn *fill, void *data,
 	if (close(fd) < 0 && !error)
 		error = -errno;
 	buf_release(&buf);
-	return error ? refuse_file(path, error, ret_refusal) : 0;
+	return error ? refuse_file(path, error, ret_error) : 0;
 }
 
 static bool fill_snapshot(struct buf *buf, void *data)
@@ -133,8 +131,7 @@ static bool fill_snapshot(struct buf *buf, void *data)
 	return apache_writer_next(data, buf);
 }
 
-static int write_snapshot(const struct export *export, const char *dir,
-			  struct store_refusal *ret_refusal)
+static int write_snapshot(const struct export *export, const char *dir, struct error *ret_error)
 {
 	char *path =
 		mem_printf("%s/snapshot.%" PRIx64, dir, (uint64_t)tree_zxid(export->data.tree));
@@ -142,7 +139,7 @@ static int write_snapshot(const struct export *export, const char *dir,
 	int error;
 
 	apache_writer_init(&writer, export->data.tree);
-	error = write_file(path, fill_snapshot, &writer, ret_refusal);
+	error = write_file(path, fill_snapshot, &writer, ret_error);
 	apache_writer_release(&writer);
 	free(path);
 	return error;
@@ -184,8 +181,7 @@ static bool fill_log(struct buf *buf, void *data)
 	return true;
 }
 
-static int write_log(const struct export *export, const char *dir,
-		     struct store_refusal *ret_refusal)
+static int write_log(const struct export *export, const char *dir, struct error *ret_error)
 {
 	struct log_writer writer = {.data = &export->data};
 	zxid_t zxid = tree_zxid(export->data.tree);
@@ -196,145 +192,143 @@ static int write_log(const struct export *export, const char *dir,
 		return 0;
 	path = mem_printf("%s/log.%" PRIx64, dir,
 			  (uint64_t)(zxid > 0 ? zxid : export->data.tail[0].zxid));
-	error = write_file(path, fill_log, &writer, ret_refusal);
+	error = write_file(path, fill_log, &writer, ret_error);
 	free(path);
 	return error;
 }
 
-static int write_epoch(const char *dir, const char *name, int64_t epoch,
-		       struct store_refusal *ret_refusal)
+static int write_epoch(const char *dir, const char *name, int64_t epoch, struct error *ret_error)
 {
 	char *path = mem_printf("%s/%s", dir, name);
 	char *text = mem_printf("%" PRId64, epoch);
 	int error = data_dir_write_file(path, text);
 
 	if (error)
-		(void)refuse_file(path, error, ret_refusal);
+		(void)refuse_file(path, error, ret_error);
 	free(text);
 	free(path);
 	return error;
 }
 
 /* A standalone that was never part of an ensemble has none. */
-static int write_epochs(const struct export *export, const char *dir,
-			struct store_refusal *ret_refusal)
+static int write_epochs(const struct export *export, const char *dir, struct error *ret_error)
 {
 	const struct store_state *state = store_state(export->store);
 	int error;
 
 	if (state->accepted_epoch == 0 && !config_is_ensemble(export->config))
 		return 0;
-	error = write_epoch(dir, "acceptedEpoch", state->accepted_epoch, ret_refusal);
-	return error ? error : write_epoch(dir, "currentEpoch", state->current_epoch, ret_refusal);
+	error = write_epoch(dir, "acceptedEpoch", state->accepted_epoch, ret_error);
+	return error ? error : write_epoch(dir, "currentEpoch", state->current_epoch, ret_error);
 }
 
 /* ---- folders ---- */
 
 /* What an export that was interrupted left. */
-static int empty_folder(const char *path, struct store_refusal *ret_refusal)
+static int empty_folder(const char *path, struct error *ret_error)
 {
 	DIR *dir = opendir(path);
 	struct dirent *entry;
 	int error = 0;
 
 	if (!dir)
-		return refuse_file(path, -errno, ret_refusal);
+		return refuse_file(path, -errno, ret_error);
 	while (!error && (entry = readdir(dir)))
 		if (entry->d_name[0] != '.' && unlinkat(dirfd(dir), entry->d_name, 0) < 0)
-			error = refuse_file(path, -errno, ret_refusal);
+			error = refuse_file(path, -errno, ret_error);
 	(void)closedir(dir); /* it was only read */
 	return error;
 }
 
 /* An empty folder makes room for the one that comes. */
-static int check_folder(const char *parent, struct store_refusal *ret_refusal)
+static int check_folder(const char *parent, struct error *ret_error)
 {
 	char *path = mem_printf("%s/version-2", parent);
 	int error = rmdir(path) < 0 && errno != ENOENT ? -errno : 0;
 
 	if (error == -EEXIST || error == -ENOTEMPTY)
-		(void)store_refuse(ret_refusal, error, "%s holds data already", path);
+		(void)error_set(ret_error, error, "%s holds data already", path);
 	else if (error)
-		(void)refuse_file(path, error, ret_refusal);
+		(void)refuse_file(path, error, ret_error);
 	free(path);
 	return error;
 }
 
 /* The folder is made under another name, and gets its own when it is whole. */
 static int write_folder(const struct export *export, const char *parent, bool has_tree,
-			bool has_log, struct store_refusal *ret_refusal)
+			bool has_log, struct error *ret_error)
 {
 	char *path = mem_printf("%s/version-2", parent);
 	char *made = mem_printf("%s.new", path);
 	int error = data_dir_make(made);
 
 	if (error)
-		(void)refuse_file(made, error, ret_refusal);
+		(void)refuse_file(made, error, ret_error);
 	if (!error)
-		error = empty_folder(made, ret_refusal);
+		error = empty_folder(made, ret_error);
 	if (!error && has_log)
-		error = write_log(export, made, ret_refusal);
+		error = write_log(export, made, ret_error);
 	if (!error && has_tree)
-		error = write_epochs(export, made, ret_refusal);
+		error = write_epochs(export, made, ret_error);
 	if (!error && has_tree)
-		error = write_snapshot(export, made, ret_refusal);
+		error = write_snapshot(export, made, ret_error);
 	if (!error)
 		error = data_dir_rename(made, path);
-	if (error && !ret_refusal->text[0])
-		(void)refuse_file(path, error, ret_refusal);
+	if (error && !ret_error->text[0])
+		(void)refuse_file(path, error, ret_error);
 	free(made);
 	free(path);
 	return error;
 }
 
 /* An Apache server votes with whatever it has. */
-static int check_standing(const struct export *export, struct store_refusal *ret_refusal)
+static int check_standing(const struct export *export, struct error *ret_error)
 {
 	switch (store_state(export->store)->standing) {
 	case ZAB_EMPTY:
-		return store_refuse(ret_refusal, -ENOENT, "there is no data in %s/zkfs-%d",
-				    export->config->data_dir, STORE_FORMAT);
+		return error_set(ret_error, -ENOENT, "there is no data in %s/zkfs-%d",
+				 export->config->data_dir, STORE_FORMAT);
 	case ZAB_COPY:
-		return store_refuse(ret_refusal, -EBADMSG,
-				    "%s/zkfs-%d may lack what was answered: start this server in "
-				    "its ensemble first",
-				    export->config->data_dir, STORE_FORMAT);
+		return error_set(ret_error, -EBADMSG,
+				 "%s/zkfs-%d may lack what was answered: start this server in "
+				 "its ensemble first",
+				 export->config->data_dir, STORE_FORMAT);
 	default:
 		return 0;
 	}
 }
 
 int export_data(const struct config *config, const char *data_dir, const char *log_dir,
-		struct export_summary *ret_summary, struct store_refusal *ret_refusal)
+		struct export_summary *ret_summary, struct error *ret_error)
 {
 	bool is_one = strcmp(data_dir, log_dir) == 0;
 	struct export export;
-	int error = open_export(&export, config, ret_refusal);
+	int error = open_export(&export, config, ret_error);
 
 	if (!error)
-		error = check_standing(&export, ret_refusal);
+		error = check_standing(&export, ret_error);
 	if (!error)
-		error = check_folder(data_dir, ret_refusal);
+		error = check_folder(data_dir, ret_error);
 	if (!error && !is_one)
-		error = check_folder(log_dir, ret_refusal);
+		error = check_folder(log_dir, ret_error);
 	if (!error && !is_one)
-		error = write_folder(&export, log_dir, false, true, ret_refusal);
+		error = write_folder(&export, log_dir, false, true, ret_error);
 	if (!error)
-		error = write_folder(&export, data_dir, true, is_one, ret_refusal);
+		error = write_folder(&export, data_dir, true, is_one, ret_error);
 	if (!error)
-		error = summarize(&export, ret_summary, ret_refusal);
+		error = summarize(&export, ret_summary, ret_error);
 	close_export(&export);
 	return error;
 }
 
 int export_verify(const struct config *config, struct export_summary *ret_summary,
-		  struct store_refusal *ret_refusal)
+		  struct error *ret_error)
 {
 	struct export export;
-	int error = open_export(&export, config, ret_refusal);
+	int error = open_export(&export, config, ret_error);
 
 	if (!error)
-		error = summarize(&export, ret_summary, ret_refusal);
+		error = summarize(&export, ret_summary, ret_error);
 	close_export(&export);
 	return error;
 }

@@ -21,10 +21,10 @@ struct export_summary {
 };
 
 int export_data(const struct config *config, const char *data_dir, const char *log_dir,
-		struct export_summary *ret_summary, struct store_refusal *ret_refusal);
+		struct export_summary *ret_summary, struct error *ret_error);
 
 /* Only read it all: whether it is whole. */
 int export_verify(const struct config *config, struct export_summary *ret_summary,
-		  struct store_refusal *ret_refusal);
+		  struct error *ret_error);
 
 #endif

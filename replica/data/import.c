@@ -24,7 +24,7 @@ struct import_events {
 	sem_t news;
 	bool is_durable; /* the epochs, or the generation with them */
 	bool has_failed;
-	struct store_refusal failure;
+	struct error failure;
 };
 
 static void on_notify(void *data)
@@ -46,7 +46,7 @@ static void on_failed(const char *sentence, void *data)
 	struct import_events *events = data;
 
 	events->has_failed = true;
-	(void)store_refuse(&events->failure, -EIO, "%s", sentence);
+	(void)error_set(&events->failure, -EIO, "%s", sentence);
 }
 
 static const struct store_events store_events = {
@@ -57,8 +57,7 @@ static const struct store_events store_events = {
 
 /* ---- life ---- */
 
-int import_open(struct import *import, const struct config *config,
-		struct store_refusal *ret_refusal)
+int import_open(struct import *import, const struct config *config, struct error *ret_error)
 {
 	const struct store_options options = {
 		.data_dir = config->data_dir,
@@ -71,7 +70,7 @@ int import_open(struct import *import, const struct config *config,
 		.events = mem_zalloc(sizeof(*import->events)),
 	};
 	ASSERT(sem_init(&import->events->news, 0, 0) == 0);
-	return store_open(&options, &store_events, import->events, &import->store, ret_refusal);
+	return store_open(&options, &store_events, import->events, &import->store, ret_error);
 }
 
 void import_close(struct import *import)
@@ -84,9 +83,9 @@ void import_close(struct import *import)
 	*import = (struct import){0};
 }
 
-int import_load(struct import *import, struct store_refusal *ret_refusal)
+int import_load(struct import *import, struct error *ret_error)
 {
-	int error = store_load(import->store, &(struct store_loader){0}, NULL, ret_refusal);
+	int error = store_load(import->store, &(struct store_loader){0}, NULL, ret_error);
 
 	if (!error)
 		store_start(import->store);
@@ -106,7 +105,7 @@ static bool is_durable(struct import *import)
 }
 
 static int wait_until(struct import *import, bool (*is_so)(struct import *import),
-		      struct store_refusal *ret_refusal)
+		      struct error *ret_error)
 {
 	struct import_events *events = import->events;
 
@@ -115,7 +114,7 @@ static int wait_until(struct import *import, bool (*is_so)(struct import *import
 			store_poll(import->store);
 	}
 	if (events->has_failed)
-		*ret_refusal = events->failure;
+		*ret_error = events->failure;
 	return events->has_failed ? -EIO : 0;
 }
 
@@ -147,8 +146,7 @@ static struct placed *sort_znodes(const struct tree *tree)
 	return placed;
 }
 
-static int stage_znodes(struct import *import, const struct tree *tree,
-			struct store_refusal *ret_refusal)
+static int stage_znodes(struct import *import, const struct tree *tree, struct error *ret_error)
 {
 	struct placed *placed = sort_znodes(tree);
 	struct progress progress;
@@ -166,7 +164,7 @@ static int stage_znodes(struct import *import, const struct tree *tree,
 			.stat = znode_stored_stat(znode),
 		};
 
-		error = wait_until(import, has_room, ret_refusal);
+		error = wait_until(import, has_room, ret_error);
 		if (!error)
 			store_stage_row(import->store, &row);
 		progress_add(&progress);
@@ -194,7 +192,7 @@ struct log {
 	bool has_gap; /* nothing is appended from there on */
 };
 
-static int append(zxid_t zxid, struct bytes txn, void *data, struct store_refusal *ret_refusal)
+static int append(zxid_t zxid, struct bytes txn, void *data, struct error *ret_error)
 {
 	struct log *log = data;
 	int error;
@@ -203,12 +201,11 @@ static int append(zxid_t zxid, struct bytes txn, void *data, struct store_refusa
 	log->last_zxid = zxid;
 	if (log->has_gap)
 		return 0;
-	error = wait_until(log->import, has_room, ret_refusal);
+	error = wait_until(log->import, has_room, ret_error);
 	if (error)
 		return error;
 	error = store_append(log->import->store, zxid, txn, log->committed_zxid);
-	return error ? store_refuse(ret_refusal, error, "the log takes no more: %s",
-				    strerror(-error))
+	return error ? error_set(ret_error, error, "the log takes no more: %s", strerror(-error))
 		     : 0;
 }
 
@@ -230,15 +227,15 @@ static void end_at(struct apache_end *end, zxid_t zxid)
 
 /* Apply the log to the base's tree. With a log, append the transactions to it as well. */
 static int read_logs(const struct apache_data *data, struct apache_base *base, struct log *log,
-		     bool may_be_part, struct apache_end *end, struct store_refusal *ret_refusal)
+		     bool may_be_part, struct apache_end *end, struct error *ret_error)
 {
-	int error = apache_data_apply_logs(data, base, log ? append : NULL, log, ret_refusal);
+	int error = apache_data_apply_logs(data, base, log ? append : NULL, log, ret_error);
 
 	if (!error && base->has_gap)
 		end->is_part = true;
 	if (error != -EBADMSG || !may_be_part || base->last_zxid == 0)
 		return error;
-	log_error("takeover", "%s", ret_refusal->text);
+	log_error("takeover", "%s", ret_error->text);
 	end_at(end, base->last_zxid);
 	return 0;
 }
@@ -247,11 +244,10 @@ static int read_logs(const struct apache_data *data, struct apache_base *base, s
  * New transactions get zxids above those of all znodes. The result is no point in the history of an
  * ensemble any more.
  */
-static int raise_zxid(struct apache_base *base, struct apache_end *end,
-		      struct store_refusal *ret_refusal)
+static int raise_zxid(struct apache_base *base, struct apache_end *end, struct error *ret_error)
 {
 	zxid_t before = tree_zxid(base->tree);
-	int error = apache_base_raise_zxid(base, ret_refusal);
+	int error = apache_base_raise_zxid(base, ret_error);
 
 	if (error || tree_zxid(base->tree) == before)
 		return error;
@@ -280,13 +276,13 @@ static enum zab_standing standing_of(const struct import *import, const struct a
 
 /* The digest is that of the staged tree. The tree is freed. */
 static int install(struct import *import, const struct store_epochs *epochs, struct tree *tree,
-		   uint64_t digest, struct store_refusal *ret_refusal)
+		   uint64_t digest, struct error *ret_error)
 {
 	import->events->is_durable = false;
 	store_install_generation(import->store, digest, epochs);
 	/* Freeing a large tree takes as long as reading it; the store's workers are still busy. */
 	tree_free(tree);
-	return wait_until(import, is_durable, ret_refusal);
+	return wait_until(import, is_durable, ret_error);
 }
 
 static struct store_epochs epochs_of(const struct import *import, const struct apache_end *end)
@@ -300,21 +296,20 @@ static struct store_epochs epochs_of(const struct import *import, const struct a
 	};
 }
 
-static int stage_tree(struct import *import, const struct tree *tree,
-		      struct store_refusal *ret_refusal)
+static int stage_tree(struct import *import, const struct tree *tree, struct error *ret_error)
 {
 	store_begin_generation(import->store, tree_zxid(tree));
 	stage_sessions(import, tree);
-	return stage_znodes(import, tree, ret_refusal);
+	return stage_znodes(import, tree, ret_error);
 }
 
 int import_install_tree(struct import *import, struct tree *tree, const struct store_epochs *epochs,
-			struct store_refusal *ret_refusal)
+			struct error *ret_error)
 {
-	int error = stage_tree(import, tree, ret_refusal);
+	int error = stage_tree(import, tree, ret_error);
 
 	if (!error)
-		return install(import, epochs, tree, tree_digest(tree), ret_refusal);
+		return install(import, epochs, tree, tree_digest(tree), ret_error);
 	tree_free(tree);
 	return error;
 }
@@ -322,38 +317,38 @@ int import_install_tree(struct import *import, struct tree *tree, const struct s
 /* A history that no ensemble has written is committed: its log is applied, and not kept. */
 static int stage_applied(struct import *import, const struct apache_data *data,
 			 struct apache_base *base, bool may_be_part, struct apache_end *end,
-			 uint64_t *ret_digest, struct store_refusal *ret_refusal)
+			 uint64_t *ret_digest, struct error *ret_error)
 {
-	int error = read_logs(data, base, NULL, may_be_part, end, ret_refusal);
+	int error = read_logs(data, base, NULL, may_be_part, end, ret_error);
 
 	if (!error)
-		error = raise_zxid(base, end, ret_refusal);
+		error = raise_zxid(base, end, ret_error);
 	if (error)
 		return error;
 	*ret_digest = tree_digest(base->tree);
-	return stage_tree(import, base->tree, ret_refusal);
+	return stage_tree(import, base->tree, ret_error);
 }
 
 /* A member's log can end in transactions that were never committed, so it stays a log. */
 static int stage_logged(struct import *import, const struct apache_data *data,
 			struct apache_base *base, bool may_be_part, struct apache_end *end,
-			uint64_t *ret_digest, struct store_refusal *ret_refusal)
+			uint64_t *ret_digest, struct error *ret_error)
 {
 	struct log log = {.import = import,
 			  .committed_zxid = base->committed_zxid,
 			  .last_zxid = tree_zxid(base->tree)};
-	int error = stage_tree(import, base->tree, ret_refusal);
+	int error = stage_tree(import, base->tree, ret_error);
 
 	*ret_digest = tree_digest(base->tree);
 	if (!error)
-		error = read_logs(data, base, &log, may_be_part, end, ret_refusal);
+		error = read_logs(data, base, &log, may_be_part, end, ret_error);
 	if ((error || log.has_gap) && !import->events->has_failed)
 		store_abort_generation(import->store);
 	if (error || !log.has_gap)
 		return error;
 	/* Our log can't have a gap, so the tree with all transactions takes its place. */
 	*ret_digest = tree_digest(base->tree);
-	return stage_tree(import, base->tree, ret_refusal);
+	return stage_tree(import, base->tree, ret_error);
 }
 
 /*
@@ -370,7 +365,7 @@ static void date_backup(const struct apache_data *data, struct apache_base *base
 }
 
 int import_take(struct import *import, const struct apache_data *data, bool may_be_part,
-		struct apache_end *end, struct store_refusal *ret_refusal)
+		struct apache_end *end, struct error *ret_error)
 {
 	bool keeps_log = config_is_ensemble(import->config);
 	struct store_epochs epochs;
@@ -378,7 +373,7 @@ int import_take(struct import *import, const struct apache_data *data, bool may_
 	uint64_t digest = 0;
 	int error;
 
-	error = apache_data_load_tree(data, import->config->extended_types, &base, ret_refusal);
+	error = apache_data_load_tree(data, import->config->extended_types, &base, ret_error);
 	if (error)
 		return error;
 	if (keeps_log && base.zxid == 0 && base.has_data) {
@@ -386,20 +381,18 @@ int import_take(struct import *import, const struct apache_data *data, bool may_
 		keeps_log = end->current_epoch > 0;
 	}
 	error = keeps_log
-			? stage_logged(import, data, &base, may_be_part, end, &digest, ret_refusal)
-			: stage_applied(import, data, &base, may_be_part, end, &digest,
-					ret_refusal);
+			? stage_logged(import, data, &base, may_be_part, end, &digest, ret_error)
+			: stage_applied(import, data, &base, may_be_part, end, &digest, ret_error);
 	if (error) {
 		tree_free(base.tree);
 		return error;
 	}
 	end->zxid = greater(end->zxid, tree_zxid(base.tree));
 	epochs = epochs_of(import, end);
-	return install(import, &epochs, base.tree, digest, ret_refusal);
+	return install(import, &epochs, base.tree, digest, ret_error);
 }
 
-int import_accept_epoch(struct import *import, int64_t accepted_epoch,
-			struct store_refusal *ret_refusal)
+int import_accept_epoch(struct import *import, int64_t accepted_epoch, struct error *ret_error)
 {
 	const struct store_state *state = store_state(import->store);
 	const struct store_epochs epochs = {
@@ -411,11 +404,11 @@ int import_accept_epoch(struct import *import, int64_t accepted_epoch,
 
 	import->events->is_durable = false;
 	store_set_epochs(import->store, &epochs);
-	return wait_until(import, is_durable, ret_refusal);
+	return wait_until(import, is_durable, ret_error);
 }
 
 static int restore_source(struct import *import, const struct apache_source *source,
-			  struct store_refusal *ret_refusal)
+			  struct error *ret_error)
 {
 	const struct store_state *state = store_state(import->store);
 	int64_t known = greater(source->epoch,
@@ -429,26 +422,25 @@ static int restore_source(struct import *import, const struct apache_source *sou
 
 	if (epochs.current_epoch > RESTORE_EPOCH_MAX) {
 		tree_free(source->tree);
-		return store_refuse(ret_refusal, -EBADMSG,
-				    "epoch %" PRId64 " is too high to continue after it", known);
+		return error_set(ret_error, -EBADMSG,
+				 "epoch %" PRId64 " is too high to continue after it", known);
 	}
 	tree_set_zxid(source->tree, zxid_make((uint32_t)epochs.current_epoch, 0));
-	return import_install_tree(import, source->tree, &epochs, ret_refusal);
+	return import_install_tree(import, source->tree, &epochs, ret_error);
 }
 
-int import_restore(const struct config *config, const char *path, struct store_refusal *ret_refusal)
+int import_restore(const struct config *config, const char *path, struct error *ret_error)
 {
 	struct apache_source source;
 	struct import import;
-	int error = import_open(&import, config, ret_refusal);
+	int error = import_open(&import, config, ret_error);
 
 	if (!error)
-		error = import_load(&import, ret_refusal);
+		error = import_load(&import, ret_error);
 	if (!error)
-		error = apache_source_load(path, path, config->extended_types, &source,
-					   ret_refusal);
+		error = apache_source_load(path, path, config->extended_types, &source, ret_error);
 	if (!error)
-		error = restore_source(&import, &source, ret_refusal);
+		error = restore_source(&import, &source, ret_error);
 	import_close(&import);
 	return error;
 }

@@ -25,32 +25,29 @@ struct import {
 	struct import_events *events;
 };
 
-int import_open(struct import *import, const struct config *config,
-		struct store_refusal *ret_refusal);
-int import_load(struct import *import, struct store_refusal *ret_refusal);
+int import_open(struct import *import, const struct config *config, struct error *ret_error);
+int import_load(struct import *import, struct error *ret_error);
 /*
  * Durable when it returns, with end's epochs and the standing that such data has. With may_be_part
  * what is damaged in the log is its end, if anything is before it: then end->is_part is set, and
  * end is where that is.
  */
 int import_take(struct import *import, const struct apache_data *data, bool may_be_part,
-		struct apache_end *end, struct store_refusal *ret_refusal);
+		struct apache_end *end, struct error *ret_error);
 /*
  * Make the tree, at its zxid and with an empty log, the store's new generation. The generation is
  * durable when the call returns. The tree is freed, also after an error.
  */
 int import_install_tree(struct import *import, struct tree *tree, const struct store_epochs *epochs,
-			struct store_refusal *ret_refusal);
+			struct error *ret_error);
 /*
  * Replace a standalone's data by a snapshot file. The server continues in an epoch well above the
  * snapshot's and its own, so clients that saw transactions after the snapshot can connect. The
  * store must be closed; a failure leaves it as it was.
  */
-int import_restore(const struct config *config, const char *path,
-		   struct store_refusal *ret_refusal);
+int import_restore(const struct config *config, const char *path, struct error *ret_error);
 /* Make it durable; nothing else changes. */
-int import_accept_epoch(struct import *import, int64_t accepted_epoch,
-			struct store_refusal *ret_refusal);
+int import_accept_epoch(struct import *import, int64_t accepted_epoch, struct error *ret_error);
 void import_close(struct import *import); /* also after a failure */
 
 #endif

@@ -178,14 +178,14 @@ static const char *find_contradiction(const struct store_state *state, const str
 
 static int load_store(struct store *store, const struct config *config,
 		      const struct store_loader *loader, struct recovery *recovery,
-		      struct store_refusal *ret_refusal)
+		      struct error *ret_error)
 {
-	int error = store_load(store, loader, recovery, ret_refusal);
+	int error = store_load(store, loader, recovery, ret_error);
 	const char *contradiction = error ? NULL : find_contradiction(store_state(store), config);
 
 	if (contradiction)
-		return store_refuse(ret_refusal, -EBADMSG, "%s/zkfs-%d is damaged: %s",
-				    config->data_dir, STORE_FORMAT, contradiction);
+		return error_set(ret_error, -EBADMSG, "%s/zkfs-%d is damaged: %s", config->data_dir,
+				 STORE_FORMAT, contradiction);
 	return error;
 }
 
@@ -259,13 +259,13 @@ static msec_t now_ms(void)
 	return (msec_t)(uv_hrtime() / 1000000);
 }
 
-static int finish_tree(zxid_t zxid, uint64_t digest, struct store_refusal *refusal, void *data)
+static int finish_tree(zxid_t zxid, uint64_t digest, struct error *why, void *data)
 {
 	struct recovery *recovery = data;
 
 	/* A new store has no rows, and nobody has computed a digest for it. */
 	if (recovery->row_count > 0 && tree_digest(recovery->tree) != digest) {
-		(void)snprintf(refusal->text, sizeof(refusal->text),
+		(void)snprintf(why->text, sizeof(why->text),
 			       "the tree at zxid 0x%" PRIx64 " has digest %" PRIu64 ", not %" PRIu64
 			       " as was stored with it: the database is damaged",
 			       (uint64_t)zxid, tree_digest(recovery->tree), digest);
@@ -277,8 +277,7 @@ static int finish_tree(zxid_t zxid, uint64_t digest, struct store_refusal *refus
 	return 0;
 }
 
-static int keep_txn(zxid_t zxid, struct bytes txn, bool committed, struct store_refusal *refusal,
-		    void *data)
+static int keep_txn(zxid_t zxid, struct bytes txn, bool committed, struct error *why, void *data)
 {
 	struct recovery *recovery = data;
 
@@ -289,30 +288,29 @@ static int keep_txn(zxid_t zxid, struct bytes txn, bool committed, struct store_
 	return 0;
 }
 
-static int keep_history(zxid_t zxid, struct bytes txn, struct store_refusal *refusal, void *data)
+static int keep_history(zxid_t zxid, struct bytes txn, struct error *why, void *data)
 {
 	struct recovery *recovery = data;
 
 	recovery->history_count++;
-	return keep_txn(zxid, txn, true, refusal, data);
+	return keep_txn(zxid, txn, true, why, data);
 }
 
-static int refuse_txn(zxid_t zxid, struct store_refusal *refusal)
+static int refuse_txn(zxid_t zxid, struct error *why)
 {
-	(void)snprintf(refusal->text, sizeof(refusal->text),
+	(void)snprintf(why->text, sizeof(why->text),
 		       "the transaction 0x%" PRIx64 " in the log can't be applied: it is damaged",
 		       (uint64_t)zxid);
 	return -EBADMSG;
 }
 
-static int recover_log(const struct recovery *recovery, struct replica *replica,
-		       struct store_refusal *refusal)
+static int recover_log(const struct recovery *recovery, struct replica *replica, struct error *why)
 {
 	for (size_t i = 0; i < recovery->log_count; i++) {
 		const struct recovery_txn *at = &recovery->log[i];
 
 		if (replica_recover(replica, at->zxid, blob_bytes(at->txn)) < 0)
-			return refuse_txn(at->zxid, refusal);
+			return refuse_txn(at->zxid, why);
 	}
 	return 0;
 }
@@ -336,7 +334,7 @@ static void measure(const struct recovery *recovery, msec_t began_ms, struct met
 }
 
 int recovery_run(struct store *store, const struct config *config, struct metrics *metrics,
-		 struct replica **ret_replica, struct store_refusal *ret_refusal)
+		 struct replica **ret_replica, struct error *ret_error)
 {
 	static const struct store_loader loader = {
 		.begin = begin_tree,
@@ -350,13 +348,13 @@ int recovery_run(struct store *store, const struct config *config, struct metric
 	struct recovery recovery = {.tree = tree_new(config->extended_types)};
 	struct replica *replica = NULL;
 	msec_t began_ms = now_ms();
-	int error = load_store(store, config, &loader, &recovery, ret_refusal);
+	int error = load_store(store, config, &loader, &recovery, ret_error);
 
 	if (error < 0) {
 		tree_free(recovery.tree);
 	} else {
 		replica = new_replica(store_state(store), config, recovery.tree);
-		error = recover_log(&recovery, replica, ret_refusal);
+		error = recover_log(&recovery, replica, ret_error);
 		measure(&recovery, began_ms, metrics);
 	}
 	release_log(recovery.log, recovery.log_count);
@@ -371,18 +369,18 @@ int recovery_run(struct store *store, const struct config *config, struct metric
 
 /* ---- once more ---- */
 
-static int replay_committed(zxid_t zxid, struct bytes txn, bool committed,
-			    struct store_refusal *refusal, void *data)
+static int replay_committed(zxid_t zxid, struct bytes txn, bool committed, struct error *why,
+			    void *data)
 {
 	struct recovery *recovery = data;
 
 	if (zxid > recovery->committed_zxid || replay_txn(&recovery->replay, zxid, txn) == 0)
 		return 0;
-	return refuse_txn(zxid, refusal);
+	return refuse_txn(zxid, why);
 }
 
 int recovery_reload(struct store *store, const struct config *config, zxid_t committed_zxid,
-		    struct tree **ret_tree, struct store_refusal *ret_refusal)
+		    struct tree **ret_tree, struct error *ret_error)
 {
 	static const struct store_loader loader = {
 		.begin = begin_tree,
@@ -398,7 +396,7 @@ int recovery_reload(struct store *store, const struct config *config, zxid_t com
 	int error;
 
 	replay_init(&recovery.replay, recovery.tree);
-	error = store_reload(store, &loader, &recovery, ret_refusal);
+	error = store_reload(store, &loader, &recovery, ret_error);
 	replay_release(&recovery.replay);
 	if (error < 0)
 		tree_free(recovery.tree);
@@ -410,14 +408,14 @@ int recovery_reload(struct store *store, const struct config *config, zxid_t com
 /* ---- without a replica ---- */
 
 /* A standalone's log is committed as a whole. */
-static int replay_or_keep(zxid_t zxid, struct bytes txn, bool committed,
-			  struct store_refusal *refusal, void *data)
+static int replay_or_keep(zxid_t zxid, struct bytes txn, bool committed, struct error *why,
+			  void *data)
 {
 	struct recovery *recovery = data;
 
 	if (recovery->keeps_tail && !committed)
-		return keep_txn(zxid, txn, committed, refusal, data);
-	return replay_txn(&recovery->replay, zxid, txn) == 0 ? 0 : refuse_txn(zxid, refusal);
+		return keep_txn(zxid, txn, committed, why, data);
+	return replay_txn(&recovery->replay, zxid, txn) == 0 ? 0 : refuse_txn(zxid, why);
 }
 
 static const struct store_loader offline_loader = {
@@ -429,7 +427,7 @@ static const struct store_loader offline_loader = {
 };
 
 int recovery_read(struct store *store, const struct config *config, struct recovery_data *ret_data,
-		  struct store_refusal *ret_refusal)
+		  struct error *ret_error)
 {
 	struct recovery recovery = {
 		.tree = tree_new(config->extended_types),
@@ -438,7 +436,7 @@ int recovery_read(struct store *store, const struct config *config, struct recov
 	int error;
 
 	replay_init(&recovery.replay, recovery.tree);
-	error = store_load(store, &offline_loader, &recovery, ret_refusal);
+	error = store_load(store, &offline_loader, &recovery, ret_error);
 	replay_release(&recovery.replay);
 	*ret_data = (struct recovery_data){
 		.tree = recovery.tree,
@@ -449,13 +447,13 @@ int recovery_read(struct store *store, const struct config *config, struct recov
 }
 
 int recovery_read_whole(struct store_reader *reader, bool extended_types, struct tree **ret_tree,
-			struct store_refusal *ret_refusal)
+			struct error *ret_error)
 {
 	struct recovery recovery = {.tree = tree_new(extended_types)};
 	int error;
 
 	replay_init(&recovery.replay, recovery.tree);
-	error = store_reader_load(reader, &offline_loader, &recovery, ret_refusal);
+	error = store_reader_load(reader, &offline_loader, &recovery, ret_error);
 	replay_release(&recovery.replay);
 	if (error)
 		tree_free(recovery.tree);
@@ -464,7 +462,7 @@ int recovery_read_whole(struct store_reader *reader, bool extended_types, struct
 	return error;
 }
 
-int recovery_apply_tail(struct recovery_data *data, struct store_refusal *ret_refusal)
+int recovery_apply_tail(struct recovery_data *data, struct error *ret_error)
 {
 	struct replay replay;
 	int error = 0;
@@ -472,7 +470,7 @@ int recovery_apply_tail(struct recovery_data *data, struct store_refusal *ret_re
 	replay_init(&replay, data->tree);
 	for (size_t i = 0; !error && i < data->tail_count; i++)
 		if (replay_txn(&replay, data->tail[i].zxid, blob_bytes(data->tail[i].txn)) < 0)
-			error = refuse_txn(data->tail[i].zxid, ret_refusal);
+			error = refuse_txn(data->tail[i].zxid, ret_error);
 	replay_release(&replay);
 	return error;
 }

@@ -15,17 +15,17 @@
  * its whole log as committed: nobody else could know better.
  *
  * 0 with a replica that was not started yet, or a negative errno with the
- * sentence in ret_refusal.
+ * sentence in ret_error.
  */
 int recovery_run(struct store *store, const struct config *config, struct metrics *metrics,
-		 struct replica **ret_replica, struct store_refusal *ret_refusal);
+		 struct replica **ret_replica, struct error *ret_error);
 
 /*
  * The tree as it is on disk, and the log's transactions up to committed_zxid applied to
  * it: for a replica that gave its own up. The store must be idle (store_reload).
  */
 int recovery_reload(struct store *store, const struct config *config, zxid_t committed_zxid,
-		    struct tree **ret_tree, struct store_refusal *ret_refusal);
+		    struct tree **ret_tree, struct error *ret_error);
 
 /*
  * For commands that don't serve: the tree with all that is known to be committed, which for a
@@ -41,12 +41,12 @@ struct recovery_data {
 	size_t tail_count;
 };
 int recovery_read(struct store *store, const struct config *config, struct recovery_data *ret_data,
-		  struct store_refusal *ret_refusal);
+		  struct error *ret_error);
 /* The tree with the whole log applied, committed or not. The caller frees it. */
 int recovery_read_whole(struct store_reader *reader, bool extended_types, struct tree **ret_tree,
-			struct store_refusal *ret_refusal);
+			struct error *ret_error);
 /* Apply the tail to the tree, once. */
-int recovery_apply_tail(struct recovery_data *data, struct store_refusal *ret_refusal);
+int recovery_apply_tail(struct recovery_data *data, struct error *ret_error);
 void recovery_data_release(struct recovery_data *data); /* takes a zeroed one */
 
 #endif

@@ -32,7 +32,7 @@ static int64_t epoch_known_here(const struct config *config, const struct store_
 {
 	int64_t epoch = greater(zxid_epoch((zxid_t)config_version(config)),
 				zxid_epoch((zxid_t)dynamic_config_newest(config)));
-	struct store_refusal ignored;
+	struct error ignored;
 	struct store_state_row state;
 	struct apache_data data;
 	struct apache_end end;
@@ -48,12 +48,12 @@ static int64_t epoch_known_here(const struct config *config, const struct store_
 }
 
 static int choose_epoch(int64_t known, int64_t epoch_min, int64_t *ret_epoch,
-			struct store_refusal *ret_refusal)
+			struct error *ret_error)
 {
 	if (known > RESTORE_EPOCH_MAX - RESTORE_EPOCH_MARGIN)
-		return store_refuse(ret_refusal, -ERANGE,
-				    "epoch %" PRId64 " leaves too few epochs for a new history",
-				    known);
+		return error_set(ret_error, -ERANGE,
+				 "epoch %" PRId64 " leaves too few epochs for a new history",
+				 known);
 	*ret_epoch = greater(known + RESTORE_EPOCH_MARGIN, epoch_min);
 	return 0;
 }
@@ -123,7 +123,7 @@ static void forget_members(struct tree *tree)
 
 /* Takes the tree. */
 static int install(struct import *import, struct tree *tree, struct restore_report *report,
-		   struct store_refusal *ret_refusal)
+		   struct error *ret_error)
 {
 	zxid_t zxid = zxid_make((uint32_t)report->epoch, 0);
 	struct store_epochs epochs = {
@@ -140,25 +140,25 @@ static int install(struct import *import, struct tree *tree, struct restore_repo
 	report->removed_count = expire_sessions(tree, zxid);
 	forget_members(tree);
 	tree_set_zxid(tree, zxid);
-	error = import_install_tree(import, tree, &epochs, ret_refusal);
+	error = import_install_tree(import, tree, &epochs, ret_error);
 	buf_release(&marks);
 	return error;
 }
 
 /* Takes the tree. */
 static int make_store(const struct config *config, char *directory, struct tree *tree,
-		      struct restore_report *report, struct store_refusal *ret_refusal)
+		      struct restore_report *report, struct error *ret_error)
 {
 	struct config staging = *config;
 	struct import import;
 	int error;
 
 	staging.data_dir = staging.data_log_dir = directory;
-	error = import_open(&import, &staging, ret_refusal);
+	error = import_open(&import, &staging, ret_error);
 	if (!error)
-		error = import_load(&import, ret_refusal);
+		error = import_load(&import, ret_error);
 	if (!error && !is_observer(config))
-		error = install(&import, tree, report, ret_refusal);
+		error = install(&import, tree, report, ret_error);
 	else
 		tree_free(tree);
 	import_close(&import);
@@ -169,33 +169,32 @@ static int make_store(const struct config *config, char *directory, struct tree 
 
 static int load(const struct config *config, const struct restore_request *request,
 		const struct store_dir *old, struct restore_source *ret_source,
-		struct store_refusal *ret_refusal)
+		struct error *ret_error)
 {
 	const struct store_files own = {.data = old->data, .log = old->log, .is_locked = true};
 
 	if (request->source)
-		return restore_source_load(request->source, config, ret_source, ret_refusal);
+		return restore_source_load(request->source, config, ret_source, ret_error);
 	if (is_observer(config))
-		return store_refuse(ret_refusal, -EINVAL,
-				    "server %" PRId64
-				    " is an observer, which can't lead: back it up "
-				    "with --backup, and give that to a voter with --restore",
-				    config->myid);
+		return error_set(ret_error, -EINVAL,
+				 "server %" PRId64 " is an observer, which can't lead: back it up "
+				 "with --backup, and give that to a voter with --restore",
+				 config->myid);
 	if (old->is_new)
-		return store_refuse(ret_refusal, -ENOENT,
-				    "there is no data to recover in %s: run this on the server "
-				    "that still has its data",
-				    config->data_dir);
-	return restore_source_load_store(&own, config->extended_types, ret_source, ret_refusal);
+		return error_set(ret_error, -ENOENT,
+				 "there is no data to recover in %s: run this on the server "
+				 "that still has its data",
+				 config->data_dir);
+	return restore_source_load_store(&own, config->extended_types, ret_source, ret_error);
 }
 
 static int prepare(const struct config *config, const struct restore_request *request,
 		   const struct store_replacement *replacement, struct restore_report *report,
-		   struct store_refusal *ret_refusal)
+		   struct error *ret_error)
 {
 	struct restore_source source = {0};
 	int64_t known;
-	int error = load(config, request, &replacement->old, &source, ret_refusal);
+	int error = load(config, request, &replacement->old, &source, ret_error);
 
 	if (error)
 		return error;
@@ -205,40 +204,40 @@ static int prepare(const struct config *config, const struct restore_request *re
 	report->session_count = tree_session_count(source.tree);
 	known = greater(source.epoch, zxid_epoch(tree_highest_zxid(source.tree)));
 	known = greater(known, epoch_known_here(config, &replacement->old));
-	error = choose_epoch(known, request->epoch_min, &report->epoch, ret_refusal);
+	error = choose_epoch(known, request->epoch_min, &report->epoch, ret_error);
 	if (!error)
-		return make_store(config, replacement->staging, source.tree, report, ret_refusal);
+		return make_store(config, replacement->staging, source.tree, report, ret_error);
 	tree_free(source.tree);
 	return error;
 }
 
 static int commit(const struct config *config, struct store_replacement *replacement,
-		  struct store_refusal *ret_refusal)
+		  struct error *ret_error)
 {
 	int error;
 
 	/* A change of the members that was only proposed belongs to the old history. */
 	(void)dynamic_config_store_next(config, NULL, NULL); /* removing it reports no error */
-	error = store_replace_commit(replacement, ret_refusal);
+	error = store_replace_commit(replacement, ret_error);
 	if (error)
 		return error;
 	data_dir_forget_bootstrap(config->data_dir);
 	/* A version-2 in dataDir is older than the new data, and must not be taken over. */
-	return takeover_note_export(config, ret_refusal);
+	return takeover_note_export(config, ret_error);
 }
 
 int restore_run(const struct config *config, const struct restore_request *request,
-		struct restore_report *ret_report, struct store_refusal *ret_refusal)
+		struct restore_report *ret_report, struct error *ret_error)
 {
 	struct store_replacement replacement;
 	int error = store_replace_begin(&replacement, config->data_dir, config->data_log_dir,
-					ret_refusal);
+					ret_error);
 
 	*ret_report = (struct restore_report){0};
 	if (!error)
-		error = prepare(config, request, &replacement, ret_report, ret_refusal);
+		error = prepare(config, request, &replacement, ret_report, ret_error);
 	if (!error)
-		error = commit(config, &replacement, ret_refusal);
+		error = commit(config, &replacement, ret_error);
 	ret_report->data_aside = replacement.data_aside;
 	ret_report->log_aside = replacement.log_aside;
 	replacement.data_aside = replacement.log_aside = NULL;

@@ -46,7 +46,7 @@ struct restore_report {
 
 /* dataDir and dataLogDir must exist. Release the report after a failure too. */
 int restore_run(const struct config *config, const struct restore_request *request,
-		struct restore_report *ret_report, struct store_refusal *ret_refusal);
+		struct restore_report *ret_report, struct error *ret_error);
 void restore_report_release(struct restore_report *report);
 
 #endif

@@ -39,20 +39,17 @@ bool restore_source_is_one(const char *path)
 	       !strstr(slash ? slash : path, ".cfg");
 }
 
-static void advise_on_log(const struct store_reader *reader, struct store_refusal *ret_refusal)
+static void advise_on_log(const struct store_reader *reader, struct error *ret_error)
 {
-	const struct store_refusal cause = *ret_refusal;
-
-	(void)store_refuse(
-		ret_refusal, -EBADMSG,
-		"%.250s. If the log is elsewhere, copy its files beside state.db. If it is "
-		"lost, an empty file log-is-lost there gives up everything after zxid "
-		"0x%" PRIx64,
-		cause.text, (uint64_t)reader->tree.head.zxid);
+	error_set(ret_error, -EBADMSG,
+		  "%.250s. If the log is elsewhere, copy its files beside state.db. If it is "
+		  "lost, an empty file log-is-lost there gives up everything after zxid "
+		  "0x%" PRIx64,
+		  ret_error->text, (uint64_t)reader->tree.head.zxid);
 }
 
 int restore_source_load_store(const struct store_files *files, bool extended_types,
-			      struct restore_source *ret_source, struct store_refusal *ret_refusal)
+			      struct restore_source *ret_source, struct error *ret_error)
 {
 	struct store_files wanted = *files;
 	struct store_reader reader;
@@ -62,19 +59,19 @@ int restore_source_load_store(const struct store_files *files, bool extended_typ
 	wanted.skips_log = config_directory_has(files->data, "log-is-lost");
 	if (wanted.skips_log)
 		log_warn("store", "%s/log-is-lost is there, so the log is not read", files->data);
-	error = store_reader_open(&reader, &wanted, ret_refusal);
+	error = store_reader_open(&reader, &wanted, ret_error);
 	if (!error && store_reader_is_empty_member(&reader))
-		error = store_refuse(ret_refusal, -ENOENT,
-				     "%s has no data: its server has not received any from its "
-				     "ensemble",
-				     files->data);
+		error = error_set(ret_error, -ENOENT,
+				  "%s has no data: its server has not received any from its "
+				  "ensemble",
+				  files->data);
 	if (!error)
-		error = recovery_read_whole(&reader, extended_types, &tree, ret_refusal);
+		error = recovery_read_whole(&reader, extended_types, &tree, ret_error);
 	if (!error)
 		*ret_source =
 			(struct restore_source){.tree = tree, .epoch = reader.state.accepted_epoch};
 	else if (reader.has_bad_log)
-		advise_on_log(&reader, ret_refusal);
+		advise_on_log(&reader, ret_error);
 	store_reader_close(&reader);
 	return error;
 }
@@ -99,22 +96,22 @@ static char *log_place_of(const char *path, const struct config *config)
 }
 
 static int load_store(const char *path, const struct config *config, bool extended_types,
-		      struct restore_source *ret_source, struct store_refusal *ret_refusal)
+		      struct restore_source *ret_source, struct error *ret_error)
 {
 	char *log = log_place_of(path, config);
 	int error = restore_source_load_store(&(struct store_files){.data = path, .log = log},
-					      extended_types, ret_source, ret_refusal);
+					      extended_types, ret_source, ret_error);
 
 	free(log);
 	return error;
 }
 
 static int load_apache(const char *path, const struct config *config, bool extended_types,
-		       struct restore_source *ret_source, struct store_refusal *ret_refusal)
+		       struct restore_source *ret_source, struct error *ret_error)
 {
 	char *log = log_place_of(path, config);
 	struct apache_source source;
-	int error = apache_source_load(path, log, extended_types, &source, ret_refusal);
+	int error = apache_source_load(path, log, extended_types, &source, ret_error);
 
 	if (!error)
 		*ret_source = (struct restore_source){.tree = source.tree, .epoch = source.epoch};
@@ -123,7 +120,7 @@ static int load_apache(const char *path, const struct config *config, bool exten
 }
 
 int restore_source_load(const char *path, const struct config *config,
-			struct restore_source *ret_source, struct store_refusal *ret_refusal)
+			struct restore_source *ret_source, struct error *ret_error)
 {
 	bool extended_types = !config || config->extended_types;
 	char *databases = data_dir_databases(path);
@@ -131,14 +128,14 @@ int restore_source_load(const char *path, const struct config *config,
 
 	if (config_directory_has(databases, "state.db") ||
 	    (store_dir_has(databases) && !config_directory_has(path, "version-2")))
-		error = load_store(databases, config, extended_types, ret_source, ret_refusal);
+		error = load_store(databases, config, extended_types, ret_source, ret_error);
 	else if (config_directory_has(path, "state.db"))
-		error = load_store(path, config, extended_types, ret_source, ret_refusal);
+		error = load_store(path, config, extended_types, ret_source, ret_error);
 	else if (config_directory_has(path, "incomplete-backup"))
-		error = store_refuse(ret_refusal, -ENOENT, "%s holds a backup that did not finish",
-				     path);
+		error = error_set(ret_error, -ENOENT, "%s holds a backup that did not finish",
+				  path);
 	else
-		error = load_apache(path, config, extended_types, ret_source, ret_refusal);
+		error = load_apache(path, config, extended_types, ret_source, ret_error);
 	free(databases);
 	return error;
 }

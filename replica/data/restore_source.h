@@ -28,11 +28,11 @@ bool restore_source_is_one(const char *path);
  *dataLogDir. The caller frees the tree.
  */
 int restore_source_load(const char *path, const struct config *config,
-			struct restore_source *ret_source, struct store_refusal *ret_refusal);
+			struct restore_source *ret_source, struct error *ret_error);
 
 /* The same for a store of zkfsd. */
 int restore_source_load_store(const struct store_files *files, bool extended_types,
-			      struct restore_source *ret_source, struct store_refusal *ret_refusal);
+			      struct restore_source *ret_source, struct error *ret_error);
 
 /* When the newest znode was written; 0 if none was. */
 msec_t restore_source_time_ms(const struct restore_source *source);

@@ -89,13 +89,13 @@ static int put_all_but(struct output *output, size_t held_size)
 }
 
 static int write_all(struct output *output, struct store_snapshot *snapshot, zxid_t zxid,
-		     struct store_refusal *ret_refusal)
+		     struct error *ret_error)
 {
 	struct bytes piece;
 	int result, error = 0;
 
 	apache_write_snapshot_header(&output->held);
-	while (!error && (result = store_snapshot_wait(snapshot, &piece, ret_refusal)) ==
+	while (!error && (result = store_snapshot_wait(snapshot, &piece, ret_error)) ==
 				 STORE_SNAPSHOT_PIECE) {
 		buf_append(&output->held, piece.data, bytes_size(piece));
 		error = put_all_but(output, SIGNATURE_SIZE);
@@ -108,25 +108,24 @@ static int write_all(struct output *output, struct store_snapshot *snapshot, zxi
 }
 
 int snapshot_file_write(const char *dir, struct store_snapshot *snapshot, zxid_t zxid, int *ret_fd,
-			struct store_refusal *ret_refusal)
+			struct error *ret_error)
 {
 	struct output output = {
 		.fd = snapshot_file_make(dir), .adler = 1, .room = snapshot_file_room(dir)};
 	int error;
 
 	if (output.fd < 0)
-		return store_refuse(ret_refusal, -errno, "%s can't be written to: %s", dir,
-				    strerror(errno));
+		return error_set(ret_error, -errno, "%s can't be written to: %s", dir,
+				 strerror(errno));
 	buf_init(&output.held, SIZE_MAX);
-	error = write_all(&output, snapshot, zxid, ret_refusal);
+	error = write_all(&output, snapshot, zxid, ret_error);
 	buf_release(&output.held);
 	if (!error) {
 		*ret_fd = output.fd;
 		return 0;
 	}
 	(void)close(output.fd); /* it is no good */
-	return ret_refusal->text[0] ? error
-				    : store_refuse(ret_refusal, error, "%s", strerror(-error));
+	return ret_error->text[0] ? error : error_set(ret_error, error, "%s", strerror(-error));
 }
 
 /* ---- snapshots that stay ---- */

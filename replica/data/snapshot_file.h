@@ -18,7 +18,7 @@ int snapshot_file_make(const char *dir);
 
 /* The snapshot, which is that of zxid, in such a file. 0, or a negative errno with a sentence. */
 int snapshot_file_write(const char *dir, struct store_snapshot *snapshot, zxid_t zxid, int *ret_fd,
-			struct store_refusal *ret_refusal);
+			struct error *ret_error);
 
 /* A copy that stays, as data_dir/snapshots/snapshot.ZXID; the oldest but three go. */
 int snapshot_file_keep(const char *data_dir, int fd, zxid_t zxid);

@@ -58,7 +58,7 @@ static bool is_same(const struct takeover_mark *a, const struct takeover_mark *b
 
 bool takeover_has_old_data(const struct config *config)
 {
-	struct store_refusal ignored;
+	struct error ignored;
 	struct takeover_mark mark;
 	struct apache_data data = {0};
 	bool is_there;
@@ -74,27 +74,27 @@ bool takeover_has_old_data(const struct config *config)
 
 /* ---- refusals ---- */
 
-static int refuse_old(const struct takeover *takeover, struct store_refusal *ret_refusal)
+static int refuse_old(const struct takeover *takeover, struct error *ret_error)
 {
 	const char *dir = takeover->config->data_dir;
 
-	return store_refuse(ret_refusal, -EBADMSG,
-			    "%s/zkfs-%d is missing, and %s, up to zxid 0x%" PRIx64
-			    ", is older than what was served from it; to begin with that all the "
-			    "same: zkfsd --import %s %s; to begin empty: mv %s %s.old",
-			    dir, STORE_FORMAT, takeover->data.snapshot_dir,
-			    (uint64_t)takeover->end.zxid, dir, takeover->config->file,
-			    takeover->data.snapshot_dir, takeover->data.snapshot_dir);
+	return error_set(ret_error, -EBADMSG,
+			 "%s/zkfs-%d is missing, and %s, up to zxid 0x%" PRIx64
+			 ", is older than what was served from it; to begin with that all the "
+			 "same: zkfsd --import %s %s; to begin empty: mv %s %s.old",
+			 dir, STORE_FORMAT, takeover->data.snapshot_dir,
+			 (uint64_t)takeover->end.zxid, dir, takeover->config->file,
+			 takeover->data.snapshot_dir, takeover->data.snapshot_dir);
 }
 
-static int refuse_both(const struct takeover *takeover, struct store_refusal *ret_refusal)
+static int refuse_both(const struct takeover *takeover, struct error *ret_error)
 {
 	const char *apache = takeover->data.snapshot_dir;
 	const char *dir = takeover->config->data_dir;
 	char *ours = data_dir_databases(dir);
 
-	(void)store_refuse(
-		ret_refusal, -EBADMSG,
+	(void)error_set(
+		ret_error, -EBADMSG,
 		"Apache's server has served since: %s ends at zxid 0x%" PRIx64 ", %s at 0x%" PRIx64
 		"; to go on with Apache's: mv %s %s.old && zkfsd --import %s %s; "
 		"to go on with ours: mv %s %s.old",
@@ -127,10 +127,10 @@ static bool is_rest(const struct takeover *takeover)
 	       !apache_data_has_changed(&takeover->data, &mark->time);
 }
 
-static int choose_between(struct takeover *takeover, struct store_refusal *ret_refusal)
+static int choose_between(struct takeover *takeover, struct error *ret_error)
 {
 	if (!is_ensemble(takeover))
-		return refuse_both(takeover, ret_refusal);
+		return refuse_both(takeover, ret_error);
 	takeover->replaces =
 		ends_above(takeover, own(takeover)->current_epoch, own(takeover)->logged_zxid);
 	takeover->plan = takeover->replaces ? PLAN_TAKE : PLAN_TAKE_ACCEPTED_EPOCH;
@@ -145,12 +145,12 @@ static int choose_between(struct takeover *takeover, struct store_refusal *ret_r
 }
 
 /* version-2 is what it was when this server served last, or part of it. */
-static int decide_on_old(const struct takeover *takeover, struct store_refusal *ret_refusal)
+static int decide_on_old(const struct takeover *takeover, struct error *ret_error)
 {
 	if (takeover->had_store || data_dir_may_bootstrap(takeover->config->data_dir))
 		return 0;
 	if (!is_ensemble(takeover))
-		return refuse_old(takeover, ret_refusal);
+		return refuse_old(takeover, ret_error);
 	log_warn("takeover",
 		 "%s is older than what this server had: it begins empty, without a vote",
 		 takeover->data.snapshot_dir);
@@ -164,7 +164,7 @@ static bool has_history(const struct takeover *takeover)
 	       apache_data_lacks_log(&takeover->data) || apache_data_has_znodes(&takeover->data);
 }
 
-static int decide_on_new(struct takeover *takeover, struct store_refusal *ret_refusal)
+static int decide_on_new(struct takeover *takeover, struct error *ret_error)
 {
 	const char *apache = takeover->data.snapshot_dir;
 
@@ -172,7 +172,7 @@ static int decide_on_new(struct takeover *takeover, struct store_refusal *ret_re
 	if (takeover->mark.is_pending)
 		takeover->plan = PLAN_TAKE; /* it was decided on, and is to be finished */
 	else if (has_own_data(takeover) && takeover->mark.exists)
-		return choose_between(takeover, ret_refusal);
+		return choose_between(takeover, ret_error);
 	else if (has_own_data(takeover))
 		/* Nothing tells which is newer: one can have begun anew beside the other. */
 		log_warn("takeover",
@@ -188,46 +188,46 @@ static int decide_on_new(struct takeover *takeover, struct store_refusal *ret_re
 	return 0;
 }
 
-static int refuse_pending(const struct takeover *takeover, struct store_refusal *ret_refusal)
+static int refuse_pending(const struct takeover *takeover, struct error *ret_error)
 {
 	char *ours = data_dir_databases(takeover->config->data_dir);
 
-	(void)store_refuse(ret_refusal, -EBADMSG,
-			   "%s was being taken over when that was interrupted, and is gone: bring "
-			   "it back, or begin without it: mv %s %s.old",
-			   takeover->data.snapshot_dir, ours, ours);
+	(void)error_set(ret_error, -EBADMSG,
+			"%s was being taken over when that was interrupted, and is gone: bring "
+			"it back, or begin without it: mv %s %s.old",
+			takeover->data.snapshot_dir, ours, ours);
 	free(ours);
 	return -EBADMSG;
 }
 
-static int refuse_import(const struct takeover *takeover, struct store_refusal *ret_refusal)
+static int refuse_import(const struct takeover *takeover, struct error *ret_error)
 {
 	const struct config *config = takeover->config;
 	char *ours = data_dir_databases(config->data_dir);
 
-	(void)store_refuse(ret_refusal, -EBADMSG,
-			   "an import into %s was interrupted: do it again, by zkfsd --import DIR "
-			   "%s, or begin without it: mv %s %s.old",
-			   ours, config->file, ours, ours);
+	(void)error_set(ret_error, -EBADMSG,
+			"an import into %s was interrupted: do it again, by zkfsd --import DIR "
+			"%s, or begin without it: mv %s %s.old",
+			ours, config->file, ours, ours);
 	free(ours);
 	return -EBADMSG;
 }
 
 /* The own store is read only where it matters, as that takes as long as a start. */
-static int decide(struct takeover *takeover, struct store_refusal *ret_refusal)
+static int decide(struct takeover *takeover, struct error *ret_error)
 {
 	int error;
 
 	if (takeover->mark.is_import && takeover->had_store)
-		return refuse_import(takeover, ret_refusal);
+		return refuse_import(takeover, ret_error);
 	if (takeover->mark.is_import)
 		takeover->mark.is_pending = false;
 	takeover->now = (struct takeover_mark){.exists = true, .zxid = TAKEOVER_MARK_NOTHING};
 	if (!apache_data_is_there(&takeover->data))
 		return takeover->mark.is_pending && takeover->had_store
-			       ? refuse_pending(takeover, ret_refusal)
+			       ? refuse_pending(takeover, ret_error)
 			       : 0;
-	error = apache_data_find_end(&takeover->data, &takeover->end, ret_refusal);
+	error = apache_data_find_end(&takeover->data, &takeover->end, ret_error);
 	if (error)
 		return error;
 	takeover->now.current_epoch = takeover->end.current_epoch;
@@ -237,11 +237,11 @@ static int decide(struct takeover *takeover, struct store_refusal *ret_refusal)
 		takeover->now.is_import = false;
 	}
 	if (is_same(&takeover->mark, &takeover->now))
-		return decide_on_old(takeover, ret_refusal);
-	error = import_open(&takeover->import, takeover->config, ret_refusal);
+		return decide_on_old(takeover, ret_error);
+	error = import_open(&takeover->import, takeover->config, ret_error);
 	if (!error)
-		error = import_load(&takeover->import, ret_refusal);
-	return error ? error : decide_on_new(takeover, ret_refusal);
+		error = import_load(&takeover->import, ret_error);
+	return error ? error : decide_on_new(takeover, ret_error);
 }
 
 /* A store that can't be reached counts as there: opening it tells why. */
@@ -257,7 +257,7 @@ static bool has_store(const struct config *config)
 }
 
 int takeover_open(const struct config *config, struct takeover **ret_takeover, bool *ret_is_due,
-		  struct store_refusal *ret_refusal)
+		  struct error *ret_error)
 {
 	struct takeover *takeover = mem_zalloc(sizeof(*takeover));
 	int error;
@@ -265,11 +265,11 @@ int takeover_open(const struct config *config, struct takeover **ret_takeover, b
 	takeover->config = config;
 	takeover->had_store = has_store(config);
 	error = apache_data_open(&takeover->data, config->data_dir, config->data_log_dir,
-				 ret_refusal);
+				 ret_error);
 	if (!error)
-		error = takeover_mark_read(config->data_dir, &takeover->mark, ret_refusal);
+		error = takeover_mark_read(config->data_dir, &takeover->mark, ret_error);
 	if (!error)
-		error = decide(takeover, ret_refusal);
+		error = decide(takeover, ret_error);
 	if (error) {
 		takeover_free(takeover);
 		return error;
@@ -296,36 +296,36 @@ static int64_t greater(int64_t a, int64_t b)
 }
 
 /* A member gets what it lacks from the others. */
-static int check_log(const struct takeover *takeover, struct store_refusal *ret_refusal)
+static int check_log(const struct takeover *takeover, struct error *ret_error)
 {
 	const char *dir = takeover->config->data_dir;
 
 	if (is_ensemble(takeover) || takeover->is_by_hand ||
 	    !apache_data_lacks_log(&takeover->data))
 		return 0;
-	return store_refuse(ret_refusal, -EBADMSG,
-			    "%s has no log: is its disk mounted, and dataLogDir right? To begin "
-			    "with the snapshot alone: zkfsd --import %s %s",
-			    takeover->data.log_dir, dir, takeover->config->file);
+	return error_set(ret_error, -EBADMSG,
+			 "%s has no log: is its disk mounted, and dataLogDir right? To begin "
+			 "with the snapshot alone: zkfsd --import %s %s",
+			 takeover->data.log_dir, dir, takeover->config->file);
 }
 
 /* Until the port was taken, Apache's server may have gone on to write. */
-static int look_again(struct takeover *takeover, struct store_refusal *ret_refusal)
+static int look_again(struct takeover *takeover, struct error *ret_error)
 {
 	const struct config *config = takeover->config;
 	int error;
 
 	apache_data_release(&takeover->data);
 	error = apache_data_open(&takeover->data, config->data_dir, config->data_log_dir,
-				 ret_refusal);
+				 ret_error);
 	if (!error)
-		error = apache_data_find_end(&takeover->data, &takeover->end, ret_refusal);
+		error = apache_data_find_end(&takeover->data, &takeover->end, ret_error);
 	takeover->now.current_epoch = takeover->end.current_epoch;
 	takeover->now.zxid = takeover->end.zxid;
 	return error;
 }
 
-static int take(struct takeover *takeover, struct store_refusal *ret_refusal)
+static int take(struct takeover *takeover, struct error *ret_error)
 {
 	struct apache_end *end = &takeover->end;
 	int error;
@@ -337,12 +337,12 @@ static int take(struct takeover *takeover, struct store_refusal *ret_refusal)
 		end->current_epoch = greater(end->current_epoch, zxid_epoch(end->zxid));
 		end->accepted_epoch = greater(end->accepted_epoch, end->current_epoch);
 	}
-	error = check_log(takeover, ret_refusal);
+	error = check_log(takeover, ret_error);
 	if (error)
 		return error;
 	error = import_take(&takeover->import, &takeover->data,
 			    takeover->is_by_hand || (is_ensemble(takeover) && !takeover->replaces),
-			    end, ret_refusal);
+			    end, ret_error);
 	if (!error)
 		log_info("takeover", "has taken over everything up to zxid 0x%" PRIx64 "%s",
 			 (uint64_t)own(takeover)->logged_zxid,
@@ -356,60 +356,60 @@ static int take(struct takeover *takeover, struct store_refusal *ret_refusal)
  * A member without anything gets all from the others. With data of its own it refuses: it may have
  * acknowledged more as an Apache server.
  */
-static int give_up(const struct takeover *takeover, struct store_refusal *ret_refusal)
+static int give_up(const struct takeover *takeover, struct error *ret_error)
 {
 	if (!is_ensemble(takeover) || takeover->replaces || takeover->is_by_hand)
 		return -EBADMSG;
-	log_error("takeover", "%s", ret_refusal->text);
+	log_error("takeover", "%s", ret_error->text);
 	log_warn("takeover", "%s is not taken over: this server begins empty, without a vote",
 		 takeover->data.snapshot_dir);
 	return 0;
 }
 
 /* The mark says meanwhile that what is in the store doesn't count yet. */
-static int take_marked(struct takeover *takeover, struct store_refusal *ret_refusal)
+static int take_marked(struct takeover *takeover, struct error *ret_error)
 {
 	const char *data_dir = takeover->config->data_dir;
 	struct takeover_mark pending = takeover->now;
-	struct store_refusal ignored;
+	struct error ignored;
 	int error;
 
 	pending.is_pending = true;
 	pending.is_replacing = takeover->replaces;
 	pending.is_import = takeover->is_import;
-	error = takeover_mark_write(data_dir, &pending, ret_refusal);
+	error = takeover_mark_write(data_dir, &pending, ret_error);
 	if (error)
 		return error;
-	error = take(takeover, ret_refusal);
+	error = take(takeover, ret_error);
 	if (error == -EBADMSG)
-		error = give_up(takeover, ret_refusal);
+		error = give_up(takeover, ret_error);
 	/* If that fails, the next start tries once more. */
 	if (error && !takeover->mark.is_pending)
 		(void)takeover_mark_write(data_dir, &takeover->mark, &ignored);
 	return error;
 }
 
-static int take_accepted_epoch(struct takeover *takeover, struct store_refusal *ret_refusal)
+static int take_accepted_epoch(struct takeover *takeover, struct error *ret_error)
 {
 	int64_t epoch = takeover->end.accepted_epoch;
 
 	return epoch > own(takeover)->accepted_epoch
-		       ? import_accept_epoch(&takeover->import, epoch, ret_refusal)
+		       ? import_accept_epoch(&takeover->import, epoch, ret_error)
 		       : 0;
 }
 
 /* Without version-2 there is nothing yet that the mark would guard against. */
-static int set_mark(const struct takeover *takeover, struct store_refusal *ret_refusal)
+static int set_mark(const struct takeover *takeover, struct error *ret_error)
 {
 	int error;
 
 	if (takeover->plan != PLAN_TAKE && !takeover->mark.is_import &&
 	    is_same(&takeover->mark, &takeover->now))
 		return 0;
-	error = takeover_mark_write(takeover->config->data_dir, &takeover->now, ret_refusal);
+	error = takeover_mark_write(takeover->config->data_dir, &takeover->now, ret_error);
 	if (!error || apache_data_is_there(&takeover->data))
 		return error;
-	log_warn("takeover", "%s", ret_refusal->text);
+	log_warn("takeover", "%s", ret_error->text);
 	return 0;
 }
 
@@ -430,73 +430,72 @@ static void end_import(struct takeover *takeover, int error)
 		data_dir_remove_databases(config->data_log_dir);
 }
 
-int takeover_run(struct takeover *takeover, struct store_refusal *ret_refusal)
+int takeover_run(struct takeover *takeover, struct error *ret_error)
 {
 	int error = 0;
 
 	if (takeover->plan == PLAN_TAKE && !takeover->is_by_hand)
-		error = look_again(takeover, ret_refusal);
+		error = look_again(takeover, ret_error);
 	if (!error && takeover->plan == PLAN_TAKE)
-		error = take_marked(takeover, ret_refusal);
+		error = take_marked(takeover, ret_error);
 	else if (takeover->plan == PLAN_TAKE_ACCEPTED_EPOCH)
-		error = take_accepted_epoch(takeover, ret_refusal);
+		error = take_accepted_epoch(takeover, ret_error);
 	end_import(takeover, error);
-	return error ? error : set_mark(takeover, ret_refusal);
+	return error ? error : set_mark(takeover, ret_error);
 }
 
 /* ---- by hand ---- */
 
 /* The end of version-2 in the configuration's own dataDir. */
-static int find_now(struct takeover *takeover, struct store_refusal *ret_refusal)
+static int find_now(struct takeover *takeover, struct error *ret_error)
 {
 	const struct config *config = takeover->config;
 	struct apache_data data;
 	struct apache_end end = {.zxid = TAKEOVER_MARK_NOTHING};
-	int error = apache_data_open(&data, config->data_dir, config->data_log_dir, ret_refusal);
+	int error = apache_data_open(&data, config->data_dir, config->data_log_dir, ret_error);
 
 	if (!error && apache_data_is_there(&data))
-		error = apache_data_find_end(&data, &end, ret_refusal);
+		error = apache_data_find_end(&data, &end, ret_error);
 	apache_data_release(&data);
 	takeover->now = (struct takeover_mark){
 		.exists = true, .current_epoch = end.current_epoch, .zxid = end.zxid};
 	return error;
 }
 
-static int check_import(const struct takeover *takeover, struct store_refusal *ret_refusal)
+static int check_import(const struct takeover *takeover, struct error *ret_error)
 {
 	if (!apache_data_is_there(&takeover->data))
-		return store_refuse(ret_refusal, -ENOENT, "%s has no data of Apache's server",
-				    takeover->data.snapshot_dir);
+		return error_set(ret_error, -ENOENT, "%s has no data of Apache's server",
+				 takeover->data.snapshot_dir);
 	if (has_own_data(takeover) && !takeover->mark.is_pending)
-		return store_refuse(ret_refusal, -EEXIST, "%s/zkfs-%d holds data already",
-				    takeover->config->data_dir, STORE_FORMAT);
+		return error_set(ret_error, -EEXIST, "%s/zkfs-%d holds data already",
+				 takeover->config->data_dir, STORE_FORMAT);
 	return 0;
 }
 
 /* With dataDir itself, its logs may be elsewhere. */
-static int open_import(struct takeover *takeover, const char *dir,
-		       struct store_refusal *ret_refusal)
+static int open_import(struct takeover *takeover, const char *dir, struct error *ret_error)
 {
 	const struct config *config = takeover->config;
 	bool is_own = strcmp(dir, config->data_dir) == 0;
 	int error = apache_data_open(&takeover->data, dir, is_own ? config->data_log_dir : dir,
-				     ret_refusal);
+				     ret_error);
 
 	takeover->is_import = !is_own;
 	if (!error)
-		error = apache_data_find_end(&takeover->data, &takeover->end, ret_refusal);
+		error = apache_data_find_end(&takeover->data, &takeover->end, ret_error);
 	if (!error)
-		error = find_now(takeover, ret_refusal);
+		error = find_now(takeover, ret_error);
 	if (!error)
-		error = takeover_mark_read(config->data_dir, &takeover->mark, ret_refusal);
+		error = takeover_mark_read(config->data_dir, &takeover->mark, ret_error);
 	if (!error)
-		error = import_open(&takeover->import, config, ret_refusal);
+		error = import_open(&takeover->import, config, ret_error);
 	if (!error)
-		error = import_load(&takeover->import, ret_refusal);
+		error = import_load(&takeover->import, ret_error);
 	return error;
 }
 
-int takeover_import(const struct config *config, const char *dir, struct store_refusal *ret_refusal)
+int takeover_import(const struct config *config, const char *dir, struct error *ret_error)
 {
 	struct takeover *takeover = mem_zalloc(sizeof(*takeover));
 	int error;
@@ -505,20 +504,20 @@ int takeover_import(const struct config *config, const char *dir, struct store_r
 	takeover->had_store = has_store(config);
 	takeover->plan = PLAN_TAKE;
 	takeover->is_by_hand = true;
-	error = open_import(takeover, dir, ret_refusal);
+	error = open_import(takeover, dir, ret_error);
 	if (!error)
-		error = check_import(takeover, ret_refusal);
+		error = check_import(takeover, ret_error);
 	if (!error)
-		error = takeover_run(takeover, ret_refusal);
+		error = takeover_run(takeover, ret_error);
 	end_import(takeover, error);
 	takeover_free(takeover);
 	return error;
 }
 
-int takeover_note_export(const struct config *config, struct store_refusal *ret_refusal)
+int takeover_note_export(const struct config *config, struct error *ret_error)
 {
 	struct takeover takeover = {.config = config};
-	int error = find_now(&takeover, ret_refusal);
+	int error = find_now(&takeover, ret_error);
 
-	return error ? error : takeover_mark_write(config->data_dir, &takeover.now, ret_refusal);
+	return error ? error : takeover_mark_write(config->data_dir, &takeover.now, ret_error);
 }

@@ -38,17 +38,16 @@ struct takeover;
  * nothing to free then.
  */
 int takeover_open(const struct config *config, struct takeover **ret_takeover, bool *ret_is_due,
-		  struct store_refusal *ret_refusal);
+		  struct error *ret_error);
 
 /*
  * By hand, for zkfsd --import: what is in dir/version-2 becomes the data of that configuration,
  * which must have none. What is damaged is its end, with a line in the log.
  */
-int takeover_import(const struct config *config, const char *dir,
-		    struct store_refusal *ret_refusal);
+int takeover_import(const struct config *config, const char *dir, struct error *ret_error);
 
 /* Set the mark: version-2 in dataDir, as it is now, is what our data was when it was exported. */
-int takeover_note_export(const struct config *config, struct store_refusal *ret_refusal);
+int takeover_note_export(const struct config *config, struct error *ret_error);
 
 /*
  * Whether version-2 holds what this server had before it served by itself. A member that has lost
@@ -57,7 +56,7 @@ int takeover_note_export(const struct config *config, struct store_refusal *ret_
 bool takeover_has_old_data(const struct config *config);
 
 /* Do it, if it is due, and set the mark. */
-int takeover_run(struct takeover *takeover, struct store_refusal *ret_refusal);
+int takeover_run(struct takeover *takeover, struct error *ret_error);
 void takeover_free(struct takeover *takeover); /* takes NULL */
 
 #endif

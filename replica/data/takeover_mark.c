@@ -59,7 +59,7 @@ static bool parse(FILE *file, struct takeover_mark *mark)
 }
 
 int takeover_mark_read(const char *data_dir, struct takeover_mark *ret_mark,
-		       struct store_refusal *ret_refusal)
+		       struct error *ret_error)
 {
 	char *path = file_of(data_dir);
 	FILE *file = fopen(path, "re");
@@ -67,11 +67,10 @@ int takeover_mark_read(const char *data_dir, struct takeover_mark *ret_mark,
 	int error = file ? 0 : -errno;
 
 	if (file && !parse(file, &mark))
-		error = store_refuse(ret_refusal, -EBADMSG,
-				     "%s doesn't say where version-2 ended: it was changed", path);
+		error = error_set(ret_error, -EBADMSG,
+				  "%s doesn't say where version-2 ended: it was changed", path);
 	else if (error && error != -ENOENT)
-		error = store_refuse(ret_refusal, error, "%s can't be read: %s", path,
-				     strerror(-error));
+		error = error_set(ret_error, error, "%s can't be read: %s", path, strerror(-error));
 	if (file)
 		(void)fclose(file); /* it was only read */
 	free(path);
@@ -102,15 +101,15 @@ static char *text_of(const struct takeover_mark *mark)
 }
 
 int takeover_mark_write(const char *data_dir, const struct takeover_mark *mark,
-			struct store_refusal *ret_refusal)
+			struct error *ret_error)
 {
 	char *path = file_of(data_dir);
 	char *content = mark->exists ? text_of(mark) : NULL;
 	int error = data_dir_write_file(path, content);
 
 	if (error)
-		(void)store_refuse(ret_refusal, error, "%s can't be written: %s", path,
-				   strerror(-error));
+		(void)error_set(ret_error, error, "%s can't be written: %s", path,
+				strerror(-error));
 	free(content);
 	free(path);
 	return error;

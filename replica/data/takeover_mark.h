@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "replica/apache/apache_data.h"
+#include "src/base/error.h"
 
 /* The file dataDir/served-by-zkfs: takeover.h says what it means. */
 struct takeover_mark {
@@ -21,9 +22,9 @@ enum { TAKEOVER_MARK_NOTHING = -1 };
 
 /* -EBADMSG, with a sentence, for a file that is no mark. */
 int takeover_mark_read(const char *data_dir, struct takeover_mark *ret_mark,
-		       struct store_refusal *ret_refusal);
+		       struct error *ret_error);
 /* Durably, whatever was there; one that doesn't exist removes it. */
 int takeover_mark_write(const char *data_dir, const struct takeover_mark *mark,
-			struct store_refusal *ret_refusal);
+			struct error *ret_error);
 
 #endif

@@ -79,7 +79,7 @@ static const char *limit_reached(const struct clients *clients, const struct cli
 }
 
 struct client_socket *clients_add(struct clients *clients, struct conn *conn, msec_t now_ms,
-				  msec_t wall_ms, const char **ret_why)
+				  msec_t wall_ms, struct error *ret_error)
 {
 	struct client_host *host = get_host(clients, conn_peer_host(conn));
 	const char *why = limit_reached(clients, host);
@@ -88,7 +88,7 @@ struct client_socket *clients_add(struct clients *clients, struct conn *conn, ms
 
 	if (why) {
 		put_host(clients, host);
-		*ret_why = why;
+		error_set(ret_error, -EUSERS, "%s", why);
 		return NULL;
 	}
 	slot = find_free_slot(clients);

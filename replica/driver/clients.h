@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 #include "replica/server/server.h"
+#include "src/base/error.h"
 #include "src/base/list.h"
 #include "src/base/map.h"
 #include "src/io/conn.h"
@@ -103,11 +104,11 @@ void clients_init(struct clients *clients, int per_host_max, int count_max);
 void clients_release(struct clients *clients);
 
 /*
- * A client for an accepted connection, or NULL and in *ret_why a phrase that
+ * A client for an accepted connection, or NULL and in *ret_error a phrase that
  * says which limit is reached; then conn stays the caller's.
  */
 struct client_socket *clients_add(struct clients *clients, struct conn *conn, msec_t now_ms,
-				  msec_t wall_ms, const char **ret_why);
+				  msec_t wall_ms, struct error *ret_error);
 /* Frees the client; its conn must be gone. */
 void clients_remove(struct clients *clients, struct client_socket *client);
 

@@ -228,12 +228,6 @@ static void run_turn(struct loop_hook *hook)
 	driver_commit(driver);
 }
 
-int driver_refuse(char **ret_error, int error, char *sentence)
-{
-	*ret_error = sentence;
-	return error;
-}
-
 /* ---- life cycle ---- */
 
 static void say_where_log_was(const struct driver *driver)
@@ -258,7 +252,7 @@ static void say_where_log_was(const struct driver *driver)
 				 : "this server goes on without, as log-is-lost says");
 }
 
-static int start(struct driver *driver, char **ret_error)
+static int start(struct driver *driver, struct error *ret_error)
 {
 	int error = tls_setup_open(&driver->tls, driver->config, driver->loop, ret_error);
 
@@ -278,9 +272,7 @@ static int start(struct driver *driver, char **ret_error)
 	store_start(driver->store);
 	replica_start(driver->replica, driver->started_ms, driver_wall_ms());
 	driver_pump(driver);
-	return driver->state == DRIVER_FAILED
-		       ? driver_refuse(ret_error, -EIO, mem_strdup("it can't go on"))
-		       : 0;
+	return driver->state == DRIVER_FAILED ? error_set(ret_error, -EIO, "it can't go on") : 0;
 }
 
 static struct driver *new_driver(struct loop *loop, const struct config *config)
@@ -381,13 +373,13 @@ static void release(struct driver *driver)
 }
 
 int driver_open(struct loop *loop, const struct config *config, struct driver **ret_driver,
-		char **ret_error)
+		struct error *ret_error)
 {
 	struct driver *driver = new_driver(loop, config);
 	int error = open_handles(driver);
 
 	if (error < 0) {
-		*ret_error = mem_printf("no event loop: %s", strerror(-error));
+		error_set(ret_error, error, "no event loop: %s", strerror(-error));
 		free(driver->data_path);
 		free(driver->log_path);
 		metrics_free(driver->metrics);

@@ -4,6 +4,7 @@
 #include <stdbool.h>
 
 #include "replica/config/configuration.h"
+#include "src/base/error.h"
 #include "src/io/loop.h"
 
 /*
@@ -28,11 +29,11 @@
 struct driver;
 
 /*
- * 0 when it serves. Otherwise a negative errno and in *ret_error a sentence
- * that the caller frees. The config must outlive the driver.
+ * 0 when it serves. Otherwise a negative errno and in *ret_error a sentence. The config must
+ * outlive the driver.
  */
 int driver_open(struct loop *loop, const struct config *config, struct driver **ret_driver,
-		char **ret_error);
+		struct error *ret_error);
 
 /* No new work; finish what was begun, write the tree out, stop the loop. Idempotent. */
 void driver_stop(struct driver *driver);

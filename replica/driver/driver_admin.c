@@ -76,12 +76,12 @@ static void end(struct http_exchange *exchange, void *data)
 static bool answer_transfer(struct driver *driver, const struct command *command,
 			    struct http_exchange *exchange)
 {
-	const char *error = NULL;
-	int status = command_check(command, &exchange->request, &error);
+	struct error why;
+	int status = command_check(command, &exchange->request, &why);
 
 	if (status == 200)
 		return transfer_answer(driver->admin->transfer, command->names[0], exchange);
-	command_refuse(command->names[0], status, error, &exchange->answer);
+	command_refuse(command->names[0], status, why.text, &exchange->answer);
 	return true;
 }
 
@@ -187,7 +187,7 @@ static char *read_file_text(const struct config *config)
 }
 
 static int open_tls(struct loop *loop, const void *data, struct tls_context **ret_context,
-		    char **ret_error)
+		    struct error *ret_error)
 {
 	return tls_setup_open_admin(data, loop, ret_context, ret_error);
 }
@@ -218,11 +218,10 @@ static struct http *open_port(struct driver *driver, const char *what, const cha
 		.takes_plain = !config->needs_tls,
 	};
 	struct http *http = NULL;
-	char *error;
+	struct error why;
 
-	if (http_open(driver->loop, &options, port_events, driver, &http, &error) < 0) {
-		log_warn("http", "%s; goes on without %s", error, what);
-		free(error);
+	if (http_open(driver->loop, &options, port_events, driver, &http, &why) < 0) {
+		log_warn("http", "%s; goes on without %s", why.text, what);
 		return NULL;
 	}
 	log_info("http", "serves %s at port %d", what, http_port(http));

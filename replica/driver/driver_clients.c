@@ -212,14 +212,14 @@ static void on_accept(struct listener *listener, struct conn *conn, void *data)
 {
 	struct driver *driver = data;
 	struct client_socket *client;
-	const char *why;
+	struct error why;
 
 	driver_enter(driver);
 	client = clients_add(&driver->clients, conn, loop_now_ms(driver->loop), driver_wall_ms(),
 			     &why);
 	if (!client) {
 		metrics_count(driver->metrics, METRIC_CONNECTIONS_REJECTED, 1);
-		log_refused(driver, conn, why);
+		log_refused(driver, conn, why.text);
 		conn_close(conn);
 		return;
 	}
@@ -308,7 +308,7 @@ char *driver_addresses(const struct driver *driver)
 }
 
 static int open_listener(struct driver *driver, const char *host, int port, bool is_secure,
-			 struct listener **ret_listener, char **ret_error)
+			 struct listener **ret_listener, struct error *ret_error)
 {
 	const struct config *config = driver->config;
 	int backlog = config->listen_backlog > 0 ? config->listen_backlog : SOMAXCONN;
@@ -323,24 +323,21 @@ static int open_listener(struct driver *driver, const char *host, int port, bool
 				  driver, ret_listener);
 
 	if (error < 0)
-		return driver_refuse(ret_error, error,
-				     mem_printf("can't listen on %s port %d: %s",
-						host ? host : "any address,", port,
-						strerror(-error)));
+		return error_set(ret_error, error, "can't listen on %s port %d: %s",
+				 host ? host : "any address,", port, strerror(-error));
 	return 0;
 }
 
 /* What others on this machine find in dataDir. */
-static int tell_address(struct driver *driver, const char *host, int port, char **ret_error)
+static int tell_address(struct driver *driver, const char *host, int port, struct error *ret_error)
 {
 	char *address = make_address(host, port);
 	int error = data_dir_write_address(driver->data_path, address);
 
 	if (error < 0) {
 		free(address);
-		return driver_refuse(ret_error, error,
-				     mem_printf("%s: can't be written to: %s", driver->data_path,
-						strerror(-error)));
+		return error_set(ret_error, error, "%s: can't be written to: %s", driver->data_path,
+				 strerror(-error));
 	}
 	free(driver->address);
 	driver->address = address;
@@ -348,7 +345,7 @@ static int tell_address(struct driver *driver, const char *host, int port, char 
 }
 
 /* In place of the listener that is there. */
-static int listen_at(struct driver *driver, const char *host, int port, char **ret_error)
+static int listen_at(struct driver *driver, const char *host, int port, struct error *ret_error)
 {
 	struct listener *listener;
 	char *copy;
@@ -389,14 +386,14 @@ static void give_port_up(struct driver *driver)
 void driver_move_clients(struct driver *driver, const char *host, int port)
 {
 	bool is_known = driver->move_due_ms != 0;
-	char *sentence = NULL;
+	struct error why;
 
 	driver->move_due_ms = 0;
 	if (listens_at(driver, host, port))
 		return;
 	if (driver->client_port == port)
 		give_port_up(driver);
-	if (listen_at(driver, host, port, &sentence) == 0) {
+	if (listen_at(driver, host, port, &why) == 0) {
 		log_info("node", "serves clients at %s", driver->address);
 		return;
 	}
@@ -405,13 +402,11 @@ void driver_move_clients(struct driver *driver, const char *host, int port)
 		log_error("node",
 			  "%s; the ensemble's configuration has the clients there: until it can, "
 			  "they are served at %s",
-			  sentence, driver->address);
-	free(sentence);
+			  why.text, driver->address);
 	if (driver->listener ||
-	    listen_at(driver, driver->client_host, driver->client_port, &sentence) == 0)
+	    listen_at(driver, driver->client_host, driver->client_port, &why) == 0)
 		return;
-	driver_fail(driver, "node", sentence);
-	free(sentence);
+	driver_fail(driver, "node", why.text);
 }
 
 void driver_move_clients_if_due(struct driver *driver)
@@ -426,7 +421,7 @@ void driver_move_clients_if_due(struct driver *driver)
 		driver->move_due_ms = 0; /* by a newer configuration it is where it is */
 }
 
-static int listen_for_tls(struct driver *driver, char **ret_error)
+static int listen_for_tls(struct driver *driver, struct error *ret_error)
 {
 	const char *host = driver->config->secure_client_port_address;
 	int error = open_listener(driver, host, driver->config->secure_client_port, true,
@@ -440,7 +435,7 @@ static int listen_for_tls(struct driver *driver, char **ret_error)
 	return tell_address(driver, host, driver->secure_client_port, ret_error);
 }
 
-int driver_listen(struct driver *driver, char **ret_error)
+int driver_listen(struct driver *driver, struct error *ret_error)
 {
 	const struct config *config = driver->config;
 	int error = 0;

@@ -156,12 +156,10 @@ void driver_fail(struct driver *driver, const char *area, const char *sentence);
 bool driver_is_over(const struct driver *driver);
 /* Since 1970. */
 msec_t driver_wall_ms(void);
-/* *ret_error = sentence; returns error. */
-int driver_refuse(char **ret_error, int error, char *sentence);
 
 /* ---- driver_clients.c ---- */
 
-int driver_listen(struct driver *driver, char **ret_error);
+int driver_listen(struct driver *driver, struct error *ret_error);
 void driver_unlisten(struct driver *driver); /* idempotent */
 /*
  * Clients are served there from now on; or, with an error in the log, where they are, until that
@@ -179,7 +177,7 @@ void driver_close_clients(struct driver *driver);
 
 /* ---- driver_sasl.c ---- */
 
-int driver_open_sasl(struct driver *driver, char **ret_error);
+int driver_open_sasl(struct driver *driver, struct error *ret_error);
 /* How servers authenticate to each other; NULL: they don't. */
 const struct peers_sasl_rules *driver_peer_sasl(const struct driver *driver);
 void driver_close_sasl(struct driver *driver);
@@ -191,7 +189,7 @@ bool driver_report_sasl(struct driver *driver);
 /* ---- driver_open.c ---- */
 
 /* Open the store, and make the replica of what is in it. */
-int driver_open_store(struct driver *driver, char **ret_error);
+int driver_open_store(struct driver *driver, struct error *ret_error);
 
 /* ---- driver_restore.c ---- */
 
@@ -200,7 +198,7 @@ int driver_open_store(struct driver *driver, char **ret_error);
  * clients' connections end. It blocks the loop for as long as a start. 0, or a negative errno with
  * a sentence: then it goes on with what it had. Not within an event of the replica.
  */
-int driver_restore(struct driver *driver, const char *path, struct store_refusal *ret_refusal);
+int driver_restore(struct driver *driver, const char *path, struct error *ret_error);
 
 /* ---- driver_store.c ---- */
 
@@ -249,7 +247,7 @@ void driver_close_admin(struct driver *driver); /* idempotent */
 /* ---- driver_peers.c ---- */
 
 /* Of an ensemble: listen for the others. */
-int driver_open_peers(struct driver *driver, char **ret_error);
+int driver_open_peers(struct driver *driver, struct error *ret_error);
 /* Leave the others at once, so that they needn't find out. Idempotent. */
 void driver_close_peers(struct driver *driver);
 /* An action towards the others; false: it is none. */

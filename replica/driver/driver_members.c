@@ -16,18 +16,17 @@ static void store_members(struct driver *driver)
 {
 	const struct zab *zab = replica_zab(driver->replica);
 	const struct members *members = zab_members(zab);
-	char *sentence = NULL;
+	struct error why;
 	int error = 0;
 
 	if (members->version != driver->members_version)
-		error = dynamic_config_store(driver->config, members, &sentence);
+		error = dynamic_config_store(driver->config, members, &why);
 	if (error == 0)
-		error = dynamic_config_store_next(driver->config, zab_last_seen(zab), &sentence);
+		error = dynamic_config_store_next(driver->config, zab_last_seen(zab), &why);
 	if (error == 0)
 		driver->members_version = members->version;
 	else
-		driver_fail(driver, "node", sentence);
-	free(sentence);
+		driver_fail(driver, "node", why.text);
 }
 
 /* ---- who is connected to ---- */
@@ -44,7 +43,7 @@ static void add(struct driver_servers *servers, const struct members *members)
 {
 	for (size_t i = 0; members && i < members->count; i++) {
 		const struct member *member = &members->members[i];
-		char *why;
+		struct error why;
 		int error;
 
 		if (find(servers, member->sid))
@@ -108,14 +107,13 @@ static bool is_same_client_place(const struct quorum_server *a, const struct quo
 static void move_peers(struct driver *driver, const struct quorum_server *to)
 {
 	struct peers_places places;
-	char *sentence = NULL;
+	struct error why;
 
 	peers_places_find(driver->loop, &places, to, driver->config->quorum_listen_on_all_ips,
 			  (uint16_t)driver->config->observer_master_port);
 	peers_links_move(driver->links, &places);
-	if (peers_election_move(driver->election, &places, &sentence) < 0)
-		driver_fail(driver, "node", sentence);
-	free(sentence);
+	if (peers_election_move(driver->election, &places, &why) < 0)
+		driver_fail(driver, "node", why.text);
 }
 
 static bool is_same_election_place(const struct quorum_server *a, const struct quorum_server *b)

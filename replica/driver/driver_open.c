@@ -10,34 +10,31 @@
 #include "replica/store/store_replace.h"
 #include "src/base/mem.h"
 
-static int make_directories(struct driver *driver, char **ret_error)
+static int make_directories(struct driver *driver, struct error *ret_error)
 {
 	const struct config *config = driver->config;
 	int error = data_dir_make(config->data_dir);
 
 	if (error < 0)
-		return driver_refuse(ret_error, error,
-				     mem_printf("%s: dataDir: %s can't be made: %s", config->file,
-						config->data_dir, strerror(-error)));
+		return error_set(ret_error, error, "%s: dataDir: %s can't be made: %s",
+				 config->file, config->data_dir, strerror(-error));
 	error = data_dir_make(config->data_log_dir);
 	if (error < 0)
-		return driver_refuse(ret_error, error,
-				     mem_printf("%s: dataLogDir: %s can't be made: %s",
-						config->file, config->data_log_dir,
-						strerror(-error)));
+		return error_set(ret_error, error, "%s: dataLogDir: %s can't be made: %s",
+				 config->file, config->data_log_dir, strerror(-error));
 	return 0;
 }
 
 /* The sentence of a refusal; of a directory that is in use, with the address that serves it. */
-static int refuse_store(struct driver *driver, char **ret_error, int error,
-			const struct store_refusal *refusal)
+static int refuse_store(struct driver *driver, struct error *ret_error, int error,
+			const struct error *why)
 {
 	char *address = error == -EBUSY ? data_dir_read_address(driver->data_path) : NULL;
 
 	if (address)
-		*ret_error = mem_printf("%s; it serves at %s", refusal->text, address);
+		error_set(ret_error, error, "%s; it serves at %s", why->text, address);
 	else
-		*ret_error = mem_strdup(refusal->text);
+		error_set(ret_error, error, "%s", why->text);
 	free(address);
 	return error;
 }
@@ -46,13 +43,13 @@ static int refuse_store(struct driver *driver, char **ret_error, int error,
  * The process that has the client port is the only server here: Apache's has let its data go, and
  * no other can begin to change it meanwhile.
  */
-static int take_over(struct driver *driver, struct takeover *takeover, char **ret_error)
+static int take_over(struct driver *driver, struct takeover *takeover, struct error *ret_error)
 {
-	struct store_refusal refusal = {0};
+	struct error why = {0};
 	int error = driver_listen(driver, ret_error);
 
-	if (error == 0 && takeover_run(takeover, &refusal) < 0)
-		error = driver_refuse(ret_error, -EBADMSG, mem_strdup(refusal.text));
+	if (error == 0 && takeover_run(takeover, &why) < 0)
+		error = error_set(ret_error, -EBADMSG, "%s", why.text);
 	/* The driver listens again once it can answer. */
 	driver_unlisten(driver);
 	free(driver->address);
@@ -61,24 +58,24 @@ static int take_over(struct driver *driver, struct takeover *takeover, char **re
 	return error;
 }
 
-static int look_at_apache_data(struct driver *driver, char **ret_error)
+static int look_at_apache_data(struct driver *driver, struct error *ret_error)
 {
-	struct store_refusal refusal = {0};
+	struct error why = {0};
 	struct takeover *takeover;
 	bool is_due;
-	int error = takeover_open(driver->config, &takeover, &is_due, &refusal);
+	int error = takeover_open(driver->config, &takeover, &is_due, &why);
 
 	if (error)
-		return refuse_store(driver, ret_error, error, &refusal);
+		return refuse_store(driver, ret_error, error, &why);
 	if (is_due)
 		error = take_over(driver, takeover, ret_error);
-	else if (takeover_run(takeover, &refusal) < 0)
-		error = driver_refuse(ret_error, -EBADMSG, mem_strdup(refusal.text));
+	else if (takeover_run(takeover, &why) < 0)
+		error = error_set(ret_error, -EBADMSG, "%s", why.text);
 	takeover_free(takeover);
 	return error;
 }
 
-int driver_open_store(struct driver *driver, char **ret_error)
+int driver_open_store(struct driver *driver, struct error *ret_error)
 {
 	struct store_options options = {
 		.data_dir = driver->config->data_dir,
@@ -86,25 +83,25 @@ int driver_open_store(struct driver *driver, char **ret_error)
 		.myid = config_is_ensemble(driver->config) ? driver->config->myid : STORE_MYID_NONE,
 		.gathers = true,
 	};
-	struct store_refusal refusal = {0};
+	struct error why = {0};
 	int error = make_directories(driver, ret_error);
 
 	if (error < 0)
 		return error;
-	error = store_replace_resume(options.data_dir, options.log_dir, &refusal);
+	error = store_replace_resume(options.data_dir, options.log_dir, &why);
 	if (error < 0)
-		return driver_refuse(ret_error, error, mem_strdup(refusal.text));
+		return error_set(ret_error, error, "%s", why.text);
 	error = look_at_apache_data(driver, ret_error);
 	if (error < 0)
 		return error;
-	error = store_open(&options, &driver_store_events, driver, &driver->store, &refusal);
+	error = store_open(&options, &driver_store_events, driver, &driver->store, &why);
 	if (error < 0)
-		return refuse_store(driver, ret_error, error, &refusal);
+		return refuse_store(driver, ret_error, error, &why);
 	data_dir_remove_address(driver->data_path);
 	error = recovery_run(driver->store, driver->config, driver->metrics, &driver->replica,
-			     &refusal);
+			     &why);
 	if (error < 0)
-		return refuse_store(driver, ret_error, error, &refusal);
+		return refuse_store(driver, ret_error, error, &why);
 	replica_set_metrics(driver->replica, driver->metrics);
 	driver->written = store_state(driver->store)->tree_zxid;
 	return 0;

@@ -72,12 +72,12 @@ static void fail_stream(struct driver *driver, struct snapshot_stream *stream, c
 
 static void begin_stream(struct driver *driver, struct snapshot_stream *stream)
 {
-	struct store_refusal refusal = {0};
+	struct error why = {0};
 	zab_link_t to = stream->to;
 	zxid_t zxid;
 
-	if (store_open_snapshot(driver->store, &zxid, &stream->snapshot, &refusal) < 0) {
-		fail_stream(driver, stream, refusal.text);
+	if (store_open_snapshot(driver->store, &zxid, &stream->snapshot, &why) < 0) {
+		fail_stream(driver, stream, why.text);
 		return;
 	}
 	log_info("quorum", "%s: is sent a snapshot of 0x%" PRIx64,
@@ -138,19 +138,19 @@ static bool on_wants_chunk(zab_link_t link, void *data)
 {
 	struct driver *driver = data;
 	struct snapshot_stream *stream = find_stream(driver, link);
-	struct store_refusal refusal = {0};
+	struct error why = {0};
 	struct bytes piece;
 	int state;
 
 	if (!stream || driver_is_over(driver))
 		return false;
-	state = store_snapshot_read(stream->snapshot, &piece, &refusal);
+	state = store_snapshot_read(stream->snapshot, &piece, &why);
 	if (state == STORE_SNAPSHOT_PIECE)
 		peers_links_chunk(driver->links, link, piece);
 	else if (state == STORE_SNAPSHOT_END)
 		end_stream(driver, stream);
 	else if (state < 0)
-		fail_stream(driver, stream, refusal.text);
+		fail_stream(driver, stream, why.text);
 	return state != STORE_SNAPSHOT_WAIT;
 }
 
@@ -390,7 +390,8 @@ static void open_links(struct driver *driver, const struct peers_places *places)
 	driver->links = peers_links_new(driver->loop, &options, &events, driver);
 }
 
-static int open_election(struct driver *driver, const struct peers_places *places, char **ret_error)
+static int open_election(struct driver *driver, const struct peers_places *places,
+			 struct error *ret_error)
 {
 	static const struct peers_election_events events = {
 		.is_notification = is_notification,
@@ -448,7 +449,8 @@ static void say_who_it_is(const struct driver *driver)
 			config->data_dir);
 }
 
-static int try_to_listen(struct driver *driver, const struct peers_places *places, char **ret_error)
+static int try_to_listen(struct driver *driver, const struct peers_places *places,
+			 struct error *ret_error)
 {
 	int error = peers_links_try_to_listen(driver->links, ret_error);
 
@@ -458,21 +460,20 @@ static int try_to_listen(struct driver *driver, const struct peers_places *place
 /* The process that has the port may be about to end, and an address that isn't there yet about to
  * come. */
 static int listen_in_time(struct driver *driver, const struct peers_places *places,
-			  char **ret_error)
+			  struct error *ret_error)
 {
 	int tries_max = driver->config->bind_tries_max;
 	int error = try_to_listen(driver, places, ret_error);
 
 	for (int tries = 1; error < 0 && (tries_max == 0 || tries < tries_max); tries++) {
-		log_warn("peers", "%s; tries again", *ret_error);
-		free(*ret_error);
+		log_warn("peers", "%s; tries again", ret_error->text);
 		(void)sleep(BIND_RETRY_SECONDS); /* a signal ends the process, or only the wait */
 		error = try_to_listen(driver, places, ret_error);
 	}
 	return error;
 }
 
-int driver_open_peers(struct driver *driver, char **ret_error)
+int driver_open_peers(struct driver *driver, struct error *ret_error)
 {
 	struct peers_places places;
 	int error;

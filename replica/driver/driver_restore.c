@@ -26,7 +26,7 @@ static void close_data(struct driver *driver)
 	driver->replica = NULL;
 }
 
-static int open_data(struct driver *driver, char **ret_error)
+static int open_data(struct driver *driver, struct error *ret_error)
 {
 	int error = driver_open_store(driver, ret_error);
 
@@ -44,23 +44,22 @@ static int open_data(struct driver *driver, char **ret_error)
 	return 0;
 }
 
-int driver_restore(struct driver *driver, const char *path, struct store_refusal *ret_refusal)
+int driver_restore(struct driver *driver, const char *path, struct error *ret_error)
 {
 	msec_t began_ms = (msec_t)(uv_hrtime() / 1000000);
-	char *sentence = NULL;
+	struct error why;
 	int error;
 
 	ASSERT(!config_is_ensemble(driver->config));
 	if (driver->state != DRIVER_SERVING)
-		return store_refuse(ret_refusal, -ESHUTDOWN, "this server is stopping");
+		return error_set(ret_error, -ESHUTDOWN, "this server is stopping");
 	log_warn("node", "a snapshot replaces what this server has (restore)");
 	close_data(driver);
-	error = import_restore(driver->config, path, ret_refusal);
-	if (open_data(driver, &sentence) < 0) {
+	error = import_restore(driver->config, path, ret_error);
+	if (open_data(driver, &why) < 0) {
 		/* The store has the one or the other, and the next start will find it. */
-		driver_fail(driver, "node", sentence);
-		free(sentence);
-		return store_refuse(ret_refusal, -EIO, "the data can't be opened again");
+		driver_fail(driver, "node", why.text);
+		return error_set(ret_error, -EIO, "the data can't be opened again");
 	}
 	driver_pump(driver);
 	metrics_observe(driver->metrics, METRIC_RESTORE_TIME,

@@ -11,26 +11,22 @@
 
 static int open_login(struct driver *driver, const struct jaas_section *section,
 		      const struct login_options *options, struct login **ret_login,
-		      char **ret_error)
+		      struct error *ret_error)
 {
-	char *why;
+	struct error why;
 	int error = login_new(section, options, ret_login, &why);
 
 	/* Better now than when the first one comes. */
-	if (error == 0 && !exchange_is_possible(*ret_login)) {
-		why = mem_printf("SASL can't do %s: its module is not installed",
-				 login_mechanism(*ret_login));
-		error = -EINVAL;
-	}
-	if (error < 0) {
-		*ret_error = mem_printf("%s: section %s: %s", driver->config->jaas_file,
-					section->name, why);
-		free(why);
-	}
+	if (error == 0 && !exchange_is_possible(*ret_login))
+		error = error_set(&why, -EINVAL, "SASL can't do %s: its module is not installed",
+				  login_mechanism(*ret_login));
+	if (error < 0)
+		error_set(ret_error, error, "%s: section %s: %s", driver->config->jaas_file,
+			  section->name, why.text);
 	return error;
 }
 
-static int open_for_clients(struct driver *driver, char **ret_error)
+static int open_for_clients(struct driver *driver, struct error *ret_error)
 {
 	const struct config *config = driver->config;
 	const struct login_options options = {
@@ -50,7 +46,7 @@ static int open_for_clients(struct driver *driver, char **ret_error)
 	return 0;
 }
 
-static int open_for_peers(struct driver *driver, char **ret_error)
+static int open_for_peers(struct driver *driver, struct error *ret_error)
 {
 	const struct config_quorum_sasl *sasl = &driver->config->quorum_sasl;
 	struct peers_sasl_rules *rules = &driver->peer_sasl;
@@ -74,14 +70,14 @@ static int open_for_peers(struct driver *driver, char **ret_error)
 	return open_login(driver, sasl->learner_login, &options, &rules->connects, ret_error);
 }
 
-int driver_open_sasl(struct driver *driver, char **ret_error)
+int driver_open_sasl(struct driver *driver, struct error *ret_error)
 {
 	const char *kerberos_file = driver->config->kerberos_file;
 	int error;
 
 	/* The library takes it from there alone. No other thread has begun yet. */
 	if (kerberos_file && setenv("KRB5_CONFIG", kerberos_file, true) < 0)
-		return driver_refuse(ret_error, -errno, mem_strdup("there is no memory"));
+		return error_set(ret_error, -errno, "there is no memory");
 	error = open_for_clients(driver, ret_error);
 	return error < 0 ? error : open_for_peers(driver, ret_error);
 }

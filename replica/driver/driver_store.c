@@ -331,7 +331,7 @@ bool driver_perform_store(struct driver *driver, const struct replica_action *ac
 /* Once the aborted generation is out of the way. It takes as long as a start. */
 void driver_reload_if_wanted(struct driver *driver)
 {
-	struct store_refusal refusal = {0};
+	struct error why = {0};
 	struct tree *tree;
 
 	if (!driver->wants_reload || driver->state != DRIVER_SERVING ||
@@ -340,8 +340,8 @@ void driver_reload_if_wanted(struct driver *driver)
 	driver->wants_reload = false;
 	log_info("store", "loads its own tree again");
 	if (recovery_reload(driver->store, driver->config, replica_committed(driver->replica),
-			    &tree, &refusal) < 0) {
-		driver_fail(driver, "store", refusal.text);
+			    &tree, &why) < 0) {
+		driver_fail(driver, "store", why.text);
 		return;
 	}
 	driver->written = store_state(driver->store)->tree_zxid;

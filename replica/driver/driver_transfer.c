@@ -32,7 +32,7 @@ struct transfer {
 	pthread_t thread;
 	atomic_bool is_over; /* the thread's work, and the next are its results */
 	int error;
-	struct store_refusal refusal;
+	struct error why;
 	int file;
 };
 
@@ -53,8 +53,8 @@ static bool is_streaming(const struct http_exchange *exchange)
 static void end_thread(struct transfer *transfer, int error)
 {
 	transfer->error = error;
-	if (error && !transfer->refusal.text[0])
-		(void)store_refuse(&transfer->refusal, error, "%s", strerror(-error));
+	if (error && !transfer->why.text[0])
+		(void)error_set(&transfer->why, error, "%s", strerror(-error));
 	atomic_store(&transfer->is_over, true);
 	/* The write can't fail: the loop empties the counter. */
 	(void)!eventfd_write(transfer->driver->news_fd, 1);
@@ -65,7 +65,7 @@ static void *make_snapshot(void *data)
 	struct transfer *transfer = data;
 	const char *dir = transfer->driver->config->data_dir;
 	int error = snapshot_file_write(dir, transfer->snapshot, transfer->zxid, &transfer->file,
-					&transfer->refusal);
+					&transfer->why);
 
 	if (!error && !is_streaming(transfer->exchange))
 		error = snapshot_file_keep(dir, transfer->file, transfer->zxid);
@@ -83,7 +83,7 @@ static void *check_upload(void *data)
 	struct transfer *transfer = data;
 	char *name = name_of(transfer->exchange->upload);
 
-	end_thread(transfer, apache_data_check_snapshot(name, &transfer->zxid, &transfer->refusal));
+	end_thread(transfer, apache_data_check_snapshot(name, &transfer->zxid, &transfer->why));
 	free(name);
 	return NULL;
 }
@@ -95,7 +95,7 @@ static bool start_thread(struct transfer *transfer, void *(*run)(void *data))
 	int error;
 
 	transfer->error = 0;
-	transfer->refusal = (struct store_refusal){0};
+	transfer->why = (struct error){0};
 	atomic_store(&transfer->is_over, false);
 	sigfillset(&all);
 	(void)pthread_sigmask(SIG_SETMASK, &all, &before); /* its arguments are good */
@@ -134,7 +134,7 @@ static void finish_snapshot(struct transfer *transfer)
 	transfer->snapshot = NULL;
 	if (error) {
 		metrics_count(transfer->driver->metrics, METRIC_SNAPSHOT_ERRORS, 1);
-		log_warn("http", "the snapshot can't be made: %s", transfer->refusal.text);
+		log_warn("http", "the snapshot can't be made: %s", transfer->why.text);
 		refuse(exchange, "snapshot", 500, "The snapshot can't be made");
 	} else if (is_streaming(exchange)) {
 		add_headers(transfer);
@@ -160,12 +160,12 @@ static bool begin_to_read(struct transfer *transfer)
 	transfer->file = -1;
 	transfer->state = TRANSFER_READS_TREE;
 	transfer->error = store_open_snapshot(driver->store, &transfer->zxid, &transfer->snapshot,
-					      &transfer->refusal);
+					      &transfer->why);
 	if (!transfer->error && start_thread(transfer, make_snapshot))
 		return false;
 	if (!transfer->error)
 		transfer->error =
-			store_refuse(&transfer->refusal, -EAGAIN, "there is no thread to read it");
+			error_set(&transfer->why, -EAGAIN, "there is no thread to read it");
 	finish_snapshot(transfer);
 	return true;
 }
@@ -221,14 +221,15 @@ static const char *find_obstacle(struct transfer *transfer, int *ret_status)
 bool transfer_begin(struct transfer *transfer, struct http_exchange *exchange)
 {
 	const struct command *command = command_find("restore");
-	const char *error = NULL;
-	int status = command_check(command, &exchange->request, &error);
+	const char *obstacle;
+	struct error why;
+	int status = command_check(command, &exchange->request, &why);
 
 	if (status != 200)
-		return refuse(exchange, "restore", status, error);
-	error = find_obstacle(transfer, &status);
-	if (error)
-		return refuse(exchange, "restore", status, error);
+		return refuse(exchange, "restore", status, why.text);
+	obstacle = find_obstacle(transfer, &status);
+	if (obstacle)
+		return refuse(exchange, "restore", status, obstacle);
 	exchange->upload = snapshot_file_make(transfer->driver->config->data_dir);
 	exchange->upload_size_max = snapshot_file_room(transfer->driver->config->data_dir);
 	if (exchange->upload < 0)
@@ -257,15 +258,15 @@ static void finish_restore(struct transfer *transfer)
 
 	if (!transfer->error) {
 		atomic_store(&transfer->is_restoring, true);
-		transfer->error = driver_restore(driver, name, &transfer->refusal);
+		transfer->error = driver_restore(driver, name, &transfer->why);
 		atomic_store(&transfer->is_restoring, false);
 	}
 	free(name);
 	if (transfer->error) {
 		metrics_count(driver->metrics, METRIC_RESTORE_ERRORS, 1);
-		log_warn("http", "a restore was refused: %s", transfer->refusal.text);
+		log_warn("http", "a restore was refused: %s", transfer->why.text);
 		refuse(exchange, "restore", transfer->error == -EBADMSG ? 400 : 500,
-		       transfer->refusal.text);
+		       transfer->why.text);
 		return;
 	}
 	exchange->answer.type = "application/json";

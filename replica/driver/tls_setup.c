@@ -128,7 +128,7 @@ static const char *protocols_of(const struct config_tls *tls)
 
 static int open_context(const struct config *config, struct loop *loop,
 			const struct config_tls *tls, const char *prefix, const char *const *hosts,
-			struct tls_context **ret_context, char **ret_error)
+			struct tls_context **ret_context, struct error *ret_error)
 {
 	const struct tls_options options = {
 		.key_store = {.name = tls->key_store,
@@ -154,12 +154,11 @@ static int open_context(const struct config *config, struct loop *loop,
 		.on_freed = free_queue,
 		.data = loop ? work_queue_new(loop, FETCHES_RUNNING_MAX) : NULL,
 	};
-	char *sentence;
-	int error = tls_context_new(&options, ret_context, &sentence);
+	struct error why;
+	int error = tls_context_new(&options, ret_context, &why);
 
 	if (error < 0) {
-		*ret_error = mem_printf("%s: %s*: %s", config->file, prefix, sentence);
-		free(sentence);
+		error_set(ret_error, error, "%s: %s*: %s", config->file, prefix, why.text);
 		free_queue(options.data);
 	}
 	return error;
@@ -190,7 +189,7 @@ void tls_setup_set_servers(struct tls_setup *setup, const struct quorum_server *
 }
 
 int tls_setup_open(struct tls_setup *setup, const struct config *config, struct loop *loop,
-		   char **ret_error)
+		   struct error *ret_error)
 {
 	int error = 0;
 
@@ -206,7 +205,7 @@ int tls_setup_open(struct tls_setup *setup, const struct config *config, struct 
 }
 
 int tls_setup_open_admin(const struct config *config, struct loop *loop,
-			 struct tls_context **ret_context, char **ret_error)
+			 struct tls_context **ret_context, struct error *ret_error)
 {
 	char client_auth[] = "none", needed[] = "need";
 	struct config_tls tls = config->quorum_tls;
@@ -217,11 +216,10 @@ int tls_setup_open_admin(const struct config *config, struct loop *loop,
 	if (tls.key_store && (tls.trust_store || !config->http.needs_certificates))
 		return open_context(config, loop, &tls, "ssl.quorum.", NULL, ret_context,
 				    ret_error);
-	*ret_error = mem_printf("%s: %s", config->file,
-				tls.key_store ? "admin.needClientAuth needs "
-						"ssl.quorum.trustStore.location"
-					      : "TLS needs ssl.quorum.keyStore.location");
-	return -EINVAL;
+	return error_set(ret_error, -EINVAL, "%s: %s", config->file,
+			 tls.key_store ? "admin.needClientAuth needs "
+					 "ssl.quorum.trustStore.location"
+				       : "TLS needs ssl.quorum.keyStore.location");
 }
 
 void tls_setup_close(struct tls_setup *setup)

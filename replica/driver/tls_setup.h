@@ -2,6 +2,7 @@
 #define REPLICA_IO_TLS_SETUP_H
 
 #include "replica/config/configuration.h"
+#include "src/base/error.h"
 #include "src/io/loop.h"
 #include "src/tls/context.h"
 
@@ -13,17 +14,17 @@ struct tls_setup {
 };
 
 /*
- * Reads the files. 0, or -EINVAL with a sentence that the caller frees. The config must outlive it.
+ * Reads the files. 0, or -EINVAL with a sentence. The config must outlive it.
  * Lists of revoked certificates are fetched by a worker of the loop; NULL: they are not.
  */
 int tls_setup_open(struct tls_setup *setup, const struct config *config, struct loop *loop,
-		   char **ret_error);
+		   struct error *ret_error);
 /*
  * For the AdminServer's port, by the keys of ssl.quorum.*, as in Apache's server. The certificates
  * that are there when a visitor comes count. As above, with one owner.
  */
 int tls_setup_open_admin(const struct config *config, struct loop *loop,
-			 struct tls_context **ret_context, char **ret_error);
+			 struct tls_context **ret_context, struct error *ret_error);
 /* The ensemble's members are others now; they must outlive it, or the next ones. */
 void tls_setup_set_servers(struct tls_setup *setup, const struct quorum_server *servers,
 			   size_t count);

@@ -131,14 +131,14 @@ static struct MHD_Daemon *start_daemon(struct http *http, int fd)
 		fd < 0 ? MHD_OPTION_END : MHD_OPTION_LISTEN_SOCKET, fd, MHD_OPTION_END);
 }
 
-char *http_cannot_listen(const struct http_options *options, int error)
+int http_cannot_listen(const struct http_options *options, int error, struct error *ret_error)
 {
-	return mem_printf("can't listen on %s, port %d: %s",
-			  options->host ? options->host : "0.0.0.0", options->port,
-			  strerror(-error));
+	return error_set(ret_error, error, "can't listen on %s, port %d: %s",
+			 options->host ? options->host : "0.0.0.0", options->port,
+			 strerror(-error));
 }
 
-static int start_behind_front(struct http *http, char **ret_error)
+static int start_behind_front(struct http *http, struct error *ret_error)
 {
 	int error = http_front_open(&http->options, &http->front, ret_error);
 
@@ -151,27 +151,23 @@ static int start_behind_front(struct http *http, char **ret_error)
 	http_front_close(http->front);
 	if (http->daemon)
 		MHD_stop_daemon(http->daemon);
-	*ret_error = mem_strdup(no_thread);
-	return -EIO;
+	return error_set(ret_error, -EIO, "%s", no_thread);
 }
 
-static int start(struct http *http, char **ret_error)
+static int start(struct http *http, struct error *ret_error)
 {
 	int fd;
 
 	if (http->options.open_tls)
 		return start_behind_front(http, ret_error);
 	fd = http_listen(http->options.host, http->options.port, &http->port);
-	if (fd < 0) {
-		*ret_error = http_cannot_listen(&http->options, fd);
-		return fd;
-	}
+	if (fd < 0)
+		return http_cannot_listen(&http->options, fd, ret_error);
 	http->daemon = start_daemon(http, fd);
 	if (http->daemon)
 		return 0;
 	(void)close(fd);
-	*ret_error = mem_strdup(no_thread);
-	return -EIO;
+	return error_set(ret_error, -EIO, "%s", no_thread);
 }
 
 static void on_handle_closed(uv_handle_t *handle)
@@ -214,7 +210,7 @@ static int open_handles(struct http *http, struct loop *loop)
 
 int http_open(struct loop *loop, const struct http_options *options,
 	      const struct http_events *events, void *data, struct http **ret_http,
-	      char **ret_error)
+	      struct error *ret_error)
 {
 	struct http *http = mem_zalloc(sizeof(*http));
 	int error;
@@ -229,8 +225,7 @@ int http_open(struct loop *loop, const struct http_options *options,
 	error = open_handles(http, loop);
 	if (error < 0) {
 		free(http);
-		*ret_error = mem_printf("no event loop: %s", strerror(-error));
-		return error;
+		return error_set(ret_error, error, "no event loop: %s", strerror(-error));
 	}
 	pthread_mutex_init(&http->mutex, NULL); /* always 0 */
 	error = start(http, ret_error);

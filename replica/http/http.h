@@ -5,6 +5,7 @@
 #include <stddef.h>
 
 #include "replica/admin/request.h"
+#include "src/base/error.h"
 #include "src/io/loop.h"
 #include "src/tls/context.h"
 
@@ -73,19 +74,19 @@ struct http_options {
 	int idle_timeout_ms;
 	struct admin_rules rules;
 	/*
-	 * NULL: there is no TLS. Otherwise how it goes; 0, or a negative errno with a sentence that
-	 * the caller frees. The loop is that of the thread which uses it.
+	 * NULL: there is no TLS. Otherwise how it goes; 0, or a negative errno with a sentence. The
+	 * loop is that of the thread which uses it.
 	 */
 	int (*open_tls)(struct loop *loop, const void *data, struct tls_context **ret_context,
-			char **ret_error);
+			struct error *ret_error);
 	const void *tls_data;
 	bool takes_plain; /* who comes without is served, too */
 };
 
-/* 0, or a negative errno with a sentence that the caller frees. Strings must live as long as it. */
+/* 0, or a negative errno with a sentence. Strings must live as long as it. */
 int http_open(struct loop *loop, const struct http_options *options,
 	      const struct http_events *events, void *data, struct http **ret_http,
-	      char **ret_error);
+	      struct error *ret_error);
 int http_port(const struct http *http);
 /* How many came without TLS, where it has TLS. Takes NULL. */
 uint64_t http_insecure_count(const struct http *http);

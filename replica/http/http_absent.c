@@ -6,10 +6,9 @@
 
 int http_open(struct loop *loop, const struct http_options *options,
 	      const struct http_events *events, void *data, struct http **ret_http,
-	      char **ret_error)
+	      struct error *ret_error)
 {
-	*ret_error = mem_strdup("this zkfsd was built without HTTP");
-	return -ENOTSUP;
+	return error_set(ret_error, -ENOTSUP, "this zkfsd was built without HTTP");
 }
 
 int http_port(const struct http *http)

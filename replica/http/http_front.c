@@ -246,15 +246,14 @@ static int start_to_listen(struct http_front *front, const struct http_options *
 }
 
 int http_front_open(const struct http_options *options, struct http_front **ret_front,
-		    char **ret_error)
+		    struct error *ret_error)
 {
 	struct http_front *front = mem_zalloc(sizeof(*front));
 	int error = loop_init(&front->loop);
 
 	if (error < 0) {
 		free(front);
-		*ret_error = mem_printf("no event loop: %s", strerror(-error));
-		return error;
+		return error_set(ret_error, error, "no event loop: %s", strerror(-error));
 	}
 	list_init(&front->passages);
 	front->end.data = front;
@@ -263,7 +262,7 @@ int http_front_open(const struct http_options *options, struct http_front **ret_
 	if (error == 0) {
 		error = start_to_listen(front, options);
 		if (error < 0)
-			*ret_error = http_cannot_listen(options, error);
+			http_cannot_listen(options, error, ret_error);
 	}
 	if (error < 0)
 		http_front_close(front);

@@ -4,6 +4,7 @@
 #include <microhttpd.h>
 
 #include "replica/http/http.h"
+#include "src/base/error.h"
 
 /*
  * The port of HTTP where visitors come by TLS. It is that of the ports for clients (src/io/conn.h),
@@ -17,11 +18,11 @@
 struct http_front;
 
 /*
- * Begin to listen. 0, or a negative errno with a sentence that the caller frees. The options
+ * Begin to listen. 0, or a negative errno with a sentence. The options
  * must outlive it.
  */
 int http_front_open(const struct http_options *options, struct http_front **ret_front,
-		    char **ret_error);
+		    struct error *ret_error);
 int http_front_port(const struct http_front *front);
 /* On any thread: how many came without TLS. */
 uint64_t http_front_insecure_count(const struct http_front *front);

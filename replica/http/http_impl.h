@@ -8,6 +8,7 @@
 #include <uv.h>
 
 #include "replica/http/http.h"
+#include "src/base/error.h"
 #include "src/base/list.h"
 
 /*
@@ -81,8 +82,8 @@ int64_t http_now_us(void);
 /* On any thread: there is a request for it. */
 void http_wake_loop(struct http *http);
 
-/* A sentence that the caller frees. */
-char *http_cannot_listen(const struct http_options *options, int error);
+/* Returns error. */
+int http_cannot_listen(const struct http_options *options, int error, struct error *ret_error);
 
 /* ---- http_request.c: libmicrohttpd's callbacks ---- */
 

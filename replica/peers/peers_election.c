@@ -598,14 +598,14 @@ void peers_election_set_servers(struct peers_election *peers, const struct quoru
 }
 
 int peers_election_move(struct peers_election *peers, const struct peers_places *places,
-			char **ret_error)
+			struct error *ret_error)
 {
 	return peers_listen_open(peers->listen, places, PEERS_ELECTION_PORT, ret_error);
 }
 
 int peers_election_open(struct loop *loop, const struct peers_election_options *options,
 			const struct peers_election_events *events, void *data,
-			struct peers_election **ret_peers, char **ret_error)
+			struct peers_election **ret_peers, struct error *ret_error)
 {
 	struct peers_election *peers = mem_zalloc(sizeof(*peers));
 	int error;

@@ -10,6 +10,7 @@
 #include "replica/zab/election.h"
 #include "replica/zab/quorum_server.h"
 #include "src/base/bytes.h"
+#include "src/base/error.h"
 #include "src/base/msec.h"
 #include "src/io/loop.h"
 
@@ -100,12 +101,12 @@ struct peers_election_events {
 };
 
 /*
- * Listens from now on. 0, or a negative errno with a sentence that the caller
- * frees: a port is taken. events and options are copied.
+ * Listens from now on. 0, or a negative errno with a sentence: a port is taken. events and options
+ * are copied.
  */
 int peers_election_open(struct loop *loop, const struct peers_election_options *options,
 			const struct peers_election_events *events, void *data,
-			struct peers_election **ret_peers, char **ret_error);
+			struct peers_election **ret_peers, struct error *ret_error);
 /* Takes NULL. No event comes any more. */
 void peers_election_close(struct peers_election *peers);
 
@@ -117,10 +118,10 @@ void peers_election_set_servers(struct peers_election *peers, const struct quoru
 				size_t count);
 /*
  * This server's own place has changed: listens there from now on. 0, or a negative errno with a
- * sentence that the caller frees.
+ * sentence.
  */
 int peers_election_move(struct peers_election *peers, const struct peers_places *places,
-			char **ret_error);
+			struct error *ret_error);
 
 /* Into sid's slot; to nobody if it is a stranger that has gone. Not to the own sid. */
 void peers_election_send(struct peers_election *peers, int64_t sid, struct bytes message);

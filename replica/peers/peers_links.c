@@ -425,7 +425,7 @@ static void expire_fresh(struct peers_links *links)
 
 static void listen_if_wanted(struct peers_links *links)
 {
-	char *sentence;
+	struct error why;
 	int error;
 
 	if (!links->should_listen || peers_listen_is_open(links->listen))
@@ -434,16 +434,15 @@ static void listen_if_wanted(struct peers_links *links)
 		wake_at(links, links->listen_at_ms);
 		return;
 	}
-	error = peers_listen_open(links->listen, &links->places, links->port, &sentence);
+	error = peers_listen_open(links->listen, &links->places, links->port, &why);
 	if (error == 0)
 		return;
-	log_error("quorum", "%s; tries again", sentence);
-	free(sentence);
+	log_error("quorum", "%s; tries again", why.text);
 	links->listen_at_ms = now_ms(links) + LISTEN_RETRY_MS;
 	wake_at(links, links->listen_at_ms);
 }
 
-int peers_links_try_to_listen(struct peers_links *links, char **ret_error)
+int peers_links_try_to_listen(struct peers_links *links, struct error *ret_error)
 {
 	int error;
 

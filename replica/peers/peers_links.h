@@ -10,6 +10,7 @@
 #include "replica/zab/quorum_server.h"
 #include "replica/zab/zab.h"
 #include "src/base/bytes.h"
+#include "src/base/error.h"
 #include "src/base/msec.h"
 #include "src/io/loop.h"
 
@@ -81,8 +82,8 @@ void peers_links_set_servers(struct peers_links *links, const struct quorum_serv
 /* This server's own place has changed: if it listens, it does so there from now on. */
 void peers_links_move(struct peers_links *links, const struct peers_places *places);
 
-/* 0, or what the system said with a sentence that the caller frees: can it listen at all? */
-int peers_links_try_to_listen(struct peers_links *links, char **ret_error);
+/* 0, or what the system said with a sentence: can it listen at all? */
+int peers_links_try_to_listen(struct peers_links *links, struct error *ret_error);
 
 /* A port that is taken meanwhile is logged, and tried again until it is free. */
 void peers_links_listen(struct peers_links *links);

@@ -111,7 +111,7 @@ static int listen_at(struct peers_listen *listen, const struct peers_place *plac
 }
 
 int peers_listen_open(struct peers_listen *listen, const struct peers_places *places,
-		      enum peers_port port, char **ret_error)
+		      enum peers_port port, struct error *ret_error)
 {
 	peers_listen_close(listen);
 	for (size_t i = 0; i < places->count; i++) {
@@ -119,9 +119,9 @@ int peers_listen_open(struct peers_listen *listen, const struct peers_places *pl
 		int error = is_covered(places, i, port) ? 0 : listen_at(listen, place, port);
 
 		if (error < 0) {
-			*ret_error = mem_printf("can't listen for peers on %s port %u: %s",
-						*place->host ? place->host : "any address,",
-						place->ports[port], strerror(-error));
+			error_set(ret_error, error, "can't listen for peers on %s port %u: %s",
+				  *place->host ? place->host : "any address,", place->ports[port],
+				  strerror(-error));
 			peers_listen_close(listen);
 			return error;
 		}

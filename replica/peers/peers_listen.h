@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 #include "replica/zab/quorum_server.h"
+#include "src/base/error.h"
 #include "src/io/address.h"
 #include "src/io/conn.h"
 #include "src/io/loop.h"
@@ -57,10 +58,10 @@ void peers_listen_free(struct peers_listen *listen); /* takes NULL */
 
 /*
  * Listens at these places instead of any earlier ones. Returns 0, or a negative errno with a
- * sentence that the caller frees; the port is closed then.
+ * sentence; the port is closed then.
  */
 int peers_listen_open(struct peers_listen *listen, const struct peers_places *places,
-		      enum peers_port port, char **ret_error);
+		      enum peers_port port, struct error *ret_error);
 void peers_listen_close(struct peers_listen *listen);
 bool peers_listen_is_open(const struct peers_listen *listen);
 

@@ -71,14 +71,12 @@ static void release(struct next *next)
 static struct next *begin(const struct members *members)
 {
 	struct next *next = mem_zalloc(sizeof(*next));
-	char *why;
+	struct error why;
 
 	for (size_t i = 0; i < members->count; i++)
 		if (quorum_server_parse(members->members[i].sid, members->members[i].address,
 					&next->servers[next->count], &why) == 0)
 			next->count++;
-		else
-			free(why);
 	return next;
 }
 
@@ -140,7 +138,8 @@ static enum zk_code read_joining(struct next *next, char *word)
 	char *value = strchr(word, '=');
 	struct quorum_server server;
 	enum zk_code code;
-	char *dot, *why;
+	char *dot;
+	struct error why;
 	int64_t sid;
 
 	if (!value || strchr(value + 1, '='))
@@ -151,10 +150,8 @@ static enum zk_code read_joining(struct next *next, char *word)
 	/* What is no number ends in an exception there that clients get as this code. */
 	if (!read_sid(dot ? dot + 1 : word, &sid))
 		return ZK_MARSHALLINGERROR;
-	if (quorum_server_parse(sid, trim(value), &server, &why) < 0) {
-		free(why);
+	if (quorum_server_parse(sid, trim(value), &server, &why) < 0)
 		return ZK_BADARGUMENTS;
-	}
 	code = join(next, &server);
 	quorum_server_release(&server);
 	return code;

@@ -21,20 +21,20 @@ enum {
 /* ---- opening ---- */
 
 /* A new store's tree may be there already: a crash came before state.db. */
-static int check_tree_is_new(struct store *store, struct store_refusal *ret_refusal)
+static int check_tree_is_new(struct store *store, struct error *ret_error)
 {
 	struct store_tree_db tree;
-	int error = store_tree_open(&tree, &store->dir, 1, ret_refusal);
+	int error = store_tree_open(&tree, &store->dir, 1, ret_error);
 
 	if (!error && (tree.head.zxid != 0 || tree.head.row_count != 0))
-		error = store_db_damaged(&tree.db, ret_refusal, "state.db beside it is missing");
+		error = store_db_damaged(&tree.db, ret_error, "state.db beside it is missing");
 	if (!error)
 		store_tree_close(&tree);
 	return error;
 }
 
 /* state.db comes last: it says that the rest is there. */
-static int create(struct store *store, int64_t myid, struct store_refusal *ret_refusal)
+static int create(struct store *store, int64_t myid, struct error *ret_error)
 {
 	struct store_state_row state = {
 		.myid = myid,
@@ -46,38 +46,37 @@ static int create(struct store *store, int64_t myid, struct store_refusal *ret_r
 	char *tree = store_dir_tree(&store->dir, state.generation);
 	int error;
 
-	error = store_dir_check_new(&store->dir, ret_refusal);
+	error = store_dir_check_new(&store->dir, ret_error);
 	if (!error && store_dir_has(tree))
-		error = check_tree_is_new(store, ret_refusal);
+		error = check_tree_is_new(store, ret_error);
 	else if (!error)
-		error = store_tree_make(&store->dir, state.generation, 0, ret_refusal);
+		error = store_tree_make(&store->dir, state.generation, 0, ret_error);
 	if (!error)
-		error = store_state_make(&store->dir, &state, ret_refusal);
+		error = store_state_make(&store->dir, &state, ret_error);
 	free(tree);
 	return error;
 }
 
 /* A standalone that joins an ensemble gets its first myid (tidy); after that it stays. */
-static int check_myid(const struct store *store, int64_t myid, struct store_refusal *ret_refusal)
+static int check_myid(const struct store *store, int64_t myid, struct error *ret_error)
 {
 	int64_t stored = store->state_db.row.myid;
 
 	if (myid == STORE_MYID_NONE || myid == stored || stored == STORE_MYID_NONE)
 		return 0;
-	return store_refuse(ret_refusal, -EINVAL,
-			    "%s belongs to the server with myid %lld, not %lld", store->dir.data,
-			    (long long)stored, (long long)myid);
+	return error_set(ret_error, -EINVAL, "%s belongs to the server with myid %lld, not %lld",
+			 store->dir.data, (long long)stored, (long long)myid);
 }
 
-static int open_tree(struct store *store, struct store_refusal *ret_refusal)
+static int open_tree(struct store *store, struct error *ret_error)
 {
 	char *path = store_dir_tree(&store->dir, store->generation);
 	int error;
 
 	if (store_dir_has(path))
-		error = store_tree_open(&store->tree, &store->dir, store->generation, ret_refusal);
+		error = store_tree_open(&store->tree, &store->dir, store->generation, ret_error);
 	else
-		error = store_refuse(ret_refusal, -EBADMSG, "%s is missing", path);
+		error = error_set(ret_error, -EBADMSG, "%s is missing", path);
 	free(path);
 	return error;
 }
@@ -116,30 +115,30 @@ static size_t choose_segment_size(const struct store_dir *dir)
 }
 
 static int open_files(struct store *store, const struct store_options *options,
-		      struct store_refusal *ret_refusal)
+		      struct error *ret_error)
 {
 	enum store_log_place log_place;
 	int error;
 
-	error = store_dir_open(&store->dir, options, ret_refusal);
+	error = store_dir_open(&store->dir, options, ret_error);
 	if (error)
 		return error;
 	store->dir.vfs = store->vfs;
 	store->dir.append_vfs = store->append_vfs.name;
 	if (store->dir.is_new)
-		error = create(store, options->myid, ret_refusal);
+		error = create(store, options->myid, ret_error);
 	if (!error)
-		error = store_state_open(&store->state_db, &store->dir, ret_refusal);
+		error = store_state_open(&store->state_db, &store->dir, ret_error);
 	if (!error)
-		error = check_myid(store, options->myid, ret_refusal);
+		error = check_myid(store, options->myid, ret_error);
 	if (error)
 		return error;
 	store->generation = store->state_db.row.generation;
 	store->last_generation = store->generation;
-	error = open_tree(store, ret_refusal);
+	error = open_tree(store, ret_error);
 	if (!error)
 		error = store_log_place_find(&store->dir, &store->state_db, store->tree.head.zxid,
-					     store->is_standalone, &log_place, ret_refusal);
+					     store->is_standalone, &log_place, ret_error);
 	if (!error)
 		note_state(store, options->myid, log_place);
 	if (!error && store->segment_size == 0)
@@ -234,10 +233,10 @@ static void free_store(struct store *store)
 }
 
 int store_open(const struct store_options *options, const struct store_events *events, void *data,
-	       struct store **ret_store, struct store_refusal *ret_refusal)
+	       struct store **ret_store, struct error *ret_error)
 {
 	struct store *store = alloc_store(options, events, data);
-	int error = open_files(store, options, ret_refusal);
+	int error = open_files(store, options, ret_error);
 
 	if (error) {
 		free_store(store);
@@ -256,27 +255,27 @@ struct log_load {
 };
 
 static int replay_txn(zxid_t zxid, struct bytes txn, bool committed, void *data,
-		      struct store_refusal *ret_refusal)
+		      struct error *ret_error)
 {
 	struct log_load *replay = data;
 
 	if (!replay->store->is_loaded)
 		store_lag_add(&replay->store->lag, zxid, bytes_size(txn));
 	return replay->loader->txn
-		       ? replay->loader->txn(zxid, txn, committed, ret_refusal, replay->data)
+		       ? replay->loader->txn(zxid, txn, committed, ret_error, replay->data)
 		       : 0;
 }
 
 static int replay_history(zxid_t zxid, struct bytes txn, bool committed, void *data,
-			  struct store_refusal *ret_refusal)
+			  struct error *ret_error)
 {
 	struct log_load *replay = data;
 
-	return replay->loader->history(zxid, txn, ret_refusal, replay->data);
+	return replay->loader->history(zxid, txn, ret_error, replay->data);
 }
 
 static int recover_log(struct store *store, const struct store_loader *loader, void *data,
-		       struct store_recovered *ret_recovered, struct store_refusal *ret_refusal)
+		       struct store_recovered *ret_recovered, struct error *ret_error)
 {
 	struct log_load replay = {.store = store, .loader = loader, .data = data};
 	struct store_recover_handler handler = {
@@ -287,14 +286,14 @@ static int recover_log(struct store *store, const struct store_loader *loader, v
 	};
 
 	return store_recover_log(&store->dir, &store->state_db.row, store->state.tree_zxid,
-				 &handler, ret_recovered, ret_refusal);
+				 &handler, ret_recovered, ret_error);
 }
 
 /*
  * What a process that ended had begun, before the log is looked at: the end
  * that was truncated, and segments that the tree had passed.
  */
-static int finish_begun(struct store *store, struct store_refusal *ret_refusal)
+static int finish_begun(struct store *store, struct error *ret_error)
 {
 	const struct store_state_row *row = &store->state_db.row;
 	int error = 0;
@@ -302,13 +301,13 @@ static int finish_begun(struct store *store, struct store_refusal *ret_refusal)
 	if (row->truncate_zxid != STORE_TRUNCATE_NONE &&
 	    store->state.tree_zxid > row->truncate_zxid)
 		return store_db_damaged(
-			&store->tree.db, ret_refusal,
+			&store->tree.db, ret_error,
 			"its zxid is 0x%" PRIx64 ", but the log was truncated to 0x%" PRIx64,
 			(uint64_t)store->state.tree_zxid, (uint64_t)row->truncate_zxid);
-	error = store_truncate_finish(&store->dir, &store->state_db, ret_refusal);
+	error = store_truncate_finish(&store->dir, &store->state_db, ret_error);
 	if (!error && row->base_zxid > 0)
 		error = store_dir_remove_logs(&store->dir, store->generation, 0, row->base_zxid,
-					      ret_refusal);
+					      ret_error);
 	return error;
 }
 
@@ -355,7 +354,7 @@ static enum zab_standing standing_of(const struct store *store, zxid_t logged_zx
  * what was found logged now will have to be there the next time, too.
  */
 static int tidy(struct store *store, const struct store_recovered *recovered,
-		struct store_refusal *ret_refusal)
+		struct error *ret_error)
 {
 	struct store_state_row row = store->state_db.row;
 	char *empty;
@@ -369,14 +368,14 @@ static int tidy(struct store *store, const struct store_recovered *recovered,
 	if (recovered->segment_count > 0)
 		row.segment_zxid = recovered->segments[recovered->segment_count - 1].first_zxid;
 	if (memcmp(&row, &store->state_db.row, sizeof(row)) != 0)
-		error = store_state_write(&store->state_db, &row, ret_refusal);
+		error = store_state_write(&store->state_db, &row, ret_error);
 	if (!error && recovered->empty_segment) {
 		empty = store_dir_log(&store->dir, store->generation, recovered->empty_segment);
-		error = store_dir_remove(&store->dir, empty, ret_refusal);
+		error = store_dir_remove(&store->dir, empty, ret_error);
 		free(empty);
 	}
 	if (!error)
-		error = store_dir_remove_void(&store->dir, store->generation, ret_refusal);
+		error = store_dir_remove_void(&store->dir, store->generation, ret_error);
 	return error;
 }
 
@@ -397,22 +396,22 @@ static void note_recovered(struct store *store, const struct store_recovered *re
 }
 
 int store_load(struct store *store, const struct store_loader *loader, void *data,
-	       struct store_refusal *ret_refusal)
+	       struct error *ret_error)
 {
 	struct store_recovered recovered;
 	int error;
 
 	ASSERT(!store->is_loaded);
-	error = finish_begun(store, ret_refusal);
+	error = finish_begun(store, ret_error);
 	if (!error)
-		error = store_tree_load(&store->tree, loader, data, ret_refusal);
+		error = store_tree_load(&store->tree, loader, data, ret_error);
 	if (!error)
-		error = recover_log(store, loader, data, &recovered, ret_refusal);
+		error = recover_log(store, loader, data, &recovered, ret_error);
 	if (error)
 		return error;
 	/* What the truncation changed. */
 	store->state.base_zxid = store->state_db.row.base_zxid;
-	error = tidy(store, &recovered, ret_refusal);
+	error = tidy(store, &recovered, ret_error);
 	if (error)
 		free(recovered.segments);
 	else
@@ -422,21 +421,21 @@ int store_load(struct store *store, const struct store_loader *loader, void *dat
 
 /* The workers have nothing to do, so their files may be read, each by a connection of its own. */
 int store_reload(struct store *store, const struct store_loader *loader, void *data,
-		 struct store_refusal *ret_refusal)
+		 struct error *ret_error)
 {
 	struct store_recovered recovered;
 	struct store_tree_db tree;
 	int error;
 
 	ASSERT(store->is_loaded && store_stays_idle(store));
-	error = store_tree_open_to_read(&tree, &store->dir, store->generation, ret_refusal);
+	error = store_tree_open_to_read(&tree, &store->dir, store->generation, ret_error);
 	if (error)
 		return error;
 	ASSERT(tree.head.zxid == store->state.tree_zxid);
-	error = store_tree_load(&tree, loader, data, ret_refusal);
+	error = store_tree_load(&tree, loader, data, ret_error);
 	store_tree_close(&tree);
 	if (!error)
-		error = recover_log(store, loader, data, &recovered, ret_refusal);
+		error = recover_log(store, loader, data, &recovered, ret_error);
 	if (error)
 		return error;
 	store->state.committed_zxid = recovered.committed_zxid;
@@ -557,13 +556,13 @@ void store_poll(struct store *store)
 static void note_close(struct store *store)
 {
 	struct store_state_row row = store->state_db.row;
-	struct store_refusal refusal;
+	struct error why;
 
 	row.logged_zxid = store->durable_zxid;
 	row.log_ends = 1;
 	/* All that is lost with it is that knowledge; the process ends anyway. */
 	if (!store->state_db.row.log_ends)
-		(void)store_state_write(&store->state_db, &row, &refusal);
+		(void)store_state_write(&store->state_db, &row, &why);
 }
 
 void store_close(struct store *store)

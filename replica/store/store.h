@@ -8,6 +8,7 @@
 #include "replica/tree/tree.h"
 #include "replica/zab/standing.h"
 #include "src/base/bytes.h"
+#include "src/base/error.h"
 #include "src/zk/zxid.h"
 
 /*
@@ -55,15 +56,6 @@
  * is told apart, too.
  */
 struct store;
-
-/* One sentence for the operator: what is wrong, with the name of the file. */
-struct store_refusal {
-	char text[512];
-};
-
-/* Say why; returns error. */
-int store_refuse(struct store_refusal *ret_refusal, int error, const char *format, ...)
-	__attribute__((format(printf, 3, 4)));
 
 /*
  * Before a process opens its first store: SQLite counts its memory no more, under a lock that all
@@ -177,7 +169,7 @@ struct store_state {
  * status 2. events and strings of options are copied.
  */
 int store_open(const struct store_options *options, const struct store_events *events, void *data,
-	       struct store **ret_store, struct store_refusal *ret_refusal);
+	       struct store **ret_store, struct error *ret_error);
 
 /*
  * Read everything, once, before store_start: the sessions, the tree's rows
@@ -203,14 +195,13 @@ struct store_loader {
 	void (*begin)(size_t row_count, void *data); /* of the tree */
 	int (*row)(const struct tree_row *row, void *data);
 	int (*session)(session_id_t id, int32_t timeout_ms, void *data);
-	int (*tree_done)(zxid_t zxid, uint64_t digest, struct store_refusal *refusal, void *data);
-	int (*txn)(zxid_t zxid, struct bytes txn, bool committed, struct store_refusal *refusal,
-		   void *data);
-	int (*history)(zxid_t zxid, struct bytes txn, struct store_refusal *refusal, void *data);
+	int (*tree_done)(zxid_t zxid, uint64_t digest, struct error *why, void *data);
+	int (*txn)(zxid_t zxid, struct bytes txn, bool committed, struct error *why, void *data);
+	int (*history)(zxid_t zxid, struct bytes txn, struct error *why, void *data);
 	size_t history_size_max;
 };
 int store_load(struct store *store, const struct store_loader *loader, void *data,
-	       struct store_refusal *ret_refusal);
+	       struct error *ret_error);
 
 /*
  * Read it all again, as store_load did, with what is known to be committed by
@@ -219,7 +210,7 @@ int store_load(struct store *store, const struct store_loader *loader, void *dat
  * on this thread.
  */
 int store_reload(struct store *store, const struct store_loader *loader, void *data,
-		 struct store_refusal *ret_refusal);
+		 struct error *ret_error);
 
 /*
  * Whether nothing is in hand, nothing is left to be told or removed, and no
@@ -409,7 +400,7 @@ void store_abort_generation(struct store *store);
  */
 struct store_snapshot;
 int store_open_snapshot(struct store *store, zxid_t *ret_zxid, struct store_snapshot **ret_snapshot,
-			struct store_refusal *ret_refusal);
+			struct error *ret_error);
 
 /*
  * The stream's next piece, valid until the next call. STORE_SNAPSHOT_WAIT: it
@@ -419,11 +410,11 @@ int store_open_snapshot(struct store *store, zxid_t *ret_zxid, struct store_snap
  */
 enum { STORE_SNAPSHOT_WAIT, STORE_SNAPSHOT_PIECE, STORE_SNAPSHOT_END };
 int store_snapshot_read(struct store_snapshot *snapshot, struct bytes *ret_piece,
-			struct store_refusal *ret_refusal);
+			struct error *ret_error);
 
 /* The same on another thread than the loop's, which then is the only one to read: it waits. */
 int store_snapshot_wait(struct store_snapshot *snapshot, struct bytes *ret_piece,
-			struct store_refusal *ret_refusal);
+			struct error *ret_error);
 /* Nobody will read on: who waits gets -ECANCELED. On any thread. */
 void store_cancel_snapshot(struct store_snapshot *snapshot);
 uint64_t store_snapshot_digest(const struct store_snapshot *snapshot);
@@ -449,6 +440,6 @@ struct store_log_reader {
 	int (*txn)(zxid_t zxid, struct bytes txn, void *data);
 };
 int store_read_log(const char *file, const struct store_log_reader *reader, void *data,
-		   struct store_refusal *ret_refusal);
+		   struct error *ret_error);
 
 #endif

@@ -24,7 +24,7 @@ enum {
 struct backup {
 	struct store_reader from;
 	struct store_dir to;
-	struct store_refusal *ret_refusal;
+	struct error *ret_error;
 
 	/* the copy of the log */
 	struct store_segment segment;
@@ -67,8 +67,8 @@ static int copy_tree(struct backup *backup)
 	if (code == SQLITE_OK)
 		code = run_copy(to, from);
 	if (code != SQLITE_OK)
-		error = store_refuse(backup->ret_refusal, -EIO, "%s can't be copied to %s: %s",
-				     from->path, path, sqlite3_errstr(code));
+		error = error_set(backup->ret_error, -EIO, "%s can't be copied to %s: %s",
+				  from->path, path, sqlite3_errstr(code));
 	/* All its statements have ended. */
 	(void)sqlite3_close(to);
 	free(path);
@@ -81,13 +81,13 @@ static int begin_log(struct backup *backup, const struct store_log_row *row)
 {
 	char *made = store_dir_new_log(&backup->to, GENERATION, "now");
 	char *path = store_dir_log(&backup->to, GENERATION, row->first_zxid);
-	int error = store_segment_make(&backup->to, made, backup->ret_refusal);
+	int error = store_segment_make(&backup->to, made, backup->ret_error);
 
 	if (!error)
-		error = store_segment_name(&backup->to, made, path, backup->ret_refusal);
+		error = store_segment_name(&backup->to, made, path, backup->ret_error);
 	if (!error)
 		error = store_segment_open(&backup->segment, &backup->to, path, NULL,
-					   backup->ret_refusal);
+					   backup->ret_error);
 	backup->first_zxid = row->first_zxid;
 	backup->base_zxid = row->previous_zxid;
 	free(made);
@@ -101,10 +101,10 @@ static int write_row(struct backup *backup)
 		return 0;
 	backup->has_row = false;
 	backup->last_zxid = backup->batch.last_zxid;
-	return store_segment_write(&backup->segment, &backup->batch, backup->ret_refusal);
+	return store_segment_write(&backup->segment, &backup->batch, backup->ret_error);
 }
 
-static int copy_row(const struct store_log_row *row, void *data, struct store_refusal *ret_refusal)
+static int copy_row(const struct store_log_row *row, void *data, struct error *ret_error)
 {
 	struct backup *backup = data;
 	int error = write_row(backup);
@@ -117,7 +117,7 @@ static int copy_row(const struct store_log_row *row, void *data, struct store_re
 	return error;
 }
 
-static int copy_txn(zxid_t zxid, struct bytes txn, void *data, struct store_refusal *ret_refusal)
+static int copy_txn(zxid_t zxid, struct bytes txn, void *data, struct error *ret_error)
 {
 	struct backup *backup = data;
 
@@ -129,11 +129,11 @@ static int copy_txn(zxid_t zxid, struct bytes txn, void *data, struct store_refu
 static int empty_wal(struct backup *backup, const char *path)
 {
 	struct store_db db;
-	int error = store_db_open(&db, NULL, path, backup->ret_refusal);
+	int error = store_db_open(&db, NULL, path, backup->ret_error);
 
 	if (error)
 		return error;
-	error = store_db_checkpoint(&db, SQLITE_CHECKPOINT_TRUNCATE, backup->ret_refusal);
+	error = store_db_checkpoint(&db, SQLITE_CHECKPOINT_TRUNCATE, backup->ret_error);
 	store_db_close(&db);
 	return error;
 }
@@ -144,8 +144,7 @@ static int copy_log(struct backup *backup)
 	int error;
 
 	store_batch_init(&backup->batch);
-	error = store_reader_read_log(&backup->from, copy_row, copy_txn, backup,
-				      backup->ret_refusal);
+	error = store_reader_read_log(&backup->from, copy_row, copy_txn, backup, backup->ret_error);
 	if (!error)
 		error = write_row(backup);
 	store_segment_close(&backup->segment);
@@ -177,13 +176,13 @@ static int write_state(struct backup *backup)
 		.log_ends = 1,
 	};
 
-	return store_state_make(&backup->to, &row, backup->ret_refusal);
+	return store_state_make(&backup->to, &row, backup->ret_error);
 }
 
 static int copy_all(struct backup *backup, const char *directory)
 {
 	const struct store_options options = {.data_dir = directory, .myid = STORE_MYID_NONE};
-	int error = store_dir_open(&backup->to, &options, backup->ret_refusal);
+	int error = store_dir_open(&backup->to, &options, backup->ret_error);
 
 	backup->base_zxid = backup->from.tree.head.zxid;
 	backup->last_zxid = backup->from.tree.head.zxid;
@@ -212,16 +211,16 @@ static int read_copy(struct backup *backup, const char *directory, size_t *ret_c
 	const struct store_options options = {.data_dir = directory, .myid = STORE_MYID_NONE};
 	struct store *store;
 	int error =
-		store_open(&options, &(struct store_events){0}, NULL, &store, backup->ret_refusal);
+		store_open(&options, &(struct store_events){0}, NULL, &store, backup->ret_error);
 
 	if (error)
 		return error;
 	*ret_count = 0;
-	error = store_load(store, &loader, ret_count, backup->ret_refusal);
+	error = store_load(store, &loader, ret_count, backup->ret_error);
 	if (!error && store_state(store)->logged_zxid != backup->last_zxid)
-		error = store_refuse(backup->ret_refusal, -EIO,
-				     "the copy in %s does not end at zxid 0x%" PRIx64, directory,
-				     (uint64_t)backup->last_zxid);
+		error = error_set(backup->ret_error, -EIO,
+				  "the copy in %s does not end at zxid 0x%" PRIx64, directory,
+				  (uint64_t)backup->last_zxid);
 	store_close(store);
 	return error;
 }
@@ -229,32 +228,32 @@ static int read_copy(struct backup *backup, const char *directory, size_t *ret_c
 /* ---- the directory ---- */
 
 /* Refuses another server's data, or a copy, of zkfsd or of Apache's server. */
-static int check_free(const char *directory, struct store_refusal *ret_refusal)
+static int check_free(const char *directory, struct error *ret_error)
 {
 	DIR *stream = opendir(directory);
 	struct dirent *entry;
 	int error = 0;
 
 	if (!stream)
-		return store_refuse(ret_refusal, -errno, "%s: %s", directory, strerror(errno));
+		return error_set(ret_error, -errno, "%s: %s", directory, strerror(errno));
 	while (!error && (entry = readdir(stream)))
 		if (strncmp(entry->d_name, "zkfs-", 5) == 0 ||
 		    strncmp(entry->d_name, "version-", 8) == 0)
-			error = store_refuse(ret_refusal, -EEXIST, "%s holds data already: %s",
-					     directory, entry->d_name);
+			error = error_set(ret_error, -EEXIST, "%s holds data already: %s",
+					  directory, entry->d_name);
 	(void)closedir(stream); /* it was only read */
 	return error;
 }
 
-static int publish(const char *staging, const char *directory, struct store_refusal *ret_refusal)
+static int publish(const char *staging, const char *directory, struct error *ret_error)
 {
 	char *from = data_dir_databases(staging);
 	char *to = data_dir_databases(directory);
 	int error = data_dir_rename(from, to);
 
 	if (error)
-		(void)store_refuse(ret_refusal, error, "%s can't be renamed to %s: %s", from, to,
-				   strerror(-error));
+		(void)error_set(ret_error, error, "%s can't be renamed to %s: %s", from, to,
+				strerror(-error));
 	free(from);
 	free(to);
 	return error;
@@ -267,11 +266,11 @@ static int make_copy(struct backup *backup, const char *directory, size_t *ret_z
 	int error = data_dir_lock_new(staging, &lock_fd);
 
 	if (error == -EWOULDBLOCK)
-		(void)store_refuse(backup->ret_refusal, error,
-				   "another backup is being written to %s", directory);
+		(void)error_set(backup->ret_error, error, "another backup is being written to %s",
+				directory);
 	else if (error)
-		(void)store_refuse(backup->ret_refusal, error, "%s can't be made: %s", staging,
-				   strerror(-error));
+		(void)error_set(backup->ret_error, error, "%s can't be made: %s", staging,
+				strerror(-error));
 	if (error)
 		goto out;
 	data_dir_remove_databases(staging);
@@ -279,7 +278,7 @@ static int make_copy(struct backup *backup, const char *directory, size_t *ret_z
 	if (!error)
 		error = read_copy(backup, staging, ret_znode_count);
 	if (!error)
-		error = publish(staging, directory, backup->ret_refusal);
+		error = publish(staging, directory, backup->ret_error);
 	data_dir_remove_databases(staging);
 	(void)rmdir(staging); /* the next backup uses one that stays */
 	(void)close(lock_fd); /* it was only locked */
@@ -294,9 +293,9 @@ static int copy_to(struct backup *backup, const char *directory, size_t *ret_zno
 	int error = data_dir_make(directory);
 
 	if (error)
-		return store_refuse(backup->ret_refusal, error, "%s can't be made: %s", directory,
-				    strerror(-error));
-	error = check_free(directory, backup->ret_refusal);
+		return error_set(backup->ret_error, error, "%s can't be made: %s", directory,
+				 strerror(-error));
+	error = check_free(directory, backup->ret_error);
 	if (!error)
 		error = make_copy(backup, directory, ret_znode_count);
 	if (error && !was_there)
@@ -305,19 +304,19 @@ static int copy_to(struct backup *backup, const char *directory, size_t *ret_zno
 }
 
 int store_backup(const char *data_dir, const char *log_dir, const char *to,
-		 struct store_backup_summary *ret_summary, struct store_refusal *ret_refusal)
+		 struct store_backup_summary *ret_summary, struct error *ret_error)
 {
 	char *data = data_dir_databases(data_dir);
 	char *log = data_dir_databases(log_dir);
-	struct backup backup = {.ret_refusal = ret_refusal};
+	struct backup backup = {.ret_error = ret_error};
 	int error = store_reader_open(&backup.from, &(struct store_files){.data = data, .log = log},
-				      ret_refusal);
+				      ret_error);
 
 	if (!error && store_reader_is_empty_member(&backup.from))
-		error = store_refuse(ret_refusal, -ENOENT,
-				     "there is no data to copy: the server of %s has not received "
-				     "any from its ensemble yet",
-				     data_dir);
+		error = error_set(ret_error, -ENOENT,
+				  "there is no data to copy: the server of %s has not received "
+				  "any from its ensemble yet",
+				  data_dir);
 	if (!error)
 		error = copy_to(&backup, to, &ret_summary->znode_count);
 	ret_summary->tree_zxid = backup.from.tree.head.zxid;

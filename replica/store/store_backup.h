@@ -23,6 +23,6 @@ struct store_backup_summary {
  * the copy is durable, and was read again; otherwise there is none.
  */
 int store_backup(const char *data_dir, const char *log_dir, const char *to,
-		 struct store_backup_summary *ret_summary, struct store_refusal *ret_refusal);
+		 struct store_backup_summary *ret_summary, struct error *ret_error);
 
 #endif

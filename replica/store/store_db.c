@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <libdeflate.h>
 #include <libgen.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -33,17 +32,6 @@ void store_tune_memory(void)
 	(void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0); /* can't fail before the first use */
 }
 
-int store_refuse(struct store_refusal *ret_refusal, int error, const char *format, ...)
-{
-	va_list args;
-
-	ASSERT(error < 0);
-	va_start(args, format);
-	vsnprintf(ret_refusal->text, sizeof(ret_refusal->text), format, args);
-	va_end(args);
-	return error;
-}
-
 static int errno_of(int code)
 {
 	switch (code & 0xff) {
@@ -63,37 +51,35 @@ static int errno_of(int code)
 	}
 }
 
-static int refuse_locked(const struct store_db *db, struct store_refusal *ret_refusal)
+static int refuse_locked(const struct store_db *db, struct error *ret_error)
 {
 	char *holder = others_lock_holder(db->path);
-	int error = store_refuse(ret_refusal, -EAGAIN, "%s is locked by %s", db->path,
-				 holder ? holder : "another program");
+	int error = error_set(ret_error, -EAGAIN, "%s is locked by %s", db->path,
+			      holder ? holder : "another program");
 
 	free(holder);
 	return error;
 }
 
-int store_db_refuse(const struct store_db *db, struct store_refusal *ret_refusal)
+int store_db_refuse(const struct store_db *db, struct error *ret_error)
 {
 	int error = errno_of(sqlite3_errcode(db->sqlite));
 	int cause = sqlite3_system_errno(db->sqlite);
 	const char *message = sqlite3_errmsg(db->sqlite);
 
 	if (error == -EBADMSG)
-		return store_refuse(ret_refusal, error, "%s is damaged: %s", db->path, message);
+		return error_set(ret_error, error, "%s is damaged: %s", db->path, message);
 	if (error == -EAGAIN)
-		return refuse_locked(db, ret_refusal);
+		return refuse_locked(db, ret_error);
 	if (error == -ENOSPC || cause == ENOSPC || cause == EDQUOT)
-		return store_refuse(ret_refusal, -ENOSPC, "%s: no space left on the disk",
-				    db->path);
+		return error_set(ret_error, -ENOSPC, "%s: no space left on the disk", db->path);
 	if (cause)
-		return store_refuse(ret_refusal, error, "%s: %s (%s)", db->path, message,
-				    strerror(cause));
-	return store_refuse(ret_refusal, error, "%s: %s", db->path, message);
+		return error_set(ret_error, error, "%s: %s (%s)", db->path, message,
+				 strerror(cause));
+	return error_set(ret_error, error, "%s: %s", db->path, message);
 }
 
-int store_db_damaged(const struct store_db *db, struct store_refusal *ret_refusal,
-		     const char *format, ...)
+int store_db_damaged(const struct store_db *db, struct error *ret_error, const char *format, ...)
 {
 	char what[256];
 	va_list args;
@@ -101,7 +87,7 @@ int store_db_damaged(const struct store_db *db, struct store_refusal *ret_refusa
 	va_start(args, format);
 	vsnprintf(what, sizeof(what), format, args);
 	va_end(args);
-	return store_refuse(ret_refusal, -EBADMSG, "%s is damaged: %s", db->path, what);
+	return error_set(ret_error, -EBADMSG, "%s is damaged: %s", db->path, what);
 }
 
 /* ---- waiting for others ---- */
@@ -151,16 +137,16 @@ static int wait_for_others(void *data, int count)
 
 /* ---- statements ---- */
 
-int store_db_run(struct store_db *db, const char *sql, struct store_refusal *ret_refusal)
+int store_db_run(struct store_db *db, const char *sql, struct error *ret_error)
 {
 	if (sqlite3_exec(db->sqlite, sql, NULL, NULL, NULL) != SQLITE_OK)
-		return store_db_refuse(db, ret_refusal);
+		return store_db_refuse(db, ret_error);
 	tell_end_of_wait(db);
 	return 0;
 }
 
 int store_db_prepare(struct store_db *db, const char *sql, sqlite3_stmt **ret_statement,
-		     struct store_refusal *ret_refusal)
+		     struct error *ret_error)
 {
 	sqlite3_stmt *statement;
 	int code;
@@ -168,19 +154,19 @@ int store_db_prepare(struct store_db *db, const char *sql, sqlite3_stmt **ret_st
 	code = sqlite3_prepare_v3(db->sqlite, sql, -1, SQLITE_PREPARE_PERSISTENT, &statement, NULL);
 	/* Our own statements are right: a table or column that isn't there is damage. */
 	if (code == SQLITE_ERROR)
-		return store_db_damaged(db, ret_refusal, "%s", sqlite3_errmsg(db->sqlite));
+		return store_db_damaged(db, ret_error, "%s", sqlite3_errmsg(db->sqlite));
 	if (code != SQLITE_OK)
-		return store_db_refuse(db, ret_refusal);
+		return store_db_refuse(db, ret_error);
 	*ret_statement = statement;
 	return 0;
 }
 
-int store_db_step(struct store_db *db, sqlite3_stmt *statement, struct store_refusal *ret_refusal)
+int store_db_step(struct store_db *db, sqlite3_stmt *statement, struct error *ret_error)
 {
 	int error = 0;
 
 	if (sqlite3_step(statement) != SQLITE_DONE)
-		error = store_db_refuse(db, ret_refusal);
+		error = store_db_refuse(db, ret_error);
 	else
 		tell_end_of_wait(db);
 	/* The result repeats what step said. */
@@ -189,87 +175,87 @@ int store_db_step(struct store_db *db, sqlite3_stmt *statement, struct store_ref
 }
 
 int store_db_query_number(struct store_db *db, const char *sql, int64_t *ret_number,
-			  struct store_refusal *ret_refusal)
+			  struct error *ret_error)
 {
 	sqlite3_stmt *statement;
 	int error;
 
-	error = store_db_prepare(db, sql, &statement, ret_refusal);
+	error = store_db_prepare(db, sql, &statement, ret_error);
 	if (error)
 		return error;
 	if (sqlite3_step(statement) == SQLITE_ROW)
 		*ret_number = sqlite3_column_int64(statement, 0);
 	else
-		error = store_db_refuse(db, ret_refusal);
+		error = store_db_refuse(db, ret_error);
 	(void)sqlite3_finalize(statement);
 	return error;
 }
 
 /* What a pragma answers must be this text. */
 static int expect_text(struct store_db *db, const char *sql, const char *expected,
-		       struct store_refusal *ret_refusal)
+		       struct error *ret_error)
 {
 	sqlite3_stmt *statement;
 	const char *text;
 	int error;
 
-	error = store_db_prepare(db, sql, &statement, ret_refusal);
+	error = store_db_prepare(db, sql, &statement, ret_error);
 	if (error)
 		return error;
 	if (sqlite3_step(statement) != SQLITE_ROW) {
-		error = store_db_refuse(db, ret_refusal);
+		error = store_db_refuse(db, ret_error);
 	} else {
 		text = (const char *)sqlite3_column_text(statement, 0);
 		if (!text || strcmp(text, expected) != 0)
-			error = store_db_damaged(db, ret_refusal, "%s", text ? text : "no memory");
+			error = store_db_damaged(db, ret_error, "%s", text ? text : "no memory");
 	}
 	/* journal_mode answers first, and fails at its end. */
 	if (!error && sqlite3_step(statement) != SQLITE_DONE)
-		error = store_db_refuse(db, ret_refusal);
+		error = store_db_refuse(db, ret_error);
 	/* The result repeats what step said. */
 	(void)sqlite3_finalize(statement);
 	return error;
 }
 
-int store_db_check(struct store_db *db, struct store_refusal *ret_refusal)
+int store_db_check(struct store_db *db, struct error *ret_error)
 {
-	return expect_text(db, "pragma integrity_check(1)", "ok", ret_refusal);
+	return expect_text(db, "pragma integrity_check(1)", "ok", ret_error);
 }
 
 /*
  * The change begins as a reader. Whoever is then to become a writer gets no lock that
  * another has, and SQLite does not wait for it.
  */
-static int switch_journal(struct store_db *db, const char *mode, struct store_refusal *ret_refusal)
+static int switch_journal(struct store_db *db, const char *mode, struct error *ret_error)
 {
 	char *pragma = mem_printf("pragma journal_mode = %s", mode);
 	int error = -EAGAIN;
 
 	for (int i = 0; error == -EAGAIN && (i == 0 || wait_for_others(db, i - 1)); i++)
-		error = expect_text(db, pragma, mode, ret_refusal);
+		error = expect_text(db, pragma, mode, ret_error);
 	if (!error)
 		tell_end_of_wait(db);
 	free(pragma);
 	return error;
 }
 
-static int check_marks(struct store_db *db, struct store_refusal *ret_refusal)
+static int check_marks(struct store_db *db, struct error *ret_error)
 {
 	int64_t id, format;
 	int error;
 
-	error = store_db_query_number(db, "pragma application_id", &id, ret_refusal);
+	error = store_db_query_number(db, "pragma application_id", &id, ret_error);
 	if (!error && id != STORE_APPLICATION_ID)
-		error = store_db_damaged(db, ret_refusal, "it is no file of zkfsd");
+		error = store_db_damaged(db, ret_error, "it is no file of zkfsd");
 	if (!error)
-		error = store_db_query_number(db, "pragma user_version", &format, ret_refusal);
+		error = store_db_query_number(db, "pragma user_version", &format, ret_error);
 	if (!error && format > STORE_FORMAT)
-		error = store_refuse(ret_refusal, -ENOTSUP,
-				     "%s is of format %lld, this zkfsd knows %d only: "
-				     "it was written by a newer one",
-				     db->path, (long long)format, STORE_FORMAT);
+		error = error_set(ret_error, -ENOTSUP,
+				  "%s is of format %lld, this zkfsd knows %d only: "
+				  "it was written by a newer one",
+				  db->path, (long long)format, STORE_FORMAT);
 	if (!error && format < STORE_FORMAT)
-		error = store_db_damaged(db, ret_refusal, "it has no format");
+		error = store_db_damaged(db, ret_error, "it has no format");
 	return error;
 }
 
@@ -305,7 +291,7 @@ static char *immutable_uri(const char *path)
 }
 
 static int connect_to(struct store_db *db, const char *vfs, const char *path, int flags,
-		      struct store_refusal *ret_refusal)
+		      struct error *ret_error)
 {
 	char *uri = flags & SQLITE_OPEN_READONLY && is_immutable(path) ? immutable_uri(path) : NULL;
 	int code;
@@ -315,70 +301,68 @@ static int connect_to(struct store_db *db, const char *vfs, const char *path, in
 	code = sqlite3_open_v2(uri ? uri : path, &db->sqlite, flags, vfs);
 	free(uri);
 	if (code != SQLITE_OK)
-		return store_db_refuse(db, ret_refusal);
+		return store_db_refuse(db, ret_error);
 	/* This can't fail on an open connection. */
 	(void)sqlite3_busy_handler(db->sqlite, wait_for_others, db);
 	return 0;
 }
 
 static int open_with(struct store_db *db, const char *vfs, const char *path, int flags,
-		     struct store_refusal *ret_refusal)
+		     struct error *ret_error)
 {
 	int error;
 	int on;
 
 	*db = (struct store_db){0};
-	error = connect_to(db, vfs, path, flags, ret_refusal);
+	error = connect_to(db, vfs, path, flags, ret_error);
 	/* This can't fail on an open connection. */
 	if (!error)
 		(void)sqlite3_db_config(db->sqlite, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, &on);
 	if (!error)
 		error = store_db_run(db, "pragma synchronous = full; pragma wal_autocheckpoint = 0",
-				     ret_refusal);
+				     ret_error);
 	if (!error)
-		error = check_marks(db, ret_refusal);
+		error = check_marks(db, ret_error);
 	/* Somebody may have changed it while no server ran. */
 	if (!error && (flags & SQLITE_OPEN_READWRITE))
-		error = switch_journal(db, "wal", ret_refusal);
+		error = switch_journal(db, "wal", ret_error);
 	if (error)
 		store_db_close(db);
 	return error;
 }
 
-int store_db_open(struct store_db *db, const char *vfs, const char *path,
-		  struct store_refusal *ret_refusal)
+int store_db_open(struct store_db *db, const char *vfs, const char *path, struct error *ret_error)
 {
-	return open_with(db, vfs, path, SQLITE_OPEN_READWRITE, ret_refusal);
+	return open_with(db, vfs, path, SQLITE_OPEN_READWRITE, ret_error);
 }
 
-int store_db_open_read_only(struct store_db *db, const char *path,
-			    struct store_refusal *ret_refusal)
+int store_db_open_read_only(struct store_db *db, const char *path, struct error *ret_error)
 {
-	return open_with(db, NULL, path, SQLITE_OPEN_READONLY, ret_refusal);
+	return open_with(db, NULL, path, SQLITE_OPEN_READONLY, ret_error);
 }
 
 int store_db_open_to_fill(struct store_db *db, const char *vfs, const char *path,
-			  struct store_refusal *ret_refusal)
+			  struct error *ret_error)
 {
-	int error = open_with(db, vfs, path, SQLITE_OPEN_READWRITE, ret_refusal);
+	int error = open_with(db, vfs, path, SQLITE_OPEN_READWRITE, ret_error);
 
 	if (error)
 		return error;
 	error = store_db_run(db, "pragma synchronous = off; pragma locking_mode = exclusive",
-			     ret_refusal);
+			     ret_error);
 	if (!error)
-		error = switch_journal(db, "off", ret_refusal);
+		error = switch_journal(db, "off", ret_error);
 	if (error)
 		store_db_close(db);
 	return error;
 }
 
-int store_db_end_filling(struct store_db *db, struct store_refusal *ret_refusal)
+int store_db_end_filling(struct store_db *db, struct error *ret_error)
 {
-	int error = store_db_run(db, "pragma synchronous = full", ret_refusal);
+	int error = store_db_run(db, "pragma synchronous = full", ret_error);
 
 	/* The file's header changes, and its sync is that of all pages before. */
-	return error ? error : switch_journal(db, "wal", ret_refusal);
+	return error ? error : switch_journal(db, "wal", ret_error);
 }
 
 void store_db_keep_writing(struct store_db *db)
@@ -387,10 +371,10 @@ void store_db_keep_writing(struct store_db *db)
 		db->writer = store_writer_new(db->sqlite);
 }
 
-int store_db_begin_writing(struct store_db *db, struct store_refusal *ret_refusal)
+int store_db_begin_writing(struct store_db *db, struct error *ret_error)
 {
 	store_db_keep_writing(db);
-	return store_db_run(db, "begin immediate; commit", ret_refusal);
+	return store_db_run(db, "begin immediate; commit", ret_error);
 }
 
 void store_db_close(struct store_db *db)
@@ -407,7 +391,7 @@ void store_db_close(struct store_db *db)
 }
 
 /* A journal that stayed beside a new database would be rolled back into it. */
-static int remove_remains(const char *vfs, const char *path, struct store_refusal *ret_refusal)
+static int remove_remains(const char *vfs, const char *path, struct error *ret_error)
 {
 	static const char *const suffixes[] = {"", "-journal", "-wal", "-shm"};
 	sqlite3_vfs *files = sqlite3_vfs_find(vfs);
@@ -418,40 +402,39 @@ static int remove_remains(const char *vfs, const char *path, struct store_refusa
 
 		free(name);
 		if (code != SQLITE_OK && code != SQLITE_IOERR_DELETE_NOENT)
-			return store_refuse(ret_refusal, -EIO, "%s%s can't be removed", path,
-					    suffixes[i]);
+			return error_set(ret_error, -EIO, "%s%s can't be removed", path,
+					 suffixes[i]);
 	}
 	return 0;
 }
 
 int store_db_make(const char *vfs, const char *path, int page_size, const char *schema,
-		  struct store_refusal *ret_refusal)
+		  struct error *ret_error)
 {
 	struct store_db db = {0};
 	char *marks;
 	int error;
 
-	error = remove_remains(vfs, path, ret_refusal);
+	error = remove_remains(vfs, path, ret_error);
 	if (error)
 		return error;
 	marks = mem_printf("pragma page_size = %d; pragma synchronous = full; begin; "
 			   "pragma application_id = %d; pragma user_version = %d; %s; commit",
 			   page_size, STORE_APPLICATION_ID, STORE_FORMAT, schema);
-	error = connect_to(&db, vfs, path, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE, ret_refusal);
+	error = connect_to(&db, vfs, path, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE, ret_error);
 	if (!error)
-		error = store_db_run(&db, marks, ret_refusal);
+		error = store_db_run(&db, marks, ret_error);
 	if (!error)
-		error = switch_journal(&db, "wal", ret_refusal);
+		error = switch_journal(&db, "wal", ret_error);
 	store_db_close(&db);
 	free(marks);
 	return error;
 }
 
-int store_db_rename(const char *from, const char *to, int directory_fd,
-		    struct store_refusal *ret_refusal)
+int store_db_rename(const char *from, const char *to, int directory_fd, struct error *ret_error)
 {
 	if (rename(from, to) != 0 || fsync(directory_fd) != 0)
-		return store_refuse(ret_refusal, -errno, "%s: %s", to, strerror(errno));
+		return error_set(ret_error, -errno, "%s: %s", to, strerror(errno));
 	return 0;
 }
 
@@ -473,27 +456,27 @@ static int try_to_empty_wal(struct store_db *db)
 	return code;
 }
 
-int store_db_checkpoint(struct store_db *db, int mode, struct store_refusal *ret_refusal)
+int store_db_checkpoint(struct store_db *db, int mode, struct error *ret_error)
 {
 	int error = 0;
 	int code;
 
 	if (mode == SQLITE_CHECKPOINT_PASSIVE) {
 		code = sqlite3_wal_checkpoint_v2(db->sqlite, NULL, mode, NULL, NULL);
-		return code == SQLITE_OK || is_busy(code) ? 0 : store_db_refuse(db, ret_refusal);
+		return code == SQLITE_OK || is_busy(code) ? 0 : store_db_refuse(db, ret_error);
 	}
 	ASSERT(mode == SQLITE_CHECKPOINT_TRUNCATE);
-	error = store_db_begin_writing(db, ret_refusal);
+	error = store_db_begin_writing(db, ret_error);
 	if (error)
 		return error;
 	code = try_to_empty_wal(db);
 	if (is_busy(code))
-		return store_db_seal(db, ret_refusal);
-	return code == SQLITE_OK ? 0 : store_db_refuse(db, ret_refusal);
+		return store_db_seal(db, ret_error);
+	return code == SQLITE_OK ? 0 : store_db_refuse(db, ret_error);
 }
 
 /* Only a checkpoint tells, and there may be one of somebody else's, which takes its time. */
-static int count_frames(struct store_db *db, int *ret_count, struct store_refusal *ret_refusal)
+static int count_frames(struct store_db *db, int *ret_count, struct error *ret_error)
 {
 	int code = SQLITE_BUSY;
 
@@ -501,13 +484,13 @@ static int count_frames(struct store_db *db, int *ret_count, struct store_refusa
 		code = sqlite3_wal_checkpoint_v2(db->sqlite, NULL, SQLITE_CHECKPOINT_PASSIVE,
 						 ret_count, NULL);
 	if (code != SQLITE_OK)
-		return store_db_refuse(db, ret_refusal);
+		return store_db_refuse(db, ret_error);
 	tell_end_of_wait(db);
 	return 0;
 }
 
 /* As the database's writer, so that nobody adds to it. */
-static int cut_wal(struct store_db *db, int64_t size, struct store_refusal *ret_refusal)
+static int cut_wal(struct store_db *db, int64_t size, struct error *ret_error)
 {
 	sqlite3_file *file = NULL;
 	sqlite3_int64 found;
@@ -521,33 +504,33 @@ static int cut_wal(struct store_db *db, int64_t size, struct store_refusal *ret_
 	if (code == SQLITE_OK && found > size)
 		code = file->pMethods->xSync(file, SQLITE_SYNC_NORMAL);
 	if (code != SQLITE_OK)
-		return store_refuse(ret_refusal, -EIO, "%s-wal can't be cut", db->path);
+		return error_set(ret_error, -EIO, "%s-wal can't be cut", db->path);
 	return 0;
 }
 
-int store_db_seal(struct store_db *db, struct store_refusal *ret_refusal)
+int store_db_seal(struct store_db *db, struct error *ret_error)
 {
 	int64_t page_size;
 	int count;
 	int error;
 
-	error = store_db_begin_writing(db, ret_refusal);
+	error = store_db_begin_writing(db, ret_error);
 	/* Setting the version writes the first page, also when the value is the same. */
 	if (!error) {
 		char *commit = mem_printf("pragma user_version = %d", STORE_FORMAT);
 
-		error = store_db_run(db, commit, ret_refusal);
+		error = store_db_run(db, commit, ret_error);
 		free(commit);
 	}
 	if (!error)
-		error = store_db_query_number(db, "pragma page_size", &page_size, ret_refusal);
+		error = store_db_query_number(db, "pragma page_size", &page_size, ret_error);
 	if (!error)
-		error = count_frames(db, &count, ret_refusal);
+		error = count_frames(db, &count, ret_error);
 	if (error)
 		return error;
 	return cut_wal(db,
 		       STORE_WAL_HEADER_SIZE + count * (STORE_WAL_FRAME_HEADER_SIZE + page_size),
-		       ret_refusal);
+		       ret_error);
 }
 
 void store_bind_bytes(sqlite3_stmt *statement, int index, struct bytes bytes)

@@ -20,7 +20,7 @@
  * Writers need one only at their first write (store_writer.h).
  *
  * A connection is used by one thread at a time, and stays where it is while it is
- * open. Functions return 0, or a negative errno with the sentence in ret_refusal
+ * open. Functions return 0, or a negative errno with the sentence in ret_error
  * (store.h lists them); -EAGAIN: another program has locked it, and waiting was
  * given up.
  */
@@ -42,52 +42,49 @@ enum { STORE_APPLICATION_ID = 0x7a6b6673 };
  * directory is not synced: the caller renames it to its name and does.
  */
 int store_db_make(const char *vfs, const char *path, int page_size, const char *schema,
-		  struct store_refusal *ret_refusal);
+		  struct error *ret_error);
 
 /*
  * Give a database that was just made its name, durably; directory_fd is where both
  * are. Whoever opened it by the old name keeps a WAL of that name, which stays.
  */
-int store_db_rename(const char *from, const char *to, int directory_fd,
-		    struct store_refusal *ret_refusal);
+int store_db_rename(const char *from, const char *to, int directory_fd, struct error *ret_error);
 
 /* Open one that is there. What it is and its format are checked. */
-int store_db_open(struct store_db *db, const char *vfs, const char *path,
-		  struct store_refusal *ret_refusal);
+int store_db_open(struct store_db *db, const char *vfs, const char *path, struct error *ret_error);
 /* Open it to read alone, whatever its journal mode is. */
-int store_db_open_read_only(struct store_db *db, const char *path,
-			    struct store_refusal *ret_refusal);
+int store_db_open_read_only(struct store_db *db, const char *path, struct error *ret_error);
 /*
  * Open a database that doesn't count before it is whole. Nobody else gets into it, each page is
  * written once, and nothing is durable before store_db_end_filling. That leaves it as all others
  * are; it is closed next.
  */
 int store_db_open_to_fill(struct store_db *db, const char *vfs, const char *path,
-			  struct store_refusal *ret_refusal);
-int store_db_end_filling(struct store_db *db, struct store_refusal *ret_refusal);
+			  struct error *ret_error);
+int store_db_end_filling(struct store_db *db, struct error *ret_error);
 /* This connection is the database's only writer from its first write on. */
 void store_db_keep_writing(struct store_db *db);
 /* Take the write lock now, and keep it. */
-int store_db_begin_writing(struct store_db *db, struct store_refusal *ret_refusal);
+int store_db_begin_writing(struct store_db *db, struct error *ret_error);
 /* All statements must be finalized. The WAL stays as it is. */
 void store_db_close(struct store_db *db);
 
 /* What SQLite just returned, as a sentence; never 0. */
-int store_db_refuse(const struct store_db *db, struct store_refusal *ret_refusal);
+int store_db_refuse(const struct store_db *db, struct error *ret_error);
 /* The database holds what can't be there; -EBADMSG. */
-int store_db_damaged(const struct store_db *db, struct store_refusal *ret_refusal,
-		     const char *format, ...) __attribute__((format(printf, 3, 4)));
+int store_db_damaged(const struct store_db *db, struct error *ret_error, const char *format, ...)
+	__attribute__((format(printf, 3, 4)));
 
-int store_db_run(struct store_db *db, const char *sql, struct store_refusal *ret_refusal);
+int store_db_run(struct store_db *db, const char *sql, struct error *ret_error);
 int store_db_prepare(struct store_db *db, const char *sql, sqlite3_stmt **ret_statement,
-		     struct store_refusal *ret_refusal);
+		     struct error *ret_error);
 
 /* The first column of the first row. */
 int store_db_query_number(struct store_db *db, const char *sql, int64_t *ret_number,
-			  struct store_refusal *ret_refusal);
+			  struct error *ret_error);
 
 /* The structure of all pages (PRAGMA integrity_check): lost rows leave traces in it. */
-int store_db_check(struct store_db *db, struct store_refusal *ret_refusal);
+int store_db_check(struct store_db *db, struct error *ret_error);
 
 /*
  * Copy the WAL into the database, so that the next commit begins the WAL anew.
@@ -95,17 +92,17 @@ int store_db_check(struct store_db *db, struct store_refusal *ret_refusal);
  * is then left to the next time. SQLITE_CHECKPOINT_TRUNCATE, which is for the
  * database's writer, does store_db_seal instead.
  */
-int store_db_checkpoint(struct store_db *db, int mode, struct store_refusal *ret_refusal);
+int store_db_checkpoint(struct store_db *db, int mode, struct error *ret_error);
 
 /*
  * For a WAL that can't be emptied: what lies behind its last commit, as a crash
  * may leave it, is cut off; and a commit that changes nothing follows those before,
  * so that damage to one of them is never taken for a torn last one (store_wal.h).
  */
-int store_db_seal(struct store_db *db, struct store_refusal *ret_refusal);
+int store_db_seal(struct store_db *db, struct error *ret_error);
 
 /* Run a statement that gives no row, and reset it. */
-int store_db_step(struct store_db *db, sqlite3_stmt *statement, struct store_refusal *ret_refusal);
+int store_db_step(struct store_db *db, sqlite3_stmt *statement, struct error *ret_error);
 
 /* Null stays null, empty stays empty. Valid until the statement moves on. */
 void store_bind_bytes(sqlite3_stmt *statement, int index, struct bytes bytes);

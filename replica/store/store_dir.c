@@ -30,9 +30,9 @@ enum {
 	SILENT_WAIT_MS = 1000,
 };
 
-static int refuse_errno(struct store_refusal *ret_refusal, const char *path)
+static int refuse_errno(struct error *ret_error, const char *path)
 {
-	return store_refuse(ret_refusal, -errno, "%s: %s", path, strerror(errno));
+	return error_set(ret_error, -errno, "%s: %s", path, strerror(errno));
 }
 
 /* ---- names ---- */
@@ -115,25 +115,25 @@ bool store_dir_has(const char *path)
 /* ---- opening ---- */
 
 /* A directory entry is durable when its directory was synced. */
-static int sync_parent(const char *path, struct store_refusal *ret_refusal)
+static int sync_parent(const char *path, struct error *ret_error)
 {
 	char *copy = mem_strdup(path);
 	int fd = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	int error = 0;
 
 	if (fd < 0 || fsync(fd) != 0)
-		error = refuse_errno(ret_refusal, path);
+		error = refuse_errno(ret_error, path);
 	if (fd >= 0)
 		close(fd);
 	free(copy);
 	return error;
 }
 
-static int make_directory(const char *path, struct store_refusal *ret_refusal)
+static int make_directory(const char *path, struct error *ret_error)
 {
 	if (mkdir(path, DIRECTORY_MODE) == 0)
-		return sync_parent(path, ret_refusal);
-	return errno == EEXIST ? 0 : refuse_errno(ret_refusal, path);
+		return sync_parent(path, ret_error);
+	return errno == EEXIST ? 0 : refuse_errno(ret_error, path);
 }
 
 /* The server of a directory has said where it serves, and takes that back when it begins to end. */
@@ -178,29 +178,28 @@ static bool is_still_at(const char *path, int fd)
 }
 
 static int lock_directory(const struct store_dir *dir, const char *path, int *ret_fd,
-			  struct store_refusal *ret_refusal)
+			  struct error *ret_error)
 {
 	int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	int error;
 
 	if (fd < 0)
-		return refuse_errno(ret_refusal, path);
+		return refuse_errno(ret_error, path);
 	/* The sync is for names that a process made which was killed before it synced them. */
 	if (wait_for_lock(dir, path, fd) && is_still_at(path, fd) && fsync(fd) == 0) {
 		*ret_fd = fd;
 		return 0;
 	}
 	if (errno == EWOULDBLOCK)
-		error = store_refuse(ret_refusal, -EBUSY, "%s is served by another zkfsd already",
-				     path);
+		error = error_set(ret_error, -EBUSY, "%s is served by another zkfsd already", path);
 	else
-		error = refuse_errno(ret_refusal, path);
+		error = refuse_errno(ret_error, path);
 	close(fd);
 	return error;
 }
 
 /* A zkfsd of a later format keeps its files in zkfs-2 or so, and leaves ours behind. */
-static int check_no_newer(const char *parent, struct store_refusal *ret_refusal)
+static int check_no_newer(const char *parent, struct error *ret_error)
 {
 	DIR *stream = opendir(parent);
 	struct dirent *entry;
@@ -208,13 +207,12 @@ static int check_no_newer(const char *parent, struct store_refusal *ret_refusal)
 	int error = 0;
 
 	if (!stream)
-		return refuse_errno(ret_refusal, parent);
+		return refuse_errno(ret_error, parent);
 	while (!error && (entry = readdir(stream)))
 		if (sscanf(entry->d_name, "zkfs-%d%n", &format, &size) == 1 &&
 		    entry->d_name[size] == '\0' && format > STORE_FORMAT)
-			error = store_refuse(ret_refusal, -ENOTSUP,
-					     "%s/%s was written by a newer zkfsd", parent,
-					     entry->d_name);
+			error = error_set(ret_error, -ENOTSUP, "%s/%s was written by a newer zkfsd",
+					  parent, entry->d_name);
 	closedir(stream);
 	return error;
 }
@@ -227,18 +225,18 @@ static bool is_same_directory(const char *a, const char *b)
 	       of_a.st_ino == of_b.st_ino;
 }
 
-static int open_data(struct store_dir *dir, const char *parent, struct store_refusal *ret_refusal)
+static int open_data(struct store_dir *dir, const char *parent, struct error *ret_error)
 {
 	char *state;
 	int error;
 
-	error = make_directory(parent, ret_refusal);
+	error = make_directory(parent, ret_error);
 	if (!error)
-		error = check_no_newer(parent, ret_refusal);
+		error = check_no_newer(parent, ret_error);
 	if (!error)
-		error = make_directory(dir->data, ret_refusal);
+		error = make_directory(dir->data, ret_error);
 	if (!error)
-		error = lock_directory(dir, dir->data, &dir->data_fd, ret_refusal);
+		error = lock_directory(dir, dir->data, &dir->data_fd, ret_error);
 	if (error)
 		return error;
 	state = store_dir_state(dir);
@@ -247,46 +245,46 @@ static int open_data(struct store_dir *dir, const char *parent, struct store_ref
 	return 0;
 }
 
-static int lock_log(struct store_dir *dir, struct store_refusal *ret_refusal)
+static int lock_log(struct store_dir *dir, struct error *ret_error)
 {
 	if (!is_same_directory(dir->data, dir->log))
-		return lock_directory(dir, dir->log, &dir->log_fd, ret_refusal);
+		return lock_directory(dir, dir->log, &dir->log_fd, ret_error);
 	dir->log_fd = dir->data_fd;
 	return 0;
 }
 
-int store_dir_make_log(struct store_dir *dir, struct store_refusal *ret_refusal)
+int store_dir_make_log(struct store_dir *dir, struct error *ret_error)
 {
 	char *parent = mem_dup(dir->log, (size_t)(strrchr(dir->log, '/') - dir->log));
-	int error = make_directory(parent, ret_refusal);
+	int error = make_directory(parent, ret_error);
 
 	if (!error)
-		error = check_no_newer(parent, ret_refusal);
+		error = check_no_newer(parent, ret_error);
 	if (!error)
-		error = make_directory(dir->log, ret_refusal);
+		error = make_directory(dir->log, ret_error);
 	if (!error)
-		error = lock_log(dir, ret_refusal);
+		error = lock_log(dir, ret_error);
 	dir->lacks_log = error != 0;
 	free(parent);
 	return error;
 }
 
 /* An old store whose log's directory isn't there has its disk not mounted, say. */
-static int open_log(struct store_dir *dir, const char *parent, struct store_refusal *ret_refusal)
+static int open_log(struct store_dir *dir, const char *parent, struct error *ret_error)
 {
 	int error;
 
 	if (dir->is_new)
-		return store_dir_make_log(dir, ret_refusal);
+		return store_dir_make_log(dir, ret_error);
 	dir->lacks_log = !store_dir_has(dir->log);
 	if (dir->lacks_log)
 		return 0;
-	error = check_no_newer(parent, ret_refusal);
-	return error ? error : lock_log(dir, ret_refusal);
+	error = check_no_newer(parent, ret_error);
+	return error ? error : lock_log(dir, ret_error);
 }
 
 int store_dir_open(struct store_dir *dir, const struct store_options *options,
-		   struct store_refusal *ret_refusal)
+		   struct error *ret_error)
 {
 	const char *log_dir = options->log_dir ? options->log_dir : options->data_dir;
 	int error;
@@ -294,9 +292,9 @@ int store_dir_open(struct store_dir *dir, const struct store_options *options,
 	*dir = (struct store_dir){.vfs = options->vfs, .data_fd = -1, .log_fd = -1};
 	dir->data = mem_printf("%s/zkfs-%d", options->data_dir, STORE_FORMAT);
 	dir->log = mem_printf("%s/zkfs-%d", log_dir, STORE_FORMAT);
-	error = open_data(dir, options->data_dir, ret_refusal);
+	error = open_data(dir, options->data_dir, ret_error);
 	if (!error)
-		error = open_log(dir, log_dir, ret_refusal);
+		error = open_log(dir, log_dir, ret_error);
 	return error;
 }
 
@@ -315,8 +313,7 @@ void store_dir_close(struct store_dir *dir)
 /* ---- changing ---- */
 
 /* The WAL of one database becomes that of another, if there is one. */
-static int rename_wal(const char *from, const char *to, bool *ret_has_wal,
-		      struct store_refusal *ret_refusal)
+static int rename_wal(const char *from, const char *to, bool *ret_has_wal, struct error *ret_error)
 {
 	char *from_wal = mem_printf("%s-wal", from);
 	char *to_wal = mem_printf("%s-wal", to);
@@ -325,7 +322,7 @@ static int rename_wal(const char *from, const char *to, bool *ret_has_wal,
 	int error = 0;
 
 	if (!has_wal && errno != ENOENT)
-		error = refuse_errno(ret_refusal, to_wal);
+		error = refuse_errno(ret_error, to_wal);
 	free(from_wal);
 	free(to_wal);
 	if (!error)
@@ -334,18 +331,17 @@ static int rename_wal(const char *from, const char *to, bool *ret_has_wal,
 }
 
 static int remove_file(const struct store_dir *dir, const char *path, bool sync,
-		       struct store_refusal *ret_refusal)
+		       struct error *ret_error)
 {
 	sqlite3_vfs *files = sqlite3_vfs_find(dir->vfs);
 	int code = files->xDelete(files, path, sync);
 
 	if (code != SQLITE_OK && code != SQLITE_IOERR_DELETE_NOENT)
-		return store_refuse(ret_refusal, -EIO, "%s can't be removed", path);
+		return error_set(ret_error, -EIO, "%s can't be removed", path);
 	return 0;
 }
 
-static int remove_beside(const struct store_dir *dir, const char *path,
-			 struct store_refusal *ret_refusal)
+static int remove_beside(const struct store_dir *dir, const char *path, struct error *ret_error)
 {
 	static const char *const suffixes[] = {"-wal", "-shm", "-journal"};
 	int error = 0;
@@ -353,7 +349,7 @@ static int remove_beside(const struct store_dir *dir, const char *path,
 	for (size_t i = 0; !error && i < sizeof(suffixes) / sizeof(suffixes[0]); i++) {
 		char *name = mem_printf("%s%s", path, suffixes[i]);
 
-		error = remove_file(dir, name, false, ret_refusal);
+		error = remove_file(dir, name, false, ret_error);
 		free(name);
 	}
 	return error;
@@ -363,22 +359,21 @@ static int remove_beside(const struct store_dir *dir, const char *path,
  * The database first, and for good, then what is beside it: a database without
  * its WAL would look as if it had lost commits.
  */
-int store_dir_remove(const struct store_dir *dir, const char *path,
-		     struct store_refusal *ret_refusal)
+int store_dir_remove(const struct store_dir *dir, const char *path, struct error *ret_error)
 {
-	int error = remove_file(dir, path, true, ret_refusal);
+	int error = remove_file(dir, path, true, ret_error);
 
-	return error ? error : remove_beside(dir, path, ret_refusal);
+	return error ? error : remove_beside(dir, path, ret_error);
 }
 
 int store_dir_remove_but_wal(const struct store_dir *dir, const char *path, const char *kept,
-			     bool *ret_has_wal, struct store_refusal *ret_refusal)
+			     bool *ret_has_wal, struct error *ret_error)
 {
-	int error = remove_file(dir, path, true, ret_refusal);
+	int error = remove_file(dir, path, true, ret_error);
 
 	if (!error)
-		error = rename_wal(path, kept, ret_has_wal, ret_refusal);
-	return error ? error : remove_beside(dir, path, ret_refusal);
+		error = rename_wal(path, kept, ret_has_wal, ret_error);
+	return error ? error : remove_beside(dir, path, ret_error);
 }
 
 /* ---- looking around ---- */
@@ -386,22 +381,22 @@ int store_dir_remove_but_wal(const struct store_dir *dir, const char *path, cons
 /* Visit each name in a directory until one is refused. */
 static int each_name(const struct store_dir *dir, const char *path,
 		     int (*visit)(const struct store_dir *dir, const char *path, const char *name,
-				  void *data, struct store_refusal *ret_refusal),
-		     void *data, struct store_refusal *ret_refusal)
+				  void *data, struct error *ret_error),
+		     void *data, struct error *ret_error)
 {
 	DIR *stream = opendir(path);
 	struct dirent *entry;
 	int error = 0;
 
 	if (!stream)
-		return refuse_errno(ret_refusal, path);
+		return refuse_errno(ret_error, path);
 	errno = 0;
 	while (!error && (entry = readdir(stream))) {
-		error = visit(dir, path, entry->d_name, data, ret_refusal);
+		error = visit(dir, path, entry->d_name, data, ret_error);
 		errno = 0;
 	}
 	if (!error && errno)
-		error = refuse_errno(ret_refusal, path);
+		error = refuse_errno(ret_error, path);
 	closedir(stream);
 	return error;
 }
@@ -413,7 +408,7 @@ struct log_list {
 };
 
 static int list_log(const struct store_dir *dir, const char *path, const char *name, void *data,
-		    struct store_refusal *ret_refusal)
+		    struct error *ret_error)
 {
 	struct log_list *list = data;
 	uint32_t generation;
@@ -435,12 +430,12 @@ static int compare_zxids(const void *a, const void *b)
 }
 
 int store_dir_list_logs(const struct store_dir *dir, uint32_t generation, zxid_t **ret_zxids,
-			size_t *ret_count, struct store_refusal *ret_refusal)
+			size_t *ret_count, struct error *ret_error)
 {
 	struct log_list list = {.generation = generation};
 	int error;
 
-	error = each_name(dir, dir->log, list_log, &list, ret_refusal);
+	error = each_name(dir, dir->log, list_log, &list, ret_error);
 	if (error) {
 		free(list.zxids);
 		return error;
@@ -460,7 +455,7 @@ struct log_range {
 
 /* By the name of the database or of what is beside it: a crash may have left only that. */
 static int remove_log_of_range(const struct store_dir *dir, const char *path, const char *name,
-			       void *data, struct store_refusal *ret_refusal)
+			       void *data, struct error *ret_error)
 {
 	const struct log_range *range = data;
 	char *beside = database_of(name);
@@ -472,7 +467,7 @@ static int remove_log_of_range(const struct store_dir *dir, const char *path, co
 
 	if (parse_log_name(database, &generation, &zxid) && generation == range->generation &&
 	    zxid >= range->min && zxid <= range->max)
-		error = store_dir_remove(dir, file, ret_refusal);
+		error = store_dir_remove(dir, file, ret_error);
 	free(file);
 	free(beside);
 	return error;
@@ -480,13 +475,13 @@ static int remove_log_of_range(const struct store_dir *dir, const char *path, co
 
 /* Synced, so that a segment of the same name never finds beside it what was another's. */
 int store_dir_remove_logs(const struct store_dir *dir, uint32_t generation, zxid_t min, zxid_t max,
-			  struct store_refusal *ret_refusal)
+			  struct error *ret_error)
 {
 	struct log_range range = {.generation = generation, .min = min, .max = max};
-	int error = each_name(dir, dir->log, remove_log_of_range, &range, ret_refusal);
+	int error = each_name(dir, dir->log, remove_log_of_range, &range, ret_error);
 
 	if (!error && fsync(dir->log_fd) != 0)
-		error = refuse_errno(ret_refusal, dir->log);
+		error = refuse_errno(ret_error, dir->log);
 	return error;
 }
 
@@ -517,7 +512,7 @@ static bool is_of_other_generation(const char *name, uint32_t valid)
 }
 
 static int remove_if_void(const struct store_dir *dir, const char *path, const char *name,
-			  void *data, struct store_refusal *ret_refusal)
+			  void *data, struct error *ret_error)
 {
 	const uint32_t *generation = data;
 	char *beside = database_of(name);
@@ -527,26 +522,25 @@ static int remove_if_void(const struct store_dir *dir, const char *path, const c
 	int error = 0;
 
 	if (is_being_made(beside ? beside : name) || is_of_other_generation(name, *generation))
-		error = store_dir_remove(dir, database, ret_refusal);
+		error = store_dir_remove(dir, database, ret_error);
 	else if (is_ours && beside && !store_dir_has(database))
-		error = store_dir_remove(dir, database, ret_refusal);
+		error = store_dir_remove(dir, database, ret_error);
 	free(database);
 	free(beside);
 	return error;
 }
 
-int store_dir_remove_void(const struct store_dir *dir, uint32_t generation,
-			  struct store_refusal *ret_refusal)
+int store_dir_remove_void(const struct store_dir *dir, uint32_t generation, struct error *ret_error)
 {
-	int error = each_name(dir, dir->data, remove_if_void, &generation, ret_refusal);
+	int error = each_name(dir, dir->data, remove_if_void, &generation, ret_error);
 
 	if (!error && dir->log_fd != dir->data_fd)
-		error = each_name(dir, dir->log, remove_if_void, &generation, ret_refusal);
+		error = each_name(dir, dir->log, remove_if_void, &generation, ret_error);
 	return error;
 }
 
 static int remove_if_of_generation(const struct store_dir *dir, const char *path, const char *name,
-				   void *data, struct store_refusal *ret_refusal)
+				   void *data, struct error *ret_error)
 {
 	const uint32_t *generation = data;
 	char *beside = database_of(name);
@@ -555,38 +549,38 @@ static int remove_if_of_generation(const struct store_dir *dir, const char *path
 	int error = 0;
 
 	if (generation_of(name, &found) && found == *generation)
-		error = store_dir_remove(dir, database, ret_refusal);
+		error = store_dir_remove(dir, database, ret_error);
 	free(database);
 	free(beside);
 	return error;
 }
 
 int store_dir_remove_generation(const struct store_dir *dir, uint32_t generation,
-				struct store_refusal *ret_refusal)
+				struct error *ret_error)
 {
-	int error = each_name(dir, dir->data, remove_if_of_generation, &generation, ret_refusal);
+	int error = each_name(dir, dir->data, remove_if_of_generation, &generation, ret_error);
 
 	if (!error && dir->log_fd != dir->data_fd)
-		error = each_name(dir, dir->log, remove_if_of_generation, &generation, ret_refusal);
+		error = each_name(dir, dir->log, remove_if_of_generation, &generation, ret_error);
 	return error;
 }
 
 static int refuse_if_old(const struct store_dir *dir, const char *path, const char *name,
-			 void *data, struct store_refusal *ret_refusal)
+			 void *data, struct error *ret_error)
 {
 	bool is_old = has_prefix(name, "log.") || has_prefix(name, "tree.");
 
 	if (!is_old || has_prefix(name, "tree.new.db") || has_prefix(name, "tree.1.db"))
 		return 0;
-	return store_refuse(ret_refusal, -EBADMSG, "%s/state.db is missing, but %s/%s is there",
-			    dir->data, path, name);
+	return error_set(ret_error, -EBADMSG, "%s/state.db is missing, but %s/%s is there",
+			 dir->data, path, name);
 }
 
-int store_dir_check_new(const struct store_dir *dir, struct store_refusal *ret_refusal)
+int store_dir_check_new(const struct store_dir *dir, struct error *ret_error)
 {
-	int error = each_name(dir, dir->data, refuse_if_old, NULL, ret_refusal);
+	int error = each_name(dir, dir->data, refuse_if_old, NULL, ret_error);
 
 	if (!error && dir->log_fd != dir->data_fd)
-		error = each_name(dir, dir->log, refuse_if_old, NULL, ret_refusal);
+		error = each_name(dir, dir->log, refuse_if_old, NULL, ret_error);
 	return error;
 }

@@ -40,9 +40,9 @@ struct store_dir {
  * must live as long as dir.
  */
 int store_dir_open(struct store_dir *dir, const struct store_options *options,
-		   struct store_refusal *ret_refusal);
+		   struct error *ret_error);
 /* Make and lock the log's directory for a store that lacks it. */
-int store_dir_make_log(struct store_dir *dir, struct store_refusal *ret_refusal);
+int store_dir_make_log(struct store_dir *dir, struct error *ret_error);
 /* Takes one that store_dir_open failed on. */
 void store_dir_close(struct store_dir *dir);
 
@@ -61,36 +61,35 @@ bool store_dir_has(const char *path);
 char *store_dir_old_log(const struct store_dir *dir, uint32_t generation);
 
 /* Remove a closed database, durably, with what SQLite keeps beside it. */
-int store_dir_remove(const struct store_dir *dir, const char *path,
-		     struct store_refusal *ret_refusal);
+int store_dir_remove(const struct store_dir *dir, const char *path, struct error *ret_error);
 
 /*
  * As that, but its WAL gets the name of the WAL of kept, where nothing may be.
  * Whether it had one.
  */
 int store_dir_remove_but_wal(const struct store_dir *dir, const char *path, const char *kept,
-			     bool *ret_has_wal, struct store_refusal *ret_refusal);
+			     bool *ret_has_wal, struct error *ret_error);
 
 /* The first zxids of a generation's log segments, ascending; the caller frees them. */
 int store_dir_list_logs(const struct store_dir *dir, uint32_t generation, zxid_t **ret_zxids,
-			size_t *ret_count, struct store_refusal *ret_refusal);
+			size_t *ret_count, struct error *ret_error);
 
 /* Remove the log segments of a generation whose first zxids are from min to max. */
 int store_dir_remove_logs(const struct store_dir *dir, uint32_t generation, zxid_t min, zxid_t max,
-			  struct store_refusal *ret_refusal);
+			  struct error *ret_error);
 
 /* Remove everything of one generation, which nobody has open. */
 int store_dir_remove_generation(const struct store_dir *dir, uint32_t generation,
-				struct store_refusal *ret_refusal);
+				struct error *ret_error);
 
 /*
  * Remove what is not of this generation, and what was being made or removed
  * when a process ended. Only after everything of this generation was found good.
  */
 int store_dir_remove_void(const struct store_dir *dir, uint32_t generation,
-			  struct store_refusal *ret_refusal);
+			  struct error *ret_error);
 
 /* For a new directory: 0 if no file of a store is in it but tree.1.db, else -EBADMSG. */
-int store_dir_check_new(const struct store_dir *dir, struct store_refusal *ret_refusal);
+int store_dir_check_new(const struct store_dir *dir, struct error *ret_error);
 
 #endif

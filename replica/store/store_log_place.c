@@ -13,9 +13,9 @@
 
 enum { COPY_SIZE = 1 << 20 };
 
-static int refuse_errno(struct store_refusal *ret_refusal, const char *path)
+static int refuse_errno(struct error *ret_error, const char *path)
 {
-	return store_refuse(ret_refusal, -errno, "%s: %s", path, strerror(errno));
+	return error_set(ret_error, -errno, "%s: %s", path, strerror(errno));
 }
 
 /* ---- moving ---- */
@@ -58,7 +58,7 @@ static int copy_bytes(int from, int to)
 	return error;
 }
 
-static int copy_file(const char *from, const char *to, struct store_refusal *ret_refusal)
+static int copy_file(const char *from, const char *to, struct error *ret_error)
 {
 	int source = open(from, O_RDONLY | O_CLOEXEC);
 	int target = open(to, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
@@ -69,8 +69,8 @@ static int copy_file(const char *from, const char *to, struct store_refusal *ret
 	else
 		error = copy_bytes(source, target);
 	if (error)
-		error = store_refuse(ret_refusal, error, "%s can't be copied to %s: %s", from, to,
-				     strerror(-error));
+		error = error_set(ret_error, error, "%s can't be copied to %s: %s", from, to,
+				  strerror(-error));
 	/* Nothing is left to be told: it was read, or synced, or failed. */
 	if (source >= 0)
 		(void)close(source);
@@ -81,7 +81,7 @@ static int copy_file(const char *from, const char *to, struct store_refusal *ret
 
 /* made is a name in the directory of to that counts for nothing until it is renamed. */
 static int move_file(const struct store_dir *dir, const char *from, const char *to,
-		     const char *made, struct store_refusal *ret_refusal)
+		     const char *made, struct error *ret_error)
 {
 	int error = 0;
 
@@ -89,20 +89,20 @@ static int move_file(const struct store_dir *dir, const char *from, const char *
 	if (!store_dir_has(from))
 		return 0;
 	if (rename(from, to) == 0)
-		return fsync(dir->log_fd) == 0 ? 0 : refuse_errno(ret_refusal, dir->log);
+		return fsync(dir->log_fd) == 0 ? 0 : refuse_errno(ret_error, dir->log);
 	if (errno != EXDEV)
-		return refuse_errno(ret_refusal, to);
-	error = copy_file(from, made, ret_refusal);
+		return refuse_errno(ret_error, to);
+	error = copy_file(from, made, ret_error);
 	if (!error && (rename(made, to) != 0 || fsync(dir->log_fd) != 0))
-		error = refuse_errno(ret_refusal, to);
+		error = refuse_errno(ret_error, to);
 	if (!error && unlink(from) != 0)
-		error = refuse_errno(ret_refusal, from);
+		error = refuse_errno(ret_error, from);
 	return error;
 }
 
 /* The WAL first: a database without its WAL would look as if it had lost commits. */
 static int move_segment(const struct store_dir *from, const struct store_dir *to,
-			uint32_t generation, zxid_t first_zxid, struct store_refusal *ret_refusal)
+			uint32_t generation, zxid_t first_zxid, struct error *ret_error)
 {
 	char *old = store_dir_log(from, generation, first_zxid);
 	char *new = store_dir_log(to, generation, first_zxid);
@@ -111,9 +111,9 @@ static int move_segment(const struct store_dir *from, const struct store_dir *to
 	char *new_wal = mem_printf("%s-wal", new);
 	int error;
 
-	error = move_file(to, old_wal, new_wal, made, ret_refusal);
+	error = move_file(to, old_wal, new_wal, made, ret_error);
 	if (!error)
-		error = move_file(to, old, new, made, ret_refusal);
+		error = move_file(to, old, new, made, ret_error);
 	free(old);
 	free(new);
 	free(made);
@@ -123,19 +123,18 @@ static int move_segment(const struct store_dir *from, const struct store_dir *to
 }
 
 /* Oldest first: as long as the newest is with the data, the log is not moved. */
-static int move_log(const struct store_dir *dir, uint32_t generation,
-		    struct store_refusal *ret_refusal)
+static int move_log(const struct store_dir *dir, uint32_t generation, struct error *ret_error)
 {
 	struct store_dir beside = beside_data(dir);
 	zxid_t *first_zxids;
 	size_t count;
 	int error;
 
-	error = store_dir_list_logs(&beside, generation, &first_zxids, &count, ret_refusal);
+	error = store_dir_list_logs(&beside, generation, &first_zxids, &count, ret_error);
 	if (error)
 		return error;
 	for (size_t i = 0; !error && i < count; i++)
-		error = move_segment(&beside, dir, generation, first_zxids[i], ret_refusal);
+		error = move_segment(&beside, dir, generation, first_zxids[i], ret_error);
 	free(first_zxids);
 	return error;
 }
@@ -147,19 +146,18 @@ static char *consent_file(const struct store_dir *dir)
 	return mem_printf("%s/log-is-lost", dir->data);
 }
 
-static int refuse_loss(const struct store_dir *dir, zxid_t tree_zxid,
-		       struct store_refusal *ret_refusal)
+static int refuse_loss(const struct store_dir *dir, zxid_t tree_zxid, struct error *ret_error)
 {
-	return store_refuse(ret_refusal, -EBADMSG,
-			    "%s is missing, with all that was written behind zxid 0x%" PRIx64
-			    ": bring it back, or correct dataLogDir; if it is lost for good, "
-			    "an empty file %s/log-is-lost lets the server start without",
-			    dir->log, (uint64_t)tree_zxid, dir->data);
+	return error_set(ret_error, -EBADMSG,
+			 "%s is missing, with all that was written behind zxid 0x%" PRIx64
+			 ": bring it back, or correct dataLogDir; if it is lost for good, "
+			 "an empty file %s/log-is-lost lets the server start without",
+			 dir->log, (uint64_t)tree_zxid, dir->data);
 }
 
 /* state.db first: a directory without the segments that it names would be damaged. */
 static int begin_anew(struct store_dir *dir, struct store_state_db *state, zxid_t tree_zxid,
-		      bool is_copy, struct store_refusal *ret_refusal)
+		      bool is_copy, struct error *ret_error)
 {
 	struct store_state_row row = state->row;
 	int error;
@@ -172,24 +170,24 @@ static int begin_anew(struct store_dir *dir, struct store_state_db *state, zxid_
 	/* What counts for nothing has lost nothing. */
 	if (is_copy && row.standing != ZAB_EMPTY)
 		row.standing = ZAB_COPY;
-	error = store_state_write(state, &row, ret_refusal);
+	error = store_state_write(state, &row, ret_error);
 	if (!error && dir->lacks_log)
-		error = store_dir_make_log(dir, ret_refusal);
+		error = store_dir_make_log(dir, ret_error);
 	return error;
 }
 
 /* Of a log that had more than the tree. */
 static int replace_lost(struct store_dir *dir, struct store_state_db *state, zxid_t tree_zxid,
 			bool is_standalone, enum store_log_place *ret_place,
-			struct store_refusal *ret_refusal)
+			struct error *ret_error)
 {
 	char *consent = consent_file(dir);
 	int error;
 
 	if (is_standalone && !store_dir_has(consent))
-		error = refuse_loss(dir, tree_zxid, ret_refusal);
+		error = refuse_loss(dir, tree_zxid, ret_error);
 	else
-		error = begin_anew(dir, state, tree_zxid, true, ret_refusal);
+		error = begin_anew(dir, state, tree_zxid, true, ret_error);
 	if (!error) {
 		*ret_place = STORE_LOG_LOST;
 		(void)unlink(consent); /* most often there is none */
@@ -200,14 +198,14 @@ static int replace_lost(struct store_dir *dir, struct store_state_db *state, zxi
 
 /* Not one of its segments is there; where the data is, that is how a dataLogDir ends. */
 static int look_for_log(const struct store_dir *dir, uint32_t generation, bool *ret_is_gone,
-			struct store_refusal *ret_refusal)
+			struct error *ret_error)
 {
 	zxid_t *first_zxids = NULL;
 	size_t count = 0;
 	int error = 0;
 
 	if (!dir->lacks_log)
-		error = store_dir_list_logs(dir, generation, &first_zxids, &count, ret_refusal);
+		error = store_dir_list_logs(dir, generation, &first_zxids, &count, ret_error);
 	free(first_zxids);
 	*ret_is_gone = dir->lacks_log || (count == 0 && dir->log_fd == dir->data_fd);
 	return error;
@@ -215,7 +213,7 @@ static int look_for_log(const struct store_dir *dir, uint32_t generation, bool *
 
 int store_log_place_find(struct store_dir *dir, struct store_state_db *state, zxid_t tree_zxid,
 			 bool is_standalone, enum store_log_place *ret_place,
-			 struct store_refusal *ret_refusal)
+			 struct error *ret_error)
 {
 	const struct store_state_row *row = &state->row;
 	struct store_dir beside = beside_data(dir);
@@ -230,15 +228,15 @@ int store_log_place_find(struct store_dir *dir, struct store_state_db *state, zx
 	if (row->segment_zxid != 0 && has_segment(&beside, row)) {
 		*ret_place = STORE_LOG_MOVED;
 		if (dir->lacks_log)
-			error = store_dir_make_log(dir, ret_refusal);
-		return error ? error : move_log(dir, row->generation, ret_refusal);
+			error = store_dir_make_log(dir, ret_error);
+		return error ? error : move_log(dir, row->generation, ret_error);
 	}
-	error = look_for_log(dir, row->generation, &is_gone, ret_refusal);
+	error = look_for_log(dir, row->generation, &is_gone, ret_error);
 	if (!error && is_gone && ends_at_tree) {
 		*ret_place = STORE_LOG_NOT_NEEDED;
-		return begin_anew(dir, state, tree_zxid, false, ret_refusal);
+		return begin_anew(dir, state, tree_zxid, false, ret_error);
 	}
 	if (!error && dir->lacks_log)
-		return replace_lost(dir, state, tree_zxid, is_standalone, ret_place, ret_refusal);
+		return replace_lost(dir, state, tree_zxid, is_standalone, ret_place, ret_error);
 	return error;
 }

@@ -25,6 +25,6 @@
  */
 int store_log_place_find(struct store_dir *dir, struct store_state_db *state, zxid_t tree_zxid,
 			 bool is_standalone, enum store_log_place *ret_place,
-			 struct store_refusal *ret_refusal);
+			 struct error *ret_error);
 
 #endif

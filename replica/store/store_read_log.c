@@ -10,14 +10,14 @@ struct reading {
 	void *data;
 };
 
-static int read_row(const struct store_log_row *row, void *data, struct store_refusal *ret_refusal)
+static int read_row(const struct store_log_row *row, void *data, struct error *ret_error)
 {
 	struct reading *reading = data;
 
 	return reading->reader->row(row, reading->data);
 }
 
-static int read_txn(zxid_t zxid, struct bytes txn, void *data, struct store_refusal *ret_refusal)
+static int read_txn(zxid_t zxid, struct bytes txn, void *data, struct error *ret_error)
 {
 	struct reading *reading = data;
 
@@ -25,7 +25,7 @@ static int read_txn(zxid_t zxid, struct bytes txn, void *data, struct store_refu
 }
 
 int store_read_log(const char *file, const struct store_log_reader *reader, void *data,
-		   struct store_refusal *ret_refusal)
+		   struct error *ret_error)
 {
 	struct reading reading = {.reader = reader, .data = data};
 	char *path = mem_strdup(file);
@@ -35,9 +35,9 @@ int store_read_log(const char *file, const struct store_log_reader *reader, void
 
 	if (size > 4 && strcmp(path + size - 4, "-wal") == 0)
 		path[size - 4] = '\0';
-	error = store_db_open_read_only(&db, path, ret_refusal);
+	error = store_db_open_read_only(&db, path, ret_error);
 	if (!error) {
-		error = store_segment_read(&db, read_row, read_txn, &reading, ret_refusal);
+		error = store_segment_read(&db, read_row, read_txn, &reading, ret_error);
 		store_db_close(&db);
 	}
 	free(path);

@@ -29,36 +29,34 @@ enum { TRIES = 20, TRY_INTERVAL_MS = 100 };
  * SQLite silently ends a damaged WAL where the damage is. The check needs a file that does not
  * change; a running server made it when it started.
  */
-static int check_wal(const struct store_reader *reader, const char *path,
-		     struct store_refusal *ret_refusal)
+static int check_wal(const struct store_reader *reader, const char *path, struct error *ret_error)
 {
 	int fd = open(reader->dir.data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	int error = 0;
 
 	/* A server that starts just now waits for this lock (store_dir.h). */
 	if (reader->is_locked || (fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) == 0))
-		error = store_wal_check(path, ret_refusal);
+		error = store_wal_check(path, ret_error);
 	if (fd >= 0)
 		(void)close(fd); /* it was only locked */
 	return error;
 }
 
-static int open_segment(struct store_reader *reader, zxid_t first_zxid,
-			struct store_refusal *ret_refusal)
+static int open_segment(struct store_reader *reader, zxid_t first_zxid, struct error *ret_error)
 {
 	char *path = store_dir_log(&reader->dir, reader->state.generation, first_zxid);
 	struct store_db *log = &reader->logs[reader->log_count++];
 	int64_t row_count;
-	int error = check_wal(reader, path, ret_refusal);
+	int error = check_wal(reader, path, ret_error);
 
 	if (!error)
-		error = store_db_open_read_only(log, path, ret_refusal);
+		error = store_db_open_read_only(log, path, ret_error);
 	if (!error)
-		error = store_db_run(log, "begin", ret_refusal);
+		error = store_db_run(log, "begin", ret_error);
 	/* A transaction keeps the state that its first read has seen. */
 	if (!error)
 		error = store_db_query_number(log, "select count(*) from log", &row_count,
-					      ret_refusal);
+					      ret_error);
 	free(path);
 	return error;
 }
@@ -73,8 +71,7 @@ static bool has_newest_segment(const struct store_dir *dir, const struct store_s
 }
 
 /* Finds the log where a starting server would (store_log_place.h). */
-static int find_log(struct store_reader *reader, bool *ret_is_needed,
-		    struct store_refusal *ret_refusal)
+static int find_log(struct store_reader *reader, bool *ret_is_needed, struct error *ret_error)
 {
 	const struct store_state_row *state = &reader->state;
 	struct store_dir beside = {.data = reader->dir.data, .log = reader->dir.data};
@@ -90,60 +87,60 @@ static int find_log(struct store_reader *reader, bool *ret_is_needed,
 	} else if (state->log_ends && state->logged_zxid == reader->tree.head.zxid) {
 		*ret_is_needed = false;
 	} else {
-		return store_refuse(ret_refusal, -EBADMSG,
-				    "%s lacks the log segment that begins with zxid 0x%" PRIx64,
-				    reader->dir.log, (uint64_t)state->segment_zxid);
+		return error_set(ret_error, -EBADMSG,
+				 "%s lacks the log segment that begins with zxid 0x%" PRIx64,
+				 reader->dir.log, (uint64_t)state->segment_zxid);
 	}
 	return 0;
 }
 
-static int open_logs(struct store_reader *reader, struct store_refusal *ret_refusal)
+static int open_logs(struct store_reader *reader, struct error *ret_error)
 {
 	zxid_t *first_zxids = NULL;
 	size_t count = 0;
 	bool is_needed;
-	int error = find_log(reader, &is_needed, ret_refusal);
+	int error = find_log(reader, &is_needed, ret_error);
 
 	if (!error && is_needed)
 		error = store_dir_list_logs(&reader->dir, reader->state.generation, &first_zxids,
-					    &count, ret_refusal);
+					    &count, ret_error);
 	reader->logs = mem_zalloc((count + 1) * sizeof(*reader->logs));
 	for (size_t i = 0; !error && i < count; i++)
-		error = open_segment(reader, first_zxids[i], ret_refusal);
+		error = open_segment(reader, first_zxids[i], ret_error);
 	free(first_zxids);
 	return error;
 }
 
-static int check_log_reaches_tree(struct store_reader *reader, struct store_refusal *ret_refusal)
+static int check_log_reaches_tree(struct store_reader *reader, struct error *ret_error)
 {
 	struct store_segment_span span;
 	bool has_rows = false;
 	int error = 0;
 
 	for (size_t i = 0; !error && !has_rows && i < reader->log_count; i++)
-		error = store_segment_span(&reader->logs[i], &has_rows, &span, ret_refusal);
+		error = store_segment_span(&reader->logs[i], &has_rows, &span, ret_error);
 	if (error || !has_rows || span.previous_zxid <= reader->tree.head.zxid)
 		return error;
-	return store_refuse(
-		ret_refusal, -EBADMSG,
+	return error_set(
+		ret_error, -EBADMSG,
 		"%s: the log continues from zxid 0x%" PRIx64 ", but the tree ends at 0x%" PRIx64,
 		reader->dir.log, (uint64_t)span.previous_zxid, (uint64_t)reader->tree.head.zxid);
 }
 
-static int check_unchanged(const struct store_reader *reader, struct store_refusal *ret_refusal)
+static int check_unchanged(const struct store_reader *reader, struct error *ret_error)
 {
 	const struct store_state_row *before = &reader->state;
 	struct store_state_row now;
-	int error = store_state_read(&reader->dir, &now, ret_refusal);
+	int error = store_state_read(&reader->dir, &now, ret_error);
 
 	if (error)
 		return error;
 	if (now.generation == before->generation && now.truncate_zxid == before->truncate_zxid &&
 	    now.current_epoch == before->current_epoch && now.logged_zxid >= before->logged_zxid)
 		return 0;
-	return store_refuse(ret_refusal, -EAGAIN,
-			    "%s keeps changing because its server is synchronizing: try again",
-			    reader->dir.data);
+	return error_set(ret_error, -EAGAIN,
+			 "%s keeps changing because its server is synchronizing: try again",
+			 reader->dir.data);
 }
 
 static void close_databases(struct store_reader *reader)
@@ -157,20 +154,20 @@ static void close_databases(struct store_reader *reader)
 	store_tree_close(&reader->tree);
 }
 
-static int open_databases(struct store_reader *reader, struct store_refusal *ret_refusal)
+static int open_databases(struct store_reader *reader, struct error *ret_error)
 {
-	int error = store_state_read(&reader->dir, &reader->state, ret_refusal);
+	int error = store_state_read(&reader->dir, &reader->state, ret_error);
 
 	if (!error)
 		error = store_tree_open_read_only(&reader->tree, &reader->dir,
-						  reader->state.generation, ret_refusal);
+						  reader->state.generation, ret_error);
 	if (error || reader->skips_log)
 		return error;
-	error = open_logs(reader, ret_refusal);
+	error = open_logs(reader, ret_error);
 	if (!error)
-		error = check_log_reaches_tree(reader, ret_refusal);
+		error = check_log_reaches_tree(reader, ret_error);
 	reader->has_bad_log = error != 0;
-	return error ? error : check_unchanged(reader, ret_refusal);
+	return error ? error : check_unchanged(reader, ret_error);
 }
 
 /* Only a server that holds the lock can be the reason for an error that goes away. */
@@ -186,7 +183,7 @@ static bool is_served(const struct store_reader *reader)
 }
 
 int store_reader_open(struct store_reader *reader, const struct store_files *files,
-		      struct store_refusal *ret_refusal)
+		      struct error *ret_error)
 {
 	char *state;
 	int error;
@@ -202,16 +199,16 @@ int store_reader_open(struct store_reader *reader, const struct store_files *fil
 	state = store_dir_state(&reader->dir);
 	error = store_dir_has(state) ? 0 : -errno;
 	if (error)
-		(void)store_refuse(ret_refusal, error, "there is no data to copy: %s: %s", state,
-				   strerror(-error));
+		(void)error_set(ret_error, error, "there is no data to copy: %s: %s", state,
+				strerror(-error));
 	free(state);
 	if (error)
 		return error;
-	error = open_databases(reader, ret_refusal);
+	error = open_databases(reader, ret_error);
 	for (int tries = 1; error && tries < TRIES && is_served(reader); tries++) {
 		close_databases(reader);
 		(void)sqlite3_sleep(TRY_INTERVAL_MS);
-		error = open_databases(reader, ret_refusal);
+		error = open_databases(reader, ret_error);
 	}
 	return error;
 }
@@ -252,7 +249,7 @@ static bool is_void(const struct walk *walk, zxid_t zxid)
 	return end != STORE_TRUNCATE_NONE && zxid > end;
 }
 
-static int visit_row(const struct store_log_row *row, void *data, struct store_refusal *ret_refusal)
+static int visit_row(const struct store_log_row *row, void *data, struct error *ret_error)
 {
 	struct walk *walk = data;
 	bool follows = walk->has_begun ? row->previous_zxid == walk->last_zxid
@@ -263,25 +260,24 @@ static int visit_row(const struct store_log_row *row, void *data, struct store_r
 	if (!walk->takes_row)
 		return 0;
 	if (!follows)
-		return store_refuse(ret_refusal, -EBADMSG,
-				    "%s: the log has a gap after zxid 0x%" PRIx64,
-				    walk->reader->dir.log, (uint64_t)walk->last_zxid);
+		return error_set(ret_error, -EBADMSG, "%s: the log has a gap after zxid 0x%" PRIx64,
+				 walk->reader->dir.log, (uint64_t)walk->last_zxid);
 	walk->has_begun = true;
-	return walk->on_row ? walk->on_row(row, walk->data, ret_refusal) : 0;
+	return walk->on_row ? walk->on_row(row, walk->data, ret_error) : 0;
 }
 
-static int visit_txn(zxid_t zxid, struct bytes txn, void *data, struct store_refusal *ret_refusal)
+static int visit_txn(zxid_t zxid, struct bytes txn, void *data, struct error *ret_error)
 {
 	struct walk *walk = data;
 
 	if (!walk->takes_row || is_void(walk, zxid))
 		return 0;
 	walk->last_zxid = zxid;
-	return walk->on_txn(zxid, txn, walk->data, ret_refusal);
+	return walk->on_txn(zxid, txn, walk->data, ret_error);
 }
 
 int store_reader_read_log(struct store_reader *reader, store_row_fn *on_row, store_txn_fn *on_txn,
-			  void *data, struct store_refusal *ret_refusal)
+			  void *data, struct error *ret_error)
 {
 	struct walk walk = {
 		.reader = reader,
@@ -294,11 +290,11 @@ int store_reader_read_log(struct store_reader *reader, store_row_fn *on_row, sto
 
 	for (size_t i = 0; !error && i < reader->log_count; i++)
 		error = store_segment_read(&reader->logs[i], visit_row, visit_txn, &walk,
-					   ret_refusal);
+					   ret_error);
 	if (error || walk.last_zxid >= reader->state.logged_zxid)
 		return error;
-	return store_refuse(
-		ret_refusal, -EBADMSG,
+	return error_set(
+		ret_error, -EBADMSG,
 		"%s: the log ends at zxid 0x%" PRIx64 ", but 0x%" PRIx64 " had been logged",
 		reader->dir.log, (uint64_t)walk.last_zxid, (uint64_t)reader->state.logged_zxid);
 }
@@ -311,24 +307,24 @@ struct load {
 	zxid_t tree_zxid;
 };
 
-static int load_txn(zxid_t zxid, struct bytes txn, void *data, struct store_refusal *ret_refusal)
+static int load_txn(zxid_t zxid, struct bytes txn, void *data, struct error *ret_error)
 {
 	const struct load *load = data;
 
 	if (zxid <= load->tree_zxid || !load->loader->txn)
 		return 0;
-	return load->loader->txn(zxid, txn, true, ret_refusal, load->data);
+	return load->loader->txn(zxid, txn, true, ret_error, load->data);
 }
 
 int store_reader_load(struct store_reader *reader, const struct store_loader *loader, void *data,
-		      struct store_refusal *ret_refusal)
+		      struct error *ret_error)
 {
 	struct load load = {.loader = loader, .data = data, .tree_zxid = reader->tree.head.zxid};
-	int error = store_tree_load(&reader->tree, loader, data, ret_refusal);
+	int error = store_tree_load(&reader->tree, loader, data, ret_error);
 
 	if (error || reader->skips_log)
 		return error;
-	error = store_reader_read_log(reader, NULL, load_txn, &load, ret_refusal);
+	error = store_reader_read_log(reader, NULL, load_txn, &load, ret_error);
 	reader->has_bad_log = error != 0;
 	return error;
 }

@@ -36,7 +36,7 @@ struct store_reader {
 
 /* Errors are those of store_open, and -ENOENT if there is no store. Close it after an error too. */
 int store_reader_open(struct store_reader *reader, const struct store_files *files,
-		      struct store_refusal *ret_refusal);
+		      struct error *ret_error);
 void store_reader_close(struct store_reader *reader);
 
 /*
@@ -44,11 +44,11 @@ void store_reader_close(struct store_reader *reader);
  * with transactions that the tree already has. A gap, or a log that ends too early, is -EBADMSG.
  */
 int store_reader_read_log(struct store_reader *reader, store_row_fn *on_row, store_txn_fn *on_txn,
-			  void *data, struct store_refusal *ret_refusal);
+			  void *data, struct error *ret_error);
 
 /* Reads everything as store_load does, without history. Every transaction counts as committed. */
 int store_reader_load(struct store_reader *reader, const struct store_loader *loader, void *data,
-		      struct store_refusal *ret_refusal);
+		      struct error *ret_error);
 
 /* Whether it is the store of an ensemble member that has not received any data yet. */
 bool store_reader_is_empty_member(const struct store_reader *reader);

@@ -35,7 +35,7 @@ struct log_recovery {
 	const struct store_state_row *state;
 	zxid_t tree_zxid;
 	const struct store_recover_handler *handler;
-	struct store_refusal *ret_refusal;
+	struct error *ret_error;
 
 	zxid_t *first_zxids; /* of all segments, those with an index from oldest on are open */
 	struct open_segment *segments;
@@ -55,25 +55,25 @@ static int open_segment(struct log_recovery *recovery, size_t index)
 {
 	struct open_segment *segment = &recovery->segments[index];
 	zxid_t first_zxid = recovery->first_zxids[index];
-	struct store_refusal *ret_refusal = recovery->ret_refusal;
+	struct error *ret_error = recovery->ret_error;
 	char *path = store_dir_log(recovery->dir, recovery->state->generation, first_zxid);
 	int error;
 
-	error = store_wal_check(path, ret_refusal);
+	error = store_wal_check(path, ret_error);
 	if (!error)
-		error = store_db_open(&segment->db, recovery->dir->vfs, path, ret_refusal);
+		error = store_db_open(&segment->db, recovery->dir->vfs, path, ret_error);
 	if (!error)
-		error = store_db_check(&segment->db, ret_refusal);
+		error = store_db_check(&segment->db, ret_error);
 	if (!error)
 		error = store_segment_span(&segment->db, &segment->has_rows, &segment->span,
-					   ret_refusal);
+					   ret_error);
 	if (!error && segment->has_rows && segment->span.first_zxid != first_zxid)
-		error = store_db_damaged(&segment->db, ret_refusal,
+		error = store_db_damaged(&segment->db, ret_error,
 					 "its first row is that of zxid 0x%" PRIx64,
 					 (uint64_t)segment->span.first_zxid);
 	if (!error && recovery->handler->history)
 		error = store_segment_size_up_to(&segment->db, recovery->tree_zxid,
-						 &recovery->history_size, ret_refusal);
+						 &recovery->history_size, ret_error);
 	free(path);
 	return error;
 }
@@ -95,7 +95,7 @@ static int open_needed(struct log_recovery *recovery)
 			continue;
 		/* A crash can have come between a segment's name and its first row. */
 		if (recovery->oldest < recovery->count - 1)
-			return store_db_damaged(&segment->db, recovery->ret_refusal,
+			return store_db_damaged(&segment->db, recovery->ret_error,
 						"its rows are missing");
 		recovery->newest_is_empty = true;
 	}
@@ -115,7 +115,7 @@ static int open_history(struct log_recovery *recovery)
 		error = open_segment(recovery, --recovery->oldest);
 		if (!error && !recovery->segments[recovery->oldest].has_rows)
 			error = store_db_damaged(&recovery->segments[recovery->oldest].db,
-						 recovery->ret_refusal, "its rows are missing");
+						 recovery->ret_error, "its rows are missing");
 	}
 	if (recovery->history_size > handler->history_size_max)
 		recovery->skip_size = recovery->history_size - handler->history_size_max;
@@ -139,19 +139,19 @@ static int check_newest_is_there(struct log_recovery *recovery)
 	if (newest == 0 || has_segment(recovery, newest))
 		return 0;
 	path = store_dir_log(recovery->dir, recovery->state->generation, newest);
-	error = store_refuse(recovery->ret_refusal, -EBADMSG, "%s is missing", path);
+	error = error_set(recovery->ret_error, -EBADMSG, "%s is missing", path);
 	free(path);
 	return error;
 }
 
 /* ---- reading the rows ---- */
 
-static int read_row(const struct store_log_row *row, void *data, struct store_refusal *ret_refusal)
+static int read_row(const struct store_log_row *row, void *data, struct error *ret_error)
 {
 	struct log_recovery *recovery = data;
 
 	if (row->previous_zxid != recovery->last_zxid)
-		return store_db_damaged(recovery->db, ret_refusal,
+		return store_db_damaged(recovery->db, ret_error,
 					"the row of zxid 0x%" PRIx64 " goes on from 0x%" PRIx64
 					", the one before ends at 0x%" PRIx64,
 					(uint64_t)row->first_zxid, (uint64_t)row->previous_zxid,
@@ -161,7 +161,7 @@ static int read_row(const struct store_log_row *row, void *data, struct store_re
 
 /* The oldest goes first, so what is too much is left out at the beginning. */
 static int read_history(struct log_recovery *recovery, zxid_t zxid, struct bytes txn,
-			struct store_refusal *ret_refusal)
+			struct error *ret_error)
 {
 	const struct store_recover_handler *handler = recovery->handler;
 	size_t size = STORE_TXN_HEADER_SIZE + bytes_size(txn);
@@ -169,12 +169,12 @@ static int read_history(struct log_recovery *recovery, zxid_t zxid, struct bytes
 	if (!handler->history)
 		return 0;
 	if (recovery->skip_size == 0)
-		return handler->history(zxid, txn, true, handler->data, ret_refusal);
+		return handler->history(zxid, txn, true, handler->data, ret_error);
 	recovery->skip_size = recovery->skip_size > size ? recovery->skip_size - size : 0;
 	return 0;
 }
 
-static int read_txn(zxid_t zxid, struct bytes txn, void *data, struct store_refusal *ret_refusal)
+static int read_txn(zxid_t zxid, struct bytes txn, void *data, struct error *ret_error)
 {
 	struct log_recovery *recovery = data;
 
@@ -182,9 +182,9 @@ static int read_txn(zxid_t zxid, struct bytes txn, void *data, struct store_refu
 	if (zxid == recovery->tree_zxid)
 		recovery->has_seen_tree = true;
 	if (zxid <= recovery->tree_zxid)
-		return read_history(recovery, zxid, txn, ret_refusal);
+		return read_history(recovery, zxid, txn, ret_error);
 	return recovery->handler->txn(zxid, txn, zxid <= recovery->committed_zxid,
-				      recovery->handler->data, ret_refusal);
+				      recovery->handler->data, ret_error);
 }
 
 static int read_rows(struct log_recovery *recovery)
@@ -196,7 +196,7 @@ static int read_rows(struct log_recovery *recovery)
 			continue;
 		recovery->db = &recovery->segments[i].db;
 		error = store_segment_read(recovery->db, read_row, read_txn, recovery,
-					   recovery->ret_refusal);
+					   recovery->ret_error);
 	}
 	return error;
 }
@@ -212,10 +212,10 @@ static const struct open_segment *newest_with_rows(const struct log_recovery *re
 
 static int refuse_gap(const struct log_recovery *recovery, zxid_t begin)
 {
-	return store_refuse(recovery->ret_refusal, -EBADMSG,
-			    "%s: the log goes on from zxid 0x%" PRIx64
-			    ", but the tree ends at 0x%" PRIx64,
-			    recovery->dir->log, (uint64_t)begin, (uint64_t)recovery->tree_zxid);
+	return error_set(recovery->ret_error, -EBADMSG,
+			 "%s: the log goes on from zxid 0x%" PRIx64
+			 ", but the tree ends at 0x%" PRIx64,
+			 recovery->dir->log, (uint64_t)begin, (uint64_t)recovery->tree_zxid);
 }
 
 /* Before the first row: the log must reach down to the tree. */
@@ -242,17 +242,17 @@ static int end_chain(const struct log_recovery *recovery)
 	zxid_t logged = recovery->last_zxid;
 
 	if (!recovery->has_seen_tree)
-		return store_refuse(recovery->ret_refusal, -EBADMSG,
-				    "%s: the tree ends at zxid 0x%" PRIx64
-				    ", which the log, up to 0x%" PRIx64 ", does not have",
-				    recovery->dir->log, (uint64_t)recovery->tree_zxid,
-				    (uint64_t)logged);
+		return error_set(recovery->ret_error, -EBADMSG,
+				 "%s: the tree ends at zxid 0x%" PRIx64
+				 ", which the log, up to 0x%" PRIx64 ", does not have",
+				 recovery->dir->log, (uint64_t)recovery->tree_zxid,
+				 (uint64_t)logged);
 	if (logged < recovery->state->logged_zxid)
-		return store_refuse(recovery->ret_refusal, -EBADMSG,
-				    "%s: the log ends at zxid 0x%" PRIx64 ", but 0x%" PRIx64
-				    " had been logged",
-				    recovery->dir->log, (uint64_t)logged,
-				    (uint64_t)recovery->state->logged_zxid);
+		return error_set(recovery->ret_error, -EBADMSG,
+				 "%s: the log ends at zxid 0x%" PRIx64 ", but 0x%" PRIx64
+				 " had been logged",
+				 recovery->dir->log, (uint64_t)logged,
+				 (uint64_t)recovery->state->logged_zxid);
 	return 0;
 }
 
@@ -278,19 +278,19 @@ static void report(const struct log_recovery *recovery, struct store_recovered *
 
 int store_recover_log(const struct store_dir *dir, const struct store_state_row *state,
 		      zxid_t tree_zxid, const struct store_recover_handler *handler,
-		      struct store_recovered *ret_recovered, struct store_refusal *ret_refusal)
+		      struct store_recovered *ret_recovered, struct error *ret_error)
 {
 	struct log_recovery recovery = {
 		.dir = dir,
 		.state = state,
 		.tree_zxid = tree_zxid,
 		.handler = handler,
-		.ret_refusal = ret_refusal,
+		.ret_error = ret_error,
 	};
 	int error;
 
 	error = store_dir_list_logs(dir, state->generation, &recovery.first_zxids, &recovery.count,
-				    ret_refusal);
+				    ret_error);
 	if (error)
 		return error;
 	recovery.segments = mem_zalloc((recovery.count + 1) * sizeof(*recovery.segments));

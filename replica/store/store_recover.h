@@ -24,7 +24,7 @@ struct store_recovered {
 };
 
 typedef int store_recover_fn(zxid_t zxid, struct bytes txn, bool committed, void *data,
-			     struct store_refusal *ret_refusal);
+			     struct error *ret_error);
 
 struct store_recover_handler {
 	store_recover_fn *txn;
@@ -41,6 +41,6 @@ struct store_recover_handler {
  */
 int store_recover_log(const struct store_dir *dir, const struct store_state_row *state,
 		      zxid_t tree_zxid, const struct store_recover_handler *handler,
-		      struct store_recovered *ret_recovered, struct store_refusal *ret_refusal);
+		      struct store_recovered *ret_recovered, struct error *ret_error);
 
 #endif

@@ -18,9 +18,9 @@
 
 enum { DIRECTORY_MODE = 0750, NAME_SIZE_MAX = 64 };
 
-static int refuse_path(struct store_refusal *ret_refusal, int error, const char *path)
+static int refuse_path(struct error *ret_error, int error, const char *path)
 {
-	return store_refuse(ret_refusal, error, "%s: %s", path, strerror(-error));
+	return error_set(ret_error, error, "%s: %s", path, strerror(-error));
 }
 
 static bool has_entry(const char *directory, const char *name)
@@ -35,8 +35,7 @@ static bool has_entry(const char *directory, const char *name)
 /* ---- owners ---- */
 
 /* Operators restore as root, and the server runs as the user who owns its directory. */
-static int give_to_owner_of(const char *model, const char *directory,
-			    struct store_refusal *ret_refusal)
+static int give_to_owner_of(const char *model, const char *directory, struct error *ret_error)
 {
 	struct dirent *entry;
 	struct stat owner;
@@ -47,41 +46,40 @@ static int give_to_owner_of(const char *model, const char *directory,
 		return 0;
 	stream = opendir(directory);
 	if (!stream)
-		return refuse_path(ret_refusal, -errno, directory);
+		return refuse_path(ret_error, -errno, directory);
 	while (!error && (entry = readdir(stream)))
 		if (strcmp(entry->d_name, "..") != 0 &&
 		    fchownat(dirfd(stream), entry->d_name, owner.st_uid, owner.st_gid,
 			     AT_SYMLINK_NOFOLLOW) < 0)
-			error = refuse_path(ret_refusal, -errno, directory);
+			error = refuse_path(ret_error, -errno, directory);
 	(void)closedir(stream); /* it was only read */
 	return error;
 }
 
-static int make_directory(const char *model, const char *path, struct store_refusal *ret_refusal)
+static int make_directory(const char *model, const char *path, struct error *ret_error)
 {
 	if (mkdir(path, DIRECTORY_MODE) < 0 && errno != EEXIST)
-		return refuse_path(ret_refusal, -errno, path);
-	return give_to_owner_of(model, path, ret_refusal);
+		return refuse_path(ret_error, -errno, path);
+	return give_to_owner_of(model, path, ret_error);
 }
 
 /* ---- the moves, each of which can be repeated ---- */
 
-static int move_databases(const char *from_dir, const char *to_dir,
-			  struct store_refusal *ret_refusal)
+static int move_databases(const char *from_dir, const char *to_dir, struct error *ret_error)
 {
 	char *from = data_dir_databases(from_dir);
 	char *to = data_dir_databases(to_dir);
 	int error = data_dir_rename(from, to);
 
 	if (error)
-		(void)store_refuse(ret_refusal, error, "%s can't be moved to %s: %s", from, to,
-				   strerror(-error));
+		(void)error_set(ret_error, error, "%s can't be moved to %s: %s", from, to,
+				strerror(-error));
 	free(from);
 	free(to);
 	return error;
 }
 
-static int move_aside(const char *directory, const char *name, struct store_refusal *ret_refusal)
+static int move_aside(const char *directory, const char *name, struct error *ret_error)
 {
 	char *databases = data_dir_databases(directory);
 	char *aside = mem_printf("%s/%s", directory, name);
@@ -89,49 +87,49 @@ static int move_aside(const char *directory, const char *name, struct store_refu
 	int error = 0;
 
 	if (has_files)
-		error = make_directory(directory, aside, ret_refusal);
+		error = make_directory(directory, aside, ret_error);
 	if (has_files && !error)
-		error = move_databases(directory, aside, ret_refusal);
+		error = move_databases(directory, aside, ret_error);
 	free(aside);
 	free(databases);
 	return error;
 }
 
 static int swap(const struct store_replacement *replacement, const char *name,
-		struct store_refusal *ret_refusal)
+		struct error *ret_error)
 {
 	char *log = data_dir_databases(replacement->log_dir);
-	int error = move_aside(replacement->data_dir, name, ret_refusal);
+	int error = move_aside(replacement->data_dir, name, ret_error);
 
 	if (!error)
-		error = move_aside(replacement->log_dir, name, ret_refusal);
+		error = move_aside(replacement->log_dir, name, ret_error);
 	/* If both directories are one, the new store takes the place of this empty folder. */
 	if (!error)
-		error = make_directory(replacement->data_dir, log, ret_refusal);
+		error = make_directory(replacement->data_dir, log, ret_error);
 	if (!error)
-		error = move_databases(replacement->staging, replacement->data_dir, ret_refusal);
+		error = move_databases(replacement->staging, replacement->data_dir, ret_error);
 	free(log);
 	return error;
 }
 
 /* What would make a move fail is refused while nothing has been moved yet. */
-static int check_movable(const char *directory, struct store_refusal *ret_refusal)
+static int check_movable(const char *directory, struct error *ret_error)
 {
 	char *databases = data_dir_databases(directory);
 	struct stat outer, inner;
 	int error = 0;
 
 	if (access(directory, W_OK) < 0 || stat(directory, &outer) < 0)
-		error = refuse_path(ret_refusal, -errno, directory);
+		error = refuse_path(ret_error, -errno, directory);
 	else if (lstat(databases, &inner) < 0)
-		error = errno == ENOENT ? 0 : refuse_path(ret_refusal, -errno, databases);
+		error = errno == ENOENT ? 0 : refuse_path(ret_error, -errno, databases);
 	else if (!S_ISDIR(inner.st_mode) || inner.st_dev != outer.st_dev)
-		error = store_refuse(ret_refusal, -EXDEV,
-				     "%s is a link or a mount point, and can't be moved aside: put "
-				     "the link or the mount at %s instead",
-				     databases, directory);
+		error = error_set(ret_error, -EXDEV,
+				  "%s is a link or a mount point, and can't be moved aside: put "
+				  "the link or the mount at %s instead",
+				  databases, directory);
 	else if (access(databases, W_OK) < 0)
-		error = refuse_path(ret_refusal, -errno, databases);
+		error = refuse_path(ret_error, -errno, databases);
 	free(databases);
 	return error;
 }
@@ -144,50 +142,48 @@ static char *decision_file(const struct store_replacement *replacement)
 }
 
 /* 0, -ENOENT if nothing was decided, or another error with a sentence. */
-static int read_decision(const char *path, char name[NAME_SIZE_MAX],
-			 struct store_refusal *ret_refusal)
+static int read_decision(const char *path, char name[NAME_SIZE_MAX], struct error *ret_error)
 {
 	FILE *file = fopen(path, "re");
 	bool is_name;
 
 	if (!file)
-		return refuse_path(ret_refusal, -errno, path);
+		return refuse_path(ret_error, -errno, path);
 	is_name = fgets(name, NAME_SIZE_MAX, file) &&
 		  strncmp(name, ASIDE_PREFIX, strlen(ASIDE_PREFIX)) == 0 && !strchr(name, '/');
 	(void)fclose(file); /* it was only read */
-	return is_name ? 0 : store_refuse(ret_refusal, -EBADMSG, "%s is damaged", path);
+	return is_name ? 0 : error_set(ret_error, -EBADMSG, "%s is damaged", path);
 }
 
 static int carry_out(const struct store_replacement *replacement, const char *name,
-		     struct store_refusal *ret_refusal)
+		     struct error *ret_error)
 {
 	char *staged = data_dir_databases(replacement->staging);
 	char *decision = decision_file(replacement);
-	int error = store_dir_has(staged) ? swap(replacement, name, ret_refusal) : 0;
+	int error = store_dir_has(staged) ? swap(replacement, name, ret_error) : 0;
 
 	if (!error) {
 		error = data_dir_write_file(decision, NULL);
 		if (error)
-			(void)refuse_path(ret_refusal, error, decision);
+			(void)refuse_path(ret_error, error, decision);
 	}
 	free(decision);
 	free(staged);
 	return error;
 }
 
-static int complete_earlier(const struct store_replacement *replacement,
-			    struct store_refusal *ret_refusal)
+static int complete_earlier(const struct store_replacement *replacement, struct error *ret_error)
 {
 	char *decision = decision_file(replacement);
 	char name[NAME_SIZE_MAX];
-	int error = read_decision(decision, name, ret_refusal);
+	int error = read_decision(decision, name, ret_error);
 
 	free(decision);
 	if (error)
 		return error == -ENOENT ? 0 : error;
 	log_warn("store", "completing a restore that was interrupted; any older data goes to %s/%s",
 		 replacement->data_dir, name);
-	return carry_out(replacement, name, ret_refusal);
+	return carry_out(replacement, name, ret_error);
 }
 
 static void choose_name(const struct store_replacement *replacement, char name[NAME_SIZE_MAX])
@@ -210,21 +206,21 @@ static char *find_aside(const char *directory, const char *name)
 	return has_entry(directory, name) ? mem_printf("%s/%s", directory, name) : NULL;
 }
 
-int store_replace_commit(struct store_replacement *replacement, struct store_refusal *ret_refusal)
+int store_replace_commit(struct store_replacement *replacement, struct error *ret_error)
 {
 	char *staged = data_dir_databases(replacement->staging);
 	char *decision = decision_file(replacement);
 	char name[NAME_SIZE_MAX];
-	int error = give_to_owner_of(replacement->data_dir, staged, ret_refusal);
+	int error = give_to_owner_of(replacement->data_dir, staged, ret_error);
 
 	choose_name(replacement, name);
 	if (!error) {
 		error = data_dir_write_file(decision, name);
 		if (error)
-			(void)refuse_path(ret_refusal, error, decision);
+			(void)refuse_path(ret_error, error, decision);
 	}
 	if (!error)
-		error = carry_out(replacement, name, ret_refusal);
+		error = carry_out(replacement, name, ret_error);
 	replacement->data_aside = find_aside(replacement->data_dir, name);
 	if (strcmp(replacement->log_dir, replacement->data_dir) != 0)
 		replacement->log_aside = find_aside(replacement->log_dir, name);
@@ -246,36 +242,36 @@ static void init(struct store_replacement *replacement, const char *data_dir, co
 	};
 }
 
-static int take_staging(struct store_replacement *replacement, struct store_refusal *ret_refusal)
+static int take_staging(struct store_replacement *replacement, struct error *ret_error)
 {
 	int error = data_dir_lock_new(replacement->staging, &replacement->staging_fd);
 
 	if (error == -EWOULDBLOCK)
-		return store_refuse(ret_refusal, -EBUSY, "a restore into %s is running",
-				    replacement->data_dir);
+		return error_set(ret_error, -EBUSY, "a restore into %s is running",
+				 replacement->data_dir);
 	if (error)
-		return refuse_path(ret_refusal, error, replacement->staging);
-	error = complete_earlier(replacement, ret_refusal);
+		return refuse_path(ret_error, error, replacement->staging);
+	error = complete_earlier(replacement, ret_error);
 	if (!error)
 		data_dir_remove_databases(replacement->staging);
 	return error;
 }
 
 int store_replace_begin(struct store_replacement *replacement, const char *data_dir,
-			const char *log_dir, struct store_refusal *ret_refusal)
+			const char *log_dir, struct error *ret_error)
 {
 	const struct store_options options = {.data_dir = data_dir, .log_dir = log_dir};
 	int error;
 
 	init(replacement, data_dir, log_dir);
-	error = take_staging(replacement, ret_refusal);
+	error = take_staging(replacement, ret_error);
 	if (!error)
-		error = check_movable(data_dir, ret_refusal);
+		error = check_movable(data_dir, ret_error);
 	if (!error)
-		error = check_movable(log_dir, ret_refusal);
+		error = check_movable(log_dir, ret_error);
 	if (!error)
-		error = give_to_owner_of(data_dir, replacement->staging, ret_refusal);
-	return error ? error : store_dir_open(&replacement->old, &options, ret_refusal);
+		error = give_to_owner_of(data_dir, replacement->staging, ret_error);
+	return error ? error : store_dir_open(&replacement->old, &options, ret_error);
 }
 
 void store_replace_end(struct store_replacement *replacement)
@@ -298,15 +294,14 @@ void store_replace_end(struct store_replacement *replacement)
 	free(replacement->log_aside);
 }
 
-int store_replace_resume(const char *data_dir, const char *log_dir,
-			 struct store_refusal *ret_refusal)
+int store_replace_resume(const char *data_dir, const char *log_dir, struct error *ret_error)
 {
 	struct store_replacement replacement;
 	int error = 0;
 
 	init(&replacement, data_dir, log_dir);
 	if (store_dir_has(replacement.staging))
-		error = take_staging(&replacement, ret_refusal);
+		error = take_staging(&replacement, ret_error);
 	store_replace_end(&replacement);
 	return error;
 }

@@ -35,15 +35,14 @@ struct store_replacement {
 
 /* Both directories must exist. -EBUSY: the server, or another replacement, is running. */
 int store_replace_begin(struct store_replacement *replacement, const char *data_dir,
-			const char *log_dir, struct store_refusal *ret_refusal);
+			const char *log_dir, struct error *ret_error);
 /* It is durable when it returns. What root has made goes to the owner of the directory. */
-int store_replace_commit(struct store_replacement *replacement, struct store_refusal *ret_refusal);
+int store_replace_commit(struct store_replacement *replacement, struct error *ret_error);
 /* Call it after a failed begin too. Without a commit, the new store is removed. */
 void store_replace_end(struct store_replacement *replacement);
 
 /* For a starting server: completes a replacement that was interrupted, if there is one. */
-int store_replace_resume(const char *data_dir, const char *log_dir,
-			 struct store_refusal *ret_refusal);
+int store_replace_resume(const char *data_dir, const char *log_dir, struct error *ret_error);
 bool store_replace_is_pending(const char *data_dir);
 
 #endif

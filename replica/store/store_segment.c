@@ -99,10 +99,9 @@ void store_batch_add(struct store_batch *batch, zxid_t zxid, struct bytes txn, z
 
 /* ---- writing ---- */
 
-int store_segment_make(const struct store_dir *dir, const char *path,
-		       struct store_refusal *ret_refusal)
+int store_segment_make(const struct store_dir *dir, const char *path, struct error *ret_error)
 {
-	return store_db_make(dir->vfs, path, STORE_SEGMENT_PAGE_SIZE, SCHEMA, ret_refusal);
+	return store_db_make(dir->vfs, path, STORE_SEGMENT_PAGE_SIZE, SCHEMA, ret_error);
 }
 
 static int name_wal(const struct store_dir *dir, const char *made, const char *path)
@@ -118,16 +117,16 @@ static int name_wal(const struct store_dir *dir, const char *made, const char *p
 
 /* The WAL first: while no database is beside it, nobody opens it by its new name. */
 int store_segment_name(const struct store_dir *dir, const char *made, const char *path,
-		       struct store_refusal *ret_refusal)
+		       struct error *ret_error)
 {
 	char *made_wal = mem_printf("%s-wal", made);
 	char *wal = mem_printf("%s-wal", path);
 	int error = name_wal(dir, made_wal, wal);
 
 	if (error)
-		(void)store_refuse(ret_refusal, error, "%s: %s", wal, strerror(-error));
+		(void)error_set(ret_error, error, "%s: %s", wal, strerror(-error));
 	else
-		error = store_db_rename(made, path, dir->log_fd, ret_refusal);
+		error = store_db_rename(made, path, dir->log_fd, ret_error);
 	free(made_wal);
 	free(wal);
 	return error;
@@ -149,35 +148,35 @@ static int note_commit(void *data, sqlite3 *sqlite, const char *name, int frame_
  * writer's lock, too. SQLite waits for no lock while a reader's is held (btree.c,
  * btreeBeginTrans), so that one comes first.
  */
-static int start_reader(struct store_segment *segment, struct store_refusal *ret_refusal)
+static int start_reader(struct store_segment *segment, struct error *ret_error)
 {
 	int error;
 
 	error = store_db_prepare(&segment->db, "select 1 from sqlite_schema", &segment->reader,
-				 ret_refusal);
+				 ret_error);
 	if (!error && sqlite3_step(segment->reader) != SQLITE_ROW)
-		error = store_db_refuse(&segment->db, ret_refusal);
+		error = store_db_refuse(&segment->db, ret_error);
 	return error;
 }
 
 int store_segment_open(struct store_segment *segment, const struct store_dir *dir, const char *path,
-		       const atomic_bool *is_hurried, struct store_refusal *ret_refusal)
+		       const atomic_bool *is_hurried, struct error *ret_error)
 {
 	int error;
 
 	*segment = (struct store_segment){0};
-	error = store_db_open(&segment->db, dir->append_vfs, path, ret_refusal);
+	error = store_db_open(&segment->db, dir->append_vfs, path, ret_error);
 	segment->db.is_hurried = is_hurried;
 	if (!error)
-		error = store_db_begin_writing(&segment->db, ret_refusal);
+		error = store_db_begin_writing(&segment->db, ret_error);
 	/* What store_wal.c reads needs every page of a commit once. */
 	if (!error)
-		error = store_db_run(&segment->db, "pragma cache_spill = off", ret_refusal);
+		error = store_db_run(&segment->db, "pragma cache_spill = off", ret_error);
 	if (!error)
 		error = store_db_prepare(&segment->db, "insert into log values (?, ?, ?, ?, ?, ?)",
-					 &segment->insert, ret_refusal);
+					 &segment->insert, ret_error);
 	if (!error)
-		error = start_reader(segment, ret_refusal);
+		error = start_reader(segment, ret_error);
 	if (error) {
 		store_segment_close(segment);
 		return error;
@@ -197,7 +196,7 @@ void store_segment_close(struct store_segment *segment)
 }
 
 int store_segment_write(struct store_segment *segment, const struct store_batch *batch,
-			struct store_refusal *ret_refusal)
+			struct error *ret_error)
 {
 	struct store_log_row row = {
 		.first_zxid = batch->first_zxid,
@@ -216,7 +215,7 @@ int store_segment_write(struct store_segment *segment, const struct store_batch 
 	(void)sqlite3_bind_int64(segment->insert, 4, row.previous_zxid);
 	(void)sqlite3_bind_int64(segment->insert, 5, checksum_of(&row, txns));
 	store_bind_bytes(segment->insert, 6, txns);
-	error = store_db_step(&segment->db, segment->insert, ret_refusal);
+	error = store_db_step(&segment->db, segment->insert, ret_error);
 	if (error)
 		return error;
 	segment->size += batch->txns.size;
@@ -242,7 +241,7 @@ size_t store_segment_wal_size(size_t size)
 /* ---- reading ---- */
 
 int store_segment_span(struct store_db *db, bool *ret_has_rows, struct store_segment_span *ret_span,
-		       struct store_refusal *ret_refusal)
+		       struct error *ret_error)
 {
 	sqlite3_stmt *statement;
 	struct store_segment_span span;
@@ -253,7 +252,7 @@ int store_segment_span(struct store_db *db, bool *ret_has_rows, struct store_seg
 				 "f.previous_zxid from "
 				 "(select * from log order by first_zxid limit 1) f, "
 				 "(select * from log order by first_zxid desc limit 1) l",
-				 &statement, ret_refusal);
+				 &statement, ret_error);
 	if (error)
 		return error;
 	switch (sqlite3_step(statement)) {
@@ -269,21 +268,21 @@ int store_segment_span(struct store_db *db, bool *ret_has_rows, struct store_seg
 		*ret_has_rows = false;
 		break;
 	default:
-		error = store_db_refuse(db, ret_refusal);
+		error = store_db_refuse(db, ret_error);
 	}
 	(void)sqlite3_finalize(statement);
 	return error;
 }
 
 int store_segment_size_up_to(struct store_db *db, zxid_t zxid, size_t *size,
-			     struct store_refusal *ret_refusal)
+			     struct error *ret_error)
 {
 	sqlite3_stmt *statement;
 	int error;
 
 	error = store_db_prepare(
 		db, "select coalesce(sum(length(txns)), 0) from log where first_zxid <= ?",
-		&statement, ret_refusal);
+		&statement, ret_error);
 	if (error)
 		return error;
 	/* Binding a number to a parameter that is there can't fail. */
@@ -291,15 +290,15 @@ int store_segment_size_up_to(struct store_db *db, zxid_t zxid, size_t *size,
 	if (sqlite3_step(statement) == SQLITE_ROW)
 		*size += (size_t)sqlite3_column_int64(statement, 0);
 	else
-		error = store_db_refuse(db, ret_refusal);
+		error = store_db_refuse(db, ret_error);
 	(void)sqlite3_finalize(statement);
 	return error;
 }
 
 static int row_damaged(const struct store_db *db, const struct store_log_row *row, const char *what,
-		       struct store_refusal *ret_refusal)
+		       struct error *ret_error)
 {
-	return store_db_damaged(db, ret_refusal, "the row of zxid 0x%" PRIx64 ": %s",
+	return store_db_damaged(db, ret_error, "the row of zxid 0x%" PRIx64 ": %s",
 				(uint64_t)row->first_zxid, what);
 }
 
@@ -322,7 +321,7 @@ static bool next_txn(struct bytes txns, size_t *at, zxid_t *ret_zxid, struct byt
 }
 
 static int read_txns(struct store_db *db, const struct store_log_row *row, struct bytes txns,
-		     store_txn_fn *on_txn, void *data, struct store_refusal *ret_refusal)
+		     store_txn_fn *on_txn, void *data, struct error *ret_error)
 {
 	zxid_t last = row->previous_zxid;
 	int error = 0;
@@ -334,12 +333,12 @@ static int read_txns(struct store_db *db, const struct store_log_row *row, struc
 
 		if (!next_txn(txns, &at, &zxid, &txn) || zxid <= last ||
 		    (is_first && zxid != row->first_zxid))
-			return row_damaged(db, row, "a transaction in it", ret_refusal);
+			return row_damaged(db, row, "a transaction in it", ret_error);
 		last = zxid;
-		error = on_txn(zxid, txn, data, ret_refusal);
+		error = on_txn(zxid, txn, data, ret_error);
 	}
 	if (!error && last != row->last_zxid)
-		return row_damaged(db, row, "its last transaction", ret_refusal);
+		return row_damaged(db, row, "its last transaction", ret_error);
 	return error;
 }
 
@@ -354,20 +353,20 @@ static struct store_log_row read_columns(sqlite3_stmt *statement)
 }
 
 static int read_row(struct store_db *db, sqlite3_stmt *statement, store_row_fn *on_row,
-		    store_txn_fn *on_txn, void *data, struct store_refusal *ret_refusal)
+		    store_txn_fn *on_txn, void *data, struct error *ret_error)
 {
 	struct store_log_row row = read_columns(statement);
 	struct bytes txns = store_column_bytes(statement, 5);
 	int error;
 
 	if (sqlite3_column_int64(statement, 4) != checksum_of(&row, txns))
-		return row_damaged(db, &row, "its checksum is wrong", ret_refusal);
-	error = on_row(&row, data, ret_refusal);
-	return error ? error : read_txns(db, &row, txns, on_txn, data, ret_refusal);
+		return row_damaged(db, &row, "its checksum is wrong", ret_error);
+	error = on_row(&row, data, ret_error);
+	return error ? error : read_txns(db, &row, txns, on_txn, data, ret_error);
 }
 
 int store_segment_read(struct store_db *db, store_row_fn *on_row, store_txn_fn *on_txn, void *data,
-		       struct store_refusal *ret_refusal)
+		       struct error *ret_error)
 {
 	sqlite3_stmt *statement;
 	int error;
@@ -376,13 +375,13 @@ int store_segment_read(struct store_db *db, store_row_fn *on_row, store_txn_fn *
 	error = store_db_prepare(db,
 				 "select first_zxid, last_zxid, committed_zxid, previous_zxid, "
 				 "checksum, txns from log order by first_zxid",
-				 &statement, ret_refusal);
+				 &statement, ret_error);
 	if (error)
 		return error;
 	while (!error && (code = sqlite3_step(statement)) == SQLITE_ROW)
-		error = read_row(db, statement, on_row, on_txn, data, ret_refusal);
+		error = read_row(db, statement, on_row, on_txn, data, ret_error);
 	if (!error && code != SQLITE_DONE)
-		error = store_db_refuse(db, ret_refusal);
+		error = store_db_refuse(db, ret_error);
 	(void)sqlite3_finalize(statement);
 	return error;
 }
@@ -410,7 +409,7 @@ static bool cut_row(struct store_log_row *row, struct bytes *txns, zxid_t zxid)
 }
 
 static int rewrite_row(struct store_db *db, const struct store_log_row *row, struct bytes txns,
-		       struct store_refusal *ret_refusal)
+		       struct error *ret_error)
 {
 	sqlite3_stmt *statement;
 	int error;
@@ -418,7 +417,7 @@ static int rewrite_row(struct store_db *db, const struct store_log_row *row, str
 	error = store_db_prepare(db,
 				 "update log set (last_zxid, committed_zxid, checksum, txns) = "
 				 "(?, ?, ?, ?) where first_zxid = ?",
-				 &statement, ret_refusal);
+				 &statement, ret_error);
 	if (error)
 		return error;
 	/* Binding a number to a parameter that is there can't fail. */
@@ -427,53 +426,53 @@ static int rewrite_row(struct store_db *db, const struct store_log_row *row, str
 	(void)sqlite3_bind_int64(statement, 3, checksum_of(row, txns));
 	store_bind_bytes(statement, 4, txns);
 	(void)sqlite3_bind_int64(statement, 5, row->first_zxid);
-	error = store_db_step(db, statement, ret_refusal);
+	error = store_db_step(db, statement, ret_error);
 	(void)sqlite3_finalize(statement);
 	return error;
 }
 
 /* The last row that is left ends with zxid, or has to. */
 static int cut_last_row(struct store_db *db, sqlite3_stmt *statement, zxid_t zxid,
-			struct store_refusal *ret_refusal)
+			struct error *ret_error)
 {
 	struct store_log_row row = read_columns(statement);
 	struct bytes txns = store_column_bytes(statement, 5);
 
 	if (sqlite3_column_int64(statement, 4) != checksum_of(&row, txns))
-		return row_damaged(db, &row, "its checksum is wrong", ret_refusal);
+		return row_damaged(db, &row, "its checksum is wrong", ret_error);
 	if (row.last_zxid == zxid)
 		return 0;
 	if (!cut_row(&row, &txns, zxid))
 		return row_damaged(db, &row, "the transaction to cut behind isn't there",
-				   ret_refusal);
-	return rewrite_row(db, &row, txns, ret_refusal);
+				   ret_error);
+	return rewrite_row(db, &row, txns, ret_error);
 }
 
-static int cut_rows(struct store_db *db, zxid_t zxid, struct store_refusal *ret_refusal)
+static int cut_rows(struct store_db *db, zxid_t zxid, struct error *ret_error)
 {
 	char *drop = mem_printf("delete from log where first_zxid > %" PRId64, zxid);
 	sqlite3_stmt *statement;
 	int error;
 
-	error = store_db_run(db, drop, ret_refusal);
+	error = store_db_run(db, drop, ret_error);
 	free(drop);
 	if (!error)
 		error = store_db_prepare(db,
 					 "select first_zxid, last_zxid, committed_zxid, "
 					 "previous_zxid, checksum, txns from log "
 					 "order by first_zxid desc limit 1",
-					 &statement, ret_refusal);
+					 &statement, ret_error);
 	if (error)
 		return error;
 	switch (sqlite3_step(statement)) {
 	case SQLITE_ROW:
-		error = cut_last_row(db, statement, zxid, ret_refusal);
+		error = cut_last_row(db, statement, zxid, ret_error);
 		break;
 	case SQLITE_DONE:
-		error = store_db_damaged(db, ret_refusal, "its rows are missing");
+		error = store_db_damaged(db, ret_error, "its rows are missing");
 		break;
 	default:
-		error = store_db_refuse(db, ret_refusal);
+		error = store_db_refuse(db, ret_error);
 	}
 	(void)sqlite3_finalize(statement);
 	return error;
@@ -485,25 +484,25 @@ static int cut_rows(struct store_db *db, zxid_t zxid, struct store_refusal *ret_
  * what was cut.
  */
 int store_segment_cut(const struct store_dir *dir, const char *path, zxid_t zxid,
-		      struct store_refusal *ret_refusal)
+		      struct error *ret_error)
 {
 	struct store_db db;
 	int error;
 
-	error = store_wal_check(path, ret_refusal);
+	error = store_wal_check(path, ret_error);
 	if (!error)
-		error = store_db_open(&db, dir->vfs, path, ret_refusal);
+		error = store_db_open(&db, dir->vfs, path, ret_error);
 	if (error)
 		return error;
-	error = store_db_checkpoint(&db, SQLITE_CHECKPOINT_TRUNCATE, ret_refusal);
+	error = store_db_checkpoint(&db, SQLITE_CHECKPOINT_TRUNCATE, ret_error);
 	if (!error)
-		error = store_db_run(&db, "pragma cache_spill = off; begin immediate", ret_refusal);
+		error = store_db_run(&db, "pragma cache_spill = off; begin immediate", ret_error);
 	if (!error)
-		error = cut_rows(&db, zxid, ret_refusal);
+		error = cut_rows(&db, zxid, ret_error);
 	if (!error)
-		error = store_db_run(&db, "commit", ret_refusal);
+		error = store_db_run(&db, "commit", ret_error);
 	if (!error)
-		error = store_db_checkpoint(&db, SQLITE_CHECKPOINT_TRUNCATE, ret_refusal);
+		error = store_db_checkpoint(&db, SQLITE_CHECKPOINT_TRUNCATE, ret_error);
 	store_db_close(&db);
 	return error;
 }

@@ -56,8 +56,7 @@ struct store_segment {
 };
 
 /* Make an empty one; it has no name yet. */
-int store_segment_make(const struct store_dir *dir, const char *path,
-		       struct store_refusal *ret_refusal);
+int store_segment_make(const struct store_dir *dir, const char *path, struct error *ret_error);
 
 /*
  * Give one that was made its name. The WAL that was made for it (store_spare.h)
@@ -66,17 +65,17 @@ int store_segment_make(const struct store_dir *dir, const char *path,
  * the WAL in which the log goes on.
  */
 int store_segment_name(const struct store_dir *dir, const char *made, const char *path,
-		       struct store_refusal *ret_refusal);
+		       struct error *ret_error);
 
 /* Open an empty one for writing. is_hurried: struct store_db. */
 int store_segment_open(struct store_segment *segment, const struct store_dir *dir, const char *path,
-		       const atomic_bool *is_hurried, struct store_refusal *ret_refusal);
+		       const atomic_bool *is_hurried, struct error *ret_error);
 /* Takes one that is all zeros. */
 void store_segment_close(struct store_segment *segment);
 
 /* Durable when it returns. */
 int store_segment_write(struct store_segment *segment, const struct store_batch *batch,
-			struct store_refusal *ret_refusal);
+			struct error *ret_error);
 
 /*
  * Whether another should begin; size is what one is meant to hold, in rows or in
@@ -92,7 +91,7 @@ size_t store_segment_wal_size(size_t size);
  * Durable when it returns, and not in the WAL any more.
  */
 int store_segment_cut(const struct store_dir *dir, const char *path, zxid_t zxid,
-		      struct store_refusal *ret_refusal);
+		      struct error *ret_error);
 
 /* ---- reading ---- */
 
@@ -104,21 +103,19 @@ struct store_segment_span {
 	zxid_t previous_zxid; /* of the first row */
 };
 int store_segment_span(struct store_db *db, bool *ret_has_rows, struct store_segment_span *ret_span,
-		       struct store_refusal *ret_refusal);
+		       struct error *ret_error);
 
 /* Add the bytes of all rows that begin at or below zxid to *size. */
 int store_segment_size_up_to(struct store_db *db, zxid_t zxid, size_t *size,
-			     struct store_refusal *ret_refusal);
+			     struct error *ret_error);
 
 /*
  * Read the rows in order. Each row is checked by itself: checksum, order of the
  * zxids, and that it begins and ends with the transactions it says.
  */
-typedef int store_row_fn(const struct store_log_row *row, void *data,
-			 struct store_refusal *ret_refusal);
-typedef int store_txn_fn(zxid_t zxid, struct bytes txn, void *data,
-			 struct store_refusal *ret_refusal);
+typedef int store_row_fn(const struct store_log_row *row, void *data, struct error *ret_error);
+typedef int store_txn_fn(zxid_t zxid, struct bytes txn, void *data, struct error *ret_error);
 int store_segment_read(struct store_db *db, store_row_fn *on_row, store_txn_fn *on_txn, void *data,
-		       struct store_refusal *ret_refusal);
+		       struct error *ret_error);
 
 #endif

@@ -52,7 +52,7 @@ struct store_snapshot {
 	bool is_cancelled;
 	bool is_over;
 	int error;
-	struct store_refusal refusal;
+	struct error why;
 };
 
 static void lock(struct store_snapshot *snapshot)
@@ -156,7 +156,7 @@ static int write_row(const struct tree_row *row, void *data)
 }
 
 /* What was read is what had been written: only now is the stream good. */
-static int write_end(zxid_t zxid, uint64_t digest, struct store_refusal *refusal, void *data)
+static int write_end(zxid_t zxid, uint64_t digest, struct error *why, void *data)
 {
 	struct store_snapshot *snapshot = data;
 	int error = write_acls(snapshot);
@@ -167,7 +167,7 @@ static int write_end(zxid_t zxid, uint64_t digest, struct store_refusal *refusal
 	return put_piece(snapshot);
 }
 
-static int note_acls(struct store_snapshot *snapshot, struct store_refusal *ret_refusal)
+static int note_acls(struct store_snapshot *snapshot, struct error *ret_error)
 {
 	struct store_db *db = &snapshot->tree.db;
 	sqlite3_stmt *statement;
@@ -175,36 +175,36 @@ static int note_acls(struct store_snapshot *snapshot, struct store_refusal *ret_
 	int error;
 	int code;
 
-	error = store_db_prepare(db, "select distinct acl from znode", &statement, ret_refusal);
+	error = store_db_prepare(db, "select distinct acl from znode", &statement, ret_error);
 	if (error)
 		return error;
 	while (!error && (code = sqlite3_step(statement)) == SQLITE_ROW) {
 		if (store_split_acl(store_column_bytes(statement, 0), &acls))
 			snapshot_writer_note_acls(&snapshot->writer, &acls);
 		else
-			error = store_db_damaged(db, ret_refusal, "an ACL is");
+			error = store_db_damaged(db, ret_error, "an ACL is");
 	}
 	if (!error && code != SQLITE_DONE)
-		error = store_db_refuse(db, ret_refusal);
+		error = store_db_refuse(db, ret_error);
 	(void)sqlite3_finalize(statement);
 	return error;
 }
 
-static int write_stream(struct store_snapshot *snapshot, struct store_refusal *ret_refusal)
+static int write_stream(struct store_snapshot *snapshot, struct error *ret_error)
 {
 	static const struct store_loader loader = {
 		.row = write_row, .session = write_session, .tree_done = write_end};
 	int64_t session_count;
 	int error;
 
-	error = note_acls(snapshot, ret_refusal);
+	error = note_acls(snapshot, ret_error);
 	if (!error)
 		error = store_db_query_number(&snapshot->tree.db, "select count(*) from session",
-					      &session_count, ret_refusal);
+					      &session_count, ret_error);
 	if (error)
 		return error;
 	snapshot_writer_begin(&snapshot->writer, &snapshot->filling, (int32_t)session_count);
-	return store_tree_load(&snapshot->tree, &loader, snapshot, ret_refusal);
+	return store_tree_load(&snapshot->tree, &loader, snapshot, ret_error);
 }
 
 /* Other than 0 interrupts a statement. */
@@ -222,21 +222,20 @@ static int look_for_cancel(void *data)
 static void *run(void *data)
 {
 	struct store_snapshot *snapshot = data;
-	struct store_refusal refusal = {0};
+	struct error why = {0};
 	int error;
 
 	sqlite3_progress_handler(snapshot->tree.db.sqlite, PROGRESS_COUNT, look_for_cancel,
 				 snapshot);
-	error = write_stream(snapshot, &refusal);
+	error = write_stream(snapshot, &why);
 	if (snapshot->filling.error)
-		error = store_refuse(&refusal, -EMSGSIZE,
-				     "%s has a znode that is too large to send",
-				     snapshot->tree.db.path);
+		error = error_set(&why, -EMSGSIZE, "%s has a znode that is too large to send",
+				  snapshot->tree.db.path);
 
 	lock(snapshot);
 	snapshot->is_over = true;
 	snapshot->error = error;
-	snapshot->refusal = refusal;
+	snapshot->why = why;
 	ASSERT(pthread_cond_signal(&snapshot->news) == 0);
 	unlock(snapshot);
 	snapshot->store->events.notify(snapshot->store->data);
@@ -246,7 +245,7 @@ static void *run(void *data)
 /* ---- the loop thread ---- */
 
 /* Signals are the loop thread's. */
-static int start_thread(struct store_snapshot *snapshot, struct store_refusal *ret_refusal)
+static int start_thread(struct store_snapshot *snapshot, struct error *ret_error)
 {
 	sigset_t all, before;
 	int error;
@@ -256,8 +255,8 @@ static int start_thread(struct store_snapshot *snapshot, struct store_refusal *r
 	error = pthread_create(&snapshot->thread, NULL, run, snapshot);
 	ASSERT(pthread_sigmask(SIG_SETMASK, &before, NULL) == 0);
 	if (error)
-		return store_refuse(ret_refusal, -error, "no thread to read %s: %s",
-				    snapshot->tree.db.path, strerror(error));
+		return error_set(ret_error, -error, "no thread to read %s: %s",
+				 snapshot->tree.db.path, strerror(error));
 	return 0;
 }
 
@@ -294,16 +293,16 @@ static struct store_snapshot *new_snapshot(struct store *store)
 }
 
 int store_open_snapshot(struct store *store, zxid_t *ret_zxid, struct store_snapshot **ret_snapshot,
-			struct store_refusal *ret_refusal)
+			struct error *ret_error)
 {
 	struct store_snapshot *snapshot = new_snapshot(store);
 	int error;
 
 	ASSERT(store->is_loaded);
 	error = store_tree_open_to_read(&snapshot->tree, &store->dir, store->state.generation,
-					ret_refusal);
+					ret_error);
 	if (!error)
-		error = start_thread(snapshot, ret_refusal);
+		error = start_thread(snapshot, ret_error);
 	if (error) {
 		release(snapshot);
 		return error;
@@ -315,7 +314,7 @@ int store_open_snapshot(struct store *store, zxid_t *ret_zxid, struct store_snap
 }
 
 int store_snapshot_read(struct store_snapshot *snapshot, struct bytes *ret_piece,
-			struct store_refusal *ret_refusal)
+			struct error *ret_error)
 {
 	int result = STORE_SNAPSHOT_WAIT;
 
@@ -328,7 +327,7 @@ int store_snapshot_read(struct store_snapshot *snapshot, struct bytes *ret_piece
 	} else if (snapshot->is_over) {
 		result = snapshot->error ? snapshot->error : STORE_SNAPSHOT_END;
 		if (snapshot->error)
-			*ret_refusal = snapshot->refusal;
+			*ret_error = snapshot->why;
 	}
 	unlock(snapshot);
 	if (result == STORE_SNAPSHOT_PIECE)
@@ -337,7 +336,7 @@ int store_snapshot_read(struct store_snapshot *snapshot, struct bytes *ret_piece
 }
 
 int store_snapshot_wait(struct store_snapshot *snapshot, struct bytes *ret_piece,
-			struct store_refusal *ret_refusal)
+			struct error *ret_error)
 {
 	bool is_cancelled;
 
@@ -346,7 +345,7 @@ int store_snapshot_wait(struct store_snapshot *snapshot, struct bytes *ret_piece
 		ASSERT(pthread_cond_wait(&snapshot->news, &snapshot->mutex) == 0);
 	is_cancelled = snapshot->is_cancelled;
 	unlock(snapshot);
-	return is_cancelled ? -ECANCELED : store_snapshot_read(snapshot, ret_piece, ret_refusal);
+	return is_cancelled ? -ECANCELED : store_snapshot_read(snapshot, ret_piece, ret_error);
 }
 
 void store_cancel_snapshot(struct store_snapshot *snapshot)

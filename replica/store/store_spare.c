@@ -109,14 +109,13 @@ static size_t file_size(const char *path)
 	return stat(path, &file) == 0 ? (size_t)file.st_size : 0;
 }
 
-static int remove_wal(const struct store_dir *dir, const char *path,
-		      struct store_refusal *ret_refusal)
+static int remove_wal(const struct store_dir *dir, const char *path, struct error *ret_error)
 {
 	sqlite3_vfs *files = sqlite3_vfs_find(dir->vfs);
 	int code = files->xDelete(files, path, 0);
 
 	if (code != SQLITE_OK && code != SQLITE_IOERR_DELETE_NOENT)
-		return store_refuse(ret_refusal, -EIO, "%s can't be removed", path);
+		return error_set(ret_error, -EIO, "%s can't be removed", path);
 	return 0;
 }
 
@@ -135,7 +134,7 @@ static void drop_from_cache(const char *path)
 }
 
 static int make_wal(const struct store_dir *dir, const char *path, size_t size,
-		    struct store_refusal *ret_refusal)
+		    struct error *ret_error)
 {
 	size_t size_now = file_size(path);
 	sqlite3_file *file;
@@ -154,8 +153,8 @@ static int make_wal(const struct store_dir *dir, const char *path, size_t size,
 	if (code == SQLITE_OK)
 		return 0;
 	if (code == SQLITE_FULL)
-		return remove_wal(dir, path, ret_refusal);
-	return store_refuse(ret_refusal, -EIO, "%s can't be written", path);
+		return remove_wal(dir, path, ret_error);
+	return error_set(ret_error, -EIO, "%s can't be written", path);
 }
 
 /* ---- the spare ---- */
@@ -174,7 +173,7 @@ static size_t choose_wal_size(struct store_spare *spare, size_t segment_size)
 }
 
 int store_spare_make(struct store_spare *spare, const struct store_dir *dir, uint32_t generation,
-		     size_t segment_size, struct store_refusal *ret_refusal)
+		     size_t segment_size, struct error *ret_error)
 {
 	char *path = store_dir_new_log(dir, generation, "next");
 	char *wal = mem_printf("%s-wal", path);
@@ -182,11 +181,11 @@ int store_spare_make(struct store_spare *spare, const struct store_dir *dir, uin
 	char *old_wal = mem_printf("%s-wal", old);
 	int error;
 
-	error = store_segment_make(dir, path, ret_refusal);
+	error = store_segment_make(dir, path, ret_error);
 	if (!error && spare->old_generation == generation && rename(old_wal, wal) != 0)
-		error = store_refuse(ret_refusal, -errno, "%s: %s", wal, strerror(errno));
+		error = error_set(ret_error, -errno, "%s: %s", wal, strerror(errno));
 	if (!error)
-		error = make_wal(dir, wal, choose_wal_size(spare, segment_size), ret_refusal);
+		error = make_wal(dir, wal, choose_wal_size(spare, segment_size), ret_error);
 	if (!error)
 		spare->old_generation = 0;
 	free(path);
@@ -197,7 +196,7 @@ int store_spare_make(struct store_spare *spare, const struct store_dir *dir, uin
 }
 
 int store_spare_recycle(struct store_spare *spare, const struct store_dir *dir, uint32_t generation,
-			zxid_t first_zxid, struct store_refusal *ret_refusal)
+			zxid_t first_zxid, struct error *ret_error)
 {
 	char *path = store_dir_log(dir, generation, first_zxid);
 	char *old = store_dir_old_log(dir, generation);
@@ -206,15 +205,15 @@ int store_spare_recycle(struct store_spare *spare, const struct store_dir *dir, 
 	int error;
 
 	if (has_old)
-		error = store_dir_remove(dir, path, ret_refusal);
+		error = store_dir_remove(dir, path, ret_error);
 	else
-		error = store_dir_remove_but_wal(dir, path, old, &has_old, ret_refusal);
+		error = store_dir_remove_but_wal(dir, path, old, &has_old, ret_error);
 	/*
 	 * Whoever has the segment open, zkfsd --log or a shell, may read on in what was
 	 * removed, but not while other frames are written there.
 	 */
 	if (!error && has_old && others_have_open(old_wal)) {
-		error = remove_wal(dir, old_wal, ret_refusal);
+		error = remove_wal(dir, old_wal, ret_error);
 		has_old = false;
 	}
 	if (!error)

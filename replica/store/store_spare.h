@@ -36,10 +36,10 @@ struct store_spare {
  * if there is no room even for that; or another error.
  */
 int store_spare_make(struct store_spare *spare, const struct store_dir *dir, uint32_t generation,
-		     size_t segment_size, struct store_refusal *ret_refusal);
+		     size_t segment_size, struct error *ret_error);
 
 /* Remove a closed segment, durably, and keep its WAL if there is none and nobody reads it. */
 int store_spare_recycle(struct store_spare *spare, const struct store_dir *dir, uint32_t generation,
-			zxid_t first_zxid, struct store_refusal *ret_refusal);
+			zxid_t first_zxid, struct error *ret_error);
 
 #endif

@@ -58,8 +58,7 @@ void store_stage_begin(struct store *store, const struct store_job *job)
 	store_unlock(store);
 }
 
-int store_stage_install(struct store *store, const struct store_job *job,
-			struct store_refusal *ret_refusal)
+int store_stage_install(struct store *store, const struct store_job *job, struct error *ret_error)
 {
 	struct store_state_row row = store->staged_state;
 	int error;
@@ -70,7 +69,7 @@ int store_stage_install(struct store *store, const struct store_job *job,
 	row.logged_zxid = store->durable_zxid;
 	row.standing = job->standing;
 	row.marks = job->marks;
-	error = store_state_write(&store->state_db, &row, ret_refusal);
+	error = store_state_write(&store->state_db, &row, ret_error);
 	if (error)
 		return error;
 	store_lock(store);
@@ -106,14 +105,13 @@ static void close_staged_tree(struct store *store)
 	store->staged_tree_generation = 0;
 }
 
-static int replace_tree(struct store *store, uint32_t generation, struct store_refusal *ret_refusal)
+static int replace_tree(struct store *store, uint32_t generation, struct error *ret_error)
 {
 	store_tree_close(&store->tree);
-	return store_tree_open(&store->tree, &store->dir, generation, ret_refusal);
+	return store_tree_open(&store->tree, &store->dir, generation, ret_error);
 }
 
-bool store_stage_work_on_void(struct store *store, int *ret_error,
-			      struct store_refusal *ret_refusal)
+bool store_stage_work_on_void(struct store *store, int *ret_code, struct error *ret_error)
 {
 	struct store_void *first = NULL;
 	int error = 0;
@@ -127,16 +125,16 @@ bool store_stage_work_on_void(struct store *store, int *ret_error,
 	if (store->staged_tree_generation == first->generation)
 		close_staged_tree(store);
 	if (first->successor)
-		error = replace_tree(store, first->successor, ret_refusal);
+		error = replace_tree(store, first->successor, ret_error);
 	if (!error)
-		error = store_dir_remove_generation(&store->dir, first->generation, ret_refusal);
+		error = store_dir_remove_generation(&store->dir, first->generation, ret_error);
 	store_lock(store);
 	list_remove(&first->link);
 	store_want_lacking(store);
 	store_unlock(store);
 	free(first);
 	store->events.notify(store->data);
-	*ret_error = error;
+	*ret_code = error;
 	return true;
 }
 
@@ -150,8 +148,7 @@ void store_stage_batch_free(struct store_stage_batch *batch)
 	free(batch);
 }
 
-static int open_staged_tree(struct store *store, uint32_t generation,
-			    struct store_refusal *ret_refusal)
+static int open_staged_tree(struct store *store, uint32_t generation, struct error *ret_error)
 {
 	int error;
 
@@ -159,10 +156,10 @@ static int open_staged_tree(struct store *store, uint32_t generation,
 		return 0;
 	/* An aborted generation's tree may still be open. */
 	close_staged_tree(store);
-	error = store_tree_make(&store->dir, generation, STORE_TREE_NOT_WHOLE, ret_refusal);
+	error = store_tree_make(&store->dir, generation, STORE_TREE_NOT_WHOLE, ret_error);
 	if (!error)
 		error = store_tree_open_to_fill(&store->staged_tree, &store->dir, generation,
-						ret_refusal);
+						ret_error);
 	if (error)
 		return error;
 	store->staged_tree.db.is_hurried = &store->is_hurried;
@@ -173,16 +170,16 @@ static int open_staged_tree(struct store *store, uint32_t generation,
 /* Only the last batch gives the tree its zxid, and is durable; before, it is refused as not whole.
  */
 static int write_batch(struct store *store, const struct store_stage_batch *batch,
-		       struct store_refusal *ret_refusal)
+		       struct error *ret_error)
 {
 	struct store_tree_db *tree = &store->staged_tree;
 	int error;
 
-	error = open_staged_tree(store, batch->generation, ret_refusal);
+	error = open_staged_tree(store, batch->generation, ret_error);
 	if (!error)
-		error = store_tree_write(tree, batch->rows, ret_refusal);
+		error = store_tree_write(tree, batch->rows, ret_error);
 	if (!error && batch->is_last)
-		error = store_db_end_filling(&tree->db, ret_refusal);
+		error = store_db_end_filling(&tree->db, ret_error);
 	if (!error && batch->is_last)
 		close_staged_tree(store);
 	return error;
@@ -204,15 +201,14 @@ static struct store_stage_batch *take_batch(struct store *store)
 	return first ? list_item(first, struct store_stage_batch, link) : NULL;
 }
 
-bool store_stage_work_on_batch(struct store *store, int *ret_error,
-			       struct store_refusal *ret_refusal)
+bool store_stage_work_on_batch(struct store *store, int *ret_code, struct error *ret_error)
 {
 	struct store_stage_batch *batch = take_batch(store);
 	int error;
 
 	if (!batch)
 		return false;
-	error = write_batch(store, batch, ret_refusal);
+	error = write_batch(store, batch, ret_error);
 	store_lock(store);
 	store->stage_size -= batch->size;
 	if (!error && batch->is_last) {
@@ -223,6 +219,6 @@ bool store_stage_work_on_batch(struct store *store, int *ret_error,
 	/* Nobody else has a reference to what is in it. */
 	store_stage_batch_free(batch);
 	store->events.notify(store->data);
-	*ret_error = error;
+	*ret_code = error;
 	return true;
 }

@@ -129,16 +129,16 @@ static void set_row(struct store_state_row *row, const int64_t values[NUMBER_COU
 	row->log_ends = row->generation == 1 && row->logged_zxid >= row->segment_zxid;
 }
 
-static int prepare_update(struct store_state_db *state, struct store_refusal *ret_refusal)
+static int prepare_update(struct store_state_db *state, struct error *ret_error)
 {
 	return store_db_prepare(&state->db,
 				"update state set (" COLUMNS
 				") = (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?) where id = 1",
-				&state->update, ret_refusal);
+				&state->update, ret_error);
 }
 
 static int update(struct store_state_db *state, const struct store_state_row *row,
-		  struct store_refusal *ret_refusal)
+		  struct error *ret_error)
 {
 	int64_t values[NUMBER_COUNT];
 
@@ -147,7 +147,7 @@ static int update(struct store_state_db *state, const struct store_state_row *ro
 	for (int i = 0; i < NUMBER_COUNT; i++)
 		(void)sqlite3_bind_int64(state->update, i + 1, values[i]);
 	store_bind_bytes(state->update, MARKS_AT + 1, bytes_of(row->marks.bytes, row->marks.size));
-	return store_db_step(&state->db, state->update, ret_refusal);
+	return store_db_step(&state->db, state->update, ret_error);
 }
 
 /*
@@ -156,12 +156,12 @@ static int update(struct store_state_db *state, const struct store_state_row *ro
  * up, it can wait.
  */
 int store_state_write(struct store_state_db *state, const struct store_state_row *row,
-		      struct store_refusal *ret_refusal)
+		      struct error *ret_error)
 {
-	int error = update(state, row, ret_refusal);
+	int error = update(state, row, ret_error);
 
 	if (!error)
-		error = store_db_checkpoint(&state->db, SQLITE_CHECKPOINT_PASSIVE, ret_refusal);
+		error = store_db_checkpoint(&state->db, SQLITE_CHECKPOINT_PASSIVE, ret_error);
 	if (!error)
 		state->row = *row;
 	return error;
@@ -184,16 +184,16 @@ static char *write_schema(const struct store_state_row *row)
 }
 
 int store_state_make(const struct store_dir *dir, const struct store_state_row *row,
-		     struct store_refusal *ret_refusal)
+		     struct error *ret_error)
 {
 	char *made = store_dir_new_state(dir);
 	char *path = store_dir_state(dir);
 	char *schema = write_schema(row);
 	int error;
 
-	error = store_db_make(dir->vfs, made, PAGE_SIZE, schema, ret_refusal);
+	error = store_db_make(dir->vfs, made, PAGE_SIZE, schema, ret_error);
 	if (!error)
-		error = store_db_rename(made, path, dir->data_fd, ret_refusal);
+		error = store_db_rename(made, path, dir->data_fd, ret_error);
 	free(schema);
 	free(made);
 	free(path);
@@ -201,16 +201,16 @@ int store_state_make(const struct store_dir *dir, const struct store_state_row *
 }
 
 static int check_values(const struct store_state_db *state, const int64_t values[NUMBER_COUNT],
-			const struct store_marks *marks, struct store_refusal *ret_refusal)
+			const struct store_marks *marks, struct error *ret_error)
 {
 	if (values[CHECKSUM] != checksum_of(values, CHECKSUM) ||
 	    values[ADDED_CHECKSUM_AT] != added_checksum_of(values, marks))
-		return store_db_damaged(&state->db, ret_refusal, "the row's checksum is wrong");
+		return store_db_damaged(&state->db, ret_error, "the row's checksum is wrong");
 	if (values[STANDING_AT] < STORE_STANDING_UNKNOWN || values[STANDING_AT] > ZAB_COPY)
-		return store_refuse(ret_refusal, -ENOTSUP,
-				    "%s has the standing %" PRId64 ", which this zkfsd doesn't "
-				    "know: it was written by a newer one",
-				    state->db.path, values[STANDING_AT]);
+		return error_set(ret_error, -ENOTSUP,
+				 "%s has the standing %" PRId64 ", which this zkfsd doesn't "
+				 "know: it was written by a newer one",
+				 state->db.path, values[STANDING_AT]);
 	return 0;
 }
 
@@ -226,15 +226,14 @@ static void read_marks(sqlite3_stmt *statement, struct store_marks *ret_marks)
 		memcpy(ret_marks->bytes, stored.data, ret_marks->size);
 }
 
-static int read_row(struct store_state_db *state, const char *sql,
-		    struct store_refusal *ret_refusal)
+static int read_row(struct store_state_db *state, const char *sql, struct error *ret_error)
 {
 	struct store_marks marks;
 	int64_t values[NUMBER_COUNT];
 	sqlite3_stmt *statement;
 	int error;
 
-	error = store_db_prepare(&state->db, sql, &statement, ret_refusal);
+	error = store_db_prepare(&state->db, sql, &statement, ret_error);
 	if (error)
 		return error;
 	switch (sqlite3_step(statement)) {
@@ -242,27 +241,27 @@ static int read_row(struct store_state_db *state, const char *sql,
 		for (int i = 0; i < NUMBER_COUNT; i++)
 			values[i] = sqlite3_column_int64(statement, i);
 		read_marks(statement, &marks);
-		error = check_values(state, values, &marks, ret_refusal);
+		error = check_values(state, values, &marks, ret_error);
 		if (!error)
 			set_row(&state->row, values, &marks);
 		break;
 	case SQLITE_DONE:
-		error = store_db_damaged(&state->db, ret_refusal, "its row is missing");
+		error = store_db_damaged(&state->db, ret_error, "its row is missing");
 		break;
 	default:
-		error = store_db_refuse(&state->db, ret_refusal);
+		error = store_db_refuse(&state->db, ret_error);
 	}
 	(void)sqlite3_finalize(statement);
 	return error;
 }
 
 static int count_added_columns(struct store_state_db *state, int64_t *ret_count,
-			       struct store_refusal *ret_refusal)
+			       struct error *ret_error)
 {
 	return store_db_query_number(&state->db,
 				     "select count(*) from pragma_table_info('state') "
 				     "where name = 'standing'",
-				     ret_count, ret_refusal);
+				     ret_count, ret_error);
 }
 
 static uint32_t checksum_of_defaults(void)
@@ -277,22 +276,22 @@ static uint32_t checksum_of_defaults(void)
  * One transaction: a crash leaves the table as it was, or as it is to be. The WAL
  * is emptied before it for the reason that store_state_open has.
  */
-static int add_columns(struct store_state_db *state, struct store_refusal *ret_refusal)
+static int add_columns(struct store_state_db *state, struct error *ret_error)
 {
 	int64_t count;
 	char *add;
 	int error;
 
-	error = count_added_columns(state, &count, ret_refusal);
+	error = count_added_columns(state, &count, ret_error);
 	if (error || count > 0)
 		return error;
-	error = store_db_checkpoint(&state->db, SQLITE_CHECKPOINT_TRUNCATE, ret_refusal);
+	error = store_db_checkpoint(&state->db, SQLITE_CHECKPOINT_TRUNCATE, ret_error);
 	if (error)
 		return error;
 	add = mem_printf("begin immediate; " ADD_COLUMNS
 			 "; update state set added_checksum = %" PRIu32 "; commit",
 			 checksum_of_defaults());
-	error = store_db_run(&state->db, add, ret_refusal);
+	error = store_db_run(&state->db, add, ret_error);
 	free(add);
 	return error;
 }
@@ -302,25 +301,25 @@ static int add_columns(struct store_state_db *state, struct store_refusal *ret_r
  * so the WAL is emptied before the first.
  */
 int store_state_open(struct store_state_db *state, const struct store_dir *dir,
-		     struct store_refusal *ret_refusal)
+		     struct error *ret_error)
 {
 	char *path = store_dir_state(dir);
 	int error;
 
 	*state = (struct store_state_db){0};
-	error = store_wal_check(path, ret_refusal);
+	error = store_wal_check(path, ret_error);
 	if (!error)
-		error = store_db_open(&state->db, dir->vfs, path, ret_refusal);
+		error = store_db_open(&state->db, dir->vfs, path, ret_error);
 	if (!error)
-		error = store_db_check(&state->db, ret_refusal);
+		error = store_db_check(&state->db, ret_error);
 	if (!error)
-		error = add_columns(state, ret_refusal);
+		error = add_columns(state, ret_error);
 	if (!error)
-		error = read_row(state, "select " COLUMNS " from state where id = 1", ret_refusal);
+		error = read_row(state, "select " COLUMNS " from state where id = 1", ret_error);
 	if (!error)
-		error = store_db_checkpoint(&state->db, SQLITE_CHECKPOINT_TRUNCATE, ret_refusal);
+		error = store_db_checkpoint(&state->db, SQLITE_CHECKPOINT_TRUNCATE, ret_error);
 	if (!error)
-		error = prepare_update(state, ret_refusal);
+		error = prepare_update(state, ret_error);
 	if (error)
 		store_state_close(state);
 	free(path);
@@ -328,7 +327,7 @@ int store_state_open(struct store_state_db *state, const struct store_dir *dir,
 }
 
 int store_state_read(const struct store_dir *dir, struct store_state_row *ret_row,
-		     struct store_refusal *ret_refusal)
+		     struct error *ret_error)
 {
 	char *path = store_dir_state(dir);
 	char *with_defaults = mem_printf("select " FIRST_COLUMNS ", %d, 0, 0, %" PRIu32
@@ -336,15 +335,15 @@ int store_state_read(const struct store_dir *dir, struct store_state_row *ret_ro
 					 STORE_STANDING_UNKNOWN, checksum_of_defaults());
 	struct store_state_db state = {0};
 	int64_t count;
-	int error = store_db_open_read_only(&state.db, path, ret_refusal);
+	int error = store_db_open_read_only(&state.db, path, ret_error);
 
 	if (!error)
-		error = count_added_columns(&state, &count, ret_refusal);
+		error = count_added_columns(&state, &count, ret_error);
 	if (!error)
 		error = read_row(&state,
 				 count > 0 ? "select " COLUMNS " from state where id = 1"
 					   : with_defaults,
-				 ret_refusal);
+				 ret_error);
 	if (!error)
 		*ret_row = state.row;
 	store_state_close(&state);

@@ -40,22 +40,22 @@ struct store_state_db {
 
 /* Make the file that makes the rest valid: last of all in a new store. */
 int store_state_make(const struct store_dir *dir, const struct store_state_row *row,
-		     struct store_refusal *ret_refusal);
+		     struct error *ret_error);
 
 /*
  * Open it, as any earlier zkfsd left it: columns that it lacks are added. Those
  * zkfsd can still open it afterwards (store_state.c).
  */
 int store_state_open(struct store_state_db *state, const struct store_dir *dir,
-		     struct store_refusal *ret_refusal);
+		     struct error *ret_error);
 /* Reads the row, as any zkfsd left it, and changes nothing. A server may be running. */
 int store_state_read(const struct store_dir *dir, struct store_state_row *ret_row,
-		     struct store_refusal *ret_refusal);
+		     struct error *ret_error);
 /* Takes one that is all zeros. */
 void store_state_close(struct store_state_db *state);
 
 /* Durable when it returns. */
 int store_state_write(struct store_state_db *state, const struct store_state_row *row,
-		      struct store_refusal *ret_refusal);
+		      struct error *ret_error);
 
 #endif

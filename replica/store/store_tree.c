@@ -168,7 +168,7 @@ static uint32_t head_checksum(const struct store_tree_head *head)
 /* ---- opening ---- */
 
 int store_tree_make(const struct store_dir *dir, uint32_t generation, zxid_t base_zxid,
-		    struct store_refusal *ret_refusal)
+		    struct error *ret_error)
 {
 	struct store_tree_head head = {.zxid = base_zxid};
 	char *made = store_dir_new_tree(dir);
@@ -178,16 +178,16 @@ int store_tree_make(const struct store_dir *dir, uint32_t generation, zxid_t bas
 			   head.zxid, head_checksum(&head));
 	int error;
 
-	error = store_db_make(dir->vfs, made, PAGE_SIZE, schema, ret_refusal);
+	error = store_db_make(dir->vfs, made, PAGE_SIZE, schema, ret_error);
 	if (!error)
-		error = store_db_rename(made, path, dir->data_fd, ret_refusal);
+		error = store_db_rename(made, path, dir->data_fd, ret_error);
 	free(schema);
 	free(made);
 	free(path);
 	return error;
 }
 
-static int read_head(struct store_tree_db *tree, struct store_refusal *ret_refusal)
+static int read_head(struct store_tree_db *tree, struct error *ret_error)
 {
 	struct store_tree_head *head = &tree->head;
 	sqlite3_stmt *statement;
@@ -196,7 +196,7 @@ static int read_head(struct store_tree_db *tree, struct store_refusal *ret_refus
 	error = store_db_prepare(&tree->db,
 				 "select zxid, digest, row_count, checksum_sum, checksum "
 				 "from tree where id = 1",
-				 &statement, ret_refusal);
+				 &statement, ret_error);
 	if (error)
 		return error;
 	switch (sqlite3_step(statement)) {
@@ -206,14 +206,14 @@ static int read_head(struct store_tree_db *tree, struct store_refusal *ret_refus
 		head->row_count = sqlite3_column_int64(statement, 2);
 		head->checksum_sum = (uint64_t)sqlite3_column_int64(statement, 3);
 		if (sqlite3_column_int64(statement, 4) != head_checksum(head))
-			error = store_db_damaged(&tree->db, ret_refusal,
+			error = store_db_damaged(&tree->db, ret_error,
 						 "the checksum of the table tree is wrong");
 		break;
 	case SQLITE_DONE:
-		error = store_db_damaged(&tree->db, ret_refusal, "the table tree is empty");
+		error = store_db_damaged(&tree->db, ret_error, "the table tree is empty");
 		break;
 	default:
-		error = store_db_refuse(&tree->db, ret_refusal);
+		error = store_db_refuse(&tree->db, ret_error);
 	}
 	(void)sqlite3_finalize(statement);
 	return error;
@@ -227,36 +227,35 @@ static int note_commit(void *data, sqlite3 *sqlite, const char *name, int frame_
 	return SQLITE_OK;
 }
 
-int store_tree_set_cache(struct store_tree_db *tree, int size_kib,
-			 struct store_refusal *ret_refusal)
+int store_tree_set_cache(struct store_tree_db *tree, int size_kib, struct error *ret_error)
 {
 	char *pragma = mem_printf("pragma cache_size = -%d", size_kib);
-	int error = store_db_run(&tree->db, pragma, ret_refusal);
+	int error = store_db_run(&tree->db, pragma, ret_error);
 
 	free(pragma);
 	return error;
 }
 
 typedef int open_fn(struct store_db *db, const char *vfs, const char *path,
-		    struct store_refusal *ret_refusal);
+		    struct error *ret_error);
 
 static int open_to_write(struct store_tree_db *tree, const struct store_dir *dir,
-			 uint32_t generation, open_fn *open, struct store_refusal *ret_refusal)
+			 uint32_t generation, open_fn *open, struct error *ret_error)
 {
 	char *path = store_dir_tree(dir, generation);
 	int error;
 
 	*tree = (struct store_tree_db){0};
-	error = store_wal_sync(path, ret_refusal);
+	error = store_wal_sync(path, ret_error);
 	if (!error)
-		error = open(&tree->db, dir->vfs, path, ret_refusal);
+		error = open(&tree->db, dir->vfs, path, ret_error);
 	if (!error)
-		error = store_tree_set_cache(tree, STORE_TREE_CACHE_KIB, ret_refusal);
+		error = store_tree_set_cache(tree, STORE_TREE_CACHE_KIB, ret_error);
 	for (size_t i = 0; !error && i < STORE_TREE_STATEMENTS; i++)
 		error = store_db_prepare(&tree->db, statement_texts[i], &tree->statements[i],
-					 ret_refusal);
+					 ret_error);
 	if (!error)
-		error = read_head(tree, ret_refusal);
+		error = read_head(tree, ret_error);
 	if (error)
 		store_tree_close(tree);
 	free(path);
@@ -264,9 +263,9 @@ static int open_to_write(struct store_tree_db *tree, const struct store_dir *dir
 }
 
 int store_tree_open(struct store_tree_db *tree, const struct store_dir *dir, uint32_t generation,
-		    struct store_refusal *ret_refusal)
+		    struct error *ret_error)
 {
-	int error = open_to_write(tree, dir, generation, store_db_open, ret_refusal);
+	int error = open_to_write(tree, dir, generation, store_db_open, ret_error);
 
 	if (error)
 		return error;
@@ -277,24 +276,24 @@ int store_tree_open(struct store_tree_db *tree, const struct store_dir *dir, uin
 }
 
 int store_tree_open_to_fill(struct store_tree_db *tree, const struct store_dir *dir,
-			    uint32_t generation, struct store_refusal *ret_refusal)
+			    uint32_t generation, struct error *ret_error)
 {
-	return open_to_write(tree, dir, generation, store_db_open_to_fill, ret_refusal);
+	return open_to_write(tree, dir, generation, store_db_open_to_fill, ret_error);
 }
 
 static int open_to_read(struct store_tree_db *tree, const struct store_dir *dir,
-			uint32_t generation, bool is_read_only, struct store_refusal *ret_refusal)
+			uint32_t generation, bool is_read_only, struct error *ret_error)
 {
 	char *path = store_dir_tree(dir, generation);
 	int error;
 
 	*tree = (struct store_tree_db){0};
-	error = is_read_only ? store_db_open_read_only(&tree->db, path, ret_refusal)
-			     : store_db_open(&tree->db, dir->vfs, path, ret_refusal);
+	error = is_read_only ? store_db_open_read_only(&tree->db, path, ret_error)
+			     : store_db_open(&tree->db, dir->vfs, path, ret_error);
 	if (!error)
-		error = store_db_run(&tree->db, "begin", ret_refusal);
+		error = store_db_run(&tree->db, "begin", ret_error);
 	if (!error)
-		error = read_head(tree, ret_refusal);
+		error = read_head(tree, ret_error);
 	if (error)
 		store_tree_close(tree);
 	free(path);
@@ -302,15 +301,15 @@ static int open_to_read(struct store_tree_db *tree, const struct store_dir *dir,
 }
 
 int store_tree_open_to_read(struct store_tree_db *tree, const struct store_dir *dir,
-			    uint32_t generation, struct store_refusal *ret_refusal)
+			    uint32_t generation, struct error *ret_error)
 {
-	return open_to_read(tree, dir, generation, false, ret_refusal);
+	return open_to_read(tree, dir, generation, false, ret_error);
 }
 
 int store_tree_open_read_only(struct store_tree_db *tree, const struct store_dir *dir,
-			      uint32_t generation, struct store_refusal *ret_refusal)
+			      uint32_t generation, struct error *ret_error)
 {
-	return open_to_read(tree, dir, generation, true, ret_refusal);
+	return open_to_read(tree, dir, generation, true, ret_error);
 }
 
 void store_tree_close(struct store_tree_db *tree)
@@ -326,7 +325,7 @@ void store_tree_close(struct store_tree_db *tree)
 
 /* Take the row that the statement finds, if there is one, out of the head's sums. */
 static int forget_old(struct store_tree_db *tree, struct store_tree_head *head,
-		      enum statement which, struct store_refusal *ret_refusal)
+		      enum statement which, struct error *ret_error)
 {
 	sqlite3_stmt *statement = tree->statements[which];
 	int error = 0;
@@ -339,16 +338,16 @@ static int forget_old(struct store_tree_db *tree, struct store_tree_head *head,
 	case SQLITE_DONE:
 		break;
 	default:
-		error = store_db_refuse(&tree->db, ret_refusal);
+		error = store_db_refuse(&tree->db, ret_error);
 	}
 	/* The result repeats what step said. */
 	(void)sqlite3_reset(statement);
 	return error;
 }
 
-static int run(struct store_tree_db *tree, enum statement which, struct store_refusal *ret_refusal)
+static int run(struct store_tree_db *tree, enum statement which, struct error *ret_error)
 {
-	return store_db_step(&tree->db, tree->statements[which], ret_refusal);
+	return store_db_step(&tree->db, tree->statements[which], ret_error);
 }
 
 static void bind_path(struct store_tree_db *tree, enum statement which, int index,
@@ -401,24 +400,23 @@ static void bind_znode(struct store_tree_db *tree, struct store_tree_head *head,
 /* Looking for a row that can't be there would take as long as writing it. */
 static int put_znode(struct store_tree_db *tree, struct store_tree_head *head,
 		     const struct tree_row *row, struct bytes acl, bool is_new,
-		     struct store_refusal *ret_refusal)
+		     struct error *ret_error)
 {
 	enum statement put = is_new ? ADD_ZNODE : PUT_ZNODE;
 	int error = 0;
 
 	if (!is_new) {
 		bind_key(tree, FIND_ZNODE, row);
-		error = forget_old(tree, head, FIND_ZNODE, ret_refusal);
+		error = forget_old(tree, head, FIND_ZNODE, ret_error);
 	}
 	if (error)
 		return error;
 	bind_znode(tree, head, put, 0, row, acl);
-	return run(tree, put, ret_refusal);
+	return run(tree, put, ret_error);
 }
 
 static int add_znodes(struct store_tree_db *tree, struct store_tree_head *head,
-		      const struct store_writeout *writeout, size_t at,
-		      struct store_refusal *ret_refusal)
+		      const struct store_writeout *writeout, size_t at, struct error *ret_error)
 {
 	for (int i = 0; i < GROUP_SIZE; i++) {
 		const struct store_change *change = &writeout->changes[at + (size_t)i];
@@ -426,28 +424,28 @@ static int add_znodes(struct store_tree_db *tree, struct store_tree_head *head,
 
 		bind_znode(tree, head, ADD_ZNODES, i, &row, store_change_acl(writeout, change));
 	}
-	return run(tree, ADD_ZNODES, ret_refusal);
+	return run(tree, ADD_ZNODES, ret_error);
 }
 
 static int delete_znode(struct store_tree_db *tree, struct store_tree_head *head,
-			const struct tree_row *row, struct store_refusal *ret_refusal)
+			const struct tree_row *row, struct error *ret_error)
 {
 	int error;
 
 	bind_key(tree, FIND_ZNODE, row);
 	bind_key(tree, DELETE_ZNODE, row);
-	error = forget_old(tree, head, FIND_ZNODE, ret_refusal);
-	return error ? error : run(tree, DELETE_ZNODE, ret_refusal);
+	error = forget_old(tree, head, FIND_ZNODE, ret_error);
+	return error ? error : run(tree, DELETE_ZNODE, ret_error);
 }
 
 static int put_session(struct store_tree_db *tree, struct store_tree_head *head, session_id_t id,
-		       int32_t timeout_ms, struct store_refusal *ret_refusal)
+		       int32_t timeout_ms, struct error *ret_error)
 {
 	uint32_t checksum = store_session_checksum(id, timeout_ms);
 	int error;
 
 	bind_number(tree, FIND_SESSION, 1, id);
-	error = forget_old(tree, head, FIND_SESSION, ret_refusal);
+	error = forget_old(tree, head, FIND_SESSION, ret_error);
 	if (error)
 		return error;
 	bind_number(tree, PUT_SESSION, 1, id);
@@ -455,48 +453,48 @@ static int put_session(struct store_tree_db *tree, struct store_tree_head *head,
 	bind_number(tree, PUT_SESSION, 3, checksum);
 	head->row_count++;
 	head->checksum_sum += checksum;
-	return run(tree, PUT_SESSION, ret_refusal);
+	return run(tree, PUT_SESSION, ret_error);
 }
 
 static int delete_session(struct store_tree_db *tree, struct store_tree_head *head, session_id_t id,
-			  struct store_refusal *ret_refusal)
+			  struct error *ret_error)
 {
 	int error;
 
 	bind_number(tree, FIND_SESSION, 1, id);
 	bind_number(tree, DELETE_SESSION, 1, id);
-	error = forget_old(tree, head, FIND_SESSION, ret_refusal);
-	return error ? error : run(tree, DELETE_SESSION, ret_refusal);
+	error = forget_old(tree, head, FIND_SESSION, ret_error);
+	return error ? error : run(tree, DELETE_SESSION, ret_error);
 }
 
 static int put_head(struct store_tree_db *tree, const struct store_tree_head *head,
-		    struct store_refusal *ret_refusal)
+		    struct error *ret_error)
 {
 	bind_number(tree, PUT_HEAD, 1, head->zxid);
 	bind_number(tree, PUT_HEAD, 2, (int64_t)head->digest);
 	bind_number(tree, PUT_HEAD, 3, head->row_count);
 	bind_number(tree, PUT_HEAD, 4, (int64_t)head->checksum_sum);
 	bind_number(tree, PUT_HEAD, 5, head_checksum(head));
-	return run(tree, PUT_HEAD, ret_refusal);
+	return run(tree, PUT_HEAD, ret_error);
 }
 
 static int write_change(struct store_tree_db *tree, struct store_tree_head *head,
 			const struct store_writeout *writeout, const struct store_change *change,
-			struct store_refusal *ret_refusal)
+			struct error *ret_error)
 {
 	struct tree_row row = store_change_row(writeout, change);
 
 	switch (change->type) {
 	case TREE_ZNODE_PUT:
 		return put_znode(tree, head, &row, store_change_acl(writeout, change),
-				 change->is_new, ret_refusal);
+				 change->is_new, ret_error);
 	case TREE_ZNODE_DELETED:
-		return delete_znode(tree, head, &row, ret_refusal);
+		return delete_znode(tree, head, &row, ret_error);
 	case TREE_SESSION_PUT:
-		return put_session(tree, head, change->session_id, change->timeout_ms, ret_refusal);
+		return put_session(tree, head, change->session_id, change->timeout_ms, ret_error);
 	default:
 		ASSERT(change->type == TREE_SESSION_DELETED);
-		return delete_session(tree, head, change->session_id, ret_refusal);
+		return delete_session(tree, head, change->session_id, ret_error);
 	}
 }
 
@@ -511,17 +509,17 @@ static bool begins_group(const struct store_writeout *writeout, size_t at)
 }
 
 static int write_changes(struct store_tree_db *tree, struct store_tree_head *head,
-			 const struct store_writeout *writeout, struct store_refusal *ret_refusal)
+			 const struct store_writeout *writeout, struct error *ret_error)
 {
 	int error = 0;
 
 	for (size_t at = 0; !error && at < writeout->count;) {
 		if (begins_group(writeout, at)) {
-			error = add_znodes(tree, head, writeout, at, ret_refusal);
+			error = add_znodes(tree, head, writeout, at, ret_error);
 			at += GROUP_SIZE;
 		} else {
 			error = write_change(tree, head, writeout, &writeout->changes[at],
-					     ret_refusal);
+					     ret_error);
 			at++;
 		}
 	}
@@ -529,7 +527,7 @@ static int write_changes(struct store_tree_db *tree, struct store_tree_head *hea
 }
 
 int store_tree_write(struct store_tree_db *tree, struct store_writeout *writeout,
-		     struct store_refusal *ret_refusal)
+		     struct error *ret_error)
 {
 	struct store_tree_head head = tree->head;
 	int error;
@@ -538,13 +536,13 @@ int store_tree_write(struct store_tree_db *tree, struct store_writeout *writeout
 	head.zxid = writeout->zxid;
 	head.digest = writeout->digest;
 	store_writeout_sort(writeout);
-	error = run(tree, BEGIN, ret_refusal);
+	error = run(tree, BEGIN, ret_error);
 	if (!error)
-		error = write_changes(tree, &head, writeout, ret_refusal);
+		error = write_changes(tree, &head, writeout, ret_error);
 	if (!error)
-		error = put_head(tree, &head, ret_refusal);
+		error = put_head(tree, &head, ret_error);
 	if (!error)
-		error = run(tree, COMMIT, ret_refusal);
+		error = run(tree, COMMIT, ret_error);
 	if (!error)
 		tree->head = head;
 	return error;
@@ -560,8 +558,8 @@ bool store_tree_needs_checkpoint(const struct store_tree_db *tree)
 	return tree->wal_frame_count >= CHECKPOINT_FRAMES_MAX;
 }
 
-int store_tree_checkpoint(struct store_tree_db *tree, struct store_refusal *ret_refusal)
+int store_tree_checkpoint(struct store_tree_db *tree, struct error *ret_error)
 {
 	tree->wal_frame_count = 0;
-	return store_db_checkpoint(&tree->db, SQLITE_CHECKPOINT_PASSIVE, ret_refusal);
+	return store_db_checkpoint(&tree->db, SQLITE_CHECKPOINT_PASSIVE, ret_error);
 }

@@ -31,23 +31,23 @@ enum { STORE_TREE_NOT_WHOLE = -1 };
 
 /* Make a tree at base_zxid, without a row. */
 int store_tree_make(const struct store_dir *dir, uint32_t generation, zxid_t base_zxid,
-		    struct store_refusal *ret_refusal);
+		    struct error *ret_error);
 
 /* Opens it and reads the head. */
 int store_tree_open(struct store_tree_db *tree, const struct store_dir *dir, uint32_t generation,
-		    struct store_refusal *ret_refusal);
+		    struct error *ret_error);
 /* For the rows of a tree that doesn't count yet (store_db_open_to_fill). */
 int store_tree_open_to_fill(struct store_tree_db *tree, const struct store_dir *dir,
-			    uint32_t generation, struct store_refusal *ret_refusal);
+			    uint32_t generation, struct error *ret_error);
 /*
  * To read it beside the one that writes: the connection is in a read
  * transaction, which the head is of. Nothing is synced, as that was.
  */
 int store_tree_open_to_read(struct store_tree_db *tree, const struct store_dir *dir,
-			    uint32_t generation, struct store_refusal *ret_refusal);
+			    uint32_t generation, struct error *ret_error);
 /* The same for another process than the server, which may lack the permission to write. */
 int store_tree_open_read_only(struct store_tree_db *tree, const struct store_dir *dir,
-			      uint32_t generation, struct store_refusal *ret_refusal);
+			      uint32_t generation, struct error *ret_error);
 /* Takes one that is all zeros. */
 void store_tree_close(struct store_tree_db *tree);
 
@@ -60,8 +60,7 @@ enum {
 	/* A load looks at each page once. Its pages would stay among the znodes' memory. */
 	STORE_TREE_LOAD_CACHE_KIB = 512,
 };
-int store_tree_set_cache(struct store_tree_db *tree, int size_kib,
-			 struct store_refusal *ret_refusal);
+int store_tree_set_cache(struct store_tree_db *tree, int size_kib, struct error *ret_error);
 
 /*
  * The sessions, then row by row in order of czxid and path; then whether all of it was there. A row
@@ -69,7 +68,7 @@ int store_tree_set_cache(struct store_tree_db *tree, int size_kib,
  * is offered again after the others, in order of paths.
  */
 int store_tree_load(struct store_tree_db *tree, const struct store_loader *loader, void *data,
-		    struct store_refusal *ret_refusal);
+		    struct error *ret_error);
 
 /* The column acl: null, or the count as on the wire and the elements. False for anything else. */
 bool store_split_acl(struct bytes acl, struct zk_acls *ret_acls);
@@ -80,11 +79,11 @@ uint32_t store_session_checksum(session_id_t id, int32_t timeout_ms);
 
 /* All of it in one transaction, durable when it returns. */
 int store_tree_write(struct store_tree_db *tree, struct store_writeout *writeout,
-		     struct store_refusal *ret_refusal);
+		     struct error *ret_error);
 
 /* Whether it is worth it, if nothing waits; whether it must be now, before more is written. */
 bool store_tree_wants_checkpoint(const struct store_tree_db *tree);
 bool store_tree_needs_checkpoint(const struct store_tree_db *tree);
-int store_tree_checkpoint(struct store_tree_db *tree, struct store_refusal *ret_refusal);
+int store_tree_checkpoint(struct store_tree_db *tree, struct error *ret_error);
 
 #endif

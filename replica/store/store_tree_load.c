@@ -19,7 +19,7 @@ struct load {
 	struct store_tree_db *tree;
 	const struct store_loader *loader;
 	void *data;
-	struct store_refusal *ret_refusal;
+	struct error *ret_error;
 	int64_t row_count;
 	uint64_t checksum_sum;
 	int error;         /* of the znode that ended the statement */
@@ -36,7 +36,7 @@ static int check_row(struct load *load, int64_t stored, uint32_t computed, const
 		     struct bytes name)
 {
 	if (stored != computed)
-		return store_db_damaged(&load->tree->db, load->ret_refusal,
+		return store_db_damaged(&load->tree->db, load->ret_error,
 					"the checksum of %s %.*s is wrong", table, name.size,
 					(const char *)name.data);
 	load->row_count++;
@@ -74,7 +74,7 @@ static int check_order(struct load *load, const struct tree_row *row)
 			       : bytes_compare(buf_bytes(&load->last_path), row->path) < 0;
 
 	if (!ascends)
-		return store_db_damaged(&load->tree->db, load->ret_refusal,
+		return store_db_damaged(&load->tree->db, load->ret_error,
 					"znode %.*s is out of order", row->path.size,
 					(const char *)row->path.data);
 	load->last_czxid = row->stat.czxid;
@@ -98,7 +98,7 @@ static int offer_row(struct load *load, const struct tree_row *row, uint32_t che
 		return 0;
 	}
 	if (error)
-		return store_db_damaged(&load->tree->db, load->ret_refusal,
+		return store_db_damaged(&load->tree->db, load->ret_error,
 					"znode %.*s has no place in the tree", row->path.size,
 					(const char *)row->path.data);
 	return 0;
@@ -129,7 +129,7 @@ static int load_znode(struct load *load, sqlite3_value **values)
 	if (!error && !load->is_reading_again)
 		error = check_order(load, &row);
 	if (!error && !store_split_acl(acl, &row.acls))
-		error = store_db_damaged(&load->tree->db, load->ret_refusal, "the ACL of %.*s",
+		error = store_db_damaged(&load->tree->db, load->ret_error, "the ACL of %.*s",
 					 row.path.size, (const char *)row.path.data);
 	return error ? error : offer_row(load, &row, checksum);
 }
@@ -146,7 +146,7 @@ static int load_session(struct load *load, sqlite3_stmt *statement)
 			  store_session_checksum(id, timeout_ms), "session", bytes_of_text(name));
 	if (!error && load->loader->session &&
 	    load->loader->session(id, timeout_ms, load->data) != 0)
-		error = store_db_damaged(&load->tree->db, load->ret_refusal,
+		error = store_db_damaged(&load->tree->db, load->ret_error,
 					 "session %s has no place in the tree", name);
 	return error;
 }
@@ -159,7 +159,7 @@ static int each_row(struct load *load, const char *sql,
 	int error;
 	int code;
 
-	error = store_db_prepare(db, sql, &statement, load->ret_refusal);
+	error = store_db_prepare(db, sql, &statement, load->ret_error);
 	if (error)
 		return error;
 	while (!error && (code = sqlite3_step(statement)) == SQLITE_ROW)
@@ -167,7 +167,7 @@ static int each_row(struct load *load, const char *sql,
 	if (!error)
 		error = load->error;
 	if (!error && code != SQLITE_DONE)
-		error = store_db_refuse(db, load->ret_refusal);
+		error = store_db_refuse(db, load->ret_error);
 	(void)sqlite3_finalize(statement);
 	return error;
 }
@@ -209,7 +209,7 @@ static int choose_query(struct load *load, const char **ret_sql)
 	error = store_db_query_number(&load->tree->db,
 				      "select pk from pragma_table_info('znode') "
 				      "where name = 'czxid'",
-				      &place, load->ret_refusal);
+				      &place, load->ret_error);
 	if (!error)
 		*ret_sql = place > 0 ? LOAD_ZNODE "znode order by czxid, path"
 				     : LOAD_ZNODE "(select * from znode order by czxid, path "
@@ -234,7 +234,7 @@ static int read_again(struct load *load, sqlite3_stmt *statement, const struct k
 	/* A row that is not found again is missing from the sums. */
 	if (code != SQLITE_ROW && code != SQLITE_DONE)
 		error = load->error ? load->error
-				    : store_db_refuse(&load->tree->db, load->ret_refusal);
+				    : store_db_refuse(&load->tree->db, load->ret_error);
 	(void)sqlite3_reset(statement); /* it repeats the result of the step */
 	return error;
 }
@@ -248,7 +248,7 @@ static int each_early_znode(struct load *load)
 	if (load->early_count == 0)
 		return 0;
 	error = store_db_prepare(&load->tree->db, LOAD_ZNODE "znode where czxid = ?1 and path = ?2",
-				 &statement, load->ret_refusal);
+				 &statement, load->ret_error);
 	if (error)
 		return error;
 	qsort(load->early, load->early_count, sizeof(*load->early), compare_paths);
@@ -272,7 +272,7 @@ static int each_znode(struct load *load)
 	code = sqlite3_create_function(sqlite, "load_znode", ZNODE_COLUMN_COUNT, SQLITE_UTF8, load,
 				       take_znode, NULL, NULL);
 	if (code != SQLITE_OK)
-		return store_db_refuse(&load->tree->db, load->ret_refusal);
+		return store_db_refuse(&load->tree->db, load->ret_error);
 	load->last_czxid = INT64_MIN;
 	buf_init(&load->last_path, INT32_MAX);
 	error = each_row(load, sql, skip_result);
@@ -290,33 +290,32 @@ static int each_znode(struct load *load)
 }
 
 int store_tree_load(struct store_tree_db *tree, const struct store_loader *loader, void *data,
-		    struct store_refusal *ret_refusal)
+		    struct error *ret_error)
 {
 	struct load load = {
 		.tree = tree,
 		.loader = loader,
 		.data = data,
-		.ret_refusal = ret_refusal,
+		.ret_error = ret_error,
 	};
 	const struct store_tree_head *head = &tree->head;
 	int error;
 
 	if (loader->begin && head->row_count > 0)
 		loader->begin((size_t)head->row_count, data);
-	error = store_tree_set_cache(tree, STORE_TREE_LOAD_CACHE_KIB, ret_refusal);
+	error = store_tree_set_cache(tree, STORE_TREE_LOAD_CACHE_KIB, ret_error);
 	if (!error)
 		error = each_row(&load, "select * from session order by id", load_session);
 	if (!error)
 		error = each_znode(&load);
 	if (!error)
-		error = store_tree_set_cache(tree, STORE_TREE_CACHE_KIB, ret_refusal);
+		error = store_tree_set_cache(tree, STORE_TREE_CACHE_KIB, ret_error);
 	if (error)
 		return error;
 	if (load.row_count != head->row_count || load.checksum_sum != head->checksum_sum)
-		return store_db_damaged(&tree->db, ret_refusal,
+		return store_db_damaged(&tree->db, ret_error,
 					"it has %" PRId64
 					" rows; not those that were written, %" PRId64,
 					load.row_count, head->row_count);
-	return loader->tree_done ? loader->tree_done(head->zxid, head->digest, ret_refusal, data)
-				 : 0;
+	return loader->tree_done ? loader->tree_done(head->zxid, head->digest, ret_error, data) : 0;
 }

@@ -12,29 +12,29 @@
 
 /* The segment that zxid lies in. */
 static int cut_segment(const struct store_dir *dir, const struct store_state_row *state,
-		       struct store_refusal *ret_refusal)
+		       struct error *ret_error)
 {
 	char *path = store_dir_log(dir, state->generation, state->segment_zxid);
 	int error;
 
 	if (store_dir_has(path))
-		error = store_segment_cut(dir, path, state->truncate_zxid, ret_refusal);
+		error = store_segment_cut(dir, path, state->truncate_zxid, ret_error);
 	else
-		error = store_refuse(ret_refusal, -EBADMSG, "%s is missing", path);
+		error = error_set(ret_error, -EBADMSG, "%s is missing", path);
 	free(path);
 	return error;
 }
 
-static int seal(const struct store_dir *dir, const char *path, struct store_refusal *ret_refusal)
+static int seal(const struct store_dir *dir, const char *path, struct error *ret_error)
 {
 	struct store_db db;
-	int error = store_wal_check(path, ret_refusal);
+	int error = store_wal_check(path, ret_error);
 
 	if (!error)
-		error = store_db_open(&db, dir->vfs, path, ret_refusal);
+		error = store_db_open(&db, dir->vfs, path, ret_error);
 	if (error)
 		return error;
-	error = store_db_seal(&db, ret_refusal);
+	error = store_db_seal(&db, ret_error);
 	store_db_close(&db);
 	return error;
 }
@@ -47,33 +47,33 @@ static int seal(const struct store_dir *dir, const char *path, struct store_refu
  * WAL: in the midst of a log that has gone on without it.
  */
 static int drop_unseen(const struct store_dir *dir, const struct store_state_row *state,
-		       struct store_refusal *ret_refusal)
+		       struct error *ret_error)
 {
 	char *path = store_dir_log(dir, state->generation, state->segment_zxid);
 	char *wal = mem_printf("%s-wal", path);
 	int error = 0;
 
 	if (store_dir_has(path) && store_dir_has(wal) && others_have_open(wal))
-		error = seal(dir, path, ret_refusal);
+		error = seal(dir, path, ret_error);
 	free(wal);
 	free(path);
 	return error;
 }
 
 int store_truncate_finish(const struct store_dir *dir, struct store_state_db *state,
-			  struct store_refusal *ret_refusal)
+			  struct error *ret_error)
 {
 	struct store_state_row row = state->row;
 	int error;
 
 	if (row.truncate_zxid == STORE_TRUNCATE_NONE)
-		return drop_unseen(dir, &row, ret_refusal);
+		return drop_unseen(dir, &row, ret_error);
 	error = store_dir_remove_logs(dir, row.generation, row.truncate_zxid + 1, INT64_MAX,
-				      ret_refusal);
+				      ret_error);
 	if (!error && row.segment_zxid != 0)
-		error = cut_segment(dir, &row, ret_refusal);
+		error = cut_segment(dir, &row, ret_error);
 	row.truncate_zxid = STORE_TRUNCATE_NONE;
-	return error ? error : store_state_write(state, &row, ret_refusal);
+	return error ? error : store_state_write(state, &row, ret_error);
 }
 
 /*
@@ -96,7 +96,7 @@ static zxid_t forget_segments(struct store *store, zxid_t zxid)
 }
 
 /* The segment that was written is closed: the next batch begins another. */
-int store_truncate_log(struct store *store, zxid_t zxid, struct store_refusal *ret_refusal)
+int store_truncate_log(struct store *store, zxid_t zxid, struct error *ret_error)
 {
 	struct store_state_row row = store->state_db.row;
 	int error;
@@ -111,8 +111,8 @@ int store_truncate_log(struct store *store, zxid_t zxid, struct store_refusal *r
 		row.logged_zxid = zxid;
 	if (row.segment_zxid == 0)
 		row.base_zxid = zxid;
-	error = store_state_write(&store->state_db, &row, ret_refusal);
+	error = store_state_write(&store->state_db, &row, ret_error);
 	if (!error)
-		error = store_truncate_finish(&store->dir, &store->state_db, ret_refusal);
+		error = store_truncate_finish(&store->dir, &store->state_db, ret_error);
 	return error;
 }

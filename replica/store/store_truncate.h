@@ -20,9 +20,9 @@
  * No segment may be open.
  */
 int store_truncate_finish(const struct store_dir *dir, struct store_state_db *state,
-			  struct store_refusal *ret_refusal);
+			  struct error *ret_error);
 
 /* The log worker's: all of it. zxid must be the log's, or where it begins. */
-int store_truncate_log(struct store *store, zxid_t zxid, struct store_refusal *ret_refusal);
+int store_truncate_log(struct store *store, zxid_t zxid, struct error *ret_error);
 
 #endif

@@ -191,23 +191,23 @@ static bool rest_is_one_commit(struct wal *wal)
 	return true;
 }
 
-static int check_frames(struct wal *wal, struct store_refusal *ret_refusal)
+static int check_frames(struct wal *wal, struct error *ret_error)
 {
 	long end;
 	int error;
 
 	error = find_end(wal);
 	if (error)
-		return store_refuse(ret_refusal, error, "%s: %s", wal->name, strerror(-error));
+		return error_set(ret_error, error, "%s: %s", wal->name, strerror(-error));
 	end = ftell(wal->file);
 	if (!rest_is_one_commit(wal))
-		return store_refuse(ret_refusal, -EBADMSG,
-				    "%s is damaged: behind byte %ld are commits that can't be read",
-				    wal->name, end);
+		return error_set(ret_error, -EBADMSG,
+				 "%s is damaged: behind byte %ld are commits that can't be read",
+				 wal->name, end);
 	return 0;
 }
 
-static int check_file(struct wal *wal, struct store_refusal *ret_refusal)
+static int check_file(struct wal *wal, struct error *ret_error)
 {
 	uint8_t header[STORE_WAL_HEADER_SIZE];
 	int error;
@@ -216,19 +216,18 @@ static int check_file(struct wal *wal, struct store_refusal *ret_refusal)
 	if (fread(header, 1, sizeof(header), wal->file) < sizeof(header) || fgetc(wal->file) == EOF)
 		return 0;
 	if (fseek(wal->file, STORE_WAL_HEADER_SIZE, SEEK_SET) != 0)
-		return store_refuse(ret_refusal, -errno, "%s: %s", wal->name, strerror(errno));
+		return error_set(ret_error, -errno, "%s: %s", wal->name, strerror(errno));
 	if (memcmp(header, STORE_WAL_MARK, STORE_WAL_HEADER_SIZE) == 0)
 		return 0;
 	if (!parse_header(wal, header))
-		return store_refuse(ret_refusal, -EBADMSG, "%s is damaged: its header is",
-				    wal->name);
+		return error_set(ret_error, -EBADMSG, "%s is damaged: its header is", wal->name);
 	wal->frame = mem_alloc(STORE_WAL_FRAME_HEADER_SIZE + wal->page_size);
-	error = check_frames(wal, ret_refusal);
+	error = check_frames(wal, ret_error);
 	free(wal->frame);
 	return error;
 }
 
-static int open_wal(struct wal *wal, const char *database, struct store_refusal *ret_refusal)
+static int open_wal(struct wal *wal, const char *database, struct error *ret_error)
 {
 	int error = 0;
 
@@ -238,7 +237,7 @@ static int open_wal(struct wal *wal, const char *database, struct store_refusal 
 		return 0;
 	/* Read-only media, where backups are kept, have nothing to sync. */
 	if (!wal->file || (fsync(fileno(wal->file)) != 0 && errno != EROFS && errno != EINVAL))
-		error = store_refuse(ret_refusal, -errno, "%s: %s", wal->name, strerror(errno));
+		error = error_set(ret_error, -errno, "%s: %s", wal->name, strerror(errno));
 	return error;
 }
 
@@ -250,26 +249,26 @@ static void close_wal(struct wal *wal)
 	free(wal->name);
 }
 
-int store_wal_check(const char *database, struct store_refusal *ret_refusal)
+int store_wal_check(const char *database, struct error *ret_error)
 {
 	struct wal wal;
 	char *buffer = mem_alloc(READ_SIZE);
-	int error = open_wal(&wal, database, ret_refusal);
+	int error = open_wal(&wal, database, ret_error);
 
 	if (!error && wal.file) {
 		/* Only speed is lost if it doesn't take the buffer. */
 		(void)setvbuf(wal.file, buffer, _IOFBF, READ_SIZE);
-		error = check_file(&wal, ret_refusal);
+		error = check_file(&wal, ret_error);
 	}
 	close_wal(&wal);
 	free(buffer);
 	return error;
 }
 
-int store_wal_sync(const char *database, struct store_refusal *ret_refusal)
+int store_wal_sync(const char *database, struct error *ret_error)
 {
 	struct wal wal;
-	int error = open_wal(&wal, database, ret_refusal);
+	int error = open_wal(&wal, database, ret_error);
 
 	close_wal(&wal);
 	return error;

@@ -21,7 +21,7 @@
  * was synced can't be read any more; or what the system said. The WAL is synced
  * as by store_wal_sync.
  */
-int store_wal_check(const char *database, struct store_refusal *ret_refusal);
+int store_wal_check(const char *database, struct error *ret_error);
 
 /*
  * What a WAL begins with that was made ahead for a new database (store_spare.h),
@@ -37,6 +37,6 @@ enum { STORE_WAL_HEADER_SIZE = 32, STORE_WAL_FRAME_HEADER_SIZE = 24 };
  * left a commit that it never synced. It will be believed from now on, so it
  * must not be lost when the power is, later.
  */
-int store_wal_sync(const char *database, struct store_refusal *ret_refusal);
+int store_wal_sync(const char *database, struct error *ret_error);
 
 #endif

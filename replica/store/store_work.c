@@ -57,11 +57,11 @@ void store_job_free(struct store_job *job)
 }
 
 /* The first failure is the one that counts; nothing is done after it. */
-static void fail(struct store *store, const struct store_refusal *refusal)
+static void fail(struct store *store, const struct error *why)
 {
 	store_lock(store);
 	if (!store->has_failed)
-		store->failure = *refusal;
+		store->failure = *why;
 	store->has_failed = true;
 	store_wake(store, STORE_LOG_WORKER);
 	store_wake(store, STORE_TREE_WORKER);
@@ -108,7 +108,7 @@ static char *take_next(struct store *store)
 
 /* The segment's name is durable before state.db names it, and state.db before the first row. */
 static int begin_segment(struct store *store, const char *made, const struct store_batch *batch,
-			 struct store_refusal *ret_refusal)
+			 struct error *ret_error)
 {
 	bool is_staged = store->parked.generation != 0;
 	struct store_state_row state = is_staged ? store->staged_state : store->state_db.row;
@@ -116,10 +116,10 @@ static int begin_segment(struct store *store, const char *made, const struct sto
 	int error;
 
 	store_segment_close(&store->segment);
-	error = store_segment_name(&store->dir, made, path, ret_refusal);
+	error = store_segment_name(&store->dir, made, path, ret_error);
 	if (!error)
 		error = store_segment_open(&store->segment, &store->dir, path, &store->is_hurried,
-					   ret_refusal);
+					   ret_error);
 	state.segment_zxid = batch->first_zxid;
 	state.logged_zxid = batch->previous_zxid;
 	state.log_ends = 0;
@@ -130,7 +130,7 @@ static int begin_segment(struct store *store, const char *made, const struct sto
 	if (is_staged)
 		store->staged_state = state;
 	else if (!error)
-		error = store_state_write(&store->state_db, &state, ret_refusal);
+		error = store_state_write(&store->state_db, &state, ret_error);
 	free(path);
 	return error;
 }
@@ -177,22 +177,22 @@ static void ask_for_next(struct store *store)
 }
 
 static int write_batch(struct store *store, const struct store_batch *batch,
-		       struct store_refusal *ret_refusal)
+		       struct error *ret_error)
 {
 	char *made = wants_segment(store) ? take_next(store) : NULL;
 	bool is_makeshift = made && strstr(made, ".now.db");
 	int error = 0;
 
 	if (is_makeshift)
-		error = store_segment_make(&store->dir, made, ret_refusal);
+		error = store_segment_make(&store->dir, made, ret_error);
 	if (made) {
 		store->is_makeshift = is_makeshift;
 		store->has_asked = false;
 	}
 	if (made && !error)
-		error = begin_segment(store, made, batch, ret_refusal);
+		error = begin_segment(store, made, batch, ret_error);
 	if (!error)
-		error = store_segment_write(&store->segment, batch, ret_refusal);
+		error = store_segment_write(&store->segment, batch, ret_error);
 	if (made && !error)
 		list_segment(store, batch);
 	if (!error)
@@ -201,8 +201,7 @@ static int write_batch(struct store *store, const struct store_batch *batch,
 	return error;
 }
 
-static int write_epochs(struct store *store, const struct store_job *job,
-			struct store_refusal *ret_refusal)
+static int write_epochs(struct store *store, const struct store_job *job, struct error *ret_error)
 {
 	struct store_state_row state = store->state_db.row;
 
@@ -210,7 +209,7 @@ static int write_epochs(struct store *store, const struct store_job *job,
 	state.current_epoch = job->current_epoch;
 	state.standing = job->standing;
 	state.marks = job->marks;
-	return store_state_write(&store->state_db, &state, ret_refusal);
+	return store_state_write(&store->state_db, &state, ret_error);
 }
 
 int64_t store_now_us(void)
@@ -304,17 +303,17 @@ static void finish_job(struct store *store, struct store_job *job, int64_t took_
 	store_job_free(surplus);
 }
 
-static int do_job(struct store *store, struct store_job *job, struct store_refusal *ret_refusal)
+static int do_job(struct store *store, struct store_job *job, struct error *ret_error)
 {
 	switch (job->type) {
 	case STORE_JOB_BATCH:
-		return write_batch(store, &job->batch, ret_refusal);
+		return write_batch(store, &job->batch, ret_error);
 	case STORE_JOB_EPOCHS:
-		return write_epochs(store, job, ret_refusal);
+		return write_epochs(store, job, ret_error);
 	case STORE_JOB_TRUNCATE:
-		return store_truncate_log(store, job->zxid, ret_refusal);
+		return store_truncate_log(store, job->zxid, ret_error);
 	case STORE_JOB_INSTALL:
-		return store_stage_install(store, job, ret_refusal);
+		return store_stage_install(store, job, ret_error);
 	case STORE_JOB_BEGIN:
 		store_stage_begin(store, job);
 		return 0;
@@ -329,16 +328,16 @@ static int do_job(struct store *store, struct store_job *job, struct store_refus
 static bool do_next_job(struct store *store)
 {
 	struct store_job *job = take_job(store);
-	struct store_refusal refusal;
+	struct error why;
 	int64_t begun_us;
 	int error = 0;
 
 	if (!job)
 		return false;
 	begun_us = store_now_us();
-	error = do_job(store, job, &refusal);
+	error = do_job(store, job, &why);
 	if (error) {
-		fail(store, &refusal);
+		fail(store, &why);
 		store_job_free(job);
 	} else {
 		finish_job(store, job, store_now_us() - begun_us);
@@ -377,10 +376,10 @@ bool store_work_here(struct store *store)
 /* ---- the tree worker ---- */
 
 /* A disk that is too full for it does no harm yet: the log goes on in the segment it has. */
-static int make_next(struct store *store, uint32_t generation, struct store_refusal *ret_refusal)
+static int make_next(struct store *store, uint32_t generation, struct error *ret_error)
 {
 	int error = store_spare_make(&store->spare, &store->dir, generation, store->segment_size,
-				     ret_refusal);
+				     ret_error);
 	enum store_next next = error ? STORE_NEXT_LACKING : STORE_NEXT_READY;
 
 	if (error && error != -ENOSPC)
@@ -395,14 +394,13 @@ static int make_next(struct store *store, uint32_t generation, struct store_refu
 }
 
 /* Another program may hold the lock at the first write, and for as long as it likes. */
-static int write_tree(struct store *store, struct store_writeout *writeout,
-		      struct store_refusal *ret_refusal)
+static int write_tree(struct store *store, struct store_writeout *writeout, struct error *ret_error)
 {
 	int64_t began_us = store_now_us();
 	int error;
 
 	store->tree.db.is_hurried = &store->is_hurried;
-	error = store_tree_write(&store->tree, writeout, ret_refusal);
+	error = store_tree_write(&store->tree, writeout, ret_error);
 	if (error == -EAGAIN && atomic_load(&store->is_hurried)) {
 		store_lock(store);
 		store->leaves_tree = true;
@@ -455,10 +453,10 @@ void store_want_lacking(struct store *store)
 }
 
 static int remove_segment(struct store *store, uint32_t generation, zxid_t first_zxid,
-			  struct store_refusal *ret_refusal)
+			  struct error *ret_error)
 {
-	int error = store_spare_recycle(&store->spare, &store->dir, generation, first_zxid,
-					ret_refusal);
+	int error =
+		store_spare_recycle(&store->spare, &store->dir, generation, first_zxid, ret_error);
 
 	store_lock(store);
 	store_want_lacking(store);
@@ -477,7 +475,7 @@ static bool is_next_wanted(const struct store *store)
  * way to another; a tree that was handed over before rows are staged comes
  * before those.
  */
-static bool do_tree_task(struct store *store, int *ret_error, struct store_refusal *ret_refusal)
+static bool do_tree_task(struct store *store, int *ret_code, struct error *ret_error)
 {
 	struct list *writeout;
 	uint32_t generation;
@@ -489,19 +487,19 @@ static bool do_tree_task(struct store *store, int *ret_error, struct store_refus
 	wants_next = is_next_wanted(store);
 	writeout = store->leaves_tree ? NULL : list_first(&store->writeouts);
 	store_unlock(store);
-	if (store_stage_work_on_void(store, ret_error, ret_refusal))
+	if (store_stage_work_on_void(store, ret_code, ret_error))
 		return true;
 	if (wants_next)
-		*ret_error = make_next(store, generation, ret_refusal);
+		*ret_code = make_next(store, generation, ret_error);
 	else if ((passed = take_passed_segment(store, &generation)) != 0)
-		*ret_error = remove_segment(store, generation, passed, ret_refusal);
+		*ret_code = remove_segment(store, generation, passed, ret_error);
 	else if (writeout && !store_tree_needs_checkpoint(&store->tree))
-		*ret_error = write_tree(store, list_item(writeout, struct store_writeout, link),
-					ret_refusal);
-	else if (store_stage_work_on_batch(store, ret_error, ret_refusal))
+		*ret_code = write_tree(store, list_item(writeout, struct store_writeout, link),
+				       ret_error);
+	else if (store_stage_work_on_batch(store, ret_code, ret_error))
 		return true;
 	else if (store_tree_wants_checkpoint(&store->tree))
-		*ret_error = store_tree_checkpoint(&store->tree, ret_refusal);
+		*ret_code = store_tree_checkpoint(&store->tree, ret_error);
 	else
 		return false;
 	return true;
@@ -509,7 +507,7 @@ static bool do_tree_task(struct store *store, int *ret_error, struct store_refus
 
 static bool work_on_tree(struct store *store)
 {
-	struct store_refusal refusal;
+	struct error why;
 	bool has_failed, has_worked, tells_idle;
 	int error = 0;
 
@@ -519,9 +517,9 @@ static bool work_on_tree(struct store *store)
 	store_unlock(store);
 	if (has_failed)
 		return false;
-	has_worked = do_tree_task(store, &error, &refusal);
+	has_worked = do_tree_task(store, &error, &why);
 	if (error)
-		fail(store, &refusal);
+		fail(store, &why);
 	store_lock(store);
 	store->is_tree_busy = false;
 	tells_idle = store->is_idle_awaited;

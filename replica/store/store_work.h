@@ -177,7 +177,7 @@ struct store {
 	size_t news_capacity;
 	struct list written; /* oldest first */
 	bool has_failed;
-	struct store_refusal failure;
+	struct error failure;
 
 	struct store_thread threads[2]; /* by enum store_worker */
 };
@@ -247,15 +247,12 @@ void store_job_free(struct store_job *job);
 
 /* The log worker's. */
 void store_stage_begin(struct store *store, const struct store_job *job);
-int store_stage_install(struct store *store, const struct store_job *job,
-			struct store_refusal *ret_refusal);
+int store_stage_install(struct store *store, const struct store_job *job, struct error *ret_error);
 void store_stage_abort(struct store *store);
 
 /* The tree worker's: true if there was something to do. */
-bool store_stage_work_on_void(struct store *store, int *ret_error,
-			      struct store_refusal *ret_refusal);
-bool store_stage_work_on_batch(struct store *store, int *ret_error,
-			       struct store_refusal *ret_refusal);
+bool store_stage_work_on_void(struct store *store, int *ret_code, struct error *ret_error);
+bool store_stage_work_on_batch(struct store *store, int *ret_code, struct error *ret_error);
 
 /* Takes NULL. */
 void store_stage_batch_free(struct store_stage_batch *batch);

@@ -78,17 +78,15 @@ static int add_server(struct members *members, const char *key, const char *valu
 {
 	struct member member = {.weight = NO_WEIGHT, .group = MEMBER_NO_GROUP};
 	struct quorum_server server;
-	char *why;
+	struct error why;
 	int error = parse_key(key, "server.", &member.sid);
 
 	if (error < 0)
 		return error;
 	if (find(members, member.sid) || members->count == MEMBERS_MAX)
 		return -EBADMSG;
-	if (quorum_server_parse(member.sid, value, &server, &why) < 0) {
-		free(why);
+	if (quorum_server_parse(member.sid, value, &server, &why) < 0)
 		return -EBADMSG;
-	}
 	member.is_observer = server.is_observer;
 	quorum_server_release(&server);
 	member.address = mem_strdup(value);
@@ -230,7 +228,7 @@ static bool is_first_of_group(const struct members *members, size_t index)
 /* members_parse has read that line, and so it can be read. */
 static void parse_again(const struct member *member, struct quorum_server *ret_server)
 {
-	char *why;
+	struct error why;
 	int error = quorum_server_parse(member->sid, member->address, ret_server, &why);
 
 	ASSERT(error == 0);

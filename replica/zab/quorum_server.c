@@ -13,12 +13,6 @@ enum { PARTS_MAX = 5, PORT_MAX = 65535 };
 static const char grammar[] =
 	"needs host:quorumPort:electionPort[:participant|observer][;[clientHost:]clientPort]";
 
-static int fail(char **ret_error, char *error)
-{
-	*ret_error = error;
-	return -EINVAL;
-}
-
 /*
  * Cuts text at its colons, in place, but not at those inside brackets, and
  * takes the brackets away (ConfigUtils.getHostAndPort). Returns the number of
@@ -74,29 +68,29 @@ static char *trim(char *text)
 	return text;
 }
 
-static int parse_role(const char *text, bool *ret_is_observer, char **ret_error)
+static int parse_role(const char *text, bool *ret_is_observer, struct error *ret_error)
 {
 	bool is_observer = strcasecmp(text, "observer") == 0;
 
 	if (!is_observer && strcasecmp(text, "participant") != 0)
-		return fail(ret_error,
-			    mem_printf("the role is '%s', not participant or observer", text));
+		return error_set(ret_error, -EINVAL,
+				 "the role is '%s', not participant or observer", text);
 	*ret_is_observer = is_observer;
 	return 0;
 }
 
 /* What would be read as something else from a file or a transaction is part of no name. */
-static int parse_host(const char *text, char **ret_host, char **ret_error)
+static int parse_host(const char *text, char **ret_host, struct error *ret_error)
 {
 	for (const char *at = text; *at; at++)
 		if ((unsigned char)*at <= ' ' || *at == '\\' || *at == '\x7f')
-			return fail(ret_error, mem_printf("'%s' is no host", text));
+			return error_set(ret_error, -EINVAL, "'%s' is no host", text);
 	*ret_host = mem_strdup(text);
 	return 0;
 }
 
 /* Appends one host:quorumPort:electionPort[:role]. */
-static int parse_address(struct quorum_server *server, char *text, char **ret_error)
+static int parse_address(struct quorum_server *server, char *text, struct error *ret_error)
 {
 	struct quorum_address *address = &server->addresses[server->address_count];
 	bool is_observer = false;
@@ -105,20 +99,20 @@ static int parse_address(struct quorum_server *server, char *text, char **ret_er
 	int error;
 
 	if (count < 3 || count > 4 || !*parts[0])
-		return fail(ret_error, mem_strdup(grammar));
+		return error_set(ret_error, -EINVAL, "%s", grammar);
 	if (!parse_port(parts[1], &address->quorum_port))
-		return fail(ret_error, mem_printf("'%s' is no quorum port", parts[1]));
+		return error_set(ret_error, -EINVAL, "'%s' is no quorum port", parts[1]);
 	if (!parse_port(parts[2], &address->election_port))
-		return fail(ret_error, mem_printf("'%s' is no election port", parts[2]));
+		return error_set(ret_error, -EINVAL, "'%s' is no election port", parts[2]);
 	if (address->quorum_port == address->election_port)
-		return fail(ret_error, mem_strdup("quorum port and election port are the same"));
+		return error_set(ret_error, -EINVAL, "quorum port and election port are the same");
 	if (count == 4) {
 		error = parse_role(parts[3], &is_observer, ret_error);
 		if (error < 0)
 			return error;
 	}
 	if (server->address_count > 0 && is_observer != server->is_observer)
-		return fail(ret_error, mem_strdup("its addresses have different roles"));
+		return error_set(ret_error, -EINVAL, "its addresses have different roles");
 	server->is_observer = is_observer;
 	error = parse_host(parts[0], &address->host, ret_error);
 	if (error == 0)
@@ -126,7 +120,7 @@ static int parse_address(struct quorum_server *server, char *text, char **ret_er
 	return error;
 }
 
-static int parse_addresses(struct quorum_server *server, char *text, char **ret_error)
+static int parse_addresses(struct quorum_server *server, char *text, struct error *ret_error)
 {
 	int error = 0;
 
@@ -136,7 +130,7 @@ static int parse_addresses(struct quorum_server *server, char *text, char **ret_
 		if (next)
 			*next++ = '\0';
 		if (server->address_count == QUORUM_SERVER_ADDRESSES_MAX)
-			return fail(ret_error, mem_strdup("too many addresses"));
+			return error_set(ret_error, -EINVAL, "too many addresses");
 		error = parse_address(server, trim(text), ret_error);
 		text = next;
 	}
@@ -144,24 +138,24 @@ static int parse_addresses(struct quorum_server *server, char *text, char **ret_
 }
 
 /* What is behind the ';'. */
-static int parse_client_part(struct quorum_server *server, char *text, char **ret_error)
+static int parse_client_part(struct quorum_server *server, char *text, struct error *ret_error)
 {
 	char *parts[PARTS_MAX];
 	size_t count;
 
 	if (strchr(text, ';'))
-		return fail(ret_error, mem_strdup("more than one ';'"));
+		return error_set(ret_error, -EINVAL, "more than one ';'");
 	count = split_at_colons(text, parts);
 	if (count < 1 || count > 2)
-		return fail(ret_error, mem_strdup(grammar));
+		return error_set(ret_error, -EINVAL, "%s", grammar);
 	if (!parse_port(parts[count - 1], &server->client_port))
-		return fail(ret_error, mem_printf("'%s' is no client port", parts[count - 1]));
+		return error_set(ret_error, -EINVAL, "'%s' is no client port", parts[count - 1]);
 	return parse_host(count == 2 && *parts[0] ? parts[0] : "0.0.0.0", &server->client_host,
 			  ret_error);
 }
 
 int quorum_server_parse(int64_t id, const char *value, struct quorum_server *ret_server,
-			char **ret_error)
+			struct error *ret_error)
 {
 	struct quorum_server server = {.id = id, .weight = 1};
 	char *text = mem_strdup(value);

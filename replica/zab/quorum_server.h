@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 #include "src/base/buf.h"
+#include "src/base/error.h"
 
 /*
  * One server of the ensemble, as a server.N line describes it
@@ -36,11 +37,11 @@ struct quorum_server {
 };
 
 /*
- * Reads the value of server.N. 0, or -EINVAL with *ret_error a sentence that
- * the caller frees, and then nothing in ret_server to release.
+ * Reads the value of server.N. 0, or -EINVAL with *ret_error a sentence, and then nothing in
+ * ret_server to release.
  */
 int quorum_server_parse(int64_t id, const char *value, struct quorum_server *ret_server,
-			char **ret_error);
+			struct error *ret_error);
 void quorum_server_release(struct quorum_server *server);
 void quorum_server_copy(struct quorum_server *ret_copy, const struct quorum_server *server);
 

@@ -32,7 +32,7 @@ struct arguments {
 
 /* What one of the commands does. */
 typedef int command_fn(const struct config *config, const struct arguments *arguments,
-		       struct store_refusal *ret_refusal);
+		       struct error *ret_error);
 
 static char *absolute_path(const char *dir)
 {
@@ -48,7 +48,7 @@ static char *absolute_path(const char *dir)
 
 static int run(command_fn *command, struct arguments arguments, const char *config_file)
 {
-	struct store_refusal refusal = {0};
+	struct error why = {0};
 	char *path = arguments.dir ? absolute_path(arguments.dir) : NULL;
 	struct config config;
 	int status = 0;
@@ -59,8 +59,8 @@ static int run(command_fn *command, struct arguments arguments, const char *conf
 	if (config_load(&config, config_file, getenv("SERVER_JVMFLAGS")) < 0) {
 		fprintf(stderr, "zkfsd: %s\n", config.error);
 		status = STATUS_REFUSED;
-	} else if (command(&config, &arguments, &refusal) < 0) {
-		fprintf(stderr, "zkfsd: %s\n", refusal.text);
+	} else if (command(&config, &arguments, &why) < 0) {
+		fprintf(stderr, "zkfsd: %s\n", why.text);
 		if (store_replace_is_pending(config.data_dir))
 			fprintf(stderr,
 				"zkfsd: a restore into %s is unfinished; the next start of "
@@ -80,11 +80,11 @@ static void say(const char *what, const struct export_summary *summary)
 }
 
 static int verify(const struct config *config, const struct arguments *arguments,
-		  struct store_refusal *ret_refusal)
+		  struct error *ret_error)
 {
 	char *databases = data_dir_databases(config->data_dir);
 	struct export_summary summary = {0};
-	int error = export_verify(config, &summary, ret_refusal);
+	int error = export_verify(config, &summary, ret_error);
 
 	if (!error)
 		say(databases, &summary);
@@ -107,15 +107,15 @@ static void say_time(msec_t time_ms)
 
 static int verify_source(const char *name)
 {
-	struct store_refusal refusal = {0};
+	struct error why = {0};
 	struct restore_source source;
 	char *path = absolute_path(name);
 	int error;
 
 	log_set_level(LOG_LEVEL_WARN);
-	error = restore_source_load(path, NULL, &source, &refusal);
+	error = restore_source_load(path, NULL, &source, &why);
 	if (error) {
-		fprintf(stderr, "zkfsd: %s\n", refusal.text);
+		fprintf(stderr, "zkfsd: %s\n", why.text);
 	} else {
 		say(path,
 		    &(struct export_summary){.zxid = tree_zxid(source.tree),
@@ -135,12 +135,11 @@ int by_hand_verify(const char *name)
 }
 
 static int backup(const struct config *config, const struct arguments *arguments,
-		  struct store_refusal *ret_refusal)
+		  struct error *ret_error)
 {
 	const char *dir = arguments->dir;
 	struct store_backup_summary summary;
-	int error =
-		store_backup(config->data_dir, config->data_log_dir, dir, &summary, ret_refusal);
+	int error = store_backup(config->data_dir, config->data_log_dir, dir, &summary, ret_error);
 
 	if (!error)
 		printf("%s has a copy of %s up to zxid 0x%" PRIx64 ", with %zu znodes at 0x%" PRIx64
@@ -163,7 +162,7 @@ static void refuse_conn(struct listener *listener, struct conn *conn, void *data
 }
 
 /* An Apache server that runs has the port, and goes on to write what would be read here. */
-static int check_port(const struct config *config, struct store_refusal *ret_refusal)
+static int check_port(const struct config *config, struct error *ret_error)
 {
 	static const struct conn_options options = {0};
 	struct listener *listener = NULL;
@@ -173,41 +172,41 @@ static int check_port(const struct config *config, struct store_refusal *ret_ref
 	int error = loop_init(&loop);
 
 	if (error)
-		return store_refuse(ret_refusal, error, "the event loop can't be made");
+		return error_set(ret_error, error, "the event loop can't be made");
 	error = listener_open(
 		&loop, is_secure ? config->secure_client_port_address : config->client_port_address,
 		(uint16_t)port, 1, &options, refuse_conn, NULL, &listener);
 	if (error)
-		(void)store_refuse(ret_refusal, error,
-				   "port %d: %s: the server of that configuration has to be "
-				   "stopped first",
-				   port, strerror(-error));
+		(void)error_set(ret_error, error,
+				"port %d: %s: the server of that configuration has to be "
+				"stopped first",
+				port, strerror(-error));
 	listener_close(listener);
 	(void)loop_release(&loop); /* the listener was all there was */
 	return error;
 }
 
-static int make_dirs(const struct config *config, struct store_refusal *ret_refusal)
+static int make_dirs(const struct config *config, struct error *ret_error)
 {
 	int error = data_dir_make(config->data_dir);
 
 	if (!error)
 		error = data_dir_make(config->data_log_dir);
-	return error ? store_refuse(ret_refusal, error, "%s can't be made: %s", config->data_dir,
-				    strerror(-error))
+	return error ? error_set(ret_error, error, "%s can't be made: %s", config->data_dir,
+				 strerror(-error))
 		     : 0;
 }
 
 static int import(const struct config *config, const struct arguments *arguments,
-		  struct store_refusal *ret_refusal)
+		  struct error *ret_error)
 {
-	int error = check_port(config, ret_refusal);
+	int error = check_port(config, ret_error);
 
 	if (!error)
-		error = make_dirs(config, ret_refusal);
+		error = make_dirs(config, ret_error);
 	if (!error)
-		error = takeover_import(config, arguments->dir, ret_refusal);
-	return error ? error : verify(config, NULL, ret_refusal);
+		error = takeover_import(config, arguments->dir, ret_error);
+	return error ? error : verify(config, NULL, ret_error);
 }
 
 int by_hand_import(const char *dir, const char *config_file)
@@ -252,17 +251,17 @@ static void say_restored(const struct config *config, const char *source,
 }
 
 static int restore(const struct config *config, const struct arguments *arguments,
-		   struct store_refusal *ret_refusal)
+		   struct error *ret_error)
 {
 	const struct restore_request request = {.source = arguments->dir,
 						.epoch_min = arguments->epoch_min};
 	struct restore_report report = {0};
-	int error = check_port(config, ret_refusal);
+	int error = check_port(config, ret_error);
 
 	if (!error)
-		error = make_dirs(config, ret_refusal);
+		error = make_dirs(config, ret_error);
 	if (!error)
-		error = restore_run(config, &request, &report, ret_refusal);
+		error = restore_run(config, &request, &report, ret_error);
 	if (!error)
 		say_restored(config, request.source, &report);
 	else
@@ -279,17 +278,17 @@ int by_hand_restore(const char *source, int64_t epoch_min, const char *config_fi
 /* ---- export ---- */
 
 static int export(const struct config *config, const struct arguments *arguments,
-		  struct store_refusal *ret_refusal)
+		  struct error *ret_error)
 {
 	const char *dir = arguments->dir;
 	bool is_own = strcmp(dir, config->data_dir) == 0;
 	struct export_summary summary = {0};
-	int error = export_data(config, dir, is_own ? config->data_log_dir : dir, &summary,
-				ret_refusal);
+	int error =
+		export_data(config, dir, is_own ? config->data_log_dir : dir, &summary, ret_error);
 	char *folder;
 
 	if (!error && is_own)
-		error = takeover_note_export(config, ret_refusal);
+		error = takeover_note_export(config, ret_error);
 	if (error)
 		return error;
 	folder = mem_printf("%s/version-2", dir);

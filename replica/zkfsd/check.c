@@ -11,6 +11,7 @@
 #include "replica/driver/tls_setup.h"
 #include "replica/store/data_dir.h"
 #include "replica/store/store_replace.h"
+#include "src/base/mem.h"
 
 enum { CHECK_FAILED = 1, CHECK_REFUSED = 2, TEXT_SIZE_MAX = 1 << 20 };
 
@@ -110,13 +111,13 @@ void check_write(const struct config *config, struct buf *text)
 static int check_files(struct config *config)
 {
 	struct tls_setup setup = {0};
-	char *sentence;
-	int error = tls_setup_open(&setup, config, NULL, &sentence);
+	struct error why;
+	int error = tls_setup_open(&setup, config, NULL, &why);
 
 	tls_setup_close(&setup);
 	if (error < 0) {
 		free(config->error);
-		config->error = sentence;
+		config->error = mem_strdup(why.text);
 	}
 	return error;
 }

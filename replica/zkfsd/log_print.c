@@ -35,14 +35,14 @@ static const struct store_log_reader printer = {.row = print_row, .txn = print_t
 
 int log_print(char *const *files)
 {
-	struct store_refusal refusal = {0};
+	struct error why = {0};
 	struct buf line;
 	int status = 0;
 
 	buf_init(&line, LINE_SIZE_MAX);
 	for (; *files && status == 0; files++)
-		if (store_read_log(*files, &printer, &line, &refusal) < 0) {
-			fprintf(stderr, "zkfsd: %s\n", refusal.text[0] ? refusal.text : *files);
+		if (store_read_log(*files, &printer, &line, &why) < 0) {
+			fprintf(stderr, "zkfsd: %s\n", why.text[0] ? why.text : *files);
 			status = EXIT_UNREADABLE;
 		}
 	buf_release(&line);

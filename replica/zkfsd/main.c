@@ -232,7 +232,7 @@ static int run(struct service *service, const struct config *config, const struc
 static int serve(const struct config *config, const struct options *options)
 {
 	struct service service = {0};
-	char *sentence;
+	struct error why;
 	int status = EXIT_REFUSED;
 	int error = loop_init(&service.loop);
 
@@ -247,10 +247,9 @@ static int serve(const struct config *config, const struct options *options)
 						"server needs");
 		return EXIT_REFUSED;
 	}
-	error = driver_open(&service.loop, config, &service.driver, &sentence);
+	error = driver_open(&service.loop, config, &service.driver, &why);
 	if (error < 0) {
-		background_report(EXIT_REFUSED, sentence);
-		free(sentence);
+		background_report(EXIT_REFUSED, why.text);
 	} else {
 		status = run(&service, config, options);
 		if (driver_close(service.driver) < 0)

@@ -103,13 +103,12 @@ static bool ask_secured(const struct config *config, int fd, struct buf *answer)
 				     .password_file = config->client_tls.key_password_file};
 	const struct tls_options options = {.key_store = own, .trust_store = own};
 	struct tls_context *context;
-	char *error = NULL;
+	struct error why;
 	struct tls *tls;
 	bool is_answered;
 
-	if (tls_context_new(&options, &context, &error) < 0) {
-		fprintf(stderr, "zkfsd: %s\n", error);
-		free(error);
+	if (tls_context_new(&options, &context, &why) < 0) {
+		fprintf(stderr, "zkfsd: %s\n", why.text);
 		return false;
 	}
 	tls = tls_new(context, TLS_CLIENT, &peer, ANSWER_SIZE_MAX);

@@ -5,6 +5,7 @@ src_base_libbase_a_SOURCES = \
 	%D%/buf.c %D%/buf.h \
 	%D%/bytes.c %D%/bytes.h \
 	%D%/endian.h \
+	%D%/error.c %D%/error.h \
 	%D%/heap.c %D%/heap.h \
 	%D%/list.h \
 	%D%/log.c %D%/log.h \

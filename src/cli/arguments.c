@@ -12,7 +12,8 @@ enum { NONE = -1 };
 struct parser {
 	struct arguments *arguments;
 	int waiting; /* the option whose value is next; NONE */
-	char *error;
+	int error;
+	struct error *why;
 };
 
 /* The option of the first size letters of name; NONE. */
@@ -31,7 +32,7 @@ static int find(const struct arguments *arguments, const char *name, size_t size
 static void fail(struct parser *parser, const char *what, const char *name)
 {
 	if (!parser->error)
-		parser->error = mem_printf("%s: %s", what, name);
+		parser->error = error_set(parser->why, -EINVAL, "%s: %s", what, name);
 }
 
 static void require_value(struct parser *parser)
@@ -48,7 +49,8 @@ static void check_one_of(struct parser *parser, int option)
 	for (int i = 0; options[option].is_one_of && options[i].name; i++)
 		if (i != option && options[i].is_one_of && parser->arguments->given[i] &&
 		    !parser->error)
-			parser->error = mem_printf(
+			parser->error = error_set(
+				parser->why, -EINVAL,
 				"The option '%s' was specified but an option from this group has "
 				"already been selected: '%s'",
 				options[option].name, options[i].name);
@@ -135,9 +137,9 @@ static void take(struct parser *parser, const char *word, bool *is_behind)
 }
 
 int arguments_parse(struct arguments *arguments, const struct option *options,
-		    const struct words *words, char **ret_error)
+		    const struct words *words, struct error *ret_error)
 {
-	struct parser parser = {.arguments = arguments, .waiting = NONE};
+	struct parser parser = {.arguments = arguments, .waiting = NONE, .why = ret_error};
 	bool is_behind = false;
 
 	ASSERT(words->count > 0);
@@ -149,8 +151,7 @@ int arguments_parse(struct arguments *arguments, const struct option *options,
 	if (!parser.error)
 		return 0;
 	arguments_release(arguments);
-	*ret_error = parser.error;
-	return -EINVAL;
+	return parser.error;
 }
 
 void arguments_release(struct arguments *arguments)

@@ -4,6 +4,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "src/base/error.h"
 #include "src/cli/words.h"
 
 /*
@@ -31,9 +32,9 @@ struct arguments {
 	size_t count;
 };
 
-/* words are the command and what follows. 0, or -EINVAL with a sentence that the caller frees. */
+/* words are the command and what follows. 0, or -EINVAL with a sentence. */
 int arguments_parse(struct arguments *arguments, const struct option *options,
-		    const struct words *words, char **ret_error);
+		    const struct words *words, struct error *ret_error);
 void arguments_release(struct arguments *arguments);
 
 bool arguments_have(const struct arguments *arguments, const char *option);

@@ -210,14 +210,11 @@ static int check(struct shell *shell, const struct command *command,
 static int run_found(struct shell *shell, const struct command *command, const struct words *words)
 {
 	struct arguments arguments;
-	char *error = NULL;
+	struct error why;
 	int status;
 
-	if (arguments_parse(&arguments, command->options, words, &error) < 0) {
-		status = shell_fail(shell, "%s", error);
-		free(error);
-		return status;
-	}
+	if (arguments_parse(&arguments, command->options, words, &why) < 0)
+		return shell_fail(shell, "%s", why.text);
 	status = check(shell, command, &arguments);
 	if (status == SHELL_OK)
 		status = command->run(shell, &arguments);

@@ -47,11 +47,11 @@ int command_history(struct shell *shell, const struct arguments *arguments)
 static int run_again(struct shell *shell, const char *line)
 {
 	struct words words;
-	const char *error;
+	struct error why;
 	int status;
 
-	if (words_parse(&words, bytes_of_text(line), &error) < 0)
-		return shell_fail(shell, "%s", error);
+	if (words_parse(&words, bytes_of_text(line), &why) < 0)
+		return shell_fail(shell, "%s", why.text);
 	if (words.count > 0 && strcmp(words.items[0], "redo") == 0) {
 		status = shell_fail(shell, "No redoing redos");
 	} else {

@@ -132,18 +132,17 @@ static void print_usage(void)
 int main(int argc, char **argv)
 {
 	struct settings settings;
-	char *error = NULL;
-	int status = settings_read(&settings, argc, argv, getenv("CLIENT_JVMFLAGS"), &error);
+	struct error why;
+	int status = settings_read(&settings, argc, argv, getenv("CLIENT_JVMFLAGS"), &why);
 
 	if (status)
-		fprintf(stderr, "%s\n", error);
+		fprintf(stderr, "%s\n", why.text);
 	else if (settings.is_help)
 		print_usage();
 	else if (settings.is_version)
 		puts("zkcli " ZK_VERSION);
 	else
 		status = run(&settings);
-	free(error);
 	settings_release(&settings);
 	return finish_output(status);
 }

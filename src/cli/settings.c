@@ -49,25 +49,22 @@ static void read_flags(struct properties *properties, const char *flags)
 	free(copy);
 }
 
-static int read_file(struct properties *properties, const char *name, char **ret_error)
+static int read_file(struct properties *properties, const char *name, struct error *ret_error)
 {
 	FILE *stream = fopen(name, "re");
 	char *text;
 	size_t size;
 	int error = 0;
 
-	if (!stream) {
-		*ret_error = mem_printf("%s: %s", name, strerror(errno));
-		return SETTINGS_INVALID;
-	}
+	if (!stream)
+		return error_set(ret_error, SETTINGS_INVALID, "%s: %s", name, strerror(errno));
 	text = mem_alloc(PROPERTIES_SIZE_MAX + 1);
 	size = fread(text, 1, PROPERTIES_SIZE_MAX + 1, stream);
 	if (ferror(stream))
-		*ret_error = mem_printf("%s: %s", name, strerror(errno));
+		error = error_set(ret_error, SETTINGS_INVALID, "%s: %s", name, strerror(errno));
 	else if (properties_parse(properties, text, size) < 0)
-		*ret_error =
-			mem_printf("%s:%d: %s", name, properties->error_line, properties->error);
-	error = *ret_error ? SETTINGS_INVALID : 0;
+		error = error_set(ret_error, SETTINGS_INVALID, "%s:%d: %s", name,
+				  properties->error_line, properties->error);
 	fclose(stream);
 	free(text);
 	return error;
@@ -85,7 +82,7 @@ static void ask_now(struct tls_context *context, struct question *question, void
 	(void)tls_context_answer(context, question); /* without an answer lists count */
 }
 
-static int open_tls(struct settings *settings, char **ret_error)
+static int open_tls(struct settings *settings, struct error *ret_error)
 {
 	bool asks = is_true(settings, "zookeeper.ssl.ocsp", false);
 	const struct tls_options options = {
@@ -114,17 +111,15 @@ static int open_tls(struct settings *settings, char **ret_error)
 }
 
 /* Of zookeeper.server.principal, or of each server's own host. -EINVAL: it is none. */
-static int find_principal(struct settings *settings, char **ret_error)
+static int find_principal(struct settings *settings, struct error *ret_error)
 {
 	const char *name = find(settings, "zookeeper.server.principal");
 	struct principal principal;
 
 	if (!name)
 		name = find(settings, "zookeeper.sasl.client.username");
-	if (name && principal_parse(name, &principal) < 0) {
-		*ret_error = mem_printf("%s is no principal SERVICE/HOST", name);
-		return -EINVAL;
-	}
+	if (name && principal_parse(name, &principal) < 0)
+		return error_set(ret_error, -EINVAL, "%s is no principal SERVICE/HOST", name);
 	if (name)
 		principal_release(&principal);
 	settings->server_principal = name;
@@ -140,38 +135,36 @@ static void open_sasl(struct settings *settings)
 	const char *file = find(settings, "java.security.auth.login.config");
 	const char *section = find(settings, "zookeeper.sasl.clientconfig");
 	const char *kerberos_file = find(settings, "java.security.krb5.conf");
-	char *error = NULL;
+	struct error why;
 
 	if (!file || !is_true(settings, "zookeeper.sasl.client", true))
 		return;
 	/* The library takes it from there alone. Without memory it has its default. */
 	if (kerberos_file)
 		(void)setenv("KRB5_CONFIG", kerberos_file, true);
-	if (find_principal(settings, &error) < 0 ||
-	    login_of_client(file, section ? section : "Client", &settings->sasl, &error) < 0) {
-		fprintf(stderr, "zkcli: %s: going on without SASL\n", error);
-		free(error);
+	if (find_principal(settings, &why) < 0 ||
+	    login_of_client(file, section ? section : "Client", &settings->sasl, &why) < 0) {
+		fprintf(stderr, "zkcli: %s: going on without SASL\n", why.text);
 	}
 }
 
-static int apply(struct settings *settings, char **ret_error)
+static int apply(struct settings *settings, struct error *ret_error)
 {
 	const char *size = find(settings, "jute.maxbuffer");
 	char *end = NULL;
 	long long number = size ? strtoll(size, &end, 0) : 0;
 
-	if (size && (*end || number < FRAME_SIZE_MIN || number > INT32_MAX)) {
-		*ret_error = mem_printf("jute.maxbuffer=%s: it is a number of bytes, %d or more",
-					size, FRAME_SIZE_MIN);
-		return SETTINGS_INVALID;
-	}
+	if (size && (*end || number < FRAME_SIZE_MIN || number > INT32_MAX))
+		return error_set(ret_error, SETTINGS_INVALID,
+				 "jute.maxbuffer=%s: it is a number of bytes, %d or more", size,
+				 FRAME_SIZE_MIN);
 	settings->frame_size_max = (size_t)number;
 	open_sasl(settings);
 	return open_tls(settings, ret_error);
 }
 
 static int read_properties(struct settings *settings, const char *file, const char *flags,
-			   char **ret_error)
+			   struct error *ret_error)
 {
 	int error = 0;
 
@@ -183,7 +176,7 @@ static int read_properties(struct settings *settings, const char *file, const ch
 
 /* ---- the command line ---- */
 
-static int read_timeout(struct settings *settings, const char *text, char **ret_error)
+static int read_timeout(struct settings *settings, const char *text, struct error *ret_error)
 {
 	char *end;
 	long timeout_ms = strtol(text, &end, 10);
@@ -192,8 +185,7 @@ static int read_timeout(struct settings *settings, const char *text, char **ret_
 		settings->timeout_ms = timeout_ms;
 		return 0;
 	}
-	*ret_error = mem_printf("-timeout %s: it is a number of milliseconds", text);
-	return 1;
+	return error_set(ret_error, 1, "-timeout %s: it is a number of milliseconds", text);
 }
 
 static bool is_flag(struct settings *settings, const char *option)
@@ -226,12 +218,10 @@ static bool has_value(const char *option)
 }
 
 static int take(struct settings *settings, const char *option, const char *value,
-		const char **ret_file, char **ret_error)
+		const char **ret_file, struct error *ret_error)
 {
-	if (!value) {
-		*ret_error = mem_printf("Error: no argument found for option %s", option);
-		return 1;
-	}
+	if (!value)
+		return error_set(ret_error, 1, "Error: no argument found for option %s", option);
 	if (strcmp(option, "-timeout") == 0)
 		return read_timeout(settings, value, ret_error);
 	if (strcmp(option, "-server") == 0)
@@ -243,7 +233,7 @@ static int take(struct settings *settings, const char *option, const char *value
 
 /* Apache's shell ignores options that it does not know. */
 int settings_read(struct settings *settings, int argc, char **argv, const char *flags,
-		  char **ret_error)
+		  struct error *ret_error)
 {
 	const char *file = NULL;
 	int error = 0;

@@ -4,6 +4,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "src/base/error.h"
 #include "src/base/msec.h"
 #include "src/base/properties.h"
 #include "src/sasl/login.h"
@@ -45,9 +46,9 @@ struct settings {
 	int command_count;
 };
 
-/* flags: $CLIENT_JVMFLAGS, or NULL. 0, or an exit status with a sentence that the caller frees. */
+/* flags: $CLIENT_JVMFLAGS, or NULL. 0, or an exit status with a sentence. */
 int settings_read(struct settings *settings, int argc, char **argv, const char *flags,
-		  char **ret_error);
+		  struct error *ret_error);
 void settings_release(struct settings *settings);
 
 #endif

@@ -126,12 +126,11 @@ int shell_connect(struct shell *shell, const char *server)
 {
 	struct zk_servers servers;
 	char *copy = mem_strdup(server ? server : shell->server);
-	char *error = NULL;
+	struct error why;
 	int status = SHELL_OK;
 
-	if (zk_servers_parse(copy, &servers, &error) < 0) {
-		status = shell_fail(shell, "%s", error);
-		free(error);
+	if (zk_servers_parse(copy, &servers, &why) < 0) {
+		status = shell_fail(shell, "%s", why.text);
 		free(copy);
 		return status;
 	}
@@ -187,11 +186,11 @@ void shell_run(struct shell *shell, const struct words *words)
 void shell_run_line(struct shell *shell, struct bytes line)
 {
 	struct words words;
-	const char *error;
+	struct error why;
 	char *text;
 
-	if (words_parse(&words, line, &error) < 0) {
-		shell->status = shell_fail(shell, "%s", error);
+	if (words_parse(&words, line, &why) < 0) {
+		shell->status = shell_fail(shell, "%s", why.text);
 	} else if (words.count == 0) {
 		return;
 	}

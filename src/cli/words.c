@@ -28,11 +28,10 @@ void words_release(struct words *words)
 	*words = (struct words){0};
 }
 
-static int refuse(struct words *words, const char *sentence, const char **ret_error)
+static int refuse(struct words *words, const char *sentence, struct error *ret_error)
 {
 	words_release(words);
-	*ret_error = sentence;
-	return -EINVAL;
+	return error_set(ret_error, -EINVAL, "%s", sentence);
 }
 
 /* Behind the word that begins at `at`, which is no blank; NULL: it never ends. */
@@ -54,7 +53,7 @@ static const char *add_next(struct words *words, const char *at, const char *end
 	return at;
 }
 
-int words_parse(struct words *words, struct bytes line, const char **ret_error)
+int words_parse(struct words *words, struct bytes line, struct error *ret_error)
 {
 	const char *at = line.data;
 	const char *end = at + bytes_size(line);

@@ -4,6 +4,7 @@
 #include <stddef.h>
 
 #include "src/base/bytes.h"
+#include "src/base/error.h"
 
 /*
  * A command line as words, taken apart as ZooKeeper's shell does it (ZooKeeperMain.ARGS_PATTERN):
@@ -21,7 +22,7 @@ struct words {
 };
 
 /* 0, or -EINVAL with a sentence and no words. */
-int words_parse(struct words *words, struct bytes line, const char **ret_error);
+int words_parse(struct words *words, struct bytes line, struct error *ret_error);
 void words_add(struct words *words, struct bytes word);
 /* {0} is empty, and may be released, too. */
 void words_release(struct words *words);

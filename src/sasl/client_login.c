@@ -8,7 +8,7 @@
 
 #define BY_TICKET "Client{com.sun.security.auth.module.Krb5LoginModule required;};"
 
-static int parse_file(struct jaas *jaas, const char *file, char **ret_error)
+static int parse_file(struct jaas *jaas, const char *file, struct error *ret_error)
 {
 	FILE *stream = fopen(file, "re");
 	char *text = mem_alloc(JAAS_SIZE_MAX + 1); /* with a byte too many the parser tells */
@@ -16,11 +16,10 @@ static int parse_file(struct jaas *jaas, const char *file, char **ret_error)
 	int error = 0;
 
 	if (!stream || ferror(stream)) {
-		*ret_error = mem_printf("%s can't be read: %s", file, strerror(errno));
-		error = -EIO;
+		error = error_set(ret_error, -EIO, "%s can't be read: %s", file, strerror(errno));
 	} else if (jaas_parse(jaas, text, size) < 0) {
-		*ret_error = mem_printf("%s:%d: %s", file, jaas->error_line, jaas->error);
-		error = -EINVAL;
+		error = error_set(ret_error, -EINVAL, "%s:%d: %s", file, jaas->error_line,
+				  jaas->error);
 	}
 	if (stream)
 		(void)fclose(stream); /* it was only read */
@@ -28,7 +27,8 @@ static int parse_file(struct jaas *jaas, const char *file, char **ret_error)
 	return error;
 }
 
-static int log_in(const struct jaas_section *section, struct login **ret_login, char **ret_error)
+static int log_in(const struct jaas_section *section, struct login **ret_login,
+		  struct error *ret_error)
 {
 	const struct login_options options = {
 		.side = LOGIN_CONNECTS,
@@ -41,8 +41,8 @@ static int log_in(const struct jaas_section *section, struct login **ret_login, 
 	if (error < 0)
 		return error;
 	if (!exchange_is_possible(login)) {
-		*ret_error = mem_printf("SASL can't do %s: its module is not installed",
-					login_mechanism(login));
+		error_set(ret_error, -EINVAL, "SASL can't do %s: its module is not installed",
+			  login_mechanism(login));
 		login_free(login);
 		return -EINVAL;
 	}
@@ -51,26 +51,22 @@ static int log_in(const struct jaas_section *section, struct login **ret_login, 
 }
 
 static int log_in_by_file(const char *file, const char *name, const struct jaas *jaas,
-			  struct login **ret_login, char **ret_error)
+			  struct login **ret_login, struct error *ret_error)
 {
 	const struct jaas_section *section = jaas_find(jaas, name);
-	char *why;
+	struct error why;
 	int error;
 
-	if (!section) {
-		*ret_error = mem_printf("%s has no section %s", file, name);
-		return -EINVAL;
-	}
+	if (!section)
+		return error_set(ret_error, -EINVAL, "%s has no section %s", file, name);
 	error = log_in(section, ret_login, &why);
-	if (error < 0) {
-		*ret_error = mem_printf("%s: section %s: %s", file, name, why);
-		free(why);
-	}
+	if (error < 0)
+		error_set(ret_error, error, "%s: section %s: %s", file, name, why.text);
 	return error;
 }
 
 int login_of_client(const char *file, const char *section, struct login **ret_login,
-		    char **ret_error)
+		    struct error *ret_error)
 {
 	struct jaas jaas = {0};
 	int error = file ? parse_file(&jaas, file, ret_error)

@@ -329,12 +329,11 @@ static int accept_step(struct exchange *exchange, struct bytes token, const char
 
 static int take_credentials(struct exchange *exchange)
 {
-	char *why;
+	struct error why;
 
 	if (login_acquire(exchange->login, &exchange->credentials, &why) == 0)
 		return sasl_setprop(exchange->conn, SASL_GSS_CREDS, exchange->credentials);
-	(void)note_why(exchange, SASL_LOG_FAIL, why);
-	free(why);
+	(void)note_why(exchange, SASL_LOG_FAIL, why.text);
 	return SASL_FAIL;
 }
 

@@ -11,12 +11,6 @@
 
 #define USER_PREFIX "user_"
 
-static int fail(char **ret_error, char *sentence)
-{
-	*ret_error = sentence;
-	return -EINVAL;
-}
-
 /* ---- DIGEST-MD5 ---- */
 
 static void set_user(struct login *login, const char *name, const char *password)
@@ -57,7 +51,8 @@ static void take_users(struct login *login, const struct jaas_module *module)
 	}
 }
 
-static int take_digest(struct login *login, const struct jaas_module *module, char **ret_error)
+static int take_digest(struct login *login, const struct jaas_module *module,
+		       struct error *ret_error)
 {
 	const char *name = jaas_option(module, "username");
 	const char *password = jaas_option(module, "password");
@@ -67,7 +62,7 @@ static int take_digest(struct login *login, const struct jaas_module *module, ch
 	if (login->options.side == LOGIN_ACCEPTS)
 		return 0;
 	if (!name || !password)
-		return fail(ret_error, mem_strdup("username and password are missing"));
+		return error_set(ret_error, -EINVAL, "username and password are missing");
 	size = strlen(password);
 	free(login->name);
 	free(login->secret);
@@ -80,35 +75,31 @@ static int take_digest(struct login *login, const struct jaas_module *module, ch
 
 /* ---- GSSAPI ---- */
 
-static char *status_text(OM_uint32 status, int type)
-{
-	gss_buffer_desc message = GSS_C_EMPTY_BUFFER;
-	OM_uint32 minor, context = 0;
-	char *text;
-
-	if (GSS_ERROR(gss_display_status(&minor, status, type, GSS_C_NO_OID, &context, &message)))
-		return mem_printf("%u", status);
-	text = mem_dup(message.value, message.length);
-	(void)gss_release_buffer(&minor, &message); /* fails for no buffer that it made */
-	return text;
-}
-
-static char *gss_error(OM_uint32 major, OM_uint32 minor)
+static int gss_error(OM_uint32 major, OM_uint32 minor, struct error *ret_error)
 {
 	/* The mechanism's own says what is wrong, where there is one. */
-	return minor ? status_text(minor, GSS_C_MECH_CODE) : status_text(major, GSS_C_GSS_CODE);
+	OM_uint32 status = minor ? minor : major, context = 0;
+	int type = minor ? GSS_C_MECH_CODE : GSS_C_GSS_CODE;
+	gss_buffer_desc message = GSS_C_EMPTY_BUFFER;
+
+	if (GSS_ERROR(gss_display_status(&minor, status, type, GSS_C_NO_OID, &context, &message)))
+		return error_set(ret_error, -EINVAL, "%u", status);
+	error_set(ret_error, -EINVAL, "%.*s", (int)message.length, (const char *)message.value);
+	(void)gss_release_buffer(&minor, &message); /* fails for no buffer that it made */
+	return -EINVAL;
 }
 
-static int import_name(const char *text, gss_OID type, gss_name_t *ret_name, char **ret_error)
+static int import_name(const char *text, gss_OID type, gss_name_t *ret_name,
+		       struct error *ret_error)
 {
 	gss_buffer_desc buffer = {.length = strlen(text), .value = (void *)text};
 	OM_uint32 minor, major = gss_import_name(&minor, &buffer, type, ret_name);
 
-	return GSS_ERROR(major) ? fail(ret_error, gss_error(major, minor)) : 0;
+	return GSS_ERROR(major) ? gss_error(major, minor, ret_error) : 0;
 }
 
 /* Of a name without a realm: it gets the one of Kerberos' configuration. */
-static int find_default_realm(struct login *login, char **ret_error)
+static int find_default_realm(struct login *login, struct error *ret_error)
 {
 	gss_buffer_desc text = GSS_C_EMPTY_BUFFER;
 	gss_name_t name, whole = GSS_C_NO_NAME;
@@ -122,7 +113,7 @@ static int find_default_realm(struct login *login, char **ret_error)
 	if (!GSS_ERROR(major))
 		major = gss_display_name(&minor, whole, &text, NULL);
 	if (GSS_ERROR(major)) {
-		error = fail(ret_error, gss_error(major, minor));
+		error = gss_error(major, minor, ret_error);
 	} else {
 		char *copy = mem_dup(text.value, text.length);
 
@@ -136,7 +127,8 @@ static int find_default_realm(struct login *login, char **ret_error)
 	return error;
 }
 
-int login_acquire(const struct login *login, gss_cred_id_t *ret_credentials, char **ret_error)
+int login_acquire(const struct login *login, gss_cred_id_t *ret_credentials,
+		  struct error *ret_error)
 {
 	bool connects = login->options.side == LOGIN_CONNECTS;
 	gss_key_value_element_desc elements[2];
@@ -154,7 +146,7 @@ int login_acquire(const struct login *login, gss_cred_id_t *ret_credentials, cha
 				      connects ? GSS_C_INITIATE : GSS_C_ACCEPT,
 				      store.count > 0 ? &store : GSS_C_NO_CRED_STORE,
 				      ret_credentials, NULL, NULL);
-	return GSS_ERROR(major) ? fail(ret_error, gss_error(major, minor)) : 0;
+	return GSS_ERROR(major) ? gss_error(major, minor, ret_error) : 0;
 }
 
 static char *copy_option(const struct jaas_module *module, const char *key)
@@ -166,13 +158,13 @@ static char *copy_option(const struct jaas_module *module, const char *key)
 	return value ? mem_strdup(value) : NULL;
 }
 
-static int take_principal(struct login *login, const char *text, char **ret_error)
+static int take_principal(struct login *login, const char *text, struct error *ret_error)
 {
 	struct principal principal;
 	int error;
 
 	if (principal_parse(text, &principal) < 0)
-		return fail(ret_error, mem_strdup("principal is none of service/host@REALM"));
+		return error_set(ret_error, -EINVAL, "principal is none of service/host@REALM");
 	login->service = principal.service;
 	principal.service = NULL;
 	principal_release(&principal);
@@ -182,14 +174,15 @@ static int take_principal(struct login *login, const char *text, char **ret_erro
 	return import_name(text, (gss_OID)GSS_KRB5_NT_PRINCIPAL_NAME, &login->principal, ret_error);
 }
 
-static int take_kerberos(struct login *login, const struct jaas_module *module, char **ret_error)
+static int take_kerberos(struct login *login, const struct jaas_module *module,
+			 struct error *ret_error)
 {
 	const char *principal = jaas_option(module, "principal");
 	bool connects = login->options.side == LOGIN_CONNECTS;
 	int error;
 
 	if (login->is_kerberos)
-		return fail(ret_error, mem_strdup("it has two principals"));
+		return error_set(ret_error, -EINVAL, "it has two principals");
 	login->is_kerberos = true;
 	login->keytab = copy_option(module, "keyTab");
 	login->ticket_cache = copy_option(module, "ticketCache");
@@ -197,7 +190,7 @@ static int take_kerberos(struct login *login, const struct jaas_module *module, 
 	if (!principal && connects && !login->keytab)
 		return 0;
 	if (!principal)
-		return fail(ret_error, mem_strdup("principal is missing"));
+		return error_set(ret_error, -EINVAL, "principal is missing");
 	error = take_principal(login, principal, ret_error);
 	/* A client asks a KDC for the rest, when it has to. */
 	if (error < 0 || connects)
@@ -214,19 +207,21 @@ static bool ends_with(const char *text, const char *end)
 	return size >= end_size && strcmp(text + size - end_size, end) == 0;
 }
 
-static int take_module(struct login *login, const struct jaas_module *module, char **ret_error)
+static int take_module(struct login *login, const struct jaas_module *module,
+		       struct error *ret_error)
 {
 	if (strcmp(module->name, "org.apache.zookeeper.server.auth.DigestLoginModule") == 0)
 		return take_digest(login, module, ret_error);
 	if (ends_with(module->name, ".Krb5LoginModule"))
 		return take_kerberos(login, module, ret_error);
-	return fail(ret_error, mem_printf("the module %.256s is neither DigestLoginModule of "
-					  "org.apache.zookeeper.server.auth nor a Krb5LoginModule",
-					  module->name));
+	return error_set(ret_error, -EINVAL,
+			 "the module %.256s is neither DigestLoginModule of "
+			 "org.apache.zookeeper.server.auth nor a Krb5LoginModule",
+			 module->name);
 }
 
 int login_new(const struct jaas_section *section, const struct login_options *options,
-	      struct login **ret_login, char **ret_error)
+	      struct login **ret_login, struct error *ret_error)
 {
 	struct login *login = mem_zalloc(sizeof(*login));
 	int error = 0;
@@ -236,7 +231,7 @@ int login_new(const struct jaas_section *section, const struct login_options *op
 	for (size_t i = 0; error == 0 && i < section->module_count; i++)
 		error = take_module(login, &section->modules[i], ret_error);
 	if (error == 0 && section->module_count == 0)
-		error = fail(ret_error, mem_strdup("it has no module"));
+		error = error_set(ret_error, -EINVAL, "it has no module");
 	if (error < 0) {
 		login_free(login);
 		return error;

@@ -3,6 +3,7 @@
 
 #include <stdbool.h>
 
+#include "src/base/error.h"
 #include "src/sasl/jaas.h"
 
 /*
@@ -31,17 +32,17 @@ struct login_options {
 
 struct login;
 
-/* 0, or -EINVAL with a sentence that the caller frees. */
+/* 0, or -EINVAL with a sentence. */
 int login_new(const struct jaas_section *section, const struct login_options *options,
-	      struct login **ret_login, char **ret_error);
+	      struct login **ret_login, struct error *ret_error);
 void login_free(struct login *login); /* takes NULL */
 
 /*
  * The login of a ZooKeeper client: by a section of a JAAS file; or, where file is NULL, by the
- * ticket that its user has. 0, or a negative errno with a sentence that the caller frees.
+ * ticket that its user has. 0, or a negative errno with a sentence.
  */
 int login_of_client(const char *file, const char *section, struct login **ret_login,
-		    char **ret_error);
+		    struct error *ret_error);
 
 /* "DIGEST-MD5" or "GSSAPI" */
 const char *login_mechanism(const struct login *login);

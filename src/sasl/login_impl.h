@@ -6,6 +6,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "src/base/error.h"
 #include "src/sasl/login.h"
 
 /* What login.c and exchange.c share. */
@@ -44,6 +45,7 @@ const char *login_password(const struct login *login, const char *name, size_t n
  * tickets by it, into memory, and others in time: so it acquires for each exchange, on a thread
  * that may wait for a KDC.
  */
-int login_acquire(const struct login *login, gss_cred_id_t *ret_credentials, char **ret_error);
+int login_acquire(const struct login *login, gss_cred_id_t *ret_credentials,
+		  struct error *ret_error);
 
 #endif

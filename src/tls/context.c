@@ -34,13 +34,6 @@ struct tls_context {
 	struct stamp stamps[FILES_MAX]; /* as they were read last, or tried */
 };
 
-static int refuse(char **ret_error, char *sentence)
-{
-	*ret_error = sentence;
-	ERR_clear_error();
-	return -EINVAL;
-}
-
 /* ---- protocols and ciphers ---- */
 
 /* The next of words between commas, without blanks; NULL at the end. */
@@ -66,7 +59,7 @@ static int version_of(const char *protocol)
 }
 
 /* Older protocols are passed over, as Java passes over those that it has switched off. */
-static int set_protocols(SSL_CTX *ssl, const char *protocols, char **ret_error)
+static int set_protocols(SSL_CTX *ssl, const char *protocols, struct error *ret_error)
 {
 	char *text = mem_strdup(protocols ? protocols : "TLSv1.2,TLSv1.3");
 	char *rest = text;
@@ -83,12 +76,12 @@ static int set_protocols(SSL_CTX *ssl, const char *protocols, char **ret_error)
 	}
 	free(text);
 	if (!lowest)
-		return refuse(ret_error,
-			      mem_printf("'%s' has neither TLSv1.2 nor TLSv1.3", protocols));
+		return error_set(ret_error, -EINVAL, "'%s' has neither TLSv1.2 nor TLSv1.3",
+				 protocols);
 	/* These fail for versions that OpenSSL was built without. */
 	if (!SSL_CTX_set_min_proto_version(ssl, lowest) ||
 	    !SSL_CTX_set_max_proto_version(ssl, highest))
-		return refuse(ret_error, mem_strdup("OpenSSL lacks this version of TLS"));
+		return error_set(ret_error, -EINVAL, "OpenSSL lacks this version of TLS");
 	return 0;
 }
 
@@ -116,7 +109,7 @@ static bool use_suites(SSL_CTX *ssl, struct buf *older, struct buf *newer)
 }
 
 /* What OpenSSL lacks is left out: lists made for Java name suites that hardly anybody has. */
-static int set_suites(SSL_CTX *ssl, const char *names, char **ret_error)
+static int set_suites(SSL_CTX *ssl, const char *names, struct error *ret_error)
 {
 	char *text = mem_strdup(names);
 	char *rest = text;
@@ -138,13 +131,13 @@ static int set_suites(SSL_CTX *ssl, const char *names, char **ret_error)
 	free(text);
 	if (is_good)
 		return 0;
-	return refuse(ret_error, mem_printf("'%s' has no cipher suite that can be used", names));
+	return error_set(ret_error, -EINVAL, "'%s' has no cipher suite that can be used", names);
 }
 
 /* ---- keys and certificates ---- */
 
 static int read_store(const struct tls_file *file, struct credentials *ret_credentials,
-		      char **ret_error)
+		      struct error *ret_error)
 {
 	char *password = NULL;
 	int error = 0;
@@ -160,30 +153,28 @@ static int read_store(const struct tls_file *file, struct credentials *ret_crede
 
 /* Others can follow a chain in any order, but the own certificate comes first. */
 static int use_identity(SSL_CTX *ssl, const char *file, const struct credentials *credentials,
-			EVP_PKEY *key, char **ret_error)
+			EVP_PKEY *key, struct error *ret_error)
 {
 	X509 *own = sk_X509_value(credentials->certificates, 0);
 
 	if (!own)
-		return refuse(ret_error, mem_printf("%s has no certificate", file));
+		return error_set(ret_error, -EINVAL, "%s has no certificate", file);
 	if (!key)
-		return refuse(ret_error, mem_printf("%s has no private key", file));
+		return error_set(ret_error, -EINVAL, "%s has no private key", file);
 	if (!X509_check_private_key(own, key))
-		return refuse(
-			ret_error,
-			mem_printf("the private key is not that of the certificate in %s", file));
+		return error_set(ret_error, -EINVAL,
+				 "the private key is not that of the certificate in %s", file);
 	if (!SSL_CTX_use_certificate(ssl, own) || !SSL_CTX_use_PrivateKey(ssl, key))
-		return refuse(ret_error,
-			      mem_printf("the certificate in %s can't be used: %s", file,
-					 ERR_reason_error_string(ERR_peek_last_error())));
+		return error_set(ret_error, -EINVAL, "the certificate in %s can't be used: %s",
+				 file, ERR_reason_error_string(ERR_peek_last_error()));
 	for (int i = 1; i < sk_X509_num(credentials->certificates); i++)
 		if (!SSL_CTX_add1_chain_cert(ssl, sk_X509_value(credentials->certificates, i)))
-			return refuse(ret_error,
-				      mem_printf("a certificate in %s can't be used", file));
+			return error_set(ret_error, -EINVAL, "a certificate in %s can't be used",
+					 file);
 	return 0;
 }
 
-static int load_identity(SSL_CTX *ssl, const struct tls_options *options, char **ret_error)
+static int load_identity(SSL_CTX *ssl, const struct tls_options *options, struct error *ret_error)
 {
 	const struct tls_file key_file = {.name = options->key_file,
 					  .password = options->key_store.password,
@@ -204,7 +195,7 @@ static int load_identity(SSL_CTX *ssl, const struct tls_options *options, char *
 	return error;
 }
 
-static int load_trust(SSL_CTX *ssl, const struct tls_options *options, char **ret_error)
+static int load_trust(SSL_CTX *ssl, const struct tls_options *options, struct error *ret_error)
 {
 	X509_STORE *trusted = SSL_CTX_get_cert_store(ssl);
 	struct credentials store = {0};
@@ -225,8 +216,8 @@ static int load_trust(SSL_CTX *ssl, const struct tls_options *options, char **re
 		(void)X509_STORE_add_crl(trusted, sk_X509_CRL_value(store.revoked, i));
 	credentials_release(&store);
 	if (count == 0)
-		return refuse(ret_error,
-			      mem_printf("%s has no certificate", options->trust_store.name));
+		return error_set(ret_error, -EINVAL, "%s has no certificate",
+				 options->trust_store.name);
 	return 0;
 }
 
@@ -306,7 +297,7 @@ static int judge(int is_good, X509_STORE_CTX *verification)
 
 /* ---- the whole ---- */
 
-static int load(const struct tls_context *context, SSL_CTX **ret_ssl, char **ret_error)
+static int load(const struct tls_context *context, SSL_CTX **ret_ssl, struct error *ret_error)
 {
 	const struct tls_options *options = &context->options;
 	SSL_CTX *ssl = SSL_CTX_new(TLS_method());
@@ -380,15 +371,15 @@ static bool look_at_files(struct tls_context *context)
 static void renew(struct tls_context *context)
 {
 	SSL_CTX *ssl;
-	char *sentence = NULL;
+	struct error why;
+	int error = load(context, &ssl, &why);
 
-	if (load(context, &ssl, &sentence) == 0) {
+	if (error == 0) {
 		SSL_CTX_free(context->ssl); /* its sessions have it for as long as they last */
 		context->ssl = ssl;
 	}
 	if (context->options.on_renewed)
-		context->options.on_renewed(sentence, context->options.data);
-	free(sentence);
+		context->options.on_renewed(error ? why.text : NULL, context->options.data);
 }
 
 SSL_CTX *tls_context_newest(struct tls_context *context)
@@ -437,7 +428,7 @@ void tls_context_take_list(struct tls_context *context, const char *url, X509_CR
 /* ---- life ---- */
 
 int tls_context_new(const struct tls_options *options, struct tls_context **ret_context,
-		    char **ret_error)
+		    struct error *ret_error)
 {
 	struct tls_context *context = mem_zalloc(sizeof(*context));
 	int error;

@@ -4,6 +4,7 @@
 #include <openssl/ssl.h>
 #include <stdbool.h>
 
+#include "src/base/error.h"
 #include "src/tls/responders.h"
 
 /*
@@ -68,9 +69,9 @@ struct tls_options {
 	void *data;
 };
 
-/* 0, or -EINVAL with a sentence that the caller frees. options are copied. */
+/* 0, or -EINVAL with a sentence. options are copied. */
 int tls_context_new(const struct tls_options *options, struct tls_context **ret_context,
-		    char **ret_error);
+		    struct error *ret_error);
 /* Takes NULL. Sessions that are open may go on. */
 void tls_context_free(struct tls_context *context);
 

@@ -53,13 +53,12 @@ static int read_file(const char *file, struct buf *content)
 	return error;
 }
 
-static int refuse_file(char **ret_error, const char *file, int error)
+static int refuse_file(struct error *ret_error, const char *file, int error)
 {
-	*ret_error = mem_printf("%s can't be read: %s", file, strerror(-error));
-	return -EINVAL;
+	return error_set(ret_error, -EINVAL, "%s can't be read: %s", file, strerror(-error));
 }
 
-int credentials_read_password(const char *file, char **ret_password, char **ret_error)
+int credentials_read_password(const char *file, char **ret_password, struct error *ret_error)
 {
 	struct buf content;
 	int error;
@@ -114,32 +113,32 @@ static bool read_pem_certificates(struct credentials *credentials, BIO *bio)
 	return is_at_end();
 }
 
-/* What goes wrong has a sentence's end in *ret_why. */
-static bool read_pem(struct credentials *credentials, const struct buf *content,
-		     const char *password, const char **ret_why)
+/* What goes wrong has a sentence's end in *ret_error. */
+static int read_pem(struct credentials *credentials, const struct buf *content,
+		    const char *password, struct error *ret_error)
 {
 	static const char key_mark[] = "PRIVATE KEY-----";
 	BIO *bio = BIO_new_mem_buf(content->data, (int)content->size);
 	bool is_good = read_pem_certificates(credentials, bio);
+	const char *fault = "has a damaged certificate";
 
-	*ret_why = "has a damaged certificate";
 	if (is_good) {
 		(void)BIO_reset(bio); /* of a buffer in memory: never fails */
-		*ret_why = "has a damaged revocation list";
+		fault = "has a damaged revocation list";
 		is_good = read_pem_lists(credentials, bio);
 	}
 	/* The name of every kind of them ends so. */
 	if (is_good && memmem(content->data, content->size, key_mark, sizeof(key_mark) - 1)) {
 		(void)BIO_reset(bio);
-		*ret_why = password && *password
-				   ? "has a private key that this password does not open"
-				   : "has a private key that is damaged, or needs a password";
+		fault = password && *password
+				? "has a private key that this password does not open"
+				: "has a private key that is damaged, or needs a password";
 		credentials->key =
 			PEM_read_bio_PrivateKey(bio, NULL, give_password, (void *)password);
 		is_good = credentials->key;
 	}
 	BIO_free(bio);
-	return is_good;
+	return is_good ? 0 : error_set(ret_error, -EINVAL, "%s", fault);
 }
 
 /* ---- PKCS12 ---- */
@@ -163,24 +162,22 @@ static bool parse_pkcs12(struct credentials *credentials, PKCS12 *archive, const
  * Java 8 and older versions of OpenSSL encrypt certificates in a way (RC2) that OpenSSL 3 has in a
  * module of its own, which is loaded when there is such a file.
  */
-static bool read_pkcs12(struct credentials *credentials, const struct buf *content,
-			const char *password, const char **ret_why)
+static int read_pkcs12(struct credentials *credentials, const struct buf *content,
+		       const char *password, struct error *ret_error)
 {
 	const uint8_t *data = content->data;
 	PKCS12 *archive = d2i_PKCS12(NULL, &data, (long)content->size);
 	bool is_good;
 
-	if (!archive) {
-		*ret_why = "is neither PEM nor PKCS12";
-		return false;
-	}
+	if (!archive)
+		return error_set(ret_error, -EINVAL, "is neither PEM nor PKCS12");
 	is_good = parse_pkcs12(credentials, archive, password);
 	if (!is_good && ERR_GET_REASON(ERR_peek_last_error()) != PKCS12_R_MAC_VERIFY_FAILURE &&
 	    OSSL_PROVIDER_try_load(NULL, "legacy", 1))
 		is_good = parse_pkcs12(credentials, archive, password);
 	PKCS12_free(archive);
-	*ret_why = "is damaged, or its password is another";
-	return is_good;
+	return is_good ? 0
+		       : error_set(ret_error, -EINVAL, "is damaged, or its password is another");
 }
 
 /* ---- any ---- */
@@ -190,20 +187,19 @@ static bool is_jceks(const struct buf *content)
 	return content->size >= 4 && endian_get_u32(content->data) == (uint32_t)JCEKS_MAGIC;
 }
 
-static int refuse_jceks(const char *file, char **ret_error)
+static int refuse_jceks(const char *file, struct error *ret_error)
 {
-	*ret_error = mem_printf("%s is in Java's format JCEKS; make a PKCS12 file of it, and name "
-				"that: keytool -importkeystore -srckeystore %s -srcstoretype JCEKS "
-				"-destkeystore %s.p12 -deststoretype PKCS12",
-				file, file, file);
-	return -EINVAL;
+	return error_set(ret_error, -EINVAL,
+			 "%s is in Java's format JCEKS; make a PKCS12 file of it, and name "
+			 "that: keytool -importkeystore -srckeystore %s -srcstoretype JCEKS "
+			 "-destkeystore %s.p12 -deststoretype PKCS12",
+			 file, file, file);
 }
 
 static int parse(struct credentials *credentials, const char *file, const struct buf *content,
-		 const char *password, char **ret_error)
+		 const char *password, struct error *ret_error)
 {
-	const char *why;
-	bool is_good;
+	int error;
 
 	if (is_jceks(content))
 		return refuse_jceks(file, ret_error);
@@ -211,21 +207,18 @@ static int parse(struct credentials *credentials, const char *file, const struct
 	credentials->revoked = sk_X509_CRL_new_null();
 	ERR_clear_error();
 	if (jks_is_one(buf_bytes(content)))
-		is_good = jks_read(buf_bytes(content), password, &credentials->key,
-				   credentials->certificates, &why);
+		error = jks_read(buf_bytes(content), password, &credentials->key,
+				 credentials->certificates, ret_error);
 	else if (content->size > 0 && content->data[0] == DER_SEQUENCE)
-		is_good = read_pkcs12(credentials, content, password, &why);
+		error = read_pkcs12(credentials, content, password, ret_error);
 	else
-		is_good = read_pem(credentials, content, password, &why);
+		error = read_pem(credentials, content, password, ret_error);
 	ERR_clear_error();
-	if (is_good)
-		return 0;
-	*ret_error = mem_printf("%s %s", file, why);
-	return -EINVAL;
+	return error ? error_set(ret_error, error, "%s %s", file, ret_error->text) : 0;
 }
 
 int credentials_read(struct credentials *ret_credentials, const char *file, const char *password,
-		     char **ret_error)
+		     struct error *ret_error)
 {
 	struct credentials credentials = {0};
 	struct buf content;

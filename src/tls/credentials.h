@@ -5,6 +5,8 @@
 #include <openssl/x509.h>
 #include <stdbool.h>
 
+#include "src/base/error.h"
+
 /*
  * What a key store or a trust store has in it. The content tells what a file is, not its name:
  *
@@ -20,9 +22,9 @@ struct credentials {
 
 enum { CREDENTIALS_SIZE_MAX = 64 << 20, CREDENTIALS_FETCH_S = 5 };
 
-/* password may be NULL. 0, or -EINVAL with a sentence that the caller frees. */
+/* password may be NULL. 0, or -EINVAL with a sentence. */
 int credentials_read(struct credentials *ret_credentials, const char *file, const char *password,
-		     char **ret_error);
+		     struct error *ret_error);
 void credentials_release(struct credentials *credentials);
 
 /* The first revocation list of a file, PEM or not; NULL: it has none. */
@@ -31,6 +33,6 @@ X509_CRL *credentials_read_crl(const char *file);
 X509_CRL *credentials_fetch_crl(const char *url);
 
 /* A file that has a password alone, perhaps with a line's end behind it. As above. */
-int credentials_read_password(const char *file, char **ret_password, char **ret_error);
+int credentials_read_password(const char *file, char **ret_password, struct error *ret_error);
 
 #endif

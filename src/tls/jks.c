@@ -1,5 +1,6 @@
 #include "src/tls/jks.h"
 
+#include <errno.h>
 #include <openssl/pkcs12.h>
 #include <openssl/sha.h>
 #include <stdlib.h>
@@ -179,7 +180,8 @@ struct store {
 	const struct password *password; /* NULL: there is none, and no key is opened */
 	EVP_PKEY *key;
 	STACK_OF(X509) * certificates;
-	int first_count; /* of the certificates: those of the key, which come first */
+	int first_count;    /* of the certificates: those of the key, which come first */
+	bool is_key_locked; /* the password did not open it */
 };
 
 static bool take_certificate(struct store *store, bool is_first)
@@ -204,7 +206,7 @@ static bool take_certificate(struct store *store, bool is_first)
 	return true;
 }
 
-static bool take_key(struct store *store, const char **ret_why)
+static bool take_key(struct store *store)
 {
 	struct bytes blob = take_blob(&store->reader);
 	uint32_t count = take_number(&store->reader);
@@ -214,10 +216,9 @@ static bool take_key(struct store *store, const char **ret_why)
 		return false;
 	if (is_first) {
 		store->key = open_key(blob, store->password);
-		*ret_why = "has a private key that this password does not open";
+		store->is_key_locked = !store->key;
 		if (!store->key)
 			return false;
-		*ret_why = "is damaged";
 	}
 	for (uint32_t i = 0; i < count; i++)
 		if (!take_certificate(store, is_first))
@@ -225,18 +226,18 @@ static bool take_key(struct store *store, const char **ret_why)
 	return true;
 }
 
-static bool take_entry(struct store *store, const char **ret_why)
+static bool take_entry(struct store *store)
 {
 	uint32_t tag = take_number(&store->reader);
 
 	skip_text(&store->reader);
 	(void)take(&store->reader, 8); /* when it came */
 	if (tag == TAG_KEY)
-		return take_key(store, ret_why);
+		return take_key(store);
 	return tag == TAG_TRUSTED && take_certificate(store, false);
 }
 
-static bool take_entries(struct store *store, const char **ret_why)
+static bool take_entries(struct store *store)
 {
 	uint32_t count;
 
@@ -246,7 +247,7 @@ static bool take_entries(struct store *store, const char **ret_why)
 	if (store->reader.has_failed || store->version < 1 || store->version > 2)
 		return false;
 	for (uint32_t i = 0; i < count; i++)
-		if (!take_entry(store, ret_why))
+		if (!take_entry(store))
 			return false;
 	return store->reader.left == 0;
 }
@@ -258,32 +259,33 @@ bool jks_is_one(struct bytes content)
 	return bytes_size(content) >= MAGIC_SIZE && endian_get_u32(content.data) == magic;
 }
 
-bool jks_read(struct bytes content, const char *password, EVP_PKEY **ret_key,
-	      STACK_OF(X509) * certificates, const char **ret_why)
+int jks_read(struct bytes content, const char *password, EVP_PKEY **ret_key,
+	     STACK_OF(X509) * certificates, struct error *ret_error)
 {
 	struct store store = {.certificates = certificates};
 	struct password characters = {0};
 	bool is_good;
 
-	*ret_why = "is damaged";
 	if (bytes_size(content) < MAGIC_SIZE + SHA_DIGEST_LENGTH)
-		return false;
+		return error_set(ret_error, -EINVAL, "is damaged");
 	if (password && *password) {
-		*ret_why = "is damaged, or its password is another";
 		if (!password_init(&characters, password) || !is_whole(content, &characters)) {
 			password_release(&characters);
-			return false;
+			return error_set(ret_error, -EINVAL,
+					 "is damaged, or its password is another");
 		}
-		*ret_why = "is damaged";
 		store.password = &characters;
 	}
 	store.reader.at = content.data;
 	store.reader.left = bytes_size(content) - SHA_DIGEST_LENGTH;
-	is_good = take_entries(&store, ret_why);
+	is_good = take_entries(&store);
 	password_release(&characters);
-	if (is_good)
+	if (is_good) {
 		*ret_key = store.key;
-	else
-		EVP_PKEY_free(store.key);
-	return is_good;
+		return 0;
+	}
+	EVP_PKEY_free(store.key);
+	return error_set(ret_error, -EINVAL,
+			 store.is_key_locked ? "has a private key that this password does not open"
+					     : "is damaged");
 }

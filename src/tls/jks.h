@@ -6,6 +6,7 @@
 #include <stdbool.h>
 
 #include "src/base/bytes.h"
+#include "src/base/error.h"
 
 /*
  * Java's own key store, JKS, as its keytool made them before Java 9, and as most of the
@@ -31,10 +32,10 @@ bool jks_is_one(struct bytes content);
 
 /*
  * The first key, with its certificates before all others; NULL if there is none. Without a
- * password, as Java has it, nothing is checked, and there is no key. False: *ret_why ends a
- * sentence, and certificates may have been added.
+ * password, as Java has it, nothing is checked, and there is no key. 0, or -EINVAL: ret_error ends
+ * a sentence, and certificates may have been added.
  */
-bool jks_read(struct bytes content, const char *password, EVP_PKEY **ret_key,
-	      STACK_OF(X509) * certificates, const char **ret_why);
+int jks_read(struct bytes content, const char *password, EVP_PKEY **ret_key,
+	     STACK_OF(X509) * certificates, struct error *ret_error);
 
 #endif

@@ -132,7 +132,7 @@ static const char *parse_chroot(struct zk_servers *servers, const char *text)
 	return NULL;
 }
 
-int zk_servers_parse(const char *text, struct zk_servers *ret_servers, char **ret_error)
+int zk_servers_parse(const char *text, struct zk_servers *ret_servers, struct error *ret_error)
 {
 	struct zk_servers servers = {.count = 0};
 	const char *slash = strchr(text, '/');
@@ -145,9 +145,8 @@ int zk_servers_parse(const char *text, struct zk_servers *ret_servers, char **re
 				   &at);
 	if (wrong) {
 		zk_servers_release(&servers);
-		*ret_error =
-			mem_printf("'%.*s': %s", (int)bytes_size(at), (const char *)at.data, wrong);
-		return -EINVAL;
+		return error_set(ret_error, -EINVAL, "'%.*s': %s", (int)bytes_size(at),
+				 (const char *)at.data, wrong);
 	}
 	*ret_servers = servers;
 	return 0;

@@ -4,6 +4,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "src/base/error.h"
+
 /*
  * A connect string, as every ZooKeeper client takes it:
  *
@@ -27,10 +29,10 @@ struct zk_servers {
 };
 
 /*
- * 0, or -EINVAL with a sentence in *ret_error that the caller frees
+ * 0, or -EINVAL with a sentence in *ret_error
  * ("'a:70000': the port is not a number from 1 to 65535").
  */
-int zk_servers_parse(const char *text, struct zk_servers *ret_servers, char **ret_error);
+int zk_servers_parse(const char *text, struct zk_servers *ret_servers, struct error *ret_error);
 void zk_servers_release(struct zk_servers *servers);
 
 #endif

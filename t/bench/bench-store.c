@@ -153,16 +153,16 @@ int main(int argc, char **argv)
 		.failed = failed,
 	};
 	struct store_options options = {.data_dir = argv[1], .myid = STORE_MYID_NONE};
-	struct store_refusal refusal;
+	struct error why;
 	struct bench bench = {.mutex = PTHREAD_MUTEX_INITIALIZER, .told = PTHREAD_COND_INITIALIZER};
 
 	if (argc < 2) {
 		fprintf(stderr, "usage: bench-store DIR [TRANSACTIONS] [A_COMMIT] [SIZE]\n");
 		return 1;
 	}
-	if (store_open(&options, &events, &bench, &bench.store, &refusal) != 0 ||
-	    store_load(bench.store, &(struct store_loader){0}, &bench, &refusal) != 0) {
-		fprintf(stderr, "%s\n", refusal.text);
+	if (store_open(&options, &events, &bench, &bench.store, &why) != 0 ||
+	    store_load(bench.store, &(struct store_loader){0}, &bench, &why) != 0) {
+		fprintf(stderr, "%s\n", why.text);
 		return 2;
 	}
 	store_start(bench.store);

@@ -237,13 +237,13 @@ int main(int argc, char **argv)
 {
 	static struct load load;
 	unsigned long size;
-	char *error;
+	struct error why;
 	char *value;
 
 	if (argc != 6)
 		die("usage: etcdload HOST:PORT[,...] set|create|get|mixed SIZE IN_FLIGHT SECONDS");
-	if (zk_servers_parse(argv[1], &load.servers, &error) != 0)
-		die(error);
+	if (zk_servers_parse(argv[1], &load.servers, &why) != 0)
+		die(why.text);
 	load.kind = parse_kind(argv[2]);
 	size = parse_number(argv[3], 1 << 20);
 	load.in_flight = (unsigned)parse_number(argv[4], 65536);

@@ -405,12 +405,12 @@ static struct tls_context *make_tls(void)
 	const struct tls_file file = {.name = getenv("ZKLOAD_TLS")};
 	const struct tls_options tls = {.key_store = file, .trust_store = file};
 	struct tls_context *context;
-	char *error;
+	struct error why;
 
 	if (!file.name)
 		return NULL;
-	if (tls_context_new(&tls, &context, &error) < 0)
-		die(error);
+	if (tls_context_new(&tls, &context, &why) < 0)
+		die(why.text);
 	return context;
 }
 
@@ -490,13 +490,13 @@ int main(int argc, char **argv)
 {
 	static struct load load;
 	const char *rate = getenv("ZKLOAD_RATE");
-	char *error;
+	struct error why;
 
 	if (argc != 6)
 		die("usage: zkload HOST:PORT[,...] set|create|get|mixed SIZE IN_FLIGHT "
 		    "SECONDS|COUNTx");
-	if (zk_servers_parse(argv[1], &load.servers, &error) != 0)
-		die(error);
+	if (zk_servers_parse(argv[1], &load.servers, &why) != 0)
+		die(why.text);
 	load.kind = parse_kind(argv[2]);
 	load.size = parse_number(argv[3], 1 << 20);
 	load.in_flight = (unsigned)parse_number(argv[4], 65536);

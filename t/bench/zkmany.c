@@ -265,11 +265,11 @@ static void allow_files(unsigned count)
 
 static void parse(struct many *many, char **argv)
 {
-	char *error;
+	struct error why;
 	char *end;
 
-	if (zk_servers_parse(argv[1], &many->servers, &error) != 0)
-		die(error);
+	if (zk_servers_parse(argv[1], &many->servers, &why) != 0)
+		die(why.text);
 	many->watches = strcmp(argv[2], "watch") == 0;
 	if (!many->watches && strcmp(argv[2], "connect") != 0)
 		die("what to do is connect or watch");

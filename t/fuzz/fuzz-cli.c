@@ -35,14 +35,13 @@ static void check_path(const char *path)
 static void check_arguments(const struct words *words)
 {
 	struct arguments arguments;
-	char *error = NULL;
+	struct error why = {0};
 
-	if (arguments_parse(&arguments, options, words, &error) < 0) {
-		ASSERT(error && *error);
-		free(error);
+	if (arguments_parse(&arguments, options, words, &why) < 0) {
+		ASSERT(*why.text);
 		return;
 	}
-	ASSERT(!error && arguments.count < words->count);
+	ASSERT(arguments.count < words->count);
 	for (const struct option *at = options; at->name; at++)
 		ASSERT((arguments_have(&arguments, at->name) && at->has_value) ==
 		       (arguments_value(&arguments, at->name) != NULL));
@@ -79,12 +78,12 @@ static void check_completion(struct bytes line)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct bytes line = bytes_of(size > 0 ? (const void *)data : "", size);
-	const char *error = NULL;
+	struct error why = {0};
 	struct words words;
 	size_t total = 0;
 
-	if (words_parse(&words, line, &error) < 0)
-		ASSERT(error && words.count == 0);
+	if (words_parse(&words, line, &why) < 0)
+		ASSERT(*why.text && words.count == 0);
 	for (size_t i = 0; i < words.count; i++)
 		total += strlen(words.items[i]);
 	ASSERT(total <= size);

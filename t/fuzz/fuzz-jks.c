@@ -31,10 +31,10 @@ static void read_one(struct bytes content, const char *password)
 {
 	STACK_OF(X509) *certificates = sk_X509_new_null();
 	EVP_PKEY *key = NULL;
-	const char *why = NULL;
-	bool is_good = jks_read(content, password, &key, certificates, &why);
+	struct error why = {0};
+	bool is_good = jks_read(content, password, &key, certificates, &why) == 0;
 
-	ASSERT(is_good || (why && !key));
+	ASSERT(is_good || (*why.text && !key));
 	ASSERT(password || !key);
 	EVP_PKEY_free(key);
 	sk_X509_pop_free(certificates, X509_free);

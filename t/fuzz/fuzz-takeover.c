@@ -94,12 +94,12 @@ static void write_parts(const struct config *config, struct jute_reader *reader)
 
 static void read_as_source(const struct config *config)
 {
-	struct store_refusal refusal = {0};
+	struct error why = {0};
 	struct apache_source source;
 
 	if (apache_source_load(config->data_dir, config->data_dir, config->extended_types, &source,
-			       &refusal) < 0) {
-		ASSERT(refusal.text[0]);
+			       &why) < 0) {
+		ASSERT(why.text[0]);
 		return;
 	}
 	tree_check(source.tree);
@@ -110,7 +110,7 @@ static void read_as_source(const struct config *config)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	struct store_refusal refusal = {0};
+	struct error why = {0};
 	struct jute_reader reader;
 	struct config config;
 
@@ -122,10 +122,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	read_as_source(&config);
 	if (data[0] & SCRATCH_RESTORES)
 		scratch_restore(&config, config.data_dir);
-	else if (takeover_import(&config, config.data_dir, &refusal) == 0)
+	else if (takeover_import(&config, config.data_dir, &why) == 0)
 		ASSERT(scratch_serve(&config));
 	else
-		ASSERT(refusal.text[0]);
+		ASSERT(why.text[0]);
 	scratch_release(&config);
 	return 0;
 }

@@ -60,14 +60,12 @@ static void check_path(struct bytes path)
 static void check_servers(const char *text)
 {
 	struct zk_servers servers;
-	char *error = NULL;
+	struct error why = {0};
 
-	if (zk_servers_parse(text, &servers, &error) < 0) {
-		ASSERT(error && error[0] != '\0');
-		free(error);
+	if (zk_servers_parse(text, &servers, &why) < 0) {
+		ASSERT(why.text[0] != '\0');
 		return;
 	}
-	ASSERT(!error);
 	ASSERT(servers.count > 0 && servers.count <= ZK_SERVERS_MAX);
 	for (size_t i = 0; i < servers.count; i++)
 		ASSERT(servers.servers[i].host[0] != '\0' && servers.servers[i].port != 0);

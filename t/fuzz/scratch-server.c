@@ -265,15 +265,15 @@ static void check_snap(struct node *node)
 	struct tree *tree = tree_new(true);
 	struct store_snapshot *snapshot;
 	struct snapshot_reader reader;
-	struct store_refusal refusal;
+	struct error why;
 	struct bytes piece;
 	size_t consumed;
 	zxid_t zxid;
 	int result;
 
-	ASSERT(store_open_snapshot(node->store, &zxid, &snapshot, &refusal) == 0);
+	ASSERT(store_open_snapshot(node->store, &zxid, &snapshot, &why) == 0);
 	snapshot_reader_init(&reader, STORE_TXN_SIZE_MAX, &handler, tree);
-	while ((result = store_snapshot_wait(snapshot, &piece, &refusal)) == STORE_SNAPSHOT_PIECE)
+	while ((result = store_snapshot_wait(snapshot, &piece, &why)) == STORE_SNAPSHOT_PIECE)
 		ASSERT(snapshot_reader_feed(&reader, piece, &consumed) == 0 &&
 		       consumed == bytes_size(piece));
 	ASSERT(result == STORE_SNAPSHOT_END && snapshot_reader_is_done(&reader));
@@ -299,12 +299,12 @@ static bool start(struct node *node, const struct config *config)
 		.myid = config_is_ensemble(config) ? config->myid : STORE_MYID_NONE,
 		.segment_size = SEGMENT_SIZE,
 	};
-	struct store_refusal refusal = {0};
+	struct error why = {0};
 
 	*node = (struct node){.now_ms = INT64_C(1700000000000)};
-	if (store_open(&options, &events, node, &node->store, &refusal) < 0 ||
-	    recovery_run(node->store, config, NULL, &node->replica, &refusal) < 0) {
-		ASSERT(refusal.text[0]);
+	if (store_open(&options, &events, node, &node->store, &why) < 0 ||
+	    recovery_run(node->store, config, NULL, &node->replica, &why) < 0) {
+		ASSERT(why.text[0]);
 		stop(node);
 		return false;
 	}
@@ -363,12 +363,12 @@ bool scratch_serve(const struct config *config)
 void scratch_restore(const struct config *config, const char *source)
 {
 	const struct restore_request request = {.source = source};
-	struct store_refusal refusal = {0};
+	struct error why = {0};
 	struct restore_report report;
 
-	if (restore_run(config, &request, &report, &refusal) == 0)
+	if (restore_run(config, &request, &report, &why) == 0)
 		ASSERT(scratch_serve(config));
 	else
-		ASSERT(refusal.text[0]);
+		ASSERT(why.text[0]);
 	restore_report_release(&report);
 }

@@ -272,7 +272,7 @@ static void failed(const char *sentence, void *data)
 
 	ASSERT(!rig->has_failed && *sentence);
 	rig->has_failed = true;
-	snprintf(rig->refusal.text, sizeof(rig->refusal.text), "%s", sentence);
+	snprintf(rig->why.text, sizeof(rig->why.text), "%s", sentence);
 }
 
 /* ---- what the load gives ---- */
@@ -348,7 +348,7 @@ static int load_session(session_id_t id, int32_t timeout_ms, void *data)
 	return 0;
 }
 
-static int tree_done(zxid_t zxid, uint64_t digest, struct store_refusal *refusal, void *data)
+static int tree_done(zxid_t zxid, uint64_t digest, struct error *why, void *data)
 {
 	struct rig *rig = data;
 	unsigned n = number_of(zxid);
@@ -364,8 +364,7 @@ static int tree_done(zxid_t zxid, uint64_t digest, struct store_refusal *refusal
 	return 0;
 }
 
-static int load_txn(zxid_t zxid, struct bytes txn, bool committed, struct store_refusal *refusal,
-		    void *data)
+static int load_txn(zxid_t zxid, struct bytes txn, bool committed, struct error *why, void *data)
 {
 	struct rig *rig = data;
 	unsigned n = number_of(zxid);
@@ -420,7 +419,7 @@ static void forget(struct rig *rig)
 		rig->loaded_branches[i] = -1;
 	rig->has_failed = false;
 	rig->wrong[0] = '\0';
-	rig->refusal.text[0] = '\0';
+	rig->why.text[0] = '\0';
 }
 
 /* The marks of each epoch that was set are its number: they came in one commit. */
@@ -516,12 +515,12 @@ int rig_open(struct rig *rig)
 
 	ASSERT(!rig->store);
 	forget(rig);
-	error = store_open(&options, &events, rig, &rig->store, &rig->refusal);
+	error = store_open(&options, &events, rig, &rig->store, &rig->why);
 	if (error) {
 		rig->store = NULL;
 		return error;
 	}
-	error = store_load(rig->store, &loader, rig, &rig->refusal);
+	error = store_load(rig->store, &loader, rig, &rig->why);
 	if (error)
 		rig_close(rig);
 	else
@@ -532,7 +531,7 @@ int rig_open(struct rig *rig)
 int rig_reload(struct rig *rig)
 {
 	forget(rig);
-	return store_reload(rig->store, &loader, rig, &rig->refusal);
+	return store_reload(rig->store, &loader, rig, &rig->why);
 }
 
 void rig_close(struct rig *rig)

@@ -41,7 +41,7 @@ struct rig {
 	bool gathers;
 
 	struct store *store; /* NULL while it is not open */
-	struct store_refusal refusal;
+	struct error why;
 
 	/* what the store told, and what it was told; transactions by their number */
 	struct rig_history now;

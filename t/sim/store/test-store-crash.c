@@ -70,7 +70,7 @@ static bool may_fail;
 static bool expect(bool fact, const struct rig *rig, const char *what)
 {
 	if (!fact && !broken[0])
-		snprintf(broken, sizeof(broken), "%s: %.200s%.200s", what, rig->refusal.text,
+		snprintf(broken, sizeof(broken), "%s: %.200s%.200s", what, rig->why.text,
 			 rig->wrong);
 	return fact;
 }
@@ -515,8 +515,8 @@ static void test_a_full_disk_loses_nothing(void **state)
 		}
 		if (room < 60000)
 			assert_true(rig.has_failed);
-		if (rig.has_failed && !strstr(rig.refusal.text, "no space left"))
-			fail_msg("%s", rig.refusal.text);
+		if (rig.has_failed && !strstr(rig.why.text, "no space left"))
+			fail_msg("%s", rig.why.text);
 		told = told_by(&rig);
 		rig_close(&rig);
 		crash_disk_limit(-1);
@@ -557,7 +557,7 @@ static void test_a_full_disk_stops_nothing_that_has_its_room(void **state)
 		rig_work(&rig);
 	}
 	assert_true(rig.has_failed);
-	assert_non_null(strstr(rig.refusal.text, "no space left"));
+	assert_non_null(strstr(rig.why.text, "no space left"));
 	rig_close(&rig);
 	crash_disk_limit(-1);
 	assert_int_equal(rig_open(&rig), 0);

@@ -17,13 +17,13 @@
 /* The words, with a '|' between them; or the refusal's sentence. */
 static void expect_words(const char *line, const char *joined)
 {
-	const char *error = NULL;
+	struct error why;
 	struct words words;
 	struct buf text;
 
 	buf_init(&text, 4096);
-	if (words_parse(&words, bytes_of_text(line), &error) < 0)
-		buf_append_text(&text, error);
+	if (words_parse(&words, bytes_of_text(line), &why) < 0)
+		buf_append_text(&text, why.text);
 	for (size_t i = 0; i < words.count; i++)
 		buf_printf(&text, "%s%s", i > 0 ? "|" : "", words.items[i]);
 	buf_append(&text, "", 1);
@@ -63,16 +63,14 @@ static const struct option options[] = {{.name = "s"},
 static void expect_arguments(const char *line, const char *expected)
 {
 	struct arguments arguments;
-	const char *ignored;
 	struct words words;
 	struct buf text;
-	char *error = NULL;
+	struct error why;
 
 	buf_init(&text, 4096);
-	assert_int_equal(words_parse(&words, bytes_of_text(line), &ignored), 0);
-	if (arguments_parse(&arguments, options, &words, &error) < 0) {
-		assert_string_equal(error, expected);
-		free(error);
+	assert_int_equal(words_parse(&words, bytes_of_text(line), &why), 0);
+	if (arguments_parse(&arguments, options, &words, &why) < 0) {
+		assert_string_equal(why.text, expected);
 	} else {
 		for (const struct option *at = options; at->name; at++)
 			if (arguments_have(&arguments, at->name))

@@ -121,7 +121,7 @@ static int setup(void **state)
 {
 	static const char *const names[] = {"client", "server"};
 	struct fixture *f = mem_zalloc(sizeof(*f));
-	char *error = "";
+	struct error why;
 
 	certificates_init(&f->certificates);
 	f->files[2] = certificates_path(&f->certificates, "ca.pem");
@@ -133,8 +133,8 @@ static int setup(void **state)
 		(void)certificates_issue(&f->certificates, names[i], NULL);
 		f->files[i] = certificates_path(&f->certificates, file);
 		options.key_store.name = f->files[i];
-		if (tls_context_new(&options, &f->contexts[i], &error) < 0)
-			fail_msg("%s", error);
+		if (tls_context_new(&options, &f->contexts[i], &why) < 0)
+			fail_msg("%s", why.text);
 		free(file);
 	}
 	buf_init(&f->client.seen, 64 << 20);
@@ -284,7 +284,7 @@ static void frames_and_the_end_wait_until_the_name_is_proven(void **state)
 	const struct certificate_wish wish = {.hosts = "DNS:localhost"};
 	struct fixture *f = *state;
 	struct conn_options server, client;
-	char *error = "";
+	struct error why;
 
 	(void)certificates_issue(&f->certificates, "client", &wish);
 	for (int i = 0; i < 2; i++) {
@@ -294,7 +294,7 @@ static void frames_and_the_end_wait_until_the_name_is_proven(void **state)
 						    .hosts = members};
 
 		tls_context_free(f->contexts[i]);
-		assert_int_equal(tls_context_new(&options, &f->contexts[i], &error), 0);
+		assert_int_equal(tls_context_new(&options, &f->contexts[i], &why), 0);
 	}
 	server = options_of(f, 1);
 	client = options_of(f, 0);
@@ -377,11 +377,11 @@ static void a_refusal_says_why_on_both_sides(void **state)
 	const struct tls_options options = {.key_store.name = f->files[0],
 					    .trust_store.name = f->files[2]};
 	struct conn_options server, client;
-	char *error;
+	struct error why;
 
 	(void)certificates_issue(&f->certificates, "client", &expired);
 	tls_context_free(f->contexts[0]);
-	assert_int_equal(tls_context_new(&options, &f->contexts[0], &error), 0);
+	assert_int_equal(tls_context_new(&options, &f->contexts[0], &why), 0);
 	server = options_of(f, 1);
 	client = options_of(f, 0);
 	listen_with(f, &server);

@@ -28,10 +28,10 @@ static void a_password_opens_the_key(void **state)
 {
 	struct credentials credentials;
 	char *path = sample_path();
-	char *error = NULL;
+	struct error why;
 
 	(void)state;
-	assert_int_equal(credentials_read(&credentials, path, "secret", &error), 0);
+	assert_int_equal(credentials_read(&credentials, path, "secret", &why), 0);
 	assert_int_equal(sk_X509_num(credentials.certificates), 2);
 	assert_named(&credentials, 0, "/CN=localhost");
 	assert_named(&credentials, 1, "/CN=authority");
@@ -46,10 +46,10 @@ static void certificates_need_no_password(void **state)
 {
 	struct credentials credentials;
 	char *path = sample_path();
-	char *error = NULL;
+	struct error why;
 
 	(void)state;
-	assert_int_equal(credentials_read(&credentials, path, NULL, &error), 0);
+	assert_int_equal(credentials_read(&credentials, path, NULL, &why), 0);
 	assert_int_equal(sk_X509_num(credentials.certificates), 2);
 	assert_null(credentials.key);
 	credentials_release(&credentials);
@@ -59,12 +59,11 @@ static void certificates_need_no_password(void **state)
 static void expect_refusal(const char *path, const char *password, const char *expected)
 {
 	struct credentials credentials;
-	char *error = NULL;
+	struct error why;
 
-	assert_int_equal(credentials_read(&credentials, path, password, &error), -EINVAL);
-	if (!strstr(error, expected))
-		fail_msg("\"%s\", without \"%s\"", error, expected);
-	free(error);
+	assert_int_equal(credentials_read(&credentials, path, password, &why), -EINVAL);
+	if (!strstr(why.text, expected))
+		fail_msg("\"%s\", without \"%s\"", why.text, expected);
 }
 
 static void a_wrong_password_is_said(void **state)

@@ -20,10 +20,10 @@ static struct login *log_in(const char *options, enum login_side side, bool lets
 	char *text = mem_printf("S{" DIGEST "%s;};", options);
 	struct jaas jaas;
 	struct login *login;
-	char *error;
+	struct error why;
 
 	assert_int_equal(jaas_parse(&jaas, text, strlen(text)), 0);
-	assert_int_equal(login_new(&jaas.sections[0], &login_options, &login, &error), 0);
+	assert_int_equal(login_new(&jaas.sections[0], &login_options, &login, &why), 0);
 	assert_true(exchange_is_possible(login));
 	jaas_release(&jaas);
 	free(text);
@@ -111,14 +111,12 @@ static void a_section_that_is_none_is_refused(void **state)
 	const struct login_options options = {.side = LOGIN_ACCEPTS, .service = "a", .host = "b"};
 	struct jaas jaas;
 	struct login *login;
-	char *error;
+	struct error why;
 
 	assert_int_equal(jaas_parse(&jaas, text, strlen(text)), 0);
-	assert_true(login_new(&jaas.sections[0], &options, &login, &error) < 0);
-	assert_non_null(strstr(error, "org.example.Login"));
-	free(error);
-	assert_true(login_new(&jaas.sections[1], &options, &login, &error) < 0);
-	free(error);
+	assert_true(login_new(&jaas.sections[0], &options, &login, &why) < 0);
+	assert_non_null(strstr(why.text, "org.example.Login"));
+	assert_true(login_new(&jaas.sections[1], &options, &login, &why) < 0);
 	jaas_release(&jaas);
 }
 

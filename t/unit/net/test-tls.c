@@ -80,11 +80,11 @@ static void open_sides(struct fixture *f)
 		[TLS_CLIENT] = {.host = "localhost", .address = "127.0.0.2"},
 		[TLS_SERVER] = {.address = "127.0.0.1"},
 	};
-	char *error = "";
+	struct error why;
 
 	for (int i = 0; i < 2; i++) {
-		if (!f->contexts[i] && tls_context_new(&f->options[i], &f->contexts[i], &error) < 0)
-			fail_msg("%s", error);
+		if (!f->contexts[i] && tls_context_new(&f->options[i], &f->contexts[i], &why) < 0)
+			fail_msg("%s", why.text);
 		f->sides[i] = tls_new(f->contexts[i], (enum tls_side)i, &peers[i], OUTPUT_SIZE_MAX);
 	}
 }
@@ -449,15 +449,14 @@ static void renewed_certificates_count_from_the_next_session(void **state)
 
 /* ---- what can be chosen ---- */
 
-static void expect_no_context(const struct tls_options *options, const char *why)
+static void expect_no_context(const struct tls_options *options, const char *expected)
 {
 	struct tls_context *context;
-	char *error;
+	struct error why;
 
-	assert_int_equal(tls_context_new(options, &context, &error), -EINVAL);
-	if (!strstr(error, why))
-		fail_msg("'%s' has no '%s'", error, why);
-	free(error);
+	assert_int_equal(tls_context_new(options, &context, &why), -EINVAL);
+	if (!strstr(why.text, expected))
+		fail_msg("'%s' has no '%s'", why.text, expected);
 }
 
 static void protocols_and_suites_are_those_that_both_have(void **state)

@@ -109,10 +109,10 @@ void start(struct fixture *f)
 		.places = &places,
 		.initiation_timeout_ms = f->initiation_timeout_ms,
 	};
-	char *error = NULL;
+	struct error why;
 
 	peers_places_find(&f->loop, &places, &f->servers[at(MYID)], false, 0);
-	assert_int_equal(peers_election_open(&f->loop, &options, &events, f, &f->peers, &error), 0);
+	assert_int_equal(peers_election_open(&f->loop, &options, &events, f, &f->peers, &why), 0);
 }
 
 int peers_setup(void **state)

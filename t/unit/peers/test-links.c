@@ -217,11 +217,10 @@ static void a_port_that_is_taken_is_told_before_and_awaited_later(void **state)
 {
 	struct fixture *f = *state;
 	int taken = raw_listen(f->port);
-	char *sentence = NULL;
+	struct error why;
 
-	assert_int_equal(peers_links_try_to_listen(f->links, &sentence), -EADDRINUSE);
-	assert_non_null(strstr(sentence, "can't listen for peers on 127.0.0.1 port"));
-	free(sentence);
+	assert_int_equal(peers_links_try_to_listen(f->links, &why), -EADDRINUSE);
+	assert_non_null(strstr(why.text, "can't listen for peers on 127.0.0.1 port"));
 	peers_links_listen(f->links);
 	close(taken);
 	/* Once it is free a learner gets in. */

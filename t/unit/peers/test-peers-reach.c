@@ -286,12 +286,12 @@ static void open_side(struct ensemble *ensemble, int i)
 		.places = &places,
 		.initiation_timeout_ms = 60000,
 	};
-	char *error = NULL;
+	struct error why;
 
 	*side = (struct side){.ensemble = ensemble, .sid = i + 1};
 	peers_places_find(&ensemble->loop, &places, &ensemble->servers[i], false, 0);
 	assert_int_equal(
-		peers_election_open(&ensemble->loop, &options, &events, side, &side->peers, &error),
+		peers_election_open(&ensemble->loop, &options, &events, side, &side->peers, &why),
 		0);
 }
 

@@ -180,13 +180,12 @@ static void a_port_that_is_taken_is_told(void **state)
 						 .server_count = MEMBER_COUNT,
 						 .myid = MYID,
 						 .places = &places};
-	char *error = NULL;
+	struct error why;
 
 	peers_places_find(&f->loop, &places, &f->servers[at(MYID)], false, 0);
-	assert_int_equal(peers_election_open(&f->loop, &options, &events, f, &f->peers, &error),
+	assert_int_equal(peers_election_open(&f->loop, &options, &events, f, &f->peers, &why),
 			 -EADDRINUSE);
-	assert_non_null(strstr(error, "can't listen for peers on 127.0.0.1 port"));
-	free(error);
+	assert_non_null(strstr(why.text, "can't listen for peers on 127.0.0.1 port"));
 	close(taken);
 }
 

@@ -42,15 +42,15 @@ void store_must_open(struct rig *rig)
 	int error = rig_open(rig);
 
 	if (error)
-		fail_msg("%s (%s)", rig->refusal.text, strerror(-error));
+		fail_msg("%s (%s)", rig->why.text, strerror(-error));
 	assert_string_equal(rig->wrong, "");
 }
 
 void store_must_refuse(struct rig *rig, int error, const char *about)
 {
 	assert_int_equal(rig_open(rig), error);
-	if (!strstr(rig->refusal.text, about))
-		fail_msg("'%s' does not say '%s'", rig->refusal.text, about);
+	if (!strstr(rig->why.text, about))
+		fail_msg("'%s' does not say '%s'", rig->why.text, about);
 }
 
 void store_must_come_back(struct rig *rig)

@@ -169,7 +169,7 @@ static bool is_refused(const char *dir, unsigned acknowledged, unsigned appended
 	rig_init(&after, dir);
 	refused = rig_open(&after) != 0;
 	if (refused)
-		assert_string_not_equal(after.refusal.text, "");
+		assert_string_not_equal(after.why.text, "");
 	else if (after.wrong[0] || after.loaded < acknowledged || after.loaded > appended)
 		fail_msg("%s, byte %zu: %u of %u: %s", where, at, after.loaded, acknowledged,
 			 after.wrong);

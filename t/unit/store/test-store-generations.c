@@ -303,8 +303,7 @@ struct told_history {
 	bool has_gap;
 };
 
-static int take_txn(zxid_t zxid, struct bytes txn, bool committed, struct store_refusal *refusal,
-		    void *data)
+static int take_txn(zxid_t zxid, struct bytes txn, bool committed, struct error *why, void *data)
 {
 	struct told_history *told = data;
 
@@ -313,7 +312,7 @@ static int take_txn(zxid_t zxid, struct bytes txn, bool committed, struct store_
 	return 0;
 }
 
-static int take_history(zxid_t zxid, struct bytes txn, struct store_refusal *refusal, void *data)
+static int take_history(zxid_t zxid, struct bytes txn, struct error *why, void *data)
 {
 	struct told_history *told = data;
 
@@ -336,7 +335,7 @@ static struct told_history history_of(struct rig *rig, size_t size_max)
 		.history_size_max = size_max,
 	};
 
-	assert_int_equal(store_reload(rig->store, &loader, &told, &rig->refusal), 0);
+	assert_int_equal(store_reload(rig->store, &loader, &told, &rig->why), 0);
 	assert_false(told.has_gap);
 	assert_true(told.size <= size_max);
 	return told;
@@ -434,7 +433,7 @@ static int wait_for_piece(struct rig *rig, struct store_snapshot *snapshot, stru
 	time_t deadline = time(NULL) + DEADLINE_S;
 	int result;
 
-	while ((result = store_snapshot_read(snapshot, ret_piece, &rig->refusal)) ==
+	while ((result = store_snapshot_read(snapshot, ret_piece, &rig->why)) ==
 	       STORE_SNAPSHOT_WAIT) {
 		assert_true(time(NULL) < deadline);
 		pause_briefly();
@@ -471,7 +470,7 @@ static int drain(struct rig *rig, struct store_snapshot *snapshot, struct taken 
 
 static void must_open_snapshot(struct rig *rig, zxid_t *ret_zxid, struct store_snapshot **snapshot)
 {
-	assert_int_equal(store_open_snapshot(rig->store, ret_zxid, snapshot, &rig->refusal), 0);
+	assert_int_equal(store_open_snapshot(rig->store, ret_zxid, snapshot, &rig->why), 0);
 }
 
 /* At the zxid at which it was opened, whatever is written meanwhile; several at once. */
@@ -599,7 +598,7 @@ static void test_damage_ends_a_snapshot_before_its_end(void **state)
 	must_open_snapshot(rig, &zxid, &snapshot);
 	assert_int_equal(drain(rig, snapshot, &taken, &is_done, &pieces), -EBADMSG);
 	assert_false(is_done);
-	assert_non_null(strstr(rig->refusal.text, "tree.1.db is damaged"));
+	assert_non_null(strstr(rig->why.text, "tree.1.db is damaged"));
 	store_close_snapshot(snapshot);
 }
 

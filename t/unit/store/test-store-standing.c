@@ -87,16 +87,16 @@ static void test_an_installed_generation_is_the_ensembles(void **state)
 static void write_marks(const struct rig *rig, const struct store_marks *marks)
 {
 	struct store_options options = {.data_dir = rig->data_dir, .myid = rig->myid};
-	struct store_refusal refusal;
+	struct error why;
 	struct store_state_db state;
 	struct store_state_row row;
 	struct store_dir dir;
 
-	assert_int_equal(store_dir_open(&dir, &options, &refusal), 0);
-	assert_int_equal(store_state_open(&state, &dir, &refusal), 0);
+	assert_int_equal(store_dir_open(&dir, &options, &why), 0);
+	assert_int_equal(store_state_open(&state, &dir, &why), 0);
 	row = state.row;
 	row.marks = *marks;
-	assert_int_equal(store_state_write(&state, &row, &refusal), 0);
+	assert_int_equal(store_state_write(&state, &row, &why), 0);
 	store_state_close(&state);
 	store_dir_close(&dir);
 }
@@ -199,10 +199,10 @@ static void test_a_start_alone_takes_the_part_of_a_history_for_whole(void **stat
 static int64_t number_in(struct store_db *db, const char *column)
 {
 	char *sql = mem_printf("select %s from state", column);
-	struct store_refusal refusal;
+	struct error why;
 	int64_t number = 0;
 
-	assert_int_equal(store_db_query_number(db, sql, &number, &refusal), 0);
+	assert_int_equal(store_db_query_number(db, sql, &number, &why), 0);
 	free(sql);
 	return number;
 }
@@ -221,19 +221,19 @@ static uint32_t checksum_in(struct store_db *db)
 
 static void run(struct store_db *db, char *sql)
 {
-	struct store_refusal refusal;
+	struct error why;
 
-	if (store_db_run(db, sql, &refusal) != 0)
-		fail_msg("%s: %s", sql, refusal.text);
+	if (store_db_run(db, sql, &why) != 0)
+		fail_msg("%s: %s", sql, why.text);
 	free(sql);
 }
 
 static void open_state(const struct rig *rig, struct store_db *ret_db)
 {
 	char *path = store_file(rig, "state.db");
-	struct store_refusal refusal;
+	struct error why;
 
-	assert_int_equal(store_db_open(ret_db, rig->vfs, path, &refusal), 0);
+	assert_int_equal(store_db_open(ret_db, rig->vfs, path, &why), 0);
 	free(path);
 }
 

@@ -280,7 +280,7 @@ static void test_any_number_of_new_rows_is_written(void **state)
 		rig_work(rig);
 		if (count % 7 != 0 && count != 50)
 			continue;
-		assert_int_equal(store_reload(rig->store, &loader, &loaded, &rig->refusal), 0);
+		assert_int_equal(store_reload(rig->store, &loader, &loaded, &rig->why), 0);
 		assert_int_equal(loaded, written);
 	}
 }
@@ -627,7 +627,7 @@ static void test_a_segment_can_be_read_alive_and_dead(void **state)
 	struct rig *rig = *state;
 	char *path = store_file(rig, "log.1.0000000100000001.db");
 	char *wal = store_file(rig, "log.1.0000000100000001.db-wal");
-	struct store_refusal refusal;
+	struct error why;
 
 	store_must_open(rig);
 	for (unsigned i = 0; i < 4; i++) {
@@ -637,11 +637,11 @@ static void test_a_segment_can_be_read_alive_and_dead(void **state)
 	for (int closed = 0; closed < 2; closed++) {
 		struct walked walked = {0};
 
-		assert_int_equal(store_read_log(path, &walker, &walked, &refusal), 0);
+		assert_int_equal(store_read_log(path, &walker, &walked, &why), 0);
 		assert_int_equal(walked.rows, 4);
 		assert_int_equal(walked.txns, 12);
 		walked = (struct walked){0};
-		assert_int_equal(store_read_log(wal, &walker, &walked, &refusal), 0);
+		assert_int_equal(store_read_log(wal, &walker, &walked, &why), 0);
 		assert_int_equal(walked.txns, 12);
 		rig_close(rig);
 	}
@@ -654,17 +654,17 @@ static void test_reading_a_segment_ends_when_told_or_refused(void **state)
 	struct rig *rig = *state;
 	char *path = store_file(rig, "log.1.0000000100000001.db");
 	char *tree = store_file(rig, "tree.1.db");
-	struct store_refusal refusal;
+	struct error why;
 	struct walked walked = {0};
 
 	store_must_open(rig);
 	rig_append(rig, 20);
 	rig_work(rig);
-	assert_int_equal(store_read_log(path, &walker, &walked, &refusal), -ECANCELED);
+	assert_int_equal(store_read_log(path, &walker, &walked, &why), -ECANCELED);
 	assert_int_equal(walked.txns, 13);
-	assert_int_equal(store_read_log(tree, &walker, &walked, &refusal), -EBADMSG);
-	assert_int_equal(store_read_log("/nowhere/log.db", &walker, &walked, &refusal), -EIO);
-	assert_non_null(strstr(refusal.text, "/nowhere/log.db"));
+	assert_int_equal(store_read_log(tree, &walker, &walked, &why), -EBADMSG);
+	assert_int_equal(store_read_log("/nowhere/log.db", &walker, &walked, &why), -EIO);
+	assert_non_null(strstr(why.text, "/nowhere/log.db"));
 	free(path);
 	free(tree);
 }

@@ -361,16 +361,15 @@ int main(int argc, char **argv)
 {
 	struct load load = {.root = NULL};
 	struct zk_servers servers;
-	char *error;
+	struct error why;
 	int status;
 
 	if (argc != 3) {
 		fprintf(stderr, "usage: client-load SERVERS ROOT\n");
 		return 2;
 	}
-	if (zk_servers_parse(argv[1], &servers, &error)) {
-		fprintf(stderr, "%s\n", error);
-		free(error);
+	if (zk_servers_parse(argv[1], &servers, &why)) {
+		fprintf(stderr, "%s\n", why.text);
 		return 2;
 	}
 	load.root = argv[2];

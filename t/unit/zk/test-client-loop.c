@@ -137,9 +137,9 @@ static void open_client(struct fixture *f)
 		.on_state = note_state, .on_event = note_event, .data = f};
 	char *text = mem_printf("127.0.0.1:%u", f->port);
 	struct zk_servers servers;
-	char *error;
+	struct error why;
 
-	assert_int_equal(zk_servers_parse(text, &servers, &error), 0);
+	assert_int_equal(zk_servers_parse(text, &servers, &why), 0);
 	f->client = client_new(&f->loop, &servers, &options, &callbacks);
 	zk_servers_release(&servers);
 	free(text);

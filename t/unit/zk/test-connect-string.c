@@ -9,9 +9,9 @@
 static void connect_string_has_servers_and_chroot(void **state)
 {
 	struct zk_servers servers;
-	char *error;
+	struct error why;
 
-	assert_int_equal(zk_servers_parse("a:1, b ,[::1]:65535,[fe80::2]/app/x", &servers, &error),
+	assert_int_equal(zk_servers_parse("a:1, b ,[::1]:65535,[fe80::2]/app/x", &servers, &why),
 			 0);
 	assert_int_equal(servers.count, 4);
 	assert_string_equal(servers.servers[0].host, "a");
@@ -23,7 +23,7 @@ static void connect_string_has_servers_and_chroot(void **state)
 	assert_string_equal(servers.servers[3].host, "fe80::2");
 	assert_string_equal(servers.chroot, "/app/x");
 	zk_servers_release(&servers);
-	assert_int_equal(zk_servers_parse("h/", &servers, &error), 0);
+	assert_int_equal(zk_servers_parse("h/", &servers, &why), 0);
 	assert_string_equal(servers.chroot, "");
 	zk_servers_release(&servers);
 }
@@ -54,12 +54,11 @@ static void bad_connect_strings_are_explained(void **state)
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		struct zk_servers servers;
-		char *error = NULL;
+		struct error why;
 
-		assert_int_equal(zk_servers_parse(cases[i].text, &servers, &error), -EINVAL);
+		assert_int_equal(zk_servers_parse(cases[i].text, &servers, &why), -EINVAL);
 		if (cases[i].error)
-			assert_string_equal(error, cases[i].error);
-		free(error);
+			assert_string_equal(why.text, cases[i].error);
 	}
 }
 
@@ -67,19 +66,18 @@ static void too_many_servers_are_refused(void **state)
 {
 	struct buf list;
 	struct zk_servers servers;
-	char *error;
+	struct error why;
 
 	buf_init(&list, 1 << 16);
 	for (int i = 0; i < ZK_SERVERS_MAX; i++)
 		buf_printf(&list, "host%d,", i);
 	buf_append(&list, "", 1);
-	assert_int_equal(zk_servers_parse((char *)list.data, &servers, &error), 0);
+	assert_int_equal(zk_servers_parse((char *)list.data, &servers, &why), 0);
 	assert_int_equal(servers.count, ZK_SERVERS_MAX);
 	zk_servers_release(&servers);
 	buf_truncate(&list, list.size - 1);
 	buf_append(&list, "more", 5);
-	assert_int_equal(zk_servers_parse((char *)list.data, &servers, &error), -EINVAL);
-	free(error);
+	assert_int_equal(zk_servers_parse((char *)list.data, &servers, &why), -EINVAL);
 	buf_release(&list);
 }
 

@@ -153,14 +153,14 @@ static int check_at(const struct admin_rules *rules, const char *name, enum admi
 		    struct admin_origin origin, const char *authorization)
 {
 	struct admin_request request = {.method = method};
-	const char *error = NULL;
+	struct error why = {0};
 	int status;
 
 	origin.address = origin.address ? origin.address : "127.0.0.1";
 	origin.hostname = "zk1";
 	admin_visitor_init(&request.visitor, rules, &origin, authorization);
-	status = command_check(command_find(name), &request, &error);
-	assert_int_equal(status == 200, error == NULL);
+	status = command_check(command_find(name), &request, &why);
+	assert_int_equal(status == 200, why.text[0] == 0);
 	admin_visitor_release(&request.visitor);
 	return status;
 }

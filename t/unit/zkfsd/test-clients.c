@@ -17,7 +17,7 @@ static struct clients clients;
 static struct client_socket *accepted[CONNS_MAX];
 static struct conn *peers[CONNS_MAX]; /* NULL once the server has closed it */
 static int accepted_count, refused_count, peer_count;
-static const char *refused_why;
+static struct error refused_why;
 static size_t peer_received;
 
 static void on_frame(struct conn *conn, struct bytes frame, void *data)
@@ -124,7 +124,7 @@ static void limits_refuse_and_a_place_that_is_free_again_is_taken(void **state)
 		join();
 	assert_int_equal(accepted_count, 2);
 	assert_int_equal(refused_count, 1);
-	assert_non_null(strstr(refused_why, "maxClientCnxns"));
+	assert_non_null(strstr(refused_why.text, "maxClientCnxns"));
 	leave(accepted[0]);
 	join();
 	assert_int_equal(accepted_count, 3);
@@ -137,7 +137,7 @@ static void the_limit_of_all_counts_every_host(void **state)
 	join();
 	join();
 	assert_int_equal(refused_count, 1);
-	assert_string_equal(refused_why, "maxCnxns is reached");
+	assert_string_equal(refused_why.text, "maxCnxns is reached");
 	assert_int_equal(clients.hosts.count, 1);
 	tear_down();
 }

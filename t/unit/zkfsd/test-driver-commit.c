@@ -156,7 +156,7 @@ static void open_node(struct world *world, int at, struct bytes servers)
 	struct node *node = &world->nodes[at];
 	struct config *config = &node->config;
 	struct buf text;
-	char *error;
+	struct error why;
 
 	node->directory = rig_make_dir();
 	node->client_port = raw_free_port();
@@ -170,8 +170,8 @@ static void open_node(struct world *world, int at, struct bytes servers)
 	config->myid = at + 1;
 	assert_int_equal(config_check(config), 0);
 	buf_release(&text);
-	if (driver_open(&world->loop, config, &node->driver, &error) != 0)
-		fail_msg("%s", error);
+	if (driver_open(&world->loop, config, &node->driver, &why) != 0)
+		fail_msg("%s", why.text);
 }
 
 static const struct node *find_leader(struct world *world)

@@ -87,11 +87,11 @@ static void load(struct config *config)
 static void store(const struct config *config, const char *text)
 {
 	struct members members;
-	char *sentence = NULL;
+	struct error why;
 
 	assert_int_equal(members_parse(bytes_of_text(text), &members), 0);
-	if (dynamic_config_store(config, &members, &sentence) < 0)
-		fail_msg("%s", sentence);
+	if (dynamic_config_store(config, &members, &why) < 0)
+		fail_msg("%s", why.text);
 	members_release(&members);
 }
 
@@ -187,18 +187,18 @@ static void what_is_proposed_is_found_again(void **state)
 {
 	struct config config;
 	struct members next, found;
-	char *sentence;
+	struct error why;
 
 	(void)state;
 	write_config("server.1=a:1:2;2181\nserver.2=b:1:2;2181\nserver.3=c:1:2;2181\n");
 	load(&config);
 	assert_false(dynamic_config_load_next(&config, &found));
 	assert_int_equal(members_parse(bytes_of_text(MEMBERS "version=7"), &next), 0);
-	assert_int_equal(dynamic_config_store_next(&config, &next, &sentence), 0);
+	assert_int_equal(dynamic_config_store_next(&config, &next, &why), 0);
 	assert_true(dynamic_config_load_next(&config, &found));
 	assert_int_equal(found.version, 7);
 	assert_true(members_equal(&found, &next));
-	assert_int_equal(dynamic_config_store_next(&config, NULL, &sentence), 0);
+	assert_int_equal(dynamic_config_store_next(&config, NULL, &why), 0);
 	members_release(&found);
 	assert_false(dynamic_config_load_next(&config, &found));
 	members_release(&next);
