@@ -9,3 +9,14 @@ export JAVA_TOOL_OPTIONS
 whole_tree () {
 	"$PYTHON" "$srcdir/t/whole-tree.py" "$@"
 }
+
+# apache_data COMMAND...: writes files in the formats of Apache's server; see t/apache-data.py.
+apache_data () {
+	"$PYTHON" "$srcdir/t/apache-data.py" "$@"
+}
+
+# refuses NAME TEXT: that server exits with status 2 at its start, and its message contains TEXT.
+refuses () {
+	test_status 2 timeout 30 "$builddir/zkfsd" -f "$1/zoo.cfg" 2>"$1/refusal" &&
+	test_grep "$2" "$1/refusal"
+}

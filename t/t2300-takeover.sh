@@ -58,12 +58,6 @@ newest () {
 	ls "$2"/data/version-2/"$1".* | sort -t. -k2 | awk '{ print length($0), $0 }' | sort -n | tail -n 1 | cut -d" " -f2
 }
 
-# refuses NAME TEXT: it exits with status 2 and says that.
-refuses () {
-	test_status 2 "$builddir/zkfsd" -f "$1/zoo.cfg" 2>"$1/refusal" &&
-	test_grep "$2" "$1/refusal"
-}
-
 # has_all NAME: it starts, and has all that the Apache server had when it was stopped, but for
 # sessions that have expired since.
 has_all () {

@@ -2,18 +2,9 @@
 test_description='what Apache servers leave by chance, or operators make of it, is taken over or refused'
 . "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
 . "$srcdir/t/lib-ensemble.sh"
+. "$srcdir/t/lib-takeover.sh"
 
 test_skip_file_without KAZOO
-
-apache_data () {
-	"$PYTHON" "$srcdir/t/apache-data.py" "$@"
-}
-
-# refuses NAME TEXT: it exits with status 2 and says that.
-refuses () {
-	test_status 2 timeout 30 "$builddir/zkfsd" -f "$1/zoo.cfg" 2>"$1/refusal" &&
-	test_grep "$2" "$1/refusal"
-}
 
 test_expect_success 'the first transaction of all may be of a later epoch' '
 	write_zoo_cfg later &&

@@ -6,16 +6,6 @@ test_description='every tree that an Apache server serves is taken over, stored 
 
 test_skip_file_without KAZOO
 
-apache_data () {
-	"$PYTHON" "$srcdir/t/apache-data.py" "$@"
-}
-
-# refuses NAME TEXT: it exits with status 2 and says that.
-refuses () {
-	test_status 2 timeout 30 "$builddir/zkfsd" -f "$1/zoo.cfg" 2>"$1/refusal" &&
-	test_grep "$2" "$1/refusal"
-}
-
 # new_ensemble FOLDER N...: no member has data, except a copy of that version-2 on these.
 new_ensemble () {
 	rm -rf [123]/data/[svz]* &&
