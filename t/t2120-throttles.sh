@@ -9,26 +9,44 @@ raw () {
 	cat "$srcdir/t/raw.py" - | timeout 60 "$PYTHON" - "$server_port"
 }
 
-test_expect_success 'a connect without a token is closed, and one comes back with time' '
-	start_server few connection_throttle_tokens=2 connection_throttle_fill_time=2000 &&
-	raw <<-\END &&
-	import time
-	def connects():
-	    client = Client(port)
-	    try:
-	        return client.connect()[0] > 0
-	    except (EOFError, ConnectionResetError):
-	        return False
-	begun = time.monotonic()
+# with_connects: as raw, with connects(), which is true if the server accepts a new session.
+with_connects () {
+	{
+		cat <<-\END
+		def connects():
+		    client = Client(port)
+		    try:
+		        return client.connect()[0] > 0
+		    except (EOFError, ConnectionResetError):
+		        return False
+		END
+		cat
+	} | raw
+}
+
+test_expect_success 'a connect without a token is closed' '
+	start_server few connection_throttle_tokens=2 connection_throttle_fill_time=3600000 &&
+	with_connects <<-\END &&
 	tries = [connects() for at in range(4)]
-	assert tries == [True, True, False, False] or time.monotonic() - begun > 2, tries
-	while not connects():
-	    assert time.monotonic() - begun < 10
-	    time.sleep(0.1)
+	assert tries == [True, True, False, False], tries
 	END
 	four_letter "$server_port" mntr >mntr &&
 	test_grep "^zk_max_connection_token_deficit	2$" mntr &&
 	stop_server few
+'
+
+test_expect_success 'a token comes back with time' '
+	start_server refilled connection_throttle_tokens=2 connection_throttle_fill_time=1000 &&
+	with_connects <<-\END &&
+	import time
+	end = time.monotonic() + 30
+	while connects():
+	    assert time.monotonic() < end, "no connect is refused"
+	while not connects():
+	    assert time.monotonic() < end, "no token comes back"
+	    time.sleep(0.1)
+	END
+	stop_server refilled
 '
 
 test_expect_success 'a request that is too large with all that are large ends its connection' '

@@ -163,8 +163,9 @@ EOT
 test_expect_success "$burst remote creates under load: none is lost, none comes twice" - <<\EOT
 	mkdir m1/burst &&
 	watch out -e create m2/burst &&
-	{ timeout 120 sh -c 'while :; do echo x >m2/w/load; cat m2/w/load; ls m2/w; done' >/dev/null & } &&
+	{ sh -c 'while :; do echo x >m2/w/load; cat m2/w/load; ls m2/w; done' >/dev/null & } &&
 	load=$! &&
+	test_when_finished "kill $load 2>/dev/null || :" &&
 	zk run "$burst" <<-\EOF &&
 	count = int(args[0])
 	for start in range(0, count, 500):

@@ -287,10 +287,8 @@ static void test_who_came_during_a_commit_waits_for_its_clients(void **state)
 	for (int try = 0; try < TRIES_MAX; try++)
 		if (share_a_commit(*state))
 			return;
-	/* A disk that takes its time is left to the log worker. */
-	if (commits.count == 0)
-		skip();
-	fail_msg("not in any of %d tries", TRIES_MAX);
+	fail_msg("not in any of %d tries, with %u commits on this thread", TRIES_MAX,
+		 commits.count);
 }
 
 static void test_a_leader_sends_a_lone_transaction_and_commits_it_itself(void **state)
@@ -301,9 +299,6 @@ static void test_a_leader_sends_a_lone_transaction_and_commits_it_itself(void **
 		send_set(world->clients[0]);
 		wait_for_reply(world, world->clients[0]);
 	}
-	/* As above: its followers do the same. */
-	if (commits.count == 0)
-		skip();
 	assert_int_not_equal(commits.leader_count, 0);
 	assert_int_equal(commits.leader_unsent, 0);
 }
@@ -317,5 +312,7 @@ int main(void)
 		TEST(test_a_leader_sends_a_lone_transaction_and_commits_it_itself, setup_ensemble),
 	};
 
+	/* The log worker does all commits of a slow disk, so the data must be in /dev/shm. */
+	(void)unsetenv("TMPDIR"); /* the name is valid */
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
