@@ -18,6 +18,7 @@ replica_tree_libtree_a_SOURCES = \
 	%D%/snapshot_acls.h \
 	%D%/snapshot_reader.c \
 	%D%/snapshot_writer.c \
+	%D%/subtree_walk.c %D%/subtree_walk.h \
 	%D%/tree.c %D%/tree.h \
 	%D%/tree_impl.h \
 	%D%/tree_quota.c \

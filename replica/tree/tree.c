@@ -179,6 +179,7 @@ static void unlink_leaf(struct tree *tree, struct znode *znode)
 		tree_quota_unlinked(tree, key.path);
 	changes_note_znode_deleted(&tree->changes, znode);
 	empty(tree, znode);
+	tree_walks_avoid(tree, znode);
 	if (tree->loaded == znode)
 		tree->loaded = NULL;
 	if (znode->parent)
@@ -237,6 +238,7 @@ struct tree *tree_new(bool extended_types)
 	map_init(&tree->sessions);
 	map_init(&tree->removables);
 	map_init(&tree->quotas);
+	list_init(&tree->walks);
 	changes_init(&tree->changes);
 	buf_init(&tree->loaded_path, INT32_MAX);
 	buf_init(&tree->path, INT32_MAX);
@@ -256,6 +258,7 @@ void tree_free(struct tree *tree)
 {
 	if (!tree)
 		return;
+	tree_walks_cut(tree);
 	changes_release(&tree->changes);
 	unlink_subtree(tree, tree->root);
 	changes_release(&tree->changes);
@@ -340,8 +343,7 @@ uint64_t tree_data_size(const struct tree *tree)
 	return tree->data_size;
 }
 
-/* The znode behind this one and its subtree, within top's subtree; NULL at the end. */
-static const struct znode *next_beside(const struct znode *znode, const struct znode *top)
+const struct znode *tree_next_beside(const struct znode *znode, const struct znode *top)
 {
 	for (; znode != top; znode = znode->parent) {
 		const struct znode *next = znode_next_child(znode->parent, znode);
@@ -356,7 +358,7 @@ const struct znode *tree_next_within(const struct znode *znode, const struct zno
 {
 	const struct znode *child = znode_next_child(znode, NULL);
 
-	return child ? child : next_beside(znode, top);
+	return child ? child : tree_next_beside(znode, top);
 }
 
 const struct znode *tree_walk_next(const struct tree *tree, const struct znode *znode)

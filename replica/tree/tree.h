@@ -194,7 +194,8 @@ const struct tree_session *tree_find_session(const struct tree *tree, session_id
 /* In order of creation; NULL at the end. Sessions that are closed but own ephemerals included. */
 const struct tree_session *tree_next_session(const struct tree *tree,
 					     const struct tree_session *session);
-size_t tree_session_count(const struct tree *tree); /* the open ones */
+const struct map *tree_sessions(const struct tree *tree); /* the same, for a map_cursor */
+size_t tree_session_count(const struct tree *tree);       /* the open ones */
 
 /* ---- write-out and load ---- */
 

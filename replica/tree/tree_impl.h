@@ -14,6 +14,7 @@ struct tree {
 	struct map removables;            /* struct removable by znode */
 	struct map_entry *next_removable; /* NULL: the end */
 	struct map quotas;                /* by the path that each is for */
+	struct list walks;                /* struct subtree_walk */
 	struct changes changes;
 	struct znode *root;
 	/* The znode of the last tree_load_row, or NULL; and its stored path. */
@@ -71,6 +72,15 @@ void tree_drop_removable(struct tree *tree, const struct znode *znode);
 
 /* New data, and the Stat as it was. */
 void tree_rewrite(struct tree *tree, struct znode *znode, struct bytes path, struct bytes data);
+
+/* The znode after this one and its subtree, within top's subtree; NULL at the end. */
+const struct znode *tree_next_beside(const struct znode *znode, const struct znode *top);
+
+/* ---- subtree_walk.c ---- */
+
+/* The leaf is about to be deleted, or the tree to be freed. */
+void tree_walks_avoid(struct tree *tree, const struct znode *leaf);
+void tree_walks_cut(struct tree *tree);
 
 /* ---- tree_quota.c ---- */
 

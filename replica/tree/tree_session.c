@@ -84,6 +84,11 @@ const struct tree_session *tree_find_session(const struct tree *tree, session_id
 	return find_mutable(tree, id);
 }
 
+const struct map *tree_sessions(const struct tree *tree)
+{
+	return &tree->sessions;
+}
+
 const struct tree_session *tree_next_session(const struct tree *tree,
 					     const struct tree_session *session)
 {

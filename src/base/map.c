@@ -20,6 +20,10 @@ void map_release(struct map *map)
 {
 	if (!map)
 		return;
+	while (map->cursors) {
+		map->cursors->is_cut = true;
+		map_cursor_end(map->cursors);
+	}
 	free(map->buckets);
 	map_init(map);
 }
@@ -99,6 +103,9 @@ void map_remove(struct map *map, struct map_entry *entry)
 	ASSERT(*at == entry);
 	*at = entry->chain;
 	entry->chain = NULL;
+	for (struct map_cursor *cursor = map->cursors; cursor; cursor = cursor->sibling)
+		if (cursor->next == entry)
+			cursor->next = map_next(map, entry);
 	list_remove(&entry->order);
 	map->count--;
 }
@@ -119,4 +126,35 @@ struct map_entry *map_next(const struct map *map, const struct map_entry *entry)
 struct bytes map_entry_key(const struct map_entry *entry)
 {
 	return bytes_of(entry->key, entry->key_size);
+}
+
+/* ---- cursors ---- */
+
+void map_cursor_begin(struct map_cursor *cursor, const struct map *map)
+{
+	/* The list of cursors is no part of the map's content. */
+	*cursor = (struct map_cursor){
+		.map = (struct map *)map, .next = map_first(map), .sibling = map->cursors};
+	cursor->map->cursors = cursor;
+}
+
+struct map_entry *map_cursor_take(struct map_cursor *cursor)
+{
+	struct map_entry *entry = cursor->next;
+
+	if (entry)
+		cursor->next = map_next(cursor->map, entry);
+	return entry;
+}
+
+void map_cursor_end(struct map_cursor *cursor)
+{
+	struct map_cursor **at;
+
+	if (!cursor->map)
+		return;
+	for (at = &cursor->map->cursors; *at != cursor;)
+		at = &(*at)->sibling;
+	*at = cursor->sibling;
+	*cursor = (struct map_cursor){.is_cut = cursor->is_cut};
 }

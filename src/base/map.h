@@ -42,6 +42,7 @@ struct map {
 	size_t count;
 	struct list order;
 	uint64_t hash_key[2];
+	struct map_cursor *cursors; /* those that are open on it */
 };
 
 void map_init(struct map *map);
@@ -63,6 +64,22 @@ struct map_entry *map_first(const struct map *map);
 struct map_entry *map_next(const struct map *map, const struct map_entry *entry);
 
 struct bytes map_entry_key(const struct map_entry *entry);
+
+/*
+ * A cursor goes through the entries in insertion order while the map changes. It returns each entry
+ * that stays throughout exactly once. The map knows its cursors, so a cursor must not move in
+ * memory until it is ended. A zeroed cursor is at its end.
+ */
+struct map_cursor {
+	struct map *map;
+	struct map_entry *next;
+	struct map_cursor *sibling; /* of the same map */
+	bool is_cut;                /* the map was released */
+};
+
+void map_cursor_begin(struct map_cursor *cursor, const struct map *map);
+struct map_entry *map_cursor_take(struct map_cursor *cursor); /* NULL at the end */
+void map_cursor_end(struct map_cursor *cursor);               /* idempotent */
 
 #define map_item(entry, type, member) list_item(entry, type, member)
 

@@ -475,9 +475,36 @@ static void the_hash_is_siphash_1_3(void **state)
 		assert_int_equal(siphash(key, bytes, vectors[i].size), vectors[i].hash);
 }
 
+static void test_map_cursors_survive_removals_and_the_map(void **state)
+{
+	static const char keys[] = "abcd";
+	struct map_cursor cursor, other;
+	struct map_entry entries[4];
+	struct map map;
+
+	map_init(&map);
+	for (size_t i = 0; i < 4; i++)
+		map_insert(&map, &entries[i], bytes_of(&keys[i], 1));
+	map_cursor_begin(&cursor, &map);
+	map_cursor_begin(&other, &map);
+	assert_ptr_equal(map_cursor_take(&cursor), &entries[0]);
+	map_remove(&map, &entries[0]);
+	map_remove(&map, &entries[1]);
+	assert_ptr_equal(map_cursor_take(&cursor), &entries[2]);
+	assert_ptr_equal(map_cursor_take(&other), &entries[2]);
+	map_cursor_end(&cursor);
+	assert_null(map_cursor_take(&cursor));
+	map_release(&map);
+	assert_false(cursor.is_cut);
+	assert_true(other.is_cut);
+	assert_null(map_cursor_take(&other));
+	map_cursor_end(&other);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_map_cursors_survive_removals_and_the_map),
 		cmocka_unit_test(a_buf_takes_all_that_fits_and_nothing_more),
 		cmocka_unit_test(a_bufs_error_lasts_until_it_is_reset),
 		cmocka_unit_test(a_buf_refuses_a_size_that_would_overflow),

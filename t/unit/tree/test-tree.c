@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "replica/tree/subtree_walk.h"
 #include "replica/tree/tree.h"
 #include "src/base/mem.h"
 #include "src/base/prng.h"
@@ -717,6 +718,42 @@ static void test_loaded_removables_are_met_too(void **state)
 	tree_free(tree);
 }
 
+static void expect_next(struct subtree_walk *walk, const char *name)
+{
+	const struct znode *znode = subtree_walk_take(walk);
+
+	assert_non_null(znode);
+	assert_true(bytes_equal_text(znode_name(znode), name));
+}
+
+static void test_a_subtree_walk_survives_deletions(void **state)
+{
+	static const char *const paths[] = {"/t",   "/t/a",   "/t/a/x", "/t/a/y", "/t/b",
+					    "/t/c", "/t/c/z", "/t/d",   "/u"};
+	struct tree *tree = tree_new(false);
+	struct subtree_walk walk, orphan, late;
+
+	for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++)
+		assert_int_equal(create(tree, paths[i], "", 0, -1, (zxid_t)i + 1, 1), ZK_OK);
+	subtree_walk_init(&walk, tree, tree_find(tree, text("/t")));
+	subtree_walk_init(&orphan, tree, tree_find(tree, text("/t/a")));
+	subtree_walk_init(&late, tree, tree_find(tree, text("/")));
+	expect_next(&walk, "a");
+	assert_int_equal(tree_delete(tree, text("/t/a"), 20), ZK_OK);
+	assert_int_equal(tree_delete(tree, text("/t/b"), 21), ZK_OK);
+	assert_null(subtree_walk_take(&orphan));
+	expect_next(&walk, "c");
+	subtree_walk_skip_below(&walk, tree_find(tree, text("/t/c")));
+	expect_next(&walk, "d");
+	assert_null(subtree_walk_take(&walk));
+	subtree_walk_release(&walk);
+	subtree_walk_release(&orphan);
+	tree_free(tree);
+	assert_true(late.is_cut);
+	assert_null(subtree_walk_take(&late));
+	subtree_walk_release(&late);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -738,6 +775,7 @@ int main(void)
 		cmocka_unit_test(test_data_of_every_size_is_kept),
 		cmocka_unit_test(test_a_path_is_found_name_by_name),
 		cmocka_unit_test(test_walk_meets_parents_first),
+		cmocka_unit_test(test_a_subtree_walk_survives_deletions),
 		cmocka_unit_test(test_removables_are_met_once_while_others_come_and_go),
 		cmocka_unit_test(test_loaded_removables_are_met_too),
 	};
