@@ -49,6 +49,9 @@ snappy-c.h	replica/apache
 cmocka.h
 '
 
+# The driver's parts in their order (replica/driver/driver_impl.h); none includes a later one.
+driver_parts='impl metrics room store sasl clients peers members commit open restore transfer admin view'
+
 # What is the same function of its arguments on every replica, and nothing else.
 pure='src/zk replica/zab replica/tree replica/metrics replica/server replica/admin'
 pure_headers='errno.h inttypes.h limits.h stdarg.h stdbool.h stddef.h stdint.h stdio.h stdlib.h
@@ -60,7 +63,7 @@ impure_calls='time gettimeofday clock_gettime clock timespec_get localtime gmtim
 	socket connect accept poll select sleep usleep nanosleep
 	log_say log_error log_warn log_info log_debug'
 
-export layers libraries pure pure_headers impure_calls
+export driver_parts layers libraries pure pure_headers impure_calls
 
 cat >rules.awk <<'EOF'
 function breach(sentence) {
@@ -88,6 +91,13 @@ function folder_of(path) {
 	return path
 }
 
+# The place of a file among the parts of the driver; 0 for a file that is none.
+function place_in_driver(path) {
+	if (!sub(/^replica\/driver\/driver_/, "", path) || !sub(/\.[ch]$/, "", path))
+		return 0
+	return index(" " ENVIRON["driver_parts"] " ", " " path " ")
+}
+
 function check_own_header(path) {
 	if (path == "config.h")
 		return
@@ -95,6 +105,8 @@ function check_own_header(path) {
 		breach("\"" path "\" is included without its folder")
 	else if (!has(row(layers, folder), folder_of(path)))
 		breach(folder " may not include " path)
+	else if (FILENAME != "replica/driver/driver.c" && place_in_driver(path) > place_in_driver(FILENAME))
+		breach(path " is a later part of the driver")
 }
 
 function check_library(path,	lines, count, i, fields) {
@@ -205,6 +217,7 @@ test_expect_success 'a header of a layer above is a breach' - <<\EOT
 	refuses fs '#include "replica/tree/tree.h"' 'fs may not include' &&
 	refuses replica/driver '#include "fs/core/fs.h"' 'replica/driver may not include' &&
 	refuses fs '#include "fs.h"' '"fs.h" is included without its folder' &&
+	refuses replica/driver '#include "replica/driver/driver_store.h"' 'replica/driver/driver_store.h is a later' &&
 	accepts fs '#include "fs/core/fs.h"' &&
 	accepts replica/server '#include "replica/tree/tree.h"'
 EOT

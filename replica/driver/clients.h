@@ -92,7 +92,6 @@ struct clients {
 	struct list nascent;
 	struct list clogged;
 	struct map hosts;
-	struct clients_notice sasl_failed;
 	struct clients_notice ahead; /* refused, as they had seen more than there is here */
 	/* Limits; 0 is none. */
 	int per_host_max;

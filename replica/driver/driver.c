@@ -1,4 +1,4 @@
-#include "replica/driver/driver_impl.h"
+#include "replica/driver/driver.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -6,9 +6,18 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "replica/driver/driver_admin.h"
+#include "replica/driver/driver_clients.h"
+#include "replica/driver/driver_commit.h"
+#include "replica/driver/driver_members.h"
+#include "replica/driver/driver_metrics.h"
+#include "replica/driver/driver_open.h"
+#include "replica/driver/driver_peers.h"
+#include "replica/driver/driver_room.h"
+#include "replica/driver/driver_sasl.h"
+#include "replica/driver/driver_store.h"
 #include "replica/store/data_dir.h"
 #include "replica/system/memory.h"
 #include "src/base/assert.h"
@@ -21,38 +30,41 @@ enum {
 	LATE_TURNS = 3,
 };
 
-msec_t driver_wall_ms(void)
-{
-	struct timespec now;
+/* The driver, its parts, and the fields that only this file uses are one allocation. */
+struct whole {
+	struct driver driver;
+	struct driver_measures measures;
+	struct driver_room room;
+	struct driver_disk disk;
+	struct driver_sasl sasl;
+	struct driver_ports ports;
+	struct driver_peers peers;
+	struct driver_gather gather;
 
-	clock_gettime(CLOCK_REALTIME, &now);
-	return (msec_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+	struct loop_hook hook;
+	uv_poll_t news; /* It polls the driver's news_fd. */
+	uv_timer_t timer;
+	int handle_count; /* These handles are not closed yet. */
+	msec_t timer_ms;  /* The timer is set to this time. */
+	msec_t due_ms;    /* The next turn was due at this time. */
+	int late_turns;   /* So many turns will only read the sockets, as the loop was late. */
+	char *heap_end;   /* memory_follow_heap keeps its place here. */
+};
+
+static struct whole *whole_of(struct driver *driver)
+{
+	return (struct whole *)driver;
 }
 
 /* ---- actions ---- */
-
-/* Nothing that was not durable has been answered, so going on is the only mistake left. */
-void driver_fail(struct driver *driver, const char *area, const char *sentence)
-{
-	if (driver->state == DRIVER_FAILED)
-		return;
-	log_error(area, "%s", sentence);
-	driver->state = DRIVER_FAILED;
-	loop_stop(driver->loop);
-}
-
-bool driver_is_over(const struct driver *driver)
-{
-	return driver->state == DRIVER_FAILED || driver->state == DRIVER_STOPPED;
-}
 
 /* What an operator is to know of it, the core says. */
 static void perform_role(struct driver *driver, const struct zab_action *action)
 {
 	log_debug("node", "%s%s", zab_state_name(action->state),
 		  action->is_serving ? ", serving" : "");
-	driver->proposals = (struct monitor_proposals){-1, -1, -1};
-	driver->role_ms = loop_now_ms(driver->loop);
+	driver->measures->proposals = (struct monitor_proposals){-1, -1, -1};
+	driver->measures->role_ms = loop_now_ms(driver->loop);
 	driver_note_role(driver, action);
 	if (action->is_serving)
 		data_dir_forget_bootstrap(driver->config->data_dir);
@@ -64,6 +76,8 @@ static bool perform_rest(struct driver *driver, const struct zab_action *action)
 		log_say(action->level, "zab", "%s", action->text);
 	else if (action->type == ZAB_FATAL)
 		driver_fail(driver, "zab", action->text);
+	else if (action->type == ZAB_MEMBERS && driver->peers->links)
+		driver_follow_members(driver);
 	else
 		return driver_perform_peer(driver, action);
 	return true;
@@ -83,24 +97,7 @@ static void perform(struct driver *driver, const struct replica_action *action)
 	}
 }
 
-/* False if no connection was closed since the last call. */
-static bool report_closed(struct driver *driver)
-{
-	struct list *first = list_first(&driver->closing);
-	struct client_socket *client;
-	connection_id_t id;
-
-	if (!first)
-		return false;
-	client = list_item(first, struct client_socket, closing);
-	id = client->id;
-	metrics_count(driver->metrics, METRIC_CONNECTIONS_DROPPED, 1);
-	clients_remove(&driver->clients, client);
-	replica_client_closed(driver->replica, id);
-	return true;
-}
-
-void driver_pump(struct driver *driver)
+static void pump(struct driver *driver)
 {
 	struct replica_action action;
 
@@ -108,7 +105,7 @@ void driver_pump(struct driver *driver)
 		while (driver->state != DRIVER_FAILED &&
 		       replica_take_action(driver->replica, &action))
 			perform(driver, &action);
-	} while (driver_report_sasl(driver) || report_closed(driver));
+	} while (driver_report_sasl(driver) || driver_report_closed(driver));
 }
 
 /*
@@ -118,19 +115,18 @@ void driver_pump(struct driver *driver)
  */
 static void note_lateness(struct driver *driver)
 {
-	msec_t late_ms = loop_now_ms(driver->loop) - driver->due_ms;
+	msec_t late_ms = loop_now_ms(driver->loop) - whole_of(driver)->due_ms;
 
-	if (late_ms <= driver->config->tick_time_ms / LATE_SHARE || driver->late_turns > 0)
+	if (late_ms <= driver->config->tick_time_ms / LATE_SHARE ||
+	    whole_of(driver)->late_turns > 0)
 		return;
-	driver->late_turns = LATE_TURNS;
-	driver_update_intake(driver);
+	whole_of(driver)->late_turns = LATE_TURNS;
+	driver_update_intake(driver, true);
 }
 
 /* What a turn appends goes to the log together, at its end. */
-void driver_enter(struct driver *driver)
+static void begin_turn(struct driver *driver)
 {
-	if (driver->ticked)
-		return;
 	driver->ticked = true;
 	store_cork(driver->store);
 	note_lateness(driver);
@@ -151,14 +147,14 @@ static void on_timer(uv_timer_t *timer)
 	struct driver *driver = timer->data;
 
 	/* The hook of this turn does what is due; between two timers the sockets are looked at. */
-	driver->timer_ms = 0;
-	if (driver->late_turns > 0)
-		driver->late_turns--;
+	whole_of(driver)->timer_ms = 0;
+	if (whole_of(driver)->late_turns > 0)
+		whole_of(driver)->late_turns--;
 }
 
 static void set_timer(struct driver *driver)
 {
-	struct client_socket *nascent = clients_first_nascent(&driver->clients);
+	struct client_socket *nascent = clients_first_nascent(&driver->ports->clients);
 	msec_t now_ms = loop_now_ms(driver->loop);
 	msec_t due_ms = replica_next_tick_ms(driver->replica);
 
@@ -167,19 +163,19 @@ static void set_timer(struct driver *driver)
 			min_ms(due_ms, nascent->opened_ms + driver->config->sessionless_timeout_ms);
 	due_ms = min_ms(due_ms, driver_writeout_due_ms(driver));
 	due_ms = min_ms(due_ms, driver_intake_due_ms(driver));
-	due_ms = min_ms(due_ms, driver->room_due_ms);
-	if (driver->move_due_ms != 0)
-		due_ms = min_ms(due_ms, driver->move_due_ms);
-	if (driver->late_turns > 0)
+	due_ms = min_ms(due_ms, driver->room->due_ms);
+	if (driver->ports->move_due_ms != 0)
+		due_ms = min_ms(due_ms, driver->ports->move_due_ms);
+	if (whole_of(driver)->late_turns > 0)
 		due_ms = now_ms;
-	driver->due_ms = due_ms;
-	if (due_ms == driver->timer_ms)
+	whole_of(driver)->due_ms = due_ms;
+	if (due_ms == whole_of(driver)->timer_ms)
 		return;
-	driver->timer_ms = due_ms;
+	whole_of(driver)->timer_ms = due_ms;
 	if (due_ms == INT64_MAX)
-		(void)uv_timer_stop(&driver->timer); /* never fails */
+		(void)uv_timer_stop(&whole_of(driver)->timer); /* never fails */
 	else
-		(void)uv_timer_start(&driver->timer, on_timer,
+		(void)uv_timer_start(&whole_of(driver)->timer, on_timer,
 				     due_ms > now_ms ? (uint64_t)(due_ms - now_ms) : 0, 0);
 }
 
@@ -188,12 +184,12 @@ static bool is_all_written(struct driver *driver)
 {
 	struct tree *tree = replica_tree(driver->replica);
 
-	if (driver->staging == DRIVER_STAGING_ROWS)
+	if (driver->disk->staging == DRIVER_STAGING_ROWS)
 		return true;
-	if (store_queue_size(driver->store) > 0 || driver->staging != DRIVER_STAGING_NOTHING)
+	if (store_queue_size(driver->store) > 0 || driver->disk->staging != DRIVER_STAGING_NOTHING)
 		return false;
 	return !tree ||
-	       (!store_is_writing_tree(driver->store) && tree_zxid(tree) == driver->written);
+	       (!store_is_writing_tree(driver->store) && tree_zxid(tree) == driver->disk->written);
 }
 
 static void finish_stop(struct driver *driver)
@@ -206,20 +202,20 @@ static void finish_stop(struct driver *driver)
 
 static void run_turn(struct loop_hook *hook)
 {
-	struct driver *driver = list_item(hook, struct driver, hook);
+	struct driver *driver = &list_item(hook, struct whole, hook)->driver;
 
 	if (driver_is_over(driver))
 		return;
 	driver_enter(driver);
 	driver_drop_sessionless(driver);
-	clients_unclog(&driver->clients);
+	clients_unclog(&driver->ports->clients);
 	driver_warn_of_slow_disk(driver);
-	driver_update_intake(driver);
+	driver_update_intake(driver, whole_of(driver)->late_turns > 0);
 	driver_reload_if_wanted(driver);
 	driver_update_peers(driver);
 	driver_write_tree(driver);
 	driver_look_for_room(driver);
-	memory_follow_heap(&driver->heap_end);
+	memory_follow_heap(&whole_of(driver)->heap_end);
 	driver_move_clients_if_due(driver);
 	if (driver->state == DRIVER_STOPPING)
 		finish_stop(driver);
@@ -264,36 +260,50 @@ static int start(struct driver *driver, struct error *ret_error)
 		say_where_log_was(driver);
 	if (error == 0)
 		error = driver_listen(driver, ret_error);
-	if (error == 0)
+	if (error == 0 && config_is_ensemble(driver->config)) {
+		driver_begin_servers(driver);
 		error = driver_open_peers(driver, ret_error);
+	}
 	if (error < 0)
 		return error;
-	driver->started_ms = loop_now_ms(driver->loop);
+	driver->measures->started_ms = loop_now_ms(driver->loop);
 	store_start(driver->store);
-	replica_start(driver->replica, driver->started_ms, driver_wall_ms());
+	replica_start(driver->replica, driver->measures->started_ms, driver_wall_ms());
 	driver_pump(driver);
 	return driver->state == DRIVER_FAILED ? error_set(ret_error, -EIO, "it can't go on") : 0;
 }
 
 static struct driver *new_driver(struct loop *loop, const struct config *config)
 {
-	struct driver *driver = mem_zalloc(sizeof(*driver));
+	struct whole *whole = mem_zalloc(sizeof(*whole));
+	struct driver *driver = &whole->driver;
 
-	driver->loop = loop;
-	driver->config = config;
-	driver->intake = true;
-	driver->due_ms = INT64_MAX;
+	*driver = (struct driver){
+		.loop = loop,
+		.config = config,
+		.begin_turn = begin_turn,
+		.pump = pump,
+		.measures = &whole->measures,
+		.room = &whole->room,
+		.disk = &whole->disk,
+		.sasl = &whole->sasl,
+		.ports = &whole->ports,
+		.peers = &whole->peers,
+		.gather = &whole->gather,
+	};
+	driver->disk->intake = true;
+	whole_of(driver)->due_ms = INT64_MAX;
 	driver->data_path = data_dir_databases(config->data_dir);
 	driver->log_path = data_dir_databases(config->data_log_dir);
-	list_init(&driver->closing);
-	list_init(&driver->sasl_stepped);
-	list_init(&driver->streams);
-	driver->proposals = (struct monitor_proposals){-1, -1, -1};
-	driver->trace_mask = FOURLETTER_TRACE_MASK;
+	list_init(&driver->ports->closing);
+	list_init(&driver->sasl->stepped);
+	list_init(&driver->peers->streams);
+	driver->measures->proposals = (struct monitor_proposals){-1, -1, -1};
+	driver->measures->trace_mask = FOURLETTER_TRACE_MASK;
 	driver->metrics = metrics_new();
-	driver->tree_wall_ms = -1;
-	clients_init(&driver->clients, config->max_client_cnxns, config->max_cnxns);
-	fourletter_init(&driver->fourletter, config->fourletter_whitelist);
+	driver->measures->tree_wall_ms = -1;
+	clients_init(&driver->ports->clients, config->max_client_cnxns, config->max_cnxns);
+	fourletter_init(&driver->ports->fourletter, config->fourletter_whitelist);
 	return driver;
 }
 
@@ -313,7 +323,7 @@ static void on_handle_closed(uv_handle_t *handle)
 {
 	struct driver *driver = handle->data;
 
-	if (--driver->handle_count == 0)
+	if (--whole_of(driver)->handle_count == 0)
 		free(driver);
 }
 
@@ -324,24 +334,24 @@ static int open_handles(struct driver *driver)
 	driver->news_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
 	if (driver->news_fd < 0)
 		return -errno;
-	error = uv_poll_init(&driver->loop->uv, &driver->news, driver->news_fd);
+	error = uv_poll_init(&driver->loop->uv, &whole_of(driver)->news, driver->news_fd);
 	if (error < 0) {
 		(void)close(driver->news_fd);
 		return error;
 	}
-	driver->news.data = driver;
-	driver->handle_count = 1;
+	whole_of(driver)->news.data = driver;
+	whole_of(driver)->handle_count = 1;
 	error = driver_open_gather(driver);
 	if (error < 0) {
 		(void)close(driver->news_fd);
 		return error;
 	}
 	/* These fail for a handle that is closing only. */
-	(void)uv_poll_start(&driver->news, UV_READABLE, on_news);
-	(void)uv_timer_init(&driver->loop->uv, &driver->timer);
-	driver->timer.data = driver;
-	driver->handle_count = 4;
-	loop_hook_add(driver->loop, &driver->hook, run_turn);
+	(void)uv_poll_start(&whole_of(driver)->news, UV_READABLE, on_news);
+	(void)uv_timer_init(&driver->loop->uv, &whole_of(driver)->timer);
+	whole_of(driver)->timer.data = driver;
+	whole_of(driver)->handle_count = 4;
+	loop_hook_add(driver->loop, &whole_of(driver)->hook, run_turn);
 	return 0;
 }
 
@@ -357,19 +367,19 @@ static void release(struct driver *driver)
 	store_close(driver->store);
 	replica_free(driver->replica);
 	metrics_free(driver->metrics);
-	clients_release(&driver->clients);
+	clients_release(&driver->ports->clients);
 	tls_setup_close(&driver->tls);
 	driver_release_servers(&driver->servers);
 	free(driver->data_path);
 	free(driver->log_path);
-	free(driver->address);
-	free(driver->client_host);
-	loop_hook_remove(&driver->hook);
-	(void)uv_poll_stop(&driver->news); /* always 0 */
+	free(driver->ports->address);
+	free(driver->ports->client_host);
+	loop_hook_remove(&whole_of(driver)->hook);
+	(void)uv_poll_stop(&whole_of(driver)->news); /* always 0 */
 	(void)close(driver->news_fd);
-	uv_close((uv_handle_t *)&driver->news, on_handle_closed);
+	uv_close((uv_handle_t *)&whole_of(driver)->news, on_handle_closed);
 	driver_close_gather(driver, on_handle_closed);
-	uv_close((uv_handle_t *)&driver->timer, on_handle_closed);
+	uv_close((uv_handle_t *)&whole_of(driver)->timer, on_handle_closed);
 }
 
 int driver_open(struct loop *loop, const struct config *config, struct driver **ret_driver,
@@ -383,8 +393,8 @@ int driver_open(struct loop *loop, const struct config *config, struct driver **
 		free(driver->data_path);
 		free(driver->log_path);
 		metrics_free(driver->metrics);
-		if (driver->handle_count > 0)
-			uv_close((uv_handle_t *)&driver->news, on_handle_closed);
+		if (whole_of(driver)->handle_count > 0)
+			uv_close((uv_handle_t *)&whole_of(driver)->news, on_handle_closed);
 		else
 			free(driver);
 		return error;
@@ -397,7 +407,7 @@ int driver_open(struct loop *loop, const struct config *config, struct driver **
 	if (!config_is_ensemble(config))
 		data_dir_forget_bootstrap(config->data_dir); /* a member first has to find others */
 	log_info("node", "serves clients at %s; its last transaction is 0x%" PRIx64,
-		 driver->address, (uint64_t)store_state(driver->store)->logged_zxid);
+		 driver->ports->address, (uint64_t)store_state(driver->store)->logged_zxid);
 	driver_open_admin(driver);
 	*ret_driver = driver;
 	return 0;

@@ -11,6 +11,7 @@
 #include "replica/admin/page.h"
 #include "replica/admin/routes.h"
 #include "replica/config/config_show.h"
+#include "replica/driver/driver_metrics.h"
 #include "replica/driver/tls_setup.h"
 #include "replica/system/process.h"
 #include "src/base/log.h"
@@ -249,6 +250,7 @@ void driver_open_admin(struct driver *driver)
 	if (config->is_enabled)
 		driver->admin->http = open_port(driver, "the AdminServer (admin.serverPort)",
 						config->address, config->port, &events);
+	driver->measures->http = driver->admin->http;
 	if (driver->admin->http) /* it has a callback */
 		(void)uv_timer_start(&driver->admin->clock, on_clock, TREND_INTERVAL_MS,
 				     TREND_INTERVAL_MS);
@@ -278,4 +280,5 @@ void driver_close_admin(struct driver *driver)
 	driver->admin->clock.data = driver->admin;
 	uv_close((uv_handle_t *)&driver->admin->clock, loop_free_data);
 	driver->admin = NULL;
+	driver->measures->http = NULL;
 }

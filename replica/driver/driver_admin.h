@@ -29,4 +29,10 @@ struct driver_sight {
 /* Everything that an answer is made of, as it is now. */
 void driver_look(struct driver *driver, const struct driver_sight *sight, struct admin_view *view);
 
+/* A port that can't be opened is only a warning. */
+void driver_open_admin(struct driver *driver);
+void driver_close_admin(struct driver *driver); /* idempotent */
+/* Call it when a thread has woken the loop. It continues the transfer of a snapshot. */
+void driver_update_admin(struct driver *driver);
+
 #endif

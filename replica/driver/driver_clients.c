@@ -1,10 +1,14 @@
-#include "replica/driver/driver_impl.h"
+#include "replica/driver/driver_clients.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 
+#include "replica/driver/driver_metrics.h"
+#include "replica/driver/driver_sasl.h"
+#include "replica/driver/driver_store.h"
+#include "replica/http/http.h"
 #include "replica/store/data_dir.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -27,7 +31,7 @@ static void close_client(struct driver *driver, struct client_socket *client)
 {
 	conn_close_after_flush(client->conn);
 	client->conn = NULL;
-	list_append(&driver->closing, &client->closing);
+	list_append(&driver->ports->closing, &client->closing);
 }
 
 /*
@@ -41,7 +45,7 @@ static void log_ahead(struct driver *driver, const struct client_socket *client,
 	char others[64] = "";
 	uint64_t untold_count;
 
-	if (!clients_notice_is_due(&driver->clients.ahead, loop_now_ms(driver->loop),
+	if (!clients_notice_is_due(&driver->ports->clients.ahead, loop_now_ms(driver->loop),
 				   &untold_count))
 		return;
 	if (untold_count > 0)
@@ -61,22 +65,23 @@ static void log_refused(struct driver *driver, const struct conn *conn, const ch
 {
 	msec_t now_ms = loop_now_ms(driver->loop);
 
-	if (driver->refused_ms != 0 && now_ms - driver->refused_ms < REFUSED_LOG_INTERVAL_MS)
+	if (driver->ports->refused_ms != 0 &&
+	    now_ms - driver->ports->refused_ms < REFUSED_LOG_INTERVAL_MS)
 		return;
-	driver->refused_ms = now_ms;
+	driver->ports->refused_ms = now_ms;
 	log_warn("client", "%s: refused: %s", conn_peer(conn), why);
 }
 
 /* An action may still name a connection that is just ending. */
 void driver_perform_client(struct driver *driver, const struct server_action *action)
 {
-	struct client_socket *client = clients_find(&driver->clients, action->connection);
+	struct client_socket *client = clients_find(&driver->ports->clients, action->connection);
 
 	if (!client || !client->conn)
 		return;
 	if (action->type == SERVER_SEND) {
 		conn_write(client->conn, action->bytes);
-		clients_check_output(&driver->clients, client);
+		clients_check_output(&driver->ports->clients, client);
 	} else if (action->type == SERVER_CLOSE) {
 		if (action->why)
 			log_refused(driver, client->conn, action->why);
@@ -86,20 +91,36 @@ void driver_perform_client(struct driver *driver, const struct server_action *ac
 	} else if (action->type == SERVER_SASL) {
 		driver_step_sasl(driver, client, action->bytes);
 	} else {
-		clients_set_paused(&driver->clients, client, action->type == SERVER_PAUSE);
+		clients_set_paused(&driver->ports->clients, client, action->type == SERVER_PAUSE);
 	}
+}
+
+bool driver_report_closed(struct driver *driver)
+{
+	struct list *first = list_first(&driver->ports->closing);
+	struct client_socket *client;
+	connection_id_t id;
+
+	if (!first)
+		return false;
+	client = list_item(first, struct client_socket, closing);
+	id = client->id;
+	metrics_count(driver->metrics, METRIC_CONNECTIONS_DROPPED, 1);
+	clients_remove(&driver->ports->clients, client);
+	replica_client_closed(driver->replica, id);
+	return true;
 }
 
 void driver_close_clients(struct driver *driver)
 {
 	struct client_socket *client;
 
-	while ((client = clients_first(&driver->clients))) {
+	while ((client = clients_first(&driver->ports->clients))) {
 		if (client->conn) {
 			conn_flush(client->conn);
 			conn_close(client->conn);
 		}
-		clients_remove(&driver->clients, client);
+		clients_remove(&driver->ports->clients, client);
 	}
 }
 
@@ -119,9 +140,9 @@ static void on_frame(struct conn *conn, struct bytes frame, void *data)
 	if (driver->state != DRIVER_SERVING)
 		return;
 	driver_enter(driver);
-	if (!clients_find(&driver->clients, id))
+	if (!clients_find(&driver->ports->clients, id))
 		return;
-	driver->request_count++;
+	driver->disk->request_count++;
 	metrics_count(driver->metrics, METRIC_BYTES_RECEIVED, bytes_size(frame) + 4);
 	replica_client_frame(driver->replica, id, frame);
 	driver_pump(driver);
@@ -142,9 +163,29 @@ static void on_closed(struct conn *conn, int error, void *data)
 	else
 		log_debug("client", "%s: closed: %s", conn_peer(conn), strerror(-error));
 	client->conn = NULL;
-	list_append(&driver->closing, &client->closing);
+	list_append(&driver->ports->closing, &client->closing);
 	driver_enter(driver);
 	driver_pump(driver);
+}
+
+void driver_monitor(const struct driver *driver, struct monitor *monitor)
+{
+	msec_t now_ms = loop_now_ms(driver->loop);
+
+	*monitor = (struct monitor){
+		.version = fourletter_version(),
+		.proposals = driver->measures->proposals,
+		.connection_count = driver->ports->clients.count,
+		.handshake_count = listener_handshake_count(driver->ports->listener) +
+				   listener_handshake_count(driver->ports->secure_listener),
+		.has_observers = driver->config->observer_master_port > 0,
+		.word_count = driver->measures->word_count,
+		.uptime_ms = now_ms - driver->measures->started_ms,
+		.role_ms = now_ms - driver->measures->role_ms,
+		.insecure_visit_count = http_insecure_count(driver->measures->http),
+		.metrics = driver->metrics,
+	};
+	monitor_look(monitor, driver->replica);
 }
 
 static bool on_word(struct conn *conn, const char word[4], struct bytes rest, void *data)
@@ -155,17 +196,17 @@ static bool on_word(struct conn *conn, const char word[4], struct bytes rest, vo
 	struct monitor monitor;
 	struct fourletter_view view = {
 		.config = driver->config,
-		.self = driver_self(driver),
-		.clients = &driver->clients,
+		.self = driver->self,
+		.clients = &driver->ports->clients,
 		.replica = driver->replica,
 		.monitor = &monitor,
 		.metrics = driver->metrics,
 		.data_dir = driver->data_path,
 		.log_dir = driver->log_path,
-		.client_port = driver->client_port,
-		.secure_client_port = driver->secure_client_port,
-		.word_count = &driver->word_count,
-		.trace_mask = &driver->trace_mask,
+		.client_port = driver->ports->client_port,
+		.secure_client_port = driver->ports->secure_client_port,
+		.word_count = &driver->measures->word_count,
+		.trace_mask = &driver->measures->trace_mask,
 		.rest = rest,
 		.now_ms = loop_now_ms(driver->loop),
 		.wall_ms = driver_wall_ms(),
@@ -175,13 +216,13 @@ static bool on_word(struct conn *conn, const char word[4], struct bytes rest, vo
 	if (!fourletter_is_word(word))
 		return false;
 	driver_enter(driver);
-	if (!clients_find(&driver->clients, id))
+	if (!clients_find(&driver->ports->clients, id))
 		return true;
 	client->said_word = true;
-	driver->word_count++;
+	driver->measures->word_count++;
 	driver_monitor(driver, &monitor);
 	buf_init(&answer, ANSWER_SIZE_MAX);
-	fourletter_answer(&driver->fourletter, word, &view, &answer);
+	fourletter_answer(&driver->ports->fourletter, word, &view, &answer);
 	conn_write(conn, buf_bytes(&answer));
 	buf_release(&answer);
 	close_client(driver, client);
@@ -215,8 +256,8 @@ static void on_accept(struct listener *listener, struct conn *conn, void *data)
 	struct error why;
 
 	driver_enter(driver);
-	client = clients_add(&driver->clients, conn, loop_now_ms(driver->loop), driver_wall_ms(),
-			     &why);
+	client = clients_add(&driver->ports->clients, conn, loop_now_ms(driver->loop),
+			     driver_wall_ms(), &why);
 	if (!client) {
 		metrics_count(driver->metrics, METRIC_CONNECTIONS_REJECTED, 1);
 		log_refused(driver, conn, why.text);
@@ -253,7 +294,7 @@ void driver_drop_sessionless(struct driver *driver)
 	msec_t before_ms = loop_now_ms(driver->loop) - driver->config->sessionless_timeout_ms;
 	struct client_socket *client;
 
-	while ((client = clients_first_nascent(&driver->clients)) &&
+	while ((client = clients_first_nascent(&driver->ports->clients)) &&
 	       client->opened_ms <= before_ms) {
 		list_remove(&client->nascent);
 		if (has_session(driver, client))
@@ -298,9 +339,9 @@ char *driver_addresses(const struct driver *driver)
 	char *addresses;
 
 	buf_init(&text, ADDRESSES_SIZE_MAX);
-	buf_append_text(&text, driver->address);
+	buf_append_text(&text, driver->ports->address);
 	for (size_t i = 0; i < servers->count; i++)
-		if (&servers->servers[i] != driver_self(driver) && ++count <= ZK_SERVERS_MAX)
+		if (&servers->servers[i] != driver->self && ++count <= ZK_SERVERS_MAX)
 			append_address(&text, driver->config, &servers->servers[i]);
 	addresses = bytes_dup(buf_bytes(&text));
 	buf_release(&text);
@@ -339,8 +380,8 @@ static int tell_address(struct driver *driver, const char *host, int port, struc
 		return error_set(ret_error, error, "%s: can't be written to: %s", driver->data_path,
 				 strerror(-error));
 	}
-	free(driver->address);
-	driver->address = address;
+	free(driver->ports->address);
+	driver->ports->address = address;
 	return 0;
 }
 
@@ -359,80 +400,81 @@ static int listen_at(struct driver *driver, const char *host, int port, struct e
 		return error;
 	}
 	copy = host ? mem_strdup(host) : NULL;
-	listener_close(driver->listener);
-	free(driver->client_host);
-	driver->listener = listener;
-	driver->client_host = copy;
-	driver->client_port = listener_port(listener);
+	listener_close(driver->ports->listener);
+	free(driver->ports->client_host);
+	driver->ports->listener = listener;
+	driver->ports->client_host = copy;
+	driver->ports->client_port = listener_port(listener);
 	return 0;
 }
 
 static bool listens_at(const struct driver *driver, const char *host, int port)
 {
-	if (driver->client_port != port)
+	if (driver->ports->client_port != port)
 		return false;
-	if (is_any_address(host) || is_any_address(driver->client_host))
-		return is_any_address(host) && is_any_address(driver->client_host);
-	return strcmp(driver->client_host, host) == 0;
+	if (is_any_address(host) || is_any_address(driver->ports->client_host))
+		return is_any_address(host) && is_any_address(driver->ports->client_host);
+	return strcmp(driver->ports->client_host, host) == 0;
 }
 
 /* A listener at all addresses of a port keeps every other one from it. */
 static void give_port_up(struct driver *driver)
 {
-	listener_close(driver->listener);
-	driver->listener = NULL;
+	listener_close(driver->ports->listener);
+	driver->ports->listener = NULL;
 }
 
 void driver_move_clients(struct driver *driver, const char *host, int port)
 {
-	bool is_known = driver->move_due_ms != 0;
+	bool is_known = driver->ports->move_due_ms != 0;
 	struct error why;
 
-	driver->move_due_ms = 0;
+	driver->ports->move_due_ms = 0;
 	if (listens_at(driver, host, port))
 		return;
-	if (driver->client_port == port)
+	if (driver->ports->client_port == port)
 		give_port_up(driver);
 	if (listen_at(driver, host, port, &why) == 0) {
-		log_info("node", "serves clients at %s", driver->address);
+		log_info("node", "serves clients at %s", driver->ports->address);
 		return;
 	}
-	driver->move_due_ms = loop_now_ms(driver->loop) + MOVE_INTERVAL_MS;
+	driver->ports->move_due_ms = loop_now_ms(driver->loop) + MOVE_INTERVAL_MS;
 	if (!is_known)
 		log_error("node",
 			  "%s; the ensemble's configuration has the clients there: until it can, "
 			  "they are served at %s",
-			  why.text, driver->address);
-	if (driver->listener ||
-	    listen_at(driver, driver->client_host, driver->client_port, &why) == 0)
+			  why.text, driver->ports->address);
+	if (driver->ports->listener ||
+	    listen_at(driver, driver->ports->client_host, driver->ports->client_port, &why) == 0)
 		return;
 	driver_fail(driver, "node", why.text);
 }
 
 void driver_move_clients_if_due(struct driver *driver)
 {
-	const struct quorum_server *self = driver_self(driver);
+	const struct quorum_server *self = driver->self;
 
-	if (driver->move_due_ms == 0 || loop_now_ms(driver->loop) < driver->move_due_ms)
+	if (driver->ports->move_due_ms == 0 ||
+	    loop_now_ms(driver->loop) < driver->ports->move_due_ms)
 		return;
 	if (self->client_host)
 		driver_move_clients(driver, self->client_host, self->client_port);
 	else
-		driver->move_due_ms = 0; /* by a newer configuration it is where it is */
+		driver->ports->move_due_ms = 0; /* by a newer configuration it is where it is */
 }
 
 static int listen_for_tls(struct driver *driver, struct error *ret_error)
 {
 	const char *host = driver->config->secure_client_port_address;
 	int error = open_listener(driver, host, driver->config->secure_client_port, true,
-				  &driver->secure_listener, ret_error);
+				  &driver->ports->secure_listener, ret_error);
 
 	if (error < 0)
 		return error;
-	driver->secure_client_port = listener_port(driver->secure_listener);
-	if (driver->listener)
+	driver->ports->secure_client_port = listener_port(driver->ports->secure_listener);
+	if (driver->ports->listener)
 		return 0;
-	return tell_address(driver, host, driver->secure_client_port, ret_error);
+	return tell_address(driver, host, driver->ports->secure_client_port, ret_error);
 }
 
 int driver_listen(struct driver *driver, struct error *ret_error)
@@ -440,7 +482,7 @@ int driver_listen(struct driver *driver, struct error *ret_error)
 	const struct config *config = driver->config;
 	int error = 0;
 
-	driver->client_port = driver->secure_client_port = -1;
+	driver->ports->client_port = driver->ports->secure_client_port = -1;
 	if (config->client_port >= 0)
 		error = listen_at(driver, config->client_port_address, config->client_port,
 				  ret_error);
@@ -451,9 +493,9 @@ int driver_listen(struct driver *driver, struct error *ret_error)
 
 void driver_unlisten(struct driver *driver)
 {
-	listener_close(driver->listener);
-	listener_close(driver->secure_listener);
-	driver->listener = NULL;
-	driver->secure_listener = NULL;
-	driver->move_due_ms = 0;
+	listener_close(driver->ports->listener);
+	listener_close(driver->ports->secure_listener);
+	driver->ports->listener = NULL;
+	driver->ports->secure_listener = NULL;
+	driver->ports->move_due_ms = 0;
 }

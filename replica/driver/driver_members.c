@@ -1,10 +1,14 @@
 /* The ensemble's configuration has changed: files, connections and listeners follow. */
+#include "replica/driver/driver_members.h"
+
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "replica/config/dynamic_config.h"
-#include "replica/driver/driver_impl.h"
+#include "replica/driver/driver_clients.h"
+#include "replica/driver/driver_peers.h"
+#include "replica/driver/driver_sasl.h"
 #include "src/base/assert.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -19,12 +23,12 @@ static void store_members(struct driver *driver)
 	struct error why;
 	int error = 0;
 
-	if (members->version != driver->members_version)
+	if (members->version != driver->peers->members_version)
 		error = dynamic_config_store(driver->config, members, &why);
 	if (error == 0)
 		error = dynamic_config_store_next(driver->config, zab_last_seen(zab), &why);
 	if (error == 0)
-		driver->members_version = members->version;
+		driver->peers->members_version = members->version;
 	else
 		driver_fail(driver, "node", why.text);
 }
@@ -58,8 +62,8 @@ static void add(struct driver_servers *servers, const struct members *members)
 /* By GSSAPI, who connects is to be of one of their hosts. */
 static void tell_sasl(struct driver *driver)
 {
-	driver->peer_sasl.servers = driver->servers.servers;
-	driver->peer_sasl.server_count = driver->servers.count;
+	driver->sasl->peers.servers = driver->servers.servers;
+	driver->sasl->peers.server_count = driver->servers.count;
 }
 
 void driver_begin_servers(struct driver *driver)
@@ -70,7 +74,8 @@ void driver_begin_servers(struct driver *driver)
 	servers->servers = mem_zalloc((config->server_count + 1) * sizeof(*servers->servers));
 	for (size_t i = 0; i < config->server_count; i++)
 		quorum_server_copy(&servers->servers[servers->count++], &config->servers[i]);
-	driver->members_version = (zxid_t)config_version(config);
+	driver->self = find(servers, config->myid);
+	driver->peers->members_version = (zxid_t)config_version(config);
 	tell_sasl(driver);
 }
 
@@ -90,11 +95,6 @@ static void keep_self(struct driver_servers *servers, const struct driver_server
 		quorum_server_copy(&servers->servers[servers->count++], find(before, myid));
 }
 
-const struct quorum_server *driver_self(const struct driver *driver)
-{
-	return find(&driver->servers, driver->config->myid);
-}
-
 /* ---- where it listens ---- */
 
 /* Of a line without a client part clientPort is the place, and nobody else's business. */
@@ -111,8 +111,8 @@ static void move_peers(struct driver *driver, const struct quorum_server *to)
 
 	peers_places_find(driver->loop, &places, to, driver->config->quorum_listen_on_all_ips,
 			  (uint16_t)driver->config->observer_master_port);
-	peers_links_move(driver->links, &places);
-	if (peers_election_move(driver->election, &places, &why) < 0)
+	peers_links_move(driver->peers->links, &places);
+	if (peers_election_move(driver->peers->election, &places, &why) < 0)
 		driver_fail(driver, "node", why.text);
 }
 
@@ -136,7 +136,7 @@ void driver_follow_members(struct driver *driver)
 	struct driver_servers *servers = &driver->servers;
 	int64_t myid = driver->config->myid;
 	size_t count_max = zab_members(zab)->count + (last_seen ? last_seen->count : 0) + 1;
-	const struct quorum_server *old_self = find(&before, myid);
+	const struct quorum_server *old_self = driver->self;
 	const struct quorum_server *self;
 
 	store_members(driver);
@@ -145,9 +145,9 @@ void driver_follow_members(struct driver *driver)
 	add(servers, zab_members(zab));
 	add(servers, last_seen);
 	keep_self(servers, &before, myid);
-	self = find(servers, myid);
-	peers_links_set_servers(driver->links, servers->servers, servers->count);
-	peers_election_set_servers(driver->election, servers->servers, servers->count);
+	driver->self = self = find(servers, myid);
+	peers_links_set_servers(driver->peers->links, servers->servers, servers->count);
+	peers_election_set_servers(driver->peers->election, servers->servers, servers->count);
 	tls_setup_set_servers(&driver->tls, servers->servers, servers->count);
 	tell_sasl(driver);
 	if (!is_same_election_place(old_self, self))

@@ -1,5 +1,5 @@
 /* What is measured where the replica meets its disk and its peers (replica/metrics/metrics.h). */
-#include "replica/driver/driver_admin.h"
+#include "replica/driver/driver_metrics.h"
 
 /* ---- the disk ---- */
 
@@ -7,7 +7,7 @@ void driver_note_log(int64_t took_us, size_t count, void *data)
 {
 	struct driver *driver = data;
 
-	driver->slow_sync_count += took_us / 1000 > driver->config->slow_commit_ms;
+	driver->measures->slow_sync_count += took_us / 1000 > driver->config->slow_commit_ms;
 	driver->metrics->sync_us += (uint64_t)took_us;
 	metrics_observe(driver->metrics, METRIC_FSYNC_TIME, took_us / 1000);
 	metrics_observe(driver->metrics, METRIC_FLUSH_TIME, took_us / 1000);
@@ -19,7 +19,7 @@ void driver_note_tree(int64_t took_us, void *data)
 {
 	struct driver *driver = data;
 
-	driver->tree_wall_ms = driver_wall_ms();
+	driver->measures->tree_wall_ms = driver_wall_ms();
 	metrics_observe(driver->metrics, METRIC_SNAPSHOT_TIME, took_us / 1000);
 }
 
@@ -29,18 +29,18 @@ static void begin_search(struct driver *driver, msec_t now_ms)
 {
 	metrics_count(driver->metrics, METRIC_LOOKING, 1);
 	/* A search that led to no role that serves goes on. */
-	if (driver->unavailable_ms == 0)
-		driver->unavailable_ms = now_ms;
-	driver->voted_ms = 0;
+	if (driver->measures->unavailable_ms == 0)
+		driver->measures->unavailable_ms = now_ms;
+	driver->measures->voted_ms = 0;
 }
 
 static void end_search(struct driver *driver, msec_t now_ms)
 {
 	struct zab_status status;
 
-	if (driver->voted_ms != 0)
+	if (driver->measures->voted_ms != 0)
 		return;
-	driver->voted_ms = now_ms;
+	driver->measures->voted_ms = now_ms;
 	zab_get_status(replica_zab(driver->replica), &status);
 	metrics_observe(driver->metrics, METRIC_ELECTION_TIME, status.election_ms);
 }
@@ -49,17 +49,18 @@ static void begin_to_serve(struct driver *driver, enum zab_state state, msec_t n
 {
 	if (state == ZAB_FOLLOWING)
 		metrics_observe(driver->metrics, METRIC_FOLLOWER_SYNC_TIME,
-				now_ms - driver->voted_ms);
+				now_ms - driver->measures->voted_ms);
 	else if (state == ZAB_OBSERVING)
 		metrics_observe(driver->metrics, METRIC_OBSERVER_SYNC_TIME,
-				now_ms - driver->voted_ms);
-	if (driver->unavailable_ms == 0)
+				now_ms - driver->measures->voted_ms);
+	if (driver->measures->unavailable_ms == 0)
 		return;
-	metrics_observe(driver->metrics, METRIC_UNAVAILABLE_TIME, now_ms - driver->unavailable_ms);
+	metrics_observe(driver->metrics, METRIC_UNAVAILABLE_TIME,
+			now_ms - driver->measures->unavailable_ms);
 	if (state == ZAB_LEADING)
 		metrics_observe(driver->metrics, METRIC_LEADER_UNAVAILABLE_TIME,
-				now_ms - driver->unavailable_ms);
-	driver->unavailable_ms = 0;
+				now_ms - driver->measures->unavailable_ms);
+	driver->measures->unavailable_ms = 0;
 }
 
 void driver_note_role(struct driver *driver, const struct zab_action *action)
@@ -73,27 +74,4 @@ void driver_note_role(struct driver *driver, const struct zab_action *action)
 	end_search(driver, now_ms);
 	if (action->is_serving)
 		begin_to_serve(driver, action->state, now_ms);
-}
-
-/* ---- all together ---- */
-
-void driver_monitor(const struct driver *driver, struct monitor *monitor)
-{
-	msec_t now_ms = loop_now_ms(driver->loop);
-
-	*monitor = (struct monitor){
-		.version = fourletter_version(),
-		.proposals = driver->proposals,
-		.connection_count = driver->clients.count,
-		.handshake_count = listener_handshake_count(driver->listener) +
-				   listener_handshake_count(driver->secure_listener),
-		.has_observers = driver->config->observer_master_port > 0,
-		.word_count = driver->word_count,
-		.uptime_ms = now_ms - driver->started_ms,
-		.role_ms = now_ms - driver->role_ms,
-		.insecure_visit_count =
-			driver->admin ? http_insecure_count(driver->admin->http) : 0,
-		.metrics = driver->metrics,
-	};
-	monitor_look(monitor, driver->replica);
 }

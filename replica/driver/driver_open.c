@@ -1,11 +1,14 @@
 /* What a driver opens before it serves: its directories and its store. */
+#include "replica/driver/driver_open.h"
+
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "replica/data/recovery.h"
 #include "replica/data/takeover.h"
-#include "replica/driver/driver_impl.h"
+#include "replica/driver/driver_clients.h"
+#include "replica/driver/driver_store.h"
 #include "replica/store/data_dir.h"
 #include "replica/store/store_replace.h"
 #include "src/base/mem.h"
@@ -52,8 +55,8 @@ static int take_over(struct driver *driver, struct takeover *takeover, struct er
 		error = error_set(ret_error, -EBADMSG, "%s", why.text);
 	/* The driver listens again once it can answer. */
 	driver_unlisten(driver);
-	free(driver->address);
-	driver->address = NULL;
+	free(driver->ports->address);
+	driver->ports->address = NULL;
 	uv_update_time(&driver->loop->uv); /* it can have taken long */
 	return error;
 }
@@ -103,6 +106,6 @@ int driver_open_store(struct driver *driver, struct error *ret_error)
 	if (error < 0)
 		return refuse_store(driver, ret_error, error, &why);
 	replica_set_metrics(driver->replica, driver->metrics);
-	driver->written = store_state(driver->store)->tree_zxid;
+	driver->disk->written = store_state(driver->store)->tree_zxid;
 	return 0;
 }

@@ -1,4 +1,4 @@
-#include "replica/driver/driver_impl.h"
+#include "replica/driver/driver_peers.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -7,6 +7,8 @@
 #include <unistd.h>
 
 #include "replica/data/takeover.h"
+#include "replica/driver/driver_sasl.h"
+#include "replica/driver/driver_store.h"
 #include "replica/store/data_dir.h"
 #include "src/base/assert.h"
 #include "src/base/endian.h"
@@ -25,14 +27,14 @@ enum {
 /* ---- snapshots for learners ---- */
 
 struct snapshot_stream {
-	struct list link; /* on driver->streams, the oldest first */
+	struct list link; /* on driver->peers->streams, the oldest first */
 	zab_link_t to;
 	struct store_snapshot *snapshot; /* NULL: it waits until fewer are on their way */
 };
 
 static struct snapshot_stream *find_stream(const struct driver *driver, zab_link_t to)
 {
-	list_for_each (&driver->streams, at) {
+	list_for_each (&driver->peers->streams, at) {
 		struct snapshot_stream *stream = list_item(at, struct snapshot_stream, link);
 
 		if (stream->to == to)
@@ -63,9 +65,9 @@ static void fail_stream(struct driver *driver, struct snapshot_stream *stream, c
 	zab_link_t to = stream->to;
 
 	log_error("store", "a snapshot can't be read for %s: %s",
-		  peers_links_address(driver->links, to), why);
+		  peers_links_address(driver->peers->links, to), why);
 	free_stream(stream);
-	peers_links_end(driver->links, to);
+	peers_links_end(driver->peers->links, to);
 	replica_link_closed(driver->replica, to);
 	driver_pump(driver);
 }
@@ -81,11 +83,11 @@ static void begin_stream(struct driver *driver, struct snapshot_stream *stream)
 		return;
 	}
 	log_info("quorum", "%s: is sent a snapshot of 0x%" PRIx64,
-		 peers_links_address(driver->links, to), (uint64_t)zxid);
+		 peers_links_address(driver->peers->links, to), (uint64_t)zxid);
 	/* The core sends SNAP; what is sent from then on has to wait. */
 	replica_snapshot_opened(driver->replica, to, zxid);
 	driver_pump(driver);
-	peers_links_begin_stream(driver->links, to);
+	peers_links_begin_stream(driver->peers->links, to);
 }
 
 static void begin_waiting_streams(struct driver *driver)
@@ -93,7 +95,7 @@ static void begin_waiting_streams(struct driver *driver)
 	struct snapshot_stream *waiting = NULL;
 	int count = 0;
 
-	list_for_each (&driver->streams, at) {
+	list_for_each (&driver->peers->streams, at) {
 		struct snapshot_stream *stream = list_item(at, struct snapshot_stream, link);
 
 		count += stream->snapshot != NULL;
@@ -108,7 +110,7 @@ static void measure_streams(struct driver *driver)
 {
 	int64_t count = 0;
 
-	list_for_each (&driver->streams, at)
+	list_for_each (&driver->peers->streams, at)
 		count++;
 	metrics_observe(driver->metrics, METRIC_SNAPSHOTS_IN_FLIGHT, count);
 }
@@ -119,7 +121,7 @@ static void send_snapshot(struct driver *driver, zab_link_t to)
 
 	ASSERT(!find_stream(driver, to));
 	stream->to = to;
-	list_append(&driver->streams, &stream->link);
+	list_append(&driver->peers->streams, &stream->link);
 	measure_streams(driver);
 	/* Not from here: an action is not the place for an event. */
 }
@@ -129,7 +131,7 @@ static void end_stream(struct driver *driver, struct snapshot_stream *stream)
 	zab_link_t to = stream->to;
 
 	free_stream(stream);
-	peers_links_end_stream(driver->links, to);
+	peers_links_end_stream(driver->peers->links, to);
 	replica_snapshot_sent(driver->replica, to);
 	driver_pump(driver);
 }
@@ -146,7 +148,7 @@ static bool on_wants_chunk(zab_link_t link, void *data)
 		return false;
 	state = store_snapshot_read(stream->snapshot, &piece, &why);
 	if (state == STORE_SNAPSHOT_PIECE)
-		peers_links_chunk(driver->links, link, piece);
+		peers_links_chunk(driver->peers->links, link, piece);
 	else if (state == STORE_SNAPSHOT_END)
 		end_stream(driver, stream);
 	else if (state < 0)
@@ -195,8 +197,8 @@ static void on_link_accepted(zab_link_t link, void *data)
 	if (driver_is_over(driver))
 		return;
 	driver_enter(driver);
-	if (!driver->is_listening) {
-		peers_links_end(driver->links, link);
+	if (!driver->peers->is_listening) {
+		peers_links_end(driver->peers->links, link);
 		return;
 	}
 	replica_link_accepted(driver->replica, link);
@@ -206,18 +208,18 @@ static void on_link_accepted(zab_link_t link, void *data)
 static void on_link_connected(zab_link_t link, void *data)
 {
 	struct driver *driver = data;
-	uint64_t connect_count = driver->connect_count;
+	uint64_t connect_count = driver->peers->connect_count;
 
 	if (driver_is_over(driver))
 		return;
 	driver_enter(driver);
 	/* The core gave this attempt up in this very turn. */
-	if (driver->connect_count != connect_count) {
-		peers_links_end(driver->links, link);
+	if (driver->peers->connect_count != connect_count) {
+		peers_links_end(driver->peers->links, link);
 		return;
 	}
-	driver->leader_link = link;
-	driver->is_leader_paused = false;
+	driver->peers->leader_link = link;
+	driver->peers->is_leader_paused = false;
 	replica_connected(driver->replica, link);
 	driver_pump(driver);
 }
@@ -229,30 +231,30 @@ static void on_link_closed(zab_link_t link, void *data)
 	drop_stream(driver, link);
 	if (driver_is_over(driver))
 		return;
-	driver->lost_link = link;
+	driver->peers->lost_link = link;
 	driver_enter(driver);
-	if (driver->lost_link != ZAB_LINK_NONE)
+	if (driver->peers->lost_link != ZAB_LINK_NONE)
 		replica_link_closed(driver->replica, link);
-	driver->lost_link = ZAB_LINK_NONE;
+	driver->peers->lost_link = ZAB_LINK_NONE;
 	driver_pump(driver);
 }
 
 /* The disk is behind what the leader sends: it has to wait. */
 static void pause_leader(struct driver *driver)
 {
-	if (driver->leader_link == ZAB_LINK_NONE || driver->is_leader_paused ||
+	if (driver->peers->leader_link == ZAB_LINK_NONE || driver->peers->is_leader_paused ||
 	    driver_store_has_room(driver))
 		return;
-	driver->is_leader_paused = true;
-	peers_links_set_paused(driver->links, driver->leader_link, true);
+	driver->peers->is_leader_paused = true;
+	peers_links_set_paused(driver->peers->links, driver->peers->leader_link, true);
 }
 
 static void resume_leader(struct driver *driver)
 {
-	if (!driver->is_leader_paused || !driver_store_has_room(driver))
+	if (!driver->peers->is_leader_paused || !driver_store_has_room(driver))
 		return;
-	driver->is_leader_paused = false;
-	peers_links_set_paused(driver->links, driver->leader_link, false);
+	driver->peers->is_leader_paused = false;
+	peers_links_set_paused(driver->peers->links, driver->peers->leader_link, false);
 }
 
 static size_t on_link_bytes(zab_link_t link, struct bytes bytes, void *data)
@@ -263,11 +265,11 @@ static size_t on_link_bytes(zab_link_t link, struct bytes bytes, void *data)
 	if (driver_is_over(driver))
 		return bytes_size(bytes);
 	driver_enter(driver);
-	if (!peers_links_has(driver->links, link))
+	if (!peers_links_has(driver->peers->links, link))
 		return bytes_size(bytes);
 	used = replica_link_bytes(driver->replica, link, bytes);
 	driver_pump(driver);
-	if (link == driver->leader_link)
+	if (link == driver->peers->leader_link)
 		pause_leader(driver);
 	return used;
 }
@@ -276,12 +278,12 @@ static size_t on_link_bytes(zab_link_t link, struct bytes bytes, void *data)
 
 static void end_link(struct driver *driver, zab_link_t link)
 {
-	if (link == driver->leader_link)
-		driver->leader_link = ZAB_LINK_NONE;
-	if (link == driver->lost_link)
-		driver->lost_link = ZAB_LINK_NONE;
+	if (link == driver->peers->leader_link)
+		driver->peers->leader_link = ZAB_LINK_NONE;
+	if (link == driver->peers->lost_link)
+		driver->peers->lost_link = ZAB_LINK_NONE;
 	drop_stream(driver, link);
-	peers_links_end(driver->links, link);
+	peers_links_end(driver->peers->links, link);
 }
 
 /* A learner gets what it lacks, or loses what it has too much: LearnerHandler's DIFF_COUNT. */
@@ -295,46 +297,43 @@ static bool is_sync_by_log(struct bytes packet)
 bool driver_perform_peer(struct driver *driver, const struct zab_action *action)
 {
 	/* Leaving the others, it may still want something of them. */
-	if (!driver->links || !driver->election)
+	if (!driver->peers->links || !driver->peers->election)
 		return true;
 	switch (action->type) {
 	case ZAB_NOTIFY:
-		peers_election_send(driver->election, action->sid, action->bytes);
+		peers_election_send(driver->peers->election, action->sid, action->bytes);
 		return true;
 	case ZAB_LISTEN:
-		driver->is_listening = true;
+		driver->peers->is_listening = true;
 		if (action->is_master)
-			peers_links_listen_for_observers(driver->links);
+			peers_links_listen_for_observers(driver->peers->links);
 		else
-			peers_links_listen(driver->links);
+			peers_links_listen(driver->peers->links);
 		return true;
 	case ZAB_UNLISTEN:
-		driver->is_listening = false;
-		peers_links_unlisten(driver->links);
+		driver->peers->is_listening = false;
+		peers_links_unlisten(driver->peers->links);
 		return true;
 	case ZAB_CONNECT:
-		driver->connect_count++;
+		driver->peers->connect_count++;
 		if (action->is_master)
-			peers_links_connect_as_observer(driver->links, action->sid,
+			peers_links_connect_as_observer(driver->peers->links, action->sid,
 							action->deadline_ms);
 		else
-			peers_links_connect(driver->links, action->sid, action->deadline_ms);
+			peers_links_connect(driver->peers->links, action->sid, action->deadline_ms);
 		return true;
 	case ZAB_DISCONNECT:
-		driver->connect_count++;
-		peers_links_disconnect(driver->links);
+		driver->peers->connect_count++;
+		peers_links_disconnect(driver->peers->links);
 		return true;
 	case ZAB_SEND:
 		if (is_sync_by_log(action->bytes))
 			metrics_count(driver->metrics, METRIC_DIFFS_SENT, 1);
-		peers_links_send(driver->links, action->link, action->bytes);
+		peers_links_send(driver->peers->links, action->link, action->bytes);
 		return true;
 	case ZAB_SEND_SNAPSHOT:
 		metrics_count(driver->metrics, METRIC_SNAPSHOTS_SENT, 1);
 		send_snapshot(driver, action->link);
-		return true;
-	case ZAB_MEMBERS:
-		driver_follow_members(driver);
 		return true;
 	case ZAB_CLOSE:
 		end_link(driver, action->link);
@@ -346,11 +345,11 @@ bool driver_perform_peer(struct driver *driver, const struct zab_action *action)
 
 void driver_update_peers(struct driver *driver)
 {
-	if (!driver->links)
+	if (!driver->peers->links)
 		return;
 	resume_leader(driver);
 	begin_waiting_streams(driver);
-	peers_links_feed_streams(driver->links);
+	peers_links_feed_streams(driver->peers->links);
 }
 
 /* ---- life ---- */
@@ -387,7 +386,7 @@ static void open_links(struct driver *driver, const struct peers_places *places)
 		.sasl = driver_peer_sasl(driver),
 	};
 
-	driver->links = peers_links_new(driver->loop, &options, &events, driver);
+	driver->peers->links = peers_links_new(driver->loop, &options, &events, driver);
 }
 
 static int open_election(struct driver *driver, const struct peers_places *places,
@@ -415,8 +414,8 @@ static int open_election(struct driver *driver, const struct peers_places *place
 		.sasl = driver_peer_sasl(driver),
 	};
 
-	return peers_election_open(driver->loop, &options, &events, driver, &driver->election,
-				   ret_error);
+	return peers_election_open(driver->loop, &options, &events, driver,
+				   &driver->peers->election, ret_error);
 }
 
 static void say_who_it_is(const struct driver *driver)
@@ -452,7 +451,7 @@ static void say_who_it_is(const struct driver *driver)
 static int try_to_listen(struct driver *driver, const struct peers_places *places,
 			 struct error *ret_error)
 {
-	int error = peers_links_try_to_listen(driver->links, ret_error);
+	int error = peers_links_try_to_listen(driver->peers->links, ret_error);
 
 	return error < 0 ? error : open_election(driver, places, ret_error);
 }
@@ -478,10 +477,7 @@ int driver_open_peers(struct driver *driver, struct error *ret_error)
 	struct peers_places places;
 	int error;
 
-	if (!config_is_ensemble(driver->config))
-		return 0;
-	driver_begin_servers(driver);
-	peers_places_find(driver->loop, &places, driver_self(driver),
+	peers_places_find(driver->loop, &places, driver->self,
 			  driver->config->quorum_listen_on_all_ips,
 			  (uint16_t)driver->config->observer_master_port);
 	open_links(driver, &places);
@@ -497,11 +493,11 @@ void driver_close_peers(struct driver *driver)
 {
 	struct list *first;
 
-	while ((first = list_first(&driver->streams)))
+	while ((first = list_first(&driver->peers->streams)))
 		free_stream(list_item(first, struct snapshot_stream, link));
-	peers_links_free(driver->links);
-	peers_election_close(driver->election);
-	driver->links = NULL;
-	driver->election = NULL;
-	driver->leader_link = ZAB_LINK_NONE;
+	peers_links_free(driver->peers->links);
+	peers_election_close(driver->peers->election);
+	driver->peers->links = NULL;
+	driver->peers->election = NULL;
+	driver->peers->leader_link = ZAB_LINK_NONE;
 }

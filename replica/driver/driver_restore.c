@@ -4,7 +4,10 @@
 #include <string.h>
 
 #include "replica/data/import.h"
-#include "replica/driver/driver_impl.h"
+#include "replica/driver/driver_clients.h"
+#include "replica/driver/driver_commit.h"
+#include "replica/driver/driver_open.h"
+#include "replica/driver/driver_store.h"
 #include "replica/store/data_dir.h"
 #include "src/base/assert.h"
 #include "src/base/log.h"
@@ -19,7 +22,7 @@ static void close_data(struct driver *driver)
 	if (driver->ticked)
 		store_uncork(driver->store);
 	driver->ticked = false;
-	(void)uv_idle_stop(&driver->look); /* always 0 */
+	(void)uv_idle_stop(&driver->gather->look); /* always 0 */
 	store_close(driver->store);
 	replica_free(driver->replica);
 	driver->store = NULL;
@@ -35,12 +38,12 @@ static int open_data(struct driver *driver, struct error *ret_error)
 	if (error)
 		return error;
 	loop_catch_up(driver->loop); /* it can have taken long */
-	driver->changed_ms = 0;
-	driver->request_count = driver->append_count = 0;
-	driver->pace = (struct pace){0};
+	driver->disk->changed_ms = 0;
+	driver->disk->request_count = driver->disk->append_count = 0;
+	driver->disk->pace = (struct pace){0};
 	store_start(driver->store);
 	replica_start(driver->replica, loop_now_ms(driver->loop), driver_wall_ms());
-	replica_set_intake(driver->replica, driver->intake);
+	replica_set_intake(driver->replica, driver->disk->intake);
 	return 0;
 }
 
@@ -65,6 +68,6 @@ int driver_restore(struct driver *driver, const char *path, struct error *ret_er
 	metrics_observe(driver->metrics, METRIC_RESTORE_TIME,
 			(msec_t)(uv_hrtime() / 1000000) - began_ms);
 	log_info("node", "goes on with %s data; serves clients at %s",
-		 error ? "its old" : "the snapshot's", driver->address);
+		 error ? "its old" : "the snapshot's", driver->ports->address);
 	return error;
 }

@@ -1,4 +1,6 @@
 /* Say that a disk is nearly full before the store can't write, which ends the server. */
+#include "replica/driver/driver_room.h"
+
 #include <dirent.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -8,7 +10,6 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
-#include "replica/driver/driver_impl.h"
 #include "src/base/log.h"
 
 enum {
@@ -73,10 +74,10 @@ static bool is_on_one_disk(const struct driver *driver)
 
 void driver_look_for_room(struct driver *driver)
 {
-	if (loop_now_ms(driver->loop) < driver->room_due_ms)
+	if (loop_now_ms(driver->loop) < driver->room->due_ms)
 		return;
-	driver->room_due_ms = loop_now_ms(driver->loop) + LOOK_INTERVAL_MS;
-	look_at(&driver->data_room, driver->data_path);
+	driver->room->due_ms = loop_now_ms(driver->loop) + LOOK_INTERVAL_MS;
+	look_at(&driver->room->data, driver->data_path);
 	if (!is_on_one_disk(driver))
-		look_at(&driver->log_room, driver->log_path);
+		look_at(&driver->room->log, driver->log_path);
 }

@@ -1,9 +1,10 @@
 /* Identities of clients by SASL: the server hands their tokens on, and is told what came of them.
  */
+#include "replica/driver/driver_sasl.h"
+
 #include <errno.h>
 #include <stdlib.h>
 
-#include "replica/driver/driver_impl.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/sasl/exchange.h"
@@ -38,8 +39,8 @@ static int open_for_clients(struct driver *driver, struct error *ret_error)
 	};
 
 	if (config->client_login)
-		return open_login(driver, config->client_login, &options, &driver->client_login,
-				  ret_error);
+		return open_login(driver, config->client_login, &options,
+				  &driver->sasl->client_login, ret_error);
 	if (config->jaas_file)
 		log_info("client", "%s has no section %s: no client can authenticate by SASL",
 			 config->jaas_file, config->jaas_server_section);
@@ -49,7 +50,7 @@ static int open_for_clients(struct driver *driver, struct error *ret_error)
 static int open_for_peers(struct driver *driver, struct error *ret_error)
 {
 	const struct config_quorum_sasl *sasl = &driver->config->quorum_sasl;
-	struct peers_sasl_rules *rules = &driver->peer_sasl;
+	struct peers_sasl_rules *rules = &driver->sasl->peers;
 	struct login_options options = {
 		.side = LOGIN_ACCEPTS,
 		.service = "zookeeper-quorum",
@@ -84,22 +85,21 @@ int driver_open_sasl(struct driver *driver, struct error *ret_error)
 
 void driver_close_sasl(struct driver *driver)
 {
-	login_free(driver->client_login);
-	login_free(driver->peer_sasl.accepts);
-	login_free(driver->peer_sasl.connects);
+	login_free(driver->sasl->client_login);
+	login_free(driver->sasl->peers.accepts);
+	login_free(driver->sasl->peers.connects);
 }
 
 const struct peers_sasl_rules *driver_peer_sasl(const struct driver *driver)
 {
-	return driver->peer_sasl.accepts ? &driver->peer_sasl : NULL;
+	return driver->sasl->peers.accepts ? &driver->sasl->peers : NULL;
 }
 
 static void log_failed(struct driver *driver, const struct client_socket *client)
 {
 	uint64_t untold_count;
 
-	if (clients_notice_is_due(&driver->clients.sasl_failed, loop_now_ms(driver->loop),
-				  &untold_count))
+	if (clients_notice_is_due(&driver->sasl->failed, loop_now_ms(driver->loop), &untold_count))
 		log_warn("client", "%s: failed to authenticate by SASL: %s (%llu such before)",
 			 conn_peer(client->conn), exchange_error(client->sasl.exchange),
 			 (unsigned long long)untold_count);
@@ -110,7 +110,7 @@ void driver_step_sasl(struct driver *driver, struct client_socket *client, struc
 	struct client_sasl *sasl = &client->sasl;
 
 	if (!sasl->exchange && !sasl->is_over)
-		sasl->exchange = exchange_accept(driver->client_login);
+		sasl->exchange = exchange_accept(driver->sasl->client_login);
 	sasl->outcome = EXCHANGE_FAILED;
 	sasl->answer = BYTES_NULL;
 	if (sasl->exchange) {
@@ -119,14 +119,14 @@ void driver_step_sasl(struct driver *driver, struct client_socket *client, struc
 			log_failed(driver, client);
 	}
 	/* Not from here: an action is not the place for an event. */
-	list_append(&driver->sasl_stepped, &sasl->stepped);
+	list_append(&driver->sasl->stepped, &sasl->stepped);
 }
 
 /* What ACLs call the client. */
 static char *find_id(const struct driver *driver, const struct exchange *exchange)
 {
 	const struct principal_rules rules = {
-		.default_realm = login_default_realm(driver->client_login),
+		.default_realm = login_default_realm(driver->sasl->client_login),
 		.without_host = driver->config->principals_without_host,
 		.without_realm = driver->config->principals_without_realm,
 	};
@@ -136,7 +136,7 @@ static char *find_id(const struct driver *driver, const struct exchange *exchang
 
 bool driver_report_sasl(struct driver *driver)
 {
-	struct list *first = list_first(&driver->sasl_stepped);
+	struct list *first = list_first(&driver->sasl->stepped);
 	struct server_sasl_step step = {0};
 	struct client_socket *client;
 	char *id = NULL;

@@ -1,4 +1,4 @@
-#include "replica/driver/driver_impl.h"
+#include "replica/driver/driver_store.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -8,6 +8,7 @@
 #include <sys/eventfd.h>
 
 #include "replica/data/recovery.h"
+#include "replica/driver/driver_metrics.h"
 #include "replica/store/data_dir.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -45,9 +46,9 @@ static void on_log_durable(zxid_t zxid, void *data)
 {
 	struct driver *driver = data;
 
-	driver->request_count = 0;
-	driver->append_count = 0;
-	if (driver->state == DRIVER_FAILED || driver->staging != DRIVER_STAGING_NOTHING)
+	driver->disk->request_count = 0;
+	driver->disk->append_count = 0;
+	if (driver->state == DRIVER_FAILED || driver->disk->staging != DRIVER_STAGING_NOTHING)
 		return;
 	driver_enter(driver);
 	replica_logged(driver->replica, zxid);
@@ -59,9 +60,10 @@ static void on_tree_durable(zxid_t zxid, void *data)
 {
 	struct driver *driver = data;
 
-	pace_passed(&driver->pace, loop_now_ms(driver->loop), pace_lag(store_lag(driver->store)));
+	pace_passed(&driver->disk->pace, loop_now_ms(driver->loop),
+		    pace_lag(store_lag(driver->store)));
 	log_debug("store", "the tree's database is at zxid 0x%" PRIx64, (uint64_t)zxid);
-	if (driver->state == DRIVER_FAILED || driver->staging == DRIVER_STAGING_INSTALLED)
+	if (driver->state == DRIVER_FAILED || driver->disk->staging == DRIVER_STAGING_INSTALLED)
 		return;
 	driver_enter(driver);
 	replica_tree_durable(driver->replica, zxid);
@@ -74,8 +76,8 @@ static void on_epochs_durable(void *data)
 
 	if (driver->state == DRIVER_FAILED)
 		return;
-	if (driver->staging == DRIVER_STAGING_INSTALLED)
-		driver->staging = DRIVER_STAGING_NOTHING;
+	if (driver->disk->staging == DRIVER_STAGING_INSTALLED)
+		driver->disk->staging = DRIVER_STAGING_NOTHING;
 	driver_enter(driver);
 	replica_epochs_durable(driver->replica);
 	driver_pump(driver);
@@ -130,23 +132,23 @@ void driver_warn_of_slow_disk(struct driver *driver)
 }
 
 /* New transactions wait while the disk is behind: restarts stay short, and memory bounded. */
-void driver_update_intake(struct driver *driver)
+void driver_update_intake(struct driver *driver, bool is_late)
 {
-	bool is_admitted = pace_admits(&driver->pace, loop_now_ms(driver->loop),
+	bool is_admitted = pace_admits(&driver->disk->pace, loop_now_ms(driver->loop),
 				       pace_lag(store_lag(driver->store)));
-	bool intake = driver->state == DRIVER_SERVING && is_admitted && driver->late_turns == 0 &&
+	bool intake = driver->state == DRIVER_SERVING && is_admitted && !is_late &&
 		      store_queue_size(driver->store) < APPEND_QUEUE_SIZE;
 
-	if (intake == driver->intake)
+	if (intake == driver->disk->intake)
 		return;
-	driver->intake = intake;
+	driver->disk->intake = intake;
 	replica_set_intake(driver->replica, intake);
 	driver_pump(driver);
 }
 
 msec_t driver_intake_due_ms(const struct driver *driver)
 {
-	return pace_due_ms(&driver->pace, loop_now_ms(driver->loop));
+	return pace_due_ms(&driver->disk->pace, loop_now_ms(driver->loop));
 }
 
 /* Few znodes that change often are written seldom; but then the log, and not they, sets the pace.
@@ -159,8 +161,8 @@ static bool is_tree_far_behind(const struct driver *driver)
 
 static msec_t due_by_time_ms(const struct driver *driver)
 {
-	msec_t quiet_ms = driver->last_changed_ms + WRITEOUT_QUIET_MS;
-	msec_t latest_ms = driver->changed_ms + WRITEOUT_INTERVAL_MS;
+	msec_t quiet_ms = driver->disk->last_changed_ms + WRITEOUT_QUIET_MS;
+	msec_t latest_ms = driver->disk->changed_ms + WRITEOUT_INTERVAL_MS;
 
 	return quiet_ms < latest_ms ? quiet_ms : latest_ms;
 }
@@ -178,10 +180,10 @@ static void hand_tree_over(struct driver *driver, struct tree *tree)
 	struct store_writeout *writeout = store_writeout_new(tree_zxid(tree), tree_digest(tree));
 
 	if (!store_is_writing_tree(driver->store))
-		pace_begin(&driver->pace, loop_now_ms(driver->loop));
+		pace_begin(&driver->disk->pace, loop_now_ms(driver->loop));
 	tree_take_changes(tree, store_writeout_add, writeout);
-	driver->written = tree_zxid(tree);
-	driver->changed_ms = 0;
+	driver->disk->written = tree_zxid(tree);
+	driver->disk->changed_ms = 0;
 	store_write_tree(driver->store, writeout);
 }
 
@@ -192,20 +194,20 @@ void driver_write_tree(struct driver *driver)
 
 	if (driver->state == DRIVER_STOPPING)
 		store_hurry(driver->store);
-	if (!tree || tree_zxid(tree) == driver->written)
+	if (!tree || tree_zxid(tree) == driver->disk->written)
 		return;
-	if (driver->changed_ms == 0 || tree_zxid(tree) != driver->last_changed)
-		driver->last_changed_ms = loop_now_ms(driver->loop);
-	driver->last_changed = tree_zxid(tree);
-	if (driver->changed_ms == 0)
-		driver->changed_ms = loop_now_ms(driver->loop);
+	if (driver->disk->changed_ms == 0 || tree_zxid(tree) != driver->disk->last_changed)
+		driver->disk->last_changed_ms = loop_now_ms(driver->loop);
+	driver->disk->last_changed = tree_zxid(tree);
+	if (driver->disk->changed_ms == 0)
+		driver->disk->changed_ms = loop_now_ms(driver->loop);
 	if (store_can_write_tree(driver->store) && is_writeout_due(driver, tree))
 		hand_tree_over(driver, tree);
 }
 
 msec_t driver_writeout_due_ms(const struct driver *driver)
 {
-	if (driver->changed_ms == 0 || !store_can_write_tree(driver->store))
+	if (driver->disk->changed_ms == 0 || !store_can_write_tree(driver->store))
 		return INT64_MAX;
 	return due_by_time_ms(driver);
 }
@@ -220,7 +222,7 @@ bool driver_store_has_room(struct driver *driver)
 
 	if (store_queue_size(driver->store) >= APPEND_QUEUE_SIZE)
 		return false;
-	if (driver->staging == DRIVER_STAGING_ROWS)
+	if (driver->disk->staging == DRIVER_STAGING_ROWS)
 		return store_can_stage(driver->store);
 	return !tree || store_can_write_tree(driver->store) ||
 	       tree_change_size(tree) < CHANGES_SIZE_MAX;
@@ -230,7 +232,7 @@ bool driver_store_has_room(struct driver *driver)
 
 static void note_proposal(struct driver *driver, int64_t size)
 {
-	struct monitor_proposals *proposals = &driver->proposals;
+	struct monitor_proposals *proposals = &driver->measures->proposals;
 
 	if (proposals->last < 0 || size < proposals->min)
 		proposals->min = size;
@@ -246,7 +248,7 @@ static void append(struct driver *driver, const struct zab_action *action)
 	char sentence[128];
 
 	note_proposal(driver, action->txn->size);
-	driver->append_count++;
+	driver->disk->append_count++;
 	if (error == 0)
 		return;
 	(void)snprintf(sentence, sizeof(sentence),
@@ -270,9 +272,9 @@ static void install(struct driver *driver, const struct replica_action *action)
 {
 	const struct store_epochs epochs = epochs_of(&action->zab);
 
-	driver->staging = DRIVER_STAGING_INSTALLED;
-	driver->written = action->zab.zxid;
-	driver->changed_ms = 0;
+	driver->disk->staging = DRIVER_STAGING_INSTALLED;
+	driver->disk->written = action->zab.zxid;
+	driver->disk->changed_ms = 0;
 	store_install_generation(driver->store, action->digest, &epochs);
 }
 
@@ -293,14 +295,14 @@ static void perform_on_disk(struct driver *driver, const struct replica_action *
 		store_truncate(driver->store, zab->zxid);
 		break;
 	case ZAB_RECEIVE_SNAPSHOT:
-		driver->staging = DRIVER_STAGING_ROWS;
+		driver->disk->staging = DRIVER_STAGING_ROWS;
 		store_begin_generation(driver->store, zab->zxid);
 		break;
 	case ZAB_INSTALL_SNAPSHOT:
 		install(driver, action);
 		break;
 	case ZAB_ABORT_SNAPSHOT:
-		driver->staging = DRIVER_STAGING_NOTHING;
+		driver->disk->staging = DRIVER_STAGING_NOTHING;
 		store_abort_generation(driver->store);
 		break;
 	default:
@@ -321,7 +323,7 @@ bool driver_perform_store(struct driver *driver, const struct replica_action *ac
 		store_stage_row(driver->store, &action->row);
 		return true;
 	case REPLICA_RELOAD:
-		driver->wants_reload = true;
+		driver->disk->wants_reload = true;
 		return true;
 	default:
 		return false;
@@ -334,18 +336,18 @@ void driver_reload_if_wanted(struct driver *driver)
 	struct error why = {0};
 	struct tree *tree;
 
-	if (!driver->wants_reload || driver->state != DRIVER_SERVING ||
+	if (!driver->disk->wants_reload || driver->state != DRIVER_SERVING ||
 	    !store_is_idle(driver->store))
 		return;
-	driver->wants_reload = false;
+	driver->disk->wants_reload = false;
 	log_info("store", "loads its own tree again");
 	if (recovery_reload(driver->store, driver->config, replica_committed(driver->replica),
 			    &tree, &why) < 0) {
 		driver_fail(driver, "store", why.text);
 		return;
 	}
-	driver->written = store_state(driver->store)->tree_zxid;
-	driver->changed_ms = 0;
+	driver->disk->written = store_state(driver->store)->tree_zxid;
+	driver->disk->changed_ms = 0;
 	replica_reloaded(driver->replica, tree);
 	driver_pump(driver);
 }

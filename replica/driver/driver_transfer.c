@@ -13,6 +13,7 @@
 #include "replica/admin/commands.h"
 #include "replica/apache/apache_data.h"
 #include "replica/data/snapshot_file.h"
+#include "replica/driver/driver_open.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 

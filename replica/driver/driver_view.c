@@ -4,6 +4,10 @@
 
 #include "replica/config/config_show.h"
 #include "replica/driver/driver_admin.h"
+#include "replica/driver/driver_clients.h"
+#include "replica/driver/driver_metrics.h"
+#include "replica/driver/driver_peers.h"
+#include "replica/driver/driver_room.h"
 #include "replica/system/environment.h"
 
 /* ---- sources ---- */
@@ -12,12 +16,12 @@ static bool next_connection(const void *owner, const void **at,
 			    struct admin_connection *ret_connection)
 {
 	const struct driver *driver = owner;
-	const struct client_socket *client =
-		*at ? clients_next(&driver->clients, *at) : clients_first(&driver->clients);
+	const struct client_socket *client = *at ? clients_next(&driver->ports->clients, *at)
+						 : clients_first(&driver->ports->clients);
 
 	/* One without a socket is just ending. */
 	while (client && !client->conn)
-		client = clients_next(&driver->clients, client);
+		client = clients_next(&driver->ports->clients, client);
 	if (!client)
 		return false;
 	*at = client;
@@ -36,10 +40,10 @@ static bool find_learner(const void *owner, zab_link_t link, struct admin_learne
 	const struct driver *driver = owner;
 	struct peers_links_traffic traffic;
 
-	if (!driver->links || !peers_links_get_traffic(driver->links, link, &traffic))
+	if (!driver->peers->links || !peers_links_get_traffic(driver->peers->links, link, &traffic))
 		return false;
 	*ret_learner = (struct admin_learner){
-		.address = peers_links_address(driver->links, link),
+		.address = peers_links_address(driver->peers->links, link),
 		.opened_wall_ms =
 			driver_wall_ms() - (loop_now_ms(driver->loop) - traffic.opened_ms),
 		.queued_count = traffic.queued_count,
@@ -55,8 +59,8 @@ static void reset_learners(const void *owner)
 {
 	const struct driver *driver = owner;
 
-	if (driver->links)
-		peers_links_reset_traffic(driver->links);
+	if (driver->peers->links)
+		peers_links_reset_traffic(driver->peers->links);
 }
 
 static void visit_environment(const void *owner, admin_pair_fn *visit, void *data)
@@ -113,8 +117,8 @@ static void set_settings(const struct driver *driver, struct admin_settings *set
 	const struct config *config = driver->config;
 
 	*settings = (struct admin_settings){
-		.client_port = driver->client_port,
-		.secure_client_port = driver->secure_client_port,
+		.client_port = driver->ports->client_port,
+		.secure_client_port = driver->ports->secure_client_port,
 		.data_dir = driver->data_path,
 		.log_dir = driver->log_path,
 		.tick_ms = config->tick_time_ms,
@@ -124,7 +128,7 @@ static void set_settings(const struct driver *driver, struct admin_settings *set
 		.server_id = config_is_ensemble(config) ? config->myid : 0,
 		.listen_backlog = config->listen_backlog,
 		.file_text = driver->admin->file_text,
-		.self = driver_self(driver),
+		.self = driver->self,
 		.auth = &config->auth,
 		.skips_acls = config->skip_acl,
 		.shows_values = config->http.shows_values,
@@ -157,18 +161,18 @@ void driver_look(struct driver *driver, const struct driver_sight *sight, struct
 		.owner = driver,
 		.data_size = sight->data_size,
 		.log_size = sight->log_size,
-		.slow_sync_count = driver->slow_sync_count,
+		.slow_sync_count = driver->measures->slow_sync_count,
 		.tree_zxid = store_state(driver->store)->tree_zxid,
-		.tree_wall_ms = driver->tree_wall_ms,
+		.tree_wall_ms = driver->measures->tree_wall_ms,
 		.is_stopping = driver->state != DRIVER_SERVING,
 		.trend = &driver->admin->trend,
-		.room_level = driver->data_room.level > driver->log_room.level
-				      ? driver->data_room.level
-				      : driver->log_room.level,
+		.room_level = driver->room->data.level > driver->room->log.level
+				      ? driver->room->data.level
+				      : driver->room->log.level,
 		.now_ms = loop_now_ms(driver->loop),
 		.metrics = driver->metrics,
-		.word_count = &driver->word_count,
-		.trace_mask = &driver->trace_mask,
+		.word_count = &driver->measures->word_count,
+		.trace_mask = &driver->measures->trace_mask,
 	};
 	driver_monitor(driver, &view->monitor);
 	view->monitor.process = sight->process;

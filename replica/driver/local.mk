@@ -3,17 +3,17 @@ replica_driver_libdriver_a_SOURCES = \
 	%D%/clients.c %D%/clients.h \
 	%D%/driver.c %D%/driver.h \
 	%D%/driver_admin.c %D%/driver_admin.h \
-	%D%/driver_clients.c \
-	%D%/driver_commit.c \
-	%D%/driver_impl.h \
-	%D%/driver_members.c \
-	%D%/driver_metrics.c \
-	%D%/driver_open.c \
-	%D%/driver_peers.c \
+	%D%/driver_clients.c %D%/driver_clients.h \
+	%D%/driver_commit.c %D%/driver_commit.h \
+	%D%/driver_impl.c %D%/driver_impl.h \
+	%D%/driver_members.c %D%/driver_members.h \
+	%D%/driver_metrics.c %D%/driver_metrics.h \
+	%D%/driver_open.c %D%/driver_open.h \
+	%D%/driver_peers.c %D%/driver_peers.h \
 	%D%/driver_restore.c \
-	%D%/driver_room.c \
-	%D%/driver_sasl.c \
-	%D%/driver_store.c \
+	%D%/driver_room.c %D%/driver_room.h \
+	%D%/driver_sasl.c %D%/driver_sasl.h \
+	%D%/driver_store.c %D%/driver_store.h \
 	%D%/driver_transfer.c %D%/driver_transfer.h \
 	%D%/driver_view.c \
 	%D%/fourletter.c %D%/fourletter.h \

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "replica/config/configuration.h"
-#include "replica/driver/driver_impl.h"
+#include "replica/driver/driver_peers.h"
 #include "src/base/endian.h"
 #include "src/base/mem.h"
 #include "src/zk/opcode.h"
@@ -57,7 +57,7 @@ static size_t size_to_send(const struct driver *driver)
 	size_t size = 0;
 
 	for (zab_link_t link = 1; link <= LINKS_MAX; link++)
-		if (peers_links_get_traffic(driver->links, link, &traffic))
+		if (peers_links_get_traffic(driver->peers->links, link, &traffic))
 			size += traffic.queued_size;
 	return size;
 }

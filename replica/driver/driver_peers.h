@@ -1,0 +1,30 @@
+#ifndef REPLICA_DRIVER_PEERS_H
+#define REPLICA_DRIVER_PEERS_H
+
+#include "replica/driver/driver_impl.h"
+#include "replica/peers/peers_election.h"
+#include "replica/peers/peers_links.h"
+
+struct driver_peers {
+	/* Both are NULL in a standalone server, and once the server begins to stop. */
+	struct peers_election *election;
+	struct peers_links *links;
+	zxid_t members_version; /* The configuration files on disk have this version. */
+	struct list streams;    /* These snapshots are on their way to learners. */
+	zab_link_t leader_link; /* It is ZAB_LINK_NONE while there is no link to a leader. */
+	zab_link_t lost_link;   /* This link's end is being reported, unless the replica ends it. */
+	uint64_t connect_count; /* It counts the core's orders to connect and to disconnect. */
+	bool is_listening;      /* The core accepts learners. */
+	bool is_leader_paused;  /* Nothing is read from the leader until the disk catches up. */
+};
+
+/* Listen for the other servers of the ensemble. */
+int driver_open_peers(struct driver *driver, struct error *ret_error);
+/* Close all links at once, so that the others needn't wait for a timeout. Idempotent. */
+void driver_close_peers(struct driver *driver);
+/* Return false if the action is not one for the peers. */
+bool driver_perform_peer(struct driver *driver, const struct zab_action *action);
+/* Call it once a turn. It resumes reading from the leader and continues the streams. */
+void driver_update_peers(struct driver *driver);
+
+#endif

@@ -1,0 +1,38 @@
+#ifndef REPLICA_DRIVER_STORE_H
+#define REPLICA_DRIVER_STORE_H
+
+#include "replica/driver/driver_impl.h"
+#include "replica/store/pace.h"
+
+/* A snapshot from the leader is first staged row by row, and then waits until it is durable. */
+enum driver_staging { DRIVER_STAGING_NOTHING, DRIVER_STAGING_ROWS, DRIVER_STAGING_INSTALLED };
+
+struct driver_disk {
+	bool intake; /* The replica may begin new transactions. */
+	struct pace pace;
+	zxid_t written;      /* The tree had this zxid at its last write-out. */
+	msec_t changed_ms;   /* The tree has been ahead of its database since then; else it is 0. */
+	zxid_t last_changed; /* The tree had this zxid in the last turn. */
+	msec_t last_changed_ms; /* The tree reached last_changed at this time. */
+	enum driver_staging staging;
+	bool wants_reload;      /* The tree was dropped for a snapshot that never arrived. */
+	uint64_t request_count; /* These requests arrived since the last commit was reported. */
+	uint64_t append_count;  /* These transactions were appended since then. */
+};
+
+/* The callbacks' data is the driver. */
+extern const struct store_events driver_store_events;
+/* Return false if the action is not one for the store. */
+bool driver_perform_store(struct driver *driver, const struct replica_action *action);
+/* Return whether the store can take more from the leader. */
+bool driver_store_has_room(struct driver *driver);
+/* Call these four once a turn. While the loop is late, no new transaction is admitted. */
+void driver_warn_of_slow_disk(struct driver *driver);
+void driver_update_intake(struct driver *driver, bool is_late);
+void driver_reload_if_wanted(struct driver *driver);
+void driver_write_tree(struct driver *driver);
+/* Return when the intake may change or a write-out is due; INT64_MAX if only after an event. */
+msec_t driver_intake_due_ms(const struct driver *driver);
+msec_t driver_writeout_due_ms(const struct driver *driver);
+
+#endif
