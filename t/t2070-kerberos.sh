@@ -137,6 +137,15 @@ test_expect_success 'zkcli logs in by its keytab, or has a ticket, at both serve
 	unset CLIENT_JVMFLAGS
 '
 
+test_expect_success 'a principal with a blank is not the principal without it' '
+	kadmin.local -q "addprinc -randkey \"client \"" &&
+	kadmin.local -q "ktadd -k $TEST_WORK/keytab \"client \"" &&
+	section Client "client " >blank.conf &&
+	CLIENT_JVMFLAGS="-Djava.security.auth.login.config=$TEST_WORK/blank.conf" \
+		timeout 60 "$builddir/zkcli" -q -server "127.0.0.1:$(cat ours/port)" whoami >out &&
+	test_grep "^sasl: client $" out
+'
+
 test_expect_success FUSE 'a mount has the ticket of its user, and says what is wrong without one' '
 	mount_for_now mnt sasl,acl=auth::cdrwa &&
 	echo one >mnt/f &&

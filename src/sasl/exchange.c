@@ -82,6 +82,31 @@ static int may_act_for(sasl_conn_t *conn, void *context, const char *asked, unsi
 	return SASL_NOAUTHZ;
 }
 
+/*
+ * Only this callback sees the principal of a ticket unchanged. Cyrus then strips blanks from it,
+ * which turns one principal into another, and its GSSAPI module has no SASL_GSS_PEER_NAME.
+ */
+static int note_principal(sasl_conn_t *conn, void *context, const char *name, unsigned size,
+			  unsigned flags, const char *realm, char *ret_name, unsigned size_max,
+			  unsigned *ret_size)
+{
+	struct exchange *exchange = context;
+
+	if (size >= size_max)
+		return SASL_BUFOVER;
+	if (exchange->accepts && exchange->login->is_kerberos && (flags & SASL_CU_AUTHID)) {
+		free(exchange->peer);
+		exchange->peer = memchr(name, '@', size)
+					 ? mem_dup(name, size)
+					 : mem_printf("%.*s@%s", (int)size, name,
+						      login_default_realm(exchange->login));
+	}
+	memmove(ret_name, name, size);
+	ret_name[size] = '\0';
+	*ret_size = size;
+	return SASL_OK;
+}
+
 /* The password of a user, for DIGEST-MD5. The exchange is found by its other callback. */
 static int look_up(void *context, sasl_server_params_t *params, unsigned flags, const char *user,
 		   unsigned user_size)
@@ -187,6 +212,7 @@ static struct exchange *new_exchange(struct login *login, bool accepts)
 	const sasl_callback_t callbacks[] = {
 		{SASL_CB_LOG, CALLBACK(note_why), exchange},
 		{SASL_CB_PROXY_POLICY, CALLBACK(may_act_for), exchange},
+		{SASL_CB_CANON_USER, CALLBACK(note_principal), exchange},
 		{SASL_CB_USER, CALLBACK(get_name), exchange},
 		{SASL_CB_AUTHNAME, CALLBACK(get_name), exchange},
 		{SASL_CB_PASS, CALLBACK(get_secret), exchange},
@@ -362,14 +388,11 @@ static int connect_step(struct exchange *exchange, struct bytes token, const cha
 static void note_peer(struct exchange *exchange)
 {
 	const void *name = NULL;
-	int result = sasl_getprop(exchange->conn, SASL_AUTHUSER, &name);
 
-	ASSERT(result == SASL_OK && name);
-	if (exchange->login->is_kerberos && !strchr(name, '@'))
-		exchange->peer = mem_printf("%s@%s", (const char *)name,
-					    login_default_realm(exchange->login));
-	else
-		exchange->peer = mem_strdup(name);
+	if (exchange->login->is_kerberos)
+		return; /* see note_principal */
+	ASSERT(sasl_getprop(exchange->conn, SASL_AUTHUSER, &name) == SASL_OK && name);
+	exchange->peer = mem_strdup(name);
 }
 
 enum exchange_outcome exchange_step(struct exchange *exchange, struct bytes token,
