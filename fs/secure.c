@@ -10,6 +10,11 @@ static void on_renewed(const char *error, void *data)
 		log_info("session", "certificates have changed, and count from now on");
 }
 
+static void on_warning(const char *sentence, void *data)
+{
+	log_warn("session", "%s", sentence);
+}
+
 static int open_tls(struct secure *secure, const struct fs_options *options,
 		    struct error *ret_error)
 {
@@ -20,6 +25,7 @@ static int open_tls(struct secure *secure, const struct fs_options *options,
 		.checks_server_host = true,
 		.renews = true,
 		.on_renewed = on_renewed,
+		.on_warning = on_warning,
 	};
 
 	if (!options->tls)
@@ -28,6 +34,7 @@ static int open_tls(struct secure *secure, const struct fs_options *options,
 		return FS_EXIT_CONFIG;
 	tls.checks_server_host = false;
 	tls.on_renewed = NULL;
+	tls.on_warning = NULL;
 	if (tls_context_new(&tls, &secure->word, ret_error) < 0)
 		return FS_EXIT_CONFIG;
 	return FS_EXIT_OK;

@@ -22,7 +22,7 @@ make_authority () {
 		certificate = $TEST_WORK/tls/ca.pem
 		private_key = $TEST_WORK/tls/ca.key
 		default_md = sha256
-		default_days = 7
+		default_days = 20
 		default_crl_days = 7
 		unique_subject = no
 		copy_extensions = copy

@@ -29,6 +29,7 @@ LONG_SH_TESTS = \
 	%D%/t2002-same-answers.sh \
 	%D%/t4020-snapshot-killed.sh \
 	%D%/t2080-tls.sh \
+	%D%/t2081-trust.sh \
 	%D%/t2060-sasl.sh \
 	%D%/t2040-backup.sh \
 	%D%/t4050-config.sh \

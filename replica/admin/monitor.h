@@ -31,6 +31,14 @@ struct monitor_process {
 	int64_t started_wall_ms;
 };
 
+/* When the certificate of a kind of port, or one of its issuers, expires. */
+struct monitor_certificate {
+	const char *port;
+	int64_t expiry_s; /* Unix time; 0: the port has no TLS */
+};
+
+enum { MONITOR_CERTIFICATE_COUNT = 3 };
+
 struct monitor {
 	const char *version;
 	const char *mode; /* NULL: it serves nobody, and all but the counts is empty */
@@ -48,6 +56,7 @@ struct monitor {
 	msec_t uptime_ms;
 	msec_t role_ms; /* how long it has had its role */
 	const struct metrics *metrics;
+	struct monitor_certificate certificates[MONITOR_CERTIFICATE_COUNT];
 	struct monitor_process process;
 	bool hides_process; /* from Prometheus (metricsProvider.exportJvmInfo) */
 };

@@ -105,6 +105,22 @@ static void write_summary(void *data, const struct monitor_summary *summary)
 	write_part(text, summary, "sum", summary->summary->sum);
 }
 
+static void write_certificates(const struct monitor *monitor, const struct output *output)
+{
+	static const char name[] = "zkfs_certificate_expiry_timestamp_seconds";
+	bool has_begun = false;
+
+	for (size_t i = 0; i < MONITOR_CERTIFICATE_COUNT; i++) {
+		const struct monitor_certificate *certificate = &monitor->certificates[i];
+
+		if (certificate->expiry_s == 0 || !(has_begun || begin(output, name, "gauge")))
+			continue;
+		has_begun = true;
+		buf_printf(output->text, "%s{port=\"%s\",} %lld.0\n", name, certificate->port,
+			   (long long)certificate->expiry_s);
+	}
+}
+
 /* What Prometheus' own libraries tell of every process (exportJvmInfo). */
 static void write_process(const struct monitor_process *process, const struct output *output)
 {
@@ -133,6 +149,7 @@ void prometheus_write(const struct monitor *monitor, const struct admin_request 
 	struct output output = {.request = request, .text = text};
 
 	monitor_visit(monitor, &visitor, &output);
+	write_certificates(monitor, &output);
 	if (!monitor->hides_process)
 		write_process(&monitor->process, &output);
 }

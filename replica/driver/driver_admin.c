@@ -187,10 +187,12 @@ static char *read_file_text(const struct config *config)
 	return copy;
 }
 
-static int open_tls(struct loop *loop, const void *data, struct tls_context **ret_context,
+static int open_tls(struct loop *loop, void *data, struct tls_context **ret_context,
 		    struct error *ret_error)
 {
-	return tls_setup_open_admin(data, loop, ret_context, ret_error);
+	struct driver *driver = data;
+
+	return tls_setup_open_admin(&driver->tls, driver->config, loop, ret_context, ret_error);
 }
 
 static struct admin_rules rules_of(const struct config *config)
@@ -215,7 +217,7 @@ static struct http *open_port(struct driver *driver, const char *what, const cha
 		.idle_timeout_ms = config->idle_timeout_ms,
 		.rules = rules_of(driver->config),
 		.open_tls = has_tls ? open_tls : NULL,
-		.tls_data = driver->config,
+		.tls_data = driver,
 		.takes_plain = !config->needs_tls,
 	};
 	struct http *http = NULL;

@@ -10,7 +10,9 @@
 struct tls_setup {
 	struct tls_context *clients; /* NULL: no port for them has TLS */
 	struct tls_context *quorum;  /* NULL: nor have those of servers */
-	const char **hosts;          /* of the ensemble's servers, NULL behind the last */
+	struct tls_context
+		*http;      /* NULL: none; another thread uses it, so ask only for its expiry */
+	const char **hosts; /* of the ensemble's servers, NULL behind the last */
 };
 
 /*
@@ -21,9 +23,10 @@ int tls_setup_open(struct tls_setup *setup, const struct config *config, struct 
 		   struct error *ret_error);
 /*
  * For the AdminServer's port, by the keys of ssl.quorum.*, as in Apache's server. The certificates
- * that are there when a visitor comes count. As above, with one owner.
+ * that are there when a visitor comes count. As above. Call it once, before the thread of that loop
+ * starts; the caller frees its reference.
  */
-int tls_setup_open_admin(const struct config *config, struct loop *loop,
+int tls_setup_open_admin(struct tls_setup *setup, const struct config *config, struct loop *loop,
 			 struct tls_context **ret_context, struct error *ret_error);
 /* The ensemble's members are others now; they must outlive it, or the next ones. */
 void tls_setup_set_servers(struct tls_setup *setup, const struct quorum_server *servers,

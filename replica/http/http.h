@@ -77,9 +77,9 @@ struct http_options {
 	 * NULL: there is no TLS. Otherwise how it goes; 0, or a negative errno with a sentence. The
 	 * loop is that of the thread which uses it.
 	 */
-	int (*open_tls)(struct loop *loop, const void *data, struct tls_context **ret_context,
+	int (*open_tls)(struct loop *loop, void *data, struct tls_context **ret_context,
 			struct error *ret_error);
-	const void *tls_data;
+	void *tls_data;
 	bool takes_plain; /* who comes without is served, too */
 };
 

@@ -101,7 +101,7 @@ static bool ask_secured(const struct config *config, int fd, struct buf *answer)
 	const struct tls_file own = {.name = config->client_tls.key_store,
 				     .password = config->client_tls.key_password,
 				     .password_file = config->client_tls.key_password_file};
-	const struct tls_options options = {.key_store = own, .trust_store = own};
+	const struct tls_options options = {.key_store = own, .trusts_own_chain = true};
 	struct tls_context *context;
 	struct error why;
 	struct tls *tls;

@@ -5,12 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
 #include "src/base/buf.h"
 #include "src/base/mem.h"
 #include "src/base/properties.h"
 #include "src/sasl/principal.h"
-#include "src/tls/credentials.h"
+#include "src/tls/revocation.h"
 
 enum { TIMEOUT_DEFAULT_MS = 30000, FRAME_SIZE_MIN = 1024 };
 
@@ -73,13 +74,18 @@ static int read_file(struct properties *properties, const char *name, struct err
 /* Nobody else is served here, so who is asked about a certificate is waited for. */
 static void fetch_now(struct tls_context *context, const char *url, void *data)
 {
-	tls_context_take_list(context, url, credentials_fetch_crl(url));
+	tls_context_take_list(context, url, revocation_load(url));
 }
 
 static void ask_now(struct tls_context *context, struct question *question, void *data)
 {
 	question_take(question);
 	(void)tls_context_answer(context, question); /* without an answer lists count */
+}
+
+static void print_warning(const char *sentence, void *data)
+{
+	fprintf(stderr, "zkcli: warning: %s\n", sentence);
 }
 
 static int open_tls(struct settings *settings, struct error *ret_error)
@@ -103,11 +109,17 @@ static int open_tls(struct settings *settings, struct error *ret_error)
 		.asks_responders = asks,
 		.fetch = fetch_now,
 		.ask = ask_now,
+		.on_warning = print_warning,
 	};
 
 	if (!is_true(settings, "zookeeper.client.secure", false))
 		return 0;
-	return tls_context_new(&options, &settings->tls, ret_error) < 0 ? SETTINGS_INVALID : 0;
+	if (tls_context_new(&options, &settings->tls, ret_error) < 0)
+		return SETTINGS_INVALID;
+	/* Scripts may compare what zkcli prints. */
+	if (isatty(STDERR_FILENO))
+		tls_context_check_expiry(settings->tls);
+	return 0;
 }
 
 /* Of zookeeper.server.principal, or of each server's own host. -EINVAL: it is none. */

@@ -3,26 +3,19 @@
 #include <errno.h>
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
+#include <stdatomic.h>
 #include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
 
 #include "src/base/assert.h"
-#include "src/base/buf.h"
 #include "src/base/mem.h"
 #include "src/tls/credentials.h"
+#include "src/tls/expiry.h"
 #include "src/tls/pipe.h"
 #include "src/tls/revocation.h"
+#include "src/tls/stamp.h"
+#include "src/tls/suites.h"
 
-enum { FILES_MAX = 5, CIPHERS_SIZE_MAX = 64 << 10 };
-
-/* What tells that a file is another now. */
-struct stamp {
-	dev_t device;
-	ino_t inode;
-	off_t size;
-	struct timespec changed;
-};
+enum { FILES_MAX = 5, EXPIRY_REMINDER_S = 24 * 3600 };
 
 struct tls_context {
 	struct tls_options options;
@@ -32,106 +25,17 @@ struct tls_context {
 	struct revocation *revocation;
 	struct responders *responders;  /* NULL: they are not asked */
 	struct stamp stamps[FILES_MAX]; /* as they were read last, or tried */
+	X509 *first_to_expire;          /* NULL: there is no key store */
+	_Atomic int64_t expiry_s;       /* of that certificate, for other threads */
+	time_t reminded_s;              /* of its expiry; 0: never */
 };
 
-/* ---- protocols and ciphers ---- */
-
-/* The next of words between commas, without blanks; NULL at the end. */
-static char *next_word(char **rest)
+/* Takes the sentence over. */
+static void warn(const struct tls_context *context, char *sentence)
 {
-	char *word;
-
-	do {
-		word = strsep(rest, ",");
-		if (word) {
-			word += strspn(word, " \t");
-			word[strcspn(word, " \t")] = '\0';
-		}
-	} while (word && !*word);
-	return word;
-}
-
-static int version_of(const char *protocol)
-{
-	if (strcmp(protocol, "TLSv1.3") == 0)
-		return TLS1_3_VERSION;
-	return strcmp(protocol, "TLSv1.2") == 0 ? TLS1_2_VERSION : 0;
-}
-
-/* Older protocols are passed over, as Java passes over those that it has switched off. */
-static int set_protocols(SSL_CTX *ssl, const char *protocols, struct error *ret_error)
-{
-	char *text = mem_strdup(protocols ? protocols : "TLSv1.2,TLSv1.3");
-	char *rest = text;
-	int lowest = 0, highest = 0;
-	char *word;
-
-	while ((word = next_word(&rest))) {
-		int version = version_of(word);
-
-		if (version && (!lowest || version < lowest))
-			lowest = version;
-		if (version > highest)
-			highest = version;
-	}
-	free(text);
-	if (!lowest)
-		return error_set(ret_error, -EINVAL, "'%s' has neither TLSv1.2 nor TLSv1.3",
-				 protocols);
-	/* These fail for versions that OpenSSL was built without. */
-	if (!SSL_CTX_set_min_proto_version(ssl, lowest) ||
-	    !SSL_CTX_set_max_proto_version(ssl, highest))
-		return error_set(ret_error, -EINVAL, "OpenSSL lacks this version of TLS");
-	return 0;
-}
-
-static void append_suite(struct buf *suites, const char *name)
-{
-	if (suites->size > 0)
-		buf_append_text(suites, ":");
-	buf_append_text(suites, name);
-}
-
-/* OpenSSL has two lists, and names of its own in the older. A protocol without suites can't be
- * spoken. */
-static bool use_suites(SSL_CTX *ssl, struct buf *older, struct buf *newer)
-{
-	buf_append(older, "", 1);
-	buf_append(newer, "", 1);
-	if (older->error || newer->error)
-		return false;
-	if (older->size == 1 && !SSL_CTX_set_min_proto_version(ssl, TLS1_3_VERSION))
-		return false;
-	if (newer->size == 1 && !SSL_CTX_set_max_proto_version(ssl, TLS1_2_VERSION))
-		return false;
-	return (older->size == 1 || SSL_CTX_set_cipher_list(ssl, (const char *)older->data)) &&
-	       (newer->size == 1 || SSL_CTX_set_ciphersuites(ssl, (const char *)newer->data));
-}
-
-/* What OpenSSL lacks is left out: lists made for Java name suites that hardly anybody has. */
-static int set_suites(SSL_CTX *ssl, const char *names, struct error *ret_error)
-{
-	char *text = mem_strdup(names);
-	char *rest = text;
-	struct buf older, newer;
-	bool is_good;
-	char *word;
-
-	buf_init(&older, CIPHERS_SIZE_MAX);
-	buf_init(&newer, CIPHERS_SIZE_MAX);
-	while ((word = next_word(&rest))) {
-		const char *name = OPENSSL_cipher_name(word);
-
-		if (strcmp(name, "(NONE)") != 0)
-			append_suite(strcmp(name, word) == 0 ? &newer : &older, name);
-	}
-	is_good = older.size + newer.size > 0 && use_suites(ssl, &older, &newer);
-	buf_release(&older);
-	buf_release(&newer);
-	free(text);
-	if (is_good)
-		return 0;
-	return error_set(ret_error, -EINVAL, "'%s' has no cipher suite that can be used", names);
+	if (context->options.on_warning)
+		context->options.on_warning(sentence, context->options.data);
+	free(sentence);
 }
 
 /* ---- keys and certificates ---- */
@@ -174,50 +78,62 @@ static int use_identity(SSL_CTX *ssl, const char *file, const struct credentials
 	return 0;
 }
 
-static int load_identity(SSL_CTX *ssl, const struct tls_options *options, struct error *ret_error)
+static int load_identity(SSL_CTX *ssl, const struct tls_options *options,
+			 struct credentials *ret_store, struct error *ret_error)
 {
 	const struct tls_file key_file = {.name = options->key_file,
 					  .password = options->key_store.password,
 					  .password_file = options->key_store.password_file};
-	struct credentials store = {0}, separate = {0};
+	struct credentials separate = {0};
 	int error;
 
 	if (!options->key_store.name)
 		return 0;
-	error = read_store(&options->key_store, &store, ret_error);
+	error = read_store(&options->key_store, ret_store, ret_error);
 	if (error == 0 && options->key_file)
 		error = read_store(&key_file, &separate, ret_error);
 	if (error == 0)
-		error = use_identity(ssl, options->key_store.name, &store,
-				     options->key_file ? separate.key : store.key, ret_error);
-	credentials_release(&store);
+		error = use_identity(ssl, options->key_store.name, ret_store,
+				     options->key_file ? separate.key : ret_store->key, ret_error);
 	credentials_release(&separate);
 	return error;
 }
 
-static int load_trust(SSL_CTX *ssl, const struct tls_options *options, struct error *ret_error)
+static void trust(SSL_CTX *ssl, const STACK_OF(X509) * certificates,
+		  const STACK_OF(X509_CRL) * lists)
 {
-	X509_STORE *trusted = SSL_CTX_get_cert_store(ssl);
-	struct credentials store = {0};
-	int count, error;
+	X509_STORE *store = SSL_CTX_get_cert_store(ssl);
 
-	if (!options->trust_store.name) {
-		(void)SSL_CTX_set_default_verify_paths(ssl); /* without any nobody is trusted */
+	/* Both fail for want of memory only. */
+	for (int i = 0; i < sk_X509_num(certificates); i++)
+		(void)X509_STORE_add_cert(store, sk_X509_value(certificates, i));
+	for (int i = 0; i < sk_X509_CRL_num(lists); i++)
+		(void)X509_STORE_add_crl(store, sk_X509_CRL_value(lists, i));
+}
+
+static int load_trust(SSL_CTX *ssl, const struct tls_options *options,
+		      struct credentials *ret_store, struct error *ret_error)
+{
+	const char *file = options->trust_store.name;
+	int error;
+
+	if (!file) {
+		if (!options->trusts_own_chain)
+			(void)SSL_CTX_set_default_verify_paths(ssl); /* or nobody is trusted */
 		return 0;
 	}
-	error = read_store(&options->trust_store, &store, ret_error);
+	error = read_store(&options->trust_store, ret_store, ret_error);
 	if (error < 0)
 		return error;
-	count = sk_X509_num(store.certificates);
-	/* Both fail for want of memory only. */
-	for (int i = 0; i < count; i++)
-		(void)X509_STORE_add_cert(trusted, sk_X509_value(store.certificates, i));
-	for (int i = 0; i < sk_X509_CRL_num(store.revoked); i++)
-		(void)X509_STORE_add_crl(trusted, sk_X509_CRL_value(store.revoked, i));
-	credentials_release(&store);
-	if (count == 0)
-		return error_set(ret_error, -EINVAL, "%s has no certificate",
-				 options->trust_store.name);
+	if (sk_X509_num(ret_store->certificates) == 0)
+		return error_set(ret_error, -EINVAL, "%s has no certificate", file);
+	if (sk_X509_num(ret_store->trusted) == 0)
+		return error_set(ret_error, -EINVAL,
+				 "trust store %s has no trusted entry, and the chain of a private "
+				 "key is not trusted; add the CA: keytool -importcert -alias ca "
+				 "-file CA.pem -keystore %s",
+				 file, file);
+	trust(ssl, ret_store->trusted, ret_store->revoked);
 	return 0;
 }
 
@@ -297,11 +213,9 @@ static int judge(int is_good, X509_STORE_CTX *verification)
 
 /* ---- the whole ---- */
 
-static int load(const struct tls_context *context, SSL_CTX **ret_ssl, struct error *ret_error)
+static SSL_CTX *new_ssl(void)
 {
-	const struct tls_options *options = &context->options;
 	SSL_CTX *ssl = SSL_CTX_new(TLS_method());
-	int error;
 
 	ASSERT(ssl); /* fails for want of memory only */
 	SSL_CTX_set_options(ssl,
@@ -311,42 +225,80 @@ static int load(const struct tls_context *context, SSL_CTX **ret_ssl, struct err
 	(void)SSL_CTX_set_mode(ssl, SSL_MODE_RELEASE_BUFFERS);         /* all modes */
 	(void)X509_STORE_set_flags(SSL_CTX_get_cert_store(ssl), X509_V_FLAG_PARTIAL_CHAIN);
 	X509_STORE_set_verify_cb(SSL_CTX_get_cert_store(ssl), judge);
-	error = set_protocols(ssl, options->protocols, ret_error);
-	if (error == 0 && options->cipher_suites)
-		error = set_suites(ssl, options->cipher_suites, ret_error);
+	return ssl;
+}
+
+static void note_expiry(struct tls_context *context, const struct credentials *keys,
+			const struct credentials *anchors)
+{
+	STACK_OF(X509) * others;
+
+	if (!keys->certificates)
+		return;
+	others = sk_X509_dup(keys->certificates);
+	for (int i = 0; i < sk_X509_num(anchors->trusted); i++)
+		ASSERT(sk_X509_push(others, sk_X509_value(anchors->trusted, i)));
+	X509_free(context->first_to_expire);
+	context->first_to_expire = expiry_find_first(sk_X509_value(others, 0), others);
+	(void)X509_up_ref(context->first_to_expire); /* always 1 */
+	context->expiry_s = expiry_seconds(X509_get0_notAfter(context->first_to_expire));
+	context->reminded_s = 0;
+	sk_X509_free(others);
+}
+
+void tls_context_check_expiry(struct tls_context *context)
+{
+	time_t now_s = time(NULL);
+	char *sentence;
+
+	if (!context->first_to_expire || now_s - context->reminded_s < EXPIRY_REMINDER_S)
+		return;
+	sentence = expiry_warning(context->first_to_expire, context->options.key_store.name, now_s);
+	if (!sentence)
+		return;
+	context->reminded_s = now_s;
+	warn(context, sentence);
+}
+
+/* Reads the files. After a failure the context is as it was. */
+static int load(struct tls_context *context, struct error *ret_error)
+{
+	const struct tls_options *options = &context->options;
+	struct credentials keys = {0}, anchors = {0};
+	SSL_CTX *ssl = new_ssl();
+	int error = suites_set(ssl, options->protocols, options->cipher_suites, ret_error);
+
 	if (error == 0)
-		error = load_identity(ssl, options, ret_error);
+		error = load_identity(ssl, options, &keys, ret_error);
+	if (error == 0 && options->is_server && options->key_store.name)
+		error = suites_try_server(ssl, ret_error);
 	if (error == 0)
-		error = load_trust(ssl, options, ret_error);
-	if (error == 0 && options->checks_revocation)
-		revocation_check_with(context->revocation, SSL_CTX_get_cert_store(ssl));
+		error = load_trust(ssl, options, &anchors, ret_error);
 	if (error < 0)
-		SSL_CTX_free(ssl);
-	else
-		*ret_ssl = ssl;
+		goto out;
+	if (options->trusts_own_chain)
+		trust(ssl, keys.certificates, NULL);
+	if (options->checks_revocation)
+		revocation_check_with(context->revocation, SSL_CTX_get_cert_store(ssl));
+	if (anchors.trusts_key_chain)
+		warn(context,
+		     mem_printf("trust store %s has a private key and no trusted entry, so "
+				"every certificate in it is trusted, unlike in Java; use a "
+				"separate file with only the CA",
+				options->trust_store.name));
+	note_expiry(context, &keys, &anchors);
+	SSL_CTX_free(context->ssl); /* its sessions have it for as long as they last */
+	context->ssl = ssl;
+	ssl = NULL;
+out:
+	credentials_release(&anchors);
+	credentials_release(&keys);
+	SSL_CTX_free(ssl);
+	ERR_clear_error();
 	return error;
 }
 
 /* ---- renewal ---- */
-
-/* All zero for a file that is not there. */
-static struct stamp stamp_of(const char *file)
-{
-	struct stat status;
-
-	if (stat(file, &status) < 0)
-		return (struct stamp){0};
-	return (struct stamp){.device = status.st_dev,
-			      .inode = status.st_ino,
-			      .size = status.st_size,
-			      .changed = status.st_mtim};
-}
-
-static bool is_same(const struct stamp *a, const struct stamp *b)
-{
-	return a->device == b->device && a->inode == b->inode && a->size == b->size &&
-	       a->changed.tv_sec == b->changed.tv_sec && a->changed.tv_nsec == b->changed.tv_nsec;
-}
 
 /* True: one of the files is another than when they were looked at last. */
 static bool look_at_files(struct tls_context *context)
@@ -357,27 +309,18 @@ static bool look_at_files(struct tls_context *context)
 		options->trust_store.name, options->trust_store.password_file};
 	bool has_changed = false;
 
-	for (size_t i = 0; i < FILES_MAX; i++) {
-		struct stamp stamp = files[i] ? stamp_of(files[i]) : (struct stamp){0};
-
-		if (!is_same(&stamp, &context->stamps[i]))
+	for (size_t i = 0; i < FILES_MAX; i++)
+		if (files[i] && stamp_update(&context->stamps[i], files[i]))
 			has_changed = true;
-		context->stamps[i] = stamp;
-	}
 	return has_changed;
 }
 
 /* Certificate and key may be replaced one after the other: until both fit, the old ones count. */
 static void renew(struct tls_context *context)
 {
-	SSL_CTX *ssl;
 	struct error why;
-	int error = load(context, &ssl, &why);
+	int error = load(context, &why);
 
-	if (error == 0) {
-		SSL_CTX_free(context->ssl); /* its sessions have it for as long as they last */
-		context->ssl = ssl;
-	}
 	if (context->options.on_renewed)
 		context->options.on_renewed(error ? why.text : NULL, context->options.data);
 }
@@ -387,6 +330,20 @@ SSL_CTX *tls_context_newest(struct tls_context *context)
 	if (context->options.renews && look_at_files(context))
 		renew(context);
 	return context->ssl;
+}
+
+int64_t tls_context_expiry_s(const struct tls_context *context)
+{
+	return context ? context->expiry_s : 0;
+}
+
+void tls_context_refresh(struct tls_context *context, time_t now_s)
+{
+	(void)tls_context_newest(context); /* it reads the changed files */
+	tls_context_check_expiry(context);
+	revocation_refresh(context->revocation, now_s);
+	if (context->responders)
+		responders_refresh(context->responders, now_s);
 }
 
 const BIO_METHOD *tls_context_pipe_method(const struct tls_context *context)
@@ -415,6 +372,13 @@ static void ask(struct question *question, void *data)
 	context->options.ask(context, question, context->options.data);
 }
 
+static void warn_of_age(const char *url, time_t age_s, void *data)
+{
+	warn(data, mem_printf("the revocation data from %s is out of date (fetched %lld s ago); it "
+			      "is used until it expires, so a revoked certificate may be accepted",
+			      url, (long long)age_s));
+}
+
 bool tls_context_answer(struct tls_context *context, struct question *question)
 {
 	return responders_take(context->responders, question);
@@ -436,10 +400,11 @@ int tls_context_new(const struct tls_options *options, struct tls_context **ret_
 	context->options = *options;
 	(void)look_at_files(
 		context); /* before they are read: what changes meanwhile is seen later */
-	context->responders = options->asks_responders ? responders_new(ask, context) : NULL;
-	context->revocation =
-		revocation_new(options->fetch ? fetch : NULL, context->responders, context);
-	error = load(context, &context->ssl, ret_error);
+	context->responders =
+		options->asks_responders ? responders_new(ask, warn_of_age, context) : NULL;
+	context->revocation = revocation_new(options->fetch ? fetch : NULL, warn_of_age,
+					     context->responders, context);
+	error = load(context, ret_error);
 	if (error < 0) {
 		revocation_free(context->revocation);
 		responders_free(context->responders);
@@ -468,6 +433,7 @@ void tls_context_free(struct tls_context *context)
 	if (!context || --context->uses > 0)
 		return;
 	SSL_CTX_free(context->ssl);
+	X509_free(context->first_to_expire);
 	revocation_free(context->revocation);
 	responders_free(context->responders);
 	BIO_meth_free(context->pipe_method);

@@ -3,6 +3,8 @@
 
 #include <openssl/ssl.h>
 #include <stdbool.h>
+#include <stdint.h>
+#include <time.h>
 
 #include "src/base/error.h"
 #include "src/tls/responders.h"
@@ -38,9 +40,11 @@ struct tls_options {
 	const char
 		*key_file; /* PEM, where the key is in another file than its certificate; or NULL */
 	struct tls_file trust_store; /* none: the system's authorities */
-	const char *protocols;       /* "TLSv1.2,TLSv1.3"; NULL: both */
-	const char *cipher_suites;   /* by the names of RFCs, "TLS_AES_128_GCM_SHA256,..."; NULL:
-					OpenSSL's choice */
+	bool trusts_own_chain;     /* all certificates of the key store, in place of the system's */
+	bool is_server;            /* options with which no client could connect are refused */
+	const char *protocols;     /* "TLSv1.2,TLSv1.3"; NULL: both */
+	const char *cipher_suites; /* by the names of RFCs, "TLS_AES_128_GCM_SHA256,..."; NULL:
+				      OpenSSL's choice */
 	enum tls_client_certificate client_certificate; /* what a server asks for */
 	bool checks_server_host; /* a client: is the certificate for the host that was dialed? */
 	bool checks_client_host; /* a server: is it for where the client is, or one of `hosts`? */
@@ -64,6 +68,8 @@ struct tls_options {
 	void (*ask)(struct tls_context *context, struct question *question, void *data);
 	/* Changed files were read; error NULL: and count from now on. Or NULL. */
 	void (*on_renewed)(const char *error, void *data);
+	/* A certificate expires soon, or revocation data is old. Or NULL. */
+	void (*on_warning)(const char *sentence, void *data);
 	/* The last owner has freed the context, and data is not used any more. Or NULL. */
 	void (*on_freed)(void *data);
 	void *data;
@@ -77,6 +83,21 @@ void tls_context_free(struct tls_context *context);
 
 /* One more owner; tls_context_free for each. */
 struct tls_context *tls_context_ref(struct tls_context *context);
+
+/*
+ * When the own certificate or one of its issuers expires, in Unix time; 0 for NULL, and without a
+ * key store. Any thread may ask.
+ */
+int64_t tls_context_expiry_s(const struct tls_context *context);
+
+/* Calls on_warning, at most once a day, if that time is near (expiry.h). */
+void tls_context_check_expiry(struct tls_context *context);
+
+/*
+ * For a timer: reads changed files, checks the expiry, and renews revocation data before a
+ * connection needs it.
+ */
+void tls_context_refresh(struct tls_context *context, time_t now_s);
 
 /* Others instead of options.hosts, from the next handshake on. */
 void tls_context_set_hosts(struct tls_context *context, const char *const *hosts);

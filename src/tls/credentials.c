@@ -5,17 +5,17 @@
 #include <openssl/err.h>
 #include <openssl/http.h>
 #include <openssl/pem.h>
-#include <openssl/pkcs12.h>
-#include <openssl/provider.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "src/base/assert.h"
 #include "src/base/buf.h"
 #include "src/base/endian.h"
 #include "src/base/mem.h"
 #include "src/tls/jks.h"
+#include "src/tls/pkcs12.h"
 
 enum {
 	READ_SIZE = 64 << 10,
@@ -109,7 +109,7 @@ static bool read_pem_certificates(struct credentials *credentials, BIO *bio)
 	X509 *certificate;
 
 	while ((certificate = PEM_read_bio_X509(bio, NULL, NULL, NULL)))
-		sk_X509_push(credentials->certificates, certificate);
+		credentials_add(credentials, certificate, true);
 	return is_at_end();
 }
 
@@ -141,45 +141,6 @@ static int read_pem(struct credentials *credentials, const struct buf *content,
 	return is_good ? 0 : error_set(ret_error, -EINVAL, "%s", fault);
 }
 
-/* ---- PKCS12 ---- */
-
-static bool parse_pkcs12(struct credentials *credentials, PKCS12 *archive, const char *password)
-{
-	STACK_OF(X509) *others = NULL;
-	X509 *own = NULL;
-
-	if (!PKCS12_parse(archive, password ? password : "", &credentials->key, &own, &others))
-		return false;
-	if (own)
-		sk_X509_push(credentials->certificates, own);
-	while (sk_X509_num(others) > 0)
-		sk_X509_push(credentials->certificates, sk_X509_shift(others));
-	sk_X509_free(others);
-	return true;
-}
-
-/*
- * Java 8 and older versions of OpenSSL encrypt certificates in a way (RC2) that OpenSSL 3 has in a
- * module of its own, which is loaded when there is such a file.
- */
-static int read_pkcs12(struct credentials *credentials, const struct buf *content,
-		       const char *password, struct error *ret_error)
-{
-	const uint8_t *data = content->data;
-	PKCS12 *archive = d2i_PKCS12(NULL, &data, (long)content->size);
-	bool is_good;
-
-	if (!archive)
-		return error_set(ret_error, -EINVAL, "is neither PEM nor PKCS12");
-	is_good = parse_pkcs12(credentials, archive, password);
-	if (!is_good && ERR_GET_REASON(ERR_peek_last_error()) != PKCS12_R_MAC_VERIFY_FAILURE &&
-	    OSSL_PROVIDER_try_load(NULL, "legacy", 1))
-		is_good = parse_pkcs12(credentials, archive, password);
-	PKCS12_free(archive);
-	return is_good ? 0
-		       : error_set(ret_error, -EINVAL, "is damaged, or its password is another");
-}
-
 /* ---- any ---- */
 
 static bool is_jceks(const struct buf *content)
@@ -203,14 +164,12 @@ static int parse(struct credentials *credentials, const char *file, const struct
 
 	if (is_jceks(content))
 		return refuse_jceks(file, ret_error);
-	credentials->certificates = sk_X509_new_null();
-	credentials->revoked = sk_X509_CRL_new_null();
+	credentials_init(credentials);
 	ERR_clear_error();
 	if (jks_is_one(buf_bytes(content)))
-		error = jks_read(buf_bytes(content), password, &credentials->key,
-				 credentials->certificates, ret_error);
+		error = jks_read(buf_bytes(content), password, credentials, ret_error);
 	else if (content->size > 0 && content->data[0] == DER_SEQUENCE)
-		error = read_pkcs12(credentials, content, password, ret_error);
+		error = pkcs12_read(buf_bytes(content), password, credentials, ret_error);
 	else
 		error = read_pem(credentials, content, password, ret_error);
 	ERR_clear_error();
@@ -236,8 +195,29 @@ int credentials_read(struct credentials *ret_credentials, const char *file, cons
 	return error;
 }
 
+void credentials_init(struct credentials *credentials)
+{
+	*credentials = (struct credentials){.certificates = sk_X509_new_null(),
+					    .trusted = sk_X509_new_null(),
+					    .revoked = sk_X509_CRL_new_null()};
+}
+
+void credentials_add(struct credentials *credentials, X509 *certificate, bool is_trusted)
+{
+	ASSERT(sk_X509_push(credentials->certificates, certificate));
+	if (is_trusted)
+		ASSERT(sk_X509_push(credentials->trusted, certificate));
+}
+
+void credentials_trust_all(struct credentials *credentials)
+{
+	sk_X509_free(credentials->trusted);
+	credentials->trusted = sk_X509_dup(credentials->certificates);
+}
+
 void credentials_release(struct credentials *credentials)
 {
+	sk_X509_free(credentials->trusted);
 	EVP_PKEY_free(credentials->key);
 	sk_X509_pop_free(credentials->certificates, X509_free);
 	sk_X509_CRL_pop_free(credentials->revoked, X509_CRL_free);

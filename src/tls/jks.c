@@ -178,13 +178,14 @@ struct store {
 	struct reader reader;
 	uint32_t version;
 	const struct password *password; /* NULL: there is none, and no key is opened */
-	EVP_PKEY *key;
-	STACK_OF(X509) * certificates;
+	struct credentials *credentials;
 	int first_count;    /* of the certificates: those of the key, which come first */
 	bool is_key_locked; /* the password did not open it */
 };
 
-static bool take_certificate(struct store *store, bool is_first)
+enum role { OF_FIRST_KEY, OF_OTHER_KEY, TRUSTED };
+
+static bool take_certificate(struct store *store, enum role role)
 {
 	struct bytes blob;
 	const uint8_t *at;
@@ -193,16 +194,18 @@ static bool take_certificate(struct store *store, bool is_first)
 	if (store->version > 1)
 		skip_text(&store->reader);
 	blob = take_blob(&store->reader);
-	if (store->reader.has_failed || sk_X509_num(store->certificates) >= CERTIFICATES_MAX)
+	if (store->reader.has_failed ||
+	    sk_X509_num(store->credentials->certificates) >= CERTIFICATES_MAX)
 		return false;
 	at = blob.data;
 	certificate = d2i_X509(NULL, &at, (long)bytes_size(blob));
 	if (!certificate)
 		return false;
-	if (is_first)
-		ASSERT(sk_X509_insert(store->certificates, certificate, store->first_count++));
+	if (role == OF_FIRST_KEY)
+		ASSERT(sk_X509_insert(store->credentials->certificates, certificate,
+				      store->first_count++));
 	else
-		ASSERT(sk_X509_push(store->certificates, certificate));
+		credentials_add(store->credentials, certificate, role == TRUSTED);
 	return true;
 }
 
@@ -210,18 +213,18 @@ static bool take_key(struct store *store)
 {
 	struct bytes blob = take_blob(&store->reader);
 	uint32_t count = take_number(&store->reader);
-	bool is_first = store->password && !store->key;
+	bool is_first = store->password && !store->credentials->key;
 
 	if (store->reader.has_failed)
 		return false;
 	if (is_first) {
-		store->key = open_key(blob, store->password);
-		store->is_key_locked = !store->key;
-		if (!store->key)
+		store->credentials->key = open_key(blob, store->password);
+		store->is_key_locked = !store->credentials->key;
+		if (!store->credentials->key)
 			return false;
 	}
 	for (uint32_t i = 0; i < count; i++)
-		if (!take_certificate(store, is_first))
+		if (!take_certificate(store, is_first ? OF_FIRST_KEY : OF_OTHER_KEY))
 			return false;
 	return true;
 }
@@ -234,7 +237,7 @@ static bool take_entry(struct store *store)
 	(void)take(&store->reader, 8); /* when it came */
 	if (tag == TAG_KEY)
 		return take_key(store);
-	return tag == TAG_TRUSTED && take_certificate(store, false);
+	return tag == TAG_TRUSTED && take_certificate(store, TRUSTED);
 }
 
 static bool take_entries(struct store *store)
@@ -259,10 +262,10 @@ bool jks_is_one(struct bytes content)
 	return bytes_size(content) >= MAGIC_SIZE && endian_get_u32(content.data) == magic;
 }
 
-int jks_read(struct bytes content, const char *password, EVP_PKEY **ret_key,
-	     STACK_OF(X509) * certificates, struct error *ret_error)
+int jks_read(struct bytes content, const char *password, struct credentials *credentials,
+	     struct error *ret_error)
 {
-	struct store store = {.certificates = certificates};
+	struct store store = {.credentials = credentials};
 	struct password characters = {0};
 	bool is_good;
 
@@ -272,7 +275,7 @@ int jks_read(struct bytes content, const char *password, EVP_PKEY **ret_key,
 		if (!password_init(&characters, password) || !is_whole(content, &characters)) {
 			password_release(&characters);
 			return error_set(ret_error, -EINVAL,
-					 "is damaged, or its password is another");
+					 "is damaged, or the password is wrong");
 		}
 		store.password = &characters;
 	}
@@ -280,11 +283,8 @@ int jks_read(struct bytes content, const char *password, EVP_PKEY **ret_key,
 	store.reader.left = bytes_size(content) - SHA_DIGEST_LENGTH;
 	is_good = take_entries(&store);
 	password_release(&characters);
-	if (is_good) {
-		*ret_key = store.key;
+	if (is_good)
 		return 0;
-	}
-	EVP_PKEY_free(store.key);
 	return error_set(ret_error, -EINVAL,
 			 store.is_key_locked ? "has a private key that this password does not open"
 					     : "is damaged");

@@ -1,12 +1,11 @@
 #ifndef TLS_JKS_H
 #define TLS_JKS_H
 
-#include <openssl/evp.h>
-#include <openssl/x509.h>
 #include <stdbool.h>
 
 #include "src/base/bytes.h"
 #include "src/base/error.h"
+#include "src/tls/credentials.h"
 
 /*
  * Java's own key store, JKS, as its keytool made them before Java 9, and as most of the
@@ -31,11 +30,11 @@
 bool jks_is_one(struct bytes content);
 
 /*
- * The first key, with its certificates before all others; NULL if there is none. Without a
- * password, as Java has it, nothing is checked, and there is no key. 0, or -EINVAL: ret_error ends
- * a sentence, and certificates may have been added.
+ * Adds to the lists of `credentials`, and sets its key to the first key. Only entries of type 2 are
+ * trusted. Without a password, as in Java, the digest is not checked and no key is read. 0, or
+ * -EINVAL: ret_error ends a sentence, and `credentials` may be partly filled.
  */
-int jks_read(struct bytes content, const char *password, EVP_PKEY **ret_key,
-	     STACK_OF(X509) * certificates, struct error *ret_error);
+int jks_read(struct bytes content, const char *password, struct credentials *credentials,
+	     struct error *ret_error);
 
 #endif

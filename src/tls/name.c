@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "src/base/assert.h"
 #include "src/base/buf.h"
 #include "src/base/mem.h"
 
@@ -146,28 +147,70 @@ char *name_without_dot(const char *host)
 	return bytes_dup(bytes_of(host, size > 1 && host[size - 1] == '.' ? size - 1 : size));
 }
 
-static bool is_for_name(X509 *certificate, const char *name)
+static bool has_alternative_hosts(const X509 *certificate)
+{
+	GENERAL_NAMES *names = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
+	bool has_hosts = false;
+
+	for (int i = 0; i < sk_GENERAL_NAME_num(names); i++) {
+		int type = sk_GENERAL_NAME_value(names, i)->type;
+
+		has_hosts = has_hosts || type == GEN_DNS || type == GEN_IPADD;
+	}
+	GENERAL_NAMES_free(names);
+	return has_hosts;
+}
+
+/* The most specific one is the last. NULL: the subject has none. */
+static X509_NAME_ENTRY *find_common_name(const X509 *certificate)
+{
+	const X509_NAME *subject = X509_get_subject_name(certificate);
+	int last = -1;
+
+	for (int at = -1; (at = X509_NAME_get_index_by_NID(subject, NID_commonName, at)) >= 0;)
+		last = at;
+	return X509_NAME_get_entry(subject, last);
+}
+
+static bool is_for_name(X509 *certificate, const char *name, unsigned flags)
 {
 	char *relative = name_without_dot(name);
-	bool is_for_it = X509_check_host(certificate, name, 0, 0, NULL) == 1 ||
-			 X509_check_host(certificate, relative, 0, 0, NULL) == 1;
+	bool is_for_it = X509_check_host(certificate, name, 0, flags, NULL) == 1 ||
+			 X509_check_host(certificate, relative, 0, flags, NULL) == 1;
 
 	free(relative);
 	return is_for_it;
 }
 
+/* X509_check_host accepts any common name of a subject, so it gets a subject with only one. */
+static bool has_common_name(const X509 *certificate, const char *host, unsigned flags)
+{
+	const X509_NAME_ENTRY *name = find_common_name(certificate);
+	X509 *reduced = X509_new();
+	bool is_for_it;
+
+	ASSERT(reduced);
+	is_for_it = name && X509_NAME_add_entry(X509_get_subject_name(reduced), name, -1, 0) &&
+		    is_for_name(reduced, host, flags);
+	X509_free(reduced);
+	return is_for_it;
+}
+
 bool name_is_for_host(X509 *certificate, const char *host)
 {
-	int is_for_address;
+	enum { NO_ADDRESS = -2 };
+	int address_match;
 
 	if (!*host)
 		return false;
-	is_for_address = X509_check_ip_asc(certificate, host, 0);
-	/* -2: host is no address. */
-	if (is_for_address == -2)
-		return is_for_name(certificate, host);
-	return is_for_address == 1 ||
-	       X509_check_host(certificate, host, 0, X509_CHECK_FLAG_NO_WILDCARDS, NULL) == 1;
+	address_match = X509_check_ip_asc(certificate, host, 0);
+	if (!has_alternative_hosts(certificate))
+		return has_common_name(certificate, host,
+				       address_match == NO_ADDRESS ? 0
+								   : X509_CHECK_FLAG_NO_WILDCARDS);
+	if (address_match == NO_ADDRESS)
+		return is_for_name(certificate, host, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
+	return address_match == 1;
 }
 
 /* ---- all hosts ---- */
@@ -199,8 +242,7 @@ static void add_name(struct name_list *list, X509 *certificate, const ASN1_STRIN
 void name_list_init(struct name_list *list, X509 *certificate)
 {
 	GENERAL_NAMES *others = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
-	const X509_NAME *subject = X509_get_subject_name(certificate);
-	int common_at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
+	const X509_NAME_ENTRY *common = find_common_name(certificate);
 
 	list->count = 0;
 	for (int i = 0; i < sk_GENERAL_NAME_num(others); i++) {
@@ -210,9 +252,8 @@ void name_list_init(struct name_list *list, X509 *certificate)
 			add_name(list, certificate, other->d.dNSName);
 	}
 	GENERAL_NAMES_free(others);
-	if (list->count == 0 && common_at >= 0)
-		add_name(list, certificate,
-			 X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, common_at)));
+	if (list->count == 0 && common)
+		add_name(list, certificate, X509_NAME_ENTRY_get_data(common));
 }
 
 void name_list_release(struct name_list *list)

@@ -15,8 +15,9 @@
 char *name_of_subject(const X509 *certificate);
 
 /*
- * Is it for that host: a name, or an address as text? Where it names no hosts as alternatives, the
- * common name counts. A name may end in a dot.
+ * Is it for that host: a name, or an address as text? As in Apache's ZKHostnameVerifier, a name
+ * must match a DNS entry of subjectAltName, and an address an IP entry. Only a certificate with
+ * neither kind of entry is compared by its most specific common name. A name may end in a dot.
  */
 bool name_is_for_host(X509 *certificate, const char *host);
 

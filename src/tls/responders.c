@@ -10,6 +10,8 @@
 
 #include "src/base/map.h"
 #include "src/base/mem.h"
+#include "src/tls/expiry.h"
+#include "src/tls/freshness.h"
 
 enum {
 	ANSWER_SIZE_MAX = 1 << 20,
@@ -28,18 +30,18 @@ struct question {
 /* What is known of a certificate. */
 struct answer {
 	struct map_entry entry;
-	uint8_t *key;
+	struct question *question; /* is copied for each try */
+	time_t certificate_end_s;
 	enum verdict verdict;
-	bool is_awaited;
-	time_t asked_s;
-	time_t taken_s;
-	time_t end_s; /* the verdict's; 0: it has none */
+	struct freshness freshness;
 };
 
 struct responders {
 	responders_ask *ask;
+	responders_warn *warn;
 	void *data;
 	struct map answers;
+	size_t awaited_count; /* of questions, also about forgotten certificates */
 };
 
 /* ---- questions ---- */
@@ -67,21 +69,28 @@ static void free_question(struct question *question)
 	free(question);
 }
 
-/* NULL: there is nobody to ask. */
-static struct question *new_question(X509 *certificate, X509 *issuer)
+/* Takes over url and id. */
+static struct question *new_question(char *url, OCSP_CERTID *id, X509 *issuer)
 {
-	char *url = find_url(certificate);
-	struct question *question;
+	struct question *question = mem_zalloc(sizeof(*question));
 
-	if (!url)
-		return NULL;
-	question = mem_zalloc(sizeof(*question));
 	question->url = url;
-	question->id = OCSP_cert_to_id(NULL, certificate, issuer);
+	question->id = id;
 	question->key_size = i2d_OCSP_CERTID(question->id, &question->key);
 	question->issuer = issuer;
 	(void)X509_up_ref(issuer); /* always 1 */
 	return question;
+}
+
+static struct question *copy_question(const struct question *question)
+{
+	return new_question(mem_strdup(question->url), OCSP_CERTID_dup(question->id),
+			    question->issuer);
+}
+
+static struct bytes key_of(const struct question *question)
+{
+	return bytes_of(question->key, (size_t)question->key_size);
 }
 
 const char *question_url(const struct question *question)
@@ -140,13 +149,6 @@ static bool is_signed_for(OCSP_BASICRESP *response, X509 *issuer)
 	return is_signed;
 }
 
-static time_t seconds_of(const ASN1_GENERALIZEDTIME *at)
-{
-	struct tm parts;
-
-	return ASN1_TIME_to_tm(at, &parts) ? timegm(&parts) : 0;
-}
-
 static enum verdict read_status(OCSP_BASICRESP *response, const struct question *question,
 				time_t *ret_end_s)
 {
@@ -157,8 +159,8 @@ static enum verdict read_status(OCSP_BASICRESP *response, const struct question 
 	    !OCSP_resp_find_status(response, question->id, &status, NULL, NULL, &begin, &end) ||
 	    !OCSP_check_validity(begin, end, CLOCK_SKEW_S, -1))
 		return VERDICT_NONE;
-	/* Without an end it is what is known now. */
-	*ret_end_s = (end ? seconds_of(end) : time(NULL) + RESPONDERS_AGE_S) + CLOCK_SKEW_S;
+	/* Without a nextUpdate, the answer describes the present. */
+	*ret_end_s = end ? expiry_seconds(end) : time(NULL) + FRESHNESS_AGE_S;
 	if (status == V_OCSP_CERTSTATUS_GOOD)
 		return VERDICT_GOOD;
 	return status == V_OCSP_CERTSTATUS_REVOKED ? VERDICT_REVOKED : VERDICT_NONE;
@@ -180,14 +182,13 @@ static enum verdict read_response(const struct question *question, time_t *ret_e
 static void forget(struct responders *responders, struct answer *answer)
 {
 	map_remove(&responders->answers, &answer->entry);
-	free(answer->key);
+	free_question(answer->question);
 	free(answer);
 }
 
 static struct answer *find(const struct responders *responders, const struct question *question)
 {
-	struct map_entry *entry =
-		map_find(&responders->answers, bytes_of(question->key, (size_t)question->key_size));
+	struct map_entry *entry = map_find(&responders->answers, key_of(question));
 
 	return entry ? map_item(entry, struct answer, entry) : NULL;
 }
@@ -201,10 +202,9 @@ static struct answer *get(struct responders *responders, const struct question *
 	if (responders->answers.count == RESPONDERS_ANSWERS_MAX)
 		forget(responders, map_item(map_first(&responders->answers), struct answer, entry));
 	answer = mem_zalloc(sizeof(*answer));
-	answer->key = mem_dup(question->key, (size_t)question->key_size);
+	answer->question = copy_question(question);
 	answer->verdict = VERDICT_AWAITED;
-	map_insert(&responders->answers, &answer->entry,
-		   bytes_of(answer->key, (size_t)question->key_size));
+	map_insert(&responders->answers, &answer->entry, key_of(answer->question));
 	return answer;
 }
 
@@ -215,13 +215,12 @@ bool responders_take(struct responders *responders, struct question *question)
 	enum verdict verdict = read_response(question, &end_s);
 
 	free_question(question);
+	responders->awaited_count--;
 	if (!answer)
 		return verdict != VERDICT_NONE;
-	answer->is_awaited = false;
-	if (verdict != VERDICT_NONE) {
-		answer->taken_s = time(NULL);
-		answer->end_s = end_s;
-	}
+	answer->freshness.is_awaited = false;
+	if (verdict != VERDICT_NONE)
+		freshness_take(&answer->freshness, time(NULL), end_s);
 	if (verdict != VERDICT_NONE || answer->verdict == VERDICT_AWAITED)
 		answer->verdict = verdict;
 	return verdict != VERDICT_NONE;
@@ -229,42 +228,73 @@ bool responders_take(struct responders *responders, struct question *question)
 
 /* ---- judgement ---- */
 
-static bool is_due(const struct answer *answer, time_t now_s)
+static void ask_about(struct responders *responders, struct answer *answer, time_t now_s)
 {
-	return !answer->is_awaited && now_s - answer->asked_s >= RESPONDERS_RETRY_S &&
-	       (answer->end_s == 0 || now_s - answer->taken_s > RESPONDERS_AGE_S);
+	freshness_ask(&answer->freshness, now_s);
+	responders->awaited_count++;
+	responders->ask(copy_question(answer->question), responders->data);
 }
 
 enum verdict responders_judge(struct responders *responders, X509 *certificate, X509 *issuer)
 {
-	struct question *question = new_question(certificate, issuer);
+	char *url = find_url(certificate);
 	time_t now_s = time(NULL);
+	struct freshness *freshness;
+	struct question *question;
 	struct answer *answer;
 
-	if (!question)
+	if (!url)
 		return VERDICT_NONE;
+	question = new_question(url, OCSP_cert_to_id(NULL, certificate, issuer), issuer);
 	answer = get(responders, question);
-	if (answer->end_s != 0 && now_s > answer->end_s) {
+	free_question(question);
+	answer->certificate_end_s = expiry_seconds(X509_get0_notAfter(certificate));
+	freshness = &answer->freshness;
+	if (freshness->taken_s != 0 && now_s > freshness->next_update_s + CLOCK_SKEW_S) {
 		answer->verdict = VERDICT_NONE;
-		answer->end_s = 0;
+		freshness->taken_s = 0;
 	}
-	if (is_due(answer, now_s)) {
-		answer->is_awaited = true;
-		answer->asked_s = now_s;
-		responders->ask(question, responders->data);
-	} else {
-		free_question(question);
-	}
+	if (freshness_is_due(freshness, now_s, FRESHNESS_RETRY_S))
+		ask_about(responders, answer, now_s);
+	if (freshness_needs_warning(freshness, time(NULL)))
+		responders->warn(answer->question->url, now_s - freshness->taken_s,
+				 responders->data);
 	return answer->verdict;
+}
+
+/* The due answer that was asked for longest ago; or NULL. */
+static struct answer *find_due(const struct responders *responders, time_t now_s)
+{
+	struct answer *first = NULL;
+
+	map_for_each (&responders->answers, at) {
+		struct answer *answer = map_item(at, struct answer, entry);
+
+		if (now_s <= answer->certificate_end_s &&
+		    freshness_is_due(&answer->freshness, now_s, FRESHNESS_TIMER_RETRY_S) &&
+		    (!first || answer->freshness.asked_s < first->freshness.asked_s))
+			first = answer;
+	}
+	return first;
+}
+
+void responders_refresh(struct responders *responders, time_t now_s)
+{
+	struct answer *answer;
+
+	while (responders->awaited_count < RESPONDERS_REFRESHES_MAX &&
+	       (answer = find_due(responders, now_s)))
+		ask_about(responders, answer, now_s);
 }
 
 /* ---- life ---- */
 
-struct responders *responders_new(responders_ask *ask, void *data)
+struct responders *responders_new(responders_ask *ask, responders_warn *warn, void *data)
 {
 	struct responders *responders = mem_zalloc(sizeof(*responders));
 
 	responders->ask = ask;
+	responders->warn = warn;
 	responders->data = data;
 	map_init(&responders->answers);
 	return responders;

@@ -3,14 +3,15 @@
 
 #include <openssl/x509.h>
 #include <stdbool.h>
+#include <time.h>
 
 /*
  * What an authority answers when it is asked about one certificate (OCSP, RFC 6960), at the URL
  * that the certificate has for that (authority information access).
  *
- * It is asked when a certificate is seen first, and anew when the answer is RESPONDERS_AGE_S old;
- * meanwhile that counts on, until its time is over. The questions are taken to the responder by
- * somebody else:
+ * The responder is asked when a certificate is first seen, and again before the answer gets old
+ * (freshness.h), until the certificate expires. While the responder fails, the last answer is used
+ * until it expires. The caller takes the questions to the responder:
  *
  *	ask(question, data)	... question_take(question) in any thread, then
  *	responders_take(responders, question)
@@ -21,8 +22,7 @@ struct question;
 enum {
 	RESPONDERS_ANSWERS_MAX = 4096, /* the certificates that were asked about first are forgotten
 					*/
-	RESPONDERS_AGE_S = 300,
-	RESPONDERS_RETRY_S = 5, /* between two tries */
+	RESPONDERS_REFRESHES_MAX = 2,  /* at once, so that first questions do not wait for them */
 	QUESTION_TIME_S = 5,
 };
 
@@ -34,12 +34,17 @@ enum verdict {
 };
 
 typedef void responders_ask(struct question *question, void *data);
+/* An old answer from that URL was used. */
+typedef void responders_warn(const char *url, time_t age_s, void *data);
 
-struct responders *responders_new(responders_ask *ask, void *data);
+struct responders *responders_new(responders_ask *ask, responders_warn *warn, void *data);
 void responders_free(struct responders *responders); /* takes NULL */
 
 /* The issuer's key must have signed the certificate. */
 enum verdict responders_judge(struct responders *responders, X509 *certificate, X509 *issuer);
+
+/* Asks again about the certificates that are due. Call it by a timer, and after each answer. */
+void responders_refresh(struct responders *responders, time_t now_s);
 
 /* Blocks for up to QUESTION_TIME_S. */
 void question_take(struct question *question);

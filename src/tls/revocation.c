@@ -8,18 +8,21 @@
 
 #include "src/base/mem.h"
 #include "src/tls/credentials.h"
+#include "src/tls/expiry.h"
+#include "src/tls/freshness.h"
+#include "src/tls/stamp.h"
 
 /* A URL that was asked for. */
 struct place {
 	char *url;
 	X509_CRL *list; /* NULL: it is not there yet */
-	time_t taken_s;
-	time_t asked_s;
-	bool is_awaited;
+	struct freshness freshness;
+	struct stamp stamp; /* of a file, before it was last read */
 };
 
 struct revocation {
 	revocation_fetch *fetch;
+	revocation_warn *warn;
 	struct responders *responders;
 	void *data;
 	struct place places[REVOCATION_PLACES_MAX];
@@ -27,6 +30,19 @@ struct revocation {
 };
 
 /* ---- URLs ---- */
+
+/* "file:/etc/ssl/ca.crl" and "file:///etc/ssl/ca.crl": the path; NULL for any other URL. */
+static const char *path_of(const char *url)
+{
+	static const char scheme[] = "file:";
+
+	if (strncmp(url, scheme, sizeof(scheme) - 1) != 0)
+		return NULL;
+	url += sizeof(scheme) - 1;
+	if (strncmp(url, "//", 2) == 0)
+		url = strchr(url + 2, '/');
+	return url && *url == '/' ? url : NULL;
+}
 
 static struct place *find_place(struct revocation *revocation, const char *url)
 {
@@ -48,63 +64,72 @@ static struct place *get_place(struct revocation *revocation, const char *url)
 	return place;
 }
 
-static bool is_over(const X509_CRL *list)
+X509_CRL *revocation_load(const char *url)
 {
-	const ASN1_TIME *end = X509_CRL_get0_nextUpdate(list);
-
-	return end && X509_cmp_current_time(end) < 0;
+	return path_of(url) ? credentials_read_crl(path_of(url)) : credentials_fetch_crl(url);
 }
 
-static bool is_due(const struct place *place, time_t now_s)
+static void take(struct place *place, X509_CRL *list)
 {
-	if (place->is_awaited || now_s - place->asked_s < REVOCATION_RETRY_S)
-		return false;
-	return !place->list || now_s - place->taken_s > REVOCATION_AGE_S || is_over(place->list);
+	place->freshness.is_awaited = false;
+	/* A server may be unreachable for a while, but a missing file is a missing list. */
+	if (!list && !path_of(place->url))
+		return;
+	X509_CRL_free(place->list);
+	place->list = list;
+	if (list)
+		freshness_take(&place->freshness, time(NULL),
+			       expiry_seconds(X509_CRL_get0_nextUpdate(list)));
+	else
+		place->freshness.taken_s = 0;
+}
+
+void revocation_take(struct revocation *revocation, const char *url, X509_CRL *list)
+{
+	take(find_place(revocation, url), list);
+}
+
+static void refresh(struct revocation *revocation, struct place *place, time_t now_s,
+		    time_t retry_s)
+{
+	const char *path = path_of(place->url);
+	bool has_changed;
+
+	if (place->freshness.is_awaited)
+		return;
+	has_changed = path && stamp_update(&place->stamp, path);
+	if (!has_changed && !freshness_is_due(&place->freshness, now_s, retry_s))
+		return;
+	freshness_ask(&place->freshness, now_s);
+	if (path && (place->stamp.size <= REVOCATION_SMALL_FILE_SIZE || !revocation->fetch))
+		take(place, credentials_read_crl(path));
+	else
+		revocation->fetch(place->url, revocation->data);
+}
+
+void revocation_refresh(struct revocation *revocation, time_t now_s)
+{
+	for (size_t i = 0; i < revocation->count; i++)
+		refresh(revocation, &revocation->places[i], now_s, FRESHNESS_TIMER_RETRY_S);
 }
 
 /* What is known of it now, for the caller; NULL: nothing. */
 static X509_CRL *ask(struct revocation *revocation, const char *url)
 {
 	struct place *place = get_place(revocation, url);
+	time_t now_s = time(NULL);
 
 	if (!place)
 		return NULL;
-	if (is_due(place, time(NULL))) {
-		place->is_awaited = true;
-		place->asked_s = time(NULL);
-		revocation->fetch(url, revocation->data);
-	}
+	refresh(revocation, place, now_s, FRESHNESS_RETRY_S);
+	if (freshness_needs_warning(&place->freshness, time(NULL)))
+		revocation->warn(url, now_s - place->freshness.taken_s, revocation->data);
 	if (place->list)
 		(void)X509_CRL_up_ref(place->list); /* always 1 */
 	return place->list;
 }
 
-void revocation_take(struct revocation *revocation, const char *url, X509_CRL *list)
-{
-	struct place *place = find_place(revocation, url);
-
-	place->is_awaited = false;
-	if (!list)
-		return;
-	X509_CRL_free(place->list);
-	place->list = list;
-	place->taken_s = time(NULL);
-}
-
 /* ---- distribution points ---- */
-
-/* "file:/etc/ssl/ca.crl" and "file:///etc/ssl/ca.crl": the path; NULL for any other URL. */
-static const char *path_of(const char *url)
-{
-	static const char scheme[] = "file:";
-
-	if (strncmp(url, scheme, sizeof(scheme) - 1) != 0)
-		return NULL;
-	url += sizeof(scheme) - 1;
-	if (strncmp(url, "//", 2) == 0)
-		url = strchr(url + 2, '/');
-	return url && *url == '/' ? url : NULL;
-}
 
 static void add_list_at(struct revocation *revocation, STACK_OF(X509_CRL) * lists,
 			const GENERAL_NAME *name)
@@ -118,9 +143,7 @@ static void add_list_at(struct revocation *revocation, STACK_OF(X509_CRL) * list
 	if (type != GEN_URI)
 		return;
 	url = mem_dup(ASN1_STRING_get0_data(text), (size_t)ASN1_STRING_length(text));
-	if (path_of(url))
-		list = credentials_read_crl(path_of(url));
-	else if (revocation->fetch && strncmp(url, "http:", 5) == 0)
+	if (path_of(url) || (revocation->fetch && strncmp(url, "http:", 5) == 0))
 		list = ask(revocation, url);
 	if (list)
 		sk_X509_CRL_push(lists, list);
@@ -220,12 +243,13 @@ void revocation_check_with(struct revocation *revocation, X509_STORE *store)
 
 /* ---- life ---- */
 
-struct revocation *revocation_new(revocation_fetch *fetch, struct responders *responders,
-				  void *data)
+struct revocation *revocation_new(revocation_fetch *fetch, revocation_warn *warn,
+				  struct responders *responders, void *data)
 {
 	struct revocation *revocation = mem_zalloc(sizeof(*revocation));
 
 	revocation->fetch = fetch;
+	revocation->warn = warn;
 	revocation->responders = responders;
 	revocation->data = data;
 	return revocation;

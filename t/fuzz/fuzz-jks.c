@@ -5,11 +5,12 @@
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/tls/jks.h"
+#include "src/tls/pkcs12.h"
 #include "t/fuzz/fuzz.h"
 
 /*
- * Java's key store. Claim: a refusal has a reason, and leaves no key; without a password there is
- * none; what has a key has its certificate first, if there is one.
+ * Key stores, JKS and PKCS12. Claim: a refusal has a reason; no more certificates are trusted than
+ * the store has; JKS yields no key without a password.
  */
 
 /* "secret" and what else comes before the content. */
@@ -29,15 +30,17 @@ static void seal(uint8_t *content, size_t size)
 
 static void read_one(struct bytes content, const char *password)
 {
-	STACK_OF(X509) *certificates = sk_X509_new_null();
-	EVP_PKEY *key = NULL;
-	struct error why = {0};
-	bool is_good = jks_read(content, password, &key, certificates, &why) == 0;
+	bool is_pkcs12 = bytes_size(content) > 0 && *(const uint8_t *)content.data == 0x30;
+	struct credentials credentials;
+	struct error why = {""};
+	bool is_good;
 
-	ASSERT(is_good || (*why.text && !key));
-	ASSERT(password || !key);
-	EVP_PKEY_free(key);
-	sk_X509_pop_free(certificates, X509_free);
+	credentials_init(&credentials);
+	is_good = (is_pkcs12 ? pkcs12_read : jks_read)(content, password, &credentials, &why) == 0;
+	ASSERT(is_good || *why.text);
+	ASSERT(is_pkcs12 || password || !credentials.key);
+	ASSERT(sk_X509_num(credentials.trusted) <= sk_X509_num(credentials.certificates));
+	credentials_release(&credentials);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

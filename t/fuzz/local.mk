@@ -60,4 +60,5 @@ clean-corpus:
 
 # Inputs that once broke one.
 EXTRA_DIST += %D%/regressions/txn/time-before-all-dates %D%/regressions/jks/made-by-keytool \
+	%D%/regressions/jks/pkcs12-in-the-clear \
 	%D%/regressions/reconfig/host-with-a-backslash

@@ -1,5 +1,6 @@
 # Tests of src/io, src/tls and src/sasl.
 unit_tests += \
+	%D%/test-freshness \
 	%D%/test-io \
 	%D%/test-io-tls \
 	%D%/test-jaas \

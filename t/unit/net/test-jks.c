@@ -1,5 +1,6 @@
 /* Java's own key store, as keytool made it: a key of localhost, and a certificate of authority. */
 #include <errno.h>
+#include <openssl/x509v3.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -52,6 +53,9 @@ static void certificates_need_no_password(void **state)
 	assert_int_equal(credentials_read(&credentials, path, NULL, &why), 0);
 	assert_int_equal(sk_X509_num(credentials.certificates), 2);
 	assert_null(credentials.key);
+	assert_int_equal(sk_X509_num(credentials.trusted), 1);
+	assert_int_equal(
+		X509_check_host(sk_X509_value(credentials.trusted, 0), "authority", 0, 0, NULL), 1);
 	credentials_release(&credentials);
 	free(path);
 }
@@ -71,11 +75,11 @@ static void a_wrong_password_is_said(void **state)
 	char *path = sample_path();
 
 	(void)state;
-	expect_refusal(path, "Secret", "its password is another");
+	expect_refusal(path, "Secret", "the password is wrong");
 	expect_refusal(path,
 		       "s\xc3\xa9"
 		       "cret",
-		       "its password is another");
+		       "the password is wrong");
 	free(path);
 }
 

@@ -6,6 +6,8 @@
 
 #include "src/base/mem.h"
 #include "src/tls/credentials.h"
+#include "src/tls/freshness.h"
+#include "src/tls/revocation.h"
 #include "src/tls/tls.h"
 #include "t/unit/lib/cmocka.h"
 #include "t/unit/net/certificates.h"
@@ -24,6 +26,8 @@ struct fixture {
 	char *fetched;
 	int renewals;
 	char *renewal_error;
+	char *warning;
+	int warning_count;
 };
 
 static int setup(void **state)
@@ -68,6 +72,7 @@ static int teardown(void **state)
 	free(f->ca);
 	free(f->renewal_error);
 	free(f->fetched);
+	free(f->warning);
 	free(f);
 	return 0;
 }
@@ -276,6 +281,38 @@ static void a_server_of_another_name_is_refused(void **state)
 	expect_refusal(f, TLS_CLIENT, "CN=server, is not for localhost");
 }
 
+static bool is_for(struct fixture *f, const char *subject, const char *hosts, const char *host)
+{
+	const struct certificate_wish wish = {.subject = subject, .hosts = hosts};
+	struct credentials credentials;
+	struct error why;
+	bool is_for_it;
+
+	(void)certificates_issue(&f->certificates, "server", &wish);
+	assert_int_equal(credentials_read(&credentials, f->files[TLS_SERVER], NULL, &why), 0);
+	is_for_it = name_is_for_host(sk_X509_value(credentials.certificates, 0), host);
+	credentials_release(&credentials);
+	return is_for_it;
+}
+
+static void the_common_name_is_compared_only_without_alternative_hosts(void **state)
+{
+	struct fixture *f = *state;
+
+	assert_true(is_for(f, "CN=127.0.0.1", "", "127.0.0.1"));
+	assert_true(is_for(f, "CN=zk1", "", "zk1."));
+	assert_true(is_for(f, "CN=zk1", "email:a@b", "zk1"));
+	assert_true(is_for(f, "CN=*.example.org", "", "zk1.example.org"));
+	assert_false(is_for(f, "CN=*.0.0.1", "", "127.0.0.1"));
+	assert_false(is_for(f, "CN=127.0.0.1", "IP:127.0.0.9", "127.0.0.1"));
+	assert_false(is_for(f, "CN=zk1", "IP:127.0.0.9", "zk1"));
+	assert_false(is_for(f, "CN=zk1", "DNS:zk2", "zk1"));
+	assert_false(is_for(f, "CN=zk1", "DNS:127.0.0.1", "127.0.0.1"));
+	assert_true(is_for(f, "CN=zk1,CN=zk2", "", "zk2"));
+	assert_false(is_for(f, "CN=zk1,CN=zk2", "", "zk1"));
+	assert_false(is_for(f, "O=zk1", "", "zk1"));
+}
+
 static void strangers_authorities_count_for_nothing(void **state)
 {
 	struct fixture *f = *state;
@@ -387,6 +424,48 @@ static void a_list_elsewhere_counts_once_it_is_fetched(void **state)
 	free(file);
 }
 
+static void the_timer_fetches_a_list_before_it_is_old(void **state)
+{
+	static const char url[] = "http://127.0.0.1/ca.crl";
+	struct fixture *f = *state;
+
+	a_list_elsewhere_counts_once_it_is_fetched(state);
+	free(f->fetched);
+	f->fetched = NULL;
+	tls_context_refresh(f->contexts[TLS_SERVER], time(NULL));
+	assert_null(f->fetched);
+	tls_context_refresh(f->contexts[TLS_SERVER], time(NULL) + FRESHNESS_REFRESH_S);
+	assert_string_equal(f->fetched, url);
+}
+
+static void a_large_list_in_a_file_is_read_once_and_by_a_worker(void **state)
+{
+	enum { COUNT = 10000 };
+	struct fixture *f = *state;
+	char *points = mem_printf("URI:file://%s/ca.crl", f->certificates.dir);
+	const struct certificate_wish wish = {.points = points};
+	long *revoked = mem_zalloc((COUNT + 1) * sizeof(*revoked));
+
+	for (long i = 0; i < COUNT; i++)
+		revoked[i] = 1000 + i;
+	(void)certificates_issue(&f->certificates, "client", &wish);
+	certificates_revoke(&f->certificates, "ca.crl", revoked, 7);
+	f->options[TLS_SERVER].checks_revocation = true;
+	f->options[TLS_SERVER].fetch = note_fetch;
+	f->options[TLS_SERVER].data = f;
+	expect_refusal(f, TLS_SERVER, "unable to get certificate CRL");
+	tls_context_take_list(f->contexts[TLS_SERVER], f->fetched, revocation_load(f->fetched));
+	free(f->fetched);
+	f->fetched = NULL;
+	expect_open(f);
+	end_sessions(f);
+	assert_null(f->fetched);
+	assert_int_equal(remove(points + strlen("URI:file://")), 0);
+	expect_refusal(f, TLS_SERVER, "unable to get certificate CRL");
+	free(revoked);
+	free(points);
+}
+
 /* Anybody can write a certificate that names places, and somebody else's authority. */
 static void no_list_is_looked_for_on_a_strangers_word(void **state)
 {
@@ -447,6 +526,40 @@ static void renewed_certificates_count_from_the_next_session(void **state)
 	assert_int_equal(f->renewals, 2);
 }
 
+static void note_warning(const char *sentence, void *data)
+{
+	struct fixture *f = data;
+
+	f->warning_count++;
+	free(f->warning);
+	f->warning = mem_strdup(sentence);
+}
+
+static void the_first_expiry_in_the_chain_is_reported(void **state)
+{
+	const int64_t day_s = 24L * 3600;
+	struct fixture *f = *state;
+	struct tls_context *context;
+
+	(void)certificates_issue(&f->certificates, "server",
+				 &(struct certificate_wish){.to_days = 90});
+	f->options[TLS_SERVER].renews = true;
+	f->options[TLS_SERVER].on_warning = note_warning;
+	f->options[TLS_SERVER].data = f;
+	expect_open(f);
+	context = f->contexts[TLS_SERVER];
+	assert_int_equal((tls_context_expiry_s(context) - time(NULL) + day_s / 2) / day_s, 30);
+	assert_int_equal(f->warning_count, 0);
+	(void)certificates_issue(
+		&f->certificates, "server",
+		&(struct certificate_wish){.subject = "CN=short-lived", .to_days = 13});
+	tls_context_refresh(context, time(NULL));
+	tls_context_refresh(context, time(NULL));
+	assert_int_equal((tls_context_expiry_s(context) - time(NULL) + day_s / 2) / day_s, 13);
+	assert_int_equal(f->warning_count, 1);
+	assert_non_null(strstr(f->warning, "server.pem: certificate CN=short-lived expires on 2"));
+}
+
 /* ---- what can be chosen ---- */
 
 static void expect_no_context(const struct tls_options *options, const char *expected)
@@ -482,6 +595,26 @@ static void protocols_and_suites_are_those_that_both_have(void **state)
 	expect_no_context(&options, "'TLS_MADE_UP' has no cipher suite that can be used");
 }
 
+static void options_that_admit_no_client_are_refused(void **state)
+{
+	struct fixture *f = *state;
+	struct tls_options options = f->options[TLS_SERVER];
+
+	options.protocols = "TLSv1.3";
+	options.cipher_suites = "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256";
+	expect_no_context(&options, "has no cipher suite that can be used with TLSv1.3");
+	options.protocols = "TLSv1.2";
+	options.cipher_suites = "TLS_AES_128_GCM_SHA256";
+	expect_no_context(&options, "has no cipher suite that can be used with TLSv1.2");
+	options.is_server = true;
+	options.cipher_suites = "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256";
+	expect_no_context(&options, "no client could connect");
+	f->options[TLS_SERVER].is_server = true;
+	f->options[TLS_SERVER].cipher_suites = "TLS_AES_128_CCM_SHA256";
+	f->options[TLS_CLIENT].cipher_suites = "TLS_AES_128_CCM_SHA256";
+	expect_open(f);
+}
+
 static void write_file(struct fixture *f, const char *name, const char *data, size_t size)
 {
 	char *path = certificates_path(&f->certificates, name);
@@ -512,7 +645,7 @@ static void files_of_no_use_say_why(void **state)
 	free(file);
 	file = certificates_path(&f->certificates, "server.p12");
 	options = (struct tls_options){.key_store = {.name = file, .password = "wrong"}};
-	expect_no_context(&options, "server.p12 is damaged, or its password is another");
+	expect_no_context(&options, "server.p12 is damaged, or the password is wrong");
 	free(file);
 }
 
@@ -565,6 +698,11 @@ int main(void)
 		tls_test(renewed_certificates_count_from_the_next_session),
 		tls_test(protocols_and_suites_are_those_that_both_have),
 		tls_test(files_of_no_use_say_why),
+		tls_test(the_common_name_is_compared_only_without_alternative_hosts),
+		tls_test(the_timer_fetches_a_list_before_it_is_old),
+		tls_test(a_large_list_in_a_file_is_read_once_and_by_a_worker),
+		tls_test(the_first_expiry_in_the_chain_is_reported),
+		tls_test(options_that_admit_no_client_are_refused),
 		tls_test(subjects_are_named_as_in_java),
 	};
 

@@ -1,0 +1,212 @@
+#!/bin/sh
+test_description='what a TLS port trusts, how that stays current, and which configurations it refuses'
+. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "$srcdir/t/lib-tls.sh"
+
+prereq_KEYTOOL () { needs_program keytool; }
+prereq_CC () { needs_program cc; }
+test_skip_file_without OPENSSL
+
+free_port
+secure_port=$ret_port
+export no_proxy=127.0.0.1
+
+# configure KEY-STORE TRUST-STORE [LINE...]: stops the server and writes a new configuration.
+configure () {
+	test ! -e server/pid || stop_server server || return 1
+	rm -rf server &&
+	key_store=$1 trust_store=$2 && shift 2 &&
+	write_zoo_cfg server "secureClientPort=$secure_port" secureClientPortAddress=127.0.0.1 \
+		"ssl.keyStore.location=tls/$key_store" ssl.keyStore.password=secret \
+		"ssl.trustStore.location=tls/$trust_store" ssl.trustStore.password=secret "$@"
+}
+
+serve () {
+	configure "$@" && start_zkfsd server
+}
+
+admits () {
+	tls_word "$secure_port" ruok "$1"
+}
+
+# The server and alice have certificates of tls/ca.pem; member has one of tls/team.crt.
+test_expect_success 'certificates of two CAs' '
+	make_authority && make_certificate server && make_certificate alice &&
+	set -- -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 30 &&
+	openssl req "$@" -subj /CN=team -keyout tls/team.key -out tls/team.crt &&
+	openssl req "$@" -subj /CN=member -CA tls/team.crt -CAkey tls/team.key \
+		-addext basicConstraints=CA:FALSE -keyout tls/member.pem -out tls/member.crt &&
+	cat tls/member.crt >>tls/member.pem &&
+	openssl pkcs12 -export -in tls/server.pem -certfile tls/ca.pem -passout pass:secret \
+		-out tls/bundle.p12
+'
+
+for type in JKS PKCS12
+do
+	test_expect_success KEYTOOL "only the trusted entries of Java's $type store are trusted" '
+		keytool -importkeystore -srckeystore tls/bundle.p12 -srcstorepass secret \
+			-destkeystore tls/$type -deststoretype $type -deststorepass secret &&
+		configure $type $type &&
+		refused 2 "has no trusted entry" "$builddir/zkfsd" -f server/zoo.cfg &&
+		keytool -importcert -noprompt -alias team -file tls/team.crt -keystore tls/$type \
+			-storepass secret &&
+		serve $type $type &&
+		admits member && ! admits alice
+	'
+
+	test_expect_success KEYTOOL "zkcli does not trust the chain of a key in $type either" '
+		test_fails_with ConnectionLoss env CLIENT_JVMFLAGS="-Dzookeeper.client.secure=true
+			-Dzookeeper.ssl.keyStore.location=tls/member.pem
+			-Dzookeeper.ssl.trustStore.location=tls/$type
+			-Dzookeeper.ssl.trustStore.password=secret" \
+			"$builddir/zkcli" -q -timeout 1000 -server "localhost:$secure_port" ls /
+	'
+
+	test_expect_success KEYTOOL "--status accepts the server's own certificate in $type" '
+		configure $type $type ssl.clientAuth=none &&
+		sed -i /^clientPort/d server/zoo.cfg &&
+		launch server "$builddir/zkfsd" -f server/zoo.cfg &&
+		wait_for 20 "\"$builddir/zkfsd\" --status server/zoo.cfg"
+	'
+done
+
+test_expect_success 'a PKCS12 trust store of openssl is trusted, also without a MAC' '
+	for options in "" -nomac "-nomac -certpbe NONE" -legacy
+	do
+		openssl pkcs12 -export -nokeys -in tls/team.crt $options -passout pass:secret \
+			-out tls/team.p12 &&
+		serve bundle.p12 team.p12 &&
+		admits member && ! admits alice &&
+		! grep "no trusted entry" server/log || return 1
+	done
+'
+
+test_expect_success 'one PKCS12 file of openssl serves as both stores, with a warning' '
+	serve bundle.p12 bundle.p12 &&
+	admits alice && ! admits member &&
+	test_grep "WARN.*bundle.p12 has a private key and no trusted entry" server/log
+'
+
+test_expect_success 'a DHE suite works with an RSA key, and is refused with another' '
+	suite=ssl.ciphersuites=TLS_DHE_RSA_WITH_AES_256_GCM_SHA384 &&
+	configure server.pem ca.pem $suite &&
+	refused 2 "no client could connect" "$builddir/zkfsd" --check server/zoo.cfg &&
+	refused 2 "no client could connect" "$builddir/zkfsd" -f server/zoo.cfg &&
+	openssl req -x509 -newkey rsa:2048 -nodes -days 30 -subj /CN=rsa -keyout tls/rsa.pem \
+		-out tls/rsa.crt &&
+	cat tls/rsa.crt >>tls/rsa.pem &&
+	serve rsa.pem ca.pem $suite ssl.clientAuth=none &&
+	timeout 20 openssl s_client -cipher DHE -connect "127.0.0.1:$secure_port" </dev/null >out &&
+	test_grep "Cipher is DHE-RSA-AES256-GCM-SHA384" out
+'
+
+# expiry_metric PORT CERTIFICATE: the metric of that kind of port has the certificate's date.
+expiry_metric () {
+	end=$(date -d "$(openssl x509 -in "$2" -noout -enddate | cut -d= -f2)" +%s) &&
+	curl -sS --cacert tls/ca.pem "https://localhost:$http_port/metrics" >metrics &&
+	test_grep "^zkfs_certificate_expiry_timestamp_seconds{port=\"$1\",} $end.0$" metrics
+}
+
+test_expect_success 'a certificate that expires soon gets a warning and a metric' '
+	make_certificate short "" -days 13 &&
+	free_port && http_port=$ret_port &&
+	serve short.pem ca.pem client.certReload=true admin.enableServer=true admin.forceHttps=true \
+		admin.serverAddress=127.0.0.1 "admin.serverPort=$http_port" \
+		"$(tls_lines ssl.quorum.)" &&
+	test_grep "WARN.*short.pem: certificate CN=short,O=Example expires on" server/log &&
+	! grep "server.pem: certificate" server/log &&
+	if grep "serves the AdminServer" server/log
+	then
+		expiry_metric client tls/short.crt && expiry_metric http tls/server.crt &&
+		make_certificate short "" -days 60 &&
+		wait_for 20 "expiry_metric client tls/ca.pem"
+	fi
+'
+
+# The server's calendar is ahead by as many minutes as the file "minutes" has bytes.
+cat >later.c <<\END
+#include <sys/stat.h>
+#include <time.h>
+
+time_t time(time_t *ret)
+{
+	struct timespec now;
+	struct stat minutes;
+
+	clock_gettime(CLOCK_REALTIME, &now);
+	if (stat("minutes", &minutes) == 0)
+		now.tv_sec += 60 * minutes.st_size;
+	return ret ? *ret = now.tv_sec : now.tv_sec;
+}
+END
+
+cat >authority.py <<\END
+import http.server, sys
+class Authority(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        with open("authority" + self.path, "rb") as file:
+            body = file.read()
+        self.send_response(200)
+        self.send_header("Content-Type", "application/ocsp-response")
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+    do_POST = do_GET
+http.server.HTTPServer(("127.0.0.1", int(sys.argv[1])), Authority).serve_forever()
+END
+
+publish () {
+	openssl ca -config tls/ca.cnf -gencrl | openssl crl -outform DER -out authority/crl &&
+	openssl ocsp -issuer tls/ca.pem -cert tls/asked.crt -no_nonce -reqout question &&
+	openssl ocsp -index tls/index -CA tls/ca.pem -rsigner tls/ca.pem -rkey tls/ca.key -ndays 7 \
+		-reqin question -respout authority/ocsp
+}
+
+# was_fetched COUNT: the list and the answer, each at least so often.
+was_fetched () {
+	test "$(grep -c "GET /crl" authority/log)" -ge "$1" &&
+	test "$(grep -c "POST /ocsp" authority/log)" -ge "$1"
+}
+
+test_expect_success CC 'a timer refreshes revocation data while no client comes' '
+	cc -shared -fPIC -o later.so later.c &&
+	free_port && mkdir authority && url=http://127.0.0.1:$ret_port &&
+	launch authority "$PYTHON" authority.py "$ret_port" &&
+	echo "crlDistributionPoints=URI:$url/crl" >tls/extension &&
+	make_certificate listed "" -extfile tls/extension &&
+	echo "authorityInfoAccess=OCSP;URI:$url/ocsp" >tls/extension &&
+	make_certificate asked "" -extfile tls/extension &&
+	publish &&
+	configure server.pem ca.pem ssl.ocsp=true &&
+	launch server env LD_PRELOAD="$PWD/later.so" \
+		ASAN_OPTIONS="$ASAN_OPTIONS:verify_asan_link_order=0" \
+		"$builddir/zkfsd" -f server/zoo.cfg &&
+	wait_for 30 "admits listed" && wait_for 30 "admits asked" &&
+	truncate -s 4 minutes &&
+	wait_for 20 "was_fetched 2" &&
+	admits listed && admits asked &&
+	! grep "out of date" server/log
+'
+
+test_expect_success CC 'old revocation data is used only with a warning' '
+	rm authority/crl authority/ocsp &&
+	truncate -s 20 minutes &&
+	wait_for 20 "admits listed && grep \"WARN.*$url/crl is out of date\" server/log" &&
+	wait_for 20 "admits asked && grep \"WARN.*$url/ocsp is out of date\" server/log"
+'
+
+test_expect_success CC 'a revocation takes effect when the source answers again' '
+	openssl ca -config tls/ca.cnf -revoke tls/listed.crt &&
+	openssl ca -config tls/ca.cnf -revoke tls/asked.crt &&
+	publish &&
+	truncate -s 21 minutes &&
+	for name in listed asked
+	do
+		wait_for 20 "! admits $name 2>err && grep CERTIFICATE_REVOKED err" || return 1
+	done &&
+	stop_server server &&
+	test_grep "ended in order" server/log
+'
+
+test_done
