@@ -184,6 +184,9 @@ void driver_monitor(const struct driver *driver, struct monitor *monitor)
 		.role_ms = now_ms - driver->measures->role_ms,
 		.insecure_visit_count = http_insecure_count(driver->measures->http),
 		.metrics = driver->metrics,
+		.certificates = {{"client", tls_context_expiry_s(driver->tls.clients)},
+				 {"quorum", tls_context_expiry_s(driver->tls.quorum)},
+				 {"http", tls_context_expiry_s(driver->tls.http)}},
 	};
 	monitor_look(monitor, driver->replica);
 }
