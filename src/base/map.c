@@ -5,9 +5,8 @@
 
 #include "src/base/assert.h"
 #include "src/base/mem.h"
-#include "src/base/siphash.h"
 
-enum { BUCKET_COUNT_MIN = 16 };
+enum { BUCKET_COUNT_MIN = 16, SPLITS_PER_INSERT = 8 };
 
 void map_init(struct map *map)
 {
@@ -36,7 +35,9 @@ static uint64_t hash_of(const struct map *map, struct bytes key)
 
 static struct map_entry **bucket_of(const struct map *map, uint64_t hash)
 {
-	return &map->buckets[hash & (map->bucket_count - 1)];
+	size_t index = hash & (map->bucket_count - 1);
+
+	return &map->buckets[index < map->used_count ? index : index - map->bucket_count / 2];
 }
 
 static bool entry_has_key(const struct map_entry *entry, uint64_t hash, struct bytes key)
@@ -60,6 +61,17 @@ struct map_entry *map_find(const struct map *map, struct bytes key)
 	return map->count == 0 ? NULL : find(map, hash_of(map, key), key);
 }
 
+void map_begin_prefixes(const struct map *map, struct siphash *search)
+{
+	siphash_begin(search, map->hash_key);
+}
+
+struct map_entry *map_find_prefix(const struct map *map, struct siphash *search,
+				  struct bytes prefix)
+{
+	return find(map, siphash_prefix(search, prefix.data, bytes_size(prefix)), prefix);
+}
+
 static void chain_in(struct map *map, struct map_entry *entry)
 {
 	struct map_entry **bucket = bucket_of(map, entry->hash);
@@ -68,13 +80,34 @@ static void chain_in(struct map *map, struct map_entry *entry)
 	*bucket = entry;
 }
 
-static void rehash(struct map *map, size_t bucket_count)
+static void split_bucket(struct map *map)
 {
-	free(map->buckets);
-	map->buckets = mem_zalloc(bucket_count * sizeof(struct map_entry *));
-	map->bucket_count = bucket_count;
-	list_for_each (&map->order, at)
-		chain_in(map, list_item(at, struct map_entry, order));
+	struct map_entry **old = &map->buckets[map->used_count - map->bucket_count / 2];
+	struct map_entry *entry = *old;
+
+	*old = map->buckets[map->used_count++] = NULL;
+	while (entry) {
+		struct map_entry *next = entry->chain;
+
+		chain_in(map, entry);
+		entry = next;
+	}
+}
+
+static void grow(struct map *map)
+{
+	if (map->bucket_count == 0) {
+		map->bucket_count = map->used_count = BUCKET_COUNT_MIN;
+		map->buckets = mem_zalloc(map->bucket_count * sizeof(struct map_entry *));
+		return;
+	}
+	if (map->used_count == map->bucket_count) {
+		map->bucket_count *= 2;
+		map->buckets =
+			mem_realloc(map->buckets, map->bucket_count * sizeof(struct map_entry *));
+	}
+	for (int i = 0; i < SPLITS_PER_INSERT && map->used_count < map->bucket_count; i++)
+		split_bucket(map);
 }
 
 void map_insert(struct map *map, struct map_entry *entry, struct bytes key)
@@ -82,8 +115,8 @@ void map_insert(struct map *map, struct map_entry *entry, struct bytes key)
 	uint64_t hash = hash_of(map, key);
 
 	ASSERT(!find(map, hash, key));
-	if (map->count >= map->bucket_count)
-		rehash(map, map->bucket_count ? map->bucket_count * 2 : BUCKET_COUNT_MIN);
+	if (map->count >= map->bucket_count || map->used_count < map->bucket_count)
+		grow(map);
 	entry->hash = hash;
 	entry->key = key.data;
 	entry->key_size = (uint32_t)key.size;

@@ -7,6 +7,7 @@
 
 #include "src/base/bytes.h"
 #include "src/base/list.h"
+#include "src/base/siphash.h"
 
 /*
  * An intrusive hash map that iterates in insertion order, so that what a pure
@@ -21,7 +22,8 @@
  *	entry = map_find(&sessions, bytes_of(&id, 8));
  *	session = map_item(entry, struct session, entry);
  *
- * Operations are O(1) on average. The hash is SipHash-1-3 with a key of the
+ * Operations are O(1) on average, and the table grows by a few buckets at a time (linear
+ * hashing), so no insertion rehashes all entries. The hash is SipHash-1-3 with a key of the
  * map's own, so that a peer that chooses names cannot choose collisions.
  *
  * Invariants:
@@ -39,6 +41,7 @@ struct map_entry {
 struct map {
 	struct map_entry **buckets;
 	size_t bucket_count; /* 0 or a power of two */
+	size_t used_count;   /* The later buckets are not yet split off from the first half. */
 	size_t count;
 	struct list order;
 	uint64_t hash_key[2];
@@ -52,6 +55,11 @@ void map_release(struct map *map);
 
 /* NULL if the key is not there. */
 struct map_entry *map_find(const struct map *map, struct bytes key);
+
+/* A search looks up ever longer prefixes of one text, and hashes each byte only once. */
+void map_begin_prefixes(const struct map *map, struct siphash *search);
+struct map_entry *map_find_prefix(const struct map *map, struct siphash *search,
+				  struct bytes prefix);
 
 /* The key must not be in the map. */
 void map_insert(struct map *map, struct map_entry *entry, struct bytes key);

@@ -4,16 +4,12 @@
 #include <string.h>
 #include <sys/random.h>
 
-struct state {
-	uint64_t v0, v1, v2, v3;
-};
-
 static inline uint64_t rotate_left(uint64_t x, int bits)
 {
 	return (x << bits) | (x >> (64 - bits));
 }
 
-static inline void sip_round(struct state *s)
+static inline void sip_round(struct siphash *s)
 {
 	s->v0 += s->v1;
 	s->v1 = rotate_left(s->v1, 13) ^ s->v0;
@@ -27,7 +23,7 @@ static inline void sip_round(struct state *s)
 	s->v2 = rotate_left(s->v2, 32);
 }
 
-static inline void absorb(struct state *s, uint64_t word)
+static inline void absorb(struct siphash *s, uint64_t word)
 {
 	s->v3 ^= word;
 	sip_round(s);
@@ -44,28 +40,47 @@ static uint64_t last_word(const uint8_t *at, size_t left, size_t size)
 	return word;
 }
 
-uint64_t siphash(const uint64_t key[2], const void *data, size_t size)
+inline void siphash_begin(struct siphash *state, const uint64_t key[2])
 {
-	struct state s = {
+	*state = (struct siphash){
 		.v0 = key[0] ^ 0x736f6d6570736575u,
 		.v1 = key[1] ^ 0x646f72616e646f6du,
 		.v2 = key[0] ^ 0x6c7967656e657261u,
 		.v3 = key[1] ^ 0x7465646279746573u,
 	};
-	const uint8_t *at = data;
-	size_t left = size;
+}
 
-	for (; left >= 8; at += 8, left -= 8) {
+/* It is inlined so that the state of a plain siphash stays in registers. */
+static inline __attribute__((always_inline)) uint64_t hash_more(struct siphash *state,
+								const uint8_t *data, size_t size)
+{
+	struct siphash s = *state;
+
+	for (; size - s.size >= 8; s.size += 8) {
 		uint64_t word;
 
-		memcpy(&word, at, 8);
+		memcpy(&word, data + s.size, 8);
 		absorb(&s, word);
 	}
-	absorb(&s, last_word(at, left, size));
+	*state = s;
+	absorb(&s, last_word(data + s.size, size - s.size, size));
 	s.v2 ^= 0xff;
 	for (int i = 0; i < 3; i++)
 		sip_round(&s);
 	return s.v0 ^ s.v1 ^ s.v2 ^ s.v3;
+}
+
+uint64_t siphash_prefix(struct siphash *state, const void *data, size_t size)
+{
+	return hash_more(state, data, size);
+}
+
+uint64_t siphash(const uint64_t key[2], const void *data, size_t size)
+{
+	struct siphash state;
+
+	siphash_begin(&state, key);
+	return hash_more(&state, data, size);
 }
 
 static uint64_t process_key[2];
