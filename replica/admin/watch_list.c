@@ -16,11 +16,11 @@ static void take_watch(void *data, struct bytes path, const struct watcher *watc
 	list->count++;
 }
 
-void watch_list_init(struct watch_list *list, const struct server *server)
+void watch_list_init(struct watch_list *list, struct server *server)
 {
 	const struct watches *watches = server_watches(server);
 
-	*list = (struct watch_list){.count_max = watches->tables[WATCH_DATA].watches.count};
+	*list = (struct watch_list){.count_max = watches->tables[WATCH_DATA].watch_count};
 	list->rows = mem_alloc((list->count_max + 1) * sizeof(*list->rows));
 	watches_visit(watches, take_watch, list);
 }
@@ -34,7 +34,7 @@ static int compare_sessions(const void *a, const void *b)
 	return one->order < other->order ? -1 : one->order > other->order;
 }
 
-void watch_list_init_by_session(struct watch_list *list, const struct server *server)
+void watch_list_init_by_session(struct watch_list *list, struct server *server)
 {
 	watch_list_init(list, server);
 	qsort(list->rows, list->count, sizeof(*list->rows), compare_sessions);
@@ -55,7 +55,7 @@ bool watch_list_begins_session(const struct watch_list *list, size_t at)
 	return at == 0 || list->rows[at].session_id != list->rows[at - 1].session_id;
 }
 
-void watch_summarize(const struct server *server, struct watch_summary *ret_summary)
+void watch_summarize(struct server *server, struct watch_summary *ret_summary)
 {
 	struct watch_list list;
 	size_t session_count = 0;

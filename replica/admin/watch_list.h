@@ -20,8 +20,8 @@ struct watch_list {
 };
 
 /* By path, or by session. */
-void watch_list_init(struct watch_list *list, const struct server *server);
-void watch_list_init_by_session(struct watch_list *list, const struct server *server);
+void watch_list_init(struct watch_list *list, struct server *server);
+void watch_list_init_by_session(struct watch_list *list, struct server *server);
 void watch_list_release(struct watch_list *list);
 
 /* Is the row the first of its path, or of its session? */
@@ -34,6 +34,6 @@ struct watch_summary {
 	size_t path_count;
 	size_t watch_count;
 };
-void watch_summarize(const struct server *server, struct watch_summary *ret_summary);
+void watch_summarize(struct server *server, struct watch_summary *ret_summary);
 
 #endif

@@ -31,7 +31,7 @@ void connection_free(struct connection *connection)
 {
 	ASSERT(!list_is_linked(&connection->unestablished));
 	ASSERT(!list_is_linked(&connection->outgoing));
-	ASSERT(list_is_empty(&connection->watcher.watches));
+	ASSERT(connection->watcher.watch_count == 0);
 	while (connection->queue_count > 0)
 		connection_dequeue(connection, connection_first(connection));
 	list_for_each_safe (&connection->held, at)

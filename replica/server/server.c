@@ -389,6 +389,7 @@ void server_tick(struct server *server, msec_t now_ms, msec_t wall_ms)
 	server->wall_ms = wall_ms;
 	close_sessionless(server);
 	do_what_is_due(server);
+	watches_sweep(&server->watches);
 	intake_unstall(server);
 }
 
@@ -399,6 +400,8 @@ msec_t server_next_tick_ms(const struct server *server)
 	msec_t due_ms = session_next_expiry_ms(&server->tracker);
 
 	if (!list_is_empty(&server->stalled) && intake_has_room(server))
+		return server->now_ms;
+	if (watches_need_sweep(&server->watches))
 		return server->now_ms;
 	if (!server->intake)
 		return INT64_MAX;
@@ -649,7 +652,7 @@ const struct session_tracker *server_sessions(const struct server *server)
 	return &server->tracker;
 }
 
-const struct watches *server_watches(const struct server *server)
+struct watches *server_watches(struct server *server)
 {
 	return &server->watches;
 }

@@ -360,7 +360,7 @@ struct tree *server_tree(struct server *server); /* for write-out, and dump */
 /* The session id that it would give next: a later server in the same process begins there. */
 session_id_t server_next_session_id(const struct server *server);
 const struct session_tracker *server_sessions(const struct server *server); /* for dump */
-const struct watches *server_watches(const struct server *server);
+struct watches *server_watches(struct server *server); /* for counts and walks */
 /* The session behind a watcher of server_watches. */
 session_id_t server_watcher_session(const struct watcher *watcher);
 

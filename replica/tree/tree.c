@@ -368,14 +368,7 @@ const struct znode *tree_walk_next(const struct tree *tree, const struct znode *
 
 size_t tree_descendant_count(const struct tree *tree, const struct znode *znode)
 {
-	size_t count = 0;
-
-	if (znode == tree->root)
-		return tree->index.count - 1;
-	for (const struct znode *at = tree_next_within(znode, znode); at;
-	     at = tree_next_within(at, znode))
-		count++;
-	return count;
+	return znode->rest ? znode->rest->descendant_count : 0;
 }
 
 /* ---- changes ---- */

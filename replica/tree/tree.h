@@ -107,7 +107,7 @@ bool tree_name_is_valid(struct bytes name);
 /* NULL if it isn't there. Valid until the next change. */
 const struct znode *tree_find(const struct tree *tree, struct bytes path);
 
-/* The znodes below path, itself not counted; O(them). */
+/* The znodes below path, itself not counted; O(1). */
 size_t tree_descendant_count(const struct tree *tree, const struct znode *znode);
 
 /*

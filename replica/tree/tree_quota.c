@@ -81,17 +81,22 @@ static struct znode *find_below(struct tree *tree, struct bytes quota, const cha
 /* The nearest at or above path; null if there is none. */
 static struct bytes find_quota(const struct tree *tree, struct bytes path)
 {
-	size_t size = tree->quotas.count > 0 ? bytes_size(path) : 0;
+	struct bytes nearest = BYTES_NULL;
+	struct siphash search;
 
-	while (size > 0) {
-		struct map_entry *entry = map_find(&tree->quotas, bytes_of(path.data, size));
-		const char *slash = memrchr(path.data, '/', size);
+	if (tree->quotas.count == 0)
+		return nearest;
+	map_begin_prefixes(&tree->quotas, &search);
+	for (size_t size = 1; size <= bytes_size(path); size++) {
+		struct map_entry *entry;
 
+		if (size < bytes_size(path) && ((const char *)path.data)[size] != '/')
+			continue;
+		entry = map_find_prefix(&tree->quotas, &search, bytes_of(path.data, size));
 		if (entry)
-			return map_entry_key(entry);
-		size = slash ? (size_t)(slash - (const char *)path.data) : 0;
+			nearest = map_entry_key(entry);
 	}
-	return BYTES_NULL;
+	return nearest;
 }
 
 bool tree_find_quota(struct tree *tree, struct bytes path, struct tree_quota *ret_quota)

@@ -265,12 +265,16 @@ void znode_add_child(struct znode *child)
 
 	list_append(&rest->children, &child->sibling);
 	rest->child_count++;
+	for (struct znode *above = child->parent; above; above = above->parent)
+		above->rest->descendant_count++;
 }
 
 void znode_remove_child(struct znode *child)
 {
 	list_remove(&child->sibling);
 	child->parent->rest->child_count--;
+	for (struct znode *above = child->parent; above; above = above->parent)
+		above->rest->descendant_count--;
 }
 
 /* ---- digest ---- */

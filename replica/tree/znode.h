@@ -83,6 +83,7 @@ struct znode_rest {
 	int32_t cversion;
 	int32_t aversion;
 	uint32_t child_count;
+	uint32_t descendant_count;
 };
 
 /*
@@ -112,7 +113,7 @@ struct znode_rest *znode_get_rest(struct znode *znode);
 uint32_t znode_child_count(const struct znode *znode);
 /* The first behind NULL; NULL at the end. */
 const struct znode *znode_next_child(const struct znode *znode, const struct znode *child);
-/* Make child the last of its parent's children, or none of them any more. */
+/* Make child, a leaf, the last of its parent's children, or none of them any more. */
 void znode_add_child(struct znode *child);
 void znode_remove_child(struct znode *child);
 

@@ -1,6 +1,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 #include "replica/tree/watch.h"
 #include "t/unit/lib/cmocka.h"
@@ -204,6 +205,121 @@ static void test_thousands_of_watches_on_one_path_and_by_one_watcher(void **stat
 	assert_int_equal(watches_count(&fixture->watches), MANY);
 }
 
+static void add_many(struct fixture *fixture, int watcher, int count)
+{
+	char path[32];
+
+	for (int at = 0; at < count; at++) {
+		(void)snprintf(path, sizeof(path), "/n%d", at);
+		assert_int_equal(watch_add(&fixture->watches, WATCH_DATA, bytes_of_text(path),
+					   &fixture->watchers[watcher], WATCH_STANDARD),
+				 0);
+	}
+}
+
+static void test_a_released_watcher_is_gone_at_once_and_freed_in_slices(void **state)
+{
+	struct fixture *fixture = *state;
+	int slice_count = 0;
+
+	add_many(fixture, 0, 20000);
+	add_many(fixture, 1, 1);
+	watcher_release(&fixture->watches, &fixture->watchers[0]);
+	watches_check(&fixture->watches);
+	assert_int_equal(watches_count(&fixture->watches), 1);
+	assert_int_equal(watches_count_data(&fixture->watches).watcher_count, 1);
+	assert_string_equal(trigger(fixture, WATCH_DATA, "/n19999"), "");
+	/* A new watcher at the same address inherits nothing. */
+	assert_int_equal(watch_modes(&fixture->watches, WATCH_DATA, bytes_of_text("/n19998"),
+				     &fixture->watchers[0]),
+			 0);
+	for (; watches_need_sweep(&fixture->watches); slice_count++)
+		watches_sweep(&fixture->watches);
+	assert_in_range(slice_count, 5, 100);
+	assert_int_equal(fixture->watches.tables[WATCH_DATA].paths.count, 1);
+	assert_string_equal(trigger(fixture, WATCH_DATA, "/n0"), "1");
+}
+
+struct walked {
+	struct fixture *fixture;
+	char text[128];
+};
+
+/* A visit adds the watcher's number and the path, after a bar if it begins a group. */
+static void note_visit(void *data, struct bytes path, const struct watcher *watcher, bool is_first)
+{
+	struct walked *walked = data;
+	size_t size = strlen(walked->text);
+
+	(void)snprintf(walked->text + size, sizeof(walked->text) - size, "%s%d%.*s",
+		       is_first ? "|" : " ", (int)(watcher - walked->fixture->watchers), path.size,
+		       (const char *)path.data);
+}
+
+static void walk_while_watches_change(struct fixture *fixture, enum watch_order order,
+				      const char *expected)
+{
+	struct walked walked = {.fixture = fixture};
+	struct watch_walk walk;
+
+	add_many(fixture, 0, 3);
+	add_many(fixture, 1, 3);
+	add_many(fixture, 2, 1000);
+	watch_walk_begin(&walk, &fixture->watches, order);
+	assert_true(watch_walk_step(&walk, note_visit, &walked));
+	watcher_release(&fixture->watches, &fixture->watchers[2]);
+	assert_string_equal(trigger(fixture, WATCH_DATA, "/n0"), "01");
+	assert_string_equal(trigger(fixture, WATCH_DATA, "/n1"), "01");
+	add(fixture, 0, WATCH_DATA, "/n0", WATCH_STANDARD);
+	add(fixture, 2, WATCH_DATA, "/n2", WATCH_STANDARD);
+	while (watch_walk_step(&walk, note_visit, &walked))
+		;
+	assert_false(walk.is_cut);
+	watch_walk_end(&walk);
+	assert_string_equal(walked.text, expected);
+}
+
+static void test_a_walk_by_path_survives_changes(void **state)
+{
+	walk_while_watches_change(*state, WATCH_BY_PATH, "|0/n0|0/n2 1/n2");
+}
+
+static void test_a_walk_by_watcher_survives_changes(void **state)
+{
+	walk_while_watches_change(*state, WATCH_BY_WATCHER, "|0/n0 0/n2|1/n2");
+}
+
+static void test_a_walk_is_cut_when_the_watches_go(void **state)
+{
+	struct fixture *fixture = *state;
+	struct watch_walk walk;
+
+	add_many(fixture, 0, 1000);
+	watch_walk_begin(&walk, &fixture->watches, WATCH_BY_PATH);
+	watcher_release(&fixture->watches, &fixture->watchers[0]);
+	watches_release(&fixture->watches);
+	assert_false(watch_walk_step(&walk, note_visit, NULL));
+	assert_true(walk.is_cut);
+	watch_walk_end(&walk);
+}
+
+/* Hashing each of the half million prefixes from its beginning would take minutes. */
+static void test_a_deep_path_meets_recursive_watches_in_linear_time(void **state)
+{
+	enum { SIZE = 1000000 };
+	struct fixture *fixture = *state;
+	char *path = test_calloc(SIZE + 1, 1);
+	clock_t began = clock();
+
+	for (int at = 0; at < SIZE; at++)
+		path[at] = at % 2 ? 'a' : '/';
+	add(fixture, 0, WATCH_DATA, "/a/a/a/a/a", WATCH_RECURSIVE);
+	add(fixture, 1, WATCH_DATA, "/a/a/a/a/", WATCH_RECURSIVE);
+	assert_string_equal(trigger(fixture, WATCH_DATA, path), "0");
+	assert_true(clock() - began < 5 * CLOCKS_PER_SEC);
+	test_free(path);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -222,6 +338,17 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_a_watcher_has_a_maximum, setup, teardown),
 		cmocka_unit_test_setup_teardown(
 			test_thousands_of_watches_on_one_path_and_by_one_watcher, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			test_a_released_watcher_is_gone_at_once_and_freed_in_slices, setup,
+			teardown),
+		cmocka_unit_test_setup_teardown(test_a_walk_by_path_survives_changes, setup,
+						teardown),
+		cmocka_unit_test_setup_teardown(test_a_walk_by_watcher_survives_changes, setup,
+						teardown),
+		cmocka_unit_test_setup_teardown(test_a_walk_is_cut_when_the_watches_go, setup,
+						teardown),
+		cmocka_unit_test_setup_teardown(
+			test_a_deep_path_meets_recursive_watches_in_linear_time, setup, teardown),
 	};
 
 	return cmocka_run_group_tests_name("watch", tests, NULL, NULL);
