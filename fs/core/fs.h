@@ -124,6 +124,7 @@
  *	access       whether this session may write to a znode
  *
  *	node         the inodes that the kernel holds
+ *	node_znode.c    the node that stands for a znode
  *	znode        the cache of znodes: what is known to be true now
  *	znode_shown.c   whether a znode is a file or a directory
  *	value.c      a znode's value, shared by the cache and the handles

@@ -4,6 +4,7 @@ fs_libfs_a_SOURCES += \
 	%D%/inval.c %D%/inval.h \
 	%D%/name.c %D%/name.h \
 	%D%/node.c %D%/node.h \
+	%D%/node_znode.c \
 	%D%/options.c %D%/options.h \
 	%D%/place.c %D%/place.h \
 	%D%/reply.c %D%/reply.h \

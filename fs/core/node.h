@@ -3,6 +3,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 #include "src/base/bytes.h"
 #include "src/base/list.h"
@@ -17,7 +18,6 @@ struct file;
 struct fuse_entry_param;
 struct stat;
 struct value;
-struct viewer;
 
 /*
  * Nodes: the inodes of this mount that the kernel holds. A node lives from the
@@ -51,6 +51,12 @@ struct create_mode {
 	bool sequential;
 	bool container;
 	int64_t ttl_ms; /* 0: none */
+};
+
+/* The caller of a request. */
+struct viewer {
+	pid_t thread; /* as FUSE tells it */
+	uid_t user;
 };
 
 struct node {
@@ -130,6 +136,13 @@ struct node *node_get(struct fs *fs, enum node_kind kind, struct bytes path,
  * above.
  */
 struct node *node_new_detached(struct fs *fs, enum node_kind kind, struct bytes path);
+
+/* The type of a znode on this mount, and its node; the parts that tell the type are known. */
+bool node_shows_dir(const struct fs *fs, const struct znode *znode);
+struct node *node_of_znode(struct fs *fs, const struct znode *znode);
+
+/* The node of path no longer fits its znode: detach it, so that the kernel looks it up again. */
+void node_retyped(struct fs *fs, struct bytes path);
 
 void node_hold(struct node *node);
 void node_drop(struct fs *fs, struct node *node);

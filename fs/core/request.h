@@ -5,7 +5,6 @@
 #include <stdint.h>
 
 #include "fs/core/fs.h"
-#include "fs/file/view.h"
 #include "src/base/buf.h"
 #include "src/client/client.h"
 

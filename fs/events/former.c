@@ -6,7 +6,6 @@
 #include "fs/core/witness.h"
 #include "fs/events/inject.h"
 #include "fs/file/file.h"
-#include "fs/names/namespace.h"
 #include "src/base/mem.h"
 #include "src/zk/path.h"
 
@@ -33,7 +32,7 @@ static bool retire(struct fs *fs, struct node *node, zxid_t zxid)
 		list_append(&znode->formers, &node->former_link);
 		inject_former(fs, node, ZK_EVENT_NODE_DATA_CHANGED);
 	}
-	namespace_retyped(fs, bytes_of_text(node->path));
+	node_retyped(fs, bytes_of_text(node->path));
 	inval_inode(fs, node->nodeid);
 	if (dir && fs->options->default_permissions) {
 		dir->stale_until = inval_queued_count(fs);

@@ -11,7 +11,6 @@
 #include "fs/events/change.h"
 #include "fs/events/command.h"
 #include "fs/events/overflow.h"
-#include "fs/names/namespace.h"
 #include "src/base/assert.h"
 #include "src/base/buf.h"
 #include "src/base/heap.h"
@@ -497,7 +496,7 @@ static bool find_modified_node(struct inject *inject, struct command *command, i
 	if (command->is_dir)
 		return false; /* its data is changed in itself */
 	if (code == ZK_OK)
-		command->node = namespace_node(inject->fs, znode);
+		command->node = node_of_znode(inject->fs, znode);
 	else if (code == ZK_NONODE)
 		command->node = node_of_end(inject, command);
 	else
@@ -536,7 +535,7 @@ static void on_znode(void *data, int32_t code, int error, struct znode *znode)
 	if (!command)
 		return; /* inotify was turned off meanwhile */
 	if (code == ZK_OK) {
-		command->is_dir = namespace_is_dir(fs, znode);
+		command->is_dir = node_shows_dir(fs, znode);
 		command->is_empty_dir = znode_is_empty_dir(fs, znode);
 		command->has_data = znode->stat.data_length > 0;
 	}

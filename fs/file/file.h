@@ -7,6 +7,8 @@
 #include "fs/core/fs.h"
 #include "fs/core/request.h"
 
+struct handle;
+
 /*
  * Open files and their values. struct file is what all handles of one node
  * share: the handles, a failure that is kept until fsync reports it, and whether
@@ -131,6 +133,14 @@ bool file_replaced(struct node *node, zxid_t zxid);
 
 /* An own rename has copied that version of the node's file, by the txn zxid (0: not known). */
 void file_renamed(struct node *node, const struct value *copied, zxid_t zxid);
+
+/*
+ * The caller has made a directory, or a file with O_EXCL. A directory FILE.SUFFIX and a file
+ * FILE.lock are how sqlite3 -vfs unix-dotfile and mailboxes lock FILE. So the handles of FILE that
+ * the caller has open for reading and writing show the newest version next, as after a granted
+ * flock.
+ */
+void file_locked_by_name(struct fs *fs, const struct node *made, const struct viewer *caller);
 
 /* The connection is lost: each file is looked at again before it is written to. */
 void file_disconnected(struct fs *fs);

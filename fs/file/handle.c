@@ -250,6 +250,25 @@ void file_stillborn(struct file *file)
 	node_detach(file->fs, file->node);
 }
 
+void file_locked_by_name(struct fs *fs, const struct node *made, const struct viewer *caller)
+{
+	const char *suffix = strrchr(made->path, '.');
+	const struct node *node;
+
+	if (!suffix || strchr(suffix, '/') || (!node_is_dir(made) && strcmp(suffix, ".lock") != 0))
+		return;
+	node = node_of_path(fs, bytes_of(made->path, (size_t)(suffix - made->path)));
+	if (!node || !node->file)
+		return;
+	list_for_each (&node->file->handles, at) {
+		struct handle *handle = list_item(at, struct handle, link);
+
+		if (handle->writable && handle->content.was_read &&
+		    (handle->opener == 0 || opener_is_ancestor(handle->opener, caller->thread)))
+			content_doubt(&handle->content);
+	}
+}
+
 /* ---- a handle ---- */
 
 struct handle *handle_new(struct file *file, int open_flags, pid_t opener)

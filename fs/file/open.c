@@ -21,8 +21,6 @@
 #include "fs/file/access.h"
 #include "fs/file/commit.h"
 #include "fs/file/settle.h"
-#include "fs/lock/lock.h"
-#include "fs/names/namespace.h"
 #include "src/base/assert.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -235,7 +233,7 @@ static void on_replacement(void *data, int32_t code, int error, struct znode *zn
 		refuse(opening, error);
 		return;
 	}
-	opening->node = namespace_node(opening->fs, znode);
+	opening->node = node_of_znode(opening->fs, znode);
 	node_hold(opening->node);
 	/* The kernel has opened the old inode, and asks that for the attributes. */
 	replaced->stat = znode->stat;
@@ -531,7 +529,7 @@ static void take_created(struct opening *opening, const struct zk_reply *reply)
 		made(opening, created.path, &created.stat);
 	change_own_end_as(opening->fs, ZK_EVENT_NODE_CREATED, path, created.path, 0);
 	if (has_stat)
-		lock_made_by_name(opening->fs, opening->node, &opening->request->caller);
+		file_locked_by_name(opening->fs, opening->node, &opening->request->caller);
 	if (has_stat)
 		answer_made(opening);
 	else

@@ -10,6 +10,7 @@ struct file;
 struct handle;
 struct node;
 struct value;
+struct viewer;
 
 /*
  * Views: what a process sees of a file that is open. All see the committed value,
@@ -26,10 +27,6 @@ struct value;
  * So a temporary file can be written and passed to a command, and nobody else
  * meets a part of a value, in its bytes or in its size.
  */
-struct viewer {
-	pid_t thread; /* as FUSE tells it */
-	uid_t user;
-};
 
 /* Change stat, of what is committed, to what the viewer sees of the node. */
 void view_stat(const struct node *node, const struct viewer *viewer, struct zk_stat *stat);

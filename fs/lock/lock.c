@@ -388,25 +388,6 @@ static void take(struct request *request, struct handle *handle, const struct lo
 	file_settle_of(file, file->unborn ? 0 : request->caller.thread, on_settled, lock);
 }
 
-void lock_made_by_name(struct fs *fs, const struct node *made, const struct viewer *caller)
-{
-	const char *suffix = strrchr(made->path, '.');
-	const struct node *node;
-
-	if (!suffix || strchr(suffix, '/') || (!node_is_dir(made) && strcmp(suffix, ".lock") != 0))
-		return;
-	node = node_of_path(fs, bytes_of(made->path, (size_t)(suffix - made->path)));
-	if (!node || !node->file)
-		return;
-	list_for_each (&node->file->handles, at) {
-		struct handle *handle = list_item(at, struct handle, link);
-
-		if (handle->writable && handle->content.was_read &&
-		    (handle->opener == 0 || opener_is_ancestor(handle->opener, caller->thread)))
-			content_doubt(&handle->content);
-	}
-}
-
 /* ---- asking for a lock again ---- */
 
 static void on_synced(struct request *request, const struct zk_reply *reply, void *data)

@@ -40,14 +40,6 @@ struct lock_call {
 /* Set the lock of an owner, and answer. */
 void lock_set(struct request *request, struct fuse_file_info *fi, const struct lock_call *call);
 
-/*
- * The caller has made a directory, or a file with O_EXCL. A directory FILE.SUFFIX and a file
- * FILE.lock are how sqlite3 -vfs unix-dotfile and mailboxes lock FILE. So the handles of FILE that
- * the caller has open for reading and writing show the newest version next, as after a granted
- * flock.
- */
-void lock_made_by_name(struct fs *fs, const struct node *made, const struct viewer *caller);
-
 /* F_GETLK: which lock would keep an owner from having one of that type? */
 void lock_get(struct request *request, struct node *node, const struct lock_call *call);
 

@@ -323,7 +323,7 @@ static void settle_entry(struct stream *stream, struct entry *entry, struct byte
 		stream->error = error;
 		return;
 	}
-	/* A directory stays one until the kernel has forgotten it (namespace_node). */
+	/* A directory stays one until the kernel has forgotten it (node_of_znode). */
 	if (node && node->czxid == znode->stat.czxid && node->kind == NODE_DIR)
 		kind = NODE_DIR;
 	else

@@ -93,47 +93,6 @@ static struct bytes op_path(const struct op *op)
 	return bytes_of_text(op->path);
 }
 
-/* ---- nodes of znodes ---- */
-
-bool namespace_is_dir(const struct fs *fs, const struct znode *znode)
-{
-	struct bytes path = bytes_of_text(znode->path);
-	const struct node *node = node_of_path(fs, path);
-
-	/* A directory stays one: rm -r must be able to finish with rmdir. */
-	if (node && node->kind == NODE_DIR && node->czxid == znode->stat.czxid)
-		return true;
-	return fs_is_root(fs, path) || znode_is_shown_as_dir(fs, znode);
-}
-
-struct node *namespace_node(struct fs *fs, const struct znode *znode)
-{
-	struct bytes path = bytes_of_text(znode->path);
-	struct node *node = node_of_path(fs, path);
-	enum node_kind kind = namespace_is_dir(fs, znode) ? NODE_DIR : NODE_FILE;
-
-	/* A znode that was made anew elsewhere is not the one that the handles have open. */
-	if (node && node->czxid && node->czxid != znode->stat.czxid && !node_is_root(node))
-		file_gone(node);
-	return node_get(fs, kind, path, NULL, znode->stat.czxid);
-}
-
-void namespace_retyped(struct fs *fs, struct bytes path)
-{
-	struct node *node = node_of_path(fs, path);
-	struct node *parent;
-	char shown[NAME_SIZE_MAX + 1];
-
-	if (!node || node_is_root(node))
-		return;
-	node_detach(fs, node);
-	parent = node_of_path_live(fs, zk_path_parent(path));
-	if (!parent)
-		return;
-	place_shown_name(fs, path, shown);
-	inval_entry(fs, parent->nodeid, shown);
-}
-
 /* ---- lookup ---- */
 
 static struct node *unborn_node(const struct fs *fs, enum node_kind kind, struct bytes path)
@@ -174,7 +133,7 @@ static void on_lookup_znode(void *data, int32_t code, int error, struct znode *z
 
 	if (error && !unborn)
 		retry_end(&op->fs->retries, op->request->caller.thread);
-	if (!error && !namespace_is_dir(op->fs, znode))
+	if (!error && !node_shows_dir(op->fs, znode))
 		note_found(op->fs, op->request->caller.thread);
 	if (unborn && error)
 		op_entry(op, unborn);
@@ -183,7 +142,7 @@ static void on_lookup_znode(void *data, int32_t code, int error, struct znode *z
 	else if (op->has_mode && !is_found_by_mode(op, znode))
 		op_fail(op, ENOENT);
 	else
-		op_entry(op, namespace_node(op->fs, znode));
+		op_entry(op, node_of_znode(op->fs, znode));
 }
 
 static void on_lookup_data(void *data, int32_t code, int error, struct znode *znode)
@@ -326,7 +285,7 @@ static void on_made_dir(struct request *request, const struct zk_reply *reply, v
 	node = node_get(fs, NODE_DIR, created.path, NULL, created.stat.czxid);
 	node_hold(node);
 	change_own_end_as(fs, ZK_EVENT_NODE_CREATED, op_path(op), created.path, 0);
-	lock_made_by_name(fs, node, &request->caller);
+	file_locked_by_name(fs, node, &request->caller);
 	request_reply_entry(request, node);
 	node_drop(fs, node);
 	op_end(op);

@@ -30,11 +30,4 @@ void namespace_rename_tree(struct request *request, struct bytes from, struct by
 /* The node has lost its name by an own unlink or rename. NULL is fine. */
 void namespace_unlinked(struct fs *fs, struct node *node);
 
-/* The type of a znode on this mount, and its node; the parts that tell the type are known. */
-bool namespace_is_dir(const struct fs *fs, const struct znode *znode);
-struct node *namespace_node(struct fs *fs, const struct znode *znode);
-
-/* The node of path no longer fits its znode: detach it, so that the kernel looks it up again. */
-void namespace_retyped(struct fs *fs, struct bytes path);
-
 #endif

@@ -437,7 +437,7 @@ static void on_target(void *data, int32_t code, int error, struct znode *znode)
 		finish(renaming, error);
 	} else if (renaming->no_replace) {
 		finish(renaming, EEXIST);
-	} else if (namespace_node(renaming->fs, znode)->kind == NODE_DIR) {
+	} else if (node_of_znode(renaming->fs, znode)->kind == NODE_DIR) {
 		finish(renaming, EISDIR);
 	} else {
 		renaming->target = TARGET_FILE;

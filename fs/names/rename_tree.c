@@ -277,7 +277,7 @@ static int check_target(struct tree_renaming *renaming, struct znode *znode)
 
 	if (renaming->no_replace)
 		return EEXIST;
-	node = namespace_node(renaming->fs, znode);
+	node = node_of_znode(renaming->fs, znode);
 	if (!node_is_dir(node))
 		return ENOTDIR;
 	if (znode->stat.num_children > 0 || znode->stat.data_length > 0 || file_unborn_first(node))

@@ -273,7 +273,7 @@ static void on_data_removed(struct request *request, const struct zk_reply *repl
 	change_own_end(fs, ZK_EVENT_NODE_DATA_CHANGED, op_path(op), !error);
 	/* The file is a directory now, unless it has only lock contenders. */
 	if (!error && op->node->kind == NODE_FILE && op->node->attached)
-		namespace_retyped(fs, op_path(op));
+		node_retyped(fs, op_path(op));
 	op_fail(op, error);
 }
 

@@ -154,6 +154,16 @@ void node_drop(struct fs *fs, struct node *node)
 	node->hold_count--;
 }
 
+struct node *node_of_path(const struct fs *fs, struct bytes path)
+{
+	return NULL;
+}
+
+bool node_is_dir(const struct node *node)
+{
+	return node->kind == NODE_DIR;
+}
+
 void node_detach(struct fs *fs, struct node *node)
 {
 	node->attached = false;

@@ -134,12 +134,12 @@ bool znode_is_empty_dir(const struct fs *fs, const struct znode *znode)
 	return false;
 }
 
-bool namespace_is_dir(const struct fs *fs, const struct znode *znode)
+bool node_shows_dir(const struct fs *fs, const struct znode *znode)
 {
 	return false;
 }
 
-struct node *namespace_node(struct fs *fs, const struct znode *znode)
+struct node *node_of_znode(struct fs *fs, const struct znode *znode)
 {
 	return node_get(fs, NODE_FILE, bytes_of_text(znode->path), NULL, 1);
 }

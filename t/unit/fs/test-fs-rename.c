@@ -79,7 +79,7 @@ void namespace_unlinked(struct fs *of, struct node *node)
 		node_detach(of, node);
 }
 
-struct node *namespace_node(struct fs *of, const struct znode *znode)
+struct node *node_of_znode(struct fs *of, const struct znode *znode)
 {
 	struct bytes path = map_entry_key(&znode->by_path);
 

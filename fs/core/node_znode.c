@@ -1,0 +1,46 @@
+/* The node that stands for a znode. */
+#include "fs/core/fs.h"
+#include "fs/core/inval.h"
+#include "fs/core/name.h"
+#include "fs/core/place.h"
+#include "fs/file/file.h"
+#include "src/zk/path.h"
+
+bool node_shows_dir(const struct fs *fs, const struct znode *znode)
+{
+	struct bytes path = bytes_of_text(znode->path);
+	const struct node *node = node_of_path(fs, path);
+
+	/* A directory stays one: rm -r must be able to finish with rmdir. */
+	if (node && node->kind == NODE_DIR && node->czxid == znode->stat.czxid)
+		return true;
+	return fs_is_root(fs, path) || znode_is_shown_as_dir(fs, znode);
+}
+
+struct node *node_of_znode(struct fs *fs, const struct znode *znode)
+{
+	struct bytes path = bytes_of_text(znode->path);
+	struct node *node = node_of_path(fs, path);
+	enum node_kind kind = node_shows_dir(fs, znode) ? NODE_DIR : NODE_FILE;
+
+	/* A znode that was made anew elsewhere is not the one that the handles have open. */
+	if (node && node->czxid && node->czxid != znode->stat.czxid && !node_is_root(node))
+		file_gone(node);
+	return node_get(fs, kind, path, NULL, znode->stat.czxid);
+}
+
+void node_retyped(struct fs *fs, struct bytes path)
+{
+	struct node *node = node_of_path(fs, path);
+	struct node *parent;
+	char shown[NAME_SIZE_MAX + 1];
+
+	if (!node || node_is_root(node))
+		return;
+	node_detach(fs, node);
+	parent = node_of_path_live(fs, zk_path_parent(path));
+	if (!parent)
+		return;
+	place_shown_name(fs, path, shown);
+	inval_entry(fs, parent->nodeid, shown);
+}
