@@ -11,6 +11,7 @@
 
 #include "fs/core/fs.h"
 #include "fs/core/inval.h"
+#include "fs/core/name.h"
 #include "fs/core/request.h"
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
@@ -27,6 +28,7 @@
 #include "src/base/mem.h"
 #include "src/client/client.h"
 #include "src/zk/code.h"
+#include "src/zk/path.h"
 
 enum {
 	/* A replica of an ensemble may be the first that is started, and waits for the others. */
@@ -432,6 +434,9 @@ static void on_event(const struct zk_client_event *event, void *data)
 {
 	struct mount *mount = data;
 
+	if (event->type == ZK_EVENT_NODE_DELETED && zk_path_is_valid(event->path) &&
+	    name_is_contender(zk_path_name(event->path)))
+		contenders_deleted(&mount->fs, event->path);
 	if (event->type != ZK_EVENT_PERSISTENT_WATCH_REMOVED) {
 		change_event(&mount->fs, (enum zk_event_type)event->type, event->path, event->zxid);
 		return;

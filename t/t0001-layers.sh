@@ -25,23 +25,23 @@ replica/data	src/base src/zk replica/zab replica/tree replica/server replica/sto
 replica/http	src/base src/tls src/io replica/admin
 replica/driver	src/base src/zk src/tls src/io src/client src/sasl replica/zab replica/tree replica/metrics replica/server replica/admin replica/store replica/peers replica/apache replica/config replica/system replica/data replica/http
 replica/zkfsd	src/base src/tls src/io src/client replica/tree replica/store replica/config replica/system replica/data replica/driver
-fs/core		src/base src/zk src/tls src/io src/sasl src/client fs/core fs/file fs/lock fs/events fs/names
-fs/file		src/base src/zk src/tls src/io src/sasl src/client fs/core fs/file fs/lock fs/events fs/names
-fs/lock		src/base src/zk src/tls src/io src/sasl src/client fs/core fs/file fs/lock fs/events fs/names
-fs/events	src/base src/zk src/tls src/io src/sasl src/client fs/core fs/file fs/lock fs/events fs/names
-fs/names	src/base src/zk src/tls src/io src/sasl src/client fs/core fs/file fs/lock fs/events fs/names
-fs		src/base src/zk src/tls src/io src/sasl src/client fs/core fs/file fs/lock fs/events fs/names
+fs/core		src/base src/zk src/sasl src/client
+fs/events	src/base src/zk src/io src/client fs/core
+fs/file		src/base src/zk fs/core fs/events
+fs/lock		src/base src/zk src/client fs/core fs/file
+fs/names	src/base src/zk src/io fs/core fs/events fs/file fs/lock
+fs		src/base src/zk src/tls src/io src/sasl src/client fs/core fs/events fs/file fs/lock fs/names
 '
 
 # A library's headers (what they begin with), then the folders that may include them.
 libraries='
-uv.h		src/io src/sasl src/client src/cli replica/peers replica/data replica/http replica/driver fs fs/core fs/file fs/lock fs/events fs/names
+uv.h		src/io src/sasl src/client src/cli replica/peers replica/data replica/http replica/driver fs fs/file
 microhttpd.h	replica/http
 sqlite3.h	replica/store
-fuse		fs fs/core fs/file fs/lock fs/events fs/names
+fuse		fs fs/core
 sasl/		src/sasl
 gssapi/		src/sasl
-openssl/	src/zk src/tls src/cli replica/tree fs fs/core fs/file fs/lock fs/events fs/names
+openssl/	src/zk src/tls src/cli replica/tree fs/core
 histedit.h	src/cli
 libdeflate.h	replica/tree replica/store
 zlib.h		replica/apache
@@ -216,6 +216,7 @@ test_expect_success 'a header of a layer above is a breach' - <<\EOT
 	refuses replica/tree '#  include "replica/zab/zab.h"' 'replica/tree may not include' &&
 	refuses fs '#include "replica/tree/tree.h"' 'fs may not include' &&
 	refuses replica/driver '#include "fs/core/fs.h"' 'replica/driver may not include' &&
+	refuses fs/events '#include "fs/file/file.h"' 'fs/events may not include' &&
 	refuses fs '#include "fs.h"' '"fs.h" is included without its folder' &&
 	refuses replica/driver '#include "replica/driver/driver_store.h"' 'replica/driver/driver_store.h is a later' &&
 	accepts fs '#include "fs/core/fs.h"' &&

@@ -158,7 +158,10 @@ struct fs {
 	struct change *change;
 	struct inject *inject;
 	struct inval *inval;
-	struct virtual *virtual;      /* state behind .zkfs/ */
+	struct virtual *virtual; /* state behind .zkfs/ */
+	/* What requests need of fs/events/inject.h: inject_pump and inject_is_behind. */
+	void (*on_unlocked)(struct fs *fs);
+	bool (*is_behind)(const struct fs *fs, const struct node *dir);
 	const char *root_path;        /* the chroot; "/" where there is none */
 	struct list requests;         /* struct request, unanswered, oldest first */
 	struct retries retries;       /* of system calls that were ESTALE */

@@ -6,8 +6,6 @@
 
 #include "fs/core/fs.h"
 #include "fs/core/name.h"
-#include "fs/file/file.h"
-#include "fs/file/view.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/base/siphash.h"
@@ -212,7 +210,7 @@ struct node *node_get(struct fs *fs, enum node_kind kind, struct bytes path,
 	}
 	if (!node)
 		return make_node(fs, fs->nodes.nodeid_next++, kind, path, mode, czxid);
-	if (node->czxid == 0 && !file_is_unborn(node))
+	if (node->czxid == 0 && !node_is_unborn(node))
 		node->czxid = czxid;
 	return node;
 }
@@ -380,7 +378,8 @@ void node_stat(struct fs *fs, struct node *node, const struct viewer *viewer, st
 	    (!node->file || !node->czxid || node->czxid == node->znode->stat.czxid))
 		node->stat = node->znode->stat;
 	seen = node->stat;
-	view_stat(node, viewer, &seen);
+	if (node->file)
+		node->file_ops->stat(node, viewer, &seen);
 	*ret_stat = (struct stat){
 		.st_ino = node_is_root(node) ? FUSE_ROOT_ID : node->ino,
 		.st_mode = mode_of(fs, node, &seen),
@@ -396,7 +395,7 @@ void node_stat(struct fs *fs, struct node *node, const struct viewer *viewer, st
 double node_cache_timeout(const struct fs *fs, const struct node *node)
 {
 	if (!node->znode || !(node->znode->known & ZNODE_STAT) || node->stale_until ||
-	    view_differs(node, &node->znode->stat))
+	    (node->file && node->file_ops->differs(node, &node->znode->stat)))
 		return 0;
 	return (double)znode_fresh_ms(fs, node->znode) / 1000;
 }

@@ -59,6 +59,16 @@ struct viewer {
 	uid_t user;
 };
 
+/* What a node asks of its open file, and tells it: see fs/file/view.h and fs/file/handle.c. */
+struct node;
+struct file_ops {
+	bool (*is_unborn)(const struct node *node);
+	void (*stat)(const struct node *node, const struct viewer *viewer, struct zk_stat *stat);
+	bool (*differs)(const struct node *node, const struct zk_stat *stat);
+	void (*gone)(struct node *node);
+	bool (*replaced)(struct node *node, zxid_t zxid);
+};
+
 struct node {
 	struct map_entry by_id;
 	struct map_entry by_key; /* in the table only while attached */
@@ -76,6 +86,7 @@ struct node {
 	struct zk_stat stat; /* as shown last, for handles of a deleted znode */
 	zxid_t cached_mzxid; /* of the attributes that the kernel may have cached; 0: none */
 	struct file *file;   /* or NULL; it holds the node (fs/file/file.h) */
+	const struct file_ops *file_ops; /* set while there is a file */
 	unsigned locked_dir; /* unanswered requests whose callers hold the lock of this directory */
 	unsigned locked_inode;
 	struct list unborn;     /* NODE_DIR, NODE_MODE: unborn files in it (fs/file/file.h) */
@@ -156,6 +167,19 @@ void node_leave_formers(struct fs *fs, struct node *node);
 
 /* The node was renamed through this mount, and stands for path from now on. */
 void node_move(struct fs *fs, struct node *node, struct bytes path, zxid_t czxid);
+
+/* Whether the file is unborn. It has no znode, but is found, listed and has attributes. */
+static inline bool node_is_unborn(const struct node *node)
+{
+	return node->file && node->file_ops->is_unborn(node);
+}
+
+/* The znode was deleted or created again elsewhere: later commits fail with ESTALE. */
+static inline void node_gone(struct node *node)
+{
+	if (node->file)
+		node->file_ops->gone(node);
+}
 
 bool node_is_dir(const struct node *node);
 bool node_is_root(const struct node *node);

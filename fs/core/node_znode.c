@@ -3,7 +3,6 @@
 #include "fs/core/inval.h"
 #include "fs/core/name.h"
 #include "fs/core/place.h"
-#include "fs/file/file.h"
 #include "src/zk/path.h"
 
 bool node_shows_dir(const struct fs *fs, const struct znode *znode)
@@ -25,7 +24,7 @@ struct node *node_of_znode(struct fs *fs, const struct znode *znode)
 
 	/* A znode that was made anew elsewhere is not the one that the handles have open. */
 	if (node && node->czxid && node->czxid != znode->stat.czxid && !node_is_root(node))
-		file_gone(node);
+		node_gone(node);
 	return node_get(fs, kind, path, NULL, znode->stat.czxid);
 }
 

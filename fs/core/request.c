@@ -8,7 +8,6 @@
 #include "fs/core/options.h"
 #include "fs/core/reply.h"
 #include "fs/core/signals.h"
-#include "fs/events/inject.h"
 #include "src/base/assert.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -55,7 +54,7 @@ static void unlock(struct request *request)
 		node_drop(fs, request->inode);
 	}
 	if (request->dirs[0] || request->inode)
-		inject_pump(fs);
+		fs->on_unlocked(fs);
 }
 
 static void end_deadline(struct request *request)
@@ -330,7 +329,7 @@ static void fill_entry(struct request *request, struct node *node,
 
 	node_entry(request->fs, node, &request->caller, ret_entry);
 	node->cached_mzxid = ret_entry->attr_timeout > 0 ? node->stat.mzxid : 0;
-	if (dir && (dir->kind == NODE_MODE || inject_is_behind(request->fs, dir)))
+	if (dir && (dir->kind == NODE_MODE || request->fs->is_behind(request->fs, dir)))
 		ret_entry->entry_timeout = 0;
 }
 

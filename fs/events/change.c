@@ -10,7 +10,6 @@
 #include "fs/events/former.h"
 #include "fs/events/inject.h"
 #include "fs/events/moves.h"
-#include "fs/lock/contender.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/zk/path.h"
@@ -243,8 +242,6 @@ void change_event(struct fs *fs, enum zk_event_type type, struct bytes path, zxi
 
 	if (bytes_is_null(path) || !zk_path_is_within(path, bytes_of_text(fs->root_path)))
 		return;
-	if (type == ZK_EVENT_NODE_DELETED && name_is_contender(zk_path_name(path)))
-		contenders_deleted(fs, path);
 	if (fs->znodes.one_shot) {
 		change_one_shot_event(fs, type, path);
 		return;

@@ -7,7 +7,6 @@
 #include "fs/events/compare.h"
 #include "fs/events/former.h"
 #include "fs/events/inject.h"
-#include "fs/file/file.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 #include "src/zk/path.h"
@@ -60,10 +59,10 @@ static void detach_with_parts(struct fs *fs, struct node *node)
 	if (node->attached)
 		data = node_of_key(fs, NODE_DATA, bytes_of_text(node->path), NULL);
 	if (data) {
-		file_gone(data);
+		node_gone(data);
 		node_detach(fs, data);
 	}
-	file_gone(node);
+	node_gone(node);
 	node_detach(fs, node);
 }
 
@@ -98,7 +97,7 @@ static void data_is_gone(struct fs *fs, struct node *data)
 {
 	const struct node *dir = node_of_path(fs, bytes_of_text(data->path));
 
-	file_gone(data);
+	node_gone(data);
 	node_detach(fs, data);
 	inval_inode(fs, data->nodeid);
 	if (dir)

@@ -5,7 +5,6 @@
 
 #include "fs/core/fs.h"
 #include "fs/events/inject.h"
-#include "fs/file/file.h"
 #include "src/base/list.h"
 #include "src/base/mem.h"
 #include "src/client/client.h"
@@ -450,7 +449,7 @@ static void ask_next(struct compare *compare)
 static bool is_compared(const struct node *node)
 {
 	return node->attached && node_is_live(node) &&
-	       (node->kind == NODE_FILE || node->kind == NODE_DIR) && !file_is_unborn(node);
+	       (node->kind == NODE_FILE || node->kind == NODE_DIR) && !node_is_unborn(node);
 }
 
 static void keep_list(struct item *item, const struct znode *znode)

@@ -5,7 +5,6 @@
 #include "fs/core/request.h"
 #include "fs/core/witness.h"
 #include "fs/events/inject.h"
-#include "fs/file/file.h"
 #include "src/base/mem.h"
 #include "src/zk/path.h"
 
@@ -24,7 +23,7 @@ static bool retire(struct fs *fs, struct node *node, zxid_t zxid)
 	struct node *dir = node_of_path_live(fs, zk_path_parent(bytes_of_text(node->path)));
 	struct znode *znode = node->znode;
 
-	if (!file_replaced(node, zxid))
+	if (!node->file || !node->file_ops->replaced(node, zxid))
 		return false;
 	node->is_former = true;
 	if (count_formers(znode) < FORMER_COUNT_MAX) {

@@ -740,6 +740,8 @@ struct inject *inject_new(struct fs *fs)
 	struct inject *inject = mem_zalloc(sizeof(*inject));
 
 	inject->fs = fs;
+	fs->on_unlocked = inject_pump;
+	fs->is_behind = inject_is_behind;
 	inject->off_reason = fs->options->inotify ? NULL : "the mount option noinotify";
 	commands_init(&inject->commands, fs);
 	inject->count_max = INJECT_COUNT_MAX;

@@ -83,9 +83,6 @@ void file_truncate(struct request *request, struct node *node, struct fuse_file_
 
 /* ---- for the other modules ---- */
 
-/* Whether the file is unborn. It has no znode, but is found, listed and has attributes. */
-bool file_is_unborn(const struct node *node);
-
 /* The unborn files of a directory, .data included, in the order of creation; NULL at the end. */
 struct node *file_unborn_first(const struct node *dir);
 struct node *file_unborn_next(const struct node *dir, const struct node *node);
@@ -122,14 +119,6 @@ void file_settle_dir(struct node *dir, file_then_fn then, void *data);
 void file_unlinked(struct node *node);
 /* The handles of node, which the caller holds, are those of successor from now on. */
 void file_move(struct node *node, struct node *successor);
-/* The znode was deleted or made anew elsewhere: later commits fail with ESTALE. */
-void file_gone(struct node *node);
-
-/*
- * The txn zxid (0: one that nothing has shown yet) has replaced the file in its znode. True: it has
- * handles, and is gone for them; the node keeps their value.
- */
-bool file_replaced(struct node *node, zxid_t zxid);
 
 /* An own rename has copied that version of the node's file, by the txn zxid (0: not known). */
 void file_renamed(struct node *node, const struct value *copied, zxid_t zxid);

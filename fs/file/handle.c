@@ -55,6 +55,43 @@ void files_free(struct files *files)
 
 /* ---- a file ---- */
 
+static bool is_unborn(const struct node *node)
+{
+	return node->file->unborn;
+}
+
+/* Frees nothing: the file may be the last to hold the node that the caller goes on with. */
+static void gone(struct node *node)
+{
+	struct file *file = node->file;
+
+	if (file->unborn)
+		return;
+	file->gone = true;
+	if (!file->remains)
+		file_leave(file, file_newest_value(file));
+}
+
+/*
+ * The txn zxid (0: one that nothing has shown yet) has replaced the file in its znode. True: it has
+ * handles, and is gone for them; the node keeps their value.
+ */
+static bool replaced(struct node *node, zxid_t zxid)
+{
+	struct file *file = node->file;
+	const struct value *newest = file_newest_value(file);
+
+	if (file->unborn || list_is_empty(&file->handles))
+		return false;
+	if (zxid && newest && newest->mzxid >= zxid)
+		return false; /* the new file is open already */
+	gone(node);
+	node->remains = file->remains ? value_hold(file->remains) : NULL;
+	return true;
+}
+
+static const struct file_ops file_ops = {is_unborn, view_stat, view_differs, gone, replaced};
+
 struct file *file_of(struct fs *fs, struct node *node)
 {
 	struct file *file = node->file;
@@ -73,6 +110,7 @@ struct file *file_of(struct fs *fs, struct node *node)
 	list_append(&fs->files->all, &file->link);
 	node_hold(node);
 	node->file = file;
+	node->file_ops = &file_ops;
 	file->gone = node->is_former;
 	file_leave(file, node->remains);
 	return file;
@@ -85,6 +123,7 @@ void file_move(struct node *node, struct node *successor)
 	ASSERT(!successor->file);
 	node_hold(successor);
 	successor->file = file;
+	successor->file_ops = &file_ops;
 	file->node = successor;
 	node->file = NULL;
 	node->is_replaced = true;
@@ -211,11 +250,6 @@ static size_t size_max(const struct fs *fs, const char *path)
 }
 
 /* ---- unborn files ---- */
-
-bool file_is_unborn(const struct node *node)
-{
-	return node->file && node->file->unborn;
-}
 
 static struct node *unborn_at(const struct node *dir, const struct list *link)
 {
@@ -365,30 +399,4 @@ void handle_drop(struct handle *handle)
 	ASSERT(handle->use_count > 0);
 	handle->use_count--;
 	free_unneeded_handle(handle);
-}
-
-/* Frees nothing: the file may be the last to hold the node that the caller goes on with. */
-void file_gone(struct node *node)
-{
-	struct file *file = node->file;
-
-	if (!file || file->unborn)
-		return;
-	file->gone = true;
-	if (!file->remains)
-		file_leave(file, file_newest_value(file));
-}
-
-bool file_replaced(struct node *node, zxid_t zxid)
-{
-	struct file *file = node->file;
-	const struct value *newest = file ? file_newest_value(file) : NULL;
-
-	if (!file || file->unborn || list_is_empty(&file->handles))
-		return false;
-	if (zxid && newest && newest->mzxid >= zxid)
-		return false; /* the new file is open already */
-	file_gone(node);
-	node->remains = file->remains ? value_hold(file->remains) : NULL;
-	return true;
 }

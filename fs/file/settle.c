@@ -144,7 +144,7 @@ bool file_settle_touched(struct node *node, const struct viewer *caller, file_th
 {
 	struct handle *draft = node->file ? view_draft(node->file, caller) : NULL;
 
-	if (!draft && !file_is_unborn(node))
+	if (!draft && !node_is_unborn(node))
 		return false;
 	if (draft && !draft->content.written && opener_is_process_of(draft->opener, caller->thread))
 		handle_commit(draft, then, data);

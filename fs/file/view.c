@@ -59,10 +59,8 @@ static void show_value(const struct value *value, struct zk_stat *stat)
 void view_stat(const struct node *node, const struct viewer *viewer, struct zk_stat *stat)
 {
 	const struct file *file = node->file;
-	const struct handle *draft = file ? view_draft(file, viewer) : NULL;
+	const struct handle *draft = view_draft(file, viewer);
 
-	if (!file)
-		return;
 	if (draft) {
 		stat->mtime = draft->written_ms;
 		stat->data_length = (int32_t)content_size(&draft->content);
@@ -97,8 +95,6 @@ void view_stat(const struct node *node, const struct viewer *viewer, struct zk_s
 
 bool view_differs(const struct node *node, const struct zk_stat *stat)
 {
-	if (!node->file)
-		return false;
 	if (node->file->unborn)
 		return true;
 	list_for_each (&node->file->handles, at) {

@@ -28,7 +28,7 @@ struct viewer;
  * meets a part of a value, in its bytes or in its size.
  */
 
-/* Change stat, of what is committed, to what the viewer sees of the node. */
+/* Change stat, of what is committed, to what the viewer sees of a node that has a file. */
 void view_stat(const struct node *node, const struct viewer *viewer, struct zk_stat *stat);
 
 /* Whether not all see the same, so that the kernel may not cache what one is told. */

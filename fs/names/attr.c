@@ -158,7 +158,7 @@ void attr_get(struct request *request, struct node *node)
 		get_root(request, node);
 		return;
 	}
-	if (!node_has_znode(node) || file_is_unborn(node) || (!node->attached && node->file)) {
+	if (!node_has_znode(node) || node_is_unborn(node) || (!node->attached && node->file)) {
 		request_reply_attr(request, node);
 		return;
 	}

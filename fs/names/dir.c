@@ -188,7 +188,7 @@ static bool is_unborn(const struct stream *stream, struct bytes name)
 	path = path_of(stream, name);
 	node = node_of_path(stream->fs, bytes_of_text(path));
 	free(path);
-	return node && node->kind == NODE_FILE && file_is_unborn(node);
+	return node && node->kind == NODE_FILE && node_is_unborn(node);
 }
 
 static void take_children(struct stream *stream, const struct znode *znode)

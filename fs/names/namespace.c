@@ -99,7 +99,7 @@ static struct node *unborn_node(const struct fs *fs, enum node_kind kind, struct
 {
 	struct node *node = node_of_key(fs, kind, path, NULL);
 
-	return node && file_is_unborn(node) ? node : NULL;
+	return node && node_is_unborn(node) ? node : NULL;
 }
 
 /*
@@ -423,7 +423,7 @@ static void unlink_znode(struct op *op)
 	const struct node *locked;
 	struct zk_request zk_request;
 
-	if (node && file_is_unborn(node)) {
+	if (node && node_is_unborn(node)) {
 		namespace_unlinked(op->fs, node);
 		op_fail(op, 0);
 		return;

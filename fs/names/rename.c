@@ -465,7 +465,7 @@ static void look_at_target(struct renaming *renaming)
 		return;
 	}
 	node = node_of_path(fs, to_path(renaming));
-	if (node && file_is_unborn(node)) {
+	if (node && node_is_unborn(node)) {
 		if (renaming->no_replace)
 			finish(renaming, EEXIST);
 		else
@@ -546,7 +546,7 @@ static void on_turn(void *data, int error)
 {
 	struct renaming *renaming = data;
 
-	if (renaming->must_copy && !(renaming->source && file_is_unborn(renaming->source)))
+	if (renaming->must_copy && !(renaming->source && node_is_unborn(renaming->source)))
 		read_acls(renaming);
 	else if (renaming->source && node_is_dir(renaming->source))
 		rename_dir(renaming);

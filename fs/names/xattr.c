@@ -307,9 +307,9 @@ static void on_settled(void *data, int error)
 static void run(struct op *op)
 {
 	/* An unborn file has no Stat and no ACL yet. Reading one doesn't make it public. */
-	if (file_is_unborn(op->node) && op->action == ACTION_GET)
+	if (node_is_unborn(op->node) && op->action == ACTION_GET)
 		op_fail(op, ENODATA);
-	else if (file_is_unborn(op->node))
+	else if (node_is_unborn(op->node))
 		file_settle(op->node, on_settled, op);
 	else if (op->action != ACTION_GET)
 		file_after_released(op->request->fs, on_settled, op);

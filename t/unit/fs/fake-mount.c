@@ -10,8 +10,6 @@
 #include "fs/events/former.h"
 #include "fs/events/inject.h"
 #include "fs/file/file.h"
-#include "fs/file/view.h"
-#include "fs/lock/contender.h"
 #include "src/base/mem.h"
 #include "src/zk/client.h"
 #include "t/unit/fs/fake-znodes.h"
@@ -115,34 +113,12 @@ session_id_t zk_client_session_id(const struct zk_client *client)
 	return 1;
 }
 
-void contenders_deleted(struct fs *fs, struct bytes path)
-{
-}
-
 void file_move(struct node *node, struct node *successor)
 {
 }
 
 void file_renamed(struct node *node, const struct value *copied, zxid_t zxid)
 {
-}
-
-void file_gone(struct node *node)
-{
-}
-
-bool file_is_unborn(const struct node *node)
-{
-	return false;
-}
-
-void view_stat(const struct node *node, const struct viewer *viewer, struct zk_stat *stat)
-{
-}
-
-bool view_differs(const struct node *node, const struct zk_stat *stat)
-{
-	return false;
 }
 
 /* ---- the mount ---- */

@@ -410,10 +410,10 @@ static void a_new_file_appears_with_its_value(void **state)
 	handle_commit(handle, remember, &error);
 	assert_int_equal(world.submitted[0].opcode, ZK_OP_CREATE2);
 	assert_sent(1, "value", 0);
-	assert_true(file_is_unborn(&world.node));
+	assert_true(node_is_unborn(&world.node));
 	answer_ok(0);
 	assert_int_equal(error, 0);
-	assert_false(file_is_unborn(&world.node));
+	assert_false(node_is_unborn(&world.node));
 	assert_int_equal(world.node.czxid, 5);
 	assert_true(list_is_empty(&world.dir.unborn));
 	handle_release(handle);
@@ -461,7 +461,7 @@ static void a_name_that_came_into_being_is_an_existing_file(void **state)
 		handle_commit(handle, remember, &error);
 		answer_code(ZK_NODEEXISTS);
 		assert_sent(2, rows[i].sent, rows[i].version);
-		assert_false(file_is_unborn(&world.node));
+		assert_false(node_is_unborn(&world.node));
 		answer_ok(8);
 		assert_int_equal(error, 0);
 		handle_release(handle);

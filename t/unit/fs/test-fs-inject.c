@@ -10,7 +10,6 @@
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
 #include "fs/file/file.h"
-#include "fs/file/view.h"
 #include "fs/names/namespace.h"
 #include "src/zk/code.h"
 
@@ -151,20 +150,6 @@ void change_check_type(struct fs *fs, struct node *node)
 bool change_is_of_value(struct fs *fs, struct node *node, const struct znode *znode)
 {
 	return true;
-}
-
-bool file_is_unborn(const struct node *node)
-{
-	return false;
-}
-
-void view_stat(const struct node *node, const struct viewer *viewer, struct zk_stat *stat)
-{
-}
-
-bool view_differs(const struct node *node, const struct zk_stat *stat)
-{
-	return false;
 }
 
 void inval_entry(struct fs *fs, uint64_t parent_nodeid, const char *shown)

@@ -6,8 +6,6 @@
 
 #include "fs/core/fs.h"
 #include "fs/core/node.h"
-#include "fs/file/file.h"
-#include "fs/file/view.h"
 #include "src/base/mem.h"
 
 /* ---- what node.c asks of its neighbours ---- */
@@ -42,20 +40,28 @@ msec_t znode_fresh_ms(const struct fs *fs, const struct znode *znode)
 	return fresh_ms;
 }
 
-bool file_is_unborn(const struct node *node)
+static bool is_unborn(const struct node *node)
 {
 	return node == unborn;
 }
 
-void view_stat(const struct node *node, const struct viewer *viewer, struct zk_stat *stat)
+static void view_stat(const struct node *node, const struct viewer *viewer, struct zk_stat *stat)
 {
 	if (node == dirty)
 		stat->data_length = dirty_size;
 }
 
-bool view_differs(const struct node *node, const struct zk_stat *stat)
+static bool view_differs(const struct node *node, const struct zk_stat *stat)
 {
 	return node == dirty;
+}
+
+static void set_open(struct node *node, bool is_open)
+{
+	static const struct file_ops ops = {is_unborn, view_stat, view_differs, NULL, NULL};
+
+	node->file = is_open ? (struct file *)&fresh_ms : NULL; /* opaque to node.c */
+	node->file_ops = &ops;
 }
 
 /* ---- */
@@ -198,9 +204,10 @@ static void file_that_was_unborn_takes_its_czxid_once(void **state)
 	uint64_t ino = node->ino;
 
 	unborn = node;
+	set_open(node, true);
 	assert_ptr_equal(get(NODE_FILE, "/root/a", 5), node);
 	assert_int_equal(node->czxid, 0);
-	unborn = NULL;
+	set_open(node, false);
 	assert_ptr_equal(get(NODE_FILE, "/root/a", 5), node);
 	assert_int_equal(node->czxid, 5);
 	assert_int_equal(node->ino, ino);
@@ -334,12 +341,13 @@ static void uncommitted_size_is_shown_and_not_cached(void **state)
 	assert_int_equal(entry.ino, node->nodeid);
 
 	dirty = node;
+	set_open(node, true);
 	dirty_size = 7;
 	node_stat(&fs, node, &somebody, &stat);
 	assert_int_equal(stat.st_size, 7);
 	assert_true(node_cache_timeout(&fs, node) == 0);
 
-	dirty = NULL;
+	set_open(node, false);
 	the_znode.known = 0;
 	assert_true(node_cache_timeout(&fs, node) == 0);
 }

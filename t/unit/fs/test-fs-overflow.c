@@ -9,7 +9,6 @@
 #include "fs/core/fs.h"
 #include "fs/events/overflow.h"
 #include "fs/file/file.h"
-#include "fs/file/view.h"
 #include "src/base/buf.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
@@ -48,20 +47,6 @@ void znode_get(struct fs *fs, struct bytes path, unsigned want, znode_then_fn on
 	then = on_answer;
 	then_data = data;
 	asked_count++;
-}
-
-bool file_is_unborn(const struct node *node)
-{
-	return false;
-}
-
-void view_stat(const struct node *node, const struct viewer *viewer, struct zk_stat *stat)
-{
-}
-
-bool view_differs(const struct node *node, const struct zk_stat *stat)
-{
-	return false;
 }
 
 static struct fs fs;
