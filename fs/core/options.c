@@ -35,7 +35,7 @@ static const char usage[] =
 	"\n"
 	"  -f          stay in the foreground\n"
 	"  -o OPTION   timeout=SECONDS ro sync ephemeral emptydir commit=SECONDS acl=ACL\n"
-	"              uid=N gid=N fmode=OCTAL dmode=OCTAL allow_other default_permissions\n"
+	"              posix uid=N gid=N fmode=OCTAL dmode=OCTAL allow_other default_permissions\n"
 	"              jute.maxbuffer=BYTES watch=auto|tree|nodes noinotify\n"
 	"              soft|hard onexpire=recover|fail auth=SCHEME:CREDENTIALS authfile=FILE\n"
 	"              tls ca=FILE cert=FILE key=FILE sasl jaas=FILE principal=NAME\n"
@@ -104,6 +104,7 @@ static bool set_acl(struct fs_options *options, const char *value)
 		return false;
 	free(options->acl);
 	options->acl = mem_strdup(value);
+	options->has_acl = true;
 	return true;
 }
 
@@ -300,6 +301,7 @@ static const struct flag_option {
 	{"ro", offsetof(struct fs_options, read_only), true},
 	{"ephemeral", offsetof(struct fs_options, ephemeral), true},
 	{"emptydir", offsetof(struct fs_options, emptydir), true},
+	{"posix", offsetof(struct fs_options, posix), true},
 	{"allow_other", offsetof(struct fs_options, allow_other), true},
 	{"default_permissions", offsetof(struct fs_options, default_permissions), true},
 	{"noinotify", offsetof(struct fs_options, inotify), false},
@@ -601,6 +603,7 @@ int fs_options_parse(struct fs_options *options, int argc, char **argv, bool *re
 	}
 	for (size_t i = 0; i < list_count && status == FS_EXIT_OK; i++)
 		status = apply_option_list(options, lists[i], sloppy, ret_error);
+	options->default_permissions |= options->posix; /* the kernel enforces the modes */
 	return status ? status : take_operands(options, argc - optind, argv + optind, ret_error);
 }
 

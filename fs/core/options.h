@@ -29,10 +29,12 @@ struct fs_options {
 	int32_t timeout_ms;
 	bool ephemeral;
 	bool emptydir; /* znodes that are empty, as programs make directories, are shown as such */
+	bool posix;    /* modes, owners, times and symbolic links are stored: fs/core/attrs.h */
 	bool sync;
 	bool read_only;
 	int32_t commit_ms; /* 0: only O_APPEND handles are committed when idle */
 	char *acl;         /* zkCli's text form */
+	bool has_acl;      /* acl= was given */
 	uid_t uid;
 	gid_t gid;
 	mode_t file_mode;
