@@ -7,6 +7,7 @@ fs_libfs_a_SOURCES += \
 	%D%/node_znode.c \
 	%D%/options.c %D%/options.h \
 	%D%/place.c %D%/place.h \
+	%D%/protect.c %D%/protect.h \
 	%D%/reply.c %D%/reply.h \
 	%D%/request.c %D%/request.h \
 	%D%/retry.c %D%/retry.h \

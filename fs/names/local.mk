@@ -2,7 +2,6 @@ fs_libfs_a_SOURCES += \
 	%D%/attr.c %D%/attr.h \
 	%D%/dir.c %D%/dir.h \
 	%D%/namespace.c %D%/namespace.h \
-	%D%/protect.c %D%/protect.h \
 	%D%/rename.c \
 	%D%/rename_tree.c \
 	%D%/srvr.c %D%/srvr.h \

@@ -6,7 +6,7 @@
  *	absent        create target with the value and the ACL, delete source
  *	a file        set target to the value, delete source
  *	a file with   delete target, create it with the value and the ACL, delete source:
- *	more readers  a multi can't hold a setACL (fs/names/protect.h)
+ *	more readers  a multi can't hold a setACL (fs/core/protect.h)
  *	.data of D    set D to the value, delete source
  *	in a mode     create as the mode says, delete source
  *
@@ -29,12 +29,12 @@
 #include "fs/core/inval.h"
 #include "fs/core/name.h"
 #include "fs/core/place.h"
+#include "fs/core/protect.h"
 #include "fs/core/reply.h"
 #include "fs/core/witness.h"
 #include "fs/events/change.h"
 #include "fs/file/file.h"
 #include "fs/names/namespace.h"
-#include "fs/names/protect.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"

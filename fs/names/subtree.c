@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "fs/core/name.h"
+#include "fs/core/protect.h"
 #include "fs/core/reply.h"
 #include "fs/file/file.h"
-#include "fs/names/protect.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"

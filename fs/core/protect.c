@@ -1,4 +1,4 @@
-#include "fs/names/protect.h"
+#include "fs/core/protect.h"
 
 #include <string.h>
 
