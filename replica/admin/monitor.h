@@ -54,7 +54,8 @@ struct monitor {
 	uint64_t insecure_visit_count; /* METRIC_INSECURE_VISITS, which another thread counts */
 	uint64_t word_count;           /* four-letter words since srst: each is a packet received */
 	msec_t uptime_ms;
-	msec_t role_ms; /* how long it has had its role */
+	msec_t role_ms;                       /* how long it has had its role */
+	const struct ensemble_view *ensemble; /* for Prometheus; may be NULL */
 	const struct metrics *metrics;
 	struct monitor_certificate certificates[MONITOR_CERTIFICATE_COUNT];
 	struct monitor_process process;

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "replica/admin/json.h"
+#include "src/zk/ensemble_text.h"
 
 struct output {
 	const struct admin_request *request;
@@ -142,6 +143,126 @@ static void write_process(const struct monitor_process *process, const struct ou
 			   (long long)process->started_wall_ms % 1000);
 }
 
+/* ---- the ensemble. What is unknown has no sample. ---- */
+
+static bool begin_gauge(const struct output *output, const char *name, const char *help)
+{
+	if (!is_wanted(output->request, name))
+		return false;
+	buf_printf(output->text, "# HELP %s %s\n# TYPE %s gauge\n", name, help, name);
+	return true;
+}
+
+static void write_gauge(const struct output *output, const char *name, const char *help,
+			int64_t value)
+{
+	if (value != ENSEMBLE_NOT_KNOWN && begin_gauge(output, name, help))
+		buf_printf(output->text, "%s %lld\n", name, (long long)value);
+}
+
+static void write_grades(const struct output *output, const struct ensemble_view *view)
+{
+	static const char *const labels[ENSEMBLE_GRADE_COUNT] = {
+		[ENSEMBLE_GRADE_UNKNOWN] = "unknown",
+		[ENSEMBLE_HEALTHY] = "healthy",
+		[ENSEMBLE_DEGRADED] = "degraded",
+		[ENSEMBLE_NOT_SERVING] = "not_serving",
+	};
+
+	if (!begin_gauge(output, "zkfs_ensemble_grade", "1 for the grade that this server sees."))
+		return;
+	for (size_t i = 0; i < ENSEMBLE_GRADE_COUNT; i++)
+		buf_printf(output->text, "zkfs_ensemble_grade{grade=\"%s\"} %d\n", labels[i],
+			   i == view->grade);
+}
+
+static int64_t in_sync_of(const struct ensemble_member *member)
+{
+	if (member->state == ENSEMBLE_STATE_UNKNOWN || member->state == ENSEMBLE_SERVING)
+		return ENSEMBLE_NOT_KNOWN;
+	return member->state == ENSEMBLE_IN_SYNC;
+}
+
+static int64_t lag_of(const struct ensemble_member *member)
+{
+	return member->lag;
+}
+
+static int64_t contact_of(const struct ensemble_member *member)
+{
+	return member->contact_ms;
+}
+
+static void write_members(const struct output *output, const struct ensemble_view *view)
+{
+	static const struct {
+		const char *name;
+		const char *help;
+		int64_t (*get)(const struct ensemble_member *member);
+		bool is_ms;
+	} gauges[] = {
+		{"zkfs_member_in_sync", "Whether the member is in sync.", in_sync_of, false},
+		{"zkfs_member_lag_transactions", "Committed transactions that the member lacks.",
+		 lag_of, false},
+		{"zkfs_member_last_contact_seconds", "Time since the member was last heard.",
+		 contact_of, true},
+	};
+
+	for (size_t i = 0; i < sizeof(gauges) / sizeof(gauges[0]); i++) {
+		if (!begin_gauge(output, gauges[i].name, gauges[i].help))
+			continue;
+		for (size_t j = 0; j < view->member_count; j++) {
+			long long value = gauges[i].get(&view->members[j]);
+
+			if (value == ENSEMBLE_NOT_KNOWN)
+				continue;
+			buf_printf(output->text, "%s{member=\"%lld\"} ", gauges[i].name,
+				   (long long)view->members[j].sid);
+			if (gauges[i].is_ms)
+				buf_printf(output->text, "%lld.%03lld\n", value / 1000,
+					   value % 1000);
+			else
+				buf_printf(output->text, "%lld\n", value);
+		}
+	}
+}
+
+static void write_infos(const struct output *output, const struct ensemble_view *view)
+{
+	if (begin_gauge(output, "zkfs_build_info", "The version of this server."))
+		buf_append_text(output->text,
+				"zkfs_build_info{version=\"" PACKAGE_VERSION "\"} 1\n");
+	if (!begin_gauge(output, "zkfs_member_info", "The role, state and version of the member."))
+		return;
+	for (size_t i = 0; i < view->member_count; i++) {
+		const struct ensemble_member *member = &view->members[i];
+
+		buf_printf(output->text,
+			   "zkfs_member_info{member=\"%lld\",role=\"%s\",state=\"%s\",voter=\"%s\","
+			   "version=",
+			   (long long)member->sid, ensemble_role_name(member->role),
+			   ensemble_state_name(member->state), member->is_voter ? "true" : "false");
+		ensemble_write_quoted(output->text, member->version);
+		buf_append_text(output->text, "} 1\n");
+	}
+}
+
+static void write_ensemble(const struct output *output, const struct ensemble_view *view)
+{
+	int64_t voter_count = 0;
+
+	for (size_t i = 0; i < view->member_count; i++)
+		voter_count += view->members[i].is_voter;
+	write_gauge(output, "zkfs_has_leader", "Whether this server has a leader that it hears.",
+		    view->leader != ENSEMBLE_NOT_KNOWN);
+	write_grades(output, view);
+	write_gauge(output, "zkfs_tolerated_failures", "How many more voters may fail.",
+		    view->tolerated_failures);
+	write_gauge(output, "zkfs_ensemble_voters", "Configured voters.", voter_count);
+	write_members(output, view);
+	write_infos(output, view);
+}
+
 void prometheus_write(const struct monitor *monitor, const struct admin_request *request,
 		      struct buf *text)
 {
@@ -150,6 +271,8 @@ void prometheus_write(const struct monitor *monitor, const struct admin_request 
 
 	monitor_visit(monitor, &visitor, &output);
 	write_certificates(monitor, &output);
+	if (monitor->ensemble)
+		write_ensemble(&output, monitor->ensemble);
 	if (!monitor->hides_process)
 		write_process(&monitor->process, &output);
 }

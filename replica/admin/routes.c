@@ -5,6 +5,7 @@
 #include "replica/admin/commands.h"
 #include "replica/admin/page.h"
 #include "replica/admin/prometheus.h"
+#include "src/zk/ensemble_text.h"
 
 static const char ready_path[] = "/ready";
 
@@ -63,6 +64,9 @@ static void answer_get(const struct admin_view *view, const struct admin_request
 	if (strcmp(request->path, "/metrics") == 0) {
 		answer->type = PROMETHEUS_TYPE;
 		prometheus_write(&view->monitor, request, &answer->body);
+	} else if (strcmp(request->path, "/status.json") == 0) {
+		answer->type = "application/json";
+		ensemble_write_json(&answer->body, view->ensemble);
 	} else if (strcmp(request->path, ready_path) == 0) {
 		answer_ready(view, answer);
 	} else if (!page_answer(view, request, answer)) {

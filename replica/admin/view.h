@@ -98,6 +98,7 @@ struct admin_view {
 	int64_t tree_wall_ms;               /* when that was written; -1: not known */
 	const struct admin_member *members; /* for the page; of a standalone none */
 	size_t member_count;
+	const struct ensemble_view *ensemble;
 	const struct trend *trend;
 	int room_level; /* of the fullest disk: 0, or how many marks are passed (room.h) */
 	msec_t now_ms;  /* in the time of server_connection_stats */

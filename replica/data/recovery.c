@@ -18,6 +18,7 @@
 #include "src/base/assert.h"
 #include "src/base/blob.h"
 #include "src/base/mem.h"
+#include "src/zk/version.h"
 
 enum {
 	STANDALONE_SERVER_ID = 1,
@@ -122,6 +123,7 @@ static void configure_zab(struct zab_config *zab, const struct config *config)
 	int error;
 
 	zab_config_init(zab);
+	zab->version = ZK_SHORT_VERSION;
 	zab->myid = config->myid;
 	zab->tick_ms = config->tick_time_ms;
 	zab->init_limit = config->init_limit_ticks;

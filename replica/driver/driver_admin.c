@@ -88,10 +88,14 @@ static bool answer_transfer(struct driver *driver, const struct command *command
 
 static void answer_now(struct driver *driver, struct http_exchange *exchange)
 {
+	struct ensemble_view ensemble;
 	struct admin_view view;
 
 	driver_look(driver, exchange->data, &view);
+	replica_get_ensemble(driver->replica, &ensemble);
+	view.ensemble = view.monitor.ensemble = &ensemble;
 	admin_answer(&view, &exchange->request, &exchange->answer);
+	ensemble_view_release(&ensemble);
 }
 
 static void end_waits(struct driver *driver)

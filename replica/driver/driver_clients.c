@@ -211,6 +211,7 @@ static bool on_word(struct conn *conn, const char word[4], struct bytes rest, vo
 		.word_count = &driver->measures->word_count,
 		.trace_mask = &driver->measures->trace_mask,
 		.rest = rest,
+		.is_admitted = replica_client_is_admitted(driver->replica, id),
 		.now_ms = loop_now_ms(driver->loop),
 		.wall_ms = driver_wall_ms(),
 	};

@@ -308,6 +308,17 @@ static void answer_hash(const struct fourletter_view *view, struct buf *answer)
 			   (long long)mark->digest);
 }
 
+/* ---- the ensemble (zk/ensemble.h) ---- */
+
+static void answer_ensemble(const struct fourletter_view *view, struct buf *answer)
+{
+	struct ensemble_view ensemble;
+
+	replica_get_ensemble(view->replica, &ensemble);
+	ensemble_view_write(answer, &ensemble);
+	ensemble_view_release(&ensemble);
+}
+
 /* ---- the table ---- */
 
 struct word {
@@ -317,12 +328,25 @@ struct word {
 
 /* FourLetterCommands */
 static const struct word words[] = {
-	{"conf", answer_conf}, {"cons", answer_cons},     {"crst", answer_crst},
-	{"dirs", answer_dirs}, {"dump", fourletter_dump}, {"envi", answer_envi},
-	{"gtmk", answer_gtmk}, {"ruok", answer_ruok},     {"stmk", answer_stmk},
-	{"srst", answer_srst}, {"srvr", answer_srvr},     {"stat", answer_stat},
-	{"wchc", answer_wchc}, {"wchp", answer_wchp},     {"wchs", answer_wchs},
-	{"mntr", answer_mntr}, {"isro", answer_isro},     {"hash", answer_hash},
+	{"conf", answer_conf},
+	{"cons", answer_cons},
+	{"crst", answer_crst},
+	{"dirs", answer_dirs},
+	{"dump", fourletter_dump},
+	{"envi", answer_envi},
+	{"gtmk", answer_gtmk},
+	{"ruok", answer_ruok},
+	{"stmk", answer_stmk},
+	{"srst", answer_srst},
+	{"srvr", answer_srvr},
+	{"stat", answer_stat},
+	{"wchc", answer_wchc},
+	{"wchp", answer_wchp},
+	{"wchs", answer_wchs},
+	{"mntr", answer_mntr},
+	{"isro", answer_isro},
+	{"hash", answer_hash},
+	{ENSEMBLE_WORD, answer_ensemble},
 };
 
 enum { WORD_COUNT = sizeof(words) / sizeof(words[0]) };
@@ -345,7 +369,7 @@ static void allow(struct fourletter *fourletter, const char *name, size_t size)
 	int word = size == 4 ? find_word(name) : -1;
 
 	if (size == 1 && *name == '*')
-		fourletter->allowed = UINT32_MAX;
+		fourletter->allowed |= ~(UINT32_C(1) << find_word(ENSEMBLE_WORD));
 	else if (word >= 0)
 		fourletter->allowed |= UINT32_C(1) << word;
 }
@@ -367,8 +391,13 @@ void fourletter_answer(const struct fourletter *fourletter, const char word[4],
 		       const struct fourletter_view *view, struct buf *answer)
 {
 	int index = find_word(word);
+	bool is_allowed = fourletter->allowed >> index & 1;
 
-	if (!(fourletter->allowed >> index & 1))
+	if (words[index].answer == answer_ensemble && (is_allowed || view->is_admitted))
+		answer_ensemble(view, answer);
+	else if (words[index].answer == answer_ensemble)
+		buf_append_text(answer, ENSEMBLE_NEEDS_LOGIN);
+	else if (!is_allowed)
 		buf_printf(answer, "%.4s is not executed because it is not in the whitelist.\n",
 			   word);
 	else if (!strstr(answered_always, words[index].name) && !replica_is_serving(view->replica))

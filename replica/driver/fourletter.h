@@ -16,7 +16,8 @@
  * texts are Apache's byte for byte, because scripts parse them.
  *
  * 4lw.commands.whitelist says which are executed: a comma list, or '*' for all;
- * srvr always is.
+ * srvr always is. So is ENSEMBLE_WORD, except for clients that enforced authentication
+ * refuses: they get it only if the list names it.
  */
 struct fourletter {
 	uint32_t allowed; /* a bit a word, in the order of the table */
@@ -42,6 +43,7 @@ struct fourletter_view {
 	uint64_t *word_count; /* words answered since srst: each is a packet received */
 	int64_t *trace_mask;  /* at first FOURLETTER_TRACE_MASK */
 	struct bytes rest;    /* what came with the word */
+	bool is_admitted;     /* replica_client_is_admitted */
 	msec_t now_ms;
 	msec_t wall_ms;
 };

@@ -402,6 +402,45 @@ static enum zk_code read_who_am_i(struct read *read)
 	return ZK_OK;
 }
 
+/* ---- the ensemble (zk/ensemble.h) ---- */
+
+static enum zk_code read_ensemble(struct read *read)
+{
+	const struct server_config *config = &read->server->config;
+	struct ensemble_view view;
+	struct buf encoded;
+
+	if (!config->get_ensemble)
+		return ZK_UNIMPLEMENTED;
+	config->get_ensemble(config->ensemble_data, &view);
+	buf_init(&encoded, ENSEMBLE_ENCODED_SIZE_MAX);
+	ensemble_view_write(&encoded, &view);
+	jute_write_buffer(read->out, buf_bytes(&encoded));
+	buf_release(&encoded);
+	ensemble_view_release(&view);
+	return ZK_OK;
+}
+
+static enum zk_code read_handover(struct read *read)
+{
+	struct auth_ids ids = auth_get_ids(&read->connection->auth);
+	struct server_action action = {.type = SERVER_HAND_OVER};
+	struct jute_reader reader;
+
+	if (!read->server->config.get_ensemble || read->server->role == SERVER_STANDALONE)
+		return ZK_UNIMPLEMENTED;
+	if (read->server->role == SERVER_READ_ONLY)
+		return ZK_NOTREADONLY;
+	if (!auth_is_super(&ids))
+		return ZK_NOAUTH;
+	jute_reader_init(&reader, read->body.data, bytes_size(read->body), bytes_size(read->body));
+	action.sid = jute_read_long(&reader);
+	if (reader.error)
+		return ZK_MARSHALLINGERROR;
+	server_emit(read->server, &action);
+	return ZK_OK;
+}
+
 /* ---- watches ---- */
 
 static enum zk_code read_add_watch(struct read *read)
@@ -440,6 +479,8 @@ static const struct {
 	{ZK_OP_GET_EPHEMERALS, read_get_ephemerals},
 	{ZK_OP_GET_ALL_CHILDREN_NUMBER, read_get_all_children_number},
 	{ZK_OP_WHO_AM_I, read_who_am_i},
+	{ZK_OP_ENSEMBLE, read_ensemble},
+	{ZK_OP_HANDOVER, read_handover},
 	{ZK_OP_ADD_WATCH, read_add_watch},
 	{ZK_OP_CHECK_WATCHES, read_check_watches},
 	{ZK_OP_REMOVE_WATCHES, read_remove_watches},

@@ -8,6 +8,7 @@
 #include "replica/tree/txn.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
+#include "src/zk/version.h"
 
 /* ---- life ---- */
 
@@ -147,6 +148,7 @@ void replica_start(struct replica *replica, msec_t now_ms, msec_t wall_ms)
 {
 	ASSERT(!replica->is_started);
 	replica->is_started = true;
+	replica->started_ms = now_ms;
 	replica->now_ms = now_ms;
 	replica->wall_ms = wall_ms;
 	ASSERT(tree_zxid(replica->tree) <= replica->committed);
@@ -231,6 +233,11 @@ static enum zk_code reconfigure(void *data, const struct zk_reconfig_request *re
 	return reconfig_make(replica->zab, &replica->config.reconfig, request, version, ret_text);
 }
 
+static void get_ensemble(void *data, struct ensemble_view *ret_view)
+{
+	replica_get_ensemble(data, ret_view);
+}
+
 void replica_tell_voter_count(struct replica *replica)
 {
 	const struct members *members = replica->zab ? zab_members(replica->zab) : NULL;
@@ -260,6 +267,8 @@ void replica_begin_server(struct replica *replica, enum server_role role, uint32
 	if (role == SERVER_LEADER)
 		config.reconfigure = reconfigure;
 	config.reconfigure_data = replica;
+	config.get_ensemble = get_ensemble;
+	config.ensemble_data = replica;
 	recall_from_tree(replica);
 	config.recall = &replica->recall;
 	replica->server = server_new(&config, replica->tree);
@@ -463,6 +472,36 @@ const char *replica_mode(const struct replica *replica)
 	default:
 		return "follower";
 	}
+}
+
+static void describe_standalone(const struct replica *replica, struct ensemble_view *view)
+{
+	struct ensemble_member *self;
+
+	ensemble_view_init(view);
+	view->grade = ENSEMBLE_HEALTHY;
+	view->since_ms = replica->now_ms - replica->started_ms;
+	view->self = view->leader = view->tolerated_failures = 0;
+	ensemble_set_text(view->summary, sizeof(view->summary),
+			  bytes_of_text("This server runs alone. If it fails, the service stops."));
+	self = ensemble_add(view, 0);
+	self->is_voter = true;
+	self->role = ENSEMBLE_STANDALONE;
+	self->state = ENSEMBLE_IN_SYNC;
+	self->zxid = replica->committed;
+	self->lag = self->contact_ms = 0;
+	ensemble_set_text(self->version, sizeof(self->version), bytes_of_text(ZK_SHORT_VERSION));
+}
+
+void replica_get_ensemble(const struct replica *replica, struct ensemble_view *ret_view)
+{
+	if (replica->zab)
+		zab_get_view(replica->zab, ret_view);
+	else
+		describe_standalone(replica, ret_view);
+	if (replica_is_read_only(replica))
+		ensemble_advise(ret_view, "This server still serves read-only clients, whose data "
+					  "may be out of date.");
 }
 
 static void check_clients(const struct replica *replica)

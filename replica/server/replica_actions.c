@@ -157,6 +157,9 @@ static enum taken take_server(struct replica *replica, struct replica_action *re
 	case SERVER_SYNC:
 		zab_sync(replica->zab, action.link);
 		return TAKEN_DONE;
+	case SERVER_HAND_OVER:
+		zab_hand_over(replica->zab, action.sid);
+		return TAKEN_DONE;
 	case SERVER_TO_LEARNER:
 	case SERVER_TO_LEADER:
 		zab_send(replica->zab, action.link, &action.packet);

@@ -54,6 +54,15 @@ void replica_client_certified(struct replica *replica, connection_id_t connectio
 		server_connection_certified(replica->server, connection, subject);
 }
 
+bool replica_client_is_admitted(const struct replica *replica, connection_id_t connection)
+{
+	const char *schemes = replica->config.server.enforced_schemes;
+	const struct replica_client *client = find(replica, connection);
+
+	return !schemes || auth_names_have(schemes, bytes_of_text("ip")) ||
+	       (client && client->subject && auth_names_have(schemes, bytes_of_text("x509")));
+}
+
 static void close_client(struct replica *replica, struct replica_client *client)
 {
 	const struct replica_action close = {

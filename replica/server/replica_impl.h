@@ -58,6 +58,7 @@ struct replica {
 	struct server *server;      /* NULL: nothing is served */
 	uint64_t digest_mismatches; /* of the servers and trees before */
 	bool is_started;
+	msec_t started_ms;
 	msec_t now_ms;
 	msec_t wall_ms;
 

@@ -18,6 +18,7 @@
 #include "src/base/blob.h"
 #include "src/base/buf.h"
 #include "src/base/bytes.h"
+#include "src/zk/ensemble.h"
 #include "src/zk/record.h"
 #include "src/zk/zxid.h"
 
@@ -106,6 +107,9 @@ struct server_config {
 	msec_t never_used_max_ms;
 	prep_reconfigure_fn *reconfigure; /* a leader's; NULL: the members are fixed */
 	void *reconfigure_data;
+	/* For ZK_OP_ENSEMBLE and ZK_OP_HANDOVER; NULL: they are not implemented. */
+	void (*get_ensemble)(void *data, struct ensemble_view *ret_view);
+	void *ensemble_data;
 	struct recall_log *recall; /* is given what is applied; NULL: recall is not offered */
 	struct metrics *metrics;   /* what it counts; NULL: nothing */
 	server_audit_fn *audit;    /* NULL: nobody keeps an audit log */
@@ -271,6 +275,8 @@ enum server_action_type {
 	SERVER_CLOSE_LEARNER,
 	/* Send packet to the leader: REQUEST, REVALIDATE. */
 	SERVER_TO_LEADER,
+	/* Have the core ask for a handover to the server sid (zab_hand_over). */
+	SERVER_HAND_OVER,
 };
 
 struct server_action {
@@ -282,6 +288,7 @@ struct server_action {
 	const char *why;    /* CLOSE: for the log, or NULL; CLOSE_LEARNER */
 	struct blob *txn;   /* APPEND: take a reference to keep it beyond the next event */
 	zab_link_t link;    /* SYNC, TO_LEARNER, CLOSE_LEARNER */
+	int64_t sid;        /* HAND_OVER */
 	struct zab_packet packet; /* TO_LEARNER, TO_LEADER: valid until the next event */
 };
 

@@ -477,7 +477,7 @@ static bool entry_matches(const struct auth_rules *rules, const struct auth_ids 
 	return false;
 }
 
-static bool is_super(const struct auth_ids *ids)
+bool auth_is_super(const struct auth_ids *ids)
 {
 	struct auth_id id;
 
@@ -497,7 +497,7 @@ bool auth_permits(const struct auth_rules *rules, const struct auth_ids *ids,
 	for (size_t at = 0; zk_acls_next(acls, &at, &acl);)
 		if ((acl.perms & perms) != 0 && entry_matches(rules, ids, &acl))
 			return true;
-	return is_super(ids);
+	return auth_is_super(ids);
 }
 
 /* ---- the fix-up of what a client asks for ---- */

@@ -92,6 +92,7 @@ bool auth_names_have(const char *names, struct bytes name);
 /* Does any entry of acls give one of perms to one of ids? (ZooKeeperServer.checkACL) */
 bool auth_permits(const struct auth_rules *rules, const struct auth_ids *ids,
 		  const struct zk_acls *acls, int32_t perms);
+bool auth_is_super(const struct auth_ids *ids);
 
 /*
  * The list that is stored for the one that a client asks for

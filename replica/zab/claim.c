@@ -15,6 +15,10 @@ void claim_write(struct buf *buf, const struct claim *claim)
 	marks_write(buf, &claim->marks);
 	identity_write(buf, &claim->identity);
 	rosters_write(buf, &claim->rosters);
+	if (bytes_size(claim->version) == 0)
+		return;
+	rosters_write_end(buf, &claim->rosters);
+	jute_write_ustring(buf, claim->version);
 }
 
 bool claim_read(struct bytes bytes, struct claim *ret_claim)
@@ -37,6 +41,8 @@ bool claim_read(struct bytes bytes, struct claim *ret_claim)
 	if (reader.error || standing < ZAB_MEMBER || standing > ZAB_COPY || part < CLAIM_FORMS ||
 	    part > CLAIM_WAITS)
 		return false;
+	if (jute_left(&reader) > 0)
+		claim.version = jute_read_ustring(&reader);
 	claim.standing = (enum zab_standing)standing;
 	claim.part = (enum claim_part)part;
 	*ret_claim = claim;

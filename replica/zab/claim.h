@@ -25,9 +25,9 @@ enum claim_part {
  *
  *	int "zkfs" | int standing | int part | int acceptedEpoch | int currentEpoch |
  *	long logged | int count, count * (long zxid, long hash) | identity (zab/identity.h) |
- *	rosters (zab/roster.h)
+ *	rosters (zab/roster.h) | the end of the rosters | ustring version
  *
- * A later version may add fields behind it.
+ * Earlier releases end after the rosters, and a later one may append fields.
  */
 struct claim {
 	enum zab_standing standing;
@@ -39,6 +39,7 @@ struct claim {
 	struct marks marks;
 	struct identity identity;
 	struct rosters rosters;
+	struct bytes version; /* of its program; empty: it is not sent */
 };
 
 void claim_write(struct buf *buf, const struct claim *claim);

@@ -559,8 +559,10 @@ void election_appoint(struct election *election, struct zab_vote vote, msec_t no
 	election->own = vote;
 	election->floor = vote;
 	election->right = ELECTION_MEMBER;
-	for (size_t i = 0; i < election->peer_count; i++)
+	for (size_t i = 0; i < election->peer_count; i++) {
 		election->peers[i].received.is_present = false;
+		election->peers[i].has_left = false; /* that was about the previous leader */
+	}
 	decide(election, &vote, election->round);
 }
 
@@ -704,6 +706,11 @@ void election_set_reachable(struct election *election, int64_t sid, enum electio
 		resend_soon(election);
 	}
 	review(election);
+}
+
+void election_repeat(struct election *election, int64_t sid)
+{
+	send_to(election, sid);
 }
 
 /* Voters tell each other when an election begins; who has no vote has to ask. */

@@ -216,7 +216,7 @@ bool election_counts(const struct election *election);
  * observer. */
 void election_start(struct election *election, struct zab_vote own, msec_t now_ms);
 
-/* Instead of an election: that vote is decided, as the ensemble's new configuration says. */
+/* Instead of an election: that vote is decided, by a new configuration or a handover. */
 void election_appoint(struct election *election, struct zab_vote vote, msec_t now_ms);
 
 /* A frame of sid's election connection, whatever the state. Malformed ones are counted and dropped.
@@ -226,6 +226,8 @@ void election_notification(struct election *election, int64_t sid, struct bytes 
 /* REACHABLE for every new connection, even if it was so before: the current proposal goes out. */
 void election_set_reachable(struct election *election, int64_t sid, enum election_reach reach,
 			    msec_t now_ms);
+/* Sends sid the current vote, which it may have already. */
+void election_repeat(struct election *election, int64_t sid);
 void election_tick(struct election *election, msec_t now_ms);
 msec_t election_next_tick_ms(const struct election *election); /* INT64_MAX: never */
 

@@ -46,6 +46,12 @@ struct learner *leader_find(const struct zab *zab, zab_link_t link)
 	return NULL;
 }
 
+struct learner *leader_find_server(const struct zab *zab, int64_t sid)
+{
+	leader_for_each(zab, learner) if (learner->sid == sid) return learner;
+	return NULL;
+}
+
 void leader_accept(struct zab *zab, zab_link_t link)
 {
 	struct learner *learner;
@@ -79,6 +85,7 @@ void leader_drop(struct zab *zab, struct learner *learner, enum log_level level,
 	if (learner->link != ZAB_LINK_NONE)
 		zab_emit(zab, ZAB_CLOSE, NULL)->link = learner->link;
 	leader_note_silence(zab, learner);
+	view_lose_learner(zab, learner);
 	learner->phase = LEARNER_GONE;
 }
 
@@ -173,6 +180,7 @@ static void take_info(struct zab *zab, struct learner *learner, const struct zab
 	} else {
 		drop_older(zab, learner);
 		learner->phase = LEARNER_INFORMED;
+		view_note_info(zab, learner, info.version);
 	}
 }
 
@@ -340,6 +348,7 @@ static void take_newleader_ack(struct zab *zab, struct learner *learner,
 
 void leader_packet(struct zab *zab, struct learner *learner, const struct zab_packet *packet)
 {
+	learner->heard_ms = zab->now_ms;
 	switch (learner->phase) {
 	case LEARNER_CONNECTED:
 		take_info(zab, learner, packet);
@@ -402,6 +411,7 @@ void leader_end(struct zab *zab)
 	leader_for_each(zab, learner)
 	{
 		zab_emit(zab, ZAB_CLOSE, NULL)->link = learner->link;
+		view_lose_learner(zab, learner);
 		learner->phase = LEARNER_GONE;
 	}
 	leader_sweep(zab);
@@ -645,7 +655,7 @@ bool leader_advance(struct zab *zab)
 		establish(zab);
 		return true;
 	case LEAD_ESTABLISHED:
-		return leader_retire(zab);
+		return leader_retire(zab) || handover_advance(zab);
 	}
 	return false;
 }

@@ -249,6 +249,7 @@ void leader_uptodate(struct zab *zab, struct learner *learner)
 	}
 	watch_acks(zab, learner);
 	leader_sync_ask(zab, learner);
+	view_gain_learner(zab, learner);
 	zab_trim(zab);
 	zab_log(zab, LOG_LEVEL_INFO, "learner %lld: is up to date at 0x%llx",
 		(long long)learner->sid, (unsigned long long)learner->informed);
@@ -367,6 +368,13 @@ void leader_broadcast_packet(struct zab *zab, struct learner *learner,
 		}
 		leader_sync_take_ping(zab, learner, packet->zxid);
 		break;
+	case ZAB_VIEW:
+		view_take_from_learner(zab, learner, packet->data);
+		return;
+	case ZAB_HANDOVER_REQUEST:
+	case ZAB_HANDOVER_READY:
+		handover_take_from_learner(zab, learner, packet);
+		return;
 	case ZAB_REQUEST:
 	case ZAB_REVALIDATE:
 		break;
@@ -390,6 +398,7 @@ static void ping(struct zab *zab)
 	leader_for_each(zab, learner) if (learner->phase >= LEARNER_SYNCING)
 		zab_send_packet(zab, learner->link, &packet);
 	zab->lead.ping_at_ms = zab->now_ms + zab->config.tick_ms / 2;
+	view_note_ping(zab);
 }
 
 /* The synced set: ourselves, and whom we have heard of within syncLimit. */
@@ -473,6 +482,8 @@ msec_t leader_next_tick_ms(const struct zab *zab)
 		next = earlier(lead->retire_at_ms, earlier(lead->ping_at_ms, lead->check_at_ms));
 	else
 		next = earlier(next, lead->lonely_until_ms);
+	if (lead->handover.phase != HANDOVER_NONE)
+		next = earlier(next, lead->handover.deadline_ms);
 	leader_for_each(zab, learner)
 	{
 		next = earlier(next, learner->deadline_ms);

@@ -82,6 +82,7 @@ void learner_begin(struct zab *zab, int64_t leader)
 	zab->follow = (struct follow){
 		.leader = leader,
 		.snapshot = INT64_MIN,
+		.heard_ms = CONTACT_NEVER,
 		.lost_at_ms = INT64_MAX,
 	};
 	enter(zab, FOLLOW_CONNECTING);
@@ -94,6 +95,7 @@ void learner_begin(struct zab *zab, int64_t leader)
 
 void learner_end(struct zab *zab)
 {
+	view_lose_leader(zab);
 	master_end(zab);
 	if (zab->follow.phase == FOLLOW_CONNECTING)
 		zab_emit(zab, ZAB_DISCONNECT, NULL)->sid = zab->follow.leader;
@@ -147,6 +149,7 @@ void learner_connected(struct zab *zab, zab_link_t link)
 		.sid = zab->config.myid,
 		.protocol_version = ZAB_PROTOCOL_VERSION,
 		.config_version = zab_told_version(zab),
+		.version = bytes_of_text(zab->config.version),
 	};
 	struct zab_packet packet =
 		zab_plain(zab->state == ZAB_OBSERVING ? ZAB_OBSERVERINFO : ZAB_FOLLOWERINFO,
@@ -161,7 +164,7 @@ void learner_connected(struct zab *zab, zab_link_t link)
 		return;
 	}
 	zab->follow.link = link;
-	buf_init(&buf, 64);
+	buf_init(&buf, 64 + ENSEMBLE_VERSION_SIZE);
 	zab_learner_info_write(&buf, &info);
 	packet.data = buf_bytes(&buf);
 	zab_send_packet(zab, link, &packet);
@@ -551,6 +554,7 @@ static void take_history(struct zab *zab, const struct zab_packet *packet)
 
 void learner_packet(struct zab *zab, const struct zab_packet *packet)
 {
+	zab->follow.heard_ms = zab->now_ms;
 	if (zab->follow.deadline_ms != INT64_MAX)
 		set_deadline(zab, zab->follow.phase == FOLLOW_BROADCAST ? zab_sync_limit_ms(zab)
 									: zab_init_limit_ms(zab));

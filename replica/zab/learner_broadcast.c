@@ -166,6 +166,14 @@ void learner_broadcast_packet(struct zab *zab, const struct zab_packet *packet)
 	case ZAB_PING:
 		zab->follow.pinged = packet->zxid;
 		zab_emit(zab, ZAB_PINGED, NULL)->link = zab->follow.link;
+		view_note_ping(zab);
+		break;
+	case ZAB_VIEW:
+		view_take_from_leader(zab, packet->data);
+		break;
+	case ZAB_HANDOVER_OFFER:
+	case ZAB_HANDOVER:
+		handover_take_from_leader(zab, packet);
 		break;
 	case ZAB_SYNC:
 	case ZAB_REVALIDATE:

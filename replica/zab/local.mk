@@ -3,10 +3,12 @@ zab_sources = \
 	%D%/action.c \
 	%D%/candidacy.c %D%/candidacy.h \
 	%D%/claim.c %D%/claim.h \
+	%D%/contacts.c %D%/contacts.h \
 	%D%/election.c %D%/election.h \
 	%D%/election_check.c \
 	%D%/election_votes.c %D%/election_votes.h \
 	%D%/formation.c %D%/formation.h \
+	%D%/handover.c %D%/handover.h \
 	%D%/history.c %D%/history.h \
 	%D%/identity.c %D%/identity.h \
 	%D%/leader.c \
@@ -30,6 +32,9 @@ zab_sources = \
 	%D%/standing.h \
 	%D%/strangers.c \
 	%D%/status.c \
+	%D%/verdict.c %D%/verdict.h \
+	%D%/view.c %D%/view.h \
+	%D%/view_exchange.c \
 	%D%/waiting.c \
 	%D%/zab.c %D%/zab.h \
 	%D%/zab_impl.h

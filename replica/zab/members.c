@@ -410,6 +410,16 @@ bool members_has_at_same_place(const struct members *a, const struct members *b,
 	       compare_lines(find(a, sid), find(b, sid), quorum_server_is_at_same_place);
 }
 
+void members_write_address(const struct member *member, struct buf *text)
+{
+	struct quorum_server server;
+
+	parse_again(member, &server);
+	buf_printf(text, strchr(server.addresses[0].host, ':') ? "[%s]:%d" : "%s:%d",
+		   server.addresses[0].host, server.addresses[0].quorum_port);
+	quorum_server_release(&server);
+}
+
 /* ---- quorums ---- */
 
 static bool is_majority(const struct members *members, members_has_fn *has, const void *data)
@@ -473,4 +483,54 @@ bool members_is_quorum(const struct members *members, members_has_fn *has, const
 	if (members->has_groups)
 		return is_hierarchical_quorum(members, has, data);
 	return is_majority(members, has, data);
+}
+
+/* ---- failures ---- */
+
+static int compare_numbers(const void *a, const void *b)
+{
+	int64_t left = *(const int64_t *)a, right = *(const int64_t *)b;
+
+	return (left > right) - (left < right);
+}
+
+/* A group loses its majority soonest when its heaviest voters fail. */
+static int64_t group_margin(const struct members *members, int64_t group, members_has_fn *has,
+			    const void *data)
+{
+	struct group_weight weight = weigh_group(members, group, has, data);
+	int64_t weights[MEMBERS_MAX], margin = 0;
+	size_t count = 0;
+
+	for (size_t i = 0; i < members->count; i++) {
+		const struct member *member = &members->members[i];
+
+		if (member->group == group && !member->is_observer && has(data, member->sid))
+			weights[count++] = member->weight;
+	}
+	qsort(weights, count, sizeof(weights[0]), compare_numbers);
+	for (; count > 0 && weight.had > weight.all / 2; margin++)
+		weight.had -= weights[--count];
+	return margin;
+}
+
+/* Without groups, each voter is a group of its own. The weakest groups are lost first. */
+size_t members_quorum_margin(const struct members *members, members_has_fn *has, const void *data)
+{
+	int64_t margins[MEMBERS_MAX], margin = 0;
+	size_t count = 0;
+
+	for (size_t i = 0; i < members->count; i++) {
+		const struct member *member = &members->members[i];
+
+		if (!members->has_groups && !member->is_observer)
+			margins[count++] = has(data, member->sid);
+		else if (member->group != MEMBER_NO_GROUP && is_first_of_group(members, i) &&
+			 weigh_group(members, member->group, has, data).all > 0)
+			margins[count++] = group_margin(members, member->group, has, data);
+	}
+	qsort(margins, count, sizeof(margins[0]), compare_numbers);
+	for (size_t i = 0; i < count - count / 2; i++)
+		margin += margins[i];
+	return (size_t)margin;
 }

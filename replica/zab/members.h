@@ -62,6 +62,9 @@ void members_release(struct members *members); /* takes a zeroed one */
 /* The same members as a text of that version, in the words of Apache's servers. */
 void members_write(const struct members *members, zxid_t version, struct buf *text);
 
+/* "host:port" of its first quorum port. */
+void members_write_address(const struct member *member, struct buf *text);
+
 /* NULL if it doesn't belong to it. */
 const struct member *members_find(const struct members *members, int64_t sid);
 bool members_is_voter(const struct members *members, int64_t sid);
@@ -86,5 +89,7 @@ bool members_may_lead(const struct members *members, int64_t sid);
  */
 typedef bool members_has_fn(const void *data, int64_t sid);
 bool members_is_quorum(const struct members *members, members_has_fn *has, const void *data);
+/* The fewest of those voters whose loss leaves no quorum; 0 if they are none now. */
+size_t members_quorum_margin(const struct members *members, members_has_fn *has, const void *data);
 
 #endif

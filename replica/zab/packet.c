@@ -6,6 +6,8 @@
 #include "src/base/endian.h"
 #include "src/zk/jute.h"
 
+enum { LEARNER_INFO_MAGIC = 0x7a6b6673 };
+
 static const char *const names[] = {
 	[ZAB_REQUEST] = "REQUEST",
 	[ZAB_PROPOSAL] = "PROPOSAL",
@@ -28,8 +30,14 @@ static const char *const names[] = {
 	[ZAB_INFORMANDACTIVATE] = "INFORMANDACTIVATE",
 };
 
+static const char *const own_names[] = {
+	"VIEW", "HANDOVER_REQUEST", "HANDOVER_OFFER", "HANDOVER_READY", "HANDOVER",
+};
+
 const char *zab_packet_name(int32_t type)
 {
+	if (type >= ZAB_VIEW && type <= ZAB_HANDOVER)
+		return own_names[type - ZAB_VIEW];
 	if (type < 0 || (size_t)type >= sizeof(names) / sizeof(names[0]) || !names[type])
 		return "unknown";
 	return names[type];
@@ -170,6 +178,8 @@ int zab_learner_info_read(struct bytes data, struct zab_learner_info *ret_info)
 		info.config_version = jute_read_long(&reader);
 	if (reader.error)
 		return reader.error;
+	if (jute_read_int(&reader) == LEARNER_INFO_MAGIC)
+		info.version = jute_read_ustring(&reader);
 	*ret_info = info;
 	return 0;
 }
@@ -179,6 +189,10 @@ void zab_learner_info_write(struct buf *buf, const struct zab_learner_info *info
 	jute_write_long(buf, info->sid);
 	jute_write_int(buf, info->protocol_version);
 	jute_write_long(buf, info->config_version);
+	if (bytes_size(info->version) == 0)
+		return;
+	jute_write_int(buf, LEARNER_INFO_MAGIC);
+	jute_write_ustring(buf, info->version);
 }
 
 int zab_session_read(struct bytes data, struct zab_session *ret_session)

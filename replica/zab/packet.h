@@ -37,6 +37,12 @@ enum zab_packet_type {
 	ZAB_LEADERINFO = 17,
 	ZAB_ACKEPOCH = 18,
 	ZAB_INFORMANDACTIVATE = 19,
+	/* Not in ZooKeeper. They pass only between servers that have shown that they know them. */
+	ZAB_VIEW = 10001,             /* zab/view.h */
+	ZAB_HANDOVER_REQUEST = 10002, /* zab/handover.h, as are the next */
+	ZAB_HANDOVER_OFFER = 10003,
+	ZAB_HANDOVER_READY = 10004,
+	ZAB_HANDOVER = 10005,
 };
 
 /* "PROPOSAL"; of a type that is none, "unknown". */
@@ -74,6 +80,11 @@ struct zab_learner_info {
 	int64_t sid;
 	int32_t protocol_version;
 	zxid_t config_version; /* 0 where a 3.4 peer sends none */
+	/*
+	 * int "zkfs" | ustring version, after what Apache's leader reads. A learner that sends this
+	 * knows the packets from ZAB_VIEW to ZAB_HANDOVER. Empty: it is not sent.
+	 */
+	struct bytes version;
 };
 /* 0 or -EBADMSG: less than 12 bytes; peers before 3.4 are not spoken to. */
 int zab_learner_info_read(struct bytes data, struct zab_learner_info *ret_info);

@@ -77,6 +77,14 @@ bool zab_voters_are_quorum_of(const struct zab_voters *voters, const struct memb
 	return members_is_quorum(members, has_voter, voters);
 }
 
+int64_t zab_tolerated_failures(const struct zab *zab, const struct zab_voters *voters)
+{
+	size_t margin = members_quorum_margin(&zab->committed_members, has_voter, voters);
+	size_t next = members_quorum_margin(zab_newest_members(zab), has_voter, voters);
+
+	return (int64_t)(next < margin ? next : margin) - 1;
+}
+
 bool zab_is_voter(const struct zab *zab, int64_t sid)
 {
 	return members_is_voter(&zab->committed_members, sid) ||

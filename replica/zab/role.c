@@ -5,8 +5,6 @@
 
 /* Between roles that fail: 12, 25, ... 400 ms. */
 enum { RETRY_MS = 6, RETRY_STEPS = 6 };
-/* A server that an ensemble keeps out stays out until its operator has done something. */
-enum { RETRY_KEPT_OUT_MS = 2000 };
 
 /* ---- notifications ---- */
 
@@ -67,6 +65,7 @@ static void warn_of_newer_config(struct zab *zab)
 
 void zab_hear(struct zab *zab, int64_t sid, struct bytes bytes)
 {
+	contacts_note_notification(zab, sid, bytes);
 	if (zab->state == ZAB_LOOKING && !zab->is_electing) {
 		hold(zab, sid, bytes);
 		return;
@@ -103,6 +102,7 @@ void zab_take_role(struct zab *zab, enum zab_state state, uint32_t epoch, bool i
 	action->epoch = epoch;
 	action->is_serving = is_serving;
 	zab->is_serving = is_serving;
+	view_note_role(zab);
 }
 
 /*
@@ -117,7 +117,7 @@ static msec_t next_look_ms(struct zab *zab)
 
 	zab->failures = zab->is_serving ? 0 : zab->failures + 1;
 	if (zab->is_kept_out)
-		return now_ms + RETRY_KEPT_OUT_MS;
+		return now_ms + ZAB_KEPT_OUT_PAUSE_MS;
 	return zab->failures <= 1 ? now_ms : now_ms + ((msec_t)RETRY_MS << step);
 }
 
@@ -160,7 +160,7 @@ static struct zab_vote own_vote(const struct zab *zab)
 	return vote;
 }
 
-/* The new configuration's commit has named the leader. */
+/* The new configuration's commit, or a handover, has named the leader. */
 static struct zab_vote vote_for_appointed(const struct zab *zab)
 {
 	return (struct zab_vote){
@@ -226,6 +226,9 @@ static bool look(struct zab *zab)
 	else
 		zab->state = zab_learner_role(zab);
 	election_settle(&zab->election, zab->state, zab->vote);
+	if (zab->is_handed_over)
+		contacts_repeat_vote(zab); /* no election has carried the current claims */
+	zab->is_handed_over = false;
 	zab_take_role(zab, zab->state, 0, false);
 	zab_log(zab, LOG_LEVEL_INFO, "%s after %lld ms: server %lld leads",
 		zab_state_name(zab->state), (long long)zab->election_ms,
@@ -267,6 +270,9 @@ void zab_settle(struct zab *zab)
 			again = hear_oldest_held(zab) ||
 				(zab->state == ZAB_LEADING && leader_advance(zab));
 	}
-	if (!zab->is_dead)
-		zab_store_marks(zab);
+	if (zab->is_dead)
+		return;
+	zab_store_marks(zab);
+	handover_answer_offer(zab);
+	view_publish(zab);
 }

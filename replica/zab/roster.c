@@ -107,6 +107,14 @@ void rosters_write(struct buf *buf, const struct rosters *rosters)
 		buf_append(buf, rosters->rosters[i].bits, ROSTER_SIZE);
 }
 
+void rosters_write_end(struct buf *buf, const struct rosters *rosters)
+{
+	static const struct roster none;
+
+	if (rosters->count < ROSTERS_MAX)
+		buf_append(buf, none.bits, ROSTER_SIZE);
+}
+
 /* A roster without a voter ends the list, so a later version can put more fields after one. */
 struct rosters rosters_read(struct jute_reader *reader)
 {

@@ -62,6 +62,8 @@ void roster_write_text(struct buf *text, const struct roster *roster);
  * written. A released zkfsd can read at most 512 bytes of marks, which leaves no space for a count.
  */
 void rosters_write(struct buf *buf, const struct rosters *rosters);
+/* Call after rosters_write where more fields follow. */
+void rosters_write_end(struct buf *buf, const struct rosters *rosters);
 struct rosters rosters_read(struct jute_reader *reader);
 
 #endif

@@ -40,6 +40,11 @@ static void forget(struct zab *zab, int64_t sid)
 		*known = zab->strangers[--zab->stranger_count];
 }
 
+bool zab_is_stranger(const struct zab *zab, int64_t sid)
+{
+	return find(zab, sid) != NULL;
+}
+
 bool zab_has_readable_data(const struct zab *zab)
 {
 	for (size_t i = 0; i < zab->stranger_count; i++)
@@ -200,6 +205,7 @@ void zab_write_claim(const struct zab *zab, int64_t sid, struct buf *buf)
 		.accepted_epoch = zab->accepted_epoch,
 		.current_epoch = zab->current_epoch,
 		.logged = zab->standing == ZAB_EMPTY ? 0 : zab->logged,
+		.version = bytes_of_text(zab->config.version),
 	};
 	struct mark own;
 

@@ -316,6 +316,8 @@ void zab_free(struct zab *zab)
 	zab_forget_held(zab);
 	free(zab->held);
 	free(zab->strangers);
+	free(zab->contacts.items);
+	ensemble_view_release(&zab->view.told);
 	history_release(&zab->history);
 	history_release(&zab->staged);
 	election_release(&zab->election);
@@ -408,6 +410,7 @@ void zab_tick(struct zab *zab, msec_t now_ms)
 		learner_tick(zab);
 	else
 		zab_explain_waiting(zab);
+	contacts_tick(zab);
 	if (zab->is_master)
 		leader_tick(zab);
 	zab_settle(zab);
@@ -427,6 +430,8 @@ msec_t zab_next_tick_ms(const struct zab *zab)
 		role = learner_next_tick_ms(zab);
 	else if (!zab->is_electing && zab->look_at_ms > zab->now_ms)
 		role = zab->look_at_ms;
+	else
+		role = contacts_next_tick_ms(zab);
 	if (master < role)
 		role = master;
 	return election < role ? election : role;
@@ -445,6 +450,7 @@ void zab_set_reachable(struct zab *zab, int64_t sid, enum election_reach reach)
 	if (zab->is_dead)
 		return;
 	zab_forget_held_of(zab, sid);
+	contacts_note_reach(zab, sid, reach);
 	election_set_reachable(&zab->election, sid, reach, zab->now_ms);
 	if (zab->state == ZAB_FOLLOWING || zab->state == ZAB_OBSERVING)
 		learner_set_reachable(zab, sid, reach == ELECTION_REACHABLE);
@@ -641,6 +647,7 @@ bool zab_can_propose(const struct zab *zab)
 {
 	return !zab->is_dead && zab->state == ZAB_LEADING && zab->lead.phase == LEAD_ESTABLISHED &&
 	       zab->lead.successor == zab->config.myid &&
+	       zab->lead.handover.phase < HANDOVER_DRAINING &&
 	       zxid_counter(zab->lead.proposed) < UINT32_MAX - 1 &&
 	       history_size_after(&zab->history, zab->known) < zab->config.outstanding_size_max;
 }

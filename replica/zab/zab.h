@@ -14,6 +14,7 @@
 #include "src/base/bytes.h"
 #include "src/base/log.h"
 #include "src/base/msec.h"
+#include "src/zk/ensemble.h"
 #include "src/zk/zxid.h"
 
 /*
@@ -120,6 +121,11 @@ struct zab_config {
 	bool waits_for_data;
 	/* A random number: the ID of an ensemble that this server founds. 0: it founds none. */
 	uint64_t founding_id;
+	/*
+	 * The program's version, shorter than ENSEMBLE_VERSION_SIZE; it must outlive the core.
+	 * NULL: the core acts as releases did that had neither views (zab/view.h) nor handovers.
+	 */
+	const char *version;
 };
 /* ZooKeeper's sample values, members empty. history_*_max are ours: 32 MiB, 100,000. */
 void zab_config_init(struct zab_config *config);
@@ -239,6 +245,12 @@ void zab_send(struct zab *zab, zab_link_t link, const struct zab_packet *packet)
 /* The answer to ZAB_PINGED: the table of touched sessions (never null; struct zab_session). */
 void zab_pong(struct zab *zab, struct bytes table);
 
+/*
+ * Asks the leader to hand the leadership over to the server target (zab/handover.h). Nothing
+ * reports the outcome but the view, and the leader's log.
+ */
+void zab_hand_over(struct zab *zab, int64_t target);
+
 /* ---- actions ---- */
 
 enum zab_action_type {
@@ -344,6 +356,8 @@ struct zab_status {
 	msec_t election_ms;       /* how long the last election took */
 };
 void zab_get_status(const struct zab *zab, struct zab_status *ret_status);
+/* The whole ensemble, with the verdict (zab/view.h). The caller releases it. */
+void zab_get_view(const struct zab *zab, struct ensemble_view *ret_view);
 /* For read-only mode. False: a peer has data and this server has none, or a peer was restored. */
 bool zab_has_readable_data(const struct zab *zab);
 /* While no leader is known: a sentence that says why, and what helps. False: that is unknown. */

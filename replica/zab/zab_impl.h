@@ -1,8 +1,11 @@
 #ifndef ZAB_ZAB_IMPL_H
 #define ZAB_ZAB_IMPL_H
 
+#include "replica/zab/contacts.h"
+#include "replica/zab/handover.h"
 #include "replica/zab/history.h"
 #include "replica/zab/mutation.h"
+#include "replica/zab/view.h"
 #include "replica/zab/zab.h"
 #include "src/base/list.h"
 
@@ -24,6 +27,11 @@
  *	master.c             a follower that observers follow
  *	learner.c            a learner until UPTODATE
  *	learner_broadcast.c  afterwards
+ *	handover.c           the leadership moves to another server
+ *	contacts.c           what was last heard of each member
+ *	view.c               the state of each member, and the grade of the ensemble
+ *	view_exchange.c      how leader and learners share that view
+ *	verdict.c            the sentences that explain it
  *	status.c             what an operator sees; zab_check
  *
  * An event changes state and may ask to leave the role (zab_leave) or to drop a
@@ -33,6 +41,9 @@
 
 /* A handful: more than one is on its way only under a mutation. */
 enum { ZAB_PENDING_MAX = 8, ZAB_LINKS_MAX = 2 * MEMBERS_MAX };
+
+/* A server that an ensemble keeps out stays out until its operator has done something. */
+enum { ZAB_KEPT_OUT_PAUSE_MS = 2000 };
 
 /* ZAB_SET_EPOCHS or ZAB_INSTALL_SNAPSHOT that is not durable yet. */
 struct zab_pending {
@@ -77,6 +88,9 @@ struct learner {
 	msec_t watched_until_ms;
 	int64_t confirmed;  /* the last round of PINGs that it has answered (leader_sync.c) */
 	msec_t deadline_ms; /* INT64_MAX while its stream is on the way */
+	msec_t heard_ms;
+	bool has_extensions; /* it knows views and handovers */
+	struct pace pace;
 };
 
 enum lead_phase {
@@ -114,6 +128,7 @@ struct lead {
 	msec_t log_until_ms;
 	msec_t ping_at_ms;
 	msec_t check_at_ms;
+	struct handover handover;
 };
 
 /* Syncs of one link that wait for the same things. */
@@ -167,6 +182,8 @@ struct follow {
 	zxid_t named_at;
 	msec_t lost_at_ms;  /* CONNECTING: the leader is out of reach then; INT64_MAX: it is not */
 	msec_t deadline_ms; /* INT64_MAX while a stream comes in */
+	msec_t heard_ms;
+	bool is_offered; /* the leadership, and the answer is still to be sent */
 };
 
 /* ---- the core ---- */
@@ -212,6 +229,7 @@ struct zab {
 	struct members leader_members;    /* what NEWLEADER told: committed with UPTODATE */
 	zxid_t warned_version;            /* of a newer configuration */
 	int64_t appointed;                /* who leads next, without an election; or ZAB_NOBODY */
+	bool is_handed_over;              /* a handover has appointed it */
 	msec_t now_ms;
 
 	enum zab_standing standing; /* of what is durable */
@@ -267,6 +285,8 @@ struct zab {
 	struct zab_syncs syncs; /* while LEADING */
 	struct follow follow;
 	bool is_master; /* FOLLOWING, and observers may follow */
+	struct contacts contacts;
+	struct view view;
 
 	struct spool txns; /* the blobs of what a leader sends */
 
@@ -321,6 +341,8 @@ void zab_voters_add(struct zab_voters *voters, int64_t sid);
 void zab_voters_add_any(struct zab_voters *voters); /* a mutation's: one more than are there */
 bool zab_is_quorum(const struct zab *zab, const struct zab_voters *voters);
 bool zab_voters_are_quorum_of(const struct zab_voters *voters, const struct members *members);
+/* How many of them may fail, whichever they are, and leave a quorum. -1: they are none now. */
+int64_t zab_tolerated_failures(const struct zab *zab, const struct zab_voters *voters);
 bool zab_is_voter(const struct zab *zab, int64_t sid);
 /* They are stored with the next epochs, or by zab_store_marks. */
 void zab_set_rosters(struct zab *zab, const struct rosters *rosters);
@@ -409,6 +431,8 @@ void zab_forget_held_of(struct zab *zab, int64_t sid);
 	"you "                                                                                     \
 	"stop a server and move zkfs-1 in its dataDir aside"
 
+/* Whether sid was last seen with data that keeps it out. */
+bool zab_is_stranger(const struct zab *zab, int64_t sid);
 /* What this server says of its disk to sid; the bytes go behind a notification. */
 void zab_write_claim(const struct zab *zab, int64_t sid, struct buf *buf);
 /* election_judge_fn: says so, once, where it has another history. */
@@ -446,6 +470,7 @@ void zab_explain_waiting(struct zab *zab);
 /* The learner after one (NULL: the first) that is not gone; NULL at the end. */
 struct learner *leader_next(const struct zab *zab, const struct learner *learner);
 struct learner *leader_find(const struct zab *zab, zab_link_t link);
+struct learner *leader_find_server(const struct zab *zab, int64_t sid);
 
 void leader_begin(struct zab *zab);
 /* Take the next step that is possible; false if there is none. */

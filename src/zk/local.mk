@@ -13,6 +13,8 @@ src_zk_libzk_a_SOURCES = \
 	%D%/client_session.c \
 	%D%/client_watches.c %D%/client_watches.h \
 	%D%/code.c %D%/code.h \
+	%D%/ensemble.c %D%/ensemble.h \
+	%D%/ensemble_text.c %D%/ensemble_text.h \
 	%D%/jute.c %D%/jute.h \
 	%D%/opcode.c %D%/opcode.h \
 	%D%/path.c %D%/path.h \

@@ -38,6 +38,8 @@ static const struct {
 	{ZK_OP_ADD_WATCH, "addWatch"},
 	{ZK_OP_WHO_AM_I, "whoAmI"},
 	{ZK_OP_RECALL, "recall"},
+	{ZK_OP_ENSEMBLE, "ensemble"},
+	{ZK_OP_HANDOVER, "handover"},
 	{ZK_OP_CREATE_SESSION, "createSession"},
 	{ZK_OP_CLOSE_SESSION, "closeSession"},
 	{ZK_OP_ERROR, "error"},

@@ -36,7 +36,9 @@ enum zk_opcode {
 	ZK_OP_SET_WATCHES2 = 105,
 	ZK_OP_ADD_WATCH = 106,
 	ZK_OP_WHO_AM_I = 107,
-	ZK_OP_RECALL = 10001, /* not in ZooKeeper: zk/recall.h */
+	ZK_OP_RECALL = 10001,   /* not in ZooKeeper: zk/recall.h */
+	ZK_OP_ENSEMBLE = 10010, /* nor are these: zk/ensemble.h */
+	ZK_OP_HANDOVER = 10011,
 	ZK_OP_CREATE_SESSION = -10,
 	ZK_OP_CLOSE_SESSION = -11,
 	ZK_OP_ERROR = -1,

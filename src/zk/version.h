@@ -7,4 +7,7 @@
  */
 #define ZK_VERSION "3.9.5-zkfs-" PACKAGE_VERSION ", built on " ZKFS_BUILD_DATE
 
+/* The same in the view of an ensemble (zk/ensemble.h). */
+#define ZK_SHORT_VERSION "zkfs " PACKAGE_VERSION
+
 #endif

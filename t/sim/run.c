@@ -32,6 +32,7 @@ static void count(const struct sim_ensemble *ensemble, struct sim_tally *tally)
 
 		sim_tally_add(tally, "crashes", host->counts.crashes);
 		sim_tally_add(tally, "leaderships", host->counts.leaderships);
+		sim_tally_add(tally, "handovers", host->counts.handovers);
 		sim_tally_add(tally, "snapshots", host->counts.snapshots);
 		sim_tally_add(tally, "installed", host->counts.installs);
 		sim_tally_add(tally, "diffs", host->counts.diffs);

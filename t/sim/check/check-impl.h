@@ -33,6 +33,7 @@ struct sim_witness {
 	bool is_stranger;       /* its disk has another history */
 	size_t position;        /* how much of the history it has delivered */
 	uint32_t current_epoch; /* as seen last */
+	uint32_t appointments;  /* bit n: a handover to n was announced to it, and not used yet */
 	struct sim_heard heard[SIM_NODES_MAX];
 };
 

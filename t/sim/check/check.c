@@ -242,12 +242,22 @@ static bool elector_has(const void *data, int64_t sid)
 	       (electors->heard[sid].votes & UINT32_C(1) << electors->leader);
 }
 
+void sim_check_appointed(struct sim_check *check, int64_t sid, int64_t leader)
+{
+	if (check)
+		check->servers[sid].appointments |= UINT32_C(1) << leader;
+}
+
 void sim_check_elected(struct sim_check *check, int64_t sid, int64_t leader)
 {
 	struct electors electors = {.sid = sid, .leader = leader};
 
 	if (!check || check->only_consequences)
 		return;
+	if (check->servers[sid].appointments & UINT32_C(1) << leader) {
+		check->servers[sid].appointments &= ~(UINT32_C(1) << leader);
+		return;
+	}
 	electors.heard = check->servers[sid].heard;
 	/* A member may take the leader's word, for which the leader was checked. */
 	if (sid != leader && electors.heard[leader].has_led &&

@@ -66,6 +66,8 @@ bool sim_check_is_current(const struct sim_check *check, int64_t sid);
 /* ---- roles ---- */
 
 void sim_check_elected(struct sim_check *check, int64_t sid, int64_t leader);
+/* A handover lets sid take leader for elected without votes, once. */
+void sim_check_appointed(struct sim_check *check, int64_t sid, int64_t leader);
 void sim_check_serving(struct sim_check *check, int64_t sid, enum zab_state state, uint32_t epoch);
 /* Epochs became durable, or are found so at a start. may_lead: they can be those of its own
  * leading. */

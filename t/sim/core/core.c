@@ -96,6 +96,11 @@ static msec_t next_tick_ms(const struct sim_host *host)
 	return zab_next_tick_ms(sim_core_of(host)->zab);
 }
 
+static void hand_over(struct sim_host *host, int64_t target)
+{
+	zab_hand_over(sim_core_of(host)->zab, target);
+}
+
 static void rest(struct sim_host *host)
 {
 	struct sim_core *core = sim_core_of(host);
@@ -185,7 +190,8 @@ static void receive_packet(struct sim_core *core, const struct sim_event *event)
 		return;
 	}
 	sim_check_received(&link->talk, &packet);
-	core->received[packet.type]++;
+	if (packet.type <= ZAB_INFORMANDACTIVATE)
+		core->received[packet.type]++;
 	core->is_uptodate = core->is_uptodate || packet.type == ZAB_UPTODATE;
 	zab_packet(core->zab, event->link, &packet);
 }
@@ -285,6 +291,7 @@ void sim_core_init(struct sim_core *core, const struct sim_application *applicat
 		.act = act,
 		.rest = rest,
 		.next_tick_ms = next_tick_ms,
+		.hand_over = hand_over,
 		.tree_zxid = tree_zxid,
 		.save_tree = save_tree,
 		.new_tree = new_tree,

@@ -198,6 +198,12 @@ static msec_t next_tick_ms(const struct sim_host *host)
 	return replica_next_tick_ms(whole_replica_of(host)->replica);
 }
 
+/* The simulated clients have no super user, so the core is asked directly. */
+static void hand_over(struct sim_host *host, int64_t target)
+{
+	zab_hand_over(whole_replica_of(host)->replica->zab, target);
+}
+
 /* A learner finds by itself that its tree isn't the one that the leader computed. */
 static void check_digests(const struct whole_replica *replica)
 {
@@ -632,6 +638,7 @@ void whole_replica_init(struct whole_replica *replica, struct sim_world *world, 
 		.act = act,
 		.rest = rest,
 		.next_tick_ms = next_tick_ms,
+		.hand_over = hand_over,
 		.tree_zxid = tree_zxid_of,
 		.save_tree = save_tree,
 		.new_tree = new_tree,

@@ -215,6 +215,14 @@ static void send_packet(struct sim_host *host, const struct zab_action *action)
 		  (int64_t)link->number);
 	sim_check_sent(host->check, host->sid, &link->talk, &packet);
 	link->talk.is_streaming = link->talk.is_streaming || packet.type == ZAB_SNAP;
+	if (packet.type == ZAB_HANDOVER) {
+		host->counts.handovers += packet.zxid == link->peer;
+		sim_check_appointed(host->check, host->sid, packet.zxid);
+		sim_check_appointed(host->check, link->peer, packet.zxid);
+	}
+	if (packet.type >= ZAB_VIEW && is_reticent_with(host, link->peer))
+		sim_fail(host->world, "server %" PRId64 " sends %s, which its peer does not know",
+			 host->sid, zab_packet_name(packet.type));
 	host->counts.diffs += packet.type == ZAB_DIFF;
 	if (packet.type == ZAB_LEADERINFO && is_reticent_with(host, link->peer))
 		send_without_identity(host, link, packet);

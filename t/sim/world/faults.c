@@ -11,6 +11,7 @@ enum {
 	ACTIONS_MAX = 40,
 	SLOWNESS_MAX = 200,
 	COPY_ONE_IN = 6,
+	HANDOVER_US_MAX = 400 * 1000,
 };
 
 enum fault_type {
@@ -269,6 +270,25 @@ static void next_fault(void *data)
 	begin(fault);
 }
 
+static void plan_handover(struct sim_faults *faults)
+{
+	struct sim_world *world = &faults->ensemble->world;
+
+	sim_timer_set(world, &faults->next_handover,
+		      world->now_us + sim_between(&faults->handover_chance, 1, HANDOVER_US_MAX));
+}
+
+static void next_handover(void *data)
+{
+	struct sim_faults *faults = data;
+	struct sim_ensemble *ensemble = faults->ensemble;
+	int64_t asked = sim_between(&faults->handover_chance, 1, ensemble->count);
+
+	plan_handover(faults);
+	sim_host_hand_over(sim_ensemble_host(ensemble, asked),
+			   sim_between(&faults->handover_chance, 1, ensemble->count));
+}
+
 void sim_faults_init(struct sim_faults *faults, struct sim_ensemble *ensemble, uint64_t seed)
 {
 	*faults = (struct sim_faults){.ensemble = ensemble};
@@ -280,6 +300,10 @@ void sim_faults_init(struct sim_faults *faults, struct sim_ensemble *ensemble, u
 		sim_timer_init(&faults->active[i].repair, repair, &faults->active[i]);
 	}
 	sim_timer_set(&ensemble->world, &faults->next, ensemble->world.now_us + PACE_US_MIN);
+	prng_init(&faults->handover_chance, ~seed);
+	sim_timer_init(&faults->next_handover, next_handover, faults);
+	if (sim_one_in(&faults->handover_chance, 2)) /* the others keep their long epochs */
+		plan_handover(faults);
 }
 
 void sim_faults_stop(struct sim_faults *faults)
@@ -287,6 +311,7 @@ void sim_faults_stop(struct sim_faults *faults)
 	struct sim_ensemble *ensemble = faults->ensemble;
 
 	sim_timer_stop(&ensemble->world, &faults->next);
+	sim_timer_stop(&ensemble->world, &faults->next_handover);
 	for (int i = 0; i < SIM_FAULTS_MAX; i++)
 		if (faults->active[i].is_active) {
 			sim_timer_stop(&ensemble->world, &faults->active[i].repair);
@@ -307,6 +332,7 @@ void sim_faults_release(struct sim_faults *faults)
 	struct sim_world *world = &faults->ensemble->world;
 
 	sim_timer_stop(world, &faults->next);
+	sim_timer_stop(world, &faults->next_handover);
 	for (int i = 0; i < SIM_FAULTS_MAX; i++)
 		sim_timer_stop(world, &faults->active[i].repair);
 	sim_disk_copy_release(&faults->copy);

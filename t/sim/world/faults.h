@@ -19,6 +19,8 @@
  *  - a process pauses
  *  - a disk is lost, of one voter, when all others are members; the new one is empty, or has an
  *    older copy of what was on it or on another's
+ *
+ * Independently of the faults, an operator asks any server for a handover to any server.
  */
 enum { SIM_FAULTS_MAX = 6 };
 
@@ -36,6 +38,8 @@ struct sim_faults {
 	struct prng chance;
 	struct sim_timer next;
 	int64_t pace_us_max;
+	struct sim_timer next_handover;
+	struct prng handover_chance;
 	bool was_wiped;
 	bool keeps_disks; /* none is lost */
 	/* Of a member's disk, as a backup made it at some time; its epoch is 0 until then. */

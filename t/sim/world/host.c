@@ -361,6 +361,7 @@ void sim_host_start(struct sim_host *host)
 	if (host->world->has_failed)
 		return; /* nothing begins any more */
 	add_self(host);
+	host->config.version = host->is_reticent ? NULL : "simulated";
 	host->config.founding_id =
 		host->is_reticent ? 0 : (uint64_t)host->world->now_us << 8 | (uint64_t)host->sid;
 	sim_disk_open(disk, on_event, host);
@@ -376,6 +377,15 @@ void sim_host_start(struct sim_host *host)
 	sim_net_up(host->net, host->sid);
 	if (!host->is_scripted)
 		sim_timer_set(host->world, &host->write_tree, host->world->now_us);
+	sim_turn_end(host);
+}
+
+void sim_host_hand_over(struct sim_host *host, int64_t target)
+{
+	if (!host->is_up || sim_host_is_paused(host) || !sim_turn_begin(host))
+		return;
+	sim_trace(host->world, host->sid, "hand over", target, 0, 0);
+	host->program->hand_over(host, target);
 	sim_turn_end(host);
 }
 

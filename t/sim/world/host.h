@@ -34,6 +34,8 @@ struct sim_program {
 	/* A turn is over, but for what the program does by itself (sim_host_act). */
 	void (*rest)(struct sim_host *host);
 	msec_t (*next_tick_ms)(const struct sim_host *host);
+	/* Within a turn: ask for a handover to the server target. */
+	void (*hand_over)(struct sim_host *host, int64_t target);
 	/* The program's tree for the disk. The zxid is 0 while there is none. */
 	zxid_t (*tree_zxid)(const struct sim_host *host);
 	struct blob *(*save_tree)(struct sim_host *host);
@@ -105,6 +107,7 @@ struct sim_host {
 	/* How often: for who looks whether a run has met it. */
 	struct {
 		unsigned crashes, leaderships, snapshots, diffs, truncations, installs, reloads;
+		unsigned handovers;
 	} counts;
 };
 
@@ -118,6 +121,8 @@ void sim_host_start(struct sim_host *host);
 /* Of what the disk was asked for some survives. Silent: the network says nothing for seconds. */
 void sim_host_crash(struct sim_host *host, bool is_silent);
 void sim_host_pause(struct sim_host *host, int64_t until_us);
+/* Does nothing unless the process is running. */
+void sim_host_hand_over(struct sim_host *host, int64_t target);
 bool sim_host_is_paused(const struct sim_host *host);
 /* ZAB_MEMBERS: the next process is configured with them. last_seen may be NULL. */
 void sim_host_keep_members(struct sim_host *host, const struct members *members,

@@ -30,8 +30,10 @@ cluster_tests += \
 	%D%/test-zab \
 	%D%/test-zab-disks \
 	%D%/test-zab-growth \
+	%D%/test-zab-handover \
 	%D%/test-zab-identity \
-	%D%/test-zab-masters
+	%D%/test-zab-masters \
+	%D%/test-zab-view
 t_unit_zab_test_election_world_CPPFLAGS = $(mutable)
 t_unit_zab_test_election_world_SOURCES = %D%/test-election-world.c \
 	%D%/apache-election.c %D%/apache-election.h %D%/election-world.c %D%/election-world.h

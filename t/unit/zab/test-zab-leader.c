@@ -18,7 +18,9 @@ static void lead(void)
 static void info(zab_link_t link, int64_t sid, enum zab_packet_type type, uint32_t accepted_epoch,
 		 zxid_t config_version)
 {
-	struct zab_learner_info learner = {sid, ZAB_PROTOCOL_VERSION, config_version};
+	struct zab_learner_info learner = {.sid = sid,
+					   .protocol_version = ZAB_PROTOCOL_VERSION,
+					   .config_version = config_version};
 	struct buf buf;
 
 	zab_link_accepted(rig.zab, link);

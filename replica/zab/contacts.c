@@ -1,0 +1,155 @@
+#include "replica/zab/contacts.h"
+
+#include "replica/zab/election_votes.h"
+#include "replica/zab/zab_impl.h"
+#include "src/base/mem.h"
+
+/* So many heartbeats in a row must be missing before a server is called silent. */
+enum { HEARTBEATS_MISSED = 3 };
+
+static const struct contact nobody = {
+	.heard_ms = CONTACT_NEVER,
+	.zxid = ENSEMBLE_NOT_KNOWN,
+	.epoch = ENSEMBLE_NOT_KNOWN,
+	.voted_ms = CONTACT_NEVER,
+	.reported_ms = CONTACT_NEVER,
+};
+
+static struct contact *find(const struct contacts *contacts, int64_t sid)
+{
+	for (size_t i = 0; i < contacts->count; i++)
+		if (contacts->items[i].sid == sid)
+			return &contacts->items[i];
+	return NULL;
+}
+
+const struct contact *contacts_get(const struct zab *zab, int64_t sid)
+{
+	const struct contact *contact = find(&zab->contacts, sid);
+
+	return contact ? contact : &nobody;
+}
+
+static void forget_removed(struct zab *zab)
+{
+	struct contacts *contacts = &zab->contacts;
+
+	for (size_t i = contacts->count; i > 0; i--)
+		if (!members_find(&zab->committed_members, contacts->items[i - 1].sid))
+			contacts->items[i - 1] = contacts->items[--contacts->count];
+}
+
+struct contact *contacts_edit(struct zab *zab, int64_t sid)
+{
+	struct contacts *contacts = &zab->contacts;
+	struct contact *contact = find(contacts, sid);
+
+	if (contact || sid == zab->config.myid || !members_find(&zab->committed_members, sid))
+		return contact;
+	forget_removed(zab);
+	contacts->items =
+		mem_grow(contacts->items, contacts->count, &contacts->capacity, sizeof(*contact));
+	contact = &contacts->items[contacts->count++];
+	*contact = nobody;
+	contact->sid = sid;
+	return contact;
+}
+
+/* ---- what the election port tells ---- */
+
+static void note_claim(struct contact *contact, const struct claim *claim)
+{
+	contact->has_heartbeat = bytes_size(claim->version) > 0;
+	contact->standing = claim->standing;
+	contact->zxid = claim->logged < 0 ? ENSEMBLE_NOT_KNOWN : claim->logged;
+	contact->epoch = claim->current_epoch;
+	ensemble_set_text(contact->version, sizeof(contact->version),
+			  contact->has_heartbeat ? claim->version : bytes_of_text("older zkfs"));
+}
+
+/* Without a claim, only a server's vote for itself says what it has. */
+static void note_vote(struct contact *contact, const struct notification *notification)
+{
+	const struct zab_vote *vote = &notification->vote;
+
+	contact->has_heartbeat = false;
+	contact->standing = election_is_empty_vote(vote) ? ZAB_EMPTY : ZAB_MEMBER;
+	ensemble_set_text(contact->version, sizeof(contact->version),
+			  bytes_of_text("Apache or older zkfs"));
+	if (notification->state != ZAB_LOOKING || vote->leader != contact->sid || vote->zxid < 0)
+		return;
+	contact->zxid = vote->zxid;
+	contact->epoch = vote->peer_epoch;
+}
+
+void contacts_note_notification(struct zab *zab, int64_t sid, struct bytes bytes)
+{
+	struct contact *contact = contacts_edit(zab, sid);
+	struct notification notification;
+	struct claim claim;
+
+	if (!contact || notification_read(bytes, &notification) < 0)
+		return;
+	if (!contacts_has_recent_vote(zab, contact))
+		zab->view.is_due = true;
+	contact->reach = ELECTION_REACHABLE;
+	contact->heard_ms = contact->voted_ms = zab->now_ms;
+	contact->state = notification.state;
+	if (claim_read(notification.rest, &claim))
+		note_claim(contact, &claim);
+	else
+		note_vote(contact, &notification);
+}
+
+void contacts_note_reach(struct zab *zab, int64_t sid, enum election_reach reach)
+{
+	struct contact *contact = contacts_edit(zab, sid);
+
+	if (!contact || contact->reach == reach)
+		return;
+	contact->reach = reach;
+	if (reach == ELECTION_UNREACHABLE)
+		contact->voted_ms = CONTACT_NEVER;
+	zab->view.is_due = true;
+}
+
+bool contacts_has_recent_vote(const struct zab *zab, const struct contact *contact)
+{
+	/* A server that is kept out pauses between its elections. */
+	msec_t pause_ms = zab_is_stranger(zab, contact->sid) ? ZAB_KEPT_OUT_PAUSE_MS : 0;
+
+	if (!contact->has_heartbeat)
+		pause_ms = zab->election.resend_max_ms;
+	return contact->voted_ms != CONTACT_NEVER &&
+	       zab->now_ms - contact->voted_ms <= pause_ms + view_patience_ms(zab);
+}
+
+/* ---- heartbeats ---- */
+
+void contacts_repeat_vote(struct zab *zab)
+{
+	for (size_t i = 0; i < zab->contacts.count; i++) {
+		const struct contact *contact = &zab->contacts.items[i];
+
+		if (contact->has_heartbeat && contact->reach == ELECTION_REACHABLE &&
+		    election_find_peer(&zab->election, contact->sid))
+			election_repeat(&zab->election, contact->sid);
+	}
+}
+
+msec_t contacts_next_tick_ms(const struct zab *zab)
+{
+	msec_t first_ms = zab->looking_since_ms + view_patience_ms(zab) / HEARTBEATS_MISSED;
+
+	if (!zab->config.version || !zab->is_electing || !election_is_searching(&zab->election))
+		return INT64_MAX;
+	return first_ms > zab->contacts.heartbeat_at_ms ? first_ms : zab->contacts.heartbeat_at_ms;
+}
+
+void contacts_tick(struct zab *zab)
+{
+	if (zab->now_ms < contacts_next_tick_ms(zab))
+		return;
+	zab->contacts.heartbeat_at_ms = zab->now_ms + view_patience_ms(zab) / HEARTBEATS_MISSED;
+	contacts_repeat_vote(zab);
+}

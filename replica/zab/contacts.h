@@ -1,0 +1,65 @@
+#ifndef ZAB_CONTACTS_H
+#define ZAB_CONTACTS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "replica/zab/election.h"
+#include "src/zk/ensemble.h"
+
+/*
+ * What this server last heard of each other member, on any connection. Contacts outlast elections
+ * and roles. They feed the view (zab/view.h); no vote or commit depends on them.
+ *
+ * A server without a leader repeats its vote at growing intervals, up to a minute. That is too
+ * rare to tell it from a frozen one, so it also repeats the vote at a steady pace to the peers
+ * that have sent their version.
+ */
+struct zab;
+
+#define CONTACT_NEVER INT64_MIN
+
+struct contact {
+	int64_t sid;
+	enum election_reach reach;
+	msec_t heard_ms; /* or CONTACT_NEVER, as are the other times */
+	zxid_t zxid;     /* or ENSEMBLE_NOT_KNOWN */
+	int64_t epoch;   /* its currentEpoch, by its last notification */
+	char version[ENSEMBLE_VERSION_SIZE];
+	bool has_heartbeat; /* it repeats its vote steadily while it has no leader */
+
+	/* By its last notification, unless it has served since. */
+	msec_t voted_ms;
+	enum zab_state state;
+	enum zab_standing standing;
+
+	/* Of an observer: by its own last VIEW, or by that of its observer master. */
+	msec_t reported_ms;
+	enum ensemble_state reported_state;
+	int64_t reported_lag;
+};
+
+struct contacts {
+	struct contact *items; /* at most MEMBERS_MAX */
+	size_t count;
+	size_t capacity;
+	msec_t heartbeat_at_ms;
+};
+
+/* Of a server that was never heard of, a contact that knows nothing. */
+const struct contact *contacts_get(const struct zab *zab, int64_t sid);
+/* For changing it; NULL unless sid is another member. Valid until the next call. */
+struct contact *contacts_edit(struct zab *zab, int64_t sid);
+
+void contacts_note_notification(struct zab *zab, int64_t sid, struct bytes bytes);
+void contacts_note_reach(struct zab *zab, int64_t sid, enum election_reach reach);
+/* Whether its last notification is recent enough to say what it does now. */
+bool contacts_has_recent_vote(const struct zab *zab, const struct contact *contact);
+
+/* Sends the current vote to the reachable voters that have sent their version. */
+void contacts_repeat_vote(struct zab *zab);
+void contacts_tick(struct zab *zab);
+msec_t contacts_next_tick_ms(const struct zab *zab);
+
+#endif

@@ -1,0 +1,211 @@
+#include "replica/zab/handover.h"
+
+#include "replica/zab/zab_impl.h"
+#include "src/zk/ensemble_text.h"
+
+/* The longest that writes wait for a handover that fails: for each of the last two phases. */
+enum { OFFER_LIMIT_MS = 3000, PAUSE_LIMIT_MS = 1000 };
+
+static void send(struct zab *zab, zab_link_t link, enum zab_packet_type type, int64_t target)
+{
+	const struct zab_packet packet = zab_plain(type, target);
+
+	zab_send_packet(zab, link, &packet);
+}
+
+static void follow_target(struct zab *zab, int64_t target)
+{
+	if (zab->is_leaving)
+		return;
+	zab->appointed = target;
+	zab->is_handed_over = true;
+	zab_leave(zab, LOG_LEVEL_INFO, "the leadership is handed over to server %lld",
+		  (long long)target);
+}
+
+/* ---- who can take over ---- */
+
+static bool takes_part(const struct zab *zab, const struct ensemble_member *member)
+{
+	const struct learner *learner = leader_find_server(zab, member->sid);
+
+	return member->sid == zab->config.myid ||
+	       (learner && learner->has_extensions && learner->is_voter);
+}
+
+static bool is_changing(const struct zab *zab)
+{
+	return zab->lead.handover.phase != HANDOVER_NONE || zab_last_seen(zab) ||
+	       zab->lead.successor != zab->config.myid;
+}
+
+static enum ensemble_obstacle obstacle_of(const struct zab *zab,
+					  const struct ensemble_member *member, bool has_quorum)
+{
+	if (!member->is_voter || !members_may_lead(&zab->committed_members, member->sid))
+		return ENSEMBLE_HAS_NO_VOTE;
+	if (member->state != ENSEMBLE_IN_SYNC)
+		return ENSEMBLE_IS_NOT_IN_SYNC;
+	if (!takes_part(zab, member))
+		return ENSEMBLE_IS_TOO_OLD;
+	if (is_changing(zab))
+		return ENSEMBLE_IS_CHANGING;
+	return has_quorum ? ENSEMBLE_NO_OBSTACLE : ENSEMBLE_LACKS_QUORUM;
+}
+
+void handover_find_obstacles(const struct zab *zab, struct ensemble_view *view)
+{
+	struct zab_voters voters;
+	bool has_quorum;
+
+	zab_voters_init(zab, &voters);
+	for (size_t i = 0; i < view->member_count; i++)
+		if (view->members[i].state == ENSEMBLE_IN_SYNC &&
+		    takes_part(zab, &view->members[i]))
+			zab_voters_add(&voters, view->members[i].sid);
+	has_quorum = zab_is_quorum(zab, &voters);
+	for (size_t i = 0; i < view->member_count; i++)
+		view->members[i].obstacle = obstacle_of(zab, &view->members[i], has_quorum);
+}
+
+/* ---- the leader ---- */
+
+static void enter(struct zab *zab, enum handover_phase phase)
+{
+	zab->lead.handover.phase = phase;
+	zab->lead.handover.deadline_ms =
+		zab->now_ms + (phase == HANDOVER_OFFERING ? OFFER_LIMIT_MS : PAUSE_LIMIT_MS);
+}
+
+static void give_up(struct zab *zab, const char *why)
+{
+	zab_log(zab, LOG_LEVEL_WARN, "the handover to server %lld has failed: %s",
+		(long long)zab->lead.handover.target, why);
+	zab->lead.handover.phase = HANDOVER_NONE;
+	zab->view.is_due = true;
+}
+
+static void begin(struct zab *zab, int64_t target)
+{
+	char why[ENSEMBLE_TEXT_SIZE];
+	struct ensemble_view view;
+	bool is_possible;
+
+	view_take(zab, &view);
+	is_possible = ensemble_can_hand_over(&view, target, why);
+	ensemble_view_release(&view);
+	if (!is_possible) {
+		zab_log(zab, LOG_LEVEL_WARN, "a handover is refused: %s", why);
+		return;
+	}
+	zab_log(zab, LOG_LEVEL_INFO, "offers the leadership to server %lld", (long long)target);
+	zab->lead.handover.target = target;
+	zab->lead.handover.link = leader_find_server(zab, target)->link;
+	enter(zab, HANDOVER_OFFERING);
+	send(zab, zab->lead.handover.link, ZAB_HANDOVER_OFFER, target);
+}
+
+/* A learner passes the request on, if its leader has shown that it knows handovers. */
+static void request(struct zab *zab, int64_t target)
+{
+	if (!zab->is_serving || !zab->config.version)
+		return;
+	if (zab->state == ZAB_LEADING)
+		begin(zab, target);
+	else if (zab->view.told.member_count > 0)
+		send(zab, zab->follow.link, ZAB_HANDOVER_REQUEST, target);
+}
+
+void zab_hand_over(struct zab *zab, int64_t target)
+{
+	if (zab->is_dead)
+		return;
+	request(zab, target);
+	zab_settle(zab);
+}
+
+void handover_take_from_learner(struct zab *zab, const struct learner *learner,
+				const struct zab_packet *packet)
+{
+	const struct handover *handover = &zab->lead.handover;
+
+	if (learner->phase != LEARNER_SYNCED || !learner->has_extensions)
+		return;
+	if (packet->type == ZAB_HANDOVER_REQUEST)
+		request(zab, packet->zxid);
+	else if (handover->phase == HANDOVER_OFFERING && learner->link == handover->link)
+		enter(zab, HANDOVER_DRAINING);
+}
+
+/* Expiring sessions are closed even while clients' writes wait, so the end can move. */
+static bool is_drained(const struct zab *zab, const struct learner *target)
+{
+	zxid_t end = zab_appended(zab);
+
+	return zab->known >= end && zab->logged == end && target->acked >= end;
+}
+
+/* The target listens by now, so nobody has to connect twice. */
+static void pass(struct zab *zab)
+{
+	int64_t target = zab->lead.handover.target;
+
+	leader_for_each(zab, learner)
+	{
+		if (learner->phase == LEARNER_SYNCED && learner->has_extensions)
+			send(zab, learner->link, ZAB_HANDOVER, target);
+	}
+	follow_target(zab, target);
+}
+
+bool handover_advance(struct zab *zab)
+{
+	const struct handover *handover = &zab->lead.handover;
+	const struct learner *target;
+
+	if (handover->phase == HANDOVER_NONE || zab->is_leaving)
+		return false;
+	target = leader_find(zab, handover->link);
+	if (zab_last_seen(zab) || zab->lead.successor != zab->config.myid ||
+	    !members_is_voter(&zab->committed_members, handover->target)) {
+		give_up(zab, "the ensemble is being reconfigured");
+	} else if (!target && handover->phase == HANDOVER_PASSING &&
+		   contacts_get(zab, handover->target)->reach != ELECTION_UNREACHABLE) {
+		pass(zab);
+	} else if (!target) {
+		give_up(zab, "its connection has ended");
+	} else if (zab->now_ms >= handover->deadline_ms) {
+		give_up(zab, handover->phase == HANDOVER_DRAINING ? "it has not caught up in time"
+								  : "it has not answered in time");
+	} else if (handover->phase == HANDOVER_DRAINING && is_drained(zab, target)) {
+		enter(zab, HANDOVER_PASSING);
+		send(zab, target->link, ZAB_HANDOVER, target->sid);
+	} else {
+		return false;
+	}
+	return true;
+}
+
+/* ---- the learners ---- */
+
+void handover_take_from_leader(struct zab *zab, const struct zab_packet *packet)
+{
+	int64_t target = packet->zxid;
+
+	if (!zab->config.version || !members_is_voter(&zab->committed_members, target))
+		return;
+	if (packet->type == ZAB_HANDOVER) {
+		follow_target(zab, target);
+	} else if (target == zab->config.myid) {
+		zab->follow.is_offered = true;
+		zab->has_new_mark = true; /* storing the epochs again shows that the disk works */
+	}
+}
+
+void handover_answer_offer(struct zab *zab)
+{
+	if (!zab->follow.is_offered || zab->has_new_mark || zab->pending_count > 0)
+		return;
+	zab->follow.is_offered = false;
+	send(zab, zab->follow.link, ZAB_HANDOVER_READY, zab->config.myid);
+}

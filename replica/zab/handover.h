@@ -1,0 +1,59 @@
+#ifndef ZAB_HANDOVER_H
+#define ZAB_HANDOVER_H
+
+#include <stdint.h>
+
+#include "replica/zab/packet.h"
+#include "src/zk/ensemble.h"
+
+/*
+ * The leadership moves to a chosen follower, the target, without an election.
+ *
+ *	any learner          leader                            target
+ *	HANDOVER_REQUEST --> OFFERING   HANDOVER_OFFER    -->  writes to its disk
+ *	                                                  <--  HANDOVER_READY
+ *	                     DRAINING   proposes no more, until all is committed
+ *	                                and the target has logged it
+ *	                     PASSING    HANDOVER          -->  closes its link, and leads
+ *	HANDOVER         <-- follows the target
+ *
+ * The zxid field of each packet is the target's sid. Writes go on while the offer is open, so a
+ * frozen target, or one with a frozen disk, costs nothing. A phase that takes too long ends the
+ * handover, and the leader goes on leading.
+ *
+ * A handover only replaces the election. The target establishes a new epoch with a quorum as any
+ * leader does, and gives up if a follower has a newer history. So a lost or late packet can cause
+ * an election, but cannot lose a transaction.
+ *
+ * Learners that do not know these packets lose their link, look for a leader, and find the target.
+ * The others must therefore be a quorum by themselves.
+ */
+struct zab;
+struct learner;
+
+enum handover_phase {
+	HANDOVER_NONE,
+	HANDOVER_OFFERING,
+	HANDOVER_DRAINING,
+	HANDOVER_PASSING,
+};
+
+struct handover {
+	enum handover_phase phase;
+	int64_t target;
+	uint64_t link; /* the target's zab_link_t */
+	msec_t deadline_ms;
+};
+
+/* Of a leader: sets the obstacle of each member, whose state is known. */
+void handover_find_obstacles(const struct zab *zab, struct ensemble_view *view);
+
+void handover_take_from_learner(struct zab *zab, const struct learner *learner,
+				const struct zab_packet *packet);
+void handover_take_from_leader(struct zab *zab, const struct zab_packet *packet);
+/* Of a leader: takes the next step that is possible; false if there is none. */
+bool handover_advance(struct zab *zab);
+/* Of the target, at the end of every event. */
+void handover_answer_offer(struct zab *zab);
+
+#endif

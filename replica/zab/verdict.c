@@ -1,0 +1,215 @@
+#include "replica/zab/verdict.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "replica/zab/zab_impl.h"
+
+#define MANUAL "zkfsd-operations(7)"
+
+enum { LISTED_MAX = 8 };
+
+/* What a state means and what helps, most urgent first. The subject is "Server 3". */
+static const struct {
+	enum ensemble_state state;
+	const char *singular;
+	const char *plural;
+	const char *remedy;
+} findings[] = {
+	{ENSEMBLE_FOREIGN, "has data of another history", "have data of another history",
+	 "Servers with different histories do not follow each other. Either side may have the only "
+	 "copy of some data: read \"Two histories\" in " MANUAL " before you remove any."},
+	{ENSEMBLE_UNREACHABLE, "cannot be reached", "cannot be reached",
+	 "Start a server that is down. If it is running, check the network, the firewall and the "
+	 "TLS "
+	 "settings of its election port."},
+	{ENSEMBLE_SILENT, "has stopped answering", "have stopped answering",
+	 "Look for a stopped process, an overloaded machine or a network that drops packets."},
+	{ENSEMBLE_DISCONNECTED, "is not connected to the leader", "are not connected to the leader",
+	 "Check that the process is running and can reach the leader's quorum port, and read its "
+	 "log."},
+	{ENSEMBLE_LAGGING, "does not log transactions in time", "do not log transactions in time",
+	 "Clients read old data there. Check the disk, the CPU and the network."},
+	{ENSEMBLE_EMPTY, "has no data and no vote", "have no data and no vote",
+	 "An empty server gets both from a leader. If that does not happen, check that it can "
+	 "reach "
+	 "the quorum ports of the others."},
+	{ENSEMBLE_UNCONFIRMED, "has data but no vote", "have data but no vote",
+	 "Copied, restored or standalone data needs a leader, or all voters, before it gives a "
+	 "vote. "
+	 "The server's log says what it waits for."},
+	{ENSEMBLE_LOOKING, "is running but has not joined the leader",
+	 "are running but have not joined the leader",
+	 "Check that the leader's quorum port and the election ports can be reached from there, "
+	 "and "
+	 "read the server's log."},
+	{ENSEMBLE_SYNCING, "is catching up with the leader", "are catching up with the leader",
+	 "Wait for that before you stop another server."},
+};
+
+static void __attribute__((format(printf, 2, 3)))
+summarize(struct ensemble_view *view, const char *format, ...)
+{
+	va_list arguments;
+
+	va_start(arguments, format);
+	(void)vsnprintf(view->summary, sizeof(view->summary), format, arguments); /* it fits */
+	va_end(arguments);
+}
+
+static size_t count_in(const struct ensemble_view *view, enum ensemble_state state)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < view->member_count; i++)
+		count += view->members[i].state == state;
+	return count;
+}
+
+/* "Server 3", "Servers 2 and 3", "Servers 1, 2 and 3" */
+static void list(const struct ensemble_view *view, enum ensemble_state state, struct buf *text)
+{
+	size_t count = count_in(view, state), listed = 0;
+
+	buf_append_text(text, count > 1 ? "Servers " : "Server ");
+	for (size_t i = 0; i < view->member_count && listed < LISTED_MAX; i++) {
+		if (view->members[i].state != state)
+			continue;
+		if (listed++ > 0)
+			buf_append_text(text, listed == count ? " and " : ", ");
+		buf_printf(text, "%lld", (long long)view->members[i].sid);
+	}
+	if (listed < count)
+		buf_printf(text, " and %zu more", count - listed);
+}
+
+/* Without a leader, it is normal to look for one. */
+static bool is_finding(const struct zab *zab, enum ensemble_state state)
+{
+	return zab->is_serving || (state != ENSEMBLE_LOOKING && state != ENSEMBLE_SYNCING);
+}
+
+static void advise_on_members(const struct zab *zab, struct ensemble_view *view)
+{
+	struct buf who;
+
+	buf_init(&who, ENSEMBLE_TEXT_SIZE);
+	for (size_t i = 0; i < sizeof(findings) / sizeof(findings[0]); i++) {
+		size_t count = count_in(view, findings[i].state);
+
+		if (count == 0 || !is_finding(zab, findings[i].state))
+			continue;
+		buf_reset(&who);
+		list(view, findings[i].state, &who);
+		ensemble_advise(view, "%.*s %s. %s", (int)who.size, (const char *)who.data,
+				count > 1 ? findings[i].plural : findings[i].singular,
+				findings[i].remedy);
+	}
+	buf_release(&who);
+}
+
+/* ---- with a leader ---- */
+
+static void write_serving(struct ensemble_view *view)
+{
+	size_t in_sync = count_in(view, ENSEMBLE_IN_SYNC);
+	long long tolerated = view->tolerated_failures;
+	char margin[96] = "The ensemble tolerates no failure of a voter.";
+
+	if (tolerated > 0)
+		(void)snprintf(margin, sizeof(margin),
+			       "The ensemble tolerates the failure of %lld%s voter%s.", tolerated,
+			       view->grade == ENSEMBLE_HEALTHY ? "" : " more",
+			       tolerated > 1 ? "s" : ""); /* it fits */
+	else if (view->grade != ENSEMBLE_HEALTHY)
+		(void)snprintf(margin, sizeof(margin), "If one more voter fails, writes stop.");
+	if (in_sync == view->member_count)
+		summarize(view, "Every member is in sync. %s", margin);
+	else
+		summarize(view, "%zu of %zu members are in sync. %s", in_sync, view->member_count,
+			  margin);
+	if (count_in(view, ENSEMBLE_STATE_UNKNOWN) > 0)
+		ensemble_advise(view, "An observer that follows an Apache or older observer master "
+				      "is hidden from the leader. Ask that observer itself.");
+}
+
+static void write_without_view(const struct zab *zab, struct ensemble_view *view)
+{
+	long long upstream = zab->follow.leader;
+
+	if (view->leader == ENSEMBLE_NOT_KNOWN) {
+		summarize(view,
+			  "This server follows server %lld, but has stopped hearing from it. The "
+			  "state of the ensemble is unknown.",
+			  upstream);
+		return;
+	}
+	summarize(view,
+		  "This server follows server %lld, which does not report on the other members.",
+		  upstream);
+	ensemble_advise(view,
+			"Apache ZooKeeper and older releases of zkfsd send no such report. Ask the "
+			"leader, server %lld: its mntr shows zk_synced_followers.",
+			(long long)view->leader);
+}
+
+/* ---- without one ---- */
+
+static void explain_election(const struct zab *zab, struct ensemble_view *view)
+{
+	const struct ensemble_member *newest = ensemble_find(view, view->newest);
+	char reason[ZAB_REASON_SIZE_MAX];
+
+	summarize(view, "This server has no leader, and accepts no writes.");
+	if (zab_why_no_leader(zab, reason))
+		ensemble_advise(view, "%c%s.", reason[0] - 'a' + 'A', reason + 1);
+	else if (!zab_is_drained(zab))
+		ensemble_advise(view, "This server cannot vote before its disk has finished "
+				      "writing. If that lasts, check the disk.");
+	else if (!zab->has_said_kept_out)
+		ensemble_advise(view, "An election is in progress. If it lasts, check that all "
+				      "voters can reach each other's election and quorum ports.");
+	if (newest)
+		ensemble_advise(view,
+				"Of the voters that answer, server %lld has the newest data: zxid "
+				"0x%llx.",
+				(long long)newest->sid, (unsigned long long)newest->zxid);
+}
+
+static void explain_joining(const struct zab *zab, struct ensemble_view *view)
+{
+	long long leader = zab->follow.leader;
+
+	if (zab->state == ZAB_LEADING) {
+		summarize(view, "This server was elected, and waits for a quorum to follow it.");
+		ensemble_advise(view,
+				"If that lasts, check that the others can reach this server's "
+				"quorum port, and check the disks.");
+	} else if (zab->follow.phase == FOLLOW_CONNECTING) {
+		summarize(view, "This server is not connected to its leader, server %lld.", leader);
+		ensemble_advise(
+			view, "Check that the quorum port of server %lld can be reached from here.",
+			leader);
+	} else {
+		summarize(view,
+			  "This server is catching up with server %lld, and serves after that.",
+			  leader);
+	}
+}
+
+void verdict_write(const struct zab *zab, struct ensemble_view *view)
+{
+	if (!zab->is_serving && zab->state == ZAB_LOOKING)
+		explain_election(zab, view);
+	else if (!zab->is_serving)
+		explain_joining(zab, view);
+	else if (view->grade == ENSEMBLE_NOT_SERVING)
+		summarize(view,
+			  "Server %lld leads, but too few voters keep up with it: writes wait.",
+			  (long long)view->leader);
+	else if (view->tolerated_failures == ENSEMBLE_NOT_KNOWN)
+		write_without_view(zab, view);
+	else
+		write_serving(view);
+	advise_on_members(zab, view);
+}

@@ -1,0 +1,70 @@
+#ifndef ZAB_VIEW_H
+#define ZAB_VIEW_H
+
+#include <stdbool.h>
+
+#include "src/zk/ensemble.h"
+
+/*
+ * Where the view of the ensemble (zk/ensemble.h) comes from.
+ *
+ * The leader knows best: it has every learner's acknowledgements and answers to its pings, and it
+ * hears the notifications of servers that stay out. It sends its view after each ping and each
+ * change, so that all members show the same.
+ *
+ *	learner                                   leader
+ *	FOLLOWERINFO with its version      -->
+ *	                                   <--    VIEW: all members
+ *	VIEW: itself and its observers     -->    (observers and their masters only)
+ *
+ * A learner that sends no version is sent no VIEW, and a learner sends one only in answer to one.
+ * An observer master passes the leader's view on to its observers.
+ *
+ * A server without a recent VIEW shows what it has seen itself (zab/contacts.h), and the rest as
+ * unknown. That is the case without a leader, under an Apache leader, and under a frozen one.
+ */
+struct zab;
+struct learner;
+
+/* Whether a log keeps up: it must reach each goal within view_patience_ms. */
+struct pace {
+	zxid_t goal;
+	msec_t set_ms;
+};
+
+struct view {
+	bool is_due; /* something has changed: view_publish has work to do */
+	enum ensemble_grade grade;
+	msec_t graded_ms; /* when the grade last changed */
+	struct pace pace; /* of the own log */
+	/* The last VIEW of the current leader; it has no members before the first. */
+	struct ensemble_view told;
+	msec_t told_ms;
+};
+
+/* ---- view.c ---- */
+
+/* How long a member may be silent, or behind, and still be in sync. */
+msec_t view_patience_ms(const struct zab *zab);
+/* The view without its addresses and sentences. The caller releases it. */
+void view_take(const struct zab *zab, struct ensemble_view *ret_view);
+/* The observers among this server and its learners, and nothing else. Likewise. */
+void view_take_observers(const struct zab *zab, struct ensemble_view *ret_view);
+/* The last transaction that a learner is known to have, or ENSEMBLE_NOT_KNOWN. */
+zxid_t view_zxid_of(const struct zab *zab, const struct learner *learner);
+
+/* ---- view_exchange.c: events of the core ---- */
+
+void view_note_role(struct zab *zab);
+/* This server has sent its pings, or has received one. */
+void view_note_ping(struct zab *zab);
+void view_note_info(struct zab *zab, struct learner *learner, struct bytes version);
+void view_gain_learner(struct zab *zab, struct learner *learner);
+void view_lose_learner(struct zab *zab, const struct learner *learner);
+void view_lose_leader(struct zab *zab);
+void view_take_from_leader(struct zab *zab, struct bytes data);
+void view_take_from_learner(struct zab *zab, const struct learner *learner, struct bytes data);
+/* Every event ends with this: it notes a new grade, and a leader sends its view, if that is due. */
+void view_publish(struct zab *zab);
+
+#endif

@@ -1,0 +1,156 @@
+#ifndef ZK_ENSEMBLE_H
+#define ZK_ENSEMBLE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "src/base/buf.h"
+#include "src/base/bytes.h"
+#include "src/base/msec.h"
+#include "src/zk/zxid.h"
+
+/*
+ * The view of an ensemble: the state of each member, and a verdict on the whole. It is plain data.
+ * A server takes it from the replication and election protocols (replica/zab/view.h). The status
+ * page, the metrics, .zkfs/members and zkcli status all show it.
+ *
+ * Times are ages at the moment when the view was taken, so no two clocks have to agree. A number
+ * that is not known is ENSEMBLE_NOT_KNOWN, and a text that is not known is empty. Texts are
+ * printable ASCII, but they come from other machines: HTML and JSON must escape them.
+ */
+enum {
+	ENSEMBLE_NOT_KNOWN = -1,
+	ENSEMBLE_MEMBERS_MAX = 255,
+	ENSEMBLE_ADVICE_MAX = 8,
+	/* Sizes include the final '\0'. */
+	ENSEMBLE_ADDRESS_SIZE = 264,
+	ENSEMBLE_VERSION_SIZE = 64,
+	ENSEMBLE_TEXT_SIZE = 640,
+};
+
+/* The values of these enums are sent to other programs: add new ones at the end. */
+
+enum ensemble_grade {
+	ENSEMBLE_GRADE_UNKNOWN, /* this server serves, but cannot vouch for the others */
+	ENSEMBLE_HEALTHY,       /* every member is in sync */
+	ENSEMBLE_DEGRADED,      /* writes succeed, but a member is not in sync */
+	ENSEMBLE_NOT_SERVING,   /* no write succeeds through this server */
+	ENSEMBLE_GRADE_COUNT,
+};
+
+enum ensemble_role {
+	ENSEMBLE_NO_ROLE, /* it has none now, or none is known */
+	ENSEMBLE_LEADER,
+	ENSEMBLE_FOLLOWER,
+	ENSEMBLE_OBSERVER,
+	ENSEMBLE_STANDALONE,
+	ENSEMBLE_ROLE_COUNT,
+};
+
+enum ensemble_state {
+	ENSEMBLE_STATE_UNKNOWN,
+	ENSEMBLE_IN_SYNC,
+	ENSEMBLE_LAGGING,      /* it answers, but does not log transactions in time */
+	ENSEMBLE_SYNCING,      /* it is connected to a leader, and does not serve yet */
+	ENSEMBLE_SILENT,       /* its connection is open, but it has stopped answering */
+	ENSEMBLE_DISCONNECTED, /* it has no connection to the leader; the cause is not known */
+	ENSEMBLE_UNREACHABLE,  /* its election port cannot be reached */
+	ENSEMBLE_LOOKING,      /* it runs, and looks for a leader */
+	ENSEMBLE_EMPTY,        /* it looks for a leader, without data and so without a vote */
+	ENSEMBLE_UNCONFIRMED,  /* likewise, with a copy or with data that no ensemble has */
+	ENSEMBLE_FOREIGN,      /* its data has another history, so it is kept out */
+	ENSEMBLE_SERVING,      /* it says that it serves; its lag is not known */
+	ENSEMBLE_STATE_COUNT,
+};
+
+/* Why the leadership cannot be handed over to a member, as the leader sees it. */
+enum ensemble_obstacle {
+	ENSEMBLE_OBSTACLE_UNKNOWN, /* no leader that can hand over has said */
+	ENSEMBLE_NO_OBSTACLE,
+	ENSEMBLE_HAS_NO_VOTE, /* it is an observer, or has weight 0 */
+	ENSEMBLE_IS_NOT_IN_SYNC,
+	ENSEMBLE_IS_TOO_OLD,   /* it runs Apache ZooKeeper, or a zkfsd without handovers */
+	ENSEMBLE_LACKS_QUORUM, /* too few voters are in sync and can take part */
+	ENSEMBLE_IS_CHANGING,  /* a reconfiguration or another handover is in progress */
+	ENSEMBLE_OBSTACLE_COUNT,
+};
+
+struct ensemble_member {
+	int64_t sid;   /* 0 for a standalone server */
+	bool is_voter; /* by the configuration */
+	enum ensemble_role role;
+	enum ensemble_state state;
+	enum ensemble_obstacle obstacle;
+	zxid_t zxid;       /* the last transaction that it is known to have */
+	int64_t lag;       /* committed transactions that it lacks */
+	msec_t contact_ms; /* since the leader, or else this server, last heard from it */
+	char address[ENSEMBLE_ADDRESS_SIZE]; /* "host:port" of its quorum port */
+	char version[ENSEMBLE_VERSION_SIZE];
+};
+
+struct ensemble_view {
+	enum ensemble_grade grade;
+	msec_t since_ms;            /* how long the grade has held */
+	int64_t self;               /* the sid of the server that answers */
+	int64_t leader;             /* its sid, if this server has one and hears from it */
+	int64_t newest;             /* without a leader: the voter with the newest known data */
+	int64_t epoch;              /* of the leader */
+	int64_t tolerated_failures; /* how many more voters may fail, whichever they are */
+	char summary[ENSEMBLE_TEXT_SIZE]; /* one sentence on the grade */
+	size_t advice_count;              /* what is wrong and what to do, most urgent first */
+	char advice[ENSEMBLE_ADVICE_MAX][ENSEMBLE_TEXT_SIZE];
+	size_t member_count;
+	struct ensemble_member *members; /* by sid; owned */
+};
+
+/* A view in which nothing is known. */
+void ensemble_view_init(struct ensemble_view *view);
+void ensemble_view_release(struct ensemble_view *view); /* takes a zeroed one */
+
+/* Appends a member of which nothing is known. The result is valid until the next call. */
+struct ensemble_member *ensemble_add(struct ensemble_view *view, int64_t sid);
+struct ensemble_member *ensemble_find(const struct ensemble_view *view, int64_t sid); /* or NULL */
+/* Appends a paragraph of advice, unless ENSEMBLE_ADVICE_MAX are there. A long one is cut. */
+void ensemble_advise(struct ensemble_view *view, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
+/* Copies foreign bytes into a text field: cut to fit, with '?' for what is not printable. */
+void ensemble_set_text(char *field, size_t size, struct bytes text);
+
+const char *ensemble_grade_name(enum ensemble_grade grade); /* "healthy", "not serving", ... */
+const char *ensemble_role_name(enum ensemble_role role);    /* "leader", ...; "none" */
+const char *ensemble_state_name(enum ensemble_state state); /* "in sync", "silent", ... */
+
+/*
+ * The encoding, between servers and towards our own clients:
+ *
+ *	int "zkfs" | int grade | long since | long self | long leader | long newest | long epoch |
+ *	long tolerated | ustring summary | vector<ustring> advice | vector<buffer> members
+ *
+ *	member: long sid | bool voter | int role | int state | int obstacle | long zxid |
+ *	        long lag | long contact | ustring address | ustring version
+ *
+ * A later version may append fields to the view and to each member. A value of an enum that this
+ * version does not have is read as unknown.
+ */
+enum { ENSEMBLE_ENCODED_SIZE_MAX = 256 * 1024 };
+void ensemble_view_write(struct buf *buf, const struct ensemble_view *view);
+/* 0, or -EBADMSG and ret_view is untouched. */
+int ensemble_view_read(struct bytes bytes, struct ensemble_view *ret_view);
+
+/*
+ * How a client gets the view. Only a zkfsd is asked: srvr shows what a server is.
+ *
+ *  - The four-letter word ENSEMBLE_WORD needs neither a session nor a quorum. Its answer is the
+ *    encoded view. A server that enforces authentication answers ENSEMBLE_NEEDS_LOGIN instead,
+ *    unless the client's certificate satisfies it or 4lw.commands.whitelist names the word.
+ *  - ZK_OP_ENSEMBLE is a request of a session, without a body. Its response is a buffer with the
+ *    encoded view.
+ *
+ * ZK_OP_HANDOVER (long sid; no response body) lets the super user ask for a new leader. ZK_OK means
+ * only that the request is on its way to the leader: the view shows whether it has succeeded.
+ */
+#define ENSEMBLE_WORD        "ensv"
+#define ENSEMBLE_NEEDS_LOGIN ENSEMBLE_WORD " is not executed because authentication is enforced.\n"
+
+#endif

@@ -1,0 +1,264 @@
+#include "src/zk/ensemble_text.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+enum { CELL_SIZE = ENSEMBLE_ADDRESS_SIZE, LINE_WIDTH = 78 };
+
+/* ---- the table ---- */
+
+enum column { ID, ROLE, VOTES, STATE, ZXID, LAG, CONTACT, ADDRESS, PROGRAM, COLUMN_COUNT };
+
+struct row {
+	char cells[COLUMN_COUNT][CELL_SIZE];
+};
+
+static void __attribute__((format(printf, 2, 3))) set(char *cell, const char *format, ...)
+{
+	va_list arguments;
+
+	va_start(arguments, format);
+	(void)vsnprintf(cell, CELL_SIZE, format, arguments); /* it fits */
+	va_end(arguments);
+}
+
+static void set_age(char *cell, msec_t age_ms)
+{
+	long long seconds = age_ms / 1000;
+
+	if (seconds < 10)
+		set(cell, "%lld.%llds", seconds, (long long)age_ms % 1000 / 100);
+	else if (seconds < 120)
+		set(cell, "%llds", seconds);
+	else if (seconds < 2LL * 3600)
+		set(cell, "%lldmin", seconds / 60);
+	else if (seconds < 48LL * 3600)
+		set(cell, "%lldh", seconds / 3600);
+	else
+		set(cell, "%lldd", seconds / 3600 / 24);
+}
+
+/* Row 0 is the heading. */
+static void fill_row(const struct ensemble_view *view, size_t index, struct row *row)
+{
+	static const char *const headings[COLUMN_COUNT] = {
+		"ID", "ROLE", "VOTES", "STATE", "ZXID", "LAG", "CONTACT", "ADDRESS", "VERSION"};
+	const struct ensemble_member *member = index > 0 ? &view->members[index - 1] : NULL;
+
+	for (size_t i = 0; i < COLUMN_COUNT; i++)
+		set(row->cells[i], "%s", member ? "-" : headings[i]);
+	if (!member)
+		return;
+	if (member->sid != ENSEMBLE_NOT_KNOWN)
+		set(row->cells[ID], "%lld", (long long)member->sid);
+	if (member->role != ENSEMBLE_NO_ROLE)
+		set(row->cells[ROLE], "%s", ensemble_role_name(member->role));
+	if (member->sid != ENSEMBLE_NOT_KNOWN || member->role != ENSEMBLE_NO_ROLE)
+		set(row->cells[VOTES], "%s", member->is_voter ? "yes" : "no");
+	set(row->cells[STATE], "%s", ensemble_state_name(member->state));
+	if (member->zxid != ENSEMBLE_NOT_KNOWN)
+		set(row->cells[ZXID], "0x%llx", (unsigned long long)member->zxid);
+	if (member->lag != ENSEMBLE_NOT_KNOWN)
+		set(row->cells[LAG], "%lld", (long long)member->lag);
+	if (member->contact_ms != ENSEMBLE_NOT_KNOWN)
+		set_age(row->cells[CONTACT], member->contact_ms);
+	if (*member->address)
+		set(row->cells[ADDRESS], "%s", member->address);
+	if (*member->version)
+		set(row->cells[PROGRAM], "%s", member->version);
+}
+
+void ensemble_write_table(struct buf *text, const struct ensemble_view *view)
+{
+	size_t widths[COLUMN_COUNT] = {0};
+	struct row row;
+
+	for (size_t i = 0; i <= view->member_count; i++) {
+		fill_row(view, i, &row);
+		for (size_t j = 0; j < COLUMN_COUNT; j++)
+			if (strlen(row.cells[j]) > widths[j])
+				widths[j] = strlen(row.cells[j]);
+	}
+	for (size_t i = 0; i <= view->member_count; i++) {
+		fill_row(view, i, &row);
+		for (size_t j = 0; j < PROGRAM; j++)
+			buf_printf(text, "%-*s  ", (int)widths[j], row.cells[j]);
+		buf_printf(text, "%s\n", row.cells[PROGRAM]);
+	}
+}
+
+/* ---- the report ---- */
+
+/* Breaks lines between words. The first line begins with bullet, the others with as many spaces. */
+static void write_paragraph(struct buf *text, const char *bullet, const char *words)
+{
+	size_t indent = strlen(bullet), column = indent;
+
+	buf_append_text(text, bullet);
+	while (*words) {
+		size_t size = strcspn(words, " ");
+
+		if (column > indent && column + 1 + size > LINE_WIDTH) {
+			buf_printf(text, "\n%*s", (int)indent, "");
+			column = indent;
+		} else if (column > indent) {
+			buf_append_text(text, " ");
+			column++;
+		}
+		buf_append(text, words, size);
+		column += size;
+		words += size + strspn(words + size, " ");
+	}
+	buf_append_text(text, "\n");
+}
+
+void ensemble_write_report(struct buf *text, const struct ensemble_view *view)
+{
+	char age[CELL_SIZE];
+
+	buf_printf(text, "Status: %s", ensemble_grade_name(view->grade));
+	if (view->since_ms != ENSEMBLE_NOT_KNOWN) {
+		set_age(age, view->since_ms);
+		buf_printf(text, " for %s", age);
+	}
+	if (view->self != ENSEMBLE_NOT_KNOWN && view->member_count > 1)
+		buf_printf(text, ", according to server %lld", (long long)view->self);
+	buf_append_text(text, "\n");
+	write_paragraph(text, "", view->summary);
+	buf_append_text(text, "\n");
+	ensemble_write_table(text, view);
+	if (view->advice_count > 0)
+		buf_append_text(text, "\n");
+	for (size_t i = 0; i < view->advice_count; i++)
+		write_paragraph(text, "* ", view->advice[i]);
+}
+
+/* ---- JSON ---- */
+
+void ensemble_write_quoted(struct buf *text, const char *value)
+{
+	buf_append_text(text, "\"");
+	for (; *value; value++)
+		buf_printf(text, *value == '"' || *value == '\\' ? "\\%c" : "%c", *value);
+	buf_append_text(text, "\"");
+}
+
+/* Each of these two writes the text before a value, then the value. */
+
+static void write_text(struct buf *text, const char *before, const char *value)
+{
+	buf_append_text(text, before);
+	if (*value)
+		ensemble_write_quoted(text, value);
+	else
+		buf_append_text(text, "null");
+}
+
+static void write_number(struct buf *text, const char *before, int64_t value)
+{
+	if (value == ENSEMBLE_NOT_KNOWN)
+		buf_printf(text, "%snull", before);
+	else
+		buf_printf(text, "%s%lld", before, (long long)value);
+}
+
+/* A zxid is text, because it can exceed the integers that many readers of JSON keep exactly. */
+static void write_member(struct buf *text, const struct ensemble_member *member)
+{
+	bool has_role = member->role != ENSEMBLE_NO_ROLE;
+	const char *voter = member->is_voter ? "true" : "false";
+	char zxid[CELL_SIZE] = "";
+
+	if (member->zxid != ENSEMBLE_NOT_KNOWN)
+		set(zxid, "0x%llx", (unsigned long long)member->zxid);
+	write_number(text, "    {\"id\": ", member->sid);
+	write_text(text, ", \"role\": ", has_role ? ensemble_role_name(member->role) : "");
+	buf_printf(text, ", \"voter\": %s",
+		   has_role || member->sid != ENSEMBLE_NOT_KNOWN ? voter : "null");
+	write_text(text, ", \"state\": ", ensemble_state_name(member->state));
+	write_text(text, ", \"zxid\": ", zxid);
+	write_number(text, ", \"lag\": ", member->lag);
+	write_number(text, ", \"last_contact_ms\": ", member->contact_ms);
+	write_text(text, ", \"address\": ", member->address);
+	write_text(text, ", \"version\": ", member->version);
+	buf_append_text(text, "}");
+}
+
+void ensemble_write_json(struct buf *text, const struct ensemble_view *view)
+{
+	write_text(text, "{\n  \"grade\": ", ensemble_grade_name(view->grade));
+	write_number(text, ",\n  \"grade_age_ms\": ", view->since_ms);
+	write_text(text, ",\n  \"summary\": ", view->summary);
+	write_number(text, ",\n  \"server\": ", view->self);
+	write_number(text, ",\n  \"leader\": ", view->leader);
+	write_number(text, ",\n  \"epoch\": ", view->epoch);
+	write_number(text, ",\n  \"tolerated_failures\": ", view->tolerated_failures);
+	write_number(text, ",\n  \"newest_data\": ", view->newest);
+	buf_append_text(text, ",\n  \"advice\": [");
+	for (size_t i = 0; i < view->advice_count; i++) {
+		buf_append_text(text, i > 0 ? ",\n    " : "\n    ");
+		ensemble_write_quoted(text, view->advice[i]);
+	}
+	buf_append_text(text, view->advice_count > 0 ? "\n  ]" : "]");
+	buf_append_text(text, ",\n  \"members\": [");
+	for (size_t i = 0; i < view->member_count; i++) {
+		buf_append_text(text, i > 0 ? ",\n" : "\n");
+		write_member(text, &view->members[i]);
+	}
+	buf_append_text(text, "\n  ]\n}\n");
+}
+
+/* ---- handovers ---- */
+
+static bool __attribute__((format(printf, 2, 3)))
+refuse(char why[ENSEMBLE_TEXT_SIZE], const char *format, ...)
+{
+	va_list arguments;
+
+	va_start(arguments, format);
+	(void)vsnprintf(why, ENSEMBLE_TEXT_SIZE, format, arguments); /* it fits */
+	va_end(arguments);
+	return false;
+}
+
+bool ensemble_can_hand_over(const struct ensemble_view *view, int64_t target,
+			    char ret_why[ENSEMBLE_TEXT_SIZE])
+{
+	const struct ensemble_member *member = ensemble_find(view, target);
+	long long sid = target;
+
+	if (view->leader == ENSEMBLE_NOT_KNOWN)
+		return refuse(ret_why, "there is no leader");
+	if (!member)
+		return refuse(ret_why, "server %lld is not a member of the ensemble", sid);
+	if (target == view->leader)
+		return refuse(ret_why, "server %lld is the leader already", sid);
+	switch (member->obstacle) {
+	case ENSEMBLE_NO_OBSTACLE:
+		return true;
+	case ENSEMBLE_HAS_NO_VOTE:
+		return refuse(ret_why, "server %lld %s, so it cannot lead", sid,
+			      member->is_voter ? "has weight 0" : "is an observer");
+	case ENSEMBLE_IS_NOT_IN_SYNC:
+		return refuse(ret_why, "server %lld is not in sync: it is %s", sid,
+			      ensemble_state_name(member->state));
+	case ENSEMBLE_IS_TOO_OLD:
+		return refuse(
+			ret_why,
+			"server %lld runs Apache ZooKeeper or an older zkfsd, which cannot take "
+			"over",
+			sid);
+	case ENSEMBLE_LACKS_QUORUM:
+		return refuse(ret_why, "too few voters are in sync and run a zkfsd that supports "
+				       "handovers: they must be a quorum");
+	case ENSEMBLE_IS_CHANGING:
+		return refuse(ret_why, "a reconfiguration or another handover is in progress");
+	default:
+		return refuse(
+			ret_why,
+			"the leader, server %lld, does not offer handovers: Apache ZooKeeper "
+			"and older releases of zkfsd must be stopped to give up the leadership",
+			(long long)view->leader);
+	}
+}

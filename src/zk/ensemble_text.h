@@ -1,0 +1,25 @@
+#ifndef ZK_ENSEMBLE_TEXT_H
+#define ZK_ENSEMBLE_TEXT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "src/base/buf.h"
+#include "src/zk/ensemble.h"
+
+/* The view of an ensemble (zk/ensemble.h) as people and programs read it. */
+
+/* The grade, the summary, the advice and the table of members. */
+void ensemble_write_report(struct buf *text, const struct ensemble_view *view);
+/* The table alone: a heading and a line for each member. "-" stands for what is unknown. */
+void ensemble_write_table(struct buf *text, const struct ensemble_view *view);
+/* All of it as a JSON object. null stands for what is unknown. */
+void ensemble_write_json(struct buf *text, const struct ensemble_view *view);
+/* A text of the view in double quotes, as JSON and the labels of Prometheus want it. */
+void ensemble_write_quoted(struct buf *text, const char *value);
+
+/* Whether the leadership can move to target now. If not, ret_why gets the reason. */
+bool ensemble_can_hand_over(const struct ensemble_view *view, int64_t target,
+			    char ret_why[ENSEMBLE_TEXT_SIZE]);
+
+#endif
