@@ -12,7 +12,7 @@ typedef void config_show_fn(void *data, const struct config_key *key, const char
 			    const char *value);
 void config_show(const struct config *config, config_show_fn *show, void *data);
 
-/* Appends the text of a configuration with asterisks for its secrets. */
+/* Appends the text of a configuration with asterisks for its secrets, also in comments. */
 void config_hide_secrets(const char *text, size_t size, struct buf *shown);
 
 #endif

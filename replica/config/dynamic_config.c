@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "replica/config/derived_file.h"
 #include "replica/store/data_dir.h"
 #include "src/base/buf.h"
 #include "src/base/mem.h"
@@ -129,40 +130,6 @@ static bool stands_in_dynamic(const char *key, bool has_client_part)
 		(strcmp(key, "clientPort") == 0 || strcmp(key, "clientPortAddress") == 0));
 }
 
-static bool is_continued(const char *line, size_t size)
-{
-	size_t backslashes = 0;
-
-	while (size > 0 && (line[size - 1] == '\n' || line[size - 1] == '\r'))
-		size--;
-	while (size > backslashes && line[size - backslashes - 1] == '\\')
-		backslashes++;
-	return backslashes % 2 == 1;
-}
-
-static size_t line_size(const char *text)
-{
-	const char *end = strchr(text, '\n');
-
-	return end ? (size_t)(end + 1 - text) : strlen(text);
-}
-
-/* A key with its value, over all the lines that they take; or a comment, or an empty line. */
-static size_t entry_size(const char *text)
-{
-	char first = text[strspn(text, " \t\f")];
-	size_t size = line_size(text);
-	size_t last = size;
-
-	if (first == '#' || first == '!')
-		return size;
-	while (is_continued(text + size - last, last) && text[size]) {
-		last = line_size(text + size);
-		size += last;
-	}
-	return size;
-}
-
 static bool is_dropped(const char *entry, size_t size, bool has_client_part)
 {
 	struct properties properties;
@@ -181,8 +148,8 @@ static char *edit(const char *text, const char *dynamic_file, bool has_client_pa
 	char *copy;
 
 	buf_init(&edited, TEXT_SIZE_MAX);
-	for (size_t size; *text; text += size) {
-		size = entry_size(text);
+	for (size_t left = strlen(text), size; left > 0; text += size, left -= size) {
+		size = properties_piece_size(text, left);
 		if (!is_dropped(text, size, has_client_part))
 			buf_append(&edited, text, size);
 	}
@@ -229,9 +196,9 @@ static int point_to(const struct config *config, const struct members *members, 
 	edited = edit(text, file, has_client_part(config, members));
 	kept = mem_printf("%s.bak", config->path);
 	if (is_first)
-		error = data_dir_write_file(kept, text);
+		error = derived_file_write(kept, text, config->path);
 	if (error == 0)
-		error = data_dir_write_file(config->path, edited);
+		error = derived_file_write(config->path, edited, config->path);
 	free(kept);
 	free(edited);
 	free(text);
@@ -247,13 +214,23 @@ static int fail(struct error *ret_error, const char *path, int error)
 			 strerror(-error));
 }
 
+/* The members came from the dynamic file, if there is one, and otherwise from zoo.cfg. */
+static int write_dynamic(const struct config *config, const char *file, const char *text)
+{
+	const char *source = config->dynamic_config_file;
+
+	if (!source || access(source, F_OK) < 0)
+		source = config->path;
+	return derived_file_write(file, text, source);
+}
+
 int dynamic_config_store(const struct config *config, const struct members *members,
 			 struct error *ret_error)
 {
 	char *version = mem_printf("%" PRIx64, (uint64_t)members->version);
 	char *file = beside(config, version);
 	char *text = write_members(members, false);
-	int error = data_dir_write_file(file, text);
+	int error = write_dynamic(config, file, text);
 
 	if (error == 0) {
 		error = point_to(config, members, file);
@@ -263,7 +240,7 @@ int dynamic_config_store(const struct config *config, const struct members *memb
 	if (error < 0) {
 		free(file);
 		file = in_data_dir(config, version);
-		error = data_dir_write_file(file, text);
+		error = write_dynamic(config, file, text);
 	}
 	if (error < 0)
 		error = fail(ret_error, file, error);
@@ -295,11 +272,11 @@ int dynamic_config_store_next(const struct config *config, const struct members 
 		return 0;
 	file = beside(config, NEXT);
 	text = write_members(members, true);
-	error = data_dir_write_file(file, text);
+	error = write_dynamic(config, file, text);
 	if (error < 0) {
 		free(file);
 		file = in_data_dir(config, NEXT);
-		error = data_dir_write_file(file, text);
+		error = write_dynamic(config, file, text);
 	}
 	if (error < 0)
 		error = fail(ret_error, file, error);

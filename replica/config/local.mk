@@ -5,9 +5,10 @@ replica_config_libconfig_a_SOURCES = \
 	%D%/config_keys.c %D%/config_keys.h \
 	%D%/config_load.c \
 	%D%/config_members.c \
-	%D%/config_show.h \
+	%D%/config_show.c %D%/config_show.h \
 	%D%/config_tls.c \
 	%D%/config_value.c \
 	%D%/configuration.c %D%/configuration.h \
 	%D%/configuration_impl.h \
+	%D%/derived_file.c %D%/derived_file.h \
 	%D%/dynamic_config.c %D%/dynamic_config.h

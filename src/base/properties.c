@@ -101,6 +101,20 @@ static bool read_logical_line(struct source *source, struct buf *line, int *ret_
 	}
 }
 
+size_t properties_piece_size(const char *text, size_t size)
+{
+	struct source source = {.at = text, .end = text + size};
+	bool is_comment, is_continued;
+
+	skip_blanks(&source);
+	is_comment = source.at < source.end && (*source.at == '#' || *source.at == '!');
+	do {
+		is_continued = ends_with_escape(take_rest_of_line(&source)) && !is_comment;
+		skip_newline(&source);
+	} while (is_continued);
+	return (size_t)(source.at - text);
+}
+
 /* ---- escapes ---- */
 
 static int hex_digit(char c)

@@ -47,6 +47,12 @@ void properties_release(struct properties *properties);
 /* 0, or -EINVAL with error and error_line set. Call it once. */
 int properties_parse(struct properties *properties, const char *text, size_t size);
 
+/*
+ * The size of the first piece of a UTF-8 text, with its line end: a comment, an empty line, or an
+ * entry with all its continuation lines. For programs that edit the text or show it.
+ */
+size_t properties_piece_size(const char *text, size_t size);
+
 /* NULL if the key is not there. */
 const struct property *properties_find(const struct properties *properties, const char *key);
 

@@ -1,6 +1,6 @@
 #include "t/fuzz/fuzz.h"
 
-#include "replica/config/configuration.h"
+#include "replica/config/config_show.h"
 #include "src/base/assert.h"
 
 /*
@@ -17,7 +17,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static const char basis[] = "dataDir=/nowhere\nclientPort=2181\n";
 	struct config config;
+	struct buf shown;
 	int result;
+
+	buf_init(&shown, 1 << 24);
+	config_hide_secrets((const char *)data, size, &shown);
+	buf_release(&shown);
 
 	config_init(&config);
 	result = config_parse(&config, "zoo.cfg", (const char *)data, size);

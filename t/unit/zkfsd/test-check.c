@@ -93,6 +93,43 @@ static void a_shown_configuration_has_no_secret(void **state)
 	buf_release(&shown);
 }
 
+static void expect_shown(const char *text, size_t size, const char *expected)
+{
+	struct buf shown;
+	char *said;
+
+	buf_init(&shown, 4096);
+	config_hide_secrets(text, size, &shown);
+	said = bytes_dup(buf_bytes(&shown));
+	assert_string_equal(said, expected);
+	free(said);
+	buf_release(&shown);
+}
+
+static void a_secret_is_hidden_however_it_is_written(void **state)
+{
+	static const char *const texts[][2] = {
+		{"# dir C:\\\nssl.keyStore.password=x\n",
+		 "# dir C:\\\nssl.keyStore.password=********\n"},
+		{"ssl.keyStore.password=\\\r\n x\r\na=b", "ssl.keyStore.password=********\na=b"},
+		{"a=b\rssl.keyStore.password x\r", "a=b\rssl.keyStore.password=********\n"},
+		{"ssl.keyStore.pass\\\n word:x", "ssl.keyStore.password=********\n"},
+		{"ssl.keyStore.p\\u0061ssword=x", "ssl.keyStore.password=********\n"},
+		{"ssl.keyStore.pasword=x", "ssl.keyStore.pasword=********\n"},
+		{"a=b\\\nssl.keyStore.password=x", "a=********\n"},
+		{"ssl.keyStore.password=x\\u", "********\n"},
+		{"#my.password=\\\n#  x\n# b", "#my.password=********\n# b"},
+		{"# old superDigest: super:x", "#********\n"},
+		{"# Keep the password safe.\n", "# Keep the password safe.\n"},
+	};
+	static const char utf16[] = "\xff\xfe"
+				    "s\0e\0c\0r\0e\0t\0=\0x\0";
+
+	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+		expect_shown(texts[i][0], strlen(texts[i][0]), texts[i][1]);
+	expect_shown(utf16, sizeof(utf16) - 1, "secret=********\n");
+}
+
 static const char ensemble[] = "dataDir=/usr\nclientPort=2181\ninitLimit=10\nsyncLimit=5\n"
 			       "server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2:observer\n";
 
@@ -124,6 +161,7 @@ int main(void)
 		cmocka_unit_test(a_server_alone_tells_its_values_with_defaults),
 		cmocka_unit_test(a_secret_is_not_told),
 		cmocka_unit_test(a_shown_configuration_has_no_secret),
+		cmocka_unit_test(a_secret_is_hidden_however_it_is_written),
 		cmocka_unit_test(a_member_tells_who_it_is),
 		cmocka_unit_test(what_it_says_is_a_configuration_that_says_the_same),
 	};
