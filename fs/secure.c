@@ -1,5 +1,7 @@
 #include "fs/secure.h"
 
+#include <stdlib.h>
+
 #include "src/base/log.h"
 
 static void on_renewed(const char *error, void *data)
@@ -46,7 +48,8 @@ int secure_open(struct secure *secure, const struct fs_options *options, struct 
 
 	if (status != FS_EXIT_OK || !options->sasl)
 		return status;
-	if (login_of_client(options->jaas, "Client", &secure->sasl, ret_error) < 0)
+	if (login_of_client(options->jaas, "Client", getenv("CLIENT_JVMFLAGS"), &secure->sasl,
+			    ret_error) < 0)
 		return FS_EXIT_CONFIG;
 	return FS_EXIT_OK;
 }

@@ -108,6 +108,7 @@ SH_TESTS = $(LONG_SH_TESTS) $(SLOW_SH_TESTS) \
 	%D%/t4010-killed.sh \
 	%D%/t4030-partition.sh \
 	%D%/t4045-frozen-disk.sh \
+	%D%/t4051-config-mistakes.sh \
 	%D%/t4060-words.sh \
 	%D%/t4070-scripts.sh \
 	%D%/t4072-options.sh \

@@ -54,6 +54,20 @@ static int make_rules(struct config *config)
 			   "there is no algorithm '%s'", config->digest_algorithm);
 }
 
+/* The warning does not quote the value, which may be the password. */
+static void check_super_digest(struct config *config)
+{
+	const struct place place = {.file = config->file,
+				    .key = "DigestAuthenticationProvider.superDigest"};
+
+	if (config->super_digest &&
+	    !auth_digest_can_yield(config->auth.digest, config->super_digest))
+		config_warn(config, &place,
+			    "is not USER:HASH with a hash of %s, so nobody can log in as the super "
+			    "user; `zkcli digest USER` computes the value from a password",
+			    config->digest_algorithm ? config->digest_algorithm : "SHA1");
+}
+
 /* ---- enforce.auth (AuthenticationHelper) ---- */
 
 static int check_schemes(struct config *config)
@@ -114,8 +128,37 @@ int config_parse_jaas(struct config *config, const char *file, const char *text,
 			mem_printf("%s:%d: %s", file, config->jaas.error_line, config->jaas.error);
 		return -EINVAL;
 	}
-	config->client_login = jaas_find(&config->jaas, config->jaas_server_section);
-	return config_find_quorum_logins(config);
+	return config_find_logins(config);
+}
+
+/* *ret_section is NULL if there is none of that name. */
+static int find_login(struct config *config, const char *name,
+		      const struct jaas_section **ret_section)
+{
+	struct error why;
+
+	*ret_section = jaas_find(&config->jaas, name);
+	if (jaas_expand(&config->jaas, name, config->jvm_flags, &why) == 0)
+		return 0;
+	return config_fail(config, &(struct place){.file = config->jaas_file, .key = name}, "%s",
+			   why.text);
+}
+
+static int find_client_login(struct config *config)
+{
+	const char *schemes = config->enforced_schemes;
+	const struct place place = {.file = config->file,
+				    .key = config->require_sasl ? "sessionRequireClientSASLAuth"
+								: "enforce.auth.schemes"};
+	int error = find_login(config, config->jaas_server_section, &config->client_login);
+
+	if (!config->client_login && schemes && strstr(schemes, "sasl"))
+		config_warn(
+			config, &place,
+			"no client can authenticate by SASL: that needs a section %s in the JAAS "
+			"file that -Djava.security.auth.login.config names",
+			config->jaas_server_section);
+	return error;
 }
 
 static int find_quorum_login(struct config *config, const char *name,
@@ -123,7 +166,8 @@ static int find_quorum_login(struct config *config, const char *name,
 {
 	const struct place place = {.file = config->file, .key = "quorum.auth.enableSasl"};
 
-	*ret_section = jaas_find(&config->jaas, name);
+	if (find_login(config, name, ret_section) < 0)
+		return -EINVAL;
 	if (*ret_section)
 		return 0;
 	return config_fail(config, &place,
@@ -132,13 +176,13 @@ static int find_quorum_login(struct config *config, const char *name,
 			   name);
 }
 
-int config_find_quorum_logins(struct config *config)
+int config_find_logins(struct config *config)
 {
 	struct config_quorum_sasl *sasl = &config->quorum_sasl;
-	int error;
+	int error = find_client_login(config);
 
-	if (!sasl->is_enabled)
-		return 0;
+	if (error < 0 || !sasl->is_enabled)
+		return error;
 	error = find_quorum_login(config, sasl->server_section, &sasl->server_login);
 	if (error == 0)
 		error = find_quorum_login(config, sasl->learner_section, &sasl->learner_login);
@@ -170,7 +214,9 @@ int config_check_identity(struct config *config)
 	int error = make_rules(config);
 
 	name_super_users(config);
-	if (error == 0)
-		error = check_enforced(config);
+	if (error < 0)
+		return error;
+	check_super_digest(config);
+	error = check_enforced(config);
 	return error < 0 ? error : check_quorum_sasl(config);
 }

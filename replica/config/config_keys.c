@@ -44,6 +44,7 @@
 	SYSTEM_BOOLEAN(prefix "clientHostnameVerification", field.checks_client_host, CONFIG_IF_TRUE), \
 	SYSTEM_BOOLEAN(prefix "crl", field.checks_revocation, CONFIG_IF_TRUE), \
 	SYSTEM_BOOLEAN(prefix "ocsp", field.asks_responders, CONFIG_IF_TRUE), \
+	IGNORED(prefix "sslProvider"), /* Java's TLS, or OpenSSL */ \
 	REFUSED(prefix "context.supplier.class"), \
 	ABSENT(prefix "handshakeDetectionTimeoutMillis", "5000", "a handshake has 5 seconds")
 #define FIXED(text, how, values) \
@@ -193,7 +194,7 @@ static const struct config_key keys[] = {
 		       "a server's certificate is compared with its address and with the server lines, "
 		       "and its names are looked up"),
 	FIXED("ssl.authProvider", CONFIG_AS_IT_IS, "x509"),
-	IGNORED("ssl.*"),
+	IGNORED("ssl.quorum.authProvider"),
 	SYSTEM_BOOLEAN("client.portUnification", client_port_unification, CONFIG_IF_TRUE),
 	SYSTEM_BOOLEAN("client.certReload", client_tls.renews, CONFIG_IF_TRUE),
 	ABSENT("netty.server.outstandingHandshake.limit", "-1 250 256",
@@ -281,6 +282,8 @@ static const struct config_key keys[] = {
 };
 /* clang-format on */
 
+#define SYSTEM_PREFIX "zookeeper."
+
 enum { KEY_COUNT = sizeof(keys) / sizeof(keys[0]) };
 
 static bool matches(const struct config_key *key, const char *name)
@@ -302,12 +305,11 @@ static const struct config_key *find(const char *name)
 
 const struct config_key *config_key_find(const char *name)
 {
-	static const char prefix[] = "zookeeper.";
 	const struct config_key *key = find(name);
 
-	if (key || strncmp(name, prefix, sizeof(prefix) - 1) != 0)
+	if (key || strncmp(name, SYSTEM_PREFIX, strlen(SYSTEM_PREFIX)) != 0)
 		return key;
-	key = find(name + sizeof(prefix) - 1);
+	key = find(name + strlen(SYSTEM_PREFIX));
 	return key && key->is_system ? key : NULL;
 }
 
@@ -356,6 +358,8 @@ const char *config_key_guess(const char *name)
 	const char *guess = NULL;
 	size_t fewest = MISTAKES_MAX + 1;
 
+	if (strncmp(name, SYSTEM_PREFIX, strlen(SYSTEM_PREFIX)) == 0)
+		name += strlen(SYSTEM_PREFIX);
 	/* A short name is two mistakes away from any other. */
 	if (strlen(name) <= 2 * MISTAKES_MAX || strlen(name) > NAME_SIZE_MAX)
 		return NULL;

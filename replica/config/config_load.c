@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "replica/config/configuration_impl.h"
@@ -155,7 +156,9 @@ static int load_jaas(struct config *config)
 	const char *file = config->jaas_file;
 
 	if (!file)
-		return config_find_quorum_logins(config);
+		return config_find_logins(config);
+	if (config_refuse_empty(config, "java.security.auth.login.config", file) < 0)
+		return -EINVAL;
 	if (*file == '=')
 		file++;
 	if (strncmp(file, "file:", 5) == 0)
@@ -163,7 +166,26 @@ static int load_jaas(struct config *config)
 	return load_text(config, file, JAAS_SIZE_MAX, config_parse_jaas);
 }
 
-/* ---- members that a reconfig has left in dataDir ---- */
+/* ---- members in other files ---- */
+
+static int load_dynamic(struct config *config)
+{
+	const char *file = config->dynamic_config_file;
+	const struct place place = {.file = config->file, .key = "dynamicConfigFile"};
+	int error = config_refuse_empty(config, place.key, file);
+
+	if (error == 0)
+		error = load_text(config, file, PROPERTIES_SIZE_MAX, config_parse_dynamic);
+	if (error < 0 || config->server_count > 0)
+		return error;
+	if (config->client_port < 0 && config->secure_client_port < 0)
+		return config_fail(config, &place,
+				   "%s has no server.N line; copy the file from another server",
+				   file);
+	config_warn(config, &place, "%s has no server.N line, so this server runs standalone",
+		    file);
+	return 0;
+}
 
 static int load_newer_members(struct config *config)
 {
@@ -181,6 +203,21 @@ static int load_newer_members(struct config *config)
 	free(config->dynamic_config_file);
 	config->dynamic_config_file = file;
 	return error;
+}
+
+/* Earlier releases wrote the copy with mode 644, whatever zoo.cfg had. */
+static void check_backup_mode(struct config *config)
+{
+	char *backup = mem_printf("%s.bak", config->path);
+	struct stat original, copy;
+
+	if (stat(config->path, &original) == 0 && stat(backup, &copy) == 0 &&
+	    (copy.st_mode & ~original.st_mode & (S_IRGRP | S_IROTH)))
+		config_warn(config, &(struct place){.file = config->file, .key = "permissions"},
+			    "%s is readable by more users than this file and may hold its secrets; "
+			    "restrict or remove it",
+			    backup);
+	free(backup);
 }
 
 /* ---- all of it ---- */
@@ -205,8 +242,7 @@ int config_load(struct config *config, const char *file, const char *jvm_flags)
 	config->path = mem_strdup(file);
 	config_make_absolute(&config->path);
 	if (error == 0 && config->dynamic_config_file)
-		error = load_text(config, config->dynamic_config_file, PROPERTIES_SIZE_MAX,
-				  config_parse_dynamic);
+		error = load_dynamic(config);
 	if (error == 0 && config->reconfig_enabled && config->data_dir && config->server_count > 0)
 		error = load_newer_members(config);
 	if (error == 0 && config->data_dir && config->server_count > 0)
@@ -217,6 +253,8 @@ int config_load(struct config *config, const char *file, const char *jvm_flags)
 		error = load_jaas(config);
 	if (error == 0)
 		error = check_directories(config);
+	if (error == 0)
+		check_backup_mode(config);
 	if (error < 0)
 		add_unknown_keys(config);
 	return error;

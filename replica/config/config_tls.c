@@ -72,6 +72,14 @@ static int check_auth(struct config *config, const char *key, const char *value)
 	return config_fail_missing(config, key, "is none of need, want and none");
 }
 
+static int check_lists(struct config *config, const struct config_tls *tls,
+		       const char *protocols_key, const char *suites_key)
+{
+	int error = config_refuse_empty(config, protocols_key, tls->enabled_protocols);
+
+	return error < 0 ? error : config_refuse_empty(config, suites_key, tls->cipher_suites);
+}
+
 static int check_clients(struct config *config, const char *key)
 {
 	const struct config_tls *tls = &config->client_tls;
@@ -85,7 +93,7 @@ static int check_clients(struct config *config, const char *key)
 		return config_fail_missing(config, key,
 					   "needs ssl.trustStore.location, as clients have to show "
 					   "certificates (ssl.clientAuth=none: they don't)");
-	return 0;
+	return check_lists(config, tls, "ssl.enabledProtocols", "ssl.ciphersuites");
 }
 
 /* Each server dials others, and is dialed. */
@@ -95,6 +103,9 @@ static int check_quorum(struct config *config, const char *key)
 		return config_fail_missing(config, key, "needs ssl.quorum.keyStore.location");
 	if (!config->quorum_tls.trust_store)
 		return config_fail_missing(config, key, "needs ssl.quorum.trustStore.location");
+	if (check_lists(config, &config->quorum_tls, "ssl.quorum.enabledProtocols",
+			"ssl.quorum.ciphersuites") < 0)
+		return -EINVAL;
 	return check_auth(config, "ssl.quorum.clientAuth", config->quorum_tls.client_auth);
 }
 
@@ -103,6 +114,9 @@ static int check_ports_of_clients(struct config *config)
 	if (config->secure_client_port < 0 && config->secure_client_port_address)
 		return config_fail_missing(config, "secureClientPortAddress",
 					   "needs secureClientPort");
+	if (config_refuse_empty(config, "secureClientPortAddress",
+				config->secure_client_port_address) < 0)
+		return -EINVAL;
 	if (config->secure_client_port >= 0)
 		return check_clients(config, "secureClientPort");
 	if (config->client_port_unification)

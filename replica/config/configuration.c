@@ -44,6 +44,13 @@ int config_fail_missing(struct config *config, const char *key, const char *what
 	return config_fail(config, &(struct place){.file = config->file, .key = key}, "%s", what);
 }
 
+int config_refuse_empty(struct config *config, const char *key, const char *value)
+{
+	if (!value || *value)
+		return 0;
+	return config_fail_missing(config, key, "is empty; give it a value, or remove the line");
+}
+
 void config_warn(struct config *config, const struct place *place, const char *format, ...)
 {
 	va_list args;
@@ -342,9 +349,12 @@ int config_parse_jvm_flags(struct config *config, const char *flags)
 {
 	char *text = mem_strdup(flags);
 	char *rest = text;
+	char *earlier = config->jvm_flags;
 	char *flag;
 	int error = 0;
 
+	config->jvm_flags = mem_printf("%s %s", earlier ? earlier : "", flags);
+	free(earlier);
 	while (error == 0 && (flag = strsep(&rest, " \t\r\n")))
 		error = parse_jvm_flag(config, flag);
 	free(text);
@@ -483,7 +493,7 @@ static int check_client_port(struct config *config)
 		return config_fail_missing(config, "clientPortAddress", "needs clientPort");
 	if (config->client_port < 0 && config->secure_client_port < 0)
 		return config_fail_missing(config, "clientPort", "is missing");
-	return 0;
+	return config_refuse_empty(config, "clientPortAddress", config->client_port_address);
 }
 
 void config_make_absolute(char **path)
@@ -646,6 +656,7 @@ void config_release(struct config *config)
 	free(config->any_sasl_user);
 	free(config->sasl_super_password);
 	free(config->jaas_file);
+	free(config->jvm_flags);
 	free(config->jaas_server_section);
 	free(config->kerberos_file);
 	free(config->quorum_sasl.principal);

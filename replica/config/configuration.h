@@ -155,6 +155,7 @@ struct config {
 	bool principals_without_host;
 	bool principals_without_realm;
 	char *jaas_file;
+	char *jvm_flags; /* for ${name} in that file; may hold secrets; NULL: none */
 	char *jaas_server_section;
 	char *kerberos_file; /* NULL: $KRB5_CONFIG, or the system's */
 	struct jaas jaas;

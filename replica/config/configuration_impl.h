@@ -23,6 +23,9 @@ int config_fail(struct config *config, const struct place *place, const char *fo
 /* config_fail for a key that is missing, or for what several lines say together. */
 int config_fail_missing(struct config *config, const char *key, const char *what);
 
+/* config_fail for a key that is set to the empty text; 0 for any other value, and for NULL. */
+int config_refuse_empty(struct config *config, const char *key, const char *value);
+
 void config_warn(struct config *config, const struct place *place, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 
@@ -36,8 +39,8 @@ int config_set(struct config *config, const struct place *place, const char *val
 int config_check_identity(struct config *config);
 /* The JAAS file, once: its sections are those that the keys name. 0 or -EINVAL. */
 int config_parse_jaas(struct config *config, const char *file, const char *text, size_t size);
-/* What quorum.auth.enableSasl needs of it; without any file, too. 0 or -EINVAL. */
-int config_find_quorum_logins(struct config *config);
+/* Finds and expands the sections that are used; call it without a file, too. 0 or -EINVAL. */
+int config_find_logins(struct config *config);
 
 /* config_tls.c: what ssl.* needs for what is switched on. */
 void config_init_tls(struct config *config);

@@ -217,6 +217,18 @@ const struct auth_digest *auth_digest_find(const char *name)
 	return NULL;
 }
 
+bool auth_digest_can_yield(const struct auth_digest *digest, const char *id)
+{
+	static const char base64[] =
+		"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+	size_t size = (size_t)EVP_MD_get_size((digest ? digest : &digests[0])->algorithm());
+	size_t letters = (4 * size + 2) / 3, padding = (3 - size % 3) % 3;
+	const char *hash = strchr(id, ':');
+
+	return hash && strspn(hash + 1, base64) == letters &&
+	       strcmp(hash + 1 + letters, &"=="[2 - padding]) == 0;
+}
+
 /* Java splits at ':' into exactly two parts; it drops empty parts at the end, none elsewhere. */
 static bool digest_is_valid(struct bytes id)
 {

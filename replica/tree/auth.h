@@ -28,6 +28,8 @@ struct auth_digest;
 /* A digest algorithm by Java's name (MessageDigest.getInstance), in any case; NULL: there is none.
  */
 const struct auth_digest *auth_digest_find(const char *name);
+/* Could a login yield this id, "user:hash"? digest NULL: SHA-1. */
+bool auth_digest_can_yield(const struct auth_digest *digest, const char *id);
 
 /*
  * What the configuration says of all this. All zero: ip and digest, which is SHA-1, and nobody is

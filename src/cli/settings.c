@@ -142,7 +142,7 @@ static int find_principal(struct settings *settings, struct error *ret_error)
  * As with Apache's client, who can't authenticate goes on without: the file may be the server's,
  * with no section for clients or nothing that this user may read.
  */
-static void open_sasl(struct settings *settings)
+static void open_sasl(struct settings *settings, const char *flags)
 {
 	const char *file = find(settings, "java.security.auth.login.config");
 	const char *section = find(settings, "zookeeper.sasl.clientconfig");
@@ -155,12 +155,12 @@ static void open_sasl(struct settings *settings)
 	if (kerberos_file)
 		(void)setenv("KRB5_CONFIG", kerberos_file, true);
 	if (find_principal(settings, &why) < 0 ||
-	    login_of_client(file, section ? section : "Client", &settings->sasl, &why) < 0) {
+	    login_of_client(file, section ? section : "Client", flags, &settings->sasl, &why) < 0) {
 		fprintf(stderr, "zkcli: %s: going on without SASL\n", why.text);
 	}
 }
 
-static int apply(struct settings *settings, struct error *ret_error)
+static int apply(struct settings *settings, const char *flags, struct error *ret_error)
 {
 	const char *size = find(settings, "jute.maxbuffer");
 	char *end = NULL;
@@ -171,7 +171,7 @@ static int apply(struct settings *settings, struct error *ret_error)
 				 "jute.maxbuffer=%s: it is a number of bytes, %d or more", size,
 				 FRAME_SIZE_MIN);
 	settings->frame_size_max = (size_t)number;
-	open_sasl(settings);
+	open_sasl(settings, flags);
 	return open_tls(settings, ret_error);
 }
 
@@ -183,7 +183,7 @@ static int read_properties(struct settings *settings, const char *file, const ch
 	read_flags(&settings->flags, flags);
 	if (file)
 		error = read_file(&settings->file, file, ret_error);
-	return error ? error : apply(settings, ret_error);
+	return error ? error : apply(settings, flags, ret_error);
 }
 
 /* ---- the command line ---- */

@@ -50,8 +50,8 @@ static int log_in(const struct jaas_section *section, struct login **ret_login,
 	return 0;
 }
 
-static int log_in_by_file(const char *file, const char *name, const struct jaas *jaas,
-			  struct login **ret_login, struct error *ret_error)
+static int log_in_by_file(const char *file, const char *name, const char *jvm_flags,
+			  struct jaas *jaas, struct login **ret_login, struct error *ret_error)
 {
 	const struct jaas_section *section = jaas_find(jaas, name);
 	struct error why;
@@ -59,21 +59,23 @@ static int log_in_by_file(const char *file, const char *name, const struct jaas 
 
 	if (!section)
 		return error_set(ret_error, -EINVAL, "%s has no section %s", file, name);
-	error = log_in(section, ret_login, &why);
+	error = jaas_expand(jaas, name, jvm_flags, &why);
+	if (error == 0)
+		error = log_in(section, ret_login, &why);
 	if (error < 0)
 		error_set(ret_error, error, "%s: section %s: %s", file, name, why.text);
 	return error;
 }
 
-int login_of_client(const char *file, const char *section, struct login **ret_login,
-		    struct error *ret_error)
+int login_of_client(const char *file, const char *section, const char *jvm_flags,
+		    struct login **ret_login, struct error *ret_error)
 {
 	struct jaas jaas = {0};
 	int error = file ? parse_file(&jaas, file, ret_error)
 			 : jaas_parse(&jaas, BY_TICKET, strlen(BY_TICKET));
 
 	if (error == 0)
-		error = file ? log_in_by_file(file, section, &jaas, ret_login, ret_error)
+		error = file ? log_in_by_file(file, section, jvm_flags, &jaas, ret_login, ret_error)
 			     : log_in(&jaas.sections[0], ret_login, ret_error);
 	jaas_release(&jaas);
 	return error;

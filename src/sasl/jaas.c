@@ -121,15 +121,6 @@ static void read_escape(struct reader *reader)
 	reader->at++;
 }
 
-/* "${", and a brace that ends it. */
-static bool has_property(struct bytes word)
-{
-	const char *begin = bytes_size(word) ? memmem(word.data, bytes_size(word), "${", 2) : NULL;
-	const char *end = (const char *)word.data + bytes_size(word);
-
-	return begin && memchr(begin, '}', (size_t)(end - begin));
-}
-
 static int read_quoted(struct reader *reader)
 {
 	for (reader->at++; reader->at < reader->end && *reader->at != '"';) {
@@ -145,8 +136,6 @@ static int read_quoted(struct reader *reader)
 	reader->at++;
 	if (reader->word.size > 0 && memchr(reader->word.data, '\0', reader->word.size))
 		return fail(reader, "there is a character 0 in quotes");
-	if (has_property(buf_bytes(&reader->word)))
-		return fail(reader, "a value has ${...}: Java's properties are not known here");
 	return 0;
 }
 

@@ -1,7 +1,10 @@
 #ifndef SASL_JAAS_H
 #define SASL_JAAS_H
 
+#include <stdbool.h>
 #include <stddef.h>
+
+#include "src/base/error.h"
 
 /*
  * A JAAS configuration, in which ZooKeeper's operators keep the users of SASL, and the names of
@@ -14,8 +17,8 @@
  *	};
  *
  * Sections of modules of options. Comments are as in Java, and a slash without quotes around it
- * begins one, too. A value in quotes has the escapes of a Java string. Java's properties, as in
- * ${java.home}, are not known here: such a value is an error.
+ * begins one, too. A value in quotes has the escapes of a Java string. jaas_expand replaces Java's
+ * properties, as in ${user.home}.
  *
  * No sentence names a value: they are secrets.
  *
@@ -44,6 +47,7 @@ struct jaas_section {
 	struct jaas_module *modules;
 	size_t module_count;
 	size_t module_capacity;
+	bool is_expanded;
 };
 
 struct jaas {
@@ -58,6 +62,14 @@ struct jaas {
 /* 0, or -EINVAL with error and error_line set. Either way it is to be released. */
 int jaas_parse(struct jaas *jaas, const char *text, size_t size);
 void jaas_release(struct jaas *jaas);
+
+/*
+ * Replaces each ${name} in the values of that section, if there is one, as Java does: by the last
+ * -Dname=value of jvm_flags (or NULL), or by Java's own user.home, user.name, user.dir,
+ * java.io.tmpdir or file.separator. 0, or -EINVAL for a name without a value. Idempotent.
+ */
+int jaas_expand(struct jaas *jaas, const char *section_name, const char *jvm_flags,
+		struct error *ret_error);
 
 /* NULL if there is none of that name. */
 const struct jaas_section *jaas_find(const struct jaas *jaas, const char *name);

@@ -210,7 +210,9 @@ static bool ends_with(const char *text, const char *end)
 static int take_module(struct login *login, const struct jaas_module *module,
 		       struct error *ret_error)
 {
-	if (strcmp(module->name, "org.apache.zookeeper.server.auth.DigestLoginModule") == 0)
+	/* ZooKeeper reads only the options, and Kafka's module has the same. */
+	if (strcmp(module->name, "org.apache.zookeeper.server.auth.DigestLoginModule") == 0 ||
+	    strcmp(module->name, "org.apache.kafka.common.security.plain.PlainLoginModule") == 0)
 		return take_digest(login, module, ret_error);
 	if (ends_with(module->name, ".Krb5LoginModule"))
 		return take_kerberos(login, module, ret_error);

@@ -11,6 +11,7 @@
  *
  *	DigestLoginModule	DIGEST-MD5. Who accepts has the users (user_NAME="PASSWORD"),
  *				who connects is one (username, password)
+ *	PlainLoginModule	Kafka's; the same
  *	Krb5LoginModule		GSSAPI, by the principal and its keytab. Who connects may have a
  *				ticket instead
  *
@@ -39,10 +40,11 @@ void login_free(struct login *login); /* takes NULL */
 
 /*
  * The login of a ZooKeeper client: by a section of a JAAS file; or, where file is NULL, by the
- * ticket that its user has. 0, or a negative errno with a sentence.
+ * ticket that its user has. jvm_flags (or NULL) define the ${name} of the file. 0, or a negative
+ * errno with a sentence.
  */
-int login_of_client(const char *file, const char *section, struct login **ret_login,
-		    struct error *ret_error);
+int login_of_client(const char *file, const char *section, const char *jvm_flags,
+		    struct login **ret_login, struct error *ret_error);
 
 /* "DIGEST-MD5" or "GSSAPI" */
 const char *login_mechanism(const struct login *login);

@@ -22,13 +22,17 @@ static void check_section(const struct jaas *jaas, const struct jaas_section *se
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct jaas jaas;
+	struct error why;
 	int result = jaas_parse(&jaas, (const char *)data, size);
 
 	ASSERT(result <= 0);
 	ASSERT((result < 0) == (jaas.error != NULL));
 	ASSERT((result < 0) == (jaas.error_line > 0));
-	for (size_t i = 0; result == 0 && i < jaas.section_count; i++)
+	for (size_t i = 0; result == 0 && i < jaas.section_count; i++) {
+		(void)jaas_expand(&jaas, jaas.sections[i].name,
+				  "-Da=${a} -Db=", &why); /* may fail */
 		check_section(&jaas, &jaas.sections[i]);
+	}
 	jaas_release(&jaas);
 	return 0;
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "src/base/mem.h"
 #include "src/sasl/principal.h"
 #include "t/unit/lib/cmocka.h"
 
@@ -84,10 +85,40 @@ static void mistakes_are_named_with_their_line(void **state)
 		     "an option has no value, or one that needs quotes");
 	expect_error("A{m required a=\"b;\n};", 1, "a quote is not closed in its line");
 	expect_error("A{m required a=\"\\0\";};", 1, "there is a character 0 in quotes");
-	expect_error("A{m required a=\"${b}\";};", 1,
-		     "a value has ${...}: Java's properties are not known here");
 	expect_error("A{m required a=\"b\";", 1, "a module or a closing brace is missing");
 	expect_error("{};", 1, "a section has no name");
+}
+
+/* expected NULL: it is refused. */
+static void expect_expansion(const char *value, const char *expected)
+{
+	static const char flags[] = "-Xmx1g -Da=old -Dab=${a}\t-Da=x=1 -Dempty= -Duser.home=/h";
+	char *text = mem_printf("A{m required k=\"%s\";};B{m required k=\"${none}\";};", value);
+	struct error why;
+	struct jaas jaas;
+
+	assert_int_equal(jaas_parse(&jaas, text, strlen(text)), 0);
+	assert_int_equal(jaas_expand(&jaas, "A", flags, &why), expected ? 0 : -EINVAL);
+	if (expected) {
+		assert_int_equal(jaas_expand(&jaas, "A", flags, &why), 0);
+		assert_string_equal(jaas_option(&jaas.sections[0].modules[0], "k"), expected);
+	} else {
+		assert_non_null(strstr(why.text, "the value of k "));
+	}
+	jaas_release(&jaas);
+	free(text);
+}
+
+static void properties_are_replaced_once_in_the_section_that_is_used(void **state)
+{
+	expect_expansion("<${a}${empty}>", "<x=1>");
+	expect_expansion("${ab}", "${a}");
+	expect_expansion("${user.home}${/}k", "/h/k");
+	expect_expansion("${{a}} ${a} ${a", "${{a}} x=1 ${a");
+	expect_expansion("", "");
+	expect_expansion("${empty}", NULL);
+	expect_expansion("a${none}", NULL);
+	expect_expansion("${}", NULL);
 }
 
 static void expect_id(const char *name, const char *realm, bool without_host, bool without_realm,
@@ -119,6 +150,7 @@ int main(void)
 		cmocka_unit_test(the_file_of_the_manual_is_read),
 		cmocka_unit_test(values_in_quotes_have_escapes),
 		cmocka_unit_test(mistakes_are_named_with_their_line),
+		cmocka_unit_test(properties_are_replaced_once_in_the_section_that_is_used),
 		cmocka_unit_test(a_principal_is_called_as_the_configuration_says),
 	};
 

@@ -351,7 +351,7 @@ static void jvm_flags_that_have_no_effect_are_named(void **state)
 {
 	static const char *const sentences[] = {
 		"$SERVER_JVMFLAGS: zookeeper.juteMaxbuffer: nobody knows this key; it has no "
-		"effect",
+		"effect (is jute.maxbuffer meant?)",
 		"$SERVER_JVMFLAGS: -javaagent: there is no JVM that could load it",
 	};
 	struct config config;

@@ -205,6 +205,34 @@ static void what_is_proposed_is_found_again(void **state)
 	config_release(&config);
 }
 
+static mode_t mode_of(const char *name)
+{
+	struct stat status;
+
+	assert_int_equal(stat(path_of(name), &status), 0);
+	return status.st_mode & 0777;
+}
+
+static void new_files_are_as_private_as_zoo_cfg(void **state)
+{
+	mode_t mask = umask(022);
+	struct config config;
+
+	write_config("server.1=a:1:2;2181\nserver.2=b:1:2;2181");
+	assert_int_equal(chmod(path_of("zoo.cfg"), 0640), 0);
+	write_file("zoo.cfg.bak", "from an earlier time");
+	write_file("zoo.cfg.new", "left by a crash");
+	load(&config);
+	assert_int_equal(config.warning_count, 1);
+	assert_non_null(strstr(config.warnings[0], "zoo.cfg.bak"));
+	store(&config, MEMBERS "version=200000001");
+	assert_int_equal(mode_of("zoo.cfg"), 0640);
+	assert_int_equal(mode_of("zoo.cfg.bak"), 0640);
+	assert_int_equal(mode_of("zoo.cfg.dynamic.200000001"), 0640);
+	config_release(&config);
+	umask(mask);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -214,6 +242,7 @@ int main(void)
 		TEST(what_it_was_is_kept_once),
 		TEST(a_client_port_of_zoo_cfg_stays),
 		TEST(a_zoo_cfg_that_cannot_be_written_stays),
+		TEST(new_files_are_as_private_as_zoo_cfg),
 		TEST(what_is_proposed_is_found_again),
 	};
 
