@@ -347,6 +347,8 @@ static void hear_settled(struct election *election, struct election_peer *peer,
 	join_if_agreed(election, ELECTION_OUT_OF_ELECTION, vote);
 	if (!election->is_decided && election_takes_leaders_word(election, peer, vote))
 		join(election, vote);
+	if (!election->is_decided && election_completes_quorum(election, vote))
+		join(election, &election_find_peer(election, vote->vote.leader)->out_of_election);
 }
 
 /*

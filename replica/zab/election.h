@@ -37,7 +37,8 @@
  *  - A leader is elected only after its own vote has come. A vote for a server that stays
  *    unheard is given up by a new round.
  *  - A member follows a server that says that it leads, without hearing the rest of that
- *    quorum, if it has voted for that server in this round or stands aside.
+ *    quorum, if it has voted for that server in this round or stands aside. It also follows a
+ *    newly elected leader whose followers are a quorum together with this member.
  *  - Own and others' votes never go back to an earlier round: Java sets its clock
  *    back when it joins an ensemble of an earlier one. What is answered afterwards
  *    has the ensemble's round either way.

@@ -235,3 +235,31 @@ bool election_takes_leaders_word(const struct election *election, const struct e
 	return election->candidacy.is_aside &&
 	       vote->vote.peer_epoch >= election->disk.accepted_epoch;
 }
+
+static bool has_settled_or_is_me(const void *data, int64_t sid)
+{
+	const struct tally *tally = data;
+
+	return sid == tally->election->myid || has_voted(data, sid);
+}
+
+/*
+ * A member that was still following the old leader has missed the election. One of the electors may
+ * be hard to reach, and the new leader then needs this member before its patience ends.
+ */
+bool election_completes_quorum(const struct election *election, const struct election_vote *vote)
+{
+	const struct election_peer *leader = election_find_peer(election, vote->vote.leader);
+	const struct election_vote *word = leader ? &leader->out_of_election : NULL;
+	struct tally tally = {.election = election, .set = ELECTION_OUT_OF_ELECTION, .vote = word};
+
+	if (!word || !word->is_present || word->state != ZAB_LEADING ||
+	    word->vote.leader != leader->sid || !leader->disk.is_claimed ||
+	    election->right != ELECTION_MEMBER || election->own.leader != election->myid)
+		return false;
+	return word->election_epoch >= election->round &&
+	       word->vote.peer_epoch >= election->disk.accepted_epoch &&
+	       (word->vote.peer_epoch > election->own.peer_epoch ||
+		word->vote.zxid >= election->own.zxid) &&
+	       election_are_quorum(election, has_settled_or_is_me, &tally);
+}

@@ -53,5 +53,8 @@ bool election_is_leader_confirmed(const struct election *election, enum election
 /* Whether a settled vote is that of a leader that may be followed without hearing its quorum. */
 bool election_takes_leaders_word(const struct election *election, const struct election_peer *peer,
 				 const struct election_vote *vote);
+/* Whether the leader of a settled vote is newly elected, and has a quorum if this member follows.
+ */
+bool election_completes_quorum(const struct election *election, const struct election_vote *vote);
 
 #endif

@@ -48,6 +48,7 @@ void say_all(struct fixture *fixture, int64_t sid, const struct notification *no
 
 	buf_init(&buf, NOTIFICATION_SIZE_MAX);
 	notification_write(&buf, notification);
+	buf_append(&buf, notification->rest.data, bytes_size(notification->rest));
 	fixture->sent_count = 0;
 	election_notification(&fixture->election, sid, buf_bytes(&buf), fixture->now_ms);
 	election_check(&fixture->election);

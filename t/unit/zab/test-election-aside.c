@@ -156,6 +156,56 @@ static void a_member_of_epoch_0_never_stands_aside_as_it_would_look_empty(void *
 	tear_down(&f);
 }
 
+/* The notification ends with the claim of a member, as that of a zkfsd does. */
+static void say_it_leads(struct fixture *f, struct zab_vote vote, int64_t round)
+{
+	const struct claim claim = {
+		.standing = ZAB_MEMBER,
+		.accepted_epoch = vote.peer_epoch,
+		.current_epoch = vote.peer_epoch,
+		.logged = vote.zxid,
+	};
+	struct notification notification = {
+		.state = ZAB_LEADING,
+		.vote = vote,
+		.election_epoch = round,
+		.version = NOTIFICATION_VERSION,
+		.config = bytes_of(f->members.text, f->members.text_size),
+	};
+	struct buf rest;
+
+	buf_init(&rest, SIZE_MAX);
+	claim_write(&rest, &claim);
+	notification.rest = buf_bytes(&rest);
+	say_all(f, vote.leader, &notification);
+	buf_release(&rest);
+}
+
+/* Whom server 2 of five follows at once, if it hears only leader 5 and its follower 3. */
+static int64_t leader_of_latecomer(zxid_t leaders_zxid, int64_t leaders_round)
+{
+	struct fixture f;
+	int64_t sid;
+
+	set_up(&f, FIVE, 2);
+	start(&f, 7, 1);
+	start(&f, 7, 1);
+	say_it_leads(&f, vote_of(5, leaders_zxid, 1), leaders_round);
+	assert_int_equal(leader(&f), 0);
+	say(&f, 3, ZAB_FOLLOWING, vote_of(5, leaders_zxid, 1), leaders_round);
+	sid = leader(&f);
+	tear_down(&f);
+	return sid;
+}
+
+static void a_member_that_missed_the_election_completes_the_new_leaders_quorum(void **state)
+{
+	assert_int_equal(leader_of_latecomer(8, 2), 5);
+	assert_int_equal(leader_of_latecomer(7, 3), 5);
+	assert_int_equal(leader_of_latecomer(6, 2), 0);
+	assert_int_equal(leader_of_latecomer(8, 1), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -168,6 +218,8 @@ int main(void)
 		cmocka_unit_test(a_voter_whose_candidate_withdraws_votes_again),
 		cmocka_unit_test(aside_it_follows_an_older_history_only_once_that_is_established),
 		cmocka_unit_test(aside_it_rejoins_servers_that_report_different_rounds),
+		cmocka_unit_test(
+			a_member_that_missed_the_election_completes_the_new_leaders_quorum),
 		cmocka_unit_test(a_member_of_epoch_0_never_stands_aside_as_it_would_look_empty),
 	};
 
