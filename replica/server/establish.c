@@ -132,13 +132,15 @@ static void refuse_session(struct server *server, struct connection *connection)
 static void begin_session(struct server *server, struct connection *connection)
 {
 	session_id_t id = next_session_id(server);
+	bool is_local =
+		local_begins(server) || (server->role == SERVER_READ_ONLY && connection->is_own);
 
-	if (server->role == SERVER_READ_ONLY && !local_begins(server)) {
+	if (server->role == SERVER_READ_ONLY && !is_local) {
 		refuse_session(server, connection);
 		return;
 	}
 	establish_set_session(server, connection, id);
-	if (local_begins(server)) {
+	if (is_local) {
 		local_begin(server, id, connection->timeout_ms);
 		welcome(server, connection);
 		return;

@@ -192,6 +192,7 @@ void replica_drop_server(struct replica *replica)
 	replica->next_session_id = server_next_session_id(replica->server);
 	server_free(replica->server);
 	replica->server = NULL;
+	replica->is_server_hidden = false;
 	replica_close_clients(replica);
 }
 
@@ -288,12 +289,23 @@ void replica_begin_server(struct replica *replica, enum server_role role, uint32
 
 /* ---- cut off from the quorum ---- */
 
+static bool can_serve_reads_alone(const struct replica *replica)
+{
+	return replica->zab && replica->state == ZAB_LOOKING && replica->tree &&
+	       !replica->is_staging && !replica->is_installing &&
+	       zab_has_readable_data(replica->zab);
+}
+
+static struct server *visible_server(const struct replica *replica)
+{
+	return replica->is_server_hidden ? NULL : replica->server;
+}
+
 /* INT64_MAX: not before something else happens. */
 static msec_t read_only_due_ms(const struct replica *replica)
 {
-	if (!replica->zab || replica->config.read_only_after_ms == 0 || replica->server ||
-	    replica->state != ZAB_LOOKING || !replica->tree || replica->is_staging ||
-	    replica->is_installing || !zab_has_readable_data(replica->zab))
+	if (replica->config.read_only_after_ms == 0 || visible_server(replica) ||
+	    !can_serve_reads_alone(replica))
 		return INT64_MAX;
 	return replica->looking_ms + replica->config.read_only_after_ms;
 }
@@ -305,12 +317,30 @@ static void begin_read_only(struct replica *replica)
 	replica_log(replica, LOG_LEVEL_WARN,
 		    "has found no quorum for %lld ms: serves clients that only read",
 		    (long long)(replica->now_ms - replica->looking_ms));
-	replica_begin_server(replica, SERVER_READ_ONLY, 0);
+	if (!replica->server)
+		replica_begin_server(replica, SERVER_READ_ONLY, 0);
+	replica->is_server_hidden = false;
+}
+
+bool replica_lets_own_mount_read(struct replica *replica)
+{
+	if (!can_serve_reads_alone(replica))
+		return false;
+	if (!replica->server) {
+		replica_begin_server(replica, SERVER_READ_ONLY, 0);
+		replica->is_server_hidden = true;
+	}
+	return true;
+}
+
+bool replica_has_read_only_server(const struct replica *replica)
+{
+	return replica->server && replica->zab && replica->state == ZAB_LOOKING;
 }
 
 bool replica_is_read_only(const struct replica *replica)
 {
-	return replica->server && replica->zab && replica->state == ZAB_LOOKING;
+	return replica_has_read_only_server(replica) && !replica->is_server_hidden;
 }
 
 /* ---- events: time ---- */
@@ -324,7 +354,7 @@ void replica_tick(struct replica *replica, msec_t now_ms, msec_t wall_ms)
 		server_tick(replica->server, now_ms, wall_ms);
 	if (replica->zab)
 		zab_tick(replica->zab, now_ms);
-	if (replica_is_read_only(replica) && !zab_has_readable_data(replica->zab))
+	if (replica_has_read_only_server(replica) && !zab_has_readable_data(replica->zab))
 		replica_drop_server(replica);
 	begin_read_only(replica);
 }
@@ -432,13 +462,13 @@ void replica_reloaded(struct replica *replica, struct tree *tree)
 
 bool replica_is_serving(const struct replica *replica)
 {
-	return replica->server && !(replica->config.keeps_leader_free && replica->zab &&
+	return visible_server(replica) && !(replica->config.keeps_leader_free && replica->zab &&
 				    replica->state == ZAB_LEADING);
 }
 
 struct server *replica_server(struct replica *replica)
 {
-	return replica->server;
+	return visible_server(replica);
 }
 
 const struct zab *replica_zab(const struct replica *replica)
@@ -458,7 +488,7 @@ struct tree *replica_tree(struct replica *replica)
 
 const char *replica_mode(const struct replica *replica)
 {
-	if (!replica->server)
+	if (!visible_server(replica))
 		return NULL;
 	if (!replica->zab)
 		return "standalone";

@@ -31,6 +31,9 @@
  *
  * A member that looks for a leader for long can serve clients that only read, from the tree as it
  * is. That server ends with the search, before anything can change the tree.
+ * The replica's own mount can read that way at any time during the search, also without
+ * readonlymode.enabled. A server that runs for it alone is hidden: other clients and the queries
+ * below find that nothing is served.
  *
  * The way of a client's setData, in the server that leads:
  *
@@ -96,6 +99,8 @@ void replica_client_opened(struct replica *replica, connection_id_t connection,
 /* Behind it, if it has shown a certificate: whom that is for. */
 void replica_client_certified(struct replica *replica, connection_id_t connection,
 			      const char *subject);
+/* Call it after replica_client_opened if the client is the replica's own mount. */
+void replica_client_is_own(struct replica *replica, connection_id_t connection);
 void replica_client_frame(struct replica *replica, connection_id_t connection, struct bytes frame);
 void replica_client_sasl_stepped(struct replica *replica, connection_id_t connection,
 				 const struct server_sasl_step *step);

@@ -185,7 +185,7 @@ static void change_role(struct replica *replica, const struct zab_action *action
 
 	if (action->state == ZAB_LOOKING)
 		replica->looking_ms = replica->now_ms;
-	if (action->state == ZAB_LOOKING || replica_is_read_only(replica))
+	if (action->state == ZAB_LOOKING || replica_has_read_only_server(replica))
 		replica_drop_server(replica);
 	replica->state = action->state;
 	replica_put(replica, &role);

@@ -26,21 +26,35 @@ void replica_client_opened(struct replica *replica, connection_id_t connection, 
 		(void)replica_serve_client(replica); /* nobody else waits */
 }
 
-bool replica_serve_client(struct replica *replica)
+static void serve(struct replica *replica, struct replica_client *client)
 {
-	struct list *first = list_first(&replica->waiting);
-	struct replica_client *client;
-
-	if (!first)
-		return false;
-	client = list_item(first, struct replica_client, waiting);
 	list_remove(&client->waiting);
 	client->state = CLIENT_SERVED;
 	client->is_known = true;
 	server_connection_opened(replica->server, client->id, client->address);
 	if (client->subject)
 		server_connection_certified(replica->server, client->id, client->subject);
-	return true;
+	if (client->is_own)
+		server_connection_is_own(replica->server, client->id);
+}
+
+bool replica_serve_client(struct replica *replica)
+{
+	struct list *first = list_first(&replica->waiting);
+
+	if (first)
+		serve(replica, list_item(first, struct replica_client, waiting));
+	return first;
+}
+
+void replica_client_is_own(struct replica *replica, connection_id_t connection)
+{
+	struct replica_client *client = find(replica, connection);
+
+	ASSERT(client);
+	client->is_own = true;
+	if (client->is_known)
+		server_connection_is_own(replica->server, connection);
 }
 
 void replica_client_certified(struct replica *replica, connection_id_t connection,
@@ -75,11 +89,24 @@ static void close_client(struct replica *replica, struct replica_client *client)
 	replica_put(replica, &close);
 }
 
+static bool accepts_read_only(struct bytes frame)
+{
+	struct zk_connect_request request;
+	struct jute_reader reader;
+
+	jute_reader_init(&reader, frame.data, bytes_size(frame), bytes_size(frame));
+	zk_connect_request_read(&reader, &request);
+	return !reader.error && request.read_only;
+}
+
 void replica_client_frame(struct replica *replica, connection_id_t connection, struct bytes frame)
 {
 	struct replica_client *client = find(replica, connection);
 
 	ASSERT(client);
+	if (client->is_own && client->state == CLIENT_WAITING && accepts_read_only(frame) &&
+	    replica_lets_own_mount_read(replica))
+		serve(replica, client);
 	if (client->is_known) {
 		server_frame(replica->server, connection, frame);
 	} else if (client->state == CLIENT_WAITING) {

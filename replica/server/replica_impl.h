@@ -33,6 +33,7 @@ struct replica_client {
 	connection_id_t id;
 	enum { CLIENT_WAITING, CLIENT_SERVED, CLIENT_CLOSED } state;
 	bool is_known; /* to the server */
+	bool is_own;   /* it is the replica's own mount */
 	char *address;
 	char *subject; /* of its certificate; NULL: it has none */
 };
@@ -56,6 +57,7 @@ struct replica {
 	struct replay replay;       /* of the tree, while nothing is served */
 	struct recall_log recall;   /* of all that the tree has had applied */
 	struct server *server;      /* NULL: nothing is served */
+	bool is_server_hidden; /* it is read-only, and serves the own mount alone */
 	uint64_t digest_mismatches; /* of the servers and trees before */
 	bool is_started;
 	msec_t started_ms;
@@ -114,6 +116,10 @@ void replica_tell_voter_count(struct replica *replica);
 void replica_drop_server(struct replica *replica);
 /* A role begins in which clients are served; READ_ONLY: the search for one goes on. */
 void replica_begin_server(struct replica *replica, enum server_role role, uint32_t epoch);
+/* Whether the server is a read-only one, hidden or not. */
+bool replica_has_read_only_server(const struct replica *replica);
+/* Whether a read-only server runs for the own mount. A hidden one is started if necessary. */
+bool replica_lets_own_mount_read(struct replica *replica);
 
 /* ---- replica_actions.c ---- */
 

@@ -435,6 +435,14 @@ void server_connection_certified(struct server *server, connection_id_t id, cons
 	auth_add_certificate(&connection->auth, &server->config.auth, bytes_of_text(subject));
 }
 
+void server_connection_is_own(struct server *server, connection_id_t id)
+{
+	struct connection *connection = server_find_connection(server, id);
+
+	ASSERT(connection);
+	connection->is_own = true;
+}
+
 void server_frame(struct server *server, connection_id_t id, struct bytes frame)
 {
 	struct connection *connection = server_find_connection(server, id);

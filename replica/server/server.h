@@ -179,6 +179,12 @@ void server_connection_opened(struct server *server, connection_id_t connection,
 void server_connection_certified(struct server *server, connection_id_t connection,
 				 const char *subject);
 
+/*
+ * A new connection is that of the replica's own mount. A read-only server gives it a local session
+ * also without localSessionsEnabled. Not an event.
+ */
+void server_connection_is_own(struct server *server, connection_id_t connection);
+
 /* A whole frame without its length word, which the driver has checked against jute_maxbuffer. */
 void server_frame(struct server *server, connection_id_t connection, struct bytes frame);
 
