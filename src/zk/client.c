@@ -50,7 +50,9 @@ struct zk_client *zk_client_new(const struct zk_client_options *options,
 	client->now_ms = now_ms;
 	client->retry_at_ms = now_ms;
 	client->last_heard_ms = now_ms;
-	client->patience_end_ms = now_ms + options->timeout_ms;
+	client->patience_end_ms =
+		now_ms + (options->first_patience_ms ? options->first_patience_ms : options->timeout_ms);
+	client->last_id = options->id_base;
 	client->timeout_ms = options->timeout_ms;
 	prng_init(&client->prng, options->seed);
 	shuffle(client);
@@ -183,25 +185,35 @@ void zk_call_free(struct call *call)
 	free(call);
 }
 
-bool zk_call_is_read(const struct call *call)
+/* The answer depends on the tree alone. */
+bool zk_opcode_is_plain_read(int32_t opcode)
 {
-	switch (call->opcode) {
+	switch (opcode) {
 	case ZK_OP_EXISTS:
 	case ZK_OP_GET_DATA:
 	case ZK_OP_GET_ACL:
 	case ZK_OP_GET_CHILDREN:
 	case ZK_OP_GET_CHILDREN2:
-	case ZK_OP_SYNC:
 	case ZK_OP_MULTI_READ:
-	case ZK_OP_GET_EPHEMERALS:
 	case ZK_OP_GET_ALL_CHILDREN_NUMBER:
+		return true;
+	default:
+		return false;
+	}
+}
+
+bool zk_call_is_read(const struct call *call)
+{
+	switch (call->opcode) {
+	case ZK_OP_SYNC:
+	case ZK_OP_GET_EPHEMERALS:
 	case ZK_OP_WHO_AM_I:
 	case ZK_OP_CHECK_WATCHES:
 	case ZK_OP_REMOVE_WATCHES:
 	case ZK_OP_ADD_WATCH:
 		return true;
 	default:
-		return false;
+		return zk_opcode_is_plain_read(call->opcode);
 	}
 }
 
@@ -240,6 +252,7 @@ void zk_client_end_call(struct zk_client *client, struct call *call, struct zk_r
 	forget(client, call);
 	reply->sent = call->sent && !call->cleared;
 	reply->losses = call->losses;
+	reply->is_stale = client->options.is_standby;
 	tell(client, call, reply);
 	zk_call_free(call);
 }
@@ -407,7 +420,14 @@ zxid_t zk_client_last_zxid(const struct zk_client *client)
 
 zxid_t zk_client_seen_zxid(const struct zk_client *client)
 {
-	return client->passed_zxid > client->last_zxid ? client->passed_zxid : client->last_zxid;
+	zxid_t zxid = client->passed_zxid > client->last_zxid ? client->passed_zxid : client->last_zxid;
+
+	return client->noted_zxid > zxid ? client->noted_zxid : zxid;
+}
+
+zxid_t zk_client_watched_zxid(const struct zk_client *client)
+{
+	return client->pinged_zxid > client->last_zxid ? client->pinged_zxid : client->last_zxid;
 }
 
 const struct zk_client_older *zk_client_older(const struct zk_client *client)

@@ -42,8 +42,8 @@
  *  2. a request is never sent while an earlier one is in doubt, and a write is
  *     applied at most once
  *  3. callbacks are called only from within zk_client_connected, _failed,
- *     _disconnected, _received, _tick, _close, _sasl_done and _sasl_failed, never
- *     from submit or abandon
+ *     _disconnected, _received, _tick, _close, _sasl_done, _sasl_failed and
+ *     _stop_waiting, never from submit or abandon
  *
  * Callbacks may call submit, abandon, add_auth, close (its CLOSED then comes
  * at the next tick) and every query; not the other inputs, and not free.
@@ -79,6 +79,13 @@ struct zk_client_options {
 	/* Is a server without a quorum, which lets its clients only read, better than none? What it
 	   gives is a session of its own, which ends with the connection. */
 	bool takes_read_only;
+	/*
+	 * It only stands in for another session that has no server. Its replies are is_stale, and it
+	 * starts a new session after every loss.
+	 */
+	bool is_standby;
+	msec_t first_patience_ms; /* soft: how long it waits for its first server; 0: timeout_ms */
+	uint64_t id_base;         /* the ids of its requests are above this */
 	enum zk_onexpire onexpire;
 	bool hard;
 };
@@ -125,6 +132,7 @@ struct zk_reply {
 	bool sent;               /* it went out, and is not proven to have had no effect */
 	unsigned losses;         /* connections that broke while it was in flight */
 	struct jute_reader body; /* valid during the callback */
+	bool is_stale; /* a standby session has answered: no watch covers the reply */
 	bool has_stat;
 	struct zk_stat stat;
 };
@@ -150,6 +158,8 @@ struct zk_client_callbacks {
 	 */
 	void (*on_state)(enum zk_client_state state, bool new_session, void *data);
 	void (*on_event)(const struct zk_client_event *event, void *data);
+	/* zk_client_last_zxid has grown. It is called before the reply's callback, and may be NULL. */
+	void (*on_advance)(void *data);
 	void *data;
 };
 
@@ -195,6 +205,27 @@ int zk_client_add_auth(struct zk_client *client, struct bytes scheme, struct byt
  * ends CLOSED at once. CLOSED is the last callback.
  */
 void zk_client_close(struct zk_client *client, msec_t now_ms);
+
+/* ---- a standby session, which reads while this one has no server ---- */
+
+/* Whether any session may answer the request: it is a read that belongs to no session. */
+bool zk_request_is_movable(const struct zk_request *request);
+/*
+ * Move all such reads to another client, with their ids; the two need different id_bases. If `from`
+ * has a connection, it can only be freed afterwards.
+ */
+void zk_client_move_reads(struct zk_client *from, struct zk_client *to);
+/* Add the credentials of `from` to a new client. */
+void zk_client_copy_auths(const struct zk_client *from, struct zk_client *to);
+/* The user has seen this zxid elsewhere. From now on only servers that have it are used. */
+void zk_client_note_zxid(struct zk_client *client, zxid_t zxid);
+/*
+ * Act as if no server had been found for the timeout, also if hard: end the requests that wait, and
+ * refuse new ones. It must have no server. Not for callbacks.
+ */
+void zk_client_stop_waiting(struct zk_client *client);
+/* Undo zk_client_stop_waiting. */
+void zk_client_resume_waiting(struct zk_client *client);
 
 /* ---- the owner's side: what happened ---- */
 
@@ -263,6 +294,10 @@ enum zk_client_state zk_client_state(const struct zk_client *client);
 session_id_t zk_client_session_id(const struct zk_client *client); /* 0: none yet */
 msec_t zk_client_timeout_ms(const struct zk_client *client);       /* negotiated, or asked for */
 zxid_t zk_client_last_zxid(const struct zk_client *client);
+/* The greatest zxid that the user has seen, in a reply or elsewhere. */
+zxid_t zk_client_seen_zxid(const struct zk_client *client);
+/* The watches have reported every change up to this zxid. */
+zxid_t zk_client_watched_zxid(const struct zk_client *client);
 /*
  * The servers' data are older than what the session had seen: a backup, or another ensemble in the
  * place of the first. All of them were tried, none took the session for its timeout, and the

@@ -19,6 +19,7 @@
  *	client_loss.c     a loss, which puts the requests in flight in doubt
  *	client_inquiry.c  what became of the writes among them
  *	client_outcome.c  what znodes prove about such a write, without state
+ *	client_standby.c  reads that another session answers while this one has no server
  *	client_watches.c  watches that the server holds for us
  */
 
@@ -163,6 +164,7 @@ struct zk_client {
 	zxid_t last_zxid;   /* of the last reply; the watches have told everything up to it */
 	zxid_t passed_zxid; /* of the last write or inquiry: all in flight comes after it */
 	zxid_t pinged_zxid; /* of the last ping on this connection */
+	zxid_t noted_zxid; /* see zk_client_note_zxid */
 	bool handshake_sent;
 	bool is_read_only; /* the server lets its clients only read */
 	struct auth auths[ZK_CLIENT_AUTHS_MAX];
@@ -218,8 +220,7 @@ void zk_client_end_list(struct zk_client *client, struct list *calls, enum zk_ou
 void zk_client_end_all(struct zk_client *client, enum zk_outcome outcome, int32_t code);
 /* The session's own calls end with the connection. */
 void zk_client_drop_own(struct zk_client *client);
-/* The greatest zxid that the user has been shown. */
-zxid_t zk_client_seen_zxid(const struct zk_client *client);
+bool zk_opcode_is_plain_read(int32_t opcode);
 
 /* The owner's time; it never goes back. */
 void zk_client_set_now(struct zk_client *client, msec_t now_ms);

@@ -32,7 +32,7 @@ static msec_t refusal_max_ms(const struct zk_client *client)
 
 static bool has_refused_for_long(const struct zk_client *client)
 {
-	return zk_client_seen_zxid(client) != 0 &&
+	return !client->options.is_standby && zk_client_seen_zxid(client) != 0 &&
 	       client->refused_tries >= client->options.server_count &&
 	       client->now_ms - client->refused_ms >= refusal_max_ms(client);
 }
@@ -68,6 +68,7 @@ static void go_back(struct zk_client *client)
 	client->older.found_zxid = client->found_zxid;
 	client->last_zxid = client->found_zxid;
 	client->passed_zxid = 0;
+	client->noted_zxid = 0;
 	client->has_void_watches = true;
 	if (client->state == ZK_CLIENT_DISCONNECTED)
 		zk_client_expired(client);

@@ -125,6 +125,16 @@ static int own_answered(struct zk_client *client, struct call *call,
 	return err;
 }
 
+static void advance(struct zk_client *client, zxid_t zxid)
+{
+	client->last_zxid = zxid;
+	if (!client->callbacks.on_advance)
+		return;
+	client->callback_depth++;
+	client->callbacks.on_advance(client->callbacks.data);
+	client->callback_depth--;
+}
+
 static int receive_reply(struct zk_client *client, const struct zk_reply_header *header,
 			 struct jute_reader *body)
 {
@@ -137,7 +147,7 @@ static int receive_reply(struct zk_client *client, const struct zk_reply_header 
 	client->flight_count--;
 	/* The watches are not set again yet, so the events up to that zxid are still to come. */
 	if (client->phase != PHASE_INQUIRY && header->zxid > client->last_zxid)
-		client->last_zxid = header->zxid;
+		advance(client, header->zxid);
 	if (call->kind != CALL_REQUEST)
 		return own_answered(client, call, header, body);
 	client->attempts = 0;

@@ -11,6 +11,7 @@ src_zk_libzk_a_SOURCES = \
 	%D%/client_sasl.c \
 	%D%/client_servers.c %D%/client_servers.h \
 	%D%/client_session.c \
+	%D%/client_standby.c \
 	%D%/client_watches.c %D%/client_watches.h \
 	%D%/code.c %D%/code.h \
 	%D%/ensemble.c %D%/ensemble.h \

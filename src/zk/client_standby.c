@@ -1,0 +1,77 @@
+/*
+ * A session can't move to a server without a quorum, because that server can't tell whether the
+ * session is alive. So the session keeps looking for a quorum, and a second one, the standby,
+ * answers its reads meanwhile. This file moves reads between the two.
+ */
+#include "src/base/assert.h"
+#include "src/zk/client_impl.h"
+
+bool zk_request_is_movable(const struct zk_request *request)
+{
+	return zk_opcode_is_plain_read(request->opcode) && !request->session_bound &&
+	       !request->connection_bound;
+}
+
+static bool is_movable(const struct zk_client *client, const struct call *call)
+{
+	return call->kind == CALL_REQUEST && zk_opcode_is_plain_read(call->opcode) &&
+	       !call->session_bound && !call->connection_bound;
+}
+
+/* Returns how many were moved. */
+static size_t move_list(struct zk_client *from, struct list *calls, struct zk_client *to)
+{
+	struct list moved;
+	size_t count = 0;
+
+	zk_client_take_calls(from, calls, is_movable, &moved);
+	list_for_each (&moved, at) {
+		struct call *call = list_item(at, struct call, link);
+
+		map_remove(&from->by_id, &call->by_id);
+		from->request_count--;
+		from->byte_count -= call->frame.size;
+		call->sent = false;
+		call->losses = 0;
+		map_insert(&to->by_id, &call->by_id, bytes_of(&call->id, sizeof(call->id)));
+		to->request_count++;
+		to->byte_count += call->frame.size;
+		count++;
+	}
+	list_splice(&to->waiting, &moved);
+	return count;
+}
+
+void zk_client_move_reads(struct zk_client *from, struct zk_client *to)
+{
+	from->flight_count -= move_list(from, &from->flight, to);
+	(void)move_list(from, &from->doubt, to);
+	(void)move_list(from, &from->waiting, to);
+}
+
+void zk_client_copy_auths(const struct zk_client *from, struct zk_client *to)
+{
+	for (size_t i = 0; i < from->auth_count; i++) {
+		int error = zk_client_add_auth(to, from->auths[i].scheme, from->auths[i].payload);
+
+		ASSERT(!error); /* both have the same limits */
+	}
+}
+
+void zk_client_note_zxid(struct zk_client *client, zxid_t zxid)
+{
+	if (zxid > client->noted_zxid)
+		client->noted_zxid = zxid;
+}
+
+void zk_client_stop_waiting(struct zk_client *client)
+{
+	ASSERT(client->phase != PHASE_ESTABLISHED && client->callback_depth == 0);
+	if (client->phase != PHASE_DEAD)
+		zk_client_end_patience(client);
+}
+
+void zk_client_resume_waiting(struct zk_client *client)
+{
+	client->patience_is_over = false; /* if the timeout has passed, the next tick ends it again */
+}
