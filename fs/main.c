@@ -1,8 +1,8 @@
 /*
  * zkfs: mount the namespace of a ZooKeeper ensemble. See zkfs(8).
  *
- * The order matters: the notifier and the replica are forked while this process
- * has no thread, no loop and no /dev/fuse that they could inherit.
+ * The order matters: the notifier is forked while this process has no thread,
+ * no loop and no /dev/fuse that it could inherit.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -14,7 +14,6 @@
 #include "fs/events/notifier.h"
 #include "fs/mount.h"
 #include "fs/mountpoint.h"
-#include "fs/replica.h"
 #include "fs/report.h"
 #include "src/base/mem.h"
 
@@ -59,14 +58,11 @@ static int check_places(const struct fs_options *options, struct report *report)
 static int run(const struct fs_options *options, struct report *report)
 {
 	struct notifier notifier = {.fd = -1};
-	struct replica replica = {.control_fd = -1, .messages_fd = -1};
 	struct mount_parts parts = {
 		.options = options,
 		.notifier = &notifier,
-		.replica = &replica,
 		.report = report,
 	};
-	struct error why;
 	int status = check_places(options, report);
 
 	if (status)
@@ -74,14 +70,8 @@ static int run(const struct fs_options *options, struct report *report)
 	if (options->inotify)
 		(void)notifier_start(
 			&notifier); /* if it fails, .zkfs/status says that inotify is off */
-	if (options->source_kind != FS_SOURCE_ENSEMBLE)
-		status = replica_start(&replica, options, &why);
-	if (status)
-		report_failure(report, status, why.text);
-	else
-		status = mount_run(&parts);
+	status = mount_run(&parts);
 	notifier_stop(&notifier);
-	replica_stop(&replica);
 	return status;
 }
 

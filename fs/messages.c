@@ -44,9 +44,9 @@ static void end(struct messages *messages, int error)
 	messages->on_end(messages->data, error);
 }
 
-static void on_readable(uv_poll_t *poll, int status, int events)
+/* False if nothing was there. */
+static bool read_once(struct messages *messages)
 {
-	struct messages *messages = poll->data;
 	char chunk[4096];
 	ssize_t size = read(messages->fd, chunk, sizeof(chunk));
 
@@ -56,6 +56,18 @@ static void on_readable(uv_poll_t *poll, int status, int events)
 		end(messages, 0);
 	else if (errno != EAGAIN && errno != EINTR) /* else there is nothing yet */
 		end(messages, errno);
+	return size > 0;
+}
+
+static void on_readable(uv_poll_t *poll, int status, int events)
+{
+	(void)read_once(poll->data); /* the loop comes back for more */
+}
+
+void messages_drain(struct messages *messages)
+{
+	while (messages && uv_is_active((uv_handle_t *)&messages->poll) && read_once(messages))
+		;
 }
 
 struct messages *messages_new(struct loop *loop, int fd, messages_line_fn *on_line,

@@ -13,7 +13,7 @@
  */
 struct messages;
 
-enum { MESSAGES_LINE_SIZE_MAX = 2000 };
+enum { MESSAGES_LINE_SIZE_MAX = 8192 };
 
 /* line has no newline, and is valid during the call. */
 typedef void messages_line_fn(void *data, const char *line);
@@ -23,6 +23,8 @@ typedef void messages_end_fn(void *data, int error);
 /* fd stays the caller's, and open until messages_free. NULL if the loop can't wait for it. */
 struct messages *messages_new(struct loop *loop, int fd, messages_line_fn *on_line,
 			      messages_end_fn *on_end, void *data);
+/* The writer has ended: take what is still in the pipe. NULL is fine. */
+void messages_drain(struct messages *messages);
 void messages_free(struct messages *messages); /* calls nothing; NULL is fine */
 
 #endif

@@ -18,10 +18,10 @@
 #include "fs/file/file.h"
 #include "fs/lock/contender.h"
 #include "fs/lock/lock.h"
-#include "fs/messages.h"
 #include "fs/mountpoint.h"
 #include "fs/names/virtual.h"
 #include "fs/ops.h"
+#include "fs/replica.h"
 #include "fs/secure.h"
 #include "src/base/assert.h"
 #include "src/base/log.h"
@@ -33,15 +33,19 @@
 enum {
 	/* A replica of an ensemble may be the first that is started, and waits for the others. */
 	QUORUM_TIMEOUT_MS = 60000,
+	/* With bg, a server has this long to accept or refuse the mount before that is made. */
+	BG_TIMEOUT_MS = 500,
 	/* Largest write(2) that the kernel passes on in one piece, and st_blksize. */
 	MOUNT_WRITE_SIZE_MAX = 1 << 20,
 	/* Requests taken from the kernel before other events of the loop get their turn. */
 	MOUNT_BATCH_MAX = 64,
 };
 
+/* The server's side of the start: the root is looked for, and the watch is set. */
+enum setup { SETUP_WAITING, SETUP_ASKING, SETUP_DONE };
+
 enum phase {
-	PHASE_CONNECTING,
-	PHASE_PREPARING,
+	PHASE_UNMOUNTED,
 	PHASE_MOUNTED,
 	PHASE_READY,
 	PHASE_CLOSING, /* committing, then closing the session */
@@ -55,13 +59,14 @@ struct mount {
 	struct zk_servers servers;
 	struct secure secure;
 	enum phase phase;
+	enum setup setup;
 	int status;
 	bool init_answered;
 	struct fuse_buf fuse_buf;
 	uv_poll_t fuse_poll;
 	uv_timer_t deadline; /* for connecting, then for closing */
 	uv_signal_t signals[3];
-	struct messages *replica_messages; /* NULL without a replica */
+	struct replica *replica; /* NULL where SOURCE is an ensemble */
 	bool has_fuse_poll;
 	unsigned older_count; /* how often the servers have come back with older data */
 };
@@ -70,10 +75,10 @@ static void begin_closing(struct mount *mount);
 
 /* ---- failures ---- */
 
-/* End the mount, and free the sentence. Only the first one before PHASE_READY is reported. */
+/* End the mount, and free the sentence. Only the first failure is reported. */
 static void fail(struct mount *mount, int status, char *sentence)
 {
-	if (mount->phase < PHASE_READY && mount->status == FS_EXIT_OK)
+	if (mount->phase < PHASE_CLOSING)
 		mount->status = report_failure(mount->parts->report, status, sentence);
 	free(sentence);
 	begin_closing(mount);
@@ -135,18 +140,25 @@ static void on_init(void *data, struct fuse_conn_info *connection)
 static void on_attached(void *data)
 {
 	struct mount *mount = data;
+	const struct fs_options *options = mount->parts->options;
+	const char *exposure = secure_exposure(options);
 
+	if (exposure)
+		report_warning(mount->parts->report, exposure);
 	report_ready(mount->parts->report);
-	log_info("mount", "%s is mounted at %s, session 0x%llx at %s",
-		 mount->parts->options->source, mount->parts->options->dir,
-		 (unsigned long long)zk_client_session_id(client_session(mount->fs.client)),
-		 client_server(mount->fs.client));
+	if (mount->fs.session_live)
+		log_info("mount", "%s is mounted at %s, session 0x%llx at %s", options->source,
+			 options->dir,
+			 (unsigned long long)zk_client_session_id(client_session(mount->fs.client)),
+			 client_server(mount->fs.client));
+	else
+		log_info("mount", "%s is mounted at %s, and waits for a session", options->source,
+			 options->dir);
 }
 
 static void announce(struct mount *mount)
 {
 	mount->phase = PHASE_READY;
-	uv_timer_stop(&mount->deadline);
 	inject_attach(&mount->fs, mount->parts->notifier, mount->parts->options->dir, on_attached,
 		      mount);
 }
@@ -233,6 +245,7 @@ static void do_mount(struct mount *mount)
 {
 	const struct fs_options *options = mount->parts->options;
 
+	uv_timer_stop(&mount->deadline);
 	mount->fs.fuse = make_fuse_session(mount);
 	if (!mount->fs.fuse || fuse_session_mount(mount->fs.fuse, options->dir) < 0) {
 		if (mount->fs.fuse)
@@ -255,23 +268,40 @@ static void do_mount(struct mount *mount)
 	mount->fs.inval = inval_new(&mount->fs);
 }
 
-/* ---- the server's side, until it is mounted ---- */
+/* ---- the server's side of the start ---- */
+
+static void finish_setup(struct mount *mount)
+{
+	mount->setup = SETUP_DONE;
+	if (mount->phase == PHASE_UNMOUNTED)
+		do_mount(mount);
+	else if (!mount->fs.znodes.one_shot) /* change_use_one_shot has compared */
+		change_compare_all(&mount->fs);
+}
 
 static void use_one_shot(struct mount *mount)
 {
 	change_use_one_shot(&mount->fs);
-	do_mount(mount);
+	finish_setup(mount);
+}
+
+/* With bg, a setup that has lost its server starts again with the next connection. */
+static bool is_setup_over(struct mount *mount, const struct zk_reply *reply)
+{
+	if (mount->parts->options->retries_in_background && reply->outcome == ZK_OUTCOME_TIMED_OUT)
+		mount->setup = SETUP_WAITING;
+	return mount->phase >= PHASE_CLOSING || mount->setup != SETUP_ASKING;
 }
 
 static void on_watch_set(const struct zk_reply *reply, void *data)
 {
 	struct mount *mount = data;
 
-	if (mount->phase != PHASE_PREPARING)
+	if (is_setup_over(mount, reply))
 		return;
 	mount->fs.znodes.watched = reply->outcome == ZK_OUTCOME_REPLIED && reply->code == ZK_OK;
 	if (mount->fs.znodes.watched) {
-		do_mount(mount);
+		finish_setup(mount);
 	} else if (mount->parts->options->watch == FS_WATCH_TREE) {
 		fail(mount, FS_EXIT_MOUNT,
 		     mem_printf("%s refuses a recursive watch (%s); mount with watch=nodes",
@@ -306,7 +336,7 @@ static void on_root_answer(const struct zk_reply *reply, void *data)
 {
 	struct mount *mount = data;
 
-	if (mount->phase != PHASE_PREPARING)
+	if (is_setup_over(mount, reply))
 		return;
 	if (reply->outcome == ZK_OUTCOME_REPLIED && reply->code == ZK_NONODE)
 		fail(mount, FS_EXIT_MOUNT,
@@ -332,7 +362,7 @@ static void prepare(struct mount *mount)
 	struct zk_request request;
 	int err;
 
-	mount->phase = PHASE_PREPARING;
+	mount->setup = SETUP_ASKING;
 	zk_request_exists(&request, bytes_of_text(mount->fs.root_path), false);
 	err = client_submit(mount->fs.client, &request, on_root_answer, mount, NULL);
 	if (err)
@@ -364,16 +394,18 @@ static void on_connected(struct mount *mount, bool new_session)
 	znode_forget_all(&mount->fs);
 	mount->fs.session_live = true;
 	virtual_connected(&mount->fs);
-	if (mount->phase == PHASE_CONNECTING) {
+	if (mount->replica)
+		replica_forget_warning(mount->replica);
+	if (mount->setup == SETUP_WAITING && mount->phase < PHASE_CLOSING)
 		prepare(mount);
+	if (mount->phase == PHASE_UNMOUNTED)
 		return;
-	}
 	log_info("session", "%s session 0x%llx at %s", new_session ? "new" : "back with",
 		 (unsigned long long)zk_client_session_id(client_session(mount->fs.client)),
 		 client_server(mount->fs.client));
 	lock_connection_changed(&mount->fs);
 	contenders_resume(&mount->fs);
-	if (mount->phase == PHASE_READY)
+	if (mount->phase < PHASE_CLOSING && mount->setup == SETUP_DONE)
 		change_compare_all(&mount->fs);
 }
 
@@ -403,8 +435,6 @@ static void take_refusal(struct mount *mount)
 			     : mem_printf("%s refuses what auth= or authfile= say of this client",
 					  client_server(mount->fs.client));
 
-	if (mount->phase >= PHASE_READY)
-		log_error("session", "%s", sentence);
 	fail(mount, FS_EXIT_MOUNT, sentence);
 }
 
@@ -491,19 +521,28 @@ static void on_signal(uv_signal_t *signal, int number)
 
 static int32_t connect_timeout_ms(const struct fs_options *options)
 {
+	if (options->retries_in_background)
+		return BG_TIMEOUT_MS;
 	if (options->source_kind == FS_SOURCE_CONFIG && options->timeout_ms < QUORUM_TIMEOUT_MS)
 		return QUORUM_TIMEOUT_MS;
 	return options->timeout_ms;
 }
 
-static char *explain_no_session(const struct fs_options *options, const char *why)
+static char *explain_no_session(const struct mount *mount)
 {
+	const struct fs_options *options = mount->parts->options;
+	const char *warning = mount->replica ? replica_warning(mount->replica) : NULL;
+	const char *why = client_last_error(mount->fs.client);
 	int seconds = connect_timeout_ms(options) / 1000;
 	const char *colon = *why ? ": " : "";
 
+	if (warning)
+		return mem_printf("the node of %s found no quorum within %d s (option 'bg' waits "
+				  "without a limit): %s",
+				  options->source, seconds, warning);
 	if (options->source_kind == FS_SOURCE_CONFIG)
-		return mem_printf("the node of %s found no quorum within %d s%s%s; are enough of "
-				  "the other servers running?",
+		return mem_printf("the node of %s found no quorum within %d s%s%s; start the other "
+				  "servers, or mount with option 'bg' to wait without a limit",
 				  options->source, seconds, colon, why);
 	return mem_printf(
 		"no server of %s answered within %d s%s%s; is it running, and is this its "
@@ -514,64 +553,59 @@ static char *explain_no_session(const struct fs_options *options, const char *wh
 static void on_connect_deadline(uv_timer_t *timer)
 {
 	struct mount *mount = timer->data;
-	const struct fs_options *options = mount->parts->options;
 
-	fail(mount, FS_EXIT_MOUNT,
-	     explain_no_session(options, client_last_error(mount->fs.client)));
-}
-
-/* ---- the replica's messages go to the log ---- */
-
-static void on_replica_line(void *data, const char *line)
-{
-	log_info("replica", "%s", line);
-}
-
-static void on_replica_end(void *data, int error)
-{
-	const struct mount *mount = data;
-
-	if (error)
-		log_error("replica", "what it says can't be read any more: %s", strerror(error));
+	if (mount->parts->options->retries_in_background)
+		do_mount(mount);
 	else
-		log_error("replica", "it has ended; nothing is served until %s is mounted again",
-			  mount->parts->options->source);
+		fail(mount, FS_EXIT_MOUNT, explain_no_session(mount));
 }
 
-static void watch_replica(struct mount *mount)
+/* ---- the replica ---- */
+
+/* With clientPort=0, each start has another port. */
+static void on_replica_restarted(void *data)
 {
-	if (mount->parts->replica->pid != 0)
-		mount->replica_messages =
-			messages_new(&mount->loop, mount->parts->replica->messages_fd,
-				     on_replica_line, on_replica_end, mount);
+	struct mount *mount = data;
+	struct zk_servers servers;
+	struct error why;
+
+	if (zk_servers_parse(replica_servers(mount->replica), &servers, &why) != 0)
+		return;
+	client_set_first_port(mount->fs.client, servers.servers[0].port);
+	zk_servers_release(&servers);
+}
+
+static void print_status(const struct fs *fs, struct buf *buf)
+{
+	const struct mount *mount = list_item(fs, struct mount, fs);
+
+	if (!mount->replica)
+		return;
+	replica_print_status(mount->replica, buf);
+	if (!fs->session_live && replica_warning(mount->replica))
+		buf_printf(buf, "replica_warning %s\n", replica_warning(mount->replica));
 }
 
 /* ---- beginning and end of the whole ---- */
 
-static int parse_servers(struct mount *mount)
+/* Start the replica, if there is to be one, and find out where the servers are. */
+static int find_servers(struct mount *mount, struct error *ret_error)
 {
-	const struct mount_parts *parts = mount->parts;
-	const char *text = parts->replica->pid ? parts->replica->servers : parts->options->source;
-	struct error why;
+	const struct fs_options *options = mount->parts->options;
+	const char *text = options->source;
 
-	if (zk_servers_parse(text, &mount->servers, &why) == 0)
-		return FS_EXIT_OK;
-	error_set(&why, FS_EXIT_USAGE, "SOURCE %s", why.text);
-	report_failure(parts->report, FS_EXIT_USAGE, why.text);
-	return FS_EXIT_USAGE;
-}
+	if (options->source_kind != FS_SOURCE_ENSEMBLE) {
+		int status = replica_start(&mount->loop, options, mount->parts->report,
+					   &mount->replica, ret_error);
 
-static int open_secure(struct mount *mount)
-{
-	struct error why;
-	int status = secure_open(&mount->secure, mount->parts->options, &why);
-
-	if (status != FS_EXIT_OK) {
-		secure_close(&mount->secure);
-		zk_servers_release(&mount->servers);
-		report_failure(mount->parts->report, status, why.text);
+		if (status != FS_EXIT_OK)
+			return status;
+		replica_observe(mount->replica, on_replica_restarted, mount);
+		text = replica_servers(mount->replica);
 	}
-	return status;
+	if (zk_servers_parse(text, &mount->servers, ret_error) != 0)
+		return error_set(ret_error, FS_EXIT_USAGE, "SOURCE %s", ret_error->text);
+	return FS_EXIT_OK;
 }
 
 static void watch_signals(struct mount *mount)
@@ -607,8 +641,9 @@ static void init_fs(struct mount *mount)
 		.frame_size_max = options->jute_maxbuffer,
 		.onexpire = options->fails_on_expire ? ZK_ONEXPIRE_FAIL : ZK_ONEXPIRE_RECOVER,
 		.hard = options->hard,
-		.begins_with_first = mount->parts->replica->pid != 0,
+		.begins_with_first = mount->replica != NULL,
 		.tls = mount->secure.session,
+		.first_tls = mount->replica ? mount->secure.word : NULL,
 		.sasl = mount->secure.sasl,
 		.server_principal = options->principal,
 	};
@@ -621,6 +656,7 @@ static void init_fs(struct mount *mount)
 	fs->options = options;
 	fs->loop = &mount->loop;
 	fs->word_tls = mount->secure.word;
+	fs->print_status = print_status;
 	fs->root_path = *mount->servers.chroot ? mount->servers.chroot : "/";
 	list_init(&fs->requests);
 	znode_cache_init(&fs->znodes);
@@ -671,34 +707,38 @@ static void release(struct mount *mount)
 	close_handle((uv_handle_t *)&mount->deadline);
 	for (size_t i = 0; i < sizeof(mount->signals) / sizeof(*mount->signals); i++)
 		close_handle((uv_handle_t *)&mount->signals[i]);
-	messages_free(mount->replica_messages);
 	free(mount->fuse_buf.mem);
 	zk_servers_release(&mount->servers);
-	secure_close(&mount->secure);
-	if (loop_release(&mount->loop) != 0)
-		log_debug("mount", "a handle was left open on the loop");
+}
+
+static void run(struct mount *mount)
+{
+	watch_signals(mount);
+	init_fs(mount);
+	while (mount->phase != PHASE_ENDED)
+		loop_run(&mount->loop);
+	release(mount);
 }
 
 int mount_run(const struct mount_parts *parts)
 {
 	struct mount *mount = mem_zalloc(sizeof(*mount));
+	struct error why;
 	int status;
 
 	mount->parts = parts;
-	status = parse_servers(mount);
-	if (status == FS_EXIT_OK)
-		status = open_secure(mount);
-	if (status != FS_EXIT_OK) {
-		free(mount);
-		return status;
-	}
 	ASSERT(loop_init(&mount->loop) == 0);
-	watch_signals(mount);
-	init_fs(mount);
-	watch_replica(mount);
-	while (mount->phase != PHASE_ENDED)
-		loop_run(&mount->loop);
-	release(mount);
+	status = secure_open(&mount->secure, parts->options, &why);
+	if (status == FS_EXIT_OK)
+		status = find_servers(mount, &why);
+	if (status == FS_EXIT_OK)
+		run(mount);
+	else
+		mount->status = report_failure(parts->report, status, why.text);
+	replica_stop(mount->replica);
+	secure_close(&mount->secure);
+	if (loop_release(&mount->loop) != 0)
+		log_debug("mount", "a handle was left open on the loop");
 	status = mount->status;
 	free(mount);
 	return status;

@@ -3,7 +3,6 @@
 
 #include "fs/core/options.h"
 #include "fs/events/notifier.h"
-#include "fs/replica.h"
 #include "fs/report.h"
 
 /*
@@ -15,11 +14,13 @@
  *
  * A failure before "ready" is reported with one sentence and ends it; nothing
  * stays mounted.
+ *
+ * With the option bg, "mounted" does not wait for the steps before it. They follow when a server
+ * answers.
  */
 struct mount_parts {
 	const struct fs_options *options;
 	struct notifier *notifier; /* started; stopped by the caller */
-	struct replica *replica;   /* pid 0 where SOURCE is an ensemble */
 	struct report *report;
 };
 

@@ -120,6 +120,13 @@ bool mountpoint_is_inside_zkfs(const char *path)
 	       strcmp(type, MOUNTPOINT_TYPE) == 0;
 }
 
+bool mountpoint_holds(const char *dir, const char *path)
+{
+	char resolved[PATH_MAX];
+
+	return realpath(path, resolved) && is_within(resolved, dir);
+}
+
 /* A user can unmount only through the setuid helper. */
 static int unmount_by_helper(const char *dir)
 {

@@ -1,51 +1,256 @@
 #include "fs/replica.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
-#include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#include "config.h"
-#include "src/base/buf.h"
+#include "fs/child.h"
+#include "fs/mountpoint.h"
+#include "src/base/log.h"
 #include "src/base/mem.h"
-#include "src/zk/opcode.h"
 
 enum {
-	MESSAGE_SIZE_MAX = 64 << 10,
-	SERVERS_SIZE_MAX = 64 << 10,
+	EARLY_LINES_SIZE_MAX = 256 << 10,
 	/* A replica may need long to recover its log, or wait for that of an earlier mount to end.
 	 */
-	START_TIMEOUT_MS = 120000,
-	/* How often the end of a replica is looked for. */
-	END_LOOK_MS = 10,
+	START_SILENCE_MAX_MS = 120000,
 };
 
-struct start {
-	int control[2];
-	int port[2];
-	int messages[2];
+/*
+ *	FIRST_START ---> SERVING ---> PAUSED <---> RESTARTING ---> SERVING
+ *
+ * Each of them can lead to STOPPING.
+ */
+enum state { FIRST_START, SERVING, PAUSED, RESTARTING, STOPPING };
+
+struct replica {
+	struct loop *loop;
+	const struct fs_options *options;
+	enum state state;
+	struct child *child; /* NULL: none runs */
+	struct child_setup setup;
+	uv_timer_t timer; /* ends the first start, or a pause */
+	msec_t pause_ms;  /* the last one; 0: none yet */
+	msec_t serving_since_ms;
+	unsigned restart_count;
+	struct buf early_lines; /* of the first start, each with a NUL: no log is open yet */
+	char *complaint;        /* the child's last line, if that was an error; or NULL */
+	char *last_exit;        /* how the last child ended; NULL: none has */
+	char *warning;
+	char *servers;
+	char *log_file;
+	char *pid_file;
+	void (*on_restarted)(void *data);
+	void *data;
 };
 
-static void close_pair(int fds[2])
+static void set_text(char **field, const char *text)
 {
-	for (int i = 0; i < 2; i++)
-		if (fds[i] >= 0)
-			close(fds[i]);
+	free(*field);
+	*field = text ? mem_strdup(text) : NULL;
 }
 
-static int open_pipes(struct start *start)
+/* The rest of text, or NULL if it has another beginning. */
+static const char *after_prefix(const char *text, const char *prefix)
 {
-	*start = (struct start){{-1, -1}, {-1, -1}, {-1, -1}};
-	if (pipe2(start->control, O_CLOEXEC) < 0 || pipe2(start->port, O_CLOEXEC) < 0 ||
-	    pipe2(start->messages, O_CLOEXEC) < 0)
-		return -errno;
-	return 0;
+	return strncmp(text, prefix, strlen(prefix)) == 0 ? text + strlen(prefix) : NULL;
+}
+
+/* ---- its log ---- */
+
+struct line {
+	enum log_level level;
+	char area[32];
+	const char *sentence;
+};
+
+/* A log line is "DATE TIME LEVEL AREA: SENTENCE". Anything else is a complaint, such as a crash. */
+static struct line parse_line(const char *text)
+{
+	static const char *const levels[] = {"ERROR", "WARN", "INFO", "DEBUG"};
+	const char *complaint = after_prefix(text, "zkfsd: ");
+	struct line line = {0};
+	char level[8];
+	int size = 0;
+
+	if (sscanf(text, "%*[0-9-] %*[0-9:,] %7s %31[^: ]:%n", level, line.area, &size) == 2 &&
+	    size > 0 && text[size] == ' ') {
+		line.sentence = text + size + 1;
+		for (line.level = LOG_LEVEL_ERROR; line.level <= LOG_LEVEL_DEBUG; line.level++)
+			if (strcmp(level, levels[line.level]) == 0)
+				return line;
+	}
+	return (struct line){LOG_LEVEL_ERROR, "replica", complaint ? complaint : text};
+}
+
+static void log_line(const char *text)
+{
+	struct line line = parse_line(text);
+
+	log_say(line.level, line.area, "%s", line.sentence);
+}
+
+static void log_early_lines(struct replica *replica)
+{
+	const char *lines = (const char *)replica->early_lines.data;
+
+	for (size_t at = 0; at < replica->early_lines.size; at += strlen(lines + at) + 1)
+		log_line(lines + at);
+}
+
+static void on_message(void *data, const char *text)
+{
+	struct replica *replica = data;
+	struct line line = parse_line(text);
+
+	if (line.level == LOG_LEVEL_WARN && strcmp(line.area, "zab") == 0)
+		set_text(&replica->warning, line.sentence);
+	if (strcmp(line.area, "audit") != 0)
+		set_text(&replica->complaint, line.level == LOG_LEVEL_ERROR ? line.sentence : NULL);
+	if (replica->servers) {
+		log_line(text);
+		return;
+	}
+	buf_append(&replica->early_lines, text, strlen(text) + 1);
+	(void)uv_timer_again(&replica->timer); /* it was started */
+}
+
+/* ---- restarts ---- */
+
+static void on_report(void *data, const char *text)
+{
+	struct replica *replica = data;
+	const char *log_file = after_prefix(text, "log-file ");
+	const char *pid_file = after_prefix(text, "pid-file ");
+	bool is_restart = replica->state == RESTARTING;
+
+	if (log_file && replica->state == FIRST_START)
+		set_text(&replica->log_file, log_file);
+	if (pid_file && replica->state == FIRST_START)
+		set_text(&replica->pid_file, pid_file);
+	if (log_file || pid_file || replica->state == STOPPING)
+		return;
+	set_text(&replica->servers, text);
+	(void)uv_timer_stop(&replica->timer); /* always 0 */
+	replica->state = SERVING;
+	replica->serving_since_ms = loop_now_ms(replica->loop);
+	if (!is_restart)
+		return;
+	log_info("replica", "it was restarted as process %d", child_pid(replica->child));
+	if (replica->on_restarted)
+		replica->on_restarted(replica->data);
+}
+
+static void on_pause_over(uv_timer_t *timer);
+
+static void begin_pause(struct replica *replica)
+{
+	bool was_steady =
+		replica->state == SERVING &&
+		loop_now_ms(replica->loop) - replica->serving_since_ms >= REPLICA_STEADY_MS;
+
+	replica->pause_ms =
+		was_steady || !replica->pause_ms ? REPLICA_PAUSE_MIN_MS : 2 * replica->pause_ms;
+	if (replica->pause_ms > REPLICA_PAUSE_MAX_MS)
+		replica->pause_ms = REPLICA_PAUSE_MAX_MS;
+	replica->state = PAUSED;
+	log_error("replica", "it %s; restarting it in %lld ms", replica->last_exit,
+		  (long long)replica->pause_ms);
+	(void)uv_timer_start(&replica->timer, on_pause_over, (uint64_t)replica->pause_ms, 0);
+}
+
+static void on_child_exit(void *data, const char *how)
+{
+	struct replica *replica = data;
+
+	replica->child = NULL;
+	replica_forget_warning(replica);
+	free(replica->last_exit);
+	replica->last_exit = replica->complaint ? mem_printf("%s: %s", how, replica->complaint)
+						: mem_strdup(how);
+	if (replica->state == SERVING || replica->state == RESTARTING)
+		begin_pause(replica);
+}
+
+static int start_child(struct replica *replica, struct error *ret_error)
+{
+	static const struct child_callbacks callbacks = {
+		.on_message = on_message,
+		.on_report = on_report,
+		.on_exit = on_child_exit,
+	};
+
+	set_text(&replica->complaint, NULL);
+	return child_start(replica->loop, &replica->setup, &callbacks, replica, &replica->child,
+			   ret_error);
+}
+
+static void on_pause_over(uv_timer_t *timer)
+{
+	struct replica *replica = timer->data;
+	struct error why;
+
+	replica->state = RESTARTING;
+	replica->restart_count++;
+	if (start_child(replica, &why) == 0)
+		return;
+	set_text(&replica->complaint, why.text);
+	on_child_exit(replica, "did not start");
+}
+
+/* ---- the first start, and the end ---- */
+
+static void on_start_silent(uv_timer_t *timer)
+{
+	struct replica *replica = timer->data;
+
+	replica->state = STOPPING;
+	child_stop(replica->child);
+}
+
+static int wait_until_it_serves(struct replica *replica, struct error *ret_error)
+{
+	(void)uv_timer_start(&replica->timer, on_start_silent, START_SILENCE_MAX_MS,
+			     START_SILENCE_MAX_MS);
+	while (replica->child && !replica->servers)
+		loop_turn(replica->loop, true);
+	if (replica->servers)
+		return FS_EXIT_OK;
+	if (replica->complaint)
+		return error_set(ret_error, FS_EXIT_CONFIG, "%s", replica->complaint);
+	return error_set(ret_error, FS_EXIT_CONFIG,
+			 "the replica of %s did not start: it %s; run 'zkfsd -f' on it to see why",
+			 replica->options->source, replica->last_exit);
+}
+
+/* With the pid of zkfs, `zkServer.sh stop` ends the whole node, which would restart a replica. */
+static void write_pid_file(struct replica *replica)
+{
+	FILE *file = fopen(replica->pid_file, "we");
+
+	if (file) {
+		(void)fprintf(file, "%ld\n", (long)getpid()); /* fclose reports errors */
+		if (fclose(file) == 0)
+			return;
+	}
+	log_warn("replica", "can't write %s: %s", replica->pid_file, strerror(errno));
+	set_text(&replica->pid_file, NULL);
+}
+
+static int open_files(struct replica *replica, struct report *report, struct error *ret_error)
+{
+	if (replica->log_file && mountpoint_holds(replica->options->dir, replica->log_file))
+		return error_set(ret_error, FS_EXIT_CONFIG,
+				 "the log file %s would be inside the mount; change ZOO_LOG_DIR",
+				 replica->log_file);
+	report_open_log(report, replica->log_file);
+	log_early_lines(replica);
+	if (replica->pid_file)
+		write_pid_file(replica);
+	return FS_EXIT_OK;
 }
 
 /*
@@ -69,213 +274,107 @@ static char *find_beside(const char *name)
 			  name);
 }
 
-static void keep_over_exec(int fd)
+static int start_first(struct replica *replica, struct error *ret_error)
 {
-	(void)fcntl(fd, F_SETFD, 0);
+	int error = child_port_reserve(&replica->setup.port);
+
+	if (error)
+		return error_set(ret_error, FS_EXIT_MOUNT,
+				 "can't get a port on 127.0.0.1 for the replica: %s",
+				 strerror(-error));
+	child_prepare(replica->options);
+	if (start_child(replica, ret_error) < 0)
+		return FS_EXIT_CONFIG;
+	return wait_until_it_serves(replica, ret_error);
 }
 
-/*
- * Give the server the limit of the mount, unless its own configuration has one.
- * SERVER_JVMFLAGS is for servers with a zoo.cfg, not for an embedded replica.
- */
-static void pass_maxbuffer(const struct fs_options *options)
+int replica_start(struct loop *loop, const struct fs_options *options, struct report *report,
+		  struct replica **ret_replica, struct error *ret_error)
 {
-	const char *flags = getenv("SERVER_JVMFLAGS");
-	char *all;
+	struct replica *replica = mem_alloc(sizeof(*replica));
+	int status;
 
-	if (options->source_kind == FS_SOURCE_EMBEDDED) {
-		(void)unsetenv("SERVER_JVMFLAGS"); /* fails for a bad name only */
-		flags = NULL;
-	}
-	if (options->jute_maxbuffer == ZK_JUTE_MAXBUFFER_DEFAULT)
-		return;
-	all = mem_printf("-Djute.maxbuffer=%zu %s", options->jute_maxbuffer, flags ? flags : "");
-	(void)setenv("SERVER_JVMFLAGS", all, 1); /* fails without memory */
-	free(all);
-}
-
-/*
- * Run zkfsd with the options that are set in the files beside its zoo.cfg. Those
- * are shell scripts: zkEnv.sh reads them, as for zkServer.sh.
- */
-static void exec_with_options(const char *program, const char *control, const char *port,
-			      const char *source)
-{
-	static const char script[] = "zoo_bin=${0%/*} zoo_name=$1; shift; . \"$0\"; exec \"$@\"";
-	char *environment = find_beside("zkEnv.sh");
-	/* The shell looks for a name without a directory in PATH. */
-	char *name = mem_printf(strchr(source, '/') ? "%s" : "./%s", source);
-
-	if (access(environment, R_OK) == 0)
-		execl("/bin/bash", "bash", "-c", script, environment, name, program, "-f",
-		      "--control-fd", control, "--port-fd", port, source, (char *)NULL);
-	free(name);
-	free(environment);
-}
-
-static _Noreturn void exec_replica(const struct start *start, const struct fs_options *options,
-				   const char *program)
-{
-	char control[16], port[16];
-
-	snprintf(control, sizeof(control), "%d", start->control[0]);
-	snprintf(port, sizeof(port), "%d", start->port[1]);
-	keep_over_exec(start->control[0]);
-	keep_over_exec(start->port[1]);
-	(void)dup2(start->messages[1], STDERR_FILENO);
-	/* A pipe that zkfs was started with must not stay open while the replica runs. */
-	(void)dup2(STDERR_FILENO, STDOUT_FILENO);
-	/* Ctrl-C in the terminal is for zkfs, which then stops the replica. */
-	setpgid(0, 0);
-	pass_maxbuffer(options);
-	if (options->source_kind == FS_SOURCE_EMBEDDED) {
-		execl(program, "zkfsd", "-f", "--embedded", options->source, "--control-fd",
-		      control, "--port-fd", port, (char *)NULL);
-	} else {
-		exec_with_options(program, control, port, options->source);
-		execl(program, "zkfsd", "-f", "--control-fd", control, "--port-fd", port,
-		      options->source, (char *)NULL);
-	}
-	fprintf(stderr, "zkfsd: can't run %s: %s; install it beside zkfs\n", program,
-		strerror(errno));
-	_exit(127);
-}
-
-/* Read once; false at the end of the pipe. */
-static bool read_some(int fd, struct buf *buf)
-{
-	char chunk[4096];
-	ssize_t size = read(fd, chunk, sizeof(chunk));
-
-	if (size > 0)
-		buf_append(buf, chunk, (size_t)size);
-	return size > 0 || (size < 0 && (errno == EINTR || errno == EAGAIN));
-}
-
-/*
- * Wait until the replica has told its address by a line on the port pipe; false
- * if it ends before. Its messages are kept for explain_failure.
- */
-static bool wait_until_it_serves(const struct start *start, struct buf *servers,
-				 struct buf *messages)
-{
-	struct pollfd fds[2] = {
-		{.fd = start->port[0], .events = POLLIN},
-		{.fd = start->messages[0], .events = POLLIN},
-	};
-
-	for (;;) {
-		int ready = poll(fds, 2, START_TIMEOUT_MS);
-
-		if (ready == 0 || (ready < 0 && errno != EINTR))
-			return false;
-		if (fds[1].revents && !read_some(fds[1].fd, messages))
-			fds[1].fd = -1;
-		if (fds[0].revents && !read_some(fds[0].fd, servers))
-			return false;
-		if (servers->size > 0 && servers->data[servers->size - 1] == '\n')
-			return true;
-	}
-}
-
-/* The last line of the replica's messages, without "zkfsd: ". */
-static char *last_sentence(const struct buf *messages)
-{
-	char *text = mem_dup(messages->size ? (const char *)messages->data : "", messages->size);
-	char *end = text + strlen(text);
-	char *line;
-	char *sentence;
-
-	while (end > text && end[-1] == '\n')
-		*--end = '\0';
-	line = strrchr(text, '\n');
-	line = line ? line + 1 : text;
-	sentence = mem_strdup(strncmp(line, "zkfsd: ", 7) == 0 ? line + 7 : line);
-	free(text);
-	return sentence;
-}
-
-static int explain_failure(struct replica *replica, const struct fs_options *options,
-			   struct buf *messages, struct error *ret_error)
-{
-	char *sentence;
-
-	close(replica->control_fd);
-	replica->control_fd = -1;
-	while (read_some(replica->messages_fd, messages))
-		;
-	sentence = last_sentence(messages);
-	replica_stop(replica);
-	if (*sentence)
-		error_set(ret_error, FS_EXIT_CONFIG, "%s", sentence);
+	*replica = (struct replica){.loop = loop, .options = options};
+	replica->setup = (struct child_setup){.options = options,
+					      .program = find_beside("zkfsd"),
+					      .environment = find_beside("zkEnv.sh"),
+					      .port.fd = -1};
+	buf_init(&replica->early_lines, EARLY_LINES_SIZE_MAX);
+	(void)uv_timer_init(&loop->uv, &replica->timer); /* never fails */
+	replica->timer.data = replica;
+	status = start_first(replica, ret_error);
+	if (status == FS_EXIT_OK)
+		status = open_files(replica, report, ret_error);
+	buf_release(&replica->early_lines);
+	if (status == FS_EXIT_OK)
+		*ret_replica = replica;
 	else
-		error_set(ret_error, FS_EXIT_CONFIG,
-			  "the replica of %s did not start; run 'zkfsd -f' on it to see why",
-			  options->source);
-	free(sentence);
-	return FS_EXIT_CONFIG;
-}
-
-int replica_start(struct replica *replica, const struct fs_options *options,
-		  struct error *ret_error)
-{
-	struct start start;
-	struct buf servers, messages;
-	char *program = find_beside("zkfsd");
-	int status = FS_EXIT_OK;
-
-	*replica = (struct replica){.control_fd = -1, .messages_fd = -1};
-	buf_init(&servers, SERVERS_SIZE_MAX);
-	buf_init(&messages, MESSAGE_SIZE_MAX);
-	if (open_pipes(&start) < 0 || (replica->pid = fork()) < 0) {
-		replica->pid = 0;
-		close_pair(start.control);
-		close_pair(start.port);
-		close_pair(start.messages);
-		status = error_set(ret_error, FS_EXIT_MOUNT, "can't start the replica of %s: %s",
-				   options->source, strerror(errno));
-		goto out;
-	}
-	if (replica->pid == 0)
-		exec_replica(&start, options, program);
-	close(start.control[0]);
-	close(start.port[1]);
-	close(start.messages[1]);
-	replica->control_fd = start.control[1];
-	replica->messages_fd = start.messages[0];
-	if (wait_until_it_serves(&start, &servers, &messages))
-		replica->servers = mem_dup(servers.data, servers.size - 1);
-	else
-		status = explain_failure(replica, options, &messages, ret_error);
-	close(start.port[0]);
-out:
-	buf_release(&servers);
-	buf_release(&messages);
-	free(program);
+		replica_stop(replica);
 	return status;
 }
 
-/* A replica that waits for room in a full pipe never ends, so what it still says is read. */
-static void wait_for_end(const struct replica *replica)
+void replica_observe(struct replica *replica, void (*on_restarted)(void *data), void *data)
 {
-	struct pollfd messages = {.fd = replica->messages_fd, .events = POLLIN};
-	char chunk[4096];
-	pid_t ended;
-
-	while ((ended = waitpid(replica->pid, NULL, WNOHANG)) == 0 || (ended < 0 && errno == EINTR))
-		if (poll(&messages, 1, END_LOOK_MS) > 0 &&
-		    read(messages.fd, chunk, sizeof(chunk)) <= 0)
-			messages.fd = -1; /* it is closed: from now on poll only waits */
+	replica->on_restarted = on_restarted;
+	replica->data = data;
 }
 
 void replica_stop(struct replica *replica)
 {
-	if (replica->control_fd >= 0)
-		close(replica->control_fd);
-	if (replica->pid > 0)
-		wait_for_end(replica);
-	if (replica->messages_fd >= 0)
-		close(replica->messages_fd);
+	if (!replica)
+		return;
+	replica->state = STOPPING;
+	(void)uv_timer_stop(&replica->timer); /* always 0 */
+	/* The next replica of this data may start, and write the file, as soon as this one ends. */
+	if (replica->pid_file)
+		(void)unlink(replica->pid_file); /* zkServer.sh may have removed it */
+	if (replica->child)
+		child_stop(replica->child);
+	while (replica->child)
+		loop_turn(replica->loop, true);
+	child_port_release(&replica->setup.port);
+	free(replica->setup.program);
+	free(replica->setup.environment);
+	free(replica->complaint);
+	free(replica->last_exit);
+	free(replica->warning);
 	free(replica->servers);
-	*replica = (struct replica){.control_fd = -1, .messages_fd = -1};
+	free(replica->log_file);
+	free(replica->pid_file);
+	uv_close((uv_handle_t *)&replica->timer, loop_free_data);
+}
+
+/* ---- queries ---- */
+
+const char *replica_servers(const struct replica *replica)
+{
+	return replica->servers;
+}
+
+uint16_t replica_mount_port(const struct replica *replica)
+{
+	return replica->setup.port.number;
+}
+
+const char *replica_warning(const struct replica *replica)
+{
+	return replica->warning;
+}
+
+void replica_forget_warning(struct replica *replica)
+{
+	set_text(&replica->warning, NULL);
+}
+
+void replica_print_status(const struct replica *replica, struct buf *buf)
+{
+	if (replica->state == SERVING)
+		buf_append_text(buf, "replica running\n");
+	else
+		buf_printf(buf, "replica %s\n", replica->child ? "starting" : "down");
+	if (replica->child)
+		buf_printf(buf, "replica_pid %d\n", child_pid(replica->child));
+	buf_printf(buf, "replica_restarts %u\n", replica->restart_count);
+	if (replica->last_exit)
+		buf_printf(buf, "replica_last_exit %s\n", replica->last_exit);
 }

@@ -84,6 +84,27 @@ static void send_report(struct report *report, int status, const char *sentence)
 	report->fd = -1;
 }
 
+void report_open_log(struct report *report, const char *file)
+{
+	int error;
+
+	if (!report->background || report->has_log)
+		return;
+	report->has_log = true;
+	log_use_syslog("zkfs");
+	error = file ? log_use_file_too(file, false) : 0;
+	if (error)
+		log_warn("mount", "can't write the log file %s: %s", file, strerror(-error));
+}
+
+void report_warning(struct report *report, const char *sentence)
+{
+	report_open_log(report, NULL);
+	log_warn("mount", "%s", sentence);
+	if (report->fd >= 0)
+		fprintf(stderr, "zkfs: warning: %s\n", sentence);
+}
+
 void report_ready(struct report *report)
 {
 	int null;
@@ -95,17 +116,17 @@ void report_ready(struct report *report)
 		(void)dup2(null, fd);
 	if (null > 2)
 		close(null);
-	log_use_syslog("zkfs");
+	report_open_log(report, NULL);
 	send_report(report, FS_EXIT_OK, "");
 }
 
 int report_failure(struct report *report, int status, const char *sentence)
 {
+	if (report->has_log)
+		log_error("mount", "%s", sentence);
 	if (report->fd >= 0)
 		send_report(report, status, sentence);
-	else if (report->background)
-		log_error("mount", "%s", sentence);
-	else
+	else if (!report->background)
 		fprintf(stderr, "zkfs: %s\n", sentence);
 	return status;
 }

@@ -15,10 +15,18 @@
 struct report {
 	int fd; /* -1: foreground, or reported already */
 	bool background;
+	bool has_log; /* report_open_log has run */
 };
 
 /* Fork if background is true; only the child returns. */
 void report_init(struct report *report, bool background);
+
+/* In the background, send the log to syslog from now on, and to file unless that is NULL. */
+void report_open_log(struct report *report, const char *file);
+
+/* Log a warning, and show it on the terminal of the user who mounts. Call it before report_ready.
+ */
+void report_warning(struct report *report, const char *sentence);
 
 /* The mount is ready: the parent exits with 0, messages go to syslog, the terminal is closed. */
 void report_ready(struct report *report);

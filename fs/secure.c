@@ -1,6 +1,7 @@
 #include "fs/secure.h"
 
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "src/base/log.h"
 
@@ -52,6 +53,18 @@ int secure_open(struct secure *secure, const struct fs_options *options, struct 
 			    ret_error) < 0)
 		return FS_EXIT_CONFIG;
 	return FS_EXIT_OK;
+}
+
+const char *secure_exposure(const struct fs_options *options)
+{
+	bool has_credentials = options->auth_count > 0 || options->sasl || options->cert;
+	bool is_restricted = options->default_permissions &&
+			     (!(options->dir_mode & S_IXOTH) || !(options->file_mode & S_IROTH));
+
+	if (!has_credentials || !options->allow_other || is_restricted)
+		return NULL;
+	return "all local users can read what the credentials of this mount can read; to restrict "
+	       "that, mount with default_permissions and dmode=0700 or fmode=0600";
 }
 
 void secure_close(struct secure *secure)

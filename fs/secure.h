@@ -13,8 +13,7 @@
 struct secure {
 	/* Both NULL without the option. */
 	struct tls_context *session;
-	/* For a word to the server that the session is with, by its address: its name was checked.
-	 */
+	/* It checks no host name: for a word to the session's server, and for the own replica. */
 	struct tls_context *word;
 	struct login *sasl; /* NULL without the option */
 };
@@ -22,5 +21,8 @@ struct secure {
 /* FS_EXIT_OK, or an exit status with a sentence. options must outlive it. */
 int secure_open(struct secure *secure, const struct fs_options *options, struct error *ret_error);
 void secure_close(struct secure *secure);
+
+/* A warning if other local users can read what only the mount's credentials may; else NULL. */
+const char *secure_exposure(const struct fs_options *options);
 
 #endif

@@ -79,6 +79,12 @@ value_of () {
 		sed -n '$s/[[:blank:]]*$//; $s/\\\(.\)/\1/g; $p'
 }
 
+# What Apache's script does: a log beside the configuration's folder. Elsewhere the server chooses.
+find_log_dir () {
+	test -z "$zoo_prefix" || ZOO_LOG_DIR=${ZOO_LOG_DIR:-$zoo_prefix/logs}
+	export ZOO_LOG_DIR ZOO_LOG_FILE
+}
+
 zoo_find_folder "${zoo_name:-${ZOOCFG:-zoo.cfg}}"
 zoo_debian=
 case $zoo_conf in

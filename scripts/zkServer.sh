@@ -48,12 +48,6 @@ find_pid_file () {
 	pid_file=${data:-.}/zookeeper_server.pid
 }
 
-# What Apache's script does: a log beside the configuration's folder. Elsewhere the server chooses.
-find_log_dir () {
-	test -z "$zoo_prefix" || ZOO_LOG_DIR=${ZOO_LOG_DIR:-$zoo_prefix/logs}
-	export ZOO_LOG_DIR ZOO_LOG_FILE
-}
-
 # The pid in the file, if it is a process's.
 running_pid () {
 	test -s "$pid_file" && pid=$(cat "$pid_file") && kill -0 "$pid" 2>/dev/null

@@ -101,6 +101,8 @@ SH_TESTS = $(LONG_SH_TESTS) $(SLOW_SH_TESTS) \
 	%D%/t3250-locks.sh \
 	%D%/t3310-killed-mount.sh \
 	%D%/t3400-embedded.sh \
+	%D%/t3410-local-users.sh \
+	%D%/t3420-boot.sh \
 	%D%/t3500-tls.sh \
 	%D%/t3600-model.sh \
 	%D%/t3610-exactly-once.sh \

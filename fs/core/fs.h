@@ -11,6 +11,7 @@
 #include "fs/core/options.h"
 #include "fs/core/retry.h"
 #include "fs/core/znode.h"
+#include "src/base/buf.h"
 #include "src/base/bytes.h"
 #include "src/zk/zxid.h"
 
@@ -79,7 +80,8 @@
  *	main.c       the order in which the parts of a mount begin and end
  *	options      the command line
  *	report       going to the background, and telling the caller what became of it
- *	replica      a zkfsd of our own, as a child process
+ *	replica      a zkfsd of our own: its restarts and its log
+ *	child        one run of it, as a child process
  *	messages     what that child says on stderr
  *	secure       TLS and SASL towards the servers
  *	mount        the life of a mount, from the session to the umount
@@ -162,6 +164,8 @@ struct fs {
 	/* What requests need of fs/events/inject.h: inject_pump and inject_is_behind. */
 	void (*on_unlocked)(struct fs *fs);
 	bool (*is_behind)(const struct fs *fs, const struct node *dir);
+	/* It appends the lines of .zkfs/status that only fs/mount.c knows; or NULL. */
+	void (*print_status)(const struct fs *fs, struct buf *buf);
 	const char *root_path;        /* the chroot; "/" where there is none */
 	struct list requests;         /* struct request, unanswered, oldest first */
 	struct retries retries;       /* of system calls that were ESTALE */

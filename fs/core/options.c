@@ -39,6 +39,7 @@ static const char usage[] =
 	"              jute.maxbuffer=BYTES watch=auto|tree|nodes noinotify\n"
 	"              soft|hard onexpire=recover|fail auth=SCHEME:CREDENTIALS authfile=FILE\n"
 	"              tls ca=FILE cert=FILE key=FILE sasl jaas=FILE principal=NAME\n"
+	"              bg public\n"
 	"  --help, --version\n"
 	"\n"
 	"Unmount with 'umount DIR' or 'fusermount3 -u DIR'. See zkfs(8).\n";
@@ -307,6 +308,9 @@ static const struct flag_option {
 	{"noinotify", offsetof(struct fs_options, inotify), false},
 	{"hard", offsetof(struct fs_options, hard), true},
 	{"soft", offsetof(struct fs_options, hard), false},
+	{"bg", offsetof(struct fs_options, retries_in_background), true},
+	{"fg", offsetof(struct fs_options, retries_in_background), false},
+	{"public", offsetof(struct fs_options, is_public), true},
 	{"tls", offsetof(struct fs_options, tls), true},
 	{"sasl", offsetof(struct fs_options, sasl), true},
 };
@@ -508,7 +512,6 @@ static int resolve_dir(struct fs_options *options, const char *dir, struct error
 	return FS_EXIT_OK;
 }
 
-/* A mount of its own server would speak TLS to 127.0.0.1, which no certificate is for. */
 static int check_tls(const struct fs_options *options, struct error *ret_error)
 {
 	if (!options->tls && (options->ca || options->cert || options->key))
@@ -516,10 +519,10 @@ static int check_tls(const struct fs_options *options, struct error *ret_error)
 				 "options 'ca', 'cert' and 'key' need option 'tls'");
 	if (options->key && !options->cert)
 		return error_set(ret_error, FS_EXIT_USAGE, "option 'key' needs option 'cert'");
-	if (options->tls && options->source_kind != FS_SOURCE_ENSEMBLE)
+	if (options->tls && options->source_kind == FS_SOURCE_EMBEDDED)
 		return error_set(ret_error, FS_EXIT_USAGE,
-				 "option 'tls' is for servers that run already: write SOURCE "
-				 "as host:port");
+				 "an embedded replica has no TLS: leave option 'tls' out, or write "
+				 "SOURCE as host:port or a zoo.cfg");
 	return FS_EXIT_OK;
 }
 

@@ -54,9 +54,11 @@ struct fs_options {
 	bool sasl;
 	char *jaas;
 	char *principal;
-	bool hard;            /* wait for a server for as long as it takes */
-	bool fails_on_expire; /* nothing works any more once the session has expired */
-	char **auths;         /* "scheme:credentials", NULL at the end */
+	bool retries_in_background; /* bg: mount before a server answers */
+	bool is_public;             /* an embedded replica accepts all local users */
+	bool hard;                  /* wait for a server for as long as it takes */
+	bool fails_on_expire;       /* nothing works any more once the session has expired */
+	char **auths;               /* "scheme:credentials", NULL at the end */
 	size_t auth_count;
 	char *fsname; /* what mount(8) and df show as the source */
 };

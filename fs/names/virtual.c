@@ -135,6 +135,8 @@ static void print_status(const struct fs *fs, struct buf *buf)
 	if (older->count > 0)
 		buf_printf(buf, "older_data 0x%" PRIx64 " after 0x%" PRIx64 "\n",
 			   (uint64_t)older->found_zxid, (uint64_t)older->seen_zxid);
+	if (fs->print_status)
+		fs->print_status(fs, buf);
 	buf_printf(buf, "pending %zu\n", zk_client_pending(session));
 	buf_printf(buf, "watch %s\n", watch_text(fs));
 	buf_printf(buf, "inotify %s%s\n", off_reason ? "off: " : "on",

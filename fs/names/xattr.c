@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "fs/core/reply.h"
 #include "fs/events/change.h"
@@ -205,7 +206,11 @@ static void on_acl(struct request *request, const struct zk_reply *reply, void *
 		return;
 	}
 	buf_init(&buf, XATTR_VALUE_SIZE_MAX);
-	zk_acls_format(&buf, &response.acls);
+	/* A hash lets its reader guess the password offline. */
+	if (request->caller.user == 0 || request->caller.user == geteuid())
+		zk_acls_format(&buf, &response.acls);
+	else
+		zk_acls_format_masked(&buf, &response.acls);
 	op_value(op, &buf);
 	buf_release(&buf);
 }

@@ -202,6 +202,14 @@ struct config {
 		bool has_process_metrics;
 	} http;
 
+	/* These come from the command line, not from zoo.cfg. */
+	struct config_mount {
+		int fd;           /* a bound socket on which the own mount is served; 0: none */
+		bool has_tls;     /* that mount speaks TLS */
+		bool is_embedded; /* the server exists for that mount alone */
+		bool is_public;   /* an embedded server accepts all local users */
+	} mount;
+
 	/* The ensemble. */
 	bool leader_serves;
 	int observer_master_port; /* 0: observers follow the leader */

@@ -61,6 +61,7 @@ struct client_socket {
 	msec_t opened_wall_ms;
 	bool paused;
 	bool clogged;
+	bool is_own;    /* it came by the port of the replica's own mount */
 	bool said_word; /* it came for a four-letter word */
 	struct client_sasl {
 		struct exchange *exchange; /* NULL: there is none now */

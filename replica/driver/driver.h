@@ -44,7 +44,8 @@ int driver_close(struct driver *driver);
 /*
  * "host:port" where clients of this machine reach it, an IPv6 address in brackets, and behind it,
  * with commas, where clients reach the other servers of its ensemble: the client part of a server's
- * line, or the own client port on its host. The caller frees it.
+ * line, or the own client port on its host. For a mount with TLS these are the secure ports, and
+ * the first address is that of --mount-fd, as it is without a plain port. The caller frees it.
  */
 char *driver_addresses(const struct driver *driver);
 

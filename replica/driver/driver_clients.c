@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include "replica/driver/driver_metrics.h"
 #include "replica/driver/driver_sasl.h"
@@ -12,6 +13,7 @@
 #include "replica/store/data_dir.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/io/address.h"
 #include "src/zk/client_servers.h"
 
 enum {
@@ -85,7 +87,7 @@ void driver_perform_client(struct driver *driver, const struct server_action *ac
 	} else if (action->type == SERVER_CLOSE) {
 		if (action->why)
 			log_refused(driver, client->conn, action->why);
-		else if (action->seen_zxid)
+		else if (action->seen_zxid && !client->is_own)
 			log_ahead(driver, client, action);
 		close_client(driver, client);
 	} else if (action->type == SERVER_SASL) {
@@ -253,18 +255,55 @@ static const struct conn_callbacks client_callbacks = {
 	.on_closed = on_closed,
 };
 
+/* The tree is no more open than the data directory, which these two users can read anyway. */
+static const char *refuse_user(const struct driver *driver, const struct conn *conn, bool is_own)
+{
+	const struct config_mount *mount = &driver->config->mount;
+	uid_t user;
+
+	if (mount->is_public || (!mount->is_embedded && !is_own))
+		return NULL;
+	if (conn_peer_user(conn, &user) < 0)
+		return "the user of this connection is unknown";
+	if (user == 0 || user == geteuid())
+		return NULL;
+	return mount->is_embedded ? "this replica accepts only its own user and root; mount with "
+				    "the option 'public' to accept all local users"
+				  : "this port is for the node's own mount; use the client port";
+}
+
+/* For ACLs of scheme ip, the own mount has the same address on its port as on the client port. */
+static void open_own_client(struct driver *driver, struct client_socket *client)
+{
+	char host[CONN_ADDRESS_SIZE] = "";
+
+	if (driver->ports->listener && !address_is_any(driver->ports->client_host))
+		listener_host(driver->ports->listener, host);
+	if (!*host || strncmp(host, "127.", 4) == 0)
+		(void)snprintf(host, sizeof(host), "%s", conn_peer_host(client->conn));
+	replica_client_opened(driver->replica, client->id, host);
+	replica_client_is_own(driver->replica, client->id);
+	client->is_own = true;
+	/* has_session can't see a hidden server. */
+	if (!driver->config->mount.is_public)
+		list_remove(&client->nascent);
+}
+
 static void on_accept(struct listener *listener, struct conn *conn, void *data)
 {
 	struct driver *driver = data;
-	struct client_socket *client;
+	bool is_own = listener == driver->ports->mount_listener;
+	const char *refusal = refuse_user(driver, conn, is_own);
+	struct client_socket *client = NULL;
 	struct error why;
 
 	driver_enter(driver);
-	client = clients_add(&driver->ports->clients, conn, loop_now_ms(driver->loop),
-			     driver_wall_ms(), &why);
+	if (!refusal)
+		client = clients_add(&driver->ports->clients, conn, loop_now_ms(driver->loop),
+				     driver_wall_ms(), &why);
 	if (!client) {
 		metrics_count(driver->metrics, METRIC_CONNECTIONS_REJECTED, 1);
-		log_refused(driver, conn, why.text);
+		log_refused(driver, conn, refusal ? refusal : why.text);
 		conn_close(conn);
 		return;
 	}
@@ -277,7 +316,10 @@ static void on_accept(struct listener *listener, struct conn *conn, void *data)
 	if (driver->config->client_keep_alive)
 		conn_set_keep_alive(conn);
 	conn_set_data(conn, client);
-	replica_client_opened(driver->replica, client->id, conn_peer_host(conn));
+	if (is_own)
+		open_own_client(driver, client);
+	else
+		replica_client_opened(driver->replica, client->id, conn_peer_host(conn));
 	if (conn_peer_subject(conn))
 		replica_client_certified(driver->replica, client->id, conn_peer_subject(conn));
 	driver_pump(driver);
@@ -324,26 +366,38 @@ static char *make_address(const char *host, int port)
 	return mem_printf(strchr(host, ':') ? "[%s]:%d" : "%s:%d", host, port);
 }
 
+/* Where a mount with or without TLS reaches another server. Nothing is added if it can't. */
 static void append_address(struct buf *text, const struct config *config,
 			   const struct quorum_server *server)
 {
 	const char *host = server->client_host;
+	int port = host ? server->client_port : config->client_port;
 
+	if (config->mount.has_tls && config->secure_client_port >= 0) {
+		host = NULL;
+		port = config->secure_client_port;
+	} else if (!config->mount.has_tls && config->client_port < 0) {
+		return;
+	}
 	if (is_any_address(host))
 		host = server->addresses[0].host;
-	buf_printf(text, strchr(host, ':') ? ",[%s]:%d" : ",%s:%d", host,
-		   server->client_host ? server->client_port : config->client_port);
+	if (port > 0)
+		buf_printf(text, strchr(host, ':') ? ",[%s]:%d" : ",%s:%d", host, port);
 }
 
 char *driver_addresses(const struct driver *driver)
 {
 	const struct driver_servers *servers = &driver->servers;
+	const struct driver_ports *ports = driver->ports;
 	size_t count = 1;
 	struct buf text;
 	char *addresses;
 
 	buf_init(&text, ADDRESSES_SIZE_MAX);
-	buf_append_text(&text, driver->ports->address);
+	if (ports->mount_listener && (driver->config->mount.has_tls || !ports->listener))
+		buf_printf(&text, "127.0.0.1:%d", listener_port(ports->mount_listener));
+	else
+		buf_append_text(&text, ports->address);
 	for (size_t i = 0; i < servers->count; i++)
 		if (&servers->servers[i] != driver->self && ++count <= ZK_SERVERS_MAX)
 			append_address(&text, driver->config, &servers->servers[i]);
@@ -352,18 +406,25 @@ char *driver_addresses(const struct driver *driver)
 	return addresses;
 }
 
+static struct conn_options client_options(const struct driver *driver, bool takes_tls,
+					  bool takes_plain)
+{
+	return (struct conn_options){
+		.frame_size_max = (size_t)driver->config->jute_maxbuffer_size,
+		.output_size_max = CLIENTS_OUTPUT_SIZE_MAX,
+		.callbacks = &client_callbacks,
+		.tls = takes_tls ? driver->tls.clients : NULL,
+		.takes_plain = takes_plain,
+	};
+}
+
 static int open_listener(struct driver *driver, const char *host, int port, bool is_secure,
 			 struct listener **ret_listener, struct error *ret_error)
 {
 	const struct config *config = driver->config;
 	int backlog = config->listen_backlog > 0 ? config->listen_backlog : SOMAXCONN;
-	struct conn_options options = {
-		.frame_size_max = (size_t)config->jute_maxbuffer_size,
-		.output_size_max = CLIENTS_OUTPUT_SIZE_MAX,
-		.callbacks = &client_callbacks,
-		.tls = is_secure || config->client_port_unification ? driver->tls.clients : NULL,
-		.takes_plain = !is_secure,
-	};
+	struct conn_options options =
+		client_options(driver, is_secure || config->client_port_unification, !is_secure);
 	int error = listener_open(driver->loop, host, (uint16_t)port, backlog, &options, on_accept,
 				  driver, ret_listener);
 
@@ -481,13 +542,40 @@ static int listen_for_tls(struct driver *driver, struct error *ret_error)
 	return tell_address(driver, host, driver->ports->secure_client_port, ret_error);
 }
 
+/* This is the only port of an embedded replica. */
+static int listen_for_mount(struct driver *driver, struct error *ret_error)
+{
+	const struct config *config = driver->config;
+	struct driver_ports *ports = driver->ports;
+	struct conn_options options = client_options(driver, config->mount.has_tls, true);
+	int error;
+
+	if (config->mount.has_tls && config->secure_client_port < 0 &&
+	    !config->client_port_unification)
+		return error_set(ret_error, -EINVAL,
+				 "%s: the mount option 'tls' needs secureClientPort or "
+				 "client.portUnification",
+				 config->file);
+	error = listener_adopt(driver->loop, config->mount.fd, SOMAXCONN, &options, on_accept,
+			       driver, &ports->mount_listener);
+	if (error < 0)
+		return error_set(ret_error, error, "can't listen on --mount-fd: %s",
+				 strerror(-error));
+	if (!config->mount.is_embedded)
+		return 0;
+	ports->client_port = listener_port(ports->mount_listener);
+	return tell_address(driver, NULL, ports->client_port, ret_error);
+}
+
 int driver_listen(struct driver *driver, struct error *ret_error)
 {
 	const struct config *config = driver->config;
 	int error = 0;
 
 	driver->ports->client_port = driver->ports->secure_client_port = -1;
-	if (config->client_port >= 0)
+	if (config->mount.fd)
+		error = listen_for_mount(driver, ret_error);
+	if (error == 0 && config->client_port >= 0 && driver->ports->client_port < 0)
 		error = listen_at(driver, config->client_port_address, config->client_port,
 				  ret_error);
 	if (error == 0 && config->secure_client_port >= 0)
@@ -499,6 +587,8 @@ void driver_unlisten(struct driver *driver)
 {
 	listener_close(driver->ports->listener);
 	listener_close(driver->ports->secure_listener);
+	listener_close(driver->ports->mount_listener);
+	driver->ports->mount_listener = NULL;
 	driver->ports->listener = NULL;
 	driver->ports->secure_listener = NULL;
 	driver->ports->move_due_ms = 0;

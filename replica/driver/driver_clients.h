@@ -7,6 +7,7 @@
 struct driver_ports {
 	struct listener *listener;        /* It is NULL while there is no plain port. */
 	struct listener *secure_listener; /* It listens on secureClientPort. */
+	struct listener *mount_listener;  /* It serves the own mount, if there is one. */
 	char *client_host;      /* The listener is bound to this host; NULL means all addresses. */
 	int client_port;        /* It is -1 if there is no plain port. */
 	int secure_client_port; /* It is -1 if there is no secure port. */

@@ -118,7 +118,7 @@ struct connection {
 	bool is_closing;      /* its closeSession was forwarded, or waits for its turn (local.c) */
 	uint64_t touch_round; /* of a learner: the last in which the session was touched */
 	bool is_full;       /* its watches or its output passed their maximum: it is to be closed */
-	bool is_own; /* see server_connection_is_own */
+	bool is_own;        /* see server_connection_is_own */
 	bool has_read_only; /* the connect request had the byte, so the response has it */
 	bool was_offered_recall; /* by a sync, so all earlier writes of its session are applied */
 	struct auth auth;

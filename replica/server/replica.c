@@ -463,7 +463,7 @@ void replica_reloaded(struct replica *replica, struct tree *tree)
 bool replica_is_serving(const struct replica *replica)
 {
 	return visible_server(replica) && !(replica->config.keeps_leader_free && replica->zab &&
-				    replica->state == ZAB_LEADING);
+					    replica->state == ZAB_LEADING);
 }
 
 struct server *replica_server(struct replica *replica)

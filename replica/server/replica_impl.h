@@ -57,7 +57,7 @@ struct replica {
 	struct replay replay;       /* of the tree, while nothing is served */
 	struct recall_log recall;   /* of all that the tree has had applied */
 	struct server *server;      /* NULL: nothing is served */
-	bool is_server_hidden; /* it is read-only, and serves the own mount alone */
+	bool is_server_hidden;      /* it is read-only, and serves the own mount alone */
 	uint64_t digest_mismatches; /* of the servers and trees before */
 	bool is_started;
 	msec_t started_ms;

@@ -150,6 +150,17 @@ static bool can_log_to(char *name)
 	return true;
 }
 
+char *background_log_file(void)
+{
+	char *name = log_file_name();
+
+	if (name && !can_log_to(name)) {
+		free(name);
+		return NULL;
+	}
+	return name;
+}
+
 static void open_log(const char *file)
 {
 	const char *directory = getenv("ZOO_LOG_DIR");
@@ -166,14 +177,9 @@ static void open_log(const char *file)
 
 void background_enter(void)
 {
-	char *log_file = log_file_name();
+	char *log_file = background_log_file();
 	int fds[2];
 	pid_t pid;
-
-	if (log_file && !can_log_to(log_file)) {
-		free(log_file);
-		log_file = NULL;
-	}
 
 	if (pipe2(fds, O_CLOEXEC) < 0 || (pid = fork()) < 0) {
 		fprintf(stderr, "zkfsd: can't fork: %s\n", strerror(errno));

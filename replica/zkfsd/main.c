@@ -51,12 +51,14 @@ struct options {
 	bool logs_json;
 	int control_fd; /* -1: none */
 	int port_fd;
+	struct config_mount mount;
+	bool mount_keeps_log;
 	char *pid_file; /* absolute; NULL: none */
 };
 
 static const char usage[] =
 	"usage: zkfsd [-f] [--pid-file FILE] [--log-format text|json] zoo.cfg\n"
-	"       zkfsd --embedded DIR [--control-fd N] [--port-fd N]\n"
+	"       zkfsd --embedded DIR [--public] [--control-fd N] [--port-fd N]\n"
 	"       zkfsd --status | --check | --verify zoo.cfg\n"
 	"       zkfsd --backup DIR | --import DIR | --export DIR zoo.cfg\n"
 	"       zkfsd --restore SOURCE | --recover [--epoch N] zoo.cfg\n"
@@ -67,10 +69,12 @@ static const char usage[] =
 	"  -f, --foreground   stay in the foreground, log to stderr\n"
 	"  --embedded DIR     a standalone server with its data in DIR, on 127.0.0.1\n"
 	"                     at a free port; stays in the foreground\n"
+	"  --public           with it, accept all local users, not only this one and root\n"
 	"  --control-fd N     end when the pipe at this descriptor is closed\n"
 	"  --port-fd N        write where it serves clients, host:port, to this\n"
 	"                     descriptor, as one line, as soon as it does; behind it, with\n"
 	"                     commas, the other servers of its ensemble\n"
+	"  --mount-fd N, --mount-tls, --mount-log   for zkfs, when it starts the server\n"
 	"  --pid-file FILE    keep the process id in FILE while it serves\n"
 	"  --log-format json  each line of the log is a JSON object\n"
 	"  --status           ask the server of that configuration which role it has\n"
@@ -179,11 +183,41 @@ static int write_line(int fd, const char *text)
 	return error;
 }
 
-static int tell_addresses(const struct service *service, int fd)
+/* A line "KEY NAME". The name is freed; NULL, and one with a newline, are left out. */
+static int tell_file(int fd, const char *key, char *name)
+{
+	char *line = name && !strchr(name, '\n') ? mem_printf("%s %s", key, name) : NULL;
+	int error = line ? write_line(fd, line) : 0;
+
+	free(line);
+	free(name);
+	return error;
+}
+
+/* zkfs keeps the files that zkServer.sh would: only the configuration knows where they are. */
+static int tell_files(const struct config *config, int fd)
+{
+	const char *pid_file = getenv("ZOOPIDFILE");
+	int error;
+
+	background_keep_log_in(config->data_dir);
+	error = tell_file(fd, "log-file", background_log_file());
+	if (error < 0)
+		return error;
+	return tell_file(fd, "pid-file",
+			 pid_file && *pid_file
+				 ? mem_strdup(pid_file)
+				 : mem_printf("%s/zookeeper_server.pid", config->data_dir));
+}
+
+static int tell_mount(const struct service *service, const struct config *config,
+		      const struct options *options)
 {
 	char *addresses = driver_addresses(service->driver);
-	int error = write_line(fd, addresses);
+	int error = options->mount_keeps_log ? tell_files(config, options->port_fd) : 0;
 
+	if (error == 0)
+		error = write_line(options->port_fd, addresses);
 	free(addresses);
 	return error;
 }
@@ -206,7 +240,7 @@ static int run(struct service *service, const struct config *config, const struc
 		background_report(EXIT_USAGE, "--control-fd is no pipe");
 		return EXIT_USAGE;
 	}
-	if (options->port_fd >= 0 && tell_addresses(service, options->port_fd) < 0) {
+	if (options->port_fd >= 0 && tell_mount(service, config, options) < 0) {
 		background_report(EXIT_USAGE, "--port-fd can't be written to");
 		return EXIT_USAGE;
 	}
@@ -240,8 +274,7 @@ static int serve(const struct config *config, const struct options *options)
 		background_report(EXIT_FAILED, "the event loop can't be made");
 		return EXIT_FAILED;
 	}
-	/* A mount of its own server speaks no TLS to it. */
-	if (options->port_fd >= 0 && config->client_port < 0) {
+	if (options->port_fd >= 0 && config->client_port < 0 && !config->mount.fd) {
 		(void)loop_release(&service.loop); /* nothing is on it */
 		background_report(EXIT_REFUSED, "clientPort is missing, which a mount of this "
 						"server needs");
@@ -310,6 +343,7 @@ static int load_config(struct config *config, const struct options *options)
 		error = load_embedded(config, options);
 	else
 		error = config_load(config, options->operands[0], getenv("SERVER_JVMFLAGS"));
+	config->mount = options->mount;
 	if (error == 0)
 		log_warnings(config);
 	return error;
@@ -358,6 +392,11 @@ static bool parse_fd(const char *text, int *ret_fd)
 	return true;
 }
 
+static bool is_tcp_socket(int fd)
+{
+	return fd > STDERR_FILENO && uv_guess_handle(fd) == UV_TCP;
+}
+
 /* Decimal, or hexadecimal after 0x, as zxids are printed. */
 static bool parse_epoch(const char *text, int64_t *ret_epoch)
 {
@@ -376,6 +415,10 @@ enum {
 	OPTION_EMBEDDED = 256,
 	OPTION_CONTROL_FD,
 	OPTION_PORT_FD,
+	OPTION_PUBLIC,
+	OPTION_MOUNT_FD,
+	OPTION_MOUNT_TLS,
+	OPTION_MOUNT_LOG,
 	OPTION_LOG,
 	OPTION_VERSION,
 	OPTION_PID_FILE,
@@ -396,6 +439,10 @@ static const struct option known_options[] = {
 	{"embedded", required_argument, NULL, OPTION_EMBEDDED},
 	{"control-fd", required_argument, NULL, OPTION_CONTROL_FD},
 	{"port-fd", required_argument, NULL, OPTION_PORT_FD},
+	{"public", no_argument, NULL, OPTION_PUBLIC},
+	{"mount-fd", required_argument, NULL, OPTION_MOUNT_FD},
+	{"mount-tls", no_argument, NULL, OPTION_MOUNT_TLS},
+	{"mount-log", no_argument, NULL, OPTION_MOUNT_LOG},
 	{"pid-file", required_argument, NULL, OPTION_PID_FILE},
 	{"status", no_argument, NULL, OPTION_STATUS},
 	{"import", required_argument, NULL, OPTION_IMPORT},
@@ -435,6 +482,7 @@ static bool parse_options(int argc, char **argv, struct options *options)
 			break;
 		case OPTION_EMBEDDED:
 			options->embedded_dir = optarg;
+			options->mount.is_embedded = true;
 			options->foreground = true;
 			break;
 		case OPTION_CONTROL_FD:
@@ -444,6 +492,20 @@ static bool parse_options(int argc, char **argv, struct options *options)
 		case OPTION_PORT_FD:
 			if (!parse_fd(optarg, &options->port_fd))
 				return false;
+			break;
+		case OPTION_PUBLIC:
+			options->mount.is_public = true;
+			break;
+		case OPTION_MOUNT_FD:
+			if (!parse_fd(optarg, &options->mount.fd) ||
+			    !is_tcp_socket(options->mount.fd))
+				return false;
+			break;
+		case OPTION_MOUNT_TLS:
+			options->mount.has_tls = true;
+			break;
+		case OPTION_MOUNT_LOG:
+			options->mount_keeps_log = true;
 			break;
 		case OPTION_LOG_FORMAT:
 			options->logs_json = strcmp(optarg, "json") == 0;
@@ -480,6 +542,8 @@ static bool parse_options(int argc, char **argv, struct options *options)
 	}
 	options->operands = argv + optind;
 	options->operand_count = argc - optind;
+	if (options->mount.is_public && !options->mount.is_embedded)
+		return false;
 	if (options->what == OPTION_RECOVER)
 		return !options->dir;
 	return options->epoch_min == 0 || options->what == OPTION_RESTORE;

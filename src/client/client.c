@@ -30,6 +30,7 @@ struct client {
 	size_t server_at;                            /* the one in use, or tried last */
 	struct conn *conn;                           /* NULL: none */
 	struct tls_context *tls;
+	struct tls_context *first_tls;
 	struct login *login;
 	char *server_principal;
 	struct steps *steps;  /* of SASL on this connection; NULL: none yet, or without it */
@@ -184,7 +185,7 @@ static void connect_to(struct client *client, size_t server_at)
 		.frame_size_max = CLIENT_REPLY_SIZE_MAX,
 		.output_size_max = client->output_size_max,
 		.callbacks = &conn_callbacks,
-		.tls = client->tls,
+		.tls = server_at == 0 ? client->first_tls : client->tls,
 	};
 
 	ASSERT(!client->conn);
@@ -308,6 +309,7 @@ struct client *client_new(struct loop *loop, const struct zk_servers *servers,
 
 	client->loop = loop;
 	client->tls = options->tls;
+	client->first_tls = options->first_tls ? options->first_tls : options->tls;
 	client->login = options->sasl;
 	client->server_principal = mem_strdup(options->server_principal ? options->server_principal
 									: "zookeeper/_HOST");
@@ -372,6 +374,11 @@ int client_add_auth(struct client *client, struct bytes scheme, struct bytes aut
 void client_close(struct client *client)
 {
 	zk_client_close(client->session, loop_now_ms(client->loop));
+}
+
+void client_set_first_port(struct client *client, uint16_t port)
+{
+	client->servers.servers[0].port = port;
 }
 
 const struct zk_client *client_session(const struct client *client)

@@ -38,11 +38,12 @@ struct client_options {
 	size_t frame_size_max; /* jute.maxbuffer of the server; 0: ZK_JUTE_MAXBUFFER_DEFAULT */
 	enum zk_onexpire onexpire;
 	bool hard;
-	bool begins_with_first;  /* of the servers, the first is tried before all others */
-	bool takes_read_only;    /* as in zk/client.h */
-	uint64_t seed;           /* 0: one of its own, from the system */
-	struct tls_context *tls; /* NULL: without TLS; it must outlive the client */
-	struct login *sasl;      /* who it is by SASL, or NULL; it must outlive the client */
+	bool begins_with_first;        /* of the servers, the first is tried before all others */
+	bool takes_read_only;          /* as in zk/client.h */
+	uint64_t seed;                 /* 0: one of its own, from the system */
+	struct tls_context *tls;       /* NULL: without TLS; it must outlive the client */
+	struct tls_context *first_tls; /* it replaces tls for the first server; or NULL */
+	struct login *sasl;            /* who it is by SASL, or NULL; it must outlive the client */
 	/* With sasl, and for GSSAPI alone: the servers' principal, zookeeper/_HOST if it is NULL.
 	   _HOST is the name by which each server is connected to. */
 	const char *server_principal;
@@ -66,6 +67,9 @@ void client_abandon(struct client *client, uint64_t id);
 void client_forget_watches(struct client *client, struct bytes path, int32_t type);
 int client_add_auth(struct client *client, struct bytes scheme, struct bytes auth);
 void client_close(struct client *client);
+
+/* The first server has moved to this port of the same host. */
+void client_set_first_port(struct client *client, uint16_t port);
 
 /* For the queries of zk/client.h. */
 const struct zk_client *client_session(const struct client *client);

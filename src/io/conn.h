@@ -181,6 +181,12 @@ const char *conn_peer(const struct conn *conn);
 const char *conn_peer_host(const struct conn *conn);
 uint16_t conn_peer_port(const struct conn *conn);
 
+/*
+ * The user who owns the other end of an IPv4 connection from this machine. Returns a negative errno
+ * if that is unknown: the peer is elsewhere, or has closed its socket.
+ */
+int conn_peer_user(const struct conn *conn, uid_t *ret_user);
+
 /* Whom its certificate is for (tls/name.h); NULL: it has shown none. */
 const char *conn_peer_subject(const struct conn *conn);
 bool conn_has_tls(const struct conn *conn);
@@ -206,8 +212,13 @@ typedef void listener_on_accept(struct listener *listener, struct conn *conn, vo
 int listener_open(struct loop *loop, const char *host, uint16_t port, int backlog,
 		  const struct conn_options *options, listener_on_accept *on_accept, void *data,
 		  struct listener **ret_listener);
+/* The same on a socket that is bound already. On success the listener owns fd. */
+int listener_adopt(struct loop *loop, int fd, int backlog, const struct conn_options *options,
+		   listener_on_accept *on_accept, void *data, struct listener **ret_listener);
 void listener_close(struct listener *listener); /* NULL is ignored; its conns stay */
 uint16_t listener_port(const struct listener *listener);
+/* The address that it is bound to, in the form of conn_peer_host. */
+void listener_host(const struct listener *listener, char ret_host[CONN_ADDRESS_SIZE]);
 /* Of TLS, that are not over. NULL has none. */
 size_t listener_handshake_count(const struct listener *listener);
 

@@ -114,32 +114,48 @@ static int resolve_now(struct loop *loop, const char *host, uint16_t port,
 	return 0;
 }
 
-/* libuv sets SO_REUSEADDR by itself; an address in use is told by listen, not by bind. */
-static int bind_and_listen(struct listener *listener, const struct sockaddr_storage *address,
-			   int backlog)
-{
-	int err = uv_tcp_bind(&listener->tcp, (const struct sockaddr *)address, 0);
-
-	if (err)
-		return err;
-	return uv_listen((uv_stream_t *)&listener->tcp, backlog, on_incoming);
-}
-
-static int open_at(struct loop *loop, const struct sockaddr_storage *address, int backlog,
-		   const struct listener *form, struct listener **ret_listener)
+static struct listener *listener_new(const struct listener *form)
 {
 	struct listener *listener = mem_dup(form, sizeof(*form));
-	int err = uv_tcp_init(&loop->uv, &listener->tcp);
+	int err = uv_tcp_init(&form->loop->uv, &listener->tcp);
 
 	ASSERT(!err);
 	listener->tcp.data = listener;
 	list_init(&listener->securing);
-	err = bind_and_listen(listener, address, backlog);
+	return listener;
+}
+
+/* err is the result of binding it. On failure the listener is closed. */
+static int begin_listening(struct listener *listener, int err, int backlog,
+			   struct listener **ret_listener)
+{
+	if (!err)
+		err = uv_listen((uv_stream_t *)&listener->tcp, backlog, on_incoming);
 	if (err)
 		listener_close(listener);
 	else
 		*ret_listener = listener;
 	return err;
+}
+
+/* libuv sets SO_REUSEADDR by itself; an address in use is told by listen, not by bind. */
+static int open_at(const struct sockaddr_storage *address, int backlog, const struct listener *form,
+		   struct listener **ret_listener)
+{
+	struct listener *listener = listener_new(form);
+	int err = uv_tcp_bind(&listener->tcp, (const struct sockaddr *)address, 0);
+
+	return begin_listening(listener, err, backlog, ret_listener);
+}
+
+int listener_adopt(struct loop *loop, int fd, int backlog, const struct conn_options *options,
+		   listener_on_accept *on_accept, void *data, struct listener **ret_listener)
+{
+	const struct listener form = {
+		.loop = loop, .options = *options, .on_accept = on_accept, .data = data};
+	struct listener *listener = listener_new(&form);
+
+	return begin_listening(listener, uv_tcp_open(&listener->tcp, fd), backlog, ret_listener);
 }
 
 int listener_open(struct loop *loop, const char *host, uint16_t port, int backlog,
@@ -153,12 +169,12 @@ int listener_open(struct loop *loop, const char *host, uint16_t port, int backlo
 
 	if (err)
 		return err;
-	err = open_at(loop, &address, backlog, &form, ret_listener);
+	err = open_at(&address, backlog, &form, ret_listener);
 	/* A kernel without IPv6, or with all of it turned off. */
 	if ((err == -EAFNOSUPPORT || err == -EADDRNOTAVAIL) && is_any(host)) {
 		err = resolve_now(loop, "0.0.0.0", port, &address);
 		ASSERT(!err);
-		err = open_at(loop, &address, backlog, &form, ret_listener);
+		err = open_at(&address, backlog, &form, ret_listener);
 	}
 	return err;
 }
@@ -174,14 +190,28 @@ void listener_close(struct listener *listener)
 	uv_close((uv_handle_t *)&listener->tcp, loop_free_data);
 }
 
-uint16_t listener_port(const struct listener *listener)
+static union address bound_address(const struct listener *listener)
 {
-	struct sockaddr_storage address;
+	union address address;
 	int size = sizeof(address);
-	int err = uv_tcp_getsockname(&listener->tcp, (struct sockaddr *)&address, &size);
+	int err = uv_tcp_getsockname(&listener->tcp, &address.any, &size);
 
 	ASSERT(!err);
-	return address_port((struct sockaddr *)&address);
+	return address;
+}
+
+uint16_t listener_port(const struct listener *listener)
+{
+	union address address = bound_address(listener);
+
+	return address_port(&address.any);
+}
+
+void listener_host(const struct listener *listener, char ret_host[CONN_ADDRESS_SIZE])
+{
+	union address address = bound_address(listener);
+
+	address_host(&address.any, ret_host);
 }
 
 size_t listener_handshake_count(const struct listener *listener)

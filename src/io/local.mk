@@ -5,6 +5,7 @@ src_io_libio_a_SOURCES = \
 	%D%/conn_names.c \
 	%D%/conn_read.c \
 	%D%/conn_tls.c \
+	%D%/conn_user.c \
 	%D%/conn_write.c \
 	%D%/connect.c \
 	%D%/listener.c \

@@ -184,11 +184,25 @@ invalid:
 	return -EINVAL;
 }
 
-static void format_acl(struct buf *buf, const struct zk_acl *acl)
+static void format_id(struct buf *buf, const struct zk_acl *acl, bool masks_hash)
+{
+	size_t size = bytes_size(acl->id);
+	const char *id = acl->id.data;
+	const char *colon = size > 0 ? memchr(id, ':', size) : NULL;
+
+	if (masks_hash && colon && bytes_equal_text(acl->scheme, "digest")) {
+		buf_append(buf, id, (size_t)(colon - id));
+		buf_append_text(buf, ":x");
+	} else {
+		buf_append(buf, id, size);
+	}
+}
+
+static void format_acl(struct buf *buf, const struct zk_acl *acl, bool masks_hash)
 {
 	buf_append(buf, acl->scheme.data, bytes_size(acl->scheme));
 	buf_append(buf, ":", 1);
-	buf_append(buf, acl->id.data, bytes_size(acl->id));
+	format_id(buf, acl, masks_hash);
 	buf_append(buf, ":", 1);
 	for (int i = 0; i < PERM_COUNT; i++) {
 		if (acl->perms & perm_letters[i].perm)
@@ -196,14 +210,24 @@ static void format_acl(struct buf *buf, const struct zk_acl *acl)
 	}
 }
 
-void zk_acls_format(struct buf *buf, const struct zk_acls *acls)
+static void format_acls(struct buf *buf, const struct zk_acls *acls, bool masks_hashes)
 {
 	const char *separator = "";
 	struct zk_acl acl;
 
 	for (size_t at = 0; zk_acls_next(acls, &at, &acl);) {
 		buf_append_text(buf, separator);
-		format_acl(buf, &acl);
+		format_acl(buf, &acl, masks_hashes);
 		separator = ",";
 	}
+}
+
+void zk_acls_format(struct buf *buf, const struct zk_acls *acls)
+{
+	format_acls(buf, acls, false);
+}
+
+void zk_acls_format_masked(struct buf *buf, const struct zk_acls *acls)
+{
+	format_acls(buf, acls, true);
 }

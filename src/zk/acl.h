@@ -54,5 +54,7 @@ struct zk_acls zk_acls_read_only(void);
  */
 int zk_acls_parse(const char *text, struct buf *buf, struct zk_acls *ret_acls);
 void zk_acls_format(struct buf *buf, const struct zk_acls *acls);
+/* The same with "x" for the hash of each digest, as getACL answers a client without ADMIN. */
+void zk_acls_format_masked(struct buf *buf, const struct zk_acls *acls);
 
 #endif

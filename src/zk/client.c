@@ -50,8 +50,8 @@ struct zk_client *zk_client_new(const struct zk_client_options *options,
 	client->now_ms = now_ms;
 	client->retry_at_ms = now_ms;
 	client->last_heard_ms = now_ms;
-	client->patience_end_ms =
-		now_ms + (options->first_patience_ms ? options->first_patience_ms : options->timeout_ms);
+	client->patience_end_ms = now_ms + (options->first_patience_ms ? options->first_patience_ms
+								       : options->timeout_ms);
 	client->last_id = options->id_base;
 	client->timeout_ms = options->timeout_ms;
 	prng_init(&client->prng, options->seed);
@@ -420,7 +420,8 @@ zxid_t zk_client_last_zxid(const struct zk_client *client)
 
 zxid_t zk_client_seen_zxid(const struct zk_client *client)
 {
-	zxid_t zxid = client->passed_zxid > client->last_zxid ? client->passed_zxid : client->last_zxid;
+	zxid_t zxid =
+		client->passed_zxid > client->last_zxid ? client->passed_zxid : client->last_zxid;
 
 	return client->noted_zxid > zxid ? client->noted_zxid : zxid;
 }

@@ -80,8 +80,8 @@ struct zk_client_options {
 	   gives is a session of its own, which ends with the connection. */
 	bool takes_read_only;
 	/*
-	 * It only stands in for another session that has no server. Its replies are is_stale, and it
-	 * starts a new session after every loss.
+	 * It only stands in for another session that has no server. Its replies are is_stale, and
+	 * it starts a new session after every loss.
 	 */
 	bool is_standby;
 	msec_t first_patience_ms; /* soft: how long it waits for its first server; 0: timeout_ms */
@@ -132,7 +132,7 @@ struct zk_reply {
 	bool sent;               /* it went out, and is not proven to have had no effect */
 	unsigned losses;         /* connections that broke while it was in flight */
 	struct jute_reader body; /* valid during the callback */
-	bool is_stale; /* a standby session has answered: no watch covers the reply */
+	bool is_stale;           /* a standby session has answered: no watch covers the reply */
 	bool has_stat;
 	struct zk_stat stat;
 };
@@ -158,7 +158,8 @@ struct zk_client_callbacks {
 	 */
 	void (*on_state)(enum zk_client_state state, bool new_session, void *data);
 	void (*on_event)(const struct zk_client_event *event, void *data);
-	/* zk_client_last_zxid has grown. It is called before the reply's callback, and may be NULL. */
+	/* zk_client_last_zxid has grown. It is called before the reply's callback, and may be NULL.
+	 */
 	void (*on_advance)(void *data);
 	void *data;
 };

@@ -164,7 +164,7 @@ struct zk_client {
 	zxid_t last_zxid;   /* of the last reply; the watches have told everything up to it */
 	zxid_t passed_zxid; /* of the last write or inquiry: all in flight comes after it */
 	zxid_t pinged_zxid; /* of the last ping on this connection */
-	zxid_t noted_zxid; /* see zk_client_note_zxid */
+	zxid_t noted_zxid;  /* see zk_client_note_zxid */
 	bool handshake_sent;
 	bool is_read_only; /* the server lets its clients only read */
 	struct auth auths[ZK_CLIENT_AUTHS_MAX];

@@ -73,5 +73,6 @@ void zk_client_stop_waiting(struct zk_client *client)
 
 void zk_client_resume_waiting(struct zk_client *client)
 {
-	client->patience_is_over = false; /* if the timeout has passed, the next tick ends it again */
+	client->patience_is_over =
+		false; /* if the timeout has passed, the next tick ends it again */
 }

@@ -1,0 +1,56 @@
+#ifndef FS_CHILD_H
+#define FS_CHILD_H
+
+#include <stdint.h>
+
+#include "fs/core/options.h"
+#include "fs/messages.h"
+#include "src/base/error.h"
+
+/*
+ * One run of zkfsd as a child process. It ends when its control pipe closes.
+ *
+ * With a zoo.cfg it gets the options that zkServer.sh would give it, from java.env and the other
+ * files that zkEnv.sh reads.
+ */
+struct child;
+
+/*
+ * The loopback port on which each child serves this mount. zkfs keeps it bound, so that no other
+ * user can take the port and pose as the replica while no child runs.
+ */
+struct child_port {
+	int fd; /* -1: none */
+	uint16_t number;
+};
+
+int child_port_reserve(struct child_port *ret_port); /* 0, or a negative errno */
+void child_port_release(struct child_port *port);
+
+/* What all runs have in common. */
+struct child_setup {
+	const struct fs_options *options;
+	char *program;     /* the path of zkfsd */
+	char *environment; /* the path of zkEnv.sh, which may be missing */
+	struct child_port port;
+};
+
+struct child_callbacks {
+	messages_line_fn *on_message; /* a line of its stdout or stderr */
+	messages_line_fn *on_report;  /* a line of --port-fd; see zkfsd(8) */
+	/* The last call. how is a phrase such as "was killed by signal 9". The child is freed. */
+	void (*on_exit)(void *data, const char *how);
+};
+
+/* Call it once, before there are threads: it sets up the environment of all children. */
+void child_prepare(const struct fs_options *options);
+
+/* Returns 0, or a negative errno. */
+int child_start(struct loop *loop, const struct child_setup *setup,
+		const struct child_callbacks *callbacks, void *data, struct child **ret_child,
+		struct error *ret_error);
+/* Ask it to end; on_exit follows. */
+void child_stop(struct child *child);
+int child_pid(const struct child *child);
+
+#endif
