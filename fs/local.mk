@@ -9,7 +9,8 @@ fs_libfs_a_SOURCES = \
 	%D%/ops.c %D%/ops.h \
 	%D%/replica.c %D%/replica.h \
 	%D%/report.c %D%/report.h \
-	%D%/secure.c %D%/secure.h
+	%D%/secure.c %D%/secure.h \
+	%D%/stale.c %D%/stale.h
 include fs/core/local.mk
 include fs/file/local.mk
 include fs/lock/local.mk

@@ -13,6 +13,7 @@
 #include "fs/core/inval.h"
 #include "fs/core/name.h"
 #include "fs/core/request.h"
+#include "fs/core/znode_stale.h"
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
 #include "fs/file/file.h"
@@ -23,6 +24,7 @@
 #include "fs/ops.h"
 #include "fs/replica.h"
 #include "fs/secure.h"
+#include "fs/stale.h"
 #include "src/base/assert.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -57,6 +59,8 @@ struct mount {
 	const struct mount_parts *parts;
 	struct loop loop;
 	struct zk_servers servers;
+	struct zk_servers own_server; /* a node reads from this one without a quorum */
+	struct stale *stale;          /* NULL without the option */
 	struct secure secure;
 	enum phase phase;
 	enum setup setup;
@@ -285,10 +289,11 @@ static void use_one_shot(struct mount *mount)
 	finish_setup(mount);
 }
 
-/* With bg, a setup that has lost its server starts again with the next connection. */
+/* With bg or stale, a setup that has lost its server starts again with the next connection. */
 static bool is_setup_over(struct mount *mount, const struct zk_reply *reply)
 {
-	if (mount->parts->options->retries_in_background && reply->outcome == ZK_OUTCOME_TIMED_OUT)
+	if ((mount->parts->options->retries_in_background || mount->stale) &&
+	    (reply->outcome == ZK_OUTCOME_TIMED_OUT || reply->is_stale))
 		mount->setup = SETUP_WAITING;
 	return mount->phase >= PHASE_CLOSING || mount->setup != SETUP_ASKING;
 }
@@ -332,42 +337,52 @@ static void set_watch(struct mount *mount)
 				strerror(-err)));
 }
 
+/* False if the mount has failed for what that server says of its root. */
+static bool accepts_root(struct mount *mount, const struct zk_reply *reply, const char *server)
+{
+	if (reply->code == ZK_NONODE)
+		fail(mount, FS_EXIT_MOUNT,
+		     mem_printf("the ensemble at %s has no znode %s; create it first, or leave the "
+				"chroot out",
+				server, mount->fs.root_path));
+	else if (reply->code == ZK_SESSIONCLOSEDREQUIRESASLAUTH)
+		fail(mount, FS_EXIT_MOUNT,
+		     mem_printf("%s wants its clients to authenticate by a scheme that this mount "
+				"does not use (enforce.auth.schemes, SASL)",
+				server));
+	return mount->phase < PHASE_CLOSING;
+}
+
 static void on_root_answer(const struct zk_reply *reply, void *data)
 {
 	struct mount *mount = data;
 
 	if (is_setup_over(mount, reply))
 		return;
-	if (reply->outcome == ZK_OUTCOME_REPLIED && reply->code == ZK_NONODE)
-		fail(mount, FS_EXIT_MOUNT,
-		     mem_printf("the ensemble at %s has no znode %s; create it first, or leave the "
-				"chroot out",
-				client_server(mount->fs.client), mount->fs.root_path));
-	else if (reply->outcome == ZK_OUTCOME_REPLIED &&
-		 reply->code == ZK_SESSIONCLOSEDREQUIRESASLAUTH)
-		fail(mount, FS_EXIT_MOUNT,
-		     mem_printf("%s wants its clients to authenticate by a scheme that this mount "
-				"does not use (enforce.auth.schemes, SASL)",
-				client_server(mount->fs.client)));
-	else if (reply->outcome != ZK_OUTCOME_REPLIED)
+	if (reply->outcome != ZK_OUTCOME_REPLIED)
 		fail(mount, FS_EXIT_MOUNT,
 		     mem_printf("the connection to %s was lost before the mount was there",
 				client_server(mount->fs.client)));
-	else
+	else if (accepts_root(mount, reply, client_server(mount->fs.client)))
 		set_watch(mount);
 }
 
-static void prepare(struct mount *mount)
+static void ask_for_root(struct mount *mount, zk_client_on_reply *on_reply)
 {
 	struct zk_request request;
 	int err;
 
-	mount->setup = SETUP_ASKING;
 	zk_request_exists(&request, bytes_of_text(mount->fs.root_path), false);
-	err = client_submit(mount->fs.client, &request, on_root_answer, mount, NULL);
+	err = client_submit(mount->fs.client, &request, on_reply, mount, NULL);
 	if (err)
 		fail(mount, FS_EXIT_MOUNT,
 		     mem_printf("can't ask for %s: %s", mount->fs.root_path, strerror(-err)));
+}
+
+static void prepare(struct mount *mount)
+{
+	mount->setup = SETUP_ASKING;
+	ask_for_root(mount, on_root_answer);
 }
 
 static void on_lost(struct mount *mount)
@@ -379,7 +394,10 @@ static void on_lost(struct mount *mount)
 	mount->fs.session_live = false;
 	mount->fs.syncs_by_txn = false;
 	virtual_disconnected(&mount->fs);
-	znode_forget_all(&mount->fs);
+	if (mount->stale)
+		znode_stale_keep(&mount->fs);
+	else
+		znode_forget_all(&mount->fs);
 	change_disconnected(&mount->fs);
 	file_disconnected(&mount->fs);
 	lock_connection_changed(&mount->fs);
@@ -428,27 +446,51 @@ static void note_older_data(struct mount *mount)
 }
 
 /* The server doesn't know the scheme, or these credentials. The session is over. */
-static void take_refusal(struct mount *mount)
+static void take_refusal(struct mount *mount, const struct client *client)
 {
-	const char *why = client_sasl_error(mount->fs.client);
+	const char *why = client_sasl_error(client);
 	char *sentence = why ? mem_strdup(why)
 			     : mem_printf("%s refuses what auth= or authfile= say of this client",
-					  client_server(mount->fs.client));
+					  client_server(client));
 
 	fail(mount, FS_EXIT_MOUNT, sentence);
+}
+
+static void on_stale_root(const struct zk_reply *reply, void *data)
+{
+	struct mount *mount = data;
+
+	if (reply->is_stale && reply->outcome == ZK_OUTCOME_REPLIED &&
+	    accepts_root(mount, reply, client_server(client_standby(mount->fs.client))) &&
+	    mount->phase == PHASE_UNMOUNTED)
+		do_mount(mount);
+}
+
+/* At a start without a quorum, a server that serves reads is enough to mount. */
+static void on_standby_state(void *data, enum zk_client_state state)
+{
+	struct mount *mount = data;
+
+	if (mount->setup == SETUP_DONE)
+		return;
+	if (state == ZK_CLIENT_CONNECTED)
+		ask_for_root(mount, on_stale_root);
+	else if (state == ZK_CLIENT_AUTH_FAILED)
+		take_refusal(mount, client_standby(mount->fs.client));
 }
 
 static void on_state(enum zk_client_state state, bool new_session, void *data)
 {
 	struct mount *mount = data;
 
+	stale_session_changed(mount->stale, state);
 	note_older_data(mount);
 	if (state == ZK_CLIENT_CONNECTED) {
 		on_connected(mount, new_session);
 		return;
 	}
 	if (state == ZK_CLIENT_AUTH_FAILED)
-		take_refusal(mount);
+		take_refusal(mount, mount->fs.client);
 	on_lost(mount);
 	if (state == ZK_CLIENT_EXPIRED) {
 		file_session_lost(&mount->fs);
@@ -467,6 +509,7 @@ static void on_event(const struct zk_client_event *event, void *data)
 	if (event->type == ZK_EVENT_NODE_DELETED && zk_path_is_valid(event->path) &&
 	    name_is_contender(zk_path_name(event->path)))
 		contenders_deleted(&mount->fs, event->path);
+	stale_note_event(mount->stale, event->zxid);
 	if (event->type != ZK_EVENT_PERSISTENT_WATCH_REMOVED) {
 		change_event(&mount->fs, (enum zk_event_type)event->type, event->path, event->zxid);
 		return;
@@ -579,6 +622,7 @@ static void print_status(const struct fs *fs, struct buf *buf)
 {
 	const struct mount *mount = list_item(fs, struct mount, fs);
 
+	stale_print_status(mount->stale, buf);
 	if (!mount->replica)
 		return;
 	replica_print_status(mount->replica, buf);
@@ -632,6 +676,26 @@ static void authenticate(const struct fs *fs)
 	}
 }
 
+static void init_stale(struct mount *mount, const struct client_options *options)
+{
+	struct stale_source source = {
+		.servers = &mount->servers,
+		.options = *options,
+		.on_state = on_standby_state,
+		.data = mount,
+	};
+	char address[32];
+	struct error why;
+
+	if (mount->replica) {
+		(void)snprintf(address, sizeof(address), "127.0.0.1:%u",
+			       replica_mount_port(mount->replica));
+		ASSERT(zk_servers_parse(address, &mount->own_server, &why) == 0);
+		source.servers = &mount->own_server;
+	}
+	mount->stale = stale_new(&mount->fs, &source);
+}
+
 static void init_fs(struct mount *mount)
 {
 	const struct fs_options *options = mount->parts->options;
@@ -669,6 +733,8 @@ static void init_fs(struct mount *mount)
 	fs->virtual = virtual_new(fs);
 	fs->client = client_new(&mount->loop, &mount->servers, &client_options, &callbacks);
 	authenticate(fs);
+	if (options->stale_ms > 0)
+		init_stale(mount, &client_options);
 	uv_timer_init(&mount->loop.uv, &mount->deadline);
 	mount->deadline.data = mount;
 	uv_timer_start(&mount->deadline, on_connect_deadline, (uint64_t)connect_timeout_ms(options),
@@ -693,6 +759,7 @@ static void release(struct mount *mount)
 		fuse_session_unmount(fs->fuse);
 	inval_free(fs->inval);
 	fs->inval = NULL; /* commits that fail from here on have nothing to invalidate */
+	stale_free(mount->stale);
 	client_free(fs->client);
 	inject_free(fs->inject);
 	change_free(fs->change);
@@ -709,6 +776,7 @@ static void release(struct mount *mount)
 		close_handle((uv_handle_t *)&mount->signals[i]);
 	free(mount->fuse_buf.mem);
 	zk_servers_release(&mount->servers);
+	zk_servers_release(&mount->own_server);
 }
 
 static void run(struct mount *mount)

@@ -45,11 +45,20 @@ static bool is_virtual(const struct node *node)
 	return node->kind == NODE_STATUS || node->kind == NODE_EVENTS;
 }
 
+/* False: answered. Changes, locks and sync need a quorum. */
+static bool has_quorum(fuse_req_t fuse)
+{
+	if (!fs_of(fuse)->is_stale)
+		return true;
+	refuse(fuse, EROFS);
+	return false;
+}
+
 /* False: answered. The kernel isn't told of the option ro: it would refuse the notifier too. */
 static bool may_write(fuse_req_t fuse)
 {
 	if (!fs_of(fuse)->options->read_only)
-		return true;
+		return has_quorum(fuse);
 	refuse(fuse, EROFS);
 	return false;
 }
@@ -266,7 +275,7 @@ static void op_fsyncdir(fuse_req_t fuse, fuse_ino_t nodeid, int datasync, struct
 {
 	struct node *dir = node_or_refuse(fuse, nodeid);
 
-	if (dir)
+	if (dir && has_quorum(fuse))
 		sync_dir(request_begin(fs_of(fuse), fuse), dir);
 }
 
@@ -330,7 +339,7 @@ static void op_fsync(fuse_req_t fuse, fuse_ino_t nodeid, int datasync, struct fu
 
 	if (node && is_virtual(node))
 		refuse(fuse, EINVAL);
-	else if (node)
+	else if (node && has_quorum(fuse))
 		file_fsync(begin_on_inode(fuse, node), fi);
 }
 
@@ -402,11 +411,15 @@ static void op_poll(fuse_req_t fuse, fuse_ino_t nodeid, struct fuse_file_info *f
 /* ---- locks ---- */
 
 /* False: refused. Only files have handles that locks can belong to. */
-static bool may_lock(fuse_req_t fuse, const struct node *node)
+static bool may_lock(fuse_req_t fuse, const struct node *node, enum lock_type type)
 {
-	if (is_virtual(node))
+	if (is_virtual(node)) {
 		refuse(fuse, ENOLCK);
-	return !is_virtual(node) && may_write(fuse);
+		return false;
+	}
+	if (type == LOCK_TYPE_NONE)
+		return true;
+	return type == LOCK_TYPE_SHARED ? has_quorum(fuse) : may_write(fuse);
 }
 
 static void op_flock(fuse_req_t fuse, fuse_ino_t nodeid, struct fuse_file_info *fi, int operation)
@@ -423,7 +436,7 @@ static void op_flock(fuse_req_t fuse, fuse_ino_t nodeid, struct fuse_file_info *
 		call.type = LOCK_TYPE_EXCLUSIVE;
 	else if (operation & LOCK_SH)
 		call.type = LOCK_TYPE_SHARED;
-	if (node && may_lock(fuse, node))
+	if (node && may_lock(fuse, node, call.type))
 		lock_set(request_begin(fs_of(fuse), fuse), fi, &call);
 }
 
@@ -447,7 +460,7 @@ static void op_getlk(fuse_req_t fuse, fuse_ino_t nodeid, struct fuse_file_info *
 
 	if (node && (is_virtual(node) || !call.range))
 		refuse(fuse, ENOLCK);
-	else if (node)
+	else if (node && has_quorum(fuse))
 		lock_get(request_begin(fs_of(fuse), fuse), node, &call);
 }
 
@@ -460,7 +473,7 @@ static void op_setlk(fuse_req_t fuse, fuse_ino_t nodeid, struct fuse_file_info *
 	call.may_wait = may_wait;
 	if (node && !call.range)
 		refuse(fuse, lock->l_type == F_UNLCK ? 0 : ENOLCK);
-	else if (node && may_lock(fuse, node))
+	else if (node && may_lock(fuse, node, call.type))
 		lock_set(request_begin(fs_of(fuse), fuse), fi, &call);
 }
 

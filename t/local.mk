@@ -103,6 +103,7 @@ SH_TESTS = $(LONG_SH_TESTS) $(SLOW_SH_TESTS) \
 	%D%/t3400-embedded.sh \
 	%D%/t3410-local-users.sh \
 	%D%/t3420-boot.sh \
+	%D%/t3430-stale.sh \
 	%D%/t3500-tls.sh \
 	%D%/t3600-model.sh \
 	%D%/t3610-exactly-once.sh \
@@ -116,6 +117,7 @@ SH_TESTS = $(LONG_SH_TESTS) $(SLOW_SH_TESTS) \
 	%D%/t4072-options.sh \
 	%D%/t4090-sasl.sh \
 	%D%/t4300-nodes.sh \
+	%D%/t4305-stale-nodes.sh \
 	%D%/t4310-old-disk.sh \
 	%D%/t4320-starts.sh \
 	%D%/t4370-restore.sh \

@@ -85,6 +85,7 @@
  *	messages     what that child says on stderr
  *	secure       TLS and SASL towards the servers
  *	mount        the life of a mount, from the session to the umount
+ *	stale        reads without a quorum
  *	mountpoint   what is mounted where, from /proc/self/mountinfo
  *
  *	ops          dispatches FUSE requests
@@ -129,6 +130,7 @@
  *	node_znode.c    the node that stands for a znode
  *	znode        the cache of znodes: what is known to be true now
  *	znode_shown.c   whether a znode is a file or a directory
+ *	znode_stale  what the cache answers when no server does
  *	value.c      a znode's value, shared by the cache and the handles
  *	change       watch events, told apart from own changes
  *	change_raise.c      what a change means for the kernel
@@ -171,6 +173,7 @@ struct fs {
 	struct retries retries;       /* of system calls that were ESTALE */
 	struct tls_context *word_tls; /* for srvr.h; NULL: without TLS */
 	bool session_live;            /* a session is established and its connection is up */
+	bool is_stale;                /* it is not, and reads go on with old data: fs/stale.h */
 	bool syncs_by_txn; /* the server of this connection does not confirm a sync: fs/file/sync.h
 			    */
 	bool closing;      /* the mount is going: dirty files are being committed */

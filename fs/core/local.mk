@@ -16,4 +16,5 @@ fs_libfs_a_SOURCES += \
 	%D%/value.c \
 	%D%/witness.c %D%/witness.h \
 	%D%/znode.c %D%/znode.h \
-	%D%/znode_shown.c
+	%D%/znode_shown.c \
+	%D%/znode_stale.c %D%/znode_stale.h

@@ -39,7 +39,7 @@ static const char usage[] =
 	"              jute.maxbuffer=BYTES watch=auto|tree|nodes noinotify\n"
 	"              soft|hard onexpire=recover|fail auth=SCHEME:CREDENTIALS authfile=FILE\n"
 	"              tls ca=FILE cert=FILE key=FILE sasl jaas=FILE principal=NAME\n"
-	"              bg public\n"
+	"              bg stale[=SECONDS] public\n"
 	"  --help, --version\n"
 	"\n"
 	"Unmount with 'umount DIR' or 'fusermount3 -u DIR'. See zkfs(8).\n";
@@ -90,6 +90,22 @@ static bool set_timeout(struct fs_options *options, const char *value)
 static bool set_commit(struct fs_options *options, const char *value)
 {
 	return parse_seconds(value, &options->commit_ms);
+}
+
+static bool set_stale(struct fs_options *options, const char *value)
+{
+	unsigned long seconds;
+	int32_t ms;
+
+	if (!value)
+		options->stale_ms = FS_STALE_UNLIMITED;
+	else if (parse_number(value, 10, INT32_MAX, &seconds)) /* it may be more than a day */
+		options->stale_ms = (int64_t)seconds * 1000;
+	else if (parse_seconds(value, &ms))
+		options->stale_ms = ms;
+	else
+		return false;
+	return true;
 }
 
 static bool set_acl(struct fs_options *options, const char *value)
@@ -273,6 +289,7 @@ static const struct mount_option {
 } mount_options[] = {
 	{"timeout", "timeout=SECONDS, e.g. timeout=10", set_timeout},
 	{"commit", "commit=SECONDS, e.g. commit=5", set_commit},
+	{"stale", "stale or stale=SECONDS, e.g. stale=3600", set_stale},
 	{"acl", "acl=SCHEME:ID:PERMS, e.g. acl=world:anyone:cdrwa", set_acl},
 	{"uid", "uid=NUMBER or uid=NAME of a user of this machine", set_uid},
 	{"gid", "gid=NUMBER or gid=NAME of a group of this machine", set_gid},

@@ -20,6 +20,8 @@ enum fs_source_kind {
 
 enum fs_watch { FS_WATCH_AUTO, FS_WATCH_TREE, FS_WATCH_NODES };
 
+#define FS_STALE_UNLIMITED INT64_MAX
+
 struct fs_options {
 	char *source;
 	enum fs_source_kind source_kind;
@@ -56,6 +58,7 @@ struct fs_options {
 	char *principal;
 	bool retries_in_background; /* bg: mount before a server answers */
 	bool is_public;             /* an embedded replica accepts all local users */
+	int64_t stale_ms;           /* how long reads go on without a quorum; 0: they don't */
 	bool hard;                  /* wait for a server for as long as it takes */
 	bool fails_on_expire;       /* nothing works any more once the session has expired */
 	char **auths;               /* "scheme:credentials", NULL at the end */

@@ -27,6 +27,7 @@
 #include "fs/core/fs.h"
 #include "fs/core/reply.h"
 #include "fs/core/request.h"
+#include "fs/core/znode_stale.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
@@ -39,6 +40,7 @@ enum question { ASK_EXISTS = 1, ASK_DATA = 2, ASK_CHILDREN = 4 };
 struct asker {
 	struct list link; /* in znode->waiting */
 	unsigned missing; /* ZNODE_* that it still waits for */
+	unsigned want;
 	znode_then_fn then;
 	void *data;
 };
@@ -131,7 +133,7 @@ static bool is_busy(const struct znode *znode)
 /* Whether it tells what no server knows. */
 static bool is_remembered(const struct znode *znode)
 {
-	return znode->listed_ms || znode->file_czxid || znode->replaced_count;
+	return znode->listed_ms || znode->file_czxid || znode->replaced_count || znode->is_kept;
 }
 
 /*
@@ -305,6 +307,7 @@ static void set_stat(struct znode *znode, const struct zk_stat *stat)
 	    znode->children_cversion == stat->cversion &&
 	    znode->children.count == stat->num_children)
 		znode->known |= ZNODE_CHILDREN;
+	znode->last_known = znode->known;
 }
 
 static void set_missing(struct fs *fs, struct znode *znode)
@@ -313,7 +316,7 @@ static void set_missing(struct fs *fs, struct znode *znode)
 	set_children(&fs->znodes, znode, NULL);
 	znode->exists = false;
 	znode->readable = false;
-	znode->known = 0;
+	znode->known = znode->last_known = 0;
 	znode->file_czxid = 0;
 	memset(&znode->stat, 0, sizeof(znode->stat));
 }
@@ -349,7 +352,7 @@ void znode_created(struct fs *fs, struct bytes path, struct bytes data, const st
 	set_children(&fs->znodes, znode, &(struct jute_strings){.encoded = {.data = ""}});
 	znode->children_pzxid = stat->pzxid;
 	znode->children_cversion = stat->cversion;
-	znode->known = ZNODE_STAT | ZNODE_DATA | ZNODE_CHILDREN;
+	znode->known = znode->last_known = ZNODE_STAT | ZNODE_DATA | ZNODE_CHILDREN;
 	note_checked(fs, znode);
 	/* With another ACL this session may lack READ, and so events. */
 	znode->readable = strcmp(fs->options->acl, "world:anyone:cdrwa") == 0;
@@ -396,8 +399,11 @@ void znode_forget(struct fs *fs, struct bytes path, unsigned parts)
 {
 	struct znode *znode = entry_find(fs, path);
 
-	if (znode)
-		znode->known &= ~(parts | ZNODE_STAT);
+	if (!znode)
+		return;
+	znode->known &= ~(parts | ZNODE_STAT);
+	/* A directory whose names have changed still leads to the files in it. */
+	znode->last_known &= parts == (ZNODE_STAT | ZNODE_CHILDREN) ? ~(unsigned)ZNODE_CHILDREN : 0;
 }
 
 void znode_doubt(struct fs *fs, struct bytes path)
@@ -409,7 +415,7 @@ void znode_doubt(struct fs *fs, struct bytes path)
 	set_value(&fs->znodes, znode, NULL);
 	set_children(&fs->znodes, znode, NULL);
 	znode->readable = false;
-	znode->known = 0;
+	znode->known = znode->last_known = 0;
 }
 
 void znode_forget_all(struct fs *fs)
@@ -417,7 +423,8 @@ void znode_forget_all(struct fs *fs)
 	map_for_each (&fs->znodes.by_path, at) {
 		struct znode *znode = map_item(at, struct znode, by_path);
 
-		znode->known = 0;
+		znode->known = znode->last_known = 0;
+		znode->is_kept = false;
 		if (znode->use_count == 0 && !is_remembered(znode) && !is_busy(znode))
 			entry_free(&fs->znodes, znode);
 	}
@@ -473,10 +480,11 @@ static void wake(struct fs *fs, struct znode *znode, enum question question, int
 		struct asker *asker = list_item(at, struct asker, link);
 		znode_then_fn then = asker->then;
 		void *data = asker->data;
+		bool is_recalled = error == ETIMEDOUT && znode_stale_recall(fs, znode, asker->want);
 
 		list_remove(at);
 		free(asker);
-		then(data, code, error, znode);
+		then(data, is_recalled ? ZK_OK : code, is_recalled ? 0 : error, znode);
 	}
 }
 
@@ -544,6 +552,7 @@ static int store_answer(struct fs *fs, struct znode *znode, enum question questi
 	if (question != ASK_EXISTS)
 		znode->readable = true;
 	znode->known |= parts_of(question);
+	znode->last_known = znode->known;
 	return 0;
 }
 
@@ -568,7 +577,7 @@ static void on_reply(const struct zk_reply *reply, void *data)
 	struct znode *znode = asking->znode;
 	enum question question = asking->question;
 	struct jute_reader body = reply->body;
-	bool sets_watch = asking->sets_watch;
+	bool sets_watch = asking->sets_watch && !reply->is_stale;
 	uint64_t id = asking->id;
 	int32_t code = ZK_CONNECTIONLOSS;
 	int error;
@@ -587,6 +596,7 @@ static void on_reply(const struct zk_reply *reply, void *data)
 		code = reply->code;
 		note_checked(fs, znode);
 	}
+	znode->is_kept |= reply->is_stale && error == 0;
 
 	if (error == 0)
 		error = store_answer(fs, znode, question, &body);
@@ -682,14 +692,14 @@ void znode_get(struct fs *fs, struct bytes path, unsigned want, znode_then_fn th
 	unsigned questions;
 
 	want |= ZNODE_STAT;
-	if ((want & known) == want) {
+	if ((want & known) == want || (fs->is_stale && znode_stale_recall(fs, znode, want))) {
 		znode->use_count++;
 		then(data, ZK_OK, 0, znode);
 		znode_unuse(fs, znode);
 		return;
 	}
 	asker = mem_alloc(sizeof(*asker));
-	*asker = (struct asker){.missing = want & ~known, .then = then, .data = data};
+	*asker = (struct asker){.missing = want & ~known, .want = want, .then = then, .data = data};
 	questions = questions_for(fs, znode, asker->missing) & ~znode->asked;
 	list_init(&asker->link);
 	list_append(&znode->waiting, &asker->link);
@@ -712,6 +722,7 @@ void znode_disarm(struct fs *fs, struct bytes path, unsigned watches)
 		return;
 	znode->armed &= ~watches;
 	znode->known = 0;
+	znode->last_known &= watches == ZNODE_CHILD_WATCH ? ~(unsigned)ZNODE_CHILDREN : 0;
 }
 
 /* Ask the next question that arms a watch. True if it was sent, or isn't needed. */
@@ -751,7 +762,8 @@ static void arm_next(struct fs *fs)
 	struct znode_cache *cache = &fs->znodes;
 	struct list *first;
 
-	while (cache->arming_count < ZNODE_ARMING_MAX && (first = list_first(&cache->to_arm))) {
+	while (!fs->is_stale && cache->arming_count < ZNODE_ARMING_MAX &&
+	       (first = list_first(&cache->to_arm))) {
 		struct znode *znode = list_item(first, struct znode, arming);
 
 		if (!arm(fs, znode))

@@ -90,6 +90,9 @@ struct znode {
 	struct list lru;
 	char *path;     /* owned */
 	unsigned known; /* ZNODE_* that are known to be true */
+	/* For znode_stale.h: the parts of the last answer that no event has contradicted. */
+	unsigned last_known;
+	bool is_kept;   /* the entry stays although nothing is known */
 	unsigned asked; /* questions in flight */
 	bool exists;    /* meaningful while ZNODE_STAT is known */
 	bool readable;  /* data and children may be read, as far as is known */

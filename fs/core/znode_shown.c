@@ -4,6 +4,7 @@
 #include "fs/core/fs.h"
 #include "fs/core/name.h"
 #include "fs/core/znode.h"
+#include "fs/core/znode_stale.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 
@@ -70,6 +71,10 @@ static void on_show(void *data, int32_t code, int error, struct znode *znode)
 	struct showing done = *showing;
 	unsigned missing = code == ZK_OK && !znode->refused ? missing_to_show(znode) : 0;
 
+	/* Without any server, the last list that showed a real child is enough for the type. */
+	if (missing == ZNODE_CHILDREN && znode_stale_is_alone(showing->fs) &&
+	    znode->children_memory && !all_are_contenders(znode))
+		missing = 0;
 	/* A znode that may not be read is shown by its Stat alone. */
 	if (code == ZK_NOAUTH && showing->asked != ZNODE_STAT)
 		missing = ZNODE_STAT;

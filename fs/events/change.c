@@ -274,8 +274,13 @@ void change_disconnected(struct fs *fs)
 
 void change_went_back(struct fs *fs)
 {
-	compare_went_back(fs->change->compare);
+	compare_from(fs->change->compare, 0);
 	znode_forget_zxids(fs);
+}
+
+void change_begins_at(struct fs *fs, zxid_t zxid)
+{
+	compare_from(fs->change->compare, zxid);
 }
 
 void change_compare_all(struct fs *fs)

@@ -477,9 +477,9 @@ void compare_interrupted(struct compare *compare)
 		compare->seen_zxid = zk_client_last_zxid(client_session(compare->fs->client));
 }
 
-void compare_went_back(struct compare *compare)
+void compare_from(struct compare *compare, zxid_t zxid)
 {
-	compare->seen_zxid = 0;
+	compare->seen_zxid = zxid;
 }
 
 void compare_begin(struct compare *compare)

@@ -41,8 +41,8 @@ void compare_free(struct compare *compare);
 /* The connection is lost: all changes that were seen until now have been told. */
 void compare_interrupted(struct compare *compare);
 
-/* The servers have older data than before: the next comparison tells all live files CHANGED. */
-void compare_went_back(struct compare *compare);
+/* The next comparison reports what is newer than zxid; with 0, all live files as CHANGED. */
+void compare_from(struct compare *compare, zxid_t zxid);
 
 /* The connection is back: compare. */
 void compare_begin(struct compare *compare);

@@ -312,7 +312,7 @@ static void on_live(void *data, int32_t code, int error, struct znode *znode)
 	(void)znode; /* the server has answered: that is enough */
 	if (code == ZK_OK || code == ZK_NONODE || code == ZK_NOAUTH)
 		error = 0;
-	edit_now(operation, error);
+	edit_now(operation, operation->request->fs->is_stale ? EROFS : error);
 }
 
 /* Without a session, the first write has to fail: errors of later ones are often ignored. */

@@ -11,6 +11,7 @@
 #include "fs/file/commit.h"
 #include "fs/file/settle.h"
 #include "fs/lock/lock_impl.h"
+#include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 
@@ -485,6 +486,22 @@ void lock_connection_changed(struct fs *fs)
 			list_for_each (&lock->callers, caller)
 				limit_wait(list_item(caller, struct caller, link)->request);
 		}
+	}
+}
+
+void lock_give_up_all(struct fs *fs)
+{
+	list_for_each_safe (&fs->files->all, at) {
+		struct file *file = list_item(at, struct file, link);
+
+		file_hold(file);
+		for (struct lock *lock; (lock = find_in_state(file, LOCK_HELD));) {
+			log_warn("lock", "%s: the lock is lost, as the session may have expired",
+				 file->node->path);
+			lock->handle->lost = true;
+			release(lock, NULL, NULL);
+		}
+		file_drop(file);
 	}
 }
 

@@ -140,7 +140,8 @@ static void get_root(struct request *request, struct node *root)
 {
 	struct query *query;
 
-	if (!request->fs->session_live) {
+	if (!request->fs->session_live &&
+	    !client_is_connected(client_standby(request->fs->client))) {
 		request_reply_attr(request, root);
 		return;
 	}

@@ -314,8 +314,8 @@ static void settle_entry(struct stream *stream, struct entry *entry, struct byte
 		return;
 	}
 	entry->state = ENTRY_KNOWN;
-	if (error == EACCES) {
-		/* Without READ its type isn't known: type stays 0 (DT_UNKNOWN). */
+	if (error == EACCES || (error == ETIMEDOUT && stream->fs->is_stale)) {
+		/* Without READ or a server its type isn't known: type stays 0 (DT_UNKNOWN). */
 		entry->ino = node_ino(NODE_FILE, path, 0);
 		return;
 	}

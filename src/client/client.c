@@ -18,6 +18,8 @@ enum {
 	OUTPUT_PAUSE_SIZE = 1 << 20,
 	/* Only a bound: the session itself gives up a try earlier. */
 	CONNECT_TIMEOUT_MS = 600000,
+	/* Each standby has request ids of its own: 2 to this power of them. */
+	STANDBY_ID_BITS = 40,
 };
 
 struct client {
@@ -25,6 +27,8 @@ struct client {
 	struct loop_hook hook;
 	uv_timer_t timer; /* to the session's deadline */
 	struct zk_client *session;
+	struct client *standby; /* NULL: none */
+	uint64_t standby_count;
 	struct zk_servers servers;
 	struct resolver_watch names[ZK_SERVERS_MAX]; /* of those servers that have a name */
 	size_t server_at;                            /* the one in use, or tried last */
@@ -288,9 +292,11 @@ static void copy_servers(struct zk_servers *to, const struct zk_servers *from)
 	to->chroot = mem_strdup(from->chroot);
 }
 
-struct client *client_new(struct loop *loop, const struct zk_servers *servers,
-			  const struct client_options *options,
-			  const struct zk_client_callbacks *callbacks)
+/* standby_number is 0 for a client that is no standby. */
+static struct client *make_client(struct loop *loop, const struct zk_servers *servers,
+				  const struct client_options *options,
+				  const struct zk_client_callbacks *callbacks,
+				  uint64_t standby_number)
 {
 	struct client *client = mem_zalloc(sizeof(*client));
 	struct zk_client_options session_options = {
@@ -301,7 +307,10 @@ struct client *client_new(struct loop *loop, const struct zk_servers *servers,
 		.seed = options->seed ? options->seed : random_seed(),
 		.authenticates = options->sasl,
 		.begins_with_first = options->begins_with_first,
-		.takes_read_only = options->takes_read_only,
+		.takes_read_only = options->takes_read_only || standby_number > 0,
+		.is_standby = standby_number > 0,
+		.id_base = standby_number << STANDBY_ID_BITS,
+		.first_patience_ms = options->first_patience_ms,
 		.onexpire = options->onexpire,
 		.hard = options->hard,
 	};
@@ -329,10 +338,18 @@ struct client *client_new(struct loop *loop, const struct zk_servers *servers,
 	return client;
 }
 
+struct client *client_new(struct loop *loop, const struct zk_servers *servers,
+			  const struct client_options *options,
+			  const struct zk_client_callbacks *callbacks)
+{
+	return make_client(loop, servers, options, callbacks, 0);
+}
+
 void client_free(struct client *client)
 {
 	if (!client)
 		return;
+	client_free(client->standby);
 	end_sasl(client);
 	conn_close(client->conn);
 	loop_hook_remove(&client->hook);
@@ -347,11 +364,53 @@ void client_free(struct client *client)
 	uv_close((uv_handle_t *)&client->timer, loop_free_data);
 }
 
+/* ---- the standby ---- */
+
+void client_begin_standby(struct client *client, const struct zk_servers *servers,
+			  const struct client_options *options,
+			  const struct zk_client_callbacks *callbacks)
+{
+	struct zk_client *standby;
+
+	ASSERT(!client->standby);
+	client->standby =
+		make_client(client->loop, servers, options, callbacks, ++client->standby_count);
+	standby = client->standby->session;
+	zk_client_copy_auths(client->session, standby);
+	/* A server that has never had a transaction would claim that the tree is empty. */
+	zk_client_note_zxid(standby, 1);
+	zk_client_note_zxid(standby, zk_client_seen_zxid(client->session));
+	zk_client_move_reads(client->session, standby);
+	zk_client_stop_waiting(client->session);
+}
+
+void client_end_standby(struct client *client)
+{
+	if (!client->standby)
+		return;
+	zk_client_resume_waiting(client->session);
+	zk_client_move_reads(client->standby->session, client->session);
+	client_free(client->standby);
+	client->standby = NULL;
+}
+
+const struct client *client_standby(const struct client *client)
+{
+	return client->standby;
+}
+
+bool client_is_connected(const struct client *client)
+{
+	return client && zk_client_state(client->session) == ZK_CLIENT_CONNECTED;
+}
+
 /* ---- the session's operations, with the loop's time ---- */
 
 int client_submit(struct client *client, struct zk_request *request, zk_client_on_reply *on_reply,
 		  void *data, uint64_t *ret_id)
 {
+	if (client->standby && zk_request_is_movable(request))
+		client = client->standby;
 	return zk_client_submit(client->session, request, loop_now_ms(client->loop), on_reply, data,
 				ret_id);
 }
@@ -359,6 +418,8 @@ int client_submit(struct client *client, struct zk_request *request, zk_client_o
 void client_abandon(struct client *client, uint64_t id)
 {
 	zk_client_abandon(client->session, id);
+	if (client->standby)
+		zk_client_abandon(client->standby->session, id);
 }
 
 void client_forget_watches(struct client *client, struct bytes path, int32_t type)
@@ -374,6 +435,11 @@ int client_add_auth(struct client *client, struct bytes scheme, struct bytes aut
 void client_close(struct client *client)
 {
 	zk_client_close(client->session, loop_now_ms(client->loop));
+}
+
+void client_note_zxid(struct client *client, zxid_t zxid)
+{
+	zk_client_note_zxid(client->session, zxid);
 }
 
 void client_set_first_port(struct client *client, uint16_t port)

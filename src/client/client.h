@@ -40,6 +40,7 @@ struct client_options {
 	bool hard;
 	bool begins_with_first;        /* of the servers, the first is tried before all others */
 	bool takes_read_only;          /* as in zk/client.h */
+	msec_t first_patience_ms;      /* as in zk/client.h */
 	uint64_t seed;                 /* 0: one of its own, from the system */
 	struct tls_context *tls;       /* NULL: without TLS; it must outlive the client */
 	struct tls_context *first_tls; /* it replaces tls for the first server; or NULL */
@@ -67,6 +68,27 @@ void client_abandon(struct client *client, uint64_t id);
 void client_forget_watches(struct client *client, struct bytes path, int32_t type);
 int client_add_auth(struct client *client, struct bytes scheme, struct bytes auth);
 void client_close(struct client *client);
+
+/* zk_client_note_zxid */
+void client_note_zxid(struct client *client, zxid_t zxid);
+
+/*
+ * Start a standby session, with the credentials of the client, which must have no server. Until
+ * client_end_standby, or until the client has a server again, the standby answers the reads that
+ * belong to no session, those that already wait included. It uses read-only servers, but none that
+ * is behind what the client has seen. All other requests time out at once, also if hard.
+ *
+ * The caller must end the standby when the client is CONNECTED, AUTH_FAILED or CLOSED. Neither
+ * function may be called from a callback of the standby, and this one from no callback.
+ */
+void client_begin_standby(struct client *client, const struct zk_servers *servers,
+			  const struct client_options *options,
+			  const struct zk_client_callbacks *callbacks);
+/* The reads go back to the client. Without a standby it does nothing. */
+void client_end_standby(struct client *client);
+/* For queries; NULL if there is none. */
+const struct client *client_standby(const struct client *client);
+bool client_is_connected(const struct client *client); /* NULL is not */
 
 /* The first server has moved to this port of the same host. */
 void client_set_first_port(struct client *client, uint16_t port);

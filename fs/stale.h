@@ -1,0 +1,51 @@
+#ifndef FS_STALE_H
+#define FS_STALE_H
+
+#include "fs/core/fs.h"
+#include "src/client/client.h"
+
+/*
+ * The option stale: reads go on while the mount's session has no server.
+ *
+ *	          no server            STALE_GRACE_MS             the limit
+ *	CONNECTED ---------> WAITING -----------------> SERVING -----------> EXPIRED
+ *	    ^                   |                          |                    |
+ *	    +-------------------+--------------------------+--------------------+
+ *
+ * The mount starts in WAITING, which lets an ordinary election pass unnoticed. In SERVING,
+ * fs->is_stale is set, and a standby session (src/client/client.h) answers the reads. While that
+ * has no server either, the cache answers what it can (fs/core/znode_stale.h).
+ *
+ * Reads never go backwards, because
+ *  1. the standby uses no server that is behind what the mount has seen;
+ *  2. the mount's session then uses no server that is behind what the standby has seen;
+ *  3. the cache is dropped when the standby shows a newer state.
+ *
+ * Without the option, a lock holder notices a lost server because its reads fail. With it, the
+ * mount gives up all locks shortly before the session can have expired.
+ */
+struct stale;
+
+enum { STALE_GRACE_MS = 2000 };
+
+struct stale_source {
+	const struct zk_servers *servers; /* for the standby; they are borrowed */
+	struct client_options options;
+	/* The standby is CONNECTED, or AUTH_FAILED. */
+	void (*on_state)(void *data, enum zk_client_state state);
+	void *data;
+};
+
+/* All other functions do nothing with NULL, which stands for a mount without the option. */
+struct stale *stale_new(struct fs *fs, const struct stale_source *source);
+void stale_free(struct stale *stale);
+
+/* Report each change of the state of fs->client, before anything else acts on it. */
+void stale_session_changed(struct stale *stale, enum zk_client_state state);
+/* Report the zxid of each watch event. */
+void stale_note_event(struct stale *stale, zxid_t zxid);
+
+/* Append the lines of .zkfs/status. */
+void stale_print_status(const struct stale *stale, struct buf *buf);
+
+#endif

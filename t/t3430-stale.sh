@@ -1,0 +1,72 @@
+#!/bin/sh
+test_description='stale without any server: the cache answers what it knows, and nothing else'
+. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+test_skip_file_without FUSE,INOTIFYWAIT
+
+is_stale () {
+	test -n "$(status_of "$1" stale_since)"
+}
+
+test_expect_success 'what was read stays readable' - <<\EOT
+	start_zkfsd && start_proxy proxy &&
+	mount_zkfs other timeout=10 &&
+	mkdir other/d other/unseen && echo one >other/d/read && echo two >other/d/unread &&
+	echo old >other/d/changed && echo x >other/d/locked && echo x >other/unseen/f &&
+	mount_zkfs m stale,hard,timeout=2 "$(cat proxy/addr)" &&
+	mount_zkfs nodes stale,watch=nodes,timeout=2 "$(cat proxy/addr)" &&
+	mount_zkfs limited stale=3,timeout=2 "$(cat proxy/addr)" &&
+	cat m/d/read m/d/changed nodes/d/read limited/d/read && ls m &&
+	echo new >other/d/changed && echo x >other/d/added && sync m &&
+	exec 8>>m/d/read 9<m/d/locked && flock 9 &&
+	! is_stale m &&
+	stop_proxy proxy &&
+	wait_for 10 'is_stale limited' &&
+	test_equal one "$(cat limited/d/read)" &&
+	wait_for 10 'is_stale m && is_stale nodes' &&
+	test_equal one "$(cat m/d/read)" &&
+	test_equal one "$(cat nodes/d/read)" &&
+	test_equal "d unseen zookeeper" "$(echo $(ls m))" &&
+	test_equal cache "$(status_of m stale_source)" &&
+	date -d "$(status_of m stale_since)"
+EOT
+
+test_expect_success 'what is unknown, or known to have changed, is an error, also with hard' - <<\EOT
+	test_fails_with "timed out" cat m/d/unread &&
+	test_fails_with "timed out" cat m/d/changed &&
+	test_fails_with "timed out" cat m/d/added &&
+	test_fails_with "timed out" cat m/never &&
+	test_fails_with "timed out" ls m/d
+EOT
+
+test_expect_success 'writes, locks and sync fail without waiting, also with hard' - <<\EOT
+	test_fails_with "Read-only" timeout 10 tee m/d/read </dev/null &&
+	test_fails_with "Read-only" timeout 10 /bin/sh -c 'exec /bin/echo more >&8' &&
+	test_fails_with "Read-only" timeout 10 rm m/d/read &&
+	test_fails_with "Read-only" timeout 10 flock -s m/d/read true &&
+	test_fails_with "Read-only" timeout 10 sync m &&
+	test_fails_with "timed out" timeout 10 mkdir m/new
+EOT
+
+test_expect_success 'a lock is lost by the time that another mount can have it' - <<\EOT
+	flock -w 20 other/d/locked true &&
+	test_fails_with "Input/output error" cat <&9 &&
+	exec 8>&- 9<&-
+EOT
+
+test_expect_success 'after the limit, reads fail' - <<\EOT
+	wait_for 10 'test "$(status_of limited stale_source)" = none' &&
+	test_fails_with "timed out" cat limited/d/read
+EOT
+
+test_expect_success 'when a server answers again, the differences are raised' - <<\EOT
+	watch events m/d &&
+	echo later >other/d/read && rm other/d/locked &&
+	start_proxy proxy &&
+	wait_for 20 'grep "CLOSE_WRITE.* m/d/read" events && grep "DELETE m/d/locked" events' &&
+	test_equal later "$(cat m/d/read)" &&
+	! is_stale m &&
+	echo written >m/d/read &&
+	wait_for 20 'test written = "$(cat nodes/d/read)" && test written = "$(cat limited/d/read)"'
+EOT
+
+test_done
