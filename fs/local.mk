@@ -5,6 +5,7 @@ fs_libfs_a_SOURCES = \
 	%D%/child.c %D%/child.h \
 	%D%/messages.c %D%/messages.h \
 	%D%/mount.c %D%/mount.h \
+	%D%/mount_flags.c %D%/mount_flags.h \
 	%D%/mountpoint.c %D%/mountpoint.h \
 	%D%/ops.c %D%/ops.h \
 	%D%/replica.c %D%/replica.h \

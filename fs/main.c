@@ -13,6 +13,7 @@
 #include "fs/core/options.h"
 #include "fs/events/notifier.h"
 #include "fs/mount.h"
+#include "fs/mount_flags.h"
 #include "fs/mountpoint.h"
 #include "fs/report.h"
 #include "src/base/mem.h"
@@ -83,6 +84,10 @@ int main(int argc, char **argv)
 	bool done = false;
 	int status = fs_options_parse(&options, argc, argv, &done, &why);
 
+	if (!status && !done && !options.fake && options.remount) {
+		status = mount_flags_remount(&options, &why);
+		done = true;
+	}
 	if (status) {
 		fprintf(stderr, "zkfs: %s\n", why.text);
 	} else if (!done && !options.fake) {

@@ -19,6 +19,7 @@
 #include "fs/file/file.h"
 #include "fs/lock/contender.h"
 #include "fs/lock/lock.h"
+#include "fs/mount_flags.h"
 #include "fs/mountpoint.h"
 #include "fs/names/virtual.h"
 #include "fs/ops.h"
@@ -146,7 +147,14 @@ static void on_attached(void *data)
 	struct mount *mount = data;
 	const struct fs_options *options = mount->parts->options;
 	const char *exposure = secure_exposure(options);
+	struct error why;
 
+	if (mount->phase != PHASE_READY)
+		return;
+	if (mount_flags_apply(&mount->fs, &why) < 0) {
+		fail(mount, FS_EXIT_MOUNT, mem_strdup(why.text));
+		return;
+	}
 	if (exposure)
 		report_warning(mount->parts->report, exposure);
 	report_ready(mount->parts->report);
@@ -193,33 +201,11 @@ static void on_fuse_readable(uv_poll_t *poll, int status, int events)
 	}
 }
 
-/* libfuse takes its mount options as text; a comma within one is written "\,". */
-static char *fuse_option_text(const struct fs_options *options)
-{
-	struct buf text;
-	char *result;
-
-	buf_init(&text, 64 << 10);
-	buf_append_text(&text, "nosuid,nodev,subtype=zkfs,fsname=");
-	for (const char *at = options->fsname; *at; at++) {
-		if (*at == ',' || *at == '\\')
-			buf_append(&text, "\\", 1);
-		buf_append(&text, at, 1);
-	}
-	if (options->allow_other)
-		buf_append_text(&text, ",allow_other");
-	if (options->default_permissions)
-		buf_append_text(&text, ",default_permissions");
-	result = mem_dup(text.data, text.size);
-	buf_release(&text);
-	return result;
-}
-
 static struct fuse_session *make_fuse_session(struct mount *mount)
 {
 	struct fuse_args args = FUSE_ARGS_INIT(0, NULL);
 	struct fuse_lowlevel_ops ops = fs_ops;
-	char *text = fuse_option_text(mount->parts->options);
+	char *text = mount_flags_text(mount->parts->options);
 	struct fuse_session *fuse = NULL;
 
 	ops.init = on_init;
@@ -721,6 +707,7 @@ static void init_fs(struct mount *mount)
 	fs->loop = &mount->loop;
 	fs->word_tls = mount->secure.word;
 	fs->print_status = print_status;
+	fs->is_read_only = options->read_only;
 	fs->root_path = *mount->servers.chroot ? mount->servers.chroot : "/";
 	list_init(&fs->requests);
 	znode_cache_init(&fs->znodes);

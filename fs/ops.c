@@ -5,6 +5,7 @@
 #include <poll.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "fs/core/request.h"
 #include "fs/events/former.h"
@@ -12,6 +13,7 @@
 #include "fs/file/file.h"
 #include "fs/file/sync.h"
 #include "fs/lock/lock.h"
+#include "fs/mount_flags.h"
 #include "fs/names/attr.h"
 #include "fs/names/dir.h"
 #include "fs/names/namespace.h"
@@ -54,10 +56,10 @@ static bool has_quorum(fuse_req_t fuse)
 	return false;
 }
 
-/* False: answered. The kernel isn't told of the option ro: it would refuse the notifier too. */
+/* False: answered. fs/mount_flags.h says why the kernel alone can't enforce ro. */
 static bool may_write(fuse_req_t fuse)
 {
-	if (!fs_of(fuse)->options->read_only)
+	if (!fs_of(fuse)->is_read_only)
 		return has_quorum(fuse);
 	refuse(fuse, EROFS);
 	return false;
@@ -202,6 +204,24 @@ static void op_setattr(fuse_req_t fuse, fuse_ino_t nodeid, struct stat *attr, in
 
 	if (node && !inject_takes_attr(fs_of(fuse), fuse, node) && may_write(fuse))
 		attr_set(begin_on_inode(fuse, node), node, attr, to_set, fi);
+}
+
+/* The kernel asks only without default_permissions. */
+static void op_access(fuse_req_t fuse, fuse_ino_t nodeid, int mask)
+{
+	refuse(fuse, (mask & W_OK) && fs_of(fuse)->is_read_only ? EROFS : 0);
+}
+
+static void op_ioctl(fuse_req_t fuse, fuse_ino_t nodeid, unsigned command, void *argument,
+		     struct fuse_file_info *fi, unsigned flags, const void *input,
+		     size_t input_size, size_t output_size)
+{
+	struct node *node = node_or_refuse(fuse, nodeid);
+
+	if (node && node->kind == NODE_STATUS)
+		mount_flags_ioctl(fs_of(fuse), fuse, command);
+	else if (node)
+		refuse(fuse, ENOTTY);
 }
 
 static void op_statfs(fuse_req_t fuse, fuse_ino_t nodeid)
@@ -500,6 +520,8 @@ const struct fuse_lowlevel_ops fs_ops = {
 	.readdir = op_readdir,
 	.releasedir = op_releasedir,
 	.fsyncdir = op_fsyncdir,
+	.access = op_access,
+	.ioctl = op_ioctl,
 	.statfs = op_statfs,
 	.setxattr = op_setxattr,
 	.getxattr = op_getxattr,

@@ -83,6 +83,7 @@ SH_TESTS = $(LONG_SH_TESTS) $(SLOW_SH_TESTS) \
 	%D%/t2900-kill9.sh \
 	%D%/t3000-mount.sh \
 	%D%/t3010-host-list.sh \
+	%D%/t3020-fstab.sh \
 	%D%/t3100-tree.sh \
 	%D%/t3105-rename.sh \
 	%D%/t3106-replaced.sh \

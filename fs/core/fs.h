@@ -86,6 +86,7 @@
  *	secure       TLS and SASL towards the servers
  *	mount        the life of a mount, from the session to the umount
  *	stale        reads without a quorum
+ *	mount_flags  the options that the kernel enforces, and remount
  *	mountpoint   what is mounted where, from /proc/self/mountinfo
  *
  *	ops          dispatches FUSE requests
@@ -173,6 +174,7 @@ struct fs {
 	struct retries retries;       /* of system calls that were ESTALE */
 	struct tls_context *word_tls; /* for srvr.h; NULL: without TLS */
 	bool session_live;            /* a session is established and its connection is up */
+	bool is_read_only;            /* by the option ro, or a remount */
 	bool is_stale;                /* it is not, and reads go on with old data: fs/stale.h */
 	bool syncs_by_txn; /* the server of this connection does not confirm a sync: fs/file/sync.h
 			    */

@@ -39,17 +39,24 @@ static const char usage[] =
 	"              jute.maxbuffer=BYTES watch=auto|tree|nodes noinotify\n"
 	"              soft|hard onexpire=recover|fail auth=SCHEME:CREDENTIALS authfile=FILE\n"
 	"              tls ca=FILE cert=FILE key=FILE sasl jaas=FILE principal=NAME\n"
-	"              bg stale[=SECONDS] public\n"
+	"              bg stale[=SECONDS] public allow_root auto_unmount noexec remount\n"
 	"  --help, --version\n"
 	"\n"
 	"Unmount with 'umount DIR' or 'fusermount3 -u DIR'. See zkfs(8).\n";
 
 /* Options of mount(8) and fstab that are for others, or that hold anyway. */
 static const char *const ignored_options[] = {
-	"rw",       "defaults",   "_netdev", "nofail", "noauto",   "auto",
-	"user",     "users",      "owner",   "group",  "atime",    "noatime",
-	"relatime", "norelatime", "nodev",   "nosuid", "diratime", "nodiratime",
-	"suid",     "dev",        "exec",    "nouser", "silent",
+	"defaults",   "_netdev",     "nofail",        "noauto",   "auto",       "user",
+	"nouser",     "users",       "nousers",       "owner",    "noowner",    "group",
+	"nogroup",    "atime",       "noatime",       "relatime", "norelatime", "diratime",
+	"nodiratime", "strictatime", "nostrictatime", "lazytime", "nolazytime", "dirsync",
+	"iversion",   "noiversion",  "mand",          "nomand",   "nodev",      "nosuid",
+	"suid",       "dev",         "silent",        "loud",     "seclabel",
+};
+
+/* The same by their beginnings. A remount passes on what the kernel lists of a FUSE mount. */
+static const char *const ignored_prefixes[] = {
+	"x-", "X-", "comment=", "user=", "user_id=", "group_id=",
 };
 
 static bool parse_number(const char *text, int base, unsigned long max, unsigned long *ret_number)
@@ -317,6 +324,14 @@ static const struct flag_option {
 	{"sync", offsetof(struct fs_options, sync), true},
 	{"async", offsetof(struct fs_options, sync), false},
 	{"ro", offsetof(struct fs_options, read_only), true},
+	{"rw", offsetof(struct fs_options, read_only), false},
+	{"remount", offsetof(struct fs_options, remount), true},
+	{"noexec", offsetof(struct fs_options, noexec), true},
+	{"exec", offsetof(struct fs_options, noexec), false},
+	{"nosymfollow", offsetof(struct fs_options, nosymfollow), true},
+	{"symfollow", offsetof(struct fs_options, nosymfollow), false},
+	{"auto_unmount", offsetof(struct fs_options, auto_unmount), true},
+	{"allow_root", offsetof(struct fs_options, allow_root), true},
 	{"ephemeral", offsetof(struct fs_options, ephemeral), true},
 	{"emptydir", offsetof(struct fs_options, emptydir), true},
 	{"posix", offsetof(struct fs_options, posix), true},
@@ -342,8 +357,10 @@ static bool is_listed(const char *const *names, size_t count, const char *name)
 
 static bool is_ignored(const char *option)
 {
-	return strncmp(option, "x-", 2) == 0 || strncmp(option, "comment=", 8) == 0 ||
-	       is_listed(ignored_options, sizeof(ignored_options) / sizeof(*ignored_options),
+	for (size_t i = 0; i < sizeof(ignored_prefixes) / sizeof(*ignored_prefixes); i++)
+		if (strncmp(option, ignored_prefixes[i], strlen(ignored_prefixes[i])) == 0)
+			return true;
+	return is_listed(ignored_options, sizeof(ignored_options) / sizeof(*ignored_options),
 			 option);
 }
 
@@ -563,6 +580,10 @@ static int take_operands(struct fs_options *options, int count, char **operands,
 				 count, count == 1 ? " was" : "s were");
 	options->source = mem_strdup(operands[0]);
 	options->fsname = mem_strdup(operands[0]);
+	if (options->remount)
+		return resolve_dir(options, operands[1], ret_error);
+	if (options->allow_root)
+		options->allow_other = false;
 	status = classify_source(options, ret_error);
 	if (!status)
 		status = check_tls(options, ret_error);

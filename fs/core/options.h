@@ -42,6 +42,11 @@ struct fs_options {
 	mode_t file_mode;
 	mode_t dir_mode;
 	bool allow_other;
+	bool allow_root; /* it excludes allow_other */
+	bool auto_unmount;
+	bool noexec;
+	bool nosymfollow;
+	bool remount; /* change the mount at dir; source is not looked at */
 	bool default_permissions;
 	size_t jute_maxbuffer;
 	enum fs_watch watch;

@@ -1,0 +1,80 @@
+#!/bin/sh
+test_description='what mount(8) and fstab pass: user, noexec, ro, remount, auto_unmount, allow_root'
+. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+test_skip_file_without FUSE,ROOT,INOTIFYWAIT
+
+flags_of () {
+	findmnt -n -o VFS-OPTIONS "$TEST_WORK/$1"
+}
+
+# remount NAME OPTION: the helper gets what the kernel lists, and then the new options.
+remount () {
+	./mount.zkfs "$server_addr" "$TEST_WORK/$1" \
+		-o "$(findmnt -n -o OPTIONS "$TEST_WORK/$1"),remount,$2"
+}
+
+test_expect_success 'the options that come with user are taken, and noexec holds' - <<\EOT
+	start_zkfsd && ln -s "$builddir/zkfs" mount.zkfs &&
+	mount_zkfs w fmode=0755 &&
+	printf '#!/bin/sh\n' >w/script && w/script &&
+	mount_for_now m fmode=0755,rw,noexec,nosuid,nodev,user=bob,strictatime,lazytime,dirsync,nosymfollow &&
+	test_status 126 m/script &&
+	flags_of m | grep noexec.*nosymfollow
+EOT
+
+test_expect_success 'ro is visible, and events and shared locks work on it' - <<\EOT
+	echo one >w/f &&
+	mount_in_background r ro &&
+	! test -w r/f && ! test -w r &&
+	flags_of r | grep '^ro,' &&
+	watch events r &&
+	echo two >w/f && echo new >w/g &&
+	wait_for 10 'grep "CLOSE_WRITE.* r/f" events && grep "CREATE r/g" events' &&
+	flock -s r/f sh -c '! flock -n -x w/f true' &&
+	test_fails_with "Read-only" flock -x r/f true
+EOT
+
+test_expect_success 'remount switches between rw and ro, but not while a file is open for writing' - <<\EOT
+	remount r rw &&
+	flags_of r | grep '^rw,' &&
+	echo three >r/f &&
+	{ refused 32 "open for writing" ./mount.zkfs - r -o remount,ro; } 8>>r/f &&
+	echo four >r/f &&
+	remount r ro &&
+	! test -w r/f &&
+	watch events r &&
+	rm w/g &&
+	wait_for 10 'grep "DELETE r/g" events' &&
+	refused 32 "not a zkfs mount" ./mount.zkfs - server -o remount,ro
+EOT
+
+test_expect_success 'ro holds at a mount point without the flag, and other users cannot lift it' - <<\EOT
+	mkdir bound && mount --bind r bound && test_when_finished "umount bound" &&
+	mount -i -o remount,bind,rw bound &&
+	test_fails_with "Read-only" touch bound/new &&
+	test_fails_with "not permitted" setpriv --reuid=65534 --regid=65534 --clear-groups \
+		"$PYTHON" -c 'import fcntl; fcntl.ioctl(0, 0x7ae0)' <r/.zkfs/status
+EOT
+
+test_expect_success 'with noinotify, too, ro can be lifted' - <<\EOT
+	mount_for_now quiet ro,noinotify &&
+	! test -w quiet/f &&
+	remount quiet rw &&
+	echo five >quiet/f
+EOT
+
+test_expect_success 'allow_root shuts other users out' - <<\EOT
+	mount_for_now m allow_root &&
+	cat m/f &&
+	(cd w && setpriv --reuid=65534 --regid=65534 --clear-groups cat f) &&
+	(cd m && test_fails_with "Permission denied" setpriv --reuid=65534 --regid=65534 --clear-groups cat f)
+EOT
+
+test_expect_success 'with auto_unmount, a killed mount leaves nothing' - <<\EOT
+	test_equal '' "$(mount_in_background m auto_unmount 2>&1)" &&
+	cat m/f &&
+	kill -9 "$(mount_pid m)" &&
+	wait_for 10 '! is_mounted m && test -z "$(mount_pids m)"'
+EOT
+
+test_done
