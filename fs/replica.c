@@ -242,11 +242,14 @@ static void write_pid_file(struct replica *replica)
 
 static int open_files(struct replica *replica, struct report *report, struct error *ret_error)
 {
-	if (replica->log_file && mountpoint_holds(replica->options->dir, replica->log_file))
+	bool is_hidden =
+		replica->log_file && mountpoint_holds(replica->options->dir, replica->log_file);
+
+	report_open_log(report, is_hidden ? NULL : replica->log_file);
+	if (is_hidden)
 		return error_set(ret_error, FS_EXIT_CONFIG,
 				 "the log file %s would be inside the mount; change ZOO_LOG_DIR",
 				 replica->log_file);
-	report_open_log(report, replica->log_file);
 	log_early_lines(replica);
 	if (replica->pid_file)
 		write_pid_file(replica);

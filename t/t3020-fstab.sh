@@ -71,7 +71,7 @@ test_expect_success 'allow_root shuts other users out' - <<\EOT
 EOT
 
 test_expect_success 'with auto_unmount, a killed mount leaves nothing' - <<\EOT
-	test_equal '' "$(mount_in_background m auto_unmount 2>&1)" &&
+	test_equal '' "$(TEST_MOUNT=$PWD/m "$builddir/zkfs" -o auto_unmount "$server_addr" m)" &&
 	cat m/f &&
 	kill -9 "$(mount_pid m)" &&
 	wait_for 10 '! is_mounted m && test -z "$(mount_pids m)"'

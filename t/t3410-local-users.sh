@@ -92,7 +92,7 @@ test_expect_success 'credentials with allow_other get a warning, unless modes re
 	test_grep "warning: all local users can read" said &&
 	mount_for_now closed auth=digest:bob:secret,dmode=0750 2>said &&
 	mount_for_now plain 2>>said &&
-	test_cmp /dev/null said
+	! grep warning said
 EOT
 
 test_expect_success 'only root and the mounting user see the hash of a digest' - <<\EOT

@@ -6,7 +6,7 @@ test_skip_file_without FUSE,INOTIFYWAIT,KAZOO
 
 # boot N [OPTIONS]
 boot () {
-	mount_zkfs "m$1" "${2:-posix,stale,bg,auth=digest:bob:secret}" "$1/zoo.cfg"
+	mount_zkfs "m$1" "${2:-stale,bg,auth=digest:bob:secret}" "$1/zoo.cfg"
 }
 
 # power_off N...: mount, replica and notifier are killed at once.
@@ -29,7 +29,7 @@ has_all_files () {
 
 test_expect_success 'a node that has never had data does not show an empty tree' - <<\EOT
 	client_parts=yes make_ensemble 3 &&
-	boot 3 posix,stale,bg,timeout=1 &&
+	boot 3 stale,bg,timeout=1 &&
 	wait_for 10 'test "$(status_of m3 stale_source)" = none' &&
 	test_fails_with "timed out" ls m3 &&
 	test_fails_with "timed out" cat m3/f &&
@@ -83,20 +83,21 @@ test_expect_success 'the session goes on when the quorum returns, and no read fa
 EOT
 
 test_expect_success 'after a boot alone it reads every file, and not a write that was never committed' - <<\EOT
-	boot 2 && wait_for 60 'sync m1 m2' &&
-	while test "$(leader)" != 3
+	boot 2 && wait_for_modes 1 2 3 &&
+	while test "$leader" != 3
 	do
-		old=$(status_of "m$(leader)" replica_pid) && kill "$old" &&
+		old=$(status_of "m$leader" replica_pid) && kill "$old" &&
 		wait_for 60 "! alive $old && modes_are_good 1 2 3" || return 1
 	done &&
-	wait_for 60 'sync m3' && exec 8>m3/etc/sub/1 &&
+	mount_zkfs writer timeout=10 "$(address_of 3)" &&
+	wait_for 60 'sync m3' &&
 	silence "$(status_of m1 replica_pid)" && silence "$(status_of m2 replica_pid)" &&
-	{ /bin/echo never-committed >&8 && sync m3/etc/sub/1 & } &&
+	{ /bin/echo never-committed >writer/etc/sub/1 & } &&
 	wait_for 20 'grep -rq never-committed 3/data' &&
+	mount_pids writer | xargs kill -s KILL &&
 	power_off 1 2 &&
 	wait_for 20 'reads_from_server m3' &&
-	mount_pids m3 | xargs kill -s KILL && exec 8>&- &&
-	wait_for 10 'test -z "$(mount_pids m3)"' &&
+	power_off 3 &&
 	boot 3 &&
 	has_all_files m3 &&
 	reads_from_server m3

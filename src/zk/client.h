@@ -80,8 +80,8 @@ struct zk_client_options {
 	   gives is a session of its own, which ends with the connection. */
 	bool takes_read_only;
 	/*
-	 * It only stands in for another session that has no server. Its replies are is_stale, and
-	 * it starts a new session after every loss.
+	 * It only stands in for another session that has no server. It uses only read-only servers,
+	 * and its replies are is_stale.
 	 */
 	bool is_standby;
 	msec_t first_patience_ms; /* soft: how long it waits for its first server; 0: timeout_ms */

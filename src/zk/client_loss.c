@@ -55,7 +55,7 @@ void zk_client_lost(struct zk_client *client)
 	zk_client_try_next(client);
 	put_flight_in_doubt(client);
 	zk_client_reset_inquiry(client);
-	if (client->is_read_only || client->options.is_standby)
+	if (client->is_read_only)
 		zk_client_forget_session(client);
 	zk_client_take_calls(client, &client->doubt, is_given_up, &dropped);
 	client->patience_end_ms = client->now_ms + client->options.timeout_ms;

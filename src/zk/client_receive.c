@@ -18,6 +18,10 @@ static int receive_handshake(struct zk_client *client, struct jute_reader *reade
 	if (reader->error || !client->handshake_sent ||
 	    (response.read_only && !client->options.takes_read_only))
 		return -EBADMSG;
+	/* A server with a quorum is for the real session, whose watches report the changes there.
+	 */
+	if (!response.read_only && client->options.is_standby)
+		return -EBADMSG;
 	if (response.timeout_ms <= 0) {
 		/* For a session that was never there it says nothing but "not here". */
 		if (client->session_id == 0 || client->asks)
