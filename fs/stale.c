@@ -44,7 +44,8 @@ static void on_standby_state(enum zk_client_state state, bool new_session, void 
 	const char *server = client_server(client_standby(stale->fs->client));
 	struct zk_request request;
 
-	if (state == ZK_CLIENT_CONNECTED) {
+	stale->fs->standby_live = state == ZK_CLIENT_CONNECTED;
+	if (stale->fs->standby_live) {
 		log_info("stale", "reads are served by %s", server);
 		/* The reply has the server's zxid; if this fails, so has the next one. */
 		zk_request_exists(&request, bytes_of_text("/"), false);
@@ -109,7 +110,7 @@ static void stop_serving(struct stale *stale, enum state next)
 {
 	stale->state = next;
 	stale->state_end_ms = INT64_MAX;
-	stale->fs->is_stale = false;
+	stale->fs->is_stale = stale->fs->standby_live = false;
 	client_end_standby(stale->fs->client);
 }
 
@@ -220,7 +221,7 @@ void stale_print_status(const struct stale *stale, struct buf *buf)
 	(void)strftime(since, sizeof(since), "%Y-%m-%dT%H:%M:%SZ",
 		       gmtime_r(&stale->lost_time, &day));
 	buf_printf(buf, "stale_since %s\n", since);
-	if (client_is_connected(standby))
+	if (stale->fs->standby_live)
 		buf_printf(buf, "stale_source %s\n", client_server(standby));
 	else
 		buf_printf(buf, "stale_source %s\n", standby && stale->zxid ? "cache" : "none");

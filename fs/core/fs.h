@@ -176,6 +176,7 @@ struct fs {
 	bool session_live;            /* a session is established and its connection is up */
 	bool is_read_only;            /* by the option ro, or a remount */
 	bool is_stale;                /* it is not, and reads go on with old data: fs/stale.h */
+	bool standby_live;            /* it is stale, and a server answers reads */
 	bool syncs_by_txn; /* the server of this connection does not confirm a sync: fs/file/sync.h
 			    */
 	bool closing;      /* the mount is going: dirty files are being committed */

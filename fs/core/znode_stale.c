@@ -1,7 +1,6 @@
 #include "fs/core/znode_stale.h"
 
 #include "fs/core/fs.h"
-#include "src/client/client.h"
 
 void znode_stale_keep(struct fs *fs)
 {
@@ -24,7 +23,7 @@ void znode_stale_drop(struct fs *fs)
 
 bool znode_stale_is_alone(const struct fs *fs)
 {
-	return fs->is_stale && !client_is_connected(client_standby(fs->client));
+	return fs->is_stale && !fs->standby_live;
 }
 
 bool znode_stale_recall(const struct fs *fs, struct znode *znode, unsigned want)

@@ -140,8 +140,7 @@ static void get_root(struct request *request, struct node *root)
 {
 	struct query *query;
 
-	if (!request->fs->session_live &&
-	    !client_is_connected(client_standby(request->fs->client))) {
+	if (!request->fs->session_live && !request->fs->standby_live) {
 		request_reply_attr(request, root);
 		return;
 	}

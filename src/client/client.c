@@ -399,11 +399,6 @@ const struct client *client_standby(const struct client *client)
 	return client->standby;
 }
 
-bool client_is_connected(const struct client *client)
-{
-	return client && zk_client_state(client->session) == ZK_CLIENT_CONNECTED;
-}
-
 /* ---- the session's operations, with the loop's time ---- */
 
 int client_submit(struct client *client, struct zk_request *request, zk_client_on_reply *on_reply,

@@ -88,7 +88,6 @@ void client_begin_standby(struct client *client, const struct zk_servers *server
 void client_end_standby(struct client *client);
 /* For queries; NULL if there is none. */
 const struct client *client_standby(const struct client *client);
-bool client_is_connected(const struct client *client); /* NULL is not */
 
 /* The first server has moved to this port of the same host. */
 void client_set_first_port(struct client *client, uint16_t port);

@@ -158,10 +158,10 @@ struct zk_client_callbacks {
 	 */
 	void (*on_state)(enum zk_client_state state, bool new_session, void *data);
 	void (*on_event)(const struct zk_client_event *event, void *data);
+	void *data;
 	/* zk_client_last_zxid has grown. It is called before the reply's callback, and may be NULL.
 	 */
 	void (*on_advance)(void *data);
-	void *data;
 };
 
 struct zk_client *zk_client_new(const struct zk_client_options *options,

@@ -521,7 +521,8 @@ static void begin_life(struct whole_client *client)
 		.onexpire = ZK_ONEXPIRE_RECOVER,
 		.hard = sim_one_in(&client->chance, 2),
 	};
-	const struct zk_client_callbacks callbacks = {on_state, on_event, client};
+	const struct zk_client_callbacks callbacks = {
+		.on_state = on_state, .on_event = on_event, .data = client};
 
 	client->client = zk_client_new(&options, &callbacks, whole_client_now_ms(client));
 	client->is_asleep = false;
