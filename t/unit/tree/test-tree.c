@@ -268,7 +268,7 @@ static void model_init(struct model *model)
 		for (int name = 0; name < 3; name++) {
 			const char *parent = from == 0 ? "" : model->nodes[from].path;
 
-			(void)snprintf(model->nodes[model->count++].path, PATH_SIZE_MAX, "%s/%s",
+			(void)snprintf(model->nodes[model->count++].path, PATH_SIZE_MAX, "%.8s/%s",
 				       parent, names[name]);
 		}
 	}
