@@ -134,7 +134,9 @@ static ssize_t read_from_kernel(int fd, void *buf, size_t size, void *data)
 static void on_init(void *data, struct fuse_conn_info *connection)
 {
 	connection->max_write = MOUNT_WRITE_SIZE_MAX;
-	connection->time_gran = 1000000; /* ZooKeeper's times are milliseconds */
+	/* ZooKeeper's times are milliseconds; stored ones are nanoseconds. */
+	connection->time_gran = ((struct fs *)data)->options->posix ? 1 : 1000000;
+	connection->want &= ~(unsigned)FUSE_CAP_HANDLE_KILLPRIV; /* chown clears setuid bits */
 	connection->want &= ~(unsigned)(FUSE_CAP_SPLICE_READ | FUSE_CAP_SPLICE_WRITE |
 					FUSE_CAP_SPLICE_MOVE | FUSE_CAP_READDIRPLUS |
 					FUSE_CAP_READDIRPLUS_AUTO | FUSE_CAP_WRITEBACK_CACHE);

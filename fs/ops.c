@@ -16,6 +16,7 @@
 #include "fs/mount_flags.h"
 #include "fs/names/attr.h"
 #include "fs/names/dir.h"
+#include "fs/names/link.h"
 #include "fs/names/namespace.h"
 #include "fs/names/statfs.h"
 #include "fs/names/virtual.h"
@@ -119,7 +120,7 @@ static void op_create(fuse_req_t fuse, fuse_ino_t parent, const char *name, mode
 	struct node *dir = node_or_refuse(fuse, parent);
 
 	if (dir && may_write(fuse))
-		namespace_create(begin_in_dir(fuse, dir), dir, name, fi);
+		namespace_create(begin_in_dir(fuse, dir), dir, name, mode, fi);
 }
 
 static void op_mknod(fuse_req_t fuse, fuse_ino_t parent, const char *name, mode_t mode,
@@ -137,7 +138,7 @@ static void op_mkdir(fuse_req_t fuse, fuse_ino_t parent, const char *name, mode_
 
 	if (dir && !inject_takes_mknod(fs_of(fuse), fuse, dir, name, S_IFDIR | mode) &&
 	    may_write(fuse))
-		namespace_mkdir(begin_in_dir(fuse, dir), dir, name);
+		namespace_mkdir(begin_in_dir(fuse, dir), dir, name, mode);
 }
 
 static void op_unlink(fuse_req_t fuse, fuse_ino_t parent, const char *name)
@@ -175,7 +176,21 @@ static void op_rename(fuse_req_t fuse, fuse_ino_t parent, const char *name, fuse
 
 static void op_symlink(fuse_req_t fuse, const char *target, fuse_ino_t parent, const char *name)
 {
-	refuse(fuse, EPERM);
+	struct node *dir = node_or_refuse(fuse, parent);
+
+	if (dir && !fs_of(fuse)->options->posix)
+		refuse(fuse, EPERM);
+	else if (dir && !inject_takes_mknod(fs_of(fuse), fuse, dir, name, S_IFLNK) &&
+		 may_write(fuse))
+		namespace_symlink(begin_in_dir(fuse, dir), dir, name, target);
+}
+
+static void op_readlink(fuse_req_t fuse, fuse_ino_t nodeid)
+{
+	struct node *node = node_or_refuse(fuse, nodeid);
+
+	if (node)
+		link_read(request_begin(fs_of(fuse), fuse), node);
 }
 
 static void op_link(fuse_req_t fuse, fuse_ino_t nodeid, fuse_ino_t to_parent, const char *to_name)
@@ -508,6 +523,7 @@ const struct fuse_lowlevel_ops fs_ops = {
 	.unlink = op_unlink,
 	.rmdir = op_rmdir,
 	.symlink = op_symlink,
+	.readlink = op_readlink,
 	.rename = op_rename,
 	.link = op_link,
 	.open = op_open,

@@ -12,7 +12,8 @@ BUILD_PACKAGES="gcc libc6-dev make autoconf automake pkgconf libfuse3-dev fuse3 
 TEST_PACKAGES="$BUILD_PACKAGES clang clang-format clang-tidy flake8 shellcheck mandoc libcmocka-dev
 	zookeeper zookeeper-bin libzookeeper-mt-dev default-jre-headless python3 python3-kazoo
 	python3-pure-sasl python3-kerberos krb5-kdc krb5-admin-server krb5-user openssl
-	inotify-tools attr rsync strace vim-tiny borgbackup sqlite3 xz-utils procps iproute2 chromium"
+	inotify-tools attr git openssh-client
+	rsync strace vim-tiny borgbackup sqlite3 xz-utils procps iproute2 chromium"
 
 say () {
 	printf '==> %s\n' "$*"

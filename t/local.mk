@@ -95,6 +95,10 @@ SH_TESTS = $(LONG_SH_TESTS) $(SLOW_SH_TESTS) \
 	%D%/t3130-create-modes.sh \
 	%D%/t3140-attributes.sh \
 	%D%/t3141-sync.sh \
+	%D%/t3170-posix.sh \
+	%D%/t3171-links.sh \
+	%D%/t3172-posix-tools.sh \
+	%D%/t3173-posix-released.sh \
 	%D%/t3210-end-of-mount.sh \
 	%D%/t3220-made-anew.sh \
 	%D%/t3230-watch-nodes.sh \
@@ -138,7 +142,7 @@ TESTS += $(SH_TESTS)
 EXTRA_DIST += $(SH_TESTS) %D%/test-lib.sh %D%/lib-zkfs.sh %D%/lib-ensemble.sh %D%/lib-tls.sh %D%/lib-sim.sh \
 	%D%/ensemble-load.py %D%/zk.py %D%/proxy.py %D%/raw.py %D%/peer.py %D%/others.py \
 	%D%/browser.py %D%/same-answers.py %D%/whole-tree.py %D%/apache-data.py \
-	%D%/lib-reconfig.sh %D%/lib-restore.sh %D%/lib-takeover.sh %D%/cmocka-tap.sh \
+	%D%/lib-posix.sh %D%/round-trips.py %D%/lib-reconfig.sh %D%/lib-restore.sh %D%/lib-takeover.sh %D%/cmocka-tap.sh \
 	%D%/lib-names.sh \
 	%D%/name-server.py \
 	%D%/pipelined.py \

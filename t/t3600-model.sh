@@ -27,7 +27,11 @@ test_expect_success 'the checker rejects lost updates, double writes and false e
 
 test_expect_success 'every history of three mounts of one server keeps the promises' '
 	start_server server maxSessionTimeout=60000 &&
-	play "$seed" "$server_port" &&
+	play "$seed" "$server_port"
+'
+
+test_expect_success 'so does every history with the option posix' '
+	(export MODEL_OPTIONS=posix && play "$((seed + 2))" "$server_port") &&
 	stop_server
 '
 

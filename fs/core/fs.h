@@ -66,6 +66,8 @@
  *	commit     one write to the server of all that a handle has written
  *	settle     to commit what is uncommitted of a file before something else is done
  *	           with it
+ *	due        of attributes: set through this mount, and stored by the next commit
+ *	notice     a short-lived znode that tells other mounts of changed attributes
  *	own        made through this mount: the kernel has raised its inotify events
  *	raise      to have the kernel raise the inotify events of what others changed
  *	tell       to raise a change and to write it to the readers of .zkfs/events.
@@ -95,18 +97,24 @@
  *	reply        what the reply of a server says
  *	namespace    lookup, create, mknod, mkdir, unlink, rmdir
  *	rename.c     rename of a file
- *	rename_tree.c   rename of a directory
+ *	rename_tree.c   rename of a directory, and RENAME_EXCHANGE
  *	subtree      a znode with all that is below it, read for that
  *	protect      whether a rename would let others read a value
  *	place        what a shown name in a directory stands for
  *	name         how the name of a znode is shown
  *	stored_name  names that ZooKeeper doesn't take
- *	attr         stat, chmod, touch
+ *	attr         stat, chmod, chown, touch
+ *	attrs        modes, owners and times as they are stored in an ACL
+ *	attr_store   changes the stored attributes of a znode
+ *	birth        the ACL and the attributes of a new znode
+ *	credentials  checks modes where the kernel can't
+ *	link         readlink
  *	statfs       df
  *	xattr        extended attributes: what ZooKeeper knows of a znode
  *	dir          directory streams
  *	sync         fsync of a directory
  *	virtual      the files of .zkfs/
+ *	audience     which events a reader of .zkfs/events may see
  *	srvr         asks a server for its part in the ensemble, for .zkfs/status
  *
  *	file         read, write, flush, fsync, truncate of open files
@@ -114,6 +122,7 @@
  *	pages.c      reads that fill the page cache: sendfile, splice, mmap, exec
  *	handle       open files and their handles: who holds them, and what they share
  *	commit       commits a handle
+ *	due          attributes that wait for a commit
  *	settle       commits all of a file, or of several, before something else
  *	lock         flock and fcntl locks: who has which, and whose close ends it
  *	lock_query.c   who has one: F_GETLK, and unlink of a locked file
@@ -130,6 +139,7 @@
  *	node         the inodes that the kernel holds
  *	node_znode.c    the node that stands for a znode
  *	znode        the cache of znodes: what is known to be true now
+ *	znode_acl.c     the ACLs in that cache
  *	znode_shown.c   whether a znode is a file or a directory
  *	znode_stale  what the cache answers when no server does
  *	value.c      a znode's value, shared by the cache and the handles
@@ -180,6 +190,7 @@ struct fs {
 	bool syncs_by_txn; /* the server of this connection does not confirm a sync: fs/file/sync.h
 			    */
 	bool closing;      /* the mount is going: dirty files are being committed */
+	bool warned_of_chmod;      /* that it has no effect without the option posix */
 	const char *callers_fault; /* what /proc fails to tell of writers; NULL: nothing */
 	uint64_t wait_max_ms;      /* the longest that the kernel lets a request take; 0: any */
 };

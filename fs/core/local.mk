@@ -1,5 +1,9 @@
 fs_libfs_a_SOURCES += \
 	%D%/announced.c %D%/announced.h \
+	%D%/attr_store.c %D%/attr_store.h \
+	%D%/attrs.c %D%/attrs.h \
+	%D%/birth.c %D%/birth.h \
+	%D%/credentials.c %D%/credentials.h \
 	%D%/fs.h \
 	%D%/inval.c %D%/inval.h \
 	%D%/name.c %D%/name.h \
@@ -16,5 +20,6 @@ fs_libfs_a_SOURCES += \
 	%D%/value.c \
 	%D%/witness.c %D%/witness.h \
 	%D%/znode.c %D%/znode.h \
+	%D%/znode_acl.c \
 	%D%/znode_shown.c \
 	%D%/znode_stale.c %D%/znode_stale.h

@@ -1,8 +1,11 @@
 #include "fs/core/node.h"
 
+#include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "fs/core/fs.h"
 #include "fs/core/name.h"
@@ -38,6 +41,8 @@ static char *make_key(enum node_kind kind, struct bytes path, const struct creat
 		return mem_strdup(".zkfs/status");
 	case NODE_EVENTS:
 		return mem_strdup(".zkfs/events");
+	case NODE_LOCAL:
+		return mem_strdup(".zkfs/local");
 	}
 	ASSERT(!"a kind of node");
 	return NULL;
@@ -124,8 +129,11 @@ static struct node *make_node(struct fs *fs, uint64_t nodeid, enum node_kind kin
 	struct node *node = make_detached(fs, nodeid, kind, path, mode, czxid);
 
 	attach(fs, node);
-	if (kind == NODE_FILE && czxid && node->znode)
+	if (kind == NODE_FILE && czxid && node->znode) {
 		node->ino = node_ino_of_znode(node->znode, path, czxid);
+		node->is_link =
+			node->znode->stat.czxid == czxid && node_shows_link(fs, node->znode);
+	}
 	node->is_empty_dir = kind == NODE_DIR && znode_is_empty_dir(fs, node->znode);
 	return node;
 }
@@ -275,6 +283,29 @@ bool node_is_dir(const struct node *node)
 	return node->kind == NODE_DIR || node->kind == NODE_MODE || node->kind == NODE_ZKFS;
 }
 
+enum attrs_type node_type(const struct node *node)
+{
+	if (node->is_link || node->kind == NODE_LOCAL)
+		return ATTRS_LINK;
+	return node_is_dir(node) ? ATTRS_DIR : ATTRS_FILE;
+}
+
+bool node_shows_link(const struct fs *fs, const struct znode *znode)
+{
+	return fs->options->posix && (znode->attrs.has & ATTRS_TYPE) &&
+	       znode->attrs.type == ATTRS_LINK && znode->stat.data_length > 0 &&
+	       znode->stat.data_length < PATH_MAX;
+}
+
+struct bytes node_local_target(char ret_target[NODE_LOCAL_SIZE_MAX])
+{
+	char host[HOST_NAME_MAX + 1] = "";
+
+	(void)gethostname(host, sizeof(host)); /* it fails only if the name does not fit */
+	(void)snprintf(ret_target, NODE_LOCAL_SIZE_MAX, "../nodes/%s", host);
+	return bytes_of_text(ret_target);
+}
+
 bool node_has_znode(const struct node *node)
 {
 	return node->kind == NODE_FILE || node->kind == NODE_DIR || node->kind == NODE_DATA;
@@ -323,72 +354,130 @@ static struct timespec time_of(msec_t ms, uint32_t count)
 }
 
 /*
- * ctime moves with each change of the value or the ACL, as backups rely on it: the
- * counts of both are in its microseconds. It is the same on every mount.
- *
  * A directory's mtime moves, too, when a name comes or goes. ZooKeeper counts
  * that (cversion), but keeps no time of it, so it is the time when this mount heard
- * of it.
+ * of it. dir is the entry of a directory, or NULL.
  */
-static void set_times(struct stat *stat, const struct node *node, const struct zk_stat *zk_stat)
+static msec_t changed_ms(const struct znode *dir, const struct zk_stat *zk_stat)
 {
-	uint32_t changes = (uint32_t)zk_stat->version + (uint32_t)zk_stat->aversion;
-	uint32_t lists = node->kind == NODE_DIR ? (uint32_t)zk_stat->cversion : 0;
-	msec_t ms = zk_stat->mtime;
+	return dir && dir->listed_ms > zk_stat->mtime ? dir->listed_ms : zk_stat->mtime;
+}
 
-	if (node->kind == NODE_DIR && node->znode && node->znode->listed_ms > ms)
-		ms = node->znode->listed_ms;
+struct attrs node_attrs_to_keep(const struct znode *znode, bool is_dir)
+{
+	struct attrs attrs = znode->attrs;
+
+	if (!attrs_mtime_holds(&attrs, bytes_of_text(znode->path), &znode->stat, is_dir))
+		attrs.mtime = time_of(changed_ms(is_dir ? znode : NULL, &znode->stat),
+				      is_dir ? (uint32_t)znode->stat.cversion : 0);
+	attrs.has |= ATTRS_MTIME;
+	return attrs;
+}
+
+/*
+ * ctime moves with each change of the value or the ACL, as backups rely on it: the
+ * counts of both are in its microseconds. It is the same on every mount.
+ */
+static void set_times(struct stat *stat, const struct node *node, const struct zk_stat *zk_stat,
+		      const struct attrs *stored)
+{
+	bool is_dir = node->kind == NODE_DIR;
+	uint32_t changes = (uint32_t)zk_stat->version + (uint32_t)zk_stat->aversion;
+	uint32_t lists = is_dir ? (uint32_t)zk_stat->cversion : 0;
+	msec_t ms = changed_ms(is_dir ? node->znode : NULL, zk_stat);
+
 	stat->st_mtim = time_of(ms, lists);
+	if (node->due.has & ATTRS_MTIME)
+		stat->st_mtim = node->due.mtime;
+	/* A viewer's uncommitted write is newer than the stored time. */
+	else if (zk_stat->mtime == node->stat.mtime &&
+		 attrs_mtime_holds(stored, bytes_of_text(node->path), zk_stat, is_dir))
+		stat->st_mtim = stored->mtime;
+	if ((stored->has & ATTRS_CTIME) && stored->ctime_ms > ms)
+		ms = stored->ctime_ms;
 	stat->st_ctim = time_of(ms, changes + lists);
 	stat->st_atim = stat->st_mtim;
 }
 
-static mode_t mode_of(const struct fs *fs, const struct node *node, const struct zk_stat *zk_stat)
+/* The stored attributes that apply to the node. A mode directory has those of its directory. */
+static struct attrs stored_for(const struct fs *fs, const struct node *node)
+{
+	const struct node *dir =
+		node->kind == NODE_MODE ? node_of_path(fs, bytes_of_text(node->path)) : NULL;
+	struct attrs attrs = dir ? dir->attrs : node->attrs;
+
+	attrs_merge(&attrs, &node->due);
+	if (dir || node->kind == NODE_DATA || !fs->options->posix)
+		attrs.has &= ATTRS_ACCESS;
+	return attrs;
+}
+
+static mode_t mode_of(const struct node *node, const struct zk_stat *zk_stat, mode_t mode)
 {
 	switch (node->kind) {
 	case NODE_FILE:
-		return S_IFREG | fs->options->file_mode | (zk_stat->ephemeral_owner ? S_ISVTX : 0);
+		if (node->is_link)
+			return S_IFLNK | 0777;
+		return S_IFREG | mode | (zk_stat->ephemeral_owner ? S_ISVTX : 0);
 	case NODE_DATA:
-		return S_IFREG | fs->options->file_mode;
+		return S_IFREG | mode;
 	case NODE_DIR:
 	case NODE_MODE:
-		return S_IFDIR | fs->options->dir_mode;
+		return S_IFDIR | mode;
 	case NODE_ZKFS:
-		return S_IFDIR | (fs->options->dir_mode & 0555);
+		return S_IFDIR | (mode & 0555);
 	case NODE_STATUS:
 	case NODE_EVENTS:
-		return S_IFREG | (fs->options->file_mode & 0444);
+		return S_IFREG | (mode & 0444);
+	case NODE_LOCAL:
+		return S_IFLNK | 0777;
 	}
 	return 0;
 }
 
 static void set_size(const struct node *node, const struct zk_stat *zk_stat, struct stat *stat)
 {
+	char target[NODE_LOCAL_SIZE_MAX];
+
 	if (node->kind == NODE_FILE || node->kind == NODE_DATA)
 		stat->st_size = zk_stat->data_length;
+	if (node->kind == NODE_LOCAL)
+		stat->st_size = node_local_target(target).size;
 	stat->st_blocks = (stat->st_size + STAT_BLOCK_SIZE - 1) / STAT_BLOCK_SIZE;
+}
+
+void node_take_stat(struct node *node, const struct znode *znode)
+{
+	node->stat = znode->stat;
+	/* An unborn file is not the znode that a rival may have created at its path. */
+	if (znode->acl.is_known && (node->kind != NODE_FILE || !node_is_unborn(node)))
+		node->attrs = znode->attrs;
 }
 
 void node_stat(struct fs *fs, struct node *node, const struct viewer *viewer, struct stat *ret_stat)
 {
 	struct zk_stat seen;
+	struct attrs stored;
+	struct attrs shown;
 
 	/* An open file keeps its attributes when another znode has taken its path. */
 	if (node->znode && (node->znode->known & ZNODE_STAT) &&
 	    (!node->file || !node->czxid || node->czxid == node->znode->stat.czxid))
-		node->stat = node->znode->stat;
+		node_take_stat(node, node->znode);
+	stored = stored_for(fs, node);
+	shown = attrs_shown(&stored, node_type(node), fs->options);
 	seen = node->stat;
 	if (node->file)
 		node->file_ops->stat(node, viewer, &seen);
 	*ret_stat = (struct stat){
 		.st_ino = node_is_root(node) ? FUSE_ROOT_ID : node->ino,
-		.st_mode = mode_of(fs, node, &seen),
+		.st_mode = mode_of(node, &seen, shown.mode),
 		.st_nlink = node->attached || node->former_of,
-		.st_uid = fs->options->uid,
-		.st_gid = fs->options->gid,
+		.st_uid = shown.uid,
+		.st_gid = shown.gid,
 		.st_blksize = BLOCK_SIZE,
 	};
-	set_times(ret_stat, node, &seen);
+	set_times(ret_stat, node, &seen, &stored);
 	set_size(node, &seen, ret_stat);
 }
 

@@ -5,6 +5,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "fs/core/attrs.h"
 #include "src/base/bytes.h"
 #include "src/base/list.h"
 #include "src/base/map.h"
@@ -27,7 +28,7 @@ struct value;
  *  1. Nodeids come from a counter and are never used twice; 1 is the root.
  *  2. At most one attached node stands for a path and kind; a lookup gives that node,
  *     or a new one.
- *  3. A node never changes its type (file or directory): an inode that did would be
+ *  3. A node never changes its type (file, link or directory): an inode that did would be
  *     unusable for the kernel from then on. A znode that is shown as the other type
  *     gets a new node; the old one is detached.
  *  4. A detached node has no name any more: its znode is gone, was created anew
@@ -36,13 +37,14 @@ struct value;
  *     ESTALE, except for open handles and for rmdir of a former directory.
  */
 enum node_kind {
-	NODE_FILE,   /* a znode shown as a regular file */
+	NODE_FILE,   /* a znode shown as a regular file, or as a symbolic link */
 	NODE_DIR,    /* a znode shown as a directory */
 	NODE_DATA,   /* D/.data, the data of directory D */
 	NODE_MODE,   /* D/.ephemeral, D/.sequential, ... : how to create below D */
 	NODE_ZKFS,   /* .zkfs, in the root only */
 	NODE_STATUS, /* .zkfs/status */
 	NODE_EVENTS, /* .zkfs/events */
+	NODE_LOCAL,  /* .zkfs/local, a symbolic link */
 };
 
 /* How a name below a mode directory is created; all false for plain names. */
@@ -57,6 +59,7 @@ struct create_mode {
 struct viewer {
 	pid_t thread; /* as FUSE tells it */
 	uid_t user;
+	gid_t group;
 };
 
 /* What a node asks of its open file, and tells it: see fs/file/view.h and fs/file/handle.c. */
@@ -84,6 +87,9 @@ struct node {
 	bool attached;
 	struct znode *znode; /* the cache's entry of path, while attached */
 	struct zk_stat stat; /* as shown last, for handles of a deleted znode */
+	struct attrs attrs;  /* the stored ones that came with stat; of an unborn file, its first */
+	struct attrs due;    /* set here, and stored by the next commit (fs/file/due.h) */
+	bool is_link;
 	zxid_t cached_mzxid; /* of the attributes that the kernel may have cached; 0: none */
 	struct file *file;   /* or NULL; it holds the node (fs/file/file.h) */
 	const struct file_ops *file_ops; /* set while there is a file */
@@ -182,9 +188,23 @@ static inline void node_gone(struct node *node)
 }
 
 bool node_is_dir(const struct node *node);
+enum attrs_type node_type(const struct node *node);
 bool node_is_root(const struct node *node);
 /* Whether the kind of node shows a znode. */
 bool node_has_znode(const struct node *node);
+
+/* Whether a znode that is not shown as a directory is shown as a symbolic link. */
+bool node_shows_link(const struct fs *fs, const struct znode *znode);
+
+/* The target of .zkfs/local. The result points into ret_target. */
+enum { NODE_LOCAL_SIZE_MAX = 80 };
+struct bytes node_local_target(char ret_target[NODE_LOCAL_SIZE_MAX]);
+
+/* Show this znode from now on. */
+void node_take_stat(struct node *node, const struct znode *znode);
+
+/* The stored attributes of a znode, with the mtime that is shown for it now, but no stamp. */
+struct attrs node_attrs_to_keep(const struct znode *znode, bool is_dir);
 
 /* The inode number of a thing that has no node yet: readdir and stat must agree. */
 uint64_t node_ino(enum node_kind kind, struct bytes path, zxid_t czxid);

@@ -25,6 +25,12 @@ struct node *node_of_znode(struct fs *fs, const struct znode *znode)
 	/* A znode that was made anew elsewhere is not the one that the handles have open. */
 	if (node && node->czxid && node->czxid != znode->stat.czxid && !node_is_root(node))
 		node_gone(node);
+	/* Another client's setACL can turn a link into a file, or a file into a link. */
+	if (node && node->kind == NODE_FILE && !node_is_unborn(node) &&
+	    node->is_link != node_shows_link(fs, znode)) {
+		node_gone(node);
+		node_detach(fs, node);
+	}
 	return node_get(fs, kind, path, NULL, znode->stat.czxid);
 }
 

@@ -107,12 +107,14 @@ static void search_list(struct fs *fs, struct node *dir, const char *shown, plac
 	znode_get(fs, bytes_of_text(dir->path), ZNODE_CHILDREN, on_list, search);
 }
 
-static int place_in_zkfs(const char *shown, struct place *ret_place)
+static int place_in_zkfs(const struct fs *fs, const char *shown, struct place *ret_place)
 {
 	if (strcmp(shown, "status") == 0)
 		ret_place->kind = PLACE_STATUS;
 	else if (strcmp(shown, "events") == 0)
 		ret_place->kind = PLACE_EVENTS;
+	else if (strcmp(shown, "local") == 0 && fs->options->posix)
+		ret_place->kind = PLACE_LOCAL;
 	else
 		return ENOENT;
 	return 0;
@@ -170,7 +172,7 @@ int place_parse(const struct fs *fs, const struct node *dir, const char *shown,
 
 	*ret_place = (struct place){.kind = PLACE_ZNODE};
 	if (dir->kind == NODE_ZKFS)
-		return place_in_zkfs(shown, ret_place);
+		return place_in_zkfs(fs, shown, ret_place);
 	meaning = name_parse(shown, fs_is_root(fs, bytes_of_text(dir->path)), &name, &mode);
 	error = place_of_name(dir, meaning, name, &mode, ret_place);
 	free(name);

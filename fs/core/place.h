@@ -16,6 +16,7 @@ enum place_kind {
 	PLACE_ZKFS,
 	PLACE_STATUS,
 	PLACE_EVENTS,
+	PLACE_LOCAL,
 };
 
 struct place {

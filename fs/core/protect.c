@@ -2,11 +2,13 @@
 
 #include <string.h>
 
-static bool is_masked(const struct zk_acl *acl)
+#include "fs/core/attrs.h"
+
+bool protect_entry_is_masked(const struct zk_acl *acl)
 {
 	size_t size = bytes_size(acl->id);
 
-	return bytes_equal_text(acl->scheme, "digest") && size >= 2 &&
+	return bytes_equal_text(acl->scheme, "digest") && !attrs_is_entry(acl) && size >= 2 &&
 	       memcmp((const char *)acl->id.data + size - 2, ":x", 2) == 0;
 }
 
@@ -15,7 +17,7 @@ bool protect_is_masked(const struct zk_acls *acls)
 	struct zk_acl acl;
 
 	for (size_t at = 0; zk_acls_next(acls, &at, &acl);) {
-		if (is_masked(&acl))
+		if (protect_entry_is_masked(&acl))
 			return true;
 	}
 	return false;
@@ -51,7 +53,7 @@ bool protect_allows(const struct zk_acls *source, const struct zk_acls *target)
 
 		if (!(acl.perms & revealing) || bytes_equal_text(acl.scheme, "auth"))
 			continue;
-		if (is_masked(&acl) || !grants(source, acl.scheme, acl.id, needed))
+		if (protect_entry_is_masked(&acl) || !grants(source, acl.scheme, acl.id, needed))
 			return false;
 	}
 	return true;

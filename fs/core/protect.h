@@ -13,6 +13,7 @@
 
 /* Without ADMIN the server shows "user:x" for a digest (GetACL): such ACLs can't be set again. */
 bool protect_is_masked(const struct zk_acls *acls);
+bool protect_entry_is_masked(const struct zk_acl *acl);
 
 /* Whether everybody may read. */
 bool protect_is_public(const struct zk_acls *acls);

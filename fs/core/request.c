@@ -160,11 +160,11 @@ static void on_interrupt(fuse_req_t fuse, void *data)
 struct request *request_begin(struct fs *fs, fuse_req_t fuse)
 {
 	struct request *request = mem_zalloc(sizeof(*request));
+	const struct fuse_ctx *context = fuse_req_ctx(fuse);
 
 	request->fs = fs;
 	request->fuse = fuse;
-	request->caller =
-		(struct viewer){.thread = fuse_req_ctx(fuse)->pid, .user = fuse_req_ctx(fuse)->uid};
+	request->caller = (struct viewer){context->pid, context->uid, context->gid};
 	request->begun_ms = loop_now_ms(fs->loop);
 	list_append(&fs->requests, &request->link);
 	/* on_interrupt may come from within. */

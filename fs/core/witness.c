@@ -11,7 +11,8 @@
 
 enum { NUMBER_SIZE = 16, NUMBERS_SIZE = 2 * NUMBER_SIZE, HEXADECIMAL = 16 };
 
-static const char suffix[] = "__rlock__2147483647";
+static const char witness_suffix[] = "__rlock__2147483647";
+static const char notice_suffix[] = "__rlock__2147483646";
 
 uint64_t witness_hash(struct bytes source_path)
 {
@@ -20,11 +21,21 @@ uint64_t witness_hash(struct bytes source_path)
 	return siphash(key, source_path.data, bytes_size(source_path));
 }
 
-char *witness_path(struct bytes target, const struct witness *witness)
+static char *path_with(struct bytes target, const struct witness *witness, const char *suffix)
 {
 	return mem_printf("%.*s/%016" PRIx64 "%016" PRIx64 "%s", target.size,
 			  (const char *)target.data, witness->session, witness->source_hash,
 			  suffix);
+}
+
+char *witness_path(struct bytes target, const struct witness *witness)
+{
+	return path_with(target, witness, witness_suffix);
+}
+
+char *notice_path(struct bytes parent, const struct witness *notice)
+{
+	return path_with(parent.size > 1 ? parent : bytes_of("", 0), notice, notice_suffix);
 }
 
 static uint64_t number_at(const char *digits)
@@ -35,7 +46,7 @@ static uint64_t number_at(const char *digits)
 	return strtoull(text, NULL, HEXADECIMAL);
 }
 
-bool witness_parse(struct bytes path, struct witness *ret_witness)
+static bool parse(struct bytes path, const char *suffix, struct witness *ret_witness)
 {
 	struct bytes name = zk_path_name(path);
 	const char *text = name.data;
@@ -46,6 +57,16 @@ bool witness_parse(struct bytes path, struct witness *ret_witness)
 		return false;
 	*ret_witness = (struct witness){number_at(text), number_at(text + NUMBER_SIZE)};
 	return true;
+}
+
+bool witness_parse(struct bytes path, struct witness *ret_witness)
+{
+	return parse(path, witness_suffix, ret_witness);
+}
+
+bool notice_parse(struct bytes path, struct witness *ret_notice)
+{
+	return parse(path, notice_suffix, ret_notice);
 }
 
 bool witness_is_shown_by(const struct zk_stat *stat)

@@ -36,4 +36,12 @@ bool witness_parse(struct bytes path, struct witness *ret_witness);
 /* Whether the last change of the value was a mv over an existing file. */
 bool witness_is_shown_by(const struct zk_stat *stat);
 
+/*
+ * A notice is the same kind of child, with the number 2147483646. It reports that the stored
+ * attributes of a znode have changed (fs/core/attr_store.h), and has the hash of that znode's path.
+ * Its parent is that znode or, where that is not possible, the znode's parent.
+ */
+char *notice_path(struct bytes parent, const struct witness *notice);
+bool notice_parse(struct bytes path, struct witness *ret_notice);
+
 #endif

@@ -117,6 +117,7 @@ static void entry_free(struct znode_cache *cache, struct znode *znode)
 	ASSERT(list_is_empty(&znode->waiting) && znode->asked == 0);
 	set_value(cache, znode, NULL);
 	set_children(cache, znode, NULL);
+	znode_acl_drop(cache, znode);
 	map_remove(&cache->by_path, &znode->by_path);
 	list_remove(&znode->lru);
 	announced_free(znode->announced);
@@ -160,6 +161,7 @@ static void shrink(struct znode_cache *cache)
 		if (too_big) {
 			set_value(cache, znode, NULL);
 			set_children(cache, znode, NULL);
+			znode_acl_drop(cache, znode);
 		}
 		if (znode->use_count == 0 && (too_many || !znode->file_czxid))
 			entry_free(cache, znode);
@@ -186,17 +188,11 @@ static struct znode *entry_get(struct fs *fs, struct bytes path)
 
 void znode_cache_init(struct znode_cache *cache)
 {
+	*cache = (struct znode_cache){0};
 	map_init(&cache->by_path);
+	map_init(&cache->by_hash);
 	list_init(&cache->lru);
 	list_init(&cache->to_arm);
-	cache->size = 0;
-	cache->round = 0;
-	cache->watched = false;
-	cache->one_shot = false;
-	cache->arming_count = 0;
-	cache->on_seen = NULL;
-	cache->on_held = NULL;
-	cache->on_answered = NULL;
 }
 
 void znode_cache_release(struct znode_cache *cache)
@@ -214,6 +210,7 @@ void znode_cache_release(struct znode_cache *cache)
 	}
 	ASSERT(cache->size == 0);
 	map_release(&cache->by_path);
+	map_release(&cache->by_hash);
 }
 
 struct znode *znode_peek(const struct fs *fs, struct bytes path)
@@ -246,7 +243,8 @@ static bool is_covered(const struct fs *fs, const struct znode *znode)
 	bool is_watched =
 		fs->znodes.watched || (fs->znodes.one_shot && znode->armed == ZNODE_BOTH_WATCHES);
 
-	return fs->session_live && is_watched && znode->exists && znode->readable;
+	return fs->session_live && is_watched && znode->exists && znode->readable &&
+	       znode->acl.is_known;
 }
 
 static void note_checked(const struct fs *fs, struct znode *znode)
@@ -299,6 +297,7 @@ static void set_stat(struct znode *znode, const struct zk_stat *stat)
 		znode->readable = false;
 	znode->exists = true;
 	znode->stat = *stat;
+	znode_acl_check(znode);
 	znode->known = ZNODE_STAT;
 	if (znode->value && znode->value->czxid == stat->czxid &&
 	    znode->value->mzxid == stat->mzxid)
@@ -314,6 +313,7 @@ static void set_missing(struct fs *fs, struct znode *znode)
 {
 	set_value(&fs->znodes, znode, NULL);
 	set_children(&fs->znodes, znode, NULL);
+	znode_acl_drop(&fs->znodes, znode);
 	znode->exists = false;
 	znode->readable = false;
 	znode->known = znode->last_known = 0;
@@ -355,7 +355,8 @@ void znode_created(struct fs *fs, struct bytes path, struct bytes data, const st
 	znode->known = znode->last_known = ZNODE_STAT | ZNODE_DATA | ZNODE_CHILDREN;
 	note_checked(fs, znode);
 	/* With another ACL this session may lack READ, and so events. */
-	znode->readable = strcmp(fs->options->acl, "world:anyone:cdrwa") == 0;
+	znode->readable =
+		!fs->options->posix && strcmp(fs->options->acl, "world:anyone:cdrwa") == 0;
 	znode_listed_anew(fs, path);
 	shrink(&fs->znodes);
 }
@@ -404,6 +405,8 @@ void znode_forget(struct fs *fs, struct bytes path, unsigned parts)
 	znode->known &= ~(parts | ZNODE_STAT);
 	/* A directory whose names have changed still leads to the files in it. */
 	znode->last_known &= parts == (ZNODE_STAT | ZNODE_CHILDREN) ? ~(unsigned)ZNODE_CHILDREN : 0;
+	if (parts & ZNODE_ACL)
+		znode->acl.is_known = false;
 }
 
 void znode_doubt(struct fs *fs, struct bytes path)
@@ -415,6 +418,7 @@ void znode_doubt(struct fs *fs, struct bytes path)
 	set_value(&fs->znodes, znode, NULL);
 	set_children(&fs->znodes, znode, NULL);
 	znode->readable = false;
+	znode->acl.is_known = false;
 	znode->known = znode->last_known = 0;
 }
 
@@ -437,6 +441,7 @@ void znode_forget_zxids(struct fs *fs)
 
 		set_value(&fs->znodes, znode, NULL);
 		znode->children_pzxid = ZXID_OF_NOTHING;
+		znode->acl.is_known = false;
 		if (znode->announced)
 			znode->announced->mzxid = ZXID_OF_NOTHING;
 	}
@@ -570,6 +575,20 @@ static void note_armed(struct fs *fs, struct znode *znode, enum question questio
 		znode_arm(fs, znode_path(znode));
 }
 
+/* An answer whose ACL is missing or outdated is not passed on: the question is asked again. */
+static void wake_with_acl(struct fs *fs, struct znode *znode, enum question question)
+{
+	enum { ACL_TRIES_MAX = 32 };
+	bool fits = znode->acl.is_known;
+
+	if (fits || list_is_empty(&znode->waiting) || ++znode->acl_tries == ACL_TRIES_MAX) {
+		znode->acl_tries = 0;
+		wake(fs, znode, question, fits ? ZK_OK : ZK_MARSHALLINGERROR, fits ? 0 : EIO);
+	} else if (!(znode->asked & question)) {
+		ask(fs, znode, question);
+	}
+}
+
 static void on_reply(const struct zk_reply *reply, void *data)
 {
 	struct asking *asking = data;
@@ -615,9 +634,10 @@ static void on_reply(const struct zk_reply *reply, void *data)
 		fs->znodes.on_answered(fs, znode);
 	if (code == ZK_NOAUTH && question != ASK_EXISTS && falls_back_to_exists(fs, znode))
 		wake_unreadable(fs, znode, question);
+	else if (!error)
+		wake_with_acl(fs, znode, question);
 	else
-		wake(fs, znode, question, error && code == ZK_OK ? ZK_MARSHALLINGERROR : code,
-		     error);
+		wake(fs, znode, question, code == ZK_OK ? ZK_MARSHALLINGERROR : code, error);
 	/* Parts that no event covers are not kept. */
 	if (!is_busy(znode) && !is_covered(fs, znode))
 		znode->known = 0;
@@ -650,6 +670,7 @@ static void ask(struct fs *fs, struct znode *znode, enum question question)
 	asking->znode = znode;
 	asking->question = question;
 	znode->asked |= question;
+	znode_acl_ask(fs, znode);
 	error = submit(fs, asking, fs->znodes.one_shot);
 	/* The client keeps no more watches, so the znode is asked for each time. */
 	if (error == -ENOSPC)

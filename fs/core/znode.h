@@ -4,6 +4,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "fs/core/attrs.h"
 #include "src/base/bytes.h"
 #include "src/base/list.h"
 #include "src/base/map.h"
@@ -30,7 +31,9 @@ struct zk_reply;
  * and when the server falls silent, such answers end after a third of the
  * session timeout.
  *
- * Memory is bounded: values and child lists are dropped, least recently used
+ * Every answer comes with the znode's ACL, which holds its attributes (znode_acl.c).
+ *
+ * Memory is bounded: values, ACLs and child lists are dropped, least recently used
  * first, beyond ZNODE_CACHE_SIZE_MAX bytes; entries that no node uses beyond
  * ZNODE_COUNT_MAX.
  */
@@ -65,6 +68,7 @@ enum {
 	ZNODE_STAT = 1,     /* exists, and its Stat */
 	ZNODE_DATA = 2,     /* the value too */
 	ZNODE_CHILDREN = 4, /* the names of its children too */
+	ZNODE_ACL = 8,      /* for znode_forget only: whoever gets the Stat gets the ACL */
 };
 
 /*
@@ -79,6 +83,19 @@ enum {
 	ZNODE_BOTH_WATCHES = ZNODE_DATA_WATCH | ZNODE_CHILD_WATCH,
 	/* The largest number of questions in flight that only arm watches. */
 	ZNODE_ARMING_MAX = 512,
+};
+
+struct znode_acl {
+	bool is_known; /* it is that of the newest Stat */
+	bool is_asked;
+	bool is_refused;  /* the session may not read it: list is empty */
+	bool awaits_stat; /* a refusal has no Stat, so the next one says what it holds for */
+	zxid_t czxid;
+	int32_t aversion;
+	struct zk_acls list;
+	void *memory;
+	struct map_entry by_hash;
+	uint64_t hash; /* witness_hash of the path, while it is in cache->by_hash; else 0 */
 };
 
 /*
@@ -98,6 +115,9 @@ struct znode {
 	bool readable;  /* data and children may be read, as far as is known */
 	bool refused;   /* the last read got NOAUTH; EXISTS sets neither this nor readable */
 	struct zk_stat stat;
+	struct znode_acl acl;
+	struct attrs attrs;           /* from the ACL that was known last */
+	unsigned acl_tries;           /* answers in a row that the ACL did not fit */
 	struct value *value;          /* of stat.mzxid while ZNODE_DATA is known; or NULL */
 	struct jute_strings children; /* while ZNODE_CHILDREN is known */
 	void *children_memory;
@@ -134,11 +154,14 @@ typedef void (*znode_held_fn)(struct fs *fs, struct znode *znode);
 
 struct znode_cache {
 	struct map by_path;
+	struct map by_hash; /* the entries that have an ACL */
 	struct list lru;
 	size_t size;
 	unsigned round; /* counts znode_check_again */
 	bool watched;   /* the recursive watch is set: events cover all that is readable */
 	bool one_shot;  /* no recursive watch: one-shot watches cover what was asked about */
+	bool warned_of_exposure;
+	unsigned malformed_count; /* of attributes that were logged as such */
 	struct list to_arm;
 	size_t arming_count;           /* questions in flight that only arm watches */
 	znode_seen_fn on_seen;         /* one_shot: runs for each reply, before those who asked */
@@ -225,10 +248,28 @@ bool znode_is_fresh(const struct fs *fs, const struct znode *znode);
  */
 msec_t znode_fresh_ms(const struct fs *fs, const struct znode *znode);
 
+/* ---- znode_acl.c ---- */
+
+/* An own create, or an own setACL that has changed no permission, has left this ACL and Stat. */
+void znode_acl_set(struct fs *fs, struct bytes path, const struct zk_acls *acls,
+		   const struct zk_stat *stat);
+/* The attributes that are known to be true, or NULL. */
+const struct attrs *znode_peek_attrs(const struct fs *fs, struct bytes path);
+/* The entry that a notice (fs/core/witness.h) is about; NULL if the cache has no ACL of it. */
+struct znode *znode_of_hash(const struct fs *fs, uint64_t hash);
+
+/* For znode.c: ask for the ACL unless it is known; check it against a new Stat; free it. */
+void znode_acl_ask(struct fs *fs, struct znode *znode);
+void znode_acl_check(struct znode *znode);
+void znode_acl_drop(struct znode_cache *cache, struct znode *znode);
+
+/* ---- znode_shown.c ---- */
+
 /*
  * Whether the znode is shown as a directory: it has children other than lock
  * contenders (fs/core/name.h), or null data; with the option emptydir also if it is as
- * programs make their directories (znode_is_empty_dir). Needs ZNODE_STAT,
+ * programs make their directories (znode_is_empty_dir); with the option posix also if
+ * its stored type says so. Needs ZNODE_STAT,
  * ZNODE_CHILDREN if it has children, and ZNODE_DATA if its length is 0. A znode
  * that can't be read is a file unless it has children.
  */

@@ -29,11 +29,18 @@ static bool has_real_child(const struct znode *znode)
 	return !all_are_contenders(znode);
 }
 
+static bool has_stored_type(const struct fs *fs, const struct znode *znode)
+{
+	return fs->options->posix && (znode->attrs.has & ATTRS_TYPE);
+}
+
 bool znode_is_empty_dir(const struct fs *fs, const struct znode *znode)
 {
 	const struct zk_stat *stat = &znode->stat;
 
 	if (!fs->options->emptydir || !(znode->known & ZNODE_DATA) || znode->value->is_null)
+		return false;
+	if (has_stored_type(fs, znode))
 		return false;
 	/* What was set to nothing was written to, and an ephemeral can have no children. */
 	return stat->data_length == 0 && stat->num_children == 0 && stat->version == 0 &&
@@ -42,7 +49,8 @@ bool znode_is_empty_dir(const struct fs *fs, const struct znode *znode)
 
 bool znode_is_shown_as_dir(const struct fs *fs, const struct znode *znode)
 {
-	if (has_real_child(znode) || znode_is_empty_dir(fs, znode))
+	if (has_real_child(znode) || znode_is_empty_dir(fs, znode) ||
+	    (has_stored_type(fs, znode) && znode->attrs.type == ATTRS_DIR))
 		return true;
 	return znode->stat.data_length == 0 && (znode->known & ZNODE_DATA) && znode->value->is_null;
 }
@@ -55,21 +63,23 @@ struct showing {
 };
 
 /* The parts that are still needed to tell the type; 0 if it is known. */
-static unsigned missing_to_show(const struct znode *znode)
+static unsigned missing_to_show(const struct fs *fs, const struct znode *znode)
 {
 	if (znode->stat.num_children > 0 && znode->stat.num_children <= ZNODE_CONTENDERS_MAX &&
 	    !(znode->known & ZNODE_CHILDREN))
 		return ZNODE_CHILDREN;
-	if (!has_real_child(znode) && znode->stat.data_length == 0 && !(znode->known & ZNODE_DATA))
-		return ZNODE_DATA;
-	return 0;
+	if (has_real_child(znode) || (znode->known & ZNODE_DATA))
+		return 0;
+	/* The target of a link is read next; so ls -l gets those of a directory all at once. */
+	return znode->stat.data_length == 0 || node_shows_link(fs, znode) ? ZNODE_DATA : 0;
 }
 
 static void on_show(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct showing *showing = data;
 	struct showing done = *showing;
-	unsigned missing = code == ZK_OK && !znode->refused ? missing_to_show(znode) : 0;
+	unsigned missing =
+		code == ZK_OK && !znode->refused ? missing_to_show(showing->fs, znode) : 0;
 
 	/* Without any server, the last list that showed a real child is enough for the type. */
 	if (missing == ZNODE_CHILDREN && znode_stale_is_alone(showing->fs) &&

@@ -35,7 +35,7 @@ bool znode_stale_recall(const struct fs *fs, struct znode *znode, unsigned want)
 		parts &= ~(unsigned)ZNODE_DATA;
 	if (!znode->children_memory || !znode->readable)
 		parts &= ~(unsigned)ZNODE_CHILDREN;
-	if (!znode_stale_is_alone(fs) || (parts & want) != want)
+	if (!znode_stale_is_alone(fs) || (parts & want) != want || !znode->acl.is_known)
 		return false;
 	znode->known = parts;
 	return true;

@@ -6,12 +6,14 @@
 #include "fs/core/fs.h"
 #include "fs/core/inval.h"
 #include "fs/core/name.h"
+#include "fs/core/witness.h"
 #include "fs/events/compare.h"
 #include "fs/events/former.h"
 #include "fs/events/inject.h"
 #include "fs/events/moves.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
+#include "src/client/client.h"
 #include "src/zk/path.h"
 
 struct held_event {
@@ -29,7 +31,7 @@ static void forget(struct fs *fs, enum zk_event_type type, struct bytes path)
 	switch (type) {
 	case ZK_EVENT_NODE_CREATED:
 	case ZK_EVENT_NODE_DELETED:
-		znode_forget(fs, path, ZNODE_STAT | ZNODE_DATA | ZNODE_CHILDREN);
+		znode_forget(fs, path, ZNODE_STAT | ZNODE_DATA | ZNODE_CHILDREN | ZNODE_ACL);
 		znode_listed_anew(fs, path);
 		break;
 	case ZK_EVENT_NODE_DATA_CHANGED:
@@ -236,6 +238,27 @@ static struct own *own_of_event(const struct change *change, enum zk_event_type 
 
 /* ---- events ---- */
 
+/* False: the event is not that of a notice. */
+static bool take_notice(struct fs *fs, enum zk_event_type type, struct bytes path)
+{
+	const struct znode *znode;
+	struct witness notice;
+	struct bytes parent;
+
+	if (fs_is_root(fs, path) || !notice_parse(path, &notice))
+		return false;
+	parent = zk_path_parent(path);
+	znode_forget(fs, parent, ZNODE_STAT | ZNODE_CHILDREN);
+	if (type != ZK_EVENT_NODE_CREATED ||
+	    notice.session == (uint64_t)zk_client_session_id(client_session(fs->client)))
+		return true;
+	if (notice.source_hash == witness_hash(parent))
+		change_raise_attrs(fs, parent);
+	else if ((znode = znode_of_hash(fs, notice.source_hash)))
+		change_raise_attrs(fs, bytes_of_text(znode->path));
+	return true;
+}
+
 void change_event(struct fs *fs, enum zk_event_type type, struct bytes path, zxid_t zxid)
 {
 	struct own *own;
@@ -246,6 +269,8 @@ void change_event(struct fs *fs, enum zk_event_type type, struct bytes path, zxi
 		change_one_shot_event(fs, type, path);
 		return;
 	}
+	if (take_notice(fs, type, path))
+		return;
 	forget(fs, type, path);
 	if (moves_event(fs->change->moves, type, path, zxid))
 		return;

@@ -53,6 +53,9 @@ static inline struct own *change_own_find(const struct change *change, struct by
 /* node: what was at path when the event, or the difference, came; or NULL. */
 void change_raise(struct fs *fs, enum zk_event_type type, struct bytes path, struct node *node);
 
+/* Another mount has changed the stored attributes of path. */
+void change_raise_attrs(struct fs *fs, struct bytes path);
+
 void change_tell_observer(struct fs *fs, enum zk_event_type type, struct bytes path, zxid_t zxid);
 
 /* ---- change_one_shot.c ---- */

@@ -107,7 +107,10 @@ static void data_is_gone(struct fs *fs, struct node *data)
 /* Whether the node is of another type than the znode is shown as by now. */
 static bool has_other_type(const struct fs *fs, const struct node *node, const struct znode *znode)
 {
-	return znode_is_shown_as_dir(fs, znode) ? node->kind == NODE_FILE : node->is_empty_dir;
+	if (znode_is_shown_as_dir(fs, znode))
+		return node->kind == NODE_FILE;
+	return node->is_empty_dir || (node->kind == NODE_FILE && !node_is_unborn(node) &&
+				      node->is_link != node_shows_link(fs, znode));
 }
 
 bool change_is_of_value(struct fs *fs, struct node *node, const struct znode *znode)
@@ -183,6 +186,21 @@ void change_raise_value(struct fs *fs, struct bytes path)
 	dir = live_dir(fs, zk_path_parent(path));
 	if (dir)
 		inject_modified_name(fs, dir, path);
+}
+
+void change_raise_attrs(struct fs *fs, struct bytes path)
+{
+	const struct node *nodes[] = {node_of_path(fs, path),
+				      node_of_key(fs, NODE_DATA, path, NULL)};
+	struct node *dir = fs_is_root(fs, path) ? NULL : live_dir(fs, zk_path_parent(path));
+
+	znode_forget(fs, path, ZNODE_ACL);
+	for (size_t i = 0; i < sizeof(nodes) / sizeof(nodes[0]); i++) {
+		if (nodes[i])
+			inval_inode(fs, nodes[i]->nodeid);
+	}
+	if (dir && fs->options->posix)
+		inject_attrs(fs, dir, path);
 }
 
 void change_raise(struct fs *fs, enum zk_event_type type, struct bytes path, struct node *node)

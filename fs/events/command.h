@@ -29,6 +29,7 @@ enum command_kind {
 	COMMAND_CREATED,
 	COMMAND_DELETED,
 	COMMAND_MODIFIED,
+	COMMAND_ATTRS,
 	COMMAND_REVEAL,
 	COMMAND_FORMER, /* MODIFIED of a former inode, which gets a name in .zkfs for that */
 	COMMAND_MOVED,  /* path is the target's; shown and the queue are the source's */
@@ -46,6 +47,7 @@ struct command {
 	struct node *to_dir; /* MOVED: held */
 	bool has_stand_in;   /* MOVED: the kernel has just been given it as the source */
 	bool is_dir;
+	bool is_link;
 	bool is_empty_dir; /* a directory by znode_is_empty_dir alone */
 	bool has_data;
 	bool is_sent; /* the notifier is at it: a later change isn't shown by it any more */

@@ -407,7 +407,11 @@ static enum notifier_op op_of(const struct command *command)
 {
 	switch (command->kind) {
 	case COMMAND_CREATED:
-		return command->is_dir ? NOTIFIER_MKDIR : NOTIFIER_MKNOD;
+		if (command->is_dir)
+			return NOTIFIER_MKDIR;
+		return command->is_link ? NOTIFIER_SYMLINK : NOTIFIER_MKNOD;
+	case COMMAND_ATTRS:
+		return NOTIFIER_ATTRIB;
 	case COMMAND_DELETED:
 		return command->is_dir ? NOTIFIER_RMDIR : NOTIFIER_UNLINK;
 	case COMMAND_MODIFIED:
@@ -448,7 +452,8 @@ static void perform(struct inject *inject, struct command *command)
 	struct notifier_command packet = {
 		.op = op_of(command),
 		.has_data = command->has_data,
-		.is_running = command->node && command->node->running_count > 0,
+		.is_running = command->node &&
+			      (command->node->running_count > 0 || command->node->is_link),
 		.looks_again = must_look_again(fs, command),
 		.dir = dir,
 		.name = command->shown,
@@ -536,8 +541,13 @@ static void on_znode(void *data, int32_t code, int error, struct znode *znode)
 		return; /* inotify was turned off meanwhile */
 	if (code == ZK_OK) {
 		command->is_dir = node_shows_dir(fs, znode);
+		command->is_link = node_shows_link(fs, znode);
 		command->is_empty_dir = znode_is_empty_dir(fs, znode);
 		command->has_data = znode->stat.data_length > 0;
+	}
+	if (code == ZK_OK && command->kind == COMMAND_ATTRS) {
+		command->node = node_of_znode(fs, znode);
+		node_hold(command->node);
 	}
 	if (command->kind == COMMAND_MODIFIED && !may_modify(inject, command, code, znode))
 		command_done(inject, command);
@@ -564,6 +574,7 @@ static void start_created(struct inject *inject, struct command *command)
 		return;
 	}
 	command->is_dir = command->pair->is_dir;
+	command->is_link = command->pair->node->is_link;
 	command->has_data = command->has_data || command->pair->node->stat.data_length > 0;
 	perform(inject, command);
 }
@@ -595,7 +606,8 @@ static void start(struct inject *inject, struct command *command)
 		start_created(inject, command);
 	else if (command->kind == COMMAND_MODIFIED)
 		start_modified(inject, command);
-	else if (command->kind == COMMAND_MOVED && !command->is_dir)
+	else if (command->kind == COMMAND_ATTRS ||
+		 (command->kind == COMMAND_MOVED && !command->is_dir))
 		ask(inject->fs, command);
 	else
 		perform(inject, command);

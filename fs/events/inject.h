@@ -53,6 +53,8 @@ void inject_modified(struct fs *fs, struct node *node);
 /* The same for path in the live directory dir, of which the kernel holds nothing but perhaps a
  * name. */
 void inject_modified_name(struct fs *fs, struct node *dir, struct bytes path);
+/* Raise IN_ATTRIB for path in the live directory dir. It is left out if too many changes wait. */
+void inject_attrs(struct fs *fs, struct node *dir, struct bytes path);
 /* Raise a DATA_CHANGED or a DELETED on a former inode (fs/events/former.h), and in no directory. */
 void inject_former(struct fs *fs, struct node *node, enum zk_event_type type);
 /*
@@ -83,6 +85,7 @@ void inject_when_done(struct fs *fs, struct node *node, void (*then)(void *data)
 bool inject_takes_lookup(struct fs *fs, fuse_req_t fuse, struct node *dir, const char *shown);
 /* For getattr and setattr. */
 bool inject_takes_attr(struct fs *fs, fuse_req_t fuse, struct node *node);
+/* For mknod, mkdir and symlink. */
 bool inject_takes_mknod(struct fs *fs, fuse_req_t fuse, struct node *dir, const char *shown,
 			mode_t mode);
 /* For unlink, rmdir, and rename, which removes the old name. */

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "fs/core/name.h"
 #include "fs/core/place.h"
@@ -131,11 +132,29 @@ bool inject_takes_lookup(struct fs *fs, fuse_req_t fuse, struct node *dir, const
 	return true;
 }
 
+/*
+ * The kernel enforces modes for a notifier that is not root, too. So that one is shown as the
+ * owner, with all permissions, and the kernel may not cache the answer. Another user could be
+ * checked against that answer, so this is only for mounts without other users.
+ */
+static void answer_as_owner(struct fs *fs, fuse_req_t fuse, struct node *node)
+{
+	struct stat stat;
+
+	node_stat(fs, node, &(struct viewer){0}, &stat);
+	stat.st_uid = geteuid();
+	stat.st_mode |= S_IRWXU;
+	(void)fuse_reply_attr(fuse, &stat, 0); /* it fails for a caller that is gone */
+}
+
 bool inject_takes_attr(struct fs *fs, fuse_req_t fuse, struct node *node)
 {
 	if (!is_notifier(fs, fuse))
 		return false;
-	request_reply_attr(request_begin(fs, fuse), node);
+	if (fs->options->default_permissions && !fs->options->allow_other && geteuid() != 0)
+		answer_as_owner(fs, fuse, node);
+	else
+		request_reply_attr(request_begin(fs, fuse), node);
 	return true;
 }
 
@@ -144,7 +163,8 @@ static struct node *short_lived(struct fs *fs, struct command *command, enum nod
 {
 	struct command *deleted = command->pair;
 
-	if (deleted->node && deleted->node->kind == kind)
+	if (deleted->node && deleted->node->kind == kind &&
+	    deleted->node->is_link == command->is_link)
 		return deleted->node;
 	if (deleted->node)
 		node_drop(fs, deleted->node);
@@ -181,8 +201,10 @@ bool inject_takes_mknod(struct fs *fs, fuse_req_t fuse, struct node *dir, const 
 	}
 	command->node = created_node(fs, command, S_ISDIR(mode) ? NODE_DIR : NODE_FILE);
 	/* The notifier opens the new file for writing, which a running program would refuse. */
-	if (command->node->running_count > 0)
+	if (command->node->running_count > 0 ||
+	    (node_is_live(command->node) && command->node->is_link != S_ISLNK(mode)))
 		command->node = node_new_detached(fs, NODE_FILE, bytes_of_text(command->path));
+	command->node->is_link = S_ISLNK(mode);
 	command->node->is_empty_dir |= command->is_empty_dir;
 	node_hold(command->node);
 	answer_entry(fs, fuse, command->node);

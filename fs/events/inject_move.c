@@ -1,6 +1,7 @@
 /*
- * The commands that raise what a mv elsewhere means. They need names that nobody watches, for a
- * former inode and for the end of a move that lies in no live directory. Those are in .zkfs.
+ * The commands that raise what a mv or a chmod elsewhere means. A mv needs names that nobody
+ * watches, for a former inode and for the end of a move that lies in no live directory. Those are
+ * in .zkfs.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -33,6 +34,14 @@ void inject_former(struct fs *fs, struct node *node, enum zk_event_type type)
 	inject_put(fs, command_new(commands, is_end ? COMMAND_DELETED : COMMAND_FORMER, aside,
 				   bytes_of_text(node->path), shown, node));
 	node_drop(fs, aside);
+}
+
+void inject_attrs(struct fs *fs, struct node *dir, struct bytes path)
+{
+	struct commands *commands = inject_commands_for(fs, dir);
+
+	if (commands)
+		inject_put(fs, command_new(commands, COMMAND_ATTRS, dir, path, NULL, NULL));
 }
 
 void inject_moved(struct fs *fs, struct node *dir, struct bytes path, struct node *to_dir,

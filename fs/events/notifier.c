@@ -87,6 +87,11 @@ static int perform_in(struct child *child, int dir, const struct notifier_comman
 		return result_of(mkdirat(dir, command->name, 0777));
 	case NOTIFIER_MODIFY:
 		return touch(dir, command, true);
+	case NOTIFIER_SYMLINK:
+		return result_of(
+			symlinkat(".", dir, command->name)); /* the mount ignores the target */
+	case NOTIFIER_ATTRIB:
+		return result_of(utimensat(dir, command->name, NULL, AT_SYMLINK_NOFOLLOW));
 	case NOTIFIER_UNLINK:
 		return result_of(unlinkat(dir, command->name, 0));
 	case NOTIFIER_RMDIR:

@@ -20,19 +20,21 @@
  * to the mount's root; "" is the root itself.
  */
 enum notifier_op {
-	NOTIFIER_ATTACH, /* path: DIR, absolute; the mount is there now */
-	NOTIFIER_MKNOD,  /* dir/name: CREATE, then OPEN, MODIFY if has_data, CLOSE_WRITE */
-	NOTIFIER_MKDIR,  /* dir/name: CREATE,ISDIR */
-	NOTIFIER_MODIFY, /* dir/name: OPEN, MODIFY, CLOSE_WRITE */
-	NOTIFIER_UNLINK, /* dir/name: DELETE */
-	NOTIFIER_RMDIR,  /* dir/name: DELETE,ISDIR */
-	NOTIFIER_RENAME, /* dir/name to to_dir/to_name: MOVED_FROM, MOVED_TO */
+	NOTIFIER_ATTACH,  /* path: DIR, absolute; the mount is there now */
+	NOTIFIER_MKNOD,   /* dir/name: CREATE, then OPEN, MODIFY if has_data, CLOSE_WRITE */
+	NOTIFIER_MKDIR,   /* dir/name: CREATE,ISDIR */
+	NOTIFIER_MODIFY,  /* dir/name: OPEN, MODIFY, CLOSE_WRITE */
+	NOTIFIER_SYMLINK, /* dir/name: CREATE */
+	NOTIFIER_ATTRIB,  /* dir/name: ATTRIB */
+	NOTIFIER_UNLINK,  /* dir/name: DELETE */
+	NOTIFIER_RMDIR,   /* dir/name: DELETE,ISDIR */
+	NOTIFIER_RENAME,  /* dir/name to to_dir/to_name: MOVED_FROM, MOVED_TO */
 };
 
 struct notifier_command {
 	enum notifier_op op;
 	bool has_data;
-	bool is_running;  /* as a program: it can't be opened for writing, so MODIFY comes alone */
+	bool is_running;  /* or is a link: it can't be opened for writing, so MODIFY comes alone */
 	bool looks_again; /* the kernel must not use what it has cached of the names */
 	const char *dir;
 	const char *name;

@@ -175,9 +175,9 @@ static int32_t perms_of_world(const struct zk_acls *acls)
 	return perms;
 }
 
-void access_learn_created(struct fs *fs, struct bytes path)
+void access_learn_created(struct fs *fs, struct bytes path, const struct zk_acls *acls)
 {
-	if (perms_of_world(&fs->files->acls) & ZK_PERM_WRITE)
+	if (perms_of_world(acls) & ZK_PERM_WRITE)
 		access_learn(fs, path, ZK_PERM_WRITE);
 }
 

@@ -33,8 +33,8 @@ void access_check_create(struct fs *fs, struct bytes path, file_then_fn then, vo
 /* This session has just done what perm (ZK_PERM_WRITE or ZK_PERM_CREATE) allows. */
 void access_learn(struct fs *fs, struct bytes path, int32_t perm);
 
-/* The mount has created the znode, with the ACL of its option acl. */
-void access_learn_created(struct fs *fs, struct bytes path);
+/* The mount has created the znode, with that ACL. */
+void access_learn_created(struct fs *fs, struct bytes path, const struct zk_acls *acls);
 
 void access_forget_all(struct fs *fs);
 

@@ -3,11 +3,13 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "fs/core/reply.h"
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
 #include "fs/file/access.h"
+#include "fs/file/due.h"
 #include "src/base/assert.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -252,6 +254,7 @@ static int lose(struct handle *handle, int error)
 {
 	struct file *file = handle->file;
 
+	due_drop(handle);
 	if (file->unborn)
 		file_stillborn(file);
 	if (file->unlinked) {
@@ -271,6 +274,35 @@ static int lose(struct handle *handle, int error)
 static void fail(struct handle *handle, int error)
 {
 	finish(handle, lose(handle, error));
+}
+
+static void on_due_stored(void *data, int error)
+{
+	struct handle *handle = data;
+	struct file *file = handle->file;
+
+	if (error && !file->unlinked) {
+		log_warn("file", "%s: its mode, owner or time %s not stored: %s", file->node->path,
+			 error == EIO ? "perhaps was" : "was", strerror(error));
+		/* The value has been changed, which ETIMEDOUT would deny. */
+		file->error = error == ETIMEDOUT ? EIO : error;
+		handle->error = file->error;
+	}
+	finish(handle, error && !file->unlinked ? file->error : 0);
+}
+
+/* The server has the value, as the version mzxid (0: not known). The due attributes follow. */
+static void succeed(struct handle *handle, zxid_t mzxid)
+{
+	handle->is_new = false;
+	if (handle->file->unlinked)
+		due_drop(handle);
+	if (!handle->has_due)
+		finish(handle, 0);
+	else if (handle->lost || handle->file->gone)
+		fail(handle, handle->lost ? EIO : ESTALE);
+	else
+		due_store(handle, mzxid, on_due_stored, handle);
 }
 
 /*
@@ -300,7 +332,8 @@ static enum zk_event_type own_change(const struct handle *handle)
 	return handle->sent_create ? ZK_EVENT_NODE_CREATED : ZK_EVENT_NODE_DATA_CHANGED;
 }
 
-static void submit(struct handle *handle, struct zk_request *request)
+/* False: it was not sent, and the handle may be freed. */
+static bool submit(struct handle *handle, struct zk_request *request)
 {
 	struct file *file = handle->file;
 	struct fs *fs = file->fs;
@@ -316,16 +349,27 @@ static void submit(struct handle *handle, struct zk_request *request)
 	change_own_begin(fs, own_change(handle), bytes_of_text(handle->sent_path));
 	error = client_submit(fs->client, request, on_reply, handle, &id);
 	if (!error)
-		return;
+		return true;
 	change_own_end(fs, own_change(handle), bytes_of_text(handle->sent_path), false);
 	free(handle->sent_path);
 	handle->sent_path = NULL;
 	if (error != -EAGAIN) {
 		fail(handle, error == -ESHUTDOWN ? EIO : -error);
-		return;
+		return false;
 	}
 	handle->retry = true;
 	idle_at(handle, loop_now_ms(fs->loop) + FILE_RETRY_MS);
+	return false;
+}
+
+static void add_due_to_birth(struct file *file, size_t size)
+{
+	struct attrs attrs = file->birth.attrs;
+
+	attrs.has &= ATTRS_ACCESS;
+	attrs_merge(&attrs, &file->node->due);
+	attrs_stamp_new(&attrs, bytes_of_text(file->node->path), size, 0);
+	birth_set_attrs(&file->birth, &attrs);
 }
 
 static void send_create(struct handle *handle)
@@ -338,10 +382,12 @@ static void send_create(struct handle *handle)
 		fail(handle, -error);
 		return;
 	}
+	if (file->node->due.has)
+		add_due_to_birth(file, handle->sent.size);
 	zk_request_create(&request, bytes_of_text(file->node->path), buf_bytes(&handle->sent),
-			  &file->fs->files->acls, file->create_flags, 0);
+			  &file->birth.acls, file->create_flags, 0);
 	handle->sent_create = true;
-	submit(handle, &request);
+	(void)submit(handle, &request);
 }
 
 static void send_set(struct handle *handle, const struct value *newest, int32_t version)
@@ -357,7 +403,8 @@ static void send_set(struct handle *handle, const struct value *newest, int32_t 
 			    buf_bytes(&handle->sent), version);
 	handle->sent_create = false;
 	handle->sent_version = version;
-	submit(handle, &request);
+	if (submit(handle, &request) && handle->is_new && version == 0)
+		due_store_ahead(handle, handle->sent.size, 1);
 }
 
 /* ---- the newest version ---- */
@@ -419,6 +466,23 @@ static void compare_with_absent(struct handle *handle, const struct znode *rival
 	value_drop(base);
 }
 
+/* A rival has created the unborn file first. The kernel has not checked the rival's mode. */
+static int check_rival(const struct handle *handle, const struct znode *rival)
+{
+	const struct file *file = handle->file;
+
+	if (znode_is_shown_as_dir(file->fs, rival) && !znode_is_empty_dir(file->fs, rival))
+		return EISDIR;
+	if (node_shows_link(file->fs, rival))
+		return EEXIST;
+	if (handle->has_due && !credentials_own(file->maker, &rival->attrs))
+		return EPERM;
+	return credentials_permit(file->maker, &rival->attrs, ATTRS_FILE,
+				  handle->content.readable ? R_OK | W_OK : W_OK)
+		       ? 0
+		       : EACCES;
+}
+
 static void on_newest(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct handle *handle = data;
@@ -428,6 +492,8 @@ static void on_newest(void *data, int32_t code, int error, struct znode *znode)
 
 	free(handle->sent_path);
 	handle->sent_path = NULL;
+	if (!error && file->unborn && node->kind == NODE_FILE)
+		error = check_rival(handle, znode);
 	if (file->unlinked || file->gone || handle->lost || moved) {
 		proceed(handle);
 	} else if (code == ZK_NONODE && file->unborn && node->kind == NODE_FILE) {
@@ -435,11 +501,8 @@ static void on_newest(void *data, int32_t code, int error, struct znode *znode)
 	} else if (code == ZK_NONODE) {
 		file->gone = true;
 		fail(handle, ESTALE);
-	} else if (code != ZK_OK) {
+	} else if (error) {
 		fail(handle, error);
-	} else if (file->unborn && node->kind == NODE_FILE &&
-		   znode_is_shown_as_dir(file->fs, znode) && !znode_is_empty_dir(file->fs, znode)) {
-		fail(handle, EISDIR);
 	} else if (!file->unborn && node->czxid && znode->stat.czxid != node->czxid) {
 		file->gone = true;
 		fail(handle, ESTALE);
@@ -508,8 +571,9 @@ static void start_next(struct file *file)
 	}
 	list_remove(&handle->queued);
 	file->committing = handle;
-	if (!handle_is_uncommitted(handle)) {
-		finish(handle, 0); /* another commit has made the file meanwhile */
+	/* Another commit has made the file meanwhile, or only attributes are due. */
+	if (!handle->creates && content_is_clean(&handle->content)) {
+		succeed(handle, 0);
 		return;
 	}
 	content_commit_begin(&handle->content);
@@ -577,16 +641,18 @@ static void take_success(struct handle *handle, const struct zk_reply *reply, co
 
 	if (stat_of_reply(handle, reply, &stat)) {
 		value = value_new(buf_bytes(&handle->sent), &stat);
-		if (handle->sent_create)
+		if (handle->sent_create) {
 			znode_created(fs, path_bytes, buf_bytes(&handle->sent), &stat);
-		else
+			znode_acl_set(fs, path_bytes, &file->birth.acls, &stat);
+		} else {
 			znode_set(fs, path_bytes, value, &stat);
+		}
 	} else {
 		znode_forget(fs, path_bytes, ZNODE_STAT | ZNODE_DATA);
 		value = value_to_compare(handle, reply);
 	}
 	if (handle->sent_create) {
-		access_learn_created(fs, path_bytes);
+		access_learn_created(fs, path_bytes, &file->birth.acls);
 		access_learn(fs, zk_path_parent(path_bytes), ZK_PERM_CREATE);
 	} else {
 		access_learn(fs, path_bytes, ZK_PERM_WRITE);
@@ -604,7 +670,7 @@ static void take_success(struct handle *handle, const struct zk_reply *reply, co
 	if (file->unlinked && handle->sent_create)
 		delete_again(fs, path);
 	content_commit_done(&handle->content, value);
-	finish(handle, 0);
+	succeed(handle, value ? value->mzxid : 0);
 	value_drop(value);
 }
 

@@ -22,6 +22,8 @@
  *	        |                    |
  *	        +------ outcome -----+
  *
+ * After a success, the due attributes (fs/file/due.h) are stored as a part of the commit.
+ *
  * Nobody waits for the commit that a RELEASE begins, although the close(2) has
  * returned. So later commits of other files wait for it, and so do the other
  * changes (file_after_released).

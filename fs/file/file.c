@@ -9,6 +9,7 @@
 #include "fs/core/reply.h"
 #include "fs/events/inject.h"
 #include "fs/file/commit.h"
+#include "fs/file/due.h"
 #include "fs/file/handle.h"
 #include "fs/file/settle.h"
 #include "fs/file/sync.h"
@@ -244,6 +245,7 @@ static void touch(struct handle *handle)
 	list_remove(&handle->link);
 	list_prepend(&handle->file->handles, &handle->link);
 	handle->written_ms = msec_wall();
+	due_cancel(handle->file->node, ATTRS_MTIME);
 	handle_changed(handle);
 }
 
@@ -400,8 +402,8 @@ static bool flush_commits(const struct request *request, const struct handle *ha
 			  uint64_t owner)
 {
 	pid_t closer = request->caller.thread;
-	bool has_bytes = handle->content.written || handle_is_committing(handle) ||
-			 (handle->hidden && handle->creates);
+	bool has_bytes = handle->content.written || handle->has_due ||
+			 handle_is_committing(handle) || (handle->hidden && handle->creates);
 	bool is_emptied = handle_is_uncommitted(handle) && !handle->content.broken;
 
 	if (handle->writable && handle->opener == 0)

@@ -7,6 +7,7 @@
 #include "fs/core/fs.h"
 #include "fs/core/request.h"
 
+struct birth;
 struct handle;
 
 /*
@@ -50,7 +51,7 @@ struct files *files_new(struct fs *fs);
  */
 void files_free(struct files *files);
 
-/* The ACL of the znodes that are created, directories included. */
+/* The ACL of the option acl. */
 const struct zk_acls *file_acls(const struct fs *fs);
 
 /* ---- FUSE operations (fs/ops.c calls these; node is NODE_FILE or NODE_DATA) ---- */
@@ -60,10 +61,11 @@ void file_open(struct request *request, struct node *node, struct fuse_file_info
 /*
  * open(O_CREAT) of a name that isn't there; or mknod of a regular file, with fi
  * NULL. path is the znode's, without the digits of a sequential one. dir is the
- * directory that the kernel creates it in, which may be a mode directory.
+ * directory that the kernel creates it in, which may be a mode directory. birth is taken over.
  */
 void file_create(struct request *request, struct node *dir, const char *shown_name,
-		 struct bytes path, const struct create_mode *mode, struct fuse_file_info *fi);
+		 struct bytes path, const struct create_mode *mode, struct birth *birth,
+		 struct fuse_file_info *fi);
 void file_read(struct request *request, struct fuse_file_info *fi, size_t size, off_t offset);
 /* In pages.c. False: the handle reads what is not committed, as file_read gives it. */
 bool file_read_pages(struct request *request, struct handle *handle, size_t size, size_t offset);
@@ -93,6 +95,9 @@ struct node *file_unborn_next(const struct node *dir, const struct node *node);
  */
 typedef void (*file_then_fn)(void *data, int error);
 void file_settle(struct node *node, file_then_fn then, void *data);
+
+/* Run then, with 0, when the commit of the file that is under way has ended. */
+void file_after_commit(struct node *node, file_then_fn then, void *data);
 
 /*
  * Run then, with 0, when the commits of files that are closed already have ended. What a program

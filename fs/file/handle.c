@@ -123,6 +123,7 @@ void file_move(struct node *node, struct node *successor)
 	ASSERT(!successor->file);
 	node_hold(successor);
 	successor->file = file;
+	successor->attrs = node->attrs;
 	successor->file_ops = &file_ops;
 	file->node = successor;
 	node->file = NULL;
@@ -162,6 +163,8 @@ static void file_free(struct file *file)
 	file->node->file = NULL;
 	value_drop(file->remains);
 	value_drop(file->paged);
+	birth_release(&file->birth);
+	credentials_free(file->maker);
 	node_drop(file->fs, file->node);
 	free(file);
 }
@@ -240,11 +243,14 @@ const struct zk_acls *file_acls(const struct fs *fs)
 }
 
 /* The longest value that a request about the file can hold. */
-static size_t size_max(const struct fs *fs, const char *path)
+static size_t size_max(const struct file *file)
 {
+	const struct fs *fs = file->fs;
+	size_t acl_size = file->unborn && file->birth.attrs.has
+				  ? bytes_size(file->birth.acls.encoded) + ATTRS_ENTRY_SIZE_MAX
+				  : bytes_size(fs->files->acls.encoded);
 	/* create2: header, path, data, ACL, flags. setData takes less. */
-	size_t overhead =
-		8 + (4 + strlen(path)) + 4 + (4 + bytes_size(fs->files->acls.encoded)) + 4;
+	size_t overhead = 8 + (4 + strlen(file->node->path)) + 4 + (4 + acl_size) + 4;
 
 	return fs->options->jute_maxbuffer > overhead ? fs->options->jute_maxbuffer - overhead : 0;
 }
@@ -317,8 +323,7 @@ struct handle *handle_new(struct file *file, int open_flags, pid_t opener)
 	handle->writable = (open_flags & O_ACCMODE) != O_RDONLY;
 	handle->written_ms = msec_wall();
 	handle->read_ms = loop_now_ms(file->fs->loop);
-	content_init(&handle->content, open_flags,
-		     handle->writable ? size_max(file->fs, file->node->path) : 0);
+	content_init(&handle->content, open_flags, handle->writable ? size_max(file) : 0);
 	heap_entry_init(&handle->idle);
 	list_init(&handle->queued);
 	list_init(&handle->released_link);
@@ -353,6 +358,7 @@ static void handle_free(struct handle *handle)
 	content_release(&handle->content);
 	buf_release(&handle->sent);
 	free(handle->sent_path);
+	free(handle->after_ahead);
 	free(handle);
 }
 
@@ -370,7 +376,7 @@ bool handle_is_alone(const struct handle *handle)
 bool handle_is_uncommitted(const struct handle *handle)
 {
 	/* The handle that creates a file may be read-only: open(2) allows that. */
-	return handle->creates || !content_is_clean(&handle->content);
+	return handle->creates || handle->has_due || !content_is_clean(&handle->content);
 }
 
 bool handle_is_committing(const struct handle *handle)

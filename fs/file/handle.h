@@ -6,6 +6,8 @@
 #include <stdint.h>
 #include <uv.h>
 
+#include "fs/core/birth.h"
+#include "fs/core/credentials.h"
 #include "fs/core/fs.h"
 #include "fs/file/content.h"
 #include "fs/file/file.h"
@@ -81,7 +83,9 @@ struct file {
 	struct node *dir;        /* held */
 	char *shown;             /* its name in dir */
 	int32_t create_flags;    /* enum zk_create_flags */
-	msec_t made_ms;          /* the wall clock */
+	struct birth birth;
+	struct credentials *maker; /* of the process that created it */
+	msec_t made_ms;            /* the wall clock */
 };
 
 struct handle {
@@ -96,9 +100,13 @@ struct handle {
 	struct node *runs;    /* held: the inode that execve(2) has opened by it; or NULL */
 	bool looks_truncated; /* to the next stat of its process: fs/file/view.h */
 	bool writable;
-	bool creates;       /* the file is unborn, and the commit of this handle makes it */
-	msec_t written_ms;  /* the wall clock at the last write, or at open */
-	msec_t read_ms;     /* loop time of open(2), or of the last read */
+	bool creates;      /* the file is unborn, and the commit of this handle makes it */
+	bool is_new;       /* its open(2) has made the znode, and it has committed nothing yet */
+	bool stores_ahead; /* due_store_ahead is under way */
+	struct storing *after_ahead; /* the due_store that waits for it, or NULL */
+	bool has_due;                /* its commit stores the due attributes: fs/file/due.h */
+	msec_t written_ms;           /* the wall clock at the last write, or at open */
+	msec_t read_ms;              /* loop time of open(2), or of the last read */
 	msec_t dirty_ms;    /* loop time of the first write that no commit has taken; 0: none */
 	bool lost;          /* opened in a session that has expired */
 	bool released;      /* by the kernel */
@@ -157,7 +165,7 @@ struct handle *handle_of(const struct fuse_file_info *fi);
 /* Whether the kernel has no other handle of the inode, and so can have no READ of it in flight. */
 bool handle_is_alone(const struct handle *handle);
 
-/* Whether the server lacks anything of it: bytes, a truncation, or the file itself. */
+/* Whether the server lacks anything of it: bytes, a truncation, attributes, or the file. */
 bool handle_is_uncommitted(const struct handle *handle);
 
 /* Whether a commit of the handle is queued or under way. */

@@ -12,6 +12,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "fs/core/inval.h"
 #include "fs/core/name.h"
@@ -41,13 +42,16 @@ struct opening {
 	pid_t thread;
 	enum retry retry;
 	int flags;
+	struct credentials *credentials; /* once a file is opened that the kernel has not checked */
 	/* Of a create: */
 	struct node *dir; /* held; NULL: an open without O_CREAT */
 	char *shown;
 	char *path;
 	struct create_mode mode;
+	struct birth birth;
 	bool is_data;
 	bool is_mknod;
+	bool has_made;            /* the znode, now */
 	bool creates;             /* by the first commit */
 	int tries;                /* to open what has replaced the file */
 	struct fuse_file_info fi; /* a copy, as the answer comes after the handler has returned */
@@ -89,6 +93,8 @@ static void opening_free(struct opening *opening)
 	if (opening->dir)
 		node_drop(fs, opening->dir);
 	value_drop(opening->value);
+	birth_release(&opening->birth);
+	credentials_free(opening->credentials);
 	free(opening->shown);
 	free(opening->path);
 	request_drop(opening->request);
@@ -158,6 +164,7 @@ static void answer(struct opening *opening, int flags)
 
 	handle->viewer = opening->request->caller;
 	handle->creates = opening->creates;
+	handle->is_new = opening->has_made;
 	handle->runs = opening->runs;
 	opening->runs = NULL;
 	handle->held = (struct held_file){
@@ -227,7 +234,8 @@ static void on_replacement(void *data, int32_t code, int error, struct znode *zn
 		ask_for_retry(opening);
 		return;
 	}
-	if (code == ZK_OK && znode_is_shown_as_dir(opening->fs, znode))
+	if (code == ZK_OK &&
+	    (znode_is_shown_as_dir(opening->fs, znode) || node_shows_link(opening->fs, znode)))
 		error = ESTALE;
 	if (error) {
 		refuse(opening, error);
@@ -236,7 +244,9 @@ static void on_replacement(void *data, int32_t code, int error, struct znode *zn
 	opening->node = node_of_znode(opening->fs, znode);
 	node_hold(opening->node);
 	/* The kernel has opened the old inode, and asks that for the attributes. */
-	replaced->stat = znode->stat;
+	node_take_stat(replaced, znode);
+	if (!opening->credentials)
+		opening->credentials = credentials_new(opening->request);
 	replaced->is_replaced = true;
 	node_drop(opening->fs, replaced);
 	open_existing(opening);
@@ -310,12 +320,23 @@ static int check_identity(const struct node *node, const struct znode *znode)
 	return is_null ? ESTALE : 0;
 }
 
+static bool mode_permits(const struct opening *opening, const struct znode *znode)
+{
+	int want = is_writing(opening) ? W_OK : 0;
+
+	if ((opening->flags & O_ACCMODE) != O_WRONLY)
+		want |= opening->runs ? X_OK : R_OK;
+	return credentials_permit(opening->credentials, &znode->attrs, ATTRS_FILE, want);
+}
+
 static void on_value(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct opening *opening = data;
 
 	if (code == ZK_OK)
 		error = check_identity(opening->node, znode);
+	if (code == ZK_OK && !error && !mode_permits(opening, znode))
+		error = EACCES;
 	if (code == ZK_OK && !error && (znode->known & ZNODE_DATA))
 		opening->value = value_hold(znode->value);
 	join_done(opening->join, error);
@@ -451,6 +472,12 @@ static void create_unborn(struct opening *opening)
 	file->shown = mem_strdup(opening->shown);
 	file->create_flags = create_flags(fs, &opening->mode);
 	file->made_ms = msec_wall();
+	birth_move(&opening->birth, &file->birth);
+	if (!opening->is_data)
+		opening->node->attrs = file->birth.attrs;
+	credentials_free(file->maker);
+	file->maker = opening->credentials;
+	opening->credentials = NULL;
 	opening->creates = true;
 	list_append(&file->dir->unborn, &file->unborn_link);
 	answer(opening, opening->flags);
@@ -476,17 +503,20 @@ static void made(struct opening *opening, struct bytes path, const struct zk_sta
 	struct fs *fs = opening->fs;
 
 	opening->value = value_new(bytes_of("", 0), stat);
-	if (opening->is_data)
+	if (opening->is_data) {
 		znode_set(fs, path, opening->value, stat);
-	else
+	} else {
 		znode_created(fs, path, bytes_of("", 0), stat);
+		znode_acl_set(fs, path, &opening->birth.acls, stat);
+		opening->has_made = true;
+	}
 	opening->node =
 		node_get(fs, opening->is_data ? NODE_DATA : NODE_FILE, path, NULL, stat->czxid);
 	node_hold(opening->node);
 	if (opening->is_data)
 		access_learn(fs, path, ZK_PERM_WRITE);
 	else
-		access_learn_created(fs, path);
+		access_learn_created(fs, path, &opening->birth.acls);
 }
 
 /* Open the znode that is there already. In .ephemeral it must belong to this session. */
@@ -499,6 +529,8 @@ static void on_other(void *data, int32_t code, int error, struct znode *znode)
 		refuse(opening, error);
 	} else if (znode_is_shown_as_dir(fs, znode)) {
 		refuse(opening, opening->mode.ephemeral ? EEXIST : EISDIR);
+	} else if (node_shows_link(fs, znode)) {
+		ask_for_retry(opening); /* the kernel follows it */
 	} else if (opening->mode.ephemeral &&
 		   znode->stat.ephemeral_owner !=
 			   zk_client_session_id(client_session(fs->client))) {
@@ -561,7 +593,7 @@ static void create_now(struct opening *opening)
 	struct bytes path = bytes_of_text(opening->path);
 	struct zk_request request;
 
-	zk_request_create(&request, path, bytes_of("", 0), &fs->files->acls,
+	zk_request_create(&request, path, bytes_of("", 0), &opening->birth.acls,
 			  create_flags(fs, &opening->mode), opening->mode.ttl_ms);
 	request.session_bound = true;
 	change_own_begin(fs, ZK_EVENT_NODE_CREATED, path);
@@ -678,7 +710,8 @@ static void begin_create(struct opening *opening)
 }
 
 void file_create(struct request *request, struct node *dir, const char *shown_name,
-		 struct bytes path, const struct create_mode *mode, struct fuse_file_info *fi)
+		 struct bytes path, const struct create_mode *mode, struct birth *birth,
+		 struct fuse_file_info *fi)
 {
 	struct fs *fs = request->fs;
 	struct opening *opening = opening_new(request, NULL, fi);
@@ -692,10 +725,17 @@ void file_create(struct request *request, struct node *dir, const char *shown_na
 	/* A znode of that name would be shown escaped (fs/core/name.h). */
 	opening->is_data = strcmp(shown_name, ".data") == 0;
 	opening->is_mknod = !fi;
+	birth_move(birth, &opening->birth);
+	opening->credentials = credentials_new(request);
 	/* A node that lookup didn't find in .ephemeral is another session's: EEXIST. */
 	if (may_be_other_s(opening) && !opening->mode.ephemeral)
 		opening->node =
 			node_of_key(fs, opening->is_data ? NODE_DATA : NODE_FILE, path, NULL);
+	if (opening->node && opening->node->is_link) {
+		opening->node = NULL;
+		ask_for_retry(opening);
+		return;
+	}
 	if (!opening->node) {
 		begin_create(opening);
 		return;

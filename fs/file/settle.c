@@ -113,6 +113,17 @@ static void join_anyway(void *join, int error)
 	join_done(join, 0); /* the file keeps the error for fsync */
 }
 
+void file_after_commit(struct node *node, file_then_fn then, void *data)
+{
+	struct join *join = join_begin(then, data);
+
+	if (node->file && node->file->committing) {
+		join_wait(join);
+		handle_await(node->file->committing, join_anyway, join);
+	}
+	join_end(join);
+}
+
 void file_after_released(struct fs *fs, file_then_fn then, void *data)
 {
 	struct join *join = join_begin(then, data);

@@ -2,10 +2,14 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
+#include "fs/core/attr_store.h"
 #include "fs/core/reply.h"
 #include "fs/events/change.h"
+#include "fs/file/due.h"
 #include "fs/file/file.h"
+#include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 
@@ -17,6 +21,7 @@ struct query {
 	struct request *request;
 	struct node *node;
 	struct value *value; /* touch */
+	struct attr_change change;
 };
 
 static struct query *query_begin(struct request *request, struct node *node)
@@ -53,6 +58,11 @@ static bool is_same_znode(const struct node *node, const struct znode *znode)
 	return node->czxid == 0 || node->czxid == znode->stat.czxid;
 }
 
+static bool has_same_type(const struct fs *fs, const struct node *node, const struct znode *znode)
+{
+	return node->kind != NODE_FILE || node->is_link == node_shows_link(fs, znode);
+}
+
 static enum retry retry_of_caller(const struct request *request)
 {
 	struct fs *fs = request->fs;
@@ -68,7 +78,8 @@ static void on_replacement(void *data, int32_t code, int error, struct znode *zn
 	/* A first try with O_CREAT needs ESTALE: with ENOENT the kernel would create nothing. */
 	if (code == ZK_NONODE && retry_of_caller(request) < RETRY_OF_OPEN)
 		error = ESTALE;
-	if (code == ZK_OK && znode_is_shown_as_dir(request->fs, znode))
+	if (code == ZK_OK && (znode_is_shown_as_dir(request->fs, znode) ||
+			      !has_same_type(request->fs, query->node, znode)))
 		error = ESTALE;
 	if (error) {
 		retry_end(&request->fs->retries, request->caller.thread);
@@ -76,7 +87,7 @@ static void on_replacement(void *data, int32_t code, int error, struct znode *zn
 		return;
 	}
 	if (!query->node->file)
-		query->node->stat = znode->stat;
+		node_take_stat(query->node, znode);
 	request_reply_attr(request, query->node);
 	query_end(query);
 }
@@ -111,7 +122,9 @@ static void on_stat(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct query *query = data;
 	struct node *node = query->node;
-	bool is_gone = code == ZK_NONODE || (!error && !is_same_znode(node, znode));
+	bool is_gone =
+		code == ZK_NONODE || (!error && (!is_same_znode(node, znode) ||
+						 !has_same_type(query->request->fs, node, znode)));
 
 	/* An open file shows the attributes that it had. */
 	if (is_gone && !node->file)
@@ -229,14 +242,114 @@ static void touch(void *data, int error)
 	struct query *query = data;
 	struct request *request = query->request;
 
+	due_cancel(query->node, ATTRS_MTIME);
 	if (!file_settle_touched(query->node, &request->caller, on_settled, query))
 		znode_get(request->fs, bytes_of_text(query->node->path), ZNODE_DATA, on_touch_value,
 			  query);
 }
 
+static void on_stored(void *data, int error)
+{
+	struct query *query = data;
+
+	request_awaits_change(query->request, NULL);
+	if (error) {
+		query_fail(query, error);
+		return;
+	}
+	request_reply_attr(query->request, query->node);
+	query_end(query);
+}
+
+static void store(void *data, int error)
+{
+	struct query *query = data;
+	struct request *request = query->request;
+	struct node *node = query->node;
+
+	if (request->answered) {
+		query_end(query); /* the caller has been told that nothing was done */
+	} else if (due_defer(node, &request->caller, &query->change.attrs)) {
+		on_stored(query, 0);
+	} else if (!node->attached) {
+		query_fail(query, ESTALE);
+	} else {
+		due_cancel(node, query->change.attrs.has);
+		request_awaits_change(request, node->path);
+		attr_store(request->fs, node, &query->change, on_stored, query);
+	}
+}
+
+static void store_after_commit(void *data, int error)
+{
+	struct query *query = data;
+
+	file_after_commit(query->node, store, query);
+}
+
+static struct attrs change_of(const struct stat *attr, int to_set)
+{
+	bool sets_time = (to_set & FUSE_SET_ATTR_MTIME) && !(to_set & FUSE_SET_ATTR_MTIME_NOW);
+
+	return (struct attrs){
+		.has = (to_set & FUSE_SET_ATTR_MODE ? ATTRS_MODE : 0u) |
+		       (to_set & FUSE_SET_ATTR_UID ? ATTRS_UID : 0u) |
+		       (to_set & FUSE_SET_ATTR_GID ? ATTRS_GID : 0u) |
+		       (sets_time ? ATTRS_MTIME : 0u),
+		.mode = attr->st_mode & 07777,
+		.uid = attr->st_uid,
+		.gid = attr->st_gid,
+		.mtime = attr->st_mtim,
+	};
+}
+
+/* Whether the mode, the owner or the group would differ from what the caller sees now. */
+static bool changes_access(struct request *request, struct node *node, const struct attrs *change)
+{
+	struct attrs shown = {.has = ATTRS_ACCESS};
+	struct stat stat;
+
+	node_stat(request->fs, node, &request->caller, &stat);
+	shown.mode = stat.st_mode & 07777;
+	shown.uid = stat.st_uid;
+	shown.gid = stat.st_gid;
+	return attrs_differences(&shown, change) & change->has & ATTRS_ACCESS;
+}
+
+static void warn_of_chmod(struct fs *fs, const struct node *node)
+{
+	if (!fs->warned_of_chmod)
+		log_warn("attributes",
+			 "%s: chmod and chown have no effect without the mount option posix. This "
+			 "is logged once",
+			 node->path);
+	fs->warned_of_chmod = true;
+}
+
+static void set_attrs(struct request *request, struct node *node, const struct attrs *change)
+{
+	struct fs *fs = request->fs;
+	struct query *query;
+
+	if (fs->options->posix && node->kind != NODE_DATA) {
+		query = query_begin(request, node);
+		query->change.attrs = *change;
+		file_after_released(fs, store_after_commit, query);
+	} else if (!changes_access(request, node, change)) {
+		attr_get(request, node);
+	} else if (fs->options->posix) {
+		request_reply_error(request, EPERM); /* .data has the attributes of its directory */
+	} else {
+		warn_of_chmod(fs, node);
+		attr_get(request, node);
+	}
+}
+
 void attr_set(struct request *request, struct node *node, const struct stat *attr, int to_set,
 	      struct fuse_file_info *fi)
 {
+	struct attrs change = change_of(attr, to_set);
+
 	if (!node_has_znode(node)) {
 		request_reply_error(request, EPERM);
 		return;
@@ -252,7 +365,9 @@ void attr_set(struct request *request, struct node *node, const struct stat *att
 		request_reply_error(request, ESTALE);
 		return;
 	}
-	if ((to_set & FUSE_SET_ATTR_MTIME_NOW) && node->attached)
+	if (change.has)
+		set_attrs(request, node, &change);
+	else if ((to_set & FUSE_SET_ATTR_MTIME_NOW) && node->attached)
 		file_after_released(request->fs, touch, query_begin(request, node));
 	else
 		attr_get(request, node);

@@ -217,6 +217,8 @@ static void take_virtual(struct stream *stream)
 	take_dots(stream);
 	if (stream->dir->kind == NODE_ZKFS) {
 		add_known(stream, "events", S_IFREG, ino_of_kind(stream, NODE_EVENTS));
+		if (stream->fs->options->posix)
+			add_known(stream, "local", S_IFLNK, ino_of_kind(stream, NODE_LOCAL));
 		add_known(stream, "status", S_IFREG, ino_of_kind(stream, NODE_STATUS));
 	}
 }
@@ -329,6 +331,8 @@ static void settle_entry(struct stream *stream, struct entry *entry, struct byte
 	else
 		kind = znode_is_shown_as_dir(stream->fs, znode) ? NODE_DIR : NODE_FILE;
 	entry->type = kind == NODE_DIR ? S_IFDIR : S_IFREG;
+	if (kind == NODE_FILE && node_shows_link(stream->fs, znode))
+		entry->type = S_IFLNK;
 	if (node && node->kind == kind && (node->czxid == znode->stat.czxid || node->czxid == 0))
 		entry->ino = node->ino;
 	else

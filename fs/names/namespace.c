@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
+#include "fs/core/birth.h"
 #include "fs/core/inval.h"
 #include "fs/core/name.h"
 #include "fs/core/place.h"
@@ -27,7 +28,11 @@ struct op {
 	char *path; /* the znode's, once the place is known */
 	bool has_mode;
 	struct create_mode mode;
-	mode_t file_type; /* mknod */
+	mode_t file_mode; /* of what is made, with its type */
+	bool is_mknod;
+	char *target; /* symlink */
+	struct birth birth;
+	void (*on_birth)(struct op *op);
 	struct fuse_file_info fi;
 	int tries;
 	place_then_fn on_place;
@@ -52,6 +57,8 @@ static void op_end(struct op *op)
 	request_drop(op->request);
 	free(op->shown);
 	free(op->path);
+	free(op->target);
+	birth_release(&op->birth);
 	free(op);
 }
 
@@ -203,6 +210,9 @@ static void on_lookup_place(void *data, int error, const struct place *place)
 	case PLACE_EVENTS:
 		op_entry(op, node_get(fs, NODE_EVENTS, bytes_of_text(fs->root_path), NULL, 0));
 		return;
+	case PLACE_LOCAL:
+		op_entry(op, node_get(fs, NODE_LOCAL, bytes_of_text(fs->root_path), NULL, 0));
+		return;
 	}
 }
 
@@ -221,34 +231,71 @@ static int check_new_path(const struct place *place)
 	return zk_path_name_is_valid(zk_path_name(bytes_of_text(place->path))) ? 0 : EINVAL;
 }
 
+static void on_dir_of_birth(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct op *op = data;
+
+	if (!error)
+		error = birth_in_dir(&op->birth, op->fs, znode, &op->request->caller,
+				     op->file_mode);
+	if (error)
+		op_fail(op, error);
+	else
+		op->on_birth(op);
+}
+
+/* Find out what the znode at the place is to be created with. */
+static void op_prepare_birth(struct op *op, const struct place *place, void (*then)(struct op *op))
+{
+	struct znode *dir;
+
+	op_take_place(op, place);
+	if (!op->has_mode)
+		op->mode = (struct create_mode){0};
+	birth_init(&op->birth, op->fs->options);
+	op->on_birth = then;
+	if (!op->fs->options->posix || place->kind != PLACE_ZNODE) {
+		then(op);
+		return;
+	}
+	/* Each create outdates the Stat of the directory, but not its ACL. */
+	dir = znode_peek(op->fs, zk_path_parent(op_path(op)));
+	if (dir && znode_is_fresh(op->fs, dir))
+		on_dir_of_birth(op, ZK_OK, 0, dir);
+	else
+		znode_get(op->fs, zk_path_parent(op_path(op)), ZNODE_STAT, on_dir_of_birth, op);
+}
+
+static void make_file(struct op *op)
+{
+	file_create(op->request, op->dir, op->shown, op_path(op), &op->mode, &op->birth,
+		    op->is_mknod ? NULL : &op->fi);
+	op_end(op);
+}
+
 static void on_create_place(void *data, int error, const struct place *place)
 {
 	struct op *op = data;
-	struct create_mode mode = {0};
 
 	if (op->dir->kind == NODE_ZKFS)
 		error = EPERM;
 	if (!error)
 		error = check_new_path(place);
-	if (!error && place->has_mode)
-		mode = place->mode;
 	/* A container is made to hold children, so it is no file. */
-	if (!error && mode.container)
+	if (!error && place->has_mode && place->mode.container)
 		error = EPERM;
-	if (error) {
+	if (error)
 		op_fail(op, error);
-		return;
-	}
-	file_create(op->request, op->dir, op->shown, bytes_of_text(place->path), &mode,
-		    op->file_type ? NULL : &op->fi);
-	op_end(op);
+	else
+		op_prepare_birth(op, place, make_file);
 }
 
-void namespace_create(struct request *request, struct node *dir, const char *shown,
+void namespace_create(struct request *request, struct node *dir, const char *shown, mode_t mode,
 		      struct fuse_file_info *fi)
 {
 	struct op *op = op_begin(request, dir, shown);
 
+	op->file_mode = mode;
 	op->fi = *fi;
 	op_change(op, on_create_place);
 }
@@ -262,11 +309,13 @@ void namespace_mknod(struct request *request, struct node *dir, const char *show
 		return;
 	}
 	op = op_begin(request, dir, shown);
-	op->file_type = S_IFREG;
+	op->file_mode = mode;
+	op->is_mknod = true;
 	op_change(op, on_create_place);
 }
 
-static void on_made_dir(struct request *request, const struct zk_reply *reply, void *data)
+/* Of a directory or a link. */
+static void on_made(struct request *request, const struct zk_reply *reply, void *data)
 {
 	struct op *op = data;
 	struct fs *fs = op->fs;
@@ -281,8 +330,10 @@ static void on_made_dir(struct request *request, const struct zk_reply *reply, v
 		op_fail(op, error);
 		return;
 	}
-	znode_created(fs, created.path, BYTES_NULL, &created.stat);
-	node = node_get(fs, NODE_DIR, created.path, NULL, created.stat.czxid);
+	znode_created(fs, created.path, bytes_of_text(op->target), &created.stat);
+	znode_acl_set(fs, created.path, &op->birth.acls, &created.stat);
+	node = node_get(fs, op->target ? NODE_FILE : NODE_DIR, created.path, NULL,
+			created.stat.czxid);
 	node_hold(node);
 	change_own_end_as(fs, ZK_EVENT_NODE_CREATED, op_path(op), created.path, 0);
 	file_locked_by_name(fs, node, &request->caller);
@@ -291,14 +342,15 @@ static void on_made_dir(struct request *request, const struct zk_reply *reply, v
 	op_end(op);
 }
 
-static void make_dir(struct op *op)
+static void make_dir_or_link(struct op *op)
 {
 	struct zk_request zk_request;
 
-	zk_request_create(&zk_request, op_path(op), BYTES_NULL, file_acls(op->fs),
+	zk_request_create(&zk_request, op_path(op), bytes_of_text(op->target), &op->birth.acls,
 			  name_mode_flags(&op->mode), op->mode.ttl_ms);
+	zk_request.session_bound = op->mode.ephemeral;
 	change_own_begin(op->fs, ZK_EVENT_NODE_CREATED, op_path(op));
-	request_submit(op->request, &zk_request, on_made_dir, op);
+	request_submit(op->request, &zk_request, on_made, op);
 }
 
 static void on_mkdir_place(void *data, int error, const struct place *place)
@@ -312,19 +364,51 @@ static void on_mkdir_place(void *data, int error, const struct place *place)
 	/* An ephemeral can't have children; .data is no znode of its own. */
 	if (!error && (place->kind == PLACE_DATA || (place->has_mode && place->mode.ephemeral)))
 		error = EPERM;
-	if (error) {
+	if (error)
 		op_fail(op, error);
-		return;
-	}
-	op_take_place(op, place);
-	if (!op->has_mode)
-		op->mode = (struct create_mode){0};
-	make_dir(op);
+	else
+		op_prepare_birth(op, place, make_dir_or_link);
 }
 
-void namespace_mkdir(struct request *request, struct node *dir, const char *shown)
+void namespace_mkdir(struct request *request, struct node *dir, const char *shown, mode_t mode)
 {
-	op_change(op_begin(request, dir, shown), on_mkdir_place);
+	struct op *op = op_begin(request, dir, shown);
+
+	op->file_mode = S_IFDIR | mode;
+	op_change(op, on_mkdir_place);
+}
+
+static void make_link(struct op *op)
+{
+	/* The option ephemeral is for all that can be ephemeral. */
+	op->mode.ephemeral |= op->fs->options->ephemeral && !op->mode.ttl_ms;
+	make_dir_or_link(op);
+}
+
+static void on_symlink_place(void *data, int error, const struct place *place)
+{
+	struct op *op = data;
+
+	if (op->dir->kind == NODE_ZKFS)
+		error = EPERM;
+	if (!error)
+		error = check_new_path(place);
+	if (!error && (place->kind == PLACE_DATA || (place->has_mode && place->mode.container)))
+		error = EPERM;
+	if (error)
+		op_fail(op, error);
+	else
+		op_prepare_birth(op, place, make_link);
+}
+
+void namespace_symlink(struct request *request, struct node *dir, const char *shown,
+		       const char *target)
+{
+	struct op *op = op_begin(request, dir, shown);
+
+	op->file_mode = S_IFLNK | 0777;
+	op->target = mem_strdup(target);
+	op_change(op, on_symlink_place);
 }
 
 /* ---- removing ---- */

@@ -12,10 +12,12 @@
  * Nothing is ever removed recursively.
  */
 void namespace_lookup(struct request *request, struct node *dir, const char *shown);
-void namespace_create(struct request *request, struct node *dir, const char *shown,
+void namespace_create(struct request *request, struct node *dir, const char *shown, mode_t mode,
 		      struct fuse_file_info *fi);
 void namespace_mknod(struct request *request, struct node *dir, const char *shown, mode_t mode);
-void namespace_mkdir(struct request *request, struct node *dir, const char *shown);
+void namespace_mkdir(struct request *request, struct node *dir, const char *shown, mode_t mode);
+void namespace_symlink(struct request *request, struct node *dir, const char *shown,
+		       const char *target);
 void namespace_unlink(struct request *request, struct node *dir, const char *shown);
 void namespace_rmdir(struct request *request, struct node *dir, const char *shown);
 
@@ -23,9 +25,9 @@ void namespace_rmdir(struct request *request, struct node *dir, const char *show
 void namespace_rename(struct request *request, struct node *dir, const char *shown,
 		      struct node *to_dir, const char *to_shown, unsigned flags);
 
-/* In rename_tree.c: the rename of a directory, once both places are known. */
+/* In rename_tree.c, once both places are known: the rename of a directory, and any exchange. */
 void namespace_rename_tree(struct request *request, struct bytes from, struct bytes to,
-			   bool no_replace);
+			   unsigned flags);
 
 /* The node has lost its name by an own unlink or rename. NULL is fine. */
 void namespace_unlinked(struct fs *fs, struct node *node);

@@ -7,11 +7,16 @@
  *	a file        set target to the value, delete source
  *	a file with   delete target, create it with the value and the ACL, delete source:
  *	more readers  a multi can't hold a setACL (fs/core/protect.h)
+ *	a file with   the same, with the target's permissions and the source's attributes
+ *	another mode
+ *	or owner
  *	.data of D    set D to the value, delete source
  *	in a mode     create as the mode says, delete source
  *
  * Before the source is deleted, a witness is created and deleted where the target can have one
  * (fs/core/witness.h).
+ *
+ * With the option posix the mtime stays. A setData can't do that, so a setACL follows it.
  *
  * The delete names the version of the value that was read. Whoever is faster
  * makes the whole fail, and it begins anew with what is there then:
@@ -19,13 +24,16 @@
  *	find both places -> settle the source -> read the source -> look at the target
  *	     -> read the source's ACL -> unless that is public, an existing target's -> multi
  *
- * A directory goes to rename_tree.c. What doesn't go this way is EXDEV: mv(1)
+ * A directory, and RENAME_EXCHANGE, go to rename_tree.c.
+ * What doesn't go this way is EXDEV: mv(1)
  * copies then. If that copy would have more readers, it is EACCES.
  */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "fs/core/attr_store.h"
+#include "fs/core/birth.h"
 #include "fs/core/inval.h"
 #include "fs/core/name.h"
 #include "fs/core/place.h"
@@ -45,7 +53,7 @@ enum { RENAME_TRIES_MAX = 5, WITNESS_OPERATIONS = 2 };
 enum target {
 	TARGET_ABSENT,
 	TARGET_FILE,
-	TARGET_EXPOSED, /* a file with more readers than the source has */
+	TARGET_EXPOSED, /* a file with more readers than the source has, or other attributes */
 	TARGET_DATA,
 	TARGET_MODE,
 };
@@ -55,7 +63,7 @@ struct renaming {
 	struct fs *fs;
 	struct node *to_dir; /* held */
 	char *to_shown;
-	bool no_replace;
+	unsigned flags;      /* RENAME_* */
 	char *from;          /* the source's path */
 	struct node *source; /* held; NULL if the kernel holds none */
 	char *to;            /* the target's path; in a sequential mode without the digits */
@@ -67,7 +75,10 @@ struct renaming {
 	bool omits_witness;  /* the server has refused it */
 	size_t source_at;    /* the position of the source's delete in that multi */
 	struct buf acl_memory;
-	struct zk_acls acls; /* the source's */
+	struct zk_acls acls; /* the source's; then those to create the target with */
+	struct attrs attrs;  /* the source's, with its mtime */
+	bool target_differs; /* in its type, mode, owner or group */
+	zxid_t set_mzxid;    /* of the target, after a setData; 0: none, or not known */
 	bool must_copy;      /* no multi can do it */
 	int tries;
 	unsigned losses; /* of connections that carried the multi */
@@ -183,6 +194,7 @@ static void target_set(struct renaming *renaming, const struct zk_reply *reply)
 
 	zk_multi_header_read(&set.body, &header);
 	(void)reply_stat(&set, &stat); /* czxid 0: not known */
+	renaming->set_mzxid = stat.mzxid;
 	znode_set_replied(fs, to_path(renaming), value_data(renaming->value), &set);
 	file_renamed(renaming->source, renaming->value, stat.mzxid);
 	move_node(renaming, to_path(renaming), stat.czxid);
@@ -218,6 +230,26 @@ static void target_created(struct renaming *renaming, const struct zk_reply *rep
 	free(asked);
 }
 
+/* The rename has succeeded, whatever becomes of the time. */
+static void on_time_kept(void *data, int error)
+{
+	finish(data, 0);
+}
+
+static void succeed_now(struct request *request, int error)
+{
+	request_reply_error(request, 0);
+}
+
+static void keep_time(struct renaming *renaming)
+{
+	const struct attr_change change = {
+		.attrs = renaming->attrs, .mzxid = renaming->set_mzxid, .follows_mv = true};
+
+	renaming->request->on_withdraw = succeed_now;
+	attr_store(renaming->fs, renaming->source, &change, on_time_kept, renaming);
+}
+
 /* The nodes are moved before events of later changes come, which are about the new ones. */
 static void renamed(struct renaming *renaming, const struct zk_reply *reply)
 {
@@ -230,7 +262,11 @@ static void renamed(struct renaming *renaming, const struct zk_reply *reply)
 	if (renaming->source && renaming->source->attached &&
 	    (renaming->value->is_null || renaming->target == TARGET_FILE))
 		change_check_type(renaming->fs, renaming->source);
-	finish(renaming, 0);
+	if (renaming->fs->options->posix && renaming->set_mzxid && renaming->source &&
+	    renaming->source->attached)
+		keep_time(renaming);
+	else
+		finish(renaming, 0);
 }
 
 /* Whether the multi failed by a change. Operation 0 is on the target. */
@@ -327,7 +363,10 @@ static void build(struct renaming *renaming, struct zk_request *ret_request)
 
 static void leave_to_copy(struct renaming *renaming)
 {
-	finish(renaming, protect_allows(&renaming->acls, file_acls(renaming->fs)) ? EXDEV : EACCES);
+	struct fs *fs = renaming->fs;
+	struct zk_acls of_copy = birth_acls_of_copy(fs, to_path(renaming), file_acls(fs));
+
+	finish(renaming, protect_allows(&renaming->acls, &of_copy) ? EXDEV : EACCES);
 }
 
 static void submit(struct renaming *renaming)
@@ -360,6 +399,29 @@ static void submit(struct renaming *renaming)
 
 /* ---- the ACLs ---- */
 
+/* Use the permissions of acls, and the attributes of the source. */
+static void take_acls(struct renaming *renaming, const struct zk_acls *acls, struct bytes text)
+{
+	struct buf memory;
+
+	buf_init(&memory, SIZE_MAX); /* replies bound it */
+	renaming->acls = attrs_join_text(acls, text, &memory);
+	buf_release(&renaming->acl_memory);
+	renaming->acl_memory = memory;
+}
+
+static void take_source_acls(struct renaming *renaming, const struct zk_acls *acls)
+{
+	struct bytes text = attrs_text_of(acls);
+	char memory[ATTRS_TEXT_SIZE_MAX];
+
+	if (renaming->fs->options->posix && !renaming->must_copy) {
+		attrs_stamp_new(&renaming->attrs, to_path(renaming), renaming->value->size, 0);
+		text = attrs_format(&renaming->attrs, memory);
+	}
+	take_acls(renaming, acls, text);
+}
+
 static void create_target(struct renaming *renaming)
 {
 	if (renaming->target != TARGET_MODE)
@@ -370,6 +432,20 @@ static void create_target(struct renaming *renaming)
 		submit(renaming);
 }
 
+/* The target keeps its permissions, which are as strict as those of the source. */
+static void keep_target_acl(struct renaming *renaming, const struct zk_acls *acls)
+{
+	if (renaming->target != TARGET_FILE || !renaming->target_differs) {
+		submit(renaming);
+	} else if (protect_is_masked(acls)) {
+		finish(renaming, EACCES);
+	} else {
+		take_acls(renaming, acls, attrs_text_of(&renaming->acls));
+		renaming->target = TARGET_EXPOSED;
+		create_target(renaming);
+	}
+}
+
 static void on_target_acl(struct request *request, const struct zk_reply *reply, void *data)
 {
 	struct renaming *renaming = data;
@@ -377,7 +453,7 @@ static void on_target_acl(struct request *request, const struct zk_reply *reply,
 	int error = reply_acl(reply, &response);
 
 	if (!error && protect_allows(&renaming->acls, &response.acls)) {
-		submit(renaming);
+		keep_target_acl(renaming, &response.acls);
 	} else if (error && error != EACCES && error != ENOENT) {
 		finish(renaming, error);
 	} else if (renaming->target == TARGET_DATA) {
@@ -399,16 +475,12 @@ static void on_source_acl(struct request *request, const struct zk_reply *reply,
 		finish(renaming, error);
 		return;
 	}
-	buf_reset(&renaming->acl_memory);
-	buf_append(&renaming->acl_memory, response.acls.encoded.data,
-		   bytes_size(response.acls.encoded));
-	renaming->acls = response.acls;
-	renaming->acls.encoded.data = renaming->acl_memory.data;
+	take_source_acls(renaming, &response.acls);
 	if (renaming->must_copy) {
 		leave_to_copy(renaming);
 	} else if (target_event(renaming) == ZK_EVENT_NODE_CREATED) {
 		create_target(renaming);
-	} else if (protect_is_public(&renaming->acls)) {
+	} else if (protect_is_public(&renaming->acls) && !renaming->target_differs) {
 		submit(renaming);
 	} else {
 		zk_request_get_acl(&zk_request, to_path(renaming));
@@ -426,6 +498,20 @@ static void read_acls(struct renaming *renaming)
 
 /* ---- looking at source and target ---- */
 
+static void compare_with_target(struct renaming *renaming, const struct znode *znode)
+{
+	const struct fs_options *options = renaming->fs->options;
+	enum attrs_type type = node_shows_link(renaming->fs, znode) ? ATTRS_LINK : ATTRS_FILE;
+	struct attrs target = attrs_shown(&znode->attrs, type, options);
+	struct attrs source =
+		attrs_shown(&renaming->attrs,
+			    renaming->source ? node_type(renaming->source) : ATTRS_FILE, options);
+
+	/* A target whose ACL is hidden can't be created again with it. */
+	renaming->target_differs =
+		options->posix && !znode->acl.is_refused && attrs_differences(&source, &target);
+}
+
 static void on_target(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct renaming *renaming = data;
@@ -435,13 +521,14 @@ static void on_target(void *data, int32_t code, int error, struct znode *znode)
 		read_acls(renaming);
 	} else if (error) {
 		finish(renaming, error);
-	} else if (renaming->no_replace) {
+	} else if (renaming->flags & RENAME_NOREPLACE) {
 		finish(renaming, EEXIST);
 	} else if (node_of_znode(renaming->fs, znode)->kind == NODE_DIR) {
 		finish(renaming, EISDIR);
 	} else {
 		renaming->target = TARGET_FILE;
 		renaming->mode.ephemeral = false;
+		compare_with_target(renaming, znode);
 		read_acls(renaming);
 	}
 }
@@ -455,6 +542,18 @@ static void on_target_settled(void *data, int error)
 	znode_get_shown(renaming->fs, to_path(renaming), on_target, renaming);
 }
 
+/* .data has the mode of its directory, and is no link. */
+static int check_data_target(const struct renaming *renaming)
+{
+	const struct fs_options *options = renaming->fs->options;
+	mode_t source = attrs_shown(&renaming->attrs, ATTRS_FILE, options).mode;
+	mode_t target = attrs_shown(&renaming->to_dir->attrs, ATTRS_FILE, options).mode;
+
+	if (renaming->source && renaming->source->is_link)
+		return EPERM;
+	return options->posix && (target & ~source & 044) ? EACCES : 0;
+}
+
 static void look_at_target(struct renaming *renaming)
 {
 	struct fs *fs = renaming->fs;
@@ -466,7 +565,7 @@ static void look_at_target(struct renaming *renaming)
 	}
 	node = node_of_path(fs, to_path(renaming));
 	if (node && node_is_unborn(node)) {
-		if (renaming->no_replace)
+		if (renaming->flags & RENAME_NOREPLACE)
 			finish(renaming, EEXIST);
 		else
 			file_settle(node, on_target_settled, renaming);
@@ -486,10 +585,15 @@ static void on_source(void *data, int32_t code, int error, struct znode *znode)
 		finish(renaming, error);
 		return;
 	}
+	renaming->attrs = node_attrs_to_keep(znode, false);
 	value_drop(renaming->value);
 	renaming->value = value_hold(znode->value);
 	renaming->stat = znode->stat;
-	look_at_target(renaming);
+	error = renaming->target == TARGET_DATA ? check_data_target(renaming) : 0;
+	if (error)
+		finish(renaming, error);
+	else
+		look_at_target(renaming);
 }
 
 static void on_source_settled(void *data, int error)
@@ -531,14 +635,15 @@ static int take_target(struct renaming *renaming, const struct place *place)
 }
 
 /* A sequential mode is refused: the paths below the directory aren't known beforehand. */
-static void rename_dir(struct renaming *renaming)
+static void rename_tree(struct renaming *renaming)
 {
-	if (renaming->target == TARGET_DATA || renaming->target == TARGET_MODE) {
+	if (renaming->target == TARGET_DATA || renaming->target == TARGET_MODE ||
+	    ((renaming->flags & RENAME_EXCHANGE) && zk_path_is_system(to_path(renaming)))) {
 		finish(renaming, EPERM);
 		return;
 	}
 	namespace_rename_tree(renaming->request, from_path(renaming), to_path(renaming),
-			      renaming->no_replace);
+			      renaming->flags);
 	release(renaming);
 }
 
@@ -546,10 +651,14 @@ static void on_turn(void *data, int error)
 {
 	struct renaming *renaming = data;
 
-	if (renaming->must_copy && !(renaming->source && node_is_unborn(renaming->source)))
+	if ((renaming->flags & RENAME_EXCHANGE) && renaming->must_copy)
+		finish(renaming, EPERM);
+	else if (renaming->flags & RENAME_EXCHANGE)
+		rename_tree(renaming);
+	else if (renaming->must_copy && !(renaming->source && node_is_unborn(renaming->source)))
 		read_acls(renaming);
 	else if (renaming->source && node_is_dir(renaming->source))
-		rename_dir(renaming);
+		rename_tree(renaming);
 	else if (renaming->source)
 		file_settle(renaming->source, on_source_settled, renaming);
 	else
@@ -609,7 +718,8 @@ void namespace_rename(struct request *request, struct node *dir, const char *sho
 {
 	struct renaming *renaming;
 
-	if (flags & ~(unsigned)RENAME_NOREPLACE) {
+	if (flags && flags != RENAME_NOREPLACE &&
+	    (flags != RENAME_EXCHANGE || !request->fs->options->posix)) {
 		request_reply_error(request, EINVAL);
 		return;
 	}
@@ -619,7 +729,7 @@ void namespace_rename(struct request *request, struct node *dir, const char *sho
 	renaming->fs = request->fs;
 	renaming->to_dir = to_dir;
 	renaming->to_shown = mem_strdup(to_shown);
-	renaming->no_replace = flags & RENAME_NOREPLACE;
+	renaming->flags = flags;
 	request_hold(request);
 	node_hold(to_dir);
 	place_find(renaming->fs, dir, shown, on_from_place, renaming);

@@ -6,8 +6,11 @@
  * makes the whole fail, and it begins anew.
  *
  * A tree that doesn't fit in one request is EXDEV: mv(1) copies then.
+ *
+ * RENAME_EXCHANGE, of files too, is two such moves in one multi. There the deletes come first.
  */
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -25,153 +28,187 @@
 
 enum { RENAME_TREE_TRIES_MAX = 5 };
 
+struct move {
+	char *from;
+	char *to;
+	struct subtree *subtree; /* NULL until it is read */
+};
+
 struct tree_renaming {
 	struct request *request;
 	struct fs *fs;
-	char *from;
-	char *to;
+	struct move moves[2]; /* the second one is the way back, of an exchange */
+	size_t move_count;
 	bool no_replace;
 	bool replaces; /* the target is an empty directory, of target_version */
 	int32_t target_version;
-	struct subtree *subtree;
 	int tries;
 	unsigned losses; /* of connections that carried the multi */
 };
 
-static void look_at_target(struct tree_renaming *renaming);
+static void begin(struct tree_renaming *renaming);
 
 static void finish(struct tree_renaming *renaming, int error)
 {
 	struct request *request = renaming->request;
 
 	request_reply_error(request, error);
-	subtree_free(renaming->subtree);
-	free(renaming->from);
-	free(renaming->to);
+	for (size_t i = 0; i < renaming->move_count; i++) {
+		subtree_free(renaming->moves[i].subtree);
+		free(renaming->moves[i].from);
+		free(renaming->moves[i].to);
+	}
 	free(renaming);
 	request_drop(request);
 }
 
-/* The new path of a path within the source; the caller frees it. */
-static char *new_path(const struct tree_renaming *renaming, const char *path)
+static struct bytes target_of(const struct tree_renaming *renaming)
 {
-	ASSERT(zk_path_is_within(bytes_of_text(path), bytes_of_text(renaming->from)));
-	return mem_printf("%s%s", renaming->to, path + strlen(renaming->from));
+	return bytes_of_text(renaming->moves[0].to);
+}
+
+/* The new path of a path within the source; the caller frees it. */
+static char *new_path(const struct move *move, const char *path)
+{
+	ASSERT(zk_path_is_within(bytes_of_text(path), bytes_of_text(move->from)));
+	return mem_printf("%s%s", move->to, path + strlen(move->from));
+}
+
+/* One znode on its way. */
+struct step {
+	struct fs *fs;
+	const struct subtree_item *item;
+	struct bytes from;
+	struct bytes to;
+	zxid_t czxid; /* of the created znodes, once the multi has succeeded; 0: not known */
+	struct zk_request *multi; /* while it is built */
+};
+
+/* Visit each znode of each move, parents first. step has what is the same for all. */
+static void each(struct tree_renaming *renaming, struct step step,
+		 void (*visit)(const struct step *step))
+{
+	step.fs = renaming->fs;
+	for (size_t i = 0; i < renaming->move_count; i++) {
+		list_for_each (&renaming->moves[i].subtree->items, at) {
+			char *path;
+
+			step.item = list_item(at, struct subtree_item, link);
+			path = new_path(&renaming->moves[i], step.item->path);
+			step.from = bytes_of_text(step.item->path);
+			step.to = bytes_of_text(path);
+			visit(&step);
+			free(path);
+		}
+	}
 }
 
 /* ---- own changes ---- */
 
-static void begin_own(struct tree_renaming *renaming)
+static void begin_own(const struct step *step)
 {
-	struct fs *fs = renaming->fs;
-
-	if (renaming->replaces)
-		change_own_begin(fs, ZK_EVENT_NODE_DELETED, bytes_of_text(renaming->to));
-	list_for_each (&renaming->subtree->items, at) {
-		struct subtree_item *item = list_item(at, struct subtree_item, link);
-		char *path = new_path(renaming, item->path);
-
-		change_own_begin(fs, ZK_EVENT_NODE_CREATED, bytes_of_text(path));
-		change_own_begin(fs, ZK_EVENT_NODE_DELETED, bytes_of_text(item->path));
-		free(path);
-	}
+	change_own_begin(step->fs, ZK_EVENT_NODE_CREATED, step->to);
+	change_own_begin(step->fs, ZK_EVENT_NODE_DELETED, step->from);
 }
 
-/* czxid is that of the created znodes, if it succeeded. */
-static void end_own(struct tree_renaming *renaming, bool succeeded, zxid_t czxid)
+static void end_own_failed(const struct step *step)
 {
-	struct fs *fs = renaming->fs;
-
-	if (renaming->replaces)
-		change_own_end(fs, ZK_EVENT_NODE_DELETED, bytes_of_text(renaming->to), succeeded);
-	list_for_each (&renaming->subtree->items, at) {
-		struct subtree_item *item = list_item(at, struct subtree_item, link);
-		char *path = new_path(renaming, item->path);
-
-		if (succeeded)
-			change_own_end_as(fs, ZK_EVENT_NODE_CREATED, bytes_of_text(path),
-					  bytes_of_text(path), czxid);
-		else
-			change_own_end(fs, ZK_EVENT_NODE_CREATED, bytes_of_text(path), false);
-		change_own_end(fs, ZK_EVENT_NODE_DELETED, bytes_of_text(item->path), succeeded);
-		free(path);
-	}
+	change_own_end(step->fs, ZK_EVENT_NODE_CREATED, step->to, false);
+	change_own_end(step->fs, ZK_EVENT_NODE_DELETED, step->from, false);
 }
 
-/* The cache forgets both trees, but not which of the new znodes are empty files. */
-static void forget_all(struct tree_renaming *renaming, zxid_t czxid)
+static void end_own_delete(const struct step *step)
 {
-	struct fs *fs = renaming->fs;
-	const unsigned all = ZNODE_STAT | ZNODE_DATA | ZNODE_CHILDREN;
+	change_own_end(step->fs, ZK_EVENT_NODE_DELETED, step->from, true);
+}
 
-	znode_listed_anew(fs, bytes_of_text(renaming->to));
-	list_for_each (&renaming->subtree->items, at) {
-		struct subtree_item *item = list_item(at, struct subtree_item, link);
-		char *path = new_path(renaming, item->path);
-
-		znode_deleted(fs, bytes_of_text(item->path));
-		znode_forget(fs, bytes_of_text(path), all);
-		if (item->is_file && item->value->size == 0)
-			znode_made_as_file(fs, bytes_of_text(path), czxid);
-		free(path);
-	}
+static void end_own_create(const struct step *step)
+{
+	change_own_end_as(step->fs, ZK_EVENT_NODE_CREATED, step->to, step->to, step->czxid);
 }
 
 /* ---- after the multi ---- */
 
+static void forget_source(const struct step *step)
+{
+	znode_deleted(step->fs, step->from);
+	file_renamed(node_of_path(step->fs, step->from), step->item->value, step->czxid);
+	file_renamed(node_of_key(step->fs, NODE_DATA, step->from, NULL), step->item->value,
+		     step->czxid);
+}
+
+/* The cache forgets the new znodes too, but not which of them are empty files. */
+static void forget_target(const struct step *step)
+{
+	znode_forget(step->fs, step->to, ZNODE_STAT | ZNODE_DATA | ZNODE_CHILDREN | ZNODE_ACL);
+	if (step->item->is_file && step->item->value->size == 0)
+		znode_made_as_file(step->fs, step->to, step->czxid);
+}
+
+static const struct move *move_of(const struct tree_renaming *renaming, const struct node *node)
+{
+	for (size_t i = 0; i < renaming->move_count; i++) {
+		if (zk_path_is_within(bytes_of_text(node->path),
+				      bytes_of_text(renaming->moves[i].from)))
+			return &renaming->moves[i];
+	}
+	return NULL;
+}
+
+/* All nodes leave their paths first: in an exchange, the new path of one is the old of another. */
 static void move_nodes(struct tree_renaming *renaming, zxid_t czxid)
 {
 	struct fs *fs = renaming->fs;
-	struct bytes from = bytes_of_text(renaming->from);
+	struct node **nodes = mem_alloc(fs->nodes.by_id.count * sizeof(struct node *));
+	size_t count = 0;
 
-	namespace_unlinked(fs, node_of_path(fs, bytes_of_text(renaming->to)));
-	list_for_each (&renaming->subtree->items, at) {
-		const struct subtree_item *item = list_item(at, struct subtree_item, link);
-		struct bytes path = bytes_of_text(item->path);
-
-		file_renamed(node_of_path(fs, path), item->value, czxid);
-		file_renamed(node_of_key(fs, NODE_DATA, path, NULL), item->value, czxid);
-	}
 	map_for_each (&fs->nodes.by_id, at) {
 		struct node *node = map_item(at, struct node, by_id);
-		char *path;
 
-		if (!node->attached || !zk_path_is_within(bytes_of_text(node->path), from))
-			continue;
-		path = new_path(renaming, node->path);
-		node_move(fs, node, bytes_of_text(path), czxid);
-		inval_inode(fs, node->nodeid);
+		if (node->attached && move_of(renaming, node))
+			nodes[count++] = node;
+	}
+	for (size_t i = 0; i < count; i++)
+		node_detach(fs, nodes[i]);
+	for (size_t i = 0; i < count; i++) {
+		char *path = new_path(move_of(renaming, nodes[i]), nodes[i]->path);
+
+		node_move(fs, nodes[i], bytes_of_text(path), czxid);
+		inval_inode(fs, nodes[i]->nodeid);
 		free(path);
 	}
+	free(nodes);
 }
 
 /* A change that came just before the rename is raised for the old path, where no node is left. */
-static void check_types(struct tree_renaming *renaming)
+static void check_type(const struct step *step)
 {
-	struct fs *fs = renaming->fs;
+	struct node *node = node_of_key(step->fs, NODE_FILE, step->to, NULL);
 
-	list_for_each (&renaming->subtree->items, at) {
-		struct subtree_item *item = list_item(at, struct subtree_item, link);
-		char *path = new_path(renaming, item->path);
-		struct node *node = node_of_key(fs, NODE_FILE, bytes_of_text(path), NULL);
-
-		if (!node && item->value->is_null)
-			node = node_of_key(fs, NODE_DATA, bytes_of_text(path), NULL);
-		if (node && !item->is_file)
-			change_check_type(fs, node);
-		free(path);
-	}
+	if (!node && step->item->value->is_null)
+		node = node_of_key(step->fs, NODE_DATA, step->to, NULL);
+	if (node && !step->item->is_file)
+		change_check_type(step->fs, node);
 }
 
 /* One txn has created all, so they have one czxid. For the order, see renamed in rename.c. */
 static void renamed(struct tree_renaming *renaming, const struct zk_reply *reply)
 {
-	zxid_t czxid = reply->outcome == ZK_OUTCOME_REPLIED ? reply->zxid : reply->stat.czxid;
+	struct fs *fs = renaming->fs;
+	const struct step step = {
+		.czxid = reply->outcome == ZK_OUTCOME_REPLIED ? reply->zxid : reply->stat.czxid};
 
-	forget_all(renaming, czxid);
-	move_nodes(renaming, czxid);
-	end_own(renaming, true, czxid);
-	check_types(renaming);
+	znode_listed_anew(fs, target_of(renaming));
+	each(renaming, step, forget_source);
+	each(renaming, step, forget_target);
+	if (renaming->move_count == 1)
+		namespace_unlinked(fs, node_of_path(fs, target_of(renaming)));
+	move_nodes(renaming, step.czxid);
+	if (renaming->replaces)
+		change_own_end(fs, ZK_EVENT_NODE_DELETED, target_of(renaming), true);
+	each(renaming, step, end_own_delete);
+	each(renaming, step, end_own_create);
+	each(renaming, step, check_type);
 	finish(renaming, 0);
 }
 
@@ -180,6 +217,11 @@ static bool is_changed(int32_t code)
 {
 	return code == ZK_BADVERSION || code == ZK_NOTEMPTY || code == ZK_NONODE ||
 	       code == ZK_NODEEXISTS;
+}
+
+static void doubt_source(const struct step *step)
+{
+	znode_forget(step->fs, step->from, ZNODE_STAT | ZNODE_DATA | ZNODE_CHILDREN);
 }
 
 static void on_multi(struct request *request, const struct zk_reply *reply, void *data)
@@ -193,7 +235,9 @@ static void on_multi(struct request *request, const struct zk_reply *reply, void
 		renamed(renaming, reply);
 		return;
 	}
-	end_own(renaming, false, 0);
+	if (renaming->replaces)
+		change_own_end(renaming->fs, ZK_EVENT_NODE_DELETED, target_of(renaming), false);
+	each(renaming, (struct step){0}, end_own_failed);
 	renaming->losses = reply->outcome == ZK_OUTCOME_REPLIED ? 0 : reply->losses;
 	if (reply->outcome != ZK_OUTCOME_NOT_SENT &&
 	    (reply->outcome != ZK_OUTCOME_REPLIED || !is_changed(code) ||
@@ -201,72 +245,113 @@ static void on_multi(struct request *request, const struct zk_reply *reply, void
 		finish(renaming, error);
 		return;
 	}
-	list_for_each (&renaming->subtree->items, link)
-		znode_forget(renaming->fs,
-			     bytes_of_text(list_item(link, struct subtree_item, link)->path),
-			     ZNODE_STAT | ZNODE_DATA | ZNODE_CHILDREN);
-	znode_forget(renaming->fs, bytes_of_text(renaming->to),
-		     ZNODE_STAT | ZNODE_DATA | ZNODE_CHILDREN);
-	subtree_free(renaming->subtree);
-	renaming->subtree = NULL;
-	look_at_target(renaming);
+	each(renaming, (struct step){0}, doubt_source);
+	znode_forget(renaming->fs, target_of(renaming), ZNODE_STAT | ZNODE_DATA | ZNODE_CHILDREN);
+	for (size_t i = 0; i < renaming->move_count; i++) {
+		subtree_free(renaming->moves[i].subtree);
+		renaming->moves[i].subtree = NULL;
+	}
+	begin(renaming);
 }
 
 /* ---- the multi ---- */
 
-static void add_creates(struct tree_renaming *renaming, struct zk_request *zk_request)
+static void add_create(const struct step *step)
 {
-	list_for_each (&renaming->subtree->items, at) {
-		struct subtree_item *item = list_item(at, struct subtree_item, link);
-		char *path = new_path(renaming, item->path);
+	const struct subtree_item *item = step->item;
+	struct attrs attrs = item->attrs;
+	struct zk_acls acls;
+	struct buf memory;
 
-		zk_request_multi_create(zk_request, bytes_of_text(path), value_data(item->value),
-					&item->acls,
-					item->stat.ephemeral_owner ? ZK_EPHEMERAL : ZK_PERSISTENT);
-		free(path);
-	}
+	buf_init(&memory, SIZE_MAX); /* a reply bounds it */
+	attrs_stamp_new(&attrs, step->to, item->value->size, item->child_count);
+	if (step->fs->options->posix)
+		acls = attrs_join(&item->acls, &attrs, &memory);
+	else
+		acls = attrs_join_text(&item->acls, attrs_text_of(&item->acls), &memory);
+	zk_request_multi_create(step->multi, step->to, value_data(item->value), &acls,
+				item->stat.ephemeral_owner ? ZK_EPHEMERAL : ZK_PERSISTENT);
+	buf_release(&memory);
 }
 
-/* The last delete is that of the source itself: if it is still there, nothing was moved. */
-static void add_deletes(struct tree_renaming *renaming, struct zk_request *zk_request)
+static void add_deletes(const struct move *move, struct zk_request *multi)
 {
-	struct list *items = &renaming->subtree->items;
+	const struct list *items = &move->subtree->items;
 
 	for (struct list *at = items->prev; at != items; at = at->prev) {
 		struct subtree_item *item = list_item(at, struct subtree_item, link);
 
-		zk_request_multi_delete(zk_request, bytes_of_text(item->path), item->stat.version);
+		zk_request_multi_delete(multi, bytes_of_text(item->path), item->stat.version);
 	}
 }
 
-static void on_subtree(void *data, int error, struct subtree *subtree)
+/* The client proves by the last operation that a lost multi was not applied. */
+static void build(struct tree_renaming *renaming, struct zk_request *ret_multi)
 {
-	struct tree_renaming *renaming = data;
+	zk_request_multi_begin(ret_multi);
+	if (renaming->replaces)
+		zk_request_multi_delete(ret_multi, target_of(renaming), renaming->target_version);
+	for (size_t i = 0; renaming->move_count > 1 && i < renaming->move_count; i++)
+		add_deletes(&renaming->moves[i], ret_multi);
+	each(renaming, (struct step){.multi = ret_multi}, add_create);
+	if (renaming->move_count == 1)
+		add_deletes(&renaming->moves[0], ret_multi);
+	zk_request_multi_end(ret_multi);
+}
+
+static void submit(struct tree_renaming *renaming)
+{
 	struct zk_request zk_request;
 
-	renaming->subtree = subtree;
-	if (error) {
-		finish(renaming, error);
-		return;
-	}
-	zk_request_multi_begin(&zk_request);
-	if (renaming->replaces)
-		zk_request_multi_delete(&zk_request, bytes_of_text(renaming->to),
-					renaming->target_version);
-	add_creates(renaming, &zk_request);
-	add_deletes(renaming, &zk_request);
-	zk_request_multi_end(&zk_request);
+	build(renaming, &zk_request);
 	if (zk_request_size(&zk_request) > renaming->fs->options->jute_maxbuffer) {
 		zk_request_release(&zk_request);
-		finish(renaming, subtree_copy_errno(subtree));
+		finish(renaming, subtree_copy_errno(renaming->moves[0].subtree));
 		return;
 	}
 	/* After a lost connection the source may consist of other znodes, with the same versions.
 	 */
 	zk_request.connection_bound = true;
 	zk_request.losses = renaming->losses;
-	begin_own(renaming);
+	if (renaming->replaces)
+		change_own_begin(renaming->fs, ZK_EVENT_NODE_DELETED, target_of(renaming));
+	each(renaming, (struct step){0}, begin_own);
 	request_submit(renaming->request, &zk_request, on_multi, renaming);
+}
+
+/* ---- the sources ---- */
+
+static struct move *first_unread(struct tree_renaming *renaming)
+{
+	for (size_t i = 0; i < renaming->move_count; i++) {
+		if (!renaming->moves[i].subtree)
+			return &renaming->moves[i];
+	}
+	return NULL;
+}
+
+static void read_next(struct tree_renaming *renaming);
+
+static void on_subtree(void *data, int error, struct subtree *subtree)
+{
+	struct tree_renaming *renaming = data;
+
+	first_unread(renaming)->subtree = subtree;
+	if (error)
+		finish(renaming, error);
+	else
+		read_next(renaming);
+}
+
+static void read_next(struct tree_renaming *renaming)
+{
+	const struct move *move = first_unread(renaming);
+
+	if (move)
+		subtree_read(renaming->request, bytes_of_text(move->from), bytes_of_text(move->to),
+			     renaming->fs->options->jute_maxbuffer, on_subtree, renaming);
+	else
+		submit(renaming);
 }
 
 /* ---- the target ---- */
@@ -290,7 +375,6 @@ static int check_target(struct tree_renaming *renaming, struct znode *znode)
 static void on_target(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct tree_renaming *renaming = data;
-	struct fs *fs = renaming->fs;
 
 	renaming->replaces = false;
 	if (code == ZK_NONODE)
@@ -300,25 +384,30 @@ static void on_target(void *data, int32_t code, int error, struct znode *znode)
 	if (error)
 		finish(renaming, error);
 	else
-		subtree_read(renaming->request, bytes_of_text(renaming->from),
-			     fs->options->jute_maxbuffer, on_subtree, renaming);
+		read_next(renaming);
 }
 
-static void look_at_target(struct tree_renaming *renaming)
+static void begin(struct tree_renaming *renaming)
 {
-	znode_get_shown(renaming->fs, bytes_of_text(renaming->to), on_target, renaming);
+	if (renaming->move_count > 1)
+		read_next(renaming);
+	else
+		znode_get_shown(renaming->fs, target_of(renaming), on_target, renaming);
 }
 
 void namespace_rename_tree(struct request *request, struct bytes from, struct bytes to,
-			   bool no_replace)
+			   unsigned flags)
 {
 	struct tree_renaming *renaming = mem_zalloc(sizeof(*renaming));
 
 	renaming->request = request;
 	renaming->fs = request->fs;
-	renaming->from = bytes_dup(from);
-	renaming->to = bytes_dup(to);
-	renaming->no_replace = no_replace;
+	renaming->moves[renaming->move_count++] =
+		(struct move){bytes_dup(from), bytes_dup(to), NULL};
+	if (flags & RENAME_EXCHANGE)
+		renaming->moves[renaming->move_count++] =
+			(struct move){bytes_dup(to), bytes_dup(from), NULL};
+	renaming->no_replace = flags & RENAME_NOREPLACE;
 	request_hold(request);
-	look_at_target(renaming);
+	begin(renaming);
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fs/core/birth.h"
 #include "fs/core/name.h"
 #include "fs/core/protect.h"
 #include "fs/core/reply.h"
@@ -34,6 +35,7 @@ void subtree_free(struct subtree *subtree)
 		free(item);
 	}
 	request_drop(subtree->request);
+	free(subtree->to);
 	free(subtree);
 }
 
@@ -82,6 +84,7 @@ static void on_value(void *data, int32_t code, int error, struct znode *znode)
 		item->value = value_hold(znode->value);
 		item->is_file = !znode_is_shown_as_dir(fs, znode);
 		item->stat = znode->stat;
+		item->attrs = node_attrs_to_keep(znode, !item->is_file);
 		add_size(subtree, item->value->size);
 	}
 	one_less(subtree);
@@ -95,6 +98,8 @@ static void on_children(void *data, int32_t code, int error, struct znode *znode
 
 	if (error)
 		fail(subtree, error);
+	else
+		item->child_count = (size_t)znode->stat.num_children;
 	for (size_t at = 0; !subtree->error && jute_strings_next(&znode->children, &at, &name);) {
 		if (name_is_contender(name))
 			fail(subtree, EBUSY);
@@ -112,12 +117,14 @@ static void on_acl(struct request *request, const struct zk_reply *reply, void *
 	struct subtree *subtree = item->subtree;
 	struct zk_get_acl_response response;
 	int error = reply_acl(reply, &response);
+	struct zk_acls of_copy =
+		birth_acls_of_copy(request->fs, bytes_of_text(subtree->to), file_acls(request->fs));
 
 	if (error) {
 		fail(subtree, error);
 	} else {
 		subtree->must_copy |= protect_is_masked(&response.acls);
-		subtree->is_protected |= !protect_allows(&response.acls, file_acls(request->fs));
+		subtree->is_protected |= !protect_allows(&response.acls, &of_copy);
 		buf_append(&item->acl_buf, response.acls.encoded.data,
 			   bytes_size(response.acls.encoded));
 		item->acls = response.acls;
@@ -174,13 +181,14 @@ static void add_item(struct subtree *subtree, char *path)
 		file_settle(node, on_settled, item);
 }
 
-void subtree_read(struct request *request, struct bytes path, size_t size_max,
+void subtree_read(struct request *request, struct bytes path, struct bytes to, size_t size_max,
 		  void (*then)(void *data, int error, struct subtree *subtree), void *data)
 {
 	struct subtree *subtree = mem_zalloc(sizeof(*subtree));
 
 	subtree->request = request;
 	subtree->size_max = size_max;
+	subtree->to = bytes_dup(to);
 	subtree->then = then;
 	subtree->data = data;
 	list_init(&subtree->items);

@@ -18,6 +18,8 @@ struct subtree_item {
 	struct value *value;
 	bool is_file; /* shown as one */
 	struct zk_stat stat;
+	struct attrs attrs; /* with its mtime */
+	size_t child_count;
 	struct buf acl_buf;
 	struct zk_acls acls;
 	struct subtree *subtree;
@@ -30,25 +32,25 @@ struct subtree {
 	size_t count;
 	size_t size; /* of its creates and deletes in a request, at least */
 	size_t size_max;
+	char *to;
 	unsigned pending;
 	int error;
 	bool must_copy;    /* no request can hold it; only its ACLs are still read */
-	bool is_protected; /* a copy, which gets the ACL of the option acl, would have more readers
-			    */
+	bool is_protected; /* the copy that mv(1) would make would have more readers */
 	void (*then)(void *data, int error, struct subtree *subtree);
 	void *data;
 };
 
 /*
- * Read a subtree, after settling the files in it. then gets the subtree, which
- * it frees; or NULL and
+ * Read a subtree that is to be moved to the path `to`, after settling the files in it.
+ * then gets the subtree, which it frees; or NULL and
  *
  *	EXDEV  larger than size_max or SUBTREE_COUNT_MAX, or with an ACL that is masked
  *	EACCES the same, where the copy that mv(1) would make is less protected
  *	EBUSY  it has a lock contender
  *	EPERM  another session's ephemeral is in it
  */
-void subtree_read(struct request *request, struct bytes path, size_t size_max,
+void subtree_read(struct request *request, struct bytes path, struct bytes to, size_t size_max,
 		  void (*then)(void *data, int error, struct subtree *subtree), void *data);
 void subtree_free(struct subtree *subtree);
 

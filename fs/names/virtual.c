@@ -9,6 +9,7 @@
 
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
+#include "fs/names/audience.h"
 #include "fs/names/srvr.h"
 #include "src/base/assert.h"
 #include "src/base/buf.h"
@@ -21,6 +22,7 @@ struct opened {
 	struct list link; /* in virtual->opened */
 	struct fs *fs;
 	bool is_stream;
+	struct audience *audience; /* of a stream */
 	struct buf text;
 	uint64_t lost_count; /* lines for which there was no room */
 	struct list waiting; /* reads that wait for a line, or for the mode */
@@ -69,6 +71,7 @@ static void opened_free(struct opened *opened)
 	list_remove(&opened->link);
 	if (opened->poll)
 		fuse_pollhandle_destroy(opened->poll);
+	audience_free(opened->audience);
 	buf_release(&opened->text);
 	free(opened);
 }
@@ -273,6 +276,19 @@ static void serve(struct opened *opened)
 		wake_poll(opened);
 }
 
+static void on_line(void *data, struct bytes line)
+{
+	struct opened *opened = data;
+
+	if (bytes_is_null(line))
+		opened->lost_count++;
+	else
+		add_line(opened, line.data, bytes_size(line));
+	if (opened->text.size == 0)
+		add_lost(opened);
+	serve(opened);
+}
+
 /* The path without the chroot. */
 static struct bytes path_in_mount(const struct fs *fs, struct bytes path)
 {
@@ -306,10 +322,8 @@ static void on_event(void *data, enum zk_event_type type, struct bytes path, zxi
 	list_for_each (&virtual->opened, at) {
 		struct opened *opened = list_item(at, struct opened, link);
 
-		if (!opened->is_stream)
-			continue;
-		add_line(opened, (const char *)line.data, line.size);
-		serve(opened);
+		if (opened->is_stream)
+			audience_offer(opened->audience, path, buf_bytes(&line));
 	}
 	buf_release(&line);
 }
@@ -346,7 +360,9 @@ void virtual_open(struct request *request, struct node *node, struct fuse_file_i
 	list_init(&opened->link);
 	list_append(&fs->virtual->opened, &opened->link);
 	buf_init(&opened->text, opened->is_stream ? VIRTUAL_QUEUE_SIZE_MAX : STATUS_SIZE_MAX);
-	if (!opened->is_stream)
+	if (opened->is_stream)
+		opened->audience = audience_new(request, on_line, opened);
+	else
 		ask_again(fs);
 
 	fi->fh = (uintptr_t)opened;

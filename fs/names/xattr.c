@@ -127,7 +127,8 @@ struct op {
 	enum action action;
 	char *name;  /* without the prefix */
 	size_t size; /* of the caller's buffer; 0: only the size is wanted */
-	char *text;  /* ACTION_SET_ACL */
+	int tries;
+	char *text; /* ACTION_SET_ACL */
 };
 
 static struct op *op_begin(struct request *request, struct node *node, enum action action,
@@ -199,6 +200,7 @@ static void on_acl(struct request *request, const struct zk_reply *reply, void *
 	struct op *op = data;
 	struct zk_get_acl_response response;
 	int error = reply_acl(reply, &response);
+	struct buf memory;
 	struct buf buf;
 
 	if (error) {
@@ -206,11 +208,14 @@ static void on_acl(struct request *request, const struct zk_reply *reply, void *
 		return;
 	}
 	buf_init(&buf, XATTR_VALUE_SIZE_MAX);
+	buf_init(&memory, SIZE_MAX); /* the reply bounds it */
+	response.acls = attrs_join_text(&response.acls, BYTES_NULL, &memory);
 	/* A hash lets its reader guess the password offline. */
 	if (request->caller.user == 0 || request->caller.user == geteuid())
 		zk_acls_format(&buf, &response.acls);
 	else
 		zk_acls_format_masked(&buf, &response.acls);
+	buf_release(&memory);
 	op_value(op, &buf);
 	buf_release(&buf);
 }
@@ -241,30 +246,47 @@ static void get_value(struct op *op)
 
 /* ---- writing ---- */
 
+static void set_acl(struct op *op);
+
 static void on_acl_set(struct request *request, const struct zk_reply *reply, void *data)
 {
+	enum { TRIES_MAX = 100 };
 	struct op *op = data;
 
 	znode_doubt(request->fs, op_path(op));
-	op_fail(op, reply_errno(reply));
+	if (reply->code == ZK_BADVERSION && ++op->tries < TRIES_MAX)
+		set_acl(op);
+	else
+		op_fail(op, reply_errno(reply));
+}
+
+/* The stored attributes are a part of the ACL, and stay. */
+static void on_old_acl(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct op *op = data;
+	struct zk_request zk_request;
+	struct zk_acls acls;
+	struct buf parsed;
+	struct buf joined;
+
+	buf_init(&parsed, XATTR_VALUE_SIZE_MAX);
+	buf_init(&joined, SIZE_MAX);
+	if (!error && zk_acls_parse(op->text, &parsed, &acls) != 0)
+		error = EINVAL;
+	if (error) {
+		op_fail(op, error);
+	} else {
+		acls = attrs_join_text(&acls, attrs_text_of(&znode->acl.list), &joined);
+		zk_request_set_acl(&zk_request, op_path(op), &acls, znode->stat.aversion);
+		request_submit(op->request, &zk_request, on_acl_set, op);
+	}
+	buf_release(&joined);
+	buf_release(&parsed);
 }
 
 static void set_acl(struct op *op)
 {
-	struct zk_request zk_request;
-	struct zk_acls acls;
-	struct buf buf;
-	int error;
-
-	buf_init(&buf, XATTR_VALUE_SIZE_MAX);
-	error = zk_acls_parse(op->text, &buf, &acls);
-	if (!error)
-		zk_request_set_acl(&zk_request, op_path(op), &acls, -1);
-	buf_release(&buf);
-	if (error)
-		op_fail(op, EINVAL);
-	else
-		request_submit(op->request, &zk_request, on_acl_set, op);
+	znode_get(op->request->fs, op_path(op), ZNODE_STAT, on_old_acl, op);
 }
 
 static void on_data_removed(struct request *request, const struct zk_reply *reply, void *data)

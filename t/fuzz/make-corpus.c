@@ -448,6 +448,12 @@ static const char *const said[] = {
 	"\xff\xed\xa0\x80\xe2\x80\xae \x01\\",
 };
 
+static const char *const attributes[] = {
+	"zkfs=1;type=file;mode=0644;uid=0;gid=33",
+	"zkfs=1;type=dir;mode=2750;mtime=1577836800.123456789;stamp=00c0ffee;ctime=1577836800000",
+	"zkfs=1;type=link;uid=4294967294;mtime=-9223372036854775808.000000000;later=field",
+};
+
 static const char *const logins[] = {
 	"Server {\n  org.apache.zookeeper.server.auth.DigestLoginModule required\n"
 	"  user_super=\"adminsecret\" // all\n  user_bob=\"b\\\"o\\101\\n\";\n};\n",
@@ -534,7 +540,7 @@ int main(int argc, char **argv)
 		"request",  "response", "txn",      "apply",  "snapshot", "server",
 		"text",     "config",   "client",   "packet", "members",  "notification",
 		"election", "replica",  "apache",   "jaas",   "jks",      "admin",
-		"reconfig", "cli",      "takeover", "backup",
+		"reconfig", "cli",      "takeover", "backup", "attrs",
 	};
 
 	if (argc != 2) {
@@ -566,6 +572,7 @@ int main(int argc, char **argv)
 	add_texts("config", configs, sizeof(configs) / sizeof(configs[0]));
 	add_texts("admin", said, sizeof(said) / sizeof(said[0]));
 	add_texts("jaas", logins, sizeof(logins) / sizeof(logins[0]));
+	add_texts("attrs", attributes, sizeof(attributes) / sizeof(attributes[0]));
 	add_texts("cli", lines, sizeof(lines) / sizeof(lines[0]));
 	/* One without an entry; the regressions have a whole one. */
 	add("jks", 1, nothing, bytes_of("\xfe\xed\xfe\xed\0\0\0\2\0\0\0\0", 12));

@@ -173,7 +173,8 @@ def main():
     with contextlib.ExitStack() as stack:
         mounts = []
         for at in range(MOUNTS):
-            options = "timeout=30" + ",watch=nodes" * (at == 0)
+            options = "timeout=30" + ",watch=nodes" * (at == 0) + "".join(
+                "," + option for option in os.environ.get("MODEL_OPTIONS", "").split())
             mounts.append(Mount(zkfs, "m%d-%d" % (seed, at), ports, options))
             stack.callback(mounts[-1].end)
         pool = stack.enter_context(concurrent.futures.ThreadPoolExecutor(MOUNTS))

@@ -73,6 +73,15 @@ void inject_moved(struct fs *fs, struct node *dir, struct bytes path, struct nod
 	free(text);
 }
 
+void inject_attrs(struct fs *fs, struct node *dir, struct bytes path)
+{
+}
+
+struct znode *znode_of_hash(const struct fs *fs, uint64_t hash)
+{
+	return NULL;
+}
+
 const char *inject_off_reason(const struct fs *fs)
 {
 	return NULL;

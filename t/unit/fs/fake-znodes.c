@@ -244,6 +244,20 @@ int client_submit(struct client *client, struct zk_request *request, zk_client_o
 	return 0;
 }
 
+/* The ACLs are left out: each is known at once, and has no attributes. */
+void znode_acl_ask(struct fs *of, struct znode *znode)
+{
+}
+
+void znode_acl_check(struct znode *znode)
+{
+	znode->acl.is_known = true;
+}
+
+void znode_acl_drop(struct znode_cache *cache, struct znode *znode)
+{
+}
+
 void client_abandon(struct client *client, uint64_t id)
 {
 }

@@ -1,5 +1,6 @@
 # Tests of fs.
 unit_tests += \
+	%D%/test-fs-attrs \
 	%D%/test-fs-change \
 	%D%/test-fs-commit \
 	%D%/test-fs-content \

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fs/core/attr_store.h"
 #include "fs/core/inval.h"
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
@@ -141,6 +142,22 @@ bool znode_is_empty_dir(const struct fs *fs, const struct znode *znode)
 bool znode_is_shown_as_dir(const struct fs *fs, const struct znode *znode)
 {
 	return znode->stat.num_children > 0;
+}
+
+void attr_store(struct fs *of, struct node *node, const struct attr_change *change,
+		void (*then)(void *data, int error), void *data)
+{
+	fail();
+}
+
+void znode_acl_set(struct fs *fs, struct bytes path, const struct zk_acls *acls,
+		   const struct zk_stat *stat)
+{
+}
+
+bool node_shows_link(const struct fs *fs, const struct znode *znode)
+{
+	return false;
 }
 
 void node_hold(struct node *node)

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fs/core/attr_store.h"
 #include "fs/core/place.h"
 #include "fs/core/znode.h"
 #include "fs/events/change.h"
@@ -93,13 +94,19 @@ const struct zk_acls *file_acls(const struct fs *of)
 	return NULL;
 }
 
+void attr_store(struct fs *of, struct node *node, const struct attr_change *change,
+		void (*then)(void *data, int error), void *data)
+{
+	fail();
+}
+
 struct node *file_unborn_first(const struct node *dir)
 {
 	return NULL;
 }
 
 /* A directory with /x in it. */
-void subtree_read(struct request *reader, struct bytes path, size_t size_max,
+void subtree_read(struct request *reader, struct bytes path, struct bytes to, size_t size_max,
 		  void (*then)(void *data, int error, struct subtree *subtree), void *data)
 {
 	struct subtree *subtree = mem_zalloc(sizeof(*subtree));

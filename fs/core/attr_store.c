@@ -1,0 +1,278 @@
+#include "fs/core/attr_store.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "fs/core/inval.h"
+#include "fs/core/protect.h"
+#include "fs/core/reply.h"
+#include "fs/core/witness.h"
+#include "src/base/mem.h"
+#include "src/client/client.h"
+#include "src/zk/code.h"
+#include "src/zk/path.h"
+
+enum { STORE_TRIES_MAX = 100 };
+
+struct store {
+	struct fs *fs;
+	struct node *node; /* held */
+	struct attr_change change;
+	void (*then)(void *data, int error); /* NULL once it has run */
+	void *data;
+	int tries;
+	unsigned losses; /* of connections that carried the setACL */
+	/* The cversion of a directory after the notices of failed tries, and before the first. */
+	int32_t noticed_cversion;
+	int32_t first_cversion;
+	/* The try under way: */
+	char *path;
+	struct attrs attrs;
+	struct zk_acls acls;
+	struct buf memory;
+	unsigned pending;
+	bool notices_in_parent;
+	bool must_retry;
+	int error;
+};
+
+static void begin(struct store *store);
+
+static struct bytes path_of(const struct store *store)
+{
+	return bytes_of_text(store->path);
+}
+
+static void answer(struct store *store, int error)
+{
+	void (*then)(void *data, int error) = store->then;
+
+	store->then = NULL;
+	if (then)
+		then(store->data, error);
+}
+
+static void finish(struct store *store, int error)
+{
+	answer(store, error);
+	node_drop(store->fs, store->node);
+	buf_release(&store->memory);
+	free(store->path);
+	free(store);
+}
+
+static void one_less(struct store *store)
+{
+	if (--store->pending > 0)
+		return;
+	if (store->must_retry && store->then && ++store->tries < STORE_TRIES_MAX)
+		begin(store);
+	else
+		finish(store, store->must_retry ? EAGAIN : store->error);
+}
+
+/* ---- the notice ---- */
+
+static void send_notice(struct store *store);
+
+/* Without a notice, other mounts see the change when their caches expire. */
+static void on_notice(const struct zk_reply *reply, void *data)
+{
+	struct store *store = data;
+	int32_t code;
+	size_t at;
+
+	if (reply->outcome == ZK_OUTCOME_LATE) {
+		answer(store, store->must_retry ? ETIMEDOUT : store->error);
+		return;
+	}
+	znode_forget(store->fs,
+		     store->notices_in_parent ? zk_path_parent(path_of(store)) : path_of(store),
+		     ZNODE_STAT | ZNODE_CHILDREN);
+	if (reply_multi_errno(reply, &code, &at) != 0 && reply->outcome == ZK_OUTCOME_REPLIED &&
+	    !store->error && !store->notices_in_parent && !node_is_root(store->node)) {
+		store->notices_in_parent = true;
+		send_notice(store);
+	}
+	one_less(store);
+}
+
+static void send_notice(struct store *store)
+{
+	struct fs *fs = store->fs;
+	const struct witness notice = {
+		.session = (uint64_t)zk_client_session_id(client_session(fs->client)),
+		.source_hash = witness_hash(path_of(store)),
+	};
+	char *path = notice_path(store->notices_in_parent ? zk_path_parent(path_of(store))
+							  : path_of(store),
+				 &notice);
+	const struct zk_acls open = zk_acls_open();
+	struct zk_request request;
+
+	zk_request_multi_begin(&request);
+	zk_request_multi_create(&request, bytes_of_text(path), bytes_of("", 0), &open, 0);
+	zk_request_multi_delete(&request, bytes_of_text(path), -1);
+	zk_request_multi_end(&request);
+	request.intent = ZK_INTENT_AGAIN;
+	if (client_submit(fs->client, &request, on_notice, store, NULL) == 0)
+		store->pending++;
+	free(path);
+}
+
+/* ---- the setACL ---- */
+
+static void take_success(struct store *store, const struct zk_reply *reply)
+{
+	struct node *node = store->node;
+	bool sets_time = (store->change.attrs.has & ATTRS_MTIME) && !store->change.mzxid &&
+			 !store->change.is_stamped;
+	struct zk_stat stat;
+
+	node->attrs = store->attrs;
+	inval_inode(store->fs, node->nodeid);
+	if (!reply_stat(reply, &stat)) {
+		znode_forget(store->fs, path_of(store), ZNODE_ACL);
+		return;
+	}
+	znode_acl_set(store->fs, path_of(store), &store->acls, &stat);
+	/* The stamp was made for a version that another client had replaced already. */
+	store->must_retry =
+		sets_time && store->tries + 1 < STORE_TRIES_MAX &&
+		!attrs_mtime_holds(&store->attrs, path_of(store), &stat, node_is_dir(node));
+}
+
+static void on_set(const struct zk_reply *reply, void *data)
+{
+	struct store *store = data;
+
+	reply_log_unknown(reply, store->path);
+	store->error = reply_errno(reply);
+	if (reply->outcome == ZK_OUTCOME_LATE) {
+		answer(store, store->error);
+		return;
+	}
+	store->losses = reply->outcome == ZK_OUTCOME_REPLIED ? 0 : reply->losses;
+	store->must_retry = reply->outcome == ZK_OUTCOME_NOT_SENT ||
+			    (reply->outcome == ZK_OUTCOME_REPLIED && reply->code == ZK_BADVERSION);
+	if (store->error)
+		znode_forget(store->fs, path_of(store), ZNODE_ACL);
+	else
+		take_success(store, reply);
+	one_less(store);
+}
+
+static void on_refreshed(void *data, int32_t code, int error, struct znode *znode)
+{
+	one_less(data);
+}
+
+static void send_all(struct store *store, const struct znode *znode)
+{
+	struct fs *fs = store->fs;
+	struct zk_request request;
+	int error;
+
+	store->acls = attrs_join(&znode->acl.list, &store->attrs, &store->memory);
+	zk_request_set_acl(&request, path_of(store), &store->acls, znode->stat.aversion);
+	/* After a lost connection the path may name another znode, with the same aversion. */
+	request.connection_bound = true;
+	request.losses = store->losses;
+	error = client_submit(fs->client, &request, on_set, store, NULL);
+	if (error) {
+		finish(store, -error);
+		return;
+	}
+	store->pending = 1;
+	store->notices_in_parent = !node_is_root(store->node) &&
+				   (store->change.follows_mv || znode->stat.ephemeral_owner);
+	store->noticed_cversion = (int32_t)((uint32_t)znode->stat.cversion + 2);
+	send_notice(store);
+	if (store->change.mzxid)
+		return;
+	store->pending++;
+	znode_forget(fs, path_of(store), ZNODE_STAT);
+	znode_get(fs, path_of(store), ZNODE_STAT, on_refreshed, store);
+}
+
+/* ---- the new attributes ---- */
+
+/* The attributes in effect. A notice moves the mtime of a directory unless that is stored. */
+static struct attrs attrs_in_effect(struct store *store, const struct znode *znode)
+{
+	bool is_dir = node_is_dir(store->node);
+	struct attrs attrs = znode->attrs;
+	struct zk_stat stat = znode->stat;
+
+	if (store->tries == 0 || stat.cversion != store->noticed_cversion)
+		store->first_cversion = stat.cversion;
+	stat.cversion = store->first_cversion;
+	if (attrs_mtime_holds(&attrs, path_of(store), &stat, is_dir))
+		return attrs;
+	attrs.has &= ~(unsigned)ATTRS_MTIME;
+	return is_dir ? node_attrs_to_keep(znode, true) : attrs;
+}
+
+/* False: the znode has them already. */
+static bool choose_attrs(struct store *store, const struct znode *znode)
+{
+	const struct node *node = store->node;
+	struct attrs before = attrs_in_effect(store, znode);
+	struct attrs change = store->change.attrs;
+	struct attrs shown = attrs_shown(&before, node_type(node), store->fs->options);
+
+	if (store->change.mzxid && store->change.mzxid != znode->stat.mzxid)
+		change.has &= ~(unsigned)ATTRS_MTIME;
+	store->attrs = before;
+	/* A mode means nothing without its owner, and the defaults differ from mount to mount. */
+	if (change.has & ATTRS_ACCESS)
+		attrs_merge(&store->attrs, &shown);
+	attrs_merge(&store->attrs, &change);
+	if (!attrs_differences(&store->attrs, &before) && store->tries == 0)
+		return false;
+	if (!store->change.is_stamped)
+		attrs_stamp(&store->attrs, &znode->stat, node_is_dir(node));
+	store->attrs.has |= ATTRS_CTIME;
+	store->attrs.ctime_ms = msec_wall();
+	return true;
+}
+
+static void on_znode(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct store *store = data;
+	const struct node *node = store->node;
+
+	if (node->attached && !bytes_equal_text(path_of(store), node->path)) {
+		begin(store); /* it was renamed through this mount meanwhile */
+		return;
+	}
+	if (code == ZK_NONODE || (!error && node->czxid && node->czxid != znode->stat.czxid))
+		error = ESTALE;
+	if (error || !choose_attrs(store, znode))
+		finish(store, error);
+	else if (znode->acl.is_refused || protect_is_masked(&znode->acl.list))
+		finish(store, EACCES);
+	else
+		send_all(store, znode);
+}
+
+static void begin(struct store *store)
+{
+	free(store->path);
+	store->path = mem_strdup(store->node->path);
+	store->must_retry = false;
+	store->error = 0;
+	znode_get(store->fs, path_of(store), ZNODE_STAT, on_znode, store);
+}
+
+void attr_store(struct fs *fs, struct node *node, const struct attr_change *change,
+		void (*then)(void *data, int error), void *data)
+{
+	struct store *store = mem_alloc(sizeof(*store));
+
+	*store = (struct store){
+		.fs = fs, .node = node, .change = *change, .then = then, .data = data};
+	buf_init(&store->memory, SIZE_MAX); /* a reply bounds it */
+	node_hold(node);
+	begin(store);
+}

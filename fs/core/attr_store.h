@@ -1,0 +1,26 @@
+#ifndef FS_ATTR_STORE_H
+#define FS_ATTR_STORE_H
+
+#include "fs/core/fs.h"
+
+/*
+ * Changing the stored attributes (fs/core/attrs.h) of an existing znode, in one round trip:
+ *
+ *	setACL    with the aversion that was read, so that no other change of the ACL is lost
+ *	multi     the notice (fs/core/witness.h), because no watch reports a setACL
+ *	exists    only fills the cache for the caller's next step
+ *
+ * Nothing is sent if the znode has these attributes already.
+ */
+struct attr_change {
+	struct attrs attrs; /* the fields to set */
+	zxid_t mzxid;       /* of the version that the mtime belongs to; 0: the current one */
+	bool follows_mv;    /* the notice must leave the trace of the witness intact */
+	bool is_stamped;    /* by the caller, for a write that is under way */
+};
+
+/* then gets 0 or an errno. With EIO the outcome is unknown, which has been logged. */
+void attr_store(struct fs *fs, struct node *node, const struct attr_change *change,
+		void (*then)(void *data, int error), void *data);
+
+#endif

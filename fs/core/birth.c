@@ -1,0 +1,119 @@
+#include "fs/core/birth.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "fs/core/protect.h"
+#include "src/base/log.h"
+#include "src/zk/path.h"
+
+static bool inherits(const struct fs_options *options)
+{
+	return options->posix && !options->has_acl;
+}
+
+void birth_init(struct birth *birth, const struct fs_options *options)
+{
+	*birth = (struct birth){0};
+	buf_init(&birth->memory, SIZE_MAX); /* a reply or the command line bounds it */
+	/* The options were checked when they were read. */
+	ASSERT(zk_acls_parse(options->acl, &birth->memory, &birth->acls) == 0);
+}
+
+void birth_release(struct birth *birth)
+{
+	buf_release(&birth->memory);
+}
+
+void birth_move(struct birth *birth, struct birth *ret_birth)
+{
+	birth_release(ret_birth);
+	*ret_birth = *birth;
+	*birth = (struct birth){0};
+}
+
+void birth_set_attrs(struct birth *birth, const struct attrs *attrs)
+{
+	struct buf memory;
+
+	buf_init(&memory, SIZE_MAX);
+	birth->acls = attrs_join(&birth->acls, attrs, &memory);
+	birth->attrs = *attrs;
+	buf_release(&birth->memory);
+	birth->memory = memory;
+}
+
+/* Whether the mount has logged in as the user of a masked digest, "user:x". */
+static bool is_own_user(const struct fs_options *options, struct bytes id)
+{
+	static const char scheme[] = "digest:";
+	size_t size = sizeof(scheme) - 1;
+
+	for (size_t i = 0; i < options->auth_count; i++) {
+		if (strncmp(options->auths[i], scheme, size) == 0 &&
+		    strncmp(options->auths[i] + size, id.data, bytes_size(id) - 1) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* A masked digest can't be copied, but the server fills in the session's own for "auth". */
+static bool inherit(struct birth *birth, const struct fs_options *options,
+		    const struct znode_acl *of_dir)
+{
+	struct zk_acl acl;
+
+	buf_reset(&birth->memory);
+	for (size_t at = 0; zk_acls_next(&of_dir->list, &at, &acl);) {
+		if (protect_entry_is_masked(&acl) && !is_own_user(options, acl.id))
+			return false;
+		if (protect_entry_is_masked(&acl))
+			acl = (struct zk_acl){acl.perms, bytes_of_text("auth"), bytes_of("", 0)};
+		zk_acl_write(&birth->memory, &acl);
+	}
+	birth->acls = (struct zk_acls){of_dir->list.count, buf_bytes(&birth->memory)};
+	return !of_dir->is_refused;
+}
+
+static enum attrs_type type_of(mode_t mode)
+{
+	if (S_ISLNK(mode))
+		return ATTRS_LINK;
+	return S_ISDIR(mode) ? ATTRS_DIR : ATTRS_FILE;
+}
+
+int birth_in_dir(struct birth *birth, const struct fs *fs, const struct znode *dir,
+		 const struct viewer *caller, mode_t mode)
+{
+	struct attrs of_dir = attrs_shown(&dir->attrs, ATTRS_DIR, fs->options);
+	bool passes_group_on = of_dir.mode & S_ISGID;
+	struct attrs attrs = {
+		.has = ATTRS_ACCESS,
+		.type = type_of(mode),
+		.mode = (mode & 07777) | (passes_group_on && S_ISDIR(mode) ? S_ISGID : 0),
+		.uid = caller->user,
+		.gid = passes_group_on ? of_dir.gid : caller->group,
+	};
+
+	if (inherits(fs->options) && !inherit(birth, fs->options, &dir->acl)) {
+		log_warn("attributes",
+			 "%s: new files can't inherit its ACL, because the server shows all of it "
+			 "only with the admin permission; grant that, or mount with acl=",
+			 dir->path);
+		return EACCES;
+	}
+	birth_set_attrs(birth, &attrs);
+	return 0;
+}
+
+struct zk_acls birth_acls_of_copy(const struct fs *fs, struct bytes path,
+				  const struct zk_acls *of_option)
+{
+	const struct znode *dir;
+
+	if (!inherits(fs->options))
+		return *of_option;
+	dir = bytes_equal_text(path, "/") ? NULL : znode_peek(fs, zk_path_parent(path));
+	return dir && dir->acl.is_known && !dir->acl.is_refused ? dir->acl.list : zk_acls_open();
+}

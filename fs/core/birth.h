@@ -1,0 +1,37 @@
+#ifndef FS_BIRTH_H
+#define FS_BIRTH_H
+
+#include "fs/core/fs.h"
+
+/*
+ * What a new znode is created with besides its value: its permissions and, with the option posix,
+ * its attributes. The permissions are those of the option acl, or with posix and without that
+ * option those of the directory.
+ */
+struct birth {
+	struct attrs attrs;
+	struct zk_acls acls;
+	struct buf memory;
+};
+
+/* With the option acl, and without attributes. */
+void birth_init(struct birth *birth, const struct fs_options *options);
+void birth_release(struct birth *birth); /* a zeroed one is fine */
+/* ret_birth takes over what birth has. */
+void birth_move(struct birth *birth, struct birth *ret_birth);
+
+/*
+ * The option posix: the caller creates something of that mode, with its S_IFMT bits, in dir. 0, or
+ * EACCES if the ACL of dir can't be inherited because the server hides it.
+ */
+int birth_in_dir(struct birth *birth, const struct fs *fs, const struct znode *dir,
+		 const struct viewer *caller, mode_t mode);
+
+/* Put these attributes into birth->acls. */
+void birth_set_attrs(struct birth *birth, const struct attrs *attrs);
+
+/* The ACL that mv(1) would give its copy at path; an open one where the cache can't tell. */
+struct zk_acls birth_acls_of_copy(const struct fs *fs, struct bytes path,
+				  const struct zk_acls *of_option);
+
+#endif

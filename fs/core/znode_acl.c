@@ -1,0 +1,181 @@
+/*
+ * The ACLs in the cache of znodes, and the attributes that are stored in them.
+ *
+ * The getACL goes out right before another question, so it takes no round trip of its own and
+ * nobody waits for it. The czxid and the aversion of each later Stat tell whether its answer still
+ * holds.
+ */
+#include <stdlib.h>
+
+#include "fs/core/fs.h"
+#include "fs/core/protect.h"
+#include "fs/core/reply.h"
+#include "fs/core/witness.h"
+#include "fs/core/znode.h"
+#include "src/base/log.h"
+#include "src/base/mem.h"
+#include "src/client/client.h"
+#include "src/zk/code.h"
+
+/* Any client can store malformed attributes in any number of znodes. */
+enum { MALFORMED_WARNINGS_MAX = 10 };
+
+struct asking {
+	struct fs *fs;
+	struct znode *znode; /* in use */
+	uint64_t id;
+};
+
+void znode_acl_drop(struct znode_cache *cache, struct znode *znode)
+{
+	cache->size -= bytes_size(znode->acl.list.encoded);
+	free(znode->acl.memory);
+	if (znode->acl.hash)
+		map_remove(&cache->by_hash, &znode->acl.by_hash);
+	znode->acl = (struct znode_acl){.is_asked = znode->acl.is_asked};
+}
+
+static void warn_if_malformed(struct fs *fs, const struct znode *znode, struct bytes text)
+{
+	if (bytes_is_null(text) || fs->znodes.malformed_count >= MALFORMED_WARNINGS_MAX)
+		return;
+	fs->znodes.malformed_count++;
+	log_warn("attributes", "%s: ignoring stored attributes that can't be parsed%s", znode->path,
+		 fs->znodes.malformed_count < MALFORMED_WARNINGS_MAX
+			 ? ""
+			 : "; further such znodes are not logged");
+}
+
+static void warn_if_exposed(struct fs *fs, const struct znode *znode)
+{
+	if (fs->znodes.warned_of_exposure || !(znode->attrs.has & ATTRS_MODE) ||
+	    (znode->attrs.mode & 0004) || !protect_is_public(&znode->acl.list))
+		return;
+	fs->znodes.warned_of_exposure = true;
+	log_warn("attributes",
+		 "%s has the private mode %04o, but its ACL lets world:anyone read it from a "
+		 "server; see POSIX ATTRIBUTES in zkfs(8). This is logged once",
+		 znode->path, (unsigned)znode->attrs.mode);
+}
+
+struct znode *znode_of_hash(const struct fs *fs, uint64_t hash)
+{
+	struct map_entry *found = map_find(&fs->znodes.by_hash, bytes_of(&hash, sizeof(hash)));
+
+	return found ? map_item(found, struct znode, acl.by_hash) : NULL;
+}
+
+static void list_by_hash(struct fs *fs, struct znode *znode)
+{
+	uint64_t hash = witness_hash(bytes_of_text(znode->path));
+
+	if (hash == 0 || znode_of_hash(fs, hash))
+		return;
+	znode->acl.hash = hash;
+	map_insert(&fs->znodes.by_hash, &znode->acl.by_hash,
+		   bytes_of(&znode->acl.hash, sizeof(hash)));
+}
+
+static void take(struct fs *fs, struct znode *znode, const struct zk_acls *acls,
+		 const struct zk_stat *stat)
+{
+	size_t size = bytes_size(acls->encoded);
+	void *memory = mem_dup(acls->encoded.data, size);
+	struct zk_acls list = {acls->count, bytes_of(memory, size)};
+	struct bytes text = attrs_text_of(&list);
+
+	znode_acl_drop(&fs->znodes, znode);
+	list_by_hash(fs, znode);
+	fs->znodes.size += size;
+	znode->acl.memory = memory;
+	znode->acl.list = list;
+	znode->acl.is_known = true;
+	znode->acl.czxid = stat->czxid;
+	znode->acl.aversion = stat->aversion;
+	znode->attrs = (struct attrs){0};
+	if (attrs_parse(text, &znode->attrs))
+		warn_if_exposed(fs, znode);
+	else
+		warn_if_malformed(fs, znode, text);
+}
+
+static void take_refusal(struct fs *fs, struct znode *znode)
+{
+	znode_acl_drop(&fs->znodes, znode);
+	znode->acl.is_known = true;
+	znode->acl.is_refused = true;
+	znode->acl.awaits_stat = true;
+	znode->attrs = (struct attrs){0};
+}
+
+static void on_reply(const struct zk_reply *reply, void *data)
+{
+	struct asking *asking = data;
+	struct fs *fs = asking->fs;
+	struct znode *znode = asking->znode;
+	struct zk_get_acl_response response;
+
+	if (reply->outcome == ZK_OUTCOME_LATE)
+		client_abandon(fs->client, asking->id);
+	else if (reply_acl(reply, &response) == 0)
+		take(fs, znode, &response.acls, &response.stat);
+	else if (reply->outcome == ZK_OUTCOME_REPLIED && reply->code == ZK_NOAUTH)
+		take_refusal(fs, znode);
+	/* The question that follows reports any other failure. */
+	znode->acl.is_asked = false;
+	znode_unuse(fs, znode);
+	free(asking);
+}
+
+void znode_acl_ask(struct fs *fs, struct znode *znode)
+{
+	struct bytes path = bytes_of_text(znode->path);
+	struct zk_request request;
+	struct asking *asking;
+
+	if (znode->acl.is_known || znode->acl.is_asked)
+		return;
+	asking = mem_alloc(sizeof(*asking));
+	*asking = (struct asking){.fs = fs, .znode = znode};
+	zk_request_get_acl(&request, path);
+	if (client_submit(fs->client, &request, on_reply, asking, &asking->id) != 0) {
+		free(asking);
+		return;
+	}
+	znode->acl.is_asked = true;
+	znode->use_count++;
+}
+
+void znode_acl_check(struct znode *znode)
+{
+	struct znode_acl *acl = &znode->acl;
+
+	if (acl->awaits_stat) {
+		acl->czxid = znode->stat.czxid;
+		acl->aversion = znode->stat.aversion;
+		acl->awaits_stat = false;
+	}
+	if (acl->czxid != znode->stat.czxid || acl->aversion != znode->stat.aversion)
+		acl->is_known = false;
+}
+
+void znode_acl_set(struct fs *fs, struct bytes path, const struct zk_acls *acls,
+		   const struct zk_stat *stat)
+{
+	struct znode *znode = znode_use(fs, path);
+
+	take(fs, znode, acls, stat);
+	/* No other setACL has come in between, so what was readable still is. */
+	if (znode->stat.czxid == stat->czxid && znode->stat.aversion == stat->aversion - 1)
+		znode->stat.aversion = stat->aversion;
+	znode_set(fs, path, NULL, stat);
+	znode->readable |= fs->options->posix && protect_is_public(acls);
+	znode_unuse(fs, znode);
+}
+
+const struct attrs *znode_peek_attrs(const struct fs *fs, struct bytes path)
+{
+	const struct znode *znode = znode_peek(fs, path);
+
+	return znode && znode_is_fresh(fs, znode) ? &znode->attrs : NULL;
+}

@@ -1,0 +1,141 @@
+#include "fs/file/due.h"
+
+#include <stdlib.h>
+
+#include "fs/core/attr_store.h"
+#include "fs/core/inval.h"
+#include "fs/file/handle.h"
+#include "src/base/mem.h"
+
+struct storing {
+	struct handle *handle;
+	struct attr_change change;
+	file_then_fn then;
+	void *data;
+};
+
+/* Whether others lose a permission. They must lose it before the value is committed. */
+static bool restricts(const struct node *node, const struct attrs *change)
+{
+	const struct attrs *now = &node->attrs;
+
+	if ((change->has & ATTRS_MODE) && (now->mode & ~change->mode & 077))
+		return true;
+	return (change->has & ATTRS_GID) && change->gid != now->gid && (now->mode & 070);
+}
+
+static bool can_wait_for(const struct handle *handle, const struct viewer *caller,
+			 const struct attrs *change)
+{
+	const struct node *node = handle->file->node;
+
+	if (handle->file->unborn)
+		return handle->creates;
+	if (handle->is_new && !handle->released && !restricts(node, change) &&
+	    (handle->viewer.thread == caller->thread ||
+	     opener_is_process_of(handle->opener, caller->thread)))
+		return true;
+	return change->has == ATTRS_MTIME &&
+	       (!content_is_clean(&handle->content) || handle->content.committing);
+}
+
+bool due_defer(struct node *node, const struct viewer *caller, const struct attrs *change)
+{
+	struct file *file = node->file;
+
+	if (!file || file->gone)
+		return false;
+	if (file->unlinked) {
+		attrs_merge(&node->due, change);
+		return true;
+	}
+	list_for_each (&file->handles, at) {
+		struct handle *handle = list_item(at, struct handle, link);
+
+		if (handle->lost || !can_wait_for(handle, caller, change))
+			continue;
+		attrs_merge(&node->due, change);
+		handle->has_due = true;
+		return true;
+	}
+	return false;
+}
+
+void due_cancel(struct node *node, unsigned fields)
+{
+	node->due.has &= ~fields;
+}
+
+void due_drop(struct handle *handle)
+{
+	struct file *file = handle->file;
+
+	if (handle->has_due && !file->unlinked) {
+		file->node->due.has = 0;
+		inval_inode(file->fs, file->node->nodeid);
+	}
+	handle->has_due = false;
+}
+
+static void on_stored(void *data, int error)
+{
+	struct storing storing = *(struct storing *)data;
+	struct handle *handle = storing.handle;
+	struct node *node = handle->file->node;
+
+	free(data);
+	/* What has been set again meanwhile stays due. */
+	if (!error)
+		node->due.has &= attrs_differences(&node->due, &storing.change.attrs);
+	if (!error && node->due.has && content_is_clean(&handle->content)) {
+		due_store(handle, storing.change.mzxid, storing.then, storing.data);
+		return;
+	}
+	if (error || !node->due.has)
+		due_drop(handle);
+	storing.then(storing.data, error);
+}
+
+/* due_store tries again after a failure, and reports it. */
+static void on_stored_ahead(void *data, int error)
+{
+	struct handle *handle = data;
+	struct storing *waiting = handle->after_ahead;
+
+	handle->stores_ahead = false;
+	handle->after_ahead = NULL;
+	if (waiting)
+		due_store(handle, waiting->change.mzxid, waiting->then, waiting->data);
+	free(waiting);
+	handle_drop(handle);
+}
+
+void due_store_ahead(struct handle *handle, size_t size, int32_t version)
+{
+	struct node *node = handle->file->node;
+	struct attr_change change = {.attrs = node->due, .is_stamped = true};
+
+	if (!handle->has_due || handle->stores_ahead || !draft_is_empty(&handle->content.draft))
+		return;
+	attrs_stamp_next(&change.attrs, bytes_of_text(node->path), size, version);
+	handle->stores_ahead = true;
+	handle_hold(handle);
+	attr_store(handle->file->fs, node, &change, on_stored_ahead, handle);
+}
+
+void due_store(struct handle *handle, zxid_t mzxid, file_then_fn then, void *data)
+{
+	struct file *file = handle->file;
+	struct storing storing = {handle, {.attrs = file->node->due, .mzxid = mzxid}, then, data};
+
+	/* An mtime that was set after a later write belongs to the commit of that write. */
+	if (!content_is_clean(&handle->content))
+		storing.change.attrs.has &= ~(unsigned)ATTRS_MTIME;
+	if (handle->stores_ahead)
+		handle->after_ahead = mem_dup(&storing, sizeof(storing));
+	else if (storing.change.attrs.has)
+		attr_store(file->fs, file->node, &storing.change, on_stored,
+			   mem_dup(&storing, sizeof(storing)));
+	else
+		on_stored(mem_dup(&storing, sizeof(storing)), 0);
+}

@@ -1,0 +1,35 @@
+#ifndef FS_DUE_H
+#define FS_DUE_H
+
+#include "fs/file/file.h"
+
+/*
+ * Due attributes: those that were set on an open file and wait for its commit. This mount shows
+ * them at once (node->due). They wait in three cases:
+ *
+ *  - the file is unborn, so its create can carry them;
+ *  - an mtime is set while a write is uncommitted, whose commit would replace that time;
+ *  - the caller has just created the file with O_EXCL, and takes no permission away. tar, cp -p
+ *    and rsync set time, owner and mode one by one, and this makes one setACL of them.
+ *
+ * A handle has the duty to store them (handle->has_due). That counts as uncommitted, so whatever
+ * settles the file stores them, too.
+ */
+
+/* True: the change is due now, or needs no server because the file is unlinked. */
+bool due_defer(struct node *node, const struct viewer *caller, const struct attrs *change);
+
+/* These fields are no longer due: a later change replaces them. */
+void due_cancel(struct node *node, unsigned fields);
+
+/*
+ * The first setData of a new file has just been sent. What is due follows it without waiting for
+ * its reply, so that due_store usually finds nothing left to do.
+ */
+void due_store_ahead(struct handle *handle, size_t size, int32_t version);
+/* For a commit: store what is due. mzxid is that of the value it has written, or 0. */
+void due_store(struct handle *handle, zxid_t mzxid, file_then_fn then, void *data);
+/* For a commit that has failed. An unlinked file keeps what was due, in memory. */
+void due_drop(struct handle *handle);
+
+#endif

@@ -1,0 +1,126 @@
+#!/bin/sh
+test_description='with posix: symbolic links, atomic switches, RENAME_EXCHANGE and .zkfs/local'
+. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "$srcdir/t/lib-posix.sh"
+test_on_both_servers
+test_skip_file_without FUSE,ROOT,KAZOO,XATTR
+
+test_expect_success 'two mounts with posix, and one without' - <<\EOT
+	start_both &&
+	mount_zkfs plain
+EOT
+
+test_expect_success 'a link is a znode whose value is the literal target' - <<\EOT
+	echo value >a/f &&
+	ln -s ./.././/odd%2E a/odd && ln -s f a/link && sync b &&
+	test_equal './.././/odd%2E ./.././/odd%2E' "$(readlink b/odd) $(zk get /odd)" &&
+	both_show 'symbolic link 777 1' '%F %a %s' link &&
+	test_equal value "$(cat b/link)" &&
+	test_equal 'b/link b/odd' "$(echo $(find b -maxdepth 1 -type l | sort))" &&
+	test_fails_with exists ln -s other b/link &&
+	chown -h 5:6 a/link && touch -h -d @4 a/link &&
+	both_show '5 6 4' '%u %g %Y' link &&
+	both_show 0 %u f
+EOT
+
+test_expect_success 'a mount without posix shows it as a file, and makes none' - <<\EOT
+	sync plain &&
+	test_equal '-rw-r--r-- f' "$(stat -c %A plain/link) $(cat plain/link)" &&
+	test_fails_with 'not permitted' ln -s f plain/new &&
+	test_fails_with Invalid exchange plain/f plain/link &&
+	! test -L plain/.zkfs/local
+EOT
+
+test_expect_success 'a link and a file can replace each other' - <<\EOT
+	echo text >a/name && sync b && cat b/name &&
+	ln -sf f a/name &&
+	both_show 'symbolic link' %F name &&
+	echo text >a/new && mv a/new a/name &&
+	both_show 'regular file' %F name &&
+	test_equal 'text value' "$(cat b/name) $(cat b/f)"
+EOT
+
+test_expect_success 'a value that can be no target is never followed' - <<\EOT
+	ln -s f a/empty && ln -s f a/zero && ln -s f a/long && sync b && ls -l b &&
+	zk run <<-\EOF &&
+	for name, value in ("empty", b""), ("zero", b"f\0g"), ("long", b"f" * 5000):
+	    zk.set("/" + name, value)
+	EOF
+	sync b &&
+	test -f b/empty && ! test -L b/empty && test -f b/long &&
+	test_fails_with 'Input/output error' cat b/zero
+EOT
+
+test_expect_success 'readers on both mounts never miss a directory that is being switched' - <<\EOT
+	mkdir -p a/map/v0 a/map/v1 &&
+	for v in v0 v1
+	do
+		echo $v >a/map/$v/key && echo $v >a/map/$v/cert || return 1
+	done &&
+	ln -s v0 a/map/..data && ln -s ..data/key a/map/key && sync b &&
+	"$PYTHON" - <<-\EOF &&
+	import os, subprocess
+	switch = subprocess.Popen("""for i in $(seq 15); do
+	    ln -sfn v1 a/map/..data && ln -s v0 a/map/tmp || exit
+	    test $((i % 2)) = 0 || chown -h $i a/map/tmp
+	    mv -T a/map/tmp a/map/..data || exit; done""", shell=True)
+	while switch.poll() is None:
+	    for mount in "ab":
+	        assert open(mount + "/map/key").read() in ("v0\n", "v1\n")
+	        fd = os.open(mount + "/map/..data", os.O_DIRECTORY)
+	        assert len({open(os.open(name, 0, dir_fd=fd)).read() for name in ("key", "cert")}) == 1
+	        os.close(fd)
+	assert switch.returncode == 0
+	EOF
+	ln -sfn v1 a/map/..data && sync b &&
+	test_equal v1 "$(cat b/map/key)"
+EOT
+
+test_expect_success INOTIFYWAIT 'links raise events on other mounts, and the mount never follows one' - <<\EOT
+	mkdir a/seen outside && echo local >outside/file && sync b &&
+	watch events b/seen outside &&
+	ln -s "$PWD/outside/file" a/seen/l &&
+	wait_for 10 "grep -x 'CREATE b/seen/l' events" &&
+	ln -sfn "$PWD/outside" a/seen/l &&
+	wait_for 10 "grep -x 'MOVED_TO b/seen/l' events" &&
+	chown -h 5 a/seen/l &&
+	zk create /seen/l/file x && zk rmr /seen/l &&
+	after_a_marker events b/seen &&
+	! grep outside events &&
+	test_equal on "$(status_of b inotify)"
+EOT
+
+test_expect_success 'RENAME_EXCHANGE swaps files, links and trees in one transaction' - <<\EOT
+	mkdir a/x && make_sample a/x/one && mkdir -p a/x/two/etc && echo two >a/x/two/etc/readonly &&
+	describe a/x/one >one && describe a/x/two >two && sync b && describe b/x &&
+	exec 3<a/x/two/etc/readonly 4>>a/x/one/etc/readonly &&
+	exchange a/x/one a/x/two &&
+	echo more >&4 && test_equal two "$(cat <&3)" && exec 3<&- 4>&- &&
+	test_equal "$(zk stat /x/one czxid)" "$(zk stat /x/two/etc/private/key czxid)" &&
+	sync b &&
+	for mount in a b
+	do
+		describe $mount/x/one | test_cmp two - &&
+		test_equal 'text more' "$(echo $(cat $mount/x/two/etc/readonly))" || return 1
+	done &&
+	exchange a/x/two/dangling a/x/one/etc && exchange a/f a/name && sync b &&
+	test_equal '/no/such/file two text' "$(readlink b/x/one/etc) $(cat b/x/two/dangling/readonly) $(cat b/f)" &&
+	test_fails_with busy flock b/f sh -c ". '$srcdir/t/lib-posix.sh' && exchange a/name a/f" &&
+	test_fails_with 'not permitted' exchange a/f a/zookeeper
+EOT
+
+test_expect_success '.zkfs/local leads to the directory of this host' - <<\EOT
+	test_equal "../nodes/$(uname -n)" "$(readlink a/.zkfs/local)" &&
+	mkdir -p "a/nodes/$(uname -n)" && echo mine >a/.zkfs/local/conf &&
+	ln -s .zkfs/local/conf a/conf && sync b &&
+	test_equal mine "$(cat b/conf)" &&
+	test_fails_with 'not permitted' rm a/.zkfs/local
+EOT
+
+test_expect_success 'with nosymfollow a link can be read, but not followed' - <<\EOT
+	mount_for_now strict posix,nosymfollow &&
+	test_equal f "$(readlink strict/link)" &&
+	test_fails_with 'Too many levels' cat strict/link
+EOT
+
+test_done

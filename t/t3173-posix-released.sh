@@ -1,0 +1,104 @@
+#!/bin/sh
+test_description='stored attributes cost few round trips, disturb no released mount, and survive a migration'
+. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "$srcdir/t/lib-posix.sh"
+test_on_both_servers
+test_skip_file_without FUSE,ROOT,KAZOO
+
+released=$srcdir/build/released
+prereq_RELEASED_MOUNTS () {
+	test -x "$released/b577ddf/zkfs" && test -x "$released/f35e74d/zkfs" && return
+	echo "no zkfs in $released, which scripts/test builds"
+	return 1
+}
+
+# mount_released COMMIT NAME [OPTION [SOURCE]]
+mount_released () {
+	(builddir=$released/$1 && shift && mount_zkfs "$@")
+}
+
+# round_trips COMMAND...: how many it takes, one after the other, through the counting proxy.
+round_trips () {
+	trips_before=$(wc -c <tally) &&
+	"$@" >/dev/null &&
+	echo $(($(wc -c <tally) - trips_before))
+}
+
+test_expect_success 'a tree with attributes' - <<\EOT
+	start_both &&
+	make_sample sample && cp -a sample a/tree &&
+	describe sample >expected
+EOT
+
+for commit in b577ddf f35e74d
+do
+	test_expect_success RELEASED_MOUNTS "the mount of $commit reads it, and renames in one transaction" - <<-\EOT
+		cp -a sample a/$commit &&
+		mount_released $commit old &&
+		test_when_finished 'umount_zkfs old' &&
+		test_equal 'secret etc' "$(cat old/$commit/etc/private/key) $(cat old/$commit/to-dir)" &&
+		"$PYTHON" -c 'import os, sys; os.rename(*sys.argv[1:])' old/$commit/etc/private/key old/$commit/key &&
+		test_equal "$(zk stat /$commit/etc/private pzxid)" "$(zk stat /$commit/key czxid)" &&
+		"$PYTHON" -c 'import os, sys; os.rename(*sys.argv[1:])' old/$commit old/moved-$commit &&
+		sync a &&
+		both_show '640 1234' '%a %u' moved-$commit/key &&
+		test_equal etc "$(readlink b/moved-$commit/to-dir)"
+	EOT
+done
+
+test_expect_success RELEASED_MOUNTS 'ls -l and cat take no more round trips than before, tar x one more a file' - <<\EOT
+	mkdir -p flat/sub && for i in $(seq 18); do echo $i >flat/$i; done && : >flat/empty &&
+	chown -R 1234:4000 flat && chmod 640 flat/1* && tar -cf flat.tar flat &&
+	mkdir a/cold a/before a/after && tar -C a/cold -xf flat.tar && cp -a a/cold a/unread &&
+	free_port && mkdir counter &&
+	launch counter "$PYTHON" "$srcdir/t/round-trips.py" $ret_port $server_port tally &&
+	wait_for 10 "four_letter $ret_port srvr | grep Mode:" &&
+	for when in before after
+	do
+		case $when in
+		before) mount_released f35e74d counted noinotify 127.0.0.1:$ret_port ;;
+		after) mount_zkfs counted posix,noinotify 127.0.0.1:$ret_port ;;
+		esac &&
+		cat counted/.zkfs/status && stat counted/$when &&
+		round_trips ls -l counted/cold/flat >ls-$when &&
+		round_trips cat counted/unread/flat/1 >cat-$when &&
+		round_trips tar -C counted/$when -xf flat.tar >tar-$when &&
+		umount_zkfs counted || return 1
+	done &&
+	grep . ls-* cat-* tar-* &&
+	test "$(cat ls-after)" -le "$(cat ls-before)" &&
+	test "$(cat cat-after)" -le "$(cat cat-before)" &&
+	test "$(cat tar-after)" -le "$(($(cat tar-before) + $(tar -tf flat.tar | wc -l)))"
+EOT
+
+# serves_the_tree: the server that was started last has it, with all attributes.
+serves_the_tree () {
+	mount_zkfs again posix &&
+	describe again/tree >actual &&
+	umount_zkfs again &&
+	test_cmp expected actual
+}
+
+if test "$TEST_SERVER" = zkfsd
+then
+	test_expect_success 'the attributes survive a backup and its restore' - <<-\EOT
+		"$builddir/zkfsd" --backup backup server/zoo.cfg &&
+		write_zoo_cfg restored &&
+		"$builddir/zkfsd" --restore backup restored/zoo.cfg &&
+		start_zkfsd restored &&
+		serves_the_tree
+	EOT
+else
+	test_expect_success 'the attributes survive a migration to zkfsd, and an export back' - <<-\EOT
+		umount_zkfs a && umount_zkfs b && stop_server &&
+		start_zkfsd server &&
+		serves_the_tree &&
+		stop_server &&
+		write_zoo_cfg exported &&
+		"$builddir/zkfsd" --export exported/data server/zoo.cfg &&
+		start_apache exported &&
+		serves_the_tree
+	EOT
+fi
+
+test_done
