@@ -99,6 +99,12 @@ test_expect_success 'an upgrade keeps a reconfiguration, mounts and their sessio
 	on_machine runuser -u zkfs -- ls /var/lib/zookeeper
 EOT
 
+test_expect_success 'a new installation mounts with posix' - <<\EOT
+	on_machine dpkg --purge zkfs &&
+	on_machine dpkg -i /var/tmp/zkfs.deb </dev/null &&
+	on_machine systemctl show -p Options srv-zk.mount | grep posix
+EOT
+
 test_expect_success 'a purge leaves the data alone' - <<\EOT
 	on_machine dpkg --purge zkfs &&
 	test -d "$root/var/lib/zkfs/zkfs-1" &&
