@@ -5,6 +5,7 @@ browser.py URL [ARG...]
 
   open(path)         a page below URL
   click(text)        the link of that text, or the first whose text begins so
+  log_in(name, password)    by the link "Log in", and the browser's own dialog
   text(), html()     of the page as it is now
   evaluate(script)   its value
   emulate(width, scheme)    a screen so wide, "light" or "dark"
@@ -36,7 +37,7 @@ class Tools:
             stderr=subprocess.DEVNULL)
         os.close(to_read)
         os.close(to_write)
-        self.number, self.rest, self.session = 0, b"", None
+        self.number, self.rest, self.session, self.login = 0, b"", None, None
 
     def message(self):
         while b"\0" not in self.rest:
@@ -47,16 +48,27 @@ class Tools:
         message, self.rest = self.rest.split(b"\0", 1)
         return json.loads(message)
 
-    def call(self, method, until=None, **params):
+    def send(self, method, **params):
         self.number += 1
         call = {"id": self.number, "method": method, "params": params}
         if self.session:
             call["sessionId"] = self.session
         os.write(self.output, json.dumps(call).encode() + b"\0")
-        result = None
+        return self.number
+
+    def let_request_go_on(self, message):
+        request = message.get("params", {}).get("requestId")
+        if message.get("method") == "Fetch.requestPaused":
+            self.send("Fetch.continueRequest", requestId=request)
+        elif message.get("method") == "Fetch.authRequired":
+            self.send("Fetch.continueWithAuth", requestId=request, authChallengeResponse=self.login)
+
+    def call(self, method, until=None, **params):
+        number, result = self.send(method, **params), None
         while result is None or until:
             message = self.message()
-            if message.get("id") == self.number:
+            self.let_request_go_on(message)
+            if message.get("id") == number:
                 if "error" in message:
                     sys.exit("%s: %s" % (method, message["error"]))
                 result = message["result"]
@@ -89,6 +101,13 @@ def click(name):
     if not evaluate("!!" + find):
         sys.exit("there is no link %r in:\n%s" % (name, text()))
     tools.call("Runtime.evaluate", until="Page.loadEventFired", expression=find + ".click()")
+
+
+def log_in(name, password):
+    tools.login = {"response": "ProvideCredentials", "username": name, "password": password}
+    tools.call("Fetch.enable", handleAuthRequests=True)
+    click("Log in")
+    tools.call("Fetch.disable")
 
 
 def text():

@@ -79,6 +79,7 @@ SH_TESTS = $(LONG_SH_TESTS) $(SLOW_SH_TESTS) \
 	%D%/t2400-http.sh \
 	%D%/t2405-http-access.sh \
 	%D%/t2410-page.sh \
+	%D%/t2415-long-pages.sh \
 	%D%/t2420-zkcli.sh \
 	%D%/t2900-kill9.sh \
 	%D%/t3000-mount.sh \

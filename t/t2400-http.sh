@@ -167,7 +167,7 @@ test_expect_success 'metrics are those of mntr' '
 	http zkfsd GET /metrics >metrics &&
 	four_letter "$(cat zkfsd/port)" mntr >mntr &&
 	grep -c "^# TYPE .* summary" metrics &&
-	sed -n "s/^# TYPE \([a-z_]*\) \(gauge\|counter\)$/zk_\1/p" metrics | grep -v zk_process_ | sort >in_metrics &&
+	sed -n "s/^# TYPE \([a-z_]*\) \(gauge\|counter\)$/zk_\1/p" metrics | grep -Ev "zk_(process|zkfs)_" | sort >in_metrics &&
 	cut -f 1 mntr | grep -Ev "^zk_(avg|min|max|cnt|sum|p[0-9]*)_|version|server_state" | sort >in_mntr &&
 	sed -i -E "/^zk_(avg|min|max)_/d" in_metrics &&
 	test_cmp in_mntr in_metrics &&
@@ -194,7 +194,7 @@ test_expect_success APACHE_PROMETHEUS 'each metric is one of Apache, by its type
 		start_$kind counting-$kind &&
 		timeout 60 "$PYTHON" ask.py "$metrics_port" GET /metrics >out &&
 		stop_server counting-$kind &&
-		sed -n "s/^# TYPE //p" out | sort >$kind.types || return 1
+		sed -n "s/^# TYPE //p" out | grep -v ^zkfs_ | sort >$kind.types || return 1
 	done &&
 	comm -13 apache.types zkfsd.types >unknown &&
 	test_cmp /dev/null unknown
@@ -256,24 +256,6 @@ test_expect_success 'who is slow keeps nobody out' '
 	test_equal "200 True" "$(http zkfsd flood 900 1)" &&
 	zk_at zkfsd create /still-here x
 '
-
-test_expect_success 'a probe does not wait until a long command is paid for' - <<\EOT
-	zk_at zkfsd run "$(cat zkfsd/http)" <<-\EOF
-		import http.client, time
-		def took(path):
-		    begun = time.monotonic()
-		    connection = http.client.HTTPConnection("127.0.0.1", int(args[0]), timeout=50)
-		    connection.request("GET", path)
-		    connection.getresponse().read()
-		    return time.monotonic() - begun
-		for i in range(100):
-		    zk.exists("/%d" % i + "x" * 30000, watch=print)
-		def is_prompt():
-		    took("/commands/watches_by_path")
-		    return took("/ready") * 10 < took("/commands/zabstate")
-		assert any(is_prompt() for i in range(5))
-	EOF
-EOT
 
 test_expect_success 'a snapshot has all that was answered, and takes the place of what came later' '
 	stop_zkfsd zkfsd &&

@@ -14,7 +14,8 @@ test_expect_success 'an ensemble serves, and its first member a page' '
 	client_parts=yes &&
 	write_ensemble a b c &&
 	free_port && http_port=$ret_port &&
-	sed -i "s/^admin.enableServer=false/admin.serverPort=$http_port\nadmin.showValues=true/" a/zoo.cfg &&
+	sed -i "s/^admin.enableServer=false/admin.serverPort=$http_port/" a/zoo.cfg &&
+	echo DigestAuthenticationProvider.superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU= >>a/zoo.cfg &&
 	launch_zkfsd a b c &&
 	wait_for_modes a b c &&
 	zk_at a run <<-\EOF
@@ -41,32 +42,37 @@ test_expect_success 'it shows what there is, as text, and what is wrong' '
 		import os
 		import signal
 
-		open("/")
-		roles = [cell for cell in text().split() if cell in ("leader", "follower")]
-		assert sorted(roles[1:]) == ["follower", "follower", "leader"], text()
-		assert "Nothing is wrong here" in text(), text()
-		assert html().count("<polyline") == 4
+		def verdict():
+		    open("/")
+		    return evaluate("document.querySelector(\"#verdict h2\").innerText")
+		# On a busy machine the disk is slow, which needs attention.
+		wait_for(20, lambda: verdict() in ("Healthy", "Needs attention"))
+		roles = evaluate("[...document.querySelectorAll(\"[data-role]\")].map(row => row.dataset.role)")
+		assert sorted(roles) == ["follower", "follower", "leader"], text()
+		assert os.uname().nodename in evaluate("document.title")
+		assert "This server started" in text()
+		assert "joined leader" in text() or "was elected" in text(), text()
+		assert html().count("<svg") == 4
 
 		click("Sessions")
-		assert "/a&b" in text() and "EXIS" in text(), text()
+		assert "/a&b" in text() and "anonymous" in text(), text()
 
 		click("Tree")
 		assert "<script>document.title=1" in text(), text()
+		click("closed")
+		assert "nothing here that you may read" in text() and "hidden" not in html(), text()
+		click("/")
 		click("a&b")
+		assert "onerror" not in html() and "needs a login" in text(), text()
+		log_in("super", "test")
 		assert "<img src=x onerror=document.title=1>" in text(), text()
 		click("100%\"")
 		assert "00 01" in text(), text()
-		click("/")
-		click("closed")
-		assert "nothing here that you may read" in text() and "hidden" not in html(), text()
-		assert evaluate("document.title").startswith("Server 1"), "a name was taken for markup"
+		assert "server 1" in evaluate("document.title"), "a name was taken for markup"
 
 		os.kill(int(args[0]), signal.SIGKILL)
-		click("Overview")
-		def is_missed():
-		    open("/")
-		    return "Server 2 does not answer" in text() and "If one more voter fails" in text()
-		wait_for(20, is_missed)
+		wait_for(20, lambda: verdict() == "Degraded" and "Server 2 dropped out" in text())
+		assert "since" in text() and "WHAT TO DO" in text(), text()
 
 		backs = set()
 		for width in 390, 1200:

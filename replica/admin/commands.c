@@ -134,7 +134,7 @@ int command_check(const struct command *command, const struct admin_request *req
 
 /* ---- answers ---- */
 
-static void write_end(struct json *json, const char *name, const char *error)
+void command_write_end(struct json *json, const char *name, const char *error)
 {
 	json_text(json, "command", name);
 	if (error)
@@ -151,7 +151,7 @@ void command_refuse(const char *name, int status, const char *error, struct admi
 	answer->status = status;
 	answer->type = "application/json";
 	json_begin(&json, &answer->body);
-	write_end(&json, name, error);
+	command_write_end(&json, name, error);
 }
 
 /* What Apache's println writes. */
@@ -167,12 +167,15 @@ static void run(const struct command *command, const struct admin_view *view,
 		const struct admin_request *request, struct admin_answer *answer)
 {
 	struct json json;
-	struct command_call call = {.view = view, .request = request, .json = &json};
+	struct command_call call = {
+		.view = view, .request = request, .name = command->names[0], .json = &json};
 
 	answer->type = "application/json";
 	json_begin(&json, &answer->body);
 	command->run(&call);
-	write_end(&json, command->names[0], call.error);
+	answer->task = call.task;
+	if (!call.task)
+		command_write_end(&json, call.name, call.error);
 }
 
 void command_answer(const struct admin_view *view, const struct admin_request *request,

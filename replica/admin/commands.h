@@ -12,9 +12,11 @@
 struct command_call {
 	const struct admin_view *view;
 	const struct admin_request *request;
+	const char *name;
 	struct json *json;
-	const char *error; /* what is wrong, if anything is; said behind the rest */
-	char text[160];    /* room for it */
+	struct admin_task *task; /* set by a command whose answer is made in steps */
+	const char *error;       /* what is wrong, if anything is; said behind the rest */
+	char text[160];          /* room for it */
 };
 
 enum command_access {
@@ -53,7 +55,10 @@ void command_answer(const struct admin_view *view, const struct admin_request *r
 /* {"command" : name, "error" : error}: the answer of one that could not run. */
 void command_refuse(const char *name, int status, const char *error, struct admin_answer *answer);
 
-/* commands_server.c and commands_clients.c, for the table. */
+/* The last two fields of every answer, and its end. */
+void command_write_end(struct json *json, const char *name, const char *error);
+
+/* commands_server.c, commands_clients.c and commands_lists.c, for the table. */
 void command_configuration(struct command_call *call);
 void command_dirs(struct command_call *call);
 void command_environment(struct command_call *call);

@@ -3,6 +3,8 @@
 #include "src/base/assert.h"
 #include "src/base/utf8.h"
 
+enum { PIECE_SIZE = 16 << 10 };
+
 void print_average(struct buf *text, uint64_t sum, uint64_t count)
 {
 	uint64_t scaled = count ? (sum * 10000 + count / 2) / count : 0;
@@ -20,38 +22,86 @@ void print_average(struct buf *text, uint64_t sum, uint64_t count)
 
 static void append_escaped(struct buf *text, uint8_t c)
 {
-	static const char short_forms[][3] = {
-		['\b'] = "\\b", ['\t'] = "\\t", ['\n'] = "\\n", ['\f'] = "\\f", ['\r'] = "\\r"};
+	static const char letters[] = {['\b'] = 'b', ['\t'] = 't', ['\n'] = 'n', ['\f'] = 'f',
+				       ['\r'] = 'r', ['"'] = '"',  ['\\'] = '\\'};
+	static const char digits[] = "0123456789ABCDEF";
+	const char short_form[] = {'\\', letters[c]};
+	const char long_form[] = {'\\', 'u', '0', '0', digits[c >> 4], digits[c & 15]};
 
-	if (c == '"' || c == '\\')
-		buf_printf(text, "\\%c", c);
-	else if (c < sizeof(short_forms) / sizeof(short_forms[0]) && short_forms[c][0])
-		buf_append_text(text, short_forms[c]);
+	if (letters[c])
+		buf_append(text, short_form, sizeof(short_form));
 	else
-		buf_printf(text, "\\u%04X", c);
+		buf_append(text, long_form, sizeof(long_form));
 }
 
-static void append_quoted(struct buf *text, struct bytes value)
+static void append_text(struct buf *text, struct bytes value)
 {
 	struct buf repaired;
 	size_t from = 0;
 
 	buf_init(&repaired, SIZE_MAX);
 	utf8_append_repaired(&repaired, value);
-	buf_append_text(text, "\"");
 	for (size_t i = 0; i < repaired.size; i++) {
 		uint8_t c = repaired.data[i];
 
 		if (c >= 0x20 && c != '"' && c != '\\')
 			continue;
-		buf_append(text, repaired.data + from, i - from);
+		if (i > from)
+			buf_append(text, repaired.data + from, i - from);
 		append_escaped(text, c);
 		from = i + 1;
 	}
 	if (repaired.size > from)
 		buf_append(text, repaired.data + from, repaired.size - from);
-	buf_append_text(text, "\"");
 	buf_release(&repaired);
+}
+
+static void set_aside(struct json *json, struct bytes value)
+{
+	struct json_backlog *backlog = json->backlog;
+
+	*backlog = (struct json_backlog){.output = json->text};
+	buf_init(&backlog->text, SIZE_MAX);
+	buf_init(&backlog->rest, SIZE_MAX);
+	buf_append(&backlog->text, value.data, bytes_size(value));
+	json->text = &backlog->rest;
+}
+
+static void append_quoted(struct json *json, struct bytes value)
+{
+	buf_append_text(json->text, "\"");
+	if (json->backlog && !json->backlog->output && bytes_size(value) > PIECE_SIZE)
+		set_aside(json, value);
+	else
+		append_text(json->text, value);
+	buf_append_text(json->text, "\"");
+}
+
+bool json_catch_up(struct json *json)
+{
+	struct json_backlog *backlog = json->backlog;
+	struct bytes piece;
+
+	if (!backlog->output)
+		return false;
+	piece = utf8_prefix(bytes_of(backlog->text.data + backlog->written_size,
+				     backlog->text.size - backlog->written_size),
+			    PIECE_SIZE);
+	append_text(backlog->output, piece);
+	backlog->written_size += bytes_size(piece);
+	if (backlog->written_size < backlog->text.size)
+		return true;
+	json->text = backlog->output;
+	buf_append(json->text, backlog->rest.data, backlog->rest.size);
+	json_backlog_release(backlog);
+	return true;
+}
+
+void json_backlog_release(struct json_backlog *backlog)
+{
+	buf_release(&backlog->text);
+	buf_release(&backlog->rest);
+	backlog->output = NULL;
 }
 
 /* ---- places ---- */
@@ -81,7 +131,7 @@ static void begin_item(struct json *json, const char *key)
 		return;
 	}
 	begin_line(json);
-	append_quoted(json->text, bytes_of_text(key));
+	append_quoted(json, bytes_of_text(key));
 	buf_append_text(json->text, " : ");
 }
 
@@ -165,7 +215,7 @@ void json_null(struct json *json, const char *key)
 void json_bytes(struct json *json, const char *key, struct bytes value)
 {
 	begin_item(json, key);
-	append_quoted(json->text, value);
+	append_quoted(json, value);
 }
 
 void json_text(struct json *json, const char *key, const char *value)

@@ -22,8 +22,20 @@
  */
 enum { JSON_DEPTH_MAX = 8 };
 
+/*
+ * Escaping a path of a megabyte takes too long for one step of a task. With a backlog, a long text
+ * and all that follows it are set aside until json_catch_up has written them, piece by piece.
+ */
+struct json_backlog {
+	struct buf *output; /* json->text, while that is `rest`; NULL: nothing is set aside */
+	struct buf text;
+	size_t written_size;
+	struct buf rest;
+};
+
 struct json {
 	struct buf *text;
+	struct json_backlog *backlog; /* NULL: everything is written at once */
 	int depth;
 	struct {
 		bool is_array;
@@ -33,6 +45,10 @@ struct json {
 
 void json_begin(struct json *json, struct buf *text);
 void json_end(struct json *json);
+
+/* Writes one piece of the backlog. False: there was none. */
+bool json_catch_up(struct json *json);
+void json_backlog_release(struct json_backlog *backlog); /* takes a zeroed one */
 
 void json_begin_object(struct json *json, const char *key);
 void json_end_object(struct json *json);

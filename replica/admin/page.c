@@ -7,51 +7,26 @@
 
 /* ---- what all pages have ---- */
 
-static const char style[] =
-	":root{color-scheme:light dark;--back:#fff;--text:#1b1f24;--dim:#5b6470;--line:#d5dae0;"
-	"--card:#f6f8fa;--link:#0a58ca;--good:#1a7f37;--bad:#b42318;--badback:#fdecea;"
-	"--chart:#0a58ca}\n"
-	"@media(prefers-color-scheme:dark){:root{--back:#14171b;--text:#e4e7eb;--dim:#9aa4b0;"
-	"--line:#333a42;--card:#1c2127;--link:#7ab3ff;--good:#56d364;--bad:#ff8d80;"
-	"--badback:#3a1d1b;--chart:#7ab3ff}}\n"
-	"*{box-sizing:border-box}"
-	"body{margin:0 auto;max-width:70rem;padding:1rem;background:var(--back);color:var(--text);"
-	"font:16px/1.5 system-ui,sans-serif}"
-	"a{color:var(--link)}h1{font-size:1.3rem;margin:.2rem 0}h2{font-size:1.05rem;"
-	"margin:1.6rem 0 .5rem}"
-	"nav{display:flex;flex-wrap:wrap;gap:1.2rem;padding:.4rem 0;border-bottom:1px solid "
-	"var(--line)}nav a[aria-current]{color:var(--text);font-weight:600;text-decoration:none}"
-	"p{margin:.5rem 0}.dim{color:var(--dim)}.good{color:var(--good)}.bad{color:var(--bad)}"
-	".warnings{margin:.8rem 0;padding:.6rem 1rem .6rem 2rem;background:var(--badback);"
-	"border-left:4px solid var(--bad)}.warnings li{margin:.3rem 0}"
-	".scroll{overflow-x:auto}table{border-collapse:collapse;width:100%;"
-	"font-variant-numeric:tabular-nums}"
-	"th,td{text-align:left;padding:.35rem .8rem .35rem 0;border-bottom:1px solid var(--line);"
-	"vertical-align:top;white-space:nowrap}th{font-weight:600;color:var(--dim);"
-	"font-size:.85rem}td.wide{white-space:normal;overflow-wrap:anywhere;min-width:12rem}"
-	".charts{display:grid;grid-template-columns:repeat(auto-fit,minmax(10rem,1fr));gap:.8rem}"
-	"figure{margin:0;padding:.7rem;background:var(--card);border:1px solid var(--line);"
-	"border-radius:6px}figcaption{display:flex;justify-content:space-between;"
-	"font-size:.9rem}svg{display:block;width:100%;height:4rem;margin-top:.4rem}"
-	"polyline{fill:none;stroke:var(--chart);stroke-width:1.5;vector-effect:non-scaling-stroke}"
-	"pre{margin:.5rem 0;padding:.7rem;background:var(--card);border:1px solid var(--line);"
-	"border-radius:6px;white-space:pre-wrap;overflow-wrap:anywhere;max-height:24rem;"
-	"overflow-y:auto}code,pre{font:14px/1.45 ui-monospace,monospace}"
-	"@media(max-width:30rem){body{padding:.7rem;font-size:15px}th,td{padding-right:.6rem}}\n";
-
 struct tab {
 	const char *path;
 	const char *name;
+	page_fn *write;
 	bool is_live; /* the browser asks again by itself */
+	bool is_slow;
 };
 
 static const struct tab tabs[] = {
-	{"/", "Overview", true},
-	{"/sessions", "Sessions", true},
-	{"/tree", "Tree", false},
+	{"/", "Overview", page_overview, .is_live = true},
+	{"/sessions", "Sessions", page_sessions, .is_live = true, .is_slow = true},
+	{"/tree", "Tree", page_tree, .is_slow = true},
 };
 
-enum { TAB_COUNT = sizeof(tabs) / sizeof(tabs[0]), REFRESH_SECONDS = 5 };
+enum {
+	TAB_COUNT = sizeof(tabs) / sizeof(tabs[0]),
+	REFRESH_SECONDS = 5,
+	HOSTS_SHOWN_MAX = 3,
+	RETURN_PATH_SIZE_MAX = 80, /* its URL fits into an admin_header */
+};
 
 static const struct tab *find_tab(const char *path)
 {
@@ -61,16 +36,32 @@ static const struct tab *find_tab(const char *path)
 	return NULL;
 }
 
-static void write_name(const struct admin_view *view, struct buf *html)
+static void write_server(const struct admin_view *view, struct buf *html)
 {
-	const struct quorum_server *self = view->settings.self;
-	const char *mode = view->monitor.mode;
+	if (view->settings.self)
+		buf_printf(html, "server %lld, ", (long long)view->settings.self->id);
+	buf_append_text(html, view->monitor.mode ? view->monitor.mode : "no role");
+}
 
-	if (self)
-		buf_printf(html, "Server %lld", (long long)self->id);
-	else
-		buf_append_text(html, "ZooKeeper");
-	buf_printf(html, " &ndash; %s", mode ? mode : "not serving");
+/* An ensemble has a name only with ensembleAuthName. Otherwise its hosts tell it from others. */
+static void write_ensemble(const struct admin_view *view, struct buf *html)
+{
+	const struct ensemble_view *ensemble = view->ensemble;
+	const char *names = view->settings.auth->ensemble_names;
+
+	if (names) {
+		buf_append_text(html, " &middot; ensemble ");
+		html_escape(html, bytes_of(names, strcspn(names, ",")));
+		return;
+	}
+	for (size_t i = 0; view->settings.self && i < ensemble->member_count; i++) {
+		buf_append_text(html, i == 0 ? " &middot; ensemble " : ", ");
+		if (i == HOSTS_SHOWN_MAX) {
+			buf_printf(html, "and %zu more", ensemble->member_count - i);
+			return;
+		}
+		html_escape(html, page_member_host(&ensemble->members[i]));
+	}
 }
 
 /* Tells one who has logged in from another, and nothing more of either. */
@@ -89,49 +80,100 @@ static uint32_t sum_of(const struct admin_visitor *visitor)
 static void write_login_link(const struct admin_request *request, const char *text,
 			     struct buf *html)
 {
+	const char *znode = admin_argument(request, "path");
+
 	buf_append_text(html, "<a href=\"/login?next=");
 	html_url(html, bytes_of_text(request->path));
+	if (znode && strlen(znode) <= RETURN_PATH_SIZE_MAX) {
+		buf_append_text(html, "&amp;path=");
+		html_url(html, bytes_of_text(znode));
+	}
 	if (request->visitor.is_known)
 		buf_printf(html, "&amp;instead-of=%lu", (unsigned long)sum_of(&request->visitor));
 	buf_printf(html, "\">%s</a>", text);
 }
 
-static void begin(const struct admin_view *view, const struct admin_request *request,
-		  const struct tab *tab, struct buf *html)
+static void write_head(const struct admin_view *view, const struct tab *tab, struct buf *html)
 {
 	buf_append_text(html, "<!DOCTYPE html>\n<html lang=en><head><meta charset=utf-8>\n"
 			      "<meta name=viewport content=\"width=device-width\">\n");
 	if (tab->is_live)
 		buf_printf(html, "<meta http-equiv=refresh content=%d>\n", REFRESH_SECONDS);
-	buf_append_text(html, "<title>");
-	write_name(view, html);
-	buf_printf(html, "</title>\n<style>%s</style></head><body>\n<header><h1>", style);
-	write_name(view, html);
-	buf_append_text(html, "</h1><nav>");
+	buf_printf(html, "<title>%s &middot; ", page_judge(view).headline);
+	html_escape(html, bytes_of_text(view->settings.hostname));
+	buf_append_text(html, " (");
+	write_server(view, html);
+	buf_append_text(html, ")");
+	write_ensemble(view, html);
+	buf_append_text(html, " &middot; zkfs</title>\n");
+	page_write_style(html);
+	buf_append_text(html, "</head><body>\n");
+}
+
+static void write_navigation(const struct admin_request *request, const struct tab *tab,
+			     struct buf *html)
+{
+	buf_append_text(html, "<nav>");
 	for (size_t i = 0; i < TAB_COUNT; i++)
 		buf_printf(html, "<a href=\"%s\"%s>%s</a>", tabs[i].path,
 			   &tabs[i] == tab ? " aria-current=page" : "", tabs[i].name);
 	write_login_link(request, request->visitor.is_known ? "Switch user" : "Log in", html);
-	buf_append_text(html, "</nav></header>\n<main>\n");
+	buf_append_text(html, "</nav>");
 }
 
-static void end(const struct admin_view *view, struct buf *html)
+static void begin(const struct admin_view *view, const struct admin_request *request,
+		  const struct tab *tab, struct buf *html)
 {
-	buf_printf(html, "</main><footer><p class=dim>%s</p></footer></body></html>\n",
+	struct page_verdict verdict = page_judge(view);
+
+	write_head(view, tab, html);
+	buf_append_text(html, "<header><div><h1><span class=dim>zkfs on</span> ");
+	html_text(html, bytes_of_text(view->settings.hostname));
+	if (tab->write != page_overview)
+		buf_printf(html, " &nbsp;<a href=\"/\" class=\"pill %s\">%s</a>", verdict.tone,
+			   verdict.headline);
+	buf_append_text(html, "</h1><p>");
+	html_time(html, view->wall_ms);
+	buf_append_text(html, " UTC</p></div><p>");
+	write_server(view, html);
+	write_ensemble(view, html);
+	buf_append_text(html, "</p>");
+	write_navigation(request, tab, html);
+	buf_append_text(html, "</header>\n<main>\n");
+}
+
+void page_end(const struct admin_view *view, struct buf *html)
+{
+	buf_printf(html, "</main><footer>%s &middot; All times are UTC.</footer></body></html>\n",
 		   view->monitor.version);
+}
+
+/* Only to one of our own pages, whatever the request says. */
+static void send_back(const struct admin_request *request, struct admin_answer *answer)
+{
+	const char *next = admin_argument(request, "next");
+	const char *znode = admin_argument(request, "path");
+	struct buf url;
+
+	buf_init(&url, SIZE_MAX);
+	buf_append_text(&url, next && find_tab(next) ? next : "/");
+	if (znode && strlen(znode) <= RETURN_PATH_SIZE_MAX) {
+		buf_append_text(&url, "?path=");
+		html_url(&url, bytes_of_text(znode));
+	}
+	answer->status = 303;
+	admin_print_header(answer, "Location", "%.*s", (int)url.size, (const char *)url.data);
+	buf_release(&url);
 }
 
 /* A browser sends the same name and password until it is told that they are not wanted. */
 static void begin_login(const struct admin_request *request, struct admin_answer *answer)
 {
 	const char *unwanted = admin_argument(request, "instead-of");
-	const char *next_path = admin_argument(request, "next");
-	const struct tab *next = next_path ? find_tab(next_path) : NULL;
 
 	if (request->visitor.is_known &&
 	    (!unwanted || strtoul(unwanted, NULL, 10) != sum_of(&request->visitor))) {
-		answer->status = 303;
-		admin_add_header(answer, "Location", next ? next->path : "/");
+		send_back(request, answer);
 		return;
 	}
 	answer->status = 401;
@@ -180,21 +222,11 @@ bool page_check_access(const struct admin_view *view, const struct admin_request
 
 /* ---- answers ---- */
 
-bool page_needs_members(const char *path)
+bool page_is_slow(const char *path)
 {
-	return strcmp(path, "/") == 0;
-}
+	const struct tab *tab = find_tab(path);
 
-static bool write_main(const struct admin_view *view, const struct admin_request *request,
-		       const struct tab *tab, struct buf *html)
-{
-	if (strcmp(tab->path, "/tree") == 0)
-		return page_tree(view, request, html);
-	if (strcmp(tab->path, "/sessions") == 0)
-		page_sessions(view, request, html);
-	else
-		page_overview(view, html);
-	return true;
+	return tab && tab->is_slow;
 }
 
 bool page_answer(const struct admin_view *view, const struct admin_request *request,
@@ -214,8 +246,8 @@ bool page_answer(const struct admin_view *view, const struct admin_request *requ
 			 "form-action 'self'; frame-ancestors 'none'");
 	admin_add_header(answer, "Referrer-Policy", "no-referrer");
 	begin(view, request, tab, &answer->body);
-	if (!write_main(view, request, tab, &answer->body))
-		answer->status = 404;
-	end(view, &answer->body);
+	tab->write(view, request, answer);
+	if (!answer->task)
+		page_end(view, &answer->body);
 	return true;
 }

@@ -7,23 +7,28 @@
 /*
  * The pages for people, in plain HTML: no scripts, nothing from elsewhere.
  *
- *	/		what is wrong; the members; the last minutes
+ *	/		the verdict, the members, recent events, the last minutes
  *	/sessions	clients, and who watches what
  *	/tree?path=	znodes, as far as the visitor may see them (access.h)
  *	/login		a browser asks its user for name and password
  *
- * They change nothing. Text of clients is escaped wherever it stands: html_text is the only way for
- * it into a page.
+ * They change nothing. Text from clients and other servers enters a page only through html.h.
  */
 
-/* False: there is no page at that path. */
+/* False: there is no page at that path. It may leave a task (task.h). */
 bool page_answer(const struct admin_view *view, const struct admin_request *request,
 		 struct admin_answer *answer);
 
-/* Does it show what other servers say (admin_view.members)? */
-bool page_needs_members(const char *path);
+/* Whether the page at that path may leave a task. */
+bool page_is_slow(const char *path);
 
-/* ---- for its parts: page_overview.c, page_sessions.c, page_tree.c ---- */
+/* ---- for its parts ---- */
+
+/* Each appends the content of its page to answer->body. One that leaves a task calls page_end. */
+typedef void page_fn(const struct admin_view *view, const struct admin_request *request,
+		     struct admin_answer *answer);
+page_fn page_overview, page_sessions, page_tree;
+void page_end(const struct admin_view *view, struct buf *html);
 
 /* False: the visitor may see no names or sessions, and the page now says how to get access. */
 bool page_check_access(const struct admin_view *view, const struct admin_request *request,
@@ -32,11 +37,26 @@ bool page_check_access(const struct admin_view *view, const struct admin_request
 void page_explain_login(const struct admin_view *view, const struct admin_request *request,
 			struct buf *html);
 
-void page_overview(const struct admin_view *view, struct buf *html);
-void page_sessions(const struct admin_view *view, const struct admin_request *request,
-		   struct buf *html);
-/* False: there is nothing at that path, or nothing that the visitor may know of. */
-bool page_tree(const struct admin_view *view, const struct admin_request *request,
-	       struct buf *html);
+/* The ensemble's grade, lowered if this server has a warning of its own. */
+struct page_verdict {
+	const char *headline;
+	const char *tone; /* a class of the style sheet */
+	bool is_lowered;
+};
+struct page_verdict page_judge(const struct admin_view *view);
+
+/* The host of a member's "host:port". */
+struct bytes page_member_host(const struct ensemble_member *member);
+
+void page_write_style(struct buf *html);
+void page_write_members(const struct admin_view *view, struct buf *html);
+void page_write_charts(const struct admin_view *view, struct buf *html);
+/* The Stat, the ACL and the value of a znode that the visitor may read. */
+void page_write_znode(const struct admin_view *view, const struct admin_request *request,
+		      const struct znode *znode, struct buf *html);
+/* The first entries of its ACL, without password hashes. */
+void page_write_acl(const struct znode *znode, size_t count_max, struct buf *html);
+/* "ephemeral", ...; NULL for a persistent znode. */
+const char *page_znode_kind(const struct admin_view *view, const struct znode *znode);
 
 #endif

@@ -1,179 +1,172 @@
+/* The first page, for somebody who was woken at night: the verdict, and then the evidence. */
 #include <inttypes.h>
-#include <stdio.h>
 
 #include "replica/admin/page.h"
 #include "replica/admin/warnings.h"
 
-enum { MINUTES_A_DAY = 1440 };
+enum { EVENTS_SHOWN_FIRST = 8 };
 
-/* ---- what is wrong ---- */
+/* ---- the verdict ---- */
 
-struct warning_list {
+static void count_warning(void *data, const char *text)
+{
+	size_t *count = data;
+
+	(*count)++;
+}
+
+struct page_verdict page_judge(const struct admin_view *view)
+{
+	size_t warning_count = 0;
+
+	switch (view->ensemble->grade) {
+	case ENSEMBLE_HEALTHY:
+		warnings_find(view, count_warning, &warning_count);
+		return warning_count > 0 ? (struct page_verdict){"Needs attention", "warn", true}
+					 : (struct page_verdict){"Healthy", "good", false};
+	case ENSEMBLE_DEGRADED:
+		return (struct page_verdict){"Degraded", "warn", false};
+	case ENSEMBLE_NOT_SERVING:
+		return (struct page_verdict){"Not serving", "bad", false};
+	default:
+		return (struct page_verdict){"Serving, health unknown", "unknown", false};
+	}
+}
+
+/* The time of day; with the date, once that could be doubted. */
+static void write_moment(const struct admin_view *view, msec_t age_ms, struct buf *html)
+{
+	const msec_t half_a_day_ms = (msec_t)12 * 3600 * 1000;
+
+	if (age_ms < half_a_day_ms)
+		html_clock(html, view->wall_ms - age_ms);
+	else
+		html_time(html, view->wall_ms - age_ms);
+}
+
+struct advice_list {
 	struct buf *html;
 	size_t count;
 };
 
-static void write_warning(void *data, const char *text)
+static void write_advice(void *data, const char *text)
 {
-	struct warning_list *list = data;
+	struct advice_list *list = data;
 
 	if (list->count++ == 0)
-		buf_append_text(list->html, "<ul class=warnings id=warnings>\n");
-	buf_printf(list->html, "<li>%s\n", text);
+		buf_append_text(list->html, "<h3>What to do</h3><ul id=warnings>\n");
+	buf_append_text(list->html, "<li>");
+	html_escape(list->html, bytes_of_text(text));
+	buf_append_text(list->html, "\n");
 }
 
-static void write_warnings(const struct admin_view *view, struct buf *html)
+static void write_since(const struct admin_view *view, struct buf *html)
 {
-	struct warning_list list = {.html = html};
-
-	warnings_find(view, write_warning, &list);
-	buf_append_text(html, list.count > 0
-				      ? "</ul>\n"
-				      : "<p class=good id=warnings>Nothing is wrong here.</p>\n");
+	buf_append_text(html, "<span class=since>for ");
+	html_duration(html, view->ensemble->since_ms);
+	buf_append_text(html, ", since ");
+	write_moment(view, view->ensemble->since_ms, html);
+	buf_append_text(html, " UTC</span>");
 }
 
-/* ---- members ---- */
-
-static const char *describe(const struct admin_member *member)
+static void write_verdict(const struct admin_view *view, struct buf *html)
 {
-	switch (member->state) {
-	case ADMIN_MEMBER_SERVES:
-		return member->mode;
-	case ADMIN_MEMBER_LOOKING:
-		return "<span class=bad>looks for a leader</span>";
-	case ADMIN_MEMBER_SILENT:
-		return "<span class=bad>does not answer</span>";
-	default:
-		return "<span class=dim>not known</span>";
-	}
+	const struct ensemble_view *ensemble = view->ensemble;
+	struct page_verdict verdict = page_judge(view);
+	struct advice_list list = {.html = html};
+
+	buf_printf(html, "<section id=verdict data-grade=\"%s\" class=%s><h2>%s</h2> ",
+		   ensemble_grade_name(ensemble->grade), verdict.tone, verdict.headline);
+	if (ensemble->since_ms != ENSEMBLE_NOT_KNOWN && !verdict.is_lowered)
+		write_since(view, html);
+	buf_append_text(html, "\n<p>");
+	html_escape(html, bytes_of_text(ensemble->summary));
+	buf_append_text(html, "</p>\n");
+	for (size_t i = 0; i < ensemble->advice_count; i++)
+		write_advice(&list, ensemble->advice[i]);
+	warnings_find(view, write_advice, &list);
+	buf_append_text(html, list.count > 0 ? "</ul></section>\n" : "</section>\n");
 }
 
-static void write_lag(const struct admin_member *member, zxid_t newest, struct buf *html)
+static void write_remark(void *data, const char *text)
 {
-	if (zxid_epoch(member->zxid) != zxid_epoch(newest))
-		buf_append_text(html, "<td>an epoch");
-	else
-		buf_printf(html, "<td>%" PRId64, newest - member->zxid);
+	buf_append_text(data, "<p class=notice>");
+	html_escape(data, bytes_of_text(text));
+	buf_append_text(data, "</p>\n");
 }
 
-/* On a phone what comes first is seen first. */
-static void write_member(const struct admin_member *member, zxid_t newest, struct buf *html)
+/* ---- events ---- */
+
+static void write_event(const struct admin_view *view, const struct event *event, struct buf *html)
 {
-	buf_printf(html, "<tr><td>%" PRId64 "%s<td>%s", member->sid,
-		   member->is_self ? " (this)" : "", describe(member));
-	if (member->state == ADMIN_MEMBER_SERVES) {
-		write_lag(member, newest, html);
-		buf_printf(html, "<td>%" PRIu64 "<td>%u<td>0x%" PRIx64, member->connection_count,
-			   zxid_epoch(member->zxid), (uint64_t)member->zxid);
-	} else {
-		buf_append_text(html, "<td><td><td><td>");
-	}
-	buf_append_text(html, "<td>");
-	if (member->address)
-		html_text(html, bytes_of_text(member->address));
-	buf_append_text(html, "\n");
+	static const char *const tones[] = {[EVENT_NEUTRAL] = "unknown",
+					    [EVENT_GOOD] = "good",
+					    [EVENT_WARNING] = "warn",
+					    [EVENT_BAD] = "bad"};
+
+	buf_printf(html, "<li class=%s><time>", tones[event->tone]);
+	write_moment(view, view->now_ms - event->at_ms, html);
+	buf_append_text(html, " &middot; ");
+	html_duration(html, view->now_ms - event->at_ms);
+	buf_append_text(html, " ago</time><i></i><span>");
+	html_escape(html, bytes_of_text(event->text));
+	buf_append_text(html, "</span>\n");
 }
 
-static void write_members(const struct admin_view *view, struct buf *html)
+static void write_events(const struct admin_view *view, bool shows_all, struct buf *html)
 {
-	static const char *const columns[] = {
-		"Server", "Role", "Behind", "Clients", "Epoch", "Last zxid", "Clients connect to",
-		NULL};
-	zxid_t newest = 0;
+	const struct events *events = view->events;
+	size_t shown_count = shows_all || events->count < EVENTS_SHOWN_FIRST ? events->count
+									     : EVENTS_SHOWN_FIRST;
 
-	if (view->member_count == 0)
-		return;
-	for (size_t i = 0; i < view->member_count; i++)
-		if (view->members[i].zxid > newest)
-			newest = view->members[i].zxid;
-	buf_append_text(html, "<h2 id=members>Members</h2>\n");
-	html_begin_table(html, columns);
-	for (size_t i = 0; i < view->member_count; i++)
-		write_member(&view->members[i], newest, html);
-	html_end_table(html);
+	buf_append_text(html, "<h2 id=events>Recent events <small>as this server saw them</small>"
+			      "</h2><ol class=events>\n");
+	for (size_t i = 0; i < shown_count; i++)
+		write_event(view, &events->items[i], html);
+	buf_append_text(html, "</ol>\n");
+	if (shown_count < events->count)
+		buf_printf(html, "<p><a href=\"/?events=all#events\">Show all %zu events</a></p>\n",
+			   events->count);
 }
 
-/* ---- the last minutes ---- */
+/* ---- figures ---- */
 
-static void print_value(struct buf *html, enum trend_line line, uint32_t value)
+static void write_figure(const char *name, void (*print)(struct buf *html, uint64_t value),
+			 uint64_t value, struct buf *html)
 {
-	if (line == TREND_WRITES || line == TREND_READS)
-		buf_printf(html, "%" PRIu32 "/s", value);
-	else
-		buf_printf(html, "%" PRIu32 ".%02" PRIu32 " ms", value / 1000, value % 1000 / 10);
-}
-
-static void write_chart(const struct trend *trend, enum trend_line line, const char *name,
-			struct buf *html)
-{
-	size_t count = trend_count(trend);
-	uint32_t highest = 0, last = count > 0 ? trend_at(trend, line, count - 1) : 0;
-
-	for (size_t i = 0; i < count; i++)
-		if (trend_at(trend, line, i) > highest)
-			highest = trend_at(trend, line, i);
-	buf_printf(html, "<figure><figcaption><span>%s</span><strong>", name);
-	print_value(html, line, last);
-	buf_printf(html,
-		   "</strong></figcaption><svg viewBox=\"0 0 %d 100\" preserveAspectRatio=none "
-		   "role=img><title>%s in the last %d minutes, up to ",
-		   TREND_COUNT_MAX - 1, name, TREND_COUNT_MAX * TREND_INTERVAL_MS / 60000);
-	print_value(html, line, highest);
-	buf_append_text(html, "</title><polyline points=\"");
-	for (size_t i = 0; i < count; i++)
-		buf_printf(html, "%zu,%" PRIu64 " ", TREND_COUNT_MAX - count + i,
-			   98 - (uint64_t)trend_at(trend, line, i) * 96 / (highest ? highest : 1));
-	buf_append_text(html, "\"/></svg><span class=dim>up to ");
-	print_value(html, line, highest);
-	buf_append_text(html, "</span></figure>\n");
-}
-
-static void write_charts(const struct admin_view *view, struct buf *html)
-{
-	buf_printf(html, "<h2>The last %d minutes of this server</h2><div class=charts>\n",
-		   TREND_COUNT_MAX * TREND_INTERVAL_MS / 60000);
-	write_chart(view->trend, TREND_WRITES, "Writes", html);
-	write_chart(view->trend, TREND_READS, "Reads", html);
-	write_chart(view->trend, TREND_LATENCY, "Latency", html);
-	write_chart(view->trend, TREND_SYNC, "Disk sync", html);
+	buf_printf(html, "<div><dt>%s<dd>", name);
+	print(html, value);
 	buf_append_text(html, "</div>\n");
 }
 
-/* ---- numbers ---- */
-
-static void write_uptime(msec_t uptime_ms, struct buf *html)
-{
-	int64_t minutes = uptime_ms / 60000;
-
-	if (minutes >= MINUTES_A_DAY)
-		buf_printf(html, "%" PRId64 " days", minutes / MINUTES_A_DAY);
-	else if (minutes >= 60)
-		buf_printf(html, "%" PRId64 " hours", minutes / 60);
-	else
-		buf_printf(html, "%" PRId64 " minutes", minutes);
-}
-
-static void write_numbers(const struct admin_view *view, struct buf *html)
+static void write_figures(const struct admin_view *view, struct buf *html)
 {
 	const struct server_stats *stats = &view->monitor.stats;
 
-	if (!view->monitor.mode)
-		return;
-	/* The root counts twice in srvr, and once here. */
-	buf_printf(html,
-		   "<p>Znodes: %zu (%" PRIu64
-		   " KiB) &middot; sessions: %zu &middot; watches here: %zu "
-		   "&middot; up for ",
-		   stats->znode_count - 1, (stats->data_size + 1023) / 1024,
-		   stats->session_count + stats->local_session_count, stats->watch_count);
-	write_uptime(view->monitor.uptime_ms, html);
-	buf_append_text(html, "</p>\n");
+	buf_append_text(html, "<h2>This server</h2><dl class=\"facts figures\">\n");
+	if (view->monitor.mode) {
+		/* The root counts twice in srvr, and once here. */
+		write_figure("Znodes", html_count, stats->znode_count - 1, html);
+		write_figure("Data", html_size, stats->data_size, html);
+		write_figure("All sessions", html_count,
+			     stats->session_count + stats->local_session_count, html);
+		write_figure("Watches", html_count, stats->watch_count, html);
+	}
+	write_figure("Connections", html_count, view->monitor.connection_count, html);
+	buf_append_text(html, "<div><dt>Uptime<dd>");
+	html_duration(html, view->monitor.uptime_ms);
+	buf_append_text(html, "</div></dl>\n");
 }
 
-void page_overview(const struct admin_view *view, struct buf *html)
+void page_overview(const struct admin_view *view, const struct admin_request *request,
+		   struct admin_answer *answer)
 {
-	write_warnings(view, html);
-	write_numbers(view, html);
-	write_members(view, html);
-	write_charts(view, html);
+	struct buf *html = &answer->body;
+
+	write_verdict(view, html);
+	warnings_find_remarks(view, write_remark, html);
+	page_write_members(view, html);
+	write_events(view, admin_argument(request, "events") != NULL, html);
+	write_figures(view, html);
+	page_write_charts(view, html);
 }

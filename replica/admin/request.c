@@ -17,6 +17,17 @@ const char *admin_argument(const struct admin_request *request, const char *key)
 	return NULL;
 }
 
+unsigned admin_choice(const struct admin_request *request, const char *key,
+		      const char *const *names, unsigned count)
+{
+	const char *value = admin_argument(request, key);
+
+	for (unsigned i = 0; value && i < count; i++)
+		if (strcmp(value, names[i]) == 0)
+			return i;
+	return 0;
+}
+
 static struct admin_header *add_header(struct admin_answer *answer, const char *name)
 {
 	struct admin_header *header = &answer->headers[answer->header_count];

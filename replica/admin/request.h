@@ -14,6 +14,13 @@
  */
 enum admin_method { ADMIN_GET, ADMIN_POST, ADMIN_TRACE, ADMIN_OTHER };
 
+enum admin_pace {
+	ADMIN_QUICK,
+	ADMIN_URGENT, /* a probe: whether the server is well is asked with a deadline */
+	ADMIN_SLOW,   /* the answer may be a task (task.h) */
+	ADMIN_PACE_COUNT,
+};
+
 enum { ADMIN_ARGUMENTS_MAX = 8, ADMIN_HEADERS_MAX = 4 };
 
 struct admin_argument {
@@ -62,7 +69,7 @@ struct admin_origin {
 struct admin_header {
 	const char *name;
 	const char *value; /* a constant; NULL: text */
-	char text[32];
+	char text[256];
 };
 
 struct admin_answer {
@@ -71,7 +78,8 @@ struct admin_answer {
 	struct buf body;
 	struct admin_header headers[ADMIN_HEADERS_MAX];
 	size_t header_count;
-	bool asks_for_name; /* a browser is to ask its user for name and password */
+	struct admin_task *task; /* NULL: the answer is complete (task.h) */
+	bool asks_for_name;      /* a browser is to ask its user for name and password */
 };
 
 /* A header of the answer; what text is too long for is cut. */
@@ -81,6 +89,9 @@ void admin_print_header(struct admin_answer *answer, const char *name, const cha
 
 /* The value of an argument; NULL: there is none of that name. */
 const char *admin_argument(const struct admin_request *request, const char *key);
+/* Which of `count` names the argument's value is; the first, if it is none of them. */
+unsigned admin_choice(const struct admin_request *request, const char *key,
+		      const char *const *names, unsigned count);
 
 /*
  * authorization: the header; "digest name:password", as Apache's AdminServer takes it, or "Basic",

@@ -21,11 +21,16 @@ const char *admin_command_path(const char *command_url, const char *path)
 	return path + size;
 }
 
-bool admin_is_urgent(const char *command_url, const char *path)
+enum admin_pace admin_pace_of(const char *command_url, const char *path)
 {
-	const char *command = admin_command_path(command_url, path);
+	const char *name = admin_command_path(command_url, path);
+	const struct command *command = name && *name ? command_find(name + 1) : NULL;
 
-	return strcmp(path, ready_path) == 0 || (command && strcmp(command, "/ruok") == 0);
+	if (strcmp(path, ready_path) == 0 || (command && command->run == command_ruok))
+		return ADMIN_URGENT;
+	if (command ? command->access == COMMAND_NAMES : page_is_slow(path))
+		return ADMIN_SLOW;
+	return ADMIN_QUICK;
 }
 
 static const char *find_obstacle(const struct admin_view *view)

@@ -17,7 +17,7 @@ void admin_answer(const struct admin_view *view, const struct admin_request *req
 /* What stands behind COMMAND_URL in path; NULL: the path is not below it. */
 const char *admin_command_path(const char *command_url, const char *path);
 
-/* Does it ask whether the server is well? That is answered before all others. */
-bool admin_is_urgent(const char *command_url, const char *path);
+/* Each kind waits in a queue of its own, so that a slow page delays no probe and no scrape. */
+enum admin_pace admin_pace_of(const char *command_url, const char *path);
 
 #endif

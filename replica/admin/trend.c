@@ -22,14 +22,15 @@ static uint64_t since(uint64_t now, uint64_t before)
 	return now >= before ? now - before : now;
 }
 
+/* Rounded up, so that zero means that nothing happened. */
 static uint32_t rate(uint64_t count, msec_t took_ms)
 {
-	return (uint32_t)(count * 1000 / (uint64_t)took_ms);
+	return (uint32_t)((count * 1000 + (uint64_t)took_ms - 1) / (uint64_t)took_ms);
 }
 
 static uint32_t average_us(uint64_t sum_us, uint64_t count)
 {
-	return count ? (uint32_t)(sum_us / count) : 0;
+	return count ? (uint32_t)(sum_us / count) : TREND_NONE;
 }
 
 void trend_take(struct trend *trend, const struct metrics *metrics, msec_t now_ms)

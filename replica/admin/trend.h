@@ -13,10 +13,13 @@ enum { TREND_INTERVAL_MS = 2000, TREND_COUNT_MAX = 150 };
 enum trend_line {
 	TREND_WRITES,  /* transactions applied here a second, whoever asked for them */
 	TREND_READS,   /* answered here a second */
-	TREND_LATENCY, /* of requests answered here, in microseconds; 0: there was none */
+	TREND_LATENCY, /* of requests answered here, in microseconds, or TREND_NONE */
 	TREND_SYNC,    /* of the log's disk, likewise */
 	TREND_LINE_COUNT
 };
+
+/* The value of an interval in which nothing was measured. */
+#define TREND_NONE UINT32_MAX
 
 struct trend {
 	uint32_t values[TREND_COUNT_MAX][TREND_LINE_COUNT];

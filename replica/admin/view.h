@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "replica/admin/events.h"
 #include "replica/admin/monitor.h"
 #include "replica/admin/request.h"
 #include "replica/admin/trend.h"
@@ -35,29 +36,14 @@ struct admin_learner {
 	uint64_t request_count;
 };
 
-/* A member of the ensemble, as it says of itself (srvr). */
-struct admin_member {
-	int64_t sid;
-	const char *address; /* where it serves clients */
-	bool is_self;
-	bool is_observer;
-	enum {
-		ADMIN_MEMBER_UNKNOWN, /* nobody asked it, or it said nothing that we know */
-		ADMIN_MEMBER_SILENT,  /* it does not answer */
-		ADMIN_MEMBER_LOOKING, /* it serves nobody */
-		ADMIN_MEMBER_SERVES,
-	} state;
-	char mode[16]; /* "leader" ... */
-	zxid_t zxid;
-	uint64_t connection_count;
-};
-
 typedef void admin_pair_fn(void *data, const char *key, const char *value);
 
 /* What is asked for only when an answer needs it. owner is the driver. */
 struct admin_sources {
-	/* False at the end; *at is NULL before the first. */
-	bool (*next_connection)(const void *owner, const void **at,
+	/* False at the end; *at is 0 before the first. Connections may come and go in between. */
+	bool (*next_connection)(const void *owner, size_t *at,
+				struct admin_connection *ret_connection);
+	bool (*find_connection)(const void *owner, connection_id_t id,
 				struct admin_connection *ret_connection);
 	bool (*find_learner)(const void *owner, zab_link_t link, struct admin_learner *ret_learner);
 	void (*reset_learners)(const void *owner); /* what went over their links */
@@ -69,6 +55,8 @@ struct admin_sources {
 struct admin_settings {
 	int client_port; /* -1: none, as the next */
 	int secure_client_port;
+	int http_port;
+	const char *hostname;
 	const char *data_dir;
 	const char *log_dir;
 	int tick_ms;
@@ -93,15 +81,15 @@ struct admin_view {
 	const void *owner;
 	int64_t data_size; /* of the files in data_dir, and in log_dir */
 	int64_t log_size;
-	uint64_t slow_sync_count;           /* beyond fsync.warningthresholdms */
-	zxid_t tree_zxid;                   /* of the tree's database */
-	int64_t tree_wall_ms;               /* when that was written; -1: not known */
-	const struct admin_member *members; /* for the page; of a standalone none */
-	size_t member_count;
+	uint64_t slow_sync_count; /* beyond fsync.warningthresholdms */
+	zxid_t tree_zxid;         /* of the tree's database */
+	int64_t tree_wall_ms;     /* when that was written; -1: not known */
 	const struct ensemble_view *ensemble;
 	const struct trend *trend;
+	const struct events *events;
 	int room_level; /* of the fullest disk: 0, or how many marks are passed (room.h) */
 	msec_t now_ms;  /* in the time of server_connection_stats */
+	msec_t wall_ms;
 	bool is_stopping;
 	/* What commands may change. */
 	struct metrics *metrics;

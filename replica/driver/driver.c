@@ -267,6 +267,7 @@ static int start(struct driver *driver, struct error *ret_error)
 	if (error < 0)
 		return error;
 	driver->measures->started_ms = loop_now_ms(driver->loop);
+	events_note_start(&driver->measures->events, driver->measures->started_ms);
 	store_start(driver->store);
 	replica_start(driver->replica, driver->measures->started_ms, driver_wall_ms());
 	driver_pump(driver);

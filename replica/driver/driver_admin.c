@@ -6,10 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
 #include "replica/admin/commands.h"
-#include "replica/admin/page.h"
 #include "replica/admin/routes.h"
+#include "replica/admin/task.h"
 #include "replica/config/config_show.h"
 #include "replica/driver/driver_metrics.h"
 #include "replica/driver/tls_setup.h"
@@ -18,10 +19,7 @@
 #include "src/base/mem.h"
 #include "src/base/properties.h"
 
-struct page_wait {
-	struct list link;
-	struct http_exchange *exchange;
-};
+enum { SLICE_NS = 2 * 1000 * 1000 };
 
 /* ---- exchanges ---- */
 
@@ -55,11 +53,10 @@ static bool begin(struct http_exchange *exchange, void *data)
 	struct driver_sight *sight = mem_zalloc(sizeof(*sight));
 
 	exchange->data = sight;
-	exchange->is_urgent =
-		admin_is_urgent(driver->config->http.command_url, exchange->request.path);
-	if (exchange->is_urgent && transfer_is_restoring(driver->admin->transfer))
+	exchange->pace = admin_pace_of(driver->config->http.command_url, exchange->request.path);
+	if (exchange->pace == ADMIN_URGENT && transfer_is_restoring(driver->admin->transfer))
 		return tell_of_restore(exchange, command);
-	if (exchange->is_urgent)
+	if (exchange->pace == ADMIN_URGENT)
 		return false;
 	exchange->takes_long = command && !command->run && exchange->request.visitor.is_super;
 	process_look(&sight->process);
@@ -86,53 +83,23 @@ static bool answer_transfer(struct driver *driver, const struct command *command
 	return true;
 }
 
-static void answer_now(struct driver *driver, struct http_exchange *exchange)
+/* Begins the answer, or continues its task, for one slice of time. */
+static void answer_for_a_slice(struct driver *driver, struct http_exchange *exchange)
 {
+	uint64_t end_ns = uv_hrtime() + SLICE_NS;
+	struct admin_answer *answer = &exchange->answer;
 	struct ensemble_view ensemble;
 	struct admin_view view;
 
 	driver_look(driver, exchange->data, &view);
 	replica_get_ensemble(driver->replica, &ensemble);
 	view.ensemble = view.monitor.ensemble = &ensemble;
-	admin_answer(&view, &exchange->request, &exchange->answer);
+	events_note_members(&driver->measures->events, &ensemble, view.now_ms);
+	if (!answer->task)
+		admin_answer(&view, &exchange->request, answer);
+	for (bool has_time = true; answer->task && has_time; has_time = uv_hrtime() < end_ns)
+		admin_continue(&view, answer);
 	ensemble_view_release(&ensemble);
-}
-
-static void end_waits(struct driver *driver)
-{
-	list_for_each_safe (&driver->admin->waiting, at) {
-		struct page_wait *wait = list_item(at, struct page_wait, link);
-
-		list_remove(at);
-		if (driver->state == DRIVER_SERVING)
-			answer_now(driver, wait->exchange);
-		else
-			wait->exchange->answer.status = 503;
-		http_finish(driver->admin->http, wait->exchange);
-		free(wait);
-	}
-}
-
-/* The others have said how they are, or had their time. */
-static void on_surveyed(void *data)
-{
-	end_waits(data);
-}
-
-/* False: nobody needs to be asked. */
-static bool wait_for_others(struct driver *driver, struct http_exchange *exchange)
-{
-	const struct config *config = driver->config;
-	struct page_wait *wait;
-
-	if (!page_needs_members(exchange->request.path) || !config_is_ensemble(config) ||
-	    !survey_begin(driver->admin->survey, driver->servers.servers, driver->servers.count,
-			  config->myid, config->client_port))
-		return false;
-	wait = mem_alloc(sizeof(*wait));
-	wait->exchange = exchange;
-	list_append(&driver->admin->waiting, &wait->link);
-	return true;
 }
 
 static bool answer(struct http_exchange *exchange, void *data)
@@ -141,15 +108,13 @@ static bool answer(struct http_exchange *exchange, void *data)
 	const struct command *command = find_command(driver, &exchange->request);
 
 	if (driver_is_over(driver)) {
-		exchange->answer.status = 503;
+		admin_abandon(&exchange->answer);
 		return true;
 	}
 	driver_enter(driver);
 	if (command && !command->run)
 		return answer_transfer(driver, command, exchange);
-	if (wait_for_others(driver, exchange))
-		return false;
-	answer_now(driver, exchange);
+	answer_for_a_slice(driver, exchange);
 	return true;
 }
 
@@ -235,11 +200,30 @@ static struct http *open_port(struct driver *driver, const char *what, const cha
 	return http;
 }
 
+static void look_for_events(struct driver *driver, msec_t now_ms)
+{
+	uint64_t expired_count = driver->metrics->counters[METRIC_SESSIONS_EXPIRED];
+	uint64_t known_count = driver->admin->expired_count;
+	struct ensemble_view ensemble;
+
+	if (expired_count < known_count) /* the statistics were reset */
+		known_count = 0;
+	if (expired_count > known_count)
+		events_note_expiries(&driver->measures->events, expired_count - known_count,
+				     now_ms);
+	driver->admin->expired_count = expired_count;
+	replica_get_ensemble(driver->replica, &ensemble);
+	events_note_members(&driver->measures->events, &ensemble, now_ms);
+	ensemble_view_release(&ensemble);
+}
+
 static void on_clock(uv_timer_t *clock)
 {
 	struct driver *driver = clock->data;
 
 	trend_take(&driver->admin->trend, driver->metrics, loop_now_ms(driver->loop));
+	if (!driver_is_over(driver))
+		look_for_events(driver, loop_now_ms(driver->loop));
 }
 
 void driver_open_admin(struct driver *driver)
@@ -249,8 +233,8 @@ void driver_open_admin(struct driver *driver)
 	driver->admin = mem_zalloc(sizeof(*driver->admin));
 	driver->admin->file_text = read_file_text(driver->config);
 	driver->admin->transfer = transfer_new(driver);
-	driver->admin->survey = survey_new(driver->loop, on_surveyed, driver);
-	list_init(&driver->admin->waiting);
+	(void)gethostname(driver->admin->hostname,
+			  sizeof(driver->admin->hostname) - 1);        /* or none */
 	(void)uv_timer_init(&driver->loop->uv, &driver->admin->clock); /* always 0 */
 	driver->admin->clock.data = driver;
 	if (config->is_enabled)
@@ -276,12 +260,10 @@ void driver_close_admin(struct driver *driver)
 {
 	if (!driver->admin)
 		return;
-	end_waits(driver);
 	transfer_stop(driver->admin->transfer, driver->admin->http);
 	http_close(driver->admin->http);
 	http_close(driver->admin->metrics);
 	transfer_free(driver->admin->transfer);
-	survey_free(driver->admin->survey);
 	free(driver->admin->file_text);
 	driver->admin->clock.data = driver->admin;
 	uv_close((uv_handle_t *)&driver->admin->clock, loop_free_data);

@@ -4,7 +4,6 @@
 #include "replica/admin/view.h"
 #include "replica/driver/driver_impl.h"
 #include "replica/driver/driver_transfer.h"
-#include "replica/driver/survey.h"
 #include "replica/http/http.h"
 
 /* What driver_admin.c, which answers, and driver_view.c, which looks, share. */
@@ -12,11 +11,11 @@ struct driver_admin {
 	struct http *http;
 	struct http *metrics; /* the port for metrics alone */
 	struct transfer *transfer;
-	struct survey *survey;
-	struct list waiting; /* struct page_wait: exchanges that the survey's end lets go on */
 	struct trend trend;
-	uv_timer_t clock; /* of the trend */
-	char *file_text;  /* zoo.cfg at the start, without its secrets */
+	uv_timer_t clock;       /* of the trend and the events */
+	uint64_t expired_count; /* METRIC_SESSIONS_EXPIRED, as far as the events have it */
+	char hostname[256];
+	char *file_text; /* zoo.cfg at the start, without its secrets */
 };
 
 /* What the HTTP thread has looked at for an exchange. */

@@ -7,7 +7,11 @@ void driver_note_log(int64_t took_us, size_t count, void *data)
 {
 	struct driver *driver = data;
 
-	driver->measures->slow_sync_count += took_us / 1000 > driver->config->slow_commit_ms;
+	if (took_us / 1000 > driver->config->slow_commit_ms) {
+		driver->measures->slow_sync_count++;
+		events_note_slow_sync(&driver->measures->events, took_us / 1000,
+				      loop_now_ms(driver->loop));
+	}
 	driver->metrics->sync_us += (uint64_t)took_us;
 	metrics_observe(driver->metrics, METRIC_FSYNC_TIME, took_us / 1000);
 	metrics_observe(driver->metrics, METRIC_FLUSH_TIME, took_us / 1000);
@@ -63,10 +67,22 @@ static void begin_to_serve(struct driver *driver, enum zab_state state, msec_t n
 	driver->measures->unavailable_ms = 0;
 }
 
+static void note_event(struct driver *driver, const struct zab_action *action, msec_t now_ms)
+{
+	struct zab_status status;
+
+	if (action->state != ZAB_LOOKING && !action->is_serving)
+		return;
+	zab_get_status(replica_zab(driver->replica), &status);
+	events_note_role(&driver->measures->events, action->state, status.leader, action->epoch,
+			 now_ms);
+}
+
 void driver_note_role(struct driver *driver, const struct zab_action *action)
 {
 	msec_t now_ms = loop_now_ms(driver->loop);
 
+	note_event(driver, action, now_ms);
 	if (action->state == ZAB_LOOKING) {
 		begin_search(driver, now_ms);
 		return;

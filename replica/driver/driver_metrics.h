@@ -1,6 +1,7 @@
 #ifndef REPLICA_DRIVER_METRICS_H
 #define REPLICA_DRIVER_METRICS_H
 
+#include "replica/admin/events.h"
 #include "replica/admin/monitor.h"
 #include "replica/driver/driver_impl.h"
 
@@ -15,6 +16,7 @@ struct driver_measures {
 	struct monitor_proposals proposals; /* The sizes are those of the current epoch. */
 	uint64_t word_count;                /* These words were answered since the last srst. */
 	int64_t trace_mask;                 /* The word stmk sets it, and gtmk shows it. */
+	struct events events;               /* The status page lists them. */
 	struct http *http; /* The AdminServer, if there is one, counts its insecure visits. */
 };
 

@@ -12,19 +12,11 @@
 
 /* ---- sources ---- */
 
-static bool next_connection(const void *owner, const void **at,
-			    struct admin_connection *ret_connection)
+/* False for a client without a socket, which is just ending. */
+static bool describe(const struct client_socket *client, struct admin_connection *ret_connection)
 {
-	const struct driver *driver = owner;
-	const struct client_socket *client = *at ? clients_next(&driver->ports->clients, *at)
-						 : clients_first(&driver->ports->clients);
-
-	/* One without a socket is just ending. */
-	while (client && !client->conn)
-		client = clients_next(&driver->ports->clients, client);
-	if (!client)
+	if (!client || !client->conn)
 		return false;
-	*at = client;
 	*ret_connection = (struct admin_connection){
 		.id = client->id,
 		.address = conn_peer(client->conn) + 1, /* without Java's slash */
@@ -33,6 +25,25 @@ static bool next_connection(const void *owner, const void **at,
 		.opened_wall_ms = client->opened_wall_ms,
 	};
 	return true;
+}
+
+static bool next_connection(const void *owner, size_t *at, struct admin_connection *ret_connection)
+{
+	const struct driver *driver = owner;
+	const struct clients *clients = &driver->ports->clients;
+
+	while (*at < clients->slot_count)
+		if (describe(clients->slots[(*at)++], ret_connection))
+			return true;
+	return false;
+}
+
+static bool find_connection(const void *owner, connection_id_t id,
+			    struct admin_connection *ret_connection)
+{
+	const struct driver *driver = owner;
+
+	return describe(clients_find(&driver->ports->clients, id), ret_connection);
 }
 
 static bool find_learner(const void *owner, zab_link_t link, struct admin_learner *ret_learner)
@@ -104,6 +115,7 @@ static void visit_properties(const void *owner, admin_pair_fn *visit, void *data
 
 static const struct admin_sources sources = {
 	.next_connection = next_connection,
+	.find_connection = find_connection,
 	.find_learner = find_learner,
 	.reset_learners = reset_learners,
 	.visit_environment = visit_environment,
@@ -119,6 +131,8 @@ static void set_settings(const struct driver *driver, struct admin_settings *set
 	*settings = (struct admin_settings){
 		.client_port = driver->ports->client_port,
 		.secure_client_port = driver->ports->secure_client_port,
+		.http_port = driver->admin->http ? http_port(driver->admin->http) : -1,
+		.hostname = driver->admin->hostname,
 		.data_dir = driver->data_path,
 		.log_dir = driver->log_path,
 		.tick_ms = config->tick_time_ms,
@@ -136,23 +150,6 @@ static void set_settings(const struct driver *driver, struct admin_settings *set
 	};
 }
 
-/* This server knows better than its own port does. */
-static void add_members(struct driver *driver, struct admin_view *view)
-{
-	struct admin_member *members = survey_members(driver->admin->survey, &view->member_count);
-
-	for (size_t i = 0; i < view->member_count; i++) {
-		if (!members[i].is_self)
-			continue;
-		members[i].state = view->monitor.mode ? ADMIN_MEMBER_SERVES : ADMIN_MEMBER_LOOKING;
-		(void)snprintf(members[i].mode, sizeof(members[i].mode), "%s",
-			       view->monitor.mode ? view->monitor.mode : ""); /* it fits */
-		members[i].zxid = view->monitor.stats.zxid;
-		members[i].connection_count = view->monitor.connection_count;
-	}
-	view->members = members;
-}
-
 void driver_look(struct driver *driver, const struct driver_sight *sight, struct admin_view *view)
 {
 	*view = (struct admin_view){
@@ -166,10 +163,12 @@ void driver_look(struct driver *driver, const struct driver_sight *sight, struct
 		.tree_wall_ms = driver->measures->tree_wall_ms,
 		.is_stopping = driver->state != DRIVER_SERVING,
 		.trend = &driver->admin->trend,
+		.events = &driver->measures->events,
 		.room_level = driver->room->data.level > driver->room->log.level
 				      ? driver->room->data.level
 				      : driver->room->log.level,
 		.now_ms = loop_now_ms(driver->loop),
+		.wall_ms = driver_wall_ms(),
 		.metrics = driver->metrics,
 		.word_count = &driver->measures->word_count,
 		.trace_mask = &driver->measures->trace_mask,
@@ -179,5 +178,4 @@ void driver_look(struct driver *driver, const struct driver_sight *sight, struct
 	view->monitor.hides_process = !driver->config->http.has_process_metrics;
 	view->monitor.process.started_wall_ms = driver_wall_ms() - view->monitor.uptime_ms;
 	set_settings(driver, &view->settings);
-	add_members(driver, view);
 }

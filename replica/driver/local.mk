@@ -18,6 +18,5 @@ replica_driver_libdriver_a_SOURCES = \
 	%D%/driver_view.c \
 	%D%/fourletter.c %D%/fourletter.h \
 	%D%/fourletter_dump.c %D%/fourletter_dump.h \
-	%D%/survey.c %D%/survey.h \
 	%D%/tls_setup.c %D%/tls_setup.h \
 	%D%/tls_upkeep.c %D%/tls_upkeep.h

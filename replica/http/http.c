@@ -7,6 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "replica/admin/task.h"
 #include "replica/http/http_front.h"
 #include "replica/http/http_impl.h"
 #include "replica/http/http_listen.h"
@@ -22,6 +23,15 @@ int64_t http_now_us(void)
 	struct timespec now;
 
 	clock_gettime(CLOCK_MONOTONIC, &now);
+	return (int64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000;
+}
+
+/* Unlike the wall clock, it does not charge a request for the time that other processes ran. */
+static int64_t cpu_us(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
 	return (int64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000;
 }
 
@@ -44,6 +54,19 @@ static struct job *take_job(struct http *http, struct job_queue *queue)
 	return first ? list_item(first, struct job, link) : NULL;
 }
 
+/* The first few of a queue take turns; the others don't begin, and so hold no memory yet. */
+static void put_back(struct http *http, struct job_queue *queue, struct job *job)
+{
+	struct list *at;
+
+	pthread_mutex_lock(&http->mutex);
+	at = queue->jobs.next;
+	for (int i = 1; i < HTTP_SLOW_AT_ONCE_MAX && at != &queue->jobs; i++)
+		at = at->next;
+	list_insert_before(at, &job->link);
+	pthread_mutex_unlock(&http->mutex);
+}
+
 static void finish(struct job *job)
 {
 	job->state = JOB_ANSWERED;
@@ -63,12 +86,14 @@ static void on_timer(uv_timer_t *timer)
 }
 
 /*
- * One request; the next in another turn, and not before this one's time is paid for. Returns how
- * long that is, where it holds the queue up; else INT64_MAX.
+ * One request or slice; the next in another turn, and not before this one's time is paid for.
+ * Returns how long that is, where it holds the queue up; else INT64_MAX.
  */
-static int64_t serve_queue(struct http *http, struct job_queue *queue)
+static int64_t serve_queue(struct http *http, enum admin_pace pace)
 {
-	int64_t begun_us = http_now_us();
+	struct job_queue *queue = &http->queues[pace];
+	int64_t begun_us = http_now_us(), begun_cpu_us;
+	bool is_answered;
 	struct job *job;
 
 	if (queue->free_us > begun_us + DEBT_US_MAX)
@@ -76,21 +101,30 @@ static int64_t serve_queue(struct http *http, struct job_queue *queue)
 	job = take_job(http, queue);
 	if (!job)
 		return INT64_MAX;
-	if (http->events->answer(&job->exchange, http->data))
+	begun_cpu_us = cpu_us();
+	is_answered = http->events->answer(&job->exchange, http->data);
+	if (is_answered && job->exchange.answer.task)
+		put_back(http, queue, job);
+	else if (is_answered)
 		finish(job);
 	if (queue->free_us < begun_us)
 		queue->free_us = begun_us;
-	queue->free_us += (http_now_us() - begun_us) * HTTP_SHARE;
+	queue->free_us +=
+		(cpu_us() - begun_cpu_us) * (pace == ADMIN_SLOW ? HTTP_SLOW_SHARE : HTTP_SHARE);
 	http_wake_loop(http);
 	return INT64_MAX;
 }
 
 static void serve(struct http *http)
 {
-	int64_t urgent_us = serve_queue(http, &http->urgent);
-	int64_t waiting_us = serve_queue(http, &http->waiting);
-	int64_t wait_us = urgent_us < waiting_us ? urgent_us : waiting_us;
+	int64_t wait_us = INT64_MAX;
 
+	for (enum admin_pace pace = 0; pace < ADMIN_PACE_COUNT; pace++) {
+		int64_t queue_us = serve_queue(http, pace);
+
+		if (queue_us < wait_us)
+			wait_us = queue_us;
+	}
 	if (wait_us != INT64_MAX) /* it fails without a callback only */
 		(void)uv_timer_start(&http->timer, on_timer, (uint64_t)wait_us / 1000, 0);
 }
@@ -219,8 +253,8 @@ int http_open(struct loop *loop, const struct http_options *options,
 	http->events = events;
 	http->data = data;
 	list_init(&http->lines);
-	list_init(&http->urgent.jobs);
-	list_init(&http->waiting.jobs);
+	for (enum admin_pace pace = 0; pace < ADMIN_PACE_COUNT; pace++)
+		list_init(&http->queues[pace].jobs);
 	(void)gethostname(http->hostname, sizeof(http->hostname) - 1); /* or there is none */
 	error = open_handles(http, loop);
 	if (error < 0) {
@@ -256,10 +290,11 @@ void http_close(struct http *http)
 	pthread_mutex_lock(&http->mutex);
 	http->is_closing = true;
 	pthread_mutex_unlock(&http->mutex);
-	while ((job = take_job(http, &http->urgent)) || (job = take_job(http, &http->waiting))) {
-		http_say(&job->exchange.answer, 503, "This server is stopping\n");
-		finish(job);
-	}
+	for (enum admin_pace pace = 0; pace < ADMIN_PACE_COUNT; pace++)
+		while ((job = take_job(http, &http->queues[pace]))) {
+			admin_abandon(&job->exchange.answer);
+			finish(job);
+		}
 	http_front_close(http->front);
 	MHD_stop_daemon(http->daemon);
 	close_handles(http);

@@ -12,7 +12,7 @@
 /*
  * HTTP, by libmicrohttpd, in a thread of its own that gives way to all others. Slow clients,
  * half requests and floods are that thread's; the loop's gets whole requests, one after the
- * other, and no more of them than take HTTP_SHARE of its time. So whoever asks here waits for
+ * other, and no more of them than take a share of its CPU time. So whoever asks here waits for
  * who writes, and never the other way round.
  *
  *	socket -> HTTP thread: begin -> loop's thread: answer -> HTTP thread -> socket
@@ -31,6 +31,9 @@ enum {
 	HTTP_ANSWERS_SIZE_MAX = 128 << 20,
 	/* One part in so many of the loop's time. */
 	HTTP_SHARE = 20,
+	/* The same for slow answers, which take it in slices; and how many take turns. */
+	HTTP_SLOW_SHARE = 5,
+	HTTP_SLOW_AT_ONCE_MAX = 4,
 };
 
 struct http;
@@ -44,9 +47,8 @@ struct http_exchange {
 	 * -1: there is none.
 	 */
 	int file;
-	/* With a share of its own: whether the server is well is asked with a deadline. */
-	bool is_urgent;
-	bool takes_long; /* a file comes or goes, and the visitor is known for good */
+	enum admin_pace pace; /* each has a queue and a share of its own */
+	bool takes_long;      /* a file comes or goes, and the visitor is known for good */
 	/* What the request brings goes into this file, up to upload_size_max bytes. -1: nowhere. */
 	int upload;
 	uint64_t upload_size_max;
@@ -63,7 +65,7 @@ struct http_events {
 	void (*end)(struct http_exchange *exchange, void *data);
 	/*
 	 * On the loop's thread, once the request is there as a whole. False: not yet; http_finish
-	 * will tell.
+	 * will tell. If it leaves answer.task, it is called again in a later turn.
 	 */
 	bool (*answer)(struct http_exchange *exchange, void *data);
 };

@@ -29,7 +29,7 @@ struct job {
 	struct http_exchange exchange;
 	struct http *http;
 	struct MHD_Connection *connection;
-	struct list link; /* on http->urgent or http->waiting */
+	struct list link; /* on one of http->queues */
 	enum { JOB_READS, JOB_WAITS, JOB_ANSWERED } state;
 	uint64_t body_size;
 };
@@ -63,9 +63,8 @@ struct http {
 	size_t line_count; /* that were not ended */
 	bool is_nice;
 
-	pthread_mutex_t mutex; /* of the two lists, and is_closing */
-	struct job_queue urgent;
-	struct job_queue waiting;
+	pthread_mutex_t mutex; /* of the queues' lists, and is_closing */
+	struct job_queue queues[ADMIN_PACE_COUNT];
 	bool is_closing;
 
 	/* The loop's. */

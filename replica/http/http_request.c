@@ -155,8 +155,7 @@ static void hand_over(struct job *job)
 	pthread_mutex_lock(&http->mutex);
 	is_closing = http->is_closing;
 	if (!is_closing)
-		list_append(job->exchange.is_urgent ? &http->urgent.jobs : &http->waiting.jobs,
-			    &job->link);
+		list_append(&http->queues[job->exchange.pace].jobs, &job->link);
 	pthread_mutex_unlock(&http->mutex);
 	if (is_closing) {
 		job->state = JOB_ANSWERED;

@@ -672,6 +672,18 @@ static const struct connection *connection_of(const struct watcher *watcher)
 	return (const struct connection *)(const void *)(at - offsetof(struct connection, watcher));
 }
 
+struct auth_ids server_connection_ids(const struct server *server, connection_id_t id)
+{
+	const struct connection *connection = server_find_connection(server, id);
+
+	return connection ? auth_get_ids(&connection->auth) : AUTH_IDS_NONE;
+}
+
+connection_id_t server_watcher_connection(const struct watcher *watcher)
+{
+	return connection_of(watcher)->id;
+}
+
 session_id_t server_watcher_session(const struct watcher *watcher)
 {
 	return connection_of(watcher)->session_id;

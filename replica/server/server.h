@@ -376,6 +376,9 @@ const struct session_tracker *server_sessions(const struct server *server); /* f
 struct watches *server_watches(struct server *server); /* for counts and walks */
 /* The session behind a watcher of server_watches. */
 session_id_t server_watcher_session(const struct watcher *watcher);
+connection_id_t server_watcher_connection(const struct watcher *watcher);
+/* Who the client has shown itself to be; none if it is gone. Valid until the next event. */
+struct auth_ids server_connection_ids(const struct server *server, connection_id_t connection);
 
 /* Recompute every invariant; O(everything). */
 void server_check(const struct server *server);

@@ -53,18 +53,33 @@ static size_t piece_size(const uint8_t *at, size_t left, bool *ret_is_whole)
 
 void utf8_append_repaired(struct buf *buf, struct bytes text)
 {
-	const uint8_t *at = text.data;
-	size_t left = bytes_size(text);
+	const uint8_t *bytes = text.data;
+	size_t end = bytes_size(text), appended = 0;
 
-	while (left > 0) {
+	for (size_t at = 0, size; at < end; at += size) {
 		bool is_whole;
-		size_t size = piece_size(at, left, &is_whole);
 
+		size = piece_size(bytes + at, end - at, &is_whole);
 		if (is_whole)
-			buf_append(buf, at, size);
-		else
-			buf_append_text(buf, "\xef\xbf\xbd");
-		at += size;
-		left -= size;
+			continue;
+		if (at > appended)
+			buf_append(buf, bytes + appended, at - appended);
+		buf_append(buf, "\xef\xbf\xbd", 3);
+		appended = at + size;
 	}
+	if (end > appended)
+		buf_append(buf, bytes + appended, end - appended);
+}
+
+struct bytes utf8_prefix(struct bytes text, size_t size_max)
+{
+	const uint8_t *bytes = text.data;
+	size_t size = size_max;
+
+	if (bytes_size(text) <= size_max)
+		return text;
+	while (size > 0 && size_max - size < 3 && (bytes[size] & 0xc0) == 0x80)
+		size--;
+	/* Four continuation bytes in a row are no character. */
+	return bytes_of(bytes, (bytes[size] & 0xc0) == 0x80 ? size_max : size);
 }

@@ -23,6 +23,9 @@ static void check_html(struct bytes text)
 	for (size_t i = strlen(begin); i < html.size - strlen(end); i++)
 		ASSERT(!strchr("<>\"'", html.data[i]));
 	buf_reset(&html);
+	html_short_text(&html, text, 7);
+	ASSERT(html.size <= 7 * strlen("&quot;") + strlen("<bdi></bdi>&hellip;"));
+	buf_reset(&html);
 	html_url(&html, text);
 	for (size_t i = 0; i < html.size; i++)
 		ASSERT(!strchr("<>\"'& ", html.data[i]) && html.data[i] < 0x80);
@@ -48,6 +51,32 @@ static void check_json(struct bytes text)
 	buf_release(&buf);
 }
 
+/* A text that is written in pieces comes out as it does at once, wherever the pieces end. */
+static void check_backlog(struct bytes text)
+{
+	struct json_backlog backlog = {0};
+	struct buf long_text, outputs[2];
+
+	buf_init(&long_text, SIZE_MAX);
+	while (bytes_size(text) > 0 && long_text.size < 20000)
+		buf_append(&long_text, text.data, bytes_size(text));
+	for (int i = 0; i < 2; i++) {
+		struct json json;
+
+		buf_init(&outputs[i], SIZE_MAX);
+		json_begin(&json, &outputs[i]);
+		json.backlog = i ? &backlog : NULL;
+		json_bytes(&json, "k", buf_bytes(&long_text));
+		json_end(&json);
+		while (json.backlog && json_catch_up(&json))
+			;
+	}
+	ASSERT(bytes_equal(buf_bytes(&outputs[0]), buf_bytes(&outputs[1])));
+	buf_release(&outputs[0]);
+	buf_release(&outputs[1]);
+	buf_release(&long_text);
+}
+
 static void check_visitor(const char *header)
 {
 	const struct auth_rules auth = {.super_digest = "super:nothing has this digest"};
@@ -70,6 +99,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	check_html(bytes_of(data, size));
 	check_json(bytes_of(data, size));
+	check_backlog(bytes_of(data, size));
 	check_visitor(header);
 	free(header);
 	return 0;

@@ -11,6 +11,7 @@ unit_tests += \
 	%D%/test-dynamic-config \
 	%D%/test-fourletter \
 	%D%/test-memory \
+	%D%/test-page \
 	%D%/test-room
 
 %D%/%: LDADD = t/unit/zkfsd/libfixtures.a t/sim/store/librig.a t/unit/lib/libshared.a \
