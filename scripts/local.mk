@@ -2,6 +2,21 @@
 EXTRA_DIST += %D%/common.sh %D%/test %D%/quickstart .ci/run
 
 dist_bin_SCRIPTS += %D%/zkCli.sh %D%/zkServer.sh %D%/zkServer-initialize.sh %D%/zkEnv.sh
+dist_bin_SCRIPTS += %D%/zkfs-init
+
+# Tutorials look for the sample in conf/ beside bin/. A shared prefix has no such folder.
+EXTRA_DIST += %D%/zoo_sample.cfg
+find_sample_dir = case '$(prefix)' in \
+	/usr | /usr/local | '') dir='$(DESTDIR)$(sysconfdir)/zkfs' ;; \
+	*) dir='$(DESTDIR)$(prefix)/conf' ;; \
+	esac
+install-data-local: install-sample
+uninstall-local: uninstall-sample
+.PHONY: install-sample uninstall-sample
+install-sample:
+	$(find_sample_dir) && $(MKDIR_P) "$$dir" && $(INSTALL_DATA) $(srcdir)/%D%/zoo_sample.cfg "$$dir"
+uninstall-sample:
+	$(find_sample_dir) && rm -f "$$dir/zoo_sample.cfg"
 
 # The Debian package is built from a release, too.
 EXTRA_DIST += %D%/package \

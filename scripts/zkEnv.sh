@@ -53,7 +53,7 @@ zoo_find_folder () {
 		return 0
 		;;
 	esac
-	for zoo_conf in ./conf /etc/zkfs /etc/zookeeper/conf
+	for zoo_conf in ./conf /etc/zkfs /etc/zookeeper/conf /usr/local/etc/zkfs
 	do
 		test ! -e "$zoo_conf/$1" || return 0
 	done

@@ -22,6 +22,7 @@ LONG_SH_TESTS = \
 	%D%/t3300-no-server.sh \
 	%D%/t4160-tls.sh \
 	%D%/t2030-others-at-data.sh \
+	%D%/t4074-init.sh \
 	%D%/t4080-strangers.sh \
 	%D%/t3200-inotify.sh \
 	%D%/t4150-observer-masters.sh \

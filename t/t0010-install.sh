@@ -20,15 +20,22 @@ prereq_HELPER () {
 
 test_expect_success 'programs and manual pages are where they belong' - <<\EOT
 	make_in_build install &&
-	for program in zkfs zkfsd zkcli zkCli.sh zkServer.sh zkServer-initialize.sh zkEnv.sh
+	for program in zkfs zkfsd zkfs-init zkcli zkCli.sh zkServer.sh zkServer-initialize.sh zkEnv.sh
 	do
 		test -x "root$prefix/bin/$program" || { echo "no $program" >&2; return 1; }
 	done &&
 	for page in man1/zkcli.1 man8/zkfs.8 man8/mount.zkfs.8 man8/zkfsd.8 man7/zkfs-recipes.7 man7/zkfsd-migrate.7 \
-		man7/zkfsd-operations.7 man5/zoo.cfg.5
+		man7/zkfsd-operations.7 man5/zoo.cfg.5 man8/zkfs-init.8
 	do
 		test -s "root$prefix/share/man/$page" || { echo "no $page" >&2; return 1; }
 	done
+EOT
+
+test_expect_success 'the sample configuration is where zkServer.sh looks for zoo.cfg' - <<\EOT
+	make_in_build install-sample DESTDIR="$TEST_WORK/own" prefix=/opt/zk &&
+	test -s own/opt/zk/conf/zoo_sample.cfg &&
+	make_in_build install-sample DESTDIR="$TEST_WORK/shared" prefix=/usr sysconfdir=/etc &&
+	test -s shared/etc/zkfs/zoo_sample.cfg
 EOT
 
 test_expect_success HELPER 'mount(8) finds zkfs as mount.zkfs' - <<\EOT
@@ -45,7 +52,7 @@ test_expect_success 'nothing else is installed' - <<\EOT
 	find root ! -type d | sed s,^root,, | sort >installed &&
 	cat installed &&
 	! grep -v -e "^$prefix/bin/zk" -e "^$prefix/share/man/man[1578]/" \
-		-e "^$helper_dir/mount\.zkfs$" installed
+		-e "/zoo_sample\.cfg$" -e "^$helper_dir/mount\.zkfs$" installed
 EOT
 
 test_expect_success 'make uninstall removes it all' - <<\EOT

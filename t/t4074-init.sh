@@ -1,0 +1,147 @@
+#!/bin/sh
+test_description='zkfs-init: from nothing to a mounted ensemble; and the sample configuration'
+. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "$srcdir/t/lib-tls.sh"
+
+PATH=$builddir:$srcdir/scripts:$PATH
+
+# A node's ports are thousands apart, so the nodes get loopback addresses of their own.
+free_port
+net=127.$((ret_port / 256)).$((ret_port % 256))
+nodes="$net.1:50000 $net.1:50010 $net.2:50020"
+first=$net.1-50000 second=$net.1-50010 third=$net.2-50020
+export no_proxy='*'
+
+# follow INSTRUCTIONS: runs the commands that zkfs-init printed for each server.
+follow () {
+	sed -n '/^The ensemble/q; s/^    //p' "$1" >commands &&
+	test_equal 3 "$(grep -c /start commands)" &&
+	ZOO_LOG_DIR=$PWD/logs sh -ex commands
+}
+
+# replicates TEXT: a write at one mount reaches the others.
+replicates () {
+	wait_for 60 "echo $1 >zk-50000/f" &&
+	wait_for 20 "grep -x $1 zk-50010/f && grep -x $1 zk-50020/f"
+}
+
+stop_nodes () {
+	for offset in 50000 50010 50020
+	do
+		! is_mounted zk-$offset || unmount zk-$offset || return 1
+	done &&
+	wait_for 60 "! pgrep -f \"^[^ ]*zkfsd? .*$PWD/.*/zoo.cfg\""
+}
+
+test_expect_success 'wrong arguments are refused, and nothing is written' '
+	for hosts in "a a" "a A." "a a:1000" "a:10 a-10" a:x a:010 a:60000 a: a/b .. ::1 "[a]" \
+		1.2.3 1.2.3.256 "a --secure" "a;b"
+	do
+		set -f && set -- $hosts && set +f &&
+		refused 2 "^zkfs-init: " zkfs-init new "$@" || return 1
+	done &&
+	refused 2 "unknown option" zkfs-init --sure new a &&
+	refused 2 "needs an absolute path" zkfs-init --target srv new a &&
+	refused 2 "choose another path with --target" zkfs-init "new dir" a &&
+	test_status 2 zkfs-init new &&
+	test ! -e new
+'
+
+test_expect_success 'each host gets a configuration that zkfsd accepts without a warning' '
+	zkfs-init named zk1 192.0.2.7:10 "[2001:db8::1]" >out &&
+	test_grep "scp -rp $PWD/named/zk1 root@zk1:$PWD/named/" out &&
+	id=0 &&
+	for name in zk1 192.0.2.7-10 2001_db8__1
+	do
+		id=$((id + 1)) &&
+		zkfsd --check named/$name/zoo.cfg >out 2>err &&
+		test_grep "is server $id, a participant, of an ensemble of 3" out &&
+		test_cmp /dev/null err || return 1
+	done
+'
+
+test_expect_success 'it overwrites nothing' '
+	cp -a named before &&
+	refused 1 "named/zk1 already exists" zkfs-init named zk4 zk5 zk1 &&
+	diff -r before named
+'
+
+test_expect_success FUSE 'three plain nodes start by the printed commands' '
+	test_when_finished stop_nodes &&
+	zkfs-init --mount "$PWD/zk" plain $nodes >instructions &&
+	follow instructions &&
+	replicates plain
+'
+
+test_expect_success OPENSSL 'with --secure, only the owner can read the files' '
+	zkfs-init --secure --target "$PWD/srv" --mount "$PWD/zk" ensemble $nodes >instructions &&
+	test -z "$(find ensemble -mindepth 1 -perm /077)" &&
+	test_equal 600 "$(stat -c %a ensemble/ca.key)" &&
+	test_equal ensemble/super.auth \
+		"$(grep -rlF "$(cut -d: -f3 ensemble/super.auth)" ensemble instructions)"
+'
+
+test_expect_success OPENSSL,FUSE 'three nodes with TLS start by a copy and one command each' '
+	follow instructions &&
+	replicates secure
+'
+
+secure_cli () {
+	zkcli -q -client-configuration srv/$first/client.properties -server $net.1:52281 "$@"
+}
+
+test_expect_success OPENSSL,FUSE 'every port requires TLS, and the client port a certificate' '
+	test_equal secure "$(secure_cli get /f)" &&
+	curl -sSf --cacert ensemble/ca.pem https://$net.1:58080/metrics >metrics &&
+	test_equal 3 "$(grep -c ^zkfs_certificate_expiry_timestamp_seconds metrics)" &&
+	! curl -sSf http://$net.1:58080/metrics &&
+	! zkcli -q -timeout 1000 -server $net.1:52281 ls / &&
+	grep -v keyStore srv/$first/client.properties >anonymous &&
+	! zkcli -q -timeout 1000 -client-configuration anonymous -server $net.1:52281 ls /
+'
+
+test_expect_success OPENSSL,FUSE 'the super password opens what an ACL closes' '
+	secure_cli create /closed hidden x509:CN=client-2:cdrwa &&
+	test_fails_with "" secure_cli get /closed &&
+	wait_for 20 "grep hidden zk-50010/closed" &&
+	printf "addauth digest %s\nget /closed\n" "$(cut -d: -f2- ensemble/super.auth)" |
+		secure_cli >out &&
+	test_grep hidden out
+'
+
+serial_of_server () {
+	openssl s_client -connect $net.1:58080 </dev/null | openssl x509 -noout -serial
+}
+
+test_expect_success OPENSSL,FUSE "the manual's commands renew a certificate" '
+	sed -n "/^(umask/,/^}/{s/\\\\e/\\\\/; s/zk1/$first/g; p;}" "$srcdir/src/man/zkfs-init.8" >renew &&
+	(cd ensemble && sh -e ../renew) &&
+	old=$(serial_of_server) &&
+	cp ensemble/server.pem srv/$first/server.pem &&
+	test "$old" != "$(serial_of_server)" &&
+	test_equal secure "$(secure_cli get /f)"
+'
+
+test_expect_success OPENSSL,FUSE,ROOT 'the line for fstab and the unit start the same node' '
+	test_when_finished stop_nodes &&
+	unmount zk-50020 && unmount zk-50010 &&
+	read -r source dir type options _ <srv/$third/fstab &&
+	test_equal zkfs $type &&
+	ln -s "$builddir/zkfs" mount.zkfs &&
+	ZOO_LOG_DIR=$PWD/logs ./mount.zkfs "$source" "$dir" -o "$(echo "$options" | sed s/X-mount.mkdir,//)" &&
+	mkdir unit &&
+	launch unit $(sed -n "s/^ExecStart=//p" srv/$second/zkfs-node-50010.service) &&
+	wait_for 20 "is_mounted zk-50010" &&
+	replicates again &&
+	stop_server unit &&
+	! is_mounted zk-50010
+'
+
+test_expect_success 'zkfsd accepts the sample configuration without a warning' '
+	sed "s,^dataDir=.*,dataDir=$PWD/sample," "$srcdir/scripts/zoo_sample.cfg" >zoo.cfg &&
+	zkfsd --check zoo.cfg >out 2>err &&
+	test_grep "^clientPort=2181" out &&
+	test_cmp /dev/null err
+'
+
+test_done
