@@ -160,6 +160,7 @@ static void on_attached(void *data)
 	if (exposure)
 		report_warning(mount->parts->report, exposure);
 	report_ready(mount->parts->report);
+	secure_watch_expiry(&mount->secure, &mount->loop);
 	if (mount->fs.session_live)
 		log_info("mount", "%s is mounted at %s, session 0x%llx at %s", options->source,
 			 options->dir,

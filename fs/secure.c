@@ -5,6 +5,8 @@
 
 #include "src/base/log.h"
 
+enum { EXPIRY_CHECK_MS = 3600 * 1000 };
+
 static void on_renewed(const char *error, void *data)
 {
 	if (error)
@@ -67,8 +69,25 @@ const char *secure_exposure(const struct fs_options *options)
 	       "that, mount with default_permissions and dmode=0700 or fmode=0600";
 }
 
+static void check_expiry(uv_timer_t *timer)
+{
+	tls_context_refresh(timer->data, time(NULL));
+}
+
+void secure_watch_expiry(struct secure *secure, struct loop *loop)
+{
+	if (!secure->session)
+		return;
+	/* These fail only without a callback. */
+	(void)uv_timer_init(&loop->uv, &secure->expiry_timer);
+	(void)uv_timer_start(&secure->expiry_timer, check_expiry, 0, EXPIRY_CHECK_MS);
+	secure->expiry_timer.data = secure->session;
+}
+
 void secure_close(struct secure *secure)
 {
+	if (secure->expiry_timer.data)
+		uv_close((uv_handle_t *)&secure->expiry_timer, NULL);
 	login_free(secure->sasl);
 	tls_context_free(secure->session);
 	tls_context_free(secure->word);

@@ -3,6 +3,7 @@
 
 #include "fs/core/options.h"
 #include "src/base/error.h"
+#include "src/io/loop.h"
 #include "src/sasl/login.h"
 #include "src/tls/context.h"
 
@@ -15,11 +16,15 @@ struct secure {
 	struct tls_context *session;
 	/* It checks no host name: for a word to the session's server, and for the own replica. */
 	struct tls_context *word;
-	struct login *sasl; /* NULL without the option */
+	struct login *sasl;      /* NULL without the option */
+	uv_timer_t expiry_timer; /* in use if its data is set */
 };
 
 /* FS_EXIT_OK, or an exit status with a sentence. options must outlive it. */
 int secure_open(struct secure *secure, const struct fs_options *options, struct error *ret_error);
+/* From now on the log warns when the mount's certificate is about to expire. */
+void secure_watch_expiry(struct secure *secure, struct loop *loop);
+/* After secure_watch_expiry, the struct must live until the loop is released. */
 void secure_close(struct secure *secure);
 
 /* A warning if other local users can read what only the mount's credentials may; else NULL. */

@@ -123,6 +123,13 @@ test_expect_success 'a certificate that expires soon gets a warning and a metric
 	fi
 '
 
+test_expect_success FUSE 'a mount warns of its own certificate' '
+	make_certificate soon "" -days 13 &&
+	mount_zkfs mnt "tls,ca=$PWD/tls/ca.pem,cert=$PWD/tls/soon.pem" "localhost:$secure_port" &&
+	wait_for 20 "grep \"WARN.*soon.pem: certificate CN=soon,O=Example expires on\" mnt.log" &&
+	umount_zkfs mnt
+'
+
 # The server's calendar is ahead by as many minutes as the file "minutes" has bytes.
 cat >later.c <<\END
 #include <sys/stat.h>
