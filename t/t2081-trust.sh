@@ -70,6 +70,17 @@ do
 	'
 done
 
+test_expect_success KEYTOOL 'the quorum ports do not trust the chain of a key either' '
+	free_port && quorum_port=$ret_port && free_port && election_port=$ret_port &&
+	configure server.pem ca.pem sslQuorum=true standaloneEnabled=false \
+		"server.1=127.0.0.1:$quorum_port:$election_port" \
+		"$(sed -n "s/^ssl.\\(.*Store\\)/ssl.quorum.\\1/p" server/zoo.cfg)" &&
+	echo 1 >server/data/myid &&
+	start_zkfsd server &&
+	! tls_word "$election_port" ruok alice 2>err &&
+	test_grep UNKNOWN_CA err
+'
+
 test_expect_success 'a PKCS12 trust store of openssl is trusted, also without a MAC' '
 	for options in "" -nomac "-nomac -certpbe NONE" -legacy
 	do
@@ -118,6 +129,8 @@ test_expect_success 'a certificate that expires soon gets a warning and a metric
 	if grep "serves the AdminServer" server/log
 	then
 		expiry_metric client tls/short.crt && expiry_metric http tls/server.crt &&
+		curl -sS --cacert tls/ca.pem "https://localhost:$http_port/" >page &&
+		test_grep "client port, or its CA, expires within 1[34] days" page &&
 		make_certificate short "" -days 60 &&
 		wait_for 20 "expiry_metric client tls/ca.pem"
 	fi

@@ -7,6 +7,8 @@ enum {
 	SLOW_SYNC_MS = 100,
 	SLOW_SYNCS_MIN = 20, /* fewer may be chance */
 	FILES_SHARE = 80,    /* percent */
+	DAY_S = 24 * 3600,
+	EXPIRY_NOTICE_DAYS = 14, /* as in the log */
 };
 
 struct warnings {
@@ -66,6 +68,30 @@ static void look_at_tree(const struct warnings *warnings)
 		    (unsigned long long)count);
 }
 
+static void look_at_certificates(const struct warnings *warnings)
+{
+	const struct admin_view *view = warnings->view;
+
+	for (size_t i = 0; i < MONITOR_CERTIFICATE_COUNT; i++) {
+		const struct monitor_certificate *certificate = &view->monitor.certificates[i];
+		int64_t left_s = certificate->expiry_s - view->wall_ms / 1000;
+
+		if (certificate->expiry_s == 0 || left_s > (int64_t)EXPIRY_NOTICE_DAYS * DAY_S)
+			continue;
+		if (left_s < 0)
+			say(warnings,
+			    "The certificate of this server's %s port, or its CA, has expired. "
+			    "Renew it; the log names it.",
+			    certificate->port);
+		else
+			say(warnings,
+			    "The certificate of this server's %s port, or its CA, expires within "
+			    "%lld day%s. Renew it; the log names it.",
+			    certificate->port, (long long)(left_s / DAY_S) + 1,
+			    left_s < DAY_S ? "" : "s");
+	}
+}
+
 void warnings_find(const struct admin_view *view, warning_fn *warn, void *data)
 {
 	const struct warnings warnings = {.view = view, .warn = warn, .data = data};
@@ -73,6 +99,7 @@ void warnings_find(const struct admin_view *view, warning_fn *warn, void *data)
 	look_at_tree(&warnings);
 	look_at_disk(&warnings);
 	look_at_process(&warnings);
+	look_at_certificates(&warnings);
 }
 
 void warnings_find_remarks(const struct admin_view *view, warning_fn *warn, void *data)
