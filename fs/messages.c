@@ -47,7 +47,7 @@ static void end(struct messages *messages, int error)
 /* False if nothing was there. */
 static bool read_once(struct messages *messages)
 {
-	char chunk[4096];
+	char chunk[4 * MESSAGES_LINE_SIZE_MAX];
 	ssize_t size = read(messages->fd, chunk, sizeof(chunk));
 
 	if (size > 0)

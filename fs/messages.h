@@ -13,7 +13,7 @@
  */
 struct messages;
 
-enum { MESSAGES_LINE_SIZE_MAX = 8192 };
+enum { MESSAGES_LINE_SIZE_MAX = 4096 };
 
 /* line has no newline, and is valid during the call. */
 typedef void messages_line_fn(void *data, const char *line);

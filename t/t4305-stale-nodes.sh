@@ -112,7 +112,7 @@ test_expect_success 'it catches up with events for what the others did without i
 	wait_for 60 'grep "CREATE m3/etc/sub/new" events && grep "CLOSE_WRITE.* m3/etc/sub/2$" events &&
 		grep "DELETE m3/etc/sub/3" events' &&
 	test_equal changed "$(cat m3/etc/sub/2)" &&
-	server_addr=$hosts && after_a_marker events m3/etc &&
+	server_addr=$(address_of 1) && after_a_marker events m3/etc &&
 	! grep -v 'sub/new$\|sub/2$\|sub/3$' events.before
 EOT
 
@@ -132,7 +132,7 @@ test_expect_success 'a client mount uses a read-only server, but none that is be
 		printf '%s\n' readonlymode.enabled=true localSessionsEnabled=true >>"$n/zoo.cfg" || return 1
 	done &&
 	start_member zkfsd 1 2 3 && wait_for_modes 1 2 3 &&
-	mount_zkfs c stale,timeout=4 "$hosts" &&
+	mount_zkfs c stale,timeout=4 "$(address_of 1),$(address_of 2),$(address_of 3)" &&
 	stop_member 3 &&
 	wait_for 60 'echo newest >c/etc/sub/4 && sync c/etc/sub/4 c' &&
 	cat c/etc/sub/4 &&
