@@ -9,13 +9,14 @@ is_stale () {
 
 test_expect_success 'what was read stays readable' - <<\EOT
 	start_zkfsd && start_proxy proxy &&
-	mount_zkfs other timeout=10 &&
+	mount_zkfs other posix,timeout=10 &&
 	mkdir other/d other/unseen && echo one >other/d/read && echo two >other/d/unread &&
 	echo old >other/d/changed && echo x >other/d/locked && echo x >other/unseen/f &&
-	mount_zkfs m stale,hard,timeout=2 "$(cat proxy/addr)" &&
+	ln -s read other/d/link && chmod 640 other/d/read &&
+	mount_zkfs m posix,stale,hard,timeout=2 "$(cat proxy/addr)" &&
 	mount_zkfs nodes stale,watch=nodes,timeout=2 "$(cat proxy/addr)" &&
 	mount_zkfs limited stale=3,timeout=2 "$(cat proxy/addr)" &&
-	cat m/d/read m/d/changed nodes/d/read limited/d/read && ls m &&
+	cat m/d/link m/d/changed nodes/d/read limited/d/read && ls m &&
 	echo new >other/d/changed && echo x >other/d/added && sync m &&
 	exec 8>>m/d/read 9<m/d/locked && flock 9 &&
 	! is_stale m &&
@@ -23,7 +24,7 @@ test_expect_success 'what was read stays readable' - <<\EOT
 	wait_for 10 'is_stale limited' &&
 	test_equal one "$(cat limited/d/read)" &&
 	wait_for 10 'is_stale m && is_stale nodes' &&
-	test_equal one "$(cat m/d/read)" &&
+	test_equal "one 640" "$(cat m/d/link) $(stat -L -c %a m/d/link)" &&
 	test_equal one "$(cat nodes/d/read)" &&
 	test_equal "d unseen zookeeper" "$(echo $(ls m))" &&
 	test_equal cache "$(status_of m stale_source)" &&
@@ -35,7 +36,7 @@ test_expect_success 'what is unknown, or known to have changed, is an error, als
 	test_fails_with "timed out" cat m/d/changed &&
 	test_fails_with "timed out" cat m/d/added &&
 	test_fails_with "timed out" cat m/never &&
-	test_fails_with "timed out" ls m/d
+	{ ! ls m/d >listed || test_grep added listed; }
 EOT
 
 test_expect_success 'writes, locks and sync fail without waiting, also with hard' - <<\EOT

@@ -24,7 +24,7 @@ reads_from_server () {
 }
 
 has_all_files () {
-	diff -r files "$1/etc"
+	diff -r --no-dereference files "$1/etc" && test 600 = "$(stat -L -c %a "$1/etc/link")"
 }
 
 test_expect_success 'a node that has never had data does not show an empty tree' - <<\EOT
@@ -42,9 +42,10 @@ test_expect_success 'with two of three nodes powered off, the third reads every 
 	do
 		echo "$n" >"files/sub/$n" || return 1
 	done &&
+	ln -s sub/1 files/link && chmod 600 files/sub/1 &&
 	boot 1 && boot 2 && boot 3 &&
 	wait_for 60 'sync m1 m2 m3' &&
-	cp -r files m1/etc &&
+	cp -a files m1/etc &&
 	"$builddir/zkcli" -q -server "$(address_of 1)" <<-\END &&
 		addauth digest bob:secret
 		create /of-bob his auth::cdrwa

@@ -35,7 +35,9 @@ bool znode_stale_recall(const struct fs *fs, struct znode *znode, unsigned want)
 		parts &= ~(unsigned)ZNODE_DATA;
 	if (!znode->children_memory || !znode->readable)
 		parts &= ~(unsigned)ZNODE_CHILDREN;
-	if (!znode_stale_is_alone(fs) || (parts & want) != want || !znode->acl.is_known)
+	/* The ACL has the file's mode. */
+	if (!znode_stale_is_alone(fs) || !znode->acl.is_known || (parts & want) != want ||
+	    !znode->acl.is_known)
 		return false;
 	znode->known = parts;
 	return true;

@@ -29,6 +29,7 @@ struct client {
 	struct zk_client *session;
 	struct client *standby; /* NULL: none */
 	uint64_t standby_count;
+	bool must_close; /* client_close has left that to the next pump */
 	struct zk_servers servers;
 	struct resolver_watch names[ZK_SERVERS_MAX]; /* of those servers that have a name */
 	size_t server_at;                            /* the one in use, or tried last */
@@ -266,6 +267,10 @@ static void pump(struct loop_hook *hook)
 	msec_t now_ms = loop_now_ms(client->loop);
 	struct zk_client_action action;
 
+	if (client->must_close) {
+		client->must_close = false;
+		zk_client_close(client->session, now_ms);
+	}
 	if (zk_client_deadline(client->session) <= now_ms)
 		zk_client_tick(client->session, now_ms);
 	while (may_pull(client) && zk_client_next_action(client->session, now_ms, &action))
@@ -429,7 +434,12 @@ int client_add_auth(struct client *client, struct bytes scheme, struct bytes aut
 
 void client_close(struct client *client)
 {
-	zk_client_close(client->session, loop_now_ms(client->loop));
+	/* CLOSED ends the standby, whose callback may be the caller. */
+	client->must_close = client->standby != NULL;
+	if (client->must_close)
+		loop_again(client->loop);
+	else
+		zk_client_close(client->session, loop_now_ms(client->loop));
 }
 
 void client_note_zxid(struct client *client, zxid_t zxid)
