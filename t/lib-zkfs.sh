@@ -413,3 +413,14 @@ own_changes_are_raised_once () {
 	sed "s,local,$own_in," out-local.before >expected &&
 	test_cmp expected "out-${own_in%%/*}.before"
 }
+
+# recipe NAME: the program of that name in zkfs-recipes(7).
+recipe () {
+	awk -v mark=".\\\\\" $1" '
+		$0 == mark { marked = 1 }
+		marked && /^\.Ed/ { exit }
+		inside { print }
+		marked && /^\.Bd/ { inside = 1 }
+	' "$srcdir/src/man/zkfs-recipes.7" |
+	sed 's|\\e|\\|g'
+}

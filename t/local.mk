@@ -47,6 +47,7 @@ SLOW_SH_TESTS = \
 	%D%/t4200-migration.sh \
 	%D%/t4330-growth.sh \
 	%D%/t3160-recipes.sh \
+	%D%/t3161-etc-recipes.sh \
 	%D%/t4350-reconfig-mixed.sh \
 	%D%/t4360-grow-and-shrink.sh \
 	%D%/t4110-removal.sh \

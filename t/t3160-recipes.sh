@@ -10,13 +10,8 @@ lock=leader
 
 # block NAME: that program out of the page, for $mount, $address and the election $lock.
 block () {
-	awk -v mark=".\\\\\" $1" '
-		$0 == mark { marked = 1 }
-		marked && /^\.Ed/ { exit }
-		inside { print }
-		marked && /^\.Bd/ { inside = 1 }
-	' "$srcdir/src/man/zkfs-recipes.7" |
-	sed "s|\\\\e|\\\\|g; s|/zk\\>|$TEST_WORK/$mount|g; s|/srv/|$TEST_WORK/srv/|g
+	recipe "$1" |
+	sed "s|/zk\\>|$TEST_WORK/$mount|g; s|/srv/|$TEST_WORK/srv/|g
 		s|\"zk1:2181[^\"]*\"|\"$address\", timeout=4|
 		s|zk1:2181[^ ]*|$address|; s|app/leader|app/$lock|g"
 }
@@ -137,7 +132,7 @@ test_expect_success 'registry: who is healthy is listed' - <<\EOT
 	crash b && services
 EOT
 
-test_expect_success 'configuration: each version is loaded once, whoever sets it' - <<\EOT
+test_expect_success 'configuration: each version is loaded once, whoever sets it, also after a removal' - <<\EOT
 	own reload 'cat web.conf >>loaded' &&
 	echo 1 >web.conf && cp web.conf m2/config/web &&
 	start a config.sh && start b config.py &&
@@ -147,7 +142,12 @@ test_expect_success 'configuration: each version is loaded once, whoever sets it
 	zk set /config/web '3
 ' &&
 	wait_for 10 'grep 3 a/loaded && grep 3 b/loaded' &&
-	test_equal '1 2 3 1 2 3' "$(echo $(cat a/loaded b/loaded))" &&
+	rm -r m2/config && wait_for 10 '! test -e m1/config' &&
+	mkdir m2/config && echo 4 >m2/config/web &&
+	wait_for 10 'grep 4 a/loaded && grep 4 b/loaded' &&
+	echo 5 >m2/config/web &&
+	wait_for 10 'grep 5 a/loaded && grep 5 b/loaded' &&
+	test_equal '1 2 3 4 5 1 2 3 4 5' "$(echo $(cat a/loaded b/loaded))" &&
 	crash a && crash b
 EOT
 

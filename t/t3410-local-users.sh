@@ -76,6 +76,18 @@ test_expect_success 'with public it serves all local users' - <<\EOT
 	umount_zkfs m
 EOT
 
+test_expect_success STRACE,IPV6 'without netlink, /proc shows who connects' - <<\EOT
+	mkdir traced &&
+	launch traced env ASAN_OPTIONS=detect_leaks=0 strace -f -o traced/calls -e trace=sendto \
+		-e inject=sendto:error=EPERM "$builddir/zkfsd" --embedded traced/data --port-fd 1 &&
+	wait_for 20 'grep "^127" traced/log' &&
+	port=$(sed -n 's/^127.*://p' traced/log) &&
+	"$PYTHON" - plain "$port" /plain <client.py &&
+	"$PYTHON" - mapped "$port" /mapped <client.py &&
+	! as_nobody "$PYTHON" - plain "$port" /by-nobody <client.py &&
+	test_grep INJECTED traced/calls
+EOT
+
 test_expect_success 'a node serves all users at its client port, and only its own at the port of its mount' - <<\EOT
 	write_zoo_cfg node &&
 	mount_zkfs m '' node/zoo.cfg &&
