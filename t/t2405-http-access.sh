@@ -58,6 +58,14 @@ test_expect_success 'admin.showValues shows what getData would' '
 	shows within "/tree?path=/closed/inner"
 '
 
+test_expect_success "the package's configuration binds HTTP where it binds clients" '
+	serve $(grep "^[A-Za-z.]*Address=" "$srcdir/scripts/debian/zoo.cfg") &&
+	for port in "$(cat server/port)" "$http_port"
+	do
+		test_equal "127.0.0.1:$port" "$(ss -Hltn "sport = $port" | awk "{ print \$4 }")" || return 1
+	done
+'
+
 # needs_super: names and sessions are for nobody else; health is still for everybody.
 needs_super () {
 	hides "path=/public" /tree &&

@@ -25,13 +25,13 @@ def rows(page):
              for cell in re.split("<td[^>]*>", row)[1:]] for row in body.split("<tr>")[1:]]
 
 
-def watch(paths):
+def watch(paths, timeout_ms=40000):
     """A new session with a watch on each path."""
     def frame(body):
         return struct.pack(">i", len(body)) + body
     client = socket.create_connection(("127.0.0.1", int(args[1])))
     replies = client.makefile("rb")
-    client.sendall(frame(struct.pack(">iqiqi", 0, 0, 40000, 0, 16) + bytes(17)))
+    client.sendall(frame(struct.pack(">iqiqi", 0, 0, timeout_ms, 0, 16) + bytes(17)))
     replies.read(41)
     for at in range(0, len(paths), 1000):
         some = paths[at:at + 1000]
@@ -108,6 +108,13 @@ test_expect_success 'sessions are sorted by rate, ephemerals or watches, and sho
 		dump = json.loads(get("/commands/dump"))
 		assert len(dump["session_id_to_ephemeral_paths"][str(zk.client_id[0])]) == 120
 		assert sum(map(len, dump["expiry_time_to_session_ids"].values())) == 2
+	EOF
+'
+
+test_expect_success 'an expired session becomes an event' '
+	run <<-\EOF
+		watch([], timeout_ms=1000).close()
+		wait_for(30, lambda: re.search("sessions? expired", get("/")))
 	EOF
 '
 
