@@ -50,6 +50,8 @@ struct monitor {
 	size_t voter_count;
 	bool has_observers; /* of its own, if it follows */
 	size_t connection_count;
+	size_t client_memory_size; /* All connections together hold this memory. */
+	size_t client_memory_size_max;
 	size_t handshake_count;        /* of TLS, that are not over */
 	uint64_t insecure_visit_count; /* METRIC_INSECURE_VISITS, which another thread counts */
 	uint64_t word_count;           /* four-letter words since srst: each is a packet received */

@@ -102,6 +102,7 @@ struct client_socket *clients_add(struct clients *clients, struct conn *conn, ms
 	list_append(&clients->all, &client->link);
 	list_append(&clients->nascent, &client->nascent);
 	list_init(&client->clogged_link);
+	list_init(&client->yielded);
 	list_init(&client->closing);
 	list_init(&client->sasl.stepped);
 	clients->slots[slot] = client;
@@ -117,6 +118,7 @@ void clients_remove(struct clients *clients, struct client_socket *client)
 	list_remove(&client->link);
 	list_remove(&client->nascent);
 	list_remove(&client->clogged_link);
+	list_remove(&client->yielded);
 	list_remove(&client->closing);
 	list_remove(&client->sasl.stepped);
 	exchange_free(client->sasl.exchange);
@@ -129,7 +131,7 @@ void clients_remove(struct clients *clients, struct client_socket *client)
 
 static void update_reading(struct client_socket *client)
 {
-	if (client->paused || client->clogged)
+	if (client->paused || client->clogged || list_is_linked(&client->yielded))
 		conn_pause(client->conn);
 	else
 		conn_resume(client->conn);
@@ -164,6 +166,20 @@ void clients_unclog(struct clients *clients)
 		client->clogged = false;
 		list_remove(&client->clogged_link);
 		update_reading(client);
+	}
+}
+
+void clients_yield(struct clients *clients, struct client_socket *client)
+{
+	list_append(&clients->yielded, &client->yielded);
+	update_reading(client);
+}
+
+void clients_end_yields(struct clients *clients)
+{
+	list_for_each_safe (&clients->yielded, at) {
+		list_remove(at);
+		update_reading(list_item(at, struct client_socket, yielded));
 	}
 }
 
@@ -208,6 +224,7 @@ void clients_init(struct clients *clients, int per_host_max, int count_max)
 	list_init(&clients->all);
 	list_init(&clients->nascent);
 	list_init(&clients->clogged);
+	list_init(&clients->yielded);
 	map_init(&clients->hosts);
 }
 

@@ -23,7 +23,8 @@
  * number unique for ever.
  *
  * Reading from a connection stops while the server wants it to (paused) or
- * while the peer does not take its replies (clogged).
+ * while the peer does not take its replies (clogged). It also stops until the next
+ * turn when a connection has had its share of this one (yielded).
  *
  * Invariants:
  *  1. slots[client->id & mask] is the client
@@ -36,7 +37,7 @@ enum {
 	/* Unsent output at which reading stops, and below which it goes on. */
 	CLIENTS_CLOGGED_SIZE = 1 << 20,
 	CLIENTS_DRAINED_SIZE = 256 << 10,
-	/* Unsent output that ends a connection: one huge reply must fit. */
+	/* Unsent output that ends a connection, without the values that it only refers to. */
 	CLIENTS_OUTPUT_SIZE_MAX = 256 << 20,
 };
 
@@ -56,6 +57,7 @@ struct client_socket {
 	struct list link;    /* in order of arrival */
 	struct list nascent; /* ... until it has a session */
 	struct list clogged_link;
+	struct list yielded;
 	struct list closing; /* the owner's */
 	msec_t opened_ms;
 	msec_t opened_wall_ms;
@@ -92,6 +94,7 @@ struct clients {
 	struct list all;
 	struct list nascent;
 	struct list clogged;
+	struct list yielded;
 	struct map hosts;
 	struct clients_notice ahead; /* refused, as they had seen more than there is here */
 	/* Limits; 0 is none. */
@@ -121,6 +124,9 @@ void clients_set_paused(struct clients *clients, struct client_socket *client, b
 void clients_check_output(struct clients *clients, struct client_socket *client);
 /* Call it once a turn: reads again from those whose output has drained. */
 void clients_unclog(struct clients *clients);
+/* Read nothing from the client until clients_end_yields is called. */
+void clients_yield(struct clients *clients, struct client_socket *client);
+void clients_end_yields(struct clients *clients);
 
 /* In order of arrival; NULL at the end. */
 struct client_socket *clients_first(const struct clients *clients);

@@ -12,6 +12,7 @@
 #include "replica/driver/driver_clients.h"
 #include "replica/driver/driver_commit.h"
 #include "replica/driver/driver_members.h"
+#include "replica/driver/driver_memory.h"
 #include "replica/driver/driver_metrics.h"
 #include "replica/driver/driver_open.h"
 #include "replica/driver/driver_peers.h"
@@ -20,6 +21,7 @@
 #include "replica/driver/driver_store.h"
 #include "replica/store/data_dir.h"
 #include "replica/system/memory.h"
+#include "replica/system/memory_limit.h"
 #include "src/base/assert.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -37,6 +39,7 @@ struct whole {
 	struct driver_room room;
 	struct driver_disk disk;
 	struct driver_sasl sasl;
+	struct driver_memory memory;
 	struct driver_ports ports;
 	struct driver_peers peers;
 	struct driver_gather gather;
@@ -166,7 +169,7 @@ static void set_timer(struct driver *driver)
 	due_ms = min_ms(due_ms, driver->room->due_ms);
 	if (driver->ports->move_due_ms != 0)
 		due_ms = min_ms(due_ms, driver->ports->move_due_ms);
-	if (whole_of(driver)->late_turns > 0)
+	if (whole_of(driver)->late_turns > 0 || driver_clients_have_work(driver))
 		due_ms = now_ms;
 	whole_of(driver)->due_ms = due_ms;
 	if (due_ms == whole_of(driver)->timer_ms)
@@ -208,7 +211,7 @@ static void run_turn(struct loop_hook *hook)
 		return;
 	driver_enter(driver);
 	driver_drop_sessionless(driver);
-	clients_unclog(&driver->ports->clients);
+	driver_update_clients(driver);
 	driver_warn_of_slow_disk(driver);
 	driver_update_intake(driver, whole_of(driver)->late_turns > 0);
 	driver_reload_if_wanted(driver);
@@ -288,6 +291,7 @@ static struct driver *new_driver(struct loop *loop, const struct config *config)
 		.room = &whole->room,
 		.disk = &whole->disk,
 		.sasl = &whole->sasl,
+		.memory = &whole->memory,
 		.ports = &whole->ports,
 		.peers = &whole->peers,
 		.gather = &whole->gather,
@@ -303,6 +307,8 @@ static struct driver *new_driver(struct loop *loop, const struct config *config)
 	driver->measures->trace_mask = FOURLETTER_TRACE_MASK;
 	driver->metrics = metrics_new();
 	driver->measures->tree_wall_ms = -1;
+	conn_budget_init(&driver->memory->budget);
+	driver->memory->size_max = memory_limit_for_clients(config->client_memory_mib_max);
 	clients_init(&driver->ports->clients, config->max_client_cnxns, config->max_cnxns);
 	fourletter_init(&driver->ports->fourletter, config->fourletter_whitelist);
 	return driver;
@@ -368,6 +374,7 @@ static void release(struct driver *driver)
 	store_close(driver->store);
 	replica_free(driver->replica);
 	metrics_free(driver->metrics);
+	conn_budget_release(&driver->memory->budget);
 	clients_release(&driver->ports->clients);
 	tls_setup_close(&driver->tls);
 	driver_release_servers(&driver->servers);

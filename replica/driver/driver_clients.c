@@ -4,8 +4,10 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <time.h>
 #include <unistd.h>
 
+#include "replica/driver/driver_memory.h"
 #include "replica/driver/driver_metrics.h"
 #include "replica/driver/driver_sasl.h"
 #include "replica/driver/driver_store.h"
@@ -19,6 +21,8 @@
 enum {
 	/* A four-letter word's answer. */
 	ANSWER_SIZE_MAX = 64 << 20,
+	/* A client whose requests have taken this long waits for the next turn. */
+	TURN_SHARE_MS = 4,
 	REFUSED_LOG_INTERVAL_MS = 1000,
 	/* Between tries to listen where the clients are to be. */
 	MOVE_INTERVAL_MS = 2000,
@@ -74,6 +78,12 @@ static void log_refused(struct driver *driver, const struct conn *conn, const ch
 	log_warn("client", "%s: refused: %s", conn_peer(conn), why);
 }
 
+static void limit_memory(struct driver *driver)
+{
+	if (driver_memory_is_short(driver))
+		driver_free_memory(driver, &driver->ports->clients, &driver->ports->closing);
+}
+
 /* An action may still name a connection that is just ending. */
 void driver_perform_client(struct driver *driver, const struct server_action *action)
 {
@@ -82,8 +92,12 @@ void driver_perform_client(struct driver *driver, const struct server_action *ac
 	if (!client || !client->conn)
 		return;
 	if (action->type == SERVER_SEND) {
-		conn_write(client->conn, action->bytes);
+		if (action->blob)
+			conn_write_shared(client->conn, action->blob);
+		else
+			conn_write(client->conn, action->bytes);
 		clients_check_output(&driver->ports->clients, client);
+		limit_memory(driver);
 	} else if (action->type == SERVER_CLOSE) {
 		if (action->why)
 			log_refused(driver, client->conn, action->why);
@@ -99,10 +113,15 @@ void driver_perform_client(struct driver *driver, const struct server_action *ac
 
 bool driver_report_closed(struct driver *driver)
 {
-	struct list *first = list_first(&driver->ports->closing);
 	struct client_socket *client;
+	struct list *first;
 	connection_id_t id;
 
+	if (list_is_empty(&driver->ports->closing)) {
+		driver->memory->freed_size = 0;
+		limit_memory(driver);
+	}
+	first = list_first(&driver->ports->closing);
 	if (!first)
 		return false;
 	client = list_item(first, struct client_socket, closing);
@@ -133,6 +152,65 @@ void driver_close_clients(struct driver *driver)
  * has called it looks whether the client is still there.
  */
 
+/* The coarse clock is cheap enough to read for every frame. */
+static void yield_if_due(struct driver *driver, connection_id_t id)
+{
+	struct driver_ports *ports = driver->ports;
+	struct client_socket *client;
+	struct timespec now;
+	msec_t now_ms;
+
+	(void)clock_gettime(CLOCK_MONOTONIC_COARSE, &now); /* Linux always has this clock */
+	now_ms = (msec_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+	if (ports->reader != id) {
+		ports->reader = id;
+		ports->reader_ms = now_ms;
+	} else if (now_ms - ports->reader_ms > TURN_SHARE_MS &&
+		   (client = clients_find(&ports->clients, id))) {
+		clients_yield(&ports->clients, client);
+	}
+}
+
+void driver_update_clients(struct driver *driver)
+{
+	struct driver_ports *ports = driver->ports;
+
+	clients_unclog(&ports->clients);
+	if (ports->turn == driver->loop->turn_count)
+		return;
+	ports->turn = driver->loop->turn_count;
+	ports->reader = 0;
+	clients_end_yields(&ports->clients);
+}
+
+bool driver_clients_have_work(const struct driver *driver)
+{
+	return !list_is_empty(&driver->ports->clients.yielded);
+}
+
+static void on_progress(struct conn *conn, void *data)
+{
+	const struct client_socket *client = data;
+	struct driver *driver = client->driver;
+	connection_id_t id = client->id;
+
+	if (driver_is_over(driver))
+		return;
+	driver_enter(driver);
+	if (replica_server(driver->replica))
+		server_connection_heard(replica_server(driver->replica), id);
+}
+
+static void on_input_kept(struct conn *conn, void *data)
+{
+	struct driver *driver = ((struct client_socket *)data)->driver;
+
+	if (driver_is_over(driver) || !driver_memory_is_short(driver))
+		return;
+	driver_enter(driver);
+	driver_pump(driver);
+}
+
 static void on_frame(struct conn *conn, struct bytes frame, void *data)
 {
 	struct client_socket *client = data;
@@ -148,6 +226,7 @@ static void on_frame(struct conn *conn, struct bytes frame, void *data)
 	metrics_count(driver->metrics, METRIC_BYTES_RECEIVED, bytes_size(frame) + 4);
 	replica_client_frame(driver->replica, id, frame);
 	driver_pump(driver);
+	yield_if_due(driver, id);
 }
 
 static void on_closed(struct conn *conn, int error, void *data)
@@ -178,6 +257,8 @@ void driver_monitor(const struct driver *driver, struct monitor *monitor)
 		.version = fourletter_version(),
 		.proposals = driver->measures->proposals,
 		.connection_count = driver->ports->clients.count,
+		.client_memory_size = driver_memory_size(driver),
+		.client_memory_size_max = driver->memory->size_max,
 		.handshake_count = listener_handshake_count(driver->ports->listener) +
 				   listener_handshake_count(driver->ports->secure_listener),
 		.has_observers = driver->config->observer_master_port > 0,
@@ -252,6 +333,8 @@ static const struct conn_callbacks client_callbacks = {
 	.on_frame = on_frame,
 	.on_word = on_word,
 	.on_refused = on_refused,
+	.on_progress = on_progress,
+	.on_input_kept = on_input_kept,
 	.on_closed = on_closed,
 };
 
@@ -415,6 +498,7 @@ static struct conn_options client_options(const struct driver *driver, bool take
 		.callbacks = &client_callbacks,
 		.tls = takes_tls ? driver->tls.clients : NULL,
 		.takes_plain = takes_plain,
+		.budget = &driver->memory->budget,
 	};
 }
 

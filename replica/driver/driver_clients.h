@@ -16,6 +16,9 @@ struct driver_ports {
 	struct clients clients;
 	struct list closing; /* The replica has yet to learn that these clients are gone. */
 	msec_t refused_ms;   /* A refused connection was last logged at this time. */
+	uint64_t turn;       /* The loop had this turn_count when clients last stopped yielding. */
+	connection_id_t reader; /* This client's frames are being handled; 0 in a new turn. */
+	msec_t reader_ms;       /* The first of them was handled at this time. */
 	struct fourletter fourletter;
 };
 
@@ -26,8 +29,12 @@ void driver_move_clients(struct driver *driver, const char *host, int port);
 /* Call these two once a turn. The second closes connections that asked for no session in time. */
 void driver_move_clients_if_due(struct driver *driver);
 void driver_drop_sessionless(struct driver *driver);
+/* Call it once a turn. It reads again from the clients that were clogged or have yielded. */
+void driver_update_clients(struct driver *driver);
+/* Return whether the next turn has work, so that the loop must not block. */
+bool driver_clients_have_work(const struct driver *driver);
 void driver_perform_client(struct driver *driver, const struct server_action *action);
-/* Report one closed connection to the replica. Return false if none was left. */
+/* Enforce the memory limit. Report one closed connection to the replica; false if none was left. */
 bool driver_report_closed(struct driver *driver);
 /* Close all connections without a report to the replica. */
 void driver_close_clients(struct driver *driver);

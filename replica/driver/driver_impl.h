@@ -14,6 +14,7 @@
  *	driver_room		free space on the disks
  *	driver_store		the store's events and actions, and how far it may lag
  *	driver_sasl		authentication by SASL
+ *	driver_memory		the limit on the memory of all connections
  *	driver_clients		the client ports and their connections
  *	driver_peers		the other servers of an ensemble
  *	driver_members		changes of the ensemble's configuration
@@ -57,6 +58,7 @@ struct driver {
 	struct driver_room *room;
 	struct driver_disk *disk;
 	struct driver_sasl *sasl;
+	struct driver_memory *memory;
 	struct driver_ports *ports;
 	struct driver_peers *peers;
 	struct driver_gather *gather;

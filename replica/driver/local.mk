@@ -7,6 +7,7 @@ replica_driver_libdriver_a_SOURCES = \
 	%D%/driver_commit.c %D%/driver_commit.h \
 	%D%/driver_impl.c %D%/driver_impl.h \
 	%D%/driver_members.c %D%/driver_members.h \
+	%D%/driver_memory.c %D%/driver_memory.h \
 	%D%/driver_metrics.c %D%/driver_metrics.h \
 	%D%/driver_open.c %D%/driver_open.h \
 	%D%/driver_peers.c %D%/driver_peers.h \

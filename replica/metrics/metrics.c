@@ -11,6 +11,7 @@ static const char *const counter_names[METRIC_COUNTER_COUNT] = {
 	[METRIC_THROTTLED_OPS] = "throttled_ops",
 	[METRIC_STALE_REQUESTS_DROPPED] = "stale_requests_dropped",
 	[METRIC_LARGE_REQUESTS_REJECTED] = "large_requests_rejected",
+	[METRIC_CLOSED_FOR_MEMORY] = "client_memory_closed_connections",
 	[METRIC_INSECURE_VISITS] = "insecure_admin_count",
 	[METRIC_CONNECTIONS_REJECTED] = "connection_rejected",
 	[METRIC_CLOSED_WITHOUT_SERVER] = "cnxn_closed_without_zk_server_running",

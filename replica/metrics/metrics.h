@@ -54,8 +54,9 @@ enum metric_counter {
 	METRIC_SNAPSHOTS_LIMITED,
 	METRIC_RESTORE_ERRORS,
 	METRIC_RESTORES_LIMITED,
-	METRIC_PLAIN_LOCAL,  /* connections without TLS, from this machine */
-	METRIC_PLAIN_REMOTE, /* and from others */
+	METRIC_PLAIN_LOCAL,       /* connections without TLS, from this machine */
+	METRIC_PLAIN_REMOTE,      /* and from others */
+	METRIC_CLOSED_FOR_MEMORY, /* connections, as all together passed clientMemoryLimitMb */
 	METRIC_COUNTER_COUNT
 };
 

@@ -58,17 +58,52 @@ static void place_packet(const struct server *server, const struct step *step,
 	packet->auth = bytes_of(at + bytes_size(packet->data), bytes_size(packet->auth));
 }
 
+/*
+ * The pieces of an output alternate between a stretch of its buffer and an insert. Return whether
+ * another piece follows.
+ */
+static bool take_piece(const struct connection *connection, size_t piece,
+		       struct server_action *action)
+{
+	const struct insert *inserts = connection->inserts;
+	size_t index = piece / 2;
+	size_t begin = index > 0 ? inserts[index - 1].at : 0;
+	size_t end = index < connection->insert_count ? inserts[index].at : connection->out.size;
+
+	if (piece % 2 == 0) {
+		action->bytes = bytes_of(connection->out.data + begin, end - begin);
+		return index < connection->insert_count;
+	}
+	action->blob = inserts[index].blob;
+	action->bytes = blob_bytes(action->blob);
+	return end < connection->out.size;
+}
+
+static void take_output(struct server *server, struct server_action *action)
+{
+	const struct connection *connection = server_find_connection(server, action->connection);
+
+	if (connection->insert_count == 0)
+		action->bytes = buf_bytes(&connection->out);
+	else if (take_piece(connection, server->piece_at++, action))
+		server->step_at--;
+	else
+		server->piece_at = 0;
+}
+
 bool server_take_action(struct server *server, struct server_action *ret_action)
 {
 	const struct step *step;
 
-	if (server->step_at == server->step_count)
-		return false;
+	while (server->step_at == server->step_count) {
+		if (!server->is_applying)
+			return false;
+		server_committed(server, server->committed);
+	}
 	step = &server->steps[server->step_at++];
 	*ret_action = step->action;
 	if (step->action.type == SERVER_SEND)
-		ret_action->bytes =
-			buf_bytes(&server_find_connection(server, step->action.connection)->out);
+		take_output(server, ret_action);
 	if (step->action.type == SERVER_TO_LEADER || step->action.type == SERVER_TO_LEARNER)
 		place_packet(server, step, &ret_action->packet);
 	return true;
@@ -88,10 +123,14 @@ void server_begin_event(struct server *server)
 	ASSERT(server->step_at == server->step_count);
 	server->step_at = server->step_count = 0;
 	empty(&server->packets);
+	server->output_size = 0;
 	list_for_each_safe (&server->outgoing, at) {
 		struct connection *connection = list_item(at, struct connection, outgoing);
 
 		list_remove(&connection->outgoing);
 		empty(&connection->out);
+		connection->out_charged_size = 0;
+		if (connection->inserts)
+			connection_cut_inserts(connection, 0);
 	}
 }

@@ -39,7 +39,20 @@ void connection_free(struct connection *connection)
 	auth_release(&connection->auth);
 	buf_release(&connection->sasl_token);
 	buf_release(&connection->out);
+	connection_cut_inserts(connection, 0);
 	free(connection);
+}
+
+void connection_cut_inserts(struct connection *connection, size_t at)
+{
+	while (connection->insert_count > 0 &&
+	       connection->inserts[connection->insert_count - 1].at > at)
+		blob_unref(connection->inserts[--connection->insert_count].blob);
+	if (connection->insert_count > 0)
+		return;
+	free(connection->inserts);
+	connection->inserts = NULL;
+	connection->insert_capacity = 0;
 }
 
 struct queued *connection_enqueue(struct connection *connection, struct spool *spool,
@@ -57,6 +70,10 @@ struct queued *connection_enqueue(struct connection *connection, struct spool *s
 	queued->request.body = bytes_of(queued->body, size);
 	list_append(&connection->queue, &queued->link);
 	connection->queue_count++;
+	/* A body that is not kept here is in a transaction, or on its way to the leader. */
+	queued->size = (uint32_t)(sizeof(*queued) + bytes_size(request->body));
+	connection->queued_size += queued->size;
+	connection->written_size += bytes_size(request->body) - size;
 	return queued;
 }
 
@@ -74,6 +91,10 @@ void connection_dequeue(struct connection *connection, struct queued *queued)
 	if (queued->asked)
 		queued->asked->queued = NULL;
 	connection->queue_count--;
+	connection->queued_size -= queued->size;
+	connection->written_size -=
+		queued->size - sizeof(*queued) - bytes_size(queued->request.body);
+	connection->answer_size -= queued->answer_size;
 	connection->ephemeral_size -= queued->ephemeral_size;
 	spool_free(queued);
 }
@@ -118,6 +139,7 @@ void connection_check(const struct connection *connection)
 		count++;
 	}
 	ASSERT(count == connection->queue_count);
+	ASSERT(count > 0 || connection->queued_size + connection->answer_size == 0);
 	ASSERT(ephemeral_size == connection->ephemeral_size);
 	ASSERT(list_is_linked(&connection->unestablished) == (connection->state == CONNECTION_NEW));
 	if (connection->state == CONNECTION_CLOSED)

@@ -47,15 +47,19 @@ enum connection_state {
 /* Why nothing more should be read from it. */
 enum pause_reason {
 	PAUSE_CONNECT = 1,  /* its session is being established */
-	PAUSE_THROTTLE = 2, /* too many requests in process */
+	PAUSE_THROTTLE = 2, /* too many requests in process, or too large ones */
 	PAUSE_INTAKE = 4,   /* it holds a write, and none may be made */
 	PAUSE_STALLED = 8,  /* it holds a request, and as many are in process as may be */
 	PAUSE_SASL = 16,    /* its SASL token is being looked at */
 };
 
 enum {
-	/* What one step may send to one connection: the children of a znode of millions. */
+	/* No reply is larger, not even that of a multiRead. */
 	CONNECTION_OUTPUT_SIZE_MAX = 1 << 30,
+	/* A connection is paused while its queued requests, or their expected answers, are larger.
+	 */
+	CONNECTION_QUEUED_SIZE_MAX = 16 << 20,
+	CONNECTION_ANSWER_SIZE_MAX = 2 << 20,
 	/* Frames that a driver gives though it was asked to pause: those of a read or two. */
 	CONNECTION_HELD_SIZE_MAX = 64 * 1024 * 1024,
 	/* An output buffer that grew beyond this isn't kept. */
@@ -89,6 +93,8 @@ struct queued {
 	enum zk_code err;      /* FORWARDED: why the leader will refuse it, if that is known here */
 	size_t ephemeral_size; /* FORWARDED: what it adds to the session's, if it succeeds */
 	size_t large_size;     /* of a large request; else 0 */
+	uint32_t size;         /* The request counts with this size in queued_size. */
+	uint32_t answer_size;  /* READ: the answer is expected to have this size */
 	uint8_t body[];
 };
 
@@ -98,6 +104,12 @@ struct held {
 	msec_t received_ms;
 	uint32_t size;
 	uint8_t bytes[];
+};
+
+/* The bytes of a blob belong at this offset of the output. */
+struct insert {
+	size_t at;
+	struct blob *blob;
 };
 
 struct connection {
@@ -128,16 +140,29 @@ struct connection {
 	struct list queue; /* struct queued */
 	size_t queue_count;
 	size_t ephemeral_size; /* of all in queue */
-	struct list held;      /* struct held */
+	size_t queued_size;    /* It is the sum over the queue, as is the next. */
+	size_t answer_size;
+	size_t written_size; /* The bodies that the queue does not keep, those of writes, have this
+				size. */
+	struct list held;    /* struct held */
 	size_t held_size;
+	size_t charged_size; /* server->connections_size has this much for the connection. */
 	struct buf out;
-	size_t frame_at; /* where in out the frame begins that is being written */
+	size_t frame_at;            /* where in out the frame begins that is being written */
+	size_t frame_inserted_size; /* The inserts of that frame have this size. */
+	size_t out_charged_size;    /* server->output_size has this much for out. */
+	struct insert *inserts;
+	size_t insert_count;
+	size_t insert_capacity;
 	struct server_connection_stats stats;
 };
 
 struct connection *connection_new(connection_id_t id, const char *address, msec_t now_ms);
 /* The connection must be off all lists and maps of the server. */
 void connection_free(struct connection *connection);
+
+/* Drop the inserts after the offset. */
+void connection_cut_inserts(struct connection *connection, size_t at);
 
 /* A read or a sync is carried out later, and needs its body then. */
 struct queued *connection_enqueue(struct connection *connection, struct spool *spool,

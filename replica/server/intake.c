@@ -52,9 +52,12 @@ struct queued *intake_enqueue(struct server *server, struct connection *connecti
 
 void intake_dequeue(struct server *server, struct queued *queued)
 {
+	struct connection *connection = queued->connection;
+
 	server->large_size -= queued->large_size;
 	server->outstanding--;
-	connection_dequeue(queued->connection, queued);
+	connection_dequeue(connection, queued);
+	server_charge(server, connection);
 }
 
 void intake_refuse(struct server *server, struct connection *connection,
@@ -90,7 +93,10 @@ static bool answer_first(struct server *server, struct connection *connection,
 
 static bool is_throttled(const struct server *server, const struct connection *connection)
 {
-	return server->outstanding > server->outstanding_limit && connection->queue_count > 0;
+	return connection->queue_count > 0 &&
+	       (server->outstanding > server->outstanding_limit ||
+		connection->queued_size > CONNECTION_QUEUED_SIZE_MAX ||
+		connection->answer_size > CONNECTION_ANSWER_SIZE_MAX);
 }
 
 void intake_drain(struct server *server, struct connection *connection)
@@ -121,6 +127,8 @@ static void take_read(struct server *server, struct connection *connection,
 	}
 	queued = intake_enqueue(server, connection, request, true);
 	queued->kind = QUEUED_READ;
+	queued->answer_size = (uint32_t)read_estimate(server, connection, request);
+	connection->answer_size += queued->answer_size;
 }
 
 /*
@@ -356,5 +364,6 @@ void intake_held(struct server *server, struct connection *connection)
 		connection_unhold(connection, held);
 		take_frame(server, connection, frame, held->received_ms);
 		free(held);
+		server_charge(server, connection);
 	}
 }

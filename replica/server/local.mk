@@ -15,6 +15,7 @@ server_sources = \
 	%D%/mutation.h \
 	%D%/proposal.c \
 	%D%/read.c \
+	%D%/read_estimate.c \
 	%D%/recall_log.c %D%/recall_log.h \
 	%D%/reconfig.c %D%/reconfig.h \
 	%D%/relay.c \

@@ -133,11 +133,18 @@ void proposal_apply(struct server *server)
 {
 	struct list *first;
 
+	server->is_applying = false;
 	while ((first = list_first(&server->proposals))) {
 		struct proposal *proposal = list_item(first, struct proposal, link);
 
 		if (proposal->zxid > server->committed)
 			return;
+		/* The driver takes a large output first, so that it can close the worst connection.
+		 */
+		if (server->output_size > server->config.output_size_max / 8) {
+			server->is_applying = true;
+			return;
+		}
 		apply_proposal(server, proposal);
 		forget(proposal);
 	}

@@ -5,12 +5,17 @@
  */
 #include "replica/server/server_impl.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "replica/tree/request.h"
 #include "src/base/endian.h"
+#include "src/base/mem.h"
 #include "src/zk/opcode.h"
 #include "src/zk/record.h"
+
+/* A value of this size is inserted into the output by reference, however short the output is. */
+enum { LARGE_VALUE_SIZE = 64 << 10 };
 
 struct read {
 	struct server *server;
@@ -42,13 +47,13 @@ static void write_stat(struct read *read, const struct znode *znode)
 	zk_stat_write(read->out, &stat);
 }
 
-static void write_children(struct read *read, const struct znode *znode)
+static void write_children(struct buf *out, const struct znode *znode)
 {
 	const struct znode *child = NULL;
 
-	jute_write_int(read->out, (int32_t)znode_child_count(znode));
-	while ((child = znode_next_child(znode, child)))
-		jute_write_ustring(read->out, znode_name(child));
+	jute_write_int(out, (int32_t)znode_child_count(znode));
+	while (!out->error && (child = znode_next_child(znode, child)))
+		jute_write_ustring(out, znode_name(child));
 }
 
 static bool read_path_watch(const struct read *read, struct zk_path_watch_request *ret_request)
@@ -124,7 +129,13 @@ static enum zk_code find_watched(struct read *read, enum watch_table_id table,
 
 static void write_data(struct read *read, const struct znode *znode)
 {
-	jute_write_buffer(read->out, znode_data(znode));
+	if (znode->data == ZNODE_DATA_BLOB &&
+	    (znode->data_size >= LARGE_VALUE_SIZE || reply_is_long(read->connection))) {
+		jute_write_int(read->out, (int32_t)znode->data_size);
+		reply_insert(read->connection, znode_blob(znode));
+	} else {
+		jute_write_buffer(read->out, znode_data(znode));
+	}
 	write_stat(read, znode);
 }
 
@@ -144,7 +155,7 @@ static enum zk_code read_get_children(struct read *read)
 	enum zk_code code = find_watched(read, WATCH_CHILD, &znode);
 
 	if (code == ZK_OK)
-		write_children(read, znode);
+		write_children(read->out, znode);
 	return code;
 }
 
@@ -155,7 +166,7 @@ static enum zk_code read_get_children2(struct read *read)
 
 	if (code != ZK_OK)
 		return code;
-	write_children(read, znode);
+	write_children(read->out, znode);
 	write_stat(read, znode);
 	return ZK_OK;
 }
@@ -230,19 +241,76 @@ static enum zk_code read_get_acl(struct read *read)
 
 /* ---- multiRead ---- */
 
-static enum zk_code read_part(struct read *read, const struct request *part)
+/*
+ * A multiRead is answered in one step, so that all parts see one state of the tree. Its cost is
+ * bounded although it may name one large znode thousands of times: a long answer refers to the
+ * values, and encodes each list of children once.
+ */
+struct parts {
+	struct map listings;
+	size_t listed_size;
+	size_t checked_size; /* The checks of permissions have examined so many bytes. */
+};
+
+struct listing {
+	struct map_entry entry;
+	const struct znode *znode; /* The pointer is the key. */
+	struct blob *children;
+};
+
+static void insert_children(struct read *read, struct parts *parts, const struct znode *znode)
+{
+	struct map_entry *entry = map_find(&parts->listings, bytes_of(&znode, sizeof(void *)));
+	struct listing *listing = entry ? map_item(entry, struct listing, entry) : NULL;
+	struct buf encoded;
+
+	if (!listing) {
+		buf_init(&encoded, read->out->size_max - parts->listed_size);
+		write_children(&encoded, znode);
+		if (encoded.error)
+			read->out->error = encoded.error;
+		parts->listed_size += encoded.size;
+		listing = mem_alloc(sizeof(*listing));
+		*listing =
+			(struct listing){.znode = znode, .children = blob_new(buf_bytes(&encoded))};
+		map_insert(&parts->listings, &listing->entry,
+			   bytes_of(&listing->znode, sizeof(void *)));
+		buf_release(&encoded);
+	}
+	reply_insert(read->connection, listing->children);
+}
+
+static void release_listings(struct map *listings)
+{
+	map_for_each (listings, at) {
+		struct listing *listing = map_item(at, struct listing, entry);
+
+		map_remove(listings, at);
+		blob_unref(listing->children);
+		free(listing);
+	}
+	map_release(listings);
+}
+
+static enum zk_code read_part(struct read *read, struct parts *parts, const struct request *part)
 {
 	const struct zk_multi_header header = {.type = part->opcode};
-	const struct znode *znode;
-	enum zk_code code = find_readable(read, part->read.path, &znode);
+	const struct znode *znode = tree_find(read->server->tree, part->read.path);
 
-	if (code != ZK_OK)
-		return code;
+	if (!znode)
+		return ZK_NONODE;
+	parts->checked_size += znode->acls->size + read->connection->auth.encoded.size;
+	if (parts->checked_size > AUTH_CHECKED_SIZE_MAX)
+		return ZK_BADARGUMENTS;
+	if (!may(read, znode, ZK_PERM_READ))
+		return ZK_NOAUTH;
 	zk_multi_header_write(read->out, &header);
 	if (part->opcode == ZK_OP_GET_DATA)
 		write_data(read, znode);
+	else if (znode_child_count(znode) > 0 && reply_is_long(read->connection))
+		insert_children(read, parts, znode);
 	else
-		write_children(read, znode);
+		write_children(read->out, znode);
 	return ZK_OK;
 }
 
@@ -277,16 +345,19 @@ static void write_parts(struct read *read)
 {
 	const struct zk_multi_header end = {.type = -1, .done = true, .err = -1};
 	struct request_multi multi;
+	struct parts parts = {0};
 	struct request part;
 
+	map_init(&parts.listings);
 	request_multi_init(&multi, read->body);
 	while (request_multi_next(&multi, &part) && !throws(&part) && !read->out->error) {
-		enum zk_code code = read_part(read, &part);
+		enum zk_code code = read_part(read, &parts, &part);
 
 		if (code != ZK_OK)
 			write_failed_part(read, code);
 	}
 	zk_multi_header_write(read->out, &end);
+	release_listings(&parts.listings);
 }
 
 /* ---- sync, recall, ping, getEphemerals, whoAmI ---- */
@@ -568,5 +639,5 @@ void read_execute(struct server *server, struct connection *connection,
 	reply_count(server, connection, request);
 	dispatch(&read, request->xid, request->opcode);
 	if (connection->is_full && connection->state != CONNECTION_CLOSED)
-		server_close_connection(server, connection);
+		reply_refuse(server, connection);
 }

@@ -1,8 +1,11 @@
+#include <errno.h>
+
 #include "replica/server/server_impl.h"
 #include "src/base/assert.h"
 #include "src/base/endian.h"
+#include "src/base/mem.h"
 
-enum { FRAME_LENGTH_SIZE = 4 };
+enum { FRAME_LENGTH_SIZE = 4, LONG_OUTPUT_SIZE = 1 << 20 };
 
 struct buf *reply_begin_bare(struct server *server, struct connection *connection)
 {
@@ -16,6 +19,7 @@ struct buf *reply_begin_bare(struct server *server, struct connection *connectio
 	}
 	if (!out->error)
 		connection->frame_at = out->size;
+	connection->frame_inserted_size = 0;
 	(void)buf_extend(out, FRAME_LENGTH_SIZE); /* NULL is the sticky error, seen at the end */
 	return out;
 }
@@ -36,14 +40,56 @@ struct buf *reply_begin(struct server *server, struct connection *connection, in
 	return reply_begin_at(server, connection, xid, tree_zxid(server->tree), err);
 }
 
+bool reply_is_long(const struct connection *connection)
+{
+	return connection->out.size + connection->frame_inserted_size > LONG_OUTPUT_SIZE;
+}
+
+void reply_insert(struct connection *connection, struct blob *blob)
+{
+	connection->frame_inserted_size += blob->size;
+	if (connection->out.size + connection->frame_inserted_size > CONNECTION_OUTPUT_SIZE_MAX)
+		connection->out.error = -ENOBUFS;
+	if (connection->out.error)
+		return;
+	connection->inserts = mem_grow(connection->inserts, connection->insert_count,
+				       &connection->insert_capacity, sizeof(*connection->inserts));
+	connection->inserts[connection->insert_count++] =
+		(struct insert){.at = connection->out.size, .blob = blob_ref(blob)};
+}
+
+/* One transaction can send large events to thousands of watchers before the driver sees any. */
+bool reply_fits(struct server *server, struct connection *connection)
+{
+	struct buf *out = &connection->out;
+
+	if (out->capacity <= CONNECTION_OUTPUT_SIZE_KEPT)
+		return !out->error;
+	server->output_size += out->capacity - connection->out_charged_size;
+	connection->out_charged_size = out->capacity;
+	if (server->output_size > server->config.output_size_max)
+		out->error = -ENOBUFS;
+	return !out->error;
+}
+
+void reply_refuse(struct server *server, struct connection *connection)
+{
+	server_refuse_connection(
+		server, connection,
+		connection->out.error
+			? "its answers would take too much memory (clientMemoryLimitMb)"
+			: "its watches take more than 256 MiB");
+}
+
 /* The frame's size; 0: it has no room, and the connection ends. */
 static size_t end_frame(struct server *server, struct connection *connection)
 {
 	struct buf *out = &connection->out;
-	size_t size = out->size - connection->frame_at - FRAME_LENGTH_SIZE;
+	size_t size = out->size - connection->frame_at - FRAME_LENGTH_SIZE +
+		      connection->frame_inserted_size;
 
-	if (out->error) {
-		server_close_connection(server, connection);
+	if (!reply_fits(server, connection)) {
+		reply_refuse(server, connection);
 		return 0;
 	}
 	endian_put_u32(out->data + connection->frame_at, (uint32_t)size);

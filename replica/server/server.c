@@ -28,6 +28,7 @@ void server_config_init(struct server_config *config)
 		.outstanding_limit = OUTSTANDING_LIMIT_DEFAULT,
 		.sessionless_timeout_ms = SESSIONLESS_TIMEOUT_MS_DEFAULT,
 		.large_requests_size_max = LARGE_REQUESTS_SIZE_MAX_DEFAULT,
+		.output_size_max = CONNECTION_OUTPUT_SIZE_MAX,
 		.new_session_cost = 1,
 		.resumed_session_cost = 1,
 		.digest_enabled = true,
@@ -77,6 +78,7 @@ static void remove_connection(struct server *server, struct connection *connecti
 		server_close_connection(server, connection);
 	map_remove(&server->connections, &connection->by_id);
 	list_remove(&connection->outgoing);
+	server->connections_size -= connection->charged_size;
 	connection_free(connection);
 }
 
@@ -247,8 +249,10 @@ void server_refuse_connection(struct server *server, struct connection *connecti
 	while (connection->queue_count > 0)
 		intake_dequeue(server, connection_first(connection));
 	/* An output that passed its maximum ends in the middle of a frame; what is whole may go. */
-	if (connection->out.error)
+	if (connection->out.error) {
 		buf_truncate(&connection->out, connection->frame_at);
+		connection_cut_inserts(connection, connection->frame_at);
+	}
 	server_emit(server, &close);
 }
 
@@ -422,6 +426,8 @@ void server_connection_opened(struct server *server, connection_id_t id, const c
 
 	server_begin_event(server);
 	connection = connection_new(id, address, server->now_ms);
+	if (connection->out.size_max > server->config.output_size_max)
+		connection->out.size_max = server->config.output_size_max;
 	map_insert(&server->connections, &connection->by_id,
 		   bytes_of(&connection->id, sizeof(connection->id)));
 	list_append(&server->unestablished, &connection->unestablished);
@@ -450,7 +456,18 @@ void server_frame(struct server *server, connection_id_t id, struct bytes frame)
 	server_begin_event(server);
 	ASSERT(connection);
 	intake_frame(server, connection, frame, server->now_ms);
+	server_charge(server, connection);
 	intake_unstall(server);
+}
+
+void server_connection_heard(struct server *server, connection_id_t id)
+{
+	struct connection *connection = server_find_connection(server, id);
+
+	if (!connection || connection->state != CONNECTION_ESTABLISHED)
+		return;
+	connection->heard_ms = server->now_ms;
+	(void)server_touch(server, connection); /* a session that is closing stays so */
 }
 
 void server_sasl_stepped(struct server *server, connection_id_t id,
@@ -482,7 +499,7 @@ static void close_full(struct server *server)
 		struct connection *connection = list_item(at, struct connection, outgoing);
 
 		if (connection->is_full && connection->state != CONNECTION_CLOSED)
-			server_close_connection(server, connection);
+			reply_refuse(server, connection);
 	}
 }
 
@@ -643,6 +660,18 @@ void server_reset_connection_stats(struct server *server)
 			.opened_ms = stats->opened_ms,
 		};
 	}
+}
+
+size_t server_memory_size(const struct server *server)
+{
+	return server->connections_size + server->watches.size;
+}
+
+size_t server_connection_memory_size(const struct server *server, connection_id_t id)
+{
+	const struct connection *connection = server_find_connection(server, id);
+
+	return connection ? connection->charged_size + connection->watcher.size : 0;
 }
 
 struct tree *server_tree(struct server *server)

@@ -54,6 +54,11 @@
  * of its requests (auth excepted); a read sees the connection's own writes;
  * an event precedes every reply whose zxid is that of its transaction or later.
  *
+ * A queued read is answered as soon as the write before it is applied, because the next transaction
+ * may be the connection's own. Its answer therefore can't wait for the client to read. Instead, the
+ * connection is paused while the queued reads are expected to produce much output, and an answer
+ * refers to large values rather than copying them.
+ *
  * Invariants:
  *  1. applied <= committed <= proposed; but on a learner, what lies between applied and
  *     proposed is in the queue of proposals, one zxid after the other
@@ -81,8 +86,10 @@ struct server_config {
 	int32_t large_request_threshold; /* bytes above which a request is large; 0 or less: none is
 					  */
 	int32_t large_requests_size_max; /* of all large ones that are in process */
-	struct bucket_config connects;   /* connection_throttle_* */
-	int32_t new_session_cost;        /* in tokens */
+	size_t output_size_max; /* One event may copy this much into the outputs of all connections.
+				 */
+	struct bucket_config connects; /* connection_throttle_* */
+	int32_t new_session_cost;      /* in tokens */
 	int32_t resumed_session_cost;
 	bool extended_types;    /* zookeeper.extendedTypesEnabled: TTL znodes */
 	bool digest_enabled;    /* zookeeper.digest.enabled: transactions carry the tree digest */
@@ -188,6 +195,12 @@ void server_connection_is_own(struct server *server, connection_id_t connection)
 /* A whole frame without its length word, which the driver has checked against jute_maxbuffer. */
 void server_frame(struct server *server, connection_id_t connection, struct bytes frame);
 
+/*
+ * The client is reading a long answer, so it is alive although its pings are not read. The
+ * connection may be unknown. Not an event.
+ */
+void server_connection_heard(struct server *server, connection_id_t connection);
+
 /* The connection ended: by its peer, an error, or a SERVER_CLOSE that has been performed. */
 void server_connection_closed(struct server *server, connection_id_t connection);
 
@@ -254,7 +267,10 @@ void server_take_touched(struct server *server, struct buf *table);
 /* ---- actions ---- */
 
 enum server_action_type {
-	/* Send bytes (frames with their length words) on connection, behind what was sent before.
+	/*
+	 * Send bytes on connection, after those sent before. They are frames with their length
+	 * words, and a large frame may take several actions. If blob is set, the bytes are that
+	 * blob's, and the driver may take a reference instead of a copy.
 	 */
 	SERVER_SEND,
 	/* Close connection once everything sent is out; read nothing more. */
@@ -293,12 +309,13 @@ struct server_action {
 	zxid_t seen_zxid;   /* CLOSE: the client has seen this one, and was refused for it; or 0 */
 	const char *why;    /* CLOSE: for the log, or NULL; CLOSE_LEARNER */
 	struct blob *txn;   /* APPEND: take a reference to keep it beyond the next event */
+	struct blob *blob;  /* SEND: it holds the bytes, or is NULL */
 	zab_link_t link;    /* SYNC, TO_LEARNER, CLOSE_LEARNER */
 	int64_t sid;        /* HAND_OVER */
 	struct zab_packet packet; /* TO_LEARNER, TO_LEADER: valid until the next event */
 };
 
-/* False when there is none left. */
+/* False when there is none left. Perform each action before taking the next. */
 bool server_take_action(struct server *server, struct server_action *ret_action);
 
 /* ---- what an operator sees ---- */
@@ -368,6 +385,10 @@ struct server_connection_stats {
 bool server_get_connection_stats(const struct server *server, connection_id_t connection,
 				 struct server_connection_stats *ret_stats);
 void server_reset_connection_stats(struct server *server); /* crst */
+
+/* Return the memory of the requests, ids and watches of all connections, or of one. */
+size_t server_memory_size(const struct server *server);
+size_t server_connection_memory_size(const struct server *server, connection_id_t connection);
 
 struct tree *server_tree(struct server *server); /* for write-out, and dump */
 /* The session id that it would give next: a later server in the same process begins there. */

@@ -32,6 +32,7 @@
  *	answer.c      the reply to a write
  *	recall_log.c  the last replies of all sessions, for clients that have lost them
  *	read.c        requests that the replica answers from its tree
+ *	read_estimate.c  how large their answers will be
  *	watching.c    requests about watches, and the events
  *	reply.c       the bytes that go to a connection
  *
@@ -112,7 +113,8 @@ struct server {
 	zxid_t epoch_zxid; /* all that is at or below it was applied when the role began */
 	bool started;
 	bool intake;
-	bool is_fenced; /* server_set_fenced */
+	bool is_applying; /* More commits are applied when the actions have been taken. */
+	bool is_fenced;   /* server_set_fenced */
 	msec_t now_ms;
 	msec_t wall_ms;
 	struct tree *tree;
@@ -146,6 +148,8 @@ struct server {
 	size_t outstanding;
 	uint32_t outstanding_limit; /* this server's part */
 	size_t large_size;          /* of the large requests among them */
+	size_t connections_size;    /* The connections hold this memory, without their watches. */
+	size_t output_size;         /* The large outputs of this event take this memory. */
 	struct list stalled;  /* connections with requests that wait until fewer are in process */
 	struct bucket bucket; /* of connect requests */
 	uint64_t digest_mismatches;
@@ -155,6 +159,7 @@ struct server {
 	struct step *steps;
 	size_t step_count;
 	size_t step_at;
+	size_t piece_at; /* So many pieces of the SEND at step_at were taken. */
 	size_t step_capacity;
 	struct server_stats stats;
 	struct watching_told told; /* by the event that is just being told */
@@ -192,6 +197,15 @@ void server_close_connection(struct server *server, struct connection *connectio
 /* The same, with a sentence for the log. */
 void server_refuse_connection(struct server *server, struct connection *connection,
 			      const char *why);
+/* Bring connections_size up to date after the connection's requests or ids have changed. */
+static inline void server_charge(struct server *server, struct connection *connection)
+{
+	size_t size = connection->queued_size + connection->held_size +
+		      connection->auth.encoded.capacity + connection->sasl_token.capacity;
+
+	server->connections_size += size - connection->charged_size;
+	connection->charged_size = size;
+}
 void server_pause(struct server *server, struct connection *connection, enum pause_reason reason);
 void server_resume(struct server *server, struct connection *connection, enum pause_reason reason);
 
@@ -255,7 +269,7 @@ void proposal_create_session(struct server *server, session_id_t session_id, int
 void proposal_close_session(struct server *server, session_id_t session_id);
 /* The delete of a container or TTL znode whose time is over. False: it isn't. */
 bool proposal_remove(struct server *server, const struct znode *znode);
-/* Apply what is committed. */
+/* Apply what is committed, or a part of it: see is_applying. */
 void proposal_apply(struct server *server);
 void proposal_forget_all(struct server *server);
 
@@ -364,6 +378,9 @@ void commit_apply(struct server *server, const struct txn *txn);
 /* The answer, behind everything before it. */
 void read_execute(struct server *server, struct connection *connection,
 		  const struct client_request *request);
+/* Estimate the bytes that the read would examine or answer, once the queued writes are applied. */
+size_t read_estimate(const struct server *server, const struct connection *connection,
+		     const struct client_request *request);
 bool read_is_permitted(const struct server *server, const struct connection *connection,
 		       const struct zk_acls *acls, int32_t perms);
 
@@ -397,6 +414,14 @@ struct buf *reply_begin_at(struct server *server, struct connection *connection,
 			   zxid_t zxid, enum zk_code err);
 /* Without a reply header: the answer to a connect request. */
 struct buf *reply_begin_bare(struct server *server, struct connection *connection);
+/* Return whether the output is so long that more values should be inserted, and not copied. */
+bool reply_is_long(const struct connection *connection);
+/* Append the blob's bytes to the frame by a reference. */
+void reply_insert(struct connection *connection, struct blob *blob);
+/* Return false, and set the output's error, if the frame passes a limit. */
+bool reply_fits(struct server *server, struct connection *connection);
+/* Close a connection whose output or watches have passed their limit. */
+void reply_refuse(struct server *server, struct connection *connection);
 void reply_end(struct server *server, struct connection *connection);
 /* The same of a watch's event. */
 void reply_end_event(struct server *server, struct connection *connection);

@@ -1,4 +1,6 @@
 /* Requests about watches, and the events that watches bring. */
+#include <errno.h>
+
 #include "replica/server/server_impl.h"
 #include "src/zk/opcode.h"
 #include "src/zk/record.h"
@@ -29,10 +31,14 @@ static void send_event(struct server *server, struct connection *connection, zxi
 {
 	const struct zk_watcher_event event = {
 		.type = type, .state = ZK_STATE_SYNC_CONNECTED, .path = path};
+	struct buf *out = reply_begin_at(server, connection, ZK_XID_NOTIFICATION, zxid, ZK_OK);
 
-	zk_watcher_event_write(reply_begin_at(server, connection, ZK_XID_NOTIFICATION, zxid, ZK_OK),
-			       &event);
-	if (connection->out.error)
+	/* The watchers leave half of the limit to the replies that follow their events. */
+	if (server->output_size > server->config.output_size_max / 2 &&
+	    out->size + bytes_size(path) > CONNECTION_OUTPUT_SIZE_KEPT)
+		out->error = -ENOBUFS;
+	zk_watcher_event_write(out, &event);
+	if (!reply_fits(server, connection))
 		connection->is_full = true; /* closed when the tables are not being walked */
 	else
 		reply_end_event(server, connection);

@@ -4,6 +4,7 @@ replica_system_libsystem_a_SOURCES = \
 	%D%/background.c %D%/background.h \
 	%D%/environment.c %D%/environment.h \
 	%D%/memory.c %D%/memory.h \
+	%D%/memory_limit.c %D%/memory_limit.h \
 	%D%/notify.c %D%/notify.h \
 	%D%/process.c %D%/process.h \
 	%D%/room.c %D%/room.h

@@ -27,9 +27,14 @@ long long process_directory_size(const char *path)
 
 static size_t count_open_files(void)
 {
-	DIR *directory = opendir("/proc/self/fd");
+	struct stat status;
+	DIR *directory;
 	size_t count = 0;
 
+	/* Since Linux 6.2 the directory's size is the count, and reading it is not needed. */
+	if (stat("/proc/self/fd", &status) == 0 && status.st_size > 0)
+		return (size_t)status.st_size;
+	directory = opendir("/proc/self/fd");
 	if (!directory)
 		return 0;
 	while (readdir(directory))

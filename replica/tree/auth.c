@@ -499,13 +499,57 @@ bool auth_is_super(const struct auth_ids *ids)
 	return false;
 }
 
+/*
+ * A client can give itself a thousand digest ids and a znode tens of thousands of entries. Those
+ * ids are therefore looked up in a map, and only the few others are compared with each entry.
+ */
+static bool any_entry_matches(const struct auth_rules *rules, const struct auth_ids *ids,
+			      const struct zk_acls *acls, int32_t perms)
+{
+	struct map_entry *entries = mem_alloc((size_t)ids->count * sizeof(*entries));
+	struct auth_ids others = {0};
+	bool matches = false;
+	struct map digest_ids;
+	struct buf encoded;
+	struct auth_id id;
+	struct zk_acl acl;
+
+	map_init(&digest_ids);
+	buf_init(&encoded, SIZE_MAX);
+	for (size_t at = 0, count = 0; count < (size_t)ids->count && auth_ids_next(ids, &at, &id);
+	     count++) {
+		if (!has_scheme(&id, bytes_of_text("digest"))) {
+			jute_write_ustring(&encoded, id.scheme);
+			jute_write_ustring(&encoded, id.id);
+			others.count++;
+		} else if (!bytes_is_null(id.id) && !map_find(&digest_ids, id.id)) {
+			map_insert(&digest_ids, &entries[count], id.id);
+		}
+	}
+	others.encoded = buf_bytes(&encoded);
+	for (size_t at = 0; !matches && zk_acls_next(acls, &at, &acl);)
+		if ((acl.perms & perms) != 0)
+			matches = bytes_equal_text(acl.scheme, "digest")
+					  ? find_provider(rules, acl.scheme) &&
+						    !bytes_is_null(acl.id) &&
+						    map_find(&digest_ids, acl.id)
+					  : entry_matches(rules, &others, &acl);
+	buf_release(&encoded);
+	map_release(&digest_ids);
+	free(entries);
+	return matches;
+}
+
 bool auth_permits(const struct auth_rules *rules, const struct auth_ids *ids,
 		  const struct zk_acls *acls, int32_t perms)
 {
+	enum { FEW = 4 };
 	struct zk_acl acl;
 
 	if (acls->count <= 0)
 		return true;
+	if (acls->count > FEW && ids->count > FEW)
+		return any_entry_matches(rules, ids, acls, perms) || auth_is_super(ids);
 	for (size_t at = 0; zk_acls_next(acls, &at, &acl);)
 		if ((acl.perms & perms) != 0 && entry_matches(rules, ids, &acl))
 			return true;
@@ -541,7 +585,9 @@ static enum zk_code fix_entry(const struct auth_rules *rules, const struct auth_
 	if (bytes_is_null(acl->scheme))
 		return ZK_INVALIDACL;
 	if (bytes_equal_text(acl->scheme, "auth"))
-		return expand_auth(rules, ids, acl->perms, buf, count) ? ZK_OK : ZK_INVALIDACL;
+		return !buf->error && expand_auth(rules, ids, acl->perms, buf, count)
+			       ? ZK_OK
+			       : ZK_INVALIDACL;
 	if (!is_anyone(acl)) {
 		provider = find_provider(rules, acl->scheme);
 		if (bytes_is_null(acl->id) && bytes_equal_text(acl->scheme, "world"))

@@ -91,6 +91,12 @@ void auth_add_certificate(struct auth *auth, const struct auth_rules *rules, str
 /* Is it one of the words between commas? The blanks around them do not count. */
 bool auth_names_have(const char *names, struct bytes name);
 
+/*
+ * A check takes time in proportion to the size of the ACL plus that of the ids. The checks of one
+ * multi or multiRead may examine this much together; further parts fail with BADARGUMENTS.
+ */
+enum { AUTH_CHECKED_SIZE_MAX = 128 << 20 };
+
 /* Does any entry of acls give one of perms to one of ids? (ZooKeeperServer.checkACL) */
 bool auth_permits(const struct auth_rules *rules, const struct auth_ids *ids,
 		  const struct zk_acls *acls, int32_t perms);

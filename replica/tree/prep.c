@@ -76,6 +76,7 @@ static enum zk_code find_permitted(struct prep *prep, const struct prep_request 
 	if (!overlay_look(&prep->overlay, path, ret_znode))
 		return ZK_NONODE;
 	acls = acl_list_acls(ret_znode->acls);
+	prep->checked_size += bytes_size(acls.encoded) + bytes_size(request->ids.encoded);
 	if (prep->config.skip_acl || auth_permits(&prep->config.auth, &request->ids, &acls, perms))
 		return ZK_OK;
 	return ZK_NOAUTH;
@@ -560,10 +561,13 @@ static enum zk_code prep_parts(struct prep *prep, const struct prep_request *req
 	int32_t count = 0;
 
 	buf_reset(&prep->parts);
+	prep->checked_size = 0;
 	request_multi_init(&multi, request->body);
 	while (request_multi_next(&multi, &operation)) {
 		struct txn_record record = {0};
 
+		if (prep->parts.error || prep->checked_size > AUTH_CHECKED_SIZE_MAX)
+			return ZK_BADARGUMENTS;
 		if (failure != ZK_OK) {
 			record = error_record(ZK_RUNTIMEINCONSISTENCY);
 		} else {

@@ -57,6 +57,7 @@ struct prep {
 	/* Of the transaction at hand; kept for their memory. */
 	struct buf path;
 	struct buf acls;
+	size_t checked_size; /* The checks of permissions in this multi have examined so much. */
 	struct buf parts;
 	/* A request that has passed a soft quota, for the log, until somebody empties it. */
 	struct buf warning;

@@ -69,6 +69,8 @@ struct conn *conn_new(struct loop *loop, enum conn_state state, const struct con
 	loop_flush_init(&conn->flush, flush_at_end_of_turn);
 	loop_orphan_init(&conn->orphan, end_lingering);
 	list_init(&conn->securing);
+	list_init(&conn->backlog);
+	list_init(&conn->lingering);
 	buf_init(&conn->input, input_size_max(options));
 	buf_init(&conn->output, options->output_size_max);
 	buf_init(&conn->writing, options->output_size_max);
@@ -133,6 +135,7 @@ void conn_destroy(struct conn *conn)
 	/* connect.c may be closing the handle already, to try the next address. */
 	if (!uv_is_closing((uv_handle_t *)&conn->tcp))
 		uv_close((uv_handle_t *)&conn->tcp, on_handle_closed);
+	conn_leave_budget(conn);
 }
 
 void conn_fail(struct conn *conn, int error)
@@ -170,6 +173,11 @@ static void on_linger_timer(uv_timer_t *timer)
 	conn_destroy(timer->data);
 }
 
+void conn_linger(struct conn *conn)
+{
+	conn_start_timer(conn, CONN_LINGER_MS, on_linger_timer);
+}
+
 void conn_close_after_flush(struct conn *conn)
 {
 	if (conn->state == CONN_CLOSED)
@@ -180,8 +188,10 @@ void conn_close_after_flush(struct conn *conn)
 	}
 	conn->state = CONN_LINGERING;
 	loop_orphan_add(conn->loop, &conn->orphan);
+	if (conn->options.budget)
+		list_append(&conn->options.budget->lingering, &conn->lingering);
 	conn_start_reading(conn);
-	conn_start_timer(conn, CONN_LINGER_MS, on_linger_timer);
+	conn_linger(conn);
 	loop_flush_add(conn->loop, &conn->flush);
 }
 

@@ -5,8 +5,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "src/base/blob.h"
 #include "src/base/buf.h"
 #include "src/base/bytes.h"
+#include "src/base/map.h"
 #include "src/io/loop.h"
 #include "src/tls/context.h"
 
@@ -68,6 +70,12 @@ struct conn_callbacks {
 	/* Output had passed half its maximum, and is below a quarter of it again. May be NULL. */
 	void (*on_drained)(struct conn *conn, void *data);
 
+	/* Output that had to wait was taken by the kernel, so the peer reads. May be NULL. */
+	void (*on_progress)(struct conn *conn, void *data);
+
+	/* The input keeps an unfinished frame in memory, so the budget has grown. May be NULL. */
+	void (*on_input_kept)(struct conn *conn, void *data);
+
 	/*
 	 * -ECONNRESET: the peer has closed it (cleanly or not); -EMSGSIZE: a length
 	 * below 0 or above frame_size_max; -ENOBUFS: output_size_max passed;
@@ -77,14 +85,36 @@ struct conn_callbacks {
 	void (*on_closed)(struct conn *conn, int error, void *data);
 };
 
+/*
+ * A budget adds up the memory of the buffers of many connections. It refuses nothing: its owner
+ * compares the size with a limit and closes connections. A blob that several outputs share is
+ * counted once.
+ */
+struct conn_budget {
+	size_t size;
+	struct map shares;     /* The outputs refer to these blobs. */
+	struct list lingering; /* These connections have no owner, but still hold output. */
+};
+
+void conn_budget_init(struct conn_budget *budget);
+/* Lingering connections get one more chance to write, and are closed. No other may be left. */
+void conn_budget_release(struct conn_budget *budget);
+/* Return the lingering connection with the largest conn_memory_size, or NULL. */
+struct conn *conn_budget_find_lingering(const struct conn_budget *budget);
+/* Return the memory of its buffers and of all the output that it has yet to send. */
+size_t conn_memory_size(const struct conn *conn);
+/* Return for how long the peer has neither sent anything nor taken output that had to wait. */
+msec_t conn_idle_ms(const struct conn *conn);
+
 struct conn_options {
 	size_t frame_size_max;
 	size_t output_size_max;                 /* appended and not yet taken by the kernel */
 	size_t output_kept_max;                 /* memory for it that stays; 0: a little */
 	const struct conn_callbacks *callbacks; /* must outlive the conn */
 	struct tls_context
-		*tls;     /* NULL: no TLS, and no work for it. Freed after conn or listener */
-	bool takes_plain; /* a listener's: who begins without TLS is served without */
+		*tls; /* NULL: no TLS, and no work for it. Freed after conn or listener */
+	struct conn_budget *budget; /* It may be NULL. */
+	bool takes_plain;           /* a listener's: who begins without TLS is served without */
 };
 
 enum {
@@ -115,7 +145,7 @@ const char *conn_refusal(const struct conn *conn, int error);
 
 /* Bytes in output are thrown away. NULL is ignored. */
 void conn_close(struct conn *conn);
-/* Reading ends now; output still goes out, for at most CONN_LINGER_MS. */
+/* Reading ends now; output still goes out, until the peer takes none for CONN_LINGER_MS. */
 void conn_close_after_flush(struct conn *conn);
 
 enum { CONN_LINGER_MS = 5000 };
@@ -136,10 +166,13 @@ void conn_set_data(struct conn *conn, void *data);
 /* ---- output ---- */
 
 void conn_write(struct conn *conn, struct bytes bytes);
+/* Send the blob's bytes without copying them now. The connection must have a budget. */
+void conn_write_shared(struct conn *conn, struct blob *blob);
 
 /*
  * The output itself, for who encodes straight into it: append to it at once,
  * don't keep it. Cutting it back to the size it was given with is allowed.
+ * A connection that has a budget must use conn_write instead.
  */
 struct buf *conn_output(struct conn *conn);
 

@@ -52,7 +52,9 @@ struct conn {
 	bool expects_word; /* accepted, and its first four bytes have not come */
 	bool deaf;         /* it was a four-letter word: nothing else is looked at */
 	bool paused;
-	bool reading; /* uv_read_start is on */
+	bool reading;        /* uv_read_start is on */
+	bool is_delivering;  /* A callback is looking at input. */
+	bool has_peer_ended; /* The peer ended its stream while the conn lingered. */
 	struct buf input;
 
 	struct buf output; /* appended, not yet handed over */
@@ -61,6 +63,14 @@ struct conn {
 	uv_write_t write;
 	uv_shutdown_t shutdown;
 	bool crowded; /* output has passed half its maximum: on_drained is owed */
+
+	/* These fields belong to conn_budget.c. */
+	struct list backlog;   /* These pieces follow output. */
+	size_t backlog_size;   /* So many of their bytes are left to send. */
+	size_t copied_size;    /* The pieces take this memory, without the blobs. */
+	size_t charged_size;   /* The budget has this much for the buffers. */
+	msec_t active_ms;      /* The last read or delayed write was at this time. */
+	struct list lingering; /* It links the conn into the budget's list. */
 
 	struct tls *tls;               /* NULL: it is plain, or has not said what it is */
 	struct name_check *name_check; /* conn_names.c's, while SECURING; or NULL */
@@ -115,6 +125,16 @@ void conn_deliver_input(struct conn *conn);
 /* conn_write.c: offer the output to the kernel, and do whatever follows from how that went. */
 void conn_settle(struct conn *conn);
 void conn_empty_buffer(const struct conn *conn, struct buf *buffer);
+
+/* conn_budget.c: copy bytes to the end of the backlog; move a slice from its front to output. */
+void conn_backlog_append(struct conn *conn, struct bytes bytes);
+void conn_backlog_take(struct conn *conn);
+/* Bring the budget up to date after a buffer has changed; take a closed conn out of it. */
+void conn_charge(struct conn *conn);
+void conn_leave_budget(struct conn *conn);
+
+/* conn.c: close a lingering conn unless it makes progress within CONN_LINGER_MS. */
+void conn_linger(struct conn *conn);
 
 /* conn_tls.c: begin with TLS; take what comes; make of the output what is to be sent. */
 void conn_secure(struct conn *conn);

@@ -90,8 +90,11 @@ static size_t deliver(struct conn *conn, const uint8_t *data, size_t size)
 
 void conn_deliver_input(struct conn *conn)
 {
-	size_t used = deliver(conn, conn->input.data, conn->input.size);
+	size_t used;
 
+	conn->is_delivering = true;
+	used = deliver(conn, conn->input.data, conn->input.size);
+	conn->is_delivering = false;
 	buf_consume(&conn->input, used);
 	/* Thousands of idle connections keep no memory for reading. */
 	if (conn->input.size == 0)
@@ -149,8 +152,12 @@ static void on_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *buf)
 {
 	struct conn *conn = stream->data;
 
-	if (size == 0)
+	/* A peer that has only shut down its own side still waits for the output. */
+	if (size == UV_EOF && conn->state == CONN_LINGERING && conn_output_size(conn) > 0) {
+		conn->has_peer_ended = true;
+		conn_stop_reading(conn);
 		return;
+	}
 	if (size < 0) {
 		conn_fail(conn, size == UV_EOF ? -ECONNRESET : (int)size);
 		return;
@@ -158,10 +165,15 @@ static void on_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *buf)
 	/* A lingering peer's bytes are taken from the kernel so that close sends no reset. */
 	if (conn->error || conn->state == CONN_LINGERING)
 		return;
-	if (conn->state == CONN_SECURING || conn->tls)
+	if (size > 0 && (conn->state == CONN_SECURING || conn->tls))
 		conn_take_secured(conn, (const uint8_t *)buf->base, (size_t)size);
-	else
+	else if (size > 0)
 		conn_take(conn, (const uint8_t *)buf->base, (size_t)size);
+	conn->active_ms = loop_now_ms(conn->loop);
+	conn_charge(conn);
+	if (conn->state == CONN_OPEN && conn->input.size > 0 &&
+	    conn->options.callbacks->on_input_kept)
+		conn->options.callbacks->on_input_kept(conn, conn->data);
 }
 
 void conn_start_reading(struct conn *conn)

@@ -152,7 +152,7 @@ int conn_seal(struct conn *conn)
 		return 0;
 	error = tls_write(conn->tls, buf_bytes(&conn->output));
 	conn_empty_buffer(conn, &conn->output);
-	if (error == 0 && conn->state == CONN_LINGERING)
+	if (error == 0 && conn->state == CONN_LINGERING && conn->backlog_size == 0)
 		tls_end(conn->tls);
 	return error;
 }

@@ -14,11 +14,13 @@ enum {
 	/* A buffer that a burst made larger than this is given back when it is empty, as thousands
 	 * of connections may have had one. */
 	KEPT_CAPACITY_MAX = 64 << 10,
+	/* With a budget, output beyond this size goes to the backlog. */
+	BUFFERED_SIZE_MAX = 1 << 20,
 };
 
 size_t conn_output_size(const struct conn *conn)
 {
-	return conn->output.size + conn->writing.size - conn->writing_at;
+	return conn->output.size + conn->writing.size - conn->writing_at + conn->backlog_size;
 }
 
 struct buf *conn_output(struct conn *conn)
@@ -30,7 +32,16 @@ struct buf *conn_output(struct conn *conn)
 
 void conn_write(struct conn *conn, struct bytes bytes)
 {
+	size_t capacity = conn->output.capacity;
+
+	if (conn->options.budget &&
+	    (conn->backlog_size > 0 || conn->output.size + bytes_size(bytes) > BUFFERED_SIZE_MAX)) {
+		conn_backlog_append(conn, bytes);
+		return;
+	}
 	buf_append(conn_output(conn), bytes.data, bytes_size(bytes));
+	if (conn->output.capacity != capacity)
+		conn_charge(conn);
 }
 
 size_t conn_frame_begin(struct conn *conn)
@@ -71,7 +82,12 @@ static void on_written(uv_write_t *write, int status)
 		conn_fail(conn, status);
 		return;
 	}
+	conn->active_ms = loop_now_ms(conn->loop);
+	if (conn->state == CONN_LINGERING)
+		conn_linger(conn);
 	conn_settle(conn);
+	if (conn->state == CONN_OPEN && conn->options.callbacks->on_progress)
+		conn->options.callbacks->on_progress(conn, conn->data);
 }
 
 /* The kernel is full: libuv writes the rest when there is room, we collect what comes behind. */
@@ -96,13 +112,19 @@ static int write_output(struct conn *conn)
 	uv_buf_t all;
 	int taken;
 
-	if (conn->output.error || conn_output_size(conn) > conn->options.output_size_max)
+	if (conn->output.error ||
+	    conn_output_size(conn) - conn->backlog_size > conn->options.output_size_max)
 		return -ENOBUFS;
 	if (conn->writing.size > 0)
 		return 0;
+	if (conn->backlog_size > 0)
+		conn_backlog_take(conn);
 	taken = conn->tls ? conn_seal(conn) : 0;
 	if (taken < 0 || output->size == 0)
 		return taken;
+	/* libuv reports this write in a later turn, and the next slice follows then. */
+	if (conn->backlog_size > 0)
+		return write_rest(conn, output, 0);
 	all = uv_buf_init((char *)output->data, (unsigned)output->size);
 	taken = uv_try_write((uv_stream_t *)&conn->tcp, &all, 1);
 	if (taken == UV_EAGAIN)
@@ -153,7 +175,8 @@ static void finish_lingering(struct conn *conn)
 	if (conn_output_size(conn) > 0 || conn->shutdown.data)
 		return;
 	conn->shutdown.data = conn;
-	if (uv_shutdown(&conn->shutdown, (uv_stream_t *)&conn->tcp, on_shutdown))
+	if (conn->has_peer_ended ||
+	    uv_shutdown(&conn->shutdown, (uv_stream_t *)&conn->tcp, on_shutdown))
 		conn_destroy(conn);
 }
 
@@ -168,6 +191,7 @@ void conn_settle(struct conn *conn)
 		conn_fail(conn, err);
 		return;
 	}
+	conn_charge(conn);
 	tell_drained(conn);
 	if (conn->state == CONN_LINGERING)
 		finish_lingering(conn);
@@ -181,6 +205,7 @@ void conn_flush(struct conn *conn)
 		return;
 	note_crowd(conn);
 	err = write_output(conn);
+	conn_charge(conn);
 	if (err)
 		conn_fail_later(conn, err);
 	else

@@ -2,6 +2,7 @@ noinst_LIBRARIES += src/io/libio.a
 src_io_libio_a_SOURCES = \
 	%D%/address.c %D%/address.h \
 	%D%/conn.c %D%/conn.h %D%/conn_impl.h \
+	%D%/conn_budget.c \
 	%D%/conn_names.c \
 	%D%/conn_read.c \
 	%D%/conn_tls.c \

@@ -1,0 +1,101 @@
+#include "replica/driver/driver_memory.h"
+
+#include <inttypes.h>
+
+#include "src/base/log.h"
+
+enum { STUCK_MS = 100, STUCK_WEIGHT = 4 };
+
+static size_t size_in_server(const struct driver *driver, const struct client_socket *client)
+{
+	const struct server *server = replica_server(driver->replica);
+
+	return server ? server_connection_memory_size(server, client->id) : 0;
+}
+
+/* Buffers that are stuck weigh more than those of a client that is busy with a large value. */
+static size_t weigh_conn(const struct conn *conn)
+{
+	return conn_memory_size(conn) * (conn_idle_ms(conn) >= STUCK_MS ? STUCK_WEIGHT : 1);
+}
+
+static size_t weigh(const struct driver *driver, const struct client_socket *client)
+{
+	return client->conn ? weigh_conn(client->conn) + size_in_server(driver, client) : 0;
+}
+
+static void close_conn(struct driver *driver, struct conn *conn, size_t size)
+{
+	uint64_t untold_count;
+
+	metrics_count(driver->metrics, METRIC_CLOSED_FOR_MEMORY, 1);
+	if (clients_notice_is_due(&driver->memory->notice, loop_now_ms(driver->loop),
+				  &untold_count))
+		log_warn("client",
+			 "%s: closed: all connections together hold more than %zu MiB "
+			 "(clientMemoryLimitMb), and this one is the worst, with %zu KiB; %" PRIu64
+			 " others were closed since the last such line",
+			 conn_peer(conn), driver->memory->size_max >> 20, size >> 10, untold_count);
+	else
+		log_debug("client", "%s: closed: it holds %zu KiB (clientMemoryLimitMb)",
+			  conn_peer(conn), size >> 10);
+	conn_close(conn);
+}
+
+static void close_client(struct driver *driver, struct client_socket *client, struct list *closing)
+{
+	size_t size = size_in_server(driver, client);
+
+	driver->memory->freed_size += size;
+	close_conn(driver, client->conn, size + conn_memory_size(client->conn));
+	client->conn = NULL;
+	list_append(closing, &client->closing);
+}
+
+/*
+ * A search looks at all clients. Where thousands are about as bad as the worst, enough of them go
+ * together that the next search is not needed at once.
+ */
+static void close_similar(struct driver *driver, struct clients *clients, size_t worst_weight,
+			  struct list *closing)
+{
+	const struct driver_memory *memory = driver->memory;
+	size_t goal_size = memory->size_max - memory->size_max / 32;
+
+	for (struct client_socket *at = clients_first(clients);
+	     at && driver_memory_size(driver) > goal_size + memory->freed_size;
+	     at = clients_next(clients, at))
+		if (weigh(driver, at) >= worst_weight - worst_weight / 8)
+			close_client(driver, at, closing);
+}
+
+/* Return false if no connection holds anything. */
+static bool close_worst(struct driver *driver, struct clients *clients, struct list *closing)
+{
+	struct conn *lingering = conn_budget_find_lingering(&driver->memory->budget);
+	size_t worst_weight = lingering ? weigh_conn(lingering) : 0;
+	struct client_socket *worst = NULL;
+
+	for (struct client_socket *at = clients_first(clients); at;
+	     at = clients_next(clients, at)) {
+		size_t weight = weigh(driver, at);
+
+		if (weight > worst_weight) {
+			worst = at;
+			worst_weight = weight;
+		}
+	}
+	if (worst) {
+		close_client(driver, worst, closing);
+		close_similar(driver, clients, worst_weight, closing);
+	} else if (worst_weight > 0) {
+		close_conn(driver, lingering, conn_memory_size(lingering));
+	}
+	return worst_weight > 0;
+}
+
+void driver_free_memory(struct driver *driver, struct clients *clients, struct list *closing)
+{
+	while (driver_memory_is_short(driver) && close_worst(driver, clients, closing))
+		;
+}

@@ -1,0 +1,88 @@
+/*
+ * The expected size of a queued read's answer, by which intake.c stops reading from a connection.
+ * The ACL counts too, because checking it takes time.
+ */
+#include "replica/server/server_impl.h"
+#include "replica/tree/request.h"
+#include "src/zk/opcode.h"
+
+static size_t estimate_children(const struct znode *znode)
+{
+	const struct znode *child = NULL;
+	size_t size = 0;
+
+	while (size <= CONNECTION_ANSWER_SIZE_MAX && (child = znode_next_child(znode, child)))
+		size += sizeof(int32_t) + child->name_size;
+	return size;
+}
+
+/* A queued write may add as much to a list as its own size. A value that grows is not copied. */
+static size_t estimate_znode(const struct server *server, const struct connection *connection,
+			     int32_t opcode, struct bytes path)
+{
+	const struct znode *znode = bytes_is_null(path) ? NULL : tree_find(server->tree, path);
+	size_t size = znode ? znode->acls->size : 0;
+
+	switch (opcode) {
+	case ZK_OP_GET_DATA:
+		return size + (znode ? znode->data_size : 0);
+	case ZK_OP_GET_CHILDREN:
+	case ZK_OP_GET_CHILDREN2:
+		return size + (znode ? estimate_children(znode) : 0) + connection->written_size;
+	case ZK_OP_GET_ACL:
+		return size + connection->written_size;
+	default:
+		return size;
+	}
+}
+
+static size_t estimate_multi(const struct server *server, const struct connection *connection,
+			     struct bytes body)
+{
+	struct request_multi multi;
+	struct request part;
+	size_t size = 0;
+
+	request_multi_init(&multi, body);
+	while (size <= CONNECTION_ANSWER_SIZE_MAX && request_multi_next(&multi, &part))
+		if (part.opcode == ZK_OP_GET_DATA || part.opcode == ZK_OP_GET_CHILDREN)
+			size += bytes_size(part.read.path) +
+				estimate_znode(server, connection, part.opcode, part.read.path);
+	return size;
+}
+
+static struct bytes path_of(struct bytes body)
+{
+	struct jute_reader reader;
+
+	jute_reader_init(&reader, body.data, bytes_size(body), bytes_size(body));
+	return jute_read_ustring(&reader);
+}
+
+size_t read_estimate(const struct server *server, const struct connection *connection,
+		     const struct client_request *request)
+{
+	const struct tree_session *session;
+
+	switch (request->opcode) {
+	case ZK_OP_EXISTS:
+	case ZK_OP_GET_DATA:
+	case ZK_OP_GET_CHILDREN:
+	case ZK_OP_GET_CHILDREN2:
+	case ZK_OP_GET_ACL:
+	case ZK_OP_GET_ALL_CHILDREN_NUMBER:
+		return estimate_znode(server, connection, request->opcode, path_of(request->body));
+	case ZK_OP_MULTI_READ:
+		return estimate_multi(server, connection, request->body);
+	case ZK_OP_GET_EPHEMERALS:
+		session = tree_find_session(server->tree, connection->session_id);
+		return (session ? session->ephemeral_size : 0) + connection->written_size;
+	case ZK_OP_WHO_AM_I:
+		return connection->auth.encoded.size;
+	case ZK_OP_RECALL:
+		return server->config.jute_maxbuffer;
+	default:
+		return bytes_size(
+			request->body); /* setWatches has an event for each path at most */
+	}
+}
