@@ -16,6 +16,15 @@ static void count_ensemble(const struct server *server, struct bytes payload, en
 	metrics_count(server->config.metrics, counter, 1);
 }
 
+/* A learner sends the ids with every write, and Apache's leader reads no string beyond this size.
+ */
+static bool are_ids_too_large(const struct server *server, const struct connection *connection)
+{
+	return auth_is_full(&connection->auth) ||
+	       (server->role == SERVER_LEARNER &&
+		connection->auth.encoded.size > txn_size_max(server->config.jute_maxbuffer));
+}
+
 static void take_auth(struct server *server, struct connection *connection, int32_t xid,
 		      struct bytes body)
 {
@@ -28,6 +37,8 @@ static void take_auth(struct server *server, struct connection *connection, int3
 	if (!reader.error)
 		code = auth_add(&connection->auth, &server->config.auth, packet.scheme,
 				packet.auth);
+	if (code == ZK_OK && are_ids_too_large(server, connection))
+		code = ZK_AUTHFAILED;
 	if (!reader.error && bytes_equal_text(packet.scheme, "ensemble") &&
 	    auth_has_scheme(&server->config.auth, "ensemble"))
 		count_ensemble(server, packet.auth, code);
@@ -113,6 +124,10 @@ void authentication_take_sasl_step(struct server *server, struct connection *con
 		auth_add_id(&connection->auth, "sasl", step->id);
 		if (is_sasl_super_user(server, step->id))
 			auth_add_id(&connection->auth, "super", bytes_of("", 0));
+	}
+	if (are_ids_too_large(server, connection)) {
+		answer_sasl(server, connection, xid, ZK_AUTHFAILED, BYTES_NULL);
+		return;
 	}
 	answer_sasl(server, connection, xid, ZK_OK, step->token);
 	server_resume(server, connection, PAUSE_SASL);

@@ -15,6 +15,7 @@ struct connection *connection_new(connection_id_t id, const char *address, msec_
 	list_init(&connection->unestablished);
 	list_init(&connection->outgoing);
 	list_init(&connection->stalled);
+	list_init(&connection->writer);
 	heap_entry_init(&connection->silence);
 	list_init(&connection->queue);
 	list_init(&connection->held);

@@ -95,6 +95,7 @@ struct queued {
 	size_t large_size;     /* of a large request; else 0 */
 	uint32_t size;         /* The request counts with this size in queued_size. */
 	uint32_t answer_size;  /* READ: the answer is expected to have this size */
+	uint32_t sent_size;    /* A learner counts it with this size in unapplied_size. */
 	uint8_t body[];
 };
 
@@ -118,6 +119,7 @@ struct connection {
 	struct list unestablished;   /* on server->unestablished while NEW */
 	struct list outgoing;        /* on server->outgoing while out holds bytes */
 	struct list stalled;         /* on server->stalled while paused for it */
+	struct list writer;          /* on server->writers while PAUSE_INTAKE */
 	struct heap_entry silence;   /* of a learner, in server->silences while ESTABLISHED */
 	connection_id_t id;
 	enum connection_state state;

@@ -31,7 +31,16 @@
 enum {
 	/* What a sequential create has behind its path: "%010d" of an int. */
 	SEQUENCE_SIZE_MAX = 11,
+	/* A transaction has a header and a digest beyond its request, and a create a few fields. */
+	TXN_GROWTH = 64,
+	CREATE_GROWTH = 12,
+	/* A leader needs about this much to hold a REQUEST, beyond its body and ids. */
+	HELD_GROWTH = 128,
+	/* The requests of closed connections are reclaimed when they have this size together. */
+	ABANDONED_SIZE_MAX = 1 << 20,
 };
+
+static const uint8_t root[] = {0, 0, 0, 1, '/'}; /* a sync's body: a path */
 
 /* ---- packets ---- */
 
@@ -136,11 +145,56 @@ static enum zk_code judge(int32_t opcode, struct bytes body, size_t *ret_ephemer
 	return ZK_OK;
 }
 
-bool forward_is_harmless(int32_t opcode, struct bytes body)
+static size_t growth_of(const struct server *server, const struct request *request,
+			const struct auth_ids *ids)
+{
+	if (zk_opcode_is_create(request->opcode))
+		return CREATE_GROWTH +
+		       auth_acls_growth(&server->config.auth, ids, &request->create.acls);
+	if (request->opcode == ZK_OP_SET_ACL)
+		return auth_acls_growth(&server->config.auth, ids, &request->set_acl.acls);
+	return 0;
+}
+
+/*
+ * Apache's leader proposes a transaction of any size, and every follower that can't read it drops
+ * its link. The request must decode.
+ */
+static bool fits_in_txn(const struct server *server, int32_t opcode, struct bytes body,
+			const struct auth_ids *ids)
+{
+	size_t size_max = txn_size_max(server->config.jute_maxbuffer);
+	size_t size = TXN_GROWTH + bytes_size(body);
+	struct request_multi multi;
+	struct request request;
+
+	/* Most are far too small: 16 bytes of "auth" become less than twice the ids. */
+	if ((uint64_t)size * (4 + bytes_size(ids->encoded) / 8) <= size_max)
+		return true;
+	if (opcode != ZK_OP_MULTI)
+		return request_read(opcode, body, &request) &&
+		       size + growth_of(server, &request, ids) <= size_max;
+	request_multi_init(&multi, body);
+	while (size <= size_max && request_multi_next(&multi, &request))
+		size += growth_of(server, &request, ids);
+	return size <= size_max;
+}
+
+bool forward_is_harmless(const struct server *server, int32_t opcode, struct bytes body,
+			 const struct auth_ids *ids)
 {
 	size_t ignored = 0;
 
-	return opcode != ZK_OP_CHECK && judge(opcode, body, &ignored) == ZK_OK;
+	return opcode != ZK_OP_CHECK && judge(opcode, body, &ignored) == ZK_OK &&
+	       fits_in_txn(server, opcode, body, ids);
+}
+
+/* The request counts in server->unapplied_size until it is answered. */
+static void count_sent(struct server *server, struct queued *queued)
+{
+	queued->sent_size =
+		(uint32_t)(queued->size + queued->connection->auth.encoded.size + HELD_GROWTH);
+	server->unapplied_size += queued->sent_size;
 }
 
 static void send_write(struct server *server, struct connection *connection, int32_t xid,
@@ -156,10 +210,13 @@ static void send_write(struct server *server, struct connection *connection, int
 void forward_write(struct server *server, struct connection *connection,
 		   const struct client_request *request)
 {
+	const struct auth_ids ids = auth_get_ids(&connection->auth);
 	size_t ephemeral_size = 0;
 	enum zk_code code = judge(request->opcode, request->body, &ephemeral_size);
 	struct queued *queued;
 
+	if (code == ZK_OK && !fits_in_txn(server, request->opcode, request->body, &ids))
+		code = ZK_BADARGUMENTS;
 	if (code == ZK_OK)
 		code = judge_size(server, connection, ephemeral_size);
 	if (code != ZK_OK) {
@@ -170,6 +227,7 @@ void forward_write(struct server *server, struct connection *connection,
 	queued->ephemeral_size = ephemeral_size;
 	connection->ephemeral_size += ephemeral_size;
 	queued->kind = QUEUED_FORWARDED;
+	count_sent(server, queued);
 	queued->zxid = server->proposed;
 	if (ephemeral_size > 0 && local_find(server, connection->session_id))
 		queued->err = ZK_EPHEMERALONLOCALSESSION;
@@ -228,10 +286,25 @@ static void ask_sync(struct server *server, struct queued *queued, struct bytes 
 	queued->kind = QUEUED_ASKED;
 	queued->asked = asked;
 	queued->zxid = server->proposed;
-	if (server->role == SERVER_LEADER)
+	if (server->role == SERVER_LEADER) {
 		server_emit(server, &own);
-	else
-		send_for(server, queued->connection, queued->request.xid, ZK_OP_SYNC, body);
+		return;
+	}
+	count_sent(server, queued);
+	send_for(server, queued->connection, queued->request.xid, ZK_OP_SYNC, body);
+}
+
+/*
+ * A client must not get around the limit on unapplied requests by closing its connection. Nobody
+ * waits for the answers then, so one sync of no session finds out when the leader has handled them.
+ */
+void forward_reclaim(struct server *server)
+{
+	if (server->abandoned_size < ABANDONED_SIZE_MAX)
+		return;
+	add_asked(server)->abandoned_size = server->abandoned_size;
+	server->abandoned_size = 0;
+	send_request(server, 0, 0, ZK_OP_SYNC, bytes_of(root, sizeof(root)), &AUTH_IDS_NONE);
 }
 
 void forward_sync(struct server *server, struct connection *connection,
@@ -258,7 +331,6 @@ void forward_send_revalidate(struct server *server, const struct zab_session *se
 
 void forward_catch_up(struct server *server, struct connection *connection)
 {
-	static const uint8_t root[] = {0, 0, 0, 1, '/'}; /* a sync's body: a path */
 	const struct client_request request = {
 		.opcode = ZK_OP_CREATE_SESSION,
 		.received_ms = server->now_ms,
@@ -297,6 +369,7 @@ bool forward_synced(struct server *server)
 	if (!asked)
 		return false;
 	queued = asked->queued;
+	server->unapplied_size -= asked->abandoned_size;
 	/* What it was to wait for went to the observer before. */
 	if (asked->observer != ZAB_LINK_NONE)
 		learners_send_sync(server, asked->observer);

@@ -6,6 +6,8 @@
 #include "src/zk/opcode.h"
 #include "src/zk/record.h"
 
+enum { MODEST_SIZE_MAX = 4096 };
+
 bool intake_is_write(int32_t opcode)
 {
 	switch (opcode) {
@@ -56,6 +58,10 @@ void intake_dequeue(struct server *server, struct queued *queued)
 
 	server->large_size -= queued->large_size;
 	server->outstanding--;
+	if (connection->state == CONNECTION_CLOSED)
+		server->abandoned_size += queued->sent_size;
+	else
+		server->unapplied_size -= queued->sent_size;
 	connection_dequeue(connection, queued);
 	server_charge(server, connection);
 }
@@ -277,16 +283,36 @@ static void take_frame(struct server *server, struct connection *connection, str
 	take_request(server, connection, &request);
 }
 
-/* Would looking at it now make a transaction that may not be made? */
+bool intake_takes_writes(const struct server *server)
+{
+	return server->intake && server->unapplied_size < SERVER_UNAPPLIED_SIZE_MAX;
+}
+
+/* A flood of large writes does not delay a client that has one small write. */
+static bool is_modest(const struct connection *connection, struct bytes frame)
+{
+	return connection->queue_count == 0 &&
+	       bytes_size(frame) + connection->auth.encoded.size <= MODEST_SIZE_MAX;
+}
+
+/* Would looking at it now make a transaction, or send a request, that has to wait? */
 static bool waits_for_intake(const struct server *server, const struct connection *connection,
 			     struct bytes frame)
 {
 	struct client_request request;
 
-	if (server->intake || server->role == SERVER_READ_ONLY)
+	if (intake_takes_writes(server) || server->role == SERVER_READ_ONLY)
 		return false;
-	return connection->state == CONNECTION_NEW ||
-	       (read_request(frame, 0, &request) && intake_is_write(request.opcode));
+	if (connection->state == CONNECTION_NEW)
+		return !server->intake;
+	if (!read_request(frame, 0, &request))
+		return false;
+	if (intake_is_write(request.opcode) && !server->intake)
+		return true;
+	return server->unapplied_size >= SERVER_UNAPPLIED_SIZE_MAX &&
+	       !is_modest(connection, frame) &&
+	       (intake_is_write(request.opcode) ||
+		(request.opcode == ZK_OP_SYNC && server->role == SERVER_LEARNER));
 }
 
 /* request_throttle_max_requests */
@@ -303,6 +329,9 @@ static bool must_hold(struct server *server, struct connection *connection, stru
 	    connection->state == CONNECTION_REVALIDATING || (connection->paused & PAUSE_SASL))
 		return true;
 	if (waits_for_intake(server, connection, frame)) {
+		if (!list_is_linked(&connection->writer))
+			list_append(&server->writers, &connection->writer);
+		server->has_waiting_writes = true;
 		server_pause(server, connection, PAUSE_INTAKE);
 		return true;
 	}
@@ -315,10 +344,29 @@ static bool must_hold(struct server *server, struct connection *connection, stru
 	return true;
 }
 
+/* The waiting connections and the learners take turns. */
+static void intake_admit(struct server *server)
+{
+	while (server->has_waiting_writes && intake_takes_writes(server)) {
+		struct list *first = list_first(&server->writers);
+
+		if (first) {
+			list_remove(first);
+			server_resume(server, list_item(first, struct connection, writer),
+				      PAUSE_INTAKE);
+		}
+		learners_take_held(server);
+		server->has_waiting_writes =
+			!list_is_empty(&server->writers) || server->learners.count > 0;
+	}
+}
+
 void intake_unstall(struct server *server)
 {
 	struct list *first;
 
+	if (server->has_waiting_writes)
+		intake_admit(server);
 	while (intake_has_room(server) && (first = list_first(&server->stalled))) {
 		struct connection *connection = list_item(first, struct connection, stalled);
 

@@ -12,8 +12,12 @@
 #include "src/base/mem.h"
 #include "src/zk/opcode.h"
 
-/* REQUESTs of one learner that wait until transactions may be made again. */
-enum { HELD_SIZE_MAX = 64 * 1024 * 1024 };
+/*
+ * REQUESTs of one learner wait until transactions may be made again. The link must still be read,
+ * for its ACKs. Our own learners send less than HELD_SIZE_MAX, but Apache's count requests and not
+ * bytes. Beyond it only the header of a write is kept, and the write fails with THROTTLEDOP.
+ */
+enum { HELD_SIZE_MAX = 64 * 1024 * 1024, HELD_HEADERS_SIZE_MAX = 32 * 1024 * 1024 };
 
 /* A REQUEST, with its body and ids behind it; or a REVALIDATE that came after one. */
 struct held_request {
@@ -22,6 +26,7 @@ struct held_request {
 	struct auth_ids ids;
 	bool has_ids;
 	bool is_revalidate;
+	bool is_throttled;
 	struct zab_session session; /* of a REVALIDATE */
 	size_t size;                /* with the struct */
 	uint8_t bytes[];
@@ -323,32 +328,53 @@ static void hold(struct server *server, zab_link_t link, struct held_request *he
 
 	learner->held_size += held->size;
 	list_append(&learner->held, &held->link);
-	if (learner->held_size <= HELD_SIZE_MAX)
+	if (learner->held_size <= HELD_SIZE_MAX + HELD_HEADERS_SIZE_MAX)
 		return;
 	forget_learner(server, learner);
 	server_emit(server, &close);
 }
 
-static void take_held(struct server *server, struct held_learner *learner)
+static struct held_request *copy_header(const struct zab_request *request)
 {
-	while (!list_is_empty(&learner->held)) {
-		const struct held_request *held =
-			list_item(list_first(&learner->held), struct held_request, link);
+	struct zab_request header = *request;
+	struct held_request *held;
 
-		if (held->is_revalidate)
-			take_revalidate(server, learner->link, &held->session);
-		else
-			take_request(server, learner->link, &held->request,
-				     held->has_ids ? &held->ids : NULL);
-		drop_first_held(learner);
+	/* The body of a createSession is one int. */
+	if (bytes_size(header.body) > sizeof(int32_t))
+		header.body = bytes_of(header.body.data, sizeof(int32_t));
+	held = copy_request(&header, NULL);
+	held->is_throttled =
+		intake_is_write(request->opcode) && request->opcode != ZK_OP_CLOSE_SESSION;
+	return held;
+}
+
+/* The learner is forgotten with its last request. */
+static void take_first_held(struct server *server, struct held_learner *learner)
+{
+	const struct held_request *held =
+		list_item(list_first(&learner->held), struct held_request, link);
+	struct prep_request prep = {.session_id = held->request.session_id,
+				    .cxid = held->request.cxid};
+
+	if (held->is_revalidate) {
+		take_revalidate(server, learner->link, &held->session);
+	} else if (held->is_throttled) {
+		metrics_count(server->config.metrics, METRIC_THROTTLED_OPS, 1);
+		proposal_refuse(server, &prep, ZK_THROTTLEDOP);
+	} else {
+		take_request(server, learner->link, &held->request,
+			     held->has_ids ? &held->ids : NULL);
 	}
-	forget_learner(server, learner);
+	drop_first_held(learner);
+	if (list_is_empty(&learner->held))
+		forget_learner(server, learner);
 }
 
 void learners_take_held(struct server *server)
 {
 	map_for_each (&server->learners, at)
-		take_held(server, map_item(at, struct held_learner, entry));
+		if (intake_takes_writes(server))
+			take_first_held(server, map_item(at, struct held_learner, entry));
 }
 
 void learners_take_request(struct server *server, zab_link_t link,
@@ -363,13 +389,18 @@ void learners_take_request(struct server *server, zab_link_t link,
 	}
 	if (MUTATES(server, SERVER_MUTATION_FORWARD_REORDERS) && server->intake && learner) {
 		take_request(server, link, request, ids);
-		take_held(server, learner);
+		server->has_waiting_writes = true;
+		intake_unstall(server);
 		return;
 	}
-	if (!server->intake || learner)
-		hold(server, link, copy_request(request, ids));
-	else
+	if (intake_takes_writes(server) && !learner) {
 		take_request(server, link, request, ids);
+		return;
+	}
+	server->has_waiting_writes = true;
+	hold(server, link,
+	     learner && learner->held_size > HELD_SIZE_MAX ? copy_header(request)
+							   : copy_request(request, ids));
 }
 
 /* ---- sessions ---- */

@@ -12,8 +12,9 @@ enum { TXN_BUFFER_SIZE_KEPT = 64 * 1024 };
 
 /* ---- making transactions ---- */
 
-static void forget(struct proposal *proposal)
+static void forget(struct server *server, struct proposal *proposal)
 {
+	server->unapplied_size -= proposal->txn->size;
 	list_remove(&proposal->link);
 	blob_unref(proposal->txn);
 	spool_free(proposal);
@@ -22,7 +23,7 @@ static void forget(struct proposal *proposal)
 void proposal_forget_all(struct server *server)
 {
 	list_for_each_safe (&server->proposals, at)
-		forget(list_item(at, struct proposal, link));
+		forget(server, list_item(at, struct proposal, link));
 }
 
 /* server->txn holds the transaction of the next zxid. */
@@ -35,6 +36,7 @@ static void propose(struct server *server)
 	proposal->zxid = ++server->proposed;
 	proposal->txn = blob_new_spooled(&server->txns, buf_bytes(&server->txn));
 	proposal->is_awaited = false;
+	server->unapplied_size += proposal->txn->size;
 	list_append(&server->proposals, &proposal->link);
 	append.zxid = proposal->zxid;
 	append.txn = proposal->txn;
@@ -146,6 +148,6 @@ void proposal_apply(struct server *server)
 			return;
 		}
 		apply_proposal(server, proposal);
-		forget(proposal);
+		forget(server, proposal);
 	}
 }

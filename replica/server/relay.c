@@ -76,12 +76,13 @@ void relay_forget_session(struct server *server, session_id_t id)
  * of an Apache leader (forward.c). The client waits for a transaction, which only the leader can
  * make: so it gets one that fails, that of deleting the root.
  */
-static void make_harmless(struct zab_request *request)
+static void make_harmless(const struct server *server, struct zab_request *request,
+			  const struct auth_ids *ids)
 {
 	static const uint8_t body[] = {0, 0, 0, 1, '/', 0xff, 0xff, 0xff, 0xff};
 
 	if (request->opcode == ZK_OP_CREATE_SESSION || request->opcode == ZK_OP_CLOSE_SESSION ||
-	    forward_is_harmless(request->opcode, request->body))
+	    forward_is_harmless(server, request->opcode, request->body, ids ? ids : &AUTH_IDS_NONE))
 		return;
 	request->opcode = ZK_OP_DELETE;
 	request->body = bytes_of(body, sizeof(body));
@@ -114,7 +115,7 @@ void relay_request(struct server *server, zab_link_t observer, const struct zab_
 		close_observer(server, observer);
 		return;
 	}
-	make_harmless(&copy);
+	make_harmless(server, &copy, ids);
 	forward_send(server, &copy, ids);
 }
 

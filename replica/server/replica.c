@@ -28,6 +28,7 @@ struct replica *replica_new(const struct replica_config *config, const struct za
 	recall_log_init(&replica->recall, config->server.local_sessions, tree_zxid(tree));
 	map_init(&replica->clients);
 	list_init(&replica->waiting);
+	list_init(&replica->skipped);
 	buf_init(&replica->packet, SIZE_MAX);
 	buf_init(&replica->table, SIZE_MAX);
 	buf_init(&replica->staged_path, SIZE_MAX);
@@ -46,6 +47,7 @@ void replica_free(struct replica *replica)
 	server_free(replica->server);
 	zab_free(replica->zab);
 	replica_free_clients(replica);
+	replica_forget_skipped(replica, ZAB_LINK_NONE);
 	recall_log_release(&replica->recall);
 	replay_release(&replica->replay);
 	if (replica->tree)

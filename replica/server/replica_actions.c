@@ -73,6 +73,8 @@ static void put_close(struct replica *replica, zab_link_t link)
 
 void replica_forget_learner(struct replica *replica, zab_link_t link)
 {
+	if (link != ZAB_LINK_NONE)
+		replica_forget_skipped(replica, link);
 	if (replica->server && (replica->state == ZAB_LEADING || replica->state == ZAB_FOLLOWING))
 		server_learner_closed(replica->server, link);
 }
@@ -135,6 +137,7 @@ static void cut_learner(struct replica *replica, zab_link_t link, const char *wh
 {
 	replica_log(replica, LOG_LEVEL_WARN, "learner %lld: %s",
 		    (long long)zab_link_sid(replica->zab, link), why);
+	replica_forget_skipped(replica, link);
 	put_close(replica, link);
 	zab_link_closed(replica->zab, link);
 }

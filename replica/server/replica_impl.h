@@ -82,8 +82,9 @@ struct replica {
 	size_t wish_count;
 	size_t wish_at;
 	size_t wish_capacity;
-	struct buf packet; /* a copy of the packet that the core was given */
-	struct buf table;  /* of a PING */
+	struct buf packet;   /* a copy of the packet that the core was given */
+	struct buf table;    /* of a PING */
+	struct list skipped; /* These links are in the middle of ids that are skipped. */
 
 	/* A snapshot that streams in. */
 	zab_link_t receiving; /* the link; ZAB_LINK_NONE: none does */
@@ -142,6 +143,11 @@ bool replica_serve_client(struct replica *replica);
 /* The server has closed a client's connection. */
 void replica_note_client_closed(struct replica *replica, connection_id_t connection);
 void replica_free_clients(struct replica *replica);
+
+/* ---- replica_link.c ---- */
+
+/* Stop skipping ids on the link; with ZAB_LINK_NONE, on all links. */
+void replica_forget_skipped(struct replica *replica, zab_link_t link);
 
 /* ---- replica_snapshot.c ---- */
 

@@ -3,9 +3,13 @@
  * not be applied by us or by a Java server: they end the link before anything of them is logged.
  * Once logged, such a transaction would end each start of every server that has it.
  */
+#include <stdlib.h>
+
 #include "replica/server/replica_impl.h"
 #include "replica/tree/txn.h"
 #include "src/base/assert.h"
+#include "src/base/endian.h"
+#include "src/base/mem.h"
 
 /* Behind the designated leader of INFORMANDACTIVATE. */
 enum { DESIGNATED_SIZE = 8 };
@@ -77,22 +81,100 @@ static size_t take_run(const struct replica *replica, struct bytes bytes, size_t
 	}
 }
 
+/*
+ * Apache's servers let a client add any number of ids, and forward all of them with each write.
+ * Where they pass ZAB_AUTH_SIZE_MAX, the request is taken as one without ids, which has the rights
+ * of world:anyone alone, and the ids are skipped as they arrive.
+ */
+struct skipped_ids {
+	struct list link;
+	zab_link_t learner;
+	uint64_t string_count; /* So many strings have not begun. */
+	size_t size;           /* The current string has so many bytes left. */
+};
+
+static struct skipped_ids *find_skipped(const struct replica *replica, zab_link_t link)
+{
+	list_for_each (&replica->skipped, at)
+		if (list_item(at, struct skipped_ids, link)->learner == link)
+			return list_item(at, struct skipped_ids, link);
+	return NULL;
+}
+
+void replica_forget_skipped(struct replica *replica, zab_link_t link)
+{
+	list_for_each_safe (&replica->skipped, at) {
+		struct skipped_ids *skipped = list_item(at, struct skipped_ids, link);
+
+		if (link == ZAB_LINK_NONE || skipped->learner == link) {
+			list_remove(at);
+			free(skipped);
+		}
+	}
+}
+
+/* Return the size of the packet's head, or -1 if the bytes are not such a request. */
+static int64_t begin_to_skip(struct replica *replica, zab_link_t link, struct bytes bytes,
+			     struct zab_packet *ret_packet)
+{
+	int64_t size = zab_packet_read_head(bytes, replica->config.zab.data_size_max, ret_packet);
+	struct skipped_ids *skipped;
+
+	if (size <= 0 || ret_packet->type != ZAB_REQUEST || ret_packet->auth_count <= 0 ||
+	    zab_link_sid(replica->zab, link) < 0)
+		return -1;
+	skipped = mem_zalloc(sizeof(*skipped));
+	skipped->learner = link;
+	skipped->string_count = 2 * (uint64_t)ret_packet->auth_count;
+	list_append(&replica->skipped, &skipped->link);
+	ret_packet->auth_count = 0;
+	return size;
+}
+
+static size_t refuse(struct replica *replica, zab_link_t link, struct bytes bytes)
+{
+	replica_log(replica, LOG_LEVEL_WARN,
+		    "a peer sent what is no packet: closes the connection");
+	replica_close_link(replica, link);
+	return bytes_size(bytes);
+}
+
+static size_t skip_ids(struct replica *replica, struct skipped_ids *skipped, struct bytes bytes)
+{
+	size_t used = skipped->size < bytes_size(bytes) ? skipped->size : bytes_size(bytes);
+
+	skipped->size -= used;
+	if (used == 0 && bytes_size(bytes) >= sizeof(int32_t)) {
+		int32_t size = (int32_t)endian_get_u32(bytes.data);
+
+		if (size < -1 || size > (int64_t)replica->config.zab.data_size_max)
+			return refuse(replica, skipped->learner, bytes);
+		skipped->size = size > 0 ? (size_t)size : 0;
+		skipped->string_count--;
+		used = sizeof(int32_t);
+	}
+	if (skipped->size == 0 && skipped->string_count == 0)
+		replica_forget_skipped(replica, skipped->learner);
+	return used;
+}
+
 size_t replica_link_bytes(struct replica *replica, zab_link_t link, struct bytes bytes)
 {
+	struct skipped_ids *skipped = find_skipped(replica, link);
 	struct zab_packet packet;
 	int64_t size;
 
+	if (skipped)
+		return skip_ids(replica, skipped, bytes);
 	if (link == replica->receiving)
 		return replica_snapshot_bytes(replica, bytes);
 	size = zab_packet_read(bytes, replica->config.zab.data_size_max, &packet);
 	if (size == 0)
 		return 0;
-	if (size < 0) {
-		replica_log(replica, LOG_LEVEL_WARN,
-			    "a peer sent what is no packet: closes the connection");
-		replica_close_link(replica, link);
-		return bytes_size(bytes);
-	}
+	if (size < 0)
+		size = begin_to_skip(replica, link, bytes, &packet);
+	if (size < 0)
+		return refuse(replica, link, bytes);
 	if (!is_good(&packet)) {
 		replica_log(replica, LOG_LEVEL_ERROR,
 			    "%s of 0x%llx holds no transaction: closes the connection",

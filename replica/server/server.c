@@ -54,6 +54,7 @@ struct server *server_new(const struct server_config *config, struct tree *tree)
 	list_init(&server->unestablished);
 	list_init(&server->outgoing);
 	list_init(&server->stalled);
+	list_init(&server->writers);
 	heap_init(&server->silences);
 	list_init(&server->proposals);
 	spool_init(&server->in_process, SPOOL_CHUNK_SMALL);
@@ -244,6 +245,7 @@ void server_refuse_connection(struct server *server, struct connection *connecti
 	establish_set_session(server, connection, 0);
 	list_remove(&connection->unestablished);
 	list_remove(&connection->stalled);
+	list_remove(&connection->writer);
 	heap_remove(&server->silences, &connection->silence);
 	watcher_release(&server->watches, &connection->watcher);
 	while (connection->queue_count > 0)
@@ -360,11 +362,17 @@ static void close_silent(struct server *server)
 	}
 }
 
+/* The end of a session lists its ephemerals, up to two megabytes. It goes ahead of other writes. */
+static bool may_expire(const struct server *server)
+{
+	return server->intake && server->unapplied_size < 2 * (size_t)SERVER_UNAPPLIED_SIZE_MAX;
+}
+
 static void expire_sessions(struct server *server)
 {
 	struct session *session;
 
-	while (server->intake &&
+	while (may_expire(server) &&
 	       (session = session_next_expired(&server->tracker, server->now_ms))) {
 		metrics_count(server->config.metrics, METRIC_SESSIONS_EXPIRED, 1);
 		if (session->is_local)
@@ -394,6 +402,7 @@ void server_tick(struct server *server, msec_t now_ms, msec_t wall_ms)
 	close_sessionless(server);
 	do_what_is_due(server);
 	watches_sweep(&server->watches);
+	forward_reclaim(server);
 	intake_unstall(server);
 }
 
@@ -401,7 +410,7 @@ msec_t server_next_tick_ms(const struct server *server)
 {
 	struct list *first = list_first(&server->unestablished);
 	const struct heap_entry *silence = heap_first(&server->silences);
-	msec_t due_ms = session_next_expiry_ms(&server->tracker);
+	msec_t due_ms = may_expire(server) ? session_next_expiry_ms(&server->tracker) : INT64_MAX;
 
 	if (!list_is_empty(&server->stalled) && intake_has_room(server))
 		return server->now_ms;
@@ -600,9 +609,7 @@ void server_set_intake(struct server *server, bool allowed)
 	server->intake = allowed;
 	if (!allowed)
 		return;
-	map_for_each (&server->connections, at)
-		server_resume(server, map_item(at, struct connection, by_id), PAUSE_INTAKE);
-	learners_take_held(server);
+	intake_unstall(server);
 	do_what_is_due(server);
 }
 
@@ -728,6 +735,7 @@ static void check_proposals(const struct server *server)
 		ASSERT(list_item(at, struct proposal, link)->zxid == ++zxid);
 	ASSERT(zxid == server->proposed || !makes_transactions(server));
 	ASSERT(zxid <= server->proposed);
+	ASSERT(server->abandoned_size <= server->unapplied_size);
 	ASSERT(server->committed <= server->proposed);
 }
 

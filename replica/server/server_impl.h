@@ -40,6 +40,12 @@
  * forward -> (the leader) -> commit, and ends in reply.
  */
 
+/*
+ * Writes wait while unapplied_size is beyond this. It keeps what clients cause on the links between
+ * servers, and what a leader holds for one of our learners, far below the limits that end a link.
+ */
+enum { SERVER_UNAPPLIED_SIZE_MAX = 32 << 20 };
+
 /* A transaction that was proposed and is not applied yet. */
 struct proposal {
 	struct list link;
@@ -54,6 +60,7 @@ struct asked_sync {
 	struct list link;
 	struct queued *queued; /* NULL: its client is gone, or was an observer's */
 	zab_link_t observer;   /* who is to have the answer; or NONE */
+	size_t abandoned_size; /* The answer takes this much from server->unapplied_size. */
 };
 
 /* A session whose client was heard of since the last PING. */
@@ -150,8 +157,13 @@ struct server {
 	size_t large_size;          /* of the large requests among them */
 	size_t connections_size;    /* The connections hold this memory, without their watches. */
 	size_t output_size;         /* The large outputs of this event take this memory. */
-	struct list stalled;  /* connections with requests that wait until fewer are in process */
-	struct bucket bucket; /* of connect requests */
+	struct list stalled; /* connections with requests that wait until fewer are in process */
+	/* It is the size of the proposals; on a learner, of the requests that were forwarded. */
+	size_t unapplied_size;
+	size_t abandoned_size;   /* This part of it is of closed connections (forward_reclaim). */
+	struct list writers;     /* These connections wait with a write (PAUSE_INTAKE). */
+	bool has_waiting_writes; /* Writers or learners may be waiting for intake_admit. */
+	struct bucket bucket;    /* of connect requests */
 	uint64_t digest_mismatches;
 	zxid_t digest_mismatch_zxid;
 	struct buf txn;     /* the one that is being made */
@@ -243,7 +255,9 @@ void intake_refuse(struct server *server, struct connection *connection,
 bool intake_is_write(int32_t opcode);
 /* May one more request be in process? */
 bool intake_has_room(const struct server *server);
-/* Look at requests that waited until fewer are in process. */
+/* Return whether another write may begin. */
+bool intake_takes_writes(const struct server *server);
+/* Look at requests that waited until fewer, or smaller ones, are in process. */
 void intake_unstall(struct server *server);
 
 /* ---- authentication.c ---- */
@@ -303,7 +317,10 @@ void forward_touch(struct server *server, struct connection *connection);
 /* The next PING tells that the session's client was heard of. */
 void forward_note_touched(struct server *server, session_id_t session_id, int32_t timeout_ms);
 /* Would a Java leader survive it? */
-bool forward_is_harmless(int32_t opcode, struct bytes body);
+bool forward_is_harmless(const struct server *server, int32_t opcode, struct bytes body,
+			 const struct auth_ids *ids);
+/* Find out when the leader has handled the requests of closed connections, if they are many. */
+void forward_reclaim(struct server *server);
 void forward_send(struct server *server, const struct zab_request *request,
 		  const struct auth_ids *ids);
 void forward_send_revalidate(struct server *server, const struct zab_session *session);
@@ -350,7 +367,7 @@ void learners_take_request(struct server *server, zab_link_t link,
 			   const struct zab_request *request, const struct auth_ids *ids);
 void learners_revalidate(struct server *server, zab_link_t link, const struct zab_session *session);
 void learners_forget(struct server *server, zab_link_t link);
-/* The REQUESTs that were held back, as far as nothing holds them any more. */
+/* Take the oldest held REQUEST of each learner, as long as writes may begin. */
 void learners_take_held(struct server *server);
 /* Transactions that syncs wait for. */
 size_t learners_pending_syncs(const struct server *server);

@@ -33,6 +33,7 @@ bool auth_ids_next(const struct auth_ids *ids, size_t *at, struct auth_id *ret_i
 void auth_add_id(struct auth *auth, const char *scheme, struct bytes id)
 {
 	struct auth_ids ids = auth_get_ids(auth);
+	size_t size = auth->encoded.size;
 	struct auth_id have;
 
 	for (size_t at = 0; auth_ids_next(&ids, &at, &have);)
@@ -40,7 +41,15 @@ void auth_add_id(struct auth *auth, const char *scheme, struct bytes id)
 			return;
 	jute_write_ustring(&auth->encoded, bytes_of_text(scheme));
 	jute_write_ustring(&auth->encoded, id);
-	auth->count++;
+	if (auth->encoded.error)
+		buf_truncate(&auth->encoded, size);
+	else
+		auth->count++;
+}
+
+bool auth_is_full(const struct auth *auth)
+{
+	return auth->encoded.error != 0;
 }
 
 bool auth_names_have(const char *names, struct bytes name)
@@ -300,7 +309,7 @@ static enum zk_code digest_authenticate(struct auth *auth, const struct auth_rul
 	if (!bytes_equal(buf_bytes(&text), payload))
 		add_digest(auth, DIGEST_OF_BYTES, payload, rules);
 	buf_release(&text);
-	return auth->encoded.error ? ZK_AUTHFAILED : ZK_OK;
+	return auth_is_full(auth) ? ZK_AUTHFAILED : ZK_OK;
 }
 
 /* ---- scheme sasl (SASLAuthenticationProvider) ---- */
@@ -660,4 +669,38 @@ enum zk_code auth_fix_acls(const struct auth_rules *rules, const struct auth_ids
 	*ret_acls = (struct zk_acls){.count = count,
 				     .encoded = bytes_of(buf->data + begin, buf->size - begin)};
 	return ZK_OK;
+}
+
+static size_t expanded_size(const struct auth_rules *rules, const struct auth_ids *ids)
+{
+	size_t size = 0;
+	struct auth_id id;
+
+	for (size_t at = 0; auth_ids_next(ids, &at, &id);) {
+		const struct provider *provider = find_provider(rules, id.scheme);
+
+		/* The leader may have a provider that this server lacks. */
+		if (!provider || provider->is_authenticated)
+			size += 3 * sizeof(int32_t) + bytes_size(id.scheme) + bytes_size(id.id);
+	}
+	return size;
+}
+
+size_t auth_acls_growth(const struct auth_rules *rules, const struct auth_ids *ids,
+			const struct zk_acls *acls)
+{
+	size_t auth_count = 0;
+	size_t growth = 0;
+	struct buf repaired;
+	struct zk_acl acl;
+
+	buf_init(&repaired, SIZE_MAX);
+	for (size_t at = 0; zk_acls_next(acls, &at, &acl);) {
+		auth_count += bytes_equal_text(acl.scheme, "auth");
+		buf_reset(&repaired);
+		utf8_append_repaired(&repaired, acl.id);
+		growth += repaired.size - bytes_size(acl.id);
+	}
+	buf_release(&repaired);
+	return auth_count > 0 ? growth + auth_count * expanded_size(rules, ids) : growth;
 }

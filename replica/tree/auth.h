@@ -82,8 +82,10 @@ struct auth_ids auth_get_ids(const struct auth *auth);
 enum zk_code auth_add(struct auth *auth, const struct auth_rules *rules, struct bytes scheme,
 		      struct bytes payload);
 
-/* An id that was found out elsewhere. */
+/* An id that was found out elsewhere. One that would pass AUTH_SIZE_MAX is left out. */
 void auth_add_id(struct auth *auth, const char *scheme, struct bytes id);
+/* Return whether an id was left out. */
+bool auth_is_full(const struct auth *auth);
 /* The connection's certificate, which was found to be valid, is for subject
  * (X509AuthenticationProvider). */
 void auth_add_certificate(struct auth *auth, const struct auth_rules *rules, struct bytes subject);
@@ -110,6 +112,13 @@ bool auth_is_super(const struct auth_ids *ids);
  */
 enum zk_code auth_fix_acls(const struct auth_rules *rules, const struct auth_ids *ids,
 			   const struct zk_acls *acls, struct buf *buf, struct zk_acls *ret_acls);
+
+/*
+ * Return by how many bytes the list can grow at Apache's leader, which expands "auth" and replaces
+ * each malformed piece of UTF-8 with three bytes.
+ */
+size_t auth_acls_growth(const struct auth_rules *rules, const struct auth_ids *ids,
+			const struct zk_acls *acls);
 
 /* Has that scheme a provider? */
 bool auth_has_scheme(const struct auth_rules *rules, const char *scheme);

@@ -146,6 +146,23 @@ int64_t zab_packet_read(struct bytes bytes, size_t data_size_max, struct zab_pac
 	return cursor.at - start;
 }
 
+int64_t zab_packet_read_head(struct bytes bytes, size_t data_size_max,
+			     struct zab_packet *ret_packet)
+{
+	const uint8_t *start = bytes.data;
+	struct cursor cursor = {.at = start, .end = start + bytes_size(bytes)};
+	struct zab_packet packet = {0};
+
+	packet.type = read_int(&cursor);
+	packet.zxid = read_long(&cursor);
+	packet.data = read_buffer(&cursor, data_size_max);
+	packet.auth_count = read_int(&cursor);
+	if (cursor.error)
+		return cursor.error == -EAGAIN ? 0 : cursor.error;
+	*ret_packet = packet;
+	return cursor.at - start;
+}
+
 void zab_packet_write(struct buf *buf, const struct zab_packet *packet)
 {
 	ASSERT(packet->auth_count >= -1);

@@ -72,6 +72,9 @@ enum {
  * a caller buffers for one packet is bounded by its maxima.
  */
 int64_t zab_packet_read(struct bytes bytes, size_t data_size_max, struct zab_packet *ret_packet);
+/* Read the same up to the count of the ids. The ids are left to the caller, and auth is empty. */
+int64_t zab_packet_read_head(struct bytes bytes, size_t data_size_max,
+			     struct zab_packet *ret_packet);
 void zab_packet_write(struct buf *buf, const struct zab_packet *packet);
 
 /* ---- data of FOLLOWERINFO and OBSERVERINFO ---- */
