@@ -65,6 +65,8 @@ struct client_socket {
 	bool clogged;
 	bool is_own;    /* it came by the port of the replica's own mount */
 	bool said_word; /* it came for a four-letter word */
+	/* A long answer to its word is being made. The replica has forgotten such a client. */
+	struct word_listing *listing;
 	struct client_sasl {
 		struct exchange *exchange; /* NULL: there is none now */
 		bool is_over;              /* there was one, and its end */

@@ -300,6 +300,7 @@ static struct driver *new_driver(struct loop *loop, const struct config *config)
 	whole_of(driver)->due_ms = INT64_MAX;
 	driver->data_path = data_dir_databases(config->data_dir);
 	driver->log_path = data_dir_databases(config->data_log_dir);
+	list_init(&driver->ports->listings);
 	list_init(&driver->ports->closing);
 	list_init(&driver->sasl->stepped);
 	list_init(&driver->peers->streams);

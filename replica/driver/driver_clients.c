@@ -11,7 +11,7 @@
 #include "replica/driver/driver_metrics.h"
 #include "replica/driver/driver_sasl.h"
 #include "replica/driver/driver_store.h"
-#include "replica/http/http.h"
+#include "replica/driver/driver_words.h"
 #include "replica/store/data_dir.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -19,8 +19,6 @@
 #include "src/zk/client_servers.h"
 
 enum {
-	/* A four-letter word's answer. */
-	ANSWER_SIZE_MAX = 64 << 20,
 	/* A client whose requests have taken this long waits for the next turn. */
 	TURN_SHARE_MS = 4,
 	REFUSED_LOG_INTERVAL_MS = 1000,
@@ -116,6 +114,7 @@ bool driver_report_closed(struct driver *driver)
 	struct client_socket *client;
 	struct list *first;
 	connection_id_t id;
+	bool is_known;
 
 	if (list_is_empty(&driver->ports->closing)) {
 		driver->memory->freed_size = 0;
@@ -127,8 +126,11 @@ bool driver_report_closed(struct driver *driver)
 	client = list_item(first, struct client_socket, closing);
 	id = client->id;
 	metrics_count(driver->metrics, METRIC_CONNECTIONS_DROPPED, 1);
+	is_known = !client->listing;
+	driver_forget_word(client);
 	clients_remove(&driver->ports->clients, client);
-	replica_client_closed(driver->replica, id);
+	if (is_known)
+		replica_client_closed(driver->replica, id);
 	return true;
 }
 
@@ -141,6 +143,7 @@ void driver_close_clients(struct driver *driver)
 			conn_flush(client->conn);
 			conn_close(client->conn);
 		}
+		driver_forget_word(client);
 		clients_remove(&driver->ports->clients, client);
 	}
 }
@@ -174,6 +177,7 @@ static void yield_if_due(struct driver *driver, connection_id_t id)
 void driver_update_clients(struct driver *driver)
 {
 	struct driver_ports *ports = driver->ports;
+	struct client_socket *answered;
 
 	clients_unclog(&ports->clients);
 	if (ports->turn == driver->loop->turn_count)
@@ -181,11 +185,17 @@ void driver_update_clients(struct driver *driver)
 	ports->turn = driver->loop->turn_count;
 	ports->reader = 0;
 	clients_end_yields(&ports->clients);
+	if (list_is_empty(&ports->listings))
+		return;
+	answered = driver_continue_words(driver);
+	if (answered)
+		close_client(driver, answered);
+	driver_pump(driver);
 }
 
 bool driver_clients_have_work(const struct driver *driver)
 {
-	return !list_is_empty(&driver->ports->clients.yielded);
+	return !list_is_empty(&driver->ports->clients.yielded) || driver_words_have_work(driver);
 }
 
 static void on_progress(struct conn *conn, void *data)
@@ -249,70 +259,25 @@ static void on_closed(struct conn *conn, int error, void *data)
 	driver_pump(driver);
 }
 
-void driver_monitor(const struct driver *driver, struct monitor *monitor)
-{
-	msec_t now_ms = loop_now_ms(driver->loop);
-
-	*monitor = (struct monitor){
-		.version = fourletter_version(),
-		.proposals = driver->measures->proposals,
-		.connection_count = driver->ports->clients.count,
-		.client_memory_size = driver_memory_size(driver),
-		.client_memory_size_max = driver->memory->size_max,
-		.handshake_count = listener_handshake_count(driver->ports->listener) +
-				   listener_handshake_count(driver->ports->secure_listener),
-		.has_observers = driver->config->observer_master_port > 0,
-		.word_count = driver->measures->word_count,
-		.uptime_ms = now_ms - driver->measures->started_ms,
-		.role_ms = now_ms - driver->measures->role_ms,
-		.insecure_visit_count = http_insecure_count(driver->measures->http),
-		.metrics = driver->metrics,
-		.certificates = {{"client", tls_context_expiry_s(driver->tls.clients)},
-				 {"quorum", tls_context_expiry_s(driver->tls.quorum)},
-				 {"http", tls_context_expiry_s(driver->tls.http)}},
-	};
-	monitor_look(monitor, driver->replica);
-}
-
 static bool on_word(struct conn *conn, const char word[4], struct bytes rest, void *data)
 {
 	struct client_socket *client = data;
 	struct driver *driver = client->driver;
 	connection_id_t id = client->id;
-	struct monitor monitor;
-	struct fourletter_view view = {
-		.config = driver->config,
-		.self = driver->self,
-		.clients = &driver->ports->clients,
-		.replica = driver->replica,
-		.monitor = &monitor,
-		.metrics = driver->metrics,
-		.data_dir = driver->data_path,
-		.log_dir = driver->log_path,
-		.client_port = driver->ports->client_port,
-		.secure_client_port = driver->ports->secure_client_port,
-		.word_count = &driver->measures->word_count,
-		.trace_mask = &driver->measures->trace_mask,
-		.rest = rest,
-		.is_admitted = replica_client_is_admitted(driver->replica, id),
-		.now_ms = loop_now_ms(driver->loop),
-		.wall_ms = driver_wall_ms(),
-	};
-	struct buf answer;
 
 	if (!fourletter_is_word(word))
 		return false;
 	driver_enter(driver);
 	if (!clients_find(&driver->ports->clients, id))
 		return true;
-	client->said_word = true;
-	driver->measures->word_count++;
-	driver_monitor(driver, &monitor);
-	buf_init(&answer, ANSWER_SIZE_MAX);
-	fourletter_answer(&driver->ports->fourletter, word, &view, &answer);
-	conn_write(conn, buf_bytes(&answer));
-	buf_release(&answer);
-	close_client(driver, client);
+	if (driver_answer_word(driver, client, word, rest)) {
+		close_client(driver, client);
+	} else {
+		/* The answer may take longer than a connection without a session may stay. */
+		list_remove(&client->nascent);
+		clients_set_paused(&driver->ports->clients, client, true);
+		replica_client_closed(driver->replica, id);
+	}
 	driver_pump(driver);
 	return true;
 }

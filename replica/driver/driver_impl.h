@@ -15,6 +15,7 @@
  *	driver_store		the store's events and actions, and how far it may lag
  *	driver_sasl		authentication by SASL
  *	driver_memory		the limit on the memory of all connections
+ *	driver_words		the four-letter words, which report on driver_ports.h
  *	driver_clients		the client ports and their connections
  *	driver_peers		the other servers of an ensemble
  *	driver_members		changes of the ensemble's configuration

@@ -8,6 +8,7 @@
 #include "replica/driver/driver_metrics.h"
 #include "replica/driver/driver_peers.h"
 #include "replica/driver/driver_room.h"
+#include "replica/driver/driver_words.h"
 #include "replica/system/environment.h"
 
 /* ---- sources ---- */

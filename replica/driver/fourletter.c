@@ -2,16 +2,19 @@
 
 #include "replica/driver/fourletter.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "replica/admin/json.h"
 #include "replica/admin/opcode_names.h"
-#include "replica/admin/watch_list.h"
 #include "replica/driver/fourletter_dump.h"
 #include "replica/system/environment.h"
 #include "replica/system/process.h"
 #include "src/base/endian.h"
 #include "src/zk/version.h"
+
+/* A slice ends with the first step that reaches one of these. */
+enum { SLICE_STEP_COUNT = 512, SLICE_SIZE = 64 << 10 };
 
 static const char version[] = ZK_VERSION;
 
@@ -108,26 +111,60 @@ static void print_connection(const struct fourletter_view *view, const struct cl
 	buf_append_text(answer, ")\n");
 }
 
-static void print_connections(const struct fourletter_view *view, bool in_full, struct buf *answer)
+static void collect_connections(struct fourletter_listing *listing,
+				const struct fourletter_view *view)
 {
+	fourletter_reset_rows(listing, view->clients->count);
 	for (struct client_socket *at = clients_first(view->clients); at;
 	     at = clients_next(view->clients, at))
-		print_connection(view, at, in_full, answer);
+		listing->rows[listing->row_count++] = (struct fourletter_row){.connection = at->id};
 }
 
-static void answer_stat(const struct fourletter_view *view, struct buf *answer)
+/* After the last connection it ends the list and the listing. */
+static void print_next_connection(struct fourletter_listing *listing,
+				  const struct fourletter_view *view, bool in_full,
+				  struct buf *answer)
+{
+	const struct client_socket *client;
+
+	if (listing->row_at == listing->row_count) {
+		buf_append_text(answer, "\n");
+		listing->step = NULL;
+		return;
+	}
+	client = clients_find(view->clients, listing->rows[listing->row_at++].connection);
+	if (client && client->conn)
+		print_connection(view, client, in_full, answer);
+}
+
+static void step_stat(struct fourletter_listing *listing, const struct fourletter_view *view,
+		      struct buf *answer)
+{
+	print_next_connection(listing, view, false, answer);
+	if (!listing->step)
+		print_server(view, answer);
+}
+
+static void begin_stat(struct fourletter_listing *listing, const struct fourletter_view *view,
+		       struct buf *answer)
 {
 	print_version(view, answer);
 	buf_append_text(answer, "Clients:\n");
-	print_connections(view, false, answer);
-	buf_append_text(answer, "\n");
-	print_server(view, answer);
+	collect_connections(listing, view);
+	listing->step = step_stat;
 }
 
-static void answer_cons(const struct fourletter_view *view, struct buf *answer)
+static void step_cons(struct fourletter_listing *listing, const struct fourletter_view *view,
+		      struct buf *answer)
 {
-	print_connections(view, true, answer);
-	buf_append_text(answer, "\n");
+	print_next_connection(listing, view, true, answer);
+}
+
+static void begin_cons(struct fourletter_listing *listing, const struct fourletter_view *view,
+		       struct buf *answer)
+{
+	collect_connections(listing, view);
+	listing->step = step_cons;
 }
 
 /* ---- what takes one line ---- */
@@ -261,39 +298,55 @@ static void print_path(struct buf *answer, const char *before, struct bytes path
 
 static void answer_wchs(const struct fourletter_view *view, struct buf *answer)
 {
-	struct watch_summary summary;
+	struct watch_counts counts =
+		watches_count_data(server_watches(replica_server(view->replica)));
 
-	watch_summarize(replica_server(view->replica), &summary);
 	buf_printf(answer, "%zu connections watching %zu paths\nTotal watches:%zu\n",
-		   summary.session_count, summary.path_count, summary.watch_count);
+		   counts.watcher_count, counts.path_count, counts.watch_count);
 }
 
-static void answer_wchc(const struct fourletter_view *view, struct buf *answer)
+static void print_by_session(void *answer, struct bytes path, const struct watcher *watcher,
+			     bool is_first)
 {
-	struct watch_list list;
-
-	watch_list_init_by_session(&list, replica_server(view->replica));
-	for (size_t i = 0; i < list.count; i++) {
-		if (watch_list_begins_session(&list, i))
-			print_session_id(answer, "", list.rows[i].session_id);
-		print_path(answer, "\t", list.rows[i].path);
-	}
-	buf_append_text(answer, "\n");
-	watch_list_release(&list);
+	if (is_first)
+		print_session_id(answer, "", server_watcher_session(watcher));
+	print_path(answer, "\t", path);
 }
 
-static void answer_wchp(const struct fourletter_view *view, struct buf *answer)
+static void print_by_path(void *answer, struct bytes path, const struct watcher *watcher,
+			  bool is_first)
 {
-	struct watch_list list;
+	if (is_first)
+		print_path(answer, "", path);
+	print_session_id(answer, "\t", server_watcher_session(watcher));
+}
 
-	watch_list_init(&list, replica_server(view->replica));
-	for (size_t i = 0; i < list.count; i++) {
-		if (watch_list_begins_path(&list, i))
-			print_path(answer, "", list.rows[i].path);
-		print_session_id(answer, "\t", list.rows[i].session_id);
-	}
+static void step_watches(struct fourletter_listing *listing, const struct fourletter_view *view,
+			 struct buf *answer)
+{
+	struct watch_walk *walk = &listing->walk;
+
+	if (watch_walk_step(walk, walk->order == WATCH_BY_PATH ? print_by_path : print_by_session,
+			    answer))
+		return;
 	buf_append_text(answer, "\n");
-	watch_list_release(&list);
+	listing->step = NULL;
+}
+
+static void begin_wchc(struct fourletter_listing *listing, const struct fourletter_view *view,
+		       struct buf *answer)
+{
+	watch_walk_begin(&listing->walk, server_watches(replica_server(view->replica)),
+			 WATCH_BY_WATCHER);
+	listing->step = step_watches;
+}
+
+static void begin_wchp(struct fourletter_listing *listing, const struct fourletter_view *view,
+		       struct buf *answer)
+{
+	watch_walk_begin(&listing->walk, server_watches(replica_server(view->replica)),
+			 WATCH_BY_PATH);
+	listing->step = step_watches;
 }
 
 /* ---- hash ---- */
@@ -324,29 +377,32 @@ static void answer_ensemble(const struct fourletter_view *view, struct buf *answ
 struct word {
 	char name[5];
 	void (*answer)(const struct fourletter_view *view, struct buf *answer);
+	/* A listing has its first step instead. */
+	void (*begin)(struct fourletter_listing *listing, const struct fourletter_view *view,
+		      struct buf *answer);
 };
 
 /* FourLetterCommands */
 static const struct word words[] = {
-	{"conf", answer_conf},
-	{"cons", answer_cons},
-	{"crst", answer_crst},
-	{"dirs", answer_dirs},
-	{"dump", fourletter_dump},
-	{"envi", answer_envi},
-	{"gtmk", answer_gtmk},
-	{"ruok", answer_ruok},
-	{"stmk", answer_stmk},
-	{"srst", answer_srst},
-	{"srvr", answer_srvr},
-	{"stat", answer_stat},
-	{"wchc", answer_wchc},
-	{"wchp", answer_wchp},
-	{"wchs", answer_wchs},
-	{"mntr", answer_mntr},
-	{"isro", answer_isro},
-	{"hash", answer_hash},
-	{ENSEMBLE_WORD, answer_ensemble},
+	{"conf", .answer = answer_conf},
+	{"cons", .begin = begin_cons},
+	{"crst", .answer = answer_crst},
+	{"dirs", .answer = answer_dirs},
+	{"dump", .begin = fourletter_dump},
+	{"envi", .answer = answer_envi},
+	{"gtmk", .answer = answer_gtmk},
+	{"ruok", .answer = answer_ruok},
+	{"stmk", .answer = answer_stmk},
+	{"srst", .answer = answer_srst},
+	{"srvr", .answer = answer_srvr},
+	{"stat", .begin = begin_stat},
+	{"wchc", .begin = begin_wchc},
+	{"wchp", .begin = begin_wchp},
+	{"wchs", .answer = answer_wchs},
+	{"mntr", .answer = answer_mntr},
+	{"isro", .answer = answer_isro},
+	{"hash", .answer = answer_hash},
+	{ENSEMBLE_WORD, .answer = answer_ensemble},
 };
 
 enum { WORD_COUNT = sizeof(words) / sizeof(words[0]) };
@@ -404,4 +460,36 @@ void fourletter_answer(const struct fourletter *fourletter, const char word[4],
 		buf_append_text(answer, not_serving);
 	else
 		words[index].answer(view, answer);
+}
+
+bool fourletter_begin_listing(const struct fourletter *fourletter, const char word[4],
+			      const struct fourletter_view *view,
+			      struct fourletter_listing *listing)
+{
+	int index = find_word(word);
+
+	if (!words[index].begin || !(fourletter->allowed >> index & 1) ||
+	    !replica_is_serving(view->replica))
+		return false;
+	*listing = (struct fourletter_listing){.step = words[index].begin};
+	return true;
+}
+
+bool fourletter_continue(struct fourletter_listing *listing, const struct fourletter_view *view,
+			 struct buf *answer)
+{
+	if (!replica_is_serving(view->replica) || listing->walk.is_cut) {
+		buf_append_text(answer, not_serving);
+		return false;
+	}
+	for (int i = 0; listing->step && i < SLICE_STEP_COUNT && answer->size < SLICE_SIZE; i++)
+		listing->step(listing, view, answer);
+	return listing->step != NULL;
+}
+
+void fourletter_end_listing(struct fourletter_listing *listing)
+{
+	watch_walk_end(&listing->walk);
+	free(listing->rows);
+	*listing = (struct fourletter_listing){0};
 }

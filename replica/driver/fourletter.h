@@ -54,7 +54,38 @@ unsigned fourletter_interest(const struct client_socket *client);
 /* Is it a word? Anything else is the length of a frame. */
 bool fourletter_is_word(const char word[4]);
 
-/* Appends the answer to a word. */
+/*
+ * The answers of cons, stat, dump, wchc and wchp grow with the number of clients, ephemerals or
+ * watches. A listing makes such an answer in slices, and the server goes on between them. It shows
+ * what was there when it began, without what has gone since.
+ */
+struct fourletter_listing {
+	/* This appends one item and may set another step. It is NULL at the end. */
+	void (*step)(struct fourletter_listing *listing, const struct fourletter_view *view,
+		     struct buf *answer);
+	struct fourletter_row *rows; /* The steps are going through these. */
+	size_t row_count;
+	size_t row_at;
+	struct watch_walk walk;
+};
+
+/* A row stands for a session or a connection. */
+struct fourletter_row {
+	msec_t due_ms; /* The word dump shows when it expires. */
+	session_id_t session_id;
+	connection_id_t connection; /* It is 0 for a session. */
+};
+
+/* Return true, and begin the listing, if the word is one of those and is to be executed. */
+bool fourletter_begin_listing(const struct fourletter *fourletter, const char word[4],
+			      const struct fourletter_view *view,
+			      struct fourletter_listing *listing);
+/* Append a slice of about a millisecond's work. Return false if it was the last. */
+bool fourletter_continue(struct fourletter_listing *listing, const struct fourletter_view *view,
+			 struct buf *answer);
+void fourletter_end_listing(struct fourletter_listing *listing);
+
+/* Appends the answer to a word for which no listing begins. */
 void fourletter_answer(const struct fourletter *fourletter, const char word[4],
 		       const struct fourletter_view *view, struct buf *answer);
 

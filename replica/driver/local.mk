@@ -11,12 +11,14 @@ replica_driver_libdriver_a_SOURCES = \
 	%D%/driver_metrics.c %D%/driver_metrics.h \
 	%D%/driver_open.c %D%/driver_open.h \
 	%D%/driver_peers.c %D%/driver_peers.h \
+	%D%/driver_ports.h \
 	%D%/driver_restore.c \
 	%D%/driver_room.c %D%/driver_room.h \
 	%D%/driver_sasl.c %D%/driver_sasl.h \
 	%D%/driver_store.c %D%/driver_store.h \
 	%D%/driver_transfer.c %D%/driver_transfer.h \
 	%D%/driver_view.c \
+	%D%/driver_words.c %D%/driver_words.h \
 	%D%/fourletter.c %D%/fourletter.h \
 	%D%/fourletter_dump.c %D%/fourletter_dump.h \
 	%D%/tls_setup.c %D%/tls_setup.h \
