@@ -1,240 +1,275 @@
-/*
- * The audit log (audit.enable): a line for each write of a client of this server, once it is
- * answered, and for each ephemeral znode that goes with its session. Names, order and words are
- * Apache's (AuditHelper, AuditEvent), between tabs:
- *
- *	session=0x1..  user=127.0.0.1,u  ip=127.0.0.1  operation=create  znode=/a
- *		znode_type=persistent  result=success
- *
- * Only the hashes in ACLs are left out: who reads a log need not know them.
- */
-#include <inttypes.h>
+#include "replica/server/audit.h"
+
+#include <stdlib.h>
 #include <string.h>
 
-#include "replica/server/server_impl.h"
-#include "replica/tree/request.h"
-#include "src/base/assert.h"
-#include "src/zk/opcode.h"
+#include "replica/server/audit_line.h"
+#include "src/base/mem.h"
 
-/* ---- a line ---- */
+struct audited_session {
+	struct map_entry entry;
+	session_id_t id;
+	struct list writes; /* They are in the order of their arrival. */
+};
 
-/* What a client sends makes no line and no field of its own. */
-static void append_value(struct buf *line, struct bytes value)
+struct audited_write {
+	struct list link;
+	struct audited_session *session;
+	int32_t cxid;
+	int32_t opcode;
+	zxid_t first_zxid;
+	zxid_t last_zxid;
+	bool is_inherited;
+	struct buf texts; /* The next three point into it. */
+	struct bytes user;
+	struct bytes address;
+	struct bytes body;
+};
+
+/* ---- lines ---- */
+
+static void write_line(const struct audit_log *log, const struct audit_line *line)
 {
-	const uint8_t *at = value.data;
+	struct buf text;
 
-	for (size_t i = 0; i < bytes_size(value); i++) {
-		uint8_t letter = at[i] < ' ' || at[i] == 0x7f ? '?' : at[i];
-
-		buf_append(line, &letter, 1);
-	}
+	buf_init(&text, SIZE_MAX);
+	audit_line_write(line, &text);
+	log->output(buf_bytes(&text), strcmp(line->result, "failure") == 0, log->data);
+	buf_release(&text);
 }
 
-static void append_field(struct buf *line, const char *name, struct bytes value)
+static void write_operation(const struct audit_log *log, const struct audited_write *write,
+			    const struct request *request, struct bytes path, const char *result)
 {
-	if (bytes_is_null(value))
-		return;
-	buf_printf(line, "\t%s=", name);
-	append_value(line, value);
+	const struct audit_line line = {
+		.session_id = write->session->id,
+		.user = write->user,
+		.address = write->address,
+		.operation = audit_operation(request->opcode),
+		.request = request,
+		.path = path,
+		.result = result,
+	};
+
+	if (line.operation)
+		write_line(log, &line);
 }
 
-static void append_client(const struct server *server, const struct connection *connection,
-			  struct buf *line)
+/* A multi has a line for each part, unless it failed. Without apply, the paths are those asked for.
+ */
+static void write_lines(const struct audit_log *log, const struct audited_write *write,
+			const struct apply *apply, const char *result)
 {
-	struct auth_ids ids = auth_get_ids(&connection->auth);
-	struct bytes address = BYTES_NULL;
-	const char *before = "\tuser=";
-	struct auth_id id;
-
-	buf_printf(line, "session=0x%" PRIx64, connection->session_id);
-	for (size_t at = 0; auth_ids_next(&ids, &at, &id); before = ",") {
-		buf_append_text(line, before);
-		append_value(line, auth_user(&server->config.auth, &id));
-		if (bytes_equal_text(id.scheme, "ip"))
-			address = id.id;
-	}
-	append_field(line, "ip", address);
-}
-
-static void tell(const struct server *server, struct buf *line, bool is_failure)
-{
-	buf_append_text(line, is_failure ? "\tresult=failure" : "\tresult=success");
-	if (!line->error)
-		server->config.audit(buf_bytes(line), is_failure, server->config.audit_data);
-	buf_release(line);
-}
-
-/* ---- the operations ---- */
-
-static const char *operation_of(int32_t opcode)
-{
-	switch (opcode) {
-	case ZK_OP_CREATE:
-	case ZK_OP_CREATE2:
-	case ZK_OP_CREATE_CONTAINER:
-	case ZK_OP_CREATE_TTL:
-		return "create";
-	case ZK_OP_DELETE:
-	case ZK_OP_DELETE_CONTAINER:
-		return "delete";
-	case ZK_OP_SET_DATA:
-		return "setData";
-	case ZK_OP_SET_ACL:
-		return "setAcl";
-	case ZK_OP_MULTI:
-		return "multiOperation";
-	case ZK_OP_RECONFIG:
-		return "reconfig";
-	default:
-		return NULL;
-	}
-}
-
-/* CreateMode, by its flag. */
-static struct bytes type_of(int32_t flags)
-{
-	static const char *const types[] = {"persistent",
-					    "ephemeral",
-					    "persistent_sequential",
-					    "ephemeral_sequential",
-					    "container",
-					    "persistent_with_ttl",
-					    "persistent_sequential_with_ttl"};
-
-	return flags >= 0 && flags < (int32_t)(sizeof(types) / sizeof(types[0]))
-		       ? bytes_of_text(types[flags])
-		       : BYTES_NULL;
-}
-
-static void append_acls(struct buf *line, const struct zk_acls *acls)
-{
-	const char *before = "\tacl=";
-	struct zk_acl acl;
-
-	for (size_t at = 0; zk_acls_next(acls, &at, &acl); before = ",") {
-		struct bytes id = acl.id;
-		const char *hash = bytes_equal_text(acl.scheme, "digest") && bytes_size(id) > 0
-					   ? memchr(id.data, ':', bytes_size(id))
-					   : NULL;
-
-		if (hash)
-			id = bytes_of(id.data, (size_t)(hash - (const char *)id.data));
-		buf_append_text(line, before);
-		append_value(line, acl.scheme);
-		buf_append_text(line, ":");
-		append_value(line, id);
-		buf_printf(
-			line, "%s:%s%s%s%s%s", hash ? ":x" : "",
-			acl.perms & ZK_PERM_CREATE ? "c" : "",
-			acl.perms & ZK_PERM_DELETE ? "d" : "", acl.perms & ZK_PERM_READ ? "r" : "",
-			acl.perms & ZK_PERM_WRITE ? "w" : "", acl.perms & ZK_PERM_ADMIN ? "a" : "");
-	}
-}
-
-/* Where it wrote, by the transaction; of one that failed, where it was to. */
-static void append_subject(struct buf *line, const struct request *request, struct bytes path)
-{
-	struct bytes asked = BYTES_NULL;
-	struct bytes type = BYTES_NULL;
-
-	switch (request->opcode) {
-	case ZK_OP_CREATE:
-	case ZK_OP_CREATE2:
-	case ZK_OP_CREATE_CONTAINER:
-	case ZK_OP_CREATE_TTL:
-		asked = request->create.path;
-		type = type_of(request->create.flags);
-		break;
-	case ZK_OP_DELETE:
-	case ZK_OP_DELETE_CONTAINER:
-		asked = request->path_version.path;
-		break;
-	case ZK_OP_SET_DATA:
-		asked = request->set_data.path;
-		break;
-	case ZK_OP_SET_ACL:
-		asked = request->set_acl.path;
-		break;
-	default:
-		break;
-	}
-	append_field(line, "znode", bytes_is_null(path) ? asked : path);
-	append_field(line, "znode_type", type);
-	if (request->opcode == ZK_OP_SET_ACL)
-		append_acls(line, &request->set_acl.acls);
-}
-
-static void tell_operation(const struct server *server, const struct connection *connection,
-			   const struct request *request, struct bytes path, bool is_failure)
-{
-	const char *operation = operation_of(request->opcode);
-	struct buf line;
-
-	if (!operation)
-		return;
-	buf_init(&line, AUDIT_LINE_SIZE_MAX);
-	append_client(server, connection, &line);
-	buf_printf(&line, "\toperation=%s", operation);
-	append_subject(&line, request, path);
-	tell(server, &line, is_failure);
-}
-
-/* Each part of one that succeeded, and one line for one that failed. */
-static void tell_multi(const struct server *server, const struct connection *connection,
-		       struct bytes body)
-{
-	const struct apply *apply = &server->apply;
+	struct request request = {.opcode = write->opcode};
 	struct request_multi multi;
-	struct request part;
 
-	for (size_t at = 0; at < apply->outcome_count; at++) {
-		if (apply->outcomes[at].type != ZK_OP_ERROR)
+	if (write->opcode != ZK_OP_MULTI || strcmp(result, "failure") == 0) {
+		/* A request that does not decode is refused before it is noted. */
+		if (write->opcode != ZK_OP_MULTI)
+			(void)request_read(write->opcode, write->body, &request);
+		write_operation(log, write, &request, apply ? apply->outcomes[0].path : BYTES_NULL,
+				result);
+		return;
+	}
+	request_multi_init(&multi, write->body);
+	for (size_t at = 0; request_multi_next(&multi, &request); at++)
+		write_operation(log, write, &request, apply ? apply->outcomes[at].path : BYTES_NULL,
+				result);
+}
+
+/* ---- the writes that have no line yet ---- */
+
+static struct audited_session *find_session(const struct audit_log *log, session_id_t id)
+{
+	struct map_entry *entry = map_find(&log->sessions, bytes_of(&id, sizeof(id)));
+
+	return entry ? map_item(entry, struct audited_session, entry) : NULL;
+}
+
+static void finish(struct audit_log *log, struct audited_write *write, const struct apply *apply,
+		   const char *result)
+{
+	write_lines(log, write, apply, result);
+	log->inherited_count -= write->is_inherited;
+	list_remove(&write->link);
+	buf_release(&write->texts);
+	free(write);
+}
+
+static void drop_if_unused(struct audit_log *log, struct audited_session *session)
+{
+	if (!list_is_empty(&session->writes))
+		return;
+	map_remove(&log->sessions, &session->entry);
+	free(session);
+}
+
+void audit_log_note(struct audit_log *log, const struct auth_rules *rules,
+		    const struct connection *connection, const struct client_request *request,
+		    zxid_t first_zxid, zxid_t last_zxid)
+{
+	struct audited_session *session = find_session(log, connection->session_id);
+	const struct auth_ids ids = auth_get_ids(&connection->auth);
+	struct audited_write *write;
+	struct bytes address;
+	size_t user_size;
+
+	if (!audit_operation(request->opcode))
+		return;
+	if (!session) {
+		session = mem_alloc(sizeof(*session));
+		session->id = connection->session_id;
+		list_init(&session->writes);
+		map_insert(&log->sessions, &session->entry,
+			   bytes_of(&session->id, sizeof(session->id)));
+	}
+	write = mem_alloc(sizeof(*write));
+	*write = (struct audited_write){.session = session,
+					.cxid = request->xid,
+					.opcode = request->opcode,
+					.first_zxid = first_zxid,
+					.last_zxid = last_zxid};
+	buf_init(&write->texts, SIZE_MAX);
+	address = audit_append_users(rules, &ids, &write->texts);
+	user_size = write->texts.size;
+	buf_append(&write->texts, address.data, bytes_size(address));
+	buf_append(&write->texts, request->body.data, bytes_size(request->body));
+	write->user = bytes_of(write->texts.data, user_size);
+	write->address = bytes_of(write->texts.data + user_size, bytes_size(address));
+	write->body = bytes_of(write->texts.data + user_size + bytes_size(address),
+			       bytes_size(request->body));
+	list_append(&session->writes, &write->link);
+}
+
+static bool has_failed(const struct apply *apply)
+{
+	for (size_t at = 0; at < apply->outcome_count; at++)
+		if (apply->outcomes[at].type == ZK_OP_ERROR)
+			return true;
+	return false;
+}
+
+/* A sequential create has digits after the path that was asked for. */
+static bool is_outcome_of(const struct apply_outcome *outcome, const struct request *request)
+{
+	struct bytes asked = audit_path(request);
+
+	if (zk_opcode_is_create(request->opcode) ? !zk_opcode_is_create(outcome->type)
+						 : outcome->type != request->opcode)
+		return false;
+	return bytes_size(asked) == 0 || bytes_is_null(outcome->path) ||
+	       (bytes_size(outcome->path) >= bytes_size(asked) &&
+		memcmp(outcome->path.data, asked.data, bytes_size(asked)) == 0);
+}
+
+/* The session's client may have moved to another server, and used the same cxid there. */
+static bool is_result_of(const struct txn *txn, const struct apply *apply,
+			 const struct audited_write *write)
+{
+	struct request_multi multi;
+	struct request request;
+	size_t count = 0;
+
+	if (write->opcode != ZK_OP_MULTI)
+		return txn->header.type != ZK_OP_MULTI &&
+		       request_read(write->opcode, write->body, &request) &&
+		       is_outcome_of(&apply->outcomes[0], &request);
+	request_multi_init(&multi, write->body);
+	for (; request_multi_next(&multi, &request); count++)
+		if (count == apply->outcome_count ||
+		    !is_outcome_of(&apply->outcomes[count], &request))
+			return false;
+	return txn->header.type == ZK_OP_MULTI && count == apply->outcome_count;
+}
+
+void audit_log_applied(struct audit_log *log, const struct txn *txn, const struct apply *apply)
+{
+	const struct txn_header *header = &txn->header;
+	struct audited_session *session = find_session(log, header->session_id);
+	bool is_failure;
+
+	if (!session)
+		return;
+	is_failure = has_failed(apply);
+	list_for_each (&session->writes, at) {
+		struct audited_write *write = list_item(at, struct audited_write, link);
+
+		if (write->cxid != header->cxid || header->zxid < write->first_zxid ||
+		    header->zxid > write->last_zxid ||
+		    !(is_failure || is_result_of(txn, apply, write)))
 			continue;
-		part = (struct request){.opcode = ZK_OP_MULTI};
-		tell_operation(server, connection, &part, BYTES_NULL, true);
+		finish(log, write, is_failure ? NULL : apply, is_failure ? "failure" : "success");
+		drop_if_unused(log, session);
 		return;
 	}
-	request_multi_init(&multi, body);
-	for (size_t at = 0; at < apply->outcome_count && request_multi_next(&multi, &part); at++)
-		tell_operation(server, connection, &part, apply->outcomes[at].path, false);
 }
 
-void audit_answer(const struct server *server, const struct connection *connection,
-		  const struct client_request *request, enum zk_code err)
+void audit_log_begin_epoch(struct audit_log *log, uint32_t epoch, msec_t due_ms)
 {
-	struct request decoded = {.opcode = request->opcode};
+	log->inherited_due_ms = due_ms;
+	map_for_each (&log->sessions, entry) {
+		struct audited_session *session = map_item(entry, struct audited_session, entry);
 
-	if (!server->config.audit || !operation_of(request->opcode))
-		return;
-	if (request->opcode == ZK_OP_MULTI) {
-		tell_multi(server, connection, request->body);
-		return;
+		list_for_each_safe (&session->writes, at) {
+			struct audited_write *write = list_item(at, struct audited_write, link);
+
+			log->inherited_count += !write->is_inherited;
+			write->is_inherited = true;
+			if (zxid_epoch(write->last_zxid) < epoch)
+				finish(log, write, NULL, "failure");
+		}
+		drop_if_unused(log, session);
 	}
-	if (request->opcode != ZK_OP_RECONFIG &&
-	    !request_read(request->opcode, request->body, &decoded))
-		return;
-	tell_operation(server, connection, &decoded,
-		       err == ZK_OK ? server->apply.outcomes[0].path : BYTES_NULL, err != ZK_OK);
 }
 
-void audit_session_end(const struct server *server, session_id_t session_id)
+static void give_up(struct audit_log *log, bool is_inherited_only)
 {
-	const struct tree_session *session;
+	map_for_each (&log->sessions, entry) {
+		struct audited_session *session = map_item(entry, struct audited_session, entry);
 
-	if (!server->config.audit)
-		return;
-	session = tree_find_session(server->tree, session_id);
+		list_for_each_safe (&session->writes, at) {
+			struct audited_write *write = list_item(at, struct audited_write, link);
+
+			if (write->is_inherited || !is_inherited_only)
+				finish(log, write, NULL, "invoked");
+		}
+		drop_if_unused(log, session);
+	}
+}
+
+void audit_log_tick(struct audit_log *log, msec_t now_ms)
+{
+	if (log->inherited_count > 0 && now_ms >= log->inherited_due_ms)
+		give_up(log, true);
+}
+
+void audit_log_flush(struct audit_log *log)
+{
+	give_up(log, false);
+	map_release(&log->sessions);
+}
+
+void audit_log_init(struct audit_log *log, server_audit_fn *output, void *data)
+{
+	*log = (struct audit_log){.output = output, .data = data};
+	map_init(&log->sessions);
+}
+
+void audit_log_session_end(const struct audit_log *log, const struct tree_session *session,
+			   const char *user)
+{
 	if (!session)
 		return;
 	map_for_each (&session->ephemerals, at) {
-		struct buf line;
+		const struct audit_line line = {
+			.session_id = session->id,
+			.user = bytes_of_text(user),
+			.address = BYTES_NULL,
+			.operation = "ephemeralZNodeDeletionOnSessionCloseOrExpire",
+			.path = map_entry_key(at),
+			.result = "success",
+		};
 
-		buf_init(&line, AUDIT_LINE_SIZE_MAX);
-		buf_printf(&line, "session=0x%" PRIx64, session_id);
-		append_field(&line, "user", bytes_of_text(server->config.audit_user));
-		append_field(&line, "operation",
-			     bytes_of_text("ephemeralZNodeDeletionOnSessionCloseOrExpire"));
-		append_field(&line, "znode", map_entry_key(at));
-		tell(server, &line, false);
+		write_line(log, &line);
 	}
 }

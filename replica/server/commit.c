@@ -18,7 +18,6 @@ static void answer(struct server *server, struct connection *connection, const s
 	/* The leader knows no more than that it doesn't know the session. */
 	if (err != ZK_OK && queued->err != ZK_OK)
 		err = queued->err;
-	audit_answer(server, connection, &queued->request, err);
 	answer_write(&reply, reply_begin(server, connection, queued->request.xid, err));
 	reply_count(server, connection, &queued->request);
 	reply_end(server, connection);
@@ -140,8 +139,10 @@ void commit_apply(struct server *server, const struct txn *txn)
 	if (server->role == SERVER_LEARNER)
 		metrics_observe(server->config.metrics, METRIC_COMMIT_LATENCY,
 				server->wall_ms - txn->header.time);
-	if (txn->header.type == ZK_OP_CLOSE_SESSION)
-		audit_session_end(server, txn->header.session_id);
+	if (server->config.audit_log && txn->header.type == ZK_OP_CLOSE_SESSION)
+		audit_log_session_end(server->config.audit_log,
+				      tree_find_session(server->tree, txn->header.session_id),
+				      server->config.audit_user);
 	apply_txn(&server->apply, txn);
 	watching_count_told(server);
 	metrics_observe(server->config.metrics, METRIC_PROPAGATION_LATENCY,
@@ -151,6 +152,8 @@ void commit_apply(struct server *server, const struct txn *txn)
 	prep_applied(&server->prep, txn->header.zxid);
 	if (server->config.recall)
 		recall_log_add(server->config.recall, txn, &server->apply);
+	if (server->config.audit_log)
+		audit_log_applied(server->config.audit_log, txn, &server->apply);
 	answer_origin(server, txn);
 	follow_session(server, &txn->header);
 	answer_syncs(server);

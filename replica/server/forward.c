@@ -231,6 +231,10 @@ void forward_write(struct server *server, struct connection *connection,
 	queued->zxid = server->proposed;
 	if (ephemeral_size > 0 && local_find(server, connection->session_id))
 		queued->err = ZK_EPHEMERALONLOCALSESSION;
+	if (server->config.audit_log)
+		audit_log_note(server->config.audit_log, &server->config.auth, connection, request,
+			       queued->zxid + 1,
+			       zxid_make(zxid_epoch(server->epoch_zxid), UINT32_MAX));
 	send_write(server, connection, request->xid, request->opcode, request->body);
 	if (MUTATES(server, SERVER_MUTATION_ANSWER_EARLY) && request->opcode == ZK_OP_DELETE) {
 		queued->kind = QUEUED_FAILED;

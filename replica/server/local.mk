@@ -2,7 +2,8 @@ noinst_LIBRARIES += replica/server/libserver.a
 server_sources = \
 	%D%/action.c \
 	%D%/answer.c %D%/answer.h \
-	%D%/audit.c \
+	%D%/audit.c %D%/audit.h \
+	%D%/audit_line.c %D%/audit_line.h \
 	%D%/authentication.c \
 	%D%/bucket.c %D%/bucket.h \
 	%D%/commit.c \

@@ -88,6 +88,9 @@ void proposal_submit(struct server *server, struct connection *connection,
 	queued = intake_enqueue(server, connection, request, false);
 	queued->kind = QUEUED_COMMIT;
 	queued->zxid = server->proposed;
+	if (server->config.audit_log)
+		audit_log_note(server->config.audit_log, &server->config.auth, connection, request,
+			       queued->zxid, queued->zxid);
 }
 
 void proposal_create_session(struct server *server, session_id_t session_id, int32_t timeout_ms,

@@ -26,6 +26,9 @@ struct replica *replica_new(const struct replica_config *config, const struct za
 	replica->appended = tree_zxid(tree);
 	replay_init(&replica->replay, tree);
 	recall_log_init(&replica->recall, config->server.local_sessions, tree_zxid(tree));
+	audit_log_init(&replica->audit, config->server.audit, config->server.audit_data);
+	if (config->server.audit)
+		replica->config.server.audit_log = &replica->audit;
 	map_init(&replica->clients);
 	list_init(&replica->waiting);
 	list_init(&replica->skipped);
@@ -48,6 +51,7 @@ void replica_free(struct replica *replica)
 	zab_free(replica->zab);
 	replica_free_clients(replica);
 	replica_forget_skipped(replica, ZAB_LINK_NONE);
+	audit_log_flush(&replica->audit);
 	recall_log_release(&replica->recall);
 	replay_release(&replica->replay);
 	if (replica->tree)
@@ -104,9 +108,11 @@ int replica_replay(struct replica *replica, zxid_t zxid, struct bytes bytes)
 	recall_from_tree(replica);
 	if (error == 0)
 		error = replay_txn(&replica->replay, zxid, bytes);
-	if (error == 0)
-		recall_log_add(&replica->recall, &txn, apply);
-	return error;
+	if (error < 0)
+		return error;
+	recall_log_add(&replica->recall, &txn, apply);
+	audit_log_applied(&replica->audit, &txn, &replica->replay.apply);
+	return 0;
 }
 
 int replica_recover(struct replica *replica, zxid_t zxid, struct bytes txn)

@@ -1,6 +1,7 @@
 #ifndef SERVER_REPLICA_IMPL_H
 #define SERVER_REPLICA_IMPL_H
 
+#include "replica/server/audit.h"
 #include "replica/server/mutation.h"
 #include "replica/server/replica.h"
 #include "replica/tree/replay.h"
@@ -56,6 +57,7 @@ struct replica {
 	struct tree *tree;          /* NULL: dropped, the other one is not there yet */
 	struct replay replay;       /* of the tree, while nothing is served */
 	struct recall_log recall;   /* of all that the tree has had applied */
+	struct audit_log audit;     /* It is empty unless config.server.audit is set. */
 	struct server *server;      /* NULL: nothing is served */
 	bool is_server_hidden;      /* it is read-only, and serves the own mount alone */
 	uint64_t digest_mismatches; /* of the servers and trees before */

@@ -131,6 +131,7 @@ void replica_install_snapshot(struct replica *replica, struct replica_action *ac
 	replica->is_installing = true;
 	replica->committed = action->zab.zxid;
 	recall_log_reset(&replica->recall, action->zab.zxid);
+	audit_log_flush(&replica->audit);
 }
 
 /* The disk has the old tree; what came of the new one is void there as here. */

@@ -181,6 +181,9 @@ void server_start(struct server *server, enum server_role role, uint32_t epoch, 
 		track_sessions(server);
 	prep_init(&server->prep, &prep, server->tree, &server->tracker);
 	apply_init(&server->apply, server->tree, &server->watches, watching_event, server);
+	if (server->config.audit_log && role != SERVER_READ_ONLY)
+		audit_log_begin_epoch(server->config.audit_log, epoch,
+				      now_ms + server->config.timeout_max_ms);
 	if (!makes_transactions(server))
 		return;
 	close_orphans(server);
@@ -403,6 +406,8 @@ void server_tick(struct server *server, msec_t now_ms, msec_t wall_ms)
 	do_what_is_due(server);
 	watches_sweep(&server->watches);
 	forward_reclaim(server);
+	if (server->config.audit_log && server->role == SERVER_LEARNER)
+		audit_log_tick(server->config.audit_log, now_ms);
 	intake_unstall(server);
 }
 

@@ -121,6 +121,7 @@ struct server_config {
 	struct metrics *metrics;   /* what it counts; NULL: nothing */
 	server_audit_fn *audit;    /* NULL: nobody keeps an audit log */
 	void *audit_data;
+	struct audit_log *audit_log;   /* The replica makes it of the two above; or it is NULL. */
 	const char *audit_user;        /* whose process this is */
 	session_id_t first_session_id; /* 0: made from server_id and the clock at server_start */
 };

@@ -1,6 +1,7 @@
 #ifndef SERVER_SERVER_IMPL_H
 #define SERVER_SERVER_IMPL_H
 
+#include "replica/server/audit.h"
 #include "replica/server/bucket.h"
 #include "replica/server/connection.h"
 #include "replica/server/mutation.h"
@@ -31,6 +32,7 @@
  *	commit.c      what is committed: applied, answered
  *	answer.c      the reply to a write
  *	recall_log.c  the last replies of all sessions, for clients that have lost them
+ *	audit.c       a line for each write, also when its client has gone
  *	read.c        requests that the replica answers from its tree
  *	read_estimate.c  how large their answers will be
  *	watching.c    requests about watches, and the events
@@ -374,16 +376,6 @@ size_t learners_pending_syncs(const struct server *server);
 /* What waited for what is applied now. */
 void learners_answer(struct server *server);
 void learners_forget_all(struct server *server);
-
-/* ---- audit.c ---- */
-
-enum { AUDIT_LINE_SIZE_MAX = 64 * 1024 };
-
-/* A write is being answered, by what was just applied. Its body was kept (intake_enqueue). */
-void audit_answer(const struct server *server, const struct connection *connection,
-		  const struct client_request *request, enum zk_code err);
-/* The session is about to go, with its ephemerals. */
-void audit_session_end(const struct server *server, session_id_t session_id);
 
 /* ---- commit.c ---- */
 
