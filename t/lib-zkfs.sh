@@ -13,6 +13,15 @@ four_letter () {
 	timeout 5 bash -c 'exec 3<>"/dev/tcp/127.0.0.1/$0" && printf %s "$1" >&3 && cat <&3' "$1" "$2"
 }
 
+# greedy PORT [ARG...]: runs Python from stdin with the clients of raw.py and greedy.py.
+greedy () {
+	cat "$srcdir/t/raw.py" "$srcdir/t/greedy.py" - | timeout 280 "$PYTHON" - "$@"
+}
+
+prereq_OWN_MEMORY () {
+	! grep -q -e __asan_init -e __tsan_init "$builddir/zkfsd" || { echo "the sanitizers need memory, too"; return 1; }
+}
+
 # write_zoo_cfg NAME [LINE...]: a configuration on a free port; LINEs are added.
 write_zoo_cfg () {
 	cfg_name=$1

@@ -44,6 +44,7 @@ SLOW_SH_TESTS = \
 	%D%/t3150-tools.sh \
 	%D%/t3120-values.sh \
 	%D%/t4220-takeover.sh \
+	%D%/t4170-greedy-clients.sh \
 	%D%/t4200-migration.sh \
 	%D%/t4330-growth.sh \
 	%D%/t3160-recipes.sh \
@@ -73,6 +74,8 @@ SH_TESTS = $(LONG_SH_TESTS) $(SLOW_SH_TESTS) \
 	%D%/t2050-identity.sh \
 	%D%/t2070-kerberos.sh \
 	%D%/t2120-throttles.sh \
+	%D%/t2130-memory.sh \
+	%D%/t2140-stalls.sh \
 	%D%/t2190-seeds.sh \
 	%D%/t2200-consensus.sh \
 	%D%/t2210-whole-replicas.sh \
@@ -148,6 +151,7 @@ EXTRA_DIST += $(SH_TESTS) %D%/test-lib.sh %D%/lib-zkfs.sh %D%/lib-ensemble.sh %D
 	%D%/lib-posix.sh %D%/round-trips.py %D%/lib-reconfig.sh %D%/lib-restore.sh %D%/lib-takeover.sh %D%/cmocka-tap.sh \
 	%D%/lib-names.sh \
 	%D%/name-server.py \
+	%D%/greedy.py \
 	%D%/pipelined.py \
 	%D%/model/history.py \
 	%D%/model/play.py \
@@ -198,3 +202,11 @@ clean-trash:
 include t/unit/local.mk
 include t/fuzz/local.mk
 include t/bench/local.mk
+
+# t2140 preloads this library. It gets none of the flags of the build, which may ask for a sanitizer.
+check_DATA += %D%/turn-meter.so
+EXTRA_DIST += %D%/turn-meter.c
+CLEANFILES += %D%/turn-meter.so
+%D%/turn-meter.so: %D%/turn-meter.c
+	$(AM_V_CC)$(CC) -D_GNU_SOURCE -O2 -fPIC -shared -o $@ $(srcdir)/%D%/turn-meter.c
+%D%/t2140-stalls.log: %D%/turn-meter.so

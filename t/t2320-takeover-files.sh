@@ -63,10 +63,6 @@ test_expect_success 'logs of which nothing came to the disk are none' '
 	stop_zkfsd blank
 '
 
-prereq_OWN_MEMORY () {
-	! grep -q __asan_init "$builddir/zkfsd" || { echo "the sanitizers need memory, too"; return 1; }
-}
-
 # Only the first of these makes a znode.
 test_expect_success OWN_MEMORY 'a long log takes no memory' '
 	write_zoo_cfg long &&

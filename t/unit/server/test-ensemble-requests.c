@@ -318,9 +318,10 @@ static void test_multi_counts_all_of_its_ephemerals(void **state)
 	/* With their sequence numbers 19 are too many. */
 	create_together(a, 1, 19, ZK_EPHEMERAL_SEQUENTIAL);
 	assert_int_equal(fake_take_code(a, 1), ZK_BADARGUMENTS);
-	create_together(a, 1, 20, ZK_PERSISTENT);
+	create_together(a, 1, 10, ZK_EPHEMERAL);
+	create_together(a, 1, 10, ZK_PERSISTENT);
 	fake_ensemble_pump(ensemble);
-	assert_int_equal(ensemble->request_count, before + 1);
+	assert_int_equal(ensemble->request_count, before + 2);
 }
 
 /* ---- intake ---- */
@@ -346,23 +347,72 @@ static void test_requests_wait_in_order_for_intake(void **state)
 	fake_expect_reply(a, 1, 3, ZK_OK);
 }
 
-static void test_learner_that_sends_on_and_on_is_cut(void **state)
+/* Apache's learners limit the number of requests that they forward, but not their size. */
+static void test_writes_of_a_learner_that_sends_on_and_on_are_throttled(void **state)
 {
-	enum { BODY_SIZE = 1024 * 1024 };
+	enum { BODY_SIZE = 1024 * 1024, COUNT = 100 };
 	struct fake_ensemble *ensemble = *state;
 	char *body = test_calloc(1, BODY_SIZE);
-	const struct zab_request raw = {
+	struct zab_request raw = {
 		.session_id = 1, .opcode = ZK_OP_SET_DATA, .body = bytes_of(body, BODY_SIZE)};
 
 	fake_intake(fake_node(ensemble, LEADER), false);
-	for (int at = 0; at < 63; at++)
+	for (raw.cxid = 1; raw.cxid <= COUNT; raw.cxid++)
 		fake_ensemble_request(ensemble, A, &raw, NULL);
-	assert_false(ensemble->nodes[A].is_cut);
-	fake_ensemble_request(ensemble, A, &raw, NULL);
-	assert_true(ensemble->nodes[A].is_cut);
 	test_free(body);
 	fake_intake(fake_node(ensemble, LEADER), true);
+	assert_false(ensemble->nodes[A].is_cut);
+	assert_int_equal(ensemble->log_count, COUNT);
+	assert_int_equal(last_txn(ensemble).header.cxid, COUNT);
+	assert_int_equal(last_txn(ensemble).record.error.err, ZK_THROTTLEDOP);
+}
+
+static void test_learner_that_floods_even_with_headers_is_cut(void **state)
+{
+	struct fake_ensemble *ensemble = *state;
+	struct server *leader = fake_node(ensemble, LEADER)->server;
+	const struct zab_request raw = {
+		.session_id = 1, .opcode = ZK_OP_SET_DATA, .body = bytes_of("", 0)};
+	struct server_action action = {.type = SERVER_SEND};
+
+	fake_intake(fake_node(ensemble, LEADER), false);
+	for (int at = 0; at < 2000000 && !server_take_action(leader, &action); at++)
+		server_learner_request(leader, ensemble->nodes[A].link, &raw, NULL);
+	assert_int_equal(action.type, SERVER_CLOSE_LEARNER);
+	fake_intake(fake_node(ensemble, LEADER), true);
 	assert_int_equal(ensemble->log_count, 0);
+}
+
+static void send_large_write(struct fake_driver *driver, connection_id_t id)
+{
+	enum { SIZE = 1000000 };
+	char *value = test_calloc(1, SIZE + 1);
+
+	memset(value, 'x', SIZE);
+	fake_set_data(driver, id, "/none", value, -1);
+	test_free(value);
+}
+
+static void test_closing_does_not_evade_the_limit_on_forwarded_bytes(void **state)
+{
+	enum { COUNT = 40, LAST = COUNT + 1, MODEST };
+	struct fake_ensemble *ensemble = *state;
+	struct fake_driver *a = fake_node(ensemble, A);
+
+	for (connection_id_t id = 1; id <= MODEST; id++)
+		(void)fake_ensemble_connect(ensemble, A, id);
+	for (connection_id_t id = 1; id <= COUNT; id++) {
+		send_large_write(a, id);
+		fake_close(a, id);
+	}
+	send_large_write(a, LAST);
+	assert_true(a->connections[LAST].is_paused);
+	fake_create(a, MODEST, "/modest", "", 0);
+	assert_false(a->connections[MODEST].is_paused);
+	fake_advance(a, 1);
+	fake_ensemble_pump(ensemble);
+	assert_int_equal(fake_take_code(a, MODEST), ZK_OK);
+	assert_int_equal(fake_take_code(a, LAST), ZK_NONODE);
 }
 
 static void test_what_a_lost_learner_waited_for_is_forgotten(void **state)
@@ -632,7 +682,9 @@ int main(void)
 		ENSEMBLE(test_learner_forwards_no_ephemeral_too_many),
 		ENSEMBLE(test_multi_counts_all_of_its_ephemerals),
 		ENSEMBLE(test_requests_wait_in_order_for_intake),
-		ENSEMBLE(test_learner_that_sends_on_and_on_is_cut),
+		ENSEMBLE(test_writes_of_a_learner_that_sends_on_and_on_are_throttled),
+		ENSEMBLE(test_learner_that_floods_even_with_headers_is_cut),
+		ENSEMBLE(test_closing_does_not_evade_the_limit_on_forwarded_bytes),
 		ENSEMBLE(test_what_a_lost_learner_waited_for_is_forgotten),
 		ENSEMBLE(test_wrong_digest_of_the_leader_is_counted),
 		ENSEMBLE(test_transaction_that_does_not_fit_is_counted_without_a_digest),
