@@ -97,7 +97,7 @@ static void test_recursive_sees_what_is_below(void **state)
 
 	add(fixture, 0, WATCH_DATA, "/a", WATCH_RECURSIVE);
 	add(fixture, 1, WATCH_DATA, "/", WATCH_RECURSIVE);
-	assert_string_equal(trigger(fixture, WATCH_DATA, "/a/b/c"), "01");
+	assert_string_equal(trigger(fixture, WATCH_DATA, "/a/b/c"), "10");
 	assert_string_equal(trigger(fixture, WATCH_DATA, "/ab"), "1");
 	assert_string_equal(trigger(fixture, WATCH_DATA, "/"), "1");
 	assert_string_equal(trigger(fixture, WATCH_CHILD, "/a"), "");
