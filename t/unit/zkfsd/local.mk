@@ -11,6 +11,7 @@ unit_tests += \
 	%D%/test-dynamic-config \
 	%D%/test-fourletter \
 	%D%/test-memory \
+	%D%/test-memory-limit \
 	%D%/test-page \
 	%D%/test-room
 
