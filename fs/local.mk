@@ -3,6 +3,7 @@ noinst_LIBRARIES += fs/libfs.a
 fs_libfs_a_CPPFLAGS = $(AM_CPPFLAGS) -DZKFSD_PATH='"$(bindir)/zkfsd"'
 fs_libfs_a_SOURCES = \
 	%D%/child.c %D%/child.h \
+	%D%/kernel.c %D%/kernel.h \
 	%D%/messages.c %D%/messages.h \
 	%D%/mount.c %D%/mount.h \
 	%D%/mount_flags.c %D%/mount_flags.h \

@@ -1,12 +1,10 @@
 #include "fs/mount.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/uio.h>
 #include <unistd.h>
 
 #include "fs/core/fs.h"
@@ -17,12 +15,12 @@
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
 #include "fs/file/file.h"
+#include "fs/kernel.h"
 #include "fs/lock/contender.h"
 #include "fs/lock/lock.h"
 #include "fs/mount_flags.h"
 #include "fs/mountpoint.h"
 #include "fs/names/virtual.h"
-#include "fs/ops.h"
 #include "fs/replica.h"
 #include "fs/secure.h"
 #include "fs/stale.h"
@@ -38,8 +36,6 @@ enum {
 	QUORUM_TIMEOUT_MS = 60000,
 	/* With bg, a server has this long to accept or refuse the mount before that is made. */
 	BG_TIMEOUT_MS = 500,
-	/* Largest write(2) that the kernel passes on in one piece, and st_blksize. */
-	MOUNT_WRITE_SIZE_MAX = 1 << 20,
 	/* Requests taken from the kernel before other events of the loop get their turn. */
 	MOUNT_BATCH_MAX = 64,
 };
@@ -66,7 +62,6 @@ struct mount {
 	enum phase phase;
 	enum setup setup;
 	int status;
-	bool init_answered;
 	struct fuse_buf fuse_buf;
 	uv_poll_t fuse_poll;
 	uv_timer_t deadline; /* for connecting, then for closing */
@@ -90,59 +85,6 @@ static void fail(struct mount *mount, int status, char *sentence)
 }
 
 /* ---- the kernel's side ---- */
-
-/*
- * libfuse 3.14.0 forgets to pass FUSE_PARALLEL_DIROPS on to the kernel, and
- * without it a second LOOKUP in a directory waits for the first one,
- * uninterruptibly. So the flag is added to the INIT reply, the first thing
- * that is ever written:
- *
- *	len:4 error:4 unique:8 | major:4 minor:4 max_readahead:4 flags:4 ...
- */
-enum { INIT_FLAGS_OFFSET = 12, INIT_REPLY_SIZE_MIN = 16, INIT_PARALLEL_DIROPS = 0x40000 };
-
-static ssize_t write_init(struct mount *mount, int fd, const struct iovec *iov)
-{
-	uint8_t *body = mem_dup(iov[1].iov_base, iov[1].iov_len);
-	struct iovec patched[2] = {iov[0], {.iov_base = body, .iov_len = iov[1].iov_len}};
-	uint32_t flags;
-	ssize_t written;
-
-	memcpy(&flags, body + INIT_FLAGS_OFFSET, sizeof(flags));
-	flags |= INIT_PARALLEL_DIROPS;
-	memcpy(body + INIT_FLAGS_OFFSET, &flags, sizeof(flags));
-	written = writev(fd, patched, 2);
-	free(body);
-	mount->init_answered = true;
-	return written;
-}
-
-static ssize_t write_to_kernel(int fd, struct iovec *iov, int count, void *data)
-{
-	struct mount *mount = data;
-
-	if (!mount->init_answered && count == 2 && iov[1].iov_len >= INIT_REPLY_SIZE_MIN)
-		return write_init(mount, fd, iov);
-	return writev(fd, iov, count);
-}
-
-static ssize_t read_from_kernel(int fd, void *buf, size_t size, void *data)
-{
-	return read(fd, buf, size);
-}
-
-static void on_init(void *data, struct fuse_conn_info *connection)
-{
-	connection->max_write = MOUNT_WRITE_SIZE_MAX;
-	/* ZooKeeper's times are milliseconds; stored ones are nanoseconds. */
-	connection->time_gran = ((struct fs *)data)->options->posix ? 1 : 1000000;
-	connection->want &= ~(unsigned)FUSE_CAP_HANDLE_KILLPRIV; /* chown clears setuid bits */
-	connection->want &= ~(unsigned)(FUSE_CAP_SPLICE_READ | FUSE_CAP_SPLICE_WRITE |
-					FUSE_CAP_SPLICE_MOVE | FUSE_CAP_READDIRPLUS |
-					FUSE_CAP_READDIRPLUS_AUTO | FUSE_CAP_WRITEBACK_CACHE);
-	connection->want |= connection->capable & (FUSE_CAP_ATOMIC_O_TRUNC | FUSE_CAP_ASYNC_READ |
-						   FUSE_CAP_FLOCK_LOCKS | FUSE_CAP_POSIX_LOCKS);
-}
 
 static void on_attached(void *data)
 {
@@ -196,7 +138,7 @@ static void on_fuse_readable(uv_poll_t *poll, int status, int events)
 		}
 		fuse_session_process_buf(fuse, &mount->fuse_buf);
 	}
-	if (mount->phase == PHASE_MOUNTED && mount->init_answered)
+	if (mount->phase == PHASE_MOUNTED && mount->fs.init_answered)
 		announce(mount);
 	if (fuse_session_exited(fuse)) {
 		uv_poll_stop(&mount->fuse_poll);
@@ -204,42 +146,12 @@ static void on_fuse_readable(uv_poll_t *poll, int status, int events)
 	}
 }
 
-static struct fuse_session *make_fuse_session(struct mount *mount)
-{
-	struct fuse_args args = FUSE_ARGS_INIT(0, NULL);
-	struct fuse_lowlevel_ops ops = fs_ops;
-	char *text = mount_flags_text(mount->parts->options);
-	struct fuse_session *fuse = NULL;
-
-	ops.init = on_init;
-	if (fuse_opt_add_arg(&args, "zkfs") == 0 && fuse_opt_add_arg(&args, "-o") == 0 &&
-	    fuse_opt_add_arg(&args, text) == 0)
-		fuse = fuse_session_new(&args, &ops, sizeof(ops), &mount->fs);
-	fuse_opt_free_args(&args);
-	free(text);
-	return fuse;
-}
-
-static bool attach_to_kernel(struct mount *mount)
-{
-	static const struct fuse_custom_io io = {
-		.writev = write_to_kernel,
-		.read = read_from_kernel,
-	};
-	int fd = fuse_session_fd(mount->fs.fuse);
-
-	if (fuse_session_custom_io(mount->fs.fuse, &io, fd) < 0 ||
-	    fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_NONBLOCK) < 0)
-		return false;
-	return uv_poll_init(&mount->loop.uv, &mount->fuse_poll, fd) == 0;
-}
-
 static void do_mount(struct mount *mount)
 {
 	const struct fs_options *options = mount->parts->options;
 
 	uv_timer_stop(&mount->deadline);
-	mount->fs.fuse = make_fuse_session(mount);
+	mount->fs.fuse = kernel_new_session(&mount->fs);
 	if (!mount->fs.fuse || fuse_session_mount(mount->fs.fuse, options->dir) < 0) {
 		if (mount->fs.fuse)
 			fuse_session_destroy(mount->fs.fuse);
@@ -251,7 +163,8 @@ static void do_mount(struct mount *mount)
 		return;
 	}
 	mount->phase = PHASE_MOUNTED;
-	if (!attach_to_kernel(mount)) {
+	if (!kernel_prepare_io(&mount->fs) || uv_poll_init(&mount->loop.uv, &mount->fuse_poll,
+							   fuse_session_fd(mount->fs.fuse)) != 0) {
 		fail(mount, FS_EXIT_MOUNT, mem_strdup("can't take requests from /dev/fuse"));
 		return;
 	}

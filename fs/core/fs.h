@@ -88,6 +88,7 @@
  *	secure       TLS and SASL towards the servers
  *	mount        the life of a mount, from the session to the umount
  *	stale        reads without a quorum
+ *	kernel       the FUSE session, and what it negotiates
  *	mount_flags  the options that the kernel enforces, and remount
  *	mountpoint   what is mounted where, from /proc/self/mountinfo
  *
@@ -183,6 +184,7 @@ struct fs {
 	struct list requests;         /* struct request, unanswered, oldest first */
 	struct retries retries;       /* of system calls that were ESTALE */
 	struct tls_context *word_tls; /* for srvr.h; NULL: without TLS */
+	bool init_answered;           /* the kernel's INIT has its reply */
 	bool session_live;            /* a session is established and its connection is up */
 	bool is_read_only;            /* by the option ro, or a remount */
 	bool is_stale;                /* it is not, and reads go on with old data: fs/stale.h */

@@ -1,0 +1,13 @@
+#ifndef FS_KERNEL_H
+#define FS_KERNEL_H
+
+#include "fs/core/fs.h"
+
+/* The FUSE session of a mount, and what it negotiates with the kernel. */
+
+/* Returns a session that is not mounted yet, or NULL. */
+struct fuse_session *kernel_new_session(struct fs *fs);
+/* Call it once fs->fuse is mounted. Its descriptor no longer blocks. Returns false on failure. */
+bool kernel_prepare_io(struct fs *fs);
+
+#endif
