@@ -8,6 +8,7 @@ unit_tests += \
 	%D%/test-client-requests \
 	%D%/test-client-sasl \
 	%D%/test-client-session \
+	%D%/test-client-standby \
 	%D%/test-client-unknown \
 	%D%/test-client-watches \
 	%D%/test-code \
