@@ -158,6 +158,18 @@ test_expect_success 'with other attributes it creates the target again, with its
 	test_equal "$(zk stat / pzxid) $acl" "$(($(zk_field czxid b/target))) $(zk_field acl b/target)"
 EOT
 
+test_expect_success 'mv keeps a mode that its mount has not heard of yet' - <<\EOT
+	mkdir a/late && echo 1 >a/late/f && echo 1 >a/late-f && cat a/late/f a/late-f &&
+	zk run /late/f /late-f <<-\EOF &&
+	from kazoo.security import ACL, Id, OPEN_ACL_UNSAFE
+	for path in args:
+	    zk.set_acls(path, OPEN_ACL_UNSAFE + [ACL(0, Id("digest", "zkfs=1;mode=0600:0"))])
+	EOF
+	mv a/late a/later && mv a/late-f a/later-f &&
+	both_show 600 %a later/f &&
+	both_show 600 %a later-f
+EOT
+
 test_expect_success 'a locked target takes another time, but not another mode' - <<\EOT
 	echo old >a/locked && echo new >a/source && touch -d @9 a/source && sync b &&
 	flock b/locked mv a/source a/locked &&

@@ -12,6 +12,7 @@
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
+#include "src/zk/path.h"
 
 /* How long the attributes of the root wait for a silent server. */
 enum { PATIENCE_MS = 1000 };
@@ -331,7 +332,9 @@ static void set_attrs(struct request *request, struct node *node, const struct a
 	struct fs *fs = request->fs;
 	struct query *query;
 
-	if (fs->options->posix && node->kind != NODE_DATA) {
+	if (fs->options->posix && zk_path_is_system(bytes_of_text(node->path))) {
+		request_reply_error(request, EPERM);
+	} else if (fs->options->posix && node->kind != NODE_DATA) {
 		query = query_begin(request, node);
 		query->change.attrs = *change;
 		file_after_released(fs, store_after_commit, query);

@@ -475,6 +475,15 @@ static void on_source_acl(struct request *request, const struct zk_reply *reply,
 		finish(renaming, error);
 		return;
 	}
+	/* A chmod on another mount has come after the cached attributes were read. */
+	if (request->fs->options->posix && !renaming->must_copy &&
+	    response.stat.aversion != renaming->stat.aversion) {
+		if (renaming->tries < RENAME_TRIES_MAX)
+			begin_anew(renaming);
+		else
+			finish(renaming, EBUSY);
+		return;
+	}
 	take_source_acls(renaming, &response.acls);
 	if (renaming->must_copy) {
 		leave_to_copy(renaming);

@@ -256,10 +256,23 @@ static void on_multi(struct request *request, const struct zk_reply *reply, void
 
 /* ---- the multi ---- */
 
+/* The ACL was read from the server, so its attributes may be newer than those of the cache. */
+static struct attrs attrs_to_keep(const struct subtree_item *item)
+{
+	struct attrs attrs = item->attrs;
+	struct attrs newest = {0};
+
+	(void)attrs_parse(attrs_text_of(&item->acls), &newest); /* the cache has warned of it */
+	if (!attrs_mtime_holds(&newest, bytes_of_text(item->path), &item->stat, !item->is_file))
+		newest.has &= ~(unsigned)ATTRS_MTIME;
+	attrs_merge(&attrs, &newest);
+	return attrs;
+}
+
 static void add_create(const struct step *step)
 {
 	const struct subtree_item *item = step->item;
-	struct attrs attrs = item->attrs;
+	struct attrs attrs = attrs_to_keep(item);
 	struct zk_acls acls;
 	struct buf memory;
 
