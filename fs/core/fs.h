@@ -141,6 +141,7 @@
  *	node_znode.c    the node that stands for a znode
  *	znode        the cache of znodes: what is known to be true now
  *	znode_acl.c     the ACLs in that cache
+ *	znode_fresh.c   how long the cache may be used
  *	znode_shown.c   whether a znode is a file or a directory
  *	znode_stale  what the cache answers when no server does
  *	value.c      a znode's value, shared by the cache and the handles

@@ -237,46 +237,10 @@ void znode_unuse(struct fs *fs, struct znode *znode)
 
 /* ---- what is known ---- */
 
-/* Whether events will tell of every change of the znode. */
-static bool is_covered(const struct fs *fs, const struct znode *znode)
-{
-	bool is_watched =
-		fs->znodes.watched || (fs->znodes.one_shot && znode->armed == ZNODE_BOTH_WATCHES);
-
-	return fs->session_live && is_watched && znode->exists && znode->readable &&
-	       znode->acl.is_known;
-}
-
 static void note_checked(const struct fs *fs, struct znode *znode)
 {
 	znode->checked_ms = loop_now_ms(fs->loop);
 	znode->checked_round = fs->znodes.round;
-}
-
-void znode_check_again(struct fs *fs)
-{
-	fs->znodes.round++;
-}
-
-msec_t znode_fresh_ms(const struct fs *fs, const struct znode *znode)
-{
-	const struct zk_client *session = client_session(fs->client);
-	msec_t timeout_ms = zk_client_timeout_ms(session);
-	msec_t now_ms = loop_now_ms(fs->loop);
-	msec_t left_ms;
-
-	if (!is_covered(fs, znode))
-		return 0;
-	/* No event tells of a changed ACL, after which other events may fail to come. */
-	if (now_ms - znode->checked_ms > timeout_ms || znode->checked_round != fs->znodes.round)
-		return 0;
-	left_ms = timeout_ms / 3 - (now_ms - zk_client_last_heard(session));
-	return left_ms > 0 ? left_ms : 0;
-}
-
-bool znode_is_fresh(const struct fs *fs, const struct znode *znode)
-{
-	return znode_fresh_ms(fs, znode) > 0;
 }
 
 /* Names that came or went without an event are dated by the answer that shows it. */
@@ -639,7 +603,7 @@ static void on_reply(const struct zk_reply *reply, void *data)
 	else
 		wake(fs, znode, question, code == ZK_OK ? ZK_MARSHALLINGERROR : code, error);
 	/* Parts that no event covers are not kept. */
-	if (!is_busy(znode) && !is_covered(fs, znode))
+	if (!is_busy(znode) && !znode_is_covered(fs, znode))
 		znode->known = 0;
 	znode_unuse(fs, znode);
 	arm_next(fs);

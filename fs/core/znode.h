@@ -239,6 +239,9 @@ void znode_arm(struct fs *fs, struct bytes path);
 /* One-shot watches: the kernel begins to hold the znode's node, so they are armed. */
 void znode_held(struct fs *fs, struct znode *znode);
 
+/* Whether events will tell of every change of the znode. */
+bool znode_is_covered(const struct fs *fs, const struct znode *znode);
+
 /* Whether what is known may be used: connected, watched, and heard from the server lately. */
 bool znode_is_fresh(const struct fs *fs, const struct znode *znode);
 
