@@ -65,6 +65,10 @@ const char *secure_exposure(const struct fs_options *options)
 
 	if (!has_credentials || !options->allow_other || is_restricted)
 		return NULL;
+	if (options->posix)
+		return "all local users can read what the credentials of this mount can read, "
+		       "unless "
+		       "its mode forbids that; use chmod for private files";
 	return "all local users can read what the credentials of this mount can read; to restrict "
 	       "that, mount with default_permissions and dmode=0700 or fmode=0600";
 }

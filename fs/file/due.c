@@ -1,6 +1,7 @@
 #include "fs/file/due.h"
 
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "fs/core/attr_store.h"
 #include "fs/core/inval.h"
@@ -59,6 +60,22 @@ bool due_defer(struct node *node, const struct viewer *caller, const struct attr
 		return true;
 	}
 	return false;
+}
+
+void due_clear_setuid(struct handle *handle, const struct viewer *caller)
+{
+	struct file *file = handle->file;
+	struct node *node = file->node;
+	struct attrs attrs = node->attrs;
+	mode_t cleared;
+
+	attrs_merge(&attrs, &node->due);
+	cleared = attrs.mode & (attrs.mode & S_IXGRP ? S_ISUID | S_ISGID : S_ISUID);
+	if (!cleared || caller->user == 0 || !file->fs->options->posix || node->kind != NODE_FILE)
+		return;
+	attrs_merge(&node->due, &(struct attrs){.has = ATTRS_MODE, .mode = attrs.mode & ~cleared});
+	handle->has_due = true;
+	inval_inode(file->fs, node->nodeid);
 }
 
 void due_cancel(struct node *node, unsigned fields)

@@ -336,6 +336,7 @@ void file_write(struct request *request, struct fuse_file_info *fi, const void *
 	int error;
 
 	note_owner(handle, fi);
+	due_clear_setuid(handle, &request->caller);
 	/* fcntl(F_SETFL) may have changed it. */
 	handle->content.append = fi->flags & O_APPEND;
 	if (!must_wait_for_session(handle) && !synchronous) {
