@@ -46,6 +46,7 @@ test_expect_success 'so does a chmod of an ephemeral, of the root, and with watc
 	both_show 1600 %a member &&
 	both_show 751 %a . &&
 	chmod 755 a &&
+	test_fails_with 'not permitted' chmod 700 a/zookeeper/quota &&
 	sync nodes &&
 	test_equal 600 "$(stat -c %a nodes/watched)"
 EOT
@@ -89,6 +90,13 @@ test_expect_success 'the stored time of a directory holds until a name comes or 
 	both_show 1000 %Y dir &&
 	: >a/dir/g && rm a/dir/g && sync b &&
 	test "$(stat -c %Y b/dir)" -gt 1000
+EOT
+
+test_expect_success 'a chmod of a file does not date its directory' - <<\EOT
+	mkdir a/quiet && echo 1 >a/quiet/.ephemeral/f && sync b &&
+	before=$(stat -c %.3Y b/quiet) &&
+	chmod 600 a/quiet/f && sync b &&
+	test_equal "$before" "$(stat -c %.3Y b/quiet)"
 EOT
 
 test_expect_success 'attributes set on an open file commit no part of its value' - <<\EOT
@@ -268,6 +276,8 @@ EOT
 test_expect_success 'setuid bits and devices take no effect' - <<\EOT
 	cp /usr/bin/id a/id && chmod 6755 a/id && sync b &&
 	test_equal 1234 "$(other b/id -u)" &&
+	cp -p a/id a/written && chmod 6777 a/written && other sh -c 'echo >>a/written' &&
+	both_show 777 %a written &&
 	chown 1 a/id &&
 	both_show 755 %a id &&
 	test_fails_with 'not permitted' mknod a/null c 1 3

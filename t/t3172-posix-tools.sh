@@ -24,6 +24,7 @@ test_expect_success RSYNC 'a second rsync -a, to the other mount, has nothing to
 	test_equal '' "$(rsync -ai sample/ b/rsync)" &&
 	describe b/rsync | test_cmp expected - &&
 	cp -a sample changed && echo other >changed/etc/readonly && ln -sfn bin changed/to-dir &&
+	touch -d @1000 changed &&
 	rsync -a changed/ b/rsync && sync a &&
 	test_equal '' "$(rsync -ai changed/ a/rsync)"
 EOT

@@ -86,9 +86,8 @@ static void on_notice(const struct zk_reply *reply, void *data)
 		answer(store, store->must_retry ? ETIMEDOUT : store->error);
 		return;
 	}
-	znode_forget(store->fs,
-		     store->notices_in_parent ? zk_path_parent(path_of(store)) : path_of(store),
-		     ZNODE_STAT | ZNODE_CHILDREN);
+	znode_noticed(store->fs,
+		      store->notices_in_parent ? zk_path_parent(path_of(store)) : path_of(store));
 	if (reply_multi_errno(reply, &code, &at) != 0 && reply->outcome == ZK_OUTCOME_REPLIED &&
 	    !store->error && !store->notices_in_parent && !node_is_root(store->node)) {
 		store->notices_in_parent = true;

@@ -356,11 +356,16 @@ static struct timespec time_of(msec_t ms, uint32_t count)
 /*
  * A directory's mtime moves, too, when a name comes or goes. ZooKeeper counts
  * that (cversion), but keeps no time of it, so it is the time when this mount heard
- * of it. dir is the entry of a directory, or NULL.
+ * of it, and not before its stored mtime was set. dir is the entry of a directory, or NULL.
  */
-static msec_t changed_ms(const struct znode *dir, const struct zk_stat *zk_stat)
+static msec_t changed_ms(const struct znode *dir, const struct zk_stat *zk_stat,
+			 const struct attrs *stored)
 {
-	return dir && dir->listed_ms > zk_stat->mtime ? dir->listed_ms : zk_stat->mtime;
+	msec_t ms = zk_stat->mtime;
+
+	if (dir && (stored->has & ATTRS_CTIME) && stored->ctime_ms > ms)
+		ms = stored->ctime_ms;
+	return dir && dir->listed_ms > ms ? dir->listed_ms : ms;
 }
 
 struct attrs node_attrs_to_keep(const struct znode *znode, bool is_dir)
@@ -368,7 +373,7 @@ struct attrs node_attrs_to_keep(const struct znode *znode, bool is_dir)
 	struct attrs attrs = znode->attrs;
 
 	if (!attrs_mtime_holds(&attrs, bytes_of_text(znode->path), &znode->stat, is_dir))
-		attrs.mtime = time_of(changed_ms(is_dir ? znode : NULL, &znode->stat),
+		attrs.mtime = time_of(changed_ms(is_dir ? znode : NULL, &znode->stat, &attrs),
 				      is_dir ? (uint32_t)znode->stat.cversion : 0);
 	attrs.has |= ATTRS_MTIME;
 	return attrs;
@@ -384,7 +389,7 @@ static void set_times(struct stat *stat, const struct node *node, const struct z
 	bool is_dir = node->kind == NODE_DIR;
 	uint32_t changes = (uint32_t)zk_stat->version + (uint32_t)zk_stat->aversion;
 	uint32_t lists = is_dir ? (uint32_t)zk_stat->cversion : 0;
-	msec_t ms = changed_ms(is_dir ? node->znode : NULL, zk_stat);
+	msec_t ms = changed_ms(is_dir ? node->znode : NULL, zk_stat, stored);
 
 	stat->st_mtim = time_of(ms, lists);
 	if (node->due.has & ATTRS_MTIME)

@@ -299,6 +299,15 @@ void znode_listed_anew(struct fs *fs, struct bytes path)
 	dir->is_listed_ms_new = true;
 }
 
+void znode_noticed(struct fs *fs, struct bytes parent)
+{
+	struct znode *znode = entry_find(fs, parent);
+
+	znode_forget(fs, parent, ZNODE_STAT | ZNODE_CHILDREN);
+	if (znode)
+		znode->is_listed_ms_new = true;
+}
+
 void znode_made_as_file(struct fs *fs, struct bytes path, zxid_t czxid)
 {
 	if (fs->options->emptydir)

@@ -211,6 +211,8 @@ void znode_set_replied(struct fs *fs, struct bytes path, struct bytes data,
 void znode_deleted(struct fs *fs, struct bytes path);
 /* A name came or went in the directory of path. */
 void znode_listed_anew(struct fs *fs, struct bytes path);
+/* A notice (fs/core/witness.h) came and went below parent. That does not move its mtime. */
+void znode_noticed(struct fs *fs, struct bytes parent);
 /*
  * The znode of that czxid was made here as a file, so with the option emptydir, too, it is one
  * while it is empty. znode_created says so itself.

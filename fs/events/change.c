@@ -248,7 +248,7 @@ static bool take_notice(struct fs *fs, enum zk_event_type type, struct bytes pat
 	if (fs_is_root(fs, path) || !notice_parse(path, &notice))
 		return false;
 	parent = zk_path_parent(path);
-	znode_forget(fs, parent, ZNODE_STAT | ZNODE_CHILDREN);
+	znode_noticed(fs, parent);
 	if (type != ZK_EVENT_NODE_CREATED ||
 	    notice.session == (uint64_t)zk_client_session_id(client_session(fs->client)))
 		return true;
