@@ -98,7 +98,7 @@ static void write_zxid(const struct ensemble_view *ensemble, const struct ensemb
 	else
 		buf_printf(html, "<code>0x%" PRIx64 "</code>", (uint64_t)member->zxid);
 	if (member->sid == ensemble->newest)
-		buf_append_text(html, " <span class=\"pill unknown\">newest known</span>");
+		buf_append_text(html, " <span class=\"pill unknown\">newest</span>");
 }
 
 static void write_member(const struct admin_view *view, const struct ensemble_member *member,
