@@ -110,4 +110,28 @@ test_expect_success 'a node that requires a login refuses its own mount without 
 	refused 32 authenticate "$builddir/zkfs" secure/zoo.cfg m
 EOT
 
+test_expect_success 'in a TLS-only ensemble a node moves to another server, and reads without a quorum' - <<\EOT
+	make_certificate server IP:127.0.0.2,IP:127.0.0.3,IP:127.0.0.4 &&
+	free_port && secure=$ret_port && free_port && quorum=$ret_port && free_port &&
+	for n in 2 3 4
+	do
+		echo "server.$n=127.0.0.$n:$quorum:$ret_port" || return 1
+	done >servers.cfg &&
+	for n in 2 3 4
+	do
+		write_zoo_cfg "tls$n" "secureClientPortAddress=127.0.0.$n" "$(cat servers.cfg)" &&
+		only_tls "tls$n" && echo "secureClientPort=$secure" >>"tls$n/zoo.cfg" &&
+		echo "$n" >"tls$n/data/myid" &&
+		mount_zkfs "t$n" "stale,bg,acl=auth::cdrwa,$tls" "tls$n/zoo.cfg" || return 1
+	done &&
+	wait_for 60 'sync t2 t3 t4' && echo secret >t2/f &&
+	replica=$(status_of t2 replica_pid) && silence "$replica" &&
+	wait_for 60 'sync t2 t4' &&
+	status_of t2 server | grep "^127.0.0.[34]:$secure$" &&
+	kill -s CONT "$replica" &&
+	umount_zkfs t2 && umount_zkfs t3 &&
+	wait_for 30 'status_of t4 stale_source | grep "^127"' &&
+	test_equal secret "$(cat t4/f)"
+EOT
+
 test_done
