@@ -36,7 +36,8 @@ struct replica {
 	msec_t pause_ms;  /* the last one; 0: none yet */
 	msec_t serving_since_ms;
 	unsigned restart_count;
-	struct buf early_lines; /* of the first start, each with a NUL: no log is open yet */
+	bool has_log;
+	struct buf early_lines; /* what came before that, each line with a NUL */
 	char *complaint;        /* the child's last line, if that was an error; or NULL */
 	char *last_exit;        /* how the last child ended; NULL: none has */
 	char *warning;
@@ -110,12 +111,13 @@ static void on_message(void *data, const char *text)
 		set_text(&replica->warning, line.sentence);
 	if (strcmp(line.area, "audit") != 0)
 		set_text(&replica->complaint, line.level == LOG_LEVEL_ERROR ? line.sentence : NULL);
-	if (replica->servers) {
+	if (replica->has_log) {
 		log_line(text);
 		return;
 	}
 	buf_append(&replica->early_lines, text, strlen(text) + 1);
-	(void)uv_timer_again(&replica->timer); /* it was started */
+	if (replica->state == FIRST_START)
+		(void)uv_timer_again(&replica->timer); /* it was started */
 }
 
 /* ---- restarts ---- */
@@ -246,6 +248,7 @@ static int open_files(struct replica *replica, struct report *report, struct err
 		replica->log_file && mountpoint_holds(replica->options->dir, replica->log_file);
 
 	report_open_log(report, is_hidden ? NULL : replica->log_file);
+	replica->has_log = true;
 	if (is_hidden)
 		return error_set(ret_error, FS_EXIT_CONFIG,
 				 "the log file %s would be inside the mount; change ZOO_LOG_DIR",
