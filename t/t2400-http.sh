@@ -158,8 +158,8 @@ test_expect_success APACHE_HTTP 'each command has the fields of Apache, by the s
 test_expect_success APACHE_HTTP 'each value of monitor is one of Apache, by its type' '
 	http zkfsd keys monitor >zkfsd.monitor &&
 	test_grep "^znode_count int" zkfsd.monitor &&
-	# These are new in 3.9.
-	comm -13 apache.monitor zkfsd.monitor | sed -E "/restore_|snapshot_/d" >unknown &&
+	# These are new in 3.9, or our own.
+	comm -13 apache.monitor zkfsd.monitor | sed -E "/restore_|snapshot_|^client_memory_/d" >unknown &&
 	test_cmp /dev/null unknown
 '
 
@@ -194,7 +194,7 @@ test_expect_success APACHE_PROMETHEUS 'each metric is one of Apache, by its type
 		start_$kind counting-$kind &&
 		timeout 60 "$PYTHON" ask.py "$metrics_port" GET /metrics >out &&
 		stop_server counting-$kind &&
-		sed -n "s/^# TYPE //p" out | grep -v ^zkfs_ | sort >$kind.types || return 1
+		sed -n "s/^# TYPE //p" out | grep -Ev "^(zkfs|client_memory)_" | sort >$kind.types || return 1
 	done &&
 	comm -13 apache.types zkfsd.types >unknown &&
 	test_cmp /dev/null unknown
