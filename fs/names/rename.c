@@ -478,6 +478,8 @@ static void on_source_acl(struct request *request, const struct zk_reply *reply,
 	/* A chmod on another mount has come after the cached attributes were read. */
 	if (request->fs->options->posix && !renaming->must_copy &&
 	    response.stat.aversion != renaming->stat.aversion) {
+		if (renaming->source)
+			inval_inode(request->fs, renaming->source->nodeid);
 		if (renaming->tries < RENAME_TRIES_MAX)
 			begin_anew(renaming);
 		else
