@@ -116,7 +116,6 @@
  *	sync         fsync of a directory
  *	virtual      the files of .zkfs/
  *	audience     which events a reader of .zkfs/events may see
- *	srvr         asks a server for its part in the ensemble, for .zkfs/status
  *
  *	file         read, write, flush, fsync, truncate of open files
  *	open.c       open and create
@@ -184,7 +183,7 @@ struct fs {
 	const char *root_path;        /* the chroot; "/" where there is none */
 	struct list requests;         /* struct request, unanswered, oldest first */
 	struct retries retries;       /* of system calls that were ESTALE */
-	struct tls_context *word_tls; /* for srvr.h; NULL: without TLS */
+	struct tls_context *word_tls; /* for four-letter words; NULL: without TLS */
 	bool init_answered;           /* the kernel's INIT has its reply */
 	bool session_live;            /* a session is established and its connection is up */
 	bool is_read_only;            /* by the option ro, or a remount */

@@ -6,7 +6,6 @@ fs_libfs_a_SOURCES += \
 	%D%/namespace.c %D%/namespace.h \
 	%D%/rename.c \
 	%D%/rename_tree.c \
-	%D%/srvr.c %D%/srvr.h \
 	%D%/statfs.c %D%/statfs.h \
 	%D%/subtree.c %D%/subtree.h \
 	%D%/virtual.c %D%/virtual.h \

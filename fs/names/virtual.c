@@ -10,10 +10,10 @@
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
 #include "fs/names/audience.h"
-#include "fs/names/srvr.h"
 #include "src/base/assert.h"
 #include "src/base/buf.h"
 #include "src/base/mem.h"
+#include "src/client/word.h"
 
 enum { LINE_SIZE_MAX = 4096, STATUS_SIZE_MAX = 64 << 10 };
 
@@ -37,11 +37,16 @@ struct waiting_read {
 	off_t offset; /* status only */
 };
 
+enum { SRVR_TIMEOUT_MS = 500, SRVR_SIZE_MAX = 4096 };
+
 struct virtual
 {
 	struct fs *fs;
 	struct list opened;
-	struct srvr *srvr;
+	struct word_query *query; /* for the server's mode; NULL: none is under way */
+	struct buf srvr;          /* the answer */
+	const char *mode;         /* NULL: unknown */
+	msec_t mode_ms;           /* when it was set */
 };
 
 static struct opened *opened_of(const struct fuse_file_info *fi)
@@ -130,7 +135,7 @@ static void print_status(const struct fs *fs, struct buf *buf)
 	buf_printf(buf, "server %s\n", client_server(fs->client));
 	if (zk_client_state(session) != ZK_CLIENT_CONNECTED && *client_last_error(fs->client))
 		buf_printf(buf, "error %s\n", client_last_error(fs->client));
-	buf_printf(buf, "mode %s\n", srvr_mode(fs->virtual->srvr));
+	buf_printf(buf, "mode %s\n", fs->virtual->mode ? fs->virtual->mode : "unknown");
 	buf_printf(buf, "timeout_ms %" PRId64 "\n", zk_client_timeout_ms(session));
 	buf_printf(buf, "last_heard_ms %" PRId64 "\n",
 		   loop_now_ms(fs->loop) - zk_client_last_heard(session));
@@ -161,7 +166,7 @@ static void give_status(const struct opened *opened, struct request *request, si
 
 static void read_status(struct request *request, struct opened *opened, size_t size, off_t offset)
 {
-	if (opened->text.size == 0 && srvr_is_asking(opened->fs->virtual->srvr)) {
+	if (opened->text.size == 0 && opened->fs->virtual->query) {
 		await(opened, request, size, offset);
 		return;
 	}
@@ -185,10 +190,11 @@ static void serve_status(struct opened *opened)
 }
 
 /* The mode is known, or can't be found out. */
-static void on_mode(void *data)
+static void set_mode(struct virtual *virtual, const char *mode)
 {
-	struct virtual *virtual = data;
-
+	virtual->query = NULL;
+	virtual->mode = mode;
+	virtual->mode_ms = loop_now_ms(virtual->fs->loop);
 	list_for_each (&virtual->opened, at) {
 		struct opened *opened = list_item(at, struct opened, link);
 
@@ -197,23 +203,38 @@ static void on_mode(void *data)
 	}
 }
 
+static void on_srvr(int error, const struct error *why, void *data)
+{
+	struct virtual *virtual = data;
+
+	set_mode(virtual, word_srvr_mode(buf_bytes(&virtual->srvr)));
+}
+
+/* No request of a session asks for the server's mode, but every server answers srvr. */
 void virtual_connected(struct fs *fs)
 {
-	srvr_ask(fs->virtual->srvr, client_peer_host(fs->client), client_peer_port(fs->client));
+	struct virtual *virtual = fs->virtual;
+	const struct word_request request = {.host = client_peer_host(fs->client),
+					     .port = client_peer_port(fs->client),
+					     .word = "srvr",
+					     .tls = fs->word_tls,
+					     .timeout_ms = SRVR_TIMEOUT_MS};
+
+	word_cancel(virtual->query);
+	buf_reset(&virtual->srvr);
+	virtual->query = word_ask(fs->loop, &request, &virtual->srvr, on_srvr, virtual);
 }
 
 void virtual_disconnected(struct fs *fs)
 {
-	srvr_forget(fs->virtual->srvr);
-	on_mode(fs->virtual);
+	word_cancel(fs->virtual->query);
+	set_mode(fs->virtual, NULL);
 }
 
 static void ask_again(struct fs *fs)
 {
-	struct srvr *srvr = fs->virtual->srvr;
-
-	if (fs->session_live && !srvr_is_asking(srvr) &&
-	    srvr_age_ms(srvr) > VIRTUAL_MODE_AGE_MAX_MS)
+	if (fs->session_live && !fs->virtual->query &&
+	    loop_now_ms(fs->loop) - fs->virtual->mode_ms > VIRTUAL_MODE_AGE_MAX_MS)
 		virtual_connected(fs);
 }
 
@@ -410,7 +431,7 @@ struct virtual *virtual_new(struct fs *fs)
 
 	virtual->fs = fs;
 	list_init(&virtual->opened);
-	virtual->srvr = srvr_new(fs->loop, fs->word_tls, on_mode, virtual);
+	buf_init(&virtual->srvr, SRVR_SIZE_MAX);
 	change_observe(fs, on_event, virtual);
 	return virtual;
 }
@@ -422,6 +443,7 @@ void virtual_free(struct virtual *virtual)
 		return;
 	for (struct list *at; (at = list_first(&virtual->opened));)
 		opened_free(list_item(at, struct opened, link));
-	srvr_free(virtual->srvr);
+	word_cancel(virtual->query);
+	buf_release(&virtual->srvr);
 	free(virtual);
 }

@@ -17,7 +17,7 @@
  *	zxid 0x500000123
  *	...
  *
- * The mode (fs/names/srvr.h) is asked for when the session is connected, and at open
+ * The mode (by srvr) is asked for when the session is connected, and at open
  * where the last answer is older than VIRTUAL_MODE_AGE_MAX_MS; the first read
  * waits for it.
  *

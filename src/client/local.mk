@@ -1,6 +1,7 @@
 noinst_LIBRARIES += src/client/libclient.a
 src_client_libclient_a_SOURCES = \
-	%D%/client.c %D%/client.h
+	%D%/client.c %D%/client.h \
+	%D%/word.c %D%/word.h
 
 # What a program with a client session links.
 client_libs = src/client/libclient.a src/sasl/libsasl.a src/io/libio.a src/zk/libzk.a \
