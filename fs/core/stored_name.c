@@ -5,6 +5,7 @@
 
 #include "src/base/buf.h"
 #include "src/base/mem.h"
+#include "src/base/text.h"
 #include "src/zk/path.h"
 
 static const char mark[] = "=zkfs=";
@@ -69,14 +70,6 @@ static bool encode(struct bytes name, struct buf *ret_stored)
 	return true;
 }
 
-static int hex_digit(char digit)
-{
-	static const char digits[] = "0123456789ABCDEF";
-	const char *at = digit ? strchr(digits, digit) : NULL;
-
-	return at ? (int)(at - digits) : -1;
-}
-
 /* Undo encode(), behind the mark. False: there is a '%' without two digits, or a byte of no name.
  */
 static bool decode(struct bytes coded, struct buf *ret_name)
@@ -87,8 +80,8 @@ static bool decode(struct bytes coded, struct buf *ret_name)
 		char byte = text[at];
 
 		if (byte == '%') {
-			int high = at + 2 < bytes_size(coded) ? hex_digit(text[at + 1]) : -1;
-			int low = high >= 0 ? hex_digit(text[at + 2]) : -1;
+			int high = at + 2 < bytes_size(coded) ? text_hex_digit(text[at + 1]) : -1;
+			int low = high >= 0 ? text_hex_digit(text[at + 2]) : -1;
 
 			if (low < 0)
 				return false;

@@ -1,6 +1,7 @@
 #include "replica/admin/json.h"
 
 #include "src/base/assert.h"
+#include "src/base/text.h"
 #include "src/base/utf8.h"
 
 enum { PIECE_SIZE = 16 << 10 };
@@ -20,42 +21,6 @@ void print_average(struct buf *text, uint64_t sum, uint64_t count)
 
 /* ---- text ---- */
 
-static void append_escaped(struct buf *text, uint8_t c)
-{
-	static const char letters[] = {['\b'] = 'b', ['\t'] = 't', ['\n'] = 'n', ['\f'] = 'f',
-				       ['\r'] = 'r', ['"'] = '"',  ['\\'] = '\\'};
-	static const char digits[] = "0123456789ABCDEF";
-	const char short_form[] = {'\\', letters[c]};
-	const char long_form[] = {'\\', 'u', '0', '0', digits[c >> 4], digits[c & 15]};
-
-	if (letters[c])
-		buf_append(text, short_form, sizeof(short_form));
-	else
-		buf_append(text, long_form, sizeof(long_form));
-}
-
-static void append_text(struct buf *text, struct bytes value)
-{
-	struct buf repaired;
-	size_t from = 0;
-
-	buf_init(&repaired, SIZE_MAX);
-	utf8_append_repaired(&repaired, value);
-	for (size_t i = 0; i < repaired.size; i++) {
-		uint8_t c = repaired.data[i];
-
-		if (c >= 0x20 && c != '"' && c != '\\')
-			continue;
-		if (i > from)
-			buf_append(text, repaired.data + from, i - from);
-		append_escaped(text, c);
-		from = i + 1;
-	}
-	if (repaired.size > from)
-		buf_append(text, repaired.data + from, repaired.size - from);
-	buf_release(&repaired);
-}
-
 static void set_aside(struct json *json, struct bytes value)
 {
 	struct json_backlog *backlog = json->backlog;
@@ -73,7 +38,7 @@ static void append_quoted(struct json *json, struct bytes value)
 	if (json->backlog && !json->backlog->output && bytes_size(value) > PIECE_SIZE)
 		set_aside(json, value);
 	else
-		append_text(json->text, value);
+		text_append_json(json->text, value);
 	buf_append_text(json->text, "\"");
 }
 
@@ -87,7 +52,7 @@ bool json_catch_up(struct json *json)
 	piece = utf8_prefix(bytes_of(backlog->text.data + backlog->written_size,
 				     backlog->text.size - backlog->written_size),
 			    PIECE_SIZE);
-	append_text(backlog->output, piece);
+	text_append_json(backlog->output, piece);
 	backlog->written_size += bytes_size(piece);
 	if (backlog->written_size < backlog->text.size)
 		return true;

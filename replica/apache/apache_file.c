@@ -11,6 +11,7 @@
 #include "src/base/assert.h"
 #include "src/base/endian.h"
 #include "src/base/mem.h"
+#include "src/base/text.h"
 
 enum {
 	PIECE_SIZE = 1 << 20,
@@ -37,22 +38,15 @@ struct apache_file {
 	bool has_header; /* Snappy's was read */
 };
 
-static bool ends_with(const char *text, const char *end)
-{
-	size_t size = strlen(text);
-
-	return size >= strlen(end) && strcmp(text + size - strlen(end), end) == 0;
-}
-
 /* A snapshot that an operator has downloaded or renamed can have any name. */
 static enum compression compression_of(const char *path, int fd)
 {
 	uint8_t begin[2] = {0};
 
 	(void)!pread(fd, begin, sizeof(begin), 0); /* the first read reports an error */
-	if (ends_with(path, ".gz") || memcmp(begin, "\x1f\x8b", 2) == 0)
+	if (text_ends_with(path, ".gz") || memcmp(begin, "\x1f\x8b", 2) == 0)
 		return GZIP;
-	return ends_with(path, ".snappy") || memcmp(begin, "\x82S", 2) == 0 ? SNAPPY : PLAIN;
+	return text_ends_with(path, ".snappy") || memcmp(begin, "\x82S", 2) == 0 ? SNAPPY : PLAIN;
 }
 
 int apache_file_open(const char *path, struct apache_file **ret_file)

@@ -22,6 +22,7 @@
 #include "replica/store/store.h"
 #include "replica/tree/apache_snapshot.h"
 #include "replica/tree/txn.h"
+#include "src/base/disk.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/zk/opcode.h"
@@ -42,13 +43,6 @@ static int check_zxid(zxid_t zxid, struct error *ret_error)
 		return 0;
 	return error_set(ret_error, -EBADMSG,
 			 "zxid 0x%" PRIx64 " is too high: no epoch can follow it", (uint64_t)zxid);
-}
-
-static uint64_t file_size(const char *path)
-{
-	struct stat file;
-
-	return stat(path, &file) < 0 ? 0 : (uint64_t)file.st_size;
 }
 
 /* ---- the tree ---- */
@@ -180,7 +174,7 @@ static bool may_have_data(const char *path)
 	struct snapshot_tail tail;
 	int error = read_snapshot(path, &handler, NULL, &tail, &ignored);
 
-	return error == -EBADMSG ? file_size(path) > NEW_SNAPSHOT_SIZE_MAX : error != 0;
+	return error == -EBADMSG ? disk_file_size(path) > NEW_SNAPSHOT_SIZE_MAX : error != 0;
 }
 
 bool apache_data_has_znodes(const struct apache_data *data)
@@ -195,7 +189,7 @@ bool apache_data_has_znodes(const struct apache_data *data)
  */
 static size_t guess_znode_count(const char *path)
 {
-	uint64_t count = file_size(path) / ZNODE_SIZE_IN_FILE;
+	uint64_t count = disk_file_size(path) / ZNODE_SIZE_IN_FILE;
 
 	return count < GUESSED_COUNT_MAX ? (size_t)count : GUESSED_COUNT_MAX;
 }

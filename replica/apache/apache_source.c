@@ -7,11 +7,7 @@
 
 #include "replica/apache/apache_data.h"
 #include "src/base/mem.h"
-
-static int64_t greater(int64_t a, int64_t b)
-{
-	return a > b ? a : b;
-}
+#include "src/base/number.h"
 
 /* The base's tree becomes the source's, or is freed. */
 static int finish(const struct apache_data *data, struct apache_base *base, int64_t epoch,
@@ -27,7 +23,7 @@ static int finish(const struct apache_data *data, struct apache_base *base, int6
 	}
 	*ret_source = (struct apache_source){
 		.tree = base->tree,
-		.epoch = greater(epoch, zxid_epoch(tree_zxid(base->tree))),
+		.epoch = number_max(epoch, zxid_epoch(tree_zxid(base->tree))),
 		.contradicts_digest = base->comparison == APACHE_DIGEST_DIFFERS,
 	};
 	return 0;

@@ -1,7 +1,6 @@
 /* The files of a configuration: zoo.cfg, its dynamic file, myid; and whether its directories are
  * there. */
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -10,39 +9,12 @@
 #include "replica/config/configuration_impl.h"
 #include "replica/config/dynamic_config.h"
 #include "replica/store/data_dir.h"
+#include "src/base/disk.h"
 #include "src/base/mem.h"
 #include "src/base/properties.h"
 #include "src/base/text.h"
 
 enum { MYID_SIZE_MAX = 4096 };
-
-/* The caller frees *ret_text. */
-static int read_file(const char *file, size_t size_max, char **ret_text, size_t *ret_size)
-{
-	int fd = open(file, O_RDONLY | O_CLOEXEC);
-	size_t size = 0;
-	ssize_t got = 1;
-	char *text;
-
-	if (fd < 0)
-		return -errno;
-	text = mem_alloc(size_max + 1);
-	while (got > 0 && size <= size_max) {
-		got = read(fd, text + size, size_max + 1 - size);
-		if (got > 0)
-			size += (size_t)got;
-	}
-	(void)close(fd); /* nothing was written */
-	if (got != 0) {
-		int error = got < 0 ? -errno : -EFBIG;
-
-		free(text);
-		return error;
-	}
-	*ret_text = text;
-	*ret_size = size;
-	return 0;
-}
 
 static int fail_to_read(struct config *config, const char *file, int error)
 {
@@ -57,7 +29,7 @@ static int load_text(struct config *config, const char *file, size_t size_max,
 {
 	char *text;
 	size_t size;
-	int error = read_file(file, size_max, &text, &size);
+	int error = disk_read_file(file, size_max, &text, &size);
 
 	if (error < 0)
 		return fail_to_read(config, file, error);
@@ -93,7 +65,7 @@ static int load_myid(struct config *config)
 	char *file = mem_printf("%s/myid", config->data_dir);
 	char *text;
 	size_t size;
-	int error = read_file(file, MYID_SIZE_MAX, &text, &size);
+	int error = disk_read_file(file, MYID_SIZE_MAX, &text, &size);
 
 	if (error == -ENOENT) {
 		error = 0;
@@ -109,15 +81,6 @@ static int load_myid(struct config *config)
 
 /* ---- datadir.autocreate=false ---- */
 
-bool config_directory_has(const char *directory, const char *name)
-{
-	char *path = mem_printf("%s/%s", directory, name);
-	bool is_there = access(path, F_OK) == 0;
-
-	free(path);
-	return is_there;
-}
-
 /*
  * As FileTxnSnapLog has it, what must be there is not the directory but a server's data in it: the
  * directory is there, and empty, when a disk is not mounted on it.
@@ -125,8 +88,7 @@ bool config_directory_has(const char *directory, const char *name)
 static int check_directory(struct config *config, const char *key, const char *directory)
 {
 	char *databases = data_dir_databases(directory);
-	bool is_there =
-		access(databases, F_OK) == 0 || config_directory_has(directory, "version-2");
+	bool is_there = access(databases, F_OK) == 0 || disk_exists_in(directory, "version-2");
 
 	free(databases);
 	if (is_there)

@@ -14,6 +14,7 @@
 #include "replica/zab/members.h"
 #include "src/base/mem.h"
 #include "src/base/properties.h"
+#include "src/base/text.h"
 #include "src/zk/opcode.h"
 
 /* ---- sentences ---- */
@@ -65,11 +66,6 @@ void config_warn(struct config *config, const struct place *place, const char *f
 }
 
 /* ---- server.N, weight.N, group.N ---- */
-
-static bool begins_with(const char *key, const char *prefix)
-{
-	return strncmp(key, prefix, strlen(prefix)) == 0;
-}
 
 static struct quorum_server *find_server(struct config *config, int64_t id)
 {
@@ -144,7 +140,7 @@ static int check_weights(struct config *config, const char *file,
 		const struct property *at = &properties->entries[i];
 		struct place place = {file, at->line, at->key};
 
-		if (begins_with(at->key, "weight."))
+		if (text_begins_with(at->key, "weight."))
 			return config_fail(config, &place,
 					   "weights count within groups, and there is no line "
 					   "group.N");
@@ -154,8 +150,8 @@ static int check_weights(struct config *config, const char *file,
 
 static bool is_member_key(const char *key)
 {
-	return begins_with(key, "server.") || begins_with(key, "weight.") ||
-	       begins_with(key, "group.");
+	return text_begins_with(key, "server.") || text_begins_with(key, "weight.") ||
+	       text_begins_with(key, "group.");
 }
 
 /* Weights name servers, wherever in the file these stand; so servers go first. */
@@ -170,7 +166,7 @@ static int parse_members(struct config *config, const char *file,
 			const struct property *at = &properties->entries[i];
 			struct place place = {file, at->line, at->key};
 
-			if (!begins_with(at->key, passes[pass]))
+			if (!text_begins_with(at->key, passes[pass]))
 				continue;
 			if (pass == 0)
 				error = add_server(config, &place, at->value);
@@ -207,7 +203,7 @@ static bool is_moot(const struct properties *properties, const char *key)
 {
 	const struct property *admin = properties_find(properties, "admin.enableServer");
 
-	return begins_with(key, "admin.") && admin && strcmp(key, admin->key) != 0 &&
+	return text_begins_with(key, "admin.") && admin && strcmp(key, admin->key) != 0 &&
 	       strcasecmp(admin->value, "false") == 0;
 }
 
@@ -324,19 +320,19 @@ static int parse_jvm_flag(struct config *config, char *flag)
 	const struct config_key *key;
 	char *value;
 
-	if (begins_with(flag, "-javaagent:")) {
+	if (text_begins_with(flag, "-javaagent:")) {
 		place.key = "-javaagent";
 		config_warn(config, &place, "there is no JVM that could load it");
 		return 0;
 	}
 	value = strchr(flag, '=');
-	if (!begins_with(flag, "-D") || !value)
+	if (!text_begins_with(flag, "-D") || !value)
 		return 0;
 	*value++ = '\0';
 	key = config_key_find(place.key);
 	if (key && key->is_system)
 		return config_set(config, &place, value);
-	if (!begins_with(place.key, prefix))
+	if (!text_begins_with(place.key, prefix))
 		return 0;
 	if (config_key_find(place.key + sizeof(prefix) - 1))
 		config_warn(config, &place, "has no effect: it is taken from zoo.cfg alone");

@@ -56,9 +56,6 @@ void config_forget_members(struct config *config);
 /* The daemon changes its directory, so a relative path is that of the start. */
 void config_make_absolute(char **path);
 
-/* Is there a file of that name in the directory? */
-bool config_directory_has(const char *directory, const char *name);
-
 /* The warning of a key that nobody knows. */
 void config_warn_unknown(struct config *config, const struct place *place);
 

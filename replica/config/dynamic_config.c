@@ -11,8 +11,10 @@
 #include "replica/config/derived_file.h"
 #include "replica/store/data_dir.h"
 #include "src/base/buf.h"
+#include "src/base/disk.h"
 #include "src/base/mem.h"
 #include "src/base/properties.h"
+#include "src/base/text.h"
 
 enum { TEXT_SIZE_MAX = 2 * PROPERTIES_SIZE_MAX };
 
@@ -50,27 +52,13 @@ uint64_t dynamic_config_version(const char *file)
 
 static char *read_text(const char *path)
 {
-	FILE *file = fopen(path, "re");
-	struct buf text;
-	char piece[4096];
+	char *text = NULL;
 	size_t size;
-	char *copy = NULL;
 
-	if (!file)
-		return NULL;
-	buf_init(&text, PROPERTIES_SIZE_MAX);
-	while ((size = fread(piece, 1, sizeof(piece), file)) > 0)
-		buf_append(&text, piece, size);
-	if (!ferror(file) && !text.error && !memchr(text.data, '\0', text.size))
-		copy = bytes_dup(bytes_of(text.data, text.size));
-	(void)fclose(file); /* it was only read */
-	buf_release(&text);
-	return copy;
-}
-
-static int compare_lines(const void *a, const void *b)
-{
-	return strcmp(*(char *const *)a, *(char *const *)b);
+	if (disk_read_file(path, PROPERTIES_SIZE_MAX, &text, &size) == 0 && strlen(text) == size)
+		return text;
+	free(text);
+	return NULL;
 }
 
 /* The lines in the order of their bytes, without an end of line behind the last. */
@@ -87,7 +75,7 @@ static char *sort_lines(char *text)
 	for (char *line; (line = strsep(&text, "\n"));)
 		if (*line)
 			lines[count++] = line;
-	qsort(lines, count, sizeof(*lines), compare_lines);
+	qsort(lines, count, sizeof(*lines), text_compare);
 	buf_init(&sorted, TEXT_SIZE_MAX);
 	for (size_t i = 0; i < count; i++)
 		buf_printf(&sorted, i > 0 ? "\n%s" : "%s", lines[i]);
@@ -116,15 +104,10 @@ static char *write_members(const struct members *members, bool has_version)
 
 /* ---- zoo.cfg ---- */
 
-static bool begins_with(const char *text, const char *prefix)
-{
-	return strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
 static bool stands_in_dynamic(const char *key, bool has_client_part)
 {
-	return begins_with(key, "server.") || begins_with(key, "group.") ||
-	       begins_with(key, "weight.") || strcmp(key, "dynamicConfigFile") == 0 ||
+	return text_begins_with(key, "server.") || text_begins_with(key, "group.") ||
+	       text_begins_with(key, "weight.") || strcmp(key, "dynamicConfigFile") == 0 ||
 	       strcmp(key, "peerType") == 0 ||
 	       (has_client_part &&
 		(strcmp(key, "clientPort") == 0 || strcmp(key, "clientPortAddress") == 0));
@@ -295,7 +278,7 @@ static char *find_newest(const struct config *config, const char *in, uint64_t v
 	struct dirent *at;
 
 	while (directory && (at = readdir(directory))) {
-		if (!begins_with(at->d_name, prefix) ||
+		if (!text_begins_with(at->d_name, prefix) ||
 		    dynamic_config_version(at->d_name) <= version)
 			continue;
 		version = dynamic_config_version(at->d_name);

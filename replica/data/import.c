@@ -13,6 +13,7 @@
 #include "replica/zab/history.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/base/number.h"
 
 enum {
 	/* Bytes of the log that wait for the disk at which reading waits, too. */
@@ -211,11 +212,6 @@ static int append(zxid_t zxid, struct bytes txn, void *data, struct error *ret_e
 
 /* ---- all ---- */
 
-static int64_t greater(int64_t a, int64_t b)
-{
-	return a > b ? a : b;
-}
-
 /* The epoch goes with what is there: data that lacks more must not look newer. */
 static void end_at(struct apache_end *end, zxid_t zxid)
 {
@@ -252,7 +248,7 @@ static int raise_zxid(struct apache_base *base, struct apache_end *end, struct e
 	if (error || tree_zxid(base->tree) == before)
 		return error;
 	end->zxid = tree_zxid(base->tree);
-	end->current_epoch = greater(end->current_epoch, zxid_epoch(end->zxid));
+	end->current_epoch = number_max(end->current_epoch, zxid_epoch(end->zxid));
 	end->has_epochs = false;
 	end->is_part = end->is_part || end->current_epoch > 0;
 	log_info("takeover",
@@ -288,8 +284,8 @@ static int install(struct import *import, const struct store_epochs *epochs, str
 static struct store_epochs epochs_of(const struct import *import, const struct apache_end *end)
 {
 	return (struct store_epochs){
-		.accepted_epoch = greater(end->accepted_epoch,
-					  greater(end->current_epoch, zxid_epoch(end->zxid))),
+		.accepted_epoch = number_max(end->accepted_epoch,
+					     number_max(end->current_epoch, zxid_epoch(end->zxid))),
 		.current_epoch = end->current_epoch,
 		.standing = standing_of(import, end),
 		.marks = bytes_of("", 0),
@@ -387,7 +383,7 @@ int import_take(struct import *import, const struct apache_data *data, bool may_
 		tree_free(base.tree);
 		return error;
 	}
-	end->zxid = greater(end->zxid, tree_zxid(base.tree));
+	end->zxid = number_max(end->zxid, tree_zxid(base.tree));
 	epochs = epochs_of(import, end);
 	return install(import, &epochs, base.tree, digest, ret_error);
 }
@@ -411,8 +407,8 @@ static int restore_source(struct import *import, const struct apache_source *sou
 			  struct error *ret_error)
 {
 	const struct store_state *state = store_state(import->store);
-	int64_t known = greater(source->epoch,
-				greater(state->accepted_epoch, zxid_epoch(state->logged_zxid)));
+	int64_t known = number_max(
+		source->epoch, number_max(state->accepted_epoch, zxid_epoch(state->logged_zxid)));
 	const struct store_epochs epochs = {
 		.accepted_epoch = known + RESTORE_EPOCH_MARGIN,
 		.current_epoch = known + RESTORE_EPOCH_MARGIN,

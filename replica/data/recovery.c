@@ -19,6 +19,7 @@
 #include "src/base/assert.h"
 #include "src/base/blob.h"
 #include "src/base/mem.h"
+#include "src/base/msec.h"
 #include "src/zk/version.h"
 
 enum {
@@ -257,12 +258,6 @@ static int load_session(session_id_t id, int32_t timeout_ms, void *data)
 	return tree_load_session(recovery->tree, id, timeout_ms);
 }
 
-/* The loop's time stands still meanwhile. */
-static msec_t now_ms(void)
-{
-	return (msec_t)(uv_hrtime() / 1000000);
-}
-
 static int finish_tree(zxid_t zxid, uint64_t digest, struct error *why, void *data)
 {
 	struct recovery *recovery = data;
@@ -277,7 +272,7 @@ static int finish_tree(zxid_t zxid, uint64_t digest, struct error *why, void *da
 	}
 	tree_set_zxid(recovery->tree, zxid);
 	tree_recount_quotas(recovery->tree);
-	recovery->tree_ms = now_ms();
+	recovery->tree_ms = msec_monotonic();
 	return 0;
 }
 
@@ -328,7 +323,7 @@ static void release_log(struct recovery_txn *log, size_t count)
 
 static void measure(const struct recovery *recovery, msec_t began_ms, struct metrics *metrics)
 {
-	msec_t ended_ms = now_ms();
+	msec_t ended_ms = msec_monotonic();
 
 	metrics_observe(metrics, METRIC_LOAD_TIME, ended_ms - began_ms);
 	metrics_observe(metrics, METRIC_TREE_LOAD_TIME, recovery->tree_ms - began_ms);
@@ -351,7 +346,7 @@ int recovery_run(struct store *store, const struct config *config, struct metric
 	};
 	struct recovery recovery = {.tree = tree_new(config->extended_types)};
 	struct replica *replica = NULL;
-	msec_t began_ms = now_ms();
+	msec_t began_ms = msec_monotonic();
 	int error = load_store(store, config, &loader, &recovery, ret_error);
 
 	if (error < 0) {

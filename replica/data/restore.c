@@ -13,12 +13,8 @@
 #include "replica/store/store_replace.h"
 #include "replica/zab/zab.h"
 #include "src/base/mem.h"
+#include "src/base/number.h"
 #include "src/base/siphash.h"
-
-static int64_t greater(int64_t a, int64_t b)
-{
-	return a > b ? a : b;
-}
 
 static bool is_observer(const struct config *config)
 {
@@ -30,19 +26,19 @@ static bool is_observer(const struct config *config)
 /* Damage is the usual reason for a restore, so what can't be read is left out. */
 static int64_t epoch_known_here(const struct config *config, const struct store_dir *old)
 {
-	int64_t epoch = greater(zxid_epoch((zxid_t)config_version(config)),
-				zxid_epoch((zxid_t)dynamic_config_newest(config)));
+	int64_t epoch = number_max(zxid_epoch((zxid_t)config_version(config)),
+				   zxid_epoch((zxid_t)dynamic_config_newest(config)));
 	struct error ignored;
 	struct store_state_row state;
 	struct apache_data data;
 	struct apache_end end;
 
 	if (store_state_read(old, &state, &ignored) == 0)
-		epoch = greater(epoch,
-				greater(state.accepted_epoch, zxid_epoch(state.logged_zxid)));
+		epoch = number_max(epoch,
+				   number_max(state.accepted_epoch, zxid_epoch(state.logged_zxid)));
 	if (apache_data_open(&data, config->data_dir, config->data_log_dir, &ignored) == 0 &&
 	    apache_data_is_there(&data) && apache_data_find_end(&data, &end, &ignored) == 0)
-		epoch = greater(epoch, end.accepted_epoch);
+		epoch = number_max(epoch, end.accepted_epoch);
 	apache_data_release(&data);
 	return epoch;
 }
@@ -54,7 +50,7 @@ static int choose_epoch(int64_t known, int64_t epoch_min, int64_t *ret_epoch,
 		return error_set(ret_error, -ERANGE,
 				 "epoch %" PRId64 " leaves too few epochs for a new history",
 				 known);
-	*ret_epoch = greater(known + RESTORE_EPOCH_MARGIN, epoch_min);
+	*ret_epoch = number_max(known + RESTORE_EPOCH_MARGIN, epoch_min);
 	return 0;
 }
 
@@ -202,8 +198,8 @@ static int prepare(const struct config *config, const struct restore_request *re
 	report->time_ms = restore_source_time_ms(&source);
 	report->znode_count = tree_znode_count(source.tree);
 	report->session_count = tree_session_count(source.tree);
-	known = greater(source.epoch, zxid_epoch(tree_highest_zxid(source.tree)));
-	known = greater(known, epoch_known_here(config, &replacement->old));
+	known = number_max(source.epoch, zxid_epoch(tree_highest_zxid(source.tree)));
+	known = number_max(known, epoch_known_here(config, &replacement->old));
 	error = choose_epoch(known, request->epoch_min, &report->epoch, ret_error);
 	if (!error)
 		return make_store(config, replacement->staging, source.tree, report, ret_error);

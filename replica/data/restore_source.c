@@ -9,9 +9,9 @@
 #include <sys/stat.h>
 
 #include "replica/apache/apache_source.h"
-#include "replica/config/configuration_impl.h"
 #include "replica/data/recovery.h"
 #include "replica/store/data_dir.h"
+#include "src/base/disk.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 
@@ -56,7 +56,7 @@ int restore_source_load_store(const struct store_files *files, bool extended_typ
 	struct tree *tree;
 	int error;
 
-	wanted.skips_log = config_directory_has(files->data, "log-is-lost");
+	wanted.skips_log = disk_exists_in(files->data, "log-is-lost");
 	if (wanted.skips_log)
 		log_warn("store", "%s/log-is-lost is there, so the log is not read", files->data);
 	error = store_reader_open(&reader, &wanted, ret_error);
@@ -89,7 +89,7 @@ static char *log_place_of(const char *path, const struct config *config)
 	if (strncmp(path, data_dir, size) != 0 || (path[size] != '/' && path[size] != '\0'))
 		return mem_strdup(path);
 	place = mem_printf("%s%s", config->data_log_dir, path + size);
-	if (store_dir_has(place))
+	if (disk_exists(place))
 		return place;
 	free(place);
 	return mem_strdup(path);
@@ -126,12 +126,12 @@ int restore_source_load(const char *path, const struct config *config,
 	char *databases = data_dir_databases(path);
 	int error;
 
-	if (config_directory_has(databases, "state.db") ||
-	    (store_dir_has(databases) && !config_directory_has(path, "version-2")))
+	if (disk_exists_in(databases, "state.db") ||
+	    (disk_exists(databases) && !disk_exists_in(path, "version-2")))
 		error = load_store(databases, config, extended_types, ret_source, ret_error);
-	else if (config_directory_has(path, "state.db"))
+	else if (disk_exists_in(path, "state.db"))
 		error = load_store(path, config, extended_types, ret_source, ret_error);
-	else if (config_directory_has(path, "incomplete-backup"))
+	else if (disk_exists_in(path, "incomplete-backup"))
 		error = error_set(ret_error, -ENOENT, "%s holds a backup that did not finish",
 				  path);
 	else

@@ -12,6 +12,7 @@
 #include "replica/store/data_dir.h"
 #include "replica/system/room.h"
 #include "replica/tree/apache_writer.h"
+#include "src/base/disk.h"
 #include "src/base/mem.h"
 
 enum {
@@ -182,16 +183,6 @@ static int copy_file(int from, const char *path)
 	return error;
 }
 
-static int sync_directory(const char *path)
-{
-	int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	int error = fd < 0 || fsync(fd) < 0 ? -errno : 0;
-
-	if (fd >= 0)
-		(void)close(fd); /* it was only synced */
-	return error;
-}
-
 int snapshot_file_keep(const char *data_dir, int fd, zxid_t zxid)
 {
 	char *dir = mem_printf("%s/snapshots", data_dir);
@@ -201,7 +192,7 @@ int snapshot_file_keep(const char *data_dir, int fd, zxid_t zxid)
 	if (!error)
 		error = copy_file(fd, path);
 	if (!error)
-		error = sync_directory(dir);
+		error = disk_sync_parent(path);
 	if (!error)
 		remove_old(dir);
 	free(path);

@@ -13,6 +13,7 @@
 #include "replica/store/store.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/base/number.h"
 
 enum plan {
 	PLAN_NOTHING,
@@ -290,11 +291,6 @@ void takeover_free(struct takeover *takeover)
 
 /* ---- doing it ---- */
 
-static int64_t greater(int64_t a, int64_t b)
-{
-	return a > b ? a : b;
-}
-
 /* A member gets what it lacks from the others. */
 static int check_log(const struct takeover *takeover, struct error *ret_error)
 {
@@ -331,11 +327,11 @@ static int take(struct takeover *takeover, struct error *ret_error)
 	int error;
 
 	log_info("takeover", "takes over %s", takeover->data.snapshot_dir);
-	end->accepted_epoch = greater(end->accepted_epoch, own(takeover)->accepted_epoch);
+	end->accepted_epoch = number_max(end->accepted_epoch, own(takeover)->accepted_epoch);
 	/* A standalone looks at no epochs, but an ensemble that it becomes part of does. */
 	if (!is_ensemble(takeover)) {
-		end->current_epoch = greater(end->current_epoch, zxid_epoch(end->zxid));
-		end->accepted_epoch = greater(end->accepted_epoch, end->current_epoch);
+		end->current_epoch = number_max(end->current_epoch, zxid_epoch(end->zxid));
+		end->accepted_epoch = number_max(end->accepted_epoch, end->current_epoch);
 	}
 	error = check_log(takeover, ret_error);
 	if (error)

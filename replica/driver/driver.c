@@ -134,7 +134,7 @@ static void begin_turn(struct driver *driver)
 	store_cork(driver->store);
 	note_lateness(driver);
 	metrics_tick(driver->metrics, loop_now_ms(driver->loop));
-	replica_tick(driver->replica, loop_now_ms(driver->loop), driver_wall_ms());
+	replica_tick(driver->replica, loop_now_ms(driver->loop), msec_wall());
 	driver_pump(driver);
 }
 
@@ -272,7 +272,7 @@ static int start(struct driver *driver, struct error *ret_error)
 	driver->measures->started_ms = loop_now_ms(driver->loop);
 	events_note_start(&driver->measures->events, driver->measures->started_ms);
 	store_start(driver->store);
-	replica_start(driver->replica, driver->measures->started_ms, driver_wall_ms());
+	replica_start(driver->replica, driver->measures->started_ms, msec_wall());
 	driver_pump(driver);
 	return driver->state == DRIVER_FAILED ? error_set(ret_error, -EIO, "it can't go on") : 0;
 }

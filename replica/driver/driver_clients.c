@@ -348,7 +348,7 @@ static void on_accept(struct listener *listener, struct conn *conn, void *data)
 	driver_enter(driver);
 	if (!refusal)
 		client = clients_add(&driver->ports->clients, conn, loop_now_ms(driver->loop),
-				     driver_wall_ms(), &why);
+				     msec_wall(), &why);
 	if (!client) {
 		metrics_count(driver->metrics, METRIC_CONNECTIONS_REJECTED, 1);
 		log_refused(driver, conn, refusal ? refusal : why.text);

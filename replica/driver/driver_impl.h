@@ -90,7 +90,5 @@ static inline bool driver_is_over(const struct driver *driver)
 
 /* Log the sentence and stop the loop: nothing is performed or answered any more. */
 void driver_fail(struct driver *driver, const char *area, const char *sentence);
-/* Return the milliseconds since 1970. */
-msec_t driver_wall_ms(void);
 
 #endif

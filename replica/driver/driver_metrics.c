@@ -23,7 +23,7 @@ void driver_note_tree(int64_t took_us, void *data)
 {
 	struct driver *driver = data;
 
-	driver->measures->tree_wall_ms = driver_wall_ms();
+	driver->measures->tree_wall_ms = msec_wall();
 	metrics_observe(driver->metrics, METRIC_SNAPSHOT_TIME, took_us / 1000);
 }
 

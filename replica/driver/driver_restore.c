@@ -42,14 +42,14 @@ static int open_data(struct driver *driver, struct error *ret_error)
 	driver->disk->request_count = driver->disk->append_count = 0;
 	driver->disk->pace = (struct pace){0};
 	store_start(driver->store);
-	replica_start(driver->replica, loop_now_ms(driver->loop), driver_wall_ms());
+	replica_start(driver->replica, loop_now_ms(driver->loop), msec_wall());
 	replica_set_intake(driver->replica, driver->disk->intake);
 	return 0;
 }
 
 int driver_restore(struct driver *driver, const char *path, struct error *ret_error)
 {
-	msec_t began_ms = (msec_t)(uv_hrtime() / 1000000);
+	msec_t began_ms = msec_monotonic();
 	struct error why;
 	int error;
 
@@ -65,8 +65,7 @@ int driver_restore(struct driver *driver, const char *path, struct error *ret_er
 		return error_set(ret_error, -EIO, "the data can't be opened again");
 	}
 	driver_pump(driver);
-	metrics_observe(driver->metrics, METRIC_RESTORE_TIME,
-			(msec_t)(uv_hrtime() / 1000000) - began_ms);
+	metrics_observe(driver->metrics, METRIC_RESTORE_TIME, msec_monotonic() - began_ms);
 	log_info("node", "goes on with %s data; serves clients at %s",
 		 error ? "its old" : "the snapshot's", driver->ports->address);
 	return error;

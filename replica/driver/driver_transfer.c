@@ -2,8 +2,6 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <pthread.h>
-#include <signal.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +14,8 @@
 #include "replica/driver/driver_open.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/base/msec.h"
+#include "src/base/thread.h"
 
 struct transfer {
 	struct driver *driver;
@@ -36,11 +36,6 @@ struct transfer {
 	struct error why;
 	int file;
 };
-
-static msec_t now_ms(void)
-{
-	return (msec_t)(uv_hrtime() / 1000000);
-}
 
 /* ---- the thread ---- */
 
@@ -89,20 +84,12 @@ static void *check_upload(void *data)
 	return NULL;
 }
 
-/* Signals are the loop thread's. */
 static bool start_thread(struct transfer *transfer, void *(*run)(void *data))
 {
-	sigset_t all, before;
-	int error;
-
 	transfer->error = 0;
 	transfer->why = (struct error){0};
 	atomic_store(&transfer->is_over, false);
-	sigfillset(&all);
-	(void)pthread_sigmask(SIG_SETMASK, &all, &before); /* its arguments are good */
-	error = pthread_create(&transfer->thread, NULL, run, transfer);
-	(void)pthread_sigmask(SIG_SETMASK, &before, NULL);
-	return error == 0;
+	return thread_start(&transfer->thread, run, transfer) == 0;
 }
 
 /* ---- answers ---- */
@@ -182,12 +169,12 @@ static bool answer_snapshot(struct transfer *transfer, struct http_exchange *exc
 	if (!tree || !replica_is_serving(transfer->driver->replica))
 		return refuse(exchange, "snapshot", 200,
 			      "This ZooKeeper instance is not currently serving requests");
-	if (transfer->exchange || now_ms() < transfer->snapshot_due_ms) {
+	if (transfer->exchange || msec_monotonic() < transfer->snapshot_due_ms) {
 		metrics_count(transfer->driver->metrics, METRIC_SNAPSHOTS_LIMITED, 1);
 		return refuse(exchange, "snapshot", 429,
 			      "The last one was made less than admin.rateLimiterIntervalInMS ago");
 	}
-	transfer->snapshot_due_ms = now_ms() + config->snapshot_interval_ms;
+	transfer->snapshot_due_ms = msec_monotonic() + config->snapshot_interval_ms;
 	transfer->exchange = exchange;
 	transfer->state = TRANSFER_WAITS;
 	transfer->zxid = tree_zxid(tree);
@@ -201,7 +188,7 @@ static bool answer_snapshot(struct transfer *transfer, struct http_exchange *exc
 static const char *find_obstacle(struct transfer *transfer, int *ret_status)
 {
 	const struct config *config = transfer->driver->config;
-	long long now = now_ms();
+	long long now = msec_monotonic();
 
 	*ret_status = 503;
 	if (!config->http.takes_snapshots)

@@ -56,8 +56,7 @@ static bool find_learner(const void *owner, zab_link_t link, struct admin_learne
 		return false;
 	*ret_learner = (struct admin_learner){
 		.address = peers_links_address(driver->peers->links, link),
-		.opened_wall_ms =
-			driver_wall_ms() - (loop_now_ms(driver->loop) - traffic.opened_ms),
+		.opened_wall_ms = msec_wall() - (loop_now_ms(driver->loop) - traffic.opened_ms),
 		.queued_count = traffic.queued_count,
 		.queued_size = traffic.queued_size,
 		.packets_received = traffic.received_count,
@@ -169,7 +168,7 @@ void driver_look(struct driver *driver, const struct driver_sight *sight, struct
 				      ? driver->room->data.level
 				      : driver->room->log.level,
 		.now_ms = loop_now_ms(driver->loop),
-		.wall_ms = driver_wall_ms(),
+		.wall_ms = msec_wall(),
 		.metrics = driver->metrics,
 		.word_count = &driver->measures->word_count,
 		.trace_mask = &driver->measures->trace_mask,
@@ -177,6 +176,6 @@ void driver_look(struct driver *driver, const struct driver_sight *sight, struct
 	driver_monitor(driver, &view->monitor);
 	view->monitor.process = sight->process;
 	view->monitor.hides_process = !driver->config->http.has_process_metrics;
-	view->monitor.process.started_wall_ms = driver_wall_ms() - view->monitor.uptime_ms;
+	view->monitor.process.started_wall_ms = msec_wall() - view->monitor.uptime_ms;
 	set_settings(driver, &view->settings);
 }

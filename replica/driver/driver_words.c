@@ -59,7 +59,7 @@ static struct fourletter_view look(struct driver *driver, struct monitor *monito
 		.word_count = &driver->measures->word_count,
 		.trace_mask = &driver->measures->trace_mask,
 		.now_ms = loop_now_ms(driver->loop),
-		.wall_ms = driver_wall_ms(),
+		.wall_ms = msec_wall(),
 	};
 }
 

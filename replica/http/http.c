@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "replica/admin/task.h"
@@ -17,14 +16,6 @@ enum {
 	/* Loop time that may be overdrawn, so that a few cheap requests need no timer. */
 	DEBT_US_MAX = 1000,
 };
-
-int64_t http_now_us(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (int64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000;
-}
 
 /* Unlike the wall clock, it does not charge a request for the time that other processes ran. */
 static int64_t cpu_us(void)
@@ -92,7 +83,7 @@ static void on_timer(uv_timer_t *timer)
 static int64_t serve_queue(struct http *http, enum admin_pace pace)
 {
 	struct job_queue *queue = &http->queues[pace];
-	int64_t begun_us = http_now_us(), begun_cpu_us;
+	int64_t begun_us = usec_monotonic(), begun_cpu_us;
 	bool is_answered;
 	struct job *job;
 

@@ -74,8 +74,6 @@ struct http {
 	int handle_count;
 };
 
-int64_t http_now_us(void);
-
 /* ---- http.c ---- */
 
 /* On any thread: there is a request for it. */

@@ -403,12 +403,6 @@ static enum zk_code read_ping(struct read *read)
 	return ZK_OK;
 }
 
-static bool has_prefix(struct bytes path, struct bytes prefix)
-{
-	return bytes_size(path) >= bytes_size(prefix) &&
-	       memcmp(path.data, prefix.data, bytes_size(prefix)) == 0;
-}
-
 /* String.trim: control characters go, too. */
 static struct bytes trim(struct bytes text)
 {
@@ -445,7 +439,7 @@ static enum zk_code read_get_ephemerals(struct read *read)
 		map_for_each (&session->ephemerals, at) {
 			struct bytes path = map_entry_key(at);
 
-			if (!asks_for_all(prefix) && !has_prefix(path, prefix))
+			if (!asks_for_all(prefix) && !bytes_begins_with(path, prefix))
 				continue;
 			jute_write_ustring(read->out, path);
 			count++;

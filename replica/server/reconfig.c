@@ -7,21 +7,11 @@
 #include "replica/zab/members.h"
 #include "replica/zab/quorum_server.h"
 #include "src/base/mem.h"
+#include "src/base/text.h"
 
 /* ---- words ---- */
 
 #define BLANKS " \t\r\n"
-
-static char *trim(char *text)
-{
-	size_t size;
-
-	text += strspn(text, BLANKS);
-	size = strlen(text);
-	while (size > 0 && strchr(BLANKS, text[size - 1]))
-		text[--size] = '\0';
-	return text;
-}
 
 /* The next of the words between commas that is not empty; NULL at the end. */
 static char *next_word(char **at)
@@ -29,7 +19,7 @@ static char *next_word(char **at)
 	char *word;
 
 	while ((word = strsep(at, ",")))
-		if (*(word = trim(word)))
+		if (*(word = text_trim(word, BLANKS)))
 			return word;
 	return NULL;
 }
@@ -145,12 +135,12 @@ static enum zk_code read_joining(struct next *next, char *word)
 	if (!value || strchr(value + 1, '='))
 		return ZK_BADARGUMENTS;
 	*value++ = '\0';
-	word = trim(word);
+	word = text_trim(word, BLANKS);
 	dot = strrchr(word, '.');
 	/* What is no number ends in an exception there that clients get as this code. */
 	if (!read_sid(dot ? dot + 1 : word, &sid))
 		return ZK_MARSHALLINGERROR;
-	if (quorum_server_parse(sid, trim(value), &server, &why) < 0)
+	if (quorum_server_parse(sid, text_trim(value, BLANKS), &server, &why) < 0)
 		return ZK_BADARGUMENTS;
 	code = join(next, &server);
 	quorum_server_release(&server);

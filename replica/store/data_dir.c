@@ -11,28 +11,13 @@
 #include <unistd.h>
 
 #include "replica/store/store.h"
+#include "src/base/disk.h"
 #include "src/base/mem.h"
-
-/* A new entry survives a crash only if the directory that names it was synced. */
-static int sync_parent(const char *path)
-{
-	const char *slash = strrchr(path, '/');
-	char *parent = slash == path ? mem_strdup("/") : mem_dup(path, (size_t)(slash - path));
-	int fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	int error = 0;
-
-	if (fd < 0 || fsync(fd) < 0)
-		error = -errno;
-	if (fd >= 0)
-		(void)close(fd); /* nothing was written through it */
-	free(parent);
-	return error;
-}
 
 static int make_one(const char *path)
 {
 	if (mkdir(path, 0755) == 0)
-		return sync_parent(path);
+		return disk_sync_parent(path);
 	return errno == EEXIST ? 0 : -errno;
 }
 
@@ -85,16 +70,16 @@ int data_dir_write_file(const char *path, const char *text)
 	if (error == 0 && (text ? rename(made, path) : unlink(path)) < 0)
 		error = -errno;
 	if (error == 0)
-		error = sync_parent(path);
+		error = disk_sync_parent(path);
 	free(made);
 	return error;
 }
 
 int data_dir_rename(const char *from, const char *to)
 {
-	int error = rename(from, to) < 0 ? -errno : sync_parent(to);
+	int error = rename(from, to) < 0 ? -errno : disk_sync_parent(to);
 
-	return error ? error : sync_parent(from);
+	return error ? error : disk_sync_parent(from);
 }
 
 int data_dir_lock_new(const char *path, int *ret_fd)
@@ -150,11 +135,7 @@ void data_dir_remove_databases(const char *path)
 
 bool data_dir_may_bootstrap(const char *path)
 {
-	char *name = mem_printf("%s/initialize", path);
-	bool exists = access(name, F_OK) == 0;
-
-	free(name);
-	return exists;
+	return disk_exists_in(path, "initialize");
 }
 
 void data_dir_forget_bootstrap(const char *path)

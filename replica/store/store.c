@@ -10,7 +10,9 @@
 #include "replica/store/store_truncate.h"
 #include "replica/store/store_work.h"
 #include "src/base/assert.h"
+#include "src/base/disk.h"
 #include "src/base/mem.h"
+#include "src/base/msec.h"
 
 enum {
 	/* Segments that a disk should have room for, if it isn't a very small one. */
@@ -47,7 +49,7 @@ static int create(struct store *store, int64_t myid, struct error *ret_error)
 	int error;
 
 	error = store_dir_check_new(&store->dir, ret_error);
-	if (!error && store_dir_has(tree))
+	if (!error && disk_exists(tree))
 		error = check_tree_is_new(store, ret_error);
 	else if (!error)
 		error = store_tree_make(&store->dir, state.generation, 0, ret_error);
@@ -73,7 +75,7 @@ static int open_tree(struct store *store, struct error *ret_error)
 	char *path = store_dir_tree(&store->dir, store->generation);
 	int error;
 
-	if (store_dir_has(path))
+	if (disk_exists(path))
 		error = store_tree_open(&store->tree, &store->dir, store->generation, ret_error);
 	else
 		error = error_set(ret_error, -EBADMSG, "%s is missing", path);
@@ -494,7 +496,7 @@ static void tell_tree(struct store *store, struct store_writeout *written)
 /* Of a generation that was aborted meanwhile nobody wants to hear. */
 static void tell_log(struct store *store, const struct store_news *done)
 {
-	gather_durable(&store->gather, done->count, done->took_us, store_now_us());
+	gather_durable(&store->gather, done->count, done->took_us, usec_monotonic());
 	if (done->took_us > store->slowest_us)
 		store->slowest_us = done->took_us;
 	if (store->events.log_took)

@@ -235,7 +235,7 @@ static int check_free(const char *directory, struct error *ret_error)
 	int error = 0;
 
 	if (!stream)
-		return error_set(ret_error, -errno, "%s: %s", directory, strerror(errno));
+		return error_of_file(ret_error, directory);
 	while (!error && (entry = readdir(stream)))
 		if (strncmp(entry->d_name, "zkfs-", 5) == 0 ||
 		    strncmp(entry->d_name, "version-", 8) == 0)

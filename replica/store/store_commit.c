@@ -1,5 +1,7 @@
 #include "replica/store/store_work.h"
 
+#include "src/base/msec.h"
+
 /* When a commit begins, and on which thread. All on the loop thread. */
 
 enum {
@@ -28,7 +30,7 @@ static void set_wanted(struct store *store)
 {
 	const struct store_job *open = store_open_job(store);
 	size_t waiting = open ? open->batch.count : 0;
-	int64_t now_us = store_now_us();
+	int64_t now_us = usec_monotonic();
 
 	if (store->gather_due_us <= now_us && waiting < store->wanted)
 		gather_missed(&store->gather);

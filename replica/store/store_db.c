@@ -7,7 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "replica/store/others.h"
@@ -17,6 +16,7 @@
 #include "src/base/endian.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/base/msec.h"
 
 enum {
 	/* Between two tries for a lock, at most. */
@@ -92,14 +92,6 @@ int store_db_damaged(const struct store_db *db, struct error *ret_error, const c
 
 /* ---- waiting for others ---- */
 
-static int64_t now_ms(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
-
 static void tell_wait(struct store_db *db)
 {
 	char *holder = others_lock_holder(db->path);
@@ -114,7 +106,7 @@ static void tell_end_of_wait(struct store_db *db)
 {
 	if (db->has_told)
 		log_info("store", "%s is free again, after %lld s", db->path,
-			 (long long)(now_ms() - db->waits_since_ms) / 1000);
+			 (long long)(msec_monotonic() - db->waits_since_ms) / 1000);
 	db->has_told = false;
 }
 
@@ -125,8 +117,8 @@ static int wait_for_others(void *data, int count)
 	int64_t waited_ms;
 
 	if (count == 0)
-		db->waits_since_ms = now_ms();
-	waited_ms = now_ms() - db->waits_since_ms;
+		db->waits_since_ms = msec_monotonic();
+	waited_ms = msec_monotonic() - db->waits_since_ms;
 	if (db->is_hurried && atomic_load(db->is_hurried) && waited_ms >= HURRIED_WAIT_MS)
 		return 0;
 	if (waited_ms >= TELL_AFTER_MS && !db->has_told)
@@ -434,7 +426,7 @@ int store_db_make(const char *vfs, const char *path, int page_size, const char *
 int store_db_rename(const char *from, const char *to, int directory_fd, struct error *ret_error)
 {
 	if (rename(from, to) != 0 || fsync(directory_fd) != 0)
-		return error_set(ret_error, -errno, "%s: %s", to, strerror(errno));
+		return error_of_file(ret_error, to);
 	return 0;
 }
 

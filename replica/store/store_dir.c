@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,8 +15,10 @@
 #include "replica/store/data_dir.h"
 #include "replica/store/store_db.h"
 #include "src/base/assert.h"
+#include "src/base/disk.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/base/text.h"
 
 enum {
 	DIRECTORY_MODE = 0750,
@@ -29,11 +30,6 @@ enum {
 	/* A longer wait is told. */
 	SILENT_WAIT_MS = 1000,
 };
-
-static int refuse_errno(struct error *ret_error, const char *path)
-{
-	return error_set(ret_error, -errno, "%s: %s", path, strerror(errno));
-}
 
 /* ---- names ---- */
 
@@ -87,11 +83,6 @@ static bool parse_log_name(const char *name, uint32_t *ret_generation, zxid_t *r
 	return strcmp(name, written) == 0;
 }
 
-static bool has_prefix(const char *name, const char *prefix)
-{
-	return strncmp(name, prefix, strlen(prefix)) == 0;
-}
-
 /* The name of the database that SQLite keeps this file beside, or NULL. */
 static char *database_of(const char *name)
 {
@@ -107,33 +98,15 @@ static char *database_of(const char *name)
 	return NULL;
 }
 
-bool store_dir_has(const char *path)
-{
-	return access(path, F_OK) == 0;
-}
-
 /* ---- opening ---- */
-
-/* A directory entry is durable when its directory was synced. */
-static int sync_parent(const char *path, struct error *ret_error)
-{
-	char *copy = mem_strdup(path);
-	int fd = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	int error = 0;
-
-	if (fd < 0 || fsync(fd) != 0)
-		error = refuse_errno(ret_error, path);
-	if (fd >= 0)
-		close(fd);
-	free(copy);
-	return error;
-}
 
 static int make_directory(const char *path, struct error *ret_error)
 {
-	if (mkdir(path, DIRECTORY_MODE) == 0)
-		return sync_parent(path, ret_error);
-	return errno == EEXIST ? 0 : refuse_errno(ret_error, path);
+	int error = mkdir(path, DIRECTORY_MODE) == 0 ? disk_sync_parent(path) : -errno;
+
+	return error == 0 || error == -EEXIST
+		       ? 0
+		       : error_set(ret_error, error, "%s: %s", path, strerror(-error));
 }
 
 /* The server of a directory has said where it serves, and takes that back when it begins to end. */
@@ -184,7 +157,7 @@ static int lock_directory(const struct store_dir *dir, const char *path, int *re
 	int error;
 
 	if (fd < 0)
-		return refuse_errno(ret_error, path);
+		return error_of_file(ret_error, path);
 	/* The sync is for names that a process made which was killed before it synced them. */
 	if (wait_for_lock(dir, path, fd) && is_still_at(path, fd) && fsync(fd) == 0) {
 		*ret_fd = fd;
@@ -193,7 +166,7 @@ static int lock_directory(const struct store_dir *dir, const char *path, int *re
 	if (errno == EWOULDBLOCK)
 		error = error_set(ret_error, -EBUSY, "%s is served by another zkfsd already", path);
 	else
-		error = refuse_errno(ret_error, path);
+		error = error_of_file(ret_error, path);
 	close(fd);
 	return error;
 }
@@ -207,7 +180,7 @@ static int check_no_newer(const char *parent, struct error *ret_error)
 	int error = 0;
 
 	if (!stream)
-		return refuse_errno(ret_error, parent);
+		return error_of_file(ret_error, parent);
 	while (!error && (entry = readdir(stream)))
 		if (sscanf(entry->d_name, "zkfs-%d%n", &format, &size) == 1 &&
 		    entry->d_name[size] == '\0' && format > STORE_FORMAT)
@@ -240,7 +213,7 @@ static int open_data(struct store_dir *dir, const char *parent, struct error *re
 	if (error)
 		return error;
 	state = store_dir_state(dir);
-	dir->is_new = !store_dir_has(state);
+	dir->is_new = !disk_exists(state);
 	free(state);
 	return 0;
 }
@@ -276,7 +249,7 @@ static int open_log(struct store_dir *dir, const char *parent, struct error *ret
 
 	if (dir->is_new)
 		return store_dir_make_log(dir, ret_error);
-	dir->lacks_log = !store_dir_has(dir->log);
+	dir->lacks_log = !disk_exists(dir->log);
 	if (dir->lacks_log)
 		return 0;
 	error = check_no_newer(parent, ret_error);
@@ -322,7 +295,7 @@ static int rename_wal(const char *from, const char *to, bool *ret_has_wal, struc
 	int error = 0;
 
 	if (!has_wal && errno != ENOENT)
-		error = refuse_errno(ret_error, to_wal);
+		error = error_of_file(ret_error, to_wal);
 	free(from_wal);
 	free(to_wal);
 	if (!error)
@@ -389,14 +362,14 @@ static int each_name(const struct store_dir *dir, const char *path,
 	int error = 0;
 
 	if (!stream)
-		return refuse_errno(ret_error, path);
+		return error_of_file(ret_error, path);
 	errno = 0;
 	while (!error && (entry = readdir(stream))) {
 		error = visit(dir, path, entry->d_name, data, ret_error);
 		errno = 0;
 	}
 	if (!error && errno)
-		error = refuse_errno(ret_error, path);
+		error = error_of_file(ret_error, path);
 	closedir(stream);
 	return error;
 }
@@ -481,7 +454,7 @@ int store_dir_remove_logs(const struct store_dir *dir, uint32_t generation, zxid
 	int error = each_name(dir, dir->log, remove_log_of_range, &range, ret_error);
 
 	if (!error && fsync(dir->log_fd) != 0)
-		error = refuse_errno(ret_error, dir->log);
+		error = error_of_file(ret_error, dir->log);
 	return error;
 }
 
@@ -517,13 +490,13 @@ static int remove_if_void(const struct store_dir *dir, const char *path, const c
 	const uint32_t *generation = data;
 	char *beside = database_of(name);
 	char *database = mem_printf("%s/%s", path, beside ? beside : name);
-	bool is_ours =
-		has_prefix(name, "state.") || has_prefix(name, "tree.") || has_prefix(name, "log.");
+	bool is_ours = text_begins_with(name, "state.") || text_begins_with(name, "tree.") ||
+		       text_begins_with(name, "log.");
 	int error = 0;
 
 	if (is_being_made(beside ? beside : name) || is_of_other_generation(name, *generation))
 		error = store_dir_remove(dir, database, ret_error);
-	else if (is_ours && beside && !store_dir_has(database))
+	else if (is_ours && beside && !disk_exists(database))
 		error = store_dir_remove(dir, database, ret_error);
 	free(database);
 	free(beside);
@@ -568,9 +541,9 @@ int store_dir_remove_generation(const struct store_dir *dir, uint32_t generation
 static int refuse_if_old(const struct store_dir *dir, const char *path, const char *name,
 			 void *data, struct error *ret_error)
 {
-	bool is_old = has_prefix(name, "log.") || has_prefix(name, "tree.");
+	bool is_old = text_begins_with(name, "log.") || text_begins_with(name, "tree.");
 
-	if (!is_old || has_prefix(name, "tree.new.db") || has_prefix(name, "tree.1.db"))
+	if (!is_old || text_begins_with(name, "tree.new.db") || text_begins_with(name, "tree.1.db"))
 		return 0;
 	return error_set(ret_error, -EBADMSG, "%s/state.db is missing, but %s/%s is there",
 			 dir->data, path, name);

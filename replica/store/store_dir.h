@@ -55,8 +55,6 @@ char *store_dir_log(const struct store_dir *dir, uint32_t generation, zxid_t fir
 /* made_when is "next" or "now": who makes it. */
 char *store_dir_new_log(const struct store_dir *dir, uint32_t generation, const char *made_when);
 
-bool store_dir_has(const char *path);
-
 /* A WAL whose segment is gone, kept for the next; as if a database were beside it. */
 char *store_dir_old_log(const struct store_dir *dir, uint32_t generation);
 

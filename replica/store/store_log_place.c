@@ -9,14 +9,10 @@
 #include <unistd.h>
 
 #include "replica/store/store_db.h"
+#include "src/base/disk.h"
 #include "src/base/mem.h"
 
 enum { COPY_SIZE = 1 << 20 };
-
-static int refuse_errno(struct error *ret_error, const char *path)
-{
-	return error_set(ret_error, -errno, "%s: %s", path, strerror(errno));
-}
 
 /* ---- moving ---- */
 
@@ -33,7 +29,7 @@ static struct store_dir beside_data(const struct store_dir *dir)
 static bool has_segment(const struct store_dir *dir, const struct store_state_row *row)
 {
 	char *path = store_dir_log(dir, row->generation, row->segment_zxid);
-	bool has = store_dir_has(path);
+	bool has = disk_exists(path);
 
 	free(path);
 	return has;
@@ -86,17 +82,17 @@ static int move_file(const struct store_dir *dir, const char *from, const char *
 	int error = 0;
 
 	/* The file was moved before a crash, or is a WAL that the segment doesn't have. */
-	if (!store_dir_has(from))
+	if (!disk_exists(from))
 		return 0;
 	if (rename(from, to) == 0)
-		return fsync(dir->log_fd) == 0 ? 0 : refuse_errno(ret_error, dir->log);
+		return fsync(dir->log_fd) == 0 ? 0 : error_of_file(ret_error, dir->log);
 	if (errno != EXDEV)
-		return refuse_errno(ret_error, to);
+		return error_of_file(ret_error, to);
 	error = copy_file(from, made, ret_error);
 	if (!error && (rename(made, to) != 0 || fsync(dir->log_fd) != 0))
-		error = refuse_errno(ret_error, to);
+		error = error_of_file(ret_error, to);
 	if (!error && unlink(from) != 0)
-		error = refuse_errno(ret_error, from);
+		error = error_of_file(ret_error, from);
 	return error;
 }
 
@@ -184,7 +180,7 @@ static int replace_lost(struct store_dir *dir, struct store_state_db *state, zxi
 	char *consent = consent_file(dir);
 	int error;
 
-	if (is_standalone && !store_dir_has(consent))
+	if (is_standalone && !disk_exists(consent))
 		error = refuse_loss(dir, tree_zxid, ret_error);
 	else
 		error = begin_anew(dir, state, tree_zxid, true, ret_error);

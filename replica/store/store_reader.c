@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #include "replica/store/store_wal.h"
+#include "src/base/disk.h"
 #include "src/base/mem.h"
 
 enum { TRIES = 20, TRY_INTERVAL_MS = 100 };
@@ -64,7 +65,7 @@ static int open_segment(struct store_reader *reader, zxid_t first_zxid, struct e
 static bool has_newest_segment(const struct store_dir *dir, const struct store_state_row *state)
 {
 	char *path = store_dir_log(dir, state->generation, state->segment_zxid);
-	bool is_there = store_dir_has(path);
+	bool is_there = disk_exists(path);
 
 	free(path);
 	return is_there;
@@ -78,7 +79,7 @@ static int find_log(struct store_reader *reader, bool *ret_is_needed, struct err
 
 	*ret_is_needed = true;
 	if (state->segment_zxid == 0) {
-		*ret_is_needed = store_dir_has(reader->dir.log);
+		*ret_is_needed = disk_exists(reader->dir.log);
 	} else if (has_newest_segment(&reader->dir, state)) {
 		return 0;
 	} else if (has_newest_segment(&beside, state)) {
@@ -197,7 +198,7 @@ int store_reader_open(struct store_reader *reader, const struct store_files *fil
 		.skips_log = files->skips_log,
 	};
 	state = store_dir_state(&reader->dir);
-	error = store_dir_has(state) ? 0 : -errno;
+	error = disk_exists(state) ? 0 : -errno;
 	if (error)
 		(void)error_set(ret_error, error, "there is no data to copy: %s: %s", state,
 				strerror(-error));

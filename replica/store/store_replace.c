@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "replica/store/data_dir.h"
+#include "src/base/disk.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 
@@ -21,15 +22,6 @@ enum { DIRECTORY_MODE = 0750, NAME_SIZE_MAX = 64 };
 static int refuse_path(struct error *ret_error, int error, const char *path)
 {
 	return error_set(ret_error, error, "%s: %s", path, strerror(-error));
-}
-
-static bool has_entry(const char *directory, const char *name)
-{
-	char *path = mem_printf("%s/%s", directory, name);
-	bool is_there = access(path, F_OK) == 0;
-
-	free(path);
-	return is_there;
 }
 
 /* ---- owners ---- */
@@ -160,7 +152,7 @@ static int carry_out(const struct store_replacement *replacement, const char *na
 {
 	char *staged = data_dir_databases(replacement->staging);
 	char *decision = decision_file(replacement);
-	int error = store_dir_has(staged) ? swap(replacement, name, ret_error) : 0;
+	int error = disk_exists(staged) ? swap(replacement, name, ret_error) : 0;
 
 	if (!error) {
 		error = data_dir_write_file(decision, NULL);
@@ -195,15 +187,15 @@ static void choose_name(const struct store_replacement *replacement, char name[N
 	if (gmtime_r(&now, &parts))
 		(void)strftime(stamp, sizeof(stamp), "%Y%m%dT%H%M%SZ", &parts);
 	(void)snprintf(name, NAME_SIZE_MAX, ASIDE_PREFIX "%s", stamp);
-	for (unsigned number = 2;
-	     has_entry(replacement->data_dir, name) || has_entry(replacement->log_dir, name);
+	for (unsigned number = 2; disk_exists_in(replacement->data_dir, name) ||
+				  disk_exists_in(replacement->log_dir, name);
 	     number++)
 		(void)snprintf(name, NAME_SIZE_MAX, ASIDE_PREFIX "%s-%u", stamp, number);
 }
 
 static char *find_aside(const char *directory, const char *name)
 {
-	return has_entry(directory, name) ? mem_printf("%s/%s", directory, name) : NULL;
+	return disk_exists_in(directory, name) ? mem_printf("%s/%s", directory, name) : NULL;
 }
 
 int store_replace_commit(struct store_replacement *replacement, struct error *ret_error)
@@ -278,7 +270,7 @@ void store_replace_end(struct store_replacement *replacement)
 {
 	struct store_dir *old = &replacement->old;
 
-	if (replacement->staging_fd >= 0 && !has_entry(replacement->staging, "old-data")) {
+	if (replacement->staging_fd >= 0 && !disk_exists_in(replacement->staging, "old-data")) {
 		data_dir_remove_databases(replacement->staging);
 		(void)unlinkat(replacement->staging_fd, "old-data.new", 0); /* left by a crash */
 		(void)rmdir(replacement->staging); /* one that stays has no effect */
@@ -300,7 +292,7 @@ int store_replace_resume(const char *data_dir, const char *log_dir, struct error
 	int error = 0;
 
 	init(&replacement, data_dir, log_dir);
-	if (store_dir_has(replacement.staging))
+	if (disk_exists(replacement.staging))
 		error = take_staging(&replacement, ret_error);
 	store_replace_end(&replacement);
 	return error;
@@ -308,5 +300,5 @@ int store_replace_resume(const char *data_dir, const char *log_dir, struct error
 
 bool store_replace_is_pending(const char *data_dir)
 {
-	return has_entry(data_dir, "restore.new/old-data");
+	return disk_exists_in(data_dir, "restore.new/old-data");
 }

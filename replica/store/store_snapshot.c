@@ -8,8 +8,6 @@
  *	taken		the loop thread's, until it asks for the next
  */
 #include <errno.h>
-#include <pthread.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -18,6 +16,7 @@
 #include "replica/store/store_work.h"
 #include "replica/tree/snapshot.h"
 #include "src/base/mem.h"
+#include "src/base/thread.h"
 #include "src/zk/path.h"
 
 enum {
@@ -244,19 +243,13 @@ static void *run(void *data)
 
 /* ---- the loop thread ---- */
 
-/* Signals are the loop thread's. */
 static int start_thread(struct store_snapshot *snapshot, struct error *ret_error)
 {
-	sigset_t all, before;
-	int error;
+	int error = thread_start(&snapshot->thread, run, snapshot);
 
-	sigfillset(&all);
-	ASSERT(pthread_sigmask(SIG_SETMASK, &all, &before) == 0);
-	error = pthread_create(&snapshot->thread, NULL, run, snapshot);
-	ASSERT(pthread_sigmask(SIG_SETMASK, &before, NULL) == 0);
 	if (error)
-		return error_set(ret_error, -error, "no thread to read %s: %s",
-				 snapshot->tree.db.path, strerror(error));
+		return error_set(ret_error, error, "no thread to read %s: %s",
+				 snapshot->tree.db.path, strerror(-error));
 	return 0;
 }
 

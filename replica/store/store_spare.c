@@ -8,14 +8,15 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "replica/store/others.h"
 #include "replica/store/store_db.h"
 #include "replica/store/store_segment.h"
 #include "replica/store/store_wal.h"
+#include "src/base/disk.h"
 #include "src/base/mem.h"
+#include "src/base/msec.h"
 
 enum {
 	/*
@@ -101,14 +102,6 @@ static bool disk_has_room(const struct store_dir *dir, size_t size)
 	       (uint64_t)disk.f_bavail * disk.f_frsize >= (uint64_t)size * ROOM_FACTOR;
 }
 
-/* 0 if there is none. */
-static size_t file_size(const char *path)
-{
-	struct stat file;
-
-	return stat(path, &file) == 0 ? (size_t)file.st_size : 0;
-}
-
 static int remove_wal(const struct store_dir *dir, const char *path, struct error *ret_error)
 {
 	sqlite3_vfs *files = sqlite3_vfs_find(dir->vfs);
@@ -136,7 +129,7 @@ static void drop_from_cache(const char *path)
 static int make_wal(const struct store_dir *dir, const char *path, size_t size,
 		    struct error *ret_error)
 {
-	size_t size_now = file_size(path);
+	size_t size_now = disk_file_size(path);
 	sqlite3_file *file;
 	int code;
 
@@ -162,12 +155,9 @@ static int make_wal(const struct store_dir *dir, const char *path, size_t size,
 static size_t choose_wal_size(struct store_spare *spare, size_t segment_size)
 {
 	size_t size = store_segment_wal_size(segment_size);
-	struct timespec now;
-	int64_t now_us, idle_us;
+	int64_t now_us = usec_monotonic();
+	int64_t idle_us = spare->made_us ? now_us - spare->made_us : INT64_MAX;
 
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	now_us = (int64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000;
-	idle_us = spare->made_us ? now_us - spare->made_us : INT64_MAX;
 	spare->made_us = now_us;
 	return idle_us < BUSY_US || size < SHORT_SIZE ? size : SHORT_SIZE;
 }
@@ -183,7 +173,7 @@ int store_spare_make(struct store_spare *spare, const struct store_dir *dir, uin
 
 	error = store_segment_make(dir, path, ret_error);
 	if (!error && spare->old_generation == generation && rename(old_wal, wal) != 0)
-		error = error_set(ret_error, -errno, "%s: %s", wal, strerror(errno));
+		error = error_of_file(ret_error, wal);
 	if (!error)
 		error = make_wal(dir, wal, choose_wal_size(spare, segment_size), ret_error);
 	if (!error)

@@ -8,6 +8,7 @@
 #include "replica/store/store_segment.h"
 #include "replica/store/store_wal.h"
 #include "src/base/assert.h"
+#include "src/base/disk.h"
 #include "src/base/mem.h"
 
 /* The segment that zxid lies in. */
@@ -17,7 +18,7 @@ static int cut_segment(const struct store_dir *dir, const struct store_state_row
 	char *path = store_dir_log(dir, state->generation, state->segment_zxid);
 	int error;
 
-	if (store_dir_has(path))
+	if (disk_exists(path))
 		error = store_segment_cut(dir, path, state->truncate_zxid, ret_error);
 	else
 		error = error_set(ret_error, -EBADMSG, "%s is missing", path);
@@ -53,7 +54,7 @@ static int drop_unseen(const struct store_dir *dir, const struct store_state_row
 	char *wal = mem_printf("%s-wal", path);
 	int error = 0;
 
-	if (store_dir_has(path) && store_dir_has(wal) && others_have_open(wal))
+	if (disk_exists(path) && disk_exists(wal) && others_have_open(wal))
 		error = seal(dir, path, ret_error);
 	free(wal);
 	free(path);

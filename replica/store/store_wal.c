@@ -216,7 +216,7 @@ static int check_file(struct wal *wal, struct error *ret_error)
 	if (fread(header, 1, sizeof(header), wal->file) < sizeof(header) || fgetc(wal->file) == EOF)
 		return 0;
 	if (fseek(wal->file, STORE_WAL_HEADER_SIZE, SEEK_SET) != 0)
-		return error_set(ret_error, -errno, "%s: %s", wal->name, strerror(errno));
+		return error_of_file(ret_error, wal->name);
 	if (memcmp(header, STORE_WAL_MARK, STORE_WAL_HEADER_SIZE) == 0)
 		return 0;
 	if (!parse_header(wal, header))
@@ -237,7 +237,7 @@ static int open_wal(struct wal *wal, const char *database, struct error *ret_err
 		return 0;
 	/* Read-only media, where backups are kept, have nothing to sync. */
 	if (!wal->file || (fsync(fileno(wal->file)) != 0 && errno != EROFS && errno != EINVAL))
-		error = error_set(ret_error, -errno, "%s: %s", wal->name, strerror(errno));
+		error = error_of_file(ret_error, wal->name);
 	return error;
 }
 

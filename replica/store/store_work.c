@@ -1,14 +1,14 @@
 #include "replica/store/store_work.h"
 
 #include <errno.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "replica/store/store_truncate.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
+#include "src/base/msec.h"
+#include "src/base/thread.h"
 
 enum {
 	/* How far a segment may grow beyond its size while the next one isn't ready. */
@@ -212,14 +212,6 @@ static int write_epochs(struct store *store, const struct store_job *job, struct
 	return store_state_write(&store->state_db, &state, ret_error);
 }
 
-int64_t store_now_us(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (int64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000;
-}
-
 /* With the mutex held: more transactions are expected, and nothing stands behind these. */
 static bool waits_for_company(const struct store *store, const struct store_job *job)
 {
@@ -334,13 +326,13 @@ static bool do_next_job(struct store *store)
 
 	if (!job)
 		return false;
-	begun_us = store_now_us();
+	begun_us = usec_monotonic();
 	error = do_job(store, job, &why);
 	if (error) {
 		fail(store, &why);
 		store_job_free(job);
 	} else {
-		finish_job(store, job, store_now_us() - begun_us);
+		finish_job(store, job, usec_monotonic() - begun_us);
 	}
 	return true;
 }
@@ -396,7 +388,7 @@ static int make_next(struct store *store, uint32_t generation, struct error *ret
 /* Another program may hold the lock at the first write, and for as long as it likes. */
 static int write_tree(struct store *store, struct store_writeout *writeout, struct error *ret_error)
 {
-	int64_t began_us = store_now_us();
+	int64_t began_us = usec_monotonic();
 	int error;
 
 	store->tree.db.is_hurried = &store->is_hurried;
@@ -409,7 +401,7 @@ static int write_tree(struct store *store, struct store_writeout *writeout, stru
 	}
 	if (error)
 		return error;
-	writeout->took_us = store_now_us() - began_us;
+	writeout->took_us = usec_monotonic() - began_us;
 	store_lock(store);
 	/* The valid generation's, which may be parked. */
 	if (store->parked.generation)
@@ -627,15 +619,11 @@ static void *run_tree_worker(void *store)
 void store_start_threads(struct store *store)
 {
 	void *(*const mains[])(void *) = {run_log_worker, run_tree_worker};
-	sigset_t all, before;
 
-	sigfillset(&all);
-	ASSERT(pthread_sigmask(SIG_SETMASK, &all, &before) == 0);
 	for (size_t i = 0; i < 2; i++) {
-		ASSERT(pthread_create(&store->threads[i].thread, NULL, mains[i], store) == 0);
+		ASSERT(thread_start(&store->threads[i].thread, mains[i], store) == 0);
 		store->threads[i].is_running = true;
 	}
-	ASSERT(pthread_sigmask(SIG_SETMASK, &before, NULL) == 0);
 }
 
 void store_stop_threads(struct store *store)

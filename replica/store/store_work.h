@@ -215,9 +215,6 @@ bool store_has_job(const struct store *store);
  */
 bool store_work_here(struct store *store);
 
-/* Of the monotonic clock. */
-int64_t store_now_us(void);
-
 /* Do one thing for that worker; false if there is nothing to do, or after a failure. */
 bool store_work(struct store *store, enum store_worker worker);
 

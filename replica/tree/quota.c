@@ -81,36 +81,23 @@ enum zk_code quota_check(struct tree *tree, const struct quota_use *use, bool is
 
 /* ---- what ends Apache's servers ---- */
 
-static bool begins_with(struct bytes path, const char *text)
-{
-	size_t size = strlen(text);
-
-	return bytes_size(path) >= size && memcmp(path.data, text, size) == 0;
-}
-
-static bool ends_with(struct bytes path, const char *text)
-{
-	size_t size = strlen(text);
-
-	return bytes_size(path) >= size &&
-	       memcmp((const char *)path.data + bytes_size(path) - size, text, size) == 0;
-}
-
 /* DataTree.createNode and deleteNode cut /zookeeper/quota off any parent that begins so. */
 bool quota_is_bad_create(struct bytes path)
 {
 	struct bytes parent;
 
-	if (!ends_with(path, "/" TREE_QUOTA_LIMITS))
+	if (!bytes_ends_with(path, bytes_of_text("/" TREE_QUOTA_LIMITS)))
 		return false;
 	parent = bytes_of(path.data, bytes_size(path) - sizeof("/" TREE_QUOTA_LIMITS) + 1);
-	return begins_with(parent, "/zookeeper") && !begins_with(parent, TREE_QUOTA_PATH "/");
+	return bytes_begins_with(parent, bytes_of_text("/zookeeper")) &&
+	       !bytes_begins_with(parent, bytes_of_text(TREE_QUOTA_PATH "/"));
 }
 
 bool quota_is_bad_data(struct bytes path, struct bytes data)
 {
 	struct quota ignored;
 
-	return begins_with(path, TREE_QUOTA_PATH) && ends_with(path, "/" TREE_QUOTA_STATS) &&
+	return bytes_begins_with(path, bytes_of_text(TREE_QUOTA_PATH)) &&
+	       bytes_ends_with(path, bytes_of_text("/" TREE_QUOTA_STATS)) &&
 	       !quota_read(data, &ignored);
 }

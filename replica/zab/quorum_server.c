@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "src/base/mem.h"
+#include "src/base/text.h"
 
 enum { PARTS_MAX = 5, PORT_MAX = 65535 };
 
@@ -55,17 +56,6 @@ static bool parse_port(const char *text, int *ret_port)
 		return false;
 	*ret_port = (int)port;
 	return true;
-}
-
-static char *trim(char *text)
-{
-	size_t size;
-
-	text += strspn(text, " \t");
-	size = strlen(text);
-	while (size > 0 && (text[size - 1] == ' ' || text[size - 1] == '\t'))
-		text[--size] = '\0';
-	return text;
 }
 
 static int parse_role(const char *text, bool *ret_is_observer, struct error *ret_error)
@@ -131,7 +121,7 @@ static int parse_addresses(struct quorum_server *server, char *text, struct erro
 			*next++ = '\0';
 		if (server->address_count == QUORUM_SERVER_ADDRESSES_MAX)
 			return error_set(ret_error, -EINVAL, "too many addresses");
-		error = parse_address(server, trim(text), ret_error);
+		error = parse_address(server, text_trim(text, " \t"), ret_error);
 		text = next;
 	}
 	return error;
@@ -166,7 +156,7 @@ int quorum_server_parse(int64_t id, const char *value, struct quorum_server *ret
 		*client++ = '\0';
 	error = parse_addresses(&server, text, ret_error);
 	if (error == 0 && client)
-		error = parse_client_part(&server, trim(client), ret_error);
+		error = parse_client_part(&server, text_trim(client, " \t"), ret_error);
 	free(text);
 	if (error < 0)
 		quorum_server_release(&server);

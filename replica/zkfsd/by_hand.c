@@ -18,6 +18,7 @@
 #include "replica/store/data_dir.h"
 #include "replica/store/store_backup.h"
 #include "replica/store/store_replace.h"
+#include "src/base/disk.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/io/conn.h"
@@ -39,11 +40,7 @@ static char *absolute_path(const char *dir)
 	char path[PATH_MAX];
 
 	/* A directory that isn't there yet is made below the current one. */
-	if (realpath(dir, path))
-		return mem_strdup(path);
-	if (*dir == '/' || !getcwd(path, sizeof(path)))
-		return mem_strdup(dir);
-	return mem_printf("%s/%s", path, dir);
+	return realpath(dir, path) ? mem_strdup(path) : disk_absolute_path(dir);
 }
 
 static int run(command_fn *command, struct arguments arguments, const char *config_file)

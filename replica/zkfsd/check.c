@@ -7,10 +7,10 @@
 #include <unistd.h>
 
 #include "replica/config/config_show.h"
-#include "replica/config/configuration_impl.h"
 #include "replica/driver/tls_setup.h"
 #include "replica/store/data_dir.h"
 #include "replica/store/store_replace.h"
+#include "src/base/disk.h"
 #include "src/base/mem.h"
 
 enum { CHECK_FAILED = 1, CHECK_REFUSED = 2, TEXT_SIZE_MAX = 1 << 20 };
@@ -31,7 +31,7 @@ static void write_role(const struct config *config, struct buf *text)
 /* See takeover.h. */
 static const char *apaches_state(const char *data_dir)
 {
-	if (config_directory_has(data_dir, "served-by-zkfs"))
+	if (disk_exists_in(data_dir, "served-by-zkfs"))
 		return "has old data of Apache's server (version-2), and none of zkfsd";
 	if (data_dir_may_bootstrap(data_dir))
 		return "has data of Apache's server (version-2), which initialize leaves out";
@@ -43,7 +43,7 @@ static void write_directory(const struct config *config, const char *key, const 
 {
 	char *databases = data_dir_databases(directory);
 	bool is_own = access(databases, F_OK) == 0;
-	bool is_apaches = config_directory_has(directory, "version-2");
+	bool is_apaches = disk_exists_in(directory, "version-2");
 	const char *state = "has no server's data";
 
 	if (store_replace_is_pending(config->data_dir))

@@ -32,6 +32,7 @@
 #include "replica/zkfsd/check.h"
 #include "replica/zkfsd/log_print.h"
 #include "replica/zkfsd/status.h"
+#include "src/base/disk.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/io/loop.h"
@@ -460,16 +461,6 @@ static const struct option known_options[] = {
 	{0},
 };
 
-/* In the background the server changes its directory, and removes the file by its name later. */
-static char *absolute_path(const char *path)
-{
-	char here[PATH_MAX];
-
-	if (*path == '/' || !getcwd(here, sizeof(here)))
-		return mem_strdup(path);
-	return mem_printf("%s/%s", here, path);
-}
-
 /* False: the usage is the answer. */
 static bool parse_options(int argc, char **argv, struct options *options)
 {
@@ -514,7 +505,8 @@ static bool parse_options(int argc, char **argv, struct options *options)
 			break;
 		case OPTION_PID_FILE:
 			free(options->pid_file);
-			options->pid_file = absolute_path(optarg);
+			options->pid_file =
+				disk_absolute_path(optarg); /* the server leaves this directory */
 			break;
 		case OPTION_EPOCH:
 			if (!parse_epoch(optarg, &options->epoch_min))

@@ -1,6 +1,7 @@
 #include "replica/zkfsd/status.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -35,6 +36,7 @@ static const char *ask(const struct config *config, const char *host, int port)
 	struct error why;
 	int error = config->client_port < 0 ? open_tls(config, &request.tls, &why) : 0;
 
+	(void)signal(SIGPIPE, SIG_IGN); /* can't fail */
 	buf_init(&answer, ANSWER_SIZE_MAX);
 	if (error == 0)
 		error = word_ask_and_wait(&request, &answer, &why);

@@ -18,3 +18,19 @@ char *bytes_dup(struct bytes bytes)
 {
 	return bytes_is_null(bytes) ? NULL : mem_dup(bytes.data, (size_t)bytes.size);
 }
+
+bool bytes_begins_with(struct bytes bytes, struct bytes prefix)
+{
+	size_t size = bytes_size(prefix);
+
+	return size == 0 ||
+	       (bytes_size(bytes) >= size && memcmp(bytes.data, prefix.data, size) == 0);
+}
+
+bool bytes_ends_with(struct bytes bytes, struct bytes suffix)
+{
+	size_t size = bytes_size(suffix), whole = bytes_size(bytes);
+
+	return size == 0 || (whole >= size && memcmp((const char *)bytes.data + whole - size,
+						     suffix.data, size) == 0);
+}

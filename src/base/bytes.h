@@ -60,6 +60,9 @@ static inline size_t bytes_size(struct bytes bytes)
 	return bytes.size < 0 ? 0 : (size_t)bytes.size;
 }
 
+bool bytes_begins_with(struct bytes bytes, struct bytes prefix);
+bool bytes_ends_with(struct bytes bytes, struct bytes suffix);
+
 /* A heap copy that the caller frees, '\0' behind it; NULL for null. */
 char *bytes_dup(struct bytes bytes);
 

@@ -4,6 +4,7 @@ src_base_libbase_a_SOURCES = \
 	%D%/blob.c %D%/blob.h \
 	%D%/buf.c %D%/buf.h \
 	%D%/bytes.c %D%/bytes.h \
+	%D%/disk.c %D%/disk.h \
 	%D%/endian.h \
 	%D%/error.c %D%/error.h \
 	%D%/heap.c %D%/heap.h \
@@ -14,9 +15,11 @@ src_base_libbase_a_SOURCES = \
 	%D%/mem.c %D%/mem.h \
 	%D%/msec.h \
 	%D%/mutation.h \
+	%D%/number.h \
 	%D%/prng.c %D%/prng.h \
 	%D%/properties.c %D%/properties.h \
 	%D%/siphash.c %D%/siphash.h \
 	%D%/spool.c %D%/spool.h \
 	%D%/text.c %D%/text.h \
+	%D%/thread.h \
 	%D%/utf8.c %D%/utf8.h

@@ -11,7 +11,7 @@
 
 #include "src/base/buf.h"
 #include "src/base/log_file.h"
-#include "src/base/utf8.h"
+#include "src/base/text.h"
 
 static struct {
 	enum log_level level;
@@ -88,24 +88,6 @@ static void append_plain(struct buf *line, enum log_level level, const char *are
 		   now.tv_nsec / 1000000, level_name(level), area, sentence);
 }
 
-/* Of the control characters only tabs are left in it. */
-static void append_json_text(struct buf *line, const char *text)
-{
-	struct buf repaired;
-
-	buf_init(&repaired, SIZE_MAX);
-	utf8_append_repaired(&repaired, bytes_of(text, strlen(text)));
-	for (size_t i = 0; i < repaired.size; i++) {
-		if (repaired.data[i] == '"' || repaired.data[i] == '\\')
-			buf_append_text(line, "\\");
-		if (repaired.data[i] == '\t')
-			buf_append_text(line, "\\t");
-		else
-			buf_append(line, &repaired.data[i], 1);
-	}
-	buf_release(&repaired);
-}
-
 static void append_json(struct buf *line, enum log_level level, const char *area,
 			const char *sentence)
 {
@@ -119,7 +101,7 @@ static void append_json(struct buf *line, enum log_level level, const char *area
 		   "\"area\":\"%s\",\"message\":\"",
 		   day.tm_year + 1900, day.tm_mon + 1, day.tm_mday, day.tm_hour, day.tm_min,
 		   day.tm_sec, now.tv_nsec / 1000000, level_name(level), area);
-	append_json_text(line, sentence);
+	text_append_json(line, bytes_of_text(sentence));
 	buf_append_text(line, "\"}\n");
 }
 

@@ -16,4 +16,18 @@ static inline msec_t msec_wall(void)
 	return (msec_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
+/* The monotonic clock. Unlike the loop's time, it advances during a turn. */
+static inline int64_t usec_monotonic(void)
+{
+	struct timespec now;
+
+	(void)clock_gettime(CLOCK_MONOTONIC, &now); /* it is always there */
+	return (int64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000;
+}
+
+static inline msec_t msec_monotonic(void)
+{
+	return usec_monotonic() / 1000;
+}
+
 #endif

@@ -117,17 +117,6 @@ size_t properties_piece_size(const char *text, size_t size)
 
 /* ---- escapes ---- */
 
-static int hex_digit(char c)
-{
-	if (c >= '0' && c <= '9')
-		return c - '0';
-	if (c >= 'a' && c <= 'f')
-		return c - 'a' + 10;
-	if (c >= 'A' && c <= 'F')
-		return c - 'A' + 10;
-	return -1;
-}
-
 /* The four digits of \uXXXX; -1 if they are not there. */
 static int32_t read_unit(const char *at, const char *end)
 {
@@ -136,7 +125,7 @@ static int32_t read_unit(const char *at, const char *end)
 	if (end - at < 4)
 		return -1;
 	for (int i = 0; i < 4; i++) {
-		int digit = hex_digit(at[i]);
+		int digit = text_hex_digit(at[i]);
 
 		if (digit < 0)
 			return -1;

@@ -3,6 +3,8 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "src/base/utf8.h"
+
 enum { REPLACEMENT = 0xfffd };
 
 void text_append_utf8(struct buf *text, uint32_t c)
@@ -76,4 +78,77 @@ void text_decode(struct buf *text, const char *data, size_t size)
 		buf_append(text, data + 3, size - 3);
 	else
 		buf_append(text, data, size);
+}
+
+static void append_escaped(struct buf *text, uint8_t c)
+{
+	static const char letters[] = {['\b'] = 'b', ['\t'] = 't', ['\n'] = 'n', ['\f'] = 'f',
+				       ['\r'] = 'r', ['"'] = '"',  ['\\'] = '\\'};
+	static const char digits[] = "0123456789ABCDEF";
+	const char short_form[] = {'\\', letters[c]};
+	const char long_form[] = {'\\', 'u', '0', '0', digits[c >> 4], digits[c & 15]};
+
+	if (letters[c])
+		buf_append(text, short_form, sizeof(short_form));
+	else
+		buf_append(text, long_form, sizeof(long_form));
+}
+
+void text_append_json(struct buf *text, struct bytes value)
+{
+	struct buf repaired;
+	size_t from = 0;
+
+	buf_init(&repaired, SIZE_MAX);
+	utf8_append_repaired(&repaired, value);
+	for (size_t i = 0; i < repaired.size; i++) {
+		uint8_t c = repaired.data[i];
+
+		if (c >= 0x20 && c != '"' && c != '\\')
+			continue;
+		if (i > from)
+			buf_append(text, repaired.data + from, i - from);
+		append_escaped(text, c);
+		from = i + 1;
+	}
+	if (repaired.size > from)
+		buf_append(text, repaired.data + from, repaired.size - from);
+	buf_release(&repaired);
+}
+
+int text_hex_digit(char c)
+{
+	if (c >= '0' && c <= '9')
+		return c - '0';
+	if (c >= 'a' && c <= 'f')
+		return c - 'a' + 10;
+	if (c >= 'A' && c <= 'F')
+		return c - 'A' + 10;
+	return -1;
+}
+
+bool text_begins_with(const char *text, const char *prefix)
+{
+	return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+bool text_ends_with(const char *text, const char *suffix)
+{
+	return bytes_ends_with(bytes_of_text(text), bytes_of_text(suffix));
+}
+
+char *text_trim(char *text, const char *blanks)
+{
+	size_t size;
+
+	text += strspn(text, blanks);
+	size = strlen(text);
+	while (size > 0 && strchr(blanks, text[size - 1]))
+		text[--size] = '\0';
+	return text;
+}
+
+int text_compare(const void *a, const void *b)
+{
+	return strcmp(*(char *const *)a, *(char *const *)b);
 }

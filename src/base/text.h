@@ -7,7 +7,7 @@
 #include "src/base/buf.h"
 
 /*
- * Text files as editors save them. A byte-order mark at the beginning says that
+ * Strings, and text files as editors save them. A byte-order mark at the beginning says that
  * a file is UTF-8 (Notepad) or UTF-16 (PowerShell's `>`); without one its bytes
  * are taken as they are.
  */
@@ -17,5 +17,14 @@ void text_decode(struct buf *text, const char *data, size_t size);
 
 /* Appends one character. c is at most 0x10ffff. */
 void text_append_utf8(struct buf *text, uint32_t c);
+
+/* Appends the inside of a JSON string. Invalid UTF-8 is repaired (utf8.h). */
+void text_append_json(struct buf *text, struct bytes value);
+
+int text_hex_digit(char c); /* its value, or -1 */
+bool text_begins_with(const char *text, const char *prefix);
+bool text_ends_with(const char *text, const char *suffix);
+char *text_trim(char *text, const char *blanks); /* in place */
+int text_compare(const void *a, const void *b);  /* for qsort(3) of an array of strings */
 
 #endif

@@ -1,10 +1,10 @@
 /* The commands on who the ensemble's members are. */
 #include <ctype.h>
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "src/base/disk.h"
 #include "src/base/mem.h"
 #include "src/base/properties.h"
 #include "src/cli/command.h"
@@ -142,23 +142,15 @@ static int read_members(struct shell *shell, const char *file, const char *text,
 
 static int read_member_file(struct shell *shell, const char *file, char **ret_members)
 {
-	char *text = mem_alloc(PROPERTIES_SIZE_MAX + 1);
-	FILE *stream = fopen(file, "re");
 	struct buf members;
+	char *text;
 	size_t size;
-	int status;
+	int status = disk_read_file(file, PROPERTIES_SIZE_MAX, &text, &size);
 
-	if (!stream) {
-		free(text);
-		return shell_fail(shell, "Error processing %s: %s", file, strerror(errno));
-	}
-	size = fread(text, 1, PROPERTIES_SIZE_MAX + 1, stream);
+	if (status < 0)
+		return shell_fail(shell, "Error processing %s: %s", file, strerror(-status));
 	buf_init(&members, SIZE_MAX);
-	if (ferror(stream))
-		status = shell_fail(shell, "Error processing %s: %s", file, strerror(errno));
-	else
-		status = read_members(shell, file, text, size, &members);
-	fclose(stream);
+	status = read_members(shell, file, text, size, &members);
 	if (status == SHELL_OK)
 		*ret_members = bytes_dup(buf_bytes(&members));
 	buf_release(&members);

@@ -11,6 +11,7 @@
 #include <wchar.h>
 
 #include "src/base/mem.h"
+#include "src/base/text.h"
 #include "src/cli/command.h"
 #include "src/cli/completion.h"
 #include "src/cli/input.h"
@@ -116,22 +117,11 @@ static void on_event_ends(void *data)
 
 /* ---- completion ---- */
 
-static bool begins_with(struct bytes name, struct bytes prefix)
-{
-	return bytes_size(name) >= bytes_size(prefix) &&
-	       memcmp(name.data, prefix.data, bytes_size(prefix)) == 0;
-}
-
 static void find_commands(struct bytes prefix, struct words *names)
 {
 	for (const struct command *command = commands; command->name; command++)
-		if (!command->instead && begins_with(bytes_of_text(command->name), prefix))
+		if (!command->instead && bytes_begins_with(bytes_of_text(command->name), prefix))
 			words_add(names, bytes_of_text(command->name));
-}
-
-static int compare(const void *a, const void *b)
-{
-	return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
 static void find_children(struct session *session, struct bytes parent, struct bytes prefix,
@@ -148,14 +138,14 @@ static void find_children(struct session *session, struct bytes parent, struct b
 	if (session_ask(session, &request, &answer) == ZK_OK) {
 		zk_get_children2_response_read(&answer.body, &response);
 		for (size_t at = 0; jute_strings_next(&response.children, &at, &name);)
-			if (begins_with(name, prefix))
+			if (bytes_begins_with(name, prefix))
 				words_add(names, name);
 	}
 	answer_release(&answer);
 	free(whole);
 	free(inside);
 	if (names->count > 0)
-		qsort(names->items, names->count, sizeof(*names->items), compare);
+		qsort(names->items, names->count, sizeof(*names->items), text_compare);
 }
 
 /* Is the server there at all? Nobody wants to wait for a completion. */

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "src/base/buf.h"
+#include "src/base/disk.h"
 #include "src/base/mem.h"
 #include "src/base/properties.h"
 #include "src/sasl/principal.h"
@@ -52,21 +53,15 @@ static void read_flags(struct properties *properties, const char *flags)
 
 static int read_file(struct properties *properties, const char *name, struct error *ret_error)
 {
-	FILE *stream = fopen(name, "re");
 	char *text;
 	size_t size;
-	int error = 0;
+	int error = disk_read_file(name, PROPERTIES_SIZE_MAX, &text, &size);
 
-	if (!stream)
-		return error_set(ret_error, SETTINGS_INVALID, "%s: %s", name, strerror(errno));
-	text = mem_alloc(PROPERTIES_SIZE_MAX + 1);
-	size = fread(text, 1, PROPERTIES_SIZE_MAX + 1, stream);
-	if (ferror(stream))
-		error = error_set(ret_error, SETTINGS_INVALID, "%s: %s", name, strerror(errno));
-	else if (properties_parse(properties, text, size) < 0)
+	if (error)
+		return error_set(ret_error, SETTINGS_INVALID, "%s: %s", name, strerror(-error));
+	if (properties_parse(properties, text, size) < 0)
 		error = error_set(ret_error, SETTINGS_INVALID, "%s:%d: %s", name,
 				  properties->error_line, properties->error);
-	fclose(stream);
 	free(text);
 	return error;
 }

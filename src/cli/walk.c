@@ -5,6 +5,7 @@
 
 #include "src/base/assert.h"
 #include "src/base/mem.h"
+#include "src/base/text.h"
 #include "src/zk/code.h"
 #include "src/zk/path.h"
 
@@ -60,11 +61,6 @@ static void ask_ahead(struct shell *shell, struct stack *stack, bool watches)
 	}
 }
 
-static int compare(const void *a, const void *b)
-{
-	return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 /* The whole paths of the children, by name. */
 static char **read_children(const char *parent, struct jute_reader *body, size_t *ret_count)
 {
@@ -81,7 +77,7 @@ static char **read_children(const char *parent, struct jute_reader *body, size_t
 	paths = mem_alloc((size_t)response.children.count * sizeof(*paths));
 	for (size_t at = 0; jute_strings_next(&response.children, &at, &name);)
 		paths[count++] = zk_path_join(bytes_of_text(parent), name);
-	qsort(paths, count, sizeof(*paths), compare);
+	qsort(paths, count, sizeof(*paths), text_compare);
 	*ret_count = count;
 	return paths;
 }

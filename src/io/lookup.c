@@ -1,13 +1,12 @@
 #include "src/io/lookup.h"
 
 #include <netdb.h>
-#include <pthread.h>
-#include <signal.h>
 #include <stdlib.h>
 
 #include "src/base/assert.h"
 #include "src/base/list.h"
 #include "src/base/mem.h"
+#include "src/base/thread.h"
 
 struct lookups {
 	lookup_on_done *on_done;
@@ -110,19 +109,13 @@ static void on_wake(uv_async_t *wake)
 	}
 }
 
-/* The thread blocks all signals, which are meant for the program's own threads. */
 static int start_thread(struct lookup *lookup)
 {
-	sigset_t all, before;
 	pthread_t thread;
-	int error;
+	int error = thread_start(&thread, run, lookup);
 
-	ASSERT(sigfillset(&all) == 0);
-	ASSERT(pthread_sigmask(SIG_SETMASK, &all, &before) == 0);
-	error = pthread_create(&thread, NULL, run, lookup);
-	ASSERT(pthread_sigmask(SIG_SETMASK, &before, NULL) == 0);
 	if (error)
-		return -error;
+		return error;
 	(void)pthread_setname_np(thread, "lookup"); /* only for ps(1); fails without /proc */
 	ASSERT(pthread_detach(thread) == 0);
 	return 0;

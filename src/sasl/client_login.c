@@ -1,8 +1,8 @@
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "src/base/disk.h"
 #include "src/base/mem.h"
 #include "src/sasl/exchange.h"
 
@@ -10,19 +10,15 @@
 
 static int parse_file(struct jaas *jaas, const char *file, struct error *ret_error)
 {
-	FILE *stream = fopen(file, "re");
-	char *text = mem_alloc(JAAS_SIZE_MAX + 1); /* with a byte too many the parser tells */
-	size_t size = stream ? fread(text, 1, JAAS_SIZE_MAX + 1, stream) : 0;
-	int error = 0;
+	char *text;
+	size_t size;
+	int error = disk_read_file(file, JAAS_SIZE_MAX, &text, &size);
 
-	if (!stream || ferror(stream)) {
-		error = error_set(ret_error, -EIO, "%s can't be read: %s", file, strerror(errno));
-	} else if (jaas_parse(jaas, text, size) < 0) {
+	if (error)
+		return error_set(ret_error, -EIO, "%s can't be read: %s", file, strerror(-error));
+	if (jaas_parse(jaas, text, size) < 0)
 		error = error_set(ret_error, -EINVAL, "%s:%d: %s", file, jaas->error_line,
 				  jaas->error);
-	}
-	if (stream)
-		(void)fclose(stream); /* it was only read */
 	free(text);
 	return error;
 }

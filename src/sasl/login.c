@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "src/base/mem.h"
+#include "src/base/text.h"
 #include "src/sasl/login_impl.h"
 #include "src/sasl/principal.h"
 
@@ -200,13 +201,6 @@ static int take_kerberos(struct login *login, const struct jaas_module *module,
 
 /* ---- life ---- */
 
-static bool ends_with(const char *text, const char *end)
-{
-	size_t size = strlen(text), end_size = strlen(end);
-
-	return size >= end_size && strcmp(text + size - end_size, end) == 0;
-}
-
 static int take_module(struct login *login, const struct jaas_module *module,
 		       struct error *ret_error)
 {
@@ -214,7 +208,7 @@ static int take_module(struct login *login, const struct jaas_module *module,
 	if (strcmp(module->name, "org.apache.zookeeper.server.auth.DigestLoginModule") == 0 ||
 	    strcmp(module->name, "org.apache.kafka.common.security.plain.PlainLoginModule") == 0)
 		return take_digest(login, module, ret_error);
-	if (ends_with(module->name, ".Krb5LoginModule"))
+	if (text_ends_with(module->name, ".Krb5LoginModule"))
 		return take_kerberos(login, module, ret_error);
 	return error_set(ret_error, -EINVAL,
 			 "the module %.256s is neither DigestLoginModule of "

@@ -1,0 +1,22 @@
+#ifndef BASE_DISK_H
+#define BASE_DISK_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+/* Files by name. A function that returns int returns 0 or a negative errno. */
+
+/* The whole file, followed by '\0'; the caller frees it. -EFBIG: it exceeds size_max. */
+int disk_read_file(const char *path, size_t size_max, char **ret_text, size_t *ret_size);
+
+/* Makes the creation, renaming or removal of path durable, by an fsync of its directory. */
+int disk_sync_parent(const char *path);
+
+bool disk_exists(const char *path);
+bool disk_exists_in(const char *directory, const char *name);
+size_t disk_file_size(const char *path); /* 0 if there is no such file */
+
+/* A relative path is appended to the current directory. The caller frees the result. */
+char *disk_absolute_path(const char *path);
+
+#endif

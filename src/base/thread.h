@@ -1,0 +1,22 @@
+#ifndef BASE_THREAD_H
+#define BASE_THREAD_H
+
+#include <pthread.h>
+#include <signal.h>
+
+#include "src/base/assert.h"
+
+/* The thread blocks all signals, which are meant for the loop. 0 or a negative errno. */
+static inline int thread_start(pthread_t *ret_thread, void *(*run)(void *data), void *data)
+{
+	sigset_t all, before;
+	int error;
+
+	ASSERT(sigfillset(&all) == 0);
+	ASSERT(pthread_sigmask(SIG_SETMASK, &all, &before) == 0);
+	error = pthread_create(ret_thread, NULL, run, data);
+	ASSERT(pthread_sigmask(SIG_SETMASK, &before, NULL) == 0);
+	return -error;
+}
+
+#endif
