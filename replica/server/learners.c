@@ -212,20 +212,9 @@ static void take_request(struct server *server, zab_link_t link, const struct za
 	case ZK_OP_CHECK:
 		proposal_refuse(server, &prep, ZK_UNIMPLEMENTED);
 		break;
-	case ZK_OP_CREATE:
-	case ZK_OP_CREATE2:
-	case ZK_OP_CREATE_CONTAINER:
-	case ZK_OP_CREATE_TTL:
-	case ZK_OP_DELETE:
-	case ZK_OP_DELETE_CONTAINER:
-	case ZK_OP_SET_DATA:
-	case ZK_OP_SET_ACL:
-	case ZK_OP_MULTI:
-	case ZK_OP_RECONFIG:
-		take_write(server, &prep, ids != NULL);
-		break;
-	default:
-		break; /* a read, or nothing that is known: dropped, as Java has it */
+	default: /* a read, or nothing that is known, is dropped, as Java has it */
+		if (intake_is_write(request->opcode))
+			take_write(server, &prep, ids != NULL);
 	}
 }
 

@@ -58,11 +58,6 @@ bool zk_acls_next(const struct zk_acls *acls, size_t *at, struct zk_acl *ret_acl
 	return true;
 }
 
-bool zk_acls_equal(const struct zk_acls *a, const struct zk_acls *b)
-{
-	return a->count == b->count && bytes_equal(a->encoded, b->encoded);
-}
-
 /* {int perms, ustring "world", ustring "anyone"} with the perms left open. */
 #define WORLD_ANYONE(perms) "\0\0\0" perms "\0\0\0\005world\0\0\0\006anyone"
 

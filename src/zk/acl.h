@@ -39,7 +39,6 @@ struct zk_acls {
 struct zk_acls zk_acls_read(struct jute_reader *reader);
 void zk_acls_write(struct buf *buf, const struct zk_acls *acls);
 bool zk_acls_next(const struct zk_acls *acls, size_t *at, struct zk_acl *ret_acl);
-bool zk_acls_equal(const struct zk_acls *a, const struct zk_acls *b);
 
 /* world:anyone:cdrwa (Ids.OPEN_ACL_UNSAFE), and world:anyone:r. */
 struct zk_acls zk_acls_open(void);

@@ -315,22 +315,10 @@ void zk_get_data_response_read(struct jute_reader *reader, struct zk_get_data_re
 	zk_stat_read(reader, &ret_record->stat);
 }
 
-void zk_get_data_response_write(struct buf *buf, const struct zk_get_data_response *record)
-{
-	jute_write_buffer(buf, record->data);
-	zk_stat_write(buf, &record->stat);
-}
-
 void zk_get_acl_response_read(struct jute_reader *reader, struct zk_get_acl_response *ret_record)
 {
 	ret_record->acls = zk_acls_read(reader);
 	zk_stat_read(reader, &ret_record->stat);
-}
-
-void zk_get_acl_response_write(struct buf *buf, const struct zk_get_acl_response *record)
-{
-	zk_acls_write(buf, &record->acls);
-	zk_stat_write(buf, &record->stat);
 }
 
 void zk_get_children2_response_read(struct jute_reader *reader,
@@ -338,13 +326,6 @@ void zk_get_children2_response_read(struct jute_reader *reader,
 {
 	ret_record->children = jute_read_strings(reader);
 	zk_stat_read(reader, &ret_record->stat);
-}
-
-void zk_get_children2_response_write(struct buf *buf,
-				     const struct zk_get_children2_response *record)
-{
-	jute_write_strings(buf, &record->children);
-	zk_stat_write(buf, &record->stat);
 }
 
 void zk_client_info_read(struct jute_reader *reader, struct zk_client_info *ret_record)

@@ -218,14 +218,12 @@ struct zk_get_data_response {
 	struct zk_stat stat;
 };
 void zk_get_data_response_read(struct jute_reader *reader, struct zk_get_data_response *ret_record);
-void zk_get_data_response_write(struct buf *buf, const struct zk_get_data_response *record);
 
 struct zk_get_acl_response {
 	struct zk_acls acls;
 	struct zk_stat stat;
 };
 void zk_get_acl_response_read(struct jute_reader *reader, struct zk_get_acl_response *ret_record);
-void zk_get_acl_response_write(struct buf *buf, const struct zk_get_acl_response *record);
 
 /* getChildren, getEphemerals: the list alone. getChildren2: with the Stat. */
 struct zk_get_children2_response {
@@ -234,8 +232,6 @@ struct zk_get_children2_response {
 };
 void zk_get_children2_response_read(struct jute_reader *reader,
 				    struct zk_get_children2_response *ret_record);
-void zk_get_children2_response_write(struct buf *buf,
-				     const struct zk_get_children2_response *record);
 
 /* whoAmI's response is a vector of these: jute_read_count with their least size, then each. */
 struct zk_client_info {

@@ -9,6 +9,7 @@
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"
 #include "src/zk/recall.h"
+#include "t/unit/lib/records.h"
 
 /*
  * A client session whose user, network and server do what the input says, a

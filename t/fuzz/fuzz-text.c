@@ -8,6 +8,7 @@
 #include "src/zk/acl.h"
 #include "src/zk/client_servers.h"
 #include "src/zk/path.h"
+#include "t/unit/lib/records.h"
 
 /*
  * What a user types, or names in a path: an ACL's text, a path, a connect string and the name of a

@@ -14,6 +14,7 @@
 #include "src/zk/opcode.h"
 #include "src/zk/path.h"
 #include "t/unit/lib/cmocka.h"
+#include "t/unit/lib/records.h"
 
 enum { ZNODES_MAX = 32, BODY_SIZE_MAX = 1 << 16 };
 

@@ -16,6 +16,7 @@
 #include "src/zk/path.h"
 #include "t/unit/fs/fake-mount.h"
 #include "t/unit/fs/fake-znodes.h"
+#include "t/unit/lib/records.h"
 
 enum { BODY_SIZE_MAX = 1 << 16 };
 

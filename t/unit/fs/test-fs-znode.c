@@ -11,6 +11,7 @@
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"
+#include "t/unit/lib/records.h"
 
 /* ---- a server that answers when the test says so ---- */
 

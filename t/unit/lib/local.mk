@@ -5,7 +5,7 @@ t_unit_lib_libshared_a_SOURCES = \
 	%D%/tree-copy.c %D%/tree-copy.h \
 	%D%/vectors.c %D%/vectors.h
 
-EXTRA_DIST += %D%/cmocka.h %D%/turn.h %D%/znode-stat.h %D%/vectors-client.txt \
+EXTRA_DIST += %D%/cmocka.h %D%/records.h %D%/turn.h %D%/znode-stat.h %D%/vectors-client.txt \
 	%D%/vectors-election.txt %D%/vectors-log.txt %D%/vectors-quorum.txt %D%/vectors-snapshot.txt
 
 if HAVE_CMOCKA

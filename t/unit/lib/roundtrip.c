@@ -4,6 +4,7 @@
 
 #include "src/zk/opcode.h"
 #include "src/zk/record.h"
+#include "t/unit/lib/records.h"
 
 typedef void (*trip_fn)(struct jute_reader *reader, struct buf *buf);
 

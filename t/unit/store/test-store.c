@@ -10,6 +10,7 @@
 
 #include "src/base/mem.h"
 #include "t/unit/lib/cmocka.h"
+#include "t/unit/lib/records.h"
 #include "t/unit/lib/znode-stat.h"
 #include "t/unit/store/store-fixture.h"
 

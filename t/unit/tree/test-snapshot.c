@@ -9,6 +9,7 @@
 #include "src/base/prng.h"
 #include "src/zk/jute.h"
 #include "t/unit/lib/cmocka.h"
+#include "t/unit/lib/records.h"
 #include "t/unit/lib/tree-copy.h"
 #include "t/unit/lib/vectors.h"
 

@@ -6,6 +6,7 @@
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"
+#include "t/unit/lib/records.h"
 
 /* ---- the user ---- */
 

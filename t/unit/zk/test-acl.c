@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "src/zk/acl.h"
+#include "t/unit/lib/records.h"
 
 #define SPAN(literal) bytes_of(literal, sizeof(literal) - 1)
 

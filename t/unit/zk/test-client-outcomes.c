@@ -20,6 +20,7 @@
 #include "src/zk/recall.h"
 #include "src/zk/record.h"
 #include "t/unit/lib/cmocka.h"
+#include "t/unit/lib/records.h"
 
 enum { PATHS = 4, STEPS = 6000, SEEDS = 300, TIMEOUT_MS = 6000, SESSION = 9 };
 

@@ -9,6 +9,7 @@
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"
 #include "src/zk/record.h"
+#include "t/unit/lib/records.h"
 #include "t/unit/lib/roundtrip.h"
 #include "t/unit/lib/vectors.h"
 
