@@ -11,6 +11,7 @@ replica_store_libstore_a_SOURCES = \
 	%D%/store_commit.c \
 	%D%/store_db.c %D%/store_db.h \
 	%D%/store_dir.c %D%/store_dir.h \
+	%D%/store_format.h \
 	%D%/store_generation.c \
 	%D%/store_lag.c %D%/store_lag.h \
 	%D%/store_log_place.c %D%/store_log_place.h \

@@ -734,3 +734,8 @@ void store_write_tree(struct store *store, struct store_writeout *writeout)
 	store_wake(store, STORE_TREE_WORKER);
 	store_unlock(store);
 }
+
+void store_tune_memory(void)
+{
+	(void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0); /* can't fail before the first use */
+}

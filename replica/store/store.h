@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "replica/store/store_format.h"
 #include "replica/tree/tree.h"
 #include "replica/zab/standing.h"
 #include "src/base/bytes.h"
@@ -28,8 +29,8 @@
  * The thread that opened the store (the loop thread) makes every call here, and
  * gets every event, but notify, from store_poll.
  *
- *	store_open(&options, &events, data, &store, &refusal)
- *	store_load(store, &loader, data, &refusal)
+ *	store_open(&options, &events, data, &store, &why)
+ *	store_load(store, &loader, data, &why)
  *	store_start(store)
  *	...
  *	store_append(store, zxid, txn, committed)	-> log_durable(zxid)
@@ -62,8 +63,6 @@ struct store;
  * workers would share.
  */
 void store_tune_memory(void);
-
-enum { STORE_FORMAT = 1 };
 
 enum {
 	/* Payload after which a new log segment begins; sooner on a disk of less than 4 GiB. */

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "replica/store/others.h"
+#include "replica/store/store_format.h"
 #include "replica/store/store_wal.h"
 #include "src/base/assert.h"
 #include "src/base/buf.h"
@@ -26,11 +27,6 @@ enum {
 	/* For who is in a hurry. */
 	HURRIED_WAIT_MS = 1000,
 };
-
-void store_tune_memory(void)
-{
-	(void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0); /* can't fail before the first use */
-}
 
 static int errno_of(int code)
 {

@@ -6,9 +6,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "replica/store/store.h"
 #include "replica/store/store_writer.h"
 #include "src/base/bytes.h"
+#include "src/base/error.h"
 
 /*
  * One SQLite database of the store, and what all of them have in common: WAL,

@@ -1,7 +1,7 @@
 #ifndef REPLICA_STORE_STORE_WAL_H
 #define REPLICA_STORE_STORE_WAL_H
 
-#include "replica/store/store.h"
+#include "src/base/error.h"
 
 /*
  * SQLite ends a WAL, without a word, at the first frame whose checksum is

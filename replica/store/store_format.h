@@ -1,0 +1,7 @@
+#ifndef REPLICA_STORE_FORMAT_H
+#define REPLICA_STORE_FORMAT_H
+
+/* The user_version of every database, and the number in the name of their directory, zkfs-1. */
+enum { STORE_FORMAT = 1 };
+
+#endif
