@@ -36,6 +36,7 @@ include replica/zab/local.mk
 include replica/tree/local.mk
 include replica/server/local.mk
 include replica/admin/local.mk
+include replica/sqlite/local.mk
 include replica/store/local.mk
 include replica/peers/local.mk
 include replica/apache/local.mk

@@ -15,7 +15,8 @@ replica/zab	src/base src/zk
 replica/tree	src/base src/zk
 replica/metrics	src/base
 replica/server	src/base src/zk replica/zab replica/tree replica/metrics
-replica/store	src/base src/zk replica/zab replica/tree
+replica/sqlite	src/base
+replica/store	src/base src/zk replica/zab replica/tree replica/sqlite
 replica/peers	src/base src/zk src/tls src/io src/sasl replica/zab
 replica/apache	src/base src/zk replica/tree replica/store
 replica/admin	src/base src/zk replica/zab replica/tree replica/metrics replica/server
@@ -37,13 +38,13 @@ fs		src/base src/zk src/tls src/io src/sasl src/client fs/core fs/events fs/file
 libraries='
 uv.h		src/io src/sasl src/client src/cli replica/peers replica/data replica/http replica/driver fs fs/file
 microhttpd.h	replica/http
-sqlite3.h	replica/store
+sqlite3.h	replica/sqlite replica/store
 fuse		fs fs/core
 sasl/		src/sasl
 gssapi/		src/sasl
 openssl/	src/zk src/tls src/cli replica/tree fs/core
 histedit.h	src/cli
-libdeflate.h	replica/tree replica/store
+libdeflate.h	replica/tree replica/sqlite replica/store
 zlib.h		replica/apache
 snappy-c.h	replica/apache
 cmocka.h

@@ -2,16 +2,12 @@ noinst_LIBRARIES += replica/store/libstore.a
 replica_store_libstore_a_SOURCES = \
 	%D%/data_dir.c %D%/data_dir.h \
 	%D%/gather.c %D%/gather.h \
-	%D%/others.c %D%/others.h \
 	%D%/pace.c %D%/pace.h \
 	%D%/path_set.c %D%/path_set.h \
 	%D%/store.c %D%/store.h \
-	%D%/store_append.c %D%/store_append.h \
 	%D%/store_backup.c %D%/store_backup.h \
 	%D%/store_commit.c \
-	%D%/store_db.c %D%/store_db.h \
 	%D%/store_dir.c %D%/store_dir.h \
-	%D%/store_format.h \
 	%D%/store_generation.c \
 	%D%/store_lag.c %D%/store_lag.h \
 	%D%/store_log_place.c %D%/store_log_place.h \
@@ -27,7 +23,5 @@ replica_store_libstore_a_SOURCES = \
 	%D%/store_tree.c %D%/store_tree.h \
 	%D%/store_tree_load.c \
 	%D%/store_truncate.c %D%/store_truncate.h \
-	%D%/store_wal.c %D%/store_wal.h \
 	%D%/store_work.c %D%/store_work.h \
-	%D%/store_writeout.c %D%/store_writeout.h \
-	%D%/store_writer.c %D%/store_writer.h
+	%D%/store_writeout.c %D%/store_writeout.h

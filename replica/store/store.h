@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "replica/store/store_format.h"
+#include "replica/sqlite/store_format.h"
 #include "replica/tree/tree.h"
 #include "replica/zab/standing.h"
 #include "src/base/bytes.h"

@@ -12,8 +12,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "replica/sqlite/store_db.h"
 #include "replica/store/data_dir.h"
-#include "replica/store/store_db.h"
 #include "src/base/assert.h"
 #include "src/base/disk.h"
 #include "src/base/log.h"

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "replica/store/store_db.h"
+#include "replica/sqlite/store_db.h"
 #include "src/base/disk.h"
 #include "src/base/mem.h"
 

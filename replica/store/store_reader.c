@@ -18,7 +18,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "replica/store/store_wal.h"
+#include "replica/sqlite/store_wal.h"
 #include "src/base/disk.h"
 #include "src/base/mem.h"
 

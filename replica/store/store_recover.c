@@ -19,8 +19,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "replica/sqlite/store_wal.h"
 #include "replica/store/store_segment.h"
-#include "replica/store/store_wal.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 

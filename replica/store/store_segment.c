@@ -22,8 +22,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replica/store/others.h"
-#include "replica/store/store_wal.h"
+#include "replica/sqlite/others.h"
+#include "replica/sqlite/store_wal.h"
 #include "src/base/assert.h"
 #include "src/base/endian.h"
 #include "src/base/mem.h"

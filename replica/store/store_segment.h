@@ -4,7 +4,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "replica/store/store_db.h"
+#include "replica/sqlite/store_db.h"
 #include "replica/store/store_dir.h"
 #include "src/base/buf.h"
 #include "src/zk/zxid.h"

@@ -10,10 +10,10 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "replica/store/others.h"
-#include "replica/store/store_db.h"
+#include "replica/sqlite/others.h"
+#include "replica/sqlite/store_db.h"
+#include "replica/sqlite/store_wal.h"
 #include "replica/store/store_segment.h"
-#include "replica/store/store_wal.h"
 #include "src/base/disk.h"
 #include "src/base/mem.h"
 #include "src/base/msec.h"

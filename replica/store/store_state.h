@@ -3,7 +3,7 @@
 
 #include <stdint.h>
 
-#include "replica/store/store_db.h"
+#include "replica/sqlite/store_db.h"
 #include "replica/store/store_dir.h"
 #include "src/zk/zxid.h"
 

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replica/store/store_wal.h"
+#include "replica/sqlite/store_wal.h"
 #include "src/base/assert.h"
 #include "src/base/endian.h"
 #include "src/base/mem.h"

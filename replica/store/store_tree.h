@@ -1,7 +1,7 @@
 #ifndef REPLICA_STORE_STORE_TREE_H
 #define REPLICA_STORE_STORE_TREE_H
 
-#include "replica/store/store_db.h"
+#include "replica/sqlite/store_db.h"
 #include "replica/store/store_dir.h"
 #include "replica/store/store_writeout.h"
 

@@ -4,9 +4,9 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "replica/store/others.h"
+#include "replica/sqlite/others.h"
+#include "replica/sqlite/store_wal.h"
 #include "replica/store/store_segment.h"
-#include "replica/store/store_wal.h"
 #include "src/base/assert.h"
 #include "src/base/disk.h"
 #include "src/base/mem.h"

@@ -5,9 +5,9 @@
 #include <semaphore.h>
 #include <stdatomic.h>
 
+#include "replica/sqlite/store_append.h"
 #include "replica/store/gather.h"
 #include "replica/store/store.h"
-#include "replica/store/store_append.h"
 #include "replica/store/store_dir.h"
 #include "replica/store/store_lag.h"
 #include "replica/store/store_recover.h"

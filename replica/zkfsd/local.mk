@@ -17,6 +17,7 @@ server_libs = \
 	replica/apache/libapache.a \
 	replica/peers/libpeers.a \
 	replica/store/libstore.a \
+	replica/sqlite/libsqlite.a \
 	replica/admin/libadmin.a \
 	replica/server/libserver.a \
 	replica/metrics/libmetrics.a \

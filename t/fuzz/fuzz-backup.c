@@ -6,7 +6,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "replica/store/store_db.h"
+#include "replica/sqlite/store_db.h"
+#include "replica/sqlite/store_format.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/zk/jute.h"

@@ -1,4 +1,4 @@
-# Tests of replica/store.
+# Tests of replica/store and replica/sqlite.
 unit_tests += \
 	%D%/test-gather \
 	%D%/test-pace \
@@ -13,7 +13,7 @@ unit_tests += \
 	%D%/test-store-tree-worker
 
 %D%/%: LDADD = t/unit/store/libfixtures.a t/sim/store/librig.a t/unit/lib/libshared.a \
-	replica/store/libstore.a replica/zab/libzab.a $(tree_libs) $(SQLITE_LIBS) $(CMOCKA_LIBS)
+	replica/store/libstore.a replica/sqlite/libsqlite.a replica/zab/libzab.a $(tree_libs) $(SQLITE_LIBS) $(CMOCKA_LIBS)
 
 check_LIBRARIES += %D%/libfixtures.a
 t_unit_store_libfixtures_a_SOURCES = \

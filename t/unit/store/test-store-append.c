@@ -9,7 +9,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "replica/store/store_append.h"
+#include "replica/sqlite/store_append.h"
 #include "src/base/mem.h"
 #include "src/base/prng.h"
 #include "t/unit/lib/cmocka.h"

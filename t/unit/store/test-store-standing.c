@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replica/store/store_db.h"
+#include "replica/sqlite/store_db.h"
 #include "replica/store/store_dir.h"
 #include "replica/store/store_state.h"
 #include "src/base/mem.h"

@@ -35,7 +35,7 @@
  * segment that is gone, lie behind its end: neither has the salts of this WAL,
  * which SQLite draws anew. Zeros are no frame even if a salt should be zero.
  */
-#include "replica/store/store_wal.h"
+#include "replica/sqlite/store_wal.h"
 
 #include <errno.h>
 #include <stdbool.h>
@@ -45,7 +45,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "replica/store/store_db.h"
+#include "replica/sqlite/store_db.h"
 #include "src/base/endian.h"
 #include "src/base/mem.h"
 

@@ -1,4 +1,4 @@
-#include "replica/store/store_append.h"
+#include "replica/sqlite/store_append.h"
 
 #include <errno.h>
 #include <fcntl.h>

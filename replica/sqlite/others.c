@@ -1,4 +1,4 @@
-#include "replica/store/others.h"
+#include "replica/sqlite/others.h"
 
 #include <fcntl.h>
 #include <inttypes.h>

@@ -1,4 +1,4 @@
-#include "replica/store/store_writer.h"
+#include "replica/sqlite/store_writer.h"
 
 #include <stdbool.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
-#ifndef REPLICA_STORE_OTHERS_H
-#define REPLICA_STORE_OTHERS_H
+#ifndef REPLICA_SQLITE_OTHERS_H
+#define REPLICA_SQLITE_OTHERS_H
 
 #include <stdbool.h>
 

@@ -1,4 +1,4 @@
-#include "replica/store/store_db.h"
+#include "replica/sqlite/store_db.h"
 
 #include <errno.h>
 #include <libdeflate.h>
@@ -9,9 +9,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "replica/store/others.h"
-#include "replica/store/store_format.h"
-#include "replica/store/store_wal.h"
+#include "replica/sqlite/others.h"
+#include "replica/sqlite/store_format.h"
+#include "replica/sqlite/store_wal.h"
 #include "src/base/assert.h"
 #include "src/base/buf.h"
 #include "src/base/endian.h"

@@ -1,5 +1,5 @@
-#ifndef REPLICA_STORE_STORE_WAL_H
-#define REPLICA_STORE_STORE_WAL_H
+#ifndef REPLICA_SQLITE_STORE_WAL_H
+#define REPLICA_SQLITE_STORE_WAL_H
 
 #include "src/base/error.h"
 

@@ -1,12 +1,12 @@
-#ifndef REPLICA_STORE_STORE_DB_H
-#define REPLICA_STORE_STORE_DB_H
+#ifndef REPLICA_SQLITE_STORE_DB_H
+#define REPLICA_SQLITE_STORE_DB_H
 
 #include <sqlite3.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "replica/store/store_writer.h"
+#include "replica/sqlite/store_writer.h"
 #include "src/base/bytes.h"
 #include "src/base/error.h"
 

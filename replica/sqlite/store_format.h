@@ -1,5 +1,5 @@
-#ifndef REPLICA_STORE_FORMAT_H
-#define REPLICA_STORE_FORMAT_H
+#ifndef REPLICA_SQLITE_FORMAT_H
+#define REPLICA_SQLITE_FORMAT_H
 
 /* The user_version of every database, and the number in the name of their directory, zkfs-1. */
 enum { STORE_FORMAT = 1 };

@@ -1,5 +1,5 @@
-#ifndef REPLICA_STORE_STORE_APPEND_H
-#define REPLICA_STORE_STORE_APPEND_H
+#ifndef REPLICA_SQLITE_STORE_APPEND_H
+#define REPLICA_SQLITE_STORE_APPEND_H
 
 #include <sqlite3.h>
 #include <stdbool.h>

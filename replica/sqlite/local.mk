@@ -1,0 +1,8 @@
+noinst_LIBRARIES += replica/sqlite/libsqlite.a
+replica_sqlite_libsqlite_a_SOURCES = \
+	%D%/others.c %D%/others.h \
+	%D%/store_append.c %D%/store_append.h \
+	%D%/store_db.c %D%/store_db.h \
+	%D%/store_format.h \
+	%D%/store_wal.c %D%/store_wal.h \
+	%D%/store_writer.c %D%/store_writer.h
