@@ -86,6 +86,7 @@ SH_TESTS = $(LONG_SH_TESTS) $(SLOW_SH_TESTS) \
 	%D%/t2410-page.sh \
 	%D%/t2415-long-pages.sh \
 	%D%/t2420-zkcli.sh \
+	%D%/t2422-zkcli-scripting.sh \
 	%D%/t2900-kill9.sh \
 	%D%/t3000-mount.sh \
 	%D%/t3010-host-list.sh \

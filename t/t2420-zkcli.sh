@@ -333,7 +333,7 @@ typed () {
 	pid, terminal = pty.fork()
 	if pid == 0:
 	    os.execve(sys.argv[1], sys.argv[1:], {
-	        "TERM": "xterm", "LC_ALL": "C.UTF-8", "HOME": "/",
+	        "TERM": "xterm", "LC_ALL": "C.UTF-8", "HOME": os.getcwd(),
 	        # libedit keeps two names that el_set was given.
 	        "ASAN_OPTIONS": "detect_leaks=0"})
 	screen = b""
@@ -362,13 +362,28 @@ test_expect_success 'at a terminal Tab completes commands and paths, the arrows 
 	grep -a "Node does not exist: /typed" screen
 EOT
 
-test_expect_success 'Tab puts a name with a blank into the line only within quotes' - <<\EOT
-	zkcli -q create "/two words" found &&
-	typed 'get /tw\t\t\n|get "/tw\t"\n|\x04' >screen &&
+test_expect_success 'Tab quotes a path with a blank, also on the way to its children' - <<\EOT
+	zkcli -q create "/two words" &&
+	zkcli -q create "/two words/child" first &&
+	zkcli -q create '/say "it"' second &&
+	zkcli -q create "/my own" third &&
+	typed 'get /tw\t/\t -s\n|get /sa\t\n|get "/my\t"\n|\x04' >screen &&
 	cat -v screen &&
-	grep -a "^two words" screen &&
-	grep -a "Node does not exist: /two" screen &&
-	grep -a "^found" screen
+	grep -a "^first" screen &&
+	grep -a "^cZxid" screen &&
+	grep -a "^second" screen &&
+	grep -a "^third" screen
+EOT
+
+test_expect_success 'the next run has the history, from a private file without credentials' - <<\EOT
+	seq 1500 | sed "s/^/ls /" >.zkcli_history &&
+	chmod 644 .zkcli_history &&
+	typed 'get "/my own"\n|addauth digest u:secret\n|adauth u:secret\n| set /x secret\n|version\n|\x04' >screen &&
+	test "$(stat -c %a .zkcli_history)" = 600 &&
+	! grep secret .zkcli_history &&
+	test "$(wc -l <.zkcli_history)" = 1002 &&
+	typed '\x1b[A\x1b[A\n|\x04' >screen &&
+	grep -a "^third" screen
 EOT
 
 test_done

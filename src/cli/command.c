@@ -4,11 +4,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
+
+#include "src/cli/input.h"
 
 static const struct option options_add_watch[] = {{.name = "m", .has_value = true}, {0}};
 static const struct option options_config[] = {{.name = "s"}, {.name = "w"}, {.name = "c"}, {0}};
-static const struct option options_create[] = {
-	{.name = "e"}, {.name = "s"}, {.name = "c"}, {.name = "t", .has_value = true}, {0}};
+static const struct option options_create[] = {{.name = "e"}, {.name = "s"},
+					       {.name = "c"}, {.name = "t", .has_value = true},
+					       {.name = "i"}, {0}};
 static const struct option options_delete[] = {{.name = "v", .has_value = true}, {0}};
 static const struct option options_deleteall[] = {{.name = "b", .has_value = true}, {0}};
 static const struct option options_delquota[] = {{.name = "n", .is_one_of = true},
@@ -16,6 +20,7 @@ static const struct option options_delquota[] = {{.name = "n", .is_one_of = true
 						 {.name = "N", .is_one_of = true},
 						 {.name = "B", .is_one_of = true},
 						 {0}};
+static const struct option options_digest[] = {{.name = "a", .has_value = true}, {0}};
 static const struct option options_get[] = {
 	{.name = "s"}, {.name = "w"}, {.name = "b"}, {.name = "x"}, {0}};
 static const struct option options_get_acl[] = {{.name = "s"}, {0}};
@@ -36,7 +41,7 @@ static const struct option options_removewatches[] = {{.name = "c"},
 						      {.name = "l"},
 						      {0}};
 static const struct option options_set[] = {
-	{.name = "s"}, {.name = "v", .has_value = true}, {.name = "b"}, {0}};
+	{.name = "s"}, {.name = "v", .has_value = true}, {.name = "b"}, {.name = "i"}, {0}};
 static const struct option options_set_acl[] = {
 	{.name = "s"}, {.name = "v", .has_value = true}, {.name = "R"}, {0}};
 static const struct option options_setquota[] = {
@@ -83,6 +88,15 @@ const struct command commands[] = {
 	 .options = options_delquota,
 	 .operands_min = 1,
 	 .run = command_delquota},
+	{.name = "digest",
+	 .usage = "[-a algorithm] user",
+	 .options = options_digest,
+	 .operands_min = 1,
+	 .operands_max = 1,
+	 .run = command_digest,
+	 .is_local = true,
+	 .is_offline = true,
+	 .is_extension = true},
 	{.name = "exit", .usage = "", .run = command_quit, .is_local = true, .instead = ""},
 	{.name = "get",
 	 .usage = "[-s] [-w] [-b] [-x] path",
@@ -103,6 +117,13 @@ const struct command commands[] = {
 	 .operands_min = 1,
 	 .run = command_get_all_children_number},
 	{.name = "getEphemerals", .usage = "path", .run = command_get_ephemerals},
+	{.name = "help",
+	 .usage = "[command]",
+	 .operands_max = 1,
+	 .run = command_help,
+	 .is_local = true,
+	 .is_offline = true,
+	 .is_extension = true},
 	{.name = "history", .usage = "", .run = command_history, .is_local = true},
 	{.name = "listquota", .usage = "path", .operands_min = 1, .run = command_listquota},
 	{.name = "ls", .usage = "[-s] [-w] [-R] path", .options = options_ls, .run = command_ls},
@@ -138,7 +159,7 @@ const struct command commands[] = {
 		    " -s         Print znode stats additionally\n"
 		    " -v <arg>   Set with an expected version\n",
 	 .options = options_set,
-	 .operands_min = 2,
+	 .operands_min = 1,
 	 .run = command_set},
 	{.name = "setAcl",
 	 .usage = "[-s] [-v version] [-R] path acl",
@@ -163,7 +184,7 @@ const struct command commands[] = {
 	{.name = NULL},
 };
 
-static const struct command *find(const char *name)
+const struct command *command_named(const char *name)
 {
 	const struct command *command = commands;
 
@@ -178,11 +199,11 @@ static void print_help(struct shell *shell)
 	fputs("ZooKeeper -server host:port -client-configuration properties-file cmd args\n",
 	      stderr);
 	for (const struct command *command = commands; command->name; command++)
-		if (!command->instead)
+		if (!command->instead && !command->is_extension)
 			fprintf(stderr, "\t%s %s\n", command->name, command->usage);
 }
 
-static int fail_usage(struct shell *shell, const struct command *command)
+int command_fail_usage(struct shell *shell, const struct command *command)
 {
 	if (command->details)
 		return shell_fail(shell, "%s %s\n%s", command->name, command->usage,
@@ -203,7 +224,7 @@ static int check(struct shell *shell, const struct command *command,
 	if (command->choice && !arguments_have_any(arguments))
 		return shell_fail(shell, "Missing required option: %s", command->choice);
 	if (arguments->count < command->operands_min || has_too_many(command, arguments))
-		return fail_usage(shell, command);
+		return command_fail_usage(shell, command);
 	return SHELL_OK;
 }
 
@@ -224,7 +245,7 @@ static int run_found(struct shell *shell, const struct command *command, const s
 
 int command_run(struct shell *shell, const struct words *words)
 {
-	const struct command *command = find(words->items[0]);
+	const struct command *command = command_named(words->items[0]);
 
 	if (!command) {
 		print_help(shell);
@@ -234,7 +255,7 @@ int command_run(struct shell *shell, const struct words *words)
 	if (!command->is_local && (!shell->session || !session_is_alive(shell->session))) {
 		buf_append_text(&shell->out, "Not connected\n");
 		shell_print(shell);
-		return SHELL_OK;
+		return shell->settings->stops_at_failure ? SHELL_FAILED : SHELL_OK;
 	}
 	if (command->instead && *command->instead)
 		(void)shell_fail(shell, "%s", command->instead);
@@ -242,6 +263,26 @@ int command_run(struct shell *shell, const struct words *words)
 }
 
 /* ---- what they share ---- */
+
+int command_read_input(struct shell *shell, struct buf *ret_input)
+{
+	char piece[1 << 16];
+	ssize_t size = 1;
+
+	buf_init(ret_input, CLIENT_REPLY_SIZE_MAX);
+	if (!shell->settings->command)
+		return shell_fail(shell, "standard input holds the commands: give this command as "
+					 "the arguments of zkcli");
+	while (size > 0 && !ret_input->error) {
+		if (shell->session && !input_wait(&shell->loop, NULL))
+			continue;
+		size = read(STDIN_FILENO, piece, sizeof(piece));
+		buf_append(ret_input, piece, size > 0 ? (size_t)size : 0);
+	}
+	if (size != 0)
+		return shell_fail(shell, "standard input: %s", strerror(size < 0 ? errno : EFBIG));
+	return SHELL_OK;
+}
 
 bool command_number(const char *text, int64_t min, int64_t max, int64_t *ret_number)
 {

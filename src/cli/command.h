@@ -22,6 +22,8 @@ struct command {
 	int operands_max; /* 0: any number; COMMAND_HAS_NONE */
 	command_function *run;
 	bool is_local;       /* needs no session */
+	bool is_offline;     /* as the only command, it needs no connection */
+	bool is_extension;   /* Apache's shell lacks it, and so does the list after a mistake */
 	const char *instead; /* a name of before 3.5: what to use now. Help leaves it out */
 };
 
@@ -30,6 +32,10 @@ int command_run(struct shell *shell, const struct words *words);
 /* The table, by name; a row without a name ends it. */
 extern const struct command commands[];
 
+const struct command *command_named(const char *name); /* or NULL */
+
+/* command_help.c, command_digest.c */
+command_function command_help, command_digest;
 /* command_session.c */
 command_function command_addauth, command_close, command_connect, command_history,
 	command_printwatches, command_quit, command_redo, command_version, command_whoami;
@@ -47,6 +53,11 @@ command_function command_add_watch, command_removewatches;
 command_function command_config, command_reconfig;
 
 /* ---- what they share ---- */
+
+int command_fail_usage(struct shell *shell, const struct command *command);
+
+/* All of standard input, unless commands come from there. Release the buffer in any case. */
+int command_read_input(struct shell *shell, struct buf *ret_input);
 
 /* A whole number, perhaps with a sign, from min on; false: it is none, or too large for max. */
 bool command_number(const char *text, int64_t min, int64_t max, int64_t *ret_number);

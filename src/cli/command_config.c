@@ -8,6 +8,7 @@
 #include "src/base/mem.h"
 #include "src/base/properties.h"
 #include "src/cli/command.h"
+#include "src/cli/voters.h"
 #include "src/zk/code.h"
 
 #define CONFIG "/zookeeper/config"
@@ -217,6 +218,8 @@ static int reconfigure(struct shell *shell, const struct change *change, bool sh
 	} else {
 		status = shell_fail_code(shell, &answer, NULL);
 	}
+	if (answer.code == ZK_OK || answer.code == ZK_NEWCONFIGNOQUORUM)
+		voters_warn_of_absent(shell, change->joining ? change->joining : change->members);
 	answer_release(&answer);
 	return status;
 }

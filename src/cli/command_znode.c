@@ -151,7 +151,7 @@ static int fail_creation(struct shell *shell, const struct answer *answer, const
 	return shell_fail_code(shell, answer, path);
 }
 
-static int create(struct shell *shell, const struct creation *creation, const char *data,
+static int create(struct shell *shell, const struct creation *creation, struct bytes data,
 		  const struct zk_acls *acls)
 {
 	char *path = path_of_creation(shell, creation, zk_create_is_sequential(creation->flags));
@@ -165,7 +165,7 @@ static int create(struct shell *shell, const struct creation *creation, const ch
 		free(path);
 		return fail_creation(shell, &(struct answer){.code = ZK_INVALIDACL}, NULL);
 	}
-	zk_request_create(&request, bytes_of_text(path), bytes_of_text(data), acls, creation->flags,
+	zk_request_create(&request, bytes_of_text(path), data, acls, creation->flags,
 			  creation->ttl_ms);
 	free(path);
 	if (session_ask(shell->session, &request, &answer) == ZK_OK)
@@ -179,16 +179,25 @@ static int create(struct shell *shell, const struct creation *creation, const ch
 int command_create(struct shell *shell, const struct arguments *arguments)
 {
 	struct zk_acls acls = zk_acls_open();
+	bool reads_input = arguments_have(arguments, "i");
+	size_t acl_at = reads_input ? 1 : 2;
 	struct creation creation;
-	struct buf encoded;
+	struct buf encoded, input = {0};
 	int status = read_creation(shell, arguments, &creation);
 
 	if (status != SHELL_OK)
 		return status;
 	buf_init(&encoded, SIZE_MAX);
-	if (arguments->count > 2)
-		command_acls(shell, arguments->operands[2], &encoded, &acls);
-	status = create(shell, &creation, arguments->operands[1], &acls);
+	if (arguments->count > acl_at)
+		command_acls(shell, arguments->operands[acl_at], &encoded, &acls);
+	if (reads_input)
+		status = command_read_input(shell, &input);
+	if (status == SHELL_OK)
+		status = create(shell, &creation,
+				reads_input ? buf_bytes(&input)
+					    : bytes_of_text(arguments->operands[1]),
+				&acls);
+	buf_release(&input);
 	buf_release(&encoded);
 	return status;
 }
@@ -248,10 +257,17 @@ int command_set(struct shell *shell, const struct arguments *arguments)
 {
 	const char *text = arguments->operands[1];
 	const char *version_text = arguments_value(arguments, "v");
+	bool reads_input = arguments_have(arguments, "i");
 	struct buf value;
 	int32_t version;
-	int status;
+	int status = SHELL_OK;
 
+	if (reads_input && (text || arguments_have(arguments, "b")))
+		return shell_fail(
+			shell,
+			"set -i reads the value from standard input: it takes no data and no -b");
+	if (!reads_input && !text)
+		return command_fail_usage(shell, command_named("set"));
 	if (!version_text && arguments->count > 2) {
 		(void)shell_fail(shell, "'set path data [version]' has been deprecated. Please use "
 					"'set [-s] [-v version] path data' instead.");
@@ -260,12 +276,15 @@ int command_set(struct shell *shell, const struct arguments *arguments)
 	if (!command_version_option(shell, version_text, &version))
 		return SHELL_FAILED;
 	buf_init(&value, SIZE_MAX);
-	if (!arguments_have(arguments, "b"))
+	if (reads_input)
+		status = command_read_input(shell, &value);
+	else if (!arguments_have(arguments, "b"))
 		buf_append_text(&value, text);
 	else if (show_read_base64(&value, text) < 0)
 		return shell_fail(shell, "%s is no base64", text);
-	status = set(shell, arguments->operands[0], buf_bytes(&value), version,
-		     arguments_have(arguments, "s"));
+	if (status == SHELL_OK)
+		status = set(shell, arguments->operands[0], buf_bytes(&value), version,
+			     arguments_have(arguments, "s"));
 	buf_release(&value);
 	return status;
 }

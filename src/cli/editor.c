@@ -14,6 +14,7 @@
 #include "src/base/text.h"
 #include "src/cli/command.h"
 #include "src/cli/completion.h"
+#include "src/cli/history_file.h"
 #include "src/cli/input.h"
 #include "src/zk/code.h"
 #include "src/zk/path.h"
@@ -169,32 +170,84 @@ static void list_names(struct editor *editor, const struct words *names)
 	fflush(stdout);
 }
 
-/* A blank would end the word, unless it is in quotes. */
-static size_t typable_size(const struct completion *completion, const char *name, size_t size)
+/* Characters, as the editor counts them. */
+static int count_letters(struct bytes text)
 {
-	size_t blank = strcspn(name, " \t\n\v\f\r");
+	char *copy = bytes_dup(text);
+	size_t count = mbstowcs(NULL, copy, 0);
 
-	return completion->is_quoted || size <= blank ? size : blank;
+	free(copy);
+	return count == (size_t)-1 ? text.size : (int)count;
 }
 
-/* What all candidates have goes into the line; where that is nothing, they are shown. */
+static bool has_children(struct shell *shell, const char *path)
+{
+	struct words children = {0};
+	size_t count;
+
+	find_children(shell->session, bytes_of_text(path), bytes_of_text(""), &children);
+	count = children.count;
+	words_release(&children);
+	return count > 0;
+}
+
+/* A quote that the user has opened and not closed is left to the user. */
+static bool needs_quotes(struct editor *editor, const struct completion *completion,
+			 const char *path)
+{
+	const LineInfo *info = el_line(editor->line);
+
+	if (!completion->is_quoted)
+		return strpbrk(path, " \t\n\v\f\r");
+	return info->cursor < info->lastchar &&
+	       *info->cursor == ((const char *)completion->word.data)[-1];
+}
+
+/*
+ * Replaces the typed word by path in quotes. While the path can go on, the cursor stays inside
+ * them. False: the path has both kinds of quotes, so it can't be written.
+ */
+static bool quote(struct editor *editor, const struct completion *completion, const char *path,
+		  bool is_final)
+{
+	char sign = strchr(path, '"') ? '\'' : '"';
+	int typed_count = count_letters(completion->word) + (completion->is_quoted ? 2 : 0);
+	char *quoted;
+
+	if (strchr(path, sign))
+		return false;
+	quoted = mem_printf("%c%s%c", sign, path, sign);
+	(void)el_cursor(editor->line, completion->is_quoted);
+	el_deletestr(editor->line, typed_count);
+	if (el_insertstr(editor->line, quoted) == 0 && !is_final)
+		(void)el_cursor(editor->line, -1);
+	free(quoted);
+	return true;
+}
+
+/* The common prefix of all candidates goes into the line. If that adds nothing, they are listed. */
 static unsigned char insert(struct editor *editor, const struct completion *completion,
 			    const struct words *names, size_t typed_size)
 {
-	size_t size = typable_size(completion, names->items[0], completion_common_size(names));
-	char *rest = bytes_dup(bytes_of(names->items[0] + typed_size, size - typed_size));
-	unsigned char result = CC_REFRESH;
+	int size = (int)(completion_common_size(names) - typed_size);
+	char *word =
+		mem_printf("%.*s%.*s", completion->word.size, (const char *)completion->word.data,
+			   size, names->items[0] + typed_size);
+	bool is_unique = names->count == 1;
+	bool is_done = size > 0 || is_unique;
 
-	if (*rest) {
-		(void)el_insertstr(editor->line, rest); /* a full line stays as it is */
-	} else if (names->count > 1 || names->items[0][size]) {
+	if (is_done && completion->is_path && needs_quotes(editor, completion, word))
+		is_done = quote(editor, completion, word,
+				is_unique && !has_children(editor->shell, word));
+	else if (size > 0)
+		(void)el_insertstr(editor->line,
+				   word + completion->word.size); /* unless it is full */
+	if (!is_done)
 		list_names(editor, names);
-		result = CC_REDISPLAY;
-	}
-	if (names->count == 1 && completion->is_command)
+	if (is_unique && completion->is_command)
 		(void)el_insertstr(editor->line, " ");
-	free(rest);
-	return result;
+	free(word);
+	return is_done ? CC_REFRESH : CC_REDISPLAY;
 }
 
 static unsigned char complete(EditLine *line, int key)
@@ -239,6 +292,14 @@ static void bind_keys(EditLine *line)
 	(void)el_set(line, EL_BIND, "^_", "em-kill-line", NULL);
 }
 
+static void remember(const char *line, void *data)
+{
+	struct editor *editor = data;
+	HistEvent event;
+
+	(void)history(editor->history, &event, H_ENTER, line);
+}
+
 static bool is_editable(void)
 {
 	const char *terminal = getenv("TERM");
@@ -264,6 +325,7 @@ struct editor *editor_new(struct shell *shell)
 	}
 	editor->history = history_init();
 	(void)history(editor->history, &event, H_SETSIZE, SHELL_HISTORY_MAX);
+	history_file_load(remember, editor);
 	(void)el_set(editor->line, EL_CLIENTDATA, editor);
 	(void)el_set(editor->line, EL_PROMPT, prompt_of);
 	(void)el_set(editor->line, EL_HIST, history, editor->history);
@@ -312,7 +374,7 @@ static void catch_interrupts(struct sigaction *ret_before)
 struct bytes editor_next(struct editor *editor)
 {
 	struct sigaction before;
-	HistEvent event;
+	struct bytes typed;
 	const char *line;
 	int size = 0;
 
@@ -327,7 +389,9 @@ struct bytes editor_next(struct editor *editor)
 	(void)sigaction(SIGINT, &before, NULL);
 	if (!line || size <= 0)
 		return BYTES_NULL;
+	typed = bytes_of(line, (size_t)(line[size - 1] == '\n' ? size - 1 : size));
 	if (size > 1)
-		(void)history(editor->history, &event, H_ENTER, line);
-	return bytes_of(line, (size_t)(line[size - 1] == '\n' ? size - 1 : size));
+		remember(line, editor);
+	history_file_add(typed);
+	return typed;
 }

@@ -5,18 +5,22 @@ src_cli_libcli_a_SOURCES = \
 	%D%/command.c %D%/command.h \
 	%D%/command_acl.c \
 	%D%/command_config.c \
+	%D%/command_digest.c \
+	%D%/command_help.c \
 	%D%/command_quota.c \
 	%D%/command_session.c \
 	%D%/command_watch.c \
 	%D%/command_znode.c \
 	%D%/completion.c %D%/completion.h \
 	%D%/editor.c %D%/editor.h \
+	%D%/history_file.c %D%/history_file.h \
 	%D%/input.c %D%/input.h \
 	%D%/messages.c %D%/messages.h \
 	%D%/session.c %D%/session.h \
 	%D%/settings.c %D%/settings.h \
 	%D%/shell.c %D%/shell.h \
 	%D%/show.c %D%/show.h \
+	%D%/voters.c %D%/voters.h \
 	%D%/walk.c %D%/walk.h \
 	%D%/words.c %D%/words.h
 

@@ -69,6 +69,8 @@ static void run_input(struct shell *shell)
 						   INPUT_LINE_SIZE_MAX);
 		else if (result == INPUT_ERROR)
 			shell->status = shell_fail(shell, "zkcli: standard input can't be read");
+		if (shell->status != SHELL_OK && shell->settings->stops_at_failure)
+			break;
 	}
 	input_release(&input);
 }
@@ -91,13 +93,15 @@ static void run_lines(struct shell *shell)
 static int run(const struct settings *settings)
 {
 	struct shell *shell = malloc(sizeof(*shell)); /* its history is long */
+	const struct command *only = settings->command ? command_named(settings->command[0]) : NULL;
+	bool connects = !only || !only->is_offline;
 	int status;
 
 	if (!shell || shell_init(shell, settings) != SHELL_OK)
 		return SHELL_FAILED;
-	if (!settings->is_quiet)
+	if (connects && !settings->is_quiet)
 		printf("Connecting to %s\n", settings->server);
-	shell->status = shell_connect(shell, NULL);
+	shell->status = connects ? shell_connect(shell, NULL) : SHELL_OK;
 	if (shell->status == SHELL_OK && settings->command)
 		run_command(shell);
 	else if (shell->status == SHELL_OK)
@@ -119,14 +123,15 @@ static int finish_output(int status)
 
 static void print_usage(void)
 {
-	puts("zkcli [-server HOST:PORT[,...][/CHROOT]] [-timeout MILLISECONDS] [-r] [-q]\n"
-	     "      [-waitforconnection] [-client-configuration FILE] [COMMAND [ARGUMENT...]]\n"
+	puts("zkcli [-server HOST:PORT[,...][/CHROOT]] [-timeout MILLISECONDS] [-r] [-q] [-e]\n"
+	     "      [-waitforconnection] [-client-configuration FILE] [-authfile FILE]\n"
+	     "      [COMMAND [ARGUMENT...]]\n"
 	     "\n"
 	     "Without a command it reads commands, one a line:");
 	for (const struct command *command = commands; command->name; command++)
 		if (!command->instead)
 			printf("    %s %s\n", command->name, command->usage);
-	puts("\nzkcli(1) says more.");
+	puts("\n'zkcli help COMMAND' describes a command. See also zkcli(1).");
 }
 
 int main(int argc, char **argv)

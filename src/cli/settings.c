@@ -11,10 +11,11 @@
 #include "src/base/disk.h"
 #include "src/base/mem.h"
 #include "src/base/properties.h"
+#include "src/base/text.h"
 #include "src/sasl/principal.h"
 #include "src/tls/revocation.h"
 
-enum { TIMEOUT_DEFAULT_MS = 30000, FRAME_SIZE_MIN = 1024 };
+enum { TIMEOUT_DEFAULT_MS = 30000, FRAME_SIZE_MIN = 1024, AUTH_FILE_SIZE_MAX = 64 << 10 };
 
 /* ---- a client's properties ---- */
 
@@ -181,6 +182,50 @@ static int read_properties(struct settings *settings, const char *file, const ch
 	return error ? error : apply(settings, flags, ret_error);
 }
 
+/* ---- logins ---- */
+
+/* Lines of SCHEME:CREDENTIALS. A message never quotes them. */
+static int add_logins(struct settings *settings, const char *source, char *text,
+		      struct error *ret_error)
+{
+	for (int number = 1; text; number++) {
+		char *line = text_trim(strsep(&text, "\n"), "\r");
+		const char *colon = strchr(line, ':');
+
+		if (!*line || *line == '#')
+			continue;
+		if (!colon || colon == line ||
+		    (text_begins_with(line, "digest:") && !strchr(colon + 1, ':')))
+			return error_set(ret_error, SETTINGS_INVALID,
+					 "zkcli: %s:%d: expected SCHEME:CREDENTIALS, such as "
+					 "digest:USER:PASSWORD",
+					 source, number);
+		words_add(&settings->logins, bytes_of(line, (size_t)(colon - line)));
+		words_add(&settings->logins, bytes_of_text(colon + 1));
+	}
+	if (settings->logins.count == 0)
+		return error_set(ret_error, SETTINGS_INVALID, "zkcli: %s has no login", source);
+	return 0;
+}
+
+static int read_logins(struct settings *settings, struct error *ret_error)
+{
+	const char *file = settings->auth_file, *variable = getenv("ZKCLI_AUTH");
+	char *text = NULL;
+	size_t size;
+	int error = file ? disk_read_file(file, AUTH_FILE_SIZE_MAX, &text, &size) : 0;
+
+	if (error)
+		return error_set(ret_error, SETTINGS_INVALID, "zkcli: %s: %s", file,
+				 strerror(-error));
+	if (!file && variable && *variable)
+		text = mem_strdup(variable);
+	if (text)
+		error = add_logins(settings, file ? file : "$ZKCLI_AUTH", text, ret_error);
+	free(text);
+	return error;
+}
+
 /* ---- the command line ---- */
 
 static int read_timeout(struct settings *settings, const char *text, struct error *ret_error)
@@ -204,6 +249,8 @@ static bool is_flag(struct settings *settings, const char *option)
 		{"-r", &settings->takes_read_only},
 		{"-waitforconnection", &settings->waits_for_connection},
 		{"-q", &settings->is_quiet},
+		{"-e", &settings->stops_at_failure},
+		{"-V", &settings->is_version},
 		{"-h", &settings->is_help},
 		{"--help", &settings->is_help},
 		{"--version", &settings->is_version},
@@ -221,7 +268,7 @@ static bool is_flag(struct settings *settings, const char *option)
 static bool has_value(const char *option)
 {
 	return strcmp(option, "-server") == 0 || strcmp(option, "-timeout") == 0 ||
-	       strcmp(option, "-client-configuration") == 0;
+	       strcmp(option, "-client-configuration") == 0 || strcmp(option, "-authfile") == 0;
 }
 
 static int take(struct settings *settings, const char *option, const char *value,
@@ -233,12 +280,14 @@ static int take(struct settings *settings, const char *option, const char *value
 		return read_timeout(settings, value, ret_error);
 	if (strcmp(option, "-server") == 0)
 		settings->server = value;
+	else if (strcmp(option, "-authfile") == 0)
+		settings->auth_file = value;
 	else
 		*ret_file = value;
 	return 0;
 }
 
-/* Apache's shell ignores options that it does not know. */
+/* Apache's shell ignores an unknown option, and so may run a command on the wrong server. */
 int settings_read(struct settings *settings, int argc, char **argv, const char *flags,
 		  struct error *ret_error)
 {
@@ -254,9 +303,14 @@ int settings_read(struct settings *settings, int argc, char **argv, const char *
 			error = take(settings, argv[at], argv[at + 1], &file, ret_error);
 			at++;
 		} else if (!is_flag(settings, argv[at])) {
-			fprintf(stderr, "zkcli: there is no option %s: it is ignored\n", argv[at]);
+			error = error_set(ret_error, SETTINGS_INVALID,
+					  "zkcli: unknown option %s; nothing was done. zkcli -h "
+					  "lists the options",
+					  argv[at]);
 		}
 	}
+	if (!error)
+		error = read_logins(settings, ret_error);
 	if (error)
 		return error;
 	if (at < argc) {
@@ -268,6 +322,7 @@ int settings_read(struct settings *settings, int argc, char **argv, const char *
 
 void settings_release(struct settings *settings)
 {
+	words_release(&settings->logins);
 	login_free(settings->sasl);
 	settings->sasl = NULL;
 	tls_context_free(settings->tls);

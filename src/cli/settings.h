@@ -7,6 +7,7 @@
 #include "src/base/error.h"
 #include "src/base/msec.h"
 #include "src/base/properties.h"
+#include "src/cli/words.h"
 #include "src/sasl/login.h"
 #include "src/tls/context.h"
 
@@ -33,12 +34,15 @@ struct settings {
 	bool takes_read_only;
 	bool waits_for_connection;
 	bool is_quiet; /* nothing but what the commands say */
+	bool stops_at_failure;
 	bool is_help;
 	bool is_version;
 	size_t frame_size_max;   /* 0: the default */
 	struct tls_context *tls; /* NULL: without */
 	struct login *sasl;      /* NULL: without */
 	const char *server_principal;
+	const char *auth_file; /* or NULL */
+	struct words logins; /* for each session, as by addauth: scheme, credentials, scheme, ... */
 	/* A client's properties: those of the file count before those of the flags. */
 	struct properties file;
 	struct properties flags;

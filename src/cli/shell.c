@@ -122,6 +122,19 @@ static void begin_session(struct shell *shell, const struct zk_servers *servers)
 	shell->session = session_open(&shell->loop, &options);
 }
 
+static int log_in(struct shell *shell)
+{
+	const struct words *logins = &shell->settings->logins;
+	int error = 0;
+
+	for (size_t i = 0; !error && i < logins->count; i += 2)
+		error = client_add_auth(session_client(shell->session),
+					bytes_of_text(logins->items[i]),
+					bytes_of_text(logins->items[i + 1]));
+	return error ? shell_fail(shell, "zkcli: the login can't be sent: %s", strerror(-error))
+		     : SHELL_OK;
+}
+
 int shell_connect(struct shell *shell, const char *server)
 {
 	struct zk_servers servers;
@@ -141,6 +154,8 @@ int shell_connect(struct shell *shell, const char *server)
 	shell->server = copy;
 	begin_session(shell, &servers);
 	zk_servers_release(&servers);
+	if (log_in(shell) != SHELL_OK)
+		return SHELL_FAILED;
 	if (shell->settings->waits_for_connection &&
 	    !session_wait_connected(shell->session, shell->settings->timeout_ms, true))
 		status = shell_fail(shell, "KeeperErrorCode = ConnectionLoss\n%s",
@@ -183,12 +198,24 @@ void shell_run(struct shell *shell, const struct words *words)
 	shell->status = command_run(shell, words);
 }
 
+static bool is_comment(struct bytes line)
+{
+	const char *text = line.data;
+	size_t at = 0;
+
+	while (at < bytes_size(line) && (text[at] == ' ' || text[at] == '\t'))
+		at++;
+	return at < bytes_size(line) && text[at] == '#';
+}
+
 void shell_run_line(struct shell *shell, struct bytes line)
 {
 	struct words words;
 	struct error why;
 	char *text;
 
+	if (is_comment(line))
+		return;
 	if (words_parse(&words, line, &why) < 0) {
 		shell->status = shell_fail(shell, "%s", why.text);
 	} else if (words.count == 0) {

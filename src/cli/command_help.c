@@ -1,0 +1,92 @@
+/* help: the list of the commands, or what one of them does. */
+#include <string.h>
+
+#include "src/cli/command.h"
+
+#define STAT  "  -s          also print the znode's Stat\n"
+#define WATCH "  -w          set a watch, which reports the next change\n"
+#define IF    "  -v VERSION  fail unless the znode has this version\n"
+#define INPUT "  -i          read the value from standard input, instead of data\n"
+#define QUOTA                                                                                      \
+	"  -n, -b      the soft limit on znodes or bytes: the server logs a warning\n"             \
+	"  -N, -B      the hard limit on znodes or bytes: the server refuses the write\n"
+
+static const char *const descriptions[][2] = {
+	{"addWatch", "Reports every change of a znode, by default with all znodes below it.\n"},
+	{"addauth", "Adds an identity to the session, as in: addauth digest user:password\n"},
+	{"close", "Closes the session. Its ephemeral znodes are deleted.\n"},
+	{"config", "Prints the members of the ensemble.\n"
+		   "  -c          print only the version and the connect string\n" STAT WATCH},
+	{"connect", "Closes the session and opens a new one, by default with the same servers.\n"},
+	{"create", "Creates a znode.\n"
+		   "  -s          append a sequence number to the name\n"
+		   "  -e          ephemeral: deleted when the session ends\n"
+		   "  -c          container: deleted after its last child\n"
+		   "  -t TTL      deleted after TTL milliseconds without a change\n" INPUT},
+	{"delete", "Deletes a znode that has no children.\n" IF},
+	{"deleteall", "Deletes a znode and everything below it.\n"
+		      "  -b COUNT    znodes per transaction (1000)\n"},
+	{"delquota", "Removes one limit of a subtree's quota, or all of them.\n" QUOTA},
+	{"digest", "Reads a password and prints user:hash, for superDigest or a digest ACL.\n"
+		   "  -a NAME     the server's digestAlg (SHA1)\n"},
+	{"get", "Prints the value of a znode.\n"
+		"  -b          in base64\n"
+		"  -x          as a hex dump\n" STAT WATCH},
+	{"getAcl", "Prints the ACL of a znode.\n" STAT},
+	{"getAllChildrenNumber", "Counts the znodes below a path, at any depth.\n"},
+	{"getEphemerals", "Lists the session's ephemeral znodes whose paths have this prefix.\n"},
+	{"help", "Lists the commands, or describes one.\n"},
+	{"history", "Prints the last commands of this run, with their numbers for redo.\n"},
+	{"listquota", "Prints the quota of a subtree, and its current usage.\n"},
+	{"ls", "Lists the children of a znode.\n"
+	       "  -R          list everything below the path\n" STAT WATCH},
+	{"printwatches", "Turns the printing of watch events on or off.\n"},
+	{"quit", "Closes the session and exits.\n"},
+	{"reconfig", "Changes the members of the ensemble. Start a new server before you add it.\n"
+		     "  -add, -remove    the servers that join, and the IDs of those that leave\n"
+		     "  -members, -file  the complete new list\n"
+		     "  -v VERSION       fail unless the configuration has this version\n"},
+	{"redo", "Runs a command from the history again.\n"},
+	{"removewatches", "Removes this session's watches from a znode.\n"
+			  "  -c, -d      only child watches, or data watches\n"
+			  "  -p, -r      only persistent watches, or recursive ones\n"
+			  "  -a          all watches\n"
+			  "  -l          even if no server can be reached\n"},
+	{"set", "Replaces the value of a znode.\n"
+		"  -b          the value is given in base64\n" INPUT STAT IF},
+	{"setAcl", "Replaces the ACL of a znode by scheme:id:permissions[,...], with permissions\n"
+		   "from cdrwa: create, delete, read, write, admin.\n"
+		   "  -R          also for everything below the path\n"
+		   "  -v VERSION  fail unless the ACL has this version\n" STAT},
+	{"setquota", "Limits the size of a subtree.\n" QUOTA},
+	{"stat", "Prints the versions, times and zxids of a znode.\n" WATCH},
+	{"sync", "Waits until the server has caught up with the leader.\n"},
+	{"version", "Prints the version of ZooKeeper that this shell implements.\n"},
+	{"whoami", "Prints the identities that the server knows for this session.\n"},
+};
+
+static void describe(struct buf *out, const struct command *command)
+{
+	buf_printf(out, "%s %s\n", command->name, command->usage);
+	if (command->instead && *command->instead)
+		buf_printf(out, "%s\n", command->instead);
+	for (size_t i = 0; i < sizeof(descriptions) / sizeof(*descriptions); i++)
+		if (strcmp(descriptions[i][0], command->name) == 0)
+			buf_append_text(out, descriptions[i][1]);
+}
+
+int command_help(struct shell *shell, const struct arguments *arguments)
+{
+	const char *name = arguments->operands[0];
+	const struct command *command = name ? command_named(name) : NULL;
+
+	if (name && !command)
+		return shell_fail(shell, "help: there is no command %s", name);
+	if (command)
+		describe(&shell->out, command);
+	for (command = commands; !name && command->name; command++)
+		if (!command->instead)
+			buf_printf(&shell->out, "%s %s\n", command->name, command->usage);
+	shell_print(shell);
+	return SHELL_OK;
+}

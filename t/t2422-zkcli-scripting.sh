@@ -1,0 +1,83 @@
+#!/bin/sh
+test_description='zkcli in scripts: unknown options, help, logins, values from standard input'
+. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+
+zkcli () {
+	timeout 30 "$builddir/zkcli" -q -server "$server_addr" "$@"
+}
+
+test_expect_success 'digest prints the hash that Apache documents, without a server' - <<\EOT
+	echo test | "$builddir/zkcli" digest super >digest 2>err &&
+	test "$(cat digest err)" = "super:D/InIHSb7yEEbrWz8b9l71RjZJU=" &&
+	printf test | "$builddir/zkcli" digest -a SHA-256 super >out &&
+	test "$(cat out)" = "super:$(printf super:test | openssl dgst -sha256 -binary | base64)" &&
+	test_status 1 "$builddir/zkcli" digest super </dev/null &&
+	test_status 1 "$builddir/zkcli" digest super:test <digest &&
+	test_status 1 "$builddir/zkcli" digest -a none super <digest
+EOT
+
+test_expect_success 'help describes every command, without a server' - <<\EOT
+	"$builddir/zkcli" help >list &&
+	for command in $(cut -d " " -f 1 list)
+	do
+		"$builddir/zkcli" help "$command" >out &&
+		test "$(wc -l <out)" -ge 2 || { echo "$command has no description"; return 1; }
+	done &&
+	"$builddir/zkcli" help create >out &&
+	test_grep "ephemeral" out &&
+	test_status 1 "$builddir/zkcli" help nothing
+EOT
+
+test_expect_success 'a server' - <<\EOT
+	start_zkfsd server "DigestAuthenticationProvider.superDigest=$(cat digest)"
+EOT
+
+test_expect_success 'an unknown option stops zkcli before it does anything' - <<\EOT
+	zkcli create /kept &&
+	test_status 2 zkcli --server=other deleteall /kept 2>err &&
+	test_grep "unknown option --server=other" err &&
+	zkcli stat /kept &&
+	zkcli -V >out &&
+	test_grep "^zkcli 3" out
+EOT
+
+test_expect_success 'a login comes from a file or the environment, also after connect' - <<\EOT
+	zkcli create /private value digest:other:hash:r &&
+	test_status 1 zkcli get /private &&
+	printf "# the super user\r\ndigest:super:test\r\n" >login &&
+	test "$(zkcli -authfile login get /private)" = value &&
+	test "$(printf "connect\nget /private\n" | zkcli -authfile login)" = value &&
+	test "$(export ZKCLI_AUTH=digest:super:test && zkcli get /private)" = value &&
+	echo hunter2 >bad &&
+	test_status 2 zkcli -authfile bad ls / 2>err &&
+	! grep hunter2 err &&
+	test_status 2 zkcli -authfile missing ls /
+EOT
+
+test_expect_success 'create -i and set -i take any bytes from standard input' - <<\EOT
+	head -c 200000 /dev/urandom >value &&
+	zkcli create -i /bytes world:anyone:rw <value &&
+	zkcli get -b /bytes | base64 -d >out &&
+	cmp value out &&
+	zkcli getAcl /bytes >out &&
+	test_grep ": rw$" out &&
+	zkcli set -i /bytes </dev/null &&
+	test "$(zkcli get /bytes)" = "" &&
+	test_status 1 zkcli set -i /bytes </dev/zero &&
+	test_status 1 zkcli set -i /bytes data <value &&
+	test_status 1 zkcli set /bytes &&
+	echo "set -i /bytes" >commands &&
+	test_status 1 zkcli <commands
+EOT
+
+test_expect_success 'comments are skipped, and -e stops at the first failure' - <<\EOT
+	printf "# it's a comment\nget /missing\ncreate /after\n" >commands &&
+	test_status 1 zkcli -e <commands 2>err &&
+	test_grep "^Node does not exist: /missing" err &&
+	! grep "not found" err &&
+	test_status 1 zkcli stat /after &&
+	zkcli <commands &&
+	zkcli stat /after
+EOT
+
+test_done
