@@ -388,6 +388,21 @@ int import_take(struct import *import, const struct apache_data *data, bool may_
 	return install(import, &epochs, base.tree, digest, ret_error);
 }
 
+int import_check(const struct config *config, const struct apache_data *data, bool may_be_part,
+		 struct apache_end *end, struct error *ret_error)
+{
+	struct apache_base base;
+	int error = apache_data_load_tree(data, config->extended_types, &base, ret_error);
+
+	if (error)
+		return error;
+	error = read_logs(data, &base, NULL, may_be_part, end, ret_error);
+	if (!error && !config_is_ensemble(config))
+		error = raise_zxid(&base, end, ret_error);
+	tree_free(base.tree);
+	return error;
+}
+
 int import_accept_epoch(struct import *import, int64_t accepted_epoch, struct error *ret_error)
 {
 	const struct store_state *state = store_state(import->store);

@@ -50,4 +50,8 @@ int import_restore(const struct config *config, const char *path, struct error *
 int import_accept_epoch(struct import *import, int64_t accepted_epoch, struct error *ret_error);
 void import_close(struct import *import); /* also after a failure */
 
+/* Reads Apache's data as import_take does, with the same errors, and stores nothing. */
+int import_check(const struct config *config, const struct apache_data *data, bool may_be_part,
+		 struct apache_end *end, struct error *ret_error);
+
 #endif

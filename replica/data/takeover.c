@@ -26,6 +26,7 @@ struct takeover {
 	const struct config *config;
 	bool had_store; /* before this start */
 	struct import import;
+	const struct store_state *checked; /* of takeover_check, which opens no store */
 	struct apache_data data;
 	struct apache_end end;     /* of data */
 	struct takeover_mark mark; /* as it was found */
@@ -43,7 +44,7 @@ static bool is_ensemble(const struct takeover *takeover)
 
 static const struct store_state *own(const struct takeover *takeover)
 {
-	return store_state(takeover->import.store);
+	return takeover->checked ? takeover->checked : store_state(takeover->import.store);
 }
 
 static bool has_own_data(const struct takeover *takeover)
@@ -239,6 +240,8 @@ static int decide(struct takeover *takeover, struct error *ret_error)
 	}
 	if (is_same(&takeover->mark, &takeover->now))
 		return decide_on_old(takeover, ret_error);
+	if (takeover->checked)
+		return decide_on_new(takeover, ret_error);
 	error = import_open(&takeover->import, takeover->config, ret_error);
 	if (!error)
 		error = import_load(&takeover->import, ret_error);
@@ -257,10 +260,8 @@ static bool has_store(const struct config *config)
 	return exists;
 }
 
-int takeover_open(const struct config *config, struct takeover **ret_takeover, bool *ret_is_due,
-		  struct error *ret_error)
+static int look(struct takeover *takeover, const struct config *config, struct error *ret_error)
 {
-	struct takeover *takeover = mem_zalloc(sizeof(*takeover));
 	int error;
 
 	takeover->config = config;
@@ -269,8 +270,15 @@ int takeover_open(const struct config *config, struct takeover **ret_takeover, b
 				 ret_error);
 	if (!error)
 		error = takeover_mark_read(config->data_dir, &takeover->mark, ret_error);
-	if (!error)
-		error = decide(takeover, ret_error);
+	return error ? error : decide(takeover, ret_error);
+}
+
+int takeover_open(const struct config *config, struct takeover **ret_takeover, bool *ret_is_due,
+		  struct error *ret_error)
+{
+	struct takeover *takeover = mem_zalloc(sizeof(*takeover));
+	int error = look(takeover, config, ret_error);
+
 	if (error) {
 		takeover_free(takeover);
 		return error;
@@ -321,6 +329,11 @@ static int look_again(struct takeover *takeover, struct error *ret_error)
 	return error;
 }
 
+static bool may_be_part(const struct takeover *takeover)
+{
+	return takeover->is_by_hand || (is_ensemble(takeover) && !takeover->replaces);
+}
+
 static int take(struct takeover *takeover, struct error *ret_error)
 {
 	struct apache_end *end = &takeover->end;
@@ -336,9 +349,8 @@ static int take(struct takeover *takeover, struct error *ret_error)
 	error = check_log(takeover, ret_error);
 	if (error)
 		return error;
-	error = import_take(&takeover->import, &takeover->data,
-			    takeover->is_by_hand || (is_ensemble(takeover) && !takeover->replaces),
-			    end, ret_error);
+	error = import_take(&takeover->import, &takeover->data, may_be_part(takeover), end,
+			    ret_error);
 	if (!error)
 		log_info("takeover", "has taken over everything up to zxid 0x%" PRIx64 "%s",
 			 (uint64_t)own(takeover)->logged_zxid,
@@ -438,6 +450,24 @@ int takeover_run(struct takeover *takeover, struct error *ret_error)
 		error = take_accepted_epoch(takeover, ret_error);
 	end_import(takeover, error);
 	return error ? error : set_mark(takeover, ret_error);
+}
+
+int takeover_check(const struct config *config, const struct store_state *state,
+		   struct error *ret_error)
+{
+	struct takeover takeover = {.checked = state};
+	int error = look(&takeover, config, ret_error);
+
+	if (!error && takeover.plan == PLAN_TAKE) {
+		error = check_log(&takeover, ret_error);
+		if (!error)
+			error = import_check(config, &takeover.data, may_be_part(&takeover),
+					     &takeover.end, ret_error);
+		if (error == -EBADMSG)
+			error = give_up(&takeover, ret_error);
+	}
+	apache_data_release(&takeover.data);
+	return error;
 }
 
 /* ---- by hand ---- */

@@ -41,6 +41,13 @@ int takeover_open(const struct config *config, struct takeover **ret_takeover, b
 		  struct error *ret_error);
 
 /*
+ * What takeover_open and takeover_run would return, without a change to any file. state describes
+ * our own data: standing, current_epoch and logged_zxid.
+ */
+int takeover_check(const struct config *config, const struct store_state *state,
+		   struct error *ret_error);
+
+/*
  * By hand, for zkfsd --import: what is in dir/version-2 becomes the data of that configuration,
  * which must have none. What is damaged is its end, with a line in the log.
  */

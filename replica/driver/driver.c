@@ -8,6 +8,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include "replica/data/rehearsal.h"
 #include "replica/driver/driver_admin.h"
 #include "replica/driver/driver_clients.h"
 #include "replica/driver/driver_commit.h"
@@ -19,6 +20,7 @@
 #include "replica/driver/driver_room.h"
 #include "replica/driver/driver_sasl.h"
 #include "replica/driver/driver_store.h"
+#include "replica/driver/preflight.h"
 #include "replica/store/data_dir.h"
 #include "replica/system/memory.h"
 #include "replica/system/memory_limit.h"
@@ -251,12 +253,20 @@ static void say_where_log_was(const struct driver *driver)
 				 : "this server goes on without, as log-is-lost says");
 }
 
-static int start(struct driver *driver, struct error *ret_error)
+/* The steps of a start that change nothing. Revocation lists are fetched on fetch_loop, or not. */
+static int prepare(struct driver *driver, struct loop *fetch_loop, struct error *ret_error)
 {
-	int error = tls_setup_open(&driver->tls, driver->config, driver->loop, ret_error);
+	int error = tls_setup_open(&driver->tls, driver->config, fetch_loop, ret_error);
 
 	if (error == 0)
 		error = driver_open_sasl(driver, ret_error);
+	return error ? error : preflight_check(driver->loop, driver->config, ret_error);
+}
+
+static int start(struct driver *driver, struct error *ret_error)
+{
+	int error = prepare(driver, driver->loop, ret_error);
+
 	if (error == 0)
 		error = driver_open_store(driver, ret_error);
 	if (error == 0)
@@ -391,8 +401,8 @@ static void release(struct driver *driver)
 	uv_close((uv_handle_t *)&whole_of(driver)->timer, on_handle_closed);
 }
 
-int driver_open(struct loop *loop, const struct config *config, struct driver **ret_driver,
-		struct error *ret_error)
+static int create(struct loop *loop, const struct config *config, struct driver **ret_driver,
+		  struct error *ret_error)
 {
 	struct driver *driver = new_driver(loop, config);
 	int error = open_handles(driver);
@@ -408,6 +418,35 @@ int driver_open(struct loop *loop, const struct config *config, struct driver **
 			free(driver);
 		return error;
 	}
+	*ret_driver = driver;
+	return 0;
+}
+
+int driver_check(struct loop *loop, const struct config *config, struct buf *notes,
+		 struct error *ret_error)
+{
+	struct driver *driver;
+	int error = create(loop, config, &driver, ret_error);
+
+	if (error < 0)
+		return error;
+	error = prepare(driver, NULL, ret_error);
+	if (error == 0)
+		error = rehearsal_run(config, notes, ret_error);
+	if (error == 0)
+		error = preflight_try_ports(loop, config, notes, ret_error);
+	release(driver);
+	return error;
+}
+
+int driver_open(struct loop *loop, const struct config *config, struct driver **ret_driver,
+		struct error *ret_error)
+{
+	struct driver *driver;
+	int error = create(loop, config, &driver, ret_error);
+
+	if (error < 0)
+		return error;
 	error = start(driver, ret_error);
 	if (error < 0) {
 		release(driver);

@@ -35,6 +35,13 @@ struct driver;
 int driver_open(struct loop *loop, const struct config *config, struct driver **ret_driver,
 		struct error *ret_error);
 
+/*
+ * What driver_open would return once the old server has stopped. It changes nothing and does not
+ * disturb a running server. Remarks go to notes, as comment lines.
+ */
+int driver_check(struct loop *loop, const struct config *config, struct buf *notes,
+		 struct error *ret_error);
+
 /* No new work; finish what was begun, write the tree out, stop the loop. Idempotent. */
 void driver_stop(struct driver *driver);
 

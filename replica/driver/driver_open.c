@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "replica/data/recovery.h"
 #include "replica/data/takeover.h"
@@ -28,16 +29,18 @@ static int make_directories(struct driver *driver, struct error *ret_error)
 	return 0;
 }
 
-/* The sentence of a refusal; of a directory that is in use, with the address that serves it. */
-static int refuse_store(struct driver *driver, struct error *ret_error, int error,
-			const struct error *why)
+/* Adds where the server of a locked directory serves, or the usual cause of a failed write. */
+static int explain(const struct driver *driver, int error, struct error *ret_error)
 {
 	char *address = error == -EBUSY ? data_dir_read_address(driver->data_path) : NULL;
 
 	if (address)
-		error_set(ret_error, error, "%s; it serves at %s", why->text, address);
-	else
-		error_set(ret_error, error, "%s", why->text);
+		error_set(ret_error, error, "%s; it serves at %s", ret_error->text, address);
+	else if (error == -EROFS || error == -EACCES)
+		error_set(ret_error, error,
+			  "%s; zkfsd runs as user %u: check the owner of the files, which a start "
+			  "as root changes",
+			  ret_error->text, (unsigned)geteuid());
 	free(address);
 	return error;
 }
@@ -48,11 +51,10 @@ static int refuse_store(struct driver *driver, struct error *ret_error, int erro
  */
 static int take_over(struct driver *driver, struct takeover *takeover, struct error *ret_error)
 {
-	struct error why = {0};
 	int error = driver_listen(driver, ret_error);
 
-	if (error == 0 && takeover_run(takeover, &why) < 0)
-		error = error_set(ret_error, -EBADMSG, "%s", why.text);
+	if (error == 0 && takeover_run(takeover, ret_error) < 0)
+		error = -EBADMSG;
 	/* The driver listens again once it can answer. */
 	driver_unlisten(driver);
 	free(driver->ports->address);
@@ -63,17 +65,16 @@ static int take_over(struct driver *driver, struct takeover *takeover, struct er
 
 static int look_at_apache_data(struct driver *driver, struct error *ret_error)
 {
-	struct error why = {0};
 	struct takeover *takeover;
 	bool is_due;
-	int error = takeover_open(driver->config, &takeover, &is_due, &why);
+	int error = takeover_open(driver->config, &takeover, &is_due, ret_error);
 
 	if (error)
-		return refuse_store(driver, ret_error, error, &why);
+		return explain(driver, error, ret_error);
 	if (is_due)
 		error = take_over(driver, takeover, ret_error);
-	else if (takeover_run(takeover, &why) < 0)
-		error = error_set(ret_error, -EBADMSG, "%s", why.text);
+	else if (takeover_run(takeover, ret_error) < 0)
+		error = -EBADMSG;
 	takeover_free(takeover);
 	return error;
 }
@@ -86,25 +87,25 @@ int driver_open_store(struct driver *driver, struct error *ret_error)
 		.myid = config_is_ensemble(driver->config) ? driver->config->myid : STORE_MYID_NONE,
 		.gathers = true,
 	};
-	struct error why = {0};
 	int error = make_directories(driver, ret_error);
 
 	if (error < 0)
 		return error;
-	error = store_replace_resume(options.data_dir, options.log_dir, &why);
+	ret_error->text[0] = '\0'; /* the readers of Apache's files look whether it is set */
+	error = store_replace_resume(options.data_dir, options.log_dir, ret_error);
 	if (error < 0)
-		return error_set(ret_error, error, "%s", why.text);
+		return error;
 	error = look_at_apache_data(driver, ret_error);
 	if (error < 0)
 		return error;
-	error = store_open(&options, &driver_store_events, driver, &driver->store, &why);
+	error = store_open(&options, &driver_store_events, driver, &driver->store, ret_error);
 	if (error < 0)
-		return refuse_store(driver, ret_error, error, &why);
+		return explain(driver, error, ret_error);
 	data_dir_remove_address(driver->data_path);
 	error = recovery_run(driver->store, driver->config, driver->metrics, &driver->replica,
-			     &why);
+			     ret_error);
 	if (error < 0)
-		return refuse_store(driver, ret_error, error, &why);
+		return explain(driver, error, ret_error);
 	replica_set_metrics(driver->replica, driver->metrics);
 	driver->disk->written = store_state(driver->store)->tree_zxid;
 	return 0;

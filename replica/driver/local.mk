@@ -21,5 +21,6 @@ replica_driver_libdriver_a_SOURCES = \
 	%D%/driver_words.c %D%/driver_words.h \
 	%D%/fourletter.c %D%/fourletter.h \
 	%D%/fourletter_dump.c %D%/fourletter_dump.h \
+	%D%/preflight.c %D%/preflight.h \
 	%D%/tls_setup.c %D%/tls_setup.h \
 	%D%/tls_upkeep.c %D%/tls_upkeep.h

@@ -101,6 +101,16 @@ int data_dir_lock_new(const char *path, int *ret_fd)
 	return 0;
 }
 
+bool data_dir_is_locked(const char *databases)
+{
+	int fd = open(databases, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	bool is_held = fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0;
+
+	if (fd >= 0)
+		(void)close(fd); /* it was only locked */
+	return is_held;
+}
+
 char *data_dir_databases(const char *path)
 {
 	return mem_printf("%s/zkfs-%d", path, STORE_FORMAT);

@@ -29,6 +29,9 @@ int data_dir_rename(const char *from, const char *to);
  */
 int data_dir_lock_new(const char *path, int *ret_fd);
 
+/* Whether a process has the store in this folder open. */
+bool data_dir_is_locked(const char *databases);
+
 /* Where the databases are: path/zkfs-1. The caller frees it. */
 char *data_dir_databases(const char *path);
 

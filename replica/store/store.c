@@ -59,17 +59,6 @@ static int create(struct store *store, int64_t myid, struct error *ret_error)
 	return error;
 }
 
-/* A standalone that joins an ensemble gets its first myid (tidy); after that it stays. */
-static int check_myid(const struct store *store, int64_t myid, struct error *ret_error)
-{
-	int64_t stored = store->state_db.row.myid;
-
-	if (myid == STORE_MYID_NONE || myid == stored || stored == STORE_MYID_NONE)
-		return 0;
-	return error_set(ret_error, -EINVAL, "%s belongs to the server with myid %lld, not %lld",
-			 store->dir.data, (long long)stored, (long long)myid);
-}
-
 static int open_tree(struct store *store, struct error *ret_error)
 {
 	char *path = store_dir_tree(&store->dir, store->generation);
@@ -132,7 +121,8 @@ static int open_files(struct store *store, const struct store_options *options,
 	if (!error)
 		error = store_state_open(&store->state_db, &store->dir, ret_error);
 	if (!error)
-		error = check_myid(store, options->myid, ret_error);
+		error = store_state_check_myid(&store->dir, &store->state_db.row, options->myid,
+					       ret_error);
 	if (error)
 		return error;
 	store->generation = store->state_db.row.generation;

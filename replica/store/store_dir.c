@@ -172,7 +172,7 @@ static int lock_directory(const struct store_dir *dir, const char *path, int *re
 }
 
 /* A zkfsd of a later format keeps its files in zkfs-2 or so, and leaves ours behind. */
-static int check_no_newer(const char *parent, struct error *ret_error)
+int store_dir_check_format(const char *parent, struct error *ret_error)
 {
 	DIR *stream = opendir(parent);
 	struct dirent *entry;
@@ -180,7 +180,7 @@ static int check_no_newer(const char *parent, struct error *ret_error)
 	int error = 0;
 
 	if (!stream)
-		return error_of_file(ret_error, parent);
+		return errno == ENOENT ? 0 : error_of_file(ret_error, parent);
 	while (!error && (entry = readdir(stream)))
 		if (sscanf(entry->d_name, "zkfs-%d%n", &format, &size) == 1 &&
 		    entry->d_name[size] == '\0' && format > STORE_FORMAT)
@@ -205,7 +205,7 @@ static int open_data(struct store_dir *dir, const char *parent, struct error *re
 
 	error = make_directory(parent, ret_error);
 	if (!error)
-		error = check_no_newer(parent, ret_error);
+		error = store_dir_check_format(parent, ret_error);
 	if (!error)
 		error = make_directory(dir->data, ret_error);
 	if (!error)
@@ -232,7 +232,7 @@ int store_dir_make_log(struct store_dir *dir, struct error *ret_error)
 	int error = make_directory(parent, ret_error);
 
 	if (!error)
-		error = check_no_newer(parent, ret_error);
+		error = store_dir_check_format(parent, ret_error);
 	if (!error)
 		error = make_directory(dir->log, ret_error);
 	if (!error)
@@ -252,7 +252,7 @@ static int open_log(struct store_dir *dir, const char *parent, struct error *ret
 	dir->lacks_log = !disk_exists(dir->log);
 	if (dir->lacks_log)
 		return 0;
-	error = check_no_newer(parent, ret_error);
+	error = store_dir_check_format(parent, ret_error);
 	return error ? error : lock_log(dir, ret_error);
 }
 

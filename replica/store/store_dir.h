@@ -87,6 +87,9 @@ int store_dir_remove_generation(const struct store_dir *dir, uint32_t generation
 int store_dir_remove_void(const struct store_dir *dir, uint32_t generation,
 			  struct error *ret_error);
 
+/* -ENOTSUP if dataDir or dataLogDir holds the databases of a newer zkfsd. */
+int store_dir_check_format(const char *parent, struct error *ret_error);
+
 /* For a new directory: 0 if no file of a store is in it but tree.1.db, else -EBADMSG. */
 int store_dir_check_new(const struct store_dir *dir, struct error *ret_error);
 

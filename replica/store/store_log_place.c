@@ -137,13 +137,13 @@ static int move_log(const struct store_dir *dir, uint32_t generation, struct err
 
 /* ---- a log that is lost ---- */
 
-static char *consent_file(const struct store_dir *dir)
-{
-	return mem_printf("%s/log-is-lost", dir->data);
-}
+#define CONSENT_FILE "log-is-lost"
 
-static int refuse_loss(const struct store_dir *dir, zxid_t tree_zxid, struct error *ret_error)
+int store_log_place_check_loss(const struct store_dir *dir, zxid_t tree_zxid, bool is_standalone,
+			       struct error *ret_error)
 {
+	if (!is_standalone || disk_exists_in(dir->data, CONSENT_FILE))
+		return 0;
 	return error_set(ret_error, -EBADMSG,
 			 "%s is missing, with all that was written behind zxid 0x%" PRIx64
 			 ": bring it back, or correct dataLogDir; if it is lost for good, "
@@ -177,12 +177,10 @@ static int replace_lost(struct store_dir *dir, struct store_state_db *state, zxi
 			bool is_standalone, enum store_log_place *ret_place,
 			struct error *ret_error)
 {
-	char *consent = consent_file(dir);
-	int error;
+	char *consent = mem_printf("%s/" CONSENT_FILE, dir->data);
+	int error = store_log_place_check_loss(dir, tree_zxid, is_standalone, ret_error);
 
-	if (is_standalone && !disk_exists(consent))
-		error = refuse_loss(dir, tree_zxid, ret_error);
-	else
+	if (!error)
 		error = begin_anew(dir, state, tree_zxid, true, ret_error);
 	if (!error) {
 		*ret_place = STORE_LOG_LOST;

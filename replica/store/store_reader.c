@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #include "replica/sqlite/store_wal.h"
+#include "replica/store/data_dir.h"
 #include "src/base/disk.h"
 #include "src/base/mem.h"
 
@@ -174,13 +175,7 @@ static int open_databases(struct store_reader *reader, struct error *ret_error)
 /* Only a server that holds the lock can be the reason for an error that goes away. */
 static bool is_served(const struct store_reader *reader)
 {
-	int fd =
-		reader->is_locked ? -1 : open(reader->dir.data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	bool is_held = fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0;
-
-	if (fd >= 0)
-		(void)close(fd); /* it was only locked */
-	return is_held;
+	return !reader->is_locked && data_dir_is_locked(reader->dir.data);
 }
 
 int store_reader_open(struct store_reader *reader, const struct store_files *files,

@@ -359,3 +359,12 @@ void store_state_close(struct store_state_db *state)
 		store_db_close(&state->db);
 	*state = (struct store_state_db){0};
 }
+
+int store_state_check_myid(const struct store_dir *dir, const struct store_state_row *row,
+			   int64_t myid, struct error *ret_error)
+{
+	if (myid == STORE_MYID_NONE || myid == row->myid || row->myid == STORE_MYID_NONE)
+		return 0;
+	return error_set(ret_error, -EINVAL, "%s belongs to the server with myid %lld, not %lld",
+			 dir->data, (long long)row->myid, (long long)myid);
+}

@@ -58,4 +58,8 @@ void store_state_close(struct store_state_db *state);
 int store_state_write(struct store_state_db *state, const struct store_state_row *row,
 		      struct error *ret_error);
 
+/* A standalone that joins an ensemble gets its first myid; after that another one is -EINVAL. */
+int store_state_check_myid(const struct store_dir *dir, const struct store_state_row *row,
+			   int64_t myid, struct error *ret_error);
+
 #endif

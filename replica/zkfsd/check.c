@@ -7,11 +7,11 @@
 #include <unistd.h>
 
 #include "replica/config/config_show.h"
-#include "replica/driver/tls_setup.h"
+#include "replica/driver/driver.h"
 #include "replica/store/data_dir.h"
 #include "replica/store/store_replace.h"
 #include "src/base/disk.h"
-#include "src/base/mem.h"
+#include "src/base/log.h"
 
 enum { CHECK_FAILED = 1, CHECK_REFUSED = 2, TEXT_SIZE_MAX = 1 << 20 };
 
@@ -107,24 +107,23 @@ void check_write(const struct config *config, struct buf *text)
 		write_members(config, text);
 }
 
-/* Keys and certificates, which only a start reads otherwise. */
-static int check_files(struct config *config)
+static int check_start(const struct config *config, struct buf *notes, struct error *ret_error)
 {
-	struct tls_setup setup = {0};
-	struct error why;
-	int error = tls_setup_open(&setup, config, NULL, &why);
+	struct loop loop;
+	int error = loop_init(&loop);
 
-	tls_setup_close(&setup);
-	if (error < 0) {
-		free(config->error);
-		config->error = mem_strdup(why.text);
-	}
+	if (error < 0)
+		return error_set(ret_error, error, "no event loop: %s", strerror(-error));
+	log_set_level(LOG_LEVEL_WARN);
+	error = driver_check(&loop, config, notes, ret_error);
+	(void)loop_release(&loop); /* the program ends */
 	return error;
 }
 
 int check_print(const char *config_file)
 {
 	struct config config;
+	struct error why = {0};
 	struct buf text;
 	int status = CHECK_REFUSED;
 	int error;
@@ -134,10 +133,10 @@ int check_print(const char *config_file)
 	error = config_load(&config, config_file, getenv("SERVER_JVMFLAGS"));
 	for (size_t i = 0; i < config.warning_count; i++)
 		fprintf(stderr, "zkfsd: %s\n", config.warnings[i]);
-	if (error == 0)
-		error = check_files(&config);
 	if (error < 0) {
 		fprintf(stderr, "zkfsd: %s\n", config.error);
+	} else if (check_start(&config, &text, &why) < 0) {
+		fprintf(stderr, "zkfsd: %s\n", why.text);
 	} else {
 		check_write(&config, &text);
 		status = fwrite(text.data, 1, text.size, stdout) == text.size && fflush(stdout) == 0

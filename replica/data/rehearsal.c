@@ -1,0 +1,95 @@
+#include "replica/data/rehearsal.h"
+
+#include <stdlib.h>
+
+#include "replica/data/recovery.h"
+#include "replica/data/takeover.h"
+#include "replica/store/data_dir.h"
+#include "replica/store/store_log_place.h"
+#include "replica/store/store_reader.h"
+#include "replica/store/store_replace.h"
+#include "src/base/disk.h"
+
+/* A start may go on without a log whose directory is gone. */
+static int open_reader(struct store_reader *reader, struct store_files *files,
+		       const struct config *config, struct error *ret_error)
+{
+	int error = store_reader_open(reader, files, ret_error);
+
+	if (!error || !reader->has_bad_log || disk_exists(files->log))
+		return error;
+	error = store_log_place_check_loss(&reader->dir, reader->tree.head.zxid,
+					   !config_is_ensemble(config), ret_error);
+	if (error)
+		return error;
+	store_reader_close(reader);
+	files->skips_log = true;
+	return store_reader_open(reader, files, ret_error);
+}
+
+static int load(struct store_reader *reader, const struct config *config,
+		struct store_state *ret_state, struct error *ret_error)
+{
+	const struct store_state_row *row = &reader->state;
+	struct tree *tree;
+	int error = recovery_read_whole(reader, config->extended_types, &tree, ret_error);
+
+	if (error)
+		return error;
+	ret_state->current_epoch = row->current_epoch;
+	ret_state->logged_zxid = tree_zxid(tree);
+	/* The takeover asks only whether it is empty. */
+	if (row->standing == STORE_STANDING_UNKNOWN)
+		ret_state->standing =
+			tree_zxid(tree) || row->current_epoch ? ZAB_MEMBER : ZAB_EMPTY;
+	else
+		ret_state->standing = (enum zab_standing)row->standing;
+	tree_free(tree);
+	return 0;
+}
+
+static int check_own(const struct config *config, struct store_files *files, bool is_running,
+		     struct store_state *ret_state, struct error *ret_error)
+{
+	int64_t myid = config_is_ensemble(config) ? config->myid : STORE_MYID_NONE;
+	struct store_reader reader;
+	int error;
+
+	files->skips_log = is_running;
+	error = open_reader(&reader, files, config, ret_error);
+	if (!error)
+		error = store_state_check_myid(&reader.dir, &reader.state, myid, ret_error);
+	if (!error && !is_running)
+		error = load(&reader, config, ret_state, ret_error);
+	store_reader_close(&reader);
+	return error;
+}
+
+int rehearsal_run(const struct config *config, struct buf *notes, struct error *ret_error)
+{
+	char *data = data_dir_databases(config->data_dir);
+	char *log = data_dir_databases(config->data_log_dir);
+	struct store_files files = {.data = data, .log = log};
+	struct store_state state = {.standing = ZAB_EMPTY};
+	bool is_running = data_dir_is_locked(data);
+	bool is_replaced = store_replace_is_pending(config->data_dir);
+	int error = store_dir_check_format(config->data_dir, ret_error);
+
+	if (!error)
+		error = store_dir_check_format(config->data_log_dir, ret_error);
+	if (!error && !is_replaced && disk_exists_in(data, "state.db"))
+		error = check_own(config, &files, is_running, &state, ret_error);
+	else if (!error && !is_replaced && !is_running && disk_exists(data))
+		error = store_dir_check_new(
+			&(struct store_dir){
+				.data = data, .log = log, .log_fd = disk_exists(log) ? -1 : 0},
+			ret_error);
+	if (!error && !is_replaced && !is_running)
+		error = takeover_check(config, &state, ret_error);
+	if (is_running)
+		buf_append_text(notes,
+				"# a zkfsd is using dataDir: a start fails until it has stopped\n");
+	free(log);
+	free(data);
+	return error;
+}

@@ -1,0 +1,25 @@
+#ifndef REPLICA_DRIVER_PREFLIGHT_H
+#define REPLICA_DRIVER_PREFLIGHT_H
+
+#include "replica/config/configuration.h"
+#include "src/base/buf.h"
+#include "src/base/error.h"
+#include "src/io/loop.h"
+
+/*
+ * Whether the machine can give a server its directories and ports. Nothing is created or changed.
+ * The functions return 0 or a negative errno.
+ */
+
+/* The directories can be made or written to, and no two of the server's ports collide. */
+int preflight_check(struct loop *loop, const struct config *config, struct error *ret_error);
+
+/*
+ * For a check without a start: binds each port without listening, so a server that uses it is not
+ * disturbed. A port that is in use is no error, since the check precedes the stop of the old
+ * server; it gets a comment line in notes.
+ */
+int preflight_try_ports(struct loop *loop, const struct config *config, struct buf *notes,
+			struct error *ret_error);
+
+#endif

@@ -1,0 +1,90 @@
+#!/bin/sh
+test_description='zkfsd --check agrees with a start, and changes nothing'
+. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+
+zkfsd=$builddir/zkfsd
+
+# configure [LINE...]: a later line overrides an earlier one.
+configure () {
+	printf '%s\n' "dataDir=$PWD/data" "clientPort=$port" clientPortAddress=127.0.0.1 \
+		admin.enableServer=false "$@" >zoo.cfg
+}
+
+# The contents of the data. SQLite's readers may add an empty WAL and its index.
+contents () {
+	find data -type f ! -name '*-shm' -size +0 -exec cksum {} + 2>/dev/null | sort
+}
+
+check () {
+	contents >before &&
+	test_status "$1" "$zkfsd" --check zoo.cfg >said 2>checked &&
+	contents >after &&
+	test_cmp before after
+}
+
+both_refuse () {
+	check 2 &&
+	test_grep "$1" checked &&
+	test_status 2 timeout 20 "$zkfsd" -f zoo.cfg 2>started &&
+	test_grep "$1" started
+}
+
+start () {
+	test_when_finished stop &&
+	"$zkfsd" --pid-file pid zoo.cfg
+}
+
+stop () {
+	test ! -e pid || { pid=$(cat pid) && kill "$pid" && wait_for 20 'flock -n data/zkfs-1 true'; }
+}
+
+test_expect_success 'logins, ports and directories' - <<\EOT
+	free_port && port=$ret_port &&
+	configure && check 0 && test ! -e data &&
+	echo 'Server { org.example.Other required a="b"; };' >jaas.conf &&
+	configure "java.security.auth.login.config=$PWD/jaas.conf" &&
+	both_refuse org.example.Other &&
+	configure "dataLogDir=$PWD/jaas.conf/log" && both_refuse "dataLogDir: .* can't be made" &&
+	configure dataDir=/proc/zkfs && both_refuse "dataDir: .* can't be made" &&
+	configure clientPortAddress=192.0.2.1 && both_refuse "can't listen on 192.0.2.1" &&
+	echo 1 >data/myid &&
+	configure initLimit=5 syncLimit=5 "server.1=localhost:1:$port" server.2=127.0.0.1:2:3 &&
+	both_refuse "clientPort and the election port are both $port" &&
+	rm -r data
+EOT
+
+test_expect_success 'a running server passes, and goes on' - <<\EOT
+	configure && start &&
+	"$builddir/zkcli" -q -server "127.0.0.1:$port" create /a one &&
+	"$zkfsd" --check zoo.cfg >said &&
+	test_grep "^# a zkfsd is using dataDir" said &&
+	test_grep "^# clientPort, $port, is in use" said &&
+	"$builddir/zkcli" -q -server "127.0.0.1:$port" set /a two &&
+	stop &&
+	check 0 &&
+	! grep "in use" said &&
+	cp -a data good
+EOT
+
+test_expect_success 'damaged data, and that of a newer release' - <<\EOT
+	echo damage >data/zkfs-1/tree.1.db &&
+	both_refuse tree.1.db &&
+	rm data/zkfs-1/state.db* && : >data/zkfs-1/tree.2.db &&
+	both_refuse "state.db" &&
+	rm -r data && mkdir -p data/zkfs-2 &&
+	both_refuse "newer zkfsd"
+EOT
+
+test_expect_success "Apache's data: new, damaged, or newer than our own" - <<\EOT
+	rm -r data && cp -a good data &&
+	"$zkfsd" --export exported zoo.cfg &&
+	cp -a exported/version-2 data &&
+	both_refuse "Apache's server has served since" &&
+	rm -r data && cp -a exported data &&
+	check 0 &&
+	test ! -e data/zkfs-1 &&
+	truncate -s 40 data/version-2/snapshot.* &&
+	both_refuse version-2
+EOT
+
+test_done
