@@ -11,6 +11,7 @@
 
 #include "replica/data/recovery.h"
 #include "replica/store/data_dir.h"
+#include "replica/store/privacy.h"
 #include "replica/store/store.h"
 #include "replica/tree/apache_writer.h"
 #include "replica/tree/txn.h"
@@ -111,10 +112,12 @@ static int write_file(const char *path, fill_fn *fill, void *data, struct error 
 {
 	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
 	struct buf buf;
-	int error = 0;
+	int error;
 
 	if (fd < 0)
 		return refuse_file(path, -errno, ret_error);
+	error = privacy_inherit(path,
+				path); /* as private as its folder, also when it is copied out */
 	buf_init(&buf, SIZE_MAX);
 	while (!error && fill(&buf, data))
 		error = write_all(fd, &buf);
@@ -262,6 +265,10 @@ static int write_folder(const struct export *export, const char *parent, bool ha
 	char *made = mem_printf("%s.new", path);
 	int error = data_dir_make(made);
 
+	if (!error)
+		error = privacy_take_from_store(made, export->config->data_dir);
+	if (!error)
+		error = privacy_take_from_store(made, export->config->data_log_dir);
 	if (error)
 		(void)refuse_file(made, error, ret_error);
 	if (!error)

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "replica/apache/apache_data.h"
 #include "replica/config/dynamic_config.h"
@@ -10,6 +11,7 @@
 #include "replica/data/restore_source.h"
 #include "replica/data/takeover.h"
 #include "replica/store/data_dir.h"
+#include "replica/store/privacy.h"
 #include "replica/store/store_replace.h"
 #include "replica/zab/zab.h"
 #include "src/base/mem.h"
@@ -141,9 +143,30 @@ static int install(struct import *import, struct tree *tree, struct restore_repo
 	return error;
 }
 
+/* The new store is no more readable than the source, in any of its forms, or the old store. */
+static int keep_private(const struct config *config, const char *source, const char *directory,
+			struct error *ret_error)
+{
+	char *databases = data_dir_databases(directory);
+	char *apache = mem_printf("%s/version-2", source ? source : "");
+	int error = privacy_take_from_store(databases, config->data_dir);
+
+	if (!error && source)
+		error = privacy_inherit(databases, source);
+	if (!error && source)
+		error = privacy_inherit(databases, apache);
+	if (!error && source)
+		error = privacy_take_from_store(databases, source);
+	if (error)
+		error_set(ret_error, error, "%s: %s", databases, strerror(-error));
+	free(apache);
+	free(databases);
+	return error;
+}
+
 /* Takes the tree. */
-static int make_store(const struct config *config, char *directory, struct tree *tree,
-		      struct restore_report *report, struct error *ret_error)
+static int make_store(const struct config *config, const char *source, char *directory,
+		      struct tree *tree, struct restore_report *report, struct error *ret_error)
 {
 	struct config staging = *config;
 	struct import import;
@@ -151,6 +174,8 @@ static int make_store(const struct config *config, char *directory, struct tree 
 
 	staging.data_dir = staging.data_log_dir = directory;
 	error = import_open(&import, &staging, ret_error);
+	if (!error)
+		error = keep_private(config, source, directory, ret_error);
 	if (!error)
 		error = import_load(&import, ret_error);
 	if (!error && !is_observer(config))
@@ -202,7 +227,8 @@ static int prepare(const struct config *config, const struct restore_request *re
 	known = number_max(known, epoch_known_here(config, &replacement->old));
 	error = choose_epoch(known, request->epoch_min, &report->epoch, ret_error);
 	if (!error)
-		return make_store(config, replacement->staging, source.tree, report, ret_error);
+		return make_store(config, request->source, replacement->staging, source.tree,
+				  report, ret_error);
 	tree_free(source.tree);
 	return error;
 }

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "replica/store/data_dir.h"
+#include "replica/store/privacy.h"
 #include "replica/system/room.h"
 #include "replica/tree/apache_writer.h"
 #include "src/base/disk.h"
@@ -190,7 +191,11 @@ int snapshot_file_keep(const char *data_dir, int fd, zxid_t zxid)
 	int error = data_dir_make(dir);
 
 	if (!error)
+		error = privacy_take_from_store(dir, data_dir);
+	if (!error)
 		error = copy_file(fd, path);
+	if (!error)
+		error = privacy_take_from_store(path, data_dir);
 	if (!error)
 		error = disk_sync_parent(path);
 	if (!error)

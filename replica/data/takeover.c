@@ -10,6 +10,7 @@
 #include "replica/data/import.h"
 #include "replica/data/takeover_mark.h"
 #include "replica/store/data_dir.h"
+#include "replica/store/privacy.h"
 #include "replica/store/store.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -329,6 +330,18 @@ static int look_again(struct takeover *takeover, struct error *ret_error)
 	return error;
 }
 
+static int keep_private(const struct takeover *takeover, struct error *ret_error)
+{
+	const char *targets[] = {takeover->config->data_dir, takeover->config->data_log_dir};
+	const char *sources[] = {takeover->data.snapshot_dir, takeover->data.log_dir};
+
+	for (size_t i = 0; i < 2; i++)
+		for (size_t k = 0; k < 2; k++)
+			if (privacy_give_to_store(targets[i], sources[k]) < 0 && errno != ENOENT)
+				return error_of_file(ret_error, targets[i]);
+	return 0;
+}
+
 static bool may_be_part(const struct takeover *takeover)
 {
 	return takeover->is_by_hand || (is_ensemble(takeover) && !takeover->replaces);
@@ -347,6 +360,8 @@ static int take(struct takeover *takeover, struct error *ret_error)
 		end->accepted_epoch = number_max(end->accepted_epoch, end->current_epoch);
 	}
 	error = check_log(takeover, ret_error);
+	if (!error)
+		error = keep_private(takeover, ret_error);
 	if (error)
 		return error;
 	error = import_take(&takeover->import, &takeover->data, may_be_part(takeover), end,

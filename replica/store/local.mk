@@ -4,6 +4,7 @@ replica_store_libstore_a_SOURCES = \
 	%D%/gather.c %D%/gather.h \
 	%D%/pace.c %D%/pace.h \
 	%D%/path_set.c %D%/path_set.h \
+	%D%/privacy.c %D%/privacy.h \
 	%D%/store.c %D%/store.h \
 	%D%/store_backup.c %D%/store_backup.h \
 	%D%/store_commit.c \

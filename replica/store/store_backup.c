@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "replica/store/data_dir.h"
+#include "replica/store/privacy.h"
 #include "replica/store/store_reader.h"
 #include "src/base/mem.h"
 
@@ -186,6 +187,9 @@ static int copy_all(struct backup *backup, const char *directory)
 
 	backup->base_zxid = backup->from.tree.head.zxid;
 	backup->last_zxid = backup->from.tree.head.zxid;
+	if (!error && (privacy_inherit(backup->to.data, backup->from.dir.data) < 0 ||
+		       privacy_inherit(backup->to.data, backup->from.dir.log) < 0))
+		error = error_of_file(backup->ret_error, backup->to.data);
 	if (!error)
 		error = copy_tree(backup);
 	if (!error)

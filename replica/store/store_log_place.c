@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "replica/sqlite/store_db.h"
+#include "replica/store/privacy.h"
 #include "src/base/disk.h"
 #include "src/base/mem.h"
 
@@ -126,6 +127,8 @@ static int move_log(const struct store_dir *dir, uint32_t generation, struct err
 	size_t count;
 	int error;
 
+	if (privacy_inherit(dir->log, dir->data) < 0)
+		return error_of_file(ret_error, dir->log);
 	error = store_dir_list_logs(&beside, generation, &first_zxids, &count, ret_error);
 	if (error)
 		return error;

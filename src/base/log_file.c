@@ -13,9 +13,12 @@
 static char *file_name;
 static int file_fd = STDERR_FILENO;
 
+/* A file that continues the log is no more readable than the one before. */
 static int open_file(const char *name)
 {
-	int fd = open(name, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0644);
+	struct stat before;
+	mode_t mode = file_name && fstat(file_fd, &before) == 0 ? before.st_mode & 0644 : 0644;
+	int fd = open(name, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, mode);
 
 	return fd < 0 ? -errno : fd;
 }
