@@ -2,7 +2,7 @@
 EXTRA_DIST += %D%/common.sh %D%/test %D%/quickstart .ci/run
 
 dist_bin_SCRIPTS += %D%/zkCli.sh %D%/zkServer.sh %D%/zkServer-initialize.sh %D%/zkEnv.sh
-dist_bin_SCRIPTS += %D%/zkfs-init
+dist_bin_SCRIPTS += %D%/zkfs-init %D%/zkCleanup.sh
 
 # Tutorials look for the sample in conf/ beside bin/. A shared prefix has no such folder.
 EXTRA_DIST += %D%/zoo_sample.cfg
@@ -26,7 +26,6 @@ EXTRA_DIST += %D%/package \
 	%D%/debian/source/format \
 	%D%/debian/zkfs.README.Debian \
 	%D%/debian/zkfs.install \
-	%D%/debian/zkfs.links \
 	%D%/debian/zkfs.lintian-overrides \
 	%D%/debian/zkfs.postinst \
 	%D%/debian/zkfs.postrm \

@@ -48,9 +48,35 @@ find_pid_file () {
 	pid_file=${data:-.}/zookeeper_server.pid
 }
 
-# The pid in the file, if it is a process's.
+# The pid in the file, if it is a process's, also one that this user may not signal.
 running_pid () {
-	test -s "$pid_file" && pid=$(cat "$pid_file") && kill -0 "$pid" 2>/dev/null
+	test -s "$pid_file" && pid=$(cat "$pid_file") && test "$pid" -gt 0 2>/dev/null || return 1
+	case $(LC_ALL=C; kill -0 "$pid" 2>&1) in
+	'' | *'not permitted'*) return 0 ;;
+	esac
+	return 1
+}
+
+# A server that was started in another way has no pid file, but it holds the lock of its databases.
+# A user who can't see that lock asks the port.
+server_runs () {
+	test -r "$config" || return 1
+	data=$(value_of dataDir)
+	if test -d "$data/zkfs-1" && test -r "$data/zkfs-1"
+	then
+		flock -n -s -E 75 "$data/zkfs-1" true
+		test $? = 75
+	elif test -d "$data" && { test -d "$data/zkfs-1" || test ! -x "$data"; }
+	then
+		"$ZKFSD" --status "$config" 2>/dev/null | grep -q -e '^Mode: ' -e '^The server is running'
+	else
+		return 1
+	fi
+}
+
+fail_to_stop () {
+	echo "FAILED TO STOP: $1"
+	exit 1
 }
 
 start () {
@@ -74,25 +100,25 @@ start () {
 # Until it has ended: what it was asked to write is on disk then.
 stop () {
 	printf 'Stopping zookeeper ... '
-	if test ! -e "$pid_file"
-	then
-		echo "no zookeeper to stop (could not find file $pid_file)"
-		return
-	fi
+	test ! -e "$pid_file" || test -r "$pid_file" || fail_to_stop "$pid_file can't be read"
 	if running_pid
 	then
-		kill "$pid"
+		kill "$pid" 2>/dev/null || ! running_pid ||
+			fail_to_stop "user $(id -un) may not signal process $pid"
 		waited=0
 		while kill -0 "$pid" 2>/dev/null && test "$waited" -lt 600
 		do
 			sleep 0.1
 			waited=$((waited + 1))
 		done
-		if kill -0 "$pid" 2>/dev/null
-		then
-			echo "process $pid does not end"
-			exit 1
-		fi
+		! kill -0 "$pid" 2>/dev/null || fail_to_stop "process $pid does not end"
+	elif server_runs
+	then
+		fail_to_stop "the server is running, but $pid_file does not name it or can't be read; was it started by systemd or in the foreground?"
+	elif test ! -e "$pid_file"
+	then
+		echo "no zookeeper to stop (could not find file $pid_file)"
+		return
 	fi
 	rm -f "$pid_file"
 	echo STOPPED

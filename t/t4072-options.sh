@@ -204,4 +204,33 @@ test_expect_success 'a refused start names the key that nobody knows' '
 		"$builddir/zkfsd" -f "$home/conf/zoo.cfg"
 '
 
+test_expect_success 'stop fails while a server runs that the pid file does not name' - <<\EOT
+	configure && starts &&
+	mv "$home/data/zookeeper_server.pid" pid &&
+	{ zk_server stop >said; echo $? >status; } &&
+	mv pid "$home/data/zookeeper_server.pid" &&
+	test "$(cat status)" = 1 &&
+	test_grep "FAILED TO STOP: the server is running" said &&
+	zk_server stop &&
+	zk_server stop | grep "no zookeeper to stop"
+EOT
+
+test_expect_success 'status tells a server without a quorum from one that is not running' - <<\EOT
+	free_port && election=$ret_port && free_port &&
+	configure initLimit=5 syncLimit=5 admin.enableServer=false \
+		"server.1=127.0.0.1:$ret_port:$election" server.2=127.0.0.1:1:2 &&
+	mkdir "$home/data" && echo 1 >"$home/data/myid" &&
+	test_status 1 zk_server status >said &&
+	test_grep "probably not running" said &&
+	starts &&
+	test_status 1 zk_server status >said &&
+	test_grep "running, but not serving: it is waiting for a quorum" said &&
+	! grep "not running" said
+EOT
+
+test_expect_success 'zkCleanup.sh succeeds without output' - <<\EOT
+	"$home/bin/zkCleanup.sh" -n 3 >said 2>&1 &&
+	test_cmp /dev/null said
+EOT
+
 test_done

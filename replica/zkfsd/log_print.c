@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/stat.h>
 
 #include "replica/store/store.h"
 #include "replica/tree/txn_text.h"
@@ -33,6 +34,18 @@ static int print_txn(zxid_t zxid, struct bytes bytes, void *data)
 
 static const struct store_log_reader printer = {.row = print_row, .txn = print_txn};
 
+static int check_is_file(const char *name, struct error *ret_error)
+{
+	struct stat file;
+
+	if (stat(name, &file) < 0 || !S_ISDIR(file.st_mode))
+		return 0;
+	return error_set(
+		ret_error, -EISDIR,
+		"%s is a directory: name the segments of the log, dataLogDir/zkfs-1/log.*.db",
+		name);
+}
+
 int log_print(char *const *files)
 {
 	struct error why = {0};
@@ -41,7 +54,8 @@ int log_print(char *const *files)
 
 	buf_init(&line, LINE_SIZE_MAX);
 	for (; *files && status == 0; files++)
-		if (store_read_log(*files, &printer, &line, &why) < 0) {
+		if (check_is_file(*files, &why) < 0 ||
+		    store_read_log(*files, &printer, &line, &why) < 0) {
 			fprintf(stderr, "zkfsd: %s\n", why.text[0] ? why.text : *files);
 			status = EXIT_UNREADABLE;
 		}

@@ -26,8 +26,23 @@ static int open_tls(const struct config *config, struct tls_context **ret_tls,
 	return tls_context_new(&options, ret_tls, ret_error);
 }
 
-/* The server's mode, or NULL. */
-static const char *ask(const struct config *config, const char *host, int port)
+static void print_failure(const struct config *config, int error, const struct error *why)
+{
+	char *databases = data_dir_databases(config->data_dir);
+
+	if (error == 0)
+		printf("The server is running, but not serving: it is waiting for a quorum, or "
+		       "synchronizing with its leader.\n");
+	else if (data_dir_is_locked(databases))
+		printf("The server is running, but its client port does not answer (%s): it may be "
+		       "starting, stopping or stuck.\n",
+		       why->text);
+	else
+		printf("Error contacting service. It is probably not running.\n");
+	free(databases);
+}
+
+static int ask(const struct config *config, const char *host, int port)
 {
 	struct word_request request = {
 		.host = host, .port = (uint16_t)port, .word = "srvr", .timeout_ms = TIMEOUT_MS};
@@ -40,12 +55,20 @@ static const char *ask(const struct config *config, const char *host, int port)
 	buf_init(&answer, ANSWER_SIZE_MAX);
 	if (error == 0)
 		error = word_ask_and_wait(&request, &answer, &why);
-	if (error == -EINVAL || error == -EPROTO)
-		fprintf(stderr, "zkfsd: %s\n", why.text);
 	mode = error ? NULL : word_srvr_mode(buf_bytes(&answer));
+	if (!error && !mode &&
+	    !bytes_begins_with(buf_bytes(&answer),
+			       bytes_of_text("This ZooKeeper instance is not currently serving")))
+		error = error_set(&why, -EPROTO, "the answer is not that of a ZooKeeper server");
+	if (error && error != -ECONNREFUSED)
+		fprintf(stderr, "zkfsd: %s\n", why.text);
+	if (mode)
+		printf("Mode: %s\n", mode);
+	else
+		print_failure(config, error, &why);
 	buf_release(&answer);
 	tls_context_free(request.tls);
-	return mode;
+	return mode ? 0 : STATUS_FAILED;
 }
 
 /* Where it listens; what it found out itself (clientPort=0) it has written down. */
@@ -70,7 +93,6 @@ static int print_status(const struct config *config)
 		is_secure ? config->secure_client_port_address : config->client_port_address;
 	const char *host = address_is_any(configured) ? "localhost" : configured;
 	int port = find_port(config);
-	const char *mode;
 
 	if (config->is_client_port_of_line)
 		printf("Client port not found in static config file. Looking in dynamic config "
@@ -80,12 +102,7 @@ static int print_status(const struct config *config)
 		       "config.\n");
 	printf("Client port found: %d. Client address: %s. Client SSL: %s.\n", port, host,
 	       is_secure ? "true" : "false");
-	mode = ask(config, host, port);
-	if (mode)
-		printf("Mode: %s\n", mode);
-	else
-		printf("Error contacting service. It is probably not running.\n");
-	return mode ? 0 : STATUS_FAILED;
+	return ask(config, host, port);
 }
 
 int status_print(const char *config_file)

@@ -8,12 +8,16 @@ dist_man_MANS += \
 	%D%/zkfsd.8 \
 	%D%/zoo.cfg.5
 
-# mount.zkfs is zkfs by another name, in the manual too.
+# mount.zkfs is zkfs by another name, and the scripts are described with their programs.
+server_scripts = zkCleanup.sh zkEnv.sh zkServer.sh zkServer-initialize.sh
 install-data-local: install-manual-link
 uninstall-local: uninstall-manual-link
 .PHONY: install-manual-link uninstall-manual-link
 install-manual-link:
-	$(MKDIR_P) '$(DESTDIR)$(man8dir)'
+	$(MKDIR_P) '$(DESTDIR)$(man1dir)' '$(DESTDIR)$(man8dir)'
+	ln -sf zkcli.1 '$(DESTDIR)$(man1dir)/zkCli.sh.1'
+	for name in $(server_scripts); do ln -sf zkfsd.8 '$(DESTDIR)$(man8dir)'/$$name.8 || exit; done
 	ln -sf zkfs.8 '$(DESTDIR)$(man8dir)/mount.zkfs.8'
 uninstall-manual-link:
-	rm -f '$(DESTDIR)$(man8dir)/mount.zkfs.8'
+	rm -f '$(DESTDIR)$(man8dir)/mount.zkfs.8' '$(DESTDIR)$(man1dir)/zkCli.sh.1'
+	for name in $(server_scripts); do rm -f '$(DESTDIR)$(man8dir)'/$$name.8; done
