@@ -233,4 +233,20 @@ test_expect_success 'zkCleanup.sh succeeds without output' - <<\EOT
 	test_cmp /dev/null said
 EOT
 
+# limit_with VARIABLE=VALUE...: jute.maxbuffer, as a server would have it.
+limit_with () {
+	env "$@" "$home/bin/zkfsd" --check "$home/conf/zoo.cfg" | sed -n "s/^jute.maxbuffer=//p"
+}
+
+test_expect_success 'the variables that a JVM reads apply, in its order' - <<\EOT
+	configure &&
+	set -- "JAVA_TOOL_OPTIONS=-Xmx1g -Dother='a b' \"-Djute.maxbuffer=2001\"" &&
+	test "$(limit_with "$@")" = 2001 &&
+	set -- "$@" JDK_JAVA_OPTIONS=-Djute.maxbuffer=2002 && test "$(limit_with "$@")" = 2002 &&
+	set -- "$@" SERVER_JVMFLAGS=-Djute.maxbuffer=2003 && test "$(limit_with "$@")" = 2003 &&
+	set -- "$@" _JAVA_OPTIONS=-Djute.maxbuffer=2004 && test "$(limit_with "$@")" = 2004 &&
+	test -z "$(limit_with "_JAVA_OPTIONS=-Da='b" 2>err)" &&
+	test_grep "_JAVA_OPTIONS: quote: is not closed" err
+EOT
+
 test_done

@@ -195,9 +195,21 @@ static void add_unknown_keys(struct config *config)
 	free(error);
 }
 
+/* In the order in which java applies them: a later one wins. */
+static int load_options(struct config *config, const char *jvm_flags)
+{
+	int error = config_parse_java_variable(config, "$JAVA_TOOL_OPTIONS");
+
+	if (error == 0)
+		error = config_parse_java_variable(config, "$JDK_JAVA_OPTIONS");
+	if (error == 0 && jvm_flags)
+		error = config_parse_jvm_flags(config, jvm_flags);
+	return error ? error : config_parse_java_variable(config, "$_JAVA_OPTIONS");
+}
+
 int config_load(struct config *config, const char *file, const char *jvm_flags)
 {
-	int error = jvm_flags ? config_parse_jvm_flags(config, jvm_flags) : 0;
+	int error = load_options(config, jvm_flags);
 
 	if (error == 0)
 		error = load_text(config, file, PROPERTIES_SIZE_MAX, config_parse);

@@ -313,10 +313,10 @@ int config_parse_dynamic(struct config *config, const char *file, const char *te
 }
 
 /* Of the options for java only -Dname=value is for the server. */
-static int parse_jvm_flag(struct config *config, char *flag)
+static int parse_jvm_flag(struct config *config, const char *variable, char *flag)
 {
 	static const char prefix[] = "zookeeper.";
-	struct place place = {.file = "$SERVER_JVMFLAGS", .key = flag + 2};
+	struct place place = {.file = variable, .key = flag + 2};
 	const struct config_key *key;
 	char *value;
 
@@ -324,6 +324,11 @@ static int parse_jvm_flag(struct config *config, char *flag)
 		place.key = "-javaagent";
 		config_warn(config, &place, "there is no JVM that could load it");
 		return 0;
+	}
+	if (*flag == '@') {
+		place.key = flag;
+		config_warn(config, &place,
+			    "is not read: put the options of this file into the variable");
 	}
 	value = strchr(flag, '=');
 	if (!text_begins_with(flag, "-D") || !value)
@@ -341,6 +346,39 @@ static int parse_jvm_flag(struct config *config, char *flag)
 	return 0;
 }
 
+/* Cuts the next option off *rest, without its quotes. NULL: a quote is not closed. */
+static char *next_option(char **rest)
+{
+	char *option = *rest, *to = option, *at = option;
+	char quote = 0;
+
+	for (; *at && (quote || !strchr(" \t\r\n", *at)); at++) {
+		if (quote ? *at == quote : *at == '"' || *at == '\'')
+			quote = quote ? '\0' : *at;
+		else
+			*to++ = *at;
+	}
+	*rest = *at ? at + 1 : NULL;
+	*to = '\0';
+	return quote ? NULL : option;
+}
+
+int config_parse_java_variable(struct config *config, const char *variable)
+{
+	const struct place place = {.file = variable, .key = "quote"};
+	char *text = bytes_dup(bytes_of_text(getenv(variable + 1)));
+	int error = 0;
+
+	for (char *rest = text; error == 0 && rest;) {
+		char *option = next_option(&rest);
+
+		error = option ? parse_jvm_flag(config, variable, option)
+			       : config_fail(config, &place, "is not closed");
+	}
+	free(text);
+	return error;
+}
+
 int config_parse_jvm_flags(struct config *config, const char *flags)
 {
 	char *text = mem_strdup(flags);
@@ -352,7 +390,7 @@ int config_parse_jvm_flags(struct config *config, const char *flags)
 	config->jvm_flags = mem_printf("%s %s", earlier ? earlier : "", flags);
 	free(earlier);
 	while (error == 0 && (flag = strsep(&rest, " \t\r\n")))
-		error = parse_jvm_flag(config, flag);
+		error = parse_jvm_flag(config, "$SERVER_JVMFLAGS", flag);
 	free(text);
 	return error;
 }

@@ -253,7 +253,8 @@ void config_release(struct config *config);
 
 /*
  * Reads the file, its dynamicConfigFile, and dataDir/myid. jvm_flags holds -D
- * options as they are written for java, and may be NULL. 0, or -EINVAL with
+ * options as they are written for java, and may be NULL; the variables that a JVM
+ * reads by itself apply too. 0, or -EINVAL with
  * config->error; then nothing but the error and a release is of use.
  */
 int config_load(struct config *config, const char *file, const char *jvm_flags);

@@ -59,4 +59,8 @@ void config_make_absolute(char **path);
 /* The warning of a key that nobody knows. */
 void config_warn_unknown(struct config *config, const struct place *place);
 
+/* The options in a variable that every JVM reads, such as "$_JAVA_OPTIONS". They may have quotes.
+ */
+int config_parse_java_variable(struct config *config, const char *variable);
+
 #endif

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "src/base/mem.h"
 #include "src/cli/command.h"
 #include "src/cli/editor.h"
 #include "src/cli/input.h"
@@ -134,11 +135,27 @@ static void print_usage(void)
 	puts("\n'zkcli help COMMAND' describes a command. See also zkcli(1).");
 }
 
+static const char *variable(const char *name)
+{
+	const char *value = getenv(name);
+
+	return value ? value : "";
+}
+
+/* In the order in which java applies them: a later one wins. */
+static char *java_options(void)
+{
+	return mem_printf("%s %s %s %s", variable("JAVA_TOOL_OPTIONS"),
+			  variable("JDK_JAVA_OPTIONS"), variable("CLIENT_JVMFLAGS"),
+			  variable("_JAVA_OPTIONS"));
+}
+
 int main(int argc, char **argv)
 {
 	struct settings settings;
 	struct error why;
-	int status = settings_read(&settings, argc, argv, getenv("CLIENT_JVMFLAGS"), &why);
+	char *flags = java_options();
+	int status = settings_read(&settings, argc, argv, flags, &why);
 
 	if (status)
 		fprintf(stderr, "%s\n", why.text);
@@ -149,5 +166,6 @@ int main(int argc, char **argv)
 	else
 		status = run(&settings);
 	settings_release(&settings);
+	free(flags);
 	return finish_output(status);
 }
