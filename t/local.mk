@@ -72,6 +72,7 @@ SH_TESTS = $(LONG_SH_TESTS) $(SLOW_SH_TESTS) \
 	%D%/t2010-zkfsd.sh \
 	%D%/t2014-check.sh \
 	%D%/t2016-private-copies.sh \
+	%D%/t2018-log.sh \
 	%D%/t2020-store.sh \
 	%D%/t2050-identity.sh \
 	%D%/t2070-kerberos.sh \

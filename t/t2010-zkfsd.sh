@@ -347,7 +347,7 @@ test_expect_success PID_NAMESPACE 'as process 1 it tells its manager, logs JSON,
 	import json, sys
 	lines = [json.loads(line) for line in open(sys.argv[1])]
 	assert all(set(line) == {"time", "level", "area", "message"} for line in lines)
-	assert lines[0]["message"].startswith("serves clients at 127.0.0.1:"), lines
+	assert lines[0]["message"].startswith("serves clients at port "), lines
 	assert lines[-1]["message"] == "ended in order", lines
 	PYTHON
 EOT

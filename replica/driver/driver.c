@@ -454,8 +454,7 @@ int driver_open(struct loop *loop, const struct config *config, struct driver **
 	}
 	if (!config_is_ensemble(config))
 		data_dir_forget_bootstrap(config->data_dir); /* a member first has to find others */
-	log_info("node", "serves clients at %s; its last transaction is 0x%" PRIx64,
-		 driver->ports->address, (uint64_t)store_state(driver->store)->logged_zxid);
+	driver_log_ports(driver);
 	driver_open_admin(driver);
 	*ret_driver = driver;
 	return 0;

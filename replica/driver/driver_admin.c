@@ -18,6 +18,7 @@
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/base/properties.h"
+#include "src/io/address.h"
 
 enum { SLICE_NS = 2 * 1000 * 1000 };
 
@@ -196,7 +197,8 @@ static struct http *open_port(struct driver *driver, const char *what, const cha
 		log_warn("http", "%s; goes on without %s", why.text, what);
 		return NULL;
 	}
-	log_info("http", "serves %s at port %d", what, http_port(http));
+	log_info("http", "serves %s at port %d of %s", what, http_port(http),
+		 address_is_any(options.host) ? "all addresses" : options.host);
 	return http;
 }
 

@@ -1,6 +1,7 @@
 #include "replica/driver/driver_clients.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -467,6 +468,20 @@ static struct conn_options client_options(const struct driver *driver, bool take
 	};
 }
 
+void driver_log_ports(const struct driver *driver)
+{
+	const struct driver_ports *ports = driver->ports;
+	char *plain = ports->listener ? listener_describe(ports->listener) : NULL;
+	char *secure = ports->secure_listener ? listener_describe(ports->secure_listener) : NULL;
+
+	log_info("node", "serves clients %s%s%s%s%s; its last transaction is 0x%" PRIx64,
+		 plain ? "at " : "", plain ? plain : "", plain && secure ? " and " : "",
+		 secure ? "with TLS at " : "", secure ? secure : "",
+		 (uint64_t)store_state(driver->store)->logged_zxid);
+	free(secure);
+	free(plain);
+}
+
 static int open_listener(struct driver *driver, const char *host, int port, bool is_secure,
 			 struct listener **ret_listener, struct error *ret_error)
 {
@@ -549,7 +564,7 @@ void driver_move_clients(struct driver *driver, const char *host, int port)
 	if (driver->ports->client_port == port)
 		give_port_up(driver);
 	if (listen_at(driver, host, port, &why) == 0) {
-		log_info("node", "serves clients at %s", driver->ports->address);
+		driver_log_ports(driver);
 		return;
 	}
 	driver->ports->move_due_ms = loop_now_ms(driver->loop) + MOVE_INTERVAL_MS;

@@ -20,4 +20,7 @@ bool driver_report_closed(struct driver *driver);
 /* Close all connections without a report to the replica. */
 void driver_close_clients(struct driver *driver);
 
+/* Logs the addresses that the client ports are bound to. */
+void driver_log_ports(const struct driver *driver);
+
 #endif

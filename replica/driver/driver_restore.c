@@ -66,7 +66,7 @@ int driver_restore(struct driver *driver, const char *path, struct error *ret_er
 	}
 	driver_pump(driver);
 	metrics_observe(driver->metrics, METRIC_RESTORE_TIME, msec_monotonic() - began_ms);
-	log_info("node", "goes on with %s data; serves clients at %s",
-		 error ? "its old" : "the snapshot's", driver->ports->address);
+	log_info("node", "goes on with %s data", error ? "its old" : "the snapshot's");
+	driver_log_ports(driver);
 	return error;
 }

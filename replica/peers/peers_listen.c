@@ -93,6 +93,7 @@ static int listen_at(struct peers_listen *listen, const struct peers_place *plac
 		     enum peers_port port)
 {
 	const char *host = *place->host ? place->host : NULL;
+	char *where;
 	struct listener **ret_listener = &listen->listeners[listen->count];
 	int error = listener_open(listen->loop, host, place->ports[port], SOMAXCONN,
 				  &listen->options, on_accept, listen, ret_listener);
@@ -105,9 +106,15 @@ static int listen_at(struct peers_listen *listen, const struct peers_place *plac
 		error = listener_open(listen->loop, NULL, place->ports[port], SOMAXCONN,
 				      &listen->options, on_accept, listen, ret_listener);
 	}
-	if (error == 0)
-		listen->count++;
-	return error;
+	if (error)
+		return error;
+	listen->count++;
+	where = listener_describe(*ret_listener);
+	log_say(port == PEERS_QUORUM_PORT ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO, "peers",
+		"listens for %s at %s", port == PEERS_ELECTION_PORT ? "elections" : "learners",
+		where);
+	free(where);
+	return 0;
 }
 
 int peers_listen_open(struct peers_listen *listen, const struct peers_places *places,

@@ -142,6 +142,17 @@ static void cut_learner(struct replica *replica, zab_link_t link, const char *wh
 	zab_link_closed(replica->zab, link);
 }
 
+static void log_expiries(struct replica *replica)
+{
+	const struct server_expiry *expiries;
+	size_t count = server_take_expiries(replica->server, &expiries);
+
+	for (size_t i = 0; i < count; i++)
+		replica_log(replica, LOG_LEVEL_INFO,
+			    "session 0x%llx has expired: its client was silent for more than %d ms",
+			    (unsigned long long)expiries[i].id, (int)expiries[i].timeout_ms);
+}
+
 static enum taken take_server(struct replica *replica, struct replica_action *ret_action)
 {
 	struct server_action action;
@@ -149,6 +160,7 @@ static enum taken take_server(struct replica *replica, struct replica_action *re
 
 	if (!replica->server)
 		return TAKEN_NOTHING;
+	log_expiries(replica);
 	warning = server_take_warning(replica->server);
 	if (warning)
 		replica_log(replica, LOG_LEVEL_WARN, "%s", warning);

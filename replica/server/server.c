@@ -101,6 +101,7 @@ void server_free(struct server *server)
 		session_tracker_release(&server->tracker);
 	}
 	spool_release(&server->in_process);
+	free(server->expiries);
 	spool_release(&server->txns);
 	apply_release(&server->apply);
 	watches_release(&server->watches);
@@ -289,6 +290,15 @@ void server_resume(struct server *server, struct connection *connection, enum pa
 	intake_held(server, connection);
 }
 
+size_t server_take_expiries(struct server *server, const struct server_expiry **ret_expiries)
+{
+	size_t count = server->expiry_count;
+
+	*ret_expiries = server->expiries;
+	server->expiry_count = 0;
+	return count;
+}
+
 const char *server_take_warning(struct server *server)
 {
 	struct buf *warning = &server->prep.warning;
@@ -378,6 +388,10 @@ static void expire_sessions(struct server *server)
 	while (may_expire(server) &&
 	       (session = session_next_expired(&server->tracker, server->now_ms))) {
 		metrics_count(server->config.metrics, METRIC_SESSIONS_EXPIRED, 1);
+		server->expiries = mem_grow(server->expiries, server->expiry_count,
+					    &server->expiry_capacity, sizeof(*server->expiries));
+		server->expiries[server->expiry_count++] =
+			(struct server_expiry){session->id, session->timeout_ms};
 		if (session->is_local)
 			local_end(server, session->id);
 		else

@@ -325,6 +325,13 @@ bool server_take_action(struct server *server, struct server_action *ret_action)
  * event; of several the last. */
 const char *server_take_warning(struct server *server);
 
+/* For the log: the sessions that have expired since the last call. Valid until the next event. */
+struct server_expiry {
+	session_id_t id;
+	int32_t timeout_ms;
+};
+size_t server_take_expiries(struct server *server, const struct server_expiry **ret_expiries);
+
 struct server_stats {
 	uint64_t packets_received;
 	uint64_t packets_sent;

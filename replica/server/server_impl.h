@@ -132,6 +132,8 @@ struct server {
 	size_t local_session_count;
 	struct prep prep;
 	struct apply apply;
+	struct server_expiry *expiries; /* not taken yet */
+	size_t expiry_count, expiry_capacity;
 	struct map connections;    /* struct connection by id */
 	struct map by_session;     /* and by session */
 	struct list unestablished; /* in the order in which they were opened */

@@ -252,6 +252,8 @@ void listener_close(struct listener *listener); /* NULL is ignored; its conns st
 uint16_t listener_port(const struct listener *listener);
 /* The address that it is bound to, in the form of conn_peer_host. */
 void listener_host(const struct listener *listener, char ret_host[CONN_ADDRESS_SIZE]);
+/* For the log: "127.0.0.1:2181", or "port 2181 of all addresses". The caller frees it. */
+char *listener_describe(const struct listener *listener);
 /* Of TLS, that are not over. NULL has none. */
 size_t listener_handshake_count(const struct listener *listener);
 

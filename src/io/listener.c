@@ -214,6 +214,19 @@ void listener_host(const struct listener *listener, char ret_host[CONN_ADDRESS_S
 	address_host(&address.any, ret_host);
 }
 
+char *listener_describe(const struct listener *listener)
+{
+	struct sockaddr_storage address;
+	int size = sizeof(address);
+	char host[ADDRESS_TEXT_SIZE];
+
+	ASSERT(uv_tcp_getsockname(&listener->tcp, (struct sockaddr *)&address, &size) == 0);
+	ASSERT(uv_ip_name((struct sockaddr *)&address, host, sizeof(host)) == 0);
+	if (is_any(host))
+		return mem_printf("port %u of all addresses", listener_port(listener));
+	return mem_printf(strchr(host, ':') ? "[%s]:%u" : "%s:%u", host, listener_port(listener));
+}
+
 size_t listener_handshake_count(const struct listener *listener)
 {
 	return listener ? listener->securing_count : 0;
