@@ -32,8 +32,9 @@ enum {
 /* ---- ends ---- */
 
 /* Close it after what was sent; the replica is told when its actions have been performed. */
-static void close_client(struct driver *driver, struct client_socket *client)
+static void close_client(struct driver *driver, struct client_socket *client, const char *why)
 {
+	log_closed("client", conn_peer(client->conn), why);
 	conn_close_after_flush(client->conn);
 	client->conn = NULL;
 	list_append(&driver->ports->closing, &client->closing);
@@ -98,11 +99,11 @@ void driver_perform_client(struct driver *driver, const struct server_action *ac
 		clients_check_output(&driver->ports->clients, client);
 		limit_memory(driver);
 	} else if (action->type == SERVER_CLOSE) {
-		if (action->why)
+		if (action->is_refusal)
 			log_refused(driver, client->conn, action->why);
 		else if (action->seen_zxid && !client->is_own)
 			log_ahead(driver, client, action);
-		close_client(driver, client);
+		close_client(driver, client, action->why);
 	} else if (action->type == SERVER_SASL) {
 		driver_step_sasl(driver, client, action->bytes);
 	} else {
@@ -141,6 +142,7 @@ void driver_close_clients(struct driver *driver)
 
 	while ((client = clients_first(&driver->ports->clients))) {
 		if (client->conn) {
+			log_closed("client", conn_peer(client->conn), "this server is stopping");
 			conn_flush(client->conn);
 			conn_close(client->conn);
 		}
@@ -190,7 +192,7 @@ void driver_update_clients(struct driver *driver)
 		return;
 	answered = driver_continue_words(driver);
 	if (answered)
-		close_client(driver, answered);
+		close_client(driver, answered, "its four-letter word was answered");
 	driver_pump(driver);
 }
 
@@ -253,7 +255,7 @@ static void on_closed(struct conn *conn, int error, void *data)
 		log_warn("client", "%s: did not read %d bytes of replies; closed", conn_peer(conn),
 			 CLIENTS_OUTPUT_SIZE_MAX);
 	else
-		log_debug("client", "%s: closed: %s", conn_peer(conn), strerror(-error));
+		log_closed("client", conn_peer(conn), conn_end_reason(conn, error));
 	client->conn = NULL;
 	list_append(&driver->ports->closing, &client->closing);
 	driver_enter(driver);
@@ -272,7 +274,7 @@ static bool on_word(struct conn *conn, const char word[4], struct bytes rest, vo
 	if (!clients_find(&driver->ports->clients, id))
 		return true;
 	if (driver_answer_word(driver, client, word, rest)) {
-		close_client(driver, client);
+		close_client(driver, client, "its four-letter word was answered");
 	} else {
 		/* The answer may take longer than a connection without a session may stay. */
 		list_remove(&client->nascent);
@@ -291,6 +293,7 @@ static void on_refused(struct conn *conn, int error, void *data)
 
 	metrics_count(driver->metrics, METRIC_HANDSHAKES_FAILED, 1);
 	metrics_count(driver->metrics, METRIC_HANDSHAKES_EXCEEDED, error == -EBUSY);
+	log_closed("client", conn_peer(conn), why ? why : conn_end_reason(conn, error));
 	if (why)
 		log_refused(driver, conn, why);
 }
@@ -353,6 +356,7 @@ static void on_accept(struct listener *listener, struct conn *conn, void *data)
 	if (!client) {
 		metrics_count(driver->metrics, METRIC_CONNECTIONS_REJECTED, 1);
 		log_refused(driver, conn, refusal ? refusal : why.text);
+		log_closed("client", conn_peer(conn), refusal ? refusal : why.text);
 		conn_close(conn);
 		return;
 	}
@@ -394,8 +398,7 @@ void driver_drop_sessionless(struct driver *driver)
 		list_remove(&client->nascent);
 		if (has_session(driver, client))
 			continue;
-		log_debug("client", "%s: asked for no session; closed", conn_peer(client->conn));
-		close_client(driver, client);
+		close_client(driver, client, "it asked for no session in time");
 		driver_pump(driver);
 	}
 }

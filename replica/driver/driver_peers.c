@@ -67,7 +67,7 @@ static void fail_stream(struct driver *driver, struct snapshot_stream *stream, c
 	log_error("store", "a snapshot can't be read for %s: %s",
 		  peers_links_address(driver->peers->links, to), why);
 	free_stream(stream);
-	peers_links_end(driver->peers->links, to);
+	peers_links_end(driver->peers->links, to, why);
 	replica_link_closed(driver->replica, to);
 	driver_pump(driver);
 }
@@ -198,7 +198,7 @@ static void on_link_accepted(zab_link_t link, void *data)
 		return;
 	driver_enter(driver);
 	if (!driver->peers->is_listening) {
-		peers_links_end(driver->peers->links, link);
+		peers_links_end(driver->peers->links, link, "this server is not leading");
 		return;
 	}
 	replica_link_accepted(driver->replica, link);
@@ -215,7 +215,8 @@ static void on_link_connected(zab_link_t link, void *data)
 	driver_enter(driver);
 	/* The core gave this attempt up in this very turn. */
 	if (driver->peers->connect_count != connect_count) {
-		peers_links_end(driver->peers->links, link);
+		peers_links_end(driver->peers->links, link,
+				"this server no longer follows that leader");
 		return;
 	}
 	driver->peers->leader_link = link;
@@ -276,14 +277,14 @@ static size_t on_link_bytes(zab_link_t link, struct bytes bytes, void *data)
 
 /* ---- actions ---- */
 
-static void end_link(struct driver *driver, zab_link_t link)
+static void end_link(struct driver *driver, zab_link_t link, const char *why)
 {
 	if (link == driver->peers->leader_link)
 		driver->peers->leader_link = ZAB_LINK_NONE;
 	if (link == driver->peers->lost_link)
 		driver->peers->lost_link = ZAB_LINK_NONE;
 	drop_stream(driver, link);
-	peers_links_end(driver->peers->links, link);
+	peers_links_end(driver->peers->links, link, why);
 }
 
 /* A learner gets what it lacks, or loses what it has too much: LearnerHandler's DIFF_COUNT. */
@@ -336,7 +337,7 @@ bool driver_perform_peer(struct driver *driver, const struct zab_action *action)
 		send_snapshot(driver, action->link);
 		return true;
 	case ZAB_CLOSE:
-		end_link(driver, action->link);
+		end_link(driver, action->link, action->why);
 		return true;
 	default:
 		return false;

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "replica/http/http_impl.h"
+#include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/io/address.h"
 #include "src/io/conn.h"
@@ -124,11 +125,19 @@ static void on_drained(struct conn *conn, void *data)
 
 static void on_closed(struct conn *conn, int error, void *data)
 {
+	log_closed("http", conn_peer(conn), conn_end_reason(conn, error));
 	end_passage(data);
 }
 
-static const struct conn_callbacks callbacks = {
-	.on_bytes = on_bytes, .on_drained = on_drained, .on_closed = on_closed};
+static void on_refused(struct conn *conn, int error, void *data)
+{
+	log_closed("http", conn_peer(conn), conn_end_reason(conn, error));
+}
+
+static const struct conn_callbacks callbacks = {.on_bytes = on_bytes,
+						.on_drained = on_drained,
+						.on_refused = on_refused,
+						.on_closed = on_closed};
 
 /* libmicrohttpd makes room for each that comes, which takes a moment, and refuses who is too many.
  */
@@ -187,11 +196,13 @@ static void on_accept(struct listener *listener, struct conn *conn, void *data)
 
 	atomic_fetch_add(&front->insecure_count, !conn_has_tls(conn));
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends) < 0) {
+		log_closed("http", conn_peer(conn), strerror(errno));
 		conn_close(conn);
 		return;
 	}
 	if (!hand_over(front, conn, ends[1])) {
 		(void)close(ends[0]);
+		log_closed("http", conn_peer(conn), "there are too many connections");
 		conn_close(conn);
 		return;
 	}

@@ -38,8 +38,9 @@ struct job {
 struct line {
 	struct list link; /* on http->lines; the one where something new began last is last */
 	int fd;
-	bool is_held;  /* it keeps its place whatever comes */
-	bool is_ended; /* by us */
+	bool is_held;    /* it keeps its place whatever comes */
+	bool is_ended;   /* by us */
+	const char *why; /* it ends; NULL: nothing went wrong */
 };
 
 /* Requests that wait for the loop. Each queue pays for its own, so a long dump delays no probe. */
@@ -105,5 +106,6 @@ void http_on_connection(void *data, struct MHD_Connection *connection, void **so
 			enum MHD_ConnectionNotificationCode code);
 /* A request begins or ends on the connection. is_held: it keeps its place whatever comes. */
 void http_hold_line(struct http *http, struct MHD_Connection *connection, bool is_held);
+void http_note_end(struct MHD_Connection *connection, enum MHD_RequestTerminationCode code);
 
 #endif

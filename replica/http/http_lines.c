@@ -3,7 +3,9 @@
 
 #include "replica/http/http_front.h"
 #include "replica/http/http_impl.h"
+#include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/io/address.h"
 
 static struct line *find_line(struct MHD_Connection *connection)
 {
@@ -28,6 +30,7 @@ static void make_room(struct http *http)
 		if (line->is_ended || line->is_held)
 			continue;
 		line->is_ended = true;
+		line->why = "its place was needed for a new connection";
 		http->line_count--;
 		(void)shutdown(line->fd, SHUT_RDWR); /* or its peer has ended it */
 		return;
@@ -45,6 +48,34 @@ void http_hold_line(struct http *http, struct MHD_Connection *connection, bool i
 	list_append(&http->lines, &line->link);
 }
 
+/* libmicrohttpd gives a reason only for a connection that ends during a request. */
+void http_note_end(struct MHD_Connection *connection, enum MHD_RequestTerminationCode code)
+{
+	static const char *const reasons[] = {
+		[MHD_REQUEST_TERMINATED_WITH_ERROR] = "its request was refused or failed",
+		[MHD_REQUEST_TERMINATED_TIMEOUT_REACHED] = "its request timed out",
+		[MHD_REQUEST_TERMINATED_DAEMON_SHUTDOWN] = "this server is stopping",
+		[MHD_REQUEST_TERMINATED_READ_ERROR] = "its request could not be read",
+		[MHD_REQUEST_TERMINATED_CLIENT_ABORT] = "the client gave its request up",
+	};
+	struct line *line = find_line(connection);
+
+	if (line && !line->why && (size_t)code < sizeof(reasons) / sizeof(*reasons))
+		line->why = reasons[code];
+}
+
+static void log_line_closed(struct MHD_Connection *connection, const struct line *line)
+{
+	const struct sockaddr *address =
+		MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS)
+			->client_addr;
+	char host[ADDRESS_TEXT_SIZE];
+
+	address_host(address, host);
+	log_closed("http", host,
+		   line->why ? line->why : "the client is done, or was idle until the timeout");
+}
+
 void http_on_connection(void *data, struct MHD_Connection *connection, void **socket_context,
 			enum MHD_ConnectionNotificationCode code)
 {
@@ -53,6 +84,7 @@ void http_on_connection(void *data, struct MHD_Connection *connection, void **so
 
 	if (code == MHD_CONNECTION_NOTIFY_CLOSED) {
 		line = *socket_context;
+		log_line_closed(connection, line);
 		http->line_count -= !line->is_ended;
 		list_remove(&line->link);
 		free(line);

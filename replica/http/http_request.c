@@ -213,5 +213,6 @@ void http_on_completed(void *data, struct MHD_Connection *connection, void **sta
 	if (*state)
 		free_job(*state);
 	*state = NULL;
+	http_note_end(connection, code);
 	http_hold_line(http, connection, false);
 }

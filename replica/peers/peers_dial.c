@@ -161,6 +161,7 @@ static void finish_call(struct wire *wire)
 		return;
 	}
 	/* The lost challenge: it calls back now. */
+	log_closed("election", conn_peer(wire->conn), "the peer has the higher ID and calls back");
 	conn_close_after_flush(wire->conn);
 	wire_free(wire);
 	pause_dialing(peer);
@@ -170,7 +171,7 @@ static void finish_call(struct wire *wire)
 /* A call that came meanwhile is answered. A stranger may be gone after this. */
 static void give_up_sasl(struct peer *peer)
 {
-	wire_drop(peer->dial);
+	wire_drop(peer->dial, "the SASL login failed");
 	if (peer->has_called) {
 		dial_back(peer);
 		return;
@@ -243,7 +244,7 @@ static void dial_back_if_due(struct peer *peer)
 		peers_wake_at(peer->peers, due_ms);
 		return;
 	}
-	wire_drop(peer->dial);
+	wire_drop(peer->dial, "the peer did not answer in time");
 	dial_back(peer);
 }
 
@@ -271,7 +272,7 @@ static void end_check_if_due(struct peer *peer)
 	}
 	/* The peer is there, and has made no newer wire. The last message may be lost with the
 	 * older. */
-	wire_drop(check);
+	wire_drop(check, "it only checked that the peer is there");
 	peer->address_at = 0;
 	peer->is_called = true;
 	peer->dial_at_ms = peers_now_ms(peer->peers) + take_pause(&peer->lost_pause_ms);

@@ -158,10 +158,11 @@ void wire_free(struct wire *wire)
 	free(wire);
 }
 
-void wire_drop(struct wire *wire)
+void wire_drop(struct wire *wire, const char *why)
 {
 	if (!wire)
 		return;
+	log_closed("election", conn_peer(wire->conn), why);
 	conn_close(wire->conn);
 	wire_free(wire);
 }
@@ -172,14 +173,13 @@ __attribute__((format(printf, 2, 3))) static void refuse(struct wire *wire, cons
 	char why[256];
 	va_list args;
 
-	if (sparse_log_is_due(&wire->peers->refused, peers_now_ms(wire->peers), &left_out)) {
-		va_start(args, format);
-		(void)vsnprintf(why, sizeof(why), format, args); /* a sentence is short */
-		va_end(args);
+	va_start(args, format);
+	(void)vsnprintf(why, sizeof(why), format, args); /* a sentence is short */
+	va_end(args);
+	if (sparse_log_is_due(&wire->peers->refused, peers_now_ms(wire->peers), &left_out))
 		log_warn("election", "%s: %s; closed (%u such before)", conn_peer(wire->conn), why,
 			 left_out);
-	}
-	wire_drop(wire);
+	wire_drop(wire, why);
 }
 
 /* ---- sending ---- */
@@ -248,10 +248,10 @@ static msec_t acknowledge_ms(const struct peers_election *peers)
 void peer_adopt(struct peer *peer, struct wire *wire)
 {
 	if (peer->wire != wire)
-		wire_drop(peer->wire);
+		wire_drop(peer->wire, "a newer connection replaces it");
 	if (peer->dial == wire)
 		peer->dial = NULL;
-	wire_drop(peer->dial);
+	wire_drop(peer->dial, "a newer connection replaces it");
 	leave_half_open(wire);
 	if (peer->peers->options.keeps_alive)
 		conn_set_keep_alive(wire->conn);
@@ -295,14 +295,14 @@ static struct peer *admit_stranger(struct wire *wire, int64_t sid)
 /* A smaller sid, whose wire is gone: only what we dial ourselves stays. */
 static void call_back(struct peer *peer, const struct initiation *initiation)
 {
-	wire_drop(peer->wire);
+	wire_drop(peer->wire, "the peer has asked to be called back");
 	memcpy(peer->called, initiation->addresses, sizeof(peer->called));
 	peer->called_count = initiation->address_count;
 	if (peer_address_count(peer) > 0) {
 		peer_dial_back(peer);
 		return;
 	}
-	wire_drop(peer->dial);
+	wire_drop(peer->dial, "the peer has asked to be called back");
 	peer_forget_if_stranger(peer);
 }
 
@@ -338,11 +338,11 @@ static bool welcome(struct wire *wire, const struct initiation *initiation)
 		return true;
 	}
 	if (is_outdated(wire, peer)) {
-		wire_drop(wire);
+		wire_drop(wire, "the peer has a newer connection");
 		return false;
 	}
 	peer->called_with_sasl = wire->had_sasl;
-	wire_drop(wire);
+	wire_drop(wire, "this server has the higher ID and calls back");
 	call_back(peer, initiation);
 	return false;
 }
@@ -458,9 +458,7 @@ static void on_closed(struct conn *conn, int error, void *data)
 
 	if (!peer)
 		caller = find_caller(wire, &initiation);
-	if (!peer && !caller)
-		log_debug("election", "%s: closed before it said who it is: %s", conn_peer(conn),
-			  strerror(-error));
+	log_closed("election", conn_peer(conn), conn_end_reason(conn, error));
 	wire_free(wire);
 	if (caller) {
 		caller->called_with_sasl = false;
@@ -555,12 +553,12 @@ static void become_stranger(struct peer *peer)
 	peer->address_at = 0;
 	/* A stranger has no address but those that it has called from. */
 	if (peer->called_count == 0) {
-		wire_drop(peer->dial);
+		wire_drop(peer->dial, "its server is no longer a member");
 		peer->has_called = false;
 	}
 	if (++peer->peers->stranger_count > PEERS_STRANGERS_MAX) {
-		wire_drop(peer->wire);
-		wire_drop(peer->dial);
+		wire_drop(peer->wire, "its server is no longer a member");
+		wire_drop(peer->dial, "its server is no longer a member");
 	}
 	peer_forget_if_stranger(peer);
 }
@@ -641,12 +639,12 @@ void peers_election_close(struct peers_election *peers)
 		return;
 	peers_listen_free(peers->listen);
 	while ((first = list_first(&peers->half_open)))
-		wire_drop(list_item(first, struct wire, half_open));
+		wire_drop(list_item(first, struct wire, half_open), "this server stops listening");
 	map_for_each (&peers->peers, entry) {
 		struct peer *peer = map_item(entry, struct peer, by_sid);
 
-		wire_drop(peer->wire);
-		wire_drop(peer->dial);
+		wire_drop(peer->wire, "this server stops listening");
+		wire_drop(peer->dial, "this server stops listening");
 		free_peer(peer);
 	}
 	map_release(&peers->peers);

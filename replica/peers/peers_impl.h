@@ -94,7 +94,7 @@ void peers_wake_at(struct peers_election *peers, msec_t at_ms);
 struct wire *wire_new(struct peers_election *peers, struct peer *peer);
 /* The wire's conn is gone, or has another owner. */
 void wire_free(struct wire *wire);
-void wire_drop(struct wire *wire); /* takes NULL */
+void wire_drop(struct wire *wire, const char *why); /* takes NULL */
 /* Without TLS: what is dialed only to see whether somebody listens says nothing. */
 extern const struct conn_options wire_options;
 

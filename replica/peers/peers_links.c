@@ -167,19 +167,20 @@ static void free_link(struct link *link)
 	free(link);
 }
 
-static void drop_link(struct link *link)
+static void drop_link(struct link *link, const char *why)
 {
+	log_closed("quorum", conn_peer(link->conn), why);
 	conn_flush(link->conn);
 	conn_close(link->conn);
 	free_link(link);
 }
 
-void peers_links_end(struct peers_links *links, zab_link_t id)
+void peers_links_end(struct peers_links *links, zab_link_t id, const char *why)
 {
 	struct link *link = find_link(links, id);
 
 	if (link)
-		drop_link(link);
+		drop_link(link, why);
 }
 
 /* By us, for a reason that the replica doesn't know. */
@@ -192,7 +193,7 @@ static void refuse(struct link *link, const char *why)
 	if (sparse_log_is_due(&links->refused, now_ms(links), &left_out))
 		log_warn("quorum", "%s: %s; closed (%u such before)", conn_peer(link->conn), why,
 			 left_out);
-	drop_link(link);
+	drop_link(link, why);
 	links->events.closed(id, links->data);
 }
 
@@ -377,8 +378,8 @@ static void on_closed(struct conn *conn, int error, void *data)
 	if (id != ZAB_LINK_NONE && error == -ENOBUFS)
 		log_warn("quorum", "%s: did not read %zu bytes; closed", conn_peer(conn),
 			 links->options.output_size_max);
-	else if (id != ZAB_LINK_NONE)
-		log_debug("quorum", "%s: closed: %s", conn_peer(conn), strerror(-error));
+	else
+		log_closed("quorum", conn_peer(conn), conn_end_reason(conn, error));
 	free_link(link);
 	if (id == ZAB_LINK_NONE)
 		fail_dial(links, conn, error);
@@ -514,7 +515,7 @@ static void connect_if_due(struct peers_links *links)
 		return;
 	if (now_ms(links) >= dial->deadline_ms) {
 		if (dial->link)
-			drop_link(dial->link);
+			drop_link(dial->link, "the leader did not answer in time");
 		end_dial(dial);
 		links->events.connected(ZAB_LINK_NONE, links->data);
 	} else if (dial->link) {
@@ -602,7 +603,7 @@ static void note_sasl(void *data)
 		if (sparse_log_is_due(&links->refused, now_ms(links), &left_out))
 			log_warn("quorum", "%s: %s (%u such before)", conn_peer(link->conn),
 				 peers_sasl_error(link->sasl), left_out);
-		drop_link(link);
+		drop_link(link, peers_sasl_error(link->sasl));
 		retry_dial(links);
 	}
 }
@@ -631,8 +632,7 @@ void peers_links_connect_as_observer(struct peers_links *links, int64_t sid, mse
 void peers_links_disconnect(struct peers_links *links)
 {
 	if (links->dial.link) {
-		conn_close(links->dial.link->conn);
-		free_link(links->dial.link);
+		drop_link(links->dial.link, "this server no longer follows that leader");
 	}
 	end_dial(&links->dial);
 }
@@ -707,7 +707,7 @@ void peers_links_free(struct peers_links *links)
 	peers_listen_free(links->listen);
 	peers_links_disconnect(links);
 	map_for_each (&links->links, entry)
-		drop_link(map_item(entry, struct link, by_id));
+		drop_link(map_item(entry, struct link, by_id), "this server is stopping");
 	map_release(&links->links);
 	uv_close((uv_handle_t *)&links->timer, loop_free_data);
 }

@@ -62,6 +62,7 @@ void peers_listen_note_refused(struct conn *conn, int error, void *data)
 	const char *why = conn_refusal(conn, error);
 	unsigned left_out;
 
+	log_closed("peers", conn_peer(conn), why ? why : conn_end_reason(conn, error));
 	if (why && sparse_log_is_due(&listen->refused, loop_now_ms(listen->loop), &left_out))
 		log_warn("peers", "%s: refused: %s (%u such before)", conn_peer(conn), why,
 			 left_out);

@@ -43,13 +43,15 @@ static void take_auth(struct server *server, struct connection *connection, int3
 	    auth_has_scheme(&server->config.auth, "ensemble"))
 		count_ensemble(server, packet.auth, code);
 	if (code == ZK_BADARGUMENTS) {
-		server_close_connection(server, connection);
+		server_close_connection(
+			server, connection,
+			"its authentication request is malformed, or names another ensemble");
 		return;
 	}
 	(void)reply_begin_at(server, connection, xid, 0, code); /* the header is all */
 	reply_end(server, connection);
 	if (code != ZK_OK && connection->state != CONNECTION_CLOSED)
-		server_close_connection(server, connection);
+		server_close_connection(server, connection, "its authentication failed");
 }
 
 /* ---- SASL ---- */
@@ -62,7 +64,7 @@ static void answer_sasl(struct server *server, struct connection *connection, in
 	zk_sasl_token_write(reply_begin_at(server, connection, xid, 0, code), &record);
 	reply_end(server, connection);
 	if (code != ZK_OK && connection->state != CONNECTION_CLOSED)
-		server_close_connection(server, connection);
+		server_close_connection(server, connection, "its SASL login failed");
 }
 
 static void take_sasl(struct server *server, struct connection *connection, int32_t xid,
@@ -74,7 +76,7 @@ static void take_sasl(struct server *server, struct connection *connection, int3
 	jute_reader_init(&reader, body.data, bytes_size(body), bytes_size(body));
 	zk_sasl_token_read(&reader, &record);
 	if (reader.error || bytes_is_null(record.token)) {
-		server_close_connection(server, connection);
+		server_close_connection(server, connection, "its SASL request is malformed");
 		return;
 	}
 	/* Without any configuration for SASL Java answers with a null token, and goes on. */
@@ -150,7 +152,8 @@ static bool check_enforced(struct server *server, struct connection *connection,
 	(void)reply_begin_at(server, connection, xid, 0, ZK_SESSIONCLOSEDREQUIRESASLAUTH);
 	reply_end(server, connection);
 	if (connection->state != CONNECTION_CLOSED)
-		server_close_connection(server, connection);
+		server_close_connection(server, connection,
+					"it has not authenticated as the server requires");
 	return false;
 }
 

@@ -43,13 +43,14 @@ static void answer_origin(struct server *server, const struct txn *txn)
 		return;
 	/* The session has moved to another server. Closing this connection tells the client. */
 	if (answer_is_refused(txn, ZK_SESSIONMOVED)) {
-		server_close_connection(server, connection);
+		server_close_connection(server, connection,
+					"its session has moved to another server");
 		return;
 	}
 	is_end = first->request.opcode == ZK_OP_CLOSE_SESSION;
 	answer(server, connection, txn, first);
 	if (is_end && connection->state != CONNECTION_CLOSED)
-		server_close_connection(server, connection);
+		server_close_connection(server, connection, "it closed its session");
 	if (connection->state == CONNECTION_CLOSED)
 		return;
 	intake_dequeue(server, first);
@@ -88,7 +89,7 @@ static void end_session(struct server *server, session_id_t session_id)
 		session_forget(&server->tracker, session_id);
 	relay_forget_session(server, session_id);
 	if (connection)
-		server_close_connection(server, connection);
+		server_close_connection(server, connection, "its session has ended");
 }
 
 /* An own proposal leads to the tree that was predicted; what others proposed may be wrong about

@@ -67,7 +67,8 @@ static void turn_away(struct server *server, struct connection *connection)
 {
 	respond(server, connection, false);
 	if (connection->state != CONNECTION_CLOSED)
-		server_close_connection(server, connection);
+		server_close_connection(server, connection,
+					"its session has expired, or the password is wrong");
 }
 
 void establish_finish(struct server *server, session_id_t session_id, bool is_valid)
@@ -79,7 +80,8 @@ void establish_finish(struct server *server, session_id_t session_id, bool is_va
 	if (is_valid)
 		welcome(server, connection);
 	else
-		server_close_connection(server, connection);
+		server_close_connection(server, connection,
+					"the leader did not create its session");
 }
 
 void establish_revalidated(struct server *server, session_id_t session_id, bool is_valid)
@@ -126,7 +128,8 @@ static void refuse_session(struct server *server, struct connection *connection)
 {
 	reply_code(server, connection, 0, ZK_NOTREADONLY);
 	if (connection->state != CONNECTION_CLOSED)
-		server_close_connection(server, connection);
+		server_close_connection(server, connection,
+					"a read-only server creates no such session");
 }
 
 static void begin_session(struct server *server, struct connection *connection)
@@ -198,12 +201,12 @@ static void resume_session(struct server *server, struct connection *connection,
 	struct connection *earlier = establish_find(server, request->session_id);
 
 	if (is_beyond_reach(server, request->session_id)) {
-		server_close_connection(server, connection);
+		server_close_connection(server, connection, "its session can't be validated here");
 		return;
 	}
 	/* Before the password is looked at, as Java has it. */
 	if (earlier)
-		server_close_connection(server, earlier);
+		server_close_connection(server, earlier, "its session has a newer connection");
 	if (!is_password(request->session_id, request->password))
 		turn_away(server, connection);
 	else if (server->role == SERVER_LEARNER)
@@ -260,7 +263,12 @@ void establish_connect(struct server *server, struct connection *connection, str
 	if (!reader.error && request.last_zxid_seen > server_applied(server))
 		connection->seen_zxid = request.last_zxid_seen;
 	if (reader.error || connection->seen_zxid || !is_served(server, &request)) {
-		server_close_connection(server, connection);
+		server_close_connection(
+			server, connection,
+			reader.error ? "its connect request is malformed"
+			: connection->seen_zxid
+				? "it has seen a newer zxid"
+				: "this server is read-only, and the client is not");
 		return;
 	}
 	metrics_count(server->config.metrics, METRIC_CONNECTION_REQUESTS, 1);

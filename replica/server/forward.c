@@ -431,7 +431,8 @@ void forward_settle_syncs(struct server *server, const struct txn *txn)
 	if (!write || !forward_is_answer(write, header))
 		return;
 	if (answer_is_refused(txn, ZK_SESSIONMOVED)) {
-		server_close_connection(server, connection);
+		server_close_connection(server, connection,
+					"its session has moved to another server");
 		return;
 	}
 	list_for_each (&connection->queue, at) {

@@ -255,7 +255,7 @@ static void take_frame(struct server *server, struct connection *connection, str
 		return;
 	}
 	if (!read_request(frame, received_ms, &request)) {
-		server_close_connection(server, connection);
+		server_close_connection(server, connection, "its request is malformed");
 		return;
 	}
 	if (large_size_of(server, &request) + server->large_size >
@@ -381,7 +381,7 @@ static void hold(struct server *server, struct connection *connection, struct by
 	 */
 	(void)server_touch(server, connection);
 	if (connection_hold(connection, frame, received_ms))
-		server_close_connection(server, connection);
+		server_close_connection(server, connection, "too many of its requests are waiting");
 }
 
 void intake_frame(struct server *server, struct connection *connection, struct bytes frame,

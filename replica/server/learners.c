@@ -121,7 +121,8 @@ static void move_session(struct server *server, zab_link_t link, session_id_t se
 
 	session_set_owner(&server->tracker, session_id, link);
 	if (connection)
-		server_close_connection(server, connection);
+		server_close_connection(server, connection,
+					"its session has moved to another server");
 }
 
 /* Neither 0 nor what an ephemeral's owner means besides a session. */

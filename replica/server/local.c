@@ -47,7 +47,7 @@ void local_end(struct server *server, session_id_t id)
 	ASSERT(local_find(server, id));
 	forget(server, id);
 	if (connection)
-		server_close_connection(server, connection);
+		server_close_connection(server, connection, "its local session has ended");
 }
 
 void local_upgrade(struct server *server, struct connection *connection,

@@ -604,7 +604,8 @@ static void answer_unknown(struct read *read, int32_t xid)
 	(void)reply_begin_at(read->server, read->connection, xid, -1, ZK_UNIMPLEMENTED);
 	reply_end(read->server, read->connection);
 	if (read->connection->state != CONNECTION_CLOSED)
-		server_close_connection(read->server, read->connection);
+		server_close_connection(read->server, read->connection,
+					"it sent an unknown operation");
 }
 
 static void dispatch(struct read *read, int32_t xid, int32_t opcode)

@@ -127,7 +127,8 @@ void relay_revalidate(struct server *server, zab_link_t observer, const struct z
 	server->has_observers = true;
 	move_session(server, session->id, observer);
 	if (connection)
-		server_close_connection(server, connection);
+		server_close_connection(server, connection,
+					"its session has moved to another server");
 	relayed->observer = observer;
 	relayed->session = *session;
 	list_append(&server->relayed, &relayed->link);

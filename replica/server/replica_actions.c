@@ -65,8 +65,9 @@ static enum taken take_wish(struct replica *replica, struct replica_action *ret_
 
 static void put_close(struct replica *replica, zab_link_t link)
 {
-	const struct replica_action close = {.type = REPLICA_PEER,
-					     .zab = {.type = ZAB_CLOSE, .link = link}};
+	const struct replica_action close = {
+		.type = REPLICA_PEER,
+		.zab = {.type = ZAB_CLOSE, .link = link, .why = "a request on it can't be served"}};
 
 	replica_put(replica, &close);
 }

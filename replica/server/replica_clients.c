@@ -77,11 +77,11 @@ bool replica_client_is_admitted(const struct replica *replica, connection_id_t c
 	       (client && client->subject && auth_names_have(schemes, bytes_of_text("x509")));
 }
 
-static void close_client(struct replica *replica, struct replica_client *client)
+static void close_client(struct replica *replica, struct replica_client *client, const char *why)
 {
 	const struct replica_action close = {
 		.type = REPLICA_CLIENT,
-		.client = {.type = SERVER_CLOSE, .connection = client->id},
+		.client = {.type = SERVER_CLOSE, .connection = client->id, .why = why},
 	};
 
 	list_remove(&client->waiting);
@@ -111,7 +111,7 @@ void replica_client_frame(struct replica *replica, connection_id_t connection, s
 		server_frame(replica->server, connection, frame);
 	} else if (client->state == CLIENT_WAITING) {
 		metrics_count(replica->config.server.metrics, METRIC_CLOSED_WITHOUT_SERVER, 1);
-		close_client(replica, client);
+		close_client(replica, client, "this server is not serving");
 	}
 }
 
@@ -156,7 +156,8 @@ void replica_close_clients(struct replica *replica)
 
 		client->is_known = false;
 		if (client->state == CLIENT_SERVED)
-			close_client(replica, client);
+			close_client(replica, client,
+				     "this server has stopped serving in its role");
 	}
 }
 

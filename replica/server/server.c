@@ -76,7 +76,7 @@ struct server *server_new(const struct server_config *config, struct tree *tree)
 static void remove_connection(struct server *server, struct connection *connection)
 {
 	if (connection->state != CONNECTION_CLOSED)
-		server_close_connection(server, connection);
+		server_close_connection(server, connection, "it is gone");
 	map_remove(&server->connections, &connection->by_id);
 	list_remove(&connection->outgoing);
 	server->connections_size -= connection->charged_size;
@@ -234,7 +234,8 @@ struct connection *server_find_connection(const struct server *server, connectio
 	return entry ? map_item(entry, struct connection, by_id) : NULL;
 }
 
-void server_refuse_connection(struct server *server, struct connection *connection, const char *why)
+static void end_connection(struct server *server, struct connection *connection, const char *why,
+			   bool is_refusal)
 {
 	const struct server_action close = {
 		.type = SERVER_CLOSE,
@@ -242,6 +243,7 @@ void server_refuse_connection(struct server *server, struct connection *connecti
 		.zxid = server_applied(server),
 		.seen_zxid = connection->seen_zxid,
 		.why = why,
+		.is_refusal = is_refusal,
 	};
 
 	ASSERT(connection->state != CONNECTION_CLOSED);
@@ -262,9 +264,14 @@ void server_refuse_connection(struct server *server, struct connection *connecti
 	server_emit(server, &close);
 }
 
-void server_close_connection(struct server *server, struct connection *connection)
+void server_close_connection(struct server *server, struct connection *connection, const char *why)
 {
-	server_refuse_connection(server, connection, NULL);
+	end_connection(server, connection, why, false);
+}
+
+void server_refuse_connection(struct server *server, struct connection *connection, const char *why)
+{
+	end_connection(server, connection, why, true);
 }
 
 void server_pause(struct server *server, struct connection *connection, enum pause_reason reason)
@@ -348,7 +355,7 @@ static void close_sessionless(struct server *server)
 		if (sessionless_end_ms(server, connection) > server->now_ms)
 			return;
 		metrics_count(server->config.metrics, METRIC_SESSIONLESS_EXPIRED, 1);
-		server_close_connection(server, connection);
+		server_close_connection(server, connection, "it asked for no session in time");
 	}
 }
 
@@ -369,7 +376,8 @@ static void close_silent(struct server *server)
 		msec_t heard_ms = connection->paused ? server->now_ms : connection->heard_ms;
 
 		if (heard_ms + connection->timeout_ms <= server->now_ms)
-			server_close_connection(server, connection);
+			server_close_connection(server, connection,
+						"it was silent for its session timeout");
 		else
 			heap_update(&server->silences, first, heard_ms + connection->timeout_ms);
 	}

@@ -308,7 +308,8 @@ struct server_action {
 	struct bytes bytes; /* SEND, SASL: valid until the next event */
 	zxid_t zxid;        /* APPEND; CLOSE: the last that is applied here */
 	zxid_t seen_zxid;   /* CLOSE: the client has seen this one, and was refused for it; or 0 */
-	const char *why;    /* CLOSE: for the log, or NULL; CLOSE_LEARNER */
+	const char *why;    /* CLOSE, CLOSE_LEARNER: for the log */
+	bool is_refusal;    /* CLOSE: why deserves a warning */
 	struct blob *txn;   /* APPEND: take a reference to keep it beyond the next event */
 	struct blob *blob;  /* SEND: it holds the bytes, or is NULL */
 	zab_link_t link;    /* SYNC, TO_LEARNER, CLOSE_LEARNER */

@@ -209,7 +209,7 @@ zxid_t server_applied(const struct server *server);
 /* The client is there. False: its session is gone, or being closed. */
 bool server_touch(struct server *server, struct connection *connection);
 /* What is queued goes out, then the connection ends; its watches and requests are gone at once. */
-void server_close_connection(struct server *server, struct connection *connection);
+void server_close_connection(struct server *server, struct connection *connection, const char *why);
 /* The same, with a sentence for the log. */
 void server_refuse_connection(struct server *server, struct connection *connection,
 			      const char *why);

@@ -59,7 +59,7 @@ void leader_accept(struct zab *zab, zab_link_t link)
 	if (zab->lead.learner_count >= ZAB_LINKS_MAX) {
 		zab_log(zab, LOG_LEVEL_WARN, "closes a connection: %d others are there already",
 			ZAB_LINKS_MAX);
-		zab_emit(zab, ZAB_CLOSE, NULL)->link = link;
+		zab_close_link(zab, link, "there are too many learners");
 		return;
 	}
 	learner = mem_zalloc(sizeof(*learner));
@@ -83,7 +83,8 @@ void leader_drop(struct zab *zab, struct learner *learner, enum log_level level,
 	va_end(arguments);
 	zab_log(zab, level, "learner %lld: %s", (long long)learner->sid, text);
 	if (learner->link != ZAB_LINK_NONE)
-		zab_emit(zab, ZAB_CLOSE, NULL)->link = learner->link;
+		zab_close_link(zab, learner->link,
+			       "the leader has dropped this learner, as logged above");
 	leader_note_silence(zab, learner);
 	view_lose_learner(zab, learner);
 	learner->phase = LEARNER_GONE;
@@ -410,7 +411,7 @@ void leader_end(struct zab *zab)
 {
 	leader_for_each(zab, learner)
 	{
-		zab_emit(zab, ZAB_CLOSE, NULL)->link = learner->link;
+		zab_close_link(zab, learner->link, "this server has stopped leading");
 		view_lose_learner(zab, learner);
 		learner->phase = LEARNER_GONE;
 	}

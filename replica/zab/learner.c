@@ -100,7 +100,7 @@ void learner_end(struct zab *zab)
 	if (zab->follow.phase == FOLLOW_CONNECTING)
 		zab_emit(zab, ZAB_DISCONNECT, NULL)->sid = zab->follow.leader;
 	else if (zab->follow.link != ZAB_LINK_NONE)
-		zab_emit(zab, ZAB_CLOSE, NULL)->link = zab->follow.link;
+		zab_close_link(zab, zab->follow.link, "this server has stopped following");
 	zab->follow = (struct follow){.link = ZAB_LINK_NONE, .lost_at_ms = INT64_MAX};
 	members_release(&zab->leader_members);
 }

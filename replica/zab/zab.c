@@ -460,9 +460,12 @@ void zab_set_reachable(struct zab *zab, int64_t sid, enum election_reach reach)
 
 /* ---- events: links ---- */
 
-static void close_link(struct zab *zab, zab_link_t link)
+void zab_close_link(struct zab *zab, zab_link_t link, const char *why)
 {
-	zab_emit(zab, ZAB_CLOSE, NULL)->link = link;
+	struct zab_action *action = zab_emit(zab, ZAB_CLOSE, NULL);
+
+	action->link = link;
+	action->why = why;
 }
 
 void zab_link_accepted(struct zab *zab, zab_link_t link)
@@ -471,7 +474,7 @@ void zab_link_accepted(struct zab *zab, zab_link_t link)
 	if (zab->is_dead)
 		return;
 	if (!zab_has_learners(zab)) {
-		close_link(zab, link);
+		zab_close_link(zab, link, "this server's role has no use for it");
 		return;
 	}
 	leader_accept(zab, link);
@@ -486,7 +489,9 @@ void zab_connected(struct zab *zab, zab_link_t link)
 		return;
 	if (!is_wanted || zab->follow.phase != FOLLOW_CONNECTING) {
 		if (link != ZAB_LINK_NONE)
-			close_link(zab, link); /* it crossed our ZAB_DISCONNECT */
+			zab_close_link(zab, link,
+				       "this server's role has no use for it"); /* it crossed our
+										   ZAB_DISCONNECT */
 		return;
 	}
 	learner_connected(zab, link);

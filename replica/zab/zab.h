@@ -325,6 +325,7 @@ struct zab_action {
 	struct blob *txn;         /* APPEND, DELIVER: take a reference to keep it */
 	struct zab_packet packet; /* RECEIVED */
 	const char *text;
+	const char *why; /* CLOSE: a constant phrase for the debug log */
 };
 
 /* False when there is none left. Fields that an action's type does not name may be anything. */

@@ -310,6 +310,7 @@ struct zab {
 
 /* A new action, zeroed but for its type. It takes over the reference owned (may be NULL). */
 struct zab_action *zab_emit(struct zab *zab, enum zab_action_type type, struct blob *owned);
+void zab_close_link(struct zab *zab, zab_link_t link, const char *why);
 /* APPEND or DELIVER. The blob is referenced. */
 void zab_emit_txn(struct zab *zab, enum zab_action_type type, zxid_t zxid, struct blob *txn,
 		  zxid_t committed);

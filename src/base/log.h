@@ -37,4 +37,10 @@ void log_say(enum log_level level, const char *area, const char *format, ...)
 #define log_info(area, ...)  log_say(LOG_LEVEL_INFO, area, __VA_ARGS__)
 #define log_debug(area, ...) log_say(LOG_LEVEL_DEBUG, area, __VA_ARGS__)
 
+/* Every connection that ends gets this line. peer is its address, "" if it never connected. */
+static inline void log_closed(const char *area, const char *peer, const char *why)
+{
+	log_debug(area, "%s: closed: %s", *peer ? peer : "an attempt to connect", why);
+}
+
 #endif

@@ -6,6 +6,7 @@
 #include <sys/random.h>
 
 #include "src/base/assert.h"
+#include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/io/conn.h"
 #include "src/io/resolver.h"
@@ -164,6 +165,7 @@ static void on_closed(struct conn *conn, int error, void *data)
 {
 	struct client *client = data;
 
+	log_closed("session", client->server, conn_end_reason(conn, error));
 	client->conn = NULL;
 	end_sasl(client);
 	if (conn_unresolved(conn))
@@ -220,6 +222,8 @@ static void perform(struct client *client, const struct zk_client_action *action
 		authenticate(client, &client->servers.servers[action->server], action);
 		return;
 	case ZK_CLIENT_DISCONNECT:
+		if (client->conn)
+			log_closed("session", client->server, action->why);
 		if (client->conn && conn_unresolved(client->conn))
 			note_unresolved(client, conn_unresolved(client->conn));
 		end_sasl(client);

@@ -61,7 +61,7 @@ static void on_closed(struct conn *conn, int error, void *data)
 	query->conn = NULL;
 	if (error == -ECONNRESET && query->answer->size > 0)
 		error = 0;
-	finish(query, error, conn_insecure(conn) ? conn_insecure(conn) : conn_unresolved(conn));
+	finish(query, error, conn_end_reason(conn, error));
 }
 
 static void on_deadline(uv_timer_t *timer)

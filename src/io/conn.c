@@ -162,6 +162,13 @@ void conn_fail_later(struct conn *conn, int error)
 	loop_flush_add(conn->loop, &conn->flush);
 }
 
+const char *conn_end_reason(const struct conn *conn, int error)
+{
+	const char *why = conn_insecure(conn) ? conn_insecure(conn) : conn_unresolved(conn);
+
+	return why ? why : error == -ECONNRESET ? "the other side closed it" : strerror(-error);
+}
+
 void conn_close(struct conn *conn)
 {
 	if (conn && conn->state != CONN_CLOSED)

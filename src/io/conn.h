@@ -143,6 +143,9 @@ const char *conn_insecure(const struct conn *conn);
 /* What to say of on_refused; NULL: nothing, the peer has gone by itself. */
 const char *conn_refusal(const struct conn *conn, int error);
 
+/* Why it has ended, as a phrase, for any error of on_closed or on_refused. */
+const char *conn_end_reason(const struct conn *conn, int error);
+
 /* Bytes in output are thrown away. NULL is ignored. */
 void conn_close(struct conn *conn);
 /* Reading ends now; output still goes out, until the peer takes none for CONN_LINGER_MS. */

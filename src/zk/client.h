@@ -276,6 +276,7 @@ struct zk_client_action {
 	size_t server;      /* CONNECT, AUTHENTICATE */
 	struct bytes bytes; /* valid until the next call with this client */
 	int32_t code;       /* AUTHENTICATE: enum zk_code */
+	const char *why;    /* DISCONNECT: a constant phrase */
 };
 
 /*

@@ -138,8 +138,9 @@ struct zk_client {
 	enum phase phase;
 	int callback_depth;
 	bool closing;
-	bool disconnect_wanted; /* the owner has not pulled DISCONNECT yet: its news are of the past
-				 */
+	const char *disconnect_wanted; /* why, or NULL. The owner has not pulled DISCONNECT yet: its
+					* news are of the past
+					*/
 
 	/* servers */
 	size_t *order; /* shuffled indices */

@@ -254,7 +254,7 @@ static void conclude(struct zk_client *client)
 
 	client->inquiry.begun_count = 0;
 	if (has_open(client) && should_ask_another(client)) {
-		client->disconnect_wanted = true;
+		client->disconnect_wanted = "another server may know what became of a request";
 		zk_client_try_next(client);
 		return;
 	}

@@ -85,7 +85,7 @@ int zk_client_told(struct zk_client *client, const struct zk_reply_header *heade
 	if (header->xid != QUESTION_CLOSE)
 		return 0;
 	client->is_refused = false;
-	client->disconnect_wanted = true;
+	client->disconnect_wanted = "it only asked how far the server is";
 	if (client->found_zxid < zk_client_seen_zxid(client))
 		go_back(client);
 	else

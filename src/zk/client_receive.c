@@ -200,7 +200,7 @@ int zk_client_received(struct zk_client *client, struct bytes frame, msec_t now_
 	err = receive_frame(client, &reader);
 	if (!err)
 		return 0;
-	client->disconnect_wanted = true;
+	client->disconnect_wanted = "the server refused the client, or its answer is malformed";
 	if (client->phase == PHASE_ESTABLISHED)
 		zk_client_lost(client);
 	else

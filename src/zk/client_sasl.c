@@ -114,6 +114,6 @@ void zk_client_sasl_failed(struct zk_client *client, msec_t now_ms)
 		zk_client_refuse_auth(client);
 		return;
 	}
-	client->disconnect_wanted = true;
+	client->disconnect_wanted = "the SASL login failed";
 	zk_client_try_next(client);
 }

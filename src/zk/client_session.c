@@ -105,7 +105,7 @@ void zk_client_disconnected(struct zk_client *client, msec_t now_ms)
 	zk_client_set_now(client, now_ms);
 	/* The connection that we wanted to close is gone: done. */
 	if (client->disconnect_wanted) {
-		client->disconnect_wanted = false;
+		client->disconnect_wanted = NULL;
 		return;
 	}
 	if (client->phase == PHASE_ESTABLISHED)
@@ -186,7 +186,7 @@ void zk_client_forget_session(struct zk_client *client)
 void zk_client_expired(struct zk_client *client)
 {
 	zk_client_forget_session(client);
-	client->disconnect_wanted = true;
+	client->disconnect_wanted = "the session has expired";
 	if (client->options.onexpire == ZK_ONEXPIRE_FAIL)
 		client->phase = PHASE_DEAD;
 	else
@@ -201,7 +201,7 @@ void zk_client_expired(struct zk_client *client)
 void zk_client_die(struct zk_client *client)
 {
 	if (client->phase != PHASE_WAITING && client->phase != PHASE_DEAD)
-		client->disconnect_wanted = true;
+		client->disconnect_wanted = "the session is closed or refused";
 	client->phase = PHASE_DEAD;
 }
 
@@ -289,10 +289,10 @@ void zk_client_tick(struct zk_client *client, msec_t now_ms)
 {
 	zk_client_set_now(client, now_ms);
 	if (client->phase == PHASE_ESTABLISHED && now_ms >= silence_end(client)) {
-		client->disconnect_wanted = true;
+		client->disconnect_wanted = "the server was silent for too long";
 		zk_client_lost(client);
 	} else if (is_trying(client) && now_ms >= phase_deadline(client)) {
-		client->disconnect_wanted = true;
+		client->disconnect_wanted = "the server did not answer in time";
 		zk_client_try_next(client);
 	}
 	if (has_patience_to_end(client) && now_ms >= client->patience_end_ms)
@@ -507,8 +507,9 @@ bool zk_client_next_action(struct zk_client *client, msec_t now_ms,
 {
 	zk_client_set_now(client, now_ms);
 	if (client->disconnect_wanted) {
-		client->disconnect_wanted = false;
-		*ret_action = (struct zk_client_action){.type = ZK_CLIENT_DISCONNECT};
+		*ret_action = (struct zk_client_action){.type = ZK_CLIENT_DISCONNECT,
+							.why = client->disconnect_wanted};
+		client->disconnect_wanted = NULL;
 		return true;
 	}
 	switch (client->phase) {

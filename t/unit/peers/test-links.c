@@ -71,7 +71,7 @@ static size_t note_bytes(zab_link_t link, struct bytes bytes, void *data)
 	if (f->pauses)
 		peers_links_set_paused(f->links, link, true);
 	if (f->ends)
-		peers_links_end(f->links, link);
+		peers_links_end(f->links, link, "a test");
 	return STEP_SIZE;
 }
 
@@ -297,7 +297,7 @@ static void what_was_sent_before_an_end_arrives(void **state)
 	peers_links_listen(f->links);
 	fd = accept_one(f);
 	peers_links_send(f->links, f->accepted, bytes_of_text("last words"));
-	peers_links_end(f->links, f->accepted);
+	peers_links_end(f->links, f->accepted, "a test");
 	buf_init(&got, 4096);
 	turn_until(f, !reads(fd, &got));
 	assert_true(bytes_equal_text(buf_bytes(&got), "last words"));
