@@ -6,7 +6,7 @@ test_description='the log: its level, the addresses, expired sessions, and why c
 serve () {
 	free_port && port=$ret_port &&
 	printf '%s\n' "dataDir=$PWD/data" "clientPort=$port" tickTime=200 ${address:+"clientPortAddress=$address"} \
-		admin.enableServer=false >zoo.cfg &&
+		admin.enableServer=false ${audit:+audit.enable=true} >zoo.cfg &&
 	{ "$builddir/zkfsd" -f "$@" zoo.cfg 2>log & } &&
 	pid=$! &&
 	test_when_finished "kill $pid; wait $pid" &&
@@ -35,6 +35,44 @@ test_expect_success 'an expired session is logged with its ID, and a closed one 
 	id=$(sed -n "s/^ephemeralOwner = //p" stat) &&
 	logs "INFO .*session $id has expired: .* 2000 ms" &&
 	test "$(grep -c "has expired" log)" = 1
+EOT
+
+test_expect_success '--log-level sets the level, and signals change it' - <<\EOT
+	test_status 1 "$builddir/zkfsd" --log-level loud zoo.cfg &&
+	serve --log-level warn &&
+	! grep -e INFO -e DEBUG log &&
+	kill -USR1 "$pid" && logs "the level is INFO" &&
+	zkcli ls / &&
+	! grep DEBUG log &&
+	kill -USR1 "$pid" && logs "the level is DEBUG" &&
+	zkcli ls / &&
+	logs "DEBUG client: /127.0.0.1:[0-9]*: closed: it closed its session" &&
+	: >log &&
+	kill -USR2 "$pid" && logs "the level is INFO" &&
+	zkcli ls / &&
+	! grep -a DEBUG log
+EOT
+
+test_expect_success 'the audit log does not depend on the level' - <<\EOT
+	audit=yes && serve --log-level error && audit= &&
+	zkcli create /audited &&
+	logs "audit: .*/audited"
+EOT
+
+# send BYTES: to the client port, which is closed then.
+send () {
+	"$PYTHON" -c '
+import socket, sys
+socket.create_connection(("127.0.0.1", int(sys.argv[1]))).sendall(bytes.fromhex(sys.argv[2]))' "$port" "$1"
+}
+
+test_expect_success 'at debug level a closed connection has its reason' - <<\EOT
+	serve --log-level debug &&
+	logs "closed: its four-letter word was answered" &&
+	send "" && logs "closed: the other side closed it" &&
+	send 0000000100 && logs "closed: its connect request is malformed" &&
+	test_status 1 env ZKCLI_AUTH=nothing:x "$builddir/zkcli" -server "127.0.0.1:$port" ls / &&
+	logs "closed: its authentication failed"
 EOT
 
 test_done

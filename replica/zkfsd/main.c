@@ -35,6 +35,7 @@
 #include "src/base/disk.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/io/log_signals.h"
 #include "src/io/loop.h"
 
 #define WORKER_THREADS "16"
@@ -50,6 +51,7 @@ struct options {
 	const char *embedded_dir;
 	bool foreground;
 	bool logs_json;
+	enum log_level log_level;
 	int control_fd; /* -1: none */
 	int port_fd;
 	struct config_mount mount;
@@ -58,7 +60,8 @@ struct options {
 };
 
 static const char usage[] =
-	"usage: zkfsd [-f] [--pid-file FILE] [--log-format text|json] zoo.cfg\n"
+	"usage: zkfsd [-f] [--pid-file FILE] [--log-format text|json]\n"
+	"             [--log-level LEVEL] zoo.cfg\n"
 	"       zkfsd --embedded DIR [--public] [--control-fd N] [--port-fd N]\n"
 	"       zkfsd --status | --check | --verify zoo.cfg\n"
 	"       zkfsd --backup DIR | --import DIR | --export DIR zoo.cfg\n"
@@ -78,6 +81,8 @@ static const char usage[] =
 	"  --mount-fd N, --mount-tls, --mount-log   for zkfs, when it starts the server\n"
 	"  --pid-file FILE    keep the process id in FILE while it serves\n"
 	"  --log-format json  each line of the log is a JSON object\n"
+	"  --log-level LEVEL  error, warn, info (the default) or debug; while it runs,\n"
+	"                     SIGUSR1 selects the next level, SIGUSR2 the previous one\n"
 	"  --status           ask the server of that configuration which role it has\n"
 	"  --import DIR       take over what Apache's server has in DIR/version-2\n"
 	"  --export DIR       write DIR/version-2, for Apache's server to start from\n"
@@ -99,6 +104,7 @@ struct service {
 	struct loop loop;
 	struct driver *driver;
 	uv_signal_t signals[3];
+	struct log_signals log_signals;
 	uv_pipe_t control;
 	bool has_control;
 };
@@ -168,6 +174,7 @@ static void stop_watching(struct service *service)
 {
 	for (int i = 0; i < 3; i++)
 		uv_close((uv_handle_t *)&service->signals[i], NULL);
+	log_signals_close(&service->log_signals);
 	if (service->has_control)
 		uv_close((uv_handle_t *)&service->control, NULL);
 }
@@ -237,6 +244,7 @@ static int write_pid_file(const char *name)
 static int run(struct service *service, const struct config *config, const struct options *options)
 {
 	watch_signals(service);
+	log_signals_watch(&service->log_signals, &service->loop);
 	if (options->control_fd >= 0 && watch_control(service, options->control_fd) < 0) {
 		background_report(EXIT_USAGE, "--control-fd is no pipe");
 		return EXIT_USAGE;
@@ -355,6 +363,8 @@ static int start(const struct options *options)
 	struct config config;
 	int status;
 
+	log_signals_ignore();
+	log_set_level(options->log_level);
 	if (options->logs_json)
 		log_use_json();
 	config_init(&config);
@@ -432,6 +442,7 @@ enum {
 	OPTION_RECOVER,
 	OPTION_EPOCH,
 	OPTION_CHECK,
+	OPTION_LOG_LEVEL,
 	OPTION_LOG_FORMAT
 };
 
@@ -456,6 +467,7 @@ static const struct option known_options[] = {
 	{"check", no_argument, NULL, OPTION_CHECK},
 	{"log", no_argument, NULL, OPTION_LOG},
 	{"log-format", required_argument, NULL, OPTION_LOG_FORMAT},
+	{"log-level", required_argument, NULL, OPTION_LOG_LEVEL},
 	{"version", no_argument, NULL, OPTION_VERSION},
 	{"help", no_argument, NULL, 'h'},
 	{0},
@@ -501,6 +513,10 @@ static bool parse_options(int argc, char **argv, struct options *options)
 		case OPTION_LOG_FORMAT:
 			options->logs_json = strcmp(optarg, "json") == 0;
 			if (!options->logs_json && strcmp(optarg, "text") != 0)
+				return false;
+			break;
+		case OPTION_LOG_LEVEL:
+			if (!log_parse_level(optarg, &options->log_level))
 				return false;
 			break;
 		case OPTION_PID_FILE:
@@ -569,7 +585,7 @@ static int run_by_hand(const struct options *options)
 
 int main(int argc, char **argv)
 {
-	struct options options = {.control_fd = -1, .port_fd = -1};
+	struct options options = {.control_fd = -1, .port_fd = -1, .log_level = LOG_LEVEL_INFO};
 	int status;
 
 	if (!parse_options(argc, argv, &options))

@@ -5,6 +5,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 #include <syslog.h>
 #include <time.h>
 #include <unistd.h>
@@ -14,7 +15,7 @@
 #include "src/base/text.h"
 
 static struct {
-	enum log_level level;
+	_Atomic enum log_level level;
 	bool to_syslog;
 	bool to_stderr;
 	bool is_json;
@@ -52,11 +53,27 @@ void log_set_level(enum log_level level)
 	sink.level = level;
 }
 
-static const char *level_name(enum log_level level)
+enum log_level log_level(void)
+{
+	return sink.level;
+}
+
+const char *log_level_name(enum log_level level)
 {
 	static const char *const names[] = {"ERROR", "WARN", "INFO", "DEBUG"};
 
 	return names[level];
+}
+
+bool log_parse_level(const char *name, enum log_level *ret_level)
+{
+	for (enum log_level level = LOG_LEVEL_ERROR; name && level <= LOG_LEVEL_DEBUG; level++) {
+		if (strcasecmp(name, log_level_name(level)) != 0)
+			continue;
+		*ret_level = level;
+		return true;
+	}
+	return false;
 }
 
 static int syslog_priority(enum log_level level)
@@ -85,7 +102,7 @@ static void append_plain(struct buf *line, enum log_level level, const char *are
 	localtime_r(&now.tv_sec, &day);
 	buf_printf(line, "%04d-%02d-%02d %02d:%02d:%02d,%03ld %s %s: %s\n", day.tm_year + 1900,
 		   day.tm_mon + 1, day.tm_mday, day.tm_hour, day.tm_min, day.tm_sec,
-		   now.tv_nsec / 1000000, level_name(level), area, sentence);
+		   now.tv_nsec / 1000000, log_level_name(level), area, sentence);
 }
 
 static void append_json(struct buf *line, enum log_level level, const char *area,
@@ -100,7 +117,7 @@ static void append_json(struct buf *line, enum log_level level, const char *area
 		   "{\"time\":\"%04d-%02d-%02dT%02d:%02d:%02d.%03ldZ\",\"level\":\"%s\","
 		   "\"area\":\"%s\",\"message\":\"",
 		   day.tm_year + 1900, day.tm_mon + 1, day.tm_mday, day.tm_hour, day.tm_min,
-		   day.tm_sec, now.tv_nsec / 1000000, level_name(level), area);
+		   day.tm_sec, now.tv_nsec / 1000000, log_level_name(level), area);
 	text_append_json(line, bytes_of_text(sentence));
 	buf_append_text(line, "\"}\n");
 }
@@ -120,19 +137,34 @@ static void print_line(enum log_level level, const char *area, const char *sente
 	buf_release(&line);
 }
 
+static void emit(enum log_level level, const char *area, const char *sentence)
+{
+	if (sink.to_syslog)
+		syslog(syslog_priority(level), "%s: %s", area, sentence);
+	if (sink.to_stderr)
+		print_line(level, area, sentence);
+}
+
+void log_step_level(bool shows_more)
+{
+	char sentence[32];
+
+	if (sink.level != (shows_more ? LOG_LEVEL_DEBUG : LOG_LEVEL_ERROR))
+		sink.level = shows_more ? sink.level + 1 : sink.level - 1;
+	(void)snprintf(sentence, sizeof(sentence), "the level is %s", log_level_name(sink.level));
+	emit(LOG_LEVEL_INFO, "log", sentence);
+}
+
 void log_say(enum log_level level, const char *area, const char *format, ...)
 {
 	char sentence[LOG_SENTENCE_SIZE_MAX];
 	va_list args;
 
-	if (level > sink.level)
+	if (level > sink.level && strcmp(area, "audit") != 0)
 		return;
 	va_start(args, format);
 	vsnprintf(sentence, sizeof(sentence), format, args);
 	va_end(args);
 	mask_control_characters(sentence);
-	if (sink.to_syslog)
-		syslog(syslog_priority(level), "%s: %s", area, sentence);
-	if (sink.to_stderr)
-		print_line(level, area, sentence);
+	emit(level, area, sentence);
 }

@@ -28,7 +28,13 @@ int log_use_file_too(const char *name, bool takes_stderr);
  */
 void log_use_json(void);
 bool log_is_json(void);
-void log_set_level(enum log_level level); /* the most talkative level that is printed */
+/* The most verbose level that is printed. The area "audit" is printed at any level. */
+void log_set_level(enum log_level level);
+
+enum log_level log_level(void);
+const char *log_level_name(enum log_level level);
+bool log_parse_level(const char *name, enum log_level *ret_level); /* in any case */
+void log_step_level(bool shows_more); /* by one level; the result is logged whatever it is */
 
 void log_say(enum log_level level, const char *area, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));

@@ -10,6 +10,7 @@ src_io_libio_a_SOURCES = \
 	%D%/conn_write.c \
 	%D%/connect.c \
 	%D%/listener.c \
+	%D%/log_signals.c %D%/log_signals.h \
 	%D%/lookup.c %D%/lookup.h \
 	%D%/loop.c %D%/loop.h \
 	%D%/resolver.c %D%/resolver.h \
