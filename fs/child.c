@@ -136,6 +136,8 @@ static void make_command(struct command *command, const struct child_setup *setu
 	add(command, "--control-fd=3");
 	add(command, "--port-fd=4");
 	add(command, "--mount-fd=5");
+	if (setup->logs_debug)
+		add(command, "--log-level=debug");
 	if (options->tls)
 		add(command, "--mount-tls");
 	if (is_node && !options->foreground)

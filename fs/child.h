@@ -33,6 +33,7 @@ struct child_setup {
 	char *program;     /* the path of zkfsd */
 	char *environment; /* the path of zkEnv.sh, which may be missing */
 	struct child_port port;
+	bool logs_debug; /* otherwise its level is info */
 };
 
 struct child_callbacks {

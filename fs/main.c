@@ -16,7 +16,9 @@
 #include "fs/mount_flags.h"
 #include "fs/mountpoint.h"
 #include "fs/report.h"
+#include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/io/log_signals.h"
 
 /* Report a failure, and free its sentence. */
 static int refuse(struct report *report, int status, char *sentence)
@@ -91,6 +93,8 @@ int main(int argc, char **argv)
 	if (status) {
 		fprintf(stderr, "zkfs: %s\n", why.text);
 	} else if (!done && !options.fake) {
+		log_signals_ignore();
+		log_set_level(options.log_level);
 		report_init(&report, !options.foreground);
 		status = run(&options, &report);
 	}

@@ -28,6 +28,7 @@
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/client/client.h"
+#include "src/io/log_signals.h"
 #include "src/zk/code.h"
 #include "src/zk/path.h"
 
@@ -66,6 +67,7 @@ struct mount {
 	uv_poll_t fuse_poll;
 	uv_timer_t deadline; /* for connecting, then for closing */
 	uv_signal_t signals[3];
+	struct log_signals log_signals;
 	struct replica *replica; /* NULL where SOURCE is an ensemble */
 	bool has_fuse_poll;
 	unsigned older_count; /* how often the servers have come back with older data */
@@ -554,11 +556,21 @@ static int find_servers(struct mount *mount, struct error *ret_error)
 	return FS_EXIT_OK;
 }
 
+static void on_log_level(void *data)
+{
+	struct mount *mount = data;
+
+	if (mount->replica)
+		replica_follow_log_level(mount->replica);
+}
+
 static void watch_signals(struct mount *mount)
 {
 	static const int numbers[] = {SIGTERM, SIGINT, SIGHUP};
 
 	signal(SIGPIPE, SIG_IGN);
+	mount->log_signals = (struct log_signals){.on_change = on_log_level, .data = mount};
+	log_signals_watch(&mount->log_signals, &mount->loop);
 	for (size_t i = 0; i < sizeof(numbers) / sizeof(*numbers); i++) {
 		uv_signal_init(&mount->loop.uv, &mount->signals[i]);
 		mount->signals[i].data = mount;
@@ -677,6 +689,7 @@ static void release(struct mount *mount)
 	close_handle((uv_handle_t *)&mount->deadline);
 	for (size_t i = 0; i < sizeof(mount->signals) / sizeof(*mount->signals); i++)
 		close_handle((uv_handle_t *)&mount->signals[i]);
+	log_signals_close(&mount->log_signals);
 	free(mount->fuse_buf.mem);
 	zk_servers_release(&mount->servers);
 	zk_servers_release(&mount->own_server);

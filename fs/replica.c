@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <limits.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -71,7 +72,6 @@ struct line {
 /* A log line is "DATE TIME LEVEL AREA: SENTENCE". Anything else is a complaint, such as a crash. */
 static struct line parse_line(const char *text)
 {
-	static const char *const levels[] = {"ERROR", "WARN", "INFO", "DEBUG"};
 	const char *complaint = after_prefix(text, "zkfsd: ");
 	struct line line = {0};
 	char level[8];
@@ -80,9 +80,8 @@ static struct line parse_line(const char *text)
 	if (sscanf(text, "%*[0-9-] %*[0-9:,] %7s %31[^: ]:%n", level, line.area, &size) == 2 &&
 	    size > 0 && text[size] == ' ') {
 		line.sentence = text + size + 1;
-		for (line.level = LOG_LEVEL_ERROR; line.level <= LOG_LEVEL_DEBUG; line.level++)
-			if (strcmp(level, levels[line.level]) == 0)
-				return line;
+		if (log_parse_level(level, &line.level))
+			return line;
 	}
 	return (struct line){LOG_LEVEL_ERROR, "replica", complaint ? complaint : text};
 }
@@ -284,6 +283,7 @@ static int start_first(struct replica *replica, struct error *ret_error)
 {
 	int error = child_port_reserve(&replica->setup.port);
 
+	replica_follow_log_level(replica);
 	if (error)
 		return error_set(ret_error, FS_EXIT_MOUNT,
 				 "can't get a port on 127.0.0.1 for the replica: %s",
@@ -323,6 +323,16 @@ void replica_observe(struct replica *replica, void (*on_restarted)(void *data), 
 {
 	replica->on_restarted = on_restarted;
 	replica->data = data;
+}
+
+void replica_follow_log_level(struct replica *replica)
+{
+	bool logs_debug = log_level() == LOG_LEVEL_DEBUG;
+
+	if (replica->child && logs_debug != replica->setup.logs_debug)
+		(void)kill(child_pid(replica->child),
+			   logs_debug ? SIGUSR1 : SIGUSR2); /* or it ended */
+	replica->setup.logs_debug = logs_debug;
 }
 
 void replica_stop(struct replica *replica)

@@ -33,6 +33,12 @@ int replica_start(struct loop *loop, const struct fs_options *options, struct re
 /* on_restarted runs each time a new replica serves; replica_servers may have changed then. */
 void replica_observe(struct replica *replica, void (*on_restarted)(void *data), void *data);
 
+/*
+ * Call it after the log level has changed. The replica's own level is never below info: its lines
+ * show that a slow start makes progress, and this process filters them.
+ */
+void replica_follow_log_level(struct replica *replica);
+
 /* End the replica, run the loop until it is gone, and free it. NULL is fine. */
 void replica_stop(struct replica *replica);
 

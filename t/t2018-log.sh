@@ -75,4 +75,37 @@ test_expect_success 'at debug level a closed connection has its reason' - <<\EOT
 	logs "closed: its authentication failed"
 EOT
 
+test_expect_success FUSE 'loglevel= and the signals apply to a mount and its replica' - <<\EOT
+	mkdir mnt &&
+	test_status 1 "$builddir/zkfs" -o loglevel=loud embedded/ mnt &&
+	{ "$builddir/zkfs" -f -o loglevel=warn embedded/ mnt 2>log & } &&
+	pid=$! &&
+	test_when_finished "kill $pid 2>/dev/null; wait $pid || :" &&
+	wait_for 20 'mountpoint -q mnt' &&
+	port=$(sed -n 's/^server .*://p' mnt/.zkfs/status) &&
+	! grep -e INFO -e DEBUG log &&
+	kill -USR1 "$pid" && logs "the level is INFO" &&
+	kill -USR1 "$pid" && wait_for 20 'test "$(grep -c "the level is DEBUG" log)" = 2' &&
+	send "" && logs "DEBUG client: .*closed: the other side closed it" &&
+	kill "$pid" && logs "DEBUG session: .*closed: "
+EOT
+
+test_expect_success 'connections of peers and of HTTP clients have their reasons too' - <<\EOT
+	free_port && election=$ret_port && free_port && quorum=$ret_port && free_port && http=$ret_port &&
+	mkdir member && echo 1 >member/myid &&
+	printf '%s\n' "dataDir=$PWD/member" clientPort=0 initLimit=5 syncLimit=5 "admin.serverPort=$http" \
+		"server.1=127.0.0.1:$quorum:$election" server.2=127.0.0.1:1:2 >member.cfg &&
+	{ "$builddir/zkfsd" -f --log-level debug member.cfg 2>log & } &&
+	test_when_finished "kill $!; wait $!" &&
+	logs "listens for elections at 127.0.0.1:$election" &&
+	logs "serves clients at" &&
+	logs "election: an attempt to connect: closed: Connection refused" &&
+	port=$election && send "" && logs "election: /127.0.0.1:.*closed: the other side closed it" &&
+	logs " http: " &&
+	if grep "http: serves" log
+	then
+		port=$http && send 474554202f && logs "DEBUG http: 127.0.0.1: closed: "
+	fi
+EOT
+
 test_done

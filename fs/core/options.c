@@ -17,6 +17,7 @@
 #include "src/base/buf.h"
 #include "src/base/bytes.h"
 #include "src/base/mem.h"
+#include "src/base/text.h"
 #include "src/sasl/principal.h"
 #include "src/zk/acl.h"
 #include "src/zk/client.h"
@@ -40,6 +41,7 @@ static const char usage[] =
 	"              soft|hard onexpire=recover|fail auth=SCHEME:CREDENTIALS authfile=FILE\n"
 	"              tls ca=FILE cert=FILE key=FILE sasl jaas=FILE principal=NAME\n"
 	"              bg stale[=SECONDS] public allow_root auto_unmount noexec remount\n"
+	"              loglevel=error|warn|info|debug\n"
 	"  --help, --version\n"
 	"\n"
 	"Unmount with 'umount DIR' or 'fusermount3 -u DIR'. See zkfs(8).\n";
@@ -92,6 +94,11 @@ static bool parse_seconds(const char *text, int32_t *ret_ms)
 static bool set_timeout(struct fs_options *options, const char *value)
 {
 	return parse_seconds(value, &options->timeout_ms);
+}
+
+static bool set_log_level(struct fs_options *options, const char *value)
+{
+	return log_parse_level(value, &options->log_level);
 }
 
 static bool set_commit(struct fs_options *options, const char *value)
@@ -304,6 +311,7 @@ static const struct mount_option {
 	{"dmode", "dmode=OCTAL, e.g. dmode=0755", set_dir_mode},
 	{"jute.maxbuffer", "jute.maxbuffer=BYTES, 1024 or more", set_jute_maxbuffer},
 	{"watch", "watch=auto, watch=tree or watch=nodes", set_watch},
+	{"loglevel", "loglevel=error, warn, info or debug", set_log_level},
 	{"onexpire", "onexpire=recover or onexpire=fail", set_onexpire},
 	{"auth", "auth=SCHEME:CREDENTIALS, e.g. auth=digest:user:password", add_auth},
 	{"authfile", "authfile=FILE, a readable one with SCHEME:CREDENTIALS in each line",
@@ -453,6 +461,7 @@ static void set_defaults(struct fs_options *options)
 		.default_permissions = geteuid() == 0,
 		.jute_maxbuffer = ZK_JUTE_MAXBUFFER_DEFAULT,
 		.inotify = true,
+		.log_level = LOG_LEVEL_INFO,
 	};
 }
 
@@ -502,6 +511,9 @@ static int classify_source(struct fs_options *options, struct error *ret_error)
 		options->source_kind = FS_SOURCE_EMBEDDED;
 	else if (is_list_of_hosts(source) || begins_with_known_host(source))
 		options->source_kind = FS_SOURCE_ENSEMBLE;
+	else if (text_ends_with(source, ".cfg"))
+		return error_set(ret_error, FS_EXIT_USAGE, "there is no configuration file '%s'",
+				 source);
 	else
 		return error_set(ret_error, FS_EXIT_USAGE,
 				 "'%s' is no known host, file or directory; to have a "

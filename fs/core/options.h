@@ -7,6 +7,7 @@
 #include <sys/types.h>
 
 #include "src/base/error.h"
+#include "src/base/log.h"
 
 /*
  * The command line of zkfs and of mount.zkfs, which zkfs(8) describes, checked and
@@ -51,6 +52,7 @@ struct fs_options {
 	size_t jute_maxbuffer;
 	enum fs_watch watch;
 	bool inotify;
+	enum log_level log_level;
 	/* TLS, and its files; NULL: the system's authorities, no certificate, the key is in cert.
 	 */
 	bool tls;

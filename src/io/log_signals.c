@@ -15,8 +15,8 @@ static void on_signal(uv_signal_t *handle, int number)
 	struct log_signals *signals = handle->data;
 
 	log_step_level(number == SIGUSR1);
-	if (signals->on_signal)
-		signals->on_signal(number, signals->data);
+	if (signals->on_change)
+		signals->on_change(signals->data);
 }
 
 void log_signals_watch(struct log_signals *signals, struct loop *loop)

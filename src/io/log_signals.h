@@ -9,7 +9,7 @@
  */
 struct log_signals {
 	uv_signal_t handles[2];
-	void (*on_signal)(int number, void *data); /* afterwards; may be NULL */
+	void (*on_change)(void *data); /* may be NULL */
 	void *data;
 };
 
