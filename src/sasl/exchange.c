@@ -42,7 +42,7 @@ static int note_why(void *context, int level, const char *message)
 	struct exchange *exchange = context;
 
 	if (exchange && level <= SASL_LOG_WARN && !*exchange->why)
-		(void)snprintf(exchange->why, sizeof(exchange->why), "%s", message);
+		(void)snprintf(exchange->why, sizeof(exchange->why), "%.*s", WHY_SIZE - 1, message);
 	return SASL_OK;
 }
 
