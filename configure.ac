@@ -43,8 +43,13 @@ AC_ARG_ENABLE([werror],
   [AS_HELP_STRING([--enable-werror], [treat compiler warnings as errors])],
   [], [enable_werror=no])
 AC_ARG_ENABLE([sanitizers],
-  [AS_HELP_STRING([--enable-sanitizers], [build with AddressSanitizer and UndefinedBehaviorSanitizer])],
+  [AS_HELP_STRING([--enable-sanitizers@<:@=thread@:>@],
+    [build with AddressSanitizer and UndefinedBehaviorSanitizer, or with ThreadSanitizer])],
   [], [enable_sanitizers=no])
+AC_ARG_ENABLE([hardening],
+  [AS_HELP_STRING([--disable-hardening],
+    [do not add the stack protector, _FORTIFY_SOURCE, RELRO and BIND_NOW])],
+  [], [enable_hardening=yes])
 AC_ARG_ENABLE([fuzzers],
   [AS_HELP_STRING([--enable-fuzzers], [build the fuzzers with libFuzzer (needs CC=clang)])],
   [], [enable_fuzzers=no])
@@ -52,11 +57,42 @@ AM_CONDITIONAL([FUZZERS], [test "$enable_fuzzers" = yes])
 
 WARN_CFLAGS="-Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer-arith -Wvla -Wno-unused-parameter"
 AS_IF([test "$enable_werror" = yes], [WARN_CFLAGS="$WARN_CFLAGS -Werror"])
-AS_IF([test "$enable_sanitizers" = yes],
-  [SAN_CFLAGS="-fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer"])
+AS_CASE([$enable_sanitizers],
+  [yes], [SAN_CFLAGS="-fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer"],
+  [thread], [SAN_CFLAGS="-fsanitize=thread"],
+  [no], [],
+  [AC_MSG_ERROR([--enable-sanitizers takes yes, no or thread, not $enable_sanitizers])])
 AS_IF([test "$enable_fuzzers" = yes], [SAN_CFLAGS="$SAN_CFLAGS -fsanitize=fuzzer-no-link"])
 AC_SUBST([WARN_CFLAGS])
 AC_SUBST([SAN_CFLAGS])
+
+# ZKFS_HARDEN(VARIABLE, FLAG): appends FLAG to VARIABLE if a program builds with it, without a warning.
+AC_DEFUN([ZKFS_HARDEN], [
+  AC_MSG_CHECKING([whether $CC accepts $2])
+  saved_CFLAGS=$CFLAGS
+  CFLAGS="$CFLAGS -Werror $2"
+  AC_LINK_IFELSE([AC_LANG_PROGRAM([[#include <string.h>]])], [accepted=yes], [accepted=no])
+  CFLAGS=$saved_CFLAGS
+  AC_MSG_RESULT([$accepted])
+  AS_IF([test $accepted = yes], [$1="$$1 $2"])])
+
+# The user's CFLAGS and LDFLAGS come after these flags, and so override them.
+AS_IF([test "$enable_hardening" != no], [
+  ZKFS_HARDEN([HARDEN_CFLAGS], [-fstack-protector-strong])
+  ZKFS_HARDEN([HARDEN_CFLAGS], [-fstack-clash-protection])
+  ZKFS_HARDEN([HARDEN_LDFLAGS], [-Wl,-z,relro])
+  ZKFS_HARDEN([HARDEN_LDFLAGS], [-Wl,-z,now])
+  # _FORTIFY_SOURCE needs the optimizer, and hides calls of libc from the sanitizers. A level that
+  # the user or the compiler has set stays as it is.
+  AS_IF([test "$enable_sanitizers" = no],
+    [AC_COMPILE_IFELSE([AC_LANG_SOURCE([[
+#if !defined __OPTIMIZE__ || defined _FORTIFY_SOURCE
+#error
+#endif
+]])], [ZKFS_HARDEN([HARDEN_CFLAGS], [-D_FORTIFY_SOURCE=2])])])])
+AC_SUBST([HARDEN_CFLAGS])
+AC_SUBST([HARDEN_LDFLAGS])
+AC_SUBST([enable_hardening])
 
 # What srvr says as "built on": the same for everybody who builds this release.
 AS_IF([test -n "$SOURCE_DATE_EPOCH"],
