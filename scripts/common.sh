@@ -6,14 +6,19 @@
 BUILD_PACKAGES="gcc libc6-dev make autoconf automake pkgconf libfuse3-dev fuse3 libuv1-dev
 	libsqlite3-dev libdeflate-dev zlib1g-dev libsnappy-dev libssl-dev libedit-dev
 	libsasl2-dev libsasl2-modules libkrb5-dev libsasl2-modules-gssapi-mit libmicrohttpd-dev"
-# To build and run the tests: other compilers and checkers, the servers and clients of
-# Apache ZooKeeper that we test against, and the tools that must work on a mount.
+# To build and run the tests: the servers and clients of Apache ZooKeeper that we test against,
+# and the tools that must work on a mount.
 # shellcheck disable=SC2034 # scripts/test reads it
-TEST_PACKAGES="$BUILD_PACKAGES clang clang-format clang-tidy flake8 shellcheck mandoc libcmocka-dev
+TEST_PACKAGES="$BUILD_PACKAGES libcmocka-dev binutils
 	zookeeper zookeeper-bin libzookeeper-mt-dev default-jre-headless python3 python3-kazoo
 	python3-pure-sasl python3-kerberos krb5-kdc krb5-admin-server krb5-user openssl
 	inotify-tools attr git openssh-client
 	rsync strace vim-tiny borgbackup sqlite3 xz-utils procps iproute2 chromium"
+# To build and check the Debian package.
+DEB_PACKAGES="build-essential debhelper fakeroot lintian xz-utils"
+# For scripts/test --all: the second compiler, the linters, and the test of the package.
+# shellcheck disable=SC2034 # scripts/test reads it
+ALL_PACKAGES="$DEB_PACKAGES debootstrap clang clang-format clang-tidy flake8 shellcheck mandoc"
 
 say () {
 	printf '==> %s\n' "$*"

@@ -1,5 +1,5 @@
 # Run from the source tree; scripts/test and scripts/quickstart are not installed.
-EXTRA_DIST += %D%/common.sh %D%/test %D%/quickstart .ci/run
+EXTRA_DIST += %D%/common.sh %D%/test %D%/lint %D%/quickstart .ci/run
 
 dist_bin_SCRIPTS += %D%/zkCli.sh %D%/zkServer.sh %D%/zkServer-initialize.sh %D%/zkEnv.sh
 dist_bin_SCRIPTS += %D%/zkfs-init %D%/zkCleanup.sh

@@ -11,6 +11,12 @@ holds () {
 	"$simulator" --seeds "$@" ${TEST_SEED:+--seed "$TEST_SEED"} >out 2>&1 || { tail -n 3 out; return 1; }
 }
 
+# mutations_to_find: all of them, or none with SIM_MUTATIONS=no. The search tests the simulator and not
+# the product, so one build is enough for it.
+mutations_to_find () {
+	test "${SIM_MUTATIONS-}" = no || "$simulator" --list-mutations
+}
+
 # finds SEEDS MUTATION [OPTION...]: one of so many seeds shows that something is wrong, and how to see
 # it again.
 finds () {

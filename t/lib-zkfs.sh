@@ -347,6 +347,11 @@ zk () {
 	timeout 60 "$PYTHON" "$srcdir/t/zk.py" "$server_addr" "$@"
 }
 
+# java_client ARGUMENT...: java, tuned for a program that runs for a second or two.
+java_client () {
+	timeout 60 java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 "$@"
+}
+
 # start_proxy NAME: a way to the server that can be cut (stop_proxy) or silenced (silence);
 # its address is in NAME/addr, its pid in NAME/pid. Started again, it has the same address.
 start_proxy () {

@@ -6,7 +6,8 @@ AM_TESTS_ENVIRONMENT = \
 	srcdir='$(abs_top_srcdir)'; export srcdir; \
 	builddir='$(abs_top_builddir)'; export builddir; \
 	ASAN_OPTIONS='detect_leaks=1:abort_on_error=0'; export ASAN_OPTIONS; \
-	UBSAN_OPTIONS='print_stacktrace=1'; export UBSAN_OPTIONS;
+	UBSAN_OPTIONS='print_stacktrace=1'; export UBSAN_OPTIONS; \
+	TSAN_OPTIONS='die_after_fork=0'; export TSAN_OPTIONS;
 
 TEST_EXTENSIONS = .sh
 LOG_DRIVER = env AM_TAP_AWK='$(AWK)' $(SHELL) $(top_srcdir)/build-aux/tap-driver.sh
@@ -15,73 +16,40 @@ SH_LOG_DRIVER = $(LOG_DRIVER)
 # A shell test that ends early has no plan or says so; its status counts nothing twice.
 AM_SH_LOG_DRIVER_FLAGS = --ignore-exit
 
-# What takes longest begins first: behind all others, one of these would run alone. scripts/test runs
-# them in one of its builds alone.
-LONG_SH_TESTS = \
-	%D%/t4100-mixed.sh \
-	%D%/t3300-no-server.sh \
-	%D%/t4160-tls.sh \
-	%D%/t2030-others-at-data.sh \
-	%D%/t4074-init.sh \
-	%D%/t4080-strangers.sh \
-	%D%/t3200-inotify.sh \
-	%D%/t4150-observer-masters.sh \
-	%D%/t4040-full-disk.sh \
-	%D%/t2002-same-answers.sh \
-	%D%/t4020-snapshot-killed.sh \
-	%D%/t2080-tls.sh \
-	%D%/t2081-trust.sh \
-	%D%/t2060-sasl.sh \
-	%D%/t2040-backup.sh \
-	%D%/t4050-config.sh \
-	%D%/t2110-sessions.sh \
-	%D%/t4000-ensemble.sh
-
-# These run in the other one alone: with sanitizers they take twice as long.
-SLOW_SH_TESTS = \
-	%D%/t4400-life.sh \
-	%D%/t2300-takeover.sh \
-	%D%/t3150-tools.sh \
-	%D%/t3120-values.sh \
-	%D%/t4220-takeover.sh \
-	%D%/t4170-greedy-clients.sh \
-	%D%/t4200-migration.sh \
-	%D%/t4330-growth.sh \
-	%D%/t3160-recipes.sh \
-	%D%/t3161-etc-recipes.sh \
-	%D%/t4350-reconfig-mixed.sh \
-	%D%/t4360-grow-and-shrink.sh \
-	%D%/t4110-removal.sh \
-	%D%/t4140-read-only.sh \
-	%D%/t4340-reconfig.sh \
-	%D%/t4390-operations.sh \
-	%D%/t4120-quotas.sh \
-	%D%/t2310-export.sh \
-	%D%/t4130-local-sessions.sh \
-	%D%/t4210-upgrade.sh \
-	%D%/t2100-client-session.sh
-
-# Shell tests, numbered by area: 00 the project itself, 2x the replica and its protocol, 3x the mount, 4x ensembles.
-SH_TESTS = $(LONG_SH_TESTS) $(SLOW_SH_TESTS) \
+# Shell tests, numbered by area: 00 the project itself, 2x the replica and its protocol, 3x the mount,
+# 4x ensembles. One line here adds a script to make check and to scripts/test --all.
+SH_TESTS = \
 	%D%/t0000-harness.sh \
 	%D%/t0001-layers.sh \
+	%D%/t0002-lists.sh \
+	%D%/t0005-hardening.sh \
 	%D%/t0010-install.sh \
 	%D%/t0020-package.sh \
 	%D%/t2000-clients.sh \
 	%D%/t2001-wire.sh \
+	%D%/t2002-same-answers.sh \
 	%D%/t2010-zkfsd.sh \
 	%D%/t2014-check.sh \
 	%D%/t2016-private-copies.sh \
 	%D%/t2018-log.sh \
 	%D%/t2020-store.sh \
+	%D%/t2030-others-at-data.sh \
+	%D%/t2040-backup.sh \
 	%D%/t2050-identity.sh \
+	%D%/t2060-sasl.sh \
 	%D%/t2070-kerberos.sh \
+	%D%/t2080-tls.sh \
+	%D%/t2081-trust.sh \
+	%D%/t2100-client-session.sh \
+	%D%/t2110-sessions.sh \
 	%D%/t2120-throttles.sh \
 	%D%/t2130-memory.sh \
 	%D%/t2140-stalls.sh \
 	%D%/t2190-seeds.sh \
 	%D%/t2200-consensus.sh \
 	%D%/t2210-whole-replicas.sh \
+	%D%/t2300-takeover.sh \
+	%D%/t2310-export.sh \
 	%D%/t2320-takeover-files.sh \
 	%D%/t2330-takeover-trees.sh \
 	%D%/t2400-http.sh \
@@ -100,20 +68,26 @@ SH_TESTS = $(LONG_SH_TESTS) $(SLOW_SH_TESTS) \
 	%D%/t3107-under-replacement.sh \
 	%D%/t3108-protected-mv.sh \
 	%D%/t3110-types.sh \
+	%D%/t3120-values.sh \
 	%D%/t3121-compare-and-set.sh \
 	%D%/t3122-close.sh \
 	%D%/t3130-create-modes.sh \
 	%D%/t3140-attributes.sh \
 	%D%/t3141-sync.sh \
+	%D%/t3150-tools.sh \
+	%D%/t3160-recipes.sh \
+	%D%/t3161-etc-recipes.sh \
 	%D%/t3170-posix.sh \
 	%D%/t3171-links.sh \
 	%D%/t3172-posix-tools.sh \
 	%D%/t3173-posix-released.sh \
+	%D%/t3200-inotify.sh \
 	%D%/t3210-end-of-mount.sh \
 	%D%/t3220-made-anew.sh \
 	%D%/t3230-watch-nodes.sh \
 	%D%/t3240-containers.sh \
 	%D%/t3250-locks.sh \
+	%D%/t3300-no-server.sh \
 	%D%/t3310-killed-mount.sh \
 	%D%/t3400-embedded.sh \
 	%D%/t3410-local-users.sh \
@@ -123,20 +97,43 @@ SH_TESTS = $(LONG_SH_TESTS) $(SLOW_SH_TESTS) \
 	%D%/t3600-model.sh \
 	%D%/t3610-exactly-once.sh \
 	%D%/t3620-lost-replies.sh \
+	%D%/t4000-ensemble.sh \
 	%D%/t4010-killed.sh \
+	%D%/t4020-snapshot-killed.sh \
 	%D%/t4030-partition.sh \
+	%D%/t4040-full-disk.sh \
 	%D%/t4045-frozen-disk.sh \
+	%D%/t4050-config.sh \
 	%D%/t4051-config-mistakes.sh \
 	%D%/t4060-words.sh \
 	%D%/t4070-scripts.sh \
 	%D%/t4072-options.sh \
+	%D%/t4074-init.sh \
+	%D%/t4080-strangers.sh \
 	%D%/t4090-sasl.sh \
+	%D%/t4100-mixed.sh \
+	%D%/t4110-removal.sh \
+	%D%/t4120-quotas.sh \
+	%D%/t4130-local-sessions.sh \
+	%D%/t4140-read-only.sh \
+	%D%/t4150-observer-masters.sh \
+	%D%/t4160-tls.sh \
+	%D%/t4170-greedy-clients.sh \
+	%D%/t4200-migration.sh \
+	%D%/t4210-upgrade.sh \
+	%D%/t4220-takeover.sh \
 	%D%/t4300-nodes.sh \
 	%D%/t4305-stale-nodes.sh \
 	%D%/t4310-old-disk.sh \
 	%D%/t4320-starts.sh \
+	%D%/t4330-growth.sh \
+	%D%/t4340-reconfig.sh \
+	%D%/t4350-reconfig-mixed.sh \
+	%D%/t4360-grow-and-shrink.sh \
 	%D%/t4370-restore.sh \
 	%D%/t4380-recover.sh \
+	%D%/t4390-operations.sh \
+	%D%/t4400-life.sh \
 	%D%/t4500-names.sh \
 	%D%/t4502-tls-members.sh \
 	%D%/t4504-long-partition.sh \
@@ -146,7 +143,6 @@ SH_TESTS = $(LONG_SH_TESTS) $(SLOW_SH_TESTS) \
 	%D%/t4540-severed.sh \
 	%D%/t4560-changed-lines.sh
 
-# The simulations are long, too.
 include t/sim/local.mk
 TESTS += $(SH_TESTS)
 EXTRA_DIST += $(SH_TESTS) %D%/test-lib.sh %D%/lib-zkfs.sh %D%/lib-ensemble.sh %D%/lib-tls.sh %D%/lib-sim.sh \
@@ -188,15 +184,6 @@ tree_libs = replica/tree/libtree.a src/zk/libzk.a src/base/libbase.a $(DEFLATE_L
 .SECONDEXPANSION:
 $(check_PROGRAMS): $$(filter %.a,$$(LDADD))
 
-# $(run_only) TESTS='...' runs tests that are built already, and builds no others.
-run_only = $(MAKE) $(AM_MAKEFLAGS) check-TESTS check_PROGRAMS= check_LIBRARIES= check_DATA=
-
-# make quick runs the tests that need neither root nor Java and take seconds each.
-quick_scripts = %D%/t0001-layers.sh %D%/t2190-seeds.sh
-.PHONY: quick
-quick: $(unit_tests) $(fuzzers) $(check_DATA) %D%/sim/zabsim %D%/sim/replicasim
-	+@$(run_only) TESTS='$(unit_tests) $(fuzzers) $(quick_scripts)'
-
 # What failed or killed tests left; a mount among it is not entered.
 clean-local: clean-trash
 .PHONY: clean-trash
@@ -214,3 +201,4 @@ CLEANFILES += %D%/turn-meter.so
 %D%/turn-meter.so: %D%/turn-meter.c
 	$(AM_V_CC)$(CC) -D_GNU_SOURCE -O2 -fPIC -shared -o $@ $(srcdir)/%D%/turn-meter.c
 %D%/t2140-stalls.log: %D%/turn-meter.so
+include t/suites.mk

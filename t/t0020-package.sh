@@ -5,12 +5,15 @@ test_description="Debian's package on a machine of its own: systemd starts what 
 
 prereq_DEBOOTSTRAP () { needs_program debootstrap && needs_program nsenter; }
 
-prereq_COMMIT_BEFORE () {
-	git -C "$srcdir" cat-file -e HEAD~1 2>/dev/null || { echo "no git history"; return 1; }
+prereq_PACKAGE () {
+	test -n "${TEST_PACKAGE-}${TEST_LONG-}" || { echo "only with TEST_PACKAGE=1"; return 1; }
 }
 
-# This file builds two packages, and a system to install them in: some twenty minutes.
-test_skip_file_without LONG,ROOT,DEBOOTSTRAP,COMMIT_BEFORE
+# This file builds the package and downloads a system to install it in, which takes minutes.
+test_skip_file_without PACKAGE,ROOT,DEBOOTSTRAP
+
+# The package's make must not inherit the variables of the make that runs the tests.
+unset MAKEFLAGS MFLAGS MAKELEVEL MAKEOVERRIDES TESTS
 
 root=$PWD/root
 
@@ -39,16 +42,30 @@ on_machine () {
 }
 
 test_expect_success 'the package is built, and lintian has nothing to say' - <<\EOT
-	git clone -q --shared "$srcdir" before &&
-	git -C before checkout -q HEAD~1 &&
 	"$srcdir/scripts/package" >out &&
 	package=$srcdir/$(tail -n 1 out) &&
 	test -s "$package"
 EOT
 
-test_expect_success 'so is that of the commit before' - <<\EOT
-	before/scripts/package >out &&
-	package_before=before/$(tail -n 1 out) &&
+# make_older_package: sets package_before to this package with a lower version, or with TEST_LONG to
+# the package of the previous commit.
+make_older_package () {
+	if test -n "${TEST_LONG-}"
+	then
+		git clone -q --shared "$srcdir" before &&
+		git -C before checkout -q HEAD~1 &&
+		before/scripts/package >out &&
+		package_before=before/$(tail -n 1 out)
+	else
+		package_before=before.deb &&
+		dpkg-deb --raw-extract "$package" before &&
+		sed -i 's/^Version: .*/&~older/' before/DEBIAN/control &&
+		dpkg-deb -Znone --build before "$package_before"
+	fi
+}
+
+test_expect_success 'an older package is built, to upgrade from' - <<\EOT
+	make_older_package &&
 	test -s "$package_before"
 EOT
 

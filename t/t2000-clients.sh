@@ -38,7 +38,7 @@ prereq_ZKCLI () {
 
 # zk_cli [COMMAND]: Apache's zkCli.sh; without a command it reads them from stdin.
 zk_cli () {
-	timeout 60 java -cp /usr/share/java/zookeeper.jar:/usr/share/java/jline2.jar \
+	java_client -cp /usr/share/java/zookeeper.jar:/usr/share/java/jline2.jar \
 		org.apache.zookeeper.ZooKeeperMain -server "$server_addr" "$@" 2>&1
 }
 

@@ -171,7 +171,7 @@ test_expect_success FUSE 'what is wrong with the options of SASL is told' '
 '
 
 test_expect_success 'the client of Apache has its section of the same file' '
-	timeout 60 java -cp /usr/share/java/zookeeper.jar org.apache.zookeeper.ZooKeeperMain \
+	java_client -cp /usr/share/java/zookeeper.jar org.apache.zookeeper.ZooKeeperMain \
 		-server "$server_addr" whoami >out 2>&1 &&
 	test_grep "sasl: bob" out
 '

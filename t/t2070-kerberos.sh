@@ -113,7 +113,7 @@ test_expect_success 'kazoo is who its ticket says' '
 '
 
 test_expect_success 'the client of Apache logs in by its keytab' '
-	timeout 60 java -cp /usr/share/java/zookeeper.jar org.apache.zookeeper.ZooKeeperMain \
+	java_client -cp /usr/share/java/zookeeper.jar org.apache.zookeeper.ZooKeeperMain \
 		-server "$server_addr" whoami >out 2>&1 &&
 	test_grep "sasl: client" out
 '

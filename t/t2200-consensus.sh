@@ -97,7 +97,7 @@ story_of () {
 	esac
 }
 
-for mutation in $("$simulator" --list-mutations)
+for mutation in $(mutations_to_find)
 do
 	test_expect_success "a core with the fault $mutation is found out" "
 		finds 600 $mutation --story $(story_of "$mutation")

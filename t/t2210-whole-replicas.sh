@@ -53,7 +53,7 @@ test_expect_success 'there are mutations, and one that does not exist is refused
 	has_mutations 12
 '
 
-for mutation in $("$simulator" --list-mutations)
+for mutation in $(mutations_to_find)
 do
 	test_expect_success "a server with the fault $mutation is found out" "
 		finds 240 $mutation

@@ -11,7 +11,7 @@ zkcli () {
 prereq_ZKCLI () { prereq_APACHE; }
 
 apache_cli () {
-	timeout 60 java -XX:TieredStopAtLevel=1 \
+	java_client \
 		-cp "${APACHE_CLASSPATH-/usr/share/java/zookeeper.jar}:/usr/share/java/commons-cli.jar" \
 		org.apache.zookeeper.ZooKeeperMain -server "$server_addr" "$@"
 }

@@ -74,7 +74,7 @@ words_of () {
 java_at () {
 	java_server=127.0.0.1:$(cat "$1/port") &&
 	shift &&
-	timeout 60 java -cp /usr/share/java/zookeeper.jar -Djava.awt.headless=true \
+	java_client -cp /usr/share/java/zookeeper.jar -Djava.awt.headless=true \
 		org.apache.zookeeper.ZooKeeperMain -server "$java_server" -r "$@" 2>&1 |
 		grep -v SLF4J
 }

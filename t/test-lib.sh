@@ -28,7 +28,8 @@
 # failure, -k keeps the directory, -s NAME takes only that server.
 # Environment: srcdir and builddir (make check sets both), TEST_TIMEOUT (seconds
 # for a file and server), TEST_PORT_BASE (the first of its ports), TEST_LONG (the long
-# forms of tests that have one), TEST_SKIP (files and points to leave out: "t4100 t3250.7").
+# forms of tests that have one), TEST_SKIP (files and points to leave out: "t4100 t3250.7"),
+# TEST_SERVERS (as -s, for every file that runs on both servers).
 
 LC_ALL=C
 TZ=UTC
@@ -49,6 +50,7 @@ wait_for () {
 	case $- in *x*) { set +x; } 2>/dev/null; wait_trace=1 ;; *) wait_trace= ;; esac
 	wait_until=$(($(now_ms) + $1 * 1000))
 	wait_result=0
+	wait_tries=0
 	until eval "$2" >"$TEST_STATE/waited" 2>&1
 	do
 		if test "$(now_ms)" -ge "$wait_until"
@@ -58,7 +60,9 @@ wait_for () {
 			wait_result=1
 			break
 		fi
-		sleep 0.05
+		# Each try starts several processes, so a long wait tries less often.
+		wait_tries=$((wait_tries + 1))
+		if test "$wait_tries" -le 10; then sleep 0.05; else sleep 0.1; fi
 	done
 	test -z "$wait_trace" || set -x
 	return "$wait_result"
@@ -426,6 +430,7 @@ test_run_inner () {
 		TEST_SERVER="$TEST_SERVER" TEST_FLAGS="$TEST_FLAGS" TEST_NETNS="$TEST_NETNS" \
 		ASAN_OPTIONS="${ASAN_OPTIONS:+$ASAN_OPTIONS:}log_path=$TEST_STATE/sanitizer" \
 		UBSAN_OPTIONS="${UBSAN_OPTIONS:+$UBSAN_OPTIONS:}log_path=$TEST_STATE/sanitizer" \
+		TSAN_OPTIONS="${TSAN_OPTIONS:+$TSAN_OPTIONS:}log_path=$TEST_STATE/sanitizer" \
 		timeout -k 10 "${TEST_TIMEOUT:-300}" sh "$test_file" 8>&- &
 	inner_status=0
 	wait $! || inner_status=$?
@@ -451,7 +456,8 @@ test_ended_early () {
 }
 
 TEST_FLAGS=
-test_servers=
+test_servers=${TEST_SERVERS-}
+unset TEST_SERVERS
 while test $# -gt 0
 do
 	case $1 in

@@ -1,0 +1,83 @@
+# Which tests run where; t/README explains it. A script that is in no list here runs in the gcc
+# build and under the sanitizers of scripts/test --all, so a new script needs no entry.
+
+# $(call scripts,t3100 t4000) is the paths of those scripts, in that order.
+scripts = $(foreach number,$(1),$(filter t/$(number)-%,$(SH_TESTS)))
+test_programs = $(filter-out %.sh,$(TESTS))
+
+# These take longest and so start first: started last, one of them would run alone.
+longest = t/sim/store/test-store-crash $(call scripts, \
+	t0020 t4360 t4400 t2300 t4100 t3300 t2200 t2210 t4160 t2030 t4080 t3150 t3120 t4220 t4200 \
+	t4330 t3200 t4150 t4040 t2002 t4020 t2080 t2060 t2040 t4050 t2110 t4000 t3160 t3250 t4340)
+
+# Plain scripts/test runs these: at least one script for each part of the product.
+basic_scripts = $(call scripts, \
+	t0000 t0001 t0002 t0005 t0010 \
+	t2000 t2001 t2010 t2020 t2040 t2060 t2070 t2080 t2120 t2190 t2310 t2320 t2400 t2405 t2410 \
+	t2420 t2900 \
+	t3000 t3010 t3100 t3105 t3110 t3121 t3122 t3130 t3140 t3200 t3250 t3310 t3400 t3500 t3600 \
+	t4000 t4010 t4030 t4060 t4070 t4072 t4090 t4340 t4370 t4380 t4502 t4520 t4530)
+
+# These run in the gcc build only: they are too slow with sanitizers, or test no code of ours.
+unsanitized_scripts = $(call scripts, \
+	t0000 t0001 t0002 t0010 t0020 t2100 t2300 t2310 t3120 t3150 t3160 t4110 t4120 t4130 t4140 \
+	t4200 t4210 t4220 t4330 t4340 t4350 t4360 t4390 t4400)
+
+# These run under the sanitizers only, and skip nothing there.
+sanitized_scripts = $(call scripts, \
+	t2002 t2030 t2050 t2110 t2330 t3106 t3107 t3108 t3141 t3210 t3220 t3230 t3240 t3300 t3610 \
+	t3620 t4020 t4040 t4045 t4050 t4080 t4100 t4150 t4160 t4300 t4310 t4320 t4500 t4504 t4506 \
+	t4540 t4560)
+
+# make suite SUITE=NAME builds and runs suite_NAME, with the variables in environment_NAME.
+suite_quick = $(unit_tests) $(fuzzers) $(call scripts,t0001 t0002 t2190)
+
+suite_basic = $(basic_scripts) $(test_programs)
+environment_basic = STORE_EVERY=16 TEST_SERVERS=zkfsd
+
+# A script that runs under the sanitizers, too, has its turn on Apache's server there.
+suite_gcc = $(filter-out $(sanitized_scripts),$(SH_TESTS)) $(test_programs)
+environment_gcc = TEST_PACKAGE=1 \
+	TEST_SERVERS=$(if $(filter $(@:.log=.sh),$(unsanitized_scripts)),,zkfsd)
+
+suite_sanitizers = $(filter-out $(unsanitized_scripts),$(SH_TESTS)) $(test_programs)
+environment_sanitizers = STORE_EVERY=16 SNAP_STEPS=12 ZABSIM_SEEDS=200 REPLICASIM_SEEDS=60 \
+	SIM_MUTATIONS=no
+
+# Together these tests start every thread that the product has:
+#	the store's workers	t/unit/store, test-driver-commit, t2020
+#	snapshot and transfer	t4000, t4370
+#	HTTP			t2405
+#	name look-ups		test-io, t3010, t4506
+#	SASL and OCSP workers	test-sasl, t4506
+#	the mount		t3100, t3230
+suite_threads = $(call scripts,t4000 t4370 t4506 t2020 t2405 t3010 t3100 t3230) \
+	$(filter t/unit/store/test-store% t/unit/net/test-io% t/unit/net/test-sasl \
+		t/unit/zkfsd/test-driver-commit,$(unit_tests))
+environment_threads = STORE_EVERY=16 TEST_SERVERS=zkfsd
+
+# The programs that the tests of a suite need.
+tools_quick = $(check_DATA) t/sim/zabsim t/sim/replicasim
+tools_basic = $(check_DATA) $(check_PROGRAMS)
+tools_gcc = $(tools_basic)
+tools_sanitizers = $(tools_basic)
+
+# TEST_ONLY='t3100 test-zab' narrows a suite to the tests whose names begin so.
+is_wanted = $(if $(TEST_ONLY),$(filter $(addsuffix %,$(TEST_ONLY)),$(notdir $(1))),yes)
+wanted = $(foreach test,$(suite_$(SUITE)),$(if $(call is_wanted,$(test)),$(test)))
+suite_tests = $(strip $(filter $(wanted),$(longest)) $(filter-out $(longest),$(wanted)))
+
+TESTS_ENVIRONMENT = $(if $(environment_$(SUITE)),export $(environment_$(SUITE));)
+
+# $(run_only) TESTS='...' runs tests that are built already, and builds no others.
+run_only = $(MAKE) $(AM_MAKEFLAGS) check-TESTS check_PROGRAMS= check_LIBRARIES= check_DATA=
+
+.PHONY: quick suite suite-programs suite-list
+quick:
+	+@$(MAKE) $(AM_MAKEFLAGS) $(if $(filter -j%,$(MAKEFLAGS)),,-j "$$(nproc)") suite SUITE=quick
+suite: suite-programs
+	+@$(run_only) TESTS='$(suite_tests)'
+# Not "all": its sub-make would build the same objects at the same time.
+suite-programs: all-am $$(filter-out $$(SH_TESTS),$$(suite_tests)) $$(tools_$$(SUITE))
+suite-list:
+	@printf '%s\n' $(suite_tests)
