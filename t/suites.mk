@@ -12,16 +12,16 @@ longest = t/sim/store/test-store-crash $(call scripts, \
 
 # Plain scripts/test runs these: at least one script for each part of the product.
 basic_scripts = $(call scripts, \
-	t0000 t0001 t0002 t0005 t0010 \
-	t2000 t2001 t2010 t2020 t2040 t2060 t2070 t2080 t2120 t2190 t2310 t2320 t2400 t2405 t2410 \
-	t2420 t2900 \
-	t3000 t3010 t3100 t3105 t3110 t3121 t3122 t3130 t3140 t3200 t3250 t3310 t3400 t3500 t3600 \
-	t4000 t4010 t4030 t4060 t4070 t4072 t4090 t4340 t4370 t4380 t4502 t4520 t4530)
+	t0000 t0001 t0002 t0005 t0010 t2000 t2001 t2010 t2014 t2018 t2020 t2040 t2060 t2070 t2080 \
+	t2120 t2190 t2310 t2320 t2400 t2405 t2410 t2420 t3000 t3010 t3100 t3105 t3110 t3121 t3130 \
+	t3140 t3170 t3171 t3230 t3250 t3310 t3400 t3410 t3430 t3500 t4000 t4060 t4070 t4072 t4074 \
+	t4090 t4340 t4370 t4380 t4502 t4520 t4530)
 
 # These run in the gcc build only: they are too slow with sanitizers, or test no code of ours.
 unsanitized_scripts = $(call scripts, \
-	t0000 t0001 t0002 t0010 t0020 t2100 t2300 t2310 t3120 t3150 t3160 t4110 t4120 t4130 t4140 \
-	t4200 t4210 t4220 t4330 t4340 t4350 t4360 t4390 t4400)
+	t0000 t0001 t0002 t0010 t0020 t2081 t2100 t2140 t2300 t2310 t3120 t3150 t3160 t3161 t3172 \
+	t3173 t3200 t3420 t3600 t4010 t4030 t4110 t4120 t4130 t4140 t4170 t4200 t4210 t4220 t4305 \
+	t4330 t4340 t4350 t4360 t4390 t4400)
 
 # These run under the sanitizers only, and skip nothing there.
 sanitized_scripts = $(call scripts, \
