@@ -3,6 +3,8 @@ unit_tests += \
 	%D%/test-fs-attrs \
 	%D%/test-fs-change \
 	%D%/test-fs-commit \
+	%D%/test-fs-commit-failures \
+	%D%/test-fs-commit-names \
 	%D%/test-fs-content \
 	%D%/test-fs-inject \
 	%D%/test-fs-messages \
@@ -20,3 +22,8 @@ unit_tests += \
 fake_mount = %D%/fake-mount.c %D%/fake-mount.h %D%/fake-znodes.c %D%/fake-znodes.h
 t_unit_fs_test_fs_change_SOURCES = %D%/test-fs-change.c $(fake_mount)
 t_unit_fs_test_fs_rename_SOURCES = %D%/test-fs-rename.c $(fake_mount)
+
+commit_fixture = %D%/commit-fixture.c %D%/commit-fixture.h
+t_unit_fs_test_fs_commit_SOURCES = %D%/test-fs-commit.c $(commit_fixture)
+t_unit_fs_test_fs_commit_failures_SOURCES = %D%/test-fs-commit-failures.c $(commit_fixture)
+t_unit_fs_test_fs_commit_names_SOURCES = %D%/test-fs-commit-names.c $(commit_fixture)
