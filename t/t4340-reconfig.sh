@@ -33,6 +33,13 @@ test_expect_success 'nobody but super may do it, and not without a quorum, from 
 	all_have_voters "1 2 3" "1 2 3"
 '
 
+test_expect_success 'zkcli warns of a new voter that is not running, and of no other' - <<\EOT
+	test_status 1 env ZKCLI_AUTH=digest:super:secret "$builddir/zkcli" -q \
+		-server "127.0.0.1:$(line_of 1 | sed 's/.*[;:]//')" reconfig -remove 1,2 -add \
+		"$(line_of 4),6=127.0.0.1:1:2;3,7=127.0.0.1:4:5:participant;6,8=127.0.0.1:7:8:observer;9" 2>said &&
+	test "$(sed -n 's/^warning: the voter \([^ ]*\) is not running.*/\1/p' said | paste -s -d ' ')" = "6 7"
+EOT
+
 test_expect_success 'it grows to five, asked of a follower' '
 	reconfigure 4 "$(line_of 4),$(line_of 5)" "" &&
 	all_have_voters "1 2 3 4 5" "1 2 3 4 5" &&

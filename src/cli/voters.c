@@ -16,6 +16,12 @@ static void on_connected(struct conn *conn, void *data)
 	conn_close(conn);
 }
 
+/* A connection needs a reader, although this one is closed before it reads. */
+static size_t on_bytes(struct conn *conn, struct bytes bytes, void *data)
+{
+	return bytes_size(bytes);
+}
+
 static void on_closed(struct conn *conn, int error, void *data)
 {
 	*(int *)data = error;
@@ -23,8 +29,8 @@ static void on_closed(struct conn *conn, int error, void *data)
 
 static int try_port(struct loop *loop, const char *host, uint16_t port)
 {
-	static const struct conn_callbacks callbacks = {.on_connected = on_connected,
-							.on_closed = on_closed};
+	static const struct conn_callbacks callbacks = {
+		.on_connected = on_connected, .on_bytes = on_bytes, .on_closed = on_closed};
 	static const struct conn_options options = {.callbacks = &callbacks};
 	int result = PENDING;
 
