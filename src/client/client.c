@@ -360,6 +360,8 @@ void client_free(struct client *client)
 		return;
 	client_free(client->standby);
 	end_sasl(client);
+	if (client->conn)
+		log_closed("session", client->server, "the client is done");
 	conn_close(client->conn);
 	loop_hook_remove(&client->hook);
 	zk_client_free(client->session);
