@@ -155,8 +155,7 @@ test_expect_success 'an import that fails leaves nothing that a start would go o
 	stop_zkfsd import &&
 	mv import/data/zkfs-1 import/moved &&
 	refuses import "older than what was served from it" &&
-	"$builddir/zkfsd" --check import/zoo.cfg >said &&
-	test_grep "^# dataDir has old data of Apache" said &&
+	test_fails_with "older than what was served from it" "$builddir/zkfsd" --check import/zoo.cfg &&
 	mkdir wrong &&
 	test_fails_with "no data of Apache" "$builddir/zkfsd" --import wrong import/zoo.cfg &&
 	refuses import "older than what was served from it" &&

@@ -36,14 +36,16 @@ static int check_directory(const struct config *config, const char *key, const c
 	char *path = data_dir_databases(directory);
 	struct stat file;
 	char *slash;
+	bool is_made;
 	int error;
 
 	while (lstat(path, &file) < 0 && (slash = strrchr(path, '/')) && path[1])
 		slash[slash == path] = '\0';
 	error = try_directory(path);
+	is_made = strlen(path) >= strlen(directory);
 	if (error)
 		error_set(ret_error, error, "%s: %s: %s can't be %s: %s", config->file, key,
-			  directory, strlen(path) < strlen(directory) ? "made" : "written to",
+			  is_made ? path : directory, is_made ? "written to" : "made",
 			  strerror(-error));
 	if (error == -EACCES && stat(path, &file) == 0)
 		error_set(ret_error, error, "%s; %s belongs to user %u, and zkfsd runs as user %u",

@@ -124,25 +124,28 @@ int check_print(const char *config_file)
 {
 	struct config config;
 	struct error why = {0};
-	struct buf text;
+	struct buf text, notes;
 	int status = CHECK_REFUSED;
 	int error;
 
 	config_init(&config);
 	buf_init(&text, TEXT_SIZE_MAX);
+	buf_init(&notes, TEXT_SIZE_MAX);
 	error = config_load(&config, config_file, getenv("SERVER_JVMFLAGS"));
 	for (size_t i = 0; i < config.warning_count; i++)
 		fprintf(stderr, "zkfsd: %s\n", config.warnings[i]);
 	if (error < 0) {
 		fprintf(stderr, "zkfsd: %s\n", config.error);
-	} else if (check_start(&config, &text, &why) < 0) {
+	} else if (check_start(&config, &notes, &why) < 0) {
 		fprintf(stderr, "zkfsd: %s\n", why.text);
 	} else {
 		check_write(&config, &text);
+		buf_append(&text, notes.data, notes.size);
 		status = fwrite(text.data, 1, text.size, stdout) == text.size && fflush(stdout) == 0
 				 ? 0
 				 : CHECK_FAILED;
 	}
+	buf_release(&notes);
 	buf_release(&text);
 	config_release(&config);
 	return status;
