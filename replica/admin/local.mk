@@ -25,5 +25,4 @@ replica_admin_libadmin_a_SOURCES = \
 	%D%/task.c %D%/task.h \
 	%D%/trend.c %D%/trend.h \
 	%D%/view.h \
-	%D%/warnings.c %D%/warnings.h \
-	%D%/watch_list.c %D%/watch_list.h
+	%D%/warnings.c %D%/warnings.h

@@ -471,24 +471,6 @@ struct watch_counts watches_count_data(const struct watches *watches)
 	};
 }
 
-static void visit_path(const struct watch_path *path, watch_visit_fn *visit, void *data)
-{
-	list_for_each (&path->watches, at) {
-		const struct watcher *watcher =
-			list_item(at, struct watch, on_path)->key.set->watcher;
-
-		if (watcher)
-			visit(data, bytes_of(path->path, path->size), watcher);
-	}
-}
-
-void watches_visit(const struct watches *watches, watch_visit_fn *visit, void *data)
-{
-	for (int table = 0; table < WATCH_TABLE_COUNT; table++)
-		map_for_each (&watches->tables[table].paths, at)
-			visit_path(map_item(at, struct watch_path, entry), visit, data);
-}
-
 /* Return the size of the set's watches. */
 static size_t check_set(const struct watch_set *set)
 {

@@ -136,10 +136,6 @@ bool watch_walk_step(struct watch_walk *walk, watch_walk_fn *visit, void *data);
 /* It may be called after watches_release, more than once, and for a walk that is all zero. */
 void watch_walk_end(struct watch_walk *walk);
 
-typedef void watch_visit_fn(void *data, struct bytes path, const struct watcher *watcher);
-/* By table, then path, then watcher, each in order of registration. */
-void watches_visit(const struct watches *watches, watch_visit_fn *visit, void *data);
-
 void watches_check(const struct watches *watches);
 
 #endif

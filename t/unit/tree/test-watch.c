@@ -174,7 +174,7 @@ static void test_a_watcher_has_a_maximum(void **state)
 	assert_int_equal(watches_count(&fixture->watches), 0);
 }
 
-static void count_visit(void *data, struct bytes path, const struct watcher *watcher)
+static void count_visit(void *data, struct bytes path, const struct watcher *watcher, bool is_first)
 {
 	(*(int *)data)++;
 }
@@ -185,6 +185,7 @@ static void test_thousands_of_watches_on_one_path_and_by_one_watcher(void **stat
 	struct fixture *fixture = *state;
 	struct watcher *many = test_calloc(MANY, sizeof(*many));
 	char path[32];
+	struct watch_walk walk;
 	int visited = 0;
 
 	for (int at = 0; at < MANY; at++) {
@@ -197,7 +198,10 @@ static void test_thousands_of_watches_on_one_path_and_by_one_watcher(void **stat
 					   &fixture->watchers[0], WATCH_STANDARD),
 				 0);
 	}
-	watches_visit(&fixture->watches, count_visit, &visited);
+	watch_walk_begin(&walk, &fixture->watches, WATCH_BY_PATH);
+	while (watch_walk_step(&walk, count_visit, &visited))
+		;
+	watch_walk_end(&walk);
 	assert_int_equal(visited, 2 * MANY);
 	for (int at = 0; at < MANY; at++)
 		watcher_release(&fixture->watches, &many[at]);
