@@ -48,7 +48,8 @@ def page(path):
 def check_words_and_pages():
     for name in "wchs wchc wchp dump cons stat srvr mntr".split():
         check(name, lambda: word(name))
-    for path in ["/", "/tree", "/metrics"]:
+    for path in ["/", "/sessions", "/tree", "/metrics"] + ["/commands/" + name for name in (
+            "watch_summary", "watches", "watches_by_path", "dump", "connections", "stats", "monitor")]:
         check(path, lambda: page(path))
 
 
