@@ -45,7 +45,7 @@ static struct node *node_or_refuse(fuse_req_t fuse, fuse_ino_t nodeid)
 
 static bool is_virtual(const struct node *node)
 {
-	return node->kind == NODE_STATUS || node->kind == NODE_EVENTS;
+	return node->kind == NODE_STATUS || node->kind == NODE_EVENTS || node->kind == NODE_MEMBERS;
 }
 
 /* False: answered. Changes, locks and sync need a quorum. */

@@ -141,7 +141,10 @@ SH_TESTS = \
 	%D%/t4520-sync.sh \
 	%D%/t4530-recall.sh \
 	%D%/t4540-severed.sh \
-	%D%/t4560-changed-lines.sh
+	%D%/t4560-changed-lines.sh \
+	%D%/t4600-status.sh \
+	%D%/t4605-status-mixed.sh \
+	%D%/t4610-handover.sh
 
 include t/sim/local.mk
 TESTS += $(SH_TESTS)
@@ -152,6 +155,7 @@ EXTRA_DIST += $(SH_TESTS) %D%/test-lib.sh %D%/lib-zkfs.sh %D%/lib-ensemble.sh %D
 	%D%/lib-names.sh \
 	%D%/name-server.py \
 	%D%/greedy.py \
+	%D%/lib-status.sh %D%/status.py \
 	%D%/pipelined.py \
 	%D%/model/history.py \
 	%D%/model/play.py \

@@ -43,6 +43,8 @@ static char *make_key(enum node_kind kind, struct bytes path, const struct creat
 		return mem_strdup(".zkfs/events");
 	case NODE_LOCAL:
 		return mem_strdup(".zkfs/local");
+	case NODE_MEMBERS:
+		return mem_strdup(".zkfs/members");
 	}
 	ASSERT(!"a kind of node");
 	return NULL;
@@ -433,6 +435,7 @@ static mode_t mode_of(const struct node *node, const struct zk_stat *zk_stat, mo
 		return S_IFDIR | (mode & 0555);
 	case NODE_STATUS:
 	case NODE_EVENTS:
+	case NODE_MEMBERS:
 		return S_IFREG | (mode & 0444);
 	case NODE_LOCAL:
 		return S_IFLNK | 0777;

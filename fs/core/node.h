@@ -37,14 +37,15 @@ struct value;
  *     ESTALE, except for open handles and for rmdir of a former directory.
  */
 enum node_kind {
-	NODE_FILE,   /* a znode shown as a regular file, or as a symbolic link */
-	NODE_DIR,    /* a znode shown as a directory */
-	NODE_DATA,   /* D/.data, the data of directory D */
-	NODE_MODE,   /* D/.ephemeral, D/.sequential, ... : how to create below D */
-	NODE_ZKFS,   /* .zkfs, in the root only */
-	NODE_STATUS, /* .zkfs/status */
-	NODE_EVENTS, /* .zkfs/events */
-	NODE_LOCAL,  /* .zkfs/local, a symbolic link */
+	NODE_FILE,    /* a znode shown as a regular file, or as a symbolic link */
+	NODE_DIR,     /* a znode shown as a directory */
+	NODE_DATA,    /* D/.data, the data of directory D */
+	NODE_MODE,    /* D/.ephemeral, D/.sequential, ... : how to create below D */
+	NODE_ZKFS,    /* .zkfs, in the root only */
+	NODE_STATUS,  /* .zkfs/status */
+	NODE_EVENTS,  /* .zkfs/events */
+	NODE_LOCAL,   /* .zkfs/local, a symbolic link */
+	NODE_MEMBERS, /* .zkfs/members */
 };
 
 /* How a name below a mode directory is created; all false for plain names. */

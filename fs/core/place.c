@@ -115,6 +115,8 @@ static int place_in_zkfs(const struct fs *fs, const char *shown, struct place *r
 		ret_place->kind = PLACE_EVENTS;
 	else if (strcmp(shown, "local") == 0 && fs->options->posix)
 		ret_place->kind = PLACE_LOCAL;
+	else if (strcmp(shown, "members") == 0)
+		ret_place->kind = PLACE_MEMBERS;
 	else
 		return ENOENT;
 	return 0;

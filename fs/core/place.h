@@ -17,6 +17,7 @@ enum place_kind {
 	PLACE_STATUS,
 	PLACE_EVENTS,
 	PLACE_LOCAL,
+	PLACE_MEMBERS,
 };
 
 struct place {

@@ -13,9 +13,11 @@
 #include "src/base/assert.h"
 #include "src/base/buf.h"
 #include "src/base/mem.h"
+#include "src/client/ensemble_survey.h"
 #include "src/client/word.h"
+#include "src/zk/ensemble_text.h"
 
-enum { LINE_SIZE_MAX = 4096, STATUS_SIZE_MAX = 64 << 10 };
+enum { LINE_SIZE_MAX = 4096, STATUS_SIZE_MAX = 256 << 10 };
 
 /* An open file. text is that of status, once printed; or the events that have not been read. */
 struct opened {
@@ -23,6 +25,8 @@ struct opened {
 	struct fs *fs;
 	bool is_stream;
 	struct audience *audience; /* of a stream */
+	bool is_members;
+	struct ensemble_survey *survey; /* for members, until its text is there */
 	struct buf text;
 	uint64_t lost_count; /* lines for which there was no room */
 	struct list waiting; /* reads that wait for a line, or for the mode */
@@ -77,6 +81,7 @@ static void opened_free(struct opened *opened)
 	if (opened->poll)
 		fuse_pollhandle_destroy(opened->poll);
 	audience_free(opened->audience);
+	ensemble_survey_cancel(opened->survey);
 	buf_release(&opened->text);
 	free(opened);
 }
@@ -166,7 +171,7 @@ static void give_status(const struct opened *opened, struct request *request, si
 
 static void read_status(struct request *request, struct opened *opened, size_t size, off_t offset)
 {
-	if (opened->text.size == 0 && opened->fs->virtual->query) {
+	if (opened->survey || (opened->text.size == 0 && opened->fs->virtual->query)) {
 		await(opened, request, size, offset);
 		return;
 	}
@@ -198,7 +203,7 @@ static void set_mode(struct virtual *virtual, const char *mode)
 	list_for_each (&virtual->opened, at) {
 		struct opened *opened = list_item(at, struct opened, link);
 
-		if (!opened->is_stream)
+		if (!opened->is_stream && !opened->is_members)
 			serve_status(opened);
 	}
 }
@@ -236,6 +241,19 @@ static void ask_again(struct fs *fs)
 	if (fs->session_live && !fs->virtual->query &&
 	    loop_now_ms(fs->loop) - fs->virtual->mode_ms > VIRTUAL_MODE_AGE_MAX_MS)
 		virtual_connected(fs);
+}
+
+/* ---- members ---- */
+
+static void on_members(const struct ensemble_result *result, void *data)
+{
+	struct ensemble_view view = result->view;
+	struct opened *opened = data;
+
+	opened->survey = NULL;
+	ensemble_write_table(&opened->text, &view);
+	ensemble_view_release(&view);
+	serve_status(opened);
 }
 
 /* ---- events ---- */
@@ -381,8 +399,13 @@ void virtual_open(struct request *request, struct node *node, struct fuse_file_i
 	list_init(&opened->link);
 	list_append(&fs->virtual->opened, &opened->link);
 	buf_init(&opened->text, opened->is_stream ? VIRTUAL_QUEUE_SIZE_MAX : STATUS_SIZE_MAX);
+	opened->is_members = node->kind == NODE_MEMBERS;
 	if (opened->is_stream)
 		opened->audience = audience_new(request, on_line, opened);
+	else if (opened->is_members)
+		opened->survey =
+			ensemble_survey_begin(fs->loop, client_servers(fs->client), fs->word_tls,
+					      fs->client, on_members, opened);
 	else
 		ask_again(fs);
 

@@ -21,6 +21,9 @@
  * where the last answer is older than VIRTUAL_MODE_AGE_MAX_MS; the first read
  * waits for it.
  *
+ * members has the table of the ensemble's members (src/zk/ensemble_text.h), for which the
+ * servers are asked at open. A read waits for their answer.
+ *
  * events is an endless stream with a line for each change below the mount's
  * root, from open on: "ZXID CREATED|CHANGED|DELETED PATH". The zxid is in hex,
  * and "-" where the server doesn't tell it (before 3.9); the path is the
@@ -38,7 +41,7 @@ void virtual_free(struct virtual *virtual);
 void virtual_connected(struct fs *fs);
 void virtual_disconnected(struct fs *fs);
 
-/* node is NODE_STATUS or NODE_EVENTS. */
+/* node is NODE_STATUS, NODE_MEMBERS or NODE_EVENTS. */
 void virtual_open(struct request *request, struct node *node, struct fuse_file_info *fi);
 void virtual_read(struct request *request, struct node *node, struct fuse_file_info *fi,
 		  size_t size, off_t offset);

@@ -154,6 +154,14 @@ static void visit_summaries(const struct metrics *metrics, const struct visit *v
 						   .summary = &metrics->acks[i]->summary};
 		visit->visitor->summary(visit->data, &summary);
 	}
+	for (size_t i = 0; i < METRICS_ACKS_MAX && metrics->acks[i]; i++) {
+		(void)snprintf(key, sizeof(key), "%lld", (long long)metrics->acks[i]->sid);
+		summary = (struct monitor_summary){.name = "learner_handler_qp_size",
+						   .key = key,
+						   .detail = METRIC_BASIC,
+						   .summary = &metrics->acks[i]->queued};
+		visit->visitor->summary(visit->data, &summary);
+	}
 }
 
 void monitor_visit(const struct monitor *monitor, const struct monitor_visitor *visitor, void *data)

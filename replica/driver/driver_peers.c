@@ -295,6 +295,19 @@ static bool is_sync_by_log(struct bytes packet)
 	return type == ZAB_DIFF || type == ZAB_TRUNC;
 }
 
+/* A learner's backlog is sampled at each PING, which costs a write nothing. */
+static void measure_queue(struct driver *driver, const struct zab_action *send)
+{
+	struct peers_links_traffic traffic;
+	int64_t sid;
+
+	if (endian_get_u32(send->bytes.data) != ZAB_PING)
+		return;
+	sid = zab_link_sid(replica_zab(driver->replica), send->link);
+	if (sid >= 0 && peers_links_get_traffic(driver->peers->links, send->link, &traffic))
+		metrics_queued(driver->metrics, sid, traffic.queued_count);
+}
+
 bool driver_perform_peer(struct driver *driver, const struct zab_action *action)
 {
 	/* Leaving the others, it may still want something of them. */
@@ -330,6 +343,7 @@ bool driver_perform_peer(struct driver *driver, const struct zab_action *action)
 	case ZAB_SEND:
 		if (is_sync_by_log(action->bytes))
 			metrics_count(driver->metrics, METRIC_DIFFS_SENT, 1);
+		measure_queue(driver, action);
 		peers_links_send(driver->peers->links, action->link, action->bytes);
 		return true;
 	case ZAB_SEND_SNAPSHOT:

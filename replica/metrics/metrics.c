@@ -185,6 +185,14 @@ void metrics_acked(struct metrics *metrics, int64_t sid, int64_t zxid)
 		summary_observe(&acks->summary, metrics->now_ms - proposed->at_ms);
 }
 
+void metrics_queued(struct metrics *metrics, int64_t sid, uint64_t count)
+{
+	struct metrics_acks *acks = metrics ? find_acks(metrics, sid) : NULL;
+
+	if (acks)
+		summary_observe(&acks->queued, (int64_t)count);
+}
+
 void metrics_reset(struct metrics *metrics)
 {
 	free_acks(metrics);

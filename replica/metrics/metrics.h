@@ -112,6 +112,7 @@ struct metrics_proposed {
 struct metrics_acks {
 	int64_t sid;
 	struct summary summary;
+	struct summary queued; /* packets that wait to leave for it: learner_handler_qp_size */
 };
 
 enum { METRICS_ACKS_MAX = 255 };
@@ -155,6 +156,8 @@ void metrics_proposed(struct metrics *metrics, int64_t zxid);
 void metrics_committed(struct metrics *metrics, int64_t zxid);
 /* A learner has logged all up to zxid. */
 void metrics_acked(struct metrics *metrics, int64_t sid, int64_t zxid);
+/* So many packets wait to leave for a learner. */
+void metrics_queued(struct metrics *metrics, int64_t sid, uint64_t count);
 
 /* Begin anew, as srst does. */
 void metrics_reset(struct metrics *metrics);

@@ -155,12 +155,30 @@ static void write_without_view(const struct zab *zab, struct ensemble_view *view
 
 /* ---- without one ---- */
 
+static const struct ensemble_member *find_leader(const struct ensemble_view *view)
+{
+	for (size_t i = 0; i < view->member_count; i++)
+		if (view->members[i].role == ENSEMBLE_LEADER)
+			return &view->members[i];
+	return NULL;
+}
+
+/* Where the others have a leader, advice on a lost quorum would be dangerous. */
 static void explain_election(const struct zab *zab, struct ensemble_view *view)
 {
 	const struct ensemble_member *newest = ensemble_find(view, view->newest);
+	const struct ensemble_member *leader = find_leader(view);
 	char reason[ZAB_REASON_SIZE_MAX];
 
 	summarize(view, "This server has no leader, and accepts no writes.");
+	if (leader) {
+		ensemble_advise(
+			view,
+			"Server %lld says that it leads, but this server has not joined it. "
+			"The others may be serving: ask server %lld for the status.",
+			(long long)leader->sid, (long long)leader->sid);
+		return;
+	}
 	if (zab_why_no_leader(zab, reason))
 		ensemble_advise(view, "%c%s.", reason[0] - 'a' + 'A', reason + 1);
 	else if (!zab_is_drained(zab))

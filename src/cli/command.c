@@ -51,8 +51,9 @@ static const struct option options_setquota[] = {
 	{.name = "B", .has_value = true, .is_one_of = true},
 	{0}};
 static const struct option options_stat[] = {{.name = "w"}, {0}};
+static const struct option options_status[] = {{.name = "-json"}, {.name = "json"}, {0}};
 
-/* Names and usages are Apache's, letter by letter. */
+/* Names and usages are Apache's, letter by letter, where it has the command. */
 const struct command commands[] = {
 	{.name = "addWatch",
 	 .usage = "[-m mode] path # optional mode is one of [PERSISTENT, PERSISTENT_RECURSIVE] - "
@@ -117,6 +118,11 @@ const struct command commands[] = {
 	 .operands_min = 1,
 	 .run = command_get_all_children_number},
 	{.name = "getEphemerals", .usage = "path", .run = command_get_ephemerals},
+	{.name = "handover",
+	 .usage = "[id]",
+	 .operands_max = 1,
+	 .run = command_handover,
+	 .is_extension = true},
 	{.name = "help",
 	 .usage = "[command]",
 	 .operands_max = 1,
@@ -178,6 +184,14 @@ const struct command commands[] = {
 	 .options = options_stat,
 	 .operands_min = 1,
 	 .run = command_stat},
+	{.name = "status",
+	 .usage = "[--json]",
+	 .options = options_status,
+	 .operands_max = COMMAND_HAS_NONE,
+	 .run = command_status,
+	 .is_local = true,
+	 .is_offline = true,
+	 .is_extension = true},
 	{.name = "sync", .usage = "path", .operands_min = 1, .run = command_sync},
 	{.name = "version", .usage = "", .operands_max = COMMAND_HAS_NONE, .run = command_version},
 	{.name = "whoami", .usage = "", .run = command_whoami},

@@ -51,6 +51,8 @@ command_function command_delquota, command_listquota, command_setquota;
 command_function command_add_watch, command_removewatches;
 /* command_config.c */
 command_function command_config, command_reconfig;
+/* command_ensemble.c */
+command_function command_handover, command_status;
 
 /* ---- what they share ---- */
 

@@ -35,6 +35,8 @@ static const char *const descriptions[][2] = {
 	{"getAcl", "Prints the ACL of a znode.\n" STAT},
 	{"getAllChildrenNumber", "Counts the znodes below a path, at any depth.\n"},
 	{"getEphemerals", "Lists the session's ephemeral znodes whose paths have this prefix.\n"},
+	{"handover", "Moves the leadership to that server, or to any follower that is in sync.\n"
+		     "Only the super user may do that.\n"},
 	{"help", "Lists the commands, or describes one.\n"},
 	{"history", "Prints the last commands of this run, with their numbers for redo.\n"},
 	{"listquota", "Prints the quota of a subtree, and its current usage.\n"},
@@ -60,6 +62,9 @@ static const char *const descriptions[][2] = {
 		   "  -v VERSION  fail unless the ACL has this version\n" STAT},
 	{"setquota", "Limits the size of a subtree.\n" QUOTA},
 	{"stat", "Prints the versions, times and zxids of a znode.\n" WATCH},
+	{"status", "Prints the health of the ensemble and of each member, even without a quorum.\n"
+		   "Exits with 0 if healthy, 1 if degraded or unknown, and 2 if not serving.\n"
+		   "  --json      as a JSON object\n"},
 	{"sync", "Waits until the server has caught up with the leader.\n"},
 	{"version", "Prints the version of ZooKeeper that this shell implements.\n"},
 	{"whoami", "Prints the identities that the server knows for this session.\n"},

@@ -225,6 +225,18 @@ bool session_wait_connected(struct session *session, msec_t timeout_ms, bool is_
 	return zk_client_state(client) == ZK_CLIENT_CONNECTED;
 }
 
+void session_pause(struct session *session, msec_t pause_ms)
+{
+	uv_timer_t *timer = mem_alloc(sizeof(*timer));
+
+	loop_catch_up(session->loop);
+	(void)uv_timer_init(&session->loop->uv, timer);           /* always 0 */
+	(void)uv_timer_start(timer, wake, (uint64_t)pause_ms, 0); /* it has a callback */
+	while (uv_is_active((uv_handle_t *)timer))
+		loop_turn(session->loop, true);
+	uv_close((uv_handle_t *)timer, (uv_close_cb)free);
+}
+
 /* ---- requests ---- */
 
 static void copy_body(struct answer *answer, const struct jute_reader *body)

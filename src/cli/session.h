@@ -61,6 +61,9 @@ struct bytes session_path_inside(const struct session *session, struct bytes pat
  */
 bool session_wait_connected(struct session *session, msec_t timeout_ms, bool is_patient);
 
+/* Let that time pass, and keep the session alive meanwhile. */
+void session_pause(struct session *session, msec_t pause_ms);
+
 struct answer {
 	int32_t code;
 	struct jute_reader body; /* where code is ZK_OK, and it was not resolved */

@@ -463,6 +463,11 @@ const struct zk_client *client_session(const struct client *client)
 	return client->session;
 }
 
+const struct zk_servers *client_servers(const struct client *client)
+{
+	return &client->servers;
+}
+
 const char *client_server(const struct client *client)
 {
 	return client->server;

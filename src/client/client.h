@@ -95,6 +95,7 @@ void client_set_first_port(struct client *client, uint16_t port);
 /* For the queries of zk/client.h. */
 const struct zk_client *client_session(const struct client *client);
 
+const struct zk_servers *client_servers(const struct client *client);
 /* "host:port" of the server in use, or tried last; what went wrong last ("" if nothing has). */
 const char *client_server(const struct client *client);
 const char *client_last_error(const struct client *client);

@@ -1,6 +1,8 @@
 noinst_LIBRARIES += src/client/libclient.a
 src_client_libclient_a_SOURCES = \
 	%D%/client.c %D%/client.h \
+	%D%/ensemble_query.c %D%/ensemble_query.h \
+	%D%/ensemble_survey.c %D%/ensemble_survey.h \
 	%D%/word.c %D%/word.h
 
 # What a program with a client session links.

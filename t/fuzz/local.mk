@@ -19,6 +19,7 @@ fuzzers = \
 	%D%/fuzz-reconfig \
 	%D%/fuzz-notification \
 	%D%/fuzz-election \
+	%D%/fuzz-ensemble \
 	%D%/fuzz-apache \
 	%D%/fuzz-takeover \
 	%D%/fuzz-backup \

@@ -5,10 +5,14 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "replica/zab/claim.h"
+#include "replica/zab/notification.h"
+#include "replica/zab/packet.h"
 #include "src/base/assert.h"
 #include "src/base/buf.h"
 #include "src/base/endian.h"
 #include "src/base/mem.h"
+#include "src/zk/ensemble.h"
 #include "src/zk/opcode.h"
 #include "t/fuzz/corpus-folders.h"
 #include "t/unit/lib/vectors.h"
@@ -534,13 +538,48 @@ static void add_made(const char *fuzzer, corpus_input_fn *make)
 	buf_release(&input);
 }
 
+/* A view of an ensemble, and the other places where a version is sent. */
+static void add_views(void)
+{
+	const struct bytes version = bytes_of_text("zkfs \"1\"");
+	const struct notification vote = {.version = NOTIFICATION_VERSION, .config = version};
+	struct zab_packet packet = {.type = ZAB_FOLLOWERINFO, .auth_count = -1};
+	struct ensemble_view view;
+	struct buf data, whole;
+
+	buf_init(&data, SIZE_MAX);
+	buf_init(&whole, SIZE_MAX);
+	ensemble_view_init(&view);
+	view.leader = 1;
+	ensemble_advise(&view, "Start the server.");
+	for (int64_t sid = 1; sid <= 3; sid++)
+		ensemble_set_text(ensemble_add(&view, sid)->version, ENSEMBLE_VERSION_SIZE,
+				  version);
+	ensemble_view_write(&data, &view);
+	add("ensemble", 1, nothing, buf_bytes(&data));
+	add("ensemble", 2, nothing,
+	    bytes_of_text("Zookeeper version: 3.8.0-1, built\nZxid: 0x100000002\nMode: leader\n"));
+	buf_reset(&data);
+	notification_write(&data, &vote);
+	claim_write(&data, &(struct claim){.version = version});
+	add("notification", 9000, nothing, buf_bytes(&data));
+	buf_reset(&data);
+	zab_learner_info_write(&data, &(struct zab_learner_info){.version = version});
+	packet.data = buf_bytes(&data);
+	zab_packet_write(&whole, &packet);
+	add("packet", 9000, nothing, buf_bytes(&whole));
+	ensemble_view_release(&view);
+	buf_release(&data);
+	buf_release(&whole);
+}
+
 int main(int argc, char **argv)
 {
 	static const char *const fuzzers[] = {
 		"request",  "response", "txn",      "apply",  "snapshot", "server",
 		"text",     "config",   "client",   "packet", "members",  "notification",
 		"election", "replica",  "apache",   "jaas",   "jks",      "admin",
-		"reconfig", "cli",      "takeover", "backup", "attrs",
+		"reconfig", "cli",      "takeover", "backup", "attrs",    "ensemble",
 	};
 
 	if (argc != 2) {
@@ -561,6 +600,7 @@ int main(int argc, char **argv)
 	add_exchanges();
 	add_packets();
 	add_notifications();
+	add_views();
 	add_texts("members", memberships, sizeof(memberships) / sizeof(memberships[0]));
 	add_texts("reconfig", reconfigs, sizeof(reconfigs) / sizeof(reconfigs[0]));
 	add_long_reconfig();

@@ -233,6 +233,8 @@ static void a_member_with_another_history_is_foreign(void **state)
 	look_from(3);
 	assert_int_equal(view.grade, ENSEMBLE_NOT_SERVING);
 	assert_true(advises("another history"));
+	assert_true(advises("says that it leads"));
+	assert_false(advises("--recover"));
 }
 
 static void under_a_leader_without_views_the_others_are_unknown(void **state)

@@ -1,0 +1,155 @@
+#include "src/client/ensemble_survey.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "src/base/mem.h"
+
+struct question {
+	struct ensemble_survey *survey;
+	struct ensemble_query *query; /* NULL: it is over */
+	struct ensemble_result result;
+};
+
+struct ensemble_survey {
+	ensemble_on_result *on_result;
+	void *data;
+	size_t open_count;
+	size_t count;
+	struct question questions[];
+};
+
+/* ---- choosing ---- */
+
+/* A leader's view, from the leader or a learner, cannot be improved by the other servers. */
+static bool is_complete(const struct ensemble_result *result)
+{
+	return result->source == ENSEMBLE_FROM_VIEW &&
+	       result->view.tolerated_failures != ENSEMBLE_NOT_KNOWN;
+}
+
+static bool serves(const struct ensemble_result *result)
+{
+	return result->source != ENSEMBLE_FROM_NOTHING &&
+	       result->view.grade != ENSEMBLE_NOT_SERVING;
+}
+
+/* A server that serves says more about the ensemble than one that is cut off from it. */
+static int rank_of(const struct ensemble_result *result)
+{
+	if (is_complete(result))
+		return 5;
+	if (result->source == ENSEMBLE_FROM_VIEW)
+		return serves(result) ? 4 : 2;
+	return serves(result) ? 3 : result->source != ENSEMBLE_FROM_NOTHING;
+}
+
+static struct ensemble_result *find_best(struct question *questions, size_t count)
+{
+	struct ensemble_result *best = &questions[0].result;
+
+	for (size_t i = 1; i < count; i++)
+		if (rank_of(&questions[i].result) > rank_of(best))
+			best = &questions[i].result;
+	return best;
+}
+
+static void advise_on_source(struct ensemble_view *view, enum ensemble_source source)
+{
+	if (source == ENSEMBLE_FROM_SRVR_WITHOUT_LOGIN)
+		ensemble_advise(
+			view,
+			"The server enforces authentication, and shows the ensemble only to a "
+			"client that has logged in. Without a quorum no login is possible: "
+			"use a client certificate, or read the server's status page.");
+	else if (source == ENSEMBLE_FROM_SRVR && view->grade != ENSEMBLE_HEALTHY)
+		ensemble_advise(view,
+				"Apache ZooKeeper and older releases of zkfsd report only on "
+				"themselves. The table shows the servers of the connect string, "
+				"which may not be all members.");
+}
+
+/* One row for each server that was asked. */
+static void combine(const struct question *questions, size_t count, struct ensemble_view *view)
+{
+	size_t serving_count = 0;
+
+	ensemble_view_init(view);
+	for (size_t i = 0; i < count; i++) {
+		const struct ensemble_result *result = &questions[i].result;
+		const struct ensemble_member *own = ensemble_find(&result->view, result->view.self);
+
+		if (own)
+			*ensemble_add(view, own->sid) = *own;
+		serving_count += serves(result);
+		if (result->source == ENSEMBLE_FROM_NOTHING &&
+		    view->advice_count + 1 < ENSEMBLE_ADVICE_MAX)
+			ensemble_advise(view, "%s", result->view.advice[0]);
+	}
+	if (serving_count == 0)
+		view->grade = ENSEMBLE_NOT_SERVING;
+	else if (serving_count < count)
+		view->grade = ENSEMBLE_DEGRADED;
+	(void)snprintf(view->summary, sizeof(view->summary),
+		       "%zu of the %zu servers that were asked are serving.", serving_count, count);
+}
+
+/* ---- asking ---- */
+
+void ensemble_survey_cancel(struct ensemble_survey *survey)
+{
+	for (size_t i = 0; survey && i < survey->count; i++) {
+		ensemble_cancel(survey->questions[i].query);
+		ensemble_view_release(&survey->questions[i].result.view);
+	}
+	free(survey);
+}
+
+static void finish(struct ensemble_survey *survey)
+{
+	struct ensemble_result *best = find_best(survey->questions, survey->count);
+	struct ensemble_result result = *best;
+	ensemble_on_result *on_result = survey->on_result;
+	void *data = survey->data;
+
+	if (best->source == ENSEMBLE_FROM_VIEW || survey->count == 1)
+		best->view = (struct ensemble_view){0}; /* the result owns it now */
+	else
+		combine(survey->questions, survey->count, &result.view);
+	advise_on_source(&result.view, result.source);
+	ensemble_survey_cancel(survey);
+	on_result(&result, data);
+}
+
+static void on_answer(const struct ensemble_result *result, void *data)
+{
+	struct question *question = data;
+
+	question->query = NULL;
+	question->result = *result;
+	if (--question->survey->open_count == 0 || is_complete(result))
+		finish(question->survey);
+}
+
+struct ensemble_survey *ensemble_survey_begin(struct loop *loop, const struct zk_servers *servers,
+					      struct tls_context *tls, struct client *client,
+					      ensemble_on_result *on_result, void *data)
+{
+	struct ensemble_survey *survey =
+		mem_zalloc(sizeof(*survey) + servers->count * sizeof(survey->questions[0]));
+
+	survey->on_result = on_result;
+	survey->data = data;
+	survey->count = survey->open_count = servers->count;
+	for (size_t i = 0; i < servers->count; i++) {
+		const struct ensemble_request request = {.host = servers->servers[i].host,
+							 .port = servers->servers[i].port,
+							 .tls = tls,
+							 .client = client};
+
+		survey->questions[i].survey = survey;
+		survey->questions[i].query =
+			ensemble_ask(loop, &request, on_answer, &survey->questions[i]);
+	}
+	return survey;
+}

@@ -1,0 +1,102 @@
+#!/bin/sh
+test_description='the page, the metrics and zkcli status of every member tell the truth about the ensemble'
+. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "$srcdir/t/lib-ensemble.sh"
+. "$srcdir/t/lib-status.sh"
+
+ok='in sync'
+
+test_expect_success 'a server that is down does not serve; a single one is healthy' '
+	write_zoo_cfg single &&
+	status_at single && test_equal 2 $status &&
+	says "refused" &&
+	start_zkfsd single &&
+	status_at single && test_equal 0 $status &&
+	grep "^0  *standalone  *yes  *in sync  *0x0 " out &&
+	test_equal 0x0 "$(zxid_of single)" &&
+	stop_server single
+'
+
+test_expect_success 'a new ensemble waits for its last voter, and says so' '
+	observers=4 &&
+	make_watched 4 &&
+	launch_member zkfsd 1 && launch_member zkfsd 2 &&
+	all_say "1 2" "not serving" - empty empty unreachable unknown &&
+	status_at 1 && says "for all voters to form an ensemble"
+'
+
+test_expect_success 'three voters and an observer on one machine are healthy' '
+	start_member zkfsd 3 4 &&
+	hand_over 1 &&
+	all_say "$members" healthy 1 "leader:$ok" "follower:$ok" "follower:$ok" "observer:$ok" &&
+	status_at 4 &&
+	grep "^4  *observer  *no  *in sync  *0x[0-9a-f]*  *0 .*:$(cat 4/quorum_port)  *zkfs [0-9]" out
+'
+
+test_expect_success FUSE 'a mount shows the same table' '
+	mount_for_now mnt "" "$(address_of 2)" &&
+	ls mnt/.zkfs >names && grep -x members names &&
+	cat mnt/.zkfs/members >table &&
+	test_equal 5 "$(wc -l <table)" &&
+	grep "^1  *leader  *yes  *in sync " table
+'
+
+test_expect_success 'a dead observer degrades the ensemble, but costs no tolerance' '
+	kill_member 4 &&
+	all_say "1 2 3" degraded 1 "$ok" "$ok" "$ok" unreachable &&
+	start_member zkfsd 4
+'
+
+test_expect_success 'a frozen voter is silent, then disconnected' '
+	test_when_finished "kill -s CONT $(cat 3/pid)" &&
+	silence "$(cat 3/pid)" &&
+	wait_for 20 "status_at 2 && says \"Server 3 has stopped answering\"" &&
+	all_say "1 2 4" degraded 0 "$ok" "$ok" disconnected "$ok" &&
+	test_status 1 "$zkcli" -server "$(address_of 3),$(address_of 2)" status
+'
+
+test_expect_success 'a dead voter is unreachable, and its lag grows' '
+	kill_member 3 &&
+	as_super 1 create /a &&
+	all_say "1 2 4" degraded 0 "$ok" "$ok" unreachable "$ok" &&
+	status_at 2 && says "If one more voter fails, writes stop" &&
+	grep "^3  *-  *yes  *unreachable  *0x[0-9a-f]*  *[1-9]" out
+'
+
+test_expect_success 'a voter that is cut off does not serve, and the others miss it' '
+	cp 3/zoo.cfg connected.cfg &&
+	test_when_finished "cp connected.cfg 3/zoo.cfg" &&
+	for at in $members
+	do
+		free_port && sed -i "s/:$(cat $at/election_port):/:$ret_port:/" 3/zoo.cfg || return 1
+	done &&
+	launch_member zkfsd 3 &&
+	all_say 3 "not serving" - unreachable unreachable looking unknown &&
+	all_say "1 2 4" degraded 0 "$ok" "$ok" unreachable "$ok" &&
+	kill_member 3
+'
+
+test_expect_success 'without a quorum, an empty voter and the newest data are named' '
+	kill_member 4 && kill_member 1 &&
+	mv 3/data/zkfs-1 old-data &&
+	launch_member zkfsd 3 &&
+	all_say "3" "not serving" - unreachable looking empty unknown &&
+	status_at 2 && test_equal 2 $status &&
+	says "Server 3 has no data and no vote" &&
+	says "server 2 has the newest data" &&
+	status_at 3 --json && grep "\"newest_data\": 2," out
+'
+
+test_expect_success 'a voter with the data of another ensemble is foreign' '
+	observers= &&
+	make_watched 3 &&
+	start_member zkfsd 1 2 3 &&
+	kill_member 3 &&
+	rm -r 3/data/zkfs-1 && mv old-data 3/data/zkfs-1 &&
+	launch_member zkfsd 3 &&
+	all_say "1 2" degraded 0 "$ok" "$ok" foreign &&
+	all_say 3 "not serving" - foreign foreign looking &&
+	status_at 1 && says "Two histories"
+'
+
+test_done
