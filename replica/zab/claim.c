@@ -26,6 +26,8 @@ bool claim_read(struct bytes bytes, struct claim *ret_claim)
 	struct claim claim = {0};
 	struct jute_reader reader;
 	int32_t standing, part;
+	bool has_more;
+	size_t left;
 
 	jute_reader_init(&reader, bytes.data, bytes_size(bytes), bytes_size(bytes));
 	if (jute_read_int(&reader) != CLAIM_MAGIC)
@@ -37,11 +39,15 @@ bool claim_read(struct bytes bytes, struct claim *ret_claim)
 	claim.logged = jute_read_long(&reader);
 	marks_read(&reader, &claim.marks);
 	claim.identity = identity_read(&reader);
+	left = jute_left(&reader);
 	claim.rosters = rosters_read(&reader);
+	/* More fields follow only a full list, or the end that rosters_read has skipped. */
+	has_more = claim.rosters.count == ROSTERS_MAX ||
+		   left - jute_left(&reader) > claim.rosters.count * ROSTER_SIZE;
 	if (reader.error || standing < ZAB_MEMBER || standing > ZAB_COPY || part < CLAIM_FORMS ||
 	    part > CLAIM_WAITS)
 		return false;
-	if (jute_left(&reader) > 0)
+	if (has_more && jute_left(&reader) > 0)
 		claim.version = jute_read_ustring(&reader);
 	claim.standing = (enum zab_standing)standing;
 	claim.part = (enum claim_part)part;

@@ -13,9 +13,11 @@ static void check_claim(struct bytes bytes)
 		return;
 	buf_init(&buf, NOTIFICATION_SIZE_MAX);
 	claim_write(&buf, &claim);
-	ASSERT(!buf.error && buf.size <= bytes_size(bytes));
+	/* A claim may end before its identity, which is always written. */
+	ASSERT(!buf.error && buf.size <= bytes_size(bytes) + IDENTITY_SIZE);
 	ASSERT(claim_read(buf_bytes(&buf), &again));
 	ASSERT(again.standing == claim.standing && again.logged == claim.logged);
+	ASSERT(bytes_size(again.version) == bytes_size(claim.version));
 	ASSERT(again.marks.count == claim.marks.count);
 	for (size_t i = 0; i < claim.marks.count; i++)
 		ASSERT(again.marks.marks[i].zxid == claim.marks.marks[i].zxid &&
