@@ -34,3 +34,6 @@ EXTRA_DIST += %D%/package \
 	%D%/debian/zkfs.srv-zk.mount \
 	%D%/debian/zkfs.zkfsd.service \
 	%D%/debian/zoo.cfg
+
+monitoringdir = $(pkgdatadir)/monitoring
+dist_monitoring_DATA = %D%/monitoring/alerts.yml %D%/monitoring/dashboard.json

@@ -13,7 +13,7 @@ src/client	src/base src/zk src/tls src/io src/sasl
 src/cli		src/base src/zk src/tls src/io src/sasl src/client
 replica/zab	src/base src/zk
 replica/tree	src/base src/zk
-replica/metrics	src/base
+replica/metrics	src/base src/zk
 replica/server	src/base src/zk replica/zab replica/tree replica/metrics
 replica/sqlite	src/base
 replica/store	src/base src/zk replica/zab replica/tree replica/sqlite

@@ -13,11 +13,13 @@ replica_admin_libadmin_a_SOURCES = \
 	%D%/page.c %D%/page.h \
 	%D%/page_charts.c \
 	%D%/page_members.c \
+	%D%/page_load.c \
 	%D%/page_overview.c \
 	%D%/page_sessions.c \
 	%D%/page_style.c \
 	%D%/page_tree.c \
 	%D%/page_znode.c \
+	%D%/per_namespace.c %D%/per_namespace.h \
 	%D%/prometheus.c %D%/prometheus.h \
 	%D%/ranking.c %D%/ranking.h \
 	%D%/routes.c %D%/routes.h \

@@ -12,6 +12,7 @@ void monitor_look(struct monitor *monitor, struct replica *replica)
 	monitor->mode = replica_mode(replica);
 	if (monitor->mode)
 		server_get_stats(replica_server(replica), &monitor->stats);
+	monitor->tree = monitor->mode ? replica_tree(replica) : NULL;
 	monitor->is_member = zab && monitor->mode && !replica_is_read_only(replica);
 	if (zab)
 		zab_get_status(zab, &monitor->status);

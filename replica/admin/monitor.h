@@ -39,6 +39,15 @@ struct monitor_certificate {
 
 enum { MONITOR_CERTIFICATE_COUNT = 3 };
 
+/* The disk of dataDir, and that of dataLogDir if it is another one. */
+struct monitor_disk {
+	const char *name;
+	uint64_t size; /* 0: it is not known, or there is no such disk */
+	uint64_t free_size;
+};
+
+enum { MONITOR_DISK_COUNT = 2 };
+
 struct monitor {
 	const char *version;
 	const char *mode; /* NULL: it serves nobody, and all but the counts is empty */
@@ -60,6 +69,8 @@ struct monitor {
 	const struct ensemble_view *ensemble; /* for Prometheus; may be NULL */
 	const struct metrics *metrics;
 	struct monitor_certificate certificates[MONITOR_CERTIFICATE_COUNT];
+	struct monitor_disk disks[MONITOR_DISK_COUNT];
+	const struct tree *tree; /* NULL while it serves nobody */
 	struct monitor_process process;
 	bool hides_process; /* from Prometheus (metricsProvider.exportJvmInfo) */
 };

@@ -17,6 +17,7 @@ struct tab {
 
 static const struct tab tabs[] = {
 	{"/", "Overview", page_overview, .is_live = true},
+	{"/load", "Load", page_load, .is_live = true},
 	{"/sessions", "Sessions", page_sessions, .is_live = true, .is_slow = true},
 	{"/tree", "Tree", page_tree, .is_slow = true},
 };

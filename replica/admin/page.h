@@ -8,6 +8,7 @@
  * The pages for people, in plain HTML: no scripts, nothing from elsewhere.
  *
  *	/		the verdict, the members, recent events, the last minutes
+ *	/load		who causes the requests
  *	/sessions	clients, and who watches what
  *	/tree?path=	znodes, as far as the visitor may see them (access.h)
  *	/login		a browser asks its user for name and password
@@ -27,7 +28,7 @@ bool page_is_slow(const char *path);
 /* Each appends the content of its page to answer->body. One that leaves a task calls page_end. */
 typedef void page_fn(const struct admin_view *view, const struct admin_request *request,
 		     struct admin_answer *answer);
-page_fn page_overview, page_sessions, page_tree;
+page_fn page_overview, page_load, page_sessions, page_tree;
 void page_end(const struct admin_view *view, struct buf *html);
 
 /* False: the visitor may see no names or sessions, and the page now says how to get access. */

@@ -36,7 +36,6 @@ struct row {
 	uint64_t weight; /* the heaviest row comes first; equal ones go by address */
 	struct server_connection_stats stats;
 	size_t ephemeral_count;
-	msec_t age_ms;
 	connection_id_t id;
 	bool is_secure;
 	char address[80];
@@ -70,14 +69,9 @@ static int compare_rows(const void *a, const void *b)
 	return strcmp(one->address, other->address);
 }
 
-static uint64_t requests_per_minute(const struct row *row)
-{
-	return row->stats.packets_received * 60000 / (uint64_t)(row->age_ms + 1000);
-}
-
 static uint64_t weigh(const struct row *row, enum order order)
 {
-	const uint64_t weights[ORDER_COUNT] = {[BY_RATE] = requests_per_minute(row),
+	const uint64_t weights[ORDER_COUNT] = {[BY_RATE] = row->stats.requests_per_minute,
 					       [BY_EPHEMERALS] = row->ephemeral_count,
 					       [BY_WATCHES] = row->stats.watch_count,
 					       [BY_LATENCY] = (uint64_t)row->stats.latency_max_ms};
@@ -95,7 +89,6 @@ static void rank_connection(struct listing *listing, const struct admin_view *vi
 		return;
 	session = tree_find_session(replica_tree(view->replica), row.stats.session_id);
 	row.ephemeral_count = session ? session->ephemerals.count : 0;
-	row.age_ms = view->now_ms - row.stats.opened_ms;
 	row.weight = weigh(&row, listing->order);
 	(void)snprintf(row.address, sizeof(row.address), "%s", connection->address); /* it fits */
 	ranking_offer(&listing->ranking, &row, sizeof(row));
@@ -165,7 +158,7 @@ static void write_row(const struct admin_view *view, const struct row *row, stru
 	html_cell(html, columns[USER]);
 	write_users(view, row->id, html);
 	html_cell(html, columns[RATE]);
-	write_rate(requests_per_minute(row), html);
+	write_rate(row->stats.requests_per_minute, html);
 	write_count(EPHEMERALS, row->ephemeral_count, html);
 	write_count(WATCHES, row->stats.watch_count, html);
 	write_count(PENDING, row->stats.outstanding, html);
@@ -183,7 +176,7 @@ static void begin_connections(const struct listing *listing, struct buf *html)
 	html_count_of(html, listing->ranking.offered_count, "connection");
 	if (listing->ranking.offered_count > listing->ranking.count)
 		buf_printf(html, ", the first %zu shown", listing->ranking.count);
-	buf_append_text(html, " &middot; rates since connecting</small></h2>\n"
+	buf_append_text(html, " &middot; rates of the last minute</small></h2>\n"
 			      "<div class=tools><span class=dim>Sort by</span>");
 	for (enum order order = 0; order < ORDER_COUNT; order++)
 		buf_printf(html, "<a href=\"/sessions?sort=%s\"%s>%s</a>", orders[order],

@@ -3,12 +3,13 @@
 #include <string.h>
 
 #include "replica/admin/json.h"
+#include "replica/admin/per_namespace.h"
 #include "src/zk/ensemble_text.h"
 
 struct output {
 	const struct admin_request *request;
 	struct buf *text;
-	bool has_keys; /* the last summary was one of several with one name */
+	const char *family; /* the last one that has a sample for each of several labels */
 };
 
 static bool is_wanted(const struct admin_request *request, const char *name)
@@ -31,6 +32,15 @@ static bool begin(const struct output *output, const char *name, const char *typ
 		return false;
 	buf_printf(output->text, "# HELP %s %s\n# TYPE %s %s\n", name, name, name, type);
 	return true;
+}
+
+/* The samples of one family have one heading. */
+static bool begin_once(struct output *output, const char *name, const char *type)
+{
+	if (output->family && strcmp(output->family, name) == 0)
+		return is_wanted(output->request, name);
+	output->family = name;
+	return begin(output, name, type);
 }
 
 static void write_number(void *data, const char *name, enum monitor_kind kind, int64_t value)
@@ -58,8 +68,11 @@ static void write_labels(struct buf *text, const char *key, const char *quantile
 	if (!key && !quantile)
 		return;
 	buf_append_text(text, "{");
-	if (key)
-		buf_printf(text, "key=\"%s\",", key);
+	if (key) {
+		buf_append_text(text, "key=");
+		ensemble_write_quoted(text, key);
+		buf_append_text(text, ",");
+	}
 	if (quantile)
 		buf_printf(text, "quantile=\"%s\",", quantile);
 	buf_append_text(text, "}");
@@ -86,17 +99,13 @@ static void write_part(struct buf *text, const struct monitor_summary *summary, 
 	buf_printf(text, " %llu.0\n", (unsigned long long)value);
 }
 
-/* Summaries of one name have one heading. */
 static void write_summary(void *data, const struct monitor_summary *summary)
 {
 	struct output *output = data;
 	struct buf *text = output->text;
-	bool goes_on = summary->key && output->has_keys;
 
-	if (goes_on ? !is_wanted(output->request, summary->name)
-		    : !begin(output, summary->name, "summary"))
+	if (!begin_once(output, summary->name, "summary"))
 		return;
-	output->has_keys = summary->key != NULL;
 	write_quantile(text, summary, "0.5", 500);
 	if (summary->detail == METRIC_ADVANCED) {
 		write_quantile(text, summary, "0.9", 900);
@@ -106,20 +115,44 @@ static void write_summary(void *data, const struct monitor_summary *summary)
 	write_part(text, summary, "sum", summary->summary->sum);
 }
 
-static void write_certificates(const struct monitor *monitor, const struct output *output)
+static void write_keyed(void *data, const char *name, enum monitor_kind kind, const char *key,
+			int64_t value)
 {
-	static const char name[] = "zkfs_certificate_expiry_timestamp_seconds";
-	bool has_begun = false;
+	struct output *output = data;
 
-	for (size_t i = 0; i < MONITOR_CERTIFICATE_COUNT; i++) {
-		const struct monitor_certificate *certificate = &monitor->certificates[i];
+	if (!begin_once(output, name, kind == MONITOR_COUNTER ? "counter" : "gauge"))
+		return;
+	buf_append_text(output->text, name);
+	write_labels(output->text, key, NULL);
+	buf_printf(output->text, " %lld.0\n", (long long)value);
+}
 
-		if (certificate->expiry_s == 0 || !(has_begun || begin(output, name, "gauge")))
-			continue;
-		has_begun = true;
-		buf_printf(output->text, "%s{port=\"%s\",} %lld.0\n", name, certificate->port,
-			   (long long)certificate->expiry_s);
-	}
+static void write_labelled(struct output *output, const char *name, const char *label,
+			   const char *text, int64_t value)
+{
+	if (begin_once(output, name, "gauge"))
+		buf_printf(output->text, "%s{%s=\"%s\",} %lld.0\n", name, label, text,
+			   (long long)value);
+}
+
+static void write_certificates(const struct monitor *monitor, struct output *output)
+{
+	const struct monitor_certificate *certificates = monitor->certificates;
+
+	for (size_t i = 0; i < MONITOR_CERTIFICATE_COUNT; i++)
+		if (certificates[i].expiry_s != 0)
+			write_labelled(output, "zkfs_certificate_expiry_timestamp_seconds", "port",
+				       certificates[i].port, certificates[i].expiry_s);
+}
+
+static void write_disks(const struct monitor_disk *disks, struct output *output)
+{
+	for (size_t i = 0; i < MONITOR_DISK_COUNT && disks[i].size > 0; i++)
+		write_labelled(output, "zkfs_disk_free_bytes", "disk", disks[i].name,
+			       (int64_t)disks[i].free_size);
+	for (size_t i = 0; i < MONITOR_DISK_COUNT && disks[i].size > 0; i++)
+		write_labelled(output, "zkfs_disk_size_bytes", "disk", disks[i].name,
+			       (int64_t)disks[i].size);
 }
 
 /* What Prometheus' own libraries tell of every process (exportJvmInfo). */
@@ -267,10 +300,13 @@ void prometheus_write(const struct monitor *monitor, const struct admin_request 
 		      struct buf *text)
 {
 	static const struct monitor_visitor visitor = {write_number, write_ratio, write_summary};
+	static const struct per_namespace_visitor keyed = {write_summary, write_keyed};
 	struct output output = {.request = request, .text = text};
 
 	monitor_visit(monitor, &visitor, &output);
+	per_namespace_visit(monitor, &keyed, &output);
 	write_certificates(monitor, &output);
+	write_disks(monitor->disks, &output);
 	if (monitor->ensemble)
 		write_ensemble(&output, monitor->ensemble);
 	if (!monitor->hides_process)

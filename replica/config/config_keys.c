@@ -93,6 +93,8 @@ static const struct config_key keys[] = {
 	NUMBER("metricsProvider.httpPort", http.metrics_port, 0, PORT_MAX),
 	{.name = "metricsProvider.exportJvmInfo", .kind = CONFIG_BOOLEAN, .reading = CONFIG_IF_TRUE,
 	 FIELD(http.has_process_metrics)},
+	{.name = "metricsProvider.exportNamespaces", .kind = CONFIG_BOOLEAN, .reading = CONFIG_IF_TRUE,
+	 FIELD(http.has_namespace_metrics)},
 	IGNORED("metricsProvider.*"),
 	IGNORED("autopurge.snapRetainCount"),
 	IGNORED("autopurge.purgeInterval"),

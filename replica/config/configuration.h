@@ -201,6 +201,7 @@ struct config {
 		char *metrics_address;
 		int metrics_port;
 		bool has_process_metrics;
+		bool has_namespace_metrics;
 	} http;
 
 	/* These come from the command line, not from zoo.cfg. */

@@ -317,6 +317,7 @@ static struct driver *new_driver(struct loop *loop, const struct config *config)
 	driver->measures->proposals = (struct monitor_proposals){-1, -1, -1};
 	driver->measures->trace_mask = FOURLETTER_TRACE_MASK;
 	driver->metrics = metrics_new();
+	driver->metrics->counts_namespaces = config->http.has_namespace_metrics;
 	driver->measures->tree_wall_ms = -1;
 	conn_budget_init(&driver->memory->budget);
 	driver->memory->size_max = memory_limit_for_clients(config->client_memory_mib_max);

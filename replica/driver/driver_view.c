@@ -175,6 +175,10 @@ void driver_look(struct driver *driver, const struct driver_sight *sight, struct
 	};
 	driver_monitor(driver, &view->monitor);
 	view->monitor.process = sight->process;
+	view->monitor.disks[0] = (struct monitor_disk){"data", driver->room->data.size,
+						       driver->room->data.free_size};
+	view->monitor.disks[1] =
+		(struct monitor_disk){"log", driver->room->log.size, driver->room->log.free_size};
 	view->monitor.hides_process = !driver->config->http.has_process_metrics;
 	view->monitor.process.started_wall_ms = msec_wall() - view->monitor.uptime_ms;
 	set_settings(driver, &view->settings);

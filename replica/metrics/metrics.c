@@ -79,7 +79,11 @@ static const struct {
 
 struct metrics *metrics_new(void)
 {
-	return mem_zalloc(sizeof(struct metrics));
+	struct metrics *metrics = mem_zalloc(sizeof(*metrics));
+
+	load_init(&metrics->load);
+	map_init(&metrics->namespaces);
+	return metrics;
 }
 
 static void free_acks(struct metrics *metrics)
@@ -92,14 +96,19 @@ static void free_acks(struct metrics *metrics)
 
 void metrics_free(struct metrics *metrics)
 {
-	if (metrics)
-		free_acks(metrics);
+	if (!metrics)
+		return;
+	free_acks(metrics);
+	load_release(&metrics->load);
+	namespaces_clear(&metrics->namespaces);
+	map_release(&metrics->namespaces);
 	free(metrics);
 }
 
 void metrics_tick(struct metrics *metrics, msec_t now_ms)
 {
 	metrics->now_ms = now_ms;
+	load_tick(&metrics->load, now_ms);
 	if (metrics->window_ms == 0)
 		metrics->window_ms = now_ms;
 	if (now_ms - metrics->window_ms < METRICS_WINDOW_MS)
@@ -109,6 +118,7 @@ void metrics_tick(struct metrics *metrics, msec_t now_ms)
 		summary_turn(&metrics->summaries[i]);
 	for (size_t i = 0; i < METRICS_ACKS_MAX && metrics->acks[i]; i++)
 		summary_turn(&metrics->acks[i]->summary);
+	namespaces_turn(&metrics->namespaces);
 }
 
 static void note_proposed(struct metrics *metrics, int64_t zxid, msec_t at_ms)
@@ -196,6 +206,7 @@ void metrics_queued(struct metrics *metrics, int64_t sid, uint64_t count)
 void metrics_reset(struct metrics *metrics)
 {
 	free_acks(metrics);
+	namespaces_clear(&metrics->namespaces);
 	memset(metrics->counters, 0, sizeof(metrics->counters));
 	memset(metrics->summaries, 0, sizeof(metrics->summaries));
 	metrics->sync_us = 0;

@@ -5,6 +5,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "replica/metrics/load.h"
+#include "replica/metrics/namespaces.h"
 #include "replica/metrics/summary.h"
 #include "src/base/msec.h"
 
@@ -125,6 +127,9 @@ struct metrics {
 	msec_t now_ms;
 	struct metrics_proposed proposed[METRICS_PROPOSED_MAX]; /* by zxid modulo their number */
 	struct metrics_acks *acks[METRICS_ACKS_MAX]; /* in the order of their first; then NULL */
+	struct load load;
+	bool counts_namespaces; /* set by the owner */
+	struct map namespaces;  /* struct namespace_metrics */
 };
 
 struct metrics *metrics_new(void);

@@ -146,6 +146,7 @@ void commit_apply(struct server *server, const struct txn *txn)
 				      server->config.audit_user);
 	apply_txn(&server->apply, txn);
 	watching_count_told(server);
+	usage_note_applied(server, txn);
 	metrics_observe(server->config.metrics, METRIC_PROPAGATION_LATENCY,
 			server->wall_ms - txn->header.time);
 	check_digest(server, txn);

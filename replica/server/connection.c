@@ -1,6 +1,7 @@
 #include "replica/server/server_impl.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -25,6 +26,9 @@ struct connection *connection_new(connection_id_t id, const char *address, msec_
 	buf_init(&connection->out, CONNECTION_OUTPUT_SIZE_MAX);
 	connection->stats.connection = id;
 	connection->stats.opened_ms = now_ms;
+	(void)snprintf(connection->usage.address, sizeof(connection->usage.address), "%s",
+		       *address ? address : "unknown"); /* any IP address fits */
+	connection->usage.address_size = strlen(connection->usage.address);
 	return connection;
 }
 

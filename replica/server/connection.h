@@ -113,6 +113,15 @@ struct insert {
 	struct blob *blob;
 };
 
+/* The requests of a connection during the last minute, and its rows in the tables of the load. */
+struct connection_usage {
+	struct load_row *subtree;
+	struct load_row *host;
+	size_t address_size;
+	char address[48];
+	struct load_window window;
+};
+
 struct connection {
 	struct map_entry by_id;
 	struct map_entry by_session; /* while session_id != 0 */
@@ -157,6 +166,7 @@ struct connection {
 	size_t insert_count;
 	size_t insert_capacity;
 	struct server_connection_stats stats;
+	struct connection_usage usage;
 };
 
 struct connection *connection_new(connection_id_t id, const char *address, msec_t now_ms);

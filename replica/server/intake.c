@@ -171,6 +171,7 @@ static void take_sync(struct server *server, struct connection *connection,
 static void take_write(struct server *server, struct connection *connection,
 		       const struct client_request *request)
 {
+	usage_count_write(server, connection, request);
 	if (request->opcode == ZK_OP_CLOSE_SESSION && local_find(server, connection->session_id)) {
 		connection->is_closing = true;
 		take_read(server, connection, request);

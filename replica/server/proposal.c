@@ -64,6 +64,7 @@ bool proposal_make(struct server *server, struct prep_request *request)
 	place(server, request);
 	if (prep_request(&server->prep, request, &server->txn))
 		return false;
+	usage_note_prepared(server, request);
 	propose(server);
 	return true;
 }

@@ -22,6 +22,7 @@ struct read {
 	struct connection *connection;
 	struct bytes body;
 	struct buf *out;
+	struct bytes path; /* of the znode that was found readable */
 };
 
 bool read_is_permitted(const struct server *server, const struct connection *connection,
@@ -54,6 +55,22 @@ static void write_children(struct buf *out, const struct znode *znode)
 	jute_write_int(out, (int32_t)znode_child_count(znode));
 	while (!out->error && (child = znode_next_child(znode, child)))
 		jute_write_ustring(out, znode_name(child));
+}
+
+/* Apache counts the names of a listing without their lengths. */
+static void note_listing(const struct read *read, const struct znode *znode, size_t size)
+{
+	if (!read->out->error)
+		usage_note_read(read->server, read->path,
+				size - 4 * (1 + (size_t)znode_child_count(znode)));
+}
+
+static void list_children(struct read *read, const struct znode *znode)
+{
+	size_t size_before = read->out->size;
+
+	write_children(read->out, znode);
+	note_listing(read, znode, read->out->size - size_before);
 }
 
 static bool read_path_watch(const struct read *read, struct zk_path_watch_request *ret_request)
@@ -95,6 +112,7 @@ static enum zk_code read_exists(struct read *read)
 		watching_register(read->server, read->connection, WATCH_DATA, request.path);
 	if (!znode)
 		return ZK_NONODE;
+	usage_note_read(read->server, request.path, 0);
 	write_stat(read, znode);
 	return ZK_OK;
 }
@@ -109,6 +127,7 @@ static enum zk_code find_readable(struct read *read, struct bytes path,
 		return ZK_NONODE;
 	if (!may(read, znode, ZK_PERM_READ))
 		return ZK_NOAUTH;
+	read->path = path;
 	*ret_znode = znode;
 	return ZK_OK;
 }
@@ -129,6 +148,7 @@ static enum zk_code find_watched(struct read *read, enum watch_table_id table,
 
 static void write_data(struct read *read, const struct znode *znode)
 {
+	usage_note_read(read->server, read->path, bytes_size(znode_data(znode)));
 	if (znode->data == ZNODE_DATA_BLOB &&
 	    (znode->data_size >= LARGE_VALUE_SIZE || reply_is_long(read->connection))) {
 		jute_write_int(read->out, (int32_t)znode->data_size);
@@ -155,7 +175,7 @@ static enum zk_code read_get_children(struct read *read)
 	enum zk_code code = find_watched(read, WATCH_CHILD, &znode);
 
 	if (code == ZK_OK)
-		write_children(read->out, znode);
+		list_children(read, znode);
 	return code;
 }
 
@@ -166,7 +186,7 @@ static enum zk_code read_get_children2(struct read *read)
 
 	if (code != ZK_OK)
 		return code;
-	write_children(read->out, znode);
+	list_children(read, znode);
 	write_stat(read, znode);
 	return ZK_OK;
 }
@@ -277,6 +297,7 @@ static void insert_children(struct read *read, struct parts *parts, const struct
 			   bytes_of(&listing->znode, sizeof(void *)));
 		buf_release(&encoded);
 	}
+	note_listing(read, znode, bytes_size(blob_bytes(listing->children)));
 	reply_insert(read->connection, listing->children);
 }
 
@@ -304,13 +325,14 @@ static enum zk_code read_part(struct read *read, struct parts *parts, const stru
 		return ZK_BADARGUMENTS;
 	if (!may(read, znode, ZK_PERM_READ))
 		return ZK_NOAUTH;
+	read->path = part->read.path;
 	zk_multi_header_write(read->out, &header);
 	if (part->opcode == ZK_OP_GET_DATA)
 		write_data(read, znode);
 	else if (znode_child_count(znode) > 0 && reply_is_long(read->connection))
 		insert_children(read, parts, znode);
 	else
-		write_children(read->out, znode);
+		list_children(read, znode);
 	return ZK_OK;
 }
 
@@ -374,6 +396,8 @@ static enum zk_code read_sync(struct read *read)
 		zk_recall_offer_write(read->out);
 		read->connection->was_offered_recall = true;
 	}
+	if (read->server->config.metrics && bytes_equal_text(record.path, ZK_LOAD_PATH))
+		return usage_write_report(read->server, read->connection, read->out);
 	return ZK_OK;
 }
 
@@ -633,6 +657,8 @@ void read_execute(struct server *server, struct connection *connection,
 
 	reply_count(server, connection, request);
 	dispatch(&read, request->xid, request->opcode);
+	if (connection->state != CONNECTION_CLOSED)
+		usage_count_read(server, connection, request, server->stats.response_size);
 	if (connection->is_full && connection->state != CONNECTION_CLOSED)
 		reply_refuse(server, connection);
 }

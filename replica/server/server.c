@@ -676,6 +676,7 @@ bool server_get_connection_stats(const struct server *server, connection_id_t id
 		return false;
 	*ret_stats = connection->stats;
 	ret_stats->outstanding = connection->queue_count;
+	ret_stats->requests_per_minute = usage_per_minute(server, connection);
 	ret_stats->watch_count = connection->watcher.watch_count;
 	return true;
 }

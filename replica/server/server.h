@@ -388,7 +388,11 @@ struct server_connection_stats {
 	uint64_t latency_sum_ms;
 	uint64_t latency_count;
 	size_t watch_count;
+	uint64_t requests_per_minute; /* the rate of the last minute, without pings */
 };
+
+/* Who has caused the load of the last minute. The server must have metrics. */
+void server_report_load(const struct server *server, struct zk_load_report *ret_report);
 
 /* False if there is no such connection. */
 bool server_get_connection_stats(const struct server *server, connection_id_t connection,

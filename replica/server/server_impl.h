@@ -37,6 +37,7 @@
  *	read_estimate.c  how large their answers will be
  *	watching.c    requests about watches, and the events
  *	reply.c       the bytes that go to a connection
+ *	usage.c       who causes the load
  *
  * A frame goes intake -> read, or intake -> proposal -> (the log) -> commit, or intake ->
  * forward -> (the leader) -> commit, and ends in reply.
@@ -412,6 +413,23 @@ void watching_count_told(struct server *server);
 /* apply_event_fn, data is the server. */
 void watching_event(void *data, struct watcher *watcher, zxid_t zxid, enum zk_event_type type,
 		    struct bytes path, const struct zk_acls *acls);
+
+/* ---- usage.c ---- */
+
+/* A request of one of this server's own clients, whether it succeeds or not. */
+void usage_count_read(struct server *server, struct connection *connection,
+		      const struct client_request *request, size_t reply_size);
+void usage_count_write(struct server *server, struct connection *connection,
+		       const struct client_request *request);
+uint64_t usage_per_minute(const struct server *server, const struct connection *connection);
+/* Append the report of src/zk/load.h, or return NOAUTH. The server must have metrics. */
+enum zk_code usage_write_report(const struct server *server, const struct connection *connection,
+				struct buf *out);
+/* For the metrics of namespaces: a znode was read, and size is that of its data or names. */
+void usage_note_read(const struct server *server, struct bytes path, size_t size);
+void usage_note_applied(const struct server *server, const struct txn *txn);
+/* server->txn holds the request's transaction. */
+void usage_note_prepared(const struct server *server, const struct prep_request *request);
 
 /* ---- reply.c ---- */
 

@@ -38,6 +38,8 @@ enum room_news room_look(struct room *room, uint64_t size, uint64_t free_size)
 {
 	int before = room->level;
 
+	room->size = size;
+	room->free_size = free_size;
 	while (room->level < ROOM_LEVELS && free_size < room_mark(size, room->level + 1))
 		room->level++;
 	if (room->level > before)

@@ -21,7 +21,9 @@ enum room_news {
 };
 
 struct room {
-	int level; /* marks that are passed */
+	int level;     /* marks that are passed */
+	uint64_t size; /* as of the last look, like the next; 0 before the first */
+	uint64_t free_size;
 };
 
 /* The free room below which a disk of that size is at that level, from 1 on. */

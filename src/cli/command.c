@@ -50,6 +50,7 @@ static const struct option options_setquota[] = {
 	{.name = "N", .has_value = true, .is_one_of = true},
 	{.name = "B", .has_value = true, .is_one_of = true},
 	{0}};
+static const struct option options_top[] = {{.name = "n", .has_value = true}, {0}};
 static const struct option options_stat[] = {{.name = "w"}, {0}};
 static const struct option options_status[] = {{.name = "-json"}, {.name = "json"}, {0}};
 
@@ -193,6 +194,11 @@ const struct command commands[] = {
 	 .is_offline = true,
 	 .is_extension = true},
 	{.name = "sync", .usage = "path", .operands_min = 1, .run = command_sync},
+	{.name = "top",
+	 .usage = "[-n rows]",
+	 .options = options_top,
+	 .operands_max = COMMAND_HAS_NONE,
+	 .run = command_top},
 	{.name = "version", .usage = "", .operands_max = COMMAND_HAS_NONE, .run = command_version},
 	{.name = "whoami", .usage = "", .run = command_whoami},
 	{.name = NULL},

@@ -10,6 +10,7 @@ src_cli_libcli_a_SOURCES = \
 	%D%/command_help.c \
 	%D%/command_quota.c \
 	%D%/command_session.c \
+	%D%/command_top.c \
 	%D%/command_watch.c \
 	%D%/command_znode.c \
 	%D%/completion.c %D%/completion.h \

@@ -124,6 +124,20 @@ struct session *session_open(struct loop *loop, const struct session_options *op
 	return session;
 }
 
+struct session *session_open_like(const struct session *first, const struct zk_servers *servers)
+{
+	const struct session_options options = {.servers = servers,
+						.client = first->options.client};
+	struct session *session = session_open(first->loop, &options);
+	struct bytes scheme, auth;
+
+	/* The first session has accepted them, so they fit. */
+	for (size_t i = 0; zk_client_get_auth(client_session(first->client), i, &scheme, &auth);
+	     i++)
+		(void)client_add_auth(session->client, scheme, auth);
+	return session;
+}
+
 static bool is_closed(const struct session *session)
 {
 	return zk_client_state(client_session(session->client)) == ZK_CLIENT_CLOSED;

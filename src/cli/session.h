@@ -34,6 +34,9 @@ struct session_options {
 
 struct session *session_open(struct loop *loop, const struct session_options *options);
 
+/* A session with other servers and the credentials of the first, without events. */
+struct session *session_open_like(const struct session *first, const struct zk_servers *servers);
+
 /*
  * Close it, and wait for that; or, if leaves, let the server find out that nobody is there: then
  * ephemeral znodes stay for the session's timeout. Takes NULL.

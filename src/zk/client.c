@@ -371,6 +371,16 @@ void zk_client_forget_watches(struct zk_client *client, struct bytes path, int32
 	zk_watches_remove_type(&client->watches, path, type);
 }
 
+bool zk_client_get_auth(const struct zk_client *client, size_t index, struct bytes *ret_scheme,
+			struct bytes *ret_auth)
+{
+	if (index >= client->auth_count)
+		return false;
+	*ret_scheme = client->auths[index].scheme;
+	*ret_auth = client->auths[index].payload;
+	return true;
+}
+
 int zk_client_add_auth(struct zk_client *client, struct bytes scheme, struct bytes auth)
 {
 	struct auth *added = &client->auths[client->auth_count];

@@ -199,6 +199,9 @@ void zk_client_forget_watches(struct zk_client *client, struct bytes path, int32
  * -ENOSPC: ZK_CLIENT_AUTHS_MAX reached.
  */
 int zk_client_add_auth(struct zk_client *client, struct bytes scheme, struct bytes auth);
+/* The credentials that were added, in their order; false after the last. */
+bool zk_client_get_auth(const struct zk_client *client, size_t index, struct bytes *ret_scheme,
+			struct bytes *ret_auth);
 
 /*
  * No more requests. What is waiting or in flight is still sent and answered,

@@ -17,6 +17,7 @@ src_zk_libzk_a_SOURCES = \
 	%D%/ensemble.c %D%/ensemble.h \
 	%D%/ensemble_text.c %D%/ensemble_text.h \
 	%D%/jute.c %D%/jute.h \
+	%D%/load.c %D%/load.h \
 	%D%/opcode.c %D%/opcode.h \
 	%D%/path.c %D%/path.h \
 	%D%/quota_text.c %D%/quota_text.h \

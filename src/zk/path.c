@@ -108,6 +108,14 @@ struct bytes zk_path_name(struct bytes path)
 	return bytes_of((const char *)path.data + begin, bytes_size(path) - begin);
 }
 
+struct bytes zk_path_top(struct bytes path)
+{
+	const char *text = path.data;
+	const char *end = bytes_size(path) > 1 ? memchr(text + 1, '/', bytes_size(path) - 1) : NULL;
+
+	return end ? bytes_of(text, (size_t)(end - text)) : path;
+}
+
 bool zk_path_is_within(struct bytes path, struct bytes ancestor)
 {
 	size_t size = bytes_size(ancestor);

@@ -22,6 +22,8 @@ bool zk_path_name_is_valid(struct bytes name);
 struct bytes zk_path_parent(struct bytes path);
 /* "/a/b" -> "b", "/" -> "". */
 struct bytes zk_path_name(struct bytes path);
+/* "/a/b" -> "/a", "/" -> "/"; the path need not be valid, and may be null. */
+struct bytes zk_path_top(struct bytes path);
 
 /* Is path the same as ancestor, or below it? "/a" is no ancestor of "/ab". */
 bool zk_path_is_within(struct bytes path, struct bytes ancestor);

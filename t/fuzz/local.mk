@@ -26,6 +26,7 @@ fuzzers = \
 	%D%/fuzz-jaas \
 	%D%/fuzz-attrs \
 	%D%/fuzz-jks \
+	%D%/fuzz-load \
 	%D%/fuzz-admin \
 	%D%/fuzz-cli
 

@@ -13,6 +13,7 @@
 #include "src/base/endian.h"
 #include "src/base/mem.h"
 #include "src/zk/ensemble.h"
+#include "src/zk/load.h"
 #include "src/zk/opcode.h"
 #include "t/fuzz/corpus-folders.h"
 #include "t/unit/lib/vectors.h"
@@ -573,13 +574,28 @@ static void add_views(void)
 	buf_release(&whole);
 }
 
+static void add_load_report(void)
+{
+	static struct zk_load_report report = {.span_ms = 50000};
+	const struct load_counts counts = {.reads = 3, .writes = 1, .read_size = 300};
+	struct buf bytes;
+
+	zk_load_table_insert(&report.tables[ZK_LOAD_SUBTREES], bytes_of_text("/app"), &counts);
+	zk_load_table_insert(&report.tables[ZK_LOAD_HOSTS], bytes_of_text("::1"), &counts);
+	buf_init(&bytes, SIZE_MAX);
+	zk_load_report_write(&bytes, &report);
+	add("load", 1, nothing, buf_bytes(&bytes));
+	buf_release(&bytes);
+}
+
 int main(int argc, char **argv)
 {
 	static const char *const fuzzers[] = {
-		"request",  "response", "txn",      "apply",  "snapshot", "server",
-		"text",     "config",   "client",   "packet", "members",  "notification",
-		"election", "replica",  "apache",   "jaas",   "jks",      "admin",
-		"reconfig", "cli",      "takeover", "backup", "attrs",    "ensemble",
+		"request",  "response",     "txn",      "apply",    "snapshot",
+		"server",   "text",         "config",   "client",   "packet",
+		"members",  "notification", "election", "replica",  "apache",
+		"jaas",     "jks",          "admin",    "reconfig", "cli",
+		"takeover", "backup",       "attrs",    "ensemble", "load",
 	};
 
 	if (argc != 2) {
@@ -604,6 +620,7 @@ int main(int argc, char **argv)
 	add_texts("members", memberships, sizeof(memberships) / sizeof(memberships[0]));
 	add_texts("reconfig", reconfigs, sizeof(reconfigs) / sizeof(reconfigs[0]));
 	add_long_reconfig();
+	add_load_report();
 	add_conversations('>', REPLICA_LEADS);
 	add_conversations('<', REPLICA_FOLLOWS);
 	add_clients(REPLICA_LEADS);

@@ -3,6 +3,7 @@ unit_tests += \
 	%D%/test-ensemble \
 	%D%/test-ensemble-requests \
 	%D%/test-ensemble-return \
+	%D%/test-load \
 	%D%/test-local-sessions \
 	%D%/test-prep \
 	%D%/test-quota \

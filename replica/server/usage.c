@@ -1,0 +1,182 @@
+/* Who causes the load: requests by subtree, client address and session, and Apache's namespaces. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "replica/server/answer.h"
+#include "replica/server/server_impl.h"
+#include "src/base/endian.h"
+#include "src/base/mem.h"
+#include "src/zk/opcode.h"
+#include "src/zk/path.h"
+
+enum {
+	MULTI_HEADER_SIZE = 9,
+	/* Apache adds the size of a Stat to that of each read. */
+	STAT_SIZE = 68,
+};
+
+/*
+ * Nearly every request begins with its path, and a multi with the path of its first operation. This
+ * is on the path of every request, so the body is not decoded. Returns null for any other body.
+ */
+static struct bytes path_of(int32_t opcode, struct bytes body)
+{
+	size_t at = opcode == ZK_OP_MULTI || opcode == ZK_OP_MULTI_READ ? MULTI_HEADER_SIZE : 0;
+	const uint8_t *bytes = body.data;
+	size_t size;
+
+	if (bytes_size(body) < at + 5 || bytes[at + 4] != '/')
+		return BYTES_NULL;
+	size = endian_get_u32(bytes + at);
+	return size > 0 && size <= bytes_size(body) - at - 4 ? bytes_of(bytes + at + 4, size)
+							     : BYTES_NULL;
+}
+
+/* ---- the last minute ---- */
+
+static void count(struct server *server, struct connection *connection,
+		  const struct client_request *request, const struct load_counts *counts)
+{
+	struct load *load = &server->config.metrics->load;
+	struct bytes path = path_of(request->opcode, request->body);
+	struct connection_usage *usage = &connection->usage;
+
+	load_window_add(&usage->window, load->slot, counts);
+	load_table_add(&load->hosts, load->slot, bytes_of(usage->address, usage->address_size),
+		       &usage->host, counts);
+	if (bytes_is_null(path))
+		load_window_add(&load->subtrees.others.window, load->slot, counts);
+	else
+		load_table_add(&load->subtrees, load->slot, zk_path_top(path), &usage->subtree,
+			       counts);
+}
+
+void usage_count_read(struct server *server, struct connection *connection,
+		      const struct client_request *request, size_t reply_size)
+{
+	if (server->config.metrics && request->opcode != ZK_OP_PING &&
+	    request->opcode != ZK_OP_CLOSE_SESSION)
+		count(server, connection, request,
+		      &(struct load_counts){.reads = 1, .read_size = reply_size});
+}
+
+void usage_count_write(struct server *server, struct connection *connection,
+		       const struct client_request *request)
+{
+	if (server->config.metrics && request->opcode != ZK_OP_CLOSE_SESSION)
+		count(server, connection, request,
+		      &(struct load_counts){.writes = 1,
+					    .written_size = bytes_size(request->body)});
+}
+
+uint64_t usage_per_minute(const struct server *server, const struct connection *connection)
+{
+	const struct metrics *metrics = server->config.metrics;
+	struct load_counts counts;
+
+	if (!metrics)
+		return 0;
+	counts = load_window_sum(&connection->usage.window, metrics->load.slot);
+	return load_counts_requests(&counts) * 60000 / (uint64_t)load_span_ms(&metrics->load);
+}
+
+void server_report_load(const struct server *server, struct zk_load_report *ret_report)
+{
+	const struct load *load = &server->config.metrics->load;
+
+	load_report(load, ret_report);
+	map_for_each (&server->by_session, at) {
+		const struct connection *connection = map_item(at, struct connection, by_session);
+		const struct load_counts counts =
+			load_window_sum(&connection->usage.window, load->slot);
+		char name[ZK_LOAD_NAME_SIZE_MAX];
+
+		if (load_counts_requests(&counts) == 0)
+			continue;
+		(void)snprintf(name, sizeof(name), "0x%" PRIx64 " %s",
+			       (uint64_t)connection->session_id,
+			       connection->usage.address); /* it fits */
+		zk_load_table_insert(&ret_report->tables[ZK_LOAD_SESSIONS], bytes_of_text(name),
+				     &counts);
+	}
+}
+
+/* The report names other clients, so it is for those who administer the root. */
+enum zk_code usage_write_report(const struct server *server, const struct connection *connection,
+				struct buf *out)
+{
+	struct zk_acls acls = acl_list_acls(tree_find(server->tree, bytes_of_text("/"))->acls);
+	struct zk_load_report *report;
+
+	if (!read_is_permitted(server, connection, &acls, ZK_PERM_READ) ||
+	    !read_is_permitted(server, connection, &acls, ZK_PERM_ADMIN))
+		return ZK_NOAUTH;
+	report = mem_alloc(sizeof(*report));
+	server_report_load(server, report);
+	zk_load_report_write(out, report);
+	free(report);
+	return ZK_OK;
+}
+
+/* ---- namespaces ---- */
+
+static struct namespace_metrics *namespace_of(const struct server *server, struct bytes path)
+{
+	return namespaces_find(&server->config.metrics->namespaces, path);
+}
+
+static bool counts_namespaces(const struct server *server)
+{
+	return server->config.metrics && server->config.metrics->counts_namespaces;
+}
+
+void usage_note_read(const struct server *server, struct bytes path, size_t size)
+{
+	struct namespace_metrics *metrics;
+
+	if (counts_namespaces(server) && (metrics = namespace_of(server, path)))
+		summary_observe(&metrics->reads, (int64_t)(bytes_size(path) + size + STAT_SIZE));
+}
+
+static void note_write(const struct server *server, struct bytes path, struct bytes data)
+{
+	struct namespace_metrics *metrics = namespace_of(server, path);
+
+	if (metrics)
+		summary_observe(&metrics->writes, (int64_t)(bytes_size(path) + bytes_size(data)));
+}
+
+static void note_record(const struct server *server, const struct txn_record *record)
+{
+	if (zk_opcode_is_create(record->type))
+		note_write(server, record->create.path, record->create.data);
+	else if (record->type == ZK_OP_SET_DATA)
+		note_write(server, record->set_data.path, record->set_data.data);
+	else if (record->type == ZK_OP_DELETE || record->type == ZK_OP_DELETE_CONTAINER)
+		note_write(server, record->delete.path, BYTES_NULL);
+}
+
+void usage_note_applied(const struct server *server, const struct txn *txn)
+{
+	struct txn_record part;
+
+	if (!counts_namespaces(server))
+		return;
+	if (txn->header.type != ZK_OP_MULTI)
+		note_record(server, &txn->record);
+	else if (server->apply.outcome_count > 0 && server->apply.outcomes[0].type != ZK_OP_ERROR)
+		for (size_t at = 0; txn_multi_next(&txn->record.multi, &at, &part);)
+			note_record(server, &part);
+}
+
+void usage_note_prepared(const struct server *server, const struct prep_request *request)
+{
+	struct namespace_metrics *metrics;
+	struct txn txn;
+
+	if (counts_namespaces(server) && txn_decode(buf_bytes(&server->txn), &txn) == 0 &&
+	    answer_is_refused(&txn, ZK_QUOTAEXCEEDED) &&
+	    (metrics = namespace_of(server, path_of(request->opcode, request->body))))
+		metrics->quota_errors++;
+}

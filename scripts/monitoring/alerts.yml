@@ -1,0 +1,89 @@
+# Prometheus alert rules for zkfsd. Scrape /metrics of every member in a job named zkfs.
+# zkfsd-operations(7) has the scrape configuration.
+groups:
+  - name: zkfs
+    rules:
+      - alert: ZkfsServerDown
+        expr: up{job="zkfs"} == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer Prometheus."
+          description: "Run zkcli status, and read the server's log."
+
+      - alert: ZkfsEnsembleNotServing
+        expr: max by (job) (zkfs_has_leader) == 0 or max by (job) (up{job="zkfs"}) == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "No server that Prometheus can reach has a leader, so writes fail."
+          description: "zkcli status shows the reason and the server with the newest data."
+
+      - alert: ZkfsServerHasNoLeader
+        expr: zkfs_has_leader == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has no leader and accepts no writes."
+          description: "The server's status page shows the reason."
+
+      - alert: ZkfsEnsembleDegraded
+        expr: max by (job) (zkfs_ensemble_grade{grade="degraded"}) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The ensemble serves, but a member is down or out of sync."
+          description: "zkcli status names the member, and says how many more may fail."
+
+      - alert: ZkfsMemberLagging
+        expr: min by (job, member) (zkfs_member_lag_transactions) > 10000
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Member {{ $labels.member }} lacks {{ $value }} committed transactions."
+          description: "Check that member's disk and its network."
+
+      - alert: ZkfsFrequentElections
+        expr: increase(looking_count{job="zkfs"}[15m]) > 5
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has begun more than five elections in 15 minutes."
+          description: "Look for packet loss, stalled disks and restarts."
+
+      - alert: ZkfsSlowDisk
+        expr: rate(fsynctime_sum{job="zkfs"}[5m]) / rate(fsynctime_count{job="zkfs"}[5m]) > 100
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "An fsync takes more than 100 ms on {{ $labels.instance }}."
+          description: "Every write waits for the disks of a quorum. Give dataLogDir its own disk."
+
+      - alert: ZkfsLowDiskSpace
+        expr: zkfs_disk_free_bytes / zkfs_disk_size_bytes < 0.1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Less than 10 % of the {{ $labels.disk }} disk of {{ $labels.instance }} is free."
+          description: "The server exits when the disk is full."
+
+      - alert: ZkfsFewFileDescriptors
+        expr: open_file_descriptor_count{job="zkfs"} / max_file_descriptor_count{job="zkfs"} > 0.9
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses more than 90 % of its file descriptors."
+          description: "Raise the limit, or find the client that leaks connections."
+
+      - alert: ZkfsCertificateExpiresSoon
+        expr: zkfs_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "The {{ $labels.port }} certificate of {{ $labels.instance }} expires within 14 days."
+          description: "Replace the key store."
+
+      - alert: ZkfsDataMismatch
+        expr: increase(digest_mismatches_count{job="zkfs"}[10m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The data of {{ $labels.instance }} differs from its leader's."
+          description: "See DIAGNOSTICS in zkfsd(8)."

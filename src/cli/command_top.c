@@ -1,0 +1,131 @@
+/* top: who has caused the load of the last minute, summed over all servers of the connect string.
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "src/base/mem.h"
+#include "src/base/utf8.h"
+#include "src/cli/command.h"
+#include "src/zk/code.h"
+#include "src/zk/load.h"
+
+enum { ROWS_DEFAULT = 10 };
+
+/* ---- asking ---- */
+
+/* Returns NULL, or why the answer holds no report. */
+static const char *add_answer(struct answer *answer, struct zk_load_report *sum)
+{
+	struct zk_path_record path;
+
+	if (answer->code == ZK_NOAUTH)
+		return "top needs the permissions read and admin on /";
+	if (answer->code != ZK_OK)
+		return answer->reason ? answer->reason : zk_code_name(answer->code);
+	zk_path_record_read(&answer->body, &path);
+	if (jute_left(&answer->body) == 0)
+		return "this server does not count its load: it is Apache's, or an older zkfsd";
+	zk_load_report_add(&answer->body, sum);
+	return answer->body.error ? "the server's report is malformed" : NULL;
+}
+
+/* False: the server is not counted, and the reason was printed. */
+static bool add_server(struct shell *shell, const struct zk_server *server,
+		       struct zk_load_report *sum)
+{
+	const struct zk_servers alone = {.servers = {*server}, .count = 1, .chroot = ""};
+	struct session *session = session_open_like(shell->session, &alone);
+	struct zk_request request;
+	struct answer answer;
+	const char *why;
+
+	zk_request_sync(&request, bytes_of_text(ZK_LOAD_PATH));
+	(void)session_ask(session, &request, &answer); /* the code is in the answer */
+	why = add_answer(&answer, sum);
+	if (why)
+		(void)shell_fail(shell, "%s:%u is not counted: %s", server->host, server->port,
+				 why);
+	answer_release(&answer);
+	session_end(session, false);
+	return !why;
+}
+
+/* ---- printing ---- */
+
+static void print_rate(struct buf *out, const struct zk_load_report *report, uint64_t count)
+{
+	uint64_t tenths = zk_load_tenths_per_second(report, count);
+
+	buf_printf(out, "%10" PRIu64 ".%" PRIu64, tenths / 10, tenths % 10);
+}
+
+/* A name is any bytes that some client has sent, and must not break its line. */
+static void print_row(struct buf *out, const struct zk_load_report *report, struct bytes name,
+		      const struct load_counts *counts)
+{
+	size_t name_at;
+
+	print_rate(out, report, counts->reads);
+	print_rate(out, report, counts->writes);
+	print_rate(out, report, counts->read_size);
+	print_rate(out, report, counts->written_size);
+	buf_append_text(out, "  ");
+	name_at = out->size;
+	utf8_append_repaired(out, name);
+	for (size_t at = name_at; at < out->size; at++)
+		if (out->data[at] < ' ')
+			out->data[at] = '?';
+	buf_append_text(out, "\n");
+}
+
+static void print_table(struct buf *out, const struct zk_load_report *report,
+			enum zk_load_kind kind, size_t rows_max)
+{
+	const struct zk_load_table *table = &report->tables[kind];
+	struct load_counts others = table->others;
+
+	buf_printf(out, "\n%12s%12s%12s%12s  %s\n", "Reads/s", "Writes/s", "Read B/s",
+		   "Written B/s", zk_load_kind_title(kind));
+	for (size_t i = 0; i < table->count; i++) {
+		const struct zk_load_row *row = &table->rows[i];
+
+		if (i < rows_max)
+			print_row(out, report, bytes_of(row->name, row->name_size), &row->counts);
+		else
+			load_counts_add(&others, &row->counts);
+	}
+	if (load_counts_requests(&others) > 0)
+		print_row(out, report, bytes_of_text("(others)"), &others);
+}
+
+int command_top(struct shell *shell, const struct arguments *arguments)
+{
+	const char *rows_text = arguments_value(arguments, "n");
+	int64_t rows_max = ROWS_DEFAULT;
+	struct zk_load_report *sum;
+	struct zk_servers servers;
+	struct error why;
+	size_t counted = 0;
+	int status;
+
+	if (rows_text && !command_number(rows_text, 1, INT32_MAX, &rows_max))
+		return shell_fail(shell, "top: -n needs a positive number of rows");
+	if (zk_servers_parse(shell->server, &servers, &why) < 0)
+		return shell_fail(shell, "%s", why.text);
+	sum = mem_zalloc(sizeof(*sum));
+	for (size_t i = 0; i < servers.count; i++)
+		counted += add_server(shell, &servers.servers[i], sum);
+	if (counted > 0) {
+		buf_printf(&shell->out,
+			   "Requests during the last %" PRId64 " s, at %zu of %zu listed servers\n",
+			   (sum->span_ms + 999) / 1000, counted, servers.count);
+		for (int kind = 0; kind < ZK_LOAD_KIND_COUNT; kind++)
+			print_table(&shell->out, sum, kind, (size_t)rows_max);
+		shell_print(shell);
+	}
+	status = counted == servers.count ? SHELL_OK : SHELL_FAILED;
+	free(sum);
+	zk_servers_release(&servers);
+	return status;
+}
