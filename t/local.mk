@@ -112,6 +112,7 @@ SH_TESTS = \
 	%D%/t4080-strangers.sh \
 	%D%/t4090-sasl.sh \
 	%D%/t4100-mixed.sh \
+	%D%/t4105-every-write.sh \
 	%D%/t4110-removal.sh \
 	%D%/t4120-quotas.sh \
 	%D%/t4130-local-sessions.sh \

@@ -1,5 +1,6 @@
 #include "replica/server/answer.h"
 
+#include "replica/tree/request.h"
 #include "src/zk/opcode.h"
 #include "src/zk/record.h"
 
@@ -62,9 +63,18 @@ static void write_part(const struct answer *answer, struct buf *out,
 static void write_multi(const struct answer *answer, struct buf *out)
 {
 	const struct zk_multi_header end = {.type = -1, .done = true, .err = -1};
+	struct request_multi multi;
+	struct request part;
 
-	for (size_t at = 0; at < answer->outcome_count; at++)
-		write_part(answer, out, &answer->outcomes[at]);
+	request_multi_init(&multi, bytes_size(answer->request) ? answer->request : bytes_of("", 0));
+	for (size_t at = 0; at < answer->outcome_count; at++) {
+		struct apply_outcome outcome = answer->outcomes[at];
+
+		if (request_multi_next(&multi, &part) && part.opcode == ZK_OP_CREATE2 &&
+		    outcome.type == ZK_OP_CREATE)
+			outcome.type = ZK_OP_CREATE2;
+		write_part(answer, out, &outcome);
+	}
 	zk_multi_header_write(out, &end);
 }
 

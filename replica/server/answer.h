@@ -14,6 +14,11 @@ struct answer {
 	const struct txn *txn;
 	const struct apply_outcome *outcomes; /* one, or one for each part of a multi */
 	size_t outcome_count;
+	/*
+	 * The body of a multi's request, or empty. Only the request tells which of its creates are
+	 * create2, which are answered with a Stat.
+	 */
+	struct bytes request;
 };
 
 /* For the transaction that apply has applied last. */

@@ -12,9 +12,10 @@
 static void answer(struct server *server, struct connection *connection, const struct txn *txn,
 		   const struct queued *queued)
 {
-	const struct answer reply = answer_of(txn, &server->apply);
+	struct answer reply = answer_of(txn, &server->apply);
 	enum zk_code err = answer_code(&reply);
 
+	reply.request = queued->request.body;
 	/* The leader knows no more than that it doesn't know the session. */
 	if (err != ZK_OK && queued->err != ZK_OK)
 		err = queued->err;

@@ -176,7 +176,7 @@ void connection_free(struct connection *connection);
 /* Drop the inserts after the offset. */
 void connection_cut_inserts(struct connection *connection, size_t at);
 
-/* A read or a sync is carried out later, and needs its body then. */
+/* A read or a sync is carried out later, and needs its body then. So does the reply to a multi. */
 struct queued *connection_enqueue(struct connection *connection, struct spool *spool,
 				  const struct client_request *request, bool keeps_body);
 /* The oldest request, or NULL. */

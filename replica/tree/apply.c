@@ -285,7 +285,9 @@ static void apply_record(struct apply *apply, const struct txn_header *header,
 
 	outcome->err = err;
 	outcome->path = path_of(record);
-	if (err == ZK_OK && is_answered_with_stat(record->type))
+	/* A create in a multi may have been requested as a create2. */
+	if (err == ZK_OK && (is_answered_with_stat(record->type) ||
+			     (record->type == ZK_OP_CREATE && header->type == ZK_OP_MULTI)))
 		show_stat(apply, record, outcome);
 }
 

@@ -579,6 +579,9 @@ static enum zk_code prep_parts(struct prep *prep, const struct prep_request *req
 				record = error_record(failure);
 			}
 		}
+		/* Apache before 3.8.2 silently skips a multi that holds a create2. */
+		if (record.type == ZK_OP_CREATE2)
+			record.type = ZK_OP_CREATE;
 		txn_multi_append(&prep->parts, &record);
 		count++;
 	}

@@ -1,9 +1,9 @@
 /*
  * A conversation with Apache 3.9.5, held again with this server: the same
  * requests at the same times must bring the same bytes, answers and events,
- * and leave the same transactions in the log. Two differences are by intent:
- * a client's deleteContainer is refused, and an undecodable write is not
- * logged (replica/tree/prep.h).
+ * and leave the same transactions in the log. Three differences are by intent:
+ * a client's deleteContainer is refused, an undecodable write is not logged
+ * (replica/tree/prep.h), and a create2 in a multi is logged as a create.
  */
 #include <string.h>
 
@@ -20,6 +20,7 @@ enum {
 	ZXID_MAX = 64,
 	/* The first transaction that is another one here. */
 	ZXID_DELETE_CONTAINER = 0x1b,
+	ZXID_MULTI_WITH_CREATE2 = 0xe,
 };
 
 struct replay {
@@ -202,6 +203,23 @@ static void nothing_is_left(struct replay *replay)
 		assert_true(replay->driver.connections[id].is_closed);
 }
 
+static void expect_create_for_create2(struct bytes own, struct bytes apaches)
+{
+	const uint8_t *ours = own.data;
+	const uint8_t *theirs = apaches.data;
+	size_t count = 0;
+
+	assert_int_equal(bytes_size(own), bytes_size(apaches));
+	for (size_t at = 0; at < bytes_size(own); at++) {
+		if (ours[at] == theirs[at])
+			continue;
+		assert_int_equal(ours[at], ZK_OP_CREATE);
+		assert_int_equal(theirs[at], ZK_OP_CREATE2);
+		count++;
+	}
+	assert_int_equal(count, 1);
+}
+
 static void test_same_answers_and_transactions(void **state)
 {
 	struct replay *replay = *state;
@@ -212,7 +230,9 @@ static void test_same_answers_and_transactions(void **state)
 	for (size_t zxid = 1; zxid < ZXID_DELETE_CONTAINER; zxid++) {
 		struct bytes own = blob_bytes(replay->driver.log[zxid - 1]);
 
-		if (!bytes_equal(own, replay->txns[zxid]))
+		if (zxid == ZXID_MULTI_WITH_CREATE2)
+			expect_create_for_create2(own, replay->txns[zxid]);
+		else if (!bytes_equal(own, replay->txns[zxid]))
 			fail_msg("transaction 0x%zx is another one", zxid);
 	}
 }
