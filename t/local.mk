@@ -145,7 +145,8 @@ SH_TESTS = \
 	%D%/t4560-changed-lines.sh \
 	%D%/t4600-status.sh \
 	%D%/t4605-status-mixed.sh \
-	%D%/t4610-handover.sh
+	%D%/t4610-handover.sh \
+	%D%/t4620-load.sh
 
 include t/sim/local.mk
 TESTS += $(SH_TESTS)
@@ -154,6 +155,7 @@ EXTRA_DIST += $(SH_TESTS) %D%/test-lib.sh %D%/lib-zkfs.sh %D%/lib-ensemble.sh %D
 	%D%/browser.py %D%/same-answers.py %D%/whole-tree.py %D%/apache-data.py \
 	%D%/lib-posix.sh %D%/round-trips.py %D%/lib-reconfig.sh %D%/lib-restore.sh %D%/lib-takeover.sh %D%/cmocka-tap.sh \
 	%D%/lib-names.sh \
+	%D%/monitoring.py \
 	%D%/name-server.py \
 	%D%/greedy.py \
 	%D%/lib-status.sh %D%/status.py \

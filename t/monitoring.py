@@ -2,9 +2,9 @@
 """Asks a Prometheus, or any HTTP server, on this machine.
 
 monitoring.py get PORT PATH            prints the body
-monitoring.py dashboard PORT FILE      prints the panels that have no data, and fails if there are any
+monitoring.py dashboard PORT FILE      fails with the panels that have no data
 monitoring.py alerts PORT              prints the names of the pending and firing alerts
-monitoring.py unknown PORT FILE        prints the metrics that the rules in FILE use and nobody exports
+monitoring.py unknown PORT FILE        prints the metrics in these rules that nobody exports
 """
 import json
 import math

@@ -66,6 +66,9 @@ static const char *const descriptions[][2] = {
 		   "Exits with 0 if healthy, 1 if degraded or unknown, and 2 if not serving.\n"
 		   "  --json      as a JSON object\n"},
 	{"sync", "Waits until the server has caught up with the leader.\n"},
+	{"top", "Shows the requests of the last minute by subtree, client address and session,\n"
+		"added up over all servers of the connect string.\n"
+		"  -n rows     so many rows in each table; the default is 10\n"},
 	{"version", "Prints the version of ZooKeeper that this shell implements.\n"},
 	{"whoami", "Prints the identities that the server knows for this session.\n"},
 };
