@@ -11,20 +11,21 @@ src/io		src/base src/tls
 src/sasl	src/base src/io
 src/client	src/base src/zk src/tls src/io src/sasl
 src/cli		src/base src/zk src/tls src/io src/sasl src/client
-replica/zab	src/base src/zk
+replica/quorum	src/base src/zk
+replica/zab	src/base src/zk replica/quorum
 replica/tree	src/base src/zk
 replica/metrics	src/base src/zk
-replica/server	src/base src/zk replica/zab replica/tree replica/metrics
+replica/server	src/base src/zk replica/quorum replica/zab replica/tree replica/metrics
 replica/sqlite	src/base
-replica/store	src/base src/zk replica/zab replica/tree replica/sqlite
-replica/peers	src/base src/zk src/tls src/io src/sasl replica/zab
+replica/store	src/base src/zk replica/quorum replica/zab replica/tree replica/sqlite
+replica/peers	src/base src/zk src/tls src/io src/sasl replica/quorum replica/zab
 replica/apache	src/base src/zk replica/tree replica/store
-replica/admin	src/base src/zk replica/zab replica/tree replica/metrics replica/server
-replica/config	src/base src/zk src/sasl replica/zab replica/tree replica/store
+replica/admin	src/base src/zk replica/quorum replica/zab replica/tree replica/metrics replica/server
+replica/config	src/base src/zk src/sasl replica/quorum replica/zab replica/tree replica/store
 replica/system	src/base replica/admin replica/store
-replica/data	src/base src/zk replica/zab replica/tree replica/server replica/store replica/apache replica/config replica/system
+replica/data	src/base src/zk replica/quorum replica/zab replica/tree replica/server replica/store replica/apache replica/config replica/system
 replica/http	src/base src/tls src/io replica/admin
-replica/driver	src/base src/zk src/tls src/io src/client src/sasl replica/zab replica/tree replica/metrics replica/server replica/admin replica/store replica/peers replica/apache replica/config replica/system replica/data replica/http
+replica/driver	src/base src/zk src/tls src/io src/client src/sasl replica/quorum replica/zab replica/tree replica/metrics replica/server replica/admin replica/store replica/peers replica/apache replica/config replica/system replica/data replica/http
 replica/zkfsd	src/base src/tls src/io src/client replica/tree replica/store replica/config replica/system replica/data replica/driver
 fs/core		src/base src/zk src/sasl src/client
 fs/events	src/base src/zk src/io src/client fs/core
@@ -54,7 +55,7 @@ cmocka.h
 driver_parts='impl metrics room store sasl memory ports words clients peers members commit open restore transfer admin view'
 
 # What is the same function of its arguments on every replica, and nothing else.
-pure='src/zk replica/zab replica/tree replica/metrics replica/server replica/admin'
+pure='src/zk replica/quorum replica/zab replica/tree replica/metrics replica/server replica/admin'
 pure_headers='errno.h inttypes.h limits.h stdarg.h stdbool.h stddef.h stdint.h stdio.h stdlib.h
 	string.h strings.h arpa/inet.h openssl/evp.h openssl/sha.h libdeflate.h'
 impure_calls='time gettimeofday clock_gettime clock timespec_get localtime gmtime strftime
@@ -236,7 +237,7 @@ EOT
 test_expect_success 'a clock, chance or I/O in a pure folder is a breach' - <<\EOT
 	refuses src/zk '#include <time.h>' 'src/zk is pure and may not include <time.h>' &&
 	refuses replica/tree '#include <unistd.h>' 'replica/tree is pure and may not include' &&
-	refuses replica/zab 'int64_t t = time(NULL);' 'replica/zab is pure and may not call time()' &&
+	refuses replica/quorum replica/zab 'int64_t t = time(NULL);' 'replica/zab is pure and may not call time()' &&
 	refuses replica/server 'n = x + random ();' 'replica/server is pure and may not call random()' &&
 	refuses src/zk '/* a */ printf("time"); /* b */' 'src/zk is pure and may not call printf()' &&
 	accepts src/io 'int64_t t = time(NULL);' &&

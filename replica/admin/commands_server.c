@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "replica/admin/commands.h"
-#include "replica/zab/quorum_server.h"
+#include "replica/quorum/quorum_server.h"
 
 void command_ruok(struct command_call *call)
 {

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replica/zab/quorum_server.h"
+#include "replica/quorum/quorum_server.h"
 
 /* ---- what all pages have ---- */
 

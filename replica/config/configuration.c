@@ -11,7 +11,7 @@
 
 #include "replica/config/config_keys.h"
 #include "replica/config/configuration_impl.h"
-#include "replica/zab/members.h"
+#include "replica/quorum/members.h"
 #include "src/base/mem.h"
 #include "src/base/properties.h"
 #include "src/base/text.h"

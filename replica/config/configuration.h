@@ -5,8 +5,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "replica/quorum/quorum_server.h"
 #include "replica/tree/auth.h"
-#include "replica/zab/quorum_server.h"
 #include "src/base/buf.h"
 #include "src/sasl/jaas.h"
 
@@ -279,7 +279,7 @@ bool config_is_ensemble(const struct config *config);
 const struct quorum_server *config_self(const struct config *config);
 
 /*
- * The ensemble as the text that servers exchange (zab/members.h): all server lines,
+ * The ensemble as the text that servers exchange (quorum/members.h): all server lines,
  * with groups these and the weights, and the version, which is the number at the
  * end of dynamicConfigFile's name, or 0. A client part is told where the line has
  * one; a clientPort of its own is nobody else's business, as in ZooKeeper.

@@ -5,7 +5,7 @@
 #include <stdint.h>
 
 #include "replica/config/configuration.h"
-#include "replica/zab/members.h"
+#include "replica/quorum/members.h"
 #include "src/base/error.h"
 
 /*

@@ -10,12 +10,12 @@
 
 #include "replica/config/dynamic_config.h"
 #include "replica/data/takeover.h"
+#include "replica/quorum/members.h"
 #include "replica/store/data_dir.h"
 #include "replica/system/audit.h"
 #include "replica/system/memory_limit.h"
 #include "replica/tree/replay.h"
 #include "replica/tree/tree.h"
-#include "replica/zab/members.h"
 #include "src/base/assert.h"
 #include "src/base/blob.h"
 #include "src/base/mem.h"

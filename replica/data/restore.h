@@ -16,7 +16,7 @@
  *  - begins RESTORE_EPOCH_MARGIN epochs above the highest that the source or this server knows.
  *    Clients refuse to go back in zxids, and a reconfig needs a higher zxid than the last;
  *  - has no session and no ephemeral, so that no client keeps a lock or a watch;
- *  - has an identity (replica/zab/identity.h), by which servers with other data stay out.
+ *  - has an identity (replica/quorum/identity.h), by which servers with other data stay out.
  *
  * An observer can't found an ensemble. A restore leaves it empty, and the voters supply its data.
  */

@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "replica/zab/quorum_server.h"
+#include "replica/quorum/quorum_server.h"
 #include "src/base/buf.h"
 #include "src/base/bytes.h"
 

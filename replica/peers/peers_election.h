@@ -7,8 +7,8 @@
 
 #include "replica/peers/peers_listen.h"
 #include "replica/peers/peers_sasl.h"
+#include "replica/quorum/quorum_server.h"
 #include "replica/zab/election.h"
-#include "replica/zab/quorum_server.h"
 #include "src/base/bytes.h"
 #include "src/base/error.h"
 #include "src/base/msec.h"

@@ -7,7 +7,7 @@
 
 #include "replica/peers/peers_listen.h"
 #include "replica/peers/peers_sasl.h"
-#include "replica/zab/quorum_server.h"
+#include "replica/quorum/quorum_server.h"
 #include "replica/zab/zab.h"
 #include "src/base/bytes.h"
 #include "src/base/error.h"

@@ -1,7 +1,7 @@
 #ifndef REPLICA_PEERS_PEERS_NAMES_H
 #define REPLICA_PEERS_PEERS_NAMES_H
 
-#include "replica/zab/quorum_server.h"
+#include "replica/quorum/quorum_server.h"
 #include "src/io/loop.h"
 
 /*

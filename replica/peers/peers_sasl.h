@@ -4,7 +4,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "replica/zab/quorum_server.h"
+#include "replica/quorum/quorum_server.h"
 #include "src/base/bytes.h"
 #include "src/io/conn.h"
 #include "src/io/loop.h"

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replica/zab/members.h"
-#include "replica/zab/quorum_server.h"
+#include "replica/quorum/members.h"
+#include "replica/quorum/quorum_server.h"
 #include "src/base/mem.h"
 #include "src/base/text.h"
 

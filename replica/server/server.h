@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 #include "replica/metrics/metrics.h"
+#include "replica/quorum/packet.h"
 #include "replica/server/bucket.h"
 #include "replica/server/recall_log.h"
 #include "replica/tree/auth.h"
@@ -13,7 +14,6 @@
 #include "replica/tree/session.h"
 #include "replica/tree/tree.h"
 #include "replica/tree/watch.h"
-#include "replica/zab/packet.h"
 #include "replica/zab/zab.h"
 #include "src/base/blob.h"
 #include "src/base/buf.h"

@@ -5,9 +5,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "replica/quorum/standing.h"
 #include "replica/sqlite/store_format.h"
 #include "replica/tree/tree.h"
-#include "replica/zab/standing.h"
 #include "src/base/bytes.h"
 #include "src/base/error.h"
 #include "src/zk/zxid.h"

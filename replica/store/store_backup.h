@@ -10,7 +10,7 @@
  * acknowledged before. They are only read.
  *
  * The copy is another server's data directory: a standalone that is started with it serves it, and
- * in an ensemble its standing is ZAB_COPY (replica/zab/standing.h).
+ * in an ensemble its standing is ZAB_COPY (replica/quorum/standing.h).
  */
 struct store_backup_summary {
 	zxid_t tree_zxid;

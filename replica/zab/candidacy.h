@@ -4,7 +4,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "replica/zab/notification.h"
+#include "replica/quorum/notification.h"
 #include "src/base/msec.h"
 
 /*

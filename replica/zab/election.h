@@ -5,11 +5,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "replica/quorum/claim.h"
+#include "replica/quorum/members.h"
+#include "replica/quorum/notification.h"
+#include "replica/quorum/standing.h"
 #include "replica/zab/candidacy.h"
-#include "replica/zab/claim.h"
-#include "replica/zab/members.h"
-#include "replica/zab/notification.h"
-#include "replica/zab/standing.h"
 #include "src/base/buf.h"
 #include "src/base/msec.h"
 #include "src/zk/zxid.h"
@@ -64,7 +64,7 @@
  * Invariants (election_check):
  *  1. round grows only
  *  2. while LOOKING, received holds only votes of this round, of voters
- *  3. own zxid -1 (no vote, zab/standing.h): it proposes nothing and joins only what servers
+ *  3. own zxid -1 (no vote, quorum/standing.h): it proposes nothing and joins only what servers
  *     that are FOLLOWING and LEADING agree on
  */
 enum {
@@ -80,7 +80,7 @@ enum {
 /* What became of a voter's socket, as the driver last told. */
 enum election_reach { ELECTION_UNKNOWN, ELECTION_REACHABLE, ELECTION_UNREACHABLE };
 
-/* What is known of a voter's disk: what it says of it (zab/claim.h), or what its votes tell. */
+/* What is known of a voter's disk: what it says of it (quorum/claim.h), or what its votes tell. */
 struct election_disk {
 	bool is_known;
 	bool is_claimed; /* it said so itself */

@@ -177,7 +177,7 @@ bool election_is_committed_quorum(const struct election *election, enum election
 	       (rosters->count > 0 && !rosters_find_unmet(rosters, has_voted, &tally));
 }
 
-/* The candidate could not establish its epoch without them (zab/roster.h). */
+/* The candidate could not establish its epoch without them (quorum/roster.h). */
 static bool has_former_voters(const struct tally *tally)
 {
 	const struct election *election = tally->election;

@@ -16,7 +16,7 @@ bool election_is_voter(const struct election *election, int64_t sid);
 bool election_is_member(const struct election *election, int64_t sid);
 struct election_peer *election_find_peer(const struct election *election, int64_t sid);
 
-/* Whether this server has no vote (zab/standing.h), or not yet. */
+/* Whether this server has no vote (quorum/standing.h), or not yet. */
 bool election_is_voteless(const struct election *election);
 /* Whether this server looks for a leader, and has not decided yet. */
 bool election_is_searching(const struct election *election);

@@ -3,7 +3,7 @@
 
 #include <stdint.h>
 
-#include "replica/zab/packet.h"
+#include "replica/quorum/packet.h"
 #include "src/zk/ensemble.h"
 
 /*

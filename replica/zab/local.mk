@@ -1,16 +1,14 @@
 noinst_LIBRARIES += replica/zab/libzab.a
 zab_sources = \
+	$(quorum_sources) \
 	%D%/action.c \
 	%D%/candidacy.c %D%/candidacy.h \
-	%D%/claim.c %D%/claim.h \
 	%D%/contacts.c %D%/contacts.h \
 	%D%/election.c %D%/election.h \
 	%D%/election_check.c \
 	%D%/election_votes.c %D%/election_votes.h \
 	%D%/formation.c %D%/formation.h \
 	%D%/handover.c %D%/handover.h \
-	%D%/history.c %D%/history.h \
-	%D%/identity.c %D%/identity.h \
 	%D%/leader.c \
 	%D%/leader_broadcast.c \
 	%D%/leader_catch_up.c \
@@ -18,18 +16,11 @@ zab_sources = \
 	%D%/leader_sync.c \
 	%D%/learner.c \
 	%D%/learner_broadcast.c \
-	%D%/marks.c %D%/marks.h \
 	%D%/master.c \
-	%D%/members.c %D%/members.h \
 	%D%/mutation.h \
-	%D%/notification.c %D%/notification.h \
-	%D%/packet.c %D%/packet.h \
 	%D%/quorum.c \
-	%D%/quorum_server.c %D%/quorum_server.h \
 	%D%/reconfig.c \
 	%D%/role.c \
-	%D%/roster.c %D%/roster.h \
-	%D%/standing.h \
 	%D%/strangers.c \
 	%D%/status.c \
 	%D%/verdict.c %D%/verdict.h \

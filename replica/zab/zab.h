@@ -5,11 +5,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "replica/quorum/members.h"
+#include "replica/quorum/notification.h"
+#include "replica/quorum/packet.h"
+#include "replica/quorum/standing.h"
 #include "replica/zab/election.h"
-#include "replica/zab/members.h"
-#include "replica/zab/notification.h"
-#include "replica/zab/packet.h"
-#include "replica/zab/standing.h"
 #include "src/base/blob.h"
 #include "src/base/bytes.h"
 #include "src/base/log.h"
@@ -36,7 +36,7 @@
  * into what zab_packet was given, which the driver keeps until then.
  *
  * A transaction is opaque bytes with a zxid, whose first 32 bytes are never encoded anew
- * (zab/marks.h). A link is a connection on a quorum port, a number of the driver's choice, never
+ * (quorum/marks.h). A link is a connection on a quorum port, a number of the driver's choice, never
  * used twice.
  *
  * Zxids: logged >= committed >= delivered >= tree
@@ -61,19 +61,19 @@
  *     committed or not.
  *  8. History has no gap, neither where it is kept nor where it is sent.
  *  9. A SNAP replaces tree and log as a whole, or not at all.
- * 10. Only a member's disk votes: not an empty one, not a copy (zab/standing.h).
+ * 10. Only a member's disk votes: not an empty one, not a copy (quorum/standing.h).
  * 11. Data of another history is neither mixed with this one nor replaced by it (zab/strangers.c),
- *     if their identities differ (zab/identity.h) or both have transactions of one epoch. A leader
- *     stays whatever the other has.
+ *     if their identities differ (quorum/identity.h) or both have transactions of one epoch. A
+ *leader stays whatever the other has.
  * 12. From UPTODATE on the vote carries the new epoch. Otherwise servers that restart may never
  *     agree with those that did not.
  * 13. After the static server lines have changed, an epoch needs a majority of the former voters
- *     too (zab/roster.h).
+ *     too (quorum/roster.h).
  * 13. A learner gets the answers to its requests, commits and SYNCs alike, in the order of the
  *     requests. Only a leader that a quorum still follows answers a sync (zab/leader_sync.c).
  *
  * Invariants (zab_check):
- *  1. the four zxids are in order, and history (zab/history.h) is contiguous from its base to
+ *  1. the four zxids are in order, and history (quorum/history.h) is contiguous from its base to
  *     the last appended
  *  2. what is proposed in an epoch has the counters 1, 2, 3, ... (on send and on receive)
  *  3. accepted_epoch >= current_epoch; acknowledged NEWLEADER of e means current_epoch == e durable
@@ -137,7 +137,7 @@ enum { ZAB_MARKS_SIZE_MAX = MARKS_SIZE_MAX + IDENTITY_SIZE + ROSTERS_SIZE_MAX };
 struct zab_durable {
 	/*
 	 * What the last durable ZAB_SET_EPOCHS or ZAB_INSTALL_SNAPSHOT said, unless the driver
-	 * has made something else of the disk since (zab/standing.h). Of ZAB_EMPTY current_epoch
+	 * has made something else of the disk since (quorum/standing.h). Of ZAB_EMPTY current_epoch
 	 * is 0, and the tree empty.
 	 */
 	enum zab_standing standing;
@@ -154,7 +154,7 @@ struct zab_durable {
 
 struct zab;
 
-/* Writes zab_durable.marks for a server that was just restored (zab/identity.h). */
+/* Writes zab_durable.marks for a server that was just restored (quorum/identity.h). */
 void zab_write_restored(struct buf *buf, uint64_t source, zxid_t restored_zxid);
 
 /*

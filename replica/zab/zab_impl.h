@@ -1,9 +1,9 @@
 #ifndef ZAB_ZAB_IMPL_H
 #define ZAB_ZAB_IMPL_H
 
+#include "replica/quorum/history.h"
 #include "replica/zab/contacts.h"
 #include "replica/zab/handover.h"
-#include "replica/zab/history.h"
 #include "replica/zab/mutation.h"
 #include "replica/zab/view.h"
 #include "replica/zab/zab.h"

@@ -1,6 +1,6 @@
 #include "t/fuzz/fuzz.h"
 
-#include "replica/zab/members.h"
+#include "replica/quorum/members.h"
 #include "src/base/assert.h"
 
 /*

@@ -1,7 +1,7 @@
 #include "t/fuzz/fuzz.h"
 
-#include "replica/zab/claim.h"
-#include "replica/zab/notification.h"
+#include "replica/quorum/claim.h"
+#include "replica/quorum/notification.h"
 #include "src/base/assert.h"
 
 static void check_claim(struct bytes bytes)

@@ -1,6 +1,6 @@
 #include "t/fuzz/fuzz.h"
 
-#include "replica/zab/packet.h"
+#include "replica/quorum/packet.h"
 #include "src/base/assert.h"
 #include "src/base/buf.h"
 

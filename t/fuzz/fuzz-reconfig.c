@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "replica/quorum/members.h"
 #include "replica/server/reconfig.h"
-#include "replica/zab/members.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 

@@ -5,9 +5,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "replica/zab/claim.h"
-#include "replica/zab/notification.h"
-#include "replica/zab/packet.h"
+#include "replica/quorum/claim.h"
+#include "replica/quorum/notification.h"
+#include "replica/quorum/packet.h"
 #include "src/base/assert.h"
 #include "src/base/buf.h"
 #include "src/base/endian.h"

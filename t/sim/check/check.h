@@ -5,9 +5,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "replica/zab/members.h"
-#include "replica/zab/notification.h"
-#include "replica/zab/packet.h"
+#include "replica/quorum/members.h"
+#include "replica/quorum/notification.h"
+#include "replica/quorum/packet.h"
 #include "src/base/bytes.h"
 #include "src/zk/zxid.h"
 #include "t/sim/world/disk.h"

@@ -4,7 +4,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "replica/zab/packet.h"
+#include "replica/quorum/packet.h"
 #include "t/sim/world/world.h"
 
 /*

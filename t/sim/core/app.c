@@ -10,7 +10,7 @@
 #include "t/sim/world/world.h"
 
 /*
- * A request begins as the data of a REQUEST packet does (zab/packet.h):
+ * A request begins as the data of a REQUEST packet does (quorum/packet.h):
  *
  *	long session | int cxid | int opcode | int attachment | int key | long value | padding
  *

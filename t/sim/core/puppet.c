@@ -1,7 +1,7 @@
 #include "t/sim/core/puppet.h"
 
-#include "replica/zab/notification.h"
-#include "replica/zab/packet.h"
+#include "replica/quorum/notification.h"
+#include "replica/quorum/packet.h"
 #include "src/base/assert.h"
 #include "src/base/buf.h"
 #include "src/base/endian.h"

@@ -2,7 +2,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "replica/zab/marks.h"
+#include "replica/quorum/marks.h"
 #include "t/sim/world/host.h"
 #include "t/sim/world/mail.h"
 

@@ -1,5 +1,5 @@
 /* Several packets in one span of bytes: of a run of ACKs or of COMMITs, the last one says all. */
-#include "replica/zab/packet.h"
+#include "replica/quorum/packet.h"
 #include "src/zk/opcode.h"
 #include "t/unit/lib/cmocka.h"
 #include "t/unit/server/replica-cluster.h"

@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "replica/zab/notification.h"
+#include "replica/quorum/notification.h"
 #include "src/base/msec.h"
 
 /*

@@ -1,7 +1,7 @@
 /* What a server says of its disk, and the marks that tell histories apart. */
-#include "replica/zab/claim.h"
+#include "replica/quorum/claim.h"
 
-#include "replica/zab/notification.h"
+#include "replica/quorum/notification.h"
 #include "t/unit/lib/cmocka.h"
 
 static struct mark mark(zxid_t zxid)

@@ -1,5 +1,5 @@
 /* The window of transactions that the core keeps in memory. */
-#include "replica/zab/history.h"
+#include "replica/quorum/history.h"
 
 #include "t/unit/lib/cmocka.h"
 

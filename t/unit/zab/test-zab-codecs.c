@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replica/zab/members.h"
-#include "replica/zab/notification.h"
-#include "replica/zab/packet.h"
+#include "replica/quorum/members.h"
+#include "replica/quorum/notification.h"
+#include "replica/quorum/packet.h"
 #include "src/base/buf.h"
 #include "src/base/endian.h"
 #include "src/zk/jute.h"

@@ -12,7 +12,7 @@
  * length frame of an election connection:
  *
  *	int state | long leader | long zxid | long electionEpoch | long peerEpoch |
- *	int version | int size, config text | what ours say of their disks (zab/claim.h)
+ *	int version | int size, config text | what ours say of their disks (quorum/claim.h)
  *
  * 28 bytes (without peerEpoch and what follows) and 40 bytes (3.4) are read too.
  */

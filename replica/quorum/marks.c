@@ -1,4 +1,4 @@
-#include "replica/zab/marks.h"
+#include "replica/quorum/marks.h"
 
 #include <string.h>
 

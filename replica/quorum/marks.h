@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "replica/zab/history.h"
+#include "replica/quorum/history.h"
 #include "src/base/buf.h"
 #include "src/zk/jute.h"
 
@@ -22,7 +22,7 @@
  * epochs: each history that has the epoch has one with counter 1. Their marks are kept
  * with the epochs, of the newest epochs and of the oldest.
  *
- * Marks matter where a server does not know its ensemble's ID (zab/identity.h).
+ * Marks matter where a server does not know its ensemble's ID (quorum/identity.h).
  */
 enum { MARKS_MAX = 24, MARKS_SIZE_MAX = 4 + MARKS_MAX * 16 };
 

@@ -24,7 +24,7 @@ enum zab_standing {
 	/*
 	 * This server made the last commit as a standalone: the history is complete, and no
 	 * ensemble has it. Another's history never replaces it. Both epochs stay what they were.
-	 * Data that an operator has restored is ALONE too (zab/identity.h).
+	 * Data that an operator has restored is ALONE too (quorum/identity.h).
 	 */
 	ZAB_ALONE = 2,
 	/*

@@ -1,4 +1,4 @@
-#include "replica/zab/identity.h"
+#include "replica/quorum/identity.h"
 
 void identity_write(struct buf *buf, const struct identity *identity)
 {

@@ -1,4 +1,4 @@
-#include "replica/zab/notification.h"
+#include "replica/quorum/notification.h"
 
 #include <errno.h>
 

@@ -48,7 +48,7 @@ struct members {
 
 /*
  * Parse a text: Java's properties (base/properties.h), server lines as in
- * zoo.cfg (zab/quorum_server.h), numbers in decimal, the version in hexadecimal.
+ * zoo.cfg (quorum/quorum_server.h), numbers in decimal, the version in hexadecimal.
  * A text without `version` has version 0. 0, or -EBADMSG: an unknown key, a line
  * that can't be read, no voter; with groups, a voter that is in none, a server
  * in two, or one that is no member, or an observer without a weight

@@ -1,5 +1,5 @@
 /* A deque of transactions in one array, found by their counters or by binary search. */
-#include "replica/zab/history.h"
+#include "replica/quorum/history.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-#include "replica/zab/roster.h"
+#include "replica/quorum/roster.h"
 
 #include <string.h>
 

@@ -1,4 +1,4 @@
-#include "replica/zab/claim.h"
+#include "replica/quorum/claim.h"
 
 #include "src/zk/jute.h"
 

@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "replica/zab/members.h"
+#include "replica/quorum/members.h"
 #include "src/base/buf.h"
 #include "src/zk/jute.h"
 

@@ -4,10 +4,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "replica/zab/identity.h"
-#include "replica/zab/marks.h"
-#include "replica/zab/roster.h"
-#include "replica/zab/standing.h"
+#include "replica/quorum/identity.h"
+#include "replica/quorum/marks.h"
+#include "replica/quorum/roster.h"
+#include "replica/quorum/standing.h"
 #include "src/base/buf.h"
 #include "src/base/bytes.h"
 
@@ -24,8 +24,8 @@ enum claim_part {
  * (FastLeaderElection.WorkerReceiver):
  *
  *	int "zkfs" | int standing | int part | int acceptedEpoch | int currentEpoch |
- *	long logged | int count, count * (long zxid, long hash) | identity (zab/identity.h) |
- *	rosters (zab/roster.h) | the end of the rosters | ustring version
+ *	long logged | int count, count * (long zxid, long hash) | identity (quorum/identity.h) |
+ *	rosters (quorum/roster.h) | the end of the rosters | ustring version
  *
  * Earlier releases end after the rosters, and a later one may append fields.
  */

@@ -4,7 +4,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "replica/zab/standing.h"
+#include "replica/quorum/standing.h"
 #include "src/base/buf.h"
 #include "src/zk/jute.h"
 #include "src/zk/zxid.h"
@@ -17,7 +17,8 @@
  * Servers with different IDs stay apart, whatever their epochs and transactions are.
  *
  * The ID is unknown in ensembles that Apache's server or an earlier zkfsd founded, and on a server
- * that got all its data from such a leader. An unknown ID proves nothing; zab/marks.h applies then.
+ * that got all its data from such a leader. An unknown ID proves nothing; quorum/marks.h applies
+ * then.
  *
  * A restore (zkfsd --restore, --recover) starts a new history from older data. The server is
  * ZAB_ALONE without an ID, and its tree is at restored_zxid, the start of an epoch far above those

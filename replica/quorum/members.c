@@ -1,11 +1,11 @@
-#include "replica/zab/members.h"
+#include "replica/quorum/members.h"
 
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "replica/zab/quorum_server.h"
+#include "replica/quorum/quorum_server.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/base/properties.h"

@@ -1,4 +1,4 @@
-#include "replica/zab/quorum_server.h"
+#include "replica/quorum/quorum_server.h"
 
 #include <errno.h>
 #include <inttypes.h>

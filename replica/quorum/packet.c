@@ -1,4 +1,4 @@
-#include "replica/zab/packet.h"
+#include "replica/quorum/packet.h"
 
 #include <errno.h>
 

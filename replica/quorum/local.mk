@@ -1,0 +1,12 @@
+# These are linked as a part of replica/zab/libzab.a.
+quorum_sources = \
+	%D%/claim.c %D%/claim.h \
+	%D%/history.c %D%/history.h \
+	%D%/identity.c %D%/identity.h \
+	%D%/marks.c %D%/marks.h \
+	%D%/members.c %D%/members.h \
+	%D%/notification.c %D%/notification.h \
+	%D%/packet.c %D%/packet.h \
+	%D%/quorum_server.c %D%/quorum_server.h \
+	%D%/roster.c %D%/roster.h \
+	%D%/standing.h
