@@ -237,7 +237,7 @@ EOT
 test_expect_success 'a clock, chance or I/O in a pure folder is a breach' - <<\EOT
 	refuses src/zk '#include <time.h>' 'src/zk is pure and may not include <time.h>' &&
 	refuses replica/tree '#include <unistd.h>' 'replica/tree is pure and may not include' &&
-	refuses replica/quorum replica/zab 'int64_t t = time(NULL);' 'replica/zab is pure and may not call time()' &&
+	refuses replica/zab 'int64_t t = time(NULL);' 'replica/zab is pure and may not call time()' &&
 	refuses replica/server 'n = x + random ();' 'replica/server is pure and may not call random()' &&
 	refuses src/zk '/* a */ printf("time"); /* b */' 'src/zk is pure and may not call printf()' &&
 	accepts src/io 'int64_t t = time(NULL);' &&
