@@ -48,11 +48,13 @@ find_pid_file () {
 	pid_file=${data:-.}/zookeeper_server.pid
 }
 
-# The pid in the file, if it is a process's, also one that this user may not signal.
+# The pid in the file, if it is a process's, also one that this user may not signal. The server writes
+# the file, so a file of this user that names another user's process is stale.
 running_pid () {
 	test -s "$pid_file" && pid=$(cat "$pid_file") && test "$pid" -gt 0 2>/dev/null || return 1
 	case $(LC_ALL=C; kill -0 "$pid" 2>&1) in
-	'' | *'not permitted'*) return 0 ;;
+	'') return 0 ;;
+	*'not permitted'*) test -O "$pid_file" || return 0 ;;
 	esac
 	return 1
 }

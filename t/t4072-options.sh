@@ -215,6 +215,18 @@ test_expect_success 'stop fails while a server runs that the pid file does not n
 	zk_server stop | grep "no zookeeper to stop"
 EOT
 
+# After a power failure, a process of another user may have the number in the file.
+test_expect_success ROOT 'a stale pid file does not keep the server from starting' - <<\EOT
+	configure && mkdir "$home/data" && echo $$ >"$home/data/zookeeper_server.pid" &&
+	set -- setpriv --reuid=65534 --regid=65534 --clear-groups --inh-caps=+dac_override \
+		--ambient-caps=+dac_override env ZKFSD=true "$home/bin/zkServer.sh" &&
+	test_status 1 "$@" stop >said &&
+	test_grep "may not signal process $$" said &&
+	chown 65534 "$home/data/zookeeper_server.pid" &&
+	"$@" start >said &&
+	test_grep STARTED said
+EOT
+
 test_expect_success 'status tells a server without a quorum from one that is not running' - <<\EOT
 	free_port && election=$ret_port && free_port &&
 	configure initLimit=5 syncLimit=5 admin.enableServer=false \
