@@ -48,6 +48,9 @@ do
 			-destkeystore tls/$type -deststoretype $type -deststorepass secret &&
 		configure $type $type &&
 		refused 2 "has no trusted entry" "$builddir/zkfsd" -f server/zoo.cfg &&
+		serve $type $type ssl.clientAuth=want &&
+		test_grep "WARN.*has no trusted entry, so no client certificate" server/log &&
+		tls_word "$secure_port" ruok && ! admits alice &&
 		keytool -importcert -noprompt -alias team -file tls/team.crt -keystore tls/$type \
 			-storepass secret &&
 		serve $type $type &&

@@ -111,6 +111,13 @@ static void trust(SSL_CTX *ssl, const STACK_OF(X509) * certificates,
 		(void)X509_STORE_add_crl(store, sk_X509_CRL_value(lists, i));
 }
 
+/* Only the members of an ensemble have hosts, and they connect to each other. */
+static bool works_without_trust(const struct tls_options *options)
+{
+	return options->is_server && !options->hosts &&
+	       options->client_certificate != TLS_CLIENT_NEEDS_CERTIFICATE;
+}
+
 static int load_trust(SSL_CTX *ssl, const struct tls_options *options,
 		      struct credentials *ret_store, struct error *ret_error)
 {
@@ -127,7 +134,7 @@ static int load_trust(SSL_CTX *ssl, const struct tls_options *options,
 		return error;
 	if (sk_X509_num(ret_store->certificates) == 0)
 		return error_set(ret_error, -EINVAL, "%s has no certificate", file);
-	if (sk_X509_num(ret_store->trusted) == 0)
+	if (sk_X509_num(ret_store->trusted) == 0 && !works_without_trust(options))
 		return error_set(ret_error, -EINVAL,
 				 "trust store %s has no trusted entry, and the chain of a private "
 				 "key is not trusted; add the CA: keytool -importcert -alias ca "
@@ -286,6 +293,12 @@ static int load(struct tls_context *context, struct error *ret_error)
 				"every certificate in it is trusted, unlike in Java; use a "
 				"separate file with only the CA",
 				options->trust_store.name));
+	if (sk_X509_num(anchors.trusted) == 0 &&
+	    options->client_certificate == TLS_CLIENT_MAY_HAVE_CERTIFICATE)
+		warn(context, mem_printf("trust store %s has no trusted entry, so no client "
+					 "certificate is accepted; add the CA with keytool "
+					 "-importcert",
+					 options->trust_store.name));
 	note_expiry(context, &keys, &anchors);
 	SSL_CTX_free(context->ssl); /* its sessions have it for as long as they last */
 	context->ssl = ssl;
