@@ -91,4 +91,23 @@ test_expect_success "Kafka's JAAS file works, with \${name} from -D" '
 	test_grep "^sasl: ann" out
 '
 
+test_expect_success 'the variables of a JVM define ${name} too, and may have quotes' - <<\EOT
+	stop_zkfsd server &&
+	unset SERVER_JVMFLAGS &&
+	JDK_JAVA_OPTIONS="-Dann.password='hunter 2'" && export JDK_JAVA_OPTIONS &&
+	refused 2 "the value of user_ann has" "$builddir/zkfsd" --check server/zoo.cfg &&
+	JDK_JAVA_OPTIONS="-Dann.password='hunter3'" &&
+	start_zkfsd server &&
+	JAVA_TOOL_OPTIONS='"-Djava.security.auth.login.config=kafka.conf" -Down.password="hunter3"' \
+		"$builddir/zkcli" -q -server "$server_addr" whoami >out &&
+	test_grep "^sasl: ann" out
+EOT
+
+test_expect_success '--check warns when a start would go on without HTTPS' '
+	write_zoo_cfg server admin.forceHttps=true ssl.quorum.keyStore.location=missing.pem &&
+	sed -i /admin.enableServer/d server/zoo.cfg &&
+	"$builddir/zkfsd" --check server/zoo.cfg >out 2>err &&
+	test_grep "missing.pem.*without the AdminServer" err
+'
+
 test_done

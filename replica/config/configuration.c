@@ -363,6 +363,17 @@ static char *next_option(char **rest)
 	return quote ? NULL : option;
 }
 
+/* Blanks separate the flags, so an option that has one is left out rather than cut short. */
+static void remember_option(struct config *config, const char *option)
+{
+	char *earlier = config->jvm_flags;
+
+	if (strpbrk(option, " \t\r\n"))
+		return;
+	config->jvm_flags = mem_printf("%s %s", earlier ? earlier : "", option);
+	free(earlier);
+}
+
 int config_parse_java_variable(struct config *config, const char *variable)
 {
 	const struct place place = {.file = variable, .key = "quote"};
@@ -372,6 +383,8 @@ int config_parse_java_variable(struct config *config, const char *variable)
 	for (char *rest = text; error == 0 && rest;) {
 		char *option = next_option(&rest);
 
+		if (option)
+			remember_option(config, option);
 		error = option ? parse_jvm_flag(config, variable, option)
 			       : config_fail(config, &place, "is not closed");
 	}

@@ -423,6 +423,21 @@ static int create(struct loop *loop, const struct config *config, struct driver 
 	return 0;
 }
 
+/* A start goes on without HTTP, with the same warning. */
+static void check_https(struct driver *driver)
+{
+	const struct config_http *http = &driver->config->http;
+	struct tls_context *context;
+	struct error why;
+
+	if (!http->is_enabled || !(http->needs_tls || http->takes_tls))
+		return;
+	if (tls_setup_open_admin(&driver->tls, driver->config, NULL, &context, &why) < 0)
+		log_warn("http", "%s; a start goes on without the AdminServer", why.text);
+	else
+		tls_context_free(context);
+}
+
 int driver_check(struct loop *loop, const struct config *config, struct buf *notes,
 		 struct error *ret_error)
 {
@@ -436,6 +451,8 @@ int driver_check(struct loop *loop, const struct config *config, struct buf *not
 		error = rehearsal_run(config, notes, ret_error);
 	if (error == 0)
 		error = preflight_try_ports(loop, config, notes, ret_error);
+	if (error == 0)
+		check_https(driver);
 	release(driver);
 	return error;
 }

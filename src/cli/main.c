@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "src/base/buf.h"
 #include "src/base/mem.h"
 #include "src/cli/command.h"
 #include "src/cli/editor.h"
@@ -142,12 +143,34 @@ static const char *variable(const char *name)
 	return value ? value : "";
 }
 
+/* A JVM removes the quotes in the variables that it reads by itself. */
+static void append_unquoted(struct buf *options, const char *name)
+{
+	char quote = '\0';
+
+	for (const char *at = variable(name); *at; at++) {
+		if (quote ? *at == quote : *at == '"' || *at == '\'')
+			quote = quote ? '\0' : *at;
+		else
+			buf_append(options, at, 1);
+	}
+	buf_append_text(options, " ");
+}
+
 /* In the order in which java applies them: a later one wins. */
 static char *java_options(void)
 {
-	return mem_printf("%s %s %s %s", variable("JAVA_TOOL_OPTIONS"),
-			  variable("JDK_JAVA_OPTIONS"), variable("CLIENT_JVMFLAGS"),
-			  variable("_JAVA_OPTIONS"));
+	struct buf options;
+	char *text;
+
+	buf_init(&options, SIZE_MAX);
+	append_unquoted(&options, "JAVA_TOOL_OPTIONS");
+	append_unquoted(&options, "JDK_JAVA_OPTIONS");
+	buf_printf(&options, "%s ", variable("CLIENT_JVMFLAGS"));
+	append_unquoted(&options, "_JAVA_OPTIONS");
+	text = bytes_dup(buf_bytes(&options));
+	buf_release(&options);
+	return text;
 }
 
 int main(int argc, char **argv)
