@@ -6,7 +6,6 @@
 
 #include "fs/core/znode_stale.h"
 #include "fs/events/change.h"
-#include "fs/lock/lock.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 
@@ -16,9 +15,8 @@ struct stale {
 	struct fs *fs;
 	struct stale_source source;
 	enum state state;
-	uv_timer_t timer;    /* it fires at the earlier of these two times, or INT64_MAX: */
-	msec_t state_end_ms; /* of WAITING or SERVING */
-	msec_t locks_end_ms;
+	uv_timer_t timer;    /* it fires at state_end_ms */
+	msec_t state_end_ms; /* of WAITING or SERVING; INT64_MAX: never */
 	msec_t lost_ms;
 	time_t lost_time;
 	zxid_t event_zxid; /* of the last watch event */
@@ -120,7 +118,7 @@ static void on_timer(uv_timer_t *timer);
 
 static void set_timer(struct stale *stale)
 {
-	msec_t due_ms = min_ms(stale->state_end_ms, stale->locks_end_ms);
+	msec_t due_ms = stale->state_end_ms;
 	msec_t now_ms = loop_now_ms(stale->fs->loop);
 
 	/* Both fail only for a closing timer. */
@@ -136,10 +134,6 @@ static void on_timer(uv_timer_t *timer)
 	struct stale *stale = timer->data;
 	msec_t now_ms = loop_now_ms(stale->fs->loop);
 
-	if (now_ms >= stale->locks_end_ms) {
-		stale->locks_end_ms = INT64_MAX;
-		lock_give_up_all(stale->fs);
-	}
 	if (now_ms >= stale->state_end_ms && stale->state == WAITING) {
 		begin_serving(stale);
 	} else if (now_ms >= stale->state_end_ms) {
@@ -169,9 +163,6 @@ static void note_loss(struct stale *stale, const struct zk_client *session)
 		stale->zxid = watched;
 	if (stale->event_zxid > stale->zxid)
 		stale->zxid = stale->event_zxid;
-	/* The server counts from the last request, which was a little before its answer. */
-	stale->locks_end_ms =
-		zk_client_last_heard(session) + zk_client_timeout_ms(session) * 9 / 10;
 }
 
 /* The zxids that were seen so far belong to a history that the servers have lost. */
@@ -198,7 +189,6 @@ void stale_session_changed(struct stale *stale, enum zk_client_state state)
 	} else if (state != ZK_CLIENT_EXPIRED || stale->fs->options->fails_on_expire) {
 		/* The session has a server, or will never have one again. */
 		stop_serving(stale, CONNECTED);
-		stale->locks_end_ms = INT64_MAX;
 	}
 	set_timer(stale);
 }
@@ -234,7 +224,7 @@ struct stale *stale_new(struct fs *fs, const struct stale_source *source)
 {
 	struct stale *stale = mem_alloc(sizeof(*stale));
 
-	*stale = (struct stale){.fs = fs, .source = *source, .locks_end_ms = INT64_MAX};
+	*stale = (struct stale){.fs = fs, .source = *source};
 	(void)uv_timer_init(&fs->loop->uv, &stale->timer); /* never fails */
 	stale->timer.data = stale;
 	begin_waiting(stale);

@@ -21,8 +21,8 @@
  *  2. the mount's session then uses no server that is behind what the standby has seen;
  *  3. the cache is dropped when the standby shows a newer state.
  *
- * Without the option, a lock holder notices a lost server because its reads fail. With it, the
- * mount gives up all locks shortly before the session can have expired.
+ * Locks end with the session, as they do without the option. Their holders notice a lost server
+ * because their descriptors fail while the mount is stale (fs/file/file.c).
  */
 struct stale;
 

@@ -70,4 +70,37 @@ test_expect_success 'when a server answers again, the differences are raised' - 
 	wait_for 20 'test written = "$(cat nodes/d/read)" && test written = "$(cat limited/d/read)"'
 EOT
 
+test_expect_success 'a lock that is still being taken when the server is lost is refused' - <<\EOT
+	echo x >other/d/twice && sync m && cat m/d/twice &&
+	"$PYTHON" - "$(cat proxy/pid)" <<-\END
+		import errno, fcntl, os, signal, sys, time
+		first, second = (os.open("m/d/twice", os.O_RDWR) for _ in range(2))
+		fcntl.flock(first, fcntl.LOCK_EX)
+		os.kill(int(sys.argv[1]), signal.SIGKILL)
+		while "state CONNECTED" in open("m/.zkfs/status").read():
+		    time.sleep(0.01)
+		try:
+		    fcntl.lockf(second, fcntl.LOCK_EX)
+		except OSError as error:
+		    sys.exit(error.errno != errno.EROFS)
+		sys.exit("the lock was granted")
+	END
+EOT
+
+test_expect_success 'a lock whose session survives an outage of the ensemble is never given to another' - <<\EOT
+	mount_zkfs holder stale,timeout=4 "$server_addr" &&
+	echo x >holder/kept && exec 9<holder/kept && flock 9 &&
+	stop_zkfsd && stopped=$(now_ms) &&
+	wait_for 10 'is_stale holder' &&
+	test_fails_with "Input/output error" cat <&9 &&
+	test_equal x "$(cat holder/kept)" &&
+	wait_for 10 'test $(($(now_ms) - stopped)) -gt 4000' &&
+	start_zkfsd 9<&- &&
+	wait_for 20 'sync holder other' &&
+	test_status 1 flock -n other/kept true &&
+	test_equal x "$(cat <&9)" &&
+	exec 9<&- &&
+	flock -w 10 other/kept true
+EOT
+
 test_done

@@ -36,8 +36,7 @@ bool znode_stale_recall(const struct fs *fs, struct znode *znode, unsigned want)
 	if (!znode->children_memory || !znode->readable)
 		parts &= ~(unsigned)ZNODE_CHILDREN;
 	/* The ACL has the file's mode. */
-	if (!znode_stale_is_alone(fs) || !znode->acl.is_known || (parts & want) != want ||
-	    !znode->acl.is_known)
+	if (!znode_stale_is_alone(fs) || !znode->acl.is_known || (parts & want) != want)
 		return false;
 	znode->known = parts;
 	return true;

@@ -153,6 +153,12 @@ static bool must_ask(struct handle *handle, const struct viewer *caller, size_t 
 	       can_refresh(handle);
 }
 
+/* A stale mount can't tell whether its session has expired, and another has the locks by now. */
+static bool may_be_lost(const struct handle *handle)
+{
+	return handle->lost || (handle->lock_count > 0 && handle->file->fs->is_stale);
+}
+
 /* ---- READ ---- */
 
 static void answer_read(struct request *request, struct handle *handle, size_t offset, size_t size)
@@ -172,6 +178,8 @@ static void answer_read(struct request *request, struct handle *handle, size_t o
 
 static void run_read(struct operation *operation, int error)
 {
+	if (may_be_lost(operation->handle))
+		error = EIO;
 	if (error)
 		request_reply_error(operation->request, error);
 	else
@@ -185,7 +193,7 @@ void file_read(struct request *request, struct fuse_file_info *fi, size_t size, 
 	struct handle *handle = handle_of(fi);
 	struct operation *operation;
 
-	if (handle->lost) {
+	if (may_be_lost(handle)) {
 		request_reply_error(request, EIO);
 		return;
 	}
@@ -254,7 +262,7 @@ static int check_writable(const struct handle *handle, size_t size)
 {
 	const struct file *file = handle->file;
 
-	if (handle->lost)
+	if (may_be_lost(handle))
 		return EIO;
 	if (file->gone)
 		return ESTALE;
@@ -322,7 +330,7 @@ static bool must_wait_for_session(struct handle *handle)
 {
 	if (handle->file->fs->session_live)
 		return false;
-	return !handle->content.written && !handle->lost;
+	return !handle->content.written && !may_be_lost(handle);
 }
 
 void file_write(struct request *request, struct fuse_file_info *fi, const void *data, size_t size,
@@ -695,7 +703,7 @@ void file_copy_range(struct request *request, struct fuse_file_info *in, off_t i
 	struct copying *copying;
 	size_t available;
 
-	if (handle->lost) {
+	if (may_be_lost(handle)) {
 		request_reply_error(request, EIO);
 		return;
 	}

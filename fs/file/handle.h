@@ -109,6 +109,7 @@ struct handle {
 	msec_t read_ms;              /* loop time of open(2), or of the last read */
 	msec_t dirty_ms;    /* loop time of the first write that no commit has taken; 0: none */
 	bool lost;          /* opened in a session that has expired */
+	unsigned lock_count; /* of the locks that are held through it */
 	bool released;      /* by the kernel */
 	bool hidden;        /* made in a mode directory, and not revealed yet */
 	int error;          /* of a failed commit, until a FLUSH reports it */

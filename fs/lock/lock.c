@@ -11,7 +11,6 @@
 #include "fs/file/commit.h"
 #include "fs/file/settle.h"
 #include "fs/lock/lock_impl.h"
-#include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 
@@ -202,6 +201,7 @@ static void release(struct lock *lock, struct request *request, const struct fus
 	if (request)
 		request_hold(request);
 	lock->state = LOCK_RELEASING;
+	lock->handle->lock_count--;
 	join_wait(join);
 	handle_commit(lock->handle, join_done, join);
 	join_wait(join);
@@ -282,9 +282,13 @@ static void grant(void *data, int error)
 	struct file *file = lock->handle->file;
 	struct lock *converted = find_held(file, lock->owner);
 
+	/* The refresh has waited for a server, and the session may have expired meanwhile. */
+	if (file->fs->is_stale)
+		error = EROFS;
 	if (give_up(lock, lock->handle->lost ? EIO : error))
 		return;
 	lock->state = LOCK_HELD;
+	lock->handle->lock_count++;
 	/* lseek(SEEK_END) goes by the size that the kernel has cached. */
 	inval_inode(file->fs, file->node->nodeid);
 	if (converted)
@@ -486,22 +490,6 @@ void lock_connection_changed(struct fs *fs)
 			list_for_each (&lock->callers, caller)
 				limit_wait(list_item(caller, struct caller, link)->request);
 		}
-	}
-}
-
-void lock_give_up_all(struct fs *fs)
-{
-	list_for_each_safe (&fs->files->all, at) {
-		struct file *file = list_item(at, struct file, link);
-
-		file_hold(file);
-		for (struct lock *lock; (lock = find_in_state(file, LOCK_HELD));) {
-			log_warn("lock", "%s: the lock is lost, as the session may have expired",
-				 file->node->path);
-			lock->handle->lost = true;
-			release(lock, NULL, NULL);
-		}
-		file_drop(file);
 	}
 }
 

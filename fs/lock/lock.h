@@ -63,9 +63,6 @@ void lock_add_deletes(const struct node *node, struct zk_request *request);
 /* The connection is lost, or back: how long callers wait depends on it. */
 void lock_connection_changed(struct fs *fs);
 
-/* Release all locks that are held. Their handles give EIO from now on, as after an expiry. */
-void lock_give_up_all(struct fs *fs);
-
 /* The mount is ending, and its client is gone. */
 void lock_free_all(struct fs *fs);
 
