@@ -126,6 +126,48 @@ stop () {
 	echo STOPPED
 }
 
+# The pid file of a node names zkfs, which runs the server as its child.
+is_node () {
+	running_pid && grep -qs 'zkfs$' "/proc/$pid/comm"
+}
+
+server_of_node () {
+	grep -ls "^PPid:[[:blank:]]*$pid\$" /proc/[0-9]*/status | cut -d/ -f3 |
+	while read -r child
+	do
+		! grep -aqs -e --mount-fd= "/proc/$child/cmdline" || echo "$child"
+	done
+}
+
+# zkfs starts the next server, so the mount stays. A server that fails ends within a moment.
+restart_in_node () {
+	printf 'Stopping zookeeper ... '
+	kill -0 "$pid" 2>/dev/null || fail_to_stop "user $(id -un) may not signal process $pid"
+	old=$(server_of_node)
+	test -z "$old" || kill "$old" 2>/dev/null
+	deadline=$((SECONDS + 60))
+	while test -n "$old" && kill -0 "$old" 2>/dev/null
+	do
+		test "$SECONDS" -lt "$deadline" || fail_to_stop "process $old does not end"
+		sleep 0.1
+	done
+	echo STOPPED
+	printf 'Starting zookeeper ... '
+	deadline=$((SECONDS + 60))
+	while test "$SECONDS" -lt "$deadline" && is_node
+	do
+		new=$(server_of_node)
+		sleep 1
+		if test -n "$new" && server_runs && kill -0 "$new" 2>/dev/null
+		then
+			echo STARTED
+			return
+		fi
+	done
+	echo "FAILED TO START: see replica_last_exit in the node's .zkfs/status"
+	exit 1
+}
+
 case $1 in
 version)
 	exec "$ZKFSD" --version
@@ -153,8 +195,13 @@ stop)
 	;;
 restart)
 	find_pid_file
-	stop
-	start
+	if is_node
+	then
+		restart_in_node
+	else
+		stop
+		start
+	fi
 	;;
 status)
 	exec "$ZKFSD" --status "$config"

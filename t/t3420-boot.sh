@@ -62,6 +62,18 @@ test_expect_success 'a replica that fails to start is tried after longer pauses,
 	wait_for 40 'test "$(status_of m replica)" = running && sync m'
 EOT
 
+test_expect_success 'zkServer.sh restart restarts the server of a node, and keeps its mount' - <<\EOT
+	write_zoo_cfg second &&
+	mount_in_background n timeout=10 second/zoo.cfg &&
+	old=$(status_of n replica_pid) &&
+	ZKFSD=$builddir/zkfsd bash "$srcdir/scripts/zkServer.sh" restart "$PWD/second/zoo.cfg" >said &&
+	test_grep STARTED said &&
+	! alive "$old" &&
+	test_equal 1 "$(status_of n replica_restarts)" &&
+	echo one >n/f &&
+	umount_zkfs n
+EOT
+
 test_expect_success 'zkServer.sh stop ends the node' - <<\EOT
 	ZKFSD=$builddir/zkfsd bash "$srcdir/scripts/zkServer.sh" stop "$PWD/node/zoo.cfg" >said &&
 	test_grep STOPPED said &&
