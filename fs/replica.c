@@ -189,6 +189,18 @@ static int start_child(struct replica *replica, struct error *ret_error)
 			   ret_error);
 }
 
+/* An embedded replica would begin again with an empty tree, and the mount would show that. */
+static int check_data(const struct fs_options *options, struct error *ret_error)
+{
+	char *name = mem_printf("%s/zkfs-1", options->source);
+	int error = 0;
+
+	if (options->source_kind == FS_SOURCE_EMBEDDED && access(name, F_OK) < 0)
+		error = error_set(ret_error, -ENOENT, "its data in %s is gone", options->source);
+	free(name);
+	return error;
+}
+
 static void on_pause_over(uv_timer_t *timer)
 {
 	struct replica *replica = timer->data;
@@ -196,7 +208,7 @@ static void on_pause_over(uv_timer_t *timer)
 
 	replica->state = RESTARTING;
 	replica->restart_count++;
-	if (start_child(replica, &why) == 0)
+	if (check_data(replica->options, &why) == 0 && start_child(replica, &why) == 0)
 		return;
 	set_text(&replica->complaint, why.text);
 	on_child_exit(replica, "did not start");

@@ -62,6 +62,18 @@ test_expect_success 'a replica that fails to start is tried after longer pauses,
 	wait_for 40 'test "$(status_of m replica)" = running && sync m'
 EOT
 
+test_expect_success 'an embedded replica is not restarted with an empty tree while its data is missing' - <<\EOT
+	mount_zkfs e '' embedded/ && echo one >e/f &&
+	test_grep "serves clients at $(status_of e server)" e.log &&
+	old=$(status_of e replica_pid) && silence "$old" &&
+	mv embedded away && kill -9 "$old" &&
+	wait_for 10 'status_of e replica_last_exit | grep "is gone"' &&
+	mv away embedded &&
+	wait_for 20 'sync e' &&
+	test_equal one "$(cat e/f)" &&
+	umount_zkfs e
+EOT
+
 test_expect_success 'zkServer.sh restart restarts the server of a node, and keeps its mount' - <<\EOT
 	write_zoo_cfg second &&
 	mount_in_background n timeout=10 second/zoo.cfg &&

@@ -107,14 +107,14 @@ struct handle {
 	bool has_due;                /* its commit stores the due attributes: fs/file/due.h */
 	msec_t written_ms;           /* the wall clock at the last write, or at open */
 	msec_t read_ms;              /* loop time of open(2), or of the last read */
-	msec_t dirty_ms;    /* loop time of the first write that no commit has taken; 0: none */
-	bool lost;          /* opened in a session that has expired */
+	msec_t dirty_ms;     /* loop time of the first write that no commit has taken; 0: none */
+	bool lost;           /* opened in a session that has expired */
 	unsigned lock_count; /* of the locks that are held through it */
-	bool released;      /* by the kernel */
-	bool hidden;        /* made in a mode directory, and not revealed yet */
-	int error;          /* of a failed commit, until a FLUSH reports it */
-	size_t accounted;   /* its part of files->dirty_size */
-	zxid_t moved_mzxid; /* of the copy of its base that an own rename has made; or 0 */
+	bool released;       /* by the kernel */
+	bool hidden;         /* made in a mode directory, and not revealed yet */
+	int error;           /* of a failed commit, until a FLUSH reports it */
+	size_t accounted;    /* its part of files->dirty_size */
+	zxid_t moved_mzxid;  /* of the copy of its base that an own rename has made; or 0 */
 	struct heap_entry idle;
 	/* The commit: fs/file/commit.h. */
 	struct list queued; /* in file->queue */

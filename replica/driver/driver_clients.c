@@ -474,7 +474,10 @@ static struct conn_options client_options(const struct driver *driver, bool take
 void driver_log_ports(const struct driver *driver)
 {
 	const struct driver_ports *ports = driver->ports;
-	char *plain = ports->listener ? listener_describe(ports->listener) : NULL;
+	struct listener *listener = driver->config->mount.is_embedded && ports->mount_listener
+					    ? ports->mount_listener
+					    : ports->listener;
+	char *plain = listener ? listener_describe(listener) : NULL;
 	char *secure = ports->secure_listener ? listener_describe(ports->secure_listener) : NULL;
 
 	log_info("node", "serves clients %s%s%s%s%s; its last transaction is 0x%" PRIx64,
