@@ -212,6 +212,14 @@ static void explain_aside(struct zab *zab)
 		"and tries again when it hears a quorum that has no leader");
 }
 
+/* The target of a handover may have died while this server's log was draining. */
+static void check_target(struct zab *zab)
+{
+	if (zab->state == ZAB_FOLLOWING &&
+	    contacts_get(zab, zab->vote.leader)->reach == ELECTION_UNREACHABLE)
+		learner_set_reachable(zab, zab->vote.leader, false);
+}
+
 static bool look(struct zab *zab)
 {
 	if (!zab->is_electing)
@@ -228,7 +236,6 @@ static bool look(struct zab *zab)
 	election_settle(&zab->election, zab->state, zab->vote);
 	if (zab->is_handed_over)
 		contacts_repeat_vote(zab); /* no election has carried the current claims */
-	zab->is_handed_over = false;
 	zab_take_role(zab, zab->state, 0, false);
 	zab_log(zab, LOG_LEVEL_INFO, "%s after %lld ms: server %lld leads",
 		zab_state_name(zab->state), (long long)zab->election_ms,
@@ -239,6 +246,9 @@ static bool look(struct zab *zab)
 		learner_begin(zab, master_choose(zab));
 	else
 		learner_begin(zab, zab->vote.leader);
+	if (zab->is_handed_over)
+		check_target(zab);
+	zab->is_handed_over = false;
 	return true;
 }
 

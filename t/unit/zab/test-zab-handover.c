@@ -108,6 +108,24 @@ static void a_crash_at_any_moment_loses_nothing(void **state)
 	}
 }
 
+static void a_follower_that_comes_late_does_not_wait_for_a_dead_target(void **state)
+{
+	for (int64_t sid = 1; sid <= 3; sid++)
+		node(sid)->config.sync_limit = 30;
+	begin();
+	hold(2, true);
+	propose(3, "b");
+	sim_host_hand_over(node(3), 1);
+	run_for(AT_ONCE_MS);
+	assert_int_equal(cluster_leader(&cluster, 2), 1);
+	crash(1);
+	run_for(AT_ONCE_MS);
+	hold(2, false);
+	run_for(1500);
+	assert_int_equal(cluster_leader(&cluster, 2), 3);
+	assert_applied(2, "a b");
+}
+
 static void it_is_refused_for_who_cannot_lead(void **state)
 {
 	begin();
@@ -146,6 +164,7 @@ int main(void)
 		WITH(set_up, what_is_proposed_is_committed_first),
 		WITH(set_up, a_target_with_a_stuck_disk_stops_no_write),
 		cmocka_unit_test(a_crash_at_any_moment_loses_nothing),
+		WITH(set_up, a_follower_that_comes_late_does_not_wait_for_a_dead_target),
 		WITH(set_up_observer, it_is_refused_for_who_cannot_lead),
 		WITH(set_up, an_older_server_cannot_take_over_but_finds_the_new_leader),
 		WITH(set_up_five, older_servers_must_not_be_needed_for_the_quorum),
