@@ -41,6 +41,15 @@ test_expect_success FUSE 'a mount shows the same table' '
 	grep "^1  *leader  *yes  *in sync " table
 '
 
+test_expect_success 'a single server in the connect string does not speak for the others' '
+	start_zkfsd single &&
+	test_when_finished "stop_server single" &&
+	write_zoo_cfg down &&
+	test_status 1 "$zkcli" -server "$(address_of single),$(address_of down)" status >out &&
+	says "1 of the 2 servers" &&
+	says "runs alone"
+'
+
 test_expect_success 'a dead observer degrades the ensemble, but costs no tolerance' '
 	kill_member 4 &&
 	all_say "1 2 3" degraded 1 "$ok" "$ok" "$ok" unreachable &&
@@ -73,6 +82,16 @@ test_expect_success 'a voter that is cut off does not serve, and the others miss
 	launch_member zkfsd 3 &&
 	all_say 3 "not serving" - unreachable unreachable looking unknown &&
 	all_say "1 2 4" degraded 0 "$ok" "$ok" unreachable "$ok" &&
+	kill_member 3
+'
+
+test_expect_success 'a voter that runs as an observer does not count' '
+	test_when_finished "cp connected.cfg 3/zoo.cfg" &&
+	sed -i "/^server.3=/s/participant/observer/" 3/zoo.cfg &&
+	start_member zkfsd 3 &&
+	all_say "$members" degraded 0 "$ok" "$ok" "observer:$ok" "$ok" &&
+	status_at 2 && says "Server 3 is a voter, but runs as an observer" &&
+	test_fails_with "server 3 is an observer" as_super 2 handover 3 &&
 	kill_member 3
 '
 

@@ -42,7 +42,8 @@ static bool is_changing(const struct zab *zab)
 static enum ensemble_obstacle obstacle_of(const struct zab *zab,
 					  const struct ensemble_member *member, bool has_quorum)
 {
-	if (!member->is_voter || !members_may_lead(&zab->committed_members, member->sid))
+	if (!member->is_voter || member->role == ENSEMBLE_OBSERVER ||
+	    !members_may_lead(&zab->committed_members, member->sid))
 		return ENSEMBLE_HAS_NO_VOTE;
 	if (member->state != ENSEMBLE_IN_SYNC)
 		return ENSEMBLE_IS_NOT_IN_SYNC;

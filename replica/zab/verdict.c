@@ -89,6 +89,11 @@ static bool is_finding(const struct zab *zab, enum ensemble_state state)
 	return zab->is_serving || (state != ENSEMBLE_LOOKING && state != ENSEMBLE_SYNCING);
 }
 
+bool verdict_is_miscast(const struct ensemble_member *member)
+{
+	return member->is_voter && member->role == ENSEMBLE_OBSERVER;
+}
+
 static void advise_on_members(const struct zab *zab, struct ensemble_view *view)
 {
 	struct buf who;
@@ -106,6 +111,13 @@ static void advise_on_members(const struct zab *zab, struct ensemble_view *view)
 				findings[i].remedy);
 	}
 	buf_release(&who);
+	for (size_t i = 0; i < view->member_count; i++)
+		if (verdict_is_miscast(&view->members[i]))
+			ensemble_advise(
+				view,
+				"Server %lld is a voter, but runs as an observer, so it is part "
+				"of no quorum. Give all servers the same server lines.",
+				(long long)view->members[i].sid);
 }
 
 /* ---- with a leader ---- */

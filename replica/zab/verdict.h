@@ -11,4 +11,7 @@ struct zab;
  */
 void verdict_write(const struct zab *zab, struct ensemble_view *view);
 
+/* Whether a voter runs as an observer, because its own configuration says so. */
+bool verdict_is_miscast(const struct ensemble_member *member);
+
 #endif

@@ -225,7 +225,7 @@ static enum ensemble_grade grade_members(const struct ensemble_view *view)
 
 		if (state == ENSEMBLE_STATE_UNKNOWN || state == ENSEMBLE_SERVING)
 			grade = ENSEMBLE_GRADE_UNKNOWN;
-		else if (state != ENSEMBLE_IN_SYNC)
+		else if (state != ENSEMBLE_IN_SYNC || verdict_is_miscast(&view->members[i]))
 			return ENSEMBLE_DEGRADED;
 	}
 	return grade;
@@ -237,7 +237,8 @@ static void grade_as_leader(const struct zab *zab, struct ensemble_view *view)
 
 	zab_voters_init(zab, &voters);
 	for (size_t i = 0; i < view->member_count; i++)
-		if (view->members[i].state == ENSEMBLE_IN_SYNC)
+		if (view->members[i].state == ENSEMBLE_IN_SYNC &&
+		    !verdict_is_miscast(&view->members[i]))
 			zab_voters_add(&voters, view->members[i].sid);
 	/* A server that a reconfiguration is adding has no row yet. */
 	leader_for_each(zab, learner)

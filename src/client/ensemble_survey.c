@@ -21,11 +21,22 @@ struct ensemble_survey {
 
 /* ---- choosing ---- */
 
+static bool runs_alone(const struct ensemble_result *result)
+{
+	return result->view.member_count == 1 &&
+	       result->view.members[0].role == ENSEMBLE_STANDALONE;
+}
+
+/* A standalone server knows nothing of the other servers of a connect string. */
+static bool knows_members(const struct ensemble_result *result)
+{
+	return result->source == ENSEMBLE_FROM_VIEW && !runs_alone(result);
+}
+
 /* A leader's view, from the leader or a learner, cannot be improved by the other servers. */
 static bool is_complete(const struct ensemble_result *result)
 {
-	return result->source == ENSEMBLE_FROM_VIEW &&
-	       result->view.tolerated_failures != ENSEMBLE_NOT_KNOWN;
+	return knows_members(result) && result->view.tolerated_failures != ENSEMBLE_NOT_KNOWN;
 }
 
 static bool serves(const struct ensemble_result *result)
@@ -39,8 +50,10 @@ static int rank_of(const struct ensemble_result *result)
 {
 	if (is_complete(result))
 		return 5;
-	if (result->source == ENSEMBLE_FROM_VIEW)
+	if (knows_members(result))
 		return serves(result) ? 4 : 2;
+	if (runs_alone(result))
+		return 1;
 	return serves(result) ? 3 : result->source != ENSEMBLE_FROM_NOTHING;
 }
 
@@ -85,6 +98,12 @@ static void combine(const struct question *questions, size_t count, struct ensem
 		if (result->source == ENSEMBLE_FROM_NOTHING &&
 		    view->advice_count + 1 < ENSEMBLE_ADVICE_MAX)
 			ensemble_advise(view, "%s", result->view.advice[0]);
+		if (runs_alone(result) && view->advice_count + 1 < ENSEMBLE_ADVICE_MAX)
+			ensemble_advise(
+				view,
+				"Server number %zu of the connect string runs alone, and shares "
+				"no data with other servers.",
+				i + 1);
 	}
 	if (serving_count == 0)
 		view->grade = ENSEMBLE_NOT_SERVING;
@@ -112,7 +131,7 @@ static void finish(struct ensemble_survey *survey)
 	ensemble_on_result *on_result = survey->on_result;
 	void *data = survey->data;
 
-	if (best->source == ENSEMBLE_FROM_VIEW || survey->count == 1)
+	if (knows_members(best) || survey->count == 1)
 		best->view = (struct ensemble_view){0}; /* the result owns it now */
 	else
 		combine(survey->questions, survey->count, &result.view);

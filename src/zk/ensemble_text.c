@@ -239,7 +239,9 @@ bool ensemble_can_hand_over(const struct ensemble_view *view, int64_t target,
 		return true;
 	case ENSEMBLE_HAS_NO_VOTE:
 		return refuse(ret_why, "server %lld %s, so it cannot lead", sid,
-			      member->is_voter ? "has weight 0" : "is an observer");
+			      member->is_voter && member->role != ENSEMBLE_OBSERVER
+				      ? "has weight 0"
+				      : "is an observer");
 	case ENSEMBLE_IS_NOT_IN_SYNC:
 		return refuse(ret_why, "server %lld is not in sync: it is %s", sid,
 			      ensemble_state_name(member->state));
