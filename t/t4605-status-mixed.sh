@@ -37,6 +37,7 @@ test_expect_success OPENSSL 'with TLS alone it works, also without a quorum' '
 beside () {
 	make_watched 3 &&
 	launch_member "$1" 3 &&
+	wait_for 60 "status_at 3 && says \"accepts no writes\"" &&
 	start_member zkfsd 1 2 && serves 3 &&
 	let_lead 3 &&
 	all_say 1 unknown - "follower:$ok" unknown leader:serving &&
@@ -54,7 +55,7 @@ beside () {
 	hand_over 1 && hand_over 2 && hand_over 1 &&
 	all_say "1 2" healthy 1 "leader:$ok" "follower:$ok" "follower:$ok" &&
 	as_super 3 create /through-3 &&
-	! grep -i "unknown packet\|unexpected quorum packet" 3/log
+	! grep -i "unknown packet\|unexpected quorum packet\|Len error\|frame of more than" 3/log
 }
 
 test_expect_success RELEASED 'beside the first release, what is not known is unknown' '

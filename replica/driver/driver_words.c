@@ -1,6 +1,7 @@
 #include "replica/driver/driver_words.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "replica/driver/driver_memory.h"
 #include "replica/driver/driver_metrics.h"
@@ -71,6 +72,9 @@ bool driver_answer_word(struct driver *driver, struct client_socket *client, con
 	struct monitor monitor;
 	struct buf answer;
 
+	/* This form is safe to send to a server of any kind (client/ensemble_query.c). */
+	if (memcmp(word, "srvr", 4) == 0 && bytes_equal_text(rest, ENSEMBLE_WORD))
+		word = ENSEMBLE_WORD;
 	client->said_word = true;
 	driver->measures->word_count++;
 	view = look(driver, &monitor);

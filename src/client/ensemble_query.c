@@ -219,7 +219,10 @@ static bool contains(const struct buf *buf, const char *text)
 	return buf->size > 0 && memmem(buf->data, buf->size, text, strlen(text));
 }
 
-/* A server that does not serve does not say what it is. */
+/*
+ * A server that does not serve does not say what it is. So ENSEMBLE_WORD is sent after another
+ * srvr: a server that does not know the word answers srvr, and ignores the rest.
+ */
 static void on_srvr(int error, const struct error *why, void *data)
 {
 	struct ensemble_query *query = data;
@@ -229,7 +232,7 @@ static void on_srvr(int error, const struct error *why, void *data)
 		finish_with_error(query, error, why);
 	else if (contains(&query->srvr, "-zkfs-") ||
 		 contains(&query->srvr, "not currently serving"))
-		ask(query, ENSEMBLE_WORD, &query->answer, on_word);
+		ask(query, "srvr" ENSEMBLE_WORD, &query->answer, on_word);
 	else
 		finish_with_srvr(query, ENSEMBLE_FROM_SRVR);
 }

@@ -8,10 +8,10 @@
 #include "src/base/mem.h"
 #include "src/io/conn.h"
 
-enum { WORD_SIZE = 4, CONN_BUFFER_SIZE = 64 << 10 };
+enum { WORD_SIZE = 4, QUESTION_SIZE_MAX = 2 * WORD_SIZE, CONN_BUFFER_SIZE = 64 << 10 };
 
 struct word_query {
-	char word[WORD_SIZE];
+	char word[QUESTION_SIZE_MAX + 1];
 	struct conn *conn;
 	uv_timer_t deadline;
 	struct buf *answer;
@@ -41,7 +41,7 @@ static void on_connected(struct conn *conn, void *data)
 {
 	struct word_query *query = data;
 
-	conn_write(conn, bytes_of(query->word, WORD_SIZE));
+	conn_write(conn, bytes_of_text(query->word));
 }
 
 static size_t on_bytes(struct conn *conn, struct bytes bytes, void *data)
@@ -79,11 +79,12 @@ struct word_query *word_ask(struct loop *loop, const struct word_request *reques
 					     .callbacks = &callbacks,
 					     .tls = request->tls};
 	uint64_t timeout_ms = (uint64_t)request->timeout_ms;
+	size_t size = strlen(request->word);
 	struct word_query *query = mem_alloc(sizeof(*query));
 
-	ASSERT(strlen(request->word) == WORD_SIZE);
+	ASSERT(size >= WORD_SIZE && size <= QUESTION_SIZE_MAX);
 	*query = (struct word_query){.answer = answer, .on_answer = on_answer, .data = data};
-	memcpy(query->word, request->word, WORD_SIZE);
+	memcpy(query->word, request->word, size);
 	ASSERT(uv_timer_init(&loop->uv, &query->deadline) == 0);
 	query->deadline.data = query;
 	query->conn = conn_connect(loop, request->host, request->port, timeout_ms, &options, query);

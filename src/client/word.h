@@ -17,7 +17,7 @@ struct tls_context;
 struct word_request {
 	const char *host;
 	uint16_t port;
-	const char *word;        /* "srvr" */
+	const char *word;        /* "srvr"; up to four more characters may follow */
 	struct tls_context *tls; /* or NULL */
 	msec_t timeout_ms;       /* for everything: look-up, connection, TLS and answer */
 };
