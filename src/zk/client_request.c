@@ -197,8 +197,10 @@ void zk_request_multi_create(struct zk_request *request, struct bytes path, stru
 {
 	struct zk_create_request record = {
 		.path = path, .data = data, .acls = *acls, .flags = flags};
+	int32_t opcode = create_opcode(flags);
 
-	append_multi_header(request, create_opcode(flags), false);
+	/* Some leaders would log a create2, and Apache before 3.8.2 then skips the whole multi. */
+	append_multi_header(request, opcode == ZK_OP_CREATE2 ? ZK_OP_CREATE : opcode, false);
 	zk_create_request_write(&request->frame, &record);
 }
 

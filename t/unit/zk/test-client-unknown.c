@@ -1,6 +1,7 @@
 /* What the client session makes of a write whose reply was lost, on a server without recall. */
 #include <errno.h>
 
+#include "src/base/endian.h"
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"
 #include "t/unit/zk/client-fixture.h"
@@ -281,6 +282,19 @@ static void an_unreadable_znode_proves_nothing(void **state)
 	finish(w);
 }
 
+static void a_multi_asks_for_a_create_that_every_server_can_apply(void **state)
+{
+	struct zk_acls acls = zk_acls_open();
+	struct zk_request request;
+	size_t at;
+
+	zk_request_multi_begin(&request);
+	at = request.frame.size;
+	zk_request_multi_create(&request, text("/to"), text(""), &acls, ZK_PERSISTENT);
+	assert_int_equal(endian_get_u32(request.frame.data + at), ZK_OP_CREATE);
+	zk_request_release(&request);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -294,6 +308,7 @@ int main(void)
 		cmocka_unit_test(pings_keep_the_proofs_of_an_idle_session_recent),
 		cmocka_unit_test(nothing_is_judged_where_the_barrier_failed),
 		cmocka_unit_test(an_unreadable_znode_proves_nothing),
+		cmocka_unit_test(a_multi_asks_for_a_create_that_every_server_can_apply),
 	};
 
 	return cmocka_run_group_tests_name("unknown outcomes", tests, NULL, NULL);
