@@ -115,6 +115,22 @@ test_expect_success PROMETHEUS 'promtool accepts the rules, and every panel has 
 	wait_for 20 'monitoring alerts "$prometheus" >alerts && ! grep -v Disk alerts'
 EOT
 
+test_expect_success PROMETHEUS 'a leader whose voters do not keep up raises an alert' - <<\EOT
+	cat >stalled.yml <<-END &&
+		rule_files: ["$shipped/alerts.yml"]
+		tests:
+		  - interval: 1m
+		    input_series:
+		      - {series: 'zkfs_has_leader{job="zkfs"}', values: 1+0x5}
+		      - {series: 'zkfs_ensemble_grade{job="zkfs",grade="not_serving"}', values: 1+0x5}
+		    promql_expr_test:
+		      - expr: count(ALERTS{alertname="ZkfsEnsembleNotServing",alertstate="firing"})
+		        eval_time: 3m
+		        exp_samples: [{labels: '{}', value: 1}]
+	END
+	promtool test rules stalled.yml
+EOT
+
 test_expect_success 'top needs read and admin on the root, and uses the login at every server' - <<\EOT
 	printf '%s\n' 'addauth digest ops:secret' 'setAcl / world:anyone:cdrw,auth::cdrwa' top |
 		"$builddir/zkcli" -server "$hosts" >top.out &&

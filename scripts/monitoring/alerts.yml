@@ -12,11 +12,13 @@ groups:
           description: "Run zkcli status, and read the server's log."
 
       - alert: ZkfsEnsembleNotServing
-        expr: max by (job) (zkfs_has_leader) == 0 or max by (job) (up{job="zkfs"}) == 0
+        expr: >-
+          max by (job) (zkfs_has_leader) == 0 or max by (job) (up{job="zkfs"}) == 0
+          or min by (job) (zkfs_ensemble_grade{grade="not_serving"}) == 1
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "No server that Prometheus can reach has a leader, so writes fail."
+          summary: "No server that Prometheus can reach has a leader with a working quorum."
           description: "zkcli status shows the reason and the server with the newest data."
 
       - alert: ZkfsServerHasNoLeader
