@@ -52,6 +52,7 @@ test_expect_success 'nothing else is installed' - <<\EOT
 	find root ! -type d | sed s,^root,, | sort >installed &&
 	cat installed &&
 	! grep -v -e "^$prefix/bin/zk" -e "^$prefix/share/man/man[1578]/" \
+		-e "^$prefix/share/zkfs/monitoring/" \
 		-e "/zoo_sample\.cfg$" -e "^$helper_dir/mount\.zkfs$" installed
 EOT
 
