@@ -109,6 +109,8 @@ test_expect_success APACHE_38 'mntr: the keys that both have are in the same ord
 		keys $role &&
 		grep -Fx -f zkfsd.keys apache.keys >expected &&
 		grep -Fx -f apache.keys zkfsd.keys >actual &&
+		# The learners come in the order in which they joined.
+		sed -i "s/_[0-9][0-9]*_/_N_/" expected actual &&
 		test_cmp expected actual || return 1
 	done
 '
