@@ -7,8 +7,11 @@
 
 static struct replica_client *find(const struct replica *replica, connection_id_t id)
 {
-	struct map_entry *entry = map_find(&replica->clients, bytes_of(&id, sizeof(id)));
+	struct map_entry *entry;
 
+	if (replica->sender && replica->sender->id == id)
+		return replica->sender;
+	entry = map_find(&replica->clients, bytes_of(&id, sizeof(id)));
 	return entry ? map_item(entry, struct replica_client, by_id) : NULL;
 }
 
@@ -104,6 +107,7 @@ void replica_client_frame(struct replica *replica, connection_id_t connection, s
 	struct replica_client *client = find(replica, connection);
 
 	ASSERT(client);
+	replica->sender = client;
 	if (client->is_own && client->state == CLIENT_WAITING && accepts_read_only(frame) &&
 	    replica_lets_own_mount_read(replica))
 		serve(replica, client);
@@ -128,6 +132,7 @@ void replica_client_sasl_stepped(struct replica *replica, connection_id_t connec
 static void forget(struct replica *replica, struct replica_client *client)
 {
 	map_remove(&replica->clients, &client->by_id);
+	replica->sender = NULL;
 	list_remove(&client->waiting);
 	free(client->address);
 	free(client->subject);

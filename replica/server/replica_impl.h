@@ -100,6 +100,8 @@ struct replica {
 	bool is_staging;        /* from SNAP until it is installed or aborted */
 	bool is_installing;     /* INSTALL_SNAPSHOT is not durable yet */
 	bool is_reloading;      /* nothing that the core wants is done until the tree is back */
+
+	struct replica_client *sender; /* It sent the last frame, which saves look-ups; or NULL. */
 #ifdef WITH_MUTATIONS
 	enum server_mutation mutation;
 #endif

@@ -78,6 +78,7 @@ static void remove_connection(struct server *server, struct connection *connecti
 	if (connection->state != CONNECTION_CLOSED)
 		server_close_connection(server, connection, "it is gone");
 	map_remove(&server->connections, &connection->by_id);
+	server->sender = NULL;
 	list_remove(&connection->outgoing);
 	server->connections_size -= connection->charged_size;
 	connection_free(connection);
@@ -229,8 +230,11 @@ uint64_t server_digest_mismatches(const struct server *server)
 
 struct connection *server_find_connection(const struct server *server, connection_id_t id)
 {
-	struct map_entry *entry = map_find(&server->connections, bytes_of(&id, sizeof(id)));
+	struct map_entry *entry;
 
+	if (server->sender && server->sender->id == id)
+		return server->sender;
+	entry = map_find(&server->connections, bytes_of(&id, sizeof(id)));
 	return entry ? map_item(entry, struct connection, by_id) : NULL;
 }
 
@@ -491,6 +495,7 @@ void server_frame(struct server *server, connection_id_t id, struct bytes frame)
 
 	server_begin_event(server);
 	ASSERT(connection);
+	server->sender = connection;
 	intake_frame(server, connection, frame, server->now_ms);
 	server_charge(server, connection);
 	intake_unstall(server);

@@ -180,6 +180,7 @@ struct server {
 	size_t step_capacity;
 	struct server_stats stats;
 	struct watching_told told; /* by the event that is just being told */
+	struct connection *sender; /* It sent the last frame, which saves look-ups; or NULL. */
 #ifdef WITH_MUTATIONS
 	enum server_mutation mutation;
 #endif
