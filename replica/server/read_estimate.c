@@ -4,6 +4,7 @@
  */
 #include "replica/server/server_impl.h"
 #include "replica/tree/request.h"
+#include "replica/tree/tree_bound.h"
 #include "src/zk/opcode.h"
 
 static size_t estimate_children(const struct znode *znode)
@@ -59,6 +60,18 @@ static struct bytes path_of(struct bytes body)
 	return jute_read_ustring(&reader);
 }
 
+/* The bound saves the look-up for as long as it takes only a small part of the connection's limit.
+ */
+static size_t estimate_value(const struct server *server, const struct connection *connection,
+			     const struct client_request *request)
+{
+	size_t bound = tree_znode_size_bound(server->tree);
+
+	if (connection->answer_size + bound <= CONNECTION_ANSWER_SIZE_MAX / 4)
+		return bound;
+	return estimate_znode(server, connection, request->opcode, path_of(request->body));
+}
+
 size_t read_estimate(const struct server *server, const struct connection *connection,
 		     const struct client_request *request)
 {
@@ -67,6 +80,7 @@ size_t read_estimate(const struct server *server, const struct connection *conne
 	switch (request->opcode) {
 	case ZK_OP_EXISTS:
 	case ZK_OP_GET_DATA:
+		return estimate_value(server, connection, request);
 	case ZK_OP_GET_CHILDREN:
 	case ZK_OP_GET_CHILDREN2:
 	case ZK_OP_GET_ACL:

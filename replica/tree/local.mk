@@ -20,6 +20,7 @@ replica_tree_libtree_a_SOURCES = \
 	%D%/snapshot_writer.c \
 	%D%/subtree_walk.c %D%/subtree_walk.h \
 	%D%/tree.c %D%/tree.h \
+	%D%/tree_bound.h \
 	%D%/tree_impl.h \
 	%D%/tree_quota.c \
 	%D%/tree_removable.c \

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "replica/tree/tree_bound.h"
 #include "replica/tree/tree_impl.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
@@ -62,6 +63,19 @@ bool tree_is_permanent(const struct tree *tree, const struct znode *znode)
 
 /* ---- the sums over all znodes ---- */
 
+static void raise_bound(struct tree *tree, const struct znode *znode)
+{
+	size_t size = (size_t)znode->data_size + znode->acls->size;
+
+	if (size > tree->znode_size_bound)
+		tree->znode_size_bound = size;
+}
+
+size_t tree_znode_size_bound(const struct tree *tree)
+{
+	return tree->znode_size_bound;
+}
+
 static void add_to_sums(struct tree *tree, struct znode *znode)
 {
 	struct znode_stat stat = znode_stored_stat(znode);
@@ -70,6 +84,7 @@ static void add_to_sums(struct tree *tree, struct znode *znode)
 	if (znode->digested)
 		tree->digest += znode->digest;
 	tree->data_size += znode_path_size(znode) + znode->data_size;
+	raise_bound(tree, znode);
 }
 
 static void take_from_sums(struct tree *tree, const struct znode *znode)
@@ -441,6 +456,7 @@ enum zk_code tree_create(struct tree *tree, const struct tree_create *create)
 	if (existing) {
 		acl_cache_put(&tree->acls, existing->acls);
 		existing->acls = acl_cache_get(&tree->acls, &create->acls);
+		raise_bound(tree, existing);
 		changes_note_znode(&tree->changes, existing);
 		return ZK_NODEEXISTS;
 	}

@@ -32,6 +32,7 @@ struct tree {
 	bool extended_types;
 	struct tree_mark marks[TREE_MARK_COUNT_MAX]; /* a ring */
 	size_t mark_count;                           /* that ever were */
+	size_t znode_size_bound;
 };
 
 /* What a new tree has. */

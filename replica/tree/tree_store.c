@@ -240,6 +240,7 @@ static void check_znode(const struct tree *tree, const struct znode *znode, stru
 	ASSERT(child_count == znode_child_count(znode));
 	ASSERT(znode->content_crc == znode_content_crc(path, znode_data(znode)));
 	ASSERT(znode->data_size == bytes_size(znode_data(znode)));
+	ASSERT((size_t)znode->data_size + znode->acls->size <= tree->znode_size_bound);
 	if (znode->dirty)
 		ASSERT(tree->changes.slots[znode->dirty - 1].znode == znode);
 	else

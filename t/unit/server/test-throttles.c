@@ -1,4 +1,6 @@
 /* What holds clients back: tokens for connects, limits for requests in process. */
+#include <string.h>
+
 #include "replica/server/bucket.h"
 #include "src/zk/opcode.h"
 #include "t/unit/server/server-fixture.h"
@@ -200,6 +202,30 @@ static void large_requests_in_process_have_a_maximum(void **state)
 	fake_expect_reply(driver, 2, 2, ZK_OK);
 }
 
+static void queued_reads_pause_a_connection_by_the_size_of_their_own_answers(void **state)
+{
+	static char large[100 << 10];
+	struct fake_driver *driver = *state;
+	int count = 0;
+
+	memset(large, 'x', sizeof(large) - 1);
+	(void)fake_connect(driver, 1);
+	fake_create(driver, 1, "/small", "", 0);
+	fake_create(driver, 1, "/large", "", 0);
+	fake_set_data(driver, 1, "/large", large, -1);
+	driver->is_slow = true;
+	fake_set_data(driver, 1, "/small", "x", -1);
+	for (int i = 0; i < 100; i++)
+		fake_read(driver, 1, ZK_OP_GET_DATA, "/small", false);
+	assert_false(driver->connections[1].is_paused);
+	fake_commit_all(driver);
+
+	fake_set_data(driver, 1, "/small", "y", -1);
+	for (; count < 100 && !driver->connections[1].is_paused; count++)
+		fake_read(driver, 1, ZK_OP_GET_DATA, "/large", false);
+	assert_int_equal(count, 21); /* 2 MiB */
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -210,6 +236,7 @@ int main(void)
 		TEST(the_end_of_a_connection_makes_room),
 		TEST(who_has_waited_for_too_long_is_refused_or_closed),
 		TEST(large_requests_in_process_have_a_maximum),
+		TEST(queued_reads_pause_a_connection_by_the_size_of_their_own_answers),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
