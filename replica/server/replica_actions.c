@@ -161,12 +161,13 @@ static enum taken take_server(struct replica *replica, struct replica_action *re
 
 	if (!replica->server)
 		return TAKEN_NOTHING;
-	log_expiries(replica);
-	warning = server_take_warning(replica->server);
-	if (warning)
-		replica_log(replica, LOG_LEVEL_WARN, "%s", warning);
-	if (!server_take_action(replica->server, &action))
+	if (!server_take_action(replica->server, &action)) {
+		log_expiries(replica);
+		warning = server_take_warning(replica->server);
+		if (warning)
+			replica_log(replica, LOG_LEVEL_WARN, "%s", warning);
 		return TAKEN_NOTHING;
+	}
 	switch (action.type) {
 	case SERVER_APPEND:
 		return append(replica, &action, ret_action);
