@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "replica/server/answer.h"
 #include "replica/server/server_impl.h"
@@ -20,7 +21,7 @@ enum {
  * Nearly every request begins with its path, and a multi with the path of its first operation. This
  * is on the path of every request, so the body is not decoded. Returns null for any other body.
  */
-static struct bytes path_of(int32_t opcode, struct bytes body)
+static inline struct bytes path_of(int32_t opcode, struct bytes body)
 {
 	size_t at = opcode == ZK_OP_MULTI || opcode == ZK_OP_MULTI_READ ? MULTI_HEADER_SIZE : 0;
 	const uint8_t *bytes = body.data;
@@ -35,21 +36,63 @@ static struct bytes path_of(int32_t opcode, struct bytes body)
 
 /* ---- the last minute ---- */
 
-static void count(struct server *server, struct connection *connection,
-		  const struct client_request *request, const struct load_counts *counts)
+static struct load_counts counts_of(bool is_write, size_t size)
 {
-	struct load *load = &server->config.metrics->load;
-	struct bytes path = path_of(request->opcode, request->body);
-	struct connection_usage *usage = &connection->usage;
+	return is_write ? (struct load_counts){.writes = 1, .written_size = size}
+			: (struct load_counts){.reads = 1, .read_size = size};
+}
 
-	load_window_add(&usage->window, load->slot, counts);
+static void count_by_name(struct load *load, struct connection_usage *usage, struct bytes path,
+			  bool is_write, size_t size)
+{
+	const struct load_counts counts = counts_of(is_write, size);
+
+	load_window_add(&usage->window, load->slot, &counts);
 	load_table_add(&load->hosts, load->slot, bytes_of(usage->address, usage->address_size),
-		       &usage->host, counts);
+		       &usage->host, &counts);
 	if (bytes_is_null(path))
-		load_window_add(&load->subtrees.others.window, load->slot, counts);
+		load_window_add(&load->subtrees.others.window, load->slot, &counts);
 	else
 		load_table_add(&load->subtrees, load->slot, zk_path_top(path), &usage->subtree,
-			       counts);
+			       &counts);
+}
+
+/*
+ * Return whether the connection's last rows are right for the path, and have the present slot. Rows
+ * are given up only when a slot begins.
+ */
+static inline bool has_rows(const struct connection_usage *usage, int64_t slot, struct bytes path)
+{
+	const struct load_row *row = usage->subtree;
+	const char *text = path.data;
+
+	return row && usage->window.slot == slot && row->window.slot == slot &&
+	       row->name_size > 0 && bytes_size(path) >= row->name_size &&
+	       (bytes_size(path) == row->name_size || text[row->name_size] == '/') &&
+	       memcmp(text, row->name, row->name_size) == 0;
+}
+
+static inline void add(struct load_counts *sum, bool is_write, size_t size)
+{
+	*(is_write ? &sum->writes : &sum->reads) += 1;
+	*(is_write ? &sum->written_size : &sum->read_size) += size;
+}
+
+static inline __attribute__((always_inline)) void count(struct load *load,
+							struct connection_usage *usage,
+							const struct client_request *request,
+							bool is_write, size_t size)
+{
+	struct bytes path = path_of(request->opcode, request->body);
+	size_t at = (uint64_t)load->slot % LOAD_SLOT_COUNT;
+
+	if (!has_rows(usage, load->slot, path)) {
+		count_by_name(load, usage, path, is_write, size);
+		return;
+	}
+	add(&usage->window.slots[at], is_write, size);
+	add(&usage->host->window.slots[at], is_write, size);
+	add(&usage->subtree->window.slots[at], is_write, size);
 }
 
 void usage_count_read(struct server *server, struct connection *connection,
@@ -57,17 +100,16 @@ void usage_count_read(struct server *server, struct connection *connection,
 {
 	if (server->config.metrics && request->opcode != ZK_OP_PING &&
 	    request->opcode != ZK_OP_CLOSE_SESSION)
-		count(server, connection, request,
-		      &(struct load_counts){.reads = 1, .read_size = reply_size});
+		count(&server->config.metrics->load, &connection->usage, request, false,
+		      reply_size);
 }
 
 void usage_count_write(struct server *server, struct connection *connection,
 		       const struct client_request *request)
 {
 	if (server->config.metrics && request->opcode != ZK_OP_CLOSE_SESSION)
-		count(server, connection, request,
-		      &(struct load_counts){.writes = 1,
-					    .written_size = bytes_size(request->body)});
+		count(&server->config.metrics->load, &connection->usage, request, true,
+		      bytes_size(request->body));
 }
 
 uint64_t usage_per_minute(const struct server *server, const struct connection *connection)

@@ -5,7 +5,9 @@
 
 #include "replica/metrics/metrics.h"
 #include "src/base/prng.h"
+#include "src/zk/opcode.h"
 #include "t/unit/lib/cmocka.h"
+#include "t/unit/server/fake-driver.h"
 
 enum { START_MS = 123456, MINUTE_MS = LOAD_SLOT_COUNT * LOAD_SLOT_MS };
 
@@ -145,6 +147,45 @@ static void test_reports_of_servers_add_up_by_name_and_by_rate(void **state)
 	buf_release(&wire);
 }
 
+static void read_times(struct fake_driver *driver, const char *path, int count)
+{
+	while (count-- > 0)
+		fake_read(driver, 1, ZK_OP_EXISTS, path, false);
+}
+
+static void test_connection_counts_into_the_rows_of_its_paths(void **state)
+{
+	static struct fake_driver driver;
+	struct server_config config;
+
+	server_config_init(&config);
+	config.metrics = metrics;
+	fake_driver_init(&driver, &config);
+	(void)fake_connect(&driver, 1);
+	read_times(&driver, "/a", 2);
+	read_times(&driver, "/a/b", 3);
+	read_times(&driver, "/ab", 4);
+	read_times(&driver, "/", 2);
+	read_times(&driver, "/b", 1);
+	(void)subtrees_at(LOAD_SLOT_MS);
+	read_times(&driver, "/b", 2);
+	fake_create(&driver, 1, "/b", "", 0);
+	server_report_load(driver.server, &report);
+	assert_row(&report.tables[ZK_LOAD_SUBTREES].rows[0], "/a", 5);
+	assert_row(&report.tables[ZK_LOAD_SUBTREES].rows[3], "/", 2);
+	for (int kind = 0; kind < ZK_LOAD_KIND_COUNT; kind++)
+		assert_int_equal(total_of(&report.tables[kind]), 14);
+
+	/* The rows that the connection used last are given up by now. */
+	(void)subtrees_at((msec_t)10 * LOAD_SLOT_MS);
+	read_times(&driver, "/b", 2);
+	server_report_load(driver.server, &report);
+	assert_row(&report.tables[ZK_LOAD_SUBTREES].rows[0], "/b", 2);
+	for (int kind = 0; kind < ZK_LOAD_KIND_COUNT; kind++)
+		assert_int_equal(total_of(&report.tables[kind]), 2);
+	fake_driver_release(&driver);
+}
+
 static void test_namespaces_are_bounded_and_idle_ones_give_way(void **state)
 {
 	struct map *namespaces = &metrics->namespaces;
@@ -172,6 +213,7 @@ int main(void)
 		LOAD(test_busy_name_gets_a_row_among_thousands_of_rare_ones),
 		LOAD(test_sum_is_exact_whatever_is_given_up),
 		LOAD(test_reports_of_servers_add_up_by_name_and_by_rate),
+		LOAD(test_connection_counts_into_the_rows_of_its_paths),
 		LOAD(test_namespaces_are_bounded_and_idle_ones_give_way),
 	};
 
