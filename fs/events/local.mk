@@ -8,7 +8,9 @@ fs_libfs_a_SOURCES += \
 	%D%/former.c %D%/former.h \
 	%D%/inject.c %D%/inject.h \
 	%D%/inject_answer.c \
+	%D%/inject_impl.h \
 	%D%/inject_move.c \
+	%D%/inject_queue.c \
 	%D%/moves.c %D%/moves.h \
 	%D%/notifier.c %D%/notifier.h \
 	%D%/overflow.c %D%/overflow.h \
