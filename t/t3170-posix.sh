@@ -178,6 +178,37 @@ test_expect_success 'mv keeps a mode that its mount has not heard of yet' - <<\E
 	both_show 600 %a later-f
 EOT
 
+test_expect_success 'the time that a mv stores does not undo a later chmod' - <<\EOT
+	free_port && mkdir delay &&
+	launch delay "$PYTHON" "$srcdir/t/round-trips.py" $ret_port $server_port tally &&
+	test_when_finished 'stop_server delay KILL' &&
+	wait_for 10 'test -e tally' &&
+	mount_for_now slow posix,noinotify 127.0.0.1:$ret_port &&
+	echo old >slow/overtaken && echo new >slow/overtaking &&
+	zk run <<-\EOF &&
+	import subprocess, threading
+	from kazoo.security import ACL, Id, OPEN_ACL_UNSAFE
+	moved = threading.Event()
+	zk.get("/overtaken", watch=lambda event: moved.set())
+	mv = subprocess.Popen(["mv", "slow/overtaking", "slow/overtaken"])
+	assert moved.wait(30)
+	zk.set_acls("/overtaken", OPEN_ACL_UNSAFE + [ACL(0, Id("digest", "zkfs=1;mode=0600:0"))])
+	assert mv.wait() == 0
+	EOF
+	umount_zkfs slow && sync a &&
+	both_show 600 %a overtaken
+EOT
+
+test_expect_success 'chmod stores a mode again that another client has just removed' - <<\EOT
+	echo secret >a/stripped && chmod 600 a/stripped && cat a/stripped &&
+	zk run <<-\EOF &&
+	from kazoo.security import OPEN_ACL_UNSAFE
+	zk.set_acls("/stripped", OPEN_ACL_UNSAFE)
+	EOF
+	chmod 600 a/stripped &&
+	both_show 600 %a stripped
+EOT
+
 test_expect_success 'a locked target takes another time, but not another mode' - <<\EOT
 	echo old >a/locked && echo new >a/source && touch -d @9 a/source && sync b &&
 	flock b/locked mv a/source a/locked &&
@@ -200,6 +231,20 @@ test_expect_success 'a new file inherits the ACL of its directory, unless acl= i
 	! zk get /safe/sub/f && ! zk get /safe/sub/f.bak &&
 	sync given && echo public >given/safe/open &&
 	zk get /safe/open
+EOT
+
+test_expect_success 'a new file inherits an ACL that another mount has just set' - <<\EOT
+	mkdir a/tightened && sync b && ls -la b/tightened &&
+	setfattr -n user.zk.acl -v auth::cdrwa a/tightened &&
+	echo secret >b/tightened/f &&
+	test_equal "$(zk_field acl a/tightened)" "$(zk_field acl b/tightened/f)"
+EOT
+
+test_expect_success 'only the owner and root set an ACL' - <<\EOT
+	mkdir -m 777 a/common &&
+	test_fails_with 'not permitted' other setfattr -n user.zk.acl -v world:anyone:cdrw a/common &&
+	other mkdir a/common/mine &&
+	other setfattr -n user.zk.acl -v world:anyone:cdrw a/common/mine
 EOT
 
 test_expect_success 'without the admin permission, only the own digest can be inherited' - <<\EOT
@@ -227,6 +272,54 @@ test_expect_success 'a user cannot write to a private file by creating it at the
 	(umask 077 && echo secret >a/tmp/contested) &&
 	echo >go && { wait $! || :; } &&
 	sync b && test_equal secret "$(zk get /tmp/contested)"
+EOT
+
+test_expect_success 'a private value goes into no file that has more readers' - <<\EOT
+	"$PYTHON" - <<-\EOF &&
+	import errno, os
+	fd = os.open("a/tmp/planted", os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600)
+	os.close(os.open("b/tmp/planted", os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o644))
+	os.write(fd, b"secret")
+	try:
+	    os.close(fd)
+	    raise SystemExit("committed")
+	except OSError as error:
+	    assert error.errno == errno.EACCES, error
+	EOF
+	test_equal '' "$(zk get /tmp/planted)" &&
+	other mkdir -m 700 a/tmp/theirs && (umask 077 && echo secret >a/tmp/ours) &&
+	test_fails_with 'Permission denied' mv a/tmp/ours a/tmp/theirs/.data
+EOT
+
+test_expect_success LONG 'a user who keeps trying reads no new private file, and none in a swapped directory' - <<\EOT
+	mkdir a/new a/public && mkdir -m 700 a/private &&
+	echo public >a/public/f && echo secret >a/private/f && sync b &&
+	"$PYTHON" - <<-\EOF
+	import contextlib, ctypes, itertools, mmap, os, time
+	def create(path):
+	    fd = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_SYNC, 0o600)
+	    for _ in range(3):
+	        os.write(fd, b"secret")
+	    os.close(fd)
+	def swap(path):
+	    assert ctypes.CDLL(None).renameat2(-100, b"a/public", -100, b"a/private", 2) == 0
+	for change, name in (create, "new/{}"), (swap, "public/f"):
+	    turn = memoryview(mmap.mmap(-1, 8)).cast("q")
+	    if os.fork() == 0:
+	        os.setgid(1234), os.setuid(1234)
+	        while turn[0] >= 0:
+	            with contextlib.suppress(OSError), open("b/" + name.format(turn[0])) as file:
+	                if file.read() != "public\n":
+	                    os._exit(1)
+	        os._exit(0)
+	    end = time.monotonic() + 20
+	    try:
+	        for turn[0] in itertools.takewhile(lambda _: time.monotonic() < end, itertools.count()):
+	            change("a/" + name.format(turn[0]))
+	    finally:
+	        turn[0] = -1
+	    assert os.wait()[1] == 0, name
+	EOF
 EOT
 
 test_expect_success '.zkfs/events names nothing in a directory that its reader may not list' - <<\EOT

@@ -7,6 +7,7 @@
 #include "fs/core/protect.h"
 #include "fs/core/reply.h"
 #include "fs/core/witness.h"
+#include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/client/client.h"
 #include "src/zk/code.h"
@@ -27,6 +28,7 @@ struct store {
 	int32_t first_cversion;
 	/* The try under way: */
 	char *path;
+	zxid_t czxid;
 	struct attrs attrs;
 	struct zk_acls acls;
 	struct buf memory;
@@ -134,6 +136,11 @@ static void take_success(struct store *store, const struct zk_reply *reply)
 		znode_forget(store->fs, path_of(store), ZNODE_ACL);
 		return;
 	}
+	if (stat.czxid != store->czxid)
+		log_error("attributes",
+			  "%s was replaced while its attributes were set, and now has the mode, "
+			  "owner and ACL of the old file",
+			  store->path);
 	znode_acl_set(store->fs, path_of(store), &store->acls, &stat);
 	/* The stamp was made for a version that another client had replaced already. */
 	store->must_retry =
@@ -172,6 +179,7 @@ static void send_all(struct store *store, const struct znode *znode)
 	struct zk_request request;
 	int error;
 
+	store->czxid = znode->stat.czxid;
 	store->acls = attrs_join(&znode->acl.list, &store->attrs, &store->memory);
 	zk_request_set_acl(&request, path_of(store), &store->acls, znode->stat.aversion);
 	/* After a lost connection the path may name another znode, with the same aversion. */
@@ -222,6 +230,8 @@ static bool choose_attrs(struct store *store, const struct znode *znode)
 
 	if (store->change.mzxid && store->change.mzxid != znode->stat.mzxid)
 		change.has &= ~(unsigned)ATTRS_MTIME;
+	if (store->change.follows_mv && store->change.aversion != znode->stat.aversion)
+		change.has &= ATTRS_MTIME & ~before.has;
 	store->attrs = before;
 	/* A mode means nothing without its owner, and the defaults differ from mount to mount. */
 	if (change.has & ATTRS_ACCESS)
@@ -236,6 +246,18 @@ static bool choose_attrs(struct store *store, const struct znode *znode)
 	return true;
 }
 
+/* No watch reports another client's setACL, so the cache can be outdated. */
+static void finish_unchanged(struct store *store)
+{
+	if (!store->change.distrusts_cache) {
+		finish(store, 0);
+		return;
+	}
+	store->change.distrusts_cache = false;
+	znode_forget(store->fs, path_of(store), ZNODE_STAT | ZNODE_ACL);
+	begin(store);
+}
+
 static void on_znode(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct store *store = data;
@@ -247,8 +269,10 @@ static void on_znode(void *data, int32_t code, int error, struct znode *znode)
 	}
 	if (code == ZK_NONODE || (!error && node->czxid && node->czxid != znode->stat.czxid))
 		error = ESTALE;
-	if (error || !choose_attrs(store, znode))
+	if (error)
 		finish(store, error);
+	else if (!choose_attrs(store, znode))
+		finish_unchanged(store);
 	else if (znode->acl.is_refused || protect_is_masked(&znode->acl.list))
 		finish(store, EACCES);
 	else

@@ -10,13 +10,15 @@
  *	multi     the notice (fs/core/witness.h), because no watch reports a setACL
  *	exists    only fills the cache for the caller's next step
  *
- * Nothing is sent if the znode has these attributes already.
+ * Nothing is changed if the znode has these attributes already.
  */
 struct attr_change {
-	struct attrs attrs; /* the fields to set */
-	zxid_t mzxid;       /* of the version that the mtime belongs to; 0: the current one */
-	bool follows_mv;    /* the notice must leave the trace of the witness intact */
-	bool is_stamped;    /* by the caller, for a write that is under way */
+	struct attrs attrs;   /* the fields to set */
+	zxid_t mzxid;         /* of the version that the mtime belongs to; 0: the current one */
+	bool follows_mv;      /* the notice must leave the trace of the witness intact */
+	int32_t aversion;     /* with follows_mv: at the mv. A later change of attributes wins */
+	bool distrusts_cache; /* only the server can tell that there is nothing to change */
+	bool is_stamped;      /* by the caller, for a write that is under way */
 };
 
 /* then gets 0 or an errno. With EIO the outcome is unknown, which has been logged. */

@@ -278,6 +278,18 @@ struct attrs attrs_shown(const struct attrs *stored, enum attrs_type type,
 	return shown;
 }
 
+bool attrs_add_readers(const struct attrs *from, const struct attrs *to)
+{
+	/* The owner of a file is taken for a member of its group. */
+	bool group_reads = (from->mode & 0040) && from->gid == to->gid;
+
+	if (from->mode & 0004)
+		return false;
+	if (to->mode & 0004)
+		return true;
+	return !group_reads && ((to->mode & 0040) || (to->uid != from->uid && to->uid != 0));
+}
+
 /* ---- mtimes ---- */
 
 /* All mounts must get the same hash, whatever their byte order: siphash takes keys as numbers. */

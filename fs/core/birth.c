@@ -8,7 +8,7 @@
 #include "src/base/log.h"
 #include "src/zk/path.h"
 
-static bool inherits(const struct fs_options *options)
+bool birth_inherits(const struct fs_options *options)
 {
 	return options->posix && !options->has_acl;
 }
@@ -96,7 +96,7 @@ int birth_in_dir(struct birth *birth, const struct fs *fs, const struct znode *d
 		.gid = passes_group_on ? of_dir.gid : caller->group,
 	};
 
-	if (inherits(fs->options) && !inherit(birth, fs->options, &dir->acl)) {
+	if (birth_inherits(fs->options) && !inherit(birth, fs->options, &dir->acl)) {
 		log_warn("attributes",
 			 "%s: new files can't inherit its ACL, because the server shows all of it "
 			 "only with the admin permission; grant that, or mount with acl=",
@@ -112,7 +112,7 @@ struct zk_acls birth_acls_of_copy(const struct fs *fs, struct bytes path,
 {
 	const struct znode *dir;
 
-	if (!inherits(fs->options))
+	if (!birth_inherits(fs->options))
 		return *of_option;
 	dir = bytes_equal_text(path, "/") ? NULL : znode_peek(fs, zk_path_parent(path));
 	return dir && dir->acl.is_known && !dir->acl.is_refused ? dir->acl.list : zk_acls_open();

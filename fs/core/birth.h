@@ -14,6 +14,9 @@ struct birth {
 	struct buf memory;
 };
 
+/* Whether new znodes get the permissions of their directory. */
+bool birth_inherits(const struct fs_options *options);
+
 /* With the option acl, and without attributes. */
 void birth_init(struct birth *birth, const struct fs_options *options);
 void birth_release(struct birth *birth); /* a zeroed one is fine */

@@ -131,6 +131,9 @@ static struct node *make_node(struct fs *fs, uint64_t nodeid, enum node_kind kin
 	struct node *node = make_detached(fs, nodeid, kind, path, mode, czxid);
 
 	attach(fs, node);
+	/* The Stat can be outdated before the node is first shown, and fmode is no safe guess. */
+	if (node->znode && node->znode->acl.is_known)
+		node->attrs = node->znode->attrs;
 	if (kind == NODE_FILE && czxid && node->znode) {
 		node->ino = node_ino_of_znode(node->znode, path, czxid);
 		node->is_link =

@@ -317,10 +317,11 @@ static void untake(struct fs *fs, struct node *node, bool taken)
 }
 
 /*
- * The kernel may not cache the entry in two cases. A name in a mode directory is
+ * The kernel may not cache the entry in three cases. A name in a mode directory is
  * found only by its maker; others create anew, or get EEXIST. And while the
  * notifier has changes of the directory to repeat, it must look up which node it
- * deletes (inject_is_behind).
+ * deletes (inject_is_behind). A name found after its directory was replaced belongs to the new
+ * directory, whose mode may be stricter.
  */
 static void fill_entry(struct request *request, struct node *node,
 		       struct fuse_entry_param *ret_entry)
@@ -329,7 +330,8 @@ static void fill_entry(struct request *request, struct node *node,
 
 	node_entry(request->fs, node, &request->caller, ret_entry);
 	node->cached_mzxid = ret_entry->attr_timeout > 0 ? node->stat.mzxid : 0;
-	if (dir && (dir->kind == NODE_MODE || request->fs->is_behind(request->fs, dir)))
+	if (dir &&
+	    (dir->kind == NODE_MODE || !dir->attached || request->fs->is_behind(request->fs, dir)))
 		ret_entry->entry_timeout = 0;
 }
 

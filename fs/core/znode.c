@@ -529,6 +529,9 @@ static int store_answer(struct fs *fs, struct znode *znode, enum question questi
 	set_stat(znode, &stat);
 	if (question != ASK_EXISTS)
 		znode->readable = true;
+	/* Whoever may read the znode may read its ACL, so the refusal is outdated. */
+	if (question != ASK_EXISTS && znode->acl.is_refused)
+		znode->acl.is_known = false;
 	znode->known |= parts_of(question);
 	znode->last_known = znode->known;
 	return 0;
@@ -704,6 +707,12 @@ void znode_get(struct fs *fs, struct bytes path, unsigned want, znode_then_fn th
 			ask(fs, znode, (enum question)question);
 	}
 	znode_unuse(fs, znode);
+}
+
+void znode_recheck(struct fs *fs, struct znode *znode)
+{
+	if (znode->asked == 0 && znode_is_fresh(fs, znode))
+		ask(fs, znode, ASK_EXISTS);
 }
 
 /* ---- one-shot watches ---- */

@@ -188,6 +188,9 @@ void znode_get(struct fs *fs, struct bytes path, unsigned want, znode_then_fn th
 /* The same for ZNODE_STAT and the parts that znode_is_shown_as_dir needs. */
 void znode_get_shown(struct fs *fs, struct bytes path, znode_then_fn then, void *data);
 
+/* Ask for the Stat of a cached znode again, which reveals a changed ACL. Nobody waits for it. */
+void znode_recheck(struct fs *fs, struct znode *znode);
+
 /* The entry of path, or NULL, without asking. Its `known` tells which parts are true. */
 struct znode *znode_peek(const struct fs *fs, struct bytes path);
 /* The Stat that is known to be true, or NULL. */

@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "fs/core/attrs.h"
 #include "src/base/bytes.h"
 #include "src/base/heap.h"
 #include "src/base/list.h"
@@ -46,6 +47,7 @@ struct command {
 	struct node *node;
 	struct node *to_dir; /* MOVED: held */
 	bool has_stand_in;   /* MOVED: the kernel has just been given it as the source */
+	struct attrs attrs;  /* of the znode, when it was asked for */
 	bool is_dir;
 	bool is_link;
 	bool is_empty_dir; /* a directory by znode_is_empty_dir alone */

@@ -308,6 +308,7 @@ static void on_znode(void *data, int32_t code, int error, struct znode *znode)
 	if (!command)
 		return; /* inotify was turned off meanwhile */
 	if (code == ZK_OK) {
+		command->attrs = znode->attrs;
 		command->is_dir = node_shows_dir(fs, znode);
 		command->is_link = node_shows_link(fs, znode);
 		command->is_empty_dir = znode_is_empty_dir(fs, znode);

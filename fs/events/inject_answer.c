@@ -204,6 +204,9 @@ bool inject_takes_mknod(struct fs *fs, fuse_req_t fuse, struct node *dir, const 
 	if (command->node->running_count > 0 ||
 	    (node_is_live(command->node) && command->node->is_link != S_ISLNK(mode)))
 		command->node = node_new_detached(fs, NODE_FILE, bytes_of_text(command->path));
+	/* The kernel can check another user's open against the mode in this answer. */
+	if (!command->node->attrs.has && !node_is_unborn(command->node))
+		command->node->attrs = command->attrs;
 	command->node->is_link = S_ISLNK(mode);
 	command->node->is_empty_dir |= command->is_empty_dir;
 	node_hold(command->node);

@@ -466,6 +466,18 @@ static void compare_with_absent(struct handle *handle, const struct znode *rival
 	value_drop(base);
 }
 
+/* Whether more users could read the value in the rival's file than the writer was shown. */
+static bool rival_exposes(const struct handle *handle, const struct znode *rival)
+{
+	const struct fs_options *options = handle->file->fs->options;
+	struct attrs theirs = attrs_shown(&rival->attrs, ATTRS_FILE, options);
+	struct attrs own = handle->file->birth.attrs;
+
+	attrs_merge(&own, &handle->file->node->due);
+	return options->posix && content_size(&handle->content) > 0 &&
+	       attrs_add_readers(&own, &theirs);
+}
+
 /* A rival has created the unborn file first. The kernel has not checked the rival's mode. */
 static int check_rival(const struct handle *handle, const struct znode *rival)
 {
@@ -477,6 +489,8 @@ static int check_rival(const struct handle *handle, const struct znode *rival)
 		return EEXIST;
 	if (handle->has_due && !credentials_own(file->maker, &rival->attrs))
 		return EPERM;
+	if (rival_exposes(handle, rival))
+		return EACCES;
 	return credentials_permit(file->maker, &rival->attrs, ATTRS_FILE,
 				  handle->content.readable ? R_OK | W_OK : W_OK)
 		       ? 0

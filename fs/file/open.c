@@ -225,6 +225,23 @@ static void ask_for_retry(struct opening *opening)
 	refuse(opening, ESTALE);
 }
 
+/* The directories that the kernel has checked may have been replaced together with the file. */
+static bool may_reach(const struct opening *opening)
+{
+	const struct fs *fs = opening->fs;
+	struct bytes path = bytes_of_text(opening->node->path);
+
+	while (opening->credentials && fs->options->posix && !fs_is_root(fs, path)) {
+		const struct node *dir;
+
+		path = zk_path_parent(path);
+		dir = node_of_path(fs, path);
+		if (!dir || !credentials_permit(opening->credentials, &dir->attrs, ATTRS_DIR, X_OK))
+			return false;
+	}
+	return true;
+}
+
 static void on_replacement(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct opening *opening = data;
@@ -234,8 +251,10 @@ static void on_replacement(void *data, int32_t code, int error, struct znode *zn
 		ask_for_retry(opening);
 		return;
 	}
-	if (code == ZK_OK &&
-	    (znode_is_shown_as_dir(opening->fs, znode) || node_shows_link(opening->fs, znode)))
+	if (!opening->credentials)
+		opening->credentials = credentials_new(opening->request);
+	if (code == ZK_OK && (znode_is_shown_as_dir(opening->fs, znode) ||
+			      node_shows_link(opening->fs, znode) || !may_reach(opening)))
 		error = ESTALE;
 	if (error) {
 		refuse(opening, error);
@@ -245,8 +264,6 @@ static void on_replacement(void *data, int32_t code, int error, struct znode *zn
 	node_hold(opening->node);
 	/* The kernel has opened the old inode, and asks that for the attributes. */
 	node_take_stat(replaced, znode);
-	if (!opening->credentials)
-		opening->credentials = credentials_new(opening->request);
 	replaced->is_replaced = true;
 	node_drop(opening->fs, replaced);
 	open_existing(opening);

@@ -337,6 +337,7 @@ static void set_attrs(struct request *request, struct node *node, const struct a
 	} else if (fs->options->posix && node->kind != NODE_DATA) {
 		query = query_begin(request, node);
 		query->change.attrs = *change;
+		query->change.distrusts_cache = change->has & ATTRS_MODE;
 		file_after_released(fs, store_after_commit, query);
 	} else if (!changes_access(request, node, change)) {
 		attr_get(request, node);

@@ -133,11 +133,19 @@ static void note_found(struct fs *fs, pid_t thread)
 		retry_begin(&fs->retries, thread, RETRY_FOUND, now_ms);
 }
 
+/* Whether the kernel has checked the mode of a directory that has been replaced since. */
+static bool has_passed_other_dir(const struct op *op)
+{
+	return !op->dir->attached && op->fs->options->posix && op->request->caller.user != 0;
+}
+
 static void on_lookup_znode(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct op *op = data;
 	struct node *unborn = unborn_node(op->fs, NODE_FILE, op_path(op));
 
+	if (!error && has_passed_other_dir(op))
+		error = ESTALE;
 	if (error && !unborn)
 		retry_end(&op->fs->retries, op->request->caller.thread);
 	if (!error && !node_shows_dir(op->fs, znode))
@@ -168,10 +176,24 @@ static void on_lookup_data(void *data, int32_t code, int error, struct znode *zn
 		op_entry(op, node_get(op->fs, NODE_DATA, op_path(op), NULL, 0));
 }
 
+/*
+ * A new file inherits the ACL of its directory, and no watch reports a change of that. Each create
+ * follows a lookup that asks the server, so the directory is checked in the same round trip.
+ */
+static void recheck_dir(struct op *op)
+{
+	struct fs *fs = op->fs;
+	struct znode *dir = znode_peek(fs, zk_path_parent(op_path(op)));
+
+	if (dir && birth_inherits(fs->options) && !znode_peek_stat(fs, op_path(op)))
+		znode_recheck(fs, dir);
+}
+
 static void lookup_znode(struct op *op)
 {
 	struct node *unborn = unborn_node(op->fs, NODE_FILE, op_path(op));
 
+	recheck_dir(op);
 	if (unborn && !op->has_mode)
 		op_entry(op, unborn);
 	else if (op->has_mode && !op->mode.ephemeral && !op->mode.container)

@@ -75,11 +75,12 @@ struct renaming {
 	bool omits_witness;  /* the server has refused it */
 	size_t source_at;    /* the position of the source's delete in that multi */
 	struct buf acl_memory;
-	struct zk_acls acls; /* the source's; then those to create the target with */
-	struct attrs attrs;  /* the source's, with its mtime */
-	bool target_differs; /* in its type, mode, owner or group */
-	zxid_t set_mzxid;    /* of the target, after a setData; 0: none, or not known */
-	bool must_copy;      /* no multi can do it */
+	struct zk_acls acls;  /* the source's; then those to create the target with */
+	struct attrs attrs;   /* the source's, with its mtime */
+	bool target_differs;  /* in its type, mode, owner or group */
+	zxid_t set_mzxid;     /* of the target, after a setData; 0: none, or not known */
+	int32_t set_aversion; /* with set_mzxid */
+	bool must_copy;       /* no multi can do it */
 	int tries;
 	unsigned losses; /* of connections that carried the multi */
 };
@@ -195,6 +196,7 @@ static void target_set(struct renaming *renaming, const struct zk_reply *reply)
 	zk_multi_header_read(&set.body, &header);
 	(void)reply_stat(&set, &stat); /* czxid 0: not known */
 	renaming->set_mzxid = stat.mzxid;
+	renaming->set_aversion = stat.aversion;
 	znode_set_replied(fs, to_path(renaming), value_data(renaming->value), &set);
 	file_renamed(renaming->source, renaming->value, stat.mzxid);
 	move_node(renaming, to_path(renaming), stat.czxid);
@@ -244,7 +246,11 @@ static void succeed_now(struct request *request, int error)
 static void keep_time(struct renaming *renaming)
 {
 	const struct attr_change change = {
-		.attrs = renaming->attrs, .mzxid = renaming->set_mzxid, .follows_mv = true};
+		.attrs = renaming->attrs,
+		.mzxid = renaming->set_mzxid,
+		.follows_mv = true,
+		.aversion = renaming->set_aversion,
+	};
 
 	renaming->request->on_withdraw = succeed_now;
 	attr_store(renaming->fs, renaming->source, &change, on_time_kept, renaming);
@@ -557,12 +563,12 @@ static void on_target_settled(void *data, int error)
 static int check_data_target(const struct renaming *renaming)
 {
 	const struct fs_options *options = renaming->fs->options;
-	mode_t source = attrs_shown(&renaming->attrs, ATTRS_FILE, options).mode;
-	mode_t target = attrs_shown(&renaming->to_dir->attrs, ATTRS_FILE, options).mode;
+	struct attrs source = attrs_shown(&renaming->attrs, ATTRS_FILE, options);
+	struct attrs target = attrs_shown(&renaming->to_dir->attrs, ATTRS_FILE, options);
 
 	if (renaming->source && renaming->source->is_link)
 		return EPERM;
-	return options->posix && (target & ~source & 044) ? EACCES : 0;
+	return options->posix && attrs_add_readers(&source, &target) ? EACCES : 0;
 }
 
 static void look_at_target(struct renaming *renaming)

@@ -7,6 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "fs/core/credentials.h"
 #include "fs/core/reply.h"
 #include "fs/events/change.h"
 #include "fs/file/file.h"
@@ -128,7 +129,8 @@ struct op {
 	char *name;  /* without the prefix */
 	size_t size; /* of the caller's buffer; 0: only the size is wanted */
 	int tries;
-	char *text; /* ACTION_SET_ACL */
+	char *text;                      /* ACTION_SET_ACL */
+	struct credentials *credentials; /* ACTION_SET_ACL, with the option posix */
 };
 
 static struct op *op_begin(struct request *request, struct node *node, enum action action,
@@ -153,6 +155,7 @@ static void op_end(struct op *op)
 	request_drop(request);
 	free(op->name);
 	free(op->text);
+	credentials_free(op->credentials);
 	free(op);
 }
 
@@ -271,6 +274,9 @@ static void on_old_acl(void *data, int32_t code, int error, struct znode *znode)
 
 	buf_init(&parsed, XATTR_VALUE_SIZE_MAX);
 	buf_init(&joined, SIZE_MAX);
+	/* The kernel has checked only that the caller may write. */
+	if (!error && !credentials_own(op->credentials, &znode->attrs))
+		error = EPERM;
 	if (!error && zk_acls_parse(op->text, &parsed, &acls) != 0)
 		error = EINVAL;
 	if (error) {
@@ -385,6 +391,8 @@ void xattr_set(struct request *request, struct node *node, const char *name, con
 	}
 	op = op_begin(request, node, ACTION_SET_ACL, own);
 	op->text = mem_dup(value, size);
+	if (request->fs->options->posix)
+		op->credentials = credentials_new(request);
 	run(op);
 }
 
