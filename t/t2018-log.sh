@@ -104,7 +104,9 @@ test_expect_success 'connections of peers and of HTTP clients have their reasons
 	logs " http: " &&
 	if grep "http: serves" log
 	then
-		port=$http && send 474554202f && logs "DEBUG http: 127.0.0.1: closed: "
+		# libmicrohttpd may miss the end of a connection that has sent half a request.
+		request=$(printf 'GET /ready HTTP/1.0\r\n\r\n' | od -A n -v -t x1 | tr -d ' \n') &&
+		port=$http && send "$request" && logs "DEBUG http: 127.0.0.1: closed: "
 	fi
 EOT
 
