@@ -30,6 +30,7 @@ server_sources = \
 	%D%/reply.c \
 	%D%/server.c %D%/server.h \
 	%D%/server_impl.h \
+	%D%/stats.c \
 	%D%/usage.c \
 	%D%/watching.c
 replica_server_libserver_a_SOURCES = $(server_sources)

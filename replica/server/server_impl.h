@@ -18,7 +18,8 @@
 /*
  * What the parts of the server share:
  *
- *	server.c      life, events, statistics
+ *	server.c      life, events
+ *	stats.c       what an operator sees
  *	action.c      the actions of an event
  *	establish.c   connect requests, sessions that begin
  *	intake.c      frames: what each is, and whether it waits
