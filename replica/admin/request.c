@@ -211,7 +211,8 @@ void admin_visitor_init(struct admin_visitor *visitor, const struct admin_rules 
 					  .is_suspect = is_suspect(origin),
 					  .has_tried = authorization && !is_foreign(origin)};
 	auth_init(&visitor->auth, bytes_of_text(""));
-	visitor->is_known = visitor->has_tried && authenticate(visitor, rules->auth, authorization);
+	if (authorization && visitor->has_tried)
+		visitor->is_known = authenticate(visitor, rules->auth, authorization);
 	visitor->is_super = visitor->is_known && find_id(&visitor->auth, "super", &id);
 	visitor->sees_names =
 		visitor->is_super || (visitor->is_local && passes_client_port(visitor, rules));
