@@ -407,6 +407,9 @@ void learners_revalidate(struct server *server, zab_link_t link, const struct za
 		take_revalidate(server, link, session);
 		return;
 	}
+	/* The client is back now, however long its answer waits. The answer says if it is too late.
+	 */
+	(void)session_touch(&server->tracker, session->id, session->timeout_ms, server->now_ms);
 	held = mem_zalloc(sizeof(*held));
 	held->size = sizeof(*held);
 	held->is_revalidate = true;

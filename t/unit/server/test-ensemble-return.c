@@ -2,6 +2,7 @@
  * Sessions that come back, at a learner of a leader that answers REVALIDATE as Apache's does: at
  * once, whatever of the session's is on its way. cxids begin anew with each connection.
  */
+#include "replica/tree/session.h"
 #include "src/zk/opcode.h"
 #include "t/unit/lib/cmocka.h"
 #include "t/unit/server/fake-ensemble.h"
@@ -294,6 +295,28 @@ static void test_refusal_of_an_old_write_answers_no_sync(void **state)
 	assert_true(fake_is_closed(b, 1));
 }
 
+/* The link may end before the answer, and the session must not expire right then. */
+static void test_return_that_waits_at_the_leader_keeps_the_session_alive(void **state)
+{
+	struct fake_ensemble *ensemble = *state;
+	struct fake_driver *leader = fake_node(ensemble, LEADER);
+	session_id_t session_id = connect(ensemble, B, 1);
+	const struct session *tracked = session_find(server_sessions(leader->server), session_id);
+	msec_t expiry_ms = tracked->expiry.key;
+
+	(void)connect(ensemble, A, 1);
+	fake_intake(leader, false);
+	fake_create(fake_node(ensemble, A), 1, "/held", "", ZK_PERSISTENT);
+	fake_ensemble_pump(ensemble);
+	fake_ensemble_advance(ensemble, 6000);
+	send_return(ensemble, A, 2, session_id);
+	fake_ensemble_pump(ensemble);
+	fake_expect_nothing(fake_node(ensemble, A), 2);
+	assert_true(tracked->expiry.key > expiry_ms);
+	fake_intake(leader, true);
+	fake_ensemble_pump(ensemble);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -307,6 +330,7 @@ int main(void)
 		RETURN(test_requests_behind_the_connect_request_are_taken_in_order),
 		RETURN(test_sync_of_who_is_gone_or_turned_away_is_nobody_elses),
 		RETURN(test_late_revalidate_does_not_let_a_held_write_pass),
+		RETURN(test_return_that_waits_at_the_leader_keeps_the_session_alive),
 		RETURN(test_refusal_of_an_old_write_answers_no_sync),
 	};
 
