@@ -150,7 +150,7 @@ static void append_unquoted(struct buf *options, const char *name)
 
 	for (const char *at = variable(name); *at; at++) {
 		if (quote ? *at == quote : *at == '"' || *at == '\'')
-			quote = quote ? '\0' : *at;
+			quote = (char)(quote ? '\0' : *at);
 		else
 			buf_append(options, at, 1);
 	}
