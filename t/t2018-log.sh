@@ -63,7 +63,15 @@ EOT
 send () {
 	"$PYTHON" -c '
 import socket, sys
-socket.create_connection(("127.0.0.1", int(sys.argv[1]))).sendall(bytes.fromhex(sys.argv[2]))' "$port" "$1"
+connection = socket.create_connection(("127.0.0.1", int(sys.argv[1])), 20)
+connection.sendall(bytes.fromhex(sys.argv[2]))
+# An embedded replica looks up the owner of this socket, so it has to exist until the server closes.
+try:
+    connection.shutdown(socket.SHUT_WR)
+    while connection.recv(4096):
+        pass
+except OSError:
+    pass' "$port" "$1"
 }
 
 test_expect_success 'at debug level a closed connection has its reason' - <<\EOT
