@@ -314,7 +314,7 @@ void attrs_stamp(struct attrs *attrs, const struct zk_stat *stat, bool is_dir)
 	attrs->stamp = stamp_of(stat, is_dir, NOTICE_CHANGES);
 }
 
-/* What is known of a version before it is written. */
+/* The state of a version that is not written yet, from its size and number. */
 static uint64_t state_ahead(size_t size, int32_t version)
 {
 	return (uint64_t)(uint32_t)version << 32 | (uint32_t)size;

@@ -101,7 +101,7 @@ static void on_stored(void *data, int error)
 	struct node *node = handle->file->node;
 
 	free(data);
-	/* What has been set again meanwhile stays due. */
+	/* Attributes that were set again during the request still have to be stored. */
 	if (!error)
 		node->due.has &= attrs_differences(&node->due, &storing.change.attrs);
 	if (!error && node->due.has && content_is_clean(&handle->content)) {

@@ -26,7 +26,7 @@ void due_clear_setuid(struct handle *handle, const struct viewer *caller);
 void due_cancel(struct node *node, unsigned fields);
 
 /*
- * The first setData of a new file has just been sent. What is due follows it without waiting for
+ * The first setData of a new file has just been sent. The attributes follow it without waiting for
  * its reply, so that due_store usually finds nothing left to do.
  */
 void due_store_ahead(struct handle *handle, size_t size, int32_t version);
