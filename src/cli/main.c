@@ -123,13 +123,29 @@ static int finish_output(int status)
 	return status ? status : SHELL_FAILED;
 }
 
+static const char usage[] =
+	"zkcli [-server HOST:PORT[,...][/CHROOT]] [-timeout MILLISECONDS] [-r] [-q] [-e]\n"
+	"      [-waitforconnection] [-client-configuration FILE] [-authfile FILE]\n"
+	"      [COMMAND [ARGUMENT...]]\n"
+	"\n"
+	"Run COMMAND, or read commands from standard input, one per line.\n"
+	"\n"
+	"  -server SERVERS             connect to these servers (default localhost:2181)\n"
+	"  -timeout MILLISECONDS       request this session timeout (default 30000)\n"
+	"  -r                          accept a server in read-only mode\n"
+	"  -q                          print only the output of the commands\n"
+	"  -e                          stop at the first command of a script that fails\n"
+	"  -waitforconnection          wait for the connection before the first command\n"
+	"  -client-configuration FILE  read TLS and SASL properties from FILE\n"
+	"  -authfile FILE              log in with each SCHEME:CREDENTIALS line of FILE\n"
+	"  -h, --help                  print this help\n"
+	"  -V, --version               print the version\n"
+	"\n"
+	"Commands:\n";
+
 static void print_usage(void)
 {
-	puts("zkcli [-server HOST:PORT[,...][/CHROOT]] [-timeout MILLISECONDS] [-r] [-q] [-e]\n"
-	     "      [-waitforconnection] [-client-configuration FILE] [-authfile FILE]\n"
-	     "      [COMMAND [ARGUMENT...]]\n"
-	     "\n"
-	     "Without a command it reads commands, one a line:");
+	fputs(usage, stdout);
 	for (const struct command *command = commands; command->name; command++)
 		if (!command->instead)
 			printf("    %s %s\n", command->name, command->usage);
