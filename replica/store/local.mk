@@ -21,6 +21,7 @@ replica_store_libstore_a_SOURCES = \
 	%D%/store_spare.c %D%/store_spare.h \
 	%D%/store_stage.c \
 	%D%/store_state.c %D%/store_state.h \
+	%D%/store_tail.c %D%/store_tail.h \
 	%D%/store_tree.c %D%/store_tree.h \
 	%D%/store_tree_load.c \
 	%D%/store_truncate.c %D%/store_truncate.h \

@@ -368,16 +368,25 @@ static int read_row(struct store_db *db, sqlite3_stmt *statement, store_row_fn *
 int store_segment_read(struct store_db *db, store_row_fn *on_row, store_txn_fn *on_txn, void *data,
 		       struct error *ret_error)
 {
+	return store_segment_read_from(db, INT64_MIN, on_row, on_txn, data, ret_error);
+}
+
+int store_segment_read_from(struct store_db *db, zxid_t zxid, store_row_fn *on_row,
+			    store_txn_fn *on_txn, void *data, struct error *ret_error)
+{
 	sqlite3_stmt *statement;
 	int error;
 	int code;
 
 	error = store_db_prepare(db,
 				 "select first_zxid, last_zxid, committed_zxid, previous_zxid, "
-				 "checksum, txns from log order by first_zxid",
+				 "checksum, txns from log where first_zxid >= coalesce("
+				 "(select max(first_zxid) from log where first_zxid <= ?1), ?1) "
+				 "order by first_zxid",
 				 &statement, ret_error);
 	if (error)
 		return error;
+	(void)sqlite3_bind_int64(statement, 1, zxid); /* the parameter is there */
 	while (!error && (code = sqlite3_step(statement)) == SQLITE_ROW)
 		error = read_row(db, statement, on_row, on_txn, data, ret_error);
 	if (!error && code != SQLITE_DONE)

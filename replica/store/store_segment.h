@@ -117,5 +117,8 @@ typedef int store_row_fn(const struct store_log_row *row, void *data, struct err
 typedef int store_txn_fn(zxid_t zxid, struct bytes txn, void *data, struct error *ret_error);
 int store_segment_read(struct store_db *db, store_row_fn *on_row, store_txn_fn *on_txn, void *data,
 		       struct error *ret_error);
+/* The same from the row on that has, or would have, zxid. */
+int store_segment_read_from(struct store_db *db, zxid_t zxid, store_row_fn *on_row,
+			    store_txn_fn *on_txn, void *data, struct error *ret_error);
 
 #endif

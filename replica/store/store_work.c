@@ -138,7 +138,8 @@ static int begin_segment(struct store *store, const char *made, const struct sto
 /* With the mutex held: whether the segment behind the oldest begins at or below the tree. */
 static bool has_passed_segment(const struct store *store)
 {
-	return store->segment_count >= 2 && store->segments[1].previous_zxid <= store->tree_zxid;
+	return store->segment_count >= 2 && store->segments[1].previous_zxid <= store->tree_zxid &&
+	       !(store->keeps_log && store->segments[1].previous_zxid > store->kept_zxid);
 }
 
 /* A segment is listed, so that its predecessor may go, once it has a row. */

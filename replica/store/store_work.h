@@ -166,6 +166,8 @@ struct store {
 	struct store_segment_mark *segments; /* with rows; oldest first */
 	size_t segment_count;
 	zxid_t tree_zxid;
+	bool keeps_log; /* after kept_zxid, even where the tree has passed it (store_tail.h) */
+	zxid_t kept_zxid;
 	struct store_parked_log parked;
 	uint32_t whole_generation; /* whose staged tree is durable, all of it */
 	bool is_stopping;

@@ -1,0 +1,209 @@
+/*
+ * Each read has a short-lived thread. The segment stays open between reads, because SQLite reads
+ * the whole WAL of a closed segment when it opens one.
+ */
+#include "replica/store/store_tail.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "replica/store/store_work.h"
+#include "src/base/mem.h"
+#include "src/base/thread.h"
+
+/* A callback ends the reading of a segment with this. */
+enum { HAS_ENOUGH = 1 };
+
+struct store_tail {
+	struct store *store;
+	struct store_segment_mark segment;
+	bool has_thread;
+	pthread_t thread;
+	atomic_bool is_done;
+
+	/* These belong to the thread while it runs. */
+	char *path;
+	struct store_db db;
+	size_t size;
+	struct history txns;
+	int error;
+	struct error why;
+};
+
+/* ---- keeping ---- */
+
+void store_keep_log(struct store *store, zxid_t zxid)
+{
+	store_lock(store);
+	store->keeps_log = zxid != STORE_KEEP_NOTHING;
+	store->kept_zxid = zxid;
+	store_wake(store, STORE_TREE_WORKER);
+	store_unlock(store);
+}
+
+size_t store_kept_count(struct store *store)
+{
+	size_t count = 0;
+
+	store_lock(store);
+	for (size_t i = 1; store->keeps_log && i < store->segment_count; i++) {
+		zxid_t end = store->segments[i].previous_zxid;
+
+		count += end > store->kept_zxid && end <= store->tree_zxid;
+	}
+	store_unlock(store);
+	return count;
+}
+
+/* ---- the thread ---- */
+
+static int lacks(const struct store_tail *tail, struct error *ret_error)
+{
+	return error_set(ret_error, -EBADMSG, "%s: the log lacks the transaction after 0x%" PRIx64,
+			 tail->store->dir.log, (uint64_t)history_last(&tail->txns));
+}
+
+static int take_row(const struct store_log_row *row, void *data, struct error *ret_error)
+{
+	struct store_tail *tail = data;
+
+	if (history_size_after(&tail->txns, tail->txns.base) >= tail->size)
+		return HAS_ENOUGH;
+	return row->previous_zxid > history_last(&tail->txns) ? lacks(tail, ret_error) : 0;
+}
+
+static int take_txn(zxid_t zxid, struct bytes txn, void *data, struct error *ret_error)
+{
+	struct store_tail *tail = data;
+	struct blob *blob;
+
+	if (zxid <= tail->txns.base)
+		return 0;
+	if (!history_follows(history_last(&tail->txns), zxid))
+		return lacks(tail, ret_error);
+	blob = blob_new(txn);
+	history_append(&tail->txns, zxid, blob);
+	blob_unref(blob);
+	return 0;
+}
+
+static int read_segment(struct store_tail *tail, struct error *ret_error)
+{
+	int error = 0;
+
+	if (!tail->db.sqlite)
+		error = store_db_open_read_only(&tail->db, tail->path, ret_error);
+	if (!error)
+		error = store_segment_read_from(&tail->db, tail->txns.base + 1, take_row, take_txn,
+						tail, ret_error);
+	if (error < 0)
+		return error;
+	return tail->txns.count > 0 ? 0 : lacks(tail, ret_error);
+}
+
+static void finish(struct store_tail *tail, int error)
+{
+	tail->error = error;
+	atomic_store(&tail->is_done, true);
+	tail->store->events.notify(tail->store->data);
+}
+
+static void *run(void *data)
+{
+	struct store_tail *tail = data;
+
+	finish(tail, read_segment(tail, &tail->why));
+	return NULL;
+}
+
+/* ---- the loop thread ---- */
+
+struct store_tail *store_tail_open(struct store *store)
+{
+	struct store_tail *tail = mem_zalloc(sizeof(*tail));
+
+	tail->store = store;
+	tail->segment.previous_zxid = STORE_KEEP_NOTHING;
+	return tail;
+}
+
+static void join(struct store_tail *tail)
+{
+	if (tail->has_thread)
+		ASSERT(pthread_join(tail->thread, NULL) == 0);
+	tail->has_thread = false;
+}
+
+void store_tail_close(struct store_tail *tail)
+{
+	if (!tail)
+		return;
+	join(tail);
+	if (tail->db.sqlite)
+		store_db_close(&tail->db);
+	history_release(&tail->txns);
+	free(tail->path);
+	free(tail);
+}
+
+/* The segment with the transaction after zxid. False: it has been removed. */
+static bool find_segment(struct store *store, zxid_t zxid, struct store_segment_mark *ret_segment)
+{
+	size_t count = 0;
+
+	store_lock(store);
+	while (count < store->segment_count && store->segments[count].previous_zxid <= zxid)
+		count++;
+	if (count > 0)
+		*ret_segment = store->segments[count - 1];
+	store_unlock(store);
+	return count > 0;
+}
+
+void store_tail_ask(struct store_tail *tail, zxid_t zxid, size_t size)
+{
+	struct store *store = tail->store;
+	struct store_segment_mark segment;
+	int error;
+
+	ASSERT(!tail->has_thread && tail->txns.count == 0 && size > 0);
+	atomic_store(&tail->is_done, false);
+	history_init(&tail->txns, zxid);
+	tail->size = size;
+	if (!find_segment(store, zxid, &segment)) {
+		finish(tail, lacks(tail, &tail->why));
+		return;
+	}
+	if (tail->db.sqlite && segment.first_zxid != tail->segment.first_zxid)
+		store_db_close(&tail->db);
+	tail->segment = segment;
+	free(tail->path);
+	tail->path = store_dir_log(&store->dir, store->state.generation, segment.first_zxid);
+	error = thread_start(&tail->thread, run, tail);
+	tail->has_thread = !error;
+	if (error)
+		finish(tail, error_set(&tail->why, error, "cannot start a thread to read %s: %s",
+				       tail->path, strerror(-error)));
+}
+
+int store_tail_take(struct store_tail *tail, struct history *ret_txns, struct error *ret_error)
+{
+	if (!atomic_load(&tail->is_done))
+		return -EINPROGRESS;
+	join(tail);
+	if (tail->error) {
+		history_release(&tail->txns);
+		*ret_error = tail->why;
+		return tail->error;
+	}
+	*ret_txns = tail->txns;
+	history_init(&tail->txns, 0);
+	return 0;
+}
+
+zxid_t store_tail_needs(const struct store_tail *tail)
+{
+	return tail->segment.previous_zxid;
+}
