@@ -160,6 +160,7 @@ EXTRA_DIST += $(SH_TESTS) %D%/test-lib.sh %D%/lib-zkfs.sh %D%/lib-ensemble.sh %D
 	%D%/greedy.py \
 	%D%/lib-status.sh %D%/status.py \
 	%D%/pipelined.py \
+	%D%/lib-trips.sh %D%/trips.py \
 	%D%/model/history.py \
 	%D%/model/play.py \
 	%D%/model/relay.py \
