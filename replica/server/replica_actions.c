@@ -156,41 +156,41 @@ static void log_expiries(struct replica *replica)
 
 static enum taken take_server(struct replica *replica, struct replica_action *ret_action)
 {
-	struct server_action action;
+	struct server_action *action = &ret_action->client;
 	const char *warning;
 
 	if (!replica->server)
 		return TAKEN_NOTHING;
-	if (!server_take_action(replica->server, &action)) {
+	if (!server_take_action(replica->server, action)) {
 		log_expiries(replica);
 		warning = server_take_warning(replica->server);
 		if (warning)
 			replica_log(replica, LOG_LEVEL_WARN, "%s", warning);
 		return TAKEN_NOTHING;
 	}
-	switch (action.type) {
+	switch (action->type) {
 	case SERVER_APPEND:
-		return append(replica, &action, ret_action);
+		return append(replica, action, ret_action);
 	case SERVER_SYNC:
-		zab_sync(replica->zab, action.link);
+		zab_sync(replica->zab, action->link);
 		return TAKEN_DONE;
 	case SERVER_HAND_OVER:
-		zab_hand_over(replica->zab, action.sid);
+		zab_hand_over(replica->zab, action->sid);
 		return TAKEN_DONE;
 	case SERVER_TO_LEARNER:
 	case SERVER_TO_LEADER:
-		zab_send(replica->zab, action.link, &action.packet);
+		zab_send(replica->zab, action->link, &action->packet);
 		return TAKEN_DONE;
 	case SERVER_CLOSE_LEARNER:
-		cut_learner(replica, action.link, action.why);
+		cut_learner(replica, action->link, action->why);
 		return TAKEN_DONE;
 	case SERVER_CLOSE:
-		replica_note_client_closed(replica, action.connection);
+		replica_note_client_closed(replica, action->connection);
 		break;
 	default:
 		break;
 	}
-	*ret_action = (struct replica_action){.type = REPLICA_CLIENT, .client = action};
+	ret_action->type = REPLICA_CLIENT;
 	return TAKEN_ACTION;
 }
 
@@ -457,7 +457,9 @@ static enum taken serve_waiting(struct replica *replica)
 
 static enum taken take_staged(struct replica *replica, struct replica_action *ret_action)
 {
-	return replica_take_staged(replica, ret_action) ? TAKEN_ACTION : TAKEN_NOTHING;
+	return replica->staged_count > 0 && replica_take_staged(replica, ret_action)
+		       ? TAKEN_ACTION
+		       : TAKEN_NOTHING;
 }
 
 /*

@@ -79,6 +79,8 @@ struct zk_acls acl_list_read(struct jute_reader *reader)
 	const struct zk_acls acls = zk_acls_read(reader);
 	struct zk_acl acl;
 
+	if (zk_acls_are_open(&acls))
+		return acls;
 	for (size_t at = 0; zk_acls_next(&acls, &at, &acl);)
 		if (bytes_is_null(acl.scheme) || bytes_is_null(acl.id))
 			jute_fail(reader);

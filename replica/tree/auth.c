@@ -555,7 +555,7 @@ bool auth_permits(const struct auth_rules *rules, const struct auth_ids *ids,
 	enum { FEW = 4 };
 	struct zk_acl acl;
 
-	if (acls->count <= 0)
+	if (acls->count <= 0 || zk_acls_are_open(acls))
 		return true;
 	if (acls->count > FEW && ids->count > FEW)
 		return any_entry_matches(rules, ids, acls, perms) || auth_is_super(ids);
@@ -694,6 +694,8 @@ size_t auth_acls_growth(const struct auth_rules *rules, const struct auth_ids *i
 	struct buf repaired;
 	struct zk_acl acl;
 
+	if (zk_acls_are_open(acls))
+		return 0;
 	buf_init(&repaired, SIZE_MAX);
 	for (size_t at = 0; zk_acls_next(acls, &at, &acl);) {
 		auth_count += bytes_equal_text(acl.scheme, "auth");

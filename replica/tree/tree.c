@@ -23,11 +23,18 @@ struct znode_key tree_key(const struct tree *tree, struct bytes path)
 struct znode *tree_find_mutable(const struct tree *tree, struct bytes path)
 {
 	struct znode_key key;
+	struct znode *znode;
 
 	if (bytes_is_null(path))
 		return NULL;
 	key = tree_key(tree, path);
-	return znode_index_find(&tree->index, &key);
+	znode = znode_index_find(&tree->index, &key);
+	if (znode) {
+		/* The caller will read both, and one cache miss should not wait for the other. */
+		__builtin_prefetch(znode->rest);
+		__builtin_prefetch(znode_blob(znode));
+	}
+	return znode;
 }
 
 const struct znode *tree_find(const struct tree *tree, struct bytes path)

@@ -128,7 +128,7 @@ struct bytes znode_data(const struct znode *znode)
 	case ZNODE_DATA_INLINE:
 		return bytes_of(room_of(znode), znode->data_size);
 	case ZNODE_DATA_BLOB:
-		return blob_bytes(znode_blob(znode));
+		return bytes_of(znode_blob(znode)->bytes, znode->data_size);
 	}
 	ASSERT(!"a kind of data");
 	return BYTES_NULL;

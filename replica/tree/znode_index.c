@@ -141,9 +141,14 @@ struct znode *znode_index_find(const struct znode_index *index, const struct zno
 
 	if (part->count == 0)
 		return NULL;
-	for (uint32_t at = home_of(part, key->hash); part->hashes[at] != 0; at = next_of(part, at))
-		if (part->hashes[at] == key->hash && has_path(part->znodes[at], key->path))
+	for (uint32_t at = home_of(part, key->hash); part->hashes[at]; at = next_of(part, at)) {
+		if (part->hashes[at] != key->hash)
+			continue;
+		/* The comparison reads the end of the znode, and the caller reads its start. */
+		__builtin_prefetch(part->znodes[at]);
+		if (has_path(part->znodes[at], key->path))
 			return part->znodes[at];
+	}
 	return NULL;
 }
 

@@ -68,6 +68,14 @@ struct zk_acls zk_acls_open(void)
 	return (struct zk_acls){.count = 1, .encoded = bytes_of(encoded, sizeof(encoded) - 1)};
 }
 
+bool zk_acls_are_open(const struct zk_acls *acls)
+{
+	const struct bytes open = zk_acls_open().encoded;
+
+	return acls->encoded.size == open.size &&
+	       memcmp(acls->encoded.data, open.data, (size_t)open.size) == 0;
+}
+
 struct zk_acls zk_acls_read_only(void)
 {
 	static const char encoded[] = WORLD_ANYONE("\001");

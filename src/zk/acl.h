@@ -43,6 +43,8 @@ bool zk_acls_next(const struct zk_acls *acls, size_t *at, struct zk_acl *ret_acl
 /* world:anyone:cdrwa (Ids.OPEN_ACL_UNSAFE), and world:anyone:r. */
 struct zk_acls zk_acls_open(void);
 struct zk_acls zk_acls_read_only(void);
+/* Return whether this is zk_acls_open(). Most ACLs are, and the test does not decode them. */
+bool zk_acls_are_open(const struct zk_acls *acls);
 
 /*
  * zkCli's text form: "scheme:id:perms[,scheme:id:perms...]"; the id may hold
