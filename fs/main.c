@@ -46,15 +46,14 @@ static int check_places(const struct fs_options *options, struct report *report)
 				   options->dir, strerror(-err), options->dir));
 	if (mountpoint_is_zkfs(options->dir))
 		return refuse(report, FS_EXIT_MOUNT,
-			      mem_printf("%s is a zkfs mount already; 'umount %s' first",
+			      mem_printf("%s is already a zkfs mount; run 'umount %s' first",
 					 options->dir, options->dir));
 	if (options->source_kind != FS_SOURCE_ENSEMBLE &&
 	    mountpoint_is_inside_zkfs(options->source))
-		return refuse(
-			report, FS_EXIT_CONFIG,
-			mem_printf("%s lies inside a zkfs mount, which would wait for itself; "
-				   "keep the replica's data elsewhere",
-				   options->source));
+		return refuse(report, FS_EXIT_CONFIG,
+			      mem_printf("%s is inside a zkfs mount, which could deadlock; keep "
+					 "the replica's data elsewhere",
+					 options->source));
 	return FS_EXIT_OK;
 }
 

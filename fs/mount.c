@@ -251,8 +251,8 @@ static bool accepts_root(struct mount *mount, const struct zk_reply *reply, cons
 				server, mount->fs.root_path));
 	else if (reply->code == ZK_SESSIONCLOSEDREQUIRESASLAUTH)
 		fail(mount, FS_EXIT_MOUNT,
-		     mem_printf("%s wants its clients to authenticate by a scheme that this mount "
-				"does not use (enforce.auth.schemes, SASL)",
+		     mem_printf("%s requires an authentication scheme that this mount does not use "
+				"(enforce.auth.schemes, SASL)",
 				server));
 	return mount->phase < PHASE_CLOSING;
 }
@@ -265,7 +265,7 @@ static void on_root_answer(const struct zk_reply *reply, void *data)
 		return;
 	if (reply->outcome != ZK_OUTCOME_REPLIED)
 		fail(mount, FS_EXIT_MOUNT,
-		     mem_printf("the connection to %s was lost before the mount was there",
+		     mem_printf("the connection to %s was lost before the mount was ready",
 				client_server(mount->fs.client)));
 	else if (accepts_root(mount, reply, client_server(mount->fs.client)))
 		set_watch(mount);
@@ -307,7 +307,7 @@ static void on_lost(struct mount *mount)
 	lock_connection_changed(&mount->fs);
 	if (mount->phase < PHASE_CLOSING)
 		log_warn("session", "the connection to %s is lost (%s); looking for a server",
-			 client_server(mount->fs.client), *why ? why : "it says nothing");
+			 client_server(mount->fs.client), *why ? why : "no answer");
 }
 
 static void on_connected(struct mount *mount, bool new_session)
@@ -341,11 +341,9 @@ static void note_older_data(struct mount *mount)
 	mount->older_count = older->count;
 	change_went_back(&mount->fs);
 	log_warn("session",
-		 "the servers came back with older data: this mount has seen zxid 0x%llx, theirs "
-		 "end at "
-		 "0x%llx; none took its session for the timeout, so another begins, and its "
-		 "ephemerals "
-		 "and locks are gone",
+		 "the servers came back with older data: this mount has seen zxid 0x%llx, but "
+		 "their last zxid is 0x%llx. No server accepted its session within the timeout, so "
+		 "it starts a new session; its ephemerals and locks are gone",
 		 (unsigned long long)older->seen_zxid, (unsigned long long)older->found_zxid);
 }
 
@@ -354,7 +352,7 @@ static void take_refusal(struct mount *mount, const struct client *client)
 {
 	const char *why = client_sasl_error(client);
 	char *sentence = why ? mem_strdup(why)
-			     : mem_printf("%s refuses what auth= or authfile= say of this client",
+			     : mem_printf("%s refuses the credentials of auth= or authfile=",
 					  client_server(client));
 
 	fail(mount, FS_EXIT_MOUNT, sentence);
@@ -441,7 +439,8 @@ static void on_close_deadline(uv_timer_t *timer)
 {
 	struct mount *mount = timer->data;
 
-	log_error("session", "it could not be closed in time; the server ends it by its timeout");
+	log_error("session",
+		  "the session could not be closed in time; it will expire after its timeout");
 	mount->phase = PHASE_ENDED;
 	loop_stop(&mount->loop);
 }

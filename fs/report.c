@@ -32,7 +32,7 @@ static _Noreturn void wait_for_report(int fd)
 	text[size] = '\0';
 	status = strtol(text, &sentence, 10);
 	if (size == 0) {
-		fputs("zkfs: it ended before the mount was there; the system's log may say why\n",
+		fputs("zkfs: the process exited before the mount was ready; see the system log\n",
 		      stderr);
 		status = FS_EXIT_MOUNT;
 	} else if (sentence[0] && sentence[1]) {

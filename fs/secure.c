@@ -10,9 +10,9 @@ enum { EXPIRY_CHECK_MS = 3600 * 1000 };
 static void on_renewed(const char *error, void *data)
 {
 	if (error)
-		log_error("session", "%s; what was there before is used on", error);
+		log_error("session", "%s; the previous certificates stay in use", error);
 	else
-		log_info("session", "certificates have changed, and count from now on");
+		log_info("session", "certificates have changed and were reloaded");
 }
 
 static void on_warning(const char *sentence, void *data)

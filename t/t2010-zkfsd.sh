@@ -54,10 +54,10 @@ test_expect_success 'a wrong command line gets the usage and status 1' '
 '
 
 test_expect_success 'what is wrong in zoo.cfg is named with file, line and key' '
-	refused "zoo.cfg:2: tickTime: '\''abc'\'' is no number" clientPort=1 tickTime=abc &&
+	refused "zoo.cfg:2: tickTime: '\''abc'\'' is not a number" clientPort=1 tickTime=abc &&
 	refused "zoo.cfg: dataDir: is missing" clientPort=1 &&
 	refused "zoo.cfg: clientPort: is missing" dataDir=d &&
-	refused "zoo.cfg:3: server.n: '\''n'\'' is no server'\''s number, as in server.1" \
+	refused "zoo.cfg:3: server.n: '\''n'\'' is not a server ID, as in server.1" \
 		dataDir=d clientPort=1 server.n=a:1:2 &&
 	refused "zoo.cfg: secureClientPort: needs ssl.keyStore.location" \
 		secureClientPort=1 dataDir=d clientPort=2 &&
@@ -69,7 +69,7 @@ test_expect_success 'what is wrong in zoo.cfg is named with file, line and key' 
 test_expect_success 'what a server of an ensemble lacks is said in one sentence' '
 	set -- clientPort=1 initLimit=5 syncLimit=2 server.1=localhost:2888:3888 \
 		server.2=localhost:2889:3889 server.3=localhost:2890:3890 &&
-	refused "zoo.cfg: dataDir: $PWD/ens is not there; a server of an ensemble needs it, with a file myid that holds the N of its own server.N line" \
+	refused "zoo.cfg: dataDir: $PWD/ens does not exist; a member of an ensemble needs it, with a file myid that holds the N of its own server.N line" \
 		dataDir=ens "$@" &&
 	mkdir ens &&
 	refused "zoo.cfg: dataDir: $PWD/ens has no file myid; it holds the N of this server'\''s own server.N line" \
@@ -78,7 +78,7 @@ test_expect_success 'what a server of an ensemble lacks is said in one sentence'
 	refused "zoo.cfg: dataDir: $PWD/ens/myid says 7, but there is no server.7" \
 		dataDir=ens "$@" &&
 	echo one >ens/myid &&
-	refused "ens/myid:1: myid: '\''one'\'' is no number" dataDir=ens "$@" &&
+	refused "ens/myid:1: myid: '\''one'\'' is not a number" dataDir=ens "$@" &&
 	test_equal myid "$(ls ens)"
 '
 
@@ -99,7 +99,7 @@ test_expect_success 'a port for peers that is taken is told' '
 
 test_expect_success 'unknown keys are warnings, and it serves' '
 	start_zkfsd warned no.such.key=1 preAllocSize=64 &&
-	test_grep "WARN config: warned/zoo.cfg:[0-9]*: no.such.key: nobody knows this key" warned/log &&
+	test_grep "WARN config: warned/zoo.cfg:[0-9]*: no.such.key: unknown key" warned/log &&
 	! grep preAllocSize warned/log &&
 	stop_zkfsd warned
 '
@@ -159,7 +159,7 @@ test_expect_success 'embedded, it tells its address and ends with its control pi
 	test_grep "it serves at 127.0.0.1:$port$" err &&
 	exec 6>&- 7<&- &&
 	test_status 0 wait "$pid" &&
-	test_grep "ended in order" embedded.log
+	test_grep "shut down cleanly" embedded.log
 '
 
 test_expect_success 'embedded, it is not reachable from elsewhere' '
@@ -192,7 +192,7 @@ test_expect_success 'a zoo.cfg may have any free port, and one address, IPv6 too
 test_expect_success 'what java takes by -D is taken from SERVER_JVMFLAGS' '
 	write_zoo_cfg flags &&
 	SERVER_JVMFLAGS="-Xmx1g -Djute.maxbuffer=nonsense" runs 2 "$zkfsd" -f flags/zoo.cfg &&
-	test_grep "SERVER_JVMFLAGS: jute.maxbuffer: .nonsense. is no number" err
+	test_grep "SERVER_JVMFLAGS: jute.maxbuffer: .nonsense. is not a number" err
 '
 
 test_expect_success 'maxClientCnxns closes what is too many, and only that' - <<\EOT
@@ -348,7 +348,7 @@ test_expect_success PID_NAMESPACE 'as process 1 it tells its manager, logs JSON,
 	lines = [json.loads(line) for line in open(sys.argv[1])]
 	assert all(set(line) == {"time", "level", "area", "message"} for line in lines)
 	assert lines[0]["message"].startswith("serves clients at port "), lines
-	assert lines[-1]["message"] == "ended in order", lines
+	assert lines[-1]["message"] == "shut down cleanly", lines
 	PYTHON
 EOT
 

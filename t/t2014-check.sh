@@ -44,8 +44,8 @@ test_expect_success 'logins, ports and directories' - <<\EOT
 	echo 'Server { org.example.Other required a="b"; };' >jaas.conf &&
 	configure "java.security.auth.login.config=$PWD/jaas.conf" &&
 	both_refuse org.example.Other &&
-	configure "dataLogDir=$PWD/jaas.conf/log" && both_refuse "dataLogDir: .* can't be made" &&
-	configure dataDir=/proc/zkfs && both_refuse "dataDir: .* can't be made" &&
+	configure "dataLogDir=$PWD/jaas.conf/log" && both_refuse "dataLogDir: .* can't be created" &&
+	configure dataDir=/proc/zkfs && both_refuse "dataDir: .* can't be created" &&
 	configure clientPortAddress=192.0.2.1 && both_refuse "can't listen on 192.0.2.1" &&
 	echo 1 >data/myid &&
 	configure initLimit=5 syncLimit=5 "server.1=localhost:1:$port" server.2=127.0.0.1:2:3 &&

@@ -155,7 +155,7 @@ test_expect_success 'a start waits for the end of who has the directory, as one 
 	holder_pid=$! &&
 	wait_for 10 "! flock -n \"$databases\" true" &&
 	launch_zkfsd server &&
-	wait_for 10 "grep \"waits for the end of the process\" server/log" &&
+	wait_for 10 "grep \"waiting for the process\" server/log" &&
 	let_go &&
 	wait_until_it_serves &&
 	zk exists /last &&

@@ -128,9 +128,9 @@ test_expect_success 'an ensemble begins with copies, and with one copy beside em
 '
 
 test_expect_success 'it refuses a directory that holds data, and a server that has none' '
-	test_fails_with "holds data already" backup apart-copy/data server/zoo.cfg &&
+	test_fails_with "already holds data" backup apart-copy/data server/zoo.cfg &&
 	mkdir -p apache/version-2 &&
-	test_fails_with "holds data already" backup apache server/zoo.cfg &&
+	test_fails_with "already holds data" backup apache server/zoo.cfg &&
 	write_zoo_cfg empty &&
 	test_fails_with "no data to copy" backup none empty/zoo.cfg &&
 	! test -e none &&

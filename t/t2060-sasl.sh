@@ -117,7 +117,7 @@ test_expect_success 'kazoo gets in by SASL, and not without the password' '
 test_expect_success FUSE 'a mount, which has no SASL, is refused with the cause' '
 	mkdir d &&
 	! timeout 60 "$builddir/zkfs" -o timeout=2 "$server_addr" d 2>err &&
-	test_grep "^zkfs: .*wants its clients to authenticate" err
+	test_grep "^zkfs: .*requires an authentication scheme" err
 '
 
 # zkcli PORT WORD...: as whoever CLIENT_JVMFLAGS say.
@@ -134,9 +134,9 @@ test_expect_success 'zkcli has its section of the file, as zkCli.sh has, at both
 		test_grep "sasl: bob" out &&
 		CLIENT_JVMFLAGS="-Djava.security.auth.login.config=wrong.conf" &&
 		export CLIENT_JVMFLAGS &&
-		test_fails_with "login by SASL" zkcli "$port" whoami &&
+		test_fails_with "SASL login" zkcli "$port" whoami &&
 		CLIENT_JVMFLAGS="$SERVER_JVMFLAGS -Dzookeeper.sasl.clientconfig=None" &&
-		test_fails_with "has no section None: going on without SASL" zkcli "$port" whoami &&
+		test_fails_with "has no section None: continuing without SASL" zkcli "$port" whoami &&
 		CLIENT_JVMFLAGS="$SERVER_JVMFLAGS -Dzookeeper.sasl.client=false" &&
 		test_fails_with "failed to authenticate" zkcli "$port" whoami || return 1
 	done &&
@@ -147,7 +147,7 @@ test_expect_success FUSE 'a mount has it by an option, and authenticates anew wh
 	for name in apache ours
 	do
 		server=127.0.0.1:$(cat $name/port) &&
-		refused 32 "refuses this client.s login by SASL" \
+		refused 32 "refuses this client.s SASL login" \
 			"$builddir/zkfs" -o sasl,jaas=wrong.conf "$server" d &&
 		mount_for_now $name.mnt "sasl,jaas=$TEST_WORK/jaas.conf,acl=auth::cdrwa" "$server" &&
 		echo one >$name.mnt/f &&

@@ -201,7 +201,7 @@ test_expect_success 'who is of no host of theirs stays outside' '
 		SERVER_JVMFLAGS="-Djava.security.auth.login.config=$TEST_WORK/other.conf" &&
 		launch_member zkfsd 1
 	) &&
-	wait_for 20 "grep -q \"is of no host of the ensemble\" 3/log" &&
+	wait_for 20 "grep -q \"does not belong to a host of the ensemble\" 3/log" &&
 	test -z "$(mode_of 1)"
 '
 

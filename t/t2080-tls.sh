@@ -178,7 +178,7 @@ test_expect_success 'renewed certificates count from the next connection on' '
 	grep "certificates have changed" server/log &&
 	: >tls/trusted.pem &&
 	test_equal secret "$(as alice secured get /hers)" &&
-	grep "trusted.pem has no certificate; what was there before is used on" server/log &&
+	grep "trusted.pem has no certificate; the previous certificates stay in use" server/log &&
 	cp tls/ca.pem tls/trusted.pem
 '
 

@@ -229,7 +229,7 @@ test_expect_success CC 'a revocation takes effect when the source answers again'
 		wait_for 20 "! admits $name 2>err && grep CERTIFICATE_REVOKED err" || return 1
 	done &&
 	stop_server server &&
-	test_grep "ended in order" server/log
+	test_grep "shut down cleanly" server/log
 '
 
 test_done

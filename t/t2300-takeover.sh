@@ -31,7 +31,7 @@ test_expect_success 'zkfsd in its place has the same tree, Stat for Stat' '
 	start_zkfsd server &&
 	whole_tree show "$server_addr" >actual &&
 	test_cmp expected actual &&
-	! grep "have not led" server/log
+	! grep "did not produce the tree" server/log
 '
 
 test_expect_success 'the session goes on, with its ephemerals' '
@@ -83,7 +83,7 @@ test_expect_success 'one that was interrupted needs version-2 again' '
 	stop_server killed &&
 	echo takeover=pending >>killed/data/served-by-zkfs &&
 	mv killed/data/version-2 aside &&
-	refuses killed "was being taken over when that was interrupted" &&
+	refuses killed "was interrupted, and that directory is gone" &&
 	mv aside killed/data/version-2 &&
 	has_all killed
 '
@@ -108,7 +108,7 @@ test_expect_success 'a half snapshot is passed over, as the older one and the lo
 	file=$(newest snapshot half) &&
 	truncate -s $(($(stat -c %s "$file") / 2)) "$file" &&
 	has_all half &&
-	test_grep "$file is not whole" half/log
+	test_grep "$file is incomplete" half/log
 '
 
 test_expect_success 'a log that is missing in between is a refusal, and nothing is served' '
@@ -126,7 +126,7 @@ test_expect_success 'a torn end of the last log is its end' '
 		open(sys.argv[1], "wb").write(data[:-20] + bytes(1000))
 	END
 	start_zkfsd torn &&
-	test_grep "ends in a torn entry" torn/log &&
+	test_grep "ends in a partial entry" torn/log &&
 	zk get /many/000/1
 '
 
@@ -156,7 +156,7 @@ done
 test_expect_success 'without zkfs-1, version-2 is old: it is refused' '
 	stop_server server &&
 	mv server/data/zkfs-1 moved &&
-	refuses server "older than what was served from it" &&
+	refuses server "older than the data that zkfsd served" &&
 	mv moved server/data/zkfs-1 &&
 	start_zkfsd server &&
 	stop_server server

@@ -48,9 +48,9 @@ test_expect_success 'the session goes on, with its ephemerals' '
 '
 
 test_expect_success 'a folder that holds data is refused' '
-	test_fails_with "holds data already" "$builddir/zkfsd" --export server/data server/zoo.cfg &&
+	test_fails_with "already holds data" "$builddir/zkfsd" --export server/data server/zoo.cfg &&
 	! test -e server/data/version-2.new &&
-	test_fails_with "holds data already" "$builddir/zkfsd" --import server/data server/zoo.cfg
+	test_fails_with "already holds data" "$builddir/zkfsd" --import server/data server/zoo.cfg
 '
 
 test_expect_success 'an import by hand begins where that Apache server ended' '

@@ -135,7 +135,7 @@ test_expect_success 'what is left of an old version-2 is as old' '
 	zk exists /b &&
 	stop_zkfsd rest &&
 	mv rest/data/zkfs-1 rest/moved &&
-	refuses rest "older than what was served from it"
+	refuses rest "older than the data that zkfsd served"
 '
 
 test_expect_success 'an Apache server that has begun anew since has served since' '
@@ -154,11 +154,11 @@ test_expect_success 'an import that fails leaves nothing that a start would go o
 	start_zkfsd import &&
 	stop_zkfsd import &&
 	mv import/data/zkfs-1 import/moved &&
-	refuses import "older than what was served from it" &&
-	test_fails_with "older than what was served from it" "$builddir/zkfsd" --check import/zoo.cfg &&
+	refuses import "older than the data that zkfsd served" &&
+	test_fails_with "older than the data that zkfsd served" "$builddir/zkfsd" --check import/zoo.cfg &&
 	mkdir wrong &&
-	test_fails_with "no data of Apache" "$builddir/zkfsd" --import wrong import/zoo.cfg &&
-	refuses import "older than what was served from it" &&
+	test_fails_with "has no Apache ZooKeeper data" "$builddir/zkfsd" --import wrong import/zoo.cfg &&
+	refuses import "older than the data that zkfsd served" &&
 	"$builddir/zkfsd" --import import/data import/zoo.cfg &&
 	start_zkfsd import &&
 	zk exists /a &&
@@ -179,7 +179,7 @@ test_expect_success 'after an import that was interrupted, a start takes nothing
 	wait_for 20 "grep takeover= interrupted/data/served-by-zkfs" &&
 	kill -9 "$importer" &&
 	wait_for 10 "! alive $importer" &&
-	refuses interrupted "was interrupted: do it again, by zkfsd --import" &&
+	refuses interrupted "was interrupted: repeat it with zkfsd --import" &&
 	rm elsewhere/version-2/log.1 &&
 	apache_data log elsewhere 1=/a 2=/b &&
 	"$builddir/zkfsd" --import elsewhere interrupted/zoo.cfg &&

@@ -144,7 +144,7 @@ test_expect_success 'commands are answered as long as there is a port' '
 	write_zoo_cfg other "admin.serverPort=$(cat zkfsd/http)" &&
 	sed -i /admin.enableServer/d other/zoo.cfg &&
 	start_zkfsd other &&
-	test_grep "WARN http: can.t listen on 0.0.0.0, port .*; goes on without" other/log &&
+	test_grep "WARN http: can.t listen on 0.0.0.0, port .*; continuing without" other/log &&
 	stop_zkfsd other
 '
 

@@ -288,9 +288,9 @@ test_expect_success 'bad input is told, and the next line runs' - <<\EOT
 	} | zkcli -q >out 2>err &&
 	cat err &&
 	test_grep "^a quote is opened and not closed: nothing was done$" err &&
-	test_grep "^a command is text, and has no zero bytes$" err &&
+	test_grep "^a command must not contain zero bytes$" err &&
 	test_grep "^a line is longer than" err &&
-	test_grep "^the value of /bad is no text: get -x shows" err &&
+	test_grep "^the value of /bad is not text: get -x shows" err &&
 	test_equal "$(printf "\357\277\275\033[1m")" "$(cat out)" &&
 	{ printf "set / " && head -c 1100000 /dev/zero | tr "\0" x; } >long &&
 	test_status 1 zkcli -q <long 2>err &&

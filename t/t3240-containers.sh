@@ -109,7 +109,7 @@ test_expect_success NAMESPACES 'a mount that cannot be reached any more says so 
 	umount m1 &&
 	zk create /conf/deep/unheard x &&
 	wait_for 10 "grep '^inotify off: ' /proc/$container/cwd/m1/.zkfs/status" &&
-	test_equal 1 "$(grep -c 'no inotify events' m1.log)" &&
+	test_equal 1 "$(grep -c 'no longer raise inotify events' m1.log)" &&
 	kill "$container"
 EOT
 

@@ -29,7 +29,7 @@ test_expect_success 'with bg, a server that refuses the login later ends the mou
 	start_zkfsd &&
 	wait_for 20 "! alive $pid" &&
 	test_status 32 wait "$pid" &&
-	test_grep "wants its clients to authenticate" refused.log &&
+	test_grep "requires an authentication scheme" refused.log &&
 	! is_mounted refused &&
 	stop_zkfsd
 EOT

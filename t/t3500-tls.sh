@@ -45,7 +45,7 @@ test_expect_success 'a server for another host, or of another authority, is refu
 		-o "timeout=2,tls,cert=tls/alice.pem" "$secure" not &&
 	mount_for_now mnt "tls,$ca,cert=$TEST_WORK/tls/alice.pem" "$secure" &&
 	cp tls/server.pem tls/before.pem && cat tls/elsewhere.pem >tls/server.pem &&
-	refused 32 "is not for 127.0.0.1" "$builddir/zkfs" \
+	refused 32 "is not valid for 127.0.0.1" "$builddir/zkfs" \
 		-o "timeout=2,tls,$ca,cert=tls/alice.pem" "$secure" not &&
 	cat tls/before.pem >tls/server.pem &&
 	test_equal one "$(cat mnt/a)"

@@ -191,7 +191,7 @@ test_expect_success 'when the leader is killed another leads, and nothing is los
 test_expect_success 'a leader that is told to stop leaves at once, and another leads' '
 	old=$leader &&
 	stop_zkfsd "$old" TERM &&
-	test_grep "ended in order" "$old/log" &&
+	test_grep "shut down cleanly" "$old/log" &&
 	wait_for_modes $(others_of "$old") &&
 	all_read /a seven &&
 	launch_zkfsd "$old" &&
@@ -325,7 +325,7 @@ test_expect_success 'a snapshot that breaks off leaves what was there' '
 	launch_zkfsd "$learner" &&
 	wait_for 20 "grep -q \"sends its tree at .*, by SNAP\" $learner/log" &&
 	stop_zkfsd "$old" KILL &&
-	wait_for 20 "grep -q \"loads its own tree again\" $learner/log" &&
+	wait_for 20 "grep -q \"reloading this server.s own tree\" $learner/log" &&
 	launch_zkfsd "$old" &&
 	wait_for_modes $all &&
 	zk_at "$learner" sync / &&

@@ -83,7 +83,7 @@ test_expect_success 'a disk that is nearly full is told of once, and so is room 
 	dd if=/dev/zero of=single/data/ballast bs=1M count=90 &&
 	wait_for 30 "grep \"is nearly full: [0-9]* of 100 MiB are free\" single/log" &&
 	rm single/data/ballast &&
-	wait_for 30 "grep \"has room again: [0-9]* of 100 MiB\" single/log" &&
+	wait_for 30 "grep \"has enough free space again: [0-9]* of 100 MiB\" single/log" &&
 	test_equal 1 "$(grep -c "is nearly full" single/log)" &&
 	stop_zkfsd single &&
 	umount single/data

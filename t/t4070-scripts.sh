@@ -75,7 +75,7 @@ test_expect_success 'Apache data is refused, and stays even with --force' '
 test_expect_success 'two of three new servers begin with the marker, which goes; without it they wait' '
 	write_ensemble $all &&
 	launch_zkfsd zk1 zk2 &&
-	wait_for 20 "grep -q \"has no data: it votes when all voters are there\" zk1/log" &&
+	wait_for 20 "grep -q \"has no data: it votes after it has synchronized\" zk1/log" &&
 	answers zk1 srvr "not currently serving" &&
 	stop_zkfsd zk1 && stop_zkfsd zk2 &&
 	for id in 1 2

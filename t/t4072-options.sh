@@ -200,7 +200,7 @@ test_expect_success 'zkfsd --check says what counts, and starts and makes nothin
 test_expect_success 'a refused start names the key that nobody knows' '
 	configure &&
 	sed -i s/dataDir/datadir/ "$home/conf/zoo.cfg" &&
-	test_fails_with "nobody knows datadir ($home/conf/zoo.cfg:2; is dataDir meant?)" \
+	test_fails_with "unknown key datadir ($home/conf/zoo.cfg:2; is dataDir meant?)" \
 		"$builddir/zkfsd" -f "$home/conf/zoo.cfg"
 '
 

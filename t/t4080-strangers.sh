@@ -53,7 +53,7 @@ test_expect_success 'election port: what begins with no election message' '
 	for name in $leader ${followers##* }
 	do
 		peer $name election <<-\END || return 1
-			text = "what it begins with is no election message"
+			text = "its first message is not an election message"
 			refused(text, b"\xff" * 20)
 			refused(text, b"\x80" * 40)
 			refused(text, initiation(99, version=-65534))
@@ -82,7 +82,7 @@ test_expect_success 'election port: a wrong id, lengths and messages that are no
 			                notification()[:-4] + struct.pack(">i", -2),
 			                notification()[:-4] + struct.pack(">i", 1),
 			                b"\xff" * 524288):
-			    refused("server 99 sent %d bytes that are no notification" % len(message),
+			    refused("server 99 sent %d bytes that are not a valid notification" % len(message),
 			            initiation(99) + string(message))
 		END
 	done &&
@@ -127,10 +127,10 @@ test_expect_success 'election port: half-open connections end in time, and are n
 			silent = [dial() for _ in range(200)]
 			for s in silent[:100]:
 			    s.sendall(initiation(99)[:25])
-			wait_for("a line", lambda: "has not said which server it is" in logged())
+			wait_for("a line", lambda: "has not identified itself" in logged())
 			for s in silent:
 			    assert is_over(s)
-			wait_for("a line", lambda: "did not say in time which server it is" in logged())
+			wait_for("a line", lambda: "did not identify itself in time" in logged())
 			strangers = [dial() for _ in range(64)]
 			for sid, s in enumerate(strangers):
 			    s.sendall(initiation(100 + sid) + string(notification()))
@@ -146,7 +146,7 @@ test_expect_success 'election port: half-open connections end in time, and are n
 
 test_expect_success 'quorum port: what is no packet, and what does not belong there' '
 	peer $leader quorum "$(cat $leader/data/myid)" <<-\END &&
-		no_packet = "a peer sent what is no packet"
+		no_packet = "a peer sent an invalid packet"
 		refused(no_packet, struct.pack(">iqi", FOLLOWERINFO, 0, 0x7fffffff))
 		refused(no_packet, struct.pack(">iqi", FOLLOWERINFO, 0, -2))
 		refused(no_packet, struct.pack(">iqii", FOLLOWERINFO, 0, -1, 0x7fffffff))
@@ -156,12 +156,12 @@ test_expect_success 'quorum port: what is no packet, and what does not belong th
 		refused("its FOLLOWERINFO is malformed", packet(FOLLOWERINFO))
 		refused("its FOLLOWERINFO is malformed", packet(FOLLOWERINFO, 0, b"123"))
 		refused("is that of 3.3 or older", info(99, protocol=1))
-		refused("has our own id", info(int(args[0])))
-		refused("its id is none", info(-1))
+		refused("own ID", info(int(args[0])))
+		refused("its ID is invalid", info(-1))
 		refused("is newer than ours", info(99, config_version=0x7fffffffffffffff))
-		refused("acceptedEpoch 2147483647 leaves none", info(99, epoch=0x7fffffff))
-		refused("PING where ACKEPOCH belongs", info(99), lambda s: s.sendall(packet(PING)))
-		refused("ACKEPOCH where ACKEPOCH belongs", info(99),
+		refused("acceptedEpoch 2147483647 leaves no further epoch", info(99, epoch=0x7fffffff))
+		refused("PING where ACKEPOCH was expected", info(99), lambda s: s.sendall(packet(PING)))
+		refused("ACKEPOCH where ACKEPOCH was expected", info(99),
 		        lambda s: s.sendall(packet(ACKEPOCH, 0, b"123")))
 	END
 	nobody_noticed
@@ -179,7 +179,7 @@ test_expect_success 'quorum port: a stranger that follows and then sends nonsens
 		refused("REQUEST of server 99 is malformed", info(99), then(packet(REQUEST, -1, b"123")))
 		refused("REQUEST of server 99 is malformed", info(99), then(packet(REQUEST, -1)))
 		refused("REVALIDATE of server 99 is malformed", info(99), then(packet(REVALIDATE, -1, b"1")))
-		refused("a peer sent what is no packet", info(99),
+		refused("a peer sent an invalid packet", info(99),
 		        then(struct.pack(">iqi", REQUEST, -1, 0x7fffffff)))
 		# Acks of what was never proposed, and kinds that are unknown: as Apache, it goes on.
 		with dial() as s:
@@ -224,10 +224,10 @@ test_expect_success 'quorum port: who stays silent, or in the middle, is left in
 		        s.sendall(struct.pack(">iqi", FOLLOWERINFO, 0, 60000) + b"x" * 50000)
 		told = dial()
 		told.sendall(info(99))
-		wait_for("a line", lambda: "has said nothing, and neither have too many others" in logged())
+		wait_for("a line", lambda: "has sent nothing, and too many connections are waiting" in logged())
 		for s in half:
 		    assert is_over(s)
-		wait_for("a line", lambda: "has said nothing in time" in logged())
+		wait_for("a line", lambda: "has sent nothing in time" in logged())
 		assert is_over(told)
 		assert "learner 99: has been silent for too long" in logged()
 	END

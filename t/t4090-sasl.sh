@@ -47,7 +47,7 @@ test_expect_success 'who has another password stays outside, and the others are 
 		SERVER_JVMFLAGS="-Djava.security.auth.login.config=$TEST_WORK/wrong.conf" &&
 		launch_member zkfsd 1
 	) &&
-	wait_for 20 "grep -q \"refuses this server by SASL\" 1/log" &&
+	wait_for 20 "grep -q \"rejects this server.s SASL login\" 1/log" &&
 	wait_for 20 "grep -q \"failed to authenticate by SASL\" 3/log" &&
 	zk_at 3 create /d x &&
 	test -z "$(mode_of 1)" &&

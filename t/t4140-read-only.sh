@@ -114,7 +114,7 @@ test_expect_success APACHE 'this is what Apache members do' '
 test_expect_success 'a zkfsd member does the same' '
 	cut_off zkfsd &&
 	test_cmp expected actual &&
-	test_grep "serves clients that only read" 1/log
+	test_grep "now serving read-only clients" 1/log
 '
 
 test_expect_success APACHE 'and says the same of itself' '

@@ -47,11 +47,11 @@ test_expect_success APACHE 'who has the certificate of another host, or none, ta
 	cp 1/zoo.cfg 1/before.cfg &&
 	sed -i "s|tls/1.pem|tls/elsewhere.pem|" 1/zoo.cfg &&
 	launch_member zkfsd 1 &&
-	wait_for 20 "grep \"CN=elsewhere,O=Example, is not for 127.0.0.1\" 2/log" &&
+	wait_for 20 "grep \"CN=elsewhere,O=Example, is not valid for 127.0.0.1\" 2/log" &&
 	sed "/^ssl/d" 1/before.cfg >1/zoo.cfg &&
 	stop_member 1 &&
 	launch_member zkfsd 1 &&
-	wait_for 20 "grep \"does not speak TLS\" 2/log" &&
+	wait_for 20 "grep \"does not use TLS\" 2/log" &&
 	test -z "$(mode_of 1)" &&
 	zk_at 2 create /without-1 x &&
 	stop_member 1 &&

@@ -36,7 +36,7 @@ test_expect_success 'three Apache servers, and a session that holds ephemerals' 
 test_expect_success 'three zkfsd in their place have the same tree, Stat for Stat' '
 	start_member zkfsd 1 2 3 &&
 	each_shows expected &&
-	! grep "have not led" */log
+	! grep "did not produce the tree" */log
 '
 
 test_expect_success 'the session goes on, with its ephemerals' '
@@ -55,7 +55,7 @@ test_expect_success 'a member whose zkfs-1 is moved away does not vote with its 
 	stop_ensemble &&
 	mv 1/data/zkfs-1 1/moved &&
 	launch_member zkfsd 1 && launch_member zkfsd 2 &&
-	wait_for 20 "grep \"begins empty, without a vote\" 1/log" &&
+	wait_for 20 "grep \"starts empty, without a vote\" 1/log" &&
 	test -z "$(mode_of 1)" &&
 	start_member zkfsd 3 &&
 	serves 1 && serves 2 &&
@@ -71,7 +71,7 @@ test_expect_success 'if all have lost zkfs-1, they begin nothing beside their ol
 	done &&
 	for at in $members
 	do
-		wait_for 20 "grep \"before it served by zkfsd\" $at/log && grep -c \"is connected\" $at/log | grep -v ^1$" || return 1
+		wait_for 20 "grep \"before zkfsd served here\" $at/log && grep -c \"is connected\" $at/log | grep -v ^1$" || return 1
 	done &&
 	! wait_for 1 "test -n \"\$(mode_of 1)\$(mode_of 2)\$(mode_of 3)\"" &&
 	stop_ensemble &&
@@ -89,7 +89,7 @@ test_expect_success 'after a time as an Apache server, a member goes on with wha
 	zk_at 1 create /meanwhile "" &&
 	stop_member 1 &&
 	start_member zkfsd 1 &&
-	test_grep "Apache.s server has served since.*goes on with Apache.s" 1/log &&
+	test_grep "Apache.s server has served since.*continuing with Apache.s" 1/log &&
 	zk_at 1 exists /meanwhile &&
 	zk_at 1 exists /answered
 '
@@ -122,7 +122,7 @@ test_expect_success 'a member whose log is damaged has no vote, and gets the dat
 	begin_damaged 1 &&
 	start_member zkfsd 1 2 3 &&
 	test_grep "others follow it" 1/log &&
-	test_grep "has no vote: some may be missing" 1/log &&
+	test_grep "has no vote: later transactions may be missing" 1/log &&
 	zk_at 1 sync / &&
 	whole_tree show "$(address_of 1)" >actual &&
 	lasting expected >expected.lasting &&

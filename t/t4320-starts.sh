@@ -44,7 +44,7 @@ test_expect_success 'new servers that wait for each other by different configura
 	done &&
 	for member in 1 2 3
 	do
-		wait_for 20 "grep \"has another configuration than this one: server [2-5] votes by\" $member/log" ||
+		wait_for 20 "grep \"has a different configuration: server [2-5] is a voter only in\" $member/log" ||
 			return 1
 	done
 '

@@ -196,7 +196,7 @@ test_expect_success 'a member that lost its log in a crash has no vote until it 
 	lose_logs 3 &&
 	kill_member 2 &&
 	launch_member zkfsd 3 &&
-	wait_for 30 "says 3 \"has no vote until a leader has given it that\"" &&
+	wait_for 30 "says 3 \"has no vote until it has synchronized\"" &&
 	wait_for 30 "says 3 \"has a vote when all voters are there\"" &&
 	test -z "$(mode_of 3)" &&
 	start_member zkfsd 2 &&

@@ -87,7 +87,7 @@ signal.pause()" &&
 	wait_for 10 "test -s other/log" &&
 	sed -i "s/^\(server.$moved=.*;\).*/\1127.0.0.1:$taken/" servers.cfg &&
 	reconfigure "$(leader)" "$(line_of $moved)" "" &&
-	wait_for 20 "grep -q \"port $taken: Address already in use; .* they are served at\" $moved/log" &&
+	wait_for 20 "grep -q \"port $taken: Address already in use; .* clients are served at\" $moved/log" &&
 	serves $moved &&
 	stop_server other &&
 	wait_for 20 "is_reached 127.0.0.1/$taken" &&
@@ -99,7 +99,7 @@ test_expect_success 'the leader is removed: another one leads at once' '
 	reconfigure "$old" "" "$old" &&
 	wait_for 20 "test -n \"\$(leader)\" && test \"\$(leader)\" != $old" &&
 	all_have_voters "$(all_but $old | paste -s -d " ")" "1 2 3 4 5" &&
-	test_grep "leads no more by the new configuration" $old/log
+	test_grep "no longer leads, according to the new configuration" $old/log
 '
 
 test_expect_success 'it shrinks to three, and nothing that was answered is lost' '

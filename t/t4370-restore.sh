@@ -85,8 +85,8 @@ test_expect_success STRACE 'a backup that is killed looks unfinished, and the ne
 '
 
 test_expect_success 'a running server is not restored' '
-	test_fails_with "has to be stopped" zkfsd --restore backup-1 1/zoo.cfg &&
-	test_fails_with "has to be stopped" zkfsd --recover 1/zoo.cfg &&
+	test_fails_with "stop the server of that configuration" zkfsd --restore backup-1 1/zoo.cfg &&
+	test_fails_with "stop the server of that configuration" zkfsd --recover 1/zoo.cfg &&
 	all_have /value monday 1
 '
 

@@ -37,7 +37,7 @@ is_refused () {
 test_expect_success 'a joining server is refused if the name in its certificate is at another address' '
 	set_name other.test 127.0.0.9 &&
 	make_certificate 2 DNS:other.test &&
-	is_refused "is not for 127.0.0.1 ("
+	is_refused "is not valid for 127.0.0.1 ("
 '
 
 test_expect_success 'it is refused if that name does not resolve, and the log says so' '
@@ -48,7 +48,7 @@ test_expect_success 'it is refused if that name does not resolve, and the log sa
 test_expect_success 'a common name is not looked up if the certificate has other names' '
 	subject=/CN=zk2.test make_certificate 2 "DNS:*.other.test" &&
 	unset subject &&
-	is_refused "CN=zk2.test, is not for 127.0.0.1"
+	is_refused "CN=zk2.test, is not valid for 127.0.0.1"
 '
 
 test_expect_success 'it is refused if another authority has signed its certificate' '
@@ -93,8 +93,8 @@ test_expect_success 'an election port that moves still speaks TLS, and a restart
 '
 
 test_expect_success 'a port that has moved refuses plain text' '
-	! grep "does not speak TLS" 2/log &&
-	wait_for 20 "four_letter $ret_port plain; grep \"does not speak TLS\" 2/log"
+	! grep "does not use TLS" 2/log &&
+	wait_for 20 "four_letter $ret_port plain; grep \"does not use TLS\" 2/log"
 '
 
 test_expect_success 'a server whose port moves does not wait for a silent name server' '

@@ -73,7 +73,7 @@ test_expect_success 'a restarted member is called back, and the two serve' '
 
 test_expect_success 'the server stops without asking the questions that still wait' '
 	stop_ensemble &&
-	test_grep "ended in order" 2/log
+	test_grep "shut down cleanly" 2/log
 '
 
 test_done

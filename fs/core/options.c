@@ -348,8 +348,8 @@ static const struct mount_option {
 	{"commit", "commit=SECONDS, e.g. commit=5", set_commit},
 	{"stale", "stale or stale=SECONDS, e.g. stale=3600", set_stale},
 	{"acl", "acl=SCHEME:ID:PERMS, e.g. acl=world:anyone:cdrwa", set_acl},
-	{"uid", "uid=NUMBER or uid=NAME of a user of this machine", set_uid},
-	{"gid", "gid=NUMBER or gid=NAME of a group of this machine", set_gid},
+	{"uid", "uid=NUMBER or uid=NAME of a user on this machine", set_uid},
+	{"gid", "gid=NUMBER or gid=NAME of a group on this machine", set_gid},
 	{"fmode", "fmode=OCTAL, e.g. fmode=0644", set_file_mode},
 	{"dmode", "dmode=OCTAL, e.g. dmode=0755", set_dir_mode},
 	{"jute.maxbuffer", "jute.maxbuffer=BYTES, 1024 or more", set_jute_maxbuffer},
@@ -357,13 +357,14 @@ static const struct mount_option {
 	{"loglevel", "loglevel=error, warn, info or debug", set_log_level},
 	{"onexpire", "onexpire=recover or onexpire=fail", set_onexpire},
 	{"auth", "auth=SCHEME:CREDENTIALS, e.g. auth=digest:user:password", add_auth},
-	{"authfile", "authfile=FILE, a readable one with SCHEME:CREDENTIALS in each line",
+	{"authfile", "authfile=FILE, a readable file with SCHEME:CREDENTIALS on each line",
 	 read_authfile},
-	{"ca", "ca=FILE, the certificates of authorities", set_ca},
-	{"cert", "cert=FILE, the certificate to show", set_cert},
+	{"ca", "ca=FILE, the trusted CA certificates", set_ca},
+	{"cert", "cert=FILE, the client certificate", set_cert},
 	{"key", "key=FILE, the private key of cert", set_key},
 	{"jaas", "jaas=FILE, a JAAS configuration with a section Client", set_jaas},
-	{"principal", "principal=SERVICE/HOST, whom the servers' tickets are for", set_principal},
+	{"principal", "principal=SERVICE/HOST, the Kerberos principal of the servers",
+	 set_principal},
 };
 
 /* Options without a value, and the bool that each sets. */
@@ -559,8 +560,8 @@ static int classify_source(struct fs_options *options, struct error *ret_error)
 				 source);
 	else
 		return error_set(ret_error, FS_EXIT_USAGE,
-				 "'%s' is no known host, file or directory; to have a "
-				 "new data directory made, write it as '%s/'",
+				 "'%s' is not a known host, file or directory; to create a new "
+				 "data directory, write it as '%s/'",
 				 source, source);
 	return options->source_kind == FS_SOURCE_ENSEMBLE ? check_servers(source, ret_error)
 							  : FS_EXIT_OK;
@@ -584,8 +585,8 @@ static int resolve_dir(struct fs_options *options, const char *dir, struct error
 		errno = ENOTDIR;
 	}
 	if (errno != ENOTCONN)
-		return error_set(ret_error, FS_EXIT_MOUNT, "%s: %s; make the directory first", dir,
-				 strerror(errno));
+		return error_set(ret_error, FS_EXIT_MOUNT, "%s: %s; create the directory first",
+				 dir, strerror(errno));
 	copy = mem_strdup(dir);
 	for (size_t size = strlen(copy); size > 1 && copy[size - 1] == '/'; size--)
 		copy[size - 1] = '\0';
@@ -684,10 +685,10 @@ int fs_options_parse(struct fs_options *options, int argc, char **argv, bool *re
 			return FS_EXIT_OK;
 		}
 		if (c == '?')
-			return error_set(ret_error, FS_EXIT_USAGE,
-					 "'%s' is no option, or lacks its value; see "
-					 "'zkfs --help'",
-					 argv[optind - 1]);
+			return error_set(
+				ret_error, FS_EXIT_USAGE,
+				"'%s' is not an option, or lacks its value; see 'zkfs --help'",
+				argv[optind - 1]);
 		if (c == 'f' && helper)
 			options->fake = true;
 		else if (c == 'f')

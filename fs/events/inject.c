@@ -131,8 +131,7 @@ static void turn_off(struct inject *inject, const char *reason)
 	}
 	drop_all(inject);
 	if (!inject->fs->closing)
-		log_warn("inotify", "changes of others raise no inotify events any more: %s",
-			 reason);
+		log_warn("inotify", "remote changes no longer raise inotify events: %s", reason);
 	attach_is_over(inject);
 }
 
@@ -247,7 +246,7 @@ static void perform(struct inject *inject, struct command *command)
 	if (err == -ENAMETOOLONG)
 		command_done(inject, command);
 	else if (err)
-		turn_off(inject, "the notifier process is gone; mount again to have them back");
+		turn_off(inject, "the notifier process has exited; mount again to restore them");
 }
 
 /* The file has gone meanwhile: the change is raised on what its DELETED will delete. */
@@ -495,11 +494,11 @@ static void on_notifier(uv_poll_t *poll, int status, int events)
 	if (err == -EAGAIN)
 		return;
 	if (err) {
-		turn_off(inject, "the notifier process is gone; mount again to have them back");
+		turn_off(inject, "the notifier process has exited; mount again to restore them");
 		return;
 	}
 	if (result == -ENODEV) {
-		turn_off(inject, "the notifier process finds no mount point any more");
+		turn_off(inject, "the notifier process can no longer find the mount point");
 		return;
 	}
 	if (!inject->attached && result < 0) {

@@ -210,7 +210,7 @@ static int read_epoch(const struct apache_data *data, const char *name, struct e
 	if (file && (fscanf(file, "%" SCNd64, &epoch.number) != 1 || epoch.number < 0 ||
 		     epoch.number > APACHE_EPOCH_MAX)) {
 		epoch.is_damaged = true;
-		log_warn("takeover", "%s has no epoch", path);
+		log_warn("takeover", "%s contains no valid epoch", path);
 	}
 	if (error && error != -ENOENT)
 		error = error_set(ret_error, error, "%s can't be read: %s", path, strerror(-error));

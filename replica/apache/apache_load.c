@@ -156,7 +156,7 @@ int apache_data_check_snapshot(const char *path, zxid_t *ret_zxid, struct error 
 	if (!error)
 		*ret_zxid = tail.zxid;
 	if (error == -EBADMSG)
-		return error_set(ret_error, error, "it is no snapshot, or not the whole of it");
+		return error_set(ret_error, error, "it is not a snapshot, or it is incomplete");
 	return error;
 }
 
@@ -207,8 +207,8 @@ static int load_snapshot(const struct apache_file_name *file, bool extended_type
 	ret_error->text[0] = '\0';
 	error = read_snapshot(file->path, &handler, &load, &tail, ret_error);
 	if (!error && load.refused)
-		error = error_set(ret_error, -EBADMSG, "%s: %s has no place in a tree", file->path,
-				  load.refused);
+		error = error_set(ret_error, -EBADMSG, "%s: %s does not fit into the tree",
+				  file->path, load.refused);
 	if (!error)
 		error = check_zxid(file->zxid, ret_error);
 	free(load.refused);
@@ -268,7 +268,7 @@ int apache_data_load_tree(const struct apache_data *data, bool extended_types,
 			return error_set(ret_error, -EBADMSG,
 					 "%s is damaged, and no log can replace its znodes",
 					 file->path);
-		log_warn("takeover", "%s is not whole, and is passed over", file->path);
+		log_warn("takeover", "%s is incomplete and is skipped", file->path);
 		if (file->zxid > base.passed_zxid)
 			base.passed_zxid = file->zxid;
 	}
@@ -406,7 +406,7 @@ static int read_file(struct chain *chain, const struct apache_file_name *file, b
 		return -EBADMSG;
 	chain->is_strict = end == APACHE_LOG_DAMAGED;
 	if (end != APACHE_LOG_WHOLE && is_last)
-		log_warn("takeover", "%s ends in a torn entry: it is left out", file->path);
+		log_warn("takeover", "%s ends in a partial entry, which is skipped", file->path);
 	return 0;
 }
 
@@ -448,8 +448,8 @@ int apache_data_read_logs(const struct apache_data *data, struct apache_base *ba
 			data->log_dir, (uint64_t)chain.last, (uint64_t)base->committed_zxid);
 	if (!error && !chain.has_passed)
 		return error_set(ret_error, -EBADMSG,
-				 "%s: no snapshot that is whole reaches zxid 0x%" PRIx64
-				 ", nor does the log behind one",
+				 "%s: no complete snapshot reaches zxid 0x%" PRIx64
+				 ", and neither does the log after one",
 				 data->snapshot_dir, (uint64_t)base->passed_zxid);
 	return error;
 }

@@ -87,8 +87,8 @@ static int take_txn(const struct log_file *log, struct bytes bytes, apache_txn_f
 
 	if (txn_decode(bytes, &txn) < 0)
 		return error_set(ret_error, -EBADMSG,
-				 "%s: the entry at byte %" PRIu64 " is no transaction", log->path,
-				 log->offset);
+				 "%s: the entry at byte %" PRIu64 " is not a valid transaction",
+				 log->path, log->offset);
 	return take(txn.header.zxid, bytes, data, ret_error);
 }
 
@@ -136,7 +136,7 @@ static int read_header(struct log_file *log, struct error *ret_error)
 	if (error || is_empty)
 		return error;
 	if (apache_log_check_header(buf_bytes(&log->read)) < 0)
-		return error_set(ret_error, -EBADMSG, "%s is no transaction log", log->path);
+		return error_set(ret_error, -EBADMSG, "%s is not a transaction log", log->path);
 	log->offset = APACHE_LOG_HEADER_SIZE;
 	buf_consume(&log->read, APACHE_LOG_HEADER_SIZE);
 	return 0;

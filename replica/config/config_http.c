@@ -29,7 +29,8 @@ static void check_provider(struct config *config)
 			return;
 	config_warn(config,
 		    &(struct place){.file = config->file, .key = "metricsProvider.className"},
-		    "has no effect in this version: %s is not here; /metrics of the AdminServer is",
+		    "has no effect in this version: %s is not available; use /metrics of the "
+		    "AdminServer",
 		    provider);
 }
 
@@ -39,16 +40,15 @@ static void check_certificates(struct config *config)
 	const struct place place = {.file = config->file, .key = "admin.needClientAuth"};
 
 	if (config->http.takes_tls) {
-		config_warn(
-			config, &place,
-			"who comes without TLS shows no certificate, and is served all the same; "
-			"admin.forceHttps=true ends that");
+		config_warn(config, &place,
+			    "clients without TLS present no certificate and are still served; set "
+			    "admin.forceHttps=true to refuse them");
 		return;
 	}
 	config->http.is_enabled = false;
 	config_warn(config, &place,
-		    "needs admin.forceHttps=true, as only TLS has certificates; until then nothing "
-		    "is served there");
+		    "needs admin.forceHttps=true, because certificates require TLS; until then the "
+		    "port stays closed");
 }
 
 /* "commands/" is "/commands". */

@@ -82,9 +82,9 @@ static int check_schemes(struct config *config)
 		scheme += strspn(scheme, " \t");
 		scheme[strcspn(scheme, " \t")] = '\0';
 		if (!auth_has_scheme(&config->auth, scheme))
-			error = config_fail(config, &place,
-					    "'%s' is no scheme that an authProvider.N has here",
-					    scheme);
+			error = config_fail(
+				config, &place,
+				"'%s' is not the scheme of any configured authProvider.N", scheme);
 	}
 	free(text);
 	return error;
@@ -202,9 +202,9 @@ static int check_quorum_sasl(struct config *config)
 		return config_fail_missing(config, "quorum.auth.learnerRequireSasl",
 					   "true needs quorum.auth.enableSasl=true");
 	if (principal_parse(sasl->principal, &principal) < 0)
-		return config_fail_missing(config, "quorum.auth.kerberos.servicePrincipal",
-					   "is none of service/host, service/_HOST and "
-					   "service/host@REALM");
+		return config_fail_missing(
+			config, "quorum.auth.kerberos.servicePrincipal",
+			"must be service/host, service/_HOST or service/host@REALM");
 	principal_release(&principal);
 	return 0;
 }

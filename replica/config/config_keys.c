@@ -46,7 +46,7 @@
 	SYSTEM_BOOLEAN(prefix "ocsp", field.asks_responders, CONFIG_IF_TRUE), \
 	IGNORED(prefix "sslProvider"), /* Java's TLS, or OpenSSL */ \
 	REFUSED(prefix "context.supplier.class"), \
-	ABSENT(prefix "handshakeDetectionTimeoutMillis", "5000", "a handshake has 5 seconds")
+	ABSENT(prefix "handshakeDetectionTimeoutMillis", "5000", "a handshake times out after 5 seconds")
 #define FIXED(text, how, values) \
 	{.name = text, .kind = CONFIG_FIXED, .reading = how, .is_system = true, .value = values}
 #define IGNORED(text) {.name = text, .kind = CONFIG_IGNORED, .is_system = true}
@@ -80,14 +80,14 @@ static const struct config_key keys[] = {
 	FIXED("electionAlg", CONFIG_AS_IT_IS, "3"),
 	IGNORED("peerType"), /* checked by configuration.c; the own server line decides */
 	NUMBER("connectToLearnerMasterLimit", connect_limit_ticks, 0, TICKS_MAX),
-	ABSENT("syncEnabled", "true", "an observer, too, keeps its data on disk"),
+	ABSENT("syncEnabled", "true", "an observer always keeps its data on disk"),
 	BOOLEAN("localSessionsEnabled", local_sessions),
 	BOOLEAN("localSessionsUpgradingEnabled", upgrades_sessions),
 	{.name = "observerMasterPort", .kind = CONFIG_NUMBER, .is_bent = true,
 	 FIELD(observer_master_port), .min = 0, .max = PORT_MAX},
 	ABSENT("multiAddress.reachabilityCheckEnabled", "true", "a server's addresses are tried in turn"),
 	ABSENT("multiAddress.reachabilityCheckTimeoutMs", "1000", "a server's addresses are tried in turn"),
-	ABSENT("oraclePath", "", "a quorum is a majority, whatever the oracle says"),
+	ABSENT("oraclePath", "", "a quorum is always a majority; no oracle is used"),
 	TEXT("metricsProvider.className", http.metrics_provider),
 	TEXT("metricsProvider.httpHost", http.metrics_address),
 	NUMBER("metricsProvider.httpPort", http.metrics_port, 0, PORT_MAX),
@@ -115,7 +115,7 @@ static const struct config_key keys[] = {
 	/* System properties: clients and requests */
 	{.name = "jute.maxbuffer", .kind = CONFIG_NUMBER, .is_system = true, .is_bent = true,
 	 FIELD(jute_maxbuffer_size), .min = 0, .max = 1 << 30},
-	ABSENT("jute.maxbuffer.extrasize", "", "servers take twice jute.maxbuffer from each other"),
+	ABSENT("jute.maxbuffer.extrasize", "", "servers accept twice jute.maxbuffer from each other"),
 	{.name = "4lw.commands.whitelist", .kind = CONFIG_WORDS, .is_system = true,
 	 FIELD(fourletter_whitelist)},
 	BENT_NUMBER("globalOutstandingLimit", global_outstanding_limit, 0),
@@ -136,7 +136,7 @@ static const struct config_key keys[] = {
 	SYSTEM_BOOLEAN("request_throttle_drop_stale", drop_stale_requests, CONFIG_IF_TRUE),
 	SYSTEM_BOOLEAN("request_stale_latency_check", check_stale_latency, CONFIG_IF_TRUE),
 	ABSENT_BOOLEAN("request_stale_connection_check", CONFIG_IF_TRUE, "true",
-		       "what a closed connection still had to ask for is dropped"),
+		       "pending requests of a closed connection are always dropped"),
 	IGNORED("request_throttle_stall_time"),
 	IGNORED("request_throttler.shutdownTimeout"),
 	BENT_NUMBER("throttled_op_wait_time", request_wait_max_ms, 0),
@@ -156,7 +156,7 @@ static const struct config_key keys[] = {
 	BENT_NUMBER("connection_throttle_renew_session_weight", renewed_session_weight, 1),
 	IGNORED("enableEagerACLCheck"),
 	ABSENT_BOOLEAN("emulate353TTLNodes", CONFIG_IF_TRUE, "false",
-		       "znodes with a time to live are as since 3.5.4"),
+		       "TTL znodes use the format of 3.5.4 and later"),
 	SYSTEM_BOOLEAN("clientTcpKeepAlive", client_keep_alive, CONFIG_IF_TRUE),
 	SYSTEM_BOOLEAN("tcpKeepAlive", peer_keep_alive, CONFIG_IF_TRUE),
 
@@ -191,11 +191,10 @@ static const struct config_key keys[] = {
 	/* ... TLS */
 	TLS_KEYS("ssl.", client_tls),
 	ABSENT_BOOLEAN("ssl.allowReverseDnsLookup", CONFIG_IF_TRUE, "false",
-		       "a client's certificate is compared with its address alone"),
+		       "a client's certificate is checked against its address only"),
 	TLS_KEYS("ssl.quorum.", quorum_tls),
 	ABSENT_BOOLEAN("ssl.quorum.allowReverseDnsLookup", CONFIG_IF_TRUE, "false",
-		       "a server's certificate is compared with its address and with the server lines, "
-		       "and its names are looked up"),
+		       "a server's certificate is checked against its address and the server lines, and its names are resolved"),
 	FIXED("ssl.authProvider", CONFIG_AS_IT_IS, "x509"),
 	IGNORED("ssl.quorum.authProvider"),
 	SYSTEM_BOOLEAN("client.portUnification", client_port_unification, CONFIG_IF_TRUE),
@@ -233,15 +232,15 @@ static const struct config_key keys[] = {
 	SYSTEM_NUMBER("fastleader.maxNotificationInterval", resend_max_ms, 1, INT_MAX / 2),
 	BENT_NUMBER("leader.maxTimeToWaitForEpoch", followers_wait_ms, -1),
 	BENT_NUMBER("leader.maxConcurrentSnapSyncs", snapshots_max, 1),
-	ABSENT("leader.maxConcurrentDiffSyncs", "100", "what is sent then is in memory, and costs little"),
+	ABSENT("leader.maxConcurrentDiffSyncs", "100", "the transactions that are sent then are already in memory"),
 	IGNORED("leader.*"),
 	BENT_NUMBER("leaderConnectDelayDuringRetryMs", leader_retry_ms, 1),
 	BENT_NUMBER("observer.reconnectDelayMs", observer_pause_ms, 0),
 	ABSENT("observer.election.DelayMs", "200", "an observer looks for a leader at once"),
 	ABSENT_BOOLEAN("observer.syncEnabled", CONFIG_IF_TRUE, "true",
-		       "an observer, too, keeps its data on disk"),
+		       "an observer always keeps its data on disk"),
 	IGNORED("observerMaster.*"),
-	ABSENT_BOOLEAN("forceSnapshotSync", CONFIG_IF_TRUE, "false", "a server is sent what it lacks"),
+	ABSENT_BOOLEAN("forceSnapshotSync", CONFIG_IF_TRUE, "false", "a server is always sent the transactions that it lacks"),
 	IGNORED("learner.asyncSending"),
 	IGNORED("learner.closeSocketAsync"),
 	IGNORED("follower.nodelay"),
@@ -265,7 +264,7 @@ static const struct config_key keys[] = {
 	SYSTEM_NUMBER("admin.rateLimiterIntervalInMS", http.snapshot_interval_ms, 0, INT_MAX),
 	ABSENT("admin.*", "", NULL),
 	IGNORED("audit.*"),
-	ABSENT("com.sun.management.jmxremote.port", "", "there is no JMX; monitoring asks over HTTP, or by the word mntr"),
+	ABSENT("com.sun.management.jmxremote.port", "", "there is no JMX; monitor over HTTP, or with the four-letter word mntr"),
 	IGNORED("nio.*"),
 	IGNORED("netty.*"),
 	IGNORED("serverCnxnFactory"),

@@ -54,7 +54,7 @@ static int parse_myid(struct config *config, const char *file, const char *text,
 	if (copy)
 		line[strcspn(line, " \t\r\n")] = '\0';
 	if (!config_parse_id(line, &config->myid))
-		error = config_fail(config, &place, "'%s' is no number", line);
+		error = config_fail(config, &place, "'%s' is not a number", line);
 	free(copy);
 	return error;
 }
@@ -93,11 +93,11 @@ static int check_directory(struct config *config, const char *key, const char *d
 	free(databases);
 	if (is_there)
 		return 0;
-	return config_fail(config, &(struct place){.file = config->file, .key = key},
-			   "%s has no server's data, and datadir.autocreate=false forbids to begin "
-			   "there; is its disk mounted? A new server begins by "
-			   "zkServer-initialize.sh",
-			   directory);
+	return config_fail(
+		config, &(struct place){.file = config->file, .key = key},
+		"%s has no server data, and datadir.autocreate=false forbids creating it; is its "
+		"disk mounted? Initialize a new server with zkServer-initialize.sh",
+		directory);
 }
 
 static int check_directories(struct config *config)
@@ -157,8 +157,8 @@ static int load_newer_members(struct config *config)
 	if (!file)
 		return 0;
 	config_warn(config, &(struct place){.file = config->file, .key = "server.N"},
-		    "the members are those of %s, to which the ensemble was reconfigured; to have "
-		    "those of this file again, move that one away",
+		    "the members are read from %s, because the ensemble was reconfigured; to use "
+		    "the server lines of this file again, move that file away",
 		    file);
 	config_forget_members(config);
 	error = load_text(config, file, PROPERTIES_SIZE_MAX, config_parse_dynamic);
@@ -191,7 +191,7 @@ static void add_unknown_keys(struct config *config)
 
 	if (!config->unknown_keys)
 		return;
-	config->error = mem_printf("%s; nobody knows %s", error, config->unknown_keys);
+	config->error = mem_printf("%s; unknown key %s", error, config->unknown_keys);
 	free(error);
 }
 

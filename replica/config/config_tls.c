@@ -69,7 +69,7 @@ static int check_auth(struct config *config, const char *key, const char *value)
 	if (strcasecmp(value, "need") == 0 || strcasecmp(value, "want") == 0 ||
 	    strcasecmp(value, "none") == 0)
 		return 0;
-	return config_fail_missing(config, key, "is none of need, want and none");
+	return config_fail_missing(config, key, "must be need, want or none");
 }
 
 static int check_lists(struct config *config, const struct config_tls *tls,
@@ -91,8 +91,8 @@ static int check_clients(struct config *config, const char *key)
 		return -EINVAL;
 	if (needs && !tls->trust_store)
 		return config_fail_missing(config, key,
-					   "needs ssl.trustStore.location, as clients have to show "
-					   "certificates (ssl.clientAuth=none: they don't)");
+					   "needs ssl.trustStore.location to verify client "
+					   "certificates (or set ssl.clientAuth=none)");
 	return check_lists(config, tls, "ssl.enabledProtocols", "ssl.ciphersuites");
 }
 

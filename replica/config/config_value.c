@@ -109,8 +109,9 @@ static void warn_of_reading(struct config *config, const struct place *place, co
 
 	if (is_on ? means_on : means_off)
 		return;
-	config_warn(config, place, "'%s' counts as %s, as for Apache's server: %s switches it on",
-		    value, is_on ? "on" : "off", on_words[reading]);
+	config_warn(config, place,
+		    "'%s' is treated as %s, as on Apache's server: %s switches it on", value,
+		    is_on ? "on" : "off", on_words[reading]);
 }
 
 /* ---- kinds of keys ---- */
@@ -126,7 +127,7 @@ static int set_number(struct config *config, const struct config_key *key,
 	int number, bound;
 
 	if (!parse_number(value, key->is_system, &number))
-		return config_fail(config, place, "'%s' is no number", value);
+		return config_fail(config, place, "'%s' is not a number", value);
 	bound = number < key->min ? key->min : number > key->max ? key->max : number;
 	if (bound != number && key->is_bent)
 		config_warn(config, place, "%d counts as %d", number, bound);
@@ -144,7 +145,7 @@ static int set_long(struct config *config, const struct config_key *key, const s
 	int64_t number;
 
 	if (!parse_long(value, key->is_system, &number))
-		return config_fail(config, place, "'%s' is no number", value);
+		return config_fail(config, place, "'%s' is not a number", value);
 	*(int64_t *)field(config, key) = number;
 	return 0;
 }
@@ -156,7 +157,7 @@ static int set_share(struct config *config, const struct config_key *key, const 
 	double share = strtod(value, &end);
 
 	if (!*value || strspn(value, "0123456789.eE-") != strlen(value) || *end)
-		return config_fail(config, place, "'%s' is no number", value);
+		return config_fail(config, place, "'%s' is not a number", value);
 	if (share < 0 || share > 1)
 		return config_fail(config, place, "%s is not between 0 and 1", value);
 	*(int *)field(config, key) = (int)(share * CONFIG_SHARE_ONE + 0.5);
@@ -195,9 +196,9 @@ static void set_text(struct config *config, const struct config_key *key, const 
 	if (is_quoted(value))
 		config_warn(config, place, "the quotes are part of the value");
 	else if (strstr(value, " #") || strstr(value, "\t#"))
-		config_warn(config, place,
-			    "what stands behind the # is part of the value: a comment has a line "
-			    "of its own");
+		config_warn(
+			config, place,
+			"the text after the # is part of the value: put a comment on its own line");
 	else if (strstr(value, "\xc2\xa0"))
 		config_warn(config, place, "there is a no-break space in the value");
 	free(*text);
@@ -214,7 +215,7 @@ static int set_item(struct config *config, const struct config_key *key, const s
 	struct config_item *item = list->items;
 
 	if (key->value && !is_exactly_among(key->value, value))
-		return config_fail(config, place, "'%s' is none of those that this server has: %s",
+		return config_fail(config, place, "'%s' is not one of the supported values: %s",
 				   value, key->value);
 	if (strncmp(name, prefix, sizeof(prefix) - 1) == 0)
 		name += sizeof(prefix) - 1;
@@ -315,8 +316,8 @@ void config_warn_unknown(struct config *config, const struct place *place)
 	const char *guess = config_key_guess(place->key);
 
 	keep_unknown(config, place, guess);
-	config_warn(config, place, "nobody knows this key; it has no effect%s%s%s",
-		    guess ? " (is " : "", guess ? guess : "", guess ? " meant?)" : "");
+	config_warn(config, place, "unknown key; it has no effect%s%s%s", guess ? " (is " : "",
+		    guess ? guess : "", guess ? " meant?)" : "");
 }
 
 int config_set(struct config *config, const struct place *place, const char *value)

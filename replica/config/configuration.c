@@ -59,7 +59,7 @@ void config_warn(struct config *config, const struct place *place, const char *f
 	if (config->warning_count == CONFIG_WARNINGS_MAX)
 		return;
 	if (config->warning_count == CONFIG_WARNINGS_MAX - 1)
-		format = "is not the last key with something to say of it";
+		format = "is not the last key with a warning; the others are not shown";
 	va_start(args, format);
 	config->warnings[config->warning_count++] = sentence_at(place, format, args);
 	va_end(args);
@@ -83,10 +83,10 @@ static int add_server(struct config *config, const struct place *place, const ch
 	int64_t id;
 
 	if (!config_parse_id(number, &id))
-		return config_fail(config, place, "'%s' is no server's number, as in server.1",
+		return config_fail(config, place, "'%s' is not a server ID, as in server.1",
 				   number);
 	if (find_server(config, id))
-		return config_fail(config, place, "server %lld is there twice", (long long)id);
+		return config_fail(config, place, "server %lld is listed twice", (long long)id);
 	if (config->server_count == CONFIG_SERVERS_MAX)
 		return config_fail(config, place, "more than %d servers", CONFIG_SERVERS_MAX);
 	server = &config->servers[config->server_count];
@@ -107,7 +107,7 @@ static int add_group(struct config *config, const struct place *place, const cha
 
 	if (!config_parse_id(strchr(place->key, '.') + 1, &id) || !*value ||
 	    strspn(value, "0123456789:") != strlen(value))
-		return config_fail(config, place, "needs group.N=A:B:C, numbers of servers");
+		return config_fail(config, place, "needs group.N=A:B:C, with server IDs");
 	if (config->group_count == CONFIG_GROUPS_MAX)
 		return config_fail(config, place, "more than %d groups", CONFIG_GROUPS_MAX);
 	config->groups[config->group_count++] =
@@ -141,9 +141,9 @@ static int check_weights(struct config *config, const char *file,
 		struct place place = {file, at->line, at->key};
 
 		if (text_begins_with(at->key, "weight."))
-			return config_fail(config, &place,
-					   "weights count within groups, and there is no line "
-					   "group.N");
+			return config_fail(
+				config, &place,
+				"weights apply only within groups, and there is no group.N line");
 	}
 	return 0;
 }
@@ -239,8 +239,8 @@ static void compare_maxbuffer(struct config *config, const char *file,
 	if (at && size_of_flags != ZK_JUTE_MAXBUFFER_DEFAULT &&
 	    size_of_flags != config->jute_maxbuffer_size)
 		config_warn(config, &(struct place){file, at->line, at->key},
-			    "%d counts, and not the %d of -Djute.maxbuffer, which Apache's server "
-			    "would take",
+			    "%d is used, not the %d of -Djute.maxbuffer, which Apache's server "
+			    "would use",
 			    config->jute_maxbuffer_size, size_of_flags);
 }
 
@@ -271,7 +271,7 @@ int config_parse(struct config *config, const char *file, const char *text, size
 		struct place place = {file, at->line, at->key};
 
 		if (config->dynamic_config_file && is_member_key(at->key))
-			error = config_fail(config, &place, "belongs into dynamicConfigFile %s",
+			error = config_fail(config, &place, "belongs in dynamicConfigFile %s",
 					    config->dynamic_config_file);
 		else
 			error = parse_key(config, &properties, &place, at->value);
@@ -281,7 +281,7 @@ int config_parse(struct config *config, const char *file, const char *text, size
 	if (error == 0 && config->dynamic_config_file && config->server_count > 0)
 		error = config_fail_missing(
 			config, "dynamicConfigFile",
-			"there are server lines beside it, which belong into it");
+			"this file also has server lines; move them to the dynamic file");
 	if (error == 0)
 		compare_maxbuffer(config, file, &properties, size_of_flags);
 	properties_release(&properties);
@@ -303,8 +303,9 @@ int config_parse_dynamic(struct config *config, const char *file, const char *te
 			error = config_fail(config, &place,
 					    "the version is part of the file's name");
 		else if (!is_member_key(at->key))
-			error = config_fail(config, &place,
-					    "only server, group and weight belong into this file");
+			error = config_fail(
+				config, &place,
+				"only server, group and weight lines are allowed in this file");
 	}
 	if (error == 0)
 		error = parse_members(config, file, &properties);
@@ -322,7 +323,7 @@ static int parse_jvm_flag(struct config *config, const char *variable, char *fla
 
 	if (text_begins_with(flag, "-javaagent:")) {
 		place.key = "-javaagent";
-		config_warn(config, &place, "there is no JVM that could load it");
+		config_warn(config, &place, "zkfsd has no JVM and can't load it");
 		return 0;
 	}
 	if (*flag == '@') {
@@ -340,7 +341,7 @@ static int parse_jvm_flag(struct config *config, const char *variable, char *fla
 	if (!text_begins_with(place.key, prefix))
 		return 0;
 	if (config_key_find(place.key + sizeof(prefix) - 1))
-		config_warn(config, &place, "has no effect: it is taken from zoo.cfg alone");
+		config_warn(config, &place, "has no effect here: it is read only from zoo.cfg");
 	else
 		config_warn_unknown(config, &place);
 	return 0;
@@ -463,11 +464,10 @@ static int check_identity(struct config *config)
 	int error;
 
 	if (config->myid < 0 && access(config->data_dir, F_OK) < 0)
-		return config_fail(
-			config, &place,
-			"%s is not there; a server of an ensemble needs it, with a file myid "
-			"that holds the N of its own server.N line",
-			config->data_dir);
+		return config_fail(config, &place,
+				   "%s does not exist; a member of an ensemble needs it, with a "
+				   "file myid that holds the N of its own server.N line",
+				   config->data_dir);
 	if (config->myid < 0)
 		return config_fail(
 			config, &place,
@@ -487,11 +487,11 @@ static int check_identity(struct config *config)
 	error = text.error ? text.error : members_parse(buf_bytes(&text), &members);
 	buf_release(&text);
 	if (error < 0)
-		return config_fail_missing(
-			config, config->group_count ? "group.N" : "server.N",
-			config->group_count ? "the groups must hold every participant once, and "
-					      "servers that are there"
-					    : "the lines are too long");
+		return config_fail_missing(config, config->group_count ? "group.N" : "server.N",
+					   config->group_count
+						   ? "the groups must list every participant "
+						     "exactly once, and only configured servers"
+						   : "the lines are too long");
 	members_release(&members);
 	return 0;
 }
@@ -506,8 +506,8 @@ static int check_ensemble(struct config *config)
 						   "a single participant can't have observers");
 		if (!config->standalone_enabled)
 			warn_of(config, "standaloneEnabled",
-				"false has no effect: there is no line server.N, so this server "
-				"is alone");
+				"false has no effect: there is no server.N line, so this server "
+				"runs standalone");
 		return 0;
 	}
 	if (config->init_limit_ticks == 0)
@@ -528,7 +528,7 @@ static int check_client_port(struct config *config)
 		if (config->client_port >= 0 && config->client_port != self->client_port)
 			return config_fail_missing(
 				config, "clientPort",
-				"contradicts the client part of the own server line");
+				"contradicts the client address in this server's own server line");
 		config->is_client_port_of_line = config->client_port < 0;
 		config->client_port = self->client_port;
 		if (strcmp(self->client_host, "0.0.0.0") != 0) {
@@ -566,7 +566,8 @@ static void check_read_only_mode(struct config *config)
 	free(words);
 	if (config_is_ensemble(config) && !config->local_sessions)
 		warn_of(config, "readonlymode.enabled",
-			"without a quorum no session can begin, as localSessionsEnabled is false");
+			"no session can be created without a quorum, because localSessionsEnabled "
+			"is false");
 }
 
 int config_check(struct config *config)
@@ -581,7 +582,8 @@ int config_check(struct config *config)
 	}
 	if (config->skip_acl)
 		warn_of(config, "skipACL",
-			"yes: whoever can connect may read and write everything, whatever its ACL");
+			"yes: every client that can connect may read and write everything, "
+			"regardless of ACLs");
 	config_make_absolute(&config->data_dir);
 	config_make_absolute(&config->data_log_dir);
 	error = check_sessions(config);

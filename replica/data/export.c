@@ -250,7 +250,7 @@ static int check_folder(const char *parent, struct error *ret_error)
 	int error = rmdir(path) < 0 && errno != ENOENT ? -errno : 0;
 
 	if (error == -EEXIST || error == -ENOTEMPTY)
-		(void)error_set(ret_error, error, "%s holds data already", path);
+		(void)error_set(ret_error, error, "%s already holds data", path);
 	else if (error)
 		(void)refuse_file(path, error, ret_error);
 	free(path);
@@ -297,7 +297,7 @@ static int check_standing(const struct export *export, struct error *ret_error)
 				 export->config->data_dir, STORE_FORMAT);
 	case ZAB_COPY:
 		return error_set(ret_error, -EBADMSG,
-				 "%s/zkfs-%d may lack what was answered: start this server in "
+				 "%s/zkfs-%d may lack acknowledged writes: start this server in "
 				 "its ensemble first",
 				 export->config->data_dir, STORE_FORMAT);
 	default:

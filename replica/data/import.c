@@ -206,7 +206,8 @@ static int append(zxid_t zxid, struct bytes txn, void *data, struct error *ret_e
 	if (error)
 		return error;
 	error = store_append(log->import->store, zxid, txn, log->committed_zxid);
-	return error ? error_set(ret_error, error, "the log takes no more: %s", strerror(-error))
+	return error ? error_set(ret_error, error, "the log accepts no more transactions: %s",
+				 strerror(-error))
 		     : 0;
 }
 

@@ -83,8 +83,8 @@ static int refuse_old(const struct takeover *takeover, struct error *ret_error)
 
 	return error_set(ret_error, -EBADMSG,
 			 "%s/zkfs-%d is missing, and %s, up to zxid 0x%" PRIx64
-			 ", is older than what was served from it; to begin with that all the "
-			 "same: zkfsd --import %s %s; to begin empty: mv %s %s.old",
+			 ", is older than the data that zkfsd served; to use it anyway: zkfsd "
+			 "--import %s %s; to start empty: mv %s %s.old",
 			 dir, STORE_FORMAT, takeover->data.snapshot_dir,
 			 (uint64_t)takeover->end.zxid, dir, takeover->config->file,
 			 takeover->data.snapshot_dir, takeover->data.snapshot_dir);
@@ -99,8 +99,8 @@ static int refuse_both(const struct takeover *takeover, struct error *ret_error)
 	(void)error_set(
 		ret_error, -EBADMSG,
 		"Apache's server has served since: %s ends at zxid 0x%" PRIx64 ", %s at 0x%" PRIx64
-		"; to go on with Apache's: mv %s %s.old && zkfsd --import %s %s; "
-		"to go on with ours: mv %s %s.old",
+		"; to continue with Apache's data: mv %s %s.old && zkfsd --import %s %s; to "
+		"continue with zkfsd's data: mv %s %s.old",
 		apache, (uint64_t)takeover->end.zxid, ours, (uint64_t)own(takeover)->logged_zxid,
 		ours, ours, dir, takeover->config->file, apache, apache);
 	free(ours);
@@ -139,8 +139,8 @@ static int choose_between(struct takeover *takeover, struct error *ret_error)
 	takeover->plan = takeover->replaces ? PLAN_TAKE : PLAN_TAKE_ACCEPTED_EPOCH;
 	log_info("takeover",
 		 "Apache's server has served since: its data ends at epoch %" PRId64
-		 " zxid 0x%" PRIx64 ", ours at epoch %" PRId64 " zxid 0x%" PRIx64
-		 "; goes on with %s",
+		 " zxid 0x%" PRIx64 ", zkfsd's at epoch %" PRId64 " zxid 0x%" PRIx64
+		 "; continuing with %s",
 		 takeover->end.current_epoch, (uint64_t)takeover->end.zxid,
 		 own(takeover)->current_epoch, (uint64_t)own(takeover)->logged_zxid,
 		 takeover->plan == PLAN_TAKE ? "Apache's" : "ours");
@@ -155,7 +155,8 @@ static int decide_on_old(const struct takeover *takeover, struct error *ret_erro
 	if (!is_ensemble(takeover))
 		return refuse_old(takeover, ret_error);
 	log_warn("takeover",
-		 "%s is older than what this server had: it begins empty, without a vote",
+		 "%s is older than the data that this server had: the server starts empty, without "
+		 "a vote",
 		 takeover->data.snapshot_dir);
 	return 0;
 }
@@ -179,12 +180,12 @@ static int decide_on_new(struct takeover *takeover, struct error *ret_error)
 	else if (has_own_data(takeover))
 		/* Nothing tells which is newer: one can have begun anew beside the other. */
 		log_warn("takeover",
-			 "goes on with its own data, up to zxid 0x%" PRIx64
-			 "; Apache's in %s, up to 0x%" PRIx64 ", is left as it is",
+			 "continuing with zkfsd's own data, up to zxid 0x%" PRIx64
+			 "; Apache's data in %s, up to 0x%" PRIx64 ", is left unchanged",
 			 (uint64_t)own(takeover)->logged_zxid, apache,
 			 (uint64_t)takeover->end.zxid);
 	else if (data_dir_may_bootstrap(takeover->config->data_dir))
-		log_info("takeover", "%s is not taken over: %s/initialize says that this is new",
+		log_info("takeover", "%s is not taken over: %s/initialize marks this server as new",
 			 apache, takeover->config->data_dir);
 	else
 		takeover->plan = has_history(takeover) ? PLAN_TAKE : PLAN_TAKE_ACCEPTED_EPOCH;
@@ -196,8 +197,8 @@ static int refuse_pending(const struct takeover *takeover, struct error *ret_err
 	char *ours = data_dir_databases(takeover->config->data_dir);
 
 	(void)error_set(ret_error, -EBADMSG,
-			"%s was being taken over when that was interrupted, and is gone: bring "
-			"it back, or begin without it: mv %s %s.old",
+			"the takeover of %s was interrupted, and that directory is gone: restore "
+			"it, or start without it: mv %s %s.old",
 			takeover->data.snapshot_dir, ours, ours);
 	free(ours);
 	return -EBADMSG;
@@ -209,8 +210,8 @@ static int refuse_import(const struct takeover *takeover, struct error *ret_erro
 	char *ours = data_dir_databases(config->data_dir);
 
 	(void)error_set(ret_error, -EBADMSG,
-			"an import into %s was interrupted: do it again, by zkfsd --import DIR "
-			"%s, or begin without it: mv %s %s.old",
+			"an import into %s was interrupted: repeat it with zkfsd --import DIR %s, "
+			"or start without it: mv %s %s.old",
 			ours, config->file, ours, ours);
 	free(ours);
 	return -EBADMSG;
@@ -309,8 +310,8 @@ static int check_log(const struct takeover *takeover, struct error *ret_error)
 	    !apache_data_lacks_log(&takeover->data))
 		return 0;
 	return error_set(ret_error, -EBADMSG,
-			 "%s has no log: is its disk mounted, and dataLogDir right? To begin "
-			 "with the snapshot alone: zkfsd --import %s %s",
+			 "%s has no log: is its disk mounted, and is dataLogDir correct? To start "
+			 "from the snapshot alone: zkfsd --import %s %s",
 			 takeover->data.log_dir, dir, takeover->config->file);
 }
 
@@ -370,7 +371,7 @@ static int take(struct takeover *takeover, struct error *ret_error)
 		log_info("takeover", "has taken over everything up to zxid 0x%" PRIx64 "%s",
 			 (uint64_t)own(takeover)->logged_zxid,
 			 own(takeover)->standing == ZAB_COPY
-				 ? ", and has no vote: some may be missing"
+				 ? ", and has no vote: later transactions may be missing"
 				 : "");
 	return error;
 }
@@ -384,7 +385,7 @@ static int give_up(const struct takeover *takeover, struct error *ret_error)
 	if (!is_ensemble(takeover) || takeover->replaces || takeover->is_by_hand)
 		return -EBADMSG;
 	log_error("takeover", "%s", ret_error->text);
-	log_warn("takeover", "%s is not taken over: this server begins empty, without a vote",
+	log_warn("takeover", "%s is not taken over: this server starts empty, without a vote",
 		 takeover->data.snapshot_dir);
 	return 0;
 }
@@ -506,10 +507,10 @@ static int find_now(struct takeover *takeover, struct error *ret_error)
 static int check_import(const struct takeover *takeover, struct error *ret_error)
 {
 	if (!apache_data_is_there(&takeover->data))
-		return error_set(ret_error, -ENOENT, "%s has no data of Apache's server",
+		return error_set(ret_error, -ENOENT, "%s has no Apache ZooKeeper data",
 				 takeover->data.snapshot_dir);
 	if (has_own_data(takeover) && !takeover->mark.is_pending)
-		return error_set(ret_error, -EEXIST, "%s/zkfs-%d holds data already",
+		return error_set(ret_error, -EEXIST, "%s/zkfs-%d already holds data",
 				 takeover->config->data_dir, STORE_FORMAT);
 	return 0;
 }

@@ -68,7 +68,8 @@ int takeover_mark_read(const char *data_dir, struct takeover_mark *ret_mark,
 
 	if (file && !parse(file, &mark))
 		error = error_set(ret_error, -EBADMSG,
-				  "%s doesn't say where version-2 ended: it was changed", path);
+				  "%s does not record where version-2 ended: the file was modified",
+				  path);
 	else if (error && error != -ENOENT)
 		error = error_set(ret_error, error, "%s can't be read: %s", path, strerror(-error));
 	if (file)

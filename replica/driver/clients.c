@@ -70,11 +70,11 @@ struct client_socket *clients_find(const struct clients *clients, connection_id_
 static const char *limit_reached(const struct clients *clients, const struct client_host *host)
 {
 	if (clients->per_host_max > 0 && host->count >= clients->per_host_max)
-		return "maxClientCnxns, the connections from one address, is reached";
+		return "the limit of connections from one address (maxClientCnxns) is reached";
 	if (clients->count_max > 0 && clients->count >= (size_t)clients->count_max)
 		return "maxCnxns is reached";
 	if (clients->count >= CLIENTS_COUNT_MAX)
-		return "the largest number of connections is reached";
+		return "the maximum number of connections is reached";
 	return NULL;
 }
 

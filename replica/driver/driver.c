@@ -246,11 +246,13 @@ static void say_where_log_was(const struct driver *driver)
 			 driver->log_path, zxid, driver->data_path);
 	else if (state->log_place == STORE_LOG_LOST)
 		log_warn("store",
-			 "%s is missing, with all that was written behind zxid 0x%" PRIx64 ": %s",
+			 "%s is missing, with everything that was written after zxid 0x%" PRIx64
+			 ": %s",
 			 driver->log_path, zxid,
 			 config_is_ensemble(driver->config)
-				 ? "this server has no vote until a leader has given it that"
-				 : "this server goes on without, as log-is-lost says");
+				 ? "this server has no vote until it has synchronized with a leader"
+				 : "this server continues without that data, because the file "
+				   "log-is-lost exists");
 }
 
 /* The steps of a start that change nothing. Revocation lists are fetched on fetch_loop, or not. */
@@ -284,7 +286,9 @@ static int start(struct driver *driver, struct error *ret_error)
 	store_start(driver->store);
 	replica_start(driver->replica, driver->measures->started_ms, msec_wall());
 	driver_pump(driver);
-	return driver->state == DRIVER_FAILED ? error_set(ret_error, -EIO, "it can't go on") : 0;
+	return driver->state == DRIVER_FAILED
+		       ? error_set(ret_error, -EIO, "the server can't continue")
+		       : 0;
 }
 
 static struct driver *new_driver(struct loop *loop, const struct config *config)
@@ -433,7 +437,7 @@ static void check_https(struct driver *driver)
 	if (!http->is_enabled || !(http->needs_tls || http->takes_tls))
 		return;
 	if (tls_setup_open_admin(&driver->tls, driver->config, NULL, &context, &why) < 0)
-		log_warn("http", "%s; a start goes on without the AdminServer", why.text);
+		log_warn("http", "%s; the server would start without the AdminServer", why.text);
 	else
 		tls_context_free(context);
 }

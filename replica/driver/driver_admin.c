@@ -36,7 +36,7 @@ static const struct command *find_command(const struct driver *driver,
 /* The loop has no time to say that the server is well. */
 static bool tell_of_restore(struct http_exchange *exchange, const struct command *command)
 {
-	static const char text[] = "This server takes a snapshot in (restore)";
+	static const char text[] = "This server is restoring a snapshot";
 
 	if (command) {
 		command_refuse(command->names[0], 200, text, &exchange->answer);
@@ -194,7 +194,7 @@ static struct http *open_port(struct driver *driver, const char *what, const cha
 	struct error why;
 
 	if (http_open(driver->loop, &options, port_events, driver, &http, &why) < 0) {
-		log_warn("http", "%s; goes on without %s", why.text, what);
+		log_warn("http", "%s; continuing without %s", why.text, what);
 		return NULL;
 	}
 	log_info("http", "serves %s at port %d of %s", what, http_port(http),

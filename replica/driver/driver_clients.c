@@ -56,7 +56,7 @@ static void log_ahead(struct driver *driver, const struct client_socket *client,
 		return;
 	if (untold_count > 0)
 		(void)snprintf(others, sizeof(others),
-			       "; so were %llu more since the last such line",
+			       "; %llu more were refused since the last such message",
 			       (unsigned long long)untold_count);
 	log_warn("client",
 		 "%s: refused: it has seen zxid 0x%llx, and the last one here is 0x%llx: this "
@@ -398,7 +398,7 @@ void driver_drop_sessionless(struct driver *driver)
 		list_remove(&client->nascent);
 		if (has_session(driver, client))
 			continue;
-		close_client(driver, client, "it asked for no session in time");
+		close_client(driver, client, "it did not request a session in time");
 		driver_pump(driver);
 	}
 }
@@ -576,8 +576,8 @@ void driver_move_clients(struct driver *driver, const char *host, int port)
 	driver->ports->move_due_ms = loop_now_ms(driver->loop) + MOVE_INTERVAL_MS;
 	if (!is_known)
 		log_error("node",
-			  "%s; the ensemble's configuration has the clients there: until it can, "
-			  "they are served at %s",
+			  "%s; the ensemble's configuration names that address; until it can be "
+			  "used, clients are served at %s",
 			  why.text, driver->ports->address);
 	if (driver->ports->listener ||
 	    listen_at(driver, driver->ports->client_host, driver->ports->client_port, &why) == 0)

@@ -20,11 +20,11 @@ static int make_directories(struct driver *driver, struct error *ret_error)
 	int error = data_dir_make(config->data_dir);
 
 	if (error < 0)
-		return error_set(ret_error, error, "%s: dataDir: %s can't be made: %s",
+		return error_set(ret_error, error, "%s: dataDir: %s can't be created: %s",
 				 config->file, config->data_dir, strerror(-error));
 	error = data_dir_make(config->data_log_dir);
 	if (error < 0)
-		return error_set(ret_error, error, "%s: dataLogDir: %s can't be made: %s",
+		return error_set(ret_error, error, "%s: dataLogDir: %s can't be created: %s",
 				 config->file, config->data_log_dir, strerror(-error));
 	return 0;
 }

@@ -445,22 +445,23 @@ static void say_who_it_is(const struct driver *driver)
 		return;
 	if (takeover_has_old_data(config))
 		log_warn("node",
-			 "has no data but what it had before it served by zkfsd: it votes when a "
-			 "leader has given it theirs. To go on with that old data: zkfsd --import "
-			 "%s %s; a new ensemble begins with an empty file %s/initialize",
+			 "has only the Apache data from before zkfsd served here: it votes after "
+			 "it has synchronized with a leader. To continue with that old data: zkfsd "
+			 "--import %s %s; to start a new ensemble, create an empty file "
+			 "%s/initialize",
 			 config->data_dir, config->file, config->data_dir);
 	else if (config->db_autocreate)
 		log_info("node",
-			 "has no data: it votes when all voters are there and none has data of an "
-			 "ensemble, or when a leader has given it theirs; a new ensemble of fewer "
-			 "begins with an empty file %s/initialize",
+			 "has no data: it votes after it has synchronized with a leader, or when "
+			 "all voters are running and none has ensemble data; to start a new "
+			 "ensemble with fewer voters, create an empty file %s/initialize",
 			 config->data_dir);
 	else
-		log_info(
-			"node",
-			"has no data, and db.autocreate is false: it votes when a leader has given "
-			"it theirs; a new ensemble begins with an empty file %s/initialize",
-			config->data_dir);
+		log_info("node",
+			 "has no data, and db.autocreate is false: it votes after it has "
+			 "synchronized with a leader; to start a new ensemble, create an empty "
+			 "file %s/initialize",
+			 config->data_dir);
 }
 
 static int try_to_listen(struct driver *driver, const struct peers_places *places,

@@ -56,7 +56,7 @@ int driver_restore(struct driver *driver, const char *path, struct error *ret_er
 	ASSERT(!config_is_ensemble(driver->config));
 	if (driver->state != DRIVER_SERVING)
 		return error_set(ret_error, -ESHUTDOWN, "this server is stopping");
-	log_warn("node", "a snapshot replaces what this server has (restore)");
+	log_warn("node", "restoring a snapshot, which replaces this server's data");
 	close_data(driver);
 	error = import_restore(driver->config, path, ret_error);
 	if (open_data(driver, &why) < 0) {
@@ -66,7 +66,7 @@ int driver_restore(struct driver *driver, const char *path, struct error *ret_er
 	}
 	driver_pump(driver);
 	metrics_observe(driver->metrics, METRIC_RESTORE_TIME, msec_monotonic() - began_ms);
-	log_info("node", "goes on with %s data", error ? "its old" : "the snapshot's");
+	log_info("node", "continuing with %s data", error ? "its old" : "the snapshot's");
 	driver_log_ports(driver);
 	return error;
 }

@@ -50,13 +50,15 @@ static void look_at(struct room *room, const char *path)
 	case ROOM_IS_SHORT:
 		log_warn("store",
 			 "the disk of %s is nearly full: %" PRIu64 " of %" PRIu64
-			 " MiB are free, %" PRIu64 " are this server's; it ends when none are: "
-			 "remove something else there, or enlarge the disk",
+			 " MiB are free, %" PRIu64
+			 " are used by this server, which exits when the disk is full: free some "
+			 "space, or enlarge the disk",
 			 path, free_size / MIB, size / MIB, databases_size(path) / MIB);
 		break;
 	case ROOM_IS_BACK:
 		log_info("store",
-			 "the disk of %s has room again: %" PRIu64 " of %" PRIu64 " MiB are free",
+			 "the disk of %s has enough free space again: %" PRIu64 " of %" PRIu64
+			 " MiB are free",
 			 path, free_size / MIB, size / MIB);
 		break;
 	default:

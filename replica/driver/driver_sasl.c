@@ -78,7 +78,7 @@ int driver_open_sasl(struct driver *driver, struct error *ret_error)
 
 	/* The library takes it from there alone. No other thread has begun yet. */
 	if (kerberos_file && setenv("KRB5_CONFIG", kerberos_file, true) < 0)
-		return error_set(ret_error, -errno, "there is no memory");
+		return error_set(ret_error, -errno, "out of memory");
 	error = open_for_clients(driver, ret_error);
 	return error < 0 ? error : open_for_peers(driver, ret_error);
 }
@@ -100,7 +100,7 @@ static void log_failed(struct driver *driver, const struct client_socket *client
 	uint64_t untold_count;
 
 	if (clients_notice_is_due(&driver->sasl->failed, loop_now_ms(driver->loop), &untold_count))
-		log_warn("client", "%s: failed to authenticate by SASL: %s (%llu such before)",
+		log_warn("client", "%s: failed to authenticate by SASL: %s (%llu earlier failures)",
 			 conn_peer(client->conn), exchange_error(client->sasl.exchange),
 			 (unsigned long long)untold_count);
 }

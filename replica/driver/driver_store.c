@@ -126,8 +126,9 @@ void driver_warn_of_slow_disk(struct driver *driver)
 
 	if (slowest_ms > driver->config->slow_commit_ms)
 		log_warn("store",
-			 "writing to the log took %" PRId64 " ms, and whoever writes has waited "
-			 "for it (fsync.warningthresholdms)",
+			 "writing to the log took %" PRId64
+			 " ms, which delayed the clients that were writing "
+			 "(fsync.warningthresholdms)",
 			 slowest_ms);
 }
 
@@ -340,7 +341,7 @@ void driver_reload_if_wanted(struct driver *driver)
 	    !store_is_idle(driver->store))
 		return;
 	driver->disk->wants_reload = false;
-	log_info("store", "loads its own tree again");
+	log_info("store", "reloading this server's own tree");
 	if (recovery_reload(driver->store, driver->config, replica_committed(driver->replica),
 			    &tree, &why) < 0) {
 		driver_fail(driver, "store", why.text);

@@ -122,8 +122,8 @@ static void finish_snapshot(struct transfer *transfer)
 	transfer->snapshot = NULL;
 	if (error) {
 		metrics_count(transfer->driver->metrics, METRIC_SNAPSHOT_ERRORS, 1);
-		log_warn("http", "the snapshot can't be made: %s", transfer->why.text);
-		refuse(exchange, "snapshot", 500, "The snapshot can't be made");
+		log_warn("http", "the snapshot can't be created: %s", transfer->why.text);
+		refuse(exchange, "snapshot", 500, "The snapshot can't be created");
 	} else if (is_streaming(exchange)) {
 		add_headers(transfer);
 		exchange->answer.type = "application/octet-stream";
@@ -172,7 +172,8 @@ static bool answer_snapshot(struct transfer *transfer, struct http_exchange *exc
 	if (transfer->exchange || msec_monotonic() < transfer->snapshot_due_ms) {
 		metrics_count(transfer->driver->metrics, METRIC_SNAPSHOTS_LIMITED, 1);
 		return refuse(exchange, "snapshot", 429,
-			      "The last one was made less than admin.rateLimiterIntervalInMS ago");
+			      "The last snapshot was created less than "
+			      "admin.rateLimiterIntervalInMS ago");
 	}
 	transfer->snapshot_due_ms = msec_monotonic() + config->snapshot_interval_ms;
 	transfer->exchange = exchange;
@@ -195,12 +196,12 @@ static const char *find_obstacle(struct transfer *transfer, int *ret_status)
 		return "Restoring is switched off (admin.restore.enabled)";
 	*ret_status = 409;
 	if (config_is_ensemble(config))
-		return "A member of an ensemble has the ensemble's data: restore a standalone, and "
-		       "let the others join it (zkfsd(8))";
+		return "A member of an ensemble can't be restored over HTTP: use zkfsd --restore "
+		       "(zkfsd-operations(7))";
 	*ret_status = 429;
 	if (now < atomic_load(&transfer->restore_due_ms)) {
 		atomic_fetch_add(&transfer->limited_count, 1);
-		return "The last one came less than admin.rateLimiterIntervalInMS ago";
+		return "The last restore was less than admin.rateLimiterIntervalInMS ago";
 	}
 	atomic_store(&transfer->restore_due_ms, now + config->http.snapshot_interval_ms);
 	return NULL;
@@ -221,20 +222,21 @@ bool transfer_begin(struct transfer *transfer, struct http_exchange *exchange)
 	exchange->upload = snapshot_file_make(transfer->driver->config->data_dir);
 	exchange->upload_size_max = snapshot_file_room(transfer->driver->config->data_dir);
 	if (exchange->upload < 0)
-		return refuse(exchange, "restore", 500, "There is no file to put it into");
+		return refuse(exchange, "restore", 500,
+			      "No temporary file can be created for the snapshot");
 	return false;
 }
 
 static bool answer_restore(struct transfer *transfer, struct http_exchange *exchange)
 {
 	if (transfer->exchange)
-		return refuse(exchange, "restore", 429, "Another snapshot is under way");
+		return refuse(exchange, "restore", 429, "Another snapshot is in progress");
 	transfer->exchange = exchange;
 	transfer->state = TRANSFER_CHECKS;
 	if (start_thread(transfer, check_upload))
 		return false;
 	transfer->exchange = NULL;
-	return refuse(exchange, "restore", 500, "There is no thread to look at it");
+	return refuse(exchange, "restore", 500, "No thread can be started to check the snapshot");
 }
 
 static void finish_restore(struct transfer *transfer)

@@ -141,7 +141,8 @@ struct client_socket *driver_continue_words(struct driver *driver)
 	if (!listing || (!is_blocked && write_slice(driver, listing)))
 		return NULL;
 	if (is_blocked)
-		log_debug("client", "%s: closed: it does not read the answer to its word",
+		log_debug("client",
+			  "%s: closed: it does not read the answer to its four-letter word",
 			  conn_peer(listing->client->conn));
 	list_remove(&listing->link);
 	return listing->client;

@@ -31,9 +31,9 @@ struct upkeep {
 static void on_renewed(const char *error, void *data)
 {
 	if (error)
-		log_error("tls", "%s; what was there before is used on", error);
+		log_error("tls", "%s; the previous certificates stay in use", error);
 	else
-		log_info("tls", "certificates have changed, and count from now on");
+		log_info("tls", "certificates have changed and were reloaded");
 }
 
 static void on_warning(const char *sentence, void *data)
@@ -93,7 +93,8 @@ static void on_fetched(struct work *work, bool has_run)
 	struct fetch *fetch = list_item(work, struct fetch, work);
 
 	if (!fetch->list && has_run)
-		complain(fetch->upkeep, fetch->url, "can't fetch the certificate revocation list");
+		complain(fetch->upkeep, fetch->url,
+			 "can't fetch the certificate revocation list (CRL)");
 	tls_context_take_list(fetch->upkeep->context, fetch->url, fetch->list);
 	free_fetch(fetch);
 }

@@ -79,7 +79,9 @@ enum MHD_Result http_reply(struct job *job)
 
 	if (answer->body.error ||
 	    atomic_load(&job->http->answers_size) + answer->body.size > HTTP_ANSWERS_SIZE_MAX)
-		http_say(answer, 503, "Too much waits to be read by others, or this is too much\n");
+		http_say(answer, 503,
+			 "The response is too large, or too many responses are waiting to be "
+			 "read\n");
 	response = make_response(job);
 	if (!response)
 		return MHD_NO;

@@ -56,7 +56,7 @@ void http_note_end(struct MHD_Connection *connection, enum MHD_RequestTerminatio
 		[MHD_REQUEST_TERMINATED_TIMEOUT_REACHED] = "its request timed out",
 		[MHD_REQUEST_TERMINATED_DAEMON_SHUTDOWN] = "this server is stopping",
 		[MHD_REQUEST_TERMINATED_READ_ERROR] = "its request could not be read",
-		[MHD_REQUEST_TERMINATED_CLIENT_ABORT] = "the client gave its request up",
+		[MHD_REQUEST_TERMINATED_CLIENT_ABORT] = "the client abandoned its request",
 	};
 	struct line *line = find_line(connection);
 

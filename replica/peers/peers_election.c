@@ -177,8 +177,8 @@ __attribute__((format(printf, 2, 3))) static void refuse(struct wire *wire, cons
 	(void)vsnprintf(why, sizeof(why), format, args); /* a sentence is short */
 	va_end(args);
 	if (sparse_log_is_due(&wire->peers->refused, peers_now_ms(wire->peers), &left_out))
-		log_warn("election", "%s: %s; closed (%u such before)", conn_peer(wire->conn), why,
-			 left_out);
+		log_warn("election", "%s: %s; closed (%u earlier cases)", conn_peer(wire->conn),
+			 why, left_out);
 	wire_drop(wire, why);
 }
 
@@ -287,7 +287,7 @@ static struct peer *admit_stranger(struct wire *wire, int64_t sid)
 		return NULL;
 	}
 	if (sparse_log_is_due(&peers->strangers, peers_now_ms(peers), &left_out))
-		log_info("election", "%s: server %" PRId64 " is not configured (%u such before)",
+		log_info("election", "%s: server %" PRId64 " is not configured (%u earlier cases)",
 			 conn_peer(wire->conn), sid, left_out);
 	return add_peer(peers, sid, NULL);
 }
@@ -325,7 +325,8 @@ static bool welcome(struct wire *wire, const struct initiation *initiation)
 	if (sid == INITIATION_ANONYMOUS)
 		sid = peers->anonymous_next--;
 	if (sid == peers->options.myid) {
-		refuse(wire, "says that it is server %" PRId64 ", which this one is", sid);
+		refuse(wire, "says that it is server %" PRId64 ", which is this server's own ID",
+		       sid);
 		return false;
 	}
 	peer = find_peer(peers, sid);
@@ -356,7 +357,7 @@ static size_t take_initiation(struct wire *wire, struct bytes bytes)
 	if (used == 0)
 		return 0;
 	if (used < 0) {
-		refuse(wire, "what it begins with is no election message");
+		refuse(wire, "its first message is not an election message");
 		return bytes_size(bytes);
 	}
 	if (sasl) {
@@ -417,8 +418,8 @@ static size_t take_frame(struct wire *wire, struct bytes bytes)
 		return 0;
 	frame = bytes_of(data + LENGTH_SIZE, length);
 	if (!is_notification(peers, frame)) {
-		refuse(wire, "server %" PRId64 " sent %u bytes that are no notification", peer->sid,
-		       length);
+		refuse(wire, "server %" PRId64 " sent %u bytes that are not a valid notification",
+		       peer->sid, length);
 		peer_forget_if_stranger(peer);
 		return size;
 	}
@@ -495,7 +496,7 @@ static void expire_half_open(struct peers_election *peers)
 			peers_wake_at(peers, deadline_ms);
 			return;
 		}
-		refuse(wire, "did not say in time which server it is");
+		refuse(wire, "did not identify itself in time");
 	}
 }
 
@@ -510,7 +511,7 @@ static void on_accept(struct conn *conn, void *data)
 	list_append(&peers->half_open, &wire->half_open);
 	if (++peers->half_open_count > PEERS_HALF_OPEN_MAX)
 		refuse(list_item(list_first(&peers->half_open), struct wire, half_open),
-		       "has not said which server it is, and neither have %d others",
+		       "has not identified itself, and neither have %d others",
 		       PEERS_HALF_OPEN_MAX);
 	peers_wake_at(peers, peers_now_ms(peers) + peers->options.initiation_timeout_ms);
 }

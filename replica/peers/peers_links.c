@@ -191,7 +191,7 @@ static void refuse(struct link *link, const char *why)
 	unsigned left_out;
 
 	if (sparse_log_is_due(&links->refused, now_ms(links), &left_out))
-		log_warn("quorum", "%s: %s; closed (%u such before)", conn_peer(link->conn), why,
+		log_warn("quorum", "%s: %s; closed (%u earlier cases)", conn_peer(link->conn), why,
 			 left_out);
 	drop_link(link, why);
 	links->events.closed(id, links->data);
@@ -406,7 +406,7 @@ static void on_accept(struct conn *conn, void *data)
 	links->events.accepted(link->id, links->data);
 	if (links->fresh_count > PEERS_LINKS_FRESH_MAX)
 		refuse(list_item(list_first(&links->fresh), struct link, fresh),
-		       "has said nothing, and neither have too many others");
+		       "has sent nothing, and too many connections are waiting");
 }
 
 static void expire_fresh(struct peers_links *links)
@@ -420,7 +420,7 @@ static void expire_fresh(struct peers_links *links)
 			wake_at(links, link->deadline_ms);
 			return;
 		}
-		refuse(link, "has said nothing in time");
+		refuse(link, "has sent nothing in time");
 	}
 }
 

@@ -34,8 +34,8 @@ static void find_host(struct loop *loop, struct peers_place *place, const char *
 		return;
 	}
 	log_warn("peers",
-		 "%s, which is this server's own, can't be resolved; listens for peers on "
-		 "all addresses",
+		 "this server's own name, %s, can't be resolved; listening for peers on all "
+		 "addresses",
 		 host);
 }
 
@@ -64,7 +64,7 @@ void peers_listen_note_refused(struct conn *conn, int error, void *data)
 
 	log_closed("peers", conn_peer(conn), why ? why : conn_end_reason(conn, error));
 	if (why && sparse_log_is_due(&listen->refused, loop_now_ms(listen->loop), &left_out))
-		log_warn("peers", "%s: refused: %s (%u such before)", conn_peer(conn), why,
+		log_warn("peers", "%s: refused: %s (%u earlier cases)", conn_peer(conn), why,
 			 left_out);
 }
 
@@ -101,8 +101,8 @@ static int listen_at(struct peers_listen *listen, const struct peers_place *plac
 
 	if (error == -EADDRNOTAVAIL && host) {
 		log_warn("peers",
-			 "%s, which is this server's own, is no address of this machine; "
-			 "listens for peers on all addresses",
+			 "this server's own name, %s, is not an address of this machine; listening "
+			 "for peers on all addresses",
 			 host);
 		error = listener_open(listen->loop, NULL, place->ports[port], SOMAXCONN,
 				      &listen->options, on_accept, listen, ret_listener);

@@ -70,7 +70,7 @@ static size_t read_packet(struct peers_sasl *sasl, struct bytes bytes, enum stat
 	token_size = (int32_t)endian_get_u32(data + 12);
 	if (endian_get_u64(data) != MAGIC || token_size < -1 ||
 	    token_size > PEERS_SASL_TOKEN_SIZE_MAX) {
-		fail(sasl, "what it sent is no packet of SASL", "");
+		fail(sasl, "it sent an invalid SASL packet", "");
 		return 0;
 	}
 	if (token_size > 0 && size - HEAD_SIZE < (size_t)token_size)
@@ -129,11 +129,11 @@ static void accept_token(struct peers_sasl *sasl, struct bytes token)
 		refuse(sasl, exchange_error(sasl->exchange));
 	} else if (outcome == EXCHANGE_GOES_ON) {
 		if (++sasl->step_count > PEERS_SASL_STEPS_MAX)
-			refuse(sasl, "it takes too many steps");
+			refuse(sasl, "its SASL exchange has too many steps");
 		else
 			send_packet(sasl, STATUS_GOES_ON, answer);
 	} else if (!is_member(sasl)) {
-		refuse(sasl, "its principal is of no host of the ensemble");
+		refuse(sasl, "its principal does not belong to a host of the ensemble");
 	} else {
 		send_packet(sasl, STATUS_SUCCESS, answer);
 		sasl->state = PEERS_SASL_DONE;
@@ -151,7 +151,7 @@ static size_t accept_bytes(struct peers_sasl *sasl, struct bytes bytes)
 	if (!sasl->exchange && endian_get_u64(bytes.data) != MAGIC) {
 		if (sasl->rules->is_required)
 			fail(sasl,
-			     "does not authenticate, which quorum.auth.serverRequireSasl wants",
+			     "does not authenticate, which quorum.auth.serverRequireSasl requires",
 			     "");
 		else
 			sasl->state = PEERS_SASL_DONE;
@@ -212,13 +212,13 @@ static size_t connect_bytes(struct peers_sasl *sasl, struct bytes bytes)
 	if (used == 0)
 		return 0;
 	if (status != STATUS_GOES_ON && status != STATUS_SUCCESS)
-		fail(sasl, "refuses this server by SASL", "");
+		fail(sasl, "rejects this server's SASL login", "");
 	else if (sasl->outcome != EXCHANGE_DONE)
 		begin_step(sasl, status, token);
 	else if (status == STATUS_SUCCESS)
 		sasl->state = PEERS_SASL_DONE;
 	else
-		fail(sasl, "goes on behind the end of SASL", "");
+		fail(sasl, "continues the SASL exchange after its end", "");
 	return used;
 }
 

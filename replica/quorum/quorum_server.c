@@ -74,7 +74,7 @@ static int parse_host(const char *text, char **ret_host, struct error *ret_error
 {
 	for (const char *at = text; *at; at++)
 		if ((unsigned char)*at <= ' ' || *at == '\\' || *at == '\x7f')
-			return error_set(ret_error, -EINVAL, "'%s' is no host", text);
+			return error_set(ret_error, -EINVAL, "'%s' is not a valid host", text);
 	*ret_host = mem_strdup(text);
 	return 0;
 }
@@ -91,9 +91,9 @@ static int parse_address(struct quorum_server *server, char *text, struct error 
 	if (count < 3 || count > 4 || !*parts[0])
 		return error_set(ret_error, -EINVAL, "%s", grammar);
 	if (!parse_port(parts[1], &address->quorum_port))
-		return error_set(ret_error, -EINVAL, "'%s' is no quorum port", parts[1]);
+		return error_set(ret_error, -EINVAL, "'%s' is not a valid quorum port", parts[1]);
 	if (!parse_port(parts[2], &address->election_port))
-		return error_set(ret_error, -EINVAL, "'%s' is no election port", parts[2]);
+		return error_set(ret_error, -EINVAL, "'%s' is not a valid election port", parts[2]);
 	if (address->quorum_port == address->election_port)
 		return error_set(ret_error, -EINVAL, "quorum port and election port are the same");
 	if (count == 4) {
@@ -139,7 +139,8 @@ static int parse_client_part(struct quorum_server *server, char *text, struct er
 	if (count < 1 || count > 2)
 		return error_set(ret_error, -EINVAL, "%s", grammar);
 	if (!parse_port(parts[count - 1], &server->client_port))
-		return error_set(ret_error, -EINVAL, "'%s' is no client port", parts[count - 1]);
+		return error_set(ret_error, -EINVAL, "'%s' is not a valid client port",
+				 parts[count - 1]);
 	return parse_host(count == 2 && *parts[0] ? parts[0] : "0.0.0.0", &server->client_host,
 			  ret_error);
 }

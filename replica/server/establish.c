@@ -129,7 +129,7 @@ static void refuse_session(struct server *server, struct connection *connection)
 	reply_code(server, connection, 0, ZK_NOTREADONLY);
 	if (connection->state != CONNECTION_CLOSED)
 		server_close_connection(server, connection,
-					"a read-only server creates no such session");
+					"a read-only server can't create such a session");
 }
 
 static void begin_session(struct server *server, struct connection *connection)
@@ -274,9 +274,9 @@ void establish_connect(struct server *server, struct connection *connection, str
 	metrics_count(server->config.metrics, METRIC_CONNECTION_REQUESTS, 1);
 	if (!has_token(server, &request)) {
 		metrics_count(server->config.metrics, METRIC_CONNECTIONS_REJECTED, 1);
-		server_refuse_connection(server, connection,
-					 "more ask for sessions than connection_throttle_tokens "
-					 "allows");
+		server_refuse_connection(
+			server, connection,
+			"more clients request sessions than connection_throttle_tokens allows");
 		return;
 	}
 	list_remove(&connection->unestablished);

@@ -263,7 +263,7 @@ static void take_frame(struct server *server, struct connection *connection, str
 	    (size_t)server->config.large_requests_size_max) {
 		metrics_count(server->config.metrics, METRIC_LARGE_REQUESTS_REJECTED, 1);
 		server_refuse_connection(server, connection,
-					 "its large request would pass largeRequestMaxBytes");
+					 "its large request would exceed largeRequestMaxBytes");
 		return;
 	}
 	if (is_stale(server, connection, &request)) {

@@ -312,7 +312,7 @@ static void hold(struct server *server, zab_link_t link, struct held_request *he
 	const struct server_action close = {
 		.type = SERVER_CLOSE_LEARNER,
 		.link = link,
-		.why = "more of its requests wait than are kept",
+		.why = "too many of its requests are waiting",
 	};
 	struct held_learner *learner = find_or_add(server, link);
 

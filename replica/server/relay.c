@@ -93,7 +93,7 @@ static void close_observer(struct server *server, zab_link_t observer)
 	const struct server_action close = {
 		.type = SERVER_CLOSE_LEARNER,
 		.link = observer,
-		.why = "sent a write for a session that has moved away: closes the connection",
+		.why = "sent a write for a session that has moved away: closing the connection",
 	};
 
 	relay_forget(server, observer);

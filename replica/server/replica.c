@@ -213,12 +213,12 @@ static void count_mismatches(struct replica *replica)
 
 	if (count > 0)
 		replica_log(replica, LOG_LEVEL_WARN,
-			    "%zu transactions have not led to the tree that the leader computed; "
-			    "zkfsd(8), DIAGNOSTICS",
+			    "digest mismatch: %zu transactions did not produce the tree that the "
+			    "leader computed; see zkfsd(8), DIAGNOSTICS",
 			    count);
 	else if (replica->replay.unsettled > 0)
 		replica_log(replica, LOG_LEVEL_INFO,
-			    "the snapshot held part of %zu transactions behind it",
+			    "the snapshot already contained part of %zu later transactions",
 			    replica->replay.unsettled);
 	if (replica->replay.unfit > 0)
 		replica_log(
@@ -323,7 +323,7 @@ static void begin_read_only(struct replica *replica)
 	if (read_only_due_ms(replica) > replica->now_ms)
 		return;
 	replica_log(replica, LOG_LEVEL_WARN,
-		    "has found no quorum for %lld ms: serves clients that only read",
+		    "has found no quorum for %lld ms: now serving read-only clients",
 		    (long long)(replica->now_ms - replica->looking_ms));
 	if (!replica->server)
 		replica_begin_server(replica, SERVER_READ_ONLY, 0);

@@ -219,8 +219,8 @@ static void tell_mismatch(struct replica *replica, zxid_t zxid)
 
 	if ((count & (count - 1)) == 0)
 		replica_log(replica, LOG_LEVEL_WARN,
-			    "the tree behind 0x%llx is not the one that the leader computed; "
-			    "%llu so far; zkfsd(8), DIAGNOSTICS",
+			    "digest mismatch: the tree after 0x%llx differs from the one that the "
+			    "leader computed; %llu so far; see zkfsd(8), DIAGNOSTICS",
 			    (unsigned long long)zxid, (unsigned long long)count);
 }
 
@@ -331,7 +331,7 @@ static void receive(struct replica *replica, const struct zab_action *action)
 	if (error == 0)
 		return;
 	replica_log(replica, LOG_LEVEL_WARN,
-		    "%s of server %lld is malformed: closes the connection",
+		    "%s of server %lld is malformed: closing the connection",
 		    zab_packet_name(packet->type), (long long)action->sid);
 	replica_close_link(replica, action->link);
 }

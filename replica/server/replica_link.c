@@ -134,7 +134,7 @@ static int64_t begin_to_skip(struct replica *replica, zab_link_t link, struct by
 static size_t refuse(struct replica *replica, zab_link_t link, struct bytes bytes)
 {
 	replica_log(replica, LOG_LEVEL_WARN,
-		    "a peer sent what is no packet: closes the connection");
+		    "a peer sent an invalid packet: closing the connection");
 	replica_close_link(replica, link);
 	return bytes_size(bytes);
 }
@@ -177,7 +177,7 @@ size_t replica_link_bytes(struct replica *replica, zab_link_t link, struct bytes
 		return refuse(replica, link, bytes);
 	if (!is_good(&packet)) {
 		replica_log(replica, LOG_LEVEL_ERROR,
-			    "%s of 0x%llx holds no transaction: closes the connection",
+			    "%s of 0x%llx holds no valid transaction: closing the connection",
 			    zab_packet_name(packet.type), (unsigned long long)packet.zxid);
 		replica_close_link(replica, link);
 		return bytes_size(bytes);

@@ -359,7 +359,7 @@ static void close_sessionless(struct server *server)
 		if (sessionless_end_ms(server, connection) > server->now_ms)
 			return;
 		metrics_count(server->config.metrics, METRIC_SESSIONLESS_EXPIRED, 1);
-		server_close_connection(server, connection, "it asked for no session in time");
+		server_close_connection(server, connection, "it did not request a session in time");
 	}
 }
 

@@ -234,7 +234,7 @@ static int check_marks(struct store_db *db, struct error *ret_error)
 
 	error = store_db_query_number(db, "pragma application_id", &id, ret_error);
 	if (!error && id != STORE_APPLICATION_ID)
-		error = store_db_damaged(db, ret_error, "it is no file of zkfsd");
+		error = store_db_damaged(db, ret_error, "it is not a zkfsd database");
 	if (!error)
 		error = store_db_query_number(db, "pragma user_version", &format, ret_error);
 	if (!error && format > STORE_FORMAT)

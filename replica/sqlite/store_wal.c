@@ -202,7 +202,7 @@ static int check_frames(struct wal *wal, struct error *ret_error)
 	end = ftell(wal->file);
 	if (!rest_is_one_commit(wal))
 		return error_set(ret_error, -EBADMSG,
-				 "%s is damaged: behind byte %ld are commits that can't be read",
+				 "%s is damaged: the commits after byte %ld can't be read",
 				 wal->name, end);
 	return 0;
 }
@@ -220,7 +220,8 @@ static int check_file(struct wal *wal, struct error *ret_error)
 	if (memcmp(header, STORE_WAL_MARK, STORE_WAL_HEADER_SIZE) == 0)
 		return 0;
 	if (!parse_header(wal, header))
-		return error_set(ret_error, -EBADMSG, "%s is damaged: its header is", wal->name);
+		return error_set(ret_error, -EBADMSG, "%s is damaged: its header is invalid",
+				 wal->name);
 	wal->frame = mem_alloc(STORE_WAL_FRAME_HEADER_SIZE + wal->page_size);
 	error = check_frames(wal, ret_error);
 	free(wal->frame);

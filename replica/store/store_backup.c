@@ -243,7 +243,7 @@ static int check_free(const char *directory, struct error *ret_error)
 	while (!error && (entry = readdir(stream)))
 		if (strncmp(entry->d_name, "zkfs-", 5) == 0 ||
 		    strncmp(entry->d_name, "version-", 8) == 0)
-			error = error_set(ret_error, -EEXIST, "%s holds data already: %s",
+			error = error_set(ret_error, -EEXIST, "%s already holds data: %s",
 					  directory, entry->d_name);
 	(void)closedir(stream); /* it was only read */
 	return error;
@@ -273,7 +273,7 @@ static int make_copy(struct backup *backup, const char *directory, size_t *ret_z
 		(void)error_set(backup->ret_error, error, "another backup is being written to %s",
 				directory);
 	else if (error)
-		(void)error_set(backup->ret_error, error, "%s can't be made: %s", staging,
+		(void)error_set(backup->ret_error, error, "%s can't be created: %s", staging,
 				strerror(-error));
 	if (error)
 		goto out;
@@ -297,7 +297,7 @@ static int copy_to(struct backup *backup, const char *directory, size_t *ret_zno
 	int error = data_dir_make(directory);
 
 	if (error)
-		return error_set(backup->ret_error, error, "%s can't be made: %s", directory,
+		return error_set(backup->ret_error, error, "%s can't be created: %s", directory,
 				 strerror(-error));
 	error = check_free(directory, backup->ret_error);
 	if (!error)

@@ -132,8 +132,7 @@ static bool wait_for_lock(const struct store_dir *dir, const char *path, int fd)
 			return false;
 		}
 		if (waited_ms == SILENT_WAIT_MS)
-			log_info("store", "waits for the end of the process that has %s open",
-				 path);
+			log_info("store", "waiting for the process that has %s open to exit", path);
 		(void)nanosleep(&pause, NULL); /* cut short by a signal, it only looks earlier */
 	}
 	return true;

@@ -148,9 +148,9 @@ int store_log_place_check_loss(const struct store_dir *dir, zxid_t tree_zxid, bo
 	if (!is_standalone || disk_exists_in(dir->data, CONSENT_FILE))
 		return 0;
 	return error_set(ret_error, -EBADMSG,
-			 "%s is missing, with all that was written behind zxid 0x%" PRIx64
-			 ": bring it back, or correct dataLogDir; if it is lost for good, "
-			 "an empty file %s/log-is-lost lets the server start without",
+			 "%s is missing, with everything that was written after zxid 0x%" PRIx64
+			 ": restore it, or correct dataLogDir; if it is permanently lost, create "
+			 "an empty file %s/log-is-lost to start without it",
 			 dir->log, (uint64_t)tree_zxid, dir->data);
 }
 

@@ -152,8 +152,8 @@ static int read_row(const struct store_log_row *row, void *data, struct error *r
 
 	if (row->previous_zxid != recovery->last_zxid)
 		return store_db_damaged(recovery->db, ret_error,
-					"the row of zxid 0x%" PRIx64 " goes on from 0x%" PRIx64
-					", the one before ends at 0x%" PRIx64,
+					"the row of zxid 0x%" PRIx64 " continues from 0x%" PRIx64
+					", but the previous row ends at 0x%" PRIx64,
 					(uint64_t)row->first_zxid, (uint64_t)row->previous_zxid,
 					(uint64_t)recovery->last_zxid);
 	return 0;
@@ -213,7 +213,7 @@ static const struct open_segment *newest_with_rows(const struct log_recovery *re
 static int refuse_gap(const struct log_recovery *recovery, zxid_t begin)
 {
 	return error_set(recovery->ret_error, -EBADMSG,
-			 "%s: the log goes on from zxid 0x%" PRIx64
+			 "%s: the log continues from zxid 0x%" PRIx64
 			 ", but the tree ends at 0x%" PRIx64,
 			 recovery->dir->log, (uint64_t)begin, (uint64_t)recovery->tree_zxid);
 }

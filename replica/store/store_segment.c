@@ -452,7 +452,7 @@ static int cut_last_row(struct store_db *db, sqlite3_stmt *statement, zxid_t zxi
 	if (row.last_zxid == zxid)
 		return 0;
 	if (!cut_row(&row, &txns, zxid))
-		return row_damaged(db, &row, "the transaction to cut behind isn't there",
+		return row_damaged(db, &row, "the transaction at which to truncate is missing",
 				   ret_error);
 	return rewrite_row(db, &row, txns, ret_error);
 }

@@ -99,7 +99,7 @@ static int offer_row(struct load *load, const struct tree_row *row, uint32_t che
 	}
 	if (error)
 		return store_db_damaged(&load->tree->db, load->ret_error,
-					"znode %.*s has no place in the tree", row->path.size,
+					"znode %.*s does not fit into the tree", row->path.size,
 					(const char *)row->path.data);
 	return 0;
 }
@@ -147,7 +147,7 @@ static int load_session(struct load *load, sqlite3_stmt *statement)
 	if (!error && load->loader->session &&
 	    load->loader->session(id, timeout_ms, load->data) != 0)
 		error = store_db_damaged(&load->tree->db, load->ret_error,
-					 "session %s has no place in the tree", name);
+					 "session %s does not fit into the tree", name);
 	return error;
 }
 

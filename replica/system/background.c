@@ -69,7 +69,7 @@ _Noreturn static void relay_report(int fd)
 
 	text[size] = '\0';
 	if (size == 0) {
-		fprintf(stderr, "zkfsd: ended before it served\n");
+		fprintf(stderr, "zkfsd: the server exited before it was ready\n");
 		_exit(EXIT_FAILURE);
 	}
 	if (size > 1)
@@ -202,7 +202,7 @@ void background_detach(void)
 	int fd = open("/dev/null", O_RDWR | O_CLOEXEC);
 
 	if (chdir("/") < 0)
-		log_warn("zkfsd", "stays in the directory that it was started in: %s",
+		log_warn("zkfsd", "staying in the directory in which the server was started: %s",
 			 strerror(errno));
 	if (fd < 0)
 		return;

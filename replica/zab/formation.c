@@ -77,7 +77,7 @@ static int64_t last_epoch(const struct election *election)
 static const char *disk_obstacle(const struct election_disk *disk, int64_t epoch)
 {
 	if (!is_of_ensemble(disk) && disk->current_epoch >= epoch)
-		return "has data that is not of the others' ensemble";
+		return "has data that does not belong to the others' ensemble";
 	if (disk->accepted_epoch < epoch)
 		return "has a new or an older disk since the others formed an ensemble";
 	return NULL;
@@ -123,7 +123,7 @@ const char *formation_obstacle(const struct election *election, int64_t *ret_sid
 		if (peer->is_stranger)
 			obstacle = "has another history";
 		else if (!peer->looking.is_present || !peer->is_looking_fresh)
-			obstacle = "is not heard, or not looking for a leader";
+			obstacle = "can't be heard, or is not looking for a leader";
 	}
 	epoch = last_epoch(election);
 	if (obstacle || epoch < 0 || has_grown(election, epoch) ||

@@ -57,7 +57,7 @@ void leader_accept(struct zab *zab, zab_link_t link)
 	struct learner *learner;
 
 	if (zab->lead.learner_count >= ZAB_LINKS_MAX) {
-		zab_log(zab, LOG_LEVEL_WARN, "closes a connection: %d others are there already",
+		zab_log(zab, LOG_LEVEL_WARN, "closing a connection: %d others are already open",
 			ZAB_LINKS_MAX);
 		zab_close_link(zab, link, "there are too many learners");
 		return;
@@ -154,7 +154,8 @@ static void take_info(struct zab *zab, struct learner *learner, const struct zab
 		return;
 	}
 	if (zab->is_master && packet->type != ZAB_OBSERVERINFO) {
-		leader_drop(zab, learner, LOG_LEVEL_WARN, "is no observer, and this is no leader");
+		leader_drop(zab, learner, LOG_LEVEL_WARN,
+			    "is not an observer, and this server is not the leader");
 		return;
 	}
 	learner->sid = info.sid;
@@ -168,15 +169,16 @@ static void take_info(struct zab *zab, struct learner *learner, const struct zab
 			    "its protocol 0x%x is that of 3.3 or older",
 			    (unsigned)info.protocol_version);
 	} else if (info.sid < 0) {
-		leader_drop(zab, learner, LOG_LEVEL_WARN, "its id is none");
+		leader_drop(zab, learner, LOG_LEVEL_WARN, "its ID is invalid");
 	} else if (info.sid == zab->config.myid) {
-		leader_drop(zab, learner, LOG_LEVEL_WARN, "has our own id");
+		leader_drop(zab, learner, LOG_LEVEL_WARN, "has this server's own ID");
 	} else if (info.config_version > zab->committed_members.version) {
 		leader_drop(zab, learner, LOG_LEVEL_WARN,
 			    "its configuration, version %llx, is newer than ours",
 			    (unsigned long long)info.config_version);
 	} else if (learner->accepted_epoch >= EPOCH_MAX) {
-		leader_drop(zab, learner, LOG_LEVEL_WARN, "its acceptedEpoch %u leaves none",
+		leader_drop(zab, learner, LOG_LEVEL_WARN,
+			    "its acceptedEpoch %u leaves no further epoch",
 			    learner->accepted_epoch);
 	} else {
 		drop_older(zab, learner);
@@ -281,7 +283,7 @@ static void take_ackepoch(struct zab *zab, struct learner *learner, const struct
 	bool is_newer;
 
 	if (packet->type != ZAB_ACKEPOCH || bytes_size(packet->data) != 4) {
-		leader_drop(zab, learner, LOG_LEVEL_WARN, "%s where ACKEPOCH belongs",
+		leader_drop(zab, learner, LOG_LEVEL_WARN, "%s where ACKEPOCH was expected",
 			    zab_packet_name(packet->type));
 		return;
 	}
@@ -331,7 +333,8 @@ static void take_newleader_ack(struct zab *zab, struct learner *learner,
 			       const struct zab_packet *packet)
 {
 	if (packet->type != ZAB_ACK) {
-		leader_drop(zab, learner, LOG_LEVEL_WARN, "%s where the ACK of NEWLEADER belongs",
+		leader_drop(zab, learner, LOG_LEVEL_WARN,
+			    "%s where the ACK of NEWLEADER was expected",
 			    zab_packet_name(packet->type));
 		return;
 	}
@@ -368,7 +371,7 @@ void leader_packet(struct zab *zab, struct learner *learner, const struct zab_pa
 	case LEARNER_INFORMED:
 	case LEARNER_PROMISED:
 	case LEARNER_SNAPSHOT:
-		leader_drop(zab, learner, LOG_LEVEL_WARN, "%s where none belongs",
+		leader_drop(zab, learner, LOG_LEVEL_WARN, "unexpected %s",
 			    zab_packet_name(packet->type));
 		break;
 	case LEARNER_GONE:
@@ -548,7 +551,7 @@ static bool is_deserted(struct zab *zab)
 	if (zab->now_ms < lead->lonely_until_ms && can_reach_quorum(zab))
 		return false;
 	zab_leave(zab, LOG_LEVEL_WARN,
-		  "too few voters follow, and no more will come: elects again");
+		  "too few voters follow, and no more will come: starting a new election");
 	return true;
 }
 

@@ -154,7 +154,8 @@ bool leader_retire(struct zab *zab)
 		leader_for_each(zab, learner) if (learner->phase == LEARNER_SYNCED &&
 						  learner->is_voter) return false;
 	zab->appointed = lead->successor;
-	zab_leave(zab, LOG_LEVEL_INFO, "leads no more by the new configuration");
+	zab_leave(zab, LOG_LEVEL_INFO,
+		  "this server no longer leads, according to the new configuration");
 	return true;
 }
 
@@ -418,7 +419,7 @@ static void check_quorum(struct zab *zab)
 			zab_voters_add_any(&voters);
 	}
 	if (!leader_is_quorum(zab, &voters))
-		zab_leave(zab, LOG_LEVEL_WARN, "no quorum follows any more: steps down");
+		zab_leave(zab, LOG_LEVEL_WARN, "no quorum follows any more: stepping down");
 	zab->lead.check_at_ms = zab->now_ms + zab->config.tick_ms;
 }
 
@@ -435,8 +436,8 @@ static void watch_own_log(struct zab *zab)
 		lead->log_until_ms = zab->now_ms + zab_sync_limit_ms(zab);
 	} else if (zab->now_ms >= lead->log_until_ms && !MUTATES(zab, ZAB_MUTATION_STALLED_LEADS)) {
 		zab_leave(zab, LOG_LEVEL_ERROR,
-			  "the own log has taken nothing behind 0x%llx within syncLimit: gives up "
-			  "the lead",
+			  "this server's log has stored nothing after 0x%llx within syncLimit: "
+			  "stepping down",
 			  (unsigned long long)lead->log_at);
 	}
 }

@@ -205,11 +205,10 @@ static void send_ackepoch(struct zab *zab, uint32_t current_epoch)
 static void stay_out(struct zab *zab, const char *why)
 {
 	zab->is_kept_out = true;
-	zab_leave(
-		zab, zab->has_said_kept_out ? 0 : 2,
-		"server %lld leads an ensemble in epoch %u %s: this server stays out, and nothing "
-		"of its data is replaced. " ZAB_STRANGER_ADVICE,
-		(long long)zab->follow.leader, zab->follow.epoch, why);
+	zab_leave(zab, zab->has_said_kept_out ? 0 : 2,
+		  "server %lld leads an ensemble in epoch %u %s: this server stays out, and none "
+		  "of its data is replaced. " ZAB_STRANGER_ADVICE,
+		  (long long)zab->follow.leader, zab->follow.epoch, why);
 	zab->has_said_kept_out = true;
 }
 
@@ -245,11 +244,12 @@ static void take_leaderinfo(struct zab *zab, const struct zab_packet *packet)
 	if (is_left_behind(zab, epoch < zab->current_epoch))
 		return;
 	if (epoch < zab->current_epoch) {
-		stay_out(zab, "that never had this server's data, which is of a later one");
+		stay_out(zab, "that never had this server's data, which is from a later epoch");
 	} else if (epoch > INT32_MAX ||
 		   (epoch < zab->accepted_epoch && zab->state != ZAB_OBSERVING)) {
-		zab_leave(zab, LOG_LEVEL_WARN, "the leader's epoch %u, where %u was accepted",
-			  epoch, zab->accepted_epoch);
+		zab_leave(zab, LOG_LEVEL_WARN,
+			  "the leader's epoch is %u, but %u was already accepted", epoch,
+			  zab->accepted_epoch);
 	} else if (epoch <= zab->accepted_epoch) {
 		/*
 		 * Accepted before: not to be counted twice. Or an observer's, which no quorum has
@@ -285,7 +285,7 @@ static void need_snapshot(struct zab *zab, const char *why)
 {
 	zab->needs_snapshot = true;
 	zab_leave(zab, LOG_LEVEL_WARN,
-		  "%s (the log ends at 0x%llx, delivered 0x%llx): asks for a SNAP", why,
+		  "%s (the log ends at 0x%llx, delivered 0x%llx): asking for a SNAP", why,
 		  (unsigned long long)zab_appended(zab), (unsigned long long)zab->delivered);
 }
 
@@ -320,7 +320,7 @@ static void take_trunc(struct zab *zab, zxid_t zxid)
 		zab_leave(zab, LOG_LEVEL_ERROR,
 			  "the leader sent TRUNC to a server that has asked for a SNAP");
 	} else if (zxid < zab->base && zab->delivered == zab->base) {
-		need_snapshot(zab, "a snapshot that was received held what was never committed");
+		need_snapshot(zab, "a received snapshot contained uncommitted transactions");
 	} else if (zxid < zab->delivered) {
 		zab_fatal(zab,
 			  "The leader, server %lld, wants the log cut at 0x%llx, but 0x%llx was "
@@ -331,7 +331,7 @@ static void take_trunc(struct zab *zab, zxid_t zxid)
 		need_snapshot(zab, "TRUNC to a transaction that the log does not hold");
 	} else {
 		if (zxid < zab_appended(zab)) {
-			zab_log(zab, LOG_LEVEL_INFO, "cuts the log from 0x%llx to 0x%llx",
+			zab_log(zab, LOG_LEVEL_INFO, "truncating the log from 0x%llx to 0x%llx",
 				(unsigned long long)zab_appended(zab), (unsigned long long)zxid);
 			zab_truncate(zab, zxid);
 		}
@@ -410,7 +410,7 @@ static void take_sync(struct zab *zab, const struct zab_packet *packet)
 	case ZAB_PING:
 		break;
 	default:
-		zab_leave(zab, LOG_LEVEL_WARN, "%s where DIFF, TRUNC or SNAP belongs",
+		zab_leave(zab, LOG_LEVEL_WARN, "%s where DIFF, TRUNC or SNAP was expected",
 			  zab_packet_name(packet->type));
 		break;
 	}
@@ -451,7 +451,7 @@ static void take_config(struct zab *zab, struct bytes text)
 		if (zab_learner_role(zab) != zab->state) {
 			zab->appointed = zab->vote.leader;
 			zab_leave(zab, LOG_LEVEL_INFO,
-				  "has another role by the leader's configuration");
+				  "this server has a different role in the leader's configuration");
 		}
 		return;
 	}
@@ -461,8 +461,7 @@ static void take_config(struct zab *zab, struct bytes text)
 			(unsigned long long)members.version,
 			(unsigned long long)zab->committed_members.version);
 	else if (!members_equal(&members, &zab->committed_members))
-		zab_log(zab, LOG_LEVEL_WARN,
-			"the leader's configuration has other members than ours");
+		zab_log(zab, LOG_LEVEL_WARN, "the leader's configuration has different members");
 	members_release(&members);
 }
 
@@ -547,8 +546,7 @@ static void take_history(struct zab *zab, const struct zab_packet *packet)
 	else if (packet->type == ZAB_UPTODATE && phase == FOLLOW_ACKED)
 		take_uptodate(zab);
 	else if (packet->type == ZAB_NEWLEADER || packet->type == ZAB_UPTODATE)
-		zab_leave(zab, LOG_LEVEL_WARN, "%s where none belongs",
-			  zab_packet_name(packet->type));
+		zab_leave(zab, LOG_LEVEL_WARN, "unexpected %s", zab_packet_name(packet->type));
 	/* PING, and types that are unknown: no answer before UPTODATE, as Apache's learners */
 }
 
@@ -576,8 +574,7 @@ void learner_packet(struct zab *zab, const struct zab_packet *packet)
 	case FOLLOW_CONNECTING:
 	case FOLLOW_ACCEPTING:
 	case FOLLOW_SNAPSHOT:
-		zab_leave(zab, LOG_LEVEL_WARN, "%s where none belongs",
-			  zab_packet_name(packet->type));
+		zab_leave(zab, LOG_LEVEL_WARN, "unexpected %s", zab_packet_name(packet->type));
 		break;
 	}
 }
@@ -592,7 +589,7 @@ msec_t learner_next_tick_ms(const struct zab *zab)
 void learner_tick(struct zab *zab)
 {
 	if (zab->now_ms >= zab->follow.lost_at_ms)
-		zab_leave(zab, LOG_LEVEL_WARN, "the leader, server %lld, is out of reach",
+		zab_leave(zab, LOG_LEVEL_WARN, "the leader, server %lld, is unreachable",
 			  (long long)zab->follow.leader);
 	else if (zab->now_ms >= zab->follow.deadline_ms)
 		zab_leave(zab, LOG_LEVEL_WARN,

@@ -126,13 +126,16 @@ static void follow_by(struct zab *zab, int64_t successor)
 
 	if (successor != ZAB_NOBODY && successor != leader) {
 		zab->appointed = successor;
-		zab_leave(zab, LOG_LEVEL_INFO, "by the new configuration server %lld leads",
+		zab_leave(zab, LOG_LEVEL_INFO,
+			  "server %lld leads, according to the new configuration",
 			  (long long)successor);
 	} else if (zab_learner_role(zab) != zab->state) {
 		zab->appointed = leader;
-		zab_leave(zab, LOG_LEVEL_INFO, "has another role by the new configuration");
+		zab_leave(zab, LOG_LEVEL_INFO,
+			  "this server has a different role in the new configuration");
 	} else if (!members_is_voter(&zab->committed_members, leader)) {
-		zab_leave(zab, LOG_LEVEL_INFO, "by the new configuration server %lld leads no more",
+		zab_leave(zab, LOG_LEVEL_INFO,
+			  "server %lld no longer leads, according to the new configuration",
 			  (long long)leader);
 	}
 }

@@ -284,8 +284,8 @@ static void say_other_history(struct zab *zab, const struct zab_stranger *strang
 			sid, reasons[conflict]);
 	else if (stranger->mark.zxid != 0)
 		zab_log(zab, LOG_LEVEL_WARN,
-			"server %lld has another history than this server: 0x%llx is another "
-			"transaction there. Neither follows the other or counts its "
+			"server %lld has another history than this server: its transaction 0x%llx "
+			"is different. Neither follows the other or counts its "
 			"votes. " ZAB_STRANGER_ADVICE,
 			sid, (unsigned long long)stranger->mark.zxid);
 	else

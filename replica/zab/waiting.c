@@ -142,12 +142,12 @@ static void explain_other_voters(const struct zab *zab, const struct census *cen
 
 		if (peer->has_odd_voter)
 			buf_printf(text,
-				   "no leader is found, and server %lld has another configuration "
-				   "than this one: server %lld votes by %s lines alone. All "
+				   "no leader is found, and server %lld has a different "
+				   "configuration: server %lld is a voter only in %s lines. All "
 				   "servers need the same server lines",
 				   (long long)peer->sid, (long long)peer->odd_voter,
 				   members_is_voter(election->committed, peer->odd_voter)
-					   ? "this one's"
+					   ? "this server's"
 					   : "its");
 	}
 }

@@ -474,7 +474,7 @@ void zab_link_accepted(struct zab *zab, zab_link_t link)
 	if (zab->is_dead)
 		return;
 	if (!zab_has_learners(zab)) {
-		zab_close_link(zab, link, "this server's role has no use for it");
+		zab_close_link(zab, link, "this server's role does not need it");
 		return;
 	}
 	leader_accept(zab, link);
@@ -490,7 +490,7 @@ void zab_connected(struct zab *zab, zab_link_t link)
 	if (!is_wanted || zab->follow.phase != FOLLOW_CONNECTING) {
 		if (link != ZAB_LINK_NONE)
 			zab_close_link(zab, link,
-				       "this server's role has no use for it"); /* it crossed our
+				       "this server's role does not need it"); /* it crossed our
 										   ZAB_DISCONNECT */
 		return;
 	}

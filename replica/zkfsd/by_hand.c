@@ -169,15 +169,14 @@ static int check_port(const struct config *config, struct error *ret_error)
 	int error = loop_init(&loop);
 
 	if (error)
-		return error_set(ret_error, error, "the event loop can't be made");
+		return error_set(ret_error, error, "the event loop can't be created");
 	error = listener_open(
 		&loop, is_secure ? config->secure_client_port_address : config->client_port_address,
 		(uint16_t)port, 1, &options, refuse_conn, NULL, &listener);
 	if (error)
 		(void)error_set(ret_error, error,
-				"port %d: %s: the server of that configuration has to be "
-				"stopped first",
-				port, strerror(-error));
+				"port %d: %s: stop the server of that configuration first", port,
+				strerror(-error));
 	listener_close(listener);
 	(void)loop_release(&loop); /* the listener was all there was */
 	return error;
@@ -189,7 +188,7 @@ static int make_dirs(const struct config *config, struct error *ret_error)
 
 	if (!error)
 		error = data_dir_make(config->data_log_dir);
-	return error ? error_set(ret_error, error, "%s can't be made: %s", config->data_dir,
+	return error ? error_set(ret_error, error, "%s can't be created: %s", config->data_dir,
 				 strerror(-error))
 		     : 0;
 }

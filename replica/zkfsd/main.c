@@ -257,7 +257,7 @@ static int run(struct service *service, const struct config *config, const struc
 	watch_signals(service);
 	log_signals_watch(&service->log_signals, &service->loop);
 	if (options->control_fd >= 0 && watch_control(service, options->control_fd) < 0) {
-		background_report(EXIT_USAGE, "--control-fd is no pipe");
+		background_report(EXIT_USAGE, "--control-fd is not a pipe");
 		return EXIT_USAGE;
 	}
 	if (options->port_fd >= 0 && tell_mount(service, config, options) < 0) {
@@ -291,7 +291,7 @@ static int serve(const struct config *config, const struct options *options)
 	int error = loop_init(&service.loop);
 
 	if (error < 0) {
-		background_report(EXIT_FAILED, "the event loop can't be made");
+		background_report(EXIT_FAILED, "the event loop can't be created");
 		return EXIT_FAILED;
 	}
 	if (options->port_fd >= 0 && config->client_port < 0 && !config->mount.fd) {
@@ -312,7 +312,7 @@ static int serve(const struct config *config, const struct options *options)
 	if (loop_release(&service.loop) < 0)
 		log_error("zkfsd", "a handle was left on the loop");
 	if (status == 0)
-		log_info("zkfsd", "ended in order");
+		log_info("zkfsd", "shut down cleanly");
 	return status;
 }
 

@@ -266,7 +266,8 @@ static int parse_line(struct properties *properties, const struct buf *line, int
 	struct property *property;
 
 	if (memchr(at, '\0', line->size))
-		return fail(properties, number, "a zero byte: is this a text file, in UTF-8?");
+		return fail(properties, number,
+			    "the file contains a zero byte: it must be UTF-8 text");
 	buf_reset(key);
 	buf_reset(value);
 	at = take_text(key, at, end, ends_key);

@@ -326,7 +326,8 @@ bool command_version_option(struct shell *shell, const char *text, int32_t *ret_
 	int64_t version = -1;
 
 	if (text && !command_number(text, INT32_MIN, INT32_MAX, &version)) {
-		(void)shell_fail(shell, "%s is no version: it is a whole number", text);
+		(void)shell_fail(shell, "%s is not a valid version: it must be a whole number",
+				 text);
 		return false;
 	}
 	*ret_version = (int32_t)version;

@@ -131,8 +131,8 @@ static int read_members(struct shell *shell, const char *file, const char *text,
 			buf_printf(members, "%s=%s\n", at->key, at->value);
 		else if (strcmp(at->key, "version") != 0)
 			status = shell_fail(shell,
-					    "Error processing %s: line %d: %s does not belong into "
-					    "a list of servers",
+					    "Error processing %s: line %d: %s does not belong in a "
+					    "list of servers",
 					    file, at->line, at->key);
 	}
 	if (status == SHELL_OK && members->size == 0)

@@ -281,7 +281,7 @@ int command_set(struct shell *shell, const struct arguments *arguments)
 	else if (!arguments_have(arguments, "b"))
 		buf_append_text(&value, text);
 	else if (show_read_base64(&value, text) < 0)
-		return shell_fail(shell, "%s is no base64", text);
+		return shell_fail(shell, "%s is not valid base64", text);
 	if (status == SHELL_OK)
 		status = set(shell, arguments->operands[0], buf_bytes(&value), version,
 			     arguments_have(arguments, "s"));
@@ -321,8 +321,8 @@ int command_get(struct shell *shell, const struct arguments *arguments)
 	if (!arguments_have(arguments, "x") && !arguments_have(arguments, "b") &&
 	    !show_is_text(response.data))
 		(void)shell_fail(shell,
-				 "the value of %s is no text: get -x shows its bytes, get "
-				 "-b has them in base64",
+				 "the value of %s is not text: get -x shows its bytes, and get -b "
+				 "prints them in base64",
 				 path);
 	answer_release(&answer);
 	return SHELL_OK;

@@ -274,8 +274,8 @@ static void on_reply(const struct zk_reply *reply, void *data)
 	if (reply->outcome == ZK_OUTCOME_REPLIED && reply->code == ZK_OK)
 		copy_body(answer, &reply->body);
 	else if (reply->outcome == ZK_OUTCOME_UNKNOWN)
-		answer->reason = "the connection broke before the answer came: whether it was done "
-				 "is not known";
+		answer->reason =
+			"the connection was lost before the answer came: the outcome is unknown";
 	else if (reply->outcome == ZK_OUTCOME_TIMED_OUT)
 		answer->code = ZK_CONNECTIONLOSS;
 }

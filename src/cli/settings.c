@@ -127,7 +127,8 @@ static int find_principal(struct settings *settings, struct error *ret_error)
 	if (!name)
 		name = find(settings, "zookeeper.sasl.client.username");
 	if (name && principal_parse(name, &principal) < 0)
-		return error_set(ret_error, -EINVAL, "%s is no principal SERVICE/HOST", name);
+		return error_set(ret_error, -EINVAL,
+				 "%s is not a principal of the form SERVICE/HOST", name);
 	if (name)
 		principal_release(&principal);
 	settings->server_principal = name;
@@ -152,7 +153,7 @@ static void open_sasl(struct settings *settings, const char *flags)
 		(void)setenv("KRB5_CONFIG", kerberos_file, true);
 	if (find_principal(settings, &why) < 0 ||
 	    login_of_client(file, section ? section : "Client", flags, &settings->sasl, &why) < 0) {
-		fprintf(stderr, "zkcli: %s: going on without SASL\n", why.text);
+		fprintf(stderr, "zkcli: %s: continuing without SASL\n", why.text);
 	}
 }
 
@@ -164,8 +165,8 @@ static int apply(struct settings *settings, const char *flags, struct error *ret
 
 	if (size && (*end || number < FRAME_SIZE_MIN || number > INT32_MAX))
 		return error_set(ret_error, SETTINGS_INVALID,
-				 "jute.maxbuffer=%s: it is a number of bytes, %d or more", size,
-				 FRAME_SIZE_MIN);
+				 "jute.maxbuffer=%s: it must be a number of bytes, %d or more",
+				 size, FRAME_SIZE_MIN);
 	settings->frame_size_max = (size_t)number;
 	open_sasl(settings, flags);
 	return open_tls(settings, ret_error);
@@ -237,7 +238,7 @@ static int read_timeout(struct settings *settings, const char *text, struct erro
 		settings->timeout_ms = timeout_ms;
 		return 0;
 	}
-	return error_set(ret_error, 1, "-timeout %s: it is a number of milliseconds", text);
+	return error_set(ret_error, 1, "-timeout %s: it must be a number of milliseconds", text);
 }
 
 static bool is_flag(struct settings *settings, const char *option)

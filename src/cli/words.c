@@ -60,7 +60,7 @@ int words_parse(struct words *words, struct bytes line, struct error *ret_error)
 
 	*words = (struct words){0};
 	if (bytes_size(line) > 0 && memchr(line.data, '\0', bytes_size(line)))
-		return refuse(words, "a command is text, and has no zero bytes", ret_error);
+		return refuse(words, "a command must not contain zero bytes", ret_error);
 	for (;;) {
 		while (at < end && is_blank(*at))
 			at++;

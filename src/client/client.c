@@ -125,7 +125,7 @@ static void authenticate(struct client *client, const struct zk_server *server,
 			 const struct zk_client_action *action)
 {
 	if (action->code != ZK_OK) {
-		sasl_failed(client, "the server refuses this client's login by SASL", "");
+		sasl_failed(client, "the server refuses this client's SASL login", "");
 		return;
 	}
 	if (!client->steps)
@@ -155,10 +155,10 @@ static void on_frame(struct conn *conn, struct bytes frame, void *data)
 	int error = zk_client_received(client->session, frame, loop_now_ms(client->loop));
 
 	if (error == -EACCES)
-		note_error(client, "the server wants its clients to authenticate by another scheme "
-				   "than this one does (enforce.auth.schemes, SASL)");
+		note_error(client, "the server requires an authentication scheme that this client "
+				   "does not use (enforce.auth.schemes, SASL)");
 	else if (error < 0)
-		note_error(client, "what the server sent is not the ZooKeeper protocol");
+		note_error(client, "the server's answer is not in the ZooKeeper protocol");
 }
 
 static void on_closed(struct conn *conn, int error, void *data)

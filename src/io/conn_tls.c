@@ -170,11 +170,11 @@ const char *conn_refusal(const struct conn *conn, int error)
 		return conn_insecure(conn);
 	switch (error) {
 	case -ETIMEDOUT:
-		return "it takes too long over its TLS handshake";
+		return "its TLS handshake timed out";
 	case -EBUSY:
-		return "too many others are at their TLS handshakes";
+		return "too many other TLS handshakes are in progress";
 	case -EPROTONOSUPPORT:
-		return "it does not speak TLS, which this port is for";
+		return "it does not use TLS, which this port requires";
 	default:
 		return NULL;
 	}

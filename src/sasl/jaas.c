@@ -135,7 +135,7 @@ static int read_quoted(struct reader *reader)
 		return fail(reader, "a quote is not closed in its line");
 	reader->at++;
 	if (reader->word.size > 0 && memchr(reader->word.data, '\0', reader->word.size))
-		return fail(reader, "there is a character 0 in quotes");
+		return fail(reader, "a quoted string contains a zero byte");
 	return 0;
 }
 
@@ -215,8 +215,8 @@ static int read_flag(struct reader *reader)
 		is_known = is_known || strcasecmp(flag, flags[i]) == 0;
 	free(flag);
 	return is_known ? 0
-			: fail(reader, "a module's flag is none of required, requisite, "
-				       "sufficient and optional");
+			: fail(reader, "a module's flag must be required, requisite, sufficient or "
+				       "optional");
 }
 
 static int read_module(struct reader *reader, struct jaas_section *section)
@@ -247,7 +247,7 @@ static int read_section(struct reader *reader)
 		return -EINVAL;
 	if (jaas_find(jaas, name)) {
 		free(name);
-		return fail(reader, "a section is there twice");
+		return fail(reader, "a section appears twice");
 	}
 	jaas->sections = mem_grow(jaas->sections, jaas->section_count, &jaas->section_capacity,
 				  sizeof(*jaas->sections));
@@ -259,7 +259,7 @@ static int read_section(struct reader *reader)
 		if (read_module(reader, section) < 0)
 			return -EINVAL;
 	next(reader);
-	return take_sign(reader, ';', "behind a section's closing brace a semicolon is missing");
+	return take_sign(reader, ';', "a semicolon is missing after a section's closing brace");
 }
 
 int jaas_parse(struct jaas *jaas, const char *text, size_t size)

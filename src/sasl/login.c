@@ -165,7 +165,8 @@ static int take_principal(struct login *login, const char *text, struct error *r
 	int error;
 
 	if (principal_parse(text, &principal) < 0)
-		return error_set(ret_error, -EINVAL, "principal is none of service/host@REALM");
+		return error_set(ret_error, -EINVAL,
+				 "principal must have the form service/host@REALM");
 	login->service = principal.service;
 	principal.service = NULL;
 	principal_release(&principal);

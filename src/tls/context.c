@@ -67,7 +67,7 @@ static int use_identity(SSL_CTX *ssl, const char *file, const struct credentials
 		return error_set(ret_error, -EINVAL, "%s has no private key", file);
 	if (!X509_check_private_key(own, key))
 		return error_set(ret_error, -EINVAL,
-				 "the private key is not that of the certificate in %s", file);
+				 "the private key does not match the certificate in %s", file);
 	if (!SSL_CTX_use_certificate(ssl, own) || !SSL_CTX_use_PrivateKey(ssl, key))
 		return error_set(ret_error, -EINVAL, "the certificate in %s can't be used: %s",
 				 file, ERR_reason_error_string(ERR_peek_last_error()));

@@ -124,7 +124,7 @@ static int read_pem(struct credentials *credentials, const struct buf *content,
 
 	if (is_good) {
 		(void)BIO_reset(bio); /* of a buffer in memory: never fails */
-		fault = "has a damaged revocation list";
+		fault = "has a damaged certificate revocation list (CRL)";
 		is_good = read_pem_lists(credentials, bio);
 	}
 	/* The name of every kind of them ends so. */
@@ -151,8 +151,8 @@ static bool is_jceks(const struct buf *content)
 static int refuse_jceks(const char *file, struct error *ret_error)
 {
 	return error_set(ret_error, -EINVAL,
-			 "%s is in Java's format JCEKS; make a PKCS12 file of it, and name "
-			 "that: keytool -importkeystore -srckeystore %s -srcstoretype JCEKS "
+			 "%s is in Java's JCEKS format; convert it to PKCS12, and use that file: "
+			 "keytool -importkeystore -srckeystore %s -srcstoretype JCEKS "
 			 "-destkeystore %s.p12 -deststoretype PKCS12",
 			 file, file, file);
 }

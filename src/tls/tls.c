@@ -47,7 +47,7 @@ static char *explain(const struct tls *tls)
 	if (verified != X509_V_OK)
 		return mem_printf("its certificate is refused: %s",
 				  X509_verify_cert_error_string(verified));
-	return mem_strdup(reason ? reason : "it broke off");
+	return mem_strdup(reason ? reason : "the connection was closed");
 }
 
 /* 0 if more has to come, or an error. */
@@ -98,8 +98,9 @@ static int take_certificate(struct tls *tls)
 		return 1;
 	if (tls->side == TLS_SERVER && tls->options->hosts)
 		name_list_init(&tls->unproven, certificate);
-	return fail(tls, mem_printf("its certificate, of %s, is not for %s", tls->subject,
-				    tls->side == TLS_CLIENT ? tls->host : tls->address));
+	return fail(tls,
+		    mem_printf("its certificate, issued to %s, is not valid for %s", tls->subject,
+			       tls->side == TLS_CLIENT ? tls->host : tls->address));
 }
 
 int tls_handshake(struct tls *tls)

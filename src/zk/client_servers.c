@@ -78,7 +78,7 @@ static const char *split(struct bytes text, struct bytes *ret_host, uint16_t *re
 	if (host_end == begin)
 		return "there is no host";
 	if (rest < end && *rest != ':')
-		return "behind the bracket a port was expected";
+		return "a port was expected after the bracket";
 	*ret_host = bytes_of(begin, (size_t)(host_end - begin));
 	*ret_port = ZK_PORT_DEFAULT;
 	if (rest < end)

@@ -75,16 +75,16 @@ static void mistakes_are_named_with_their_line(void **state)
 	expect_error("Server {\n m required\n user_a=\"b\"\n}", 4,
 		     "an option or a semicolon is missing");
 	expect_error("Server {\n m required user_a=\"b\";\n}", 3,
-		     "behind a section's closing brace a semicolon is missing");
+		     "a semicolon is missing after a section's closing brace");
 	expect_error("Server {\n m needed;\n};", 2,
-		     "a module's flag is none of required, requisite, sufficient and optional");
+		     "a module's flag must be required, requisite, sufficient or optional");
 	expect_error("Server\nm required;", 2, "a section has no opening brace");
-	expect_error("A{};\nA{};", 2, "a section is there twice");
+	expect_error("A{};\nA{};", 2, "a section appears twice");
 	expect_error("A{m required a b;};", 1, "an option has no equals sign");
 	expect_error("A{m required a=/b;\n};", 2,
 		     "an option has no value, or one that needs quotes");
 	expect_error("A{m required a=\"b;\n};", 1, "a quote is not closed in its line");
-	expect_error("A{m required a=\"\\0\";};", 1, "there is a character 0 in quotes");
+	expect_error("A{m required a=\"\\0\";};", 1, "a quoted string contains a zero byte");
 	expect_error("A{m required a=\"b\";", 1, "a module or a closing brace is missing");
 	expect_error("{};", 1, "a section has no name");
 }

@@ -220,7 +220,7 @@ static void a_member_may_come_from_any_address(void **state)
 	struct fixture *f = *state;
 
 	(void)certificates_issue(&f->certificates, "client", &wish);
-	expect_refusal(f, TLS_SERVER, "CN=client, is not for 127.0.0.1");
+	expect_refusal(f, TLS_SERVER, "CN=client, is not valid for 127.0.0.1");
 	tls_context_set_hosts(f->contexts[TLS_SERVER], hosts);
 	expect_open(f);
 }
@@ -278,7 +278,7 @@ static void a_server_of_another_name_is_refused(void **state)
 	struct fixture *f = *state;
 
 	(void)certificates_issue(&f->certificates, "server", &wish);
-	expect_refusal(f, TLS_CLIENT, "CN=server, is not for localhost");
+	expect_refusal(f, TLS_CLIENT, "CN=server, is not valid for localhost");
 }
 
 static bool is_for(struct fixture *f, const char *subject, const char *hosts, const char *host)
@@ -640,7 +640,7 @@ static void files_of_no_use_say_why(void **state)
 	expect_no_context(&options, "ca.pem has no private key");
 	options.key_store.name = f->files[TLS_SERVER];
 	options.key_file = f->files[TLS_CLIENT];
-	expect_no_context(&options, "the private key is not that of the certificate in");
+	expect_no_context(&options, "the private key does not match the certificate in");
 	certificates_pack(&f->certificates, "server", "secret");
 	free(file);
 	file = certificates_path(&f->certificates, "server.p12");

@@ -493,7 +493,8 @@ static void test_proposal_that_is_no_transaction_ends_the_link(void **state)
 
 		buf_init(&bytes, SIZE_MAX);
 		zab_packet_write(&bytes, &packet);
-		expect_link_is_closed(cluster, follower, buf_bytes(&bytes), "holds no transaction");
+		expect_link_is_closed(cluster, follower, buf_bytes(&bytes),
+				      "holds no valid transaction");
 		follower = other_than(cluster_await(cluster, 3));
 		buf_release(&bytes);
 	}
@@ -506,7 +507,7 @@ static void test_bytes_that_are_no_packet_end_the_link(void **state)
 
 	expect_link_is_closed(cluster, follower,
 			      bytes_of("\0\0\0\5\0\0\0\0\0\0\0\0\xff\xff\xff\xfe", 16),
-			      "is no packet");
+			      "an invalid packet");
 }
 
 /* ---- alone ---- */

@@ -94,7 +94,7 @@ static void test_a_standalone_is_refused_until_it_is_told_that_the_log_is_lost(v
 	make_store(rig, 30, 20);
 	rig_close(rig);
 	change_log_dir(rig);
-	store_must_refuse(rig, -EBADMSG, "is missing, with all that was written behind");
+	store_must_refuse(rig, -EBADMSG, "is missing, with everything that was written after");
 	store_must_refuse(rig, -EBADMSG, consent);
 	assert_int_equal(close(open(consent, O_CREAT | O_WRONLY, 0644)), 0);
 	store_must_open(rig);

@@ -48,8 +48,8 @@ static void data_of_one_waits_for_all_voters_and_says_so(void **state)
 	start(2);
 	run_for(20000);
 	assert_int_equal(cluster_leader(&cluster, 1), 0);
-	assert_true(times_said(2, "Server 3 is not heard"));
-	assert_int_equal(times_said(2, "Server 3 is not heard"), 1);
+	assert_true(times_said(2, "Server 3 can't be heard"));
+	assert_int_equal(times_said(2, "Server 3 can't be heard"), 1);
 	start(3);
 	cluster_await(&cluster, 3);
 	assert_applied(1, "a b");

@@ -277,7 +277,7 @@ static void server_of_another_protocol_is_told(void **state)
 	open_client(f);
 	turn_until(f, f->conn);
 	conn_write(f->conn, bytes_of("\0\0\0\4HTTP", 8));
-	turn_until(f, strstr(client_last_error(f->client), "not the ZooKeeper protocol"));
+	turn_until(f, strstr(client_last_error(f->client), "not in the ZooKeeper protocol"));
 	turn_until(f, f->state == ZK_CLIENT_CONNECTED);
 }
 

@@ -46,7 +46,7 @@ static void bad_connect_strings_are_explained(void **state)
 		{"::1", "'::1': an IPv6 address needs brackets"},
 		{"fe80::1", "'fe80::1': an IPv6 address needs brackets"},
 		{"[::1", "'[::1': the bracket is not closed"},
-		{"[::1]2181", "'[::1]2181': behind the bracket a port was expected"},
+		{"[::1]2181", "'[::1]2181': a port was expected after the bracket"},
 		{"[]:1", "'[]:1': there is no host"},
 		{"a/b//c", "'a/b//c': the chroot is not a valid path"},
 		{"a/b/", "'a/b/': the chroot is not a valid path"},

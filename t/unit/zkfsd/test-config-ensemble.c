@@ -60,23 +60,23 @@ static void bad_server_lines_say_why(void **state)
 			      "[;[clientHost:]clientPort]";
 
 	expect_error(MINIMAL "server.n=a:1:2\n",
-		     "zoo.cfg:3: server.n: 'n' is no server's number, as in server.1");
+		     "zoo.cfg:3: server.n: 'n' is not a server ID, as in server.1");
 	expect_error(MINIMAL "server.=a:1:2\n",
-		     "zoo.cfg:3: server.: '' is no server's number, as in server.1");
+		     "zoo.cfg:3: server.: '' is not a server ID, as in server.1");
 	expect_server_error("a:2888", grammar);
 	expect_server_error("a:1:2:participant:5", grammar);
 	expect_server_error("", grammar);
 	expect_server_error("[::1:1:2", grammar);
-	expect_server_error("a:x:2", "'x' is no quorum port");
-	expect_server_error("a:1:70000", "'70000' is no election port");
+	expect_server_error("a:x:2", "'x' is not a valid quorum port");
+	expect_server_error("a:1:70000", "'70000' is not a valid election port");
 	expect_server_error("a:1:1", "quorum port and election port are the same");
 	expect_server_error("a:1:2:learner", "the role is 'learner', not participant or observer");
-	expect_server_error("a:1:2;x", "'x' is no client port");
+	expect_server_error("a:1:2;x", "'x' is not a valid client port");
 	expect_server_error("a:1:2;3;4", "more than one ';'");
 	expect_server_error("a:1:2|b:3:4", "several addresses need multiAddress.enabled=true");
 	expect_server_error("a:1:2|b:3:4:observer", "its addresses have different roles");
 	expect_error(MINIMAL "server.1=a:1:2\nserver.01=b:1:2\n",
-		     "zoo.cfg:4: server.01: server 1 is there twice");
+		     "zoo.cfg:4: server.01: server 1 is listed twice");
 }
 
 static void weights_need_groups(void **state)
@@ -84,8 +84,8 @@ static void weights_need_groups(void **state)
 	struct config config;
 
 	expect_refusal(ENSEMBLE "weight.2=3\n", 1,
-		       "zoo.cfg:7: weight.2: weights count within groups, and there is no line "
-		       "group.N");
+		       "zoo.cfg:7: weight.2: weights apply only within groups, and there is no "
+		       "group.N line");
 	assert_int_equal(parse_ensemble(&config, ENSEMBLE "group.1=1:2\nweight.3=1\n", 1), 0);
 	assert_int_equal(config.warning_count, 1);
 	assert_string_equal(config.warnings[0], "zoo.cfg:8: weight.3: there is no server.3");
@@ -127,16 +127,16 @@ static void the_members_are_written_as_servers_exchange_them(void **state)
 
 static void groups_hold_every_participant_once(void **state)
 {
-	static const char sentence[] = "zoo.cfg: group.N: the groups must hold every participant "
-				       "once, and servers that are there";
+	static const char sentence[] = "zoo.cfg: group.N: the groups must list every participant "
+				       "exactly once, and only configured servers";
 
 	expect_refusal(ENSEMBLE "group.1=1\n", 1, sentence);
 	expect_refusal(ENSEMBLE "group.1=1:2\ngroup.2=2\n", 1, sentence);
 	expect_refusal(ENSEMBLE "group.1=1:2:3\n", 1, sentence);
 	expect_error(ENSEMBLE "group.1=\n",
-		     "zoo.cfg:7: group.1: needs group.N=A:B:C, numbers of servers");
+		     "zoo.cfg:7: group.1: needs group.N=A:B:C, with server IDs");
 	expect_error(ENSEMBLE "group.x=1:2\n",
-		     "zoo.cfg:7: group.x: needs group.N=A:B:C, numbers of servers");
+		     "zoo.cfg:7: group.x: needs group.N=A:B:C, with server IDs");
 }
 
 static void an_ensemble_obeys_leader_serves_and_autocreate(void **state)
@@ -168,7 +168,7 @@ static void an_ensemble_needs_its_limits_and_its_own_number(void **state)
 	assert_int_equal(parse_ensemble(&config, ENSEMBLE, 2), 0);
 	config_release(&config);
 	expect_refusal(ENSEMBLE, -1,
-		       "zoo.cfg: dataDir: /d is not there; a server of an ensemble needs it, "
+		       "zoo.cfg: dataDir: /d does not exist; a member of an ensemble needs it, "
 		       "with a file myid that holds the N of its own server.N line");
 	expect_refusal("clientPort=1\ndataDir=/usr\n" ENSEMBLE_LINES, -1,
 		       "zoo.cfg: dataDir: /usr has no file myid; it holds the N of this "
@@ -198,19 +198,18 @@ static void one_participant_is_standalone_at_its_lines_client_port(void **state)
 	assert_string_equal(config.client_port_address, "127.0.0.1");
 	config_release(&config);
 	assert_int_equal(parse_ensemble(&config, MINIMAL "server.1=a:1:2;2185\n", 1), -EINVAL);
-	assert_string_equal(
-		config.error,
-		"zoo.cfg: clientPort: contradicts the client part of the own server line");
+	assert_string_equal(config.error, "zoo.cfg: clientPort: contradicts the client address in "
+					  "this server's own server line");
 	config_release(&config);
 }
 
 static void members_live_in_one_file_only(void **state)
 {
 	expect_error(MINIMAL "dynamicConfigFile=/f\nserver.1=a:1:2\n",
-		     "zoo.cfg:4: server.1: belongs into dynamicConfigFile /f");
+		     "zoo.cfg:4: server.1: belongs in dynamicConfigFile /f");
 	expect_error(MINIMAL "server.1=a:1:2\ndynamicConfigFile=/f\n",
-		     "zoo.cfg: dynamicConfigFile: there are server lines beside it, which belong "
-		     "into it");
+		     "zoo.cfg: dynamicConfigFile: this file also has server lines; move them to "
+		     "the dynamic file");
 }
 
 static void the_dynamic_file_holds_members_only(void **state)
@@ -233,7 +232,7 @@ static void the_dynamic_file_holds_members_only(void **state)
 	assert_int_equal(config_parse_dynamic(&config, "dyn", mixed, strlen(mixed)), -EINVAL);
 	assert_string_equal(
 		config.error,
-		"dyn:1: clientPort: only server, group and weight belong into this file");
+		"dyn:1: clientPort: only server, group and weight lines are allowed in this file");
 	config_release(&config);
 }
 

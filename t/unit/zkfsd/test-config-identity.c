@@ -30,8 +30,8 @@ static void providers_are_those_of_the_last_value_of_each_key(void **state)
 	assert_int_equal(config.warning_count, 0);
 	config_release(&config);
 	expect_error(MINIMAL "authProvider.1=org.example.Auth\n",
-		     "zoo.cfg:3: authProvider.1: 'org.example.Auth' is none of those that this "
-		     "server has: " CLASS("Digest") " " CLASS("IP") " " CLASS("Ensemble") " " CLASS(
+		     "zoo.cfg:3: authProvider.1: 'org.example.Auth' is not one of the supported "
+		     "values: " CLASS("Digest") " " CLASS("IP") " " CLASS("Ensemble") " " CLASS(
 			     "SASL") " " CLASS("X509"));
 }
 
@@ -63,8 +63,8 @@ static void schemes_that_are_enforced_must_be_there(void **state)
 	expect_error(MINIMAL "enforce.auth.enabled=true\n",
 		     "zoo.cfg: enforce.auth.schemes: is missing, and enforce.auth.enabled is true");
 	expect_error(MINIMAL "enforce.auth.enabled=true\nenforce.auth.schemes=ip,sasl\n",
-		     "zoo.cfg: enforce.auth.schemes: 'sasl' is no scheme that an authProvider.N "
-		     "has here");
+		     "zoo.cfg: enforce.auth.schemes: 'sasl' is not the scheme of any configured "
+		     "authProvider.N");
 }
 
 static void sasl_needs_what_it_is_made_of(void **state)

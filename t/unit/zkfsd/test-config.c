@@ -73,11 +73,11 @@ static void defaults_are_zookeepers(void **state)
 static void numbers_out_of_range_or_shape_are_errors(void **state)
 {
 	expect_error(MINIMAL "tickTime=0\n", "zoo.cfg:3: tickTime: 0 is less than 1");
-	expect_error(MINIMAL "tickTime=2s\n", "zoo.cfg:3: tickTime: '2s' is no number");
-	expect_error(MINIMAL "tickTime=\n", "zoo.cfg:3: tickTime: '' is no number");
-	expect_error(MINIMAL "tickTime=0x10\n", "zoo.cfg:3: tickTime: '0x10' is no number");
+	expect_error(MINIMAL "tickTime=2s\n", "zoo.cfg:3: tickTime: '2s' is not a number");
+	expect_error(MINIMAL "tickTime=\n", "zoo.cfg:3: tickTime: '' is not a number");
+	expect_error(MINIMAL "tickTime=0x10\n", "zoo.cfg:3: tickTime: '0x10' is not a number");
 	expect_error(MINIMAL "tickTime=99999999999\n",
-		     "zoo.cfg:3: tickTime: '99999999999' is no number");
+		     "zoo.cfg:3: tickTime: '99999999999' is not a number");
 	expect_error("dataDir=/d\nclientPort=65536\n",
 		     "zoo.cfg:2: clientPort: 65536 is more than 65535");
 }
@@ -138,9 +138,9 @@ static void a_share_is_between_0_and_1(void **state)
 	expect_error(MINIMAL "connection_throttle_decrease_ratio=1.5\n",
 		     "zoo.cfg:3: connection_throttle_decrease_ratio: 1.5 is not between 0 and 1");
 	expect_error(MINIMAL "connection_throttle_decrease_ratio=0x1\n",
-		     "zoo.cfg:3: connection_throttle_decrease_ratio: '0x1' is no number");
+		     "zoo.cfg:3: connection_throttle_decrease_ratio: '0x1' is not a number");
 	expect_error(MINIMAL "connection_throttle_decrease_ratio=\n",
-		     "zoo.cfg:3: connection_throttle_decrease_ratio: '' is no number");
+		     "zoo.cfg:3: connection_throttle_decrease_ratio: '' is not a number");
 }
 
 static void acls_are_switched_off_by_yes_alone_and_never_in_silence(void **state)
@@ -148,13 +148,13 @@ static void acls_are_switched_off_by_yes_alone_and_never_in_silence(void **state
 	struct config config;
 
 	parse_one(&config, "skipACL", "yes",
-		  "zoo.cfg: skipACL: yes: whoever can connect may read and write everything, "
-		  "whatever its ACL");
+		  "zoo.cfg: skipACL: yes: every client that can connect may read and write "
+		  "everything, regardless of ACLs");
 	assert_true(config.skip_acl);
 	config_release(&config);
 	parse_one(&config, "skipACL", "true",
-		  "zoo.cfg:3: skipACL: 'true' counts as off, as for Apache's server: yes switches "
-		  "it on");
+		  "zoo.cfg:3: skipACL: 'true' is treated as off, as on Apache's server: yes "
+		  "switches it on");
 	assert_false(config.skip_acl);
 	config_release(&config);
 	parse_one(&config, "skipACL", "no", NULL);
@@ -170,8 +170,8 @@ static void system_properties_are_on_by_true_alone(void **state)
 	assert_true(config.extended_types);
 	config_release(&config);
 	parse_one(&config, "extendedTypesEnabled", "yes",
-		  "zoo.cfg:3: extendedTypesEnabled: 'yes' counts as off, as for Apache's server: "
-		  "true switches it on");
+		  "zoo.cfg:3: extendedTypesEnabled: 'yes' is treated as off, as on Apache's "
+		  "server: true switches it on");
 	assert_false(config.extended_types);
 	config_release(&config);
 	parse_one(&config, "digest.enabled", "false", NULL);
@@ -207,12 +207,12 @@ static void what_is_switched_off_in_vain_is_named(void **state)
 		   "zoo.cfg:3: forceSync: has no effect in this version: every write is on disk "
 		   "before it is answered");
 	expect_one("forceSync", "false",
-		   "zoo.cfg:3: forceSync: 'false' counts as on, as for Apache's server: anything "
-		   "but no switches it on");
+		   "zoo.cfg:3: forceSync: 'false' is treated as on, as on Apache's server: "
+		   "anything but no switches it on");
 	expect_one("leaderServes", "no", NULL); /* nobody leads */
 	expect_one("syncEnabled", "false",
-		   "zoo.cfg:3: syncEnabled: has no effect in this version: an observer, too, keeps "
-		   "its data on disk");
+		   "zoo.cfg:3: syncEnabled: has no effect in this version: an observer always "
+		   "keeps its data on disk");
 }
 
 static void unknown_words_of_the_whitelist_are_named(void **state)
@@ -243,9 +243,8 @@ static void quotes_and_comments_in_a_value_are_named(void **state)
 	assert_int_equal(parse(&config, "clientPort=1\ndataDir=/d  # where\n"), 0);
 	assert_int_equal(config.warning_count, 1);
 	assert_string_equal(config.data_dir, "/d  # where");
-	assert_string_equal(config.warnings[0],
-			    "zoo.cfg:2: dataDir: what stands behind the # is part of the value: a "
-			    "comment has a line of its own");
+	assert_string_equal(config.warnings[0], "zoo.cfg:2: dataDir: the text after the # is part "
+						"of the value: put a comment on its own line");
 	config_release(&config);
 }
 
@@ -262,8 +261,8 @@ static void more_warnings_than_fit_are_told_of(void **state)
 	assert_int_equal(config_parse(&config, "zoo.cfg", (char *)text.data, text.size), 0);
 	assert_int_equal(config.warning_count, CONFIG_WARNINGS_MAX);
 	assert_string_equal(config.warnings[CONFIG_WARNINGS_MAX - 1],
-			    "zoo.cfg:66: nonsense63: is not the last key with something to say of "
-			    "it");
+			    "zoo.cfg:66: nonsense63: is not the last key with a warning; the "
+			    "others are not shown");
 	config_release(&config);
 	buf_release(&text);
 }
@@ -321,7 +320,7 @@ static void removals_are_paced_by_file_and_flags(void **state)
 	expect_error(MINIMAL "znode.container.checkIntervalMs=0\n",
 		     "zoo.cfg:3: znode.container.checkIntervalMs: 0 is less than 1");
 	expect_error(MINIMAL "znode.container.maxNeverUsedIntervalMs=1h\n",
-		     "zoo.cfg:3: znode.container.maxNeverUsedIntervalMs: '1h' is no number");
+		     "zoo.cfg:3: znode.container.maxNeverUsedIntervalMs: '1h' is not a number");
 }
 
 static void jvm_flags_count_unless_the_file_says_otherwise(void **state)
@@ -337,7 +336,7 @@ static void jvm_flags_count_unless_the_file_says_otherwise(void **state)
 	assert_int_equal(config_parse_jvm_flags(&config, flags), 0);
 	assert_int_equal(config.warning_count, 1);
 	assert_string_equal(config.warnings[0], "$SERVER_JVMFLAGS: zookeeper.tickTime: has no "
-						"effect: it is taken from zoo.cfg alone");
+						"effect here: it is read only from zoo.cfg");
 	assert_int_equal(config_parse(&config, "zoo.cfg", text, strlen(text)), 0);
 	assert_int_equal(config_check(&config), 0);
 	assert_true(config.multi_address);
@@ -350,9 +349,9 @@ static void jvm_flags_count_unless_the_file_says_otherwise(void **state)
 static void jvm_flags_that_have_no_effect_are_named(void **state)
 {
 	static const char *const sentences[] = {
-		"$SERVER_JVMFLAGS: zookeeper.juteMaxbuffer: nobody knows this key; it has no "
-		"effect (is jute.maxbuffer meant?)",
-		"$SERVER_JVMFLAGS: -javaagent: there is no JVM that could load it",
+		"$SERVER_JVMFLAGS: zookeeper.juteMaxbuffer: unknown key; it has no effect (is "
+		"jute.maxbuffer meant?)",
+		"$SERVER_JVMFLAGS: -javaagent: zkfsd has no JVM and can't load it",
 	};
 	struct config config;
 
@@ -379,8 +378,8 @@ static void the_file_wins_over_a_larger_maxbuffer_and_says_so(void **state)
 	assert_int_equal(config.jute_maxbuffer_size, 2000000);
 	assert_int_equal(config.warning_count, 1);
 	assert_string_equal(config.warnings[0],
-			    "zoo.cfg:3: jute.maxbuffer: 2000000 counts, and not the 4000000 of "
-			    "-Djute.maxbuffer, which Apache's server would take");
+			    "zoo.cfg:3: jute.maxbuffer: 2000000 is used, not the 4000000 of "
+			    "-Djute.maxbuffer, which Apache's server would use");
 	config_release(&config);
 }
 
@@ -402,11 +401,10 @@ static void a_maxbuffer_out_of_bounds_is_taken_for_the_bound(void **state)
 
 static void an_unknown_key_is_a_warning(void **state)
 {
-	expect_warning(MINIMAL "tikTime=2000\n", "zoo.cfg:3: tikTime: nobody knows this key; it "
-						 "has no effect (is tickTime meant?)");
+	expect_warning(MINIMAL "tikTime=2000\n",
+		       "zoo.cfg:3: tikTime: unknown key; it has no effect (is tickTime meant?)");
 	expect_warning(MINIMAL "requireClientAuthScheme=sasl\n",
-		       "zoo.cfg:3: requireClientAuthScheme: nobody knows this key; it has no "
-		       "effect");
+		       "zoo.cfg:3: requireClientAuthScheme: unknown key; it has no effect");
 }
 
 static void what_this_version_lacks_is_a_warning_or_refused(void **state)
@@ -426,10 +424,10 @@ static void a_port_for_tls_needs_certificates(void **state)
 	expect_error(MINIMAL "secureClientPort=2281\n",
 		     "zoo.cfg: secureClientPort: needs ssl.keyStore.location");
 	expect_error(MINIMAL "client.portUnification=true\nssl.keyStore.location=/k\n",
-		     "zoo.cfg: client.portUnification: needs ssl.trustStore.location, as clients "
-		     "have to show certificates (ssl.clientAuth=none: they don't)");
+		     "zoo.cfg: client.portUnification: needs ssl.trustStore.location to verify "
+		     "client certificates (or set ssl.clientAuth=none)");
 	expect_error(MINIMAL "secureClientPort=1\nssl.keyStore.location=/k\nssl.clientAuth=no\n",
-		     "zoo.cfg: ssl.clientAuth: is none of need, want and none");
+		     "zoo.cfg: ssl.clientAuth: must be need, want or none");
 	assert_int_equal(parse(&config, "dataDir=/d\nsecureClientPort=2281\n"
 					"ssl.clientAuth=None\nssl.keyStore.location=/k\n"),
 			 0);
@@ -466,13 +464,12 @@ static void http_is_served_unless_it_is_switched_off(void **state)
 	assert_true(config_has_metrics_port(&config));
 	assert_int_equal(config.warning_count, 0);
 	config_release(&config);
-	expect_warning(
-		MINIMAL "admin.needClientAuth=true\n",
-		"zoo.cfg: admin.needClientAuth: needs admin.forceHttps=true, as only TLS has "
-		"certificates; until then nothing is served there");
+	expect_warning(MINIMAL "admin.needClientAuth=true\n",
+		       "zoo.cfg: admin.needClientAuth: needs admin.forceHttps=true, because "
+		       "certificates require TLS; until then the port stays closed");
 	expect_warning(MINIMAL "admin.needClientAuth=true\nadmin.portUnification=true\n",
-		       "zoo.cfg: admin.needClientAuth: who comes without TLS shows no certificate, "
-		       "and is served all the same; admin.forceHttps=true ends that");
+		       "zoo.cfg: admin.needClientAuth: clients without TLS present no certificate "
+		       "and are still served; set admin.forceHttps=true to refuse them");
 }
 
 static void options_that_only_java_needs_are_silent(void **state)
@@ -537,7 +534,7 @@ static void a_bad_myid_names_its_file_where_one_is_needed(void **state)
 	struct config config;
 	char *text = mem_printf("dataDir=%s\nclientPort=2181\n", directory);
 	char *ensemble = mem_printf("%sserver.1=a:1:2\nserver.2=b:1:2\n", text);
-	char *sentence = mem_printf("%s/myid:1: myid: 'one' is no number", directory);
+	char *sentence = mem_printf("%s/myid:1: myid: 'one' is not a number", directory);
 
 	write_file("zoo.cfg", ensemble);
 	write_file("myid", "one\n");
@@ -583,7 +580,7 @@ static void files_with_a_mark_and_windows_lines_are_read(void **state)
 static void a_refusal_names_the_keys_that_nobody_knows(void **state)
 {
 	struct config config;
-	char *sentence = mem_printf("%s/zoo.cfg: dataDir: is missing; nobody knows datadir "
+	char *sentence = mem_printf("%s/zoo.cfg: dataDir: is missing; unknown key datadir "
 				    "(%s/zoo.cfg:1; is dataDir meant?), nonsense (%s/zoo.cfg:3)",
 				    directory, directory, directory);
 
@@ -599,9 +596,9 @@ static void without_autocreate_a_directory_without_data_is_refused(void **state)
 	struct config config;
 	char *initialize = mem_printf("%s/initialize", directory);
 	char *text = mem_printf("dataDir=%s\nclientPort=1\ndatadir.autocreate=false\n", directory);
-	char *sentence = mem_printf("%s/zoo.cfg: dataDir: %s has no server's data, and "
-				    "datadir.autocreate=false forbids to begin there; is its disk "
-				    "mounted? A new server begins by zkServer-initialize.sh",
+	char *sentence = mem_printf("%s/zoo.cfg: dataDir: %s has no server data, and "
+				    "datadir.autocreate=false forbids creating it; is its disk "
+				    "mounted? Initialize a new server with zkServer-initialize.sh",
 				    directory, directory);
 
 	assert_int_equal(load_texts(&config, text, "1"), -EINVAL);
