@@ -1,56 +1,35 @@
 #include "fs/kernel.h"
 
+#include <errno.h>
 #include <fcntl.h>
+#include <linux/fuse.h>
 #include <stdlib.h>
-#include <string.h>
-#include <sys/uio.h>
 #include <unistd.h>
 
 #include "fs/mount_flags.h"
 #include "fs/ops.h"
-#include "src/base/mem.h"
 
 /* Largest write(2) that the kernel passes on in one piece, and st_blksize. */
 enum { WRITE_SIZE_MAX = 1 << 20 };
 
-/*
- * libfuse 3.14.0 forgets to pass FUSE_PARALLEL_DIROPS on to the kernel, and
- * without it a second LOOKUP in a directory waits for the first one,
- * uninterruptibly. So the flag is added to the INIT reply, the first thing
- * that is ever written:
- *
- *	len:4 error:4 unique:8 | major:4 minor:4 max_readahead:4 flags:4 ...
- */
-enum { INIT_FLAGS_OFFSET = 12, INIT_REPLY_SIZE_MIN = 16, INIT_PARALLEL_DIROPS = 0x40000 };
+/* libfuse 3.17 has functions for the capabilities, and passes PARALLEL_DIROPS on to the kernel. */
+#define HAS_FEATURE_FLAGS (FUSE_VERSION >= FUSE_MAKE_VERSION(3, 17))
 
-static ssize_t write_init(struct fs *fs, int fd, const struct iovec *iov)
+/* Turns one capability on, if the kernel has it, or off. */
+static void want(struct fuse_conn_info *connection, unsigned capability, bool is_wanted)
 {
-	uint8_t *body = mem_dup(iov[1].iov_base, iov[1].iov_len);
-	struct iovec patched[2] = {iov[0], {.iov_base = body, .iov_len = iov[1].iov_len}};
-	uint32_t flags;
-	ssize_t written;
-
-	memcpy(&flags, body + INIT_FLAGS_OFFSET, sizeof(flags));
-	flags |= INIT_PARALLEL_DIROPS;
-	memcpy(body + INIT_FLAGS_OFFSET, &flags, sizeof(flags));
-	written = writev(fd, patched, 2);
-	free(body);
-	fs->init_answered = true;
-	return written;
-}
-
-static ssize_t write_to_kernel(int fd, struct iovec *iov, int count, void *data)
-{
-	struct fs *fs = data;
-
-	if (!fs->init_answered && count == 2 && iov[1].iov_len >= INIT_REPLY_SIZE_MIN)
-		return write_init(fs, fd, iov);
-	return writev(fd, iov, count);
-}
-
-static ssize_t read_from_kernel(int fd, void *buf, size_t size, void *data)
-{
-	return read(fd, buf, size);
+#if HAS_FEATURE_FLAGS
+	if (is_wanted)
+		(void)fuse_set_feature_flag(connection,
+					    capability); /* false: the kernel lacks it */
+	else
+		fuse_unset_feature_flag(connection, capability);
+#else
+	if (is_wanted)
+		connection->want |= connection->capable & capability;
+	else
+		connection->want &= ~capability;
+#endif
 }
 
 static void on_init(void *data, struct fuse_conn_info *connection)
@@ -58,12 +37,19 @@ static void on_init(void *data, struct fuse_conn_info *connection)
 	connection->max_write = WRITE_SIZE_MAX;
 	/* ZooKeeper's times are milliseconds; stored ones are nanoseconds. */
 	connection->time_gran = ((struct fs *)data)->options->posix ? 1 : 1000000;
-	connection->want &= ~(unsigned)FUSE_CAP_HANDLE_KILLPRIV; /* chown clears setuid bits */
-	connection->want &= ~(unsigned)(FUSE_CAP_SPLICE_READ | FUSE_CAP_SPLICE_WRITE |
-					FUSE_CAP_SPLICE_MOVE | FUSE_CAP_READDIRPLUS |
-					FUSE_CAP_READDIRPLUS_AUTO | FUSE_CAP_WRITEBACK_CACHE);
-	connection->want |= connection->capable & (FUSE_CAP_ATOMIC_O_TRUNC | FUSE_CAP_ASYNC_READ |
-						   FUSE_CAP_FLOCK_LOCKS | FUSE_CAP_POSIX_LOCKS);
+	want(connection, FUSE_CAP_ASYNC_READ, true);
+	want(connection, FUSE_CAP_ATOMIC_O_TRUNC, true);
+	want(connection, FUSE_CAP_FLOCK_LOCKS, true);
+	want(connection, FUSE_CAP_POSIX_LOCKS, true);
+	/* Without it, a second LOOKUP in a directory waits for the first one, uninterruptibly. */
+	want(connection, FUSE_CAP_PARALLEL_DIROPS, true);
+	want(connection, FUSE_CAP_HANDLE_KILLPRIV, false); /* chown clears setuid bits */
+	want(connection, FUSE_CAP_READDIRPLUS, false);
+	want(connection, FUSE_CAP_READDIRPLUS_AUTO, false);
+	want(connection, FUSE_CAP_SPLICE_MOVE, false);
+	want(connection, FUSE_CAP_SPLICE_READ, false);
+	want(connection, FUSE_CAP_SPLICE_WRITE, false);
+	want(connection, FUSE_CAP_WRITEBACK_CACHE, false);
 }
 
 struct fuse_session *kernel_new_session(struct fs *fs)
@@ -82,14 +68,65 @@ struct fuse_session *kernel_new_session(struct fs *fs)
 	return fuse;
 }
 
-bool kernel_prepare_io(struct fs *fs)
-{
-	static const struct fuse_custom_io io = {
-		.writev = write_to_kernel,
-		.read = read_from_kernel,
-	};
-	int fd = fuse_session_fd(fs->fuse);
+#if HAS_FEATURE_FLAGS
 
-	return fuse_session_custom_io(fs->fuse, &io, fd) == 0 &&
-	       fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_NONBLOCK) == 0;
+static bool answer_init(struct fuse_session *fuse, const struct fuse_buf *request)
+{
+	fuse_session_process_buf(fuse, request);
+	return true;
+}
+
+#else
+
+/* Returns the size of libfuse's reply, which goes to a pipe instead of the kernel; or -1. */
+static ssize_t capture_reply(struct fuse_session *fuse, const struct fuse_buf *request, void *reply,
+			     size_t size_max)
+{
+	int fd = fuse_session_fd(fuse), pipe_fds[2];
+	int device = fcntl(fd, F_DUPFD_CLOEXEC, 0);
+	ssize_t size = -1;
+
+	if (device < 0)
+		return -1;
+	if (pipe2(pipe_fds, O_CLOEXEC | O_NONBLOCK) == 0) {
+		if (dup3(pipe_fds[1], fd, O_CLOEXEC) == fd) {
+			fuse_session_process_buf(fuse, request);
+			if (dup3(device, fd, O_CLOEXEC) == fd)
+				size = read(pipe_fds[0], reply, size_max);
+		}
+		close(pipe_fds[0]);
+		close(pipe_fds[1]);
+	}
+	close(device);
+	return size;
+}
+
+/* These versions accept PARALLEL_DIROPS, but leave it out of their reply. It is added here. */
+static bool answer_init(struct fuse_session *fuse, const struct fuse_buf *request)
+{
+	struct {
+		struct fuse_out_header header;
+		struct fuse_init_out init;
+	} reply = {0};
+	ssize_t size = capture_reply(fuse, request, &reply, sizeof(reply));
+
+	reply.init.flags |= FUSE_PARALLEL_DIROPS;
+	return size > 0 && write(fuse_session_fd(fuse), &reply, (size_t)size) == size;
+}
+
+#endif
+
+bool kernel_handshake(struct fs *fs)
+{
+	struct fuse_buf request = {0};
+	int fd = fuse_session_fd(fs->fuse), size;
+	bool is_answered;
+
+	/* mount(2) has queued INIT, so this does not wait. */
+	do
+		size = fuse_session_receive_buf(fs->fuse, &request);
+	while (size == -EINTR);
+	is_answered = size > 0 && answer_init(fs->fuse, &request) && !fuse_session_exited(fs->fuse);
+	free(request.mem);
+	return is_answered && fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_NONBLOCK) == 0;
 }

@@ -7,7 +7,10 @@
 
 /* Returns a session that is not mounted yet, or NULL. */
 struct fuse_session *kernel_new_session(struct fs *fs);
-/* Call it once fs->fuse is mounted. Its descriptor no longer blocks. Returns false on failure. */
-bool kernel_prepare_io(struct fs *fs);
+/*
+ * Answers the kernel's INIT. Call it once fs->fuse is mounted, before another thread uses it. Its
+ * descriptor no longer blocks afterwards. Returns false on failure.
+ */
+bool kernel_handshake(struct fs *fs);
 
 #endif

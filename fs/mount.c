@@ -46,7 +46,6 @@ enum setup { SETUP_WAITING, SETUP_ASKING, SETUP_DONE };
 
 enum phase {
 	PHASE_UNMOUNTED,
-	PHASE_MOUNTED,
 	PHASE_READY,
 	PHASE_CLOSING, /* committing, then closing the session */
 	PHASE_ENDED,
@@ -140,8 +139,6 @@ static void on_fuse_readable(uv_poll_t *poll, int status, int events)
 		}
 		fuse_session_process_buf(fuse, &mount->fuse_buf);
 	}
-	if (mount->phase == PHASE_MOUNTED && mount->fs.init_answered)
-		announce(mount);
 	if (fuse_session_exited(fuse)) {
 		uv_poll_stop(&mount->fuse_poll);
 		begin_closing(mount);
@@ -164,9 +161,8 @@ static void do_mount(struct mount *mount)
 				options->dir));
 		return;
 	}
-	mount->phase = PHASE_MOUNTED;
-	if (!kernel_prepare_io(&mount->fs) || uv_poll_init(&mount->loop.uv, &mount->fuse_poll,
-							   fuse_session_fd(mount->fs.fuse)) != 0) {
+	if (!kernel_handshake(&mount->fs) || uv_poll_init(&mount->loop.uv, &mount->fuse_poll,
+							  fuse_session_fd(mount->fs.fuse)) != 0) {
 		fail(mount, FS_EXIT_MOUNT, mem_strdup("can't take requests from /dev/fuse"));
 		return;
 	}
@@ -174,6 +170,7 @@ static void do_mount(struct mount *mount)
 	mount->fuse_poll.data = mount;
 	uv_poll_start(&mount->fuse_poll, UV_READABLE, on_fuse_readable);
 	mount->fs.inval = inval_new(&mount->fs);
+	announce(mount);
 }
 
 /* ---- the server's side of the start ---- */

@@ -184,7 +184,6 @@ struct fs {
 	struct list requests;         /* struct request, unanswered, oldest first */
 	struct retries retries;       /* of system calls that were ESTALE */
 	struct tls_context *word_tls; /* for four-letter words; NULL: without TLS */
-	bool init_answered;           /* the kernel's INIT has its reply */
 	bool session_live;            /* a session is established and its connection is up */
 	bool is_read_only;            /* by the option ro, or a remount */
 	bool is_stale;                /* it is not, and reads go on with old data: fs/stale.h */

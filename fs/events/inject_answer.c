@@ -234,7 +234,9 @@ bool inject_takes_open(struct fs *fs, fuse_req_t fuse, struct node *node, struct
 		return false;
 	fi->fh = (uintptr_t)&notifier_handle;
 	fi->direct_io = 1;
+#if FUSE_VERSION >= FUSE_MAKE_VERSION(3, 11)
 	fi->noflush = 1;
+#endif
 	request_reply_open(request_begin(fs, fuse), fi);
 	return true;
 }
