@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -46,8 +47,8 @@ static void close_inherited(int keep_fd)
 {
 	/* Kernels before 5.9 lack close_range; a descriptor too many does no harm then. */
 	if (keep_fd > 3)
-		(void)close_range(3, (unsigned)keep_fd - 1, 0);
-	(void)close_range((unsigned)keep_fd + 1, ~0U, 0);
+		(void)syscall(SYS_close_range, 3U, (unsigned)keep_fd - 1, 0);
+	(void)syscall(SYS_close_range, (unsigned)keep_fd + 1, ~0U, 0);
 }
 
 void report_init(struct report *report, bool background)

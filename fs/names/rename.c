@@ -29,6 +29,7 @@
  * copies then. If that copy would have more readers, it is EACCES.
  */
 #include <errno.h>
+#include <linux/fs.h>
 #include <stdio.h>
 #include <stdlib.h>
 

@@ -10,6 +10,7 @@
  * RENAME_EXCHANGE, of files too, is two such moves in one multi. There the deletes come first.
  */
 #include <errno.h>
+#include <linux/fs.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

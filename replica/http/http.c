@@ -152,8 +152,8 @@ static struct MHD_Daemon *start_daemon(struct http *http, int fd)
 		MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)HTTP_REQUEST_SIZE_MAX,
 		MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)(options->idle_timeout_ms + 999) / 1000,
 		MHD_OPTION_NOTIFY_COMPLETED, http_on_completed, http, MHD_OPTION_NOTIFY_CONNECTION,
-		http_on_connection, http, MHD_OPTION_SIGPIPE_HANDLED_BY_APP, 1,
-		fd < 0 ? MHD_OPTION_END : MHD_OPTION_LISTEN_SOCKET, fd, MHD_OPTION_END);
+		http_on_connection, http, fd < 0 ? MHD_OPTION_END : MHD_OPTION_LISTEN_SOCKET, fd,
+		MHD_OPTION_END);
 }
 
 int http_cannot_listen(const struct http_options *options, int error, struct error *ret_error)

@@ -1,14 +1,28 @@
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "replica/http/http_impl.h"
 #include "src/base/mem.h"
 
+enum { BODY_BLOCK_SIZE = 32 << 10 };
+
 struct body {
 	struct http *http;
-	void *bytes;
+	uint8_t *bytes;
 	size_t size;
 };
+
+static ssize_t read_body(void *data, uint64_t offset, char *block, size_t block_size)
+{
+	const struct body *body = data;
+	size_t size = body->size - offset < block_size ? body->size - offset : block_size;
+
+	if (size == 0)
+		return MHD_CONTENT_READER_END_OF_STREAM;
+	memcpy(block, body->bytes + offset, size);
+	return (ssize_t)size;
+}
 
 static void free_body(void *data)
 {
@@ -35,8 +49,8 @@ static struct MHD_Response *make_response(struct job *job)
 	*body = (struct body){.http = job->http, .bytes = buf->data, .size = buf->size};
 	atomic_fetch_add(&job->http->answers_size, body->size);
 	buf_init(buf, buf->size_max); /* its memory is the response's now */
-	return MHD_create_response_from_buffer_with_free_callback_cls(body->size, body->bytes,
-								      free_body, body);
+	return MHD_create_response_from_callback(body->size, BODY_BLOCK_SIZE, read_body, body,
+						 free_body);
 }
 
 static void add_headers(struct MHD_Response *response, const struct admin_answer *answer)

@@ -11,6 +11,20 @@
 enum { READ_SIZE = 64 << 10 };
 
 /*
+ * Before 1.44.2, libuv's timeout may ignore descriptors that the next turn has yet to add to epoll.
+ * Frequent turns make up for that.
+ */
+static int wait_ms(const struct loop *loop)
+{
+	enum { OLD_WAIT_MAX_MS = 50 };
+	int timeout_ms = uv_backend_timeout(&loop->uv);
+
+	if (uv_version() < 0x012c02 && (timeout_ms < 0 || timeout_ms > OLD_WAIT_MAX_MS))
+		return OLD_WAIT_MAX_MS;
+	return timeout_ms;
+}
+
+/*
  * libuv would set the file to O_NONBLOCK, for all that have it. So it is polled here, beside what
  * the loop waits for (uv_backend_fd).
  */
@@ -25,7 +39,7 @@ bool input_wait(struct loop *loop, const bool *has_news)
 		loop_turn(loop, false);
 		if (has_news && *has_news)
 			return false;
-		if (poll(files, 2, uv_backend_timeout(&loop->uv)) < 0 && errno == EINTR)
+		if (poll(files, 2, wait_ms(loop)) < 0 && errno == EINTR)
 			return false;
 		if (files[0].revents)
 			return true;

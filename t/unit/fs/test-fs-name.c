@@ -204,7 +204,8 @@ static void make_odd_name(struct prng *prng, char ret_name[32 * 48 + 1])
 		uint64_t which = prng_below(prng, sizeof(pieces) / sizeof(pieces[0]) + 4);
 		char byte[2] = {(char)(1 + prng_below(prng, 255)), '\0'};
 
-		if (byte[0] == '/' || (is_plain && (byte[0] < 0x20 || byte[0] == 0x7f)))
+		if (byte[0] == '/' ||
+		    (is_plain && ((signed char)byte[0] < 0x20 || byte[0] == 0x7f)))
 			byte[0] = '.';
 		strcat(ret_name, which < sizeof(pieces) / sizeof(pieces[0]) ? pieces[which] : byte);
 	}
