@@ -5,8 +5,9 @@
 # config.h comes first everywhere: it says which extensions of libc are seen.
 AM_CPPFLAGS = -include config.h -I$(top_builddir) -I$(top_srcdir)
 AM_CFLAGS = -std=gnu11 $(WARN_CFLAGS) $(HARDEN_CFLAGS) $(SAN_CFLAGS) $(UV_CFLAGS) $(SQLITE_CFLAGS) \
-	$(DEFLATE_CFLAGS) $(CRYPTO_CFLAGS) $(SASL_CFLAGS) $(EDIT_CFLAGS) $(FUSE_CFLAGS) $(CMOCKA_CFLAGS)
-AM_LDFLAGS = $(HARDEN_LDFLAGS) $(SAN_CFLAGS) -Wl,--as-needed
+	$(DEFLATE_CFLAGS) $(CRYPTO_CFLAGS) $(SASL_CFLAGS) $(EDIT_CFLAGS) $(FUSE_CFLAGS) $(HTTP_CFLAGS) \
+	$(CMOCKA_CFLAGS)
+AM_LDFLAGS = $(LIBC_LDFLAGS) $(HARDEN_LDFLAGS) $(SAN_CFLAGS) -Wl,--as-needed
 
 # What is installed stays inside the prefix there.
 AM_DISTCHECK_CONFIGURE_FLAGS = --without-mount-helper-dir
@@ -25,6 +26,7 @@ DISTCLEANFILES =
 
 include src/base/local.mk
 include src/zk/local.mk
+include src/zk/version.mk
 include src/io/local.mk
 include src/tls/local.mk
 include src/client/local.mk

@@ -1,5 +1,5 @@
-AC_PREREQ([2.71])
-AC_INIT([zkfs], [0.1.0], [], [zkfs])
+AC_PREREQ([2.69])
+AC_INIT([zkfs], [1.0.0], [], [zkfs])
 AC_CONFIG_SRCDIR([src/base/buf.h])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_HEADERS([config.h])
@@ -20,22 +20,39 @@ AC_PROG_LN_S
 AC_PROG_MKDIR_P
 
 PKG_PROG_PKG_CONFIG([0.29])
+AC_SEARCH_LIBS([pthread_create], [pthread])
 # what src/io is made of: sockets, and TLS on them
-PKG_CHECK_MODULES([UV], [libuv >= 1.44 libssl >= 3.0 libcrypto >= 3.0])
-PKG_CHECK_MODULES([SQLITE], [sqlite3 >= 3.40])
-PKG_CHECK_MODULES([FUSE], [fuse3 >= 3.14])
-# zlib and snappy read files that Apache's server compressed, piece by piece
-PKG_CHECK_MODULES([DEFLATE], [libdeflate zlib snappy])
+PKG_CHECK_MODULES([UV], [libuv >= 1.40 libssl >= 3.0 libcrypto >= 3.0])
+PKG_CHECK_MODULES([SQLITE], [sqlite3 >= 3.34])
 PKG_CHECK_MODULES([CRYPTO], [libcrypto >= 3.0])
-# lines typed into zkcli; under a BSD licence, as readline is not
-PKG_CHECK_MODULES([EDIT], [libedit >= 3.1])
-PKG_CHECK_MODULES([SASL], [libsasl2 >= 2.1.27 krb5-gssapi])
-# commands, metrics and the page of zkfsd
-AC_ARG_WITH([http],
-  [AS_HELP_STRING([--without-http], [zkfsd serves nothing over HTTP, and needs no libmicrohttpd])],
-  [], [with_http=yes])
-AS_IF([test "$with_http" != no], [PKG_CHECK_MODULES([HTTP], [libmicrohttpd >= 0.9.75])])
-AM_CONDITIONAL([HAVE_HTTP], [test "$with_http" != no])
+# zlib and snappy read files that Apache's server compressed, piece by piece. Some distributions
+# ship libdeflate or snappy without a file for pkg-config.
+PKG_CHECK_MODULES([DEFLATE], [libdeflate zlib snappy], [], [
+  AC_CHECK_LIB([deflate], [libdeflate_crc32], [:], [AC_MSG_ERROR([libdeflate is missing])])
+  AC_CHECK_LIB([z], [inflate], [:], [AC_MSG_ERROR([zlib is missing])])
+  AC_CHECK_LIB([snappy], [snappy_uncompress], [:], [AC_MSG_ERROR([Snappy is missing])])
+  DEFLATE_LIBS='-ldeflate -lz -lsnappy'])
+
+# ZKFS_PART(OPTION, VARIABLE, MODULES, WHAT): a part that is built unless --without-OPTION is given.
+# A missing library is an error, so that no build lacks a part by accident.
+AC_DEFUN([ZKFS_PART], [
+  AC_ARG_WITH([$1], [AS_HELP_STRING([--without-$1], [leave out $4])], [], [with_$1=yes])
+  AS_IF([test "$with_$1" != no], [
+    PKG_CHECK_MODULES([$2], [$3], [with_$1=yes], [AC_MSG_ERROR([$$2_PKG_ERRORS
+
+Install $3, or pass --without-$1 to leave out $4.])])])
+  AM_CONDITIONAL([HAVE_$2], [test "$with_$1" = yes])])
+
+ZKFS_PART([fuse], [FUSE], [fuse3 >= 3.10], [the mount (the program zkfs)])
+# libedit has a BSD licence, as readline has not
+ZKFS_PART([edit], [EDIT], [libedit >= 3.1], [line editing and history in zkcli])
+ZKFS_PART([sasl], [SASL], [libsasl2 >= 2.1.27 krb5-gssapi], [SASL and Kerberos])
+ZKFS_PART([http], [HTTP], [libmicrohttpd >= 0.9.72], [the HTTP port of zkfsd])
+
+# musl gives a thread 128 KiB of stack, unless the program asks for more.
+AC_CHECK_DECL([__GLIBC__], [], [LIBC_LDFLAGS=-Wl,-z,stack-size=8388608], [[#include <limits.h>]])
+AC_SUBST([LIBC_LDFLAGS])
+
 PKG_CHECK_MODULES([CMOCKA], [cmocka >= 1.1.5], [have_cmocka=yes], [have_cmocka=no])
 AM_CONDITIONAL([HAVE_CMOCKA], [test "$have_cmocka" = yes])
 
@@ -94,19 +111,29 @@ AC_SUBST([HARDEN_CFLAGS])
 AC_SUBST([HARDEN_LDFLAGS])
 AC_SUBST([enable_hardening])
 
-# What srvr says as "built on": the same for everybody who builds this release.
-AS_IF([test -n "$SOURCE_DATE_EPOCH"],
-  [build_date=`date -u -d "@$SOURCE_DATE_EPOCH" '+%Y-%m-%d %H:%M UTC'`],
-  [build_date='2026-11-21 00:00 UTC'])
-AC_DEFINE_UNQUOTED([ZKFS_BUILD_DATE], ["$build_date"], [the date of the release, or of SOURCE_DATE_EPOCH])
-
 # mount(8) looks for its helpers in /sbin only, whatever the prefix.
 AC_ARG_WITH([mount-helper-dir],
   [AS_HELP_STRING([--with-mount-helper-dir=DIR], [where mount.zkfs is installed (default /sbin; "no" leaves it out)])],
   [mounthelperdir=$withval], [mounthelperdir=/sbin])
-AS_IF([test "$mounthelperdir" = no], [mounthelperdir=])
+AS_IF([test "$mounthelperdir" = yes], [mounthelperdir=/sbin])
+AS_IF([test "$mounthelperdir" = no || test "$with_fuse" = no], [mounthelperdir=])
 AC_SUBST([mounthelperdir])
 AM_CONDITIONAL([MOUNT_HELPER], [test -n "$mounthelperdir"])
 
 AC_CONFIG_FILES([Makefile])
 AC_OUTPUT
+
+AS_ECHO(["
+$PACKAGE_STRING is configured:
+
+  prefix                   $prefix
+  compiler                 $CC $CFLAGS
+  mount (zkfs)             $with_fuse
+  mount.zkfs               ${mounthelperdir:-no}
+  line editing in zkcli    $with_edit
+  SASL and Kerberos        $with_sasl
+  HTTP                     $with_http
+  hardening                $enable_hardening
+  sanitizers               $enable_sanitizers
+  unit tests (cmocka)      $have_cmocka
+"]) >&AS_MESSAGE_FD

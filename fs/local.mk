@@ -1,5 +1,8 @@
 # All of the mount but its main, so that unit tests can link it.
+if HAVE_FUSE
 noinst_LIBRARIES += fs/libfs.a
+bin_PROGRAMS += zkfs
+endif
 fs_libfs_a_CPPFLAGS = $(AM_CPPFLAGS) -DZKFSD_PATH='"$(bindir)/zkfsd"'
 fs_libfs_a_SOURCES = \
 	%D%/child.c %D%/child.h \
@@ -19,15 +22,22 @@ include fs/lock/local.mk
 include fs/events/local.mk
 include fs/names/local.mk
 
-bin_PROGRAMS += zkfs
 zkfs_SOURCES = %D%/main.c
 zkfs_LDADD = fs/libfs.a $(client_libs) $(FUSE_LIBS) $(CRYPTO_LIBS)
 
-# mount(8) and fstab find it by this name.
+# mount(8) and fstab find it by this name. The directory is outside the prefix, so an ordinary user
+# installs everything else.
 if MOUNT_HELPER
+mount_helper = $(DESTDIR)$(mounthelperdir)/mount.zkfs
 install-exec-hook:
-	$(MKDIR_P) '$(DESTDIR)$(mounthelperdir)'
-	$(LN_S) -f '$(bindir)/zkfs' '$(DESTDIR)$(mounthelperdir)/mount.zkfs'
+	@if $(MKDIR_P) '$(DESTDIR)$(mounthelperdir)' 2>/dev/null && test -w '$(DESTDIR)$(mounthelperdir)'; \
+	then \
+		$(LN_S) -f '$(bindir)/zkfs' '$(mount_helper)'; \
+	else \
+		echo "warning: $(mounthelperdir) is not writable. zkfs works, but mount -t zkfs and fstab need:"; \
+		echo "    sudo ln -s '$(bindir)/zkfs' '$(mount_helper)'"; \
+	fi >&2
 uninstall-hook:
-	rm -f '$(DESTDIR)$(mounthelperdir)/mount.zkfs'
+	test "$$(readlink '$(mount_helper)')" != '$(bindir)/zkfs' || rm -f '$(mount_helper)' || \
+		test ! -w '$(DESTDIR)$(mounthelperdir)'
 endif

@@ -70,7 +70,8 @@ suite_tests = $(strip $(filter $(wanted),$(longest)) $(filter-out $(longest),$(w
 TESTS_ENVIRONMENT = $(if $(environment_$(SUITE)),export $(environment_$(SUITE));)
 
 # $(run_only) TESTS='...' runs tests that are built already, and builds no others.
-run_only = $(MAKE) $(AM_MAKEFLAGS) check-TESTS check_PROGRAMS= check_LIBRARIES= check_DATA=
+run_only = $(MAKE) $(AM_MAKEFLAGS) check-TESTS check_PROGRAMS= check_LIBRARIES= check_DATA= \
+	look_up_revision=
 
 .PHONY: quick suite suite-programs suite-list
 quick:

@@ -292,6 +292,7 @@ needs_program () {
 }
 
 prereq_FUSE () {
+	! grep -qs "^HAVE_FUSE_TRUE=.#" "$builddir/config.log" || { echo "built without the mount"; return 1; }
 	(: <>/dev/fuse) 2>/dev/null || { echo "no access to /dev/fuse"; return 1; }
 	needs_program fusermount3
 }

@@ -23,6 +23,7 @@
 #include "src/zk/client.h"
 #include "src/zk/client_servers.h"
 #include "src/zk/opcode.h"
+#include "src/zk/version.h"
 
 static const char usage[] =
 	"usage: zkfs [-f] [-o OPTION[,OPTION...]] SOURCE DIR\n"
@@ -680,7 +681,7 @@ int fs_options_parse(struct fs_options *options, int argc, char **argv, bool *re
 			if (c == 'h')
 				fputs(usage, stdout);
 			else
-				puts("zkfs " PACKAGE_VERSION);
+				printf("zkfs %s (%s)\n", PACKAGE_VERSION, zk_build);
 			*ret_done = true;
 			return FS_EXIT_OK;
 		}

@@ -126,7 +126,7 @@ static void configure_zab(struct zab_config *zab, const struct config *config)
 	int error;
 
 	zab_config_init(zab);
-	zab->version = ZK_SHORT_VERSION;
+	zab->version = zk_short_version;
 	zab->myid = config->myid;
 	zab->tick_ms = config->tick_time_ms;
 	zab->init_limit = config->init_limit_ticks;

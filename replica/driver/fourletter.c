@@ -16,22 +16,20 @@
 /* A slice ends with the first step that reaches one of these. */
 enum { SLICE_STEP_COUNT = 512, SLICE_SIZE = 64 << 10 };
 
-static const char version[] = ZK_VERSION;
-
 /* AbstractFourLetterCommand.ZK_NOT_SERVING, and which words are answered all the same. */
 static const char not_serving[] = "This ZooKeeper instance is not currently serving requests\n";
 static const char answered_always[] = "envi gtmk isro ruok stmk";
 
 const char *fourletter_version(void)
 {
-	return version;
+	return zk_version;
 }
 
 /* ---- srvr, stat, cons ---- */
 
 static void print_version(const struct fourletter_view *view, struct buf *answer)
 {
-	buf_printf(answer, "Zookeeper version: %s\n", version);
+	buf_printf(answer, "Zookeeper version: %s\n", zk_version);
 	if (replica_is_read_only(view->replica))
 		buf_append_text(answer, "READ-ONLY mode; serving only read-only clients\n");
 }
@@ -269,7 +267,7 @@ static void print_pair(void *data, const char *key, const char *value)
 static void answer_envi(const struct fourletter_view *view, struct buf *answer)
 {
 	buf_append_text(answer, "Environment:\n");
-	environment_visit(version, print_pair, answer);
+	environment_visit(zk_version, print_pair, answer);
 }
 
 /* ---- mntr ---- */

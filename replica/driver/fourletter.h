@@ -89,7 +89,7 @@ void fourletter_end_listing(struct fourletter_listing *listing);
 void fourletter_answer(const struct fourletter *fourletter, const char word[4],
 		       const struct fourletter_view *view, struct buf *answer);
 
-/* "3.9.5-zkfs-0.1.0, built on 2026-11-21 00:00 UTC" */
+/* zk_version of src/zk/version.h */
 const char *fourletter_version(void);
 
 #endif

@@ -528,7 +528,7 @@ static void describe_standalone(const struct replica *replica, struct ensemble_v
 	self->state = ENSEMBLE_IN_SYNC;
 	self->zxid = replica->committed;
 	self->lag = self->contact_ms = 0;
-	ensemble_set_text(self->version, sizeof(self->version), bytes_of_text(ZK_SHORT_VERSION));
+	ensemble_set_text(self->version, sizeof(self->version), bytes_of_text(zk_short_version));
 }
 
 void replica_get_ensemble(const struct replica *replica, struct ensemble_view *ret_view)

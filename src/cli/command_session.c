@@ -88,7 +88,7 @@ int command_printwatches(struct shell *shell, const struct arguments *arguments)
 
 int command_version(struct shell *shell, const struct arguments *arguments)
 {
-	buf_append_text(&shell->out, "ZooKeeper CLI version: " ZK_VERSION "\n");
+	buf_printf(&shell->out, "ZooKeeper CLI version: %s\n", zk_version);
 	shell_print(shell);
 	return SHELL_OK;
 }

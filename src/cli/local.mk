@@ -14,7 +14,7 @@ src_cli_libcli_a_SOURCES = \
 	%D%/command_watch.c \
 	%D%/command_znode.c \
 	%D%/completion.c %D%/completion.h \
-	%D%/editor.c %D%/editor.h \
+	%D%/editor.h \
 	%D%/history_file.c %D%/history_file.h \
 	%D%/input.c %D%/input.h \
 	%D%/messages.c %D%/messages.h \
@@ -25,6 +25,11 @@ src_cli_libcli_a_SOURCES = \
 	%D%/voters.c %D%/voters.h \
 	%D%/walk.c %D%/walk.h \
 	%D%/words.c %D%/words.h
+if HAVE_EDIT
+src_cli_libcli_a_SOURCES += %D%/editor.c
+else
+src_cli_libcli_a_SOURCES += %D%/editor_absent.c
+endif
 
 bin_PROGRAMS += zkcli
 zkcli_SOURCES = %D%/main.c

@@ -201,7 +201,7 @@ int main(int argc, char **argv)
 	else if (settings.is_help)
 		print_usage();
 	else if (settings.is_version)
-		puts("zkcli " ZK_VERSION);
+		printf("zkcli %s\n", zk_version);
 	else
 		status = run(&settings);
 	settings_release(&settings);

@@ -1,13 +1,18 @@
 #ifndef ZK_VERSION_H
 #define ZK_VERSION_H
 
-/*
- * "3.9.5-zkfs-0.1.0, built on 2026-11-21 00:00 UTC": what our programs say that they are.
- * ZooKeeper's version comes first, as clients decide by what stands before the '-'.
- */
-#define ZK_VERSION "3.9.5-zkfs-" PACKAGE_VERSION ", built on " ZKFS_BUILD_DATE
+/* What the programs say that they are. scripts/revision finds the commit and its date. */
 
-/* The same in the view of an ensemble (zk/ensemble.h). */
-#define ZK_SHORT_VERSION "zkfs " PACKAGE_VERSION
+/*
+ * "3.9.5-zkfs-1.0.0-0f3bf59, built on 2026-12-26 10:00 UTC". ZooKeeper's version comes first,
+ * because clients decide by what stands before the first '-'.
+ */
+extern const char zk_version[];
+
+/* "zkfs 1.0.0-0f3bf59", for the view of an ensemble (zk/ensemble.h). */
+extern const char zk_short_version[];
+
+/* "0f3bf59, built on 2026-12-26 10:00 UTC" */
+extern const char zk_build[];
 
 #endif

@@ -1,6 +1,9 @@
 # Benchmarks: built by make check, run by hand (t/bench/bench, t/bench/bench-mount).
-check_PROGRAMS += %D%/bench-store %D%/etcdload %D%/fsload %D%/nullfs %D%/nullquorum \
+check_PROGRAMS += %D%/bench-store %D%/etcdload %D%/fsload %D%/nullquorum \
 	%D%/zkload %D%/zkmany
+if HAVE_FUSE
+check_PROGRAMS += %D%/nullfs
+endif
 load_tool = %D%/tool.c %D%/tool.h
 t_bench_etcdload_SOURCES = %D%/etcdload.c $(load_tool)
 t_bench_nullquorum_SOURCES = %D%/nullquorum.c $(load_tool)

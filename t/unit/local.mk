@@ -8,7 +8,9 @@ include %D%/lib/local.mk
 if HAVE_CMOCKA
 include %D%/base/local.mk
 include %D%/cli/local.mk
+if HAVE_FUSE
 include %D%/fs/local.mk
+endif
 include %D%/net/local.mk
 include %D%/peers/local.mk
 include %D%/server/local.mk

@@ -5,8 +5,10 @@ unit_tests += \
 	%D%/test-io-tls \
 	%D%/test-jaas \
 	%D%/test-jks \
-	%D%/test-sasl \
 	%D%/test-tls
+if HAVE_SASL
+unit_tests += %D%/test-sasl
+endif
 
 %D%/%: LDADD = t/unit/net/libfixtures.a t/unit/lib/libshared.a src/sasl/libsasl.a src/io/libio.a \
 	src/base/libbase.a $(SASL_LIBS) $(UV_LIBS) $(CMOCKA_LIBS)
