@@ -146,6 +146,8 @@ void commit_apply(struct server *server, const struct txn *txn)
 				      tree_find_session(server->tree, txn->header.session_id),
 				      server->config.audit_user);
 	apply_txn(&server->apply, txn);
+	if (txn->header.type == ZK_OP_SET_ACL)
+		server->acl_zxid = txn->header.zxid;
 	watching_count_told(server);
 	usage_note_applied(server, txn);
 	metrics_observe(server->config.metrics, METRIC_PROPAGATION_LATENCY,

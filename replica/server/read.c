@@ -13,6 +13,7 @@
 #include "src/base/mem.h"
 #include "src/zk/opcode.h"
 #include "src/zk/record.h"
+#include "src/zk/unreported.h"
 
 /* A value of this size is inserted into the output by reference, however short the output is. */
 enum { LARGE_VALUE_SIZE = 64 << 10 };
@@ -159,6 +160,16 @@ static void write_data(struct read *read, const struct znode *znode)
 	write_stat(read, znode);
 }
 
+static enum zk_code read_unreported(struct read *read)
+{
+	struct bytes path;
+
+	if (!read_path(read, false, &path) || !bytes_equal_text(path, ZK_UNREPORTED_PATH))
+		return ZK_NONODE;
+	jute_write_long(read->out, watching_unreported(read->server, read->connection));
+	return ZK_OK;
+}
+
 static enum zk_code read_get_data(struct read *read)
 {
 	const struct znode *znode;
@@ -166,7 +177,7 @@ static enum zk_code read_get_data(struct read *read)
 
 	if (code == ZK_OK)
 		write_data(read, znode);
-	return code;
+	return code == ZK_NONODE ? read_unreported(read) : code;
 }
 
 static enum zk_code read_get_children(struct read *read)

@@ -158,6 +158,7 @@ struct server {
 	struct list learner_waits; /* of a leader: by zxid */
 	zxid_t proposed;
 	zxid_t committed;
+	zxid_t acl_zxid; /* of the last setACL that this server has applied */
 	size_t outstanding;
 	uint32_t outstanding_limit; /* this server's part */
 	size_t large_size;          /* of the large requests among them */
@@ -410,6 +411,8 @@ enum zk_code watching_remove(struct server *server, struct connection *connectio
 /* A read's watch. */
 void watching_register(struct server *server, struct connection *connection,
 		       enum watch_table_id table, struct bytes path);
+/* The answer to ZK_UNREPORTED_PATH. */
+zxid_t watching_unreported(const struct server *server, const struct connection *connection);
 /* The transaction's last event was told. */
 void watching_count_told(struct server *server);
 /* apply_event_fn, data is the server. */

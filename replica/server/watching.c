@@ -16,6 +16,8 @@ static void add(struct server *server, struct connection *connection, enum watch
 {
 	if (watch_add(&server->watches, table, path, &connection->watcher, modes))
 		connection->is_full = true;
+	if (modes & WATCH_RECURSIVE)
+		connection->unreported_zxid = tree_zxid(server->tree);
 }
 
 void watching_register(struct server *server, struct connection *connection,
@@ -83,6 +85,14 @@ void watching_event(void *data, struct watcher *watcher, zxid_t zxid, enum zk_ev
 	note_told(server, type, path);
 	if (read_is_permitted(server, connection, acls, ZK_PERM_READ))
 		send_event(server, connection, zxid, type, path);
+	else
+		connection->unreported_zxid = zxid;
+}
+
+zxid_t watching_unreported(const struct server *server, const struct connection *connection)
+{
+	return connection->unreported_zxid > server->acl_zxid ? connection->unreported_zxid
+							      : server->acl_zxid;
 }
 
 /* ---- setWatches ---- */

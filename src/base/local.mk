@@ -9,6 +9,7 @@ src_base_libbase_a_SOURCES = \
 	%D%/error.c %D%/error.h \
 	%D%/heap.c %D%/heap.h \
 	%D%/list.h \
+	%D%/local_time.h \
 	%D%/log.c %D%/log.h \
 	%D%/log_file.c %D%/log_file.h \
 	%D%/map.c %D%/map.h \

@@ -19,9 +19,12 @@ src_zk_libzk_a_SOURCES = \
 	%D%/jute.c %D%/jute.h \
 	%D%/load.c %D%/load.h \
 	%D%/opcode.c %D%/opcode.h \
+	%D%/past.c %D%/past.h \
 	%D%/path.c %D%/path.h \
 	%D%/quota_text.c %D%/quota_text.h \
 	%D%/recall.c %D%/recall.h \
 	%D%/record.c %D%/record.h \
+	%D%/unreported.h \
 	%D%/version.h \
+	%D%/when.c %D%/when.h \
 	%D%/zxid.h

@@ -27,6 +27,7 @@ fuzzers = \
 	%D%/fuzz-attrs \
 	%D%/fuzz-jks \
 	%D%/fuzz-load \
+	%D%/fuzz-past \
 	%D%/fuzz-admin \
 	%D%/fuzz-cli
 

@@ -15,6 +15,7 @@
 #include "src/zk/ensemble.h"
 #include "src/zk/load.h"
 #include "src/zk/opcode.h"
+#include "src/zk/past.h"
 #include "t/fuzz/corpus-folders.h"
 #include "t/unit/lib/vectors.h"
 
@@ -588,6 +589,25 @@ static void add_load_report(void)
 	buf_release(&bytes);
 }
 
+static void add_past(void)
+{
+	static const char *const whens[] = {"0x10000004a", "1h30m", "2026-12-24T18:00:00.25+01:00",
+					    "20261224T1800"};
+	const struct zk_past_change change = {.path = bytes_of_text("/app")};
+	struct zk_past_answer answer = {.kind = ZK_PAST_LOG};
+	struct buf changes, bytes;
+
+	add_texts("past", whens, sizeof(whens) / sizeof(whens[0]));
+	buf_init(&changes, SIZE_MAX);
+	buf_init(&bytes, SIZE_MAX);
+	zk_past_change_write(&changes, &change);
+	answer.log.changes = (struct jute_strings){.count = 1, .encoded = buf_bytes(&changes)};
+	zk_past_answer_write(&bytes, &answer);
+	add("past", 100, nothing, buf_bytes(&bytes));
+	buf_release(&bytes);
+	buf_release(&changes);
+}
+
 int main(int argc, char **argv)
 {
 	static const char *const fuzzers[] = {
@@ -596,6 +616,7 @@ int main(int argc, char **argv)
 		"members",  "notification", "election", "replica",  "apache",
 		"jaas",     "jks",          "admin",    "reconfig", "cli",
 		"takeover", "backup",       "attrs",    "ensemble", "load",
+		"past",
 	};
 
 	if (argc != 2) {
@@ -621,6 +642,7 @@ int main(int argc, char **argv)
 	add_texts("reconfig", reconfigs, sizeof(reconfigs) / sizeof(reconfigs[0]));
 	add_long_reconfig();
 	add_load_report();
+	add_past();
 	add_conversations('>', REPLICA_LEADS);
 	add_conversations('<', REPLICA_FOLLOWS);
 	add_clients(REPLICA_LEADS);

@@ -15,7 +15,8 @@ unit_tests += \
 	%D%/test-connect-string \
 	%D%/test-jute \
 	%D%/test-path \
-	%D%/test-records
+	%D%/test-records \
+	%D%/test-when
 
 %D%/%: LDADD = t/unit/zk/libfixtures.a t/unit/lib/libshared.a $(client_libs) $(CMOCKA_LIBS)
 

@@ -1,0 +1,160 @@
+#ifndef ZK_PAST_H
+#define ZK_PAST_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "src/base/buf.h"
+#include "src/base/bytes.h"
+#include "src/zk/acl.h"
+#include "src/zk/client_request.h"
+#include "src/zk/jute.h"
+#include "src/zk/record.h"
+#include "src/zk/when.h"
+#include "src/zk/zxid.h"
+
+/*
+ * Questions about the past: zkfsd's extension of the client protocol.
+ *
+ * Any client can read ZK_PAST_AT_PATH/WHEN/PATH with ordinary requests. Our own clients need more:
+ * the text of an error, the list of changes, and a NONODE that can't come from a server without
+ * history. They ask a question, which is a getData of ZK_PAST_PATH with more bytes after the
+ * record. That path is invalid, so no znode has it. Other servers ignore the bytes and answer
+ * NONODE, so a question may be sent to any server, and again after a reconnect.
+ *
+ *	question   ustring ZK_PAST_PATH, bool false, int kind, int when's kind, long when's value,
+ *	           ustring path, int parts, bool recursive, bool forward, long zxid, int index
+ *	answer     int status, ustring message, long zxid, int kind, and if the status is OK:
+ *	  ZNODE    Stat, int flags, long ttl, buffer data, vector<ACL>, vector<ustring> children
+ *	  LOG      long zxid, int index, bool complete, vector<buffer> changes
+ *	change     long zxid, int index, long time, int opcode, ustring path, int size,
+ *	           long session, ustring address, ustring ids
+ *
+ * A later version may append fields to a question, an answer and a change.
+ *
+ * Permissions. A znode of the past is read under two ACLs: that of the time, and the last one of
+ * the same znode. A log leaves out the changes of znodes that the client may not read.
+ *
+ * Erasing needs no extension. The super user creates a child of ZK_PAST_ERASED_PATH whose data is a
+ * path. Servers then forget what that path, and everything below it, was before the child's czxid.
+ */
+#define ZK_PAST_PATH        "/zookeeper//past"
+#define ZK_PAST_AT_PATH     "/zookeeper/at"
+#define ZK_PAST_ERASED_PATH "/zookeeper/erased"
+
+/* The values of these enums are sent to other programs: add new ones at the end. */
+
+enum zk_past_kind {
+	ZK_PAST_RESOLVE, /* the zxid of `when` */
+	ZK_PAST_ZNODE,   /* the znode `path` at `when` */
+	ZK_PAST_LOG,     /* the next changes of `path` from `cursor` */
+};
+
+/* What ZK_PAST_ZNODE returns besides the Stat. The ACL alone needs READ or ADMIN, all else READ. */
+enum { ZK_PAST_DATA = 1, ZK_PAST_ACL = 2, ZK_PAST_CHILDREN = 4 };
+
+enum zk_past_status {
+	ZK_PAST_OK,
+	ZK_PAST_UNSUPPORTED, /* this server keeps no history */
+	ZK_PAST_OUT_OF_SPAN, /* before its history, in a gap, or in its future */
+	ZK_PAST_ERASED,
+	ZK_PAST_NONODE,
+	ZK_PAST_NOAUTH,
+	ZK_PAST_INVALID,   /* the question is malformed */
+	ZK_PAST_TOO_LARGE, /* the answer would pass jute.maxbuffer */
+	ZK_PAST_FAILED,    /* the history can't be read, or the answer is malformed */
+};
+
+/*
+ * A place between two changes: just before the change `index` of the transaction `zxid`. The
+ * changes of a multi or of a session's end are numbered from 0.
+ */
+struct zk_past_cursor {
+	zxid_t zxid;
+	int32_t index;
+};
+
+/* The place after every change of that transaction. */
+static inline struct zk_past_cursor zk_past_after(zxid_t zxid)
+{
+	return (struct zk_past_cursor){.zxid = zxid, .index = INT32_MAX};
+}
+#define ZK_PAST_NEWEST zk_past_after(INT64_MAX)
+
+struct zk_past_question {
+	enum zk_past_kind kind;
+	struct zk_when when; /* A server reads a local time in its own zone. */
+	struct bytes path;
+	int32_t parts;
+	bool is_recursive;
+	bool is_forward; /* oldest first */
+	struct zk_past_cursor cursor;
+};
+
+struct zk_past_znode {
+	struct zk_stat stat;
+	int32_t flags;  /* ZK_PERSISTENT, ZK_EPHEMERAL, ZK_CONTAINER or ZK_PERSISTENT_WITH_TTL */
+	int64_t ttl_ms; /* of the last */
+	/* A part that was not asked for is null. */
+	struct bytes data;
+	struct zk_acls acls; /* Without ADMIN, the hash of a digest is "x". */
+	struct jute_strings children;
+};
+
+struct zk_past_change {
+	zxid_t zxid;
+	int32_t index;
+	msec_t time_ms;
+	int32_t opcode; /* ZK_OP_CREATE, ZK_OP_DELETE, ZK_OP_SET_DATA or ZK_OP_SET_ACL */
+	struct bytes path;
+	int32_t size;            /* of the new value, or -1 if the change sets none */
+	session_id_t session_id; /* 0: the leader has removed a container or a TTL znode */
+	/* These are empty if they are not known, and null if the client may not see them. */
+	struct bytes address;
+	struct bytes ids; /* "scheme:user", separated by commas */
+};
+
+/*
+ * One page of a log. It may be empty and yet not complete. A complete forward log has reached all
+ * that the server had applied when it took the question; `next` continues it later, on any server.
+ * A complete backward log has reached the start of the span, a gap, or an erase: the answer's
+ * message says which.
+ */
+struct zk_past_log {
+	struct zk_past_cursor next;
+	bool is_complete;
+	struct jute_strings changes; /* for zk_past_changes_next */
+};
+
+struct zk_past_answer {
+	enum zk_past_status status;
+	struct bytes message; /* a sentence for the user, without a full stop; never null */
+	zxid_t zxid;          /* of `when`, if the status is OK, NONODE or NOAUTH */
+	enum zk_past_kind kind;
+	struct zk_past_znode znode;
+	struct zk_past_log log;
+};
+
+/* ---- clients ---- */
+
+void zk_request_past(struct zk_request *request, const struct zk_past_question *question);
+
+/* The code and the body are those of the reply, which the answer's spans point into. */
+void zk_past_answer_read(int32_t code, struct jute_reader body, struct zk_past_answer *ret_answer);
+
+/* False at the end. *at is 0 before the first. */
+bool zk_past_changes_next(const struct jute_strings *changes, size_t *at,
+			  struct zk_past_change *ret_change);
+
+/* The positive errno for a status: ERANGE outside the span, ENODATA for what is erased. */
+int zk_past_errno(enum zk_past_status status);
+
+/* ---- servers ---- */
+
+/* The reader stands after the getData's record. An unknown kind is an error of the reader. */
+void zk_past_question_read(struct jute_reader *reader, struct zk_past_question *ret_question);
+void zk_past_answer_write(struct buf *buf, const struct zk_past_answer *answer);
+/* Append one element of zk_past_log.changes. */
+void zk_past_change_write(struct buf *buf, const struct zk_past_change *change);
+
+#endif

@@ -1,0 +1,55 @@
+#include "t/fuzz/fuzz.h"
+
+#include "src/base/assert.h"
+#include "src/zk/code.h"
+#include "src/zk/past.h"
+
+static void check_when(struct bytes text)
+{
+	struct zk_when when, again;
+	struct buf written;
+
+	if (zk_when_parse(text, &when) < 0)
+		return;
+	ASSERT(when.value >= 0);
+	buf_init(&written, SIZE_MAX);
+	zk_when_format_time(&written, when.value);
+	ASSERT(zk_when_parse(buf_bytes(&written), &again) == 0);
+	ASSERT(again.kind == ZK_WHEN_TIME);
+	ASSERT(again.value == when.value ||
+	       bytes_equal_text(buf_bytes(&written), "9999-12-31T23:59:59.999Z"));
+	buf_release(&written);
+}
+
+static void check_answer(struct jute_reader reader)
+{
+	struct zk_past_answer answer;
+	struct zk_past_change change;
+	int32_t count = 0;
+
+	zk_past_answer_read(ZK_OK, reader, &answer);
+	ASSERT(!bytes_is_null(answer.message));
+	ASSERT((zk_past_errno(answer.status) == 0) == (answer.status == ZK_PAST_OK));
+	for (size_t at = 0; zk_past_changes_next(&answer.log.changes, &at, &change);)
+		count++;
+	ASSERT(count == answer.log.changes.count || answer.log.changes.count < 0);
+}
+
+/*
+ * A WHEN, a question about the past, or its answer. Claims: a time is read as it was written, and
+ * every change of a log that was accepted can be read.
+ */
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	struct zk_past_question question;
+	struct jute_reader reader;
+
+	if (size > FUZZ_SIZE_MAX)
+		return 0;
+	check_when(bytes_of(data, size));
+	jute_reader_init(&reader, data, size, size);
+	check_answer(reader);
+	zk_past_question_read(&reader, &question);
+	ASSERT(reader.error || (question.when.value >= 0 && question.cursor.zxid >= 0));
+	return 0;
+}
