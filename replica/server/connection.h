@@ -144,7 +144,7 @@ struct connection {
 	bool is_own;        /* see server_connection_is_own */
 	bool has_read_only; /* the connect request had the byte, so the response has it */
 	bool was_offered_recall; /* by a sync, so all earlier writes of its session are applied */
-	zxid_t unreported_zxid; /* its watches may have missed this change (zk/unreported.h) */
+	zxid_t unreported_zxid;  /* its watches may have missed this change (zk/unreported.h) */
 	struct auth auth;
 	int32_t sasl_xid;      /* while PAUSE_SASL, as is the next */
 	struct buf sasl_token; /* SERVER_SASL names it */

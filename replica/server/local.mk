@@ -5,6 +5,7 @@ server_sources = \
 	%D%/audit.c %D%/audit.h \
 	%D%/audit_line.c %D%/audit_line.h \
 	%D%/authentication.c \
+	%D%/author.c %D%/author.h \
 	%D%/bucket.c %D%/bucket.h \
 	%D%/commit.c \
 	%D%/connection.c %D%/connection.h \

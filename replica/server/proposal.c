@@ -65,6 +65,9 @@ bool proposal_make(struct server *server, struct prep_request *request)
 	if (prep_request(&server->prep, request, &server->txn))
 		return false;
 	usage_note_prepared(server, request);
+	if (server->authors)
+		authors_sign(server->authors, request, txn_size_max(server->config.jute_maxbuffer),
+			     &server->txn);
 	propose(server);
 	return true;
 }

@@ -102,6 +102,7 @@ void server_free(struct server *server)
 		session_tracker_release(&server->tracker);
 	}
 	spool_release(&server->in_process);
+	authors_free(server->authors);
 	free(server->expiries);
 	spool_release(&server->txns);
 	apply_release(&server->apply);
@@ -188,6 +189,8 @@ void server_start(struct server *server, enum server_role role, uint32_t epoch, 
 				      now_ms + server->config.timeout_max_ms);
 	if (!makes_transactions(server))
 		return;
+	if (server->config.names_authors)
+		server->authors = authors_new(&server->config.auth);
 	close_orphans(server);
 	removal_start(server);
 }
@@ -468,6 +471,7 @@ void server_connection_opened(struct server *server, connection_id_t id, const c
 	connection = connection_new(id, address, server->now_ms);
 	if (connection->out.size_max > server->config.output_size_max)
 		connection->out.size_max = server->config.output_size_max;
+	connection->unreported_zxid = tree_zxid(server->tree);
 	map_insert(&server->connections, &connection->by_id,
 		   bytes_of(&connection->id, sizeof(connection->id)));
 	list_append(&server->unestablished, &connection->unestablished);

@@ -97,6 +97,7 @@ struct server_config {
 	bool reconfig_enabled;  /* reconfigEnabled */
 	bool local_sessions;    /* localSessionsEnabled; of no effect on a standalone */
 	bool upgrades_sessions; /* localSessionsUpgradingEnabled */
+	bool names_authors;     /* transactions get a trailer (author.h) */
 	bool enforce_quota;     /* zookeeper.enforceQuota */
 	/* Identities: who a client can prove to be, and who may do everything. */
 	struct auth_rules auth;

@@ -2,6 +2,7 @@
 #define SERVER_SERVER_IMPL_H
 
 #include "replica/server/audit.h"
+#include "replica/server/author.h"
 #include "replica/server/bucket.h"
 #include "replica/server/connection.h"
 #include "replica/server/mutation.h"
@@ -133,6 +134,7 @@ struct server {
 	struct session_tracker tracker; /* of a learner: of local sessions alone */
 	size_t local_session_count;
 	struct prep prep;
+	struct authors *authors; /* NULL unless it makes transactions and names their authors */
 	struct apply apply;
 	struct server_expiry *expiries; /* not taken yet */
 	size_t expiry_count, expiry_capacity;

@@ -55,6 +55,47 @@ static void digest_write(struct buf *buf, const struct txn_digest *digest)
 	jute_write_long(buf, digest->tree_digest);
 }
 
+static void trailer_write(struct buf *buf, char form, uint32_t number)
+{
+	ASSERT(number <= TXN_AUTHOR_DISTANCE_MAX);
+	jute_write_int(buf, (int32_t)((uint32_t)form << 24 | number));
+}
+
+bool txn_append_author(struct buf *txn, struct bytes author, size_t size_max)
+{
+	struct txn decoded;
+
+	if (txn->size + TXN_DIGEST_SIZE + TXN_TRAILER_SIZE_MIN + bytes_size(author) > size_max ||
+	    txn_decode(buf_bytes(txn), &decoded) < 0)
+		return false;
+	if (!decoded.has_digest)
+		digest_write(txn, &(struct txn_digest){0});
+	trailer_write(txn, 'A', (uint32_t)bytes_size(author));
+	buf_append(txn, author.data, bytes_size(author));
+	return true;
+}
+
+void txn_append_author_distance(struct buf *txn, uint32_t distance)
+{
+	trailer_write(txn, 'a', distance);
+}
+
+/* Bytes that are no trailer are ignored, as Java has it. */
+static void trailer_read(struct jute_reader reader, struct txn *txn)
+{
+	uint32_t head = (uint32_t)jute_read_int(&reader);
+	uint32_t number = head & TXN_AUTHOR_DISTANCE_MAX;
+
+	if (head >> 24 == 'a' && txn->header.zxid > number)
+		txn->author_zxid = txn->header.zxid - number;
+	if (head >> 24 != 'A' || number > jute_left(&reader))
+		return;
+	txn->author_zxid = txn->header.zxid;
+	txn->author = bytes_of(reader.at, number);
+	if (txn->digest.version == 0)
+		txn->has_digest = false;
+}
+
 /* ---- records, both directions side by side ---- */
 
 static bool has_ephemeral(int32_t type)
@@ -339,6 +380,8 @@ int txn_decode(struct bytes bytes, struct txn *ret_txn)
 		digest_read(&reader, &txn.digest);
 	if (reader.error)
 		return reader.error;
+	if (jute_left(&reader) >= TXN_TRAILER_SIZE_MIN)
+		trailer_read(reader, &txn);
 	*ret_txn = txn;
 	return 0;
 }

@@ -139,7 +139,25 @@ struct txn {
 	struct txn_record record;
 	bool has_digest;
 	struct txn_digest digest;
+	/* The transaction that names its author: this one, an earlier one of the session, or 0. */
+	zxid_t author_zxid;
+	struct bytes author; /* It is empty unless this transaction names it. */
 };
+
+/*
+ * The trailer. A zkfsd that leads appends one of these after the digest. Apache's servers and
+ * earlier releases ignore it, and Apache's drop it from their logs.
+ *
+ *	byte 'A', 3 bytes size, author    the author (replica/server/author.h)
+ *	byte 'a', 3 bytes distance        the author is that of the transaction at zxid - distance
+ *
+ * Without a digest the first form would be read as one, so it gets a digest of version 0 in front,
+ * which no server compares. txn_encode writes no trailer.
+ */
+enum { TXN_TRAILER_SIZE_MIN = 4, TXN_AUTHOR_DISTANCE_MAX = 0xffffff };
+/* txn holds one whole transaction. False, and nothing is appended, if it would pass size_max. */
+bool txn_append_author(struct buf *txn, struct bytes author, size_t size_max);
+void txn_append_author_distance(struct buf *txn, uint32_t distance);
 
 /*
  * 0, or -EBADMSG for bytes that aren't a transaction, a type that servers don't

@@ -113,6 +113,7 @@ static void znode_write(struct buf *buf, const struct zk_past_znode *znode)
 	zk_stat_write(buf, &znode->stat);
 	jute_write_int(buf, znode->flags);
 	jute_write_long(buf, znode->ttl_ms);
+	jute_write_int(buf, znode->perms);
 	jute_write_buffer(buf, znode->data);
 	zk_acls_write(buf, &znode->acls);
 	jute_write_strings(buf, &znode->children);
@@ -123,6 +124,7 @@ static void znode_read(struct jute_reader *reader, struct zk_past_znode *ret_zno
 	zk_stat_read(reader, &ret_znode->stat);
 	ret_znode->flags = jute_read_int(reader);
 	ret_znode->ttl_ms = jute_read_long(reader);
+	ret_znode->perms = jute_read_int(reader);
 	ret_znode->data = jute_read_buffer(reader);
 	ret_znode->acls = zk_acls_read(reader);
 	ret_znode->children = jute_read_strings(reader);

@@ -25,7 +25,8 @@
  *	question   ustring ZK_PAST_PATH, bool false, int kind, int when's kind, long when's value,
  *	           ustring path, int parts, bool recursive, bool forward, long zxid, int index
  *	answer     int status, ustring message, long zxid, int kind, and if the status is OK:
- *	  ZNODE    Stat, int flags, long ttl, buffer data, vector<ACL>, vector<ustring> children
+ *	  ZNODE    Stat, int flags, long ttl, int perms, buffer data, vector<ACL>,
+ *	           vector<ustring> children
  *	  LOG      long zxid, int index, bool complete, vector<buffer> changes
  *	change     long zxid, int index, long time, int opcode, ustring path, int size,
  *	           long session, ustring address, ustring ids
@@ -37,6 +38,7 @@
  *
  * Erasing needs no extension. The super user creates a child of ZK_PAST_ERASED_PATH whose data is a
  * path. Servers then forget what that path, and everything below it, was before the child's czxid.
+ * A log still lists those changes, without their sizes.
  */
 #define ZK_PAST_PATH        "/zookeeper//past"
 #define ZK_PAST_AT_PATH     "/zookeeper/at"
@@ -61,7 +63,7 @@ enum zk_past_status {
 	ZK_PAST_NONODE,
 	ZK_PAST_NOAUTH,
 	ZK_PAST_INVALID,   /* the question is malformed */
-	ZK_PAST_TOO_LARGE, /* the answer would pass jute.maxbuffer */
+	ZK_PAST_TOO_LARGE, /* the answer would be too large for a client */
 	ZK_PAST_FAILED,    /* the history can't be read, or the answer is malformed */
 };
 
@@ -95,6 +97,7 @@ struct zk_past_znode {
 	struct zk_stat stat;
 	int32_t flags;  /* ZK_PERSISTENT, ZK_EPHEMERAL, ZK_CONTAINER or ZK_PERSISTENT_WITH_TTL */
 	int64_t ttl_ms; /* of the last */
+	int32_t perms;  /* what the ACL of that time alone grants this client */
 	/* A part that was not asked for is null. */
 	struct bytes data;
 	struct zk_acls acls; /* Without ADMIN, the hash of a digest is "x". */
@@ -117,8 +120,7 @@ struct zk_past_change {
 /*
  * One page of a log. It may be empty and yet not complete. A complete forward log has reached all
  * that the server had applied when it took the question; `next` continues it later, on any server.
- * A complete backward log has reached the start of the span, a gap, or an erase: the answer's
- * message says which.
+ * A complete backward log has reached the start of the span, which the answer's message names.
  */
 struct zk_past_log {
 	struct zk_past_cursor next;

@@ -611,12 +611,11 @@ static void add_past(void)
 int main(int argc, char **argv)
 {
 	static const char *const fuzzers[] = {
-		"request",  "response",     "txn",      "apply",    "snapshot",
-		"server",   "text",         "config",   "client",   "packet",
-		"members",  "notification", "election", "replica",  "apache",
-		"jaas",     "jks",          "admin",    "reconfig", "cli",
-		"takeover", "backup",       "attrs",    "ensemble", "load",
-		"past",
+		"request",  "response", "txn",      "apply",  "snapshot", "server",
+		"text",     "config",   "client",   "packet", "members",  "notification",
+		"election", "replica",  "apache",   "jaas",   "jks",      "admin",
+		"reconfig", "cli",      "takeover", "backup", "attrs",    "ensemble",
+		"load",     "past",
 	};
 
 	if (argc != 2) {

@@ -1,5 +1,6 @@
 # Tests of replica/server.
 unit_tests += \
+	%D%/test-authors \
 	%D%/test-ensemble \
 	%D%/test-ensemble-requests \
 	%D%/test-ensemble-return \
@@ -16,7 +17,8 @@ unit_tests += \
 	%D%/test-server-sasl \
 	%D%/test-server-sessions \
 	%D%/test-server-vectors \
-	%D%/test-throttles
+	%D%/test-throttles \
+	%D%/test-unreported
 
 %D%/%: LDADD = t/unit/server/libfixtures.a t/unit/lib/libshared.a replica/server/libserver.a \
 	replica/metrics/libmetrics.a replica/zab/libzab.a $(tree_libs) $(CMOCKA_LIBS)
