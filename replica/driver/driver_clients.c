@@ -48,7 +48,7 @@ static void close_client(struct driver *driver, struct client_socket *client, co
 static void log_ahead(struct driver *driver, const struct client_socket *client,
 		      const struct server_action *action)
 {
-	char others[64] = "";
+	char others[96] = "";
 	uint64_t untold_count;
 
 	if (!clients_notice_is_due(&driver->ports->clients.ahead, loop_now_ms(driver->loop),
