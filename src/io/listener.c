@@ -216,12 +216,13 @@ void listener_host(const struct listener *listener, char ret_host[CONN_ADDRESS_S
 
 char *listener_describe(const struct listener *listener)
 {
-	struct sockaddr_storage address;
-	int size = sizeof(address);
+	union address address = bound_address(listener);
 	char host[ADDRESS_TEXT_SIZE];
 
-	ASSERT(uv_tcp_getsockname(&listener->tcp, (struct sockaddr *)&address, &size) == 0);
-	ASSERT(uv_ip_name((struct sockaddr *)&address, host, sizeof(host)) == 0);
+	if (address.any.sa_family == AF_INET6)
+		ASSERT(uv_ip6_name(&address.v6, host, sizeof(host)) == 0);
+	else
+		ASSERT(uv_ip4_name(&address.v4, host, sizeof(host)) == 0);
 	if (is_any(host))
 		return mem_printf("port %u of all addresses", listener_port(listener));
 	return mem_printf(strchr(host, ':') ? "[%s]:%u" : "%s:%u", host, listener_port(listener));

@@ -9,4 +9,10 @@
 
 #include <cmocka.h>
 
+/* cmocka 2 deprecates assert_in_range, and cmocka 1 lacks its replacement. */
+#ifdef assert_uint_in_range
+#undef assert_in_range
+#define assert_in_range assert_uint_in_range
+#endif
+
 #endif
