@@ -6,6 +6,16 @@
 BUILD_PACKAGES="gcc libc6-dev make autoconf automake pkgconf libfuse3-dev fuse3 libuv1-dev
 	libsqlite3-dev libdeflate-dev zlib1g-dev libsnappy-dev libssl-dev libedit-dev
 	libsasl2-dev libsasl2-modules libkrb5-dev libsasl2-modules-gssapi-mit libmicrohttpd-dev"
+# For the tour of scripts/quickstart.
+# shellcheck disable=SC2034 # scripts/quickstart reads it
+TOUR_PACKAGES="inotify-tools"
+# The same two lists where the package manager is dnf (on RHEL, with CRB and EPEL) or apk.
+DNF_PACKAGES="gcc make autoconf automake pkgconf-pkg-config fuse3 fuse3-devel libuv-devel sqlite-devel
+	libdeflate-devel zlib-devel snappy-devel openssl-devel libedit-devel cyrus-sasl-devel
+	cyrus-sasl-md5 cyrus-sasl-gssapi krb5-devel libmicrohttpd-devel inotify-tools"
+APK_PACKAGES="build-base linux-headers autoconf automake pkgconf bash fuse3 fuse3-dev libuv-dev
+	sqlite-dev libdeflate-dev zlib-dev snappy-dev openssl-dev libedit-dev cyrus-sasl-dev
+	cyrus-sasl-digestmd5 cyrus-sasl-gssapiv2 krb5-dev libmicrohttpd-dev inotify-tools"
 # To build and run the tests: the servers and clients of Apache ZooKeeper that we test against,
 # and the tools that must work on a mount.
 # shellcheck disable=SC2034 # scripts/test reads it
@@ -41,6 +51,17 @@ as_root () {
 	fi
 }
 
+has_apt () {
+	command -v apt-get >/dev/null && command -v dpkg-query >/dev/null
+}
+
+# name_other_packages: the commands that install what the build needs, on systems without apt.
+# shellcheck disable=SC2086 # one word a package
+name_other_packages () {
+	echo "    dnf install" $DNF_PACKAGES
+	echo "    apk add" $APK_PACKAGES
+}
+
 # missing_packages PACKAGE...: those that are not installed.
 missing_packages () {
 	for package
@@ -52,8 +73,10 @@ missing_packages () {
 
 # install_packages PACKAGE...: installs what is missing; tries a second time, for networks fail.
 install_packages () {
-	command -v dpkg-query >/dev/null ||
-		die "this is not Debian: install the counterparts of these packages yourself: $*"
+	has_apt || {
+		say "there is no apt, so nothing is installed; on Debian this needs: $*"
+		return 0
+	}
 	# shellcheck disable=SC2046 # one word a package
 	set -- $(missing_packages "$@")
 	test $# -gt 0 || return 0
