@@ -1,5 +1,5 @@
 # Run from the source tree; scripts/test and scripts/quickstart are not installed.
-EXTRA_DIST += %D%/common.sh %D%/test %D%/lint %D%/quickstart .ci/run
+EXTRA_DIST += %D%/common.sh %D%/test %D%/lint %D%/quickstart %D%/portability %D%/smoke .ci/run
 
 dist_bin_SCRIPTS += %D%/zkCli.sh %D%/zkServer.sh %D%/zkServer-initialize.sh %D%/zkEnv.sh
 dist_bin_SCRIPTS += %D%/zkfs-init %D%/zkCleanup.sh
@@ -25,6 +25,7 @@ EXTRA_DIST += %D%/package \
 	%D%/debian/rules \
 	%D%/debian/source/format \
 	%D%/debian/zkfs.README.Debian \
+	%D%/debian/zkfs.docs \
 	%D%/debian/zkfs.install \
 	%D%/debian/zkfs.lintian-overrides \
 	%D%/debian/zkfs.postinst \
@@ -34,6 +35,13 @@ EXTRA_DIST += %D%/package \
 	%D%/debian/zkfs.srv-zk.mount \
 	%D%/debian/zkfs.zkfsd.service \
 	%D%/debian/zoo.cfg
+
+EXTRA_DIST += %D%/rpm/zkfs.spec \
+	%D%/container/Containerfile \
+	%D%/container/Containerfile.dockerignore \
+	%D%/container/compose.yaml \
+	%D%/container/entrypoint \
+	%D%/container/kubernetes.yaml
 
 monitoringdir = $(pkgdatadir)/monitoring
 dist_monitoring_DATA = %D%/monitoring/alerts.yml %D%/monitoring/dashboard.json

@@ -1,0 +1,73 @@
+# For Fedora, and for RHEL 9 and later with CRB and EPEL. From the archive of make dist:
+#
+#	dnf builddep scripts/rpm/zkfs.spec && rpmbuild -tb zkfs-VERSION.tar.xz
+Name:           zkfs
+Version:        1.0.0
+Release:        1%{?dist}
+Summary:        ZooKeeper-compatible coordination service, as a mounted directory tree
+License:        MIT
+Source0:        zkfs-%{version}.tar.xz
+
+BuildRequires:  gcc make systemd-rpm-macros
+BuildRequires:  cyrus-sasl-devel krb5-devel libdeflate-devel libedit-devel snappy-devel zlib-devel
+BuildRequires:  fuse3-devel >= 3.10
+BuildRequires:  libmicrohttpd-devel >= 0.9.72
+BuildRequires:  libuv-devel >= 1.40
+BuildRequires:  openssl-devel >= 3.0
+BuildRequires:  sqlite-devel >= 3.34
+Requires:       fuse3
+Requires(pre):  shadow-utils
+Provides:       user(zkfs) group(zkfs)
+Recommends:     cyrus-sasl-md5 openssl
+
+%description
+zkfs mounts the namespace of any Apache ZooKeeper ensemble: znodes are files and
+directories, and inotify is the watch. zkfsd is a ZooKeeper server that keeps
+its data in SQLite; it runs alone or in an ensemble, also with Apache's servers.
+zkcli is ZooKeeper's shell.
+
+%prep
+%autosetup
+
+%build
+%configure --with-mount-helper-dir=%{_sbindir}
+%make_build
+
+%install
+%make_install
+ln -sfr %{buildroot}%{_bindir}/zkfs %{buildroot}%{_sbindir}/mount.zkfs
+install -D -m 0644 scripts/debian/zoo.cfg %{buildroot}%{_sysconfdir}/zkfs/zoo.cfg
+install -d %{buildroot}%{_unitdir} %{buildroot}%{_sharedstatedir}/zkfs
+sed 's,/etc/default/,%{_sysconfdir}/sysconfig/,' scripts/debian/zkfs.zkfsd.service \
+	>%{buildroot}%{_unitdir}/zkfsd.service
+
+%pre
+getent group zkfs >/dev/null || groupadd --system zkfs
+getent passwd zkfs >/dev/null || useradd --system --gid zkfs --comment 'zkfs server' \
+	--home-dir %{_sharedstatedir}/zkfs --shell /sbin/nologin zkfs
+
+%post
+%systemd_post zkfsd.service
+
+%preun
+%systemd_preun zkfsd.service
+
+%postun
+%systemd_postun_with_restart zkfsd.service
+
+%files
+%license LICENSE
+%doc NEWS README
+%{_bindir}/zk*
+%{_sbindir}/mount.zkfs
+%{_datadir}/zkfs/
+%{_mandir}/man[1578]/*
+%{_unitdir}/zkfsd.service
+%dir %{_sysconfdir}/zkfs
+%config(noreplace) %{_sysconfdir}/zkfs/zoo.cfg
+%config %{_sysconfdir}/zkfs/zoo_sample.cfg
+%dir %attr(0750, zkfs, zkfs) %{_sharedstatedir}/zkfs
+
+%changelog
+* Sat Dec 26 2026 the zkfs authors <nobody@zkfs.invalid> - 1.0.0-1
+- First RPM package.
