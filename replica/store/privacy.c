@@ -59,8 +59,7 @@ int privacy_inherit(const char *target, const char *source)
 	if (!(file.st_mode & mask))
 		return 0;
 	/* A file system without modes refuses; its mount options decide then. */
-	if (chmod(target, file.st_mode & ALLPERMS & ~mask) < 0 && errno != EPERM &&
-	    errno != ENOTSUP)
+	if (chmod(target, file.st_mode & 07777 & ~mask) < 0 && errno != EPERM && errno != ENOTSUP)
 		return -errno;
 	return 0;
 }
