@@ -64,6 +64,7 @@ struct mount {
 	int status;
 	struct fuse_buf fuse_buf;
 	uv_poll_t fuse_poll;
+	int fuse_fd_copy;    /* for auto_unmount, or -1; valid while fs.fuse is set */
 	uv_timer_t deadline; /* for connecting, then for closing */
 	uv_signal_t signals[3];
 	struct log_signals log_signals;
@@ -161,6 +162,7 @@ static void do_mount(struct mount *mount)
 				options->dir));
 		return;
 	}
+	mount->fuse_fd_copy = mount_flags_keep_auto_unmount(&mount->fs);
 	if (!kernel_handshake(&mount->fs) || uv_poll_init(&mount->loop.uv, &mount->fuse_poll,
 							  fuse_session_fd(mount->fs.fuse)) != 0) {
 		fail(mount, FS_EXIT_MOUNT, mem_strdup("can't take requests from /dev/fuse"));
@@ -666,6 +668,8 @@ static void release(struct mount *mount)
 	request_fail_all(fs, EIO);
 	if (mount->has_fuse_poll)
 		close_handle((uv_handle_t *)&mount->fuse_poll);
+	if (fs->fuse && mount->fuse_fd_copy >= 0)
+		(void)close(mount->fuse_fd_copy); /* nothing was written to it */
 	if (fs->fuse)
 		fuse_session_unmount(fs->fuse);
 	inval_free(fs->inval);

@@ -85,6 +85,21 @@ int mount_flags_apply(const struct fs *fs, struct error *ret_error)
 	return 0; /* ro is enforced without its flag, too */
 }
 
+/*
+ * fusermount3 wakes up when its socket to this process closes, and then unmounts only if opening
+ * the mount point fails with ENOTCONN. If the FUSE device is released after the socket, that open
+ * can fail with ECONNABORTED instead, and the dead mount stays. The kernel releases the files of a
+ * killed process from the highest descriptor down, so a high copy makes the device go first.
+ */
+int mount_flags_keep_auto_unmount(const struct fs *fs)
+{
+	enum { ABOVE_THE_SOCKET = 255 };
+
+	if (!fs->options->auto_unmount)
+		return -1;
+	return fcntl(fuse_session_fd(fs->fuse), F_DUPFD_CLOEXEC, ABOVE_THE_SOCKET);
+}
+
 /* ---- remount ---- */
 
 void mount_flags_ioctl(struct fs *fs, fuse_req_t fuse, unsigned command)

@@ -20,6 +20,12 @@ char *mount_flags_text(const struct fs_options *options);
  */
 int mount_flags_apply(const struct fs *fs, struct error *ret_error);
 
+/*
+ * With auto_unmount, return a copy of the FUSE descriptor that must stay open until the unmount;
+ * otherwise -1. Call it after the mount.
+ */
+int mount_flags_keep_auto_unmount(const struct fs *fs);
+
 /* The command `mount -o remount`, in a process of its own. Returns an exit status. */
 int mount_flags_remount(const struct fs_options *options, struct error *ret_error);
 /* Answer an ioctl(2) on .zkfs/status, which is how that command reaches the mount. */

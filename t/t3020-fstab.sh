@@ -13,6 +13,16 @@ remount () {
 		-o "$(findmnt -n -o OPTIONS "$TEST_WORK/$1"),remount,$2"
 }
 
+# let_fusermount_run_first NAME: fusermount3 preempts the killed mount while that closes its files.
+# Where the scheduler refuses this, the test only meets that race less often.
+let_fusermount_run_first () {
+	for pid in $(mount_pids "$1"); do
+		taskset -a -p -c 0 "$pid"
+		! grep -q fusermount "/proc/$pid/comm" || chrt -f -p 1 "$pid"
+	done
+	return 0
+}
+
 test_expect_success 'the options that come with user are taken, and noexec holds' - <<\EOT
 	start_zkfsd && ln -s "$builddir/zkfs" mount.zkfs &&
 	mount_zkfs w fmode=0755 &&
@@ -71,10 +81,13 @@ test_expect_success 'allow_root shuts other users out' - <<\EOT
 EOT
 
 test_expect_success 'with auto_unmount, a killed mount leaves nothing' - <<\EOT
-	test_equal '' "$(TEST_MOUNT=$PWD/m "$builddir/zkfs" -o auto_unmount "$server_addr" m)" &&
-	cat m/f &&
-	kill -9 "$(mount_pid m)" &&
-	wait_for 10 '! is_mounted m && test -z "$(mount_pids m)"'
+	for _ in 1 2 3 4 5 6 7 8; do
+		test_equal '' "$(TEST_MOUNT=$PWD/m "$builddir/zkfs" -o auto_unmount "$server_addr" m)" &&
+		cat m/f &&
+		let_fusermount_run_first m &&
+		kill -9 "$(mount_pid m)" &&
+		wait_for 10 '! is_mounted m && test -z "$(mount_pids m)"' || return 1
+	done
 EOT
 
 test_done
