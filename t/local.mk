@@ -134,6 +134,8 @@ SH_TESTS = \
 	%D%/t4370-restore.sh \
 	%D%/t4380-recover.sh \
 	%D%/t4390-operations.sh \
+	%D%/t4392-securing.sh \
+	%D%/t4394-examples.sh \
 	%D%/t4400-life.sh \
 	%D%/t4500-names.sh \
 	%D%/t4502-tls-members.sh \
@@ -155,6 +157,7 @@ EXTRA_DIST += $(SH_TESTS) %D%/test-lib.sh %D%/lib-zkfs.sh %D%/lib-ensemble.sh %D
 	%D%/browser.py %D%/same-answers.py %D%/whole-tree.py %D%/apache-data.py \
 	%D%/lib-posix.sh %D%/round-trips.py %D%/lib-reconfig.sh %D%/lib-restore.sh %D%/lib-takeover.sh %D%/cmocka-tap.sh \
 	%D%/lib-names.sh \
+	%D%/lib-manual.sh \
 	%D%/monitoring.py \
 	%D%/name-server.py \
 	%D%/greedy.py \

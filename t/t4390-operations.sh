@@ -2,59 +2,19 @@
 test_description='the commands in zkfsd-operations(7), as they are printed, do what it says'
 . "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
 . "$srcdir/t/lib-ensemble.sh"
+. "$srcdir/t/lib-manual.sh"
 . "$srcdir/t/lib-reconfig.sh"
 . "$srcdir/t/lib-restore.sh"
-test_skip_file_without KAZOO
+. "$srcdir/t/lib-tls.sh"
+test_skip_file_without KAZOO,OPENSSL
 
-# example HEADING NUMBER: the commands of that example, one a line, each after its prompt.
-example () {
-	awk -v heading=".Ss $1" -v wanted="$2" '
-		/^\.S[sh] / { is_inside = $0 == heading }
-		is_inside && /^\.Bd/ { is_shown = ++number == wanted; next }
-		/^\.Ed/ { is_shown = 0 }
-		is_shown { if (sub(/\\e$/, "")) printf "%s", $0; else print }
-	' "$srcdir/src/man/zkfsd-operations.7" | sed 's/\\e/\\/g'
-}
+page=zkfsd-operations.7
+host=1
 
-# on N COMMAND: on the machine of member N, where N/bin has the programs that are installed.
-on () {
-	PATH=$PWD/$1/bin:$PATH ZOOCFGDIR=$PWD/$1 ZOO_LOG_DIR=$PWD/$1 ZOO_LOG_FILE=log \
-		timeout 60 sh -ec "$2" </dev/null
-}
-
-# follow HEADING [NUMBER]: runs the example, with this test's paths and addresses.
-follow () {
-	example "$1" "${2:-1}" >commands &&
-	test -s commands &&
-	while read -r prompt command
-	do
-		host=${prompt#zk} && host=${host%#} &&
-		on "$host" "$(printf '%s\n' "$command" | sed "s,/backup/,$PWD/backup/,
-			s,/etc/zkfs,$PWD/$host,; s,/var/lib/zkfs,$PWD/$host/data,g
-			s,zk1:2181,$(address_of 1),; s,server.4=zk4[^']*,$(line_of 4),")" || return 1
-	done <commands
-}
-
-# install ZKFSD N...
-install () {
-	install_program=$1
-	shift
-	for install_at
-	do
-		mkdir -p "$install_at/bin" &&
-		cp "$srcdir/scripts/zkServer.sh" "$srcdir/scripts/zkEnv.sh" "$install_at/bin" &&
-		ln -sf "$install_program" "$install_at/bin/zkfsd" &&
-		ln -sf "$builddir/zkcli" "$install_at/bin/zkcli" || return 1
-	done
-}
-
-each () {
-	each_command=$1
-	shift
-	for each_at
-	do
-		on "$each_at" "$each_command" || return 1
-	done
+localize () {
+	sed "s,/backup/,$PWD/backup/,; s,/etc/zkfs,$PWD/$host,; s,/var/lib/zkfs,$PWD/$host/data,g
+		s|zk1,zk2,zk3|$(address_of 1 2 3 | paste -sd,)|
+		s,-server zk1[:0-9]*,-server $(address_of 1),; s,server.4=zk4[^']*,$(line_of 4),"
 }
 
 # all_serve VALUE N...: they are one ensemble, and have that value.
@@ -80,14 +40,30 @@ list_in () {
 	done
 }
 
-test_expect_success 'three servers of five machines' '
+test_expect_success 'Create a super user, for three servers of five machines' '
+	run_example "Create a super user" >super.digest &&
 	client_parts=yes &&
-	make_ensemble 5 "DigestAuthenticationProvider.superDigest=$super" &&
+	make_ensemble 5 "DigestAuthenticationProvider.superDigest=$(cat super.digest)" &&
 	install "$builddir/zkfsd" $members &&
 	list_in "1 2 3" 1 2 3 &&
 	each "zkServer.sh start" 1 2 3 &&
 	wait_for_modes 1 2 3 &&
 	zk_at 1 create /value monday
+'
+
+test_expect_success 'Check the ensemble, and Find the source of load' '
+	wait_for 30 "run_example \"Check the ensemble\" >out" &&
+	test_grep "^Status: healthy" out &&
+	run_example "Find the source of load" >out &&
+	test_grep 127.0.0.1 out
+'
+
+test_expect_success 'Move the leadership, and Restart without an outage' '
+	run_example "Move the leadership" &&
+	test_equal leader "$(mode_of 3)" &&
+	wait_for_modes 1 2 3 &&
+	follow "Restart without an outage" &&
+	all_serve monday 1 2 3
 '
 
 test_expect_success 'Back up, and Restore' '

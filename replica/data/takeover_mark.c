@@ -21,7 +21,7 @@
 static const char text[] =
 	"# zkfsd serves from this directory. What Apache's server left in version-2 is "
 	"older, and\n"
-	"# is not taken over again; zkfsd(8) tells more. Don't remove this file.\n";
+	"# is not taken over again; see zkfsd-migrate(7). Don't remove this file.\n";
 
 static char *file_of(const char *data_dir)
 {

@@ -1,0 +1,94 @@
+#!/bin/sh
+test_description='the examples of the reference pages run as they are printed'
+. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "$srcdir/t/lib-manual.sh"
+
+export no_proxy='*' ZOO_LOG_DIR="$PWD" ZOO_LOG_FILE=log
+free_port && port=$ret_port
+free_port && http_port=$ret_port
+server_addr=127.0.0.1:$port
+
+localize () {
+	sed "s,/var/lib/zkfs,$PWD/data,; s,/etc/zkfs,$PWD,; s,/etc/cron.daily,$PWD/daily,
+		s, /zk\\>, $PWD/zk,g; s,>/zk/,>$PWD/zk/,; s,zk1:8080,127.0.0.1:$http_port,
+		s,-server zk1[^ ]*,,; s,zkcli ,&-server $server_addr ,; s,mount -t zkfs zk1[^ ]*,zkfs $server_addr,
+		s,localhost:2181,$server_addr,; s,=2181,=$port,; s,inotifywait -m,! inotifywait -t 1,"
+}
+
+# own NAME COMMAND: a program that the reader is expected to have.
+own () {
+	mkdir -p bin &&
+	printf '#!/bin/sh\n%s\n' "$2" >"bin/$1" &&
+	chmod +x "bin/$1"
+}
+
+test_expect_success 'zkfsd(8): a standalone server' '
+	page=zkfsd.8 &&
+	super=$(echo PASSWORD | "$builddir/zkcli" digest super) &&
+	export SERVER_JVMFLAGS="-Dzookeeper.admin.serverPort=$http_port
+		-Dzookeeper.DigestAuthenticationProvider.superDigest=$super" &&
+	run_example EXAMPLES 1 >out &&
+	test_equal 2 "$(grep -c "^Mode: standalone" out)" &&
+	"$builddir/zkcli" -q -server "$server_addr" create /config &&
+	run_example EXAMPLES 2
+'
+
+test_expect_success 'zoo.cfg(5): both configurations pass the check' '
+	page=zoo.cfg.5 &&
+	example EXAMPLES 1 | localize >example.cfg &&
+	"$builddir/zkfsd" --check example.cfg >out &&
+	example EXAMPLES 2 | sed "s/zk\([123]\):/127.0.0.\1:1/; s/:3888/:13888/" >>example.cfg &&
+	echo 1 >data/myid &&
+	"$builddir/zkfsd" --check example.cfg >out &&
+	test_grep "^server.3=" out
+'
+
+test_expect_success 'zkcli(1)' '
+	page=zkcli.1 &&
+	"$builddir/zkcli" -q -server "$server_addr" create /app &&
+	echo text >config &&
+	run_example EXAMPLES 1 >out &&
+	test_grep "^text$" out &&
+	run_example EXAMPLES 2 &&
+	head -c 1000 "$builddir/zkcli" >logo.png &&
+	run_example EXAMPLES 3 &&
+	cmp logo.png copy.png
+'
+
+test_expect_success FUSE,INOTIFYWAIT 'zkfs(8): EXAMPLES and Symbolic links' '
+	page=zkfs.8 &&
+	mkdir zk daily &&
+	own backup.sh "touch backed-up" && own run-parts : && own vi "echo edited >\$1" &&
+	echo work >job &&
+	for number in 1 2 3 4
+	do
+		run_example EXAMPLES $number || return 1
+	done &&
+	test -e backed-up &&
+	test_equal "$(hostname)" "$(cat zk/leader)" &&
+	test_equal work "$(cat zk/queue/job-*)" &&
+	mkdir -p zk/web/v1 &&
+	run_example "Symbolic links" &&
+	test_equal edited "$(cat zk/web/current/site.conf)" &&
+	unmount zk
+'
+
+test_expect_success FUSE,XATTR 'zkfs(8): Protecting secrets' '
+	page=zkfs.8 &&
+	mkdir -p zk &&
+	echo digest:nodes:secret >auth &&
+	run_example "Protecting secrets" &&
+	echo key >zk/private/key &&
+	unmount zk &&
+	test_fails_with "Insufficient permission" "$builddir/zkcli" -q -server "$server_addr" get /private/key
+'
+
+test_expect_success 'zkfsd-http(7)' '
+	page=zkfsd-http.7 &&
+	run_example "ACCESS CONTROL" >out &&
+	test_grep "\"error\" : null" out &&
+	run_example Snapshots >out &&
+	test_grep last_zxid out
+'
+
+test_done
