@@ -22,6 +22,7 @@ struct connection *connection_new(connection_id_t id, const char *address, msec_
 	list_init(&connection->held);
 	auth_init(&connection->auth, bytes_of_text(address));
 	buf_init(&connection->sasl_token, SIZE_MAX); /* no more than a frame */
+	buf_init(&connection->past_batch, SIZE_MAX);
 	watcher_init(&connection->watcher);
 	buf_init(&connection->out, CONNECTION_OUTPUT_SIZE_MAX);
 	connection->stats.connection = id;
@@ -43,6 +44,7 @@ void connection_free(struct connection *connection)
 		free(list_item(at, struct held, link));
 	auth_release(&connection->auth);
 	buf_release(&connection->sasl_token);
+	buf_release(&connection->past_batch);
 	buf_release(&connection->out);
 	connection_cut_inserts(connection, 0);
 	free(connection);

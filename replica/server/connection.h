@@ -51,6 +51,7 @@ enum pause_reason {
 	PAUSE_INTAKE = 4,   /* it holds a write, and none may be made */
 	PAUSE_STALLED = 8,  /* it holds a request, and as many are in process as may be */
 	PAUSE_SASL = 16,    /* its SASL token is being looked at */
+	PAUSE_PAST = 32,    /* it holds a write that follows a request about the past */
 };
 
 enum {
@@ -87,6 +88,7 @@ struct queued {
 		QUEUED_ASKED,     /* sync: the leader, or its quorum, has not answered */
 		QUEUED_ZXID,      /* sync: everything up to zxid has to be applied */
 		QUEUED_READ,      /* waits for what is before it */
+		QUEUED_PAST,      /* the driver answers it, once it is at the head */
 		QUEUED_FAILED,    /* made no transaction: err is the answer */
 	} kind;
 	zxid_t zxid;
@@ -151,6 +153,8 @@ struct connection {
 	struct watcher watcher;
 	struct list queue; /* struct queued */
 	size_t queue_count;
+	size_t past_count;     /* So many of them are QUEUED_PAST. */
+	struct buf past_batch; /* SERVER_PAST names it. It is empty once the driver has answered. */
 	size_t ephemeral_size; /* of all in queue */
 	size_t queued_size;    /* It is the sum over the queue, as is the next. */
 	size_t answer_size;

@@ -57,6 +57,10 @@ void intake_dequeue(struct server *server, struct queued *queued)
 
 	server->large_size -= queued->large_size;
 	server->outstanding--;
+	if (queued->kind == QUEUED_PAST) {
+		server->past_count--;
+		connection->past_count--;
+	}
 	if (connection->state == CONNECTION_CLOSED)
 		server->abandoned_size += queued->sent_size;
 	else
@@ -89,6 +93,9 @@ static bool answer_first(struct server *server, struct connection *connection,
 		reply_code(server, connection, queued->request.xid, queued->err);
 		reply_count(server, connection, &queued->request);
 		return true;
+	case QUEUED_PAST:
+		past_ask(server, connection);
+		return false;
 	default:
 		return false;
 	}
@@ -99,7 +106,7 @@ static bool answer_first(struct server *server, struct connection *connection,
 static bool is_throttled(const struct server *server, const struct connection *connection)
 {
 	return connection->queue_count > 0 &&
-	       (server->outstanding > server->outstanding_limit ||
+	       (server->outstanding - server->past_count > server->outstanding_limit ||
 		connection->queued_size > CONNECTION_QUEUED_SIZE_MAX ||
 		connection->answer_size > CONNECTION_ANSWER_SIZE_MAX);
 }
@@ -171,14 +178,19 @@ static void take_sync(struct server *server, struct connection *connection,
 static void take_write(struct server *server, struct connection *connection,
 		       const struct client_request *request)
 {
+	struct auth_ids ids = auth_get_ids(&connection->auth);
+	enum zk_code code = past_check_write(server, request->opcode, request->body, &ids);
+
 	usage_count_write(server, connection, request);
 	if (request->opcode == ZK_OP_CLOSE_SESSION && local_find(server, connection->session_id)) {
 		connection->is_closing = true;
 		take_read(server, connection, request);
 		return;
 	}
-	if (server->role == SERVER_READ_ONLY) {
-		intake_refuse(server, connection, request, ZK_NOTREADONLY);
+	if (server->role == SERVER_READ_ONLY)
+		code = ZK_NOTREADONLY;
+	if (code != ZK_OK) {
+		intake_refuse(server, connection, request, code);
 		return;
 	}
 	local_upgrade(server, connection, request);
@@ -211,6 +223,8 @@ static void take_request(struct server *server, struct connection *connection,
 		take_sync(server, connection, request);
 	else if (intake_is_write(request->opcode))
 		take_write(server, connection, request);
+	else if (past_is_asked(server, request))
+		past_enqueue(server, connection, request);
 	else
 		take_read(server, connection, request);
 	if (connection->state == CONNECTION_ESTABLISHED && is_throttled(server, connection))
@@ -320,7 +334,15 @@ bool intake_has_room(const struct server *server)
 {
 	int32_t limit = server->config.request_count_max;
 
-	return limit == 0 || server->outstanding < (size_t)limit;
+	return limit == 0 || server->outstanding - server->past_count < (size_t)limit;
+}
+
+static bool waits_for_past(const struct connection *connection, struct bytes frame)
+{
+	struct client_request request;
+
+	return connection->past_count > 0 && read_request(frame, 0, &request) &&
+	       intake_is_write(request.opcode);
 }
 
 static bool must_hold(struct server *server, struct connection *connection, struct bytes frame)
@@ -328,6 +350,10 @@ static bool must_hold(struct server *server, struct connection *connection, stru
 	if (connection->state == CONNECTION_ESTABLISHING ||
 	    connection->state == CONNECTION_REVALIDATING || (connection->paused & PAUSE_SASL))
 		return true;
+	if (waits_for_past(connection, frame)) {
+		server_pause(server, connection, PAUSE_PAST);
+		return true;
+	}
 	if (waits_for_intake(server, connection, frame)) {
 		if (!list_is_linked(&connection->writer))
 			list_append(&server->writers, &connection->writer);

@@ -181,8 +181,11 @@ static void close_session(struct server *server, zab_link_t link, struct prep_re
 
 static void take_write(struct server *server, struct prep_request *prep, bool has_ids)
 {
-	if (!has_ids)
-		proposal_refuse(server, prep, ZK_MARSHALLINGERROR);
+	enum zk_code code = has_ids ? past_check_write(server, prep->opcode, prep->body, &prep->ids)
+				    : ZK_MARSHALLINGERROR;
+
+	if (code != ZK_OK)
+		proposal_refuse(server, prep, code);
 	else if (!proposal_make(server, prep))
 		proposal_refuse(server, prep, ZK_MARSHALLINGERROR);
 }

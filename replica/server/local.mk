@@ -15,6 +15,7 @@ server_sources = \
 	%D%/learners.c \
 	%D%/local.c \
 	%D%/mutation.h \
+	%D%/past.c \
 	%D%/proposal.c \
 	%D%/read.c \
 	%D%/read_estimate.c \

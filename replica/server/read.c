@@ -11,6 +11,7 @@
 #include "replica/tree/request.h"
 #include "src/base/endian.h"
 #include "src/base/mem.h"
+#include "src/zk/acl_mask.h"
 #include "src/zk/opcode.h"
 #include "src/zk/record.h"
 #include "src/zk/unreported.h"
@@ -211,6 +212,8 @@ static enum zk_code read_get_all_children_number(struct read *read)
 
 	if (!read_path(read, false, &path))
 		return ZK_MARSHALLINGERROR;
+	if (past_has_path(read->server, path))
+		return ZK_UNIMPLEMENTED;
 	code = find_readable(read, path, &znode);
 	if (code != ZK_OK)
 		return code;
@@ -223,30 +226,6 @@ static enum zk_code read_get_all_children_number(struct read *read)
 }
 
 /* ---- getACL ---- */
-
-/* A client that may not change the ACL doesn't see the hash, which passwords could be tried
- * against. */
-static void write_masked(struct read *read, const struct zk_acls *acls)
-{
-	struct zk_acl acl;
-
-	jute_write_int(read->out, acls->count);
-	for (size_t at = 0; zk_acls_next(acls, &at, &acl);) {
-		const char *colon = bytes_size(acl.id) > 0
-					    ? memchr(acl.id.data, ':', bytes_size(acl.id))
-					    : NULL;
-
-		if (!bytes_equal_text(acl.scheme, "digest") || !colon) {
-			zk_acl_write(read->out, &acl);
-			continue;
-		}
-		jute_write_int(read->out, acl.perms);
-		jute_write_ustring(read->out, acl.scheme);
-		jute_write_int(read->out, (int32_t)(colon - (const char *)acl.id.data) + 2);
-		buf_append(read->out, acl.id.data, (size_t)(colon - (const char *)acl.id.data));
-		buf_append_text(read->out, ":x");
-	}
-}
 
 static enum zk_code read_get_acl(struct read *read)
 {
@@ -265,7 +244,7 @@ static enum zk_code read_get_acl(struct read *read)
 	if (may(read, znode, ZK_PERM_ADMIN))
 		zk_acls_write(read->out, &acls);
 	else
-		write_masked(read, &acls);
+		zk_acls_write_masked(read->out, &acls);
 	write_stat(read, znode);
 	return ZK_OK;
 }
@@ -330,7 +309,7 @@ static enum zk_code read_part(struct read *read, struct parts *parts, const stru
 	const struct znode *znode = tree_find(read->server->tree, part->read.path);
 
 	if (!znode)
-		return ZK_NONODE;
+		return past_has_path(read->server, part->read.path) ? ZK_UNIMPLEMENTED : ZK_NONODE;
 	parts->checked_size += znode->acls->size + read->connection->auth.encoded.size;
 	if (parts->checked_size > AUTH_CHECKED_SIZE_MAX)
 		return ZK_BADARGUMENTS;

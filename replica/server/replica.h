@@ -104,6 +104,9 @@ void replica_client_is_own(struct replica *replica, connection_id_t connection);
 void replica_client_frame(struct replica *replica, connection_id_t connection, struct bytes frame);
 void replica_client_sasl_stepped(struct replica *replica, connection_id_t connection,
 				 const struct server_sasl_step *step);
+/* The connection may have ended since it asked. */
+void replica_client_past_answered(struct replica *replica, connection_id_t connection,
+				  struct bytes replies);
 void replica_client_closed(struct replica *replica, connection_id_t connection);
 /* Whether the store lets new transactions be made. */
 void replica_set_intake(struct replica *replica, bool allowed);
@@ -187,6 +190,9 @@ bool replica_is_read_only(const struct replica *replica);
 void replica_get_ensemble(const struct replica *replica, struct ensemble_view *ret_view);
 /* Whether enforced authentication lets that connection ask for anything, without a login. */
 bool replica_client_is_admitted(const struct replica *replica, connection_id_t connection);
+
+/* Its ids, also on a hidden server. They are valid until the next event. */
+struct auth_ids replica_client_ids(const struct replica *replica, connection_id_t connection);
 
 void replica_check(const struct replica *replica);
 

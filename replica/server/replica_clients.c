@@ -129,6 +129,23 @@ void replica_client_sasl_stepped(struct replica *replica, connection_id_t connec
 		server_sasl_stepped(replica->server, connection, step);
 }
 
+void replica_client_past_answered(struct replica *replica, connection_id_t connection,
+				  struct bytes replies)
+{
+	struct replica_client *client = find(replica, connection);
+
+	if (client && client->is_known)
+		server_past_answered(replica->server, connection, replies);
+}
+
+struct auth_ids replica_client_ids(const struct replica *replica, connection_id_t connection)
+{
+	const struct replica_client *client = find(replica, connection);
+
+	return client && client->is_known ? server_connection_ids(replica->server, connection)
+					  : AUTH_IDS_NONE;
+}
+
 static void forget(struct replica *replica, struct replica_client *client)
 {
 	map_remove(&replica->clients, &client->by_id);

@@ -98,6 +98,7 @@ struct server_config {
 	bool local_sessions;    /* localSessionsEnabled; of no effect on a standalone */
 	bool upgrades_sessions; /* localSessionsUpgradingEnabled */
 	bool names_authors;     /* transactions get a trailer (author.h) */
+	bool answers_past;      /* the driver performs SERVER_PAST */
 	bool enforce_quota;     /* zookeeper.enforceQuota */
 	/* Identities: who a client can prove to be, and who may do everything. */
 	struct auth_rules auth;
@@ -218,6 +219,12 @@ void server_sasl_stepped(struct server *server, connection_id_t connection,
 			 const struct server_sasl_step *step);
 
 /*
+ * The answer to SERVER_PAST, if the connection has not ended: an int code and a buffer with the
+ * record, for each of the first requests. The others are asked for again.
+ */
+void server_past_answered(struct server *server, connection_id_t connection, struct bytes replies);
+
+/*
  * Not on a learner: every proposal up to zxid is committed and durable here: apply and answer.
  * On a standalone that is what the log has on disk.
  */
@@ -286,6 +293,11 @@ enum server_action_type {
 	/* Give bytes, a token, to connection's SASL exchange, which begins with its first:
 	 * server_sasl_stepped. */
 	SERVER_SASL,
+	/*
+	 * Answer connection's requests about the past (src/zk/past.h): server_past_answered. bytes
+	 * has an int opcode and a buffer with the record for each.
+	 */
+	SERVER_PAST,
 	/* Propose txn (a standalone: append it to the log); server_committed when that is done. */
 	SERVER_APPEND,
 	/*
@@ -306,7 +318,7 @@ enum server_action_type {
 struct server_action {
 	enum server_action_type type;
 	connection_id_t connection;
-	struct bytes bytes; /* SEND, SASL: valid until the next event */
+	struct bytes bytes; /* SEND, SASL, PAST: valid until the next event */
 	zxid_t zxid;        /* APPEND; CLOSE: the last that is applied here */
 	zxid_t seen_zxid;   /* CLOSE: the client has seen this one, and was refused for it; or 0 */
 	const char *why;    /* CLOSE, CLOSE_LEARNER: for the log */
@@ -404,6 +416,11 @@ void server_reset_connection_stats(struct server *server); /* crst */
 size_t server_memory_size(const struct server *server);
 size_t server_connection_memory_size(const struct server *server, connection_id_t connection);
 
+/*
+ * Up to which all is applied. An epoch without a transaction begins above the tree's zxid, and so
+ * does what is known to be proposed in it.
+ */
+zxid_t server_applied(const struct server *server);
 struct tree *server_tree(struct server *server); /* for write-out, and dump */
 /* The session id that it would give next: a later server in the same process begins there. */
 session_id_t server_next_session_id(const struct server *server);

@@ -37,6 +37,7 @@
  *	audit.c       a line for each write, also when its client has gone
  *	read.c        requests that the replica answers from its tree
  *	read_estimate.c  how large their answers will be
+ *	past.c        requests about the past, which the driver answers
  *	watching.c    requests about watches, and the events
  *	reply.c       the bytes that go to a connection
  *	usage.c       who causes the load
@@ -162,6 +163,7 @@ struct server {
 	zxid_t committed;
 	zxid_t acl_zxid; /* of the last setACL that this server has applied */
 	size_t outstanding;
+	size_t past_count; /* These of them ask about the past, and do not count for any limit. */
 	uint32_t outstanding_limit; /* this server's part */
 	size_t large_size;          /* of the large requests among them */
 	size_t connections_size;    /* The connections hold this memory, without their watches. */
@@ -207,11 +209,6 @@ void server_packet_end(struct server *server, const struct auth_ids *ids);
 
 /* NULL if there is none. */
 struct connection *server_find_connection(const struct server *server, connection_id_t id);
-/*
- * Up to which all is applied. An epoch without a transaction begins above the tree's zxid, and so
- * does what is known to be proposed in it.
- */
-zxid_t server_applied(const struct server *server);
 /* The client is there. False: its session is gone, or being closed. */
 bool server_touch(struct server *server, struct connection *connection);
 /* What is queued goes out, then the connection ends; its watches and requests are gone at once. */
@@ -400,6 +397,19 @@ size_t read_estimate(const struct server *server, const struct connection *conne
 		     const struct client_request *request);
 bool read_is_permitted(const struct server *server, const struct connection *connection,
 		       const struct zk_acls *acls, int32_t perms);
+
+/* ---- past.c ---- */
+
+/* Whether the path is one of the past, at or below /zookeeper/at. */
+bool past_has_path(const struct server *server, struct bytes path);
+bool past_is_asked(const struct server *server, const struct client_request *request);
+void past_enqueue(struct server *server, struct connection *connection,
+		  const struct client_request *request);
+/* A request about the past is at the head of the queue. The driver may have it already. */
+void past_ask(struct server *server, struct connection *connection);
+/* The past is read-only, and only the super user erases it. ZK_OK for any other write. */
+enum zk_code past_check_write(const struct server *server, int32_t opcode, struct bytes body,
+			      const struct auth_ids *ids);
 
 /* ---- watching.c: each returns the code of its answer ---- */
 

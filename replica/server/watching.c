@@ -173,7 +173,8 @@ static void restore(struct server *server, struct connection *connection,
 	struct bytes path;
 
 	for (size_t at = 0; !connection->is_full && jute_strings_next(paths, &at, &path);)
-		one(server, connection, set, path);
+		if (!past_has_path(server, path)) /* it never changes */
+			one(server, connection, set, path);
 }
 
 enum zk_code watching_set_watches(struct server *server, struct connection *connection,

@@ -61,6 +61,22 @@ void zk_past_question_read(struct jute_reader *reader, struct zk_past_question *
 		jute_fail(reader);
 }
 
+int zk_past_path_parse(struct bytes path, struct zk_past_question *question)
+{
+	const struct bytes top = bytes_of_text(ZK_PAST_AT_PATH "/");
+	const char *when, *end, *slash;
+
+	if (!bytes_begins_with(path, top))
+		return -EINVAL;
+	when = (const char *)path.data + top.size;
+	end = (const char *)path.data + path.size;
+	slash = memchr(when, '/', (size_t)(end - when));
+	question->kind = ZK_PAST_ZNODE;
+	question->path = slash ? bytes_of(slash, (size_t)(end - slash)) : bytes_of_text("/");
+	return zk_when_parse(bytes_of(when, (size_t)((slash ? slash : end) - when)),
+			     &question->when);
+}
+
 /* ---- changes ---- */
 
 void zk_past_change_write(struct buf *buf, const struct zk_past_change *change)

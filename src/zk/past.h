@@ -151,6 +151,12 @@ bool zk_past_changes_next(const struct jute_strings *changes, size_t *at,
 /* The positive errno for a status: ERANGE outside the span, ENODATA for what is erased. */
 int zk_past_errno(enum zk_past_status status);
 
+/*
+ * Make ZK_PAST_AT_PATH/WHEN/PATH a ZK_PAST_ZNODE question, whose path points into it. The question
+ * keeps its parts. 0 or -EINVAL.
+ */
+int zk_past_path_parse(struct bytes path, struct zk_past_question *question);
+
 /* ---- servers ---- */
 
 /* The reader stands after the getData's record. An unknown kind is an error of the reader. */

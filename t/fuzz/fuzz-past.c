@@ -47,6 +47,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (size > FUZZ_SIZE_MAX)
 		return 0;
 	check_when(bytes_of(data, size));
+	if (zk_past_path_parse(bytes_of(data, size), &question) == 0)
+		ASSERT(bytes_begins_with(question.path, bytes_of_text("/")));
 	jute_reader_init(&reader, data, size, size);
 	check_answer(reader);
 	zk_past_question_read(&reader, &question);

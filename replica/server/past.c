@@ -1,0 +1,183 @@
+/*
+ * Requests about the past (src/zk/past.h). The driver answers them on other threads.
+ *
+ * Such a request waits in its connection's queue like any read. When it is at the head, it goes to
+ * the driver, together with those that follow it directly. A connection has one batch there at a
+ * time. Its later writes are held back until the last of them is answered, because a write must be
+ * at the head of the queue when its transaction is applied.
+ */
+#include "src/zk/past.h"
+#include "replica/server/server_impl.h"
+#include "replica/tree/request.h"
+#include "src/base/assert.h"
+#include "src/zk/opcode.h"
+#include "src/zk/path.h"
+
+enum {
+	BATCH_COUNT_MAX = 64,
+	/* The size of an answer is not known. With this one, a connection pauses at a full batch.
+	 */
+	ANSWER_SIZE = CONNECTION_ANSWER_SIZE_MAX / BATCH_COUNT_MAX,
+};
+
+static const char system_prefix[] = "/zookeeper/";
+
+/* A znode /zookeeper/at that an earlier server has stored stays accessible. */
+bool past_has_path(const struct server *server, struct bytes path)
+{
+	const struct bytes top = bytes_of_text(ZK_PAST_AT_PATH);
+
+	return server->config.answers_past && bytes_begins_with(path, top) &&
+	       zk_path_is_within(path, top) && !tree_find(server->tree, top);
+}
+
+/* The path with which the record begins, if it is below /zookeeper; else null. */
+static struct bytes system_path_of(struct bytes body)
+{
+	const size_t prefix_size = sizeof(system_prefix) - 1;
+	struct jute_reader reader;
+
+	if (bytes_size(body) < 4 + prefix_size ||
+	    memcmp((const char *)body.data + 4, system_prefix, prefix_size) != 0)
+		return BYTES_NULL;
+	jute_reader_init(&reader, body.data, bytes_size(body), bytes_size(body));
+	return jute_read_ustring(&reader);
+}
+
+/* ---- reads ---- */
+
+bool past_is_asked(const struct server *server, const struct client_request *request)
+{
+	struct bytes path = system_path_of(request->body);
+
+	if (bytes_is_null(path) || !server->config.answers_past)
+		return false;
+	switch (request->opcode) {
+	case ZK_OP_GET_DATA:
+		return bytes_equal_text(path, ZK_PAST_PATH) || past_has_path(server, path);
+	case ZK_OP_EXISTS:
+	case ZK_OP_GET_CHILDREN:
+	case ZK_OP_GET_CHILDREN2:
+	case ZK_OP_GET_ACL:
+		return past_has_path(server, path);
+	default:
+		return false;
+	}
+}
+
+void past_enqueue(struct server *server, struct connection *connection,
+		  const struct client_request *request)
+{
+	struct queued *queued = intake_enqueue(server, connection, request, true);
+
+	queued->kind = QUEUED_PAST;
+	queued->answer_size = ANSWER_SIZE;
+	connection->answer_size += ANSWER_SIZE;
+	connection->past_count++;
+	server->past_count++;
+	if (connection->queue_count == 1)
+		past_ask(server, connection);
+}
+
+void past_ask(struct server *server, struct connection *connection)
+{
+	struct buf *batch = &connection->past_batch;
+	size_t count = 0;
+
+	if (batch->size > 0)
+		return;
+	list_for_each (&connection->queue, at) {
+		const struct queued *queued = list_item(at, struct queued, link);
+
+		if (queued->kind != QUEUED_PAST || count++ == BATCH_COUNT_MAX ||
+		    batch->size > CONNECTION_OUTPUT_SIZE_KEPT)
+			break;
+		jute_write_int(batch, queued->request.opcode);
+		jute_write_buffer(batch, queued->request.body);
+	}
+	server_emit(server, &(struct server_action){.type = SERVER_PAST,
+						    .connection = connection->id,
+						    .bytes = buf_bytes(batch)});
+}
+
+static void answer(struct server *server, struct connection *connection,
+		   struct jute_reader *replies)
+{
+	struct queued *queued = connection_first(connection);
+	enum zk_code code = jute_read_int(replies);
+	struct bytes body = jute_read_buffer(replies);
+
+	ASSERT(!replies->error && queued && queued->kind == QUEUED_PAST);
+	reply_count(server, connection, &queued->request);
+	buf_append(reply_begin(server, connection, queued->request.xid, code), body.data,
+		   bytes_size(body));
+	reply_end(server, connection);
+	if (connection->state == CONNECTION_CLOSED)
+		return;
+	usage_count_read(server, connection, &queued->request, server->stats.response_size);
+	intake_dequeue(server, queued);
+}
+
+void server_past_answered(struct server *server, connection_id_t id, struct bytes replies)
+{
+	struct connection *connection = server_find_connection(server, id);
+	struct jute_reader reader;
+
+	server_begin_event(server);
+	if (!connection || connection->state == CONNECTION_CLOSED)
+		return;
+	buf_release(&connection->past_batch);
+	jute_reader_init(&reader, replies.data, bytes_size(replies), bytes_size(replies));
+	while (jute_left(&reader) > 0 && connection->state != CONNECTION_CLOSED)
+		answer(server, connection, &reader);
+	/* The pings of a paused connection are not read. */
+	if (connection->paused)
+		server_connection_heard(server, id);
+	intake_drain(server, connection);
+	if (connection->past_count == 0)
+		server_resume(server, connection, PAUSE_PAST);
+	intake_unstall(server);
+}
+
+/* ---- writes ---- */
+
+static enum zk_code check_path(const struct server *server, struct bytes path,
+			       const struct auth_ids *ids)
+{
+	if (bytes_is_null(path))
+		return ZK_OK;
+	if (past_has_path(server, path))
+		return ZK_NOTREADONLY;
+	/* The ACL of /zookeeper usually lets everybody create a child. */
+	if (zk_path_is_within(path, bytes_of_text(ZK_PAST_ERASED_PATH)) && !auth_is_super(ids))
+		return ZK_NOAUTH;
+	return ZK_OK;
+}
+
+static struct bytes path_of_part(const struct request *part)
+{
+	if (zk_opcode_is_create(part->opcode))
+		return part->create.path;
+	if (part->opcode == ZK_OP_SET_DATA)
+		return part->set_data.path;
+	if (part->opcode == ZK_OP_DELETE || part->opcode == ZK_OP_CHECK)
+		return part->path_version.path;
+	return BYTES_NULL;
+}
+
+enum zk_code past_check_write(const struct server *server, int32_t opcode, struct bytes body,
+			      const struct auth_ids *ids)
+{
+	enum zk_code code = ZK_OK;
+	struct request_multi multi;
+	struct request part;
+
+	if (opcode == ZK_OP_CLOSE_SESSION || opcode == ZK_OP_RECONFIG)
+		return ZK_OK;
+	if (opcode != ZK_OP_MULTI)
+		return check_path(server, system_path_of(body), ids);
+	request_multi_init(&multi, body);
+	while (code == ZK_OK && request_multi_next(&multi, &part))
+		code = check_path(server, path_of_part(&part), ids);
+	return code;
+}
