@@ -24,6 +24,7 @@ static const struct option options_digest[] = {{.name = "a", .has_value = true},
 static const struct option options_get[] = {
 	{.name = "s"}, {.name = "w"}, {.name = "b"}, {.name = "x"}, {0}};
 static const struct option options_get_acl[] = {{.name = "s"}, {0}};
+static const struct option options_log[] = {{.name = "R"}, {.name = "p"}, {0}};
 static const struct option options_ls[] = {
 	{.name = "?"}, {.name = "s"}, {.name = "w"}, {.name = "R"}, {0}};
 static const struct option options_reconfig[] = {{.name = "s"},
@@ -40,6 +41,7 @@ static const struct option options_removewatches[] = {{.name = "c"},
 						      {.name = "a"},
 						      {.name = "l"},
 						      {0}};
+static const struct option options_revert[] = {{.name = "n"}, {0}};
 static const struct option options_set[] = {
 	{.name = "s"}, {.name = "v", .has_value = true}, {.name = "b"}, {.name = "i"}, {0}};
 static const struct option options_set_acl[] = {
@@ -99,6 +101,12 @@ const struct command commands[] = {
 	 .is_local = true,
 	 .is_offline = true,
 	 .is_extension = true},
+	{.name = "erase",
+	 .usage = "path",
+	 .operands_min = 1,
+	 .operands_max = 1,
+	 .run = command_erase,
+	 .is_extension = true},
 	{.name = "exit", .usage = "", .run = command_quit, .is_local = true, .instead = ""},
 	{.name = "get",
 	 .usage = "[-s] [-w] [-b] [-x] path",
@@ -133,6 +141,13 @@ const struct command commands[] = {
 	 .is_extension = true},
 	{.name = "history", .usage = "", .run = command_history, .is_local = true},
 	{.name = "listquota", .usage = "path", .operands_min = 1, .run = command_listquota},
+	{.name = "log",
+	 .usage = "[-R] [-p] path",
+	 .options = options_log,
+	 .operands_min = 1,
+	 .operands_max = 1,
+	 .run = command_log,
+	 .is_extension = true},
 	{.name = "ls", .usage = "[-s] [-w] [-R] path", .options = options_ls, .run = command_ls},
 	{.name = "ls2",
 	 .usage = "path [watch]",
@@ -154,6 +169,13 @@ const struct command commands[] = {
 	 .options = options_removewatches,
 	 .operands_min = 1,
 	 .run = command_removewatches},
+	{.name = "revert",
+	 .usage = "[-n] path when",
+	 .options = options_revert,
+	 .operands_min = 2,
+	 .operands_max = 2,
+	 .run = command_revert,
+	 .is_extension = true},
 	{.name = "rmr",
 	 .usage = "path",
 	 .options = options_deleteall,

@@ -29,6 +29,9 @@ static const char *const descriptions[][2] = {
 	{"delquota", "Removes one limit of a subtree's quota, or all of them.\n" QUOTA},
 	{"digest", "Reads a password and prints user:hash, for superDigest or a digest ACL.\n"
 		   "  -a NAME     the server's digestAlg (SHA1)\n"},
+	{"erase",
+	 "Removes the old values of a path, and of all below it, from the history of every\n"
+	 "server. It keeps the present values. Only the super user may do that.\n"},
 	{"get", "Prints the value of a znode.\n"
 		"  -b          in base64\n"
 		"  -x          as a hex dump\n" STAT WATCH},
@@ -40,6 +43,10 @@ static const char *const descriptions[][2] = {
 	{"help", "Lists the commands, or describes one.\n"},
 	{"history", "Prints the last commands of this run, with their numbers for redo.\n"},
 	{"listquota", "Prints the quota of a subtree, and its current usage.\n"},
+	{"log", "Lists the changes of a znode, newest first, even if it was deleted: zxid, time,\n"
+		"operation, size, path and author.\n"
+		"  -R          also of everything below the path\n"
+		"  -p          show the differences of text values and ACLs\n"},
 	{"ls", "Lists the children of a znode.\n"
 	       "  -R          list everything below the path\n" STAT WATCH},
 	{"printwatches", "Turns the printing of watch events on or off.\n"},
@@ -54,6 +61,10 @@ static const char *const descriptions[][2] = {
 			  "  -p, -r      only persistent watches, or recursive ones\n"
 			  "  -a          all watches\n"
 			  "  -l          even if no server can be reached\n"},
+	{"revert",
+	 "Makes a subtree what it was at a zxid (0x1a), a time (2026-12-24T18:00:00Z) or an\n"
+	 "age (90s, 10m, 2h, 1d). Ephemeral znodes are neither brought back nor removed.\n"
+	 "  -n          print the plan, and change nothing\n"},
 	{"set", "Replaces the value of a znode.\n"
 		"  -b          the value is given in base64\n" INPUT STAT IF},
 	{"setAcl", "Replaces the ACL of a znode by scheme:id:permissions[,...], with permissions\n"

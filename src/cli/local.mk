@@ -8,16 +8,21 @@ src_cli_libcli_a_SOURCES = \
 	%D%/command_digest.c \
 	%D%/command_ensemble.c \
 	%D%/command_help.c \
+	%D%/command_log.c \
 	%D%/command_quota.c \
+	%D%/command_revert.c \
 	%D%/command_session.c \
 	%D%/command_top.c \
 	%D%/command_watch.c \
 	%D%/command_znode.c \
 	%D%/completion.c %D%/completion.h \
 	%D%/editor.h \
+	%D%/diff.c %D%/diff.h \
 	%D%/history_file.c %D%/history_file.h \
 	%D%/input.c %D%/input.h \
 	%D%/messages.c %D%/messages.h \
+	%D%/past.c %D%/past.h \
+	%D%/revert.h %D%/revert_plan.c %D%/revert_survey.c \
 	%D%/session.c %D%/session.h \
 	%D%/settings.c %D%/settings.h \
 	%D%/shell.c %D%/shell.h \

@@ -9,6 +9,7 @@
 #include "src/base/mem.h"
 #include "src/cli/command.h"
 #include "src/cli/messages.h"
+#include "src/cli/past.h"
 #include "src/zk/code.h"
 
 /* ---- what is printed ---- */
@@ -55,6 +56,7 @@ int shell_fail_code(struct shell *shell, const struct answer *answer, const char
 	buf_release(&text);
 	if (answer->reason)
 		(void)shell_fail(shell, "%s", answer->reason);
+	past_explain(shell, answer->code, path);
 	return SHELL_FAILED;
 }
 
