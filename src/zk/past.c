@@ -42,6 +42,7 @@ void zk_request_past(struct zk_request *request, const struct zk_past_question *
 	jute_write_long(buf, question->when.value);
 	jute_write_ustring(buf, question->path);
 	jute_write_int(buf, question->parts);
+	jute_write_int(buf, question->size_max);
 	jute_write_boolean(buf, question->is_recursive);
 	jute_write_boolean(buf, question->is_forward);
 	cursor_write(buf, &question->cursor);
@@ -54,6 +55,7 @@ void zk_past_question_read(struct jute_reader *reader, struct zk_past_question *
 	ret_question->when.value = jute_read_long(reader);
 	ret_question->path = jute_read_ustring(reader);
 	ret_question->parts = jute_read_int(reader);
+	ret_question->size_max = jute_read_int(reader);
 	ret_question->is_recursive = jute_read_boolean(reader);
 	ret_question->is_forward = jute_read_boolean(reader);
 	cursor_read(reader, &ret_question->cursor);
@@ -132,6 +134,7 @@ static void znode_write(struct buf *buf, const struct zk_past_znode *znode)
 	jute_write_int(buf, znode->perms);
 	jute_write_buffer(buf, znode->data);
 	zk_acls_write(buf, &znode->acls);
+	zk_acls_write(buf, &znode->last_acls);
 	jute_write_strings(buf, &znode->children);
 }
 
@@ -143,6 +146,7 @@ static void znode_read(struct jute_reader *reader, struct zk_past_znode *ret_zno
 	ret_znode->perms = jute_read_int(reader);
 	ret_znode->data = jute_read_buffer(reader);
 	ret_znode->acls = zk_acls_read(reader);
+	ret_znode->last_acls = zk_acls_read(reader);
 	ret_znode->children = jute_read_strings(reader);
 }
 

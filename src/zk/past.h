@@ -23,10 +23,11 @@
  * NONODE, so a question may be sent to any server, and again after a reconnect.
  *
  *	question   ustring ZK_PAST_PATH, bool false, int kind, int when's kind, long when's value,
- *	           ustring path, int parts, bool recursive, bool forward, long zxid, int index
+ *	           ustring path, int parts, int size_max, bool recursive, bool forward, long zxid,
+ *	           int index
  *	answer     int status, ustring message, long zxid, int kind, and if the status is OK:
  *	  ZNODE    Stat, int flags, long ttl, int perms, buffer data, vector<ACL>,
- *	           vector<ustring> children
+ *	           vector<ACL> last, vector<ustring> children
  *	  LOG      long zxid, int index, bool complete, vector<buffer> changes
  *	change     long zxid, int index, long time, int opcode, ustring path, int size,
  *	           long session, ustring address, ustring ids
@@ -88,6 +89,8 @@ struct zk_past_question {
 	struct zk_when when; /* A server reads a local time in its own zone. */
 	struct bytes path;
 	int32_t parts;
+	int32_t size_max; /* A larger value or list of children is left out, as null. 0: no limit.
+			   */
 	bool is_recursive;
 	bool is_forward; /* oldest first */
 	struct zk_past_cursor cursor;
@@ -100,7 +103,8 @@ struct zk_past_znode {
 	int32_t perms;  /* what the ACL of that time alone grants this client */
 	/* A part that was not asked for is null. */
 	struct bytes data;
-	struct zk_acls acls; /* Without ADMIN, the hash of a digest is "x". */
+	struct zk_acls acls;      /* Without ADMIN, the hash of a digest is "x". */
+	struct zk_acls last_acls; /* of the same znode, now or when it was deleted; with acls */
 	struct jute_strings children;
 };
 
