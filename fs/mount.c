@@ -158,7 +158,8 @@ static void do_mount(struct mount *mount)
 		mount->fs.fuse = NULL;
 		fail(mount, FS_EXIT_MOUNT,
 		     mem_printf("can't mount at %s: the kernel or fusermount3 refused it; mount as "
-				"root, or at a directory of your own with fuse3 installed",
+				"root (in a container: with /dev/fuse and CAP_SYS_ADMIN), or at a "
+				"directory of your own with fuse3 installed",
 				options->dir));
 		return;
 	}
