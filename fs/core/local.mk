@@ -21,6 +21,8 @@ fs_libfs_a_SOURCES += \
 	%D%/witness.c %D%/witness.h \
 	%D%/znode.c %D%/znode.h \
 	%D%/znode_acl.c \
+	%D%/znode_ask.c \
 	%D%/znode_fresh.c \
+	%D%/znode_impl.h \
 	%D%/znode_shown.c \
 	%D%/znode_stale.c %D%/znode_stale.h

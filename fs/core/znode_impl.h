@@ -1,0 +1,38 @@
+#ifndef FS_ZNODE_IMPL_H
+#define FS_ZNODE_IMPL_H
+
+#include "fs/core/znode.h"
+
+/* What znode.c offers to the other files of the cache. */
+
+/* A caller of znode_get that waits for the server. */
+struct asker {
+	struct list link; /* in znode->waiting */
+	unsigned missing; /* ZNODE_* that it still waits for */
+	unsigned want;
+	znode_then_fn then;
+	void *data;
+};
+
+static inline struct bytes znode_path(const struct znode *znode)
+{
+	return map_entry_key(&znode->by_path);
+}
+
+/* The entry of path, created if need be. It counts as recently used. */
+struct znode *znode_entry(struct fs *fs, struct bytes path);
+/* Whether a question is in flight or waits to be sent, or a caller waits. */
+bool znode_is_busy(const struct znode *znode);
+/* Drop memory and entries beyond the limits. Any entry that is not in use may be freed. */
+void znode_cache_shrink(struct znode_cache *cache);
+
+/* The entry takes over the reference to value. For both, NULL drops the part. */
+void znode_store_value(struct znode_cache *cache, struct znode *znode, struct value *value);
+void znode_store_children(struct znode_cache *cache, struct znode *znode,
+			  const struct jute_strings *children);
+void znode_store_stat(struct znode *znode, const struct zk_stat *stat);
+void znode_store_missing(struct fs *fs, struct znode *znode);
+/* A reply about the znode has just come. */
+void znode_note_checked(const struct fs *fs, struct znode *znode);
+
+#endif
