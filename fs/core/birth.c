@@ -4,7 +4,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "fs/core/listing.h"
 #include "fs/core/protect.h"
+#include "fs/core/repair.h"
 #include "src/base/log.h"
 #include "src/zk/path.h"
 
@@ -73,6 +75,9 @@ static bool inherit(struct birth *birth, const struct fs_options *options,
 		zk_acl_write(&birth->memory, &acl);
 	}
 	birth->acls = (struct zk_acls){of_dir->list.count, buf_bytes(&birth->memory)};
+	birth->is_inherited = true;
+	birth->dir_czxid = of_dir->czxid;
+	birth->dir_aversion = of_dir->aversion;
 	return !of_dir->is_refused;
 }
 
@@ -105,6 +110,62 @@ int birth_in_dir(struct birth *birth, const struct fs *fs, const struct znode *d
 	}
 	birth_set_attrs(birth, &attrs);
 	return 0;
+}
+
+bool birth_must_ask(const struct fs *fs, const struct znode *dir)
+{
+	const struct fs_options *options = fs->options;
+	bool has_credentials = options->auth_count > 0 || options->sasl || options->cert;
+
+	return birth_inherits(options) && has_credentials && dir->has_answered;
+}
+
+void birth_before_create(const struct birth *birth, struct fs *fs, struct bytes path)
+{
+	if (birth->is_inherited)
+		znode_refresh_acl(fs, zk_path_parent(path));
+}
+
+void birth_after_create(const struct birth *birth, struct fs *fs, struct bytes path,
+			bool is_sequential)
+{
+	listing_refresh(fs, path);
+	/* Only a read shows that the session may read the new znode, and so may cache it. */
+	if (!is_sequential && !protect_is_public(&birth->acls))
+		znode_refresh(fs, path, ZNODE_CHILDREN);
+}
+
+static bool has_other_acl(const struct birth *birth, const struct znode *dir)
+{
+	if (!birth->is_inherited || !dir)
+		return false;
+	return dir->acl.is_refused ||
+	       (dir->acl.memory &&
+		(dir->acl.czxid != birth->dir_czxid || dir->acl.aversion != birth->dir_aversion));
+}
+
+void birth_confirm(const struct birth *birth, struct fs *fs, struct bytes path,
+		   void (*then)(void *data, int error), void *data)
+{
+	const struct znode *dir = znode_peek(fs, zk_path_parent(path));
+	struct repair_order order = {.path = path, .may_delete = true};
+	struct birth due;
+
+	if (!has_other_acl(birth, dir)) {
+		then(data, 0);
+		return;
+	}
+	birth_init(&due, fs->options);
+	if (inherit(&due, fs->options, &dir->acl)) {
+		birth_set_attrs(&due, &birth->attrs);
+		order.acls = due.acls;
+	}
+	/* A chmod of the directory changes the aversion, but no permission. */
+	if (order.acls.count > 0 && bytes_equal(order.acls.encoded, birth->acls.encoded))
+		then(data, 0);
+	else
+		repair_acl(fs, &order, then, data);
+	birth_release(&due);
 }
 
 struct zk_acls birth_acls_of_copy(const struct fs *fs, struct bytes path,

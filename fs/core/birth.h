@@ -12,6 +12,9 @@ struct birth {
 	struct attrs attrs;
 	struct zk_acls acls;
 	struct buf memory;
+	bool is_inherited;
+	zxid_t dir_czxid; /* with dir_aversion: the ACL that was inherited */
+	int32_t dir_aversion;
 };
 
 /* Whether new znodes get the permissions of their directory. */
@@ -29,6 +32,24 @@ void birth_move(struct birth *birth, struct birth *ret_birth);
  */
 int birth_in_dir(struct birth *birth, const struct fs *fs, const struct znode *dir,
 		 const struct viewer *caller, mode_t mode);
+
+/*
+ * Whether the server must be asked for the directory's ACL before a value is created in it. A
+ * repair (fs/core/repair.h) would leave a secret readable for a round trip, so a mount with
+ * credentials asks, unless the lookup of the name has done so.
+ */
+bool birth_must_ask(const struct fs *fs, const struct znode *dir);
+
+/* Call the first right before the create is submitted, and the second right after. */
+void birth_before_create(const struct birth *birth, struct fs *fs, struct bytes path);
+void birth_after_create(const struct birth *birth, struct fs *fs, struct bytes path,
+			bool is_sequential);
+/*
+ * The create has succeeded. If the directory had another ACL by then, the znode gets that one.
+ * then gets 0, usually at once; or EIO, which has been logged.
+ */
+void birth_confirm(const struct birth *birth, struct fs *fs, struct bytes path,
+		   void (*then)(void *data, int error), void *data);
 
 /* Put these attributes into birth->acls. */
 void birth_set_attrs(struct birth *birth, const struct attrs *attrs);

@@ -6,12 +6,14 @@ fs_libfs_a_SOURCES += \
 	%D%/credentials.c %D%/credentials.h \
 	%D%/fs.h \
 	%D%/inval.c %D%/inval.h \
+	%D%/listing.c %D%/listing.h \
 	%D%/name.c %D%/name.h \
 	%D%/node.c %D%/node.h \
 	%D%/node_znode.c \
 	%D%/options.c %D%/options.h \
 	%D%/place.c %D%/place.h \
 	%D%/protect.c %D%/protect.h \
+	%D%/repair.c %D%/repair.h \
 	%D%/reply.c %D%/reply.h \
 	%D%/request.c %D%/request.h \
 	%D%/retry.c %D%/retry.h \

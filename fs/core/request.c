@@ -259,7 +259,7 @@ static void on_reply(const struct zk_reply *reply, void *data)
 	end_submission(submission, reply);
 }
 
-void request_submit(struct request *request, struct zk_request *zk_request, request_then_fn then,
+bool request_submit(struct request *request, struct zk_request *zk_request, request_then_fn then,
 		    void *data)
 {
 	const struct zk_reply refused = {.outcome = ZK_OUTCOME_TIMED_OUT,
@@ -284,6 +284,7 @@ void request_submit(struct request *request, struct zk_request *zk_request, requ
 	} else if (submission->path) {
 		request_awaits_change(request, submission->path);
 	}
+	return !error;
 }
 
 /*

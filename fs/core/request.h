@@ -79,10 +79,10 @@ void request_drop(struct request *request);
  * exactly once, with the final outcome: a LATE one answers the caller with
  * EIO and is not passed on. If the client refuses at once (too large, no
  * server), the caller is answered with that errno and then runs before this
- * returns, with ZK_OUTCOME_TIMED_OUT: it has had no effect.
+ * returns, with ZK_OUTCOME_TIMED_OUT: it has had no effect. Only then is the result false.
  */
 typedef void (*request_then_fn)(struct request *request, const struct zk_reply *reply, void *data);
-void request_submit(struct request *request, struct zk_request *zk_request, request_then_fn then,
+bool request_submit(struct request *request, struct zk_request *zk_request, request_then_fn then,
 		    void *data);
 
 void request_reply_error(struct request *request, int error); /* 0: success without a body */

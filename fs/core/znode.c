@@ -6,9 +6,11 @@
 
 #include "fs/core/announced.h"
 #include "fs/core/fs.h"
+#include "fs/core/listing.h"
 #include "fs/core/reply.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
+#include "src/client/client.h"
 #include "src/zk/path.h"
 
 enum { ZXID_OF_NOTHING = -1 }; /* no transaction has it */
@@ -71,6 +73,7 @@ static void entry_free(struct znode_cache *cache, struct znode *znode)
 	znode_store_value(cache, znode, NULL);
 	znode_store_children(cache, znode, NULL);
 	znode_acl_drop(cache, znode);
+	listing_drop(cache, znode);
 	map_remove(&cache->by_path, &znode->by_path);
 	list_remove(&znode->lru);
 	announced_free(znode->announced);
@@ -115,6 +118,7 @@ void znode_cache_shrink(struct znode_cache *cache)
 			znode_store_value(cache, znode, NULL);
 			znode_store_children(cache, znode, NULL);
 			znode_acl_drop(cache, znode);
+			listing_drop(cache, znode);
 		}
 		if (znode->use_count == 0 && (too_many || !znode->file_czxid))
 			entry_free(cache, znode);
@@ -141,7 +145,7 @@ struct znode *znode_entry(struct fs *fs, struct bytes path)
 
 void znode_cache_init(struct znode_cache *cache)
 {
-	*cache = (struct znode_cache){0};
+	*cache = (struct znode_cache){.recent_round = 1};
 	map_init(&cache->by_path);
 	map_init(&cache->by_hash);
 	list_init(&cache->lru);
@@ -190,12 +194,6 @@ void znode_unuse(struct fs *fs, struct znode *znode)
 
 /* ---- what is known ---- */
 
-void znode_note_checked(const struct fs *fs, struct znode *znode)
-{
-	znode->checked_ms = loop_now_ms(fs->loop);
-	znode->checked_round = fs->znodes.round;
-}
-
 /* Names that came or went without an event are dated by the answer that shows it. */
 static void date_list(struct znode *znode, const struct zk_stat *stat)
 {
@@ -207,7 +205,7 @@ static void date_list(struct znode *znode, const struct zk_stat *stat)
 }
 
 /* The zxids of a new Stat tell whether the value and the list from before still hold. */
-void znode_store_stat(struct znode *znode, const struct zk_stat *stat)
+void znode_store_stat(struct znode_cache *cache, struct znode *znode, const struct zk_stat *stat)
 {
 	date_list(znode, stat);
 	if (znode->stat.aversion != stat->aversion)
@@ -215,6 +213,7 @@ void znode_store_stat(struct znode *znode, const struct zk_stat *stat)
 	znode->exists = true;
 	znode->stat = *stat;
 	znode_acl_check(znode);
+	listing_check(cache, znode);
 	znode->known = ZNODE_STAT;
 	if (znode->value && znode->value->czxid == stat->czxid &&
 	    znode->value->mzxid == stat->mzxid)
@@ -231,7 +230,9 @@ void znode_store_missing(struct fs *fs, struct znode *znode)
 	znode_store_value(&fs->znodes, znode, NULL);
 	znode_store_children(&fs->znodes, znode, NULL);
 	znode_acl_drop(&fs->znodes, znode);
+	listing_drop(&fs->znodes, znode);
 	znode->exists = false;
+	znode->made_ms = 0;
 	znode->readable = false;
 	znode->known = znode->last_known = 0;
 	znode->file_czxid = 0;
@@ -273,17 +274,20 @@ void znode_created(struct fs *fs, struct bytes path, struct bytes data, const st
 
 	if (!bytes_is_null(data) && data.size == 0)
 		znode_made_as_file(fs, path, stat->czxid);
-	znode_store_stat(znode, stat);
+	znode_store_stat(&fs->znodes, znode, stat);
 	znode_store_value(&fs->znodes, znode, value_new(data, stat));
 	znode_store_children(&fs->znodes, znode, &(struct jute_strings){.encoded = {.data = ""}});
 	znode->children_pzxid = stat->pzxid;
 	znode->children_cversion = stat->cversion;
 	znode->known = znode->last_known = ZNODE_STAT | ZNODE_DATA | ZNODE_CHILDREN;
 	znode_note_checked(fs, znode);
+	znode->made_ms = loop_now_ms(fs->loop);
+	znode_note_confirmed(fs, znode, znode->made_ms);
 	/* With another ACL this session may lack READ, and so events. */
 	znode->readable =
 		!fs->options->posix && strcmp(fs->options->acl, "world:anyone:cdrwa") == 0;
 	znode_listed_anew(fs, path);
+	listing_expect(fs, path, true);
 	znode_cache_shrink(&fs->znodes);
 }
 
@@ -293,7 +297,7 @@ void znode_set(struct fs *fs, struct bytes path, struct value *value, const stru
 
 	if (value)
 		znode_store_value(&fs->znodes, znode, value_hold(value));
-	znode_store_stat(znode, stat);
+	znode_store_stat(&fs->znodes, znode, stat);
 	znode_note_checked(fs, znode);
 	znode_cache_shrink(&fs->znodes);
 }
@@ -320,6 +324,7 @@ void znode_deleted(struct fs *fs, struct bytes path)
 	if (znode)
 		znode_store_missing(fs, znode);
 	znode_listed_anew(fs, path);
+	listing_expect(fs, path, false);
 }
 
 void znode_forget(struct fs *fs, struct bytes path, unsigned parts)
@@ -355,6 +360,7 @@ void znode_forget_all(struct fs *fs)
 
 		znode->known = znode->last_known = 0;
 		znode->is_kept = false;
+		listing_drop(&fs->znodes, znode);
 		if (znode->use_count == 0 && !is_remembered(znode) && !znode_is_busy(znode))
 			entry_free(&fs->znodes, znode);
 	}
@@ -366,6 +372,7 @@ void znode_forget_zxids(struct fs *fs)
 		struct znode *znode = map_item(at, struct znode, by_path);
 
 		znode_store_value(&fs->znodes, znode, NULL);
+		listing_drop(&fs->znodes, znode);
 		znode->children_pzxid = ZXID_OF_NOTHING;
 		znode->acl.is_known = false;
 		if (znode->announced)

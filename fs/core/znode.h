@@ -13,6 +13,7 @@
 
 struct announced;
 struct fs;
+struct listing;
 struct zk_reply;
 
 /*
@@ -38,6 +39,9 @@ struct zk_reply;
  * ZNODE_COUNT_MAX.
  */
 enum { ZNODE_CACHE_SIZE_MAX = 64 << 20, ZNODE_COUNT_MAX = 200000 };
+
+/* How long an answer stands for what no event reports: see znode_is_recent. */
+enum { ZNODE_RECENT_MS = 1000 };
 
 /*
  * Lock contenders don't make a directory, so a list of children is fetched to
@@ -88,6 +92,7 @@ enum {
 struct znode_acl {
 	bool is_known; /* it is that of the newest Stat */
 	bool is_asked;
+	bool is_doubted;  /* it is asked for again although it is known */
 	bool is_refused;  /* the session may not read it: list is empty */
 	bool awaits_stat; /* a refusal has no Stat, so the next one says what it holds for */
 	zxid_t czxid;
@@ -123,8 +128,16 @@ struct znode {
 	void *children_memory;
 	zxid_t children_pzxid; /* of the Stat that the list came with */
 	int32_t children_cversion;
-	msec_t checked_ms;      /* loop time of the last reply about it */
-	unsigned checked_round; /* the cache's round at that reply */
+	msec_t checked_ms;        /* loop time of the last reply about it */
+	unsigned checked_round;   /* the cache's round at that reply */
+	zxid_t checked_zxid;      /* the session's last zxid at that reply */
+	msec_t confirmed_ms;      /* loop time when the last question was sent that got a Stat */
+	unsigned confirmed_round; /* the cache's recent_round at its reply; 0: doubted since */
+	msec_t made_ms;           /* loop time when this mount created it; 0: it did not */
+	/* For fs/core/listing.h: */
+	struct listing *listing; /* owned; or NULL */
+	unsigned unlisted_count; /* lookups that found no listing */
+	bool has_answered;       /* the listing has answered a lookup since confirmed_ms */
 	/*
 	 * The wall clock when this mount has heard of a name that came or went; 0: of
 	 * none yet. pzxid, which the Stat has, is no time. is_listed_ms_new: the Stat
@@ -157,9 +170,10 @@ struct znode_cache {
 	struct map by_hash; /* the entries that have an ACL */
 	struct list lru;
 	size_t size;
-	unsigned round; /* counts znode_check_again */
-	bool watched;   /* the recursive watch is set: events cover all that is readable */
-	bool one_shot;  /* no recursive watch: one-shot watches cover what was asked about */
+	unsigned round;        /* counts znode_check_again */
+	unsigned recent_round; /* counts znode_end_recent, from 1 */
+	bool watched;          /* the recursive watch is set: events cover all that is readable */
+	bool one_shot;         /* no recursive watch: one-shot watches cover what was asked about */
 	bool warned_of_exposure;
 	unsigned malformed_count; /* of attributes that were logged as such */
 	struct list to_arm;
@@ -188,8 +202,13 @@ void znode_get(struct fs *fs, struct bytes path, unsigned want, znode_then_fn th
 /* The same for ZNODE_STAT and the parts that znode_is_shown_as_dir needs. */
 void znode_get_shown(struct fs *fs, struct bytes path, znode_then_fn then, void *data);
 
-/* Ask for the Stat of a cached znode again, which reveals a changed ACL. Nobody waits for it. */
-void znode_recheck(struct fs *fs, struct znode *znode);
+/*
+ * Ask for one part, even if it is known. Nobody waits for the answer, and nothing is asked without
+ * a server. Right after an own write, this brings the new state in the same round trip.
+ */
+void znode_refresh(struct fs *fs, struct bytes path, unsigned part);
+/* The same for the ACL of a cached znode. */
+void znode_refresh_acl(struct fs *fs, struct bytes path);
 
 /* The entry of path, or NULL, without asking. Its `known` tells which parts are true. */
 struct znode *znode_peek(const struct fs *fs, struct bytes path);
@@ -228,6 +247,8 @@ void znode_forget(struct fs *fs, struct bytes path, unsigned parts);
 void znode_doubt(struct fs *fs, struct bytes path);
 /* Nothing is fresh until the server has been asked about it again: an ACL may have changed. */
 void znode_check_again(struct fs *fs);
+/* Nothing is recent until the server has been asked about it again. */
+void znode_end_recent(struct fs *fs);
 /* Forget all parts of all znodes: the connection is lost. */
 void znode_forget_all(struct fs *fs);
 /* The servers count another history now: no zxid tells that something is the same. */
@@ -249,6 +270,13 @@ bool znode_is_covered(const struct fs *fs, const struct znode *znode);
 
 /* Whether what is known may be used: connected, watched, and heard from the server lately. */
 bool znode_is_fresh(const struct fs *fs, const struct znode *znode);
+
+/*
+ * Whether it is fresh, and the server has shown its Stat within ZNODE_RECENT_MS, after the last
+ * sync and the last granted lock. Only then may a lookup or a change rely on what no event reports:
+ * that the ACL is the same, and that no unreadable child has been created.
+ */
+bool znode_is_recent(const struct fs *fs, const struct znode *znode);
 
 /*
  * How many milliseconds what is known may still be used without a byte from the

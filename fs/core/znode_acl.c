@@ -133,7 +133,7 @@ void znode_acl_ask(struct fs *fs, struct znode *znode)
 	struct zk_request request;
 	struct asking *asking;
 
-	if (znode->acl.is_known || znode->acl.is_asked)
+	if ((znode->acl.is_known && !znode->acl.is_doubted) || znode->acl.is_asked)
 		return;
 	asking = mem_alloc(sizeof(*asking));
 	*asking = (struct asking){.fs = fs, .znode = znode};

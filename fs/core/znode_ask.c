@@ -23,6 +23,7 @@
 #include <stdlib.h>
 
 #include "fs/core/fs.h"
+#include "fs/core/listing.h"
 #include "fs/core/reply.h"
 #include "fs/core/znode_stale.h"
 #include "src/base/mem.h"
@@ -40,6 +41,7 @@ struct asking {
 	bool sets_watch;
 	bool is_arming; /* counts in cache->arming_count */
 	uint64_t id;
+	msec_t sent_ms;
 };
 
 static unsigned parts_of(enum question question)
@@ -146,7 +148,7 @@ static int store_answer(struct fs *fs, struct znode *znode, enum question questi
 	} else if (question == ASK_DATA) {
 		znode_store_value(&fs->znodes, znode, value_new(data.data, &stat));
 	}
-	znode_store_stat(znode, &stat);
+	znode_store_stat(&fs->znodes, znode, &stat);
 	if (question != ASK_EXISTS)
 		znode->readable = true;
 	/* Whoever may read the znode may read its ACL, so the refusal is outdated. */
@@ -194,6 +196,7 @@ static void on_reply(const struct zk_reply *reply, void *data)
 	struct jute_reader body = reply->body;
 	bool sets_watch = asking->sets_watch && !reply->is_stale;
 	uint64_t id = asking->id;
+	msec_t sent_ms = asking->sent_ms;
 	int32_t code = ZK_CONNECTIONLOSS;
 	int error;
 
@@ -219,6 +222,8 @@ static void on_reply(const struct zk_reply *reply, void *data)
 		znode_store_missing(fs, znode);
 	else if (code == ZK_NOAUTH)
 		znode->readable = false;
+	if (error == 0)
+		znode_note_confirmed(fs, znode, sent_ms);
 	if (question != ASK_EXISTS)
 		znode->refused = code == ZK_NOAUTH;
 
@@ -248,6 +253,7 @@ static int submit(struct fs *fs, struct asking *asking, bool watch)
 	struct zk_request request;
 
 	asking->sets_watch = watch;
+	asking->sent_ms = loop_now_ms(fs->loop);
 	if (asking->question == ASK_DATA)
 		zk_request_get_data(&request, path, watch);
 	else if (asking->question == ASK_CHILDREN)
@@ -304,10 +310,14 @@ static unsigned questions_for(const struct fs *fs, const struct znode *znode, un
 void znode_get(struct fs *fs, struct bytes path, unsigned want, znode_then_fn then, void *data)
 {
 	struct znode *znode = znode_entry(fs, path);
-	unsigned known = znode_is_fresh(fs, znode) ? znode->known : 0;
 	struct asker *asker;
 	unsigned questions;
+	unsigned known;
 
+	if (want & ZNODE_CHILDREN)
+		listing_restore(&fs->znodes, znode);
+	/* A new Stat alone could show that the other parts are outdated. */
+	known = znode_is_fresh(fs, znode) && (znode->known & ZNODE_STAT) ? znode->known : 0;
 	want |= ZNODE_STAT;
 	if ((want & known) == want || (fs->is_stale && znode_stale_recall(fs, znode, want))) {
 		znode->use_count++;
@@ -329,10 +339,28 @@ void znode_get(struct fs *fs, struct bytes path, unsigned want, znode_then_fn th
 	znode_unuse(fs, znode);
 }
 
-void znode_recheck(struct fs *fs, struct znode *znode)
+void znode_refresh(struct fs *fs, struct bytes path, unsigned part)
 {
-	if (znode->asked == 0 && znode_is_fresh(fs, znode))
-		ask(fs, znode, ASK_EXISTS);
+	struct znode *znode;
+	unsigned question;
+
+	if (!fs->session_live)
+		return;
+	znode = znode_use(fs, path);
+	question = questions_for(fs, znode, part) & ~znode->asked;
+	if (question)
+		ask(fs, znode, (enum question)question);
+	znode_unuse(fs, znode);
+}
+
+void znode_refresh_acl(struct fs *fs, struct bytes path)
+{
+	struct znode *znode = znode_peek(fs, path);
+
+	if (!znode || !fs->session_live)
+		return;
+	znode->acl.is_doubted = true;
+	znode_acl_ask(fs, znode);
 }
 
 /* ---- one-shot watches ---- */
@@ -343,6 +371,7 @@ void znode_disarm(struct fs *fs, struct bytes path, unsigned watches)
 
 	if (!znode)
 		return;
+	listing_drop(&fs->znodes, znode);
 	znode->armed &= ~watches;
 	znode->known = 0;
 	znode->last_known &= watches == ZNODE_CHILD_WATCH ? ~(unsigned)ZNODE_CHILDREN : 0;

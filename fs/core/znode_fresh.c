@@ -1,5 +1,6 @@
 /* How long what the cache knows of a znode may be used. */
 #include "fs/core/fs.h"
+#include "fs/core/znode_impl.h"
 #include "src/client/client.h"
 
 bool znode_is_covered(const struct fs *fs, const struct znode *znode)
@@ -14,6 +15,26 @@ bool znode_is_covered(const struct fs *fs, const struct znode *znode)
 void znode_check_again(struct fs *fs)
 {
 	fs->znodes.round++;
+	znode_end_recent(fs);
+}
+
+void znode_end_recent(struct fs *fs)
+{
+	if (++fs->znodes.recent_round == 0)
+		fs->znodes.recent_round = 1;
+}
+
+void znode_note_checked(const struct fs *fs, struct znode *znode)
+{
+	znode->checked_ms = loop_now_ms(fs->loop);
+	znode->checked_round = fs->znodes.round;
+}
+
+void znode_note_confirmed(const struct fs *fs, struct znode *znode, msec_t asked_ms)
+{
+	znode->confirmed_ms = asked_ms;
+	znode->confirmed_round = fs->znodes.recent_round;
+	znode->has_answered = false;
 }
 
 msec_t znode_fresh_ms(const struct fs *fs, const struct znode *znode)
@@ -35,4 +56,11 @@ msec_t znode_fresh_ms(const struct fs *fs, const struct znode *znode)
 bool znode_is_fresh(const struct fs *fs, const struct znode *znode)
 {
 	return znode_fresh_ms(fs, znode) > 0;
+}
+
+bool znode_is_recent(const struct fs *fs, const struct znode *znode)
+{
+	return znode->confirmed_round == fs->znodes.recent_round &&
+	       loop_now_ms(fs->loop) - znode->confirmed_ms < ZNODE_RECENT_MS &&
+	       znode_is_fresh(fs, znode);
 }

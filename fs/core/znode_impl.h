@@ -30,9 +30,14 @@ void znode_cache_shrink(struct znode_cache *cache);
 void znode_store_value(struct znode_cache *cache, struct znode *znode, struct value *value);
 void znode_store_children(struct znode_cache *cache, struct znode *znode,
 			  const struct jute_strings *children);
-void znode_store_stat(struct znode *znode, const struct zk_stat *stat);
+void znode_store_stat(struct znode_cache *cache, struct znode *znode, const struct zk_stat *stat);
 void znode_store_missing(struct fs *fs, struct znode *znode);
+
+/* ---- znode_fresh.c ---- */
+
 /* A reply about the znode has just come. */
 void znode_note_checked(const struct fs *fs, struct znode *znode);
+/* That reply had its Stat, and the request was sent at asked_ms. */
+void znode_note_confirmed(const struct fs *fs, struct znode *znode, msec_t asked_ms);
 
 #endif

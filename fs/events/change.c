@@ -5,6 +5,7 @@
 
 #include "fs/core/fs.h"
 #include "fs/core/inval.h"
+#include "fs/core/listing.h"
 #include "fs/core/name.h"
 #include "fs/core/witness.h"
 #include "fs/events/compare.h"
@@ -171,6 +172,8 @@ void change_own_end(struct fs *fs, enum zk_event_type kind, struct bytes path, b
 	ASSERT(own);
 	if (succeeded)
 		own_succeeded(fs, own, kind, path, 0);
+	else if (kind == ZK_EVENT_NODE_CREATED)
+		listing_doubt(fs, path);
 	own_end(fs, own);
 }
 
@@ -269,6 +272,9 @@ void change_event(struct fs *fs, enum zk_event_type type, struct bytes path, zxi
 		change_one_shot_event(fs, type, path);
 		return;
 	}
+	if ((type == ZK_EVENT_NODE_CREATED || type == ZK_EVENT_NODE_DELETED) &&
+	    !fs_is_root(fs, path))
+		listing_event(fs, path, type == ZK_EVENT_NODE_CREATED);
 	if (take_notice(fs, type, path))
 		return;
 	forget(fs, type, path);

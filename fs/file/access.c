@@ -8,6 +8,7 @@
 #include "fs/file/handle.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
+#include "src/zk/path.h"
 #include "src/zk/record.h"
 
 /* No znode has this version: they count from 0, and -1 is "any". */
@@ -92,10 +93,11 @@ static void learn(struct fs *fs, struct bytes path, int32_t perms, const struct 
 
 void access_learn(struct fs *fs, struct bytes path, int32_t perms)
 {
-	const struct zk_stat *stat = znode_peek_stat(fs, path);
+	const struct znode *znode = znode_peek(fs, path);
 
-	if (stat)
-		learn(fs, path, perms, stat);
+	/* A create has outdated the Stat of its directory. The next one is compared with it. */
+	if (znode && znode->exists)
+		learn(fs, path, perms, &znode->stat);
 }
 
 /* ---- asking ---- */
@@ -179,6 +181,7 @@ void access_learn_created(struct fs *fs, struct bytes path, const struct zk_acls
 {
 	if (perms_of_world(acls) & ZK_PERM_WRITE)
 		access_learn(fs, path, ZK_PERM_WRITE);
+	access_learn(fs, zk_path_parent(path), ZK_PERM_CREATE);
 }
 
 static void on_acl(const struct zk_reply *reply, void *data)
@@ -206,10 +209,6 @@ static void check(struct fs *fs, struct bytes path, int32_t perm, file_then_fn t
 	struct checking *checking;
 	struct zk_request request;
 
-	if (is_known(fs, path, perm)) {
-		then(data, 0);
-		return;
-	}
 	checking = mem_alloc(sizeof(*checking));
 	*checking = (struct checking){
 		.fs = fs, .path = bytes_dup(path), .perm = perm, .then = then, .data = data};
@@ -219,10 +218,20 @@ static void check(struct fs *fs, struct bytes path, int32_t perm, file_then_fn t
 
 void access_check_write(struct fs *fs, struct bytes path, file_then_fn then, void *data)
 {
-	check(fs, path, ZK_PERM_WRITE, then, data);
+	if (is_known(fs, path, ZK_PERM_WRITE))
+		then(data, 0);
+	else
+		check(fs, path, ZK_PERM_WRITE, then, data);
 }
 
 void access_check_create(struct fs *fs, struct bytes path, file_then_fn then, void *data)
 {
-	check(fs, path, ZK_PERM_CREATE, then, data);
+	const struct znode *dir = znode_peek(fs, path);
+
+	if (!dir || !znode_is_recent(fs, dir))
+		check(fs, path, ZK_PERM_CREATE, then, data);
+	else if (perms_of_world(&dir->acl.list) & ZK_PERM_CREATE)
+		then(data, 0);
+	else
+		then(data, is_known(fs, path, ZK_PERM_CREATE) ? 0 : EACCES);
 }

@@ -20,7 +20,7 @@
  *
  * Only permission is remembered, never a refusal: for a session timeout, as no
  * event tells of a changed ACL, and while the znode's Stat shows the same czxid
- * and aversion.
+ * and aversion. For a create, that Stat must be recent (znode_is_recent).
  */
 enum { ACCESS_COUNT_MAX = 10000 };
 

@@ -375,6 +375,7 @@ static void add_due_to_birth(struct file *file, size_t size)
 static void send_create(struct handle *handle)
 {
 	struct file *file = handle->file;
+	struct bytes path = bytes_of_text(file->node->path);
 	struct zk_request request;
 	int error = content_commit_value(&handle->content, NULL, &handle->sent);
 
@@ -384,10 +385,13 @@ static void send_create(struct handle *handle)
 	}
 	if (file->node->due.has)
 		add_due_to_birth(file, handle->sent.size);
-	zk_request_create(&request, bytes_of_text(file->node->path), buf_bytes(&handle->sent),
-			  &file->birth.acls, file->create_flags, 0);
+	zk_request_create(&request, path, buf_bytes(&handle->sent), &file->birth.acls,
+			  file->create_flags, 0);
 	handle->sent_create = true;
-	(void)submit(handle, &request);
+	birth_before_create(&file->birth, file->fs, path);
+	if (submit(handle, &request))
+		birth_after_create(&file->birth, file->fs, path,
+				   zk_create_is_sequential(file->create_flags));
 }
 
 static void send_set(struct handle *handle, const struct value *newest, int32_t version)
@@ -641,6 +645,16 @@ static void delete_again(struct fs *fs, const char *path)
 		log_warn("file", "%s: it was unlinked while it was being created, and stays", path);
 }
 
+static void on_birth_confirmed(void *data, int error)
+{
+	struct handle *handle = data;
+
+	if (error)
+		fail(handle, error);
+	else
+		succeed(handle, handle->file->node->czxid);
+}
+
 static void take_success(struct handle *handle, const struct zk_reply *reply, const char *path)
 {
 	struct file *file = handle->file;
@@ -665,12 +679,10 @@ static void take_success(struct handle *handle, const struct zk_reply *reply, co
 		znode_forget(fs, path_bytes, ZNODE_STAT | ZNODE_DATA);
 		value = value_to_compare(handle, reply);
 	}
-	if (handle->sent_create) {
+	if (handle->sent_create)
 		access_learn_created(fs, path_bytes, &file->birth.acls);
-		access_learn(fs, zk_path_parent(path_bytes), ZK_PERM_CREATE);
-	} else {
+	else
 		access_learn(fs, path_bytes, ZK_PERM_WRITE);
-	}
 	if (is_named)
 		node_move(fs, file->node, path_bytes, created.stat.czxid);
 	change_own_end_as(fs, own_change(handle), bytes_of_text(path), path_bytes, 0);
@@ -684,7 +696,10 @@ static void take_success(struct handle *handle, const struct zk_reply *reply, co
 	if (file->unlinked && handle->sent_create)
 		delete_again(fs, path);
 	content_commit_done(&handle->content, value);
-	succeed(handle, value ? value->mzxid : 0);
+	if (handle->sent_create && value && !file->unlinked)
+		birth_confirm(&file->birth, fs, path_bytes, on_birth_confirmed, handle);
+	else
+		succeed(handle, value ? value->mzxid : 0);
 	value_drop(value);
 }
 

@@ -297,6 +297,7 @@ void file_locked_by_name(struct fs *fs, const struct node *made, const struct vi
 
 	if (!suffix || strchr(suffix, '/') || (!node_is_dir(made) && strcmp(suffix, ".lock") != 0))
 		return;
+	znode_end_recent(fs);
 	node = node_of_path(fs, bytes_of(made->path, (size_t)(suffix - made->path)));
 	if (!node || !node->file)
 		return;

@@ -568,6 +568,16 @@ static bool may_be_other_s(const struct opening *opening)
 	       !mode->container && mode->ttl_ms == 0;
 }
 
+static void on_confirmed(void *data, int error)
+{
+	struct opening *opening = data;
+
+	if (error)
+		refuse(opening, error);
+	else
+		answer_made(opening);
+}
+
 static void take_created(struct opening *opening, const struct zk_reply *reply)
 {
 	struct bytes path = bytes_of_text(opening->path);
@@ -577,12 +587,13 @@ static void take_created(struct opening *opening, const struct zk_reply *reply)
 	if (has_stat)
 		made(opening, created.path, &created.stat);
 	change_own_end_as(opening->fs, ZK_EVENT_NODE_CREATED, path, created.path, 0);
-	if (has_stat)
-		file_locked_by_name(opening->fs, opening->node, &opening->request->caller);
-	if (has_stat)
-		answer_made(opening);
-	else
+	if (!has_stat) {
 		refuse(opening, EIO); /* it has been made, and a lookup will find it */
+		return;
+	}
+	file_locked_by_name(opening->fs, opening->node, &opening->request->caller);
+	request_awaits_change(opening->request, opening->node->path);
+	birth_confirm(&opening->birth, opening->fs, created.path, on_confirmed, opening);
 }
 
 static void on_created(struct request *request, const struct zk_reply *reply, void *data)
@@ -614,7 +625,9 @@ static void create_now(struct opening *opening)
 			  create_flags(fs, &opening->mode), opening->mode.ttl_ms);
 	request.session_bound = true;
 	change_own_begin(fs, ZK_EVENT_NODE_CREATED, path);
-	request_submit(opening->request, &request, on_created, opening);
+	birth_before_create(&opening->birth, fs, path);
+	if (request_submit(opening->request, &request, on_created, opening))
+		birth_after_create(&opening->birth, fs, path, opening->mode.sequential);
 }
 
 /* ---- creating .data now: null data becomes empty ---- */

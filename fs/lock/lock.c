@@ -289,6 +289,8 @@ static void grant(void *data, int error)
 		return;
 	lock->state = LOCK_HELD;
 	lock->handle->lock_count++;
+	/* The last holder may have created names that no event reports. */
+	znode_end_recent(file->fs);
 	/* lseek(SEEK_END) goes by the size that the kernel has cached. */
 	inval_inode(file->fs, file->node->nodeid);
 	if (converted)

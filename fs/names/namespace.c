@@ -6,6 +6,7 @@
 
 #include "fs/core/birth.h"
 #include "fs/core/inval.h"
+#include "fs/core/listing.h"
 #include "fs/core/name.h"
 #include "fs/core/place.h"
 #include "fs/core/reply.h"
@@ -33,6 +34,7 @@ struct op {
 	char *target; /* symlink */
 	struct birth birth;
 	void (*on_birth)(struct op *op);
+	struct node *made; /* held */
 	struct fuse_file_info fi;
 	int tries;
 	place_then_fn on_place;
@@ -53,6 +55,8 @@ static struct op *op_begin(struct request *request, struct node *dir, const char
 
 static void op_end(struct op *op)
 {
+	if (op->made)
+		node_drop(op->fs, op->made);
 	node_drop(op->fs, op->dir);
 	request_drop(op->request);
 	free(op->shown);
@@ -176,30 +180,20 @@ static void on_lookup_data(void *data, int32_t code, int error, struct znode *zn
 		op_entry(op, node_get(op->fs, NODE_DATA, op_path(op), NULL, 0));
 }
 
-/*
- * A new file inherits the ACL of its directory, and no watch reports a change of that. Each create
- * follows a lookup that asks the server, so the directory is checked in the same round trip.
- */
-static void recheck_dir(struct op *op)
-{
-	struct fs *fs = op->fs;
-	struct znode *dir = znode_peek(fs, zk_path_parent(op_path(op)));
-
-	if (dir && birth_inherits(fs->options) && !znode_peek_stat(fs, op_path(op)))
-		znode_recheck(fs, dir);
-}
-
 static void lookup_znode(struct op *op)
 {
 	struct node *unborn = unborn_node(op->fs, NODE_FILE, op_path(op));
 
-	recheck_dir(op);
-	if (unborn && !op->has_mode)
+	if (unborn && !op->has_mode) {
 		op_entry(op, unborn);
-	else if (op->has_mode && !op->mode.ephemeral && !op->mode.container)
+	} else if (op->has_mode && !op->mode.ephemeral && !op->mode.container) {
 		op_fail(op, ENOENT);
-	else
+	} else if (listing_lacks(op->fs, op_path(op))) {
+		on_lookup_znode(op, ZK_NONODE, ENOENT, NULL);
+	} else {
+		listing_renew(op->fs, op_path(op));
 		znode_get_shown(op->fs, op_path(op), on_lookup_znode, op);
+	}
 }
 
 static void on_lookup_place(void *data, int error, const struct place *place)
@@ -269,6 +263,13 @@ static void on_dir_of_birth(void *data, int32_t code, int error, struct znode *z
 		op->on_birth(op);
 }
 
+/* Whether the create itself will carry a value. */
+static bool creates_with_value(const struct op *op)
+{
+	return op->target || (!S_ISDIR(op->file_mode) && !op->is_mknod &&
+			      (op->mode.sequential || !(op->fi.flags & O_EXCL)));
+}
+
 /* Find out what the znode at the place is to be created with. */
 static void op_prepare_birth(struct op *op, const struct place *place, void (*then)(struct op *op))
 {
@@ -285,6 +286,8 @@ static void op_prepare_birth(struct op *op, const struct place *place, void (*th
 	}
 	/* Each create outdates the Stat of the directory, but not its ACL. */
 	dir = znode_peek(op->fs, zk_path_parent(op_path(op)));
+	if (dir && creates_with_value(op) && birth_must_ask(op->fs, dir))
+		znode_forget(op->fs, zk_path_parent(op_path(op)), ZNODE_ACL);
 	if (dir && znode_is_fresh(op->fs, dir))
 		on_dir_of_birth(op, ZK_OK, 0, dir);
 	else
@@ -339,6 +342,16 @@ void namespace_mknod(struct request *request, struct node *dir, const char *show
 	op_change(op, on_create_place);
 }
 
+static void on_confirmed(void *data, int error)
+{
+	struct op *op = data;
+
+	if (error)
+		op_fail(op, error);
+	else
+		op_entry(op, op->made);
+}
+
 /* Of a directory or a link. */
 static void on_made(struct request *request, const struct zk_reply *reply, void *data)
 {
@@ -346,7 +359,6 @@ static void on_made(struct request *request, const struct zk_reply *reply, void 
 	struct fs *fs = op->fs;
 	struct zk_create2_response created = {.path = op_path(op)};
 	int error = reply_errno(reply);
-	struct node *node;
 
 	if (!error && !reply_created(reply, &created))
 		error = EIO;
@@ -357,14 +369,13 @@ static void on_made(struct request *request, const struct zk_reply *reply, void 
 	}
 	znode_created(fs, created.path, bytes_of_text(op->target), &created.stat);
 	znode_acl_set(fs, created.path, &op->birth.acls, &created.stat);
-	node = node_get(fs, op->target ? NODE_FILE : NODE_DIR, created.path, NULL,
-			created.stat.czxid);
-	node_hold(node);
+	op->made = node_get(fs, op->target ? NODE_FILE : NODE_DIR, created.path, NULL,
+			    created.stat.czxid);
+	node_hold(op->made);
 	change_own_end_as(fs, ZK_EVENT_NODE_CREATED, op_path(op), created.path, 0);
-	file_locked_by_name(fs, node, &request->caller);
-	request_reply_entry(request, node);
-	node_drop(fs, node);
-	op_end(op);
+	file_locked_by_name(fs, op->made, &request->caller);
+	request_awaits_change(request, op->made->path);
+	birth_confirm(&op->birth, fs, created.path, on_confirmed, op);
 }
 
 static void make_dir_or_link(struct op *op)
@@ -375,7 +386,9 @@ static void make_dir_or_link(struct op *op)
 			  name_mode_flags(&op->mode), op->mode.ttl_ms);
 	zk_request.session_bound = op->mode.ephemeral;
 	change_own_begin(op->fs, ZK_EVENT_NODE_CREATED, op_path(op));
-	request_submit(op->request, &zk_request, on_made, op);
+	birth_before_create(&op->birth, op->fs, op_path(op));
+	if (request_submit(op->request, &zk_request, on_made, op))
+		birth_after_create(&op->birth, op->fs, op_path(op), op->mode.sequential);
 }
 
 static void on_mkdir_place(void *data, int error, const struct place *place)
@@ -465,6 +478,13 @@ static void removed(struct fs *fs, struct bytes path)
 	namespace_unlinked(fs, node_of_path(fs, path));
 }
 
+static void submit_delete(struct op *op, struct zk_request *zk_request, request_then_fn then)
+{
+	change_own_begin(op->fs, ZK_EVENT_NODE_DELETED, op_path(op));
+	if (request_submit(op->request, zk_request, then, op))
+		listing_refresh(op->fs, op_path(op));
+}
+
 /* A file has children only as contenders for its lock. */
 static int unlink_errno(int error)
 {
@@ -504,8 +524,7 @@ static void unlink_locked(struct op *op, const struct node *node)
 	lock_add_deletes(node, &zk_request);
 	zk_request_multi_delete(&zk_request, op_path(op), -1);
 	zk_request_multi_end(&zk_request);
-	change_own_begin(op->fs, ZK_EVENT_NODE_DELETED, op_path(op));
-	request_submit(op->request, &zk_request, on_unlinked_locked, op);
+	submit_delete(op, &zk_request, on_unlinked_locked);
 }
 
 /* The node through which the caller has the znode's lock: node, a former inode, or NULL. */
@@ -547,8 +566,7 @@ static void unlink_znode(struct op *op)
 		return;
 	}
 	zk_request_delete(&zk_request, op_path(op), -1);
-	change_own_begin(op->fs, ZK_EVENT_NODE_DELETED, op_path(op));
-	request_submit(op->request, &zk_request, on_unlinked, op);
+	submit_delete(op, &zk_request, on_unlinked);
 }
 
 static void on_data_removed(struct request *request, const struct zk_reply *reply, void *data)
@@ -635,8 +653,7 @@ static void on_rmdir_stat(void *data, int32_t code, int error, struct znode *zno
 		return;
 	}
 	zk_request_delete(&zk_request, op_path(op), znode->stat.version);
-	change_own_begin(op->fs, ZK_EVENT_NODE_DELETED, op_path(op));
-	request_submit(op->request, &zk_request, on_rmdir_done, op);
+	submit_delete(op, &zk_request, on_rmdir_done);
 }
 
 static void on_rmdir_settled(void *data, int error)

@@ -21,8 +21,11 @@
  * The delete names the version of the value that was read. Whoever is faster
  * makes the whole fail, and it begins anew with what is there then:
  *
- *	find both places -> settle the source -> read the source -> look at the target
- *	     -> read the source's ACL -> unless that is public, an existing target's -> multi
+ *	find both places -> settle the source -> read source and target with their ACLs -> multi
+ *
+ * No watch reports a setACL, so the ACLs are read again, in one round trip for both. The exception
+ * is a source that this mount has just created with an open ACL: its getACL goes out together with
+ * the multi (fs/core/repair.h).
  *
  * A directory, and RENAME_EXCHANGE, go to rename_tree.c.
  * What doesn't go this way is EXDEV: mv(1)
@@ -36,9 +39,11 @@
 #include "fs/core/attr_store.h"
 #include "fs/core/birth.h"
 #include "fs/core/inval.h"
+#include "fs/core/listing.h"
 #include "fs/core/name.h"
 #include "fs/core/place.h"
 #include "fs/core/protect.h"
+#include "fs/core/repair.h"
 #include "fs/core/reply.h"
 #include "fs/core/witness.h"
 #include "fs/events/change.h"
@@ -74,7 +79,9 @@ struct renaming {
 	struct zk_stat stat; /* the source's */
 	bool has_witness;    /* in the multi that was sent last */
 	bool omits_witness;  /* the server has refused it */
-	size_t source_at;    /* the position of the source's delete in that multi */
+	size_t source_at;    /* the position of the first operation on the source in that multi */
+	bool trusts_acls;    /* they are from the cache */
+	int32_t target_aversion; /* of a target that stays */
 	struct buf acl_memory;
 	struct zk_acls acls;  /* the source's; then those to create the target with */
 	struct attrs attrs;   /* the source's, with its mtime */
@@ -118,6 +125,17 @@ static void finish(struct renaming *renaming, int error)
 {
 	request_reply_error(renaming->request, error);
 	release(renaming);
+}
+
+/* Use the permissions of acls, and the attributes of the source. */
+static void take_acls(struct renaming *renaming, const struct zk_acls *acls, struct bytes text)
+{
+	struct buf memory;
+
+	buf_init(&memory, SIZE_MAX); /* replies bound it */
+	renaming->acls = attrs_join_text(acls, text, &memory);
+	buf_release(&renaming->acl_memory);
+	renaming->acl_memory = memory;
 }
 
 /* ---- after the multi ---- */
@@ -223,6 +241,7 @@ static void target_created(struct renaming *renaming, const struct zk_reply *rep
 	if (renaming->value->size == 0)
 		znode_made_as_file(fs, to_path(renaming), czxid);
 	znode_listed_anew(fs, to_path(renaming));
+	listing_expect(fs, to_path(renaming), true);
 	file_renamed(renaming->source, renaming->value, czxid);
 	move_node(renaming, to_path(renaming), czxid);
 	change_own_end(fs, ZK_EVENT_NODE_DELETED, from_path(renaming), true);
@@ -257,9 +276,42 @@ static void keep_time(struct renaming *renaming)
 	attr_store(renaming->fs, renaming->source, &change, on_time_kept, renaming);
 }
 
+static void on_repaired(void *data, int error)
+{
+	finish(data, error);
+}
+
+/* The source's ACL, if the cache's was outdated. The result points into renaming->acl_memory. */
+static bool take_newer_acl(struct renaming *renaming)
+{
+	const struct znode *source = znode_peek(renaming->fs, from_path(renaming));
+
+	if (!renaming->trusts_acls || !source || !source->acl.memory ||
+	    source->acl.aversion == renaming->stat.aversion)
+		return false;
+	take_acls(renaming, &source->acl.list, attrs_text_of(&source->acl.list));
+	return true;
+}
+
+static void repair_target(struct renaming *renaming)
+{
+	const struct repair_order order = {
+		.path = to_path(renaming),
+		.acls = renaming->acls,
+		.aversion = renaming->target == TARGET_FILE ? renaming->target_aversion : 0,
+	};
+
+	if (renaming->source)
+		inval_inode(renaming->fs, renaming->source->nodeid);
+	request_awaits_change(renaming->request, renaming->to);
+	repair_acl(renaming->fs, &order, on_repaired, renaming);
+}
+
 /* The nodes are moved before events of later changes come, which are about the new ones. */
 static void renamed(struct renaming *renaming, const struct zk_reply *reply)
 {
+	bool needs_repair = take_newer_acl(renaming);
+
 	znode_deleted(renaming->fs, from_path(renaming));
 	if (target_event(renaming) == ZK_EVENT_NODE_CREATED)
 		target_created(renaming, reply);
@@ -269,8 +321,10 @@ static void renamed(struct renaming *renaming, const struct zk_reply *reply)
 	if (renaming->source && renaming->source->attached &&
 	    (renaming->value->is_null || renaming->target == TARGET_FILE))
 		change_check_type(renaming->fs, renaming->source);
-	if (renaming->fs->options->posix && renaming->set_mzxid && renaming->source &&
-	    renaming->source->attached)
+	if (needs_repair)
+		repair_target(renaming);
+	else if (renaming->fs->options->posix && renaming->set_mzxid && renaming->source &&
+		 renaming->source->attached)
 		keep_time(renaming);
 	else
 		finish(renaming, 0);
@@ -281,7 +335,9 @@ static bool is_worth_another_try(const struct renaming *renaming, int32_t code, 
 {
 	if (renaming->tries >= RENAME_TRIES_MAX)
 		return false;
-	if (at == renaming->source_at)
+	if (renaming->trusts_acls && code == ZK_NOAUTH)
+		return true;
+	if (at >= renaming->source_at)
 		return code == ZK_BADVERSION;
 	return (renaming->target == TARGET_ABSENT && code == ZK_NODEEXISTS) ||
 	       ((renaming->target == TARGET_FILE || renaming->target == TARGET_EXPOSED) &&
@@ -363,6 +419,9 @@ static void build(struct renaming *renaming, struct zk_request *ret_request)
 		zk_request_multi_set_data(ret_request, to_path(renaming), data, -1);
 	if (renaming->has_witness)
 		add_witness(renaming, ret_request);
+	/* A check needs READ, so the getACL that comes first was not refused. */
+	if (renaming->trusts_acls)
+		zk_request_multi_check(ret_request, from_path(renaming), -1);
 	/* The client proves by the last operation that a lost multi was not applied. */
 	zk_request_multi_delete(ret_request, from_path(renaming), renaming->stat.version);
 	zk_request_multi_end(ret_request);
@@ -374,6 +433,18 @@ static void leave_to_copy(struct renaming *renaming)
 	struct zk_acls of_copy = birth_acls_of_copy(fs, to_path(renaming), file_acls(fs));
 
 	finish(renaming, protect_allows(&renaming->acls, &of_copy) ? EXDEV : EACCES);
+}
+
+/* The kernel asks for the directories next, and often for the target. */
+static void refresh_after_multi(struct renaming *renaming)
+{
+	struct fs *fs = renaming->fs;
+
+	listing_refresh(fs, from_path(renaming));
+	if (renaming->target != TARGET_DATA)
+		listing_refresh(fs, to_path(renaming));
+	if (!renaming->mode.sequential)
+		znode_refresh(fs, to_path(renaming), ZNODE_STAT);
 }
 
 static void submit(struct renaming *renaming)
@@ -401,32 +472,21 @@ static void submit(struct renaming *renaming)
 	if (renaming->target == TARGET_EXPOSED)
 		change_own_begin(fs, ZK_EVENT_NODE_DELETED, to_path(renaming));
 	change_own_begin(fs, target_event(renaming), to_path(renaming));
-	request_submit(renaming->request, &zk_request, on_multi, renaming);
+	if (renaming->trusts_acls)
+		znode_refresh_acl(fs, from_path(renaming));
+	if (request_submit(renaming->request, &zk_request, on_multi, renaming))
+		refresh_after_multi(renaming);
 }
 
 /* ---- the ACLs ---- */
 
-/* Use the permissions of acls, and the attributes of the source. */
-static void take_acls(struct renaming *renaming, const struct zk_acls *acls, struct bytes text)
+/* The source's attributes get a stamp for the target, which keeps the mtime. */
+static void stamp_acls(struct renaming *renaming)
 {
-	struct buf memory;
-
-	buf_init(&memory, SIZE_MAX); /* replies bound it */
-	renaming->acls = attrs_join_text(acls, text, &memory);
-	buf_release(&renaming->acl_memory);
-	renaming->acl_memory = memory;
-}
-
-static void take_source_acls(struct renaming *renaming, const struct zk_acls *acls)
-{
-	struct bytes text = attrs_text_of(acls);
 	char memory[ATTRS_TEXT_SIZE_MAX];
 
-	if (renaming->fs->options->posix && !renaming->must_copy) {
-		attrs_stamp_new(&renaming->attrs, to_path(renaming), renaming->value->size, 0);
-		text = attrs_format(&renaming->attrs, memory);
-	}
-	take_acls(renaming, acls, text);
+	attrs_stamp_new(&renaming->attrs, to_path(renaming), renaming->value->size, 0);
+	take_acls(renaming, &renaming->acls, attrs_format(&renaming->attrs, memory));
 }
 
 static void create_target(struct renaming *renaming)
@@ -453,14 +513,14 @@ static void keep_target_acl(struct renaming *renaming, const struct zk_acls *acl
 	}
 }
 
-static void on_target_acl(struct request *request, const struct zk_reply *reply, void *data)
+static void on_target_acl(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct renaming *renaming = data;
-	struct zk_get_acl_response response;
-	int error = reply_acl(reply, &response);
 
-	if (!error && protect_allows(&renaming->acls, &response.acls)) {
-		keep_target_acl(renaming, &response.acls);
+	if (!error && znode->acl.is_refused)
+		error = EACCES;
+	if (!error && protect_allows(&renaming->acls, &znode->acl.list)) {
+		keep_target_acl(renaming, &znode->acl.list);
 	} else if (error && error != EACCES && error != ENOENT) {
 		finish(renaming, error);
 	} else if (renaming->target == TARGET_DATA) {
@@ -471,47 +531,49 @@ static void on_target_acl(struct request *request, const struct zk_reply *reply,
 	}
 }
 
-static void on_source_acl(struct request *request, const struct zk_reply *reply, void *data)
+/* The source's ACL is known, and so is the kind of target. */
+static void choose_acls(struct renaming *renaming)
+{
+	if (renaming->fs->options->posix && !renaming->must_copy)
+		stamp_acls(renaming);
+	if (renaming->must_copy)
+		leave_to_copy(renaming);
+	else if (target_event(renaming) == ZK_EVENT_NODE_CREATED)
+		create_target(renaming);
+	else if (protect_is_public(&renaming->acls) && !renaming->target_differs)
+		submit(renaming);
+	else
+		znode_get(renaming->fs, to_path(renaming), ZNODE_STAT, on_target_acl, renaming);
+}
+
+static void on_acl_of_copied(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct renaming *renaming = data;
-	struct zk_get_acl_response response;
-	struct zk_request zk_request;
-	int error = reply_acl(reply, &response);
 
+	if (!error && znode->acl.is_refused)
+		error = EACCES;
 	if (error) {
 		finish(renaming, error);
 		return;
 	}
-	/* A chmod on another mount has come after the cached attributes were read. */
-	if (request->fs->options->posix && !renaming->must_copy &&
-	    response.stat.aversion != renaming->stat.aversion) {
-		if (renaming->source)
-			inval_inode(request->fs, renaming->source->nodeid);
-		if (renaming->tries < RENAME_TRIES_MAX)
-			begin_anew(renaming);
-		else
-			finish(renaming, EBUSY);
-		return;
-	}
-	take_source_acls(renaming, &response.acls);
-	if (renaming->must_copy) {
-		leave_to_copy(renaming);
-	} else if (target_event(renaming) == ZK_EVENT_NODE_CREATED) {
-		create_target(renaming);
-	} else if (protect_is_public(&renaming->acls) && !renaming->target_differs) {
-		submit(renaming);
-	} else {
-		zk_request_get_acl(&zk_request, to_path(renaming));
-		request_submit(request, &zk_request, on_target_acl, renaming);
-	}
+	take_acls(renaming, &znode->acl.list, attrs_text_of(&znode->acl.list));
+	leave_to_copy(renaming);
 }
 
-static void read_acls(struct renaming *renaming)
+/* Make the next znode_get of path wait for an ACL that is read now. */
+static void distrust_acl(struct fs *fs, struct bytes path)
 {
-	struct zk_request zk_request;
+	znode_refresh_acl(fs, path);
+	znode_forget(fs, path, ZNODE_STAT);
+}
 
-	zk_request_get_acl(&zk_request, from_path(renaming));
-	request_submit(renaming->request, &zk_request, on_source_acl, renaming);
+static bool is_new_and_open(const struct fs *fs, struct bytes path)
+{
+	const struct znode *znode = znode_peek(fs, path);
+
+	return znode && znode->made_ms &&
+	       loop_now_ms(fs->loop) - znode->made_ms < ZNODE_RECENT_MS &&
+	       znode_is_recent(fs, znode) && protect_is_open(&znode->acl.list);
 }
 
 /* ---- looking at source and target ---- */
@@ -536,7 +598,7 @@ static void on_target(void *data, int32_t code, int error, struct znode *znode)
 
 	if (code == ZK_NONODE) {
 		renaming->target = TARGET_ABSENT;
-		read_acls(renaming);
+		choose_acls(renaming);
 	} else if (error) {
 		finish(renaming, error);
 	} else if (renaming->flags & RENAME_NOREPLACE) {
@@ -546,8 +608,13 @@ static void on_target(void *data, int32_t code, int error, struct znode *znode)
 	} else {
 		renaming->target = TARGET_FILE;
 		renaming->mode.ephemeral = false;
+		renaming->target_aversion = znode->stat.aversion;
 		compare_with_target(renaming, znode);
-		read_acls(renaming);
+		if (renaming->trusts_acls &&
+		    (renaming->target_differs || !protect_is_open(&znode->acl.list)))
+			begin_anew(renaming);
+		else
+			choose_acls(renaming);
 	}
 }
 
@@ -578,7 +645,7 @@ static void look_at_target(struct renaming *renaming)
 	struct node *node;
 
 	if (renaming->target == TARGET_DATA || renaming->target == TARGET_MODE) {
-		read_acls(renaming);
+		choose_acls(renaming);
 		return;
 	}
 	node = node_of_path(fs, to_path(renaming));
@@ -589,7 +656,10 @@ static void look_at_target(struct renaming *renaming)
 			file_settle(node, on_target_settled, renaming);
 		return;
 	}
-	znode_get_shown(fs, to_path(renaming), on_target, renaming);
+	if (listing_lacks(fs, to_path(renaming)))
+		on_target(renaming, ZK_NONODE, ENOENT, NULL);
+	else
+		znode_get_shown(fs, to_path(renaming), on_target, renaming);
 }
 
 static void on_source(void *data, int32_t code, int error, struct znode *znode)
@@ -603,6 +673,10 @@ static void on_source(void *data, int32_t code, int error, struct znode *znode)
 		finish(renaming, error);
 		return;
 	}
+	/* The kernel may have cached the attributes from before another client's setACL. */
+	if (renaming->source && renaming->source->stat.aversion != znode->stat.aversion)
+		inval_inode(renaming->fs, renaming->source->nodeid);
+	take_acls(renaming, &znode->acl.list, attrs_text_of(&znode->acl.list));
 	renaming->attrs = node_attrs_to_keep(znode, false);
 	value_drop(renaming->value);
 	renaming->value = value_hold(znode->value);
@@ -614,22 +688,47 @@ static void on_source(void *data, int32_t code, int error, struct znode *znode)
 		look_at_target(renaming);
 }
 
+/* The questions about the target go out with those about the source. */
+static void read_source(struct renaming *renaming)
+{
+	struct fs *fs = renaming->fs;
+
+	if (!renaming->trusts_acls) {
+		distrust_acl(fs, from_path(renaming));
+		znode_refresh(fs, from_path(renaming), ZNODE_DATA);
+		if (renaming->target != TARGET_MODE && !listing_lacks(fs, to_path(renaming))) {
+			distrust_acl(fs, to_path(renaming));
+			znode_refresh(fs, to_path(renaming), ZNODE_STAT);
+		}
+	}
+	znode_get(fs, from_path(renaming), ZNODE_DATA, on_source, renaming);
+}
+
 static void on_source_settled(void *data, int error)
 {
 	struct renaming *renaming = data;
 
-	if (error)
+	if (error) {
 		finish(renaming, error);
-	else
-		znode_get(renaming->fs, from_path(renaming), ZNODE_DATA, on_source, renaming);
+		return;
+	}
+	renaming->trusts_acls = renaming->target != TARGET_DATA && !renaming->must_copy &&
+				is_new_and_open(renaming->fs, from_path(renaming));
+	read_source(renaming);
 }
 
 static void begin_anew(struct renaming *renaming)
 {
 	renaming->tries++;
-	znode_forget(renaming->fs, from_path(renaming), ZNODE_STAT | ZNODE_DATA);
+	renaming->trusts_acls = false;
 	znode_forget(renaming->fs, to_path(renaming), ZNODE_STAT | ZNODE_DATA);
-	on_source_settled(renaming, 0);
+	read_source(renaming);
+}
+
+static void read_acl_of_copied(struct renaming *renaming)
+{
+	distrust_acl(renaming->fs, from_path(renaming));
+	znode_get(renaming->fs, from_path(renaming), ZNODE_STAT, on_acl_of_copied, renaming);
 }
 
 /* ---- the places ---- */
@@ -674,7 +773,7 @@ static void on_turn(void *data, int error)
 	else if (renaming->flags & RENAME_EXCHANGE)
 		rename_tree(renaming);
 	else if (renaming->must_copy && !(renaming->source && node_is_unborn(renaming->source)))
-		read_acls(renaming);
+		read_acl_of_copied(renaming);
 	else if (renaming->source && node_is_dir(renaming->source))
 		rename_tree(renaming);
 	else if (renaming->source)

@@ -16,6 +16,7 @@
 #include <string.h>
 
 #include "fs/core/inval.h"
+#include "fs/core/listing.h"
 #include "fs/core/name.h"
 #include "fs/core/reply.h"
 #include "fs/events/change.h"
@@ -200,6 +201,7 @@ static void renamed(struct tree_renaming *renaming, const struct zk_reply *reply
 		.czxid = reply->outcome == ZK_OUTCOME_REPLIED ? reply->zxid : reply->stat.czxid};
 
 	znode_listed_anew(fs, target_of(renaming));
+	listing_expect(fs, target_of(renaming), true);
 	each(renaming, step, forget_source);
 	each(renaming, step, forget_target);
 	if (renaming->move_count == 1)

@@ -5,6 +5,7 @@
 
 #include "fs/core/attr_store.h"
 #include "fs/core/inval.h"
+#include "fs/core/listing.h"
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
 #include "src/base/mem.h"
@@ -85,6 +86,31 @@ void znode_set(struct fs *fs, struct bytes path, struct value *value, const stru
 }
 
 void znode_created(struct fs *fs, struct bytes path, struct bytes data, const struct zk_stat *stat)
+{
+}
+
+void znode_refresh(struct fs *fs, struct bytes path, unsigned part)
+{
+}
+
+void znode_refresh_acl(struct fs *fs, struct bytes path)
+{
+}
+
+void znode_doubt(struct fs *fs, struct bytes path)
+{
+}
+
+void znode_end_recent(struct fs *fs)
+{
+}
+
+bool znode_is_recent(const struct fs *fs, const struct znode *znode)
+{
+	return false;
+}
+
+void listing_refresh(struct fs *fs, struct bytes path)
 {
 }
 

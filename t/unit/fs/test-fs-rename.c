@@ -40,13 +40,17 @@ void request_drop(struct request *dropped)
 {
 }
 
+void request_awaits_change(struct request *waiting, const char *path)
+{
+}
+
 void request_reply_error(struct request *answered, int error)
 {
 	assert_int_equal(answer, -1);
 	answer = error;
 }
 
-void request_submit(struct request *sender, struct zk_request *zk_request, request_then_fn then,
+bool request_submit(struct request *sender, struct zk_request *zk_request, request_then_fn then,
 		    void *data)
 {
 	assert_int_equal(sent.opcode, 0);
@@ -54,6 +58,7 @@ void request_submit(struct request *sender, struct zk_request *zk_request, reque
 	sent.then = then;
 	sent.data = data;
 	zk_request_release(zk_request);
+	return true;
 }
 
 void place_find(struct fs *of, struct node *dir, const char *shown, place_then_fn then, void *data)
@@ -207,20 +212,6 @@ static void reply_multi(struct buf *buf, zxid_t zxid)
 	buf_release(buf);
 }
 
-static void reply_acl(void)
-{
-	struct zk_get_acl_response response = {0};
-	struct zk_reply zk_reply = {.outcome = ZK_OUTCOME_REPLIED};
-	struct buf buf;
-
-	response.acls = zk_acls_open();
-	buf_init(&buf, BODY_SIZE_MAX);
-	zk_get_acl_response_write(&buf, &response);
-	jute_reader_init(&zk_reply.body, buf.data, buf.size, BODY_SIZE_MAX);
-	reply(ZK_OP_GET_ACL, &zk_reply);
-	buf_release(&buf);
-}
-
 /* The reply has come; what is asked from now on isn't answered yet. */
 static void rename_onto(const char *target)
 {
@@ -231,7 +222,6 @@ static void rename_onto(const char *target)
 
 	namespace_rename(&request, dir, "f", dir, target, 0);
 	fake_znodes_answer_all();
-	reply_acl();
 	fake_znodes_begin_multi();
 	fake_znodes_delete("/d/f");
 	fake_znodes_set(path);
@@ -262,7 +252,6 @@ static void rename_to_new(void)
 
 	namespace_rename(&request, dir, "f", dir, "new", 0);
 	fake_znodes_answer_all();
-	reply_acl();
 	fake_znodes_begin_multi();
 	fake_znodes_delete("/d/f");
 	zxid = fake_znodes_create("/d/new");

@@ -1,0 +1,200 @@
+#include "fs/core/listing.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "fs/core/fs.h"
+#include "fs/core/znode_impl.h"
+#include "src/base/mem.h"
+#include "src/client/client.h"
+#include "src/zk/path.h"
+
+/* Each lookup that has to ask the server pays for fetching a list of this many names. */
+enum { NAMES_PER_LOOKUP = 1000 };
+
+struct listing {
+	struct map names;
+	zxid_t czxid;
+	uint32_t cversion; /* the one that the server has, if every change had an event */
+};
+
+struct listed {
+	struct map_entry by_name;
+	char name[];
+};
+
+static void add(struct znode_cache *cache, struct listing *listing, struct bytes name)
+{
+	size_t size = bytes_size(name);
+	struct listed *listed = mem_zalloc(sizeof(*listed) + size + 1);
+
+	memcpy(listed->name, name.data, size);
+	map_insert(&listing->names, &listed->by_name, bytes_of(listed->name, size));
+	cache->size += sizeof(*listed) + size;
+}
+
+static void discard(struct znode_cache *cache, struct listing *listing, struct map_entry *entry)
+{
+	cache->size -= sizeof(struct listed) + bytes_size(map_entry_key(entry));
+	map_remove(&listing->names, entry);
+	free(map_item(entry, struct listed, by_name));
+}
+
+void listing_drop(struct znode_cache *cache, struct znode *dir)
+{
+	if (!dir->listing)
+		return;
+	map_for_each (&dir->listing->names, at)
+		discard(cache, dir->listing, at);
+	map_release(&dir->listing->names);
+	free(dir->listing);
+	dir->listing = NULL;
+}
+
+/* The listing, built now if the list is known; or NULL. */
+static struct listing *listing_of(struct znode_cache *cache, struct znode *dir)
+{
+	const unsigned parts = ZNODE_STAT | ZNODE_CHILDREN;
+	struct listing *listing;
+	struct bytes name;
+
+	if (dir->listing || (dir->known & parts) != parts ||
+	    dir->children.count > LISTING_NAMES_MAX)
+		return dir->listing;
+	listing = mem_alloc(sizeof(*listing));
+	*listing = (struct listing){.czxid = dir->stat.czxid,
+				    .cversion = (uint32_t)dir->stat.cversion};
+	map_init(&listing->names);
+	for (size_t at = 0; jute_strings_next(&dir->children, &at, &name);) {
+		if (bytes_size(name) > 0 && !map_find(&listing->names, name))
+			add(cache, listing, name);
+	}
+	dir->listing = listing;
+	dir->unlisted_count = 0;
+	return listing;
+}
+
+static bool has(const struct listing *listing, struct bytes path)
+{
+	return map_find(&listing->names, zk_path_name(path)) != NULL;
+}
+
+static struct znode *dir_of(const struct fs *fs, struct bytes path)
+{
+	return znode_peek(fs, zk_path_parent(path));
+}
+
+void listing_check(struct znode_cache *cache, struct znode *dir)
+{
+	const struct listing *listing = dir->listing;
+
+	if (listing && (listing->czxid != dir->stat.czxid ||
+			listing->cversion != (uint32_t)dir->stat.cversion ||
+			listing->names.count != (size_t)dir->stat.num_children))
+		listing_drop(cache, dir);
+}
+
+void listing_restore(struct znode_cache *cache, struct znode *dir)
+{
+	struct jute_strings children;
+	struct buf encoded;
+
+	if (!dir->listing || (dir->known & (ZNODE_STAT | ZNODE_CHILDREN)) != ZNODE_STAT)
+		return;
+	buf_init(&encoded, SIZE_MAX); /* LISTING_NAMES_MAX bounds it */
+	map_for_each (&dir->listing->names, at)
+		jute_write_ustring(&encoded, map_entry_key(at));
+	children = (struct jute_strings){dir->stat.num_children, buf_bytes(&encoded)};
+	znode_store_children(cache, dir, &children);
+	buf_release(&encoded);
+	dir->children_pzxid = dir->stat.pzxid;
+	dir->children_cversion = dir->stat.cversion;
+	dir->known |= ZNODE_CHILDREN;
+	dir->last_known = dir->known;
+}
+
+/* ---- lookups ---- */
+
+bool listing_lacks(struct fs *fs, struct bytes path)
+{
+	struct znode *dir = dir_of(fs, path);
+	const struct listing *listing;
+
+	if (!dir || !znode_is_recent(fs, dir) || znode_peek_stat(fs, path))
+		return false;
+	listing = listing_of(&fs->znodes, dir);
+	if (!listing || has(listing, path))
+		return false;
+	dir->has_answered = true;
+	/* A listing that is in use is renewed before it expires. */
+	if (loop_now_ms(fs->loop) - dir->confirmed_ms > ZNODE_RECENT_MS / 2)
+		znode_refresh(fs, znode_path(dir), ZNODE_STAT);
+	return true;
+}
+
+void listing_renew(struct fs *fs, struct bytes path)
+{
+	struct znode *dir = dir_of(fs, path);
+	const struct listing *listing;
+	unsigned part = ZNODE_STAT;
+
+	if (!dir || znode_peek_stat(fs, path))
+		return;
+	listing = listing_of(&fs->znodes, dir);
+	if (listing && has(listing, path))
+		return;
+	if (!listing && dir->stat.num_children <= LISTING_NAMES_MAX &&
+	    ++dir->unlisted_count > (unsigned)dir->stat.num_children / NAMES_PER_LOOKUP)
+		part = ZNODE_CHILDREN;
+	znode_refresh(fs, znode_path(dir), part);
+}
+
+/* ---- changes ---- */
+
+void listing_event(struct fs *fs, struct bytes path, bool exists)
+{
+	struct znode *dir = dir_of(fs, path);
+	struct listing *listing = dir ? dir->listing : NULL;
+
+	if (!listing || has(listing, path) == exists)
+		return;
+	listing->cversion++;
+	if (!exists)
+		discard(&fs->znodes, listing, map_find(&listing->names, zk_path_name(path)));
+	else if (listing->names.count < LISTING_NAMES_MAX)
+		add(&fs->znodes, listing, zk_path_name(path));
+	else
+		listing_drop(&fs->znodes, dir);
+}
+
+void listing_refresh(struct fs *fs, struct bytes path)
+{
+	struct znode *dir = dir_of(fs, path);
+
+	if (!dir)
+		return;
+	/* The write uses up the child watch, which only the list can set again. */
+	if (fs->znodes.one_shot) {
+		znode_refresh(fs, znode_path(dir), ZNODE_CHILDREN);
+		return;
+	}
+	/* The event of the write will outdate the list, but not the listing. */
+	(void)listing_of(&fs->znodes, dir);
+	znode_refresh(fs, znode_path(dir), ZNODE_STAT);
+}
+
+void listing_expect(struct fs *fs, struct bytes path, bool exists)
+{
+	const struct znode *dir = dir_of(fs, path);
+
+	if (dir && dir->listing && has(dir->listing, path) != exists)
+		listing_doubt(fs, path);
+}
+
+void listing_doubt(struct fs *fs, struct bytes path)
+{
+	struct znode *dir = dir_of(fs, path);
+
+	if (dir)
+		dir->confirmed_round = 0;
+}
