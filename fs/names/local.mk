@@ -4,7 +4,7 @@ fs_libfs_a_SOURCES += \
 	%D%/dir.c %D%/dir.h \
 	%D%/link.c %D%/link.h \
 	%D%/namespace.c %D%/namespace.h \
-	%D%/rename.c \
+	%D%/rename.c %D%/rename_impl.h %D%/rename_multi.c \
 	%D%/rename_tree.c \
 	%D%/statfs.c %D%/statfs.h \
 	%D%/subtree.c %D%/subtree.h \

@@ -31,79 +31,23 @@
  * What doesn't go this way is EXDEV: mv(1)
  * copies then. If that copy would have more readers, it is EACCES.
  */
+#include "fs/names/rename_impl.h"
+
 #include <errno.h>
 #include <linux/fs.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "fs/core/attr_store.h"
-#include "fs/core/birth.h"
 #include "fs/core/inval.h"
 #include "fs/core/listing.h"
 #include "fs/core/name.h"
 #include "fs/core/place.h"
 #include "fs/core/protect.h"
-#include "fs/core/repair.h"
-#include "fs/core/reply.h"
-#include "fs/core/witness.h"
-#include "fs/events/change.h"
 #include "fs/file/file.h"
 #include "fs/names/namespace.h"
-#include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 #include "src/zk/path.h"
-
-enum { RENAME_TRIES_MAX = 5, WITNESS_OPERATIONS = 2 };
-
-enum target {
-	TARGET_ABSENT,
-	TARGET_FILE,
-	TARGET_EXPOSED, /* a file with more readers than the source has, or other attributes */
-	TARGET_DATA,
-	TARGET_MODE,
-};
-
-struct renaming {
-	struct request *request;
-	struct fs *fs;
-	struct node *to_dir; /* held */
-	char *to_shown;
-	unsigned flags;      /* RENAME_* */
-	char *from;          /* the source's path */
-	struct node *source; /* held; NULL if the kernel holds none */
-	char *to;            /* the target's path; in a sequential mode without the digits */
-	enum target target;
-	struct create_mode mode;
-	struct value *value; /* of the source */
-	struct zk_stat stat; /* the source's */
-	bool has_witness;    /* in the multi that was sent last */
-	bool omits_witness;  /* the server has refused it */
-	size_t source_at;    /* the position of the first operation on the source in that multi */
-	bool trusts_acls;    /* they are from the cache */
-	int32_t target_aversion; /* of a target that stays */
-	struct buf acl_memory;
-	struct zk_acls acls;  /* the source's; then those to create the target with */
-	struct attrs attrs;   /* the source's, with its mtime */
-	bool target_differs;  /* in its type, mode, owner or group */
-	zxid_t set_mzxid;     /* of the target, after a setData; 0: none, or not known */
-	int32_t set_aversion; /* with set_mzxid */
-	bool must_copy;       /* no multi can do it */
-	int tries;
-	unsigned losses; /* of connections that carried the multi */
-};
-
-static void begin_anew(struct renaming *renaming);
-
-static struct bytes from_path(const struct renaming *renaming)
-{
-	return bytes_of_text(renaming->from);
-}
-
-static struct bytes to_path(const struct renaming *renaming)
-{
-	return bytes_of_text(renaming->to);
-}
 
 static void release(struct renaming *renaming)
 {
@@ -121,14 +65,13 @@ static void release(struct renaming *renaming)
 	free(renaming);
 }
 
-static void finish(struct renaming *renaming, int error)
+void rename_finish(struct renaming *renaming, int error)
 {
 	request_reply_error(renaming->request, error);
 	release(renaming);
 }
 
-/* Use the permissions of acls, and the attributes of the source. */
-static void take_acls(struct renaming *renaming, const struct zk_acls *acls, struct bytes text)
+void rename_take_acls(struct renaming *renaming, const struct zk_acls *acls, struct bytes text)
 {
 	struct buf memory;
 
@@ -136,346 +79,6 @@ static void take_acls(struct renaming *renaming, const struct zk_acls *acls, str
 	renaming->acls = attrs_join_text(acls, text, &memory);
 	buf_release(&renaming->acl_memory);
 	renaming->acl_memory = memory;
-}
-
-/* ---- after the multi ---- */
-
-static enum zk_event_type target_event(const struct renaming *renaming)
-{
-	bool sets = renaming->target == TARGET_FILE || renaming->target == TARGET_DATA;
-
-	return sets ? ZK_EVENT_NODE_DATA_CHANGED : ZK_EVENT_NODE_CREATED;
-}
-
-/* Move the source's node to the target. The node that was there has no name any more. */
-static void move_node(struct renaming *renaming, struct bytes path, zxid_t czxid)
-{
-	struct fs *fs = renaming->fs;
-	struct node *replaced = renaming->target == TARGET_DATA
-					? node_of_key(fs, NODE_DATA, path, NULL)
-					: node_of_path(fs, path);
-
-	if (replaced != renaming->source)
-		namespace_unlinked(fs, replaced);
-	if (!renaming->source)
-		return;
-	switch (renaming->target) {
-	case TARGET_ABSENT:
-	case TARGET_FILE:
-	case TARGET_EXPOSED:
-		node_move(fs, renaming->source, path, czxid);
-		return;
-	case TARGET_MODE:
-		if (!renaming->mode.sequential) {
-			node_move(fs, renaming->source, path, czxid);
-			break;
-		}
-		/* The name that the kernel has it under is free for the next file. */
-		if (renaming->source->file)
-			file_move(renaming->source, node_get(fs, NODE_FILE, path, NULL, czxid));
-		node_detach(fs, renaming->source);
-		renaming->source->is_misplaced = true;
-		break;
-	case TARGET_DATA:
-		/* The inode of a file can't become that of .data. */
-		namespace_unlinked(fs, renaming->source);
-		renaming->source->is_misplaced = true;
-		break;
-	}
-	/* ESTALE tells the kernel at once that the entry is outdated, and this removes it. */
-	inval_inode(fs, renaming->source->nodeid);
-	inval_entry(fs, renaming->to_dir->nodeid, renaming->to_shown);
-}
-
-/* The path of the znode that a sequential create has made. */
-static char *read_created_path(const struct zk_reply *reply)
-{
-	struct jute_reader body = reply->body;
-	struct zk_create2_response created2 = {0};
-	struct zk_path_record created = {0};
-	struct zk_multi_header header;
-
-	zk_multi_header_read(&body, &header);
-	if (header.type == ZK_OP_CREATE2) {
-		zk_create2_response_read(&body, &created2);
-		created.path = created2.path;
-	} else {
-		zk_path_record_read(&body, &created);
-	}
-	return body.error || bytes_is_null(created.path) ? NULL : bytes_dup(created.path);
-}
-
-static void target_set(struct renaming *renaming, const struct zk_reply *reply)
-{
-	struct fs *fs = renaming->fs;
-	struct zk_reply set = *reply;
-	struct zk_multi_header header;
-	struct zk_stat stat = {0};
-
-	zk_multi_header_read(&set.body, &header);
-	(void)reply_stat(&set, &stat); /* czxid 0: not known */
-	renaming->set_mzxid = stat.mzxid;
-	renaming->set_aversion = stat.aversion;
-	znode_set_replied(fs, to_path(renaming), value_data(renaming->value), &set);
-	file_renamed(renaming->source, renaming->value, stat.mzxid);
-	move_node(renaming, to_path(renaming), stat.czxid);
-	change_own_end(fs, ZK_EVENT_NODE_DELETED, from_path(renaming), true);
-	change_own_end(fs, ZK_EVENT_NODE_DATA_CHANGED, to_path(renaming), true);
-	/* The Stat in the reply does not show the witness yet. */
-	if (renaming->has_witness)
-		znode_forget(fs, to_path(renaming), ZNODE_STAT);
-}
-
-/* The target has the source's ACL, so whether it may be read isn't known: nothing is kept. */
-static void target_created(struct renaming *renaming, const struct zk_reply *reply)
-{
-	struct fs *fs = renaming->fs;
-	zxid_t czxid = reply->outcome == ZK_OUTCOME_REPLIED ? reply->zxid : reply->stat.czxid;
-	char *asked = renaming->to;
-	char *given = renaming->mode.sequential ? read_created_path(reply) : NULL;
-
-	renaming->to = given ? given : mem_strdup(asked);
-	if (renaming->target == TARGET_EXPOSED)
-		znode_deleted(fs, to_path(renaming));
-	znode_forget(fs, to_path(renaming), ZNODE_STAT | ZNODE_DATA);
-	if (renaming->value->size == 0)
-		znode_made_as_file(fs, to_path(renaming), czxid);
-	znode_listed_anew(fs, to_path(renaming));
-	listing_expect(fs, to_path(renaming), true);
-	file_renamed(renaming->source, renaming->value, czxid);
-	move_node(renaming, to_path(renaming), czxid);
-	change_own_end(fs, ZK_EVENT_NODE_DELETED, from_path(renaming), true);
-	if (renaming->target == TARGET_EXPOSED)
-		change_own_end(fs, ZK_EVENT_NODE_DELETED, to_path(renaming), true);
-	change_own_end_as(fs, ZK_EVENT_NODE_CREATED, bytes_of_text(asked), to_path(renaming),
-			  czxid);
-	free(asked);
-}
-
-/* The rename has succeeded, whatever becomes of the time. */
-static void on_time_kept(void *data, int error)
-{
-	finish(data, 0);
-}
-
-static void succeed_now(struct request *request, int error)
-{
-	request_reply_error(request, 0);
-}
-
-static void keep_time(struct renaming *renaming)
-{
-	const struct attr_change change = {
-		.attrs = renaming->attrs,
-		.mzxid = renaming->set_mzxid,
-		.follows_mv = true,
-		.aversion = renaming->set_aversion,
-	};
-
-	renaming->request->on_withdraw = succeed_now;
-	attr_store(renaming->fs, renaming->source, &change, on_time_kept, renaming);
-}
-
-static void on_repaired(void *data, int error)
-{
-	finish(data, error);
-}
-
-/* The source's ACL, if the cache's was outdated. The result points into renaming->acl_memory. */
-static bool take_newer_acl(struct renaming *renaming)
-{
-	const struct znode *source = znode_peek(renaming->fs, from_path(renaming));
-
-	if (!renaming->trusts_acls || !source || !source->acl.memory ||
-	    source->acl.aversion == renaming->stat.aversion)
-		return false;
-	take_acls(renaming, &source->acl.list, attrs_text_of(&source->acl.list));
-	return true;
-}
-
-static void repair_target(struct renaming *renaming)
-{
-	const struct repair_order order = {
-		.path = to_path(renaming),
-		.acls = renaming->acls,
-		.aversion = renaming->target == TARGET_FILE ? renaming->target_aversion : 0,
-	};
-
-	if (renaming->source)
-		inval_inode(renaming->fs, renaming->source->nodeid);
-	request_awaits_change(renaming->request, renaming->to);
-	repair_acl(renaming->fs, &order, on_repaired, renaming);
-}
-
-/* The nodes are moved before events of later changes come, which are about the new ones. */
-static void renamed(struct renaming *renaming, const struct zk_reply *reply)
-{
-	bool needs_repair = take_newer_acl(renaming);
-
-	znode_deleted(renaming->fs, from_path(renaming));
-	if (target_event(renaming) == ZK_EVENT_NODE_CREATED)
-		target_created(renaming, reply);
-	else
-		target_set(renaming, reply);
-	/* Others may just have made a directory of the source, or of the target. */
-	if (renaming->source && renaming->source->attached &&
-	    (renaming->value->is_null || renaming->target == TARGET_FILE))
-		change_check_type(renaming->fs, renaming->source);
-	if (needs_repair)
-		repair_target(renaming);
-	else if (renaming->fs->options->posix && renaming->set_mzxid && renaming->source &&
-		 renaming->source->attached)
-		keep_time(renaming);
-	else
-		finish(renaming, 0);
-}
-
-/* Whether the multi failed by a change. Operation 0 is on the target. */
-static bool is_worth_another_try(const struct renaming *renaming, int32_t code, size_t at)
-{
-	if (renaming->tries >= RENAME_TRIES_MAX)
-		return false;
-	if (renaming->trusts_acls && code == ZK_NOAUTH)
-		return true;
-	if (at >= renaming->source_at)
-		return code == ZK_BADVERSION;
-	return (renaming->target == TARGET_ABSENT && code == ZK_NODEEXISTS) ||
-	       ((renaming->target == TARGET_FILE || renaming->target == TARGET_EXPOSED) &&
-		code == ZK_NONODE);
-}
-
-static void on_multi(struct request *request, const struct zk_reply *reply, void *data)
-{
-	struct renaming *renaming = data;
-	struct fs *fs = renaming->fs;
-	int32_t code;
-	size_t at;
-	int error = reply_multi_errno(reply, &code, &at);
-
-	if (!error) {
-		renamed(renaming, reply);
-		return;
-	}
-	change_own_end(fs, ZK_EVENT_NODE_DELETED, from_path(renaming), false);
-	change_own_end(fs, target_event(renaming), to_path(renaming), false);
-	if (renaming->target == TARGET_EXPOSED)
-		change_own_end(fs, ZK_EVENT_NODE_DELETED, to_path(renaming), false);
-	renaming->losses = reply->outcome == ZK_OUTCOME_REPLIED ? 0 : reply->losses;
-	/* The target's ACL or a quota may forbid the witness. */
-	if (reply->outcome == ZK_OUTCOME_REPLIED && renaming->has_witness &&
-	    at < renaming->source_at && at + WITNESS_OPERATIONS >= renaming->source_at) {
-		renaming->omits_witness = true;
-		begin_anew(renaming);
-		return;
-	}
-	if (reply->outcome == ZK_OUTCOME_NOT_SENT ||
-	    (reply->outcome == ZK_OUTCOME_REPLIED && is_worth_another_try(renaming, code, at))) {
-		begin_anew(renaming);
-		return;
-	}
-	/* The children of a file are lock contenders. */
-	if (code == ZK_NOTEMPTY)
-		error = EBUSY;
-	finish(renaming, error);
-}
-
-/* ---- the multi ---- */
-
-static bool can_have_witness(const struct renaming *renaming)
-{
-	return !renaming->omits_witness && renaming->target != TARGET_DATA &&
-	       !renaming->mode.ephemeral && !renaming->mode.sequential;
-}
-
-static void add_witness(struct renaming *renaming, struct zk_request *zk_request)
-{
-	const struct witness witness = {
-		.session = (uint64_t)zk_client_session_id(client_session(renaming->fs->client)),
-		.source_hash = witness_hash(from_path(renaming)),
-	};
-	const struct zk_acls open = zk_acls_open();
-	char *path = witness_path(to_path(renaming), &witness);
-
-	zk_request_multi_create(zk_request, bytes_of_text(path), bytes_of("", 0), &open, 0);
-	zk_request_multi_delete(zk_request, bytes_of_text(path), -1);
-	renaming->source_at += WITNESS_OPERATIONS;
-	free(path);
-}
-
-static void build(struct renaming *renaming, struct zk_request *ret_request)
-{
-	struct bytes data = value_data(renaming->value);
-
-	zk_request_multi_begin(ret_request);
-	renaming->source_at = 1;
-	if (renaming->target == TARGET_EXPOSED) {
-		zk_request_multi_delete(ret_request, to_path(renaming), -1);
-		renaming->source_at++;
-	}
-	if (target_event(renaming) == ZK_EVENT_NODE_CREATED)
-		zk_request_multi_create(ret_request, to_path(renaming), data, &renaming->acls,
-					name_mode_flags(&renaming->mode));
-	else
-		zk_request_multi_set_data(ret_request, to_path(renaming), data, -1);
-	if (renaming->has_witness)
-		add_witness(renaming, ret_request);
-	/* A check needs READ, so the getACL that comes first was not refused. */
-	if (renaming->trusts_acls)
-		zk_request_multi_check(ret_request, from_path(renaming), -1);
-	/* The client proves by the last operation that a lost multi was not applied. */
-	zk_request_multi_delete(ret_request, from_path(renaming), renaming->stat.version);
-	zk_request_multi_end(ret_request);
-}
-
-static void leave_to_copy(struct renaming *renaming)
-{
-	struct fs *fs = renaming->fs;
-	struct zk_acls of_copy = birth_acls_of_copy(fs, to_path(renaming), file_acls(fs));
-
-	finish(renaming, protect_allows(&renaming->acls, &of_copy) ? EXDEV : EACCES);
-}
-
-/* The kernel asks for the directories next, and often for the target. */
-static void refresh_after_multi(struct renaming *renaming)
-{
-	struct fs *fs = renaming->fs;
-
-	listing_refresh(fs, from_path(renaming));
-	if (renaming->target != TARGET_DATA)
-		listing_refresh(fs, to_path(renaming));
-	if (!renaming->mode.sequential)
-		znode_refresh(fs, to_path(renaming), ZNODE_STAT);
-}
-
-static void submit(struct renaming *renaming)
-{
-	struct fs *fs = renaming->fs;
-	struct zk_request zk_request;
-
-	renaming->has_witness = can_have_witness(renaming);
-	build(renaming, &zk_request);
-	if (renaming->has_witness && zk_request_size(&zk_request) > fs->options->jute_maxbuffer) {
-		zk_request_release(&zk_request);
-		renaming->has_witness = false;
-		build(renaming, &zk_request);
-	}
-	if (zk_request_size(&zk_request) > fs->options->jute_maxbuffer) {
-		zk_request_release(&zk_request);
-		leave_to_copy(renaming);
-		return;
-	}
-	zk_request.session_bound = renaming->mode.ephemeral;
-	/* After a lost connection the source may be another znode, with the same version. */
-	zk_request.connection_bound = true;
-	zk_request.losses = renaming->losses;
-	change_own_begin(fs, ZK_EVENT_NODE_DELETED, from_path(renaming));
-	if (renaming->target == TARGET_EXPOSED)
-		change_own_begin(fs, ZK_EVENT_NODE_DELETED, to_path(renaming));
-	change_own_begin(fs, target_event(renaming), to_path(renaming));
-	if (renaming->trusts_acls)
-		znode_refresh_acl(fs, from_path(renaming));
-	if (request_submit(renaming->request, &zk_request, on_multi, renaming))
-		refresh_after_multi(renaming);
 }
 
 /* ---- the ACLs ---- */
@@ -486,7 +89,7 @@ static void stamp_acls(struct renaming *renaming)
 	char memory[ATTRS_TEXT_SIZE_MAX];
 
 	attrs_stamp_new(&renaming->attrs, to_path(renaming), renaming->value->size, 0);
-	take_acls(renaming, &renaming->acls, attrs_format(&renaming->attrs, memory));
+	rename_take_acls(renaming, &renaming->acls, attrs_format(&renaming->attrs, memory));
 }
 
 static void create_target(struct renaming *renaming)
@@ -494,20 +97,20 @@ static void create_target(struct renaming *renaming)
 	if (renaming->target != TARGET_MODE)
 		renaming->mode.ephemeral = renaming->stat.ephemeral_owner != 0;
 	if (protect_is_masked(&renaming->acls))
-		leave_to_copy(renaming);
+		rename_leave_to_copy(renaming);
 	else
-		submit(renaming);
+		rename_submit(renaming);
 }
 
 /* The target keeps its permissions, which are as strict as those of the source. */
 static void keep_target_acl(struct renaming *renaming, const struct zk_acls *acls)
 {
 	if (renaming->target != TARGET_FILE || !renaming->target_differs) {
-		submit(renaming);
+		rename_submit(renaming);
 	} else if (protect_is_masked(acls)) {
-		finish(renaming, EACCES);
+		rename_finish(renaming, EACCES);
 	} else {
-		take_acls(renaming, acls, attrs_text_of(&renaming->acls));
+		rename_take_acls(renaming, acls, attrs_text_of(&renaming->acls));
 		renaming->target = TARGET_EXPOSED;
 		create_target(renaming);
 	}
@@ -522,9 +125,10 @@ static void on_target_acl(void *data, int32_t code, int error, struct znode *zno
 	if (!error && protect_allows(&renaming->acls, &znode->acl.list)) {
 		keep_target_acl(renaming, &znode->acl.list);
 	} else if (error && error != EACCES && error != ENOENT) {
-		finish(renaming, error);
+		rename_finish(renaming, error);
 	} else if (renaming->target == TARGET_DATA) {
-		finish(renaming, error ? error : EACCES); /* a directory can't be created again */
+		rename_finish(renaming,
+			      error ? error : EACCES); /* a directory can't be created again */
 	} else {
 		renaming->target = error == ENOENT ? TARGET_ABSENT : TARGET_EXPOSED;
 		create_target(renaming);
@@ -537,11 +141,11 @@ static void choose_acls(struct renaming *renaming)
 	if (renaming->fs->options->posix && !renaming->must_copy)
 		stamp_acls(renaming);
 	if (renaming->must_copy)
-		leave_to_copy(renaming);
+		rename_leave_to_copy(renaming);
 	else if (target_event(renaming) == ZK_EVENT_NODE_CREATED)
 		create_target(renaming);
 	else if (protect_is_public(&renaming->acls) && !renaming->target_differs)
-		submit(renaming);
+		rename_submit(renaming);
 	else
 		znode_get(renaming->fs, to_path(renaming), ZNODE_STAT, on_target_acl, renaming);
 }
@@ -553,11 +157,11 @@ static void on_acl_of_copied(void *data, int32_t code, int error, struct znode *
 	if (!error && znode->acl.is_refused)
 		error = EACCES;
 	if (error) {
-		finish(renaming, error);
+		rename_finish(renaming, error);
 		return;
 	}
-	take_acls(renaming, &znode->acl.list, attrs_text_of(&znode->acl.list));
-	leave_to_copy(renaming);
+	rename_take_acls(renaming, &znode->acl.list, attrs_text_of(&znode->acl.list));
+	rename_leave_to_copy(renaming);
 }
 
 /* Make the next znode_get of path wait for an ACL that is read now. */
@@ -600,11 +204,11 @@ static void on_target(void *data, int32_t code, int error, struct znode *znode)
 		renaming->target = TARGET_ABSENT;
 		choose_acls(renaming);
 	} else if (error) {
-		finish(renaming, error);
+		rename_finish(renaming, error);
 	} else if (renaming->flags & RENAME_NOREPLACE) {
-		finish(renaming, EEXIST);
+		rename_finish(renaming, EEXIST);
 	} else if (node_of_znode(renaming->fs, znode)->kind == NODE_DIR) {
-		finish(renaming, EISDIR);
+		rename_finish(renaming, EISDIR);
 	} else {
 		renaming->target = TARGET_FILE;
 		renaming->mode.ephemeral = false;
@@ -612,7 +216,7 @@ static void on_target(void *data, int32_t code, int error, struct znode *znode)
 		compare_with_target(renaming, znode);
 		if (renaming->trusts_acls &&
 		    (renaming->target_differs || !protect_is_open(&znode->acl.list)))
-			begin_anew(renaming);
+			rename_begin_again(renaming);
 		else
 			choose_acls(renaming);
 	}
@@ -651,7 +255,7 @@ static void look_at_target(struct renaming *renaming)
 	node = node_of_path(fs, to_path(renaming));
 	if (node && node_is_unborn(node)) {
 		if (renaming->flags & RENAME_NOREPLACE)
-			finish(renaming, EEXIST);
+			rename_finish(renaming, EEXIST);
 		else
 			file_settle(node, on_target_settled, renaming);
 		return;
@@ -670,20 +274,20 @@ static void on_source(void *data, int32_t code, int error, struct znode *znode)
 	if (!error && znode->stat.ephemeral_owner && znode->stat.ephemeral_owner != session_id)
 		error = EPERM;
 	if (error) {
-		finish(renaming, error);
+		rename_finish(renaming, error);
 		return;
 	}
 	/* The kernel may have cached the attributes from before another client's setACL. */
 	if (renaming->source && renaming->source->stat.aversion != znode->stat.aversion)
 		inval_inode(renaming->fs, renaming->source->nodeid);
-	take_acls(renaming, &znode->acl.list, attrs_text_of(&znode->acl.list));
+	rename_take_acls(renaming, &znode->acl.list, attrs_text_of(&znode->acl.list));
 	renaming->attrs = node_attrs_to_keep(znode, false);
 	value_drop(renaming->value);
 	renaming->value = value_hold(znode->value);
 	renaming->stat = znode->stat;
 	error = renaming->target == TARGET_DATA ? check_data_target(renaming) : 0;
 	if (error)
-		finish(renaming, error);
+		rename_finish(renaming, error);
 	else
 		look_at_target(renaming);
 }
@@ -709,7 +313,7 @@ static void on_source_settled(void *data, int error)
 	struct renaming *renaming = data;
 
 	if (error) {
-		finish(renaming, error);
+		rename_finish(renaming, error);
 		return;
 	}
 	renaming->trusts_acls = renaming->target != TARGET_DATA && !renaming->must_copy &&
@@ -717,7 +321,7 @@ static void on_source_settled(void *data, int error)
 	read_source(renaming);
 }
 
-static void begin_anew(struct renaming *renaming)
+void rename_begin_again(struct renaming *renaming)
 {
 	renaming->tries++;
 	renaming->trusts_acls = false;
@@ -756,7 +360,7 @@ static void rename_tree(struct renaming *renaming)
 {
 	if (renaming->target == TARGET_DATA || renaming->target == TARGET_MODE ||
 	    ((renaming->flags & RENAME_EXCHANGE) && zk_path_is_system(to_path(renaming)))) {
-		finish(renaming, EPERM);
+		rename_finish(renaming, EPERM);
 		return;
 	}
 	namespace_rename_tree(renaming->request, from_path(renaming), to_path(renaming),
@@ -769,7 +373,7 @@ static void on_turn(void *data, int error)
 	struct renaming *renaming = data;
 
 	if ((renaming->flags & RENAME_EXCHANGE) && renaming->must_copy)
-		finish(renaming, EPERM);
+		rename_finish(renaming, EPERM);
 	else if (renaming->flags & RENAME_EXCHANGE)
 		rename_tree(renaming);
 	else if (renaming->must_copy && !(renaming->source && node_is_unborn(renaming->source)))
@@ -790,11 +394,11 @@ static void on_to_place(void *data, int error, const struct place *place)
 		error = take_target(renaming, place);
 	if (!error && !renaming->must_copy && renaming->target != TARGET_DATA &&
 	    bytes_equal(from_path(renaming), to_path(renaming))) {
-		finish(renaming, 0);
+		rename_finish(renaming, 0);
 		return;
 	}
 	if (error)
-		finish(renaming, error);
+		rename_finish(renaming, error);
 	else
 		file_after_released(renaming->fs, on_turn, renaming);
 }
@@ -824,7 +428,7 @@ static void on_from_place(void *data, int error, const struct place *place)
 	else if (error == EINVAL)
 		error = ENOENT;
 	if (error)
-		finish(renaming, error);
+		rename_finish(renaming, error);
 	else
 		place_find(renaming->fs, renaming->to_dir, renaming->to_shown, on_to_place,
 			   renaming);

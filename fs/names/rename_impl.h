@@ -1,0 +1,78 @@
+#ifndef FS_RENAME_IMPL_H
+#define FS_RENAME_IMPL_H
+
+#include "fs/core/request.h"
+#include "src/zk/opcode.h"
+
+/* What rename.c, which decides how a file is renamed, shares with rename_multi.c. */
+
+enum target {
+	TARGET_ABSENT,
+	TARGET_FILE,
+	TARGET_EXPOSED, /* a file with more readers than the source has, or other attributes */
+	TARGET_DATA,
+	TARGET_MODE,
+};
+
+struct renaming {
+	struct request *request;
+	struct fs *fs;
+	struct node *to_dir; /* held */
+	char *to_shown;
+	unsigned flags;      /* RENAME_* */
+	char *from;          /* the source's path */
+	struct node *source; /* held; NULL if the kernel holds none */
+	char *to;            /* the target's path; in a sequential mode without the digits */
+	enum target target;
+	struct create_mode mode;
+	struct value *value; /* of the source */
+	struct zk_stat stat; /* the source's */
+	bool has_witness;    /* in the multi that was sent last */
+	bool omits_witness;  /* the server has refused it */
+	size_t source_at;    /* the position of the first operation on the source in that multi */
+	bool trusts_acls;    /* they are from the cache */
+	int32_t target_aversion; /* of a target that stays */
+	struct buf acl_memory;
+	struct zk_acls acls;  /* the source's; then those to create the target with */
+	struct attrs attrs;   /* the source's, with its mtime */
+	bool target_differs;  /* in its type, mode, owner or group */
+	zxid_t set_mzxid;     /* of the target, after a setData; 0: none, or not known */
+	int32_t set_aversion; /* with set_mzxid */
+	bool must_copy;       /* no multi can do it */
+	int tries;
+	unsigned losses; /* of connections that carried the multi */
+};
+
+static inline struct bytes from_path(const struct renaming *renaming)
+{
+	return bytes_of_text(renaming->from);
+}
+
+static inline struct bytes to_path(const struct renaming *renaming)
+{
+	return bytes_of_text(renaming->to);
+}
+
+static inline enum zk_event_type target_event(const struct renaming *renaming)
+{
+	bool sets = renaming->target == TARGET_FILE || renaming->target == TARGET_DATA;
+
+	return sets ? ZK_EVENT_NODE_DATA_CHANGED : ZK_EVENT_NODE_CREATED;
+}
+
+/* ---- rename.c ---- */
+
+/* Answer the caller, and free the renaming. */
+void rename_finish(struct renaming *renaming, int error);
+/* Read source and target again, from the server. */
+void rename_begin_again(struct renaming *renaming);
+/* Use the permissions of acls, and the attributes in text. */
+void rename_take_acls(struct renaming *renaming, const struct zk_acls *acls, struct bytes text);
+
+/* ---- rename_multi.c ---- */
+
+void rename_submit(struct renaming *renaming);
+/* Finish with EXDEV, or with EACCES if the copy that mv(1) would make had more readers. */
+void rename_leave_to_copy(struct renaming *renaming);
+
+#endif

@@ -1,0 +1,355 @@
+/* The multi of a file's rename (rename.c), and what its outcome means for the mount. */
+#include "fs/names/rename_impl.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "fs/core/attr_store.h"
+#include "fs/core/birth.h"
+#include "fs/core/inval.h"
+#include "fs/core/listing.h"
+#include "fs/core/name.h"
+#include "fs/core/protect.h"
+#include "fs/core/repair.h"
+#include "fs/core/reply.h"
+#include "fs/core/witness.h"
+#include "fs/events/change.h"
+#include "fs/file/file.h"
+#include "fs/names/namespace.h"
+#include "src/base/mem.h"
+#include "src/zk/code.h"
+
+enum { RENAME_TRIES_MAX = 5, WITNESS_OPERATIONS = 2 };
+
+/* ---- after the multi ---- */
+
+/* Move the source's node to the target. The node that was there has no name any more. */
+static void move_node(struct renaming *renaming, struct bytes path, zxid_t czxid)
+{
+	struct fs *fs = renaming->fs;
+	struct node *replaced = renaming->target == TARGET_DATA
+					? node_of_key(fs, NODE_DATA, path, NULL)
+					: node_of_path(fs, path);
+
+	if (replaced != renaming->source)
+		namespace_unlinked(fs, replaced);
+	if (!renaming->source)
+		return;
+	switch (renaming->target) {
+	case TARGET_ABSENT:
+	case TARGET_FILE:
+	case TARGET_EXPOSED:
+		node_move(fs, renaming->source, path, czxid);
+		return;
+	case TARGET_MODE:
+		if (!renaming->mode.sequential) {
+			node_move(fs, renaming->source, path, czxid);
+			break;
+		}
+		/* The name that the kernel has it under is free for the next file. */
+		if (renaming->source->file)
+			file_move(renaming->source, node_get(fs, NODE_FILE, path, NULL, czxid));
+		node_detach(fs, renaming->source);
+		renaming->source->is_misplaced = true;
+		break;
+	case TARGET_DATA:
+		/* The inode of a file can't become that of .data. */
+		namespace_unlinked(fs, renaming->source);
+		renaming->source->is_misplaced = true;
+		break;
+	}
+	/* ESTALE tells the kernel at once that the entry is outdated, and this removes it. */
+	inval_inode(fs, renaming->source->nodeid);
+	inval_entry(fs, renaming->to_dir->nodeid, renaming->to_shown);
+}
+
+/* The path of the znode that a sequential create has made. */
+static char *read_created_path(const struct zk_reply *reply)
+{
+	struct jute_reader body = reply->body;
+	struct zk_create2_response created2 = {0};
+	struct zk_path_record created = {0};
+	struct zk_multi_header header;
+
+	zk_multi_header_read(&body, &header);
+	if (header.type == ZK_OP_CREATE2) {
+		zk_create2_response_read(&body, &created2);
+		created.path = created2.path;
+	} else {
+		zk_path_record_read(&body, &created);
+	}
+	return body.error || bytes_is_null(created.path) ? NULL : bytes_dup(created.path);
+}
+
+static void target_set(struct renaming *renaming, const struct zk_reply *reply)
+{
+	struct fs *fs = renaming->fs;
+	struct zk_reply set = *reply;
+	struct zk_multi_header header;
+	struct zk_stat stat = {0};
+
+	zk_multi_header_read(&set.body, &header);
+	(void)reply_stat(&set, &stat); /* czxid 0: not known */
+	renaming->set_mzxid = stat.mzxid;
+	renaming->set_aversion = stat.aversion;
+	znode_set_replied(fs, to_path(renaming), value_data(renaming->value), &set);
+	file_renamed(renaming->source, renaming->value, stat.mzxid);
+	move_node(renaming, to_path(renaming), stat.czxid);
+	change_own_end(fs, ZK_EVENT_NODE_DELETED, from_path(renaming), true);
+	change_own_end(fs, ZK_EVENT_NODE_DATA_CHANGED, to_path(renaming), true);
+	/* The Stat in the reply does not show the witness yet. */
+	if (renaming->has_witness)
+		znode_forget(fs, to_path(renaming), ZNODE_STAT);
+}
+
+/* The target has the source's ACL, so whether it may be read isn't known: nothing is kept. */
+static void target_created(struct renaming *renaming, const struct zk_reply *reply)
+{
+	struct fs *fs = renaming->fs;
+	zxid_t czxid = reply->outcome == ZK_OUTCOME_REPLIED ? reply->zxid : reply->stat.czxid;
+	char *asked = renaming->to;
+	char *given = renaming->mode.sequential ? read_created_path(reply) : NULL;
+
+	renaming->to = given ? given : mem_strdup(asked);
+	if (renaming->target == TARGET_EXPOSED)
+		znode_deleted(fs, to_path(renaming));
+	znode_forget(fs, to_path(renaming), ZNODE_STAT | ZNODE_DATA);
+	if (renaming->value->size == 0)
+		znode_made_as_file(fs, to_path(renaming), czxid);
+	znode_listed_anew(fs, to_path(renaming));
+	listing_expect(fs, to_path(renaming), true);
+	file_renamed(renaming->source, renaming->value, czxid);
+	move_node(renaming, to_path(renaming), czxid);
+	change_own_end(fs, ZK_EVENT_NODE_DELETED, from_path(renaming), true);
+	if (renaming->target == TARGET_EXPOSED)
+		change_own_end(fs, ZK_EVENT_NODE_DELETED, to_path(renaming), true);
+	change_own_end_as(fs, ZK_EVENT_NODE_CREATED, bytes_of_text(asked), to_path(renaming),
+			  czxid);
+	free(asked);
+}
+
+/* The rename has succeeded, whatever becomes of the time. */
+static void on_time_kept(void *data, int error)
+{
+	rename_finish(data, 0);
+}
+
+static void succeed_now(struct request *request, int error)
+{
+	request_reply_error(request, 0);
+}
+
+static void keep_time(struct renaming *renaming)
+{
+	const struct attr_change change = {
+		.attrs = renaming->attrs,
+		.mzxid = renaming->set_mzxid,
+		.follows_mv = true,
+		.aversion = renaming->set_aversion,
+	};
+
+	renaming->request->on_withdraw = succeed_now;
+	attr_store(renaming->fs, renaming->source, &change, on_time_kept, renaming);
+}
+
+static void on_repaired(void *data, int error)
+{
+	rename_finish(data, error);
+}
+
+/* The source's ACL, if the cache's was outdated. The result points into renaming->acl_memory. */
+static bool take_newer_acl(struct renaming *renaming)
+{
+	const struct znode *source = znode_peek(renaming->fs, from_path(renaming));
+
+	if (!renaming->trusts_acls || !source || !source->acl.memory ||
+	    source->acl.aversion == renaming->stat.aversion)
+		return false;
+	rename_take_acls(renaming, &source->acl.list, attrs_text_of(&source->acl.list));
+	return true;
+}
+
+static void repair_target(struct renaming *renaming)
+{
+	const struct repair_order order = {
+		.path = to_path(renaming),
+		.acls = renaming->acls,
+		.aversion = renaming->target == TARGET_FILE ? renaming->target_aversion : 0,
+	};
+
+	if (renaming->source)
+		inval_inode(renaming->fs, renaming->source->nodeid);
+	request_awaits_change(renaming->request, renaming->to);
+	repair_acl(renaming->fs, &order, on_repaired, renaming);
+}
+
+/* The nodes are moved before events of later changes come, which are about the new ones. */
+static void renamed(struct renaming *renaming, const struct zk_reply *reply)
+{
+	bool needs_repair = take_newer_acl(renaming);
+
+	znode_deleted(renaming->fs, from_path(renaming));
+	if (target_event(renaming) == ZK_EVENT_NODE_CREATED)
+		target_created(renaming, reply);
+	else
+		target_set(renaming, reply);
+	/* Others may just have made a directory of the source, or of the target. */
+	if (renaming->source && renaming->source->attached &&
+	    (renaming->value->is_null || renaming->target == TARGET_FILE))
+		change_check_type(renaming->fs, renaming->source);
+	if (needs_repair)
+		repair_target(renaming);
+	else if (renaming->fs->options->posix && renaming->set_mzxid && renaming->source &&
+		 renaming->source->attached)
+		keep_time(renaming);
+	else
+		rename_finish(renaming, 0);
+}
+
+/* Whether the multi failed by a change. Operation 0 is on the target. */
+static bool is_worth_another_try(const struct renaming *renaming, int32_t code, size_t at)
+{
+	if (renaming->tries >= RENAME_TRIES_MAX)
+		return false;
+	if (renaming->trusts_acls && code == ZK_NOAUTH)
+		return true;
+	if (at >= renaming->source_at)
+		return code == ZK_BADVERSION;
+	return (renaming->target == TARGET_ABSENT && code == ZK_NODEEXISTS) ||
+	       ((renaming->target == TARGET_FILE || renaming->target == TARGET_EXPOSED) &&
+		code == ZK_NONODE);
+}
+
+static void on_multi(struct request *request, const struct zk_reply *reply, void *data)
+{
+	struct renaming *renaming = data;
+	struct fs *fs = renaming->fs;
+	int32_t code;
+	size_t at;
+	int error = reply_multi_errno(reply, &code, &at);
+
+	if (!error) {
+		renamed(renaming, reply);
+		return;
+	}
+	change_own_end(fs, ZK_EVENT_NODE_DELETED, from_path(renaming), false);
+	change_own_end(fs, target_event(renaming), to_path(renaming), false);
+	if (renaming->target == TARGET_EXPOSED)
+		change_own_end(fs, ZK_EVENT_NODE_DELETED, to_path(renaming), false);
+	renaming->losses = reply->outcome == ZK_OUTCOME_REPLIED ? 0 : reply->losses;
+	/* The target's ACL or a quota may forbid the witness. */
+	if (reply->outcome == ZK_OUTCOME_REPLIED && renaming->has_witness &&
+	    at < renaming->source_at && at + WITNESS_OPERATIONS >= renaming->source_at) {
+		renaming->omits_witness = true;
+		rename_begin_again(renaming);
+		return;
+	}
+	if (reply->outcome == ZK_OUTCOME_NOT_SENT ||
+	    (reply->outcome == ZK_OUTCOME_REPLIED && is_worth_another_try(renaming, code, at))) {
+		rename_begin_again(renaming);
+		return;
+	}
+	/* The children of a file are lock contenders. */
+	if (code == ZK_NOTEMPTY)
+		error = EBUSY;
+	rename_finish(renaming, error);
+}
+
+/* ---- the multi ---- */
+
+static bool can_have_witness(const struct renaming *renaming)
+{
+	return !renaming->omits_witness && renaming->target != TARGET_DATA &&
+	       !renaming->mode.ephemeral && !renaming->mode.sequential;
+}
+
+static void add_witness(struct renaming *renaming, struct zk_request *zk_request)
+{
+	const struct witness witness = {
+		.session = (uint64_t)zk_client_session_id(client_session(renaming->fs->client)),
+		.source_hash = witness_hash(from_path(renaming)),
+	};
+	const struct zk_acls open = zk_acls_open();
+	char *path = witness_path(to_path(renaming), &witness);
+
+	zk_request_multi_create(zk_request, bytes_of_text(path), bytes_of("", 0), &open, 0);
+	zk_request_multi_delete(zk_request, bytes_of_text(path), -1);
+	renaming->source_at += WITNESS_OPERATIONS;
+	free(path);
+}
+
+static void build(struct renaming *renaming, struct zk_request *ret_request)
+{
+	struct bytes data = value_data(renaming->value);
+
+	zk_request_multi_begin(ret_request);
+	renaming->source_at = 1;
+	if (renaming->target == TARGET_EXPOSED) {
+		zk_request_multi_delete(ret_request, to_path(renaming), -1);
+		renaming->source_at++;
+	}
+	if (target_event(renaming) == ZK_EVENT_NODE_CREATED)
+		zk_request_multi_create(ret_request, to_path(renaming), data, &renaming->acls,
+					name_mode_flags(&renaming->mode));
+	else
+		zk_request_multi_set_data(ret_request, to_path(renaming), data, -1);
+	if (renaming->has_witness)
+		add_witness(renaming, ret_request);
+	/* A check needs READ, so the getACL that comes first was not refused. */
+	if (renaming->trusts_acls)
+		zk_request_multi_check(ret_request, from_path(renaming), -1);
+	/* The client proves by the last operation that a lost multi was not applied. */
+	zk_request_multi_delete(ret_request, from_path(renaming), renaming->stat.version);
+	zk_request_multi_end(ret_request);
+}
+
+void rename_leave_to_copy(struct renaming *renaming)
+{
+	struct fs *fs = renaming->fs;
+	struct zk_acls of_copy = birth_acls_of_copy(fs, to_path(renaming), file_acls(fs));
+
+	rename_finish(renaming, protect_allows(&renaming->acls, &of_copy) ? EXDEV : EACCES);
+}
+
+/* The kernel asks for the directories next, and often for the target. */
+static void refresh_after_multi(struct renaming *renaming)
+{
+	struct fs *fs = renaming->fs;
+
+	listing_refresh(fs, from_path(renaming));
+	if (renaming->target != TARGET_DATA)
+		listing_refresh(fs, to_path(renaming));
+	if (!renaming->mode.sequential)
+		znode_refresh(fs, to_path(renaming), ZNODE_STAT);
+}
+
+void rename_submit(struct renaming *renaming)
+{
+	struct fs *fs = renaming->fs;
+	struct zk_request zk_request;
+
+	renaming->has_witness = can_have_witness(renaming);
+	build(renaming, &zk_request);
+	if (renaming->has_witness && zk_request_size(&zk_request) > fs->options->jute_maxbuffer) {
+		zk_request_release(&zk_request);
+		renaming->has_witness = false;
+		build(renaming, &zk_request);
+	}
+	if (zk_request_size(&zk_request) > fs->options->jute_maxbuffer) {
+		zk_request_release(&zk_request);
+		rename_leave_to_copy(renaming);
+		return;
+	}
+	zk_request.session_bound = renaming->mode.ephemeral;
+	/* After a lost connection the source may be another znode, with the same version. */
+	zk_request.connection_bound = true;
+	zk_request.losses = renaming->losses;
+	change_own_begin(fs, ZK_EVENT_NODE_DELETED, from_path(renaming));
+	if (renaming->target == TARGET_EXPOSED)
+		change_own_begin(fs, ZK_EVENT_NODE_DELETED, to_path(renaming));
+	change_own_begin(fs, target_event(renaming), to_path(renaming));
+	if (renaming->trusts_acls)
+		znode_refresh_acl(fs, from_path(renaming));
+	if (request_submit(renaming->request, &zk_request, on_multi, renaming))
+		refresh_after_multi(renaming);
+}
