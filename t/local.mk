@@ -81,6 +81,7 @@ SH_TESTS = \
 	%D%/t3171-links.sh \
 	%D%/t3172-posix-tools.sh \
 	%D%/t3173-posix-released.sh \
+	%D%/t3181-outdated-cache.sh \
 	%D%/t3200-inotify.sh \
 	%D%/t3210-end-of-mount.sh \
 	%D%/t3220-made-anew.sh \

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "fs/core/fs.h"
+#include "fs/core/listing.h"
 #include "fs/core/request.h"
 #include "fs/core/znode.h"
 #include "src/base/mem.h"
@@ -578,6 +579,121 @@ static void with_emptydir_only_what_was_made_here_is_an_empty_file(void **state)
 	options.emptydir = false;
 }
 
+static void a_value_is_not_passed_on_with_a_newer_stat(void **state)
+{
+	struct answer answer;
+
+	ask(&answer, "/a", ZNODE_DATA);
+	reply_data("/a", bytes_of_text("old"), 3, 0);
+	znode_forget(&fs, bytes_of_text("/a"), ZNODE_STAT | ZNODE_CHILDREN);
+	ask(&answer, "/a", ZNODE_DATA);
+	znode_forget(&fs, bytes_of_text("/a"), ZNODE_STAT | ZNODE_DATA);
+	reply_data("/a", bytes_of_text("new"), 4, 0);
+	assert_string_equal(answer.text, "new");
+}
+
+/* ---- listings ---- */
+
+static bool lacks(const char *path)
+{
+	return listing_lacks(&fs, bytes_of_text(path));
+}
+
+static void list_dir(const char *names)
+{
+	struct answer answer;
+
+	ask(&answer, "/d", ZNODE_CHILDREN);
+	reply_children("/d", names, 0);
+}
+
+static void name_event(const char *path, bool exists)
+{
+	listing_event(&fs, bytes_of_text(path), exists);
+	znode_listed_anew(&fs, bytes_of_text(path));
+}
+
+static void reply_dir_stat(int32_t cversion, int32_t children)
+{
+	struct zk_stat stat = stat_of(1, 0, children);
+
+	stat.cversion = cversion;
+	stat.pzxid += cversion;
+	reply_exists("/d", stat);
+}
+
+static void a_listing_answers_for_a_second_after_its_question_was_sent(void **state)
+{
+	struct answer answer;
+
+	ask(&answer, "/d", ZNODE_CHILDREN);
+	now_ms += 400;
+	reply_children("/d", "a b", 0);
+	assert_true(lacks("/d/c"));
+	assert_false(lacks("/d/a"));
+	now_ms += 600;
+	assert_false(lacks("/d/c"));
+}
+
+static void a_listing_in_use_is_renewed_before_it_expires(void **state)
+{
+	list_dir("a b");
+	now_ms += 999;
+	assert_true(lacks("/d/c"));
+	reply_dir_stat(0, 2);
+	now_ms += 100;
+	assert_true(lacks("/d/c"));
+}
+
+static void a_sync_a_lock_and_a_lost_connection_end_a_listing(void **state)
+{
+	void (*const ends[])(struct fs *) = {znode_check_again, znode_end_recent, znode_forget_all};
+
+	list_dir("a");
+	for (size_t i = 0; i < sizeof(ends) / sizeof(*ends); i++) {
+		znode_refresh(&fs, bytes_of_text("/d"), ZNODE_CHILDREN);
+		reply_children("/d", "a", 0);
+		assert_true(lacks("/d/c"));
+		ends[i](&fs);
+		assert_false(lacks("/d/c"));
+	}
+}
+
+static void events_keep_a_listing_and_its_list_up(void **state)
+{
+	list_dir("a b");
+	listing_refresh(&fs, bytes_of_text("/d/c"));
+	name_event("/d/c", true);
+	name_event("/d/a", false);
+	reply_dir_stat(2, 2);
+	assert_true(lacks("/d/a"));
+	assert_false(lacks("/d/c"));
+	assert_int_equal(get("/d", ZNODE_CHILDREN).count, 1);
+	assert_memory_equal(znode_peek(&fs, bytes_of_text("/d"))->children.encoded.data,
+			    "\0\0\0\1b\0\0\0\1c", 10);
+}
+
+static void a_change_without_an_event_drops_a_listing(void **state)
+{
+	list_dir("a hidden");
+	listing_refresh(&fs, bytes_of_text("/d/c"));
+	name_event("/d/c", true);
+	/* One unreadable child has replaced another. */
+	reply_dir_stat(3, 3);
+	assert_false(lacks("/d/other"));
+}
+
+static void an_own_create_without_an_event_is_not_missing(void **state)
+{
+	struct zk_stat stat = stat_of(5, 0, 0);
+
+	list_dir("a");
+	assert_true(lacks("/d/c"));
+	znode_created(&fs, bytes_of_text("/d/c"), bytes_of_text(""), &stat);
+	znode_doubt(&fs, bytes_of_text("/d/c"));
+	assert_false(lacks("/d/c"));
+}
+
 #define test(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -601,6 +717,13 @@ int main(void)
 		test(what_can_not_be_read_is_shown_all_the_same),
 		test(memory_is_bounded_and_the_latest_stays),
 		test(a_loss_of_the_connection_forgets_all),
+		test(a_value_is_not_passed_on_with_a_newer_stat),
+		test(a_listing_answers_for_a_second_after_its_question_was_sent),
+		test(a_listing_in_use_is_renewed_before_it_expires),
+		test(a_sync_a_lock_and_a_lost_connection_end_a_listing),
+		test(events_keep_a_listing_and_its_list_up),
+		test(a_change_without_an_event_drops_a_listing),
+		test(an_own_create_without_an_event_is_not_missing),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
