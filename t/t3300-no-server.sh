@@ -44,6 +44,11 @@ many_processes () {
 	EOF
 }
 
+# end_listings: the next lookup of a missing name asks the server, so no create is sent before that.
+end_listings () {
+	flock m1/lock true
+}
+
 test_expect_success 'a mount whose sessions last 4 seconds, by way of a proxy' - <<\EOT
 	start_server &&
 	start_proxy p1 &&
@@ -60,6 +65,7 @@ EOT
 
 # One shell command a step would lose the time that counts here: all of it in one process.
 test_expect_success 'silent server: other cached names answer at once, for a third of the timeout at most' - <<\EOT
+	end_listings &&
 	test_when_finished 'kill -s CONT "$(cat p1/pid)"' &&
 	timeout 60 "$PYTHON" - "$(cat p1/pid)" <<-\EOF
 	import os, signal, sys, threading, time
@@ -99,6 +105,7 @@ test_expect_success 'once it is heard of again, all is well' - <<\EOT
 EOT
 
 test_expect_success 'silent server: 50 processes in one directory end with ETIMEDOUT, all about the same time' - <<\EOT
+	end_listings &&
 	silence "$(cat p1/pid)" &&
 	test_when_finished 'kill -s CONT "$(cat p1/pid)"' &&
 	many_processes timeout
@@ -106,6 +113,7 @@ EOT
 
 test_expect_success 'disconnected for longer than that, operations fail at once' - <<\EOT
 	wait_for 20 '/bin/echo again >m1/back' &&
+	end_listings &&
 	silence "$(cat p1/pid)" &&
 	test_when_finished 'kill -s CONT "$(cat p1/pid)"' &&
 	test_fails_with 'Connection timed out' touch m1/dir/x &&
@@ -118,6 +126,7 @@ EOT
 
 test_expect_success 'silent server: 50 processes in one directory end by Ctrl-C' - <<\EOT
 	wait_for 20 '/bin/echo again >m1/back' &&
+	end_listings &&
 	silence "$(cat p1/pid)" &&
 	test_when_finished 'kill -s CONT "$(cat p1/pid)"' &&
 	many_processes interrupt
@@ -125,6 +134,7 @@ EOT
 
 test_expect_success 'the server itself stopped and continued: all is well' - <<\EOT
 	wait_for 20 '/bin/echo again >m1/back' &&
+	end_listings &&
 	silence "$server_pid" &&
 	test_when_finished 'kill -s CONT "$server_pid"' &&
 	test_fails_with 'Connection timed out' touch m1/stopped &&
