@@ -123,6 +123,7 @@ SH_TESTS = \
 	%D%/t4170-greedy-clients.sh \
 	%D%/t4200-migration.sh \
 	%D%/t4210-upgrade.sh \
+	%D%/t4212-formats.sh \
 	%D%/t4220-takeover.sh \
 	%D%/t4300-nodes.sh \
 	%D%/t4305-stale-nodes.sh \

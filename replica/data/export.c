@@ -48,6 +48,7 @@ static int open_export(struct export *export, const struct config *config, struc
 		.data_dir = config->data_dir,
 		.log_dir = config->data_log_dir,
 		.myid = config_is_ensemble(config) ? config->myid : STORE_MYID_NONE,
+		.keeps_format = true,
 	};
 	int error = check_store_exists(config, ret_error);
 

@@ -26,6 +26,8 @@ enum {
 	TELL_AFTER_MS = 1000,
 	/* For who is in a hurry. */
 	HURRIED_WAIT_MS = 1000,
+	/* An older SQLite takes a STRICT table for damage. */
+	STRICT_SINCE = 3037000,
 };
 
 static int errno_of(int code)
@@ -63,6 +65,13 @@ int store_db_refuse(const struct store_db *db, struct error *ret_error)
 	int cause = sqlite3_system_errno(db->sqlite);
 	const char *message = sqlite3_errmsg(db->sqlite);
 
+	if (error == -EBADMSG && sqlite3_libversion_number() < STRICT_SINCE &&
+	    strstr(message, "strict"))
+		return error_set(ret_error, -ENOTSUP,
+				 "%s was written by zkfsd 0.1.0 and needs SQLite 3.37, but this is "
+				 "%s: start this zkfsd on the data once with a newer SQLite, and "
+				 "make a backup there",
+				 db->path, sqlite3_libversion());
 	if (error == -EBADMSG)
 		return error_set(ret_error, error, "%s is damaged: %s", db->path, message);
 	if (error == -EAGAIN)
@@ -162,6 +171,17 @@ int store_db_step(struct store_db *db, sqlite3_stmt *statement, struct error *re
 	return error;
 }
 
+int store_db_next_row(struct store_db *db, sqlite3_stmt *statement, bool *ret_has_row,
+		      struct error *ret_error)
+{
+	int code = sqlite3_step(statement);
+
+	if (code != SQLITE_ROW && code != SQLITE_DONE)
+		return store_db_refuse(db, ret_error);
+	*ret_has_row = code == SQLITE_ROW;
+	return 0;
+}
+
 int store_db_query_number(struct store_db *db, const char *sql, int64_t *ret_number,
 			  struct error *ret_error)
 {
@@ -237,13 +257,15 @@ static int check_marks(struct store_db *db, struct error *ret_error)
 		error = store_db_damaged(db, ret_error, "it is not a zkfsd database");
 	if (!error)
 		error = store_db_query_number(db, "pragma user_version", &format, ret_error);
-	if (!error && format > STORE_FORMAT)
+	if (!error && format > STORE_TREE_FORMAT)
 		error = error_set(ret_error, -ENOTSUP,
 				  "%s is of format %lld, this zkfsd knows %d only: "
 				  "it was written by a newer one",
-				  db->path, (long long)format, STORE_FORMAT);
+				  db->path, (long long)format, STORE_TREE_FORMAT);
 	if (!error && format < STORE_FORMAT)
 		error = store_db_damaged(db, ret_error, "it has no format");
+	if (!error)
+		db->format = (int)format;
 	return error;
 }
 
@@ -285,12 +307,13 @@ static int connect_to(struct store_db *db, const char *vfs, const char *path, in
 	int code;
 
 	db->path = mem_strdup(path);
-	flags |= SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE | (uri ? SQLITE_OPEN_URI : 0);
+	flags |= SQLITE_OPEN_NOMUTEX | (uri ? SQLITE_OPEN_URI : 0);
 	code = sqlite3_open_v2(uri ? uri : path, &db->sqlite, flags, vfs);
 	free(uri);
 	if (code != SQLITE_OK)
 		return store_db_refuse(db, ret_error);
-	/* This can't fail on an open connection. */
+	/* These can't fail on an open connection. */
+	(void)sqlite3_extended_result_codes(db->sqlite, 1);
 	(void)sqlite3_busy_handler(db->sqlite, wait_for_others, db);
 	return 0;
 }
@@ -396,8 +419,8 @@ static int remove_remains(const char *vfs, const char *path, struct error *ret_e
 	return 0;
 }
 
-int store_db_make(const char *vfs, const char *path, int page_size, const char *schema,
-		  struct error *ret_error)
+int store_db_make_as(const char *vfs, const char *path, const struct store_db_layout *layout,
+		     const char *schema, struct error *ret_error)
 {
 	struct store_db db = {0};
 	char *marks;
@@ -406,9 +429,10 @@ int store_db_make(const char *vfs, const char *path, int page_size, const char *
 	error = remove_remains(vfs, path, ret_error);
 	if (error)
 		return error;
-	marks = mem_printf("pragma page_size = %d; pragma synchronous = full; begin; "
+	marks = mem_printf("pragma page_size = %d; pragma synchronous = full; %s begin; "
 			   "pragma application_id = %d; pragma user_version = %d; %s; commit",
-			   page_size, STORE_APPLICATION_ID, STORE_FORMAT, schema);
+			   layout->page_size, layout->shrinks ? "pragma auto_vacuum = full;" : "",
+			   STORE_APPLICATION_ID, layout->format, schema);
 	error = connect_to(&db, vfs, path, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE, ret_error);
 	if (!error)
 		error = store_db_run(&db, marks, ret_error);
@@ -417,6 +441,14 @@ int store_db_make(const char *vfs, const char *path, int page_size, const char *
 	store_db_close(&db);
 	free(marks);
 	return error;
+}
+
+int store_db_make(const char *vfs, const char *path, int page_size, const char *schema,
+		  struct error *ret_error)
+{
+	const struct store_db_layout layout = {.format = STORE_FORMAT, .page_size = page_size};
+
+	return store_db_make_as(vfs, path, &layout, schema, ret_error);
 }
 
 int store_db_rename(const char *from, const char *to, int directory_fd, struct error *ret_error)
@@ -433,20 +465,37 @@ static bool is_busy(int code)
 	return (code & 0xff) == SQLITE_BUSY;
 }
 
-/* Readers may stay for ever, so they are not waited for. */
-static int try_to_empty_wal(struct store_db *db)
+/* Readers may stay for ever, so SQLite must not wait for them. */
+int store_db_try_to_empty_wal(struct store_db *db, bool *ret_is_empty, struct error *ret_error)
 {
 	int code;
 
 	(void)sqlite3_busy_handler(db->sqlite, NULL, NULL);
 	code = sqlite3_wal_checkpoint_v2(db->sqlite, NULL, SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
 	(void)sqlite3_busy_handler(db->sqlite, wait_for_others, db);
-	return code;
+	if (code != SQLITE_OK && !is_busy(code))
+		return store_db_refuse(db, ret_error);
+	*ret_is_empty = code == SQLITE_OK;
+	return 0;
+}
+
+int store_db_empty_wal(struct store_db *db, struct error *ret_error)
+{
+	bool is_empty = false;
+	int error = store_db_try_to_empty_wal(db, &is_empty, ret_error);
+
+	for (int i = 0; !error && !is_empty; i++)
+		error = wait_for_others(db, i) ? store_db_try_to_empty_wal(db, &is_empty, ret_error)
+					       : refuse_locked(db, ret_error);
+	if (!error)
+		tell_end_of_wait(db);
+	return error;
 }
 
 int store_db_checkpoint(struct store_db *db, int mode, struct error *ret_error)
 {
-	int error = 0;
+	bool is_empty = false;
+	int error;
 	int code;
 
 	if (mode == SQLITE_CHECKPOINT_PASSIVE) {
@@ -455,12 +504,9 @@ int store_db_checkpoint(struct store_db *db, int mode, struct error *ret_error)
 	}
 	ASSERT(mode == SQLITE_CHECKPOINT_TRUNCATE);
 	error = store_db_begin_writing(db, ret_error);
-	if (error)
-		return error;
-	code = try_to_empty_wal(db);
-	if (is_busy(code))
-		return store_db_seal(db, ret_error);
-	return code == SQLITE_OK ? 0 : store_db_refuse(db, ret_error);
+	if (!error)
+		error = store_db_try_to_empty_wal(db, &is_empty, ret_error);
+	return error || is_empty ? error : store_db_seal(db, ret_error);
 }
 
 /* Only a checkpoint tells, and there may be one of somebody else's, which takes its time. */
@@ -505,7 +551,7 @@ int store_db_seal(struct store_db *db, struct error *ret_error)
 	error = store_db_begin_writing(db, ret_error);
 	/* Setting the version writes the first page, also when the value is the same. */
 	if (!error) {
-		char *commit = mem_printf("pragma user_version = %d", STORE_FORMAT);
+		char *commit = mem_printf("pragma user_version = %d", db->format);
 
 		error = store_db_run(db, commit, ret_error);
 		free(commit);
@@ -531,6 +577,13 @@ void store_bind_bytes(sqlite3_stmt *statement, int index, struct bytes bytes)
 	else
 		code = sqlite3_bind_blob(statement, index, bytes.size > 0 ? bytes.data : "",
 					 bytes.size, SQLITE_STATIC);
+	ASSERT(code == SQLITE_OK);
+}
+
+void store_bind_text(sqlite3_stmt *statement, int index, struct bytes text)
+{
+	int code = sqlite3_bind_text(statement, index, text.data, text.size, SQLITE_STATIC);
+
 	ASSERT(code == SQLITE_OK);
 }
 

@@ -27,6 +27,7 @@
 struct store_db {
 	sqlite3 *sqlite; /* NULL while it is closed */
 	char *path;
+	int format;                    /* store_format.h */
 	struct store_writer *writer;   /* NULL: it only reads */
 	const atomic_bool *is_hurried; /* set: waits have to end now; NULL: they never do */
 	int64_t waits_since_ms;
@@ -43,6 +44,14 @@ enum { STORE_APPLICATION_ID = 0x7a6b6673 };
  */
 int store_db_make(const char *vfs, const char *path, int page_size, const char *schema,
 		  struct error *ret_error);
+/* The same, for another format than STORE_FORMAT. */
+struct store_db_layout {
+	int format;
+	int page_size;
+	bool shrinks; /* no commit leaves a free page (auto_vacuum) */
+};
+int store_db_make_as(const char *vfs, const char *path, const struct store_db_layout *layout,
+		     const char *schema, struct error *ret_error);
 
 /*
  * Give a database that was just made its name, durably; directory_fd is where both
@@ -94,6 +103,11 @@ int store_db_check(struct store_db *db, struct error *ret_error);
  */
 int store_db_checkpoint(struct store_db *db, int mode, struct error *ret_error);
 
+/* For the writer: copy the whole WAL and cut it to nothing, unless others are reading it. */
+int store_db_try_to_empty_wal(struct store_db *db, bool *ret_is_empty, struct error *ret_error);
+/* The same, but it waits for the others. */
+int store_db_empty_wal(struct store_db *db, struct error *ret_error);
+
 /*
  * For a WAL that can't be emptied: what lies behind its last commit, as a crash
  * may leave it, is cut off; and a commit that changes nothing follows those before,
@@ -104,8 +118,19 @@ int store_db_seal(struct store_db *db, struct error *ret_error);
 /* Run a statement that gives no row, and reset it. */
 int store_db_step(struct store_db *db, sqlite3_stmt *statement, struct error *ret_error);
 
+/* Step a query. The caller resets it. */
+int store_db_next_row(struct store_db *db, sqlite3_stmt *statement, bool *ret_has_row,
+		      struct error *ret_error);
+
+/* Binding a number to a parameter that is there can't fail. */
+static inline void store_bind_number(sqlite3_stmt *statement, int index, int64_t number)
+{
+	(void)sqlite3_bind_int64(statement, index, number);
+}
+
 /* Null stays null, empty stays empty. Valid until the statement moves on. */
 void store_bind_bytes(sqlite3_stmt *statement, int index, struct bytes bytes);
+void store_bind_text(sqlite3_stmt *statement, int index, struct bytes text);
 struct bytes store_column_bytes(sqlite3_stmt *statement, int column);
 
 /* CRC-32 of columns: a number as 8 bytes, bytes with their size (-1: null) before them. */

@@ -8,6 +8,7 @@ replica_store_libstore_a_SOURCES = \
 	%D%/store.c %D%/store.h \
 	%D%/store_backup.c %D%/store_backup.h \
 	%D%/store_commit.c \
+	%D%/store_convert.c %D%/store_convert.h \
 	%D%/store_dir.c %D%/store_dir.h \
 	%D%/store_generation.c \
 	%D%/store_lag.c %D%/store_lag.h \
@@ -23,7 +24,10 @@ replica_store_libstore_a_SOURCES = \
 	%D%/store_state.c %D%/store_state.h \
 	%D%/store_tail.c %D%/store_tail.h \
 	%D%/store_tree.c %D%/store_tree.h \
+	%D%/store_tree_acls.c %D%/store_tree_acls.h \
 	%D%/store_tree_load.c \
+	%D%/store_tree_schema.h \
+	%D%/store_tree_write.c \
 	%D%/store_truncate.c %D%/store_truncate.h \
 	%D%/store_work.c %D%/store_work.h \
 	%D%/store_writeout.c %D%/store_writeout.h

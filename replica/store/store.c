@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/statvfs.h>
 
+#include "replica/store/store_convert.h"
 #include "replica/store/store_log_place.h"
 #include "replica/store/store_truncate.h"
 #include "replica/store/store_work.h"
@@ -174,6 +175,7 @@ static struct store *alloc_store(const struct store_options *options,
 	store->vfs = options->vfs ? mem_strdup(options->vfs) : NULL;
 	store_append_vfs_init(&store->append_vfs, store->vfs);
 	store->segment_size = options->segment_size;
+	store->keeps_format = options->keeps_format;
 	store->gathers = options->gathers;
 	store->is_standalone = options->myid == STORE_MYID_NONE;
 	store->events = all_events(events);
@@ -404,6 +406,9 @@ int store_load(struct store *store, const struct store_loader *loader, void *dat
 	/* What the truncation changed. */
 	store->state.base_zxid = store->state_db.row.base_zxid;
 	error = tidy(store, &recovered, ret_error);
+	if (!error && store->tree.db.format != STORE_TREE_FORMAT && !store->keeps_format)
+		error = store_convert_tree(&store->tree, &store->dir, store->generation,
+					   STORE_TREE_FORMAT, ret_error);
 	if (error)
 		free(recovered.segments);
 	else

@@ -89,7 +89,8 @@ struct store_options {
 	int64_t myid;         /* STORE_MYID_NONE for a standalone: compared with nothing */
 	size_t segment_size;  /* 0: STORE_SEGMENT_SIZE, or less on a small disk */
 	const char *vfs;      /* the SQLite VFS, for tests; NULL for the system's */
-	bool gathers;         /* commits may wait: store_gather_due_us */
+	bool keeps_format; /* store_load does not convert an older tree, so none can be written */
+	bool gathers;      /* commits may wait: store_gather_due_us */
 };
 
 /* Any may be NULL, and is then not called. */
@@ -187,6 +188,8 @@ int store_open(const struct store_options *options, const struct store_events *e
  * history, if it is not NULL, gets what the log still has at or below the tree's
  * zxid, before what is above it, oldest first and without a gap: the last
  * history_size_max bytes at most.
+ *
+ * Once all of it was found good, a tree of format 1 is converted (store_convert.h).
  *
  * Otherwise as store_open.
  */

@@ -212,7 +212,8 @@ static int count_row(const struct tree_row *row, void *data)
 static int read_copy(struct backup *backup, const char *directory, size_t *ret_count)
 {
 	static const struct store_loader loader = {.row = count_row};
-	const struct store_options options = {.data_dir = directory, .myid = STORE_MYID_NONE};
+	const struct store_options options = {
+		.data_dir = directory, .myid = STORE_MYID_NONE, .keeps_format = true};
 	struct store *store;
 	int error =
 		store_open(&options, &(struct store_events){0}, NULL, &store, backup->ret_error);

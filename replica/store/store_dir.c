@@ -170,7 +170,7 @@ static int lock_directory(const struct store_dir *dir, const char *path, int *re
 	return error;
 }
 
-/* A zkfsd of a later format keeps its files in zkfs-2 or so, and leaves ours behind. */
+/* A later zkfsd may keep its files in a folder with a higher number, and leave ours behind. */
 int store_dir_check_format(const char *parent, struct error *ret_error)
 {
 	DIR *stream = opendir(parent);
@@ -313,7 +313,7 @@ static int remove_file(const struct store_dir *dir, const char *path, bool sync,
 	return 0;
 }
 
-static int remove_beside(const struct store_dir *dir, const char *path, struct error *ret_error)
+int store_dir_remove_beside(const struct store_dir *dir, const char *path, struct error *ret_error)
 {
 	static const char *const suffixes[] = {"-wal", "-shm", "-journal"};
 	int error = 0;
@@ -335,7 +335,7 @@ int store_dir_remove(const struct store_dir *dir, const char *path, struct error
 {
 	int error = remove_file(dir, path, true, ret_error);
 
-	return error ? error : remove_beside(dir, path, ret_error);
+	return error ? error : store_dir_remove_beside(dir, path, ret_error);
 }
 
 int store_dir_remove_but_wal(const struct store_dir *dir, const char *path, const char *kept,
@@ -345,7 +345,7 @@ int store_dir_remove_but_wal(const struct store_dir *dir, const char *path, cons
 
 	if (!error)
 		error = rename_wal(path, kept, ret_has_wal, ret_error);
-	return error ? error : remove_beside(dir, path, ret_error);
+	return error ? error : store_dir_remove_beside(dir, path, ret_error);
 }
 
 /* ---- looking around ---- */

@@ -61,8 +61,11 @@ char *store_dir_old_log(const struct store_dir *dir, uint32_t generation);
 /* Remove a closed database, durably, with what SQLite keeps beside it. */
 int store_dir_remove(const struct store_dir *dir, const char *path, struct error *ret_error);
 
+/* Remove only what SQLite keeps beside a closed database. The directory is not synced. */
+int store_dir_remove_beside(const struct store_dir *dir, const char *path, struct error *ret_error);
+
 /*
- * As that, but its WAL gets the name of the WAL of kept, where nothing may be.
+ * As store_dir_remove, but its WAL gets the name of the WAL of kept, where nothing may be.
  * Whether it had one.
  */
 int store_dir_remove_but_wal(const struct store_dir *dir, const char *path, const char *kept,

@@ -35,7 +35,7 @@
 	"committed_zxid integer not null, "                                                        \
 	"previous_zxid integer not null, "                                                         \
 	"checksum integer not null, "                                                              \
-	"txns blob not null) strict"
+	"txns blob not null)"
 
 enum {
 	/* Of the smallest segment. */

@@ -50,7 +50,7 @@
 	"logged_zxid integer not null, "                                                           \
 	"truncate_zxid integer not null, "                                                         \
 	"checksum integer not null, " STANDING ", " LOG_ENDS ", " ADDED_TO ", " MARKS              \
-	", " ADDED_CHECKSUM ") strict"
+	", " ADDED_CHECKSUM ")"
 
 #define FIRST_COLUMNS                                                                              \
 	"myid, accepted_epoch, current_epoch, generation, base_zxid, segment_zxid, logged_zxid, "  \
@@ -296,6 +296,25 @@ static int add_columns(struct store_state_db *state, struct error *ret_error)
 	return error;
 }
 
+/* Earlier releases made the table STRICT, which SQLite before 3.37 can't read. */
+static int drop_strict(struct store_state_db *state, struct error *ret_error)
+{
+	int64_t count;
+	int error = store_db_query_number(
+		&state->db, "select count(*) from sqlite_schema where sql like '%) strict'", &count,
+		ret_error);
+
+	if (error || count == 0)
+		return error;
+	error = store_db_run(&state->db,
+			     "begin immediate; alter table state rename to old; " SCHEMA "; "
+			     "insert into state (id, " COLUMNS ") select id, " COLUMNS " from old; "
+			     "drop table old; commit",
+			     ret_error);
+	return error ? error
+		     : store_db_checkpoint(&state->db, SQLITE_CHECKPOINT_TRUNCATE, ret_error);
+}
+
 /*
  * What a torn commit left in the WAL must not be taken for one of ours later,
  * so the WAL is emptied before the first.
@@ -318,6 +337,8 @@ int store_state_open(struct store_state_db *state, const struct store_dir *dir,
 		error = read_row(state, "select " COLUMNS " from state where id = 1", ret_error);
 	if (!error)
 		error = store_db_checkpoint(&state->db, SQLITE_CHECKPOINT_TRUNCATE, ret_error);
+	if (!error)
+		error = drop_strict(state, ret_error);
 	if (!error)
 		error = prepare_update(state, ret_error);
 	if (error)

@@ -9,6 +9,7 @@
  * tree.<generation>.db: the tree at one exact zxid. Every row has a checksum
  * over its columns; the one row of the table tree has their number and sum, so
  * that a row that was changed, lost or brought back is noticed at load.
+ * store_tree_schema.h has the tables. Both formats are read; only the current one is written.
  */
 struct store_tree_head {
 	zxid_t zxid;
@@ -17,13 +18,14 @@ struct store_tree_head {
 	uint64_t checksum_sum; /* of their checksums, mod 2^64 */
 };
 
-enum { STORE_TREE_STATEMENTS = 11 };
-
 struct store_tree_db {
 	struct store_db db;
-	struct store_tree_head head; /* as it is on disk */
-	sqlite3_stmt *statements[STORE_TREE_STATEMENTS];
+	struct store_tree_head head;      /* as it is on disk */
+	struct store_tree_writer *writer; /* NULL: it only reads, or is of format 1 */
 	int wal_frame_count;
+	int64_t page_count;
+	int64_t checkpoint_page_count; /* at the last checkpoint */
+	int64_t peak_page_count;       /* since the files last shrank */
 };
 
 /* The zxid of a staged tree before its last row is in it. No load takes such a tree. */
@@ -33,12 +35,18 @@ enum { STORE_TREE_NOT_WHOLE = -1 };
 int store_tree_make(const struct store_dir *dir, uint32_t generation, zxid_t base_zxid,
 		    struct error *ret_error);
 
+/* Make a tree of that format with that head, without a row. The caller renames it. */
+int store_tree_make_at(const struct store_dir *dir, const char *path, int format,
+		       const struct store_tree_head *head, struct error *ret_error);
+
 /* Opens it and reads the head. */
 int store_tree_open(struct store_tree_db *tree, const struct store_dir *dir, uint32_t generation,
 		    struct error *ret_error);
 /* For the rows of a tree that doesn't count yet (store_db_open_to_fill). */
 int store_tree_open_to_fill(struct store_tree_db *tree, const struct store_dir *dir,
 			    uint32_t generation, struct error *ret_error);
+int store_tree_open_to_fill_at(struct store_tree_db *tree, const struct store_dir *dir,
+			       const char *path, struct error *ret_error);
 /*
  * To read it beside the one that writes: the connection is in a read
  * transaction, which the head is of. Nothing is synced, as that was.
@@ -53,7 +61,7 @@ void store_tree_close(struct store_tree_db *tree);
 
 /*
  * The connection's cache of pages. A write-out is in order of rows: what it needs again is
- * the inner pages, less than 1 MiB for a million znodes.
+ * the inner pages above the current row.
  */
 enum {
 	STORE_TREE_CACHE_KIB = 1 << 10,
@@ -81,7 +89,10 @@ uint32_t store_session_checksum(session_id_t id, int32_t timeout_ms);
 int store_tree_write(struct store_tree_db *tree, struct store_writeout *writeout,
 		     struct error *ret_error);
 
-/* Whether it is worth it, if nothing waits; whether it must be now, before more is written. */
+/*
+ * Whether it is worth it, if nothing waits; whether it must be now, before more is written.
+ * Once the tree has lost a quarter of its pages, a checkpoint returns their space and the WAL's.
+ */
 bool store_tree_wants_checkpoint(const struct store_tree_db *tree);
 bool store_tree_needs_checkpoint(const struct store_tree_db *tree);
 int store_tree_checkpoint(struct store_tree_db *tree, struct error *ret_error);

@@ -4,10 +4,20 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replica/store/store_tree.h"
+#include "replica/store/store_tree_acls.h"
+#include "replica/store/store_tree_schema.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/zk/jute.h"
+
+enum { ZNODE_COLUMN_COUNT = 13 };
+
+/* A row with the columns of znode. Its spans are valid as long as SQLite's values. */
+struct stored {
+	struct tree_row row;
+	struct bytes acl;
+	int64_t checksum;
+};
 
 struct key {
 	zxid_t czxid;
@@ -30,6 +40,10 @@ struct load {
 	size_t early_count;
 	size_t early_capacity;
 	bool is_reading_again;
+	/* Format 2: the rows with negative ids, which are merged into the others. */
+	sqlite3_stmt *indexed;
+	bool has_indexed; /* the statement is at a row */
+	struct stored next_indexed;
 };
 
 static int check_row(struct load *load, int64_t stored, uint32_t computed, const char *table,
@@ -66,14 +80,48 @@ static struct bytes value_bytes(sqlite3_value *value)
 	return sqlite3_value_type(value) == SQLITE_NULL ? BYTES_NULL : bytes_of("", 0);
 }
 
+static struct stored znode_of_values(sqlite3_value **values)
+{
+	struct stored znode = {
+		.row.path = value_bytes(values[0]),
+		.row.data = value_bytes(values[1]),
+		.acl = value_bytes(values[2]),
+		.row.stat.czxid = sqlite3_value_int64(values[3]),
+		.row.stat.mzxid = sqlite3_value_int64(values[4]),
+		.row.stat.pzxid = sqlite3_value_int64(values[5]),
+		.row.stat.ctime = sqlite3_value_int64(values[6]),
+		.row.stat.mtime = sqlite3_value_int64(values[7]),
+		.row.stat.version = sqlite3_value_int(values[8]),
+		.row.stat.cversion = sqlite3_value_int(values[9]),
+		.row.stat.aversion = sqlite3_value_int(values[10]),
+		.row.stat.ephemeral_owner = sqlite3_value_int64(values[11]),
+		.checksum = sqlite3_value_int64(values[12]),
+	};
+
+	return znode;
+}
+
+/* A column's value needs no mutex, because one thread uses the connection. */
+static struct stored znode_of_columns(sqlite3_stmt *statement)
+{
+	sqlite3_value *values[ZNODE_COLUMN_COUNT];
+
+	for (int i = 0; i < ZNODE_COLUMN_COUNT; i++)
+		values[i] = sqlite3_column_value(statement, i);
+	return znode_of_values(values);
+}
+
+static bool precedes(zxid_t czxid, struct bytes path, const struct tree_row *row)
+{
+	if (czxid != row->stat.czxid)
+		return czxid < row->stat.czxid;
+	return bytes_compare(path, row->path) < 0;
+}
+
 /* SQLite does not notice when a damaged page has its keys out of order. */
 static int check_order(struct load *load, const struct tree_row *row)
 {
-	bool ascends = row->stat.czxid != load->last_czxid
-			       ? row->stat.czxid > load->last_czxid
-			       : bytes_compare(buf_bytes(&load->last_path), row->path) < 0;
-
-	if (!ascends)
+	if (!precedes(load->last_czxid, buf_bytes(&load->last_path), row))
 		return store_db_damaged(&load->tree->db, load->ret_error,
 					"znode %.*s is out of order", row->path.size,
 					(const char *)row->path.data);
@@ -104,34 +152,43 @@ static int offer_row(struct load *load, const struct tree_row *row, uint32_t che
 	return 0;
 }
 
-static int load_znode(struct load *load, sqlite3_value **values)
+static int load_znode(struct load *load, struct stored *znode)
 {
-	struct tree_row row = {
-		.path = value_bytes(values[0]),
-		.data = value_bytes(values[1]),
-		.stat =
-			{
-				.czxid = sqlite3_value_int64(values[3]),
-				.mzxid = sqlite3_value_int64(values[4]),
-				.pzxid = sqlite3_value_int64(values[5]),
-				.ctime = sqlite3_value_int64(values[6]),
-				.mtime = sqlite3_value_int64(values[7]),
-				.version = sqlite3_value_int(values[8]),
-				.cversion = sqlite3_value_int(values[9]),
-				.aversion = sqlite3_value_int(values[10]),
-				.ephemeral_owner = sqlite3_value_int64(values[11]),
-			},
-	};
-	struct bytes acl = value_bytes(values[2]);
-	uint32_t checksum = store_row_checksum(&row, acl);
-	int error = check_row(load, sqlite3_value_int64(values[12]), checksum, "znode", row.path);
+	struct tree_row *row = &znode->row;
+	uint32_t checksum = store_row_checksum(row, znode->acl);
+	int error = check_row(load, znode->checksum, checksum, "znode", row->path);
 
 	if (!error && !load->is_reading_again)
-		error = check_order(load, &row);
-	if (!error && !store_split_acl(acl, &row.acls))
+		error = check_order(load, row);
+	if (!error && !store_split_acl(znode->acl, &row->acls))
 		error = store_db_damaged(&load->tree->db, load->ret_error, "the ACL of %.*s",
-					 row.path.size, (const char *)row.path.data);
-	return error ? error : offer_row(load, &row, checksum);
+					 row->path.size, (const char *)row->path.data);
+	return error ? error : offer_row(load, row, checksum);
+}
+
+static int read_indexed(struct load *load)
+{
+	int error = store_db_next_row(&load->tree->db, load->indexed, &load->has_indexed,
+				      load->ret_error);
+
+	if (!error && load->has_indexed)
+		load->next_indexed = znode_of_columns(load->indexed);
+	return error;
+}
+
+/* Loads the rows with negative ids that precede row; all that are left if row is NULL. */
+static int load_indexed_before(struct load *load, const struct tree_row *row)
+{
+	const struct tree_row *next = &load->next_indexed.row;
+	int error = 0;
+
+	while (!error && load->has_indexed &&
+	       (!row || precedes(next->stat.czxid, next->path, row))) {
+		error = load_znode(load, &load->next_indexed);
+		if (!error)
+			error = read_indexed(load);
+	}
+	return error;
 }
 
 static int load_session(struct load *load, sqlite3_stmt *statement)
@@ -176,18 +233,18 @@ static int each_row(struct load *load, const char *sql,
  * The statement hands each znode to a function of ours, as arguments, and has null for its
  * result: an argument costs half of what a column of the result does, and there are millions.
  */
-#define LOAD_ZNODE                                                                                 \
-	"select load_znode(path, data, acl, czxid, mzxid, pzxid, ctime, mtime, version, "          \
-	"cversion, aversion, ephemeral_owner, checksum) from "
-
-enum { ZNODE_COLUMN_COUNT = 13 };
+#define LOAD_ZNODE "select load_znode(" STORE_ZNODE_COLUMNS ") from "
+#define LOAD_NODE  "load_znode(" STORE_NODE_COLUMNS ")"
 
 static void take_znode(sqlite3_context *context, int count, sqlite3_value **values)
 {
 	struct load *load = sqlite3_user_data(context);
+	struct stored znode = znode_of_values(values);
 
 	ASSERT(count == ZNODE_COLUMN_COUNT);
-	load->error = load_znode(load, values);
+	load->error = load_indexed_before(load, &znode.row);
+	if (!load->error)
+		load->error = load_znode(load, &znode);
 	if (load->error)
 		sqlite3_result_error(context, "refused", -1);
 }
@@ -198,10 +255,10 @@ static int skip_result(struct load *load, sqlite3_stmt *statement)
 }
 
 /*
- * In files of before the key is the path, so they have to be sorted, and before the function
- * is called: an offset keeps SQLite from making one query of the two.
+ * In files of the first release the key is the path, so they have to be sorted, and before the
+ * function is called: an offset keeps SQLite from making one query of the two.
  */
-static int choose_query(struct load *load, const char **ret_sql)
+static int scan_format_1(struct load *load)
 {
 	int64_t place;
 	int error;
@@ -210,11 +267,33 @@ static int choose_query(struct load *load, const char **ret_sql)
 				      "select pk from pragma_table_info('znode') "
 				      "where name = 'czxid'",
 				      &place, load->ret_error);
+	if (error)
+		return error;
+	return each_row(load,
+			place > 0 ? LOAD_ZNODE "znode order by czxid, path"
+				  : LOAD_ZNODE "(select * from znode order by czxid, path "
+					       "limit -1 offset 0)",
+			skip_result);
+}
+
+static int scan_format_2(struct load *load)
+{
+	struct store_db *db = &load->tree->db;
+	int error =
+		store_db_prepare(db,
+				 "select " STORE_NODE_COLUMNS " from node indexed by node_by_czxid "
+				 "where czxid is not null order by czxid, path",
+				 &load->indexed, load->ret_error);
+
 	if (!error)
-		*ret_sql = place > 0 ? LOAD_ZNODE "znode order by czxid, path"
-				     : LOAD_ZNODE "(select * from znode order by czxid, path "
-						  "limit -1 offset 0)";
-	return error;
+		error = read_indexed(load);
+	if (!error)
+		error = each_row(load, "select " LOAD_NODE " from node where id >= 0 order by id",
+				 skip_result);
+	if (!error)
+		error = load_indexed_before(load, NULL);
+	(void)sqlite3_finalize(load->indexed); /* it repeats the last step's result */
+	return error ? error : store_acls_check(db, load->ret_error);
 }
 
 static int compare_paths(const void *a, const void *b)
@@ -247,7 +326,10 @@ static int each_early_znode(struct load *load)
 
 	if (load->early_count == 0)
 		return 0;
-	error = store_db_prepare(&load->tree->db, LOAD_ZNODE "znode where czxid = ?1 and path = ?2",
+	error = store_db_prepare(&load->tree->db,
+				 load->tree->db.format == STORE_TREE_FORMAT
+					 ? STORE_SELECT_NODE(LOAD_NODE)
+					 : LOAD_ZNODE "znode where czxid = ?1 and path = ?2",
 				 &statement, load->ret_error);
 	if (error)
 		return error;
@@ -262,20 +344,17 @@ static int each_early_znode(struct load *load)
 static int each_znode(struct load *load)
 {
 	sqlite3 *sqlite = load->tree->db.sqlite;
-	const char *sql;
 	int error;
 	int code;
 
-	error = choose_query(load, &sql);
-	if (error)
-		return error;
 	code = sqlite3_create_function(sqlite, "load_znode", ZNODE_COLUMN_COUNT, SQLITE_UTF8, load,
 				       take_znode, NULL, NULL);
 	if (code != SQLITE_OK)
 		return store_db_refuse(&load->tree->db, load->ret_error);
 	load->last_czxid = INT64_MIN;
 	buf_init(&load->last_path, INT32_MAX);
-	error = each_row(load, sql, skip_result);
+	error = load->tree->db.format == STORE_TREE_FORMAT ? scan_format_2(load)
+							   : scan_format_1(load);
 	if (!error)
 		error = each_early_znode(load);
 	buf_release(&load->last_path);

@@ -103,6 +103,7 @@ struct store {
 	char *vfs;
 	struct store_append_vfs append_vfs;
 	size_t segment_size;
+	bool keeps_format;
 	bool gathers;
 	bool is_standalone;
 	struct store_events events;

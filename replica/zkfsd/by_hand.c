@@ -17,6 +17,7 @@
 #include "replica/data/takeover.h"
 #include "replica/store/data_dir.h"
 #include "replica/store/store_backup.h"
+#include "replica/store/store_convert.h"
 #include "replica/store/store_replace.h"
 #include "src/base/disk.h"
 #include "src/base/log.h"
@@ -296,4 +297,42 @@ static int export(const struct config *config, const struct arguments *arguments
 int by_hand_export(const char *dir, const char *config_file)
 {
 	return run(export, (struct arguments){.dir = dir}, config_file);
+}
+
+/* ---- downgrade ---- */
+
+static int downgrade_dirs(const char *data_dir, const char *log_dir, struct error *ret_error)
+{
+	const struct store_options options = {.data_dir = data_dir, .log_dir = log_dir};
+	int error;
+
+	if (store_replace_is_pending(data_dir))
+		return error_set(ret_error, -EBUSY, "%s can't be converted during a restore",
+				 data_dir);
+	log_set_level(LOG_LEVEL_INFO); /* for the progress */
+	error = store_downgrade(&options, ret_error);
+	if (!error)
+		printf("zkfsd 0.1.0 can read %s now. This zkfsd converts it again if it starts "
+		       "there.\n",
+		       data_dir);
+	return error;
+}
+
+static int downgrade(const struct config *config, const struct arguments *arguments,
+		     struct error *ret_error)
+{
+	return downgrade_dirs(config->data_dir, config->data_log_dir, ret_error);
+}
+
+int by_hand_downgrade(const char *name)
+{
+	struct error why = {0};
+	struct stat status;
+
+	if (stat(name, &status) < 0 || !S_ISDIR(status.st_mode))
+		return run(downgrade, (struct arguments){0}, name);
+	if (downgrade_dirs(name, name, &why) == 0)
+		return 0;
+	fprintf(stderr, "zkfsd: %s\n", why.text);
+	return STATUS_REFUSED;
 }

@@ -13,12 +13,14 @@
  *	zkfsd --verify SOURCE		the same for a backup or a snapshot
  *	zkfsd --restore SOURCE zoo.cfg	start a new history from a backup or a snapshot
  *	zkfsd --recover zoo.cfg		start a new history from this server's data (source NULL)
+ *	zkfsd --downgrade zoo.cfg	convert the tree to format 1; also for a directory
  *
  * Each says what it did, or why it didn't, and returns the exit status: 0, or 2.
  */
 int by_hand_backup(const char *dir, const char *config_file);
 int by_hand_import(const char *dir, const char *config_file);
 int by_hand_export(const char *dir, const char *config_file);
+int by_hand_downgrade(const char *name);
 int by_hand_verify(const char *name);
 int by_hand_restore(const char *source, int64_t epoch_min, const char *config_file);
 

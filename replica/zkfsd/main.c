@@ -67,6 +67,7 @@ static const char usage[] =
 	"       zkfsd --backup DIR | --import DIR | --export DIR zoo.cfg\n"
 	"       zkfsd --restore SOURCE | --recover [--epoch N] zoo.cfg\n"
 	"       zkfsd --verify SOURCE\n"
+	"       zkfsd --downgrade zoo.cfg | DIR\n"
 	"       zkfsd --log FILE...\n"
 	"       zkfsd --version | --help\n"
 	"\n"
@@ -96,6 +97,8 @@ static const char usage[] =
 	"  --epoch N            with --restore or --recover: continue from epoch N or later\n"
 	"  --import DIR         convert the Apache ZooKeeper data in DIR/version-2\n"
 	"  --export DIR         write the data to DIR/version-2 for Apache ZooKeeper\n"
+	"  --downgrade          convert a stopped server's data, or the data directory or\n"
+	"                       backup DIR, to the format of zkfsd 0.1.0\n"
 	"\n"
 	"For programs that start a server, such as zkfs:\n"
 	"  --control-fd N       stop when the pipe at descriptor N is closed\n"
@@ -451,6 +454,7 @@ enum {
 	OPTION_BACKUP,
 	OPTION_RESTORE,
 	OPTION_RECOVER,
+	OPTION_DOWNGRADE,
 	OPTION_EPOCH,
 	OPTION_CHECK,
 	OPTION_LOG_LEVEL,
@@ -474,6 +478,7 @@ static const struct option known_options[] = {
 	{"backup", required_argument, NULL, OPTION_BACKUP},
 	{"restore", required_argument, NULL, OPTION_RESTORE},
 	{"recover", no_argument, NULL, OPTION_RECOVER},
+	{"downgrade", no_argument, NULL, OPTION_DOWNGRADE},
 	{"epoch", required_argument, NULL, OPTION_EPOCH},
 	{"check", no_argument, NULL, OPTION_CHECK},
 	{"log", no_argument, NULL, OPTION_LOG},
@@ -548,6 +553,7 @@ static bool parse_options(int argc, char **argv, struct options *options)
 			break;
 		case OPTION_LOG:
 		case OPTION_RECOVER:
+		case OPTION_DOWNGRADE:
 		case OPTION_VERIFY:
 		case OPTION_STATUS:
 		case OPTION_CHECK:
@@ -589,6 +595,8 @@ static int run_by_hand(const struct options *options)
 		return by_hand_import(options->dir, options->operands[0]);
 	case OPTION_EXPORT:
 		return by_hand_export(options->dir, options->operands[0]);
+	case OPTION_DOWNGRADE:
+		return by_hand_downgrade(options->operands[0]);
 	default:
 		return by_hand_verify(options->operands[0]);
 	}
@@ -609,6 +617,7 @@ int main(int argc, char **argv)
 	case OPTION_EXPORT:
 	case OPTION_RESTORE:
 	case OPTION_RECOVER:
+	case OPTION_DOWNGRADE:
 	case OPTION_VERIFY:
 		return run_by_hand(&options);
 	case OPTION_CHECK:

@@ -30,8 +30,8 @@
 enum { KEEPS_CHECKSUMS = 0x80, EDIT_COUNT_MAX = 8, COLUMN_COUNT_MAX = 13, OFFSET_MAX = 1 << 16 };
 
 #define SEAL_TREE                                                                                  \
-	"update znode set checksum = crc(path, data, acl, czxid, mzxid, pzxid, ctime, mtime, "     \
-	"version, cversion, aversion, ephemeral_owner); "                                          \
+	"update node set checksum = crc(path, data, acl, coalesce(czxid, id), mzxid, pzxid, "      \
+	"ctime, mtime, version, cversion, aversion, ephemeral_owner); "                            \
 	"update session set checksum = crc(id, timeout_ms); "                                      \
 	"update tree set (row_count, checksum_sum) = (select count(*), sum(checksum) from "        \
 	"(select checksum from znode union all select checksum from session)); " SEAL_HEAD
@@ -52,11 +52,11 @@ static const struct table {
 	const char *seal;
 	const char *columns[COLUMN_COUNT_MAX];
 } tables[] = {
-	{"znode",
+	{"node",
 	 "tree.*.db",
 	 "path",
 	 SEAL_TREE,
-	 {"path", "data", "acl", "czxid", "mzxid", "pzxid", "ctime", "mtime", "version", "cversion",
+	 {"path", "data", "acl", "id", "mzxid", "pzxid", "ctime", "mtime", "version", "cversion",
 	  "aversion", "ephemeral_owner"}},
 	{"session", "tree.*.db", "id", SEAL_TREE, {"id", "timeout_ms"}},
 	{"tree", "tree.*.db", "id", SEAL_HEAD, {"zxid", "digest", "row_count", "checksum_sum"}},

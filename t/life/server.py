@@ -174,6 +174,8 @@ class Server:
         """Does not wait until it serves."""
         if program == ZKFSD:
             self.check()
+        elif program != APACHE and self.program == ZKFSD:
+            self.run("--downgrade", self.cfg)
         self.tell(f"{self} starts {program.name}")
         name, *arguments = program.command
         flags = config.jvm_flags(self.features) if program == APACHE else []

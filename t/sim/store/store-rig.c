@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "replica/store/store_convert.h"
 #include "src/base/assert.h"
 #include "src/base/buf.h"
 #include "src/base/mem.h"
@@ -526,6 +527,14 @@ int rig_open(struct rig *rig)
 	else
 		go_on_from_load(rig);
 	return error;
+}
+
+int rig_downgrade(struct rig *rig)
+{
+	const struct store_options options = {
+		.data_dir = rig->data_dir, .log_dir = rig->log_dir, .vfs = rig->vfs};
+
+	return store_downgrade(&options, &rig->why);
 }
 
 int rig_reload(struct rig *rig)

@@ -10,6 +10,7 @@ unit_tests += \
 	%D%/test-store-log-place \
 	%D%/test-store-others \
 	%D%/test-store-standing \
+	%D%/test-store-tree \
 	%D%/test-store-tree-worker
 
 %D%/%: LDADD = t/unit/store/libfixtures.a t/sim/store/librig.a t/unit/lib/libshared.a \

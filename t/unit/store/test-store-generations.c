@@ -570,7 +570,7 @@ static void damage_value(const struct rig *rig, const char *name, char letter)
 {
 	char *path = store_file(rig, name);
 	FILE *file = fopen(path, "r+");
-	char run[4000], read[sizeof(run)];
+	char run[400], read[sizeof(run)];
 
 	free(path);
 	assert_non_null(file);

@@ -193,13 +193,14 @@ static void test_a_tree_whose_key_is_the_path_is_loaded(void **state)
 
 	store_make_some(rig);
 	rig_close(rig);
+	assert_int_equal(rig_downgrade(rig), 0);
 	(void)store_query(rig, "tree.1.db",
 			  "create table older (path text primary key, data blob, acl blob, "
 			  "czxid integer not null, mzxid integer not null, pzxid integer not null, "
 			  "ctime integer not null, mtime integer not null, "
 			  "version integer not null, cversion integer not null, "
 			  "aversion integer not null, ephemeral_owner integer not null, "
-			  "checksum integer not null) strict, without rowid");
+			  "checksum integer not null) without rowid");
 	(void)store_query(
 		rig, "tree.1.db",
 		"insert into older select path, data, acl, czxid, mzxid, pzxid, ctime, "

@@ -1,0 +1,287 @@
+#include "replica/store/store_convert.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "replica/store/data_dir.h"
+#include "replica/store/store_state.h"
+#include "replica/store/store_tree_schema.h"
+#include "src/base/disk.h"
+#include "src/base/log.h"
+#include "src/base/mem.h"
+#include "src/base/msec.h"
+
+enum {
+	/* The rows in memory at a time. */
+	BATCH_SIZE = 1 << 20,
+	PROGRESS_INTERVAL_MS = 2000,
+};
+
+struct copy {
+	struct store_tree_db *from;
+	struct store_tree_db to;
+	struct store_writeout *batch;
+	int64_t row_count; /* read so far */
+	msec_t reported_ms;
+	/* store_tree_load would report a callback's error as damage, so it is kept here. */
+	int error;
+	struct error why;
+};
+
+/* ---- writing format 1 ---- */
+
+static int insert_znode(struct store_db *db, sqlite3_stmt *insert, const struct tree_row *row,
+			struct bytes acl, struct error *ret_error)
+{
+	const struct znode_stat *stat = &row->stat;
+	const int64_t numbers[] = {
+		stat->czxid,           stat->mzxid,
+		stat->pzxid,           stat->ctime,
+		stat->mtime,           stat->version,
+		stat->cversion,        stat->aversion,
+		stat->ephemeral_owner, store_row_checksum(row, acl),
+	};
+
+	store_bind_text(insert, 1, row->path);
+	store_bind_bytes(insert, 2, row->data);
+	store_bind_bytes(insert, 3, acl);
+	for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++)
+		store_bind_number(insert, 4 + (int)i, numbers[i]);
+	return store_db_step(db, insert, ret_error);
+}
+
+static int insert_session(struct store_db *db, sqlite3_stmt *insert,
+			  const struct store_change *change, struct error *ret_error)
+{
+	store_bind_number(insert, 1, change->session_id);
+	store_bind_number(insert, 2, change->timeout_ms);
+	store_bind_number(insert, 3,
+			  store_session_checksum(change->session_id, change->timeout_ms));
+	return store_db_step(db, insert, ret_error);
+}
+
+static int write_format_1(struct store_db *db, const struct store_writeout *batch,
+			  struct error *ret_error)
+{
+	sqlite3_stmt *znode = NULL, *session = NULL;
+	int error = store_db_run(db, "begin", ret_error);
+
+	if (!error)
+		error = store_db_prepare(
+			db, "insert into znode values (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+			&znode, ret_error);
+	if (!error)
+		error = store_db_prepare(db, "insert into session values (?, ?, ?)", &session,
+					 ret_error);
+	for (size_t i = 0; !error && i < batch->count; i++) {
+		const struct store_change *change = &batch->changes[i];
+		const struct tree_row row = store_change_row(batch, change);
+
+		error = change->type == TREE_SESSION_PUT
+				? insert_session(db, session, change, ret_error)
+				: insert_znode(db, znode, &row, store_change_acl(batch, change),
+					       ret_error);
+	}
+	/* Both repeat the result of their last step. */
+	(void)sqlite3_finalize(znode);
+	(void)sqlite3_finalize(session);
+	return error ? error : store_db_run(db, "commit", ret_error);
+}
+
+/* ---- the copy ---- */
+
+static void report_progress(struct copy *copy)
+{
+	int64_t total = copy->from->head.row_count;
+
+	if (msec_monotonic() - copy->reported_ms < PROGRESS_INTERVAL_MS || total <= 0)
+		return;
+	copy->reported_ms = msec_monotonic();
+	log_info("store", "converting the tree: %" PRId64 " of %" PRId64 " rows (%" PRId64 "%%)",
+		 copy->row_count, total, copy->row_count * 100 / total);
+}
+
+static int write_batch(struct copy *copy)
+{
+	copy->error = copy->to.db.format == STORE_TREE_FORMAT
+			      ? store_tree_write(&copy->to, copy->batch, &copy->why)
+			      : write_format_1(&copy->to.db, copy->batch, &copy->why);
+	store_writeout_free(copy->batch);
+	copy->batch = store_writeout_new(copy->from->head.zxid, copy->from->head.digest);
+	report_progress(copy);
+	return copy->error;
+}
+
+static int copy_change(struct copy *copy, const struct tree_change *change)
+{
+	struct store_writeout *batch = copy->batch;
+
+	store_writeout_add(batch, change);
+	copy->row_count++;
+	if (batch->bytes.size + batch->count * sizeof(*batch->changes) < BATCH_SIZE)
+		return 0;
+	return write_batch(copy);
+}
+
+static int copy_row(const struct tree_row *row, void *data)
+{
+	return copy_change(
+		data, &(struct tree_change){.type = TREE_ZNODE_PUT, .is_new = true, .row = *row});
+}
+
+static int copy_session(session_id_t id, int32_t timeout_ms, void *data)
+{
+	return copy_change(data, &(struct tree_change){.type = TREE_SESSION_PUT,
+						       .session_id = id,
+						       .timeout_ms = timeout_ms});
+}
+
+static int copy_rows(struct copy *copy, struct error *ret_error)
+{
+	static const struct store_loader loader = {.row = copy_row, .session = copy_session};
+	int error;
+
+	copy->batch = store_writeout_new(copy->from->head.zxid, copy->from->head.digest);
+	error = store_tree_load(copy->from, &loader, copy, ret_error);
+	if (!error)
+		error = write_batch(copy);
+	store_writeout_free(copy->batch);
+	if (!copy->error)
+		return error;
+	*ret_error = copy->why;
+	return copy->error;
+}
+
+/* An operator may convert as root, and may have changed the mode of the original. */
+static int copy_permissions(const char *from, const char *to, struct error *ret_error)
+{
+	struct stat status;
+
+	if (stat(from, &status) < 0)
+		return error_of_file(ret_error, from);
+	if (geteuid() == 0 && chown(to, status.st_uid, status.st_gid) < 0)
+		return error_of_file(ret_error, to);
+	(void)chmod(to, status.st_mode & 0777); /* some file systems have no modes */
+	return 0;
+}
+
+/* The copy is durable and closed when this returns. */
+static int make_copy(struct store_tree_db *from, const struct store_dir *dir, const char *path,
+		     int format, struct error *ret_error)
+{
+	struct copy copy = {.from = from, .reported_ms = msec_monotonic()};
+	/* store_tree_write adds up the head itself. */
+	const struct store_tree_head head =
+		format == STORE_TREE_FORMAT ? (struct store_tree_head){.zxid = from->head.zxid}
+					    : from->head;
+	int error = store_tree_make_at(dir, path, format, &head, ret_error);
+
+	if (!error)
+		error = copy_permissions(from->db.path, path, ret_error);
+	if (!error)
+		error = store_tree_open_to_fill_at(&copy.to, dir, path, ret_error);
+	if (!error)
+		error = copy_rows(&copy, ret_error);
+	if (!error)
+		error = store_db_end_filling(&copy.to.db, ret_error);
+	store_tree_close(&copy.to);
+	return error;
+}
+
+/* ---- the switch ---- */
+
+/*
+ * SQLite would apply the original's WAL to the copy. So the WAL is emptied into the original, and
+ * is gone for good before the rename.
+ */
+static int replace(struct store_tree_db *tree, const struct store_dir *dir, const char *made,
+		   const char *path, struct error *ret_error)
+{
+	int error = store_db_empty_wal(&tree->db, ret_error);
+
+	if (error)
+		return error;
+	store_tree_close(tree);
+	error = store_dir_remove_beside(dir, path, ret_error);
+	if (!error && fsync(dir->data_fd) != 0)
+		error = error_of_file(ret_error, dir->data);
+	return error ? error : store_db_rename(made, path, dir->data_fd, ret_error);
+}
+
+static int explain_no_space(const char *path, int format, struct error *ret_error)
+{
+	char *wal = mem_printf("%s-wal", path);
+	size_t size = disk_file_size(path) + disk_file_size(wal);
+
+	free(wal);
+	return error_set(ret_error, -ENOSPC,
+			 "%s can't be converted to format %d: no space left on the disk; the data "
+			 "is unchanged, and the conversion needs about %zu MiB of free space",
+			 path, format, (size >> 20) + 1);
+}
+
+int store_convert_tree(struct store_tree_db *tree, const struct store_dir *dir, uint32_t generation,
+		       int format, struct error *ret_error)
+{
+	char *made = store_dir_new_tree(dir);
+	char *path = store_dir_tree(dir, generation);
+	struct error ignored;
+	int error;
+
+	log_info("store", "converting %s from format %d to format %d: %" PRId64 " rows", path,
+		 tree->db.format, format, tree->head.row_count);
+	error = store_db_begin_writing(&tree->db, ret_error);
+	if (!error)
+		error = make_copy(tree, dir, made, format, ret_error);
+	if (!error)
+		error = replace(tree, dir, made, path, ret_error);
+	if (error)
+		(void)store_dir_remove(dir, made, &ignored); /* or the next start removes it */
+	if (error == -ENOSPC)
+		error = explain_no_space(path, format, ret_error);
+	if (!error)
+		error = store_tree_open(tree, dir, generation, ret_error);
+	if (!error)
+		log_info("store", "the tree has format %d now", format);
+	free(made);
+	free(path);
+	return error;
+}
+
+/* ---- the way back ---- */
+
+static int check_store_exists(const char *data_dir, struct error *ret_error)
+{
+	char *databases = data_dir_databases(data_dir);
+	int error = 0;
+
+	if (!disk_exists_in(databases, "state.db"))
+		error = error_set(ret_error, -ENOENT,
+				  "there is no data to convert: %s/state.db is missing", databases);
+	free(databases);
+	return error;
+}
+
+int store_downgrade(const struct store_options *options, struct error *ret_error)
+{
+	struct store_tree_db tree = {0};
+	struct store_state_row state;
+	struct store_dir dir;
+	int error = check_store_exists(options->data_dir, ret_error);
+
+	if (error)
+		return error;
+	error = store_dir_open(&dir, options, ret_error);
+	if (!error)
+		error = store_state_read(&dir, &state, ret_error);
+	if (!error)
+		error = store_tree_open(&tree, &dir, state.generation, ret_error);
+	if (!error && tree.db.format != STORE_FORMAT)
+		error = store_convert_tree(&tree, &dir, state.generation, STORE_FORMAT, ret_error);
+	store_tree_close(&tree);
+	store_dir_close(&dir);
+	return error;
+}

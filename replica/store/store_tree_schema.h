@@ -1,0 +1,78 @@
+#ifndef REPLICA_STORE_STORE_TREE_SCHEMA_H
+#define REPLICA_STORE_STORE_TREE_SCHEMA_H
+
+#include "replica/store/store_tree.h"
+
+/*
+ * The tables of a tree database, for the files that read and write them.
+ *
+ * Format 2 keeps the znodes in the table node. A znode is identified by its czxid and its path,
+ * but the b-tree's key is one integer, so the size of a row costs its neighbours nothing:
+ *
+ *	id >= 0		The id is the czxid, and the column czxid is null. A new czxid is usually
+ *			the highest, so a create appends to the table and touches no index.
+ *	id < 0		The czxid was negative or already an id: a multi creates several znodes.
+ *			The id is a serial number, and the index node_by_czxid finds the row.
+ *
+ * An ACL is a vector<ACL> as on the wire, or null. The column acl holds a short one itself, and
+ * for a long one an id of the table acl (store_tree_acls.h). The Stat is ZooKeeper's StatPersisted.
+ * Numbers wrap into SQLite's signed ones. The view znode hides all this from other programs.
+ *
+ * In format 1, znode is a table with the view's columns. Its key is (czxid, path), or the path in
+ * the first release. Checksums and the tables session and tree are the same in both formats.
+ */
+#define STORE_ZNODE_COLUMNS                                                                        \
+	"path, data, acl, czxid, mzxid, pzxid, ctime, mtime, version, cversion, aversion, "        \
+	"ephemeral_owner, checksum"
+
+/* The same columns, computed from a row of the table node. */
+#define STORE_NODE_COLUMNS                                                                         \
+	"path, data, "                                                                             \
+	"iif(typeof(acl) = 'integer', (select entries from acl where acl.id = node.acl), acl), "   \
+	"coalesce(czxid, id), mzxid, pzxid, ctime, mtime, version, cversion, aversion, "           \
+	"ephemeral_owner, checksum"
+
+/* A query for the node with czxid ?1 and path ?2. */
+#define STORE_SELECT_NODE(columns)                                                                 \
+	"select " columns " from node where id = ?1 and czxid is null and path = ?2 union all "    \
+	"select " columns " from node where czxid = ?1 and path = ?2"
+
+#define STORE_SCHEMA_2                                                                             \
+	"create table node ("                                                                      \
+	"id integer primary key, czxid integer, mzxid integer, pzxid integer, ctime integer, "     \
+	"mtime integer, version integer, cversion integer, aversion integer, "                     \
+	"ephemeral_owner integer, checksum integer, path text, acl, data blob); "                  \
+	"create index node_by_czxid on node (czxid, path) where czxid is not null; "               \
+	"create table acl ("                                                                       \
+	"id integer primary key, crc integer not null unique, uses integer not null, "             \
+	"entries blob not null); "                                                                 \
+	"create view znode (" STORE_ZNODE_COLUMNS ") as select " STORE_NODE_COLUMNS " from node; "
+
+#define STORE_SCHEMA_1                                                                             \
+	"create table znode ("                                                                     \
+	"path text not null, data blob, acl blob, czxid integer not null, "                        \
+	"mzxid integer not null, pzxid integer not null, ctime integer not null, "                 \
+	"mtime integer not null, version integer not null, cversion integer not null, "            \
+	"aversion integer not null, ephemeral_owner integer not null, "                            \
+	"checksum integer not null, primary key (czxid, path)) without rowid; "
+
+#define STORE_SCHEMA_COMMON                                                                        \
+	"create table session ("                                                                   \
+	"id integer primary key, timeout_ms integer not null, checksum integer not null); "        \
+	"create table tree ("                                                                      \
+	"id integer primary key check (id = 1), zxid integer not null, digest integer not null, "  \
+	"row_count integer not null, checksum_sum integer not null, checksum integer not null); "
+
+uint32_t store_head_checksum(const struct store_tree_head *head);
+
+/* ---- store_tree_write.c ---- */
+
+/* Prepares the statements for an open tree of format 2, and sets tree->writer even on failure. */
+int store_tree_writer_open(struct store_tree_db *tree, struct error *ret_error);
+/* Takes NULL. */
+void store_tree_writer_free(struct store_tree_writer *writer);
+/* The transaction of store_tree_write. */
+int store_tree_commit(struct store_tree_db *tree, struct store_writeout *writeout,
+		      struct error *ret_error);
+
+#endif
