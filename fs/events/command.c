@@ -8,30 +8,44 @@
 #include "fs/core/place.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
+#include "src/io/loop.h"
 
 /* ---- queues ---- */
 
+struct queue *queue_find(const struct commands *commands, const struct node *dir)
+{
+	struct map_entry *entry =
+		map_find(&commands->queues, bytes_of(&dir->nodeid, sizeof(dir->nodeid)));
+
+	return entry ? map_item(entry, struct queue, by_nodeid) : NULL;
+}
+
 static struct queue *queue_get(struct commands *commands, struct node *dir)
 {
-	struct bytes key = bytes_of(&dir->nodeid, sizeof(dir->nodeid));
-	struct map_entry *entry = map_find(&commands->queues, key);
-	struct queue *queue;
+	struct queue *queue = queue_find(commands, dir);
 
-	if (entry)
-		return map_item(entry, struct queue, by_nodeid);
+	if (queue)
+		return queue;
 	queue = mem_zalloc(sizeof(*queue));
 	queue->dir = dir;
 	node_hold(dir);
 	list_init(&queue->commands);
+	queue->ahead = &queue->commands;
 	heap_entry_init(&queue->order);
+	list_init(&queue->turn);
 	list_init(&queue->looked_at);
-	map_insert(&commands->queues, &queue->by_nodeid, key);
+	list_init(&queue->to_ask);
+	list_append(&commands->turns, &queue->turn);
+	map_insert(&commands->queues, &queue->by_nodeid,
+		   bytes_of(&dir->nodeid, sizeof(dir->nodeid)));
 	return queue;
 }
 
 static void queue_free(struct commands *commands, struct queue *queue)
 {
 	heap_remove(&commands->order, &queue->order);
+	list_remove(&queue->turn);
+	list_remove(&queue->to_ask);
 	map_remove(&commands->queues, &queue->by_nodeid);
 	node_drop(commands->fs, queue->dir);
 	free(queue);
@@ -39,13 +53,21 @@ static void queue_free(struct commands *commands, struct queue *queue)
 
 void queue_reorder(struct commands *commands, struct queue *queue)
 {
-	struct list *first = list_first(&queue->commands);
+	heap_update(&commands->order, &queue->order, (int64_t)queue_first(queue)->sequence);
+}
 
-	if (!first)
-		queue_free(commands, queue);
-	else
-		heap_update(&commands->order, &queue->order,
-			    (int64_t)list_item(first, struct command, link)->sequence);
+static void queue_changed(struct commands *commands, struct queue *queue)
+{
+	queue_reorder(commands, queue);
+	if (!list_is_linked(&queue->to_ask))
+		list_append(&commands->to_ask, &queue->to_ask);
+}
+
+void queue_rewind(struct commands *commands, struct queue *queue)
+{
+	queue->ahead = &queue->commands;
+	queue->ahead_count = 0;
+	queue_changed(commands, queue);
 }
 
 /* ---- commands ---- */
@@ -66,7 +88,8 @@ struct command *command_new(struct commands *commands, enum command_kind kind, s
 	command->node = node;
 	if (node)
 		node_hold(node);
-	command->queue = queue_get(commands, dir);
+	command->dir = dir;
+	node_hold(dir);
 	commands->count++;
 	return command;
 }
@@ -112,7 +135,7 @@ bool command_moves_into(const struct command *command, const struct node *dir)
 
 void command_free(struct commands *commands, struct command *command)
 {
-	list_remove(&command->link);
+	ASSERT(!command->queue && !command->question);
 	command_find_no_more(command);
 	if (command->pair)
 		command->pair->pair = NULL;
@@ -125,21 +148,46 @@ void command_free(struct commands *commands, struct command *command)
 	}
 	if (command->to_dir)
 		node_drop(commands->fs, command->to_dir);
+	node_drop(commands->fs, command->dir);
 	free(command->path);
 	free(command->shown);
 	free(command);
 	commands->count--;
 }
 
-void command_queue(struct commands *commands, struct command *command, bool first)
+void command_queue(struct commands *commands, struct command *command, struct node *dir)
 {
-	if (first) {
-		command->sequence = 0;
-		list_prepend(&command->queue->commands, &command->link);
-	} else {
-		list_append(&command->queue->commands, &command->link);
+	struct queue *queue = queue_get(commands, dir);
+
+	command->queue = queue;
+	if (command->kind != COMMAND_REVEAL) {
+		command->queued_ms = loop_now_ms(commands->fs->loop);
+		list_append(&queue->commands, &command->link);
+		queue_changed(commands, queue);
+		return;
 	}
-	queue_reorder(commands, command->queue);
+	command->sequence = 0;
+	list_prepend(&queue->commands, &command->link);
+	list_remove(&queue->turn);
+	list_prepend(&commands->turns, &queue->turn);
+	queue_rewind(commands, queue);
+}
+
+void command_unqueue(struct commands *commands, struct command *command)
+{
+	struct queue *queue = command->queue;
+	bool was_first = command == queue_first(queue);
+
+	list_remove(&command->link);
+	command->queue = NULL;
+	if (list_is_empty(&queue->commands)) {
+		queue_free(commands, queue);
+	} else if (was_first && queue->ahead_count > 1) {
+		queue->ahead_count--;
+		queue_changed(commands, queue);
+	} else {
+		queue_rewind(commands, queue);
+	}
 }
 
 /* ---- all ---- */
@@ -152,6 +200,8 @@ void commands_init(struct commands *commands, struct fs *fs)
 	map_init(&commands->changes);
 	map_init(&commands->ends);
 	heap_init(&commands->order);
+	list_init(&commands->turns);
+	list_init(&commands->to_ask);
 }
 
 void commands_release(struct commands *commands)

@@ -15,16 +15,13 @@
 struct fs;
 struct node;
 struct notifier;
+struct question;
 
 /*
- * Commands for the notifier, and their queues: shared by fs/events/inject.c, which
- * chooses and performs them, and fs/events/inject_answer.c, which answers the requests
- * that come from them.
+ * Commands for the notifier, and their queues. Each directory has a FIFO, and a command stays in it
+ * until it is done. One command at a time is with the notifier:
  *
- * Each directory has a FIFO of commands; the directory whose first command is
- * the oldest is served first. One command at a time is with the notifier:
- *
- *	queued ---> asking (what is the znode now?) ---> performing ---> done
+ *	queued ---> asked (what is the znode now? ahead.h) ---> its turn (turn.h) ---> performed
  */
 enum command_kind {
 	COMMAND_CREATED,
@@ -32,17 +29,20 @@ enum command_kind {
 	COMMAND_MODIFIED,
 	COMMAND_ATTRS,
 	COMMAND_REVEAL,
-	COMMAND_FORMER, /* MODIFIED of a former inode, which gets a name in .zkfs for that */
-	COMMAND_MOVED,  /* path is the target's; shown and the queue are the source's */
+	COMMAND_FORMER,  /* MODIFIED of a former inode, which gets a name in .zkfs for that */
+	COMMAND_MOVED,   /* path is the target's; dir and shown are the source's */
+	COMMAND_ARRIVAL, /* keeps the place of a MOVED, its pair, in the target's queue */
 };
 
 struct command {
 	struct list link;
 	enum command_kind kind;
 	uint64_t sequence;
+	msec_t queued_ms;
 	struct queue *queue;
-	char *path;  /* the znode's */
-	char *shown; /* its name in the queue's directory */
+	char *path;       /* the znode's */
+	struct node *dir; /* held; the queue's, or .zkfs */
+	char *shown;      /* its name in dir */
 	/* Held; NULL until the notifier asks for it, where the kernel has none. */
 	struct node *node;
 	struct node *to_dir; /* MOVED: held */
@@ -52,7 +52,12 @@ struct command {
 	bool is_link;
 	bool is_empty_dir; /* a directory by znode_is_empty_dir alone */
 	bool has_data;
-	bool is_sent; /* the notifier is at it: a later change isn't shown by it any more */
+	struct question *question; /* in flight, or NULL */
+	bool is_awaited;           /* its turn has come, and the answer is missing */
+	bool is_answered;
+	bool is_unknown; /* the question has failed */
+	bool is_void;    /* the answer has left nothing to raise */
+	bool is_sent;    /* the notifier is at it: a later change isn't shown by it any more */
 	/*
 	 * by_path finds the first command of its kind for a path. A CREATED that
 	 * waits is paired with the DELETED of the same znode. The two share one
@@ -67,10 +72,15 @@ struct command {
 struct queue {
 	struct map_entry by_nodeid;
 	struct heap_entry order; /* by the sequence of the first command */
-	struct list looked_at;   /* used by choose() in fs/events/inject.c alone */
+	struct list turn;        /* in commands->turns */
+	struct list looked_at;   /* used by fs/events/turn.c alone */
 	struct node *dir;        /* held */
 	struct list commands;
 	msec_t passed_over_ms; /* since when it is passed over; 0: it isn't */
+	/* The first ahead_count commands have been asked ahead; ahead is the link of the last. */
+	struct list *ahead;
+	size_t ahead_count;
+	struct list to_ask; /* in commands->to_ask */
 };
 
 struct commands {
@@ -81,6 +91,8 @@ struct commands {
 	struct map changes; /* MODIFIED of files that had no node; later changes coalesce with it */
 	struct map ends;    /* DELETED */
 	struct heap order;
+	struct list turns;  /* all queues; the one that was served last is the last */
+	struct list to_ask; /* the queues that may have commands to ask ahead */
 	uint64_t sequence;
 	size_t count;
 };
@@ -88,9 +100,10 @@ struct commands {
 void commands_init(struct commands *commands, struct fs *fs);
 void commands_release(struct commands *commands); /* the queues must be empty */
 
-/* A command for the queue of dir. It is in none yet. shown NULL: the name that path is shown by. */
+/* A command that is in no queue yet. shown NULL: the name that path is shown by. */
 struct command *command_new(struct commands *commands, enum command_kind kind, struct node *dir,
 			    struct bytes path, const char *shown, struct node *node);
+/* The command must be in no queue. */
 void command_free(struct commands *commands, struct command *command);
 
 /* Let map find the command by its path, unless it has another one. */
@@ -105,14 +118,24 @@ struct command *command_find(const struct map *map, struct bytes path);
  */
 struct node *command_tombstone(struct fs *fs, struct command *deleted);
 
-/* Behind the others of its directory; first: before them, and before all other directories. */
-void command_queue(struct commands *commands, struct command *command, bool first);
+/* Append a command to the queue of a directory. A REVEAL goes before all other commands. */
+void command_queue(struct commands *commands, struct command *command, struct node *dir);
+/* This frees the queue with its last command. */
+void command_unqueue(struct commands *commands, struct command *command);
 
-/* Put a queue where its first command belongs; free it if there is none. */
+/* NULL if no command waits in that directory. */
+struct queue *queue_find(const struct commands *commands, const struct node *dir);
+
+static inline struct command *queue_first(const struct queue *queue)
+{
+	return list_item(queue->commands.next, struct command, link);
+}
+
+/* Put a queue in commands->order, where its first command belongs. */
 void queue_reorder(struct commands *commands, struct queue *queue);
+/* Have the commands of a queue asked ahead again, from the first. */
+void queue_rewind(struct commands *commands, struct queue *queue);
 
-/* Queue a command, and go on with the work. */
-void inject_put(struct fs *fs, struct command *command);
 /* NULL where changes of dir (or NULL) are left out: inotify is off, or too many wait. */
 struct commands *inject_commands_for(struct fs *fs, struct node *dir);
 
@@ -122,5 +145,6 @@ bool command_moves_into(const struct command *command, const struct node *dir);
 /* The command that is with the notifier, or NULL; the notifier, NULL before it is attached. */
 struct command *inject_current(const struct fs *fs);
 const struct notifier *inject_notifier(const struct fs *fs);
+const struct commands *inject_commands(const struct fs *fs);
 
 #endif

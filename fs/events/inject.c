@@ -11,13 +11,11 @@
 #include "fs/events/change.h"
 #include "fs/events/inject_impl.h"
 #include "fs/events/overflow.h"
+#include "fs/events/turn.h"
 #include "src/base/assert.h"
-#include "src/base/buf.h"
-#include "src/base/heap.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/io/loop.h"
-#include "src/zk/code.h"
 #include "src/zk/path.h"
 
 /* A request that waits until the notifier is done with its file. */
@@ -34,7 +32,7 @@ static bool is_at(const struct inject *inject, const struct node *node)
 {
 	const struct command *current = inject->current;
 
-	if (current && current->node == node && current->is_sent)
+	if (current && current->node == node)
 		return true;
 	for (struct map_entry *at = map_first(&inject->commands.queues); at;
 	     at = map_next(&inject->commands.queues, at)) {
@@ -95,14 +93,12 @@ static void run_flushes(struct inject *inject, const struct node *node)
 
 static void drop_all(struct inject *inject)
 {
-	struct map_entry *entry;
+	for (struct list *at; (at = list_first(&inject->commands.turns));) {
+		struct command *command = queue_first(list_item(at, struct queue, turn));
 
-	while ((entry = map_first(&inject->commands.queues))) {
-		struct queue *queue = map_item(entry, struct queue, by_nodeid);
-
-		list_for_each_safe (&queue->commands, at)
-			command_free(&inject->commands, list_item(at, struct command, link));
-		queue_reorder(&inject->commands, queue); /* it is empty, so this frees it */
+		ahead_forget(command);
+		command_unqueue(&inject->commands, command);
+		command_free(&inject->commands, command);
 	}
 	run_flushes(inject, NULL);
 }
@@ -124,11 +120,7 @@ static void turn_off(struct inject *inject, const char *reason)
 	inject->off_reason = reason;
 	if (inject->has_poll)
 		uv_poll_stop(&inject->poll);
-	if (inject->current) {
-		/* The current command is in no list, but is freed with its queue. */
-		list_prepend(&inject->current->queue->commands, &inject->current->link);
-		inject->current = NULL;
-	}
+	inject->current = NULL;
 	drop_all(inject);
 	if (!inject->fs->closing)
 		log_warn("inotify", "remote changes no longer raise inotify events: %s", reason);
@@ -150,23 +142,33 @@ struct command *inject_current(const struct fs *fs)
 	return fs->inject->current;
 }
 
+const struct commands *inject_commands(const struct fs *fs)
+{
+	return &fs->inject->commands;
+}
+
 /* ---- performing ---- */
 
 static void command_done(struct inject *inject, struct command *command)
 {
-	struct queue *queue = command->queue;
+	struct command *arrival = command->kind == COMMAND_MOVED ? command->pair : NULL;
 
 	/* The type was asked for before the kernel had the node, and may have changed since. */
 	if (command->kind != COMMAND_REVEAL && command->node && command->node->attached)
 		change_check_type(inject->fs, command->node);
+	if (arrival) {
+		command_unqueue(&inject->commands, arrival);
+		command_free(&inject->commands, arrival);
+	}
+	ahead_forget(command);
+	command_unqueue(&inject->commands, command);
 	inject->current = NULL;
 	if (command->node)
 		run_flushes(inject, command->node);
 	/* The name in .zkfs would keep the kernel from forgetting the inode. */
 	if (command->kind == COMMAND_FORMER)
-		inval_entry(inject->fs, queue->dir->nodeid, command->shown);
+		inval_entry(inject->fs, command->dir->nodeid, command->shown);
 	command_free(&inject->commands, command);
-	queue_reorder(&inject->commands, queue);
 	overflow_pump(inject->overflow);
 }
 
@@ -187,8 +189,10 @@ static enum notifier_op op_of(const struct command *command)
 	case COMMAND_REVEAL:
 	case COMMAND_MOVED:
 		return NOTIFIER_RENAME;
+	case COMMAND_ARRIVAL:
+		break;
 	}
-	ASSERT(!"a kind that is in the list");
+	ASSERT(!"a kind that is performed");
 	return NOTIFIER_MODIFY;
 }
 
@@ -213,7 +217,7 @@ static void perform(struct inject *inject, struct command *command)
 {
 	struct fs *fs = inject->fs;
 	struct node *to_dir = target_dir(fs, command);
-	char *dir = place_shown_path(fs, command->queue->dir);
+	char *dir = place_shown_path(fs, command->dir);
 	char *to_path = to_dir ? place_shown_path(fs, to_dir) : NULL;
 	char to_name[NAME_SIZE_MAX + 1] = "";
 	struct notifier_command packet = {
@@ -249,187 +253,17 @@ static void perform(struct inject *inject, struct command *command)
 		turn_off(inject, "the notifier process has exited; mount again to restore them");
 }
 
-/* The file has gone meanwhile: the change is raised on what its DELETED will delete. */
-static struct node *node_of_end(struct inject *inject, const struct command *command)
+static void start(struct inject *inject, struct command *command)
 {
-	struct command *deleted =
-		command_find(&inject->commands.ends, bytes_of_text(command->path));
+	enum ahead_verdict verdict = ahead_take(&inject->ahead, command);
 
-	return deleted ? command_tombstone(inject->fs, deleted) : NULL;
-}
-
-/*
- * Give a MODIFIED the node that the notifier will find, where the kernel held
- * none. False: there is nothing to raise.
- */
-static bool find_modified_node(struct inject *inject, struct command *command, int32_t code,
-			       const struct znode *znode)
-{
-	if (command->is_dir)
-		return false; /* its data is changed in itself */
-	if (code == ZK_OK)
-		command->node = node_of_znode(inject->fs, znode);
-	else if (code == ZK_NONODE)
-		command->node = node_of_end(inject, command);
-	else
-		command->node =
-			node_new_detached(inject->fs, NODE_FILE, bytes_of_text(command->path));
-	if (command->node)
-		node_hold(command->node);
-	return command->node != NULL;
-}
-
-/* A change is raised under its name on the inode that has the name now. */
-static void leave_former(struct inject *inject, struct command *command)
-{
-	if (!command->node || !command->node->is_former)
+	if (verdict == AHEAD_WAIT)
 		return;
-	command->node->change_waits = false;
-	node_drop(inject->fs, command->node);
-	command->node = NULL;
-}
-
-static bool may_modify(struct inject *inject, struct command *command, int32_t code,
-		       const struct znode *znode)
-{
-	leave_former(inject, command);
-	if (!command->node)
-		return find_modified_node(inject, command, code, znode);
-	return code != ZK_OK || change_is_of_value(inject->fs, command->node, znode);
-}
-
-static void on_znode(void *data, int32_t code, int error, struct znode *znode)
-{
-	struct fs *fs = data;
-	struct inject *inject = fs->inject;
-	struct command *command = inject->current;
-
-	if (!command)
-		return; /* inotify was turned off meanwhile */
-	if (code == ZK_OK) {
-		command->attrs = znode->attrs;
-		command->is_dir = node_shows_dir(fs, znode);
-		command->is_link = node_shows_link(fs, znode);
-		command->is_empty_dir = znode_is_empty_dir(fs, znode);
-		command->has_data = znode->stat.data_length > 0;
-	}
-	if (code == ZK_OK && command->kind == COMMAND_ATTRS) {
-		command->node = node_of_znode(fs, znode);
-		node_hold(command->node);
-	}
-	if (command->kind == COMMAND_MODIFIED && !may_modify(inject, command, code, znode))
+	inject->current = command;
+	if (verdict == AHEAD_SKIP)
 		command_done(inject, command);
 	else
 		perform(inject, command);
-	inject_pump(fs);
-}
-
-static void ask(struct fs *fs, const struct command *command)
-{
-	struct bytes path = bytes_of_text(command->path);
-
-	if (command->node && command->node->kind == NODE_DATA)
-		znode_get(fs, path, ZNODE_STAT | ZNODE_DATA, on_znode, fs);
-	else
-		znode_get_shown(fs, path, on_znode, fs);
-}
-
-/* The type of a CREATED needn't be asked for if it is known to be gone again. */
-static void start_created(struct inject *inject, struct command *command)
-{
-	if (!command->pair || !command->pair->node) {
-		ask(inject->fs, command);
-		return;
-	}
-	command->is_dir = command->pair->is_dir;
-	command->is_link = command->pair->node->is_link;
-	command->has_data = command->has_data || command->pair->node->stat.data_length > 0;
-	perform(inject, command);
-}
-
-static void start_modified(struct inject *inject, struct command *command)
-{
-	struct node *end = node_of_end(inject, command);
-
-	leave_former(inject, command);
-	if (command->node && command->node->attached) {
-		ask(inject->fs, command);
-	} else if (command->node && command->node != end) {
-		command_done(inject, command); /* it was removed through this mount */
-	} else if (end) {
-		if (!command->node)
-			node_hold(end);
-		command->node = end;
-		perform(inject, command);
-	} else {
-		ask(inject->fs, command);
-	}
-}
-
-static void start(struct inject *inject, struct command *command)
-{
-	inject->current = command;
-	list_remove(&command->link);
-	if (command->kind == COMMAND_CREATED)
-		start_created(inject, command);
-	else if (command->kind == COMMAND_MODIFIED)
-		start_modified(inject, command);
-	else if (command->kind == COMMAND_ATTRS ||
-		 (command->kind == COMMAND_MOVED && !command->is_dir))
-		ask(inject->fs, command);
-	else
-		perform(inject, command);
-}
-
-/* ---- whose turn it is ---- */
-
-static bool renames_are_unanswered(const struct fs *fs)
-{
-	list_for_each (&fs->requests, at)
-		if (list_item(at, struct request, link)->renames_between_dirs)
-			return true;
-	return false;
-}
-
-static bool is_locked(const struct inject *inject, const struct queue *queue)
-{
-	const struct command *command =
-		list_item(list_first(&queue->commands), struct command, link);
-
-	if (queue->dir->locked_dir > 0)
-		return true;
-	if (command->to_dir && command->to_dir->locked_dir > 0)
-		return true;
-	if (command->kind == COMMAND_REVEAL || (command->to_dir && command->to_dir != queue->dir))
-		return renames_are_unanswered(inject->fs);
-	return command->node && command->node->locked_inode > 0;
-}
-
-/* Whether the next command would delete a directory before the eyes of who is listing it. */
-static bool is_being_listed(const struct queue *queue, msec_t now_ms)
-{
-	const struct command *command =
-		list_item(list_first(&queue->commands), struct command, link);
-
-	return command->kind == COMMAND_DELETED && command->node &&
-	       command->node->lister_count > 0 &&
-	       now_ms - command->node->listed_ms < INJECT_LISTER_MS;
-}
-
-/* Whether a queue may be served: it isn't locked, or has been passed over for long enough. */
-static bool may_serve(struct inject *inject, struct queue *queue)
-{
-	msec_t now_ms = loop_now_ms(inject->fs->loop);
-
-	if (is_being_listed(queue, now_ms))
-		return false;
-	if (!is_locked(inject, queue)) {
-		queue->passed_over_ms = 0;
-		return true;
-	}
-	if (queue->passed_over_ms == 0)
-		queue->passed_over_ms = now_ms;
-	return inject->fs->session_live && now_ms - queue->passed_over_ms >= INJECT_PASS_OVER_MS;
 }
 
 static void on_pass_over(uv_timer_t *timer)
@@ -439,44 +273,25 @@ static void on_pass_over(uv_timer_t *timer)
 	inject_pump(inject->fs);
 }
 
-/* The queue with the oldest command of those that may be served; the others stay. */
-static struct queue *choose(struct inject *inject)
-{
-	struct queue *chosen = NULL;
-	struct heap_entry *first;
-	struct list looked_at;
-	bool passed_over;
-
-	list_init(&looked_at);
-	while (!chosen && (first = heap_first(&inject->commands.order))) {
-		struct queue *queue = list_item(first, struct queue, order);
-
-		heap_remove(&inject->commands.order, first);
-		list_append(&looked_at, &queue->looked_at);
-		if (may_serve(inject, queue))
-			chosen = queue;
-	}
-	passed_over = !list_is_empty(&looked_at);
-	list_for_each_safe (&looked_at, at) {
-		list_remove(at);
-		queue_reorder(&inject->commands, list_item(at, struct queue, looked_at));
-	}
-	if (!chosen && passed_over)
-		uv_timer_start(&inject->pass_over, on_pass_over, INJECT_PASS_OVER_MS / 4, 0);
-	return chosen;
-}
-
 void inject_pump(struct fs *fs)
 {
 	struct inject *inject = fs->inject;
 
-	while (inject && inject->attached && !inject->off_reason && !inject->current) {
-		struct queue *queue = choose(inject);
+	/* An answer from the cache, or a command that is skipped, can queue others. */
+	if (!inject || !inject->attached || inject->is_pumping || inject->ahead.is_taking)
+		return;
+	inject->is_pumping = true;
+	while (inject->commands.count > 0 && !inject->current && ahead_may_ask(&inject->ahead)) {
+		struct queue *queue = turn_next(&inject->commands);
 
-		if (!queue)
-			return;
-		start(inject, list_item(list_first(&queue->commands), struct command, link));
+		if (!queue) {
+			uv_timer_start(&inject->pass_over, on_pass_over, TURN_POLL_MS, 0);
+			break;
+		}
+		start(inject, queue_first(queue));
 	}
+	ahead_ask(&inject->ahead);
+	inject->is_pumping = false;
 }
 
 void inject_resume(struct fs *fs)
@@ -524,6 +339,7 @@ struct inject *inject_new(struct fs *fs)
 	fs->is_behind = inject_is_behind;
 	inject->off_reason = fs->options->inotify ? NULL : "the mount option noinotify";
 	commands_init(&inject->commands, fs);
+	ahead_init(&inject->ahead, &inject->commands, inject_pump);
 	inject->count_max = INJECT_COUNT_MAX;
 	inject->overflow = overflow_new(fs, inject_raise_difference, inject_is_drained, inject);
 	list_init(&inject->flushes);
@@ -571,6 +387,7 @@ void inject_free(struct inject *inject)
 	if (!inject)
 		return;
 	turn_off(inject, "the mount has ended");
+	ahead_release(&inject->ahead);
 	overflow_free(inject->overflow);
 	commands_release(&inject->commands);
 	inject->fs->inject = NULL;

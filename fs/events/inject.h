@@ -15,12 +15,8 @@
  * repeated on the mount by the notifier process (fs/events/notifier.h). This module has
  * the queue of those changes, and answers the requests that the notifier causes.
  *
- *  1. Each directory has a FIFO. A directory that is locked by an unanswered
- *     request is passed over, but for at most INJECT_PASS_OVER_MS while the server
- *     answers.
- *     So is one whose next command would delete a directory that somebody is
- *     listing, for at most INJECT_LISTER_MS after the last read: the kernel shows
- *     the rest of a deleted directory as empty.
+ *  1. Each directory has a FIFO, and the directories are served in turn (fs/events/turn.h).
+ *     The server is asked about the znodes ahead of time (fs/events/ahead.h).
  *  2. The notifier's requests are answered here and change nothing.
  *  3. Beyond INJECT_COUNT_MAX commands, the names of a directory are compared with
  *     the server instead (fs/events/overflow.h). The other commands are bounded by the
@@ -29,7 +25,7 @@
  *     FLUSH of a file that was created in a mode directory, and that to the OPEN of
  *     a program that is about to run.
  */
-enum { INJECT_COUNT_MAX = 100000, INJECT_PASS_OVER_MS = 100, INJECT_LISTER_MS = 1000 };
+enum { INJECT_COUNT_MAX = 100000 };
 
 struct inject *inject_new(struct fs *fs);
 void inject_free(struct inject *inject);
@@ -44,7 +40,7 @@ void inject_attach(struct fs *fs, struct notifier *notifier, const char *dir,
 /* Why inotify is off, for .zkfs/status; NULL while it works. */
 const char *inject_off_reason(const struct fs *fs);
 
-/* Queue a creation in the live directory dir. The type is asked for when its turn comes. */
+/* Queue a creation in the live directory dir. The server is asked for the type. */
 void inject_created(struct fs *fs, struct node *dir, struct bytes path);
 /* node is what the kernel had under that name; NULL if nothing is known of it. */
 void inject_deleted(struct fs *fs, struct node *dir, struct bytes path, struct node *node,

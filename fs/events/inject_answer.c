@@ -30,7 +30,7 @@ static struct command *command_for(const struct fs *fs, const struct node *dir, 
 {
 	struct command *command = inject_current(fs);
 
-	if (!command || command->queue->dir != dir || strcmp(command->shown, shown) != 0)
+	if (!command || command->dir != dir || strcmp(command->shown, shown) != 0)
 		return NULL;
 	return command;
 }
@@ -57,6 +57,19 @@ static void answer_child(struct fs *fs, fuse_req_t fuse, struct node *dir, struc
 	request_reply_entry(request, node);
 }
 
+/* A directory on the way to the current command may be deleted by a later command. */
+static struct node *node_on_the_way(struct fs *fs, struct bytes path)
+{
+	const struct command *current = inject_current(fs);
+	const struct command *deleted = command_find(&inject_commands(fs)->ends, path);
+
+	if (current && deleted && deleted->sequence > current->sequence && deleted->node &&
+	    node_is_dir(deleted->node) &&
+	    zk_path_is_within(bytes_of_text(current->dir->path), path))
+		return deleted->node;
+	return node_of_path(fs, path);
+}
+
 /* The known node of a name that the current command isn't about: a directory on the way, say. */
 static struct node *known_child(struct fs *fs, struct node *dir, const char *shown)
 {
@@ -66,7 +79,7 @@ static struct node *known_child(struct fs *fs, struct node *dir, const char *sho
 	if (place_parse(fs, dir, shown, &place) != 0)
 		return NULL;
 	if (place.kind == PLACE_ZNODE)
-		node = node_of_path(fs, bytes_of_text(place.path));
+		node = node_on_the_way(fs, bytes_of_text(place.path));
 	else if (place.kind == PLACE_MODE)
 		node = node_of_key(fs, NODE_MODE, bytes_of_text(place.path), &place.mode);
 	else if (place.kind == PLACE_DATA)
@@ -84,7 +97,7 @@ static bool has_left_name(const struct command *command, const struct node *node
 
 	if (command->kind == COMMAND_REVEAL || node->kind == NODE_DATA || !node->attached)
 		return false;
-	return !bytes_equal_text(zk_path_parent(path), command->queue->dir->path) ||
+	return !bytes_equal_text(zk_path_parent(path), command->dir->path) ||
 	       !bytes_equal(zk_path_name(path), zk_path_name(bytes_of_text(command->path)));
 }
 

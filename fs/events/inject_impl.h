@@ -1,6 +1,7 @@
 #ifndef FS_INJECT_IMPL_H
 #define FS_INJECT_IMPL_H
 
+#include "fs/events/ahead.h"
 #include "fs/events/command.h"
 #include "fs/events/inject.h"
 #include "src/io/loop.h"
@@ -11,12 +12,14 @@ struct inject {
 	struct notifier *notifier;
 	const char *off_reason;
 	struct commands commands;
+	struct ahead ahead;
 	struct list flushes;
 	struct command *current;
 	size_t count_max;
 	struct overflow *overflow;
 	uv_poll_t poll;
-	uv_timer_t pass_over;
+	uv_timer_t pass_over; /* runs while commands wait and none may be performed */
+	bool is_pumping;
 	bool has_poll;
 	bool attached;                   /* the first answer, to ATTACH, has come */
 	void (*on_attached)(void *data); /* NULL once it has run */

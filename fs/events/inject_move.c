@@ -1,7 +1,7 @@
 /*
  * The commands that raise what a mv or a chmod elsewhere means. A mv needs names that nobody
  * watches, for a former inode and for the end of a move that lies in no live directory. Those are
- * in .zkfs.
+ * in .zkfs. Such a command still waits in the queue of the directory that it is about.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -10,6 +10,7 @@
 #include "fs/core/place.h"
 #include "fs/events/command.h"
 #include "fs/events/inject.h"
+#include "src/zk/path.h"
 
 static struct node *hold_aside(struct fs *fs)
 {
@@ -23,7 +24,9 @@ void inject_former(struct fs *fs, struct node *node, enum zk_event_type type)
 {
 	bool is_end = type == ZK_EVENT_NODE_DELETED;
 	struct commands *commands = inject_commands_for(fs, NULL);
+	struct bytes path = bytes_of_text(node->path);
 	struct node *aside;
+	struct node *dir;
 	char shown[32];
 
 	if (!commands || !node_is_live(node) || (node->former_waits && !is_end))
@@ -31,8 +34,12 @@ void inject_former(struct fs *fs, struct node *node, enum zk_event_type type)
 	node->former_waits |= !is_end;
 	aside = hold_aside(fs);
 	(void)snprintf(shown, sizeof(shown), "%" PRIu64, node->nodeid);
-	inject_put(fs, command_new(commands, is_end ? COMMAND_DELETED : COMMAND_FORMER, aside,
-				   bytes_of_text(node->path), shown, node));
+	dir = fs_is_root(fs, path) ? NULL : node_of_path(fs, zk_path_parent(path));
+	command_queue(commands,
+		      command_new(commands, is_end ? COMMAND_DELETED : COMMAND_FORMER, aside, path,
+				  shown, node),
+		      dir ? dir : aside);
+	inject_pump(fs);
 	node_drop(fs, aside);
 }
 
@@ -40,8 +47,10 @@ void inject_attrs(struct fs *fs, struct node *dir, struct bytes path)
 {
 	struct commands *commands = inject_commands_for(fs, dir);
 
-	if (commands)
-		inject_put(fs, command_new(commands, COMMAND_ATTRS, dir, path, NULL, NULL));
+	if (!commands)
+		return;
+	command_queue(commands, command_new(commands, COMMAND_ATTRS, dir, path, NULL, NULL), dir);
+	inject_pump(fs);
 }
 
 void inject_moved(struct fs *fs, struct node *dir, struct bytes path, struct node *to_dir,
@@ -62,6 +71,12 @@ void inject_moved(struct fs *fs, struct node *dir, struct bytes path, struct nod
 	command->is_dir = is_dir;
 	command->to_dir = to_dir ? to_dir : aside;
 	node_hold(command->to_dir);
-	inject_put(fs, command);
+	command_queue(commands, command, dir ? dir : to_dir);
+	if (dir && to_dir && dir != to_dir) {
+		command->pair = command_new(commands, COMMAND_ARRIVAL, to_dir, to_path, NULL, NULL);
+		command->pair->pair = command;
+		command_queue(commands, command->pair, to_dir);
+	}
+	inject_pump(fs);
 	node_drop(fs, aside);
 }

@@ -8,7 +8,7 @@
 
 static void put(struct inject *inject, struct command *command)
 {
-	command_queue(&inject->commands, command, false);
+	command_queue(&inject->commands, command, command->dir);
 	inject_pump(inject->fs);
 }
 
@@ -36,11 +36,6 @@ struct commands *inject_commands_for(struct fs *fs, struct node *dir)
 		    : inject->off_reason != NULL;
 
 	return is_left_out ? NULL : &inject->commands;
-}
-
-void inject_put(struct fs *fs, struct command *command)
-{
-	put(fs->inject, command);
 }
 
 static void leave_out(struct inject *inject, struct node *dir, struct bytes path, bool is_there)
@@ -203,17 +198,12 @@ void inject_reveal(struct fs *fs, struct node *mode_dir, const char *shown, stru
 	if (fs->inject->off_reason)
 		return;
 	/* A close(2) waits for it, so it goes before everything else. */
-	command_queue(commands,
-		      command_new(commands, COMMAND_REVEAL, mode_dir, bytes_of_text(node->path),
-				  shown, node),
-		      true);
-	inject_pump(fs);
+	put(fs->inject, command_new(commands, COMMAND_REVEAL, mode_dir, bytes_of_text(node->path),
+				    shown, node));
 }
 
 bool inject_is_behind(const struct fs *fs, const struct node *dir)
 {
-	struct bytes key = bytes_of(&dir->nodeid, sizeof(dir->nodeid));
-
-	return fs->inject && (map_find(&fs->inject->commands.queues, key) ||
+	return fs->inject && (queue_find(&fs->inject->commands, dir) ||
 			      command_moves_into(fs->inject->current, dir));
 }

@@ -1,4 +1,5 @@
 fs_libfs_a_SOURCES += \
+	%D%/ahead.c %D%/ahead.h \
 	%D%/change.c %D%/change.h \
 	%D%/change_impl.h \
 	%D%/change_one_shot.c \
@@ -14,4 +15,5 @@ fs_libfs_a_SOURCES += \
 	%D%/moves.c %D%/moves.h \
 	%D%/notifier.c %D%/notifier.h \
 	%D%/overflow.c %D%/overflow.h \
-	%D%/reach.c %D%/reach.h
+	%D%/reach.c %D%/reach.h \
+	%D%/turn.c %D%/turn.h

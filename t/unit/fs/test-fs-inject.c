@@ -7,11 +7,15 @@
 
 #include "fs/core/fs.h"
 #include "fs/core/inval.h"
+#include "fs/events/ahead.h"
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
+#include "fs/events/turn.h"
 #include "fs/file/file.h"
 #include "fs/names/namespace.h"
 #include "src/zk/code.h"
+
+enum { FAR_COUNT = 2000 };
 
 /*
  * Whose turn it is with the notifier, which the test plays: a command that was
@@ -35,6 +39,14 @@ static struct {
 	bool is_gone;  /* what the server is asked for */
 	char last[64]; /* the last command: dir/name */
 	unsigned performed;
+	/* Where is_far, a question waits for round_trip(), and a path is cached from then on. */
+	bool is_far;
+	struct asked {
+		char path[32];
+		znode_then_fn then;
+		void *data;
+	} asked[2 * AHEAD_QUESTIONS_MAX], cached[FAR_COUNT];
+	size_t asked_count, cached_count;
 } world;
 
 int notifier_send(struct notifier *notifier, const struct notifier_command *command)
@@ -116,12 +128,31 @@ void znode_get(struct fs *fs, struct bytes path, unsigned want, znode_then_fn th
 	fail();
 }
 
+static bool is_cached(const char *path)
+{
+	for (size_t i = 0; i < world.cached_count; i++)
+		if (strcmp(world.cached[i].path, path) == 0)
+			return true;
+	return !world.is_far;
+}
+
+static void ask_far(const char *path, znode_then_fn then, void *data)
+{
+	struct asked *asked = &world.asked[world.asked_count];
+
+	assert_true(world.asked_count++ < 2 * (size_t)AHEAD_QUESTIONS_MAX);
+	*asked = (struct asked){.then = then, .data = data};
+	snprintf(asked->path, sizeof(asked->path), "%s", path);
+}
+
 void znode_get_shown(struct fs *fs, struct bytes path, znode_then_fn then, void *data)
 {
 	char *text = bytes_dup(path);
 	struct znode znode = {.known = ZNODE_STAT, .exists = true, .path = text};
 
-	if (world.is_gone)
+	if (!is_cached(text))
+		ask_far(text, then, data);
+	else if (world.is_gone)
 		then(data, ZK_NONODE, ENOENT, NULL);
 	else
 		then(data, ZK_OK, 0, &znode);
@@ -232,7 +263,7 @@ static int tear_down(void **state)
 static void locked_directory_is_passed_over_for_100_ms_while_events_flow(void **state)
 {
 	unsigned count = 0;
-	msec_t end_ms = world.now_ms + INJECT_PASS_OVER_MS;
+	msec_t end_ms = world.now_ms + TURN_PASS_OVER_MS;
 
 	world.a->locked_dir = 1;
 	create(world.a, "/root/a/held-back");
@@ -257,7 +288,7 @@ static void locked_directory_is_served_after_100_ms_if_nothing_else_happens(void
 {
 	world.a->locked_dir = 1;
 	create(world.a, "/root/a/held-back");
-	advance(INJECT_PASS_OVER_MS - 1);
+	advance(TURN_PASS_OVER_MS - 1);
 	assert_int_equal(world.performed, 0);
 	advance(1);
 	performed(1, "a/held-back");
@@ -268,13 +299,13 @@ static void directory_that_is_unlocked_is_served_at_once_and_locked_again_waits_
 	world.a->locked_dir = 1;
 	create(world.a, "/root/a/1");
 	create(world.a, "/root/a/2");
-	advance(INJECT_PASS_OVER_MS / 2);
+	advance(TURN_PASS_OVER_MS / 2);
 	world.a->locked_dir = 0;
 	inject_pump(&world.fs);
 	performed(1, "a/1");
 	world.a->locked_dir = 1;
 	notifier_is_ready();
-	advance(INJECT_PASS_OVER_MS - 1);
+	advance(TURN_PASS_OVER_MS - 1);
 	performed(1, "a/1");
 	advance(1);
 	performed(2, "a/2");
@@ -289,7 +320,7 @@ static void locked_directory_is_passed_over_as_long_as_there_is_no_server(void *
 	create(world.b, "/root/b/unlocked");
 	performed(1, "b/unlocked");
 	notifier_is_ready();
-	advance(100 * INJECT_PASS_OVER_MS);
+	advance(100 * TURN_PASS_OVER_MS);
 	performed(1, "b/unlocked");
 	world.fs.session_live = true;
 	inject_resume(&world.fs);
@@ -305,7 +336,7 @@ static void locked_inode_holds_back_its_own_change_alone(void **state)
 	create(world.b, "/root/b/flows");
 	performed(1, "b/flows");
 	notifier_is_ready();
-	advance(INJECT_PASS_OVER_MS - 1);
+	advance(TURN_PASS_OVER_MS - 1);
 	performed(1, "b/flows");
 	advance(1);
 	performed(2, "a/f");
@@ -329,7 +360,7 @@ static void directory_that_is_being_listed_is_deleted_when_that_ends_or_pauses(v
 	create(world.b, "/root/b/flows");
 	performed(1, "b/flows");
 	notifier_is_ready();
-	advance(INJECT_LISTER_MS / 2);
+	advance(TURN_LISTER_MS / 2);
 	performed(1, "b/flows");
 	first->lister_count = 0;
 	inject_pump(&world.fs);
@@ -337,7 +368,7 @@ static void directory_that_is_being_listed_is_deleted_when_that_ends_or_pauses(v
 	notifier_is_ready();
 
 	delete_listed(second);
-	advance(INJECT_LISTER_MS - 1);
+	advance(TURN_LISTER_MS - 1);
 	performed(2, "a/first");
 	advance(1);
 	performed(3, "a/second");
@@ -415,6 +446,148 @@ static void one_directory_keeps_its_order_though_its_first_is_held_back(void **s
 	node_drop(&world.fs, f);
 }
 
+/* ---- bursts ---- */
+
+static void notifier_does_all(void)
+{
+	while (world.is_busy)
+		notifier_is_ready();
+}
+
+static void round_trip(void)
+{
+	static struct asked answered[2 * AHEAD_QUESTIONS_MAX];
+	size_t count = world.asked_count;
+
+	memcpy(answered, world.asked, sizeof(answered));
+	world.asked_count = 0;
+	for (size_t i = 0; i < count; i++) {
+		assert_true(world.cached_count < FAR_COUNT);
+		world.cached[world.cached_count++] = answered[i];
+		znode_get_shown(&world.fs, bytes_of_text(answered[i].path), answered[i].then,
+				answered[i].data);
+	}
+}
+
+static void create_many(struct node *dir, unsigned count)
+{
+	for (unsigned i = 0; i < count; i++) {
+		char path[32];
+
+		snprintf(path, sizeof(path), "%s/%u", dir->path, i);
+		create(dir, path);
+	}
+}
+
+static void burst_takes_a_round_trip_for_each_window(void **state)
+{
+	world.is_far = true;
+	create_many(world.a, 3 * AHEAD_WINDOW);
+	for (unsigned i = 1; i <= 3; i++) {
+		assert_int_equal(world.asked_count, AHEAD_WINDOW);
+		round_trip();
+		notifier_does_all();
+		assert_int_equal(world.performed, i * AHEAD_WINDOW);
+	}
+}
+
+static void answers_that_the_cache_has_lost_are_asked_again_together(void **state)
+{
+	world.is_far = true;
+	create_many(world.a, 100);
+	round_trip();
+	world.cached_count = 0;
+	notifier_does_all();
+	performed(1, "a/0");
+	round_trip();
+	notifier_does_all();
+	performed(100, "a/99");
+}
+
+static void burst_in_many_directories_has_bounded_questions(void **state)
+{
+	enum { COUNT = 3 * AHEAD_QUESTIONS_MAX };
+
+	world.is_far = true;
+	for (unsigned i = 0; i < COUNT; i++) {
+		char path[32];
+
+		snprintf(path, sizeof(path), "/root/%u", i);
+		create_many(make(NODE_DIR, path), 1);
+	}
+	advance(2 * TURN_PATIENCE_MS);
+	for (int i = 0; i < 3; i++) {
+		round_trip();
+		notifier_does_all();
+	}
+	assert_int_equal(world.performed, COUNT);
+}
+
+static void directories_keep_their_order_until_one_is_overdue_and_then_take_turns(void **state)
+{
+	create_many(world.a, 100);
+	create_many(world.b, 2);
+	advance(TURN_PATIENCE_MS - 1);
+	notifier_is_ready();
+	performed(2, "a/1");
+	advance(1);
+	for (int i = 0; i < 4; i++)
+		notifier_is_ready();
+	performed(6, "b/1");
+}
+
+static void directory_that_waits_for_the_server_delays_another_for_a_short_time(void **state)
+{
+	world.is_far = true;
+	create(world.a, "/root/a/unanswered");
+	inject_deleted(&world.fs, world.b, bytes_of_text("/root/b/f"), NULL, false);
+	advance(TURN_PATIENCE_MS + TURN_POLL_MS);
+	performed(1, "b/f");
+}
+
+static void directory_is_deleted_after_what_happened_in_it(void **state)
+{
+	struct node *inner = make(NODE_DIR, "/root/a/inner");
+
+	create_many(inner, 10);
+	inject_deleted(&world.fs, world.a, bytes_of_text(inner->path), inner, true);
+	advance(TURN_PATIENCE_MS);
+	notifier_does_all();
+	performed(11, "a/inner");
+}
+
+static void mv_keeps_its_place_in_both_directories(void **state)
+{
+	for (unsigned i = 0; i < 2; i++) {
+		struct node *busy = i ? world.a : world.b;
+
+		world.performed = 0;
+		create_many(busy, 10);
+		inject_moved(&world.fs, world.a, bytes_of_text("/root/a/from"), world.b,
+			     bytes_of_text("/root/b/to"), false);
+		create_many(i ? world.b : world.a, 1);
+		advance(TURN_PATIENCE_MS);
+		for (int j = 0; j < 10; j++)
+			notifier_is_ready();
+		performed(11, "a/from");
+		notifier_does_all();
+		performed(12, i ? "b/0" : "a/0");
+	}
+}
+
+static void mv_from_nowhere_into_a_busy_directory_delays_no_other(void **state)
+{
+	create_many(world.a, 10);
+	inject_moved(&world.fs, NULL, bytes_of_text("/root/c/1"), world.a,
+		     bytes_of_text("/root/a/to"), false);
+	inject_moved(&world.fs, NULL, bytes_of_text("/root/c/2"), world.b,
+		     bytes_of_text("/root/b/to"), false);
+	advance(TURN_PATIENCE_MS);
+	notifier_is_ready();
+	notifier_is_ready();
+	performed(3, ".zkfs/moved");
+}
+
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, tear_down)
 
 int main(void)
@@ -430,6 +603,14 @@ int main(void)
 		TEST(change_of_a_file_whose_creation_waits_is_shown_by_that),
 		TEST(change_of_a_file_that_is_gone_is_raised_before_its_end),
 		TEST(one_directory_keeps_its_order_though_its_first_is_held_back),
+		TEST(burst_takes_a_round_trip_for_each_window),
+		TEST(answers_that_the_cache_has_lost_are_asked_again_together),
+		TEST(burst_in_many_directories_has_bounded_questions),
+		TEST(directories_keep_their_order_until_one_is_overdue_and_then_take_turns),
+		TEST(directory_that_waits_for_the_server_delays_another_for_a_short_time),
+		TEST(directory_is_deleted_after_what_happened_in_it),
+		TEST(mv_keeps_its_place_in_both_directories),
+		TEST(mv_from_nowhere_into_a_busy_directory_delays_no_other),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

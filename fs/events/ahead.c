@@ -1,0 +1,232 @@
+#include "fs/events/ahead.h"
+
+#include <stdlib.h>
+
+#include "fs/core/fs.h"
+#include "fs/events/change.h"
+#include "src/base/mem.h"
+#include "src/zk/code.h"
+
+struct question {
+	struct list link;
+	struct ahead *ahead;
+	struct command *command; /* NULL: forgotten */
+};
+
+/* ---- what a command needs ---- */
+
+static struct command *find_end(const struct commands *commands, const struct command *command)
+{
+	return command_find(&commands->ends, bytes_of_text(command->path));
+}
+
+static bool needs_answer(const struct commands *commands, const struct command *command)
+{
+	if (command->is_answered)
+		return false;
+	switch (command->kind) {
+	case COMMAND_CREATED: /* the node of its DELETED has the type */
+		return !command->pair || !command->pair->node;
+	case COMMAND_MODIFIED:
+		return command->node ? command->node->attached : !find_end(commands, command);
+	case COMMAND_ATTRS:
+		return true;
+	case COMMAND_MOVED:
+		return !command->is_dir;
+	default:
+		return false;
+	}
+}
+
+static void hold_node(struct command *command, struct node *node)
+{
+	command->node = node;
+	node_hold(node);
+}
+
+/* A change is raised under its name on the inode that has the name now. */
+static void leave_former(struct fs *fs, struct command *command)
+{
+	if (command->kind != COMMAND_MODIFIED || !command->node || !command->node->is_former)
+		return;
+	command->node->change_waits = false;
+	node_drop(fs, command->node);
+	command->node = NULL;
+	command->is_answered = false;
+}
+
+/* ---- answers ---- */
+
+/* A MODIFIED gets the node that the notifier will find, where the kernel held none. */
+static void take_modified(struct fs *fs, struct command *command, int32_t code,
+			  const struct znode *znode)
+{
+	struct bytes path = bytes_of_text(command->path);
+
+	if (command->node)
+		command->is_void = code == ZK_OK && !change_is_of_value(fs, command->node, znode);
+	else if (command->is_dir)
+		command->is_void = true; /* its data is changed in itself */
+	else if (code == ZK_OK)
+		hold_node(command, node_of_znode(fs, znode));
+	else if (code != ZK_NONODE)
+		hold_node(command, node_new_detached(fs, NODE_FILE, path));
+}
+
+static void take_answer(struct fs *fs, struct command *command, int32_t code,
+			const struct znode *znode)
+{
+	leave_former(fs, command);
+	command->is_awaited = false;
+	command->is_answered = true;
+	command->is_unknown = code != ZK_OK && code != ZK_NONODE;
+	if (code == ZK_OK) {
+		command->attrs = znode->attrs;
+		command->is_dir = node_shows_dir(fs, znode);
+		command->is_link = node_shows_link(fs, znode);
+		command->is_empty_dir = znode_is_empty_dir(fs, znode);
+		command->has_data = znode->stat.data_length > 0;
+	}
+	if (command->kind == COMMAND_MODIFIED)
+		take_modified(fs, command, code, znode);
+	else if (command->kind == COMMAND_ATTRS && code == ZK_OK)
+		hold_node(command, node_of_znode(fs, znode));
+}
+
+/* The cache keeps neither of these answers. Taking them makes no node, so it may come early. */
+static bool may_take_early(const struct command *command, int32_t code, const struct znode *znode)
+{
+	if (command->kind == COMMAND_MODIFIED)
+		return false;
+	return code == ZK_NONODE ||
+	       (code == ZK_OK && znode->refused && command->kind != COMMAND_ATTRS);
+}
+
+static void on_znode(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct question *question = data;
+	struct command *command = question->command;
+	struct ahead *ahead = question->ahead;
+
+	list_remove(&question->link);
+	free(question);
+	ahead->question_count--;
+	if (command)
+		command->question = NULL;
+	if (command && (command->is_awaited || may_take_early(command, code, znode))) {
+		ahead->is_taking = true;
+		take_answer(ahead->commands->fs, command, code, znode);
+		ahead->is_taking = false;
+	}
+	ahead->on_answer(ahead->commands->fs);
+}
+
+/* ---- questions ---- */
+
+static void ask(struct ahead *ahead, struct command *command)
+{
+	struct bytes path = bytes_of_text(command->path);
+	struct fs *fs = ahead->commands->fs;
+	struct question *question;
+
+	if (command->question || !needs_answer(ahead->commands, command))
+		return;
+	question = mem_alloc(sizeof(*question));
+	*question = (struct question){.ahead = ahead, .command = command};
+	list_init(&question->link);
+	list_append(&ahead->questions, &question->link);
+	ahead->question_count++;
+	command->question = question;
+	if (command->node && command->node->kind == NODE_DATA)
+		znode_get(fs, path, ZNODE_STAT | ZNODE_DATA, on_znode, question);
+	else
+		znode_get_shown(fs, path, on_znode, question);
+}
+
+void ahead_ask(struct ahead *ahead)
+{
+	struct list *to_ask = &ahead->commands->to_ask;
+
+	while (ahead->question_count < AHEAD_QUESTIONS_MAX && !list_is_empty(to_ask)) {
+		struct queue *queue = list_item(to_ask->next, struct queue, to_ask);
+
+		list_remove(&queue->to_ask);
+		if (queue->ahead_count == AHEAD_WINDOW || queue->ahead->next == &queue->commands)
+			continue;
+		list_append(to_ask, &queue->to_ask);
+		queue->ahead = queue->ahead->next;
+		queue->ahead_count++;
+		ask(ahead, list_item(queue->ahead, struct command, link));
+	}
+}
+
+bool ahead_may_ask(const struct ahead *ahead)
+{
+	return ahead->question_count < 2 * (size_t)AHEAD_QUESTIONS_MAX;
+}
+
+void ahead_forget(struct command *command)
+{
+	if (command->question)
+		command->question->command = NULL;
+	command->question = NULL;
+}
+
+/* ---- the turn of a command ---- */
+
+/* False: the answer is not there yet. */
+static bool await_answer(struct ahead *ahead, struct command *command)
+{
+	bool was_in_flight = command->question != NULL;
+
+	command->is_awaited = true;
+	ask(ahead, command);
+	if (command->is_awaited && !was_in_flight)
+		queue_rewind(ahead->commands, command->queue);
+	return !command->is_awaited;
+}
+
+/* The change of a file that is gone is raised on the node that its DELETED will delete. */
+static bool may_modify(const struct commands *commands, struct command *command)
+{
+	struct command *end = find_end(commands, command);
+
+	if (command->is_void)
+		return false;
+	if (!command->node && end)
+		hold_node(command, command_tombstone(commands->fs, end));
+	/* Any other detached node was removed through this mount. */
+	return command->node && (command->node->attached || command->is_unknown ||
+				 (end && command->node == end->node));
+}
+
+enum ahead_verdict ahead_take(struct ahead *ahead, struct command *command)
+{
+	const struct command *end = command->kind == COMMAND_CREATED ? command->pair : NULL;
+
+	leave_former(ahead->commands->fs, command);
+	if (needs_answer(ahead->commands, command) && !await_answer(ahead, command))
+		return AHEAD_WAIT;
+	if (end && end->node) {
+		command->is_dir = end->is_dir;
+		command->is_link = end->node->is_link;
+		command->has_data |= end->node->stat.data_length > 0;
+	}
+	if (command->kind == COMMAND_MODIFIED && !may_modify(ahead->commands, command))
+		return AHEAD_SKIP;
+	return AHEAD_PERFORM;
+}
+
+/* ---- life ---- */
+
+void ahead_init(struct ahead *ahead, struct commands *commands, void (*on_answer)(struct fs *fs))
+{
+	*ahead = (struct ahead){.commands = commands, .on_answer = on_answer};
+	list_init(&ahead->questions);
+}
+
+void ahead_release(struct ahead *ahead)
+{
+	list_for_each_safe (&ahead->questions, at)
+		free(list_item(at, struct question, link));
+}
