@@ -9,11 +9,11 @@
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "fs/events/new_calls.h"
 #include "fs/events/reach.h"
 
 /* A command is one packet: a byte op, a byte for each flag, then four names that end by '\0'. */
@@ -185,8 +185,8 @@ static void close_all_but(int fd)
 		if (i != fd && i != null)
 			(void)dup2(null, i);
 	if (fd > 3)
-		(void)syscall(SYS_close_range, 3, fd - 1, 0);
-	(void)syscall(SYS_close_range, fd > 2 ? fd + 1 : 3, ~0U, 0);
+		new_close_range(3, fd - 1);
+	new_close_range(fd > 2 ? fd + 1 : 3, INT_MAX);
 }
 
 static _Noreturn void child_main(int socket)

@@ -3,16 +3,14 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/openat2.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mount.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "fs/events/new_calls.h"
 #include "src/base/mem.h"
 
 enum { DIR_FLAGS = O_PATH | O_DIRECTORY | O_CLOEXEC, DECIMAL = 10, OCTAL = 8 };
@@ -54,15 +52,11 @@ static int walk(const struct reach *reach, int root, const char *path)
 
 static int open_beneath(const struct reach *reach, int root, const char *path)
 {
-	struct open_how how = {
-		.flags = DIR_FLAGS,
-		.resolve = RESOLVE_BENEATH | RESOLVE_NO_XDEV | RESOLVE_NO_SYMLINKS,
-	};
 	const char *relative = *path ? path : ".";
-	long fd = syscall(SYS_openat2, root, relative, &how, sizeof(how));
+	int fd = new_openat2_beneath(root, relative, DIR_FLAGS);
 
 	if (fd >= 0)
-		return (int)fd;
+		return fd;
 	return errno == ENOSYS || errno == EPERM ? walk(reach, root, relative) : -errno;
 }
 
@@ -223,8 +217,7 @@ int reach_attach(struct reach *reach, const char *dir)
 	reach->mountinfo = open(own_mountinfo, O_RDONLY | O_CLOEXEC);
 	/* Without mountinfo, nothing would tell when the clone has to go. */
 	if (reach->mountinfo >= 0)
-		reach->clone = (int)syscall(SYS_open_tree, AT_FDCWD, dir,
-					    OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
+		reach->clone = new_open_tree_clone(dir);
 	reach_check(reach);
 	return 0;
 }
