@@ -83,6 +83,7 @@ SH_TESTS = \
 	%D%/t3173-posix-released.sh \
 	%D%/t3181-outdated-cache.sh \
 	%D%/t3200-inotify.sh \
+	%D%/t3205-bursts.sh \
 	%D%/t3210-end-of-mount.sh \
 	%D%/t3220-made-anew.sh \
 	%D%/t3230-watch-nodes.sh \
