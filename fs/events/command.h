@@ -21,7 +21,7 @@ struct question;
  * Commands for the notifier, and their queues. Each directory has a FIFO, and a command stays in it
  * until it is done. One command at a time is with the notifier:
  *
- *	queued ---> asked (what is the znode now? ahead.h) ---> its turn (turn.h) ---> performed
+ *	queued ---> asked (what is the znode now? inquiry.h) ---> its turn (turn.h) ---> performed
  */
 enum command_kind {
 	COMMAND_CREATED,

@@ -96,7 +96,7 @@ static void drop_all(struct inject *inject)
 	for (struct list *at; (at = list_first(&inject->commands.turns));) {
 		struct command *command = queue_first(list_item(at, struct queue, turn));
 
-		ahead_forget(command);
+		inquiry_forget(command);
 		command_unqueue(&inject->commands, command);
 		command_free(&inject->commands, command);
 	}
@@ -160,7 +160,7 @@ static void command_done(struct inject *inject, struct command *command)
 		command_unqueue(&inject->commands, arrival);
 		command_free(&inject->commands, arrival);
 	}
-	ahead_forget(command);
+	inquiry_forget(command);
 	command_unqueue(&inject->commands, command);
 	inject->current = NULL;
 	if (command->node)
@@ -255,12 +255,12 @@ static void perform(struct inject *inject, struct command *command)
 
 static void start(struct inject *inject, struct command *command)
 {
-	enum ahead_verdict verdict = ahead_take(&inject->ahead, command);
+	enum inquiry_verdict verdict = inquiry_take(&inject->inquiry, command);
 
-	if (verdict == AHEAD_WAIT)
+	if (verdict == INQUIRY_WAIT)
 		return;
 	inject->current = command;
-	if (verdict == AHEAD_SKIP)
+	if (verdict == INQUIRY_SKIP)
 		command_done(inject, command);
 	else
 		perform(inject, command);
@@ -278,10 +278,11 @@ void inject_pump(struct fs *fs)
 	struct inject *inject = fs->inject;
 
 	/* An answer from the cache, or a command that is skipped, can queue others. */
-	if (!inject || !inject->attached || inject->is_pumping || inject->ahead.is_taking)
+	if (!inject || !inject->attached || inject->is_pumping || inject->inquiry.is_taking)
 		return;
 	inject->is_pumping = true;
-	while (inject->commands.count > 0 && !inject->current && ahead_may_ask(&inject->ahead)) {
+	while (inject->commands.count > 0 && !inject->current &&
+	       inquiry_may_ask(&inject->inquiry)) {
 		struct queue *queue = turn_next(&inject->commands);
 
 		if (!queue) {
@@ -290,7 +291,7 @@ void inject_pump(struct fs *fs)
 		}
 		start(inject, queue_first(queue));
 	}
-	ahead_ask(&inject->ahead);
+	inquiry_ask(&inject->inquiry);
 	inject->is_pumping = false;
 }
 
@@ -339,7 +340,7 @@ struct inject *inject_new(struct fs *fs)
 	fs->is_behind = inject_is_behind;
 	inject->off_reason = fs->options->inotify ? NULL : "the mount option noinotify";
 	commands_init(&inject->commands, fs);
-	ahead_init(&inject->ahead, &inject->commands, inject_pump);
+	inquiry_init(&inject->inquiry, &inject->commands, inject_pump);
 	inject->count_max = INJECT_COUNT_MAX;
 	inject->overflow = overflow_new(fs, inject_raise_difference, inject_is_drained, inject);
 	list_init(&inject->flushes);
@@ -387,7 +388,7 @@ void inject_free(struct inject *inject)
 	if (!inject)
 		return;
 	turn_off(inject, "the mount has ended");
-	ahead_release(&inject->ahead);
+	inquiry_release(&inject->inquiry);
 	overflow_free(inject->overflow);
 	commands_release(&inject->commands);
 	inject->fs->inject = NULL;

@@ -1,9 +1,9 @@
 #ifndef FS_INJECT_IMPL_H
 #define FS_INJECT_IMPL_H
 
-#include "fs/events/ahead.h"
 #include "fs/events/command.h"
 #include "fs/events/inject.h"
+#include "fs/events/inquiry.h"
 #include "src/io/loop.h"
 
 /* Shared by inject_queue.c, which queues commands, and inject.c, which performs them. */
@@ -12,7 +12,7 @@ struct inject {
 	struct notifier *notifier;
 	const char *off_reason;
 	struct commands commands;
-	struct ahead ahead;
+	struct inquiry inquiry;
 	struct list flushes;
 	struct command *current;
 	size_t count_max;

@@ -1,5 +1,4 @@
 fs_libfs_a_SOURCES += \
-	%D%/ahead.c %D%/ahead.h \
 	%D%/change.c %D%/change.h \
 	%D%/change_impl.h \
 	%D%/change_one_shot.c \
@@ -12,6 +11,7 @@ fs_libfs_a_SOURCES += \
 	%D%/inject_impl.h \
 	%D%/inject_move.c \
 	%D%/inject_queue.c \
+	%D%/inquiry.c %D%/inquiry.h \
 	%D%/moves.c %D%/moves.h \
 	%D%/new_calls.c %D%/new_calls.h \
 	%D%/notifier.c %D%/notifier.h \

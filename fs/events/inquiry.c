@@ -1,4 +1,4 @@
-#include "fs/events/ahead.h"
+#include "fs/events/inquiry.h"
 
 #include <stdlib.h>
 
@@ -9,7 +9,7 @@
 
 struct question {
 	struct list link;
-	struct ahead *ahead;
+	struct inquiry *inquiry;
 	struct command *command; /* NULL: forgotten */
 };
 
@@ -106,36 +106,36 @@ static void on_znode(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct question *question = data;
 	struct command *command = question->command;
-	struct ahead *ahead = question->ahead;
+	struct inquiry *inquiry = question->inquiry;
 
 	list_remove(&question->link);
 	free(question);
-	ahead->question_count--;
+	inquiry->question_count--;
 	if (command)
 		command->question = NULL;
 	if (command && (command->is_awaited || may_take_early(command, code, znode))) {
-		ahead->is_taking = true;
-		take_answer(ahead->commands->fs, command, code, znode);
-		ahead->is_taking = false;
+		inquiry->is_taking = true;
+		take_answer(inquiry->commands->fs, command, code, znode);
+		inquiry->is_taking = false;
 	}
-	ahead->on_answer(ahead->commands->fs);
+	inquiry->on_answer(inquiry->commands->fs);
 }
 
 /* ---- questions ---- */
 
-static void ask(struct ahead *ahead, struct command *command)
+static void ask(struct inquiry *inquiry, struct command *command)
 {
 	struct bytes path = bytes_of_text(command->path);
-	struct fs *fs = ahead->commands->fs;
+	struct fs *fs = inquiry->commands->fs;
 	struct question *question;
 
-	if (command->question || !needs_answer(ahead->commands, command))
+	if (command->question || !needs_answer(inquiry->commands, command))
 		return;
 	question = mem_alloc(sizeof(*question));
-	*question = (struct question){.ahead = ahead, .command = command};
+	*question = (struct question){.inquiry = inquiry, .command = command};
 	list_init(&question->link);
-	list_append(&ahead->questions, &question->link);
-	ahead->question_count++;
+	list_append(&inquiry->questions, &question->link);
+	inquiry->question_count++;
 	command->question = question;
 	if (command->node && command->node->kind == NODE_DATA)
 		znode_get(fs, path, ZNODE_STAT | ZNODE_DATA, on_znode, question);
@@ -143,29 +143,29 @@ static void ask(struct ahead *ahead, struct command *command)
 		znode_get_shown(fs, path, on_znode, question);
 }
 
-void ahead_ask(struct ahead *ahead)
+void inquiry_ask(struct inquiry *inquiry)
 {
-	struct list *to_ask = &ahead->commands->to_ask;
+	struct list *to_ask = &inquiry->commands->to_ask;
 
-	while (ahead->question_count < AHEAD_QUESTIONS_MAX && !list_is_empty(to_ask)) {
+	while (inquiry->question_count < INQUIRY_QUESTIONS_MAX && !list_is_empty(to_ask)) {
 		struct queue *queue = list_item(to_ask->next, struct queue, to_ask);
 
 		list_remove(&queue->to_ask);
-		if (queue->ahead_count == AHEAD_WINDOW || queue->ahead->next == &queue->commands)
+		if (queue->ahead_count == INQUIRY_WINDOW || queue->ahead->next == &queue->commands)
 			continue;
 		list_append(to_ask, &queue->to_ask);
 		queue->ahead = queue->ahead->next;
 		queue->ahead_count++;
-		ask(ahead, list_item(queue->ahead, struct command, link));
+		ask(inquiry, list_item(queue->ahead, struct command, link));
 	}
 }
 
-bool ahead_may_ask(const struct ahead *ahead)
+bool inquiry_may_ask(const struct inquiry *inquiry)
 {
-	return ahead->question_count < 2 * (size_t)AHEAD_QUESTIONS_MAX;
+	return inquiry->question_count < 2 * (size_t)INQUIRY_QUESTIONS_MAX;
 }
 
-void ahead_forget(struct command *command)
+void inquiry_forget(struct command *command)
 {
 	if (command->question)
 		command->question->command = NULL;
@@ -175,14 +175,14 @@ void ahead_forget(struct command *command)
 /* ---- the turn of a command ---- */
 
 /* False: the answer is not there yet. */
-static bool await_answer(struct ahead *ahead, struct command *command)
+static bool await_answer(struct inquiry *inquiry, struct command *command)
 {
 	bool was_in_flight = command->question != NULL;
 
 	command->is_awaited = true;
-	ask(ahead, command);
+	ask(inquiry, command);
 	if (command->is_awaited && !was_in_flight)
-		queue_rewind(ahead->commands, command->queue);
+		queue_rewind(inquiry->commands, command->queue);
 	return !command->is_awaited;
 }
 
@@ -200,33 +200,34 @@ static bool may_modify(const struct commands *commands, struct command *command)
 				 (end && command->node == end->node));
 }
 
-enum ahead_verdict ahead_take(struct ahead *ahead, struct command *command)
+enum inquiry_verdict inquiry_take(struct inquiry *inquiry, struct command *command)
 {
 	const struct command *end = command->kind == COMMAND_CREATED ? command->pair : NULL;
 
-	leave_former(ahead->commands->fs, command);
-	if (needs_answer(ahead->commands, command) && !await_answer(ahead, command))
-		return AHEAD_WAIT;
+	leave_former(inquiry->commands->fs, command);
+	if (needs_answer(inquiry->commands, command) && !await_answer(inquiry, command))
+		return INQUIRY_WAIT;
 	if (end && end->node) {
 		command->is_dir = end->is_dir;
 		command->is_link = end->node->is_link;
 		command->has_data |= end->node->stat.data_length > 0;
 	}
-	if (command->kind == COMMAND_MODIFIED && !may_modify(ahead->commands, command))
-		return AHEAD_SKIP;
-	return AHEAD_PERFORM;
+	if (command->kind == COMMAND_MODIFIED && !may_modify(inquiry->commands, command))
+		return INQUIRY_SKIP;
+	return INQUIRY_PERFORM;
 }
 
 /* ---- life ---- */
 
-void ahead_init(struct ahead *ahead, struct commands *commands, void (*on_answer)(struct fs *fs))
+void inquiry_init(struct inquiry *inquiry, struct commands *commands,
+		  void (*on_answer)(struct fs *fs))
 {
-	*ahead = (struct ahead){.commands = commands, .on_answer = on_answer};
-	list_init(&ahead->questions);
+	*inquiry = (struct inquiry){.commands = commands, .on_answer = on_answer};
+	list_init(&inquiry->questions);
 }
 
-void ahead_release(struct ahead *ahead)
+void inquiry_release(struct inquiry *inquiry)
 {
-	list_for_each_safe (&ahead->questions, at)
+	list_for_each_safe (&inquiry->questions, at)
 		free(list_item(at, struct question, link));
 }
