@@ -151,7 +151,8 @@ SH_TESTS = \
 	%D%/t4600-status.sh \
 	%D%/t4605-status-mixed.sh \
 	%D%/t4610-handover.sh \
-	%D%/t4620-load.sh
+	%D%/t4620-load.sh \
+	%D%/t4630-catch-up.sh
 
 include t/sim/local.mk
 TESTS += $(SH_TESTS)

@@ -12,6 +12,7 @@
 #include "replica/driver/driver_admin.h"
 #include "replica/driver/driver_clients.h"
 #include "replica/driver/driver_commit.h"
+#include "replica/driver/driver_feeds.h"
 #include "replica/driver/driver_members.h"
 #include "replica/driver/driver_memory.h"
 #include "replica/driver/driver_metrics.h"
@@ -43,6 +44,7 @@ struct whole {
 	struct driver_sasl sasl;
 	struct driver_memory memory;
 	struct driver_ports ports;
+	struct driver_feeds feeds;
 	struct driver_peers peers;
 	struct driver_gather gather;
 
@@ -307,6 +309,7 @@ static struct driver *new_driver(struct loop *loop, const struct config *config)
 		.sasl = &whole->sasl,
 		.memory = &whole->memory,
 		.ports = &whole->ports,
+		.feeds = &whole->feeds,
 		.peers = &whole->peers,
 		.gather = &whole->gather,
 	};
@@ -318,6 +321,7 @@ static struct driver *new_driver(struct loop *loop, const struct config *config)
 	list_init(&driver->ports->closing);
 	list_init(&driver->sasl->stepped);
 	list_init(&driver->peers->streams);
+	driver_feeds_init(driver->feeds);
 	driver->measures->proposals = (struct monitor_proposals){-1, -1, -1};
 	driver->measures->trace_mask = FOURLETTER_TRACE_MASK;
 	driver->metrics = metrics_new();

@@ -17,6 +17,7 @@
  *	driver_memory		the limit on the memory of all connections
  *	driver_words		the four-letter words, which report on driver_ports.h
  *	driver_clients		the client ports and their connections
+ *	driver_feeds		learners that catch up from the log
  *	driver_peers		the other servers of an ensemble
  *	driver_members		changes of the ensemble's configuration
  *	driver_commit		when the log is committed, and on which thread
@@ -61,6 +62,7 @@ struct driver {
 	struct driver_sasl *sasl;
 	struct driver_memory *memory;
 	struct driver_ports *ports;
+	struct driver_feeds *feeds;
 	struct driver_peers *peers;
 	struct driver_gather *gather;
 	struct driver_admin *admin; /* It is NULL before HTTP is opened and after it is closed. */

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "replica/data/takeover.h"
+#include "replica/driver/driver_feeds.h"
 #include "replica/driver/driver_sasl.h"
 #include "replica/driver/driver_store.h"
 #include "replica/store/data_dir.h"
@@ -66,10 +67,7 @@ static void fail_stream(struct driver *driver, struct snapshot_stream *stream, c
 
 	log_error("store", "a snapshot can't be read for %s: %s",
 		  peers_links_address(driver->peers->links, to), why);
-	free_stream(stream);
-	peers_links_end(driver->peers->links, to, why);
-	replica_link_closed(driver->replica, to);
-	driver_pump(driver);
+	peers_links_fail(driver->peers->links, to, why);
 }
 
 static void begin_stream(struct driver *driver, struct snapshot_stream *stream)
@@ -230,6 +228,7 @@ static void on_link_closed(zab_link_t link, void *data)
 	struct driver *driver = data;
 
 	drop_stream(driver, link);
+	driver_end_feed(driver, link);
 	if (driver_is_over(driver))
 		return;
 	driver->peers->lost_link = link;
@@ -284,6 +283,7 @@ static void end_link(struct driver *driver, zab_link_t link, const char *why)
 	if (link == driver->peers->lost_link)
 		driver->peers->lost_link = ZAB_LINK_NONE;
 	drop_stream(driver, link);
+	driver_end_feed(driver, link);
 	peers_links_end(driver->peers->links, link, why);
 }
 
@@ -350,6 +350,9 @@ bool driver_perform_peer(struct driver *driver, const struct zab_action *action)
 		metrics_count(driver->metrics, METRIC_SNAPSHOTS_SENT, 1);
 		send_snapshot(driver, action->link);
 		return true;
+	case ZAB_AWAIT_DRAIN:
+		driver_await_drain(driver, action);
+		return true;
 	case ZAB_CLOSE:
 		end_link(driver, action->link, action->why);
 		return true;
@@ -365,6 +368,7 @@ void driver_update_peers(struct driver *driver)
 	resume_leader(driver);
 	begin_waiting_streams(driver);
 	peers_links_feed_streams(driver->peers->links);
+	driver_update_feeds(driver, driver->peers->links);
 }
 
 /* ---- life ---- */
@@ -511,6 +515,7 @@ void driver_close_peers(struct driver *driver)
 
 	while ((first = list_first(&driver->peers->streams)))
 		free_stream(list_item(first, struct snapshot_stream, link));
+	driver_end_feed(driver, ZAB_LINK_NONE);
 	peers_links_free(driver->peers->links);
 	peers_election_close(driver->peers->election);
 	driver->peers->links = NULL;

@@ -225,6 +225,10 @@ bool driver_store_has_room(struct driver *driver)
 		return false;
 	if (driver->disk->staging == DRIVER_STAGING_ROWS)
 		return store_can_stage(driver->store);
+	/* A learner that catches up holds in memory whatever its tree's database lacks. */
+	if (!replica_server(driver->replica) && store_is_writing_tree(driver->store) &&
+	    pace_lag(store_lag(driver->store)) >= PACE_LAG_MAX)
+		return false;
 	return !tree || store_can_write_tree(driver->store) ||
 	       tree_change_size(tree) < CHANGES_SIZE_MAX;
 }

@@ -183,6 +183,12 @@ void peers_links_end(struct peers_links *links, zab_link_t id, const char *why)
 		drop_link(link, why);
 }
 
+void peers_links_fail(struct peers_links *links, zab_link_t id, const char *why)
+{
+	peers_links_end(links, id, why);
+	links->events.closed(id, links->data);
+}
+
 /* By us, for a reason that the replica doesn't know. */
 static void refuse(struct link *link, const char *why)
 {

@@ -105,6 +105,8 @@ void peers_links_send(struct peers_links *links, zab_link_t link, struct bytes p
 /* Offer what was sent to the kernel now, and not at the turn's end. No event comes of it. */
 void peers_links_flush(struct peers_links *links);
 void peers_links_end(struct peers_links *links, zab_link_t link, const char *why);
+/* End it, and report that by the event `closed`. */
+void peers_links_fail(struct peers_links *links, zab_link_t link, const char *why);
 /* While a link is paused nothing is read from it, and the peer has to wait. */
 void peers_links_set_paused(struct peers_links *links, zab_link_t link, bool is_paused);
 

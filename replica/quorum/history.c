@@ -131,6 +131,11 @@ void history_truncate(struct history *history, zxid_t zxid)
 	}
 }
 
+size_t history_size_of(const struct history_entry *entry)
+{
+	return entry->txn->size + ENTRY_OVERHEAD;
+}
+
 size_t history_size_after(const struct history *history, zxid_t zxid)
 {
 	return (size_t)(end_of(history, history->count) -

@@ -52,6 +52,8 @@ const struct history_entry *history_at(const struct history *history, size_t i);
 size_t history_after(const struct history *history, zxid_t zxid);
 /* base, or an entry's. */
 bool history_has(const struct history *history, zxid_t zxid);
+/* What one entry takes, in bytes. */
+size_t history_size_of(const struct history_entry *entry);
 /* What the entries above zxid take, in bytes. */
 size_t history_size_after(const struct history *history, zxid_t zxid);
 

@@ -135,6 +135,7 @@ void replica_truncated(struct replica *replica);
 void replica_tree_durable(struct replica *replica, zxid_t zxid);
 void replica_snapshot_opened(struct replica *replica, zab_link_t link, zxid_t zxid);
 void replica_snapshot_sent(struct replica *replica, zab_link_t link);
+void replica_link_drained(struct replica *replica, zab_link_t link, struct history *txns);
 /*
  * The answer to REPLICA_RELOAD: the tree of the disk (taken over), and by tree/replay.h applied to
  * it every transaction of the log up to replica_committed. May be told while actions are taken.

@@ -158,6 +158,11 @@ static size_t skip_ids(struct replica *replica, struct skipped_ids *skipped, str
 	return used;
 }
 
+void replica_link_drained(struct replica *replica, zab_link_t link, struct history *txns)
+{
+	zab_link_drained(replica->zab, link, txns);
+}
+
 size_t replica_link_bytes(struct replica *replica, zab_link_t link, struct bytes bytes)
 {
 	struct skipped_ids *skipped = find_skipped(replica, link);

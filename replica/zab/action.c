@@ -160,20 +160,26 @@ void zab_send_txn(struct zab *zab, zab_link_t link, enum zab_packet_type type, z
 	queued->zxid = zxid;
 }
 
-void zab_send_packet(struct zab *zab, zab_link_t link, const struct zab_packet *packet)
+struct blob *zab_encode(struct zab *zab, const struct zab_packet *packet)
 {
-	struct zab_action *action;
-	struct blob *encoded;
-
-	if (bytes_is_null(packet->data) && packet->auth_count < 0) {
-		zab_send_txn(zab, link, packet->type, packet->zxid, NULL);
-		return;
-	}
 	buf_reset(&zab->scratch);
 	zab_packet_write(&zab->scratch, packet);
 	ASSERT(zab->scratch.error == 0);
-	encoded = blob_new(buf_bytes(&zab->scratch));
-	action = zab_emit(zab, ZAB_SEND, encoded);
+	return blob_new(buf_bytes(&zab->scratch));
+}
+
+void zab_send_encoded(struct zab *zab, zab_link_t link, struct blob *encoded)
+{
+	struct zab_action *action = zab_emit(zab, ZAB_SEND, encoded);
+
 	action->link = link;
 	action->bytes = blob_bytes(encoded);
+}
+
+void zab_send_packet(struct zab *zab, zab_link_t link, const struct zab_packet *packet)
+{
+	if (bytes_is_null(packet->data) && packet->auth_count < 0)
+		zab_send_txn(zab, link, packet->type, packet->zxid, NULL);
+	else
+		zab_send_encoded(zab, link, zab_encode(zab, packet));
 }

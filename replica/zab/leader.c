@@ -65,6 +65,7 @@ void leader_accept(struct zab *zab, zab_link_t link)
 	learner = mem_zalloc(sizeof(*learner));
 	learner->link = link;
 	learner->sid = -1;
+	leader_feed_init(&learner->feed);
 	learner->deadline_ms = zab->now_ms + zab_init_limit_ms(zab) + zab_sync_limit_ms(zab);
 	list_append(&zab->lead.learners, &learner->link_in_list);
 	zab->lead.learner_count++;
@@ -90,6 +91,13 @@ void leader_drop(struct zab *zab, struct learner *learner, enum log_level level,
 	learner->phase = LEARNER_GONE;
 }
 
+void leader_free_learner(struct learner *learner)
+{
+	list_remove(&learner->link_in_list);
+	leader_feed_release(&learner->feed);
+	free(learner);
+}
+
 void leader_sweep(struct zab *zab)
 {
 	list_for_each_safe (&zab->lead.learners, at) {
@@ -97,8 +105,7 @@ void leader_sweep(struct zab *zab)
 
 		if (learner->phase != LEARNER_GONE)
 			continue;
-		list_remove(at);
-		free(learner);
+		leader_free_learner(learner);
 		zab->lead.learner_count--;
 	}
 }
@@ -347,7 +354,7 @@ static void take_newleader_ack(struct zab *zab, struct learner *learner,
 	learner->phase = LEARNER_ACKED;
 	learner->acked = learner->informed < learner->sent ? learner->informed : learner->sent;
 	if (zab->lead.phase == LEAD_ESTABLISHED)
-		leader_uptodate(zab, learner);
+		leader_feed(zab, learner);
 }
 
 void leader_packet(struct zab *zab, struct learner *learner, const struct zab_packet *packet)
@@ -371,6 +378,7 @@ void leader_packet(struct zab *zab, struct learner *learner, const struct zab_pa
 	case LEARNER_INFORMED:
 	case LEARNER_PROMISED:
 	case LEARNER_SNAPSHOT:
+	case LEARNER_HISTORY:
 		leader_drop(zab, learner, LOG_LEVEL_WARN, "unexpected %s",
 			    zab_packet_name(packet->type));
 		break;

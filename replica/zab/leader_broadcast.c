@@ -5,7 +5,8 @@
  *
  * A learner between NEWLEADER and UPTODATE gets proposals, but the commits of
  * that while only behind UPTODATE: servers before 3.8.7 drop the connection on an
- * earlier one (ZOOKEEPER-4394), and under load would never be done.
+ * earlier one (ZOOKEEPER-4394), and under load would never be done. A learner that is behind
+ * has no part in the broadcast (leader_feed.c).
  */
 #include "replica/zab/zab_impl.h"
 #include "src/base/assert.h"
@@ -37,7 +38,7 @@ static void commit_reconfig(struct zab *zab, const struct learner *learner,
 	buf_release(&data);
 }
 
-static void inform(struct zab *zab, struct learner *learner, const struct history_entry *entry)
+void leader_inform_one(struct zab *zab, struct learner *learner, const struct history_entry *entry)
 {
 	if (zab_is_reconfig(zab, entry->txn))
 		commit_reconfig(zab, learner, entry);
@@ -55,11 +56,12 @@ static void inform(struct zab *zab, struct learner *learner, const struct histor
 /* COMMIT or INFORM to all that are up to date, in their order. */
 static void inform_all(struct zab *zab, const struct history_entry *entry)
 {
+	zab->lead.informed = entry->zxid;
 	leader_for_each(zab, learner)
 	{
-		if (learner->phase != LEARNER_SYNCED)
+		if (learner->phase != LEARNER_SYNCED || learner->feed.is_behind)
 			continue;
-		inform(zab, learner, entry);
+		leader_inform_one(zab, learner, entry);
 		ASSERT(entry->zxid <= learner->sent);
 	}
 }
@@ -223,7 +225,7 @@ void leader_commit(struct zab *zab)
 
 /* A PROPOSAL that is not acked for syncLimit ends the connection (LearnerHandler.SyncLimitCheck).
  */
-static void watch_acks(struct zab *zab, struct learner *learner)
+void leader_watch_acks(struct zab *zab, struct learner *learner)
 {
 	if (learner->is_observer || learner->phase != LEARNER_SYNCED)
 		return;
@@ -238,22 +240,14 @@ static void watch_acks(struct zab *zab, struct learner *learner)
 void leader_uptodate(struct zab *zab, struct learner *learner)
 {
 	struct zab_packet packet = zab_plain(ZAB_UPTODATE, -1);
-	const struct history *history = &zab->history;
 
 	zab_send_packet(zab, learner->link, &packet);
 	learner->phase = LEARNER_SYNCED;
 	learner->deadline_ms = zab->now_ms + zab_sync_limit_ms(zab);
-	for (size_t i = history_after(history, learner->informed); i < history->count; i++) {
-		if (history_at(history, i)->zxid > zab->known)
-			break;
-		inform(zab, learner, history_at(history, i));
-	}
-	watch_acks(zab, learner);
 	leader_sync_ask(zab, learner);
 	view_gain_learner(zab, learner);
-	zab_trim(zab);
 	zab_log(zab, LOG_LEVEL_INFO, "learner %lld: is up to date at 0x%llx",
-		(long long)learner->sid, (unsigned long long)learner->informed);
+		(long long)learner->sid, (unsigned long long)leader_committed(zab));
 }
 
 void leader_established(struct zab *zab)
@@ -261,7 +255,7 @@ void leader_established(struct zab *zab)
 	zab->lead.deadline_ms = INT64_MAX;
 	zab->lead.ping_at_ms = zab->now_ms + zab->config.tick_ms / 2;
 	zab->lead.check_at_ms = zab->now_ms + zab->config.tick_ms;
-	zab->known = leader_committed(zab);
+	zab->known = zab->lead.informed = leader_committed(zab);
 	zab->may_deliver = true;
 	leader_sync_reset(zab);
 	zab_advance(zab);
@@ -273,7 +267,7 @@ void leader_established(struct zab *zab)
 		(unsigned long long)zab->known);
 	zab_serve(zab, zab->lead.epoch);
 	leader_for_each(zab, learner) if (learner->phase == LEARNER_ACKED)
-		leader_uptodate(zab, learner);
+		leader_feed(zab, learner);
 }
 
 /* ---- proposals ---- */
@@ -287,12 +281,13 @@ void zab_propose(struct zab *zab, zxid_t zxid, struct blob *txn)
 		return;
 	leader_for_each(zab, learner)
 	{
-		if (learner->is_observer || learner->phase < LEARNER_SYNCING)
+		if (learner->is_observer || learner->phase < LEARNER_SYNCING ||
+		    learner->feed.is_behind)
 			continue;
 		ASSERT(learner->sent < zxid);
 		zab_send_txn(zab, learner->link, ZAB_PROPOSAL, zxid, txn);
 		learner->sent = zxid;
-		watch_acks(zab, learner);
+		leader_watch_acks(zab, learner);
 	}
 	zab->lead.proposed = zxid;
 	zab_append(zab, zxid, txn);
@@ -300,27 +295,6 @@ void zab_propose(struct zab *zab, zxid_t zxid, struct blob *txn)
 	if (MUTATES(zab, ZAB_MUTATION_LEADER_COUNTS_UNLOGGED))
 		leader_commit(zab);
 	zab_settle(zab);
-}
-
-/*
- * What the learner still has to get or to acknowledge begins behind the zxid that is returned;
- * INT64_MAX: it has no part in the broadcast yet.
- */
-static zxid_t lags_from(const struct learner *learner)
-{
-	switch (learner->phase) {
-	case LEARNER_SNAPSHOT:
-		/* What the leader's tree lacked before is kept without a learner, too. */
-		return learner->asked;
-	case LEARNER_SYNCING:
-		return learner->informed;
-	case LEARNER_ACKED:
-		return learner->is_observer ? learner->informed : INT64_MAX;
-	case LEARNER_SYNCED:
-		return learner->is_observer ? learner->informed : learner->acked;
-	default:
-		return INT64_MAX;
-	}
 }
 
 void leader_check_lag(struct zab *zab)
@@ -331,7 +305,10 @@ void leader_check_lag(struct zab *zab)
 		return;
 	leader_for_each(zab, learner)
 	{
-		if (history_size_after(&zab->history, lags_from(learner)) > size_max)
+		if (learner->phase == LEARNER_SYNCED && !learner->feed.is_behind &&
+		    history_size_after(&zab->history,
+				       learner->is_observer ? learner->informed : learner->acked) >
+			    size_max)
 			leader_drop(zab, learner, LOG_LEVEL_WARN, "is more than %zu bytes behind",
 				    size_max);
 	}
@@ -346,7 +323,7 @@ static void take_ack(struct zab *zab, struct learner *learner, zxid_t zxid)
 	if (zxid_counter(zxid) == 0 || zxid <= learner->acked || zxid > learner->sent)
 		return;
 	learner->acked = zxid;
-	watch_acks(zab, learner);
+	leader_watch_acks(zab, learner);
 	leader_commit(zab);
 }
 
@@ -411,7 +388,7 @@ static void check_quorum(struct zab *zab)
 	zab_voters_add(&voters, zab->config.myid);
 	leader_for_each(zab, learner)
 	{
-		if (learner->phase < LEARNER_ACKED)
+		if (learner->phase != LEARNER_SYNCED)
 			continue;
 		if (!learner->is_observer)
 			zab_voters_add(&voters, learner->sid);
@@ -442,6 +419,14 @@ static void watch_own_log(struct zab *zab)
 	}
 }
 
+/* The driver ends a snapshot's stream that does not move. */
+static bool is_streaming_to_voter(const struct zab *zab)
+{
+	leader_for_each(zab, learner) if (learner->is_voter &&
+					  learner->phase == LEARNER_SNAPSHOT) return true;
+	return false;
+}
+
 void leader_tick(struct zab *zab)
 {
 	struct lead *lead = &zab->lead;
@@ -454,8 +439,12 @@ void leader_tick(struct zab *zab)
 			leader_drop(zab, learner, LOG_LEVEL_WARN,
 				    "has not acknowledged 0x%llx in time",
 				    (unsigned long long)learner->watched);
+		else
+			leader_feed_tick(zab, learner);
 	}
 	if (lead->phase != LEAD_ESTABLISHED) {
+		if (is_streaming_to_voter(zab))
+			lead->deadline_ms = zab->now_ms + zab_init_limit_ms(zab);
 		if (zab->now_ms >= lead->deadline_ms)
 			zab_leave(zab, LOG_LEVEL_WARN, "no quorum has followed within initLimit");
 		return;

@@ -22,44 +22,25 @@ static void send_newleader(struct zab *zab, struct learner *learner)
 	zab_send_packet(zab, learner->link, &packet);
 }
 
-/*
- * All above zxid: what was logged when we began to lead and what is committed since with its
- * COMMIT; to a follower, also the proposals that are outstanding.
- */
+void leader_send_newleader(struct zab *zab, struct learner *learner)
+{
+	if (!MUTATES(zab, ZAB_MUTATION_NEWLEADER_BEFORE_SNAP) || !learner->has_snapshot)
+		send_newleader(zab, learner);
+	learner->phase = LEARNER_SYNCING;
+}
+
+/* The learner has everything up to zxid, which may be that of no transaction: epoch, 0. */
 static void send_history(struct zab *zab, struct learner *learner, zxid_t zxid)
 {
 	const struct history *history = &zab->history;
-	zxid_t committed = leader_committed(zab);
-	zxid_t last = zxid;
-	size_t i = history_after(history, zxid);
+	size_t first = history_after(history, zxid);
 
-	if (MUTATES(zab, ZAB_MUTATION_DIFF_WITH_HOLE) && i + 1 < history->count) {
-		i++;
-		last = history_at(history, i - 1)->zxid;
-	}
-	for (; i < history->count; i++) {
-		const struct history_entry *entry = history_at(history, i);
-
-		if (entry->zxid > committed && learner->is_observer)
-			break;
-		/* zxid itself may be one of a zxid that counts no transaction: epoch, 0. */
-		ASSERT(last == zxid || history_follows(last, entry->zxid));
-		zab_send_txn(zab, learner->link, ZAB_PROPOSAL, entry->zxid, entry->txn);
-		last = entry->zxid;
-		if (entry->zxid > committed)
-			continue;
-		zab_send_txn(zab, learner->link, ZAB_COMMIT, entry->zxid, NULL);
-	}
-	learner->sent = last;
-	learner->informed = committed;
-}
-
-static void start_forwarding(struct zab *zab, struct learner *learner)
-{
-	if (!MUTATES(zab, ZAB_MUTATION_NEWLEADER_BEFORE_SNAP) || learner->phase != LEARNER_SNAPSHOT)
-		send_newleader(zab, learner);
-	learner->phase = LEARNER_SYNCING;
-	learner->deadline_ms = zab->now_ms + zab_init_limit_ms(zab) + zab_sync_limit_ms(zab);
+	if (MUTATES(zab, ZAB_MUTATION_DIFF_WITH_HOLE) && first + 1 < history->count &&
+	    history_at(history, first)->zxid <= leader_committed(zab))
+		zxid = history_at(history, first)->zxid;
+	learner->phase = LEARNER_HISTORY;
+	learner->sent = learner->informed = zxid;
+	leader_feed(zab, learner);
 }
 
 static void sync_by(struct zab *zab, struct learner *learner, enum zab_packet_type type,
@@ -72,7 +53,6 @@ static void sync_by(struct zab *zab, struct learner *learner, enum zab_packet_ty
 		(unsigned long long)zxid);
 	zab_send_packet(zab, learner->link, &packet);
 	send_history(zab, learner, from);
-	start_forwarding(zab, learner);
 }
 
 static void sync_by_snapshot(struct zab *zab, struct learner *learner)
@@ -80,8 +60,9 @@ static void sync_by_snapshot(struct zab *zab, struct learner *learner)
 	if (MUTATES(zab, ZAB_MUTATION_NEWLEADER_BEFORE_SNAP))
 		send_newleader(zab, learner);
 	learner->phase = LEARNER_SNAPSHOT;
-	learner->pin = zab->tree;
-	learner->asked = history_last(&zab->history);
+	learner->has_snapshot = true;
+	learner->informed = zab->tree;
+	leader_fall_behind(zab, learner);
 	learner->deadline_ms = INT64_MAX;
 	zab_emit(zab, ZAB_SEND_SNAPSHOT, NULL)->link = learner->link;
 }
@@ -145,6 +126,7 @@ void leader_catch_up(struct zab *zab, struct learner *learner)
 	const struct election_peer *peer = election_find_peer(&zab->election, learner->sid);
 	enum zab_standing standing = peer ? peer->disk.standing : ZAB_MEMBER;
 
+	learner->asked = history_last(&zab->history);
 	if (zab->is_master && zxid > leader_committed(zab) && zxid_counter(zxid) != 0) {
 		/* The observer has that from another master, and this follower will have it soon.
 		 */
@@ -164,9 +146,10 @@ void leader_snapshot_opened(struct zab *zab, struct learner *learner, zxid_t zxi
 
 	if (learner->phase != LEARNER_SNAPSHOT)
 		return;
-	ASSERT(zxid >= learner->pin);
+	ASSERT(zxid >= learner->informed);
 	ASSERT(zxid <= zab->delivered);
-	learner->pin = zxid;
+	learner->informed = zxid;
+	history_trim(&learner->feed.backlog, zxid, 0, 0);
 	zab_log(zab, LOG_LEVEL_INFO, "learner %lld: at 0x%llx, SNAP(0x%llx)",
 		(long long)learner->sid, (unsigned long long)learner->last_zxid,
 		(unsigned long long)zxid);
@@ -176,9 +159,6 @@ void leader_snapshot_opened(struct zab *zab, struct learner *learner, zxid_t zxi
 /* NEWLEADER follows the last byte of the stream: the learner acknowledges all before it. */
 void leader_snapshot_sent(struct zab *zab, struct learner *learner)
 {
-	if (learner->phase != LEARNER_SNAPSHOT)
-		return;
-	send_history(zab, learner, learner->pin);
-	start_forwarding(zab, learner);
-	zab_trim(zab);
+	if (learner->phase == LEARNER_SNAPSHOT)
+		send_history(zab, learner, learner->informed);
 }

@@ -12,7 +12,8 @@
  *	BROADCAST   learner_broadcast.c
  *
  * Nothing of a sync is delivered before UPTODATE, as a leader that never comes to
- * that has committed nothing.
+ * that has committed nothing. The exception is a commit of the new epoch after
+ * NEWLEADER: a learner that is far behind gets many, and can't hold them all.
  */
 #include <limits.h>
 

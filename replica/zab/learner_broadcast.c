@@ -30,6 +30,9 @@ void learner_ack(struct zab *zab)
 		return;
 	if (MUTATES(zab, ZAB_MUTATION_ACK_EARLY))
 		limit = zab_appended(zab);
+	/* A learner that has caught up no longer has all of that in memory. */
+	if (zab->follow.acked < zab->history.base && zxid_counter(zab->history.base) != 0)
+		send_ack(zab, zab->history.base);
 	for (size_t i = history_after(&zab->history, zab->follow.acked); i < zab->history.count;
 	     i++) {
 		zxid_t zxid = history_at(&zab->history, i)->zxid;
@@ -104,6 +107,11 @@ static void take_commit(struct zab *zab, zxid_t zxid)
 	if (zxid <= zab->known)
 		return;
 	zab->known = zxid; /* delivered when it is logged here, too */
+	/* Only the leader of an established epoch commits in it, so its history is committed too.
+	 */
+	if (zab->follow.phase == FOLLOW_ACKED && zxid_epoch(zxid) == zab->follow.epoch &&
+	    zab->config.version)
+		zab->may_deliver = true;
 	master_inform(zab, known_before);
 	zab_advance(zab);
 }

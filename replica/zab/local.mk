@@ -12,6 +12,7 @@ zab_sources = \
 	%D%/leader.c \
 	%D%/leader_broadcast.c \
 	%D%/leader_catch_up.c \
+	%D%/leader_feed.c \
 	%D%/leader_patience.c \
 	%D%/leader_sync.c \
 	%D%/learner.c \

@@ -16,6 +16,7 @@ void master_begin(struct zab *zab)
 		.phase = LEAD_ESTABLISHED,
 		.epoch = zab->follow.epoch,
 		.proposed = zab->known,
+		.informed = zab->known,
 		.identity = zab->identity,
 		.deadline_ms = INT64_MAX,
 		.lonely_until_ms = INT64_MAX,

@@ -40,10 +40,11 @@ enum zab_mutation {
 	ZAB_MUTATION_REPLACE_ALONE,      /* ... and is replaced by a SNAP or TRUNC */
 	ZAB_MUTATION_WAIT_FOR_GONE,      /* a new leader waits initLimit for learners that left */
 	ZAB_MUTATION_STALLED_LEADS,      /* a leader whose own log is stuck stays */
-	ZAB_MUTATION_OLD_QUORUM_SUFFICES, /* a proposed configuration has no say */
-	ZAB_MUTATION_ACTIVATE_EARLY,      /* who comes takes it for the committed one */
-	ZAB_MUTATION_NEVER_ASIDE,         /* a server that cannot lead goes on standing */
-	ZAB_MUTATION_NEW_LINES_SUFFICE,   /* the former static server lines have no say */
+	ZAB_MUTATION_OLD_QUORUM_SUFFICES,      /* a proposed configuration has no say */
+	ZAB_MUTATION_ACTIVATE_EARLY,           /* who comes takes it for the committed one */
+	ZAB_MUTATION_NEVER_ASIDE,              /* a server that cannot lead goes on standing */
+	ZAB_MUTATION_NEW_LINES_SUFFICE,        /* the former static server lines have no say */
+	ZAB_MUTATION_NEWLEADER_BEFORE_HISTORY, /* NEWLEADER after the first portion */
 	ZAB_MUTATION_COUNT,
 };
 

@@ -101,6 +101,7 @@ static void check_leader(const struct zab *zab)
 		ASSERT(learner->phase < LEARNER_SYNCED || lead->phase == LEAD_ESTABLISHED);
 		ASSERT(learner->phase < LEARNER_SYNCING || lead->phase >= LEAD_SYNC);
 		ASSERT(learner->acked <= learner->sent);
+		history_check(&learner->feed.backlog);
 	}
 }
 

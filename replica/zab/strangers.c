@@ -177,12 +177,7 @@ void zab_take_over_marks(struct zab *zab, int64_t leader)
 
 void zab_store_marks(struct zab *zab)
 {
-	bool is_established =
-		zab->state == ZAB_LEADING
-			? zab->lead.phase == LEAD_ESTABLISHED
-			: zab->state != ZAB_LOOKING && zab->follow.phase == FOLLOW_BROADCAST;
-
-	if (zab->has_new_mark && is_established && zab->pending_count == 0)
+	if (zab->has_new_mark && zab->may_deliver && zab->pending_count == 0)
 		zab_set_epochs(zab, zab->accepted_epoch, zab->current_epoch, zab->standing);
 }
 

@@ -108,7 +108,7 @@ static void describe_learner(const struct zab *zab, const struct learner *learne
 	member->zxid = view_zxid_of(zab, learner);
 	member->lag = lag_of(zab, member->zxid);
 	member->contact_ms = age_of(zab, learner->heard_ms);
-	if (learner->phase != LEARNER_SYNCED)
+	if (learner->phase != LEARNER_SYNCED || learner->feed.is_behind)
 		member->state = ENSEMBLE_SYNCING;
 	else if (!is_recent(zab, learner->heard_ms))
 		member->state = ENSEMBLE_SILENT;

@@ -161,15 +161,9 @@ void zab_trim(struct zab *zab)
 	if (zab_has_learners(zab))
 		leader_for_each(zab, learner)
 		{
-			zxid_t pin = limit;
-
-			if (learner->phase == LEARNER_SNAPSHOT)
-				pin = learner->pin;
-			else if (learner->phase == LEARNER_SYNCING ||
-				 learner->phase == LEARNER_ACKED)
-				pin = learner->informed;
-			if (pin < limit)
-				limit = pin;
+			if (learner->phase >= LEARNER_SYNCING && !learner->feed.is_behind &&
+			    learner->informed < limit)
+				limit = learner->informed;
 		}
 	history_trim(&zab->history, limit, zab->config.history_size_max,
 		     zab->config.history_count_max);
@@ -216,6 +210,7 @@ void zab_config_init(struct zab_config *config)
 		.history_size_max = 32 * 1024 * 1024,
 		.history_count_max = 100000,
 		.pinned_size_max = 256 * 1024 * 1024,
+		.portion_size = 2 * 1024 * 1024,
 		.outstanding_size_max = 64 * 1024 * 1024,
 	};
 }
@@ -305,10 +300,8 @@ void zab_free(struct zab *zab)
 
 	if (!zab)
 		return;
-	while ((link = list_first(&zab->lead.learners))) {
-		list_remove(link);
-		free(list_item(link, struct learner, link_in_list));
-	}
+	while ((link = list_first(&zab->lead.learners)))
+		leader_free_learner(list_item(link, struct learner, link_in_list));
 	zab_forget_actions(zab);
 	spool_release(&zab->wholes);
 	free(zab->queue);
@@ -646,6 +639,16 @@ void zab_snapshot_received(struct zab *zab, zab_link_t link, bool is_good)
 	zab_settle(zab);
 }
 
+void zab_link_drained(struct zab *zab, zab_link_t link, struct history *txns)
+{
+	struct learner *learner = find_learner(zab, link);
+
+	if (zab->is_dead || !learner)
+		return;
+	leader_link_drained(zab, learner, txns);
+	zab_settle(zab);
+}
+
 /* ---- the application ---- */
 
 bool zab_can_propose(const struct zab *zab)
@@ -672,7 +675,7 @@ void zab_send(struct zab *zab, zab_link_t link, const struct zab_packet *packet)
 	if (zab->state == ZAB_LEADING || (zab->is_master && link != ZAB_LINK_NONE)) {
 		learner = leader_find(zab, link);
 		if (learner && learner->phase == LEARNER_SYNCED)
-			zab_send_packet(zab, link, packet);
+			leader_answer(zab, learner, packet);
 	} else if (zab->state != ZAB_LOOKING && zab->follow.phase == FOLLOW_BROADCAST) {
 		zab_send_packet(zab, zab->follow.link, packet);
 	}

@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "replica/quorum/history.h"
 #include "replica/quorum/members.h"
 #include "replica/quorum/notification.h"
 #include "replica/quorum/packet.h"
@@ -56,7 +57,7 @@
  *  5. A transaction is acknowledged when it is durable, in order, and behind NEWLEADER: a leader
  *     takes the first ACK for NEWLEADER's.
  *  6. Nothing is delivered before it is committed and logged here, and nothing of a sync before
- *     UPTODATE.
+ *     UPTODATE, or before a commit of the new epoch that follows NEWLEADER.
  *  7. LOOKING begins when everything appended is durable, and a vote names the last logged zxid,
  *     committed or not.
  *  8. History has no gap, neither where it is kept nor where it is sent.
@@ -101,8 +102,10 @@ struct zab_config {
 	/* History that is kept in memory below the tree's zxid, for a DIFF. */
 	size_t history_size_max;
 	size_t history_count_max;
-	/* Beyond it a learner that falls behind (its SNAP, its acks) is dropped. */
+	/* A follower in the broadcast is dropped if it has not acknowledged more than this. */
 	size_t pinned_size_max;
+	/* A learner that catches up gets about this much at a time (zab/leader_feed.c). */
+	size_t portion_size;
 	/* Transactions proposed and not committed; zab_can_propose is false beyond it. */
 	size_t outstanding_size_max;
 	/* Whether an empty store may vote at once: the operator says that this is a new ensemble.
@@ -219,6 +222,21 @@ void zab_snapshot_sent(struct zab *zab, zab_link_t link);
  * good. */
 void zab_snapshot_received(struct zab *zab, zab_link_t link, bool is_good);
 
+/* ---- events: learners that catch up ---- */
+
+#define ZAB_NEEDS_NO_LOG INT64_MAX
+
+/*
+ * The answer to ZAB_AWAIT_DRAIN. txns is what was read from the log, or NULL if the action asked
+ * for none; the core may take its entries, and the caller releases it.
+ */
+void zab_link_drained(struct zab *zab, zab_link_t link, struct history *txns);
+/*
+ * The log after this zxid must stay on disk for the learner at *ret_link; or ZAB_NEEDS_NO_LOG. Ask
+ * before each write-out of the tree. A driver that cannot keep the log closes that link.
+ */
+zxid_t zab_log_needed_after(const struct zab *zab, zab_link_t *ret_link);
+
 /* ---- the application ---- */
 
 /* Whether it leads an established epoch and has room (outstanding_size_max). */
@@ -267,6 +285,9 @@ enum zab_action_type {
 	ZAB_DISCONNECT,
 	ZAB_SEND, /* bytes: one whole packet, on link */
 	ZAB_CLOSE,
+	/* Wait until little is queued on link. Unless zxid is ZAB_NEEDS_NO_LOG, also read about
+	 * portion_size bytes of the log after it -> zab_link_drained. If that fails, close link. */
+	ZAB_AWAIT_DRAIN,
 	/* Disk. Performed in order; each is reported when durable. */
 	ZAB_APPEND,     /* zxid, txn, and committed: a lower bound to store with it (in a staged
 			   generation its base) -> zab_logged */

@@ -21,6 +21,7 @@
  *	waiting.c            why an election does not end
  *	leader.c             a leader until its epoch is established
  *	leader_catch_up.c    how it brings a learner to its own state
+ *	leader_feed.c        how it sends the transactions that a learner lacks
  *	leader_patience.c    how long it waits for voters
  *	leader_broadcast.c   proposals, acks, commits, pings, deadlines
  *	leader_sync.c        a leader's answers to syncs
@@ -63,10 +64,21 @@ enum learner_phase {
 	LEARNER_PROMISING, /* LEADERINFO is sent -> ACKEPOCH */
 	LEARNER_PROMISED,  /* waits for a quorum of ACKEPOCH */
 	LEARNER_SNAPSHOT,  /* its stream is on the way */
+	LEARNER_HISTORY,   /* the transactions before NEWLEADER are on the way */
 	LEARNER_SYNCING,   /* NEWLEADER is sent -> ACK; from here on proposals are forwarded */
-	LEARNER_ACKED,     /* waits until the epoch is established */
+	LEARNER_ACKED,     /* waits until the epoch is established, or catches up */
 	LEARNER_SYNCED,    /* UPTODATE is sent */
 	LEARNER_GONE,      /* unlinked at the end of the event */
+};
+
+/* The state of a learner that catches up (leader_feed.c). */
+struct feed {
+	bool is_behind; /* the broadcast skips it */
+	struct history backlog;
+	struct list answers; /* to its requests; they wait for the commits before them */
+	size_t answers_size;
+	zxid_t lag; /* LEARNER_SYNCED: it must be less behind than this at gain_due_ms */
+	msec_t gain_due_ms;
 };
 
 struct learner {
@@ -79,8 +91,8 @@ struct learner {
 	uint32_t accepted_epoch;
 	zxid_t last_zxid;      /* of its ACKEPOCH */
 	int32_t current_epoch; /* of its ACKEPOCH; -1: it had accepted this epoch before */
-	zxid_t pin;            /* LEARNER_SNAPSHOT: history above it is kept */
-	zxid_t asked;          /* LEARNER_SNAPSHOT: the end of the history when that began */
+	zxid_t asked;          /* the end of the history when its sync began */
+	bool has_snapshot;     /* its sync began with SNAP */
 	zxid_t sent;           /* the last transaction that was sent */
 	zxid_t informed;       /* the last COMMIT or INFORM that was sent */
 	zxid_t acked;          /* cumulative, behind its ack of NEWLEADER */
@@ -91,6 +103,7 @@ struct learner {
 	msec_t heard_ms;
 	bool has_extensions; /* it knows views and handovers */
 	struct pace pace;
+	struct feed feed;
 };
 
 enum lead_phase {
@@ -106,6 +119,7 @@ struct lead {
 	uint32_t epoch; /* 0: not fixed yet */
 	zxid_t history; /* the last that was logged when we began to lead */
 	zxid_t proposed;
+	zxid_t informed; /* the last commit that the broadcast has sent */
 	struct identity
 		identity; /* of this epoch: the own one, or a new one if this leader founds */
 	/* What was proposed up to there needs a quorum of the former configuration, too. */
@@ -243,7 +257,7 @@ struct zab {
 	zxid_t committed;
 	zxid_t delivered;
 	zxid_t tree;
-	bool may_deliver;              /* established, or UPTODATE */
+	bool may_deliver;              /* the epoch is known to be established */
 	struct marks marks;            /* of the first transactions of epochs */
 	struct identity identity;      /* as it is durable */
 	struct rosters rosters;        /* stored with the marks */
@@ -319,6 +333,9 @@ void zab_forget_actions(struct zab *zab);
 void zab_log(struct zab *zab, enum log_level level, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 void zab_fatal(struct zab *zab, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* The packet's bytes. zab_send_encoded takes over a reference. */
+struct blob *zab_encode(struct zab *zab, const struct zab_packet *packet);
+void zab_send_encoded(struct zab *zab, zab_link_t link, struct blob *encoded);
 void zab_send_packet(struct zab *zab, zab_link_t link, const struct zab_packet *packet);
 /* A packet whose data is a transaction, or null. The blob is referenced, and encoded when the
  * action is taken. */
@@ -479,6 +496,7 @@ bool leader_advance(struct zab *zab);
 /* Closes all links and frees all learners. */
 void leader_end(struct zab *zab);
 void leader_sweep(struct zab *zab);
+void leader_free_learner(struct learner *learner);
 void leader_accept(struct zab *zab, zab_link_t link);
 void leader_packet(struct zab *zab, struct learner *learner, const struct zab_packet *packet);
 void leader_drop(struct zab *zab, struct learner *learner, enum log_level level, const char *format,
@@ -489,8 +507,24 @@ void leader_drop(struct zab *zab, struct learner *learner, enum log_level level,
 void leader_catch_up(struct zab *zab, struct learner *learner);
 void leader_snapshot_opened(struct zab *zab, struct learner *learner, zxid_t zxid);
 void leader_snapshot_sent(struct zab *zab, struct learner *learner);
+void leader_send_newleader(struct zab *zab, struct learner *learner);
 /* The last zxid that a learner is told to be committed. */
 zxid_t leader_committed(const struct zab *zab);
+
+/* ---- leader_feed.c ---- */
+
+void leader_feed_init(struct feed *feed);
+void leader_feed_release(struct feed *feed);
+/* Send the next portion after learner->informed, and NEWLEADER or UPTODATE if one is due. */
+void leader_feed(struct zab *zab, struct learner *learner);
+void leader_link_drained(struct zab *zab, struct learner *learner, struct history *txns);
+/* Take the learner out of the broadcast, and keep what follows learner->informed. */
+void leader_fall_behind(struct zab *zab, struct learner *learner);
+/* Send a packet of the application's, in its place among the commits. */
+void leader_answer(struct zab *zab, struct learner *learner, const struct zab_packet *packet);
+/* The learner's sync has moved on, so the time limits begin again. */
+void leader_note_progress(struct zab *zab, struct learner *learner);
+void leader_feed_tick(struct zab *zab, struct learner *learner);
 
 /* ---- leader_patience.c ---- */
 
@@ -506,6 +540,10 @@ bool leader_was_cut_off(const struct zab *zab);
 
 void leader_established(struct zab *zab);
 void leader_uptodate(struct zab *zab, struct learner *learner);
+/* Send one learner the COMMIT or INFORM of a transaction. */
+void leader_inform_one(struct zab *zab, struct learner *learner, const struct history_entry *entry);
+/* Call it when proposals were sent or acknowledged. */
+void leader_watch_acks(struct zab *zab, struct learner *learner);
 void leader_broadcast_packet(struct zab *zab, struct learner *learner,
 			     const struct zab_packet *packet);
 /* Whether the voters are a quorum of every configuration that has a say in the next commit. */

@@ -12,6 +12,7 @@ check_LIBRARIES += %D%/libsim.a
 t_sim_libsim_a_SOURCES = \
 	%D%/world/actions.c \
 	%D%/world/disk.c %D%/world/disk.h \
+	%D%/world/drain.c \
 	%D%/world/ensemble.c %D%/world/ensemble.h \
 	%D%/world/event.h \
 	%D%/world/faults.c %D%/world/faults.h \

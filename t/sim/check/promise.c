@@ -141,7 +141,7 @@ static void sent_commit(struct sim_check *check, int64_t sid, struct sim_talk *t
 			 ", committed to 0x%" PRIx64,
 			 sid, zxid, talk->proposed, talk->committed);
 	/* The history of a sync comes with its commits: they count at UPTODATE. */
-	if (talk->is_uptodate && !sim_check_is_held(check, zxid))
+	if (talk->newleader && !sim_check_is_held(check, zxid))
 		sim_fail(check->world,
 			 "server %" PRId64 " commits 0x%" PRIx64 ", which no quorum has durable",
 			 sid, zxid);

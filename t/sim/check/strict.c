@@ -70,12 +70,15 @@ void sim_strict_sent(struct sim_strict *strict, uint64_t link, struct bytes byte
 	struct zab_packet packet;
 	struct zab_request request;
 	struct zab_session session;
+	struct zab_learner_info info;
 
 	if (zab_packet_read(bytes, DATA_SIZE_MAX, &packet) <= 0)
 		return;
 	if (packet.type == ZAB_FOLLOWERINFO || packet.type == ZAB_OBSERVERINFO) {
 		sim_strict_release(strict);
 		strict->link = link;
+		strict->has_extensions = zab_learner_info_read(packet.data, &info) == 0 &&
+					 bytes_size(info.version) > 0;
 	}
 	if (link != strict->link)
 		return;
@@ -95,7 +98,7 @@ static void take_committed(struct sim_strict *strict, const struct sim_strict_en
 {
 	struct sim_strict_entry *head = oldest(&strict->requests);
 
-	if (strict->awaits_uptodate)
+	if (strict->awaits_uptodate && !strict->has_extensions)
 		fail(strict, "a commit comes between NEWLEADER and UPTODATE");
 	for (size_t i = 0; i < strict->requests.count; i++) {
 		struct sim_strict_entry *request = &strict->requests.entries[i];

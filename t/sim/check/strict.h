@@ -31,6 +31,7 @@ struct sim_strict {
 	struct sim_world *world;
 	int64_t sid;
 	uint64_t link;        /* 0: none */
+	bool has_extensions;  /* it has told its version, so it takes commits before UPTODATE */
 	bool awaits_uptodate; /* NEWLEADER has come */
 	struct sim_strict_queue requests;
 	struct sim_strict_queue proposals;

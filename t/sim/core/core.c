@@ -96,6 +96,11 @@ static msec_t next_tick_ms(const struct sim_host *host)
 	return zab_next_tick_ms(sim_core_of(host)->zab);
 }
 
+static const struct zab *core_of(const struct sim_host *host)
+{
+	return sim_core_of(host)->zab;
+}
+
 static void hand_over(struct sim_host *host, int64_t target)
 {
 	zab_hand_over(sim_core_of(host)->zab, target);
@@ -178,6 +183,12 @@ static void receive_snapshot(struct sim_core *core, const struct sim_event *even
 	zab_snapshot_received(core->zab, event->link, is_good);
 }
 
+static bool is_commit(enum zab_packet_type type)
+{
+	return type == ZAB_COMMIT || type == ZAB_COMMITANDACTIVATE || type == ZAB_INFORM ||
+	       type == ZAB_INFORMANDACTIVATE;
+}
+
 static void receive_packet(struct sim_core *core, const struct sim_event *event)
 {
 	struct sim_link *link = sim_host_link(&core->host, event->link);
@@ -192,7 +203,9 @@ static void receive_packet(struct sim_core *core, const struct sim_event *event)
 	sim_check_received(&link->talk, &packet);
 	if (packet.type <= ZAB_INFORMANDACTIVATE)
 		core->received[packet.type]++;
-	core->is_uptodate = core->is_uptodate || packet.type == ZAB_UPTODATE;
+	/* A commit after NEWLEADER also shows that the epoch is established. */
+	core->is_uptodate = core->is_uptodate || packet.type == ZAB_UPTODATE ||
+			    (link->talk.newleader && is_commit(packet.type));
 	zab_packet(core->zab, event->link, &packet);
 }
 
@@ -255,6 +268,9 @@ static void tell(struct sim_host *host, const struct sim_event *event)
 	case SIM_SNAPSHOT_SENT:
 		zab_snapshot_sent(zab, event->link);
 		break;
+	case SIM_DRAINED:
+		zab_link_drained(zab, event->link, event->txns);
+		break;
 	case SIM_DISK_FAILED:
 		break; /* the host's */
 	}
@@ -292,6 +308,7 @@ void sim_core_init(struct sim_core *core, const struct sim_application *applicat
 		.rest = rest,
 		.next_tick_ms = next_tick_ms,
 		.hand_over = hand_over,
+		.core = core_of,
 		.tree_zxid = tree_zxid,
 		.save_tree = save_tree,
 		.new_tree = new_tree,

@@ -588,9 +588,17 @@ static void tell(struct sim_host *host, const struct sim_event *event)
 	case SIM_SNAPSHOT_SENT:
 		replica_snapshot_sent(replica, event->link);
 		break;
+	case SIM_DRAINED:
+		replica_link_drained(replica, event->link, event->txns);
+		break;
 	case SIM_DISK_FAILED:
 		break; /* the host's */
 	}
+}
+
+static const struct zab *core_of(const struct sim_host *host)
+{
+	return replica_zab(whole_replica_of(host)->replica);
 }
 
 /* ---- the tree ---- */
@@ -639,6 +647,7 @@ void whole_replica_init(struct whole_replica *replica, struct sim_world *world, 
 		.rest = rest,
 		.next_tick_ms = next_tick_ms,
 		.hand_over = hand_over,
+		.core = core_of,
 		.tree_zxid = tree_zxid_of,
 		.save_tree = save_tree,
 		.new_tree = new_tree,

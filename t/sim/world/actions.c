@@ -18,6 +18,7 @@ static const char *action_name(enum zab_action_type type)
 		[ZAB_DISCONNECT] = "do disconnect",
 		[ZAB_SEND] = "do send",
 		[ZAB_CLOSE] = "do close",
+		[ZAB_AWAIT_DRAIN] = "do await-drain",
 		[ZAB_APPEND] = "do append",
 		[ZAB_SET_EPOCHS] = "do set-epochs",
 		[ZAB_TRUNCATE] = "do truncate",
@@ -293,6 +294,9 @@ void sim_host_perform(struct sim_host *host, const struct zab_action *action)
 		break;
 	case ZAB_CLOSE:
 		close_link(host, action->link);
+		break;
+	case ZAB_AWAIT_DRAIN:
+		sim_drain_await(host, action);
 		break;
 	case ZAB_APPEND:
 		sim_disk_append(disk, action->zxid, action->txn, action->committed);

@@ -97,6 +97,8 @@ static void drop_some_rows(struct sim_disk *disk)
 	struct sim_generation *valid = &disk->valid;
 	size_t below = rows_below(valid);
 
+	while (below > 0 && valid->rows[below - 1].zxid > disk->kept_zxid)
+		below--;
 	if (below > 0 && disk->rows == SIM_ROWS_SOME &&
 	    sim_one_in(&disk->chance, ROWS_DROPPED_ONE_IN))
 		rows_drop_first(valid, (size_t)sim_between(&disk->chance, 1, (int64_t)below));
@@ -417,6 +419,7 @@ void sim_disk_init(struct sim_disk *disk, struct sim_world *world, int64_t sid, 
 		.sync_us_min = SYNC_US_MIN,
 		.sync_us_max = SYNC_US_MAX,
 		.slowness = 1,
+		.kept_zxid = ZAB_NEEDS_NO_LOG,
 		.standing = ZAB_EMPTY,
 	};
 	prng_init(&disk->chance, seed);

@@ -89,6 +89,7 @@ struct sim_disk {
 	int64_t sync_us_max;
 	int64_t slowness; /* sim_disk_set_slowness */
 	enum sim_rows rows;
+	zxid_t kept_zxid; /* the rows after it stay for a learner */
 	bool is_full;
 	bool is_stuck;           /* sim_disk_set_stuck */
 	bool has_forgotten;      /* sim_disk_forget */

@@ -60,6 +60,9 @@ static void draw_config(struct sim_ensemble *ensemble, struct zab_config *config
 	config->pinned_size_max =
 		config->outstanding_size_max + (size_t)sim_between(chance, 10000, 100000);
 	config->may_bootstrap = sim_one_in(chance, 2);
+	/* In two runs of three, learners catch up by a few transactions at a time. */
+	if (!sim_one_in(chance, 3))
+		config->portion_size = (size_t)sim_between(chance, 200, 1500);
 }
 
 static void make_config(struct sim_ensemble *ensemble, struct zab_config *ret_config)
@@ -84,6 +87,8 @@ static void make_config(struct sim_ensemble *ensemble, struct zab_config *ret_co
 static void make_machines(struct sim_ensemble *ensemble)
 {
 	const struct sim_options *options = &ensemble->options;
+	bool has_stalls =
+		!options->is_scripted && !options->is_plain && sim_one_in(&ensemble->chance, 2);
 
 	for (int i = 0; i < ensemble->count; i++) {
 		struct sim_disk *disk = &ensemble->hosts[i]->disk;
@@ -93,6 +98,9 @@ static void make_machines(struct sim_ensemble *ensemble)
 			disk->rows = SIM_ROWS_KEPT;
 		} else if (!options->is_plain) {
 			disk->sync_us_max = syncs_us[prng_below(&ensemble->chance, MACHINE_KINDS)];
+			ensemble->hosts[i]->has_stalls = has_stalls;
+			ensemble->hosts[i]->is_released =
+				has_stalls && sim_one_in(&ensemble->chance, 3);
 		}
 	}
 }

@@ -3,6 +3,7 @@
 
 #include <stdint.h>
 
+#include "replica/quorum/history.h"
 #include "src/base/bytes.h"
 #include "src/zk/zxid.h"
 
@@ -25,6 +26,8 @@ enum sim_event_type {
 	/* A snapshot that it sends. */
 	SIM_SNAPSHOT_OPENED, /* link, zxid */
 	SIM_SNAPSHOT_SENT,   /* link */
+	/* A learner that catches up. */
+	SIM_DRAINED, /* link, txns */
 };
 
 struct sim_event {
@@ -33,6 +36,7 @@ struct sim_event {
 	uint64_t link;
 	zxid_t zxid;
 	struct bytes bytes;
+	struct history *txns;
 };
 
 typedef void sim_tell_fn(void *data, const struct sim_event *event);

@@ -126,7 +126,9 @@ static void add_link(struct sim_host *host, const struct sim_event *event)
 	struct sim_link *link = mem_zalloc(sizeof(*link));
 
 	link->number = event->link;
+	link->host = host;
 	link->peer = event->sid;
+	sim_drain_init(link);
 	buf_init(&link->input, INPUT_SIZE_MAX);
 	list_append(&host->links, &link->list);
 }
@@ -134,6 +136,7 @@ static void add_link(struct sim_host *host, const struct sim_event *event)
 void sim_host_forget_link(struct sim_host *host, struct sim_link *link)
 {
 	sim_stream_cancel(host, link->number);
+	sim_timer_stop(host->world, &link->drain);
 	list_remove(&link->list);
 	buf_release(&link->input);
 	free(link);
@@ -171,6 +174,7 @@ static const char *event_name(enum sim_event_type type)
 		[SIM_DISK_FAILED] = "disk failed",
 		[SIM_SNAPSHOT_OPENED] = "snapshot opened",
 		[SIM_SNAPSHOT_SENT] = "snapshot sent",
+		[SIM_DRAINED] = "drained",
 	};
 
 	return names[type];
@@ -244,9 +248,11 @@ void sim_host_write_tree(struct sim_host *host)
 {
 	zxid_t zxid = host->program->tree_zxid(host);
 	struct blob *tree;
+	zab_link_t link;
 
 	if (zxid <= host->disk.valid.tree_zxid || !sim_disk_can_write_tree(&host->disk))
 		return;
+	host->disk.kept_zxid = zab_log_needed_after(host->program->core(host), &link);
 	tree = host->program->save_tree(host);
 	sim_disk_write_tree(&host->disk, zxid, tree);
 	blob_unref(tree);
@@ -361,7 +367,7 @@ void sim_host_start(struct sim_host *host)
 	if (host->world->has_failed)
 		return; /* nothing begins any more */
 	add_self(host);
-	host->config.version = host->is_reticent ? NULL : "simulated";
+	host->config.version = host->is_reticent || host->is_released ? NULL : "simulated";
 	host->config.founding_id =
 		host->is_reticent ? 0 : (uint64_t)host->world->now_us << 8 | (uint64_t)host->sid;
 	sim_disk_open(disk, on_event, host);

@@ -36,6 +36,7 @@ struct sim_program {
 	msec_t (*next_tick_ms)(const struct sim_host *host);
 	/* Within a turn: ask for a handover to the server target. */
 	void (*hand_over)(struct sim_host *host, int64_t target);
+	const struct zab *(*core)(const struct sim_host *host);
 	/* The program's tree for the disk. The zxid is 0 while there is none. */
 	zxid_t (*tree_zxid)(const struct sim_host *host);
 	struct blob *(*save_tree)(struct sim_host *host);
@@ -47,9 +48,13 @@ struct sim_program {
 /* One end of a connection, of a server or a client. */
 struct sim_link {
 	struct list list;
+	struct sim_host *host;
 	uint64_t number;
 	int64_t peer;
 	struct sim_talk talk;
+	struct sim_timer drain; /* ZAB_AWAIT_DRAIN is looked after */
+	zxid_t read_after;      /* its zxid */
+	unsigned stall_count;
 	/* For the program. */
 	struct buf input; /* what came and is not consumed */
 	bool is_greeted;  /* a client's: its connect request was answered */
@@ -77,6 +82,10 @@ struct sim_host {
 	/* A server of an earlier version, or Apache's, neither tells of its disk nor hears of
 	 * others'. */
 	bool is_reticent;
+	/* A released version tells of its disk, but has no extensions. */
+	bool is_released;
+	/* The syncs of its learners stand still now and then, while much is written. */
+	bool has_stalls;
 	/* Nothing goes wrong by itself, and the tree is written when somebody says so. */
 	bool is_scripted;
 	struct sim_host *const *servers; /* all of the ensemble, by sid, from 1 on; NULL */
@@ -107,7 +116,7 @@ struct sim_host {
 	/* How often: for who looks whether a run has met it. */
 	struct {
 		unsigned crashes, leaderships, snapshots, diffs, truncations, installs, reloads;
-		unsigned handovers;
+		unsigned handovers, portions, log_reads;
 	} counts;
 };
 
@@ -168,10 +177,17 @@ void sim_host_lose_link(struct sim_host *host, uint64_t number);
 /* What its core says is what its disk has. */
 void sim_host_check_status(struct sim_host *host, const struct zab *zab);
 
+/* ---- learners that catch up: drain.c ---- */
+
+void sim_drain_init(struct sim_link *link);
+void sim_drain_await(struct sim_host *host, const struct zab_action *action);
+
 /* ---- snapshots: stream.c ---- */
 
 void sim_stream_send(struct sim_host *host, uint64_t link);
 void sim_stream_cancel(struct sim_host *host, uint64_t link);
+/* How long a sync stands still, once in so many times: a little less than initLimit at most. */
+int64_t sim_draw_stall_us(struct sim_host *host, uint64_t one_in);
 void sim_stream_init(struct sim_host *host);
 /* Something of the one that comes is there; and it is whole, or given up. */
 void sim_stream_moves(struct sim_host *host);

@@ -288,6 +288,19 @@ void sim_net_close(struct sim_net *net, uint64_t number)
 		end_close(link, end, sim_net_delay_us(net));
 }
 
+size_t sim_net_queued_size(const struct sim_net *net, uint64_t number)
+{
+	int end;
+	const struct link *link = find(net, number, &end);
+	size_t size = 0;
+
+	if (!link)
+		return 0;
+	list_for_each (&link->ways[!end].parcels, at)
+		size += bytes_size(blob_bytes(list_item(at, struct parcel, link)->blob));
+	return size;
+}
+
 void sim_net_hold(struct sim_net *net, uint64_t number, bool is_held)
 {
 	int end;

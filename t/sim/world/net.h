@@ -110,6 +110,8 @@ void sim_net_disconnect(struct sim_net *net, int64_t sid);
 /* All take the number of the own end. What is sent on a link that is closed is dropped. */
 void sim_net_send(struct sim_net *net, uint64_t link, struct bytes bytes);
 void sim_net_close(struct sim_net *net, uint64_t link);
+/* How many bytes are under way to the other end. */
+size_t sim_net_queued_size(const struct sim_net *net, uint64_t link);
 /* Take nothing from it for now: the process is busy with the last of it. */
 void sim_net_hold(struct sim_net *net, uint64_t link, bool is_held);
 

@@ -12,6 +12,7 @@ enum {
 	FAILS_ONE_IN = 30,        /* its reading, somewhere in it */
 	DAMAGED_ONE_IN = 40,
 	DAMAGE = 0x80,
+	STALL_TICKS_MAX = 8,
 };
 
 struct stream {
@@ -74,14 +75,26 @@ bool sim_stream_is_damaged(struct bytes stream)
 	return bytes_size(stream) > 0 && *(const uint8_t *)stream.data == DAMAGE;
 }
 
-static void go_on(struct stream *stream)
+int64_t sim_draw_stall_us(struct sim_host *host, uint64_t one_in)
+{
+	int64_t ticks = host->config.init_limit - 2;
+
+	if (ticks > STALL_TICKS_MAX)
+		ticks = STALL_TICKS_MAX;
+	if (!host->has_stalls || !goes_wrong(host, one_in))
+		return 0;
+	return sim_host_draw_us(host, ticks * host->config.tick_ms * 1000);
+}
+
+static void go_on(struct stream *stream, int64_t stall_us)
 {
 	struct sim_host *host = stream->host;
 
 	sim_timer_set(host->world, &stream->timer,
-		      host->world->now_us + sim_host_draw_us(host, host->program->piece_size_max > 0
-									   ? PIECE_US_MAX
-									   : WHOLE_US_MAX));
+		      host->world->now_us + stall_us +
+			      sim_host_draw_us(host, host->program->piece_size_max > 0
+							     ? PIECE_US_MAX
+							     : WHOLE_US_MAX));
 }
 
 static void stream_open(struct stream *stream)
@@ -98,7 +111,7 @@ static void stream_open(struct stream *stream)
 	if (goes_wrong(host, FAILS_ONE_IN))
 		stream->fails_at = (size_t)prng_below(&host->chance, stream->blob->size);
 	host->counts.snapshots++;
-	go_on(stream);
+	go_on(stream, sim_draw_stall_us(host, 2));
 	host->program->tell(host, &event);
 }
 
@@ -119,7 +132,7 @@ static void stream_piece(struct stream *stream)
 	sim_net_send(host->net, stream->link, bytes_of(stream->blob->bytes + stream->sent, size));
 	stream->sent += size;
 	if (size < left) {
-		go_on(stream);
+		go_on(stream, 0);
 		return;
 	}
 	stream_free(stream);

@@ -1,0 +1,25 @@
+#ifndef REPLICA_DRIVER_FEEDS_H
+#define REPLICA_DRIVER_FEEDS_H
+
+#include "replica/driver/driver_impl.h"
+#include "replica/peers/peers_links.h"
+
+/*
+ * The driver's part in feeding learners that catch up (zab/leader_feed.c): it waits for their
+ * links to drain, reads the log for them, and keeps that log while the disk has free space.
+ */
+struct driver_feeds {
+	struct list feeds;
+	zxid_t kept_zxid;  /* The store keeps its log after this zxid. */
+	size_t kept_count; /* Free space was checked when the store kept so many segments. */
+};
+
+void driver_feeds_init(struct driver_feeds *feeds);
+/* Perform ZAB_AWAIT_DRAIN. */
+void driver_await_drain(struct driver *driver, const struct zab_action *action);
+/* Call it once a turn, before the tree is written. */
+void driver_update_feeds(struct driver *driver, struct peers_links *links);
+/* The link has ended; ZAB_LINK_NONE stands for all links. */
+void driver_end_feed(struct driver *driver, zab_link_t link);
+
+#endif
