@@ -170,6 +170,7 @@ static void set_timer(struct driver *driver)
 			min_ms(due_ms, nascent->opened_ms + driver->config->sessionless_timeout_ms);
 	due_ms = min_ms(due_ms, driver_writeout_due_ms(driver));
 	due_ms = min_ms(due_ms, driver_intake_due_ms(driver));
+	due_ms = min_ms(due_ms, driver_snapshot_due_ms(driver));
 	due_ms = min_ms(due_ms, driver->room->due_ms);
 	if (driver->ports->move_due_ms != 0)
 		due_ms = min_ms(due_ms, driver->ports->move_due_ms);

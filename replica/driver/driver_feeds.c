@@ -17,11 +17,12 @@ enum {
 	IDLE_PORTIONS_MAX = 16,
 	/* The log is kept down to this level of free space, plus the segments that come next. */
 	ROOM_LEVEL = 2,
-	SEGMENTS_AHEAD = 2,
+	SEGMENTS_AHEAD = 4,
+	CHECK_INTERVAL_MS = 20,
 };
 
 struct feed {
-	struct list link;
+	struct map_entry entry;
 	zab_link_t to;
 	bool is_awaited;
 	struct store_tail *tail; /* It is NULL while the core feeds from memory. */
@@ -31,29 +32,33 @@ struct feed {
 
 static struct feed *find_feed(const struct driver *driver, zab_link_t to)
 {
-	list_for_each (&driver->feeds->feeds, at)
-		if (list_item(at, struct feed, link)->to == to)
-			return list_item(at, struct feed, link);
-	return NULL;
+	struct map_entry *entry = map_find(&driver->feeds->feeds, bytes_of(&to, sizeof(to)));
+
+	return entry ? map_item(entry, struct feed, entry) : NULL;
 }
 
 void driver_feeds_init(struct driver_feeds *feeds)
 {
 	*feeds = (struct driver_feeds){.kept_zxid = STORE_KEEP_NOTHING};
-	list_init(&feeds->feeds);
+	map_init(&feeds->feeds);
 }
 
 void driver_end_feed(struct driver *driver, zab_link_t link)
 {
-	list_for_each_safe (&driver->feeds->feeds, at) {
-		struct feed *feed = list_item(at, struct feed, link);
+	struct feed *feed = find_feed(driver, link);
 
-		if (link != ZAB_LINK_NONE && feed->to != link)
-			continue;
-		list_remove(at);
-		store_tail_close(feed->tail);
-		free(feed);
-	}
+	if (!feed)
+		return;
+	map_remove(&driver->feeds->feeds, &feed->entry);
+	store_tail_close(feed->tail);
+	free(feed);
+}
+
+void driver_end_feeds(struct driver *driver)
+{
+	map_for_each (&driver->feeds->feeds, at)
+		driver_end_feed(driver, map_item(at, struct feed, entry)->to);
+	map_release(&driver->feeds->feeds);
 }
 
 /* ---- portions ---- */
@@ -65,7 +70,8 @@ void driver_await_drain(struct driver *driver, const struct zab_action *action)
 	if (!feed) {
 		feed = mem_zalloc(sizeof(*feed));
 		feed->to = action->link;
-		list_append(&driver->feeds->feeds, &feed->link);
+		map_insert(&driver->feeds->feeds, &feed->entry,
+			   bytes_of(&feed->to, sizeof(feed->to)));
 	}
 	feed->is_awaited = true;
 	feed->is_reading = action->zxid != ZAB_NEEDS_NO_LOG;
@@ -116,32 +122,23 @@ static void send_portion(struct driver *driver, struct peers_links *links, struc
 	driver_pump(driver);
 }
 
-/* A portion may end any link, so the round goes on by number. */
-static struct feed *find_feed_after(const struct driver *driver, zab_link_t link)
-{
-	struct feed *next = NULL;
-
-	list_for_each (&driver->feeds->feeds, at) {
-		struct feed *feed = list_item(at, struct feed, link);
-
-		if (feed->to > link && (!next || feed->to < next->to))
-			next = feed;
-	}
-	return next;
-}
-
+/* A portion may end any link. A learner that is not awaited has caught up, or stores what it has.
+ */
 static void send_portions(struct driver *driver, struct peers_links *links)
 {
-	struct feed *feed;
+	struct map_cursor cursor;
+	struct map_entry *entry;
 
-	for (zab_link_t to = ZAB_LINK_NONE; (feed = find_feed_after(driver, to));) {
-		to = feed->to;
-		if (feed->is_awaited && has_drained(links, to))
+	map_cursor_begin(&cursor, &driver->feeds->feeds);
+	while ((entry = map_cursor_take(&cursor))) {
+		struct feed *feed = map_item(entry, struct feed, entry);
+
+		if (!feed->is_awaited)
+			driver_end_feed(driver, feed->to);
+		else if (has_drained(links, feed->to))
 			send_portion(driver, links, feed);
-		/* A learner that is not waited for has caught up, or stores what it has. */
-		else if (!feed->is_awaited)
-			driver_end_feed(driver, to);
 	}
+	map_cursor_end(&cursor);
 }
 
 /* ---- the log that is kept ---- */
@@ -150,8 +147,8 @@ static zxid_t find_needed(const struct driver *driver, zab_link_t *ret_link)
 {
 	zxid_t needed = zab_log_needed_after(replica_zab(driver->replica), ret_link);
 
-	list_for_each (&driver->feeds->feeds, at) {
-		const struct feed *feed = list_item(at, struct feed, link);
+	map_for_each (&driver->feeds->feeds, at) {
+		const struct feed *feed = map_item(at, struct feed, entry);
 
 		if (feed->tail && store_tail_needs(feed->tail) < needed) {
 			needed = store_tail_needs(feed->tail);
@@ -161,15 +158,38 @@ static zxid_t find_needed(const struct driver *driver, zab_link_t *ret_link)
 	return needed;
 }
 
-static bool is_space_short(const struct driver *driver)
+/*
+ * A disk that was nearly full before is no reason to refuse a learner, so it must also have lost
+ * space. The first call sets *first_free_size, which is 0 until then.
+ */
+static bool is_filling_up(const struct driver *driver, const char *path, uint64_t *first_free_size)
 {
+	uint64_t segment_size = store_lag(driver->store).size_max;
+	uint64_t size, free_size;
 	struct statvfs disk;
 
-	if (statvfs(driver->log_path, &disk) != 0 || disk.f_blocks == 0)
+	if (statvfs(path, &disk) != 0 || disk.f_blocks == 0)
 		return false;
-	return (uint64_t)disk.f_bavail * disk.f_frsize <
-	       room_mark((uint64_t)disk.f_blocks * disk.f_frsize, ROOM_LEVEL) +
-		       SEGMENTS_AHEAD * store_lag(driver->store).size_max;
+	size = (uint64_t)disk.f_blocks * disk.f_frsize;
+	free_size = (uint64_t)disk.f_bavail * disk.f_frsize;
+	if (*first_free_size == 0)
+		*first_free_size = free_size;
+	return free_size < room_mark(size, ROOM_LEVEL) + SEGMENTS_AHEAD * segment_size &&
+	       free_size + segment_size < *first_free_size;
+}
+
+/* The WAL of the tree's database grows too, for as long as a snapshot reads it. */
+static const char *find_full_disk(struct driver *driver)
+{
+	struct driver_feeds *feeds = driver->feeds;
+
+	if (loop_now_ms(driver->loop) < feeds->check_due_ms)
+		return NULL;
+	feeds->check_due_ms = loop_now_ms(driver->loop) + CHECK_INTERVAL_MS;
+	if (is_filling_up(driver, driver->log_path, &feeds->log_free_size))
+		return driver->log_path;
+	return is_filling_up(driver, driver->data_path, &feeds->data_free_size) ? driver->data_path
+										: NULL;
 }
 
 static void keep_log(struct driver *driver, struct peers_links *links)
@@ -178,24 +198,29 @@ static void keep_log(struct driver *driver, struct peers_links *links)
 	struct driver_feeds *feeds = driver->feeds;
 	zab_link_t link = ZAB_LINK_NONE;
 	zxid_t needed = find_needed(driver, &link);
-	size_t count_before = feeds->kept_count;
+	const char *full_path;
 
 	if (needed != feeds->kept_zxid)
 		store_keep_log(driver->store, needed);
 	feeds->kept_zxid = needed;
-	feeds->kept_count = needed == ZAB_NEEDS_NO_LOG ? 0 : store_kept_count(driver->store);
-	if (feeds->kept_count <= count_before || !is_space_short(driver))
+	if (needed == ZAB_NEEDS_NO_LOG) {
+		feeds->data_free_size = feeds->log_free_size = 0;
+		return;
+	}
+	full_path = find_full_disk(driver);
+	if (!full_path)
 		return;
 	log_warn("store",
-		 "learner %" PRId64 ": is dropped, because %s has too little free space to keep "
-		 "the log until it has caught up",
-		 zab_link_sid(replica_zab(driver->replica), link), driver->log_path);
+		 "learner %" PRId64 ": dropped, because %s has too little free space to keep the "
+		 "writes until it has caught up",
+		 zab_link_sid(replica_zab(driver->replica), link), full_path);
 	peers_links_fail(links, link, "there is too little free space to keep the log");
 	(void)!eventfd_write(driver->news_fd, 1); /* the next turn releases that log */
 }
 
 void driver_update_feeds(struct driver *driver, struct peers_links *links)
 {
-	send_portions(driver, links);
+	if (driver->feeds->feeds.count > 0)
+		send_portions(driver, links);
 	keep_log(driver, links);
 }

@@ -254,7 +254,32 @@ static void resume_leader(struct driver *driver)
 	if (!driver->peers->is_leader_paused || !driver_store_has_room(driver))
 		return;
 	driver->peers->is_leader_paused = false;
+	driver->peers->leader_read_ms = loop_now_ms(driver->loop);
 	peers_links_set_paused(driver->peers->links, driver->peers->leader_link, false);
+}
+
+msec_t driver_snapshot_due_ms(const struct driver *driver)
+{
+	const struct driver_peers *peers = driver->peers;
+
+	if (driver->disk->staging != DRIVER_STAGING_ROWS || peers->leader_link == ZAB_LINK_NONE ||
+	    peers->is_leader_paused)
+		return INT64_MAX;
+	return peers->leader_read_ms +
+	       (msec_t)driver->config->tick_time_ms * driver->config->init_limit_ticks;
+}
+
+/* The core does not see a snapshot's bytes, so it can't tell that its leader has frozen. */
+static void end_silent_snapshot(struct driver *driver)
+{
+	zab_link_t link = driver->peers->leader_link;
+
+	if (loop_now_ms(driver->loop) < driver_snapshot_due_ms(driver))
+		return;
+	log_warn("quorum", "%s: the leader's snapshot has not moved within initLimit",
+		 peers_links_address(driver->peers->links, link));
+	driver->peers->leader_link = ZAB_LINK_NONE;
+	peers_links_fail(driver->peers->links, link, "its snapshot does not move");
 }
 
 static size_t on_link_bytes(zab_link_t link, struct bytes bytes, void *data)
@@ -269,8 +294,10 @@ static size_t on_link_bytes(zab_link_t link, struct bytes bytes, void *data)
 		return bytes_size(bytes);
 	used = replica_link_bytes(driver->replica, link, bytes);
 	driver_pump(driver);
-	if (link == driver->peers->leader_link)
+	if (link == driver->peers->leader_link) {
+		driver->peers->leader_read_ms = loop_now_ms(driver->loop);
 		pause_leader(driver);
+	}
 	return used;
 }
 
@@ -366,6 +393,7 @@ void driver_update_peers(struct driver *driver)
 	if (!driver->peers->links)
 		return;
 	resume_leader(driver);
+	end_silent_snapshot(driver);
 	begin_waiting_streams(driver);
 	peers_links_feed_streams(driver->peers->links);
 	driver_update_feeds(driver, driver->peers->links);
@@ -515,7 +543,7 @@ void driver_close_peers(struct driver *driver)
 
 	while ((first = list_first(&driver->peers->streams)))
 		free_stream(list_item(first, struct snapshot_stream, link));
-	driver_end_feed(driver, ZAB_LINK_NONE);
+	driver_end_feeds(driver);
 	peers_links_free(driver->peers->links);
 	peers_election_close(driver->peers->election);
 	driver->peers->links = NULL;

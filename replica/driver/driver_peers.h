@@ -13,6 +13,7 @@ struct driver_peers {
 	struct list streams;    /* These snapshots are on their way to learners. */
 	zab_link_t leader_link; /* It is ZAB_LINK_NONE while there is no link to a leader. */
 	zab_link_t lost_link;   /* This link's end is being reported, unless the replica ends it. */
+	msec_t leader_read_ms;  /* The last bytes from the leader were read at this time. */
 	uint64_t connect_count; /* It counts the core's orders to connect and to disconnect. */
 	bool is_listening;      /* The core accepts learners. */
 	bool is_leader_paused;  /* Nothing is read from the leader until the disk catches up. */
@@ -26,5 +27,7 @@ void driver_close_peers(struct driver *driver);
 bool driver_perform_peer(struct driver *driver, const struct zab_action *action);
 /* Call it once a turn. It resumes reading from the leader and continues the streams. */
 void driver_update_peers(struct driver *driver);
+/* A snapshot that is being received is given up then unless it moves; or INT64_MAX. */
+msec_t driver_snapshot_due_ms(const struct driver *driver);
 
 #endif

@@ -43,20 +43,6 @@ void store_keep_log(struct store *store, zxid_t zxid)
 	store_unlock(store);
 }
 
-size_t store_kept_count(struct store *store)
-{
-	size_t count = 0;
-
-	store_lock(store);
-	for (size_t i = 1; store->keeps_log && i < store->segment_count; i++) {
-		zxid_t end = store->segments[i].previous_zxid;
-
-		count += end > store->kept_zxid && end <= store->tree_zxid;
-	}
-	store_unlock(store);
-	return count;
-}
-
 /* ---- the thread ---- */
 
 static int lacks(const struct store_tail *tail, struct error *ret_error)

@@ -19,8 +19,6 @@
 
 /* Keep the transactions after zxid, even when the tree has passed them. */
 void store_keep_log(struct store *store, zxid_t zxid);
-/* How many segments exist only because of store_keep_log. */
-size_t store_kept_count(struct store *store);
 
 struct store_tail;
 struct store_tail *store_tail_open(struct store *store);

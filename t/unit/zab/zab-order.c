@@ -59,6 +59,9 @@ static void act(const struct zab_action *action)
 	case ZAB_CLOSE:
 		trace("close", action->link);
 		break;
+	case ZAB_AWAIT_DRAIN:
+		trace("await", action->link);
+		break;
 	case ZAB_APPEND:
 		trace("append", (uint64_t)action->zxid);
 		break;
