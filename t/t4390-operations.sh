@@ -134,8 +134,6 @@ runs () {
 
 test_expect_success PREVIOUS 'Downgrade, and Upgrade' '
 	follow Downgrade 1 &&
-	on 1 "zkServer.sh stop" &&
-	on 1 "zkfsd --downgrade 1/zoo.cfg" &&
 	install "$previous" 1 &&
 	follow Downgrade 2 &&
 	runs 1 "$previous" &&
