@@ -41,6 +41,7 @@ include replica/server/local.mk
 include replica/admin/local.mk
 include replica/sqlite/local.mk
 include replica/store/local.mk
+include replica/history/local.mk
 include replica/peers/local.mk
 include replica/apache/local.mk
 include replica/config/local.mk

@@ -18,14 +18,15 @@ replica/metrics	src/base src/zk
 replica/server	src/base src/zk replica/quorum replica/zab replica/tree replica/metrics
 replica/sqlite	src/base
 replica/store	src/base src/zk replica/quorum replica/zab replica/tree replica/sqlite
+replica/history	src/base src/zk replica/tree
 replica/peers	src/base src/zk src/tls src/io src/sasl replica/quorum replica/zab
 replica/apache	src/base src/zk replica/tree replica/store
 replica/admin	src/base src/zk replica/quorum replica/zab replica/tree replica/metrics replica/server
 replica/config	src/base src/zk src/sasl replica/quorum replica/zab replica/tree replica/store
 replica/system	src/base replica/admin replica/store
-replica/data	src/base src/zk replica/quorum replica/zab replica/tree replica/server replica/store replica/apache replica/config replica/system
+replica/data	src/base src/zk replica/quorum replica/zab replica/tree replica/server replica/store replica/history replica/apache replica/config replica/system
 replica/http	src/base src/tls src/io replica/admin
-replica/driver	src/base src/zk src/tls src/io src/client src/sasl replica/quorum replica/zab replica/tree replica/metrics replica/server replica/admin replica/store replica/peers replica/apache replica/config replica/system replica/data replica/http
+replica/driver	src/base src/zk src/tls src/io src/client src/sasl replica/quorum replica/zab replica/tree replica/metrics replica/server replica/admin replica/store replica/history replica/peers replica/apache replica/config replica/system replica/data replica/http
 replica/zkfsd	src/base src/tls src/io src/client replica/tree replica/store replica/config replica/system replica/data replica/driver
 fs/core		src/base src/zk src/sasl src/client
 fs/events	src/base src/zk src/io src/client fs/core
@@ -45,14 +46,14 @@ sasl/		src/sasl
 gssapi/		src/sasl
 openssl/	src/zk src/tls src/cli replica/tree fs/core
 histedit.h	src/cli
-libdeflate.h	replica/tree replica/sqlite replica/store
+libdeflate.h	replica/tree replica/sqlite replica/store replica/history
 zlib.h		replica/apache
 snappy-c.h	replica/apache
 cmocka.h
 '
 
 # The driver's parts in their order (replica/driver/driver_impl.h); none includes a later one.
-driver_parts='impl metrics room store sasl memory ports words clients feeds peers members commit open restore transfer admin view'
+driver_parts='impl metrics room history store sasl memory ports words clients feeds peers members commit open restore transfer admin view'
 
 # What is the same function of its arguments on every replica, and nothing else.
 pure='src/zk replica/quorum replica/zab replica/tree replica/metrics replica/server replica/admin'

@@ -10,6 +10,8 @@
  *
  *	NUMBER	an int of struct config, within bounds
  *	LONG	an int64_t
+ *	DURATION an int64_t, in milliseconds: a number with ms, s, m, h or d, or 0
+ *	SIZE	an int64_t, in bytes: a number, or one with K, M, G or T (powers of 1024)
  *	SHARE	an int of struct config, in millionths: from 0 to 1, with a point
  *	BOOLEAN	a bool
  *	TEXT	a string
@@ -30,6 +32,8 @@
 enum config_kind {
 	CONFIG_NUMBER,
 	CONFIG_LONG,
+	CONFIG_DURATION,
+	CONFIG_SIZE,
 	CONFIG_SHARE,
 	CONFIG_BOOLEAN,
 	CONFIG_TEXT,

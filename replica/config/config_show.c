@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "replica/config/config_quantity.h"
 #include "src/base/mem.h"
 #include "src/base/properties.h"
 #include "src/base/text.h"
@@ -122,6 +123,10 @@ static bool show_value(const struct config *config, const struct config_key *key
 	case CONFIG_LONG:
 		buf_printf(text, "%lld", (long long)*(const int64_t *)field);
 		return true;
+	case CONFIG_DURATION:
+	case CONFIG_SIZE:
+		config_format_quantity(key->kind, *(const int64_t *)field, text);
+		return text->size > 0;
 	case CONFIG_SHARE:
 		buf_printf(text, "%g", (double)*(const int *)field / CONFIG_SHARE_ONE);
 		return true;

@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "replica/config/config_keys.h"
+#include "replica/config/config_quantity.h"
 #include "replica/config/configuration_impl.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
@@ -148,6 +149,17 @@ static int set_long(struct config *config, const struct config_key *key, const s
 		return config_fail(config, place, "'%s' is not a number", value);
 	*(int64_t *)field(config, key) = number;
 	return 0;
+}
+
+static int set_quantity(struct config *config, const struct config_key *key,
+			const struct place *place, const char *value)
+{
+	if (config_parse_quantity(key->kind, value, field(config, key)))
+		return 0;
+	if (key->kind == CONFIG_DURATION)
+		return config_fail(config, place,
+				   "'%s' is not a duration such as 90s, 30m, 24h or 7d", value);
+	return config_fail(config, place, "'%s' is not a size such as 1048576, 512M or 2G", value);
 }
 
 static int set_share(struct config *config, const struct config_key *key, const struct place *place,
@@ -333,6 +345,9 @@ int config_set(struct config *config, const struct place *place, const char *val
 		return set_number(config, key, place, value);
 	case CONFIG_LONG:
 		return set_long(config, key, place, value);
+	case CONFIG_DURATION:
+	case CONFIG_SIZE:
+		return set_quantity(config, key, place, value);
 	case CONFIG_SHARE:
 		return set_share(config, key, place, value);
 	case CONFIG_BOOLEAN:

@@ -75,6 +75,13 @@ struct config_tls {
 	bool renews;
 };
 
+/* history.*: either limit turns history off if it is 0. */
+struct config_history {
+	int64_t retain_ms;
+	int64_t size_max; /* -1: 1 GiB, or a tenth of the disk if that is less */
+	bool shows_authors;
+};
+
 struct config {
 	char *file; /* the name that messages use */
 	char *path; /* the same file, absolute; NULL: it was no file */
@@ -127,6 +134,8 @@ struct config {
 	int max_session_timeout_ms;
 	int init_limit_ticks; /* 0: not given */
 	int sync_limit_ticks;
+
+	struct config_history history;
 
 	/* Rules of the tree and of the request processor. */
 	bool extended_types;

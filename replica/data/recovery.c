@@ -334,7 +334,7 @@ static void measure(const struct recovery *recovery, msec_t began_ms, struct met
 }
 
 int recovery_run(struct store *store, const struct config *config, struct metrics *metrics,
-		 struct replica **ret_replica, struct error *ret_error)
+		 struct history *history, struct replica **ret_replica, struct error *ret_error)
 {
 	static const struct store_loader loader = {
 		.begin = begin_tree,
@@ -353,6 +353,7 @@ int recovery_run(struct store *store, const struct config *config, struct metric
 	if (error < 0) {
 		tree_free(recovery.tree);
 	} else {
+		history_load(history, recovery.tree);
 		replica = new_replica(store_state(store), config, recovery.tree);
 		error = recover_log(&recovery, replica, ret_error);
 		measure(&recovery, began_ms, metrics);

@@ -2,6 +2,7 @@
 #define REPLICA_IO_RECOVERY_H
 
 #include "replica/config/configuration.h"
+#include "replica/history/history_life.h"
 #include "replica/server/replica.h"
 #include "replica/store/store.h"
 #include "replica/store/store_reader.h"
@@ -14,11 +15,13 @@
  * which it applies those that are known to be committed. A standalone takes
  * its whole log as committed: nobody else could know better.
  *
+ * history, which may be NULL, is loaded with the tree and records the replay.
+ *
  * 0 with a replica that was not started yet, or a negative errno with the
  * sentence in ret_error.
  */
 int recovery_run(struct store *store, const struct config *config, struct metrics *metrics,
-		 struct replica **ret_replica, struct error *ret_error);
+		 struct history *history, struct replica **ret_replica, struct error *ret_error);
 
 /*
  * The tree as it is on disk, and the log's transactions up to committed_zxid applied to

@@ -13,6 +13,7 @@
 #include "replica/driver/driver_clients.h"
 #include "replica/driver/driver_commit.h"
 #include "replica/driver/driver_feeds.h"
+#include "replica/driver/driver_history.h"
 #include "replica/driver/driver_members.h"
 #include "replica/driver/driver_memory.h"
 #include "replica/driver/driver_metrics.h"
@@ -73,8 +74,10 @@ static void perform_role(struct driver *driver, const struct zab_action *action)
 	driver->measures->proposals = (struct monitor_proposals){-1, -1, -1};
 	driver->measures->role_ms = loop_now_ms(driver->loop);
 	driver_note_role(driver, action);
-	if (action->is_serving)
-		data_dir_forget_bootstrap(driver->config->data_dir);
+	if (!action->is_serving)
+		return;
+	data_dir_forget_bootstrap(driver->config->data_dir);
+	history_begin(driver->history, replica_tree(driver->replica));
 }
 
 static bool perform_rest(struct driver *driver, const struct zab_action *action)
@@ -222,6 +225,7 @@ static void run_turn(struct loop_hook *hook)
 	driver_reload_if_wanted(driver);
 	driver_update_peers(driver);
 	driver_write_tree(driver);
+	history_serve(driver->history, replica_tree(driver->replica));
 	driver_look_for_room(driver);
 	memory_follow_heap(&whole_of(driver)->heap_end);
 	driver_move_clients_if_due(driver);
@@ -392,8 +396,10 @@ static void release(struct driver *driver)
 	driver_close_sasl(driver);
 	if (driver->store && driver->replica)
 		data_dir_remove_address(driver->data_path);
+	history_unload(driver->history);
 	store_close(driver->store);
 	replica_free(driver->replica);
+	history_free(driver->history);
 	metrics_free(driver->metrics);
 	conn_budget_release(&driver->memory->budget);
 	clients_release(&driver->ports->clients);

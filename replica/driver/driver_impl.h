@@ -12,6 +12,7 @@
  *
  *	driver_metrics		measurements of the disk and of elections
  *	driver_room		free space on the disks
+ *	driver_history		the recording of history
  *	driver_store		the store's events and actions, and how far it may lag
  *	driver_sasl		authentication by SASL
  *	driver_memory		the limit on the memory of all connections
@@ -40,6 +41,7 @@ struct driver {
 	struct loop *loop;
 	const struct config *config;
 	struct store *store;
+	struct history *history; /* It is NULL if history is switched off. */
 	struct replica *replica;
 	struct metrics *metrics;
 	struct tls_setup tls;

@@ -9,6 +9,7 @@
 #include "replica/data/recovery.h"
 #include "replica/data/takeover.h"
 #include "replica/driver/driver_clients.h"
+#include "replica/driver/driver_history.h"
 #include "replica/driver/driver_store.h"
 #include "replica/store/data_dir.h"
 #include "replica/store/store_replace.h"
@@ -102,10 +103,12 @@ int driver_open_store(struct driver *driver, struct error *ret_error)
 	if (error < 0)
 		return explain(driver, error, ret_error);
 	data_dir_remove_address(driver->data_path);
-	error = recovery_run(driver->store, driver->config, driver->metrics, &driver->replica,
-			     ret_error);
+	error = recovery_run(driver->store, driver->config, driver->metrics,
+			     driver_open_history(driver), &driver->replica, ret_error);
 	if (error < 0)
 		return explain(driver, error, ret_error);
+	if (!config_is_ensemble(driver->config))
+		history_begin(driver->history, replica_tree(driver->replica));
 	replica_set_metrics(driver->replica, driver->metrics);
 	driver->disk->written = store_state(driver->store)->tree_zxid;
 	return 0;

@@ -6,6 +6,7 @@
 #include "replica/data/import.h"
 #include "replica/driver/driver_clients.h"
 #include "replica/driver/driver_commit.h"
+#include "replica/driver/driver_history.h"
 #include "replica/driver/driver_open.h"
 #include "replica/driver/driver_store.h"
 #include "replica/store/data_dir.h"
@@ -23,6 +24,7 @@ static void close_data(struct driver *driver)
 		store_uncork(driver->store);
 	driver->ticked = false;
 	(void)uv_idle_stop(&driver->gather->look); /* always 0 */
+	history_unload(driver->history);
 	store_close(driver->store);
 	replica_free(driver->replica);
 	driver->store = NULL;

@@ -8,6 +8,7 @@
 #include <sys/eventfd.h>
 
 #include "replica/data/recovery.h"
+#include "replica/driver/driver_history.h"
 #include "replica/driver/driver_metrics.h"
 #include "replica/store/data_dir.h"
 #include "src/base/log.h"
@@ -109,6 +110,7 @@ static void on_store_notify(void *data)
 
 const struct store_events driver_store_events = {
 	.notify = on_store_notify,
+	.before_tree = driver_await_history,
 	.log_durable = on_log_durable,
 	.epochs_durable = on_epochs_durable,
 	.truncated = on_truncated,
@@ -182,6 +184,7 @@ static void hand_tree_over(struct driver *driver, struct tree *tree)
 
 	if (!store_is_writing_tree(driver->store))
 		pace_begin(&driver->disk->pace, loop_now_ms(driver->loop));
+	history_checkpoint(driver->history, tree);
 	tree_take_changes(tree, store_writeout_add, writeout);
 	driver->disk->written = tree_zxid(tree);
 	driver->disk->changed_ms = 0;
@@ -280,6 +283,8 @@ static void install(struct driver *driver, const struct replica_action *action)
 	driver->disk->staging = DRIVER_STAGING_INSTALLED;
 	driver->disk->written = action->zab.zxid;
 	driver->disk->changed_ms = 0;
+	history_resume(driver->history, replica_tree(driver->replica));
+	history_checkpoint(driver->history, replica_tree(driver->replica));
 	store_install_generation(driver->store, action->digest, &epochs);
 }
 
@@ -353,6 +358,7 @@ void driver_reload_if_wanted(struct driver *driver)
 	}
 	driver->disk->written = store_state(driver->store)->tree_zxid;
 	driver->disk->changed_ms = 0;
+	history_resume(driver->history, tree);
 	replica_reloaded(driver->replica, tree);
 	driver_pump(driver);
 }

@@ -97,6 +97,8 @@ struct store_options {
 struct store_events {
 	/* Called on a worker's thread when store_poll has something to tell. Must not block. */
 	void (*notify)(void *data);
+	/* Called on the tree worker's thread before it writes the tree of zxid. It may block. */
+	void (*before_tree)(zxid_t zxid, void *data);
 	/* Every transaction up to zxid is durable. */
 	void (*log_durable)(zxid_t zxid, void *data);
 	/*

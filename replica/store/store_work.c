@@ -389,9 +389,12 @@ static int make_next(struct store *store, uint32_t generation, struct error *ret
 /* Another program may hold the lock at the first write, and for as long as it likes. */
 static int write_tree(struct store *store, struct store_writeout *writeout, struct error *ret_error)
 {
-	int64_t began_us = usec_monotonic();
+	int64_t began_us;
 	int error;
 
+	if (store->events.before_tree)
+		store->events.before_tree(writeout->zxid, store->data);
+	began_us = usec_monotonic();
 	store->tree.db.is_hurried = &store->is_hurried;
 	error = store_tree_write(&store->tree, writeout, ret_error);
 	if (error == -EAGAIN && atomic_load(&store->is_hurried)) {

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "replica/tree/tree_observer.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/zk/path.h"
@@ -333,13 +334,19 @@ static void apply_multi(struct apply *apply, const struct txn_header *header,
 
 void apply_txn(struct apply *apply, const struct txn *txn)
 {
+	struct tree_observer *observer = tree_observer(apply->tree);
+
 	ASSERT(txn->header.zxid > tree_zxid(apply->tree));
+	if (observer)
+		observer->begin_txn(observer, txn);
 	apply->outcome_count = 0;
 	if (txn->header.type == ZK_OP_MULTI)
 		apply_multi(apply, &txn->header, &txn->record.multi);
 	else
 		apply_record(apply, &txn->header, &txn->record);
 	tree_set_zxid(apply->tree, txn->header.zxid);
+	if (observer)
+		observer->end_txn(observer, apply->tree);
 }
 
 const struct apply_outcome *apply_find_failure(const struct apply *apply)

@@ -411,8 +411,10 @@ void tree_raise_parent(struct tree *tree, struct bytes path, int32_t cversion, z
 {
 	struct znode *parent = tree_find_parent(tree, path);
 
-	if (parent)
-		raise_parent(tree, parent, cversion, zxid);
+	if (!parent)
+		return;
+	tree_observe(tree, TREE_EDIT_UPKEEP, BYTES_NULL, parent, 0);
+	raise_parent(tree, parent, cversion, zxid);
 }
 
 /* The addition wraps, as Java's does. */
@@ -461,6 +463,7 @@ enum zk_code tree_create(struct tree *tree, const struct tree_create *create)
 	if (!existing && !tree_name_is_valid(zk_path_name(create->path)))
 		return ZK_BADARGUMENTS;
 	if (existing) {
+		tree_observe(tree, TREE_EDIT_UPKEEP, create->path, existing, 0);
 		acl_cache_put(&tree->acls, existing->acls);
 		existing->acls = acl_cache_get(&tree->acls, &create->acls);
 		raise_bound(tree, existing);
@@ -469,6 +472,7 @@ enum zk_code tree_create(struct tree *tree, const struct tree_create *create)
 	}
 	if (cversion == -1)
 		cversion = plus_one(znode_stored_stat(parent).cversion);
+	tree_observe_create(tree, create, parent);
 	raise_parent(tree, parent, cversion, create->zxid);
 	create_below(tree, parent, &key, create);
 	return ZK_OK;
@@ -481,6 +485,7 @@ enum zk_code tree_delete(struct tree *tree, struct bytes path, zxid_t zxid)
 	int64_t size;
 	bool is_leaf;
 
+	tree_observe_delete(tree, path, znode, parent);
 	if (parent && znode_stored_stat(parent).pzxid < zxid) {
 		begin_change(tree, parent);
 		znode_get_rest(parent)->pzxid = zxid;
@@ -507,6 +512,7 @@ enum zk_code tree_set_data(struct tree *tree, struct bytes path, struct bytes da
 
 	if (!znode)
 		return ZK_NONODE;
+	tree_observe(tree, TREE_EDIT_SET_DATA, path, znode, bytes_size(data));
 	size = znode->data_size;
 	rest = znode_get_rest(znode);
 	begin_change(tree, znode);
@@ -522,6 +528,7 @@ enum zk_code tree_set_data(struct tree *tree, struct bytes path, struct bytes da
 
 void tree_rewrite(struct tree *tree, struct znode *znode, struct bytes path, struct bytes data)
 {
+	tree_observe(tree, TREE_EDIT_UPKEEP, path, znode, 0);
 	begin_change(tree, znode);
 	znode_set_data(znode, path, data);
 	end_change(tree, znode);
@@ -535,6 +542,7 @@ enum zk_code tree_set_acls(struct tree *tree, struct bytes path, const struct zk
 
 	if (!znode)
 		return ZK_NONODE;
+	tree_observe(tree, TREE_EDIT_SET_ACL, path, znode, 0);
 	list = acl_cache_get(&tree->acls, acls);
 	begin_change(tree, znode);
 	acl_cache_put(&tree->acls, znode->acls);

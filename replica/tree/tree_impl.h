@@ -3,6 +3,7 @@
 
 #include "replica/tree/changes.h"
 #include "replica/tree/tree.h"
+#include "replica/tree/tree_observer.h"
 #include "replica/tree/znode_index.h"
 #include "src/base/buf.h"
 
@@ -16,6 +17,7 @@ struct tree {
 	struct map quotas;                /* by the path that each is for */
 	struct list walks;                /* struct subtree_walk */
 	struct changes changes;
+	struct tree_observer *observer;
 	struct znode *root;
 	/* The znode of the last tree_load_row, or NULL; and its stored path. */
 	struct znode *loaded;
@@ -82,6 +84,16 @@ const struct znode *tree_next_beside(const struct znode *znode, const struct zno
 /* The leaf is about to be deleted, or the tree to be freed. */
 void tree_walks_avoid(struct tree *tree, const struct znode *leaf);
 void tree_walks_cut(struct tree *tree);
+
+/* ---- tree_observer.c ---- */
+
+/* Show the observer, if there is one, what is about to change. A null path is looked up. */
+void tree_observe(struct tree *tree, enum tree_edit_kind kind, struct bytes path,
+		  const struct znode *znode, size_t size);
+void tree_observe_create(struct tree *tree, const struct tree_create *create,
+			 const struct znode *parent);
+void tree_observe_delete(struct tree *tree, struct bytes path, const struct znode *top,
+			 const struct znode *parent);
 
 /* ---- tree_quota.c ---- */
 

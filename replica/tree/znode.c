@@ -219,26 +219,33 @@ void znode_set_stat(struct znode *znode, const struct znode_stat *stat)
 	rest->ephemeral_owner = stat->ephemeral_owner;
 }
 
+struct zk_stat znode_stat_for_client(const struct znode_stat *stored, size_t data_size,
+				     uint32_t child_count, bool extended_types)
+{
+	bool ephemeral = znode_kind_of(stored->ephemeral_owner, extended_types) == ZNODE_EPHEMERAL;
+
+	return (struct zk_stat){
+		.czxid = stored->czxid,
+		.mzxid = stored->mzxid,
+		.ctime = stored->ctime,
+		.mtime = stored->mtime,
+		.version = stored->version,
+		/* Stored are the creates; every delete of a child makes this one more, too. */
+		.cversion = (int32_t)((uint32_t)stored->cversion * 2 - child_count),
+		.aversion = stored->aversion,
+		.ephemeral_owner = ephemeral ? stored->ephemeral_owner : 0,
+		.data_length = (int32_t)data_size,
+		.num_children = (int32_t)child_count,
+		.pzxid = stored->pzxid,
+	};
+}
+
 void znode_stat(const struct znode *znode, bool extended_types, struct zk_stat *ret_stat)
 {
-	struct znode_stat stat = znode_stored_stat(znode);
-	bool ephemeral = znode_kind_of(stat.ephemeral_owner, extended_types) == ZNODE_EPHEMERAL;
-	int32_t child_count = (int32_t)znode_child_count(znode);
+	const struct znode_stat stored = znode_stored_stat(znode);
 
-	*ret_stat = (struct zk_stat){
-		.czxid = stat.czxid,
-		.mzxid = stat.mzxid,
-		.ctime = stat.ctime,
-		.mtime = stat.mtime,
-		.version = stat.version,
-		/* Stored are the creates; every delete of a child makes this one more, too. */
-		.cversion = (int32_t)((uint32_t)stat.cversion * 2 - (uint32_t)child_count),
-		.aversion = stat.aversion,
-		.ephemeral_owner = ephemeral ? stat.ephemeral_owner : 0,
-		.data_length = (int32_t)znode->data_size,
-		.num_children = child_count,
-		.pzxid = stat.pzxid,
-	};
+	*ret_stat = znode_stat_for_client(&stored, znode->data_size, znode_child_count(znode),
+					  extended_types);
 }
 
 /* ---- children ---- */

@@ -119,6 +119,8 @@ void znode_remove_child(struct znode *child);
 
 /* The Stat that clients see. */
 void znode_stat(const struct znode *znode, bool extended_types, struct zk_stat *ret_stat);
+struct zk_stat znode_stat_for_client(const struct znode_stat *stored, size_t data_size,
+				     uint32_t child_count, bool extended_types);
 
 /* The digest's two halves, for who predicts it (prep): of path and data, then over the Stat. */
 uint32_t znode_content_crc(struct bytes path, struct bytes data);

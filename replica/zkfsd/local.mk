@@ -16,6 +16,7 @@ server_libs = \
 	replica/config/libconfig.a \
 	replica/apache/libapache.a \
 	replica/peers/libpeers.a \
+	replica/history/libhistory.a \
 	replica/store/libstore.a \
 	replica/sqlite/libsqlite.a \
 	replica/admin/libadmin.a \

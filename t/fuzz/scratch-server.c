@@ -303,7 +303,7 @@ static bool start(struct node *node, const struct config *config)
 
 	*node = (struct node){.now_ms = INT64_C(1700000000000)};
 	if (store_open(&options, &events, node, &node->store, &why) < 0 ||
-	    recovery_run(node->store, config, NULL, &node->replica, &why) < 0) {
+	    recovery_run(node->store, config, NULL, NULL, &node->replica, &why) < 0) {
 		ASSERT(why.text[0]);
 		stop(node);
 		return false;

@@ -11,6 +11,7 @@ include %D%/cli/local.mk
 if HAVE_FUSE
 include %D%/fs/local.mk
 endif
+include %D%/history/local.mk
 include %D%/net/local.mk
 include %D%/peers/local.mk
 include %D%/server/local.mk

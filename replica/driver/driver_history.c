@@ -1,0 +1,57 @@
+#include "replica/driver/driver_history.h"
+
+#include <stdlib.h>
+#include <sys/eventfd.h>
+#include <sys/stat.h>
+
+#include "src/base/log.h"
+#include "src/base/mem.h"
+
+static void wake_loop(void *data)
+{
+	struct driver *driver = data;
+
+	(void)!eventfd_write(driver->news_fd,
+			     1); /* It cannot fail: the loop empties the counter. */
+}
+
+/* Old values are as private as present ones. */
+static mode_t mode_of_store(const struct driver *driver)
+{
+	char *path = mem_printf("%s/state.db", driver->data_path);
+	mode_t mode = S_IRUSR | S_IWUSR;
+	struct stat status;
+
+	if (stat(path, &status) == 0)
+		mode |= status.st_mode & (S_IRGRP | S_IROTH);
+	free(path);
+	return mode;
+}
+
+struct history *driver_open_history(struct driver *driver)
+{
+	const struct config_history *config = &driver->config->history;
+	const struct history_options options = {
+		.dir = driver->data_path,
+		.mode = mode_of_store(driver),
+		.retain_ms = config->retain_ms,
+		.size_max = config->size_max > 0 ? (uint64_t)config->size_max : 0,
+		.notify = wake_loop,
+		.data = driver,
+	};
+
+	if (config->retain_ms == 0 || config->size_max == 0) {
+		if (history_remove_files(driver->data_path))
+			log_info("history", "history is switched off, so its files were removed");
+	} else if (!driver->history) {
+		driver->history = history_new(&options);
+	}
+	return driver->history;
+}
+
+void driver_await_history(zxid_t zxid, void *data)
+{
+	const struct driver *driver = data;
+
+	history_await_checkpoint(driver->history, zxid);
+}

@@ -1,0 +1,16 @@
+#ifndef REPLICA_DRIVER_HISTORY_H
+#define REPLICA_DRIVER_HISTORY_H
+
+#include "replica/driver/driver_impl.h"
+#include "replica/history/history_life.h"
+
+/*
+ * Call it once the store is open. It returns driver->history, which it makes the first time. If
+ * history is switched off, it removes the files of earlier runs and returns NULL.
+ */
+struct history *driver_open_history(struct driver *driver);
+
+/* The store's before_tree event. */
+void driver_await_history(zxid_t zxid, void *data);
+
+#endif

@@ -1,0 +1,494 @@
+#include "replica/history/archive.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "src/base/log.h"
+#include "src/base/mem.h"
+
+enum {
+	/* History is removed a file at a time: this share of its size, or of its duration. */
+	FILES_BY_SIZE = 32,
+	FILES_BY_AGE = 16,
+	FILE_SIZE_MAX = 256 << 20,
+	DISK_BLOCK_SIZE = 4096,
+	DEFAULT_DISK_SHARE = 10,
+	/* History leaves this much of the disk free: more than that of the store's first warning.
+	 */
+	RESERVE_DISK_SHARE = 8,
+	RESERVE_SIZE_MAX = 1 << 30,
+	RETRY_MS = 10000,
+};
+
+static uint64_t least(uint64_t a, uint64_t b)
+{
+	return a < b ? a : b;
+}
+
+static struct history_file *last_file(const struct history_archive *archive)
+{
+	return archive->count > 0 ? &archive->files[archive->count - 1] : NULL;
+}
+
+struct history_file *history_archive_file(const struct history_archive *archive, uint32_t number)
+{
+	uint32_t at = archive->count > 0 ? number - archive->files[0].number : 0;
+
+	return at < archive->count ? &archive->files[at] : NULL;
+}
+
+static uint64_t size_on_disk(const struct history_file *file)
+{
+	return (history_file_size(file) + DISK_BLOCK_SIZE - 1) / DISK_BLOCK_SIZE * DISK_BLOCK_SIZE;
+}
+
+static uint64_t total_size(const struct history_archive *archive)
+{
+	const struct history_file *last = last_file(archive);
+
+	return archive->sealed_size + (last && !last->is_sealed ? size_on_disk(last) : 0);
+}
+
+bool history_archive_span(const struct history_archive *archive, struct history_span *ret_span)
+{
+	*ret_span = (struct history_span){.origin = archive->origin};
+	if (archive->count == 0)
+		return false;
+	*ret_span = (struct history_span){
+		.first_zxid = archive->files[0].head.first_zxid,
+		.last_zxid = archive->end.last_zxid,
+		.first_ms = archive->files[0].head.first_ms,
+		.origin = archive->files[0].head.origin,
+		.size = total_size(archive),
+	};
+	return true;
+}
+
+/* ---- removing ---- */
+
+static void remove_oldest(struct history_archive *archive, size_t count, enum history_origin origin)
+{
+	ASSERT(count <= archive->count && (count == 0 || archive->files));
+	for (size_t i = 0; i < count; i++) {
+		struct history_file *file = &archive->files[i];
+
+		if (file->is_sealed)
+			archive->sealed_size -= least(size_on_disk(file), archive->sealed_size);
+		(void)unlink(file->path); /* The next start removes a file that stays. */
+		history_file_close(file);
+	}
+	archive->count -= count;
+	archive->origin = origin;
+	if (archive->count == 0) {
+		archive->sealed_size = 0;
+		archive->next_number++; /* No file that stayed can pass for a predecessor. */
+		return;
+	}
+	memmove(archive->files, archive->files + count, archive->count * sizeof(*archive->files));
+	archive->files[0].head.origin = origin;
+	(void)history_file_write_head(&archive->files[0]); /* It only explains the span. */
+}
+
+void history_archive_give_up(struct history_archive *archive, uint32_t number, int error)
+{
+	const struct history_file *file = history_archive_file(archive, number);
+
+	if (!file)
+		return;
+	log_warn("history", "%s: %s; the history up to this file is discarded", file->path,
+		 error == -EBADMSG ? "the file is damaged" : strerror(-error));
+	remove_oldest(archive, (size_t)(file - archive->files) + 1,
+		      error == -ENOSPC || error == -EDQUOT ? HISTORY_NO_SPACE : HISTORY_LOST);
+	if (archive->count == 0)
+		archive->retry_ms = msec_monotonic() + RETRY_MS;
+}
+
+static void keep_within_limit(struct history_archive *archive)
+{
+	enum history_origin origin = archive->is_disk_low ? HISTORY_NO_SPACE : HISTORY_FULL;
+
+	while (archive->count > 0 && total_size(archive) > archive->limit)
+		remove_oldest(archive, 1, origin);
+}
+
+/* ---- appending ---- */
+
+/* A start looks for its checkpoint in the last file, and the one before may be gone by then. */
+static int repeat_checkpoint(struct history_file *file, const struct history_block *end)
+{
+	struct history_block_writer writer = {.head = *end};
+	struct history_block block;
+	struct buf buf;
+	int error;
+
+	buf_init(&buf, HISTORY_BLOCK_HEAD_SIZE);
+	history_block_begin(&writer, &buf);
+	writer.head.is_checkpoint = true;
+	writer.head.digest = end->digest;
+	history_block_end(&writer);
+	history_block_set_crc(buf.data, buf.size);
+	ASSERT(history_block_read(buf_bytes(&buf), &block) == 0);
+	error = history_file_note_block(file, &block);
+	if (!error)
+		error = history_file_write_noted(file, block.bytes);
+	buf_release(&buf);
+	return error;
+}
+
+static void give_up_on(struct history_archive *archive, int error)
+{
+	if (error)
+		history_archive_give_up(archive, last_file(archive)->number, error);
+}
+
+static void add_file(struct history_archive *archive)
+{
+	const struct history_file_head head = {
+		.first_zxid = archive->end.last_zxid,
+		.first_ms = archive->end.last_ms,
+		.created_ms = msec_wall(),
+		.origin = archive->count > 0 ? HISTORY_LOST : archive->origin,
+	};
+	struct history_file *file;
+	int error;
+
+	archive->files =
+		mem_grow(archive->files, archive->count, &archive->capacity, sizeof(*file));
+	file = &archive->files[archive->count++];
+	error = history_file_create(file, archive->dir, archive->next_number++, archive->mode,
+				    &head);
+	if (!error && archive->end.is_checkpoint)
+		error = repeat_checkpoint(file, &archive->end);
+	archive->is_dir_dirty = true;
+	give_up_on(archive, error);
+}
+
+static void add_first_file(struct history_archive *archive)
+{
+	if (archive->limit < DISK_BLOCK_SIZE)
+		archive->origin = archive->is_disk_low ? HISTORY_NO_SPACE : HISTORY_FULL;
+	else if (msec_monotonic() >= archive->retry_ms)
+		add_file(archive);
+}
+
+static void seal_and_add_file(struct history_archive *archive)
+{
+	int error = history_file_seal(last_file(archive));
+
+	archive->sealed_size += size_on_disk(last_file(archive));
+	give_up_on(archive, error);
+	if (!error)
+		add_file(archive);
+}
+
+static bool is_full(const struct history_archive *archive, const struct history_file *file)
+{
+	return history_file_size(file) >= least(archive->limit / FILES_BY_SIZE, FILE_SIZE_MAX) &&
+	       history_file_size(file) >= HISTORY_BLOCK_SIZE;
+}
+
+/* Appends blocks with one write, as long as they go into one file. Returns their size. */
+static size_t append_run(struct history_archive *archive, uint8_t *bytes, size_t size)
+{
+	struct history_file *file = last_file(archive);
+	struct history_block block;
+	size_t at = 0;
+	int error = 0;
+
+	do {
+		ASSERT(history_block_read(bytes_of(bytes + at, size - at), &block) == 0);
+		if (at > 0 && block.is_beginning)
+			break;
+		history_block_set_crc(bytes + at, bytes_size(block.bytes));
+		if (file)
+			error = history_file_note_block(file, &block);
+		archive->end = block;
+		at += bytes_size(block.bytes);
+	} while (at < size && !error && !(file && is_full(archive, file)));
+	if (!error)
+		keep_within_limit(archive);
+	if (!error && archive->count > 0)
+		error = history_file_write_noted(last_file(archive), bytes_of(bytes, at));
+	give_up_on(archive, error);
+	return at;
+}
+
+void history_archive_append(struct history_archive *archive, struct buf *chunk)
+{
+	for (size_t at = 0; archive->is_loaded && at < chunk->size;) {
+		struct history_block block;
+
+		ASSERT(history_block_read(bytes_of(chunk->data + at, chunk->size - at), &block) ==
+		       0);
+		if (block.is_beginning) {
+			remove_oldest(archive, archive->count, block.origin);
+			archive->end = (struct history_block){.last_zxid = block.base_zxid,
+							      .last_ms = block.base_ms};
+		}
+		if (archive->count == 0)
+			add_first_file(archive);
+		else if (is_full(archive, last_file(archive)))
+			seal_and_add_file(archive);
+		at += append_run(archive, chunk->data + at, chunk->size - at);
+	}
+}
+
+int history_archive_take_dirty(struct history_archive *archive, uint32_t *ret_number)
+{
+	for (size_t i = 0; i < archive->count; i++) {
+		if (!archive->files[i].is_dirty)
+			continue;
+		archive->files[i].is_dirty = false;
+		*ret_number = archive->files[i].number;
+		return fcntl(archive->files[i].fd, F_DUPFD_CLOEXEC, 0);
+	}
+	if (!archive->is_dir_dirty || archive->count == 0)
+		return -1;
+	archive->is_dir_dirty = false;
+	*ret_number = last_file(archive)->number;
+	return open(archive->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+}
+
+/* ---- limits ---- */
+
+static void set_limit(struct history_archive *archive)
+{
+	uint64_t wanted = archive->size_max ? archive->size_max : HISTORY_DEFAULT_SIZE_MAX;
+	uint64_t disk_size, available, reserve;
+	bool was_low = archive->is_disk_low;
+	struct statvfs disk;
+
+	archive->limit = wanted;
+	if (statvfs(archive->dir, &disk) != 0 || disk.f_blocks == 0)
+		return;
+	disk_size = (uint64_t)disk.f_blocks * disk.f_frsize;
+	available = (uint64_t)disk.f_bavail * disk.f_frsize + total_size(archive);
+	reserve = least(disk_size / RESERVE_DISK_SHARE, RESERVE_SIZE_MAX);
+	if (archive->size_max == 0)
+		wanted = least(wanted, disk_size / DEFAULT_DISK_SHARE);
+	archive->limit = least(wanted, available - least(reserve, available));
+	/* The warning comes when history first loses something, and again after a clear recovery.
+	 */
+	if (archive->limit == wanted)
+		archive->is_disk_low = false;
+	else if (total_size(archive) + DISK_BLOCK_SIZE > archive->limit - archive->limit / 8)
+		archive->is_disk_low = true;
+	if (archive->is_disk_low && !was_low)
+		log_warn("history",
+			 "the disk of %s is low on free space: history is shortened to leave %llu "
+			 "MiB free",
+			 archive->dir, (unsigned long long)(reserve >> 20));
+}
+
+static bool is_older(const struct history_file *file, msec_t age_ms)
+{
+	return file->head.created_ms < msec_wall() - age_ms;
+}
+
+void history_archive_tend(struct history_archive *archive)
+{
+	if (!archive->is_loaded)
+		return;
+	set_limit(archive);
+	if (archive->count > 0 && last_file(archive)->earliest_ms != INT64_MAX &&
+	    is_older(last_file(archive), archive->retain_ms / FILES_BY_AGE))
+		seal_and_add_file(archive);
+	/* A file has no change that is newer than its successor. */
+	while (archive->count > 1 && is_older(&archive->files[1], archive->retain_ms))
+		remove_oldest(archive, 1, HISTORY_EXPIRED);
+	keep_within_limit(archive);
+	if (archive->count == 0 && archive->end.last_zxid >= 0)
+		add_first_file(archive);
+}
+
+/* ---- loading ---- */
+
+struct numbers {
+	uint32_t *items; /* in ascending order */
+	size_t count;
+	size_t capacity;
+};
+
+static int compare_numbers(const void *a, const void *b)
+{
+	uint32_t first = *(const uint32_t *)a, second = *(const uint32_t *)b;
+
+	return (first > second) - (first < second);
+}
+
+static struct numbers list_files(const char *dir)
+{
+	struct numbers numbers = {0};
+	DIR *stream = opendir(dir);
+	struct dirent *entry;
+	uint32_t number;
+
+	if (!stream)
+		return numbers;
+	while ((entry = readdir(stream))) {
+		if (!history_file_parse_name(entry->d_name, &number))
+			continue;
+		numbers.items =
+			mem_grow(numbers.items, numbers.count, &numbers.capacity, sizeof(number));
+		numbers.items[numbers.count++] = number;
+	}
+	(void)closedir(stream); /* It was only read. */
+	if (numbers.count > 0)
+		qsort(numbers.items, numbers.count, sizeof(number), compare_numbers);
+	return numbers;
+}
+
+/* Removes the files that the archive does not hold; all of them without an archive. */
+static bool remove_others(const char *dir, const struct history_archive *archive)
+{
+	struct numbers numbers = list_files(dir);
+
+	for (size_t i = 0; i < numbers.count; i++) {
+		char *path = history_file_path(dir, numbers.items[i]);
+
+		if (!archive || !history_archive_file(archive, numbers.items[i]))
+			(void)unlink(path); /* Every start tries again. */
+		free(path);
+	}
+	free(numbers.items);
+	return numbers.count > 0;
+}
+
+bool history_remove_files(const char *dir)
+{
+	return remove_others(dir, NULL);
+}
+
+struct loading {
+	struct history_archive *archive;
+	const struct history_target *target;
+};
+
+static bool visit_block(const struct history_block *block, void *data)
+{
+	const struct loading *loading = data;
+	const struct history_target *target = loading->target;
+	struct history_author author;
+	struct history_entry entry;
+
+	for (size_t at = HISTORY_BLOCK_HEAD_SIZE;
+	     target->on_author && history_entry_read(block->bytes, at, &entry) == 0; at = entry.end)
+		if (entry.kind == HISTORY_ENTRY_AUTHOR &&
+		    history_entry_read_author(&entry, &author) == 0)
+			target->on_author(&author, target->data);
+	loading->archive->end = *block;
+	return block->is_checkpoint && block->last_zxid == target->zxid &&
+	       block->digest == target->digest;
+}
+
+static void prepend(struct history_archive *archive, const struct history_file *file)
+{
+	archive->files =
+		mem_grow(archive->files, archive->count, &archive->capacity, sizeof(*file));
+	memmove(archive->files + 1, archive->files, archive->count++ * sizeof(*file));
+	archive->files[0] = *file;
+	if (file->is_sealed)
+		archive->sealed_size += size_on_disk(file);
+}
+
+/* -ERANGE: the file begins after the checkpoint. -ENOENT: it is missing, or has no checkpoint. */
+static int load_last(struct history_archive *archive, const struct history_target *target,
+		     uint32_t number, bool *ret_may_be_earlier)
+{
+	struct loading loading = {archive, target};
+	struct history_file file;
+	int error = history_file_open(&file, archive->dir, number, target->is_writable);
+
+	*ret_may_be_earlier = error || file.head.first_zxid >= target->zxid;
+	if (!error && file.head.first_zxid > target->zxid)
+		error = -ERANGE;
+	if (!error)
+		error = history_file_load_until(&file, visit_block, &loading);
+	if (!error && target->is_writable)
+		error = history_file_cut(&file);
+	if (error)
+		history_file_close(&file);
+	else
+		prepend(archive, &file);
+	return error;
+}
+
+static int load_previous(struct history_archive *archive, bool is_writable)
+{
+	const struct history_file *next = &archive->files[0];
+	struct history_file file;
+	int error = history_file_open(&file, archive->dir, next->number - 1, is_writable);
+
+	if (!error)
+		error = history_file_load_sealed(&file);
+	if (!error && history_file_last_zxid(&file) != next->head.first_zxid)
+		error = -EBADMSG;
+	if (error && error != -ENOENT && is_writable)
+		log_warn("history", "%s: %s; the history up to this file is discarded", file.path,
+			 error == -EBADMSG ? "the file is damaged" : strerror(-error));
+	if (error)
+		history_file_close(&file);
+	else
+		prepend(archive, &file);
+	return error;
+}
+
+bool history_archive_load(struct history_archive *archive, const struct history_target *target)
+{
+	struct numbers numbers = list_files(archive->dir);
+	bool may_be_earlier = true;
+
+	ASSERT(archive->count == 0);
+	for (size_t i = numbers.count; i > 0 && archive->count == 0 && may_be_earlier; i--)
+		(void)load_last(archive, target, numbers.items[i - 1], &may_be_earlier); /* count */
+	while (archive->count > 0 && load_previous(archive, target->is_writable) == 0)
+		continue;
+	if (archive->count > 0) {
+		archive->next_number = last_file(archive)->number + 1;
+	} else {
+		archive->end = (struct history_block){.last_zxid = -1};
+		archive->next_number +=
+			numbers.count > 0 ? numbers.items[numbers.count - 1] + 2 : 1;
+	}
+	archive->origin = HISTORY_STARTED;
+	archive->is_loaded = target->is_writable;
+	if (target->is_writable && remove_others(archive->dir, archive) && archive->count == 0)
+		log_warn("history",
+			 "the history in %s does not lead to the stored tree, and is discarded",
+			 archive->dir);
+	history_archive_tend(archive);
+	free(numbers.items);
+	return archive->count > 0;
+}
+
+void history_archive_unload(struct history_archive *archive)
+{
+	for (size_t i = 0; i < archive->count; i++)
+		history_file_close(&archive->files[i]);
+	archive->count = 0;
+	archive->sealed_size = 0;
+	archive->revision++;
+	archive->is_loaded = false;
+}
+
+void history_archive_init(struct history_archive *archive, const struct history_options *options)
+{
+	*archive = (struct history_archive){
+		.dir = mem_strdup(options->dir),
+		.mode = options->mode,
+		.retain_ms = options->retain_ms,
+		.size_max = options->size_max,
+	};
+}
+
+void history_archive_release(struct history_archive *archive)
+{
+	history_archive_unload(archive);
+	free(archive->files);
+	free(archive->dir);
+}

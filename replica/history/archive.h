@@ -1,0 +1,71 @@
+#ifndef REPLICA_HISTORY_ARCHIVE_H
+#define REPLICA_HISTORY_ARCHIVE_H
+
+#include "replica/history/file.h"
+#include "replica/history/history_life.h"
+
+/*
+ * The files of one history, within its limits. The caller provides the locking.
+ *
+ * History can begin at any block, because a record needs only later ones. So the answer to every
+ * limit and every error is the same: remove the oldest files, or all, and log why.
+ *
+ * Invariants:
+ *  1. the files have consecutive numbers, and each begins with the last zxid of the one before
+ *  2. all but the last are sealed
+ */
+struct history_archive {
+	char *dir;
+	mode_t mode;
+	msec_t retain_ms;
+	uint64_t size_max; /* as in struct history_options */
+	uint64_t limit;    /* what size_max and the disk allow now */
+	bool is_disk_low;  /* The free space sets the limit. */
+	bool is_loaded;
+
+	struct history_file *files; /* oldest first */
+	size_t count;
+	size_t capacity;
+	uint64_t sealed_size;
+	uint32_t next_number;
+	bool is_dir_dirty;
+	uint64_t revision; /* It changes when extents that were read earlier may be out of date. */
+
+	struct history_block end;   /* the head of the last block, even if it was not kept */
+	enum history_origin origin; /* why there is no file, if there is none */
+	msec_t retry_ms; /* After an error, no file is made before this monotonic time. */
+};
+
+void history_archive_init(struct history_archive *archive, const struct history_options *options);
+void history_archive_release(struct history_archive *archive);
+
+/*
+ * Open the history up to the checkpoint of a tree; false if there is none. A writer removes all
+ * else from the disk. on_author, unless it is NULL, gets the authors of the last file.
+ */
+struct history_target {
+	zxid_t zxid;
+	uint64_t digest;
+	bool is_writable;
+	void (*on_author)(const struct history_author *author, void *data);
+	void *data;
+};
+bool history_archive_load(struct history_archive *archive, const struct history_target *target);
+void history_archive_unload(struct history_archive *archive);
+
+/* Append the recorder's blocks, and fill in their checksums. */
+void history_archive_append(struct history_archive *archive, struct buf *chunk);
+/* Apply the limits of age and free space. It should be called about once a second. */
+void history_archive_tend(struct history_archive *archive);
+/* A file has an error: remove it and all before it. */
+void history_archive_give_up(struct history_archive *archive, uint32_t number, int error);
+
+/* A new descriptor of a file that needs a sync, which is then up to the caller; or -1. */
+int history_archive_take_dirty(struct history_archive *archive, uint32_t *ret_number);
+
+/* NULL if it is gone, or not there yet. Valid until the archive changes. */
+struct history_file *history_archive_file(const struct history_archive *archive, uint32_t number);
+/* False if there is no file; the origin is set even then. */
+bool history_archive_span(const struct history_archive *archive, struct history_span *ret_span);
+
+#endif

@@ -1,0 +1,422 @@
+#include "replica/history/file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <libdeflate.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "src/base/endian.h"
+#include "src/base/mem.h"
+
+#define PREFIX "history."
+#define MAGIC  "zkfshis1"
+
+enum {
+	MAGIC_SIZE = sizeof(MAGIC) - 1,
+	NUMBER_SIZE = 8,
+	CRC_SIZE = 4,
+	EXTENT_SIZE = 20,
+	FENCE_SIZE = 8,
+	TRAILER_SIZE = 16,
+	/* A block joins the last extent unless that has reached a block's size, or this one. */
+	EXTENT_BYTES_MAX = 2 * HISTORY_BLOCK_SIZE,
+};
+
+/* ---- bytes ---- */
+
+static int read_at(const struct history_file *file, void *data, size_t size, uint64_t offset)
+{
+	for (size_t done = 0; done < size;) {
+		ssize_t count =
+			pread(file->fd, (char *)data + done, size - done, (off_t)(offset + done));
+
+		if (count == 0)
+			return -EBADMSG;
+		if (count < 0 && errno != EINTR)
+			return -errno;
+		done += count < 0 ? 0 : (size_t)count;
+	}
+	return 0;
+}
+
+static int read_into(const struct history_file *file, struct buf *buf, size_t size, uint64_t offset)
+{
+	void *data;
+
+	buf_reset(buf);
+	data = buf_extend(buf, size);
+	return data ? read_at(file, data, size, offset) : -EBADMSG;
+}
+
+static int write_at(struct history_file *file, struct bytes bytes, uint64_t offset)
+{
+	file->is_dirty = true;
+	for (size_t done = 0; done < bytes_size(bytes);) {
+		ssize_t count = pwrite(file->fd, (const char *)bytes.data + done,
+				       bytes_size(bytes) - done, (off_t)(offset + done));
+
+		if (count < 0 && errno != EINTR)
+			return -errno;
+		done += count < 0 ? 0 : (size_t)count;
+	}
+	return 0;
+}
+
+static void append_crc(struct buf *buf, size_t from)
+{
+	jute_write_int(buf, (int32_t)libdeflate_crc32(0, buf->data + from, buf->size - from));
+}
+
+static bool ends_with_crc(const uint8_t *bytes, size_t size)
+{
+	return endian_get_u32(bytes + size - CRC_SIZE) ==
+	       libdeflate_crc32(0, bytes, size - CRC_SIZE);
+}
+
+/* ---- the name and the head ---- */
+
+bool history_file_parse_name(const char *name, uint32_t *ret_number)
+{
+	const char *digits = name + strlen(PREFIX);
+
+	if (strlen(name) != strlen(PREFIX) + NUMBER_SIZE ||
+	    strncmp(name, PREFIX, strlen(PREFIX)) != 0 ||
+	    strspn(digits, "0123456789abcdef") != NUMBER_SIZE)
+		return false;
+	*ret_number = (uint32_t)strtoul(digits, NULL, 16);
+	return true;
+}
+
+char *history_file_path(const char *dir, uint32_t number)
+{
+	return mem_printf("%s/" PREFIX "%08" PRIx32, dir, number);
+}
+
+int history_file_write_head(struct history_file *file)
+{
+	struct buf buf;
+	int error;
+
+	buf_init(&buf, HISTORY_FILE_HEAD_SIZE);
+	buf_append_text(&buf, MAGIC);
+	jute_write_long(&buf, file->head.first_zxid);
+	jute_write_long(&buf, file->head.first_ms);
+	jute_write_long(&buf, file->head.created_ms);
+	jute_write_long(&buf, file->head.erased_zxid);
+	jute_write_int(&buf, (int32_t)file->head.origin);
+	append_crc(&buf, 0);
+	error = write_at(file, buf_bytes(&buf), 0);
+	buf_release(&buf);
+	return error;
+}
+
+static int read_head(struct history_file *file)
+{
+	uint8_t bytes[HISTORY_FILE_HEAD_SIZE];
+	struct jute_reader reader;
+	uint32_t origin;
+	int error = read_at(file, bytes, sizeof(bytes), 0);
+
+	if (error)
+		return error;
+	if (memcmp(bytes, MAGIC, MAGIC_SIZE) != 0 || !ends_with_crc(bytes, sizeof(bytes)))
+		return -EBADMSG;
+	jute_reader_init(&reader, bytes + MAGIC_SIZE, sizeof(bytes) - MAGIC_SIZE, 0);
+	file->head.first_zxid = jute_read_long(&reader);
+	file->head.first_ms = jute_read_long(&reader);
+	file->head.created_ms = jute_read_long(&reader);
+	file->head.erased_zxid = jute_read_long(&reader);
+	origin = (uint32_t)jute_read_int(&reader);
+	file->head.origin = origin <= HISTORY_LOST ? (enum history_origin)origin : HISTORY_LOST;
+	return 0;
+}
+
+/* ---- life ---- */
+
+static int open_with(struct history_file *file, const char *dir, uint32_t number, int flags,
+		     mode_t mode)
+{
+	*file = (struct history_file){
+		.path = history_file_path(dir, number),
+		.number = number,
+		.blocks_end = HISTORY_FILE_HEAD_SIZE,
+		.earliest_ms = INT64_MAX,
+	};
+	/* O_NONBLOCK: a FIFO with such a name must not hold up the server. */
+	file->fd = open(file->path, flags | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, mode);
+	return file->fd < 0 ? -errno : 0;
+}
+
+int history_file_create(struct history_file *file, const char *dir, uint32_t number, mode_t mode,
+			const struct history_file_head *head)
+{
+	int error = open_with(file, dir, number, O_RDWR | O_CREAT | O_EXCL, mode);
+
+	file->head = *head;
+	return error ? error : history_file_write_head(file);
+}
+
+int history_file_open(struct history_file *file, const char *dir, uint32_t number, bool is_writable)
+{
+	int error = open_with(file, dir, number, is_writable ? O_RDWR : O_RDONLY, 0);
+
+	return error ? error : read_head(file);
+}
+
+void history_file_close(struct history_file *file)
+{
+	if (file->fd >= 0)
+		(void)close(file->fd); /* Errors that matter are those of the sync. */
+	history_index_release(&file->index);
+	free(file->extents);
+	free(file->path);
+}
+
+zxid_t history_file_last_zxid(const struct history_file *file)
+{
+	return file->extent_count > 0 ? file->extents[file->extent_count - 1].last_zxid
+				      : file->head.first_zxid;
+}
+
+static uint64_t table_size(uint64_t extent_count, size_t item_count)
+{
+	return extent_count * EXTENT_SIZE +
+	       (uint64_t)history_index_page_count(item_count) * FENCE_SIZE + TRAILER_SIZE;
+}
+
+static uint64_t page_offset(const struct history_file *file, size_t page)
+{
+	return file->blocks_end + (uint64_t)page * HISTORY_PAGE_SIZE;
+}
+
+uint64_t history_file_size(const struct history_file *file)
+{
+	return page_offset(file, history_index_page_count(file->index.count)) +
+	       table_size(file->extent_count, file->index.count);
+}
+
+/* ---- appending ---- */
+
+static struct history_extent *add_extent(struct history_file *file, uint32_t offset)
+{
+	file->extents = mem_grow(file->extents, file->extent_count, &file->extent_capacity,
+				 sizeof(*file->extents));
+	file->extents[file->extent_count] =
+		(struct history_extent){.offset = offset, .earliest_ms = INT64_MAX};
+	return &file->extents[file->extent_count++];
+}
+
+static void extend(struct history_file *file, struct history_extent *extent, zxid_t last_zxid,
+		   msec_t earliest_ms)
+{
+	extent->last_zxid = last_zxid;
+	if (earliest_ms < extent->earliest_ms)
+		extent->earliest_ms = earliest_ms;
+	if (earliest_ms < file->earliest_ms)
+		file->earliest_ms = earliest_ms;
+}
+
+static size_t extent_size(const struct history_file *file, size_t extent)
+{
+	bool is_last = extent + 1 == file->extent_count;
+
+	return (is_last ? file->blocks_end : file->extents[extent + 1].offset) -
+	       file->extents[extent].offset;
+}
+
+int history_file_note_block(struct history_file *file, const struct history_block *block)
+{
+	size_t size = bytes_size(block->bytes);
+	size_t last_size = file->extent_count > 0 ? extent_size(file, file->extent_count - 1) : 0;
+
+	ASSERT(!file->is_sealed);
+	if (block->base_zxid != history_file_last_zxid(file) || block->last_zxid < block->base_zxid)
+		return -EBADMSG;
+	if (size > UINT32_MAX - file->blocks_end || file->extent_count == HISTORY_EXTENT_COUNT_MAX)
+		return -EFBIG;
+	if (last_size == 0 || last_size >= HISTORY_BLOCK_SIZE ||
+	    last_size + size > EXTENT_BYTES_MAX)
+		(void)add_extent(file, file->blocks_end); /* It is the last one now. */
+	extend(file, &file->extents[file->extent_count - 1], block->last_zxid, block->earliest_ms);
+	file->blocks_end += (uint32_t)size;
+	return history_index_add(&file->index, block->bytes, (uint32_t)file->extent_count - 1);
+}
+
+int history_file_write_noted(struct history_file *file, struct bytes blocks)
+{
+	return write_at(file, blocks, file->blocks_end - bytes_size(blocks));
+}
+
+int history_file_seal(struct history_file *file)
+{
+	struct buf buf;
+	size_t table_at;
+	int error;
+
+	buf_init(&buf, INT32_MAX);
+	history_index_seal(&file->index, &buf);
+	table_at = buf.size;
+	for (size_t i = 0; i < file->extent_count; i++) {
+		jute_write_int(&buf, (int32_t)file->extents[i].offset);
+		jute_write_long(&buf, file->extents[i].last_zxid);
+		jute_write_long(&buf, file->extents[i].earliest_ms);
+	}
+	for (size_t i = 0; i < history_index_page_count(file->index.count); i++)
+		jute_write_long(&buf, (int64_t)file->index.items[i]);
+	jute_write_int(&buf, (int32_t)file->blocks_end);
+	jute_write_int(&buf, (int32_t)file->extent_count);
+	jute_write_int(&buf, (int32_t)file->index.count);
+	append_crc(&buf, table_at);
+	file->is_sealed = true;
+	error = write_at(file, buf_bytes(&buf), file->blocks_end);
+	buf_release(&buf);
+	return error;
+}
+
+/* ---- loading ---- */
+
+static int read_table(struct history_file *file, struct bytes table, size_t extent_count)
+{
+	size_t page_count = history_index_page_count(file->index.count);
+	uint64_t offset_min = HISTORY_FILE_HEAD_SIZE;
+	struct jute_reader reader;
+
+	if (!ends_with_crc(table.data, bytes_size(table)))
+		return -EBADMSG;
+	jute_reader_init(&reader, table.data, bytes_size(table), 0);
+	for (size_t i = 0; i < extent_count; i++) {
+		uint32_t offset = (uint32_t)jute_read_int(&reader);
+		zxid_t last_zxid = jute_read_long(&reader);
+		msec_t earliest_ms = jute_read_long(&reader);
+
+		if (offset < offset_min || offset >= file->blocks_end ||
+		    last_zxid < history_file_last_zxid(file))
+			return -EBADMSG;
+		extend(file, add_extent(file, offset), last_zxid, earliest_ms);
+		offset_min = (uint64_t)offset + HISTORY_BLOCK_HEAD_SIZE;
+	}
+	file->index.items = mem_alloc((page_count + 1) * sizeof(*file->index.items));
+	for (size_t i = 0; i < page_count; i++)
+		file->index.items[i] = (uint64_t)jute_read_long(&reader);
+	file->is_sealed = true;
+	return 0;
+}
+
+static int get_size(const struct history_file *file, uint64_t *ret_size)
+{
+	struct stat status;
+
+	if (fstat(file->fd, &status) < 0)
+		return -errno;
+	*ret_size = (uint64_t)status.st_size;
+	return 0;
+}
+
+int history_file_load_sealed(struct history_file *file)
+{
+	uint8_t trailer[TRAILER_SIZE];
+	uint64_t file_size = 0, size;
+	uint32_t extent_count;
+	struct buf table;
+	int error = get_size(file, &file_size);
+
+	if (!error)
+		error = read_at(file, trailer, sizeof(trailer), file_size - sizeof(trailer));
+	if (error)
+		return error;
+	file->blocks_end = endian_get_u32(trailer);
+	extent_count = endian_get_u32(trailer + 4);
+	file->index.count = endian_get_u32(trailer + 8);
+	size = table_size(extent_count, file->index.count);
+	if (extent_count > HISTORY_EXTENT_COUNT_MAX ||
+	    page_offset(file, history_index_page_count(file->index.count)) + size != file_size)
+		return -EBADMSG;
+	buf_init(&table, INT32_MAX);
+	error = read_into(file, &table, size, file_size - size);
+	if (!error)
+		error = read_table(file, buf_bytes(&table), extent_count);
+	buf_release(&table);
+	return error;
+}
+
+static int load_block(struct history_file *file, uint64_t file_size, struct buf *buf,
+		      struct history_block *ret_block)
+{
+	int error = read_into(file, buf, HISTORY_BLOCK_HEAD_SIZE, file->blocks_end);
+
+	if (!error && history_block_size(buf->data) > file_size - file->blocks_end)
+		error = -EBADMSG;
+	if (!error)
+		error = read_into(file, buf, history_block_size(buf->data), file->blocks_end);
+	if (!error)
+		error = history_block_read(buf_bytes(buf), ret_block);
+	if (!error && !history_block_is_intact(ret_block))
+		error = -EBADMSG;
+	return error ? error : history_file_note_block(file, ret_block);
+}
+
+int history_file_load_until(struct history_file *file, history_block_fn *visit, void *data)
+{
+	struct history_block block;
+	uint64_t file_size = 0;
+	struct buf buf;
+	int error = get_size(file, &file_size);
+
+	buf_init(&buf, INT32_MAX);
+	while (!error) {
+		error = file->blocks_end < file_size ? load_block(file, file_size, &buf, &block)
+						     : -ENOENT;
+		if (!error && visit(&block, data))
+			break;
+	}
+	buf_release(&buf);
+	return error;
+}
+
+/* The records that follow will be written again, with the values that an erase had removed. */
+int history_file_cut(struct history_file *file)
+{
+	uint64_t size = 0;
+	int error = get_size(file, &size);
+
+	if (!error && size > file->blocks_end && ftruncate(file->fd, file->blocks_end) < 0)
+		error = -errno;
+	if (error || file->head.erased_zxid <= history_file_last_zxid(file))
+		return error;
+	file->head.erased_zxid = history_file_last_zxid(file);
+	return history_file_write_head(file);
+}
+
+/* ---- reading ---- */
+
+int history_file_search(struct history_file *file, const struct history_search *search)
+{
+	uint8_t page[HISTORY_PAGE_SIZE];
+	size_t number;
+	int result;
+
+	if (file->index.count == 0)
+		return -ENOENT;
+	if (!file->is_sealed)
+		return history_index_search(&file->index, search);
+	number = history_index_find_page(&file->index, search);
+	result = read_at(file, page, sizeof(page), page_offset(file, number));
+	if (result == 0)
+		result = history_index_search_page(&file->index, search, number, page);
+	return result >= (int)file->extent_count ? -EBADMSG : result;
+}
+
+int history_file_read_extent(const struct history_file *file, size_t extent, struct buf *buf)
+{
+	return read_into(file, buf, extent_size(file, extent), file->extents[extent].offset);
+}
+
+int history_file_rewrite_extent(struct history_file *file, size_t extent, struct bytes bytes)
+{
+	ASSERT(bytes_size(bytes) == extent_size(file, extent));
+	return write_at(file, bytes, file->extents[extent].offset);
+}

@@ -1,0 +1,92 @@
+#ifndef REPLICA_HISTORY_FILE_H
+#define REPLICA_HISTORY_FILE_H
+
+#include <sys/types.h>
+
+#include "replica/history/key_index.h"
+
+/*
+ * One file of history, history.NUMBER. Blocks are appended to it until it is sealed:
+ *
+ *	head	"zkfshis1" first_zxid(8) first_ms(8) created_ms(8) erased_zxid(8) origin(4) crc(4)
+ *	block...
+ *	page...						these three only once it is sealed
+ *	{offset(4) last_zxid(8) earliest_ms(8)}...	one for each extent
+ *	fence(8)... blocks_end(4) extent_count(4) item_count(4) crc(4)
+ *
+ * The last crc covers everything after the pages. An extent is one block or a run of small ones,
+ * and is what a reader reads at once.
+ *
+ * These are not SQLite databases: a b-tree and its WAL would cost more than the write that they
+ * record. Functions return 0 or a negative errno, and -EBADMSG for damage.
+ */
+enum { HISTORY_FILE_HEAD_SIZE = 48 };
+
+struct history_extent {
+	uint32_t offset;
+	zxid_t last_zxid;
+	msec_t earliest_ms;
+};
+
+struct history_file_head {
+	/* This file and the later ones have all records after that zxid, and after that time. */
+	zxid_t first_zxid;
+	msec_t first_ms;
+	msec_t created_ms;          /* by this server's wall clock */
+	zxid_t erased_zxid;         /* Every erase up to this zxid is complete in this file. */
+	enum history_origin origin; /* why there is no earlier file, if there is none */
+};
+
+struct history_file {
+	char *path;
+	int fd;
+	uint32_t number;
+	struct history_file_head head;
+	struct history_extent *extents;
+	size_t extent_count;
+	size_t extent_capacity;
+	struct history_index index;
+	uint32_t blocks_end;
+	msec_t earliest_ms; /* of all records; INT64_MAX if there is none */
+	bool is_sealed;
+	bool is_dirty; /* It was written since the last sync. */
+};
+
+/* False if that is not the name of a history file. */
+bool history_file_parse_name(const char *name, uint32_t *ret_number);
+char *history_file_path(const char *dir, uint32_t number);
+
+/* Both need history_file_close, after an error too. Opening reads the head only. */
+int history_file_create(struct history_file *file, const char *dir, uint32_t number, mode_t mode,
+			const struct history_file_head *head);
+int history_file_open(struct history_file *file, const char *dir, uint32_t number,
+		      bool is_writable);
+void history_file_close(struct history_file *file);
+
+/* After opening, either read what sealing wrote, */
+int history_file_load_sealed(struct history_file *file);
+/*
+ * or read blocks until visit returns true, which makes that block the last. -ENOENT if the blocks
+ * end first. The cut then removes what follows from the disk.
+ */
+typedef bool history_block_fn(const struct history_block *block, void *data);
+int history_file_load_until(struct history_file *file, history_block_fn *visit, void *data);
+int history_file_cut(struct history_file *file);
+
+/* Append in two steps, so that many blocks take one write: note each, then write all of them. */
+int history_file_note_block(struct history_file *file, const struct history_block *block);
+int history_file_write_noted(struct history_file *file, struct bytes blocks);
+int history_file_seal(struct history_file *file);
+int history_file_write_head(struct history_file *file);
+
+zxid_t history_file_last_zxid(const struct history_file *file);
+/* The size on disk, with what sealing will add. */
+uint64_t history_file_size(const struct history_file *file);
+
+/* The nearest extent with the key, or -ENOENT. */
+int history_file_search(struct history_file *file, const struct history_search *search);
+/* Replaces the content of buf. The checksums are for the caller to check. */
+int history_file_read_extent(const struct history_file *file, size_t extent, struct buf *buf);
+int history_file_rewrite_extent(struct history_file *file, size_t extent, struct bytes bytes);
+
+#endif

@@ -1,0 +1,171 @@
+#ifndef REPLICA_HISTORY_HISTORY_H
+#define REPLICA_HISTORY_HISTORY_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "replica/tree/znode.h"
+#include "src/base/bytes.h"
+#include "src/base/error.h"
+#include "src/zk/acl.h"
+#include "src/zk/jute.h"
+#include "src/zk/zxid.h"
+
+/*
+ * Reading the past of the tree. history_life.h says how a server records it.
+ *
+ * History is an undo log. Before a transaction changes a znode, the server records the znode as it
+ * was. So a znode after zxid Z is the one in the first record after Z, or the present one if there
+ * is no such record. It follows that history is one span that ends at the present: a gap (a SNAP, a
+ * restore, a time with history switched off) discards everything before it.
+ *
+ * A reader belongs to one thread, which must not be the loop's. Its calls block: they read files,
+ * and they wait for the loop to look at the present tree. Each call sees at least every
+ * transaction that was applied before it began. The loop must call history_cancel before it joins
+ * such a thread.
+ *
+ * A call returns 0 or a negative errno, with a sentence for the user in ret_error:
+ *
+ *	-ERANGE		the moment is outside the span, which the sentence names
+ *	-ENOENT		the znode did not exist at that moment
+ *	-EIDRM		the value was erased
+ *	-E2BIG		the names of the children exceed HISTORY_CHILDREN_SIZE_MAX
+ *	-EIO		a file is damaged or cannot be read
+ *	-ECANCELED	the server is stopping
+ *
+ * Paths must be valid. The bytes that a function returns belong to the reader, and stay valid until
+ * the same function is called again.
+ */
+struct history;
+struct history_reader;
+
+enum { HISTORY_CHILDREN_SIZE_MAX = 256 << 20 };
+
+/* A reader holds a bounded cache. It must be freed before its history is closed. */
+struct history_reader *history_reader_new(struct history *history);
+void history_reader_free(struct history_reader *reader);
+
+/* ---- the span ---- */
+
+/* Why there is no earlier history. The numbers are stored. */
+enum history_origin {
+	HISTORY_STARTED,  /* The server had none that led to its tree: new, restored or switched on.
+			   */
+	HISTORY_SNAPSHOT, /* The leader sent a snapshot. */
+	HISTORY_EXPIRED,  /* history.retain */
+	HISTORY_FULL,     /* history.maxBytes */
+	HISTORY_NO_SPACE, /* The disk ran low. */
+	HISTORY_LOST,     /* A file was damaged or missing, or could not be written in time. */
+};
+
+/* The tree is known after each zxid from first_zxid to last_zxid, and from first_ms on. */
+struct history_span {
+	zxid_t first_zxid;
+	zxid_t last_zxid; /* This is the last transaction that was applied. */
+	msec_t first_ms;  /* wall clock */
+	enum history_origin origin;
+	uint64_t size; /* of the files */
+};
+
+/* -ERANGE: there is no span at present, as during a SNAP or on a full disk. */
+int history_read_span(struct history_reader *reader, struct history_span *ret_span,
+		      struct error *ret_error);
+
+/* "history reaches from zxid 0x5 (2026-12-24T18:00:00Z) to 0x9; older changes have expired" */
+void history_describe_span(const struct history_span *span, struct error *ret_text);
+
+/*
+ * The zxid of the tree at a time of the leaders' wall clocks: that of the last change at or before
+ * it, or the first of the span. For a time in the future, that is the last change of all.
+ */
+int history_find_zxid(struct history_reader *reader, msec_t time_ms, zxid_t *ret_zxid,
+		      struct error *ret_error);
+
+/* ---- a znode at a moment ---- */
+
+struct history_znode {
+	struct zk_stat stat;          /* as a client saw it */
+	session_id_t ephemeral_owner; /* as it was stored: see znode_kind_of */
+	struct bytes data;
+	struct zk_acls acls;
+};
+
+/* The znode after the transaction zxid. A zxid that no transaction had means the one before. */
+int history_read_znode(struct history_reader *reader, zxid_t zxid, struct bytes path,
+		       struct history_znode *ret_znode, struct error *ret_error);
+
+/* The names of its children, in no order. */
+int history_read_children(struct history_reader *reader, zxid_t zxid, struct bytes path,
+			  struct jute_strings *ret_names, struct error *ret_error);
+
+/* The present ACL of the znode with that path and czxid, or the one that it was deleted with. */
+int history_read_last_acls(struct history_reader *reader, struct bytes path, zxid_t czxid,
+			   struct zk_acls *ret_acls, struct error *ret_error);
+
+/* ---- changes ---- */
+
+/* A change's place in history. The changes of one transaction are numbered from 0. */
+struct history_place {
+	zxid_t zxid;
+	uint32_t index;
+};
+
+/* What a transaction did to one znode. The upkeep of quota statistics is not listed. */
+struct history_change {
+	struct history_place place;
+	msec_t time_ms;
+	int32_t opcode;   /* ZK_OP_CREATE, ZK_OP_DELETE, ZK_OP_SET_DATA or ZK_OP_SET_ACL */
+	int32_t txn_type; /* such as ZK_OP_MULTI, ZK_OP_CLOSE_SESSION or ZK_OP_RECONFIG */
+	struct bytes path;
+	zxid_t czxid;
+	int32_t size;        /* of the value after the change, or of the one that was deleted */
+	struct zk_acls acls; /* before the change, or those of a new znode */
+	session_id_t session_id;
+	struct bytes author; /* as its transaction named it; empty if it is unknown */
+	bool is_erased;      /* old_data is null for this reason */
+	struct bytes old_data;
+};
+
+struct history_query {
+	struct bytes path;
+	bool is_recursive;
+	bool is_forward;
+	/*
+	 * Forward, the next change is the first at or after this place. Backward, it is the last
+	 * before it. Each call advances the place. Any reader can resume from it, on any member.
+	 */
+	struct history_place place;
+	/* Each call subtracts the bytes of history that it reads, about 1 MB in a millisecond. */
+	int64_t budget;
+};
+
+#define HISTORY_NEWEST ((struct history_place){.zxid = INT64_MAX})
+
+/*
+ * HISTORY_END: forward, every change that was applied before the call has been returned; backward,
+ * the beginning of the span is reached. HISTORY_PAUSED: the budget is used up.
+ * Forward, a place at or before the span's first zxid gives -ERANGE.
+ */
+enum { HISTORY_END, HISTORY_CHANGE, HISTORY_PAUSED };
+int history_next_change(struct history_reader *reader, struct history_query *query,
+			struct history_change *ret_change, struct error *ret_error);
+
+/* The value and the ACL that a change left, which is not a delete. */
+int history_read_result(struct history_reader *reader, const struct history_change *change,
+			struct bytes *ret_data, struct zk_acls *ret_acls, struct error *ret_error);
+
+/* ---- on the loop's thread ---- */
+
+/* Every call of a reader that waits for the loop fails from now on. Takes NULL. */
+void history_cancel(struct history *history);
+
+/*
+ * Overwrite, in the files, the values of path and of all znodes below it that were replaced or
+ * deleted at or before zxid. The work is done in the background. A call for an erase that has been
+ * completed costs nothing, provided that no erase is reported in a later turn of the loop than one
+ * with a higher zxid. Takes NULL.
+ */
+void history_erase(struct history *history, struct bytes path, zxid_t zxid);
+
+#endif

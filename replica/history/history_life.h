@@ -1,0 +1,76 @@
+#ifndef REPLICA_HISTORY_HISTORY_LIFE_H
+#define REPLICA_HISTORY_HISTORY_LIFE_H
+
+#include <sys/types.h>
+
+#include "replica/history/history.h"
+#include "replica/tree/tree.h"
+
+/*
+ * How a server records history (history.h says how it is read).
+ *
+ *	tree -> recorder.h -> chunks in a queue -> archive.h -> file.h, key_index.h, block.h
+ *	       the loop's thread                  the history thread, or a reader that needs them
+ *
+ * Only a transaction that is applied is recorded, so history holds committed transactions only.
+ *
+ * Each write-out of the tree adds a checkpoint, which is made durable before that write-out is. A
+ * start cuts history back to the checkpoint of the stored tree, and the replay of the log records
+ * the rest again. So a crash costs no history, although no write ever waits for it. If that
+ * checkpoint is missing, history begins again. No error of history stops the server.
+ *
+ *	history = history_new(&options)
+ *	history_load(history, tree)			the stored tree, before the log is replayed
+ *	history_begin(history, tree)			whenever the server begins to serve
+ *	history_serve(history, tree)			in each turn of the loop
+ *	history_checkpoint(history, tree)		with each write-out
+ *	history_await_checkpoint(history, zxid)		on the tree worker, before that write-out
+ *	history_free(history)
+ *
+ * All calls but history_await_checkpoint are made on the loop's thread. Each takes NULL for a
+ * history that is switched off, and does nothing then.
+ */
+enum { HISTORY_DEFAULT_SIZE_MAX = 1 << 30 };
+
+struct history_options {
+	const char *dir; /* The caller holds its lock from history_load to history_unload. */
+	mode_t mode;     /* of new files */
+	msec_t retain_ms;
+	uint64_t size_max; /* 0: HISTORY_DEFAULT_SIZE_MAX, or a tenth of the disk if that is less */
+	/* Called on a reader's thread: the loop must call history_serve soon. Must not block. */
+	void (*notify)(void *data);
+	void *data;
+};
+
+/* It starts a thread, and touches no file yet. */
+struct history *history_new(const struct history_options *options);
+/* A tree that it observes must not change any more. */
+void history_free(struct history *history);
+
+/* Continue the history that led to this tree, if the files have it. */
+void history_load(struct history *history, struct tree *tree);
+/* Write what is queued and close the files, before the directory is given up. */
+void history_unload(struct history *history);
+/* Remove the files of a directory whose history is not loaded. Returns whether there were any. */
+bool history_remove_files(const char *dir);
+
+/* After a SNAP, complete or not, there is a new tree. If it equals the old one, history goes on. */
+void history_resume(struct history *history, struct tree *tree);
+/*
+ * Unless history has led to this tree, discard it and record from now on. A tree that is not served
+ * yet may hold parts of later transactions (replay.h), so history must not begin earlier.
+ */
+void history_begin(struct history *history, struct tree *tree);
+
+/* Answer the readers that wait. tree is NULL if the server has none. */
+void history_serve(struct history *history, const struct tree *tree);
+
+void history_checkpoint(struct history *history, const struct tree *tree);
+/* Wait for the checkpoint at zxid to be durable, but not for long. */
+void history_await_checkpoint(struct history *history, zxid_t zxid);
+
+/* The span as the history thread last saw it, for metrics. False if there is none. */
+bool history_get_span(struct history *history, const struct tree *tree,
+		      struct history_span *ret_span);
+
+#endif

@@ -1,0 +1,68 @@
+#ifndef REPLICA_HISTORY_KEY_INDEX_H
+#define REPLICA_HISTORY_KEY_INDEX_H
+
+#include "replica/history/block.h"
+
+/*
+ * The index of one history file: which of its extents have a record with a given key. A key is a
+ * 32-bit hash, so a reader still compares the paths in the extents that it is sent to.
+ *
+ * While the file grows, adding a key appends to an array and nothing more; the first search builds
+ * hash chains over it. When the file is sealed, the array is sorted and stored in pages:
+ *
+ *	page	{key(4) extent(2)}... crc(4)
+ *
+ * Only the first item of each page, its fence, stays in memory. So a search reads one page.
+ */
+enum {
+	HISTORY_EXTENT_COUNT_MAX = 1 << 16,
+	HISTORY_ITEM_SIZE = 6,
+	HISTORY_PAGE_ITEMS = 128,
+	HISTORY_PAGE_SIZE = HISTORY_PAGE_ITEMS * HISTORY_ITEM_SIZE + 4,
+};
+
+/* The keys of every record of a znode, of its children's creates and deletes, and of its delete. */
+uint32_t history_key_of_znode(struct bytes path);
+uint32_t history_key_of_children(struct bytes path);
+uint32_t history_key_of_delete(struct bytes path, zxid_t czxid);
+
+/* An item is key << 16 | extent. A zeroed index is empty. */
+struct history_index {
+	uint64_t *items; /* the fences, once it is sealed */
+	size_t count;    /* of all items */
+	size_t capacity;
+	/* The chains link the first chained_count items, by their position plus one. */
+	uint32_t *heads;
+	uint32_t *links;
+	size_t chained_count;
+};
+
+void history_index_release(struct history_index *index);
+
+/* Adds the keys of a block. Extents must not decrease. 0 or -EBADMSG. */
+int history_index_add(struct history_index *index, struct bytes block, uint32_t extent);
+/* Sorts the items, appends their pages to buf, and keeps the fences. */
+void history_index_seal(struct history_index *index, struct buf *buf);
+
+static inline size_t history_index_page_count(size_t item_count)
+{
+	return (item_count + HISTORY_PAGE_ITEMS - 1) / HISTORY_PAGE_ITEMS;
+}
+
+struct history_search {
+	uint32_t key;
+	uint32_t extent; /* The search begins with this one. */
+	bool is_forward;
+};
+
+/* Each search returns the nearest extent with the key, or -ENOENT. */
+int history_index_search(struct history_index *index, const struct history_search *search);
+/* A sealed index, which must not be empty, names the page to read first. -EBADMSG: it is damaged.
+ */
+size_t history_index_find_page(const struct history_index *index,
+			       const struct history_search *search);
+int history_index_search_page(const struct history_index *index,
+			      const struct history_search *search, size_t number,
+			      const uint8_t page[HISTORY_PAGE_SIZE]);
+
+#endif

@@ -1,0 +1,14 @@
+noinst_LIBRARIES += replica/history/libhistory.a
+replica_history_libhistory_a_SOURCES = \
+	%D%/archive.c %D%/archive.h \
+	%D%/block.c %D%/block.h \
+	%D%/cursor.c %D%/cursor.h \
+	%D%/eraser.c %D%/eraser.h \
+	%D%/file.c %D%/file.h \
+	%D%/history.c %D%/history.h %D%/history_impl.h %D%/history_life.h \
+	%D%/key_index.c %D%/key_index.h \
+	%D%/reader.c %D%/reader.h \
+	%D%/reader_changes.c \
+	%D%/reader_children.c \
+	%D%/recorder.c %D%/recorder.h \
+	%D%/records.c %D%/records.h

@@ -1,0 +1,350 @@
+/* The span, and single znodes of the past. */
+#include "replica/history/reader.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "src/base/mem.h"
+#include "src/zk/path.h"
+
+struct history_reader *history_reader_new(struct history *history)
+{
+	struct history_reader *reader = mem_zalloc(sizeof(*reader));
+
+	reader->history = history;
+	buf_init(&reader->present.bytes, SIZE_MAX);
+	buf_init(&reader->present.names, HISTORY_CHILDREN_SIZE_MAX);
+	history_cursor_init(&reader->cursor, &history->archive, &history->archive_lock);
+	history_cursor_init(&reader->walk.cursor, &history->archive, &history->archive_lock);
+	buf_init(&reader->walk.path, SIZE_MAX);
+	map_init(&reader->listings.by_key);
+	buf_init(&reader->znode_bytes, SIZE_MAX);
+	buf_init(&reader->last_acls_bytes, SIZE_MAX);
+	buf_init(&reader->result_bytes, SIZE_MAX);
+	return reader;
+}
+
+void history_reader_free(struct history_reader *reader)
+{
+	if (!reader)
+		return;
+	buf_release(&reader->present.bytes);
+	buf_release(&reader->present.names);
+	history_cursor_release(&reader->cursor);
+	history_cursor_release(&reader->walk.cursor);
+	buf_release(&reader->walk.path);
+	history_listings_release(&reader->listings);
+	buf_release(&reader->znode_bytes);
+	buf_release(&reader->last_acls_bytes);
+	buf_release(&reader->result_bytes);
+	free(reader);
+}
+
+/* ---- the span ---- */
+
+static const char *const origin_texts[] = {
+	[HISTORY_STARTED] = "this server did not record older changes",
+	[HISTORY_SNAPSHOT] = "this server received a snapshot from the leader then",
+	[HISTORY_EXPIRED] = "older changes have expired (history.retain)",
+	[HISTORY_FULL] = "older changes did not fit (history.maxBytes)",
+	[HISTORY_NO_SPACE] = "older changes were removed because the disk was low on free space",
+	[HISTORY_LOST] = "older changes were lost to a damaged, missing or unwritable file",
+};
+
+void history_describe_span(const struct history_span *span, struct error *ret_text)
+{
+	/* Rounded up, the time is one that a user can ask for. */
+	time_t seconds = (time_t)(span->first_ms / 1000 + (span->first_ms % 1000 > 0));
+	char time[64];
+	struct tm parts;
+
+	if (!gmtime_r(&seconds, &parts) ||
+	    !strftime(time, sizeof(time), "%Y-%m-%dT%H:%M:%SZ", &parts))
+		(void)snprintf(time, sizeof(time), "an invalid time");
+	(void)error_set(ret_text, 0,
+			"history reaches from zxid 0x%" PRIx64 " (%s) to 0x%" PRIx64 "; %s",
+			(uint64_t)span->first_zxid, time, (uint64_t)span->last_zxid,
+			origin_texts[span->origin]);
+}
+
+/* As of the last question to the loop. */
+static int get_span(struct history_reader *reader, struct history_span *ret_span,
+		    struct error *ret_error)
+{
+	struct history_span span = {0};
+	bool has_span;
+
+	if (!reader->present.is_recorded || reader->present.lineage != reader->history->lineage)
+		return error_set(ret_error, -ERANGE,
+				 "history is empty: it begins when this server has synchronized");
+	history_lock_archive(reader->history);
+	has_span = history_archive_span(&reader->history->archive, &span);
+	history_unlock_archive(reader->history);
+	if (!has_span)
+		return error_set(ret_error, -ERANGE, "history is empty: %s",
+				 origin_texts[span.origin]);
+	span.last_zxid =
+		reader->present.zxid > span.first_zxid ? reader->present.zxid : span.first_zxid;
+	*ret_span = span;
+	return 0;
+}
+
+int history_reader_finish(struct history_reader *reader, int result, struct error *ret_error)
+{
+	struct history_span span = {0};
+
+	if (result == -ECANCELED ||
+	    (result != -ERANGE && reader->present.lineage == reader->history->lineage))
+		return result;
+	if (get_span(reader, &span, ret_error) < 0)
+		return -ERANGE;
+	history_describe_span(&span, ret_error);
+	return error_set(ret_error, -ERANGE, "that moment is out of range: %s", ret_error->text);
+}
+
+int history_reader_ask(struct history_reader *reader, struct bytes path, enum history_want want,
+		       struct error *ret_error)
+{
+	reader->present.path = path;
+	reader->present.wants_data = want == HISTORY_WANT_DATA;
+	reader->present.wants_children = want == HISTORY_WANT_CHILDREN;
+	if (history_ask(reader->history, &reader->present) < 0)
+		return error_set(ret_error, -ECANCELED, "the server is stopping");
+	return reader->present.is_recorded ? 0 : -ERANGE;
+}
+
+int history_reader_ask_at(struct history_reader *reader, zxid_t zxid, struct bytes path,
+			  enum history_want want, struct error *ret_error)
+{
+	struct history_span span = {0};
+	int error = history_reader_ask(reader, path, want, ret_error);
+
+	if (!error)
+		error = get_span(reader, &span, ret_error);
+	if (!error && (zxid < span.first_zxid || zxid > reader->present.zxid))
+		error = -ERANGE;
+	return error;
+}
+
+int history_read_span(struct history_reader *reader, struct history_span *ret_span,
+		      struct error *ret_error)
+{
+	int error = history_reader_ask(reader, BYTES_NULL, HISTORY_WANT_STAT, ret_error);
+
+	return error == -ECANCELED ? error : get_span(reader, ret_span, ret_error);
+}
+
+int history_find_zxid(struct history_reader *reader, msec_t time_ms, zxid_t *ret_zxid,
+		      struct error *ret_error)
+{
+	int error = history_reader_ask(reader, BYTES_NULL, HISTORY_WANT_STAT, ret_error);
+
+	if (!error)
+		error = history_cursor_find_time(&reader->cursor, time_ms, ret_zxid, ret_error);
+	/* The files may already have a part of a later transaction. */
+	if (!error && *ret_zxid > reader->present.zxid)
+		*ret_zxid = reader->present.zxid;
+	return history_reader_finish(reader, error, ret_error);
+}
+
+/* ---- searching ---- */
+
+struct wanted {
+	uint32_t key;
+	bool (*matches)(const struct history_entry *entry, struct bytes path);
+	struct history_place from;
+	zxid_t last_zxid;
+};
+
+static bool is_of_znode(const struct history_entry *entry, struct bytes path)
+{
+	return bytes_equal(entry->path, path);
+}
+
+bool history_is_of_child(const struct history_entry *entry, struct bytes path)
+{
+	return history_changes_parent(entry->kind) &&
+	       bytes_equal(zk_path_parent(entry->path), path);
+}
+
+/* The next record that is wanted for the path of the last question: 1, or 0 if there is none. */
+static int find_next(struct history_reader *reader, const struct wanted *wanted,
+		     struct history_record *ret_record, struct error *ret_error)
+{
+	const struct history_entry *entry;
+	int result;
+
+	while ((result = history_cursor_next(&reader->cursor, &entry, ret_error)) > 0) {
+		if (!wanted->matches(entry, reader->present.path))
+			continue;
+		if (history_cursor_read(&reader->cursor, entry, ret_record, ret_error) < 0)
+			return -EIO;
+		if (!history_is_before(ret_record->place, wanted->from))
+			return ret_record->place.zxid <= wanted->last_zxid;
+	}
+	return result;
+}
+
+static int find_first(struct history_reader *reader, const struct wanted *wanted,
+		      struct history_record *ret_record, struct error *ret_error)
+{
+	int error = history_cursor_seek(&reader->cursor, wanted->from.zxid, true, &wanted->key);
+
+	return error ? error : find_next(reader, wanted, ret_record, ret_error);
+}
+
+static void keep_bytes(struct history_record *znode, struct buf *bytes)
+{
+	size_t data_size = bytes_size(znode->data);
+
+	buf_reset(bytes);
+	ASSERT(buf_extend(bytes, 0));
+	buf_append(bytes, znode->data.data, data_size);
+	buf_append(bytes, znode->acls.encoded.data, bytes_size(znode->acls.encoded));
+	if (!bytes_is_null(znode->data))
+		znode->data.data = bytes->data;
+	znode->acls.encoded.data = bytes->data + data_size;
+}
+
+static int fail_about(const struct history_reader *reader, int code, const char *what,
+		      struct error *ret_error)
+{
+	struct bytes path = reader->present.path;
+
+	return error_set(ret_error, code, "%.*s %s", (int)path.size, (const char *)path.data, what);
+}
+
+int history_reader_find(struct history_reader *reader, struct history_place place,
+			struct buf *bytes, struct history_record *ret_znode,
+			struct error *ret_error)
+{
+	const struct history_present *present = &reader->present;
+	const struct wanted wanted = {history_key_of_znode(present->path), is_of_znode, place,
+				      present->zxid};
+	int found = find_first(reader, &wanted, ret_znode, ret_error);
+
+	if (found < 0)
+		return found;
+	if (found ? ret_znode->kind == TREE_EDIT_CREATE : !present->exists)
+		return fail_about(reader, -ENOENT, "did not exist at that moment", ret_error);
+	if (!found) {
+		*ret_znode = present->znode;
+		ret_znode->place = (struct history_place){present->zxid, UINT32_MAX};
+	}
+	if (bytes && ret_znode->is_erased)
+		return fail_about(reader, -EIDRM, "had a value that was erased", ret_error);
+	if (bytes)
+		keep_bytes(ret_znode, bytes);
+	return 0;
+}
+
+/* ---- znodes ---- */
+
+static bool never_had_children(const struct history_record *znode)
+{
+	return znode->child_count == 0 && znode->stat.cversion == 0 &&
+	       znode->stat.pzxid == znode->stat.czxid;
+}
+
+/* A child that came or went before the znode's own next change has recorded the family. */
+static int undo_family(struct history_reader *reader, struct history_place from,
+		       struct history_record *znode, struct error *ret_error)
+{
+	const struct wanted wanted = {history_key_of_children(reader->present.path),
+				      history_is_of_child, from, znode->place.zxid};
+	struct history_record child = {0};
+	int found = never_had_children(znode) ? 0 : find_first(reader, &wanted, &child, ret_error);
+
+	if (found > 0 && history_is_before(child.place, znode->place)) {
+		znode->stat.pzxid = child.parent.pzxid;
+		znode->stat.cversion = child.parent.cversion;
+		znode->child_count = child.parent.child_count;
+	}
+	return found < 0 ? found : 0;
+}
+
+int history_read_znode(struct history_reader *reader, zxid_t zxid, struct bytes path,
+		       struct history_znode *ret_znode, struct error *ret_error)
+{
+	int error = history_reader_ask_at(reader, zxid, path, HISTORY_WANT_DATA, ret_error);
+	const struct history_place after = {.zxid = error ? 0 : zxid + 1};
+	struct history_record znode = {0};
+
+	if (!error)
+		error = history_reader_find(reader, after, &reader->znode_bytes, &znode, ret_error);
+	if (!error)
+		error = undo_family(reader, after, &znode, ret_error);
+	error = history_reader_finish(reader, error, ret_error);
+	if (error)
+		return error;
+	*ret_znode = (struct history_znode){
+		.stat = znode_stat_for_client(&znode.stat, bytes_size(znode.data),
+					      znode.child_count, reader->present.extended_types),
+		.ephemeral_owner = znode.stat.ephemeral_owner,
+		.data = znode.data,
+		.acls = znode.acls,
+	};
+	return 0;
+}
+
+static bool is_delete(const struct history_entry *entry, struct bytes path)
+{
+	return entry->kind == TREE_EDIT_DELETE && bytes_equal(entry->path, path);
+}
+
+/* One multi can create and delete a path several times, so the last delete counts. */
+static int find_deleted(struct history_reader *reader, zxid_t czxid,
+			struct history_record *ret_znode, struct error *ret_error)
+{
+	struct history_cursor *cursor = &reader->cursor;
+	uint32_t key = history_key_of_delete(reader->present.path, czxid);
+	const struct history_entry *entry;
+	int result = history_cursor_seek(cursor, INT64_MAX, false, &key);
+
+	while (result >= 0 && (result = history_cursor_next(cursor, &entry, ret_error)) > 0) {
+		if (!is_delete(entry, reader->present.path))
+			continue;
+		result = history_cursor_read(cursor, entry, ret_znode, ret_error);
+		if (result == 0 && ret_znode->stat.czxid == czxid)
+			return 0;
+	}
+	return result < 0 ? result : fail_about(reader, -ENOENT, "is not in history", ret_error);
+}
+
+int history_read_last_acls(struct history_reader *reader, struct bytes path, zxid_t czxid,
+			   struct zk_acls *ret_acls, struct error *ret_error)
+{
+	int error = history_reader_ask(reader, path, HISTORY_WANT_STAT, ret_error);
+	struct history_record znode = reader->present.znode;
+
+	if (!error && !(reader->present.exists && znode.stat.czxid == czxid))
+		error = find_deleted(reader, czxid, &znode, ret_error);
+	error = history_reader_finish(reader, error, ret_error);
+	if (error)
+		return error;
+	znode.data = BYTES_NULL;
+	keep_bytes(&znode, &reader->last_acls_bytes);
+	*ret_acls = znode.acls;
+	return 0;
+}
+
+int history_read_result(struct history_reader *reader, const struct history_change *change,
+			struct bytes *ret_data, struct zk_acls *ret_acls, struct error *ret_error)
+{
+	const struct history_place after = {change->place.zxid, change->place.index + 1};
+	int error = history_reader_ask(reader, change->path, HISTORY_WANT_DATA, ret_error);
+	struct history_record znode = {0};
+
+	if (!error)
+		error = history_reader_find(reader, after, &reader->result_bytes, &znode,
+					    ret_error);
+	error = history_reader_finish(reader, error, ret_error);
+	if (error)
+		return error;
+	*ret_data = znode.data;
+	*ret_acls = znode.acls;
+	return 0;
+}

@@ -1,0 +1,145 @@
+/* The list of changes. One path is looked up in the index; a subtree takes a scan of all records.
+ */
+#include <errno.h>
+
+#include "replica/history/reader.h"
+#include "src/zk/opcode.h"
+#include "src/zk/path.h"
+
+static bool continues(const struct history_reader *reader, const struct history_query *query)
+{
+	const struct history_walk *walk = &reader->walk;
+
+	return walk->is_open && walk->lineage == reader->history->lineage &&
+	       walk->query.is_forward == query->is_forward &&
+	       walk->query.is_recursive == query->is_recursive &&
+	       walk->query.place.zxid == query->place.zxid &&
+	       walk->query.place.index == query->place.index &&
+	       bytes_equal(buf_bytes(&walk->path), query->path);
+}
+
+static int open_walk(struct history_reader *reader, const struct history_query *query,
+		     struct error *ret_error)
+{
+	struct history_walk *walk = &reader->walk;
+	uint32_t key = history_key_of_znode(query->path);
+	struct history_span span;
+	int error = history_read_span(reader, &span, ret_error);
+
+	if (error)
+		return error;
+	buf_reset(&walk->path);
+	buf_append(&walk->path, query->path.data, bytes_size(query->path));
+	walk->lineage = reader->present.lineage;
+	walk->first_zxid = span.first_zxid;
+	walk->last_zxid = span.last_zxid;
+	return history_cursor_seek(&walk->cursor, query->place.zxid, query->is_forward,
+				   query->is_recursive ? NULL : &key);
+}
+
+static void describe(const struct history_record *record, struct history_change *ret_change)
+{
+	static const int32_t opcodes[] = {
+		[TREE_EDIT_CREATE] = ZK_OP_CREATE,
+		[TREE_EDIT_DELETE] = ZK_OP_DELETE,
+		[TREE_EDIT_SET_DATA] = ZK_OP_SET_DATA,
+		[TREE_EDIT_SET_ACL] = ZK_OP_SET_ACL,
+	};
+	bool is_create = record->kind == TREE_EDIT_CREATE;
+	bool has_new_value = is_create || record->kind == TREE_EDIT_SET_DATA;
+
+	*ret_change = (struct history_change){
+		.place = record->place,
+		.time_ms = record->time_ms,
+		.opcode = opcodes[record->kind],
+		.txn_type = record->txn_type,
+		.path = record->path,
+		.czxid = is_create ? record->place.zxid : record->stat.czxid,
+		.size = has_new_value ? record->size : (int32_t)bytes_size(record->data),
+		.acls = record->acls,
+		.session_id = record->author.session_id,
+		.author = bytes_size(record->author.bytes) > 0 ? record->author.bytes
+							       : bytes_of("", 0),
+		.is_erased = record->is_erased,
+		.old_data = record->data,
+	};
+}
+
+static bool matches(const struct history_query *query, struct bytes path)
+{
+	return query->is_recursive ? zk_path_is_within(path, query->path)
+				   : bytes_equal(path, query->path);
+}
+
+/* Moves the query past a record; false if it was past it already. */
+static bool pass(struct history_query *query, struct history_place place)
+{
+	if (history_is_before(place, query->place) == query->is_forward)
+		return false;
+	query->place = place;
+	query->place.index += query->is_forward;
+	return true;
+}
+
+static int end_walk(const struct history_walk *walk, struct history_query *query)
+{
+	if (query->is_forward && query->place.zxid <= walk->last_zxid)
+		query->place = (struct history_place){.zxid = walk->last_zxid + 1};
+	return HISTORY_END;
+}
+
+/* A record that does not match is decoded only to pause at it, once the budget is used up. */
+static int step(struct history_walk *walk, struct history_query *query,
+		struct history_change *ret_change, struct error *ret_error)
+{
+	for (;;) {
+		uint64_t read_size = walk->cursor.read_size;
+		const struct history_entry *entry;
+		struct history_record record;
+		int result = history_cursor_next(&walk->cursor, &entry, ret_error);
+		bool is_match;
+
+		query->budget -= (int64_t)(walk->cursor.read_size - read_size);
+		if (result <= 0)
+			return result < 0 ? result : end_walk(walk, query);
+		is_match = matches(query, entry->path);
+		if (entry->kind == TREE_EDIT_UPKEEP || (!is_match && query->budget > 0))
+			continue;
+		if (history_cursor_read(&walk->cursor, entry, &record, ret_error) < 0)
+			return -EIO;
+		if (query->is_forward ? record.place.zxid > walk->last_zxid
+				      : record.place.zxid <= walk->first_zxid)
+			return end_walk(walk, query);
+		if (record.place.zxid > walk->last_zxid || !pass(query, record.place))
+			continue;
+		if (!is_match)
+			return HISTORY_PAUSED;
+		describe(&record, ret_change);
+		return HISTORY_CHANGE;
+	}
+}
+
+int history_next_change(struct history_reader *reader, struct history_query *query,
+			struct history_change *ret_change, struct error *ret_error)
+{
+	struct history_walk *walk = &reader->walk;
+	bool is_resumed = continues(reader, query);
+	int result = HISTORY_END;
+
+	if (query->budget <= 0)
+		return HISTORY_PAUSED;
+	if (is_resumed)
+		result = step(walk, query, ret_change, ret_error);
+	/* A walk ends at the present of the call that opened it, and more may have happened since.
+	 */
+	if (!is_resumed || (result == HISTORY_END && query->is_forward)) {
+		result = open_walk(reader, query, ret_error);
+		if (result == 0)
+			result = step(walk, query, ret_change, ret_error);
+	}
+	if (result >= 0 && walk->lineage != reader->history->lineage)
+		result = -ERANGE;
+	walk->is_open = result > 0;
+	walk->query = *query;
+	return result == -ERANGE ? history_reader_finish(reader, result, ret_error) : result;
+}

@@ -1,0 +1,242 @@
+#include "replica/history/recorder.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "src/base/mem.h"
+
+/* Beyond this many sessions, the author that was named longest ago becomes unknown. */
+enum { AUTHOR_COUNT_MAX = 100000 };
+
+struct known_author {
+	struct map_entry entry;
+	struct history_author author;
+	/* The block with this number has the author at this offset. */
+	uint64_t block;
+	uint32_t offset;
+	uint8_t bytes[];
+};
+
+static struct history_recorder *recorder_of(struct tree_observer *observer)
+{
+	return list_item(observer, struct history_recorder, observer);
+}
+
+/* ---- authors ---- */
+
+/* A transaction carries its author, or the zxid of an earlier one of its session that did. */
+static struct history_author author_of(const struct txn *txn)
+{
+	return (struct history_author){txn->header.session_id, txn->author_zxid, txn->author};
+}
+
+static struct known_author *find_author(struct history_recorder *recorder, session_id_t id)
+{
+	struct map_entry *entry;
+
+	if (recorder->recent && recorder->recent->author.session_id == id)
+		return recorder->recent;
+	entry = map_find(&recorder->authors, bytes_of(&id, sizeof(id)));
+	recorder->recent = entry ? map_item(entry, struct known_author, entry) : NULL;
+	return recorder->recent;
+}
+
+static void forget_author(struct history_recorder *recorder, struct known_author *known)
+{
+	if (!known)
+		return;
+	recorder->recent = NULL;
+	map_remove(&recorder->authors, &known->entry);
+	free(known);
+}
+
+void history_recorder_add_author(struct history_recorder *recorder,
+				 const struct history_author *author)
+{
+	size_t size = bytes_size(author->bytes);
+	struct known_author *known;
+
+	if (size == 0)
+		return;
+	forget_author(recorder, find_author(recorder, author->session_id));
+	if (recorder->authors.count == AUTHOR_COUNT_MAX)
+		forget_author(recorder,
+			      map_item(map_first(&recorder->authors), struct known_author, entry));
+	known = mem_zalloc(sizeof(*known) + size);
+	memcpy(known->bytes, author->bytes.data, size);
+	known->author = *author;
+	known->author.bytes = bytes_of(known->bytes, size);
+	map_insert(&recorder->authors, &known->entry,
+		   bytes_of(&known->author.session_id, sizeof(session_id_t)));
+}
+
+/* Returns the offset of the current author in the block. */
+static uint32_t write_author(struct history_recorder *recorder)
+{
+	const struct history_author named =
+		recorder->txn ? author_of(recorder->txn) : (struct history_author){0};
+	struct known_author *known = named.zxid ? find_author(recorder, named.session_id) : NULL;
+
+	if (!known || known->author.zxid != named.zxid) {
+		known = recorder->unknown;
+		if (known->author.session_id != named.session_id)
+			*known = (struct known_author){.author.session_id = named.session_id};
+	}
+	if (known->block != recorder->block_count) {
+		known->block = recorder->block_count;
+		known->offset = history_block_add_author(&recorder->writer, &known->author);
+	}
+	return known->offset;
+}
+
+/* ---- blocks ---- */
+
+static void begin_block(struct history_recorder *recorder)
+{
+	if (recorder->writer.buf)
+		return;
+	recorder->block_count++;
+	history_block_begin(&recorder->writer, &recorder->chunk);
+}
+
+void history_recorder_end_block(struct history_recorder *recorder)
+{
+	if (recorder->writer.buf)
+		history_block_end(&recorder->writer);
+}
+
+void history_recorder_add_checkpoint(struct history_recorder *recorder)
+{
+	begin_block(recorder);
+	if (!recorder->txn) {
+		recorder->writer.head.is_checkpoint = true;
+		recorder->writer.head.last_zxid = recorder->zxid;
+		recorder->writer.head.digest = recorder->digest;
+	}
+	history_block_end(&recorder->writer);
+}
+
+void history_recorder_add_beginning(struct history_recorder *recorder, enum history_origin origin)
+{
+	history_recorder_end_block(recorder);
+	begin_block(recorder);
+	recorder->writer.head.is_beginning = true;
+	recorder->writer.head.origin = origin;
+	history_recorder_add_checkpoint(recorder);
+}
+
+/* ---- the observer ---- */
+
+static void begin_txn(struct tree_observer *observer, const struct txn *txn)
+{
+	struct history_recorder *recorder = recorder_of(observer);
+	const struct history_author author = author_of(txn);
+
+	recorder->txn = txn;
+	recorder->index = 0;
+	if (author.bytes.size > 0)
+		history_recorder_add_author(recorder, &author);
+}
+
+static void end_txn(struct tree_observer *observer, const struct tree *tree)
+{
+	struct history_recorder *recorder = recorder_of(observer);
+	const struct txn_header *header = &recorder->txn->header;
+
+	if (header->type == ZK_OP_CLOSE_SESSION)
+		forget_author(recorder, find_author(recorder, header->session_id));
+	recorder->txn = NULL;
+	recorder->zxid = header->zxid;
+	recorder->digest = tree_digest(tree);
+}
+
+/* A change outside a transaction, as of /zookeeper/config at a start, ends the last one. */
+static void set_place(struct history_recorder *recorder, struct history_record *record)
+{
+	const struct txn *txn = recorder->txn;
+
+	if (!txn) {
+		record->kind = TREE_EDIT_UPKEEP;
+		record->place = (struct history_place){recorder->zxid, UINT32_MAX};
+		record->time_ms = recorder->writer.head.last_ms;
+		record->txn_type = 0;
+		return;
+	}
+	record->place = (struct history_place){txn->header.zxid, recorder->index};
+	record->time_ms = txn->header.time;
+	record->txn_type = txn->header.type;
+	if (record->kind != TREE_EDIT_UPKEEP)
+		recorder->index++;
+}
+
+/* This runs for every write, so it leaves unset the fields that the kind of record lacks. */
+static void edit(struct tree_observer *observer, const struct tree_edit *edit)
+{
+	struct history_recorder *recorder = recorder_of(observer);
+	struct history_record record;
+
+	record.kind = edit->kind;
+	record.path = edit->path;
+	record.size = (int32_t)edit->size;
+	if (edit->znode) {
+		record.data = znode_data(edit->znode);
+		record.acls = acl_list_acls(edit->znode->acls);
+		record.stat = znode_stored_stat(edit->znode);
+		record.child_count = znode_child_count(edit->znode);
+	} else {
+		record.data = BYTES_NULL;
+		record.acls = *edit->acls;
+	}
+	if (history_changes_parent(edit->kind)) {
+		const struct znode_stat stat = znode_stored_stat(edit->parent);
+
+		record.parent = (struct history_family){stat.pzxid, stat.cversion,
+							znode_child_count(edit->parent)};
+	}
+	set_place(recorder, &record);
+
+	/* A large value gets a block of its own, so that nobody reads it for a neighbour. */
+	if (record.data.size >= HISTORY_BLOCK_SIZE)
+		history_recorder_end_block(recorder);
+	begin_block(recorder);
+	history_block_add(&recorder->writer, &record, write_author(recorder));
+	if (recorder->chunk.size - recorder->writer.start < HISTORY_BLOCK_SIZE)
+		return;
+	history_block_end(&recorder->writer);
+	if (recorder->chunk.size >= recorder->chunk_size)
+		recorder->full(recorder);
+}
+
+/* ---- life ---- */
+
+void history_recorder_init(struct history_recorder *recorder, size_t chunk_size,
+			   void (*full)(struct history_recorder *recorder))
+{
+	*recorder = (struct history_recorder){
+		.observer = {.begin_txn = begin_txn, .edit = edit, .end_txn = end_txn},
+		.full = full,
+		.chunk_size = chunk_size,
+		.unknown = mem_zalloc(sizeof(*recorder->unknown)),
+	};
+	buf_init(&recorder->chunk, SIZE_MAX);
+	map_init(&recorder->authors);
+}
+
+void history_recorder_release(struct history_recorder *recorder)
+{
+	map_for_each (&recorder->authors, at)
+		forget_author(recorder, map_item(at, struct known_author, entry));
+	map_release(&recorder->authors);
+	free(recorder->unknown);
+	buf_release(&recorder->chunk);
+}
+
+void history_recorder_observe(struct history_recorder *recorder, struct tree *tree, msec_t last_ms)
+{
+	ASSERT(recorder->chunk.size == 0);
+	recorder->zxid = tree_zxid(tree);
+	recorder->digest = tree_digest(tree);
+	recorder->writer.head.last_zxid = recorder->zxid;
+	recorder->writer.head.last_ms = last_ms;
+	tree_set_observer(tree, &recorder->observer);
+}

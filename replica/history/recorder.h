@@ -1,0 +1,48 @@
+#ifndef REPLICA_HISTORY_RECORDER_H
+#define REPLICA_HISTORY_RECORDER_H
+
+#include "replica/history/block.h"
+#include "src/base/map.h"
+
+/*
+ * The recorder observes a tree and encodes its changes as blocks in memory. It is the only part of
+ * history that runs for each write on the loop's thread, and it does no I/O.
+ */
+struct history_recorder {
+	struct tree_observer observer;
+	/* Whole blocks, and the one being written. The owner takes the blocks by swapping it. */
+	struct buf chunk;
+	/* Called when the chunk has reached chunk_size, and holds whole blocks only. */
+	void (*full)(struct history_recorder *recorder);
+	size_t chunk_size;
+
+	/* The tree after its last transaction. */
+	zxid_t zxid;
+	uint64_t digest;
+
+	struct history_block_writer writer; /* Its buf is NULL between two blocks. */
+	uint64_t block_count;
+	const struct txn *txn; /* being applied */
+	uint32_t index;        /* of its next change */
+	struct map authors;    /* by session, the least recently named first */
+	struct known_author *recent;
+	struct known_author *unknown;
+};
+
+void history_recorder_init(struct history_recorder *recorder, size_t chunk_size,
+			   void (*full)(struct history_recorder *recorder));
+void history_recorder_release(struct history_recorder *recorder);
+
+/* Observe a tree whose last change was at last_ms. The chunk must be empty. */
+void history_recorder_observe(struct history_recorder *recorder, struct tree *tree, msec_t last_ms);
+/* An earlier process recorded this author. */
+void history_recorder_add_author(struct history_recorder *recorder,
+				 const struct history_author *author);
+
+/* Each of these leaves the chunk with whole blocks only. */
+void history_recorder_end_block(struct history_recorder *recorder);
+void history_recorder_add_checkpoint(struct history_recorder *recorder);
+/* Add a block that voids all earlier ones. Between two transactions it is a checkpoint too. */
+void history_recorder_add_beginning(struct history_recorder *recorder, enum history_origin origin);
+
+#endif

@@ -1,0 +1,75 @@
+#include "replica/tree/tree_observer.h"
+
+#include <errno.h>
+
+#include "replica/tree/tree_impl.h"
+
+void tree_set_observer(struct tree *tree, struct tree_observer *observer)
+{
+	tree->observer = observer;
+}
+
+struct tree_observer *tree_observer(const struct tree *tree)
+{
+	return tree->observer;
+}
+
+void tree_observe(struct tree *tree, enum tree_edit_kind kind, struct bytes path,
+		  const struct znode *znode, size_t size)
+{
+	if (!tree->observer)
+		return;
+	tree->observer->edit(
+		tree->observer,
+		&(struct tree_edit){
+			.kind = kind,
+			.path = bytes_size(path) > 0 ? path : znode_path(znode, &tree->path),
+			.znode = znode,
+			.parent = znode->parent,
+			.size = size,
+		});
+}
+
+void tree_observe_create(struct tree *tree, const struct tree_create *create,
+			 const struct znode *parent)
+{
+	if (!tree->observer)
+		return;
+	tree->observer->edit(tree->observer, &(struct tree_edit){
+						     .kind = TREE_EDIT_CREATE,
+						     .path = create->path,
+						     .parent = parent,
+						     .acls = &create->acls,
+						     .size = bytes_size(create->data),
+					     });
+}
+
+/* A delete that finds no znode still changes the parent's pzxid. */
+void tree_observe_delete(struct tree *tree, struct bytes path, const struct znode *top,
+			 const struct znode *parent)
+{
+	if (!tree->observer)
+		return;
+	if (!top || tree_is_permanent(tree, top)) {
+		if (parent)
+			tree_observe(tree, TREE_EDIT_UPKEEP, BYTES_NULL, parent, 0);
+		return;
+	}
+	for (const struct znode *at = top; at; at = tree_next_within(at, top))
+		tree_observe(tree, TREE_EDIT_DELETE, at == top ? path : BYTES_NULL, at, 0);
+}
+
+int tree_put_row(struct tree *tree, const struct tree_row *row)
+{
+	const struct znode_key key = tree_key(tree, row->path);
+	struct znode *znode = tree_find_mutable(tree, row->path);
+	struct znode *parent = tree_find_parent(tree, row->path);
+
+	if (znode)
+		tree_replace(tree, znode, row);
+	else if (parent)
+		(void)tree_link(tree, parent, &key, row); /* It returns the new znode. */
+	else
+		return -ENOENT;
+	return 0;
+}

@@ -1,0 +1,202 @@
+#include "t/unit/history/recording.h"
+
+#include <glob.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "src/base/disk.h"
+#include "src/base/log.h"
+#include "src/base/mem.h"
+#include "t/unit/lib/cmocka.h"
+#include "t/unit/lib/tree-copy.h"
+
+static void serve(void *data)
+{
+	struct recording *recording = data;
+
+	history_serve(recording->history, recording->tree);
+}
+
+int recording_setup(void **state)
+{
+	struct recording *recording = mem_zalloc(sizeof(*recording));
+
+	log_set_level(LOG_LEVEL_ERROR);
+	recording->dir = mem_strdup("test-history.XXXXXX");
+	assert_non_null(mkdtemp(recording->dir));
+	recording->options = (struct history_options){
+		.dir = recording->dir,
+		.mode = 0600,
+		.retain_ms = 3600000,
+		.size_max = 64 << 20,
+		.notify = serve,
+		.data = recording,
+	};
+	recording->stored = tree_copy(NULL, true);
+	recording->session_id = 1;
+	*state = recording;
+	return 0;
+}
+
+static void forget_log(struct recording *recording)
+{
+	while (recording->log_count > 0)
+		blob_unref(recording->log[--recording->log_count]);
+}
+
+int recording_teardown(void **state)
+{
+	struct recording *recording = *state;
+
+	recording_stop(recording);
+	(void)history_remove_files(recording->dir); /* rmdir checks it. */
+	assert_int_equal(rmdir(recording->dir), 0);
+	forget_log(recording);
+	tree_free(recording->stored);
+	free(recording->log);
+	free(recording->dir);
+	free(recording);
+	return 0;
+}
+
+static void apply_bytes(struct recording *recording, const struct blob *blob)
+{
+	struct txn txn;
+
+	assert_int_equal(txn_decode(blob_bytes(blob), &txn), 0);
+	apply_txn(&recording->apply, &txn);
+}
+
+static void set_tree(struct recording *recording, struct tree *tree)
+{
+	apply_release(&recording->apply);
+	tree_free(recording->tree);
+	recording->tree = tree;
+	apply_init(&recording->apply, tree, NULL, NULL, NULL);
+}
+
+void recording_start(struct recording *recording)
+{
+	recording->history = history_new(&recording->options);
+	recording->reader = history_reader_new(recording->history);
+	set_tree(recording, tree_copy(recording->stored, true));
+	history_load(recording->history, recording->tree);
+	for (size_t i = 0; i < recording->log_count; i++)
+		apply_bytes(recording, recording->log[i]);
+	history_begin(recording->history, recording->tree);
+	if (recording->time_ms <= msec_wall())
+		recording->time_ms = msec_wall() + 1;
+}
+
+void recording_stop(struct recording *recording)
+{
+	history_reader_free(recording->reader);
+	history_free(recording->history);
+	recording->reader = NULL;
+	recording->history = NULL;
+	set_tree(recording, NULL);
+}
+
+void recording_write_out(struct recording *recording)
+{
+	history_checkpoint(recording->history, recording->tree);
+	history_await_checkpoint(recording->history, tree_zxid(recording->tree));
+	tree_free(recording->stored);
+	recording->stored = tree_copy(recording->tree, true);
+	forget_log(recording);
+}
+
+void recording_replace_tree(struct recording *recording, struct tree *tree)
+{
+	set_tree(recording, tree);
+	history_resume(recording->history, tree);
+	recording_write_out(recording);
+	history_begin(recording->history, tree);
+}
+
+zxid_t recording_apply(struct recording *recording, struct txn_record record)
+{
+	const zxid_t zxid = tree_zxid(recording->tree) + 1;
+	const struct txn txn = {
+		.header = {recording->session_id, 1, zxid, recording->time_ms, record.type},
+		.record = record,
+		.has_digest = true,
+	};
+	struct buf bytes;
+
+	buf_init(&bytes, INT32_MAX);
+	txn_encode(&bytes, &txn);
+	if (recording->author)
+		assert_true(txn_append_author(&bytes, bytes_of_text(recording->author), INT32_MAX));
+	else if (recording->author_zxid != 0)
+		txn_append_author_distance(&bytes, (uint32_t)(zxid - recording->author_zxid));
+	recording->log = mem_grow(recording->log, recording->log_count, &recording->log_capacity,
+				  sizeof(struct blob *));
+	recording->log[recording->log_count] = blob_new(buf_bytes(&bytes));
+	apply_bytes(recording, recording->log[recording->log_count++]);
+	buf_release(&bytes);
+	recording->author = NULL;
+	return zxid;
+}
+
+zxid_t recording_create(struct recording *recording, const char *path, struct bytes data)
+{
+	return recording_apply(recording, (struct txn_record){
+						  .type = ZK_OP_CREATE,
+						  .create = {.path = bytes_of_text(path),
+							     .data = data,
+							     .acls = zk_acls_open(),
+							     .parent_cversion = -1},
+					  });
+}
+
+zxid_t recording_set(struct recording *recording, const char *path, struct bytes data)
+{
+	return recording_apply(recording,
+			       (struct txn_record){.type = ZK_OP_SET_DATA,
+						   .set_data = {bytes_of_text(path), data, 1}});
+}
+
+zxid_t recording_delete(struct recording *recording, const char *path)
+{
+	return recording_apply(recording, (struct txn_record){.type = ZK_OP_DELETE,
+							      .delete = {bytes_of_text(path)}});
+}
+
+struct history_span recording_span(struct recording *recording)
+{
+	struct history_span span;
+
+	assert_int_equal(history_read_span(recording->reader, &span, &recording->why), 0);
+	return span;
+}
+
+char *recording_file(const struct recording *recording, size_t index)
+{
+	char *pattern = mem_printf("%s/history.*", recording->dir);
+	char *path = NULL;
+	glob_t found = {0};
+
+	if (glob(pattern, 0, NULL, &found) == 0 && index < found.gl_pathc)
+		path = mem_strdup(found.gl_pathv[index]);
+	globfree(&found);
+	free(pattern);
+	return path;
+}
+
+bool recording_files_contain(const struct recording *recording, const char *text)
+{
+	bool is_found = false;
+	char *path, *bytes;
+	size_t size;
+
+	for (size_t i = 0; (path = recording_file(recording, i)); i++) {
+		if (disk_read_file(path, INT32_MAX, &bytes, &size) == 0) {
+			is_found |= memmem(bytes, size, text, strlen(text)) != NULL;
+			free(bytes);
+		}
+		free(path);
+	}
+	return is_found;
+}

@@ -1,0 +1,53 @@
+#ifndef T_UNIT_HISTORY_RECORDING_H
+#define T_UNIT_HISTORY_RECORDING_H
+
+#include "replica/history/history_life.h"
+#include "replica/tree/apply.h"
+#include "src/base/blob.h"
+
+/*
+ * A tree with its history, and a store in memory. The test's thread is both the loop and a reader:
+ * a reader's question is answered at once.
+ */
+struct recording {
+	char *dir;
+	struct history_options options; /* They take effect at the next start. */
+	struct history *history;
+	struct history_reader *reader;
+	struct tree *tree;
+	struct apply apply;
+	struct error why;
+	msec_t time_ms;          /* of the next transaction */
+	session_id_t session_id; /* likewise */
+	const char *author;      /* The next transaction names it, unless it is NULL. */
+	zxid_t author_zxid;      /* Otherwise it points to this one, unless that is 0. */
+
+	struct tree *stored; /* as of the last write-out */
+	struct blob **log;   /* the transactions since then */
+	size_t log_count;
+	size_t log_capacity;
+};
+
+/* cmocka's setup and teardown. The recording is not started yet. */
+int recording_setup(void **state);
+int recording_teardown(void **state);
+
+/* Load the stored tree and replay the log, as a server does. */
+void recording_start(struct recording *recording);
+void recording_stop(struct recording *recording);
+void recording_write_out(struct recording *recording);
+/* Go on with this tree, as after a SNAP. */
+void recording_replace_tree(struct recording *recording, struct tree *tree);
+
+/* Each returns the transaction's zxid. */
+zxid_t recording_apply(struct recording *recording, struct txn_record record);
+zxid_t recording_create(struct recording *recording, const char *path, struct bytes data);
+zxid_t recording_set(struct recording *recording, const char *path, struct bytes data);
+zxid_t recording_delete(struct recording *recording, const char *path);
+
+struct history_span recording_span(struct recording *recording);
+/* The files, oldest first; NULL after the last. The caller frees the path. */
+char *recording_file(const struct recording *recording, size_t index);
+bool recording_files_contain(const struct recording *recording, const char *text);
+
+#endif

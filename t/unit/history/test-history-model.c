@@ -1,0 +1,549 @@
+/*
+ * Random transactions, restarts, snapshots and trimming. The model is a description of every znode
+ * after every transaction, and a list of the changes. TEST_SEED=N runs one seed, TEST_LONG many.
+ */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "replica/tree/tree_observer.h"
+#include "src/base/mem.h"
+#include "src/base/prng.h"
+#include "src/zk/path.h"
+#include "t/unit/history/recording.h"
+#include "t/unit/lib/cmocka.h"
+#include "t/unit/lib/tree-copy.h"
+
+static const char *const paths[] = {
+	"/",
+	"/zookeeper/config",
+	"/a",
+	"/a/x",
+	"/a/y",
+	"/a/x/deep",
+	"/ab",
+	"/ab/x",
+	"/q",
+	"/q/1",
+	"/q/2",
+	"/q/3",
+	"/zookeeper/quota/q",
+	"/zookeeper/quota/q/zookeeper_limits",
+	"/zookeeper/quota/q/zookeeper_stats",
+};
+
+enum {
+	PATH_COUNT = sizeof(paths) / sizeof(*paths),
+	PERMANENT_COUNT = 2, /* The first paths are never deleted. */
+	STEP_COUNT = 2500,
+	SESSION_COUNT = 3,
+	VALUE_SIZE_MAX = 40000,
+};
+
+struct moment {
+	msec_t time_ms;
+	bool has_change;
+	char *znodes[PATH_COUNT]; /* NULL if it does not exist */
+};
+
+struct change {
+	struct history_place place;
+	int32_t opcode;
+	size_t path;
+	session_id_t session_id;
+	uint32_t old_crc;
+	uint32_t new_crc;
+};
+
+struct model {
+	struct recording *recording;
+	struct prng prng;
+	struct moment moments[STEP_COUNT + 1]; /* by zxid */
+	struct change *changes;
+	size_t change_count;
+	size_t change_capacity;
+	/* It gets each operation as a transaction of its own, which shows what each one did. */
+	struct tree *shadow;
+	uint32_t index;
+	bool is_in_multi;
+	zxid_t snapshot_zxid;
+	size_t answered;
+	size_t asked;
+	uint8_t values[2 * VALUE_SIZE_MAX];
+};
+
+static uint64_t draw(struct model *model, uint64_t bound)
+{
+	return prng_below(&model->prng, bound);
+}
+
+static zxid_t last_zxid(const struct model *model)
+{
+	return tree_zxid(model->recording->tree);
+}
+
+/* ---- descriptions ---- */
+
+static uint32_t crc_of(struct bytes data)
+{
+	return bytes_is_null(data) ? 1 : znode_content_crc(bytes_of_text("/"), data);
+}
+
+/* The sum of the names' checksums does not depend on their order. */
+static char *describe(const struct zk_stat *stat, session_id_t owner, struct bytes data,
+		      const struct zk_acls *acls, uint32_t names)
+{
+	return mem_printf("czxid %" PRId64 " mzxid %" PRId64 " pzxid %" PRId64 " times %" PRId64
+			  " %" PRId64 " versions %d %d %d owners %" PRId64 " %" PRId64
+			  " size %d children %d %x data %x acl %d %x",
+			  stat->czxid, stat->mzxid, stat->pzxid, stat->ctime, stat->mtime,
+			  stat->version, stat->cversion, stat->aversion, stat->ephemeral_owner,
+			  owner, stat->data_length, stat->num_children, names, crc_of(data),
+			  acls->count, crc_of(acls->encoded));
+}
+
+static char *describe_present(const struct tree *tree, const char *path)
+{
+	const struct znode *znode = tree_find(tree, bytes_of_text(path));
+	struct zk_acls acls;
+	struct zk_stat stat;
+	uint32_t names = 0;
+
+	if (!znode)
+		return NULL;
+	znode_stat(znode, true, &stat);
+	acls = acl_list_acls(znode->acls);
+	for (const struct znode *child = NULL; (child = znode_next_child(znode, child));)
+		names += crc_of(znode_name(child));
+	return describe(&stat, znode_stored_stat(znode).ephemeral_owner, znode_data(znode), &acls,
+			names);
+}
+
+static void remember(struct model *model)
+{
+	struct moment *moment = &model->moments[last_zxid(model)];
+
+	for (size_t i = 0; i < PATH_COUNT; i++)
+		moment->znodes[i] = describe_present(model->recording->tree, paths[i]);
+	moment->time_ms = model->recording->time_ms;
+	moment->has_change = model->index > 0;
+}
+
+/* ---- writes ---- */
+
+static struct bytes draw_value(struct model *model)
+{
+	size_t size = draw(model, draw(model, 50) == 0 ? VALUE_SIZE_MAX : 400);
+
+	if (draw(model, 10) == 0)
+		return draw(model, 2) ? BYTES_NULL : bytes_of("", 0);
+	return bytes_of(model->values + draw(model, VALUE_SIZE_MAX), size);
+}
+
+static struct txn_record draw_create(struct model *model, struct bytes path)
+{
+	static const int32_t types[] = {ZK_OP_CREATE, ZK_OP_CREATE2, ZK_OP_CREATE_CONTAINER,
+					ZK_OP_CREATE_TTL};
+	struct txn_record record = {.type = types[draw(model, 4)]};
+	bool is_leaf = bytes_begins_with(path, bytes_of_text("/q/"));
+
+	record.create = (struct txn_create){
+		.path = path,
+		.data = zk_path_is_system(path) ? bytes_of_text("count=0,bytes=0")
+						: draw_value(model),
+		.acls = draw(model, 2) ? zk_acls_open() : zk_acls_read_only(),
+		.ephemeral = is_leaf && record.type == ZK_OP_CREATE,
+		.parent_cversion = -1,
+		.ttl_ms = record.type == ZK_OP_CREATE_TTL ? 5000 : 0,
+	};
+	return record;
+}
+
+/* Now and then an operation does not fit the tree, as in a replay over a newer snapshot. */
+static struct txn_record draw_operation(struct model *model, size_t at)
+{
+	struct bytes path = bytes_of_text(paths[at]);
+	const struct znode *znode = tree_find(model->shadow, path);
+	uint64_t choice = draw(model, 10);
+	int32_t version = (int32_t)draw(model, 1000);
+
+	if (at > 0 && (draw(model, 20) == 0 ? znode != NULL : !znode))
+		return draw_create(model, path);
+	if (choice < 3 && at >= PERMANENT_COUNT && (!znode || znode_child_count(znode) == 0))
+		return (struct txn_record){.type = ZK_OP_DELETE, .delete = {path}};
+	if (choice < 5 && !model->is_in_multi)
+		return (struct txn_record){
+			.type = ZK_OP_SET_ACL,
+			.set_acl = {path, choice % 2 ? zk_acls_open() : zk_acls_read_only(),
+				    version}};
+	return (struct txn_record){
+		.type = ZK_OP_SET_DATA,
+		.set_data = {path,
+			     zk_path_is_system(path) ? bytes_of_text("count=9,bytes=9")
+						     : draw_value(model),
+			     version},
+	};
+}
+
+static uint32_t shadow_crc(const struct model *model, size_t at)
+{
+	const struct znode *znode = tree_find(model->shadow, bytes_of_text(paths[at]));
+
+	return crc_of(znode ? znode_data(znode) : BYTES_NULL);
+}
+
+static void expect_change(struct model *model, int32_t opcode, size_t at, uint32_t old_crc,
+			  uint32_t new_crc)
+{
+	model->changes = mem_grow(model->changes, model->change_count, &model->change_capacity,
+				  sizeof(*model->changes));
+	model->changes[model->change_count++] = (struct change){
+		.place = {last_zxid(model) + 1, model->index++},
+		.opcode = opcode,
+		.path = at,
+		.session_id = model->recording->session_id,
+		.old_crc = old_crc,
+		.new_crc = new_crc,
+	};
+}
+
+static bool apply_to_shadow(struct model *model, struct txn_record record)
+{
+	const struct txn txn = {
+		.header = {.session_id = model->recording->session_id,
+			   .zxid = tree_zxid(model->shadow) + 1,
+			   .type = record.type},
+		.record = record,
+	};
+	struct apply apply;
+	bool is_done;
+
+	apply_init(&apply, model->shadow, NULL, NULL, NULL);
+	apply_txn(&apply, &txn);
+	is_done = !apply_find_failure(&apply);
+	apply_release(&apply);
+	return is_done;
+}
+
+static struct txn_record next_operation(struct model *model)
+{
+	size_t at = draw(model, PATH_COUNT);
+	struct txn_record record = draw_operation(model, at);
+	uint32_t old_crc = shadow_crc(model, at);
+	bool is_create = record.type != ZK_OP_DELETE && record.type != ZK_OP_SET_DATA &&
+			 record.type != ZK_OP_SET_ACL;
+
+	if (apply_to_shadow(model, record))
+		expect_change(model, is_create ? ZK_OP_CREATE : record.type, at, old_crc,
+			      is_create                       ? crc_of(record.create.data)
+			      : record.type == ZK_OP_SET_DATA ? crc_of(record.set_data.data)
+							      : old_crc);
+	return record;
+}
+
+static size_t find_path(struct bytes path)
+{
+	size_t at = 0;
+
+	while (!bytes_equal_text(path, paths[at]))
+		at++;
+	return at;
+}
+
+static void close_session(struct model *model)
+{
+	const struct tree_session *session =
+		tree_find_session(model->shadow, model->recording->session_id);
+	struct txn_record record = {.type = ZK_OP_CLOSE_SESSION, .close_session.has_paths = true};
+	struct buf names;
+
+	buf_init(&names, SIZE_MAX);
+	buf_append(&names, "", 1);
+	buf_reset(&names);
+	for (const struct map_entry *at = session ? map_first(&session->ephemerals) : NULL; at;
+	     at = map_next(&session->ephemerals, at)) {
+		size_t path = find_path(map_entry_key(at));
+
+		jute_write_ustring(&names, map_entry_key(at));
+		record.close_session.paths.count++;
+		expect_change(model, ZK_OP_DELETE, path, shadow_crc(model, path), 0);
+	}
+	record.close_session.paths.encoded = buf_bytes(&names);
+	assert_true(apply_to_shadow(model, record));
+	recording_apply(model->recording, record);
+	buf_release(&names);
+}
+
+static void write_multi(struct model *model)
+{
+	struct txn_record multi = {.type = ZK_OP_MULTI};
+	struct buf parts;
+
+	buf_init(&parts, SIZE_MAX);
+	multi.multi.count = 1 + (int32_t)draw(model, draw(model, 20) == 0 ? 300 : 6);
+	for (int32_t i = 0; i < multi.multi.count; i++) {
+		const struct txn_record part = next_operation(model);
+
+		txn_multi_append(&parts, &part);
+	}
+	multi.multi.encoded = buf_bytes(&parts);
+	recording_apply(model->recording, multi);
+	buf_release(&parts);
+}
+
+static void write_once(struct model *model)
+{
+	uint64_t choice = draw(model, 20);
+
+	model->index = 0;
+	model->recording->session_id = 1 + (session_id_t)draw(model, SESSION_COUNT);
+	model->recording->time_ms += (msec_t)draw(model, 3);
+	model->is_in_multi = choice > 0 && choice < 4;
+	if (choice == 0)
+		close_session(model);
+	else if (model->is_in_multi)
+		write_multi(model);
+	else
+		recording_apply(model->recording, next_operation(model));
+	remember(model);
+}
+
+/* ---- checks ---- */
+
+static void check_znode(struct model *model, zxid_t zxid, size_t at,
+			const struct history_span *span)
+{
+	struct recording *recording = model->recording;
+	struct bytes path = bytes_of_text(paths[at]), name;
+	const char *expected = model->moments[zxid].znodes[at];
+	struct history_znode znode;
+	struct jute_strings names;
+	struct zk_acls last;
+	uint32_t sum = 0;
+	char *found;
+	int error = history_read_znode(recording->reader, zxid, path, &znode, &recording->why);
+
+	model->asked++;
+	if (zxid < span->first_zxid) {
+		assert_int_equal(error, -ERANGE);
+		assert_non_null(strstr(recording->why.text, "history reaches from zxid"));
+		return;
+	}
+	model->answered++;
+	assert_int_equal(error, expected ? 0 : -ENOENT);
+	assert_int_equal(
+		history_read_children(recording->reader, zxid, path, &names, &recording->why),
+		error);
+	if (!expected)
+		return;
+	assert_int_equal(names.count, znode.stat.num_children);
+	for (size_t i = 0; jute_strings_next(&names, &i, &name);)
+		sum += crc_of(name);
+	found = describe(&znode.stat, znode.ephemeral_owner, znode.data, &znode.acls, sum);
+	assert_string_equal(found, expected);
+	free(found);
+	assert_int_equal(history_read_last_acls(recording->reader, path, znode.stat.czxid, &last,
+						&recording->why),
+			 0);
+}
+
+static void check_change(struct model *model, const struct history_change *found,
+			 const struct change *expected)
+{
+	struct recording *recording = model->recording;
+	struct zk_acls acls;
+	struct bytes data;
+
+	assert_int_equal(found->place.zxid, expected->place.zxid);
+	assert_int_equal(found->place.index, expected->place.index);
+	assert_int_equal(found->opcode, expected->opcode);
+	assert_true(bytes_equal_text(found->path, paths[expected->path]));
+	assert_int_equal(found->session_id, expected->session_id);
+	assert_int_equal(found->time_ms, model->moments[found->place.zxid].time_ms);
+	assert_int_equal(crc_of(found->old_data), expected->old_crc);
+	if (found->opcode == ZK_OP_DELETE)
+		return;
+	assert_int_equal(
+		history_read_result(recording->reader, found, &data, &acls, &recording->why), 0);
+	assert_int_equal(crc_of(data), expected->new_crc);
+	assert_int_equal(found->size, bytes_size(data));
+}
+
+static bool is_listed(const struct change *change, const struct history_query *query, zxid_t low,
+		      zxid_t high)
+{
+	struct bytes path = bytes_of_text(paths[change->path]);
+
+	return change->place.zxid >= low && change->place.zxid <= high &&
+	       (query->is_recursive ? zk_path_is_within(path, query->path)
+				    : bytes_equal(path, query->path));
+}
+
+/* With small budgets, and sometimes with a reader that has not seen the earlier calls. */
+static int next_change(struct model *model, struct history_query *query,
+		       struct history_change *ret_change)
+{
+	struct recording *recording = model->recording;
+	int result;
+
+	do {
+		query->budget = 1 + (int64_t)draw(model, 50000);
+		if (draw(model, 20) == 0) {
+			history_reader_free(recording->reader);
+			recording->reader = history_reader_new(recording->history);
+		}
+		result = history_next_change(recording->reader, query, ret_change, &recording->why);
+	} while (result == HISTORY_PAUSED);
+	return result;
+}
+
+static void check_changes(struct model *model, const struct history_span *span)
+{
+	enum { CHECKED_MAX = 40 };
+	zxid_t from = span->first_zxid + 1 +
+		      (zxid_t)draw(model, (uint64_t)(span->last_zxid - span->first_zxid) + 1);
+	struct history_query query = {
+		.path = bytes_of_text(paths[draw(model, PATH_COUNT)]),
+		.is_recursive = draw(model, 2),
+		.is_forward = draw(model, 2),
+		.place = {.zxid = from},
+	};
+	zxid_t low = query.is_forward ? from : span->first_zxid + 1;
+	zxid_t high = query.is_forward ? INT64_MAX : from - 1;
+	struct history_change found;
+	size_t count = 0;
+
+	for (size_t i = 0; i < model->change_count; i++) {
+		const struct change *change =
+			&model->changes[query.is_forward ? i : model->change_count - 1 - i];
+
+		if (!is_listed(change, &query, low, high))
+			continue;
+		assert_int_equal(next_change(model, &query, &found), HISTORY_CHANGE);
+		check_change(model, &found, change);
+		if (++count == CHECKED_MAX)
+			return;
+	}
+	assert_int_equal(next_change(model, &query, &found), HISTORY_END);
+}
+
+/* The zxid that a time gives has every change up to that time, and no later one. */
+static void check_time(struct model *model, zxid_t zxid, const struct history_span *span)
+{
+	struct recording *recording = model->recording;
+	msec_t time_ms = model->moments[zxid].time_ms;
+	zxid_t found;
+	int error = history_find_zxid(recording->reader, time_ms, &found, &recording->why);
+
+	assert_int_equal(error, time_ms < span->first_ms ? -ERANGE : 0);
+	if (error)
+		return;
+	assert_true(found == span->first_zxid || model->moments[found].time_ms <= time_ms);
+	for (zxid_t at = found + 1; at <= last_zxid(model); at++)
+		assert_true(!model->moments[at].has_change || model->moments[at].time_ms > time_ms);
+}
+
+static void check(struct model *model)
+{
+	const struct history_span span = recording_span(model->recording);
+	uint64_t age_max = draw(model, 2) ? (uint64_t)last_zxid(model) : 100;
+	zxid_t zxid = last_zxid(model) - (zxid_t)draw(model, age_max + 1);
+
+	assert_int_equal(span.last_zxid, last_zxid(model));
+	assert_true(span.size <= model->recording->options.size_max);
+	/* History begins at the last snapshot, unless that much does not fit. */
+	if (span.origin == HISTORY_FULL)
+		assert_true(span.size > model->recording->options.size_max / 4);
+	else
+		assert_int_equal(span.first_zxid, model->snapshot_zxid);
+	zxid = zxid < 0 ? 0 : zxid;
+	for (size_t i = 0; i < PATH_COUNT; i++)
+		check_znode(model, zxid, i, &span);
+	check_changes(model, &span);
+	check_time(model, zxid, &span);
+}
+
+/* ---- the run ---- */
+
+/* The server misses a transaction, or none, and gets the tree from its leader. */
+static void take_snapshot(struct model *model, bool has_missed)
+{
+	struct recording *recording = model->recording;
+
+	if (has_missed) {
+		tree_set_observer(recording->tree, NULL);
+		write_once(model);
+		model->snapshot_zxid = last_zxid(model);
+	}
+	recording_replace_tree(recording, tree_copy(recording->tree, true));
+}
+
+static void step(struct model *model)
+{
+	uint64_t choice = draw(model, 3000);
+
+	if (choice < 4) {
+		take_snapshot(model, choice < 2);
+	} else if (choice < 20) {
+		recording_stop(model->recording);
+		recording_start(model->recording);
+	} else if (choice < 60) {
+		recording_write_out(model->recording);
+	} else if (choice < 150) {
+		check(model);
+	} else {
+		write_once(model);
+	}
+}
+
+static void run(uint64_t seed, size_t *answered, size_t *asked)
+{
+	struct model *model = mem_zalloc(sizeof(*model));
+	void *state;
+
+	print_message("seed %" PRIu64 "\n", seed);
+	assert_int_equal(recording_setup(&state), 0);
+	model->recording = state;
+	model->recording->options.size_max = seed % 2 ? 1 << 20 : 8 << 20;
+	model->shadow = tree_new(true);
+	prng_init(&model->prng, seed);
+	for (size_t i = 0; i < sizeof(model->values); i++)
+		model->values[i] = (uint8_t)prng_next(&model->prng);
+	recording_start(model->recording);
+	remember(model);
+	while (last_zxid(model) < STEP_COUNT)
+		step(model);
+	*answered += model->answered;
+	*asked += model->asked;
+	for (size_t i = 0; i <= STEP_COUNT; i++)
+		for (size_t at = 0; at < PATH_COUNT; at++)
+			free(model->moments[i].znodes[at]);
+	assert_int_equal(recording_teardown(&state), 0);
+	tree_free(model->shadow);
+	free(model->changes);
+	free(model);
+}
+
+static void test_the_past_equals_the_model(void **state)
+{
+	const char *seed = getenv("TEST_SEED");
+	uint64_t first = seed ? strtoull(seed, NULL, 10) : 1;
+	uint64_t count = seed ? 1 : getenv("TEST_LONG") ? 300 : 4;
+	size_t answered = 0, asked = 0;
+
+	for (uint64_t i = 0; i < count; i++)
+		run(first + i, &answered, &asked);
+	print_message("%zu of %zu questions were within the span\n", answered, asked);
+	assert_true(answered > asked / 2);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_the_past_equals_the_model),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
