@@ -32,6 +32,7 @@ make_authority () {
 		commonName = supplied
 	END
 	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 30 \
+		-addext keyUsage=critical,keyCertSign,cRLSign \
 		-subj /CN=authority -keyout tls/ca.key -out tls/ca.pem
 }
 
