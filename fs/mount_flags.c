@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "fs/events/inject.h"
+#include "fs/events/new_calls.h"
 #include "fs/mountpoint.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -54,10 +55,12 @@ static bool may_flag_read_only(const struct fs *fs)
 
 	if (inject_off_reason(fs))
 		return true;
-	clone = open_tree(AT_FDCWD, "/proc", OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_RECURSIVE);
-	if (clone >= 0)
-		(void)close(clone); /* nothing was written */
-	return clone >= 0;
+	clone = new_open_tree_clone("/proc");
+	if (clone < 0)
+		return errno ==
+		       EINVAL; /* permitted, but a container has locked mounts below /proc */
+	(void)close(clone);    /* nothing was written */
+	return true;
 }
 
 /* flags has MS_BIND to change this mount point alone. The kernel keeps the atime flags. */

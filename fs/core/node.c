@@ -304,7 +304,7 @@ bool node_shows_link(const struct fs *fs, const struct znode *znode)
 
 struct bytes node_local_target(char ret_target[NODE_LOCAL_SIZE_MAX])
 {
-	char host[HOST_NAME_MAX + 1] = "";
+	char host[64 + 1] = ""; /* the limit of Linux; HOST_NAME_MAX of musl is larger */
 
 	(void)gethostname(host, sizeof(host)); /* it fails only if the name does not fit */
 	(void)snprintf(ret_target, NODE_LOCAL_SIZE_MAX, "../nodes/%s", host);
