@@ -58,6 +58,8 @@ SH_TESTS = \
 	%D%/t2415-long-pages.sh \
 	%D%/t2420-zkcli.sh \
 	%D%/t2422-zkcli-scripting.sh \
+	%D%/t2430-past.sh \
+	%D%/t2432-revert.sh \
 	%D%/t2900-kill9.sh \
 	%D%/t3000-mount.sh \
 	%D%/t3010-host-list.sh \
@@ -152,6 +154,8 @@ SH_TESTS = \
 	%D%/t4605-status-mixed.sh \
 	%D%/t4610-handover.sh \
 	%D%/t4620-load.sh \
+	%D%/t4630-past-ensemble.sh \
+	%D%/t4632-past-mixed.sh \
 	%D%/t4630-catch-up.sh
 
 include t/sim/local.mk
@@ -159,7 +163,7 @@ TESTS += $(SH_TESTS)
 EXTRA_DIST += $(SH_TESTS) %D%/test-lib.sh %D%/lib-zkfs.sh %D%/lib-ensemble.sh %D%/lib-tls.sh %D%/lib-sim.sh \
 	%D%/ensemble-load.py %D%/zk.py %D%/proxy.py %D%/raw.py %D%/peer.py %D%/others.py \
 	%D%/browser.py %D%/same-answers.py %D%/whole-tree.py %D%/apache-data.py \
-	%D%/lib-posix.sh %D%/round-trips.py %D%/lib-reconfig.sh %D%/lib-restore.sh %D%/lib-takeover.sh %D%/cmocka-tap.sh \
+	%D%/lib-posix.sh %D%/round-trips.py %D%/lib-past.sh %D%/lib-reconfig.sh %D%/lib-restore.sh %D%/lib-takeover.sh %D%/cmocka-tap.sh \
 	%D%/lib-names.sh \
 	%D%/lib-manual.sh \
 	%D%/monitoring.py \

@@ -13,6 +13,7 @@ replica_admin_libadmin_a_SOURCES = \
 	%D%/page.c %D%/page.h \
 	%D%/page_charts.c \
 	%D%/page_members.c \
+	%D%/page_history.c \
 	%D%/page_load.c \
 	%D%/page_overview.c \
 	%D%/page_sessions.c \

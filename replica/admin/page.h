@@ -3,6 +3,7 @@
 
 #include "replica/admin/html.h"
 #include "replica/admin/view.h"
+#include "src/zk/past.h"
 
 /*
  * The pages for people, in plain HTML: no scripts, nothing from elsewhere.
@@ -22,6 +23,12 @@ bool page_answer(const struct admin_view *view, const struct admin_request *requ
 
 /* Whether the page at that path may leave a task. */
 bool page_is_slow(const char *path);
+
+/*
+ * Whether the page shows the history of a znode. If so, the driver first gets the answer to this
+ * question for the visitor, and passes it in admin_view.history.
+ */
+bool page_ask_history(const struct admin_request *request, struct zk_past_question *ret_question);
 
 /* ---- for its parts ---- */
 
@@ -55,6 +62,7 @@ void page_write_charts(const struct admin_view *view, struct buf *html);
 /* The Stat, the ACL and the value of a znode that the visitor may read. */
 void page_write_znode(const struct admin_view *view, const struct admin_request *request,
 		      const struct znode *znode, struct buf *html);
+void page_write_history(const struct admin_view *view, struct bytes path, struct buf *html);
 /* The first entries of its ACL, without password hashes. */
 void page_write_acl(const struct znode *znode, size_t count_max, struct buf *html);
 /* "ephemeral", ...; NULL for a persistent znode. */

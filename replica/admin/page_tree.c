@@ -5,6 +5,7 @@
  *	path=PATH	the znode, by default /
  *	sort=ORDER	one of `orders`
  *	after=NAME	in the order by name, the rows that follow this one
+ *	before=ZXID	in the znode's history, the changes that precede this one
  *	find=TEXT	the znodes below PATH whose names contain TEXT
  */
 #include <stdlib.h>
@@ -397,12 +398,16 @@ void page_tree(const struct admin_view *view, const struct admin_request *reques
 		buf_append_text(html, "<p class=notice id=data>There is nothing here that you may "
 				      "read.</p>\n");
 		answer->status = 404;
+		/* Nothing may tell a missing znode from a hidden one. */
+		if (view->history && view->history->log.changes.count > 0)
+			page_write_history(view, path, html);
 		return;
 	}
 	if (!view->monitor.mode || replica_is_read_only(view->replica))
 		buf_append_text(html, "<p class=notice>This server has no leader, so its copy of "
 				      "the tree may be out of date.</p>\n");
 	page_write_znode(view, request, znode, html);
+	page_write_history(view, path, html);
 	if (znode_child_count(znode) > 0)
 		answer->task = begin_listing(tree, path, request, html);
 }

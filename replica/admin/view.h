@@ -85,6 +85,7 @@ struct admin_view {
 	zxid_t tree_zxid;         /* of the tree's database */
 	int64_t tree_wall_ms;     /* when that was written; -1: not known */
 	const struct ensemble_view *ensemble;
+	const struct zk_past_answer *history; /* to page_ask_history; or NULL */
 	const struct trend *trend;
 	const struct events *events;
 	int room_level; /* of the fullest disk: 0, or how many marks are passed (room.h) */

@@ -107,6 +107,7 @@ static void configure_server(struct server_config *server, const struct config *
 	server->upgrades_sessions = config->upgrades_sessions;
 	server->enforce_quota = config->enforce_quota;
 	server->names_authors = true;
+	server->answers_past = true;
 	server->auth = config->auth;
 	server->enforced_schemes = config->enforced_schemes;
 	server->has_sasl = config->client_login;

@@ -18,6 +18,7 @@
 #include "replica/driver/driver_memory.h"
 #include "replica/driver/driver_metrics.h"
 #include "replica/driver/driver_open.h"
+#include "replica/driver/driver_past.h"
 #include "replica/driver/driver_peers.h"
 #include "replica/driver/driver_room.h"
 #include "replica/driver/driver_sasl.h"
@@ -42,6 +43,7 @@ struct whole {
 	struct driver_measures measures;
 	struct driver_room room;
 	struct driver_disk disk;
+	struct driver_past past;
 	struct driver_sasl sasl;
 	struct driver_memory memory;
 	struct driver_ports ports;
@@ -225,6 +227,7 @@ static void run_turn(struct loop_hook *hook)
 	driver_reload_if_wanted(driver);
 	driver_update_peers(driver);
 	driver_write_tree(driver);
+	driver_follow_erases(driver);
 	history_serve(driver->history, replica_tree(driver->replica));
 	driver_look_for_room(driver);
 	memory_follow_heap(&whole_of(driver)->heap_end);
@@ -311,6 +314,7 @@ static struct driver *new_driver(struct loop *loop, const struct config *config)
 		.measures = &whole->measures,
 		.room = &whole->room,
 		.disk = &whole->disk,
+		.past = &whole->past,
 		.sasl = &whole->sasl,
 		.memory = &whole->memory,
 		.ports = &whole->ports,
@@ -347,6 +351,7 @@ static void on_news(uv_poll_t *news, int status, int events)
 
 	(void)!eventfd_read(driver->news_fd, &count); /* that it is not zero is all it says */
 	store_poll(driver->store);
+	driver_poll_past(driver);
 	driver_update_admin(driver);
 }
 
@@ -389,6 +394,7 @@ static int open_handles(struct driver *driver)
 
 static void release(struct driver *driver)
 {
+	driver_close_past(driver);
 	driver_close_admin(driver);
 	driver_close_clients(driver);
 	driver_unlisten(driver);

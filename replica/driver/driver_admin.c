@@ -9,10 +9,12 @@
 #include <unistd.h>
 
 #include "replica/admin/commands.h"
+#include "replica/admin/page.h"
 #include "replica/admin/routes.h"
 #include "replica/admin/task.h"
 #include "replica/config/config_show.h"
 #include "replica/driver/driver_metrics.h"
+#include "replica/driver/driver_past.h"
 #include "replica/driver/tls_setup.h"
 #include "replica/system/process.h"
 #include "src/base/log.h"
@@ -68,7 +70,11 @@ static bool begin(struct http_exchange *exchange, void *data)
 
 static void end(struct http_exchange *exchange, void *data)
 {
-	free(exchange->data);
+	struct driver_sight *sight = exchange->data;
+
+	if (sight)
+		buf_release(&sight->history);
+	free(sight);
 }
 
 /* Snapshots take their time. True: it is answered. */
@@ -84,18 +90,69 @@ static bool answer_transfer(struct driver *driver, const struct command *command
 	return true;
 }
 
+static void on_history(struct past_job *job)
+{
+	struct http_exchange *exchange = job->asker.data;
+	struct driver_sight *sight = exchange->data;
+	struct driver *driver = job->owner;
+
+	sight->history = job->replies;
+	job->replies = (struct buf){0};
+	driver_free_past_job(job);
+	http_resume(driver->admin->http, exchange);
+}
+
+/* True: the page waits for the history of its znode. */
+static bool ask_history(struct driver *driver, struct http_exchange *exchange)
+{
+	const struct driver_sight *sight = exchange->data;
+	struct auth_ids ids = auth_get_ids(&exchange->request.visitor.auth);
+	struct zk_past_question question;
+	struct zk_request request;
+	struct past_job *job;
+
+	if (!driver->history || exchange->answer.task || sight->history.size > 0 ||
+	    !page_ask_history(&exchange->request, &question))
+		return false;
+	job = driver_new_past_job(driver, &ids);
+	zk_request_past(&request, &question);
+	jute_write_int(&job->requests, request.opcode);
+	jute_write_buffer(&job->requests, zk_request_body(&request));
+	zk_request_release(&request);
+	job->asker.data = exchange;
+	job->done = on_history;
+	return driver_submit_past_job(driver, job);
+}
+
+static const struct zk_past_answer *read_history(const struct driver_sight *sight,
+						 struct zk_past_answer *answer)
+{
+	struct jute_reader reader;
+	int32_t code;
+
+	if (sight->history.size == 0)
+		return NULL;
+	jute_reader_init(&reader, sight->history.data, sight->history.size, sight->history.size);
+	code = jute_read_int(&reader);
+	(void)jute_read_int(&reader); /* the length of the only reply */
+	zk_past_answer_read(code, reader, answer);
+	return answer;
+}
+
 /* Begins the answer, or continues its task, for one slice of time. */
 static void answer_for_a_slice(struct driver *driver, struct http_exchange *exchange)
 {
 	uint64_t end_ns = uv_hrtime() + SLICE_NS;
 	struct admin_answer *answer = &exchange->answer;
 	struct ensemble_view ensemble;
+	struct zk_past_answer history;
 	struct admin_view view;
 
 	driver_look(driver, exchange->data, &view);
 	replica_get_ensemble(driver->replica, &ensemble);
 	view.ensemble = view.monitor.ensemble = &ensemble;
 	events_note_members(&driver->measures->events, &ensemble, view.now_ms);
+	view.history = answer->task ? NULL : read_history(exchange->data, &history);
 	if (!answer->task)
 		admin_answer(&view, &exchange->request, answer);
 	for (bool has_time = true; answer->task && has_time; has_time = uv_hrtime() < end_ns)
@@ -115,6 +172,8 @@ static bool answer(struct http_exchange *exchange, void *data)
 	driver_enter(driver);
 	if (command && !command->run)
 		return answer_transfer(driver, command, exchange);
+	if (ask_history(driver, exchange))
+		return false;
 	answer_for_a_slice(driver, exchange);
 	return true;
 }

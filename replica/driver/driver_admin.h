@@ -23,6 +23,7 @@ struct driver_sight {
 	struct monitor_process process;
 	int64_t data_size;
 	int64_t log_size;
+	struct buf history; /* The loop adds the reply to page_ask_history, once it has come. */
 };
 
 /* Everything that an answer is made of, as it is now. */

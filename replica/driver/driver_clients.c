@@ -10,6 +10,7 @@
 
 #include "replica/driver/driver_memory.h"
 #include "replica/driver/driver_metrics.h"
+#include "replica/driver/driver_past.h"
 #include "replica/driver/driver_sasl.h"
 #include "replica/driver/driver_store.h"
 #include "replica/driver/driver_words.h"
@@ -104,6 +105,9 @@ void driver_perform_client(struct driver *driver, const struct server_action *ac
 		else if (action->seen_zxid && !client->is_own)
 			log_ahead(driver, client, action);
 		close_client(driver, client, action->why);
+	} else if (action->type == SERVER_PAST) {
+		if (!driver_ask_past(driver, action))
+			close_client(driver, client, "its request cannot be answered");
 	} else if (action->type == SERVER_SASL) {
 		driver_step_sasl(driver, client, action->bytes);
 	} else {

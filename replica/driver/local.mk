@@ -12,6 +12,7 @@ replica_driver_libdriver_a_SOURCES = \
 	%D%/driver_memory.c %D%/driver_memory.h \
 	%D%/driver_metrics.c %D%/driver_metrics.h \
 	%D%/driver_open.c %D%/driver_open.h \
+	%D%/driver_past.c %D%/driver_past.h \
 	%D%/driver_peers.c %D%/driver_peers.h \
 	%D%/driver_ports.h \
 	%D%/driver_restore.c \
@@ -23,6 +24,8 @@ replica_driver_libdriver_a_SOURCES = \
 	%D%/driver_words.c %D%/driver_words.h \
 	%D%/fourletter.c %D%/fourletter.h \
 	%D%/fourletter_dump.c %D%/fourletter_dump.h \
+	%D%/past_access.c %D%/past_job.c %D%/past_job.h %D%/past_log.c %D%/past_znode.c \
+	%D%/past_pool.c %D%/past_pool.h \
 	%D%/preflight.c %D%/preflight.h \
 	%D%/tls_setup.c %D%/tls_setup.h \
 	%D%/tls_upkeep.c %D%/tls_upkeep.h

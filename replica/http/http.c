@@ -69,6 +69,12 @@ void http_finish(struct http *http, struct http_exchange *exchange)
 	finish(list_item(exchange, struct job, exchange));
 }
 
+void http_resume(struct http *http, struct http_exchange *exchange)
+{
+	put_back(http, &http->queues[exchange->pace], list_item(exchange, struct job, exchange));
+	http_wake_loop(http);
+}
+
 static void serve(struct http *http);
 
 static void on_timer(uv_timer_t *timer)

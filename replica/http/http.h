@@ -95,6 +95,8 @@ uint64_t http_insecure_count(const struct http *http);
 
 /* An exchange of which `answer` said that its answer comes later has it. On the loop's thread. */
 void http_finish(struct http *http, struct http_exchange *exchange);
+/* Instead of that: `answer` is called again in a later turn. */
+void http_resume(struct http *http, struct http_exchange *exchange);
 
 /*
  * Ends all connections; an exchange that waits for http_finish gets its answer as it is. Takes

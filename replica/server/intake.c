@@ -94,7 +94,7 @@ static bool answer_first(struct server *server, struct connection *connection,
 		reply_count(server, connection, &queued->request);
 		return true;
 	case QUEUED_PAST:
-		past_ask(server, connection);
+		past_dispatch(server, connection);
 		return false;
 	default:
 		return false;

@@ -76,10 +76,10 @@ void past_enqueue(struct server *server, struct connection *connection,
 	connection->past_count++;
 	server->past_count++;
 	if (connection->queue_count == 1)
-		past_ask(server, connection);
+		past_dispatch(server, connection);
 }
 
-void past_ask(struct server *server, struct connection *connection)
+void past_dispatch(struct server *server, struct connection *connection)
 {
 	struct buf *batch = &connection->past_batch;
 	size_t count = 0;

@@ -406,7 +406,7 @@ bool past_is_asked(const struct server *server, const struct client_request *req
 void past_enqueue(struct server *server, struct connection *connection,
 		  const struct client_request *request);
 /* A request about the past is at the head of the queue. The driver may have it already. */
-void past_ask(struct server *server, struct connection *connection);
+void past_dispatch(struct server *server, struct connection *connection);
 /* The past is read-only, and only the super user erases it. ZK_OK for any other write. */
 enum zk_code past_check_write(const struct server *server, int32_t opcode, struct bytes body,
 			      const struct auth_ids *ids);

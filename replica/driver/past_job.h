@@ -1,0 +1,74 @@
+#ifndef REPLICA_PAST_JOB_H
+#define REPLICA_PAST_JOB_H
+
+#include "replica/history/history.h"
+#include "replica/tree/auth.h"
+#include "src/base/blob.h"
+#include "src/base/list.h"
+#include "src/zk/past.h"
+
+/*
+ * A job is a batch of requests about the past from one client, with a copy of all that their
+ * answers depend on. The loop makes it, and a thread of past_pool.h runs it.
+ *
+ *	past_job.c     the requests and replies on the wire, and WHEN
+ *	past_access.c  who may see what
+ *	past_znode.c   one znode
+ *	past_log.c     a page of changes
+ */
+struct past_job {
+	struct list link;
+	struct buf requests; /* as SERVER_PAST has them */
+	struct buf replies;  /* to the first of them, at least one, for server_past_answered */
+
+	struct auth auth;
+	const struct auth_rules *rules;
+	bool reads_all; /* skipACL, or the super user */
+	bool sees_authors;
+	bool has_extended_types;
+	bool is_cut_off;     /* The server has no leader, so others may have later changes. */
+	zxid_t tree_zxid;    /* of the last transaction that was applied */
+	zxid_t applied_zxid; /* The same, or the start of an epoch that has no transaction yet. */
+	struct blob *erases; /* a long zxid and a ustring path for each; or NULL */
+
+	/* It is called on the loop, also if the job was cancelled: then there are no replies. */
+	void (*done)(struct past_job *job);
+	void *owner;
+	union {
+		uint64_t connection;
+		void *data;
+	} asker;
+};
+
+/* The reader is NULL if history is switched off. */
+void past_job_run(struct past_job *job, struct history_reader *reader);
+
+/* ---- for its parts ---- */
+
+/* One question and its answer. The answer's spans point into this struct or into the reader. */
+struct past_inquiry {
+	const struct past_job *job;
+	struct history_reader *reader;
+	int64_t due_us; /* A log pauses at this time, so that other clients get their turn. */
+	struct zk_past_question question;
+	struct zk_past_answer answer;
+	struct error message;
+	struct buf scratch;
+};
+
+/* Each returns 0 or an error of history.h, or -EACCES, with a sentence in inquiry->message. */
+int past_read_znode(struct past_inquiry *inquiry); /* at answer.zxid */
+int past_read_log(struct past_inquiry *inquiry);
+int past_name_span(struct past_inquiry *inquiry); /* The sentence is its result. */
+
+/* Those of the wanted permissions that this one ACL gives the client. */
+int32_t past_granted(const struct past_job *job, const struct zk_acls *acls, int32_t wanted);
+
+/* Whether an old ACL of a znode and its last ACL both let the client read: 1, 0 or an error. */
+int past_may_read(struct past_inquiry *inquiry, struct bytes path, zxid_t czxid,
+		  const struct zk_acls *acls);
+
+/* The zxid of the last erase of the path or of one above it; 0 if there is none. */
+zxid_t past_erased_until(const struct past_job *job, struct bytes path);
+
+#endif

@@ -1,0 +1,205 @@
+/*
+ * ZK_PAST_LOG: a page of the changes of a path. A change is listed if the client may read its
+ * znode, and could have found the name: it may read each znode between the path and that one.
+ */
+#include <errno.h>
+
+#include "replica/driver/past_job.h"
+#include "replica/server/author.h"
+#include "src/zk/opcode.h"
+
+enum {
+	PAGE_COUNT_MAX = 512,
+	PAGE_SIZE_MAX = 256 << 10,
+	/* The clock is read each time that so many bytes of history have been searched. */
+	STEP_SIZE = 1 << 20,
+	DIRECTORIES_KEPT = 16,
+};
+
+/* Whether the client may list a znode, between two zxids. */
+struct directory {
+	struct buf path;
+	zxid_t first_zxid;
+	zxid_t last_zxid;
+	bool exists;
+	bool is_listable;
+};
+
+struct listing {
+	struct past_inquiry *inquiry;
+	struct history_query query;
+	struct directory directories[DIRECTORIES_KEPT]; /* by their depth */
+};
+
+/* ---- names ---- */
+
+/* A znode that did not exist then is not listable, and neither is one that is erased. */
+static int look_at(struct past_inquiry *inquiry, struct directory *directory, zxid_t zxid)
+{
+	struct bytes path = buf_bytes(&directory->path);
+	struct history_znode found;
+	int error = history_read_znode(inquiry->reader, zxid, path, &found, &inquiry->message);
+
+	directory->first_zxid = directory->last_zxid = zxid;
+	directory->exists = error != -ENOENT;
+	if (error == 0) {
+		if (found.stat.aversion == 0 && found.stat.czxid < zxid)
+			directory->first_zxid = found.stat.czxid;
+		error = past_may_read(inquiry, path, found.stat.czxid, &found.acls);
+	}
+	directory->is_listable = error > 0;
+	return error > 0 || error == -ENOENT || error == -EIDRM ? 0 : error;
+}
+
+static bool is_known_at(const struct directory *directory, zxid_t zxid)
+{
+	return zxid >= directory->first_zxid && zxid <= directory->last_zxid;
+}
+
+/* Most directories still exist with their first ACL, so the present answers for all changes. */
+static int find_directory(struct past_inquiry *inquiry, struct directory *directory,
+			  struct bytes path, zxid_t zxid)
+{
+	int error = 0;
+
+	if (!bytes_equal(buf_bytes(&directory->path), path)) {
+		buf_reset(&directory->path);
+		buf_append(&directory->path, path.data, bytes_size(path));
+		error = look_at(inquiry, directory, inquiry->job->tree_zxid);
+	}
+	return error < 0 || is_known_at(directory, zxid) ? error
+							 : look_at(inquiry, directory, zxid);
+}
+
+/* 1, 0 or an error. */
+static int may_name(struct listing *listing, const struct history_change *change)
+{
+	zxid_t zxid = change->place.zxid;
+	size_t top_size = bytes_size(listing->query.path), depth = 0;
+	const char *path = change->path.data;
+
+	for (size_t size = top_size; size < bytes_size(change->path); size++) {
+		struct directory *directory;
+		int error;
+
+		if (size > top_size && path[size] != '/')
+			continue;
+		directory = &listing->directories[depth++ % DIRECTORIES_KEPT];
+		error = find_directory(listing->inquiry, directory, bytes_of(path, size), zxid);
+		/* The transaction may have deleted the directory, too. */
+		if (error == 0 && !directory->exists)
+			error = look_at(listing->inquiry, directory, zxid - 1);
+		if (error < 0 || !directory->is_listable)
+			return error;
+	}
+	return 1;
+}
+
+/* 1, 0 or an error. */
+static int may_see(struct listing *listing, const struct history_change *change)
+{
+	int result;
+
+	if (listing->inquiry->job->reads_all)
+		return 1;
+	result = past_may_read(listing->inquiry, change->path, change->czxid, &change->acls);
+	return result > 0 ? may_name(listing, change) : result;
+}
+
+/* ---- the page ---- */
+
+static void append(struct past_inquiry *inquiry, const struct history_change *found)
+{
+	bool sets_value = found->opcode == ZK_OP_CREATE || found->opcode == ZK_OP_SET_DATA;
+	bool is_erased = found->place.zxid < past_erased_until(inquiry->job, found->path);
+	struct zk_past_change change = {
+		.zxid = found->place.zxid,
+		.index = (int32_t)found->place.index,
+		.time_ms = found->time_ms,
+		.opcode = found->opcode,
+		.path = found->path,
+		.size = sets_value && !is_erased ? found->size : -1,
+		.session_id = found->session_id,
+		.address = BYTES_NULL,
+		.ids = BYTES_NULL,
+	};
+
+	if (inquiry->job->sees_authors)
+		author_split(found->author, &change.address, &change.ids);
+	zk_past_change_write(&inquiry->scratch, &change);
+	inquiry->answer.log.changes.count++;
+}
+
+static bool is_page_over(const struct past_inquiry *inquiry)
+{
+	return inquiry->answer.log.changes.count >= PAGE_COUNT_MAX ||
+	       inquiry->scratch.size >= PAGE_SIZE_MAX || usec_monotonic() >= inquiry->due_us;
+}
+
+/* Returns the last result of history_next_change. */
+static int fill_page(struct listing *listing)
+{
+	struct past_inquiry *inquiry = listing->inquiry;
+	struct history_change change;
+	int result, is_seen;
+
+	do {
+		listing->query.budget = STEP_SIZE;
+		result = history_next_change(inquiry->reader, &listing->query, &change,
+					     &inquiry->message);
+		if (result < 0 || result == HISTORY_END)
+			return result;
+		is_seen = result == HISTORY_CHANGE ? may_see(listing, &change) : 0;
+		if (is_seen < 0)
+			return is_seen;
+		if (is_seen)
+			append(inquiry, &change);
+	} while (!is_page_over(inquiry));
+	return result;
+}
+
+/* The end of a transaction is the start of the next, which is in the span if that one is. */
+static struct history_place place_of(struct zk_past_cursor cursor)
+{
+	if (cursor.index < INT32_MAX)
+		return (struct history_place){cursor.zxid, (uint32_t)cursor.index};
+	return (struct history_place){.zxid = cursor.zxid < INT64_MAX ? cursor.zxid + 1
+								      : INT64_MAX};
+}
+
+static struct zk_past_cursor cursor_of(struct history_place place)
+{
+	return (struct zk_past_cursor){place.zxid,
+				       place.index < INT32_MAX ? (int32_t)place.index : INT32_MAX};
+}
+
+int past_read_log(struct past_inquiry *inquiry)
+{
+	const struct zk_past_question *question = &inquiry->question;
+	struct zk_past_log *log = &inquiry->answer.log;
+	struct listing listing = {
+		.inquiry = inquiry,
+		.query = {.path = question->path,
+			  .is_recursive = question->is_recursive,
+			  .is_forward = question->is_forward,
+			  .place = place_of(question->cursor)},
+	};
+	int result;
+
+	if (question->is_forward && listing.query.place.zxid > inquiry->job->tree_zxid) {
+		*log = (struct zk_past_log){.next = question->cursor, .is_complete = true};
+		return 0;
+	}
+	for (size_t i = 0; i < DIRECTORIES_KEPT; i++)
+		buf_init(&listing.directories[i].path, SIZE_MAX);
+	result = fill_page(&listing);
+	for (size_t i = 0; i < DIRECTORIES_KEPT; i++)
+		buf_release(&listing.directories[i].path);
+	if (result < 0)
+		return result;
+	log->next = cursor_of(listing.query.place);
+	log->is_complete = result == HISTORY_END;
+	log->changes.encoded = buf_bytes(&inquiry->scratch);
+	inquiry->message.text[0] = '\0';
+	return log->is_complete && !question->is_forward ? past_name_span(inquiry) : 0;
+}

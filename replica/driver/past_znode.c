@@ -1,0 +1,105 @@
+/* ZK_PAST_ZNODE: one znode at one moment. */
+#include <errno.h>
+#include <inttypes.h>
+
+#include "replica/driver/past_job.h"
+#include "src/zk/acl_mask.h"
+#include "src/zk/opcode.h"
+
+static void set_kind(const struct past_job *job, session_id_t owner, struct zk_past_znode *znode)
+{
+	static const int32_t flags[] = {[ZNODE_PERSISTENT] = ZK_PERSISTENT,
+					[ZNODE_EPHEMERAL] = ZK_EPHEMERAL,
+					[ZNODE_CONTAINER] = ZK_CONTAINER,
+					[ZNODE_TTL] = ZK_PERSISTENT_WITH_TTL};
+
+	znode->flags = flags[znode_kind_of(owner, job->has_extended_types)];
+	if (znode->flags == ZK_PERSISTENT_WITH_TTL)
+		znode->ttl_ms = owner & ZNODE_TTL_MS_MAX;
+}
+
+static void mask_acls(struct zk_past_znode *znode, struct buf *memory)
+{
+	struct jute_reader reader;
+
+	zk_acls_write_masked(memory, &znode->acls);
+	zk_acls_write_masked(memory, &znode->last_acls);
+	jute_reader_init(&reader, memory->data, memory->size, memory->size);
+	znode->acls = zk_acls_read(&reader);
+	znode->last_acls = zk_acls_read(&reader);
+}
+
+static bool is_wanted(const struct zk_past_question *question, int32_t part, int64_t size)
+{
+	return (question->parts & part) && (question->size_max <= 0 || size <= question->size_max);
+}
+
+static int add_children(struct past_inquiry *inquiry)
+{
+	const struct zk_past_question *question = &inquiry->question;
+	struct zk_past_znode *znode = &inquiry->answer.znode;
+	struct jute_strings names = {0};
+	int error = 0;
+
+	/* An encoded name has five bytes at least. */
+	if (!is_wanted(question, ZK_PAST_CHILDREN, INT64_C(5) * znode->stat.num_children))
+		return 0;
+	if (znode->stat.num_children > 0)
+		error = history_read_children(inquiry->reader, inquiry->answer.zxid, question->path,
+					      &names, &inquiry->message);
+	if (error == 0 && is_wanted(question, ZK_PAST_CHILDREN, names.encoded.size))
+		znode->children = names;
+	return error;
+}
+
+static int describe(struct past_inquiry *inquiry, const struct history_znode *found,
+		    const struct zk_acls *last_acls)
+{
+	const struct zk_past_question *question = &inquiry->question;
+	struct zk_past_znode *znode = &inquiry->answer.znode;
+	int32_t enough =
+		question->parts == ZK_PAST_ACL ? ZK_PERM_READ | ZK_PERM_ADMIN : ZK_PERM_READ;
+	int32_t then = past_granted(inquiry->job, &found->acls, ZK_PERM_ALL);
+	int32_t both = past_granted(inquiry->job, last_acls, then & (ZK_PERM_READ | ZK_PERM_ADMIN));
+
+	if (!(both & enough))
+		return error_set(&inquiry->message, -EACCES,
+				 "The znode's ACL of that time, or its last one, denies reading");
+	*znode = (struct zk_past_znode){
+		.stat = found->stat,
+		.perms = then,
+		.data = is_wanted(question, ZK_PAST_DATA, found->data.size) ? found->data
+									    : BYTES_NULL,
+		.acls = {.count = -1},
+		.last_acls = {.count = -1},
+		.children = JUTE_STRINGS_NULL,
+	};
+	set_kind(inquiry->job, found->ephemeral_owner, znode);
+	if (question->parts & ZK_PAST_ACL) {
+		znode->acls = found->acls;
+		znode->last_acls = *last_acls;
+		if (!(both & ZK_PERM_ADMIN))
+			mask_acls(znode, &inquiry->scratch);
+	}
+	return add_children(inquiry);
+}
+
+int past_read_znode(struct past_inquiry *inquiry)
+{
+	struct bytes path = inquiry->question.path;
+	zxid_t erased = past_erased_until(inquiry->job, path);
+	struct history_znode found;
+	struct zk_acls last_acls;
+	int error;
+
+	if (inquiry->answer.zxid < erased)
+		return error_set(&inquiry->message, -EIDRM,
+				 "The history of this path was erased at zxid 0x%" PRIx64,
+				 (uint64_t)erased);
+	error = history_read_znode(inquiry->reader, inquiry->answer.zxid, path, &found,
+				   &inquiry->message);
+	if (error == 0)
+		error = history_read_last_acls(inquiry->reader, path, found.stat.czxid, &last_acls,
+					       &inquiry->message);
+	return error < 0 ? error : describe(inquiry, &found, &last_acls);
+}

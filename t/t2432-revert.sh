@@ -1,0 +1,186 @@
+#!/bin/sh
+test_description='zkcli revert makes a subtree what it was'
+. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "$srcdir/t/lib-past.sh"
+
+# remember PATH: sets moment, and keeps the subtree for is_back.
+remember () {
+	dump "$1" >remembered &&
+	moment=$(now)
+}
+
+is_back () {
+	dump "$1" >actual &&
+	test_cmp remembered actual
+}
+
+test_expect_success 'revert -n prints the plan, and changes nothing' '
+	start_zkfsd server "$super_digest" extendedTypesEnabled=true &&
+	lines "create /app top" "create /app/same 1" "create /app/set 2" "create /app/gone" \
+		"create /app/gone/child 3 world:anyone:r" | cli &&
+	remember /app &&
+	lines "set /app/set new" "deleteall /app/gone" "create /app/new" "create /app/new/child" | cli &&
+	dump /app >mistake &&
+	cli revert -n /app "$moment" >out &&
+	lines "delete /app/new/child" "delete /app/new" "create /app/gone" "set /app/set" \
+		"create /app/gone/child" \
+		"Would revert /app to zxid $moment: 2 created, 2 deleted, 1 values and 0 ACLs set" >expected &&
+	test_cmp expected out &&
+	dump /app >actual &&
+	test_cmp mistake actual
+'
+
+test_expect_success 'it is one transaction, which can be reverted too' '
+	cli revert /app "$moment" >out 2>err &&
+	! grep -e "not atomic" -e "another kind" err &&
+	is_back /app &&
+	test_equal 1 "$(cli log -R /app | head -n 5 | cut -d " " -f 1 | uniq | wc -l)" &&
+	cli $(sed -n "s/^To undo it, run: //p" out) &&
+	dump /app >actual &&
+	test_cmp mistake actual
+'
+
+test_expect_success 'a second revert has nothing to do, and a chroot is respected' '
+	(server_addr=$server_addr/app && cli revert / "$moment") &&
+	is_back /app &&
+	cli revert /app "$moment" >out &&
+	test_grep "Nothing to change" out
+'
+
+test_expect_success 'ACLs come back, whichever of the two permits the write' '
+	lines "create /acl" "create /acl/was-open 1" "create /acl/was-closed 2 world:anyone:ra" \
+		"create /acl/sealed" "create /acl/sealed/child" "setAcl /acl/sealed world:anyone:r" |
+	as alice &&
+	remember /acl &&
+	lines "set /acl/was-open new" "setAcl /acl/was-open world:anyone:ra" \
+		"setAcl /acl/was-closed world:anyone:cdrwa" "set /acl/was-closed new" \
+		"deleteall /acl/sealed" | as super &&
+	cli revert /acl "$moment" 2>err &&
+	test_grep "not atomic" err &&
+	is_back /acl
+'
+
+test_expect_success 'the attributes of a mount come back, also without the admin permission' - <<\EOT
+	cli create /attrs x "world:anyone:rw,digest:zkfs=1;type=file;mode=0640:0:" &&
+	remember /attrs &&
+	test_grep mode=0640 remembered &&
+	cli delete /attrs &&
+	cli revert /attrs "$moment" &&
+	is_back /attrs
+EOT
+
+test_expect_success 'what the client may not read or restore stops the revert before any write' '
+	lines "create /shared 1" "create /shared/old x auth::cdrwa" | as alice &&
+	lines "create /masked" "create /masked/a x auth::cdrwa,world:anyone:r" | as alice &&
+	moment=$(now) &&
+	lines "set /shared 2" "delete /shared/old" "create /shared/new x auth::cdrwa" \
+		"delete /masked/a" | as alice &&
+	test_status 1 as bob revert /shared "$moment" 2>err &&
+	test_grep "/shared/old: you may not read" err &&
+	test_grep "/shared/new: you may not read" err &&
+	test_equal 2 "$(cli get /shared)" &&
+	test_fails_with "password hashes" as bob revert /masked "$moment" &&
+	as alice revert /shared "$moment" &&
+	test_equal "[old]" "$(cli ls /shared)"
+'
+
+test_expect_success 'ephemerals are neither brought back nor removed, and are named' - <<\EOT
+	zk run "$builddir/zkcli" "$server_addr" <<-\END
+	import subprocess
+	zk.create("/live/old", ephemeral=True, makepath=True)
+	moment = "0x%x" % zk.last_zxid
+	zk.delete("/live/old")
+	zk.create("/live/dir/new", ephemeral=True, makepath=True)
+	zk.create("/live/dir/plain")
+	said = subprocess.run([args[0], "-q", "-server", args[1], "revert", "/live", moment],
+	                      check=True, text=True, capture_output=True).stderr
+	assert "/live/old: was ephemeral" in said and "/live/dir/new: is ephemeral" in said, said
+	assert zk.get_children("/live") == ["dir"] and zk.get_children("/live/dir") == ["new"]
+	END
+EOT
+
+test_expect_success 'containers and TTL znodes keep their kind' '
+	lines "create /kinds" "create -c /kinds/container" "create -t 3600000 /kinds/ttl" | cli &&
+	remember /kinds &&
+	cli deleteall /kinds &&
+	cli revert /kinds "$moment" &&
+	is_back /kinds &&
+	cli revert /kinds "$moment" 2>err &&
+	! grep -e "not atomic" -e "another kind" err
+'
+
+test_expect_success 'a missing parent is named' '
+	cli deleteall /kinds &&
+	test_fails_with "revert the parent" cli revert /kinds/ttl "$moment"
+'
+
+# race.py PORT SERVER_PORT PATH COUNT: a relay that sets PATH just before it passes on multi COUNT.
+cat >race.py <<\END
+import socket
+import struct
+import sys
+import threading
+
+from kazoo.client import KazooClient
+
+listener = socket.create_server(("127.0.0.1", int(sys.argv[1])))
+other = KazooClient("127.0.0.1:" + sys.argv[2])
+other.start()
+print("ready", flush=True)
+client = listener.accept()[0]
+server = socket.create_connection(("127.0.0.1", int(sys.argv[2])))
+
+
+def answer():
+    while data := server.recv(65536):
+        client.sendall(data)
+    client.shutdown(socket.SHUT_WR)
+
+
+threading.Thread(target=answer, daemon=True).start()
+requests, left = client.makefile("rb"), int(sys.argv[4])
+while head := requests.read(4):
+    frame = requests.read(struct.unpack(">i", head)[0])
+    if frame[4:8] == struct.pack(">i", 14):
+        left -= 1
+        if left == 0:
+            other.set(sys.argv[3], b"raced")
+    server.sendall(head + frame)
+other.stop()
+END
+
+# raced PATH COUNT COMMAND...: cli through that relay.
+raced () {
+	free_port &&
+	rm -f ready &&
+	{ "$PYTHON" race.py "$ret_port" "$(cat server/port)" "$1" "$2" >ready & } &&
+	wait_for 30 "test -s ready" &&
+	shift 2 &&
+	(server_addr=127.0.0.1:$ret_port && cli "$@")
+}
+
+test_expect_success 'a concurrent write fails the whole multi, even to a znode that needed none' '
+	remember /app &&
+	cli set /app/set new &&
+	test_status 1 raced /app/same 1 revert /app "$moment" 2>err &&
+	test_grep "/app/same: another client" err &&
+	test_grep "Nothing was changed" err &&
+	test_equal new "$(cli get /app/set)"
+'
+
+test_expect_success 'a revert that is too large for a multi says so, and can be run again' - <<\EOT
+	zk run <<-\END &&
+	for name in "abc":
+	    zk.create("/large/" + name, name.encode() * 600000, makepath=True)
+	zk.create("/large/d", b"d")
+	zk.set("/large/d", b"d" * (0xfffff - 28))
+	END
+	remember /large &&
+	lines "set /large/a 1" "set /large/b 2" "delete /large/c" "set /large/d 4" | cli &&
+	test_status 1 raced /large/b 2 revert /large "$moment" 2>err &&
+	test_grep "not atomic" err &&
+	cli $(sed -n "s/.*To finish it, run: //p" err) &&
+	is_back /large
+EOT
+
+test_done
