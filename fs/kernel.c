@@ -4,10 +4,12 @@
 #include <fcntl.h>
 #include <linux/fuse.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "fs/mount_flags.h"
 #include "fs/ops.h"
+#include "src/base/log.h"
 
 /* Largest write(2) that the kernel passes on in one piece, and st_blksize. */
 enum { WRITE_SIZE_MAX = 1 << 20 };
@@ -129,4 +131,25 @@ bool kernel_handshake(struct fs *fs)
 	is_answered = size > 0 && answer_init(fs->fuse, &request) && !fuse_session_exited(fs->fuse);
 	free(request.mem);
 	return is_answered && fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_NONBLOCK) == 0;
+}
+
+/*
+ * libfuse 3.18.0 to 3.18.2 never answers STATX if it was built for a libc without statx(2), and
+ * stat(1) then hangs. The mount has no such operation, so it is refused here. The kernel remembers
+ * that, and sends GETATTR instead.
+ */
+void kernel_dispatch(struct fs *fs, const struct fuse_buf *request)
+{
+	enum { OPCODE_STATX = 52 }; /* linux/fuse.h has it from Linux 6.6 on */
+	struct fuse_out_header refusal = {.len = sizeof(refusal), .error = -ENOSYS};
+	struct fuse_in_header header;
+
+	memcpy(&header, request->mem, sizeof(header)); /* libfuse has checked the size */
+	if (header.opcode != OPCODE_STATX) {
+		fuse_session_process_buf(fs->fuse, request);
+		return;
+	}
+	refusal.unique = header.unique;
+	if (write(fuse_session_fd(fs->fuse), &refusal, sizeof(refusal)) < 0)
+		log_debug("mount", "the caller of statx is gone: %s", strerror(errno));
 }

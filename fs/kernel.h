@@ -12,5 +12,7 @@ struct fuse_session *kernel_new_session(struct fs *fs);
  * descriptor no longer blocks afterwards. Returns false on failure.
  */
 bool kernel_handshake(struct fs *fs);
+/* Hands a request from fuse_session_receive_buf to its operation. */
+void kernel_dispatch(struct fs *fs, const struct fuse_buf *request);
 
 #endif

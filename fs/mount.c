@@ -138,7 +138,7 @@ static void on_fuse_readable(uv_poll_t *poll, int status, int events)
 			fuse_session_exit(fuse);
 			break;
 		}
-		fuse_session_process_buf(fuse, &mount->fuse_buf);
+		kernel_dispatch(&mount->fs, &mount->fuse_buf);
 	}
 	if (fuse_session_exited(fuse)) {
 		uv_poll_stop(&mount->fuse_poll);
