@@ -46,8 +46,8 @@ static void on_init(void *data, struct fuse_conn_info *connection)
 	/* Without it, a second LOOKUP in a directory waits for the first one, uninterruptibly. */
 	want(connection, FUSE_CAP_PARALLEL_DIROPS, true);
 	want(connection, FUSE_CAP_HANDLE_KILLPRIV, false); /* chown clears setuid bits */
-	want(connection, FUSE_CAP_READDIRPLUS, false);
-	want(connection, FUSE_CAP_READDIRPLUS_AUTO, false);
+	want(connection, FUSE_CAP_READDIRPLUS, true);
+	want(connection, FUSE_CAP_READDIRPLUS_AUTO, true);
 	want(connection, FUSE_CAP_SPLICE_MOVE, false);
 	want(connection, FUSE_CAP_SPLICE_READ, false);
 	want(connection, FUSE_CAP_SPLICE_WRITE, false);

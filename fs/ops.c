@@ -298,7 +298,16 @@ static void op_readdir(fuse_req_t fuse, fuse_ino_t nodeid, size_t size, off_t of
 	struct node *dir = node_or_refuse(fuse, nodeid);
 
 	if (dir)
-		dir_read(begin_in_dir(fuse, dir), fi, size, offset);
+		dir_read(begin_in_dir(fuse, dir), fi, size, offset, false);
+}
+
+static void op_readdirplus(fuse_req_t fuse, fuse_ino_t nodeid, size_t size, off_t offset,
+			   struct fuse_file_info *fi)
+{
+	struct node *dir = node_or_refuse(fuse, nodeid);
+
+	if (dir)
+		dir_read(begin_in_dir(fuse, dir), fi, size, offset, true);
 }
 
 static void op_releasedir(fuse_req_t fuse, fuse_ino_t nodeid, struct fuse_file_info *fi)
@@ -534,6 +543,7 @@ const struct fuse_lowlevel_ops fs_ops = {
 	.fsync = op_fsync,
 	.opendir = op_opendir,
 	.readdir = op_readdir,
+	.readdirplus = op_readdirplus,
 	.releasedir = op_releasedir,
 	.fsyncdir = op_fsyncdir,
 	.access = op_access,

@@ -7,6 +7,7 @@
 #define FUSE_USE_VERSION 312
 #include <fuse_lowlevel.h>
 
+#include "fs/core/ahead.h"
 #include "fs/core/node.h"
 #include "fs/core/options.h"
 #include "fs/core/retry.h"
@@ -98,6 +99,8 @@
  *	reply        what the reply of a server says
  *	namespace    lookup, create, mknod, mkdir, unlink, rmdir
  *	rename.c     rename of a file
+ *	rename_multi.c  its transaction
+ *	rename_impl.h   what those two share
  *	rename_tree.c   rename of a directory, and RENAME_EXCHANGE
  *	subtree      a znode with all that is below it, read for that
  *	protect      whether a rename would let others read a value
@@ -108,6 +111,7 @@
  *	attrs        modes, owners and times as they are stored in an ACL
  *	attr_store   changes the stored attributes of a znode
  *	birth        the ACL and the attributes of a new znode
+ *	repair       corrects an ACL that was taken from an outdated cache
  *	credentials  checks modes where the kernel can't
  *	link         readlink
  *	statfs       df
@@ -139,10 +143,14 @@
  *	node         the inodes that the kernel holds
  *	node_znode.c    the node that stands for a znode
  *	znode        the cache of znodes: what is known to be true now
+ *	znode_ask.c     how it asks the server
+ *	znode_impl.h    what the files of the cache share
  *	znode_acl.c     the ACLs in that cache
  *	znode_fresh.c   how long the cache may be used
  *	znode_shown.c   whether a znode is a file or a directory
  *	znode_stale  what the cache answers when no server does
+ *	listing      which names a directory does not have
+ *	ahead        reads ahead of programs that walk a tree
  *	value.c      a znode's value, shared by the cache and the handles
  *	change       watch events, told apart from own changes
  *	change_raise.c      what a change means for the kernel
@@ -168,6 +176,7 @@ struct fs {
 	struct fuse_session *fuse;
 	struct client *client; /* src/client: the session, run over the loop */
 	struct znode_cache znodes;
+	struct ahead ahead;
 	struct node_table nodes;
 	struct files *files;           /* open files: fs/file/file.h */
 	struct contenders *contenders; /* for locks: fs/lock/contender.h */

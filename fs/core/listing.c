@@ -132,21 +132,22 @@ bool listing_lacks(struct fs *fs, struct bytes path)
 	return true;
 }
 
-void listing_renew(struct fs *fs, struct bytes path)
+bool listing_renew(struct fs *fs, struct bytes path)
 {
 	struct znode *dir = dir_of(fs, path);
 	const struct listing *listing;
 	unsigned part = ZNODE_STAT;
 
 	if (!dir || znode_peek_stat(fs, path))
-		return;
+		return false;
 	listing = listing_of(&fs->znodes, dir);
 	if (listing && has(listing, path))
-		return;
+		return false;
 	if (!listing && dir->stat.num_children <= LISTING_NAMES_MAX &&
 	    ++dir->unlisted_count > (unsigned)dir->stat.num_children / NAMES_PER_LOOKUP)
 		part = ZNODE_CHILDREN;
 	znode_refresh(fs, znode_path(dir), part);
+	return listing != NULL;
 }
 
 /* ---- changes ---- */

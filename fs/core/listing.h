@@ -17,8 +17,11 @@ enum { LISTING_NAMES_MAX = 100000 };
 
 /* Whether the znode is known not to exist. */
 bool listing_lacks(struct fs *fs, struct bytes path);
-/* The server is about to be asked for the znode. Renew the listing in the same round trip. */
-void listing_renew(struct fs *fs, struct bytes path);
+/*
+ * The server is about to be asked for the znode. Renew the listing in the same round trip. Returns
+ * whether an expired listing lacks the name.
+ */
+bool listing_renew(struct fs *fs, struct bytes path);
 
 /* A watch event has reported the creation or the deletion of the znode. */
 void listing_event(struct fs *fs, struct bytes path, bool exists);

@@ -1,4 +1,5 @@
 fs_libfs_a_SOURCES += \
+	%D%/ahead.c %D%/ahead.h \
 	%D%/announced.c %D%/announced.h \
 	%D%/attr_store.c %D%/attr_store.h \
 	%D%/attrs.c %D%/attrs.h \

@@ -352,6 +352,25 @@ void request_reply_entry(struct request *request, struct node *node)
 	end_answer(request);
 }
 
+void request_take_entry(struct request *request, struct node *node,
+			struct fuse_entry_param *ret_entry)
+{
+	fill_entry(request, node, ret_entry);
+	take(request->fs, node);
+}
+
+void request_reply_entries(struct request *request, struct bytes data, struct node *const *nodes,
+			   size_t count)
+{
+	fuse_req_t fuse = begin_answer(request);
+	bool taken = fuse && fuse_reply_buf(fuse, data.data, bytes_size(data)) == 0;
+
+	for (size_t i = 0; i < count; i++)
+		untake(request->fs, nodes[i], taken);
+	if (fuse)
+		end_answer(request);
+}
+
 bool request_reply_create(struct request *request, struct node *node, struct fuse_file_info *fi)
 {
 	struct fs *fs = request->fs;

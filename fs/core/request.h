@@ -87,6 +87,14 @@ bool request_submit(struct request *request, struct zk_request *zk_request, requ
 
 void request_reply_error(struct request *request, int error); /* 0: success without a body */
 void request_reply_entry(struct request *request, struct node *node);
+/*
+ * For READDIRPLUS. Each node whose entry is put into the answer gets a reference at once.
+ * request_reply_entries takes those back if the kernel does not accept the answer.
+ */
+void request_take_entry(struct request *request, struct node *node,
+			struct fuse_entry_param *ret_entry);
+void request_reply_entries(struct request *request, struct bytes data, struct node *const *nodes,
+			   size_t count);
 /* False if the kernel didn't take the handle, as its caller is gone: release it then. */
 bool request_reply_create(struct request *request, struct node *node, struct fuse_file_info *fi);
 bool request_reply_open(struct request *request, struct fuse_file_info *fi);

@@ -134,6 +134,8 @@ struct znode {
 	msec_t confirmed_ms;      /* loop time when the last question was sent that got a Stat */
 	unsigned confirmed_round; /* the cache's recent_round at its reply; 0: doubted since */
 	msec_t made_ms;           /* loop time when this mount created it; 0: it did not */
+	msec_t looked_up_ms;      /* this and the next: by a walk (fs/core/ahead.h), in loop time */
+	msec_t opened_ms;
 	/* For fs/core/listing.h: */
 	struct listing *listing; /* owned; or NULL */
 	unsigned unlisted_count; /* lookups that found no listing */
@@ -201,6 +203,9 @@ void znode_get(struct fs *fs, struct bytes path, unsigned want, znode_then_fn th
 
 /* The same for ZNODE_STAT and the parts that znode_is_shown_as_dir needs. */
 void znode_get_shown(struct fs *fs, struct bytes path, znode_then_fn then, void *data);
+
+/* The entry of path if znode_get_shown would answer from it at once, else NULL. */
+struct znode *znode_peek_shown(const struct fs *fs, struct bytes path);
 
 /*
  * Ask for one part, even if it is known. Nobody waits for the answer, and nothing is asked without

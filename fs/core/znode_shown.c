@@ -74,6 +74,15 @@ static unsigned missing_to_show(const struct fs *fs, const struct znode *znode)
 	return znode->stat.data_length == 0 || node_shows_link(fs, znode) ? ZNODE_DATA : 0;
 }
 
+struct znode *znode_peek_shown(const struct fs *fs, struct bytes path)
+{
+	struct znode *znode = znode_peek(fs, path);
+
+	if (!znode || !(znode->known & ZNODE_STAT) || !znode_is_fresh(fs, znode))
+		return NULL;
+	return missing_to_show(fs, znode) ? NULL : znode;
+}
+
 static void on_show(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct showing *showing = data;

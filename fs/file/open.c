@@ -371,6 +371,8 @@ static void on_settled(void *data, int error)
 		on_opened(opening, ESTALE);
 		return;
 	}
+	if (needs_value)
+		ahead_open(opening->fs, node);
 	opening->join = join_begin(on_opened, opening);
 	if (is_writing(opening)) {
 		join_wait(opening->join);

@@ -21,6 +21,12 @@ enum {
 	DIR_AHEAD_PENDING_MAX = ZK_CLIENT_FLIGHT_MAX,
 	/* The smallest entry that the kernel is given: its header, and a name padded to 8 bytes. */
 	DIR_ENTRY_SIZE_MIN = 32,
+	DIR_PLUS_ENTRY_SIZE_MIN = 160,
+	/*
+	 * The kernel always begins with READDIRPLUS, and goes on with it if names were looked up. A
+	 * short first answer lets it find that out early.
+	 */
+	DIR_PROBE_COUNT = 16,
 	/* "." and ".." come first. */
 	DIR_DOTS = 2,
 };
@@ -43,6 +49,8 @@ struct reader {
 	off_t offset;
 	size_t at;  /* the first entry that may still be unknown */
 	size_t end; /* more than this don't fit */
+	bool is_plus;
+	bool wants_nodes;
 };
 
 struct stream {
@@ -269,6 +277,7 @@ static void on_opened(void *data, int32_t code, int error, struct znode *znode)
 		stream_release(stream);
 	} else {
 		take_znode(stream, znode);
+		ahead_opendir(stream->fs, znode);
 		give_stream(request, stream, &opendir->fi);
 	}
 	request_drop(request);
@@ -306,6 +315,13 @@ void dir_release(struct request *request, struct fuse_file_info *fi)
 
 static void answer_readers(struct stream *stream);
 
+static void leave_untyped(struct entry *entry, struct bytes path)
+{
+	entry->state = ENTRY_KNOWN;
+	entry->type = 0; /* DT_UNKNOWN */
+	entry->ino = node_ino(NODE_FILE, path, 0);
+}
+
 static void settle_entry(struct stream *stream, struct entry *entry, struct bytes path,
 			 int32_t code, int error, const struct znode *znode)
 {
@@ -318,8 +334,7 @@ static void settle_entry(struct stream *stream, struct entry *entry, struct byte
 	}
 	entry->state = ENTRY_KNOWN;
 	if (error == EACCES || (error == ETIMEDOUT && stream->fs->is_stale)) {
-		/* Without READ or a server its type isn't known: type stays 0 (DT_UNKNOWN). */
-		entry->ino = node_ino(NODE_FILE, path, 0);
+		leave_untyped(entry, path);
 		return;
 	}
 	if (error) {
@@ -379,17 +394,35 @@ static void ask_entry(struct stream *stream, size_t index)
 	free(path);
 }
 
-/* Ask for all entries before end, and for as many more as keep the server busy. */
-static void ask_until(struct stream *stream, size_t end)
+static void find_type(struct stream *stream, size_t index, bool may_ask)
+{
+	struct entry *entry = &stream->entries[index];
+	char *path = path_of(stream, bytes_of_text(entry->name));
+	const struct znode *znode = znode_peek_shown(stream->fs, bytes_of_text(path));
+
+	if (znode)
+		settle_entry(stream, entry, bytes_of_text(path), ZK_OK, 0, znode);
+	else if (may_ask)
+		ask_entry(stream, index);
+	else
+		leave_untyped(entry, bytes_of_text(path));
+	free(path);
+}
+
+/* Ask for all entries that the reader will get, and for as many more as keep the server busy. */
+static void ask_for(struct stream *stream, const struct reader *reader)
 {
 	size_t pending = zk_client_pending(client_session(stream->fs->client));
-	size_t last = pending < DIR_AHEAD_PENDING_MAX ? end + DIR_AHEAD_MAX : end;
+	bool may_ask = stream->count <= DIR_TYPED_MAX || reader->wants_nodes;
+	size_t last = reader->end;
 
+	if (may_ask && pending < DIR_AHEAD_PENDING_MAX)
+		last += DIR_AHEAD_MAX;
 	while (stream->asked < last && stream->asked < stream->count) {
 		size_t index = stream->asked++;
 
 		if (stream->entries[index].state == ENTRY_UNKNOWN)
-			ask_entry(stream, index);
+			find_type(stream, index, may_ask);
 	}
 }
 
@@ -411,30 +444,76 @@ static const char *shown_name(const struct stream *stream, const struct entry *e
 	return buf;
 }
 
+/* The node that a lookup of the entry would give, if the kernel may cache it; else NULL. */
+static struct node *node_of_entry(const struct stream *stream, const struct entry *entry)
+{
+	struct fs *fs = stream->fs;
+	const struct node *dir = stream->dir;
+	const struct znode *znode;
+	const struct node *node;
+	char *path;
+
+	if (!entry->is_znode || !dir->attached || dir->stale_until || fs->is_behind(fs, dir))
+		return NULL;
+	path = path_of(stream, bytes_of_text(entry->name));
+	znode = znode_peek_shown(fs, bytes_of_text(path));
+	node = node_of_path(fs, bytes_of_text(path));
+	free(path);
+	return znode && !(node && node->file) ? node_of_znode(fs, znode) : NULL;
+}
+
+/* An answer that is being put together. */
+struct answer {
+	char *data;
+	size_t size;
+	struct node **nodes;
+	size_t node_count;
+};
+
+/* False: the entry does not fit. */
+static bool add_to_answer(struct answer *answer, const struct stream *stream,
+			  const struct reader *reader, size_t index)
+{
+	const struct entry *entry = &stream->entries[index];
+	struct fuse_entry_param param = {.attr = {.st_ino = entry->ino, .st_mode = entry->type}};
+	fuse_req_t fuse = reader->request->fuse;
+	char buf[NAME_SIZE_MAX + 1];
+	const char *shown = shown_name(stream, entry, buf);
+	size_t size = reader->is_plus ? fuse_add_direntry_plus(fuse, NULL, 0, shown, NULL, 0)
+				      : fuse_add_direntry(fuse, NULL, 0, shown, NULL, 0);
+	char *at = answer->data + answer->size;
+	off_t next = (off_t)index + 1;
+	struct node *node;
+
+	ASSERT(entry->state == ENTRY_KNOWN);
+	if (size > reader->size - answer->size)
+		return false;
+	node = reader->wants_nodes ? node_of_entry(stream, entry) : NULL;
+	if (node) {
+		request_take_entry(reader->request, node, &param);
+		answer->nodes[answer->node_count++] = node;
+	}
+	answer->size += reader->is_plus
+				? fuse_add_direntry_plus(fuse, at, size, shown, &param, next)
+				: fuse_add_direntry(fuse, at, size, shown, &param.attr, next);
+	return true;
+}
+
 static void answer_reader(struct stream *stream, struct reader *reader)
 {
 	struct request *request = reader->request;
-	char *buf = mem_alloc(reader->size);
-	size_t used = 0;
+	struct node *nodes[DIR_WINDOW_MAX];
+	struct answer answer = {.data = mem_alloc(reader->size), .nodes = nodes};
 
 	for (size_t i = (size_t)reader->offset; i < reader->end && !request->answered; i++) {
-		const struct entry *entry = &stream->entries[i];
-		struct stat stat = {.st_ino = entry->ino, .st_mode = entry->type};
-		char shown[NAME_SIZE_MAX + 1];
-		size_t size;
-
-		if (entry->state == ENTRY_GONE)
-			continue;
-		ASSERT(entry->state == ENTRY_KNOWN);
-		size = fuse_add_direntry(request->fuse, buf + used, reader->size - used,
-					 shown_name(stream, entry, shown), &stat, (off_t)i + 1);
-		if (size > reader->size - used)
+		if (stream->entries[i].state != ENTRY_GONE &&
+		    !add_to_answer(&answer, stream, reader, i))
 			break;
-		used += size;
 	}
-	set_listing(stream, used > 0);
-	request_reply_data(request, buf, used);
-	free(buf);
+	set_listing(stream, answer.size > 0);
+	request_reply_entries(request, bytes_of(answer.data, answer.size), nodes,
+			      answer.node_count);
+	free(answer.data);
 }
 
 /*
@@ -503,7 +582,7 @@ static bool serve_reader(struct stream *stream, struct reader *reader)
 
 	do {
 		end = reader->end;
-		ask_until(stream, end);
+		ask_for(stream, reader);
 		if (stream->error) {
 			request_reply_error(reader->request, stream->error);
 			set_listing(stream, false);
@@ -523,7 +602,7 @@ static bool serve_reader(struct stream *stream, struct reader *reader)
 
 static void answer_readers(struct stream *stream)
 {
-	/* A question that is answered at once comes back here from within ask_until. */
+	/* A question that is answered at once comes back here from within ask_for. */
 	if (stream->answering)
 		return;
 	stream->answering = true;
@@ -537,14 +616,19 @@ static void answer_readers(struct stream *stream)
 	free_if_unused(stream);
 }
 
-static void begin_reading(struct stream *stream, struct request *request, size_t size, off_t offset)
+static void begin_reading(struct stream *stream, struct request *request, size_t size, off_t offset,
+			  bool is_plus)
 {
 	struct reader *reader = mem_zalloc(sizeof(*reader));
 	size_t begin = (size_t)offset < stream->count ? (size_t)offset : stream->count;
-	size_t room = size / DIR_ENTRY_SIZE_MIN + 1;
+	size_t room = size / (is_plus ? DIR_PLUS_ENTRY_SIZE_MIN : DIR_ENTRY_SIZE_MIN) + 1;
 
 	if (room > DIR_WINDOW_MAX)
 		room = DIR_WINDOW_MAX;
+	reader->is_plus = is_plus;
+	reader->wants_nodes = is_plus && (offset > 0 || ahead_expects_lookups(stream->fs));
+	if (is_plus && !reader->wants_nodes && room > DIR_PROBE_COUNT)
+		room = DIR_PROBE_COUNT;
 	reader->request = request;
 	reader->size = size;
 	reader->offset = (off_t)begin;
@@ -562,6 +646,7 @@ struct rewinding {
 	struct stream *stream;
 	struct request *request;
 	size_t size;
+	bool is_plus;
 };
 
 static void on_rewound(void *data, int32_t code, int error, struct znode *znode)
@@ -574,7 +659,7 @@ static void on_rewound(void *data, int32_t code, int error, struct znode *znode)
 		request_reply_error(request, error);
 	} else {
 		take_znode(stream, znode);
-		begin_reading(stream, request, rewinding->size, 0);
+		begin_reading(stream, request, rewinding->size, 0, rewinding->is_plus);
 	}
 	stream->asking--;
 	request_drop(request);
@@ -582,17 +667,18 @@ static void on_rewound(void *data, int32_t code, int error, struct znode *znode)
 	free_if_unused(stream);
 }
 
-void dir_read(struct request *request, struct fuse_file_info *fi, size_t size, off_t offset)
+void dir_read(struct request *request, struct fuse_file_info *fi, size_t size, off_t offset,
+	      bool is_plus)
 {
 	struct stream *stream = stream_of(fi);
 	struct rewinding *rewinding;
 
 	if (offset > 0 || !stream->was_read || stream->dir->kind != NODE_DIR) {
-		begin_reading(stream, request, size, offset);
+		begin_reading(stream, request, size, offset, is_plus);
 		return;
 	}
 	rewinding = mem_alloc(sizeof(*rewinding));
-	*rewinding = (struct rewinding){stream, request, size};
+	*rewinding = (struct rewinding){stream, request, size, is_plus};
 	request_hold(request);
 	stream->asking++;
 	znode_get(stream->fs, bytes_of_text(stream->dir->path), ZNODE_CHILDREN, on_rewound,

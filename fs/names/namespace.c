@@ -191,7 +191,8 @@ static void lookup_znode(struct op *op)
 	} else if (listing_lacks(op->fs, op_path(op))) {
 		on_lookup_znode(op, ZK_NONODE, ENOENT, NULL);
 	} else {
-		listing_renew(op->fs, op_path(op));
+		if (!listing_renew(op->fs, op_path(op)))
+			ahead_lookup(op->fs, op->dir, op_path(op));
 		znode_get_shown(op->fs, op_path(op), on_lookup_znode, op);
 	}
 }
