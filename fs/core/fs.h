@@ -147,6 +147,7 @@
  *	znode_impl.h    what the files of the cache share
  *	znode_acl.c     the ACLs in that cache
  *	znode_fresh.c   how long the cache may be used
+ *	znode_proof.c   renews the whole cache with one question to a zkfsd
  *	znode_shown.c   whether a znode is a file or a directory
  *	znode_stale  what the cache answers when no server does
  *	listing      which names a directory does not have

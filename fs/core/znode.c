@@ -355,6 +355,7 @@ void znode_doubt(struct fs *fs, struct bytes path)
 
 void znode_forget_all(struct fs *fs)
 {
+	znode_proof_forget(&fs->znodes);
 	map_for_each (&fs->znodes.by_path, at) {
 		struct znode *znode = map_item(at, struct znode, by_path);
 

@@ -167,6 +167,17 @@ typedef void (*znode_answered_fn)(struct fs *fs, struct znode *znode);
 /* The kernel begins to hold the znode's node. */
 typedef void (*znode_held_fn)(struct fs *fs, struct znode *znode);
 
+/* What a zkfsd has said of changes without events: see znode_proof.c. */
+struct znode_proof {
+	bool is_known;
+	bool is_asked;
+	bool is_refused; /* the server of this connection does not know the question */
+	zxid_t zxid;     /* of the last such change */
+	msec_t checked_ms;
+	unsigned checked_round;
+	uint64_t id;
+};
+
 struct znode_cache {
 	struct map by_path;
 	struct map by_hash; /* the entries that have an ACL */
@@ -176,6 +187,7 @@ struct znode_cache {
 	unsigned recent_round; /* counts znode_end_recent, from 1 */
 	bool watched;          /* the recursive watch is set: events cover all that is readable */
 	bool one_shot;         /* no recursive watch: one-shot watches cover what was asked about */
+	struct znode_proof proof;
 	bool warned_of_exposure;
 	unsigned malformed_count; /* of attributes that were logged as such */
 	struct list to_arm;

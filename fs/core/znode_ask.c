@@ -314,6 +314,7 @@ void znode_get(struct fs *fs, struct bytes path, unsigned want, znode_then_fn th
 	unsigned questions;
 	unsigned known;
 
+	znode_proof_renew(fs, znode);
 	if (want & ZNODE_CHILDREN)
 		listing_restore(&fs->znodes, znode);
 	/* A new Stat alone could show that the other parts are outdated. */

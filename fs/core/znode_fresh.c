@@ -28,6 +28,7 @@ void znode_note_checked(const struct fs *fs, struct znode *znode)
 {
 	znode->checked_ms = loop_now_ms(fs->loop);
 	znode->checked_round = fs->znodes.round;
+	znode->checked_zxid = zk_client_last_zxid(client_session(fs->client));
 }
 
 void znode_note_confirmed(const struct fs *fs, struct znode *znode, msec_t asked_ms)
@@ -37,9 +38,17 @@ void znode_note_confirmed(const struct fs *fs, struct znode *znode, msec_t asked
 	znode->has_answered = false;
 }
 
+static bool is_trusted(const struct fs *fs, msec_t checked_ms, unsigned checked_round)
+{
+	return checked_round == fs->znodes.round &&
+	       loop_now_ms(fs->loop) - checked_ms <=
+		       zk_client_timeout_ms(client_session(fs->client));
+}
+
 msec_t znode_fresh_ms(const struct fs *fs, const struct znode *znode)
 {
 	const struct zk_client *session = client_session(fs->client);
+	const struct znode_proof *proof = &fs->znodes.proof;
 	msec_t timeout_ms = zk_client_timeout_ms(session);
 	msec_t now_ms = loop_now_ms(fs->loop);
 	msec_t left_ms;
@@ -47,7 +56,9 @@ msec_t znode_fresh_ms(const struct fs *fs, const struct znode *znode)
 	if (!znode_is_covered(fs, znode))
 		return 0;
 	/* No event tells of a changed ACL, after which other events may fail to come. */
-	if (now_ms - znode->checked_ms > timeout_ms || znode->checked_round != fs->znodes.round)
+	if (!is_trusted(fs, znode->checked_ms, znode->checked_round) &&
+	    !(znode_proof_covers(fs, znode) &&
+	      is_trusted(fs, proof->checked_ms, proof->checked_round)))
 		return 0;
 	left_ms = timeout_ms / 3 - (now_ms - zk_client_last_heard(session));
 	return left_ms > 0 ? left_ms : 0;

@@ -40,4 +40,13 @@ void znode_note_checked(const struct fs *fs, struct znode *znode);
 /* That reply had its Stat, and the request was sent at asked_ms. */
 void znode_note_confirmed(const struct fs *fs, struct znode *znode, msec_t asked_ms);
 
+/* ---- znode_proof.c ---- */
+
+/* The znode is being used. If it expires soon, ask for a proof. Nobody waits for it. */
+void znode_proof_renew(struct fs *fs, const struct znode *znode);
+/* Whether the last proof counts as a reply about the znode. */
+bool znode_proof_covers(const struct fs *fs, const struct znode *znode);
+/* A proof holds for one connection. */
+void znode_proof_forget(struct znode_cache *cache);
+
 #endif

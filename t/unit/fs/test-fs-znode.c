@@ -12,6 +12,7 @@
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"
+#include "src/zk/unreported.h"
 #include "t/unit/lib/records.h"
 
 /* ---- a server that answers when the test says so ---- */
@@ -29,6 +30,7 @@ static struct list asked;
 static uint64_t id_last, abandoned_id;
 static int refusal;
 static msec_t now_ms, last_heard_ms;
+static zxid_t last_zxid;
 
 int client_submit(struct client *client, struct zk_request *request, zk_client_on_reply *on_reply,
 		  void *data, uint64_t *ret_id)
@@ -86,6 +88,11 @@ msec_t zk_client_timeout_ms(const struct zk_client *client)
 msec_t zk_client_last_heard(const struct zk_client *client)
 {
 	return last_heard_ms;
+}
+
+zxid_t zk_client_last_zxid(const struct zk_client *client)
+{
+	return last_zxid;
 }
 
 msec_t loop_now_ms(const struct loop *loop)
@@ -342,6 +349,7 @@ static void silence_for_a_third_of_the_timeout_ends_trust(void **state)
 	last_heard_ms = now_ms;
 	assert_false(znode_is_fresh(&fs, znode_peek(&fs, bytes_of_text("/a"))));
 	ask(&answer, "/a", ZNODE_DATA);
+	reply_error(ZK_OP_GET_DATA, ZK_UNREPORTED_PATH, ZK_NONODE);
 	reply_data("/a", bytes_of_text("value"), 3, 0);
 	assert_int_equal(answer.count, 1);
 }
@@ -592,6 +600,39 @@ static void a_value_is_not_passed_on_with_a_newer_stat(void **state)
 	assert_string_equal(answer.text, "new");
 }
 
+static bool is_fresh(const char *path)
+{
+	return znode_is_fresh(&fs, znode_peek(&fs, bytes_of_text(path)));
+}
+
+static void a_proof_renews_what_was_read_after_the_last_unreported_change(void **state)
+{
+	const char *paths[] = {"/early", "/late", "/asked", "/zookeeper/config"};
+	struct answer answer;
+	struct buf proof;
+
+	for (size_t i = 0; i < sizeof(paths) / sizeof(*paths); i++) {
+		last_zxid = 10 + (zxid_t)i;
+		ask(&answer, paths[i], ZNODE_DATA);
+		reply_data(paths[i], bytes_of_text("value"), 3, 0);
+	}
+	last_heard_ms = now_ms += 20000;
+	ask(&answer, "/asked", ZNODE_DATA);
+	buf_init(&proof, 8);
+	jute_write_long(&proof, 11);
+	reply(ZK_OP_GET_DATA, ZK_UNREPORTED_PATH, ZK_OUTCOME_REPLIED, ZK_OK, &proof);
+	buf_release(&proof);
+	reply_data("/asked", bytes_of_text("value"), 3, 0);
+	assert_true(is_fresh("/late"));
+	assert_false(is_fresh("/early"));
+	assert_false(is_fresh("/zookeeper/config"));
+	last_heard_ms = now_ms += 9001;
+	assert_false(is_fresh("/late"));
+	last_heard_ms = now_ms -= 9001;
+	znode_check_again(&fs);
+	assert_false(is_fresh("/late"));
+}
+
 /* ---- listings ---- */
 
 static bool lacks(const char *path)
@@ -718,6 +759,7 @@ int main(void)
 		test(memory_is_bounded_and_the_latest_stays),
 		test(a_loss_of_the_connection_forgets_all),
 		test(a_value_is_not_passed_on_with_a_newer_stat),
+		test(a_proof_renews_what_was_read_after_the_last_unreported_change),
 		test(a_listing_answers_for_a_second_after_its_question_was_sent),
 		test(a_listing_in_use_is_renewed_before_it_expires),
 		test(a_sync_a_lock_and_a_lost_connection_end_a_listing),
