@@ -413,7 +413,7 @@ static void find_type(struct stream *stream, size_t index, bool may_ask)
 static void ask_for(struct stream *stream, const struct reader *reader)
 {
 	size_t pending = zk_client_pending(client_session(stream->fs->client));
-	bool may_ask = stream->count <= DIR_TYPED_MAX || reader->wants_nodes;
+	bool may_ask = stream->count <= DIR_TYPED_MAX || (reader->is_plus && reader->offset > 0);
 	size_t last = reader->end;
 
 	if (may_ask && pending < DIR_AHEAD_PENDING_MAX)
@@ -445,7 +445,8 @@ static const char *shown_name(const struct stream *stream, const struct entry *e
 }
 
 /* The node that a lookup of the entry would give, if the kernel may cache it; else NULL. */
-static struct node *node_of_entry(const struct stream *stream, const struct entry *entry)
+static struct node *node_of_entry(const struct stream *stream, const struct reader *reader,
+const struct entry *entry)
 {
 	struct fs *fs = stream->fs;
 	const struct node *dir = stream->dir;
@@ -459,6 +460,9 @@ static struct node *node_of_entry(const struct stream *stream, const struct entr
 	znode = znode_peek_shown(fs, bytes_of_text(path));
 	node = node_of_path(fs, bytes_of_text(path));
 	free(path);
+	/* Only a node from READDIRPLUS tells the kernel that a name it has already is used. */
+	if (!reader->wants_nodes && !(node && node_is_live(node)))
+		return NULL;
 	return znode && !(node && node->file) ? node_of_znode(fs, znode) : NULL;
 }
 
@@ -488,7 +492,7 @@ static bool add_to_answer(struct answer *answer, const struct stream *stream,
 	ASSERT(entry->state == ENTRY_KNOWN);
 	if (size > reader->size - answer->size)
 		return false;
-	node = reader->wants_nodes ? node_of_entry(stream, entry) : NULL;
+	node = reader->is_plus ? node_of_entry(stream, reader, entry) : NULL;
 	if (node) {
 		request_take_entry(reader->request, node, &param);
 		answer->nodes[answer->node_count++] = node;

@@ -360,9 +360,11 @@ static const char *own_name(const struct node *node, const char *name)
 	return strncmp(name, prefix, size) == 0 ? name + size : NULL;
 }
 
-static bool is_posix_acl(const char *name)
+/* After EOPNOTSUPP, ls -l does not ask again for each file. */
+static bool is_unsupported(const char *name)
 {
-	return strncmp(name, "system.posix_acl_", strlen("system.posix_acl_")) == 0;
+	return strncmp(name, "system.posix_acl_", strlen("system.posix_acl_")) == 0 ||
+	       strcmp(name, "security.selinux") == 0;
 }
 
 void xattr_get(struct request *request, struct node *node, const char *name, size_t size)
@@ -371,7 +373,7 @@ void xattr_get(struct request *request, struct node *node, const char *name, siz
 	struct op *op;
 
 	if (!own || !is_name(own)) {
-		request_reply_error(request, is_posix_acl(name) ? EOPNOTSUPP : ENODATA);
+		request_reply_error(request, is_unsupported(name) ? EOPNOTSUPP : ENODATA);
 		return;
 	}
 	op = op_begin(request, node, ACTION_GET, own);
@@ -405,7 +407,7 @@ void xattr_remove(struct request *request, struct node *node, const char *name)
 	else if (own && is_name(own))
 		request_reply_error(request, EPERM);
 	else
-		request_reply_error(request, is_posix_acl(name) ? EOPNOTSUPP : ENODATA);
+		request_reply_error(request, is_unsupported(name) ? EOPNOTSUPP : ENODATA);
 }
 
 void xattr_list(struct request *request, size_t size)
