@@ -119,11 +119,11 @@ test_expect_success 'an expired tree is renewed in batches, and by one question 
 	{ test $TEST_SERVER != zkfsd || test $requests -le 5; }
 EOT
 
-test_expect_success 'watch=nodes: no operation takes more than two' - <<\EOT
+test_expect_success 'watch=nodes: missing names, creates and grep -r take as few' - <<\EOT
 	remount timeout=60,watch=nodes &&
 	takes 0 'touch a && ls' 'test ! -e b' &&
-	takes 4 'ls' 'echo 1 >a && mkdir b' &&
-	at_most_trips 425 far eval 'grep -r value far/tree >found' &&
+	takes 2 'ls' 'echo 1 >a && mkdir b' &&
+	at_most_trips 42 far eval 'grep -r value far/tree >found' &&
 	test_equal 425 "$(wc -l <found)"
 EOT
 

@@ -123,12 +123,20 @@ EOT
 mount=trusted
 
 test_expect_success 'with credentials, a value never has the earlier ACL of its directory' - <<\EOT
-	begin && race 'setfattr -n user.zk.acl -v auth::cdrwa $near' 'echo secret >$far/f' &&
-	test_equal "$(zk_field acl $near)" "$(zk_field acl $near/f)" &&
-	test_equal 0 "$(zk_field aversion $near/f)"
+	for create in 'echo secret >$far/f' 'echo secret | tee $far/.sequential/f'
+	do
+		begin && race 'setfattr -n user.zk.acl -v auth::cdrwa $near' "$create" &&
+		test_equal "$(zk_field acl $near)" "$(zk_field acl $near/f*)" &&
+		test_equal 0 "$(zk_field aversion $near/f*)" || return 1
+	done
 EOT
 
 mount=plain
+
+test_expect_success 'mv onto the data of the root, which is in no listing' - <<\EOT
+	zk create /for-root value && sync plain && mv plain/for-root plain/.data &&
+	test_equal value "$(zk get /)"
+EOT
 
 test_expect_success 'after a sync, a cached tree shows new ACLs and unreadable names' - <<\EOT
 	begin && echo 1 >$far/a && echo 2 >$far/b && grep -r . $far && sync $far && grep -r . $far &&

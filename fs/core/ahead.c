@@ -17,6 +17,7 @@ enum {
 	CREDIT_OF_NAME = 128,
 	CREDIT_OF_DIR = 256,
 	PASSES_MAX = 8,
+	PENDING_MAX = 2 * ZK_CLIENT_FLIGHT_MAX, /* with more requests waiting, no pass begins */
 	VALUE_STEPS = 64,
 	LOOKUP_DIRS = 32,
 	/* A value that a lookup fetches counts as its size plus the cost of a request. */
@@ -105,9 +106,7 @@ static void visit(struct pass *pass, struct bytes path)
 		if (!znode || !is_out_of_reach(znode))
 			want(pass, path, false);
 	} else if (znode_is_shown_as_dir(fs, znode)) {
-		/* One-shot watches stay on the server, so they are set only where the walk is. */
-		if (!fs->znodes.one_shot)
-			visit_children(pass, znode, 0);
+		visit_children(pass, znode, 0);
 	} else if (fs->ahead.value_steps > 0 && is_worth_reading(znode)) {
 		pass->size += (size_t)znode->stat.data_length;
 		if (!(znode->known & ZNODE_DATA))
@@ -173,7 +172,7 @@ static void on_answer(void *data, int32_t code, int error, struct znode *znode)
 static bool has_idle_server(const struct fs *fs)
 {
 	return fs->session_live && !fs->closing &&
-	       zk_client_pending(client_session(fs->client)) < 2 * ZK_CLIENT_FLIGHT_MAX;
+	       zk_client_pending(client_session(fs->client)) < PENDING_MAX;
 }
 
 static void run_pass(struct fs *fs)

@@ -112,12 +112,12 @@ int birth_in_dir(struct birth *birth, const struct fs *fs, const struct znode *d
 	return 0;
 }
 
-bool birth_must_ask(const struct fs *fs, const struct znode *dir)
+bool birth_must_ask(const struct fs *fs, const struct znode *dir, bool is_sequential)
 {
 	const struct fs_options *options = fs->options;
 	bool has_credentials = options->auth_count > 0 || options->sasl || options->cert;
 
-	return birth_inherits(options) && has_credentials && dir->has_answered;
+	return birth_inherits(options) && has_credentials && (dir->has_answered || is_sequential);
 }
 
 void birth_before_create(const struct birth *birth, struct fs *fs, struct bytes path)
@@ -130,8 +130,8 @@ void birth_after_create(const struct birth *birth, struct fs *fs, struct bytes p
 			bool is_sequential)
 {
 	listing_refresh(fs, path);
-	/* Only a read shows that the session may read the new znode, and so may cache it. */
-	if (!is_sequential && !protect_is_public(&birth->acls))
+	/* The new znode can be cached once a read has shown that events of it will come. */
+	if (!is_sequential && (fs->znodes.one_shot || !protect_is_public(&birth->acls)))
 		znode_refresh(fs, path, ZNODE_CHILDREN);
 }
 

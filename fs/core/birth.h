@@ -38,7 +38,7 @@ int birth_in_dir(struct birth *birth, const struct fs *fs, const struct znode *d
  * repair (fs/core/repair.h) would leave a secret readable for a round trip, so a mount with
  * credentials asks, unless the lookup of the name has done so.
  */
-bool birth_must_ask(const struct fs *fs, const struct znode *dir);
+bool birth_must_ask(const struct fs *fs, const struct znode *dir, bool is_sequential);
 
 /* Call the first right before the create is submitted, and the second right after. */
 void birth_before_create(const struct birth *birth, struct fs *fs, struct bytes path);

@@ -1,6 +1,7 @@
 #include "fs/core/znode_stale.h"
 
 #include "fs/core/fs.h"
+#include "fs/core/listing.h"
 
 void znode_stale_keep(struct fs *fs)
 {
@@ -9,6 +10,7 @@ void znode_stale_keep(struct fs *fs)
 
 		znode->known = 0;
 		znode->is_kept = znode->last_known != 0;
+		listing_drop(&fs->znodes, znode);
 	}
 }
 

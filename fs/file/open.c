@@ -628,8 +628,12 @@ static void create_now(struct opening *opening)
 	request.session_bound = true;
 	change_own_begin(fs, ZK_EVENT_NODE_CREATED, path);
 	birth_before_create(&opening->birth, fs, path);
-	if (request_submit(opening->request, &request, on_created, opening))
-		birth_after_create(&opening->birth, fs, path, opening->mode.sequential);
+	if (!request_submit(opening->request, &request, on_created, opening))
+		return;
+	birth_after_create(&opening->birth, fs, path, opening->mode.sequential);
+	/* Unlike exists, this sets the data watch only if the create succeeds. */
+	if (fs->znodes.one_shot && !opening->mode.sequential)
+		znode_refresh(fs, path, ZNODE_DATA);
 }
 
 /* ---- creating .data now: null data becomes empty ---- */

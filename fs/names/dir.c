@@ -446,7 +446,7 @@ static const char *shown_name(const struct stream *stream, const struct entry *e
 
 /* The node that a lookup of the entry would give, if the kernel may cache it; else NULL. */
 static struct node *node_of_entry(const struct stream *stream, const struct reader *reader,
-const struct entry *entry)
+				  const struct entry *entry)
 {
 	struct fs *fs = stream->fs;
 	const struct node *dir = stream->dir;

@@ -287,7 +287,7 @@ static void op_prepare_birth(struct op *op, const struct place *place, void (*th
 	}
 	/* Each create outdates the Stat of the directory, but not its ACL. */
 	dir = znode_peek(op->fs, zk_path_parent(op_path(op)));
-	if (dir && creates_with_value(op) && birth_must_ask(op->fs, dir))
+	if (dir && creates_with_value(op) && birth_must_ask(op->fs, dir, op->mode.sequential))
 		znode_forget(op->fs, zk_path_parent(op_path(op)), ZNODE_ACL);
 	if (dir && znode_is_fresh(op->fs, dir))
 		on_dir_of_birth(op, ZK_OK, 0, dir);

@@ -292,6 +292,13 @@ static void on_source(void *data, int32_t code, int error, struct znode *znode)
 		look_at_target(renaming);
 }
 
+static bool may_have_target(const struct renaming *renaming)
+{
+	if (renaming->target == TARGET_DATA || renaming->target == TARGET_MODE)
+		return renaming->target == TARGET_DATA;
+	return !listing_lacks(renaming->fs, to_path(renaming));
+}
+
 /* The questions about the target go out with those about the source. */
 static void read_source(struct renaming *renaming)
 {
@@ -300,7 +307,7 @@ static void read_source(struct renaming *renaming)
 	if (!renaming->trusts_acls) {
 		distrust_acl(fs, from_path(renaming));
 		znode_refresh(fs, from_path(renaming), ZNODE_DATA);
-		if (renaming->target != TARGET_MODE && !listing_lacks(fs, to_path(renaming))) {
+		if (may_have_target(renaming)) {
 			distrust_acl(fs, to_path(renaming));
 			znode_refresh(fs, to_path(renaming), ZNODE_STAT);
 		}
