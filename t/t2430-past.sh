@@ -229,6 +229,12 @@ test_expect_success 'an erased value is refused at once, and leaves the files of
 	wait_for 30 "! grep -rl hunter2 server/data/zkfs-1/history*"
 '
 
+test_expect_success 'the record of an erase is readable unless it would give away a name' '
+	cli ls -R /zookeeper &&
+	as super erase /log/private/hidden-name &&
+	test_fails_with "nsufficient permission" cli get /zookeeper/erased/0000000001
+'
+
 test_expect_success 'history.showAuthors shows them to everybody, also after a restart' '
 	stop_zkfsd &&
 	echo history.showAuthors=true >>server/zoo.cfg &&

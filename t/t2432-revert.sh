@@ -109,6 +109,19 @@ test_expect_success 'containers and TTL znodes keep their kind' '
 	! grep -e "not atomic" -e "another kind" err
 '
 
+test_expect_success 'a queue that comes back goes on after its highest number' '
+	lines "create /queue" "create -s /queue/n-" "create -s /queue/n-" "create -s /queue/n-" \
+		"create /queue/at-1798135200" "delete /queue/n-0000000000" \
+		"delete /queue/n-0000000001" | cli &&
+	remember /queue &&
+	cli deleteall /queue &&
+	cli revert -n /queue "$moment" >out &&
+	test_grep "^advance-counter /queue$" out &&
+	cli revert /queue "$moment" &&
+	is_back /queue &&
+	test_equal /queue/n-0000000003 "$(zk create -s /queue/n-)"
+'
+
 test_expect_success 'a missing parent is named' '
 	cli deleteall /kinds &&
 	test_fails_with "revert the parent" cli revert /kinds/ttl "$moment"

@@ -356,6 +356,24 @@ bool command_version_option(struct shell *shell, const char *text, int32_t *ret_
 	return true;
 }
 
+struct zk_acls command_world_acls(int32_t perms, struct buf *memory)
+{
+	buf_reset(memory);
+	zk_acl_write(memory,
+		     &(struct zk_acl){perms, bytes_of_text("world"), bytes_of_text("anyone")});
+	return (struct zk_acls){1, buf_bytes(memory)};
+}
+
+bool command_is_public(const struct zk_acls *acls)
+{
+	struct zk_acl acl;
+
+	for (size_t at = 0; zk_acls_next(acls, &at, &acl);)
+		if ((acl.perms & ZK_PERM_READ) && bytes_equal_text(acl.scheme, "world"))
+			return true;
+	return false;
+}
+
 void command_print_stat(struct shell *shell, struct answer *answer)
 {
 	if (!answer->is_resolved) {

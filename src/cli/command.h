@@ -77,6 +77,11 @@ bool command_version_option(struct shell *shell, const char *text, int32_t *ret_
 void command_acls(struct shell *shell, const char *text, struct buf *encoded,
 		  struct zk_acls *ret_acls);
 
+/* The ACL that gives everybody those permissions. It points into memory, which is emptied. */
+struct zk_acls command_world_acls(int32_t perms, struct buf *memory);
+/* Whether the ACL lets everybody read. */
+bool command_is_public(const struct zk_acls *acls);
+
 /* Print the Stat that the answer to a set or a setAcl is. */
 void command_print_stat(struct shell *shell, struct answer *answer);
 

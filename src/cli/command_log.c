@@ -176,10 +176,31 @@ static int32_t create(struct shell *shell, const char *path, struct bytes data,
 	return session_ask(shell->session, &request, answer);
 }
 
+/* Whether everybody may list all znodes above the path. */
+static bool is_name_public(struct shell *shell, struct bytes path)
+{
+	bool is_public = true;
+
+	while (is_public && bytes_size(path) > 1) {
+		struct zk_get_acl_response response;
+		struct zk_request request;
+		struct answer answer;
+
+		path = zk_path_parent(path);
+		zk_request_get_acl(&request, path);
+		is_public = session_ask(shell->session, &request, &answer) == ZK_OK;
+		if (is_public) {
+			zk_get_acl_response_read(&answer.body, &response);
+			is_public = !answer.body.error && command_is_public(&response.acls);
+		}
+		answer_release(&answer);
+	}
+	return is_public;
+}
+
 /* Apache's servers enforce only the ACLs, so these let nobody but the super user write. */
 static int record_erase(struct shell *shell, struct bytes path)
 {
-	const struct zk_acl nobody = {0, bytes_of_text("world"), bytes_of_text("anyone")};
 	struct zk_acls acls = zk_acls_read_only();
 	struct answer answer;
 	struct buf encoded;
@@ -190,8 +211,8 @@ static int record_erase(struct shell *shell, struct bytes path)
 	buf_init(&encoded, SIZE_MAX);
 	if (code == ZK_OK || code == ZK_NODEEXISTS) {
 		answer_release(&answer);
-		zk_acl_write(&encoded, &nobody);
-		acls = (struct zk_acls){1, buf_bytes(&encoded)};
+		/* An unreadable znode stops ls -R, so only a private name gets one. */
+		acls = command_world_acls(is_name_public(shell, path) ? ZK_PERM_READ : 0, &encoded);
 		code = create(shell, ZK_PAST_ERASED_PATH "/", path, &acls, ZK_PERSISTENT_SEQUENTIAL,
 			      &answer);
 	}

@@ -9,6 +9,8 @@
 #include "src/zk/opcode.h"
 #include "src/zk/path.h"
 
+#define SCRATCH_NAME ".zkcli-revert"
+
 enum {
 	/* A revert that is not atomic anyway keeps its transactions short. */
 	BATCH_COUNT_MAX = 1000,
@@ -55,12 +57,25 @@ static size_t size_of(const struct sending *sending, const struct revert_step *s
 	const struct zk_past_znode *then = &step->znode->then.znode;
 	size_t size = PART_SIZE_MAX + strlen(step->znode->path);
 
+	if (step->verb == REVERT_ADVANCE)
+		return 2 * (size + sizeof(SCRATCH_NAME)) + bytes_size(zk_acls_open().encoded);
 	if (step->verb == REVERT_CREATE)
 		size += bytes_size(then->acls.encoded) +
 			(step->znode->needs_temporary_acl ? sending->own_entry.size : 0);
 	if (step->verb == REVERT_CREATE || step->verb == REVERT_SET)
 		size += bytes_size(then->data);
 	return size;
+}
+
+/* Nobody may read the child, so no watcher is told its name. */
+static void append_advance(struct sending *sending, struct zk_request *multi, struct bytes parent)
+{
+	char *path = zk_path_join(parent, bytes_of_text(SCRATCH_NAME));
+	struct zk_acls acls = command_world_acls(0, &sending->acls);
+
+	zk_request_multi_create(multi, bytes_of_text(path), BYTES_NULL, &acls, ZK_PERSISTENT);
+	zk_request_multi_delete(multi, bytes_of_text(path), -1);
+	free(path);
 }
 
 static void append_part(struct sending *sending, struct zk_request *multi,
@@ -80,6 +95,8 @@ static void append_part(struct sending *sending, struct zk_request *multi,
 		zk_request_multi_set_data(multi, path, then->data, version);
 	} else if (step->verb == REVERT_DELETE) {
 		zk_request_multi_delete(multi, path, version);
+	} else if (step->verb == REVERT_ADVANCE) {
+		append_advance(sending, multi, path);
 	} else {
 		zk_request_multi_check(multi, path, version);
 	}
@@ -131,6 +148,19 @@ static int fail_step(struct sending *sending, const struct revert_step *step,
 	return SHELL_FAILED;
 }
 
+static const struct revert_step *step_of_part(const struct revert_step *steps, size_t count,
+					      size_t part)
+{
+	size_t step = 0;
+
+	for (size_t end = 0; step + 1 < count; step++) {
+		end += steps[step].verb == REVERT_ADVANCE ? 2 : 1;
+		if (part < end)
+			break;
+	}
+	return &steps[step];
+}
+
 static int send_multi(struct sending *sending, const struct revert_step *steps, size_t count)
 {
 	struct zk_request request;
@@ -145,7 +175,7 @@ static int send_multi(struct sending *sending, const struct revert_step *steps, 
 	if (session_ask(sending->shell->session, &request, &answer) == ZK_OK && !answer.is_resolved)
 		answer.code = zk_multi_reply_error(answer.body, &failed);
 	if (answer.code != ZK_OK)
-		status = fail_step(sending, &steps[failed < count ? failed : 0], &answer);
+		status = fail_step(sending, step_of_part(steps, count, failed), &answer);
 	else
 		sending->done_count += count;
 	answer_release(&answer);
@@ -208,8 +238,8 @@ static int send_in_steps(struct sending *sending)
 		const struct revert_step *steps = &revert->steps[sending->done_count];
 		size_t count = count_fitting(sending, sending->done_count, BATCH_COUNT_MAX);
 
-		if (count > 0) {
-			status = send_multi(sending, steps, count);
+		if (count > 0 || steps->verb == REVERT_ADVANCE) {
+			status = send_multi(sending, steps, count > 0 ? count : 1);
 		} else {
 			count = count_sets_of_acls(revert, sending->done_count);
 			status = send_alone(sending, steps, count > 0 ? count : 1);
@@ -260,7 +290,7 @@ static bool needs_temporary_acl(const struct revert *revert)
 /* The client's logins, or its address if it has none. */
 static void write_own_entry(struct buf *entry, struct jute_reader *ids)
 {
-	struct zk_acl acl = {ZK_PERM_CREATE | ZK_PERM_ADMIN, bytes_of_text("auth"),
+	struct zk_acl acl = {ZK_PERM_CREATE | ZK_PERM_DELETE | ZK_PERM_ADMIN, bytes_of_text("auth"),
 			     bytes_of_text("")};
 	struct zk_client_info id;
 
@@ -294,7 +324,8 @@ static void print_plan(const struct revert *revert)
 	static const char *const verbs[] = {[REVERT_CREATE] = "create",
 					    [REVERT_DELETE] = "delete",
 					    [REVERT_SET] = "set",
-					    [REVERT_SET_ACL] = "setAcl"};
+					    [REVERT_SET_ACL] = "setAcl",
+					    [REVERT_ADVANCE] = "advance-counter"};
 	struct shell *shell = revert->shell;
 
 	for (size_t i = 0; i < revert->step_count; i++) {
@@ -302,6 +333,8 @@ static void print_plan(const struct revert *revert)
 		struct bytes path =
 			session_path_inside(shell->session, bytes_of_text(step->znode->path));
 
+		if (i > 0 && step->verb == step[-1].verb && step->znode == step[-1].znode)
+			continue;
 		buf_printf(&shell->out, "%s %.*s\n", verbs[step->verb], path.size,
 			   (const char *)path.data);
 		shell_print(shell);

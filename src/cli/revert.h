@@ -27,13 +27,23 @@ struct revert_znode {
 	bool is_left;      /* It is neither created nor deleted, whatever the sides say. */
 	bool data_differs; /* of one that exists on both sides, as is the next */
 	bool acl_differs;
-	bool has_masked_acl;  /* The old ACL has a digest whose hash the client may not see. */
-	int32_t needed_perms; /* for its value and its children */
+	bool has_masked_acl;   /* The old ACL has a digest whose hash the client may not see. */
+	int32_t needed_perms;  /* for its value and its children */
+	int64_t created_count; /* of its children */
+	int64_t next_number;   /* the one after the highest of its old sequential children, or 0 */
+	int64_t advance_count;
 	bool sets_acl_first;
 	bool needs_temporary_acl;
 };
 
-enum revert_verb { REVERT_CREATE, REVERT_DELETE, REVERT_SET, REVERT_SET_ACL, REVERT_CHECK };
+enum revert_verb {
+	REVERT_CREATE,
+	REVERT_DELETE,
+	REVERT_SET,
+	REVERT_SET_ACL,
+	REVERT_ADVANCE, /* its sequence counter by one: a child is created and deleted at once */
+	REVERT_CHECK,
+};
 
 struct revert_step {
 	enum revert_verb verb;

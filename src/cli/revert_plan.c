@@ -2,13 +2,18 @@
  * The order of the writes:
  *
  *  1. ACLs that must be back before the znode is written, or that hide the old value
- *  2. deletes, children first; then creates and values, parents first
+ *  2. deletes, children first; then creates and values, parents first; then sequence counters
  *  3. the other ACLs
  *
  * A multi can't hold a setACL, so only the second part can be one transaction.
  */
+#include <stdlib.h>
+
 #include "src/base/mem.h"
+#include "src/cli/command.h"
 #include "src/cli/revert.h"
+
+enum { SEQUENCE_SIZE = 10, ADVANCE_COUNT_MAX = 100000 };
 
 static void add_step(struct revert *revert, enum revert_verb verb, const struct revert_znode *znode)
 {
@@ -17,33 +22,71 @@ static void add_step(struct revert *revert, enum revert_verb verb, const struct 
 	revert->steps[revert->step_count++] = (struct revert_step){verb, znode};
 }
 
+/* ---- sequence counters ---- */
+
+/* The next sequential child gets this number. It counts the children that were ever created. */
+static int64_t counter_of(const struct revert_side *side)
+{
+	const struct zk_stat *stat = &side->znode.stat;
+
+	return side->exists ? ((int64_t)(uint32_t)stat->cversion + stat->num_children) / 2 : 0;
+}
+
+/* -1 if the path does not end with one. */
+static int64_t number_of(const char *path)
+{
+	const char *end = path + strlen(path);
+
+	if (end - path <= SEQUENCE_SIZE ||
+	    strspn(end - SEQUENCE_SIZE, "0123456789") < SEQUENCE_SIZE)
+		return -1;
+	return strtoll(end - SEQUENCE_SIZE, NULL, 10);
+}
+
+/*
+ * A znode that was deleted counts from 0 again. It would give lower numbers than its old children
+ * have, and then fail for ever at the first name that is taken.
+ */
+static void plan_counter(const struct revert *revert, struct revert_znode *znode)
+{
+	int64_t missing = znode->next_number - counter_of(&znode->now) - znode->created_count;
+
+	if (missing > ADVANCE_COUNT_MAX) {
+		revert_note(
+			revert, znode,
+			"its sequence counter is too far behind to be restored, so new sequential "
+			"children will get lower numbers than the old ones");
+	} else if (missing > 0) {
+		znode->advance_count = missing;
+		znode->needed_perms |= ZK_PERM_CREATE | ZK_PERM_DELETE;
+	}
+}
+
+/* ---- the plan ---- */
+
 /* Children come first, so a znode that must stay keeps all znodes above it. */
 static void tell_parents(struct revert *revert)
 {
 	for (size_t i = revert->znode_count; i-- > 1;) {
 		const struct revert_znode *znode = &revert->znodes[i];
 		struct revert_znode *parent = &revert->znodes[znode->parent];
+		int64_t number = number_of(znode->path);
 
 		if (znode->now.exists && znode->is_left && revert_deletes(parent)) {
 			revert_note(revert, parent,
 				    "is not removed, because a znode below it stays");
 			parent->is_left = true;
 		}
-		if (revert_creates(znode))
+		if (znode->then.exists && number >= parent->next_number &&
+		    number < counter_of(&parent->then))
+			parent->next_number = number + 1;
+		if (revert_creates(znode)) {
 			parent->needed_perms |= ZK_PERM_CREATE;
+			parent->created_count++;
+		}
 		if (revert_deletes(znode))
 			parent->needed_perms |= ZK_PERM_DELETE;
 	}
-}
-
-static bool is_public(const struct zk_acls *acls)
-{
-	struct zk_acl acl;
-
-	for (size_t at = 0; zk_acls_next(acls, &at, &acl);)
-		if ((acl.perms & ZK_PERM_READ) && bytes_equal_text(acl.scheme, "world"))
-			return true;
-	return false;
 }
 
 static bool grants(const struct revert_side *side, int32_t perms)
@@ -67,7 +110,7 @@ static void check_permissions(struct revert *revert, struct revert_znode *znode)
 		revert_object(revert, znode, "you may not change its ACL");
 	znode->sets_acl_first =
 		znode->acl_differs && grants(&znode->then, needed) &&
-		(!grants(&znode->now, needed) || !is_public(&znode->then.znode.acls));
+		(!grants(&znode->now, needed) || !command_is_public(&znode->then.znode.acls));
 	if (!znode->sets_acl_first && !grants(&znode->now, needed))
 		revert_object(revert, znode,
 			      needed & ~znode->now.znode.perms & ZK_PERM_WRITE
@@ -90,6 +133,9 @@ static void add_steps(struct revert *revert)
 		if (revert_creates(znode) || znode->data_differs)
 			add_step(revert, znode->data_differs ? REVERT_SET : REVERT_CREATE, znode);
 	for (znode = first; znode < end; znode++)
+		for (int64_t i = 0; i < znode->advance_count; i++)
+			add_step(revert, REVERT_ADVANCE, znode);
+	for (znode = first; znode < end; znode++)
 		if (znode->needs_temporary_acl || (znode->acl_differs && !znode->sets_acl_first))
 			add_step(revert, REVERT_SET_ACL, znode);
 }
@@ -98,8 +144,10 @@ int revert_plan(struct revert *revert)
 {
 	if (revert->obstacle_count == 0) {
 		tell_parents(revert);
-		for (size_t i = 0; i < revert->znode_count; i++)
+		for (size_t i = 0; i < revert->znode_count; i++) {
+			plan_counter(revert, &revert->znodes[i]);
 			check_permissions(revert, &revert->znodes[i]);
+		}
 	}
 	if (revert->obstacle_count > 0)
 		return shell_fail(revert->shell, "Nothing was changed, because of %zu obstacle%s",
