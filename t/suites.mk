@@ -13,7 +13,7 @@ longest = t/sim/store/test-store-crash $(call scripts, \
 # Plain scripts/test runs these: at least one script for each part of the product.
 basic_scripts = $(call scripts, \
 	t0000 t0001 t0002 t0005 t0010 t2000 t2001 t2010 t2014 t2018 t2020 t2040 t2060 t2070 t2080 \
-	t2120 t2190 t2310 t2320 t2400 t2405 t2410 t2420 t3000 t3010 t3100 t3105 t3110 t3121 t3130 \
+	t2120 t2190 t2310 t2320 t2400 t2405 t2410 t2420 t2432 t3000 t3010 t3100 t3105 t3110 t3121 t3130 \
 	t3140 t3170 t3171 t3230 t3250 t3310 t3400 t3410 t3430 t3500 t4000 t4060 t4070 t4072 t4074 \
 	t4090 t4340 t4370 t4380 t4502 t4520 t4530 t4600 t4610)
 
@@ -21,13 +21,13 @@ basic_scripts = $(call scripts, \
 unsanitized_scripts = $(call scripts, \
 	t0000 t0001 t0002 t0010 t0020 t2081 t2100 t2140 t2300 t2310 t3120 t3150 t3160 t3161 t3172 \
 	t3173 t3200 t3420 t3600 t4010 t4030 t4110 t4120 t4130 t4140 t4170 t4200 t4210 t4212 t4220 t4305 \
-	t4330 t4340 t4350 t4360 t4390 t4392 t4394 t4400)
+	t4330 t4340 t4350 t4360 t4390 t4392 t4394 t4400 t4632)
 
 # These run under the sanitizers only, and skip nothing there.
 sanitized_scripts = $(call scripts, \
 	t2002 t2030 t2050 t2110 t2330 t3106 t3107 t3108 t3141 t3210 t3220 t3230 t3240 t3300 t3610 \
 	t3620 t4020 t4040 t4045 t4050 t4080 t4100 t4150 t4160 t4300 t4310 t4320 t4500 t4504 t4506 \
-	t4540 t4560)
+	t4540 t4560 t2432 t4630)
 
 # make suite SUITE=NAME builds and runs suite_NAME, with the variables in environment_NAME.
 suite_quick = $(unit_tests) $(fuzzers) $(call scripts,t0001 t0002 t2190)
@@ -50,8 +50,9 @@ environment_sanitizers = STORE_EVERY=16 SNAP_STEPS=12 ZABSIM_SEEDS=200 REPLICASI
 #	HTTP			t2405
 #	name look-ups		test-io, t3010, t4506
 #	SASL and OCSP workers	test-sasl, t4506
+#	readers of the past	t2430
 #	the mount		t3100, t3230
-suite_threads = $(call scripts,t4000 t4370 t4506 t2020 t2405 t3010 t3100 t3230) \
+suite_threads = $(call scripts,t4000 t4370 t4506 t2020 t2405 t2430 t3010 t3100 t3230) \
 	$(filter t/unit/store/test-store% t/unit/net/test-io% t/unit/net/test-sasl \
 		t/unit/zkfsd/test-driver-commit,$(unit_tests))
 environment_threads = STORE_EVERY=16 TEST_SERVERS=zkfsd

@@ -97,6 +97,7 @@ test_expect_success 'a server without a quorum answers for a zxid, and not for a
 	cli set /a old &&
 	at=/zookeeper/at/$(now) &&
 	cli set /a new &&
+	test_status 1 cli delete /missing &&
 	for member in 2 3 4
 	do
 		stop_member $member || return 1

@@ -21,8 +21,7 @@ test_expect_success 'the author of a write through an Apache follower is known' 
 	lines "create /key hunter2" "set /key harmless" | as alice &&
 	on 1 &&
 	as super log /key >out &&
-	test_equal 2 "$(grep -c "from 127.0.0.1 as digest:alice$" out)" &&
-	at=/zookeeper/at/$(sed -n "s/ .* create .*//p" out)
+	test_equal 2 "$(grep -c "from 127.0.0.1 as digest:alice$" out)"
 '
 
 test_expect_success 'Apache is asked without harm, and its clients cannot erase' '
@@ -38,6 +37,8 @@ test_expect_success 'Apache reads its log again, and an erase passes through it 
 	start_member apache 3 &&
 	let_lead 3 &&
 	on 1 &&
+	cli set /key hunter2 &&
+	at=/zookeeper/at/$(now) &&
 	as alice set /key later &&
 	as super log /key >out &&
 	head -n 1 out >newest &&

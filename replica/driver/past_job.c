@@ -57,6 +57,18 @@ static int resolve_zxid(struct past_inquiry *inquiry, zxid_t zxid)
 	return error;
 }
 
+/* Without a leader, only a later change proves that this server has all changes up to a time. */
+static int check_cut_off(struct past_inquiry *inquiry)
+{
+	zxid_t last_change;
+	int error = history_find_zxid(inquiry->reader, INT64_MAX, &last_change, &inquiry->message);
+
+	if (error < 0 || inquiry->answer.zxid < last_change)
+		return error;
+	return refuse_moment(inquiry, "This server has no leader, and may have missed changes "
+				      "before that time");
+}
+
 static int resolve(struct past_inquiry *inquiry)
 {
 	const struct zk_when *when = &inquiry->question.when;
@@ -73,11 +85,7 @@ static int resolve(struct past_inquiry *inquiry)
 		return refuse_moment(inquiry, "That time is in the future");
 	error = history_find_zxid(inquiry->reader, time_ms, &inquiry->answer.zxid,
 				  &inquiry->message);
-	if (error == 0 && inquiry->job->is_cut_off &&
-	    inquiry->answer.zxid >= inquiry->job->tree_zxid)
-		return refuse_moment(inquiry, "This server has no leader, and may have missed "
-					      "changes before that time");
-	return error;
+	return error == 0 && inquiry->job->is_cut_off ? check_cut_off(inquiry) : error;
 }
 
 /* ---- one question ---- */

@@ -49,7 +49,8 @@ void past_job_run(struct past_job *job, struct history_reader *reader);
 struct past_inquiry {
 	const struct past_job *job;
 	struct history_reader *reader;
-	int64_t due_us; /* A log pauses at this time, so that other clients get their turn. */
+	int64_t due_us;      /* A log pauses at this time, so that other clients get their turn. */
+	size_t lookup_count; /* A log has examined so many changes and directories. */
 	struct zk_past_question question;
 	struct zk_past_answer answer;
 	struct error message;

@@ -11,8 +11,10 @@
 enum {
 	PAGE_COUNT_MAX = 512,
 	PAGE_SIZE_MAX = 256 << 10,
-	/* The clock is read each time that so many bytes of history have been searched. */
-	STEP_SIZE = 1 << 20,
+	/* A page ends after it has searched so many bytes of history. */
+	SEARCH_SIZE_MAX = 16 << 20,
+	/* A page does so much work even if its time is over, as it may be on a busy machine. */
+	LOOKUP_COUNT_MIN = 32,
 	DIRECTORIES_KEPT = 16,
 };
 
@@ -40,6 +42,7 @@ static int look_at(struct past_inquiry *inquiry, struct directory *directory, zx
 	struct history_znode found;
 	int error = history_read_znode(inquiry->reader, zxid, path, &found, &inquiry->message);
 
+	inquiry->lookup_count++;
 	directory->first_zxid = directory->last_zxid = zxid;
 	directory->exists = error != -ENOENT;
 	if (error == 0) {
@@ -133,7 +136,8 @@ static void append(struct past_inquiry *inquiry, const struct history_change *fo
 static bool is_page_over(const struct past_inquiry *inquiry)
 {
 	return inquiry->answer.log.changes.count >= PAGE_COUNT_MAX ||
-	       inquiry->scratch.size >= PAGE_SIZE_MAX || usec_monotonic() >= inquiry->due_us;
+	       inquiry->scratch.size >= PAGE_SIZE_MAX ||
+	       (inquiry->lookup_count >= LOOKUP_COUNT_MIN && usec_monotonic() >= inquiry->due_us);
 }
 
 /* Returns the last result of history_next_change. */
@@ -144,12 +148,12 @@ static int fill_page(struct listing *listing)
 	int result, is_seen;
 
 	do {
-		listing->query.budget = STEP_SIZE;
 		result = history_next_change(inquiry->reader, &listing->query, &change,
 					     &inquiry->message);
-		if (result < 0 || result == HISTORY_END)
+		if (result != HISTORY_CHANGE)
 			return result;
-		is_seen = result == HISTORY_CHANGE ? may_see(listing, &change) : 0;
+		inquiry->lookup_count++;
+		is_seen = may_see(listing, &change);
 		if (is_seen < 0)
 			return is_seen;
 		if (is_seen)
@@ -182,7 +186,8 @@ int past_read_log(struct past_inquiry *inquiry)
 		.query = {.path = question->path,
 			  .is_recursive = question->is_recursive,
 			  .is_forward = question->is_forward,
-			  .place = place_of(question->cursor)},
+			  .place = place_of(question->cursor),
+			  .budget = SEARCH_SIZE_MAX},
 	};
 	int result;
 
