@@ -350,6 +350,7 @@ static enum admin_progress step(struct admin_task *task, const struct admin_view
 		return ADMIN_MORE;
 	}
 	end_table(listing, listing->html);
+	page_write_history(view, listing->path, listing->html);
 	page_end(view, listing->html);
 	return ADMIN_DONE;
 }
@@ -407,7 +408,8 @@ void page_tree(const struct admin_view *view, const struct admin_request *reques
 		buf_append_text(html, "<p class=notice>This server has no leader, so its copy of "
 				      "the tree may be out of date.</p>\n");
 	page_write_znode(view, request, znode, html);
-	page_write_history(view, path, html);
 	if (znode_child_count(znode) > 0)
 		answer->task = begin_listing(tree, path, request, html);
+	else
+		page_write_history(view, path, html);
 }

@@ -152,7 +152,7 @@ static void answer_for_a_slice(struct driver *driver, struct http_exchange *exch
 	replica_get_ensemble(driver->replica, &ensemble);
 	view.ensemble = view.monitor.ensemble = &ensemble;
 	events_note_members(&driver->measures->events, &ensemble, view.now_ms);
-	view.history = answer->task ? NULL : read_history(exchange->data, &history);
+	view.history = read_history(exchange->data, &history);
 	if (!answer->task)
 		admin_answer(&view, &exchange->request, answer);
 	for (bool has_time = true; answer->task && has_time; has_time = uv_hrtime() < end_ns)
