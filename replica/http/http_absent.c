@@ -25,6 +25,10 @@ void http_finish(struct http *http, struct http_exchange *exchange)
 {
 }
 
+void http_resume(struct http *http, struct http_exchange *exchange)
+{
+}
+
 void http_close(struct http *http)
 {
 }
