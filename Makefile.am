@@ -26,7 +26,6 @@ DISTCLEANFILES =
 
 include src/base/local.mk
 include src/zk/local.mk
-include src/zk/version.mk
 include src/io/local.mk
 include src/tls/local.mk
 include src/client/local.mk

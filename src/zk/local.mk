@@ -26,6 +26,20 @@ src_zk_libzk_a_SOURCES = \
 	%D%/recall.c %D%/recall.h \
 	%D%/record.c %D%/record.h \
 	%D%/unreported.h \
-	%D%/version.h \
+	%D%/version.c %D%/version.h \
 	%D%/when.c %D%/when.h \
 	%D%/zxid.h
+
+# Only version.o depends on the commit. make looks the commit up each time, and changes revision.h
+# only if it differs. A release archive carries the commit in the file revision.
+revision = $(SHELL) $(srcdir)/scripts/revision '$(srcdir)'
+look_up_revision = FORCE
+%D%/version.$(OBJEXT): %D%/revision.h
+%D%/revision.h: $(look_up_revision)
+	@$(MKDIR_P) $(@D) && $(revision) --header $@
+.PHONY: FORCE
+FORCE:
+dist-hook:
+	rm -f '$(distdir)/%D%/revision' && $(revision) >'$(distdir)/%D%/revision'
+EXTRA_DIST += %D%/.gitattributes %D%/revision scripts/revision
+CLEANFILES += %D%/revision.h
