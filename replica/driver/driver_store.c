@@ -28,6 +28,11 @@ enum {
 	WRITEOUT_COUNT = 4000,
 	WRITEOUT_SIZE = 4 << 20,
 	/*
+	 * While a write-out is being written, the next one may grow to this multiple, so that more
+	 * changes share a page. Collecting a larger one would stall the loop.
+	 */
+	WRITEOUT_BUSY_FACTOR = 4,
+	/*
 	 * The lag at which an idle tree worker is given what there is: late, as each time the same
 	 * znodes are written again, but so that it is done before intake slows.
 	 */
@@ -172,10 +177,12 @@ static msec_t due_by_time_ms(const struct driver *driver)
 
 static bool is_writeout_due(const struct driver *driver, const struct tree *tree)
 {
+	size_t factor = store_is_writing_tree(driver->store) ? WRITEOUT_BUSY_FACTOR : 1;
+
 	return driver->state != DRIVER_SERVING ||
 	       loop_now_ms(driver->loop) >= due_by_time_ms(driver) ||
-	       tree_change_count(tree) >= WRITEOUT_COUNT ||
-	       tree_change_size(tree) >= WRITEOUT_SIZE || is_tree_far_behind(driver);
+	       tree_change_count(tree) >= factor * WRITEOUT_COUNT ||
+	       tree_change_size(tree) >= factor * WRITEOUT_SIZE || is_tree_far_behind(driver);
 }
 
 static void hand_tree_over(struct driver *driver, struct tree *tree)

@@ -22,6 +22,8 @@ enum {
 	HUGE_PAGE_SIZE = 2 << 20,
 	/* A larger commit takes several writes, each of which waits for the disk. */
 	BUFFER_SIZE = HUGE_PAGE_SIZE,
+	/* The kernel caches a write in a page as large, and a small commit dirties all of that. */
+	TREE_BUFFER_SIZE = 32 << 10,
 	/* SQLite itself never writes more than a page at once, and its VFS can't at 128 KiB. */
 	BELOW_SIZE_MAX = 64 << 10,
 	/* The bounds of a step by which a file grows. A commit waits meanwhile. */
@@ -65,6 +67,11 @@ static int64_t end_of(const struct append_file *file)
 
 /* ---- buffers ---- */
 
+static size_t buffer_size(const struct store_append_vfs *append)
+{
+	return append->is_for_tree ? TREE_BUFFER_SIZE : BUFFER_SIZE;
+}
+
 /* NULL: there is no memory. */
 static uint8_t *take_buffer(struct store_append_vfs *append)
 {
@@ -73,7 +80,7 @@ static uint8_t *take_buffer(struct store_append_vfs *append)
 	append->idle_buffer = NULL;
 	if (buffer)
 		return buffer;
-	buffer = aligned_alloc(HUGE_PAGE_SIZE, BUFFER_SIZE);
+	buffer = aligned_alloc(buffer_size(append), buffer_size(append));
 	if (buffer && append->is_direct)
 		(void)madvise(buffer, BUFFER_SIZE, MADV_HUGEPAGE);
 	return buffer;
@@ -225,14 +232,14 @@ static int append(struct append_file *file, const uint8_t *bytes, size_t size)
 	int code = SQLITE_OK;
 
 	while (code == SQLITE_OK && size > 0) {
-		size_t room = BUFFER_SIZE - file->size;
+		size_t room = buffer_size(file->vfs) - file->size;
 		size_t part = size < room ? size : room;
 
 		memcpy(file->buffer + file->size, bytes, part);
 		file->size += part;
 		bytes += part;
 		size -= part;
-		if (file->size == BUFFER_SIZE)
+		if (file->size == buffer_size(file->vfs))
 			code = write_out(file);
 	}
 	return code;
@@ -282,6 +289,12 @@ static int write_bytes(sqlite3_file *base, const void *from, int size, sqlite3_i
 	code = write_out(file);
 	if (code != SQLITE_OK)
 		return code;
+	if (file->vfs->is_for_tree) {
+		file->begin = offset;
+		file->written = 0;
+		file->size = 0;
+		return append(file, from, (size_t)size);
+	}
 	patch(file, from, offset, offset + size);
 	file->is_dirty = true;
 	return file->below->pMethods->xWrite(file->below, from, size, offset);
@@ -412,6 +425,13 @@ void store_append_vfs_init(struct store_append_vfs *append, const char *below)
 	append->vfs.szOsFile += (int)sizeof(struct append_file);
 	append->vfs.xOpen = open_file;
 	ASSERT(sqlite3_vfs_register(&append->vfs, 0) == SQLITE_OK);
+}
+
+void store_append_vfs_init_for_tree(struct store_append_vfs *append, const char *below)
+{
+	store_append_vfs_init(append, below);
+	append->is_direct = false;
+	append->is_for_tree = true;
 }
 
 void store_append_vfs_release(struct store_append_vfs *append)

@@ -32,6 +32,7 @@ struct store_append_vfs {
 	sqlite3_vfs vfs; /* vfs.zName is the name to open a database with */
 	sqlite3_vfs *below;
 	bool is_direct;
+	bool is_for_tree;
 	int64_t full_size;    /* set by the owner: WALs end soon behind it; 0: not known */
 	uint8_t *idle_buffer; /* of the WAL that was closed last, or NULL */
 	char name[32];
@@ -40,6 +41,11 @@ struct store_append_vfs {
 /* below: the name of the VFS to build upon; NULL: the system's, the only one whose page cache is
  * bypassed. */
 void store_append_vfs_init(struct store_append_vfs *append, const char *below);
+/*
+ * For the tree's WAL, which is reused from its beginning and read by checkpoints. Each run of
+ * consecutive writes is gathered, wherever it begins, and goes through the page cache.
+ */
+void store_append_vfs_init_for_tree(struct store_append_vfs *append, const char *below);
 /* All files of the VFS must be closed. */
 void store_append_vfs_release(struct store_append_vfs *append);
 

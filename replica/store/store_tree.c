@@ -17,7 +17,7 @@
 enum {
 	/*
 	 * A changed row costs a page in the WAL, so pages are small. Smaller ones would cost more
-	 * CPU for creates and large values, because each page is three system calls.
+	 * CPU for creates and large values, because a checkpoint copies them one by one.
 	 */
 	PAGE_SIZE = 2048,
 	FORMAT_1_PAGE_SIZE = 8192,
@@ -208,9 +208,11 @@ static int open_to_write(struct store_tree_db *tree, const struct store_dir *dir
 	int error;
 
 	*tree = (struct store_tree_db){0};
+	tree->vfs = mem_alloc(sizeof(*tree->vfs));
+	store_append_vfs_init_for_tree(tree->vfs, dir->vfs);
 	error = store_wal_sync(path, ret_error);
 	if (!error)
-		error = open(&tree->db, dir->vfs, path, ret_error);
+		error = open(&tree->db, tree->vfs->name, path, ret_error);
 	if (!error)
 		error = store_tree_set_cache(tree, STORE_TREE_CACHE_KIB, ret_error);
 	if (!error && tree->db.format == STORE_TREE_FORMAT)
@@ -294,6 +296,9 @@ void store_tree_close(struct store_tree_db *tree)
 	store_tree_writer_free(tree->writer);
 	if (tree->db.sqlite)
 		store_db_close(&tree->db);
+	if (tree->vfs)
+		store_append_vfs_release(tree->vfs);
+	free(tree->vfs);
 	*tree = (struct store_tree_db){0};
 }
 

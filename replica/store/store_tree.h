@@ -1,6 +1,7 @@
 #ifndef REPLICA_STORE_STORE_TREE_H
 #define REPLICA_STORE_STORE_TREE_H
 
+#include "replica/sqlite/store_append.h"
 #include "replica/sqlite/store_db.h"
 #include "replica/store/store_dir.h"
 #include "replica/store/store_writeout.h"
@@ -20,6 +21,7 @@ struct store_tree_head {
 
 struct store_tree_db {
 	struct store_db db;
+	struct store_append_vfs *vfs; /* the writer's, or NULL */
 	struct store_tree_head head;      /* as it is on disk */
 	struct store_tree_writer *writer; /* NULL: it only reads, or is of format 1 */
 	int wal_frame_count;
