@@ -193,6 +193,23 @@ test_expect_success 'what another program wrote there is refused' '
 	stop_zkfsd
 '
 
+test_expect_success 'with plain SQLite it says so, and data goes back and forth across kills' '
+	: >server/log &&
+	start_zkfsd &&
+	zk create /plain before &&
+	! grep "plain SQLite" server/log &&
+	stop_zkfsd server KILL &&
+	launch server env ZKFSD_PLAIN_SQLITE=1 "$builddir/zkfsd" -f server/zoo.cfg &&
+	wait_until_it_serves &&
+	test_grep "using plain SQLite" server/log &&
+	test_equal before "$(zk get /plain)" &&
+	zk set /plain after &&
+	stop_zkfsd server KILL &&
+	start_zkfsd &&
+	test_equal after "$(zk get /plain)" &&
+	stop_zkfsd
+'
+
 test_expect_success TMPFS 'on a full disk it stops in one sentence, and goes on when there is room' - <<\EOT
 	write_zoo_cfg full &&
 	mount -t tmpfs -o size=12m none full/data &&

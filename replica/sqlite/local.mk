@@ -4,5 +4,6 @@ replica_sqlite_libsqlite_a_SOURCES = \
 	%D%/store_append.c %D%/store_append.h \
 	%D%/store_db.c %D%/store_db.h \
 	%D%/store_format.h \
+	%D%/store_probe.c %D%/store_probe.h \
 	%D%/store_wal.c %D%/store_wal.h \
 	%D%/store_writer.c %D%/store_writer.h

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "replica/sqlite/store_probe.h"
 #include "src/base/assert.h"
 
 enum {
@@ -403,7 +404,7 @@ static int open_file(sqlite3_vfs *vfs, const char *path, sqlite3_file *file, int
 {
 	struct store_append_vfs *append = (struct store_append_vfs *)vfs;
 
-	if (flags & SQLITE_OPEN_WAL)
+	if (flags & SQLITE_OPEN_WAL && !store_is_plain())
 		return open_wal(append, path, file_of(file), flags, ret_flags);
 	return append->below->xOpen(append->below, path, file, flags, ret_flags);
 }

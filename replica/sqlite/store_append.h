@@ -26,6 +26,7 @@
  *	  the buffer. Others, who read the WAL through the page cache, see it then.
  *	- A file system without O_DIRECT, and a VFS that a test puts below, get the
  *	  same writes by xWrite and xSync.
+ *	- With plain SQLite (store_probe.h) nothing is gathered.
  *	- One thread at a time opens and closes WALs.
  */
 struct store_append_vfs {

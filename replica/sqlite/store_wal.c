@@ -46,6 +46,7 @@
 #include <unistd.h>
 
 #include "replica/sqlite/store_db.h"
+#include "replica/sqlite/store_probe.h"
 #include "src/base/endian.h"
 #include "src/base/mem.h"
 
@@ -256,7 +257,7 @@ int store_wal_check(const char *database, struct error *ret_error)
 	char *buffer = mem_alloc(READ_SIZE);
 	int error = open_wal(&wal, database, ret_error);
 
-	if (!error && wal.file) {
+	if (!error && wal.file && !store_is_plain()) {
 		/* Only speed is lost if it doesn't take the buffer. */
 		(void)setvbuf(wal.file, buffer, _IOFBF, READ_SIZE);
 		error = check_file(&wal, ret_error);
@@ -264,6 +265,39 @@ int store_wal_check(const char *database, struct error *ret_error)
 	close_wal(&wal);
 	free(buffer);
 	return error;
+}
+
+static int count_commits(struct wal *wal, struct bytes frames)
+{
+	size_t frame_size = STORE_WAL_FRAME_HEADER_SIZE + wal->page_size;
+	uint32_t page = 0;
+	int count = 0;
+
+	if (bytes_size(frames) % frame_size != 0)
+		return -1;
+	for (size_t at = 0; at < bytes_size(frames); at += frame_size) {
+		memcpy(wal->frame, (const uint8_t *)frames.data + at, frame_size);
+		if (!frame_continues(wal) || frame_page(wal) <= page)
+			return -1;
+		count += frame_is_commit(wal);
+		page = frame_is_commit(wal) ? 0 : frame_page(wal);
+	}
+	return page == 0 ? count : -1;
+}
+
+int store_wal_count_commits(struct bytes content)
+{
+	const uint8_t *header = content.data;
+	struct wal wal = {0};
+	int count;
+
+	if (bytes_size(content) < STORE_WAL_HEADER_SIZE || !parse_header(&wal, header))
+		return -1;
+	wal.frame = mem_alloc(STORE_WAL_FRAME_HEADER_SIZE + wal.page_size);
+	count = count_commits(&wal, bytes_of(header + STORE_WAL_HEADER_SIZE,
+					     bytes_size(content) - STORE_WAL_HEADER_SIZE));
+	free(wal.frame);
+	return count;
 }
 
 int store_wal_sync(const char *database, struct error *ret_error)

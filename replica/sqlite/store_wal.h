@@ -1,6 +1,7 @@
 #ifndef REPLICA_SQLITE_STORE_WAL_H
 #define REPLICA_SQLITE_STORE_WAL_H
 
+#include "src/base/bytes.h"
 #include "src/base/error.h"
 
 /*
@@ -19,9 +20,12 @@
 /*
  * 0, also when there is no WAL; -EBADMSG with the sentence when something that
  * was synced can't be read any more; or what the system said. The WAL is synced
- * as by store_wal_sync.
+ * as by store_wal_sync; with plain SQLite (store_probe.h) that is all.
  */
 int store_wal_check(const char *database, struct error *ret_error);
+
+/* The commits of a whole WAL in memory; -1 if it is not as store_wal_check expects. */
+int store_wal_count_commits(struct bytes content);
 
 /*
  * What a WAL begins with that was made ahead for a new database (store_spare.h),

@@ -6,12 +6,14 @@
 #include <string.h>
 #include <sys/statvfs.h>
 
+#include "replica/sqlite/store_probe.h"
 #include "replica/store/store_convert.h"
 #include "replica/store/store_log_place.h"
 #include "replica/store/store_truncate.h"
 #include "replica/store/store_work.h"
 #include "src/base/assert.h"
 #include "src/base/disk.h"
+#include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/base/msec.h"
 
@@ -445,6 +447,11 @@ int store_reload(struct store *store, const struct store_loader *loader, void *d
 void store_start(struct store *store)
 {
 	ASSERT(store->is_loaded && !store->threads[0].is_running);
+	if (store_is_plain())
+		log_warn("store",
+			 "using plain SQLite %s, because %s: commits are slower, and damage to the "
+			 "log of a killed server may go unnoticed",
+			 sqlite3_libversion(), store_plain_reason());
 	store_start_threads(store);
 }
 

@@ -12,6 +12,7 @@
 
 #include "replica/sqlite/others.h"
 #include "replica/sqlite/store_db.h"
+#include "replica/sqlite/store_probe.h"
 #include "replica/sqlite/store_wal.h"
 #include "replica/store/store_segment.h"
 #include "src/base/disk.h"
@@ -174,7 +175,7 @@ int store_spare_make(struct store_spare *spare, const struct store_dir *dir, uin
 	error = store_segment_make(dir, path, ret_error);
 	if (!error && spare->old_generation == generation && rename(old_wal, wal) != 0)
 		error = error_of_file(ret_error, wal);
-	if (!error)
+	if (!error && !store_is_plain())
 		error = make_wal(dir, wal, choose_wal_size(spare, segment_size), ret_error);
 	if (!error)
 		spare->old_generation = 0;
@@ -194,7 +195,7 @@ int store_spare_recycle(struct store_spare *spare, const struct store_dir *dir, 
 	bool has_old = spare->old_generation == generation;
 	int error;
 
-	if (has_old)
+	if (has_old || store_is_plain())
 		error = store_dir_remove(dir, path, ret_error);
 	else
 		error = store_dir_remove_but_wal(dir, path, old, &has_old, ret_error);

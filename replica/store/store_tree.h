@@ -21,7 +21,7 @@ struct store_tree_head {
 
 struct store_tree_db {
 	struct store_db db;
-	struct store_append_vfs *vfs; /* the writer's, or NULL */
+	struct store_append_vfs *vfs;     /* the writer's, or NULL */
 	struct store_tree_head head;      /* as it is on disk */
 	struct store_tree_writer *writer; /* NULL: it only reads, or is of format 1 */
 	int wal_frame_count;
