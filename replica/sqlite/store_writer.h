@@ -18,11 +18,11 @@
  *	- no commit waits for anybody, and each takes two system calls less
  *	- others read as ever; when they want to write, SQLite tells them that the
  *	  database is locked
- *	- a checkpoint of theirs, whatever its mode, is a passive one: it copies from
- *	  the WAL, and never begins it anew nor cuts it
+ *	- their checkpoints are refused as busy, because the checkpoint lock is kept too.
+ *	  Before 3.51.3, one that overlaps a reset of the WAL can damage the database.
  *
  * It stands between SQLite and the file of the database: xShmLock is the only
- * method that it has of its own. The lock is byte 120 of the wal-index
+ * method that it has of its own. The locks are bytes 120 and 121 of the wal-index
  * (https://www.sqlite.org/walformat.html, "WAL Locks").
  */
 struct store_writer;
@@ -30,7 +30,7 @@ struct store_writer;
 /* For a connection that was just opened. NULL if its VFS has no wal-index. */
 struct store_writer *store_writer_new(sqlite3 *sqlite);
 
-/* Give the lock back. The connection must be in no transaction, and be closed next. Takes NULL. */
+/* Give the locks back. The connection must be in no transaction, and be closed next. Takes NULL. */
 void store_writer_free(struct store_writer *writer);
 
 #endif

@@ -1,4 +1,5 @@
 /* Another process at the store's databases, which does what SQLite lets it do. */
+#include <errno.h>
 #include <inttypes.h>
 #include <sqlite3.h>
 #include <stdio.h>
@@ -7,6 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "replica/sqlite/store_db.h"
 #include "src/base/mem.h"
 #include "t/unit/lib/cmocka.h"
 #include "t/unit/store/store-fixture.h"
@@ -19,8 +21,16 @@ struct other {
 	FILE *from;
 };
 
-/* A line is `open PATH`, or a statement, which stays at its first row. The answer: SQLite's code.
- */
+/* The lock that SQLite holds for the whole of a checkpoint. */
+static int lock_checkpoint(sqlite3 *sqlite, int action)
+{
+	sqlite3_file *file;
+	int code = sqlite3_file_control(sqlite, "main", SQLITE_FCNTL_FILE_POINTER, &file);
+
+	return code ? code : file->pMethods->xShmLock(file, 1, 1, action | SQLITE_SHM_EXCLUSIVE);
+}
+
+/* A line is a command or a statement, which stays at its first row. The answer: SQLite's code. */
 static int obey(const char *line)
 {
 	static sqlite3 *sqlite;
@@ -29,6 +39,13 @@ static int obey(const char *line)
 
 	if (strncmp(line, "open ", 5) == 0)
 		return sqlite3_open_v2(line + 5, &sqlite, SQLITE_OPEN_READWRITE, NULL);
+	if (strcmp(line, "checkpoint") == 0)
+		return sqlite3_wal_checkpoint_v2(sqlite, NULL, SQLITE_CHECKPOINT_PASSIVE, NULL,
+						 NULL);
+	if (strcmp(line, "begin checkpoint") == 0)
+		return lock_checkpoint(sqlite, SQLITE_SHM_LOCK);
+	if (strcmp(line, "end checkpoint") == 0)
+		return lock_checkpoint(sqlite, SQLITE_SHM_UNLOCK);
 	(void)sqlite3_finalize(statement); /* it repeats what was answered */
 	code = sqlite3_prepare_v2(sqlite, line, -1, &statement, NULL);
 	return code == SQLITE_OK ? sqlite3_step(statement) : code;
@@ -127,12 +144,38 @@ static void test_who_has_written_keeps_others_from_it(void **state)
 			must_open_log(&other, rig);
 		assert_int_equal(tell(&other, "select * from sqlite_schema"), SQLITE_ROW);
 		assert_int_equal(tell(&other, "begin immediate"), SQLITE_BUSY);
+		assert_int_equal(tell(&other, "checkpoint"), SQLITE_BUSY);
 		assert_int_equal(tell(&other, "pragma wal_checkpoint(truncate)"), SQLITE_ROW);
 		rig_append(rig, 1);
 		rig_work(rig);
 	}
 	store_must_come_back(rig);
 	end_other(&other);
+}
+
+/* The write could reset the WAL that the other program is copying. */
+static void test_no_write_begins_during_the_checkpoint_of_another(void **state)
+{
+	static const atomic_bool is_hurried = true;
+	struct rig *rig = *state;
+	struct other other = begin_other();
+	char *path = store_file(rig, "tree.1.db");
+	struct store_db db;
+
+	store_must_open(rig);
+	rig_close(rig);
+	must_open(&other, rig, "tree.1.db");
+	assert_int_equal(tell(&other, "select * from tree where 0"), SQLITE_DONE);
+	assert_int_equal(tell(&other, "begin checkpoint"), SQLITE_OK);
+	assert_int_equal(store_db_open(&db, NULL, path, &rig->why), 0);
+	db.is_hurried = &is_hurried;
+	assert_int_equal(store_db_begin_writing(&db, &rig->why), -EAGAIN);
+	assert_int_equal(tell(&other, "end checkpoint"), SQLITE_OK);
+	assert_int_equal(store_db_begin_writing(&db, &rig->why), 0);
+	store_db_close(&db);
+	assert_int_equal(tell(&other, "checkpoint"), SQLITE_OK);
+	end_other(&other);
+	free(path);
 }
 
 static void test_a_reader_of_the_state_is_not_waited_for(void **state)
@@ -206,6 +249,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(test_who_has_written_keeps_others_from_it),
+		TEST(test_no_write_begins_during_the_checkpoint_of_another),
 		TEST(test_a_reader_of_the_state_is_not_waited_for),
 		TEST(test_the_wal_that_others_opened_before_it_had_a_name_is_not_used),
 		TEST(test_a_log_is_cut_while_others_read_it),
