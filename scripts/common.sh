@@ -23,7 +23,7 @@ TEST_PACKAGES="$BUILD_PACKAGES libcmocka-dev binutils
 	zookeeper zookeeper-bin libzookeeper-mt-dev default-jre-headless python3 python3-kazoo
 	python3-pure-sasl python3-kerberos krb5-kdc krb5-admin-server krb5-user openssl
 	inotify-tools attr curl git openssh-client
-	rsync strace vim-tiny borgbackup sqlite3 xz-utils procps iproute2 chromium prometheus"
+	rsync strace vim-tiny borgbackup sqlite3 xz-utils procps iproute2 e2fsprogs chromium prometheus"
 # To build and check the Debian package.
 DEB_PACKAGES="build-essential debhelper fakeroot lintian xz-utils"
 # For scripts/test --all: the second compiler, the linters, and the test of the package.
