@@ -19,10 +19,11 @@ start_counter () {
 }
 
 # count_trips NAME COMMAND...: runs COMMAND in a subshell. Sets trips to the round trips of the mount
-# NAME that it waited for, and requests to the number of requests that the mount sent.
+# NAME that it waited for, and requests to the number of requests that the mount sent. If
+# COMMAND waits for a process that it has not started, counted_too must have that pid.
 count_trips () {
 	counter=$TEST_WORK/$1.counter
-	counted_pids=$(mount_pids "$1" | tr '\n' ' ')
+	counted_pids=$(mount_pids "$1" | tr '\n' ' ')${counted_too-}
 	counted_status=0
 	shift
 	(

@@ -92,6 +92,7 @@ SH_TESTS = \
 	%D%/t3230-watch-nodes.sh \
 	%D%/t3240-containers.sh \
 	%D%/t3250-locks.sh \
+	%D%/t3255-lock-handover.sh \
 	%D%/t3300-no-server.sh \
 	%D%/t3310-killed-mount.sh \
 	%D%/t3400-embedded.sh \

@@ -94,16 +94,20 @@ static void on_refreshed(void *data, int32_t code, int error, struct znode *znod
 void file_refresh(struct handle *handle, file_then_fn then, void *data)
 {
 	struct refreshing refreshing = {handle, then, data};
+	struct znode *znode = handle->file->node->znode;
+	struct fs *fs = handle->file->fs;
 
 	/* A read asks for the newest version by itself; a write can't. */
-	if (handle->writable && handle->content.readable && can_refresh(handle)) {
-		znode_get(handle->file->fs, bytes_of_text(handle->file->node->path),
-			  ZNODE_STAT | ZNODE_DATA, on_refreshed,
-			  mem_dup(&refreshing, sizeof(refreshing)));
-		return;
+	if (!handle->writable || !handle->content.readable || !can_refresh(handle)) {
+		content_doubt(&handle->content);
+		then(data, 0);
+	} else if (znode && (znode->known & ZNODE_DATA) && znode_is_fresh(fs, znode)) {
+		/* The end of a lock's contender outdates the Stat, but not the value. */
+		on_refreshed(mem_dup(&refreshing, sizeof(refreshing)), ZK_OK, 0, znode);
+	} else {
+		znode_get(fs, bytes_of_text(handle->file->node->path), ZNODE_STAT | ZNODE_DATA,
+			  on_refreshed, mem_dup(&refreshing, sizeof(refreshing)));
 	}
-	content_doubt(&handle->content);
-	then(data, 0);
 }
 
 static void on_newest(void *data, int32_t code, int error, struct znode *znode)

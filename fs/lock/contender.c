@@ -10,6 +10,7 @@
 #include "fs/core/name.h"
 #include "fs/core/reply.h"
 #include "fs/file/file.h"
+#include "fs/lock/succession.h"
 #include "src/base/assert.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -34,13 +35,16 @@ struct contender {
 	enum state state;
 	char *lock; /* the znode that it contends for */
 	char id[2 * ID_SIZE + 1];
-	char *path;            /* its own znode's; NULL until that is known */
-	char *predecessor;     /* WAITING */
-	char *beside;          /* the name of the contender that it passes over, or NULL */
-	unsigned sharer_count; /* users beyond the first */
+	char *path;                    /* its own znode's; NULL until that is known */
+	char *predecessor;             /* WAITING */
+	struct succession *succession; /* WAITING; NULL after events may have been missed */
+	char *beside;                  /* the name of the contender that it passes over, or NULL */
+	unsigned sharer_count;         /* users beyond the first */
 	bool exclusive;
 	bool may_wait;
-	bool is_asking;       /* a request is in flight */
+	bool is_asking;   /* a request is in flight */
+	bool lists_early; /* so is the list that went out with the create */
+	uint64_t early_id;
 	bool is_uncertain;    /* the answer to the create was lost */
 	bool must_look_again; /* the predecessor ended while a request was in flight */
 	bool is_lost;
@@ -52,8 +56,23 @@ struct contender {
 
 static void act(struct contender *contender);
 
+static void end_succession(struct contender *contender)
+{
+	succession_free(contender->succession);
+	contender->succession = NULL;
+}
+
+static void abandon_early_list(struct contender *contender)
+{
+	if (contender->lists_early)
+		client_abandon(contender->fs->client, contender->early_id);
+	contender->lists_early = false;
+}
+
 static void contender_free(struct contender *contender)
 {
+	end_succession(contender);
+	abandon_early_list(contender);
 	list_remove(&contender->link);
 	free(contender->lock);
 	free(contender->path);
@@ -80,6 +99,7 @@ void contender_end(struct contender *contender)
 		return;
 	}
 	contender->then = NULL;
+	end_succession(contender);
 	/* A create under way decides what there is to remove. */
 	if (contender->state == CREATING && contender->is_asking) {
 		contender->may_wait = false;
@@ -128,6 +148,19 @@ static void submit(struct contender *contender, struct zk_request *request,
 }
 
 /*
+ * A contender outdates what the cache knows of the file, and the next open would wait for that. So
+ * the file is asked for at once, unless its list is long with other contenders.
+ */
+static void refresh_file(const struct contender *contender)
+{
+	struct bytes path = bytes_of_text(contender->lock);
+	const struct znode *znode = znode_peek(contender->fs, path);
+
+	if (znode && znode->stat.num_children <= 1)
+		znode_refresh(contender->fs, path, ZNODE_CHILDREN);
+}
+
+/*
  * The part of each answer that is the same for all: false if it isn't the last one, or
  * if the contender is at its end.
  */
@@ -157,6 +190,8 @@ static void on_created(const struct zk_reply *reply, void *data)
 
 	if (!take_answer(contender, reply))
 		return;
+	if (reply->outcome == ZK_OUTCOME_UNKNOWN || !contender->then)
+		abandon_early_list(contender);
 	if (reply->outcome == ZK_OUTCOME_UNKNOWN) {
 		contender->is_uncertain = true;
 		contender->state = LOOKING;
@@ -173,7 +208,35 @@ static void on_created(const struct zk_reply *reply, void *data)
 	}
 	contender->path = bytes_dup(created.path);
 	contender->state = contender->then ? LOOKING : ENDING;
-	act(contender);
+	if (contender->lists_early)
+		contender->is_asking = true;
+	else
+		act(contender);
+}
+
+static void on_list(const struct zk_reply *reply, void *data);
+
+static void on_early_list(const struct zk_reply *reply, void *data)
+{
+	struct contender *contender = data;
+
+	if (contender->state == CREATING) {
+		abandon_early_list(contender); /* it has overtaken the answer to the create */
+		return;
+	}
+	contender->lists_early = reply->outcome == ZK_OUTCOME_LATE;
+	on_list(reply, contender);
+}
+
+/* A session's requests are executed in order, so this list has the new contender. */
+static void send_early_list(struct contender *contender)
+{
+	struct zk_request request;
+
+	zk_request_get_children2(&request, bytes_of_text(contender->lock), false);
+	request.session_bound = true;
+	contender->lists_early = client_submit(contender->fs->client, &request, on_early_list,
+					       contender, &contender->early_id) == 0;
 }
 
 static void send_create(struct contender *contender)
@@ -187,6 +250,10 @@ static void send_create(struct contender *contender)
 			  file_acls(contender->fs), ZK_EPHEMERAL_SEQUENTIAL, 0);
 	free(path);
 	submit(contender, &request, on_created);
+	if (!contender->is_asking)
+		return;
+	send_early_list(contender);
+	refresh_file(contender);
 }
 
 /* ---- LOOKING ---- */
@@ -214,15 +281,22 @@ bool contender_waits(const struct contender_name *contender, const struct jute_s
 }
 
 struct found {
-	struct bytes own;    /* null: it isn't there */
+	struct bytes own; /* null: it isn't there */
+	struct contender_name own_name;
 	struct bytes before; /* the last one that holds it up; null: none */
 	bool is_behind_writer;
 };
 
+static bool is_blocker(const struct contender *contender, const struct found *found,
+		       struct bytes name, struct contender_name *ret_parsed)
+{
+	return name_parse_contender(name, ret_parsed) && holds_up(ret_parsed, &found->own_name) &&
+	       !(contender->beside && bytes_equal_text(name, contender->beside));
+}
+
 static struct found find(const struct contender *contender, const struct jute_strings *names)
 {
 	struct found found = {.own = BYTES_NULL, .before = BYTES_NULL};
-	struct contender_name own = {0};
 	struct contender_name before = {0};
 	struct contender_name other;
 	struct bytes name;
@@ -230,11 +304,10 @@ static struct found find(const struct contender *contender, const struct jute_st
 	for (size_t at = 0; jute_strings_next(names, &at, &name);)
 		if (bytes_size(name) > strlen(contender->id) &&
 		    memcmp(name.data, contender->id, strlen(contender->id)) == 0 &&
-		    name_parse_contender(name, &own))
+		    name_parse_contender(name, &found.own_name))
 			found.own = name;
 	for (size_t at = 0; !bytes_is_null(found.own) && jute_strings_next(names, &at, &name);) {
-		if (!name_parse_contender(name, &other) || !holds_up(&other, &own) ||
-		    (contender->beside && bytes_equal_text(name, contender->beside)))
+		if (!is_blocker(contender, &found, name, &other))
 			continue;
 		found.is_behind_writer |= other.exclusive;
 		if (bytes_is_null(found.before) || is_earlier(&before, &other)) {
@@ -243,6 +316,42 @@ static struct found find(const struct contender *contender, const struct jute_st
 		}
 	}
 	return found;
+}
+
+static void hold(struct contender *contender)
+{
+	contender->state = HELD;
+	tell(contender, 0);
+}
+
+static void on_succession(void *data, bool is_granted)
+{
+	struct contender *contender = data;
+
+	end_succession(contender);
+	if (is_granted) {
+		hold(contender);
+		return;
+	}
+	contender->state = LOOKING;
+	act(contender);
+}
+
+static void begin_waiting(struct contender *contender, const struct found *found,
+			  const struct jute_strings *names)
+{
+	struct contender_name other;
+	struct bytes name;
+
+	free(contender->predecessor);
+	contender->predecessor = zk_path_join(bytes_of_text(contender->lock), found->before);
+	contender->succession =
+		succession_new(contender->fs, contender->path, on_succession, contender);
+	for (size_t at = 0; jute_strings_next(names, &at, &name);)
+		if (is_blocker(contender, found, name, &other))
+			succession_add_blocker(contender->succession, name);
+	contender->state = WAITING;
+	act(contender);
 }
 
 static void take_list(struct contender *contender, const struct jute_strings *names)
@@ -269,17 +378,13 @@ static void take_list(struct contender *contender, const struct jute_strings *na
 	if (!contender->then) {
 		contender_end(contender);
 	} else if (bytes_is_null(found.before)) {
-		contender->state = HELD;
-		tell(contender, 0);
+		hold(contender);
 	} else if (!contender->may_wait) {
 		fail(contender, EWOULDBLOCK);
 	} else if (contender->beside && found.is_behind_writer) {
 		fail(contender, EDEADLK);
 	} else {
-		free(contender->predecessor);
-		contender->predecessor = zk_path_join(bytes_of_text(contender->lock), found.before);
-		contender->state = WAITING;
-		act(contender);
+		begin_waiting(contender, &found, names);
 	}
 }
 
@@ -343,6 +448,15 @@ static void look(struct contender *contender)
 
 /* ---- WAITING: a recursive watch tells of the end of the predecessor, or one of its own ---- */
 
+static void note_owner(const struct contender *contender, struct jute_reader body)
+{
+	struct zk_get_data_response predecessor;
+
+	zk_get_data_response_read(&body, &predecessor);
+	if (!body.error)
+		succession_set_owner(contender->succession, predecessor.stat.ephemeral_owner);
+}
+
 static void on_watched(const struct zk_reply *reply, void *data)
 {
 	struct contender *contender = data;
@@ -358,6 +472,8 @@ static void on_watched(const struct zk_reply *reply, void *data)
 		contender->must_look_again = false;
 		contender->state = LOOKING;
 		act(contender);
+	} else if (contender->succession) {
+		note_owner(contender, reply->body);
 	}
 }
 
@@ -386,6 +502,7 @@ static void on_deleted(const struct zk_reply *reply, void *data)
 	if (reply->code != ZK_OK && reply->code != ZK_NONODE)
 		log_error("lock", "%s stays locked until this session ends: deleting %s: %s",
 			  contender->lock, contender->path, strerror(reply_errno(reply)));
+	refresh_file(contender);
 	contender_free(contender);
 }
 
@@ -412,6 +529,8 @@ static void send_delete(struct contender *contender)
 static void act(struct contender *contender)
 {
 	ASSERT(!contender->is_asking);
+	if (contender->state != WAITING)
+		end_succession(contender);
 	switch (contender->state) {
 	case CREATING:
 		send_create(contender);
@@ -483,14 +602,16 @@ void contenders_deleted(struct fs *fs, struct bytes path)
 	list_for_each_safe (&fs->contenders->all, at) {
 		struct contender *contender = list_item(at, struct contender, link);
 
+		if (contender->succession)
+			succession_deleted(contender->succession, path);
 		if (contender->state != WAITING || !bytes_equal_text(path, contender->predecessor))
 			continue;
-		if (contender->is_asking) {
+		if (contender->is_asking)
 			contender->must_look_again = true;
-			continue;
-		}
-		contender->state = LOOKING;
-		act(contender);
+		else if (contender->succession)
+			succession_begin(contender->succession);
+		else
+			on_succession(contender, false);
 	}
 }
 
@@ -502,6 +623,7 @@ void contenders_resume(struct fs *fs)
 		int failed = contender->failed;
 
 		contender->failed = 0;
+		end_succession(contender);
 		if (failed)
 			fail(contender, failed);
 		if (failed || contender->is_asking || contender->state == HELD)
@@ -543,8 +665,14 @@ void contenders_free(struct contenders *contenders)
 {
 	if (!contenders)
 		return;
-	list_for_each_safe (&contenders->all, at)
-		contender_free(list_item(at, struct contender, link));
+	list_for_each_safe (&contenders->all, at) {
+		struct contender *contender = list_item(at, struct contender, link);
+
+		succession_discard(contender->succession);
+		contender->succession = NULL;
+		contender->lists_early = false;
+		contender_free(contender);
+	}
 	contenders->fs->contenders = NULL;
 	uv_close((uv_handle_t *)&contenders->retry, loop_free_data);
 }

@@ -17,12 +17,14 @@ struct jute_strings;
  *	<32 hex digits>__lock__0000000012	exclusive: waits for all before it
  *	<32 hex digits>__rlock__0000000013	shared: waits for the exclusive ones
  *
- * Each waits for the end of its predecessor alone, so an unlock wakes one.
+ * Each waits for the end of its predecessor alone, so an unlock wakes one. A free lock takes one
+ * round trip, because the list is requested together with the create. A waiter usually takes the
+ * lock without another one (fs/lock/succession.h).
  *
  *	CREATING ---> LOOKING ---> HELD ---> ENDING
- *	                | ^
- *	                v |
- *	              WAITING
+ *	                | ^       ^
+ *	                v |       |
+ *	              WAITING ----+
  */
 struct contenders;
 struct contender;

@@ -349,6 +349,9 @@ static void contend(struct lock *lock)
 	lock->state = LOCK_CONTENDING;
 	lock->contender = contender_new(file->fs, &contest, on_contended, lock);
 	free(who);
+	/* The contender outdates the file's Stat, which the grant needs for a writer. */
+	if (lock->handle->writable)
+		znode_refresh(file->fs, contest.path, ZNODE_DATA);
 }
 
 /* Releases go first: close(2) doesn't wait for them, and LOCK_NB behind it has to succeed. */
