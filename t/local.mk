@@ -24,6 +24,7 @@ SH_TESTS = \
 	%D%/t0002-lists.sh \
 	%D%/t0005-hardening.sh \
 	%D%/t0010-install.sh \
+	%D%/t0012-release.sh \
 	%D%/t0020-package.sh \
 	%D%/t2000-clients.sh \
 	%D%/t2001-wire.sh \
@@ -115,6 +116,7 @@ SH_TESTS = \
 	%D%/t4070-scripts.sh \
 	%D%/t4072-options.sh \
 	%D%/t4074-init.sh \
+	%D%/t4076-container.sh \
 	%D%/t4080-strangers.sh \
 	%D%/t4090-sasl.sh \
 	%D%/t4100-mixed.sh \
@@ -129,6 +131,7 @@ SH_TESTS = \
 	%D%/t4200-migration.sh \
 	%D%/t4210-upgrade.sh \
 	%D%/t4212-formats.sh \
+	%D%/t4214-upgrade-mounts.sh \
 	%D%/t4220-takeover.sh \
 	%D%/t4300-nodes.sh \
 	%D%/t4305-stale-nodes.sh \

@@ -19,6 +19,7 @@ basic_scripts = $(call scripts, \
 
 # These run in the gcc build only: they are too slow with sanitizers, or test no code of ours.
 unsanitized_scripts = $(call scripts, \
+	t0012 t4076 t4214 \
 	t0000 t0001 t0002 t0010 t0020 t2081 t2100 t2140 t2300 t2310 t3120 t3150 t3160 t3161 t3172 \
 	t3173 t3200 t3420 t3600 t4010 t4030 t4110 t4120 t4130 t4140 t4170 t4200 t4210 t4212 t4220 t4305 \
 	t4330 t4340 t4350 t4360 t4390 t4392 t4394 t4400 t4632)

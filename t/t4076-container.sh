@@ -1,0 +1,209 @@
+#!/bin/sh
+test_description="the image's entry point makes servers of ZOO_* variables and of a StatefulSet's names"
+. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+
+entrypoint=$srcdir/scripts/container/entrypoint
+
+# enter [VARIABLE=VALUE...] COMMAND...: the entry point, with its folders in the current one.
+enter () {
+	(
+		while case $1 in *=*) true ;; *) false ;; esac
+		do
+			export "${1?}"
+			shift
+		done
+		ZOO_CONF_DIR=$PWD/conf ZOO_DATA_DIR=$PWD/data ZOO_DATA_LOG_DIR=$PWD/datalog "$entrypoint" "$@"
+	)
+}
+
+start_over () {
+	rm -rf conf data datalog
+}
+
+test_expect_success 'the defaults are those of the official image' - <<\EOT
+	enter true &&
+	for line in tickTime=2000 initLimit=5 syncLimit=2 maxClientCnxns=60 "dataLogDir=$PWD/datalog"
+	do
+		test_grep "^$line$" conf/zoo.cfg || return 1
+	done &&
+	test_equal 1 "$(cat data/myid)"
+EOT
+
+test_expect_success 'variables become lines, and a * stays what it is' - <<\EOT
+	start_over &&
+	: >a=b &&
+	enter ZOO_MY_ID=7 ZOO_TICK_TIME=300 'ZOO_4LW_COMMANDS_WHITELIST=srvr, mntr' 'ZOO_CFG_EXTRA=a=* c=d' true &&
+	for line in tickTime=300 '4lw.commands.whitelist=srvr, mntr' 'a=*' c=d
+	do
+		grep -Fx "$line" conf/zoo.cfg || return 1
+	done &&
+	test_equal 7 "$(cat data/myid)"
+EOT
+
+test_expect_success "an existing zoo.cfg stays, and another server's volume is refused" - <<\EOT
+	cp conf/zoo.cfg before &&
+	enter ZOO_TICK_TIME=400 true &&
+	test_cmp before conf/zoo.cfg &&
+	test_fails_with 'myid says 7' enter ZOO_MY_ID=2 true
+EOT
+
+test_expect_success 'an ID is never guessed, and bad values are named' - <<\EOT
+	start_over &&
+	test_fails_with 'set ZOO_MY_ID' enter 'ZOO_SERVERS=server.1=a.test:1:2 server.2=b.test:1:2' true &&
+	test_fails_with 'must be a number' enter ZOO_MY_ID=one true &&
+	test_fails_with 'from 1 to 255' enter ZOO_REPLICAS=0 true &&
+	test_fails_with 'not both' enter ZOO_REPLICAS=3 ZOO_SERVERS=server.1=a:1:2 true &&
+	test ! -e data/myid &&
+	start_over &&
+	enter 'ZOO_SERVERS=server.1=a.test:1:2 server.2=0.0.0.0:1:2' true &&
+	test_equal 2 "$(cat data/myid)"
+EOT
+
+test_expect_success 'a client needs no volume' - <<\EOT
+	start_over &&
+	enter "$builddir/zkcli" --version &&
+	test ! -e conf && test ! -e data
+EOT
+
+# ---------------------------------------------------------------- in namespaces
+
+prereq_CONTAINERS () {
+	prereq_NETNS && needs_program setpriv || return 1
+	unshare --mount --uts --pid --fork true 2>/dev/null || { echo "no namespaces"; return 1; }
+}
+
+space=$TEST_NETNS
+domain=peers.default.svc.cluster.local
+
+make_network () {
+	ip netns add "$space-hub" &&
+	ip -n "$space-hub" link add hub type bridge &&
+	ip -n "$space-hub" addr add 10.213.8.254/24 dev hub &&
+	ip -n "$space-hub" link set hub up || return 1
+	for n in 1 2 3
+	do
+		ip netns add "$space-$n" &&
+		ip -n "$space-hub" link add "port$n" type veth peer name eth0 netns "$space-$n" &&
+		ip -n "$space-hub" link set "port$n" master hub up &&
+		ip -n "$space-$n" link set lo up &&
+		ip -n "$space-$n" addr add "10.213.8.$n/24" dev eth0 &&
+		ip -n "$space-$n" link set eth0 up || return 1
+	done
+}
+
+# The image is a folder that each container has at /mnt, with its own volumes on top.
+make_image () {
+	mkdir -p image/bin image/volumes &&
+	cp "$builddir/zkfsd" "$entrypoint" "$srcdir/scripts/zkServer.sh" "$srcdir/scripts/zkEnv.sh" image/bin &&
+	chmod -R a+rX image &&
+	{
+		echo 127.0.0.1 localhost &&
+		for n in 1 2 3
+		do
+			echo "10.213.8.$n pod-$((n - 1)).$domain pod-$((n - 1))" &&
+			echo "10.213.8.$n zoo$n"
+		done
+	} >hosts &&
+	chmod a+r hosts &&
+	cat >contain <<-\END
+		# Copies of other tests' FUSE mounts would keep those alive.
+		grep ' - fuse' /proc/self/mountinfo | cut -d ' ' -f 5 | xargs -r -n 1 umount -c -l -n 2>/dev/null
+		set -e
+		hostname "$1"
+		mount -n --bind hosts /etc/hosts
+		mount -n --bind image /mnt
+		mount -n --bind "$1/volumes" /mnt/volumes
+		shift
+		cd /mnt
+		exec setpriv --reuid 1000 --regid 1000 --clear-groups env -i PATH=/mnt/bin:/usr/bin:/bin \
+			ZOO_CONF_DIR=/mnt/volumes/conf ZOO_DATA_DIR=/mnt/volumes/data \
+			ZOO_DATA_LOG_DIR=/mnt/volumes/datalog "$@" entrypoint
+	END
+}
+
+# run N HOST [VARIABLE=VALUE...]: a container in network N, whose process 1 is not root.
+run () {
+	run_net=/run/netns/$space-$1
+	shift
+	mkdir -p "$1/volumes" && chown 1000 "$1/volumes" &&
+	launch "$1" nsenter --net="$run_net" unshare --mount --uts --pid --mount-proc --fork --kill-child \
+		sh contain "$@"
+}
+
+# stop HOST: as a container engine does, with SIGTERM to process 1. Fails unless that exits with 0.
+stop () {
+	kill "$(pgrep -P "$(cat "$1/pid")")" && wait "$(cat "$1/pid")"
+}
+
+in_hub () {
+	nsenter --net="/run/netns/$space-hub" "$@"
+}
+
+# probe N PATH: as Kubernetes does.
+probe () {
+	in_hub "$PYTHON" -c 'import http.client, sys
+connection = http.client.HTTPConnection(sys.argv[1], 8080)
+connection.request("GET", sys.argv[2])
+print(connection.getresponse().status)' "10.213.8.$1" "$2"
+}
+
+# all_have PATH VALUE
+all_have () {
+	for n in 1 2 3
+	do
+		wait_for 60 "in_hub '$builddir/zkcli' -q -server 10.213.8.$n get $1 | grep -x $2" || return 1
+	done
+}
+
+test_expect_success CONTAINERS 'a container without variables is a single server' - <<\EOT
+	make_network &&
+	make_image &&
+	run 1 single &&
+	wait_for 60 'probe 1 /ready | grep -x 200' &&
+	in_hub "$builddir/zkcli" -q -server 10.213.8.1 create /alone &&
+	stop single
+EOT
+
+test_expect_success CONTAINERS 'three containers form an ensemble from ZOO_MY_ID and ZOO_SERVERS' - <<\EOT
+	servers=$(for n in 1 2 3; do echo "server.$n=zoo$n:2888:3888;2181"; done) &&
+	for n in 1 2 3
+	do
+		run $n zoo$n ZOO_MY_ID=$n "ZOO_SERVERS=$servers" || return 1
+	done &&
+	wait_for 60 "in_hub '$builddir/zkcli' -server 10.213.8.1 status" &&
+	in_hub "$builddir/zkcli" -q -server 10.213.8.1 create /from compose &&
+	all_have /from compose &&
+	stop zoo1 && stop zoo2 && stop zoo3
+EOT
+
+test_expect_success CONTAINERS 'the first pod of a StatefulSet is alive, but not ready' - <<\EOT
+	run 1 pod-0 ZOO_REPLICAS=3 &&
+	wait_for 60 'probe 1 /commands/ruok | grep -x 200' &&
+	test_equal 503 "$(probe 1 /ready)" &&
+	grep -Fx "server.3=pod-2.$domain:2888:3888;2181" pod-0/volumes/conf/zoo.cfg
+EOT
+
+test_expect_success CONTAINERS 'three pods form an ensemble from their ordinals' - <<\EOT
+	run 2 pod-1 ZOO_REPLICAS=3 &&
+	run 3 pod-2 ZOO_REPLICAS=3 &&
+	wait_for 60 'probe 1 /ready | grep -x 200' &&
+	in_hub "$builddir/zkcli" -q -server 10.213.8.1 create /from pods &&
+	all_have /from pods &&
+	test_equal '1 2 3' "$(cat pod-?/volumes/data/myid | xargs)"
+EOT
+
+test_expect_success CONTAINERS 'a pod that is replaced keeps only its data, and joins again' - <<\EOT
+	stop pod-1 &&
+	rm -r pod-1/volumes/conf &&
+	run 2 pod-1 ZOO_REPLICAS=3 &&
+	all_have /from pods &&
+	stop pod-0 && stop pod-1 && stop pod-2
+EOT
+
+test_expect_success CONTAINERS 'a pod beyond ZOO_REPLICAS does not start' - <<\EOT
+	run 3 pod-3 ZOO_REPLICAS=3 &&
+	test_status 2 wait "$(cat pod-3/pid)" &&
+	test_grep 'pod-3 is not one of ZOO_REPLICAS=3' pod-3/log
+EOT
+
+test_done
