@@ -1,13 +1,15 @@
 # Benchmarks: built by make check, run by hand (t/bench/bench, t/bench/bench-mount).
 check_PROGRAMS += %D%/bench-store %D%/etcdload %D%/fsload %D%/nullquorum \
-	%D%/zkload %D%/zkmany
+	%D%/nullserver %D%/zkload %D%/zkmany
 if HAVE_FUSE
 check_PROGRAMS += %D%/nullfs
 endif
 load_tool = %D%/tool.c %D%/tool.h
 t_bench_etcdload_SOURCES = %D%/etcdload.c $(load_tool)
 t_bench_nullquorum_SOURCES = %D%/nullquorum.c $(load_tool)
+t_bench_nullserver_SOURCES = %D%/nullserver.c $(load_tool)
 t_bench_zkload_SOURCES = %D%/zkload.c $(load_tool)
 t_bench_zkmany_SOURCES = %D%/zkmany.c $(load_tool)
 
-EXTRA_DIST += t/bench/bench t/bench/bench-ensemble t/bench/bench-mount t/bench/bench-starts
+EXTRA_DIST += t/bench/bench t/bench/bench-ensemble t/bench/bench-growth \
+	t/bench/bench-mount t/bench/bench-starts

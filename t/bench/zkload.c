@@ -96,6 +96,7 @@ struct load {
 	struct session sessions[CONNECTIONS_MAX];
 	unsigned session_count;
 	unsigned ready_count;
+	bool has_synced;
 	struct buf set_frames[NODE_COUNT_MAX];
 	struct buf get_frames[NODE_COUNT_MAX];
 	unsigned node_count;
@@ -316,6 +317,26 @@ static void send_setup(struct session *session)
 	}
 }
 
+/* A follower may not have the first session's znodes yet, so each session syncs before it reads. */
+static void end_setup(struct load *load)
+{
+	if (load->has_synced) {
+		start_all(load);
+		return;
+	}
+	load->has_synced = true;
+	load->ready_count = 0;
+	for (unsigned i = 0; i < load->session_count; i++) {
+		struct session *session = &load->sessions[i];
+		struct buf *output = conn_output(session->conn);
+		size_t begin = begin_frame(output, ++session->xid, ZK_OP_SYNC);
+
+		jute_write_ustring(output, bytes_of_text("/"));
+		end_frame(output, begin);
+		session->setup_left = 1;
+	}
+}
+
 static void on_frame(struct conn *conn, struct bytes frame, void *data)
 {
 	struct session *session = data;
@@ -334,7 +355,7 @@ static void on_frame(struct conn *conn, struct bytes frame, void *data)
 		die("the server sent a reply that does not decode");
 	if (session->setup_left > 0) {
 		if (--session->setup_left == 0 && ++load->ready_count == load->session_count)
-			start_all(load);
+			end_setup(load);
 		return;
 	}
 	if (load->now_us == 0)
