@@ -60,7 +60,7 @@ EOF
 
 # metered: runs Python from stdin with the above.
 metered () {
-	cat metered.py - | greedy "$server_port" "$watch_count" "$http_port"
+	cat metered.py - | greedy "$server_port" "$watch_count" "$http_port" "$@"
 }
 
 test_expect_success 'a server starts with a meter on its loop' '
@@ -91,6 +91,34 @@ test_expect_success 'very many watches are set, listed and dropped in slices' '
 	    wait_until(lambda: word("wchs").startswith(b"2 connections watching 1 paths"))
 	held = held_ms(leave)
 	print("leaving", held, "ms")
+	assert held <= 2 * LIMIT_MS  # This has only one try.
+	END
+'
+
+test_expect_success 'a new quota counts a large subtree, and its memory goes back after the deletes' '
+	metered "$(cat server/pid)" <<-\END
+	def memory_size():
+	    with open("/proc/%s/status" % args[2]) as status:
+	        return next(int(line.split()[1]) for line in status if line.startswith("RssAnon"))
+
+	def for_all(operation):
+	    for first in range(0, watch_count, 500):
+	        client.do(multi([operation(b"/q/%d" % at) for at in range(first, first + 500)]))
+
+	client = Session(timeout_ms=600000)
+	quota = b"/zookeeper/quota/q"
+	client.do(create(b"/q"), create(quota))
+	for_all(lambda path: create(path, bytes(250)))
+	client.do(set_data(b"/q/0", b""), create(b"/last"))
+	client.do(create(quota + b"/zookeeper_limits", b"count=-1,bytes=-1"),
+	          create(quota + b"/zookeeper_stats", b"count=0,bytes=0"))
+	client.ask(read(GET_DATA, quota + b"/zookeeper_stats"))
+	assert b"count=%d,bytes=%d" % (watch_count + 1, 250 * (watch_count - 1)) in client.frame()
+
+	full_size = memory_size()
+	for_all(lambda path: (2, string(path) + number(-1)))
+	held = held_ms(lambda: wait_until(lambda: memory_size() < full_size / 2))
+	print("giving back", held, "ms;", full_size, "->", memory_size(), "kB")
 	assert held <= 2 * LIMIT_MS  # This has only one try.
 	END
 '

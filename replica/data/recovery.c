@@ -361,7 +361,9 @@ int recovery_run(struct store *store, const struct config *config, struct metric
 	}
 	release_log(recovery.log, recovery.log_count);
 	/* The log's transactions, and what SQLite had, left holes between what stays. */
+#ifdef __GLIBC__
 	(void)malloc_trim(0);
+#endif
 	if (error < 0)
 		replica_free(replica);
 	else

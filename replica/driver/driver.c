@@ -25,6 +25,7 @@
 #include "replica/driver/driver_store.h"
 #include "replica/driver/preflight.h"
 #include "replica/store/data_dir.h"
+#include "replica/system/heap_trim.h"
 #include "replica/system/memory.h"
 #include "replica/system/memory_limit.h"
 #include "src/base/assert.h"
@@ -35,6 +36,9 @@ enum {
 	/* The loop was held up if it does what was due by such a part of a tick too late. */
 	LATE_SHARE = 4,
 	LATE_TURNS = 3,
+	/* A znode takes about this much besides its path and data, and a connection in all. */
+	ZNODE_SIZE = 112,
+	CONNECTION_SIZE = 4096,
 };
 
 /* The driver, its parts, and the fields that only this file uses are one allocation. */
@@ -59,6 +63,7 @@ struct whole {
 	msec_t due_ms;    /* The next turn was due at this time. */
 	int late_turns;   /* So many turns will only read the sockets, as the loop was late. */
 	char *heap_end;   /* memory_follow_heap keeps its place here. */
+	struct heap_trim trim;
 };
 
 static struct whole *whole_of(struct driver *driver)
@@ -177,6 +182,8 @@ static void set_timer(struct driver *driver)
 	due_ms = min_ms(due_ms, driver_intake_due_ms(driver));
 	due_ms = min_ms(due_ms, driver_snapshot_due_ms(driver));
 	due_ms = min_ms(due_ms, driver->room->due_ms);
+	if (replica_tree(driver->replica))
+		due_ms = min_ms(due_ms, whole_of(driver)->trim.due_ms);
 	if (driver->ports->move_due_ms != 0)
 		due_ms = min_ms(due_ms, driver->ports->move_due_ms);
 	if (whole_of(driver)->late_turns > 0 || driver_clients_have_work(driver))
@@ -213,6 +220,20 @@ static void finish_stop(struct driver *driver)
 	loop_stop(driver->loop);
 }
 
+/* Buffers come and go with every burst, so they do not count as data in use. */
+static void tend_heap(struct driver *driver)
+{
+	const struct tree *tree = replica_tree(driver->replica);
+	struct server *server = replica_server(driver->replica);
+
+	memory_follow_heap(&whole_of(driver)->heap_end);
+	if (tree)
+		heap_trim_step(&whole_of(driver)->trim, loop_now_ms(driver->loop),
+			       tree_znode_count(tree) * ZNODE_SIZE + tree_data_size(tree) +
+				       tree_session_count(tree) * CONNECTION_SIZE +
+				       (server ? server_watches(server)->size : 0));
+}
+
 static void run_turn(struct loop_hook *hook)
 {
 	struct driver *driver = &list_item(hook, struct whole, hook)->driver;
@@ -230,7 +251,7 @@ static void run_turn(struct loop_hook *hook)
 	driver_follow_erases(driver);
 	history_serve(driver->history, replica_tree(driver->replica));
 	driver_look_for_room(driver);
-	memory_follow_heap(&whole_of(driver)->heap_end);
+	tend_heap(driver);
 	driver_move_clients_if_due(driver);
 	if (driver->state == DRIVER_STOPPING)
 		finish_stop(driver);
@@ -323,6 +344,7 @@ static struct driver *new_driver(struct loop *loop, const struct config *config)
 		.gather = &whole->gather,
 	};
 	driver->disk->intake = true;
+	heap_trim_init(&whole->trim);
 	whole_of(driver)->due_ms = INT64_MAX;
 	driver->data_path = data_dir_databases(config->data_dir);
 	driver->log_path = data_dir_databases(config->data_log_dir);
@@ -404,7 +426,11 @@ static void release(struct driver *driver)
 		data_dir_remove_address(driver->data_path);
 	history_unload(driver->history);
 	store_close(driver->store);
-	replica_free(driver->replica);
+	if (memory_has_leak_check())
+		replica_free(driver->replica);
+	else
+		replica_leave_to_exit(driver->replica);
+	heap_trim_release(&whole_of(driver)->trim);
 	history_free(driver->history);
 	metrics_free(driver->metrics);
 	conn_budget_release(&driver->memory->budget);

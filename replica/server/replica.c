@@ -32,6 +32,7 @@ struct replica *replica_new(const struct replica_config *config, const struct za
 	map_init(&replica->clients);
 	list_init(&replica->waiting);
 	list_init(&replica->skipped);
+	list_init(&replica->old_watches);
 	buf_init(&replica->packet, SIZE_MAX);
 	buf_init(&replica->table, SIZE_MAX);
 	buf_init(&replica->staged_path, SIZE_MAX);
@@ -42,27 +43,38 @@ struct replica *replica_new(const struct replica_config *config, const struct za
 	return replica;
 }
 
-void replica_free(struct replica *replica)
+static void free_all_but_remains(struct replica *replica)
 {
-	if (!replica)
-		return;
 	replica_end_stream(replica);
-	server_free(replica->server);
+	server_free_into(replica->server, &replica->old_watches);
 	zab_free(replica->zab);
 	replica_free_clients(replica);
 	replica_forget_skipped(replica, ZAB_LINK_NONE);
 	audit_log_flush(&replica->audit);
 	recall_log_release(&replica->recall);
 	replay_release(&replica->replay);
-	if (replica->tree)
-		tree_free(replica->tree);
 	buf_release(&replica->packet);
 	buf_release(&replica->table);
 	replica_forget_wishes(replica);
 	free(replica->wishes);
 	free(replica->staged);
 	buf_release(&replica->staged_path);
+}
+
+void replica_free(struct replica *replica)
+{
+	if (!replica)
+		return;
+	free_all_but_remains(replica);
+	replica_retire_tree(replica);
+	replica_free_remains(replica, SIZE_MAX);
 	free(replica);
+}
+
+void replica_leave_to_exit(struct replica *replica)
+{
+	if (replica)
+		free_all_but_remains(replica);
 }
 
 static int recover_history(struct replica *replica, zxid_t zxid, struct bytes txn)
@@ -177,8 +189,7 @@ void replica_set_tree(struct replica *replica, struct tree *tree)
 	if (replica->replay.is_settled)
 		replica->digest_mismatches += replay_mismatches(&replica->replay);
 	replay_release(&replica->replay);
-	if (replica->tree)
-		tree_free(replica->tree);
+	replica_retire_tree(replica);
 	replica->tree = tree;
 	replay_init(&replica->replay, tree);
 }
@@ -198,7 +209,7 @@ void replica_drop_server(struct replica *replica)
 	server_get_stats(replica->server, &stats);
 	replica->digest_mismatches = stats.digest_mismatches;
 	replica->next_session_id = server_next_session_id(replica->server);
-	server_free(replica->server);
+	server_free_into(replica->server, &replica->old_watches);
 	replica->server = NULL;
 	replica->is_server_hidden = false;
 	replica_close_clients(replica);
@@ -358,6 +369,8 @@ void replica_tick(struct replica *replica, msec_t now_ms, msec_t wall_ms)
 	ASSERT(replica->is_started && now_ms >= replica->now_ms);
 	replica->now_ms = now_ms;
 	replica->wall_ms = wall_ms;
+	if (replica_has_remains(replica))
+		replica_free_remains(replica, REPLICA_REMAINS_SLICE);
 	if (replica->server)
 		server_tick(replica->server, now_ms, wall_ms);
 	if (replica->zab)
@@ -373,6 +386,8 @@ msec_t replica_next_tick_ms(const struct replica *replica)
 	msec_t zab_ms = replica->zab ? zab_next_tick_ms(replica->zab) : INT64_MAX;
 	msec_t due_ms = read_only_due_ms(replica);
 
+	if (replica_has_remains(replica))
+		return replica->now_ms;
 	if (server_ms < due_ms)
 		due_ms = server_ms;
 	return zab_ms < due_ms ? zab_ms : due_ms;

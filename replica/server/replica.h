@@ -80,6 +80,8 @@ struct replica_config {
 struct replica *replica_new(const struct replica_config *config, const struct zab_durable *durable,
 			    struct tree *tree);
 void replica_free(struct replica *replica);
+/* For a process that is about to exit: as replica_free, but znodes and watches are not freed. */
+void replica_leave_to_exit(struct replica *replica);
 /* 0, or -EBADMSG: it does not decode, or does not follow the one before. */
 int replica_recover(struct replica *replica, zxid_t zxid, struct bytes txn);
 /* Where it counts (metrics.h); before replica_start. */

@@ -66,6 +66,10 @@ struct replica {
 	msec_t now_ms;
 	msec_t wall_ms;
 
+	/* The remains, which are freed in slices. */
+	struct tree *old_tree;
+	struct list old_watches;
+
 	/* The role. */
 	enum zab_state state;
 	msec_t looking_ms;            /* since when it was LOOKING last */
@@ -107,9 +111,20 @@ struct replica {
 #endif
 };
 
+/* ---- replica_remains.c ---- */
+
+/* Znodes and watches that are freed in one turn, in about a millisecond. */
+enum { REPLICA_REMAINS_SLICE = 8192 };
+
+/* The tree, if there is one, joins the remains. */
+void replica_retire_tree(struct replica *replica);
+bool replica_has_remains(const struct replica *replica);
+/* Free at most count znodes and count watches. */
+void replica_free_remains(struct replica *replica, size_t count);
+
 /* ---- replica.c ---- */
 
-/* The tree is another one, or (NULL) there is none for now; the old one is freed. */
+/* The tree is another one, or (NULL) there is none for now; the old one is retired. */
 void replica_set_tree(struct replica *replica, struct tree *tree);
 /* /zookeeper/config of a tree that came from the disk or a leader says what is configured here. */
 void replica_set_config(struct replica *replica);

@@ -1,7 +1,7 @@
 /*
  * The stream behind SNAP. Its rows build the new tree in memory and pass on to the store, which
- * stages them; the old tree is dropped before, so that memory never holds both. It is on the disk
- * still, and comes back from there if the stream breaks or the leader goes.
+ * stages them; the old tree is freed faster than the new one grows, so that memory never holds
+ * both. It is on the disk still, and comes back from there if the stream breaks or the leader goes.
  */
 #include <errno.h>
 
@@ -35,6 +35,7 @@ static int take_row(const struct tree_row *row, void *data)
 
 	if (error < 0)
 		return error;
+	replica_free_remains(replica, 2);
 	staged.znode = tree_find(replica->tree, row->path);
 	stage(replica, &staged);
 	return 0;
@@ -143,6 +144,7 @@ void replica_abort_snapshot(struct replica *replica)
 	replica_end_stream(replica);
 	replica->staged_at = replica->staged_count = 0;
 	replica_set_tree(replica, NULL);
+	replica_free_remains(replica, SIZE_MAX); /* the reload needs the memory, and takes longer */
 	replica->is_staging = false;
 	replica->appended = replica->appended_before;
 	replica->is_reloading = true;

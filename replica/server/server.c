@@ -84,7 +84,7 @@ static void remove_connection(struct server *server, struct connection *connecti
 	connection_free(connection);
 }
 
-void server_free(struct server *server)
+void server_free_into(struct server *server, struct list *watch_remains)
 {
 	if (!server)
 		return;
@@ -106,11 +106,20 @@ void server_free(struct server *server)
 	free(server->expiries);
 	spool_release(&server->txns);
 	apply_release(&server->apply);
-	watches_release(&server->watches);
+	watches_release_into(&server->watches, watch_remains);
 	buf_release(&server->txn);
 	buf_release(&server->packets);
 	free(server->steps);
 	free(server);
+}
+
+void server_free(struct server *server)
+{
+	struct list remains;
+
+	list_init(&remains);
+	server_free_into(server, &remains);
+	watch_remains_free(&remains, SIZE_MAX);
 }
 
 static void track_sessions(struct server *server)

@@ -22,9 +22,11 @@ enum {
 /* None of the calls can fail. */
 void memory_tune(void)
 {
+#ifdef __GLIBC__
 	(void)mallopt(M_MMAP_THRESHOLD, MAPPED_SIZE);
 	(void)mallopt(M_TRIM_THRESHOLD, KEPT_SIZE);
 	(void)mallopt(M_TOP_PAD, GROWTH_SIZE);
+#endif
 	store_tune_memory();
 }
 
@@ -38,4 +40,15 @@ void memory_follow_heap(char **heap_end)
 	begin -= (uintptr_t)begin % (uintptr_t)sysconf(_SC_PAGESIZE);
 	/* A system without huge pages refuses. */
 	(void)madvise(begin, (size_t)(*heap_end - begin), MADV_HUGEPAGE);
+}
+
+bool memory_has_leak_check(void)
+{
+#if defined(__SANITIZE_ADDRESS__)
+	return true;
+#elif defined(__has_feature)
+	return __has_feature(address_sanitizer);
+#else
+	return false;
+#endif
 }

@@ -1,6 +1,8 @@
 #ifndef REPLICA_IO_MEMORY_H
 #define REPLICA_IO_MEMORY_H
 
+#include <stdbool.h>
+
 /* How a server gets its memory from the system. Nothing depends on it but speed. */
 
 /* Once, before the first store is opened. */
@@ -14,5 +16,8 @@ void memory_tune(void);
  * *heap_end is NULL before the first call.
  */
 void memory_follow_heap(char **heap_end);
+
+/* Whether this build reports the memory that was not freed before the exit. */
+bool memory_has_leak_check(void);
 
 #endif

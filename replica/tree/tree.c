@@ -276,16 +276,21 @@ struct tree *tree_new(bool extended_types)
 	return tree;
 }
 
-void tree_free(struct tree *tree)
+/* The index and the sums are left as they are, because nobody will read them. */
+static void free_leaf(struct tree *tree, struct znode *znode)
 {
-	if (!tree)
-		return;
-	tree_walks_cut(tree);
-	changes_release(&tree->changes);
-	unlink_subtree(tree, tree->root);
-	changes_release(&tree->changes);
+	if (!znode->digested)
+		tree_quota_unlinked(tree, tree_stored_path(znode_path(znode, &tree->path)));
+	delist(tree, znode);
+	acl_cache_put(&tree->acls, znode->acls);
+	list_remove(&znode->sibling);
+	znode_free(znode);
+}
+
+static void free_bare_tree(struct tree *tree)
+{
 	tree_release_sessions(tree);
-	ASSERT(tree->index.count == 0 && tree->removables.count == 0 && tree->quotas.count == 0);
+	ASSERT(tree->removables.count == 0 && tree->quotas.count == 0);
 	map_release(&tree->removables);
 	znode_index_release(&tree->index);
 	acl_cache_release(&tree->acls);
@@ -295,6 +300,35 @@ void tree_free(struct tree *tree)
 	buf_release(&tree->quota_text);
 	map_release(&tree->quotas);
 	free(tree);
+}
+
+bool tree_free_some(struct tree *tree, size_t count)
+{
+	struct znode *at = tree->freeing;
+
+	if (!at) {
+		tree_walks_cut(tree);
+		changes_release(&tree->changes);
+		at = tree->root;
+	}
+	for (; at && count > 0; count--) {
+		struct znode *leaf = at;
+
+		while (leaf->rest && !list_is_empty(&leaf->rest->children))
+			leaf = list_item(leaf->rest->children.next, struct znode, sibling);
+		at = leaf->parent;
+		free_leaf(tree, leaf);
+	}
+	tree->freeing = at;
+	if (!at)
+		free_bare_tree(tree);
+	return !at;
+}
+
+void tree_free(struct tree *tree)
+{
+	if (tree)
+		(void)tree_free_some(tree, SIZE_MAX); /* that is all of it */
 }
 
 /* ---- reading ---- */

@@ -73,6 +73,8 @@ struct tree;
 /* A tree with the system nodes of an empty database (/zookeeper and below), zxid 0. */
 struct tree *tree_new(bool extended_types);
 void tree_free(struct tree *tree);
+/* Free count znodes; true when the whole tree is freed. After it, only these two may be called. */
+bool tree_free_some(struct tree *tree, size_t count);
 
 zxid_t tree_zxid(const struct tree *tree); /* of the last transaction applied */
 void tree_set_zxid(struct tree *tree, zxid_t zxid);

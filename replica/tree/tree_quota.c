@@ -134,9 +134,9 @@ static void recount(struct tree *tree, struct bytes quota)
 
 	if (!stats)
 		return;
-	for (const struct znode *at = top; at; at = tree_next_within(at, top)) {
-		count++;
-		bytes += at->data_size;
+	if (top) {
+		count = 1 + (int64_t)tree_descendant_count(tree, top);
+		bytes = top->data_size + (int64_t)(top->rest ? top->rest->descendant_size : 0);
 	}
 	buf_reset(&tree->quota_text);
 	quota_write(&tree->quota_text, count, bytes);

@@ -229,6 +229,7 @@ static void check_znode(const struct tree *tree, const struct znode *znode, stru
 	struct znode_stat stat = znode_stored_stat(znode);
 	const struct znode *child = NULL;
 	uint32_t child_count = 0;
+	uint64_t size = 0;
 
 	ASSERT(tree_find(tree, path) == znode);
 	ASSERT((znode->parent == NULL) == (znode == tree->root));
@@ -236,7 +237,9 @@ static void check_znode(const struct tree *tree, const struct znode *znode, stru
 	while ((child = znode_next_child(znode, child))) {
 		ASSERT(child->parent == znode);
 		child_count++;
+		size += child->data_size + (child->rest ? child->rest->descendant_size : 0);
 	}
+	ASSERT(!znode->rest || size == znode->rest->descendant_size);
 	ASSERT(child_count == znode_child_count(znode));
 	ASSERT(znode->content_crc == znode_content_crc(path, znode_data(znode)));
 	ASSERT(znode->data_size == bytes_size(znode_data(znode)));

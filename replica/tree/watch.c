@@ -58,7 +58,7 @@ void watches_init(struct watches *watches)
 	}
 }
 
-void watches_release(struct watches *watches)
+void watches_release_into(struct watches *watches, struct list *remains)
 {
 	list_for_each_safe (&watches->walks, at) {
 		struct watch_walk *walk = list_item(at, struct watch_walk, link);
@@ -66,12 +66,41 @@ void watches_release(struct watches *watches)
 		walk->is_cut = true;
 		watch_walk_end(walk);
 	}
-	sweep(watches, SIZE_MAX);
+	list_splice(remains, &watches->abandoned);
 	for (int at = 0; at < WATCH_TABLE_COUNT; at++) {
-		ASSERT(watches->tables[at].watches.count == 0);
+		ASSERT(watches->tables[at].watcher_count == 0);
 		map_release(&watches->tables[at].paths);
 		map_release(&watches->tables[at].watches);
 	}
+	watches_init(watches);
+}
+
+/* Their table is gone, so only the links among sets, watches and paths are valid. */
+void watch_remains_free(struct list *remains, size_t count)
+{
+	for (; count > 0 && !list_is_empty(remains); count--) {
+		struct watch_set *set = list_item(remains->next, struct watch_set, abandoned);
+		struct watch *watch = list_item(set->watches.next, struct watch, on_set);
+
+		list_remove(&watch->on_path);
+		list_remove(&watch->on_set);
+		if (list_is_empty(&watch->key.path->watches))
+			free(watch->key.path);
+		free(watch);
+		if (list_is_empty(&set->watches)) {
+			list_remove(&set->abandoned);
+			free(set);
+		}
+	}
+}
+
+void watches_release(struct watches *watches)
+{
+	struct list remains;
+
+	list_init(&remains);
+	watches_release_into(watches, &remains);
+	watch_remains_free(&remains, SIZE_MAX);
 }
 
 void watcher_init(struct watcher *watcher)

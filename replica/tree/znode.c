@@ -139,6 +139,10 @@ void znode_set_data(struct znode *znode, struct bytes path, struct bytes data)
 	char *room = znode->name + znode->name_size;
 	struct blob *blob = znode_blob(znode);
 
+	if (bytes_size(data) != znode->data_size && list_is_linked(&znode->sibling))
+		for (struct znode *above = znode->parent; above; above = above->parent)
+			above->rest->descendant_size +=
+				(uint64_t)bytes_size(data) - znode->data_size;
 	znode->content_crc = znode_content_crc(path, data);
 	znode->data_size = (uint32_t)bytes_size(data);
 	if (bytes_is_null(data)) {
@@ -272,16 +276,20 @@ void znode_add_child(struct znode *child)
 
 	list_append(&rest->children, &child->sibling);
 	rest->child_count++;
-	for (struct znode *above = child->parent; above; above = above->parent)
+	for (struct znode *above = child->parent; above; above = above->parent) {
 		above->rest->descendant_count++;
+		above->rest->descendant_size += child->data_size;
+	}
 }
 
 void znode_remove_child(struct znode *child)
 {
 	list_remove(&child->sibling);
 	child->parent->rest->child_count--;
-	for (struct znode *above = child->parent; above; above = above->parent)
+	for (struct znode *above = child->parent; above; above = above->parent) {
 		above->rest->descendant_count--;
+		above->rest->descendant_size -= child->data_size;
+	}
 }
 
 /* ---- digest ---- */

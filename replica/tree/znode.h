@@ -84,6 +84,7 @@ struct znode_rest {
 	int32_t aversion;
 	uint32_t child_count;
 	uint32_t descendant_count;
+	uint64_t descendant_size; /* of their data; a new quota begins with it */
 };
 
 /*

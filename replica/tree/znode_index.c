@@ -7,6 +7,8 @@
 #include "src/base/mem.h"
 #include "src/base/siphash.h"
 
+enum { SHRINK_CAPACITY_MIN = 128 };
+
 void znode_index_init(struct znode_index *index)
 {
 	*index = (struct znode_index){0};
@@ -66,7 +68,7 @@ static void take_out(struct znode_index_part *part, uint32_t gap)
 	part->count--;
 }
 
-/* ---- growing ---- */
+/* ---- growing and shrinking ---- */
 
 /* With four fifths of them taken, a search in vain reads 13 hashes: a cache line or two. */
 static size_t slots_for(size_t count)
@@ -74,7 +76,7 @@ static size_t slots_for(size_t count)
 	return count + count / 4 + 1;
 }
 
-static void grow(struct znode_index_part *part, size_t capacity)
+static void resize(struct znode_index_part *part, size_t capacity)
 {
 	const struct znode_index_part old = *part;
 
@@ -97,7 +99,7 @@ void znode_index_reserve(struct znode_index *index, size_t count)
 
 	for (size_t i = 0; i < ZNODE_INDEX_PARTS; i++)
 		if (share > 0 && capacity > index->parts[i].capacity)
-			grow(&index->parts[i], capacity);
+			resize(&index->parts[i], capacity);
 }
 
 /* ---- paths ---- */
@@ -158,7 +160,7 @@ void znode_index_insert(struct znode_index *index, const struct znode_key *key, 
 	size_t needed = slots_for((size_t)part->count + 1);
 
 	if (needed > part->capacity)
-		grow(part, needed + needed / 2);
+		resize(part, needed + needed / 2);
 	put(part, key->hash, znode);
 	index->count++;
 }
@@ -173,5 +175,7 @@ void znode_index_remove(struct znode_index *index, const struct znode_key *key,
 	for (; part->hashes[at] != key->hash || part->znodes[at] != znode; at = next_of(part, at))
 		ASSERT(part->hashes[at] != 0);
 	take_out(part, at);
+	if (part->count < part->capacity / 16 && part->capacity > SHRINK_CAPACITY_MIN)
+		resize(part, slots_for(2 * (size_t)part->count));
 	index->count--;
 }

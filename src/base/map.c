@@ -6,7 +6,7 @@
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 
-enum { BUCKET_COUNT_MIN = 16, SPLITS_PER_INSERT = 8 };
+enum { BUCKET_COUNT_MIN = 16, SPLITS_PER_INSERT = 8, KEPT_BUCKET_COUNT_MAX = 1 << 14 };
 
 void map_init(struct map *map)
 {
@@ -110,6 +110,16 @@ static void grow(struct map *map)
 		split_bucket(map);
 }
 
+/* So few entries are left that they can be moved at once. */
+static void shrink(struct map *map)
+{
+	free(map->buckets);
+	map->bucket_count = map->used_count = map->bucket_count / 256;
+	map->buckets = mem_zalloc(map->bucket_count * sizeof(struct map_entry *));
+	map_for_each (map, at)
+		chain_in(map, at);
+}
+
 void map_insert(struct map *map, struct map_entry *entry, struct bytes key)
 {
 	uint64_t hash = hash_of(map, key);
@@ -141,6 +151,8 @@ void map_remove(struct map *map, struct map_entry *entry)
 			cursor->next = map_next(map, entry);
 	list_remove(&entry->order);
 	map->count--;
+	if (map->bucket_count > KEPT_BUCKET_COUNT_MAX && map->count < map->bucket_count / 1024)
+		shrink(map);
 }
 
 struct map_entry *map_first(const struct map *map)

@@ -1,0 +1,35 @@
+#ifndef REPLICA_SYSTEM_HEAP_TRIM_H
+#define REPLICA_SYSTEM_HEAP_TRIM_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "src/base/msec.h"
+
+/*
+ * Gives the free parts of glibc's heap back to the system, in slices of a few milliseconds. A pass
+ * runs soon after the data in use has shrunk by a quarter, and another one some seconds later, when
+ * the queues that held that data have emptied. With another C library it does nothing.
+ *
+ * The main thread makes all calls, because the heap is its own.
+ */
+struct heap_trim {
+	char *heap_begin;
+	size_t peak_size; /* of the data in use, since the last pass */
+	msec_t due_ms;    /* of the next slice; INT64_MAX: none is planned */
+	bool has_second_pass;
+	bool has_small_pages; /* huge pages were switched off for the heap */
+	/* The pass that is running. */
+	size_t block_size; /* 0: it has taken all that it can */
+	void *blocks;      /* each begins with a pointer to the next */
+	bool is_running;
+};
+
+/* Call it before the heap has grown much. */
+void heap_trim_init(struct heap_trim *trim);
+void heap_trim_release(struct heap_trim *trim);
+
+/* Call it once a turn, and at due_ms. used_size is an estimate of the data in use, in bytes. */
+void heap_trim_step(struct heap_trim *trim, msec_t now_ms, size_t used_size);
+
+#endif
