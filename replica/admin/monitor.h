@@ -48,6 +48,14 @@ struct monitor_disk {
 
 enum { MONITOR_DISK_COUNT = 2 };
 
+/* The numbers are 0 while there is no span. */
+struct monitor_history {
+	bool is_on;
+	uint64_t size;
+	zxid_t first_zxid;
+	msec_t span_ms;
+};
+
 struct monitor {
 	const char *version;
 	const char *mode; /* NULL: it serves nobody, and all but the counts is empty */
@@ -70,6 +78,7 @@ struct monitor {
 	const struct metrics *metrics;
 	struct monitor_certificate certificates[MONITOR_CERTIFICATE_COUNT];
 	struct monitor_disk disks[MONITOR_DISK_COUNT];
+	struct monitor_history history;
 	const struct tree *tree; /* NULL while it serves nobody */
 	struct monitor_process process;
 	bool hides_process; /* from Prometheus (metricsProvider.exportJvmInfo) */

@@ -296,6 +296,16 @@ static void write_ensemble(const struct output *output, const struct ensemble_vi
 	write_infos(output, view);
 }
 
+static void write_history(const struct output *output, const struct monitor_history *history)
+{
+	write_gauge(output, "zkfs_history_size_bytes", "The size of the history files.",
+		    (int64_t)history->size);
+	write_gauge(output, "zkfs_history_first_zxid", "The oldest zxid whose tree can be read.",
+		    history->first_zxid);
+	write_gauge(output, "zkfs_history_span_seconds", "How far back history reaches.",
+		    history->span_ms / 1000);
+}
+
 void prometheus_write(const struct monitor *monitor, const struct admin_request *request,
 		      struct buf *text)
 {
@@ -307,6 +317,8 @@ void prometheus_write(const struct monitor *monitor, const struct admin_request 
 	per_namespace_visit(monitor, &keyed, &output);
 	write_certificates(monitor, &output);
 	write_disks(monitor->disks, &output);
+	if (monitor->history.is_on)
+		write_history(&output, &monitor->history);
 	if (monitor->ensemble)
 		write_ensemble(&output, monitor->ensemble);
 	if (!monitor->hides_process)

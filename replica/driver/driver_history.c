@@ -49,6 +49,20 @@ struct history *driver_open_history(struct driver *driver)
 	return driver->history;
 }
 
+struct monitor_history driver_monitor_history(struct driver *driver)
+{
+	struct history_span span;
+
+	if (!history_get_span(driver->history, replica_tree(driver->replica), &span))
+		return (struct monitor_history){.is_on = driver->history};
+	return (struct monitor_history){
+		.is_on = true,
+		.size = span.size,
+		.first_zxid = span.first_zxid,
+		.span_ms = span.first_ms < msec_wall() ? msec_wall() - span.first_ms : 0,
+	};
+}
+
 void driver_await_history(zxid_t zxid, void *data)
 {
 	const struct driver *driver = data;

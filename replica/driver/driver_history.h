@@ -1,6 +1,7 @@
 #ifndef REPLICA_DRIVER_HISTORY_H
 #define REPLICA_DRIVER_HISTORY_H
 
+#include "replica/admin/monitor.h"
 #include "replica/driver/driver_impl.h"
 #include "replica/history/history_life.h"
 
@@ -9,6 +10,8 @@
  * history is switched off, it removes the files of earlier runs and returns NULL.
  */
 struct history *driver_open_history(struct driver *driver);
+
+struct monitor_history driver_monitor_history(struct driver *driver);
 
 /* The store's before_tree event. */
 void driver_await_history(zxid_t zxid, void *data);

@@ -5,6 +5,7 @@
 #include "replica/config/config_show.h"
 #include "replica/driver/driver_admin.h"
 #include "replica/driver/driver_clients.h"
+#include "replica/driver/driver_history.h"
 #include "replica/driver/driver_metrics.h"
 #include "replica/driver/driver_peers.h"
 #include "replica/driver/driver_room.h"
@@ -179,6 +180,7 @@ void driver_look(struct driver *driver, const struct driver_sight *sight, struct
 						       driver->room->data.free_size};
 	view->monitor.disks[1] =
 		(struct monitor_disk){"log", driver->room->log.size, driver->room->log.free_size};
+	view->monitor.history = driver_monitor_history(driver);
 	view->monitor.hides_process = !driver->config->http.has_process_metrics;
 	view->monitor.process.started_wall_ms = msec_wall() - view->monitor.uptime_ms;
 	set_settings(driver, &view->settings);
