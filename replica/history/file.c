@@ -55,6 +55,7 @@ static int read_into(const struct history_file *file, struct buf *buf, size_t si
 static int write_at(struct history_file *file, struct bytes bytes, uint64_t offset)
 {
 	file->is_dirty = true;
+	history_direct_forget(&file->direct);
 	for (size_t done = 0; done < bytes_size(bytes);) {
 		ssize_t count = pwrite(file->fd, (const char *)bytes.data + done,
 				       bytes_size(bytes) - done, (off_t)(offset + done));
@@ -171,6 +172,7 @@ void history_file_close(struct history_file *file)
 {
 	if (file->fd >= 0)
 		(void)close(file->fd); /* Errors that matter are those of the sync. */
+	history_direct_close(&file->direct);
 	history_index_release(&file->index);
 	free(file->extents);
 	free(file->path);
@@ -248,7 +250,12 @@ int history_file_note_block(struct history_file *file, const struct history_bloc
 
 int history_file_write_noted(struct history_file *file, struct bytes blocks)
 {
-	return write_at(file, blocks, file->blocks_end - bytes_size(blocks));
+	uint64_t offset = file->blocks_end - bytes_size(blocks);
+
+	file->is_dirty = true;
+	if (history_direct_append(&file->direct, file->path, file->fd, blocks, offset))
+		return 0;
+	return write_at(file, blocks, offset);
 }
 
 int history_file_seal(struct history_file *file)
@@ -272,7 +279,11 @@ int history_file_seal(struct history_file *file)
 	jute_write_int(&buf, (int32_t)file->index.count);
 	append_crc(&buf, table_at);
 	file->is_sealed = true;
+	history_direct_close(&file->direct);
 	error = write_at(file, buf_bytes(&buf), file->blocks_end);
+	/* A direct write may have left padding after the end. */
+	if (!error && ftruncate(file->fd, (off_t)(file->blocks_end + buf.size)) < 0)
+		error = -errno;
 	buf_release(&buf);
 	return error;
 }

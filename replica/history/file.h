@@ -3,6 +3,7 @@
 
 #include <sys/types.h>
 
+#include "replica/history/direct.h"
 #include "replica/history/key_index.h"
 
 /*
@@ -40,6 +41,7 @@ struct history_file_head {
 struct history_file {
 	char *path;
 	int fd;
+	struct history_direct direct;
 	uint32_t number;
 	struct history_file_head head;
 	struct history_extent *extents;

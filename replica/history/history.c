@@ -11,8 +11,8 @@
 #include "src/base/thread.h"
 
 enum {
-	CHUNK_SIZE = 256 << 10,
-	SPARE_COUNT_MAX = 4,
+	CHUNK_SIZE = 1 << 20,
+	SPARE_COUNT_MAX = 2,
 	/* Old values wait in memory for the disk, but not more of them than history would keep. */
 	QUEUE_SIZE_MIN = 64 << 20,
 	QUEUE_SIZE_MAX = 1 << 30,
@@ -21,6 +21,7 @@ enum {
 	TENDS_PER_RETENTION = 16,
 	AWAIT_MS = 2000,
 	ERASE_STEPS = 16,
+	SYNC_COUNT_MAX = 8,
 };
 
 struct chunk {
@@ -176,8 +177,8 @@ static void write_queue(struct history *history)
 /* Readers and writers go on during a sync, which works on a descriptor of its own. */
 static void sync_files(struct history *history)
 {
-	uint32_t numbers[2 * SPARE_COUNT_MAX];
-	int fds[2 * SPARE_COUNT_MAX];
+	uint32_t numbers[SYNC_COUNT_MAX];
+	int fds[SYNC_COUNT_MAX];
 	size_t count;
 
 	do {

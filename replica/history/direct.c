@@ -1,0 +1,85 @@
+#include "replica/history/direct.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum {
+	PAGE = 4096,
+	/* A smaller append is not worth waiting for the disk. */
+	APPEND_SIZE_MIN = 64 << 10,
+	BUFFER_SIZE = 1088 << 10,
+};
+
+/* The name may have been given to another file since the caller opened it. */
+static bool is_same_file(int fd, int other_fd)
+{
+	struct stat one, other;
+
+	return fstat(fd, &one) == 0 && fstat(other_fd, &other) == 0 && one.st_dev == other.st_dev &&
+	       one.st_ino == other.st_ino;
+}
+
+static bool open_file(struct history_direct *direct, const char *path, int fd)
+{
+	direct->fd = open(path, O_WRONLY | O_DIRECT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+	if (direct->fd < 0)
+		return false;
+	if (is_same_file(fd, direct->fd))
+		direct->buffer = aligned_alloc(PAGE, BUFFER_SIZE);
+	if (!direct->buffer)
+		(void)close(direct->fd); /* Nothing was written. */
+	return direct->buffer;
+}
+
+/* Returns how many of the bytes it wrote; 0 after an error. */
+static size_t append_some(struct history_direct *direct, int fd, const uint8_t *bytes, size_t size,
+			  uint64_t offset)
+{
+	size_t before = offset % PAGE;
+	size_t count = size < BUFFER_SIZE - before ? size : BUFFER_SIZE - before;
+	size_t used = before + count;
+	size_t padded = (used + PAGE - 1) / PAGE * PAGE;
+	off_t start = (off_t)(offset - before);
+
+	if (direct->end != offset && pread(fd, direct->buffer, before, start) != (ssize_t)before)
+		return 0;
+	memcpy(direct->buffer + before, bytes, count);
+	memset(direct->buffer + used, 0, padded - used);
+	if (pwrite(direct->fd, direct->buffer, padded, start) != (ssize_t)padded)
+		return 0;
+	memmove(direct->buffer, direct->buffer + used / PAGE * PAGE, used % PAGE);
+	direct->end = offset + count;
+	return count;
+}
+
+bool history_direct_append(struct history_direct *direct, const char *path, int fd,
+			   struct bytes bytes, uint64_t offset)
+{
+	const uint8_t *data = bytes.data;
+
+	if (bytes_size(bytes) < APPEND_SIZE_MIN || direct->has_failed)
+		return false;
+	direct->has_failed = !direct->buffer && !open_file(direct, path, fd);
+	for (size_t done = 0, count; !direct->has_failed && done < bytes_size(bytes);
+	     done += count) {
+		count = append_some(direct, fd, data + done, bytes_size(bytes) - done,
+				    offset + done);
+		direct->has_failed = count == 0;
+	}
+	return !direct->has_failed;
+}
+
+void history_direct_forget(struct history_direct *direct)
+{
+	direct->end = 0;
+}
+
+void history_direct_close(struct history_direct *direct)
+{
+	if (direct->buffer)
+		(void)close(direct->fd); /* Errors that matter are those of the sync. */
+	free(direct->buffer);
+	*direct = (struct history_direct){0};
+}

@@ -1,0 +1,30 @@
+#ifndef REPLICA_HISTORY_DIRECT_H
+#define REPLICA_HISTORY_DIRECT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "src/base/bytes.h"
+
+/*
+ * Large appends bypass the page cache (O_DIRECT). Filling, writing back and freeing its pages would
+ * be most of the CPU that history takes, for bytes that are rarely read again.
+ *
+ * Such a write covers whole pages: it repeats the start of its first page, and pads the last one
+ * with zeros. A zeroed struct is ready for use.
+ */
+struct history_direct {
+	uint8_t *buffer; /* NULL until the file has been opened */
+	int fd;
+	bool has_failed;
+	uint64_t end; /* The buffer begins with the partial page that ends here; 0: it does not. */
+};
+
+/* False: the caller has to write the bytes itself. fd is its own descriptor of the file. */
+bool history_direct_append(struct history_direct *direct, const char *path, int fd,
+			   struct bytes bytes, uint64_t offset);
+/* The file was written in another way. */
+void history_direct_forget(struct history_direct *direct);
+void history_direct_close(struct history_direct *direct);
+
+#endif
