@@ -216,7 +216,7 @@ test_expect_success 'maxClientCnxns closes what is too many, and only that' - <<
 	    except (EOFError, ConnectionResetError):
 	        assert time.monotonic() < deadline
 	EOF
-	test_grep 'WARN client: /127.0.0.1:[0-9]*: refused: maxClientCnxns' limited/log &&
+	test_grep 'WARN client: /127.0.0.1:[0-9]*: refused: .*maxClientCnxns' limited/log &&
 	stop_zkfsd limited
 EOT
 

@@ -1,5 +1,6 @@
 noinst_LIBRARIES += replica/data/libdata.a
 replica_data_libdata_a_SOURCES = \
+	%D%/backup_at.c %D%/backup_at.h \
 	%D%/export.c %D%/export.h \
 	%D%/import.c %D%/import.h \
 	%D%/recovery.c %D%/recovery.h \

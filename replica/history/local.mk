@@ -12,4 +12,5 @@ replica_history_libhistory_a_SOURCES = \
 	%D%/reader_changes.c \
 	%D%/reader_children.c \
 	%D%/recorder.c %D%/recorder.h \
-	%D%/records.c %D%/records.h
+	%D%/records.c %D%/records.h \
+	%D%/rollback.c %D%/rollback.h

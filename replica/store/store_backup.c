@@ -26,6 +26,8 @@ struct backup {
 	struct store_reader from;
 	struct store_dir to;
 	struct error *ret_error;
+	store_backup_write_fn *write; /* NULL: the copy is that of from */
+	void *data;
 
 	/* the copy of the log */
 	struct store_segment segment;
@@ -279,7 +281,8 @@ static int make_copy(struct backup *backup, const char *directory, size_t *ret_z
 	if (error)
 		goto out;
 	data_dir_remove_databases(staging);
-	error = copy_all(backup, staging);
+	error = backup->write ? backup->write(staging, backup->data, backup->ret_error)
+			      : copy_all(backup, staging);
 	if (!error)
 		error = read_copy(backup, staging, ret_znode_count);
 	if (!error)
@@ -306,6 +309,15 @@ static int copy_to(struct backup *backup, const char *directory, size_t *ret_zno
 	if (error && !was_there)
 		(void)rmdir(directory); /* the first failure is the one to report */
 	return error;
+}
+
+int store_backup_make(const char *to, zxid_t last_zxid, store_backup_write_fn *write, void *data,
+		      size_t *ret_znode_count, struct error *ret_error)
+{
+	struct backup backup = {
+		.ret_error = ret_error, .write = write, .data = data, .last_zxid = last_zxid};
+
+	return copy_to(&backup, to, ret_znode_count);
 }
 
 int store_backup(const char *data_dir, const char *log_dir, const char *to,

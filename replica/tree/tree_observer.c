@@ -1,8 +1,10 @@
 #include "replica/tree/tree_observer.h"
 
 #include <errno.h>
+#include <stdlib.h>
 
 #include "replica/tree/tree_impl.h"
+#include "src/zk/path.h"
 
 void tree_set_observer(struct tree *tree, struct tree_observer *observer)
 {
@@ -44,6 +46,21 @@ void tree_observe_create(struct tree *tree, const struct tree_create *create,
 					     });
 }
 
+static const struct znode *first_leaf(const struct znode *znode)
+{
+	while (znode_child_count(znode) > 0)
+		znode = znode_next_child(znode, NULL);
+	return znode;
+}
+
+/* Children come before their parent, so that the deletes can be undone in reverse. */
+static const struct znode *next_upward(const struct znode *znode)
+{
+	const struct znode *sibling = znode_next_child(znode->parent, znode);
+
+	return sibling ? first_leaf(sibling) : znode->parent;
+}
+
 /* A delete that finds no znode still changes the parent's pzxid. */
 void tree_observe_delete(struct tree *tree, struct bytes path, const struct znode *top,
 			 const struct znode *parent)
@@ -55,8 +72,9 @@ void tree_observe_delete(struct tree *tree, struct bytes path, const struct znod
 			tree_observe(tree, TREE_EDIT_UPKEEP, BYTES_NULL, parent, 0);
 		return;
 	}
-	for (const struct znode *at = top; at; at = tree_next_within(at, top))
-		tree_observe(tree, TREE_EDIT_DELETE, at == top ? path : BYTES_NULL, at, 0);
+	for (const struct znode *at = first_leaf(top); at != top; at = next_upward(at))
+		tree_observe(tree, TREE_EDIT_DELETE, BYTES_NULL, at, 0);
+	tree_observe(tree, TREE_EDIT_DELETE, path, top, 0);
 }
 
 int tree_put_row(struct tree *tree, const struct tree_row *row)
@@ -67,9 +85,26 @@ int tree_put_row(struct tree *tree, const struct tree_row *row)
 
 	if (znode)
 		tree_replace(tree, znode, row);
-	else if (parent)
+	else if (parent && tree_name_is_valid(zk_path_name(row->path)))
 		(void)tree_link(tree, parent, &key, row); /* It returns the new znode. */
 	else
 		return -ENOENT;
 	return 0;
+}
+
+void tree_put_stat(struct tree *tree, struct bytes path, const struct znode_stat *stat)
+{
+	struct znode *znode = tree_find_mutable(tree, path);
+	struct acl_list *acls = acl_list_ref(znode->acls);
+	char *data = bytes_dup(znode_data(znode));
+	const struct tree_row row = {
+		.path = path,
+		.data = data ? bytes_of(data, znode->data_size) : BYTES_NULL,
+		.acls = acl_list_acls(acls),
+		.stat = *stat,
+	};
+
+	tree_replace(tree, znode, &row);
+	tree_put_acls(tree, acls);
+	free(data);
 }

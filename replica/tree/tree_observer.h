@@ -41,8 +41,10 @@ struct tree_observer *tree_observer(const struct tree *tree);
 
 /*
  * Undo a change: create or replace a znode with exactly this row. The parent and the quotas stay
- * as they are, and the change is not noted for a write-out. -ENOENT if there is no parent.
+ * as they are, and the change is not noted for a write-out. -ENOENT if it has no place.
  */
 int tree_put_row(struct tree *tree, const struct tree_row *row);
+/* The same for the Stat alone of a znode that exists. */
+void tree_put_stat(struct tree *tree, struct bytes path, const struct znode_stat *stat);
 
 #endif

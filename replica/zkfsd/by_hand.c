@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "replica/config/configuration.h"
+#include "replica/data/backup_at.h"
 #include "replica/data/export.h"
 #include "replica/data/restore.h"
 #include "replica/data/restore_source.h"
@@ -30,6 +31,7 @@ enum { STATUS_REFUSED = 2 };
 struct arguments {
 	const char *dir; /* absolute, or NULL */
 	int64_t epoch_min;
+	const struct zk_when *when;
 };
 
 /* What one of the commands does. */
@@ -147,9 +149,32 @@ static int backup(const struct config *config, const struct arguments *arguments
 	return error;
 }
 
-int by_hand_backup(const char *dir, const char *config_file)
+static void say_erased(struct bytes path, void *data)
 {
-	return run(backup, (struct arguments){.dir = dir}, config_file);
+	fprintf(stderr,
+		"zkfsd: the value of %.*s was erased from history, and is empty in the copy\n",
+		(int)path.size, (const char *)path.data);
+}
+
+static int backup_past(const struct config *config, const struct arguments *arguments,
+		       struct error *ret_error)
+{
+	const struct backup_at_request request = {
+		.dir = arguments->dir, .when = *arguments->when, .on_erased = say_erased};
+	struct backup_at_summary summary = {0};
+	int error = backup_at(config, &request, &summary, ret_error);
+
+	if (!error)
+		printf("%s has a copy of %s as it was at zxid 0x%" PRIx64 ", with %zu znodes\n",
+		       arguments->dir, config->data_dir, (uint64_t)summary.zxid,
+		       summary.znode_count);
+	return error;
+}
+
+int by_hand_backup(const char *dir, const struct zk_when *when, const char *config_file)
+{
+	return run(when ? backup_past : backup, (struct arguments){.dir = dir, .when = when},
+		   config_file);
 }
 
 /* ---- import ---- */

@@ -48,6 +48,8 @@ struct options {
 	int operand_count;
 	const char *dir;   /* of --backup, --restore, --import and --export */
 	int64_t epoch_min; /* of --restore and --recover; 0: none */
+	bool has_when;     /* --at, of --backup */
+	struct zk_when when;
 	const char *embedded_dir;
 	bool foreground;
 	bool logs_json;
@@ -64,7 +66,8 @@ static const char usage[] =
 	"             [--log-level LEVEL] zoo.cfg\n"
 	"       zkfsd --embedded DIR [--public] [--control-fd N] [--port-fd N]\n"
 	"       zkfsd --status | --check | --verify zoo.cfg\n"
-	"       zkfsd --backup DIR | --import DIR | --export DIR zoo.cfg\n"
+	"       zkfsd --backup DIR [--at WHEN] zoo.cfg\n"
+	"       zkfsd --import DIR | --export DIR zoo.cfg\n"
 	"       zkfsd --restore SOURCE | --recover [--epoch N] zoo.cfg\n"
 	"       zkfsd --verify SOURCE\n"
 	"       zkfsd --downgrade zoo.cfg | DIR\n"
@@ -90,6 +93,8 @@ static const char usage[] =
 	"\n"
 	"Copy or replace its data:\n"
 	"  --backup DIR         copy the data of a running or stopped server to DIR\n"
+	"  --at WHEN            with --backup: copy the tree as it was at a zxid (0x1a),\n"
+	"                       a time (2026-12-24T18:00:00Z) or an age (10m)\n"
 	"  --restore SOURCE     replace a stopped server's data with SOURCE: a backup,\n"
 	"                       a snapshot file or a version-2 directory\n"
 	"  --recover            continue from this stopped server's data after a quorum\n"
@@ -437,6 +442,14 @@ static bool parse_epoch(const char *text, int64_t *ret_epoch)
 	return true;
 }
 
+static bool parse_when(const char *text, struct zk_when *ret_when)
+{
+	if (zk_when_parse(bytes_of_text(text), ret_when) == 0)
+		return true;
+	fputs("zkfsd: --at takes " ZK_WHEN_FORMS "\n", stderr);
+	return false;
+}
+
 enum {
 	OPTION_EMBEDDED = 256,
 	OPTION_CONTROL_FD,
@@ -457,6 +470,7 @@ enum {
 	OPTION_RECOVER,
 	OPTION_DOWNGRADE,
 	OPTION_EPOCH,
+	OPTION_AT,
 	OPTION_CHECK,
 	OPTION_LOG_LEVEL,
 	OPTION_LOG_FORMAT
@@ -481,6 +495,7 @@ static const struct option known_options[] = {
 	{"recover", no_argument, NULL, OPTION_RECOVER},
 	{"downgrade", no_argument, NULL, OPTION_DOWNGRADE},
 	{"epoch", required_argument, NULL, OPTION_EPOCH},
+	{"at", required_argument, NULL, OPTION_AT},
 	{"check", no_argument, NULL, OPTION_CHECK},
 	{"log", no_argument, NULL, OPTION_LOG},
 	{"log-format", required_argument, NULL, OPTION_LOG_FORMAT},
@@ -545,6 +560,11 @@ static bool parse_options(int argc, char **argv, struct options *options)
 			if (!parse_epoch(optarg, &options->epoch_min))
 				return false;
 			break;
+		case OPTION_AT:
+			options->has_when = true;
+			if (!parse_when(optarg, &options->when))
+				return false;
+			break;
 		case OPTION_BACKUP:
 		case OPTION_RESTORE:
 		case OPTION_IMPORT:
@@ -570,6 +590,8 @@ static bool parse_options(int argc, char **argv, struct options *options)
 	options->operand_count = argc - optind;
 	if (options->mount.is_public && !options->mount.is_embedded)
 		return false;
+	if (options->has_when && options->what != OPTION_BACKUP)
+		return false;
 	if (options->what == OPTION_RECOVER)
 		return !options->dir;
 	return options->epoch_min == 0 || options->what == OPTION_RESTORE;
@@ -588,7 +610,8 @@ static int run_by_hand(const struct options *options)
 		return complain();
 	switch (options->what) {
 	case OPTION_BACKUP:
-		return by_hand_backup(options->dir, options->operands[0]);
+		return by_hand_backup(options->dir, options->has_when ? &options->when : NULL,
+				      options->operands[0]);
 	case OPTION_RESTORE:
 	case OPTION_RECOVER:
 		return by_hand_restore(options->dir, options->epoch_min, options->operands[0]);

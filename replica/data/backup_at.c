@@ -1,0 +1,277 @@
+/*
+ * The stored tree is the starting point. History takes it back to an earlier moment, and the log
+ * takes it forward to a later one.
+ */
+#include "replica/data/backup_at.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "replica/data/import.h"
+#include "replica/store/data_dir.h"
+#include "replica/store/privacy.h"
+#include "replica/store/store_backup.h"
+#include "replica/store/store_reader.h"
+#include "replica/tree/replay.h"
+#include "src/base/local_time.h"
+#include "src/base/number.h"
+
+/* A running server makes its newest transactions readable with its next write-out. */
+enum { PATIENCE_MS = 10000, PAUSE_NS = 200000000 };
+
+struct backup {
+	const struct config *config;
+	const struct backup_at_request *request;
+	struct store_files files;
+	msec_t time_ms; /* of the moment, unless that is given as a zxid */
+
+	struct store_reader reader;
+	struct history_rollback *rollback;
+	zxid_t logged_zxid;
+	zxid_t committed_zxid;
+	zxid_t zxid; /* of the moment; -1 while it is unknown */
+	struct tree *tree;
+	struct replay replay;
+};
+
+/* ---- finding the moment ---- */
+
+static int note_row(const struct store_log_row *row, void *data, struct error *ret_error)
+{
+	struct backup *backup = data;
+	bool is_member = config_is_ensemble(backup->config);
+
+	backup->logged_zxid = number_max(backup->logged_zxid, row->last_zxid);
+	backup->committed_zxid = number_max(backup->committed_zxid,
+					    is_member ? row->committed_zxid : row->last_zxid);
+	return 0;
+}
+
+static int note_txn(zxid_t zxid, struct bytes txn, void *data, struct error *ret_error)
+{
+	struct backup *backup = data;
+	struct txn_header header;
+
+	if (backup->request->when.kind != ZK_WHEN_ZXID && zxid > backup->reader.tree.head.zxid &&
+	    txn_decode_header(txn, &header) == 0 && header.time <= backup->time_ms)
+		backup->zxid = zxid;
+	return 0;
+}
+
+static int refuse_moment(const struct backup *backup, int code, struct error *ret_error)
+{
+	struct history_span span = history_rollback_span(backup->rollback);
+
+	span.last_zxid = backup->committed_zxid;
+	history_describe_span(&span, ret_error);
+	return error_set(ret_error, code, "that moment is %s: %s",
+			 code == -EAGAIN ? "not known to be committed" : "out of range",
+			 ret_error->text);
+}
+
+/* -EAGAIN: a server that is running may soon have what is missing. */
+static int find_moment(struct backup *backup, struct error *ret_error)
+{
+	const struct store_tree_head *head = &backup->reader.tree.head;
+	const struct zk_when *when = &backup->request->when;
+	int error = store_reader_open(&backup->reader, &backup->files, ret_error);
+
+	if (error)
+		return error;
+	backup->rollback = history_rollback_open(backup->files.data, head->zxid, head->digest);
+	if (!backup->rollback)
+		return error_set(ret_error, -EAGAIN, "%s has no history that leads to its tree",
+				 backup->files.data);
+	backup->logged_zxid = backup->committed_zxid = head->zxid;
+	backup->zxid = when->kind == ZK_WHEN_ZXID ? when->value : -1;
+	error = store_reader_read_log(&backup->reader, note_row, note_txn, backup, ret_error);
+	if (!error && backup->zxid < 0)
+		error = history_rollback_find_zxid(backup->rollback, backup->time_ms, &backup->zxid,
+						   ret_error);
+	if (error && error != -ERANGE)
+		return error;
+	if (error || backup->zxid > backup->logged_zxid ||
+	    backup->zxid < history_rollback_span(backup->rollback).first_zxid)
+		return refuse_moment(backup, -ERANGE, ret_error);
+	return backup->zxid > backup->committed_zxid ? refuse_moment(backup, -EAGAIN, ret_error)
+						     : 0;
+}
+
+static void close_files(struct backup *backup)
+{
+	history_rollback_close(backup->rollback);
+	backup->rollback = NULL;
+	store_reader_close(&backup->reader);
+}
+
+static int await_moment(struct backup *backup, struct error *ret_error)
+{
+	msec_t deadline_ms = msec_monotonic() + PATIENCE_MS;
+	int error;
+
+	while ((error = find_moment(backup, ret_error)) == -EAGAIN &&
+	       msec_monotonic() < deadline_ms && data_dir_is_locked(backup->files.data)) {
+		close_files(backup);
+		(void)nanosleep(&(struct timespec){.tv_nsec = PAUSE_NS},
+				NULL); /* It may be cut short. */
+	}
+	return error;
+}
+
+/* ---- the tree of the moment ---- */
+
+static void begin_tree(size_t row_count, void *data)
+{
+	tree_begin_load(((struct backup *)data)->tree, row_count);
+}
+
+static int load_row(const struct tree_row *row, void *data)
+{
+	return tree_load_next(((struct backup *)data)->tree, row);
+}
+
+static int load_session(session_id_t id, int32_t timeout_ms, void *data)
+{
+	return tree_load_session(((struct backup *)data)->tree, id, timeout_ms);
+}
+
+static int finish_tree(zxid_t zxid, uint64_t digest, struct error *why, void *data)
+{
+	struct backup *backup = data;
+
+	if (zxid != 0 && tree_digest(backup->tree) != digest)
+		return error_set(why, -EBADMSG, "the tree in %s is damaged", backup->files.data);
+	tree_set_zxid(backup->tree, zxid);
+	tree_recount_quotas(backup->tree);
+	return 0;
+}
+
+static int load_txn(zxid_t zxid, struct bytes txn, bool committed, struct error *why, void *data)
+{
+	struct backup *backup = data;
+
+	if (zxid > backup->zxid || replay_txn(&backup->replay, zxid, txn) == 0)
+		return 0;
+	return error_set(why, -EBADMSG, "transaction 0x%" PRIx64 " in the log is damaged",
+			 (uint64_t)zxid);
+}
+
+/* The ephemerals that came back need their sessions, or a server would never remove them. */
+static void reopen_sessions(const struct backup *backup)
+{
+	struct tree *tree = backup->tree;
+
+	for (const struct tree_session *at = NULL; (at = tree_next_session(tree, at));)
+		if (!at->open && znode_kind_of(at->id, true) == ZNODE_EPHEMERAL)
+			tree_open_session(tree, at->id, backup->config->min_session_timeout_ms);
+}
+
+static int make_tree(struct backup *backup, struct error *ret_error)
+{
+	static const struct store_loader loader = {
+		.begin = begin_tree,
+		.row = load_row,
+		.session = load_session,
+		.tree_done = finish_tree,
+		.txn = load_txn,
+	};
+	const struct backup_at_request *request = backup->request;
+	int error;
+
+	backup->tree = tree_new(backup->config->extended_types);
+	replay_init(&backup->replay, backup->tree);
+	error = store_reader_load(&backup->reader, &loader, backup, ret_error);
+	replay_release(&backup->replay);
+	if (error || backup->zxid >= tree_zxid(backup->tree))
+		return error;
+	error = history_rollback_run(backup->rollback, backup->tree, backup->zxid,
+				     request->on_erased, request->data, ret_error);
+	reopen_sessions(backup);
+	return error;
+}
+
+/* ---- the copy ---- */
+
+/* The accepted epoch is the server's, so that a restore continues above all that clients saw. */
+static int write_store(const char *directory, void *data, struct error *ret_error)
+{
+	struct backup *backup = data;
+	const struct store_epochs epochs = {
+		.accepted_epoch = number_max(backup->reader.state.accepted_epoch,
+					     zxid_epoch(backup->logged_zxid)),
+		.current_epoch = zxid_epoch(tree_zxid(backup->tree)),
+		.standing = ZAB_COPY,
+		.marks = bytes_of("", 0),
+	};
+	struct config config;
+	struct import import;
+	int error;
+
+	config_init(&config);
+	config.data_dir = config.data_log_dir = (char *)directory;
+	error = import_open(&import, &config, ret_error);
+	if (!error && (privacy_give_to_store(directory, backup->files.data) < 0 ||
+		       privacy_give_to_store(directory, backup->files.log) < 0))
+		error = error_of_file(ret_error, directory);
+	if (!error)
+		error = import_load(&import, ret_error);
+	if (!error) {
+		error = import_install_tree(&import, backup->tree, &epochs, ret_error);
+		backup->tree = NULL;
+	}
+	import_close(&import);
+	config.data_dir = config.data_log_dir = NULL;
+	config_release(&config);
+	return error;
+}
+
+static int set_time(struct backup *backup, struct error *ret_error)
+{
+	const struct zk_when *when = &backup->request->when;
+	msec_t now_ms = msec_wall();
+
+	if (backup->config->history.retain_ms == 0 || backup->config->history.size_max == 0)
+		return error_set(ret_error, -ENOTSUP, "history is switched off in %s",
+				 backup->config->file);
+	if (when->kind == ZK_WHEN_AGE)
+		backup->time_ms = now_ms - when->value;
+	else if (when->kind == ZK_WHEN_TIME)
+		backup->time_ms = when->value;
+	else if (when->kind == ZK_WHEN_LOCAL_TIME)
+		backup->time_ms = local_time_to_wall(when->value);
+	return backup->time_ms > now_ms
+		       ? error_set(ret_error, -ERANGE, "that time is in the future")
+		       : 0;
+}
+
+int backup_at(const struct config *config, const struct backup_at_request *request,
+	      struct backup_at_summary *ret_summary, struct error *ret_error)
+{
+	char *data = data_dir_databases(config->data_dir);
+	char *log = data_dir_databases(config->data_log_dir);
+	struct backup backup = {
+		.config = config,
+		.request = request,
+		.files = {.data = data, .log = log},
+	};
+	int error = set_time(&backup, ret_error);
+
+	if (error)
+		goto out;
+	error = await_moment(&backup, ret_error);
+	if (!error)
+		error = make_tree(&backup, ret_error);
+	if (!error) {
+		ret_summary->zxid = tree_zxid(backup.tree);
+		error = store_backup_make(request->dir, ret_summary->zxid, write_store, &backup,
+					  &ret_summary->znode_count, ret_error);
+	}
+	close_files(&backup);
+out:
+	tree_free(backup.tree);
+	free(data);
+	free(log);
+	return error;
+}

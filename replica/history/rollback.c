@@ -1,0 +1,164 @@
+#include "replica/history/rollback.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "replica/history/cursor.h"
+#include "src/base/mem.h"
+#include "src/zk/path.h"
+
+struct history_rollback {
+	struct history_archive archive;
+	struct history_cursor cursor;
+	struct map erased; /* struct erased_path: the znodes that lack their value so far */
+};
+
+struct erased_path {
+	struct map_entry entry;
+	char bytes[];
+};
+
+struct history_rollback *history_rollback_open(const char *dir, zxid_t zxid, uint64_t digest)
+{
+	struct history_rollback *rollback = mem_zalloc(sizeof(*rollback));
+
+	history_archive_init(&rollback->archive, &(struct history_options){.dir = dir});
+	history_cursor_init(&rollback->cursor, &rollback->archive, NULL);
+	map_init(&rollback->erased);
+	if (history_archive_load(&rollback->archive,
+				 &(struct history_target){.zxid = zxid, .digest = digest}))
+		return rollback;
+	history_rollback_close(rollback);
+	return NULL;
+}
+
+static void forget_erased(struct history_rollback *rollback, struct map_entry *entry)
+{
+	map_remove(&rollback->erased, entry);
+	free(map_item(entry, struct erased_path, entry));
+}
+
+void history_rollback_close(struct history_rollback *rollback)
+{
+	if (!rollback)
+		return;
+	map_for_each (&rollback->erased, at)
+		forget_erased(rollback, at);
+	map_release(&rollback->erased);
+	history_cursor_release(&rollback->cursor);
+	history_archive_release(&rollback->archive);
+	free(rollback);
+}
+
+struct history_span history_rollback_span(const struct history_rollback *rollback)
+{
+	struct history_span span;
+
+	ASSERT(history_archive_span(&rollback->archive, &span));
+	return span;
+}
+
+int history_rollback_find_zxid(struct history_rollback *rollback, msec_t time_ms, zxid_t *ret_zxid,
+			       struct error *ret_error)
+{
+	return history_cursor_find_time(&rollback->cursor, time_ms, ret_zxid, ret_error);
+}
+
+/* ---- undoing ---- */
+
+static void note_erased(struct history_rollback *rollback, const struct history_record *record)
+{
+	struct map_entry *entry = map_find(&rollback->erased, record->path);
+	struct erased_path *erased;
+
+	if (entry && !record->is_erased)
+		forget_erased(rollback, entry);
+	if (entry || !record->is_erased)
+		return;
+	erased = mem_alloc(sizeof(*erased) + bytes_size(record->path));
+	memcpy(erased->bytes, record->path.data, bytes_size(record->path));
+	map_insert(&rollback->erased, &erased->entry,
+		   bytes_of(erased->bytes, bytes_size(record->path)));
+}
+
+static int undo_family(struct tree *tree, const struct history_record *record)
+{
+	const struct znode *parent = tree_find(tree, zk_path_parent(record->path));
+	struct znode_stat stat;
+
+	if (!parent)
+		return -EBADMSG;
+	stat = znode_stored_stat(parent);
+	stat.pzxid = record->parent.pzxid;
+	stat.cversion = record->parent.cversion;
+	tree_put_stat(tree, zk_path_parent(record->path), &stat);
+	return 0;
+}
+
+static int undo(struct tree *tree, const struct history_record *record)
+{
+	const struct tree_row row = {
+		.path = record->path,
+		.data = record->is_erased ? bytes_of("", 0) : record->data,
+		.acls = record->acls,
+		.stat = record->stat,
+	};
+
+	if (record->kind == TREE_EDIT_CREATE ? tree_delete(tree, record->path, 0) != ZK_OK
+					     : tree_put_row(tree, &row) < 0)
+		return -EBADMSG;
+	return history_changes_parent(record->kind) ? undo_family(tree, record) : 0;
+}
+
+/* The last record of a checkpoint's block led to a tree with the digest that the block has. */
+static bool contradicts(const struct history_rollback *rollback, const struct history_entry *entry,
+			const struct tree *tree)
+{
+	struct history_block block;
+
+	return entry->end == bytes_size(entry->block) && rollback->erased.count == 0 &&
+	       history_block_read(entry->block, &block) == 0 && block.is_checkpoint &&
+	       block.digest != tree_digest(tree);
+}
+
+static int undo_after(struct history_rollback *rollback, struct tree *tree, zxid_t zxid,
+		      struct error *ret_error)
+{
+	struct history_cursor *cursor = &rollback->cursor;
+	const struct history_entry *entry;
+	struct history_record record;
+	int result = history_cursor_seek(cursor, INT64_MAX, false, NULL);
+
+	while (result >= 0 && (result = history_cursor_next(cursor, &entry, ret_error)) > 0) {
+		if (history_cursor_read(cursor, entry, &record, ret_error) < 0)
+			return -EIO;
+		if (record.place.zxid <= zxid)
+			return 0;
+		if (contradicts(rollback, entry, tree) || undo(tree, &record) < 0)
+			return error_set(ret_error, -EIO,
+					 "the history does not fit the tree at zxid 0x%" PRIx64,
+					 (uint64_t)record.place.zxid);
+		note_erased(rollback, &record);
+	}
+	return result;
+}
+
+int history_rollback_run(struct history_rollback *rollback, struct tree *tree, zxid_t zxid,
+			 history_erased_fn *on_erased, void *data, struct error *ret_error)
+{
+	const struct history_span span = history_rollback_span(rollback);
+	int error;
+
+	if (zxid < span.first_zxid || zxid > span.last_zxid)
+		return -ERANGE;
+	error = undo_after(rollback, tree, zxid, ret_error);
+	if (error)
+		return error;
+	tree_recount_quotas(tree);
+	tree_set_zxid(tree, zxid);
+	map_for_each (&rollback->erased, at)
+		on_erased(map_entry_key(at), data);
+	return 0;
+}
