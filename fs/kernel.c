@@ -9,6 +9,7 @@
 
 #include "fs/mount_flags.h"
 #include "fs/ops.h"
+#include "fs/past_ops.h"
 #include "src/base/log.h"
 
 /* Largest write(2) that the kernel passes on in one piece, and st_blksize. */
@@ -62,6 +63,7 @@ struct fuse_session *kernel_new_session(struct fs *fs)
 	struct fuse_session *fuse = NULL;
 
 	ops.init = on_init;
+	past_ops_install(&ops);
 	if (fuse_opt_add_arg(&args, "zkfs") == 0 && fuse_opt_add_arg(&args, "-o") == 0 &&
 	    fuse_opt_add_arg(&args, text) == 0)
 		fuse = fuse_session_new(&args, &ops, sizeof(ops), fs);

@@ -12,6 +12,7 @@ fs_libfs_a_SOURCES = \
 	%D%/mount_flags.c %D%/mount_flags.h \
 	%D%/mountpoint.c %D%/mountpoint.h \
 	%D%/ops.c %D%/ops.h \
+	%D%/past_ops.c %D%/past_ops.h \
 	%D%/replica.c %D%/replica.h \
 	%D%/report.c %D%/report.h \
 	%D%/secure.c %D%/secure.h \
@@ -21,6 +22,7 @@ include fs/file/local.mk
 include fs/lock/local.mk
 include fs/events/local.mk
 include fs/names/local.mk
+include fs/past/local.mk
 
 zkfs_SOURCES = %D%/main.c
 zkfs_LDADD = fs/libfs.a $(client_libs) $(FUSE_LIBS) $(CRYPTO_LIBS)

@@ -21,6 +21,7 @@
 #include "fs/names/statfs.h"
 #include "fs/names/virtual.h"
 #include "fs/names/xattr.h"
+#include "fs/past/past.h"
 
 static struct fs *fs_of(fuse_req_t fuse)
 {
@@ -33,13 +34,13 @@ static void refuse(fuse_req_t fuse, int error)
 	(void)fuse_reply_err(fuse, error);
 }
 
-/* The node of a nodeid; NULL: answered, as the kernel or zkfs has made a mistake. */
+/* NULL: answered. The request would change the past, or the kernel or zkfs has made a mistake. */
 static struct node *node_or_refuse(fuse_req_t fuse, fuse_ino_t nodeid)
 {
 	struct node *node = node_find(fs_of(fuse), nodeid);
 
 	if (!node)
-		refuse(fuse, ESTALE);
+		refuse(fuse, past_owns(nodeid) ? EROFS : ESTALE);
 	return node;
 }
 

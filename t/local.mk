@@ -104,6 +104,8 @@ SH_TESTS = \
 	%D%/t3600-model.sh \
 	%D%/t3610-exactly-once.sh \
 	%D%/t3620-lost-replies.sh \
+	%D%/t3700-past.sh \
+	%D%/t3710-since.sh \
 	%D%/t4000-ensemble.sh \
 	%D%/t4010-killed.sh \
 	%D%/t4020-snapshot-killed.sh \

@@ -32,8 +32,9 @@ fs/core		src/base src/zk src/sasl src/client
 fs/events	src/base src/zk src/io src/client fs/core
 fs/file		src/base src/zk fs/core fs/events
 fs/lock		src/base src/zk src/client fs/core fs/file
-fs/names	src/base src/zk src/io src/client fs/core fs/events fs/file fs/lock
-fs		src/base src/zk src/tls src/io src/sasl src/client fs/core fs/events fs/file fs/lock fs/names
+fs/past		src/base src/zk src/client fs/core fs/events
+fs/names	src/base src/zk src/io src/client fs/core fs/events fs/file fs/lock fs/past
+fs		src/base src/zk src/tls src/io src/sasl src/client fs/core fs/events fs/file fs/lock fs/past fs/names
 '
 
 # A library's headers (what they begin with), then the folders that may include them.

@@ -94,6 +94,7 @@
  *	mountpoint   what is mounted where, from /proc/self/mountinfo
  *
  *	ops          dispatches FUSE requests
+ *	past_ops     takes those for .zkfs/at and .zkfs/since out first: fs/past/past.h
  *	request      a FUSE request, from its arrival to the end of its work
  *	retry        which system calls the kernel is repeating after ESTALE
  *	reply        what the reply of a server says
@@ -119,6 +120,8 @@
  *	dir          directory streams
  *	sync         fsync of a directory
  *	virtual      the files of .zkfs/
+ *	readers      the reads that wait at one of them
+ *	event_line   a line of .zkfs/events
  *	audience     which events a reader of .zkfs/events may see
  *
  *	file         read, write, flush, fsync, truncate of open files
@@ -133,6 +136,7 @@
  *	lock_impl.h    what those two share
  *	lock_range   the byte ranges that can be locked
  *	contender    what a lock is on the server
+ *	succession   takes a lock on the event of its release
  *	content      what one handle reads, and what it has written
  *	draft        writes that can be laid over any version of a value
  *	opener       which process's close(2) commits a handle
@@ -166,9 +170,12 @@
  *	inject_answer.c     answers the notifier's own requests
  *	inject_move.c       queues what a mv elsewhere raises
  *	command      the commands for the notifier, and their queues
+ *	inquiry      asks the server about their znodes, ahead of time
+ *	turn         which directory the notifier serves next
  *	overflow     directories with more changes than the queue can hold
  *	notifier     the process that does the system calls which raise the events
  *	reach        how that process gets at the directories of the mount
+ *	new_calls    the recent system calls that it needs
  *	inval        makes the kernel forget what it has cached
  */
 struct fs {
@@ -185,6 +192,7 @@ struct fs {
 	struct inject *inject;
 	struct inval *inval;
 	struct virtual *virtual; /* state behind .zkfs/ */
+	struct past *past;       /* .zkfs/at and .zkfs/since: fs/past/past.h */
 	/* What requests need of fs/events/inject.h: inject_pump and inject_is_behind. */
 	void (*on_unlocked)(struct fs *fs);
 	bool (*is_behind)(const struct fs *fs, const struct node *dir);

@@ -422,6 +422,28 @@ void request_reply_attr(struct request *request, struct node *node)
 	end_answer(request);
 }
 
+bool request_reply_own_entry(struct request *request, const struct fuse_entry_param *entry)
+{
+	fuse_req_t fuse = begin_answer(request);
+	bool taken;
+
+	if (!fuse)
+		return false;
+	taken = fuse_reply_entry(fuse, entry) == 0;
+	end_answer(request);
+	return taken;
+}
+
+void request_reply_own_attr(struct request *request, const struct stat *stat, double timeout)
+{
+	fuse_req_t fuse = begin_answer(request);
+
+	if (!fuse)
+		return;
+	(void)fuse_reply_attr(fuse, stat, timeout);
+	end_answer(request);
+}
+
 void request_reply_write(struct request *request, size_t size)
 {
 	fuse_req_t fuse = begin_answer(request);

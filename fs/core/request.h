@@ -99,6 +99,9 @@ void request_reply_entries(struct request *request, struct bytes data, struct no
 bool request_reply_create(struct request *request, struct node *node, struct fuse_file_info *fi);
 bool request_reply_open(struct request *request, struct fuse_file_info *fi);
 void request_reply_attr(struct request *request, struct node *node);
+/* For inodes that are no nodes (fs/past/old.h). False: the kernel has not taken the reference. */
+bool request_reply_own_entry(struct request *request, const struct fuse_entry_param *entry);
+void request_reply_own_attr(struct request *request, const struct stat *stat, double timeout);
 void request_reply_write(struct request *request, size_t size);
 void request_reply_data(struct request *request, const void *data, size_t size);
 void request_reply_xattr_size(struct request *request, size_t size);

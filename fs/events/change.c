@@ -252,6 +252,7 @@ static bool take_notice(struct fs *fs, enum zk_event_type type, struct bytes pat
 		return false;
 	parent = zk_path_parent(path);
 	znode_noticed(fs, parent);
+	fs->change->notice_count++;
 	if (type != ZK_EVENT_NODE_CREATED ||
 	    notice.session == (uint64_t)zk_client_session_id(client_session(fs->client)))
 		return true;
@@ -260,6 +261,11 @@ static bool take_notice(struct fs *fs, enum zk_event_type type, struct bytes pat
 	else if ((znode = znode_of_hash(fs, notice.source_hash)))
 		change_raise_attrs(fs, bytes_of_text(znode->path));
 	return true;
+}
+
+uint64_t change_notice_count(const struct fs *fs)
+{
+	return fs->change->notice_count;
 }
 
 void change_event(struct fs *fs, enum zk_event_type type, struct bytes path, zxid_t zxid)

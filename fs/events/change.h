@@ -2,6 +2,7 @@
 #define FS_CHANGE_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "src/base/bytes.h"
 #include "src/zk/opcode.h"
@@ -77,6 +78,9 @@ void change_disconnected(struct fs *fs);
  * change_compare_all follows.
  */
 void change_went_back(struct fs *fs);
+
+/* Counts the notices of changed attributes (fs/core/witness.h), own ones included. */
+uint64_t change_notice_count(const struct fs *fs);
 
 /* Call observe for every event below the root, own changes included. There is one observer. */
 typedef void (*change_observer_fn)(void *data, enum zk_event_type type, struct bytes path,

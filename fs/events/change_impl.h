@@ -22,6 +22,7 @@ struct change {
 	struct map own; /* struct own, by path */
 	struct compare *compare;
 	struct moves *moves;
+	uint64_t notice_count;
 	change_observer_fn observe; /* or NULL */
 	void *observer_data;
 };

@@ -5,6 +5,7 @@ fs_libfs_a_SOURCES += \
 	%D%/change_raise.c \
 	%D%/command.c %D%/command.h \
 	%D%/compare.c %D%/compare.h \
+	%D%/event_line.c %D%/event_line.h \
 	%D%/former.c %D%/former.h \
 	%D%/inject.c %D%/inject.h \
 	%D%/inject_answer.c \
@@ -17,4 +18,5 @@ fs_libfs_a_SOURCES += \
 	%D%/notifier.c %D%/notifier.h \
 	%D%/overflow.c %D%/overflow.h \
 	%D%/reach.c %D%/reach.h \
+	%D%/readers.c %D%/readers.h \
 	%D%/turn.c %D%/turn.h

@@ -8,6 +8,7 @@
 #include "fs/core/name.h"
 #include "fs/core/place.h"
 #include "fs/file/file.h"
+#include "fs/past/old.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
@@ -224,10 +225,12 @@ static void take_virtual(struct stream *stream)
 	drop_entries(stream);
 	take_dots(stream);
 	if (stream->dir->kind == NODE_ZKFS) {
+		add_known(stream, "at", S_IFDIR, old_ino(OLD_AT, bytes_of_text("at"), 0));
 		add_known(stream, "events", S_IFREG, ino_of_kind(stream, NODE_EVENTS));
 		if (stream->fs->options->posix)
 			add_known(stream, "local", S_IFLNK, ino_of_kind(stream, NODE_LOCAL));
 		add_known(stream, "members", S_IFREG, ino_of_kind(stream, NODE_MEMBERS));
+		add_known(stream, "since", S_IFDIR, old_ino(OLD_SINCE, bytes_of_text("since"), 0));
 		add_known(stream, "status", S_IFREG, ino_of_kind(stream, NODE_STATUS));
 	}
 }

@@ -3,14 +3,14 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <poll.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "fs/events/change.h"
+#include "fs/events/event_line.h"
 #include "fs/events/inject.h"
+#include "fs/events/readers.h"
 #include "fs/names/audience.h"
-#include "src/base/assert.h"
+#include "fs/past/since.h"
 #include "src/base/buf.h"
 #include "src/base/mem.h"
 #include "src/client/ensemble_survey.h"
@@ -28,17 +28,8 @@ struct opened {
 	bool is_members;
 	struct ensemble_survey *survey; /* for members, until its text is there */
 	struct buf text;
-	uint64_t lost_count; /* lines for which there was no room */
-	struct list waiting; /* reads that wait for a line, or for the mode */
-	struct fuse_pollhandle *poll;
-};
-
-struct waiting_read {
-	struct list link;
-	struct opened *opened;
-	struct request *request;
-	size_t size;
-	off_t offset; /* status only */
+	uint64_t lost_count;    /* lines for which there was no room */
+	struct readers readers; /* they wait for a line, or for the mode */
 };
 
 enum { SRVR_TIMEOUT_MS = 500, SRVR_SIZE_MAX = 4096 };
@@ -58,64 +49,14 @@ static struct opened *opened_of(const struct fuse_file_info *fi)
 	return (struct opened *)(uintptr_t)fi->fh;
 }
 
-static void wake_poll(struct opened *opened)
-{
-	struct fuse_pollhandle *poll = opened->poll;
-
-	opened->poll = NULL;
-	if (!poll)
-		return;
-	/*
-	 * The loop may send this notification itself: it takes no lock that a
-	 * caller of this mount could hold. It fails for a file that nobody has
-	 * open any more.
-	 */
-	(void)fuse_lowlevel_notify_poll(poll);
-	fuse_pollhandle_destroy(poll);
-}
-
 static void opened_free(struct opened *opened)
 {
-	ASSERT(list_is_empty(&opened->waiting));
 	list_remove(&opened->link);
-	if (opened->poll)
-		fuse_pollhandle_destroy(opened->poll);
+	readers_release(&opened->readers);
 	audience_free(opened->audience);
 	ensemble_survey_cancel(opened->survey);
 	buf_release(&opened->text);
 	free(opened);
-}
-
-/* ---- reads that wait ---- */
-
-static void waiting_free(struct waiting_read *waiting)
-{
-	struct request *request = waiting->request;
-
-	list_remove(&waiting->link);
-	request->on_withdraw = NULL;
-	free(waiting);
-	request_drop(request);
-}
-
-static void on_withdraw(struct request *request, int error)
-{
-	waiting_free(request->data);
-}
-
-static void await(struct opened *opened, struct request *request, size_t size, off_t offset)
-{
-	struct waiting_read *waiting = mem_alloc(sizeof(*waiting));
-
-	*waiting = (struct waiting_read){
-		.opened = opened, .request = request, .size = size, .offset = offset};
-	list_init(&waiting->link);
-	list_append(&opened->waiting, &waiting->link);
-	request_hold(request);
-	request->data = waiting;
-	request->on_withdraw = on_withdraw;
-	if (request->fs->wait_max_ms)
-		request_wait_at_most(request, request->fs->wait_max_ms);
 }
 
 /* ---- status ---- */
@@ -158,40 +99,25 @@ static void print_status(const struct fs *fs, struct buf *buf)
 	buf_printf(buf, "inodes %zu\n", fs->nodes.by_id.count);
 	buf_printf(buf, "cached_znodes %zu\n", fs->znodes.by_path.count);
 	buf_printf(buf, "cached_bytes %zu\n", fs->znodes.size);
+	if (*fs->past->refusal.text)
+		buf_printf(buf, "history_error %s\n", fs->past->refusal.text);
 }
 
-static void give_status(const struct opened *opened, struct request *request, size_t size,
-			off_t offset)
+static bool answer_status(void *data, const struct reading *reading)
 {
-	size_t begin = (size_t)offset < opened->text.size ? (size_t)offset : opened->text.size;
-	size_t left = opened->text.size - begin;
+	struct opened *opened = data;
+	struct buf *text = &opened->text;
+	size_t begin, left;
 
-	request_reply_data(request, opened->text.data + begin, left < size ? left : size);
-}
-
-static void read_status(struct request *request, struct opened *opened, size_t size, off_t offset)
-{
-	if (opened->survey || (opened->text.size == 0 && opened->fs->virtual->query)) {
-		await(opened, request, size, offset);
-		return;
-	}
-	if (opened->text.size == 0)
-		print_status(opened->fs, &opened->text);
-	give_status(opened, request, size, offset);
-}
-
-static void serve_status(struct opened *opened)
-{
-	struct list *at = list_first(&opened->waiting);
-
-	if (at && opened->text.size == 0)
-		print_status(opened->fs, &opened->text);
-	for (; at; at = list_first(&opened->waiting)) {
-		struct waiting_read *waiting = list_item(at, struct waiting_read, link);
-
-		give_status(opened, waiting->request, waiting->size, waiting->offset);
-		waiting_free(waiting);
-	}
+	if (opened->survey || (text->size == 0 && opened->fs->virtual->query))
+		return false;
+	if (text->size == 0)
+		print_status(opened->fs, text);
+	begin = (size_t)reading->offset < text->size ? (size_t)reading->offset : text->size;
+	left = text->size - begin;
+	request_reply_data(reading->request, text->data + begin,
+			   left < reading->size ? left : reading->size);
+	return true;
 }
 
 /* The mode is known, or can't be found out. */
@@ -204,7 +130,7 @@ static void set_mode(struct virtual *virtual, const char *mode)
 		struct opened *opened = list_item(at, struct opened, link);
 
 		if (!opened->is_stream && !opened->is_members)
-			serve_status(opened);
+			readers_wake(&opened->readers, false);
 	}
 }
 
@@ -253,32 +179,16 @@ static void on_members(const struct ensemble_result *result, void *data)
 	opened->survey = NULL;
 	ensemble_write_table(&opened->text, &view);
 	ensemble_view_release(&view);
-	serve_status(opened);
+	readers_wake(&opened->readers, false);
 }
 
 /* ---- events ---- */
-
-static const char *event_name(enum zk_event_type type)
-{
-	switch (type) {
-	case ZK_EVENT_NODE_CREATED:
-		return "CREATED";
-	case ZK_EVENT_NODE_DELETED:
-		return "DELETED";
-	case ZK_EVENT_NODE_DATA_CHANGED:
-		return "CHANGED";
-	case ZK_EVENT_NODE_CHILDREN_CHANGED: /* the event of the child itself tells more */
-	case ZK_EVENT_NONE:
-		break;
-	}
-	return NULL;
-}
 
 static void add_lost(struct opened *opened)
 {
 	if (opened->lost_count == 0)
 		return;
-	buf_printf(&opened->text, "- LOST %" PRIu64 "\n", opened->lost_count);
+	event_line_append_lost(&opened->text, opened->lost_count);
 	opened->lost_count = 0;
 }
 
@@ -293,26 +203,19 @@ static void add_line(struct opened *opened, const char *line, size_t size)
 	buf_append(&opened->text, line, size);
 }
 
-static void give(struct opened *opened, struct request *request, size_t size)
+static bool answer_events(void *data, const struct reading *reading)
 {
-	size_t given = opened->text.size < size ? opened->text.size : size;
+	struct opened *opened = data;
 
-	request_reply_data(request, opened->text.data, given);
-	buf_consume(&opened->text, given);
+	if (opened->text.size == 0 && reading->may_wait)
+		return false;
+	if (opened->text.size == 0)
+		request_reply_error(reading->request, EAGAIN);
+	else
+		readers_give(reading, &opened->text);
 	if (opened->text.size == 0)
 		add_lost(opened);
-}
-
-static void serve(struct opened *opened)
-{
-	for (struct list *at; opened->text.size > 0 && (at = list_first(&opened->waiting));) {
-		struct waiting_read *waiting = list_item(at, struct waiting_read, link);
-
-		give(opened, waiting->request, waiting->size);
-		waiting_free(waiting);
-	}
-	if (opened->text.size > 0)
-		wake_poll(opened);
+	return true;
 }
 
 static void on_line(void *data, struct bytes line)
@@ -325,60 +228,26 @@ static void on_line(void *data, struct bytes line)
 		add_line(opened, line.data, bytes_size(line));
 	if (opened->text.size == 0)
 		add_lost(opened);
-	serve(opened);
-}
-
-/* The path without the chroot. */
-static struct bytes path_in_mount(const struct fs *fs, struct bytes path)
-{
-	size_t root_size = strcmp(fs->root_path, "/") == 0 ? 0 : strlen(fs->root_path);
-
-	if ((size_t)path.size <= root_size)
-		return bytes_of_text("/");
-	return bytes_of((const char *)path.data + root_size, (size_t)path.size - root_size);
+	readers_wake(&opened->readers, opened->text.size > 0);
 }
 
 static void on_event(void *data, enum zk_event_type type, struct bytes path, zxid_t zxid)
 {
 	struct virtual *virtual = data;
-	const char *name = event_name(type);
-	struct bytes shown = path_in_mount(virtual->fs, path);
 	struct buf line;
 
-	if (!name || list_is_empty(&virtual->opened))
+	since_look_again(virtual->fs->past);
+	if (list_is_empty(&virtual->opened))
 		return;
 	buf_init(&line, VIRTUAL_QUEUE_SIZE_MAX);
-	if (zxid > 0)
-		buf_printf(&line, "0x%" PRIx64 " %s ", (uint64_t)zxid, name);
-	else
-		buf_printf(&line, "- %s ", name);
-	for (int32_t i = 0; i < shown.size; i++) {
-		char byte = ((const char *)shown.data)[i];
-
-		buf_append(&line, byte == '\n' ? "?" : &byte, 1);
-	}
-	buf_append(&line, "\n", 1);
+	event_line_append(&line, virtual->fs, type, path, zxid);
 	list_for_each (&virtual->opened, at) {
 		struct opened *opened = list_item(at, struct opened, link);
 
-		if (opened->is_stream)
+		if (opened->is_stream && line.size > 0)
 			audience_offer(opened->audience, path, buf_bytes(&line));
 	}
 	buf_release(&line);
-}
-
-static void read_events(struct request *request, struct opened *opened,
-			const struct fuse_file_info *fi, size_t size)
-{
-	if (opened->text.size > 0) {
-		give(opened, request, size);
-		return;
-	}
-	if (fi->flags & O_NONBLOCK) {
-		request_reply_error(request, EAGAIN);
-		return;
-	}
-	await(opened, request, size, 0);
 }
 
 /* ---- both ---- */
@@ -395,7 +264,7 @@ void virtual_open(struct request *request, struct node *node, struct fuse_file_i
 	opened = mem_zalloc(sizeof(*opened));
 	opened->fs = fs;
 	opened->is_stream = node->kind == NODE_EVENTS;
-	list_init(&opened->waiting);
+	readers_init(&opened->readers, opened->is_stream ? answer_events : answer_status, opened);
 	list_init(&opened->link);
 	list_append(&fs->virtual->opened, &opened->link);
 	buf_init(&opened->text, opened->is_stream ? VIRTUAL_QUEUE_SIZE_MAX : STATUS_SIZE_MAX);
@@ -419,10 +288,7 @@ void virtual_open(struct request *request, struct node *node, struct fuse_file_i
 void virtual_read(struct request *request, struct node *node, struct fuse_file_info *fi,
 		  size_t size, off_t offset)
 {
-	if (node->kind == NODE_EVENTS)
-		read_events(request, opened_of(fi), fi, size);
-	else
-		read_status(request, opened_of(fi), size, offset);
+	readers_read(&opened_of(fi)->readers, request, fi, size, offset);
 }
 
 void virtual_release(struct request *request, struct fuse_file_info *fi)
@@ -435,17 +301,7 @@ unsigned virtual_poll(struct node *node, struct fuse_file_info *fi, struct fuse_
 {
 	struct opened *opened = opened_of(fi);
 
-	if (node->kind != NODE_EVENTS || opened->text.size > 0) {
-		if (poll)
-			fuse_pollhandle_destroy(poll);
-		return POLLIN | POLLRDNORM;
-	}
-	if (poll) {
-		if (opened->poll)
-			fuse_pollhandle_destroy(opened->poll);
-		opened->poll = poll;
-	}
-	return 0;
+	return readers_poll(&opened->readers, poll, !opened->is_stream || opened->text.size > 0);
 }
 
 struct virtual *virtual_new(struct fs *fs)
@@ -455,6 +311,7 @@ struct virtual *virtual_new(struct fs *fs)
 	virtual->fs = fs;
 	list_init(&virtual->opened);
 	buf_init(&virtual->srvr, SRVR_SIZE_MAX);
+	fs->past = past_new(fs);
 	change_observe(fs, on_event, virtual);
 	return virtual;
 }
@@ -466,6 +323,8 @@ void virtual_free(struct virtual *virtual)
 		return;
 	for (struct list *at; (at = list_first(&virtual->opened));)
 		opened_free(list_item(at, struct opened, link));
+	past_free(virtual->fs->past);
+	virtual->fs->past = NULL;
 	word_cancel(virtual->query);
 	buf_release(&virtual->srvr);
 	free(virtual);

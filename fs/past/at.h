@@ -1,0 +1,39 @@
+#ifndef FS_AT_H
+#define FS_AT_H
+
+#include "fs/core/request.h"
+#include "fs/past/old.h"
+
+/*
+ * The requests for .zkfs/at and what is in it, and for the names in .zkfs/since. Each function
+ * answers its request. Old files are read through the page cache, because they never change.
+ */
+enum { AT_ATTR_TIMEOUT_S = 10 };
+
+/* ---- at_lookup.c ---- */
+
+/* The kind of a name in .zkfs. False: it is neither "at" nor "since". */
+bool at_is_top(const char *shown, enum old_kind *ret_kind);
+void at_lookup_top(struct request *request, enum old_kind kind, const char *shown);
+void at_lookup(struct request *request, struct old *dir, const char *shown);
+
+/* ---- at.c ---- */
+
+void at_getattr(struct request *request, const struct old *old);
+void at_readlink(struct request *request, struct old *old);
+/* The only attribute is user.zk.zxid: the transaction after which the tree is shown. */
+void at_getxattr(struct request *request, const struct old *old, const char *name, size_t size);
+
+void at_open(struct request *request, struct old *old);
+void at_read(struct request *request, const struct fuse_file_info *fi, size_t size, off_t offset);
+void at_lseek(struct request *request, const struct fuse_file_info *fi, off_t offset, int whence);
+
+void at_opendir(struct request *request, struct old *dir);
+void at_readdir(struct request *request, const struct fuse_file_info *fi, size_t size, off_t offset,
+		bool is_plus);
+
+/* For files and directories. */
+void at_release(struct request *request, const struct fuse_file_info *fi);
+void at_free_handles(struct past *past);
+
+#endif

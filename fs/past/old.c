@@ -1,0 +1,223 @@
+#include "fs/past/old.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "src/base/assert.h"
+#include "src/base/mem.h"
+#include "src/base/siphash.h"
+#include "src/zk/path.h"
+
+/* ---- the table ---- */
+
+static char *make_key(const struct old *parent, enum old_kind kind, struct bytes name)
+{
+	return mem_printf("%" PRIx64 " %d %.*s", parent ? parent->nodeid : 0, (int)kind, name.size,
+			  (const char *)name.data);
+}
+
+struct old *old_find(const struct past *past, uint64_t nodeid)
+{
+	struct map_entry *found = map_find(&past->by_id, bytes_of(&nodeid, sizeof(nodeid)));
+
+	return found ? map_item(found, struct old, by_id) : NULL;
+}
+
+struct old *old_find_child(const struct past *past, const struct old *parent, enum old_kind kind,
+			   struct bytes name)
+{
+	char *key = make_key(parent, kind, name);
+	struct map_entry *found = map_find(&past->by_key, bytes_of_text(key));
+
+	free(key);
+	return found ? map_item(found, struct old, by_key) : NULL;
+}
+
+static void place(struct old *old, struct old *parent, struct bytes name)
+{
+	if (parent) {
+		old->parent = old_hold(parent);
+		old->root = parent->kind == OLD_AT ? old : parent->root;
+	}
+	if (old->root == old)
+		old->path = mem_strdup(old->past->fs->root_path);
+	else if (parent && old->kind == OLD_ZNODE)
+		old->path = zk_path_join(bytes_of_text(parent->path), name);
+	else if (parent && old->kind == OLD_DATA)
+		old->path = mem_strdup(parent->path);
+	else
+		old->path = bytes_dup(name);
+}
+
+struct old *old_child(struct past *past, struct old *parent, enum old_kind kind, struct bytes name)
+{
+	struct old *old = old_find_child(past, parent, kind, name);
+
+	if (old)
+		return old_hold(old);
+	old = mem_zalloc(sizeof(*old));
+	old->past = past;
+	old->nodeid = past->nodeid_next++;
+	old->kind = kind;
+	old->key = make_key(parent, kind, name);
+	place(old, parent, name);
+	list_init(&old->kept);
+	list_init(&old->waiting);
+	map_insert(&past->by_id, &old->by_id, bytes_of(&old->nodeid, sizeof(old->nodeid)));
+	map_insert(&past->by_key, &old->by_key, bytes_of_text(old->key));
+	return old_hold(old);
+}
+
+void old_unname(struct old *old)
+{
+	if (!old->key)
+		return;
+	map_remove(&old->past->by_key, &old->by_key);
+	free(old->key);
+	old->key = NULL;
+}
+
+static void drop_parts(struct old *old)
+{
+	value_drop(old->value);
+	value_drop(old->names);
+	old->value = old->names = NULL;
+}
+
+static void old_free(struct old *old)
+{
+	ASSERT(list_is_empty(&old->waiting));
+	old_unname(old);
+	map_remove(&old->past->by_id, &old->by_id);
+	drop_parts(old);
+	free(old->path);
+	free(old);
+}
+
+struct old *old_hold(struct old *old)
+{
+	old->reference_count++;
+	return old;
+}
+
+void old_drop(struct old *old, uint64_t count)
+{
+	ASSERT(count <= old->reference_count);
+	for (; old && (old->reference_count -= count) == 0; count = 1) {
+		struct old *parent = old->parent;
+
+		old_free(old);
+		old = parent;
+	}
+}
+
+void old_free_all(struct past *past)
+{
+	map_for_each (&past->by_id, at)
+		old_free(map_item(at, struct old, by_id));
+	list_init(&past->kept);
+}
+
+/* ---- the cache ---- */
+
+void old_keep(struct old *old)
+{
+	struct past *past = old->past;
+
+	if (!list_is_linked(&old->kept))
+		old_hold(old);
+	list_remove(&old->kept);
+	list_append(&past->kept, &old->kept);
+	past->kept_size -= old->kept_size;
+	old->kept_size = sizeof(*old) + 2 * strlen(old->path) +
+			 (old->value ? old->value->size : 0) + (old->names ? old->names->size : 0);
+	past->kept_size += old->kept_size;
+	old->kept_ms = loop_now_ms(past->fs->loop);
+	past_start_ticking(past);
+}
+
+bool old_is_idle(const struct old *root)
+{
+	return root->use_count == 0 &&
+	       loop_now_ms(root->past->fs->loop) - root->used_ms > OLD_IDLE_MS + OLD_ENTRY_MS;
+}
+
+void old_note_use(struct old *old)
+{
+	if (old->names && old->is_listed)
+		old_keep(old); /* for read-ahead */
+	if (!old->root || old_is_idle(old->root))
+		return;
+	old->root->used_ms = loop_now_ms(old->past->fs->loop);
+	old_keep(old->root);
+}
+
+void old_trim(struct past *past)
+{
+	list_for_each_safe (&past->kept, at) {
+		struct old *old = list_item(at, struct old, kept);
+
+		if (past->kept_size <= OLD_KEPT_SIZE_MAX &&
+		    loop_now_ms(past->fs->loop) - old->kept_ms < OLD_KEEP_MS)
+			return;
+		list_remove(at);
+		past->kept_size -= old->kept_size;
+		old->kept_size = 0;
+		drop_parts(old);
+		old_drop(old, 1);
+	}
+}
+
+/* ---- attributes ---- */
+
+struct attrs old_attrs_of(const struct zk_acls *acls)
+{
+	struct attrs attrs = {0};
+
+	return attrs_parse(attrs_text_of(acls), &attrs) ? attrs : (struct attrs){0};
+}
+
+uint64_t old_ino(enum old_kind kind, struct bytes path, zxid_t zxid)
+{
+	/* The present hashes with a small number in the first half of the key. */
+	uint64_t key[2] = {PAST_NODEID_FIRST + kind, (uint64_t)zxid};
+
+	return siphash(key, path.data, bytes_size(path)) | PAST_NODEID_FIRST;
+}
+
+static enum node_kind node_kind_of(const struct old *old)
+{
+	switch (old->kind) {
+	case OLD_ZNODE:
+		return old->type == ATTRS_DIR ? NODE_DIR : NODE_FILE;
+	case OLD_DATA:
+		return NODE_DATA;
+	case OLD_STREAM:
+		return NODE_EVENTS;
+	case OLD_LOCAL:
+		return NODE_LOCAL;
+	default:
+		return NODE_ZKFS;
+	}
+}
+
+/* An old node looks as a node of the present would with the same znode. */
+void old_stat(const struct old *old, struct stat *ret_stat)
+{
+	const struct old *znode = old->kind == OLD_DATA ? old->parent : old;
+	struct node node = {
+		.nodeid = old->nodeid,
+		.kind = node_kind_of(old),
+		.path = old->path,
+		.ino = old_ino(old->kind, bytes_of_text(old->path),
+			       old->root ? old->root->zxid : 0),
+		.attached = true,
+		.stat = znode->stat,
+		.attrs = znode->attrs,
+		.is_link = old->kind == OLD_ZNODE && old->type == ATTRS_LINK,
+	};
+
+	node_stat(old->past->fs, &node, &(struct viewer){0}, ret_stat);
+}

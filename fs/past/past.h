@@ -1,0 +1,56 @@
+#ifndef FS_PAST_H
+#define FS_PAST_H
+
+#include "fs/core/fs.h"
+#include "src/base/error.h"
+#include "src/client/client.h"
+
+/*
+ * The servers' history in the mount:
+ *
+ *	.zkfs/at/WHEN/     the tree below the mount's root at that moment, read-only (at.h)
+ *	.zkfs/since/WHEN   the lines of .zkfs/events from that moment on (since.h)
+ *
+ * The past never changes, and no event or write concerns it. So it has inodes (old.h) and a cache
+ * of its own, and fs/past_ops.c passes their requests here by their nodeids.
+ *
+ *	ask           sends a question to the server, and reports why one has failed
+ *	old           the inodes
+ *	old_answer.c  what the server has said about them, and read-ahead
+ *	visit         today's modes, which restrict the past too
+ *	at            attributes, links, files and directories
+ *	at_lookup.c   names, and which zxid a WHEN stands for
+ *	since         the stream of changes
+ */
+struct past {
+	struct fs *fs;
+	struct map by_id;
+	struct map by_key;
+	uint64_t nodeid_next;
+	struct list kept; /* struct old, the least recently used first */
+	size_t kept_size;
+	struct list askings;
+	struct list streams;   /* struct since */
+	struct list opened;    /* struct at_handle */
+	uv_timer_t tick;       /* runs while something is kept, or a stream is open */
+	struct error refusal;  /* why the last question has failed; for .zkfs/status */
+	msec_t logged_ms;      /* when the current second of the log began */
+	unsigned logged_count; /* in that second */
+	bool is_closing;
+};
+
+#define PAST_NODEID_FIRST (UINT64_C(1) << 62)
+
+static inline bool past_owns(uint64_t nodeid)
+{
+	return nodeid >= PAST_NODEID_FIRST;
+}
+
+struct past *past_new(struct fs *fs);
+/* Call it after the client is gone. NULL is fine. */
+void past_free(struct past *past);
+
+/* Start the timer that expires the cache and polls for streams. */
+void past_start_ticking(struct past *past);
+
+#endif
