@@ -14,7 +14,8 @@ lines in the second:
   count PID [OTHER...]  "counting" once the connection is idle, and "TRIPS REQUESTS" once process
                         PID has ended. PID, OTHER (the mount) and their descendants are the client's
                         side. REQUESTS includes those that PID did not wait for.
-  hold                  "holding": nothing reaches the client until the next count, not even events.
+  hold                  "holding": nothing reaches the client until the next order, not even events.
+  release               "released"
 
 With DELAY_MS, each round trip takes that much longer, half in each direction.
 """
@@ -231,11 +232,12 @@ class Proxy:
             if self.orders not in self.turn(60, lambda way: holding, [self.orders]):
                 continue
             order, *pids = os.read(self.orders, 4096).decode().split()
-            if order == "hold":
-                self.answer("holding")
-            else:
+            if order == "count":
                 self.count(pids, holding)
+            else:
+                self.answer("holding" if order == "hold" else "released")
             holding = order == "hold"
+            self.turn(0, lambda way: holding)
 
 
 def main():
