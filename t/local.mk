@@ -170,7 +170,7 @@ TESTS += $(SH_TESTS)
 EXTRA_DIST += $(SH_TESTS) %D%/test-lib.sh %D%/lib-zkfs.sh %D%/lib-ensemble.sh %D%/lib-tls.sh %D%/lib-sim.sh \
 	%D%/ensemble-load.py %D%/zk.py %D%/proxy.py %D%/raw.py %D%/peer.py %D%/others.py \
 	%D%/browser.py %D%/same-answers.py %D%/whole-tree.py %D%/apache-data.py \
-	%D%/lib-posix.sh %D%/round-trips.py %D%/lib-past.sh %D%/lib-reconfig.sh %D%/lib-restore.sh %D%/lib-takeover.sh %D%/cmocka-tap.sh \
+	%D%/lib-posix.sh %D%/lib-past.sh %D%/lib-reconfig.sh %D%/lib-restore.sh %D%/lib-takeover.sh %D%/cmocka-tap.sh \
 	%D%/lib-names.sh \
 	%D%/lib-manual.sh \
 	%D%/monitoring.py \

@@ -180,9 +180,9 @@ EOT
 
 test_expect_success 'the time that a mv stores does not undo a later chmod' - <<\EOT
 	free_port && mkdir delay &&
-	launch delay "$PYTHON" "$srcdir/t/round-trips.py" $ret_port $server_port tally &&
+	launch delay "$PYTHON" "$srcdir/t/trips.py" $ret_port $server_port delay 20 &&
 	test_when_finished 'stop_server delay KILL' &&
-	wait_for 10 'test -e tally' &&
+	wait_for 10 'test -p delay/answers' &&
 	mount_for_now slow posix,noinotify 127.0.0.1:$ret_port &&
 	echo old >slow/overtaken && echo new >slow/overtaking &&
 	zk run <<-\EOF &&

@@ -2,6 +2,7 @@
 test_description='stored attributes cost few round trips, disturb no released mount, and survive a migration'
 . "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
 . "$srcdir/t/lib-posix.sh"
+. "$srcdir/t/lib-trips.sh"
 test_on_both_servers
 test_skip_file_without FUSE,ROOT,KAZOO
 
@@ -19,9 +20,8 @@ mount_released () {
 
 # round_trips COMMAND...: how many it takes, one after the other, through the counting proxy.
 round_trips () {
-	trips_before=$(wc -c <tally) &&
-	"$@" >/dev/null &&
-	echo $(($(wc -c <tally) - trips_before))
+	count_trips counted "$@" >/dev/null &&
+	echo "$trips"
 }
 
 test_expect_success 'a tree with attributes' - <<\EOT
@@ -50,14 +50,12 @@ test_expect_success RELEASED_MOUNTS 'ls -l and cat take no more round trips than
 	mkdir -p flat/sub && for i in $(seq 18); do echo $i >flat/$i; done && : >flat/empty &&
 	chown -R 1234:4000 flat && chmod 640 flat/1* && tar -cf flat.tar flat &&
 	mkdir a/cold a/before a/after && tar -C a/cold -xf flat.tar && cp -a a/cold a/unread &&
-	free_port && mkdir counter &&
-	launch counter "$PYTHON" "$srcdir/t/round-trips.py" $ret_port $server_port tally &&
-	wait_for 10 "four_letter $ret_port srvr | grep Mode:" &&
+	start_counter counted &&
 	for when in before after
 	do
 		case $when in
-		before) mount_released f35e74d counted noinotify 127.0.0.1:$ret_port ;;
-		after) mount_zkfs counted posix,noinotify 127.0.0.1:$ret_port ;;
+		before) mount_released f35e74d counted noinotify $counter_addr ;;
+		after) mount_zkfs counted posix,noinotify $counter_addr ;;
 		esac &&
 		cat counted/.zkfs/status && stat counted/$when &&
 		round_trips ls -l counted/cold/flat >ls-$when &&
