@@ -224,15 +224,16 @@ bool election_is_leader_confirmed(const struct election *election, enum election
 bool election_takes_leaders_word(const struct election *election, const struct election_peer *peer,
 				 const struct election_vote *vote)
 {
+	bool has_own_vote = election_is_same_vote(&vote->vote, &election->proposal);
+
 	if (vote->state != ZAB_LEADING || vote->vote.leader != peer->sid ||
-	    !peer->disk.is_claimed || election->right != ELECTION_MEMBER ||
-	    election->own.leader != election->myid)
+	    election->right != ELECTION_MEMBER || election->own.leader != election->myid)
 		return false;
-	if (vote->election_epoch == election->round &&
-	    election_is_same_vote(&vote->vote, &election->proposal) &&
+	if (peer->disk.is_claimed && has_own_vote && vote->election_epoch == election->round &&
 	    peer->disk.current_epoch == vote->vote.peer_epoch)
 		return true;
-	return election->candidacy.is_aside &&
+	/* Apache's server makes no claim, and may have won in the round that this one has left. */
+	return election->candidacy.is_aside && (peer->disk.is_claimed || has_own_vote) &&
 	       vote->vote.peer_epoch >= election->disk.accepted_epoch;
 }
 

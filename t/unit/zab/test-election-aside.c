@@ -145,6 +145,23 @@ static void aside_it_rejoins_servers_that_report_different_rounds(void **state)
 	tear_down(&f);
 }
 
+/* Server 2 has won round 1 with a voter that server 1 cannot hear, and makes no claim. */
+static void aside_it_follows_its_candidate_that_has_won_an_older_round(void **state)
+{
+	struct fixture f;
+
+	set_up(&f, THREE, 1);
+	start(&f, 6, 1);
+	advance(&f, VOTE_LIMIT_MS);
+	say(&f, 2, ZAB_LEADING, vote_of(2, 8, 1), 1);
+	assert_int_equal(leader(&f), 0);
+	say(&f, 2, ZAB_LOOKING, vote_of(2, 8, 1), 1);
+	assert_proposal(&f, 2, 8, 2);
+	say(&f, 2, ZAB_LEADING, vote_of(2, 8, 1), 1);
+	assert_int_equal(leader(&f), 2);
+	tear_down(&f);
+}
+
 static void a_member_of_epoch_0_never_stands_aside_as_it_would_look_empty(void **state)
 {
 	struct fixture f;
@@ -217,6 +234,7 @@ int main(void)
 		cmocka_unit_test(a_server_that_is_not_heard_itself_is_not_elected),
 		cmocka_unit_test(a_voter_whose_candidate_withdraws_votes_again),
 		cmocka_unit_test(aside_it_follows_an_older_history_only_once_that_is_established),
+		cmocka_unit_test(aside_it_follows_its_candidate_that_has_won_an_older_round),
 		cmocka_unit_test(aside_it_rejoins_servers_that_report_different_rounds),
 		cmocka_unit_test(
 			a_member_that_missed_the_election_completes_the_new_leaders_quorum),
