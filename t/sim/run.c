@@ -44,6 +44,18 @@ static void count(const struct sim_ensemble *ensemble, struct sim_tally *tally)
 	ensemble->kind->count(ensemble, tally);
 }
 
+/* Servers that return after the faults meet stalls too. The time for a recovery starts later. */
+static void end_stalls(struct sim_ensemble *ensemble)
+{
+	struct sim_world *world = &ensemble->world;
+
+	if (ensemble->hosts[0]->has_stalls)
+		(void)sim_ensemble_wait(ensemble, sim_ensemble_is_whole, SIM_RECOVERY_MS_MAX);
+	world->may_stall = false;
+	if (world->now_us < world->stalled_until_us)
+		sim_world_run_until(world, world->stalled_until_us);
+}
+
 static void recover(struct sim_ensemble *ensemble, bool is_reconfigured)
 {
 	int64_t until_us = ensemble->world.now_us + SIM_RECOVERY_MS_MAX * INT64_C(1000);
@@ -72,14 +84,17 @@ void sim_run(const struct sim_kind *kind, const struct sim_options *options,
 	faults->keeps_disks = story.keeps_disks;
 	if (story.is_reconfigured)
 		sim_operator_init(&admin, ensemble, prng_next(&ensemble->chance));
+	world->may_stall = true;
 	if (story.goes_on)
 		sim_world_run_until(world, world->now_us + ensemble->options.chaos_ms * 1000);
-	repaired_us = ensemble->recovered_us = world->now_us;
 	if (story.goes_on && !world->has_failed) {
 		sim_faults_stop(faults);
 		admin.is_done = true;
-		recover(ensemble, story.is_reconfigured);
+		end_stalls(ensemble);
 	}
+	repaired_us = ensemble->recovered_us = world->now_us;
+	if (story.goes_on && !world->has_failed)
+		recover(ensemble, story.is_reconfigured);
 	*ret_outcome = (struct sim_outcome){
 		.is_good = !world->has_failed || world->is_moot,
 		.is_abandoned = world->is_moot,

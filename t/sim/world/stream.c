@@ -77,13 +77,18 @@ bool sim_stream_is_damaged(struct bytes stream)
 
 int64_t sim_draw_stall_us(struct sim_host *host, uint64_t one_in)
 {
+	struct sim_world *world = host->world;
 	int64_t ticks = host->config.init_limit - 2;
+	int64_t stall_us;
 
 	if (ticks > STALL_TICKS_MAX)
 		ticks = STALL_TICKS_MAX;
-	if (!host->has_stalls || !goes_wrong(host, one_in))
+	if (!world->may_stall || !host->has_stalls || !goes_wrong(host, one_in))
 		return 0;
-	return sim_host_draw_us(host, ticks * host->config.tick_ms * 1000);
+	stall_us = sim_host_draw_us(host, ticks * host->config.tick_ms * 1000);
+	if (world->stalled_until_us < world->now_us + stall_us)
+		world->stalled_until_us = world->now_us + stall_us;
+	return stall_us;
 }
 
 static void go_on(struct stream *stream, int64_t stall_us)

@@ -25,6 +25,8 @@ struct sim_world {
 	int64_t now_us;
 	struct heap timers;
 	uint64_t steps;
+	bool may_stall;             /* Syncs of learners may stand still. */
+	int64_t stalled_until_us;   /* the last stall of a sync ends then (stream.c) */
 	uint64_t spoiled_snapshots; /* damaged or cut on purpose (stream.c) */
 	uint64_t trace_hash;
 	/* Checks that a story has weakened or left out, for the tally. */
