@@ -14,7 +14,8 @@ host=1
 localize () {
 	sed "s,/backup/,$PWD/backup/,; s,/etc/zkfs,$PWD/$host,; s,/var/lib/zkfs,$PWD/$host/data,g
 		s|zk1,zk2,zk3|$(address_of 1 2 3 | paste -sd,)|
-		s,-server zk1[:0-9]*,-server $(address_of 1),; s,server.4=zk4[^']*,$(line_of 4),"
+		s,-server zk1[:0-9]*,-server $(address_of 1),; s,server.4=zk4[^']*,$(line_of 4),
+		s,10m,${moment-},"
 }
 
 # all_serve VALUE N...: they are one ensemble, and have that value.
@@ -64,6 +65,35 @@ test_expect_success 'Move the leadership, and Restart without an outage' '
 	wait_for_modes 1 2 3 &&
 	follow "Restart without an outage" &&
 	all_serve monday 1 2 3
+'
+
+super_cli () {
+	"$builddir/zkcli" -q -server "$(address_of 1)" -authfile super.auth "$@"
+}
+
+# The history of these servers is younger than the example's ten minutes.
+test_expect_success 'Undo a mistake' '
+	super_cli create /app &&
+	super_cli create /app/config good ip:127.0.0.1:r &&
+	moment=$(zxid_of 1) &&
+	super_cli deleteall /app &&
+	run_example "Undo a mistake" 1 >out &&
+	test_grep " delete .* /app/config by session .* as digest:super" out &&
+	test_grep "^good$" out &&
+	run_example "Undo a mistake" 2 &&
+	all_have /app/config good 1 2 3 &&
+	super_cli getAcl /app/config >out &&
+	test_grep 127.0.0.1 out &&
+	follow "Undo a mistake" 3 &&
+	zkfsd --verify backup/before-mistake >out &&
+	test_grep "$moment" out
+'
+
+test_expect_success 'Erase a secret' '
+	super_cli create /app/password hunter2 &&
+	moment=$(zxid_of 1) &&
+	run_example "Erase a secret" &&
+	test_fails_with erased super_cli get "/zookeeper/at/$moment/app/password"
 '
 
 test_expect_success 'Back up, and Restore' '

@@ -10,9 +10,10 @@ server_addr=127.0.0.1:$port
 
 localize () {
 	sed "s,/var/lib/zkfs,$PWD/data,; s,/etc/zkfs,$PWD,; s,/etc/cron.daily,$PWD/daily,
-		s, /zk\\>, $PWD/zk,g; s,>/zk/,>$PWD/zk/,; s,zk1:8080,127.0.0.1:$http_port,
+		s, /zk\\>, $PWD/zk,g; s,\([>\"]\)/zk/,\1$PWD/zk/,; s,zk1:8080,127.0.0.1:$http_port,
 		s,-server zk1[^ ]*,,; s,zkcli ,&-server $server_addr ,; s,mount -t zkfs zk1[^ ]*,zkfs $server_addr,
-		s,localhost:2181,$server_addr,; s,=2181,=$port,; s,inotifywait -m,! inotifywait -t 1,"
+		s,localhost:2181,$server_addr,; s,=2181,=$port,; s,inotifywait -m,! inotifywait -t 1,
+		s,10m,${moment-},; s,^diff,! diff,"
 }
 
 # own NAME COMMAND: a program that the reader is expected to have.
@@ -55,9 +56,25 @@ test_expect_success 'zkcli(1)' '
 	cmp logo.png copy.png
 '
 
+# No other session exists yet, so the mount's last write is the last transaction.
+test_expect_success FUSE 'zkfs(8): Past states, and Changes since a moment' '
+	page=zkfs.8 &&
+	mount_zkfs zk &&
+	echo good >zk/app/config &&
+	moment=$(status_of zk zxid) &&
+	echo bad >zk/app/config &&
+	run_example "Past states" >out &&
+	test_grep "^< good" out &&
+	test_equal good "$(cat zk/app/config)" &&
+	own handle "echo \"\$*\" >handled; exit 7" &&
+	test_status 7 run_example "Changes since a moment" &&
+	test_equal "CHANGED /app/config" "$(cat handled)" &&
+	umount_zkfs zk
+'
+
 test_expect_success FUSE,INOTIFYWAIT 'zkfs(8): EXAMPLES and Symbolic links' '
 	page=zkfs.8 &&
-	mkdir zk daily &&
+	mkdir -p zk daily &&
 	own backup.sh "touch backed-up" && own run-parts : && own vi "echo edited >\$1" &&
 	echo work >job &&
 	for number in 1 2 3 4
