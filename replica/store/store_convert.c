@@ -24,7 +24,7 @@ struct copy {
 	struct store_tree_db *from;
 	struct store_tree_db to;
 	struct store_writeout *batch;
-	int64_t row_count; /* read so far */
+	int64_t row_count; /* written so far */
 	msec_t reported_ms;
 	/* store_tree_load would report a callback's error as damage, so it is kept here. */
 	int error;
@@ -109,6 +109,8 @@ static int write_batch(struct copy *copy)
 	copy->error = copy->to.db.format == STORE_TREE_FORMAT
 			      ? store_tree_write(&copy->to, copy->batch, &copy->why)
 			      : write_format_1(&copy->to.db, copy->batch, &copy->why);
+	if (!copy->error)
+		copy->row_count += (int64_t)copy->batch->count;
 	store_writeout_free(copy->batch);
 	copy->batch = store_writeout_new(copy->from->head.zxid, copy->from->head.digest);
 	report_progress(copy);
@@ -120,7 +122,6 @@ static int copy_change(struct copy *copy, const struct tree_change *change)
 	struct store_writeout *batch = copy->batch;
 
 	store_writeout_add(batch, change);
-	copy->row_count++;
 	if (batch->bytes.size + batch->count * sizeof(*batch->changes) < BATCH_SIZE)
 		return 0;
 	return write_batch(copy);
@@ -168,9 +169,9 @@ static int copy_permissions(const char *from, const char *to, struct error *ret_
 	return 0;
 }
 
-/* The copy is durable and closed when this returns. */
+/* The copy is durable and closed when this returns. The count is set after a failure too. */
 static int make_copy(struct store_tree_db *from, const struct store_dir *dir, const char *path,
-		     int format, struct error *ret_error)
+		     int format, int64_t *ret_row_count, struct error *ret_error)
 {
 	struct copy copy = {.from = from, .reported_ms = msec_monotonic()};
 	/* store_tree_write adds up the head itself. */
@@ -188,6 +189,7 @@ static int make_copy(struct store_tree_db *from, const struct store_dir *dir, co
 	if (!error)
 		error = store_db_end_filling(&copy.to.db, ret_error);
 	store_tree_close(&copy.to);
+	*ret_row_count = copy.row_count;
 	return error;
 }
 
@@ -211,16 +213,20 @@ static int replace(struct store_tree_db *tree, const struct store_dir *dir, cons
 	return error ? error : store_db_rename(made, path, dir->data_fd, ret_error);
 }
 
-static int explain_no_space(const char *path, int format, struct error *ret_error)
+/* The copy may be larger than the original, so the part that was written is extrapolated. */
+static int explain_no_space(const char *path, const char *made, int64_t copied, int64_t total,
+			    int format, struct error *ret_error)
 {
 	char *wal = mem_printf("%s-wal", path);
 	size_t size = disk_file_size(path) + disk_file_size(wal);
+	size_t extrapolated =
+		copied > 0 ? disk_file_size(made) / (size_t)copied * (size_t)total : 0;
 
 	free(wal);
 	return error_set(ret_error, -ENOSPC,
 			 "%s can't be converted to format %d: no space left on the disk; the data "
 			 "is unchanged, and the conversion needs about %zu MiB of free space",
-			 path, format, (size >> 20) + 1);
+			 path, format, ((size > extrapolated ? size : extrapolated) >> 20) + 1);
 }
 
 int store_convert_tree(struct store_tree_db *tree, const struct store_dir *dir, uint32_t generation,
@@ -228,20 +234,21 @@ int store_convert_tree(struct store_tree_db *tree, const struct store_dir *dir, 
 {
 	char *made = store_dir_new_tree(dir);
 	char *path = store_dir_tree(dir, generation);
+	int64_t total = tree->head.row_count, copied = 0;
 	struct error ignored;
 	int error;
 
 	log_info("store", "converting %s from format %d to format %d: %" PRId64 " rows", path,
-		 tree->db.format, format, tree->head.row_count);
+		 tree->db.format, format, total);
 	error = store_db_begin_writing(&tree->db, ret_error);
 	if (!error)
-		error = make_copy(tree, dir, made, format, ret_error);
+		error = make_copy(tree, dir, made, format, &copied, ret_error);
 	if (!error)
 		error = replace(tree, dir, made, path, ret_error);
+	if (error == -ENOSPC)
+		error = explain_no_space(path, made, copied, total, format, ret_error);
 	if (error)
 		(void)store_dir_remove(dir, made, &ignored); /* or the next start removes it */
-	if (error == -ENOSPC)
-		error = explain_no_space(path, format, ret_error);
 	if (!error)
 		error = store_tree_open(tree, dir, generation, ret_error);
 	if (!error)

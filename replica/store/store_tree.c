@@ -231,12 +231,15 @@ int store_tree_open(struct store_tree_db *tree, const struct store_dir *dir, uin
 {
 	char *path = store_dir_tree(dir, generation);
 	int error = open_to_write(tree, dir, path, store_db_open, ret_error);
+	int64_t file_page_count;
 
 	free(path);
 	if (error)
 		return error;
 	/* The last process may have ended before it could shrink the file. */
-	tree->peak_page_count = (int64_t)(disk_file_size(tree->db.path) / PAGE_SIZE);
+	file_page_count = (int64_t)(disk_file_size(tree->db.path) / PAGE_SIZE);
+	if (file_page_count > tree->peak_page_count)
+		tree->peak_page_count = file_page_count;
 	tree->checkpoint_page_count = tree->page_count;
 	store_db_keep_writing(&tree->db);
 	/* The hook that was there before was none. */

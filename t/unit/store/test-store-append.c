@@ -66,6 +66,12 @@ int fdatasync(int fd)
 	return (int)syscall(SYS_fdatasync, fd);
 }
 
+/* Some builds of SQLite call this instead. */
+int fsync(int fd)
+{
+	return fdatasync(fd);
+}
+
 /* ---- a VFS that counts ---- */
 
 static struct {
