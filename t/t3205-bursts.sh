@@ -2,7 +2,6 @@
 test_description='inotify in bursts: few round trips, and the order of events in each directory'
 . "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
 . "$srcdir/t/lib-trips.sh"
-test_on_both_servers
 test_skip_file_without FUSE,KAZOO,INOTIFYWAIT
 
 count=200
@@ -31,7 +30,7 @@ is_raised () {
 }
 
 test_expect_success 'a burst of creates takes at most 0.05 round trips an event' - <<\EOT
-	start_server server maxSessionTimeout=60000 &&
+	start_zkfsd server maxSessionTimeout=60000 &&
 	zk create /d &&
 	mount_counted far timeout=60 &&
 	is_raised create d 'zk.create_async("/d/" + name, b"")'

@@ -91,6 +91,7 @@ test_expect_success 'an age keeps its zxid while it is used, and takes another a
 	assert write_and_read("first") == "first"
 	first = os.open("a/.zkfs/at/1ms", os.O_RDONLY)
 	assert write_and_read("second") == "first" or time.monotonic() - used > 5
+	open("a/.zkfs/status").close()  # the mount has seen the last close, which is a use
 	time.sleep(5.2)  # the age expires
 	assert os.stat("aging", dir_fd=first).st_size == len("first")
 	assert write_and_read("third") == "third"
@@ -152,7 +153,7 @@ test_expect_success 'a walk reads ahead, in whatever order it goes' - <<\EOT
 	test_equal 400 "$(grep -l value copy/* | wc -l)"
 EOT
 
-test_expect_success 'the kernel can forget old inodes, and the mount ends with some open' - <<\EOT
+test_expect_success 'an open old file can be read after umount -l, and the mount ends with its close' - <<\EOT
 	{ exec 8<$then/many/1; } &&
 	umount -l far && cat <&8 && { exec 8<&-; } &&
 	wait_for 30 'test -z "$(mount_pids far)"'

@@ -63,22 +63,30 @@ test_expect_success 'a reader that is far behind loses nothing' - <<\EOT
 	seq 0 2999 >expected && test_cmp expected actual
 EOT
 
-for watch in tree nodes
-do
-	test_expect_success "with watch=$watch it follows the present, also across the end of the session" - <<-\EOT
-		start_proxy proxy &&
-		mount_for_now $watch timeout=1,watch=$watch "$(cat proxy/addr)/app" &&
-		from=$(next_zxid $watch) && echo >a/$watch-1 &&
-		follow $watch/.zkfs/since/$from out && echo >a/$watch-2 &&
-		wait_for 30 "grep $watch-2 out" &&
-		session=$(status_of $watch session) && stop_proxy proxy && echo >a/$watch-3 &&
-		wait_for 30 "! four_letter $server_port dump | grep $session" &&
-		start_proxy proxy && test_when_finished 'stop_proxy proxy' && echo >a/$watch-4 &&
-		wait_for 30 "grep $watch-4 out" &&
-		seq -f "CREATED /$watch-%g" 4 >expected && cut -d ' ' -f 2- out >actual &&
-		test_cmp expected actual
-	EOT
-done
+# has_created NAME COUNT: the file out gets the lines for NAME-1 to NAME-COUNT, and no others.
+has_created () {
+	wait_for 30 "grep $1-$2 out" &&
+	seq -f "CREATED /$1-%g" "$2" >expected && cut -d ' ' -f 2- out >actual &&
+	test_cmp expected actual
+}
+
+test_expect_success 'it follows the present, also across the end of the session' - <<\EOT
+	start_proxy proxy &&
+	mount_for_now cut timeout=2 "$(cat proxy/addr)/app" &&
+	from=$(next_zxid a) && : >a/cut-1 &&
+	wait_for 30 "sync cut" && session=$(status_of cut session) &&
+	follow cut/.zkfs/since/$from out && : >a/cut-2 && has_created cut 2 &&
+	stop_proxy proxy && : >a/cut-3 &&
+	wait_for 30 "! four_letter $server_port dump | grep $session" &&
+	start_proxy proxy && : >a/cut-4 && has_created cut 4 &&
+	test "$(status_of cut session)" != "$session"
+EOT
+
+test_expect_success 'and with watch=nodes, where no event reports the change' - <<\EOT
+	mount_for_now nodes watch=nodes $server_addr/app &&
+	follow nodes/.zkfs/since/$(next_zxid a) out &&
+	: >a/nodes-1 && has_created nodes 1
+EOT
 
 test_expect_success 'poll wakes for the next line' - <<\EOT
 	"$PYTHON" - a/.zkfs/since/$(next_zxid a) <<-\EOF

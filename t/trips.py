@@ -21,6 +21,7 @@ With DELAY_MS, each round trip takes that much longer, half in each direction.
 """
 import collections
 import os
+import re
 import select
 import socket
 import struct
@@ -31,6 +32,9 @@ XID_EVENT = -1
 XID_PING = -2
 FRAME_MAX = 1 << 26  # a larger length is a four-letter word
 POLL_S = 0.0003
+# Where the kernel waits for a disk. Such a thread goes on without the proxy.
+DISK_WAIT = re.compile(
+    "jbd2|transaction|ext4|xfs|xlog|btrfs|buffer|blk_|rq_qos|writeback|dirty|write_access")
 
 
 def read_proc(path):
@@ -46,8 +50,13 @@ def state_of(task):
     return read_proc(task + "/stat").rpartition(") ")[2][:1] or "X"
 
 
+def is_working(task):
+    state = state_of(task)
+    return state == "R" or (state == "D" and bool(DISK_WAIT.search(read_proc(task + "/wchan"))))
+
+
 def sleepers(pids):
-    """How often each thread of pids and their descendants has run; None if one is runnable."""
+    """How often each thread of pids and their descendants has run; None if one is working."""
     runs = {}
     pids = list(pids)
     while pids:
@@ -57,7 +66,7 @@ def sleepers(pids):
         except OSError:
             continue
         for task in tasks:
-            if state_of(task) == "R":
+            if is_working(task):
                 return None
             runs[task] = read_proc(task + "/schedstat")
             pids += read_proc(task + "/children").split()
