@@ -232,9 +232,11 @@ bool election_takes_leaders_word(const struct election *election, const struct e
 	if (peer->disk.is_claimed && has_own_vote && vote->election_epoch == election->round &&
 	    peer->disk.current_epoch == vote->vote.peer_epoch)
 		return true;
-	/* Apache's server makes no claim, and may have won in the round that this one has left. */
-	return election->candidacy.is_aside && (peer->disk.is_claimed || has_own_vote) &&
-	       vote->vote.peer_epoch >= election->disk.accepted_epoch;
+	if (vote->vote.peer_epoch < election->disk.accepted_epoch)
+		return false;
+	/* Apache's server makes no claim, and may have won in a round that this one has left. */
+	return peer->disk.is_claimed ? election->candidacy.is_aside
+				     : has_own_vote && vote->election_epoch < election->round;
 }
 
 static bool has_settled_or_is_me(const void *data, int64_t sid)

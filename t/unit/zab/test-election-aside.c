@@ -146,7 +146,7 @@ static void aside_it_rejoins_servers_that_report_different_rounds(void **state)
 }
 
 /* Server 2 has won round 1 with a voter that server 1 cannot hear, and makes no claim. */
-static void aside_it_follows_its_candidate_that_has_won_an_older_round(void **state)
+static void a_voter_follows_its_candidate_that_has_won_an_older_round(void **state)
 {
 	struct fixture f;
 
@@ -234,7 +234,7 @@ int main(void)
 		cmocka_unit_test(a_server_that_is_not_heard_itself_is_not_elected),
 		cmocka_unit_test(a_voter_whose_candidate_withdraws_votes_again),
 		cmocka_unit_test(aside_it_follows_an_older_history_only_once_that_is_established),
-		cmocka_unit_test(aside_it_follows_its_candidate_that_has_won_an_older_round),
+		cmocka_unit_test(a_voter_follows_its_candidate_that_has_won_an_older_round),
 		cmocka_unit_test(aside_it_rejoins_servers_that_report_different_rounds),
 		cmocka_unit_test(
 			a_member_that_missed_the_election_completes_the_new_leaders_quorum),
