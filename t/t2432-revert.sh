@@ -69,6 +69,24 @@ test_expect_success 'the attributes of a mount come back, also without the admin
 	is_back /attrs
 EOT
 
+test_expect_success FUSE 'files that were removed on a mount get their modes, owners and times back' '
+	mount_for_now mnt posix &&
+	mkdir -p mnt/etc/dir &&
+	echo text >mnt/etc/dir/file &&
+	ln -s dir/file mnt/etc/link &&
+	chmod 640 mnt/etc/dir/file &&
+	touch -h -d 2020-01-01 mnt/etc/dir/file mnt/etc/link mnt/etc/dir mnt/etc &&
+	find mnt/etc -printf "%p %y %m %U %G %T@ %l\n" | sort >expected &&
+	moment=$(now) &&
+	rm -r mnt/etc &&
+	cli revert /etc "$moment" &&
+	wait_for 30 "test -e mnt/etc/link" &&
+	find mnt/etc -printf "%p %y %m %U %G %T@ %l\n" | sort >actual &&
+	test_cmp expected actual &&
+	cli revert /etc "$moment" >out &&
+	test_grep "Nothing to change" out
+'
+
 test_expect_success 'what the client may not read or restore stops the revert before any write' '
 	lines "create /shared 1" "create /shared/old x auth::cdrwa" | as alice &&
 	lines "create /masked" "create /masked/a x auth::cdrwa,world:anyone:r" | as alice &&

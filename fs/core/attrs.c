@@ -7,9 +7,9 @@
 
 #include "fs/core/options.h"
 #include "src/base/mem.h"
-#include "src/base/siphash.h"
+#include "src/zk/stamp.h"
 
-enum { MODE_MAX = 07777, NANOSECOND_DIGITS = 9, SEQUENCE_SIZE = 10, NOTICE_CHANGES = 2 };
+enum { MODE_MAX = 07777, NANOSECOND_DIGITS = 9 };
 
 static const char version_key[] = "zkfs=";
 static const char *const type_names[] = {"file", "dir", "link"};
@@ -292,61 +292,23 @@ bool attrs_add_readers(const struct attrs *from, const struct attrs *to)
 
 /* ---- mtimes ---- */
 
-/* All mounts must get the same hash, whatever their byte order: siphash takes keys as numbers. */
-static uint64_t hash(uint64_t state, int32_t cversion, int32_t child_count, struct bytes path)
-{
-	const uint64_t key[2] = {state, (uint64_t)(uint32_t)cversion << 32 | (uint32_t)child_count};
-
-	return siphash(key, path.data, bytes_size(path));
-}
-
-/* The children of a file are lock contenders, which leave its time alone. */
-static uint64_t stamp_of(const struct zk_stat *stat, bool is_dir, uint32_t changes_to_come)
-{
-	uint64_t state = (uint64_t)stat->mtime << 20 ^ (uint32_t)stat->version;
-	int32_t cversion = (int32_t)((uint32_t)stat->cversion + changes_to_come);
-
-	return hash(state, is_dir ? cversion : 0, is_dir ? stat->num_children : 0, bytes_of("", 0));
-}
-
 void attrs_stamp(struct attrs *attrs, const struct zk_stat *stat, bool is_dir)
 {
-	attrs->stamp = stamp_of(stat, is_dir, NOTICE_CHANGES);
-}
-
-/* The state of a version that is not written yet, from its size and number. */
-static uint64_t state_ahead(size_t size, int32_t version)
-{
-	return (uint64_t)(uint32_t)version << 32 | (uint32_t)size;
+	attrs->stamp = zk_stamp_of(stat, is_dir);
 }
 
 void attrs_stamp_new(struct attrs *attrs, struct bytes path, size_t size, size_t child_count)
 {
-	attrs->stamp = hash(state_ahead(size, 0), (int32_t)child_count, (int32_t)child_count, path);
+	attrs->stamp = zk_stamp_ahead(path, size, 0, child_count);
 }
 
 void attrs_stamp_next(struct attrs *attrs, struct bytes path, size_t size, int32_t version)
 {
-	attrs->stamp = hash(state_ahead(size, version), 0, 0, path);
-}
-
-static bool was_foreseen(const struct attrs *attrs, struct bytes path, const struct zk_stat *stat,
-			 bool is_dir)
-{
-	return attrs->stamp == hash(state_ahead((size_t)stat->data_length, stat->version),
-				    is_dir ? stat->cversion : 0, is_dir ? stat->num_children : 0,
-				    path);
+	attrs->stamp = zk_stamp_ahead(path, size, version, 0);
 }
 
 bool attrs_mtime_holds(const struct attrs *attrs, struct bytes path, const struct zk_stat *stat,
 		       bool is_dir)
 {
-	if (!(attrs->has & ATTRS_MTIME))
-		return false;
-	return attrs->stamp == stamp_of(stat, is_dir, 0) ||
-	       attrs->stamp == stamp_of(stat, is_dir, NOTICE_CHANGES) ||
-	       was_foreseen(attrs, path, stat, is_dir) ||
-	       (path.size > SEQUENCE_SIZE &&
-		was_foreseen(attrs, bytes_of(path.data, bytes_size(path) - SEQUENCE_SIZE), stat,
-			     is_dir));
+	return (attrs->has & ATTRS_MTIME) && zk_stamp_holds(attrs->stamp, path, stat, is_dir);
 }

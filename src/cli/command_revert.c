@@ -1,5 +1,6 @@
 /* revert: print the plan (revert.h), or send it. Each write names the version that was surveyed. */
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "src/base/mem.h"
@@ -8,6 +9,7 @@
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"
 #include "src/zk/path.h"
+#include "src/zk/stamp.h"
 
 #define SCRATCH_NAME ".zkcli-revert"
 
@@ -32,6 +34,27 @@ struct sending {
 
 /* ---- one step ---- */
 
+/* An mtime that a mount has stored is to hold for the new znode, if it did for the old one. */
+static void renew_stamp(const struct revert_znode *znode, struct buf *encoded)
+{
+	const struct zk_stat *stat = &znode->then.znode.stat;
+	struct bytes path = bytes_of_text(znode->path);
+	size_t at = zk_stamp_find(&znode->then.znode.acls);
+	char digits[ZK_STAMP_DIGITS + 1] = "", *end;
+	uint64_t stamp;
+
+	if (at == 0)
+		return;
+	memcpy(digits, encoded->data + at, ZK_STAMP_DIGITS);
+	stamp = strtoull(digits, &end, 16);
+	if (*end ||
+	    (!zk_stamp_holds(stamp, path, stat, false) && !zk_stamp_holds(stamp, path, stat, true)))
+		return;
+	stamp = zk_stamp_ahead(path, (size_t)stat->data_length, 0, (size_t)znode->created_count);
+	(void)snprintf(digits, sizeof(digits), "%016" PRIx64, stamp); /* it fits */
+	memcpy(encoded->data + at, digits, ZK_STAMP_DIGITS);
+}
+
 /* A masked entry permits nothing here, so any hash will do. Mounts write "0". */
 static struct zk_acls acls_of(struct sending *sending, const struct revert_step *step)
 {
@@ -45,6 +68,8 @@ static struct zk_acls acls_of(struct sending *sending, const struct revert_step 
 		if (revert_is_masked(&acl))
 			encoded->data[encoded->size - 1] = '0';
 	}
+	if (revert_creates(step->znode))
+		renew_stamp(step->znode, encoded);
 	if (step->verb == REVERT_CREATE && step->znode->needs_temporary_acl) {
 		buf_append(encoded, sending->own_entry.data, sending->own_entry.size);
 		acls.count++;

@@ -8,6 +8,7 @@
 #include "src/cli/revert.h"
 #include "src/zk/opcode.h"
 #include "src/zk/path.h"
+#include "src/zk/stamp.h"
 
 enum { AHEAD = 64, OBSTACLES_SHOWN_MAX = 20 };
 
@@ -100,6 +101,19 @@ static bool has_masked_entry(const struct zk_acls *acls)
 	return false;
 }
 
+/* A znode that an earlier revert has created differs from the old one in its stamp. */
+static bool are_acls_equal(const struct zk_past_znode *then, const struct zk_past_znode *now)
+{
+	const char *old = then->acls.encoded.data, *new = now->acls.encoded.data;
+	size_t size = bytes_size(then->acls.encoded), stamp = zk_stamp_find(&then->acls);
+	size_t rest = stamp + ZK_STAMP_DIGITS;
+
+	if (stamp == 0 || then->stat.czxid == now->stat.czxid ||
+	    size != bytes_size(now->acls.encoded))
+		return bytes_equal(then->acls.encoded, now->acls.encoded);
+	return memcmp(old, new, stamp) == 0 && memcmp(old + rest, new + rest, size - rest) == 0;
+}
+
 static void compare(const struct revert *revert, struct revert_znode *znode)
 {
 	const struct zk_past_znode *then = &znode->then.znode, *now = &znode->now.znode;
@@ -108,8 +122,7 @@ static void compare(const struct revert *revert, struct revert_znode *znode)
 
 	znode->data_differs = !bytes_equal(then->data, now->data);
 	/* Two masked ACLs may differ although they look the same. */
-	znode->acl_differs = !has_same_acl && (znode->has_masked_acl ||
-					       !bytes_equal(then->acls.encoded, now->acls.encoded));
+	znode->acl_differs = !has_same_acl && (znode->has_masked_acl || !are_acls_equal(then, now));
 	if (then->flags != now->flags || then->ttl_ms != now->ttl_ms)
 		revert_note(revert, znode,
 			    "was another kind of znode (persistent, container or TTL); "

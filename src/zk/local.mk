@@ -25,6 +25,7 @@ src_zk_libzk_a_SOURCES = \
 	%D%/quota_text.c %D%/quota_text.h \
 	%D%/recall.c %D%/recall.h \
 	%D%/record.c %D%/record.h \
+	%D%/stamp.c %D%/stamp.h \
 	%D%/unreported.h \
 	%D%/version.c %D%/version.h \
 	%D%/when.c %D%/when.h \
