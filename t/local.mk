@@ -36,6 +36,7 @@ SH_TESTS = \
 	%D%/t2020-store.sh \
 	%D%/t2030-others-at-data.sh \
 	%D%/t2040-backup.sh \
+	%D%/t2044-history.sh \
 	%D%/t2050-identity.sh \
 	%D%/t2060-sasl.sh \
 	%D%/t2070-kerberos.sh \
@@ -163,6 +164,7 @@ SH_TESTS = \
 	%D%/t4620-load.sh \
 	%D%/t4630-past-ensemble.sh \
 	%D%/t4632-past-mixed.sh \
+	%D%/t4634-history-model.sh \
 	%D%/t4630-catch-up.sh
 
 include t/sim/local.mk
@@ -173,6 +175,7 @@ EXTRA_DIST += $(SH_TESTS) %D%/test-lib.sh %D%/lib-zkfs.sh %D%/lib-ensemble.sh %D
 	%D%/lib-posix.sh %D%/lib-past.sh %D%/lib-reconfig.sh %D%/lib-restore.sh %D%/lib-takeover.sh %D%/cmocka-tap.sh \
 	%D%/lib-names.sh \
 	%D%/lib-manual.sh \
+	%D%/history-model.py \
 	%D%/monitoring.py \
 	%D%/name-server.py \
 	%D%/greedy.py \

@@ -22,7 +22,7 @@ unsanitized_scripts = $(call scripts, \
 	t0012 t4076 t4214 \
 	t0000 t0001 t0002 t0010 t0020 t2081 t2100 t2140 t2300 t2310 t3120 t3150 t3160 t3161 t3172 \
 	t3173 t3200 t3420 t3600 t4010 t4030 t4110 t4120 t4130 t4140 t4170 t4200 t4210 t4212 t4220 t4305 \
-	t4330 t4340 t4350 t4360 t4390 t4392 t4394 t4400 t4632)
+	t4330 t4340 t4350 t4360 t4390 t4392 t4394 t4400 t4634 t4632)
 
 # These run under the sanitizers only, and skip nothing there.
 sanitized_scripts = $(call scripts, \
@@ -51,10 +51,10 @@ environment_sanitizers = STORE_EVERY=16 SNAP_STEPS=12 ZABSIM_SEEDS=200 REPLICASI
 #	HTTP			t2405
 #	name look-ups		test-io, t3010, t4506
 #	SASL and OCSP workers	test-sasl, t4506
-#	readers of the past	t2430
+#	history and its readers	t/unit/history, t2430
 #	the mount		t3100, t3230
 suite_threads = $(call scripts,t4000 t4370 t4506 t2020 t2405 t2430 t3010 t3100 t3230) \
-	$(filter t/unit/store/test-store% t/unit/net/test-io% t/unit/net/test-sasl \
+	$(filter t/unit/store/test-store% t/unit/history/% t/unit/net/test-io% t/unit/net/test-sasl \
 		t/unit/zkfsd/test-driver-commit,$(unit_tests))
 environment_threads = STORE_EVERY=16 TEST_SERVERS=zkfsd
 

@@ -86,9 +86,10 @@ int tree_put_row(struct tree *tree, const struct tree_row *row)
 	if (znode)
 		tree_replace(tree, znode, row);
 	else if (parent && tree_name_is_valid(zk_path_name(row->path)))
-		(void)tree_link(tree, parent, &key, row); /* It returns the new znode. */
+		znode = tree_link(tree, parent, &key, row);
 	else
 		return -ENOENT;
+	changes_note_znode(&tree->changes, znode);
 	return 0;
 }
 
@@ -104,7 +105,7 @@ void tree_put_stat(struct tree *tree, struct bytes path, const struct znode_stat
 		.stat = *stat,
 	};
 
-	tree_replace(tree, znode, &row);
+	ASSERT(tree_put_row(tree, &row) == 0);
 	tree_put_acls(tree, acls);
 	free(data);
 }

@@ -41,7 +41,7 @@ struct tree_observer *tree_observer(const struct tree *tree);
 
 /*
  * Undo a change: create or replace a znode with exactly this row. The parent and the quotas stay
- * as they are, and the change is not noted for a write-out. -ENOENT if it has no place.
+ * as they are. -ENOENT if it has no place.
  */
 int tree_put_row(struct tree *tree, const struct tree_row *row);
 /* The same for the Stat alone of a znode that exists. */

@@ -28,6 +28,7 @@ fuzzers = \
 	%D%/fuzz-jks \
 	%D%/fuzz-load \
 	%D%/fuzz-past \
+	%D%/fuzz-history \
 	%D%/fuzz-admin \
 	%D%/fuzz-cli
 

@@ -608,6 +608,17 @@ static void add_past(void)
 	buf_release(&changes);
 }
 
+/* Each input is a list of changes to a file: an offset and a value. */
+static void add_history(void)
+{
+	for (unsigned offset = 0; offset < 512; offset += 16) {
+		uint8_t change[] = {(uint8_t)(offset >> 8), (uint8_t)offset,       0xff,
+				    (uint8_t)(offset >> 8), (uint8_t)(offset + 7), 1};
+
+		add("history", offset, nothing, bytes_of(change, sizeof(change)));
+	}
+}
+
 int main(int argc, char **argv)
 {
 	static const char *const fuzzers[] = {
@@ -615,7 +626,7 @@ int main(int argc, char **argv)
 		"text",     "config",   "client",   "packet", "members",  "notification",
 		"election", "replica",  "apache",   "jaas",   "jks",      "admin",
 		"reconfig", "cli",      "takeover", "backup", "attrs",    "ensemble",
-		"load",     "past",
+		"load",     "past",     "history",
 	};
 
 	if (argc != 2) {
@@ -642,6 +653,7 @@ int main(int argc, char **argv)
 	add_long_reconfig();
 	add_load_report();
 	add_past();
+	add_history();
 	add_conversations('>', REPLICA_LEADS);
 	add_conversations('<', REPLICA_FOLLOWS);
 	add_clients(REPLICA_LEADS);

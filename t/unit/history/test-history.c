@@ -1,0 +1,436 @@
+/* History on its worst day: damage, missing files, limits, erases; and authors and rollbacks. */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "replica/history/rollback.h"
+#include "src/base/disk.h"
+#include "src/base/mem.h"
+#include "t/unit/history/recording.h"
+#include "t/unit/lib/cmocka.h"
+#include "t/unit/lib/tree-copy.h"
+
+enum { DEADLINE_MS = 60000, FILLER_SIZE = 1000 };
+
+#define AWAIT(condition)                                                                           \
+	for (msec_t deadline_ms = msec_monotonic() + DEADLINE_MS; !(condition); usleep(2000))      \
+	assert_true(msec_monotonic() < deadline_ms)
+
+static int read_at(struct recording *recording, zxid_t zxid, const char *path,
+		   struct history_znode *ret_znode)
+{
+	return history_read_znode(recording->reader, zxid, bytes_of_text(path), ret_znode,
+				  &recording->why);
+}
+
+static void assert_value(struct recording *recording, zxid_t zxid, const char *path,
+			 const char *value)
+{
+	struct history_znode znode;
+
+	assert_int_equal(read_at(recording, zxid, path, &znode), 0);
+	assert_true(bytes_equal_text(znode.data, value));
+}
+
+static void assert_refused(struct recording *recording, zxid_t zxid, const char *path, int error,
+			   const char *text)
+{
+	struct history_znode znode;
+
+	assert_int_equal(read_at(recording, zxid, path, &znode), error);
+	if (!strstr(recording->why.text, text))
+		fail_msg("'%s' lacks '%s'", recording->why.text, text);
+}
+
+/* About count kB of history. */
+static void fill(struct recording *recording, size_t count)
+{
+	static const char filler[FILLER_SIZE];
+
+	recording_create(recording, "/filler", bytes_of(filler, sizeof(filler)));
+	for (size_t i = 0; i < count; i++)
+		recording_set(recording, "/filler", bytes_of(filler, sizeof(filler)));
+	recording_delete(recording, "/filler");
+}
+
+static void restart(struct recording *recording)
+{
+	recording_stop(recording);
+	recording_start(recording);
+}
+
+/* "old" is in the first of several files, and "new" in the last. Returns the zxid of "old". */
+static zxid_t begin_with_files(struct recording *recording)
+{
+	zxid_t zxid;
+
+	recording->options.size_max = 2 << 20;
+	recording_start(recording);
+	zxid = recording_create(recording, "/a", bytes_of_text("old"));
+	recording_set(recording, "/a", bytes_of_text("new"));
+	fill(recording, 300);
+	recording_set(recording, "/a", bytes_of_text("present"));
+	recording_write_out(recording);
+	return zxid;
+}
+
+/* A negative offset counts from the end. */
+static void damage(const struct recording *recording, size_t file, off_t offset)
+{
+	char *path = recording_file(recording, file);
+	int fd = open(path, O_RDWR | O_CLOEXEC);
+	char byte;
+
+	offset += offset < 0 ? (off_t)disk_file_size(path) : 0;
+	assert_int_equal(pread(fd, &byte, 1, offset), 1);
+	byte ^= 1;
+	assert_int_equal(pwrite(fd, &byte, 1, offset), 1);
+	assert_int_equal(close(fd), 0);
+	free(path);
+}
+
+/* ---- damage ---- */
+
+static void test_a_damaged_block_fails_only_the_reads_that_need_it(void **state)
+{
+	struct recording *recording = *state;
+	zxid_t zxid = begin_with_files(recording);
+
+	damage(recording, 0, 300);
+	assert_refused(recording, zxid, "/a", -EIO, "is damaged");
+	assert_value(recording, zxid + 200, "/a", "new");
+}
+
+static void test_a_start_discards_a_file_with_a_damaged_table_and_the_older_ones(void **state)
+{
+	struct recording *recording = *state;
+	zxid_t zxid = begin_with_files(recording);
+
+	recording_stop(recording);
+	damage(recording, 1, -20);
+	recording_start(recording);
+	assert_refused(recording, zxid, "/a", -ERANGE, "damaged, missing");
+	assert_value(recording, recording_span(recording).first_zxid, "/a", "new");
+	assert_false(recording_files_contain(recording, "old"));
+}
+
+static void test_a_missing_file_ends_history_there(void **state)
+{
+	struct recording *recording = *state;
+	zxid_t zxid = begin_with_files(recording);
+	char *path = recording_file(recording, 1);
+
+	recording_stop(recording);
+	assert_int_equal(unlink(path), 0);
+	recording_start(recording);
+	assert_refused(recording, zxid, "/a", -ERANGE, "damaged, missing");
+	assert_value(recording, recording_span(recording).first_zxid, "/a", "new");
+	free(path);
+}
+
+/* A power failure leaves any part of what followed the last checkpoint. */
+static void test_the_log_restores_whatever_a_crash_cut_off(void **state)
+{
+	struct recording *recording = *state;
+	size_t durable_size;
+	char *path;
+
+	recording_start(recording);
+	recording_create(recording, "/a", bytes_of_text("1"));
+	recording_write_out(recording);
+	path = recording_file(recording, 0);
+	durable_size = disk_file_size(path);
+	recording_set(recording, "/a", bytes_of_text("2"));
+	recording_delete(recording, "/a");
+	for (size_t extra = 0; extra < 200; extra += 33) {
+		recording_stop(recording);
+		assert_int_equal(truncate(path, (off_t)(durable_size + extra)), 0);
+		recording_start(recording);
+		assert_value(recording, 1, "/a", "1");
+		assert_value(recording, 2, "/a", "2");
+	}
+	recording_stop(recording);
+	assert_int_equal(truncate(path, (off_t)durable_size - 1), 0);
+	recording_start(recording);
+	assert_refused(recording, 1, "/a", -ERANGE, "from zxid 0x3 ");
+	free(path);
+}
+
+static void test_the_history_of_another_tree_with_the_same_zxid_is_discarded(void **state)
+{
+	struct recording *recording = *state;
+	zxid_t zxid = begin_with_files(recording);
+
+	recording_stop(recording);
+	assert_int_equal(
+		tree_set_data(recording->stored, bytes_of_text("/a"), bytes_of_text("x"), 1, 1, 1),
+		0);
+	recording_start(recording);
+	assert_refused(recording, zxid, "/a", -ERANGE, "did not record older changes");
+}
+
+static void test_a_file_that_cannot_be_made_costs_history_alone(void **state)
+{
+	struct recording *recording = *state;
+	char *moved = mem_printf("%s.moved", recording->dir);
+	zxid_t zxid = begin_with_files(recording);
+
+	assert_int_equal(rename(recording->dir, moved), 0);
+	fill(recording, 200);
+	recording_write_out(recording);
+	assert_refused(recording, zxid, "/a", -ERANGE, "history is empty");
+	assert_int_equal(rename(moved, recording->dir), 0);
+	restart(recording);
+	zxid = recording_set(recording, "/a", bytes_of_text("again"));
+	assert_value(recording, zxid - 1, "/a", "present");
+	free(moved);
+}
+
+/* ---- limits ---- */
+
+static uint64_t size_on_disk(const struct recording *recording)
+{
+	uint64_t size = 0;
+	char *path;
+
+	for (size_t i = 0; (path = recording_file(recording, i)); i++) {
+		size += disk_file_size(path);
+		free(path);
+	}
+	return size;
+}
+
+/* Files of 128 KiB take direct writes, where the file system has them. */
+static void test_history_fills_its_limit_and_stays_within_it(void **state)
+{
+	struct recording *recording = *state;
+	struct history_span span;
+
+	recording->options.size_max = 4 << 20;
+	recording_start(recording);
+	recording_create(recording, "/a", bytes_of_text("old"));
+	for (int round = 0; round < 6; round++) {
+		fill(recording, 1200);
+		recording_write_out(recording);
+		assert_true(size_on_disk(recording) <= recording->options.size_max);
+	}
+	recording_delete(recording, "/a");
+	restart(recording);
+	span = recording_span(recording);
+	assert_true(span.size > recording->options.size_max / 10 * 9);
+	assert_value(recording, span.first_zxid, "/a", "old");
+	assert_refused(recording, span.first_zxid - 1, "/a", -ERANGE, "history.maxBytes");
+	assert_refused(recording, span.last_zxid + 1, "/a", -ERANGE, "history reaches");
+	assert_refused(recording, INT64_MAX, "/a", -ERANGE, "history reaches");
+}
+
+static void test_a_value_beyond_the_limit_ends_history_and_it_begins_again(void **state)
+{
+	static const char large[200000];
+	struct recording *recording = *state;
+	zxid_t zxid;
+
+	recording->options.size_max = sizeof(large) / 2;
+	recording_start(recording);
+	recording_create(recording, "/a", bytes_of(large, sizeof(large)));
+	zxid = recording_set(recording, "/a", bytes_of_text("small"));
+	recording_delete(recording, "/a");
+	assert_refused(recording, zxid - 1, "/a", -ERANGE, "history.maxBytes");
+	assert_value(recording, zxid, "/a", "small");
+}
+
+static void test_old_values_leave_the_disk_of_an_idle_server(void **state)
+{
+	struct recording *recording = *state;
+	zxid_t zxid;
+
+	recording->options.retain_ms = 100;
+	recording_start(recording);
+	recording_create(recording, "/a", bytes_of_text("expiring"));
+	zxid = recording_set(recording, "/a", bytes_of_text("present"));
+	recording_write_out(recording);
+	AWAIT(recording_span(recording).first_zxid == zxid);
+	assert_false(recording_files_contain(recording, "expiring"));
+	restart(recording);
+	assert_refused(recording, zxid - 1, "/a", -ERANGE, "history.retain");
+	assert_value(recording, zxid, "/a", "present");
+}
+
+/* ---- erasing ---- */
+
+static void erase(struct recording *recording, const char *path, zxid_t zxid)
+{
+	history_erase(recording->history, bytes_of_text(path), zxid);
+	history_serve(recording->history, recording->tree);
+}
+
+static void test_an_erase_removes_the_values_of_a_subtree_and_no_others(void **state)
+{
+	struct recording *recording = *state;
+	zxid_t before, erased;
+
+	begin_with_files(recording);
+	recording_create(recording, "/s", bytes_of_text("secret-1"));
+	recording_create(recording, "/s/below", bytes_of_text("secret-2"));
+	before = recording_create(recording, "/sibling", bytes_of_text("public"));
+	recording_delete(recording, "/s/below");
+	fill(recording, 200);
+	recording_write_out(recording);
+	recording_delete(recording, "/sibling");
+	erased = recording_set(recording, "/s", bytes_of_text("later"));
+	recording_delete(recording, "/s");
+	/* The second time, the replay of the log has recorded one of the values again. */
+	for (int round = 0; round < 2; round++) {
+		assert_value(recording, before, "/sibling", "public");
+		assert_true(recording_files_contain(recording, "secret-1"));
+		erase(recording, "/s", erased);
+		AWAIT(!recording_files_contain(recording, "secret-"));
+		assert_refused(recording, before, "/s", -EIDRM, "erased");
+		assert_refused(recording, before, "/s/below", -EIDRM, "erased");
+		assert_value(recording, before, "/sibling", "public");
+		assert_value(recording, erased, "/s", "later");
+		restart(recording);
+	}
+}
+
+static void test_an_erase_removes_a_file_that_it_cannot_read(void **state)
+{
+	struct recording *recording = *state;
+
+	begin_with_files(recording);
+	damage(recording, 0, 300);
+	erase(recording, "/a", tree_zxid(recording->tree));
+	AWAIT(!recording_files_contain(recording, "/a\4old") &&
+	      !recording_files_contain(recording, "/a\4new"));
+	assert_int_equal(recording_span(recording).origin, HISTORY_LOST);
+}
+
+/* ---- ACLs and authors ---- */
+
+static void test_the_last_acl_is_that_of_the_same_znode(void **state)
+{
+	struct recording *recording = *state;
+	const struct bytes path = bytes_of_text("/a");
+	struct zk_acls acls;
+	zxid_t first, second;
+
+	recording_start(recording);
+	first = recording_create(recording, "/a", BYTES_NULL);
+	recording_apply(recording, (struct txn_record){.type = ZK_OP_SET_ACL,
+						       .set_acl = {path, zk_acls_read_only(), 1}});
+	recording_delete(recording, "/a");
+	second = recording_create(recording, "/a", BYTES_NULL);
+	for (int round = 0; round < 2; round++) {
+		struct history_reader *reader = recording->reader;
+
+		assert_int_equal(
+			history_read_last_acls(reader, path, first, &acls, &recording->why), 0);
+		assert_true(bytes_equal(acls.encoded, zk_acls_read_only().encoded));
+		assert_int_equal(
+			history_read_last_acls(reader, path, second, &acls, &recording->why), 0);
+		assert_true(bytes_equal(acls.encoded, zk_acls_open().encoded));
+		recording_delete(recording, "/a");
+	}
+}
+
+static void assert_last_author(struct recording *recording, const char *author)
+{
+	struct history_query query = {
+		.path = bytes_of_text("/a"), .place = HISTORY_NEWEST, .budget = INT64_MAX};
+	struct history_change change;
+
+	assert_int_equal(history_next_change(recording->reader, &query, &change, &recording->why),
+			 HISTORY_CHANGE);
+	assert_true(bytes_equal_text(change.author, author));
+}
+
+static void test_an_author_is_that_of_the_transaction_pointed_to_or_unknown(void **state)
+{
+	struct recording *recording = *state;
+
+	recording_start(recording);
+	recording->author = "alice";
+	recording->author_zxid = recording_set(recording, "/missing", BYTES_NULL);
+	recording_create(recording, "/a", BYTES_NULL);
+	assert_last_author(recording, "alice");
+	recording_write_out(recording);
+	restart(recording);
+	recording->author_zxid = 1;
+	recording_set(recording, "/a", BYTES_NULL);
+	assert_last_author(recording, "alice");
+	recording->author_zxid = 2;
+	recording_set(recording, "/a", BYTES_NULL);
+	assert_last_author(recording, "");
+}
+
+/* ---- whole trees ---- */
+
+static void count_erased(struct bytes path, void *data)
+{
+	(*(int *)data)++;
+}
+
+static void test_a_rollback_gives_each_earlier_tree(void **state)
+{
+	struct recording *recording = *state;
+	uint64_t digests[8];
+	int erased_count = 0;
+
+	recording_start(recording);
+	for (size_t i = 0; i < 8; i++) {
+		static const char *const paths[] = {"/a", "/a/b", "/a/b/c", "/a/d"};
+
+		digests[i] = tree_digest(recording->tree);
+		recording->time_ms++;
+		if (i < 4)
+			recording_create(recording, paths[i], bytes_of_text(paths[i]));
+		else if (i == 4)
+			recording_set(recording, "/a/b", BYTES_NULL);
+		else /* a leaf, a whole subtree, and a znode that is missing */
+			recording_delete(recording, i == 5 ? "/a/d" : "/a");
+		recording_write_out(recording);
+	}
+	for (zxid_t zxid = 0; zxid < 8; zxid++) {
+		struct tree *tree = tree_copy(recording->tree, true);
+		struct history_rollback *rollback =
+			history_rollback_open(recording->dir, 8, tree_digest(tree));
+
+		assert_non_null(rollback);
+		assert_int_equal(history_rollback_run(rollback, tree, zxid, count_erased,
+						      &erased_count, &recording->why),
+				 0);
+		tree_check(tree);
+		assert_int_equal(tree_digest(tree), digests[zxid]);
+		history_rollback_close(rollback);
+		tree_free(tree);
+	}
+	assert_int_equal(erased_count, 0);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, recording_setup, recording_teardown)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(test_a_damaged_block_fails_only_the_reads_that_need_it),
+		TEST(test_a_start_discards_a_file_with_a_damaged_table_and_the_older_ones),
+		TEST(test_a_missing_file_ends_history_there),
+		TEST(test_the_log_restores_whatever_a_crash_cut_off),
+		TEST(test_the_history_of_another_tree_with_the_same_zxid_is_discarded),
+		TEST(test_a_file_that_cannot_be_made_costs_history_alone),
+		TEST(test_history_fills_its_limit_and_stays_within_it),
+		TEST(test_a_value_beyond_the_limit_ends_history_and_it_begins_again),
+		TEST(test_old_values_leave_the_disk_of_an_idle_server),
+		TEST(test_an_erase_removes_the_values_of_a_subtree_and_no_others),
+		TEST(test_an_erase_removes_a_file_that_it_cannot_read),
+		TEST(test_the_last_acl_is_that_of_the_same_znode),
+		TEST(test_an_author_is_that_of_the_transaction_pointed_to_or_unknown),
+		TEST(test_a_rollback_gives_each_earlier_tree),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
