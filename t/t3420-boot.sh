@@ -130,8 +130,8 @@ EOT
 
 test_expect_success 'a node that requires a login refuses its own mount without one, also over TLS' - <<\EOT
 	printf '%s\n' enforce.auth.enabled=true enforce.auth.schemes=digest >>secure/zoo.cfg &&
-	refused 32 authenticate "$builddir/zkfs" -o "$tls" secure/zoo.cfg m &&
-	refused 32 authenticate "$builddir/zkfs" secure/zoo.cfg m
+	refused 32 authentication "$builddir/zkfs" -o "$tls" secure/zoo.cfg m &&
+	refused 32 authentication "$builddir/zkfs" secure/zoo.cfg m
 EOT
 
 test_expect_success 'in a TLS-only ensemble a node moves to another server, and reads without a quorum' - <<\EOT

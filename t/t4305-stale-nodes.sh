@@ -121,7 +121,7 @@ test_expect_success 'a boot alone needs no bg, and an enforced login applies to 
 	umount_zkfs m1 && umount_zkfs m2 && umount_zkfs m3 &&
 	cp 3/zoo.cfg open.cfg &&
 	printf '%s\n' enforce.auth.enabled=true enforce.auth.schemes=digest >>3/zoo.cfg &&
-	refused 32 authenticate "$builddir/zkfs" -o stale,timeout=1 3/zoo.cfg m3 &&
+	refused 32 authentication "$builddir/zkfs" -o stale,timeout=1 3/zoo.cfg m3 &&
 	mount_for_now m3 stale,timeout=1,auth=digest:bob:secret 3/zoo.cfg &&
 	test_equal changed "$(cat m3/etc/sub/2)"
 EOT
