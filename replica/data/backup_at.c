@@ -71,6 +71,16 @@ static int refuse_moment(const struct backup *backup, int code, struct error *re
 			 ret_error->text);
 }
 
+/* A store that was never written out has no rows, and no digest. */
+static uint64_t stored_digest(const struct store_tree_head *head)
+{
+	struct tree *tree = tree_new(false);
+	uint64_t digest = head->row_count > 0 ? head->digest : tree_digest(tree);
+
+	tree_free(tree);
+	return digest;
+}
+
 /* -EAGAIN: a server that is running may soon have what is missing. */
 static int find_moment(struct backup *backup, struct error *ret_error)
 {
@@ -80,7 +90,8 @@ static int find_moment(struct backup *backup, struct error *ret_error)
 
 	if (error)
 		return error;
-	backup->rollback = history_rollback_open(backup->files.data, head->zxid, head->digest);
+	backup->rollback =
+		history_rollback_open(backup->files.data, head->zxid, stored_digest(head));
 	if (!backup->rollback)
 		return error_set(ret_error, -EAGAIN, "%s has no history that leads to its tree",
 				 backup->files.data);
@@ -141,7 +152,7 @@ static int finish_tree(zxid_t zxid, uint64_t digest, struct error *why, void *da
 {
 	struct backup *backup = data;
 
-	if (zxid != 0 && tree_digest(backup->tree) != digest)
+	if (tree_digest(backup->tree) != stored_digest(&backup->reader.tree.head))
 		return error_set(why, -EBADMSG, "the tree in %s is damaged", backup->files.data);
 	tree_set_zxid(backup->tree, zxid);
 	tree_recount_quotas(backup->tree);

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "replica/history/history_impl.h"
 #include "replica/history/rollback.h"
 #include "src/base/disk.h"
 #include "src/base/mem.h"
@@ -243,6 +244,28 @@ static void test_a_value_beyond_the_limit_ends_history_and_it_begins_again(void 
 	assert_value(recording, zxid, "/a", "small");
 }
 
+/* The archive's lock stands for a disk that does not answer. */
+static void test_writes_go_on_while_history_is_stalled_and_its_memory_is_bounded(void **state)
+{
+	enum { VALUE_SIZE = 1 << 20, VALUE_COUNT = 70 };
+	struct recording *recording = *state;
+	char *value = mem_zalloc(VALUE_SIZE);
+	zxid_t zxid;
+
+	recording_start(recording);
+	recording_create(recording, "/a", bytes_of_text("old"));
+	history_lock_archive(recording->history);
+	for (int i = 0; i < VALUE_COUNT; i++)
+		recording_set(recording, "/a", bytes_of(value, VALUE_SIZE));
+	zxid = recording_set(recording, "/a", bytes_of_text("new"));
+	recording_delete(recording, "/a");
+	history_unlock_archive(recording->history);
+	assert_refused(recording, 1, "/a", -ERANGE, "were lost");
+	assert_true(recording_span(recording).size < (uint64_t)8 * VALUE_SIZE);
+	assert_value(recording, zxid, "/a", "new");
+	free(value);
+}
+
 static void test_old_values_leave_the_disk_of_an_idle_server(void **state)
 {
 	struct recording *recording = *state;
@@ -424,6 +447,7 @@ int main(void)
 		TEST(test_a_file_that_cannot_be_made_costs_history_alone),
 		TEST(test_history_fills_its_limit_and_stays_within_it),
 		TEST(test_a_value_beyond_the_limit_ends_history_and_it_begins_again),
+		TEST(test_writes_go_on_while_history_is_stalled_and_its_memory_is_bounded),
 		TEST(test_old_values_leave_the_disk_of_an_idle_server),
 		TEST(test_an_erase_removes_the_values_of_a_subtree_and_no_others),
 		TEST(test_an_erase_removes_a_file_that_it_cannot_read),
