@@ -112,6 +112,20 @@ test_expect_success 'switching history off removes its files, and leaves a gap' 
 	stop_zkfsd
 '
 
+test_expect_success 'a downgrade removes history' '
+	has_history_files server &&
+	"$builddir/zkfsd" --downgrade server/zoo.cfg &&
+	! has_history_files server
+'
+
+test_expect_success 'a server that has never written its tree has a past too' '
+	start_zkfsd unwritten &&
+	wait_for 30 "test \$(cat unwritten/data/zkfs-1/history.* | wc -c) -gt 48" &&
+	stop_zkfsd unwritten &&
+	backup unwritten-copy --at 0x0 unwritten/zoo.cfg >said &&
+	test_grep "with 4 znodes" said
+'
+
 test_expect_success 'the limits take units, and a wrong value is refused' '
 	write_zoo_cfg keys history.retain=120m history.maxBytes=2048MiB &&
 	"$builddir/zkfsd" --check keys/zoo.cfg >checked &&

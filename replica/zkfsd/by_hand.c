@@ -16,6 +16,7 @@
 #include "replica/data/restore.h"
 #include "replica/data/restore_source.h"
 #include "replica/data/takeover.h"
+#include "replica/history/history_life.h"
 #include "replica/store/data_dir.h"
 #include "replica/store/store_backup.h"
 #include "replica/store/store_convert.h"
@@ -329,6 +330,7 @@ int by_hand_export(const char *dir, const char *config_file)
 static int downgrade_dirs(const char *data_dir, const char *log_dir, struct error *ret_error)
 {
 	const struct store_options options = {.data_dir = data_dir, .log_dir = log_dir};
+	char *databases;
 	int error;
 
 	if (store_replace_is_pending(data_dir))
@@ -336,11 +338,16 @@ static int downgrade_dirs(const char *data_dir, const char *log_dir, struct erro
 				 data_dir);
 	log_set_level(LOG_LEVEL_INFO); /* for the progress */
 	error = store_downgrade(&options, ret_error);
-	if (!error)
-		printf("zkfsd 0.1.0 can read %s now. This zkfsd converts it again if it starts "
-		       "there.\n",
-		       data_dir);
-	return error;
+	if (error)
+		return error;
+	printf("zkfsd 0.1.0 can read %s now. This zkfsd converts it again if it starts there.\n",
+	       data_dir);
+	/* That release would never remove the old values. */
+	databases = data_dir_databases(data_dir);
+	if (history_remove_files(databases))
+		printf("The history of changes was removed.\n");
+	free(databases);
+	return 0;
 }
 
 static int downgrade(const struct config *config, const struct arguments *arguments,
