@@ -15,4 +15,9 @@
 #define assert_in_range assert_uint_in_range
 #endif
 
+/* The tests compare buffers of uint8_t as strings, which cmocka 1.1.7 and later no longer cast. */
+#undef assert_string_equal
+#define assert_string_equal(a, b)                                                                  \
+	_assert_string_equal((const char *)(a), (const char *)(b), __FILE__, __LINE__)
+
 #endif
