@@ -1,5 +1,6 @@
 #include "t/unit/history/recording.h"
 
+#include <errno.h>
 #include <glob.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +11,8 @@
 #include "src/base/mem.h"
 #include "t/unit/lib/cmocka.h"
 #include "t/unit/lib/tree-copy.h"
+
+enum { FILE_SIZE_MAX = 4 << 20 };
 
 static void serve(void *data)
 {
@@ -192,7 +195,10 @@ bool recording_files_contain(const struct recording *recording, const char *text
 	size_t size;
 
 	for (size_t i = 0; (path = recording_file(recording, i)); i++) {
-		if (disk_read_file(path, INT32_MAX, &bytes, &size) == 0) {
+		int error = disk_read_file(path, FILE_SIZE_MAX, &bytes, &size);
+
+		assert_true(error == 0 || error == -ENOENT);
+		if (!error) {
 			is_found |= memmem(bytes, size, text, strlen(text)) != NULL;
 			free(bytes);
 		}
