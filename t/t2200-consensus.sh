@@ -92,7 +92,7 @@ story_of () {
 	new-lines-suffice) echo resized ;;
 	stalled-leads) echo stalled ;;
 	old-quorum-suffices) echo reconfigured ;;
-	activate-early) echo reconfigured --seed 5101 ;;
+	activate-early) echo reconfigured --seed 2131 ;;
 	*) echo new ;;
 	esac
 }
