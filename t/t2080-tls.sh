@@ -172,9 +172,9 @@ test_expect_success 'renewed certificates count from the next connection on' '
 	printf "%s\n" client.certReload=true ssl.keyStore.location="$TEST_WORK/tls/server.pem" \
 		ssl.trustStore.location="$TEST_WORK/tls/trusted.pem" >>server/zoo.cfg &&
 	start_server server &&
-	subject_of_server | grep "CN = server" &&
+	subject_of_server | grep "CN *= *server" &&
 	subject=/CN=renewed make_certificate server &&
-	subject_of_server | grep "CN = renewed" &&
+	subject_of_server | grep "CN *= *renewed" &&
 	grep "certificates have changed" server/log &&
 	: >tls/trusted.pem &&
 	test_equal secret "$(as alice secured get /hers)" &&
