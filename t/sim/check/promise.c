@@ -78,6 +78,9 @@ static void sent_newleader(struct sim_check *check, int64_t sid, struct sim_talk
 	if (epoch->candidate == 0) {
 		epoch->candidate = sid;
 		epoch->initial_zxid = sim_disk_logged(check->servers[sid].disk);
+		/* A leader that is a quorum by itself writes before its first NEWLEADER. */
+		if (zxid_epoch(epoch->initial_zxid) == number)
+			epoch->initial_zxid = sim_check_last_up_to(check, zxid_make(number, 0));
 	}
 	if (epoch->candidate != sid)
 		sim_fail(check->world,
