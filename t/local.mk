@@ -149,6 +149,7 @@ SH_TESTS = \
 	%D%/t4390-operations.sh \
 	%D%/t4392-securing.sh \
 	%D%/t4394-examples.sh \
+	%D%/t4396-manual-lists.sh \
 	%D%/t4400-life.sh \
 	%D%/t4500-names.sh \
 	%D%/t4502-tls-members.sh \
@@ -174,7 +175,7 @@ EXTRA_DIST += $(SH_TESTS) %D%/test-lib.sh %D%/lib-zkfs.sh %D%/lib-ensemble.sh %D
 	%D%/browser.py %D%/same-answers.py %D%/whole-tree.py %D%/apache-data.py \
 	%D%/lib-posix.sh %D%/lib-past.sh %D%/lib-reconfig.sh %D%/lib-restore.sh %D%/lib-takeover.sh %D%/cmocka-tap.sh \
 	%D%/lib-names.sh \
-	%D%/lib-manual.sh \
+	%D%/lib-manual.sh %D%/manual.py \
 	%D%/history-model.py \
 	%D%/monitoring.py \
 	%D%/name-server.py \

@@ -38,7 +38,8 @@ test_expect_success 'zoo.cfg(5): both configurations pass the check' '
 	page=zoo.cfg.5 &&
 	example EXAMPLES 1 | localize >example.cfg &&
 	"$builddir/zkfsd" --check example.cfg >out &&
-	example EXAMPLES 2 | sed "s/zk\([123]\):/127.0.0.\1:1/; s/:3888/:13888/" >>example.cfg &&
+	free_port && quorum_port=$ret_port && free_port &&
+	example EXAMPLES 2 | sed "s/zk\([123]\):.*/127.0.0.\1:$quorum_port:$ret_port/" >>example.cfg &&
 	echo 1 >data/myid &&
 	"$builddir/zkfsd" --check example.cfg >out &&
 	test_grep "^server.3=" out
