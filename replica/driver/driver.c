@@ -84,7 +84,7 @@ static void perform_role(struct driver *driver, const struct zab_action *action)
 	if (!action->is_serving)
 		return;
 	data_dir_forget_bootstrap(driver->config->data_dir);
-	history_begin(driver->history, replica_tree(driver->replica));
+	driver_begin_history(driver);
 }
 
 static bool perform_rest(struct driver *driver, const struct zab_action *action)

@@ -107,9 +107,9 @@ int driver_open_store(struct driver *driver, struct error *ret_error)
 			     driver_open_history(driver), &driver->replica, ret_error);
 	if (error < 0)
 		return explain(driver, error, ret_error);
-	if (!config_is_ensemble(driver->config))
-		history_begin(driver->history, replica_tree(driver->replica));
 	replica_set_metrics(driver->replica, driver->metrics);
 	driver->disk->written = store_state(driver->store)->tree_zxid;
+	if (!config_is_ensemble(driver->config))
+		driver_begin_history(driver);
 	return 0;
 }

@@ -179,7 +179,7 @@ static bool is_writeout_due(const struct driver *driver, const struct tree *tree
 {
 	size_t factor = store_is_writing_tree(driver->store) ? WRITEOUT_BUSY_FACTOR : 1;
 
-	return driver->state != DRIVER_SERVING ||
+	return driver->state != DRIVER_SERVING || driver->disk->wants_writeout ||
 	       loop_now_ms(driver->loop) >= due_by_time_ms(driver) ||
 	       tree_change_count(tree) >= factor * WRITEOUT_COUNT ||
 	       tree_change_size(tree) >= factor * WRITEOUT_SIZE || is_tree_far_behind(driver);
@@ -192,6 +192,7 @@ static void hand_tree_over(struct driver *driver, struct tree *tree)
 	if (!store_is_writing_tree(driver->store))
 		pace_begin(&driver->disk->pace, loop_now_ms(driver->loop));
 	history_checkpoint(driver->history, tree);
+	driver->disk->wants_writeout = false;
 	tree_take_changes(tree, store_writeout_add, writeout);
 	driver->disk->written = tree_zxid(tree);
 	driver->disk->changed_ms = 0;
@@ -214,6 +215,14 @@ void driver_write_tree(struct driver *driver)
 		driver->disk->changed_ms = loop_now_ms(driver->loop);
 	if (store_can_write_tree(driver->store) && is_writeout_due(driver, tree))
 		hand_tree_over(driver, tree);
+}
+
+void driver_begin_history(struct driver *driver)
+{
+	struct tree *tree = replica_tree(driver->replica);
+
+	if (history_begin(driver->history, tree) && tree_zxid(tree) != driver->disk->written)
+		driver->disk->wants_writeout = true;
 }
 
 msec_t driver_writeout_due_ms(const struct driver *driver)

@@ -475,10 +475,10 @@ void history_resume(struct history *history, struct tree *tree)
 	history->next_origin = HISTORY_SNAPSHOT;
 }
 
-void history_begin(struct history *history, struct tree *tree)
+bool history_begin(struct history *history, struct tree *tree)
 {
 	if (!history || !tree || is_recording(history, tree))
-		return;
+		return false;
 	lock(history);
 	discard_queue(history);
 	history->durable_zxid = -1;
@@ -488,6 +488,7 @@ void history_begin(struct history *history, struct tree *tree)
 	history_recorder_observe(&history->recorder, tree, msec_wall());
 	history_recorder_add_beginning(&history->recorder, history->next_origin);
 	request_sync(history);
+	return true;
 }
 
 /* ---- life ---- */

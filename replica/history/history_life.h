@@ -59,8 +59,9 @@ void history_resume(struct history *history, struct tree *tree);
 /*
  * Unless history has led to this tree, discard it and record from now on. A tree that is not served
  * yet may hold parts of later transactions (replay.h), so history must not begin earlier.
+ * Returns whether it began; it survives a crash once this tree or a later one is stored.
  */
-void history_begin(struct history *history, struct tree *tree);
+bool history_begin(struct history *history, struct tree *tree);
 
 /* Answer the readers that wait. tree is NULL if the server has none. */
 void history_serve(struct history *history, const struct tree *tree);
