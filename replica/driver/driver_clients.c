@@ -134,6 +134,7 @@ bool driver_report_closed(struct driver *driver)
 	metrics_count(driver->metrics, METRIC_CONNECTIONS_DROPPED, 1);
 	is_known = !client->listing;
 	driver_forget_word(client);
+	driver_forget_past(driver, id);
 	clients_remove(&driver->ports->clients, client);
 	if (is_known)
 		replica_client_closed(driver->replica, id);

@@ -121,6 +121,15 @@ bool driver_ask_past(struct driver *driver, const struct server_action *action)
 	return driver_submit_past_job(driver, job);
 }
 
+void driver_forget_past(struct driver *driver, connection_id_t connection)
+{
+	struct past_pool *pool = driver->past->pool;
+	struct past_job *job = pool ? past_pool_withdraw(pool, answer_client, connection) : NULL;
+
+	if (job)
+		driver_free_past_job(job);
+}
+
 void driver_poll_past(struct driver *driver)
 {
 	if (driver->past->pool)

@@ -21,6 +21,8 @@ bool driver_submit_past_job(struct driver *driver, struct past_job *job);
 
 /* SERVER_PAST. False as above: the connection can't be answered. */
 bool driver_ask_past(struct driver *driver, const struct server_action *action);
+/* The connection has ended. Its job is dropped, or clients that hang up could queue any number. */
+void driver_forget_past(struct driver *driver, connection_id_t connection);
 
 /* Deliver the finished jobs. */
 void driver_poll_past(struct driver *driver);

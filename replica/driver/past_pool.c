@@ -101,6 +101,28 @@ int past_pool_submit(struct past_pool *pool, struct past_job *job)
 	return 0;
 }
 
+struct past_job *past_pool_withdraw(struct past_pool *pool, void (*done)(struct past_job *job),
+				    uint64_t connection)
+{
+	struct past_job *found = NULL;
+
+	if (pool->job_count == 0)
+		return NULL;
+	pthread_mutex_lock(&pool->mutex);
+	list_for_each (&pool->waiting, at) {
+		struct past_job *job = list_item(at, struct past_job, link);
+
+		if (job->done == done && job->asker.connection == connection) {
+			found = job;
+			list_remove(at);
+			pool->job_count--;
+			break;
+		}
+	}
+	pthread_mutex_unlock(&pool->mutex);
+	return found;
+}
+
 void past_pool_poll(struct past_pool *pool)
 {
 	struct list finished;

@@ -19,6 +19,9 @@ void past_pool_free(struct past_pool *pool);
 
 /* 0, or a negative errno if no thread can be started. Then the job stays the caller's. */
 int past_pool_submit(struct past_pool *pool, struct past_job *job);
+/* Take back a connection's job, unless a thread has begun it: then the result is NULL. */
+struct past_job *past_pool_withdraw(struct past_pool *pool, void (*done)(struct past_job *job),
+				    uint64_t connection);
 /* Call `done` of the finished jobs. */
 void past_pool_poll(struct past_pool *pool);
 

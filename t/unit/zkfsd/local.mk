@@ -13,6 +13,7 @@ unit_tests += \
 	%D%/test-memory \
 	%D%/test-memory-limit \
 	%D%/test-page \
+	%D%/test-past-pool \
 	%D%/test-room
 
 %D%/%: LDADD = t/unit/zkfsd/libfixtures.a t/sim/store/librig.a t/unit/lib/libshared.a \
