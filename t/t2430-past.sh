@@ -235,6 +235,13 @@ test_expect_success 'the record of an erase is readable unless it would give awa
 	test_fails_with "nsufficient permission" cli get /zookeeper/erased/0000000001
 '
 
+test_expect_success 'an erase of a path that history does not know says so' '
+	as super erase /kyes 2>err &&
+	test_grep "Check the path" err &&
+	as super erase /log/a 2>err &&
+	! grep "Check the path" err
+'
+
 test_expect_success 'history.showAuthors shows them to everybody, also after a restart' '
 	stop_zkfsd &&
 	echo history.showAuthors=true >>server/zoo.cfg &&
