@@ -60,6 +60,53 @@ test_expect_success 'ACLs come back, whichever of the two permits the write' '
 	is_back /acl
 '
 
+test_expect_success 'no moment of a revert shows a value to a client that could not read it' - <<\EOT
+	zk run "$builddir/zkcli" "$server_addr" <<-\END
+	import subprocess
+	from kazoo.security import make_acl, make_digest_acl
+	def acl(text):
+	    user, perms = text.split(":")
+	    perms = dict(all=True) if perms == "all" else dict(read=True, admin=True)
+	    return (make_acl("world", "anyone", **perms) if user == "world"
+	            else make_digest_acl(user, "secret", **perms))
+	cases = [("alice:all bob:all", "alice:all"), ("world:all", "alice:ra"),
+	         ("alice:ra", "world:all"), ("alice:all bob:ra", "alice:all carol:ra"),
+	         ("alice:all carol:ra", "alice:all bob:ra"), ("alice:ra", "alice:ra bob:ra")]
+	zk.add_auth("digest", "super:test")
+	for side in 0, 1:
+	    for i, case in enumerate(cases):
+	        zk.ensure_path("/shown/%d" % i)
+	        zk.set("/shown/%d" % i, b"%d" % side)
+	        zk.set_acls("/shown/%d" % i, [acl(text) for text in case[side].split()])
+	    moment = moment if side else zk.last_zxid
+	first = zk.last_zxid
+	subprocess.run([args[0], "-q", "-server", args[1], "-authfile", "alice.auth", "revert", "/shown",
+	                hex(moment)], check=True)
+	zk.sync("/")
+	for zxid in range(first, zk.last_zxid + 1):
+	    for i, case in enumerate(cases):
+	        path = "/zookeeper/at/0x%x/shown/%d" % (zxid, i)
+	        allowed, acls = case[int(zk.get(path)[0])], zk.get_acls(path)[0]
+	        for entry in acls:
+	            assert "world" in allowed or entry.id.id.split(":")[0] in allowed, (path, entry)
+	for i, case in enumerate(cases):
+	    assert zk.get("/shown/%d" % i)[0] == b"0"
+	    assert zk.get_acls("/shown/%d" % i)[0] == [acl(text) for text in case[0].split()]
+	END
+EOT
+
+test_expect_success 'the command that undoes a revert has the path as one word' - <<\EOT
+	for path in "/two words" "/it's" "/it's \$HOME;"
+	do
+		cli create "$path" old &&
+		moment=$(now) &&
+		cli set "$path" new &&
+		cli revert "$path" "$moment" >out &&
+		eval "cli $(sed -n "s/^To undo it, run: //p" out)" &&
+		test_equal new "$(cli get "$path")" || return 1
+	done
+EOT
+
 test_expect_success 'the attributes of a mount come back, also without the admin permission' - <<\EOT
 	cli create /attrs x "world:anyone:rw,digest:zkfs=1;type=file;mode=0640:0:" &&
 	remember /attrs &&
@@ -146,7 +193,9 @@ test_expect_success 'a missing parent is named' '
 '
 
 # race.py PORT SERVER_PORT PATH COUNT: a relay that sets PATH just before it passes on multi COUNT.
+# With RACE=replace it deletes and creates PATH instead; with RACE=early, before a question for a log.
 cat >race.py <<\END
+import os
 import socket
 import struct
 import sys
@@ -170,11 +219,15 @@ def answer():
 
 threading.Thread(target=answer, daemon=True).start()
 requests, left = client.makefile("rb"), int(sys.argv[4])
+race = os.environ.get("RACE")
 while head := requests.read(4):
     frame = requests.read(struct.unpack(">i", head)[0])
-    if frame[4:8] == struct.pack(">i", 14):
+    if b"//past\0\0\0\0\2" in frame if race == "early" else frame[4:8] == struct.pack(">i", 14):
         left -= 1
-        if left == 0:
+        if left == 0 and race:
+            other.delete(sys.argv[3])
+            other.create(sys.argv[3], b"raced")
+        elif left == 0:
             other.set(sys.argv[3], b"raced")
     server.sendall(head + frame)
 other.stop()
@@ -197,6 +250,16 @@ test_expect_success 'a concurrent write fails the whole multi, even to a znode t
 	test_grep "/app/same: another client" err &&
 	test_grep "Nothing was changed" err &&
 	test_equal new "$(cli get /app/set)"
+'
+
+test_expect_success 'a znode that is replaced meanwhile has the same version, and is noticed' '
+	moment=$(now) &&
+	cli create /app/replaced &&
+	(export RACE=early && test_status 1 raced /app/replaced 1 revert /app "$moment" 2>err) &&
+	test_grep "Nothing was changed" err &&
+	test_equal raced "$(cli get /app/replaced)" &&
+	(export RACE=replace && test_status 1 raced /app/replaced 1 revert /app "$moment" 2>err) &&
+	test_grep "/app/replaced: another client replaced it" err
 '
 
 test_expect_success 'a revert that is too large for a multi says so, and can be run again' - <<\EOT

@@ -27,9 +27,10 @@ struct sending {
 	size_t size_max;   /* of all parts of a multi */
 	size_t done_count; /* of the steps */
 	bool is_in_doubt;  /* a write may have been applied without its answer */
-	/* The entry of a temporary ACL, which lets this client create children and set the ACL. */
+	/* The entry of a temporary ACL, which permits this client everything. */
 	struct buf own_entry;
 	struct buf acls;
+	char *word; /* the path, as the printed commands have it */
 };
 
 /* ---- one step ---- */
@@ -75,6 +76,34 @@ static struct zk_acls acls_of(struct sending *sending, const struct revert_step 
 		acls.count++;
 	}
 	return (struct zk_acls){acls.count, buf_bytes(encoded)};
+}
+
+/* Of an existing znode. Those whom both ACLs let read may go on reading. */
+static struct zk_acls temporary_acls_of(struct sending *sending, const struct revert_znode *znode)
+{
+	const struct zk_acls *then = &znode->then.znode.acls, *now = &znode->now.znode.acls;
+	bool adds_old_readers = command_is_public(now) && !command_is_public(then);
+	struct buf *encoded = &sending->acls;
+	struct zk_acl acl;
+	int32_t count = 1;
+
+	buf_reset(encoded);
+	for (size_t at = 0; zk_acls_next(now, &at, &acl);) {
+		if (acl.perms != 0 && !revert_shares_reader(then, &acl))
+			continue;
+		acl.perms &= ZK_PERM_READ;
+		zk_acl_write(encoded, &acl);
+		count++;
+	}
+	for (size_t at = 0; adds_old_readers && zk_acls_next(then, &at, &acl);) {
+		acl.perms &= ZK_PERM_READ;
+		if (acl.perms == 0)
+			continue;
+		zk_acl_write(encoded, &acl);
+		count++;
+	}
+	buf_append(encoded, sending->own_entry.data, sending->own_entry.size);
+	return (struct zk_acls){count, buf_bytes(encoded)};
 }
 
 static size_t size_of(const struct sending *sending, const struct revert_step *step)
@@ -140,13 +169,18 @@ static void build_alone(struct sending *sending, struct zk_request *request,
 		zk_request_set_data(request, path, then->data, now->version);
 	} else if (step->verb == REVERT_DELETE) {
 		zk_request_delete(request, path, now->version);
-	} else {
+	} else if (step->verb == REVERT_CREATE) {
 		acls = acls_of(sending, step);
-		if (step->verb == REVERT_CREATE)
-			zk_request_create(request, path, then->data, &acls, then->flags,
-					  then->ttl_ms);
-		else
-			zk_request_set_acl(request, path, &acls, now->aversion);
+		zk_request_create(request, path, then->data, &acls, then->flags, then->ttl_ms);
+	} else if (step->is_temporary) {
+		acls = temporary_acls_of(sending, step->znode);
+		zk_request_set_acl(request, path, &acls, now->aversion);
+	} else {
+		uint32_t changes = step->znode->acl_differs && step->znode->needs_temporary_acl;
+
+		acls = acls_of(sending, step);
+		zk_request_set_acl(request, path, &acls,
+				   (int32_t)((uint32_t)now->aversion + changes));
 	}
 }
 
@@ -288,7 +322,7 @@ static int send_as_one(struct sending *sending)
 	}
 	for (size_t i = 0; i < revert->znode_count; i++) {
 		const struct revert_znode *znode = &revert->znodes[i];
-		const struct revert_step check = {REVERT_CHECK, znode};
+		const struct revert_step check = {.verb = REVERT_CHECK, .znode = znode};
 
 		if (!znode->then.exists || !znode->now.exists || znode->is_left ||
 		    znode->data_differs || znode->now.znode.flags == ZK_EPHEMERAL)
@@ -315,8 +349,7 @@ static bool needs_temporary_acl(const struct revert *revert)
 /* The client's logins, or its address if it has none. */
 static void write_own_entry(struct buf *entry, struct jute_reader *ids)
 {
-	struct zk_acl acl = {ZK_PERM_CREATE | ZK_PERM_DELETE | ZK_PERM_ADMIN, bytes_of_text("auth"),
-			     bytes_of_text("")};
+	struct zk_acl acl = {ZK_PERM_ALL, bytes_of_text("auth"), bytes_of_text("")};
 	struct zk_client_info id;
 
 	if (jute_read_count(ids, ZK_CLIENT_INFO_SIZE_MIN) == 1) {
@@ -371,13 +404,36 @@ static void print_summary(const struct revert *revert, const char *verb, const c
 	size_t counts[REVERT_CHECK] = {0};
 
 	for (size_t i = 0; i < revert->step_count; i++)
-		counts[revert->steps[i].verb]++;
+		counts[revert->steps[i].verb] += !revert->steps[i].is_temporary;
 	buf_printf(&revert->shell->out,
 		   "%s %s to zxid 0x%" PRIx64
 		   ": %zu created, %zu deleted, %zu values and %zu ACLs set\n",
 		   verb, path, (uint64_t)revert->then_zxid, counts[REVERT_CREATE],
 		   counts[REVERT_DELETE], counts[REVERT_SET], counts[REVERT_SET_ACL]);
 	shell_print(revert->shell);
+}
+
+/* The path as one word for sh, and for zkcli's own shell wherever both can read the same. */
+static char *quote(const char *path)
+{
+	static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+				    "0123456789/._-+=:,@%";
+	struct buf word;
+	char *text;
+
+	if (!path[strspn(path, plain)])
+		return mem_strdup(path);
+	if (strchr(path, '\'') && !strpbrk(path, "\"$`\\!"))
+		return mem_printf("\"%s\"", path);
+	buf_init(&word, SIZE_MAX);
+	for (; *path; path++)
+		if (*path == '\'')
+			buf_append_text(&word, "'\\''");
+		else
+			buf_append(&word, path, 1);
+	text = mem_printf("'%.*s'", (int)word.size, (const char *)word.data);
+	buf_release(&word);
+	return text;
 }
 
 /* The command is printed with a zxid, because an age will mean another moment. */
@@ -400,12 +456,14 @@ static int carry_out(struct sending *sending, const char *path, bool is_dry)
 	int status;
 
 	if (!is_one && revert->step_count > 1)
-		warn_of_steps(revert, path);
+		warn_of_steps(revert, sending->word);
 	if (is_dry) {
 		print_plan(revert);
 		print_summary(revert, "Would revert", path);
 		return SHELL_OK;
 	}
+	if (revert_find_replaced(revert, "another client has changed it meanwhile") != 0)
+		return shell_fail(sending->shell, "Nothing was changed");
 	status = is_one ? send_as_one(sending) : send_in_steps(sending);
 	if (status != SHELL_OK && sending->done_count == 0 && !sending->is_in_doubt)
 		return shell_fail(sending->shell, "Nothing was changed");
@@ -413,12 +471,16 @@ static int carry_out(struct sending *sending, const char *path, bool is_dry)
 		(void)shell_fail(
 			sending->shell,
 			"The revert may be incomplete. To finish it, run: revert %s 0x%" PRIx64,
-			path, (uint64_t)revert->then_zxid);
+			sending->word, (uint64_t)revert->then_zxid);
 	else
 		print_summary(revert, "Reverted", path);
-	buf_printf(&sending->shell->out, "To undo it, run: revert %s 0x%" PRIx64 "\n", path,
-		   (uint64_t)revert->now_zxid);
+	buf_printf(&sending->shell->out, "To undo it, run: revert %s 0x%" PRIx64 "\n",
+		   sending->word, (uint64_t)revert->now_zxid);
 	shell_print(sending->shell);
+	if (status == SHELL_OK &&
+	    revert_find_replaced(revert, "another client replaced it during the revert, which then "
+					 "overwrote that; log -p shows the lost value") > 0)
+		return SHELL_FAILED;
 	return status;
 }
 
@@ -440,6 +502,7 @@ static int follow_plan(struct revert *revert, const char *path, bool is_dry)
 		shell_print(shell);
 		return SHELL_OK;
 	}
+	sending.word = quote(path);
 	buf_init(&sending.own_entry, SIZE_MAX);
 	buf_init(&sending.acls, SIZE_MAX);
 	status = needs_temporary_acl(revert) ? find_own_entry(&sending) : SHELL_OK;
@@ -447,6 +510,7 @@ static int follow_plan(struct revert *revert, const char *path, bool is_dry)
 		status = carry_out(&sending, path, is_dry);
 	buf_release(&sending.own_entry);
 	buf_release(&sending.acls);
+	free(sending.word);
 	return status;
 }
 
@@ -466,6 +530,7 @@ static void release(struct revert *revert)
 	for (size_t i = 0; i < revert->znode_count; i++) {
 		free(revert->znodes[i].path);
 		buf_release(&revert->znodes[i].then.bytes);
+		buf_release(&revert->znodes[i].now.bytes);
 	}
 	free(revert->znodes);
 	free(revert->steps);

@@ -10,10 +10,11 @@
  *	revert_plan.c      orders the writes, and checks that the ACLs permit them
  *	command_revert.c   prints the plan, or sends it
  *
- * Nothing is written unless the first two succeed.
+ * Nothing is written unless the first two succeed. Before and after the writes, revert_guard.c
+ * looks for conflicts that versions do not show.
  */
 
-/* A znode at one of the two moments. Its bytes are kept only if they have to be written. */
+/* A znode at one of the two moments. Its bytes are kept only if a write depends on them. */
 struct revert_side {
 	bool exists;
 	struct zk_past_znode znode;
@@ -33,7 +34,7 @@ struct revert_znode {
 	int64_t next_number;   /* the one after the highest of its old sequential children, or 0 */
 	int64_t advance_count;
 	bool sets_acl_first;
-	bool needs_temporary_acl;
+	bool needs_temporary_acl; /* while it and its children are written */
 };
 
 enum revert_verb {
@@ -48,6 +49,7 @@ enum revert_verb {
 struct revert_step {
 	enum revert_verb verb;
 	const struct revert_znode *znode;
+	bool is_temporary; /* A REVERT_SET_ACL sets the temporary ACL. */
 };
 
 struct revert {
@@ -65,6 +67,15 @@ struct revert {
 /* Both return a status. */
 int revert_survey(struct revert *revert, const char *whole_path);
 int revert_plan(struct revert *revert);
+
+/*
+ * Print "PATH: text" about each znode that another client has deleted after the survey and before
+ * the revert's write. Returns their number, or -1 after an error, which is printed.
+ */
+int revert_find_replaced(const struct revert *revert, const char *text);
+
+/* Whether the entry grants reading, and the ACL grants it to the same clients. */
+bool revert_shares_reader(const struct zk_acls *acls, const struct zk_acl *entry);
 
 /* Print "PATH: text" about something that the revert leaves as it is. */
 void revert_note(const struct revert *revert, const struct revert_znode *znode, const char *text);

@@ -1,7 +1,7 @@
 /*
  * The order of the writes:
  *
- *  1. ACLs that must be back before the znode is written, or that hide the old value
+ *  1. ACLs that must change before the znode is written: see order_acl
  *  2. deletes, children first; then creates and values, parents first; then sequence counters
  *  3. the other ACLs
  *
@@ -19,7 +19,7 @@ static void add_step(struct revert *revert, enum revert_verb verb, const struct 
 {
 	revert->steps = mem_grow(revert->steps, revert->step_count, &revert->step_capacity,
 				 sizeof(*revert->steps));
-	revert->steps[revert->step_count++] = (struct revert_step){verb, znode};
+	revert->steps[revert->step_count++] = (struct revert_step){.verb = verb, .znode = znode};
 }
 
 /* ---- sequence counters ---- */
@@ -62,6 +62,50 @@ static void plan_counter(const struct revert *revert, struct revert_znode *znode
 	}
 }
 
+/* ---- ACLs ---- */
+
+static bool grants(const struct revert_side *side, int32_t perms)
+{
+	return (side->znode.perms & perms) == perms;
+}
+
+bool revert_shares_reader(const struct zk_acls *acls, const struct zk_acl *entry)
+{
+	struct zk_acl acl;
+
+	if (!(entry->perms & ZK_PERM_READ))
+		return false;
+	for (size_t at = 0; zk_acls_next(acls, &at, &acl);)
+		if ((acl.perms & ZK_PERM_READ) && bytes_equal(acl.scheme, entry->scheme) &&
+		    bytes_equal(acl.id, entry->id))
+			return true;
+	return command_is_public(acls);
+}
+
+static bool has_other_readers(const struct revert_side *side, const struct revert_side *other)
+{
+	struct zk_acl acl;
+
+	for (size_t at = 0; zk_acls_next(&side->znode.acls, &at, &acl);)
+		if ((acl.perms & ZK_PERM_READ) && !revert_shares_reader(&other->znode.acls, &acl))
+			return true;
+	return false;
+}
+
+/*
+ * Neither ACL may show the other side's value or children to a client that could not read them.
+ * One moment is too long, because history keeps it. If neither ACL can be used for the writes, they
+ * are made under a temporary one.
+ */
+static void order_acl(struct revert_znode *znode, int32_t needed)
+{
+	if (grants(&znode->now, needed) && !has_other_readers(&znode->now, &znode->then))
+		return;
+	znode->sets_acl_first = needed == 0 || (grants(&znode->then, needed) &&
+						!has_other_readers(&znode->then, &znode->now));
+	znode->needs_temporary_acl = !znode->sets_acl_first;
+}
+
 /* ---- the plan ---- */
 
 /* Children come first, so a znode that must stay keeps all znodes above it. */
@@ -89,11 +133,6 @@ static void tell_parents(struct revert *revert)
 	}
 }
 
-static bool grants(const struct revert_side *side, int32_t perms)
-{
-	return (side->znode.perms & perms) == perms;
-}
-
 static void check_permissions(struct revert *revert, struct revert_znode *znode)
 {
 	int32_t needed = znode->needed_perms | (znode->data_differs ? ZK_PERM_WRITE : 0);
@@ -108,10 +147,9 @@ static void check_permissions(struct revert *revert, struct revert_znode *znode)
 	}
 	if (znode->acl_differs && !grants(&znode->now, ZK_PERM_ADMIN))
 		revert_object(revert, znode, "you may not change its ACL");
-	znode->sets_acl_first =
-		znode->acl_differs && grants(&znode->then, needed) &&
-		(!grants(&znode->now, needed) || !command_is_public(&znode->then.znode.acls));
-	if (!znode->sets_acl_first && !grants(&znode->now, needed))
+	if (znode->acl_differs)
+		order_acl(znode, needed);
+	else if (!grants(&znode->now, needed))
 		revert_object(revert, znode,
 			      needed & ~znode->now.znode.perms & ZK_PERM_WRITE
 				      ? "you may not write it"
@@ -123,9 +161,12 @@ static void add_steps(struct revert *revert)
 	const struct revert_znode *first = revert->znodes, *end = first + revert->znode_count,
 				  *znode;
 
-	for (znode = first; znode < end; znode++)
-		if (znode->sets_acl_first)
-			add_step(revert, REVERT_SET_ACL, znode);
+	for (znode = first; znode < end; znode++) {
+		if (!znode->acl_differs || !(znode->sets_acl_first || znode->needs_temporary_acl))
+			continue;
+		add_step(revert, REVERT_SET_ACL, znode);
+		revert->steps[revert->step_count - 1].is_temporary = znode->needs_temporary_acl;
+	}
 	for (znode = end; znode > first; znode--)
 		if (revert_deletes(znode - 1))
 			add_step(revert, REVERT_DELETE, znode - 1);

@@ -221,6 +221,10 @@ static int take(struct revert *revert, size_t index, struct reading *reading)
 		znode->then.bytes = reading->then.wire.frame;
 		reading->then.wire.frame = (struct buf){0};
 	}
+	if (znode->acl_differs) {
+		znode->now.bytes = reading->now.wire.frame;
+		reading->now.wire.frame = (struct buf){0};
+	}
 	add_children(revert, index);
 	return SHELL_OK;
 }
