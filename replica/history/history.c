@@ -12,7 +12,8 @@
 
 enum {
 	CHUNK_SIZE = 1 << 20,
-	SPARE_COUNT_MAX = 2,
+	/* A new chunk costs page faults, so a busy server keeps those of a backlog. */
+	SPARE_COUNT_MAX = 16,
 	/* Old values wait in memory for the disk, but not more of them than history would keep. */
 	QUEUE_SIZE_MIN = 64 << 20,
 	QUEUE_SIZE_MAX = 1 << 30,
@@ -251,6 +252,10 @@ static void *run(void *data)
 		while (!is_erasing && !has_work(history) &&
 		       wait_until(history, &history->has_work, deadline_ms))
 			continue;
+		if (!has_work(history)) {
+			free_chunks(&history->spares);
+			history->spare_count = 0;
+		}
 		list_init(&erases);
 		list_splice(&erases, &history->erases);
 		zxid = history->checkpoint_zxid;
