@@ -451,10 +451,11 @@ static void warn_of_steps(const struct revert *revert, const char *path)
 
 static int carry_out(struct sending *sending, const char *path, bool is_dry)
 {
-	const struct revert *revert = sending->revert;
+	struct revert *revert = sending->revert;
 	bool is_one = count_fitting(sending, 0, SIZE_MAX) == revert->step_count;
 	int status;
 
+	revert->is_one_multi = is_one;
 	if (!is_one && revert->step_count > 1)
 		warn_of_steps(revert, sending->word);
 	if (is_dry) {

@@ -62,6 +62,7 @@ struct revert {
 	struct revert_step *steps;
 	size_t step_count, step_capacity;
 	size_t obstacle_count;
+	bool is_one_multi;
 };
 
 /* Both return a status. */

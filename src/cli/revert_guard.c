@@ -21,6 +21,7 @@ struct guard {
 	struct target *targets; /* sorted */
 	size_t count;
 	int replaced_count;
+	bool is_over; /* The log has reached the revert's only transaction. */
 };
 
 static int compare_targets(const void *a, const void *b)
@@ -54,6 +55,7 @@ static void examine(struct guard *guard, const struct zk_past_change *change)
 	if (!target || target->is_settled)
 		return;
 	if (change->session_id == zk_client_session_id(client)) {
+		guard->is_over = guard->revert->is_one_multi;
 		target->is_settled =
 			change->opcode != ZK_OP_SET_ACL || !target->znode->data_differs;
 	} else if (change->opcode == ZK_OP_DELETE) {
@@ -84,10 +86,11 @@ int revert_find_replaced(const struct revert *revert, const char *text)
 		if (past_ask(revert->shell, &question, &answer) != ZK_PAST_OK)
 			status = past_fail(revert->shell, &answer,
 					   "Cannot look for concurrent changes");
-		for (size_t at = 0; zk_past_changes_next(&log->changes, &at, &change);)
+		for (size_t at = 0;
+		     zk_past_changes_next(&log->changes, &at, &change) && !guard.is_over;)
 			examine(&guard, &change);
 		question.cursor = log->next;
-		is_complete = log->is_complete;
+		is_complete = log->is_complete || guard.is_over;
 		answer_release(&answer.wire);
 	}
 	free(guard.targets);
