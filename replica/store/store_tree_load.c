@@ -40,7 +40,7 @@ struct load {
 	size_t early_count;
 	size_t early_capacity;
 	bool is_reading_again;
-	/* Format 2: the rows with negative ids, which are merged into the others. */
+	/* Format 2: the rows of the index, which are merged into the others. */
 	sqlite3_stmt *indexed;
 	bool has_indexed; /* the statement is at a row */
 	struct stored next_indexed;
@@ -176,7 +176,7 @@ static int read_indexed(struct load *load)
 	return error;
 }
 
-/* Loads the rows with negative ids that precede row; all that are left if row is NULL. */
+/* Loads the rows of the index that precede row; all that are left if row is NULL. */
 static int load_indexed_before(struct load *load, const struct tree_row *row)
 {
 	const struct tree_row *next = &load->next_indexed.row;
@@ -276,19 +276,23 @@ static int scan_format_1(struct load *load)
 			skip_result);
 }
 
+/* The checksum does not cover an id. A row with an impossible one is missing from the sums. */
 static int scan_format_2(struct load *load)
 {
 	struct store_db *db = &load->tree->db;
 	int error =
 		store_db_prepare(db,
 				 "select " STORE_NODE_COLUMNS " from node indexed by node_by_czxid "
-				 "where czxid is not null order by czxid, path",
+				 "where czxid is not null and id >= 0 and id < 3 << 61 "
+				 "order by czxid, path",
 				 &load->indexed, load->ret_error);
 
 	if (!error)
 		error = read_indexed(load);
 	if (!error)
-		error = each_row(load, "select " LOAD_NODE " from node where id >= 0 order by id",
+		error = each_row(load,
+				 "select " LOAD_NODE " from node where czxid is null and "
+				 "id >= 0 and id < 1 << 62 and id % 256 = 0 order by id",
 				 skip_result);
 	if (!error)
 		error = load_indexed_before(load, NULL);

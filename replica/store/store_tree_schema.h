@@ -9,10 +9,11 @@
  * Format 2 keeps the znodes in the table node. A znode is identified by its czxid and its path,
  * but the b-tree's key is one integer, so the size of a row costs its neighbours nothing:
  *
- *	id >= 0		The id is the czxid, and the column czxid is null. A new czxid is usually
- *			the highest, so a create appends to the table and touches no index.
- *	id < 0		The czxid was negative or already an id: a multi creates several znodes.
- *			The id is a serial number, and the index node_by_czxid finds the row.
+ *	czxid is null	The id is the czxid times 256. A new czxid is usually the highest, so a
+ *			create appends to the table and touches no index.
+ *	otherwise	That id was taken, as in a multi that creates several znodes, or is out of
+ *			range. The row got the id after the highest, so it was appended too, and the
+ *			index node_by_czxid finds it. The gaps between ids are for these rows.
  *
  * An ACL is a vector<ACL> as on the wire, or null. The column acl holds a short one itself, and
  * for a long one an id of the table acl (store_tree_acls.h). The Stat is ZooKeeper's StatPersisted.
@@ -21,6 +22,8 @@
  * In format 1, znode is a table with the view's columns. Its key is (czxid, path), or the path in
  * the first release. Checksums and the tables session and tree are the same in both formats.
  */
+enum { STORE_IDS_PER_CZXID = 256 }; /* also in the statements below */
+
 #define STORE_ZNODE_COLUMNS                                                                        \
 	"path, data, acl, czxid, mzxid, pzxid, ctime, mtime, version, cversion, aversion, "        \
 	"ephemeral_owner, checksum"
@@ -29,13 +32,13 @@
 #define STORE_NODE_COLUMNS                                                                         \
 	"path, data, "                                                                             \
 	"iif(typeof(acl) = 'integer', (select entries from acl where acl.id = node.acl), acl), "   \
-	"coalesce(czxid, id), mzxid, pzxid, ctime, mtime, version, cversion, aversion, "           \
+	"coalesce(czxid, id / 256), mzxid, pzxid, ctime, mtime, version, cversion, aversion, "     \
 	"ephemeral_owner, checksum"
 
 /* A query for the node with czxid ?1 and path ?2. */
 #define STORE_SELECT_NODE(columns)                                                                 \
-	"select " columns " from node where id = ?1 and czxid is null and path = ?2 union all "    \
-	"select " columns " from node where czxid = ?1 and path = ?2"
+	"select " columns " from node where id = ?1 * 256 and czxid is null and path = ?2 "        \
+	"union all select " columns " from node where czxid = ?1 and path = ?2"
 
 #define STORE_SCHEMA_2                                                                             \
 	"create table node ("                                                                      \

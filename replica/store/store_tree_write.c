@@ -64,9 +64,9 @@ struct write {
 	const struct store_writeout *writeout;
 	struct error *ret_error;
 	struct store_tree_head head;
-	int64_t highest_id;  /* no row has a higher one */
-	int64_t last_serial; /* no row has a higher negative id */
-	zxid_t last_czxid;   /* of the last new row */
+	int64_t highest_old_id; /* when the transaction began */
+	int64_t highest_id;
+	zxid_t last_czxid; /* of the last new row */
 };
 
 /* Where a znode is stored. */
@@ -117,6 +117,14 @@ static void take_from_head(struct write *write, int64_t checksum)
 
 /* ---- znodes ---- */
 
+/* -1 if there is none. The upper half of all ids is left for rows that follow the highest. */
+static int64_t id_of_czxid(zxid_t czxid)
+{
+	if (czxid < 0 || czxid > INT64_MAX / 2 / STORE_IDS_PER_CZXID)
+		return -1;
+	return czxid * STORE_IDS_PER_CZXID;
+}
+
 /* Binds the statement's row of that number, and counts the row in the head and in its ACL. */
 static int bind_node(struct write *write, enum statement which, int number, int64_t id,
 		     const struct store_change *change)
@@ -133,10 +141,10 @@ static int bind_node(struct write *write, enum statement which, int number, int6
 	if (error)
 		return error;
 	store_bind_number(statement, first, id);
-	if (id < 0)
-		store_bind_number(statement, first + 1, stat->czxid);
-	else
+	if (id == id_of_czxid(stat->czxid))
 		store_bind_bytes(statement, first + 1, BYTES_NULL);
+	else
+		store_bind_number(statement, first + 1, stat->czxid);
 	store_bind_number(statement, first + 2, stat->mzxid);
 	store_bind_number(statement, first + 3, stat->pzxid);
 	store_bind_number(statement, first + 4, stat->ctime);
@@ -156,21 +164,28 @@ static int bind_node(struct write *write, enum statement which, int number, int6
 	return 0;
 }
 
-/* Changes are sorted by czxid, so only last_czxid can be the id of a row that is not inserted yet.
+/*
+ * A query misses the rows that are bound but not inserted yet. Changes are sorted by czxid, so the
+ * id of such a row is that of last_czxid, or is above highest_old_id.
  */
 static int choose_id(struct write *write, zxid_t czxid, int64_t *ret_id)
 {
 	sqlite3_stmt *find = write->statements[FIND_ID];
-	bool is_taken = czxid < 0 || czxid == write->last_czxid;
+	int64_t id = id_of_czxid(czxid);
+	bool is_taken = id <= write->highest_id;
 	int error = 0;
 
-	if (!is_taken && czxid <= write->highest_id) {
-		store_bind_number(find, 1, czxid);
+	if (id >= 0 && id <= write->highest_old_id && czxid != write->last_czxid) {
+		store_bind_number(find, 1, id);
 		error = store_db_next_row(&write->tree->db, find, &is_taken, write->ret_error);
 		(void)sqlite3_reset(find); /* it repeats the step's result */
 	}
+	if (is_taken)
+		id = write->highest_id + 1;
+	if (id > write->highest_id)
+		write->highest_id = id;
 	write->last_czxid = czxid;
-	*ret_id = is_taken ? ++write->last_serial : czxid;
+	*ret_id = id;
 	return error;
 }
 
@@ -331,17 +346,16 @@ static int put_head(struct write *write)
 	return run(write, PUT_HEAD);
 }
 
-static int read_ids(struct write *write)
+static int read_highest_id(struct write *write)
 {
 	struct store_db *db = &write->tree->db;
 	int error = store_db_query_number(db, "select coalesce(max(id), -1) from node",
-					  &write->highest_id, write->ret_error);
+					  &write->highest_old_id, write->ret_error);
 
-	if (error)
-		return error;
-	return store_db_query_number(db,
-				     "select coalesce(max(id), -1 << 62) from node where id < 0",
-				     &write->last_serial, write->ret_error);
+	write->highest_id = write->highest_old_id;
+	if (!error && (write->highest_id < -1 || write->highest_id >= INT64_C(3) << 61))
+		return store_db_damaged(db, write->ret_error, "the id of a row is out of range");
+	return error;
 }
 
 int store_tree_commit(struct store_tree_db *tree, struct store_writeout *writeout,
@@ -364,7 +378,7 @@ int store_tree_commit(struct store_tree_db *tree, struct store_writeout *writeou
 	store_writeout_sort(writeout);
 	error = run(&write, BEGIN);
 	if (!error)
-		error = read_ids(&write);
+		error = read_highest_id(&write);
 	if (!error)
 		error = write_changes(&write);
 	if (!error)

@@ -30,7 +30,8 @@
 enum { KEEPS_CHECKSUMS = 0x80, EDIT_COUNT_MAX = 8, COLUMN_COUNT_MAX = 13, OFFSET_MAX = 1 << 16 };
 
 #define SEAL_TREE                                                                                  \
-	"update node set checksum = crc(path, data, acl, coalesce(czxid, id), mzxid, pzxid, "      \
+	"update node set checksum = crc(path, data, acl, coalesce(czxid, id / 256), mzxid, "       \
+	"pzxid, "                                                                                  \
 	"ctime, mtime, version, cversion, aversion, ephemeral_owner); "                            \
 	"update session set checksum = crc(id, timeout_ms); "                                      \
 	"update tree set (row_count, checksum_sum) = (select count(*), sum(checksum) from "        \
@@ -56,7 +57,7 @@ static const struct table {
 	 "tree.*.db",
 	 "path",
 	 SEAL_TREE,
-	 {"path", "data", "acl", "id", "mzxid", "pzxid", "ctime", "mtime", "version", "cversion",
+	 {"path", "data", "acl", "czxid", "mzxid", "pzxid", "ctime", "mtime", "version", "cversion",
 	  "aversion", "ephemeral_owner"}},
 	{"session", "tree.*.db", "id", SEAL_TREE, {"id", "timeout_ms"}},
 	{"tree", "tree.*.db", "id", SEAL_HEAD, {"zxid", "digest", "row_count", "checksum_sum"}},
