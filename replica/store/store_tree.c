@@ -350,14 +350,21 @@ bool store_tree_needs_checkpoint(const struct store_tree_db *tree)
 	return tree->wal_frame_count >= checkpoint_frame_count(tree) + OVERRUN_FRAMES;
 }
 
+/* A WAL grows without a limit beside a reader, and SQLite keeps the file's size afterwards. */
+static bool has_overgrown_wal(const struct store_tree_db *tree)
+{
+	return tree->wal_frame_count >= 2 * (checkpoint_frame_count(tree) + OVERRUN_FRAMES);
+}
+
 int store_tree_checkpoint(struct store_tree_db *tree, struct error *ret_error)
 {
+	bool returns_space = has_shrunk(tree) || has_overgrown_wal(tree);
 	bool is_empty = false;
 	int error;
 
 	tree->wal_frame_count = 0;
 	tree->checkpoint_page_count = tree->page_count;
-	if (!has_shrunk(tree))
+	if (!returns_space)
 		return store_db_checkpoint(&tree->db, SQLITE_CHECKPOINT_PASSIVE, ret_error);
 	error = store_db_try_to_empty_wal(&tree->db, &is_empty, ret_error);
 	if (is_empty)

@@ -206,15 +206,19 @@ static size_t size_on_disk(const struct world *world)
 static void change_at_random(struct world *world, struct prng *prng, int round)
 {
 	static const int32_t sizes[] = {-1, 0, 10, 100, 100, 1024, 5000};
-	const zxid_t czxids[] = {(zxid_t)prng_below(prng, 40) - 5, 100 + round, INT64_MAX,
+	const zxid_t last_with_id = (INT64_C(1) << 54) - 1;
+	const zxid_t czxids[] = {(zxid_t)prng_below(prng, 40) - 5,
+				 100 + round,
+				 INT64_MAX,
 				 INT64_MIN + 1,
+				 round < 45 ? round * 1000 : last_with_id + round % 2,
 				 (zxid_t)round * 1000 + (zxid_t)prng_below(prng, 1000)};
 	int n = (int)prng_below(prng, round % 10 == 0 ? 2000 : 200);
 
 	if (world->znodes[n].exists && prng_below(prng, 2))
 		drop(world, n);
 	else
-		put(world, n, czxids[prng_below(prng, 5)], sizes[prng_below(prng, 7)],
+		put(world, n, czxids[prng_below(prng, 6)], sizes[prng_below(prng, 7)],
 		    1 + (int32_t)prng_below(prng, ACL_ENTRIES_MAX));
 }
 
@@ -236,6 +240,29 @@ static void test_random_changes_and_conversions_keep_every_row(void **state)
 		convert(world, 2);
 	}
 	assert_int_equal(store_db_check(&world->tree.db, &world->why), 0);
+}
+
+/* The large multi takes the ids of the czxids that follow it. */
+static void test_the_znodes_of_a_multi_are_appended(void **state)
+{
+	struct world *world = *state;
+
+	for (int n = 0; n < 2000; n++) {
+		put(world, n, n < 1000 ? 1 : n < 1010 ? n - 998 : n / 10, 10, 1);
+		if (n % 1002 == 1001)
+			write_out(world);
+	}
+	write_out(world);
+	assert_int_equal(query(world, "select count(*) from (select path, lag(path) over "
+				      "(order by id) as previous from node) where path < previous"),
+			 0);
+	for (int n = 0; n < 2000; n++)
+		if (n % 3 == 0)
+			drop(world, n);
+		else
+			put(world, n, 0, 20, 1);
+	write_out(world);
+	must_equal_model(world);
 }
 
 static void test_a_long_acl_is_stored_once_and_goes_with_its_last_use(void **state)
@@ -277,12 +304,14 @@ static void test_two_acls_with_one_crc_stay_apart(void **state)
 	must_equal_model(world);
 }
 
-static void test_damage_to_the_acls_is_found_by_the_load(void **state)
+static void test_damage_to_acls_and_ids_is_found_by_the_load(void **state)
 {
 	static const char *const damages[] = {
 		"update acl set uses = 1",
 		"update acl set entries = zeroblob(200)",
 		"delete from acl",
+		"update node set id = id + 7 where czxid is null",
+		"update node set id = 0x7fffffffffffffff where czxid is not null",
 	};
 	struct world *world = *state;
 
@@ -344,6 +373,25 @@ static void test_a_reader_delays_the_shrinking_and_nothing_else(void **state)
 	assert_true(size_on_disk(world) < full / 10);
 }
 
+/* A follower that is sent the tree is such a reader. */
+static void test_a_wal_that_grew_beside_a_reader_shrinks_again(void **state)
+{
+	struct world *world = *state;
+	struct store_tree_db reader;
+
+	assert_int_equal(store_tree_open_to_read(&reader, &world->dir, 1, &world->why), 0);
+	for (int round = 0; size_on_disk(world) < 70 << 20; round++) {
+		for (int n = 0; n < 50; n++)
+			put(world, n, n, VALUE_SIZE_MAX - round, 1);
+		write_out(world);
+	}
+	store_tree_close(&reader);
+	put(world, 50, 50, 10, 1);
+	write_out(world);
+	assert_true(size_on_disk(world) < 10 << 20);
+	must_equal_model(world);
+}
+
 static int take_pages(struct world *world, int counter)
 {
 	int count, unused;
@@ -376,11 +424,13 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(test_random_changes_and_conversions_keep_every_row),
+		TEST(test_the_znodes_of_a_multi_are_appended),
 		TEST(test_a_long_acl_is_stored_once_and_goes_with_its_last_use),
 		TEST(test_two_acls_with_one_crc_stay_apart),
-		TEST(test_damage_to_the_acls_is_found_by_the_load),
+		TEST(test_damage_to_acls_and_ids_is_found_by_the_load),
 		TEST(test_the_files_shrink_with_the_tree),
 		TEST(test_a_reader_delays_the_shrinking_and_nothing_else),
+		TEST(test_a_wal_that_grew_beside_a_reader_shrinks_again),
 		TEST(test_large_values_cost_their_neighbours_nothing),
 	};
 
