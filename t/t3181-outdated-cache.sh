@@ -38,7 +38,7 @@ is_found () {
 }
 
 test_expect_success 'a server and its mounts' - <<\EOT
-	start_server &&
+	start_server server maxSessionTimeout=120000 &&
 	mount_zkfs near auth=digest:owner:word &&
 	mount_zkfs private auth=digest:owner:word,acl=auth::cdrwa &&
 	mount_counted plain &&
@@ -77,6 +77,16 @@ do
 		race 'echo new >$near/a' 'mv $far/a $far/b' && has new b
 	EOT
 
+	test_expect_success "$mount: mv does not silently lose a source that was just replaced" - <<-\EOT
+		begin && echo old >$far/a && sync near &&
+		if race 'rm $near/a && echo new >$near/a' 'mv $far/a $far/b'
+		then
+			has new b
+		else
+			test_grep "/$dir_count/a was replaced" $mount.log
+		fi
+	EOT
+
 	test_expect_success "$mount: mv of a new file keeps an ACL that was just set" - <<-\EOT
 		begin && echo new >$far/a && sync near &&
 		race 'setfattr -n user.zk.acl -v world:anyone:cdra $near/a' 'mv $far/a $far/b' &&
@@ -113,6 +123,22 @@ test_expect_success 'whatever is created inherits an ACL that was just set' - <<
 		begin && race 'setfattr -n user.zk.acl -v ip:127.0.0.1:cdrwa $near' "$create" &&
 		test_equal ip:127.0.0.1:cdrwa "$(zk_field acl $near/f*)" || return 1
 	done
+EOT
+
+test_expect_success 'also if the connection is lost with the replies' - <<\EOT
+	mount_counted cut posix,timeout=120 &&
+	begin cut && ls $far/.sequential && hold_replies cut &&
+	setfattr -n user.zk.acl -v ip:127.0.0.1:cdrwa $near &&
+	{ mkdir $far/.sequential/d & } && maker=$! &&
+	wait_for 30 'test -d $near/d0*' &&
+	stop_server cut.counter KILL &&
+	launch cut.counter "$PYTHON" "$srcdir/t/trips.py" ${counter_addr#*:} $server_port cut.counter &&
+	if wait $maker
+	then
+		sync near && test_equal ip:127.0.0.1:cdrwa "$(zk_field acl $near/d0*)"
+	else
+		test_grep 'outcome unknown' cut.log
+	fi
 EOT
 
 test_expect_success 'nothing stays in a directory whose new ACL cannot be inherited' - <<\EOT

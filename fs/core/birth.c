@@ -1,6 +1,7 @@
 #include "fs/core/birth.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -8,6 +9,8 @@
 #include "fs/core/protect.h"
 #include "fs/core/repair.h"
 #include "src/base/log.h"
+#include "src/base/mem.h"
+#include "src/zk/code.h"
 #include "src/zk/path.h"
 
 bool birth_inherits(const struct fs_options *options)
@@ -144,8 +147,8 @@ static bool has_other_acl(const struct birth *birth, const struct znode *dir)
 		(dir->acl.czxid != birth->dir_czxid || dir->acl.aversion != birth->dir_aversion));
 }
 
-void birth_confirm(const struct birth *birth, struct fs *fs, struct bytes path,
-		   void (*then)(void *data, int error), void *data)
+static void follow_dir(const struct birth *birth, struct fs *fs, struct bytes path,
+		       void (*then)(void *data, int error), void *data)
 {
 	const struct znode *dir = znode_peek(fs, zk_path_parent(path));
 	struct repair_order order = {.path = path, .may_delete = true};
@@ -166,6 +169,51 @@ void birth_confirm(const struct birth *birth, struct fs *fs, struct bytes path,
 	else
 		repair_acl(fs, &order, then, data);
 	birth_release(&due);
+}
+
+struct confirming {
+	struct fs *fs;
+	struct birth birth;
+	char *path;
+	void (*then)(void *data, int error);
+	void *data;
+};
+
+static void on_dir_read_again(void *data, int32_t code, int error, struct znode *dir)
+{
+	struct confirming *confirming = data;
+
+	if (code == ZK_OK || code == ZK_NOAUTH || code == ZK_NONODE) {
+		follow_dir(&confirming->birth, confirming->fs, bytes_of_text(confirming->path),
+			   confirming->then, confirming->data);
+	} else {
+		log_error("fs",
+			  "%s was created, but its directory could not be read (%s); "
+			  "check its ACL",
+			  confirming->path, strerror(error));
+		confirming->then(confirming->data, EIO);
+	}
+	birth_release(&confirming->birth);
+	free(confirming->path);
+	free(confirming);
+}
+
+void birth_confirm(const struct birth *birth, struct fs *fs, struct bytes path,
+		   void (*then)(void *data, int error), void *data)
+{
+	const struct znode *dir = znode_peek(fs, zk_path_parent(path));
+	struct confirming *confirming;
+
+	/* After a lost connection, the outcome of a create overtakes the getACL before it. */
+	if (fs->session_live || !birth->is_inherited || !dir || !dir->acl.is_asked) {
+		follow_dir(birth, fs, path, then, data);
+		return;
+	}
+	confirming = mem_alloc(sizeof(*confirming));
+	*confirming = (struct confirming){fs, *birth, bytes_dup(path), then, data};
+	buf_init(&confirming->birth.memory, SIZE_MAX);
+	birth_set_attrs(&confirming->birth, &birth->attrs); /* it copies the ACL */
+	znode_get(fs, zk_path_parent(path), ZNODE_STAT, on_dir_read_again, confirming);
 }
 
 struct zk_acls birth_acls_of_copy(const struct fs *fs, struct bytes path,

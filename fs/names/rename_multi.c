@@ -16,6 +16,7 @@
 #include "fs/events/change.h"
 #include "fs/file/file.h"
 #include "fs/names/namespace.h"
+#include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 
@@ -157,6 +158,24 @@ static void on_repaired(void *data, int error)
 	rename_finish(data, error);
 }
 
+/* A multi can check a version but no czxid. The getACL before it shows which znode was deleted. */
+static bool has_deleted_other_znode(const struct renaming *renaming)
+{
+	const struct znode *source = znode_peek(renaming->fs, from_path(renaming));
+
+	return renaming->trusts_acls && source && source->acl.memory &&
+	       source->acl.czxid != renaming->stat.czxid;
+}
+
+static void report_lost_source(struct renaming *renaming)
+{
+	log_error("fs",
+		  "%s was replaced by another client during its rename: the new file was "
+		  "deleted, and %s has the value of the old one",
+		  renaming->from, renaming->to);
+	rename_finish(renaming, EIO);
+}
+
 /* The source's ACL, if the cache's was outdated. The result points into renaming->acl_memory. */
 static bool take_newer_acl(struct renaming *renaming)
 {
@@ -186,6 +205,7 @@ static void repair_target(struct renaming *renaming)
 /* The nodes are moved before events of later changes come, which are about the new ones. */
 static void renamed(struct renaming *renaming, const struct zk_reply *reply)
 {
+	bool has_lost_source = has_deleted_other_znode(renaming);
 	bool needs_repair = take_newer_acl(renaming);
 
 	znode_deleted(renaming->fs, from_path(renaming));
@@ -197,7 +217,9 @@ static void renamed(struct renaming *renaming, const struct zk_reply *reply)
 	if (renaming->source && renaming->source->attached &&
 	    (renaming->value->is_null || renaming->target == TARGET_FILE))
 		change_check_type(renaming->fs, renaming->source);
-	if (needs_repair)
+	if (has_lost_source)
+		report_lost_source(renaming);
+	else if (needs_repair)
 		repair_target(renaming);
 	else if (renaming->fs->options->posix && renaming->set_mzxid && renaming->source &&
 		 renaming->source->attached)
