@@ -184,6 +184,9 @@ static void seal_and_add_file(struct history_archive *archive)
 	give_up_on(archive, error);
 	if (!error)
 		add_file(archive);
+	if (archive->count > 1)
+		history_direct_pass_buffer(&archive->files[archive->count - 2].direct,
+					   &last_file(archive)->direct);
 }
 
 static bool is_full(const struct history_archive *archive, const struct history_file *file)

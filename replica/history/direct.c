@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -9,7 +10,8 @@ enum {
 	PAGE = 4096,
 	/* A smaller append is not worth waiting for the disk. */
 	APPEND_SIZE_MIN = 64 << 10,
-	BUFFER_SIZE = 1088 << 10,
+	/* The kernel pins one huge page, and hands it to the disk, faster than many small ones. */
+	BUFFER_SIZE = 2 << 20,
 };
 
 /* The name may have been given to another file since the caller opened it. */
@@ -21,16 +23,21 @@ static bool is_same_file(int fd, int other_fd)
 	       one.st_ino == other.st_ino;
 }
 
+static bool make_buffer(struct history_direct *direct)
+{
+	if (direct->buffer)
+		return true;
+	direct->buffer = aligned_alloc(BUFFER_SIZE, BUFFER_SIZE);
+	if (direct->buffer)
+		(void)madvise(direct->buffer, BUFFER_SIZE, MADV_HUGEPAGE); /* It is only a hint. */
+	return direct->buffer;
+}
+
 static bool open_file(struct history_direct *direct, const char *path, int fd)
 {
 	direct->fd = open(path, O_WRONLY | O_DIRECT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
-	if (direct->fd < 0)
-		return false;
-	if (is_same_file(fd, direct->fd))
-		direct->buffer = aligned_alloc(PAGE, BUFFER_SIZE);
-	if (!direct->buffer)
-		(void)close(direct->fd); /* Nothing was written. */
-	return direct->buffer;
+	direct->is_open = direct->fd >= 0;
+	return direct->is_open && is_same_file(fd, direct->fd) && make_buffer(direct);
 }
 
 /* Returns how many of the bytes it wrote; 0 after an error. */
@@ -61,7 +68,7 @@ bool history_direct_append(struct history_direct *direct, const char *path, int 
 
 	if (bytes_size(bytes) < APPEND_SIZE_MIN || direct->has_failed)
 		return false;
-	direct->has_failed = !direct->buffer && !open_file(direct, path, fd);
+	direct->has_failed = !direct->is_open && !open_file(direct, path, fd);
 	for (size_t done = 0, count; !direct->has_failed && done < bytes_size(bytes);
 	     done += count) {
 		count = append_some(direct, fd, data + done, bytes_size(bytes) - done,
@@ -78,8 +85,16 @@ void history_direct_forget(struct history_direct *direct)
 
 void history_direct_close(struct history_direct *direct)
 {
-	if (direct->buffer)
+	if (direct->is_open)
 		(void)close(direct->fd); /* Errors that matter are those of the sync. */
-	free(direct->buffer);
-	*direct = (struct history_direct){0};
+	*direct = (struct history_direct){.buffer = direct->buffer};
+}
+
+void history_direct_pass_buffer(struct history_direct *closed, struct history_direct *next)
+{
+	if (next && !next->buffer)
+		next->buffer = closed->buffer;
+	else
+		free(closed->buffer);
+	closed->buffer = NULL;
 }

@@ -14,8 +14,9 @@
  * with zeros. A zeroed struct is ready for use.
  */
 struct history_direct {
-	uint8_t *buffer; /* NULL until the file has been opened */
+	uint8_t *buffer; /* NULL until it is needed or passed on from the previous file */
 	int fd;
+	bool is_open;
 	bool has_failed;
 	uint64_t end; /* The buffer begins with the partial page that ends here; 0: it does not. */
 };
@@ -25,6 +26,9 @@ bool history_direct_append(struct history_direct *direct, const char *path, int 
 			   struct bytes bytes, uint64_t offset);
 /* The file was written in another way. */
 void history_direct_forget(struct history_direct *direct);
+/* The buffer stays, as a new huge page is costly. */
 void history_direct_close(struct history_direct *direct);
+/* Give it to the next file, or free it if that is NULL. */
+void history_direct_pass_buffer(struct history_direct *closed, struct history_direct *next);
 
 #endif

@@ -173,6 +173,7 @@ void history_file_close(struct history_file *file)
 	if (file->fd >= 0)
 		(void)close(file->fd); /* Errors that matter are those of the sync. */
 	history_direct_close(&file->direct);
+	history_direct_pass_buffer(&file->direct, NULL);
 	history_index_release(&file->index);
 	free(file->extents);
 	free(file->path);
