@@ -235,6 +235,20 @@ test_expect_success 'the record of an erase is readable unless it would give awa
 	test_fails_with "nsufficient permission" cli get /zookeeper/erased/0000000001
 '
 
+test_expect_success 'after an erase, log lists the changes below a deleted directory within its ACL' '
+	lines "create /gone" "create /gone/child x" "deleteall /gone" | cli &&
+	as super erase /gone &&
+	as super erase /log/private &&
+	zxid=$(as super stat /zookeeper/erased | sed -n "s/^pZxid = //p") &&
+	wait_for 30 "grep \"erases up to zxid $zxid are complete\" server/log" &&
+	as bob log -R /gone >out &&
+	test_equal 2 "$(grep -c /gone/child out)" &&
+	as alice log -R /log >out &&
+	test_equal 2 "$(grep -c hidden-name out)" &&
+	as bob log -R /log >out &&
+	! grep private out
+'
+
 test_expect_success 'an erase of a path that history does not know says so' '
 	as super erase /kyes 2>err &&
 	test_grep "Check the path" err &&

@@ -35,12 +35,12 @@ struct listing {
 
 /* ---- names ---- */
 
-/* A znode that did not exist then is not listable, and neither is one that is erased. */
+/* A znode that did not exist then is not listable. */
 static int look_at(struct past_inquiry *inquiry, struct directory *directory, zxid_t zxid)
 {
 	struct bytes path = buf_bytes(&directory->path);
 	struct history_znode found;
-	int error = history_read_znode(inquiry->reader, zxid, path, &found, &inquiry->message);
+	int error = history_read_metadata(inquiry->reader, zxid, path, &found, &inquiry->message);
 
 	inquiry->lookup_count++;
 	directory->first_zxid = directory->last_zxid = zxid;
@@ -51,7 +51,7 @@ static int look_at(struct past_inquiry *inquiry, struct directory *directory, zx
 		error = past_may_read(inquiry, path, found.stat.czxid, &found.acls);
 	}
 	directory->is_listable = error > 0;
-	return error > 0 || error == -ENOENT || error == -EIDRM ? 0 : error;
+	return error > 0 || error == -ENOENT ? 0 : error;
 }
 
 static bool is_known_at(const struct directory *directory, zxid_t zxid)
@@ -154,6 +154,9 @@ static int fill_page(struct listing *listing)
 			return result;
 		inquiry->lookup_count++;
 		is_seen = may_see(listing, &change);
+		/* The oldest changes may be removed while they are listed. */
+		if (is_seen == -ERANGE && !listing->query.is_forward)
+			return HISTORY_END;
 		if (is_seen < 0)
 			return is_seen;
 		if (is_seen)

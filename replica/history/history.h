@@ -95,11 +95,18 @@ struct history_znode {
 int history_read_znode(struct history_reader *reader, zxid_t zxid, struct bytes path,
 		       struct history_znode *ret_znode, struct error *ret_error);
 
+/* The same call without the value and its size, so it works for an erased znode too. */
+int history_read_metadata(struct history_reader *reader, zxid_t zxid, struct bytes path,
+			  struct history_znode *ret_znode, struct error *ret_error);
+
 /* The names of its children, in no order. */
 int history_read_children(struct history_reader *reader, zxid_t zxid, struct bytes path,
 			  struct jute_strings *ret_names, struct error *ret_error);
 
-/* The present ACL of the znode with that path and czxid, or the one that it was deleted with. */
+/*
+ * The present ACL of the znode with that path and czxid, or the one that it was deleted with.
+ * -ERANGE if the delete is not in the span, which may have shrunk since the caller saw the znode.
+ */
 int history_read_last_acls(struct history_reader *reader, struct bytes path, zxid_t czxid,
 			   struct zk_acls *ret_acls, struct error *ret_error);
 

@@ -234,7 +234,9 @@ int history_reader_find(struct history_reader *reader, struct history_place plac
 		*ret_znode = present->znode;
 		ret_znode->place = (struct history_place){present->zxid, UINT32_MAX};
 	}
-	if (bytes && ret_znode->is_erased)
+	if (!present->wants_data)
+		ret_znode->data = BYTES_NULL;
+	else if (ret_znode->is_erased)
 		return fail_about(reader, -EIDRM, "had a value that was erased", ret_error);
 	if (bytes)
 		keep_bytes(ret_znode, bytes);
@@ -266,10 +268,11 @@ static int undo_family(struct history_reader *reader, struct history_place from,
 	return found < 0 ? found : 0;
 }
 
-int history_read_znode(struct history_reader *reader, zxid_t zxid, struct bytes path,
-		       struct history_znode *ret_znode, struct error *ret_error)
+static int read_znode(struct history_reader *reader, zxid_t zxid, struct bytes path,
+		      enum history_want want, struct history_znode *ret_znode,
+		      struct error *ret_error)
 {
-	int error = history_reader_ask_at(reader, zxid, path, HISTORY_WANT_DATA, ret_error);
+	int error = history_reader_ask_at(reader, zxid, path, want, ret_error);
 	const struct history_place after = {.zxid = error ? 0 : zxid + 1};
 	struct history_record znode = {0};
 
@@ -288,6 +291,18 @@ int history_read_znode(struct history_reader *reader, zxid_t zxid, struct bytes 
 		.acls = znode.acls,
 	};
 	return 0;
+}
+
+int history_read_znode(struct history_reader *reader, zxid_t zxid, struct bytes path,
+		       struct history_znode *ret_znode, struct error *ret_error)
+{
+	return read_znode(reader, zxid, path, HISTORY_WANT_DATA, ret_znode, ret_error);
+}
+
+int history_read_metadata(struct history_reader *reader, zxid_t zxid, struct bytes path,
+			  struct history_znode *ret_znode, struct error *ret_error)
+{
+	return read_znode(reader, zxid, path, HISTORY_WANT_STAT, ret_znode, ret_error);
 }
 
 static bool is_delete(const struct history_entry *entry, struct bytes path)
@@ -311,7 +326,7 @@ static int find_deleted(struct history_reader *reader, zxid_t czxid,
 		if (result == 0 && ret_znode->stat.czxid == czxid)
 			return 0;
 	}
-	return result < 0 ? result : fail_about(reader, -ENOENT, "is not in history", ret_error);
+	return result < 0 ? result : -ERANGE;
 }
 
 int history_read_last_acls(struct history_reader *reader, struct bytes path, zxid_t czxid,

@@ -52,8 +52,9 @@ int history_reader_ask_at(struct history_reader *reader, zxid_t zxid, struct byt
 int history_reader_finish(struct history_reader *reader, int result, struct error *ret_error);
 
 /*
- * The znode that the loop was asked about, as it was just before a place. Its data and ACL are
- * copied to bytes, unless that is NULL. Its family is that of its own next change, or the present.
+ * The znode that the loop was asked about, as it was just before a place. Its ACL, and its data if
+ * that was asked for, are copied to bytes, unless that is NULL. Its family is that of its own next
+ * change, or the present.
  */
 int history_reader_find(struct history_reader *reader, struct history_place place,
 			struct buf *bytes, struct history_record *ret_znode,

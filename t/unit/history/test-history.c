@@ -360,6 +360,22 @@ static void test_the_last_acl_is_that_of_the_same_znode(void **state)
 	}
 }
 
+static void test_a_znode_whose_delete_has_left_the_span_is_not_reported_missing(void **state)
+{
+	struct recording *recording = *state;
+	struct zk_acls acls;
+	zxid_t czxid;
+
+	recording->options.size_max = 128 << 10;
+	recording_start(recording);
+	czxid = recording_create(recording, "/a", BYTES_NULL);
+	recording_delete(recording, "/a");
+	fill(recording, 300);
+	assert_int_equal(history_read_last_acls(recording->reader, bytes_of_text("/a"), czxid,
+						&acls, &recording->why),
+			 -ERANGE);
+}
+
 static void assert_last_author(struct recording *recording, const char *author)
 {
 	struct history_query query = {
@@ -452,6 +468,7 @@ int main(void)
 		TEST(test_an_erase_removes_the_values_of_a_subtree_and_no_others),
 		TEST(test_an_erase_removes_a_file_that_it_cannot_read),
 		TEST(test_the_last_acl_is_that_of_the_same_znode),
+		TEST(test_a_znode_whose_delete_has_left_the_span_is_not_reported_missing),
 		TEST(test_an_author_is_that_of_the_transaction_pointed_to_or_unknown),
 		TEST(test_a_rollback_gives_each_earlier_tree),
 	};
