@@ -149,6 +149,66 @@ test_expect_success 'the metrics have the span and the size' - <<\EOT
 	stop_zkfsd measured
 EOT
 
+test_expect_success 'a failed restore does not bring an erased value back' - <<\EOT
+	free_port &&
+	http_port=$ret_port &&
+	start_zkfsd refusing admin.enableServer=true "admin.serverPort=$http_port" "$super_digest" &&
+	"$PYTHON" "$srcdir/t/apache-data.py" snapshot last-epoch 0 /app@7fffffff00000001 &&
+	lines "create /key hunter2-hunter2" "delete /key" "erase /key" | as super &&
+	curl -s -H "Authorization: digest super:test" --data-binary @last-epoch/version-2/snapshot.0 \
+		"http://127.0.0.1:$http_port/commands/restore" &&
+	test_grep "continuing with its old data" refusing/log &&
+	span &&
+	wait_for 30 "! grep -l hunter2 refusing/data/zkfs-1/history.*" &&
+	stop_zkfsd refusing
+EOT
+
+# A script plays both voters. Like Apache's leader under load, it sends a snapshot of zxid 1 that
+# already has the value of zxid 3, and sends 2 and 3 together with UPTODATE.
+test_expect_success 'the history of an observer begins after all that its snapshot may hold' - <<\EOT
+	observers=3 &&
+	write_ensemble leader follower fuzzy -- initLimit=100 syncLimit=100 &&
+	cat "$srcdir/t/peer.py" - >leader.py <<-\END &&
+	INFORM, SET_DATA, FOLLOWING, LEADING, EPOCH = 8, 5, 1, 2, 1 << 32
+	quorum = socket.create_server(("127.0.0.1", port))
+	elections = [socket.create_server(("127.0.0.1", int(arg))) for arg in args]
+	print("listening", flush=True)
+	voters = [election.accept()[0] for election in elections]
+	for voter, state in zip(voters, (LEADING, FOLLOWING)):
+	    voter.sendall(string(struct.pack(">iqqqqi", state, 1, 0, 1, 1, 1)))
+	s = quorum.accept()[0]
+	assert next_packet(s)[0] == OBSERVERINFO
+	s.sendall(packet(LEADERINFO, EPOCH, struct.pack(">i", 0x10000)))
+	assert next_packet(s)[0] == ACKEPOCH
+
+	def znode(path, data, version=0):
+	    return string(path) + string(data) + struct.pack(">5q3i2q", -1, *[0] * 4, version, *[0] * 4)
+
+	def inform(counter):
+	    head = struct.pack(">qiqqi", 1, counter, EPOCH + counter, 0, SET_DATA)
+	    body = string(b"/a") + string(b"value-%d" % counter) + struct.pack(">i", counter)
+	    return packet(INFORM, EPOCH + counter, head + body)
+
+	s.sendall(packet(SNAP, EPOCH + 1) + bytes(8) + znode(b"", b"") + znode(b"/a", b"value-3", 3) +
+	          string(b"/") + string(b"BenWasHere") + packet(NEWLEADER, EPOCH))
+	assert next_packet(s)[0] == ACK
+	s.sendall(inform(2) + inform(3) + packet(UPTODATE, -1))
+	is_over(s)
+	END
+	{
+		timeout 120 "$PYTHON" leader.py "$(cat leader/quorum_port)" none \
+			"$(cat leader/election_port)" "$(cat follower/election_port)" >leader.out &
+	} &&
+	leader_pid=$! &&
+	wait_for 30 "grep listening leader.out" &&
+	launch_zkfsd fuzzy &&
+	wait_for 60 "backup exact --at 0x100000003 fuzzy/zoo.cfg" &&
+	stop_zkfsd fuzzy &&
+	wait "$leader_pid" &&
+	test_fails_with "history reaches from zxid 0x100000003 " \
+		backup wrong --at 0x100000001 fuzzy/zoo.cfg
+EOT
+
 # fill_disk KIB: another program leaves that much of the small disk free.
 fill_disk () {
 	fallocate -l "$(($(df -k --output=avail small/data | tail -n 1) - $1))K" small/data/ballast

@@ -81,10 +81,9 @@ static void perform_role(struct driver *driver, const struct zab_action *action)
 	driver->measures->proposals = (struct monitor_proposals){-1, -1, -1};
 	driver->measures->role_ms = loop_now_ms(driver->loop);
 	driver_note_role(driver, action);
-	if (!action->is_serving)
-		return;
-	data_dir_forget_bootstrap(driver->config->data_dir);
-	driver_begin_history(driver);
+	driver_plan_history(driver, action->is_serving);
+	if (action->is_serving)
+		data_dir_forget_bootstrap(driver->config->data_dir);
 }
 
 static bool perform_rest(struct driver *driver, const struct zab_action *action)
@@ -247,6 +246,7 @@ static void run_turn(struct loop_hook *hook)
 	driver_update_intake(driver, whole_of(driver)->late_turns > 0);
 	driver_reload_if_wanted(driver);
 	driver_update_peers(driver);
+	driver_begin_history_if_due(driver);
 	driver_write_tree(driver);
 	driver_follow_erases(driver);
 	history_serve(driver->history, replica_tree(driver->replica));

@@ -109,7 +109,7 @@ int driver_open_store(struct driver *driver, struct error *ret_error)
 		return explain(driver, error, ret_error);
 	replica_set_metrics(driver->replica, driver->metrics);
 	driver->disk->written = store_state(driver->store)->tree_zxid;
-	if (!config_is_ensemble(driver->config))
-		driver_begin_history(driver);
+	driver->disk->appended = 0;
+	driver_plan_history(driver, !config_is_ensemble(driver->config));
 	return 0;
 }

@@ -44,6 +44,11 @@ void driver_follow_erases(struct driver *driver)
 	past->erases = top ? report_erases(driver->history, top) : NULL;
 }
 
+void driver_repeat_erases(struct driver *driver)
+{
+	driver->past->erases_czxid = -1;
+}
+
 /* ---- jobs ---- */
 
 struct past_job *driver_new_past_job(struct driver *driver, const struct auth_ids *ids)

@@ -28,6 +28,8 @@ void driver_forget_past(struct driver *driver, connection_id_t connection);
 void driver_poll_past(struct driver *driver);
 /* Once in a turn: report new erases to the history. */
 void driver_follow_erases(struct driver *driver);
+/* The history was unloaded. Loading it records erased values again, so report all erases again. */
+void driver_repeat_erases(struct driver *driver);
 /* Before the HTTP port, the history and news_fd are closed. */
 void driver_close_past(struct driver *driver);
 

@@ -8,6 +8,7 @@
 #include "replica/driver/driver_commit.h"
 #include "replica/driver/driver_history.h"
 #include "replica/driver/driver_open.h"
+#include "replica/driver/driver_past.h"
 #include "replica/driver/driver_store.h"
 #include "replica/store/data_dir.h"
 #include "src/base/assert.h"
@@ -25,6 +26,7 @@ static void close_data(struct driver *driver)
 	driver->ticked = false;
 	(void)uv_idle_stop(&driver->gather->look); /* always 0 */
 	history_unload(driver->history);
+	driver_repeat_erases(driver);
 	store_close(driver->store);
 	replica_free(driver->replica);
 	driver->store = NULL;

@@ -217,10 +217,26 @@ void driver_write_tree(struct driver *driver)
 		hand_tree_over(driver, tree);
 }
 
-void driver_begin_history(struct driver *driver)
+/*
+ * A snapshot of Apache's may hold parts of any transaction that arrived before UPTODATE. A learner
+ * serves from then on, but applies the last of them only when they are in its log.
+ */
+void driver_plan_history(struct driver *driver, bool is_serving)
 {
-	struct tree *tree = replica_tree(driver->replica);
+	if (!is_serving)
+		driver->disk->appended = 0;
+	driver->disk->wants_history = is_serving;
+	driver->disk->history_zxid = driver->disk->appended;
+	driver_begin_history_if_due(driver);
+}
 
+void driver_begin_history_if_due(struct driver *driver)
+{
+	struct tree *tree = driver->disk->wants_history ? replica_tree(driver->replica) : NULL;
+
+	if (!tree || tree_zxid(tree) < driver->disk->history_zxid)
+		return;
+	driver->disk->wants_history = false;
 	if (history_begin(driver->history, tree) && tree_zxid(tree) != driver->disk->written)
 		driver->disk->wants_writeout = true;
 }
@@ -273,6 +289,7 @@ static void append(struct driver *driver, const struct zab_action *action)
 
 	note_proposal(driver, action->txn->size);
 	driver->disk->append_count++;
+	driver->disk->appended = action->zxid;
 	if (error == 0)
 		return;
 	(void)snprintf(sentence, sizeof(sentence),

@@ -15,7 +15,10 @@ struct driver_disk {
 	zxid_t last_changed; /* The tree had this zxid in the last turn. */
 	msec_t last_changed_ms; /* The tree reached last_changed at this time. */
 	enum driver_staging staging;
-	bool wants_writeout;    /* A crash before the next write-out would cost a new history. */
+	bool wants_writeout; /* A crash before the next write-out would cost a new history. */
+	bool wants_history;  /* History is to begin once the tree has reached history_zxid. */
+	zxid_t history_zxid;
+	zxid_t appended;        /* This is the last append since the replica stopped serving. */
 	bool wants_reload;      /* The tree was dropped for a snapshot that never arrived. */
 	uint64_t request_count; /* These requests arrived since the last commit was reported. */
 	uint64_t append_count;  /* These transactions were appended since then. */
@@ -25,8 +28,10 @@ struct driver_disk {
 extern const struct store_events driver_store_events;
 /* Return false if the action is not one for the store. */
 bool driver_perform_store(struct driver *driver, const struct replica_action *action);
-/* Call it whenever the replica begins to serve. */
-void driver_begin_history(struct driver *driver);
+/* Call it whenever the replica begins to serve, or takes a role in which it does not serve. */
+void driver_plan_history(struct driver *driver, bool is_serving);
+/* Call it once in a turn, before driver_write_tree. */
+void driver_begin_history_if_due(struct driver *driver);
 /* Return whether the store can take more from the leader. */
 bool driver_store_has_room(struct driver *driver);
 /* Call these four once a turn. While the loop is late, no new transaction is admitted. */
