@@ -653,6 +653,7 @@ bool leader_advance(struct zab *zab)
 		if (zab->current_epoch != lead->epoch)
 			enter_epoch(zab, ZAB_MEMBER);
 		enter(zab, LEAD_SYNC);
+		lead->ping_at_ms = zab->now_ms + zab->config.tick_ms / 2;
 		leader_for_each(zab, learner) if (learner->phase == LEARNER_PROMISED)
 			leader_catch_up(zab, learner);
 		return true;

@@ -427,6 +427,25 @@ static bool is_streaming_to_voter(const struct zab *zab)
 	return false;
 }
 
+/*
+ * The sync of one voter can take longer than initLimit, and those that are done must wait for it:
+ * without them there is no quorum either. No learner answers a PING before UPTODATE.
+ */
+static void keep_waiting_learners(struct zab *zab)
+{
+	const struct zab_packet packet = zab_plain(ZAB_PING, zab->lead.proposed);
+
+	leader_for_each(zab, learner)
+	{
+		if (learner->phase != LEARNER_ACKED)
+			continue;
+		zab_send_packet(zab, learner->link, &packet);
+		learner->deadline_ms =
+			zab->now_ms + zab_init_limit_ms(zab) + zab_sync_limit_ms(zab);
+	}
+	zab->lead.ping_at_ms = zab->now_ms + zab->config.tick_ms / 2;
+}
+
 void leader_tick(struct zab *zab)
 {
 	struct lead *lead = &zab->lead;
@@ -447,6 +466,8 @@ void leader_tick(struct zab *zab)
 			lead->deadline_ms = zab->now_ms + zab_init_limit_ms(zab);
 		if (zab->now_ms >= lead->deadline_ms)
 			zab_leave(zab, LOG_LEVEL_WARN, "no quorum has followed within initLimit");
+		else if (lead->phase == LEAD_SYNC && zab->now_ms >= lead->ping_at_ms)
+			keep_waiting_learners(zab);
 		return;
 	}
 	if (!zab->is_master)
@@ -472,6 +493,8 @@ msec_t leader_next_tick_ms(const struct zab *zab)
 		next = earlier(lead->retire_at_ms, earlier(lead->ping_at_ms, lead->check_at_ms));
 	else
 		next = earlier(next, lead->lonely_until_ms);
+	if (lead->phase == LEAD_SYNC)
+		next = earlier(next, lead->ping_at_ms);
 	if (lead->handover.phase != HANDOVER_NONE)
 		next = earlier(next, lead->handover.deadline_ms);
 	leader_for_each(zab, learner)

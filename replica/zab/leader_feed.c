@@ -51,7 +51,8 @@ void leader_answer(struct zab *zab, struct learner *learner, const struct zab_pa
 	struct feed *feed = &learner->feed;
 	struct held_answer *answer;
 
-	if (!feed->is_behind) {
+	/* A portion may have brought every commit, although the learner is still behind. */
+	if (!feed->is_behind || learner->informed >= zab->lead.informed) {
 		zab_send_packet(zab, learner->link, packet);
 		return;
 	}

@@ -272,7 +272,11 @@ bool zab_is_synced_quorum(const struct zab *zab, const struct members *members)
 
 	zab_voters_init(zab, &voters);
 	zab_voters_add(&voters, zab->config.myid);
-	leader_for_each(zab, learner) if (learner->phase == LEARNER_SYNCED && !learner->is_observer)
-		zab_voters_add(&voters, learner->sid);
+	leader_for_each(zab, learner)
+	{
+		if (learner->phase == LEARNER_SYNCED && !learner->feed.is_behind &&
+		    !learner->is_observer)
+			zab_voters_add(&voters, learner->sid);
+	}
 	return zab_voters_are_quorum_of(&voters, members);
 }

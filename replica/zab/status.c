@@ -7,7 +7,7 @@ static void count_learners(const struct zab *zab, struct zab_status *status)
 	leader_for_each(zab, learner)
 	{
 		status->learner_count++;
-		if (learner->phase != LEARNER_SYNCED)
+		if (learner->phase != LEARNER_SYNCED || learner->feed.is_behind)
 			continue;
 		if (learner->is_observer)
 			status->synced_observer_count++;

@@ -346,6 +346,90 @@ static void test_follower_that_joins_confirms_the_round_in_flight(void **state)
 	assert_trace("received 7, received 5");
 }
 
+/* ---- learners that catch up ---- */
+
+/* Follower 3 serves and has every commit, but its link has not drained after a large portion. */
+static void join_3_behind(void)
+{
+	static const uint8_t zeros[3 << 19];
+	struct blob *txn = blob_new(bytes_of(zeros, sizeof(zeros)));
+
+	lead_with_1();
+	info(LINK_3, 3, ZAB_FOLLOWERINFO, 1, 0);
+	ackepoch(LINK_3, 0x100000002, 1);
+	zab_propose(rig.zab, 0x200000001, txn);
+	zab_propose(rig.zab, 0x200000002, txn);
+	blob_unref(txn);
+	zab_logged(rig.zab, 0x200000002);
+	hear(LINK_1, ZAB_ACK, 0x200000002);
+	(void)take_trace(); /* other tests tell */
+	hear(LINK_3, ZAB_ACK, 0x200000000);
+	assert_trace("3:UPTODATE ffffffffffffffff, 3:COMMIT 200000001, 3:COMMIT 200000002, "
+		     "await d");
+}
+
+static void test_syncs_of_a_learner_that_is_behind_keep_their_places(void **state)
+{
+	(void)state;
+	join_3_behind();
+	zab_sync(rig.zab, LINK_3);
+	propose();
+	zab_sync(rig.zab, LINK_3);
+	propose();
+	zab_logged(rig.zab, 0x200000004);
+	(void)take_trace(); /* proposals, and the first round */
+	hear(LINK_1, ZAB_ACK, 0x200000004);
+	zab_link_drained(rig.zab, LINK_3, NULL);
+	assert_trace("3:SYNC 0, 1:COMMIT 200000003, 1:COMMIT 200000004, deliver 200000003, "
+		     "deliver 200000004, 3:PROPOSAL 200000003, 3:COMMIT 200000003, 3:SYNC 0, "
+		     "3:PROPOSAL 200000004, 3:COMMIT 200000004");
+}
+
+static void test_learner_that_is_behind_is_not_counted_as_synced(void **state)
+{
+	struct zab_status status;
+
+	(void)state;
+	join_3_behind();
+	zab_link_closed(rig.zab, LINK_1);
+	zab_get_status(rig.zab, &status);
+	assert_int_equal(status.synced_follower_count, 0);
+	assert_false(zab_is_synced_quorum(rig.zab, &rig.config.members));
+	zab_link_drained(rig.zab, LINK_3, NULL);
+	zab_get_status(rig.zab, &status);
+	assert_int_equal(status.synced_follower_count, 1);
+	assert_true(zab_is_synced_quorum(rig.zab, &rig.config.members));
+}
+
+static void test_learners_wait_with_a_new_leader_for_a_long_snapshot(void **state)
+{
+	msec_t end_ms;
+
+	(void)state;
+	lead();
+	info(LINK_1, 1, ZAB_FOLLOWERINFO, 1, 0);
+	info(LINK_3, OBSERVER, ZAB_OBSERVERINFO, 1, 0);
+	zab_epochs_durable(rig.zab);
+	ackepoch(LINK_1, 0x000000005, 0);
+	ackepoch(LINK_3, 0x100000002, 1);
+	zab_epochs_durable(rig.zab);
+	zab_snapshot_opened(rig.zab, LINK_1, 0x100000001);
+	hear(LINK_3, ZAB_ACK, 0x200000000);
+	(void)take_trace(); /* other tests tell */
+	end_ms = rig.now_ms + 3 * rig.config.init_limit * rig.config.tick_ms;
+	while (rig.now_ms < end_ms) {
+		rig.now_ms += rig.config.tick_ms / 2;
+		assert_true(zab_next_tick_ms(rig.zab) <= rig.now_ms);
+		zab_tick(rig.zab, rig.now_ms);
+		assert_trace("3:PING 200000000");
+	}
+	zab_snapshot_sent(rig.zab, LINK_1);
+	(void)take_trace(); /* up to NEWLEADER */
+	hear(LINK_1, ZAB_ACK, 0x200000000);
+	assert_trace("deliver 100000002, leading 2, 1:UPTODATE ffffffffffffffff, "
+		     "3:UPTODATE ffffffffffffffff");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -367,6 +451,9 @@ int main(void)
 		order_test(test_observer_confirms_no_sync),
 		order_test(test_sync_of_a_lost_learner_is_not_answered),
 		order_test(test_follower_that_joins_confirms_the_round_in_flight),
+		order_test(test_syncs_of_a_learner_that_is_behind_keep_their_places),
+		order_test(test_learner_that_is_behind_is_not_counted_as_synced),
+		order_test(test_learners_wait_with_a_new_leader_for_a_long_snapshot),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
