@@ -166,7 +166,7 @@ SH_TESTS = \
 	%D%/t4630-past-ensemble.sh \
 	%D%/t4632-past-mixed.sh \
 	%D%/t4634-history-model.sh \
-	%D%/t4630-catch-up.sh
+	%D%/t4640-catch-up.sh
 
 include t/sim/local.mk
 TESTS += $(SH_TESTS)

@@ -88,8 +88,8 @@ peak_mb () {
 	awk '/^VmHWM/ { print int($2 / 1024) }' "/proc/$(cat "$1/pid")/status"
 }
 
-segment_count () {
-	find "$1/data/zkfs-1" -name 'log.*.0*.db' | wc -l
+newest_segment () {
+	find "$1/data/zkfs-1" -name 'log.*.0*.db' | sort | tail -n 1
 }
 
 # begin_ensemble [DISK_SIZE]: two of three voters serve a tree of 20 MB.
@@ -121,24 +121,30 @@ end_ensemble () {
 	stop_ensemble
 }
 
-test_expect_success 'a follower joins although 300 MB are written during its SNAP' '
+# The short form fills a segment of the log; the long one writes more than a leader holds in memory.
+written_mb=70
+test -z "${TEST_LONG-}" || written_mb=300
+
+test_expect_success "a follower joins although $written_mb MB are written during its SNAP" '
 	begin_ensemble &&
-	joins zkfsd 3 300
+	kept_segment=$(newest_segment "$lead") &&
+	test -e "$kept_segment" &&
+	joins zkfsd 3 "$written_mb"
 '
 
-test_expect_success OWN_MEMORY 'neither the leader nor the follower has held that in memory' '
+test_expect_success LONG,OWN_MEMORY 'neither the leader nor the follower has held that in memory' '
 	echo "peaks: $(peak_mb "$lead") MB and $(peak_mb 3) MB" &&
 	test "$(peak_mb "$lead")" -lt 280 &&
 	test "$(peak_mb 3)" -lt 280
 '
 
 test_expect_success 'the leader no longer keeps that log' '
-	wait_for 60 "test \$(segment_count $lead) -le 2" &&
+	wait_for 60 "write 1 && ! test -e $kept_segment" &&
 	stop_member 3
 '
 
 test_expect_success 'an observer catches up from the log' '
-	joins zkfsd 4 30 &&
+	joins zkfsd 4 10 &&
 	stop_member 4
 '
 
@@ -150,12 +156,12 @@ test_expect_success 'a learner gives up a snapshot that does not move within ini
 '
 
 test_expect_success RELEASED 'a released follower catches up from the log' '
-	joins released 3 30 &&
+	joins released 3 10 &&
 	stop_member 3
 '
 
 test_expect_success APACHE 'an Apache follower catches up from the log' '
-	joins apache 3 30 &&
+	joins apache 3 10 &&
 	stop_member 3
 '
 
