@@ -96,7 +96,8 @@ static int check_directory(struct config *config, const char *key, const char *d
 	return config_fail(
 		config, &(struct place){.file = config->file, .key = key},
 		"%s has no server data, and datadir.autocreate=false forbids creating it; is its "
-		"disk mounted? Initialize a new server with zkServer-initialize.sh",
+		"disk mounted? Use zkServer-initialize.sh only for a new ensemble; otherwise see "
+		"Replace a disk in zkfsd-operations(7)",
 		directory);
 }
 

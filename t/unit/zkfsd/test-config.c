@@ -598,7 +598,8 @@ static void without_autocreate_a_directory_without_data_is_refused(void **state)
 	char *text = mem_printf("dataDir=%s\nclientPort=1\ndatadir.autocreate=false\n", directory);
 	char *sentence = mem_printf("%s/zoo.cfg: dataDir: %s has no server data, and "
 				    "datadir.autocreate=false forbids creating it; is its disk "
-				    "mounted? Initialize a new server with zkServer-initialize.sh",
+				    "mounted? Use zkServer-initialize.sh only for a new ensemble; "
+				    "otherwise see Replace a disk in zkfsd-operations(7)",
 				    directory, directory);
 
 	assert_int_equal(load_texts(&config, text, "1"), -EINVAL);
