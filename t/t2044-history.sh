@@ -80,6 +80,15 @@ test_expect_success 'a backup at a time leaves out an erased value, and says so'
 	! grep -ra hunter2 erased server/data/zkfs-1/history.*
 EOT
 
+test_expect_success 'so does a backup of a running server just after the erase' '
+	start_zkfsd erasing "$super_digest" &&
+	lines "create /key hunter2-hunter2" "stat /key" "delete /key" "erase /key" | as super >stat &&
+	backup just-erased --at "$(sed -n "s/^cZxid = //p" stat)" erasing/zoo.cfg 2>said &&
+	stop_zkfsd erasing &&
+	test_grep "the value of /key was erased" said &&
+	! grep -ra hunter2 just-erased
+'
+
 test_expect_success 'a restore of such a backup begins a new history' '
 	"$builddir/zkfsd" --restore stopped/data server/zoo.cfg &&
 	start_zkfsd &&

@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 #include <time.h>
 
 #include "replica/data/import.h"
@@ -17,6 +18,7 @@
 #include "replica/tree/replay.h"
 #include "src/base/local_time.h"
 #include "src/base/number.h"
+#include "src/zk/past.h"
 
 /* A running server makes its newest transactions readable with its next write-out. */
 enum { PATIENCE_MS = 10000, PAUSE_NS = 200000000 };
@@ -31,7 +33,8 @@ struct backup {
 	struct history_rollback *rollback;
 	zxid_t logged_zxid;
 	zxid_t committed_zxid;
-	zxid_t zxid; /* of the moment; -1 while it is unknown */
+	bool may_lack_erase; /* The log may have an erase that the stored tree lacks. */
+	zxid_t zxid;         /* of the moment; -1 while it is unknown */
 	struct tree *tree;
 	struct replay replay;
 };
@@ -57,6 +60,9 @@ static int note_txn(zxid_t zxid, struct bytes txn, void *data, struct error *ret
 	if (backup->request->when.kind != ZK_WHEN_ZXID && zxid > backup->reader.tree.head.zxid &&
 	    txn_decode_header(txn, &header) == 0 && header.time <= backup->time_ms)
 		backup->zxid = zxid;
+	if (zxid > backup->reader.tree.head.zxid &&
+	    memmem(txn.data, bytes_size(txn), ZK_PAST_ERASED_PATH, strlen(ZK_PAST_ERASED_PATH)))
+		backup->may_lack_erase = true;
 	return 0;
 }
 
@@ -96,6 +102,7 @@ static int find_moment(struct backup *backup, struct error *ret_error)
 		return error_set(ret_error, -EAGAIN, "%s has no history that leads to its tree",
 				 backup->files.data);
 	backup->logged_zxid = backup->committed_zxid = head->zxid;
+	backup->may_lack_erase = false;
 	backup->zxid = when->kind == ZK_WHEN_ZXID ? when->value : -1;
 	error = store_reader_read_log(&backup->reader, note_row, note_txn, backup, ret_error);
 	if (!error && backup->zxid < 0)
@@ -117,12 +124,14 @@ static void close_files(struct backup *backup)
 	store_reader_close(&backup->reader);
 }
 
+/* Only a rollback leaves erased values out, so it has to start after the erase. */
 static int await_moment(struct backup *backup, struct error *ret_error)
 {
 	msec_t deadline_ms = msec_monotonic() + PATIENCE_MS;
 	int error;
 
-	while ((error = find_moment(backup, ret_error)) == -EAGAIN &&
+	while (((error = find_moment(backup, ret_error)) == -EAGAIN ||
+		(!error && backup->may_lack_erase)) &&
 	       msec_monotonic() < deadline_ms && data_dir_is_locked(backup->files.data)) {
 		close_files(backup);
 		(void)nanosleep(&(struct timespec){.tv_nsec = PAUSE_NS},

@@ -45,7 +45,8 @@ static bool concerns(const struct history_erase *erase, const struct history_fil
 	return file->head.first_zxid <= erase->zxid && file->head.erased_zxid < erase->zxid;
 }
 
-static bool concerns_any(const struct history_erase *erase, const struct history_archive *archive)
+bool history_erase_is_pending(const struct history_erase *erase,
+			      const struct history_archive *archive)
 {
 	for (size_t i = 0; i < archive->count; i++)
 		if (concerns(erase, &archive->files[i]))
@@ -60,7 +61,7 @@ void history_eraser_add(struct history_eraser *eraser, struct list *erases,
 		struct history_erase *erase = list_item(at, struct history_erase, link);
 
 		list_remove(at);
-		if (!concerns_any(erase, archive)) {
+		if (!history_erase_is_pending(erase, archive)) {
 			free(erase);
 			continue;
 		}

@@ -27,6 +27,10 @@ struct history_eraser {
 struct history_erase *history_erase_new(struct bytes path, zxid_t zxid);
 void history_erases_free(struct list *erases);
 
+/* Whether a file may still have values that the erase removes. */
+bool history_erase_is_pending(const struct history_erase *erase,
+			      const struct history_archive *archive);
+
 void history_eraser_init(struct history_eraser *eraser);
 void history_eraser_release(struct history_eraser *eraser);
 

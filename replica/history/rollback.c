@@ -6,13 +6,16 @@
 #include <string.h>
 
 #include "replica/history/cursor.h"
+#include "replica/history/eraser.h"
 #include "src/base/mem.h"
+#include "src/zk/past.h"
 #include "src/zk/path.h"
 
 struct history_rollback {
 	struct history_archive archive;
 	struct history_cursor cursor;
-	struct map erased; /* struct erased_path: the znodes that lack their value so far */
+	struct map erased;  /* struct erased_path: the znodes that lack their value so far */
+	struct list erases; /* struct history_erase: those that the server has not completed */
 };
 
 struct erased_path {
@@ -27,6 +30,7 @@ struct history_rollback *history_rollback_open(const char *dir, zxid_t zxid, uin
 	history_archive_init(&rollback->archive, &(struct history_options){.dir = dir});
 	history_cursor_init(&rollback->cursor, &rollback->archive, NULL);
 	map_init(&rollback->erased);
+	list_init(&rollback->erases);
 	if (history_archive_load(&rollback->archive,
 				 &(struct history_target){.zxid = zxid, .digest = digest}))
 		return rollback;
@@ -47,6 +51,7 @@ void history_rollback_close(struct history_rollback *rollback)
 	map_for_each (&rollback->erased, at)
 		forget_erased(rollback, at);
 	map_release(&rollback->erased);
+	history_erases_free(&rollback->erases);
 	history_cursor_release(&rollback->cursor);
 	history_archive_release(&rollback->archive);
 	free(rollback);
@@ -67,6 +72,36 @@ int history_rollback_find_zxid(struct history_rollback *rollback, msec_t time_ms
 }
 
 /* ---- undoing ---- */
+
+static void find_pending_erases(struct history_rollback *rollback, const struct tree *tree)
+{
+	const struct znode *top = tree_find(tree, bytes_of_text(ZK_PAST_ERASED_PATH));
+
+	for (const struct znode *at = NULL; top && (at = znode_next_child(top, at));) {
+		struct history_erase *erase;
+
+		if (at->data_size == 0 || !zk_path_is_valid(znode_data(at)))
+			continue;
+		erase = history_erase_new(znode_data(at), at->czxid);
+		if (history_erase_is_pending(erase, &rollback->archive))
+			list_append(&rollback->erases, &erase->link);
+		else
+			free(erase);
+	}
+}
+
+static bool awaits_erase(const struct history_rollback *rollback,
+			 const struct history_record *record)
+{
+	list_for_each (&rollback->erases, at) {
+		const struct history_erase *erase = list_item(at, struct history_erase, link);
+
+		if (record->kind != TREE_EDIT_CREATE && record->place.zxid <= erase->zxid &&
+		    zk_path_is_within(record->path, erase->path))
+			return true;
+	}
+	return false;
+}
 
 static void note_erased(struct history_rollback *rollback, const struct history_record *record)
 {
@@ -136,6 +171,7 @@ static int undo_after(struct history_rollback *rollback, struct tree *tree, zxid
 			return -EIO;
 		if (record.place.zxid <= zxid)
 			return 0;
+		record.is_erased = record.is_erased || awaits_erase(rollback, &record);
 		if (contradicts(rollback, entry, tree) || undo(tree, &record) < 0)
 			return error_set(ret_error, -EIO,
 					 "the history does not fit the tree at zxid 0x%" PRIx64,
@@ -153,6 +189,7 @@ int history_rollback_run(struct history_rollback *rollback, struct tree *tree, z
 
 	if (zxid < span.first_zxid || zxid > span.last_zxid)
 		return -ERANGE;
+	find_pending_erases(rollback, tree);
 	error = undo_after(rollback, tree, zxid, ret_error);
 	if (error)
 		return error;

@@ -450,6 +450,31 @@ static void test_a_rollback_gives_each_earlier_tree(void **state)
 	assert_int_equal(erased_count, 0);
 }
 
+static void test_a_rollback_applies_an_erase_that_has_not_reached_the_files(void **state)
+{
+	struct recording *recording = *state;
+	struct history_rollback *rollback;
+	struct tree *tree;
+	int erased_count = 0;
+	zxid_t zxid;
+
+	recording_start(recording);
+	zxid = recording_create(recording, "/a", bytes_of_text("secret"));
+	recording_delete(recording, "/a");
+	recording_create(recording, "/zookeeper/erased", BYTES_NULL);
+	recording_create(recording, "/zookeeper/erased/0", bytes_of_text("/a"));
+	recording_write_out(recording);
+	tree = tree_copy(recording->tree, true);
+	rollback = history_rollback_open(recording->dir, tree_zxid(tree), tree_digest(tree));
+	assert_int_equal(history_rollback_run(rollback, tree, zxid, count_erased, &erased_count,
+					      &recording->why),
+			 0);
+	assert_int_equal(erased_count, 1);
+	assert_int_equal(tree_find(tree, bytes_of_text("/a"))->data_size, 0);
+	history_rollback_close(rollback);
+	tree_free(tree);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, recording_setup, recording_teardown)
 
 int main(void)
@@ -471,6 +496,7 @@ int main(void)
 		TEST(test_a_znode_whose_delete_has_left_the_span_is_not_reported_missing),
 		TEST(test_an_author_is_that_of_the_transaction_pointed_to_or_unknown),
 		TEST(test_a_rollback_gives_each_earlier_tree),
+		TEST(test_a_rollback_applies_an_erase_that_has_not_reached_the_files),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
