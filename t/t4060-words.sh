@@ -142,10 +142,19 @@ test_expect_success 'mntr: what does not change with time is what Apache says' '
 	do
 		for kind in apache zkfsd
 		do
-			grep -E "^zk_(server_state|peer_state|znode_count|watch_count|ephemerals_count|global_sessions|local_sessions|learners|synced_[a-z_]*|(last|min|max)_proposal_size|num_alive_connections|quorum_size|digest_mismatches_count|outstanding_requests)	" \
+			grep -E "^zk_(server_state|peer_state|znode_count|watch_count|ephemerals_count|global_sessions|local_sessions|learners|synced_[a-z_]*|num_alive_connections|quorum_size|digest_mismatches_count|outstanding_requests)	" \
 				"$kind.$role.mntr" >"$kind.some" || return 1
 		done &&
 		test_cmp apache.some zkfsd.some || return 1
+	done
+'
+
+test_expect_success 'mntr: a proposal is as large as on Apache, plus at most its author' '
+	for key in last min max
+	do
+		theirs=$(sed -n "s/^zk_${key}_proposal_size	//p" apache.leader.mntr) &&
+		ours=$(sed -n "s/^zk_${key}_proposal_size	//p" zkfsd.leader.mntr) &&
+		test "$ours" -ge "$theirs" && test "$ours" -le $((theirs + 20)) || return 1
 	done
 '
 
