@@ -45,7 +45,7 @@ static int check_directory(const struct config *config, const char *key, const c
 	is_made = strlen(path) >= strlen(directory);
 	if (error)
 		error_set(ret_error, error, "%s: %s: %s can't be %s: %s", config->file, key,
-			  is_made ? path : directory, is_made ? "written to" : "made",
+			  is_made ? path : directory, is_made ? "written to" : "created",
 			  strerror(-error));
 	if (error == -EACCES && stat(path, &file) == 0)
 		error_set(ret_error, error, "%s; %s belongs to user %u, and zkfsd runs as user %u",
