@@ -244,11 +244,18 @@ void history_archive_append(struct history_archive *archive, struct buf *chunk)
 int history_archive_take_dirty(struct history_archive *archive, uint32_t *ret_number)
 {
 	for (size_t i = 0; i < archive->count; i++) {
-		if (!archive->files[i].is_dirty)
+		struct history_file *file = &archive->files[i];
+		int fd;
+
+		if (!file->is_dirty)
 			continue;
-		archive->files[i].is_dirty = false;
-		*ret_number = archive->files[i].number;
-		return fcntl(archive->files[i].fd, F_DUPFD_CLOEXEC, 0);
+		/* ThreadSanitizer would take a duplicate for a socket that libuv has closed. */
+		fd = open(file->path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+		if (fd < 0)
+			continue;
+		file->is_dirty = false;
+		*ret_number = file->number;
+		return fd;
 	}
 	if (!archive->is_dir_dirty || archive->count == 0)
 		return -1;
