@@ -87,7 +87,7 @@ joins_by () {
 	else
 		test_equal "$joins_generation" "$(generation_of "$2")" &&
 		tail -c "+$joins_log" "$2/log" >joins.log &&
-		test_equal "$(test "$1" = TRUNC && echo 1 || echo 0)" "$(grep -c "cuts the log" joins.log)"
+		test_equal "$(test "$1" = TRUNC && echo 1 || echo 0)" "$(grep -c "truncating the log" joins.log)"
 	fi
 }
 
