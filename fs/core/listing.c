@@ -16,6 +16,8 @@ struct listing {
 	struct map names;
 	zxid_t czxid;
 	uint32_t cversion; /* the one that the server has, if every change had an event */
+	/* The session's last zxid when a name was last deleted, or -1. */
+	zxid_t seen_at_delete;
 };
 
 struct listed {
@@ -63,7 +65,8 @@ static struct listing *listing_of(struct znode_cache *cache, struct znode *dir)
 		return dir->listing;
 	listing = mem_alloc(sizeof(*listing));
 	*listing = (struct listing){.czxid = dir->stat.czxid,
-				    .cversion = (uint32_t)dir->stat.cversion};
+				    .cversion = (uint32_t)dir->stat.cversion,
+				    .seen_at_delete = -1};
 	map_init(&listing->names);
 	for (size_t at = 0; jute_strings_next(&dir->children, &at, &name);) {
 		if (bytes_size(name) > 0 && !map_find(&listing->names, name))
@@ -115,6 +118,20 @@ void listing_restore(struct znode_cache *cache, struct znode *dir)
 
 /* ---- lookups ---- */
 
+static zxid_t seen_zxid(const struct fs *fs)
+{
+	return zk_client_last_zxid(client_session(fs->client));
+}
+
+/*
+ * A multi may delete a name and create it again, and the two events can arrive apart. The next
+ * reply follows all events of that transaction, and only a reply advances the session's zxid.
+ */
+static bool may_miss_event(const struct fs *fs, const struct listing *listing)
+{
+	return listing->seen_at_delete == seen_zxid(fs);
+}
+
 bool listing_lacks(struct fs *fs, struct bytes path)
 {
 	struct znode *dir = dir_of(fs, path);
@@ -123,7 +140,7 @@ bool listing_lacks(struct fs *fs, struct bytes path)
 	if (!dir || !znode_is_recent(fs, dir) || znode_peek_stat(fs, path))
 		return false;
 	listing = listing_of(&fs->znodes, dir);
-	if (!listing || has(listing, path))
+	if (!listing || has(listing, path) || may_miss_event(fs, listing))
 		return false;
 	dir->has_answered = true;
 	/* A listing that is in use is renewed before it expires. */
@@ -160,12 +177,14 @@ void listing_event(struct fs *fs, struct bytes path, bool exists)
 	if (!listing || has(listing, path) == exists)
 		return;
 	listing->cversion++;
-	if (!exists)
+	if (!exists) {
 		discard(&fs->znodes, listing, map_find(&listing->names, zk_path_name(path)));
-	else if (listing->names.count < LISTING_NAMES_MAX)
+		listing->seen_at_delete = seen_zxid(fs);
+	} else if (listing->names.count < LISTING_NAMES_MAX) {
 		add(&fs->znodes, listing, zk_path_name(path));
-	else
+	} else {
 		listing_drop(&fs->znodes, dir);
+	}
 }
 
 void listing_refresh(struct fs *fs, struct bytes path)
