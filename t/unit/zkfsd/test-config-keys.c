@@ -157,9 +157,9 @@ static void every_listed_key_exists(void **state)
 
 		if (is_member_key(entry->name))
 			continue;
-		if (!key || strcmp(key->name, entry->name) != 0)
+		if (!key || strcmp(key->name, entry->name) != 0) {
 			fail_msg("zoo.cfg(5) lists %s, which is not a key", entry->name);
-		if (strcmp(entry->subsection, RANGES) == 0) {
+		} else if (strcmp(entry->subsection, RANGES) == 0) {
 			range = range_of(key);
 			if (!range)
 				fail_msg("%s accepts any number", key->name);
@@ -209,8 +209,9 @@ static void compare_default(void *data, const struct config_key *key, const char
 {
 	const struct entry *entry = find(name, "");
 
-	assert_non_null(entry);
-	if (strcmp(entry->detail, documented_default(name, value)) != 0)
+	if (!entry)
+		fail_msg("zoo.cfg(5) does not list %s", name);
+	else if (strcmp(entry->detail, documented_default(name, value)) != 0)
 		fail_msg("the default of %s is %s, not '%s'", name, value, entry->detail);
 }
 
