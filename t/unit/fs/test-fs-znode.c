@@ -706,6 +706,9 @@ static void events_keep_a_listing_and_its_list_up(void **state)
 	listing_refresh(&fs, bytes_of_text("/d/c"));
 	name_event("/d/c", true);
 	name_event("/d/a", false);
+	/* The same multi may create it again, until a reply has advanced the session's zxid. */
+	assert_false(lacks("/d/a"));
+	last_zxid++;
 	reply_dir_stat(2, 2);
 	assert_true(lacks("/d/a"));
 	assert_false(lacks("/d/c"));
