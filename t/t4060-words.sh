@@ -101,7 +101,10 @@ test_expect_success 'one of zkfsd says its words' '
 '
 
 # The order is that of a hash table of Apache 3.8, and another in other releases.
-prereq_APACHE_38 () { test -z "${APACHE_CLASSPATH-}" || { echo "another Apache than Debian's"; return 1; }; }
+prereq_APACHE_38 () {
+	grep -q '^zk_version	3\.8\.' "$TEST_WORK/apache.leader.mntr" ||
+		{ echo "Apache is not 3.8"; return 1; }
+}
 
 test_expect_success APACHE_38 'mntr: the keys that both have are in the same order' '
 	for role in leader follower observer
