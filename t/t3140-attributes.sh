@@ -80,6 +80,7 @@ test_expect_success 'what the ACL refuses is EACCES' - <<\EOT
 	from kazoo.security import make_acl
 	zk.create("/unreadable", b"secret", acl=[make_acl("world", "anyone", write=True, delete=True)])
 	EOF
+	sync m1 &&
 	test_fails_with 'Permission denied' cat m1/unreadable &&
 	echo known >m1/withdrawn &&
 	cat m1/withdrawn &&
