@@ -211,7 +211,7 @@ static void change_at_random(struct world *world, struct prng *prng, int round)
 				 100 + round,
 				 INT64_MAX,
 				 INT64_MIN + 1,
-				 round < 45 ? round * 1000 : last_with_id + round % 2,
+				 round < 45 ? (zxid_t)round * 1000 : last_with_id + round % 2,
 				 (zxid_t)round * 1000 + (zxid_t)prng_below(prng, 1000)};
 	int n = (int)prng_below(prng, round % 10 == 0 ? 2000 : 200);
 

@@ -416,7 +416,7 @@ static void test_learners_wait_with_a_new_leader_for_a_long_snapshot(void **stat
 	zab_snapshot_opened(rig.zab, LINK_1, 0x100000001);
 	hear(LINK_3, ZAB_ACK, 0x200000000);
 	(void)take_trace(); /* other tests tell */
-	end_ms = rig.now_ms + 3 * rig.config.init_limit * rig.config.tick_ms;
+	end_ms = rig.now_ms + (msec_t)3 * rig.config.init_limit * rig.config.tick_ms;
 	while (rig.now_ms < end_ms) {
 		rig.now_ms += rig.config.tick_ms / 2;
 		assert_true(zab_next_tick_ms(rig.zab) <= rig.now_ms);
