@@ -67,7 +67,7 @@ static bool is_overdue(const struct queue *queue, msec_t now_ms)
 	return now_ms - queue_first(queue)->queued_ms >= TURN_PATIENCE_MS;
 }
 
-/* Of the queues that are not passed over, the one with the oldest command; or NULL. */
+/* Return the queue with the oldest command among those that are not skipped, or NULL. */
 static struct queue *find_oldest(struct commands *commands, msec_t now_ms)
 {
 	struct queue *oldest = NULL;

@@ -11,7 +11,7 @@
  *     with overdue commands take turns. So a busy directory delays another by about that time.
  *  2. A directory is deleted after the older commands in it. A mv between two directories keeps
  *     its place in both.
- *  3. A directory that is locked by an unanswered request is passed over, for at most
+ *  3. A directory that is locked by an unanswered request is skipped, for at most
  *     TURN_PASS_OVER_MS while the server answers.
  *  4. A directory is not deleted while somebody lists it, for at most TURN_LISTER_MS after the last
  *     read: the kernel shows the rest of a deleted directory as empty.

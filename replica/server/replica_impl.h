@@ -124,7 +124,7 @@ void replica_free_remains(struct replica *replica, size_t count);
 
 /* ---- replica.c ---- */
 
-/* The tree is another one, or (NULL) there is none for now; the old one is retired. */
+/* Replace the tree, and retire the old one. With NULL the replica has no tree for now. */
 void replica_set_tree(struct replica *replica, struct tree *tree);
 /* /zookeeper/config of a tree that came from the disk or a leader says what is configured here. */
 void replica_set_config(struct replica *replica);

@@ -121,7 +121,7 @@ static size_t size_of(const struct sending *sending, const struct revert_step *s
 	return size;
 }
 
-/* Nobody may read the child, so no watcher is told its name. */
+/* Nobody may read the child, so no watcher receives its name. */
 static void append_advance(struct sending *sending, struct zk_request *multi, struct bytes parent)
 {
 	char *path = zk_path_join(parent, bytes_of_text(SCRATCH_NAME));

@@ -44,8 +44,8 @@ static int64_t number_of(const char *path)
 }
 
 /*
- * A znode that was deleted counts from 0 again. It would give lower numbers than its old children
- * have, and then fail for ever at the first name that is taken.
+ * The sequence counter of a re-created znode starts at 0. It would give lower numbers than its old
+ * children have, and then fail forever at the first name that is taken.
  */
 static void plan_counter(const struct revert *revert, struct revert_znode *znode)
 {

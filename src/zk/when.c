@@ -10,7 +10,7 @@
 
 enum { YEAR_MIN = 1970, YEAR_MAX = 9999, AGE_DIGITS_MAX = 9, AGE_SIZE_MAX = 64 };
 
-/* What is left of the text. The first mismatch sets is_bad. */
+/* This is the unread rest of the text. The first mismatch sets is_bad. */
 struct scan {
 	const uint8_t *at;
 	const uint8_t *end;

@@ -112,7 +112,7 @@ static bool has_copy(const struct trial *trial)
 	return is_there;
 }
 
-/* What is written after the second attempt must survive a power cut too. */
+/* Writes after the second attempt must survive a power cut too. */
 static void end(struct trial *trial)
 {
 	assert_int_equal(convert(trial), 0);
