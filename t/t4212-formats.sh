@@ -1,5 +1,5 @@
 #!/bin/sh
-test_description='the tree of a released zkfsd is converted to format 2, and back'
+test_description='the tree of a released zkfsd is converted to format 3, and back'
 . "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
 . "$srcdir/t/lib-ensemble.sh"
 . "$srcdir/t/lib-restore.sh"
@@ -35,7 +35,7 @@ rows_of () {
 		from znode where path like '/t/%' order by path"
 }
 
-# fill N: a multi, null, empty and large values, and a long ACL.
+# fill N: a multi, null, empty, split and large values, and a long ACL.
 fill () {
 	zk_at "$1" run <<-END
 		from kazoo.security import make_acl, make_digest_acl
@@ -46,6 +46,7 @@ fill () {
 		    multi.create(path, path.encode())
 		multi.commit()
 		zk.create("/t/null", None)
+		zk.create("/t/split", bytes(range(256)) * 4)
 		zk.create("/t/empty", b"", acl=acl)
 		zk.create("/t/large", b"0123456789" * 90000, acl=acl)
 		zk.set("/t/z", b"changed")
@@ -74,7 +75,7 @@ serves_all () {
 # is_refused N: the released zkfsd does not start on that member's data.
 is_refused () {
 	test_status 2 timeout 60 "$released_zkfsd" -f "$1/zoo.cfg" 2>err &&
-	test_grep "is of format 2" err
+	test_grep "is of format 3" err
 }
 
 # use_copy: member 1 gets the data that the release has left.
@@ -102,8 +103,8 @@ do
 		stop_member 1 $signal &&
 		cp -R 1/data 1/txlog left &&
 		serves_all zkfsd 1 &&
-		test_grep "converting .*tree.1.db from format 1 to format 2" 1/log &&
-		test_equal 2 "$(format_of 1/data)" &&
+		test_grep "converting .*tree.1.db from format 1 to format 3" 1/log &&
+		test_equal 3 "$(format_of 1/data)" &&
 		rows_of 1/data | cmp rows - &&
 		stop_member 1 $signal
 	'
@@ -132,7 +133,7 @@ test_expect_success 'no table of converted data is STRICT, and a running server 
 	} &&
 	wait_for 20 "! has_strict" &&
 	test_status 2 zkfsd --downgrade 1/zoo.cfg &&
-	test_equal 2 "$(format_of 1/data)" &&
+	test_equal 3 "$(format_of 1/data)" &&
 	stop_member 1 &&
 	test_status 2 zkfsd --downgrade 1 2>err &&
 	test_grep "no data to convert" err
@@ -156,7 +157,7 @@ test_expect_success 'data of format 1 is restored and recovered' '
 	serves_all zkfsd 1 &&
 	stop_member 1 &&
 	zkfsd --restore backup 1/zoo.cfg &&
-	test_equal "2 1" "$(format_of 1/data) $(format_of backup)" &&
+	test_equal "3 1" "$(format_of 1/data) $(format_of backup)" &&
 	is_refused 1 &&
 	serves_all zkfsd 1 &&
 	stop_member 1
@@ -218,7 +219,7 @@ test_expect_success 'members of both formats form an ensemble, and send each oth
 	stop_member 3 && wipe 3 &&
 	wait_for 30 "test -n \"\$(leader)\"" &&
 	serves_all released 3 &&
-	test_equal "2 2 1" "$(format_of 1/data) $(format_of 2/data) $(format_of 3/data)"
+	test_equal "3 3 1" "$(format_of 1/data) $(format_of 2/data) $(format_of 3/data)"
 '
 
 test_expect_success 'a member goes back to the release only after --downgrade' '

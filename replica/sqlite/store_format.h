@@ -6,7 +6,7 @@ enum {
 	/* Of state.db, the log and older trees; also the number in the directory's name, zkfs-1. */
 	STORE_FORMAT = 1,
 	/* Of the trees that this zkfsd writes (replica/store/store_tree_schema.h). */
-	STORE_TREE_FORMAT = 2,
+	STORE_TREE_FORMAT = 3,
 };
 
 #endif

@@ -4,7 +4,7 @@
 #include "replica/store/store_tree.h"
 
 /*
- * Conversion of a tree database between its formats (store_tree_schema.h).
+ * Conversion of a tree database to the current format or to format 1 (store_tree_schema.h).
  *
  * The rows are copied to tree.new.db, which every zkfsd removes at its start. One rename then puts
  * the copy in the place of the original. So after a crash or an error, the store has the same tree

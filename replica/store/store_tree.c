@@ -15,19 +15,14 @@
 #include "src/base/mem.h"
 
 enum {
-	/*
-	 * A changed row costs a page in the WAL, so pages are small. Smaller ones would cost more
-	 * CPU for creates and large values, because a checkpoint copies them one by one.
-	 */
-	PAGE_SIZE = 2048,
 	FORMAT_1_PAGE_SIZE = 8192,
 	/* The bounds of the WAL's length at which a checkpoint is worthwhile. */
-	CHECKPOINT_FRAMES_MIN = (8 << 20) / PAGE_SIZE,
-	CHECKPOINT_FRAMES_MAX = (64 << 20) / PAGE_SIZE,
+	CHECKPOINT_FRAMES_MIN = (8 << 20) / STORE_TREE_PAGE_SIZE,
+	CHECKPOINT_FRAMES_MAX = (64 << 20) / STORE_TREE_PAGE_SIZE,
 	/* How far write-outs that wait may lengthen the WAL beyond that. */
-	OVERRUN_FRAMES = (24 << 20) / PAGE_SIZE,
+	OVERRUN_FRAMES = (24 << 20) / STORE_TREE_PAGE_SIZE,
 	/* Less free space than this is not worth a checkpoint. */
-	SHRINK_PAGES_MIN = (64 << 10) / PAGE_SIZE,
+	SHRINK_PAGES_MIN = (64 << 10) / STORE_TREE_PAGE_SIZE,
 };
 
 /* ---- checksums ---- */
@@ -111,13 +106,13 @@ int store_tree_make_at(const struct store_dir *dir, const char *path, int format
 	bool is_current = format == STORE_TREE_FORMAT;
 	const struct store_db_layout layout = {
 		.format = format,
-		.page_size = is_current ? PAGE_SIZE : FORMAT_1_PAGE_SIZE,
+		.page_size = is_current ? STORE_TREE_PAGE_SIZE : FORMAT_1_PAGE_SIZE,
 		.shrinks = is_current,
 	};
 	char *schema = mem_printf(
 		"%s" STORE_SCHEMA_COMMON "insert into tree values "
 		"(1, %" PRId64 ", %" PRId64 ", %" PRId64 ", %" PRId64 ", %" PRIu32 ")",
-		is_current ? STORE_SCHEMA_2 : STORE_SCHEMA_1, head->zxid, (int64_t)head->digest,
+		is_current ? STORE_SCHEMA_3 : STORE_SCHEMA_1, head->zxid, (int64_t)head->digest,
 		head->row_count, (int64_t)head->checksum_sum, store_head_checksum(head));
 	int error = store_db_make_as(dir->vfs, path, &layout, schema, ret_error);
 
@@ -237,7 +232,7 @@ int store_tree_open(struct store_tree_db *tree, const struct store_dir *dir, uin
 	if (error)
 		return error;
 	/* The last process may have ended before it could shrink the file. */
-	file_page_count = (int64_t)(disk_file_size(tree->db.path) / PAGE_SIZE);
+	file_page_count = (int64_t)(disk_file_size(tree->db.path) / STORE_TREE_PAGE_SIZE);
 	if (file_page_count > tree->peak_page_count)
 		tree->peak_page_count = file_page_count;
 	tree->checkpoint_page_count = tree->page_count;

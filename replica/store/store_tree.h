@@ -10,7 +10,7 @@
  * tree.<generation>.db: the tree at one exact zxid. Every row has a checksum
  * over its columns; the one row of the table tree has their number and sum, so
  * that a row that was changed, lost or brought back is noticed at load.
- * store_tree_schema.h has the tables. Both formats are read; only the current one is written.
+ * store_tree_schema.h has the tables. All formats are read; only the current one is written.
  */
 struct store_tree_head {
 	zxid_t zxid;
@@ -23,7 +23,7 @@ struct store_tree_db {
 	struct store_db db;
 	struct store_append_vfs *vfs;     /* the writer's, or NULL */
 	struct store_tree_head head;      /* as it is on disk */
-	struct store_tree_writer *writer; /* NULL: it only reads, or is of format 1 */
+	struct store_tree_writer *writer; /* NULL: it only reads, or has an older format */
 	int wal_frame_count;
 	int64_t page_count;
 	int64_t checkpoint_page_count; /* at the last checkpoint */
@@ -37,7 +37,7 @@ enum { STORE_TREE_NOT_WHOLE = -1 };
 int store_tree_make(const struct store_dir *dir, uint32_t generation, zxid_t base_zxid,
 		    struct error *ret_error);
 
-/* Make a tree of that format with that head, without a row. The caller renames it. */
+/* Make a tree of format 1 or the current one, with that head and no row. The caller renames it. */
 int store_tree_make_at(const struct store_dir *dir, const char *path, int format,
 		       const struct store_tree_head *head, struct error *ret_error);
 

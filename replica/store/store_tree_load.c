@@ -40,7 +40,7 @@ struct load {
 	size_t early_count;
 	size_t early_capacity;
 	bool is_reading_again;
-	/* Format 2: the rows of the index, which are merged into the others. */
+	/* Since format 2: the rows of the index, which are merged into the others. */
 	sqlite3_stmt *indexed;
 	bool has_indexed; /* the statement is at a row */
 	struct stored next_indexed;
@@ -234,7 +234,31 @@ static int each_row(struct load *load, const char *sql,
  * result: an argument costs half of what a column of the result does, and there are millions.
  */
 #define LOAD_ZNODE "select load_znode(" STORE_ZNODE_COLUMNS ") from "
-#define LOAD_NODE  "load_znode(" STORE_NODE_COLUMNS ")"
+
+struct node_queries {
+	const char *indexed; /* the rows of the index */
+	const char *others;
+	const char *one;
+};
+
+/* The checksum does not cover an id. A row with an impossible one is missing from the sums. */
+#define NODE_QUERIES(columns)                                                                      \
+	{                                                                                          \
+		.indexed = "select " columns " from node indexed by node_by_czxid "                \
+			   "where czxid is not null and id >= 0 and id < 3 << 61 "                 \
+			   "order by czxid, path",                                                 \
+		.others = "select load_znode(" columns ") from node where czxid is null and "      \
+			  "id >= 0 and id < 1 << 62 and id % 256 = 0 order by id",                 \
+		.one = STORE_SELECT_NODE("load_znode(" columns ")"),                               \
+	}
+
+static const struct node_queries *node_queries_of(const struct store_db *db)
+{
+	static const struct node_queries format_2 = NODE_QUERIES(STORE_NODE_COLUMNS_2);
+	static const struct node_queries current = NODE_QUERIES(STORE_NODE_COLUMNS);
+
+	return db->format == 2 ? &format_2 : &current;
+}
 
 static void take_znode(sqlite3_context *context, int count, sqlite3_value **values)
 {
@@ -276,24 +300,16 @@ static int scan_format_1(struct load *load)
 			skip_result);
 }
 
-/* The checksum does not cover an id. A row with an impossible one is missing from the sums. */
-static int scan_format_2(struct load *load)
+static int scan_nodes(struct load *load)
 {
 	struct store_db *db = &load->tree->db;
-	int error =
-		store_db_prepare(db,
-				 "select " STORE_NODE_COLUMNS " from node indexed by node_by_czxid "
-				 "where czxid is not null and id >= 0 and id < 3 << 61 "
-				 "order by czxid, path",
-				 &load->indexed, load->ret_error);
+	const struct node_queries *queries = node_queries_of(db);
+	int error = store_db_prepare(db, queries->indexed, &load->indexed, load->ret_error);
 
 	if (!error)
 		error = read_indexed(load);
 	if (!error)
-		error = each_row(load,
-				 "select " LOAD_NODE " from node where czxid is null and "
-				 "id >= 0 and id < 1 << 62 and id % 256 = 0 order by id",
-				 skip_result);
+		error = each_row(load, queries->others, skip_result);
 	if (!error)
 		error = load_indexed_before(load, NULL);
 	(void)sqlite3_finalize(load->indexed); /* it repeats the last step's result */
@@ -331,9 +347,9 @@ static int each_early_znode(struct load *load)
 	if (load->early_count == 0)
 		return 0;
 	error = store_db_prepare(&load->tree->db,
-				 load->tree->db.format == STORE_TREE_FORMAT
-					 ? STORE_SELECT_NODE(LOAD_NODE)
-					 : LOAD_ZNODE "znode where czxid = ?1 and path = ?2",
+				 load->tree->db.format > 1 ? node_queries_of(&load->tree->db)->one
+							   : LOAD_ZNODE
+					 "znode where czxid = ?1 and path = ?2",
 				 &statement, load->ret_error);
 	if (error)
 		return error;
@@ -357,8 +373,7 @@ static int each_znode(struct load *load)
 		return store_db_refuse(&load->tree->db, load->ret_error);
 	load->last_czxid = INT64_MIN;
 	buf_init(&load->last_path, INT32_MAX);
-	error = load->tree->db.format == STORE_TREE_FORMAT ? scan_format_2(load)
-							   : scan_format_1(load);
+	error = load->tree->db.format > 1 ? scan_nodes(load) : scan_format_1(load);
 	if (!error)
 		error = each_early_znode(load);
 	buf_release(&load->last_path);

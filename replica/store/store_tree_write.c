@@ -15,6 +15,8 @@ enum statement {
 	ADD_NODES,
 	UPDATE_NODE,
 	DELETE_NODE,
+	PUT_PREFIX,
+	DELETE_PREFIX,
 	FIND_SESSION,
 	PUT_SESSION,
 	DELETE_SESSION,
@@ -25,10 +27,16 @@ enum statement {
 enum {
 	/* New rows go in by so many: beginning and ending a statement takes as long as a row. */
 	GROUP_SIZE = 16,
-	NODE_COLUMN_COUNT = 14,
+	NODE_COLUMN_COUNT = 15,
+	/* Two rows of this size fit into a page, beside its header. */
+	HALF_PAGE_SIZE = (STORE_TREE_PAGE_SIZE - 8) / 2,
+	/* What SQLite adds to a prefix, and at most to the path, ACL and value of a node. */
+	PREFIX_OVERHEAD_SIZE = 17,
+	NODE_OVERHEAD_SIZE = 96,
+	PREFIX_SIZE_MAX = HALF_PAGE_SIZE - PREFIX_OVERHEAD_SIZE,
 };
 
-#define ROW       "(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)"
+#define ROW       "(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)"
 #define FOUR_ROWS ROW ", " ROW ", " ROW ", " ROW
 
 /* A failed statement ends the process, so "or fail" spares SQLite a journal for undoing it. */
@@ -36,14 +44,17 @@ static const char *const statement_texts[STATEMENT_COUNT] = {
 	[BEGIN] = "begin immediate",
 	[COMMIT] = "commit",
 	[FIND_ID] = "select 1 from node where id = ?1",
-	[FIND_NODE] = STORE_SELECT_NODE("id, iif(typeof(acl) = 'integer', acl, 0), checksum"),
+	[FIND_NODE] =
+		STORE_SELECT_NODE("id, iif(typeof(acl) = 'integer', acl, 0), checksum, has_prefix"),
 	[ADD_NODE] = "insert or fail into node values " ROW,
 	[ADD_NODES] = "insert or fail into node values " FOUR_ROWS ", " FOUR_ROWS ", " FOUR_ROWS
 		      ", " FOUR_ROWS,
 	[UPDATE_NODE] = "update or fail node set (mzxid, pzxid, ctime, mtime, version, cversion, "
-			"aversion, ephemeral_owner, checksum, acl, data) = "
-			"(?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?13, ?14) where id = ?1",
+			"aversion, ephemeral_owner, checksum, acl, has_prefix, data) = "
+			"(?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?13, ?14, ?15) where id = ?1",
 	[DELETE_NODE] = "delete from node where id = ?1",
+	[PUT_PREFIX] = "insert or replace into prefix values (?1, ?2)",
+	[DELETE_PREFIX] = "delete from prefix where id = ?1",
 	[FIND_SESSION] = "select checksum from session where id = ?1",
 	[PUT_SESSION] = "insert or replace into session values (?1, ?2, ?3)",
 	[DELETE_SESSION] = "delete from session where id = ?1",
@@ -74,6 +85,7 @@ struct place {
 	bool is_found;
 	int64_t id;
 	int64_t acl_id;
+	bool has_prefix;
 };
 
 int store_tree_writer_open(struct store_tree_db *tree, struct error *ret_error)
@@ -125,9 +137,49 @@ static int64_t id_of_czxid(zxid_t czxid)
 	return czxid * STORE_IDS_PER_CZXID;
 }
 
+/* A value is split if its row takes more than half a page, and neither part would. Else 0. */
+static size_t prefix_size_of(const struct tree_row *row, size_t acl_size)
+{
+	size_t data_size = bytes_size(row->data);
+	size_t row_size = NODE_OVERHEAD_SIZE + bytes_size(row->path) + acl_size + data_size;
+	size_t size = data_size < PREFIX_SIZE_MAX ? data_size : PREFIX_SIZE_MAX;
+
+	return row_size > HALF_PAGE_SIZE && row_size - size <= HALF_PAGE_SIZE ? size : 0;
+}
+
+static int put_prefix(struct write *write, int64_t id, struct bytes prefix)
+{
+	store_bind_number(write->statements[PUT_PREFIX], 1, id);
+	store_bind_bytes(write->statements[PUT_PREFIX], 2, prefix);
+	return run(write, PUT_PREFIX);
+}
+
+static int drop_prefix(struct write *write, const struct place *place)
+{
+	if (!place->has_prefix)
+		return 0;
+	store_bind_number(write->statements[DELETE_PREFIX], 1, place->id);
+	return run(write, DELETE_PREFIX);
+}
+
+/* Binds has_prefix at that index and data at the next, and writes or removes the prefix. */
+static int bind_value(struct write *write, sqlite3_stmt *statement, int index,
+		      const struct place *place, struct bytes value, size_t prefix_size)
+{
+	store_bind_number(statement, index, prefix_size > 0);
+	if (prefix_size == 0) {
+		store_bind_bytes(statement, index + 1, value);
+		return drop_prefix(write, place);
+	}
+	store_bind_bytes(statement, index + 1,
+			 bytes_of((const uint8_t *)value.data + prefix_size,
+				  bytes_size(value) - prefix_size));
+	return put_prefix(write, place->id, bytes_of(value.data, prefix_size));
+}
+
 /* Binds the statement's row of that number, and counts the row in the head and in its ACL. */
-static int bind_node(struct write *write, enum statement which, int number, int64_t id,
-		     const struct store_change *change)
+static int bind_node(struct write *write, enum statement which, int number,
+		     const struct place *place, const struct store_change *change)
 {
 	sqlite3_stmt *statement = write->statements[which];
 	const struct tree_row row = store_change_row(write->writeout, change);
@@ -140,8 +192,8 @@ static int bind_node(struct write *write, enum statement which, int number, int6
 
 	if (error)
 		return error;
-	store_bind_number(statement, first, id);
-	if (id == id_of_czxid(stat->czxid))
+	store_bind_number(statement, first, place->id);
+	if (place->id == id_of_czxid(stat->czxid))
 		store_bind_bytes(statement, first + 1, BYTES_NULL);
 	else
 		store_bind_number(statement, first + 1, stat->czxid);
@@ -159,9 +211,10 @@ static int bind_node(struct write *write, enum statement which, int number, int6
 		store_bind_bytes(statement, first + 12, acl);
 	else
 		store_bind_number(statement, first + 12, acl_id);
-	store_bind_bytes(statement, first + 13, row.data);
 	add_to_head(write, checksum);
-	return 0;
+	return bind_value(write, statement, first + 13, place, row.data,
+			  prefix_size_of(&row, acl_id == STORE_ACL_INLINE ? bytes_size(acl)
+									  : sizeof(acl_id)));
 }
 
 /*
@@ -196,11 +249,11 @@ static int add_nodes(struct write *write, const struct store_change *changes, in
 	int error = 0;
 
 	for (int i = 0; !error && i < count; i++) {
-		int64_t id;
+		struct place place = {0};
 
-		error = choose_id(write, changes[i].stat.czxid, &id);
+		error = choose_id(write, changes[i].stat.czxid, &place.id);
 		if (!error)
-			error = bind_node(write, add, i, id, &changes[i]);
+			error = bind_node(write, add, i, &place, &changes[i]);
 	}
 	return error ? error : run(write, add);
 }
@@ -219,6 +272,7 @@ static int find_old_node(struct write *write, const struct store_change *change,
 	if (place.is_found) {
 		place.id = sqlite3_column_int64(find, 0);
 		place.acl_id = sqlite3_column_int64(find, 1);
+		place.has_prefix = sqlite3_column_int(find, 3);
 		take_from_head(write, sqlite3_column_int64(find, 2));
 	}
 	(void)sqlite3_reset(find); /* it repeats the step's result */
@@ -236,7 +290,7 @@ static int put_node(struct write *write, const struct store_change *change)
 		return error;
 	if (!old.is_found)
 		return add_nodes(write, change, 1);
-	error = bind_node(write, UPDATE_NODE, 0, old.id, change);
+	error = bind_node(write, UPDATE_NODE, 0, &old, change);
 	if (!error)
 		error = run(write, UPDATE_NODE);
 	return error ? error : store_acls_drop(write->acls, old.acl_id, write->ret_error);
@@ -251,6 +305,8 @@ static int delete_node(struct write *write, const struct store_change *change)
 		return error;
 	store_bind_number(write->statements[DELETE_NODE], 1, old.id);
 	error = run(write, DELETE_NODE);
+	if (!error)
+		error = drop_prefix(write, &old);
 	return error ? error : store_acls_drop(write->acls, old.acl_id, write->ret_error);
 }
 

@@ -75,8 +75,8 @@ static void test_a_newer_format_is_refused(void **state)
 	assert_int_equal(rmdir(newer), 0);
 	store_must_open(rig);
 	rig_close(rig);
-	(void)store_query(rig, "tree.1.db", "pragma user_version = 3");
-	store_must_refuse(rig, -ENOTSUP, "format 3");
+	(void)store_query(rig, "tree.1.db", "pragma user_version = 4");
+	store_must_refuse(rig, -ENOTSUP, "format 4");
 	free(newer);
 }
 

@@ -4,7 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "replica/sqlite/store_format.h"
 #include "replica/store/store_convert.h"
+#include "replica/store/store_tree_schema.h"
 #include "replica/store/store_writeout.h"
 #include "src/base/disk.h"
 #include "src/base/mem.h"
@@ -183,6 +185,10 @@ static void must_equal_model(struct world *world)
 	assert_int_equal(world->loaded_count, count);
 	assert_int_equal(query(world, "select count(*) from znode where typeof(acl) = 'blob'"),
 			 count);
+	assert_int_equal(query(world, "select count(*) from znode where typeof(data) = 'text'"), 0);
+	if (world->tree.db.format == STORE_TREE_FORMAT)
+		assert_int_equal(query(world, "select count(*) from prefix"),
+				 query(world, "select count(*) from node where has_prefix"));
 }
 
 static void convert(struct world *world, int format)
@@ -205,7 +211,7 @@ static size_t size_on_disk(const struct world *world)
 /* The czxids repeat, go down, and are negative or extreme. */
 static void change_at_random(struct world *world, struct prng *prng, int round)
 {
-	static const int32_t sizes[] = {-1, 0, 10, 100, 100, 1024, 5000};
+	static const int32_t sizes[] = {-1, 0, 10, 100, 950, 1024, 5000};
 	const zxid_t last_with_id = (INT64_C(1) << 54) - 1;
 	const zxid_t czxids[] = {(zxid_t)prng_below(prng, 40) - 5,
 				 100 + round,
@@ -237,7 +243,7 @@ static void test_random_changes_and_conversions_keep_every_row(void **state)
 			continue;
 		convert(world, 1);
 		must_equal_model(world);
-		convert(world, 2);
+		convert(world, STORE_TREE_FORMAT);
 	}
 	assert_int_equal(store_db_check(&world->tree.db, &world->why), 0);
 }
@@ -304,19 +310,22 @@ static void test_two_acls_with_one_crc_stay_apart(void **state)
 	must_equal_model(world);
 }
 
-static void test_damage_to_acls_and_ids_is_found_by_the_load(void **state)
+static void test_damage_to_acls_ids_and_prefixes_is_found_by_the_load(void **state)
 {
 	static const char *const damages[] = {
 		"update acl set uses = 1",
 		"update acl set entries = zeroblob(200)",
 		"delete from acl",
+		"delete from prefix",
+		"update prefix set bytes = zeroblob(length(bytes))",
+		"update node set has_prefix = not has_prefix",
 		"update node set id = id + 7 where czxid is null",
 		"update node set id = 0x7fffffffffffffff where czxid is not null",
 	};
 	struct world *world = *state;
 
 	put(world, 0, 1, 10, 5);
-	put(world, 1, 1, 10, 5);
+	put(world, 1, 1, 1024, 5);
 	write_out(world);
 	for (size_t i = 0; i < sizeof(damages) / sizeof(damages[0]); i++) {
 		assert_int_equal(store_db_run(&world->tree.db, "begin", &world->why), 0);
@@ -418,6 +427,70 @@ static void test_large_values_cost_their_neighbours_nothing(void **state)
 	assert_true(take_pages(world, SQLITE_DBSTATUS_CACHE_WRITE) < changed * 3 / 2);
 }
 
+static void test_no_size_of_value_leaves_pages_half_empty(void **state)
+{
+	struct world *world = *state;
+	enum { COUNT = 100, OTHER_COLUMNS_SIZE = 90 };
+	int64_t empty_count = world->tree.page_count;
+
+	for (int32_t size = 512; size < 4500; size += 32) {
+		int64_t used_size;
+
+		for (int n = 0; n < COUNT; n++)
+			put(world, n, n, size, 1);
+		write_out(world);
+		must_equal_model(world);
+		used_size =
+			(world->tree.page_count - empty_count) * query(world, "pragma page_size");
+		if (used_size > (size + OTHER_COLUMNS_SIZE) * COUNT * (size == 1024 ? 11 : 16) / 10)
+			fail_msg("a value of %d bytes takes %d", size, (int)(used_size / COUNT));
+		for (int n = 0; n < COUNT; n++)
+			drop(world, n);
+		write_out(world);
+	}
+}
+
+static void rewrite_as_format_2(struct world *world)
+{
+	static const char sql[] =
+		"begin; "
+		"create temp table copy as select id, czxid, mzxid, pzxid, ctime, mtime, version, "
+		"cversion, aversion, ephemeral_owner, checksum, path, acl, "
+		"iif(has_prefix, cast(bytes || data as blob), data) "
+		"from node left join prefix using (id); "
+		"drop view znode; drop table node; drop table prefix; "
+		"create table node (id integer primary key, czxid integer, mzxid integer, "
+		"pzxid integer, ctime integer, mtime integer, version integer, cversion integer, "
+		"aversion integer, ephemeral_owner integer, checksum integer, path text, acl, "
+		"data blob); "
+		"create index node_by_czxid on node (czxid, path) where czxid is not null; "
+		"create view znode (" STORE_ZNODE_COLUMNS ") as select " STORE_NODE_COLUMNS_2
+		" from node; "
+		"insert into node select * from copy; pragma user_version = 2; commit";
+
+	assert_int_equal(store_db_run(&world->tree.db, sql, &world->why), 0);
+	store_tree_close(&world->tree);
+	assert_int_equal(store_tree_open(&world->tree, &world->dir, 1, &world->why), 0);
+}
+
+static void test_format_2_is_read_and_converted_in_both_directions(void **state)
+{
+	struct world *world = *state;
+	struct prng prng;
+
+	prng_init(&prng, 2);
+	for (int i = 0; i < 1000; i++)
+		change_at_random(world, &prng, 0);
+	write_out(world);
+	rewrite_as_format_2(world);
+	must_equal_model(world);
+	convert(world, STORE_TREE_FORMAT);
+	must_equal_model(world);
+	rewrite_as_format_2(world);
+	convert(world, 1);
+	must_equal_model(world);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -427,11 +500,13 @@ int main(void)
 		TEST(test_the_znodes_of_a_multi_are_appended),
 		TEST(test_a_long_acl_is_stored_once_and_goes_with_its_last_use),
 		TEST(test_two_acls_with_one_crc_stay_apart),
-		TEST(test_damage_to_acls_and_ids_is_found_by_the_load),
+		TEST(test_damage_to_acls_ids_and_prefixes_is_found_by_the_load),
 		TEST(test_the_files_shrink_with_the_tree),
 		TEST(test_a_reader_delays_the_shrinking_and_nothing_else),
 		TEST(test_a_wal_that_grew_beside_a_reader_shrinks_again),
 		TEST(test_large_values_cost_their_neighbours_nothing),
+		TEST(test_no_size_of_value_leaves_pages_half_empty),
+		TEST(test_format_2_is_read_and_converted_in_both_directions),
 	};
 
 	return cmocka_run_group_tests_name("store-tree", tests, NULL, NULL);
