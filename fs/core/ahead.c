@@ -269,7 +269,8 @@ void ahead_opendir(struct fs *fs, const struct znode *znode)
 	msec_t now_ms = loop_now_ms(fs->loop);
 	bool descends = parent_is_in_walk(fs, path);
 
-	if (now_ms - ahead->stepped_ms > WALK_PAUSE_MS) {
+	ahead->has_several_lists = now_ms - ahead->stepped_ms <= WALK_PAUSE_MS;
+	if (!ahead->has_several_lists) {
 		ahead->began_ms = now_ms;
 		ahead->credit = ahead->value_steps = ahead->lookup_dirs = 0;
 	}
@@ -324,4 +325,9 @@ void ahead_open(struct fs *fs, const struct node *node)
 bool ahead_expects_lookups(const struct fs *fs)
 {
 	return fs->ahead.lookup_dirs > 0;
+}
+
+bool ahead_expects_no_lookups(const struct fs *fs)
+{
+	return fs->ahead.has_several_lists && !ahead_expects_lookups(fs);
 }

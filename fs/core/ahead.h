@@ -31,6 +31,7 @@ enum {
 struct ahead {
 	msec_t began_ms; /* of the walk */
 	msec_t stepped_ms;
+	bool has_several_lists; /* the walk has opened more than one stream */
 	unsigned credit;
 	unsigned value_steps; /* for this many more steps, files are expected to be opened */
 	unsigned
@@ -52,5 +53,7 @@ void ahead_open(struct fs *fs, const struct node *node);
 
 /* Whether the walk looks up the names that it lists, so that READDIRPLUS is worth its cost. */
 bool ahead_expects_lookups(const struct fs *fs);
+/* Whether the walk has listed a directory before this one, without looking up its files. */
+bool ahead_expects_no_lookups(const struct fs *fs);
 
 #endif

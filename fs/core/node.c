@@ -21,7 +21,10 @@ enum { NODEID_FIRST = FUSE_ROOT_ID + 1 };
 
 /* ---- the table ---- */
 
-/* A file and a directory of one path have one key: they exclude each other. */
+/*
+ * The key of a file or a directory is its path, because the two exclude each other. No other key
+ * begins with a slash.
+ */
 static char *make_key(enum node_kind kind, struct bytes path, const struct create_mode *mode)
 {
 	char mode_text[64];
@@ -29,7 +32,7 @@ static char *make_key(enum node_kind kind, struct bytes path, const struct creat
 	switch (kind) {
 	case NODE_FILE:
 	case NODE_DIR:
-		return mem_printf("z%.*s", path.size, (const char *)path.data);
+		return bytes_dup(path);
 	case NODE_DATA:
 		return mem_printf("d%.*s", path.size, (const char *)path.data);
 	case NODE_MODE:
@@ -50,11 +53,22 @@ static char *make_key(enum node_kind kind, struct bytes path, const struct creat
 	return NULL;
 }
 
-static struct node *find_key(const struct fs *fs, const char *key)
+static struct node *find_key(const struct fs *fs, struct bytes key)
 {
-	struct map_entry *found = map_find(&fs->nodes.by_key, bytes_of_text(key));
+	struct map_entry *found = map_find(&fs->nodes.by_key, key);
 
 	return found ? map_item(found, struct node, by_key) : NULL;
+}
+
+/* The attached node that a node of this kind would replace, or NULL. */
+static struct node *find_attached(const struct fs *fs, enum node_kind kind, struct bytes path,
+				  const struct create_mode *mode)
+{
+	char *key = make_key(kind, path, mode);
+	struct node *node = find_key(fs, bytes_of_text(key));
+
+	free(key);
+	return node;
 }
 
 void node_leave_formers(struct fs *fs, struct node *node)
@@ -179,20 +193,14 @@ struct node *node_find(const struct fs *fs, uint64_t nodeid)
 struct node *node_of_key(const struct fs *fs, enum node_kind kind, struct bytes path,
 			 const struct create_mode *mode)
 {
-	char *key = make_key(kind, path, mode);
-	struct node *node = find_key(fs, key);
+	struct node *node = find_attached(fs, kind, path, mode);
 
-	free(key);
 	return node && node->kind == kind ? node : NULL;
 }
 
 struct node *node_of_path(const struct fs *fs, struct bytes path)
 {
-	char *key = make_key(NODE_DIR, path, NULL);
-	struct node *node = find_key(fs, key);
-
-	free(key);
-	return node;
+	return find_key(fs, path);
 }
 
 struct node *node_of_path_live(const struct fs *fs, struct bytes path)
@@ -213,10 +221,8 @@ static bool contradicts(const struct node *node, enum node_kind kind, zxid_t czx
 struct node *node_get(struct fs *fs, enum node_kind kind, struct bytes path,
 		      const struct create_mode *mode, zxid_t czxid)
 {
-	char *key = make_key(kind, path, mode);
-	struct node *node = find_key(fs, key);
+	struct node *node = find_attached(fs, kind, path, mode);
 
-	free(key);
 	if (node && contradicts(node, kind, czxid)) {
 		node_detach(fs, node);
 		node = NULL;
@@ -230,11 +236,9 @@ struct node *node_get(struct fs *fs, enum node_kind kind, struct bytes path,
 
 void node_move(struct fs *fs, struct node *node, struct bytes path, zxid_t czxid)
 {
-	char *key = make_key(node->kind, path, &node->mode);
 	char *new_path = bytes_dup(path); /* path may be the node's own */
-	struct node *other = find_key(fs, key);
+	struct node *other = find_attached(fs, node->kind, path, &node->mode);
 
-	free(key);
 	if (other && other != node)
 		node_detach(fs, other);
 	node_detach(fs, node);

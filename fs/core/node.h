@@ -91,8 +91,9 @@ struct node {
 	struct attrs attrs;  /* the stored ones that came with stat; of an unborn file, its first */
 	struct attrs due;    /* set here, and stored by the next commit (fs/file/due.h) */
 	bool is_link;
-	zxid_t cached_mzxid; /* of the attributes that the kernel may have cached; 0: none */
-	struct file *file;   /* or NULL; it holds the node (fs/file/file.h) */
+	zxid_t cached_mzxid;    /* of the attributes that the kernel may have cached; 0: none */
+	msec_t cached_until_ms; /* loop time until which the kernel needs no request for stat */
+	struct file *file;      /* or NULL; it holds the node (fs/file/file.h) */
 	const struct file_ops *file_ops; /* set while there is a file */
 	unsigned locked_dir; /* unanswered requests whose callers hold the lock of this directory */
 	unsigned locked_inode;

@@ -334,6 +334,8 @@ static void fill_entry(struct request *request, struct node *node,
 	if (dir &&
 	    (dir->kind == NODE_MODE || !dir->attached || request->fs->is_behind(request->fs, dir)))
 		ret_entry->entry_timeout = 0;
+	node->cached_until_ms =
+		loop_now_ms(request->fs->loop) + (msec_t)(ret_entry->entry_timeout * 1000);
 }
 
 void request_reply_entry(struct request *request, struct node *node)

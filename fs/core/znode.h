@@ -218,7 +218,9 @@ void znode_get(struct fs *fs, struct bytes path, unsigned want, znode_then_fn th
 /* The same for ZNODE_STAT and the parts that znode_is_shown_as_dir needs. */
 void znode_get_shown(struct fs *fs, struct bytes path, znode_then_fn then, void *data);
 
-/* The entry of path if znode_get_shown would answer from it at once, else NULL. */
+/* Whether znode_get_shown would answer from the entry at once. */
+bool znode_can_be_shown(const struct fs *fs, const struct znode *znode);
+/* The entry of path if it would, else NULL. */
 struct znode *znode_peek_shown(const struct fs *fs, struct bytes path);
 
 /*

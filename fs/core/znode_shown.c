@@ -74,13 +74,17 @@ static unsigned missing_to_show(const struct fs *fs, const struct znode *znode)
 	return znode->stat.data_length == 0 || node_shows_link(fs, znode) ? ZNODE_DATA : 0;
 }
 
+bool znode_can_be_shown(const struct fs *fs, const struct znode *znode)
+{
+	return (znode->known & ZNODE_STAT) && znode_is_fresh(fs, znode) &&
+	       !missing_to_show(fs, znode);
+}
+
 struct znode *znode_peek_shown(const struct fs *fs, struct bytes path)
 {
 	struct znode *znode = znode_peek(fs, path);
 
-	if (!znode || !(znode->known & ZNODE_STAT) || !znode_is_fresh(fs, znode))
-		return NULL;
-	return missing_to_show(fs, znode) ? NULL : znode;
+	return znode && znode_can_be_shown(fs, znode) ? znode : NULL;
 }
 
 static void on_show(void *data, int32_t code, int error, struct znode *znode)

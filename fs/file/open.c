@@ -182,6 +182,7 @@ static void answer(struct opening *opening, int flags)
 				   value_data(handle->content.base));
 		inval_inode(opening->fs, opening->node->nodeid);
 	}
+	opening->node->cached_until_ms = 0; /* a read or a write outdates the kernel's times */
 	handle->hidden = opening->dir && opening->dir->kind == NODE_MODE;
 	opening->fi.fh = (uintptr_t)handle;
 	opening->fi.direct_io = 1;

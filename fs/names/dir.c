@@ -15,8 +15,8 @@
 #include "src/zk/path.h"
 
 enum {
-	/* The largest number of entries in an answer, whatever room the kernel has. */
-	DIR_WINDOW_MAX = 512,
+	/* The largest number of entries in an answer. It fills the 32 KiB buffer of readdir(3). */
+	DIR_WINDOW_MAX = 1024,
 	/* Stats are asked for this many entries ahead of the reader, if few requests wait. */
 	DIR_AHEAD_MAX = 512,
 	DIR_AHEAD_PENDING_MAX = ZK_CLIENT_FLIGHT_MAX,
@@ -25,9 +25,11 @@ enum {
 	DIR_PLUS_ENTRY_SIZE_MIN = 160,
 	/*
 	 * The kernel always begins with READDIRPLUS, and goes on with it if names were looked up. A
-	 * short first answer lets it find that out early.
+	 * short first answer, the probe, lets it find that out early. That costs one more request,
+	 * which a walk such as find(1) spends on long lists only.
 	 */
 	DIR_PROBE_COUNT = 16,
+	DIR_UNPROBED_MAX = 256,
 	/* "." and ".." come first. */
 	DIR_DOTS = 2,
 };
@@ -52,6 +54,7 @@ struct reader {
 	size_t end; /* more than this don't fit */
 	bool is_plus;
 	bool wants_nodes;
+	bool is_probe;
 };
 
 struct stream {
@@ -325,37 +328,49 @@ static void leave_untyped(struct entry *entry, struct bytes path)
 	entry->ino = node_ino(NODE_FILE, path, 0);
 }
 
-static void settle_entry(struct stream *stream, struct entry *entry, struct bytes path,
-			 int32_t code, int error, const struct znode *znode)
+/* node is the attached one of the znode, or NULL. */
+static void take_type(const struct fs *fs, struct entry *entry, struct bytes path,
+		      const struct znode *znode, const struct node *node)
 {
-	const struct node *node = node_of_path(stream->fs, path);
 	enum node_kind kind;
 
-	if (code == ZK_NONODE) {
-		entry->state = ENTRY_GONE;
-		return;
-	}
-	entry->state = ENTRY_KNOWN;
-	if (error == EACCES || (error == ETIMEDOUT && stream->fs->is_stale)) {
-		leave_untyped(entry, path);
-		return;
-	}
-	if (error) {
-		stream->error = error;
-		return;
-	}
 	/* A directory stays one until the kernel has forgotten it (node_of_znode). */
 	if (node && node->czxid == znode->stat.czxid && node->kind == NODE_DIR)
 		kind = NODE_DIR;
 	else
-		kind = znode_is_shown_as_dir(stream->fs, znode) ? NODE_DIR : NODE_FILE;
+		kind = znode_is_shown_as_dir(fs, znode) ? NODE_DIR : NODE_FILE;
+	entry->state = ENTRY_KNOWN;
 	entry->type = kind == NODE_DIR ? S_IFDIR : S_IFREG;
-	if (kind == NODE_FILE && node_shows_link(stream->fs, znode))
+	if (kind == NODE_FILE && node_shows_link(fs, znode))
 		entry->type = S_IFLNK;
 	if (node && node->kind == kind && (node->czxid == znode->stat.czxid || node->czxid == 0))
 		entry->ino = node->ino;
 	else
 		entry->ino = node_ino_of_znode(znode, path, znode->stat.czxid);
+}
+
+static void settle_entry(struct stream *stream, struct entry *entry, struct bytes path,
+			 int32_t code, int error, const struct znode *znode)
+{
+	if (code == ZK_NONODE) {
+		entry->state = ENTRY_GONE;
+	} else if (error == EACCES || (error == ETIMEDOUT && stream->fs->is_stale)) {
+		leave_untyped(entry, path);
+	} else if (error) {
+		entry->state = ENTRY_KNOWN;
+		stream->error = error;
+	} else {
+		take_type(stream->fs, entry, path, znode, node_of_path(stream->fs, path));
+	}
+}
+
+/* As znode_peek_shown. The searches are most of the cost of a long list, and a node saves one. */
+static const struct znode *peek_shown(const struct fs *fs, struct bytes path,
+				      const struct node *node)
+{
+	if (!node)
+		return znode_peek_shown(fs, path);
+	return znode_can_be_shown(fs, node->znode) ? node->znode : NULL;
 }
 
 static void ask_entry(struct stream *stream, size_t index);
@@ -401,10 +416,11 @@ static void find_type(struct stream *stream, size_t index, bool may_ask)
 {
 	struct entry *entry = &stream->entries[index];
 	char *path = path_of(stream, bytes_of_text(entry->name));
-	const struct znode *znode = znode_peek_shown(stream->fs, bytes_of_text(path));
+	const struct node *node = node_of_path(stream->fs, bytes_of_text(path));
+	const struct znode *znode = peek_shown(stream->fs, bytes_of_text(path), node);
 
 	if (znode)
-		settle_entry(stream, entry, bytes_of_text(path), ZK_OK, 0, znode);
+		take_type(stream->fs, entry, bytes_of_text(path), znode, node);
 	else if (may_ask)
 		ask_entry(stream, index);
 	else
@@ -447,7 +463,14 @@ static const char *shown_name(const struct stream *stream, const struct entry *e
 	return buf;
 }
 
-/* The node that a lookup of the entry would give, if the kernel may cache it; else NULL. */
+/* Whether the kernel can answer a stat(2) of the node's name by itself. */
+static bool is_cached_by_kernel(const struct fs *fs, const struct node *node)
+{
+	return node->cached_until_ms > loop_now_ms(fs->loop) &&
+	       node->cached_mzxid == node->znode->stat.mzxid;
+}
+
+/* The node that a lookup of the entry would give, if the kernel needs it and may cache it. */
 static struct node *node_of_entry(const struct stream *stream, const struct reader *reader,
 				  const struct entry *entry)
 {
@@ -460,13 +483,15 @@ static struct node *node_of_entry(const struct stream *stream, const struct read
 	if (!entry->is_znode || !dir->attached || dir->stale_until || fs->is_behind(fs, dir))
 		return NULL;
 	path = path_of(stream, bytes_of_text(entry->name));
-	znode = znode_peek_shown(fs, bytes_of_text(path));
 	node = node_of_path(fs, bytes_of_text(path));
+	znode = peek_shown(fs, bytes_of_text(path), node);
 	free(path);
-	/* Only a node from READDIRPLUS tells the kernel that a name it has already is used. */
-	if (!reader->wants_nodes && !(node && node_is_live(node)))
+	if (!znode || (node && (node->file || is_cached_by_kernel(fs, node))))
 		return NULL;
-	return znode && !(node && node->file) ? node_of_znode(fs, znode) : NULL;
+	/* Only a node from READDIRPLUS tells the kernel that a name it has already is used. */
+	if (reader->is_probe && !(node && node_is_live(node)))
+		return NULL;
+	return node_of_znode(fs, znode);
 }
 
 /* An answer that is being put together. */
@@ -495,7 +520,8 @@ static bool add_to_answer(struct answer *answer, const struct stream *stream,
 	ASSERT(entry->state == ENTRY_KNOWN);
 	if (size > reader->size - answer->size)
 		return false;
-	node = reader->is_plus ? node_of_entry(stream, reader, entry) : NULL;
+	node = reader->wants_nodes || reader->is_probe ? node_of_entry(stream, reader, entry)
+						       : NULL;
 	if (node) {
 		request_take_entry(reader->request, node, &param);
 		answer->nodes[answer->node_count++] = node;
@@ -634,7 +660,10 @@ static void begin_reading(struct stream *stream, struct request *request, size_t
 		room = DIR_WINDOW_MAX;
 	reader->is_plus = is_plus;
 	reader->wants_nodes = is_plus && (offset > 0 || ahead_expects_lookups(stream->fs));
-	if (is_plus && !reader->wants_nodes && room > DIR_PROBE_COUNT)
+	reader->is_probe =
+		is_plus && !reader->wants_nodes &&
+		(stream->count > DIR_UNPROBED_MAX || !ahead_expects_no_lookups(stream->fs));
+	if (reader->is_probe && room > DIR_PROBE_COUNT)
 		room = DIR_PROBE_COUNT;
 	reader->request = request;
 	reader->size = size;

@@ -18,7 +18,8 @@
  * unless the reader looks the names up anyway.
  *
  * A READDIRPLUS gives the kernel the nodes, too, if the reader is known to look the names up. Else
- * the nodes would cost memory, and make the mount raise events that nobody watches for.
+ * the nodes would cost memory, and make the mount raise events that nobody watches for. It leaves
+ * out those that the kernel has cached.
  */
 enum { DIR_TYPED_MAX = 2048 };
 
