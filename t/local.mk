@@ -87,6 +87,7 @@ SH_TESTS = \
 	%D%/t3173-posix-released.sh \
 	%D%/t3180-round-trips.sh \
 	%D%/t3181-outdated-cache.sh \
+	%D%/t3182-local-costs.sh \
 	%D%/t3200-inotify.sh \
 	%D%/t3205-bursts.sh \
 	%D%/t3210-end-of-mount.sh \

@@ -424,7 +424,8 @@ static bool flush_commits(const struct request *request, const struct handle *ha
 	if (has_bytes && opener_flush_commits(handle->opener, closer))
 		return true;
 	return (has_bytes || is_emptied) &&
-	       holder_none_is_left(&handle->held, closer, handle->opener);
+	       holder_none_is_left(&request->fs->files->holders, &handle->held, closer,
+				   handle->opener);
 }
 
 void file_flush(struct request *request, struct fuse_file_info *fi)

@@ -17,7 +17,7 @@ struct files *files_new(struct fs *fs)
 	struct files *files = mem_zalloc(sizeof(*files));
 
 	files->fs = fs;
-	files->sees_holders = holder_can_tell();
+	holders_init(&files->holders);
 	list_init(&files->all);
 	list_init(&files->failed);
 	list_init(&files->released);
@@ -46,6 +46,7 @@ void files_free(struct files *files)
 			handle_free(list_item(link, struct handle, link));
 		file_free(file);
 	}
+	holders_release(&files->holders);
 	heap_release(&files->idle);
 	access_release(&files->access);
 	buf_release(&files->acl_memory);

@@ -48,7 +48,7 @@ struct files {
 	struct list failed; /* struct file, without handles, oldest first */
 	size_t failed_count;
 	size_t dirty_size;
-	bool sees_holders; /* holder_can_tell() */
+	struct holders holders;
 	struct list
 		released; /* struct handle: the kernel has released it, and it is being committed */
 	struct list blocked;   /* struct file: its next commit waits for one of those */

@@ -23,27 +23,34 @@ struct search {
 };
 
 /* Read the beginning of a file of /proc as a string. 0 or a negative errno. */
-static int read_text(int dir, const char *path, char ret_text[TEXT_SIZE])
+static int read_text(int fd, char ret_text[TEXT_SIZE])
+{
+	ssize_t size = pread(fd, ret_text, TEXT_SIZE - 1, 0);
+
+	if (size < 0)
+		return -errno;
+	ret_text[size] = '\0';
+	return 0;
+}
+
+static int read_text_at(int dir, const char *path, char ret_text[TEXT_SIZE])
 {
 	int fd = openat(dir, path, O_RDONLY | O_CLOEXEC);
-	ssize_t size;
 	int error;
 
 	if (fd < 0)
 		return -errno;
-	size = read(fd, ret_text, TEXT_SIZE - 1);
-	error = size < 0 ? -errno : 0;
+	error = read_text(fd, ret_text);
 	(void)close(fd); /* nothing was written */
-	ret_text[size < 0 ? 0 : size] = '\0';
 	return error;
 }
 
-pid_t holder_last_pid(void)
+pid_t holder_last_pid(const struct holders *holders)
 {
 	char text[TEXT_SIZE] = "";
 	const char *last;
 
-	if (read_text(AT_FDCWD, "/proc/loadavg", text) != 0)
+	if (read_text(holders->loadavg, text) != 0)
 		return 0;
 	last = strrchr(text, ' ');
 	return last ? (pid_t)strtol(last, NULL, DECIMAL) : 0;
@@ -65,7 +72,7 @@ static enum finding look_at_descriptor(struct search *search, int dir, const cha
 
 	if (++search->descriptor_count > HOLDER_DESCRIPTORS_MAX)
 		return FOUND_HOLDER; /* there may be one */
-	error = read_text(dir, name, text);
+	error = read_text_at(dir, name, text);
 	if (error == -ENOENT)
 		return FOUND_NONE; /* it was closed meanwhile */
 	flags = strstr(text, "\nflags:");
@@ -98,12 +105,28 @@ static enum finding look_at_process(struct search *search, pid_t process)
 	return finding;
 }
 
-bool holder_can_tell(void)
+/* Each shell redirection leaves the file there, so that is worth a look before the whole list. */
+static bool is_output_of(struct search *search, pid_t process)
+{
+	char path[64];
+
+	(void)snprintf(path, sizeof(path), "/proc/%d/fdinfo/%d", (int)process, STDOUT_FILENO);
+	return look_at_descriptor(search, AT_FDCWD, path) == FOUND_HOLDER;
+}
+
+void holders_init(struct holders *holders)
 {
 	static const struct held_file no_file;
 	struct search search = {.file = &no_file};
 
-	return look_at_process(&search, getpid()) != FOUND_HIDDEN;
+	holders->can_tell = look_at_process(&search, getpid()) != FOUND_HIDDEN;
+	holders->loadavg = open("/proc/loadavg", O_RDONLY | O_CLOEXEC);
+}
+
+void holders_release(struct holders *holders)
+{
+	if (holders->loadavg >= 0)
+		(void)close(holders->loadavg); /* nothing was written */
 }
 
 /* Process ids are given out in a cycle. */
@@ -113,10 +136,10 @@ static bool is_between(pid_t pid, pid_t after, pid_t last)
 }
 
 /* A younger process that can't be looked at has ended, or belongs to another user. */
-static bool a_younger_may_hold(struct search *search)
+static bool a_younger_may_hold(const struct holders *holders, struct search *search)
 {
 	pid_t after = search->file->last_pid;
-	pid_t last = holder_last_pid();
+	pid_t last = holder_last_pid(holders);
 	const struct dirent *entry;
 	bool holds = false;
 	DIR *proc;
@@ -136,15 +159,18 @@ static bool a_younger_may_hold(struct search *search)
 	return holds;
 }
 
-bool holder_none_is_left(const struct held_file *file, pid_t closer, pid_t opener)
+bool holder_none_is_left(const struct holders *holders, const struct held_file *file, pid_t closer,
+			 pid_t opener)
 {
 	struct search search = {.file = file, .flags_mask = TELLING_FLAGS};
 
+	if (is_output_of(&search, closer))
+		return false;
 	if (opener != 0 && opener != closer && look_at_process(&search, opener) != FOUND_NONE)
 		return false;
 	if (look_at_process(&search, closer) != FOUND_NONE)
 		return false;
 	/* A child that is about to run another program has such descriptors for a moment only. */
 	search.flags_mask |= O_CLOEXEC;
-	return !a_younger_may_hold(&search);
+	return !a_younger_may_hold(holders, &search);
 }

@@ -25,16 +25,22 @@ struct held_file {
 /* A search that needs more descriptors than this has no answer. */
 enum { HOLDER_DESCRIPTORS_MAX = 16384 };
 
-/* Whether /proc names the files of descriptors at all. */
-bool holder_can_tell(void);
+struct holders {
+	bool can_tell; /* /proc names the files of descriptors at all */
+	int loadavg;   /* /proc/loadavg, which each open for writing reads; or -1 */
+};
+
+void holders_init(struct holders *holders);
+void holders_release(struct holders *holders);
 
 /* The process id that was given out last; 0 if that is not known. */
-pid_t holder_last_pid(void);
+pid_t holder_last_pid(const struct holders *holders);
 
 /*
  * Whether it is known that the file has no descriptor left: not with the thread that closes it,
  * not with its opener (0: none), and not with a younger process. False where /proc does not tell.
  */
-bool holder_none_is_left(const struct held_file *file, pid_t closer, pid_t opener);
+bool holder_none_is_left(const struct holders *holders, const struct held_file *file, pid_t closer,
+			 pid_t opener);
 
 #endif

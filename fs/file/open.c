@@ -123,7 +123,7 @@ static void check_writer(struct fs *fs, pid_t thread, pid_t process)
 		fs->callers_fault = "hidden: a writer is outside of the mount's pid namespace";
 	else if (process == 0)
 		fs->callers_fault = "hidden: /proc does not show a writer";
-	else if (!fs->files->sees_holders)
+	else if (!fs->files->holders.can_tell)
 		fs->callers_fault = "hidden: /proc does not show which files a writer has open";
 	else
 		return;
@@ -136,7 +136,7 @@ static pid_t opener_of(const struct opening *opening)
 
 	if ((opening->flags & O_ACCMODE) == O_RDONLY)
 		return 0;
-	process = process_of_thread(opening->thread).group;
+	process = process_group_of_thread(opening->thread);
 	/* A caller that was killed while it waited is missing from /proc, too. */
 	if (!opening->request->answered)
 		check_writer(opening->fs, opening->thread, process);
@@ -170,8 +170,9 @@ static void answer(struct opening *opening, int flags)
 	handle->held = (struct held_file){
 		.ino = opening->ino ? opening->ino : opening->node->ino,
 		.flags = flags,
-		.last_pid = is_writing(opening) || opening->creates ? holder_last_pid() : 0,
 	};
+	if (is_writing(opening) || opening->creates)
+		handle->held.last_pid = holder_last_pid(&opening->fs->files->holders);
 	if (opening->value && content_is_clean(&handle->content))
 		content_take(&handle->content, opening->value);
 	handle_changed(handle);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 /* Room for the first lines: Name (at most 64 escaped bytes), Umask, State, Tgid, PPid. */
@@ -53,6 +54,18 @@ struct process process_of_thread(pid_t thread)
 	return parse_status(status);
 }
 
+pid_t process_group_of_thread(pid_t thread)
+{
+	char path[64];
+	clockid_t clock;
+
+	/* Only the id of a process has a process clock. */
+	if (thread <= 0 || clock_getcpuclockid(thread, &clock) != 0)
+		return process_of_thread(thread).group;
+	(void)snprintf(path, sizeof(path), "/proc/%d/status", (int)thread);
+	return faccessat(AT_FDCWD, path, R_OK, 0) == 0 ? thread : 0;
+}
+
 bool opener_decides(pid_t opener, const struct process *caller, const struct process *leader)
 {
 	if (opener == 0 || caller->group == 0)
@@ -81,7 +94,7 @@ bool opener_is_process_of(pid_t opener, pid_t thread)
 {
 	if (opener == 0 || thread <= 0)
 		return false;
-	return thread == opener || process_of_thread(thread).group == opener;
+	return thread == opener || process_group_of_thread(thread) == opener;
 }
 
 bool opener_is_ancestor(pid_t opener, pid_t thread)
@@ -114,6 +127,6 @@ bool opener_is_same_process(pid_t thread, pid_t other)
 		return false;
 	if (thread == other)
 		return true;
-	group = process_of_thread(thread).group;
-	return group != 0 && group == process_of_thread(other).group;
+	group = process_group_of_thread(thread);
+	return group != 0 && group == process_group_of_thread(other);
 }

@@ -25,6 +25,8 @@ struct process {
 
 /* Read /proc/TID/status. */
 struct process process_of_thread(pid_t thread);
+/* Its group alone, which is much cheaper for the main thread of a process. */
+pid_t process_group_of_thread(pid_t thread);
 
 /*
  * Whether a FLUSH by caller commits what the process group `opener` (0: not

@@ -387,8 +387,8 @@ static void take(struct request *request, struct handle *handle, const struct lo
 		.owner = call->owner,
 		.ranges = ranges,
 		.may_wait = call->may_wait,
-		.process = process_of_thread(request->caller.thread).group,
-		.opener = process_of_thread(handle->viewer.thread).group,
+		.process = process_group_of_thread(request->caller.thread),
+		.opener = process_group_of_thread(handle->viewer.thread),
 	};
 	handle_hold(handle);
 	list_init(&lock->callers);

@@ -61,7 +61,8 @@ static void *group_of_this_thread(void *data)
 {
 	struct process process = process_of_thread((pid_t)syscall(SYS_gettid));
 
-	*(pid_t *)data = process.group;
+	if (process.group == process_group_of_thread((pid_t)syscall(SYS_gettid)))
+		*(pid_t *)data = process.group;
 	return NULL;
 }
 
@@ -73,6 +74,7 @@ static void a_thread_is_known_by_its_group(void **state)
 	assert_int_equal(pthread_create(&thread, NULL, group_of_this_thread, &group), 0);
 	assert_int_equal(pthread_join(thread, NULL), 0);
 	assert_int_equal(group, getpid());
+	assert_int_equal(process_group_of_thread(getpid()), getpid());
 	assert_true(opener_is_process_of(getpid(), getpid()));
 }
 
@@ -91,6 +93,7 @@ static void a_zombie_is_dead_and_then_unknown(void **state)
 	assert_true(opener_flush_commits(child, getpid()));
 	assert_int_equal(waitpid(child, NULL, 0), child);
 	assert_int_equal(process_of_thread(child).group, 0);
+	assert_int_equal(process_group_of_thread(child), 0);
 	assert_true(opener_flush_commits(child, getpid()));
 }
 

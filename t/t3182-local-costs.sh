@@ -1,0 +1,67 @@
+#!/bin/sh
+test_description='the work of the mount for common operations, apart from the server'
+. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+test_skip_file_without FUSE,ROOT,KAZOO,STRACE
+
+prereq_LONG_READDIR () {
+	printf '%s\n' 6.16 "$(uname -r)" | sort -C -V ||
+	{ echo "before Linux 6.16, a request reads one page of a directory"; return 1; }
+}
+
+# traced COMMAND...: runs COMMAND, and leaves the system calls of the mount's loop in the file calls.
+traced () {
+	strace -o calls -p "$(mount_pid m)" 2>strace.err &
+	tracer=$!
+	wait_for 30 'grep attached strace.err' && "$@"
+	traced_status=$?
+	kill "$tracer" && wait "$tracer"
+	rm strace.err
+	return "$traced_status"
+}
+
+# The bytes of the replies to the kernel.
+replied_size () {
+	sed -n 's/^writev(.* = \([0-9]*\)$/\1/p' calls | awk '{ size += $1 } END { print size }'
+}
+
+test_expect_success 'directories of 1,000 and 100 files' - <<\EOT
+	start_zkfsd server maxSessionTimeout=600000 &&
+	zk run <<-\EOF &&
+	for path, count in ("/d", 1000), ("/short", 100):
+	    zk.create(path, None)
+	    for result in [zk.create_async("%s/f%d" % (path, i), b"value") for i in range(count)]:
+	        result.get()
+	EOF
+	mount_zkfs m timeout=600
+EOT
+
+# A name takes 32 bytes, and 160 with its attributes.
+test_expect_success 'ls -l gets no attributes that the kernel has cached' - <<\EOT
+	stat $(seq -f m/d/f%g 0 999) >first &&
+	traced "$PYTHON" -c 'import os; [entry.stat() for entry in os.scandir("m/d")]' &&
+	test "$(replied_size)" -gt 32000 && test "$(replied_size)" -lt 64000
+EOT
+
+test_expect_success 'it shows a change all the same' - <<\EOT
+	zk set /d/f500 'longer value' && sync m/d &&
+	ls -l m/d >second && test_grep ' 12 .* f500$' second
+EOT
+
+# One more request finds the end of each list. The calls of ls are the requests of the kernel.
+test_expect_success LONG_READDIR 'a walk reads 1,000 names in two requests, and 100 in one' - <<\EOT
+	mount_for_now fresh timeout=600 &&
+	wait_for 60 'strace -o calls -e trace=getdents64 ls fresh/d fresh/short >names &&
+		test $(grep -c ^getdents64 calls) = 5'
+EOT
+
+test_expect_success 'a redirection opens one file of /proc' - <<\EOT
+	echo 1 >m/d/f0 &&
+	traced sh -c 'echo 2 >m/d/f0' &&
+	test_equal 2 "$(zk get /d/f0)" &&
+	if grep -q '^ino:' /proc/self/fdinfo/0
+	then
+		test_equal 1 "$(grep -c '^open' calls)"
+	fi
+EOT
+
+test_done
