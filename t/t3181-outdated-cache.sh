@@ -77,14 +77,24 @@ do
 		race 'echo new >$near/a' 'mv $far/a $far/b' && has new b
 	EOT
 
-	test_expect_success "$mount: mv does not silently lose a source that was just replaced" - <<-\EOT
+	test_expect_success "$mount: mv moves a source that was just replaced, with its ACL" - <<-\EOT
+		for target in absent there
+		do
+			begin && echo >$far/there && echo old >$far/a && sync near &&
+			race 'rm $near/a && echo new >$near/a &&
+				setfattr -n user.zk.acl -v ip:127.0.0.1:cdrwa $near/a' 'mv $far/a $far/$target' &&
+			has new $target && test ! -e $far/a && test ! -e $near/a &&
+			test_equal ip:127.0.0.1:cdrwa "$(zk_field acl $near/$target)" || return 1
+		done &&
 		begin && echo old >$far/a && sync near &&
-		if race 'rm $near/a && echo new >$near/a' 'mv $far/a $far/b'
-		then
-			has new b
-		else
-			test_grep "/$dir_count/a was replaced" $mount.log
-		fi
+		race 'rm $near/a && echo new >$near/a' 'mv $far/a $far/.sequential/b' &&
+		test_equal new "$(cat $near/*)"
+	EOT
+
+	test_expect_success "$mount: mv fails for a source that has just become ephemeral" - <<-\EOT
+		begin && echo old >$far/a && sync near &&
+		race 'rm $near/a && : >$near/.ephemeral/a' '! mv $far/a $far/b' &&
+		{ test -e $near/a || test_grep "/$dir_count/a was replaced" $mount.log; }
 	EOT
 
 	test_expect_success "$mount: mv of a new file keeps an ACL that was just set" - <<-\EOT

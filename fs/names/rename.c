@@ -24,8 +24,9 @@
  *	find both places -> settle the source -> read source and target with their ACLs -> multi
  *
  * No watch reports a setACL, so the ACLs are read again, in one round trip for both. The exception
- * is a source that this mount has just created with an open ACL: its getACL goes out together with
- * the multi (fs/core/repair.h).
+ * is a source that this mount has just created with an open ACL: its getACL and a getData go out
+ * together with the multi, and the target is corrected if they show another ACL (fs/core/repair.h)
+ * or another znode.
  *
  * A directory, and RENAME_EXCHANGE, go to rename_tree.c.
  * What doesn't go this way is EXDEV: mv(1)

@@ -38,7 +38,9 @@ struct renaming {
 	bool target_differs;  /* in its type, mode, owner or group */
 	zxid_t set_mzxid;     /* of the target, after a setData; 0: none, or not known */
 	int32_t set_aversion; /* with set_mzxid */
-	bool must_copy;       /* no multi can do it */
+	int32_t set_version;  /* with set_mzxid; 0 for a target that was created */
+	uint64_t amending_id;
+	bool must_copy; /* no multi can do it */
 	int tries;
 	unsigned losses; /* of connections that carried the multi */
 };
