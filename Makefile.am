@@ -32,6 +32,7 @@ include src/client/local.mk
 include src/sasl/local.mk
 include src/cli/local.mk
 include src/man/local.mk
+include replica/crc/local.mk
 include replica/metrics/local.mk
 include replica/quorum/local.mk
 include replica/zab/local.mk

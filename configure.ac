@@ -33,6 +33,18 @@ PKG_CHECK_MODULES([DEFLATE], [libdeflate zlib snappy], [], [
   AC_CHECK_LIB([snappy], [snappy_uncompress], [:], [AC_MSG_ERROR([Snappy is missing])])
   DEFLATE_LIBS='-ldeflate -lz -lsnappy'])
 
+# ISA-L only makes checksums faster (replica/crc/crc.h), so the build goes on without it.
+AC_ARG_WITH([isal], [AS_HELP_STRING([--without-isal], [do not use ISA-L for faster checksums])],
+  [], [with_isal=check])
+AS_IF([test "$with_isal" != no], [
+  PKG_CHECK_MODULES([ISAL], [libisal], [
+    with_isal=yes
+    AC_DEFINE([HAVE_ISAL], [1], [Define to 1 to compute long checksums with ISA-L.])
+    DEFLATE_CFLAGS="$DEFLATE_CFLAGS $ISAL_CFLAGS"
+    DEFLATE_LIBS="$DEFLATE_LIBS $ISAL_LIBS"], [
+    AS_IF([test "$with_isal" = yes], [AC_MSG_ERROR([ISA-L is missing])])
+    with_isal=no])])
+
 # ZKFS_PART(OPTION, VARIABLE, MODULES, WHAT): a part that is built unless --without-OPTION is given.
 # A missing library is an error, so that no build lacks a part by accident.
 AC_DEFUN([ZKFS_PART], [
@@ -133,6 +145,7 @@ $PACKAGE_STRING is configured:
   line editing in zkcli    $with_edit
   SASL and Kerberos        $with_sasl
   HTTP                     $with_http
+  faster checksums (ISA-L) $with_isal
   hardening                $enable_hardening
   sanitizers               $enable_sanitizers
   unit tests (cmocka)      $have_cmocka

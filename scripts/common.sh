@@ -4,7 +4,7 @@
 
 # To build, and to mount what was built.
 BUILD_PACKAGES="gcc libc6-dev make autoconf automake pkgconf libfuse3-dev fuse3 libuv1-dev
-	libsqlite3-dev libdeflate-dev zlib1g-dev libsnappy-dev libssl-dev libedit-dev
+	libsqlite3-dev libdeflate-dev libisal-dev zlib1g-dev libsnappy-dev libssl-dev libedit-dev
 	libsasl2-dev libsasl2-modules libkrb5-dev libsasl2-modules-gssapi-mit libmicrohttpd-dev"
 # For the tour of scripts/quickstart.
 # shellcheck disable=SC2034 # scripts/quickstart reads it

@@ -11,14 +11,15 @@ src/io		src/base src/tls
 src/sasl	src/base src/io
 src/client	src/base src/zk src/tls src/io src/sasl
 src/cli		src/base src/zk src/tls src/io src/sasl src/client
+replica/crc
 replica/quorum	src/base src/zk
 replica/zab	src/base src/zk replica/quorum
-replica/tree	src/base src/zk
+replica/tree	src/base src/zk replica/crc
 replica/metrics	src/base src/zk
 replica/server	src/base src/zk replica/quorum replica/zab replica/tree replica/metrics
-replica/sqlite	src/base
-replica/store	src/base src/zk replica/quorum replica/zab replica/tree replica/sqlite
-replica/history	src/base src/zk replica/tree
+replica/sqlite	src/base replica/crc
+replica/store	src/base src/zk replica/crc replica/quorum replica/zab replica/tree replica/sqlite
+replica/history	src/base src/zk replica/crc replica/tree
 replica/peers	src/base src/zk src/tls src/io src/sasl replica/quorum replica/zab
 replica/apache	src/base src/zk replica/tree replica/store
 replica/admin	src/base src/zk replica/quorum replica/zab replica/tree replica/metrics replica/server
@@ -47,7 +48,8 @@ sasl/		src/sasl
 gssapi/		src/sasl
 openssl/	src/zk src/tls src/cli replica/tree fs/core
 histedit.h	src/cli
-libdeflate.h	replica/tree replica/sqlite replica/store replica/history
+libdeflate.h	replica/crc replica/tree
+isa-l/		replica/crc
 zlib.h		replica/apache
 snappy-c.h	replica/apache
 cmocka.h
@@ -57,9 +59,9 @@ cmocka.h
 driver_parts='impl metrics room history store past sasl memory ports words clients feeds peers members commit open restore transfer admin view'
 
 # What is the same function of its arguments on every replica, and nothing else.
-pure='src/zk replica/quorum replica/zab replica/tree replica/metrics replica/server replica/admin'
+pure='src/zk replica/crc replica/quorum replica/zab replica/tree replica/metrics replica/server replica/admin'
 pure_headers='errno.h inttypes.h limits.h stdarg.h stdbool.h stddef.h stdint.h stdio.h stdlib.h
-	string.h strings.h arpa/inet.h openssl/evp.h openssl/sha.h libdeflate.h'
+	string.h strings.h arpa/inet.h openssl/evp.h openssl/sha.h libdeflate.h isa-l/crc.h'
 impure_calls='time gettimeofday clock_gettime clock timespec_get localtime gmtime strftime
 	rand random drand48 lrand48 getrandom getentropy arc4random
 	getenv setlocale getpid

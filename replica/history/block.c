@@ -11,9 +11,9 @@
 #include "replica/history/block.h"
 
 #include <errno.h>
-#include <libdeflate.h>
 #include <string.h>
 
+#include "replica/crc/crc.h"
 #include "src/base/endian.h"
 #include "src/zk/path.h"
 
@@ -194,7 +194,7 @@ void history_block_end(struct history_block_writer *writer)
 
 static uint32_t crc_of(const uint8_t *block, size_t size)
 {
-	return libdeflate_crc32(0, block + AT_SIZE, size - AT_SIZE);
+	return crc_add(0, block + AT_SIZE, size - AT_SIZE);
 }
 
 void history_block_set_crc(uint8_t *block, size_t size)

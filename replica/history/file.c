@@ -3,12 +3,12 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <libdeflate.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "replica/crc/crc.h"
 #include "src/base/endian.h"
 #include "src/base/mem.h"
 
@@ -69,13 +69,12 @@ static int write_at(struct history_file *file, struct bytes bytes, uint64_t offs
 
 static void append_crc(struct buf *buf, size_t from)
 {
-	jute_write_int(buf, (int32_t)libdeflate_crc32(0, buf->data + from, buf->size - from));
+	jute_write_int(buf, (int32_t)crc_add(0, buf->data + from, buf->size - from));
 }
 
 static bool ends_with_crc(const uint8_t *bytes, size_t size)
 {
-	return endian_get_u32(bytes + size - CRC_SIZE) ==
-	       libdeflate_crc32(0, bytes, size - CRC_SIZE);
+	return endian_get_u32(bytes + size - CRC_SIZE) == crc_add(0, bytes, size - CRC_SIZE);
 }
 
 /* ---- the name and the head ---- */

@@ -1,10 +1,10 @@
 #include "replica/history/key_index.h"
 
 #include <errno.h>
-#include <libdeflate.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "replica/crc/crc.h"
 #include "src/base/endian.h"
 #include "src/base/mem.h"
 #include "src/zk/path.h"
@@ -23,7 +23,7 @@ enum {
 
 static uint32_t crc_of(const void *data, size_t size)
 {
-	return libdeflate_crc32(0, data, size);
+	return crc_add(0, data, size);
 }
 
 uint32_t history_key_of_znode(struct bytes path)
@@ -41,7 +41,7 @@ uint32_t history_key_of_delete(struct bytes path, zxid_t czxid)
 	uint8_t bytes[sizeof(czxid)];
 
 	endian_put_u64(bytes, (uint64_t)czxid);
-	return libdeflate_crc32(history_key_of_znode(path), bytes, sizeof(bytes));
+	return crc_add(history_key_of_znode(path), bytes, sizeof(bytes));
 }
 
 static uint64_t item_of(uint32_t key, uint32_t extent)

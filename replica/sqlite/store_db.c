@@ -1,7 +1,6 @@
 #include "replica/sqlite/store_db.h"
 
 #include <errno.h>
-#include <libdeflate.h>
 #include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "replica/crc/crc.h"
 #include "replica/sqlite/others.h"
 #include "replica/sqlite/store_format.h"
 #include "replica/sqlite/store_wal.h"
@@ -601,13 +601,11 @@ uint32_t store_crc_number(uint32_t crc, int64_t number)
 	uint8_t bytes[8];
 
 	endian_put_u64(bytes, (uint64_t)number);
-	return libdeflate_crc32(crc, bytes, sizeof(bytes));
+	return crc_add(crc, bytes, sizeof(bytes));
 }
 
 uint32_t store_crc_bytes(uint32_t crc, struct bytes bytes)
 {
 	crc = store_crc_number(crc, bytes.size);
-	if (bytes.size > 0)
-		crc = libdeflate_crc32(crc, bytes.data, (size_t)bytes.size);
-	return crc;
+	return crc_add(crc, bytes.data, bytes_size(bytes));
 }

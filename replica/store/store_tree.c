@@ -2,11 +2,11 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <libdeflate.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "replica/crc/crc.h"
 #include "replica/sqlite/store_wal.h"
 #include "replica/store/store_tree_schema.h"
 #include "src/base/assert.h"
@@ -37,11 +37,11 @@ struct packed {
 static void pack(struct packed *packed, const void *data, size_t size)
 {
 	if (size > sizeof(packed->bytes) - packed->size) {
-		packed->crc = libdeflate_crc32(packed->crc, packed->bytes, packed->size);
+		packed->crc = crc_add(packed->crc, packed->bytes, packed->size);
 		packed->size = 0;
 	}
 	if (size > sizeof(packed->bytes)) {
-		packed->crc = libdeflate_crc32(packed->crc, data, size);
+		packed->crc = crc_add(packed->crc, data, size);
 	} else if (size > 0) {
 		memcpy(packed->bytes + packed->size, data, size);
 		packed->size += size;
@@ -79,7 +79,7 @@ uint32_t store_row_checksum(const struct tree_row *row, struct bytes acl)
 	pack_bytes(&packed, acl);
 	for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++)
 		pack_number(&packed, numbers[i]);
-	return libdeflate_crc32(packed.crc, packed.bytes, packed.size);
+	return crc_add(packed.crc, packed.bytes, packed.size);
 }
 
 uint32_t store_session_checksum(session_id_t id, int32_t timeout_ms)

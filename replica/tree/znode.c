@@ -11,10 +11,10 @@
  */
 #include "replica/tree/znode.h"
 
-#include <libdeflate.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "replica/crc/crc.h"
 #include "src/base/assert.h"
 #include "src/base/endian.h"
 #include "src/base/mem.h"
@@ -299,10 +299,8 @@ uint32_t znode_content_crc(struct bytes path, struct bytes data)
 	uint32_t crc = 0;
 
 	if (!bytes_equal_text(path, "/"))
-		crc = libdeflate_crc32(crc, path.data, bytes_size(path));
-	if (bytes_size(data) > 0)
-		crc = libdeflate_crc32(crc, data.data, bytes_size(data));
-	return crc;
+		crc = crc_add(crc, path.data, bytes_size(path));
+	return crc_add(crc, data.data, bytes_size(data));
 }
 
 uint32_t znode_digest(uint32_t content_crc, const struct znode_stat *stat)
@@ -318,7 +316,7 @@ uint32_t znode_digest(uint32_t content_crc, const struct znode_stat *stat)
 	endian_put_u32(encoded + 44, (uint32_t)stat->cversion);
 	endian_put_u32(encoded + 48, (uint32_t)stat->aversion);
 	endian_put_u64(encoded + 52, (uint64_t)stat->ephemeral_owner);
-	return libdeflate_crc32(content_crc, encoded, sizeof(encoded));
+	return crc_add(content_crc, encoded, sizeof(encoded));
 }
 
 bool znode_is_digested(struct bytes path)

@@ -1,7 +1,8 @@
-# Tests of replica/tree.
+# Tests of replica/tree and replica/crc.
 unit_tests += \
 	%D%/test-apache-files \
 	%D%/test-auth \
+	%D%/test-crc \
 	%D%/test-session \
 	%D%/test-snapshot \
 	%D%/test-tree \

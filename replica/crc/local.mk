@@ -1,0 +1,1 @@
+noinst_HEADERS = %D%/crc.h
