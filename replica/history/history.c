@@ -242,6 +242,7 @@ static void *run(void *data)
 	struct history *history = data;
 	bool is_erasing = false;
 
+	thread_run_in_background();
 	lock(history);
 	while (!history->is_stopping) {
 		msec_t deadline_ms = msec_monotonic() + history->tend_interval_ms;
