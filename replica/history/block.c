@@ -167,6 +167,7 @@ void history_block_add(struct history_block_writer *writer, const struct history
 		at = put(at, record->parent.child_count);
 	}
 	end_entry(writer, fields, at);
+	buf_prefetch(writer->buf, bytes_size(record->data) + ENTRY_OVERHEAD_MAX);
 	head->last_zxid = record->place.zxid;
 	head->last_ms = record->time_ms;
 	if (record->time_ms < head->earliest_ms)

@@ -55,7 +55,7 @@ struct cursor {
 	int error; /* 0, -EAGAIN: more bytes are needed, or -EBADMSG */
 };
 
-static const uint8_t *take(struct cursor *cursor, size_t size)
+static inline const uint8_t *take(struct cursor *cursor, size_t size)
 {
 	const uint8_t *at = cursor->at;
 
@@ -69,7 +69,7 @@ static const uint8_t *take(struct cursor *cursor, size_t size)
 	return at;
 }
 
-static int32_t read_int(struct cursor *cursor)
+static inline int32_t read_int(struct cursor *cursor)
 {
 	const uint8_t *at = take(cursor, 4);
 
@@ -83,7 +83,7 @@ static int64_t read_long(struct cursor *cursor)
 	return at ? (int64_t)endian_get_u64(at) : 0;
 }
 
-static struct bytes read_buffer(struct cursor *cursor, size_t size_max)
+static inline struct bytes read_buffer(struct cursor *cursor, size_t size_max)
 {
 	int32_t size = read_int(cursor);
 	const uint8_t *at;
@@ -109,40 +109,40 @@ static void skip_auth_string(struct cursor *cursor, const uint8_t *start)
 }
 
 /* An id is two lengths at least: a count beyond the maximum is refused before its elements come. */
-static void read_auth(struct cursor *cursor, struct zab_packet *packet)
+static struct bytes read_auth(struct cursor *cursor, int32_t count)
 {
-	const uint8_t *start;
+	const uint8_t *start = cursor->at;
 
-	packet->auth_count = read_int(cursor);
-	if (cursor->error)
-		return;
-	if (packet->auth_count < -1 || packet->auth_count > ZAB_AUTH_SIZE_MAX / 8) {
+	if (count < -1 || count > ZAB_AUTH_SIZE_MAX / 8) {
 		cursor->error = -EBADMSG;
-		return;
+		return BYTES_NULL;
 	}
-	start = cursor->at;
-	for (int32_t i = 0; i < 2 * packet->auth_count && !cursor->error; i++)
+	for (int32_t i = 0; i < 2 * count && !cursor->error; i++)
 		skip_auth_string(cursor, start);
-	packet->auth = bytes_of(start, (size_t)(cursor->at - start));
+	return bytes_of(start, (size_t)(cursor->at - start));
 }
 
 int64_t zab_packet_read(struct bytes bytes, size_t data_size_max, struct zab_packet *ret_packet)
 {
 	const uint8_t *start = bytes.data;
 	struct cursor cursor = {.at = start};
-	struct zab_packet packet = {0};
+	struct bytes data, auth;
+	int32_t type, auth_count;
+	zxid_t zxid;
 
 	if (bytes_size(bytes) == 0)
 		return 0;
 	cursor.end = start + bytes_size(bytes);
-	packet.type = read_int(&cursor);
-	packet.zxid = read_long(&cursor);
-	packet.data = read_buffer(&cursor, data_size_max);
-	read_auth(&cursor, &packet);
+	type = read_int(&cursor);
+	zxid = read_long(&cursor);
+	data = read_buffer(&cursor, data_size_max);
+	auth_count = read_int(&cursor);
+	auth = read_auth(&cursor, auth_count);
 	if (cursor.error)
 		return cursor.error == -EAGAIN ? 0 : cursor.error;
 	ASSERT(cursor.at - start >= ZAB_PACKET_SIZE_MIN);
-	*ret_packet = packet;
+	*ret_packet = (struct zab_packet){
+		.type = type, .zxid = zxid, .data = data, .auth_count = auth_count, .auth = auth};
 	return cursor.at - start;
 }
 

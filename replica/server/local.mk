@@ -28,6 +28,7 @@ server_sources = \
 	%D%/replica_clients.c \
 	%D%/replica_impl.h \
 	%D%/replica_link.c \
+	%D%/replica_prefetch.c \
 	%D%/replica_remains.c \
 	%D%/replica_snapshot.c \
 	%D%/reply.c \

@@ -4,6 +4,7 @@
  * committed, it is applied, and only then its client is answered.
  */
 #include "replica/server/server_impl.h"
+#include "replica/tree/prefetch.h"
 #include "src/base/assert.h"
 #include "src/zk/opcode.h"
 #include "src/zk/record.h"
@@ -138,6 +139,19 @@ static void apply_proposal(struct server *server, const struct proposal *proposa
 	commit_apply(server, &txn);
 }
 
+static void prefetch(const struct server *server)
+{
+	const struct blob *txns[PREFETCH_COUNT];
+	size_t count = 0;
+
+	list_for_each (&server->proposals, at) {
+		txns[count++] = list_item(at, struct proposal, link)->txn;
+		if (count == PREFETCH_COUNT)
+			break;
+	}
+	prefetch_txns(server->tree, txns, count);
+}
+
 void proposal_apply(struct server *server)
 {
 	struct list *first;
@@ -154,6 +168,8 @@ void proposal_apply(struct server *server)
 			server->is_applying = true;
 			return;
 		}
+		if (prefetch_is_due(proposal->zxid))
+			prefetch(server);
 		apply_proposal(server, proposal);
 		forget(server, proposal);
 	}

@@ -104,6 +104,8 @@ void replica_client_certified(struct replica *replica, connection_id_t connectio
 /* Call it after replica_client_opened if the client is the replica's own mount. */
 void replica_client_is_own(struct replica *replica, connection_id_t connection);
 void replica_client_frame(struct replica *replica, connection_id_t connection, struct bytes frame);
+/* This only saves time, and has no actions. The bytes are the input after a client's frame. */
+void replica_prefetch_frames(struct replica *replica, struct bytes bytes);
 void replica_client_sasl_stepped(struct replica *replica, connection_id_t connection,
 				 const struct server_sasl_step *step);
 /* The connection may have ended since it asked. */

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "replica/server/replica_impl.h"
+#include "replica/tree/prefetch.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 
@@ -227,7 +228,11 @@ static void tell_mismatch(struct replica *replica, zxid_t zxid)
 static void deliver_to_learner(struct replica *replica, const struct zab_action *action)
 {
 	uint64_t mismatches = server_digest_mismatches(replica->server);
+	const struct blob *txns[PREFETCH_COUNT];
 
+	if (prefetch_is_due(action->zxid))
+		prefetch_txns(replica->tree, txns,
+			      zab_peek_deliveries(replica->zab, txns, PREFETCH_COUNT));
 	server_deliver(replica->server, action->zxid, blob_bytes(action->txn));
 	if (server_digest_mismatches(replica->server) != mismatches)
 		tell_mismatch(replica, action->zxid);

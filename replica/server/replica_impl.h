@@ -88,9 +88,10 @@ struct replica {
 	size_t wish_count;
 	size_t wish_at;
 	size_t wish_capacity;
-	struct buf packet;   /* a copy of the packet that the core was given */
-	struct buf table;    /* of a PING */
-	struct list skipped; /* These links are in the middle of ids that are skipped. */
+	struct buf packet;       /* a copy of the packet that the core was given */
+	size_t prefetched_count; /* So many of the next requests were prefetched. */
+	struct buf table;        /* of a PING */
+	struct list skipped;     /* These links are in the middle of ids that are skipped. */
 
 	/* A snapshot that streams in. */
 	zab_link_t receiving; /* the link; ZAB_LINK_NONE: none does */
@@ -181,5 +182,10 @@ void replica_install_snapshot(struct replica *replica, struct replica_action *ac
 void replica_abort_snapshot(struct replica *replica);
 /* The link ended, or the sync did. */
 void replica_end_stream(struct replica *replica);
+
+/* ---- replica_prefetch.c ---- */
+
+/* The bytes follow a learner's REQUEST. */
+void replica_prefetch_packets(struct replica *replica, struct bytes bytes);
 
 #endif

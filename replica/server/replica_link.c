@@ -189,6 +189,8 @@ size_t replica_link_bytes(struct replica *replica, zab_link_t link, struct bytes
 	}
 	size = (int64_t)take_run(replica, bytes, (size_t)size, &packet);
 	keep(replica, &packet);
+	if (packet.type == ZAB_REQUEST)
+		replica_prefetch_packets(replica, skip(bytes, (size_t)size));
 	if (packet.type == ZAB_ACK && replica->state == ZAB_LEADING)
 		metrics_acked(replica->config.server.metrics, zab_link_sid(replica->zab, link),
 			      packet.zxid);

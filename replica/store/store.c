@@ -214,7 +214,8 @@ static void free_store(struct store *store)
 		list_remove(at);
 		store_job_free(list_item(at, struct store_job, link));
 	}
-	store_job_free(store->free_job);
+	store_job_free(store->free_jobs[0]);
+	store_job_free(store->free_jobs[1]);
 	free_writeouts(&store->writeouts);
 	free_writeouts(&store->written);
 	store_lag_release(&store->lag);
@@ -596,9 +597,10 @@ const struct store_state *store_state(const struct store *store)
 
 struct store_job *store_new_job(struct store *store, enum store_job_type type)
 {
-	struct store_job *job = store->free_job;
+	struct store_job *job = store->free_jobs[0];
 
-	store->free_job = NULL;
+	store->free_jobs[0] = store->free_jobs[1];
+	store->free_jobs[1] = NULL;
 	if (!job) {
 		job = mem_zalloc(sizeof(*job));
 		store_batch_init(&job->batch);

@@ -90,6 +90,7 @@ void store_batch_add(struct store_batch *batch, zxid_t zxid, struct bytes txn, z
 	}
 	buf_append(&batch->txns, txn.data, bytes_size(txn));
 	ASSERT(!batch->txns.error);
+	buf_prefetch(&batch->txns, bytes_size(txn));
 	if (batch->count == 0)
 		batch->first_zxid = zxid;
 	batch->last_zxid = zxid;

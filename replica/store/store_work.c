@@ -290,8 +290,9 @@ static void finish_job(struct store *store, struct store_job *job, int64_t took_
 	if (job->type != STORE_JOB_BEGIN && job->type != STORE_JOB_ABORT)
 		add_news(store, job, took_us);
 	store->jobs_in_hand--;
-	surplus = store->free_job;
-	store->free_job = job;
+	surplus = store->free_jobs[1];
+	store->free_jobs[1] = store->free_jobs[0];
+	store->free_jobs[0] = job;
 	store_unlock(store);
 	store_job_free(surplus);
 }

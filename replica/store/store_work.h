@@ -173,7 +173,8 @@ struct store {
 	uint32_t whole_generation; /* whose staged tree is durable, all of it */
 	bool is_stopping;
 	/* under the mutex: done, and not told yet */
-	struct store_job *free_job; /* memory to use again */
+	/* Their memory is used again: one batch is filled while the other is written. */
+	struct store_job *free_jobs[2];
 	zxid_t durable_zxid;
 	struct store_news *news;
 	size_t news_count;

@@ -81,7 +81,7 @@ static void fire_children_changed(struct apply *apply, zxid_t zxid, struct bytes
 static void fire_data(struct apply *apply, zxid_t zxid, enum zk_event_type type, struct bytes path)
 {
 	watch_begin(apply->watches);
-	fire(apply, WATCH_DATA, zxid, type, path, tree_find(apply->tree, path)->acls);
+	fire(apply, WATCH_DATA, zxid, type, path, tree_last_written(apply->tree)->acls);
 }
 
 /* ---- one operation each; the outcome's err is the caller's ---- */
@@ -247,7 +247,6 @@ static enum zk_code apply_operation(struct apply *apply, const struct txn_header
 	}
 }
 
-/* Looking for the znode once more takes as long as most of these operations. */
 static bool is_answered_with_stat(int32_t type)
 {
 	switch (type) {
@@ -270,7 +269,7 @@ static bool is_answered_with_stat(int32_t type)
 static void show_stat(const struct apply *apply, const struct txn_record *record,
 		      struct apply_outcome *outcome)
 {
-	znode_stat(tree_find(apply->tree, outcome->path), tree_extended_types(apply->tree),
+	znode_stat(tree_last_written(apply->tree), tree_extended_types(apply->tree),
 		   &outcome->stat);
 	if (record->type == ZK_OP_SET_DATA)
 		outcome->stat.data_length = (int32_t)bytes_size(record->set_data.data);

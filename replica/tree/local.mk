@@ -9,6 +9,7 @@ replica_tree_libtree_a_SOURCES = \
 	%D%/auth.c %D%/auth.h \
 	%D%/changes.c %D%/changes.h \
 	%D%/overlay.c %D%/overlay.h \
+	%D%/prefetch.c %D%/prefetch.h \
 	%D%/prep.c %D%/prep.h \
 	%D%/quota.c %D%/quota.h \
 	%D%/replay.c %D%/replay.h \

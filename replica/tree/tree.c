@@ -478,6 +478,7 @@ static void create_below(struct tree *tree, struct znode *parent, const struct z
 	};
 	struct znode *znode = tree_link(tree, parent, key, &row);
 
+	tree->written = znode;
 	changes_note_znode(&tree->changes, znode);
 	if (!znode->digested)
 		tree_quota_created(tree, create->path);
@@ -555,6 +556,7 @@ enum zk_code tree_set_data(struct tree *tree, struct bytes path, struct bytes da
 	rest->mtime = time_ms;
 	rest->version = version;
 	end_change(tree, znode);
+	tree->written = znode;
 	if (has_quotas(tree))
 		tree_quota_count(tree, path, 0, (int64_t)bytes_size(data) - size);
 	return ZK_OK;
@@ -583,7 +585,13 @@ enum zk_code tree_set_acls(struct tree *tree, struct bytes path, const struct zk
 	znode->acls = list;
 	znode_get_rest(znode)->aversion = aversion;
 	end_change(tree, znode);
+	tree->written = znode;
 	return ZK_OK;
+}
+
+const struct znode *tree_last_written(const struct tree *tree)
+{
+	return tree->written;
 }
 
 struct acl_list *tree_get_acls(struct tree *tree, const struct zk_acls *acls)

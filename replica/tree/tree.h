@@ -155,6 +155,9 @@ enum zk_code tree_set_data(struct tree *tree, struct bytes path, struct bytes da
 enum zk_code tree_set_acls(struct tree *tree, struct bytes path, const struct zk_acls *acls,
 			   int32_t aversion);
 
+/* The znode of a tree_create, tree_set_data or tree_set_acls that has just succeeded. */
+const struct znode *tree_last_written(const struct tree *tree);
+
 /* A create found its znode there already: raise the parent's cversion and pzxid if they are lower.
  */
 void tree_raise_parent(struct tree *tree, struct bytes path, int32_t cversion, zxid_t zxid);

@@ -19,7 +19,8 @@ struct tree {
 	struct changes changes;
 	struct tree_observer *observer;
 	struct znode *root;
-	struct znode *freeing; /* tree_free_some goes on there; NULL: it was not called */
+	const struct znode *written; /* See tree_last_written. */
+	struct znode *freeing;       /* tree_free_some goes on there; NULL: it was not called */
 	/* The znode of the last tree_load_row, or NULL; and its stored path. */
 	struct znode *loaded;
 	struct buf loaded_path;

@@ -81,17 +81,17 @@ void txn_append_author_distance(struct buf *txn, uint32_t distance)
 }
 
 /* Bytes that are no trailer are ignored, as Java has it. */
-static void trailer_read(struct jute_reader reader, struct txn *txn)
+static void trailer_read(struct jute_reader *reader, struct txn *txn)
 {
-	uint32_t head = (uint32_t)jute_read_int(&reader);
+	uint32_t head = (uint32_t)jute_read_int(reader);
 	uint32_t number = head & TXN_AUTHOR_DISTANCE_MAX;
 
 	if (head >> 24 == 'a' && txn->header.zxid > number)
 		txn->author_zxid = txn->header.zxid - number;
-	if (head >> 24 != 'A' || number > jute_left(&reader))
+	if (head >> 24 != 'A' || number > jute_left(reader))
 		return;
 	txn->author_zxid = txn->header.zxid;
-	txn->author = bytes_of(reader.at, number);
+	txn->author = bytes_of(reader->at, number);
 	if (txn->digest.version == 0)
 		txn->has_digest = false;
 }
@@ -348,7 +348,7 @@ static void record_write(struct buf *buf, const struct txn_record *record)
 
 static void top_record_read(struct jute_reader *reader, struct txn_record *record)
 {
-	struct jute_reader before = *reader;
+	const uint8_t *begin = reader->at;
 
 	if (record->type == ZK_OP_CHECK) {
 		jute_fail(reader);
@@ -356,7 +356,8 @@ static void top_record_read(struct jute_reader *reader, struct txn_record *recor
 	}
 	record_read(reader, record);
 	if (reader->error && record->type == ZK_OP_CREATE) {
-		*reader = before;
+		reader->at = begin;
+		reader->error = 0;
 		create_v0_read(reader, &record->create);
 		/* Digests came later, so nothing is behind one. */
 		if (jute_left(reader) > 0)
@@ -364,26 +365,26 @@ static void top_record_read(struct jute_reader *reader, struct txn_record *recor
 	}
 }
 
+/* It decodes in place: clearing and copying a struct txn would take as long as the decoding. */
 int txn_decode(struct bytes bytes, struct txn *ret_txn)
 {
 	struct jute_reader reader;
-	struct txn txn = {0};
 
 	jute_reader_init(&reader, bytes.data, bytes_size(bytes), bytes_size(bytes));
-	header_read(&reader, &txn.header);
+	header_read(&reader, &ret_txn->header);
 	if (reader.error)
 		return reader.error;
-	txn.record.type = txn.header.type;
-	top_record_read(&reader, &txn.record);
-	txn.has_digest = jute_left(&reader) >= TXN_DIGEST_SIZE;
-	if (txn.has_digest)
-		digest_read(&reader, &txn.digest);
-	if (reader.error)
-		return reader.error;
-	if (jute_left(&reader) >= TXN_TRAILER_SIZE_MIN)
-		trailer_read(reader, &txn);
-	*ret_txn = txn;
-	return 0;
+	ret_txn->record.type = ret_txn->header.type;
+	top_record_read(&reader, &ret_txn->record);
+	ret_txn->has_digest = jute_left(&reader) >= TXN_DIGEST_SIZE;
+	ret_txn->digest = (struct txn_digest){0};
+	ret_txn->author_zxid = 0;
+	ret_txn->author = (struct bytes){0};
+	if (ret_txn->has_digest)
+		digest_read(&reader, &ret_txn->digest);
+	if (!reader.error && jute_left(&reader) >= TXN_TRAILER_SIZE_MIN)
+		trailer_read(&reader, ret_txn);
+	return reader.error;
 }
 
 static bool has_known_digest(const struct txn *txn)
@@ -404,14 +405,10 @@ bool txn_confirms_digest(const struct txn *txn, uint64_t tree_digest)
 int txn_decode_header(struct bytes bytes, struct txn_header *ret_header)
 {
 	struct jute_reader reader;
-	struct txn_header header;
 
 	jute_reader_init(&reader, bytes.data, bytes_size(bytes), bytes_size(bytes));
-	header_read(&reader, &header);
-	if (reader.error)
-		return reader.error;
-	*ret_header = header;
-	return 0;
+	header_read(&reader, ret_header);
+	return reader.error;
 }
 
 void txn_encode(struct buf *buf, const struct txn *txn)

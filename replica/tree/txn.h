@@ -164,6 +164,7 @@ void txn_append_author_distance(struct buf *txn, uint32_t distance);
  * know, a top-level check, or a multi with a sub-transaction of these kinds.
  * Fewer than TXN_DIGEST_SIZE bytes behind the record are no digest, as Java has
  * it. A create without parentCVersion (CreateTxnV0, before 3.4) reads as -1.
+ * After an error, *ret_txn is undefined.
  */
 int txn_decode(struct bytes bytes, struct txn *ret_txn);
 

@@ -154,6 +154,18 @@ struct znode *znode_index_find(const struct znode_index *index, const struct zno
 	return NULL;
 }
 
+const struct znode *znode_index_guess(const struct znode_index *index, const struct znode_key *key)
+{
+	const struct znode_index_part *part = &index->parts[key->part];
+
+	if (part->count == 0)
+		return NULL;
+	for (uint32_t at = home_of(part, key->hash); part->hashes[at]; at = next_of(part, at))
+		if (part->hashes[at] == key->hash)
+			return part->znodes[at];
+	return NULL;
+}
+
 void znode_index_insert(struct znode_index *index, const struct znode_key *key, struct znode *znode)
 {
 	struct znode_index_part *part = &index->parts[key->part];

@@ -53,6 +53,8 @@ struct znode_key znode_index_key(const struct znode_index *index, struct bytes p
 
 /* NULL if it isn't there. */
 struct znode *znode_index_find(const struct znode_index *index, const struct znode_key *key);
+/* The first znode with the key's hash, or NULL. The znode itself is not read. */
+const struct znode *znode_index_guess(const struct znode_index *index, const struct znode_key *key);
 /* The znode has that path, which is not in the index. */
 void znode_index_insert(struct znode_index *index, const struct znode_key *key,
 			struct znode *znode);

@@ -94,6 +94,17 @@ bool zab_take_action(struct zab *zab, struct zab_action *ret_action)
 	return true;
 }
 
+size_t zab_peek_deliveries(const struct zab *zab, const struct blob *ret_txns[], size_t count_max)
+{
+	size_t count = 0;
+
+	ASSERT(zab->queue_at > 0);
+	for (size_t at = zab->queue_at - 1;
+	     at < zab->queue_count && count < count_max && zab->queue[at].type == ZAB_DELIVER; at++)
+		ret_txns[count++] = zab->queue[at].owned;
+	return count;
+}
+
 static void emit_text(struct zab *zab, enum zab_action_type type, enum log_level level,
 		      const char *format, va_list arguments)
 {
@@ -160,12 +171,17 @@ void zab_send_txn(struct zab *zab, zab_link_t link, enum zab_packet_type type, z
 	queued->zxid = zxid;
 }
 
-struct blob *zab_encode(struct zab *zab, const struct zab_packet *packet)
+static struct bytes encode(struct zab *zab, const struct zab_packet *packet)
 {
 	buf_reset(&zab->scratch);
 	zab_packet_write(&zab->scratch, packet);
 	ASSERT(zab->scratch.error == 0);
-	return blob_new(buf_bytes(&zab->scratch));
+	return buf_bytes(&zab->scratch);
+}
+
+struct blob *zab_encode(struct zab *zab, const struct zab_packet *packet)
+{
+	return blob_new(encode(zab, packet));
 }
 
 void zab_send_encoded(struct zab *zab, zab_link_t link, struct blob *encoded)
@@ -181,5 +197,5 @@ void zab_send_packet(struct zab *zab, zab_link_t link, const struct zab_packet *
 	if (bytes_is_null(packet->data) && packet->auth_count < 0)
 		zab_send_txn(zab, link, packet->type, packet->zxid, NULL);
 	else
-		zab_send_encoded(zab, link, zab_encode(zab, packet));
+		zab_send_encoded(zab, link, blob_new_spooled(&zab->packets, encode(zab, packet)));
 }

@@ -275,6 +275,7 @@ struct zab *zab_new(const struct zab_config *config, const struct zab_durable *d
 	history_init(&zab->staged, 0);
 	list_init(&zab->lead.learners);
 	spool_init(&zab->txns, SPOOL_CHUNK_LARGE);
+	spool_init(&zab->packets, SPOOL_CHUNK_LARGE);
 	spool_init(&zab->wholes, SPOOL_CHUNK_SMALL);
 	/* The log can hold transactions from a time with a larger data_size_max. */
 	buf_init(&zab->scratch, INT32_MAX);
@@ -303,6 +304,7 @@ void zab_free(struct zab *zab)
 	while ((link = list_first(&zab->lead.learners)))
 		leader_free_learner(list_item(link, struct learner, link_in_list));
 	zab_forget_actions(zab);
+	spool_release(&zab->packets);
 	spool_release(&zab->wholes);
 	free(zab->queue);
 	free(zab->syncs.waiting);

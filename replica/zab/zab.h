@@ -351,6 +351,8 @@ struct zab_action {
 
 /* False when there is none left. Fields that an action's type does not name may be anything. */
 bool zab_take_action(struct zab *zab, struct zab_action *ret_action);
+/* The transactions of the run of DELIVERs that begins with the action taken last; how many. */
+size_t zab_peek_deliveries(const struct zab *zab, const struct blob *ret_txns[], size_t count_max);
 
 /* ---- what an operator sees ---- */
 

@@ -309,8 +309,9 @@ struct zab {
 	size_t queue_count;
 	size_t queue_capacity;
 	struct spool wholes;
-	struct buf scratch; /* what becomes a blob */
-	struct buf output;  /* the last packet that was taken with an action, which is ... */
+	struct spool packets; /* The queue holds these encoded packets. */
+	struct buf scratch;   /* what becomes a blob */
+	struct buf output;    /* the last packet that was taken with an action, which is ... */
 	struct zab_packet taken;
 	bool has_taken;
 

@@ -69,8 +69,3 @@ void blob_unref(struct blob *blob)
 	else
 		free(blob);
 }
-
-struct bytes blob_bytes(const struct blob *blob)
-{
-	return blob ? bytes_of(blob->bytes, blob->size) : BYTES_NULL;
-}

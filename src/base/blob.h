@@ -40,6 +40,9 @@ struct blob *blob_replace(struct blob *blob, struct bytes bytes);
 struct blob *blob_ref(struct blob *blob);
 void blob_unref(struct blob *blob);
 
-struct bytes blob_bytes(const struct blob *blob);
+static inline struct bytes blob_bytes(const struct blob *blob)
+{
+	return blob ? bytes_of(blob->bytes, blob->size) : BYTES_NULL;
+}
 
 #endif

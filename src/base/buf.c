@@ -24,12 +24,6 @@ void buf_release(struct buf *buf)
 	buf_init(buf, buf->size_max);
 }
 
-void buf_reset(struct buf *buf)
-{
-	buf->size = 0;
-	buf->error = 0;
-}
-
 /* Doubling keeps the cost of n appends at O(n); the maximum is never passed. */
 bool buf_make_room(struct buf *buf, size_t size)
 {
@@ -78,21 +72,10 @@ void buf_printf(struct buf *buf, const char *format, ...)
 	free(text);
 }
 
-void buf_truncate(struct buf *buf, size_t size)
-{
-	ASSERT(size <= buf->size);
-	buf->size = size;
-}
-
 void buf_consume(struct buf *buf, size_t size)
 {
 	ASSERT(size <= buf->size);
 	buf->size -= size;
 	if (buf->size > 0)
 		memmove(buf->data, buf->data + size, buf->size);
-}
-
-struct bytes buf_bytes(const struct buf *buf)
-{
-	return bytes_of(buf->size > 0 ? (const void *)buf->data : "", buf->size);
 }

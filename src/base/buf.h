@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 #include "src/base/bytes.h"
+#include "src/base/mem.h"
 
 /*
  * A byte buffer that grows up to a maximum and never beyond it.
@@ -38,7 +39,11 @@ void buf_init(struct buf *buf, size_t size_max);
 void buf_release(struct buf *buf);
 
 /* Empty it and forget its error; the memory is kept for the next use. */
-void buf_reset(struct buf *buf);
+static inline void buf_reset(struct buf *buf)
+{
+	buf->size = 0;
+	buf->error = 0;
+}
 
 void buf_append(struct buf *buf, const void *data, size_t size);
 void buf_append_text(struct buf *buf, const char *text);
@@ -62,12 +67,29 @@ static inline void *buf_extend(struct buf *buf, size_t size)
 	return buf->data + buf->size - size;
 }
 
+/*
+ * The end of a large buffer is rarely in the CPU's cache. This begins to load the place of the next
+ * size bytes, so that appending them later does not wait for it.
+ */
+static inline void buf_prefetch(const struct buf *buf, size_t size)
+{
+	if (size <= buf->capacity - buf->size)
+		mem_prefetch(buf->data + buf->size, size);
+}
+
 /* Cut to size bytes, which must not be more than there are. */
-void buf_truncate(struct buf *buf, size_t size);
+static inline void buf_truncate(struct buf *buf, size_t size)
+{
+	ASSERT(size <= buf->size);
+	buf->size = size;
+}
 
 /* Remove size bytes from the front, which must be there. */
 void buf_consume(struct buf *buf, size_t size);
 
-struct bytes buf_bytes(const struct buf *buf);
+static inline struct bytes buf_bytes(const struct buf *buf)
+{
+	return bytes_of(buf->size > 0 ? (const void *)buf->data : "", buf->size);
+}
 
 #endif

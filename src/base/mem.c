@@ -30,10 +30,8 @@ void *mem_realloc(void *memory, size_t size)
 	return checked(realloc(memory, size ? size : 1), size);
 }
 
-void *mem_grow(void *items, size_t count, size_t *capacity, size_t item_size)
+void *mem_double(void *items, size_t *capacity, size_t item_size)
 {
-	if (count < *capacity)
-		return items;
 	*capacity = *capacity ? *capacity * 2 : GROWN_COUNT_MIN;
 	return mem_realloc(items, *capacity * item_size);
 }

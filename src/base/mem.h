@@ -2,6 +2,7 @@
 #define BASE_MEM_H
 
 #include <stddef.h>
+#include <stdint.h>
 
 /*
  * The heap. These never return NULL: a machine without memory ends the
@@ -20,7 +21,27 @@ void *mem_realloc(void *memory, size_t size);
  *	list->items = mem_grow(list->items, list->count, &list->capacity, sizeof(*list->items));
  *	list->items[list->count++] = item;
  */
-void *mem_grow(void *items, size_t count, size_t *capacity, size_t item_size);
+void *mem_double(void *items, size_t *capacity, size_t item_size);
+static inline void *mem_grow(void *items, size_t count, size_t *capacity, size_t item_size)
+{
+	return count < *capacity ? items : mem_double(items, capacity, item_size);
+}
+
+enum { MEM_LINE_SIZE = 64, MEM_PREFETCH_SIZE_MAX = 2048 };
+
+/*
+ * Begin to load memory into the CPU's cache. The range need not be valid. The CPU's own prefetcher
+ * takes care of the rest of a long one.
+ */
+static inline void mem_prefetch(const void *memory, size_t size)
+{
+	uintptr_t at = (uintptr_t)memory / MEM_LINE_SIZE * MEM_LINE_SIZE;
+	uintptr_t end =
+		(uintptr_t)memory + (size < MEM_PREFETCH_SIZE_MAX ? size : MEM_PREFETCH_SIZE_MAX);
+
+	for (; at < end; at += MEM_LINE_SIZE)
+		__builtin_prefetch((const void *)at); /* NOLINT(performance-no-int-to-ptr) */
+}
 
 /* A copy of size bytes; with one more, '\0', behind them, so that text can be printed. */
 void *mem_dup(const void *bytes, size_t size);

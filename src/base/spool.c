@@ -92,6 +92,7 @@ void *spool_alloc(struct spool *spool, size_t size)
 	}
 	at = spool->used;
 	spool->used += piece_size(size);
+	mem_prefetch(spool->chunk->bytes + spool->used, piece_size(size));
 	return cut(spool->chunk, at, size);
 }
 

@@ -203,6 +203,9 @@ void conn_pause(struct conn *conn);
 void conn_resume(struct conn *conn);
 bool conn_is_paused(const struct conn *conn);
 
+/* During on_frame: the input that has arrived after that frame. It will still be delivered. */
+struct bytes conn_unread(const struct conn *conn);
+
 /* ---- the peer ---- */
 
 enum { CONN_ADDRESS_SIZE = 80 };

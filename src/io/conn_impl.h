@@ -53,6 +53,7 @@ struct conn {
 	bool deaf;         /* it was a four-letter word: nothing else is looked at */
 	bool paused;
 	bool reading;        /* uv_read_start is on */
+	struct bytes unread; /* It is valid during on_frame. */
 	bool is_delivering;  /* A callback is looking at input. */
 	bool has_peer_ended; /* The peer ended its stream while the conn lingered. */
 	struct buf input;

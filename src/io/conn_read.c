@@ -46,11 +46,17 @@ static size_t deliver_frames(struct conn *conn, const uint8_t *data, size_t size
 		}
 		if (size - at - CONN_LENGTH_SIZE < length)
 			break;
-		conn->options.callbacks->on_frame(
-			conn, bytes_of(data + at + CONN_LENGTH_SIZE, length), conn->data);
 		at += CONN_LENGTH_SIZE + length;
+		conn->unread = bytes_of(data + at, size - at);
+		conn->options.callbacks->on_frame(conn, bytes_of(data + at - length, length),
+						  conn->data);
 	}
 	return at;
+}
+
+struct bytes conn_unread(const struct conn *conn)
+{
+	return conn->unread;
 }
 
 static size_t deliver_bytes(struct conn *conn, const uint8_t *data, size_t size)

@@ -1,29 +1,6 @@
 #include "src/zk/jute.h"
 
-#include <errno.h>
-
 #include "src/base/assert.h"
-
-/* No field of the protocol is longer, whatever jute.maxbuffer is set to. */
-enum { FIELD_SIZE_MAX = INT32_MAX };
-
-void jute_reader_init(struct jute_reader *reader, const void *data, size_t size,
-		      size_t field_size_max)
-{
-	const uint8_t *begin = data ? data : (const uint8_t *)""; /* nothing, of a null span */
-
-	ASSERT(data || size == 0);
-	*reader = (struct jute_reader){
-		.at = begin,
-		.end = begin + size,
-		.field_size_max = field_size_max < FIELD_SIZE_MAX ? field_size_max : FIELD_SIZE_MAX,
-	};
-}
-
-void jute_fail(struct jute_reader *reader)
-{
-	reader->error = -EBADMSG;
-}
 
 int8_t jute_read_byte(struct jute_reader *reader)
 {

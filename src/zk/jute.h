@@ -1,6 +1,7 @@
 #ifndef ZK_JUTE_H
 #define ZK_JUTE_H
 
+#include <errno.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -35,9 +36,23 @@ struct jute_reader {
 	int error; /* 0 or -EBADMSG */
 };
 
-void jute_reader_init(struct jute_reader *reader, const void *data, size_t size,
-		      size_t field_size_max);
-void jute_fail(struct jute_reader *reader);
+static inline void jute_reader_init(struct jute_reader *reader, const void *data, size_t size,
+				    size_t field_size_max)
+{
+	const uint8_t *begin = data ? data : (const uint8_t *)""; /* nothing, of a null span */
+
+	ASSERT(data || size == 0);
+	*reader = (struct jute_reader){
+		.at = begin,
+		.end = begin + size,
+		.field_size_max = field_size_max,
+	};
+}
+
+static inline void jute_fail(struct jute_reader *reader)
+{
+	reader->error = -EBADMSG;
+}
 
 static inline size_t jute_left(const struct jute_reader *reader)
 {

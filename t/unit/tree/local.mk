@@ -3,6 +3,7 @@ unit_tests += \
 	%D%/test-apache-files \
 	%D%/test-auth \
 	%D%/test-crc \
+	%D%/test-prefetch \
 	%D%/test-session \
 	%D%/test-snapshot \
 	%D%/test-tree \
