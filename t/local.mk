@@ -225,11 +225,11 @@ include t/unit/local.mk
 include t/fuzz/local.mk
 include t/bench/local.mk
 
-# t2140 preloads this library. It gets none of the flags of the build, which may ask for a sanitizer.
+# Tests preload this library. It gets none of the flags of the build, which may ask for a sanitizer.
 check_DATA += %D%/turn-meter.so
 EXTRA_DIST += %D%/turn-meter.c
 CLEANFILES += %D%/turn-meter.so
 %D%/turn-meter.so: %D%/turn-meter.c
 	$(AM_V_CC)$(CC) -D_GNU_SOURCE -O2 -fPIC -shared -o $@ $(srcdir)/%D%/turn-meter.c
-%D%/t2140-stalls.log: %D%/turn-meter.so
+%D%/t2140-stalls.log %D%/t4640-catch-up.log: %D%/turn-meter.so
 include t/suites.mk

@@ -143,6 +143,38 @@ test_expect_success 'the leader no longer keeps that log' '
 	stop_member 3
 '
 
+test_expect_success OWN_MEMORY 'after a broken snapshot, a learner reloads its tree without holding its loop' '
+	greedy "$(cat "$lead/port")" <<-\END &&
+	client = Session()
+	client.do(create(b"/many"))
+	for _ in range(400):
+	    client.do(multi([create(b"/many/", flags=2)] * 500))
+	END
+	: >go &&
+	start_member zkfsd 3 &&
+	agrees 3 &&
+	stop_member 3 &&
+	write 20 &&
+	wait_for 60 tree_is_written &&
+	rm -f go held &&
+	head -c 8 /dev/zero >meter &&
+	launch 3 env TURN_METER=meter LD_PRELOAD="$builddir/t/turn-meter.so" \
+		"$builddir/zkfsd" -f 3/zoo.cfg &&
+	wait_for 60 "test -e held && answers 3 ruok imok" &&
+	start_us=$(od -An -t d8 meter) &&
+	head -c 8 /dev/zero | dd of=meter conv=notrunc &&
+	kill "$(cat relay/pid)" &&
+	wait_for 60 "grep \"reloaded the tree: 2[0-9]\{5\} znodes\" 3/log && answers 3 ruok imok" &&
+	reload_us=$(od -An -t d8 meter) &&
+	echo "the start held the loop for $start_us us, and the reload for $reload_us" &&
+	test "$reload_us" -lt $((start_us / 3)) &&
+	: >go &&
+	launch relay "$PYTHON" relay.py "$relay_port" "$(cat "$lead/quorum_port")" &&
+	serves 3 120 &&
+	agrees 3 &&
+	stop_member 3
+'
+
 test_expect_success 'an observer catches up from the log' '
 	joins zkfsd 4 10 &&
 	stop_member 4

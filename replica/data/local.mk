@@ -5,6 +5,7 @@ replica_data_libdata_a_SOURCES = \
 	%D%/import.c %D%/import.h \
 	%D%/recovery.c %D%/recovery.h \
 	%D%/rehearsal.c %D%/rehearsal.h \
+	%D%/reload.c %D%/reload.h \
 	%D%/restore.c %D%/restore.h \
 	%D%/restore_source.c %D%/restore_source.h \
 	%D%/snapshot_file.c %D%/snapshot_file.h \

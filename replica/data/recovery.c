@@ -42,9 +42,7 @@ struct recovery {
 	size_t log_capacity;
 	size_t history_count; /* of them, which the tree has already */
 	msec_t tree_ms;       /* when it was loaded */
-	/* A reload applies the log as it comes, up to here. */
 	struct replay replay;
-	zxid_t committed_zxid;
 	bool keeps_tail; /* what is not known to be committed is not applied */
 };
 
@@ -368,44 +366,6 @@ int recovery_run(struct store *store, const struct config *config, struct metric
 		replica_free(replica);
 	else
 		*ret_replica = replica;
-	return error;
-}
-
-/* ---- once more ---- */
-
-static int replay_committed(zxid_t zxid, struct bytes txn, bool committed, struct error *why,
-			    void *data)
-{
-	struct recovery *recovery = data;
-
-	if (zxid > recovery->committed_zxid || replay_txn(&recovery->replay, zxid, txn) == 0)
-		return 0;
-	return refuse_txn(zxid, why);
-}
-
-int recovery_reload(struct store *store, const struct config *config, zxid_t committed_zxid,
-		    struct tree **ret_tree, struct error *ret_error)
-{
-	static const struct store_loader loader = {
-		.begin = begin_tree,
-		.row = load_row,
-		.session = load_session,
-		.tree_done = finish_tree,
-		.txn = replay_committed,
-	};
-	struct recovery recovery = {
-		.tree = tree_new(config->extended_types),
-		.committed_zxid = committed_zxid,
-	};
-	int error;
-
-	replay_init(&recovery.replay, recovery.tree);
-	error = store_reload(store, &loader, &recovery, ret_error);
-	replay_release(&recovery.replay);
-	if (error < 0)
-		tree_free(recovery.tree);
-	else
-		*ret_tree = recovery.tree;
 	return error;
 }
 

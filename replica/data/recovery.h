@@ -24,13 +24,6 @@ int recovery_run(struct store *store, const struct config *config, struct metric
 		 struct history *history, struct replica **ret_replica, struct error *ret_error);
 
 /*
- * The tree as it is on disk, and the log's transactions up to committed_zxid applied to
- * it: for a replica that gave its own up. The store must be idle (store_reload).
- */
-int recovery_reload(struct store *store, const struct config *config, zxid_t committed_zxid,
-		    struct tree **ret_tree, struct error *ret_error);
-
-/*
  * For commands that don't serve: the tree with all that is known to be committed, which for a
  * standalone is the whole log, and the transactions behind it. The store must not be loaded yet.
  */

@@ -424,6 +424,7 @@ static void release(struct driver *driver)
 	driver_close_sasl(driver);
 	if (driver->store && driver->replica)
 		data_dir_remove_address(driver->data_path);
+	reload_free(driver->disk->reload);
 	history_unload(driver->history);
 	store_close(driver->store);
 	if (memory_has_leak_check())

@@ -7,7 +7,6 @@
 #include <string.h>
 #include <sys/eventfd.h>
 
-#include "replica/data/recovery.h"
 #include "replica/driver/driver_history.h"
 #include "replica/driver/driver_metrics.h"
 #include "replica/store/data_dir.h"
@@ -373,25 +372,41 @@ bool driver_perform_store(struct driver *driver, const struct replica_action *ac
 	}
 }
 
-/* Once the aborted generation is out of the way. It takes as long as a start. */
-void driver_reload_if_wanted(struct driver *driver)
+static void end_reload(struct driver *driver, struct tree *tree)
 {
-	struct error why = {0};
-	struct tree *tree;
-
-	if (!driver->disk->wants_reload || driver->state != DRIVER_SERVING ||
-	    !store_is_idle(driver->store))
-		return;
+	reload_free(driver->disk->reload);
+	driver->disk->reload = NULL;
 	driver->disk->wants_reload = false;
-	log_info("store", "reloading this server's own tree");
-	if (recovery_reload(driver->store, driver->config, replica_committed(driver->replica),
-			    &tree, &why) < 0) {
-		driver_fail(driver, "store", why.text);
-		return;
-	}
 	driver->disk->written = store_state(driver->store)->tree_zxid;
 	driver->disk->changed_ms = 0;
+	log_info("store", "reloaded the tree: %zu znodes at zxid 0x%" PRIx64,
+		 tree_znode_count(tree), (uint64_t)tree_zxid(tree));
 	history_resume(driver->history, tree);
 	replica_reloaded(driver->replica, tree);
 	driver_pump(driver);
+}
+
+/* The reload begins once the aborted generation is out of the way, and does one slice a turn. */
+void driver_reload_if_wanted(struct driver *driver)
+{
+	struct driver_disk *disk = driver->disk;
+	struct error why = {0};
+	struct tree *tree;
+	int result;
+
+	if (!disk->wants_reload || driver->state != DRIVER_SERVING ||
+	    (!disk->reload && !store_is_idle(driver->store)))
+		return;
+	if (!disk->reload) {
+		log_info("store", "reloading this server's own tree");
+		disk->reload = reload_new(driver->store, driver->config->extended_types,
+					  replica_committed(driver->replica));
+	}
+	result = reload_step(disk->reload, &tree, &why);
+	if (result < 0)
+		driver_fail(driver, "store", why.text);
+	else if (result == RELOAD_CONTINUES)
+		on_store_notify(driver);
+	else if (result == RELOAD_DONE)
+		end_reload(driver, tree);
 }

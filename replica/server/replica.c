@@ -67,7 +67,9 @@ void replica_free(struct replica *replica)
 		return;
 	free_all_but_remains(replica);
 	replica_retire_tree(replica);
-	replica_free_remains(replica, SIZE_MAX);
+	while (replica_has_remains(replica))
+		replica_free_remains(replica, SIZE_MAX);
+	free(replica->old_trees);
 	free(replica);
 }
 

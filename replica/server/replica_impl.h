@@ -67,7 +67,9 @@ struct replica {
 	msec_t wall_ms;
 
 	/* The remains, which are freed in slices. */
-	struct tree *old_tree;
+	struct tree **old_trees;
+	size_t old_tree_count;
+	size_t old_tree_capacity;
 	struct list old_watches;
 
 	/* The role. */

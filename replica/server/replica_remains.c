@@ -1,19 +1,21 @@
 /*
- * The remains of a replica are a tree that a snapshot has replaced, and the watches of a server
- * that has ended. To free millions of them at once would hold up an election or a sync.
+ * The remains of a replica are the trees that it has given up, and the watches of a server that has
+ * ended. To free millions of them at once would hold up an election or a sync.
  */
 #include "replica/server/replica_impl.h"
 #include "replica/tree/watch.h"
+#include "src/base/mem.h"
 
 bool replica_has_remains(const struct replica *replica)
 {
-	return replica->old_tree || !list_is_empty(&replica->old_watches);
+	return replica->old_tree_count > 0 || !list_is_empty(&replica->old_watches);
 }
 
 void replica_free_remains(struct replica *replica, size_t count)
 {
-	if (replica->old_tree && tree_free_some(replica->old_tree, count))
-		replica->old_tree = NULL;
+	if (replica->old_tree_count > 0 &&
+	    tree_free_some(replica->old_trees[replica->old_tree_count - 1], count))
+		replica->old_tree_count--;
 	watch_remains_free(&replica->old_watches, count);
 }
 
@@ -21,8 +23,11 @@ void replica_retire_tree(struct replica *replica)
 {
 	if (!replica->tree)
 		return;
-	tree_free(replica->old_tree);
 	/* Whoever walks the tree is cut off now. */
-	replica->old_tree = tree_free_some(replica->tree, 0) ? NULL : replica->tree;
+	if (!tree_free_some(replica->tree, 0)) {
+		replica->old_trees = mem_grow(replica->old_trees, replica->old_tree_count,
+					      &replica->old_tree_capacity, sizeof(struct tree *));
+		replica->old_trees[replica->old_tree_count++] = replica->tree;
+	}
 	replica->tree = NULL;
 }

@@ -144,7 +144,6 @@ void replica_abort_snapshot(struct replica *replica)
 	replica_end_stream(replica);
 	replica->staged_at = replica->staged_count = 0;
 	replica_set_tree(replica, NULL);
-	replica_free_remains(replica, SIZE_MAX); /* the reload needs the memory, and takes longer */
 	replica->is_staging = false;
 	replica->appended = replica->appended_before;
 	replica->is_reloading = true;

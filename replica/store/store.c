@@ -256,8 +256,7 @@ static int replay_txn(zxid_t zxid, struct bytes txn, bool committed, void *data,
 {
 	struct log_load *replay = data;
 
-	if (!replay->store->is_loaded)
-		store_lag_add(&replay->store->lag, zxid, bytes_size(txn));
+	store_lag_add(&replay->store->lag, zxid, bytes_size(txn));
 	return replay->loader->txn
 		       ? replay->loader->txn(zxid, txn, committed, ret_error, replay->data)
 		       : 0;
@@ -417,30 +416,6 @@ int store_load(struct store *store, const struct store_loader *loader, void *dat
 	else
 		note_recovered(store, &recovered);
 	return error;
-}
-
-/* The workers have nothing to do, so their files may be read, each by a connection of its own. */
-int store_reload(struct store *store, const struct store_loader *loader, void *data,
-		 struct error *ret_error)
-{
-	struct store_recovered recovered;
-	struct store_tree_db tree;
-	int error;
-
-	ASSERT(store->is_loaded && store_stays_idle(store));
-	error = store_tree_open_to_read(&tree, &store->dir, store->generation, ret_error);
-	if (error)
-		return error;
-	ASSERT(tree.head.zxid == store->state.tree_zxid);
-	error = store_tree_load(&tree, loader, data, ret_error);
-	store_tree_close(&tree);
-	if (!error)
-		error = recover_log(store, loader, data, &recovered, ret_error);
-	if (error)
-		return error;
-	store->state.committed_zxid = recovered.committed_zxid;
-	free(recovered.segments);
-	return 0;
 }
 
 /* ---- working ---- */

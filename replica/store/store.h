@@ -208,15 +208,6 @@ int store_load(struct store *store, const struct store_loader *loader, void *dat
 	       struct error *ret_error);
 
 /*
- * Read it all again, as store_load did, with what is known to be committed by
- * what is stored: for who gave the tree in memory up for one that was staged,
- * which was then aborted. store_is_idle must hold. It takes as long as a load,
- * on this thread.
- */
-int store_reload(struct store *store, const struct store_loader *loader, void *data,
-		 struct error *ret_error);
-
-/*
  * Whether nothing is in hand, nothing is left to be told or removed, and no
  * generation is staged. notify comes when it may have become so.
  */
@@ -400,7 +391,8 @@ void store_abort_generation(struct store *store);
  * (replica/tree/snapshot.h), at exactly the zxid that is given: not below
  * store_state's, and durable. A thread of its own reads it, in pieces of about
  * 1 MiB and two ahead at most, while trees are written as ever (the database's
- * WAL can't begin anew meanwhile, so it grows). There can be several.
+ * WAL can't begin anew meanwhile, so it grows). There can be several. Each piece
+ * ends with a whole record.
  */
 struct store_snapshot;
 int store_open_snapshot(struct store *store, zxid_t *ret_zxid, struct store_snapshot **ret_snapshot,

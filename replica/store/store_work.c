@@ -548,16 +548,6 @@ bool store_is_idle(struct store *store)
 	return is_idle && store->staged_generation == 0;
 }
 
-bool store_stays_idle(struct store *store)
-{
-	bool is_so;
-
-	store_lock(store);
-	is_so = has_nothing_to_do(store);
-	store_unlock(store);
-	return is_so && store->staged_generation == 0;
-}
-
 bool store_work(struct store *store, enum store_worker worker)
 {
 	return worker == STORE_LOG_WORKER ? work_on_log(store) : work_on_tree(store);

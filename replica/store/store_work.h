@@ -264,10 +264,4 @@ void store_stage_batch_free(struct store_stage_batch *batch);
 void store_tell_installed(struct store *store);
 void store_release_generations(struct store *store);
 
-/*
- * For who has seen that the store is idle, and handed nothing over since: the tree worker may have
- * begun to make the next segment of the log, which disturbs nobody.
- */
-bool store_stays_idle(struct store *store);
-
 #endif

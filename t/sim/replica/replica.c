@@ -11,7 +11,8 @@ enum {
 	PENDING_MAX_MIN = 2,
 	PENDING_MAX_MAX = 60,
 	CHECK_ONE_IN = 64,
-	RELOAD_US_MAX = 30 * 1000,
+	/* A large tree takes longer to reload than the core waits for anything. */
+	RELOAD_TICKS_MAX = 25,
 	WRITTEN_LOOK_US = 5000,
 	PIECE_SIZE_MAX = 3000,
 	LENGTH_SIZE = 4,
@@ -414,7 +415,9 @@ static bool act(struct sim_host *host)
 		break;
 	case REPLICA_RELOAD:
 		sim_timer_set(host->world, &replica->reload,
-			      host->world->now_us + sim_host_draw_us(host, RELOAD_US_MAX));
+			      host->world->now_us +
+				      sim_host_draw_us(host, RELOAD_TICKS_MAX *
+								     host->config.tick_ms * 1000));
 		break;
 	}
 	return true;

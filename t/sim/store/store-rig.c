@@ -537,12 +537,6 @@ int rig_downgrade(struct rig *rig)
 	return store_downgrade(&options, &rig->why);
 }
 
-int rig_reload(struct rig *rig)
-{
-	forget(rig);
-	return store_reload(rig->store, &loader, rig, &rig->why);
-}
-
 void rig_close(struct rig *rig)
 {
 	store_close(rig->store);

@@ -95,8 +95,6 @@ bool rig_has_loaded(const struct rig *rig, const struct rig_history *history);
 void rig_write_tree(struct rig *rig, unsigned n);
 /* Epochs are set to (count, count - 1) with count one more each time. */
 void rig_set_epochs(struct rig *rig);
-/* As rig_open, from the open store, into the same fields. */
-int rig_reload(struct rig *rig);
 
 /* Let both workers do all they have, and poll. */
 void rig_work(struct rig *rig);

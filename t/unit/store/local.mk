@@ -2,6 +2,7 @@
 unit_tests += \
 	%D%/test-gather \
 	%D%/test-pace \
+	%D%/test-reload \
 	%D%/test-store \
 	%D%/test-store-append \
 	%D%/test-store-commit \
@@ -15,7 +16,8 @@ unit_tests += \
 	%D%/test-store-tree-worker
 
 %D%/%: LDADD = t/unit/store/libfixtures.a t/sim/store/librig.a t/unit/lib/libshared.a \
-	replica/store/libstore.a replica/sqlite/libsqlite.a replica/zab/libzab.a $(tree_libs) $(SQLITE_LIBS) $(CMOCKA_LIBS)
+	replica/data/libdata.a replica/store/libstore.a replica/sqlite/libsqlite.a \
+	replica/zab/libzab.a $(tree_libs) $(SQLITE_LIBS) $(CMOCKA_LIBS)
 
 check_LIBRARIES += %D%/libfixtures.a
 t_unit_store_libfixtures_a_SOURCES = \

@@ -111,6 +111,18 @@ int64_t store_query(const struct rig *rig, const char *name, const char *sql)
 	return number;
 }
 
+void store_must_load(struct rig *rig, const struct store_loader *loader, void *data)
+{
+	const struct store_options options = {.data_dir = rig->data_dir, .myid = rig->myid};
+	struct store *store;
+
+	rig_close(rig);
+	assert_int_equal(store_open(&options, &(struct store_events){0}, NULL, &store, &rig->why),
+			 0);
+	assert_int_equal(store_load(store, loader, data, &rig->why), 0);
+	store_close(store);
+}
+
 void store_make_some(struct rig *rig)
 {
 	rig->segment_size = 4000;

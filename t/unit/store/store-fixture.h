@@ -12,6 +12,8 @@ void store_must_open(struct rig *rig);
 void store_must_refuse(struct rig *rig, int error, const char *about);
 /* Close and open again: it is what the rig says it is. */
 void store_must_come_back(struct rig *rig);
+/* Close it if it is open, and read it with that loader. It stays closed. */
+void store_must_load(struct rig *rig, const struct store_loader *loader, void *data);
 
 /* A history over several segments, with a tree behind it. */
 void store_make_some(struct rig *rig);

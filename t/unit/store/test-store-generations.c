@@ -265,12 +265,11 @@ static void test_staging_has_a_limit(void **state)
 	assert_true(store_is_idle(rig->store));
 }
 
-/* ---- reload, history, emptiness ---- */
+/* ---- idleness, history, emptiness ---- */
 
-static void test_the_old_tree_can_be_loaded_again(void **state)
+static void test_the_store_is_idle_again_after_an_abort(void **state)
 {
 	struct rig *rig = *state;
-	struct rig_history history;
 
 	store_make_some(rig);
 	assert_true(store_is_idle(rig->store));
@@ -280,18 +279,9 @@ static void test_the_old_tree_can_be_loaded_again(void **state)
 	rig_abort_generation(rig);
 	assert_false(store_is_idle(rig->store));
 	rig_work(rig);
-	for (unsigned i = 0; i < 2; i++) {
-		assert_true(store_is_idle(rig->store));
-		history = rig->now;
-		assert_int_equal(rig_reload(rig), 0);
-		assert_string_equal(rig->wrong, "");
-		assert_true(rig_has_loaded(rig, &history));
-		assert_int_equal(rig->loaded, rig->now.appended);
-		assert_int_equal(rig_zxid(rig->loaded_committed),
-				 store_state(rig->store)->committed_zxid);
-		rig_append(rig, 3);
-		rig_work(rig);
-	}
+	assert_true(store_is_idle(rig->store));
+	rig_append(rig, 3);
+	rig_work(rig);
 	store_must_come_back(rig);
 }
 
@@ -335,7 +325,7 @@ static struct told_history history_of(struct rig *rig, size_t size_max)
 		.history_size_max = size_max,
 	};
 
-	assert_int_equal(store_reload(rig->store, &loader, &told, &rig->why), 0);
+	store_must_load(rig, &loader, &told);
 	assert_false(told.has_gap);
 	assert_true(told.size <= size_max);
 	return told;
@@ -640,8 +630,8 @@ static void test_threads_do_all_of_it(void **state)
 			rig_install_generation(rig);
 		rig_append(rig, 2);
 		wait_until(rig, is_settled);
-		assert_int_equal(rig_reload(rig), 0);
-		assert_string_equal(rig->wrong, "");
+		store_must_come_back(rig);
+		store_start(rig->store);
 	}
 	store_must_come_back(rig);
 }
@@ -697,7 +687,7 @@ int main(void)
 		TEST(test_close_ends_a_generation),
 		TEST(test_what_a_kill_leaves_staged_is_void),
 		TEST(test_staging_has_a_limit),
-		TEST(test_the_old_tree_can_be_loaded_again),
+		TEST(test_the_store_is_idle_again_after_an_abort),
 		TEST(test_history_reaches_up_to_the_tree),
 		TEST(test_only_synchronizing_ends_emptiness),
 		TEST(test_a_transaction_ends_emptiness),

@@ -264,14 +264,13 @@ static void test_any_number_of_new_rows_is_written(void **state)
 	static const struct store_loader loader = {.row = expect_numbered,
 						   .session = expect_no_session};
 	struct rig *rig = *state;
-	unsigned written = 0;
+	unsigned written = 0, loaded = 0;
 
 	store_must_open(rig);
 	rig_append(rig, 51);
 	rig_work(rig);
 	for (unsigned count = 0; count <= 50; count++) {
 		struct store_writeout *writeout = store_writeout_new(rig_zxid(count + 1), count);
-		unsigned loaded = 0;
 
 		for (unsigned n = written + count; n > written; n--)
 			add_numbered(writeout, n, true);
@@ -280,11 +279,9 @@ static void test_any_number_of_new_rows_is_written(void **state)
 		written += count;
 		store_write_tree(rig->store, writeout);
 		rig_work(rig);
-		if (count % 7 != 0 && count != 50)
-			continue;
-		assert_int_equal(store_reload(rig->store, &loader, &loaded, &rig->why), 0);
-		assert_int_equal(loaded, written);
 	}
+	store_must_load(rig, &loader, &loaded);
+	assert_int_equal(loaded, written);
 }
 
 static void test_the_tree_can_be_read_while_it_is_served(void **state)
