@@ -26,6 +26,8 @@ void memory_tune(void)
 	(void)mallopt(M_MMAP_THRESHOLD, MAPPED_SIZE);
 	(void)mallopt(M_TRIM_THRESHOLD, KEPT_SIZE);
 	(void)mallopt(M_TOP_PAD, GROWTH_SIZE);
+	/* Fast bins put off the merging of freed blocks, and then merge millions in one call. */
+	(void)mallopt(M_MXFAST, 0);
 #endif
 	store_tune_memory();
 }
