@@ -11,6 +11,8 @@ enum {
 	/* The sweep frees watches of this size together when a watcher goes, and in each slice. */
 	RELEASE_SIZE = 16 << 10,
 	SWEEP_SIZE = 256 << 10,
+	/* It asks for memory so many watches ahead. */
+	SWEEP_DISTANCE = 4,
 };
 
 struct watch_path {
@@ -42,6 +44,8 @@ struct watch {
 	} key;
 	uint64_t serial;
 	uint8_t modes;
+	/* Most paths have one watch. It stays the first of its path, and needs no map. */
+	bool is_in_map;
 };
 
 static void sweep(struct watches *watches, size_t size);
@@ -121,9 +125,14 @@ static struct watch *find_watch(const struct watch_table *table, struct watch_pa
 				struct watch_set *set)
 {
 	struct watch_key key = {.path = path, .set = set};
-	struct map_entry *entry =
-		path && set ? map_find(&table->watches, bytes_of(&key, sizeof(key))) : NULL;
+	struct list *first = path ? list_first(&path->watches) : NULL;
+	struct map_entry *entry;
 
+	if (!first || !set)
+		return NULL;
+	if (list_item(first, struct watch, on_path)->key.set == set)
+		return list_item(first, struct watch, on_path);
+	entry = map_find(&table->watches, bytes_of(&key, sizeof(key)));
 	return entry ? map_item(entry, struct watch, entry) : NULL;
 }
 
@@ -168,7 +177,10 @@ static struct watch *add_watch(struct watches *watches, struct watch_path *path,
 
 	watch->key = (struct watch_key){.path = path, .set = set};
 	watch->serial = ++watches->serial;
-	map_insert(&table->watches, &watch->entry, bytes_of(&watch->key, sizeof(watch->key)));
+	watch->is_in_map = !list_is_empty(&path->watches);
+	if (watch->is_in_map)
+		map_insert(&table->watches, &watch->entry,
+			   bytes_of(&watch->key, sizeof(watch->key)));
 	list_append(&path->watches, &watch->on_path);
 	list_append(&set->watches, &watch->on_set);
 	set->count++;
@@ -335,7 +347,8 @@ static void drop_watch(struct watches *watches, struct watch *watch)
 			advance(walk);
 	}
 	set_modes(watches, watch, 0);
-	map_remove(&watches->tables[watch->key.set->table].watches, &watch->entry);
+	if (watch->is_in_map)
+		map_remove(&watches->tables[watch->key.set->table].watches, &watch->entry);
 	list_remove(&watch->on_path);
 	leave_set(watches, watch);
 	free(watch);
@@ -380,16 +393,33 @@ bool watches_need_sweep(const struct watches *watches)
 	return !list_is_empty(&watches->abandoned);
 }
 
+/* Among a million watches, waiting for the buckets would take most of a sweep's time. */
+static void prepare_removal(const struct watch_table *table, const struct watch_set *set)
+{
+	const struct list *at = &set->watches;
+	const struct watch *watch;
+
+	if (set->count < SWEEP_DISTANCE)
+		return;
+	for (int i = 0; i < SWEEP_DISTANCE; i++)
+		at = at->prev;
+	watch = list_item(at, struct watch, on_set);
+	if (watch->is_in_map)
+		map_prepare_removal(&table->watches, &watch->entry);
+	map_prepare_removal(&table->paths, &watch->key.path->entry);
+}
+
 /* Free abandoned watches until they add up to size. */
 static void sweep(struct watches *watches, size_t size)
 {
 	for (size_t freed_size = 0; freed_size < size && watches_need_sweep(watches);) {
 		struct watch_set *set =
 			list_item(watches->abandoned.prev, struct watch_set, abandoned);
-		struct watch *watch = list_item(set->watches.next, struct watch, on_set);
+		struct watch *watch = list_item(set->watches.prev, struct watch, on_set);
 		struct watch_table *table = &watches->tables[set->table];
 		struct watch_path *path = watch->key.path;
 
+		prepare_removal(table, set);
 		freed_size += size_of(path);
 		drop_watch(watches, watch);
 		drop_path_if_unused(table, path);
@@ -553,7 +583,7 @@ static void check_paths(const struct watch_table *table)
 			ASSERT(watch->key.path == path && watch->modes != 0);
 			ASSERT(find_watch(table, path, watch->key.set) == watch);
 			recursive += (watch->modes & WATCH_RECURSIVE) != 0;
-			count++;
+			count += watch->is_in_map;
 		}
 	}
 	ASSERT(count == table->watches.count);

@@ -40,7 +40,7 @@ struct watcher {
 
 struct watch_table {
 	struct map paths;   /* struct watch_path */
-	struct map watches; /* struct watch by (path, set) */
+	struct map watches; /* struct watch by (path, set), but for the one that made the path */
 	struct list sets;   /* struct watch_set */
 	size_t recursive_count;
 	/* These two leave out the watchers that were released. */

@@ -85,6 +85,9 @@ static void split_bucket(struct map *map)
 	struct map_entry **old = &map->buckets[map->used_count - map->bucket_count / 2];
 	struct map_entry *entry = *old;
 
+	/* The entries of a large map are not in the CPU's cache. */
+	if (map->used_count + SPLITS_PER_INSERT < map->bucket_count)
+		__builtin_prefetch(old[SPLITS_PER_INSERT]);
 	*old = map->buckets[map->used_count++] = NULL;
 	while (entry) {
 		struct map_entry *next = entry->chain;
@@ -133,6 +136,11 @@ void map_insert(struct map *map, struct map_entry *entry, struct bytes key)
 	chain_in(map, entry);
 	list_append(&map->order, &entry->order);
 	map->count++;
+}
+
+void map_prepare_removal(const struct map *map, const struct map_entry *entry)
+{
+	__builtin_prefetch(bucket_of(map, entry->hash));
 }
 
 void map_remove(struct map *map, struct map_entry *entry)

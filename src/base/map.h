@@ -66,6 +66,8 @@ void map_insert(struct map *map, struct map_entry *entry, struct bytes key);
 
 /* The entry must be in the map. */
 void map_remove(struct map *map, struct map_entry *entry);
+/* A hint that the entry is removed soon: the CPU fetches its bucket meanwhile. */
+void map_prepare_removal(const struct map *map, const struct map_entry *entry);
 
 /* The oldest entry, and the one inserted next after another; NULL at the end. */
 struct map_entry *map_first(const struct map *map);
