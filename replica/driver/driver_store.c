@@ -27,10 +27,11 @@ enum {
 	WRITEOUT_COUNT = 4000,
 	WRITEOUT_SIZE = 4 << 20,
 	/*
-	 * While a write-out is being written, the next one may grow to this multiple, so that more
-	 * changes share a page. Collecting a larger one would stall the loop.
+	 * While a write-out is being written, the next one may grow to these limits, so that more
+	 * changes share a page. Collecting a change in a large tree takes the loop a microsecond.
 	 */
-	WRITEOUT_BUSY_FACTOR = 4,
+	WRITEOUT_BUSY_COUNT = 8000,
+	WRITEOUT_BUSY_SIZE = 16 << 20,
 	/*
 	 * The lag at which an idle tree worker is given what there is: late, as each time the same
 	 * znodes are written again, but so that it is done before intake slows.
@@ -176,12 +177,13 @@ static msec_t due_by_time_ms(const struct driver *driver)
 
 static bool is_writeout_due(const struct driver *driver, const struct tree *tree)
 {
-	size_t factor = store_is_writing_tree(driver->store) ? WRITEOUT_BUSY_FACTOR : 1;
+	bool is_busy = store_is_writing_tree(driver->store);
 
 	return driver->state != DRIVER_SERVING || driver->disk->wants_writeout ||
 	       loop_now_ms(driver->loop) >= due_by_time_ms(driver) ||
-	       tree_change_count(tree) >= factor * WRITEOUT_COUNT ||
-	       tree_change_size(tree) >= factor * WRITEOUT_SIZE || is_tree_far_behind(driver);
+	       tree_change_count(tree) >= (is_busy ? WRITEOUT_BUSY_COUNT : WRITEOUT_COUNT) ||
+	       tree_change_size(tree) >= (is_busy ? WRITEOUT_BUSY_SIZE : WRITEOUT_SIZE) ||
+	       is_tree_far_behind(driver);
 }
 
 static void hand_tree_over(struct driver *driver, struct tree *tree)
