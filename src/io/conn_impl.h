@@ -44,7 +44,7 @@ struct conn {
 	int uses;
 
 	uv_tcp_t tcp;
-	uv_timer_t timer; /* of connecting, later of lingering */
+	uv_timer_t timer; /* of connecting, later of lingering or of a delayed end */
 	bool has_timer;
 	struct loop_flush flush;
 	struct loop_orphan orphan; /* while it lingers */

@@ -10,6 +10,9 @@
 #include "src/base/assert.h"
 #include "src/base/endian.h"
 
+/* Closing so many sockets takes a few milliseconds. */
+enum { ENDS_PER_TURN = 256 };
+
 void conn_stop_reading(struct conn *conn)
 {
 	if (conn->reading)
@@ -154,6 +157,30 @@ void conn_take(struct conn *conn, const uint8_t *data, size_t size)
 		buf_append(&conn->input, data + used, size - used);
 }
 
+static void on_end_due(uv_timer_t *timer);
+
+/* When thousands of peers leave at once, their connections end over several turns. */
+static void end_in_turn(struct conn *conn, int error)
+{
+	unsigned turns = conn->loop->end_count++ / ENDS_PER_TURN;
+
+	if (turns == 0 || conn->state != CONN_OPEN) {
+		conn_fail(conn, error);
+		return;
+	}
+	if (!conn->error)
+		conn->error = error;
+	conn_stop_reading(conn);
+	conn_start_timer(conn, turns, on_end_due);
+}
+
+static void on_end_due(uv_timer_t *timer)
+{
+	struct conn *conn = timer->data;
+
+	end_in_turn(conn, conn->error);
+}
+
 static void on_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *buf)
 {
 	struct conn *conn = stream->data;
@@ -165,7 +192,7 @@ static void on_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *buf)
 		return;
 	}
 	if (size < 0) {
-		conn_fail(conn, size == UV_EOF ? -ECONNRESET : (int)size);
+		end_in_turn(conn, size == UV_EOF ? -ECONNRESET : (int)size);
 		return;
 	}
 	/* A lingering peer's bytes are taken from the kernel so that close sends no reset. */

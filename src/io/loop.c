@@ -49,6 +49,7 @@ static void before_blocking(uv_prepare_t *prepare)
 	struct loop *loop = prepare->data;
 
 	loop->turn_count++;
+	loop->end_count = 0;
 	do {
 		do {
 			loop->again = false;
@@ -70,6 +71,7 @@ int loop_init(struct loop *loop)
 	loop->again = false;
 	loop->resolver = NULL;
 	loop->turn_count = 0;
+	loop->end_count = 0;
 	loop->read_buffer = mem_alloc(LOOP_READ_BUFFER_SIZE);
 	err = uv_prepare_init(&loop->uv, &loop->prepare);
 	ASSERT(!err); /* these two can't fail */
