@@ -259,6 +259,8 @@ uint32_t znode_child_count(const struct znode *znode)
 	return znode->rest ? znode->rest->child_count : 0;
 }
 
+enum { SIBLINGS_AHEAD_SIZE = 2048 };
+
 const struct znode *znode_next_child(const struct znode *znode, const struct znode *child)
 {
 	const struct list *children = znode->rest ? &znode->rest->children : NULL;
@@ -267,6 +269,9 @@ const struct znode *znode_next_child(const struct znode *znode, const struct zno
 	if (!children)
 		return NULL;
 	next = child ? child->sibling.next : children->next;
+	/* Siblings often follow each other in memory, and very many are not in the CPU's cache. */
+	__builtin_prefetch((const void *)((uintptr_t)next + SIBLINGS_AHEAD_SIZE));
+	__builtin_prefetch((const void *)((uintptr_t)next + SIBLINGS_AHEAD_SIZE + 64));
 	return next == children ? NULL : list_item(next, struct znode, sibling);
 }
 
