@@ -61,6 +61,8 @@ def operate(target, draw, tree):
     """target is a session or a multi. Some operations fail, which is a transaction too."""
     path = draw.choice(PATHS)
     value = draw.randbytes(draw.choice([0, 5, 200, 9000]))
+    if len(value) == 200:  # history stores only the middle of such values
+        value = b"<" * 300 + value[:draw.randrange(200)] + b">" * 300
     if path not in tree:
         target.create(path, value, ephemeral=path.startswith("/m/e"))
     elif draw.random() < 0.3 and path != "/m":

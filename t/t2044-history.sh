@@ -230,7 +230,7 @@ test_expect_success ROOT 'history gives way when the disk runs low, and comes ba
 	zk create /a &&
 	zk run <<-\END &&
 	for i in range(100):
-	    zk.set("/a", b"x" * 100000)
+	    zk.set("/a", bytes([i]) * 100000)
 	END
 	span | grep history.maxBytes &&
 	test "$(cat small/data/zkfs-1/history.* | wc -c)" -le $((64 * 1024 * 1024 / 10)) &&
@@ -248,7 +248,7 @@ EOT
 test_expect_success ROOT 'a server whose disk was filled while it was down starts in place of its history' '
 	zk run <<-\END &&
 	for i in range(60):
-	    zk.set("/a", b"x" * 100000)
+	    zk.set("/a", bytes([i]) * 100000)
 	END
 	stop_zkfsd small &&
 	fill_disk 0 &&

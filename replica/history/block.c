@@ -30,6 +30,7 @@ enum {
 
 	FLAG_CHECKPOINT = 1,
 	FLAG_BEGINNING = 2,
+	KIND_DELTA = 0x40,
 	KIND_ERASED = 0x80,
 
 	VARINT_SIZE_MAX = 10,
@@ -151,7 +152,8 @@ void history_block_add(struct history_block_writer *writer, const struct history
 	uint8_t *fields, *at;
 
 	add_acls(writer, &record->acls);
-	at = fields = begin_entry(writer, record->kind, record->path, record->data);
+	at = fields = begin_entry(writer, (int)record->kind | (record->is_delta ? KIND_DELTA : 0),
+				  record->path, record->data);
 	at = put_difference(at, record->place.zxid, head->base_zxid);
 	at = put(at, record->place.index);
 	at = put_difference(at, record->time_ms, head->base_ms);
@@ -298,14 +300,16 @@ int history_entry_read(struct bytes block, size_t offset, struct history_entry *
 		return -EBADMSG;
 	reader = reader_of(block, offset);
 	kind = get_byte(&reader);
-	entry.kind = kind & ~KIND_ERASED;
+	entry.kind = kind & ~(KIND_DELTA | KIND_ERASED);
+	entry.is_delta = kind & KIND_DELTA;
 	entry.is_erased = kind & KIND_ERASED;
 	entry.path = get_bytes(&reader, get(&reader));
 	size = get(&reader);
 	entry.data = size == 0 ? BYTES_NULL : get_bytes(&reader, size - 1);
 	entry.fields = get_bytes(&reader, get_byte(&reader));
 	entry.end = (uint32_t)(reader.at - (const uint8_t *)block.data);
-	if (reader.error || entry.kind > HISTORY_ENTRY_AUTHOR)
+	if (reader.error || entry.kind > HISTORY_ENTRY_AUTHOR ||
+	    (entry.is_delta && entry.kind != TREE_EDIT_SET_DATA))
 		return -EBADMSG;
 	/* Everyone who reads a record may rely on its path having a parent, or being the root. */
 	if (history_entry_is_record(&entry) &&
@@ -372,6 +376,7 @@ int history_entry_read_record(const struct history_entry *entry, struct history_
 		.kind = (enum tree_edit_kind)entry->kind,
 		.path = entry->path,
 		.data = entry->is_erased ? BYTES_NULL : entry->data,
+		.is_delta = entry->is_delta,
 		.is_erased = entry->is_erased,
 	};
 	struct history_entry author, acls;

@@ -60,6 +60,7 @@ struct history_record {
 	int32_t size; /* of the new value */
 	struct bytes path;
 	struct bytes data;
+	bool is_delta; /* The data is not the value itself (delta.h). */
 	bool is_erased;
 	struct zk_acls acls;
 	struct znode_stat stat;
@@ -112,6 +113,7 @@ struct history_entry {
 	uint32_t offset; /* in the block */
 	uint32_t end;
 	int kind; /* enum tree_edit_kind for a record */
+	bool is_delta;
 	bool is_erased;
 	struct bytes path;
 	struct bytes data;

@@ -17,8 +17,9 @@
  *
  * History is an undo log. Before a transaction changes a znode, the server records the znode as it
  * was. So a znode after zxid Z is the one in the first record after Z, or the present one if there
- * is no such record. It follows that history is one span that ends at the present: a gap (a SNAP, a
- * restore, a time with history switched off) discards everything before it.
+ * is no such record. (A record may hold only the changed part of a value: see delta.h.) It follows
+ *that history is one span that ends at the present: a gap (a SNAP, a restore, a time with history
+ *switched off) discards everything before it.
  *
  * A reader belongs to one thread, which must not be the loop's. Its calls block: they read files,
  * and they wait for the loop to look at the present tree. Each call sees at least every
@@ -130,8 +131,6 @@ struct history_change {
 	struct zk_acls acls; /* before the change, or those of a new znode */
 	session_id_t session_id;
 	struct bytes author; /* as its transaction named it; empty if it is unknown */
-	bool is_erased;      /* old_data is null for this reason */
-	struct bytes old_data;
 };
 
 struct history_query {

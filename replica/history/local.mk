@@ -3,6 +3,7 @@ replica_history_libhistory_a_SOURCES = \
 	%D%/archive.c %D%/archive.h \
 	%D%/block.c %D%/block.h \
 	%D%/cursor.c %D%/cursor.h \
+	%D%/delta.c %D%/delta.h \
 	%D%/direct.c %D%/direct.h \
 	%D%/eraser.c %D%/eraser.h \
 	%D%/file.c %D%/file.h \

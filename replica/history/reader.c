@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "replica/history/delta.h"
 #include "src/base/mem.h"
 #include "src/zk/path.h"
 
@@ -21,6 +22,7 @@ struct history_reader *history_reader_new(struct history *history)
 	history_cursor_init(&reader->walk.cursor, &history->archive, &history->archive_lock);
 	buf_init(&reader->walk.path, SIZE_MAX);
 	map_init(&reader->listings.by_key);
+	buf_init(&reader->value, SIZE_MAX);
 	buf_init(&reader->znode_bytes, SIZE_MAX);
 	buf_init(&reader->last_acls_bytes, SIZE_MAX);
 	buf_init(&reader->result_bytes, SIZE_MAX);
@@ -37,6 +39,7 @@ void history_reader_free(struct history_reader *reader)
 	history_cursor_release(&reader->walk.cursor);
 	buf_release(&reader->walk.path);
 	history_listings_release(&reader->listings);
+	buf_release(&reader->value);
 	buf_release(&reader->znode_bytes);
 	buf_release(&reader->last_acls_bytes);
 	buf_release(&reader->result_bytes);
@@ -217,6 +220,62 @@ static int fail_about(const struct history_reader *reader, int code, const char 
 	return error_set(ret_error, code, "%.*s %s", (int)path.size, (const char *)path.data, what);
 }
 
+static int fail_as_erased(const struct history_reader *reader, struct error *ret_error)
+{
+	return fail_about(reader, -EIDRM, "had a value that was erased", ret_error);
+}
+
+static int fail_as_damaged(const struct history_reader *reader, struct error *ret_error)
+{
+	return fail_about(reader, -EIO, "has a damaged history", ret_error);
+}
+
+/* The cursor has just returned a record with a delta. Copy it and those that follow it. */
+static int collect_deltas(struct history_reader *reader, const struct wanted *wanted,
+			  struct history_record record, struct blob *ret_deltas[],
+			  size_t *ret_count, struct error *ret_error)
+{
+	while (record.is_delta) {
+		int found;
+
+		if (*ret_count == HISTORY_DELTA_CHAIN_MAX)
+			return fail_as_damaged(reader, ret_error);
+		ret_deltas[(*ret_count)++] = blob_new(record.data);
+		found = find_next(reader, wanted, &record, ret_error);
+		if (found < 0)
+			return found;
+		if (!found)
+			record = reader->present.znode;
+		if (record.is_erased)
+			return fail_as_erased(reader, ret_error);
+	}
+	buf_reset(&reader->value);
+	buf_append(&reader->value, record.data.data, bytes_size(record.data));
+	return 0;
+}
+
+/* Replace the delta that the cursor has just returned by the value. */
+static int restore_value(struct history_reader *reader, const struct wanted *wanted,
+			 struct buf *bytes, struct history_record *znode, struct error *ret_error)
+{
+	struct blob *acls = blob_new(znode->acls.encoded); /* The cursor will move on. */
+	struct blob *deltas[HISTORY_DELTA_CHAIN_MAX];
+	size_t count = 0;
+	int error = collect_deltas(reader, wanted, *znode, deltas, &count, ret_error);
+
+	while (count-- > 0) {
+		if (!error && history_delta_apply(blob_bytes(deltas[count]), reader->present.path,
+						  &reader->value) < 0)
+			error = fail_as_damaged(reader, ret_error);
+		blob_unref(deltas[count]);
+	}
+	znode->data = buf_bytes(&reader->value);
+	znode->acls.encoded = blob_bytes(acls);
+	keep_bytes(znode, bytes);
+	blob_unref(acls);
+	return error;
+}
+
 int history_reader_find(struct history_reader *reader, struct history_place place,
 			struct buf *bytes, struct history_record *ret_znode,
 			struct error *ret_error)
@@ -237,7 +296,9 @@ int history_reader_find(struct history_reader *reader, struct history_place plac
 	if (!present->wants_data)
 		ret_znode->data = BYTES_NULL;
 	else if (ret_znode->is_erased)
-		return fail_about(reader, -EIDRM, "had a value that was erased", ret_error);
+		return fail_as_erased(reader, ret_error);
+	else if (ret_znode->is_delta)
+		return restore_value(reader, &wanted, bytes, ret_znode, ret_error);
 	if (bytes)
 		keep_bytes(ret_znode, bytes);
 	return 0;

@@ -30,6 +30,7 @@ struct history_reader {
 	struct history_cursor cursor;
 	struct history_walk walk;
 	struct history_listings listings;
+	struct buf value; /* Deltas are applied to it. */
 	/* These hold what each function has returned. */
 	struct buf znode_bytes;
 	struct buf last_acls_bytes;
@@ -53,8 +54,8 @@ int history_reader_finish(struct history_reader *reader, int result, struct erro
 
 /*
  * The znode that the loop was asked about, as it was just before a place. Its ACL, and its data if
- * that was asked for, are copied to bytes, unless that is NULL. Its family is that of its own next
- * change, or the present.
+ * that was asked for, are copied to bytes, which may be NULL without the data. Its family is that
+ * of its own next change, or the present.
  */
 int history_reader_find(struct history_reader *reader, struct history_place place,
 			struct buf *bytes, struct history_record *ret_znode,

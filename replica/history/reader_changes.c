@@ -60,8 +60,6 @@ static void describe(const struct history_record *record, struct history_change 
 		.session_id = record->author.session_id,
 		.author = bytes_size(record->author.bytes) > 0 ? record->author.bytes
 							       : bytes_of("", 0),
-		.is_erased = record->is_erased,
-		.old_data = record->data,
 	};
 }
 

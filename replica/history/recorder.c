@@ -3,10 +3,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "replica/history/delta.h"
 #include "src/base/mem.h"
 
 /* Beyond this many sessions, the author that was named longest ago becomes unknown. */
 enum { AUTHOR_COUNT_MAX = 100000 };
+/* A value with a larger delta is recorded whole. */
+enum { DELTA_SIZE_MAX = 1 << 20 };
 
 struct known_author {
 	struct map_entry entry;
@@ -177,7 +180,7 @@ static void edit(struct tree_observer *observer, const struct tree_edit *edit)
 
 	record.kind = edit->kind;
 	record.path = edit->path;
-	record.size = (int32_t)edit->size;
+	record.size = (int32_t)bytes_size(edit->data);
 	if (edit->znode) {
 		record.data = znode_data(edit->znode);
 		record.acls = acl_list_acls(edit->znode->acls);
@@ -194,6 +197,10 @@ static void edit(struct tree_observer *observer, const struct tree_edit *edit)
 							znode_child_count(edit->parent)};
 	}
 	set_place(recorder, &record);
+	record.is_delta =
+		record.kind == TREE_EDIT_SET_DATA && history_delta_make(edit, &recorder->delta);
+	if (record.is_delta)
+		record.data = buf_bytes(&recorder->delta);
 
 	/* A large value gets a block of its own, so that nobody reads it for a neighbour. */
 	if (record.data.size >= HISTORY_BLOCK_SIZE)
@@ -219,6 +226,7 @@ void history_recorder_init(struct history_recorder *recorder, size_t chunk_size,
 		.unknown = mem_zalloc(sizeof(*recorder->unknown)),
 	};
 	buf_init(&recorder->chunk, SIZE_MAX);
+	buf_init(&recorder->delta, DELTA_SIZE_MAX);
 	map_init(&recorder->authors);
 }
 
@@ -229,6 +237,7 @@ void history_recorder_release(struct history_recorder *recorder)
 	map_release(&recorder->authors);
 	free(recorder->unknown);
 	buf_release(&recorder->chunk);
+	buf_release(&recorder->delta);
 }
 
 void history_recorder_observe(struct history_recorder *recorder, struct tree *tree, msec_t last_ms)

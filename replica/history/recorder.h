@@ -22,6 +22,7 @@ struct history_recorder {
 
 	struct history_block_writer writer; /* Its buf is NULL between two blocks. */
 	uint64_t block_count;
+	struct buf delta;      /* of the record that is being written */
 	const struct txn *txn; /* being applied */
 	uint32_t index;        /* of its next change */
 	struct map authors;    /* by session, the least recently named first */

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "replica/history/cursor.h"
+#include "replica/history/delta.h"
 #include "replica/history/eraser.h"
 #include "src/base/mem.h"
 #include "src/zk/past.h"
@@ -14,6 +15,7 @@
 struct history_rollback {
 	struct history_archive archive;
 	struct history_cursor cursor;
+	struct buf value;   /* A delta is applied to it. */
 	struct map erased;  /* struct erased_path: the znodes that lack their value so far */
 	struct list erases; /* struct history_erase: those that the server has not completed */
 };
@@ -29,6 +31,7 @@ struct history_rollback *history_rollback_open(const char *dir, zxid_t zxid, uin
 
 	history_archive_init(&rollback->archive, &(struct history_options){.dir = dir});
 	history_cursor_init(&rollback->cursor, &rollback->archive, NULL);
+	buf_init(&rollback->value, SIZE_MAX);
 	map_init(&rollback->erased);
 	list_init(&rollback->erases);
 	if (history_archive_load(&rollback->archive,
@@ -51,6 +54,7 @@ void history_rollback_close(struct history_rollback *rollback)
 	map_for_each (&rollback->erased, at)
 		forget_erased(rollback, at);
 	map_release(&rollback->erased);
+	buf_release(&rollback->value);
 	history_erases_free(&rollback->erases);
 	history_cursor_release(&rollback->cursor);
 	history_archive_release(&rollback->archive);
@@ -132,6 +136,28 @@ static int undo_family(struct tree *tree, const struct history_record *record)
 	return 0;
 }
 
+/* The tree has the value that the record's change wrote, unless that was erased. */
+static int restore_value(struct history_rollback *rollback, const struct tree *tree,
+			 struct history_record *record)
+{
+	const struct znode *znode;
+
+	if (!record->is_delta)
+		return 0;
+	record->is_erased = record->is_erased || map_find(&rollback->erased, record->path);
+	if (record->is_erased)
+		return 0;
+	znode = tree_find(tree, record->path);
+	if (!znode)
+		return -EBADMSG;
+	buf_reset(&rollback->value);
+	buf_append(&rollback->value, znode_data(znode).data, znode->data_size);
+	if (history_delta_apply(record->data, record->path, &rollback->value) < 0)
+		return -EBADMSG;
+	record->data = buf_bytes(&rollback->value);
+	return 0;
+}
+
 static int undo(struct tree *tree, const struct history_record *record)
 {
 	const struct tree_row row = {
@@ -172,7 +198,8 @@ static int undo_after(struct history_rollback *rollback, struct tree *tree, zxid
 		if (record.place.zxid <= zxid)
 			return 0;
 		record.is_erased = record.is_erased || awaits_erase(rollback, &record);
-		if (contradicts(rollback, entry, tree) || undo(tree, &record) < 0)
+		if (contradicts(rollback, entry, tree) ||
+		    restore_value(rollback, tree, &record) < 0 || undo(tree, &record) < 0)
 			return error_set(ret_error, -EIO,
 					 "the history does not fit the tree at zxid 0x%" PRIx64,
 					 (uint64_t)record.place.zxid);

@@ -447,7 +447,7 @@ void tree_raise_parent(struct tree *tree, struct bytes path, int32_t cversion, z
 
 	if (!parent)
 		return;
-	tree_observe(tree, TREE_EDIT_UPKEEP, BYTES_NULL, parent, 0);
+	tree_observe(tree, TREE_EDIT_UPKEEP, BYTES_NULL, parent);
 	raise_parent(tree, parent, cversion, zxid);
 }
 
@@ -498,7 +498,7 @@ enum zk_code tree_create(struct tree *tree, const struct tree_create *create)
 	if (!existing && !tree_name_is_valid(zk_path_name(create->path)))
 		return ZK_BADARGUMENTS;
 	if (existing) {
-		tree_observe(tree, TREE_EDIT_UPKEEP, create->path, existing, 0);
+		tree_observe(tree, TREE_EDIT_UPKEEP, create->path, existing);
 		acl_cache_put(&tree->acls, existing->acls);
 		existing->acls = acl_cache_get(&tree->acls, &create->acls);
 		raise_bound(tree, existing);
@@ -547,7 +547,7 @@ enum zk_code tree_set_data(struct tree *tree, struct bytes path, struct bytes da
 
 	if (!znode)
 		return ZK_NONODE;
-	tree_observe(tree, TREE_EDIT_SET_DATA, path, znode, bytes_size(data));
+	tree_observe_set_data(tree, path, znode, data, version);
 	size = znode->data_size;
 	rest = znode_get_rest(znode);
 	begin_change(tree, znode);
@@ -564,7 +564,7 @@ enum zk_code tree_set_data(struct tree *tree, struct bytes path, struct bytes da
 
 void tree_rewrite(struct tree *tree, struct znode *znode, struct bytes path, struct bytes data)
 {
-	tree_observe(tree, TREE_EDIT_UPKEEP, path, znode, 0);
+	tree_observe(tree, TREE_EDIT_UPKEEP, path, znode);
 	begin_change(tree, znode);
 	znode_set_data(znode, path, data);
 	end_change(tree, znode);
@@ -578,7 +578,7 @@ enum zk_code tree_set_acls(struct tree *tree, struct bytes path, const struct zk
 
 	if (!znode)
 		return ZK_NONODE;
-	tree_observe(tree, TREE_EDIT_SET_ACL, path, znode, 0);
+	tree_observe(tree, TREE_EDIT_SET_ACL, path, znode);
 	list = acl_cache_get(&tree->acls, acls);
 	begin_change(tree, znode);
 	acl_cache_put(&tree->acls, znode->acls);

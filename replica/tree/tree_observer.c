@@ -17,7 +17,7 @@ struct tree_observer *tree_observer(const struct tree *tree)
 }
 
 void tree_observe(struct tree *tree, enum tree_edit_kind kind, struct bytes path,
-		  const struct znode *znode, size_t size)
+		  const struct znode *znode)
 {
 	if (!tree->observer)
 		return;
@@ -28,7 +28,22 @@ void tree_observe(struct tree *tree, enum tree_edit_kind kind, struct bytes path
 			.path = bytes_size(path) > 0 ? path : znode_path(znode, &tree->path),
 			.znode = znode,
 			.parent = znode->parent,
-			.size = size,
+		});
+}
+
+void tree_observe_set_data(struct tree *tree, struct bytes path, const struct znode *znode,
+			   struct bytes data, int32_t version)
+{
+	if (!tree->observer)
+		return;
+	tree->observer->edit(
+		tree->observer,
+		&(struct tree_edit){
+			.kind = TREE_EDIT_SET_DATA,
+			.path = bytes_size(path) > 0 ? path : znode_path(znode, &tree->path),
+			.znode = znode,
+			.data = data,
+			.version = version,
 		});
 }
 
@@ -42,7 +57,7 @@ void tree_observe_create(struct tree *tree, const struct tree_create *create,
 						     .path = create->path,
 						     .parent = parent,
 						     .acls = &create->acls,
-						     .size = bytes_size(create->data),
+						     .data = create->data,
 					     });
 }
 
@@ -69,12 +84,12 @@ void tree_observe_delete(struct tree *tree, struct bytes path, const struct znod
 		return;
 	if (!top || tree_is_permanent(tree, top)) {
 		if (parent)
-			tree_observe(tree, TREE_EDIT_UPKEEP, BYTES_NULL, parent, 0);
+			tree_observe(tree, TREE_EDIT_UPKEEP, BYTES_NULL, parent);
 		return;
 	}
 	for (const struct znode *at = first_leaf(top); at != top; at = next_upward(at))
-		tree_observe(tree, TREE_EDIT_DELETE, BYTES_NULL, at, 0);
-	tree_observe(tree, TREE_EDIT_DELETE, path, top, 0);
+		tree_observe(tree, TREE_EDIT_DELETE, BYTES_NULL, at);
+	tree_observe(tree, TREE_EDIT_DELETE, path, top);
 }
 
 int tree_put_row(struct tree *tree, const struct tree_row *row)

@@ -25,7 +25,8 @@ struct tree_edit {
 	const struct znode *znode;  /* NULL for a create */
 	const struct znode *parent; /* for a create or a delete, which change it too */
 	const struct zk_acls *acls; /* for a create */
-	size_t size;                /* of the new value, for a create or a setData */
+	struct bytes data;          /* the new value, for a create or a setData */
+	int32_t version;            /* the new one, for a setData */
 };
 
 /* An edit may also come outside a transaction. The callbacks must not change the tree. */

@@ -3,7 +3,11 @@
  *
  *	zkload HOST:PORT[,HOST:PORT...] KIND SIZE IN_FLIGHT SECONDS|COUNTx
  *
- * KIND is set, create, get or mixed (ten gets to one set). IN_FLIGHT requests
+ * KIND is set, replace, create, get or mixed (ten gets to one set). A set changes a counter in the
+ * middle of the value. A replace changes both ends too, so history has to keep all of the old
+ *value.
+ *
+ * IN_FLIGHT requests
  * are kept outstanding, spread over at most CONNECTIONS_MAX connections; each
  * reply is followed by the next request at once. The first second warms up and
  * is not counted; with COUNTx ("100000x") it ends after so many replies, warm-up
@@ -46,7 +50,7 @@ enum {
 	XID_AT = 4, /* in a frame, behind its length */
 };
 
-enum kind { KIND_SET, KIND_CREATE, KIND_GET, KIND_MIXED };
+enum kind { KIND_SET, KIND_CREATE, KIND_GET, KIND_MIXED, KIND_REPLACE };
 
 /*
  * Latencies in buckets of 1/16 of a power of two, in microseconds: two
@@ -197,7 +201,7 @@ static void make_templates(struct load *load)
 	}
 }
 
-static void send_template(struct session *session, const struct buf *frame)
+static uint8_t *send_template(struct session *session, const struct buf *frame)
 {
 	struct buf *output = conn_output(session->conn);
 	uint8_t *at = buf_extend(output, frame->size);
@@ -205,6 +209,21 @@ static void send_template(struct session *session, const struct buf *frame)
 	ASSERT(at);
 	memcpy(at, frame->data, frame->size);
 	endian_put_u32(at + XID_AT, (uint32_t)++session->xid);
+	return at;
+}
+
+static void send_set(struct session *session, const struct buf *frame)
+{
+	const struct load *load = session->load;
+	uint8_t *end = send_template(session, frame) + frame->size - sizeof(int32_t);
+
+	if (load->size < sizeof(uint64_t))
+		return;
+	endian_put_u64(end - (load->size + sizeof(uint64_t)) / 2, load->counter);
+	if (load->kind != KIND_REPLACE)
+		return;
+	endian_put_u64(end - load->size, load->counter);
+	endian_put_u64(end - sizeof(uint64_t), load->counter);
 }
 
 static void send_create(struct session *session)
@@ -231,9 +250,10 @@ static void send_next(struct session *session)
 	*flight = (struct flight){.sent_us = load->now_us, .is_write = is_write};
 	if (load->kind == KIND_CREATE)
 		send_create(session);
+	else if (is_write)
+		send_set(session, &load->set_frames[node]);
 	else
-		send_template(session,
-			      is_write ? &load->set_frames[node] : &load->get_frames[node]);
+		send_template(session, &load->get_frames[node]);
 }
 
 static bool is_ahead(const struct load *load)
@@ -477,12 +497,12 @@ static void print_result(const struct load *load)
 
 static enum kind parse_kind(const char *text)
 {
-	static const char *const names[] = {"set", "create", "get", "mixed"};
+	static const char *const names[] = {"set", "create", "get", "mixed", "replace"};
 
-	for (int i = 0; i < 4; i++)
+	for (int i = 0; i <= KIND_REPLACE; i++)
 		if (strcmp(text, names[i]) == 0)
 			return (enum kind)i;
-	die("KIND is set, create, get or mixed");
+	die("KIND is set, replace, create, get or mixed");
 }
 
 static unsigned long parse_number(const char *text, unsigned long max)
@@ -514,8 +534,8 @@ int main(int argc, char **argv)
 	struct error why;
 
 	if (argc != 6)
-		die("usage: zkload HOST:PORT[,...] set|create|get|mixed SIZE IN_FLIGHT "
-		    "SECONDS|COUNTx");
+		die("usage: zkload HOST:PORT[,...] set|replace|create|get|mixed SIZE "
+		    "IN_FLIGHT SECONDS|COUNTx");
 	if (zk_servers_parse(argv[1], &load.servers, &why) != 0)
 		die(why.text);
 	load.kind = parse_kind(argv[2]);

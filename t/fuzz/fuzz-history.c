@@ -4,9 +4,13 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "replica/history/delta.h"
 #include "replica/history/records.h"
 #include "src/base/endian.h"
 #include "src/zk/path.h"
+
+/* It keeps two bytes at each end of a value. */
+#define DELTA "crc!\0\0\0\2\0\0\0\2value"
 
 /* A sealed file with one block and one page, and where its parts are. */
 struct sample {
@@ -35,7 +39,8 @@ static void write_block(struct buf *buf)
 					  .kind = (enum tree_edit_kind)kind,
 					  .place = {.zxid = kind + 1},
 					  .path = bytes_of_text("/a/b"),
-					  .data = bytes_of_text("value"),
+					  .data = bytes_of(DELTA, sizeof(DELTA) - 1),
+					  .is_delta = kind == TREE_EDIT_SET_DATA,
 					  .acls = kind % 2 ? zk_acls_open() : zk_acls_read_only(),
 				  },
 				  author_entry);
@@ -83,6 +88,17 @@ static void damage(struct sample *sample, const uint8_t *data, size_t size)
 	set_last_crc(sample->bytes + table_at, sample->size - table_at);
 }
 
+static void apply_delta(const struct history_record *record)
+{
+	struct buf value;
+
+	buf_init(&value, SIZE_MAX);
+	buf_append_text(&value, "the next value");
+	(void)history_delta_apply(record->data, record->path, &value); /* It may be refused. */
+	ASSERT(value.size <= strlen("the next value") + bytes_size(record->data));
+	buf_release(&value);
+}
+
 static void read_record(const struct history_entry *entry)
 {
 	struct history_record record;
@@ -91,6 +107,8 @@ static void read_record(const struct history_entry *entry)
 
 	if (history_entry_read_record(entry, &record) < 0)
 		return;
+	if (record.is_delta)
+		apply_delta(&record);
 	for (size_t at = 0; zk_acls_next(&record.acls, &at, &acl);)
 		count++;
 	ASSERT(count == record.acls.count || record.acls.count < 0);

@@ -53,7 +53,6 @@ struct change {
 	int32_t opcode;
 	size_t path;
 	session_id_t session_id;
-	uint32_t old_crc;
 	uint32_t new_crc;
 };
 
@@ -72,6 +71,7 @@ struct model {
 	size_t answered;
 	size_t asked;
 	uint8_t values[2 * VALUE_SIZE_MAX];
+	uint8_t edited[VALUE_SIZE_MAX];
 };
 
 static uint64_t draw(struct model *model, uint64_t bound)
@@ -142,6 +142,23 @@ static struct bytes draw_value(struct model *model)
 	return bytes_of(model->values + draw(model, VALUE_SIZE_MAX), size);
 }
 
+/* It replaces a piece of the value by one of another size, so that history can record a delta. */
+static struct bytes draw_edit(struct model *model, struct bytes old)
+{
+	uint8_t *value = model->edited;
+	size_t at = draw(model, bytes_size(old) + 1);
+	size_t tail = bytes_size(old) - at;
+	size_t added = draw(model, 100);
+
+	tail -= draw(model, tail < 80 ? tail + 1 : 80);
+	if (at + added + tail > VALUE_SIZE_MAX)
+		added = 0;
+	memcpy(value, old.data, at);
+	memcpy(value + at, model->values + draw(model, VALUE_SIZE_MAX), added);
+	memcpy(value + at + added, (const uint8_t *)old.data + bytes_size(old) - tail, tail);
+	return bytes_of(value, at + added + tail);
+}
+
 static struct txn_record draw_create(struct model *model, struct bytes path)
 {
 	static const int32_t types[] = {ZK_OP_CREATE, ZK_OP_CREATE2, ZK_OP_CREATE_CONTAINER,
@@ -171,6 +188,10 @@ static struct txn_record draw_operation(struct model *model, size_t at)
 
 	if (at > 0 && (draw(model, 20) == 0 ? znode != NULL : !znode))
 		return draw_create(model, path);
+	if (znode && znode->data_size > 200 && draw(model, 4) > 0)
+		return (struct txn_record){.type = ZK_OP_SET_DATA,
+					   .set_data = {path, draw_edit(model, znode_data(znode)),
+							znode_stored_stat(znode).version + 1}};
 	if (choice < 3 && at >= PERMANENT_COUNT && (!znode || znode_child_count(znode) == 0))
 		return (struct txn_record){.type = ZK_OP_DELETE, .delete = {path}};
 	if (choice < 5 && !model->is_in_multi)
@@ -194,8 +215,7 @@ static uint32_t shadow_crc(const struct model *model, size_t at)
 	return crc_of(znode ? znode_data(znode) : BYTES_NULL);
 }
 
-static void expect_change(struct model *model, int32_t opcode, size_t at, uint32_t old_crc,
-			  uint32_t new_crc)
+static void expect_change(struct model *model, int32_t opcode, size_t at, uint32_t new_crc)
 {
 	model->changes = mem_grow(model->changes, model->change_count, &model->change_capacity,
 				  sizeof(*model->changes));
@@ -204,7 +224,6 @@ static void expect_change(struct model *model, int32_t opcode, size_t at, uint32
 		.opcode = opcode,
 		.path = at,
 		.session_id = model->recording->session_id,
-		.old_crc = old_crc,
 		.new_crc = new_crc,
 	};
 }
@@ -236,7 +255,7 @@ static struct txn_record next_operation(struct model *model)
 			 record.type != ZK_OP_SET_ACL;
 
 	if (apply_to_shadow(model, record))
-		expect_change(model, is_create ? ZK_OP_CREATE : record.type, at, old_crc,
+		expect_change(model, is_create ? ZK_OP_CREATE : record.type, at,
 			      is_create                       ? crc_of(record.create.data)
 			      : record.type == ZK_OP_SET_DATA ? crc_of(record.set_data.data)
 							      : old_crc);
@@ -268,7 +287,7 @@ static void close_session(struct model *model)
 
 		jute_write_ustring(&names, map_entry_key(at));
 		record.close_session.paths.count++;
-		expect_change(model, ZK_OP_DELETE, path, shadow_crc(model, path), 0);
+		expect_change(model, ZK_OP_DELETE, path, 0);
 	}
 	record.close_session.paths.encoded = buf_bytes(&names);
 	assert_true(apply_to_shadow(model, record));
@@ -362,7 +381,6 @@ static void check_change(struct model *model, const struct history_change *found
 	assert_true(bytes_equal_text(found->path, paths[expected->path]));
 	assert_int_equal(found->session_id, expected->session_id);
 	assert_int_equal(found->time_ms, model->moments[found->place.zxid].time_ms);
-	assert_int_equal(crc_of(found->old_data), expected->old_crc);
 	if (found->opcode == ZK_OP_DELETE)
 		return;
 	assert_int_equal(

@@ -332,6 +332,83 @@ static void test_an_erase_removes_a_file_that_it_cannot_read(void **state)
 	assert_int_equal(recording_span(recording).origin, HISTORY_LOST);
 }
 
+/* ---- deltas ---- */
+
+enum { EDIT_COUNT = 50, EDITED_SIZE = 4000 };
+
+/* The text is valid until the next call. */
+static const char *edited_text(int version)
+{
+	static char text[EDITED_SIZE + 1];
+
+	(void)snprintf(text, sizeof(text), "%2000s<line %d>%*s", "", version, 1000 + version % 3,
+		       "");
+	return text;
+}
+
+/* Version n of /a has the zxid that is returned, plus n. */
+static zxid_t write_edits(struct recording *recording)
+{
+	zxid_t zxid = recording_create(recording, "/a", bytes_of_text(edited_text(0)));
+
+	for (int version = 1; version <= EDIT_COUNT; version++)
+		recording_apply(recording, (struct txn_record){
+						   .type = ZK_OP_SET_DATA,
+						   .set_data = {bytes_of_text("/a"),
+								bytes_of_text(edited_text(version)),
+								version}});
+	return zxid;
+}
+
+static void test_small_edits_take_little_space_and_read_back_whole(void **state)
+{
+	struct recording *recording = *state;
+	zxid_t zxid;
+
+	recording_start(recording);
+	zxid = write_edits(recording);
+	assert_true(recording_span(recording).size < EDIT_COUNT * strlen(edited_text(0)) / 5);
+	/* The last deltas lead to the present value first, and then to the record of the delete. */
+	for (int round = 0; round < 2; round++) {
+		for (int version = 0; version <= EDIT_COUNT; version++)
+			assert_value(recording, zxid + version, "/a", edited_text(version));
+		recording_delete(recording, "/a");
+		restart(recording);
+	}
+}
+
+static void test_an_erase_removes_deltas_and_keeps_the_later_ones(void **state)
+{
+	struct recording *recording = *state;
+	zxid_t zxid;
+
+	recording_start(recording);
+	zxid = write_edits(recording);
+	assert_value(recording, zxid + 4, "/a", edited_text(4));
+	assert_true(recording_files_contain(recording, "<line 4>"));
+	erase(recording, "/a", zxid + 5);
+	AWAIT(!recording_files_contain(recording, "<line 4>"));
+	assert_refused(recording, zxid + 4, "/a", -EIDRM, "erased");
+	assert_value(recording, zxid + 5, "/a", edited_text(5));
+}
+
+static void test_a_delta_for_another_value_is_an_error(void **state)
+{
+	struct recording *recording = *state;
+	struct tree_observer *observer;
+	zxid_t zxid;
+
+	recording_start(recording);
+	zxid = write_edits(recording);
+	observer = tree_observer(recording->tree);
+	tree_set_observer(recording->tree, NULL);
+	assert_int_equal(tree_set_data(recording->tree, bytes_of_text("/a"),
+				       bytes_of_text(edited_text(EDIT_COUNT) + 100), 0, 0, 0),
+			 ZK_OK);
+	tree_set_observer(recording->tree, observer);
+	assert_refused(recording, zxid + EDIT_COUNT - 1, "/a", -EIO, "damaged history");
+}
+
 /* ---- ACLs and authors ---- */
 
 static void test_the_last_acl_is_that_of_the_same_znode(void **state)
@@ -450,6 +527,30 @@ static void test_a_rollback_gives_each_earlier_tree(void **state)
 	assert_int_equal(erased_count, 0);
 }
 
+static void test_a_rollback_applies_deltas(void **state)
+{
+	struct recording *recording = *state;
+	int erased_count = 0;
+	zxid_t zxid;
+
+	recording_start(recording);
+	zxid = write_edits(recording);
+	recording_write_out(recording);
+	for (int version = 0; version < EDIT_COUNT; version += 7) {
+		struct tree *tree = tree_copy(recording->tree, true);
+		struct history_rollback *rollback =
+			history_rollback_open(recording->dir, tree_zxid(tree), tree_digest(tree));
+
+		assert_int_equal(history_rollback_run(rollback, tree, zxid + version, count_erased,
+						      &erased_count, &recording->why),
+				 0);
+		assert_true(bytes_equal_text(znode_data(tree_find(tree, bytes_of_text("/a"))),
+					     edited_text(version)));
+		history_rollback_close(rollback);
+		tree_free(tree);
+	}
+}
+
 static void test_a_rollback_applies_an_erase_that_has_not_reached_the_files(void **state)
 {
 	struct recording *recording = *state;
@@ -492,10 +593,14 @@ int main(void)
 		TEST(test_old_values_leave_the_disk_of_an_idle_server),
 		TEST(test_an_erase_removes_the_values_of_a_subtree_and_no_others),
 		TEST(test_an_erase_removes_a_file_that_it_cannot_read),
+		TEST(test_small_edits_take_little_space_and_read_back_whole),
+		TEST(test_an_erase_removes_deltas_and_keeps_the_later_ones),
+		TEST(test_a_delta_for_another_value_is_an_error),
 		TEST(test_the_last_acl_is_that_of_the_same_znode),
 		TEST(test_a_znode_whose_delete_has_left_the_span_is_not_reported_missing),
 		TEST(test_an_author_is_that_of_the_transaction_pointed_to_or_unknown),
 		TEST(test_a_rollback_gives_each_earlier_tree),
+		TEST(test_a_rollback_applies_deltas),
 		TEST(test_a_rollback_applies_an_erase_that_has_not_reached_the_files),
 	};
 
