@@ -10,7 +10,6 @@
 #include "fs/core/fs.h"
 #include "fs/core/inval.h"
 #include "fs/core/name.h"
-#include "fs/core/renewal.h"
 #include "fs/core/request.h"
 #include "fs/core/znode_stale.h"
 #include "fs/events/change.h"
@@ -640,7 +639,6 @@ static void init_fs(struct mount *mount)
 	list_init(&fs->requests);
 	znode_cache_init(&fs->znodes);
 	node_table_init(fs);
-	fs->renewals = renewals_new(fs);
 	fs->files = files_new(fs);
 	fs->contenders = contenders_new(fs);
 	fs->wait_max_ms = mountpoint_request_max_ms();
@@ -685,7 +683,6 @@ static void release(struct mount *mount)
 	contenders_free(fs->contenders);
 	files_free(fs->files);
 	virtual_free(fs->virtual);
-	renewals_free(fs->renewals);
 	if (fs->fuse)
 		fuse_session_destroy(fs->fuse);
 	node_table_release(fs);

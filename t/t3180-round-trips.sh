@@ -63,11 +63,6 @@ do
 		takes 2 'touch a b' 'rm a b'
 	EOT
 
-	test_expect_success "$options: so does a create after a pause" - <<-\EOT
-		takes 2 'mkdir queue && echo 1 >queue/job && sleep 1.1' \
-			'echo 2 >a && cp queue/job queue/.sequential/job-'
-	EOT
-
 	test_expect_success "$options: mv takes two, and so does write-and-rename" - <<-\EOT
 		takes 4 'echo 1 >a && echo 2 >b && sync . && ls -l' 'mv a c && mv b d' &&
 		takes 2 : 'echo 1 >f.tmp && mv f.tmp f' &&
@@ -122,14 +117,6 @@ test_expect_success 'an expired tree is renewed in batches, and by one question 
 	at_most_trips 21 far eval 'grep -r value far/tree >again' &&
 	test_cmp found again &&
 	{ test $TEST_SERVER != zkfsd || test $requests -le 5; }
-EOT
-
-test_expect_success 'the renewal of a directory ends after the session timeout' - <<\EOT
-	if test $TEST_SERVER = zkfsd
-	then
-		remount timeout=4 && echo 1 >far/renewed &&
-		wait_for 60 'count_trips far sleep 0.8 && test $requests = 0'
-	fi
 EOT
 
 test_expect_success 'watch=nodes: missing names, creates and grep -r take as few' - <<\EOT

@@ -7,7 +7,6 @@
 
 #include "fs/core/listing.h"
 #include "fs/core/protect.h"
-#include "fs/core/renewal.h"
 #include "fs/core/repair.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -116,15 +115,12 @@ int birth_in_dir(struct birth *birth, const struct fs *fs, const struct znode *d
 	return 0;
 }
 
-static bool inherits_with_credentials(const struct fs_options *options)
-{
-	return birth_inherits(options) &&
-	       (options->auth_count > 0 || options->sasl || options->cert);
-}
-
 bool birth_must_ask(const struct fs *fs, const struct znode *dir, bool is_sequential)
 {
-	return inherits_with_credentials(fs->options) && (dir->has_answered || is_sequential);
+	const struct fs_options *options = fs->options;
+	bool has_credentials = options->auth_count > 0 || options->sasl || options->cert;
+
+	return birth_inherits(options) && has_credentials && (dir->has_answered || is_sequential);
 }
 
 void birth_before_create(const struct birth *birth, struct fs *fs, struct bytes path)
@@ -137,10 +133,6 @@ void birth_after_create(const struct birth *birth, struct fs *fs, struct bytes p
 			bool is_sequential)
 {
 	listing_refresh(fs, path);
-	/* Such a mount asks anyway, and must not take an earlier question for that of its lookup.
-	 */
-	if (!inherits_with_credentials(fs->options))
-		renewal_begin(fs, zk_path_parent(path));
 	/* The new znode can be cached once a read has shown that events of it will come. */
 	if (!is_sequential && (fs->znodes.one_shot || !protect_is_public(&birth->acls)))
 		znode_refresh(fs, path, ZNODE_CHILDREN);

@@ -155,7 +155,6 @@
  *	znode_shown.c   whether a znode is a file or a directory
  *	znode_stale  what the cache answers when no server does
  *	listing      which names a directory does not have
- *	renewal      keeps the listing and the ACL of a directory usable between creates
  *	ahead        reads ahead of programs that walk a tree
  *	value.c      a znode's value, shared by the cache and the handles
  *	change       watch events, told apart from own changes
@@ -186,7 +185,6 @@ struct fs {
 	struct client *client; /* src/client: the session, run over the loop */
 	struct znode_cache znodes;
 	struct ahead ahead;
-	struct renewals *renewals; /* fs/core/renewal.h */
 	struct node_table nodes;
 	struct files *files;           /* open files: fs/file/file.h */
 	struct contenders *contenders; /* for locks: fs/lock/contender.h */

@@ -144,7 +144,7 @@ bool listing_lacks(struct fs *fs, struct bytes path)
 		return false;
 	dir->has_answered = true;
 	/* A listing that is in use is renewed before it expires. */
-	if (loop_now_ms(fs->loop) - dir->confirmed_ms > ZNODE_RENEW_MS)
+	if (loop_now_ms(fs->loop) - dir->confirmed_ms > ZNODE_RECENT_MS / 2)
 		znode_refresh(fs, znode_path(dir), ZNODE_STAT);
 	return true;
 }

@@ -40,10 +40,8 @@ struct zk_reply;
  */
 enum { ZNODE_CACHE_SIZE_MAX = 64 << 20, ZNODE_COUNT_MAX = 200000 };
 
-enum {
-	ZNODE_RECENT_MS = 1000, /* how long an answer stands for what no event reports */
-	ZNODE_RENEW_MS = 750,   /* the age at which such an answer is renewed, if it is in use */
-};
+/* How long an answer stands for what no event reports: see znode_is_recent. */
+enum { ZNODE_RECENT_MS = 1000 };
 
 /*
  * Lock contenders don't make a directory, so a list of children is fetched to

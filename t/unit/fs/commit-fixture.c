@@ -6,7 +6,6 @@
 #include "fs/core/attr_store.h"
 #include "fs/core/inval.h"
 #include "fs/core/listing.h"
-#include "fs/core/renewal.h"
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
 #include "src/base/mem.h"
@@ -112,10 +111,6 @@ bool znode_is_recent(const struct fs *fs, const struct znode *znode)
 }
 
 void listing_refresh(struct fs *fs, struct bytes path)
-{
-}
-
-void renewal_begin(struct fs *fs, struct bytes dir_path)
 {
 }
 
