@@ -91,6 +91,15 @@ do
 		test_equal new "$(cat $near/*)"
 	EOT
 
+	test_expect_success "$mount: such a mv keeps the znode of a target that is locked" - <<-\EOT
+		begin && echo >$far/b && sync near && czxid=$(zk_field czxid $near/b) &&
+		{
+			flock 9 && sync $far && cat $far/b && echo old >$far/a && sync near &&
+			race 'rm $near/a && echo new >$near/a' 'mv $far/a $far/b'
+		} 9<$near/b &&
+		has new b && test_equal "$czxid" "$(zk_field czxid $near/b)"
+	EOT
+
 	test_expect_success "$mount: mv fails for a source that has just become ephemeral" - <<-\EOT
 		begin && echo old >$far/a && sync near &&
 		race 'rm $near/a && : >$near/.ephemeral/a' '! mv $far/a $far/b' &&

@@ -183,7 +183,7 @@ static bool is_new_and_open(const struct fs *fs, struct bytes path)
 
 /* ---- looking at source and target ---- */
 
-static void compare_with_target(struct renaming *renaming, const struct znode *znode)
+void rename_compare_attrs(struct renaming *renaming, const struct znode *znode)
 {
 	const struct fs_options *options = renaming->fs->options;
 	enum attrs_type type = node_shows_link(renaming->fs, znode) ? ATTRS_LINK : ATTRS_FILE;
@@ -214,7 +214,7 @@ static void on_target(void *data, int32_t code, int error, struct znode *znode)
 		renaming->target = TARGET_FILE;
 		renaming->mode.ephemeral = false;
 		renaming->target_aversion = znode->stat.aversion;
-		compare_with_target(renaming, znode);
+		rename_compare_attrs(renaming, znode);
 		if (renaming->trusts_acls &&
 		    (renaming->target_differs || !protect_is_open(&znode->acl.list)))
 			rename_begin_again(renaming);

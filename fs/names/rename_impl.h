@@ -70,6 +70,8 @@ void rename_finish(struct renaming *renaming, int error);
 void rename_begin_again(struct renaming *renaming);
 /* Use the permissions of acls, and the attributes in text. */
 void rename_take_acls(struct renaming *renaming, const struct zk_acls *acls, struct bytes text);
+/* Set target_differs by comparing the source's attributes with those of that znode. */
+void rename_compare_attrs(struct renaming *renaming, const struct znode *znode);
 
 /* ---- rename_multi.c ---- */
 

@@ -181,6 +181,8 @@ static struct value *take_namesake(struct renaming *renaming)
 	    source->stat.ephemeral_owner || protect_is_masked(&source->acl.list))
 		return NULL;
 	rename_take_acls(renaming, &source->acl.list, attrs_text_of(&source->acl.list));
+	/* A target that was set has the attributes of the old source. */
+	rename_compare_attrs(renaming, source);
 	return value_hold(value);
 }
 
@@ -218,9 +220,18 @@ static void amend_target(struct renaming *renaming, const struct value *namesake
 	struct zk_request multi;
 
 	zk_request_multi_begin(&multi);
-	zk_request_multi_delete(&multi, to_path(renaming), renaming->set_version);
-	zk_request_multi_create(&multi, to_path(renaming), value_data(namesake), &renaming->acls,
-				is_ephemeral ? ZK_EPHEMERAL : ZK_PERSISTENT);
+	/* As in any rename, the target keeps its znode if it can: it may be locked or have a TTL.
+	 */
+	if (renaming->target == TARGET_FILE && !renaming->target_differs &&
+	    protect_is_public(&renaming->acls)) {
+		zk_request_multi_set_data(&multi, to_path(renaming), value_data(namesake),
+					  renaming->set_version);
+	} else {
+		zk_request_multi_delete(&multi, to_path(renaming), renaming->set_version);
+		zk_request_multi_create(&multi, to_path(renaming), value_data(namesake),
+					&renaming->acls,
+					is_ephemeral ? ZK_EPHEMERAL : ZK_PERSISTENT);
+	}
 	zk_request_multi_end(&multi);
 	multi.session_bound = multi.connection_bound = true;
 	request_awaits_change(renaming->request, renaming->to);
