@@ -22,6 +22,8 @@ enum {
 	LINK_OUTPUT_SIZE_MAX = 256 << 20,
 	/* Of a packet, or of a field of a snapshot, that is not whole yet. */
 	LINK_INPUT_EXTRA_SIZE = 4 << 20,
+	/* A learner takes so much of a snapshot or of the log in one turn: some milliseconds. */
+	SYNC_SLICE_SIZE = 512 << 10,
 	BIND_RETRY_SECONDS = 1,
 };
 
@@ -239,11 +241,11 @@ static void on_link_closed(zab_link_t link, void *data)
 	driver_pump(driver);
 }
 
-/* The disk is behind what the leader sends: it has to wait. */
+/* The leader has to wait while the disk is behind, and after a slice until the next turn. */
 static void pause_leader(struct driver *driver)
 {
 	if (driver->peers->leader_link == ZAB_LINK_NONE || driver->peers->is_leader_paused ||
-	    driver_store_has_room(driver))
+	    (driver_store_has_room(driver) && driver->peers->sync_size < SYNC_SLICE_SIZE))
 		return;
 	driver->peers->is_leader_paused = true;
 	peers_links_set_paused(driver->peers->links, driver->peers->leader_link, true);
@@ -251,6 +253,7 @@ static void pause_leader(struct driver *driver)
 
 static void resume_leader(struct driver *driver)
 {
+	driver->peers->sync_size = 0;
 	if (!driver->peers->is_leader_paused || !driver_store_has_room(driver))
 		return;
 	driver->peers->is_leader_paused = false;
@@ -296,6 +299,8 @@ static size_t on_link_bytes(zab_link_t link, struct bytes bytes, void *data)
 	driver_pump(driver);
 	if (link == driver->peers->leader_link) {
 		driver->peers->leader_read_ms = loop_now_ms(driver->loop);
+		if (!replica_server(driver->replica))
+			driver->peers->sync_size += used;
 		pause_leader(driver);
 	}
 	return used;

@@ -16,7 +16,8 @@ struct driver_peers {
 	msec_t leader_read_ms;  /* The last bytes from the leader were read at this time. */
 	uint64_t connect_count; /* It counts the core's orders to connect and to disconnect. */
 	bool is_listening;      /* The core accepts learners. */
-	bool is_leader_paused;  /* Nothing is read from the leader until the disk catches up. */
+	bool is_leader_paused;  /* Nothing is read from the leader for now. */
+	size_t sync_size; /* The leader sent so much in this turn, before this server serves. */
 };
 
 /* Listen for the other servers of the ensemble. */
