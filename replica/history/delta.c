@@ -8,16 +8,18 @@
 enum {
 	/* A smaller value takes little more space than the rest of its record. */
 	VALUE_SIZE_MIN = 256,
-	/* Values are compared in pieces of this size, which is much faster than byte by byte. */
-	STEP = 32,
+	/* Values are compared in long steps, and then in short ones. */
+	LONG_STEP = 256,
+	SHORT_STEP = 32,
 };
 
 static size_t common_prefix_size(const uint8_t *a, const uint8_t *b, size_t size_max)
 {
 	size_t size = 0;
 
-	while (size + STEP <= size_max && memcmp(a + size, b + size, STEP) == 0)
-		size += STEP;
+	for (size_t step = LONG_STEP; step >= SHORT_STEP; step /= LONG_STEP / SHORT_STEP)
+		while (size + step <= size_max && memcmp(a + size, b + size, step) == 0)
+			size += step;
 	return size;
 }
 
@@ -25,9 +27,10 @@ static size_t common_suffix_size(const uint8_t *a_end, const uint8_t *b_end, siz
 {
 	size_t size = 0;
 
-	while (size + STEP <= size_max &&
-	       memcmp(a_end - size - STEP, b_end - size - STEP, STEP) == 0)
-		size += STEP;
+	for (size_t step = LONG_STEP; step >= SHORT_STEP; step /= LONG_STEP / SHORT_STEP)
+		while (size + step <= size_max &&
+		       memcmp(a_end - size - step, b_end - size - step, step) == 0)
+			size += step;
 	return size;
 }
 

@@ -42,8 +42,12 @@ static struct map_entry **bucket_of(const struct map *map, uint64_t hash)
 
 static bool entry_has_key(const struct map_entry *entry, uint64_t hash, struct bytes key)
 {
-	return entry->hash == hash && entry->key_size == (uint32_t)key.size &&
-	       memcmp(entry->key, key.data, entry->key_size) == 0;
+	if (entry->hash != hash || entry->key_size != (uint32_t)key.size)
+		return false;
+	/* Most keys are IDs, and a comparison of a constant size needs no call. */
+	if (key.size == sizeof(uint64_t))
+		return memcmp(entry->key, key.data, sizeof(uint64_t)) == 0;
+	return memcmp(entry->key, key.data, entry->key_size) == 0;
 }
 
 static struct map_entry *find(const struct map *map, uint64_t hash, struct bytes key)

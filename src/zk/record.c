@@ -87,19 +87,24 @@ void zk_stat_read(struct jute_reader *reader, struct zk_stat *ret_stat)
 	ret_stat->pzxid = jute_read_long(reader);
 }
 
+/* Most replies have a Stat, so it is appended in one step. */
 void zk_stat_write(struct buf *buf, const struct zk_stat *stat)
 {
-	jute_write_long(buf, stat->czxid);
-	jute_write_long(buf, stat->mzxid);
-	jute_write_long(buf, stat->ctime);
-	jute_write_long(buf, stat->mtime);
-	jute_write_int(buf, stat->version);
-	jute_write_int(buf, stat->cversion);
-	jute_write_int(buf, stat->aversion);
-	jute_write_long(buf, stat->ephemeral_owner);
-	jute_write_int(buf, stat->data_length);
-	jute_write_int(buf, stat->num_children);
-	jute_write_long(buf, stat->pzxid);
+	uint8_t *at = buf_extend(buf, ZK_STAT_SIZE);
+
+	if (!at)
+		return;
+	endian_put_u64(at, (uint64_t)stat->czxid);
+	endian_put_u64(at + 8, (uint64_t)stat->mzxid);
+	endian_put_u64(at + 16, (uint64_t)stat->ctime);
+	endian_put_u64(at + 24, (uint64_t)stat->mtime);
+	endian_put_u32(at + 32, (uint32_t)stat->version);
+	endian_put_u32(at + 36, (uint32_t)stat->cversion);
+	endian_put_u32(at + 40, (uint32_t)stat->aversion);
+	endian_put_u64(at + 44, (uint64_t)stat->ephemeral_owner);
+	endian_put_u32(at + 52, (uint32_t)stat->data_length);
+	endian_put_u32(at + 56, (uint32_t)stat->num_children);
+	endian_put_u64(at + 60, (uint64_t)stat->pzxid);
 }
 
 /* ---- requests ---- */
