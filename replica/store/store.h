@@ -191,7 +191,7 @@ int store_open(const struct store_options *options, const struct store_events *e
  * zxid, before what is above it, oldest first and without a gap: the last
  * history_size_max bytes at most.
  *
- * Once all of it was found good, a tree of format 1 is converted (store_convert.h).
+ * Once all of it was found good, an older tree is converted (store_convert.h).
  *
  * Otherwise as store_open.
  */
