@@ -456,8 +456,9 @@ static enum taken update_intake(struct replica *replica)
 
 static enum taken serve_waiting(struct replica *replica)
 {
-	return replica_is_serving(replica) && replica_serve_client(replica) ? TAKEN_DONE
-									    : TAKEN_NOTHING;
+	if (list_is_empty(&replica->waiting) || !replica_is_serving(replica))
+		return TAKEN_NOTHING;
+	return replica_serve_client(replica) ? TAKEN_DONE : TAKEN_NOTHING;
 }
 
 static enum taken take_staged(struct replica *replica, struct replica_action *ret_action)

@@ -68,12 +68,6 @@ void acl_cache_put(struct acl_cache *cache, struct acl_list *list)
 	free(list);
 }
 
-struct zk_acls acl_list_acls(const struct acl_list *list)
-{
-	return (struct zk_acls){.count = list->count,
-				.encoded = bytes_of(list->encoded, list->size)};
-}
-
 struct zk_acls acl_list_read(struct jute_reader *reader)
 {
 	const struct zk_acls acls = zk_acls_read(reader);

@@ -32,7 +32,11 @@ struct acl_list *acl_list_ref(struct acl_list *list);
 void acl_cache_put(struct acl_cache *cache, struct acl_list *list);
 
 /* Valid as long as the list is. */
-struct zk_acls acl_list_acls(const struct acl_list *list);
+static inline struct zk_acls acl_list_acls(const struct acl_list *list)
+{
+	return (struct zk_acls){.count = list->count,
+				.encoded = bytes_of(list->encoded, list->size)};
+}
 
 /*
  * zk_acls_read for a list that is to be in a tree. The reader also fails for a null scheme or id,

@@ -175,29 +175,6 @@ struct znode_rest *znode_get_rest(struct znode *znode)
 	return znode->rest;
 }
 
-struct znode_stat znode_stored_stat(const struct znode *znode)
-{
-	const struct znode_rest *rest = znode->rest;
-	struct znode_stat stat = {
-		.czxid = znode->czxid,
-		.mzxid = znode->czxid,
-		.pzxid = znode->czxid,
-		.ctime = znode->ctime,
-		.mtime = znode->ctime,
-	};
-
-	if (!rest)
-		return stat;
-	stat.mzxid = rest->mzxid;
-	stat.pzxid = rest->pzxid;
-	stat.mtime = rest->mtime;
-	stat.version = rest->version;
-	stat.cversion = rest->cversion;
-	stat.aversion = rest->aversion;
-	stat.ephemeral_owner = rest->ephemeral_owner;
-	return stat;
-}
-
 static bool is_as_created(const struct znode_stat *stat)
 {
 	return stat->mzxid == stat->czxid && stat->pzxid == stat->czxid &&

@@ -106,7 +106,30 @@ struct blob *znode_blob(const struct znode *znode);
 /* path: the znode's. */
 void znode_set_data(struct znode *znode, struct bytes path, struct bytes data);
 
-struct znode_stat znode_stored_stat(const struct znode *znode);
+/* A write needs it several times, and mostly a few of its fields. */
+static inline struct znode_stat znode_stored_stat(const struct znode *znode)
+{
+	const struct znode_rest *rest = znode->rest;
+	struct znode_stat stat = {
+		.czxid = znode->czxid,
+		.mzxid = znode->czxid,
+		.pzxid = znode->czxid,
+		.ctime = znode->ctime,
+		.mtime = znode->ctime,
+	};
+
+	if (!rest)
+		return stat;
+	stat.mzxid = rest->mzxid;
+	stat.pzxid = rest->pzxid;
+	stat.mtime = rest->mtime;
+	stat.version = rest->version;
+	stat.cversion = rest->cversion;
+	stat.aversion = rest->aversion;
+	stat.ephemeral_owner = rest->ephemeral_owner;
+	return stat;
+}
+
 void znode_set_stat(struct znode *znode, const struct znode_stat *stat);
 /* To change what is in it. */
 struct znode_rest *znode_get_rest(struct znode *znode);
