@@ -53,13 +53,18 @@ void leader_inform_one(struct zab *zab, struct learner *learner, const struct hi
 	learner->sent = entry->zxid;
 }
 
-/* COMMIT or INFORM to all that are up to date, in their order. */
-static void inform_all(struct zab *zab, const struct history_entry *entry)
+/*
+ * COMMIT or INFORM to all that are up to date, in their order. is_covered: the next packet is a
+ * later commit. A zkfsd takes that for all before it; Apache's follower needs each one.
+ */
+static void inform_all(struct zab *zab, const struct history_entry *entry, bool is_covered)
 {
 	zab->lead.informed = entry->zxid;
 	leader_for_each(zab, learner)
 	{
 		if (learner->phase != LEARNER_SYNCED || learner->feed.is_behind)
+			continue;
+		if (is_covered && learner->has_extensions && !learner->is_observer)
 			continue;
 		leader_inform_one(zab, learner, entry);
 		ASSERT(entry->zxid <= learner->sent);
@@ -71,7 +76,7 @@ void leader_inform(struct zab *zab, zxid_t known_before)
 	size_t end = history_after(&zab->history, zab->known);
 
 	for (size_t i = history_after(&zab->history, known_before); i < end; i++)
-		inform_all(zab, history_at(&zab->history, i));
+		inform_all(zab, history_at(&zab->history, i), false);
 }
 
 static zxid_t own_ack(const struct zab *zab)
@@ -203,7 +208,7 @@ static bool commit_some(struct zab *zab)
 		const struct history_entry *entry = history_at(&zab->history, i);
 
 		leader_sync_before_commit(zab, entry->zxid);
-		inform_all(zab, entry);
+		inform_all(zab, entry, i + 1 < to && !leader_sync_is_waiting(zab));
 	}
 	zab_advance(zab);
 	leader_sync_advance(zab);

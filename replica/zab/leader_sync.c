@@ -144,6 +144,11 @@ void leader_sync_before_commit(struct zab *zab, zxid_t zxid)
 		answer_first(zab);
 }
 
+bool leader_sync_is_waiting(const struct zab *zab)
+{
+	return first_waiting(&zab->syncs);
+}
+
 void leader_sync_take_ping(struct zab *zab, struct learner *learner, zxid_t zxid)
 {
 	if (zxid >= 0 || zxid != -zab->syncs.asked)

@@ -18,13 +18,15 @@ static void send_ack(struct zab *zab, zxid_t zxid)
 
 /*
  * In order, behind the second ACK of NEWLEADER: an Apache leader takes the first ACK that comes
- * for that of NEWLEADER. Observers acknowledge no proposals.
+ * for that of NEWLEADER. Observers acknowledge no proposals. Apache's leader needs an ACK for each
+ * proposal; for ours, the last one stands for all.
  */
 void learner_ack(struct zab *zab)
 {
 	zxid_t limit = zab->logged;
 	bool is_early = MUTATES(zab, ZAB_MUTATION_ACK_OVERTAKES) &&
 			zab->follow.phase >= FOLLOW_HISTORY && !zab->is_staging;
+	size_t from, to;
 
 	if ((zab->follow.phase != FOLLOW_BROADCAST && !is_early) || zab->state == ZAB_OBSERVING)
 		return;
@@ -33,14 +35,12 @@ void learner_ack(struct zab *zab)
 	/* A learner that has caught up no longer has all of that in memory. */
 	if (zab->follow.acked < zab->history.base && zxid_counter(zab->history.base) != 0)
 		send_ack(zab, zab->history.base);
-	for (size_t i = history_after(&zab->history, zab->follow.acked); i < zab->history.count;
-	     i++) {
-		zxid_t zxid = history_at(&zab->history, i)->zxid;
-
-		if (zxid > limit)
-			break;
-		send_ack(zab, zxid);
-	}
+	from = history_after(&zab->history, zab->follow.acked);
+	to = history_after(&zab->history, limit);
+	if (zab->follow.has_extensions && from < to)
+		from = to - 1;
+	for (size_t i = from; i < to; i++)
+		send_ack(zab, history_at(&zab->history, i)->zxid);
 }
 
 /* False: it was not taken, as the link is being closed, or as we have it already. */

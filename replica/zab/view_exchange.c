@@ -147,6 +147,7 @@ void view_take_from_leader(struct zab *zab, struct bytes data)
 	if (!zab->config.version || ensemble_view_read(data, &told) < 0)
 		return;
 	ensemble_view_release(&zab->view.told);
+	zab->follow.has_extensions = true;
 	zab->view.told = told;
 	zab->view.told_ms = zab->now_ms;
 	zab->view.is_due = true;

@@ -191,6 +191,7 @@ struct follow {
 	zxid_t snapshot;          /* of SNAP; else INT64_MIN */
 	zxid_t acked;             /* proposals above it are to be acked, once logged */
 	zxid_t pinged;            /* of the last PING, for its answer */
+	bool has_extensions;      /* The leader has sent a VIEW, so it is a zkfsd. */
 	bool has_warned;          /* of COMMITANDACTIVATE */
 	int64_t named;            /* by it: who leads from that reconfig on */
 	zxid_t named_at;
@@ -570,6 +571,7 @@ void leader_sync_ask(struct zab *zab, const struct learner *learner);
 void leader_sync_take_ping(struct zab *zab, struct learner *learner, zxid_t zxid);
 /* A quorum has acknowledged zxid, and its commit is sent next: answer all syncs before it. */
 void leader_sync_before_commit(struct zab *zab, zxid_t zxid);
+bool leader_sync_is_waiting(const struct zab *zab);
 /* Answer the syncs that wait for nothing any more, and begin a round for those that need one. */
 void leader_sync_advance(struct zab *zab);
 

@@ -135,6 +135,11 @@ static void take_commit(struct sim_strict *strict, zxid_t zxid)
 {
 	struct sim_strict_entry *proposal = oldest(&strict->proposals);
 
+	for (; strict->has_extensions && proposal && proposal->zxid < zxid;
+	     proposal = oldest(&strict->proposals)) {
+		take_committed(strict, proposal);
+		pop(&strict->proposals);
+	}
 	if (!proposal || proposal->zxid != zxid) {
 		fail(strict, "a commit is not that of the oldest proposal");
 		return;

@@ -16,6 +16,7 @@
  *     SYNC, any other by the commit of a transaction with its session and cxid.
  *  2. Each request is answered.
  *  3. Each proposal has a commit of its own, in order. None comes between NEWLEADER and UPTODATE.
+ *     A learner that has told its version is a zkfsd: it takes early commits, and one for several.
  *  4. REVALIDATE is answered in order.
  *
  * A commit that matches a request other than the oldest may be that of an earlier attempt through
@@ -31,7 +32,7 @@ struct sim_strict {
 	struct sim_world *world;
 	int64_t sid;
 	uint64_t link;        /* 0: none */
-	bool has_extensions;  /* it has told its version, so it takes commits before UPTODATE */
+	bool has_extensions;  /* it has told its version */
 	bool awaits_uptodate; /* NEWLEADER has come */
 	struct sim_strict_queue requests;
 	struct sim_strict_queue proposals;
