@@ -102,6 +102,17 @@ static struct tree *load(struct whole_replica *replica)
 	return tree;
 }
 
+static void begin_reload(struct whole_replica *replica)
+{
+	struct sim_host *host = &replica->host;
+	int64_t end_us = host->world->now_us +
+			 sim_host_draw_us(host, RELOAD_TICKS_MAX * host->config.tick_ms * 1000);
+
+	sim_timer_set(host->world, &replica->reload, end_us);
+	if (host->world->reloaded_us < end_us)
+		host->world->reloaded_us = end_us;
+}
+
 /* REPLICA_RELOAD, when nothing is being written any more: it takes a while. */
 static void reload(void *data)
 {
@@ -414,10 +425,7 @@ static bool act(struct sim_host *host)
 		whole_rows_put(replica->staged, &action.row);
 		break;
 	case REPLICA_RELOAD:
-		sim_timer_set(host->world, &replica->reload,
-			      host->world->now_us +
-				      sim_host_draw_us(host, RELOAD_TICKS_MAX *
-								     host->config.tick_ms * 1000));
+		begin_reload(replica);
 		break;
 	}
 	return true;

@@ -39,20 +39,25 @@ static int64_t serve_ms_max(const struct sim_ensemble *ensemble)
 	       SERVE_MESSAGES * ensemble->net.delay_us_max / 1000;
 }
 
-/* The time begins anew if the simulator has spoiled a snapshot in it. */
+/* The time starts again after the simulator has spoiled a snapshot, or has delayed a reload. */
 static void expect_in(struct sim_ensemble *ensemble, int64_t ms_max, sim_condition_fn *condition,
 		      const char *what)
 {
 	enum { WAITS_MAX = 5 };
-	uint64_t spoiled;
-	int waits = 0;
+	struct sim_world *world = &ensemble->world;
 
-	do {
-		spoiled = ensemble->world.spoiled_snapshots;
-		ensemble->world.extended_waits += waits > 0;
+	for (int waits = 0; waits < WAITS_MAX; waits++) {
+		uint64_t spoiled = world->spoiled_snapshots;
+		int64_t began_us = world->now_us;
+
+		world->extended_waits += waits > 0;
 		if (sim_ensemble_wait(ensemble, condition, ms_max))
 			return;
-	} while (spoiled != ensemble->world.spoiled_snapshots && ++waits < WAITS_MAX);
+		if (spoiled == world->spoiled_snapshots && world->reloaded_us <= began_us)
+			break;
+		if (world->now_us < world->reloaded_us)
+			sim_world_run_until(world, world->reloaded_us);
+	}
 	sim_fail(&ensemble->world, "%s %" PRId64 " ms after the last start that it takes", what,
 		 ms_max);
 }

@@ -30,6 +30,7 @@ struct sim_world {
 	uint64_t spoiled_snapshots; /* damaged or cut on purpose (stream.c) */
 	uint64_t trace_hash;
 	/* Checks that a story has weakened or left out, for the tally. */
+	int64_t reloaded_us; /* The last reload after a broken snapshot ends then. */
 	uint64_t extended_waits;
 	uint64_t unfelt_stalls;
 	bool is_tracing;
