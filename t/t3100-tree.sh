@@ -112,6 +112,7 @@ EOT
 
 test_expect_success 'rm removes a file, for all' - <<\EOT
 	echo x >m1/r &&
+	sync m2 &&
 	test_equal x "$(cat m2/r)" &&
 	rm m1/r &&
 	! zk exists /r &&
@@ -150,6 +151,7 @@ EOT
 test_expect_success 'mv renames a file, with its value' - <<\EOT
 	echo moved >m1/from &&
 	mv m1/from m1/to &&
+	sync m2 &&
 	test_equal moved "$(cat m2/to)" &&
 	! zk exists /from &&
 	test_equal moved "$(zk get /to)" &&
@@ -258,6 +260,7 @@ EOT
 
 test_expect_success 'what is deleted and made anew elsewhere is the new one here' - <<\EOT
 	echo first >m1/again &&
+	sync m2 &&
 	test_equal first "$(cat m2/again)" &&
 	zk run <<-\EOF &&
 	zk.delete("/again")

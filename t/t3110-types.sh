@@ -173,10 +173,12 @@ EOT
 
 test_expect_success 'emptydir: an empty file of others becomes one here when it gets a value' - <<\EOT
 	touch m1/late &&
+	sync e1 &&
 	test -d e1/late &&
 	echo value >m1/late &&
 	wait_for 5 'test "$(cat e1/late)" = value' &&
 	mkdir m1/held &&
+	sync e1 &&
 	test -d e1/held &&
 	echo value >m1/held/.data &&
 	wait_for 5 'test "$(cat e1/held/.data)" = value'
