@@ -25,10 +25,18 @@ void life_go_on(struct sim_ensemble *ensemble)
 			    ensemble->world.now_us + life_draw(ensemble, 0, LIFE_US_MAX));
 }
 
+/* The time starts again after a reload that the simulator has delayed. */
 void life_need(struct sim_ensemble *ensemble, sim_condition_fn *condition, const char *what)
 {
-	(void)sim_ensemble_need(ensemble, condition,
-				ensemble->world.now_us + SIM_RECOVERY_MS_MAX * INT64_C(1000), what);
+	const struct sim_world *world = &ensemble->world;
+	int64_t began_us = world->now_us;
+
+	if (sim_ensemble_wait(ensemble, condition, SIM_RECOVERY_MS_MAX))
+		return;
+	if (began_us < world->reloaded_us)
+		began_us = world->reloaded_us;
+	(void)sim_ensemble_need(ensemble, condition, began_us + SIM_RECOVERY_MS_MAX * INT64_C(1000),
+				what);
 }
 
 static void await_commit(struct sim_ensemble *ensemble)
