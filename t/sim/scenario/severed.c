@@ -58,7 +58,7 @@ static int64_t limit_us(const struct sim_ensemble *ensemble, int64_t more_ms)
 	       DISK_SYNCS * sync_us;
 }
 
-/* The time starts again when the simulator has spoiled a snapshot. */
+/* The time starts again when the simulator has spoiled a snapshot, or has delayed a reload. */
 static void expect_writes(struct sim_ensemble *ensemble, int64_t more_ms)
 {
 	struct sim_world *world = &ensemble->world;
@@ -76,7 +76,8 @@ static void expect_writes(struct sim_ensemble *ensemble, int64_t more_ms)
 		sim_world_run_until(world, world->now_us + PROBE_US);
 		has_written = ensemble->kind->probe ? sim_check_count(ensemble->check) > count
 						    : can_commit(ensemble);
-		if (has_written || spoiled != world->spoiled_snapshots)
+		if (has_written || spoiled != world->spoiled_snapshots ||
+		    world->now_us < world->reloaded_us)
 			written_us = world->now_us;
 		else if (world->now_us - written_us > gap_us_max)
 			sim_fail(world,
