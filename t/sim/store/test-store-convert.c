@@ -80,7 +80,7 @@ static void begin(struct trial *trial, int format, uint64_t seed)
 	write_some(&trial->rig);
 	trial->history = trial->rig.now;
 	rig_close(&trial->rig);
-	if (format == 2) {
+	if (format == STORE_TREE_FORMAT) {
 		assert_int_equal(rig_downgrade(&trial->rig), 0);
 		leave_commits_in_wal(trial);
 	}
@@ -178,25 +178,25 @@ static void fill_disk_at_each_size(int format)
 
 static void test_a_conversion_survives_a_power_cut(void **state)
 {
-	fault_at_each_change(2, CRASH_POWER);
+	fault_at_each_change(STORE_TREE_FORMAT, CRASH_POWER);
 	fault_at_each_change(1, CRASH_POWER);
 }
 
 static void test_a_conversion_survives_a_kill(void **state)
 {
-	fault_at_each_change(2, CRASH_KILL);
+	fault_at_each_change(STORE_TREE_FORMAT, CRASH_KILL);
 	fault_at_each_change(1, CRASH_KILL);
 }
 
 static void test_a_conversion_survives_a_failed_call(void **state)
 {
-	fault_at_each_change(2, CRASH_NOT_BUT_FAIL);
+	fault_at_each_change(STORE_TREE_FORMAT, CRASH_NOT_BUT_FAIL);
 	fault_at_each_change(1, CRASH_NOT_BUT_FAIL);
 }
 
 static void test_a_full_disk_leaves_the_old_format(void **state)
 {
-	fill_disk_at_each_size(2);
+	fill_disk_at_each_size(STORE_TREE_FORMAT);
 	fill_disk_at_each_size(1);
 }
 
