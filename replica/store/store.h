@@ -391,7 +391,7 @@ void store_abort_generation(struct store *store);
  * (replica/tree/snapshot.h), at exactly the zxid that is given: not below
  * store_state's, and durable. A thread of its own reads it, in pieces of about
  * 1 MiB and two ahead at most, while trees are written as ever (the database's
- * WAL can't begin anew meanwhile, so it grows). There can be several. Each piece
+ * WAL can't restart meanwhile, so it grows). There can be several. Each piece
  * ends with a whole record.
  */
 struct store_snapshot;
