@@ -227,7 +227,7 @@ void history_recorder_init(struct history_recorder *recorder, size_t chunk_size,
 	};
 	buf_init(&recorder->chunk, SIZE_MAX);
 	buf_init(&recorder->delta, DELTA_SIZE_MAX);
-	map_init(&recorder->authors);
+	map_init_for_ids(&recorder->authors);
 }
 
 void history_recorder_release(struct history_recorder *recorder)

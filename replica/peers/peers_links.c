@@ -18,7 +18,6 @@
 enum {
 	LISTEN_RETRY_MS = 1000,
 	FIRST_PAUSE_MS = 2,
-	FEW_LINKS = 8,
 	/* Under load each turn of the loop writes so much to a link; links are few. */
 	KEPT_SIZE_MAX = 4 << 20,
 };
@@ -102,17 +101,10 @@ static void wake_at(struct peers_links *links, msec_t at_ms)
 
 /* ---- links ---- */
 
-/* Each packet asks. Mostly there are as many links as other members, and looking at them is
- * faster than a hash. */
 static struct link *find_link(const struct peers_links *links, zab_link_t id)
 {
-	struct map_entry *entry = map_first(&links->links);
+	struct map_entry *entry = map_find(&links->links, bytes_of(&id, sizeof(id)));
 
-	if (links->links.count > FEW_LINKS)
-		entry = map_find(&links->links, bytes_of(&id, sizeof(id)));
-	else
-		while (entry && map_item(entry, struct link, by_id)->id != id)
-			entry = map_next(&links->links, entry);
 	return entry ? map_item(entry, struct link, by_id) : NULL;
 }
 
@@ -698,7 +690,7 @@ struct peers_links *peers_links_new(struct loop *loop, const struct peers_links_
 	links->listen =
 		peers_listen_new(loop, &links->dial_options, &options->tls, on_accept, links);
 	links->timer_ms = INT64_MAX;
-	map_init(&links->links);
+	map_init_for_ids(&links->links);
 	list_init(&links->fresh);
 	(void)uv_timer_init(&loop->uv, &links->timer); /* always 0 */
 	links->timer.data = links;

@@ -275,7 +275,7 @@ void recall_log_init(struct recall_log *log, bool has_local_sessions, zxid_t zxi
 		.floor = zxid,
 		.last = zxid,
 	};
-	map_init(&log->sessions);
+	map_init_for_ids(&log->sessions);
 	list_init(&log->by_age);
 	buf_init(&log->body, SIZE_MAX);
 }

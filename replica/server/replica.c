@@ -29,7 +29,7 @@ struct replica *replica_new(const struct replica_config *config, const struct za
 	audit_log_init(&replica->audit, config->server.audit, config->server.audit_data);
 	if (config->server.audit)
 		replica->config.server.audit_log = &replica->audit;
-	map_init(&replica->clients);
+	map_init_for_ids(&replica->clients);
 	list_init(&replica->waiting);
 	list_init(&replica->skipped);
 	list_init(&replica->old_watches);

@@ -49,8 +49,8 @@ struct server *server_new(const struct server_config *config, struct tree *tree)
 	server->intake = true;
 	server->is_fenced = true;
 	watches_init(&server->watches);
-	map_init(&server->connections);
-	map_init(&server->by_session);
+	map_init_for_ids(&server->connections);
+	map_init_for_ids(&server->by_session);
 	list_init(&server->unestablished);
 	list_init(&server->outgoing);
 	list_init(&server->stalled);
@@ -63,9 +63,9 @@ struct server *server_new(const struct server_config *config, struct tree *tree)
 	list_init(&server->asked_syncs);
 	list_init(&server->relayed);
 	map_init(&server->relayed_sessions);
-	map_init(&server->touched);
+	map_init_for_ids(&server->touched);
 	server->touch_round = 1;
-	map_init(&server->learners);
+	map_init_for_ids(&server->learners);
 	list_init(&server->learner_waits);
 	server_set_voter_count(server, 0);
 	buf_init(&server->txn, 2 * txn_size_max(config->jute_maxbuffer));

@@ -22,7 +22,7 @@ session_id_t session_first_id(uint8_t server_id, msec_t clock_ms)
 void session_tracker_init(struct session_tracker *tracker, int32_t tick_ms, session_id_t first_id)
 {
 	ASSERT(tick_ms > 0);
-	map_init(&tracker->sessions);
+	map_init_for_ids(&tracker->sessions);
 	heap_init(&tracker->expiry);
 	list_init(&tracker->graves);
 	tracker->tick_ms = tick_ms;

@@ -15,6 +15,12 @@ void map_init(struct map *map)
 	siphash_process_key(map->hash_key);
 }
 
+void map_init_for_ids(struct map *map)
+{
+	map_init(map);
+	map->has_ids = true;
+}
+
 void map_release(struct map *map)
 {
 	if (!map)
@@ -24,13 +30,29 @@ void map_release(struct map *map)
 		map_cursor_end(map->cursors);
 	}
 	free(map->buckets);
-	map_init(map);
+	map->buckets = NULL;
+	map->bucket_count = map->used_count = map->count = 0;
+	list_init(&map->order);
+}
+
+/* Each step can be undone, so two IDs never have the same hash. */
+static uint64_t hash_of_id(const struct map *map, struct bytes key)
+{
+	uint64_t hash;
+
+	ASSERT(key.size == sizeof(hash));
+	memcpy(&hash, key.data, sizeof(hash));
+	hash ^= map->hash_key[0];
+	for (int i = 0; i < 2; i++)
+		hash = (hash ^ hash >> 32) * UINT64_C(0x9e3779b97f4a7c15);
+	return hash ^ hash >> 32;
 }
 
 static uint64_t hash_of(const struct map *map, struct bytes key)
 {
 	ASSERT(!bytes_is_null(key));
-	return siphash(map->hash_key, key.data, (size_t)key.size);
+	return map->has_ids ? hash_of_id(map, key)
+			    : siphash(map->hash_key, key.data, (size_t)key.size);
 }
 
 static struct map_entry **bucket_of(const struct map *map, uint64_t hash)
@@ -42,12 +64,8 @@ static struct map_entry **bucket_of(const struct map *map, uint64_t hash)
 
 static bool entry_has_key(const struct map_entry *entry, uint64_t hash, struct bytes key)
 {
-	if (entry->hash != hash || entry->key_size != (uint32_t)key.size)
-		return false;
-	/* Most keys are IDs, and a comparison of a constant size needs no call. */
-	if (key.size == sizeof(uint64_t))
-		return memcmp(entry->key, key.data, sizeof(uint64_t)) == 0;
-	return memcmp(entry->key, key.data, entry->key_size) == 0;
+	return entry->hash == hash && entry->key_size == (uint32_t)key.size &&
+	       memcmp(entry->key, key.data, entry->key_size) == 0;
 }
 
 static struct map_entry *find(const struct map *map, uint64_t hash, struct bytes key)
@@ -55,7 +73,7 @@ static struct map_entry *find(const struct map *map, uint64_t hash, struct bytes
 	if (map->count == 0)
 		return NULL;
 	for (struct map_entry *at = *bucket_of(map, hash); at; at = at->chain)
-		if (entry_has_key(at, hash, key))
+		if (map->has_ids ? at->hash == hash : entry_has_key(at, hash, key))
 			return at;
 	return NULL;
 }
@@ -67,6 +85,7 @@ struct map_entry *map_find(const struct map *map, struct bytes key)
 
 void map_begin_prefixes(const struct map *map, struct siphash *search)
 {
+	ASSERT(!map->has_ids);
 	siphash_begin(search, map->hash_key);
 }
 

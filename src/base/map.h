@@ -43,12 +43,15 @@ struct map {
 	size_t bucket_count; /* 0 or a power of two */
 	size_t used_count;   /* The later buckets are not yet split off from the first half. */
 	size_t count;
+	bool has_ids;
 	struct list order;
 	uint64_t hash_key[2];
 	struct map_cursor *cursors; /* those that are open on it */
 };
 
 void map_init(struct map *map);
+/* The keys are 64-bit IDs that servers hand out. They get a much faster hash than SipHash. */
+void map_init_for_ids(struct map *map);
 
 /* Releases the table, not the entries; those still in it belong to nobody afterwards. */
 void map_release(struct map *map);

@@ -314,6 +314,29 @@ static void a_map_finds_and_iterates_as_an_array_would(void **state)
 	map_release(NULL);
 }
 
+static void ids_that_differ_in_any_one_bit_are_told_apart(void **state)
+{
+	struct map_entry entries[64];
+	const uint64_t none = 0;
+	uint64_t ids[64];
+	struct map map;
+
+	map_init_for_ids(&map);
+	for (int i = 0; i < 64; i++) {
+		ids[i] = UINT64_C(1) << i;
+		map_insert(&map, &entries[i], bytes_of(&ids[i], sizeof(ids[i])));
+	}
+	assert_null(map_find(&map, bytes_of(&none, sizeof(none))));
+	for (int i = 0; i < 64; i++) {
+		const struct bytes key = bytes_of(&ids[i], sizeof(ids[i]));
+
+		assert_ptr_equal(map_find(&map, key), &entries[i]);
+		map_remove(&map, &entries[i]);
+		assert_null(map_find(&map, key));
+	}
+	map_release(&map);
+}
+
 static void map_keys_may_be_empty_or_prefixes(void **state)
 {
 	struct map_entry entries[3];
@@ -516,6 +539,7 @@ int main(void)
 		cmocka_unit_test(numbers_are_big_endian),
 		cmocka_unit_test(a_list_keeps_its_order),
 		cmocka_unit_test(a_map_finds_and_iterates_as_an_array_would),
+		cmocka_unit_test(ids_that_differ_in_any_one_bit_are_told_apart),
 		cmocka_unit_test(map_keys_may_be_empty_or_prefixes),
 		cmocka_unit_test(a_heap_gives_the_least_and_of_equals_the_first),
 		cmocka_unit_test(the_generator_is_xoshiro256_star_star),
