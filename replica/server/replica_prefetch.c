@@ -41,10 +41,11 @@ static bool take_frame(const struct replica *replica, struct bytes *bytes,
 	return !reader.error;
 }
 
-/* The other writes mostly name a znode that is new, or none. */
+/* A create counts too, because the search for a znode that is not there reads the index. */
 static bool names_znode(int32_t opcode)
 {
-	return opcode == ZK_OP_SET_DATA || opcode == ZK_OP_SET_ACL || opcode == ZK_OP_DELETE;
+	return opcode == ZK_OP_SET_DATA || opcode == ZK_OP_SET_ACL || opcode == ZK_OP_DELETE ||
+	       zk_opcode_is_create(opcode);
 }
 
 static void look_ahead(struct replica *replica, struct bytes bytes, take_fn *take)

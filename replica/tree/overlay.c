@@ -267,6 +267,10 @@ void overlay_applied(struct overlay *overlay, zxid_t zxid)
 
 		if (entry->zxid > zxid)
 			return;
+		if (first->next != &overlay->by_zxid)
+			map_prepare_removal(
+				&overlay->entries,
+				&list_item(first->next, struct overlay_entry, by_zxid)->entry);
 		free_entry(overlay, entry);
 	}
 }

@@ -24,6 +24,8 @@ static void find_all(const struct tree *tree, const struct bytes paths[], size_t
 	ASSERT(count <= PREFETCH_COUNT);
 	for (size_t i = 0; i < count; i++)
 		keys[i] = tree_key(tree, paths[i]);
+	for (size_t i = 0; i < count; i++)
+		znode_index_prefetch(&tree->index, &keys[i]);
 	for (size_t i = 0; i < count; i++) {
 		ret_znodes[i] = znode_index_guess(&tree->index, &keys[i]);
 		if (ret_znodes[i])
@@ -51,7 +53,7 @@ static struct bytes record_of(const struct blob *txn)
 void prefetch_txns(const struct tree *tree, const struct blob *const txns[], size_t count)
 {
 	const struct znode *znodes[PREFETCH_COUNT];
-	struct bytes paths[PREFETCH_COUNT];
+	struct bytes paths[PREFETCH_COUNT] = {0};
 
 	ASSERT(count <= PREFETCH_COUNT);
 	if (count < 2)

@@ -257,7 +257,7 @@ struct tree *tree_new(bool extended_types)
 
 	znode_index_init(&tree->index);
 	acl_cache_init(&tree->acls);
-	map_init(&tree->sessions);
+	map_init_for_ids(&tree->sessions);
 	map_init(&tree->removables);
 	map_init(&tree->quotas);
 	list_init(&tree->walks);
@@ -489,10 +489,12 @@ static void create_below(struct tree *tree, struct znode *parent, const struct z
 enum zk_code tree_create(struct tree *tree, const struct tree_create *create)
 {
 	const struct znode_key key = tree_key(tree, create->path);
-	struct znode *parent = tree_find_parent(tree, create->path);
-	struct znode *existing = znode_index_find(&tree->index, &key);
 	int32_t cversion = create->parent_cversion;
+	struct znode *parent, *existing;
 
+	znode_index_prefetch(&tree->index, &key);
+	parent = tree_find_parent(tree, create->path);
+	existing = znode_index_find(&tree->index, &key);
 	if (!existing && !parent)
 		return ZK_NONODE;
 	if (!existing && !tree_name_is_valid(zk_path_name(create->path)))

@@ -5,10 +5,13 @@
 
 #include "replica/tree/tree_impl.h"
 #include "src/base/assert.h"
+#include "src/base/mem.h"
 #include "src/zk/path.h"
 
 /* So many changes are visited while memory brings a znode. */
 enum { FETCH_DISTANCE = 8 };
+/* So many bytes hold most znodes with their names and inline values. */
+enum { FETCH_SIZE = 256 };
 
 /* The count of rows comes from a file, which can be wrong. Beyond this the index grows by itself.
  */
@@ -64,10 +67,8 @@ static void show_slot(const struct change_slot *slot, struct buf *path, struct t
 /* What changed some time ago is in no cache of the CPU any more. */
 static void fetch(const struct change_slot *slot)
 {
-	if (slot->type != SLOT_ZNODE)
-		return;
-	__builtin_prefetch(slot->znode);
-	__builtin_prefetch(slot->znode->name);
+	if (slot->type == SLOT_ZNODE)
+		mem_prefetch(slot->znode, FETCH_SIZE);
 }
 
 void tree_take_changes(struct tree *tree, tree_change_fn *visit, void *data)

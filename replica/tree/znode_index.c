@@ -9,6 +9,11 @@
 
 enum { SHRINK_CAPACITY_MIN = 128 };
 
+struct __attribute__((packed, aligned(4))) znode_slot {
+	uint32_t hash;
+	struct znode *znode;
+};
+
 void znode_index_init(struct znode_index *index)
 {
 	*index = (struct znode_index){0};
@@ -19,11 +24,17 @@ void znode_index_init(struct znode_index *index)
 void znode_index_release(struct znode_index *index)
 {
 	for (size_t i = 0; i < ZNODE_INDEX_PARTS; i++)
-		free(index->parts[i].znodes);
+		free(index->parts[i].slots);
 	*index = (struct znode_index){0};
 }
 
 /* ---- slots ---- */
+
+/* The lowest bit of a hash is always set, and the high bits choose the slot. */
+static size_t part_of(const struct znode_index *index, uint32_t hash)
+{
+	return hash >> 1 & index->part_mask;
+}
 
 /* Where a search begins. It rises with the hash, so growing moves the slots in their order. */
 static uint32_t home_of(const struct znode_index_part *part, uint32_t hash)
@@ -41,36 +52,34 @@ static uint32_t steps_between(const struct znode_index_part *part, uint32_t from
 	return to >= from ? to - from : to + part->capacity - from;
 }
 
-static void put(struct znode_index_part *part, uint32_t hash, struct znode *znode)
+static void put(struct znode_index_part *part, struct znode_slot slot)
 {
-	uint32_t at = home_of(part, hash);
+	uint32_t at = home_of(part, slot.hash);
 
-	while (part->hashes[at] != 0)
+	while (part->slots[at].hash != 0)
 		at = next_of(part, at);
-	part->hashes[at] = hash;
-	part->znodes[at] = znode;
+	part->slots[at] = slot;
 	part->count++;
 }
 
 /* What a search would no longer reach moves up (Knuth, volume 3, 6.4, algorithm R). */
 static void take_out(struct znode_index_part *part, uint32_t gap)
 {
-	for (uint32_t at = next_of(part, gap); part->hashes[at] != 0; at = next_of(part, at)) {
-		uint32_t home = home_of(part, part->hashes[at]);
+	for (uint32_t at = next_of(part, gap); part->slots[at].hash != 0; at = next_of(part, at)) {
+		uint32_t home = home_of(part, part->slots[at].hash);
 
 		if (steps_between(part, home, at) < steps_between(part, gap, at))
 			continue;
-		part->hashes[gap] = part->hashes[at];
-		part->znodes[gap] = part->znodes[at];
+		part->slots[gap] = part->slots[at];
 		gap = at;
 	}
-	part->hashes[gap] = 0;
+	part->slots[gap].hash = 0;
 	part->count--;
 }
 
 /* ---- growing and shrinking ---- */
 
-/* With four fifths of them taken, a search in vain reads 13 hashes: a cache line or two. */
+/* With four fifths of them taken, a search in vain reads 13 slots, which are three cache lines. */
 static size_t slots_for(size_t count)
 {
 	return count + count / 4 + 1;
@@ -81,25 +90,57 @@ static void resize(struct znode_index_part *part, size_t capacity)
 	const struct znode_index_part old = *part;
 
 	ASSERT(capacity <= INT32_MAX);
-	*part = (struct znode_index_part){.capacity = (uint32_t)capacity};
-	part->znodes = mem_alloc(capacity * (sizeof(*part->znodes) + sizeof(*part->hashes)));
-	part->hashes = (uint32_t *)(part->znodes + capacity);
-	memset(part->hashes, 0, capacity * sizeof(*part->hashes));
+	*part = (struct znode_index_part){
+		.slots = mem_zalloc(capacity * sizeof(*part->slots)),
+		.capacity = (uint32_t)capacity,
+	};
 	for (uint32_t at = 0; at < old.capacity; at++)
-		if (old.hashes[at] != 0)
-			put(part, old.hashes[at], old.znodes[at]);
-	free(old.znodes);
+		if (old.slots[at].hash != 0)
+			put(part, old.slots[at]);
+	free(old.slots);
+}
+
+static void add(struct znode_index *index, struct znode_slot slot)
+{
+	struct znode_index_part *part = &index->parts[part_of(index, slot.hash)];
+	size_t needed = slots_for((size_t)part->count + 1);
+
+	if (needed > part->capacity)
+		resize(part, needed + needed / 2);
+	put(part, slot);
+}
+
+/* Makes slots for about count znodes in each part that is in use. */
+static void reserve(struct znode_index *index, size_t count)
+{
+	size_t share = count / (index->part_mask + 1);
+	/* By chance some parts get more than their share. */
+	size_t capacity = slots_for(share + share / 16);
+
+	for (size_t i = 0; i <= index->part_mask; i++)
+		if (share > 0 && capacity > index->parts[i].capacity)
+			resize(&index->parts[i], capacity);
+}
+
+static void split(struct znode_index *index, size_t count)
+{
+	const struct znode_index_part whole = index->parts[0];
+
+	index->parts[0] = (struct znode_index_part){0};
+	index->part_mask = ZNODE_INDEX_PARTS - 1;
+	reserve(index, count);
+	for (uint32_t at = 0; at < whole.capacity; at++)
+		if (whole.slots[at].hash != 0)
+			add(index, whole.slots[at]);
+	free(whole.slots);
 }
 
 void znode_index_reserve(struct znode_index *index, size_t count)
 {
-	size_t share = count / ZNODE_INDEX_PARTS;
-	/* By chance some parts get more than their share. */
-	size_t capacity = slots_for(share + share / 16);
-
-	for (size_t i = 0; i < ZNODE_INDEX_PARTS; i++)
-		if (share > 0 && capacity > index->parts[i].capacity)
-			resize(&index->parts[i], capacity);
+	if (index->part_mask == 0 && count > ZNODE_INDEX_WHOLE_MAX)
+		split(index, count);
+	else
+		reserve(index, count);
 }
 
 /* ---- paths ---- */
@@ -107,18 +148,16 @@ void znode_index_reserve(struct znode_index *index, size_t count)
 struct znode_key znode_index_key(const struct znode_index *index, struct bytes path)
 {
 	uint64_t hash = siphash(index->hash_key, path.data, bytes_size(path));
-	const struct znode_key key = {
-		.path = path,
-		.part = (uint32_t)(hash >> 32) % ZNODE_INDEX_PARTS,
-		.hash = (uint32_t)hash | 1,
-	};
-	const struct znode_index_part *part = &index->parts[key.part];
 
-	if (part->capacity > 0) {
-		__builtin_prefetch(&part->hashes[home_of(part, key.hash)]);
-		__builtin_prefetch(&part->znodes[home_of(part, key.hash)]);
-	}
-	return key;
+	return (struct znode_key){.path = path, .hash = (uint32_t)hash | 1};
+}
+
+void znode_index_prefetch(const struct znode_index *index, const struct znode_key *key)
+{
+	const struct znode_index_part *part = &index->parts[part_of(index, key->hash)];
+
+	if (part->capacity > 0)
+		mem_prefetch(&part->slots[home_of(part, key->hash)], MEM_LINE_SIZE);
 }
 
 /* From its end, name by name. */
@@ -139,53 +178,53 @@ static bool has_path(const struct znode *znode, struct bytes path)
 
 struct znode *znode_index_find(const struct znode_index *index, const struct znode_key *key)
 {
-	const struct znode_index_part *part = &index->parts[key->part];
+	const struct znode_index_part *part = &index->parts[part_of(index, key->hash)];
 
 	if (part->count == 0)
 		return NULL;
-	for (uint32_t at = home_of(part, key->hash); part->hashes[at]; at = next_of(part, at)) {
-		if (part->hashes[at] != key->hash)
+	for (uint32_t at = home_of(part, key->hash); part->slots[at].hash; at = next_of(part, at)) {
+		const struct znode_slot slot = part->slots[at];
+
+		if (slot.hash != key->hash)
 			continue;
 		/* The comparison reads the end of the znode, and the caller reads its start. */
-		__builtin_prefetch(part->znodes[at]);
-		if (has_path(part->znodes[at], key->path))
-			return part->znodes[at];
+		__builtin_prefetch(slot.znode);
+		if (has_path(slot.znode, key->path))
+			return slot.znode;
 	}
 	return NULL;
 }
 
 const struct znode *znode_index_guess(const struct znode_index *index, const struct znode_key *key)
 {
-	const struct znode_index_part *part = &index->parts[key->part];
+	const struct znode_index_part *part = &index->parts[part_of(index, key->hash)];
 
 	if (part->count == 0)
 		return NULL;
-	for (uint32_t at = home_of(part, key->hash); part->hashes[at]; at = next_of(part, at))
-		if (part->hashes[at] == key->hash)
-			return part->znodes[at];
+	for (uint32_t at = home_of(part, key->hash); part->slots[at].hash; at = next_of(part, at))
+		if (part->slots[at].hash == key->hash)
+			return part->slots[at].znode;
 	return NULL;
 }
 
 void znode_index_insert(struct znode_index *index, const struct znode_key *key, struct znode *znode)
 {
-	struct znode_index_part *part = &index->parts[key->part];
-	size_t needed = slots_for((size_t)part->count + 1);
-
-	if (needed > part->capacity)
-		resize(part, needed + needed / 2);
-	put(part, key->hash, znode);
+	if (index->part_mask == 0 && index->count == ZNODE_INDEX_WHOLE_MAX)
+		split(index, index->count + index->count / 2);
+	add(index, (struct znode_slot){.hash = key->hash, .znode = znode});
 	index->count++;
 }
 
 void znode_index_remove(struct znode_index *index, const struct znode_key *key,
 			const struct znode *znode)
 {
-	struct znode_index_part *part = &index->parts[key->part];
+	struct znode_index_part *part = &index->parts[part_of(index, key->hash)];
 	uint32_t at = home_of(part, key->hash);
 
 	ASSERT(part->count > 0);
-	for (; part->hashes[at] != key->hash || part->znodes[at] != znode; at = next_of(part, at))
-		ASSERT(part->hashes[at] != 0);
+	for (; part->slots[at].hash != key->hash || part->slots[at].znode != znode;
+	     at = next_of(part, at))
+		ASSERT(part->slots[at].hash != 0);
 	take_out(part, at);
 	if (part->count < part->capacity / 16 && part->capacity > SHRINK_CAPACITY_MIN)
 		resize(part, slots_for(2 * (size_t)part->count));

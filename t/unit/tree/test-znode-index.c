@@ -6,14 +6,14 @@
 #include "src/base/prng.h"
 #include "t/unit/lib/cmocka.h"
 
-enum { PATH_COUNT = 3000, PATH_SIZE = 16 };
+enum { PATH_COUNT = 3000, PATH_COUNT_MAX = ZNODE_INDEX_WHOLE_MAX + PATH_COUNT, PATH_SIZE = 16 };
 
 struct model {
 	struct znode_index index;
 	struct znode *root;
-	char paths[PATH_COUNT][PATH_SIZE];
-	struct znode_key keys[PATH_COUNT];
-	struct znode *znodes[PATH_COUNT]; /* NULL: not in the index */
+	char paths[PATH_COUNT_MAX][PATH_SIZE];
+	struct znode_key keys[PATH_COUNT_MAX];
+	struct znode *znodes[PATH_COUNT_MAX]; /* NULL: not in the index */
 };
 
 static int setup(void **state)
@@ -22,7 +22,7 @@ static int setup(void **state)
 
 	znode_index_init(&model->index);
 	model->root = znode_new(NULL, bytes_of_text(""), BYTES_NULL, 0, 0);
-	for (size_t i = 0; i < PATH_COUNT; i++) {
+	for (size_t i = 0; i < PATH_COUNT_MAX; i++) {
 		(void)snprintf(model->paths[i], PATH_SIZE, "/%zu", i);
 		model->keys[i] = znode_index_key(&model->index, bytes_of_text(model->paths[i]));
 	}
@@ -34,7 +34,7 @@ static int teardown(void **state)
 {
 	struct model *model = *state;
 
-	for (size_t i = 0; i < PATH_COUNT; i++)
+	for (size_t i = 0; i < PATH_COUNT_MAX; i++)
 		if (model->znodes[i])
 			znode_free(model->znodes[i]);
 	znode_free(model->root);
@@ -90,6 +90,24 @@ static void reserving_loses_nothing(void **state)
 	znode_index_reserve(&model->index, (size_t)10 * PATH_COUNT);
 	znode_index_reserve(&model->index, 1);
 	churn(model, PATH_COUNT, 10);
+	znode_index_reserve(&model->index, PATH_COUNT_MAX);
+	assert_int_not_equal(model->index.part_mask, 0);
+	churn(model, PATH_COUNT, 10);
+}
+
+static void a_table_that_is_split_loses_nothing(void **state)
+{
+	struct model *model = *state;
+
+	for (size_t i = 0; i < PATH_COUNT_MAX; i++)
+		toggle(model, i);
+	assert_int_not_equal(model->index.part_mask, 0);
+	for (size_t i = 0; i < PATH_COUNT_MAX; i++) {
+		assert_ptr_equal(znode_index_find(&model->index, &model->keys[i]),
+				 model->znodes[i]);
+		toggle(model, i);
+	}
+	churn(model, PATH_COUNT, 100);
 }
 
 /* Few hashes, of the first and the last slots of one part: runs of slots go around its end. */
@@ -99,10 +117,8 @@ static void equal_hashes_are_told_apart_around_the_end(void **state)
 	enum { CROWD = 40 };
 	struct model *model = *state;
 
-	for (size_t i = 0; i < CROWD; i++) {
-		model->keys[i].part = 0;
+	for (size_t i = 0; i < CROWD; i++)
 		model->keys[i].hash = hashes[i % (sizeof(hashes) / sizeof(hashes[0]))];
-	}
 	churn(model, CROWD, 3);
 }
 
@@ -112,6 +128,7 @@ int main(void)
 #define MODEL(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 		MODEL(it_has_what_was_inserted_and_not_removed),
 		MODEL(reserving_loses_nothing),
+		MODEL(a_table_that_is_split_loses_nothing),
 		MODEL(equal_hashes_are_told_apart_around_the_end),
 	};
 
