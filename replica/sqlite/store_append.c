@@ -25,6 +25,9 @@ enum {
 	BUFFER_SIZE = HUGE_PAGE_SIZE,
 	/* The kernel caches a write in a page as large, and a small commit dirties all of that. */
 	TREE_BUFFER_SIZE = 32 << 10,
+	/* A checkpoint reads so much at once, if a read begins at most so far after the last. */
+	AHEAD_SIZE = 32 << 10,
+	AHEAD_GAP_MAX = 64,
 	/* SQLite itself never writes more than a page at once, and its VFS can't at 128 KiB. */
 	BELOW_SIZE_MAX = 64 << 10,
 	/* The bounds of a step by which a file grows. A commit waits meanwhile. */
@@ -53,6 +56,11 @@ struct append_file {
 	size_t written;
 	size_t size;
 	uint8_t *buffer;
+	/* For the tree: where the last read ended, and a copy of the file from ahead_begin on. */
+	int64_t read_end;
+	int64_t ahead_begin;
+	int64_t ahead_end;
+	uint8_t *ahead;
 	sqlite3_file *below; /* behind this struct, as large as its VFS wants it */
 };
 
@@ -106,6 +114,7 @@ static int write_below(struct append_file *file, size_t from, size_t to)
 	int code = SQLITE_OK;
 
 	file->is_dirty = true;
+	file->ahead_end = 0;
 	while (code == SQLITE_OK && from < to) {
 		size_t part = to - from < BELOW_SIZE_MAX ? to - from : BELOW_SIZE_MAX;
 
@@ -257,6 +266,42 @@ static void patch(struct append_file *file, const uint8_t *bytes, int64_t from, 
 		       (size_t)(last - first));
 }
 
+/* ---- reading ---- */
+
+static int read_below(struct append_file *file, void *to, int size, int64_t offset)
+{
+	return file->below->pMethods->xRead(file->below, to, size, offset);
+}
+
+/* After a failure, as near the file's end, the copy is empty. */
+static void read_ahead(struct append_file *file, int64_t offset)
+{
+	if (!file->ahead)
+		file->ahead = malloc(AHEAD_SIZE);
+	file->ahead_begin = file->ahead_end = offset;
+	if (file->ahead && read_below(file, file->ahead, AHEAD_SIZE, offset) == SQLITE_OK)
+		file->ahead_end += AHEAD_SIZE;
+}
+
+static bool has_ahead(const struct append_file *file, int size, int64_t offset)
+{
+	return offset >= file->ahead_begin && offset + size <= file->ahead_end;
+}
+
+/* A checkpoint reads page by page, and new pages follow each other in the WAL. */
+static int read_of_tree(struct append_file *file, void *to, int size, int64_t offset)
+{
+	bool continues = offset > file->read_end && offset <= file->read_end + AHEAD_GAP_MAX;
+
+	file->read_end = offset + size;
+	if (continues && !has_ahead(file, size, offset))
+		read_ahead(file, offset);
+	if (!has_ahead(file, size, offset))
+		return read_below(file, to, size, offset);
+	memcpy(to, file->ahead + (offset - file->ahead_begin), (size_t)size);
+	return SQLITE_OK;
+}
+
 /* ---- what SQLite calls for a WAL ---- */
 
 static int close_file(sqlite3_file *base)
@@ -266,6 +311,7 @@ static int close_file(sqlite3_file *base)
 	/* What wasn't synced is of a commit that failed. */
 	close_direct(file);
 	keep_buffer(file->vfs, file->buffer);
+	free(file->ahead);
 	return file->below->pMethods->xClose(file->below);
 }
 
@@ -276,8 +322,10 @@ static int read_bytes(sqlite3_file *base, void *to, int size, sqlite3_int64 offs
 
 	if (offset + size > file->begin + (int64_t)file->written)
 		code = write_out(file);
-	return code == SQLITE_OK ? file->below->pMethods->xRead(file->below, to, size, offset)
-				 : code;
+	if (code != SQLITE_OK)
+		return code;
+	return file->vfs->is_for_tree ? read_of_tree(file, to, size, offset)
+				      : read_below(file, to, size, offset);
 }
 
 static int write_bytes(sqlite3_file *base, const void *from, int size, sqlite3_int64 offset)
@@ -313,6 +361,7 @@ static int truncate_file(sqlite3_file *base, sqlite3_int64 size)
 	file->written = 0;
 	file->size = 0;
 	file->is_dirty = true;
+	file->ahead_end = 0;
 	return file->below->pMethods->xTruncate(file->below, size);
 }
 

@@ -142,9 +142,27 @@ static int compare_changes(const void *a, const void *b, void *data)
 	return (of_a->order > of_b->order) - (of_a->order < of_b->order);
 }
 
+/* Most new znodes are in order already. Only the other changes are sorted, and then merged in. */
 void store_writeout_sort(struct store_writeout *writeout)
 {
-	if (writeout->count > 0)
-		qsort_r(writeout->changes, writeout->count, sizeof(*writeout->changes),
-			compare_changes, writeout);
+	struct store_change *changes = writeout->changes;
+	struct store_change *others = mem_alloc((writeout->count + 1) * sizeof(*others));
+	size_t kept = 0, count = 0;
+
+	for (size_t i = 0; i < writeout->count; i++) {
+		if (changes[i].is_new &&
+		    (kept == 0 || compare_changes(&changes[kept - 1], &changes[i], writeout) < 0))
+			changes[kept++] = changes[i];
+		else
+			others[count++] = changes[i];
+	}
+	qsort_r(others, count, sizeof(*others), compare_changes, writeout);
+	for (size_t end = writeout->count; count > 0; end--) {
+		if (kept > 0 &&
+		    compare_changes(&changes[kept - 1], &others[count - 1], writeout) > 0)
+			changes[end - 1] = changes[--kept];
+		else
+			changes[end - 1] = others[--count];
+	}
+	free(others);
 }

@@ -185,18 +185,22 @@ static void need_direct(const struct world *world)
 	(void)close(fd);
 }
 
-static void open_wal(struct world *world, const char *below)
+static void open_file(struct world *world)
 {
-	sqlite3_vfs *vfs;
+	sqlite3_vfs *vfs = sqlite3_vfs_find(world->append.vfs.zName);
 
-	store_append_vfs_init(&world->append, below);
-	vfs = sqlite3_vfs_find(world->append.vfs.zName);
 	assert_non_null(vfs);
 	world->file = mem_zalloc((size_t)vfs->szOsFile);
 	assert_int_equal(vfs->xOpen(vfs, world->path, world->file,
 				    SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_WAL,
 				    NULL),
 			 SQLITE_OK);
+}
+
+static void open_wal(struct world *world, const char *below)
+{
+	store_append_vfs_init(&world->append, below);
+	open_file(world);
 }
 
 static void close_wal(struct world *world)
@@ -561,6 +565,27 @@ static void test_others_read_each_commit_at_once(void **state)
 	store_append_vfs_release(&world->append);
 }
 
+/* Runs of frames are read as a checkpoint reads them, and others are rewritten meanwhile. */
+static void test_frames_that_are_read_ahead_are_never_stale(void **state)
+{
+	enum { HEADER = 24, PAGE = 2048, FRAME = HEADER + PAGE, FRAME_COUNT = 60 };
+	struct world *world = *state;
+	int64_t frame = 0;
+
+	store_append_vfs_init_for_tree(&world->append, NULL);
+	open_file(world);
+	assert_int_equal(append(world, (size_t)FRAME_COUNT * FRAME), SQLITE_OK);
+	for (int i = 0; i < 10 * ROUNDS; i++) {
+		int64_t other = (int64_t)prng_below(&world->prng, FRAME_COUNT);
+
+		if (prng_below(&world->prng, 4) == 0)
+			assert_int_equal(write_at(world, other * FRAME, FRAME), SQLITE_OK);
+		frame = prng_below(&world->prng, 30) == 0 ? other : (frame + 1) % FRAME_COUNT;
+		must_read(world, frame * FRAME + HEADER, PAGE);
+	}
+	close_wal(world);
+}
+
 #define TEST(function) cmocka_unit_test_setup_teardown(function, setup, teardown)
 
 int main(void)
@@ -579,6 +604,7 @@ int main(void)
 		TEST(test_a_truncated_wal_is_written_as_it_comes),
 		TEST(test_a_commit_is_one_write_and_one_sync),
 		TEST(test_others_read_each_commit_at_once),
+		TEST(test_frames_that_are_read_ahead_are_never_stale),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
