@@ -4,10 +4,11 @@
 
 # config.h comes first everywhere: it says which extensions of libc are seen.
 AM_CPPFLAGS = -include config.h -I$(top_builddir) -I$(top_srcdir)
-AM_CFLAGS = -std=gnu11 $(WARN_CFLAGS) $(HARDEN_CFLAGS) $(SAN_CFLAGS) $(UV_CFLAGS) $(SQLITE_CFLAGS) \
-	$(DEFLATE_CFLAGS) $(CRYPTO_CFLAGS) $(SASL_CFLAGS) $(EDIT_CFLAGS) $(FUSE_CFLAGS) $(HTTP_CFLAGS) \
-	$(CMOCKA_CFLAGS)
-AM_LDFLAGS = $(LIBC_LDFLAGS) $(HARDEN_LDFLAGS) $(SAN_CFLAGS) -Wl,--as-needed
+AM_CFLAGS = -std=gnu11 $(WARN_CFLAGS) $(HARDEN_CFLAGS) $(SPEED_CFLAGS) $(SAN_CFLAGS) $(UV_CFLAGS) \
+	$(SQLITE_CFLAGS) $(DEFLATE_CFLAGS) $(CRYPTO_CFLAGS) $(SASL_CFLAGS) $(EDIT_CFLAGS) $(FUSE_CFLAGS) \
+	$(HTTP_CFLAGS) $(CMOCKA_CFLAGS)
+common_ldflags = $(LIBC_LDFLAGS) $(HARDEN_LDFLAGS) $(SAN_CFLAGS) -Wl,--as-needed
+AM_LDFLAGS = $(common_ldflags) $(NO_LTO_LDFLAGS)
 
 # What is installed stays inside the prefix there.
 AM_DISTCHECK_CONFIGURE_FLAGS = --without-mount-helper-dir

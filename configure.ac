@@ -79,6 +79,9 @@ AC_ARG_ENABLE([hardening],
   [AS_HELP_STRING([--disable-hardening],
     [do not add the stack protector, _FORTIFY_SOURCE, RELRO and BIND_NOW])],
   [], [enable_hardening=yes])
+AC_ARG_ENABLE([lto],
+  [AS_HELP_STRING([--disable-lto], [do not optimize zkfsd across source files])],
+  [], [enable_lto=yes])
 AC_ARG_ENABLE([fuzzers],
   [AS_HELP_STRING([--enable-fuzzers], [build the fuzzers with libFuzzer (needs CC=clang)])],
   [], [enable_fuzzers=no])
@@ -95,8 +98,8 @@ AS_IF([test "$enable_fuzzers" = yes], [SAN_CFLAGS="$SAN_CFLAGS -fsanitize=fuzzer
 AC_SUBST([WARN_CFLAGS])
 AC_SUBST([SAN_CFLAGS])
 
-# ZKFS_HARDEN(VARIABLE, FLAG): appends FLAG to VARIABLE if a program builds with it, without a warning.
-AC_DEFUN([ZKFS_HARDEN], [
+# ZKFS_ADD_FLAG(VARIABLE, FLAG): appends FLAG to VARIABLE if a program builds with it, without a warning.
+AC_DEFUN([ZKFS_ADD_FLAG], [
   AC_MSG_CHECKING([whether $CC accepts $2])
   saved_CFLAGS=$CFLAGS
   CFLAGS="$CFLAGS -Werror $2"
@@ -107,10 +110,10 @@ AC_DEFUN([ZKFS_HARDEN], [
 
 # The user's CFLAGS and LDFLAGS come after these flags, and so override them.
 AS_IF([test "$enable_hardening" != no], [
-  ZKFS_HARDEN([HARDEN_CFLAGS], [-fstack-protector-strong])
-  ZKFS_HARDEN([HARDEN_CFLAGS], [-fstack-clash-protection])
-  ZKFS_HARDEN([HARDEN_LDFLAGS], [-Wl,-z,relro])
-  ZKFS_HARDEN([HARDEN_LDFLAGS], [-Wl,-z,now])
+  ZKFS_ADD_FLAG([HARDEN_CFLAGS], [-fstack-protector-strong])
+  ZKFS_ADD_FLAG([HARDEN_CFLAGS], [-fstack-clash-protection])
+  ZKFS_ADD_FLAG([HARDEN_LDFLAGS], [-Wl,-z,relro])
+  ZKFS_ADD_FLAG([HARDEN_LDFLAGS], [-Wl,-z,now])
   # _FORTIFY_SOURCE needs the optimizer, and hides calls of libc from the sanitizers. A level that
   # the user or the compiler has set stays as it is.
   AS_IF([test "$enable_sanitizers" = no],
@@ -118,10 +121,29 @@ AS_IF([test "$enable_hardening" != no], [
 #if !defined __OPTIMIZE__ || defined _FORTIFY_SOURCE
 #error
 #endif
-]])], [ZKFS_HARDEN([HARDEN_CFLAGS], [-D_FORTIFY_SOURCE=2])])])])
+]])], [ZKFS_ADD_FLAG([HARDEN_CFLAGS], [-D_FORTIFY_SOURCE=2])])])])
 AC_SUBST([HARDEN_CFLAGS])
 AC_SUBST([HARDEN_LDFLAGS])
 AC_SUBST([enable_hardening])
+
+# A write passes through hundreds of small functions in many files, so zkfsd gains much from link-time
+# optimization. The objects hold machine code too, which the other programs link without delay.
+# Clang's objects would need another linker and archiver.
+AC_COMPILE_IFELSE([AC_LANG_SOURCE([[
+#if !defined __OPTIMIZE__ || defined __clang__
+#error
+#endif
+]])], [], [enable_lto=no])
+AS_IF([test "$enable_lto" = yes && test "$enable_sanitizers" = no],
+  [ZKFS_ADD_FLAG([SPEED_CFLAGS], [-flto=auto -ffat-lto-objects])])
+AS_IF([test -n "$SPEED_CFLAGS"],
+  [NO_LTO_LDFLAGS=-fno-lto LTO_LDFLAGS=-Wno-maybe-uninitialized], [enable_lto=no])
+# On x86, GCC clears a small struct with "rep stos", which takes longer to start than plain stores take.
+ZKFS_ADD_FLAG([SPEED_CFLAGS], [-mmemset-strategy=vector_loop:256:noalign,libcall:-1:noalign])
+ZKFS_ADD_FLAG([SPEED_CFLAGS], [-fno-plt])
+AC_SUBST([SPEED_CFLAGS])
+AC_SUBST([NO_LTO_LDFLAGS])
+AC_SUBST([LTO_LDFLAGS])
 
 # mount(8) looks for its helpers in /sbin only, whatever the prefix.
 AC_ARG_WITH([mount-helper-dir],
@@ -147,6 +169,7 @@ $PACKAGE_STRING is configured:
   HTTP                     $with_http
   faster checksums (ISA-L) $with_isal
   hardening                $enable_hardening
+  link-time optimization   $enable_lto
   sanitizers               $enable_sanitizers
   unit tests (cmocka)      $have_cmocka
 "]) >&AS_MESSAGE_FD

@@ -28,4 +28,5 @@ server_libs = \
 
 bin_PROGRAMS += zkfsd
 zkfsd_SOURCES = %D%/main.c
+zkfsd_LDFLAGS = $(common_ldflags) $(LTO_LDFLAGS)
 zkfsd_LDADD = $(server_libs) $(client_libs) $(CRYPTO_LIBS)
