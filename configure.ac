@@ -80,7 +80,7 @@ AC_ARG_ENABLE([hardening],
     [do not add the stack protector, _FORTIFY_SOURCE, RELRO and BIND_NOW])],
   [], [enable_hardening=yes])
 AC_ARG_ENABLE([lto],
-  [AS_HELP_STRING([--disable-lto], [do not optimize zkfsd across source files])],
+  [AS_HELP_STRING([--disable-lto], [do not optimize zkfsd and zkfs across source files])],
   [], [enable_lto=yes])
 AC_ARG_ENABLE([fuzzers],
   [AS_HELP_STRING([--enable-fuzzers], [build the fuzzers with libFuzzer (needs CC=clang)])],
@@ -126,7 +126,7 @@ AC_SUBST([HARDEN_CFLAGS])
 AC_SUBST([HARDEN_LDFLAGS])
 AC_SUBST([enable_hardening])
 
-# A write passes through hundreds of small functions in many files, so zkfsd gains much from link-time
+# A request passes through hundreds of small functions in many files, so the daemons gain from link-time
 # optimization. The objects hold machine code too, which the other programs link without delay.
 # Clang's objects would need another linker and archiver.
 AC_COMPILE_IFELSE([AC_LANG_SOURCE([[

@@ -25,6 +25,7 @@ include fs/names/local.mk
 include fs/past/local.mk
 
 zkfs_SOURCES = %D%/main.c
+zkfs_LDFLAGS = $(common_ldflags) $(LTO_LDFLAGS)
 zkfs_LDADD = fs/libfs.a $(client_libs) $(FUSE_LIBS) $(CRYPTO_LIBS)
 
 # mount(8) and fstab find it by this name. The directory is outside the prefix, so an ordinary user
