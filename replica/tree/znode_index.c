@@ -110,16 +110,22 @@ static void add(struct znode_index *index, struct znode_slot slot)
 	put(part, slot);
 }
 
-/* Makes slots for about count znodes in each part that is in use. */
+/*
+ * Makes slots for about count znodes. Parts fill at the same rate, so equal ones would all grow at
+ * the same moment. Their sizes are therefore spread over one step of growth.
+ */
 static void reserve(struct znode_index *index, size_t count)
 {
 	size_t share = count / (index->part_mask + 1);
 	/* By chance some parts get more than their share. */
-	size_t capacity = slots_for(share + share / 16);
+	size_t smallest = slots_for(share + share / 16);
 
-	for (size_t i = 0; i <= index->part_mask; i++)
-		if (share > 0 && capacity > index->parts[i].capacity)
+	for (size_t i = 0; share > 0 && i <= index->part_mask; i++) {
+		size_t capacity = smallest + smallest / 2 * i / ZNODE_INDEX_PARTS;
+
+		if (capacity > index->parts[i].capacity)
 			resize(&index->parts[i], capacity);
+	}
 }
 
 static void split(struct znode_index *index, size_t count)
@@ -210,7 +216,7 @@ const struct znode *znode_index_guess(const struct znode_index *index, const str
 void znode_index_insert(struct znode_index *index, const struct znode_key *key, struct znode *znode)
 {
 	if (index->part_mask == 0 && index->count == ZNODE_INDEX_WHOLE_MAX)
-		split(index, index->count + index->count / 2);
+		split(index, index->count);
 	add(index, (struct znode_slot){.hash = key->hash, .znode = znode});
 	index->count++;
 }

@@ -110,6 +110,31 @@ static void a_table_that_is_split_loses_nothing(void **state)
 	churn(model, PATH_COUNT, 100);
 }
 
+/* The index never reads a znode to insert it, so none is needed. */
+static void the_parts_of_a_large_table_grow_at_different_times(void **state)
+{
+	enum { START = 1000000, BURST = 10000 };
+	struct model *model = *state;
+	uint32_t capacities[ZNODE_INDEX_PARTS] = {0};
+	struct prng prng;
+
+	prng_init(&prng, 1);
+	while (model->index.count < (size_t)2 * START) {
+		size_t grown = 0;
+
+		for (int i = 0; i < BURST; i++)
+			znode_index_insert(
+				&model->index,
+				&(struct znode_key){.hash = (uint32_t)prng_next(&prng) | 1}, NULL);
+		for (size_t i = 0; i < ZNODE_INDEX_PARTS; i++) {
+			grown += capacities[i] != model->index.parts[i].capacity;
+			capacities[i] = model->index.parts[i].capacity;
+		}
+		if (model->index.count > START)
+			assert_in_range(grown, 0, ZNODE_INDEX_PARTS / 16);
+	}
+}
+
 /* Few hashes, of the first and the last slots of one part: runs of slots go around its end. */
 static void equal_hashes_are_told_apart_around_the_end(void **state)
 {
@@ -129,6 +154,7 @@ int main(void)
 		MODEL(it_has_what_was_inserted_and_not_removed),
 		MODEL(reserving_loses_nothing),
 		MODEL(a_table_that_is_split_loses_nothing),
+		MODEL(the_parts_of_a_large_table_grow_at_different_times),
 		MODEL(equal_hashes_are_told_apart_around_the_end),
 	};
 
