@@ -62,7 +62,7 @@ struct whole {
 	msec_t timer_ms;  /* The timer is set to this time. */
 	msec_t due_ms;    /* The next turn was due at this time. */
 	int late_turns;   /* So many turns will only read the sockets, as the loop was late. */
-	char *heap_end;   /* memory_follow_heap keeps its place here. */
+	struct memory_heap heap;
 	struct heap_trim trim;
 };
 
@@ -225,7 +225,7 @@ static void tend_heap(struct driver *driver)
 	const struct tree *tree = replica_tree(driver->replica);
 	struct server *server = replica_server(driver->replica);
 
-	memory_follow_heap(&whole_of(driver)->heap_end);
+	memory_follow_heap(&whole_of(driver)->heap);
 	if (tree)
 		heap_trim_step(&whole_of(driver)->trim, loop_now_ms(driver->loop),
 			       tree_znode_count(tree) * ZNODE_SIZE + tree_data_size(tree) +

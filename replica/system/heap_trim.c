@@ -11,6 +11,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "replica/system/memory.h"
 #include "src/base/mem.h"
 
 enum {
@@ -50,7 +51,11 @@ static void advise(char *begin, char *end, int advice)
 /* The kernel would fill the holes again to make huge pages of them. */
 static void set_small_pages(struct heap_trim *trim, bool has_small_pages)
 {
-	advise(trim->heap_begin, heap_end(), has_small_pages ? MADV_NOHUGEPAGE : MADV_HUGEPAGE);
+	char *end = heap_end();
+
+	if (!has_small_pages && end - trim->heap_begin > MEMORY_HUGE_SIZE_MAX)
+		end = trim->heap_begin + MEMORY_HUGE_SIZE_MAX;
+	advise(trim->heap_begin, end, has_small_pages ? MADV_NOHUGEPAGE : MADV_HUGEPAGE);
 	trim->has_small_pages = has_small_pages;
 }
 

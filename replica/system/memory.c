@@ -32,16 +32,18 @@ void memory_tune(void)
 	store_tune_memory();
 }
 
-void memory_follow_heap(char **heap_end)
+void memory_follow_heap(struct memory_heap *heap)
 {
-	char *begin = *heap_end;
+	char *begin = heap->end;
 
-	*heap_end = sbrk(0); /* no system call */
-	if (!begin || *heap_end <= begin)
+	heap->end = sbrk(0); /* no system call */
+	if (!heap->begin)
+		heap->begin = heap->end;
+	if (!begin || heap->end <= begin || heap->end - heap->begin > MEMORY_HUGE_SIZE_MAX)
 		return;
 	begin -= (uintptr_t)begin % (uintptr_t)sysconf(_SC_PAGESIZE);
 	/* A system without huge pages refuses. */
-	(void)madvise(begin, (size_t)(*heap_end - begin), MADV_HUGEPAGE);
+	(void)madvise(begin, (size_t)(heap->end - begin), MADV_HUGEPAGE);
 }
 
 bool memory_has_leak_check(void)

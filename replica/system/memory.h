@@ -9,13 +9,17 @@
 void memory_tune(void);
 
 /*
- * Once a turn of the loop: ask for huge pages where the heap has grown since the last call. A tree
- * and its history are read at random places, and with small pages most reads first wait for the
- * page tables. A server that needs no more than it began with gets none.
- *
- * *heap_end is NULL before the first call.
+ * Once a turn of the loop: ask for huge pages where the heap has grown since the last call. Buffers
+ * and a small tree are read at random places, and with small pages most reads first wait for the
+ * page tables. A server that needs no more than it began with gets none. A large tree gains little,
+ * and one fault of a huge page can stall the loop for 50 ms, so they end at MEMORY_HUGE_SIZE_MAX.
  */
-void memory_follow_heap(char **heap_end);
+enum { MEMORY_HUGE_SIZE_MAX = 64 << 20 };
+struct memory_heap {
+	char *begin; /* Both are NULL before the first call. */
+	char *end;
+};
+void memory_follow_heap(struct memory_heap *heap);
 
 /* Whether this build reports the memory that was not freed before the exit. */
 bool memory_has_leak_check(void);

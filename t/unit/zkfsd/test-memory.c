@@ -10,7 +10,7 @@
 #include "src/base/mem.h"
 #include "t/unit/lib/cmocka.h"
 
-enum { BLOCK_SIZE = 1 << 20, BLOCK_COUNT = 20 };
+enum { BLOCK_SIZE = 1 << 20, BLOCK_COUNT = MEMORY_HUGE_SIZE_MAX / BLOCK_SIZE + 20 };
 
 /* By the flag "hg" of its mapping: proc(5). */
 static bool wants_huge_pages(const void *address)
@@ -43,20 +43,21 @@ static bool can_have_huge_pages(void)
 #endif
 }
 
-static void what_the_heap_grows_by_wants_huge_pages_and_its_beginning_does_not(void **state)
+static void only_the_first_growth_of_the_heap_wants_huge_pages(void **state)
 {
 	void *blocks[BLOCK_COUNT];
-	char *heap_end = NULL;
+	struct memory_heap heap = {0};
 
 	if (!can_have_huge_pages())
 		skip();
 	memory_tune();
 	for (size_t i = 0; i < BLOCK_COUNT; i++) {
 		blocks[i] = mem_alloc(BLOCK_SIZE);
-		memory_follow_heap(&heap_end);
+		memory_follow_heap(&heap);
 	}
 	assert_false(wants_huge_pages(blocks[0]));
-	assert_true(wants_huge_pages(blocks[BLOCK_COUNT - 1]));
+	assert_true(wants_huge_pages(blocks[20]));
+	assert_false(wants_huge_pages(blocks[BLOCK_COUNT - 1]));
 	for (size_t i = 0; i < BLOCK_COUNT; i++)
 		free(blocks[i]);
 }
@@ -64,8 +65,7 @@ static void what_the_heap_grows_by_wants_huge_pages_and_its_beginning_does_not(v
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(
-			what_the_heap_grows_by_wants_huge_pages_and_its_beginning_does_not),
+		cmocka_unit_test(only_the_first_growth_of_the_heap_wants_huge_pages),
 	};
 
 	return cmocka_run_group_tests_name("memory", tests, NULL, NULL);
