@@ -25,7 +25,8 @@ enum {
 	BUFFER_SIZE = HUGE_PAGE_SIZE,
 	/* The kernel caches a write in a page as large, and a small commit dirties all of that. */
 	TREE_BUFFER_SIZE = 32 << 10,
-	/* A checkpoint reads so much at once, if a read begins at most so far after the last. */
+	/* A checkpoint reads this much at once, if a read begins at most this far after the last.
+	 */
 	AHEAD_SIZE = 32 << 10,
 	AHEAD_GAP_MAX = 64,
 	/* SQLite itself never writes more than a page at once, and its VFS can't at 128 KiB. */
@@ -61,6 +62,7 @@ struct append_file {
 	int64_t ahead_begin;
 	int64_t ahead_end;
 	uint8_t *ahead;
+	bool was_written;    /* Until then, another connection may write the file. */
 	sqlite3_file *below; /* behind this struct, as large as its VFS wants it */
 };
 
@@ -114,6 +116,7 @@ static int write_below(struct append_file *file, size_t from, size_t to)
 	int code = SQLITE_OK;
 
 	file->is_dirty = true;
+	file->was_written = true;
 	file->ahead_end = 0;
 	while (code == SQLITE_OK && from < to) {
 		size_t part = to - from < BELOW_SIZE_MAX ? to - from : BELOW_SIZE_MAX;
@@ -294,7 +297,7 @@ static int read_of_tree(struct append_file *file, void *to, int size, int64_t of
 	bool continues = offset > file->read_end && offset <= file->read_end + AHEAD_GAP_MAX;
 
 	file->read_end = offset + size;
-	if (continues && !has_ahead(file, size, offset))
+	if (file->was_written && continues && !has_ahead(file, size, offset))
 		read_ahead(file, offset);
 	if (!has_ahead(file, size, offset))
 		return read_below(file, to, size, offset);

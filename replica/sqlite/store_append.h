@@ -45,7 +45,8 @@ void store_append_vfs_init(struct store_append_vfs *append, const char *below);
 /*
  * For the tree's WAL, which is reused from its beginning and read by checkpoints. Each run of
  * consecutive writes is gathered, wherever it begins, and goes through the page cache. Consecutive
- * frames are read ahead, so no other connection may write the WAL.
+ * frames are read ahead after the first write, so the connection must keep the writer's lock from
+ * then on (store_db_keep_writing).
  */
 void store_append_vfs_init_for_tree(struct store_append_vfs *append, const char *below);
 /* All files of the VFS must be closed. */

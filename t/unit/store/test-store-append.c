@@ -565,10 +565,11 @@ static void test_others_read_each_commit_at_once(void **state)
 	store_append_vfs_release(&world->append);
 }
 
+enum { HEADER = 24, PAGE = 2048, FRAME = HEADER + PAGE, FRAME_COUNT = 60 };
+
 /* Runs of frames are read as a checkpoint reads them, and others are rewritten meanwhile. */
 static void test_frames_that_are_read_ahead_are_never_stale(void **state)
 {
-	enum { HEADER = 24, PAGE = 2048, FRAME = HEADER + PAGE, FRAME_COUNT = 60 };
 	struct world *world = *state;
 	int64_t frame = 0;
 
@@ -584,6 +585,23 @@ static void test_frames_that_are_read_ahead_are_never_stale(void **state)
 		must_read(world, frame * FRAME + HEADER, PAGE);
 	}
 	close_wal(world);
+}
+
+static void test_another_writer_is_seen_until_the_first_write(void **state)
+{
+	struct world *world = *state;
+	int fd = open(world->path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+
+	assert_int_equal(ftruncate(fd, (off_t)FRAME_COUNT * FRAME), 0);
+	store_append_vfs_init_for_tree(&world->append, NULL);
+	open_file(world);
+	for (int64_t at = HEADER; at < (int64_t)FRAME_COUNT * FRAME; at += FRAME) {
+		world->model[at] = 1;
+		assert_int_equal(pwrite(fd, world->model + at, 1, at), 1);
+		must_read(world, at, PAGE);
+	}
+	close_wal(world);
+	assert_int_equal(close(fd), 0);
 }
 
 #define TEST(function) cmocka_unit_test_setup_teardown(function, setup, teardown)
@@ -605,6 +623,7 @@ int main(void)
 		TEST(test_a_commit_is_one_write_and_one_sync),
 		TEST(test_others_read_each_commit_at_once),
 		TEST(test_frames_that_are_read_ahead_are_never_stale),
+		TEST(test_another_writer_is_seen_until_the_first_write),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
