@@ -127,17 +127,19 @@ AC_SUBST([HARDEN_LDFLAGS])
 AC_SUBST([enable_hardening])
 
 # A request passes through hundreds of small functions in many files, so the daemons gain from link-time
-# optimization. The objects hold machine code too, which the other programs link without delay.
-# Clang's objects would need another linker and archiver.
+# optimization. The objects hold machine code too, so that the other programs link quickly without it.
+# Clang's objects would need another linker and archiver. A choice in the user's CFLAGS stands.
 AC_COMPILE_IFELSE([AC_LANG_SOURCE([[
 #if !defined __OPTIMIZE__ || defined __clang__
 #error
 #endif
 ]])], [], [enable_lto=no])
+AS_CASE([$CFLAGS], [*-flto*|*-fno-lto*], [enable_lto='as in CFLAGS'])
 AS_IF([test "$enable_lto" = yes && test "$enable_sanitizers" = no],
   [ZKFS_ADD_FLAG([SPEED_CFLAGS], [-flto=auto -ffat-lto-objects])])
-AS_IF([test -n "$SPEED_CFLAGS"],
-  [NO_LTO_LDFLAGS=-fno-lto LTO_LDFLAGS=-Wno-maybe-uninitialized], [enable_lto=no])
+# Across files, GCC warns about fields that are only set and read under the same condition.
+AS_IF([test -n "$SPEED_CFLAGS"], [NO_LTO_LDFLAGS=-fno-lto LTO_LDFLAGS=-Wno-maybe-uninitialized],
+  [test "$enable_lto" = yes], [enable_lto=no])
 # On x86, GCC clears a small struct with "rep stos", which takes longer to start than plain stores take.
 ZKFS_ADD_FLAG([SPEED_CFLAGS], [-mmemset-strategy=vector_loop:256:noalign,libcall:-1:noalign])
 ZKFS_ADD_FLAG([SPEED_CFLAGS], [-fno-plt])

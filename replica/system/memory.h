@@ -11,8 +11,9 @@ void memory_tune(void);
 /*
  * Once a turn of the loop: ask for huge pages where the heap has grown since the last call. Buffers
  * and a small tree are read at random places, and with small pages most reads first wait for the
- * page tables. A server that needs no more than it began with gets none. A large tree gains little,
- * and one fault of a huge page can stall the loop for 50 ms, so they end at MEMORY_HUGE_SIZE_MAX.
+ * page tables. A server that needs no more than it began with asks for none. A large tree gains
+ * little, and one fault of a huge page can stall the loop for 50 ms, so the server asks only for
+ * the first MEMORY_HUGE_SIZE_MAX bytes of growth. A system that always uses huge pages still does.
  */
 enum { MEMORY_HUGE_SIZE_MAX = 64 << 20 };
 struct memory_heap {

@@ -10,7 +10,7 @@
 
 /* So many changes are visited while memory brings a znode. */
 enum { FETCH_DISTANCE = 8 };
-/* So many bytes hold most znodes with their names and inline values. */
+/* This many bytes hold most znodes with their names and inline values. */
 enum { FETCH_SIZE = 256 };
 
 /* The count of rows comes from a file, which can be wrong. Beyond this the index grows by itself.

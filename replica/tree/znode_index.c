@@ -79,7 +79,7 @@ static void take_out(struct znode_index_part *part, uint32_t gap)
 
 /* ---- growing and shrinking ---- */
 
-/* With four fifths of them taken, a search in vain reads 13 slots, which are three cache lines. */
+/* With four fifths of them taken, an unsuccessful search reads 13 slots, or three cache lines. */
 static size_t slots_for(size_t count)
 {
 	return count + count / 4 + 1;

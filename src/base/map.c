@@ -33,6 +33,7 @@ void map_release(struct map *map)
 	map->buckets = NULL;
 	map->bucket_count = map->used_count = map->count = 0;
 	list_init(&map->order);
+	siphash_process_key(map->hash_key); /* A zeroed map has none yet. */
 }
 
 /* Each step can be undone, so two IDs never have the same hash. */

@@ -24,7 +24,8 @@
  *
  * Operations are O(1) on average, and the table grows by a few buckets at a time (linear
  * hashing), so no insertion rehashes all entries. The hash is SipHash-1-3 with a key of the
- * map's own, so that a peer that chooses names cannot choose collisions.
+ * map's own, so that a peer that chooses names cannot choose collisions. A map of IDs has a
+ * simpler keyed hash.
  *
  * Invariants:
  *  1. a key is in the map at most once (map_insert asserts it)
