@@ -12,6 +12,7 @@ server_sources = \
 	%D%/establish.c \
 	%D%/forward.c \
 	%D%/intake.c \
+	%D%/last_listing.c %D%/last_listing.h \
 	%D%/learners.c \
 	%D%/local.c \
 	%D%/mutation.h \

@@ -50,13 +50,9 @@ static void write_stat(struct read *read, const struct znode *znode)
 	zk_stat_write(read->out, &stat);
 }
 
-static void write_children(struct buf *out, const struct znode *znode)
+static void write_children(const struct read *read, const struct znode *znode, struct buf *out)
 {
-	const struct znode *child = NULL;
-
-	jute_write_int(out, (int32_t)znode_child_count(znode));
-	while (!out->error && (child = znode_next_child(znode, child)))
-		jute_write_ustring(out, znode_name(child));
+	last_listing_write(&read->server->last_listing, znode, read->server->now_ms, out);
 }
 
 /* Apache counts the names of a listing without their lengths. */
@@ -71,7 +67,7 @@ static void list_children(struct read *read, const struct znode *znode)
 {
 	size_t size_before = read->out->size;
 
-	write_children(read->out, znode);
+	write_children(read, znode, read->out);
 	note_listing(read, znode, read->out->size - size_before);
 }
 
@@ -276,7 +272,7 @@ static void insert_children(struct read *read, struct parts *parts, const struct
 
 	if (!listing) {
 		buf_init(&encoded, read->out->size_max - parts->listed_size);
-		write_children(&encoded, znode);
+		write_children(read, znode, &encoded);
 		if (encoded.error)
 			read->out->error = encoded.error;
 		parts->listed_size += encoded.size;

@@ -70,6 +70,7 @@ struct server *server_new(const struct server_config *config, struct tree *tree)
 	server_set_voter_count(server, 0);
 	buf_init(&server->txn, 2 * txn_size_max(config->jute_maxbuffer));
 	buf_init(&server->packets, SIZE_MAX);
+	last_listing_init(&server->last_listing);
 	return server;
 }
 
@@ -109,6 +110,7 @@ void server_free_into(struct server *server, struct list *watch_remains)
 	watches_release_into(&server->watches, watch_remains);
 	buf_release(&server->txn);
 	buf_release(&server->packets);
+	last_listing_release(&server->last_listing);
 	free(server->steps);
 	free(server);
 }
@@ -443,6 +445,7 @@ void server_tick(struct server *server, msec_t now_ms, msec_t wall_ms)
 	close_sessionless(server);
 	do_what_is_due(server);
 	watches_sweep(&server->watches);
+	last_listing_tick(&server->last_listing, now_ms);
 	forward_reclaim(server);
 	if (server->config.audit_log && server->role == SERVER_LEARNER)
 		audit_log_tick(server->config.audit_log, now_ms);

@@ -5,6 +5,7 @@
 #include "replica/server/author.h"
 #include "replica/server/bucket.h"
 #include "replica/server/connection.h"
+#include "replica/server/last_listing.h"
 #include "replica/server/mutation.h"
 #include "replica/server/server.h"
 #include "replica/tree/apply.h"
@@ -177,6 +178,7 @@ struct server {
 	struct bucket bucket;    /* of connect requests */
 	uint64_t digest_mismatches;
 	zxid_t digest_mismatch_zxid;
+	struct last_listing last_listing;
 	struct buf txn;     /* the one that is being made */
 	struct buf packets; /* data and ids of the packets that the steps name */
 	struct step *steps;

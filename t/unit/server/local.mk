@@ -4,6 +4,7 @@ unit_tests += \
 	%D%/test-ensemble \
 	%D%/test-ensemble-requests \
 	%D%/test-ensemble-return \
+	%D%/test-last-listing \
 	%D%/test-load \
 	%D%/test-local-sessions \
 	%D%/test-prep \
