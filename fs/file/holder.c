@@ -62,21 +62,12 @@ static bool is_ino(uint64_t shown, uint64_t ino)
 	return shown == ino || shown == (uint32_t)(ino ^ ino >> 32);
 }
 
-static enum finding look_at_descriptor(struct search *search, int dir, const char *name)
+static enum finding look_at_fdinfo(const struct search *search, const char *text)
 {
-	char text[TEXT_SIZE] = "";
-	const char *flags;
-	const char *ino;
+	const char *flags = strstr(text, "\nflags:");
+	const char *ino = strstr(text, "\nino:");
 	long differences;
-	int error;
 
-	if (++search->descriptor_count > HOLDER_DESCRIPTORS_MAX)
-		return FOUND_HOLDER; /* there may be one */
-	error = read_text_at(dir, name, text);
-	if (error == -ENOENT)
-		return FOUND_NONE; /* it was closed meanwhile */
-	flags = strstr(text, "\nflags:");
-	ino = strstr(text, "\nino:");
 	if (!flags || !ino)
 		return FOUND_HIDDEN;
 	if (!is_ino(strtoull(ino + strlen("\nino:"), NULL, DECIMAL), search->file->ino))
@@ -84,6 +75,17 @@ static enum finding look_at_descriptor(struct search *search, int dir, const cha
 	differences = strtol(flags + strlen("\nflags:"), NULL, OCTAL) ^
 		      (search->file->flags & TELLING_FLAGS);
 	return differences & search->flags_mask ? FOUND_NONE : FOUND_HOLDER;
+}
+
+static enum finding look_at_descriptor(struct search *search, int dir, const char *name)
+{
+	char text[TEXT_SIZE] = "";
+
+	if (++search->descriptor_count > HOLDER_DESCRIPTORS_MAX)
+		return FOUND_HOLDER; /* there may be one */
+	if (read_text_at(dir, name, text) == -ENOENT)
+		return FOUND_NONE; /* it was closed meanwhile */
+	return look_at_fdinfo(search, text);
 }
 
 static enum finding look_at_process(struct search *search, pid_t process)
@@ -105,13 +107,33 @@ static enum finding look_at_process(struct search *search, pid_t process)
 	return finding;
 }
 
-/* Each shell redirection leaves the file there, so that is worth a look before the whole list. */
-static bool is_output_of(struct search *search, pid_t process)
+static void close_output(struct holders *holders)
 {
+	if (holders->output >= 0)
+		(void)close(holders->output); /* nothing was written */
+	holders->output = -1;
+}
+
+/*
+ * Each shell redirection leaves the file there, so that is worth a look before the whole list. The
+ * fdinfo stays open for the script's next redirection. It can't be read after its process has
+ * ended, even if another process has the same id by then.
+ */
+static bool is_output_of(struct holders *holders, const struct search *search, pid_t process)
+{
+	char text[TEXT_SIZE] = "";
 	char path[64];
 
-	(void)snprintf(path, sizeof(path), "/proc/%d/fdinfo/%d", (int)process, STDOUT_FILENO);
-	return look_at_descriptor(search, AT_FDCWD, path) == FOUND_HOLDER;
+	if (holders->output_of != process || read_text(holders->output, text) != 0) {
+		close_output(holders);
+		(void)snprintf(path, sizeof(path), "/proc/%d/fdinfo/%d", (int)process,
+			       STDOUT_FILENO);
+		holders->output = open(path, O_RDONLY | O_CLOEXEC);
+		holders->output_of = process;
+		if (read_text(holders->output, text) != 0)
+			return false;
+	}
+	return look_at_fdinfo(search, text) == FOUND_HOLDER;
 }
 
 void holders_init(struct holders *holders)
@@ -120,11 +142,14 @@ void holders_init(struct holders *holders)
 	struct search search = {.file = &no_file};
 
 	holders->can_tell = look_at_process(&search, getpid()) != FOUND_HIDDEN;
+	holders->output = -1;
+	holders->output_of = 0;
 	holders->loadavg = open("/proc/loadavg", O_RDONLY | O_CLOEXEC);
 }
 
 void holders_release(struct holders *holders)
 {
+	close_output(holders);
 	if (holders->loadavg >= 0)
 		(void)close(holders->loadavg); /* nothing was written */
 }
@@ -159,12 +184,12 @@ static bool a_younger_may_hold(const struct holders *holders, struct search *sea
 	return holds;
 }
 
-bool holder_none_is_left(const struct holders *holders, const struct held_file *file, pid_t closer,
+bool holder_none_is_left(struct holders *holders, const struct held_file *file, pid_t closer,
 			 pid_t opener)
 {
 	struct search search = {.file = file, .flags_mask = TELLING_FLAGS};
 
-	if (is_output_of(&search, closer))
+	if (is_output_of(holders, &search, closer))
 		return false;
 	if (opener != 0 && opener != closer && look_at_process(&search, opener) != FOUND_NONE)
 		return false;

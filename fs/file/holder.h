@@ -28,6 +28,8 @@ enum { HOLDER_DESCRIPTORS_MAX = 16384 };
 struct holders {
 	bool can_tell; /* /proc names the files of descriptors at all */
 	int loadavg;   /* /proc/loadavg, which each open for writing reads; or -1 */
+	int output;    /* the fdinfo of the standard output of output_of; or -1 */
+	pid_t output_of;
 };
 
 void holders_init(struct holders *holders);
@@ -40,7 +42,7 @@ pid_t holder_last_pid(const struct holders *holders);
  * Whether it is known that the file has no descriptor left: not with the thread that closes it,
  * not with its opener (0: none), and not with a younger process. False where /proc does not tell.
  */
-bool holder_none_is_left(const struct holders *holders, const struct held_file *file, pid_t closer,
+bool holder_none_is_left(struct holders *holders, const struct held_file *file, pid_t closer,
 			 pid_t opener);
 
 #endif

@@ -6,6 +6,7 @@ unit_tests += \
 	%D%/test-fs-commit-failures \
 	%D%/test-fs-commit-names \
 	%D%/test-fs-content \
+	%D%/test-fs-holder \
 	%D%/test-fs-inject \
 	%D%/test-fs-messages \
 	%D%/test-fs-name \

@@ -1,0 +1,85 @@
+/* Whether a file still has a descriptor, asked again and again about the same processes. */
+#include "fs/file/holder.h"
+
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "t/unit/lib/cmocka.h"
+
+struct shell {
+	pid_t pid;
+	int socket;
+};
+
+/* For each byte that it reads, the child redirects its output to the file with that number. */
+static struct shell start_shell(const int files[2])
+{
+	int pair[2];
+	char number;
+	pid_t pid;
+
+	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, pair), 0);
+	pid = fork();
+	assert_true(pid >= 0);
+	if (pid > 0) {
+		assert_int_equal(close(pair[1]), 0);
+		return (struct shell){.pid = pid, .socket = pair[0]};
+	}
+	(void)close(pair[0]);
+	while (read(pair[1], &number, 1) == 1 && dup2(files[number != 0], STDOUT_FILENO) >= 0 &&
+	       (number == 0 || close(files[0]) == 0) && write(pair[1], &number, 1) == 1)
+		continue;
+	_exit(0);
+}
+
+/* After a redirection to file 1, the child has no descriptor of file 0. */
+static void redirect(const struct shell *shell, char number)
+{
+	assert_int_equal(write(shell->socket, &number, 1), 1);
+	assert_int_equal(read(shell->socket, &number, 1), 1);
+}
+
+static void end_shell(const struct shell *shell)
+{
+	assert_int_equal(close(shell->socket), 0);
+	assert_int_equal(waitpid(shell->pid, NULL, 0), shell->pid);
+}
+
+static void a_shell_holds_its_output_until_it_redirects_it(void **state)
+{
+	const int files[2] = {memfd_create("first", 0), memfd_create("second", 0)};
+	struct held_file file = {.flags = O_RDWR};
+	struct holders holders;
+	struct stat status;
+
+	holders_init(&holders);
+	if (!holders.can_tell)
+		skip();
+	assert_int_equal(fstat(files[0], &status), 0);
+	file.ino = status.st_ino;
+	for (int i = 0; i < 2; i++) {
+		const struct shell shell = start_shell(files);
+
+		file.last_pid = holder_last_pid(&holders);
+		redirect(&shell, 0);
+		assert_false(holder_none_is_left(&holders, &file, shell.pid, 0));
+		assert_false(holder_none_is_left(&holders, &file, shell.pid, 0));
+		redirect(&shell, 1);
+		assert_true(holder_none_is_left(&holders, &file, shell.pid, 0));
+		end_shell(&shell);
+	}
+	holders_release(&holders);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_shell_holds_its_output_until_it_redirects_it),
+	};
+
+	return cmocka_run_group_tests_name("holders", tests, NULL, NULL);
+}
