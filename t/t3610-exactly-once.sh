@@ -96,6 +96,7 @@ test_expect_success 'three mounts append the same lines while leaders are killed
 rounds=300
 kills=4
 
+# A server remembers replies across one restart, so both mounts have to be back before the next.
 test_expect_success 'so do two while their only server is killed or stopped' '
 	start_zkfsd server maxSessionTimeout=60000 &&
 	mount_by_relay s1 4 "$server_port" &&
@@ -104,6 +105,7 @@ test_expect_success 'so do two while their only server is killed or stopped' '
 	for signal in KILL TERM KILL TERM
 	do
 		goes_on s1 &&
+		goes_on s2 &&
 		stop_server server "$signal" &&
 		start_zkfsd || return 1
 	done &&
