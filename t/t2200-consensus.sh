@@ -41,6 +41,10 @@ test_expect_success 'a connected quorum writes in time, whatever the rest of the
 	holds $((seeds / 5)) --story severed --servers 5+0
 '
 
+test_expect_success 'it does so too if followers lose their leader at different times' '
+	holds $((seeds / 5)) --story severed-twice --servers 5+0
+'
+
 test_expect_success 'static server lines change one server at a time, and there is one history' '
 	tells resized
 '
@@ -89,6 +93,7 @@ story_of () {
 	yield-to-old-disk|forming-ends-early|replace-alone) echo left-out ;;
 	wait-for-gone) echo starts ;;
 	never-aside) echo severed ;;
+	ignore-election) echo severed-twice --servers 5+0 ;;
 	new-lines-suffice) echo resized ;;
 	stalled-leads) echo stalled ;;
 	old-quorum-suffices) echo reconfigured ;;

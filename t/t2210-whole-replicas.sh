@@ -38,7 +38,8 @@ test_expect_success 'seeds in which things break for long' '
 '
 
 test_expect_success 'a connected quorum serves in time, whatever the rest of the network does' '
-	holds $((seeds / 20)) --story severed
+	holds $((seeds / 20)) --story severed &&
+	holds $((seeds / 40)) --story severed-twice --servers 5+0
 '
 
 test_expect_success 'members change again and again, and nothing is lost' '

@@ -122,6 +122,18 @@ void candidacy_note(struct election *election, struct election_peer *peer,
 		candidacy->is_still_followed = true;
 }
 
+/*
+ * A follower's last notification is usually its vote. A leader that is cut off later must not take
+ * it for a voter that is looking now.
+ */
+void candidacy_note_follower(struct election *election, int64_t sid)
+{
+	struct election_peer *peer = election_find_peer(election, sid);
+
+	if (peer)
+		peer->is_looking = false;
+}
+
 /* ---- standing, and standing aside ---- */
 
 /* With zxid -1 and epoch 0 a member would look empty to servers that read no claims. */

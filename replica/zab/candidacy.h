@@ -84,6 +84,8 @@ msec_t candidacy_next_tick_ms(const struct election *election); /* INT64_MAX: ne
 /* Call for each notification of a voter, in any state. */
 void candidacy_note(struct election *election, struct election_peer *peer,
 		    const struct notification *notification);
+/* Call for each learner that this server has synchronized. */
+void candidacy_note_follower(struct election *election, int64_t sid);
 
 msec_t candidacy_patience_ms(const struct candidacy *candidacy);
 /* Whether this server may cast that vote, provided that it is the best one. */

@@ -352,6 +352,7 @@ static void take_newleader_ack(struct zab *zab, struct learner *learner,
 		return;
 	}
 	learner->phase = LEARNER_ACKED;
+	candidacy_note_follower(&zab->election, learner->sid);
 	learner->acked = learner->informed < learner->sent ? learner->informed : learner->sent;
 	if (zab->lead.phase == LEAD_ESTABLISHED)
 		leader_feed(zab, learner);

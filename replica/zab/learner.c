@@ -85,6 +85,7 @@ void learner_begin(struct zab *zab, int64_t leader)
 		.snapshot = INT64_MIN,
 		.heard_ms = CONTACT_NEVER,
 		.lost_at_ms = INT64_MAX,
+		.needed_at_ms = INT64_MAX,
 	};
 	enter(zab, FOLLOW_CONNECTING);
 	set_deadline(zab, connect_limit_ms(zab));
@@ -102,7 +103,8 @@ void learner_end(struct zab *zab)
 		zab_emit(zab, ZAB_DISCONNECT, NULL)->sid = zab->follow.leader;
 	else if (zab->follow.link != ZAB_LINK_NONE)
 		zab_close_link(zab, zab->follow.link, "this server has stopped following");
-	zab->follow = (struct follow){.link = ZAB_LINK_NONE, .lost_at_ms = INT64_MAX};
+	zab->follow = (struct follow){
+		.link = ZAB_LINK_NONE, .lost_at_ms = INT64_MAX, .needed_at_ms = INT64_MAX};
 	members_release(&zab->leader_members);
 }
 
@@ -119,6 +121,38 @@ void learner_set_reachable(struct zab *zab, int64_t sid, bool is_reachable)
 		follow->lost_at_ms = zab->now_ms + LOST_MS;
 }
 
+/* Whether this follower is a quorum with the voters that were LOOKING after its leader spoke. */
+static bool is_needed_for_election(const struct zab *zab)
+{
+	struct zab_voters voters;
+
+	zab_voters_init(zab, &voters);
+	zab_voters_add(&voters, zab->config.myid);
+	for (size_t i = 0; i < zab->election.peer_count; i++) {
+		const struct election_peer *peer = &zab->election.peers[i];
+		const struct contact *contact = contacts_get(zab, peer->sid);
+
+		if (contact->state == ZAB_LOOKING && contact->voted_ms >= zab->follow.heard_ms &&
+		    contact->standing == ZAB_MEMBER && !peer->is_stranger)
+			zab_voters_add(&voters, peer->sid);
+	}
+	return zab_is_quorum(zab, &voters);
+}
+
+/*
+ * A follower that has lost its leader later than the others would keep them waiting for up to
+ * syncLimit once more. It waits only half as long, but at least for two pings.
+ */
+static void consider_joining_election(struct zab *zab)
+{
+	msec_t limit_ms = zab_sync_limit_ms(zab) / 2;
+
+	if (limit_ms < zab->config.tick_ms)
+		limit_ms = zab->config.tick_ms;
+	zab->follow.needed_at_ms =
+		is_needed_for_election(zab) ? zab->follow.heard_ms + limit_ms : INT64_MAX;
+}
+
 /* The server that was elected may have heard of a better vote, and elect on. */
 void learner_heard(struct zab *zab, int64_t sid)
 {
@@ -127,6 +161,9 @@ void learner_heard(struct zab *zab, int64_t sid)
 	if (zab->follow.phase == FOLLOW_CONNECTING && zab->follow.leader == sid && peer &&
 	    peer->has_left)
 		zab_leave(zab, LOG_LEVEL_INFO, "server %lld does not lead", (long long)sid);
+	else if (zab->follow.phase == FOLLOW_BROADCAST &&
+		 !MUTATES(zab, ZAB_MUTATION_IGNORE_ELECTION))
+		consider_joining_election(zab);
 }
 
 /*
@@ -554,6 +591,7 @@ static void take_history(struct zab *zab, const struct zab_packet *packet)
 void learner_packet(struct zab *zab, const struct zab_packet *packet)
 {
 	zab->follow.heard_ms = zab->now_ms;
+	zab->follow.needed_at_ms = INT64_MAX;
 	if (zab->follow.deadline_ms != INT64_MAX)
 		set_deadline(zab, zab->follow.phase == FOLLOW_BROADCAST ? zab_sync_limit_ms(zab)
 									: zab_init_limit_ms(zab));
@@ -583,8 +621,10 @@ void learner_packet(struct zab *zab, const struct zab_packet *packet)
 msec_t learner_next_tick_ms(const struct zab *zab)
 {
 	const struct follow *follow = &zab->follow;
+	msec_t next_ms =
+		follow->lost_at_ms < follow->deadline_ms ? follow->lost_at_ms : follow->deadline_ms;
 
-	return follow->lost_at_ms < follow->deadline_ms ? follow->lost_at_ms : follow->deadline_ms;
+	return follow->needed_at_ms < next_ms ? follow->needed_at_ms : next_ms;
 }
 
 void learner_tick(struct zab *zab)
@@ -596,4 +636,10 @@ void learner_tick(struct zab *zab)
 		zab_leave(zab, LOG_LEVEL_WARN,
 			  "the leader, server %lld, has been silent for too long",
 			  (long long)zab->follow.leader);
+	else if (zab->now_ms >= zab->follow.needed_at_ms)
+		zab_leave(zab, LOG_LEVEL_WARN,
+			  "the leader, server %lld, has been silent for %lld ms, and enough other "
+			  "voters are waiting for an election",
+			  (long long)zab->follow.leader,
+			  (long long)(zab->now_ms - zab->follow.heard_ms));
 }

@@ -45,6 +45,7 @@ enum zab_mutation {
 	ZAB_MUTATION_NEVER_ASIDE,              /* a server that cannot lead goes on standing */
 	ZAB_MUTATION_NEW_LINES_SUFFICE,        /* the former static server lines have no say */
 	ZAB_MUTATION_NEWLEADER_BEFORE_HISTORY, /* NEWLEADER after the first portion */
+	ZAB_MUTATION_IGNORE_ELECTION, /* a follower always waits syncLimit for its leader */
 	ZAB_MUTATION_COUNT,
 };
 

@@ -280,7 +280,7 @@ struct zab *zab_new(const struct zab_config *config, const struct zab_durable *d
 	/* The log can hold transactions from a time with a larger data_size_max. */
 	buf_init(&zab->scratch, INT32_MAX);
 	buf_init(&zab->output, INT32_MAX);
-	zab->follow.lost_at_ms = INT64_MAX;
+	zab->follow.lost_at_ms = zab->follow.needed_at_ms = INT64_MAX;
 	election_init(&zab->election, config->myid, &zab->committed_members, notify, zab);
 	if (zab_last_seen(zab))
 		election_set_members(&zab->election, &zab->committed_members,

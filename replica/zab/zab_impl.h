@@ -195,8 +195,9 @@ struct follow {
 	bool has_warned;          /* of COMMITANDACTIVATE */
 	int64_t named;            /* by it: who leads from that reconfig on */
 	zxid_t named_at;
-	msec_t lost_at_ms;  /* CONNECTING: the leader is out of reach then; INT64_MAX: it is not */
-	msec_t deadline_ms; /* INT64_MAX while a stream comes in */
+	msec_t lost_at_ms;   /* CONNECTING: the leader is out of reach then; INT64_MAX: it is not */
+	msec_t deadline_ms;  /* INT64_MAX while a stream comes in */
+	msec_t needed_at_ms; /* BROADCAST: it joins the others' election then; INT64_MAX: never */
 	msec_t heard_ms;
 	bool is_offered; /* the leadership, and the answer is still to be sent */
 };

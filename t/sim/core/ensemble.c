@@ -164,6 +164,7 @@ static const char *mutation_name(int mutation)
 		[ZAB_MUTATION_OLD_QUORUM_SUFFICES] = "old-quorum-suffices",
 		[ZAB_MUTATION_ACTIVATE_EARLY] = "activate-early",
 		[ZAB_MUTATION_NEVER_ASIDE] = "never-aside",
+		[ZAB_MUTATION_IGNORE_ELECTION] = "ignore-election",
 		[ZAB_MUTATION_NEWLEADER_BEFORE_HISTORY] = "newleader-before-history",
 	};
 

@@ -16,6 +16,18 @@ enum {
 	DRIFT_PERCENT = 5,
 	PROBE_US = 50 * 1000,
 	CHAOS_US_MAX = 2000 * 1000,
+	LONG_TICK_MS_MIN = 400,
+	LONG_TICK_MS_MAX = 1200,
+};
+
+/* What is done to the network in one round. */
+struct damage {
+	struct sim_obstacles obstacles;
+	sim_servers_t quorum; /* nothing comes between these */
+	int64_t victim;
+	int64_t second_at_us;     /* when one more shape is added; INT64_MAX: never */
+	int64_t more_ms;          /* how much longer than usual the writes may pause */
+	int64_t excused_until_us; /* they may pause until then in any case */
 };
 
 static bool is_mixed(const struct sim_ensemble *ensemble)
@@ -58,11 +70,33 @@ static int64_t limit_us(const struct sim_ensemble *ensemble, int64_t more_ms)
 	       DISK_SYNCS * sync_us;
 }
 
+static void add_shape(struct sim_ensemble *ensemble, struct damage *damage)
+{
+	sim_shape_draw(ensemble, &ensemble->chance, damage->victim, damage->quorum,
+		       &damage->obstacles);
+}
+
+/* The second shape comes only while nobody has noticed the first, so it hits no synchronization. */
+static void perhaps_add_second_shape(struct sim_ensemble *ensemble, struct damage *damage)
+{
+	const struct zab_config *config = &ensemble->hosts[0]->config;
+	int64_t now_us = ensemble->world.now_us;
+
+	if (!sim_ensemble_is_whole(ensemble))
+		damage->second_at_us = INT64_MAX;
+	if (now_us < damage->second_at_us)
+		return;
+	add_shape(ensemble, damage);
+	damage->second_at_us = INT64_MAX;
+	damage->excused_until_us =
+		now_us + limit_us(ensemble, -config->sync_limit * config->tick_ms / 2);
+}
+
 /* The time starts again when the simulator has spoiled a snapshot, or has delayed a reload. */
-static void expect_writes(struct sim_ensemble *ensemble, int64_t more_ms)
+static void expect_writes(struct sim_ensemble *ensemble, struct damage *damage)
 {
 	struct sim_world *world = &ensemble->world;
-	int64_t gap_us_max = limit_us(ensemble, more_ms);
+	int64_t gap_us_max = limit_us(ensemble, damage->more_ms);
 	int64_t end_us = world->now_us + gap_us_max * 3 / 2;
 	int64_t written_us = world->now_us;
 	bool has_written = false;
@@ -71,6 +105,7 @@ static void expect_writes(struct sim_ensemble *ensemble, int64_t more_ms)
 		size_t count = sim_check_count(ensemble->check);
 		uint64_t spoiled = world->spoiled_snapshots;
 
+		perhaps_add_second_shape(ensemble, damage);
 		if (ensemble->kind->probe)
 			ensemble->kind->probe(ensemble);
 		sim_world_run_until(world, world->now_us + PROBE_US);
@@ -79,7 +114,8 @@ static void expect_writes(struct sim_ensemble *ensemble, int64_t more_ms)
 		if (has_written || spoiled != world->spoiled_snapshots ||
 		    world->now_us < world->reloaded_us)
 			written_us = world->now_us;
-		else if (world->now_us - written_us > gap_us_max)
+		else if (world->now_us - written_us > gap_us_max &&
+			 world->now_us > damage->excused_until_us)
 			sim_fail(world,
 				 "a quorum is connected, and has not written for %" PRId64 " ms",
 				 gap_us_max / 1000);
@@ -122,14 +158,28 @@ static void perhaps_crash_leader(struct sim_ensemble *ensemble, sim_servers_t qu
 		sim_host_start(leader);
 }
 
-static void spare_quorum(struct sim_ensemble *ensemble, struct sim_obstacles *obstacles)
+static void spare_quorum(struct sim_ensemble *ensemble, struct damage *damage)
 {
-	int64_t victim = 0;
-	sim_servers_t quorum = draw_quorum(ensemble, &victim);
-
+	damage->quorum = draw_quorum(ensemble, &damage->victim);
 	for (int64_t shapes = life_draw(ensemble, 1, 2); shapes > 0; shapes--)
-		sim_shape_draw(ensemble, &ensemble->chance, victim, quorum, obstacles);
-	perhaps_crash_leader(ensemble, quorum);
+		add_shape(ensemble, damage);
+	perhaps_crash_leader(ensemble, damage->quorum);
+}
+
+/* A leader that is cut off at a bridge keeps one follower, until the second shape comes. */
+static void spare_quorum_twice(struct sim_ensemble *ensemble, struct damage *damage)
+{
+	const struct zab_config *config = &ensemble->hosts[0]->config;
+	const struct sim_host *leader = sim_ensemble_leader(ensemble);
+	int64_t limit_ms = config->sync_limit * config->tick_ms;
+
+	damage->quorum = draw_quorum(ensemble, &damage->victim);
+	sim_shape_bridge(ensemble, &ensemble->chance, leader ? leader->sid : damage->victim,
+			 damage->quorum, &damage->obstacles);
+	damage->second_at_us =
+		ensemble->world.now_us + life_draw(ensemble, limit_ms / 3, limit_ms) * 1000;
+	/* The clients would take most of the run's time, and the probe measures without them. */
+	ensemble->kind->let_ask(ensemble, !ensemble->kind->probe);
 }
 
 static bool have_same_logs(struct sim_ensemble *ensemble)
@@ -169,8 +219,7 @@ static void break_for_a_while(struct sim_ensemble *ensemble)
 	sim_faults_release(&faults);
 }
 
-/* Returns how many milliseconds more than usual an election may take. */
-static int64_t sever(struct sim_ensemble *ensemble, struct sim_obstacles *obstacles)
+static void sever(struct sim_ensemble *ensemble, struct damage *damage)
 {
 	const struct zab_config *config = &ensemble->hosts[0]->config;
 	/* In a ring or a star followers take their leader's word, for which it must make claims. */
@@ -178,33 +227,32 @@ static int64_t sever(struct sim_ensemble *ensemble, struct sim_obstacles *obstac
 	int64_t choice = life_draw(ensemble, is_sparse ? 0 : 2, 9);
 
 	if (choice == 0) {
-		make_star(ensemble, obstacles);
-		return (int64_t)ensemble->voter_count * STAR_MS_PER_VOTER;
-	}
-	if (choice == 1) {
-		sim_shape_ring(ensemble, &ensemble->chance, obstacles);
+		make_star(ensemble, &damage->obstacles);
+		damage->more_ms = (int64_t)ensemble->voter_count * STAR_MS_PER_VOTER;
+	} else if (choice == 1) {
+		sim_shape_ring(ensemble, &ensemble->chance, &damage->obstacles);
 		perhaps_crash_leader(ensemble, UINT32_MAX);
-		return 0;
+	} else if (choice <= 4) {
+		break_for_a_while(ensemble);
+		if (!ensemble->world.has_failed)
+			spare_quorum(ensemble, damage);
+		damage->more_ms = (config->init_limit + config->sync_limit) * config->tick_ms;
+	} else {
+		spare_quorum(ensemble, damage);
 	}
-	if (choice > 4) {
-		spare_quorum(ensemble, obstacles);
-		return 0;
-	}
-	break_for_a_while(ensemble);
-	if (!ensemble->world.has_failed)
-		spare_quorum(ensemble, obstacles);
-	return (config->init_limit + config->sync_limit) * config->tick_ms;
 }
 
-void sim_severed_tell(struct sim_ensemble *ensemble)
+static void tell(struct sim_ensemble *ensemble,
+		 void (*harm)(struct sim_ensemble *ensemble, struct damage *damage))
 {
-	struct sim_obstacles obstacles = {0};
-
 	life_begin(ensemble);
 	for (int64_t rounds = life_draw(ensemble, 1, ROUNDS_MAX);
 	     rounds > 0 && !ensemble->world.has_failed; rounds--) {
-		expect_writes(ensemble, sever(ensemble, &obstacles));
-		sim_net_clear(&ensemble->net, &obstacles);
+		struct damage damage = {.second_at_us = INT64_MAX};
+
+		harm(ensemble, &damage);
+		expect_writes(ensemble, &damage);
+		sim_net_clear(&ensemble->net, &damage.obstacles);
 		if (ensemble->world.has_failed)
 			return;
 		sim_trace(&ensemble->world, 0, "mended", 0, 0, 0);
@@ -213,4 +261,18 @@ void sim_severed_tell(struct sim_ensemble *ensemble)
 		life_go_on(ensemble);
 		life_need(ensemble, sim_ensemble_is_whole, "not every server has stayed");
 	}
+}
+
+void sim_severed_tell(struct sim_ensemble *ensemble)
+{
+	tell(ensemble, sever);
+}
+
+void sim_severed_twice_tell(struct sim_ensemble *ensemble)
+{
+	msec_t tick_ms = life_draw(ensemble, LONG_TICK_MS_MIN, LONG_TICK_MS_MAX);
+
+	for (int i = 0; i < ensemble->count; i++)
+		ensemble->hosts[i]->config.tick_ms = tick_ms;
+	tell(ensemble, spare_quorum_twice);
 }

@@ -58,6 +58,8 @@ enum sim_story {
 	 * whom each server takes for a voter; what is lost doesn't. Told only when it is asked for.
 	 */
 	SIM_STORY_RECONFIGURED,
+	/* As SIM_STORY_SEVERED, with two faults in a row. Told only when it is asked for. */
+	SIM_STORY_SEVERED_TWICE,
 	SIM_STORY_COUNT,
 };
 

@@ -157,6 +157,15 @@ void sim_shape_draw(struct sim_ensemble *ensemble, struct prng *chance, int64_t 
 		estrange_victims(&saboteur, shape, victim);
 }
 
+void sim_shape_bridge(struct sim_ensemble *ensemble, struct prng *chance, int64_t victim,
+		      sim_servers_t spared, struct sim_obstacles *own)
+{
+	const struct saboteur saboteur = {ensemble, chance, spared, own};
+
+	sim_trace(&ensemble->world, victim, shape_names[SHAPE_BRIDGE], spared, 0, 0);
+	estrange_victims(&saboteur, SHAPE_BRIDGE, victim);
+}
+
 void sim_shape_ring(struct sim_ensemble *ensemble, struct prng *chance, struct sim_obstacles *own)
 {
 	const struct saboteur saboteur = {.ensemble = ensemble, .chance = chance, .own = own};

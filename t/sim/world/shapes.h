@@ -32,6 +32,9 @@ typedef uint32_t sim_servers_t;
  */
 void sim_shape_draw(struct sim_ensemble *ensemble, struct prng *chance, int64_t victim,
 		    sim_servers_t spared, struct sim_obstacles *own);
+/* The same, with a bridge. */
+void sim_shape_bridge(struct sim_ensemble *ensemble, struct prng *chance, int64_t victim,
+		      sim_servers_t spared, struct sim_obstacles *own);
 /* Each voter reaches two neighbors, in an order that chance draws. */
 void sim_shape_ring(struct sim_ensemble *ensemble, struct prng *chance, struct sim_obstacles *own);
 /* Each voter reaches only the hub. */

@@ -33,6 +33,7 @@ cluster_tests += \
 	%D%/test-zab-handover \
 	%D%/test-zab-identity \
 	%D%/test-zab-masters \
+	%D%/test-zab-severed \
 	%D%/test-zab-view
 t_unit_zab_test_election_world_CPPFLAGS = $(mutable)
 t_unit_zab_test_election_world_SOURCES = %D%/test-election-world.c \

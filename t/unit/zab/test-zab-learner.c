@@ -340,6 +340,55 @@ static void test_silent_leader_is_left(void **state)
 	assert_trace("close 7, looking 0");
 }
 
+/* Server 1 has begun another election. */
+static void hear_looking(void)
+{
+	rig.round = 2;
+	notify(1, ZAB_LOOKING,
+	       (struct zab_vote){.leader = 1, .zxid = 0x100000002, .peer_epoch = 2});
+	assert_trace("");
+}
+
+static void test_follower_that_an_election_needs_waits_half_as_long(void **state)
+{
+	(void)state;
+	start(2, 2);
+	serve(0x100000002);
+	hear_looking();
+	assert_int_equal(zab_next_tick_ms(rig.zab), rig.now_ms + 5 * rig.config.tick_ms / 2);
+	zab_tick(rig.zab, rig.now_ms + 5 * rig.config.tick_ms / 2 - 1);
+	assert_trace("");
+	zab_tick(rig.zab, rig.now_ms + 5 * rig.config.tick_ms / 2);
+	assert_trace("close 7, looking 0");
+}
+
+/* That voter may have joined the leader since: it would not say so. */
+static void test_vote_from_before_the_leaders_last_packet_shortens_no_wait(void **state)
+{
+	msec_t pinged_ms;
+
+	(void)state;
+	start(2, 2);
+	serve(0x100000002);
+	hear_looking();
+	pinged_ms = rig.now_ms + 1;
+	zab_tick(rig.zab, pinged_ms);
+	hear(LEADER_LINK, ZAB_PING, 0x200000000);
+	assert_trace("pinged 0");
+	assert_int_equal(zab_next_tick_ms(rig.zab), pinged_ms + 5 * rig.config.tick_ms);
+	notify(OBSERVER, ZAB_LOOKING, (struct zab_vote){INT64_MIN, INT64_MIN, INT64_MIN});
+	assert_int_equal(zab_next_tick_ms(rig.zab), pinged_ms + 5 * rig.config.tick_ms);
+}
+
+static void test_voter_without_data_shortens_no_wait(void **state)
+{
+	(void)state;
+	start(2, 2);
+	serve(0x100000002);
+	notify(1, ZAB_LOOKING, (struct zab_vote){.leader = 1, .zxid = -1});
+	assert_int_equal(zab_next_tick_ms(rig.zab), rig.now_ms + 5 * rig.config.tick_ms);
+}
+
 /* The elected server's vote for itself was counted, and meanwhile it has found who leads. */
 static void test_elected_server_that_follows_another_is_left(void **state)
 {
@@ -399,6 +448,9 @@ int main(void)
 		order_test(test_epoch_that_was_accepted_before_is_not_counted_twice),
 		order_test(test_trunc_to_an_unknown_transaction_asks_for_a_snapshot),
 		order_test(test_silent_leader_is_left),
+		order_test(test_follower_that_an_election_needs_waits_half_as_long),
+		order_test(test_vote_from_before_the_leaders_last_packet_shortens_no_wait),
+		order_test(test_voter_without_data_shortens_no_wait),
 		order_test(test_elected_server_that_follows_another_is_left),
 		order_test(test_replaced_connection_is_no_lost_leader),
 	};
