@@ -5,6 +5,7 @@ unit_tests += \
 	%D%/test-io-tls \
 	%D%/test-jaas \
 	%D%/test-jks \
+	%D%/test-loop \
 	%D%/test-tls
 if HAVE_SASL
 unit_tests += %D%/test-sasl

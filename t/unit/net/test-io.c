@@ -661,20 +661,6 @@ static void connecting_ends_in_time(void **state)
 	assert_int_equal(f->closed_with, -ETIMEDOUT);
 }
 
-static void time_stands_still_outside_a_turn_until_it_is_read(void **state)
-{
-	enum { WORK_MS = 20 };
-	struct fixture *f = *state;
-	uint64_t begin = uv_hrtime();
-	msec_t begin_ms = loop_now_ms(&f->loop);
-
-	while (uv_hrtime() - begin < (uint64_t)WORK_MS * 1000000)
-		;
-	assert_int_equal(loop_now_ms(&f->loop), begin_ms);
-	loop_catch_up(&f->loop);
-	assert_true(loop_now_ms(&f->loop) >= begin_ms + WORK_MS);
-}
-
 static void close_while_resolving_leaves_nothing(void **state)
 {
 	struct fixture *f = *state;
@@ -706,40 +692,6 @@ static void all_addresses_serve_both_families(void **state)
 	f->peer = connect_peer(listener_port(f->listener));
 	turn_until(f, f->conn);
 	assert_string_equal(conn_peer_host(f->conn), "127.0.0.1");
-}
-
-struct counting_hook {
-	struct loop_hook hook;
-	struct loop *loop;
-	int runs;
-	int again_until;
-};
-
-static void count_run(struct loop_hook *hook)
-{
-	struct counting_hook *counting = list_item(hook, struct counting_hook, hook);
-
-	if (++counting->runs < counting->again_until)
-		loop_again(counting->loop);
-}
-
-static void hooks_run_before_the_loop_blocks(void **state)
-{
-	struct fixture *f = *state;
-	struct counting_hook first = {.loop = &f->loop};
-	struct counting_hook second = {.loop = &f->loop, .again_until = 3};
-
-	listen_with(f, &frame_options);
-	loop_hook_add(&f->loop, &first.hook, count_run);
-	loop_hook_add(&f->loop, &second.hook, count_run);
-	loop_turn(&f->loop, false);
-	assert_int_equal(first.runs, 3);
-	assert_int_equal(second.runs, 3);
-	loop_hook_remove(&first.hook);
-	loop_turn(&f->loop, false);
-	assert_int_equal(first.runs, 3);
-	assert_int_equal(second.runs, 4);
-	loop_hook_remove(&second.hook);
 }
 
 enum { CROWD_COUNT = 300 };
@@ -816,11 +768,9 @@ int main(void)
 		TEST(connect_to_nobody_is_refused),
 		TEST(unknown_name_is_told),
 		TEST(connecting_ends_in_time),
-		TEST(time_stands_still_outside_a_turn_until_it_is_read),
 		TEST(close_while_resolving_leaves_nothing),
 		TEST(port_in_use_is_told),
 		TEST(all_addresses_serve_both_families),
-		TEST(hooks_run_before_the_loop_blocks),
 	};
 
 	return cmocka_run_group_tests_name("io", tests, NULL, NULL);
