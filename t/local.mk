@@ -167,7 +167,8 @@ SH_TESTS = \
 	%D%/t4630-past-ensemble.sh \
 	%D%/t4632-past-mixed.sh \
 	%D%/t4634-history-model.sh \
-	%D%/t4640-catch-up.sh
+	%D%/t4640-catch-up.sh \
+	%D%/t4650-large-listings.sh
 
 include t/sim/local.mk
 TESTS += $(SH_TESTS)
