@@ -96,7 +96,7 @@ test_expect_success 'three mounts append the same lines while leaders are killed
 rounds=300
 kills=4
 
-# A server remembers replies across one restart, so both mounts have to be back before the next.
+# A server may forget replies at its second restart, so both mounts must be back before that.
 test_expect_success 'so do two while their only server is killed or stopped' '
 	start_zkfsd server maxSessionTimeout=60000 &&
 	mount_by_relay s1 4 "$server_port" &&

@@ -25,6 +25,8 @@
 enum {
 	/* A connection that was replaced is back within it. */
 	LOST_MS = 200,
+	/* A timer that fires later than this shows that the process was stalled. */
+	LATE_MS = 50,
 	/* An elected leader listens at once; but the way may be long. */
 	OBSERVER_CONNECT_TICKS = 2,
 	OBSERVER_CONNECT_MS_MIN = 1000,
@@ -136,7 +138,7 @@ static bool is_needed_for_election(const struct zab *zab)
 		    contact->standing == ZAB_MEMBER && !peer->is_stranger)
 			zab_voters_add(&voters, peer->sid);
 	}
-	return zab_is_quorum(zab, &voters);
+	return voters.count > 1 && zab_is_quorum(zab, &voters);
 }
 
 /*
@@ -146,11 +148,30 @@ static bool is_needed_for_election(const struct zab *zab)
 static void consider_joining_election(struct zab *zab)
 {
 	msec_t limit_ms = zab_sync_limit_ms(zab) / 2;
+	msec_t at_ms;
 
 	if (limit_ms < zab->config.tick_ms)
 		limit_ms = zab->config.tick_ms;
-	zab->follow.needed_at_ms =
-		is_needed_for_election(zab) ? zab->follow.heard_ms + limit_ms : INT64_MAX;
+	if (zab->follow.needed_at_ms != INT64_MAX || !is_needed_for_election(zab))
+		return;
+	at_ms = zab->follow.heard_ms + limit_ms;
+	zab->follow.needed_at_ms = at_ms > zab->now_ms ? at_ms : zab->now_ms;
+}
+
+/* The leader's packets may be waiting unread while this server is stalled, or its log is behind. */
+static void join_election(struct zab *zab)
+{
+	struct follow *follow = &zab->follow;
+
+	if (!is_needed_for_election(zab))
+		follow->needed_at_ms = INT64_MAX;
+	else if (zab->now_ms - follow->needed_at_ms > LATE_MS || zab->logged < zab_appended(zab))
+		follow->needed_at_ms = zab->now_ms + LATE_MS;
+	else
+		zab_leave(zab, LOG_LEVEL_WARN,
+			  "the leader, server %lld, has been silent for %lld ms, and enough other "
+			  "voters are waiting for an election",
+			  (long long)follow->leader, (long long)(zab->now_ms - follow->heard_ms));
 }
 
 /* The server that was elected may have heard of a better vote, and elect on. */
@@ -637,9 +658,5 @@ void learner_tick(struct zab *zab)
 			  "the leader, server %lld, has been silent for too long",
 			  (long long)zab->follow.leader);
 	else if (zab->now_ms >= zab->follow.needed_at_ms)
-		zab_leave(zab, LOG_LEVEL_WARN,
-			  "the leader, server %lld, has been silent for %lld ms, and enough other "
-			  "voters are waiting for an election",
-			  (long long)zab->follow.leader,
-			  (long long)(zab->now_ms - zab->follow.heard_ms));
+		join_election(zab);
 }

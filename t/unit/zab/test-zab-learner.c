@@ -380,6 +380,41 @@ static void test_vote_from_before_the_leaders_last_packet_shortens_no_wait(void 
 	assert_int_equal(zab_next_tick_ms(rig.zab), pinged_ms + 5 * rig.config.tick_ms);
 }
 
+static void test_stalled_follower_reads_its_link_before_it_joins_an_election(void **state)
+{
+	(void)state;
+	start(2, 2);
+	serve(0x100000002);
+	hear_looking();
+	zab_tick(rig.zab, rig.now_ms + 4 * rig.config.tick_ms);
+	hear(LEADER_LINK, ZAB_PING, 0x200000000);
+	zab_tick(rig.zab, rig.now_ms + 5 * rig.config.tick_ms);
+	assert_trace("pinged 0");
+}
+
+static void test_follower_whose_log_is_behind_joins_no_election(void **state)
+{
+	(void)state;
+	start(2, 2);
+	serve(0x100000002);
+	hear(LEADER_LINK, ZAB_PROPOSAL, 0x200000001);
+	assert_trace("append 200000001");
+	hear_looking();
+	zab_tick(rig.zab, rig.now_ms + 5 * rig.config.tick_ms / 2);
+	assert_trace("");
+}
+
+static void test_voter_that_has_gone_shortens_no_wait(void **state)
+{
+	(void)state;
+	start(2, 2);
+	serve(0x100000002);
+	hear_looking();
+	zab_set_reachable(rig.zab, 1, ELECTION_UNREACHABLE);
+	zab_tick(rig.zab, rig.now_ms + 5 * rig.config.tick_ms / 2);
+	assert_trace("");
+}
+
 static void test_voter_without_data_shortens_no_wait(void **state)
 {
 	(void)state;
@@ -450,6 +485,9 @@ int main(void)
 		order_test(test_silent_leader_is_left),
 		order_test(test_follower_that_an_election_needs_waits_half_as_long),
 		order_test(test_vote_from_before_the_leaders_last_packet_shortens_no_wait),
+		order_test(test_stalled_follower_reads_its_link_before_it_joins_an_election),
+		order_test(test_follower_whose_log_is_behind_joins_no_election),
+		order_test(test_voter_that_has_gone_shortens_no_wait),
 		order_test(test_voter_without_data_shortens_no_wait),
 		order_test(test_elected_server_that_follows_another_is_left),
 		order_test(test_replaced_connection_is_no_lost_leader),
