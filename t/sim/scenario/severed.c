@@ -20,7 +20,7 @@ enum {
 	LONG_TICK_MS_MAX = 1200,
 };
 
-/* What is done to the network in one round. */
+/* The network faults of one round, and the time that writes may pause because of them. */
 struct damage {
 	struct sim_obstacles obstacles;
 	sim_servers_t quorum; /* nothing comes between these */

@@ -32,7 +32,7 @@ typedef uint32_t sim_servers_t;
  */
 void sim_shape_draw(struct sim_ensemble *ensemble, struct prng *chance, int64_t victim,
 		    sim_servers_t spared, struct sim_obstacles *own);
-/* The same, with a bridge. */
+/* Like sim_shape_draw, but the shape is always a bridge. */
 void sim_shape_bridge(struct sim_ensemble *ensemble, struct prng *chance, int64_t victim,
 		      sim_servers_t spared, struct sim_obstacles *own);
 /* Each voter reaches two neighbors, in an order that chance draws. */

@@ -36,7 +36,7 @@ static void assert_serves_without_5(int64_t sid)
 	assert_true(node(sid)->epoch > node(5)->disk.current_epoch);
 }
 
-/* Its followers' last notifications were their votes, which may be days old. */
+/* The last notifications of a leader's followers are their votes, which may be days old. */
 static void test_leader_that_hears_nobody_does_not_stand_again(void **state)
 {
 	enum { SILENCE_MS = 10000 };
