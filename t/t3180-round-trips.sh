@@ -46,6 +46,9 @@ EOT
 
 for options in timeout=60 timeout=60,posix
 do
+	# With posix, a create first reads the ACL that it inherits.
+	case $options in *posix) create=2 ;; *) create=1 ;; esac
+
 	test_expect_success "$options: a cold cat takes one, and one for each directory above" - <<-\EOT
 		remount $options && stat far &&
 		at_most_trips 3 far cat far/tree/d0/f0 &&
@@ -56,24 +59,24 @@ do
 		takes 0 'touch a b && rm a && ls' 'test ! -e a && test -e b && test ! -e c && ls'
 	EOT
 
-	test_expect_success "$options: a redirection, mkdir, an enqueue and rm take one each" - <<-\EOT
-		takes 3 : 'echo 1 >a && echo 2 >b && echo 3 >c' &&
-		takes 3 : 'mkdir a b a/c' &&
-		takes 2 'echo 1 >job' 'cp job .sequential/job- && cp job .sequential/job-' &&
+	test_expect_success "$options: a redirection, mkdir and an enqueue take $create, and rm one" - <<-\EOT
+		takes $((3 * create)) : 'echo 1 >a && echo 2 >b && echo 3 >c' &&
+		takes $((3 * create)) : 'mkdir a b a/c' &&
+		takes $((2 * create)) 'echo 1 >job' 'cp job .sequential/job- && cp job .sequential/job-' &&
 		takes 2 'touch a b' 'rm a b'
 	EOT
 
-	test_expect_success "$options: mv takes two, and so does write-and-rename" - <<-\EOT
+	test_expect_success "$options: mv takes two, also for a new file" - <<-\EOT
 		takes 4 'echo 1 >a && echo 2 >b && sync . && ls -l' 'mv a c && mv b d' &&
-		takes 2 : 'echo 1 >f.tmp && mv f.tmp f' &&
+		takes $((create + 2)) : 'echo 1 >f.tmp && mv f.tmp f' &&
 		# With posix, a setACL keeps the mtime where the target stays. No multi can hold that.
-		case $options in *posix) replacing=6 ;; *) replacing=4 ;; esac &&
+		case $options in *posix) replacing=10 ;; *) replacing=6 ;; esac &&
 		takes $replacing 'echo 1 >f' 'echo 2 >f.tmp && mv f.tmp f && echo 3 >f.tmp && mv f.tmp f'
 	EOT
 
-	test_expect_success "$options: cp -r and tar x take two for each file" - <<-\EOT
-		takes 22 : 'cp -r "$TEST_WORK/sample" .' &&
-		takes 26 : 'tar -xf "$TEST_WORK/sample.tar"'
+	test_expect_success "$options: cp -r and tar x take a create and a write for each file" - <<-\EOT
+		takes $((12 * create + 10)) : 'cp -r "$TEST_WORK/sample" .' &&
+		takes $((12 * create + 14)) : 'tar -xf "$TEST_WORK/sample.tar"'
 	EOT
 
 	test_expect_success "$options: grep -r of a cold tree takes one for 20 files" - <<-\EOT

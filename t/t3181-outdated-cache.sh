@@ -103,7 +103,7 @@ do
 	test_expect_success "$mount: mv fails for a source that has just become ephemeral" - <<-\EOT
 		begin && echo old >$far/a && sync near &&
 		race 'rm $near/a && : >$near/.ephemeral/a' '! mv $far/a $far/b' &&
-		{ test -e $near/a || test_grep "/$dir_count/a was replaced" $mount.log; }
+		test_equal a "$(ls $near)"
 	EOT
 
 	test_expect_success "$mount: mv of a new file keeps an ACL that was just set" - <<-\EOT
@@ -140,24 +140,16 @@ test_expect_success 'whatever is created inherits an ACL that was just set' - <<
 		'echo x | tee $far/.sequential/f'
 	do
 		begin && race 'setfattr -n user.zk.acl -v ip:127.0.0.1:cdrwa $near' "$create" &&
-		test_equal ip:127.0.0.1:cdrwa "$(zk_field acl $near/f*)" || return 1
+		test_equal ip:127.0.0.1:cdrwa "$(zk_field acl $near/f*)" &&
+		test_equal 0 "$(zk_field aversion $near/f*)" || return 1
 	done
 EOT
 
-test_expect_success 'also if the connection is lost with the replies' - <<\EOT
-	mount_counted cut posix,timeout=120 &&
-	begin cut && ls $far/.sequential && hold_replies cut &&
-	setfattr -n user.zk.acl -v ip:127.0.0.1:cdrwa $near &&
-	{ mkdir $far/.sequential/d & } && maker=$! &&
-	wait_for 30 'test -d $near/d0*' &&
-	stop_server cut.counter KILL &&
-	launch cut.counter "$PYTHON" "$srcdir/t/trips.py" ${counter_addr#*:} $server_port cut.counter &&
-	if wait $maker
-	then
-		sync near && test_equal ip:127.0.0.1:cdrwa "$(zk_field acl $near/d0*)"
-	else
-		test_grep 'outcome unknown' cut.log
-	fi
+test_expect_success 'a new file inherits an ACL that was set while it was open' - <<\EOT
+	begin &&
+	{ echo secret && setfattr -n user.zk.acl -v ip:127.0.0.1:cdrwa $near; } >$far/f &&
+	sync near && test_equal ip:127.0.0.1:cdrwa "$(zk_field acl $near/f)" &&
+	test_equal 0 "$(zk_field aversion $near/f)"
 EOT
 
 test_expect_success 'nothing stays in a directory whose new ACL cannot be inherited' - <<\EOT

@@ -7,10 +7,9 @@
 
 #include "fs/core/listing.h"
 #include "fs/core/protect.h"
-#include "fs/core/repair.h"
+#include "fs/core/reply.h"
 #include "src/base/log.h"
-#include "src/base/mem.h"
-#include "src/zk/code.h"
+#include "src/client/client.h"
 #include "src/zk/path.h"
 
 bool birth_inherits(const struct fs_options *options)
@@ -29,6 +28,8 @@ void birth_init(struct birth *birth, const struct fs_options *options)
 void birth_release(struct birth *birth)
 {
 	buf_release(&birth->memory);
+	free(birth->dir_path);
+	birth->dir_path = NULL;
 }
 
 void birth_move(struct birth *birth, struct birth *ret_birth)
@@ -63,25 +64,39 @@ static bool is_own_user(const struct fs_options *options, struct bytes id)
 	return false;
 }
 
-/* A masked digest can't be copied, but the server fills in the session's own for "auth". */
-static bool inherit(struct birth *birth, const struct fs_options *options,
-		    const struct znode_acl *of_dir)
+static bool can_inherit(const struct fs_options *options, const struct zk_acls *of_dir)
 {
 	struct zk_acl acl;
 
-	buf_reset(&birth->memory);
-	for (size_t at = 0; zk_acls_next(&of_dir->list, &at, &acl);) {
+	for (size_t at = 0; zk_acls_next(of_dir, &at, &acl);) {
 		if (protect_entry_is_masked(&acl) && !is_own_user(options, acl.id))
 			return false;
+	}
+	return of_dir->count > 0; /* the list is empty if the server has refused it */
+}
+
+/* A masked digest can't be copied, but the server fills in the session's own for "auth". */
+static int inherit(struct birth *birth, const struct fs_options *options, const char *dir_path,
+		   const struct zk_acls *of_dir)
+{
+	struct zk_acl acl;
+
+	if (!can_inherit(options, of_dir)) {
+		log_warn("attributes",
+			 "%s: new files can't inherit its ACL, because the server shows all of it "
+			 "only with the admin permission; grant that, or mount with acl=",
+			 dir_path);
+		return EACCES;
+	}
+	buf_reset(&birth->memory);
+	for (size_t at = 0; zk_acls_next(of_dir, &at, &acl);) {
 		if (protect_entry_is_masked(&acl))
 			acl = (struct zk_acl){acl.perms, bytes_of_text("auth"), bytes_of("", 0)};
 		zk_acl_write(&birth->memory, &acl);
 	}
-	birth->acls = (struct zk_acls){of_dir->list.count, buf_bytes(&birth->memory)};
+	birth->acls = (struct zk_acls){of_dir->count, buf_bytes(&birth->memory)};
 	birth->is_inherited = true;
-	birth->dir_czxid = of_dir->czxid;
-	birth->dir_aversion = of_dir->aversion;
-	return !of_dir->is_refused;
+	return 0;
 }
 
 static enum attrs_type type_of(mode_t mode)
@@ -103,30 +118,52 @@ int birth_in_dir(struct birth *birth, const struct fs *fs, const struct znode *d
 		.uid = caller->user,
 		.gid = passes_group_on ? of_dir.gid : caller->group,
 	};
+	int error = birth_inherits(fs->options)
+			    ? inherit(birth, fs->options, dir->path, &dir->acl.list)
+			    : 0;
 
-	if (birth_inherits(fs->options) && !inherit(birth, fs->options, &dir->acl)) {
-		log_warn("attributes",
-			 "%s: new files can't inherit its ACL, because the server shows all of it "
-			 "only with the admin permission; grant that, or mount with acl=",
-			 dir->path);
-		return EACCES;
+	if (!error)
+		birth_set_attrs(birth, &attrs);
+	return error;
+}
+
+static void on_dir_acl(const struct zk_reply *reply, void *data)
+{
+	struct birth *birth = data;
+	struct zk_get_acl_response response = {0};
+	int error = ETIMEDOUT;
+
+	if (reply->outcome == ZK_OUTCOME_LATE)
+		client_abandon(birth->fs->client, birth->id);
+	else
+		error = reply_acl(reply, &response);
+	if (!error || error == EACCES)
+		error = inherit(birth, birth->fs->options, birth->dir_path, &response.acls);
+	if (!error)
+		birth_set_attrs(birth, &birth->attrs);
+	birth->then(birth->data, error);
+}
+
+/* The cache keeps its ACL meanwhile, because a stale mount needs it if no reply comes. */
+void birth_refresh(struct birth *birth, struct fs *fs, struct bytes path,
+		   void (*then)(void *data, int error), void *data)
+{
+	struct zk_request request;
+	int error;
+
+	if (!birth->is_inherited) {
+		then(data, 0);
+		return;
 	}
-	birth_set_attrs(birth, &attrs);
-	return 0;
-}
-
-bool birth_must_ask(const struct fs *fs, const struct znode *dir, bool is_sequential)
-{
-	const struct fs_options *options = fs->options;
-	bool has_credentials = options->auth_count > 0 || options->sasl || options->cert;
-
-	return birth_inherits(options) && has_credentials && (dir->has_answered || is_sequential);
-}
-
-void birth_before_create(const struct birth *birth, struct fs *fs, struct bytes path)
-{
-	if (birth->is_inherited)
-		znode_refresh_acl(fs, zk_path_parent(path));
+	free(birth->dir_path);
+	birth->dir_path = bytes_dup(zk_path_parent(path));
+	birth->fs = fs;
+	birth->then = then;
+	birth->data = data;
+	zk_request_get_acl(&request, zk_path_parent(path));
+	error = client_submit(fs->client, &request, on_dir_acl, birth, &birth->id);
+	if (error)
+		then(data, -error);
 }
 
 void birth_after_create(const struct birth *birth, struct fs *fs, struct bytes path,
@@ -136,84 +173,6 @@ void birth_after_create(const struct birth *birth, struct fs *fs, struct bytes p
 	/* The new znode can be cached once a read has shown that events of it will come. */
 	if (!is_sequential && (fs->znodes.one_shot || !protect_is_public(&birth->acls)))
 		znode_refresh(fs, path, ZNODE_CHILDREN);
-}
-
-static bool has_other_acl(const struct birth *birth, const struct znode *dir)
-{
-	if (!birth->is_inherited || !dir)
-		return false;
-	return dir->acl.is_refused ||
-	       (dir->acl.memory &&
-		(dir->acl.czxid != birth->dir_czxid || dir->acl.aversion != birth->dir_aversion));
-}
-
-static void follow_dir(const struct birth *birth, struct fs *fs, struct bytes path,
-		       void (*then)(void *data, int error), void *data)
-{
-	const struct znode *dir = znode_peek(fs, zk_path_parent(path));
-	struct repair_order order = {.path = path, .may_delete = true};
-	struct birth due;
-
-	if (!has_other_acl(birth, dir)) {
-		then(data, 0);
-		return;
-	}
-	birth_init(&due, fs->options);
-	if (inherit(&due, fs->options, &dir->acl)) {
-		birth_set_attrs(&due, &birth->attrs);
-		order.acls = due.acls;
-	}
-	/* A chmod of the directory changes the aversion, but no permission. */
-	if (order.acls.count > 0 && bytes_equal(order.acls.encoded, birth->acls.encoded))
-		then(data, 0);
-	else
-		repair_acl(fs, &order, then, data);
-	birth_release(&due);
-}
-
-struct confirming {
-	struct fs *fs;
-	struct birth birth;
-	char *path;
-	void (*then)(void *data, int error);
-	void *data;
-};
-
-static void on_dir_read_again(void *data, int32_t code, int error, struct znode *dir)
-{
-	struct confirming *confirming = data;
-
-	if (code == ZK_OK || code == ZK_NOAUTH || code == ZK_NONODE) {
-		follow_dir(&confirming->birth, confirming->fs, bytes_of_text(confirming->path),
-			   confirming->then, confirming->data);
-	} else {
-		log_error("fs",
-			  "%s was created, but its directory could not be read (%s); "
-			  "check its ACL",
-			  confirming->path, strerror(error));
-		confirming->then(confirming->data, EIO);
-	}
-	birth_release(&confirming->birth);
-	free(confirming->path);
-	free(confirming);
-}
-
-void birth_confirm(const struct birth *birth, struct fs *fs, struct bytes path,
-		   void (*then)(void *data, int error), void *data)
-{
-	const struct znode *dir = znode_peek(fs, zk_path_parent(path));
-	struct confirming *confirming;
-
-	/* After a lost connection, the outcome of a create overtakes the getACL before it. */
-	if (fs->session_live || !birth->is_inherited || !dir || !dir->acl.is_asked) {
-		follow_dir(birth, fs, path, then, data);
-		return;
-	}
-	confirming = mem_alloc(sizeof(*confirming));
-	*confirming = (struct confirming){fs, *birth, bytes_dup(path), then, data};
-	buf_init(&confirming->birth.memory, SIZE_MAX);
-	birth_set_attrs(&confirming->birth, &birth->attrs); /* it copies the ACL */
-	znode_get(fs, zk_path_parent(path), ZNODE_STAT, on_dir_read_again, confirming);
 }
 
 struct zk_acls birth_acls_of_copy(const struct fs *fs, struct bytes path,

@@ -13,8 +13,12 @@ struct birth {
 	struct zk_acls acls;
 	struct buf memory;
 	bool is_inherited;
-	zxid_t dir_czxid; /* with dir_aversion: the ACL that was inherited */
-	int32_t dir_aversion;
+	/* While birth_refresh waits: */
+	struct fs *fs;
+	char *dir_path;
+	uint64_t id;
+	void (*then)(void *data, int error);
+	void *data;
 };
 
 /* Whether new znodes get the permissions of their directory. */
@@ -34,22 +38,16 @@ int birth_in_dir(struct birth *birth, const struct fs *fs, const struct znode *d
 		 const struct viewer *caller, mode_t mode);
 
 /*
- * Whether the server must be asked for the directory's ACL before a value is created in it. A
- * repair (fs/core/repair.h) would leave a secret readable for a round trip, so a mount with
- * credentials asks, unless the lookup of the name has done so.
+ * Inherit the ACL again, from the server, right before the create of path: no watch reports a
+ * setACL, so the cached one may be outdated. then gets 0 or an errno, at once if nothing is
+ * inherited. birth must stay in place until then.
  */
-bool birth_must_ask(const struct fs *fs, const struct znode *dir, bool is_sequential);
+void birth_refresh(struct birth *birth, struct fs *fs, struct bytes path,
+		   void (*then)(void *data, int error), void *data);
 
-/* Call the first right before the create is submitted, and the second right after. */
-void birth_before_create(const struct birth *birth, struct fs *fs, struct bytes path);
+/* The create has just been submitted. Fill the cache in the same round trip. */
 void birth_after_create(const struct birth *birth, struct fs *fs, struct bytes path,
 			bool is_sequential);
-/*
- * The create has succeeded. If the directory had another ACL by then, the znode gets that one.
- * then gets 0, usually at once; or EIO, which has been logged.
- */
-void birth_confirm(const struct birth *birth, struct fs *fs, struct bytes path,
-		   void (*then)(void *data, int error), void *data);
 
 /* Put these attributes into birth->acls. */
 void birth_set_attrs(struct birth *birth, const struct attrs *attrs);

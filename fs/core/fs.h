@@ -112,7 +112,6 @@
  *	attrs        modes, owners and times as they are stored in an ACL
  *	attr_store   changes the stored attributes of a znode
  *	birth        the ACL and the attributes of a new znode
- *	repair       corrects an ACL that was taken from an outdated cache
  *	credentials  checks modes where the kernel can't
  *	link         readlink
  *	statfs       df

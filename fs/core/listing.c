@@ -142,7 +142,6 @@ bool listing_lacks(struct fs *fs, struct bytes path)
 	listing = listing_of(&fs->znodes, dir);
 	if (!listing || has(listing, path) || may_miss_event(fs, listing))
 		return false;
-	dir->has_answered = true;
 	/* A listing that is in use is renewed before it expires. */
 	if (loop_now_ms(fs->loop) - dir->confirmed_ms > ZNODE_RECENT_MS / 2)
 		znode_refresh(fs, znode_path(dir), ZNODE_STAT);

@@ -14,7 +14,6 @@ fs_libfs_a_SOURCES += \
 	%D%/options.c %D%/options.h \
 	%D%/place.c %D%/place.h \
 	%D%/protect.c %D%/protect.h \
-	%D%/repair.c %D%/repair.h \
 	%D%/reply.c %D%/reply.h \
 	%D%/request.c %D%/request.h \
 	%D%/retry.c %D%/retry.h \

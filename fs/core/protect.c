@@ -41,12 +41,6 @@ bool protect_is_public(const struct zk_acls *acls)
 	return grants(acls, bytes_of_text("world"), bytes_of_text("anyone"), ZK_PERM_READ);
 }
 
-bool protect_is_open(const struct zk_acls *acls)
-{
-	return protect_is_public(acls) &&
-	       grants(acls, bytes_of_text("world"), bytes_of_text("anyone"), ZK_PERM_ADMIN);
-}
-
 bool protect_allows(const struct zk_acls *source, const struct zk_acls *target)
 {
 	const int32_t revealing = ZK_PERM_READ | ZK_PERM_ADMIN;

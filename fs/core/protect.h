@@ -17,8 +17,6 @@ bool protect_entry_is_masked(const struct zk_acl *acl);
 
 /* Whether everybody may read. */
 bool protect_is_public(const struct zk_acls *acls);
-/* Whether everybody may also change the ACL. */
-bool protect_is_open(const struct zk_acls *acls);
 
 /*
  * Whether a value with the ACL source may be put under the ACL target. Whoever may change the

@@ -232,7 +232,6 @@ void znode_store_missing(struct fs *fs, struct znode *znode)
 	znode_acl_drop(&fs->znodes, znode);
 	listing_drop(&fs->znodes, znode);
 	znode->exists = false;
-	znode->made_ms = 0;
 	znode->readable = false;
 	znode->known = znode->last_known = 0;
 	znode->file_czxid = 0;
@@ -281,8 +280,7 @@ void znode_created(struct fs *fs, struct bytes path, struct bytes data, const st
 	znode->children_cversion = stat->cversion;
 	znode->known = znode->last_known = ZNODE_STAT | ZNODE_DATA | ZNODE_CHILDREN;
 	znode_note_checked(fs, znode);
-	znode->made_ms = loop_now_ms(fs->loop);
-	znode_note_confirmed(fs, znode, znode->made_ms);
+	znode_note_confirmed(fs, znode, loop_now_ms(fs->loop));
 	/* With another ACL this session may lack READ, and so events. */
 	znode->readable =
 		!fs->options->posix && strcmp(fs->options->acl, "world:anyone:cdrwa") == 0;

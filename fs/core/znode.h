@@ -133,13 +133,11 @@ struct znode {
 	zxid_t checked_zxid;      /* the session's last zxid at that reply */
 	msec_t confirmed_ms;      /* loop time when the last question was sent that got a Stat */
 	unsigned confirmed_round; /* the cache's recent_round at its reply; 0: doubted since */
-	msec_t made_ms;           /* loop time when this mount created it; 0: it did not */
 	msec_t looked_up_ms;      /* this and the next: by a walk (fs/core/ahead.h), in loop time */
 	msec_t opened_ms;
 	/* For fs/core/listing.h: */
 	struct listing *listing; /* owned; or NULL */
 	unsigned unlisted_count; /* lookups that found no listing */
-	bool has_answered;       /* the listing has answered a lookup since confirmed_ms */
 	/*
 	 * The wall clock when this mount has heard of a name that came or went; 0: of
 	 * none yet. pzxid, which the Stat has, is no time. is_listed_ms_new: the Stat
@@ -295,7 +293,7 @@ bool znode_is_fresh(const struct fs *fs, const struct znode *znode);
 /*
  * Whether it is fresh, and the server has shown its Stat within ZNODE_RECENT_MS, after the last
  * sync and the last granted lock. Only then may a lookup or a change rely on what no event reports:
- * that the ACL is the same, and that no unreadable child has been created.
+ * that the ACL permits a create, and that no unreadable child has been created.
  */
 bool znode_is_recent(const struct fs *fs, const struct znode *znode);
 

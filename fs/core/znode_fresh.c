@@ -35,7 +35,6 @@ void znode_note_confirmed(const struct fs *fs, struct znode *znode, msec_t asked
 {
 	znode->confirmed_ms = asked_ms;
 	znode->confirmed_round = fs->znodes.recent_round;
-	znode->has_answered = false;
 }
 
 static bool is_trusted(const struct fs *fs, msec_t checked_ms, unsigned checked_round)

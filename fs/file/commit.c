@@ -332,6 +332,17 @@ static enum zk_event_type own_change(const struct handle *handle)
 	return handle->sent_create ? ZK_EVENT_NODE_CREATED : ZK_EVENT_NODE_DATA_CHANGED;
 }
 
+/* EAGAIN means that the client's queue is full. */
+static void fail_or_retry(struct handle *handle, int error)
+{
+	if (error != EAGAIN) {
+		fail(handle, error == ESHUTDOWN ? EIO : error);
+		return;
+	}
+	handle->retry = true;
+	idle_at(handle, loop_now_ms(handle->file->fs->loop) + FILE_RETRY_MS);
+}
+
 /* False: it was not sent, and the handle may be freed. */
 static bool submit(struct handle *handle, struct zk_request *request)
 {
@@ -353,12 +364,7 @@ static bool submit(struct handle *handle, struct zk_request *request)
 	change_own_end(fs, own_change(handle), bytes_of_text(handle->sent_path), false);
 	free(handle->sent_path);
 	handle->sent_path = NULL;
-	if (error != -EAGAIN) {
-		fail(handle, error == -ESHUTDOWN ? EIO : -error);
-		return false;
-	}
-	handle->retry = true;
-	idle_at(handle, loop_now_ms(fs->loop) + FILE_RETRY_MS);
+	fail_or_retry(handle, -error);
 	return false;
 }
 
@@ -388,10 +394,41 @@ static void send_create(struct handle *handle)
 	zk_request_create(&request, path, buf_bytes(&handle->sent), &file->birth.acls,
 			  file->create_flags, 0);
 	handle->sent_create = true;
-	birth_before_create(&file->birth, file->fs, path);
 	if (submit(handle, &request))
 		birth_after_create(&file->birth, file->fs, path,
 				   zk_create_is_sequential(file->create_flags));
+}
+
+/* End a read that a commit has waited for. False: the file has changed meanwhile. */
+static bool end_read(struct handle *handle)
+{
+	const struct file *file = handle->file;
+	bool moved = strcmp(handle->sent_path, file->node->path) != 0;
+
+	free(handle->sent_path);
+	handle->sent_path = NULL;
+	return !file->unlinked && !file->gone && !handle->lost && !moved;
+}
+
+static void on_birth_refreshed(void *data, int error)
+{
+	struct handle *handle = data;
+
+	if (!end_read(handle))
+		proceed(handle);
+	else if (error)
+		fail_or_retry(handle, error);
+	else
+		send_create(handle);
+}
+
+static void begin_create(struct handle *handle)
+{
+	struct file *file = handle->file;
+
+	handle->sent_path = mem_strdup(file->node->path);
+	birth_refresh(&file->birth, file->fs, bytes_of_text(file->node->path), on_birth_refreshed,
+		      handle);
 }
 
 static void send_set(struct handle *handle, const struct value *newest, int32_t version)
@@ -506,16 +543,13 @@ static void on_newest(void *data, int32_t code, int error, struct znode *znode)
 	struct handle *handle = data;
 	struct file *file = handle->file;
 	struct node *node = file->node;
-	bool moved = strcmp(handle->sent_path, node->path) != 0;
 
-	free(handle->sent_path);
-	handle->sent_path = NULL;
 	if (!error && file->unborn && node->kind == NODE_FILE)
 		error = check_rival(handle, znode);
-	if (file->unlinked || file->gone || handle->lost || moved) {
+	if (!end_read(handle)) {
 		proceed(handle);
 	} else if (code == ZK_NONODE && file->unborn && node->kind == NODE_FILE) {
-		send_create(handle); /* it was there for a moment only */
+		begin_create(handle); /* it was there for a moment only */
 	} else if (code == ZK_NONODE) {
 		file->gone = true;
 		fail(handle, ESTALE);
@@ -563,7 +597,7 @@ static void proceed(struct handle *handle)
 	else if (file->gone)
 		fail(handle, ESTALE);
 	else if (file->unborn && file->node->kind == NODE_FILE)
-		send_create(handle);
+		begin_create(handle);
 	else if (file->unborn || file->unverified)
 		get_newest(handle); /* unborn, it is D/.data: D may have got data meanwhile */
 	else if (handle->content.rule == COMMIT_WHOLE)
@@ -645,16 +679,6 @@ static void delete_again(struct fs *fs, const char *path)
 		log_warn("file", "%s: it was unlinked while it was being created, and stays", path);
 }
 
-static void on_birth_confirmed(void *data, int error)
-{
-	struct handle *handle = data;
-
-	if (error)
-		fail(handle, error);
-	else
-		succeed(handle, handle->file->node->czxid);
-}
-
 static void take_success(struct handle *handle, const struct zk_reply *reply, const char *path)
 {
 	struct file *file = handle->file;
@@ -696,10 +720,7 @@ static void take_success(struct handle *handle, const struct zk_reply *reply, co
 	if (file->unlinked && handle->sent_create)
 		delete_again(fs, path);
 	content_commit_done(&handle->content, value);
-	if (handle->sent_create && value && !file->unlinked)
-		birth_confirm(&file->birth, fs, path_bytes, on_birth_confirmed, handle);
-	else
-		succeed(handle, value ? value->mzxid : 0);
+	succeed(handle, value ? value->mzxid : 0);
 	value_drop(value);
 }
 

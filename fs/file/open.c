@@ -572,16 +572,6 @@ static bool may_be_other_s(const struct opening *opening)
 	       !mode->container && mode->ttl_ms == 0;
 }
 
-static void on_confirmed(void *data, int error)
-{
-	struct opening *opening = data;
-
-	if (error)
-		refuse(opening, error);
-	else
-		answer_made(opening);
-}
-
 static void take_created(struct opening *opening, const struct zk_reply *reply)
 {
 	struct bytes path = bytes_of_text(opening->path);
@@ -596,8 +586,7 @@ static void take_created(struct opening *opening, const struct zk_reply *reply)
 		return;
 	}
 	file_locked_by_name(opening->fs, opening->node, &opening->request->caller);
-	request_awaits_change(opening->request, opening->node->path);
-	birth_confirm(&opening->birth, opening->fs, created.path, on_confirmed, opening);
+	answer_made(opening);
 }
 
 static void on_created(struct request *request, const struct zk_reply *reply, void *data)
@@ -619,17 +608,21 @@ static void on_created(struct request *request, const struct zk_reply *reply, vo
 		refuse(opening, reply_errno(reply));
 }
 
-static void create_now(struct opening *opening)
+static void create_now(void *data, int error)
 {
+	struct opening *opening = data;
 	struct fs *fs = opening->fs;
 	struct bytes path = bytes_of_text(opening->path);
 	struct zk_request request;
 
+	if (error) {
+		refuse(opening, error);
+		return;
+	}
 	zk_request_create(&request, path, bytes_of("", 0), &opening->birth.acls,
 			  create_flags(fs, &opening->mode), opening->mode.ttl_ms);
 	request.session_bound = true;
 	change_own_begin(fs, ZK_EVENT_NODE_CREATED, path);
-	birth_before_create(&opening->birth, fs, path);
 	if (!request_submit(opening->request, &request, on_created, opening))
 		return;
 	birth_after_create(&opening->birth, fs, path, opening->mode.sequential);
@@ -701,7 +694,8 @@ static void make_now(struct opening *opening)
 	if (opening->is_data)
 		make_data_now(opening);
 	else
-		create_now(opening);
+		birth_refresh(&opening->birth, opening->fs, bytes_of_text(opening->path),
+			      create_now, opening);
 }
 
 static void on_may_create(void *data, int error)

@@ -264,13 +264,6 @@ static void on_dir_of_birth(void *data, int32_t code, int error, struct znode *z
 		op->on_birth(op);
 }
 
-/* Whether the create itself will carry a value. */
-static bool creates_with_value(const struct op *op)
-{
-	return op->target || (!S_ISDIR(op->file_mode) && !op->is_mknod &&
-			      (op->mode.sequential || !(op->fi.flags & O_EXCL)));
-}
-
 /* Find out what the znode at the place is to be created with. */
 static void op_prepare_birth(struct op *op, const struct place *place, void (*then)(struct op *op))
 {
@@ -287,8 +280,6 @@ static void op_prepare_birth(struct op *op, const struct place *place, void (*th
 	}
 	/* Each create outdates the Stat of the directory, but not its ACL. */
 	dir = znode_peek(op->fs, zk_path_parent(op_path(op)));
-	if (dir && creates_with_value(op) && birth_must_ask(op->fs, dir, op->mode.sequential))
-		znode_forget(op->fs, zk_path_parent(op_path(op)), ZNODE_ACL);
 	if (dir && znode_is_fresh(op->fs, dir))
 		on_dir_of_birth(op, ZK_OK, 0, dir);
 	else
@@ -343,16 +334,6 @@ void namespace_mknod(struct request *request, struct node *dir, const char *show
 	op_change(op, on_create_place);
 }
 
-static void on_confirmed(void *data, int error)
-{
-	struct op *op = data;
-
-	if (error)
-		op_fail(op, error);
-	else
-		op_entry(op, op->made);
-}
-
 /* Of a directory or a link. */
 static void on_made(struct request *request, const struct zk_reply *reply, void *data)
 {
@@ -375,21 +356,29 @@ static void on_made(struct request *request, const struct zk_reply *reply, void 
 	node_hold(op->made);
 	change_own_end_as(fs, ZK_EVENT_NODE_CREATED, op_path(op), created.path, 0);
 	file_locked_by_name(fs, op->made, &request->caller);
-	request_awaits_change(request, op->made->path);
-	birth_confirm(&op->birth, fs, created.path, on_confirmed, op);
+	op_entry(op, op->made);
 }
 
-static void make_dir_or_link(struct op *op)
+static void send_create(void *data, int error)
 {
+	struct op *op = data;
 	struct zk_request zk_request;
 
+	if (error) {
+		op_fail(op, error);
+		return;
+	}
 	zk_request_create(&zk_request, op_path(op), bytes_of_text(op->target), &op->birth.acls,
 			  name_mode_flags(&op->mode), op->mode.ttl_ms);
 	zk_request.session_bound = op->mode.ephemeral;
 	change_own_begin(op->fs, ZK_EVENT_NODE_CREATED, op_path(op));
-	birth_before_create(&op->birth, op->fs, op_path(op));
 	if (request_submit(op->request, &zk_request, on_made, op))
 		birth_after_create(&op->birth, op->fs, op_path(op), op->mode.sequential);
+}
+
+static void make_dir_or_link(struct op *op)
+{
+	birth_refresh(&op->birth, op->fs, op_path(op), send_create, op);
 }
 
 static void on_mkdir_place(void *data, int error, const struct place *place)

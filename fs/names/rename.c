@@ -23,10 +23,7 @@
  *
  *	find both places -> settle the source -> read source and target with their ACLs -> multi
  *
- * No watch reports a setACL, so the ACLs are read again, in one round trip for both. The exception
- * is a source that this mount has just created with an open ACL: its getACL and a getData go out
- * together with the multi, and the target is corrected if they show another ACL (fs/core/repair.h)
- * or another znode.
+ * No watch reports a setACL, so the ACLs are read again, in one round trip for both.
  *
  * A directory, and RENAME_EXCHANGE, go to rename_tree.c.
  * What doesn't go this way is EXDEV: mv(1)
@@ -72,7 +69,8 @@ void rename_finish(struct renaming *renaming, int error)
 	release(renaming);
 }
 
-void rename_take_acls(struct renaming *renaming, const struct zk_acls *acls, struct bytes text)
+/* Use the permissions of acls, and the attributes in text. */
+static void take_acls(struct renaming *renaming, const struct zk_acls *acls, struct bytes text)
 {
 	struct buf memory;
 
@@ -90,7 +88,7 @@ static void stamp_acls(struct renaming *renaming)
 	char memory[ATTRS_TEXT_SIZE_MAX];
 
 	attrs_stamp_new(&renaming->attrs, to_path(renaming), renaming->value->size, 0);
-	rename_take_acls(renaming, &renaming->acls, attrs_format(&renaming->attrs, memory));
+	take_acls(renaming, &renaming->acls, attrs_format(&renaming->attrs, memory));
 }
 
 static void create_target(struct renaming *renaming)
@@ -111,7 +109,7 @@ static void keep_target_acl(struct renaming *renaming, const struct zk_acls *acl
 	} else if (protect_is_masked(acls)) {
 		rename_finish(renaming, EACCES);
 	} else {
-		rename_take_acls(renaming, acls, attrs_text_of(&renaming->acls));
+		take_acls(renaming, acls, attrs_text_of(&renaming->acls));
 		renaming->target = TARGET_EXPOSED;
 		create_target(renaming);
 	}
@@ -161,7 +159,7 @@ static void on_acl_of_copied(void *data, int32_t code, int error, struct znode *
 		rename_finish(renaming, error);
 		return;
 	}
-	rename_take_acls(renaming, &znode->acl.list, attrs_text_of(&znode->acl.list));
+	take_acls(renaming, &znode->acl.list, attrs_text_of(&znode->acl.list));
 	rename_leave_to_copy(renaming);
 }
 
@@ -172,18 +170,9 @@ static void distrust_acl(struct fs *fs, struct bytes path)
 	znode_forget(fs, path, ZNODE_STAT);
 }
 
-static bool is_new_and_open(const struct fs *fs, struct bytes path)
-{
-	const struct znode *znode = znode_peek(fs, path);
-
-	return znode && znode->made_ms &&
-	       loop_now_ms(fs->loop) - znode->made_ms < ZNODE_RECENT_MS &&
-	       znode_is_recent(fs, znode) && protect_is_open(&znode->acl.list);
-}
-
 /* ---- looking at source and target ---- */
 
-void rename_compare_attrs(struct renaming *renaming, const struct znode *znode)
+static void compare_attrs(struct renaming *renaming, const struct znode *znode)
 {
 	const struct fs_options *options = renaming->fs->options;
 	enum attrs_type type = node_shows_link(renaming->fs, znode) ? ATTRS_LINK : ATTRS_FILE;
@@ -213,13 +202,8 @@ static void on_target(void *data, int32_t code, int error, struct znode *znode)
 	} else {
 		renaming->target = TARGET_FILE;
 		renaming->mode.ephemeral = false;
-		renaming->target_aversion = znode->stat.aversion;
-		rename_compare_attrs(renaming, znode);
-		if (renaming->trusts_acls &&
-		    (renaming->target_differs || !protect_is_open(&znode->acl.list)))
-			rename_begin_again(renaming);
-		else
-			choose_acls(renaming);
+		compare_attrs(renaming, znode);
+		choose_acls(renaming);
 	}
 }
 
@@ -281,7 +265,7 @@ static void on_source(void *data, int32_t code, int error, struct znode *znode)
 	/* The kernel may have cached the attributes from before another client's setACL. */
 	if (renaming->source && renaming->source->stat.aversion != znode->stat.aversion)
 		inval_inode(renaming->fs, renaming->source->nodeid);
-	rename_take_acls(renaming, &znode->acl.list, attrs_text_of(&znode->acl.list));
+	take_acls(renaming, &znode->acl.list, attrs_text_of(&znode->acl.list));
 	renaming->attrs = node_attrs_to_keep(znode, false);
 	value_drop(renaming->value);
 	renaming->value = value_hold(znode->value);
@@ -305,13 +289,11 @@ static void read_source(struct renaming *renaming)
 {
 	struct fs *fs = renaming->fs;
 
-	if (!renaming->trusts_acls) {
-		distrust_acl(fs, from_path(renaming));
-		znode_refresh(fs, from_path(renaming), ZNODE_DATA);
-		if (may_have_target(renaming)) {
-			distrust_acl(fs, to_path(renaming));
-			znode_refresh(fs, to_path(renaming), ZNODE_STAT);
-		}
+	distrust_acl(fs, from_path(renaming));
+	znode_refresh(fs, from_path(renaming), ZNODE_DATA);
+	if (may_have_target(renaming)) {
+		distrust_acl(fs, to_path(renaming));
+		znode_refresh(fs, to_path(renaming), ZNODE_STAT);
 	}
 	znode_get(fs, from_path(renaming), ZNODE_DATA, on_source, renaming);
 }
@@ -324,15 +306,12 @@ static void on_source_settled(void *data, int error)
 		rename_finish(renaming, error);
 		return;
 	}
-	renaming->trusts_acls = renaming->target != TARGET_DATA && !renaming->must_copy &&
-				is_new_and_open(renaming->fs, from_path(renaming));
 	read_source(renaming);
 }
 
 void rename_begin_again(struct renaming *renaming)
 {
 	renaming->tries++;
-	renaming->trusts_acls = false;
 	znode_forget(renaming->fs, to_path(renaming), ZNODE_STAT | ZNODE_DATA);
 	read_source(renaming);
 }

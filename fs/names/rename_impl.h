@@ -30,17 +30,13 @@ struct renaming {
 	bool has_witness;    /* in the multi that was sent last */
 	bool omits_witness;  /* the server has refused it */
 	size_t source_at;    /* the position of the first operation on the source in that multi */
-	bool trusts_acls;    /* they are from the cache */
-	int32_t target_aversion; /* of a target that stays */
 	struct buf acl_memory;
 	struct zk_acls acls;  /* the source's; then those to create the target with */
 	struct attrs attrs;   /* the source's, with its mtime */
 	bool target_differs;  /* in its type, mode, owner or group */
 	zxid_t set_mzxid;     /* of the target, after a setData; 0: none, or not known */
 	int32_t set_aversion; /* with set_mzxid */
-	int32_t set_version;  /* with set_mzxid; 0 for a target that was created */
-	uint64_t amending_id;
-	bool must_copy; /* no multi can do it */
+	bool must_copy;       /* no multi can do it */
 	int tries;
 	unsigned losses; /* of connections that carried the multi */
 };
@@ -68,10 +64,6 @@ static inline enum zk_event_type target_event(const struct renaming *renaming)
 void rename_finish(struct renaming *renaming, int error);
 /* Read source and target again, from the server. */
 void rename_begin_again(struct renaming *renaming);
-/* Use the permissions of acls, and the attributes in text. */
-void rename_take_acls(struct renaming *renaming, const struct zk_acls *acls, struct bytes text);
-/* Set target_differs by comparing the source's attributes with those of that znode. */
-void rename_compare_attrs(struct renaming *renaming, const struct znode *znode);
 
 /* ---- rename_multi.c ---- */
 

@@ -10,13 +10,11 @@
 #include "fs/core/listing.h"
 #include "fs/core/name.h"
 #include "fs/core/protect.h"
-#include "fs/core/repair.h"
 #include "fs/core/reply.h"
 #include "fs/core/witness.h"
 #include "fs/events/change.h"
 #include "fs/file/file.h"
 #include "fs/names/namespace.h"
-#include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 
@@ -93,7 +91,6 @@ static void target_set(struct renaming *renaming, const struct zk_reply *reply)
 	(void)reply_stat(&set, &stat); /* czxid 0: not known */
 	renaming->set_mzxid = stat.mzxid;
 	renaming->set_aversion = stat.aversion;
-	renaming->set_version = stat.version;
 	znode_set_replied(fs, to_path(renaming), value_data(renaming->value), &set);
 	file_renamed(renaming->source, renaming->value, stat.mzxid);
 	move_node(renaming, to_path(renaming), stat.czxid);
@@ -154,125 +151,9 @@ static void keep_time(struct renaming *renaming)
 	attr_store(renaming->fs, renaming->source, &change, on_time_kept, renaming);
 }
 
-static void on_repaired(void *data, int error)
-{
-	rename_finish(data, error);
-}
-
-/* A multi can check a version but no czxid. The reads before it show which znode was deleted. */
-static bool has_deleted_namesake(const struct renaming *renaming)
-{
-	const struct znode *source = znode_peek(renaming->fs, from_path(renaming));
-	zxid_t czxid = renaming->stat.czxid;
-
-	return renaming->trusts_acls && source &&
-	       ((source->acl.memory && source->acl.czxid != czxid) ||
-		(source->value && source->value->czxid != czxid));
-}
-
-/* The value of that namesake, with its ACL in renaming->acls; NULL if it can't be moved. */
-static struct value *take_namesake(struct renaming *renaming)
-{
-	const struct znode *source = znode_peek(renaming->fs, from_path(renaming));
-	struct value *value = source->value;
-
-	if (!value || !source->acl.memory || value->czxid != source->acl.czxid ||
-	    value->version != renaming->stat.version || value->aversion != source->acl.aversion ||
-	    source->stat.ephemeral_owner || protect_is_masked(&source->acl.list))
-		return NULL;
-	rename_take_acls(renaming, &source->acl.list, attrs_text_of(&source->acl.list));
-	/* A target that was set has the attributes of the old source. */
-	rename_compare_attrs(renaming, source);
-	return value_hold(value);
-}
-
-static void report_lost_namesake(struct renaming *renaming)
-{
-	log_error("fs",
-		  "%s was replaced by another client during its rename: the new file was "
-		  "deleted, and %s may have the value of the old one",
-		  renaming->from, renaming->to);
-	rename_finish(renaming, EIO);
-}
-
-static void on_amended(const struct zk_reply *reply, void *data)
-{
-	struct renaming *renaming = data;
-	int32_t code;
-	size_t at;
-
-	if (reply->outcome == ZK_OUTCOME_LATE)
-		client_abandon(renaming->fs->client, renaming->amending_id);
-	znode_doubt(renaming->fs, to_path(renaming));
-	if (reply_multi_errno(reply, &code, &at) == 0)
-		rename_finish(renaming, 0);
-	else
-		report_lost_namesake(renaming);
-}
-
-/*
- * The target becomes the namesake, as if that had been renamed. This is no own change
- * (fs/events/change.h): the kernel has moved the old file, and must learn of the new one.
- */
-static void amend_target(struct renaming *renaming, const struct value *namesake)
-{
-	bool is_ephemeral = renaming->target == TARGET_MODE && renaming->mode.ephemeral;
-	struct zk_request multi;
-
-	zk_request_multi_begin(&multi);
-	/* As in any rename, the target keeps its znode if it can: it may be locked or have a TTL.
-	 */
-	if (renaming->target == TARGET_FILE && !renaming->target_differs &&
-	    protect_is_public(&renaming->acls)) {
-		zk_request_multi_set_data(&multi, to_path(renaming), value_data(namesake),
-					  renaming->set_version);
-	} else {
-		zk_request_multi_delete(&multi, to_path(renaming), renaming->set_version);
-		zk_request_multi_create(&multi, to_path(renaming), value_data(namesake),
-					&renaming->acls,
-					is_ephemeral ? ZK_EPHEMERAL : ZK_PERSISTENT);
-	}
-	zk_request_multi_end(&multi);
-	multi.session_bound = multi.connection_bound = true;
-	request_awaits_change(renaming->request, renaming->to);
-	if (client_submit(renaming->fs->client, &multi, on_amended, renaming,
-			  &renaming->amending_id) != 0)
-		report_lost_namesake(renaming);
-}
-
-/* The source's ACL, if the cache's was outdated. The result points into renaming->acl_memory. */
-static bool take_newer_acl(struct renaming *renaming)
-{
-	const struct znode *source = znode_peek(renaming->fs, from_path(renaming));
-
-	if (!renaming->trusts_acls || !source || !source->acl.memory ||
-	    source->acl.aversion == renaming->stat.aversion)
-		return false;
-	rename_take_acls(renaming, &source->acl.list, attrs_text_of(&source->acl.list));
-	return true;
-}
-
-static void repair_target(struct renaming *renaming)
-{
-	const struct repair_order order = {
-		.path = to_path(renaming),
-		.acls = renaming->acls,
-		.aversion = renaming->target == TARGET_FILE ? renaming->target_aversion : 0,
-	};
-
-	if (renaming->source)
-		inval_inode(renaming->fs, renaming->source->nodeid);
-	request_awaits_change(renaming->request, renaming->to);
-	repair_acl(renaming->fs, &order, on_repaired, renaming);
-}
-
 /* The nodes are moved before events of later changes come, which are about the new ones. */
 static void renamed(struct renaming *renaming, const struct zk_reply *reply)
 {
-	bool is_other = has_deleted_namesake(renaming);
-	struct value *namesake = is_other ? take_namesake(renaming) : NULL;
-	bool needs_repair = !is_other && take_newer_acl(renaming);
-
 	znode_deleted(renaming->fs, from_path(renaming));
 	if (target_event(renaming) == ZK_EVENT_NODE_CREATED)
 		target_created(renaming, reply);
@@ -282,18 +163,11 @@ static void renamed(struct renaming *renaming, const struct zk_reply *reply)
 	if (renaming->source && renaming->source->attached &&
 	    (renaming->value->is_null || renaming->target == TARGET_FILE))
 		change_check_type(renaming->fs, renaming->source);
-	if (namesake)
-		amend_target(renaming, namesake);
-	else if (is_other)
-		report_lost_namesake(renaming);
-	else if (needs_repair)
-		repair_target(renaming);
-	else if (renaming->fs->options->posix && renaming->set_mzxid && renaming->source &&
-		 renaming->source->attached)
+	if (renaming->fs->options->posix && renaming->set_mzxid && renaming->source &&
+	    renaming->source->attached)
 		keep_time(renaming);
 	else
 		rename_finish(renaming, 0);
-	value_drop(namesake);
 }
 
 /* Whether the multi failed by a change. Operation 0 is on the target. */
@@ -301,8 +175,6 @@ static bool is_worth_another_try(const struct renaming *renaming, int32_t code, 
 {
 	if (renaming->tries >= RENAME_TRIES_MAX)
 		return false;
-	if (renaming->trusts_acls && code == ZK_NOAUTH)
-		return true;
 	if (at >= renaming->source_at)
 		return code == ZK_BADVERSION;
 	return (renaming->target == TARGET_ABSENT && code == ZK_NODEEXISTS) ||
@@ -385,9 +257,6 @@ static void build(struct renaming *renaming, struct zk_request *ret_request)
 		zk_request_multi_set_data(ret_request, to_path(renaming), data, -1);
 	if (renaming->has_witness)
 		add_witness(renaming, ret_request);
-	/* A check needs READ, so the getACL that comes first was not refused. */
-	if (renaming->trusts_acls)
-		zk_request_multi_check(ret_request, from_path(renaming), -1);
 	/* The client proves by the last operation that a lost multi was not applied. */
 	zk_request_multi_delete(ret_request, from_path(renaming), renaming->stat.version);
 	zk_request_multi_end(ret_request);
@@ -438,10 +307,6 @@ void rename_submit(struct renaming *renaming)
 	if (renaming->target == TARGET_EXPOSED)
 		change_own_begin(fs, ZK_EVENT_NODE_DELETED, to_path(renaming));
 	change_own_begin(fs, target_event(renaming), to_path(renaming));
-	if (renaming->trusts_acls) {
-		znode_refresh_acl(fs, from_path(renaming));
-		znode_refresh(fs, from_path(renaming), ZNODE_DATA);
-	}
 	if (request_submit(renaming->request, &zk_request, on_multi, renaming))
 		refresh_after_multi(renaming);
 }
