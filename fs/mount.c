@@ -525,6 +525,8 @@ static void print_status(const struct fs *fs, struct buf *buf)
 {
 	const struct mount *mount = list_item(fs, struct mount, fs);
 
+	if (fs->root_is_missing)
+		buf_append_text(buf, "root_missing yes\n");
 	stale_print_status(mount->stale, buf);
 	if (!mount->replica)
 		return;

@@ -202,6 +202,7 @@ struct fs {
 	struct retries retries;       /* of system calls that were ESTALE */
 	struct tls_context *word_tls; /* for four-letter words; NULL: without TLS */
 	bool session_live;            /* a session is established and its connection is up */
+	bool root_is_missing;         /* another client has deleted the chroot */
 	bool is_read_only;            /* by the option ro, or a remount */
 	bool is_stale;                /* it is not, and reads go on with old data: fs/stale.h */
 	bool standby_live;            /* it is stale, and a server answers reads */

@@ -229,7 +229,7 @@ struct node *node_get(struct fs *fs, enum node_kind kind, struct bytes path,
 	}
 	if (!node)
 		return make_node(fs, fs->nodes.nodeid_next++, kind, path, mode, czxid);
-	if (node->czxid == 0 && !node_is_unborn(node))
+	if (node->czxid == 0 && !node_is_unborn(node) && !node_is_root(node))
 		node->czxid = czxid;
 	return node;
 }

@@ -35,6 +35,8 @@ struct value;
  *     (another czxid), was replaced by a mv (fs/events/former.h), or is shown as another type.
  *     Operations on it are ENOENT or
  *     ESTALE, except for open handles and for rmdir of a former directory.
+ *  5. The root is never detached and has no czxid. It stands for any znode at its path, and
+ *     keeps its last attributes while there is none.
  */
 enum node_kind {
 	NODE_FILE,    /* a znode shown as a regular file, or as a symbolic link */

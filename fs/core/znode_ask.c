@@ -171,6 +171,10 @@ static void note_armed(struct fs *fs, struct znode *znode, enum question questio
 		fs->znodes.on_seen(fs, znode, 0);
 	if (!error && znode->readable && znode->armed != ZNODE_BOTH_WATCHES)
 		znode_arm(fs, znode_path(znode));
+	/* No parent is watched that would report the return of a deleted root. */
+	if (code == ZK_NONODE && fs_is_root(fs, znode_path(znode)) &&
+	    !((question | znode->asked) & ASK_EXISTS))
+		ask(fs, znode, ASK_EXISTS);
 }
 
 /* An answer whose ACL is missing or outdated is not passed on: the question is asked again. */

@@ -214,12 +214,35 @@ static void see_unheld(struct znode *znode, unsigned parts)
 		znode->announced->has_names = true; /* so a child in the first list is news */
 }
 
+/* Watchers keep the root while its znode comes and goes, so its names stay announced. */
+static void see_root(struct fs *fs, struct znode *root, unsigned parts)
+{
+	struct bytes path = bytes_of_text(root->path);
+	struct listing listing = {.fs = fs, .path = root->path};
+	struct announced *announced = root->announced;
+
+	if (parts == 0)
+		announced_compare(announced, &JUTE_STRINGS_NULL, tell_name, &listing);
+	if (announced->czxid != root->stat.czxid) {
+		if (!fs->root_is_missing)
+			tell(fs, ZK_EVENT_NODE_DELETED, path);
+		if (parts != 0)
+			tell(fs, ZK_EVENT_NODE_CREATED, path);
+		announced->czxid = root->stat.czxid;
+		announced->mzxid = root->stat.mzxid;
+	}
+	if (parts != 0)
+		see_live(fs, root, parts);
+}
+
 void change_one_shot_seen(struct fs *fs, struct znode *znode, unsigned parts)
 {
 	struct bytes path = bytes_of_text(znode->path);
 	bool is_live = node_of_path_live(fs, path) != NULL;
 
-	if (parts != 0 && (!is_live || !znode->announced))
+	if (znode->announced && fs_is_root(fs, path))
+		see_root(fs, znode, parts);
+	else if (parts != 0 && (!is_live || !znode->announced))
 		see_unheld(znode, parts);
 	else if (parts != 0)
 		see_live(fs, znode, parts);

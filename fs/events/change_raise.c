@@ -7,6 +7,7 @@
 #include "fs/events/compare.h"
 #include "fs/events/former.h"
 #include "fs/events/inject.h"
+#include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 #include "src/zk/path.h"
@@ -39,7 +40,7 @@ static void take_created(struct fs *fs, struct bytes path)
 {
 	struct node *parent;
 
-	if (fs_is_root(fs, path) || name_is_contender(zk_path_name(path)))
+	if (name_is_contender(zk_path_name(path)))
 		return;
 	parent = node_of_path_live(fs, zk_path_parent(path));
 	if (!parent)
@@ -69,7 +70,7 @@ static void detach_with_parts(struct fs *fs, struct node *node)
 /* node is what was at path until then, or NULL. */
 static void take_deleted(struct fs *fs, struct bytes path, struct node *node)
 {
-	struct node *parent = fs_is_root(fs, path) ? NULL : live_dir(fs, zk_path_parent(path));
+	struct node *parent = live_dir(fs, zk_path_parent(path));
 	struct node *newer = node_of_path(fs, path);
 
 	if (name_is_contender(zk_path_name(path)))
@@ -203,15 +204,39 @@ void change_raise_attrs(struct fs *fs, struct bytes path)
 		inject_attrs(fs, dir, path);
 }
 
+/* The kernel cannot replace the inode of the root, so it stays while its znode comes and goes. */
+static void take_root(struct fs *fs, bool is_missing)
+{
+	struct node *data = node_of_key(fs, NODE_DATA, bytes_of_text(fs->root_path), NULL);
+
+	if (data && is_missing)
+		data_is_gone(fs, data);
+	inval_inode(fs, FUSE_ROOT_ID);
+	if (is_missing && !fs->root_is_missing)
+		log_warn("mount",
+			 "%s, the root of this mount, was deleted or renamed; operations fail with "
+			 "ENOENT until it exists again",
+			 fs->root_path);
+	else if (!is_missing && fs->root_is_missing)
+		log_info("mount", "%s, the root of this mount, exists again", fs->root_path);
+	fs->root_is_missing = is_missing;
+}
+
 void change_raise(struct fs *fs, enum zk_event_type type, struct bytes path, struct node *node)
 {
 	former_tell(fs, type, path);
 	switch (type) {
 	case ZK_EVENT_NODE_CREATED:
-		take_created(fs, path);
+		if (fs_is_root(fs, path))
+			take_root(fs, false);
+		else
+			take_created(fs, path);
 		break;
 	case ZK_EVENT_NODE_DELETED:
-		take_deleted(fs, path, node);
+		if (fs_is_root(fs, path))
+			take_root(fs, true);
+		else
+			take_deleted(fs, path, node);
 		break;
 	case ZK_EVENT_NODE_DATA_CHANGED:
 		change_raise_value(fs, path);

@@ -127,8 +127,8 @@ static void on_stat(void *data, int32_t code, int error, struct znode *znode)
 		code == ZK_NONODE || (!error && (!is_same_znode(node, znode) ||
 						 !has_same_type(query->request->fs, node, znode)));
 
-	/* An open file shows the attributes that it had. */
-	if (is_gone && !node->file)
+	/* An open file and the root show the attributes that they had. */
+	if (is_gone && !node->file && !node_is_root(node))
 		get_gone(query->request, node);
 	else if (error && !is_gone)
 		request_reply_error(query->request, error);
