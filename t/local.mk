@@ -86,6 +86,7 @@ SH_TESTS = \
 	%D%/t3171-links.sh \
 	%D%/t3172-posix-tools.sh \
 	%D%/t3173-posix-released.sh \
+	%D%/t3174-remote-modes.sh \
 	%D%/t3180-round-trips.sh \
 	%D%/t3181-outdated-cache.sh \
 	%D%/t3182-local-costs.sh \

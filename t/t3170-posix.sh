@@ -377,4 +377,13 @@ test_expect_success 'setuid bits and devices take no effect' - <<\EOT
 	test_fails_with 'not permitted' mknod a/null c 1 3
 EOT
 
+test_expect_success 'each kind of truncation clears the setuid bit, except for root' - <<\EOT
+	for truncate in ': >a/cut' 'truncate -s 1 a/cut' 'perl -e "truncate q(a/cut), 1 or die"'
+	do
+		echo program >a/cut && chmod 4777 a/cut &&
+		sh -c "$truncate" && sync a && both_show 4777 %a cut &&
+		other sh -c "$truncate" && sync a && both_show 777 %a cut || return 1
+	done
+EOT
+
 test_done

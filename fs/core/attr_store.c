@@ -237,7 +237,8 @@ static bool choose_attrs(struct store *store, const struct znode *znode)
 	if (change.has & ATTRS_ACCESS)
 		attrs_merge(&store->attrs, &shown);
 	attrs_merge(&store->attrs, &change);
-	if (!attrs_differences(&store->attrs, &before) && store->tries == 0)
+	if (!attrs_differences(&store->attrs, &before) && store->tries == 0 &&
+	    !znode->attrs_are_lost)
 		return false;
 	if (!store->change.is_stamped)
 		attrs_stamp(&store->attrs, &znode->stat, node_is_dir(node));

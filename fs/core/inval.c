@@ -102,11 +102,30 @@ void inval_free(struct inval *inval)
 	free(inval);
 }
 
-void inval_inode(struct fs *fs, uint64_t nodeid)
+/* False: the kernel has not processed the reply that creates this inode yet. */
+static bool inval_attrs(struct fs *fs, uint64_t nodeid)
 {
 	/* Offset -1 means the attributes only. */
-	if (fs->inval)
-		(void)fuse_lowlevel_notify_inval_inode(fs->fuse, nodeid, -1, 0);
+	return !fs->inval || fuse_lowlevel_notify_inval_inode(fs->fuse, nodeid, -1, 0) == 0;
+}
+
+void inval_inode(struct fs *fs, uint64_t nodeid)
+{
+	const struct node *node = node_find(fs, nodeid);
+
+	if (!node || list_is_linked(&node->cached_link))
+		(void)inval_attrs(fs, nodeid);
+}
+
+void inval_all_inodes(struct fs *fs)
+{
+	list_for_each_safe (&fs->nodes.cached, at) {
+		struct node *node = list_item(at, struct node, cached_link);
+
+		node->cached_until_ms = 0;
+		if (inval_attrs(fs, node->nodeid))
+			list_remove(at);
+	}
 }
 
 void inval_pages(struct fs *fs, uint64_t nodeid)

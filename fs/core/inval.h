@@ -22,7 +22,12 @@ struct inval *inval_new(struct fs *fs);
 /* Join the thread. The FUSE session must be unmounted, so that no call blocks it. */
 void inval_free(struct inval *inval);
 
+/*
+ * These two skip an inode whose attributes are not cached. The kernel would discard the reply to a
+ * GETATTR in flight, and check its caller against the old mode.
+ */
 void inval_inode(struct fs *fs, uint64_t nodeid);
+void inval_all_inodes(struct fs *fs);
 /*
  * These two wait for locked pages, and run on the loop: call them only for an inode
  * that can have no READ in flight. inval_size makes the kernel's size at least that

@@ -82,6 +82,7 @@ void node_leave_formers(struct fs *fs, struct node *node)
 static void node_release(struct fs *fs, struct node *node)
 {
 	node_leave_formers(fs, node);
+	list_remove(&node->cached_link);
 	value_drop(node->remains);
 	free(node->path);
 	free(node->key);
@@ -133,6 +134,7 @@ static struct node *make_detached(struct fs *fs, uint64_t nodeid, enum node_kind
 	else
 		node->ino = node_ino(kind, path, czxid);
 	list_init(&node->unborn);
+	list_init(&node->cached_link);
 	list_init(&node->former_link);
 	node->path = bytes_dup(path);
 	map_insert(&fs->nodes.by_id, &node->by_id, bytes_of(&node->nodeid, sizeof(node->nodeid)));
@@ -166,6 +168,7 @@ void node_table_init(struct fs *fs)
 {
 	map_init(&fs->nodes.by_id);
 	map_init(&fs->nodes.by_key);
+	list_init(&fs->nodes.cached);
 	fs->nodes.nodeid_next = NODEID_FIRST;
 	node_hold(make_node(fs, FUSE_ROOT_ID, NODE_DIR, bytes_of_text(fs->root_path), NULL, 0));
 }
@@ -504,12 +507,30 @@ double node_cache_timeout(const struct fs *fs, const struct node *node)
 	return (double)znode_fresh_ms(fs, node->znode) / 1000;
 }
 
+double node_note_shown(struct fs *fs, struct node *node, const struct stat *stat)
+{
+	const struct attrs shown = {.has = ATTRS_ACCESS,
+				    .mode = stat->st_mode & 07777,
+				    .uid = stat->st_uid,
+				    .gid = stat->st_gid};
+	/* A new mode is not cached at first, so that no invalidation can overtake it. */
+	bool is_new = node->shown.has && attrs_differences(&node->shown, &shown);
+	double timeout = is_new ? 0 : node_cache_timeout(fs, node);
+
+	node->shown = shown;
+	node->shown_count++;
+	node->cached_mzxid = timeout > 0 ? node->stat.mzxid : 0;
+	if (timeout > 0 && !list_is_linked(&node->cached_link))
+		list_append(&fs->nodes.cached, &node->cached_link);
+	return timeout;
+}
+
 void node_entry(struct fs *fs, struct node *node, const struct viewer *viewer,
 		struct fuse_entry_param *ret_entry)
 {
 	memset(ret_entry, 0, sizeof(*ret_entry));
 	ret_entry->ino = node->nodeid;
 	node_stat(fs, node, viewer, &ret_entry->attr);
-	ret_entry->attr_timeout = node_cache_timeout(fs, node);
+	ret_entry->attr_timeout = node_note_shown(fs, node, &ret_entry->attr);
 	ret_entry->entry_timeout = ret_entry->attr_timeout;
 }

@@ -93,9 +93,12 @@ struct node {
 	struct attrs attrs;  /* the stored ones that came with stat; of an unborn file, its first */
 	struct attrs due;    /* set here, and stored by the next commit (fs/file/due.h) */
 	bool is_link;
-	zxid_t cached_mzxid;    /* of the attributes that the kernel may have cached; 0: none */
-	msec_t cached_until_ms; /* loop time until which the kernel needs no request for stat */
-	struct file *file;      /* or NULL; it holds the node (fs/file/file.h) */
+	zxid_t cached_mzxid;     /* of the attributes that the kernel may have cached; 0: none */
+	msec_t cached_until_ms;  /* loop time until which the kernel needs no request for stat */
+	struct list cached_link; /* in node_table.cached */
+	struct attrs shown;      /* the mode, owner and group that the kernel got last */
+	unsigned shown_count;    /* of the replies with attributes */
+	struct file *file;       /* or NULL; it holds the node (fs/file/file.h) */
 	const struct file_ops *file_ops; /* set while there is a file */
 	unsigned locked_dir; /* unanswered requests whose callers hold the lock of this directory */
 	unsigned locked_inode;
@@ -121,6 +124,7 @@ struct node {
 struct node_table {
 	struct map by_id;
 	struct map by_key;
+	struct list cached; /* the nodes whose attributes the kernel may have cached */
 	uint64_t nodeid_next;
 };
 
@@ -231,5 +235,8 @@ void node_entry(struct fs *fs, struct node *node, const struct viewer *viewer,
 
 /* How many seconds the kernel may cache names and attributes; 0 while not all see the same. */
 double node_cache_timeout(const struct fs *fs, const struct node *node);
+
+/* The kernel is about to get these attributes of the node. Returns how long it may cache them. */
+double node_note_shown(struct fs *fs, struct node *node, const struct stat *stat);
 
 #endif

@@ -330,7 +330,6 @@ static void fill_entry(struct request *request, struct node *node,
 	const struct node *dir = request->dirs[0];
 
 	node_entry(request->fs, node, &request->caller, ret_entry);
-	node->cached_mzxid = ret_entry->attr_timeout > 0 ? node->stat.mzxid : 0;
 	if (dir &&
 	    (dir->kind == NODE_MODE || !dir->attached || request->fs->is_behind(request->fs, dir)))
 		ret_entry->entry_timeout = 0;
@@ -417,8 +416,7 @@ void request_reply_attr(struct request *request, struct node *node)
 		stat.st_ino = request->moved_ino;
 		timeout = 0; /* changes of the znode invalidate another inode */
 	} else {
-		timeout = node_cache_timeout(request->fs, node);
-		node->cached_mzxid = timeout > 0 ? node->stat.mzxid : 0;
+		timeout = node_note_shown(request->fs, node, &stat);
 	}
 	(void)fuse_reply_attr(fuse, &stat, timeout);
 	end_answer(request);

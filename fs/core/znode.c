@@ -90,7 +90,8 @@ bool znode_is_busy(const struct znode *znode)
 /* Whether it tells what no server knows. */
 static bool is_remembered(const struct znode *znode)
 {
-	return znode->listed_ms || znode->file_czxid || znode->replaced_count || znode->is_kept;
+	return znode->listed_ms || znode->file_czxid || znode->replaced_count || znode->is_kept ||
+	       znode->attrs_are_lost;
 }
 
 /*
@@ -232,6 +233,7 @@ void znode_store_missing(struct fs *fs, struct znode *znode)
 	znode_acl_drop(&fs->znodes, znode);
 	listing_drop(&fs->znodes, znode);
 	znode->exists = false;
+	znode->attrs_are_lost = false;
 	znode->readable = false;
 	znode->known = znode->last_known = 0;
 	znode->file_czxid = 0;

@@ -121,9 +121,12 @@ struct znode {
 	bool refused;   /* the last read got NOAUTH; EXISTS sets neither this nor readable */
 	struct zk_stat stat;
 	struct znode_acl acl;
-	struct attrs attrs;           /* from the ACL that was known last */
-	unsigned acl_tries;           /* answers in a row that the ACL did not fit */
-	struct value *value;          /* of stat.mzxid while ZNODE_DATA is known; or NULL */
+	struct attrs attrs;    /* from the ACL that was known last */
+	zxid_t attrs_czxid;    /* of the znode that attrs belongs to; 0: none were read */
+	bool attrs_are_lost;   /* a setACL has removed them, and attrs keeps the znode private */
+	bool attrs_are_raised; /* watchers know of the change that the next ACL will show */
+	unsigned acl_tries;    /* answers in a row that the ACL did not fit */
+	struct value *value;   /* of stat.mzxid while ZNODE_DATA is known; or NULL */
 	struct jute_strings children; /* while ZNODE_CHILDREN is known */
 	void *children_memory;
 	zxid_t children_pzxid; /* of the Stat that the list came with */
@@ -162,6 +165,8 @@ struct znode {
 typedef void (*znode_seen_fn)(struct fs *fs, struct znode *znode, unsigned parts);
 /* A reply has told the Stat of a znode that a node stands for. */
 typedef void (*znode_answered_fn)(struct fs *fs, struct znode *znode);
+/* A getACL has shown another type, mode, owner or group, which no notice has reported. */
+typedef void (*znode_attrs_fn)(struct fs *fs, struct znode *znode);
 /* The kernel begins to hold the znode's node. */
 typedef void (*znode_held_fn)(struct fs *fs, struct znode *znode);
 
@@ -194,6 +199,7 @@ struct znode_cache {
 	size_t arming_count;           /* questions in flight that only arm watches */
 	znode_seen_fn on_seen;         /* one_shot: runs for each reply, before those who asked */
 	znode_held_fn on_held;         /* one_shot */
+	znode_attrs_fn on_attrs;       /* or NULL */
 	znode_answered_fn on_answered; /* runs after on_seen, before those who asked; or NULL */
 };
 

@@ -46,10 +46,15 @@ static void warn_if_malformed(struct fs *fs, const struct znode *znode, struct b
 			 : "; further such znodes are not logged");
 }
 
+static bool is_private(const struct attrs *attrs)
+{
+	return (attrs->has & ATTRS_MODE) && !(attrs->mode & 0004);
+}
+
 static void warn_if_exposed(struct fs *fs, const struct znode *znode)
 {
-	if (fs->znodes.warned_of_exposure || !(znode->attrs.has & ATTRS_MODE) ||
-	    (znode->attrs.mode & 0004) || !protect_is_public(&znode->acl.list))
+	if (fs->znodes.warned_of_exposure || !is_private(&znode->attrs) ||
+	    !protect_is_public(&znode->acl.list))
 		return;
 	fs->znodes.warned_of_exposure = true;
 	log_warn("attributes",
@@ -76,13 +81,43 @@ static void list_by_hash(struct fs *fs, struct znode *znode)
 		   bytes_of(&znode->acl.hash, sizeof(hash)));
 }
 
+/* Clients that do not know the entry remove it with every setACL. That must not reveal a secret. */
+static void keep_private(struct znode *znode)
+{
+	if (!znode->attrs_are_lost)
+		log_warn(
+			"attributes",
+			"%s: a setACL has removed its mode %04o, so other mounts may let all users "
+			"read it; run chmod on this mount to store the mode again",
+			znode->path, (unsigned)znode->attrs.mode);
+	znode->attrs_are_lost = true;
+	znode->attrs.has &= ATTRS_ACCESS;
+}
+
+static void take_attrs(struct fs *fs, struct znode *znode, struct bytes text, zxid_t czxid)
+{
+	bool was_private = znode->attrs_czxid == czxid && is_private(&znode->attrs);
+	struct attrs attrs = {0};
+
+	if (!attrs_parse(text, &attrs))
+		warn_if_malformed(fs, znode, text);
+	znode->attrs_czxid = czxid;
+	znode->attrs_are_raised = false;
+	if (was_private && !(attrs.has & ATTRS_MODE)) {
+		keep_private(znode);
+		return;
+	}
+	znode->attrs = attrs;
+	znode->attrs_are_lost = false;
+	warn_if_exposed(fs, znode);
+}
+
 static void take(struct fs *fs, struct znode *znode, const struct zk_acls *acls,
 		 const struct zk_stat *stat)
 {
 	size_t size = bytes_size(acls->encoded);
 	void *memory = mem_dup(acls->encoded.data, size);
 	struct zk_acls list = {acls->count, bytes_of(memory, size)};
-	struct bytes text = attrs_text_of(&list);
 
 	znode_acl_drop(&fs->znodes, znode);
 	list_by_hash(fs, znode);
@@ -92,11 +127,20 @@ static void take(struct fs *fs, struct znode *znode, const struct zk_acls *acls,
 	znode->acl.is_known = true;
 	znode->acl.czxid = stat->czxid;
 	znode->acl.aversion = stat->aversion;
-	znode->attrs = (struct attrs){0};
-	if (attrs_parse(text, &znode->attrs))
-		warn_if_exposed(fs, znode);
-	else
-		warn_if_malformed(fs, znode, text);
+	take_attrs(fs, znode, attrs_text_of(&list), stat->czxid);
+}
+
+static void take_response(struct fs *fs, struct znode *znode,
+			  const struct zk_get_acl_response *response)
+{
+	bool is_comparable = znode->attrs_czxid && znode->attrs_czxid == response->stat.czxid &&
+			     !znode->attrs_are_raised;
+	struct attrs before = znode->attrs;
+
+	take(fs, znode, &response->acls, &response->stat);
+	if (is_comparable && (attrs_differences(&before, &znode->attrs) & ATTRS_ACCESS) &&
+	    fs->znodes.on_attrs)
+		fs->znodes.on_attrs(fs, znode);
 }
 
 static void take_refusal(struct fs *fs, struct znode *znode)
@@ -115,14 +159,14 @@ static void on_reply(const struct zk_reply *reply, void *data)
 	struct znode *znode = asking->znode;
 	struct zk_get_acl_response response;
 
+	znode->acl.is_asked = false;
 	if (reply->outcome == ZK_OUTCOME_LATE)
 		client_abandon(fs->client, asking->id);
 	else if (reply_acl(reply, &response) == 0)
-		take(fs, znode, &response.acls, &response.stat);
+		take_response(fs, znode, &response);
 	else if (reply->outcome == ZK_OUTCOME_REPLIED && reply->code == ZK_NOAUTH)
 		take_refusal(fs, znode);
 	/* The question that follows reports any other failure. */
-	znode->acl.is_asked = false;
 	znode_unuse(fs, znode);
 	free(asking);
 }

@@ -300,13 +300,7 @@ void change_disconnected(struct fs *fs)
 {
 	compare_interrupted(fs->change->compare);
 	/* Only attributes, which takes no lock; cached names end by their lifetimes. */
-	for (struct map_entry *at = map_first(&fs->nodes.by_id); at;
-	     at = map_next(&fs->nodes.by_id, at)) {
-		struct node *node = map_item(at, struct node, by_id);
-
-		if (node_is_live(node))
-			inval_inode(fs, node->nodeid);
-	}
+	inval_all_inodes(fs);
 }
 
 void change_went_back(struct fs *fs)
@@ -360,6 +354,7 @@ struct change *change_new(struct fs *fs)
 	map_init(&change->own);
 	change->compare = compare_new(fs, on_difference, fs);
 	change->moves = moves_new(fs);
+	fs->znodes.on_attrs = change_raise_found_attrs;
 	fs->znodes.on_answered = former_answered;
 	return change;
 }

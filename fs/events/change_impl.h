@@ -56,6 +56,8 @@ void change_raise(struct fs *fs, enum zk_event_type type, struct bytes path, str
 
 /* Another mount has changed the stored attributes of path. */
 void change_raise_attrs(struct fs *fs, struct bytes path);
+/* A znode_attrs_fn: the same, where the cache has the new attributes already. */
+void change_raise_found_attrs(struct fs *fs, struct znode *znode);
 
 void change_tell_observer(struct fs *fs, enum zk_event_type type, struct bytes path, zxid_t zxid);
 

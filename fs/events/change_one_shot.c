@@ -168,6 +168,57 @@ void change_one_shot_held(struct fs *fs, struct znode *znode)
 		znode_get(fs, bytes_of_text(znode->path), ZNODE_CHILDREN, on_list, fs);
 }
 
+/*
+ * The notice of a chmod fires only a child watch. A directory with entries gets none, because it
+ * would be listed after each of its changes.
+ */
+static bool needs_child_watch(struct fs *fs, const struct znode *znode)
+{
+	bool has_entries = znode->stat.num_children > 0 &&
+			   !((znode->attrs.has & ATTRS_TYPE) && znode->attrs.type == ATTRS_FILE);
+
+	return fs->options->posix && !has_entries && !znode->refused &&
+	       is_watched_by_name(fs, bytes_of_text(znode->path));
+}
+
+static void on_first_attrs(void *data, int32_t code, int error, struct znode *znode)
+{
+	if (code == ZK_OK && znode->stat.aversion > 0)
+		change_raise_found_attrs(data, znode);
+}
+
+/* The cache reports changed attributes by itself, unless it has dropped the old ones. */
+static void look_for_chmod(struct fs *fs, struct bytes path)
+{
+	struct znode *znode = znode_use(fs, path);
+
+	if (needs_child_watch(fs, znode) && znode->attrs_czxid)
+		znode_refresh(fs, path, ZNODE_CHILDREN);
+	else if (needs_child_watch(fs, znode))
+		znode_get(fs, path, ZNODE_CHILDREN, on_first_attrs, fs);
+	znode_unuse(fs, znode);
+}
+
+static void watch_attrs(struct fs *fs, const struct znode *znode)
+{
+	struct bytes path = bytes_of_text(znode->path);
+
+	if (fs->options->posix && !znode->acl.is_known && znode->attrs_czxid)
+		znode_refresh_acl(fs, path);
+	if (!(znode->armed & ZNODE_CHILD_WATCH) && needs_child_watch(fs, znode))
+		znode_refresh(fs, path, ZNODE_CHILDREN);
+}
+
+/* The next list would not show this if the name has been created again by then. */
+static void take_deleted_name(struct fs *fs, struct bytes path)
+{
+	const struct announced *parent = announced_of_parent(fs, path);
+
+	if (parent && announced_has(parent, zk_path_name(path)) &&
+	    !change_own_find(fs->change, path))
+		tell_deleted(fs, path);
+}
+
 /* ---- what the kernel holds ---- */
 
 static void see_live(struct fs *fs, struct znode *znode, unsigned parts)
@@ -257,6 +308,8 @@ void change_one_shot_seen(struct fs *fs, struct znode *znode, unsigned parts)
 	znode->changed_after = 0;
 	if (is_live && (parts & ZNODE_CHILDREN))
 		arm_names(fs, znode);
+	if (parts != 0)
+		watch_attrs(fs, znode);
 }
 
 static unsigned watches_used_up(enum zk_event_type type)
@@ -285,11 +338,16 @@ static void look(struct fs *fs, enum zk_event_type type, struct bytes path)
 void change_one_shot_event(struct fs *fs, enum zk_event_type type, struct bytes path)
 {
 	look(fs, type, path);
-	if (type != ZK_EVENT_NODE_DATA_CHANGED || !is_watched_by_name(fs, path) ||
-	    is_left_to_own(fs, path))
+	if (!is_watched_by_name(fs, path))
 		return;
-	znode_arm(fs, path);
-	znode_peek(fs, path)->changed = true;
+	if (type == ZK_EVENT_NODE_CHILDREN_CHANGED) {
+		look_for_chmod(fs, path);
+	} else if (type == ZK_EVENT_NODE_DELETED) {
+		take_deleted_name(fs, path);
+	} else if (type == ZK_EVENT_NODE_DATA_CHANGED && !is_left_to_own(fs, path)) {
+		znode_arm(fs, path);
+		znode_peek(fs, path)->changed = true;
+	}
 }
 
 void change_one_shot_look_again(struct fs *fs, struct bytes path)

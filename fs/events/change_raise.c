@@ -189,19 +189,37 @@ void change_raise_value(struct fs *fs, struct bytes path)
 		inject_modified_name(fs, dir, path);
 }
 
-void change_raise_attrs(struct fs *fs, struct bytes path)
+static void take_attrs(struct fs *fs, struct bytes path)
 {
 	const struct node *nodes[] = {node_of_path(fs, path),
 				      node_of_key(fs, NODE_DATA, path, NULL)};
 	struct node *dir = fs_is_root(fs, path) ? NULL : live_dir(fs, zk_path_parent(path));
 
-	znode_forget(fs, path, ZNODE_ACL);
 	for (size_t i = 0; i < sizeof(nodes) / sizeof(nodes[0]); i++) {
 		if (nodes[i])
 			inval_inode(fs, nodes[i]->nodeid);
 	}
 	if (dir && fs->options->posix)
 		inject_attrs(fs, dir, path);
+}
+
+void change_raise_attrs(struct fs *fs, struct bytes path)
+{
+	struct znode *znode = znode_peek(fs, path);
+
+	if (znode)
+		znode->attrs_are_raised = true;
+	znode_forget(fs, path, ZNODE_ACL);
+	take_attrs(fs, path);
+}
+
+void change_raise_found_attrs(struct fs *fs, struct znode *znode)
+{
+	struct node *node = node_of_key(fs, NODE_FILE, bytes_of_text(znode->path), NULL);
+
+	if (node && node->is_link != node_shows_link(fs, znode))
+		change_check_type(fs, node);
+	take_attrs(fs, bytes_of_text(znode->path));
 }
 
 /* The kernel cannot replace the inode of the root, so it stays while its znode comes and goes. */

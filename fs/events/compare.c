@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "fs/core/fs.h"
+#include "fs/events/change_impl.h"
 #include "fs/events/inject.h"
 #include "src/base/list.h"
 #include "src/base/mem.h"
@@ -328,7 +329,17 @@ static bool is_changed(const struct item *item, const struct zk_stat *stat)
 	       !has_event(compare, ZK_EVENT_NODE_DATA_CHANGED, path);
 }
 
-static void compare_name(const struct item *item, int32_t code, const struct znode *znode)
+/*
+ * A setACL has no zxid, so only the trace of its notice (fs/core/witness.h) dates it. A lock or a
+ * child leaves the same trace, and an ephemeral has none.
+ */
+static bool may_have_new_attrs(const struct compare *compare, const struct znode *znode)
+{
+	return znode->stat.aversion > 0 && znode->attrs.has &&
+	       (znode->stat.pzxid > compare->seen_zxid || znode->stat.ephemeral_owner);
+}
+
+static void compare_name(const struct item *item, int32_t code, struct znode *znode)
 {
 	struct compare *compare = item->compare;
 	struct bytes path = bytes_of_text(item->path);
@@ -338,6 +349,8 @@ static void compare_name(const struct item *item, int32_t code, const struct zno
 	if (znode->stat.czxid <= compare->seen_zxid) {
 		if (is_changed(item, &znode->stat))
 			tell(compare, ZK_EVENT_NODE_DATA_CHANGED, item->path);
+		if (may_have_new_attrs(compare, znode))
+			change_raise_found_attrs(compare->fs, znode);
 		return;
 	}
 	if (is_made_by_us(compare, path, &znode->stat) ||

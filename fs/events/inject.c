@@ -149,10 +149,31 @@ const struct commands *inject_commands(const struct fs *fs)
 
 /* ---- performing ---- */
 
+/*
+ * On a local disk only a rename gives a link another target, so watchers wait for IN_MOVED_TO. The
+ * command of a recognized mv follows that of its MODIFIED.
+ */
+static bool lacks_move(const struct command *command)
+{
+	const struct command *next;
+
+	if (command->kind != COMMAND_MODIFIED || !command->is_sent || !command->node->is_link ||
+	    !command->node->attached || strcmp(command->node->path, command->path) != 0)
+		return false;
+	if (command->link.next == &command->queue->commands)
+		return true;
+	next = list_item(command->link.next, struct command, link);
+	return (next->kind != COMMAND_MOVED && next->kind != COMMAND_ARRIVAL) ||
+	       strcmp(next->path, command->path) != 0;
+}
+
 static void command_done(struct inject *inject, struct command *command)
 {
 	struct command *arrival = command->kind == COMMAND_MOVED ? command->pair : NULL;
 
+	if (lacks_move(command))
+		inject_moved(inject->fs, NULL, BYTES_NULL, command->dir,
+			     bytes_of_text(command->path), false);
 	/* The type was asked for before the kernel had the node, and may have changed since. */
 	if (command->kind != COMMAND_REVEAL && command->node && command->node->attached)
 		change_check_type(inject->fs, command->node);

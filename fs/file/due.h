@@ -19,7 +19,7 @@
 /* True: the change is due now, or needs no server because the file is unlinked. */
 bool due_defer(struct node *node, const struct viewer *caller, const struct attrs *change);
 
-/* The caller writes. Unless that is root, the setuid and setgid bits go with the commit. */
+/* The caller writes or truncates. Unless that is root, the commit clears setuid and setgid. */
 void due_clear_setuid(struct handle *handle, const struct viewer *caller);
 
 /* These fields are no longer due: a later change replaces them. */

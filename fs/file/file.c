@@ -292,6 +292,8 @@ static void edit_now(struct operation *operation, int error)
 		return;
 	}
 	touch(handle);
+	if (!error)
+		due_clear_setuid(handle, &operation->request->caller);
 	if (!error && (handle->content.synchronous || operation->synchronous))
 		commit_then(operation, answer_committed);
 	else
@@ -630,6 +632,8 @@ static void on_settled(void *data, int error)
 		operation = operation_new(request, handle);
 		operation->attr = true;
 		error = -content_truncate(&handle->content, truncation.size);
+		if (!error)
+			due_clear_setuid(handle, &request->caller);
 		handle_changed(handle);
 		if (error)
 			on_truncated(operation, error);

@@ -21,6 +21,7 @@
 #include "fs/events/inject.h"
 #include "fs/file/access.h"
 #include "fs/file/commit.h"
+#include "fs/file/due.h"
 #include "fs/file/settle.h"
 #include "src/base/assert.h"
 #include "src/base/log.h"
@@ -191,6 +192,8 @@ static void answer(struct opening *opening, int flags)
 		taken = request_reply_create(opening->request, opening->node, &opening->fi);
 	else
 		taken = request_reply_open(opening->request, &opening->fi);
+	if (taken && (flags & O_TRUNC) && !opening->creates)
+		due_clear_setuid(handle, &handle->viewer);
 	if (!taken)
 		untake(handle);
 	else if (handle->hidden && !opening->creates)

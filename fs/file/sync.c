@@ -1,5 +1,6 @@
 #include "fs/file/sync.h"
 
+#include "fs/core/inval.h"
 #include "fs/core/reply.h"
 #include "fs/file/access.h"
 #include "fs/file/file.h"
@@ -10,6 +11,7 @@ void sync_forget_acls(struct fs *fs)
 {
 	access_forget_all(fs);
 	znode_check_again(fs);
+	inval_all_inodes(fs);
 }
 
 /* The events of all earlier changes have come before the reply. */

@@ -137,6 +137,18 @@ static void on_stat(void *data, int32_t code, int error, struct znode *znode)
 	query_end(query);
 }
 
+/* A sync does not wait for the notifier, which would find a changed type a moment later. */
+static void on_shown(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct query *query = data;
+	struct node *node = query->node;
+
+	if (code == ZK_OK && node->attached && is_same_znode(node, znode) &&
+	    !change_is_of_value(query->request->fs, node, znode))
+		code = ZK_NONODE;
+	on_stat(query, code, error, znode);
+}
+
 static void give_as_known(struct request *request, int error)
 {
 	struct query *query = request->data;
@@ -185,8 +197,12 @@ void attr_get(struct request *request, struct node *node)
 			get_gone(request, node);
 		return;
 	}
-	znode_get(request->fs, bytes_of_text(node->path), ZNODE_STAT, on_stat,
-		  query_begin(request, node));
+	if ((node->kind == NODE_FILE && !node->file) || node->is_empty_dir)
+		znode_get_shown(request->fs, bytes_of_text(node->path), on_shown,
+				query_begin(request, node));
+	else
+		znode_get(request->fs, bytes_of_text(node->path), ZNODE_STAT, on_stat,
+			  query_begin(request, node));
 }
 
 /* ---- setattr ---- */

@@ -172,6 +172,21 @@ static void distrust_acl(struct fs *fs, struct bytes path)
 
 /* ---- looking at source and target ---- */
 
+/* Whether mounts with posix would let more users read the value under the target's attributes. */
+static bool would_reveal(const struct renaming *renaming, const struct attrs *of_target)
+{
+	struct fs_options options = *renaming->fs->options;
+	struct attrs source;
+	struct attrs target;
+
+	if (!options.posix && !(renaming->attrs.has & ATTRS_MODE))
+		return false;
+	options.posix = true;
+	source = attrs_shown(&renaming->attrs, ATTRS_FILE, &options);
+	target = attrs_shown(of_target, ATTRS_FILE, &options);
+	return attrs_add_readers(&source, &target);
+}
+
 static void compare_attrs(struct renaming *renaming, const struct znode *znode)
 {
 	const struct fs_options *options = renaming->fs->options;
@@ -183,7 +198,8 @@ static void compare_attrs(struct renaming *renaming, const struct znode *znode)
 
 	/* A target whose ACL is hidden can't be created again with it. */
 	renaming->target_differs =
-		options->posix && !znode->acl.is_refused && attrs_differences(&source, &target);
+		!znode->acl.is_refused && (options->posix ? attrs_differences(&source, &target) != 0
+							  : would_reveal(renaming, &znode->attrs));
 }
 
 static void on_target(void *data, int32_t code, int error, struct znode *znode)
@@ -219,13 +235,9 @@ static void on_target_settled(void *data, int error)
 /* .data has the mode of its directory, and is no link. */
 static int check_data_target(const struct renaming *renaming)
 {
-	const struct fs_options *options = renaming->fs->options;
-	struct attrs source = attrs_shown(&renaming->attrs, ATTRS_FILE, options);
-	struct attrs target = attrs_shown(&renaming->to_dir->attrs, ATTRS_FILE, options);
-
 	if (renaming->source && renaming->source->is_link)
 		return EPERM;
-	return options->posix && attrs_add_readers(&source, &target) ? EACCES : 0;
+	return would_reveal(renaming, &renaming->to_dir->attrs) ? EACCES : 0;
 }
 
 static void look_at_target(struct renaming *renaming)

@@ -101,6 +101,10 @@ void inval_inode(struct fs *fs, uint64_t nodeid)
 {
 }
 
+void inval_all_inodes(struct fs *fs)
+{
+}
+
 void inval_entry(struct fs *fs, uint64_t parent_nodeid, const char *shown)
 {
 }
