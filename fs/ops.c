@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "fs/core/pause.h"
 #include "fs/core/request.h"
 #include "fs/events/former.h"
 #include "fs/events/inject.h"
@@ -201,16 +202,20 @@ static void op_link(fuse_req_t fuse, fuse_ino_t nodeid, fuse_ino_t to_parent, co
 
 /* ---- attributes ---- */
 
+static void getattr_when_ready(struct request *request, struct node *node)
+{
+	if (former_holds_back(request, node))
+		pause_request(request, node, getattr_when_ready);
+	else
+		attr_get(request, node);
+}
+
 static void op_getattr(fuse_req_t fuse, fuse_ino_t nodeid, struct fuse_file_info *fi)
 {
 	struct node *node = node_or_refuse(fuse, nodeid);
-	struct request *request;
 
-	if (!node || inject_takes_attr(fs_of(fuse), fuse, node))
-		return;
-	request = request_begin(fs_of(fuse), fuse);
-	if (!former_holds_back(request, node, attr_get))
-		attr_get(request, node);
+	if (node && !inject_takes_attr(fs_of(fuse), fuse, node))
+		getattr_when_ready(request_begin(fs_of(fuse), fuse), node);
 }
 
 static void op_setattr(fuse_req_t fuse, fuse_ino_t nodeid, struct stat *attr, int to_set,

@@ -95,6 +95,7 @@ SH_TESTS = \
 	%D%/t3210-end-of-mount.sh \
 	%D%/t3220-made-anew.sh \
 	%D%/t3225-removed-root.sh \
+	%D%/t3226-removed-names.sh \
 	%D%/t3230-watch-nodes.sh \
 	%D%/t3240-containers.sh \
 	%D%/t3250-locks.sh \

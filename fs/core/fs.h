@@ -97,6 +97,9 @@
  *	past_ops     takes those for .zkfs/at and .zkfs/since out first: fs/past/past.h
  *	request      a FUSE request, from its arrival to the end of its work
  *	retry        which system calls the kernel is repeating after ESTALE
+ *	call         which system call has caused a request
+ *	pause        handles a request again a moment later
+ *	gone         answers requests for what another client has removed
  *	reply        what the reply of a server says
  *	namespace    lookup, create, mknod, mkdir, unlink, rmdir
  *	rename.c     rename of a file

@@ -4,6 +4,7 @@ fs_libfs_a_SOURCES += \
 	%D%/attr_store.c %D%/attr_store.h \
 	%D%/attrs.c %D%/attrs.h \
 	%D%/birth.c %D%/birth.h \
+	%D%/call.c %D%/call.h \
 	%D%/credentials.c %D%/credentials.h \
 	%D%/fs.h \
 	%D%/inval.c %D%/inval.h \
@@ -12,6 +13,7 @@ fs_libfs_a_SOURCES += \
 	%D%/node.c %D%/node.h \
 	%D%/node_znode.c \
 	%D%/options.c %D%/options.h \
+	%D%/pause.c %D%/pause.h \
 	%D%/place.c %D%/place.h \
 	%D%/protect.c %D%/protect.h \
 	%D%/reply.c %D%/reply.h \

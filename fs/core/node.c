@@ -83,6 +83,7 @@ static void node_release(struct fs *fs, struct node *node)
 {
 	node_leave_formers(fs, node);
 	list_remove(&node->cached_link);
+	list_remove(&node->detached_link);
 	value_drop(node->remains);
 	free(node->path);
 	free(node->key);
@@ -96,6 +97,8 @@ static void attach(struct fs *fs, struct node *node)
 
 	node->key = make_key(node->kind, path, &node->mode);
 	node->attached = true;
+	node->is_removed = false;
+	list_remove(&node->detached_link);
 	if (node_has_znode(node))
 		node->znode = znode_use(fs, path);
 	map_insert(&fs->nodes.by_key, &node->by_key, bytes_of_text(node->key));
@@ -106,6 +109,8 @@ static void detach(struct fs *fs, struct node *node)
 	if (!node->attached)
 		return;
 	node->attached = false;
+	if (node->lookup_count > 0)
+		list_append(&fs->nodes.detached, &node->detached_link);
 	map_remove(&fs->nodes.by_key, &node->by_key);
 	if (node->znode)
 		znode_unuse(fs, node->znode);
@@ -134,6 +139,7 @@ static struct node *make_detached(struct fs *fs, uint64_t nodeid, enum node_kind
 	else
 		node->ino = node_ino(kind, path, czxid);
 	list_init(&node->unborn);
+	list_init(&node->detached_link);
 	list_init(&node->cached_link);
 	list_init(&node->former_link);
 	node->path = bytes_dup(path);
@@ -169,6 +175,7 @@ void node_table_init(struct fs *fs)
 	map_init(&fs->nodes.by_id);
 	map_init(&fs->nodes.by_key);
 	list_init(&fs->nodes.cached);
+	list_init(&fs->nodes.detached);
 	fs->nodes.nodeid_next = NODEID_FIRST;
 	node_hold(make_node(fs, FUSE_ROOT_ID, NODE_DIR, bytes_of_text(fs->root_path), NULL, 0));
 }

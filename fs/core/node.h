@@ -33,8 +33,7 @@ struct value;
  *     gets a new node; the old one is detached.
  *  4. A detached node has no name any more: its znode is gone, was created anew
  *     (another czxid), was replaced by a mv (fs/events/former.h), or is shown as another type.
- *     Operations on it are ENOENT or
- *     ESTALE, except for open handles and for rmdir of a former directory.
+ *     fs/names/gone.h says what operations on it return.
  *  5. The root is never detached and has no czxid. It stands for any znode at its path, and
  *     keeps its last attributes while there is none.
  */
@@ -93,12 +92,13 @@ struct node {
 	struct attrs attrs;  /* the stored ones that came with stat; of an unborn file, its first */
 	struct attrs due;    /* set here, and stored by the next commit (fs/file/due.h) */
 	bool is_link;
-	zxid_t cached_mzxid;     /* of the attributes that the kernel may have cached; 0: none */
-	msec_t cached_until_ms;  /* loop time until which the kernel needs no request for stat */
-	struct list cached_link; /* in node_table.cached */
-	struct attrs shown;      /* the mode, owner and group that the kernel got last */
-	unsigned shown_count;    /* of the replies with attributes */
-	struct file *file;       /* or NULL; it holds the node (fs/file/file.h) */
+	zxid_t cached_mzxid;       /* of the attributes that the kernel may have cached; 0: none */
+	msec_t cached_until_ms;    /* loop time until which the kernel needs no request for stat */
+	struct list cached_link;   /* in node_table.cached */
+	struct attrs shown;        /* the mode, owner and group that the kernel got last */
+	unsigned shown_count;      /* of the replies with attributes */
+	struct list detached_link; /* in node_table.detached */
+	struct file *file;         /* or NULL; it holds the node (fs/file/file.h) */
 	const struct file_ops *file_ops; /* set while there is a file */
 	unsigned locked_dir; /* unanswered requests whose callers hold the lock of this directory */
 	unsigned locked_inode;
@@ -109,10 +109,12 @@ struct node {
 	unsigned move_count;    /* by own renames */
 	uint64_t successor;     /* the nodeid that its handles went to (file_move), or 0 */
 	bool is_replaced;       /* its handles show another file, whose attributes it has */
+	bool is_unlinked;       /* through this mount, so the kernel has dropped its name */
+	bool is_removed;        /* by another client, and no target of a rename came before */
 	bool is_misplaced;      /* the kernel has it under another file's name (rename.c) */
 	unsigned running_count; /* handles that execve(2) has opened, or is opening */
 	/* See fs/events/former.h. */
-	uint64_t stale_until; /* NODE_DIR: the inval_done_count that ends a former's name; or 0 */
+	uint64_t stale_until; /* NODE_DIR: the inval_done_count that ends an old name; or 0 */
 	bool is_former;
 	struct value *remains;   /* the value that its handles had last; or NULL */
 	struct znode *former_of; /* in use; NULL: its changes are not raised on this node */
@@ -124,7 +126,8 @@ struct node {
 struct node_table {
 	struct map by_id;
 	struct map by_key;
-	struct list cached; /* the nodes whose attributes the kernel may have cached */
+	struct list cached;   /* the nodes whose attributes the kernel may have cached */
+	struct list detached; /* the live nodes that were detached since the last sync */
 	uint64_t nodeid_next;
 };
 
@@ -168,6 +171,12 @@ struct node *node_of_znode(struct fs *fs, const struct znode *znode);
 
 /* The node of path no longer fits its znode: detach it, so that the kernel looks it up again. */
 void node_retyped(struct fs *fs, struct bytes path);
+
+/*
+ * For a sync: make the kernel drop the names of detached nodes, without waiting for the notifier.
+ * Calls such as rename(2) check the type of a cached name and never ask the mount.
+ */
+void node_drop_old_names(struct fs *fs);
 
 void node_hold(struct node *node);
 void node_drop(struct fs *fs, struct node *node);

@@ -34,18 +34,40 @@ struct node *node_of_znode(struct fs *fs, const struct znode *znode)
 	return node_get(fs, kind, path, NULL, znode->stat.czxid);
 }
 
+/* Path walks wait for this where they can: see former_holds_back in fs/events/former.h. */
+static void drop_name(struct fs *fs, struct bytes path)
+{
+	struct node *parent = node_of_path_live(fs, zk_path_parent(path));
+	char shown[NAME_SIZE_MAX + 1];
+
+	if (!parent || !node_is_dir(parent))
+		return;
+	place_shown_name(fs, path, shown);
+	inval_entry(fs, parent->nodeid, shown);
+	if (fs->options->default_permissions) {
+		parent->stale_until = inval_queued_count(fs);
+		inval_inode(fs, parent->nodeid);
+	}
+}
+
 void node_retyped(struct fs *fs, struct bytes path)
 {
 	struct node *node = node_of_path(fs, path);
-	struct node *parent;
-	char shown[NAME_SIZE_MAX + 1];
 
 	if (!node || node_is_root(node))
 		return;
 	node_detach(fs, node);
-	parent = node_of_path_live(fs, zk_path_parent(path));
-	if (!parent)
-		return;
-	place_shown_name(fs, path, shown);
-	inval_entry(fs, parent->nodeid, shown);
+	drop_name(fs, path);
+}
+
+void node_drop_old_names(struct fs *fs)
+{
+	list_for_each_safe (&fs->nodes.detached, at) {
+		const struct node *node = list_item(at, struct node, detached_link);
+		struct bytes path = bytes_of_text(node->path);
+
+		list_remove(at);
+		if (node_is_live(node) && !node->is_unlinked && !node_of_path_live(fs, path))
+			drop_name(fs, path);
+	}
 }

@@ -41,3 +41,30 @@ void retry_end(struct retries *retries, pid_t thread)
 	if (note)
 		drop(retries, note);
 }
+
+void retry_note_refusal(struct retries *retries, pid_t thread, uint64_t nodeid, msec_t now_ms)
+{
+	retries->refusals[retries->refusal_next] = (struct retry_refusal){thread, nodeid, now_ms};
+	retries->refusal_next = (retries->refusal_next + 1) % RETRY_REFUSALS_MAX;
+}
+
+unsigned retry_count_refusals(const struct retries *retries, pid_t thread, uint64_t nodeid)
+{
+	unsigned count = 0;
+
+	for (size_t i = 0; i < RETRY_REFUSALS_MAX; i++)
+		count += retries->refusals[i].thread == thread &&
+			 retries->refusals[i].nodeid == nodeid;
+	return count;
+}
+
+bool retry_was_refused_since(const struct retries *retries, pid_t thread, msec_t since_ms)
+{
+	for (size_t i = 0; i < RETRY_REFUSALS_MAX; i++) {
+		const struct retry_refusal *refusal = &retries->refusals[i];
+
+		if (refusal->nodeid && refusal->thread == thread && refusal->refused_ms >= since_ms)
+			return true;
+	}
+	return false;
+}

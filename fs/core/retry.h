@@ -1,7 +1,9 @@
 #ifndef FS_RETRY_H
 #define FS_RETRY_H
 
+#include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 #include <sys/types.h>
 
 #include "src/base/msec.h"
@@ -31,6 +33,8 @@ enum retry {
 /* Notes beyond that count or age are dropped, the oldest first. */
 enum { RETRY_COUNT_MAX = 1024, RETRY_MS_MAX = 10 * 1000 };
 
+enum { RETRY_REFUSALS_MAX = 256 };
+
 /* All zeros is empty. */
 struct retries {
 	struct retry_note {
@@ -39,10 +43,21 @@ struct retries {
 		msec_t begun_ms;
 	} notes[RETRY_COUNT_MAX]; /* oldest first */
 	size_t count;
+	/* The latest inodes that threads got ESTALE for (fs/names/gone.h), as a ring. */
+	struct retry_refusal {
+		pid_t thread;
+		uint64_t nodeid;
+		msec_t refused_ms;
+	} refusals[RETRY_REFUSALS_MAX];
+	size_t refusal_next;
 };
 
 void retry_begin(struct retries *retries, pid_t thread, enum retry retry, msec_t now_ms);
 enum retry retry_of(struct retries *retries, pid_t thread, msec_t now_ms);
 void retry_end(struct retries *retries, pid_t thread);
+
+void retry_note_refusal(struct retries *retries, pid_t thread, uint64_t nodeid, msec_t now_ms);
+unsigned retry_count_refusals(const struct retries *retries, pid_t thread, uint64_t nodeid);
+bool retry_was_refused_since(const struct retries *retries, pid_t thread, msec_t since_ms);
 
 #endif

@@ -320,6 +320,11 @@ void change_compare_all(struct fs *fs)
 	inject_resume(fs);
 }
 
+bool change_is_comparing(const struct fs *fs)
+{
+	return !compare_is_complete(fs->change->compare);
+}
+
 static void on_difference(void *data, enum zk_event_type type, struct bytes path)
 {
 	struct fs *fs = data;

@@ -532,6 +532,11 @@ void compare_begin(struct compare *compare)
 	ask_next(compare);
 }
 
+bool compare_is_complete(const struct compare *compare)
+{
+	return compare->complete;
+}
+
 void compare_deleted(struct compare *compare, struct bytes path)
 {
 	struct note *known = note_find(&compare->deleted, path);

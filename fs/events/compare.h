@@ -47,6 +47,9 @@ void compare_from(struct compare *compare, zxid_t zxid);
 /* The connection is back: compare. */
 void compare_begin(struct compare *compare);
 
+/* Whether no comparison is under way. */
+bool compare_is_complete(const struct compare *compare);
+
 /*
  * An own write of path has become a txn (kind as in fs/events/change.h): an answer that
  * shows it is no difference. stat has the zxids of what was made; NULL where

@@ -5,8 +5,6 @@
 #include "fs/core/request.h"
 #include "fs/core/witness.h"
 #include "fs/events/inject.h"
-#include "src/base/mem.h"
-#include "src/zk/path.h"
 
 static size_t count_formers(const struct znode *znode)
 {
@@ -20,7 +18,6 @@ static size_t count_formers(const struct znode *znode)
 /* False: nothing is open that has to be kept. */
 static bool retire(struct fs *fs, struct node *node, zxid_t zxid)
 {
-	struct node *dir = node_of_path_live(fs, zk_path_parent(bytes_of_text(node->path)));
 	struct znode *znode = node->znode;
 
 	if (!node->file || !node->file_ops->replaced(node, zxid))
@@ -33,10 +30,6 @@ static bool retire(struct fs *fs, struct node *node, zxid_t zxid)
 	}
 	node_retyped(fs, bytes_of_text(node->path));
 	inval_inode(fs, node->nodeid);
-	if (dir && fs->options->default_permissions) {
-		dir->stale_until = inval_queued_count(fs);
-		inval_inode(fs, dir->nodeid);
-	}
 	return true;
 }
 
@@ -88,67 +81,13 @@ void former_tell(struct fs *fs, enum zk_event_type type, struct bytes path)
 	znode_unuse(fs, znode);
 }
 
-/* ---- waiting until the kernel has forgotten the name ---- */
-
-struct wait {
-	uv_timer_t timer;
-	struct request *request; /* held */
-	struct node *dir;        /* held */
-	uint64_t until;
-	void (*then)(struct request *request, struct node *dir);
-};
-
-static void end_wait(struct wait *wait)
+bool former_holds_back(const struct request *request, struct node *dir)
 {
-	struct request *request = wait->request;
+	const struct fs *fs = request->fs;
 
-	node_drop(request->fs, wait->dir);
-	request_drop(request);
-	uv_close((uv_handle_t *)&wait->timer, loop_free_data);
-}
-
-static void on_withdraw(struct request *request, int error)
-{
-	end_wait(request->data);
-}
-
-static void on_tick(uv_timer_t *timer)
-{
-	struct wait *wait = timer->data;
-	struct request *request = wait->request;
-	struct fs *fs = request->fs;
-
-	if (inval_done_count(fs) < wait->until &&
-	    loop_now_ms(fs->loop) - request->begun_ms < FORMER_WAIT_MS)
-		return;
 	/* Also after the longest wait: only one request for each replacement is slow then. */
-	if (wait->dir->stale_until == wait->until)
-		wait->dir->stale_until = 0;
-	request->on_withdraw = NULL;
-	wait->then(request, wait->dir);
-	end_wait(wait);
-}
-
-bool former_holds_back(struct request *request, struct node *dir,
-		       void (*then)(struct request *request, struct node *dir))
-{
-	struct fs *fs = request->fs;
-	struct wait *wait;
-
-	if (dir->stale_until && inval_done_count(fs) >= dir->stale_until)
+	if (dir->stale_until && (inval_done_count(fs) >= dir->stale_until ||
+				 loop_now_ms(fs->loop) - request->begun_ms >= FORMER_WAIT_MS))
 		dir->stale_until = 0;
-	if (!dir->stale_until)
-		return false;
-	wait = mem_alloc(sizeof(*wait));
-	*wait = (struct wait){
-		.request = request, .dir = dir, .until = dir->stale_until, .then = then};
-	request_hold(request);
-	node_hold(dir);
-	request->data = wait;
-	request->on_withdraw = on_withdraw;
-	/* Both calls fail only for a closed handle or without a callback. */
-	(void)uv_timer_init(&fs->loop->uv, &wait->timer);
-	wait->timer.data = wait;
-	(void)uv_timer_start(&wait->timer, on_tick, 1, 1);
-	return true;
+	return dir->stale_until != 0;
 }

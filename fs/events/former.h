@@ -40,11 +40,10 @@ void former_answered(struct fs *fs, struct znode *znode);
  * a directory before it looks at a name in it. So that request waits for the thread, though for at
  * most FORMER_WAIT_MS, because its caller may hold the lock too.
  *
- * True: then runs later. False: there is nothing to wait for.
+ * True: the request has to pause (fs/core/pause.h), and to ask again.
  */
 enum { FORMER_WAIT_MS = 200 };
-bool former_holds_back(struct request *request, struct node *dir,
-		       void (*then)(struct request *request, struct node *dir));
+bool former_holds_back(const struct request *request, struct node *dir);
 
 /* The znode at path has changed or is deleted, whoever did it: raise that on its former inodes. */
 void former_tell(struct fs *fs, enum zk_event_type type, struct bytes path);

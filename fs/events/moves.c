@@ -171,7 +171,10 @@ static bool continues_creating(const struct run *run, struct bytes path, zxid_t 
 static void take_deleted(struct moves *moves, struct bytes path, zxid_t zxid)
 {
 	struct run *run = &moves->run;
+	struct node *node = node_of_path(moves->fs, path);
 
+	if (node && (!run->target || run->zxid != zxid))
+		node->is_removed = true;
 	if (run->target && run->zxid == zxid) {
 		if (++run->deleted_count < run->count)
 			return;

@@ -1,7 +1,9 @@
 #include "fs/file/sync.h"
 
 #include "fs/core/inval.h"
+#include "fs/core/pause.h"
 #include "fs/core/reply.h"
+#include "fs/events/change.h"
 #include "fs/file/access.h"
 #include "fs/file/file.h"
 #include "src/zk/code.h"
@@ -14,12 +16,43 @@ void sync_forget_acls(struct fs *fs)
 	inval_all_inodes(fs);
 }
 
-/* The events of all earlier changes have come before the reply. */
+/* After a reconnection, the kernel's old names end with the comparison or with their lifetime. */
+static void await_comparison(struct request *request, struct node *root)
+{
+	struct fs *fs = request->fs;
+	msec_t lifetime_ms = zk_client_timeout_ms(client_session(fs->client)) / 3;
+
+	if (!request->answered && change_is_comparing(fs) &&
+	    loop_now_ms(fs->loop) - request->begun_ms < lifetime_ms) {
+		pause_request(request, root, await_comparison);
+		return;
+	}
+	node_drop_old_names(fs);
+	sync_forget_acls(fs);
+	request_reply_error(request, 0);
+}
+
+static void on_caught_up(struct request *request, const struct zk_reply *reply, void *data)
+{
+	await_comparison(request, node_find(request->fs, FUSE_ROOT_ID));
+}
+
+/*
+ * The events of all earlier changes have come before the reply. The event of a one-shot watch only
+ * causes a read, so one more read waits for the replies to those.
+ */
 static void finish(struct request *request, int error)
 {
-	if (!error)
-		sync_forget_acls(request->fs);
-	request_reply_error(request, error);
+	struct zk_request last;
+
+	if (error) {
+		request_reply_error(request, error);
+	} else if (request->fs->znodes.arming_count > 0) {
+		zk_request_exists(&last, bytes_of_text(request->fs->root_path), false);
+		request_submit(request, &last, on_caught_up, NULL);
+	} else {
+		on_caught_up(request, NULL, NULL);
+	}
 }
 
 /* A check that fails has gone through the quorum as well. */

@@ -5,10 +5,12 @@
 #include <sys/stat.h>
 
 #include "fs/core/attr_store.h"
+#include "fs/core/call.h"
 #include "fs/core/reply.h"
 #include "fs/events/change.h"
 #include "fs/file/due.h"
 #include "fs/file/file.h"
+#include "fs/names/gone.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
@@ -21,6 +23,8 @@ enum { PATIENCE_MS = 1000 };
 struct query {
 	struct request *request;
 	struct node *node;
+	struct attrs attrs; /* this and the next: of the node, when the query began */
+	unsigned shown_count;
 	struct value *value; /* touch */
 	struct attr_change change;
 };
@@ -31,6 +35,8 @@ static struct query *query_begin(struct request *request, struct node *node)
 
 	query->request = request;
 	query->node = node;
+	query->attrs = node->attrs;
+	query->shown_count = node->shown_count;
 	request_hold(request);
 	node_hold(node);
 	return query;
@@ -64,59 +70,18 @@ static bool has_same_type(const struct fs *fs, const struct node *node, const st
 	return node->kind != NODE_FILE || node->is_link == node_shows_link(fs, znode);
 }
 
-static enum retry retry_of_caller(const struct request *request)
-{
-	struct fs *fs = request->fs;
-
-	return retry_of(&fs->retries, request->caller.thread, loop_now_ms(fs->loop));
-}
-
-static void on_replacement(void *data, int32_t code, int error, struct znode *znode)
-{
-	struct query *query = data;
-	struct request *request = query->request;
-
-	/* A first try with O_CREAT needs ESTALE: with ENOENT the kernel would create nothing. */
-	if (code == ZK_NONODE && retry_of_caller(request) < RETRY_OF_OPEN)
-		error = ESTALE;
-	if (code == ZK_OK && (znode_is_shown_as_dir(request->fs, znode) ||
-			      !has_same_type(request->fs, query->node, znode)))
-		error = ESTALE;
-	if (error) {
-		retry_end(&request->fs->retries, request->caller.thread);
-		query_fail(query, error);
-		return;
-	}
-	if (!query->node->file)
-		node_take_stat(query->node, znode);
-	request_reply_attr(request, query->node);
-	query_end(query);
-}
-
-/* Show the file that has the name of a detached node now. */
-static void get_newest(struct request *request, struct node *node)
-{
-	znode_get_shown(request->fs, bytes_of_text(node->path), on_replacement,
-			query_begin(request, node));
-}
-
 /*
- * A znode that was deleted or made anew is no longer this inode. ESTALE makes the
- * kernel look the path up once more; a retry is shown the file that has the name now.
+ * The kernel discards the attributes in a reply if it got others meanwhile, such as those for the
+ * notifier. It would then let this caller enter a directory under its old mode.
  */
-static void get_gone(struct request *request, struct node *node)
+static bool would_keep_old_mode(const struct query *query, const struct znode *znode)
 {
-	struct fs *fs = request->fs;
+	const struct request *request = query->request;
 
-	if (node->kind != NODE_FILE || node->is_misplaced) {
-		request_reply_error(request, ESTALE);
-	} else if (retry_of_caller(request) == RETRY_NONE) {
-		retry_begin(&fs->retries, request->caller.thread, RETRY_PERHAPS,
-			    loop_now_ms(fs->loop));
-		request_reply_error(request, ESTALE);
-	} else {
-		get_newest(request, node);
-	}
+	return request->fs->options->default_permissions && request->caller.user != 0 &&
+	       query->node->kind == NODE_DIR && query->node->shown_count != query->shown_count &&
+	       (attrs_differences(&query->attrs, &znode->attrs) & ATTRS_ACCESS) &&
+	       call_of_thread(request->caller.thread) != CALL_ONCE;
 }
 
 static void on_stat(void *data, int32_t code, int error, struct znode *znode)
@@ -127,9 +92,10 @@ static void on_stat(void *data, int32_t code, int error, struct znode *znode)
 		code == ZK_NONODE || (!error && (!is_same_znode(node, znode) ||
 						 !has_same_type(query->request->fs, node, znode)));
 
-	/* An open file and the root show the attributes that they had. */
-	if (is_gone && !node->file && !node_is_root(node))
-		get_gone(query->request, node);
+	if (is_gone && !node_is_root(node))
+		gone_getattr(query->request, node);
+	else if (!error && would_keep_old_mode(query, znode))
+		request_reply_error(query->request, ESTALE);
 	else if (error && !is_gone)
 		request_reply_error(query->request, error);
 	else
@@ -184,17 +150,12 @@ void attr_get(struct request *request, struct node *node)
 		get_root(request, node);
 		return;
 	}
-	if (!node_has_znode(node) || node_is_unborn(node) || (!node->attached && node->file)) {
+	if (!node_has_znode(node) || node_is_unborn(node)) {
 		request_reply_attr(request, node);
 		return;
 	}
 	if (!node->attached) {
-		if (node->is_former)
-			get_newest(request, node);
-		else if (node->is_replaced)
-			request_reply_attr(request, node);
-		else
-			get_gone(request, node);
+		gone_getattr(request, node);
 		return;
 	}
 	if ((node->kind == NODE_FILE && !node->file) || node->is_empty_dir)
@@ -382,7 +343,7 @@ void attr_set(struct request *request, struct node *node, const struct stat *att
 		return;
 	}
 	if (!node->attached && !node->file && !node->is_former) {
-		request_reply_error(request, ESTALE);
+		gone_refuse(request, node);
 		return;
 	}
 	if (change.has)

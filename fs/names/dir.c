@@ -8,6 +8,7 @@
 #include "fs/core/name.h"
 #include "fs/core/place.h"
 #include "fs/file/file.h"
+#include "fs/names/gone.h"
 #include "fs/past/old.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
@@ -70,6 +71,7 @@ struct stream {
 	zxid_t czxid;        /* of the directory that was listed */
 	bool is_checked;     /* it is still there, though entries have gone */
 	bool is_checking;
+	bool has_moved; /* perhaps: entries are listed although their paths are gone */
 	bool was_read;
 	bool is_listing; /* counted in dir->lister_count */
 	bool released;
@@ -97,6 +99,7 @@ static void drop_entries(struct stream *stream)
 	stream->count = 0;
 	stream->asked = 0;
 	stream->error = 0;
+	stream->has_moved = false;
 	stream->generation++;
 }
 
@@ -296,7 +299,7 @@ void dir_open(struct request *request, struct node *dir, struct fuse_file_info *
 	struct opendir *opendir;
 
 	if (!dir->attached) {
-		request_reply_error(request, ESTALE);
+		gone_refuse(request, dir);
 		return;
 	}
 	stream = stream_new(request->fs, dir);
@@ -352,9 +355,10 @@ static void take_type(const struct fs *fs, struct entry *entry, struct bytes pat
 static void settle_entry(struct stream *stream, struct entry *entry, struct bytes path,
 			 int32_t code, int error, const struct znode *znode)
 {
-	if (code == ZK_NONODE) {
+	if (code == ZK_NONODE && !stream->has_moved) {
 		entry->state = ENTRY_GONE;
-	} else if (error == EACCES || (error == ETIMEDOUT && stream->fs->is_stale)) {
+	} else if (code == ZK_NONODE || error == EACCES ||
+		   (error == ETIMEDOUT && stream->fs->is_stale)) {
 		leave_untyped(entry, path);
 	} else if (error) {
 		entry->state = ENTRY_KNOWN;
@@ -570,14 +574,33 @@ static bool is_ready(struct stream *stream, struct reader *reader)
 	return true;
 }
 
+/* The directory may have been renamed, with all that it had when it was opened. */
+static void keep_all_entries(struct stream *stream)
+{
+	stream->has_moved = true;
+	for (size_t i = 0; i < stream->count; i++) {
+		struct entry *entry = &stream->entries[i];
+
+		if (entry->state == ENTRY_GONE)
+			leave_untyped(entry, bytes_of_text(entry->name));
+	}
+	/* Entries that are gone have extended the window, which bounds the nodes of an answer. */
+	list_for_each (&stream->readers, at) {
+		struct reader *reader = list_item(at, struct reader, link);
+
+		if (reader->end > (size_t)reader->offset + DIR_WINDOW_MAX)
+			reader->end = (size_t)reader->offset + DIR_WINDOW_MAX;
+	}
+}
+
 static void on_dir(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct stream *stream = data;
+	bool is_gone = code == ZK_NONODE || (!error && znode->stat.czxid != stream->czxid);
 
-	/* Not ENOENT: readdir(3) takes that for the end of the list. */
-	if (code == ZK_NONODE || (!error && znode->stat.czxid != stream->czxid))
-		error = ESTALE;
-	stream->error = error;
+	if (is_gone && !(code == ZK_NONODE && stream->dir->is_removed))
+		keep_all_entries(stream);
+	stream->error = is_gone ? 0 : error;
 	stream->is_checking = false;
 	stream->is_checked = true;
 	stream->asking--;
@@ -709,6 +732,12 @@ void dir_read(struct request *request, struct fuse_file_info *fi, size_t size, o
 	struct stream *stream = stream_of(fi);
 	struct rewinding *rewinding;
 
+	/* As on a local disk; readdir(3) takes ENOENT for the end of the list. */
+	if (offset == 0 && stream->was_read && !stream->dir->attached) {
+		set_listing(stream, false);
+		request_reply_error(request, ENOENT);
+		return;
+	}
 	if (offset > 0 || !stream->was_read || stream->dir->kind != NODE_DIR) {
 		begin_reading(stream, request, size, offset, is_plus);
 		return;

@@ -2,6 +2,7 @@ fs_libfs_a_SOURCES += \
 	%D%/attr.c %D%/attr.h \
 	%D%/audience.c %D%/audience.h \
 	%D%/dir.c %D%/dir.h \
+	%D%/gone.c %D%/gone.h \
 	%D%/link.c %D%/link.h \
 	%D%/namespace.c %D%/namespace.h \
 	%D%/rename.c %D%/rename_impl.h %D%/rename_multi.c \

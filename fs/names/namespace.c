@@ -13,6 +13,7 @@
 #include "fs/events/change.h"
 #include "fs/file/file.h"
 #include "fs/lock/lock.h"
+#include "fs/names/gone.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 #include "src/zk/path.h"
@@ -37,7 +38,7 @@ struct op {
 	struct node *made; /* held */
 	struct fuse_file_info fi;
 	int tries;
-	place_then_fn on_place;
+	place_then_fn on_place; /* NULL for a lookup */
 };
 
 static struct op *op_begin(struct request *request, struct node *dir, const char *shown)
@@ -68,7 +69,12 @@ static void op_end(struct op *op)
 
 static void op_fail(struct op *op, int error)
 {
-	request_reply_error(op->request, error);
+	if (error != ESTALE || op->dir->attached)
+		request_reply_error(op->request, error);
+	else if (op->on_place)
+		gone_refuse(op->request, op->dir);
+	else
+		gone_refuse_lookup(op->request, op->dir);
 	op_end(op);
 }
 
@@ -455,6 +461,7 @@ void namespace_unlinked(struct fs *fs, struct node *node)
 	if (!node)
 		return;
 	node_hold(node);
+	node->is_unlinked = true;
 	file_unlinked(node);
 	node_detach(fs, node);
 	node_drop(fs, node);

@@ -42,6 +42,7 @@
 #include "fs/core/place.h"
 #include "fs/core/protect.h"
 #include "fs/file/file.h"
+#include "fs/names/gone.h"
 #include "fs/names/namespace.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
@@ -441,6 +442,10 @@ void namespace_rename(struct request *request, struct node *dir, const char *sho
 	if (flags && flags != RENAME_NOREPLACE &&
 	    (flags != RENAME_EXCHANGE || !request->fs->options->posix)) {
 		request_reply_error(request, EINVAL);
+		return;
+	}
+	if (!dir->attached || !to_dir->attached) {
+		gone_refuse(request, dir->attached ? to_dir : dir);
 		return;
 	}
 	renaming = mem_zalloc(sizeof(*renaming));

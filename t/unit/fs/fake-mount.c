@@ -105,6 +105,11 @@ void inval_all_inodes(struct fs *fs)
 {
 }
 
+uint64_t inval_queued_count(const struct fs *fs)
+{
+	return 0;
+}
+
 void inval_entry(struct fs *fs, uint64_t parent_nodeid, const char *shown)
 {
 }

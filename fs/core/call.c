@@ -1,0 +1,85 @@
+#include "fs/core/call.h"
+
+#include <fcntl.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/syscall.h>
+#include <sys/utsname.h>
+
+enum { ARGUMENT_COUNT = 4 };
+
+/* Before Linux 5.7, the read waits for a lock that execve(2) holds while it waits for the mount. */
+static bool is_safe_to_read(void)
+{
+	struct utsname system;
+
+	return uname(&system) == 0 && strverscmp(system.release, "5.7") >= 0;
+}
+
+static enum call stat_with(unsigned long flags)
+{
+	return flags & AT_EMPTY_PATH ? CALL_ONCE : CALL_STAT;
+}
+
+static enum call classify(long number, const unsigned long arguments[ARGUMENT_COUNT])
+{
+	switch (number) {
+#ifdef SYS_fstat
+	case SYS_fstat:
+#endif
+	case SYS_fchdir:
+	case SYS_fanotify_mark:
+	case SYS_inotify_add_watch:
+		return CALL_ONCE;
+#ifdef SYS_stat
+	case SYS_stat:
+	case SYS_lstat:
+	case SYS_access:
+#endif
+	case SYS_faccessat:
+		return CALL_STAT;
+	case SYS_statx:
+		return stat_with(arguments[2]);
+#ifdef SYS_newfstatat
+	case SYS_newfstatat:
+#endif
+#ifdef SYS_faccessat2
+	case SYS_faccessat2:
+#endif
+		return stat_with(arguments[3]);
+	default:
+		return CALL_UNKNOWN;
+	}
+}
+
+/* The line is "running", or the decimal number of the call and its hexadecimal arguments. */
+static enum call parse(const char *line)
+{
+	unsigned long arguments[ARGUMENT_COUNT];
+	char *at;
+	long number = strtol(line, &at, 10);
+
+	if (at == line)
+		return CALL_PENDING;
+	for (int i = 0; i < ARGUMENT_COUNT; i++)
+		arguments[i] = strtoul(at, &at, 16);
+	return classify(number, arguments);
+}
+
+enum call call_of_thread(pid_t thread)
+{
+	char line[256];
+	char path[64];
+	enum call call;
+	FILE *file;
+
+	(void)snprintf(path, sizeof(path), "/proc/%d/syscall", (int)thread);
+	file = is_safe_to_read() ? fopen(path, "re") : NULL;
+	if (!file)
+		return CALL_UNKNOWN;
+	call = fgets(line, sizeof(line), file) ? parse(line) : CALL_UNKNOWN;
+	(void)fclose(file); /* nothing was written */
+	return call;
+}

@@ -1,0 +1,171 @@
+#include "fs/names/gone.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "fs/core/call.h"
+#include "fs/core/pause.h"
+#include "src/base/mem.h"
+#include "src/zk/code.h"
+
+/* A thread is taken to fall asleep, or to make its next request, within this time. */
+enum { THREAD_DELAY_MS = 1000 };
+
+/*
+ * One try can send two LOOKUPs, because the kernel ignores the error of the one that revalidates a
+ * cached name. So a thread holds an inode after two refusals, and other requests count twice.
+ */
+enum { WEIGHT_LOOKUP = 1, WEIGHT_TRY = 2 };
+
+/* A question about the znode that has the node's path now. */
+struct probe {
+	struct request *request; /* held */
+	struct node *node;       /* held */
+	unsigned weight;
+	enum call call;
+};
+
+static void probe_begin(const struct probe *probe, znode_then_fn then)
+{
+	request_hold(probe->request);
+	node_hold(probe->node);
+	znode_get_shown(probe->request->fs, bytes_of_text(probe->node->path), then,
+			mem_dup(probe, sizeof(*probe)));
+}
+
+static void probe_end(struct probe *probe)
+{
+	node_drop(probe->request->fs, probe->node);
+	request_drop(probe->request);
+	free(probe);
+}
+
+static msec_t now_ms(const struct request *request)
+{
+	return loop_now_ms(request->fs->loop);
+}
+
+/* ---- ESTALE or ENOENT ---- */
+
+static bool is_held(const struct request *request, const struct node *node)
+{
+	return (node->is_unlinked && node_is_dir(node)) ||
+	       retry_count_refusals(&request->fs->retries, request->caller.thread, node->nodeid) >=
+		       WEIGHT_TRY;
+}
+
+static void ask_for_retry(struct request *request, const struct node *node, unsigned weight)
+{
+	for (unsigned i = 0; i < weight; i++)
+		retry_note_refusal(&request->fs->retries, request->caller.thread, node->nodeid,
+				   now_ms(request));
+	request_reply_error(request, ESTALE);
+}
+
+/* If the path is free, ENOENT is right for every caller and saves the kernel's only retry. */
+static void on_path(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct probe *probe = data;
+
+	if (error)
+		request_reply_error(probe->request, error);
+	else
+		ask_for_retry(probe->request, probe->node, probe->weight);
+	probe_end(probe);
+}
+
+static void refuse(struct request *request, struct node *node, unsigned weight)
+{
+	if (is_held(request, node))
+		request_reply_error(request, ENOENT);
+	else
+		probe_begin(&(struct probe){.request = request, .node = node, .weight = weight},
+			    on_path);
+}
+
+void gone_refuse(struct request *request, struct node *node)
+{
+	refuse(request, node, WEIGHT_TRY);
+}
+
+void gone_refuse_lookup(struct request *request, struct node *dir)
+{
+	refuse(request, dir, WEIGHT_LOOKUP);
+}
+
+/* ---- the attributes of a file that nobody has open ---- */
+
+static enum retry retry_of_caller(const struct request *request)
+{
+	return retry_of(&request->fs->retries, request->caller.thread, now_ms(request));
+}
+
+static void on_replacement(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct probe *probe = data;
+	struct request *request = probe->request;
+	struct fs *fs = request->fs;
+
+	/* A first try with O_CREAT needs ESTALE: with ENOENT the kernel would create nothing. */
+	if (code == ZK_NONODE && probe->call != CALL_STAT &&
+	    retry_of_caller(request) < RETRY_OF_OPEN)
+		error = ESTALE;
+	if (code == ZK_OK && (znode_is_shown_as_dir(fs, znode) ||
+			      probe->node->is_link != node_shows_link(fs, znode)))
+		error = ESTALE;
+	if (error) {
+		retry_end(&fs->retries, request->caller.thread);
+		request_reply_error(request, error);
+	} else {
+		if (!probe->node->file)
+			node_take_stat(probe->node, znode);
+		request_reply_attr(request, probe->node);
+	}
+	probe_end(probe);
+}
+
+/* A retry is shown the file that has the name now. */
+static void stat_closed_file(struct request *request, struct node *node, enum call call)
+{
+	if (node->is_former || retry_of_caller(request) != RETRY_NONE) {
+		probe_begin(&(struct probe){.request = request, .node = node, .call = call},
+			    on_replacement);
+		return;
+	}
+	retry_begin(&request->fs->retries, request->caller.thread, RETRY_PERHAPS, now_ms(request));
+	request_reply_error(request, ESTALE);
+}
+
+/* ---- GETATTR ---- */
+
+static bool is_open_file(const struct node *node)
+{
+	return node->file || (node->is_replaced && !node->is_former);
+}
+
+static bool may_be_retry(const struct request *request)
+{
+	return retry_was_refused_since(&request->fs->retries, request->caller.thread,
+				       request->begun_ms - THREAD_DELAY_MS);
+}
+
+void gone_getattr(struct request *request, struct node *node)
+{
+	enum call call;
+
+	if (request->answered || is_held(request, node) || is_open_file(node)) {
+		request_reply_attr(request, node);
+		return;
+	}
+	call = call_of_thread(request->caller.thread);
+	if (call == CALL_PENDING && now_ms(request) - request->begun_ms < THREAD_DELAY_MS)
+		pause_request(request, node, gone_getattr);
+	else if (call == CALL_ONCE)
+		request_reply_attr(request, node);
+	else if (node->kind == NODE_FILE && !node->is_misplaced)
+		stat_closed_file(request, node, call);
+	else if (node->kind == NODE_DIR && may_be_retry(request))
+		gone_refuse(request, node);
+	else
+		ask_for_retry(request, node, WEIGHT_TRY);
+}
