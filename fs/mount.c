@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "fs/check.h"
 #include "fs/core/fs.h"
 #include "fs/core/inval.h"
 #include "fs/core/name.h"
@@ -58,6 +59,7 @@ struct mount {
 	struct zk_servers servers;
 	struct zk_servers own_server; /* a node reads from this one without a quorum */
 	struct stale *stale;          /* NULL without the option */
+	struct check *check;          /* NULL outside of tests */
 	struct secure secure;
 	enum phase phase;
 	enum setup setup;
@@ -139,6 +141,7 @@ static void on_fuse_readable(uv_poll_t *poll, int status, int events)
 			break;
 		}
 		kernel_dispatch(&mount->fs, &mount->fuse_buf);
+		check_step(mount->check);
 	}
 	if (fuse_session_exited(fuse)) {
 		uv_poll_stop(&mount->fuse_poll);
@@ -648,6 +651,7 @@ static void init_fs(struct mount *mount)
 	fs->inject = inject_new(fs);
 	fs->virtual = virtual_new(fs);
 	fs->client = client_new(&mount->loop, &mount->servers, &client_options, &callbacks);
+	mount->check = check_new(fs);
 	authenticate(fs);
 	if (options->stale_ms > 0)
 		init_stale(mount, &client_options);
@@ -668,6 +672,7 @@ static void release(struct mount *mount)
 {
 	struct fs *fs = &mount->fs;
 
+	check_free(mount->check);
 	request_fail_all(fs, EIO);
 	if (mount->has_fuse_poll)
 		close_handle((uv_handle_t *)&mount->fuse_poll);

@@ -35,6 +35,8 @@
 LC_ALL=C
 TZ=UTC
 export LC_ALL TZ
+# Mounts check their invariants after each request (fs/check.h).
+export ZKFS_CHECK=1
 : "${srcdir:=$(cd "$(dirname "$0")/.." && pwd)}"
 : "${builddir:=$PWD}"
 : "${PYTHON:=/usr/bin/python3}"

@@ -88,6 +88,7 @@
  *	messages     what that child says on stderr
  *	secure       TLS and SASL towards the servers
  *	mount        the life of a mount, from the session to the umount
+ *	check        its invariants, for tests
  *	stale        reads without a quorum
  *	kernel       the FUSE session, and what it negotiates
  *	mount_flags  the options that the kernel enforces, and remount

@@ -14,6 +14,7 @@ enum { NAMES_PER_LOOKUP = 1000 };
 
 struct listing {
 	struct map names;
+	size_t size; /* its part of the cache's */
 	zxid_t czxid;
 	uint32_t cversion; /* the one that the server has, if every change had an event */
 	/* The session's last zxid when a name was last deleted, or -1. */
@@ -32,12 +33,16 @@ static void add(struct znode_cache *cache, struct listing *listing, struct bytes
 
 	memcpy(listed->name, name.data, size);
 	map_insert(&listing->names, &listed->by_name, bytes_of(listed->name, size));
+	listing->size += sizeof(*listed) + size;
 	cache->size += sizeof(*listed) + size;
 }
 
 static void discard(struct znode_cache *cache, struct listing *listing, struct map_entry *entry)
 {
-	cache->size -= sizeof(struct listed) + bytes_size(map_entry_key(entry));
+	size_t size = sizeof(struct listed) + bytes_size(map_entry_key(entry));
+
+	listing->size -= size;
+	cache->size -= size;
 	map_remove(&listing->names, entry);
 	free(map_item(entry, struct listed, by_name));
 }
@@ -51,6 +56,11 @@ void listing_drop(struct znode_cache *cache, struct znode *dir)
 	map_release(&dir->listing->names);
 	free(dir->listing);
 	dir->listing = NULL;
+}
+
+size_t listing_size(const struct znode *dir)
+{
+	return dir->listing ? dir->listing->size : 0;
 }
 
 /* The listing, built now if the list is known; or NULL. */

@@ -39,5 +39,7 @@ void listing_check(struct znode_cache *cache, struct znode *dir);
 /* Make ZNODE_CHILDREN known, if the Stat is known and has confirmed a listing. */
 void listing_restore(struct znode_cache *cache, struct znode *dir);
 void listing_drop(struct znode_cache *cache, struct znode *dir);
+/* The bytes that the listing adds to the size of the cache. */
+size_t listing_size(const struct znode *dir);
 
 #endif

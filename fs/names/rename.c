@@ -214,7 +214,7 @@ static void on_target(void *data, int32_t code, int error, struct znode *znode)
 		rename_finish(renaming, error);
 	} else if (renaming->flags & RENAME_NOREPLACE) {
 		rename_finish(renaming, EEXIST);
-	} else if (node_of_znode(renaming->fs, znode)->kind == NODE_DIR) {
+	} else if (node_shows_dir(renaming->fs, znode)) {
 		rename_finish(renaming, EISDIR);
 	} else {
 		renaming->target = TARGET_FILE;
