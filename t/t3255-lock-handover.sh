@@ -1,5 +1,5 @@
 #!/bin/sh
-test_description='a free lock takes one round trip and a waiter none, and no waiter gets a lock that it has lost'
+test_description='a free or released lock takes one round trip, and no waiter gets a lock that it has lost'
 . "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
 . "$srcdir/t/lib-trips.sh"
 test_on_both_servers
@@ -31,12 +31,12 @@ test_expect_success 'a free lock takes one round trip, for a reader and for a wr
 	{ exec 7<near/f 8<near/f; }
 EOT
 
-test_expect_success 'the waiter behind two readers needs no round trip after the last release' - <<\EOT
+test_expect_success 'the waiter behind two readers lists the contenders once after the last release' - <<\EOT
 	flock -s 7 && flock -s 8 &&
 	queue_up far/f 3 &&
 	count_trips far flock -u 7 &&
 	hold_replies far && flock -u 8 &&
-	at_most_trips 0 far result_is 0 &&
+	count_trips far result_is 0 && test_equal 1 "$trips" &&
 	contenders_are 0
 EOT
 

@@ -139,7 +139,6 @@
  *	lock_impl.h    what those two share
  *	lock_range   the byte ranges that can be locked
  *	contender    what a lock is on the server
- *	succession   takes a lock on the event of its release
  *	content      what one handle reads, and what it has written
  *	draft        writes that can be laid over any version of a value
  *	opener       which process's close(2) commits a handle

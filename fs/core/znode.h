@@ -191,8 +191,6 @@ struct znode_cache {
 	bool watched;          /* the recursive watch is set: events cover all that is readable */
 	bool one_shot;         /* no recursive watch: one-shot watches cover what was asked about */
 	struct znode_proof proof;
-	/* While it is not 0, events may be missing and nothing is fresh: fs/lock/succession.h. */
-	unsigned barrier_count;
 	bool warned_of_exposure;
 	unsigned malformed_count; /* of attributes that were logged as such */
 	struct list to_arm;

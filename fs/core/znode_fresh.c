@@ -52,7 +52,7 @@ msec_t znode_fresh_ms(const struct fs *fs, const struct znode *znode)
 	msec_t now_ms = loop_now_ms(fs->loop);
 	msec_t left_ms;
 
-	if (!znode_is_covered(fs, znode) || fs->znodes.barrier_count > 0)
+	if (!znode_is_covered(fs, znode))
 		return 0;
 	/* No event tells of a changed ACL, after which other events may fail to come. */
 	if (!is_trusted(fs, znode->checked_ms, znode->checked_round) &&

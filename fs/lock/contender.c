@@ -10,7 +10,6 @@
 #include "fs/core/name.h"
 #include "fs/core/reply.h"
 #include "fs/file/file.h"
-#include "fs/lock/succession.h"
 #include "src/base/assert.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -35,11 +34,10 @@ struct contender {
 	enum state state;
 	char *lock; /* the znode that it contends for */
 	char id[2 * ID_SIZE + 1];
-	char *path;                    /* its own znode's; NULL until that is known */
-	char *predecessor;             /* WAITING */
-	struct succession *succession; /* WAITING; NULL after events may have been missed */
-	char *beside;                  /* the name of the contender that it passes over, or NULL */
-	unsigned sharer_count;         /* users beyond the first */
+	char *path;            /* its own znode's; NULL until that is known */
+	char *predecessor;     /* WAITING */
+	char *beside;          /* the name of the contender that it passes over, or NULL */
+	unsigned sharer_count; /* users beyond the first */
 	bool exclusive;
 	bool may_wait;
 	bool is_asking;   /* a request is in flight */
@@ -56,12 +54,6 @@ struct contender {
 
 static void act(struct contender *contender);
 
-static void end_succession(struct contender *contender)
-{
-	succession_free(contender->succession);
-	contender->succession = NULL;
-}
-
 static void abandon_early_list(struct contender *contender)
 {
 	if (contender->lists_early)
@@ -71,7 +63,6 @@ static void abandon_early_list(struct contender *contender)
 
 static void contender_free(struct contender *contender)
 {
-	end_succession(contender);
 	abandon_early_list(contender);
 	list_remove(&contender->link);
 	free(contender->lock);
@@ -99,7 +90,6 @@ void contender_end(struct contender *contender)
 		return;
 	}
 	contender->then = NULL;
-	end_succession(contender);
 	/* A create under way decides what there is to remove. */
 	if (contender->state == CREATING && contender->is_asking) {
 		contender->may_wait = false;
@@ -324,32 +314,10 @@ static void hold(struct contender *contender)
 	tell(contender, 0);
 }
 
-static void on_succession(void *data, bool is_granted)
+static void begin_waiting(struct contender *contender, struct bytes predecessor)
 {
-	struct contender *contender = data;
-
-	end_succession(contender);
-	if (is_granted) {
-		hold(contender);
-		return;
-	}
-	contender->state = LOOKING;
-	act(contender);
-}
-
-static void begin_waiting(struct contender *contender, const struct found *found,
-			  const struct jute_strings *names)
-{
-	struct contender_name other;
-	struct bytes name;
-
 	free(contender->predecessor);
-	contender->predecessor = zk_path_join(bytes_of_text(contender->lock), found->before);
-	contender->succession =
-		succession_new(contender->fs, contender->path, on_succession, contender);
-	for (size_t at = 0; jute_strings_next(names, &at, &name);)
-		if (is_blocker(contender, found, name, &other))
-			succession_add_blocker(contender->succession, name);
+	contender->predecessor = zk_path_join(bytes_of_text(contender->lock), predecessor);
 	contender->state = WAITING;
 	act(contender);
 }
@@ -384,7 +352,7 @@ static void take_list(struct contender *contender, const struct jute_strings *na
 	} else if (contender->beside && found.is_behind_writer) {
 		fail(contender, EDEADLK);
 	} else {
-		begin_waiting(contender, &found, names);
+		begin_waiting(contender, found.before);
 	}
 }
 
@@ -448,15 +416,6 @@ static void look(struct contender *contender)
 
 /* ---- WAITING: a recursive watch tells of the end of the predecessor, or one of its own ---- */
 
-static void note_owner(const struct contender *contender, struct jute_reader body)
-{
-	struct zk_get_data_response predecessor;
-
-	zk_get_data_response_read(&body, &predecessor);
-	if (!body.error)
-		succession_set_owner(contender->succession, predecessor.stat.ephemeral_owner);
-}
-
 static void on_watched(const struct zk_reply *reply, void *data)
 {
 	struct contender *contender = data;
@@ -472,8 +431,6 @@ static void on_watched(const struct zk_reply *reply, void *data)
 		contender->must_look_again = false;
 		contender->state = LOOKING;
 		act(contender);
-	} else if (contender->succession) {
-		note_owner(contender, reply->body);
 	}
 }
 
@@ -529,8 +486,6 @@ static void send_delete(struct contender *contender)
 static void act(struct contender *contender)
 {
 	ASSERT(!contender->is_asking);
-	if (contender->state != WAITING)
-		end_succession(contender);
 	switch (contender->state) {
 	case CREATING:
 		send_create(contender);
@@ -602,16 +557,14 @@ void contenders_deleted(struct fs *fs, struct bytes path)
 	list_for_each_safe (&fs->contenders->all, at) {
 		struct contender *contender = list_item(at, struct contender, link);
 
-		if (contender->succession)
-			succession_deleted(contender->succession, path);
 		if (contender->state != WAITING || !bytes_equal_text(path, contender->predecessor))
 			continue;
-		if (contender->is_asking)
+		if (contender->is_asking) {
 			contender->must_look_again = true;
-		else if (contender->succession)
-			succession_begin(contender->succession);
-		else
-			on_succession(contender, false);
+		} else {
+			contender->state = LOOKING;
+			act(contender);
+		}
 	}
 }
 
@@ -623,7 +576,6 @@ void contenders_resume(struct fs *fs)
 		int failed = contender->failed;
 
 		contender->failed = 0;
-		end_succession(contender);
 		if (failed)
 			fail(contender, failed);
 		if (failed || contender->is_asking || contender->state == HELD)
@@ -668,8 +620,6 @@ void contenders_free(struct contenders *contenders)
 	list_for_each_safe (&contenders->all, at) {
 		struct contender *contender = list_item(at, struct contender, link);
 
-		succession_discard(contender->succession);
-		contender->succession = NULL;
 		contender->lists_early = false;
 		contender_free(contender);
 	}

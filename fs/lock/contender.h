@@ -18,13 +18,13 @@ struct jute_strings;
  *	<32 hex digits>__rlock__0000000013	shared: waits for the exclusive ones
  *
  * Each waits for the end of its predecessor alone, so an unlock wakes one. A free lock takes one
- * round trip, because the list is requested together with the create. A waiter usually takes the
- * lock without another one (fs/lock/succession.h).
+ * round trip, because the list is requested together with the create. Only a list grants the lock,
+ * so a waiter takes one more round trip after the release.
  *
  *	CREATING ---> LOOKING ---> HELD ---> ENDING
- *	                | ^       ^
- *	                v |       |
- *	              WAITING ----+
+ *	                | ^
+ *	                v |
+ *	              WAITING
  */
 struct contenders;
 struct contender;

@@ -3,5 +3,4 @@ fs_libfs_a_SOURCES += \
 	%D%/lock.c %D%/lock.h \
 	%D%/lock_impl.h \
 	%D%/lock_query.c \
-	%D%/lock_range.c %D%/lock_range.h \
-	%D%/succession.c %D%/succession.h
+	%D%/lock_range.c %D%/lock_range.h
