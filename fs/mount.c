@@ -422,6 +422,7 @@ static void on_event(const struct zk_client_event *event, void *data)
 	log_warn("session", "%s can't hold the recursive watch: watching by node",
 		 client_server(mount->fs.client));
 	change_use_one_shot(&mount->fs);
+	contenders_resume(&mount->fs);
 }
 
 /* ---- the end ---- */
@@ -645,7 +646,7 @@ static void init_fs(struct mount *mount)
 	znode_cache_init(&fs->znodes);
 	node_table_init(fs);
 	fs->files = files_new(fs);
-	fs->contenders = contenders_new(fs);
+	fs->contenders = contenders_new(fs, lock_end_lost);
 	fs->wait_max_ms = mountpoint_request_max_ms();
 	fs->change = change_new(fs);
 	fs->inject = inject_new(fs);

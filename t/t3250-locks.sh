@@ -31,7 +31,7 @@ is_locked () {
 }
 
 test_expect_success 'flock excludes others on the same mount and on another; unlocking lets them in' - <<\EOT
-	start_server &&
+	start_server server maxSessionTimeout=60000 &&
 	mount_zkfs m1 && mount_zkfs m2 &&
 	echo value >m1/f &&
 	wait_for 5 'test -e m2/f' &&
@@ -348,6 +348,86 @@ test_expect_success 'a holder whose contender was deleted by hand learns it by f
 		zk delete "/f/$(zk ls /f)" &&
 		test_fails_with 'Input/output error' flock -n 8
 	) 8<m1/f
+EOT
+
+# break_lock PATH: deletes the only contender of that znode.
+break_lock () {
+	zk delete "$1/$(zk ls "$1")"
+}
+
+# loses_lock MOUNT PATH: the mount notices it by itself, and descriptor 8 fails.
+loses_lock () {
+	wait_for 30 "grep 'WARN.* $2: the exclusive lock of process [0-9]* is lost: its znode' $1.log" &&
+	test_fails_with 'Input/output error' sh -c '/bin/echo late >&8' &&
+	test_fails_with 'Input/output error' sh -c 'cat <&8'
+}
+
+for watch in tree nodes
+do
+	test_expect_success "watch=$watch: a holder whose znode is deleted loses the lock, also while disconnected" - <<\EOT
+	start_proxy cut && test_when_finished 'stop_proxy cut' &&
+	mount_zkfs $watch watch=$watch,timeout=40 "$(cat cut/addr)" &&
+	test_when_finished "exec 7>&- 8>&-; umount_zkfs $watch" &&
+	{ exec 7<>$watch/kept 8<>$watch/broken; } && flock 7 && flock 8 &&
+	break_lock /broken && loses_lock $watch /broken &&
+	flock -n $watch/broken true &&
+	{ exec 8<>$watch/away; } && flock 8 &&
+	stop_proxy cut && break_lock /away && start_proxy cut 7>&- 8>&- &&
+	loses_lock $watch /away &&
+	flock -n 7 && echo good | dd conv=fsync >&7 &&
+	{ exec 8<&7; } && break_lock /kept && loses_lock $watch /kept &&
+	test_equal good "$(zk get /broken)$(zk get /away)$(zk get /kept)"
+EOT
+done
+
+test_expect_success 'removing a locked file is no loss, and a failed removal hides no later loss' - <<\EOT
+	test_when_finished 'exec 8>&-' &&
+	{ exec 8<>m1/removed; } && flock 8 && rm m1/removed && sync m1 &&
+	/bin/echo more >&8 && ! grep /removed m1.log &&
+	{ exec 8<>m1/wanted; } && flock 8 && holder=$(zk ls /wanted) &&
+	zk create "/wanted/$(printf %032d 0)__lock__0000000009" '' &&
+	test_fails_with busy rm m1/wanted &&
+	zk delete "/wanted/$holder" && loses_lock m1 /wanted
+EOT
+
+test_expect_success 'a holder can write although the option acl does not let it read new znodes' - <<\EOT
+	zk create /blind '' &&
+	mount_for_now anonymous acl=world:anyone:cdw &&
+	mount_for_now named auth=digest:me:mine,acl=auth::cdw &&
+	zk run <<-\EOF
+	import fcntl
+	from kazoo.exceptions import NoAuthError
+	for mount in "anonymous", "named":
+	    with open(mount + "/blind", "a") as file:
+	        fcntl.flock(file, fcntl.LOCK_EX)
+	        file.write(mount[0])
+	        try:
+	            zk.get("/blind/" + zk.get_children("/blind")[0])
+	            assert mount == "anonymous"
+	        except NoAuthError:
+	            assert mount == "named"
+	assert zk.get("/blind")[0] == b"an"
+	EOF
+EOT
+
+test_expect_success 'under a lock, the largest value that write accepts is committed' - <<\EOT
+	zk run <<-\EOF
+	import errno, fcntl, os
+	def fill(file):
+	    try:
+	        while True:
+	            os.write(file, b"x")
+	    except OSError as error:
+	        assert error.errno == errno.EFBIG, error
+	    os.fsync(file)
+	    return zk.exists("/large").dataLength
+	file = os.open("m1/large", os.O_WRONLY | os.O_CREAT | os.O_APPEND)
+	fcntl.flock(file, fcntl.LOCK_EX)
+	os.write(file, bytes(1048000))
+	locked = fill(file)
+	fcntl.flock(file, fcntl.LOCK_UN)
+	assert 0 < fill(file) - locked < 80
+	EOF
 EOT
 
 test_expect_success 'a counter that is read and written under the lock loses nothing' - <<\EOT

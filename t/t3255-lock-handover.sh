@@ -97,4 +97,33 @@ test_expect_success 'nor does one that was stopped until its session expired, wi
 	read -r result <result && test "$result" != 0
 EOT
 
+# A failed write uses a zxid too.
+last_zxid () {
+	four_letter "$server_port" srvr | grep Zxid
+}
+
+# With O_TRUNC, a commit needs no reply before it is sent, and would overwrite any version.
+test_expect_success 'a holder that has not heard of the loss cannot overwrite the next holder' - <<\EOT
+	{ "$PYTHON" - 2>holder.err <<-\EOF &
+	import fcntl, os
+	file = os.open("far/fenced", os.O_WRONLY | os.O_CREAT | os.O_TRUNC)
+	fcntl.flock(file, fcntl.LOCK_EX)
+	os.write(file, b"old")
+	open("written", "w").close()
+	open("go").read()
+	os.fsync(file)
+	EOF
+	} && holder=$! && counted_too= &&
+	wait_for 30 'test -e written' &&
+	hold_replies far &&
+	zk delete "/fenced/$(zk ls /fenced)" &&
+	sync near && flock near/fenced sh -c 'echo next >near/fenced' &&
+	wait_for 30 'test -z "$(zk ls /fenced)"' && before=$(last_zxid) &&
+	echo >go &&
+	wait_for 30 'test "$(last_zxid)" != "$before"' &&
+	count_trips far : &&
+	test_status 1 wait "$holder" && test_grep 'Input/output error' holder.err &&
+	test_equal next "$(zk get /fenced)"
+EOT
+
 test_done

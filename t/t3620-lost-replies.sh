@@ -90,6 +90,21 @@ test_expect_success 'a write is not repeated over a newer value, and the mount s
 	test_equal B "$(cat m/f)"
 '
 
+test_expect_success 'an append under a lock is applied once, and the lock survives the lost reply' - <<\EOT
+	test_when_finished 'exec 8>&-' &&
+	{ exec 8>>m/fenced; } && flock 8 &&
+	lose_reply "dd if=value conv=fsync >&8" &&
+	reconnect &&
+	if test "$TEST_SERVER" = apache
+	then
+		ends_unknown /fenced
+	else
+		wait "$caller"
+	fi &&
+	flock -n 8 && echo B | dd conv=fsync >&8 &&
+	test_equal 'A B' "$(zk get /fenced | xargs)"
+EOT
+
 test_expect_success 'a fatal signal ends the wait at once, and the log says what is unknown' '
 	lose_reply "mkdir m/killed" &&
 	kill "$caller" &&

@@ -132,6 +132,7 @@
  *	pages.c      reads that fill the page cache: sendfile, splice, mmap, exec
  *	handle       open files and their handles: who holds them, and what they share
  *	commit       commits a handle
+ *	fence        makes a commit depend on the znode of the handle's lock
  *	due          attributes that wait for a commit
  *	settle       commits all of a file, or of several, before something else
  *	lock         flock and fcntl locks: who has which, and whose close ends it

@@ -10,6 +10,7 @@
 #include "fs/events/inject.h"
 #include "fs/file/access.h"
 #include "fs/file/due.h"
+#include "fs/file/fence.h"
 #include "src/base/assert.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -440,11 +441,10 @@ static void send_set(struct handle *handle, const struct value *newest, int32_t 
 		fail(handle, -error);
 		return;
 	}
-	zk_request_set_data(&request, bytes_of_text(handle->file->node->path),
-			    buf_bytes(&handle->sent), version);
+	fence_request(handle, version, &request);
 	handle->sent_create = false;
 	handle->sent_version = version;
-	if (submit(handle, &request) && handle->is_new && version == 0)
+	if (submit(handle, &request) && handle->is_new && version == 0 && !handle->fence)
 		due_store_ahead(handle, handle->sent.size, 1);
 }
 
@@ -762,7 +762,7 @@ static void take_failure(struct handle *handle, const struct zk_reply *reply, co
 		proceed(handle); /* an own rename was faster */
 	} else if (code == ZK_NODEEXISTS && handle->sent_create) {
 		get_newest(handle);
-	} else if (code == ZK_BADVERSION &&
+	} else if (code == ZK_BADVERSION && !handle->unlocked &&
 		   (handle->content.rule == COMMIT_OVER || handle->content.rule == COMMIT_APPEND)) {
 		get_newest(handle); /* lay it over the version that was faster */
 	} else {
@@ -787,6 +787,7 @@ static void take_late(struct handle *handle)
 static void on_reply(const struct zk_reply *reply, void *data)
 {
 	struct handle *handle = data;
+	const struct zk_reply plain = fence_reply(handle, reply);
 	char *path = handle->sent_path;
 
 	reply_log_unknown(reply, path);
@@ -797,10 +798,10 @@ static void on_reply(const struct zk_reply *reply, void *data)
 	handle->sent_path = NULL;
 	if (reply->outcome == ZK_OUTCOME_REPLIED)
 		handle->losses = 0; /* the request does not break connections */
-	if (reply_errno(reply) == 0)
-		take_success(handle, reply, path);
+	if (reply_errno(&plain) == 0)
+		take_success(handle, &plain, path);
 	else
-		take_failure(handle, reply, path);
+		take_failure(handle, &plain, path);
 	free(path);
 }
 

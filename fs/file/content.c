@@ -17,6 +17,7 @@ void content_init(struct content *content, int open_flags, size_t size_max)
 		.synchronous = open_flags & (O_SYNC | O_DSYNC),
 		.truncating = open_flags & O_TRUNC,
 		.size_max = size_max,
+		.fenced_size_max = SIZE_MAX,
 	};
 	draft_init(&content->draft, size_max);
 	draft_init(&content->sending, size_max);
@@ -177,16 +178,25 @@ static int edited(struct content *content, int error)
 	return error;
 }
 
+static bool exceeds_fence(const struct content *content, size_t offset, size_t size)
+{
+	return size > 0 && offset + size > content->fenced_size_max;
+}
+
 int content_write(struct content *content, size_t offset, struct bytes bytes)
 {
 	if (content->broken)
 		return -content->broken;
+	if (exceeds_fence(content, offset, bytes_size(bytes)))
+		return edited(content, -EFBIG);
 	return edited(content,
 		      draft_write(&content->draft, bytes_size(shown_base(content)), offset, bytes));
 }
 
 int content_append(struct content *content, struct bytes bytes)
 {
+	if (exceeds_fence(content, content_size(content), bytes_size(bytes)))
+		return edited(content, -EFBIG);
 	return edited(content,
 		      draft_append(&content->draft, bytes_size(shown_base(content)), bytes));
 }
@@ -197,6 +207,8 @@ int content_truncate(struct content *content, size_t size)
 
 	if (content->broken && size > 0)
 		return -content->broken;
+	if (exceeds_fence(content, 0, size))
+		return edited(content, -EFBIG);
 	error = edited(content, draft_truncate(&content->draft, size));
 	if (!error)
 		content->broken = 0;
@@ -207,6 +219,8 @@ int content_extend(struct content *content, size_t size)
 {
 	if (content->broken)
 		return -content->broken;
+	if (exceeds_fence(content, 0, size))
+		return edited(content, -EFBIG);
 	return edited(content,
 		      draft_extend(&content->draft, bytes_size(shown_base(content)), size));
 }

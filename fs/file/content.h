@@ -80,6 +80,7 @@ struct content {
 	struct draft sending;
 	struct buf view;
 	size_t size_max;
+	size_t fenced_size_max; /* a second limit for edits: fs/file/fence.h */
 };
 
 /* open_flags as of open(2). size_max: the longest value that can be sent. */

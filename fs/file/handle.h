@@ -108,8 +108,9 @@ struct handle {
 	msec_t written_ms;           /* the wall clock at the last write, or at open */
 	msec_t read_ms;              /* loop time of open(2), or of the last read */
 	msec_t dirty_ms;     /* loop time of the first write that no commit has taken; 0: none */
-	bool lost;           /* opened in a session that has expired */
+	bool lost;           /* its session has expired, or it has lost a lock */
 	unsigned lock_count; /* of the locks that are held through it */
+	const char *fence;   /* the znode of one of them, or NULL: fs/file/fence.h */
 	bool released;       /* by the kernel */
 	bool hidden;         /* made in a mode directory, and not revealed yet */
 	int error;           /* of a failed commit, until a FLUSH reports it */
@@ -127,6 +128,7 @@ struct handle {
 	unsigned losses; /* of connections that carried the commit under way */
 	char *sent_path; /* while something is in flight */
 	bool sent_create;
+	bool sent_fenced;
 	bool unlocked;   /* a lock of this mount has ended while the commit under way was late */
 	bool fsync_told; /* that it is late: the same failure isn't reported again */
 	bool late;  /* no server for the timeout: nobody waits for the commit under way any more */

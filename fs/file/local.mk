@@ -4,6 +4,7 @@ fs_libfs_a_SOURCES += \
 	%D%/content.c %D%/content.h \
 	%D%/draft.c %D%/draft.h \
 	%D%/due.c %D%/due.h \
+	%D%/fence.c %D%/fence.h \
 	%D%/file.c %D%/file.h \
 	%D%/handle.c %D%/handle.h \
 	%D%/holder.c %D%/holder.h \

@@ -25,7 +25,9 @@ enum state { CREATING, LOOKING, WAITING, HELD, ENDING };
 struct contenders {
 	struct fs *fs;
 	struct list all;
-	uv_timer_t retry; /* for what could not be sent, or was without effect */
+	contenders_lost_fn on_lost;
+	bool is_anonymous; /* the server has refused an ACL with the scheme auth */
+	uv_timer_t retry;  /* for what could not be sent, or was without effect */
 };
 
 struct contender {
@@ -45,6 +47,12 @@ struct contender {
 	uint64_t early_id;
 	bool is_uncertain;    /* the answer to the create was lost */
 	bool must_look_again; /* the predecessor ended while a request was in flight */
+	bool grants_to_auth;  /* its create has added an entry with the scheme auth */
+	/* HELD: */
+	bool must_verify;   /* the deletion of its znode could go unnoticed */
+	uint64_t verify_id; /* of the read of its znode that is in flight, or 0 */
+	bool is_unlinking;  /* its holder is deleting it together with the file */
+	bool is_unlinked;   /* that has succeeded */
 	bool is_lost;
 	int failed; /* an errno to tell when the timer runs */
 	char *who;
@@ -59,6 +67,13 @@ static void abandon_early_list(struct contender *contender)
 	if (contender->lists_early)
 		client_abandon(contender->fs->client, contender->early_id);
 	contender->lists_early = false;
+}
+
+static void abandon_verify(struct contender *contender)
+{
+	if (contender->verify_id)
+		client_abandon(contender->fs->client, contender->verify_id);
+	contender->verify_id = 0;
 }
 
 static void contender_free(struct contender *contender)
@@ -90,6 +105,7 @@ void contender_end(struct contender *contender)
 		return;
 	}
 	contender->then = NULL;
+	abandon_verify(contender);
 	/* A create under way decides what there is to remove. */
 	if (contender->state == CREATING && contender->is_asking) {
 		contender->may_wait = false;
@@ -108,10 +124,7 @@ static void fail(struct contender *contender, int error)
 
 /* ---- the client ---- */
 
-static void on_retry(uv_timer_t *timer)
-{
-	contenders_resume(((struct contenders *)timer->data)->fs);
-}
+static void on_retry(uv_timer_t *timer);
 
 static void retry_in(struct contender *contender, uint64_t ms)
 {
@@ -188,6 +201,12 @@ static void on_created(const struct zk_reply *reply, void *data)
 		act(contender);
 		return;
 	}
+	if (reply->code == ZK_INVALIDACL && contender->grants_to_auth && contender->then) {
+		contender->fs->contenders->is_anonymous = true;
+		abandon_early_list(contender);
+		act(contender);
+		return;
+	}
 	error = reply_errno(reply);
 	if (!error && !reply_created(reply, &created))
 		error = EIO;
@@ -229,15 +248,48 @@ static void send_early_list(struct contender *contender)
 					       contender, &contender->early_id) == 0;
 }
 
+/* An ip entry is assumed to cover this machine. If it does not, commits fail with EACCES. */
+static bool lets_creator_read(const struct zk_acls *acls)
+{
+	struct zk_acl acl;
+
+	for (size_t at = 0; zk_acls_next(acls, &at, &acl);)
+		if ((acl.perms & ZK_PERM_READ) &&
+		    (bytes_equal_text(acl.scheme, "world") ||
+		     bytes_equal_text(acl.scheme, "auth") || bytes_equal_text(acl.scheme, "ip")))
+			return true;
+	return false;
+}
+
+/* The ACL of new znodes, and READ for this session: a fence and a watch both need that. */
+static struct zk_acls choose_acls(struct contender *contender, struct buf *memory)
+{
+	const struct zk_acls *acls = file_acls(contender->fs);
+	const struct zk_acl auth = {ZK_PERM_READ, bytes_of_text("auth"), bytes_of_text("")};
+	const struct zk_acl world = {ZK_PERM_READ, bytes_of_text("world"), bytes_of_text("anyone")};
+
+	if (lets_creator_read(acls))
+		return *acls;
+	contender->grants_to_auth = !contender->fs->contenders->is_anonymous;
+	buf_append(memory, acls->encoded.data, bytes_size(acls->encoded));
+	zk_acl_write(memory, contender->grants_to_auth ? &auth : &world);
+	return (struct zk_acls){acls->count + 1, buf_bytes(memory)};
+}
+
 static void send_create(struct contender *contender)
 {
 	struct zk_request request;
+	struct zk_acls acls;
+	struct buf memory;
 	char *path = mem_printf("%s%s%s%s", contender->lock,
 				strcmp(contender->lock, "/") == 0 ? "" : "/", contender->id,
 				contender->exclusive ? "__lock__" : "__rlock__");
 
-	zk_request_create(&request, bytes_of_text(path), bytes_of_text(contender->who),
-			  file_acls(contender->fs), ZK_EPHEMERAL_SEQUENTIAL, 0);
+	buf_init(&memory, SIZE_MAX); /* the option bounds it */
+	acls = choose_acls(contender, &memory);
+	zk_request_create(&request, bytes_of_text(path), bytes_of_text(contender->who), &acls,
+			  ZK_EPHEMERAL_SEQUENTIAL, 0);
+	buf_release(&memory);
 	free(path);
 	submit(contender, &request, on_created);
 	if (!contender->is_asking)
@@ -311,6 +363,8 @@ static struct found find(const struct contender *contender, const struct jute_st
 static void hold(struct contender *contender)
 {
 	contender->state = HELD;
+	contender->must_verify = !contender->fs->znodes.watched;
+	act(contender);
 	tell(contender, 0);
 }
 
@@ -444,6 +498,53 @@ static void wait(struct contender *contender)
 	submit(contender, &request, on_watched);
 }
 
+/* ---- HELD ---- */
+
+/* This may free any contender. Closing the session deletes the znodes too, which is no loss. */
+static void take_deletion(struct contender *contender)
+{
+	struct fs *fs = contender->fs;
+
+	if (contender->is_unlinking || contender->is_unlinked || fs->closing)
+		return;
+	contender->is_lost = true;
+	fs->contenders->on_lost(fs, "its znode was deleted");
+}
+
+static void on_verified(const struct zk_reply *reply, void *data)
+{
+	struct contender *contender = data;
+
+	if (reply->outcome == ZK_OUTCOME_LATE)
+		return;
+	contender->verify_id = 0;
+	if (reply->outcome != ZK_OUTCOME_REPLIED)
+		return; /* the next connection verifies it */
+	if (reply->code == ZK_NONODE) {
+		take_deletion(contender);
+	} else if (reply->code == ZK_THROTTLEDOP) {
+		contender->must_verify = true;
+		retry_in(contender, RETRY_MS);
+	}
+}
+
+/* Read its znode, and watch it unless the recursive watch does. Nothing waits for the answer. */
+static void verify(struct contender *contender)
+{
+	struct fs *fs = contender->fs;
+	struct zk_request request;
+
+	if (!contender->must_verify || contender->is_lost || contender->is_unlinked)
+		return;
+	abandon_verify(contender);
+	zk_request_get_data(&request, contender_path(contender), !fs->znodes.watched);
+	request.session_bound = true;
+	if (client_submit(fs->client, &request, on_verified, contender, &contender->verify_id) == 0)
+		contender->must_verify = false;
+	else
+		retry_in(contender, RETRY_MS);
+}
+
 /* ---- ENDING ---- */
 
 static void on_deleted(const struct zk_reply *reply, void *data)
@@ -467,7 +568,8 @@ static void send_delete(struct contender *contender)
 {
 	struct zk_request request;
 
-	if (contender->is_lost || (!contender->path && !contender->is_uncertain)) {
+	if (contender->is_lost || contender->is_unlinked ||
+	    (!contender->path && !contender->is_uncertain)) {
 		contender_free(contender);
 		return;
 	}
@@ -497,6 +599,7 @@ static void act(struct contender *contender)
 		wait(contender);
 		return;
 	case HELD:
+		verify(contender);
 		return;
 	case ENDING:
 		send_delete(contender);
@@ -552,11 +655,41 @@ bool contender_is_exclusive(const struct contender *contender)
 	return contender->exclusive;
 }
 
+bool contender_is_lost(const struct contender *contender)
+{
+	return contender->is_lost;
+}
+
+void contender_add_delete(struct contender *contender, struct zk_request *request)
+{
+	contender->is_unlinking = true;
+	zk_request_multi_delete(request, contender_path(contender), -1);
+}
+
+void contenders_end_deletes(struct fs *fs, struct bytes path, bool succeeded)
+{
+	list_for_each (&fs->contenders->all, at) {
+		struct contender *contender = list_item(at, struct contender, link);
+
+		if (contender->state != HELD || !contender->is_unlinking ||
+		    !bytes_equal_text(path, contender->lock))
+			continue;
+		contender->is_unlinking = false;
+		contender->is_unlinked = succeeded;
+		contender->must_verify = true;
+		verify(contender);
+	}
+}
+
 void contenders_deleted(struct fs *fs, struct bytes path)
 {
+	struct contender *holder = NULL;
+
 	list_for_each_safe (&fs->contenders->all, at) {
 		struct contender *contender = list_item(at, struct contender, link);
 
+		if (contender->state == HELD && bytes_equal_text(path, contender->path))
+			holder = contender;
 		if (contender->state != WAITING || !bytes_equal_text(path, contender->predecessor))
 			continue;
 		if (contender->is_asking) {
@@ -566,9 +699,11 @@ void contenders_deleted(struct fs *fs, struct bytes path)
 			act(contender);
 		}
 	}
+	if (holder)
+		take_deletion(holder);
 }
 
-void contenders_resume(struct fs *fs)
+static void retry_all(struct fs *fs)
 {
 	list_for_each_safe (&fs->contenders->all, at) {
 		struct contender *contender = list_item(at, struct contender, link);
@@ -578,7 +713,7 @@ void contenders_resume(struct fs *fs)
 		contender->failed = 0;
 		if (failed)
 			fail(contender, failed);
-		if (failed || contender->is_asking || contender->state == HELD)
+		if (failed || contender->is_asking)
 			continue;
 		if (contender->state == WAITING)
 			contender->state = LOOKING;
@@ -586,27 +721,41 @@ void contenders_resume(struct fs *fs)
 	}
 }
 
+static void on_retry(uv_timer_t *timer)
+{
+	retry_all(((struct contenders *)timer->data)->fs);
+}
+
+void contenders_resume(struct fs *fs)
+{
+	list_for_each (&fs->contenders->all, at)
+		list_item(at, struct contender, link)->must_verify = true;
+	retry_all(fs);
+}
+
 void contenders_session_lost(struct fs *fs)
 {
 	list_for_each_safe (&fs->contenders->all, at) {
 		struct contender *contender = list_item(at, struct contender, link);
 
-		contender->is_lost = contender->state == HELD;
+		contender->is_lost = contender->state == HELD && !contender->is_unlinked;
 		/* What is in flight ends by itself, as EXPIRED. */
-		if (contender->is_asking || contender->is_lost)
+		if (contender->is_asking || contender->state == HELD)
 			continue;
 		tell(contender, EIO);
 		contender_free(contender);
 	}
+	fs->contenders->on_lost(fs, "the session has expired");
 }
 
 /* ---- life ---- */
 
-struct contenders *contenders_new(struct fs *fs)
+struct contenders *contenders_new(struct fs *fs, contenders_lost_fn on_lost)
 {
 	struct contenders *contenders = mem_zalloc(sizeof(*contenders));
 
 	contenders->fs = fs;
+	contenders->on_lost = on_lost;
 	list_init(&contenders->all);
 	(void)uv_timer_init(&fs->loop->uv, &contenders->retry); /* never fails */
 	contenders->retry.data = contenders;

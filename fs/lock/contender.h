@@ -8,6 +8,7 @@
 struct contender_name;
 struct fs;
 struct jute_strings;
+struct zk_request;
 
 /*
  * Contenders for a cluster-wide lock, as ZooKeeper's lock recipe has them. A lock
@@ -29,7 +30,9 @@ struct jute_strings;
 struct contenders;
 struct contender;
 
-struct contenders *contenders_new(struct fs *fs);
+/* Some contenders that were held have become contender_is_lost. Each still needs contender_end. */
+typedef void (*contenders_lost_fn)(struct fs *fs, const char *why);
+struct contenders *contenders_new(struct fs *fs, contenders_lost_fn on_lost);
 /* Call it after the client is gone. */
 void contenders_free(struct contenders *contenders);
 
@@ -64,13 +67,21 @@ void contender_end(struct contender *contender);
 /* The znode of one that is held. */
 struct bytes contender_path(const struct contender *contender);
 bool contender_is_exclusive(const struct contender *contender);
+bool contender_is_lost(const struct contender *contender);
+
+/*
+ * The holder deletes the znode together with the locked file, in this multi. That is no loss.
+ * contenders_end_deletes takes the outcome, with the file's path.
+ */
+void contender_add_delete(struct contender *contender, struct zk_request *request);
+void contenders_end_deletes(struct fs *fs, struct bytes path, bool succeeded);
 
 /* Whether anybody's contender has to wait for another of these names. */
 bool contender_waits(const struct contender_name *contender, const struct jute_strings *names);
 
-/* A znode was deleted: who waits for it looks again. */
+/* A znode was deleted: its holder loses the lock, and its waiters look again. */
 void contenders_deleted(struct fs *fs, struct bytes path);
-/* The connection is back: events may have been missed. */
+/* The connection is back, or the recursive watch is gone: events may have been missed. */
 void contenders_resume(struct fs *fs);
 /* The session has expired, and with it all contenders of this mount. */
 void contenders_session_lost(struct fs *fs);

@@ -9,8 +9,10 @@
 #include "fs/core/inval.h"
 #include "fs/core/reply.h"
 #include "fs/file/commit.h"
+#include "fs/file/fence.h"
 #include "fs/file/settle.h"
 #include "fs/lock/lock_impl.h"
+#include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 
@@ -50,11 +52,27 @@ static struct lock *find_awaited(const struct file *file, struct lock_owner owne
 	return NULL;
 }
 
+/* One check is enough: a handle's strongest lock excludes everybody whom its others exclude. */
+static void update_fence(struct handle *handle)
+{
+	const struct contender *strongest = NULL;
+
+	list_for_each (&handle->file->locks, at) {
+		const struct lock *lock = list_item(at, struct lock, link);
+
+		if (lock->handle == handle && lock->state >= LOCK_HELD &&
+		    (!strongest || contender_is_exclusive(lock->contender)))
+			strongest = lock->contender;
+	}
+	fence_set(handle, strongest ? contender_path(strongest).data : NULL);
+}
+
 static void end(struct lock *lock)
 {
 	struct handle *handle = lock->handle;
 
 	list_remove(&lock->link);
+	update_fence(handle);
 	if (lock->contender)
 		contender_end(lock->contender);
 	free(lock);
@@ -135,6 +153,70 @@ static bool give_up(struct lock *lock, int error)
 	return true;
 }
 
+/* ---- losing a lock ---- */
+
+static void report_loss(struct lock *lock, const char *why)
+{
+	const struct file *file = lock->handle->file;
+
+	lock->is_lost = true;
+	log_warn("lock", "%s: the %s lock of process %d is lost: %s", file->node->path,
+		 lock_kind(lock), (int)lock->process, why);
+}
+
+/* The handle fails from now on. A lock that is being released ends when its commits have failed. */
+static void lose_handle(struct handle *handle, const char *why)
+{
+	handle_hold(handle);
+	handle->lost = true;
+	list_for_each_safe (&handle->file->locks, at) {
+		struct lock *lock = list_item(at, struct lock, link);
+
+		if (lock->handle != handle || lock->state < LOCK_HELD || lock->is_lost)
+			continue;
+		report_loss(lock, why);
+		if (lock->state == LOCK_HELD) {
+			handle->lock_count--;
+			end(lock);
+		}
+	}
+	handle_commit(handle, NULL, NULL);
+	handle_drop(handle);
+}
+
+static struct lock *find_newly_lost(const struct file *file)
+{
+	list_for_each (&file->locks, at) {
+		struct lock *lock = list_item(at, struct lock, link);
+
+		if (lock->state >= LOCK_HELD && !lock->is_lost &&
+		    contender_is_lost(lock->contender))
+			return lock;
+	}
+	return NULL;
+}
+
+void lock_end_lost(struct fs *fs, const char *why)
+{
+	struct file *held = NULL;
+
+	/* A failed commit can free any file, so the loop holds one until it holds the next. */
+	list_for_each (&fs->files->all, at) {
+		struct file *file = list_item(at, struct file, link);
+
+		if (!find_newly_lost(file))
+			continue;
+		file_hold(file);
+		if (held)
+			file_drop(held);
+		held = file;
+		for (struct lock *lock; (lock = find_newly_lost(file));)
+			lose_handle(lock->handle, why);
+	}
+	if (held)
+		file_drop(held);
+}
+
 /* ---- releasing a lock ---- */
 
 struct releasing {
@@ -161,12 +243,16 @@ static void on_committed(void *data, int error)
 {
 	struct releasing *releasing = data;
 	struct request *request = releasing->request;
-	struct file *file = releasing->lock->handle->file;
+	struct handle *handle = releasing->lock->handle;
+	struct file *file = handle->file;
 	struct zk_request exists;
 
 	(void)error; /* the file keeps it for fsync, and the handle for close */
 	file_hold(file);
 	file_unlocked(file->fs);
+	/* Writes that wait for a late commit would be sent after the release, without a fence. */
+	if (handle->late && !draft_is_empty(&handle->content.draft))
+		lose_handle(handle, "no server answered before its release");
 	end(releasing->lock);
 	if (!request) {
 		free(releasing);
@@ -285,10 +371,11 @@ static void grant(void *data, int error)
 	/* The refresh has waited for a server, and the session may have expired meanwhile. */
 	if (file->fs->is_stale)
 		error = EROFS;
-	if (give_up(lock, lock->handle->lost ? EIO : error))
+	if (give_up(lock, lock->handle->lost || contender_is_lost(lock->contender) ? EIO : error))
 		return;
 	lock->state = LOCK_HELD;
 	lock->handle->lock_count++;
+	update_fence(lock->handle);
 	/* The last holder may have created names that no event reports. */
 	znode_end_recent(file->fs);
 	/* lseek(SEEK_END) goes by the size that the kernel has cached. */

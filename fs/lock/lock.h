@@ -20,8 +20,9 @@
  *  2. A process that takes a file's lock in both ways, as mail programs do, doesn't
  *     wait for itself.
  *  3. What the owner has written to the file is committed before its lock is released.
- *  4. A lock ends with the close of its descriptor, with its process, and with the
- *     session; in the latter case its handle gives EIO from then on.
+ *  4. A lock ends with the close of its descriptor, and with its process. It is lost when the
+ *     session expires or another client deletes its znode. Its handle then loses all its locks,
+ *     and gives EIO. Until the mount hears of that, fs/file/fence.h stops its commits.
  *  5. Taking a lock that the owner has already asks the ensemble whether it still has it.
  */
 struct lock_owner {
@@ -55,10 +56,14 @@ void lock_release(const struct fuse_file_info *fi);
 /*
  * Whether the caller, or a process that it descends from, holds all locks that this mount has
  * of the file and is not releasing. Then unlink(2) removes them together with it: lock_add_deletes
- * adds them to a multi.
+ * adds them to a multi, and lock_end_deletes takes the outcome.
  */
 bool lock_is_of(const struct node *node, const struct viewer *caller);
 void lock_add_deletes(const struct node *node, struct zk_request *request);
+void lock_end_deletes(struct fs *fs, struct bytes path, bool succeeded);
+
+/* A contenders_lost_fn: log and end the locks whose contenders are lost. */
+void lock_end_lost(struct fs *fs, const char *why);
 
 /* The connection is lost, or back: how long callers wait depends on it. */
 void lock_connection_changed(struct fs *fs);

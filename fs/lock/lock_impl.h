@@ -22,16 +22,22 @@ struct lock {
 	struct lock_owner owner;
 	struct lock_ranges ranges;
 	bool may_wait;
+	bool is_lost;  /* the loss has been logged */
 	pid_t process; /* that has taken it */
 	pid_t opener;  /* that has opened the file: its children may be the ones to lock it */
 	struct contender *contender; /* from LOCK_CONTENDING on; several locks may have the same */
 	struct list callers;         /* who waits for it: threads, and heirs of the descriptor */
 };
 
-/* Whether the lock is held, in a session that lives. */
+/* Whether the lock is held, and not lost. */
 static inline bool lock_is_held(const struct lock *lock)
 {
 	return lock->state == LOCK_HELD && !lock->handle->lost;
+}
+
+static inline const char *lock_kind(const struct lock *lock)
+{
+	return lock->ranges.exclusive ? "exclusive" : "shared";
 }
 
 static inline bool lock_is_owned_by(const struct lock *lock, struct lock_owner owner)

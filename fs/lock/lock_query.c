@@ -122,6 +122,11 @@ void lock_add_deletes(const struct node *node, struct zk_request *request)
 		const struct lock *lock = list_item(at, struct lock, link);
 
 		if (!lock->handle->lost && is_first_of_its_contender(lock))
-			zk_request_multi_delete(request, contender_path(lock->contender), -1);
+			contender_add_delete(lock->contender, request);
 	}
+}
+
+void lock_end_deletes(struct fs *fs, struct bytes path, bool succeeded)
+{
+	contenders_end_deletes(fs, path, succeeded);
 }

@@ -506,6 +506,7 @@ static void on_unlinked_locked(struct request *request, const struct zk_reply *r
 	int32_t code;
 	int error = unlink_errno(reply_multi_errno(reply, &code, &at));
 
+	lock_end_deletes(op->fs, op_path(op), !error);
 	if (!error)
 		removed(op->fs, op_path(op));
 	change_own_end(op->fs, ZK_EVENT_NODE_DELETED, op_path(op), !error);
