@@ -6,12 +6,10 @@
 #include <string.h>
 
 #include "fs/core/options.h"
-#include "src/base/mem.h"
 #include "src/zk/stamp.h"
 
 enum { MODE_MAX = 07777, NANOSECOND_DIGITS = 9 };
 
-static const char version_key[] = "zkfs=";
 static const char *const type_names[] = {"file", "dir", "link"};
 
 /* ---- the text ---- */
@@ -158,49 +156,6 @@ struct bytes attrs_format(const struct attrs *attrs, char ret_text[ATTRS_TEXT_SI
 }
 
 /* ---- the entry in an ACL ---- */
-
-bool attrs_is_entry(const struct zk_acl *acl)
-{
-	size_t size = sizeof(version_key) - 1;
-
-	return acl->perms == 0 && bytes_equal_text(acl->scheme, "digest") &&
-	       bytes_size(acl->id) >= size && memcmp(acl->id.data, version_key, size) == 0;
-}
-
-struct bytes attrs_text_of(const struct zk_acls *acls)
-{
-	struct zk_acl acl;
-
-	for (size_t at = 0; zk_acls_next(acls, &at, &acl);) {
-		if (attrs_is_entry(&acl))
-			return take_until(&acl.id, ':');
-	}
-	return BYTES_NULL;
-}
-
-struct zk_acls attrs_join_text(const struct zk_acls *acls, struct bytes text, struct buf *memory)
-{
-	struct zk_acl acl;
-	int32_t count = 0;
-	char *id;
-
-	buf_reset(memory);
-	for (size_t at = 0; zk_acls_next(acls, &at, &acl);) {
-		if (attrs_is_entry(&acl))
-			continue;
-		zk_acl_write(memory, &acl);
-		count++;
-	}
-	if (!bytes_is_null(text)) {
-		/* Not ":x": earlier releases take that for a masked hash, and refuse to rename. */
-		id = mem_printf("%.*s:0", text.size, (const char *)text.data);
-		zk_acl_write(memory,
-			     &(struct zk_acl){0, bytes_of_text("digest"), bytes_of_text(id)});
-		count++;
-		free(id);
-	}
-	return (struct zk_acls){count, buf_bytes(memory)};
-}
 
 struct zk_acls attrs_join(const struct zk_acls *acls, const struct attrs *attrs, struct buf *memory)
 {

@@ -8,6 +8,7 @@
 
 #include "src/base/msec.h"
 #include "src/zk/acl.h"
+#include "src/zk/attrs_entry.h"
 #include "src/zk/record.h"
 
 struct fs_options;
@@ -64,15 +65,7 @@ struct bytes attrs_format(const struct attrs *attrs, char ret_text[ATTRS_TEXT_SI
 
 /* ---- the entry in an ACL ---- */
 
-bool attrs_is_entry(const struct zk_acl *acl);
-/* The text of the first entry, or null. */
-struct bytes attrs_text_of(const struct zk_acls *acls);
-
-/*
- * The permissions of acls, with an entry for text unless that is null. The result points into
- * memory, which is emptied first and must hold neither argument.
- */
-struct zk_acls attrs_join_text(const struct zk_acls *acls, struct bytes text, struct buf *memory);
+/* attrs_join_text with the text of attrs. */
 struct zk_acls attrs_join(const struct zk_acls *acls, const struct attrs *attrs,
 			  struct buf *memory);
 
