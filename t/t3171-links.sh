@@ -123,4 +123,58 @@ test_expect_success 'with nosymfollow a link can be read, but not followed' - <<
 	test_fails_with 'Too many levels' cat strict/link
 EOT
 
+# as_admin COMMAND: runs a command of zkcli with a login.
+as_admin () {
+	printf 'addauth digest admin:word\n%s\n' "$1" | "$builddir/zkcli" -q -server "$server_addr"
+}
+
+test_expect_success 'zkcli setAcl -R protects a tree, and keeps its links, modes, owners and times' - <<\EOT
+	make_sample a/protected && describe a/protected >expected &&
+	as_admin 'setAcl -R /protected auth::cdrwa' &&
+	test_fails_with NoAuthError zk set /protected/dangling elsewhere &&
+	mount_for_now admin posix,auth=digest:admin:word &&
+	describe admin/protected >actual && test_cmp expected actual
+EOT
+
+test_expect_success 'setAcl obeys -v, takes attributes that are given, and drops them with -D' - <<\EOT
+	ln -s target a/given &&
+	test_fails_with version as_admin 'setAcl -v 1 /given world:anyone:ra' &&
+	as_admin 'setAcl -v 0 /given world:anyone:ra' &&
+	as_admin 'getAcl /given' >acl && test_grep type=link acl &&
+	as_admin 'setAcl /given world:anyone:ra,digest:zkfs=1;mode=0400:0:' &&
+	as_admin 'getAcl /given' >acl && test_grep mode=0400 acl && ! grep type=link acl &&
+	as_admin 'setAcl -D /given world:anyone:ra' &&
+	as_admin 'getAcl /given' >acl && test_grep anyone acl && ! grep zkfs= acl
+EOT
+
+# The relay runs a change between zkcli's getACL and its first setACL (opcode 7).
+test_expect_success 'setAcl undoes no concurrent chmod, and reports a znode that was replaced' - <<\EOT
+	echo value >a/raced && echo value >a/recreated &&
+	zk run "$builddir/zkcli" "$server_port" <<-\EOF
+	import contextlib, socket, subprocess, threading
+	def copy(source, target):
+	    with contextlib.suppress(OSError):
+	        while data := source.recv(65536):
+	            target.sendall(data)
+	def race(path, change):
+	    listener = socket.create_server(("127.0.0.1", 0))
+	    cli = subprocess.Popen([args[0], "-q", "-server", "%s:%d" % listener.getsockname(),
+	                            "setAcl", path, "ip:127.0.0.1:cdrwa"])
+	    near, far = listener.accept()[0], socket.create_connection(("127.0.0.1", int(args[1])))
+	    threading.Thread(target=copy, args=[far, near], daemon=True).start()
+	    frames = near.makefile("rb")
+	    while size := frames.read(4):
+	        frame = frames.read(int.from_bytes(size, "big"))
+	        if frame[4:8] == b"\0\0\0\7" and change:
+	            subprocess.check_call(change, shell=True)
+	            change = None
+	        far.sendall(size + frame)
+	    return cli.wait()
+	assert race("/raced", "chmod 600 a/raced") == 0
+	acl = zk.get_acls("/raced")[0]
+	assert acl[0].id.scheme == "ip" and "mode=0600" in acl[1].id.id, acl
+	assert race("/recreated", "rm a/recreated && mkdir a/recreated") == 1
+	EOF
+EOT
+
 test_done

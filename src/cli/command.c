@@ -45,7 +45,7 @@ static const struct option options_revert[] = {{.name = "n"}, {0}};
 static const struct option options_set[] = {
 	{.name = "s"}, {.name = "v", .has_value = true}, {.name = "b"}, {.name = "i"}, {0}};
 static const struct option options_set_acl[] = {
-	{.name = "s"}, {.name = "v", .has_value = true}, {.name = "R"}, {0}};
+	{.name = "D"}, {.name = "s"}, {.name = "v", .has_value = true}, {.name = "R"}, {0}};
 static const struct option options_setquota[] = {
 	{.name = "n", .has_value = true, .is_one_of = true},
 	{.name = "b", .has_value = true, .is_one_of = true},

@@ -5,6 +5,7 @@
 #include "src/cli/command.h"
 #include "src/cli/messages.h"
 #include "src/cli/walk.h"
+#include "src/zk/attrs_entry.h"
 #include "src/zk/code.h"
 
 /* ---- an ACL as text ---- */
@@ -97,20 +98,91 @@ int command_get_acl(struct shell *shell, const struct arguments *arguments)
 	return status;
 }
 
+enum { SET_TRIES_MAX = 100, VERSION_ANY = -1, VERSION_IMPOSSIBLE = INT32_MIN };
+
 struct change {
 	struct zk_acls acls;
 	int32_t version;
+	bool keeps_attrs;
+	bool has_hit_replacement; /* a new znode has got the attributes of a deleted one */
 };
 
-static int32_t set_acl(struct shell *shell, const char *path, const struct change *change,
+/* A follower can lag, and must not fail a setACL that the leader would accept. */
+static int32_t get_newest_acl(struct shell *shell, struct bytes whole, struct answer *answer)
+{
+	struct zk_request request;
+	struct answer synced;
+
+	zk_request_sync(&request, whole);
+	session_begin(shell->session, &request, &synced);
+	zk_request_get_acl(&request, whole);
+	(void)session_ask(shell->session, &request, answer); /* the answer has the code */
+	session_abandon(shell->session, &synced);
+	answer_release(&synced);
+	return answer->code;
+}
+
+/* A znode that is created again starts at version 0, so the version does not exclude it. */
+static void check_same_znode(struct shell *shell, struct bytes whole, zxid_t czxid,
+			     struct jute_reader body, struct change *change)
+{
+	struct bytes path = session_path_inside(shell->session, whole);
+	struct zk_stat stat;
+
+	zk_stat_read(&body, &stat);
+	if (body.error || stat.czxid == czxid)
+		return;
+	change->has_hit_replacement = true;
+	(void)shell_fail(shell, "%.*s was replaced while its ACL was set; check its mode and owner",
+			 path.size, (const char *)path.data);
+}
+
+/* The setACL applies only to the version whose attributes it carries, so it undoes no chmod. */
+static int32_t set_keeping_attrs(struct shell *shell, struct bytes whole, struct change *change,
+				 struct answer *answer)
+{
+	struct zk_get_acl_response old;
+	struct zk_request request;
+	struct zk_acls acls;
+	struct buf memory;
+	bool is_expected;
+
+	if (get_newest_acl(shell, whole, answer) != ZK_OK)
+		return answer->code;
+	zk_get_acl_response_read(&answer->body, &old);
+	if (answer->body.error)
+		return answer->code = ZK_MARSHALLINGERROR;
+	/* The server reports a wrong -v, because its other errors take precedence. */
+	is_expected = change->version == VERSION_ANY || change->version == old.stat.aversion;
+	buf_init(&memory, SIZE_MAX); /* the command and the reply bound it */
+	acls = attrs_join_text(&change->acls, attrs_text_of(&old.acls), &memory);
+	zk_request_set_acl(&request, whole, &acls,
+			   is_expected ? old.stat.aversion : VERSION_IMPOSSIBLE);
+	buf_release(&memory);
+	answer_release(answer);
+	if (session_ask(shell->session, &request, answer) == ZK_OK && !answer->is_resolved)
+		check_same_znode(shell, whole, old.stat.czxid, answer->body, change);
+	return answer->code;
+}
+
+static int32_t set_acl(struct shell *shell, const char *path, struct change *change,
 		       struct answer *answer)
 {
 	char *whole = session_path(shell->session, path);
+	int tries_left = change->version == VERSION_ANY ? SET_TRIES_MAX : 1;
 	struct zk_request request;
 
-	zk_request_set_acl(&request, bytes_of_text(whole), &change->acls, change->version);
+	if (change->keeps_attrs) {
+		while (set_keeping_attrs(shell, bytes_of_text(whole), change, answer) ==
+			       ZK_BADVERSION &&
+		       --tries_left > 0)
+			answer_release(answer);
+	} else {
+		zk_request_set_acl(&request, bytes_of_text(whole), &change->acls, change->version);
+		(void)session_ask(shell->session, &request, answer); /* the answer has the code */
+	}
 	free(whole);
-	return session_ask(shell->session, &request, answer);
+	return answer->code;
 }
 
 /* As Apache's, it goes on after a failure, says so between the output, and succeeds. */
@@ -127,8 +199,7 @@ static int set_one_of_many(struct shell *shell, const char *path, void *data)
 	return SHELL_OK;
 }
 
-static int set_one(struct shell *shell, const char *path, const struct change *change,
-		   bool shows_stat)
+static int set_one(struct shell *shell, const char *path, struct change *change, bool shows_stat)
 {
 	char *whole = shell_path(shell, path);
 	struct answer answer;
@@ -148,12 +219,14 @@ static int set_one(struct shell *shell, const char *path, const struct change *c
 int command_set_acl(struct shell *shell, const struct arguments *arguments)
 {
 	const char *path = arguments->operands[0];
-	struct change change;
+	struct change change = {0};
 	struct buf encoded;
 	int status;
 
 	buf_init(&encoded, SIZE_MAX);
 	command_acls(shell, arguments->operands[1], &encoded, &change.acls);
+	change.keeps_attrs =
+		!arguments_have(arguments, "D") && bytes_is_null(attrs_text_of(&change.acls));
 	if (!command_version_option(shell, arguments_value(arguments, "v"), &change.version))
 		status = SHELL_FAILED;
 	else if (change.acls.count == 0)
@@ -163,5 +236,5 @@ int command_set_acl(struct shell *shell, const struct arguments *arguments)
 	else
 		status = set_one(shell, path, &change, arguments_have(arguments, "s"));
 	buf_release(&encoded);
-	return status;
+	return change.has_hit_replacement ? SHELL_FAILED : status;
 }

@@ -69,6 +69,7 @@ static const char *const descriptions[][2] = {
 		"  -b          the value is given in base64\n" INPUT STAT IF},
 	{"setAcl", "Replaces the ACL of a znode by scheme:id:permissions[,...], with permissions\n"
 		   "from cdrwa: create, delete, read, write, admin.\n"
+		   "  -D          drop the type, mode, owner and times that a mount has stored\n"
 		   "  -R          also for everything below the path\n"
 		   "  -v VERSION  fail unless the ACL has this version\n" STAT},
 	{"setquota", "Limits the size of a subtree.\n" QUOTA},
