@@ -72,7 +72,8 @@ struct mount {
 	struct log_signals log_signals;
 	struct replica *replica; /* NULL where SOURCE is an ensemble */
 	bool has_fuse_poll;
-	unsigned older_count; /* how often the servers have come back with older data */
+	session_id_t session_id; /* the client forgets it before it reports the expiry */
+	unsigned older_count;    /* how often the servers have come back with older data */
 };
 
 static void begin_closing(struct mount *mount);
@@ -318,6 +319,7 @@ static void on_connected(struct mount *mount, bool new_session)
 	/* Replies that were recalled after the loss tell of the past. */
 	znode_forget_all(&mount->fs);
 	mount->fs.session_live = true;
+	mount->session_id = zk_client_session_id(client_session(mount->fs.client));
 	virtual_connected(&mount->fs);
 	if (mount->replica)
 		replica_forget_warning(mount->replica);
@@ -384,6 +386,24 @@ static void on_standby_state(void *data, enum zk_client_state state)
 		take_refusal(mount, client_standby(mount->fs.client));
 }
 
+static void on_expired(struct mount *mount)
+{
+	struct fs *fs = &mount->fs;
+
+	incident_count(&fs->incidents.expired);
+	log_warn("session",
+		 "session 0x%llx has expired: its ephemeral files and locks are gone, and open "
+		 "files fail",
+		 (unsigned long long)mount->session_id);
+	file_session_lost(fs);
+	contenders_session_lost(fs);
+	if (!fs->options->fails_on_expire)
+		return;
+	incident_count(&fs->incidents.gave_up);
+	log_warn("session", "giving up (onexpire=fail): operations fail until %s is mounted again",
+		 fs->options->dir);
+}
+
 static void on_state(enum zk_client_state state, bool new_session, void *data)
 {
 	struct mount *mount = data;
@@ -397,10 +417,8 @@ static void on_state(enum zk_client_state state, bool new_session, void *data)
 	if (state == ZK_CLIENT_AUTH_FAILED)
 		take_refusal(mount, mount->fs.client);
 	on_lost(mount);
-	if (state == ZK_CLIENT_EXPIRED) {
-		file_session_lost(&mount->fs);
-		contenders_session_lost(&mount->fs);
-	}
+	if (state == ZK_CLIENT_EXPIRED)
+		on_expired(mount);
 	if (state == ZK_CLIENT_CLOSED)
 		mount->phase = PHASE_ENDED;
 	if (state == ZK_CLIENT_CLOSED)

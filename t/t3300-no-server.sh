@@ -376,7 +376,8 @@ test_expect_success 'hard waits for a server; with onexpire=fail nothing works a
 	start_proxy p9 &&
 	mount_zkfs m8 timeout=2,hard "$(cat p9/addr)" &&
 	mount_zkfs m9 timeout=2,onexpire=fail "$(cat p9/addr)" &&
-	touch m9/.ephemeral/short && echo x >m9/long &&
+	touch m9/.ephemeral/short && echo x >m9/long && session=$(status_of m9 session) &&
+	test_equal '0 0' "$(status_of m9 expired) $(status_of m9 gave_up)$(status_of m9 expired_at)" &&
 	stop_proxy p9 &&
 	{ /bin/echo waited >m8/waited & } &&
 	writer=$! &&
@@ -386,6 +387,10 @@ test_expect_success 'hard waits for a server; with onexpire=fail nothing works a
 	wait "$writer" && test_equal waited "$(zk get /waited)" &&
 	wait_for 10 'cat m9/long 2>&1 | grep Input/output' &&
 	test_fails_with 'Input/output error' ls m9 &&
+	test_grep "WARN.* session $session has expired" m9.log &&
+	test_grep 'WARN.* giving up (onexpire=fail)' m9.log &&
+	test_equal '1 1 0' "$(status_of m9 expired) $(status_of m9 gave_up) $(status_of m8 gave_up)" &&
+	test_grep '^expired_at 2.*Z$' m9/.zkfs/status && test_grep '^gave_up_at 2.*Z$' m9/.zkfs/status &&
 	umount_zkfs m8 && umount_zkfs m9
 EOT
 

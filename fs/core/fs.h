@@ -8,6 +8,7 @@
 #include <fuse_lowlevel.h>
 
 #include "fs/core/ahead.h"
+#include "fs/core/incidents.h"
 #include "fs/core/node.h"
 #include "fs/core/options.h"
 #include "fs/core/retry.h"
@@ -123,6 +124,7 @@
  *	dir          directory streams
  *	sync         fsync of a directory
  *	virtual      the files of .zkfs/
+ *	incidents.h  the counts of expired sessions and lost locks
  *	readers      the reads that wait at one of them
  *	event_line   a line of .zkfs/events
  *	audience     which events a reader of .zkfs/events may see
@@ -188,6 +190,7 @@ struct fs {
 	struct client *client; /* src/client: the session, run over the loop */
 	struct znode_cache znodes;
 	struct ahead ahead;
+	struct incidents incidents;
 	struct node_table nodes;
 	struct files *files;           /* open files: fs/file/file.h */
 	struct contenders *contenders; /* for locks: fs/lock/contender.h */

@@ -7,6 +7,7 @@ fs_libfs_a_SOURCES += \
 	%D%/call.c %D%/call.h \
 	%D%/credentials.c %D%/credentials.h \
 	%D%/fs.h \
+	%D%/incidents.h \
 	%D%/inval.c %D%/inval.h \
 	%D%/listing.c %D%/listing.h \
 	%D%/name.c %D%/name.h \

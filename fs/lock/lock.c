@@ -160,6 +160,7 @@ static void report_loss(struct lock *lock, const char *why)
 	const struct file *file = lock->handle->file;
 
 	lock->is_lost = true;
+	incident_count(&file->fs->incidents.lock_lost);
 	log_warn("lock", "%s: the %s lock of process %d is lost: %s", file->node->path,
 		 lock_kind(lock), (int)lock->process, why);
 }

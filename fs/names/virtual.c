@@ -16,6 +16,7 @@
 #include "src/client/ensemble_survey.h"
 #include "src/client/word.h"
 #include "src/zk/ensemble_text.h"
+#include "src/zk/when.h"
 
 enum { LINE_SIZE_MAX = 4096, STATUS_SIZE_MAX = 256 << 10 };
 
@@ -68,6 +69,16 @@ static const char *watch_text(const struct fs *fs)
 	return fs->znodes.watched ? "tree" : "none";
 }
 
+static void print_incident(struct buf *buf, const char *key, const struct incident *incident)
+{
+	buf_printf(buf, "%s %" PRIu64 "\n", key, incident->count);
+	if (incident->count == 0)
+		return;
+	buf_printf(buf, "%s_at ", key);
+	zk_when_format_time(buf, incident->last_ms);
+	buf_append_text(buf, "\n");
+}
+
 static void print_status(const struct fs *fs, struct buf *buf)
 {
 	const struct zk_client *session = client_session(fs->client);
@@ -99,6 +110,9 @@ static void print_status(const struct fs *fs, struct buf *buf)
 	buf_printf(buf, "inodes %zu\n", fs->nodes.by_id.count);
 	buf_printf(buf, "cached_znodes %zu\n", fs->znodes.by_path.count);
 	buf_printf(buf, "cached_bytes %zu\n", fs->znodes.size);
+	print_incident(buf, "expired", &fs->incidents.expired);
+	print_incident(buf, "locks_lost", &fs->incidents.lock_lost);
+	print_incident(buf, "gave_up", &fs->incidents.gave_up);
 	if (*fs->past->refusal.text)
 		buf_printf(buf, "history_error %s\n", fs->past->refusal.text);
 }
