@@ -47,7 +47,8 @@ static struct node *node_or_refuse(fuse_req_t fuse, fuse_ino_t nodeid)
 
 static bool is_virtual(const struct node *node)
 {
-	return node->kind == NODE_STATUS || node->kind == NODE_EVENTS || node->kind == NODE_MEMBERS;
+	return node->kind == NODE_STATUS || node->kind == NODE_EVENTS ||
+	       node->kind == NODE_MEMBERS || node->kind == NODE_LOCKS;
 }
 
 /* False: answered. Changes, locks and sync need a quorum. */

@@ -19,6 +19,14 @@ test_expect_success 'a new file or directory has its maker and umask from its fi
 	test_equal '0 0' "$(zk_field version a/tmp/f) $(zk_field aversion a/tmp/f)"
 EOT
 
+test_expect_success '.zkfs/locks shows another user only the paths that the user can list' - <<\EOT
+	mkdir -m 711 a/unlisted && mkdir a/unlisted/below && test_when_finished 'exec 7>&- 8>&-' &&
+	{ exec 7>a/unlisted/below/lock 8>a/tmp/lock; } && flock 7 && flock 8 &&
+	test_equal 2 "$(wc -l <a/.zkfs/locks)" &&
+	zk create /unlisted/uncached && sync a &&
+	test_equal /tmp/lock "$(other cut -d ' ' -f 7 a/.zkfs/locks)"
+EOT
+
 test_expect_success 'a setgid directory passes its group on' - <<\EOT
 	mkdir a/shared && chgrp 4000 a/shared && chmod 2775 a/shared &&
 	other sh -c 'umask 022 && echo value >a/shared/f && mkdir a/shared/d' &&

@@ -431,6 +431,34 @@ test_expect_success 'under a lock, the largest value that write accepts is commi
 	EOF
 EOT
 
+test_expect_success '.zkfs/locks lists holders and waiters, and a znode names their host and process' - <<\EOT
+	zk create /listed && mount_for_now listing '' "$server_addr/listed" &&
+	zk run <<-\EOF
+	import fcntl, os, re, subprocess, threading
+	def locks():
+	    with open("listing/.zkfs/locks") as file:
+	        return re.sub(r" 2[-0-9]+T[0-9:.]+Z ", " TIME ", file.read()).splitlines()
+	assert locks() == []
+	me = os.getpid()
+	held, wanted = open("listing/a b", "w"), open("listing/a b")
+	taker = subprocess.Popen(["flock", "0"], stdin=held)
+	assert taker.wait() == 0
+	waiter = threading.Thread(target=fcntl.lockf, args=[wanted, fcntl.LOCK_SH], daemon=True)
+	waiter.start()
+	wait_for(30, lambda: len(zk.get_children("/listed/a b")) == 2)
+	assert locks() == [f"held exclusive flock {taker.pid} {me} TIME /a b",
+	                   f"waiting shared fcntl {me} {me} TIME /a b"], locks()
+	host = os.uname().nodename
+	assert zk.WriteLock("/listed/a b").contenders() == [f"{host} pid {taker.pid} opener {me}",
+	                                                    f"{host} pid {me}"]
+	fcntl.flock(held, fcntl.LOCK_UN)
+	waiter.join()
+	assert locks() == [f"held shared fcntl {me} {me} TIME /a b"], locks()
+	os.unlink("listing/a b")
+	assert locks() == []
+	EOF
+EOT
+
 test_expect_success 'a counter that is read and written under the lock loses nothing' - <<\EOT
 	echo 0 >m1/count &&
 	wait_for 5 'test -e m2/count' &&

@@ -48,6 +48,8 @@ static char *make_key(enum node_kind kind, struct bytes path, const struct creat
 		return mem_strdup(".zkfs/local");
 	case NODE_MEMBERS:
 		return mem_strdup(".zkfs/members");
+	case NODE_LOCKS:
+		return mem_strdup(".zkfs/locks");
 	}
 	ASSERT(!"a kind of node");
 	return NULL;
@@ -453,6 +455,7 @@ static mode_t mode_of(const struct node *node, const struct zk_stat *zk_stat, mo
 	case NODE_STATUS:
 	case NODE_EVENTS:
 	case NODE_MEMBERS:
+	case NODE_LOCKS:
 		return S_IFREG | (mode & 0444);
 	case NODE_LOCAL:
 		return S_IFLNK | 0777;

@@ -47,6 +47,7 @@ enum node_kind {
 	NODE_EVENTS,  /* .zkfs/events */
 	NODE_LOCAL,   /* .zkfs/local, a symbolic link */
 	NODE_MEMBERS, /* .zkfs/members */
+	NODE_LOCKS,   /* .zkfs/locks */
 };
 
 /* How a name below a mode directory is created; all false for plain names. */

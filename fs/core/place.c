@@ -117,6 +117,8 @@ static int place_in_zkfs(const struct fs *fs, const char *shown, struct place *r
 		ret_place->kind = PLACE_LOCAL;
 	else if (strcmp(shown, "members") == 0)
 		ret_place->kind = PLACE_MEMBERS;
+	else if (strcmp(shown, "locks") == 0)
+		ret_place->kind = PLACE_LOCKS;
 	else
 		return ENOENT;
 	return 0;

@@ -18,6 +18,7 @@ enum place_kind {
 	PLACE_EVENTS,
 	PLACE_LOCAL,
 	PLACE_MEMBERS,
+	PLACE_LOCKS,
 };
 
 struct place {

@@ -29,11 +29,22 @@ static struct bytes path_in_mount(const struct fs *fs, struct bytes path)
 	return bytes_of((const char *)path.data + root_size, (size_t)path.size - root_size);
 }
 
+void event_line_end(struct buf *buf, const struct fs *fs, struct bytes path)
+{
+	struct bytes shown = path_in_mount(fs, path);
+
+	for (int32_t i = 0; i < shown.size; i++) {
+		char byte = ((const char *)shown.data)[i];
+
+		buf_append(buf, byte == '\n' ? "?" : &byte, 1);
+	}
+	buf_append(buf, "\n", 1);
+}
+
 void event_line_append(struct buf *buf, const struct fs *fs, enum zk_event_type type,
 		       struct bytes path, zxid_t zxid)
 {
 	const char *name = event_name(type);
-	struct bytes shown = path_in_mount(fs, path);
 
 	if (!name)
 		return;
@@ -41,12 +52,7 @@ void event_line_append(struct buf *buf, const struct fs *fs, enum zk_event_type 
 		buf_printf(buf, "0x%" PRIx64 " %s ", (uint64_t)zxid, name);
 	else
 		buf_printf(buf, "- %s ", name);
-	for (int32_t i = 0; i < shown.size; i++) {
-		char byte = ((const char *)shown.data)[i];
-
-		buf_append(buf, byte == '\n' ? "?" : &byte, 1);
-	}
-	buf_append(buf, "\n", 1);
+	event_line_end(buf, fs, path);
 }
 
 void event_line_append_lost(struct buf *buf, uint64_t count)

@@ -13,6 +13,9 @@
 void event_line_append(struct buf *buf, const struct fs *fs, enum zk_event_type type,
 		       struct bytes path, zxid_t zxid);
 
+/* The PATH of such a line, and the newline. */
+void event_line_end(struct buf *buf, const struct fs *fs, struct bytes path);
+
 /* "- LOST COUNT" */
 void event_line_append_lost(struct buf *buf, uint64_t count);
 

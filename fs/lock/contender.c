@@ -660,6 +660,11 @@ bool contender_is_lost(const struct contender *contender)
 	return contender->is_lost;
 }
 
+bool contender_is_unlinked(const struct contender *contender)
+{
+	return contender->is_unlinked;
+}
+
 void contender_add_delete(struct contender *contender, struct zk_request *request)
 {
 	contender->is_unlinking = true;

@@ -75,6 +75,7 @@ bool contender_is_lost(const struct contender *contender);
  */
 void contender_add_delete(struct contender *contender, struct zk_request *request);
 void contenders_end_deletes(struct fs *fs, struct bytes path, bool succeeded);
+bool contender_is_unlinked(const struct contender *contender);
 
 /* Whether anybody's contender has to wait for another of these names. */
 bool contender_waits(const struct contender_name *contender, const struct jute_strings *names);

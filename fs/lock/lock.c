@@ -2,6 +2,7 @@
 #include "fs/lock/lock.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -375,6 +376,7 @@ static void grant(void *data, int error)
 	if (give_up(lock, lock->handle->lost || contender_is_lost(lock->contender) ? EIO : error))
 		return;
 	lock->state = LOCK_HELD;
+	lock->since_ms = msec_wall();
 	lock->handle->lock_count++;
 	update_fence(lock->handle);
 	/* The last holder may have created names that no event reports. */
@@ -411,6 +413,17 @@ static void on_contended(void *data, int error)
 		refresh(lock);
 }
 
+/* After "flock 9", the process that took the lock is gone, and its shell holds the descriptor. */
+static char *name_owner(const struct lock *lock)
+{
+	char host[HOST_NAME_MAX + 1] = "";
+
+	(void)gethostname(host, sizeof(host)); /* the buffer is large enough */
+	if (lock->opener == 0 || lock->opener == lock->process)
+		return mem_printf("%s pid %d", host, (int)lock->process);
+	return mem_printf("%s pid %d opener %d", host, (int)lock->process, (int)lock->opener);
+}
+
 static void contend(struct lock *lock)
 {
 	struct file *file = lock->handle->file;
@@ -422,7 +435,6 @@ static void contend(struct lock *lock)
 		.may_wait = lock->may_wait,
 		.beside = find_own(lock, !exclusive),
 	};
-	char host[64] = "";
 	char *who;
 
 	if (give_up(lock, file->node->attached || file->node->former_of ? 0 : ESTALE))
@@ -432,8 +444,7 @@ static void contend(struct lock *lock)
 		refresh(lock);
 		return;
 	}
-	(void)gethostname(host, sizeof(host) - 1); /* the name is for people alone */
-	contest.who = who = mem_printf("%s pid %d", host, (int)lock->process);
+	contest.who = who = name_owner(lock);
 	lock->state = LOCK_CONTENDING;
 	lock->contender = contender_new(file->fs, &contest, on_contended, lock);
 	free(who);
@@ -475,6 +486,7 @@ static void take(struct request *request, struct handle *handle, const struct lo
 		.owner = call->owner,
 		.ranges = ranges,
 		.may_wait = call->may_wait,
+		.since_ms = msec_wall(),
 		.process = process_group_of_thread(request->caller.thread),
 		.opener = process_group_of_thread(handle->viewer.thread),
 	};

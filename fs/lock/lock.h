@@ -62,6 +62,10 @@ bool lock_is_of(const struct node *node, const struct viewer *caller);
 void lock_add_deletes(const struct node *node, struct zk_request *request);
 void lock_end_deletes(struct fs *fs, struct bytes path, bool succeeded);
 
+/* For .zkfs/locks. line has the fields before the path; visit may append to it. */
+typedef void (*lock_visit_fn)(void *data, struct bytes path, struct buf *line);
+void lock_describe_all(const struct fs *fs, lock_visit_fn visit, void *data);
+
 /* A contenders_lost_fn: log and end the locks whose contenders are lost. */
 void lock_end_lost(struct fs *fs, const char *why);
 

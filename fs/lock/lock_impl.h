@@ -22,9 +22,10 @@ struct lock {
 	struct lock_owner owner;
 	struct lock_ranges ranges;
 	bool may_wait;
-	bool is_lost;  /* the loss has been logged */
-	pid_t process; /* that has taken it */
-	pid_t opener;  /* that has opened the file: its children may be the ones to lock it */
+	msec_t since_ms; /* the wall clock at the request, and then at the grant */
+	bool is_lost;    /* the loss has been logged */
+	pid_t process;   /* that has taken it */
+	pid_t opener;    /* that has opened the file: its children may be the ones to lock it */
 	struct contender *contender; /* from LOCK_CONTENDING on; several locks may have the same */
 	struct list callers;         /* who waits for it: threads, and heirs of the descriptor */
 };

@@ -1,4 +1,4 @@
-/* The holders of a file's lock: for F_GETLK, and for unlink(2). */
+/* The holders of a file's lock: for F_GETLK, .zkfs/locks and unlink(2). */
 #include <fcntl.h>
 #include <stdlib.h>
 
@@ -7,6 +7,7 @@
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 #include "src/zk/path.h"
+#include "src/zk/when.h"
 
 /* ---- F_GETLK ---- */
 
@@ -84,6 +85,39 @@ void lock_get(struct request *request, struct node *node, const struct lock_call
 	request_hold(request);
 	request->data = question;
 	znode_get(request->fs, bytes_of_text(node->path), ZNODE_CHILDREN, on_names, request);
+}
+
+/* ---- .zkfs/locks ---- */
+
+static void describe(const struct lock *lock, struct buf *line)
+{
+	buf_reset(line);
+	buf_printf(line, "%s %s %s %d %d ", lock->state >= LOCK_HELD ? "held" : "waiting",
+		   lock_kind(lock), lock->owner.is_flock ? "flock" : "fcntl", (int)lock->process,
+		   (int)lock->opener);
+	zk_when_format_time(line, lock->since_ms);
+	buf_append_text(line, " ");
+}
+
+void lock_describe_all(const struct fs *fs, lock_visit_fn visit, void *data)
+{
+	struct buf line;
+
+	buf_init(&line, SIZE_MAX); /* the path bounds it */
+	list_for_each (&fs->files->all, at) {
+		const struct file *file = list_item(at, struct file, link);
+
+		list_for_each (&file->locks, link) {
+			const struct lock *lock = list_item(link, struct lock, link);
+
+			if (lock->is_lost ||
+			    (lock->contender && contender_is_unlinked(lock->contender)))
+				continue;
+			describe(lock, &line);
+			visit(data, bytes_of_text(file->node->path), &line);
+		}
+	}
+	buf_release(&line);
 }
 
 /* ---- unlink ---- */

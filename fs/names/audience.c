@@ -138,7 +138,7 @@ void audience_offer(struct audience *audience, struct bytes path, struct bytes t
 		audience->deliver(audience->data, text);
 		return;
 	}
-	if (audience->size > AUDIENCE_SIZE_MAX) {
+	if (audience->size > AUDIENCE_SIZE_MAX && bytes_size(text) > 0) {
 		list_item(audience->lines.prev, struct line, link)->lost_count++;
 		return;
 	}
@@ -151,6 +151,11 @@ void audience_offer(struct audience *audience, struct bytes path, struct bytes t
 	list_append(&audience->lines, &line->link);
 	check_known(audience, line); /* now: the directory may be deleted next */
 	work(audience);
+}
+
+void audience_end(struct audience *audience)
+{
+	audience_offer(audience, bytes_of_text(audience->fs->root_path), bytes_of("", 0));
 }
 
 struct audience *audience_new(const struct request *request, audience_deliver_fn deliver,

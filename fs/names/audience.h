@@ -7,6 +7,8 @@
  * The filter between the events and one reader of .zkfs/events. A line names a path, so the reader
  * gets it only if the modes let that user list and enter every directory on the path.
  *
+ * The lines of .zkfs/locks pass the same filter.
+ *
  * Most lines are decided at once, from the cache. Otherwise a line, and those after it, wait for
  * the attributes of a directory. A line is lost if the directory is gone by then, or if more than
  * AUDIENCE_SIZE_MAX bytes wait.
@@ -23,5 +25,8 @@ void audience_free(struct audience *audience); /* NULL is fine */
 
 /* The line is about the znode at path. */
 void audience_offer(struct audience *audience, struct bytes path, struct bytes line);
+
+/* Deliver an empty line after all that were offered. It is never hidden or lost. */
+void audience_end(struct audience *audience);
 
 #endif

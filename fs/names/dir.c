@@ -235,6 +235,7 @@ static void take_virtual(struct stream *stream)
 		add_known(stream, "events", S_IFREG, ino_of_kind(stream, NODE_EVENTS));
 		if (stream->fs->options->posix)
 			add_known(stream, "local", S_IFLNK, ino_of_kind(stream, NODE_LOCAL));
+		add_known(stream, "locks", S_IFREG, ino_of_kind(stream, NODE_LOCKS));
 		add_known(stream, "members", S_IFREG, ino_of_kind(stream, NODE_MEMBERS));
 		add_known(stream, "since", S_IFDIR, old_ino(OLD_SINCE, bytes_of_text("since"), 0));
 		add_known(stream, "status", S_IFREG, ino_of_kind(stream, NODE_STATUS));

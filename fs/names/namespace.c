@@ -233,6 +233,9 @@ static void on_lookup_place(void *data, int error, const struct place *place)
 	case PLACE_MEMBERS:
 		op_entry(op, node_get(fs, NODE_MEMBERS, bytes_of_text(fs->root_path), NULL, 0));
 		return;
+	case PLACE_LOCKS:
+		op_entry(op, node_get(fs, NODE_LOCKS, bytes_of_text(fs->root_path), NULL, 0));
+		return;
 	case PLACE_EVENTS:
 		op_entry(op, node_get(fs, NODE_EVENTS, bytes_of_text(fs->root_path), NULL, 0));
 		return;

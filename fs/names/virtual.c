@@ -9,6 +9,7 @@
 #include "fs/events/event_line.h"
 #include "fs/events/inject.h"
 #include "fs/events/readers.h"
+#include "fs/lock/lock.h"
 #include "fs/names/audience.h"
 #include "fs/past/since.h"
 #include "src/base/buf.h"
@@ -25,7 +26,8 @@ struct opened {
 	struct list link; /* in virtual->opened */
 	struct fs *fs;
 	bool is_stream;
-	struct audience *audience; /* of a stream */
+	struct audience *audience; /* of a stream, and of locks */
+	bool is_filtering;         /* locks: the text is not complete yet */
 	bool is_members;
 	struct ensemble_survey *survey; /* for members, until its text is there */
 	struct buf text;
@@ -117,20 +119,26 @@ static void print_status(const struct fs *fs, struct buf *buf)
 		buf_printf(buf, "history_error %s\n", fs->past->refusal.text);
 }
 
+static void give_text(const struct buf *text, const struct reading *reading)
+{
+	size_t begin, left;
+
+	begin = (size_t)reading->offset < text->size ? (size_t)reading->offset : text->size;
+	left = text->size - begin;
+	request_reply_data(reading->request, left > 0 ? text->data + begin : NULL,
+			   left < reading->size ? left : reading->size);
+}
+
 static bool answer_status(void *data, const struct reading *reading)
 {
 	struct opened *opened = data;
 	struct buf *text = &opened->text;
-	size_t begin, left;
 
 	if (opened->survey || (text->size == 0 && opened->fs->virtual->query))
 		return false;
 	if (text->size == 0)
 		print_status(opened->fs, text);
-	begin = (size_t)reading->offset < text->size ? (size_t)reading->offset : text->size;
-	left = text->size - begin;
-	request_reply_data(reading->request, text->data + begin,
-			   left < reading->size ? left : reading->size);
+	give_text(text, reading);
 	return true;
 }
 
@@ -264,11 +272,56 @@ static void on_event(void *data, enum zk_event_type type, struct bytes path, zxi
 	buf_release(&line);
 }
 
-/* ---- both ---- */
+/* ---- locks ---- */
+
+static bool answer_locks(void *data, const struct reading *reading)
+{
+	struct opened *opened = data;
+
+	if (opened->is_filtering)
+		return false;
+	give_text(&opened->text, reading);
+	return true;
+}
+
+static void on_lock_line(void *data, struct bytes line)
+{
+	struct opened *opened = data;
+
+	if (bytes_is_null(line) ||
+	    opened->text.size + bytes_size(line) > VIRTUAL_QUEUE_SIZE_MAX - LINE_SIZE_MAX) {
+		opened->lost_count++;
+	} else if (bytes_size(line) > 0) {
+		buf_append(&opened->text, line.data, bytes_size(line));
+	} else {
+		add_lost(opened);
+		opened->is_filtering = false;
+		readers_wake(&opened->readers, false);
+	}
+}
+
+static void offer_lock(void *data, struct bytes path, struct buf *line)
+{
+	struct opened *opened = data;
+
+	event_line_end(line, opened->fs, path);
+	audience_offer(opened->audience, path, buf_bytes(line));
+}
+
+static void list_locks(struct opened *opened, const struct request *request)
+{
+	opened->is_filtering = true;
+	opened->audience = audience_new(request, on_lock_line, opened);
+	lock_describe_all(opened->fs, offer_lock, opened);
+	audience_end(opened->audience);
+}
+
+/* ---- all files ---- */
 
 void virtual_open(struct request *request, struct node *node, struct fuse_file_info *fi)
 {
 	struct fs *fs = request->fs;
+	bool is_locks = node->kind == NODE_LOCKS;
 	struct opened *opened;
 
 	if ((fi->flags & O_ACCMODE) != O_RDONLY || (fi->flags & O_TRUNC)) {
@@ -278,13 +331,19 @@ void virtual_open(struct request *request, struct node *node, struct fuse_file_i
 	opened = mem_zalloc(sizeof(*opened));
 	opened->fs = fs;
 	opened->is_stream = node->kind == NODE_EVENTS;
-	readers_init(&opened->readers, opened->is_stream ? answer_events : answer_status, opened);
+	if (opened->is_stream)
+		readers_init(&opened->readers, answer_events, opened);
+	else
+		readers_init(&opened->readers, is_locks ? answer_locks : answer_status, opened);
 	list_init(&opened->link);
 	list_append(&fs->virtual->opened, &opened->link);
-	buf_init(&opened->text, opened->is_stream ? VIRTUAL_QUEUE_SIZE_MAX : STATUS_SIZE_MAX);
+	buf_init(&opened->text,
+		 opened->is_stream || is_locks ? VIRTUAL_QUEUE_SIZE_MAX : STATUS_SIZE_MAX);
 	opened->is_members = node->kind == NODE_MEMBERS;
 	if (opened->is_stream)
 		opened->audience = audience_new(request, on_line, opened);
+	else if (is_locks)
+		list_locks(opened, request);
 	else if (opened->is_members)
 		opened->survey =
 			ensemble_survey_begin(fs->loop, client_servers(fs->client), fs->word_tls,

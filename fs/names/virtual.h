@@ -24,6 +24,9 @@
  * members has the table of the ensemble's members (src/zk/ensemble_text.h), for which the
  * servers are asked at open. A read waits for their answer.
  *
+ * locks has a line for each lock that was held or awaited at open:
+ * "STATE KIND CALL PID OPENER TIME PATH". A read waits until fs/names/audience.h has filtered them.
+ *
  * events is an endless stream with a line for each change below the mount's
  * root, from open on: "ZXID CREATED|CHANGED|DELETED PATH". The zxid is in hex,
  * and "-" where the server doesn't tell it (before 3.9); the path is the
@@ -43,7 +46,7 @@ void virtual_free(struct virtual *virtual);
 void virtual_connected(struct fs *fs);
 void virtual_disconnected(struct fs *fs);
 
-/* node is NODE_STATUS, NODE_MEMBERS or NODE_EVENTS. */
+/* node is NODE_STATUS, NODE_MEMBERS, NODE_LOCKS or NODE_EVENTS. */
 void virtual_open(struct request *request, struct node *node, struct fuse_file_info *fi);
 void virtual_read(struct request *request, struct node *node, struct fuse_file_info *fi,
 		  size_t size, off_t offset);
