@@ -7,6 +7,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "fs/core/request.h"
+#include "fs/core/trace.h"
+#include "fs/describe.h"
 #include "fs/mount_flags.h"
 #include "fs/ops.h"
 #include "fs/past_ops.h"
@@ -140,7 +143,7 @@ bool kernel_handshake(struct fs *fs)
  * stat(1) then hangs. The mount has no such operation, so it is refused here. The kernel remembers
  * that, and sends GETATTR instead.
  */
-void kernel_dispatch(struct fs *fs, const struct fuse_buf *request)
+static void dispatch(struct fs *fs, const struct fuse_buf *request)
 {
 	enum { OPCODE_STATX = 52 }; /* linux/fuse.h has it from Linux 6.6 on */
 	struct fuse_out_header refusal = {.len = sizeof(refusal), .error = -ENOSYS};
@@ -154,4 +157,37 @@ void kernel_dispatch(struct fs *fs, const struct fuse_buf *request)
 	refusal.unique = header.unique;
 	if (write(fuse_session_fd(fs->fuse), &refusal, sizeof(refusal)) < 0)
 		log_debug("mount", "the caller of statx is gone: %s", strerror(errno));
+}
+
+/* The result of a request whose trace no handler has taken or ended. libfuse refuses some itself.
+ */
+static int result_without_request(const struct fs *fs, const struct fuse_in_header *header)
+{
+	if (fs->options->allow_root && header->uid != 0 && header->uid != getuid())
+		return EACCES;
+	return describe_knows(header->opcode) ? 0 : ENOSYS;
+}
+
+static void dispatch_traced(struct fs *fs, const struct fuse_buf *request)
+{
+	struct fuse_in_header header;
+	struct buf text;
+
+	memcpy(&header, request->mem, sizeof(header));
+	buf_init(&text, SIZE_MAX); /* two paths bound it */
+	describe_request(fs, bytes_of(request->mem, request->size), &text);
+	fs->trace = trace_new(buf_bytes(&text));
+	buf_release(&text);
+	dispatch(fs, request);
+	trace_end(&fs->trace, result_without_request(fs, &header));
+	if (!list_is_empty(&fs->requests))
+		trace_waits(list_item(fs->requests.prev, struct request, link)->trace);
+}
+
+void kernel_dispatch(struct fs *fs, const struct fuse_buf *request)
+{
+	if (log_level() == LOG_LEVEL_DEBUG)
+		dispatch_traced(fs, request);
+	else
+		dispatch(fs, request);
 }

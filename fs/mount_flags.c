@@ -8,6 +8,7 @@
 #include <sys/mount.h>
 #include <unistd.h>
 
+#include "fs/core/trace.h"
 #include "fs/events/inject.h"
 #include "fs/events/new_calls.h"
 #include "fs/mountpoint.h"
@@ -112,8 +113,10 @@ void mount_flags_ioctl(struct fs *fs, fuse_req_t fuse, unsigned command)
 
 	/* libfuse fails for a caller that is gone. */
 	if (command != MAKE_WRITABLE && command != MAKE_READ_ONLY) {
+		trace_end(&fs->trace, ENOTTY);
 		(void)fuse_reply_err(fuse, ENOTTY);
 	} else if (user != 0 && user != geteuid()) {
+		trace_end(&fs->trace, EPERM);
 		(void)fuse_reply_err(fuse, EPERM);
 	} else {
 		fs->is_read_only = command == MAKE_READ_ONLY;

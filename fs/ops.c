@@ -9,6 +9,7 @@
 
 #include "fs/core/pause.h"
 #include "fs/core/request.h"
+#include "fs/core/trace.h"
 #include "fs/events/former.h"
 #include "fs/events/inject.h"
 #include "fs/file/file.h"
@@ -31,6 +32,7 @@ static struct fs *fs_of(fuse_req_t fuse)
 
 static void refuse(fuse_req_t fuse, int error)
 {
+	trace_end(&fs_of(fuse)->trace, error);
 	/* libfuse fails for a caller that is gone. */
 	(void)fuse_reply_err(fuse, error);
 }

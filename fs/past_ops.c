@@ -6,6 +6,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "fs/core/trace.h"
 #include "fs/ops.h"
 #include "fs/past/at.h"
 #include "fs/past/since.h"
@@ -22,6 +23,7 @@ static struct request *begin(fuse_req_t fuse)
 
 static void answer(fuse_req_t fuse, int error)
 {
+	trace_end(&fs_of(fuse)->trace, error);
 	(void)fuse_reply_err(fuse, error); /* it fails for a caller that is gone */
 }
 

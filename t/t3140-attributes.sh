@@ -244,4 +244,35 @@ test_expect_success 'sync FILE and sync DIR succeed' - <<\EOT
 	sync m1/d
 EOT
 
+# traced MOUNT TEXT: the log has that request with its result. The line follows the answer.
+traced () {
+	wait_for 30 "grep 'DEBUG.* pid [0-9]* uid $(id -u) $2 ([0-9]* us)\$' $1.log"
+}
+
+test_expect_success 'debug traces requests with path, result and time, and no value or credential' - <<\EOT
+	mount_zkfs t debug,posix,auth=digest:me:SECRET && test_when_finished 'umount_zkfs t' &&
+	mkdir t/traced && echo SECRET >t/traced/f && cat t/traced/f t/.zkfs/status &&
+	ln -s SECRET t/traced/link && readlink t/traced/link &&
+	mv t/traced/f t/moved && ! ln t/moved t/hard && ! rmdir t/traced &&
+	setfattr -n user.zk.acl -v digest:SECRET:SECRET:r,world:anyone:cdrwa t/moved &&
+	zk_xattr acl t/moved && touch t/.ephemeral/e && ls t/.zkfs/at &&
+	! test -e "t/$(printf 'two\nlines')" &&
+	traced t 'LOOKUP /two?lines: No such file or directory' &&
+	test_grep 'MKDIR /traced: waits' t.log && traced t 'MKDIR /traced: ok' &&
+	traced t 'CREATE /traced/f: ok' && traced t 'WRITE /traced/f: ok' &&
+	traced t 'SYMLINK /traced/link: ok' && traced t 'RENAME2* /traced/f to /moved: ok' &&
+	traced t 'LINK /hard: Operation not permitted' && traced t 'RMDIR /traced: .* not empty' &&
+	traced t 'SETXATTR /moved: ok' && traced t 'OPEN /.zkfs/status: ok' &&
+	traced t 'CREATE /.ephemeral/e: ok' && traced t 'OPENDIR (past) at: ok' &&
+	! grep SECRET t.log
+EOT
+
+test_expect_success 'signals switch the trace on and off' - <<\EOT
+	! grep fuse: m1.log &&
+	kill -s USR1 "$(mount_pid m1)" &&
+	wait_for 30 'cat m1/d/f && grep "OPEN /d/f: ok" m1.log' &&
+	kill -s USR2 "$(mount_pid m1)" &&
+	wait_for 30 ': >m1.log && cat m1/d/f && ! grep fuse: m1.log'
+EOT
+
 test_done

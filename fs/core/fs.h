@@ -98,6 +98,8 @@
  *	ops          dispatches FUSE requests
  *	past_ops     takes those for .zkfs/at and .zkfs/since out first: fs/past/past.h
  *	request      a FUSE request, from its arrival to the end of its work
+ *	trace        logs it at the level debug
+ *	describe     its operation and paths, for that log
  *	retry        which system calls the kernel is repeating after ESTALE
  *	call         which system call has caused a request
  *	pause        handles a request again a moment later
@@ -206,6 +208,7 @@ struct fs {
 	void (*print_status)(const struct fs *fs, struct buf *buf);
 	const char *root_path;        /* the chroot; "/" where there is none */
 	struct list requests;         /* struct request, unanswered, oldest first */
+	struct trace *trace;          /* of the request that is being dispatched, or NULL */
 	struct retries retries;       /* of system calls that were ESTALE */
 	struct tls_context *word_tls; /* for four-letter words; NULL: without TLS */
 	bool session_live;            /* a session is established and its connection is up */

@@ -22,6 +22,7 @@ fs_libfs_a_SOURCES += \
 	%D%/retry.c %D%/retry.h \
 	%D%/signals.c %D%/signals.h \
 	%D%/stored_name.c %D%/stored_name.h \
+	%D%/trace.c %D%/trace.h \
 	%D%/value.c \
 	%D%/witness.c %D%/witness.h \
 	%D%/znode.c %D%/znode.h \

@@ -85,6 +85,7 @@ static const char usage[] =
 	"\n"
 	"Other mount options:\n"
 	"  loglevel=LEVEL         error, warn, info (default) or debug\n"
+	"  debug                  the same as loglevel=debug: trace each request\n"
 	"  auto_unmount           unmount when zkfs is killed\n"
 	"  remount                change ro, noexec and nosymfollow of an existing mount\n"
 	"\n"
@@ -143,6 +144,12 @@ static bool set_timeout(struct fs_options *options, const char *value)
 static bool set_log_level(struct fs_options *options, const char *value)
 {
 	return log_parse_level(value, &options->log_level);
+}
+
+static bool set_debug(struct fs_options *options, const char *value)
+{
+	options->log_level = LOG_LEVEL_DEBUG;
+	return !value;
 }
 
 static bool set_commit(struct fs_options *options, const char *value)
@@ -356,6 +363,7 @@ static const struct mount_option {
 	{"jute.maxbuffer", "jute.maxbuffer=BYTES, 1024 or more", set_jute_maxbuffer},
 	{"watch", "watch=auto, watch=tree or watch=nodes", set_watch},
 	{"loglevel", "loglevel=error, warn, info or debug", set_log_level},
+	{"debug", "debug, without a value", set_debug},
 	{"onexpire", "onexpire=recover or onexpire=fail", set_onexpire},
 	{"auth", "auth=SCHEME:CREDENTIALS, e.g. auth=digest:user:password", add_auth},
 	{"authfile", "authfile=FILE, a readable file with SCHEME:CREDENTIALS on each line",

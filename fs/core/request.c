@@ -8,6 +8,7 @@
 #include "fs/core/options.h"
 #include "fs/core/reply.h"
 #include "fs/core/signals.h"
+#include "fs/core/trace.h"
 #include "src/base/assert.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -82,6 +83,7 @@ static fuse_req_t begin_answer(struct request *request)
 
 static void end_answer(struct request *request)
 {
+	trace_end(&request->trace, 0);
 	unlock(request);
 	free_if_done(request);
 }
@@ -164,6 +166,8 @@ struct request *request_begin(struct fs *fs, fuse_req_t fuse)
 
 	request->fs = fs;
 	request->fuse = fuse;
+	request->trace = fs->trace;
+	fs->trace = NULL;
 	request->caller = (struct viewer){context->pid, context->uid, context->gid};
 	request->begun_ms = loop_now_ms(fs->loop);
 	list_append(&fs->requests, &request->link);
@@ -301,6 +305,7 @@ void request_reply_error(struct request *request, int error)
 	if (!fuse)
 		return;
 	(void)fuse_reply_err(fuse, error);
+	trace_end(&request->trace, error);
 	end_answer(request);
 }
 

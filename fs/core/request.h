@@ -49,6 +49,7 @@ struct request {
 	msec_t interrupted_ms;
 	struct deadline *deadline; /* the latest end of the wait, or NULL */
 	msec_t begun_ms;
+	struct trace *trace; /* or NULL */
 	/* Runs once if the caller stops waiting (EINTR, ETIMEDOUT), before the answer. */
 	void (*on_withdraw)(struct request *request, int error);
 	void *data; /* the handler's own state; freed by the handler's last continuation */
