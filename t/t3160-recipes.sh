@@ -219,7 +219,7 @@ test_expect_success 'mirror: the directory is the same, and what was so is not w
 	test_equal "$was" "$(zk stat /config/web mzxid)"
 EOT
 
-test_expect_success 'backup: both put back all but ephemerals' - <<\EOT
+test_expect_success XATTR 'backup: both put back all but ephemerals' - <<\EOT
 	program a save.sh && program a load.sh && program a load.py &&
 	echo data >m1/web/.data && mkdir m1/web/null && touch m1/web/empty &&
 	echo x >'m1/web/.ephemeral/e[a]*' && echo x >'m1/web/lasting e[a]' &&
@@ -230,6 +230,14 @@ test_expect_success 'backup: both put back all but ephemerals' - <<\EOT
 		rm -r m1/web m1/config && echo changed >m1/cron/backup && $load &&
 		wait_for 5 'diff -r saved m1' || return 1
 	done
+EOT
+
+test_expect_success XATTR 'backup: sticky directories and persistent sticky files are saved' - <<\EOT
+	mount_for_now modes posix && mount=modes && program a save.sh &&
+	mkdir -m 1777 modes/spool && echo job >modes/spool/job && chmod +t modes/spool/job &&
+	echo me >modes/spool/.ephemeral/worker &&
+	sh a/save.sh &&
+	test_equal './spool/ ./spool/job' "$(tar -tzf zk.tgz | grep spool | xargs)"
 EOT
 
 test_done
