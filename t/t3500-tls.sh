@@ -51,4 +51,23 @@ test_expect_success 'a server for another host, or of another authority, is refu
 	test_equal one "$(cat mnt/a)"
 '
 
+prereq_SASL () {
+	! grep -qs '^HAVE_SASL_TRUE=.#' "$builddir/config.log" || { echo "built without SASL"; return 1; }
+}
+
+# The server's refusal and its TLS close_notify arrive in one read.
+test_expect_success SASL 'a refused or missing SASL login is named' - <<\EOT
+	module=org.apache.zookeeper.server.auth.DigestLoginModule &&
+	echo "Server { $module required user_bob=\"right\"; };" >server.jaas &&
+	echo "Client { $module required username=\"bob\" password=\"wrong\"; };" >client.jaas &&
+	free_port && secure=127.0.0.1:$ret_port &&
+	start_zkfsd strict secureClientPort=$ret_port "$(tls_lines)" sessionRequireClientSASLAuth=true \
+		"java.security.auth.login.config=$TEST_WORK/server.jaas" \
+		authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider &&
+	refused 32 "refuses this client's SASL login" "$builddir/zkfs" \
+		-o "tls,$ca,cert=tls/alice.pem,sasl,jaas=client.jaas" "$secure" not &&
+	refused 32 "requires an authentication scheme" "$builddir/zkfs" \
+		-o "tls,$ca,cert=tls/alice.pem" "$secure" not
+EOT
+
 test_done

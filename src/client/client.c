@@ -107,6 +107,11 @@ static void sasl_failed(struct client *client, const char *what, const char *why
 	zk_client_sasl_failed(client->session, loop_now_ms(client->loop));
 }
 
+static void sasl_refused(struct client *client)
+{
+	sasl_failed(client, "the server refuses this client's SASL login", "");
+}
+
 static void on_step(enum exchange_outcome outcome, struct bytes answer, void *data)
 {
 	struct client *client = data;
@@ -125,7 +130,7 @@ static void authenticate(struct client *client, const struct zk_server *server,
 			 const struct zk_client_action *action)
 {
 	if (action->code != ZK_OK) {
-		sasl_failed(client, "the server refuses this client's SASL login", "");
+		sasl_refused(client);
 		return;
 	}
 	if (!client->steps)
@@ -168,7 +173,10 @@ static void on_closed(struct conn *conn, int error, void *data)
 	log_closed("session", client->server, conn_end_reason(conn, error));
 	client->conn = NULL;
 	end_sasl(client);
-	if (conn_unresolved(conn))
+	/* With TLS, one read can bring both the refusal and the end of the connection. */
+	if (zk_client_sasl_is_refused(client->session))
+		sasl_refused(client);
+	else if (conn_unresolved(conn))
 		note_unresolved(client, conn_unresolved(conn));
 	else if (conn_insecure(conn))
 		note_error(client, conn_insecure(conn));

@@ -258,6 +258,11 @@ void zk_client_sasl_answer(struct zk_client *client, struct bytes token, bool is
 			   msec_t now_ms);
 void zk_client_sasl_done(struct zk_client *client, msec_t now_ms);
 void zk_client_sasl_failed(struct zk_client *client, msec_t now_ms);
+/*
+ * Whether the server has refused the login. If the connection ends before that AUTHENTICATE is
+ * pulled, the owner calls sasl_failed before zk_client_disconnected.
+ */
+bool zk_client_sasl_is_refused(const struct zk_client *client);
 
 /* The time that zk_client_deadline named has come (earlier does no harm). */
 void zk_client_tick(struct zk_client *client, msec_t now_ms);

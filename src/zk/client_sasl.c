@@ -105,10 +105,16 @@ void zk_client_sasl_done(struct zk_client *client, msec_t now_ms)
 		take_session(client);
 }
 
+bool zk_client_sasl_is_refused(const struct zk_client *client)
+{
+	return client->phase == PHASE_SASL && client->sasl.code != ZK_OK &&
+	       !client->disconnect_wanted;
+}
+
 void zk_client_sasl_failed(struct zk_client *client, msec_t now_ms)
 {
 	zk_client_set_now(client, now_ms);
-	if (!is_awaited(client))
+	if (!is_awaited(client) && !zk_client_sasl_is_refused(client))
 		return;
 	if (client->sasl.code != ZK_OK || client->state == ZK_CLIENT_CONNECTING) {
 		zk_client_refuse_auth(client);
