@@ -3,7 +3,7 @@ test_description='what another mount has removed or replaced gives the errors of
 . "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
 . "$srcdir/t/lib-posix.sh"
 test_on_both_servers
-test_skip_file_without FUSE,KAZOO,ROOT
+test_skip_file_without FUSE,KAZOO,INOTIFYWAIT,ROOT
 
 # A stopped notifier leaves the old names in the kernel. Runs Python from stdin, where "there" is a
 # new directory on a, and "here" the same on $mount.
@@ -101,6 +101,11 @@ test_expect_success 'a watch can be set on a name that was just replaced or remo
 	    assert result(add_watch, here / name) in ("ok", "ENOENT")
 	    assert result(os.stat, here / name) == "ENOENT"
 	EOF
+EOT
+
+test_expect_success 'the removal of .data raises an event' - <<\EOT
+	mkdir a/valued && echo value >a/valued/.data && sync b && watch out -e delete b/valued &&
+	rm a/valued/.data && wait_for 30 'grep "DELETE b/valued/.data" out'
 EOT
 
 test_done

@@ -123,6 +123,8 @@ bool change_is_of_value(struct fs *fs, struct node *node, const struct znode *zn
 
 	if (is_gone)
 		data_is_gone(fs, node);
+	if (is_gone && shown && !is_retyped)
+		inject_deleted_data(fs, shown, node);
 	if (is_retyped)
 		retype(fs, shown);
 	return !is_gone && !is_retyped;

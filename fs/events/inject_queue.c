@@ -108,6 +108,15 @@ void inject_deleted(struct fs *fs, struct node *dir, struct bytes path, struct n
 	}
 }
 
+void inject_deleted_data(struct fs *fs, struct node *dir, struct node *data)
+{
+	struct commands *commands = inject_commands_for(fs, dir);
+
+	if (commands)
+		put(fs->inject, command_new(commands, COMMAND_DELETED, dir,
+					    bytes_of_text(dir->path), ".data", data));
+}
+
 void inject_own(struct fs *fs, struct bytes path, bool is_there)
 {
 	const struct node *dir = NULL;

@@ -374,14 +374,14 @@ static void read_next(struct tree_renaming *renaming)
 
 static int check_target(struct tree_renaming *renaming, struct znode *znode)
 {
-	const struct node *node;
+	const struct node *node = node_of_path(renaming->fs, bytes_of_text(znode->path));
 
 	if (renaming->no_replace)
 		return EEXIST;
-	node = node_of_znode(renaming->fs, znode);
-	if (!node_is_dir(node))
+	if (!node_shows_dir(renaming->fs, znode))
 		return ENOTDIR;
-	if (znode->stat.num_children > 0 || znode->stat.data_length > 0 || file_unborn_first(node))
+	if (znode->stat.num_children > 0 || znode->stat.data_length > 0 ||
+	    (node && file_unborn_first(node)))
 		return ENOTEMPTY;
 	renaming->replaces = true;
 	renaming->target_version = znode->stat.version;

@@ -50,6 +50,10 @@ void inject_deleted(struct fs *fs, struct node *dir, struct bytes path, struct n
 	free(text);
 }
 
+void inject_deleted_data(struct fs *fs, struct node *dir, struct node *data)
+{
+}
+
 void inject_modified(struct fs *fs, struct node *node)
 {
 	note("MODIFY", node->path);
@@ -103,11 +107,6 @@ void inval_inode(struct fs *fs, uint64_t nodeid)
 
 void inval_all_inodes(struct fs *fs)
 {
-}
-
-uint64_t inval_queued_count(const struct fs *fs)
-{
-	return 0;
 }
 
 void inval_entry(struct fs *fs, uint64_t parent_nodeid, const char *shown)

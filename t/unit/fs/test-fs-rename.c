@@ -8,6 +8,7 @@
 #include "fs/core/znode.h"
 #include "fs/events/change.h"
 #include "fs/file/file.h"
+#include "fs/names/gone.h"
 #include "fs/names/namespace.h"
 #include "fs/names/subtree.h"
 #include "src/base/mem.h"
@@ -86,12 +87,14 @@ void namespace_unlinked(struct fs *of, struct node *node)
 		node_detach(of, node);
 }
 
-struct node *node_of_znode(struct fs *of, const struct znode *znode)
+bool node_shows_dir(const struct fs *of, const struct znode *znode)
 {
-	struct bytes path = map_entry_key(&znode->by_path);
+	return false;
+}
 
-	return node_get(of, znode_is_shown_as_dir(of, znode) ? NODE_DIR : NODE_FILE, path, NULL,
-			znode->stat.czxid);
+void gone_refuse(struct request *refused, struct node *node)
+{
+	fail();
 }
 
 const struct zk_acls *file_acls(const struct fs *of)
