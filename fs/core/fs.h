@@ -141,7 +141,8 @@
  *	settle       commits all of a file, or of several, before something else
  *	lock         flock and fcntl locks: who has which, and whose close ends it
  *	lock_query.c   who has one: F_GETLK, and unlink of a locked file
- *	lock_impl.h    what those two share
+ *	lock_check.c   their invariants
+ *	lock_impl.h    what those three share
  *	lock_range   the byte ranges that can be locked
  *	contender    what a lock is on the server
  *	content      what one handle reads, and what it has written

@@ -655,6 +655,11 @@ bool contender_is_exclusive(const struct contender *contender)
 	return contender->exclusive;
 }
 
+bool contender_is_held(const struct contender *contender)
+{
+	return contender->state == HELD;
+}
+
 bool contender_is_lost(const struct contender *contender)
 {
 	return contender->is_lost;
@@ -751,6 +756,50 @@ void contenders_session_lost(struct fs *fs)
 		contender_free(contender);
 	}
 	fs->contenders->on_lost(fs, "the session has expired");
+}
+
+/* ---- invariants ---- */
+
+static void check(const struct contender *contender, bool will_retry)
+{
+	enum state state = contender->state;
+
+	if (contender->path)
+		ASSERT(bytes_equal_text(zk_path_parent(contender_path(contender)),
+					contender->lock));
+	if (state == WAITING || state == HELD) {
+		ASSERT(contender->path);
+		ASSERT(!contender->is_uncertain);
+	} else {
+		ASSERT(contender->is_asking || will_retry); /* no event would wake it */
+	}
+	if (state == HELD) {
+		ASSERT(!contender->is_asking);
+		ASSERT(!contender->must_verify || will_retry || contender->is_lost ||
+		       contender->is_unlinked);
+	} else {
+		ASSERT(contender->sharer_count == 0);
+		ASSERT(contender->verify_id == 0);
+		ASSERT(!contender->is_lost);
+	}
+	ASSERT(state != CREATING || !contender->path);
+	ASSERT(state != WAITING || contender->predecessor);
+	ASSERT(state < HELD || !contender->then);
+	ASSERT(!contender->lists_early || contender->is_asking);
+}
+
+void contenders_check(const struct contenders *contenders, size_t user_count)
+{
+	size_t count = 0;
+
+	list_for_each (&contenders->all, at) {
+		const struct contender *contender = list_item(at, struct contender, link);
+
+		check(contender, uv_is_active((const uv_handle_t *)&contenders->retry));
+		count += contender->state == HELD ? 1 + contender->sharer_count
+						  : contender->then != NULL;
+	}
+	ASSERT(count == user_count);
 }
 
 /* ---- life ---- */

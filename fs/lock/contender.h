@@ -67,6 +67,7 @@ void contender_end(struct contender *contender);
 /* The znode of one that is held. */
 struct bytes contender_path(const struct contender *contender);
 bool contender_is_exclusive(const struct contender *contender);
+bool contender_is_held(const struct contender *contender); /* also if it is lost */
 bool contender_is_lost(const struct contender *contender);
 
 /*
@@ -86,5 +87,8 @@ void contenders_deleted(struct fs *fs, struct bytes path);
 void contenders_resume(struct fs *fs);
 /* The session has expired, and with it all contenders of this mount. */
 void contenders_session_lost(struct fs *fs);
+
+/* Assert the invariants. user_count locks hold a contender or wait for one. */
+void contenders_check(const struct contenders *contenders, size_t user_count);
 
 #endif

@@ -1,6 +1,7 @@
 fs_libfs_a_SOURCES += \
 	%D%/contender.c %D%/contender.h \
 	%D%/lock.c %D%/lock.h \
+	%D%/lock_check.c \
 	%D%/lock_impl.h \
 	%D%/lock_query.c \
 	%D%/lock_range.c %D%/lock_range.h

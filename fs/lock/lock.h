@@ -72,6 +72,9 @@ void lock_end_lost(struct fs *fs, const char *why);
 /* The connection is lost, or back: how long callers wait depends on it. */
 void lock_connection_changed(struct fs *fs);
 
+/* Assert the invariants of locks and contenders. They hold between the callbacks of the loop. */
+void locks_check(const struct fs *fs);
+
 /* The mount is ending, and its client is gone. */
 void lock_free_all(struct fs *fs);
 

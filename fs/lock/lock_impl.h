@@ -5,7 +5,7 @@
 #include "fs/lock/contender.h"
 #include "fs/lock/lock.h"
 
-/* What lock.c and lock_query.c share. A lock goes through these states, in this order. */
+/* What the lock*.c files share. A lock goes through these states, in this order. */
 enum lock_state {
 	LOCK_SETTLING,   /* what the caller has written is being committed */
 	LOCK_QUEUED,     /* behind this mount's releases of the file's lock */
