@@ -168,6 +168,14 @@ test_expect_success 'with credentials, a value never has the earlier ACL of its 
 	done
 EOT
 
+test_expect_success 'the first file in a protected directory is never empty' - <<\EOT
+	begin && setfattr -n user.zk.acl -v auth::cdrwa $near && sync $far &&
+	/bin/echo value >$far/f && test_equal 0 "$(zk_field version $far/f)" &&
+	test_equal 1 "$(zk_field cversion $far)" &&
+	setfattr -n user.zk.acl -v auth::drwa $near && sync $far &&
+	test_fails_with 'Permission denied' sh -c ": >$far/g"
+EOT
+
 mount=plain
 
 test_expect_success 'mv onto the data of the root, which is in no listing' - <<\EOT

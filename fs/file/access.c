@@ -5,6 +5,7 @@
 
 #include "fs/core/reply.h"
 #include "fs/core/request.h"
+#include "fs/core/witness.h"
 #include "fs/file/handle.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
@@ -165,6 +166,38 @@ static void probe(struct checking *checking)
 	submit(checking, &request, on_probed);
 }
 
+static void on_create_probed(const struct zk_reply *reply, void *data)
+{
+	struct checking *checking = data;
+	size_t failed_at = 0;
+	int32_t code;
+	int error;
+
+	if (is_late(checking, reply))
+		return;
+	error = reply_multi_errno(reply, &code, &failed_at);
+	if (reply->outcome == ZK_OUTCOME_REPLIED)
+		error = error && failed_at > 0 ? 0 : EACCES;
+	answer(checking, error);
+}
+
+/* The multi always fails, but it gets to its check only if the create is permitted. */
+static void probe_create(struct checking *checking)
+{
+	struct bytes path = bytes_of_text(checking->path);
+	char *child = notice_path(path, &(struct witness){0});
+	const struct zk_acls open = zk_acls_open();
+	struct zk_request request;
+
+	zk_request_multi_begin(&request);
+	zk_request_multi_create(&request, bytes_of_text(child), bytes_of("", 0), &open, 0);
+	zk_request_multi_check(&request, path, VERSION_IMPOSSIBLE);
+	zk_request_multi_end(&request);
+	request.intent = ZK_INTENT_AGAIN;
+	free(child);
+	submit(checking, &request, on_create_probed);
+}
+
 static int32_t perms_of_world(const struct zk_acls *acls)
 {
 	struct zk_acl acl;
@@ -201,7 +234,7 @@ static void on_acl(const struct zk_reply *reply, void *data)
 	else if (checking->perm == ZK_PERM_WRITE)
 		probe(checking);
 	else
-		answer(checking, EACCES);
+		probe_create(checking);
 }
 
 static void check(struct fs *fs, struct bytes path, int32_t perm, file_then_fn then, void *data)
@@ -228,10 +261,10 @@ void access_check_create(struct fs *fs, struct bytes path, file_then_fn then, vo
 {
 	const struct znode *dir = znode_peek(fs, path);
 
-	if (!dir || !znode_is_recent(fs, dir))
-		check(fs, path, ZK_PERM_CREATE, then, data);
-	else if (perms_of_world(&dir->acl.list) & ZK_PERM_CREATE)
+	if (dir && znode_is_recent(fs, dir) &&
+	    ((perms_of_world(&dir->acl.list) & ZK_PERM_CREATE) ||
+	     is_known(fs, path, ZK_PERM_CREATE)))
 		then(data, 0);
 	else
-		then(data, is_known(fs, path, ZK_PERM_CREATE) ? 0 : EACCES);
+		check(fs, path, ZK_PERM_CREATE, then, data);
 }

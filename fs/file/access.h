@@ -16,7 +16,8 @@
  *  - what the ACL allows `world:anyone`, and what this session has done lately, is
  *    allowed;
  *  - else the server is asked by a setData with a version that no znode has: it
- *    checks the permission before the version (PrepRequestProcessor).
+ *    checks the permission before the version (PrepRequestProcessor). For a create it is
+ *    asked by a multi whose second operation fails.
  *
  * Only permission is remembered, never a refusal: for a session timeout, as no
  * event tells of a changed ACL, and while the znode's Stat shows the same czxid
@@ -27,7 +28,7 @@ enum { ACCESS_COUNT_MAX = 10000 };
 /* then gets 0, EACCES, or the errno of another failure. */
 void access_check_write(struct fs *fs, struct bytes path, file_then_fn then, void *data);
 
-/* then gets 0 if children are known to be allowed, EACCES if that isn't known. */
+/* then gets 0 if children are allowed, or EACCES if the server refuses one for any reason. */
 void access_check_create(struct fs *fs, struct bytes path, file_then_fn then, void *data);
 
 /* This session has just done what perm (ZK_PERM_WRITE or ZK_PERM_CREATE) allows. */
