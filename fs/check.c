@@ -5,6 +5,7 @@
 #include "fs/core/listing.h"
 #include "fs/core/request.h"
 #include "fs/file/handle.h"
+#include "fs/lock/lock.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/zk/path.h"
@@ -185,6 +186,7 @@ void check_step(struct check *check)
 	check_cache(fs);
 	check_nodes(fs);
 	check_files(fs->files);
+	locks_check(fs);
 }
 
 static void on_turn(uv_check_t *after_turn)
