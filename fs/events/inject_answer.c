@@ -194,6 +194,9 @@ static struct node *created_node(struct fs *fs, struct command *command, enum no
 
 	if (command->pair)
 		return short_lived(fs, command, kind);
+	/* The type is only a guess, and another znode may have the path by now. */
+	if (command->is_missing)
+		return node_new_detached(fs, kind, path);
 	return node_get(fs, kind, path, NULL, stat ? stat->czxid : 0);
 }
 

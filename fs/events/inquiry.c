@@ -79,6 +79,7 @@ static void take_answer(struct fs *fs, struct command *command, int32_t code,
 	leave_former(fs, command);
 	command->is_awaited = false;
 	command->is_answered = true;
+	command->is_missing = code == ZK_NONODE;
 	command->is_unknown = code != ZK_OK && code != ZK_NONODE;
 	if (code == ZK_OK) {
 		command->attrs = znode->attrs;

@@ -264,6 +264,8 @@ static void look_at_target(struct renaming *renaming)
 		znode_get_shown(fs, to_path(renaming), on_target, renaming);
 }
 
+static void rename_tree(struct renaming *renaming);
+
 static void on_source(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct renaming *renaming = data;
@@ -273,6 +275,11 @@ static void on_source(void *data, int32_t code, int error, struct znode *znode)
 		error = EPERM;
 	if (error) {
 		rename_finish(renaming, error);
+		return;
+	}
+	/* Another client has replaced the source since its lookup, so no node shows its type. */
+	if (!renaming->source && !renaming->must_copy && znode->value->is_null) {
+		rename_tree(renaming);
 		return;
 	}
 	/* The kernel may have cached the attributes from before another client's setACL. */
