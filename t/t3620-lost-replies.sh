@@ -2,6 +2,7 @@
 test_description='the reply to a change is lost: what the caller is told after a restart, a gap, a signal or a timeout'
 . "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
 . "$srcdir/t/lib-ensemble.sh"
+. "$srcdir/t/lib-trips.sh"
 test_on_both_servers
 test_skip_file_without FUSE,KAZOO
 
@@ -169,6 +170,25 @@ test_expect_success 'a commit that timed out is not sent again after its lock is
 	test_equal old "$(zk get /locked)" &&
 	umount_zkfs direct
 '
+
+# The timer commits the first write, whose reply never arrives. The unlock waits for the timeout.
+test_expect_success 'nor is a write that waited for such a commit' - <<\EOT
+	mount_counted held timeout=20,commit=1 && test_when_finished 'exec 8>&-; umount_zkfs held' &&
+	{ exec 8>held/queued; } && flock 8 && hold_replies held &&
+	zk run <<-\EOF &&
+	import os
+	os.write(8, b"first")
+	wait_for(30, lambda: zk.get("/queued")[0] == b"first")
+	os.write(8, b"second")
+	EOF
+	stop_server held.counter KILL && stop_server &&
+	flock -u 8 &&
+	start_server 8>&- &&
+	launch held.counter "$PYTHON" "$srcdir/t/proxy.py" "${counter_addr#*:}" "$server_port" 8>&- &&
+	wait_for 30 'flock -n held/queued true' &&
+	test_fails_with 'Input/output error' sh -c 'dd if=/dev/null conv=fsync >&8' &&
+	test_equal first "$(zk get /queued)"
+EOT
 
 relay='relay-m'
 relay_mount=m
