@@ -44,7 +44,7 @@ test_expect_success 'the programs, NEWS, the RPM spec and the manifest name one 
 	"$builddir/zkfsd" --version | grep -F "zkfsd $version (Zookeeper version: 3.9.5-zkfs-$version-$commit, " &&
 	"$builddir/zkcli" --version | grep -F "zkcli 3.9.5-zkfs-$version-$commit, " &&
 	"$builddir/zkfs" --version | grep -F "zkfs $version ($commit, " &&
-	test_equal "zkfs $version" "$(head -n 1 "$srcdir/NEWS")" &&
+	test_equal "zkfs $version" "$(grep -m 1 '^zkfs [0-9]' "$srcdir/NEWS")" &&
 	test_grep "^Version: *$version$" "$srcdir/scripts/rpm/zkfs.spec" &&
 	test_grep "image: .*:$version$" "$srcdir/scripts/container/kubernetes.yaml"
 EOT
