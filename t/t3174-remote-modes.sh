@@ -90,4 +90,10 @@ test_expect_success 'mv on a mount without posix does not reveal a private value
 	test_fails_with 'Permission denied' other cat a/public
 EOT
 
+test_expect_success 'the former owner of a file cannot change its mode' - <<\EOT
+	echo secret >a/given && chown 1234 a/given && both_show 1234 %u given &&
+	set_attributes /given 'type=file;mode=0600;uid=7' &&
+	test_fails_with 'not permitted' other chmod 666 b/given
+EOT
+
 test_done

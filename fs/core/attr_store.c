@@ -259,6 +259,13 @@ static void finish_unchanged(struct store *store)
 	begin(store);
 }
 
+static bool has_other_owner(const struct store *store, const struct znode *znode)
+{
+	return store->change.owner &&
+	       attrs_shown(&znode->attrs, ATTRS_FILE, store->fs->options).uid !=
+		       store->change.owner;
+}
+
 static void on_znode(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct store *store = data;
@@ -272,6 +279,8 @@ static void on_znode(void *data, int32_t code, int error, struct znode *znode)
 		error = ESTALE;
 	if (error)
 		finish(store, error);
+	else if (has_other_owner(store, znode))
+		finish(store, EPERM);
 	else if (!choose_attrs(store, znode))
 		finish_unchanged(store);
 	else if (znode->acl.is_refused || protect_is_masked(&znode->acl.list))

@@ -315,6 +315,10 @@ static void set_attrs(struct request *request, struct node *node, const struct a
 		query = query_begin(request, node);
 		query->change.attrs = *change;
 		query->change.distrusts_cache = change->has & ATTRS_MODE;
+		/* The kernel has checked the last owner that it got, even if that was invalidated.
+		 */
+		if (request->caller.user == node->shown.uid && !(node->due.has & ATTRS_UID))
+			query->change.owner = request->caller.user;
 		file_after_released(fs, store_after_commit, query);
 	} else if (!changes_access(request, node, change)) {
 		attr_get(request, node);
