@@ -226,7 +226,10 @@ static void op_setattr(fuse_req_t fuse, fuse_ino_t nodeid, struct stat *attr, in
 {
 	struct node *node = node_or_refuse(fuse, nodeid);
 
-	if (node && !inject_takes_attr(fs_of(fuse), fuse, node) && may_write(fuse))
+	if (!node)
+		return;
+	node->is_being_set = true;
+	if (!inject_takes_attr(fs_of(fuse), fuse, node) && may_write(fuse))
 		attr_set(begin_on_inode(fuse, node), node, attr, to_set, fi);
 }
 

@@ -90,6 +90,14 @@ test_expect_success 'mv on a mount without posix does not reveal a private value
 	test_fails_with 'Permission denied' other cat a/public
 EOT
 
+test_expect_success 'nor one whose mode only that mount still knows' - <<\EOT
+	mkdir a/kept && (umask 077 && echo secret | tee a/kept/in-dir a/kept-file) &&
+	mount_for_now plain && cat plain/kept/in-dir plain/kept-file &&
+	set_attributes /kept/in-dir && set_attributes /kept-file && sync plain &&
+	mv plain/kept plain/moved && mv plain/kept-file plain/moved/file && sync a &&
+	both_show 600 %a moved/in-dir && both_show 600 %a moved/file
+EOT
+
 test_expect_success 'the former owner of a file cannot change its mode' - <<\EOT
 	echo secret >a/given && chown 1234 a/given && both_show 1234 %u given &&
 	set_attributes /given 'type=file;mode=0600;uid=7' &&

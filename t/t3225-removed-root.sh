@@ -2,7 +2,7 @@
 test_description='a mount whose chroot is deleted or renamed shows it as gone, and shows it again'
 . "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
 test_on_both_servers
-test_skip_file_without FUSE,KAZOO,INOTIFYWAIT
+test_skip_file_without FUSE,KAZOO,INOTIFYWAIT,XATTR
 
 is_gone () {
 	wait_for 30 'grep root_missing m/.zkfs/status' && test -d m &&
@@ -51,5 +51,12 @@ do
 		unwatch && umount_zkfs m && rm m.log
 	EOT
 done
+
+test_expect_success 'a root that returns without an event is no longer reported as missing' - <<\EOT
+	mount_for_now m rw "$server_addr/app" && rm -r all/app && is_gone &&
+	mount_for_now private auth=digest:owner:word,acl=auth::cdrwa && mkdir private/app &&
+	setfattr -n user.zk.acl -v world:anyone:cdrwa private/app &&
+	sync m && test_equal '' "$(status_of m root_missing)"
+EOT
 
 test_done

@@ -57,6 +57,7 @@ do
 		        make_dir()
 		    sync()
 		    assert os.fstat(fd).st_nlink == 0
+		    assert result(os.fchmod, fd, 0o700) == result(os.getxattr, fd, "user.zk.acl") == "ENOENT"
 		    assert os.listdir(fd) == []
 		    os.fchdir(fd)
 		    got = [result(open, "f"), result(os.stat, "f", dir_fd=fd), result(os.mkdir, "new"),

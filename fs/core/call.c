@@ -30,6 +30,11 @@ static enum call classify(long number, const unsigned long arguments[ARGUMENT_CO
 	case SYS_fstat:
 #endif
 	case SYS_fchdir:
+	case SYS_fchmod:
+	case SYS_fchown:
+	case SYS_fgetxattr:
+	case SYS_fsetxattr:
+	case SYS_fremovexattr:
 	case SYS_fanotify_mark:
 	case SYS_inotify_add_watch:
 		return CALL_ONCE;
@@ -40,6 +45,10 @@ static enum call classify(long number, const unsigned long arguments[ARGUMENT_CO
 #endif
 	case SYS_faccessat:
 		return CALL_STAT;
+#ifdef SYS_utimensat
+	case SYS_utimensat: /* futimens(3) passes no path */
+		return arguments[1] ? CALL_UNKNOWN : CALL_ONCE;
+#endif
 	case SYS_statx:
 		return stat_with(arguments[2]);
 #ifdef SYS_newfstatat

@@ -525,8 +525,10 @@ double node_note_shown(struct fs *fs, struct node *node, const struct stat *stat
 				    .gid = stat->st_gid};
 	/* A new mode is not cached at first, so that no invalidation can overtake it. */
 	bool is_new = node->shown.has && attrs_differences(&node->shown, &shown);
-	double timeout = is_new ? 0 : node_cache_timeout(fs, node);
+	/* Older kernels apply the reply to a SETATTR even after an invalidation. */
+	double timeout = is_new || node->is_being_set ? 0 : node_cache_timeout(fs, node);
 
+	node->is_being_set = false;
 	node->shown = shown;
 	node->shown_count++;
 	node->cached_mzxid = timeout > 0 ? node->stat.mzxid : 0;

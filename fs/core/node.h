@@ -97,6 +97,7 @@ struct node {
 	msec_t cached_until_ms;    /* loop time until which the kernel needs no request for stat */
 	struct list cached_link;   /* in node_table.cached */
 	struct attrs shown;        /* the mode, owner and group that the kernel got last */
+	bool is_being_set;         /* a SETATTR awaits its reply */
 	unsigned shown_count;      /* of the replies with attributes */
 	struct list detached_link; /* in node_table.detached */
 	struct file *file;         /* or NULL; it holds the node (fs/file/file.h) */

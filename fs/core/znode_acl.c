@@ -85,11 +85,11 @@ static void list_by_hash(struct fs *fs, struct znode *znode)
 static void keep_private(struct znode *znode)
 {
 	if (!znode->attrs_are_lost)
-		log_warn(
-			"attributes",
-			"%s: a setACL has removed its mode %04o, so other mounts may let all users "
-			"read it; run chmod on this mount to store the mode again",
-			znode->path, (unsigned)znode->attrs.mode);
+		log_warn("attributes",
+			 "%s: a setACL has removed its mode %04o and owner %u:%u, so other mounts "
+			 "may let all users read it; run chmod and chown on a mount with posix",
+			 znode->path, (unsigned)znode->attrs.mode, (unsigned)znode->attrs.uid,
+			 (unsigned)znode->attrs.gid);
 	znode->attrs_are_lost = true;
 	znode->attrs.has &= ATTRS_ACCESS;
 }

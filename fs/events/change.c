@@ -351,6 +351,17 @@ void change_use_one_shot(struct fs *fs)
 
 /* ---- life ---- */
 
+static void on_answered(struct fs *fs, struct znode *znode)
+{
+	struct bytes path = bytes_of_text(znode->path);
+
+	/* No event reports a root that returns during a disconnection, or is unreadable at first.
+	 */
+	if (fs->root_is_missing && fs_is_root(fs, path))
+		change_raise(fs, ZK_EVENT_NODE_CREATED, path, NULL);
+	former_answered(fs, znode);
+}
+
 struct change *change_new(struct fs *fs)
 {
 	struct change *change = mem_zalloc(sizeof(*change));
@@ -360,7 +371,7 @@ struct change *change_new(struct fs *fs)
 	change->compare = compare_new(fs, on_difference, fs);
 	change->moves = moves_new(fs);
 	fs->znodes.on_attrs = change_raise_found_attrs;
-	fs->znodes.on_answered = former_answered;
+	fs->znodes.on_answered = on_answered;
 	return change;
 }
 

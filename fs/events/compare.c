@@ -397,16 +397,10 @@ static void compare_node(const struct item *item, const struct znode *znode)
 }
 
 /* Watchers keep the root when it is deleted, so they need an event for each of its names. */
-static void compare_root(const struct item *item, int32_t code, const struct znode *znode)
+static void compare_root_gone(const struct item *item)
 {
-	if (code == ZK_NONODE) {
-		tell_gone(item, &JUTE_STRINGS_NULL);
-		tell(item->compare, ZK_EVENT_NODE_DELETED, item->path);
-	} else if (code == ZK_OK && item->compare->fs->root_is_missing) {
-		tell(item->compare, ZK_EVENT_NODE_CREATED, item->path);
-	} else if (code == ZK_OK) {
-		compare_node(item, znode);
-	}
+	tell_gone(item, &JUTE_STRINGS_NULL);
+	tell(item->compare, ZK_EVENT_NODE_DELETED, item->path);
 }
 
 static void on_znode(void *data, int32_t code, int error, struct znode *znode)
@@ -420,8 +414,8 @@ static void on_znode(void *data, int32_t code, int error, struct znode *znode)
 	}
 	if (item->is_name)
 		compare_name(item, code, znode);
-	else if (fs_is_root(compare->fs, bytes_of_text(item->path)))
-		compare_root(item, code, znode);
+	else if (code == ZK_NONODE && fs_is_root(compare->fs, bytes_of_text(item->path)))
+		compare_root_gone(item);
 	else if (code == ZK_NONODE)
 		(void)compare_node_gone(item);
 	else if (code == ZK_OK)

@@ -187,7 +187,8 @@ int content_write(struct content *content, size_t offset, struct bytes bytes)
 {
 	if (content->broken)
 		return -content->broken;
-	if (exceeds_fence(content, offset, bytes_size(bytes)))
+	if (exceeds_fence(content, offset, bytes_size(bytes)) ||
+	    exceeds_fence(content, 0, content_size(content)))
 		return edited(content, -EFBIG);
 	return edited(content,
 		      draft_write(&content->draft, bytes_size(shown_base(content)), offset, bytes));

@@ -3,9 +3,11 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "fs/core/attr_store.h"
 #include "fs/core/call.h"
+#include "fs/core/credentials.h"
 #include "fs/core/reply.h"
 #include "fs/events/change.h"
 #include "fs/file/due.h"
@@ -70,6 +72,18 @@ static bool has_same_type(const struct fs *fs, const struct node *node, const st
 	return node->kind != NODE_FILE || node->is_link == node_shows_link(fs, znode);
 }
 
+static bool caller_loses_access(const struct query *query, const struct attrs *now)
+{
+	struct credentials *credentials = credentials_new(query->request);
+	bool loses = false;
+
+	for (int want = X_OK; want <= R_OK; want <<= 1)
+		loses |= credentials_permit(credentials, &query->attrs, ATTRS_DIR, want) &&
+			 !credentials_permit(credentials, now, ATTRS_DIR, want);
+	credentials_free(credentials);
+	return loses;
+}
+
 /*
  * The kernel discards the attributes in a reply if it got others meanwhile, such as those for the
  * notifier. It would then let this caller enter a directory under its old mode.
@@ -78,9 +92,10 @@ static bool would_keep_old_mode(const struct query *query, const struct znode *z
 {
 	const struct request *request = query->request;
 
-	return request->fs->options->default_permissions && request->caller.user != 0 &&
-	       query->node->kind == NODE_DIR && query->node->shown_count != query->shown_count &&
+	return !request->answered && query->node->kind == NODE_DIR &&
+	       query->node->shown_count != query->shown_count &&
 	       (attrs_differences(&query->attrs, &znode->attrs) & ATTRS_ACCESS) &&
+	       caller_loses_access(query, &znode->attrs) &&
 	       call_of_thread(request->caller.thread) != CALL_ONCE;
 }
 

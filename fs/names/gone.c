@@ -45,6 +45,17 @@ static msec_t now_ms(const struct request *request)
 	return loop_now_ms(request->fs->loop);
 }
 
+/* False: the request is paused, and again will run. */
+static bool find_call(struct request *request, struct node *node, pause_fn again,
+		      enum call *ret_call)
+{
+	*ret_call = request->answered ? CALL_UNKNOWN : call_of_thread(request->caller.thread);
+	if (*ret_call != CALL_PENDING || now_ms(request) - request->begun_ms >= THREAD_DELAY_MS)
+		return true;
+	pause_request(request, node, again);
+	return false;
+}
+
 /* ---- ESTALE or ENOENT ---- */
 
 static bool is_held(const struct request *request, const struct node *node)
@@ -56,7 +67,8 @@ static bool is_held(const struct request *request, const struct node *node)
 
 static void ask_for_retry(struct request *request, const struct node *node, unsigned weight)
 {
-	for (unsigned i = 0; i < weight; i++)
+	/* All threads of other PID namespaces have the ID 0. */
+	for (unsigned i = 0; i < weight && request->caller.thread; i++)
 		retry_note_refusal(&request->fs->retries, request->caller.thread, node->nodeid,
 				   now_ms(request));
 	request_reply_error(request, ESTALE);
@@ -85,7 +97,14 @@ static void refuse(struct request *request, struct node *node, unsigned weight)
 
 void gone_refuse(struct request *request, struct node *node)
 {
-	refuse(request, node, WEIGHT_TRY);
+	enum call call;
+
+	if (!find_call(request, node, gone_refuse, &call))
+		return;
+	if (call == CALL_ONCE)
+		request_reply_error(request, ENOENT);
+	else
+		refuse(request, node, WEIGHT_TRY);
 }
 
 void gone_refuse_lookup(struct request *request, struct node *dir)
@@ -145,7 +164,8 @@ static bool is_open_file(const struct node *node)
 
 static bool may_be_retry(const struct request *request)
 {
-	return retry_was_refused_since(&request->fs->retries, request->caller.thread,
+	return !request->caller.thread ||
+	       retry_was_refused_since(&request->fs->retries, request->caller.thread,
 				       request->begun_ms - THREAD_DELAY_MS);
 }
 
@@ -153,19 +173,18 @@ void gone_getattr(struct request *request, struct node *node)
 {
 	enum call call;
 
-	if (request->answered || is_held(request, node) || is_open_file(node)) {
+	if (is_held(request, node) || is_open_file(node)) {
 		request_reply_attr(request, node);
 		return;
 	}
-	call = call_of_thread(request->caller.thread);
-	if (call == CALL_PENDING && now_ms(request) - request->begun_ms < THREAD_DELAY_MS)
-		pause_request(request, node, gone_getattr);
-	else if (call == CALL_ONCE)
+	if (!find_call(request, node, gone_getattr, &call))
+		return;
+	if (call == CALL_ONCE)
 		request_reply_attr(request, node);
 	else if (node->kind == NODE_FILE && !node->is_misplaced)
 		stat_closed_file(request, node, call);
 	else if (node->kind == NODE_DIR && may_be_retry(request))
-		gone_refuse(request, node);
+		refuse(request, node, WEIGHT_TRY);
 	else
 		ask_for_retry(request, node, WEIGHT_TRY);
 }

@@ -290,6 +290,8 @@ static void on_source(void *data, int32_t code, int error, struct znode *znode)
 	value_drop(renaming->value);
 	renaming->value = value_hold(znode->value);
 	renaming->stat = znode->stat;
+	if (znode->attrs_are_lost)
+		stamp_acls(renaming); /* the target stays private, also without posix */
 	error = renaming->target == TARGET_DATA ? check_data_target(renaming) : 0;
 	if (error)
 		rename_finish(renaming, error);

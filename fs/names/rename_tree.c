@@ -281,7 +281,9 @@ static void add_create(const struct step *step)
 
 	buf_init(&memory, SIZE_MAX); /* a reply bounds it */
 	attrs_stamp_new(&attrs, step->to, item->value->size, item->child_count);
-	if (step->fs->options->posix)
+	/* The cache keeps a private mode that a setACL has removed. */
+	if (step->fs->options->posix ||
+	    ((attrs.has & ATTRS_MODE) && bytes_is_null(attrs_text_of(&item->acls))))
 		acls = attrs_join(&item->acls, &attrs, &memory);
 	else
 		acls = attrs_join_text(&item->acls, attrs_text_of(&item->acls), &memory);

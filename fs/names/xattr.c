@@ -11,6 +11,7 @@
 #include "fs/core/reply.h"
 #include "fs/events/change.h"
 #include "fs/file/file.h"
+#include "fs/names/gone.h"
 #include "fs/names/namespace.h"
 #include "src/base/buf.h"
 #include "src/base/mem.h"
@@ -325,6 +326,11 @@ static void on_settled(void *data, int error)
 {
 	struct op *op = data;
 
+	if (!error && !op->node->attached && !op->node->file) {
+		gone_refuse(op->request, op->node);
+		op_end(op);
+		return;
+	}
 	if (!error && !op->node->attached)
 		error = ESTALE;
 	if (error)
