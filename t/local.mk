@@ -108,6 +108,8 @@ SH_TESTS = \
 	%D%/t3430-stale.sh \
 	%D%/t3500-tls.sh \
 	%D%/t3600-model.sh \
+	%D%/t3601-generated.sh \
+	%D%/t3602-mutations.sh \
 	%D%/t3610-exactly-once.sh \
 	%D%/t3620-lost-replies.sh \
 	%D%/t3700-past.sh \
@@ -191,9 +193,6 @@ EXTRA_DIST += $(SH_TESTS) %D%/test-lib.sh %D%/lib-zkfs.sh %D%/lib-ensemble.sh %D
 	%D%/lib-status.sh %D%/status.py \
 	%D%/pipelined.py \
 	%D%/lib-trips.sh %D%/trips.py \
-	%D%/model/history.py \
-	%D%/model/play.py \
-	%D%/model/relay.py \
 	%D%/life/__init__.py \
 	%D%/life/__main__.py \
 	%D%/life/clients.py \
@@ -230,6 +229,7 @@ clean-trash:
 
 include t/unit/local.mk
 include t/fuzz/local.mk
+include t/model/local.mk
 include t/bench/local.mk
 
 # Tests preload this library. It gets none of the flags of the build, which may ask for a sanitizer.

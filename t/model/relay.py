@@ -17,12 +17,14 @@ With a MEAN of 0, signals direct it, and each is confirmed by a line:
     HUP       prints the opcodes of the requests since the last HUP
 """
 import collections
+import contextlib
 import random
 import signal
 import socket
 import struct
 import sys
 import threading
+import weakref
 
 KINDS = ("request", "reply", "cut", "late")
 CHANGES = {1, 2, 5, 7, 14, 15, 19, 21}
@@ -73,6 +75,7 @@ class Link:
     def pass_requests(self):
         try:
             for frame in frames(self.near):
+                self.relay.on_request()
                 fault = self.relay.fault_for(frame) if self.lost_xid is None else None
                 kind = fault and fault.kind
                 if kind == "late":
@@ -91,7 +94,8 @@ class Link:
 
     def pass_replies(self):
         try:
-            for frame in frames(self.far):
+            for at, frame in enumerate(frames(self.far)):
+                self.relay.on_reply(frame, at == 0)
                 if frame[4:8] == self.lost_xid:
                     if self.relay.is_closed:
                         print("closed", flush=True)
@@ -100,6 +104,7 @@ class Link:
                 self.relay.count_reply()
         except OSError:
             pass
+        self.relay.on_end()
         hang_up(self.near)
 
 
@@ -112,21 +117,33 @@ class Relay:
         self.is_armed = self.is_closed = False
         self.opcodes = collections.deque(maxlen=100)
         self.hits = collections.Counter()  # by kind, of changes
-        listeners = [socket.create_server(("127.0.0.1", 0)) for _ in ports]
-        self.address = ",".join("127.0.0.1:%d" % one.getsockname()[1] for one in listeners)
-        for listener, port in zip(listeners, ports):
+        self.admission = threading.Lock()  # held while a connection becomes a link
+        self.links = weakref.WeakSet()
+        self.listeners = [socket.create_server(("127.0.0.1", 0)) for _ in ports]
+        self.address = ",".join("127.0.0.1:%d" % one.getsockname()[1] for one in self.listeners)
+        for listener, port in zip(self.listeners, ports):
             spawn(self.accept, listener, port)
 
     def accept(self, listener, port):
-        while True:
-            near = listener.accept()[0]
-            if self.is_closed:
-                near.close()
-                continue
-            try:
-                Link(self, near, socket.create_connection(("127.0.0.1", port)))
-            except OSError:
-                near.close()
+        with listener, contextlib.suppress(OSError):  # until the listener is shut down
+            while True:
+                self.admit(listener.accept()[0], port)
+
+    def admit(self, near, port):
+        with self.admission, contextlib.suppress(OSError):
+            if not self.is_closed:
+                self.links.add(Link(self, near, socket.create_connection(("127.0.0.1", port))))
+                return
+        near.close()
+
+    def on_request(self):
+        """A subclass can delay each request here."""
+
+    def on_reply(self, frame, is_greeting):
+        """A subclass can read or delay each reply here. The greeting is a server's first."""
+
+    def on_end(self):
+        """A subclass can delay the news that a server has closed its connection."""
 
     def plan(self, faults):
         with self.lock:

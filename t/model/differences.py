@@ -1,0 +1,87 @@
+"""Every way in which a mount may differ from a local file system, in the words of zkfs(8).
+
+A judge or step that departs from the local file system calls allow() with a name from this list.
+
+differences.py MANUAL: checks that the manual has each sentence, and that each name is used.
+"""
+import collections
+import re
+import sys
+from pathlib import Path
+
+DIFFERENCES = {
+    "delay": "A mount sees the changes of other clients in order, but after a short delay",
+    "uncommitted": "Until the commit, only the writer and its descendants of the same user can "
+                   "read the new data",
+    "one version": "An open file shows one version of the value. It moves to the newest version "
+                   "when you read from offset 0 again",
+    "size of a version": "stat and fstat by that process report the size of that version",
+    "size in the kernel": "through a second descriptor also stops at that size",
+    "owner in the kernel": "The kernel learns a new owner only from",
+    "compare-and-set": "The commit fails with ESTALE if the file has changed since it was read.",
+    "removed file": "Another client has changed the open file since it was read, or has removed "
+                    "it.",
+    "renamed file": "A descriptor of the source on another mount behaves as if the file had been "
+                    "removed.",
+    "replaced file": "On other mounts, a descriptor of the target keeps the old file, and writes "
+                     "through it fail with ESTALE",
+    "replaced in place": "Otherwise it treats the replacement as a write in place.",
+    "renamed directory": "A descriptor or a working directory does not follow a rename on another "
+                         "mount.",
+    "removed directory": "a directory that was removed or renamed there keeps its attributes, and "
+                         "all names in it give ENOENT",
+    "replaced twice": "A call by path gets this error only if the path is replaced, or closed to "
+                      "the caller, twice during that call.",
+    "missing root": "operations fail with ENOENT until it exists again",
+    "stays a directory": "Once a mount has shown a znode as a directory, it stays one until it is "
+                         "removed.",
+    "data of a directory": "The file exists if that data is not null, and is listed if it is not "
+                           "empty.",
+    "rival creator": "If another client creates the same file first and makes it readable to more "
+                     "users, the commit fails with EACCES",
+    "locked": "Another process holds or waits for the lock of a file that would be removed.",
+    "lock of a name": "It can still lock the name, but goes on reading the old file",
+    "lock order": "Locks are granted in the order of the requests.",
+    "broken lock": "or when another client deletes its znode. The mount then logs a warning, and "
+                   "the descriptor fails with EIO",
+    "expiry": "When the session expires, its ephemeral znodes and locks are gone, and files that "
+              "were open fail with EIO",
+    "stale reads": "Anything that is not cached fails with ETIMEDOUT",
+    "stale changes": "Changes, new locks, fsync and sync DIR fail at once with EROFS",
+    "unreported ACL": "No events are raised for ACL changes",
+    "kept attributes": "A mount that has a private file or directory in its cache keeps its mode "
+                       "and owner",
+    "hard links": "Hard links link fails with EPERM",
+    "special files": "FIFOs, devices and sockets Creating one fails with EPERM",
+    "no links": "symlink fails with EPERM, and RENAME_EXCHANGE with EINVAL",
+    "no attributes": "A mount without the option stores no attributes.",
+}
+
+used = collections.Counter()
+
+
+def allow(name):
+    """Returns True, so that it can end a condition."""
+    assert name in DIFFERENCES, name
+    used[name] += 1
+    return True
+
+
+def words_of(text):
+    """Without mdoc's macros, the sections of cross references, and punctuation."""
+    text = re.sub(r"^\.Xr (\S+) \d", r"\1", text, flags=re.M)
+    return " ".join(re.findall(r"\w+", re.sub(r"^\.\w+", "", text, flags=re.M)))
+
+
+def main():
+    manual = words_of(Path(sys.argv[1]).read_text())
+    code = "".join(path.read_text() for path in Path(__file__).parent.rglob("*.py"))
+    faults = [f"the manual lacks: {sentence}" for sentence in DIFFERENCES.values()
+              if words_of(sentence) not in manual]
+    faults += [f"not both listed and used: {name}"
+               for name in {*DIFFERENCES} ^ {*re.findall(r'allow\("(.*?)"\)', code)}]
+    sys.exit("\n".join(faults) or None)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,176 @@
+"""The judge of single calls: a user's twin makes the same call on the local file system."""
+import os
+
+from differences import allow
+from expect import expect, expect_among, require
+from held import BROKEN, EXPIRED, REMOVED, RENAMED, REPLACED
+from trees import DIR, FILE, Entry, is_within
+
+READS = {"stat", "read", "sendfile", "list", "readlink", "watch", "open"}
+# Calls that only an owner may make, each with the stat that shows the kernel a new owner.
+OWNER_CALLS = {"chmod": "mtime", "touch": "mtime", "chown": "stat", "fchmod": "fstat"}
+# The kernel refuses some calls before it asks the file system.
+PATH_ERRORS = ["ENOENT", "EEXIST", "EACCES", "EPERM", "ENOTDIR", "ELOOP"]
+
+
+def expect_same(actual, expected, verb):
+    expect(actual == expected, f"{verb} does what it does on a local disk",
+           f"got {actual!r:.100}, not {expected!r:.100}")
+
+
+def compare(world, user, call, actual):
+    """Makes the call on the local file system, and returns its result."""
+    expected = user.twin.call(*call)
+    sizes = [len(value) for held in world.held.values() for value in held.values
+             if held.user is user and (held.kind, held.flags) == (FILE, "RDONLY")]
+    if actual == expected:
+        return expected
+    if isinstance(expected, Entry):
+        if actual in [expected._replace(value=size) for size in sizes]:
+            return allow("size of a version") and expected
+    elif call[0] == "sendfile" and actual in [expected[:size] for size in sizes]:
+        return allow("size in the kernel") and expected
+    elif call[0] in OWNER_CALLS and actual == "EPERM" and allow("owner in the kernel"):
+        user.actor.call(OWNER_CALLS[call[0]], call[1])
+        actual = user.actor.call(*call)
+    expect_same(actual, expected, call[0])
+    return actual
+
+
+def prepare(world, mount):
+    """Many calls commit the drafts of their mount, so the test commits them first."""
+    world.catch_up(mount)
+    for held in world.held_on(mount):
+        commit_draft(world, held)
+
+
+# ---- calls by path
+
+def paths_of(call):
+    return call[1:3] if call[0] in ("rename", "link") else call[1:2]
+
+
+def refusal_of(world, call):
+    """The error for a call that the mount does not support."""
+    if call[0] == "link" and allow("hard links") or call[0] == "mkfifo" and allow("special files"):
+        return "EPERM"
+    if not world.setup.is_posix and (call[0] == "symlink" or call[-1] == "exchange"):
+        return allow("no links") and ("EPERM" if call[0] == "symlink" else "EINVAL")
+    return None
+
+
+def has_lock_within(world, path):
+    directory, name = os.path.split(world.local.top + path)
+    path = f"{os.path.realpath(directory)}/{name}".removeprefix(world.local.top)
+    return any(held.lock and is_within(held.lock, world.setup.top + path)
+               for held in world.held.values())
+
+
+def absolute_path(world, who, path):
+    """None if it begins at a directory that its own mount has removed."""
+    slot, slash, rest = path.partition("/")
+    if not slot:
+        return path
+    held = world.held.get((*who, slot))
+    require(held and held.kind == DIR and not held.fate)
+    return None if held.path is None else held.path + slash + rest
+
+
+def call_by_path(world, who, call, perform=None):
+    """Returns the result. perform(actor) can make the call on the mount under difficulties."""
+    paths = [absolute_path(world, who, path) for path in paths_of(call)]
+    require(world.tree or "" not in paths)
+    user, verb = world.user(*who), call[0]
+    prepare(world, user.mount)
+    actual = perform(user.actor) if perform else user.actor.call(*call)
+    if refusal := refusal_of(world, call):
+        is_same_file = verb == "rename" and paths[0] == paths[1]
+        expect_among(actual, [refusal, *PATH_ERRORS] + [None] * is_same_file, f"{verb} is refused")
+    elif not world.tree and user.mount.chroot and allow("missing root"):
+        expect_among(actual, ["ENOENT"] + ["EACCES"] * (who[1] != 0), "a deleted root has no names")
+    elif actual == "EBUSY" and verb in ("unlink", "rename") and allow("locked"):
+        expect(any(path and has_lock_within(world, path) for path in paths),
+               "only a lock causes EBUSY", call)
+    else:
+        actual = compare(world, user, call, actual)
+        if verb not in READS and not isinstance(actual, str):
+            world.note_change(user.mount, is_rename=verb == "rename")
+    return actual
+
+
+# ---- calls by descriptor
+
+def zxid_of(world, held):
+    world.znodes.zk.sync("/")
+    return world.znodes.zk.exists(world.znodes.full(held.path)).mzxid
+
+
+def note_read(world, held):
+    if held.path is not None:
+        held.read_zxid, held.read_value = zxid_of(world, held), world.tree[held.path].value
+        held.was_renamed = False
+
+
+def errors_after(fate):
+    """How a write fails through a descriptor with that fate."""
+    if fate == EXPIRED and allow("expiry") or fate == BROKEN and allow("broken lock"):
+        return ["EIO"]
+    assert (fate == REMOVED and allow("removed file") or fate == RENAMED and allow("renamed file")
+            or fate == REPLACED and allow("replaced file"))
+    return ["ESTALE"]
+
+
+def commit(world, held, change, perform):
+    """perform() commits the change on the mount. A descriptor is closed after a failed commit."""
+    if held.fate:
+        expect_among(perform(), errors_after(held.fate) + ["EIO"] * bool(held.lock),
+                     f"a write fails if its file or lock is {held.fate}")
+        return discard(world, held)
+    is_outdated = held.read_zxid and held.path and held.read_zxid != zxid_of(world, held)
+    result = perform()
+    # A rename by its own mount gives the file a new zxid, so only the value can tell.
+    is_same = is_outdated and held.was_renamed and held.read_value == world.tree[held.path].value
+    if is_outdated and (result or not is_same) and allow("compare-and-set"):
+        expect_among(result, ["ESTALE"], "a write after an outdated read fails")
+        return discard(world, held)
+    expect_same(result, held.user.twin.call("commit", held.slot, *change), change[0])
+    world.note_change(held.mount)
+    if held.path is None and allow("one version"):
+        discard(world, held)    # the write went into the descriptor's own version
+    elif held.read_zxid:
+        note_read(world, held)
+
+
+def commit_draft(world, held, call=("fsync",)):
+    if held.draft:
+        change, held.draft = held.draft, None
+        commit(world, held, change, lambda: held.user.actor.call(call[0], held.slot, *call[1:]))
+
+
+def is_open(world, held):
+    return any(other is held for other in world.held.values())
+
+
+def discard(world, held):
+    """Closes it on both sides, and returns the mount's result."""
+    world.held = {key: other for key, other in world.held.items() if other is not held}
+    result = held.user.actor.call("close", held.slot)
+    held.user.twin.must("close", held.slot)
+    held.await_release(world.znodes)
+    return result
+
+
+def close_undefined(world):
+    """Closes, after each step, the descriptors whose further behaviour the manual leaves open."""
+    for held in list(world.held.values()):
+        has_moved_lock = held.lock and (
+            held.path is None or not is_within(held.lock, world.znodes.full(held.path)))
+        may_be_in_place = held.kind == FILE and held.fate == REPLACED and (
+            held.mount.outage or "watch=nodes" in held.mount.options)
+        if may_be_in_place and allow("replaced in place"):
+            world.catch_up(held.mount)
+            with world.foreign_change():
+                discard(world, held)
+        elif has_moved_lock and allow("lock of a name"):
+            world.catch_up(held.mount)
+            discard(world, held)

@@ -1,0 +1,59 @@
+"""Deliberate bugs in fs/. mutate.py builds a mount with each, and the seed must then fail."""
+from typing import NamedTuple
+
+
+class Mutation(NamedTuple):
+    seed: int
+    file: str
+    old: str    # occurs exactly once in the file
+    new: str
+
+
+MUTATIONS = {
+    "cache-keeps-old-value": Mutation(
+        1, "fs/core/znode.c", "znode->value->mzxid == stat->mzxid", "true"),
+    "cache-keeps-old-acl": Mutation(
+        1, "fs/core/znode.c", "znode_acl_check(znode);", ""),
+    "listing-denies-its-names": Mutation(
+        1, "fs/core/listing.c", "!listing || has(listing, path) ||", "!listing ||"),
+    "setgid-is-not-inherited": Mutation(
+        6, "fs/core/birth.c", "passes_group_on ? of_dir.gid : caller->group", "caller->group"),
+
+    "no-event-for-create": Mutation(
+        2, "fs/events/change_raise.c", "inject_created(fs, parent, path);\n\telse", ";\n\telse"),
+    "no-event-for-write": Mutation(
+        2, "fs/events/change_raise.c", "inject_modified(fs, node);", ";"),
+    "no-event-for-chmod": Mutation(
+        2, "fs/events/change_raise.c", "inject_attrs(fs, dir, path);", ";"),
+    "no-events-after-outage": Mutation(
+        4, "fs/events/change.c", "compare_begin(fs->change->compare);", ""),
+
+    "commit-does-not-compare": Mutation(
+        1, "fs/file/content.c", "compares ? COMMIT_COMPARE : COMMIT_OVER", "COMMIT_OVER"),
+    "append-ignores-rivals": Mutation(
+        1, "fs/file/commit.c", "newest->value, newest->value->version", "newest->value, -1"),
+    "descriptor-keeps-old-version": Mutation(
+        1, "fs/file/content.c", "(offset == 0 && content->first_read_done)", "false"),
+    "descriptor-survives-expiry": Mutation(
+        2, "fs/file/settle.c", "link)->lost = true;", "link)->lost = false;"),
+    "sync-keeps-cache": Mutation(
+        1, "fs/file/sync.c", "znode_check_again(fs);", ""),
+
+    "reader-ignores-writer": Mutation(
+        2, "fs/lock/contender.c", "(a->exclusive || b->exclusive)", "b->exclusive"),
+    "grant-without-listing": Mutation(
+        3, "fs/lock/contender.c", "} else {\n\t\t\tcontender->state = LOOKING;",
+        "} else {\n\t\t\thold(contender);"),
+    "broken-lock-goes-unnoticed": Mutation(
+        2, "fs/lock/contender.c", "take_deletion(holder);", ";"),
+    "commit-without-fence": Mutation(
+        2, "fs/file/fence.c", "bytes_of_text(handle->fence), -1", "path, -1"),
+
+    "mv-keeps-mode-of-target": Mutation(
+        1, "fs/names/rename.c", "attrs_differences(&source, &target) != 0", "false"),
+    "mv-of-tree-drops-attributes": Mutation(
+        1, "fs/names/rename_tree.c", "attrs_join(&item->acls, &attrs, &memory)",
+        "attrs_join_text(&item->acls, BYTES_NULL, &memory)"),
+    "chgrp-is-ignored": Mutation(
+        1, "fs/names/attr.c", "FUSE_SET_ATTR_GID ? ATTRS_GID : 0u", "0u"),
+}

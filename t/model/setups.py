@@ -1,0 +1,42 @@
+"""The set-up that a seed chooses."""
+import random
+from typing import NamedTuple
+
+MOUNTS = range(3)
+LOGIN = "tester:secret"
+SUPER_LOGIN = "super:secret"
+
+# The keys of servers.KINDS, repeated by weight.
+SERVERS = ["zkfsd"] * 5 + ["ensemble", "nodes", "embedded", "apache", "apache"]
+# The probability that a mount has the option.
+OPTIONS = {"stale": 0.25, "hard": 0.3, "watch=nodes": 0.35}
+
+
+class MountSetup(NamedTuple):
+    options: list
+    has_chroot: bool    # ignored for a mount with a server of its own
+    has_mirror: bool    # a mirror keeps the caches full, so some mounts have none
+
+
+class Setup:
+    def __init__(self, seed):
+        def dice(*topic):
+            """Each choice has its own generator, so that a new one changes none of the others."""
+            return random.Random(repr((seed, *topic)))
+
+        def chance(probability, *topic):
+            return dice(*topic).random() < probability
+
+        self.seed = seed
+        self.servers = dice("servers").choice(SERVERS)
+        self.top = "/app" if chance(0.7, "top") else ""     # the znode that the steps work in
+        self.is_posix = chance(0.75, "posix")
+        self.top_mode = 0o2777 if chance(0.2, "setgid") else 0o777
+        self.has_login = chance(0.3, "login")
+        self.fmode, self.dmode = (0o644, 0o755) if self.is_posix else (0o666, 0o777)
+        common = ["posix"] if self.is_posix else [f"fmode={self.fmode:o}", f"dmode={self.dmode:o}"]
+        common += ["auth=digest:" + LOGIN] * self.has_login
+        self.mounts = [
+            MountSetup(common + [name for name, odds in OPTIONS.items() if chance(odds, name, at)],
+                       chance(0.7, "chroot", at), chance(0.6, "mirror", at))
+            for at in MOUNTS]

@@ -1,0 +1,181 @@
+"""What other ZooKeeper clients do: kazoo and zkcli."""
+import subprocess
+
+import judges
+import lockstep
+from differences import allow
+from expect import PATIENCE_SECONDS, expect, expect_among, expect_none, require
+from pick import step
+from processes import expect_no_crash, product_environment
+from setups import LOGIN, SUPER_LOGIN
+from trees import DIR, FILE, LINK, USERS, difference, parent_of
+
+
+def kind_of(world, path):
+    return world.tree[path].kind if path in world.tree else None
+
+
+def zkcli(world, *words, login=LOGIN, statuses=(0,)):
+    """A new session may be on a server that is behind, so it begins with a sync."""
+    done = subprocess.run([world.programs.zkcli, "-q", "-e", "-server", world.servers.address],
+                          input=f"sync /\n{' '.join(words)}\n", text=True, capture_output=True,
+                          env={**product_environment(), "ZKCLI_AUTH": "digest:" + login},
+                          timeout=PATIENCE_SECONDS)
+    expect_no_crash("zkcli", done.stderr)
+    expect(done.returncode in statuses, f"zkcli {words[0]} succeeds", done.stderr)
+
+
+@step(4, lambda pick: (pick.path(FILE, LINK), pick.value(), pick.among("kazoo", "zkcli")))
+def set_data(world, path, value, client):
+    require(kind_of(world, path) in (FILE, LINK))
+    with world.foreign_change():
+        if client == "kazoo":
+            world.znodes.zk.set(world.znodes.full(path), value)
+        else:
+            zkcli(world, "set", world.znodes.full(path), value.decode())
+    expect_among(world.tree[path].value, [value], "set stores the value")
+
+
+@step(3, lambda pick: (pick.place(), pick.among(None, b"", pick.value())))
+def create_znode(world, path, value):
+    require(path not in world.tree and kind_of(world, parent_of(path)) == DIR)
+    with world.foreign_change():
+        world.znodes.zk.create(world.znodes.full(path), value)
+
+
+@step(0.7, lambda pick: (pick.path(FILE), pick.among(None, pick.name())))
+def make_directory_of(world, path, child):
+    """A file becomes a directory when it gets a child, or null data."""
+    require(kind_of(world, path) == FILE)
+    require(all(held.path != path for held in world.held.values()))
+    with world.foreign_change():
+        if child:
+            world.znodes.zk.create(world.znodes.full(f"{path}/{child}"), b"child")
+        world.znodes.zk.set(world.znodes.full(path), None)
+
+
+def path_or_top(pick):
+    return "" if pick.chance(0.2) else pick.path()
+
+
+@step(2, lambda pick: [path_or_top(pick)])
+def delete_all(world, path):
+    require(path in world.tree and world.znodes.full(path) != "/")
+    with world.foreign_change():
+        zkcli(world, "deleteall", world.znodes.full(path))
+    expect(path not in world.tree, "deleteall deletes", path)
+
+
+def replace_znode(world, path, value):
+    """Deletes it with all that is below it, and creates it again, in one transaction."""
+    def delete(full):
+        for name in world.znodes.zk.get_children(full):
+            delete(f"{full}/{name}")
+        transaction.delete(full)
+
+    transaction = world.znodes.zk.transaction()
+    delete(world.znodes.full(path))
+    transaction.create(world.znodes.full(path), value or b"")
+    # kazoo's transactions refuse null data.
+    transaction.operations[-1] = transaction.operations[-1]._replace(data=value)
+    expect_none([one for one in transaction.commit() if isinstance(one, Exception)],
+                "a multi succeeds")
+
+
+@step(2, lambda pick: (path_or_top(pick), pick.among(None, pick.value())))
+def recreate(world, path, value):
+    require(path in world.tree and (path or world.setup.top and value is None))
+    with world.foreign_change():
+        replace_znode(world, path, value)
+
+
+@step(1)
+def restore_top(world):
+    require(not world.tree)
+    with world.foreign_change():
+        world.create_top()
+
+
+@step(0.5, lambda pick: [pick.mount()])
+def rename_top(world, number):
+    """A mount without a chroot moves the root of the others away, and back."""
+    mount = world.mounts[number]
+    require(mount.prefix and world.tree and not world.held_on(mount))
+    require(not lockstep.has_lock_within(world, ""))
+    world.catch_up(mount)
+    tree = world.tree
+    with world.foreign_change(is_rename=True):
+        mount.inspector.must("rename", mount.prefix, "/moved", "replace")
+    for other in world.mounts:
+        if not other.outage:
+            judges.check_synced_tree(world, other)
+    with world.foreign_change():
+        mount.inspector.must("rename", "/moved", mount.prefix, "replace")
+    expect_none(difference(tree, world.tree), "a rename keeps a tree")
+
+
+@step(3, lambda pick: (pick.path(kind := pick.among(FILE, DIR)), pick.mode(kind),
+                       pick.among(*USERS)))
+def set_attributes(world, path, mode, uid):
+    """A setACL with another attribute entry."""
+    require(world.setup.is_posix and kind_of(world, path) in (FILE, DIR))
+    with world.foreign_change():
+        world.znodes.store_attributes(path, world.tree[path]._replace(mode=mode, uid=uid))
+
+
+@step(1, lambda pick: [pick.path()])
+def drop_attributes(world, path):
+    """Mounts may then disagree, so the step ends by storing attributes again."""
+    require(world.setup.is_posix and path in world.tree)
+    for mount in world.mounts:
+        lockstep.prepare(world, mount)
+    old = world.tree[path]
+    with world.foreign_change():
+        world.znodes.zk.set_acls(world.znodes.full(path), world.znodes.acl)
+        new = world.znodes.read()[path].entry
+        kept = [old[:4]] * (old.kind != LINK and allow("kept attributes"))
+        for mount in world.mounts:
+            world.sync(mount)
+            expect_among(mount.inspector.must("stat", mount.prefix + path)[:4], [new[:4], *kept],
+                         "a znode that has lost its attributes shows the old or the default ones")
+        world.znodes.store_attributes(path, new)
+
+
+@step(1, lambda pick: (path_or_top(pick), *pick.among([], ["-R"])))
+def zkcli_set_acl(world, path, *flags):
+    require(path in world.tree and world.znodes.full(path) != "/")
+    acl = "auth::cdrwa" if world.setup.has_login else "world:anyone:cdrwa,ip:127.0.0.1:r"
+    tree = world.tree
+    with world.foreign_change():
+        zkcli(world, "setAcl", *flags, world.znodes.full(path), acl)
+    expect_none(difference(tree, world.tree), "zkcli setAcl keeps the attributes")
+
+
+@step(2)
+def note_moment(world):
+    require(not world.servers.kind.is_apache)
+    world.moments.append(world.znodes.last_zxid())
+
+
+@step(3, lambda pick: (pick.among("", pick.likely()), pick.among(1, 1, 2, 3)))
+def revert(world, path, age):
+    """The mounts must follow whatever the revert does; its own result is not judged."""
+    require(age <= len(world.moments))
+    with world.foreign_change() as before:
+        zkcli(world, "revert", world.znodes.full(path), hex(world.moments[-age]), statuses=(0, 1))
+        for name, new in world.znodes.read().items():
+            old = before.get(name, new)
+            if new.entry.kind == DIR and new.stat.dataLength and allow("data of a directory"):
+                world.znodes.zk.set(world.znodes.full(name), None)
+            if old.stat.czxid == new.stat.czxid and old.entry.kind == DIR != new.entry.kind:
+                allow("stays a directory")
+                replace_znode(world, name, new.entry.value)
+            elif old.has_attributes and not new.has_attributes and allow("kept attributes"):
+                world.znodes.store_attributes(name, new.entry)
+
+
+@step(0.3, lambda pick: [pick.path()])
+def erase(world, path):
+    require(not world.servers.kind.is_apache and not world.servers.kind.is_embedded)
+    zkcli(world, "erase", world.znodes.full(path), login=SUPER_LOGIN)
+    judges.check_server(world)

@@ -1,0 +1,115 @@
+"""System calls by path, and programs."""
+import lockstep
+from expect import require
+from pick import step
+from trees import DIR, FILE, LINK, USERS, is_within
+
+TREE_SIZE_MAX = 30
+
+
+def creation(pick):
+    path = pick.place()
+    flags = "WRONLY|CREAT|" + pick.among("TRUNC", "EXCL", "APPEND")
+    return pick.among(*[("write", path, flags, pick.mode(FILE), pick.value())] * 2,
+                      *[("mkdir", path, pick.mode(DIR))] * 2,
+                      ("write", path, flags, pick.mode(FILE), b""),
+                      ("symlink", path, pick.target()))
+
+
+def inspection(pick):
+    verb, kinds = pick.among(("stat", []), ("watch", []), ("read", [FILE, LINK]),
+                             ("sendfile", [FILE]), ("list", [DIR]), ("readlink", [LINK]))
+    if verb == "sendfile":
+        return verb, pick.path(FILE)
+    return verb, "" if pick.chance(0.1) else pick.likely(*kinds)
+
+
+def rewriting(pick):
+    path, flags = pick.likely(FILE), pick.among("WRONLY", "WRONLY|TRUNC", "WRONLY|APPEND", "RDWR")
+    return pick.among(*[("write", path, flags, 0, pick.value())] * 3,
+                      ("write", path, flags, 0, b""),
+                      ("truncate", path, pick.among(0, 2, 12, 5000)))
+
+
+def removal(pick):
+    return ("rmdir", pick.likely(DIR)) if pick.chance(0.4) else ("unlink", pick.likely(FILE, LINK))
+
+
+def renaming(pick):
+    kinds = pick.among([FILE], [DIR], [])
+    return ("rename", pick.likely(*kinds), pick.among(pick.place(), pick.likely(*kinds)),
+            pick.among("replace", "replace", "replace", "noreplace", "exchange"))
+
+
+def attribution(pick):
+    kind = pick.among(FILE, DIR)
+    path = pick.likely(kind)
+    return pick.among(*[("chmod", path, pick.mode(kind))] * 3,
+                      ("chown", pick.likely(), pick.among(-1, *USERS), pick.among(2000, *USERS)))
+
+
+def unsupported(pick):
+    return pick.among(("link", pick.path(FILE), pick.place()), ("mkfifo", pick.place()))
+
+
+def any_call(pick):
+    weights = {creation: 6, inspection: 12, rewriting: 8, removal: 5, renaming: 9, attribution: 8,
+               unsupported: 0.5}
+    return pick.random.choices(list(weights), weights.values())[0](pick)
+
+
+def relative_call(pick):
+    """Its first path begins at a working directory or a descriptor."""
+    number, uid, slot = pick.held(lambda held: held.kind == DIR and not held.fate)
+    verb, _, *rest = any_call(pick)
+    require(verb != "sendfile")
+    return (number, uid), verb, f"{slot}/{pick.name()}", *rest
+
+
+@step(45, lambda pick: relative_call(pick) if pick.chance(0.2) else (pick.who(), *any_call(pick)))
+def call(world, who, *words):
+    lockstep.call_by_path(world, who, words)
+
+
+@step(5, lambda pick: (pick.who(), *creation(pick)))
+def create(world, who, *words):
+    lockstep.call_by_path(world, who, words)
+
+
+@step(1.5, lambda pick: (pick.who(), pick.path(FILE, DIR), pick.random.randrange(10 ** 9),
+                         pick.mount()))
+def touch(world, who, path, seconds, witness):
+    require(world.setup.is_posix)
+    mount = world.mounts[witness]
+    if lockstep.call_by_path(world, who, ("touch", path, seconds)) is None:
+        world.catch_up(mount)
+        lockstep.expect_same(mount.inspector.call("mtime", mount.prefix + path), seconds, "touch")
+
+
+def command(pick):
+    commands = [lambda: ("sed", "-i", f"s/^v*/{pick.name()}/", pick.path(FILE)),
+                lambda: ("rm", "-rf", pick.path(DIR)),
+                lambda: ("mkdir", "-p", f"{pick.place()}/{pick.name()}"),
+                lambda: ("cp", "-rT", pick.path(FILE, DIR), pick.place()),
+                lambda: ("mv", "-fT", pick.path(), pick.place())]
+    if pick.world.setup.is_posix:
+        commands += [lambda: ("ln", "-sfn", pick.target(), pick.likely(LINK))] * 3
+        commands += [lambda: ("cp", "-aT", pick.path(), pick.place()),
+                     lambda: ("chmod", "-R", pick.among("go=", "a+rwX"), pick.path(DIR))]
+    return pick.among(*commands)()
+
+
+@step(12, lambda pick: (pick.who(), *command(pick)))
+def program(world, who, *words):
+    paths = [word for word in words if word.startswith("/")]
+    require(world.tree and not any(lockstep.has_lock_within(world, path) for path in paths))
+    if words[0] == "cp":
+        # The result of a copy into itself or through links depends on the order of the names.
+        require(len(world.tree) < TREE_SIZE_MAX)
+        require(not is_within(*paths) and not is_within(*reversed(paths)))
+        require(not any(is_within(path, paths[1]) or is_within(paths[1], path)
+                        for path, entry in world.tree.items() if entry.kind == LINK))
+    user = world.user(*who)
+    lockstep.prepare(world, user.mount)
+    lockstep.expect_same(user.actor.call("run", *words), user.twin.call("run", *words), words[0])
+    world.note_change(user.mount, is_rename=words[0] in ("sed", "mv", "ln"))

@@ -1,0 +1,43 @@
+#!/bin/sh
+test_description='the whole product keeps its promises in set-ups and steps that a seed chooses'
+: "${TEST_TIMEOUT:=1200}"
+. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+
+model=$srcdir/t/model
+
+test_expect_success 'zkfs(8) states each allowed difference from a local file system' '
+	"$PYTHON" -B "$model/differences.py" "$srcdir/src/man/zkfs.8" &&
+	sed "/^Locks are granted in the order/d" "$srcdir/src/man/zkfs.8" >shortened &&
+	test_fails_with "the manual lacks: Locks" "$PYTHON" -B "$model/differences.py" shortened
+'
+
+test_expect_success 'each deliberate bug still applies to the source' '
+	"$PYTHON" -B "$model/mutate.py" list
+'
+
+test_skip_file_without FUSE,KAZOO,NETNS,TMPFS
+
+# generate SEED...: appends the counts of their steps to the file counts.
+generate () {
+	"$PYTHON" -B "$model/generate.py" --counts counts "$@"
+}
+
+test_expect_success 'the seeds with one zkfsd pass' '
+	generate 2 4 6 7 8 10 11 12 13 14 16 17
+'
+
+test_expect_success 'the seeds with an ensemble, nodes or an embedded server pass' '
+	generate 1 20 24 27 28 31
+'
+
+test_expect_success 'those seeds have run every kind of step' '
+	awk "/^step/ { sum[\$2] += \$3 } END { for (name in sum) print name, sum[name] }" counts >sums &&
+	test_grep "^call: [1-9]" sums &&
+	! grep " 0$" sums
+'
+
+test_expect_success APACHE "the seeds with Apache's server pass" '
+	generate 3 5 9
+'
+
+test_done
