@@ -21,6 +21,7 @@
 #include "fs/lock/lock.h"
 #include "fs/mount_flags.h"
 #include "fs/mountpoint.h"
+#include "fs/names/dir.h"
 #include "fs/names/virtual.h"
 #include "fs/replica.h"
 #include "fs/secure.h"
@@ -661,6 +662,7 @@ static void init_fs(struct mount *mount)
 	fs->is_read_only = options->read_only;
 	fs->root_path = *mount->servers.chroot ? mount->servers.chroot : "/";
 	list_init(&fs->requests);
+	list_init(&fs->streams);
 	znode_cache_init(&fs->znodes);
 	node_table_init(fs);
 	fs->files = files_new(fs);
@@ -708,6 +710,7 @@ static void release(struct mount *mount)
 	lock_free_all(fs);
 	contenders_free(fs->contenders);
 	files_free(fs->files);
+	dir_free_all(fs);
 	virtual_free(fs->virtual);
 	if (fs->fuse)
 		fuse_session_destroy(fs->fuse);

@@ -210,6 +210,7 @@ struct fs {
 	const char *root_path;        /* the chroot; "/" where there is none */
 	struct list requests;         /* struct request, unanswered, oldest first */
 	struct trace *trace;          /* of the request that is being dispatched, or NULL */
+	struct list streams;          /* the open directories: fs/names/dir.h */
 	struct retries retries;       /* of system calls that were ESTALE */
 	struct tls_context *word_tls; /* for four-letter words; NULL: without TLS */
 	bool session_live;            /* a session is established and its connection is up */

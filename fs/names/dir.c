@@ -59,6 +59,7 @@ struct reader {
 };
 
 struct stream {
+	struct list link; /* in fs->streams */
 	struct fs *fs;
 	struct node *dir;
 	struct entry *entries;
@@ -103,14 +104,25 @@ static void drop_entries(struct stream *stream)
 	stream->generation++;
 }
 
-static void free_if_unused(struct stream *stream)
+static void stream_free(struct stream *stream)
 {
-	if (!stream->released || stream->asking > 0 || !list_is_empty(&stream->readers))
-		return;
+	list_remove(&stream->link);
 	drop_entries(stream);
 	free(stream->entries);
 	node_drop(stream->fs, stream->dir);
 	free(stream);
+}
+
+static void free_if_unused(struct stream *stream)
+{
+	if (stream->released && stream->asking == 0 && list_is_empty(&stream->readers))
+		stream_free(stream);
+}
+
+void dir_free_all(struct fs *fs)
+{
+	list_for_each_safe (&fs->streams, at)
+		stream_free(list_item(at, struct stream, link));
 }
 
 /* The entry owns name. */
@@ -258,6 +270,7 @@ static struct stream *stream_new(struct fs *fs, struct node *dir)
 	stream->dir = dir;
 	node_hold(dir);
 	list_init(&stream->readers);
+	list_append(&fs->streams, &stream->link);
 	return stream;
 }
 

@@ -27,5 +27,7 @@ void dir_open(struct request *request, struct node *dir, struct fuse_file_info *
 void dir_read(struct request *request, struct fuse_file_info *fi, size_t size, off_t offset,
 	      bool is_plus);
 void dir_release(struct request *request, struct fuse_file_info *fi);
+/* Free the streams that are still open at the end of the mount, after the client is gone. */
+void dir_free_all(struct fs *fs);
 
 #endif
