@@ -35,6 +35,7 @@ DIFFERENCES = {
     "missing root": "operations fail with ENOENT until it exists again",
     "stays a directory": "Once a mount has shown a znode as a directory, it stays one until it is "
                          "removed.",
+    "retyped file": "A descriptor of a file that becomes a directory goes on using the data",
     "data of a directory": "The file exists if that data is not null, and is listed if it is not "
                            "empty.",
     "rival creator": "If another client creates the same file first and makes it readable to more "

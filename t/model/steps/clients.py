@@ -157,12 +157,22 @@ def note_moment(world):
     world.moments.append(world.znodes.last_zxid())
 
 
+def close_retyped(world):
+    znodes = world.znodes.read()
+    for held in list(world.held.values()):
+        is_file = held.kind == FILE and not held.fate and held.path in znodes
+        if is_file and znodes[held.path].entry.kind != FILE and allow("retyped file"):
+            world.reconnect(held.mount)
+            lockstep.discard(world, held)
+
+
 @step(3, lambda pick: (pick.among("", pick.likely()), pick.among(1, 1, 2, 3)))
 def revert(world, path, age):
     """The mounts must follow whatever the revert does; its own result is not judged."""
     require(age <= len(world.moments))
     with world.foreign_change() as before:
         zkcli(world, "revert", world.znodes.full(path), hex(world.moments[-age]), statuses=(0, 1))
+        close_retyped(world)
         for name, new in world.znodes.read().items():
             old = before.get(name, new)
             if new.entry.kind == DIR and new.stat.dataLength and allow("data of a directory"):
