@@ -104,4 +104,19 @@ test_expect_success 'the former owner of a file cannot change its mode' - <<\EOT
 	test_fails_with 'not permitted' other chmod 666 b/given
 EOT
 
+test_expect_success 'a write that clears the setuid bit does not restore an old mode' - <<\EOT
+	echo text >b/program && chmod 4777 b/program &&
+	{ set_attributes /program 'type=file;mode=0600' && other echo secret; } >>b/program &&
+	sync b && sync a && both_show 600 %a program
+EOT
+
+test_expect_success 'a new type raises events although a lookup finds it first' - <<\EOT
+	mkdir b/retyped && echo value >b/retyped/f && watch out -e create b/retyped &&
+	hold_notifier b && zk create /retyped/first && zk run <<-\EOF &&
+	zk.set("/retyped/f", None)
+	EOF
+	sync b && test_fails_with exists mkdir b/retyped/f && kill -s CONT "$notifier" &&
+	wait_for 30 'grep -x "CREATE,ISDIR b/retyped/f" out'
+EOT
+
 test_done

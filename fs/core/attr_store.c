@@ -237,6 +237,8 @@ static bool choose_attrs(struct store *store, const struct znode *znode)
 	if (change.has & ATTRS_ACCESS)
 		attrs_merge(&store->attrs, &shown);
 	attrs_merge(&store->attrs, &change);
+	if (store->change.clears_setuid)
+		store->attrs.mode = attrs_without_setuid(store->attrs.mode);
 	if (!attrs_differences(&store->attrs, &before) && store->tries == 0 &&
 	    !znode->attrs_are_lost)
 		return false;

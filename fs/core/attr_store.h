@@ -18,8 +18,9 @@ struct attr_change {
 	bool follows_mv;      /* the notice must leave the trace of the witness intact */
 	int32_t aversion;     /* with follows_mv: at the mv. A later change of attributes wins */
 	bool distrusts_cache; /* only the server can tell that there is nothing to change */
-	uid_t owner;     /* unless 0, the change fails with EPERM if the znode has another owner */
-	bool is_stamped; /* by the caller, for a write that is under way */
+	uid_t owner; /* unless 0, the change fails with EPERM if the znode has another owner */
+	bool clears_setuid; /* in the mode that results */
+	bool is_stamped;    /* by the caller, for a write that is under way */
 };
 
 /* then gets 0 or an errno. With EIO the outcome is unknown, which has been logged. */

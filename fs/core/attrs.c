@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "fs/core/options.h"
 #include "src/zk/stamp.h"
@@ -231,6 +232,11 @@ struct attrs attrs_shown(const struct attrs *stored, enum attrs_type type,
 	if (options->posix && (stored->has & ATTRS_GID))
 		shown.gid = stored->gid;
 	return shown;
+}
+
+mode_t attrs_without_setuid(mode_t mode)
+{
+	return mode & ~(mode_t)(mode & S_IXGRP ? S_ISUID | S_ISGID : S_ISUID);
 }
 
 bool attrs_add_readers(const struct attrs *from, const struct attrs *to)

@@ -83,6 +83,9 @@ unsigned attrs_differences(const struct attrs *a, const struct attrs *b);
 struct attrs attrs_shown(const struct attrs *stored, enum attrs_type type,
 			 const struct fs_options *options);
 
+/* The mode that remains after a write by a user other than root. */
+mode_t attrs_without_setuid(mode_t mode);
+
 /* Whether more users can read under to than under from. Both are results of attrs_shown. */
 bool attrs_add_readers(const struct attrs *from, const struct attrs *to);
 

@@ -205,6 +205,8 @@ struct fs {
 	/* What requests need of fs/events/inject.h: inject_pump and inject_is_behind. */
 	void (*on_unlocked)(struct fs *fs);
 	bool (*is_behind)(const struct fs *fs, const struct node *dir);
+	/* A lookup is the first to find that a live node has another type: raise that. Or NULL. */
+	void (*on_retyped)(struct fs *fs, struct node *node);
 	/* It appends the lines of .zkfs/status that only fs/mount.c knows; or NULL. */
 	void (*print_status)(const struct fs *fs, struct buf *buf);
 	const char *root_path;        /* the chroot; "/" where there is none */

@@ -433,6 +433,8 @@ static struct attrs stored_for(const struct fs *fs, const struct node *node)
 	struct attrs attrs = dir ? dir->attrs : node->attrs;
 
 	attrs_merge(&attrs, &node->due);
+	if (node->loses_setuid)
+		attrs.mode = attrs_without_setuid(attrs.mode);
 	if (dir || node->kind == NODE_DATA || !fs->options->posix)
 		attrs.has &= ATTRS_ACCESS;
 	return attrs;

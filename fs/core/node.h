@@ -92,6 +92,7 @@ struct node {
 	struct zk_stat stat; /* as shown last, for handles of a deleted znode */
 	struct attrs attrs;  /* the stored ones that came with stat; of an unborn file, its first */
 	struct attrs due;    /* set here, and stored by the next commit (fs/file/due.h) */
+	bool loses_setuid;   /* with the next commit, whatever its mode is by then */
 	bool is_link;
 	zxid_t cached_mzxid;       /* of the attributes that the kernel may have cached; 0: none */
 	msec_t cached_until_ms;    /* loop time until which the kernel needs no request for stat */

@@ -16,21 +16,33 @@ bool node_shows_dir(const struct fs *fs, const struct znode *znode)
 	return fs_is_root(fs, path) || znode_is_shown_as_dir(fs, znode);
 }
 
+static void check_node(struct fs *fs, struct node *node, const struct znode *znode,
+		       enum node_kind kind)
+{
+	/* A znode that was created again elsewhere is not the one that the handles have open. */
+	bool is_other = node->czxid && node->czxid != znode->stat.czxid;
+	/* Another client's setACL can turn a link into a file, or a file into a link. */
+	bool is_relinked = node->kind == NODE_FILE && node->is_link != node_shows_link(fs, znode);
+
+	node_hold(node);
+	if (is_other || is_relinked)
+		node_gone(node);
+	if (!is_other && (is_relinked || node->kind != kind) && node_is_live(node) &&
+	    fs->on_retyped)
+		fs->on_retyped(fs, node);
+	if (is_relinked)
+		node_detach(fs, node);
+	node_drop(fs, node);
+}
+
 struct node *node_of_znode(struct fs *fs, const struct znode *znode)
 {
 	struct bytes path = bytes_of_text(znode->path);
 	struct node *node = node_of_path(fs, path);
 	enum node_kind kind = node_shows_dir(fs, znode) ? NODE_DIR : NODE_FILE;
 
-	/* A znode that was made anew elsewhere is not the one that the handles have open. */
-	if (node && node->czxid && node->czxid != znode->stat.czxid && !node_is_root(node))
-		node_gone(node);
-	/* Another client's setACL can turn a link into a file, or a file into a link. */
-	if (node && node->kind == NODE_FILE && !node_is_unborn(node) &&
-	    node->is_link != node_shows_link(fs, znode)) {
-		node_gone(node);
-		node_detach(fs, node);
-	}
+	if (node && !node_is_root(node) && !node_is_unborn(node))
+		check_node(fs, node, znode, kind);
 	return node_get(fs, kind, path, NULL, znode->stat.czxid);
 }
 

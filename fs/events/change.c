@@ -370,6 +370,7 @@ struct change *change_new(struct fs *fs)
 	map_init(&change->own);
 	change->compare = compare_new(fs, on_difference, fs);
 	change->moves = moves_new(fs);
+	fs->on_retyped = change_retype;
 	fs->znodes.on_attrs = change_raise_found_attrs;
 	fs->znodes.on_answered = on_answered;
 	return change;

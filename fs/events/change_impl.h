@@ -54,6 +54,9 @@ static inline struct own *change_own_find(const struct change *change, struct by
 /* node: what was at path when the event, or the difference, came; or NULL. */
 void change_raise(struct fs *fs, enum zk_event_type type, struct bytes path, struct node *node);
 
+/* The type has changed: another inode for the kernel, a DELETE and a CREATE for watchers. */
+void change_retype(struct fs *fs, struct node *node);
+
 /* Another mount has changed the stored attributes of path. */
 void change_raise_attrs(struct fs *fs, struct bytes path);
 /* A znode_attrs_fn: the same, where the cache has the new attributes already. */

@@ -19,8 +19,7 @@ static struct node *live_dir(struct fs *fs, struct bytes path)
 	return node && node_is_dir(node) ? node : NULL;
 }
 
-/* The type has changed: another inode for the kernel, a DELETE and a CREATE for watchers. */
-static void retype(struct fs *fs, struct node *node)
+void change_retype(struct fs *fs, struct node *node)
 {
 	struct bytes path = bytes_of_text(node->path);
 	struct node *dir = fs_is_root(fs, path) ? NULL : live_dir(fs, zk_path_parent(path));
@@ -49,7 +48,7 @@ static void take_created(struct fs *fs, struct bytes path)
 	if (node_is_dir(parent))
 		inject_created(fs, parent, path);
 	else
-		retype(fs, parent);
+		change_retype(fs, parent);
 }
 
 /* Detach a node, and its .data with it. The .data of a detached node belongs to a later znode. */
@@ -126,7 +125,7 @@ bool change_is_of_value(struct fs *fs, struct node *node, const struct znode *zn
 	if (is_gone && shown && !is_retyped)
 		inject_deleted_data(fs, shown, node);
 	if (is_retyped)
-		retype(fs, shown);
+		change_retype(fs, shown);
 	return !is_gone && !is_retyped;
 }
 

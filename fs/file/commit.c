@@ -375,6 +375,8 @@ static void add_due_to_birth(struct file *file, size_t size)
 
 	attrs.has &= ATTRS_ACCESS;
 	attrs_merge(&attrs, &file->node->due);
+	if (file->node->loses_setuid)
+		attrs.mode = attrs_without_setuid(attrs.mode);
 	attrs_stamp_new(&attrs, bytes_of_text(file->node->path), size, 0);
 	birth_set_attrs(&file->birth, &attrs);
 }
@@ -390,7 +392,7 @@ static void send_create(struct handle *handle)
 		fail(handle, -error);
 		return;
 	}
-	if (file->node->due.has)
+	if (file->node->due.has || file->node->loses_setuid)
 		add_due_to_birth(file, handle->sent.size);
 	zk_request_create(&request, path, buf_bytes(&handle->sent), &file->birth.acls,
 			  file->create_flags, 0);

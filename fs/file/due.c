@@ -1,7 +1,6 @@
 #include "fs/file/due.h"
 
 #include <stdlib.h>
-#include <sys/stat.h>
 
 #include "fs/core/attr_store.h"
 #include "fs/core/inval.h"
@@ -40,6 +39,12 @@ static bool can_wait_for(const struct handle *handle, const struct viewer *calle
 	       (!content_is_clean(&handle->content) || handle->content.committing);
 }
 
+static void add_due(struct node *node, const struct attrs *change)
+{
+	due_cancel(node, change->has);
+	attrs_merge(&node->due, change);
+}
+
 bool due_defer(struct node *node, const struct viewer *caller, const struct attrs *change)
 {
 	struct file *file = node->file;
@@ -47,7 +52,7 @@ bool due_defer(struct node *node, const struct viewer *caller, const struct attr
 	if (!file || file->gone)
 		return false;
 	if (file->unlinked) {
-		attrs_merge(&node->due, change);
+		add_due(node, change);
 		return true;
 	}
 	list_for_each (&file->handles, at) {
@@ -55,7 +60,7 @@ bool due_defer(struct node *node, const struct viewer *caller, const struct attr
 
 		if (handle->lost || !can_wait_for(handle, caller, change))
 			continue;
-		attrs_merge(&node->due, change);
+		add_due(node, change);
 		handle->has_due = true;
 		return true;
 	}
@@ -67,13 +72,12 @@ void due_clear_setuid(struct handle *handle, const struct viewer *caller)
 	struct file *file = handle->file;
 	struct node *node = file->node;
 	struct attrs attrs = node->attrs;
-	mode_t cleared;
 
 	attrs_merge(&attrs, &node->due);
-	cleared = attrs.mode & (attrs.mode & S_IXGRP ? S_ISUID | S_ISGID : S_ISUID);
-	if (!cleared || caller->user == 0 || !file->fs->options->posix || node->kind != NODE_FILE)
+	if (attrs.mode == attrs_without_setuid(attrs.mode) || caller->user == 0 ||
+	    !file->fs->options->posix || node->kind != NODE_FILE)
 		return;
-	attrs_merge(&node->due, &(struct attrs){.has = ATTRS_MODE, .mode = attrs.mode & ~cleared});
+	node->loses_setuid = true;
 	handle->has_due = true;
 	inval_inode(file->fs, node->nodeid);
 }
@@ -81,6 +85,8 @@ void due_clear_setuid(struct handle *handle, const struct viewer *caller)
 void due_cancel(struct node *node, unsigned fields)
 {
 	node->due.has &= ~fields;
+	if (fields & ATTRS_MODE)
+		node->loses_setuid = false;
 }
 
 void due_drop(struct handle *handle)
@@ -88,7 +94,7 @@ void due_drop(struct handle *handle)
 	struct file *file = handle->file;
 
 	if (handle->has_due && !file->unlinked) {
-		file->node->due.has = 0;
+		due_cancel(file->node, ~0u);
 		inval_inode(file->fs, file->node->nodeid);
 	}
 	handle->has_due = false;
@@ -130,7 +136,8 @@ static void on_stored_ahead(void *data, int error)
 void due_store_ahead(struct handle *handle, size_t size, int32_t version)
 {
 	struct node *node = handle->file->node;
-	struct attr_change change = {.attrs = node->due, .is_stamped = true};
+	struct attr_change change = {
+		.attrs = node->due, .clears_setuid = node->loses_setuid, .is_stamped = true};
 
 	if (!handle->has_due || handle->stores_ahead || !draft_is_empty(&handle->content.draft))
 		return;
@@ -145,12 +152,13 @@ void due_store(struct handle *handle, zxid_t mzxid, file_then_fn then, void *dat
 	struct file *file = handle->file;
 	struct storing storing = {handle, {.attrs = file->node->due, .mzxid = mzxid}, then, data};
 
+	storing.change.clears_setuid = file->node->loses_setuid;
 	/* An mtime that was set after a later write belongs to the commit of that write. */
 	if (!content_is_clean(&handle->content))
 		storing.change.attrs.has &= ~(unsigned)ATTRS_MTIME;
 	if (handle->stores_ahead)
 		handle->after_ahead = mem_dup(&storing, sizeof(storing));
-	else if (storing.change.attrs.has)
+	else if (storing.change.attrs.has || storing.change.clears_setuid)
 		attr_store(file->fs, file->node, &storing.change, on_stored,
 			   mem_dup(&storing, sizeof(storing)));
 	else

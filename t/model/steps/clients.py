@@ -129,6 +129,9 @@ def drop_attributes(world, path):
     require(world.setup.is_posix and path in world.tree)
     for mount in world.mounts:
         lockstep.prepare(world, mount)
+    for mount in world.mounts:
+        world.sync(mount)
+        mount.inspector.must("stat", mount.prefix + path)   # it may know an even older mode
     old = world.tree[path]
     with world.foreign_change():
         world.znodes.zk.set_acls(world.znodes.full(path), world.znodes.acl)
