@@ -109,4 +109,21 @@ test_expect_success 'the removal of .data raises an event' - <<\EOT
 	rm a/valued/.data && wait_for 30 'grep "DELETE b/valued/.data" out'
 EOT
 
+test_expect_success 'writes that were lost with a deleted lock are reported by one fsync' - <<\EOT
+	echo old >b/locked && zk run <<-\EOF
+	import errno, fcntl, os
+	holder = os.open("b/locked", os.O_WRONLY)
+	fcntl.flock(holder, fcntl.LOCK_EX)
+	os.write(holder, b"lost")
+	zk.delete("/locked/" + zk.get_children("/locked")[0])
+	os.fsync(os.open("b", os.O_RDONLY))
+	try:
+	    os.fsync(holder)
+	    assert False
+	except OSError as error:
+	    assert error.errno == errno.EIO, error
+	os.fsync(os.open("b/locked", os.O_WRONLY))
+	EOF
+EOT
+
 test_done

@@ -512,6 +512,9 @@ void file_fsync(struct request *request, struct fuse_file_info *fi)
 {
 	struct handle *handle = handle_of(fi);
 
+	/* Its lost writes are reported now, and not again to the next holder of the lock. */
+	if (handle->lost && handle->error == handle->file->error)
+		handle->file->error = 0;
 	if (handle->lost)
 		request_reply_error(request, EIO);
 	else
