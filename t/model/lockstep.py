@@ -136,7 +136,10 @@ def commit(world, held, change, perform):
     expect_same(result, held.user.twin.call("commit", held.slot, *change), change[0])
     world.note_change(held.mount)
     if held.path is None and allow("one version"):
-        discard(world, held)    # the write went into the descriptor's own version
+        # The write went into the descriptor's own version, which the mount's others now share.
+        for other in world.held_on(held.mount):
+            if other.kind == FILE and other.path is None:
+                discard(world, other)
     elif held.read_zxid:
         note_read(world, held)
 
