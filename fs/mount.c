@@ -694,6 +694,7 @@ static void release(struct mount *mount)
 	struct fs *fs = &mount->fs;
 
 	check_free(mount->check);
+	inval_stop(fs->inval);
 	request_fail_all(fs, EIO);
 	if (mount->has_fuse_poll)
 		close_handle((uv_handle_t *)&mount->fuse_poll);

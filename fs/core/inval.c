@@ -84,16 +84,22 @@ struct inval *inval_new(struct fs *fs)
 	return inval;
 }
 
-void inval_free(struct inval *inval)
+void inval_stop(struct inval *inval)
 {
-	struct job *job;
-
 	if (!inval)
 		return;
 	pthread_mutex_lock(&inval->mutex);
 	inval->stopping = true;
 	pthread_cond_signal(&inval->changed);
 	pthread_mutex_unlock(&inval->mutex);
+}
+
+void inval_free(struct inval *inval)
+{
+	struct job *job;
+
+	if (!inval)
+		return;
 	pthread_join(inval->thread, NULL);
 	while ((job = next_job(inval)))
 		job_free(job);

@@ -19,7 +19,9 @@ struct fs;
  * queue with the loop and nothing else.
  */
 struct inval *inval_new(struct fs *fs);
-/* Join the thread. The FUSE session must be unmounted, so that no call blocks it. */
+/* Let the thread begin no further call, because the FUSE descriptor is about to be closed. */
+void inval_stop(struct inval *inval);
+/* Join the stopped thread. The FUSE session must be unmounted, so that no call blocks it. */
 void inval_free(struct inval *inval);
 
 /*
