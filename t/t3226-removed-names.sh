@@ -67,6 +67,19 @@ do
 		EOF
 	EOT
 
+	test_expect_success "$mount: its cached names do not lead into its successor" - <<-\EOT
+		with_old_names <<-\EOF
+		(here / "d").mkdir(), os.chdir(here / "d")
+		pathlib.Path("f").write_text("old")
+		sync(), os.stat("f")
+		with open("f"):
+		    os.fsync(os.open(there, os.O_RDONLY))
+		    (there / "d").rename(there / "e"), make_dir(), sync()
+		    os.stat(".")
+		    assert result(os.stat, "f") == result(open, "f") == "ENOENT"
+		EOF
+	EOT
+
 	test_expect_success "$mount: a directory that is renamed after opendir lists whole" - <<-\EOT
 		with_old_names <<-\EOF
 		make_dir(), sync()

@@ -96,7 +96,10 @@ static void node_release(struct fs *fs, struct node *node)
 static void attach(struct fs *fs, struct node *node)
 {
 	struct bytes path = bytes_of_text(node->path);
+	const struct node *parent =
+		fs_is_root(fs, path) ? NULL : find_key(fs, zk_path_parent(path));
 
+	node->parent_nodeid = parent ? parent->nodeid : 0;
 	node->key = make_key(node->kind, path, &node->mode);
 	node->attached = true;
 	node->is_removed = false;

@@ -79,8 +79,9 @@ struct node {
 	struct map_entry by_id;
 	struct map_entry by_key; /* in the table only while attached */
 	uint64_t nodeid;
-	uint64_t lookup_count; /* references that the kernel holds */
-	unsigned hold_count;   /* by node_hold */
+	uint64_t parent_nodeid; /* of its directory when it was attached last; or 0 */
+	uint64_t lookup_count;  /* references that the kernel holds */
+	unsigned hold_count;    /* by node_hold */
 	enum node_kind kind;
 	struct create_mode mode; /* NODE_MODE */
 	char *path;              /* the znode's; NODE_DATA and NODE_MODE: of D; owned */

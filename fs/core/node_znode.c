@@ -47,9 +47,8 @@ struct node *node_of_znode(struct fs *fs, const struct znode *znode)
 }
 
 /* Path walks wait for this where they can: see former_holds_back in fs/events/former.h. */
-static void drop_name(struct fs *fs, struct bytes path)
+static void drop_name(struct fs *fs, struct node *parent, struct bytes path)
 {
-	struct node *parent = node_of_path_live(fs, zk_path_parent(path));
 	char shown[NAME_SIZE_MAX + 1];
 
 	if (!parent || !node_is_dir(parent))
@@ -69,17 +68,23 @@ void node_retyped(struct fs *fs, struct bytes path)
 	if (!node || node_is_root(node))
 		return;
 	node_detach(fs, node);
-	drop_name(fs, path);
+	drop_name(fs, node_of_path_live(fs, zk_path_parent(path)), path);
 }
 
 void node_drop_old_names(struct fs *fs)
 {
 	list_for_each_safe (&fs->nodes.detached, at) {
 		const struct node *node = list_item(at, struct node, detached_link);
+		struct node *old_parent = node_find(fs, node->parent_nodeid);
 		struct bytes path = bytes_of_text(node->path);
 
 		list_remove(at);
-		if (node_is_live(node) && !node->is_unlinked && !node_of_path_live(fs, path))
-			drop_name(fs, path);
+		if (!node_is_live(node) || node->is_unlinked)
+			continue;
+		/* A process may still have the old directory open. */
+		if (old_parent && !old_parent->attached)
+			drop_name(fs, old_parent, path);
+		else if (!node_of_path_live(fs, path))
+			drop_name(fs, node_of_path_live(fs, zk_path_parent(path)), path);
 	}
 }
