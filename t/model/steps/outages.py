@@ -73,6 +73,9 @@ def use_stale(world, who):
     mount = world.mounts[who[0]]
     require(mount.wire and "stale" in mount.options and world.tree)
     lockstep.prepare(world, mount)
+    if world.setup.is_posix and allow("stale modes"):
+        for path in world.tree:
+            mount.inspector.must("stat", mount.prefix + path)
     disconnect(world, mount.number, "cut")
     eventually(lambda: "stale_since" not in mount.status(), "a mount becomes stale")
     user = world.user(*who)
