@@ -67,7 +67,7 @@ do
 	EOT
 
 	test_expect_success "$options: mv takes two, also for a new file" - <<-\EOT
-		takes 4 'echo 1 >a && echo 2 >b && sync . && ls -l "$PWD"' 'mv a c && mv b d' &&
+		takes 4 'echo 1 >a && echo 2 >b && sync . && ls -l && stat ..' 'mv a c && mv b d' &&
 		takes $((create + 2)) : 'echo 1 >f.tmp && mv f.tmp f' &&
 		# With posix, a setACL keeps the mtime where the target stays. No multi can hold that.
 		case $options in *posix) replacing=10 ;; *) replacing=6 ;; esac &&
