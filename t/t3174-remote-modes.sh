@@ -71,6 +71,18 @@ do
 		test_fails_with 'Permission denied' other cat $mount/$dir/key &&
 		test_equal 'regular file' "$(stat -c %F $mount/$dir/link)"
 	EOT
+
+	test_expect_success "$mount: after a sync, a path leads through what was a file" - <<-\EOT
+		dir=walked-$mount && mkdir $mount/$dir && echo . | tee $mount/$dir/link >$mount/$dir/dir &&
+		ls -l $mount/$dir && hold_notifier $mount && zk run /$dir <<-\EOF &&
+		for number in range(2000):
+		    zk.create_async(f"{args[0]}/backlog-{number}")
+		zk.set(args[0] + "/dir", None)
+		EOF
+		set_attributes /$dir/link type=link && zk set /$dir/link dir && sync $mount &&
+		test_fails_with 'No such file' cat $mount/$dir/dir/missing &&
+		test_fails_with 'No such file' cat $mount/$dir/link/missing
+	EOT
 done
 
 test_expect_success 'a mount keeps a file private whose mode a setACL has removed' - <<\EOT

@@ -85,6 +85,7 @@ static void node_release(struct fs *fs, struct node *node)
 {
 	node_leave_formers(fs, node);
 	list_remove(&node->cached_link);
+	list_remove(&node->retype_link);
 	list_remove(&node->detached_link);
 	value_drop(node->remains);
 	free(node->path);
@@ -146,6 +147,7 @@ static struct node *make_detached(struct fs *fs, uint64_t nodeid, enum node_kind
 	list_init(&node->unborn);
 	list_init(&node->detached_link);
 	list_init(&node->cached_link);
+	list_init(&node->retype_link);
 	list_init(&node->former_link);
 	node->path = bytes_dup(path);
 	map_insert(&fs->nodes.by_id, &node->by_id, bytes_of(&node->nodeid, sizeof(node->nodeid)));
@@ -181,6 +183,8 @@ void node_table_init(struct fs *fs)
 	map_init(&fs->nodes.by_key);
 	list_init(&fs->nodes.cached);
 	list_init(&fs->nodes.detached);
+	list_init(&fs->nodes.changed);
+	list_init(&fs->nodes.to_check);
 	fs->nodes.nodeid_next = NODEID_FIRST;
 	node_hold(make_node(fs, FUSE_ROOT_ID, NODE_DIR, bytes_of_text(fs->root_path), NULL, 0));
 }

@@ -102,6 +102,7 @@ struct node {
 	bool is_being_set;         /* a SETATTR awaits its reply */
 	unsigned shown_count;      /* of the replies with attributes */
 	struct list detached_link; /* in node_table.detached */
+	struct list retype_link;   /* in node_table.changed or node_table.to_check */
 	struct file *file;         /* or NULL; it holds the node (fs/file/file.h) */
 	const struct file_ops *file_ops; /* set while there is a file */
 	unsigned locked_dir; /* unanswered requests whose callers hold the lock of this directory */
@@ -132,6 +133,8 @@ struct node_table {
 	struct map by_key;
 	struct list cached;   /* the nodes whose attributes the kernel may have cached */
 	struct list detached; /* the live nodes that were detached since the last sync */
+	struct list changed;  /* the nodes whose type a reported change may have outdated */
+	struct list to_check; /* those of them that a sync waits for */
 	uint64_t nodeid_next;
 };
 

@@ -49,6 +49,12 @@ bool change_is_of_value(struct fs *fs, struct node *node, const struct znode *zn
 void change_raise_value(struct fs *fs, struct bytes path);
 /* Ask what the znode of a node is now, and replace the node if its type has changed. */
 void change_check_type(struct fs *fs, struct node *node);
+/*
+ * A sync does not wait for the notifier, so it checks the types of the changed nodes itself. It
+ * calls change_continue_type_checks until that returns false.
+ */
+void change_begin_type_checks(struct fs *fs);
+bool change_continue_type_checks(struct fs *fs);
 
 /*
  * Each own write of path stands between a begin and an end. kind is CREATED,

@@ -23,6 +23,7 @@ struct change {
 	struct compare *compare;
 	struct moves *moves;
 	uint64_t notice_count;
+	unsigned awaited_count;     /* of the type checks in flight that a sync waits for */
 	change_observer_fn observe; /* or NULL */
 	void *observer_data;
 };

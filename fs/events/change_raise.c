@@ -120,6 +120,7 @@ bool change_is_of_value(struct fs *fs, struct node *node, const struct znode *zn
 	bool is_retyped = shown && has_other_type(fs, shown, znode);
 	bool is_gone = is_data && (is_retyped || znode->value->is_null);
 
+	list_remove(&node->retype_link);
 	if (is_gone)
 		data_is_gone(fs, node);
 	if (is_gone && shown && !is_retyped)
@@ -132,6 +133,7 @@ bool change_is_of_value(struct fs *fs, struct node *node, const struct znode *zn
 struct silent_change {
 	struct fs *fs;
 	struct node *node; /* held */
+	bool is_awaited;
 };
 
 static void on_value(void *data, int32_t code, int error, struct znode *znode)
@@ -140,15 +142,17 @@ static void on_value(void *data, int32_t code, int error, struct znode *znode)
 
 	if (code == ZK_OK && change->node->attached)
 		(void)change_is_of_value(change->fs, change->node, znode);
+	change->fs->change->awaited_count -= change->is_awaited;
 	node_drop(change->fs, change->node);
 	free(change);
 }
 
-void change_check_type(struct fs *fs, struct node *node)
+static void check_type(struct fs *fs, struct node *node, bool is_awaited)
 {
 	struct silent_change *change = mem_alloc(sizeof(*change));
 
-	*change = (struct silent_change){.fs = fs, .node = node};
+	*change = (struct silent_change){.fs = fs, .node = node, .is_awaited = is_awaited};
+	fs->change->awaited_count += is_awaited;
 	node_hold(node);
 	if (node->kind == NODE_DATA)
 		znode_get(fs, bytes_of_text(node->path), ZNODE_STAT | ZNODE_DATA, on_value, change);
@@ -156,10 +160,37 @@ void change_check_type(struct fs *fs, struct node *node)
 		znode_get_shown(fs, bytes_of_text(node->path), on_value, change);
 }
 
+void change_check_type(struct fs *fs, struct node *node)
+{
+	check_type(fs, node, false);
+}
+
+void change_begin_type_checks(struct fs *fs)
+{
+	list_splice(&fs->nodes.to_check, &fs->nodes.changed);
+}
+
+bool change_continue_type_checks(struct fs *fs)
+{
+	enum { AWAITED_MAX = 256 };
+	struct list *at;
+
+	while (fs->change->awaited_count < AWAITED_MAX && (at = list_first(&fs->nodes.to_check))) {
+		struct node *node = list_item(at, struct node, retype_link);
+
+		list_remove(at);
+		if (node->attached)
+			check_type(fs, node, true);
+	}
+	return fs->change->awaited_count > 0;
+}
+
 static void take_value(struct fs *fs, struct node *node)
 {
 	node_hold(node);
 	inval_inode(fs, node->nodeid);
+	if (!list_is_linked(&node->retype_link))
+		list_append(&fs->nodes.changed, &node->retype_link);
 	/* Without inotify nothing is raised, but the type may have changed all the same. */
 	if (inject_off_reason(fs))
 		change_check_type(fs, node);

@@ -16,20 +16,37 @@ void sync_forget_acls(struct fs *fs)
 	inval_all_inodes(fs);
 }
 
-/* After a reconnection, the kernel's old names end with the comparison or with their lifetime. */
-static void await_comparison(struct request *request, struct node *root)
+/* A sync need not wait for longer than the kernel may cache a name. */
+static bool may_pause(const struct request *request)
 {
-	struct fs *fs = request->fs;
+	const struct fs *fs = request->fs;
 	msec_t lifetime_ms = zk_client_timeout_ms(client_session(fs->client)) / 3;
 
-	if (!request->answered && change_is_comparing(fs) &&
-	    loop_now_ms(fs->loop) - request->begun_ms < lifetime_ms) {
-		pause_request(request, root, await_comparison);
+	return !request->answered && loop_now_ms(fs->loop) - request->begun_ms < lifetime_ms;
+}
+
+static void await_types(struct request *request, struct node *root)
+{
+	struct fs *fs = request->fs;
+
+	if (change_continue_type_checks(fs) && may_pause(request)) {
+		pause_request(request, root, await_types);
 		return;
 	}
 	node_drop_old_names(fs);
 	sync_forget_acls(fs);
 	request_reply_error(request, 0);
+}
+
+/* After a reconnection, the comparison finds the changes that no event has reported. */
+static void await_comparison(struct request *request, struct node *root)
+{
+	if (change_is_comparing(request->fs) && may_pause(request)) {
+		pause_request(request, root, await_comparison);
+		return;
+	}
+	change_begin_type_checks(request->fs);
+	await_types(request, root);
 }
 
 static void on_caught_up(struct request *request, const struct zk_reply *reply, void *data)

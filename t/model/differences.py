@@ -19,6 +19,7 @@ DIFFERENCES = {
     "size in the kernel": "through a second descriptor also stops at that size",
     "owner in the kernel": "The kernel learns a new owner only from",
     "compare-and-set": "The commit fails with ESTALE if the file has changed since it was read.",
+    "converted lock": "A lock that is converted without a release keeps the expected version.",
     "removed file": "Another client has changed the open file since it was read, or has removed "
                     "it.",
     "renamed file": "A descriptor of the source on another mount behaves as if the file had been "
@@ -51,6 +52,7 @@ DIFFERENCES = {
     "stale modes": "The cache does not notice ACL changes.",
     "stale changes": "Changes, new locks, fsync and sync DIR fail at once with EROFS",
     "unreported ACL": "No events are raised for ACL changes",
+    "link by setACL": "a path through it fails with ENOTDIR until the link itself is accessed",
     "kept attributes": "A mount that has a private file or directory in its cache keeps its mode "
                        "and owner",
     "hard links": "Hard links link fails with EPERM",

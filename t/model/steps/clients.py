@@ -180,9 +180,13 @@ def revert(world, path, age):
             old = before.get(name, new)
             if new.entry.kind == DIR and new.stat.dataLength and allow("data of a directory"):
                 world.znodes.zk.set(world.znodes.full(name), None)
-            if old.stat.czxid == new.stat.czxid and old.entry.kind == DIR != new.entry.kind:
+            is_in_place = old.stat.czxid == new.stat.czxid
+            if is_in_place and old.entry.kind == DIR != new.entry.kind:
                 allow("stays a directory")
                 replace_znode(world, name, new.entry.value)
+            elif is_in_place and (old.entry.kind, new.entry.kind) == (FILE, LINK):
+                allow("link by setACL")
+                world.znodes.zk.set(world.znodes.full(name), new.entry.value)
             elif old.has_attributes and not new.has_attributes and allow("kept attributes"):
                 world.znodes.store_attributes(name, new.entry)
 
