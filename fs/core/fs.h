@@ -39,8 +39,8 @@
  *	OPEN       open.c          whether f may be written to; a handle without a value
  *	WRITE      file.c          into the draft of the handle, in content.c
  *	FLUSH      file.c          by who opened the file, says opener.c: so it is committed,
- *	           commit.c        by one setData, which src/client sends
- *	reply      commit.c        znode.c has the new Stat, change.c takes the event for our own,
+ *	           commit_send.c   by one setData, which src/client sends
+ *	reply      commit_send.c   znode.c has the new Stat, change.c takes the event for our own,
  *	                           and close(2) returns
  *	RELEASE    commit.c        nothing is left to do
  *

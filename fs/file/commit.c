@@ -1,21 +1,14 @@
-#include "fs/file/commit.h"
+/* When a commit begins, and who waits for its end. */
+#include "fs/file/commit_impl.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "fs/core/reply.h"
-#include "fs/events/change.h"
-#include "fs/events/inject.h"
-#include "fs/file/access.h"
 #include "fs/file/due.h"
-#include "fs/file/fence.h"
 #include "src/base/assert.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
-#include "src/zk/code.h"
-#include "src/zk/path.h"
 
 struct waiter {
 	struct list link;
@@ -23,9 +16,7 @@ struct waiter {
 	void *data;
 };
 
-static void start_next(struct file *file);
 static void time_out_queue(struct file *file);
-static void proceed(struct handle *handle);
 
 /* ---- idle handles ---- */
 
@@ -43,7 +34,7 @@ static void on_idle(uv_timer_t *timer)
 		if (handle->retry) {
 			ASSERT(handle->file->committing == handle && !handle->sent_path);
 			handle->retry = false;
-			proceed(handle);
+			commit_proceed(handle);
 		} else {
 			handle_commit(handle, NULL, NULL);
 		}
@@ -138,6 +129,31 @@ static bool follows_released(const struct handle *handle)
 	return false;
 }
 
+static void start_next(struct file *file)
+{
+	struct list *first = list_first(&file->queue);
+	struct handle *handle;
+
+	if (file->committing || !first)
+		return;
+	handle = list_item(first, struct handle, queued);
+	list_remove(&file->blocked_link);
+	if (follows_released(handle)) {
+		list_append(&file->fs->files->blocked, &file->blocked_link);
+		return;
+	}
+	list_remove(&handle->queued);
+	file->committing = handle;
+	/* Another commit has made the file meanwhile, or only attributes are due. */
+	if (!handle->creates && content_is_clean(&handle->content)) {
+		commit_succeed(handle, 0);
+		return;
+	}
+	content_commit_begin(&handle->content);
+	handle_changed(handle);
+	commit_proceed(handle);
+}
+
 static void start_blocked(struct files *files)
 {
 	struct list blocked;
@@ -197,8 +213,7 @@ void handle_await(struct handle *handle, file_then_fn then, void *data)
 
 /* ---- the end of a commit ---- */
 
-/* End the commit under way, whose content knows the outcome: begin the next, then wake all. */
-static void finish(struct handle *handle, int error)
+void commit_finish(struct handle *handle, int error)
 {
 	struct file *file = handle->file;
 	struct list done;
@@ -272,9 +287,9 @@ static int lose(struct handle *handle, int error)
 	return error;
 }
 
-static void fail(struct handle *handle, int error)
+void commit_fail(struct handle *handle, int error)
 {
-	finish(handle, lose(handle, error));
+	commit_finish(handle, lose(handle, error));
 }
 
 static void on_due_stored(void *data, int error)
@@ -289,19 +304,18 @@ static void on_due_stored(void *data, int error)
 		file->error = error == ETIMEDOUT ? EIO : error;
 		handle->error = file->error;
 	}
-	finish(handle, error && !file->unlinked ? file->error : 0);
+	commit_finish(handle, error && !file->unlinked ? file->error : 0);
 }
 
-/* The server has the value, as the version mzxid (0: not known). The due attributes follow. */
-static void succeed(struct handle *handle, zxid_t mzxid)
+void commit_succeed(struct handle *handle, zxid_t mzxid)
 {
 	handle->is_new = false;
 	if (handle->file->unlinked)
 		due_drop(handle);
 	if (!handle->has_due)
-		finish(handle, 0);
+		commit_finish(handle, 0);
 	else if (handle->lost || handle->file->gone)
-		fail(handle, handle->lost ? EIO : ESTALE);
+		commit_fail(handle, handle->lost ? EIO : ESTALE);
 	else
 		due_store(handle, mzxid, on_due_stored, handle);
 }
@@ -324,458 +338,17 @@ static void time_out_queue(struct file *file)
 	file_drop(file);
 }
 
-/* ---- sending ---- */
-
-static void on_reply(const struct zk_reply *reply, void *data);
-
-static enum zk_event_type own_change(const struct handle *handle)
-{
-	return handle->sent_create ? ZK_EVENT_NODE_CREATED : ZK_EVENT_NODE_DATA_CHANGED;
-}
-
-/* EAGAIN means that the client's queue is full. */
-static void fail_or_retry(struct handle *handle, int error)
+void commit_fail_or_retry(struct handle *handle, int error)
 {
 	if (error != EAGAIN) {
-		fail(handle, error == ESHUTDOWN ? EIO : error);
+		commit_fail(handle, error == ESHUTDOWN ? EIO : error);
 		return;
 	}
 	handle->retry = true;
 	idle_at(handle, loop_now_ms(handle->file->fs->loop) + FILE_RETRY_MS);
 }
 
-/* False: it was not sent, and the handle may be freed. */
-static bool submit(struct handle *handle, struct zk_request *request)
-{
-	struct file *file = handle->file;
-	struct fs *fs = file->fs;
-	uint64_t id;
-	int error;
-
-	/* In another session it would be another client's write. */
-	request->session_bound = true;
-	/* After a lost connection the path may name another znode, with the same version. */
-	request->connection_bound = !handle->sent_create;
-	request->losses = handle->losses;
-	handle->sent_path = mem_strdup(file->node->path);
-	change_own_begin(fs, own_change(handle), bytes_of_text(handle->sent_path));
-	error = client_submit(fs->client, request, on_reply, handle, &id);
-	if (!error)
-		return true;
-	change_own_end(fs, own_change(handle), bytes_of_text(handle->sent_path), false);
-	free(handle->sent_path);
-	handle->sent_path = NULL;
-	fail_or_retry(handle, -error);
-	return false;
-}
-
-static void add_due_to_birth(struct file *file, size_t size)
-{
-	struct attrs attrs = file->birth.attrs;
-
-	attrs.has &= ATTRS_ACCESS;
-	attrs_merge(&attrs, &file->node->due);
-	if (file->node->loses_setuid)
-		attrs.mode = attrs_without_setuid(attrs.mode);
-	attrs_stamp_new(&attrs, bytes_of_text(file->node->path), size, 0);
-	birth_set_attrs(&file->birth, &attrs);
-}
-
-static void send_create(struct handle *handle)
-{
-	struct file *file = handle->file;
-	struct bytes path = bytes_of_text(file->node->path);
-	struct zk_request request;
-	int error = content_commit_value(&handle->content, NULL, &handle->sent);
-
-	if (error) {
-		fail(handle, -error);
-		return;
-	}
-	if (file->node->due.has || file->node->loses_setuid)
-		add_due_to_birth(file, handle->sent.size);
-	zk_request_create(&request, path, buf_bytes(&handle->sent), &file->birth.acls,
-			  file->create_flags, 0);
-	handle->sent_create = true;
-	if (submit(handle, &request))
-		birth_after_create(&file->birth, file->fs, path,
-				   zk_create_is_sequential(file->create_flags));
-}
-
-/* End a read that a commit has waited for. False: the file has changed meanwhile. */
-static bool end_read(struct handle *handle)
-{
-	const struct file *file = handle->file;
-	bool moved = strcmp(handle->sent_path, file->node->path) != 0;
-
-	free(handle->sent_path);
-	handle->sent_path = NULL;
-	return !file->unlinked && !file->gone && !handle->lost && !moved;
-}
-
-static void on_birth_refreshed(void *data, int error)
-{
-	struct handle *handle = data;
-
-	if (!end_read(handle))
-		proceed(handle);
-	else if (error)
-		fail_or_retry(handle, error);
-	else
-		send_create(handle);
-}
-
-static void begin_create(struct handle *handle)
-{
-	struct file *file = handle->file;
-
-	handle->sent_path = mem_strdup(file->node->path);
-	birth_refresh(&file->birth, file->fs, bytes_of_text(file->node->path), on_birth_refreshed,
-		      handle);
-}
-
-static void send_set(struct handle *handle, const struct value *newest, int32_t version)
-{
-	struct zk_request request;
-	int error = content_commit_value(&handle->content, newest, &handle->sent);
-
-	if (error) {
-		fail(handle, -error);
-		return;
-	}
-	fence_request(handle, version, &request);
-	handle->sent_create = false;
-	handle->sent_version = version;
-	if (submit(handle, &request) && handle->is_new && version == 0 && !handle->fence)
-		due_store_ahead(handle, handle->sent.size, 1);
-}
-
-/* ---- the newest version ---- */
-
-/* Whether the file was renamed after its base was read: it has another znode and version then. */
-static bool base_has_moved(const struct handle *handle)
-{
-	const struct value *base = handle->content.base;
-	const struct node *node = handle->file->node;
-
-	return node->czxid != 0 && base->czxid != node->czxid;
-}
-
-/* Whether the znode holds the version that the handle has read, or a rename's copy of it. */
-static bool holds_base(const struct handle *handle, const struct zk_stat *stat)
-{
-	if (base_has_moved(handle))
-		return stat->mzxid == handle->moved_mzxid;
-	return stat->mzxid == handle->content.base->mzxid;
-}
-
-static void lay_over(struct handle *handle, const struct znode *newest)
-{
-	switch (handle->content.rule) {
-	case COMMIT_WHOLE:
-		send_set(handle, NULL, -1);
-		return;
-	case COMMIT_COMPARE:
-		if (holds_base(handle, &newest->stat))
-			send_set(handle, NULL, newest->stat.version);
-		else
-			fail(handle, ESTALE);
-		return;
-	case COMMIT_OVER:
-	case COMMIT_APPEND:
-		send_set(handle, newest->value, newest->value->version);
-		return;
-	}
-}
-
-/*
- * The handle has read a file that was not there, and a rival has created it first. It has seen the
- * rival's version only if that is still empty. With nothing to write, only its next commit fails.
- */
-static void compare_with_absent(struct handle *handle, const struct znode *rival)
-{
-	enum { VERSION_IMPOSSIBLE = INT32_MIN };
-	bool is_untouched = rival->stat.data_length == 0 && rival->stat.version == 0;
-	struct zk_stat unseen = {.czxid = rival->stat.czxid, .version = VERSION_IMPOSSIBLE};
-	struct value *base = value_new(bytes_of("", 0), is_untouched ? &rival->stat : &unseen);
-
-	content_commit_compares(&handle->content, base);
-	if (draft_is_empty(&handle->content.sending)) {
-		content_commit_done(&handle->content, base);
-		finish(handle, 0);
-	} else {
-		lay_over(handle, rival);
-	}
-	value_drop(base);
-}
-
-/* Whether more users could read the value in the rival's file than the writer was shown. */
-static bool rival_exposes(const struct handle *handle, const struct znode *rival)
-{
-	const struct fs_options *options = handle->file->fs->options;
-	struct attrs theirs = attrs_shown(&rival->attrs, ATTRS_FILE, options);
-	struct attrs own = handle->file->birth.attrs;
-
-	attrs_merge(&own, &handle->file->node->due);
-	return options->posix && content_size(&handle->content) > 0 &&
-	       attrs_add_readers(&own, &theirs);
-}
-
-/* A rival has created the unborn file first. The kernel has not checked the rival's mode. */
-static int check_rival(const struct handle *handle, const struct znode *rival)
-{
-	const struct file *file = handle->file;
-
-	if (znode_is_shown_as_dir(file->fs, rival) && !znode_is_empty_dir(file->fs, rival))
-		return EISDIR;
-	if (node_shows_link(file->fs, rival))
-		return EEXIST;
-	if (handle->has_due && !credentials_own(file->maker, &rival->attrs))
-		return EPERM;
-	if (rival_exposes(handle, rival))
-		return EACCES;
-	return credentials_permit(file->maker, &rival->attrs, ATTRS_FILE,
-				  handle->content.readable ? R_OK | W_OK : W_OK)
-		       ? 0
-		       : EACCES;
-}
-
-static void on_newest(void *data, int32_t code, int error, struct znode *znode)
-{
-	struct handle *handle = data;
-	struct file *file = handle->file;
-	struct node *node = file->node;
-
-	if (!error && file->unborn && node->kind == NODE_FILE)
-		error = check_rival(handle, znode);
-	if (!end_read(handle)) {
-		proceed(handle);
-	} else if (code == ZK_NONODE && file->unborn && node->kind == NODE_FILE) {
-		begin_create(handle); /* it was there for a moment only */
-	} else if (code == ZK_NONODE) {
-		file->gone = true;
-		fail(handle, ESTALE);
-	} else if (error) {
-		fail(handle, error);
-	} else if (!file->unborn && node->czxid && znode->stat.czxid != node->czxid) {
-		file->gone = true;
-		fail(handle, ESTALE);
-	} else {
-		bool has_read_absent = file->unborn && node->kind == NODE_FILE &&
-				       handle->content.was_read &&
-				       handle->content.rule == COMMIT_OVER;
-
-		if (file->unborn)
-			file_born(file, znode->stat.czxid);
-		file->unverified = false;
-		if (has_read_absent)
-			compare_with_absent(handle, znode);
-		else
-			lay_over(handle, znode);
-	}
-}
-
-static void get_newest(struct handle *handle)
-{
-	struct file *file = handle->file;
-	/* The children tell whether a znode that was made meanwhile is a file. */
-	bool may_be_dir = file->unborn && file->node->kind == NODE_FILE;
-	unsigned want = ZNODE_STAT | ZNODE_DATA | (may_be_dir ? ZNODE_CHILDREN : 0u);
-
-	/* A file that may only be written to can be replaced as a whole. */
-	if (!file->unborn && handle->content.rule == COMMIT_WHOLE)
-		want = ZNODE_STAT;
-	handle->sent_path = mem_strdup(file->node->path);
-	znode_get(file->fs, bytes_of_text(file->node->path), want, on_newest, handle);
-}
-
-/* Send what is frozen, in the way that the present state of the file asks for. */
-static void proceed(struct handle *handle)
-{
-	struct file *file = handle->file;
-
-	if (file->unlinked || handle->lost)
-		fail(handle, EIO);
-	else if (file->gone)
-		fail(handle, ESTALE);
-	else if (file->unborn && file->node->kind == NODE_FILE)
-		begin_create(handle);
-	else if (file->unborn || file->unverified)
-		get_newest(handle); /* unborn, it is D/.data: D may have got data meanwhile */
-	else if (handle->content.rule == COMMIT_WHOLE)
-		send_set(handle, NULL, -1);
-	else if (handle->content.rule == COMMIT_COMPARE && !base_has_moved(handle))
-		send_set(handle, NULL, handle->content.base->version);
-	else
-		get_newest(handle);
-}
-
-static void start_next(struct file *file)
-{
-	struct list *first = list_first(&file->queue);
-	struct handle *handle;
-
-	if (file->committing || !first)
-		return;
-	handle = list_item(first, struct handle, queued);
-	list_remove(&file->blocked_link);
-	if (follows_released(handle)) {
-		list_append(&file->fs->files->blocked, &file->blocked_link);
-		return;
-	}
-	list_remove(&handle->queued);
-	file->committing = handle;
-	/* Another commit has made the file meanwhile, or only attributes are due. */
-	if (!handle->creates && content_is_clean(&handle->content)) {
-		succeed(handle, 0);
-		return;
-	}
-	content_commit_begin(&handle->content);
-	handle_changed(handle);
-	proceed(handle);
-}
-
-/* ---- outcomes ---- */
-
-/* The Stat of what was written; false if the reply has none, or that of a newer version. */
-static bool stat_of_reply(const struct handle *handle, const struct zk_reply *reply,
-			  struct zk_stat *ret_stat)
-{
-	/* An ephemeral may be resolved by its owner after another client has set it. */
-	int32_t version = handle->sent_create ? 0 : handle->sent_version + 1;
-	struct zk_create2_response created;
-	bool has_stat = handle->sent_create ? reply_created(reply, &created)
-					    : reply_stat(reply, &created.stat);
-
-	if (!has_stat || (reply->outcome == ZK_OUTCOME_RESOLVED && created.stat.version != version))
-		return false;
-	*ret_stat = created.stat;
-	return true;
-}
-
-/* Without a Stat, a commit that compared still knows the version that it has made; else NULL. */
-static struct value *value_to_compare(const struct handle *handle, const struct zk_reply *reply)
-{
-	struct zk_stat stat = {
-		.czxid = handle->file->node->czxid,
-		.mzxid = reply->zxid,
-		.mtime = handle->written_ms,
-		.version = handle->sent_version + 1,
-	};
-
-	if (handle->content.rule != COMMIT_COMPARE || handle->sent_create)
-		return NULL;
-	return value_new(buf_bytes(&handle->sent), &stat);
-}
-
-/* Delete a file that was unlinked while its create was under way. */
-static void delete_again(struct fs *fs, const char *path)
-{
-	struct zk_request request;
-	uint64_t id;
-
-	zk_request_delete(&request, bytes_of_text(path), 0);
-	request.session_bound = true;
-	znode_deleted(fs, bytes_of_text(path));
-	if (client_submit(fs->client, &request, NULL, NULL, &id) != 0)
-		log_warn("file", "%s: it was unlinked while it was being created, and stays", path);
-}
-
-static void take_success(struct handle *handle, const struct zk_reply *reply, const char *path)
-{
-	struct file *file = handle->file;
-	struct fs *fs = file->fs;
-	struct zk_create2_response created = {.path = bytes_of_text(path)};
-	/* A sequential file has its name only now; the kernel has it in the mode directory. */
-	bool is_named = handle->sent_create && reply_created(reply, &created) && file->unborn &&
-			file->dir->kind == NODE_MODE;
-	struct bytes path_bytes = created.path;
-	struct value *value = NULL;
-	struct zk_stat stat;
-
-	if (stat_of_reply(handle, reply, &stat)) {
-		value = value_new(buf_bytes(&handle->sent), &stat);
-		if (handle->sent_create) {
-			znode_created(fs, path_bytes, buf_bytes(&handle->sent), &stat);
-			znode_acl_set(fs, path_bytes, &file->birth.acls, &stat);
-		} else {
-			znode_set(fs, path_bytes, value, &stat);
-		}
-	} else {
-		znode_forget(fs, path_bytes, ZNODE_STAT | ZNODE_DATA);
-		value = value_to_compare(handle, reply);
-	}
-	if (handle->sent_create)
-		access_learn_created(fs, path_bytes, &file->birth.acls);
-	else
-		access_learn(fs, path_bytes, ZK_PERM_WRITE);
-	if (is_named)
-		node_move(fs, file->node, path_bytes, created.stat.czxid);
-	change_own_end_as(fs, own_change(handle), bytes_of_text(path), path_bytes, 0);
-	/* An open file may have become a directory, whose .data shows this value. */
-	if (!file->node->attached && !handle->sent_create)
-		change_raise_value(fs, path_bytes);
-	if (is_named)
-		inject_reveal(fs, file->dir, file->shown, file->node);
-	if (file->unborn)
-		file_born(file, value ? value->czxid : reply->zxid);
-	if (file->unlinked && handle->sent_create)
-		delete_again(fs, path);
-	content_commit_done(&handle->content, value);
-	succeed(handle, value ? value->mzxid : 0);
-	value_drop(value);
-}
-
-static int outcome_errno(const struct handle *handle, const struct zk_reply *reply)
-{
-	/* The file of a handle was there, so it has been deleted. */
-	if (reply->outcome == ZK_OUTCOME_REPLIED && reply->code == ZK_NONODE &&
-	    !handle->sent_create)
-		return ESTALE;
-	return reply_errno(reply);
-}
-
-/*
- * Nothing waits for a late commit, so the unlock or the change that followed its close is sent
- * first. Sent again, the commit could overwrite the next holder's value. An append can't.
- */
-static bool is_overtaken(const struct handle *handle)
-{
-	return handle->late &&
-	       (handle->unlocked || (handle->released && handle->content.rule != COMMIT_APPEND));
-}
-
-static void take_failure(struct handle *handle, const struct zk_reply *reply, const char *path)
-{
-	struct file *file = handle->file;
-	struct fs *fs = file->fs;
-	int32_t code = reply->outcome == ZK_OUTCOME_REPLIED ? reply->code : ZK_OK;
-	bool moved = strcmp(path, file->node->path) != 0;
-
-	znode_forget(fs, bytes_of_text(path), ZNODE_STAT | ZNODE_DATA);
-	change_own_end(fs, own_change(handle), bytes_of_text(path), false);
-	if (reply->outcome == ZK_OUTCOME_NOT_SENT && is_overtaken(handle)) {
-		fail(handle, ETIMEDOUT);
-	} else if (reply->outcome == ZK_OUTCOME_NOT_SENT) {
-		handle->losses = reply->losses;
-		handle->late = false;
-		get_newest(handle);
-	} else if (code == ZK_NONODE && moved) {
-		proceed(handle); /* an own rename was faster */
-	} else if (code == ZK_NODEEXISTS && handle->sent_create) {
-		get_newest(handle);
-	} else if (code == ZK_BADVERSION && !handle->unlocked &&
-		   (handle->content.rule == COMMIT_OVER || handle->content.rule == COMMIT_APPEND)) {
-		get_newest(handle); /* lay it over the version that was faster */
-	} else {
-		if (code == ZK_NONODE && !handle->sent_create)
-			file->gone = true;
-		fail(handle, outcome_errno(handle, reply));
-	}
-}
-
-/* No server has been found for the timeout: the waits end, the commit doesn't. */
-static void take_late(struct handle *handle)
+void commit_take_late(struct handle *handle)
 {
 	handle_hold(handle);
 	handle->late = true;
@@ -784,27 +357,6 @@ static void take_late(struct handle *handle)
 	time_out_queue(handle->file);
 	start_blocked(handle->file->fs->files);
 	handle_drop(handle);
-}
-
-static void on_reply(const struct zk_reply *reply, void *data)
-{
-	struct handle *handle = data;
-	const struct zk_reply plain = fence_reply(handle, reply);
-	char *path = handle->sent_path;
-
-	reply_log_unknown(reply, path);
-	if (reply->outcome == ZK_OUTCOME_LATE) {
-		take_late(handle);
-		return;
-	}
-	handle->sent_path = NULL;
-	if (reply->outcome == ZK_OUTCOME_REPLIED)
-		handle->losses = 0; /* the request does not break connections */
-	if (reply_errno(&plain) == 0)
-		take_success(handle, &plain, path);
-	else
-		take_failure(handle, &plain, path);
-	free(path);
 }
 
 void handle_release(struct handle *handle)

@@ -1,6 +1,7 @@
 fs_libfs_a_SOURCES += \
 	%D%/access.c %D%/access.h \
-	%D%/commit.c %D%/commit.h \
+	%D%/commit.c %D%/commit.h %D%/commit_impl.h \
+	%D%/commit_send.c \
 	%D%/content.c %D%/content.h \
 	%D%/draft.c %D%/draft.h \
 	%D%/due.c %D%/due.h \

@@ -207,7 +207,7 @@ void file_unlinked(struct node *node)
 	file_hold(file);
 	file->unlinked = true;
 	file->error = 0;
-	/* If its create is under way, that decides (commit.c). */
+	/* If its create is under way, that decides (commit_send.c). */
 	if (file->unborn && !file->committing)
 		file_leave_dir(file);
 	file_leave(file, file_newest_value(file));

@@ -1,4 +1,5 @@
-#include "fs/lock/contender.h"
+/* The states of one contender. */
+#include "fs/lock/contender_impl.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -18,49 +19,7 @@
 #include "src/zk/opcode.h"
 #include "src/zk/path.h"
 
-enum { ID_SIZE = 16, RETRY_MS = 200 };
-
-enum state { CREATING, LOOKING, WAITING, HELD, ENDING };
-
-struct contenders {
-	struct fs *fs;
-	struct list all;
-	contenders_lost_fn on_lost;
-	bool is_anonymous; /* the server has refused an ACL with the scheme auth */
-	uv_timer_t retry;  /* for what could not be sent, or was without effect */
-};
-
-struct contender {
-	struct list link;
-	struct fs *fs;
-	enum state state;
-	char *lock; /* the znode that it contends for */
-	char id[2 * ID_SIZE + 1];
-	char *path;            /* its own znode's; NULL until that is known */
-	char *predecessor;     /* WAITING */
-	char *beside;          /* the name of the contender that it passes over, or NULL */
-	unsigned sharer_count; /* users beyond the first */
-	bool exclusive;
-	bool may_wait;
-	bool is_asking;   /* a request is in flight */
-	bool lists_early; /* so is the list that went out with the create */
-	uint64_t early_id;
-	bool is_uncertain;    /* the answer to the create was lost */
-	bool must_look_again; /* the predecessor ended while a request was in flight */
-	bool grants_to_auth;  /* its create has added an entry with the scheme auth */
-	/* HELD: */
-	bool must_verify;   /* the deletion of its znode could go unnoticed */
-	uint64_t verify_id; /* of the read of its znode that is in flight, or 0 */
-	bool is_unlinking;  /* its holder is deleting it together with the file */
-	bool is_unlinked;   /* that has succeeded */
-	bool is_lost;
-	int failed; /* an errno to tell when the timer runs */
-	char *who;
-	contender_then_fn then; /* NULL once it has run */
-	void *data;
-};
-
-static void act(struct contender *contender);
+enum { RETRY_MS = 200 };
 
 static void abandon_early_list(struct contender *contender)
 {
@@ -76,7 +35,7 @@ static void abandon_verify(struct contender *contender)
 	contender->verify_id = 0;
 }
 
-static void contender_free(struct contender *contender)
+void contender_free(struct contender *contender)
 {
 	abandon_early_list(contender);
 	list_remove(&contender->link);
@@ -88,7 +47,7 @@ static void contender_free(struct contender *contender)
 	free(contender);
 }
 
-static void tell(struct contender *contender, int error)
+void contender_tell(struct contender *contender, int error)
 {
 	contender_then_fn then = contender->then;
 
@@ -113,24 +72,16 @@ void contender_end(struct contender *contender)
 	}
 	contender->state = ENDING;
 	if (!contender->is_asking)
-		act(contender);
+		contender_act(contender);
 }
 
-static void fail(struct contender *contender, int error)
+void contender_fail(struct contender *contender, int error)
 {
-	tell(contender, error);
+	contender_tell(contender, error);
 	contender_end(contender);
 }
 
 /* ---- the client ---- */
-
-static void on_retry(uv_timer_t *timer);
-
-static void retry_in(struct contender *contender, uint64_t ms)
-{
-	/* Fails for a closing timer alone. */
-	(void)uv_timer_start(&contender->fs->contenders->retry, on_retry, ms, 0);
-}
 
 static void submit(struct contender *contender, struct zk_request *request,
 		   zk_client_on_reply *on_reply)
@@ -147,7 +98,7 @@ static void submit(struct contender *contender, struct zk_request *request,
 	if (error != -EAGAIN && contender->then)
 		contender->failed = error == -ESHUTDOWN ? EIO : -error;
 	/* Whoever has given up isn't told, but its znode must go as soon as there is a server. */
-	retry_in(contender, contender->failed ? 0 : RETRY_MS);
+	contender_retry_in(contender, contender->failed ? 0 : RETRY_MS);
 }
 
 /*
@@ -171,12 +122,12 @@ static bool take_answer(struct contender *contender, const struct zk_reply *repl
 {
 	if (reply->outcome == ZK_OUTCOME_LATE) {
 		/* The caller has waited long enough; what was sent goes on. */
-		tell(contender, ETIMEDOUT);
+		contender_tell(contender, ETIMEDOUT);
 		return false;
 	}
 	contender->is_asking = false;
 	if (reply->outcome == ZK_OUTCOME_EXPIRED) {
-		tell(contender, EIO);
+		contender_tell(contender, EIO);
 		contender_free(contender);
 		return false;
 	}
@@ -198,20 +149,21 @@ static void on_created(const struct zk_reply *reply, void *data)
 	if (reply->outcome == ZK_OUTCOME_UNKNOWN) {
 		contender->is_uncertain = true;
 		contender->state = LOOKING;
-		act(contender);
+		contender_act(contender);
 		return;
 	}
 	if (reply->code == ZK_INVALIDACL && contender->grants_to_auth && contender->then) {
 		contender->fs->contenders->is_anonymous = true;
 		abandon_early_list(contender);
-		act(contender);
+		contender_act(contender);
 		return;
 	}
 	error = reply_errno(reply);
 	if (!error && !reply_created(reply, &created))
 		error = EIO;
 	if (error) {
-		tell(contender, reply->code == ZK_NOCHILDRENFOREPHEMERALS ? ENOLCK : error);
+		contender_tell(contender,
+			       reply->code == ZK_NOCHILDRENFOREPHEMERALS ? ENOLCK : error);
 		contender_free(contender);
 		return;
 	}
@@ -220,7 +172,7 @@ static void on_created(const struct zk_reply *reply, void *data)
 	if (contender->lists_early)
 		contender->is_asking = true;
 	else
-		act(contender);
+		contender_act(contender);
 }
 
 static void on_list(const struct zk_reply *reply, void *data);
@@ -364,8 +316,8 @@ static void hold(struct contender *contender)
 {
 	contender->state = HELD;
 	contender->must_verify = !contender->fs->znodes.watched;
-	act(contender);
-	tell(contender, 0);
+	contender_act(contender);
+	contender_tell(contender, 0);
 }
 
 static void begin_waiting(struct contender *contender, struct bytes predecessor)
@@ -373,7 +325,7 @@ static void begin_waiting(struct contender *contender, struct bytes predecessor)
 	free(contender->predecessor);
 	contender->predecessor = zk_path_join(bytes_of_text(contender->lock), predecessor);
 	contender->state = WAITING;
-	act(contender);
+	contender_act(contender);
 }
 
 static void take_list(struct contender *contender, const struct jute_strings *names)
@@ -387,9 +339,9 @@ static void take_list(struct contender *contender, const struct jute_strings *na
 		if (contender->is_uncertain && contender->then) {
 			contender->is_uncertain = false;
 			contender->state = CREATING;
-			act(contender);
+			contender_act(contender);
 		} else {
-			tell(contender, EIO);
+			contender_tell(contender, EIO);
 			contender_free(contender);
 		}
 		return;
@@ -402,9 +354,9 @@ static void take_list(struct contender *contender, const struct jute_strings *na
 	} else if (bytes_is_null(found.before)) {
 		hold(contender);
 	} else if (!contender->may_wait) {
-		fail(contender, EWOULDBLOCK);
+		contender_fail(contender, EWOULDBLOCK);
 	} else if (contender->beside && found.is_behind_writer) {
-		fail(contender, EDEADLK);
+		contender_fail(contender, EDEADLK);
 	} else {
 		begin_waiting(contender, found.before);
 	}
@@ -425,15 +377,15 @@ static void on_list(const struct zk_reply *reply, void *data)
 		error = body.error ? EIO : 0;
 	}
 	if (contender->state == ENDING)
-		act(contender); /* it was given up meanwhile */
+		contender_act(contender); /* it was given up meanwhile */
 	else if (!error)
 		take_list(contender, &list.children);
 	else if (contender->then)
-		fail(contender, error == ENOENT ? ESTALE : error);
+		contender_fail(contender, error == ENOENT ? ESTALE : error);
 	else if (reply->outcome == ZK_OUTCOME_REPLIED)
 		contender_free(contender); /* the file is gone, and so all in it */
 	else
-		retry_in(contender, RETRY_MS);
+		contender_retry_in(contender, RETRY_MS);
 }
 
 static void send_list(struct contender *contender)
@@ -480,11 +432,11 @@ static void on_watched(const struct zk_reply *reply, void *data)
 		contender_end(contender);
 	} else if (reply->code == ZK_NOAUTH) {
 		/* No watch tells of a znode that this session may not read. */
-		retry_in(contender, RETRY_MS);
+		contender_retry_in(contender, RETRY_MS);
 	} else if (reply_errno(reply) || contender->must_look_again) {
 		contender->must_look_again = false;
 		contender->state = LOOKING;
-		act(contender);
+		contender_act(contender);
 	}
 }
 
@@ -500,8 +452,7 @@ static void wait(struct contender *contender)
 
 /* ---- HELD ---- */
 
-/* This may free any contender. Closing the session deletes the znodes too, which is no loss. */
-static void take_deletion(struct contender *contender)
+void contender_take_deletion(struct contender *contender)
 {
 	struct fs *fs = contender->fs;
 
@@ -521,15 +472,14 @@ static void on_verified(const struct zk_reply *reply, void *data)
 	if (reply->outcome != ZK_OUTCOME_REPLIED)
 		return; /* the next connection verifies it */
 	if (reply->code == ZK_NONODE) {
-		take_deletion(contender);
+		contender_take_deletion(contender);
 	} else if (reply->code == ZK_THROTTLEDOP) {
 		contender->must_verify = true;
-		retry_in(contender, RETRY_MS);
+		contender_retry_in(contender, RETRY_MS);
 	}
 }
 
-/* Read its znode, and watch it unless the recursive watch does. Nothing waits for the answer. */
-static void verify(struct contender *contender)
+void contender_verify(struct contender *contender)
 {
 	struct fs *fs = contender->fs;
 	struct zk_request request;
@@ -542,7 +492,7 @@ static void verify(struct contender *contender)
 	if (client_submit(fs->client, &request, on_verified, contender, &contender->verify_id) == 0)
 		contender->must_verify = false;
 	else
-		retry_in(contender, RETRY_MS);
+		contender_retry_in(contender, RETRY_MS);
 }
 
 /* ---- ENDING ---- */
@@ -554,7 +504,7 @@ static void on_deleted(const struct zk_reply *reply, void *data)
 	if (!take_answer(contender, reply))
 		return;
 	if (reply->outcome != ZK_OUTCOME_REPLIED || reply->code == ZK_THROTTLEDOP) {
-		retry_in(contender, RETRY_MS);
+		contender_retry_in(contender, RETRY_MS);
 		return;
 	}
 	if (reply->code != ZK_OK && reply->code != ZK_NONODE)
@@ -584,8 +534,7 @@ static void send_delete(struct contender *contender)
 
 /* ---- all states ---- */
 
-/* Do what the state asks for. Nothing is in flight. It may free the contender. */
-static void act(struct contender *contender)
+void contender_act(struct contender *contender)
 {
 	ASSERT(!contender->is_asking);
 	switch (contender->state) {
@@ -599,7 +548,7 @@ static void act(struct contender *contender)
 		wait(contender);
 		return;
 	case HELD:
-		verify(contender);
+		contender_verify(contender);
 		return;
 	case ENDING:
 		send_delete(contender);
@@ -609,10 +558,10 @@ static void act(struct contender *contender)
 
 static void make_id(struct contender *contender)
 {
-	uint8_t bytes[ID_SIZE];
+	uint8_t bytes[CONTENDER_ID_SIZE];
 
 	ASSERT(getrandom(bytes, sizeof(bytes), 0) == sizeof(bytes));
-	for (size_t i = 0; i < ID_SIZE; i++)
+	for (size_t i = 0; i < CONTENDER_ID_SIZE; i++)
 		(void)sprintf(contender->id + 2 * i, "%02x", bytes[i]);
 }
 
@@ -674,158 +623,4 @@ void contender_add_delete(struct contender *contender, struct zk_request *reques
 {
 	contender->is_unlinking = true;
 	zk_request_multi_delete(request, contender_path(contender), -1);
-}
-
-void contenders_end_deletes(struct fs *fs, struct bytes path, bool succeeded)
-{
-	list_for_each (&fs->contenders->all, at) {
-		struct contender *contender = list_item(at, struct contender, link);
-
-		if (contender->state != HELD || !contender->is_unlinking ||
-		    !bytes_equal_text(path, contender->lock))
-			continue;
-		contender->is_unlinking = false;
-		contender->is_unlinked = succeeded;
-		contender->must_verify = true;
-		verify(contender);
-	}
-}
-
-void contenders_deleted(struct fs *fs, struct bytes path)
-{
-	struct contender *holder = NULL;
-
-	list_for_each_safe (&fs->contenders->all, at) {
-		struct contender *contender = list_item(at, struct contender, link);
-
-		if (contender->state == HELD && bytes_equal_text(path, contender->path))
-			holder = contender;
-		if (contender->state != WAITING || !bytes_equal_text(path, contender->predecessor))
-			continue;
-		if (contender->is_asking) {
-			contender->must_look_again = true;
-		} else {
-			contender->state = LOOKING;
-			act(contender);
-		}
-	}
-	if (holder)
-		take_deletion(holder);
-}
-
-static void retry_all(struct fs *fs)
-{
-	list_for_each_safe (&fs->contenders->all, at) {
-		struct contender *contender = list_item(at, struct contender, link);
-
-		int failed = contender->failed;
-
-		contender->failed = 0;
-		if (failed)
-			fail(contender, failed);
-		if (failed || contender->is_asking)
-			continue;
-		if (contender->state == WAITING)
-			contender->state = LOOKING;
-		act(contender);
-	}
-}
-
-static void on_retry(uv_timer_t *timer)
-{
-	retry_all(((struct contenders *)timer->data)->fs);
-}
-
-void contenders_resume(struct fs *fs)
-{
-	list_for_each (&fs->contenders->all, at)
-		list_item(at, struct contender, link)->must_verify = true;
-	retry_all(fs);
-}
-
-void contenders_session_lost(struct fs *fs)
-{
-	list_for_each_safe (&fs->contenders->all, at) {
-		struct contender *contender = list_item(at, struct contender, link);
-
-		contender->is_lost = contender->state == HELD && !contender->is_unlinked;
-		/* What is in flight ends by itself, as EXPIRED. */
-		if (contender->is_asking || contender->state == HELD)
-			continue;
-		tell(contender, EIO);
-		contender_free(contender);
-	}
-	fs->contenders->on_lost(fs, "the session has expired");
-}
-
-/* ---- invariants ---- */
-
-static void check(const struct contender *contender, bool will_retry)
-{
-	enum state state = contender->state;
-
-	if (contender->path)
-		ASSERT(bytes_equal_text(zk_path_parent(contender_path(contender)),
-					contender->lock));
-	if (state == WAITING || state == HELD) {
-		ASSERT(contender->path);
-		ASSERT(!contender->is_uncertain);
-	} else {
-		ASSERT(contender->is_asking || will_retry); /* no event would wake it */
-	}
-	if (state == HELD) {
-		ASSERT(!contender->is_asking);
-		ASSERT(!contender->must_verify || will_retry || contender->is_lost ||
-		       contender->is_unlinked);
-	} else {
-		ASSERT(contender->sharer_count == 0);
-		ASSERT(contender->verify_id == 0);
-		ASSERT(!contender->is_lost);
-	}
-	ASSERT(state != CREATING || !contender->path);
-	ASSERT(state != WAITING || contender->predecessor);
-	ASSERT(state < HELD || !contender->then);
-	ASSERT(!contender->lists_early || contender->is_asking);
-}
-
-void contenders_check(const struct contenders *contenders, size_t user_count)
-{
-	size_t count = 0;
-
-	list_for_each (&contenders->all, at) {
-		const struct contender *contender = list_item(at, struct contender, link);
-
-		check(contender, uv_is_active((const uv_handle_t *)&contenders->retry));
-		count += contender->state == HELD ? 1 + contender->sharer_count
-						  : contender->then != NULL;
-	}
-	ASSERT(count == user_count);
-}
-
-/* ---- life ---- */
-
-struct contenders *contenders_new(struct fs *fs, contenders_lost_fn on_lost)
-{
-	struct contenders *contenders = mem_zalloc(sizeof(*contenders));
-
-	contenders->fs = fs;
-	contenders->on_lost = on_lost;
-	list_init(&contenders->all);
-	(void)uv_timer_init(&fs->loop->uv, &contenders->retry); /* never fails */
-	contenders->retry.data = contenders;
-	return contenders;
-}
-
-void contenders_free(struct contenders *contenders)
-{
-	if (!contenders)
-		return;
-	list_for_each_safe (&contenders->all, at) {
-		struct contender *contender = list_item(at, struct contender, link);
-
-		contender->lists_early = false;
-		contender_free(contender);
-	}
-	contenders->fs->contenders = NULL;
-	uv_close((uv_handle_t *)&contenders->retry, loop_free_data);
 }

@@ -1,5 +1,6 @@
 fs_libfs_a_SOURCES += \
-	%D%/contender.c %D%/contender.h \
+	%D%/contender.c %D%/contender.h %D%/contender_impl.h \
+	%D%/contenders.c \
 	%D%/lock.c %D%/lock.h \
 	%D%/lock_check.c \
 	%D%/lock_impl.h \

@@ -31,7 +31,7 @@ MUTATIONS = {
     "commit-does-not-compare": Mutation(
         1, "fs/file/content.c", "compares ? COMMIT_COMPARE : COMMIT_OVER", "COMMIT_OVER"),
     "append-ignores-rivals": Mutation(
-        1, "fs/file/commit.c", "newest->value, newest->value->version", "newest->value, -1"),
+        1, "fs/file/commit_send.c", "newest->value, newest->value->version", "newest->value, -1"),
     "descriptor-keeps-old-version": Mutation(
         1, "fs/file/content.c", "(offset == 0 && content->first_read_done)", "false"),
     "descriptor-survives-expiry": Mutation(
@@ -42,10 +42,10 @@ MUTATIONS = {
     "reader-ignores-writer": Mutation(
         2, "fs/lock/contender.c", "(a->exclusive || b->exclusive)", "b->exclusive"),
     "grant-without-listing": Mutation(
-        3, "fs/lock/contender.c", "} else {\n\t\t\tcontender->state = LOOKING;",
-        "} else {\n\t\t\thold(contender);"),
+        3, "fs/lock/contenders.c", "} else {\n\t\t\tcontender->state = LOOKING;",
+        "} else {\n\t\t\tcontender->state = HELD;\n\t\t\tcontender_tell(contender, 0);"),
     "broken-lock-goes-unnoticed": Mutation(
-        2, "fs/lock/contender.c", "take_deletion(holder);", ";"),
+        2, "fs/lock/contenders.c", "contender_take_deletion(holder);", ";"),
     "commit-without-fence": Mutation(
         2, "fs/file/fence.c", "bytes_of_text(handle->fence), -1", "path, -1"),
 

@@ -1,0 +1,66 @@
+#ifndef FS_CONTENDER_IMPL_H
+#define FS_CONTENDER_IMPL_H
+
+#include "fs/core/fs.h"
+#include "fs/lock/contender.h"
+#include "src/io/loop.h"
+
+enum { CONTENDER_ID_SIZE = 16 };
+
+enum contender_state { CREATING, LOOKING, WAITING, HELD, ENDING };
+
+struct contenders {
+	struct fs *fs;
+	struct list all;
+	contenders_lost_fn on_lost;
+	bool is_anonymous; /* the server has refused an ACL with the scheme auth */
+	uv_timer_t retry;  /* for what could not be sent, or was without effect */
+};
+
+struct contender {
+	struct list link;
+	struct fs *fs;
+	enum contender_state state;
+	char *lock; /* the znode that it contends for */
+	char id[2 * CONTENDER_ID_SIZE + 1];
+	char *path;            /* its own znode's; NULL until that is known */
+	char *predecessor;     /* WAITING */
+	char *beside;          /* the name of the contender that it passes over, or NULL */
+	unsigned sharer_count; /* users beyond the first */
+	bool exclusive;
+	bool may_wait;
+	bool is_asking;   /* a request is in flight */
+	bool lists_early; /* so is the list that went out with the create */
+	uint64_t early_id;
+	bool is_uncertain;    /* the answer to the create was lost */
+	bool must_look_again; /* the predecessor ended while a request was in flight */
+	bool grants_to_auth;  /* its create has added an entry with the scheme auth */
+	/* HELD: */
+	bool must_verify;   /* the deletion of its znode could go unnoticed */
+	uint64_t verify_id; /* of the read of its znode that is in flight, or 0 */
+	bool is_unlinking;  /* its holder is deleting it together with the file */
+	bool is_unlinked;   /* that has succeeded */
+	bool is_lost;
+	int failed; /* an errno to tell when the timer runs */
+	char *who;
+	contender_then_fn then; /* NULL once it has run */
+	void *data;
+};
+
+/* ---- contender.c ---- */
+
+void contender_free(struct contender *contender);
+void contender_tell(struct contender *contender, int error);
+void contender_fail(struct contender *contender, int error);
+/* Do what the state asks for. Nothing is in flight. It may free the contender. */
+void contender_act(struct contender *contender);
+/* Read its znode, and watch it unless the recursive watch does. Nothing waits for the answer. */
+void contender_verify(struct contender *contender);
+/* This may free any contender. Closing the session deletes the znodes too, which is no loss. */
+void contender_take_deletion(struct contender *contender);
+
+/* ---- contenders.c ---- */
+
+void contender_retry_in(struct contender *contender, uint64_t ms);
+
+#endif
