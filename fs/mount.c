@@ -688,14 +688,27 @@ static void close_handle(uv_handle_t *handle)
 		uv_close(handle, NULL);
 }
 
+/*
+ * The invalidation thread may wait for the lock of a directory, whose holder waits for an answer.
+ * An unmount would not end that, because the thread's call keeps /dev/fuse open.
+ */
+static void end_requests(struct mount *mount)
+{
+	request_fail_all(&mount->fs, EIO);
+	while (!inval_stop(mount->fs.inval)) {
+		uv_sleep(1);
+		on_fuse_readable(&mount->fuse_poll, 0, UV_READABLE);
+		request_fail_all(&mount->fs, EIO);
+	}
+}
+
 /* The mount goes first, so that nobody waits for an answer any more. */
 static void release(struct mount *mount)
 {
 	struct fs *fs = &mount->fs;
 
+	end_requests(mount);
 	check_free(mount->check);
-	inval_stop(fs->inval);
-	request_fail_all(fs, EIO);
 	if (mount->has_fuse_poll)
 		close_handle((uv_handle_t *)&mount->fuse_poll);
 	if (fs->fuse && mount->fuse_fd_copy >= 0)

@@ -28,6 +28,7 @@ struct inval {
 	uint64_t queued_count; /* used by the loop alone */
 	uint64_t done_count;
 	bool stopping;
+	bool is_calling;
 };
 
 static void job_free(struct job *job)
@@ -60,12 +61,14 @@ static void *run(void *data)
 			pthread_cond_wait(&inval->changed, &inval->mutex);
 			continue;
 		}
+		inval->is_calling = true;
 		pthread_mutex_unlock(&inval->mutex);
 		/* The result tells whether the kernel held that name, which doesn't matter. */
 		(void)fuse_lowlevel_notify_inval_entry(inval->fuse, job->parent_nodeid, job->shown,
 						       strlen(job->shown));
 		job_free(job);
 		pthread_mutex_lock(&inval->mutex);
+		inval->is_calling = false;
 		inval->done_count++;
 	}
 	pthread_mutex_unlock(&inval->mutex);
@@ -84,14 +87,18 @@ struct inval *inval_new(struct fs *fs)
 	return inval;
 }
 
-void inval_stop(struct inval *inval)
+bool inval_stop(struct inval *inval)
 {
+	bool is_calling;
+
 	if (!inval)
-		return;
+		return true;
 	pthread_mutex_lock(&inval->mutex);
 	inval->stopping = true;
+	is_calling = inval->is_calling;
 	pthread_cond_signal(&inval->changed);
 	pthread_mutex_unlock(&inval->mutex);
+	return !is_calling;
 }
 
 void inval_free(struct inval *inval)

@@ -1,6 +1,7 @@
 #ifndef FS_INVAL_H
 #define FS_INVAL_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "src/base/bytes.h"
@@ -19,9 +20,9 @@ struct fs;
  * queue with the loop and nothing else.
  */
 struct inval *inval_new(struct fs *fs);
-/* Let the thread begin no further call, because the FUSE descriptor is about to be closed. */
-void inval_stop(struct inval *inval);
-/* Join the stopped thread. The FUSE session must be unmounted, so that no call blocks it. */
+/* Let the thread begin no further call. False: it is still in one, so call this again. */
+bool inval_stop(struct inval *inval);
+/* Join the stopped thread. */
 void inval_free(struct inval *inval);
 
 /*
