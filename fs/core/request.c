@@ -304,6 +304,9 @@ void request_reply_error(struct request *request, int error)
 
 	if (!fuse)
 		return;
+	if (error == ESTALE)
+		retry_note_refusal(&request->fs->retries, request->caller.thread, RETRY_ANY_NODE,
+				   loop_now_ms(request->fs->loop));
 	(void)fuse_reply_err(fuse, error);
 	trace_end(&request->trace, error);
 	end_answer(request);

@@ -33,7 +33,7 @@ enum retry {
 /* Notes beyond that count or age are dropped, the oldest first. */
 enum { RETRY_COUNT_MAX = 1024, RETRY_MS_MAX = 10 * 1000 };
 
-enum { RETRY_REFUSALS_MAX = 256 };
+enum { RETRY_REFUSALS_MAX = 512 };
 
 /* All zeros is empty. */
 struct retries {
@@ -56,6 +56,8 @@ void retry_begin(struct retries *retries, pid_t thread, enum retry retry, msec_t
 enum retry retry_of(struct retries *retries, pid_t thread, msec_t now_ms);
 void retry_end(struct retries *retries, pid_t thread);
 
+/* Every ESTALE is also noted with this nodeid, because each may use up the retry. */
+#define RETRY_ANY_NODE UINT64_MAX
 void retry_note_refusal(struct retries *retries, pid_t thread, uint64_t nodeid, msec_t now_ms);
 unsigned retry_count_refusals(const struct retries *retries, pid_t thread, uint64_t nodeid);
 bool retry_was_refused_since(const struct retries *retries, pid_t thread, msec_t since_ms);
