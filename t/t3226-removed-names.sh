@@ -139,4 +139,60 @@ test_expect_success 'writes that were lost with a deleted lock are reported by o
 	EOF
 EOT
 
+test_expect_success 'sync FILE reports them, but not the fsync of the next holder' - <<\EOT
+	echo old >b/passed && zk run <<-\EOF &&
+	import fcntl, os
+	holder, successor = os.open("b/passed", os.O_WRONLY), os.open("b/passed", os.O_WRONLY)
+	fcntl.flock(holder, fcntl.LOCK_EX)
+	os.write(holder, b"lost")
+	zk.delete("/passed/" + zk.get_children("/passed")[0])
+	fcntl.flock(successor, fcntl.LOCK_EX)
+	os.write(successor, b"new")
+	os.fsync(successor)
+	EOF
+	test_equal new "$(cat b/passed)" && test_fails_with 'Input/output' sync b/passed
+EOT
+
+test_expect_success 'an open during a remote rm -r gets no ESTALE' - <<\EOT
+	cat prelude.py - <<-\EOF | timeout 300 "$PYTHON" - a b
+	import subprocess
+	for number in range(400):
+	    (there / f"gone-{number}").mkdir()
+	    (there / f"gone-{number}/f").write_text("value")
+	    sync()
+	    with subprocess.Popen(["rm", "-r", there / f"gone-{number}"]):
+	        while (outcome := result(open, f"b/gone-{number}/f", "rb")) == "ok":
+	            pass
+	    assert outcome == "ENOENT", (number, outcome)
+	EOF
+EOT
+
+test_expect_success 'SIGTERM ends a mount that is dropping names in a busy directory' - <<\EOT
+	mount_for_now ending noinotify,timeout=120 && zk run "$(mount_pid ending)" <<-\EOF
+	import contextlib, os, select, signal, threading
+	pid = int(args[0])
+	os.mkdir("ending/busy")
+	busy, process = os.open("ending/busy", os.O_RDONLY), os.pidfd_open(pid)
+	def churn(name):
+	    with contextlib.suppress(OSError):
+	        while True:
+	            os.fsync(busy)
+	            os.mkdir(name, dir_fd=busy)
+	            os.rmdir(name, dir_fd=busy)
+	removal = zk.transaction()
+	for number in range(2000):
+	    os.mkdir(f"ending/busy/{number}")
+	    removal.delete(f"/busy/{number}")
+	for name in "abcdefghijklmnop":
+	    threading.Thread(target=churn, args=[name], daemon=True).start()
+	removal.commit()
+	for _ in range(3):
+	    os.fsync(busy)
+	os.kill(pid, signal.SIGTERM)
+	if not select.select([process], [], [], 30)[0]:
+	    os.kill(pid, signal.SIGKILL)
+	    assert False, "the mount hangs"
+	EOF
+EOT
+
 test_done

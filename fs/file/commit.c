@@ -265,6 +265,15 @@ static void keep_unlinked(struct handle *handle)
 	value_drop(value);
 }
 
+static void keep_error(struct handle *handle, int error)
+{
+	struct file *file = handle->file;
+
+	file->error_is_of_lost = handle->lost && (!file->error || file->error_is_of_lost);
+	file->error = error;
+	handle->error = error;
+}
+
 /* Drop all that is uncommitted. Returns the error to tell: none for an unlinked file. */
 static int lose(struct handle *handle, int error)
 {
@@ -280,10 +289,8 @@ static int lose(struct handle *handle, int error)
 	log_warn("file", "%s: what was written to it %s lost: %s", file->node->path,
 		 error == EIO ? "may be" : "is", strerror(error));
 	content_commit_failed(&handle->content, error);
-	if (!handle->fsync_told) {
-		file->error = error;
-		handle->error = error;
-	}
+	if (!handle->fsync_told)
+		keep_error(handle, error);
 	return error;
 }
 
@@ -301,8 +308,7 @@ static void on_due_stored(void *data, int error)
 		log_warn("file", "%s: its mode, owner or time %s not stored: %s", file->node->path,
 			 error == EIO ? "perhaps was" : "was", strerror(error));
 		/* The value has been changed, which ETIMEDOUT would deny. */
-		file->error = error == ETIMEDOUT ? EIO : error;
-		handle->error = file->error;
+		keep_error(handle, error == ETIMEDOUT ? EIO : error);
 	}
 	commit_finish(handle, error && !file->unlinked ? file->error : 0);
 }

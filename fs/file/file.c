@@ -461,7 +461,9 @@ static void run_fsync(void *data, int error)
 {
 	struct operation *operation = data;
 	struct file *file = operation->handle->file;
-	int sticky = file_take_error(file);
+	/* The next holder of a lock would take its predecessor's failure for its own. */
+	bool is_successor = file->error_is_of_lost && operation->handle->lock_count > 0;
+	int sticky = is_successor ? 0 : file_take_error(file);
 	struct zk_request request;
 
 	operation->handle->error = 0;
@@ -512,7 +514,7 @@ void file_fsync(struct request *request, struct fuse_file_info *fi)
 {
 	struct handle *handle = handle_of(fi);
 
-	/* Its lost writes are reported now, and not again to the next holder of the lock. */
+	/* Its lost writes are reported now, and not again by the next fsync. */
 	if (handle->lost && handle->error == handle->file->error)
 		handle->file->error = 0;
 	if (handle->lost)
