@@ -132,7 +132,7 @@ class Queue:
         while self.contenders:
             self.check()
             self.leave(self.contenders[0], "close")
-        expect(one.actor.result() is not None or self.znodes(), "each lock has one znode", one)
+        expect_among(one.actor.result(), ["EIO"], "a waiter without a znode fails")
         one.actor.call("close", "x")
 
     def grant(self, one):
