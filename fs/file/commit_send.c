@@ -226,6 +226,7 @@ static void on_newest(void *data, int32_t code, int error, struct znode *znode)
 	struct handle *handle = data;
 	struct file *file = handle->file;
 	struct node *node = file->node;
+	bool is_other = !error && !file->unborn && node->czxid && znode->stat.czxid != node->czxid;
 
 	if (!error && file->unborn && node->kind == NODE_FILE)
 		error = check_rival(handle, znode);
@@ -233,14 +234,11 @@ static void on_newest(void *data, int32_t code, int error, struct znode *znode)
 		commit_proceed(handle);
 	} else if (code == ZK_NONODE && file->unborn && node->kind == NODE_FILE) {
 		begin_create(handle); /* it was there for a moment only */
-	} else if (code == ZK_NONODE) {
+	} else if (code == ZK_NONODE || is_other) {
 		file->gone = true;
 		commit_fail(handle, ESTALE);
 	} else if (error) {
 		commit_fail(handle, error);
-	} else if (!file->unborn && node->czxid && znode->stat.czxid != node->czxid) {
-		file->gone = true;
-		commit_fail(handle, ESTALE);
 	} else {
 		bool has_read_absent = file->unborn && node->kind == NODE_FILE &&
 				       handle->content.was_read &&
@@ -273,6 +271,8 @@ static void get_newest(struct handle *handle)
 void commit_proceed(struct handle *handle)
 {
 	struct file *file = handle->file;
+	/* An unborn file that needs no create is D/.data, and D may have got data meanwhile. */
+	bool is_known = !file->unborn && !file->unverified;
 
 	if (file->unlinked || handle->lost)
 		commit_fail(handle, EIO);
@@ -280,11 +280,9 @@ void commit_proceed(struct handle *handle)
 		commit_fail(handle, ESTALE);
 	else if (file->unborn && file->node->kind == NODE_FILE)
 		begin_create(handle);
-	else if (file->unborn || file->unverified)
-		get_newest(handle); /* unborn, it is D/.data: D may have got data meanwhile */
-	else if (handle->content.rule == COMMIT_WHOLE)
+	else if (is_known && handle->content.rule == COMMIT_WHOLE)
 		send_set(handle, NULL, -1);
-	else if (handle->content.rule == COMMIT_COMPARE && !base_has_moved(handle))
+	else if (is_known && handle->content.rule == COMMIT_COMPARE && !base_has_moved(handle))
 		send_set(handle, NULL, handle->content.base->version);
 	else
 		get_newest(handle);
@@ -406,6 +404,8 @@ static void take_failure(struct handle *handle, const struct zk_reply *reply, co
 	struct fs *fs = file->fs;
 	int32_t code = reply->outcome == ZK_OUTCOME_REPLIED ? reply->code : ZK_OK;
 	bool moved = strcmp(path, file->node->path) != 0;
+	bool may_lay_over = !handle->unlocked && (handle->content.rule == COMMIT_OVER ||
+						  handle->content.rule == COMMIT_APPEND);
 
 	znode_forget(fs, bytes_of_text(path), ZNODE_STAT | ZNODE_DATA);
 	change_own_end(fs, own_change(handle), bytes_of_text(path), false);
@@ -417,10 +417,8 @@ static void take_failure(struct handle *handle, const struct zk_reply *reply, co
 		get_newest(handle);
 	} else if (code == ZK_NONODE && moved) {
 		commit_proceed(handle); /* an own rename was faster */
-	} else if (code == ZK_NODEEXISTS && handle->sent_create) {
-		get_newest(handle);
-	} else if (code == ZK_BADVERSION && !handle->unlocked &&
-		   (handle->content.rule == COMMIT_OVER || handle->content.rule == COMMIT_APPEND)) {
+	} else if ((code == ZK_NODEEXISTS && handle->sent_create) ||
+		   (code == ZK_BADVERSION && may_lay_over)) {
 		get_newest(handle); /* lay it over the version that was faster */
 	} else {
 		if (code == ZK_NONODE && !handle->sent_create)
