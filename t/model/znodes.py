@@ -55,6 +55,8 @@ class Znodes:
             mode = int(stored["mode"], 8)
         if kind == DIR and stored.get("type") == FILE:
             mode = mode & 0o777 | (mode & 0o444) >> 2
+        elif kind == DIR and stored.get("type") == LINK:
+            mode = 0o755
         return Entry(kind, 0o777 if kind == LINK else mode, int(stored.get("uid", 0)),
                      int(stored.get("gid", 0)), None if kind == DIR else value)
 
