@@ -3,7 +3,7 @@
 
 #include "fs/core/fs.h"
 #include "fs/lock/contender.h"
-#include "src/io/loop.h"
+#include "src/client/client.h"
 
 enum { CONTENDER_ID_SIZE = 16 };
 
