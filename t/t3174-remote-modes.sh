@@ -122,6 +122,12 @@ test_expect_success 'a write that clears the setuid bit does not restore an old 
 	sync b && sync a && both_show 600 %a program
 EOT
 
+test_expect_success 'a write clears a setuid bit that was set while the file was open' - <<\EOT
+	echo text >b/opened &&
+	{ set_attributes /opened 'type=file;mode=4777' && other echo more; } >>b/opened &&
+	sync b && sync a && both_show 777 %a opened
+EOT
+
 test_expect_success 'a new type raises events although a lookup finds it first' - <<\EOT
 	mkdir b/retyped && echo value >b/retyped/f && watch out -e create b/retyped &&
 	hold_notifier b && zk create /retyped/first && zk run <<-\EOF &&

@@ -375,6 +375,7 @@ static void take_success(struct handle *handle, const struct zk_reply *reply, co
 	if (file->unlinked && handle->sent_create)
 		delete_again(fs, path);
 	content_commit_done(&handle->content, value);
+	due_check_setuid(handle);
 	commit_succeed(handle, value ? value->mzxid : 0);
 	value_drop(value);
 }

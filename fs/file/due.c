@@ -67,26 +67,51 @@ bool due_defer(struct node *node, const struct viewer *caller, const struct attr
 	return false;
 }
 
+static bool has_setuid(const struct attrs *attrs)
+{
+	return attrs->mode != attrs_without_setuid(attrs->mode);
+}
+
+static void lose_setuid(struct handle *handle)
+{
+	handle->file->node->loses_setuid = true;
+	handle->has_due = true;
+	inval_inode(handle->file->fs, handle->file->node->nodeid);
+}
+
 void due_clear_setuid(struct handle *handle, const struct viewer *caller)
 {
-	struct file *file = handle->file;
-	struct node *node = file->node;
+	const struct node *node = handle->file->node;
 	struct attrs attrs = node->attrs;
 
-	attrs_merge(&attrs, &node->due);
-	if (attrs.mode == attrs_without_setuid(attrs.mode) || caller->user == 0 ||
-	    !file->fs->options->posix || node->kind != NODE_FILE)
+	if (caller->user == 0 || !handle->file->fs->options->posix || node->kind != NODE_FILE)
 		return;
-	node->loses_setuid = true;
-	handle->has_due = true;
-	inval_inode(file->fs, node->nodeid);
+	handle->clears_setuid = true;
+	attrs_merge(&attrs, &node->due);
+	if (has_setuid(&attrs))
+		lose_setuid(handle);
+}
+
+void due_check_setuid(struct handle *handle)
+{
+	const struct znode *znode = handle->file->node->znode;
+
+	if (handle->clears_setuid && znode && !handle->lost && !handle->file->gone &&
+	    (!znode->acl.is_known || has_setuid(&znode->attrs)))
+		lose_setuid(handle);
+	if (content_is_clean(&handle->content))
+		handle->clears_setuid = false;
 }
 
 void due_cancel(struct node *node, unsigned fields)
 {
 	node->due.has &= ~fields;
-	if (fields & ATTRS_MODE)
-		node->loses_setuid = false;
+	if (!(fields & ATTRS_MODE))
+		return;
+	node->loses_setuid = false;
+	if (node->file)
+		list_for_each (&node->file->handles, at)
+			list_item(at, struct handle, link)->clears_setuid = false;
 }
 
 void due_drop(struct handle *handle)

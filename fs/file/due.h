@@ -21,6 +21,8 @@ bool due_defer(struct node *node, const struct viewer *caller, const struct attr
 
 /* The caller writes or truncates. Unless that is root, the commit clears setuid and setgid. */
 void due_clear_setuid(struct handle *handle, const struct viewer *caller);
+/* The same after a setData, for bits that another client has set while the file was open. */
+void due_check_setuid(struct handle *handle);
 
 /* These fields are no longer due: a later change replaces them. */
 void due_cancel(struct node *node, unsigned fields);

@@ -106,8 +106,9 @@ struct handle {
 	bool stores_ahead; /* due_store_ahead is under way */
 	struct storing *after_ahead; /* the due_store that waits for it, or NULL */
 	bool has_due;                /* its commit stores the due attributes: fs/file/due.h */
-	msec_t written_ms;           /* the wall clock at the last write, or at open */
-	msec_t read_ms;              /* loop time of open(2), or of the last read */
+	bool clears_setuid;  /* a user other than root has written since the last commit or chmod */
+	msec_t written_ms;   /* the wall clock at the last write, or at open */
+	msec_t read_ms;      /* loop time of open(2), or of the last read */
 	msec_t dirty_ms;     /* loop time of the first write that no commit has taken; 0: none */
 	bool lost;           /* its session has expired, or it has lost a lock */
 	unsigned lock_count; /* of the locks that are held through it */
