@@ -11,7 +11,7 @@ from trees import DIR, FILE, LINK, Entry
 
 CONTENDER = re.compile(r"__r?lock__\d{10}$")
 
-Znode = collections.namedtuple("Znode", "entry stat has_attributes")
+Znode = collections.namedtuple("Znode", "entry stat has_mode")
 
 
 def stored_attributes(acls):
@@ -73,7 +73,7 @@ class Znodes:
                                                    for one in replies]
                 names = [name for name in names if not CONTENDER.search(name)]
                 stored = stored_attributes(acls)
-                znodes[path] = Znode(self.decode(value, stored, names), stat, bool(stored))
+                znodes[path] = Znode(self.decode(value, stored, names), stat, "mode" in stored)
                 level += [f"{path}/{name}" for name in names if name != "zookeeper"]
         return znodes
 

@@ -187,7 +187,7 @@ def revert(world, path, age):
             elif is_in_place and (old.entry.kind, new.entry.kind) == (FILE, LINK):
                 allow("link by setACL")
                 world.znodes.zk.set(world.znodes.full(name), new.entry.value)
-            elif old.has_attributes and not new.has_attributes and allow("kept attributes"):
+            elif old.has_mode and not new.has_mode and allow("kept attributes"):
                 world.znodes.store_attributes(name, new.entry)
 
 
