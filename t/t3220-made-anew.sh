@@ -57,6 +57,34 @@ test_expect_success 'a file that is moved while its change is raised leaves its 
 	test_equal '3 2' "$(zk get /late/from) $(zk get /late/to)"
 EOT
 
+test_expect_success 'a late deletion does not empty the directory that was moved to its name' - <<\EOT
+	mkdir m/late/old m/late/new && echo x >m/late/new/f &&
+	watch out -e create,delete,moved_to m/late && hold_notifier m &&
+	zk create /late/blocker && zk delete /late/old && sync m &&
+	{
+		mv -T m/late/new m/late/old && kill -s CONT "$notifier" && after_a_marker out m/late &&
+		test_equal 'f f' "$(ls m/late/old) $(ls /dev/fd/4/)" && echo y >m/late/old/g
+	} 4<m/late/new
+EOT
+
+test_expect_success 'nor does it end the watch of one whose own deletion waits too' - <<\EOT
+	mkdir m/late/one m/late/two && echo x >m/late/two/f &&
+	watch out -e create,delete m/late m/late/two && hold_notifier m &&
+	zk create /late/blocker-2 && zk delete /late/one && sync m && ls -l m/late/two &&
+	mv -T m/late/two m/late/one && zk delete /late/one/f && zk delete /late/one &&
+	test_fails_with 'No such file' cat m/late/missing && kill -s CONT "$notifier" &&
+	after_a_marker out m/late && test_grep 'DELETE m/late/.*/f$' out.before
+EOT
+
+test_expect_success 'a late creation in a moved directory does not link the file at its old path' - <<\EOT
+	mkdir m/late/p && watch out -e create m/late/p && hold_notifier m &&
+	zk create /late/blocker-3 && zk create /late/p/x old && sync m &&
+	mv m/late/p m/late/q && mkdir m/late/p && echo new >m/late/p/x &&
+	kill -s CONT "$notifier" && wait_for 30 'grep "/x$" out' &&
+	test_equal old "$(cat m/late/q/x)" && echo written >m/late/q/x &&
+	test_equal 'new written' "$(zk get /late/p/x) $(zk get /late/q/x)"
+EOT
+
 test_expect_success 'a file whose name is shown cut is not taken for a moved one' - <<\EOT
 	long=/late/$(printf %0300d 0) && zk create "$long" 1 &&
 	mount_for_now fresh && watch out -e close_write fresh/late &&

@@ -81,6 +81,7 @@ struct command *command_new(struct commands *commands, enum command_kind kind, s
 	if (!shown)
 		place_shown_name(commands->fs, path, name);
 	list_init(&command->link);
+	list_init(&command->namesakes);
 	command->kind = kind;
 	command->sequence = ++commands->sequence;
 	command->path = bytes_dup(path);
@@ -96,8 +97,12 @@ struct command *command_new(struct commands *commands, enum command_kind kind, s
 
 void command_find_in(struct command *command, struct map *map)
 {
+	struct command *first = command_find(map, bytes_of_text(command->path));
+
 	ASSERT(!command->found_in);
-	if (map_find(map, bytes_of_text(command->path)))
+	if (first && command->kind == COMMAND_DELETED)
+		list_append(&first->namesakes, &command->namesakes);
+	if (first)
 		return;
 	map_insert(map, &command->by_path, bytes_of_text(command->path));
 	command->found_in = map;
@@ -105,9 +110,15 @@ void command_find_in(struct command *command, struct map *map)
 
 void command_find_no_more(struct command *command)
 {
-	if (command->found_in)
-		map_remove(command->found_in, &command->by_path);
+	struct list *next = list_first(&command->namesakes);
+	struct map *map = command->found_in;
+
+	list_remove(&command->namesakes);
 	command->found_in = NULL;
+	if (map)
+		map_remove(map, &command->by_path);
+	if (map && next)
+		command_find_in(list_item(next, struct command, namesakes), map);
 }
 
 struct command *command_find(const struct map *map, struct bytes path)

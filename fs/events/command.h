@@ -46,7 +46,7 @@ struct command {
 	/* Held; NULL until the notifier asks for it, where the kernel has none. */
 	struct node *node;
 	struct node *to_dir; /* MOVED: held */
-	bool has_stand_in;   /* MOVED: the kernel has just been given it as the source */
+	bool has_stand_in;   /* MOVED, DELETED: the kernel has just been given the tombstone */
 	struct attrs attrs;  /* of the znode, when it was asked for */
 	bool is_dir;
 	bool is_link;
@@ -66,7 +66,8 @@ struct command {
 	 * another znode, or to none. A MODIFIED between them has that node, too.
 	 */
 	struct map_entry by_path;
-	struct map *found_in; /* the map that has by_path, or NULL */
+	struct map *found_in;  /* the map that has by_path, or NULL */
+	struct list namesakes; /* a ring of the DELETEDs of one path, in their order */
 	struct command *pair;
 };
 

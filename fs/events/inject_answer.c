@@ -122,11 +122,11 @@ bool inject_takes_lookup(struct fs *fs, fuse_req_t fuse, struct node *dir, const
 	if (!is_notifier(fs, fuse))
 		return false;
 	command = command_for(fs, dir, shown);
-	if (command && command->kind == COMMAND_MOVED)
+	if (command && (command->kind == COMMAND_DELETED || command->kind == COMMAND_MOVED))
 		command->has_stand_in = true;
 	if (!command)
 		node = is_target(fs, dir, shown) ? NULL : known_child(fs, dir, shown);
-	else if (command->kind == COMMAND_DELETED || command->kind == COMMAND_MOVED)
+	else if (command->has_stand_in)
 		node = command_tombstone(fs, command);
 	else
 		node = command->node;
@@ -197,6 +197,9 @@ static struct node *created_node(struct fs *fs, struct command *command, enum no
 	/* The type is only a guess, and another znode may have the path by now. */
 	if (command->is_missing)
 		return node_new_detached(fs, kind, path);
+	/* The directory was renamed or replaced, so the path leads into another one. */
+	if (node_of_path(fs, zk_path_parent(path)) != command->dir)
+		return node_new_detached(fs, kind, path);
 	return node_get(fs, kind, path, NULL, stat ? stat->czxid : 0);
 }
 
@@ -230,17 +233,33 @@ bool inject_takes_mknod(struct fs *fs, fuse_req_t fuse, struct node *dir, const 
 	return true;
 }
 
+/*
+ * The request names no inode, and the kernel may have cached a newer node under the name, for
+ * example after an own rename. A directory that the kernel has removed stays empty for as long as
+ * its inode lives. ESTALE makes the kernel look the name up and repeat the call.
+ */
+static int take_deletion(struct fs *fs, struct command *command)
+{
+	if (!command->has_stand_in &&
+	    (known_child(fs, command->dir, command->shown) || !list_is_empty(&command->namesakes)))
+		return ESTALE;
+	command_find_no_more(command);
+	return 0;
+}
+
 bool inject_takes_remove(struct fs *fs, fuse_req_t fuse, struct node *dir, const char *shown)
 {
-	const struct command *command;
-	bool removes;
+	struct command *command;
+	int error = ENOENT;
 
 	if (!is_notifier(fs, fuse))
 		return false;
 	command = command_for(fs, dir, shown);
-	removes = command && (command->kind == COMMAND_DELETED || command->kind == COMMAND_REVEAL ||
-			      command->has_stand_in);
-	answer_error(fs, fuse, removes ? 0 : ENOENT);
+	if (command && command->kind == COMMAND_DELETED)
+		error = take_deletion(fs, command);
+	else if (command && (command->kind == COMMAND_REVEAL || command->has_stand_in))
+		error = 0;
+	answer_error(fs, fuse, error);
 	return true;
 }
 
