@@ -85,6 +85,45 @@ test_expect_success 'a late creation in a moved directory does not link the file
 	test_equal 'new written' "$(zk get /late/p/x) $(zk get /late/q/x)"
 EOT
 
+test_expect_success 'events that wait follow their directory when it is renamed' - <<\EOT
+	mkdir m/late/here && echo 1 >m/late/here/changed && echo 1 >m/late/here/removed &&
+	watch out -e create,delete,modify m/late/here && hold_notifier m &&
+	zk create /late/here/first x && zk create /late/here/dir && zk set /late/here/changed 2 &&
+	zk delete /late/here/removed && sync m && mv m/late/here m/late/there &&
+	kill -s CONT "$notifier" && wait_for 10 'grep removed out' &&
+	printf '%s m/late/here/%s\n' CREATE first MODIFY first CREATE,ISDIR dir MODIFY changed \
+		DELETE removed >expected &&
+	test_cmp expected out
+EOT
+
+test_expect_success 'a late deletion is raised although a file has taken the name of the directory' - <<\EOT
+	mkdir m/late/was-dir && echo x >m/file &&
+	watch out -e create,delete m/late && hold_notifier m &&
+	zk create /late/blocker-4 && zk delete /late/was-dir && sync m &&
+	mv -T m/file m/late/was-dir && kill -s CONT "$notifier" && after_a_marker out m/late &&
+	test_grep 'DELETE,ISDIR m/late/was-dir' out.before && test_equal x "$(cat m/late/was-dir)"
+EOT
+
+# keeps_its_path DIR: after the events that wait, getcwd(3) and /proc do not call DIR deleted.
+keeps_its_path () {
+	{
+		kill -s CONT "$notifier" && after_a_marker out m/late &&
+		test_equal "$(pwd -P)/$1" "$(readlink /dev/fd/4)"
+	} 4<"$1"
+}
+
+test_expect_success 'a directory keeps its path after the late event of its rename' - <<\EOT
+	mount_for_now other && mkdir m/late/source && watch out -e create,delete m/late &&
+	hold_notifier m && sync other && mv other/late/source other/late/target && sync m &&
+	keeps_its_path m/late/target
+EOT
+
+test_expect_success 'a directory keeps its path after the late deletion of its predecessor' - <<\EOT
+	mkdir m/late/again m/next && watch out -e create,delete m/late && hold_notifier m &&
+	zk create /late/blocker-5 && zk delete /late/again && sync m && mv -T m/next m/late/again &&
+	keeps_its_path m/late/again
+EOT
+
 test_expect_success 'a file whose name is shown cut is not taken for a moved one' - <<\EOT
 	long=/late/$(printf %0300d 0) && zk create "$long" 1 &&
 	mount_for_now fresh && watch out -e close_write fresh/late &&

@@ -32,6 +32,7 @@ enum command_kind {
 	COMMAND_FORMER,  /* MODIFIED of a former inode, which gets a name in .zkfs for that */
 	COMMAND_MOVED,   /* path is the target's; dir and shown are the source's */
 	COMMAND_ARRIVAL, /* keeps the place of a MOVED, its pair, in the target's queue */
+	COMMAND_LOOKUP,  /* raises nothing: gives a directory its name back after a stand-in */
 };
 
 struct command {
@@ -59,6 +60,8 @@ struct command {
 	bool is_missing; /* the znode was gone when it was asked for */
 	bool is_void;    /* the answer has left nothing to raise */
 	bool is_sent;    /* the notifier is at it: a later change isn't shown by it any more */
+	unsigned send_count;
+	unsigned dir_move_count; /* the renames of dir and to_dir, when it was sent */
 	/*
 	 * by_path finds the first command of its kind for a path. A CREATED that
 	 * waits is paired with the DELETED of the same znode. The two share one

@@ -167,6 +167,22 @@ static bool lacks_move(const struct command *command)
 	       strcmp(next->path, command->path) != 0;
 }
 
+/*
+ * A stand-in displaces the directory that has the name by now. getcwd(3) fails in that directory
+ * until somebody looks it up.
+ */
+static void restore_name(struct inject *inject, const struct command *command)
+{
+	struct bytes path = bytes_of_text(command->path);
+	struct node *dir = command->to_dir ? command->to_dir : command->dir;
+	const struct node *node = node_of_path_live(inject->fs, path);
+
+	if (node && node_is_dir(node) && dir->kind == NODE_DIR && dir->attached && dir != node)
+		command_queue(&inject->commands,
+			      command_new(&inject->commands, COMMAND_LOOKUP, dir, path, NULL, NULL),
+			      dir);
+}
+
 static void command_done(struct inject *inject, struct command *command)
 {
 	struct command *arrival = command->kind == COMMAND_MOVED ? command->pair : NULL;
@@ -174,6 +190,8 @@ static void command_done(struct inject *inject, struct command *command)
 	if (lacks_move(command))
 		inject_moved(inject->fs, NULL, BYTES_NULL, command->dir,
 			     bytes_of_text(command->path), false);
+	if (command->kind == COMMAND_MOVED || command->kind == COMMAND_DELETED)
+		restore_name(inject, command);
 	/* The type was asked for before the kernel had the node, and may have changed since. */
 	if (command->kind != COMMAND_REVEAL && command->node && command->node->attached)
 		change_check_type(inject->fs, command->node);
@@ -210,6 +228,8 @@ static enum notifier_op op_of(const struct command *command)
 	case COMMAND_REVEAL:
 	case COMMAND_MOVED:
 		return NOTIFIER_RENAME;
+	case COMMAND_LOOKUP:
+		return NOTIFIER_LOOKUP;
 	case COMMAND_ARRIVAL:
 		break;
 	}
@@ -232,6 +252,11 @@ static struct node *target_dir(const struct fs *fs, const struct command *comman
 	if (command->kind != COMMAND_REVEAL)
 		return command->to_dir;
 	return node_of_path(fs, zk_path_parent(bytes_of_text(command->path)));
+}
+
+static unsigned dir_move_count(const struct command *command)
+{
+	return command->dir->move_count + (command->to_dir ? command->to_dir->move_count : 0);
 }
 
 static void perform(struct inject *inject, struct command *command)
@@ -261,6 +286,9 @@ static void perform(struct inject *inject, struct command *command)
 	free(dir);
 	free(to_path);
 	command->is_sent = true;
+	command->send_count++;
+	command->has_stand_in = false;
+	command->dir_move_count = dir_move_count(command);
 	if (command->kind == COMMAND_FORMER)
 		command->node->former_waits = false;
 	if (command->kind == COMMAND_MODIFIED) {
@@ -322,6 +350,15 @@ void inject_resume(struct fs *fs)
 	inject_pump(fs);
 }
 
+/* Other errors (ENOENT, EEXIST) mean that the kernel's state has moved on. */
+static bool must_repeat(const struct command *command, int result)
+{
+	enum { SEND_COUNT_MAX = 4 };
+
+	return result < 0 && command->send_count < SEND_COUNT_MAX &&
+	       (result == -EAGAIN || command->dir_move_count != dir_move_count(command));
+}
+
 static void on_notifier(uv_poll_t *poll, int status, int events)
 {
 	struct inject *inject = poll->data;
@@ -342,10 +379,11 @@ static void on_notifier(uv_poll_t *poll, int status, int events)
 		turn_off(inject, "the notifier process can't see the mount");
 		return;
 	}
-	/* Other errors (ENOENT, EEXIST) mean that the kernel's state has moved on. */
 	inject->attached = true;
 	attach_is_over(inject);
-	if (inject->current)
+	if (inject->current && must_repeat(inject->current, result))
+		perform(inject, inject->current);
+	else if (inject->current)
 		command_done(inject, inject->current);
 	inject_pump(inject->fs);
 }

@@ -126,6 +126,8 @@ bool inject_takes_lookup(struct fs *fs, fuse_req_t fuse, struct node *dir, const
 		command->has_stand_in = true;
 	if (!command)
 		node = is_target(fs, dir, shown) ? NULL : known_child(fs, dir, shown);
+	else if (command->kind == COMMAND_LOOKUP)
+		node = dir->attached ? node_of_path_live(fs, bytes_of_text(command->path)) : NULL;
 	else if (command->has_stand_in)
 		node = command_tombstone(fs, command);
 	else
@@ -136,7 +138,7 @@ bool inject_takes_lookup(struct fs *fs, fuse_req_t fuse, struct node *dir, const
 	/* The target of a REVEAL isn't there yet for the kernel. */
 	if (!command && current && current->kind == COMMAND_REVEAL && node == current->node)
 		node = NULL;
-	if (node && (!command || dir->kind == NODE_MODE))
+	if (node && (!command || command->kind == COMMAND_LOOKUP || dir->kind == NODE_MODE))
 		answer_child(fs, fuse, dir, node);
 	else if (node)
 		answer_entry(fs, fuse, node);
@@ -197,7 +199,7 @@ static struct node *created_node(struct fs *fs, struct command *command, enum no
 	/* The type is only a guess, and another znode may have the path by now. */
 	if (command->is_missing)
 		return node_new_detached(fs, kind, path);
-	/* The directory was renamed or replaced, so the path leads into another one. */
+	/* The directory was replaced, so the path leads into another one. */
 	if (node_of_path(fs, zk_path_parent(path)) != command->dir)
 		return node_new_detached(fs, kind, path);
 	return node_get(fs, kind, path, NULL, stat ? stat->czxid : 0);

@@ -9,6 +9,7 @@ fs_libfs_a_SOURCES += \
 	%D%/former.c %D%/former.h \
 	%D%/inject.c %D%/inject.h \
 	%D%/inject_answer.c \
+	%D%/inject_follow.c \
 	%D%/inject_impl.h \
 	%D%/inject_move.c \
 	%D%/inject_queue.c \

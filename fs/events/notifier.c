@@ -76,6 +76,17 @@ static int rename_to(struct child *child, int dir, const struct notifier_command
 	return result;
 }
 
+/* -EAGAIN: the kernel had cached a newer inode of another type, and has dropped it now. */
+static int remove_name(int dir, const char *name, int flags)
+{
+	int result = result_of(unlinkat(dir, name, flags));
+
+	if (result != -ENOTDIR && result != -EISDIR)
+		return result;
+	look_again(dir, name);
+	return -EAGAIN;
+}
+
 static int perform_in(struct child *child, int dir, const struct notifier_command *command)
 {
 	if (command->looks_again)
@@ -93,11 +104,14 @@ static int perform_in(struct child *child, int dir, const struct notifier_comman
 	case NOTIFIER_ATTRIB:
 		return result_of(utimensat(dir, command->name, NULL, AT_SYMLINK_NOFOLLOW));
 	case NOTIFIER_UNLINK:
-		return result_of(unlinkat(dir, command->name, 0));
+		return remove_name(dir, command->name, 0);
 	case NOTIFIER_RMDIR:
-		return result_of(unlinkat(dir, command->name, AT_REMOVEDIR));
+		return remove_name(dir, command->name, AT_REMOVEDIR);
 	case NOTIFIER_RENAME:
 		return rename_to(child, dir, command);
+	case NOTIFIER_LOOKUP:
+		return result_of(
+			fstatat(dir, command->name, &(struct stat){0}, AT_SYMLINK_NOFOLLOW));
 	default:
 		return -EINVAL;
 	}

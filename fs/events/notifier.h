@@ -29,6 +29,7 @@ enum notifier_op {
 	NOTIFIER_UNLINK,  /* dir/name: DELETE */
 	NOTIFIER_RMDIR,   /* dir/name: DELETE,ISDIR */
 	NOTIFIER_RENAME,  /* dir/name to to_dir/to_name: MOVED_FROM, MOVED_TO */
+	NOTIFIER_LOOKUP,  /* dir/name: no event */
 };
 
 struct notifier_command {

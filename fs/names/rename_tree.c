@@ -20,6 +20,7 @@
 #include "fs/core/name.h"
 #include "fs/core/reply.h"
 #include "fs/events/change.h"
+#include "fs/events/inject.h"
 #include "fs/file/file.h"
 #include "fs/names/namespace.h"
 #include "fs/names/subtree.h"
@@ -180,6 +181,7 @@ static void move_nodes(struct tree_renaming *renaming, zxid_t czxid)
 		free(path);
 	}
 	free(nodes);
+	inject_follow_dirs(fs);
 }
 
 /* A change that came just before the rename is raised for the old path, where no node is left. */

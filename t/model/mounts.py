@@ -1,4 +1,7 @@
 """One mount: its process, its wire, and what it may still show of the past."""
+import contextlib
+import os
+import signal
 import subprocess
 from pathlib import Path
 
@@ -60,6 +63,18 @@ class Mount:
         if self.has_mirror:
             eventually(lambda: self.status().get("inotify") != "on", "inotify is on")
             self.inspector.must("scan_mirror", "")
+
+    @contextlib.contextmanager
+    def late_events(self):
+        """Stops the notifier, so that local calls overtake the events of remote changes."""
+        notifier = int(subprocess.check_output(
+            ["pgrep", "-x", "-P", str(self.daemon.process.pid), "zkfs-notifier"]))
+        os.kill(notifier, signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(notifier, signal.SIGCONT)
 
     def stop(self):
         self.inspector.kill()

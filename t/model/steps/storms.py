@@ -32,17 +32,22 @@ def random_call(dice):
         (dice.choice(["stat", "read", "watch"]), file()), ("list", directory())])
 
 
+def race(world, dice):
+    calls = [[random_call(dice) for _ in range(CALL_COUNT)] for _ in MOUNTS]
+    for call, result in zip(sum(calls, []), on_all_mounts(world, calls.__getitem__)):
+        expect(not isinstance(result, str) or result in LOCAL_ERRORS
+               or result == "ESTALE" and allow("replaced twice")
+               or result == "EACCES" and call[0] == "write" and allow("rival creator"),
+               "a racing call fails only as on a local disk", f"{call} gives {result}")
+
+
 @step(1, lambda pick: [pick.random.randrange(1000)])
 def storm(world, seed):
     dice = random.Random(seed)
-    calls = [[random_call(dice) for _ in range(CALL_COUNT)] for _ in MOUNTS]
     with scratch(world):
-        results = on_all_mounts(world, calls.__getitem__)
-        for call, result in zip(sum(calls, []), results):
-            expect(not isinstance(result, str) or result in LOCAL_ERRORS
-                   or result == "ESTALE" and allow("replaced twice")
-                   or result == "EACCES" and call[0] == "write" and allow("rival creator"),
-                   "a racing call fails only as on a local disk", f"{call} gives {result}")
+        race(world, dice)
+        with dice.choice(world.mounts).late_events():
+            race(world, dice)
         for mount in world.mounts:
             world.sync(mount)
         world.local.become(tree_of(world.znodes.read()))
