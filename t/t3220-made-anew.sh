@@ -124,6 +124,17 @@ test_expect_success 'a directory keeps its path after the late deletion of its p
 	keeps_its_path m/late/again
 EOT
 
+test_expect_success 'a late creation of a directory leaves the file that has replaced it' - <<\EOT
+	watch out -e create,delete m/late && hold_notifier m && zk create /late/now-file && sync m &&
+	rmdir m/late/now-file && echo x >m/late/now-file && kill -s CONT "$notifier" &&
+	after_a_marker out m/late && test_equal x "$(cat m/late/now-file)"
+EOT
+
+test_expect_success 'a late creation of a file leaves the directory that has replaced it' - <<\EOT
+	watch out -e create,delete m/late && hold_notifier m && zk create /late/now-dir x && sync m &&
+	rm m/late/now-dir && mkdir m/late/now-dir && keeps_its_path m/late/now-dir
+EOT
+
 test_expect_success 'a file whose name is shown cut is not taken for a moved one' - <<\EOT
 	long=/late/$(printf %0300d 0) && zk create "$long" 1 &&
 	mount_for_now fresh && watch out -e close_write fresh/late &&

@@ -190,7 +190,8 @@ static void command_done(struct inject *inject, struct command *command)
 	if (lacks_move(command))
 		inject_moved(inject->fs, NULL, BYTES_NULL, command->dir,
 			     bytes_of_text(command->path), false);
-	if (command->kind == COMMAND_MOVED || command->kind == COMMAND_DELETED)
+	if (command->kind == COMMAND_MOVED || command->kind == COMMAND_DELETED ||
+	    command->is_missing)
 		restore_name(inject, command);
 	/* The type was asked for before the kernel had the node, and may have changed since. */
 	if (command->kind != COMMAND_REVEAL && command->node && command->node->attached)

@@ -117,6 +117,17 @@ void inject_deleted_data(struct fs *fs, struct node *dir, struct node *data)
 					    bytes_of_text(dir->path), ".data", data));
 }
 
+/* The first command of a directory may have its answer already, which an own delete outdates. */
+static void outdate_answer(const struct commands *commands, const struct node *dir,
+			   struct bytes path)
+{
+	const struct queue *queue = queue_find(commands, dir);
+	struct command *first = queue ? queue_first(queue) : NULL;
+
+	if (first && first->kind == COMMAND_CREATED && bytes_equal_text(path, first->path))
+		first->is_missing = true;
+}
+
 void inject_own(struct fs *fs, struct bytes path, bool is_there)
 {
 	const struct node *dir = NULL;
@@ -125,6 +136,8 @@ void inject_own(struct fs *fs, struct bytes path, bool is_there)
 		dir = node_of_path(fs, zk_path_parent(path));
 	if (dir)
 		overflow_told(fs->inject->overflow, dir, zk_path_name(path), is_there);
+	if (dir && !is_there)
+		outdate_answer(&fs->inject->commands, dir, path);
 }
 
 void inject_modified(struct fs *fs, struct node *node)
