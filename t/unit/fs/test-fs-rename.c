@@ -7,6 +7,7 @@
 #include "fs/core/place.h"
 #include "fs/core/znode.h"
 #include "fs/events/change.h"
+#include "fs/events/inject.h"
 #include "fs/file/file.h"
 #include "fs/names/gone.h"
 #include "fs/names/namespace.h"
@@ -85,6 +86,10 @@ void namespace_unlinked(struct fs *of, struct node *node)
 {
 	if (node)
 		node_detach(of, node);
+}
+
+void inject_follow_dirs(struct fs *of)
+{
 }
 
 bool node_shows_dir(const struct fs *of, const struct znode *znode)
