@@ -1,9 +1,159 @@
 #include "src/zk/attrs_entry.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "src/base/mem.h"
+
+enum { MODE_MAX = 07777, NANOSECOND_DIGITS = 9 };
+
+static const char *const type_names[] = {"file", "dir", "link"};
+
+/* ---- the text ---- */
+
+/* Take the bytes before the first separator, or all. rest is null after the last part. */
+static struct bytes take_until(struct bytes *rest, char separator)
+{
+	const char *end = rest->size > 0 ? memchr(rest->data, separator, bytes_size(*rest)) : NULL;
+	struct bytes part = *rest;
+
+	*rest = BYTES_NULL;
+	if (!end)
+		return part;
+	*rest = bytes_of(end + 1, bytes_size(part) - (size_t)(end + 1 - (const char *)part.data));
+	return bytes_of(part.data, (size_t)(end - (const char *)part.data));
+}
+
+static bool parse_number(struct bytes text, unsigned base, uint64_t max, uint64_t *ret_number)
+{
+	static const char digits[] = "0123456789abcdef";
+	uint64_t number = 0;
+
+	for (int32_t i = 0; i < text.size; i++) {
+		const char *digit = memchr(digits, ((const char *)text.data)[i], base);
+
+		if (!digit || number > (max - (uint64_t)(digit - digits)) / base)
+			return false;
+		number = number * base + (uint64_t)(digit - digits);
+	}
+	*ret_number = number;
+	return text.size > 0;
+}
+
+/* The two members of a timespec: before 1970, the nanoseconds still count forwards. */
+static bool parse_time(struct bytes text, struct timespec *ret_time)
+{
+	struct bytes whole = take_until(&text, '.');
+	bool is_negative = whole.size > 0 && *(const char *)whole.data == '-';
+	uint64_t seconds;
+	uint64_t nanoseconds;
+
+	if (is_negative)
+		whole = bytes_of((const char *)whole.data + 1, bytes_size(whole) - 1);
+	if (!parse_number(whole, 10, (uint64_t)INT64_MAX + is_negative, &seconds) ||
+	    text.size != NANOSECOND_DIGITS || !parse_number(text, 10, UINT32_MAX, &nanoseconds))
+		return false;
+	ret_time->tv_sec = (time_t)(is_negative ? 0 - seconds : seconds);
+	ret_time->tv_nsec = (long)nanoseconds;
+	return true;
+}
+
+static bool parse_type(struct bytes text, enum attrs_type *ret_type)
+{
+	for (size_t i = 0; i < sizeof(type_names) / sizeof(*type_names); i++) {
+		if (bytes_equal_text(text, type_names[i])) {
+			*ret_type = (enum attrs_type)i;
+			return true;
+		}
+	}
+	return false;
+}
+
+static bool parse_field(struct attrs *attrs, struct bytes key, struct bytes value)
+{
+	uint64_t number = 0;
+	unsigned field = 0;
+	bool is_valid = key.size > 0 && !bytes_is_null(value);
+
+	if (bytes_equal_text(key, "type")) {
+		field = ATTRS_TYPE;
+		is_valid = parse_type(value, &attrs->type);
+	} else if (bytes_equal_text(key, "mode")) {
+		field = ATTRS_MODE;
+		is_valid = parse_number(value, 8, MODE_MAX, &number);
+		attrs->mode = (mode_t)number;
+	} else if (bytes_equal_text(key, "uid")) {
+		field = ATTRS_UID;
+		is_valid = parse_number(value, 10, UINT32_MAX - 1, &number);
+		attrs->uid = (uid_t)number;
+	} else if (bytes_equal_text(key, "gid")) {
+		field = ATTRS_GID;
+		is_valid = parse_number(value, 10, UINT32_MAX - 1, &number);
+		attrs->gid = (gid_t)number;
+	} else if (bytes_equal_text(key, "mtime")) {
+		field = ATTRS_MTIME;
+		is_valid = parse_time(value, &attrs->mtime);
+	} else if (bytes_equal_text(key, "stamp")) {
+		is_valid = parse_number(value, 16, UINT64_MAX, &attrs->stamp);
+	} else if (bytes_equal_text(key, "ctime")) {
+		field = ATTRS_CTIME;
+		is_valid = parse_number(value, 10, INT64_MAX, &number);
+		attrs->ctime_ms = (msec_t)number;
+	}
+	if (attrs->has & field)
+		return false;
+	attrs->has |= field;
+	return is_valid;
+}
+
+bool attrs_parse(struct bytes text, struct attrs *ret_attrs)
+{
+	struct attrs attrs = {0};
+
+	if (!bytes_equal_text(take_until(&text, ';'), "zkfs=1"))
+		return false;
+	while (!bytes_is_null(text)) {
+		struct bytes value = take_until(&text, ';');
+		struct bytes key = take_until(&value, '=');
+
+		if (!parse_field(&attrs, key, value))
+			return false;
+	}
+	*ret_attrs = attrs;
+	return true;
+}
+
+struct bytes attrs_format(const struct attrs *attrs, char ret_text[ATTRS_TEXT_SIZE_MAX])
+{
+	struct buf text;
+	size_t size;
+
+	if (!attrs->has)
+		return BYTES_NULL;
+	buf_init(&text, ATTRS_TEXT_SIZE_MAX);
+	buf_append_text(&text, "zkfs=1");
+	if (attrs->has & ATTRS_TYPE)
+		buf_printf(&text, ";type=%s", type_names[attrs->type]);
+	if (attrs->has & ATTRS_MODE)
+		buf_printf(&text, ";mode=%04o", (unsigned)attrs->mode);
+	if (attrs->has & ATTRS_UID)
+		buf_printf(&text, ";uid=%u", (unsigned)attrs->uid);
+	if (attrs->has & ATTRS_GID)
+		buf_printf(&text, ";gid=%u", (unsigned)attrs->gid);
+	if (attrs->has & ATTRS_MTIME)
+		buf_printf(&text, ";mtime=%" PRId64 ".%09ld;stamp=%016" PRIx64,
+			   (int64_t)attrs->mtime.tv_sec, attrs->mtime.tv_nsec, attrs->stamp);
+	if (attrs->has & ATTRS_CTIME)
+		buf_printf(&text, ";ctime=%" PRId64, attrs->ctime_ms);
+	ASSERT(!text.error);
+	size = text.size;
+	memcpy(ret_text, text.data, size);
+	buf_release(&text);
+	return bytes_of(ret_text, size);
+}
+
+/* ---- the entry in an ACL ---- */
 
 static const char version_key[] = "zkfs=";
 
@@ -55,4 +205,11 @@ struct zk_acls attrs_join_text(const struct zk_acls *acls, struct bytes text, st
 		free(id);
 	}
 	return (struct zk_acls){count, buf_bytes(memory)};
+}
+
+struct zk_acls attrs_join(const struct zk_acls *acls, const struct attrs *attrs, struct buf *memory)
+{
+	char text[ATTRS_TEXT_SIZE_MAX];
+
+	return attrs_join_text(acls, attrs_format(attrs, text), memory);
 }

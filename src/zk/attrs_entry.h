@@ -1,15 +1,68 @@
 #ifndef ZK_ATTRS_ENTRY_H
 #define ZK_ATTRS_ENTRY_H
 
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/types.h>
+#include <time.h>
+
+#include "src/base/msec.h"
 #include "src/zk/acl.h"
 
 /*
- * The ACL entry in which a mount stores attributes. fs/core/attrs.h defines its text. A client that
- * replaces an ACL can carry the text over without parsing it, even if getACL has masked digests.
+ * Stored attributes: the type, mode, owner, group and times of a znode. They are one more entry in
+ * its ACL, so every server stores them, in the transaction that creates the znode, and other
+ * clients see the same data and children as without them. The entry permits nothing:
+ *
+ *	digest:zkfs=1;type=file;mode=0644;uid=0;gid=0;mtime=1577836800.000000000;stamp=HEX:0:
+ *
+ * The text is the user part of a digest id, which getACL shows to every reader. Each field after
+ * the first is optional, and unknown fields are skipped. A change that older mounts must not
+ * ignore needs another number in the first field.
+ *
+ * A setData does not change the ACL, so a stored mtime comes with a stamp: a hash of the state of
+ * the znode that it belongs to. After any client's write the stamp no longer matches, and the
+ * znode's own mtime is shown.
+ *
+ * Pure. Any client may have written the text.
  */
+enum attrs_type { ATTRS_FILE, ATTRS_DIR, ATTRS_LINK };
+
+enum {
+	ATTRS_TYPE = 1,
+	ATTRS_MODE = 2,
+	ATTRS_UID = 4,
+	ATTRS_GID = 8,
+	ATTRS_MTIME = 16,
+	ATTRS_CTIME = 32,
+	ATTRS_ACCESS = ATTRS_TYPE | ATTRS_MODE | ATTRS_UID | ATTRS_GID,
+	/* The longest text that is written, and the most that its entry adds to a request. */
+	ATTRS_TEXT_SIZE_MAX = 192,
+	ATTRS_ENTRY_SIZE_MAX = ATTRS_TEXT_SIZE_MAX + 24,
+};
+
+struct attrs {
+	unsigned has; /* ATTRS_*: the fields that are set */
+	enum attrs_type type;
+	mode_t mode; /* within 07777 */
+	uid_t uid;
+	gid_t gid;
+	struct timespec mtime;
+	uint64_t stamp;  /* with mtime */
+	msec_t ctime_ms; /* of the last change of the attributes */
+};
+
+/* ---- the text ---- */
+
+/* False: the text is malformed, or of another version. */
+bool attrs_parse(struct bytes text, struct attrs *ret_attrs);
+/* The result points into ret_text. It is null if no field is set. */
+struct bytes attrs_format(const struct attrs *attrs, char ret_text[ATTRS_TEXT_SIZE_MAX]);
+
+/* ---- the entry in an ACL ---- */
 
 bool attrs_is_entry(const struct zk_acl *acl);
-/* The text of the first entry, or null. */
+/* The text of the first entry, or null. It is complete even if getACL has masked digests. */
 struct bytes attrs_text_of(const struct zk_acls *acls);
 
 /*
@@ -17,5 +70,8 @@ struct bytes attrs_text_of(const struct zk_acls *acls);
  * memory, which is emptied first and must hold neither argument.
  */
 struct zk_acls attrs_join_text(const struct zk_acls *acls, struct bytes text, struct buf *memory);
+/* attrs_join_text with the text of attrs. */
+struct zk_acls attrs_join(const struct zk_acls *acls, const struct attrs *attrs,
+			  struct buf *memory);
 
 #endif
