@@ -95,6 +95,41 @@ test_expect_success 'no moment of a revert shows a value to a client that could 
 	END
 EOT
 
+test_expect_success 'no moment of a revert has a mode that shows a value to another user' - <<\EOT
+	zk run "$builddir/zkcli" "$server_addr" <<-\END
+	import itertools, subprocess
+	from kazoo.security import OPEN_ACL_UNSAFE, make_acl
+	def acl(*attrs):
+	    return OPEN_ACL_UNSAFE + [make_acl("digest", "zkfs=1;type=%s;mode=%s;uid=%s;gid=%s:0"
+	                                       % tuple(text.split())) for text in attrs if text]
+	def rights(acls):
+	    assert acls[0] == OPEN_ACL_UNSAFE[0], acls
+	    text = acls[1].id.id[:-2] if acls[1:] else "mode=0777;uid=0;gid=0"
+	    attrs = dict(field.split("=") for field in text.split(";"))
+	    mode = int(attrs["mode"], 8)
+	    readers = {(uid, gid) for uid in "123" for gid in "123"
+	               if mode & (0o400 if uid == attrs["uid"] else 0o40 if gid == attrs["gid"] else 4)}
+	    return readers | ({"setuid"} if mode & 0o4000 else set())
+	files = ["", "link 0777 1 1", "file 0644 1 1", "file 0600 1 1", "file 0600 2 1",
+	         "file 0640 1 1", "file 0640 1 2", "file 0640 2 1", "file 0604 1 2", "file 4750 1 1"]
+	dirs = ["", "file 0644 1 1", "dir 0755 1 1", "dir 0700 1 1", "dir 0700 2 2", "dir 0750 1 2"]
+	for kinds, below in (files, ""), (dirs, "/sub/file"):
+	    zk.ensure_path("/modes" + below)
+	    for case in itertools.permutations(kinds, 2):
+	        zxids = []
+	        for side in 0, 1:
+	            zk.set_acls("/modes", acl(case[side]))
+	            zxids.append(zk.set("/modes" + below, b"%d" % side).mzxid)
+	        subprocess.run([args[0], "-q", "-server", args[1], "revert", "/modes", hex(zxids[0])],
+	                       check=True, capture_output=True)
+	        assert zk.get("/modes" + below)[0] == b"0" and zk.get_acls("/modes")[0] == acl(case[0])
+	        for zxid in range(zxids[1], zk.last_zxid + 1):
+	            path = "/zookeeper/at/0x%x/modes" % zxid
+	            allowed, shown = acl(case[int(zk.get(path + below)[0])]), zk.get_acls(path)[0]
+	            assert rights(shown) <= rights(allowed), (case, shown)
+	END
+EOT
+
 test_expect_success 'the command that undoes a revert has the path as one word' - <<\EOT
 	for path in "/two words" "/it's" "/it's \$HOME;"
 	do

@@ -29,7 +29,7 @@ struct sending {
 	bool is_in_doubt;  /* a write may have been applied without its answer */
 	/* The entry of a temporary ACL, which permits this client everything. */
 	struct buf own_entry;
-	struct buf acls;
+	struct buf acls, joined_acls;
 	char *word; /* the path, as the printed commands have it */
 };
 
@@ -78,8 +78,8 @@ static struct zk_acls acls_of(struct sending *sending, const struct revert_step 
 	return (struct zk_acls){acls.count, buf_bytes(encoded)};
 }
 
-/* Of an existing znode. Those whom both ACLs let read may go on reading. */
-static struct zk_acls temporary_acls_of(struct sending *sending, const struct revert_znode *znode)
+/* Those whom both ACLs let read may go on reading. */
+static struct zk_acls shared_acls_of(struct sending *sending, const struct revert_znode *znode)
 {
 	const struct zk_acls *then = &znode->then.znode.acls, *now = &znode->now.znode.acls;
 	bool adds_old_readers = command_is_public(now) && !command_is_public(then);
@@ -104,6 +104,18 @@ static struct zk_acls temporary_acls_of(struct sending *sending, const struct re
 	}
 	buf_append(encoded, sending->own_entry.data, sending->own_entry.size);
 	return (struct zk_acls){count, buf_bytes(encoded)};
+}
+
+/* Of an existing znode. */
+static struct zk_acls temporary_acls_of(struct sending *sending, const struct revert_znode *znode)
+{
+	const struct zk_acls acls =
+		znode->keeps_permissions ? znode->now.znode.acls : shared_acls_of(sending, znode);
+	const struct attrs attrs = revert_shared_attrs(znode);
+
+	if (!revert_mode_exposes(&znode->now, &znode->then))
+		return acls;
+	return attrs_join(&acls, &attrs, &sending->joined_acls);
 }
 
 static size_t size_of(const struct sending *sending, const struct revert_step *step)
@@ -506,11 +518,13 @@ static int follow_plan(struct revert *revert, const char *path, bool is_dry)
 	sending.word = quote(path);
 	buf_init(&sending.own_entry, SIZE_MAX);
 	buf_init(&sending.acls, SIZE_MAX);
+	buf_init(&sending.joined_acls, SIZE_MAX);
 	status = needs_temporary_acl(revert) ? find_own_entry(&sending) : SHELL_OK;
 	if (status == SHELL_OK)
 		status = carry_out(&sending, path, is_dry);
 	buf_release(&sending.own_entry);
 	buf_release(&sending.acls);
+	buf_release(&sending.joined_acls);
 	free(sending.word);
 	return status;
 }

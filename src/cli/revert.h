@@ -2,6 +2,7 @@
 #define CLI_REVERT_H
 
 #include "src/cli/past.h"
+#include "src/zk/attrs_entry.h"
 
 /*
  * revert makes a subtree what it was, in three stages:
@@ -33,8 +34,10 @@ struct revert_znode {
 	int64_t created_count; /* of its children */
 	int64_t next_number;   /* the one after the highest of its old sequential children, or 0 */
 	int64_t advance_count;
+	bool changes_below; /* A descendant is created, deleted or set. */
 	bool sets_acl_first;
 	bool needs_temporary_acl; /* while it and its children are written */
+	bool keeps_permissions;   /* The temporary ACL only narrows the stored mode. */
 };
 
 enum revert_verb {
@@ -77,6 +80,14 @@ int revert_find_replaced(const struct revert *revert, const char *text);
 
 /* Whether the entry grants reading, and the ACL grants it to the same clients. */
 bool revert_shares_reader(const struct zk_acls *acls, const struct zk_acl *entry);
+
+/*
+ * Whether the stored mode of `side` would show the content of `other` to additional local users, or
+ * run it as setuid or setgid.
+ */
+bool revert_mode_exposes(const struct revert_side *side, const struct revert_side *other);
+/* Attributes that expose neither side. */
+struct attrs revert_shared_attrs(const struct revert_znode *znode);
 
 /* Print "PATH: text" about something that the revert leaves as it is. */
 void revert_note(const struct revert *revert, const struct revert_znode *znode, const char *text);

@@ -95,14 +95,19 @@ static bool has_other_readers(const struct revert_side *side, const struct rever
 /*
  * Neither ACL may show the other side's value or children to a client that could not read them.
  * One moment is too long, because history keeps it. If neither ACL can be used for the writes, they
- * are made under a temporary one.
+ * are made under a temporary one. The same holds for stored modes, which protect all descendants.
  */
 static void order_acl(struct revert_znode *znode, int32_t needed)
 {
-	if (grants(&znode->now, needed) && !has_other_readers(&znode->now, &znode->then))
+	const struct revert_side *then = &znode->then, *now = &znode->now;
+	bool changes_content = znode->data_differs || znode->changes_below;
+
+	znode->keeps_permissions = grants(now, needed) && !has_other_readers(now, then);
+	if (znode->keeps_permissions && !revert_mode_exposes(now, then))
 		return;
-	znode->sets_acl_first = needed == 0 || (grants(&znode->then, needed) &&
-						!has_other_readers(&znode->then, &znode->now));
+	znode->sets_acl_first =
+		(needed == 0 || (grants(then, needed) && !has_other_readers(then, now))) &&
+		!(changes_content && revert_mode_exposes(then, now));
 	znode->needs_temporary_acl = !znode->sets_acl_first;
 }
 
@@ -130,6 +135,9 @@ static void tell_parents(struct revert *revert)
 		}
 		if (revert_deletes(znode))
 			parent->needed_perms |= ZK_PERM_DELETE;
+		parent->changes_below |= revert_creates(znode) || revert_deletes(znode) ||
+					 znode->data_differs || znode->acl_differs ||
+					 znode->changes_below;
 	}
 }
 
