@@ -95,7 +95,7 @@ test_expect_success 'no moment of a revert shows a value to a client that could 
 	END
 EOT
 
-test_expect_success 'no moment of a revert has a mode that shows a value to another user' - <<\EOT
+test_expect_success 'no moment of a revert has a mode that opens a value to another user' - <<\EOT
 	zk run "$builddir/zkcli" "$server_addr" <<-\END
 	import itertools, subprocess
 	from kazoo.security import OPEN_ACL_UNSAFE, make_acl
@@ -107,12 +107,18 @@ test_expect_success 'no moment of a revert has a mode that shows a value to anot
 	    text = acls[1].id.id[:-2] if acls[1:] else "mode=0777;uid=0;gid=0"
 	    attrs = dict(field.split("=") for field in text.split(";"))
 	    mode = int(attrs["mode"], 8)
-	    readers = {(uid, gid) for uid in "123" for gid in "123"
-	               if mode & (0o400 if uid == attrs["uid"] else 0o40 if gid == attrs["gid"] else 4)}
-	    return readers | ({"setuid"} if mode & 0o4000 else set())
+	    if below and attrs.get("type") == "file":
+	        mode |= (mode & 0o444) >> 2
+	    found = {(uid, gid, bit) for uid in "123" for gid in "123" for bit in (4, 2, 1)
+	             if uid == attrs["uid"] or mode & (bit << 3 if gid == attrs["gid"] else bit)}
+	    found |= {(uid, gid, "unlink") for uid, gid, bit in found
+	              if bit == 2 and (uid == attrs["uid"] or not mode & 0o1000)}
+	    return found | ({"setuid " + attrs["uid"]} if mode & 0o4000 else set())
 	files = ["", "link 0777 1 1", "file 0644 1 1", "file 0600 1 1", "file 0600 2 1",
-	         "file 0640 1 1", "file 0640 1 2", "file 0640 2 1", "file 0604 1 2", "file 4750 1 1"]
-	dirs = ["", "file 0644 1 1", "dir 0755 1 1", "dir 0700 1 1", "dir 0700 2 2", "dir 0750 1 2"]
+	         "file 0640 1 1", "file 0640 1 2", "file 0640 2 1", "file 0604 1 2", "file 4750 1 1",
+	         "file 4711 1 1", "file 4700 0 0", "file 0666 1 1"]
+	dirs = ["", "file 0644 1 1", "dir 0755 1 1", "dir 0700 1 1", "dir 0700 2 2", "dir 0750 1 2",
+	        "dir 0744 2 1", "dir 0777 1 1", "dir 1777 1 1"]
 	for kinds, below in (files, ""), (dirs, "/sub/file"):
 	    zk.ensure_path("/modes" + below)
 	    for case in itertools.permutations(kinds, 2):
@@ -229,6 +235,7 @@ test_expect_success 'a missing parent is named' '
 
 # race.py PORT SERVER_PORT PATH COUNT: a relay that sets PATH just before it passes on multi COUNT.
 # With RACE=replace it deletes and creates PATH instead; with RACE=early, before a question for a log.
+# With RACE=acl it sets the ACL of PATH again, before a setACL.
 cat >race.py <<\END
 import os
 import socket
@@ -255,11 +262,14 @@ def answer():
 threading.Thread(target=answer, daemon=True).start()
 requests, left = client.makefile("rb"), int(sys.argv[4])
 race = os.environ.get("RACE")
+opcode = struct.pack(">i", 7 if race == "acl" else 14)
 while head := requests.read(4):
     frame = requests.read(struct.unpack(">i", head)[0])
-    if b"//past\0\0\0\0\2" in frame if race == "early" else frame[4:8] == struct.pack(">i", 14):
+    if b"//past\0\0\0\0\2" in frame if race == "early" else frame[4:8] == opcode:
         left -= 1
-        if left == 0 and race:
+        if left == 0 and race == "acl":
+            other.set_acls(sys.argv[3], other.get_acls(sys.argv[3])[0])
+        elif left == 0 and race:
             other.delete(sys.argv[3])
             other.create(sys.argv[3], b"raced")
         elif left == 0:
@@ -295,6 +305,27 @@ test_expect_success 'a znode that is replaced meanwhile has the same version, an
 	test_equal raced "$(cli get /app/replaced)" &&
 	(export RACE=replace && test_status 1 raced /app/replaced 1 revert /app "$moment" 2>err) &&
 	test_grep "/app/replaced: another client replaced it" err
+'
+
+# store_mode PATH TYPE MODE UID
+store_mode () {
+	cli setAcl -D "$1" "world:anyone:cdrwa,digest:zkfs=1;type=$2;mode=$3;uid=$4;gid=0:0:"
+}
+
+# fails_early PATH: a concurrent setACL of PATH stops a revert of /order before it changes a mode.
+fails_early () {
+	dump /order >remembered &&
+	(export RACE=acl && test_status 1 raced "$1" 1 revert /order "$moment") &&
+	is_back /order
+}
+
+test_expect_success 'no mode is widened after a conflict has kept another from being narrowed' '
+	lines "create /order" "create /order/file x" | cli &&
+	store_mode /order dir 0700 1 && store_mode /order/file file 0644 1 && moment=$(now) &&
+	store_mode /order dir 0700 2 && store_mode /order/file file 0644 2 && fails_early /order &&
+	store_mode /order dir 0755 1 && store_mode /order/file file 0600 1 && fails_early /order &&
+	moment=$(now) &&
+	store_mode /order dir 0700 1 && store_mode /order/file file 0644 1 && fails_early /order/file
 '
 
 test_expect_success 'a revert that is too large for a multi says so, and can be run again' - <<\EOT

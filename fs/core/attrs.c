@@ -65,8 +65,7 @@ struct attrs attrs_shown(const struct attrs *stored, enum attrs_type type,
 	};
 
 	if (stored->has & ATTRS_MODE)
-		shown.mode =
-			stored_mode_as(stored, type) & (options->posix ? 07777 : shown.mode);
+		shown.mode = stored_mode_as(stored, type) & (options->posix ? 07777 : shown.mode);
 	if (options->posix && (stored->has & ATTRS_UID))
 		shown.uid = stored->uid;
 	if (options->posix && (stored->has & ATTRS_GID))

@@ -296,7 +296,8 @@ static size_t count_sets_of_acls(const struct revert *revert, size_t first)
 
 	while (first + count < revert->step_count && count < SETS_OF_ACLS_AHEAD &&
 	       revert->steps[first + count].verb == REVERT_SET_ACL)
-		count++;
+		if (revert->steps[first + count++].is_awaited)
+			break;
 	return count;
 }
 

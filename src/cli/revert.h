@@ -53,6 +53,7 @@ struct revert_step {
 	enum revert_verb verb;
 	const struct revert_znode *znode;
 	bool is_temporary; /* A REVERT_SET_ACL sets the temporary ACL. */
+	bool is_awaited;   /* The next step is safe only after this one has succeeded. */
 };
 
 struct revert {
@@ -82,7 +83,7 @@ int revert_find_replaced(const struct revert *revert, const char *text);
 bool revert_shares_reader(const struct zk_acls *acls, const struct zk_acl *entry);
 
 /*
- * Whether the stored mode of `side` would show the content of `other` to additional local users, or
+ * Whether the stored mode of `side` would open the content of `other` to additional local users, or
  * run it as setuid or setgid.
  */
 bool revert_mode_exposes(const struct revert_side *side, const struct revert_side *other);

@@ -16,28 +16,44 @@ static struct attrs attrs_of(const struct revert_side *side)
 	return attrs_parse(attrs_text_of(&side->znode.acls), &attrs) ? attrs : (struct attrs){0};
 }
 
-/* A file that gets a child is shown as a directory, which its readers may enter. */
-static mode_t access_of(const struct attrs *attrs)
+static bool have_same_owner(const struct attrs *a, const struct attrs *b)
 {
+	return !((a->has ^ b->has) & ATTRS_UID) && a->uid == b->uid;
+}
+
+static bool have_same_group(const struct attrs *a, const struct attrs *b)
+{
+	return !((a->has ^ b->has) & ATTRS_GID) && a->gid == b->gid;
+}
+
+/* What `attrs` permits for the content of `other`. The owner can get any permission by chmod. */
+static mode_t access_of(const struct attrs *attrs, const struct attrs *other)
+{
+	mode_t access = (attrs->mode & 06777) | S_IRWXU;
+
 	if (!restricts(attrs))
 		return 0777;
 	if (attrs->type == ATTRS_DIR)
-		return attrs->mode & 0777;
-	return (attrs->mode & 06666) | (attrs->mode & 0444) >> 2;
+		return access & 0777;
+	/* A file that gets a child is shown as a directory, which its readers may enter. */
+	return other->type == ATTRS_DIR ? access | (access & 0444) >> 2 : access;
 }
 
 /* The bits that `other` grants to every user of each class of `attrs`. */
 static mode_t granted_by(const struct attrs *other, const struct attrs *attrs)
 {
-	unsigned one_sided = attrs->has ^ other->has;
-	mode_t access = access_of(other);
-	mode_t granted = (access & access >> 3 & access >> 6 & 07) * 0111;
+	mode_t access = access_of(other, attrs), granted;
 
+	if (other->mode & ~attrs->mode & S_ISVTX)
+		access &= ~(mode_t)(S_IWGRP | S_IWOTH);
+	granted = (access & access >> 3 & S_IRWXO) * 0111;
 	if (!restricts(attrs))
 		return granted;
-	if (!(one_sided & ATTRS_UID) && attrs->uid == other->uid)
+	if ((attrs->has & ATTRS_UID) && attrs->uid == 0)
+		granted |= S_IRWXU;
+	if (have_same_owner(attrs, other))
 		granted |= access & (S_ISUID | S_IRWXU);
-	if (!(one_sided & ATTRS_GID) && attrs->gid == other->gid)
+	if (have_same_group(attrs, other))
 		granted |= access & (S_ISGID | S_IRWXG | S_IRWXO);
 	return granted;
 }
@@ -46,15 +62,21 @@ bool revert_mode_exposes(const struct revert_side *side, const struct revert_sid
 {
 	const struct attrs attrs = attrs_of(side), other_attrs = attrs_of(other);
 
-	return (access_of(&attrs) & ~granted_by(&other_attrs, &attrs) & 06555) != 0;
+	return (access_of(&attrs, &other_attrs) & ~granted_by(&other_attrs, &attrs)) != 0;
 }
 
 struct attrs revert_shared_attrs(const struct revert_znode *znode)
 {
 	const struct attrs then = attrs_of(&znode->then), now = attrs_of(&znode->now);
-	struct attrs shared = restricts(&now) ? now : then;
+	bool is_like_then = !restricts(&now) || (restricts(&then) && then.type == ATTRS_DIR);
+	const struct attrs *other = is_like_then ? &now : &then;
+	struct attrs shared = is_like_then ? then : now;
 
-	shared.mode &= S_ISVTX | granted_by(restricts(&now) ? &then : &now, &shared);
 	shared.has &= ATTRS_ACCESS;
+	shared.mode &= S_ISVTX | granted_by(other, &shared);
+	if (restricts(other) && !have_same_owner(&then, &now)) {
+		shared.has |= ATTRS_UID;
+		shared.uid = 0;
+	}
 	return shared;
 }

@@ -174,7 +174,10 @@ static void add_steps(struct revert *revert)
 			continue;
 		add_step(revert, REVERT_SET_ACL, znode);
 		revert->steps[revert->step_count - 1].is_temporary = znode->needs_temporary_acl;
+		revert->steps[revert->step_count - 1].is_awaited = znode->changes_below;
 	}
+	if (revert->step_count > 0)
+		revert->steps[revert->step_count - 1].is_awaited = true;
 	for (znode = end; znode > first; znode--)
 		if (revert_deletes(znode - 1))
 			add_step(revert, REVERT_DELETE, znode - 1);
