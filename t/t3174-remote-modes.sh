@@ -128,6 +128,15 @@ test_expect_success 'a write clears a setuid bit that was set while the file was
 	sync b && sync a && both_show 777 %a opened
 EOT
 
+test_expect_success 'a refused write to a setuid file leaves no error for the next fsync' - <<\EOT
+	echo text >b/refused && chmod 4777 b/refused &&
+	{
+		flock 8 && zk delete "/refused/$(zk ls /refused)" && sync b &&
+		test_fails_with Input/output other sh -c '/bin/echo more >&8'
+	} 8>>b/refused &&
+	sync b/refused && both_show 4777 %a refused
+EOT
+
 test_expect_success 'a new type raises events although a lookup finds it first' - <<\EOT
 	mkdir b/retyped && echo value >b/retyped/f && watch out -e create b/retyped &&
 	hold_notifier b && zk create /retyped/first && zk run <<-\EOF &&

@@ -252,12 +252,16 @@ static void commit_then(struct operation *operation,
 
 /* ---- editing ---- */
 
-static void touch(struct handle *handle)
+/* A refused edit changes no attribute, but EFBIG may have discarded the draft. */
+static void note_edit(struct handle *handle, const struct viewer *caller, int error)
 {
-	list_remove(&handle->link);
-	list_prepend(&handle->file->handles, &handle->link);
-	handle->written_ms = msec_wall();
-	due_cancel(handle->file->node, ATTRS_MTIME);
+	if (!error) {
+		list_remove(&handle->link);
+		list_prepend(&handle->file->handles, &handle->link);
+		handle->written_ms = msec_wall();
+		due_cancel(handle->file->node, ATTRS_MTIME);
+		due_clear_setuid(handle, caller);
+	}
 	handle_changed(handle);
 }
 
@@ -291,9 +295,7 @@ static void edit_now(struct operation *operation, int error)
 		commit_then(operation, edit_now); /* what was appended goes first */
 		return;
 	}
-	touch(handle);
-	if (!error)
-		due_clear_setuid(handle, &operation->request->caller);
+	note_edit(handle, &operation->request->caller, error);
 	if (!error && (handle->content.synchronous || operation->synchronous))
 		commit_then(operation, answer_committed);
 	else
@@ -350,7 +352,6 @@ void file_write(struct request *request, struct fuse_file_info *fi, const void *
 	int error;
 
 	note_owner(handle, fi);
-	due_clear_setuid(handle, &request->caller);
 	/* fcntl(F_SETFL) may have changed it. */
 	handle->content.append = fi->flags & O_APPEND;
 	if (!must_wait_for_session(handle) && !synchronous) {
@@ -358,7 +359,7 @@ void file_write(struct request *request, struct fuse_file_info *fi, const void *
 		if (!error)
 			error = -write_bytes(handle, bytes_of(data, size), (size_t)offset);
 		if (error != EAGAIN) {
-			touch(handle);
+			note_edit(handle, &request->caller, error);
 			if (error)
 				request_reply_error(request, error);
 			else
