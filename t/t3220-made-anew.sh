@@ -135,6 +135,24 @@ test_expect_success 'a late creation of a file leaves the directory that has rep
 	rm m/late/now-dir && mkdir m/late/now-dir && keeps_its_path m/late/now-dir
 EOT
 
+for when in during after
+do
+	test_expect_success "a directory that is announced $when an outage is told from its successor" - <<\EOT
+	start_proxy cut && test_when_finished 'stop_proxy cut' &&
+	mount_zkfs $when timeout=40 "$(cat cut/addr)" && test_when_finished "umount_zkfs $when" &&
+	dir=$when/$when && mkdir $dir && watch out -e create,delete $dir &&
+	hold_notifier $when && zk create /$when/name && sync $when && sync $when &&
+	stop_proxy cut && zk delete /$when/name && zk create /$when/name value &&
+	if test $when = during
+	then
+		kill -s CONT "$notifier" && wait_for 30 'grep CREATE,ISDIR out'
+	fi &&
+	start_proxy cut && sync $when && kill -s CONT "$notifier" &&
+	wait_for 30 'grep -x "CREATE $dir/name" out' &&
+	mv $dir $dir.moved && test_equal value "$(cat $dir.moved/name)"
+EOT
+done
+
 test_expect_success 'a file whose name is shown cut is not taken for a moved one' - <<\EOT
 	long=/late/$(printf %0300d 0) && zk create "$long" 1 &&
 	mount_for_now fresh && watch out -e close_write fresh/late &&

@@ -49,6 +49,7 @@ struct command {
 	struct node *to_dir; /* MOVED: held */
 	bool has_stand_in;   /* MOVED, DELETED: the kernel has just been given the tombstone */
 	struct attrs attrs;  /* of the znode, when it was asked for */
+	zxid_t czxid;        /* likewise; 0: not known */
 	bool is_dir;
 	bool is_link;
 	bool is_empty_dir; /* a directory by znode_is_empty_dir alone */
@@ -57,7 +58,7 @@ struct command {
 	bool is_awaited;           /* its turn has come, and the answer is missing */
 	bool is_answered;
 	bool is_unknown; /* the question has failed */
-	bool is_missing; /* the znode was gone when it was asked for, or was deleted here since */
+	bool is_missing; /* the znode was gone when it was asked for, or is known to be gone since */
 	bool is_void;    /* the answer has left nothing to raise */
 	bool is_sent;    /* the notifier is at it: a later change isn't shown by it any more */
 	unsigned send_count;

@@ -189,20 +189,33 @@ static struct node *short_lived(struct fs *fs, struct command *command, enum nod
 	return deleted->node;
 }
 
-static struct node *created_node(struct fs *fs, struct command *command, enum node_kind kind)
+/* Without a czxid, the comparison after a lost connection could not tell a znode's successor. */
+static zxid_t newest_czxid(const struct fs *fs, const struct command *command)
 {
 	struct bytes path = bytes_of_text(command->path);
 	const struct zk_stat *stat = znode_peek_stat(fs, path);
+	const struct node *node = node_of_path(fs, path);
+
+	if (stat)
+		return stat->czxid;
+	return node && node->czxid > command->czxid ? node->czxid : command->czxid;
+}
+
+static struct node *created_node(struct fs *fs, struct command *command, enum node_kind kind)
+{
+	struct bytes path = bytes_of_text(command->path);
+	zxid_t czxid = newest_czxid(fs, command);
 
 	if (command->pair)
 		return short_lived(fs, command, kind);
+	command->is_missing |= command->czxid && command->czxid != czxid;
 	/* The type is only a guess, and another znode may have the path by now. */
 	if (command->is_missing)
 		return node_new_detached(fs, kind, path);
 	/* The directory was replaced, so the path leads into another one. */
 	if (node_of_path(fs, zk_path_parent(path)) != command->dir)
 		return node_new_detached(fs, kind, path);
-	return node_get(fs, kind, path, NULL, stat ? stat->czxid : 0);
+	return node_get(fs, kind, path, NULL, czxid);
 }
 
 bool inject_takes_mknod(struct fs *fs, fuse_req_t fuse, struct node *dir, const char *shown,

@@ -83,6 +83,7 @@ static void take_answer(struct fs *fs, struct command *command, int32_t code,
 	command->is_unknown = code != ZK_OK && code != ZK_NONODE;
 	if (code == ZK_OK) {
 		command->attrs = znode->attrs;
+		command->czxid = znode->stat.czxid;
 		command->is_dir = node_shows_dir(fs, znode);
 		command->is_link = node_shows_link(fs, znode);
 		command->is_empty_dir = znode_is_empty_dir(fs, znode);
