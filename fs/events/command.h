@@ -58,7 +58,7 @@ struct command {
 	bool is_awaited;           /* its turn has come, and the answer is missing */
 	bool is_answered;
 	bool is_unknown; /* the question has failed */
-	bool is_missing; /* the znode was gone when it was asked for, or is known to be gone since */
+	bool is_missing; /* the znode was gone when it was asked for, or has gone since */
 	bool is_void;    /* the answer has left nothing to raise */
 	bool is_sent;    /* the notifier is at it: a later change isn't shown by it any more */
 	unsigned send_count;
