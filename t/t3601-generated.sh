@@ -36,6 +36,23 @@ test_expect_success 'those seeds have run every kind of step' '
 	! grep " 0$" sums
 '
 
+test_expect_success 'watch=nodes raises the first new name in a directory that replaced a link' - <<\EOT
+	cat >steps <<-\EOF &&
+	'create', (0, 0), 'mkdir', '/d', 0o777,
+	'create', (0, 0), 'mkdir', '/d/a', 0o777,
+	'create', (1, 0), 'write', '/d/a/a', 'WRONLY|CREAT|TRUNC', 0o2775, b'',
+	'create', (1, 1002), 'mkdir', '/c', 0o711,
+	'program', (1, 1002), 'ln', '-sfn', 'a', '/c/a',
+	'create', (0, 0), 'write', '/c/b', 'WRONLY|CREAT|EXCL', 0o660, b'v660',
+	'call', (1, 0), 'rename', '/c', '/d', 'exchange',
+	'program', (0, 1001), 'chmod', '-R', 'a+rwX', '/c/a/d/c',
+	'compare_mirror', 0,
+	'program', (1, 0), 'cp', '-aT', '/d/a', '/c/a/c',
+	'compare_mirror', 0,
+	EOF
+	generate 464461806 --replay steps
+EOT
+
 test_expect_success APACHE "the seeds with Apache's server pass" '
 	generate 3 5 9
 '

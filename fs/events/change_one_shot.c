@@ -157,17 +157,6 @@ static void on_list(void *data, int32_t code, int error, struct znode *znode)
 		arm_names(data, znode);
 }
 
-/* What has fired while nobody held the directory isn't armed any more. */
-void change_one_shot_held(struct fs *fs, struct znode *znode)
-{
-	if (znode->announced)
-		znode->announced->names_armed = false;
-	if (znode->known & ZNODE_CHILDREN)
-		arm_names(fs, znode);
-	else if (znode->stat.num_children > 0)
-		znode_get(fs, bytes_of_text(znode->path), ZNODE_CHILDREN, on_list, fs);
-}
-
 /*
  * The notice of a chmod fires only a child watch. A directory with entries gets none, because it
  * would be listed after each of its changes.
@@ -263,6 +252,20 @@ static void see_unheld(struct znode *znode, unsigned parts)
 		announced_compare(znode->announced, &znode->children, NULL, NULL);
 	else if (znode->stat.num_children == 0)
 		znode->announced->has_names = true; /* so a child in the first list is news */
+}
+
+/* What has fired while nobody held the directory isn't armed any more. */
+void change_one_shot_held(struct fs *fs, struct znode *znode)
+{
+	/* The answer that revealed a replacement is cached, but nothing of it is announced. */
+	if ((znode->known & ZNODE_STAT) && !(znode->announced && znode->announced->has_names))
+		see_unheld(znode, znode->known);
+	if (znode->announced)
+		znode->announced->names_armed = false;
+	if (znode->known & ZNODE_CHILDREN)
+		arm_names(fs, znode);
+	else if (znode->stat.num_children > 0)
+		znode_get(fs, bytes_of_text(znode->path), ZNODE_CHILDREN, on_list, fs);
 }
 
 /* Watchers keep the root while its znode comes and goes, so its names stay announced. */
