@@ -1,12 +1,12 @@
 #ifndef FS_ATTRS_H
 #define FS_ATTRS_H
 
-#include "src/zk/attrs_entry.h"
+#include "src/client/attrs_entry.h"
 #include "src/zk/record.h"
 
 struct fs_options;
 
-/* What the stored attributes (src/zk/attrs_entry.h) mean to a mount. Pure. */
+/* What the stored attributes (src/client/attrs_entry.h) mean to a mount. Pure. */
 
 /* ---- values ---- */
 

@@ -5,7 +5,7 @@
 #include "src/cli/command.h"
 #include "src/cli/messages.h"
 #include "src/cli/walk.h"
-#include "src/zk/attrs_entry.h"
+#include "src/client/attrs_entry.h"
 #include "src/zk/code.h"
 
 /* ---- an ACL as text ---- */

@@ -2,7 +2,7 @@
 #define CLI_REVERT_H
 
 #include "src/cli/past.h"
-#include "src/zk/attrs_entry.h"
+#include "src/client/attrs_entry.h"
 
 /*
  * revert makes a subtree what it was, in three stages:

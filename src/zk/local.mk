@@ -2,7 +2,6 @@ noinst_LIBRARIES += src/zk/libzk.a
 src_zk_libzk_a_SOURCES = \
 	%D%/acl.c %D%/acl.h \
 	%D%/acl_mask.c %D%/acl_mask.h \
-	%D%/attrs_entry.c %D%/attrs_entry.h \
 	%D%/client.c %D%/client.h %D%/client_impl.h \
 	%D%/client_inquiry.c \
 	%D%/client_loss.c \

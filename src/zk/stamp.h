@@ -6,7 +6,7 @@
 
 /*
  * A mount stores an mtime in a znode's ACL, with a stamp: a hash of the state of the znode that the
- * mtime belongs to (attrs_entry.h). The stamps are here because zkcli revert must renew them.
+ * mtime belongs to (src/client/attrs_entry.h). zkcli revert must renew the stamps, too.
  */
 
 /* For a znode with that Stat. That of a directory survives one notice (fs/core/witness.h). */

@@ -1,5 +1,5 @@
-#ifndef ZK_ATTRS_ENTRY_H
-#define ZK_ATTRS_ENTRY_H
+#ifndef CLIENT_ATTRS_ENTRY_H
+#define CLIENT_ATTRS_ENTRY_H
 
 #include <stdbool.h>
 #include <stdint.h>

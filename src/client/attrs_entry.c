@@ -1,4 +1,4 @@
-#include "src/zk/attrs_entry.h"
+#include "src/client/attrs_entry.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
