@@ -400,9 +400,13 @@ static void check_quorum(struct zab *zab)
 		else if (MUTATES(zab, ZAB_MUTATION_OBSERVER_COUNTS))
 			zab_voters_add_any(&voters);
 	}
-	if (!leader_is_quorum(zab, &voters))
-		zab_leave(zab, LOG_LEVEL_WARN, "no quorum follows any more: stepping down");
 	zab->lead.check_at_ms = zab->now_ms + zab->config.tick_ms;
+	if (leader_is_quorum(zab, &voters))
+		return;
+	/* A leader that has a successor expects its followers to leave. It stops waiting now. */
+	zab->lead.retire_at_ms = zab->now_ms;
+	if (!leader_retire(zab))
+		zab_leave(zab, LOG_LEVEL_WARN, "no quorum follows any more: stepping down");
 }
 
 /* A quorum of others can commit what this server can't write: then one of them should lead. */

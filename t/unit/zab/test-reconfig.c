@@ -228,6 +228,25 @@ static void a_leader_that_is_removed_hands_over_without_an_election(void **state
 	}
 }
 
+/* Two of its three followers leave at once, so the rest is no quorum at the next check. */
+static void a_removed_leader_hands_over_although_a_follower_is_slow_to_leave(void **state)
+{
+	int64_t leader;
+	char others[16];
+
+	start_and_await(4, 4);
+	reconfigure("1 2 3 4");
+	leader = cluster_await(&cluster, 4);
+	snprintf(others, sizeof(others), "%s 4", without(leader));
+	sim_net_cut(&cluster.net, 4, leader);
+	assert_int_not_equal(sim_reconfigure(node(leader), servers(others)), 0);
+	run_for(2 * node(leader)->config.tick_ms);
+	assert_int_equal(times_said(leader, "no quorum follows"), 0);
+	assert_int_equal(times_said(leader, "this server no longer leads"), 1);
+	sim_net_mend(&cluster.net, 4, leader);
+	assert_int_not_equal(cluster_await(&cluster, 4), leader);
+}
+
 static void a_server_that_was_away_elects_by_what_the_others_tell(void **state)
 {
 	start_and_await(4, 4);
@@ -322,6 +341,7 @@ int main(void)
 		TEST(a_configuration_without_a_quorum_is_refused),
 		TEST(an_observer_becomes_a_voter_and_back),
 		TEST(a_leader_that_is_removed_hands_over_without_an_election),
+		TEST(a_removed_leader_hands_over_although_a_follower_is_slow_to_leave),
 		TEST(a_server_that_was_away_elects_by_what_the_others_tell),
 		TEST(a_reconfig_that_a_minority_has_is_finished_or_forgotten),
 		MASTERS(observers_of_followers_hear_of_it_and_stay),
