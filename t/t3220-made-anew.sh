@@ -153,6 +153,37 @@ do
 EOT
 done
 
+for old in file dir
+do
+	test_expect_success "with watch=nodes, a late $old is followed by its successor" - <<\EOT
+	start_proxy cut && test_when_finished 'stop_proxy cut' &&
+	mount_zkfs by-$old timeout=40,watch=nodes "$(cat cut/addr)" &&
+	test_when_finished "umount_zkfs by-$old" &&
+	case $old in
+	file) first=value second= event=CREATE,ISDIR ;;
+	dir) first= second=value event=CREATE ;;
+	esac &&
+	dir=by-$old/by-$old && mkdir $dir && watch out -e create,delete $dir &&
+	hold_notifier by-$old && zk create /by-$old/name $first &&
+	sync by-$old && sync by-$old && sync by-$old &&
+	stop_proxy cut && zk delete /by-$old/name && zk create /by-$old/name $second &&
+	start_proxy cut && sync by-$old && sync by-$old && kill -s CONT "$notifier" &&
+	wait_for 30 'grep -x "$event $dir/name" out'
+EOT
+done
+
+test_expect_success 'a late creation in a renamed directory is not taken for a replaced znode' - <<\EOT
+	start_proxy cut && test_when_finished 'stop_proxy cut' &&
+	mount_zkfs mover timeout=40 "$(cat cut/addr)" && test_when_finished 'umount_zkfs mover' &&
+	mkdir mover/from && watch out -e create,delete mover/from &&
+	hold_notifier mover && zk create /from/name value && sync mover && sync mover &&
+	mv mover/from mover/to && kill -s CONT "$notifier" && wait_for 30 'grep name out' &&
+	stop_proxy cut && zk create /to/during value && start_proxy cut &&
+	wait_for 30 'grep during out' && sync mover &&
+	zk create /to/last value && wait_for 30 'grep last out' &&
+	! grep DELETE out
+EOT
+
 test_expect_success 'a file whose name is shown cut is not taken for a moved one' - <<\EOT
 	long=/late/$(printf %0300d 0) && zk create "$long" 1 &&
 	mount_for_now fresh && watch out -e close_write fresh/late &&

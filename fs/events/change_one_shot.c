@@ -98,6 +98,14 @@ static bool is_left_to_own(struct fs *fs, struct bytes path)
 	return own != NULL;
 }
 
+static void tell_replaced(struct fs *fs, struct bytes path)
+{
+	if (is_left_to_own(fs, path))
+		return;
+	tell_deleted(fs, path);
+	tell_created(fs, path);
+}
+
 struct listing {
 	struct fs *fs;
 	const char *path; /* of the directory */
@@ -217,10 +225,7 @@ static void see_live(struct fs *fs, struct znode *znode, unsigned parts)
 	struct announced *announced = znode->announced;
 
 	if (announced->czxid != znode->stat.czxid) {
-		if (is_left_to_own(fs, path))
-			return;
-		tell_deleted(fs, path);
-		tell_created(fs, path);
+		tell_replaced(fs, path);
 		return;
 	}
 	if (announced->mzxid != znode->stat.mzxid && !is_left_to_own(fs, path)) {
@@ -296,6 +301,8 @@ void change_one_shot_seen(struct fs *fs, struct znode *znode, unsigned parts)
 
 	if (znode->announced && fs_is_root(fs, path))
 		see_root(fs, znode, parts);
+	else if (parts != 0 && !is_live && inject_creates_predecessor(fs, path, znode->stat.czxid))
+		tell_replaced(fs, path);
 	else if (parts != 0 && (!is_live || !znode->announced))
 		see_unheld(znode, parts);
 	else if (parts != 0)

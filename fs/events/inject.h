@@ -64,6 +64,8 @@ void inject_moved(struct fs *fs, struct node *dir, struct bytes path, struct nod
 		  struct bytes to_path, bool is_dir);
 /* Note an own create or delete, which the kernel has raised itself. */
 void inject_own(struct fs *fs, struct bytes path, bool is_there);
+/* Whether the creation of an older znode of that path is being raised, and no deletion follows. */
+bool inject_creates_predecessor(const struct fs *fs, struct bytes path, zxid_t czxid);
 /* An own rename has moved directories: the commands that wait in them get their new paths. */
 void inject_follow_dirs(struct fs *fs);
 /* The server is back. */

@@ -10,10 +10,15 @@ struct follower {
 	struct map *map; /* that found it by its old path, or NULL */
 };
 
+static const struct node *dir_of(const struct command *command)
+{
+	return command->to_dir ? command->to_dir : command->dir;
+}
+
 /* NULL if the path of the command is still right; otherwise the caller frees it. */
 static char *new_path(const struct command *command)
 {
-	const struct node *dir = command->to_dir ? command->to_dir : command->dir;
+	const struct node *dir = dir_of(command);
 	struct bytes path = bytes_of_text(command->path);
 
 	if (dir->move_count == 0)
@@ -36,6 +41,9 @@ static struct follower follow(struct commands *commands, struct command *command
 	command_find_no_more(command);
 	free(command->path);
 	command->path = path;
+	/* One transaction has created the directory and all znodes in it again. */
+	if (command->czxid)
+		command->czxid = dir_of(command)->czxid;
 	if (!command->is_sent) {
 		/* The server may have looked at the old path after the rename. */
 		inquiry_forget(command);

@@ -117,27 +117,38 @@ void inject_deleted_data(struct fs *fs, struct node *dir, struct node *data)
 					    bytes_of_text(dir->path), ".data", data));
 }
 
-/* The first command of a directory may have its answer already, which an own delete outdates. */
-static void outdate_answer(const struct commands *commands, const struct node *dir,
-			   struct bytes path)
+/* The CREATED of path, if it is the first command of its directory and so may have its answer. */
+static struct command *first_creation(const struct fs *fs, struct bytes path)
 {
-	const struct queue *queue = queue_find(commands, dir);
+	const struct node *dir =
+		bytes_equal_text(path, "/") ? NULL : node_of_path(fs, zk_path_parent(path));
+	const struct queue *queue = dir ? queue_find(&fs->inject->commands, dir) : NULL;
 	struct command *first = queue ? queue_first(queue) : NULL;
 
 	if (first && first->kind == COMMAND_CREATED && bytes_equal_text(path, first->path))
-		first->is_missing = true;
+		return first;
+	return NULL;
+}
+
+bool inject_creates_predecessor(const struct fs *fs, struct bytes path, zxid_t czxid)
+{
+	const struct command *creation = first_creation(fs, path);
+
+	return creation && creation->czxid && creation->czxid < czxid && !creation->is_missing &&
+	       !command_find(&fs->inject->commands.ends, path);
 }
 
 void inject_own(struct fs *fs, struct bytes path, bool is_there)
 {
+	struct command *creation = first_creation(fs, path);
 	const struct node *dir = NULL;
 
 	if (!bytes_equal_text(path, "/"))
 		dir = node_of_path(fs, zk_path_parent(path));
 	if (dir)
 		overflow_told(fs->inject->overflow, dir, zk_path_name(path), is_there);
-	if (dir && !is_there)
-		outdate_answer(&fs->inject->commands, dir, path);
+	if (creation && !is_there)
+		creation->is_missing = true;
 }
 
 void inject_modified(struct fs *fs, struct node *node)
