@@ -97,6 +97,11 @@ void inject_own(struct fs *fs, struct bytes path, bool is_there)
 {
 }
 
+bool inject_creates_predecessor(const struct fs *fs, struct bytes path, zxid_t czxid)
+{
+	return false;
+}
+
 void inject_resume(struct fs *fs)
 {
 }
