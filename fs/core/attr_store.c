@@ -6,12 +6,12 @@
 #include "fs/core/inval.h"
 #include "fs/core/protect.h"
 #include "fs/core/reply.h"
-#include "fs/core/witness.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/client/client.h"
 #include "src/zk/code.h"
 #include "src/zk/path.h"
+#include "src/zk/witness.h"
 
 enum { STORE_TRIES_MAX = 100 };
 

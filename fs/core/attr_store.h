@@ -7,7 +7,7 @@
  * Changing the stored attributes (fs/core/attrs.h) of an existing znode, in one round trip:
  *
  *	setACL    with the aversion that was read, so that no other change of the ACL is lost
- *	multi     the notice (fs/core/witness.h), because no watch reports a setACL
+ *	multi     the notice (src/zk/witness.h), because no watch reports a setACL
  *	exists    only fills the cache for the caller's next step
  *
  * Nothing is changed if the znode has these attributes already.

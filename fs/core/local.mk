@@ -24,7 +24,6 @@ fs_libfs_a_SOURCES += \
 	%D%/stored_name.c %D%/stored_name.h \
 	%D%/trace.c %D%/trace.h \
 	%D%/value.c \
-	%D%/witness.c %D%/witness.h \
 	%D%/znode.c %D%/znode.h \
 	%D%/znode_acl.c \
 	%D%/znode_ask.c \

@@ -10,12 +10,12 @@
 #include "fs/core/fs.h"
 #include "fs/core/protect.h"
 #include "fs/core/reply.h"
-#include "fs/core/witness.h"
 #include "fs/core/znode.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/client/client.h"
 #include "src/zk/code.h"
+#include "src/zk/witness.h"
 
 /* Any client can store malformed attributes in any number of znodes. */
 enum { MALFORMED_WARNINGS_MAX = 10 };

@@ -7,7 +7,6 @@
 #include "fs/core/inval.h"
 #include "fs/core/listing.h"
 #include "fs/core/name.h"
-#include "fs/core/witness.h"
 #include "fs/events/compare.h"
 #include "fs/events/former.h"
 #include "fs/events/inject.h"
@@ -16,6 +15,7 @@
 #include "src/base/mem.h"
 #include "src/client/client.h"
 #include "src/zk/path.h"
+#include "src/zk/witness.h"
 
 struct held_event {
 	struct list link;

@@ -3,8 +3,8 @@
 #include "fs/core/fs.h"
 #include "fs/core/inval.h"
 #include "fs/core/request.h"
-#include "fs/core/witness.h"
 #include "fs/events/inject.h"
+#include "src/zk/witness.h"
 
 static size_t count_formers(const struct znode *znode)
 {

@@ -4,7 +4,6 @@
 
 #include "fs/core/fs.h"
 #include "fs/core/name.h"
-#include "fs/core/witness.h"
 #include "fs/events/change_impl.h"
 #include "fs/events/former.h"
 #include "fs/events/inject.h"
@@ -12,6 +11,7 @@
 #include "src/client/client.h"
 #include "src/zk/code.h"
 #include "src/zk/path.h"
+#include "src/zk/witness.h"
 
 /* The events that may turn out to be a mv. */
 struct run {

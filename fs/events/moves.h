@@ -17,7 +17,7 @@ struct fs;
  *	a directory   CREATED of the target and of all below it, then as many DELETED, the last of
  *	              which is that of the source
  *
- * Such a run is a mv only with a proof that one txn made it: a witness (fs/core/witness.h), equal
+ * Such a run is a mv only with a proof that one txn made it: a witness (src/zk/witness.h), equal
  *zxids of the events, or Stats of the target and of the source's directory that show the same zxid.
  * Those Stats are asked for, at most MOVES_ASKING_MAX pairs at a time, and prove nothing once
  * either has changed again.

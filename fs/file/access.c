@@ -5,12 +5,12 @@
 
 #include "fs/core/reply.h"
 #include "fs/core/request.h"
-#include "fs/core/witness.h"
 #include "fs/file/handle.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 #include "src/zk/path.h"
 #include "src/zk/record.h"
+#include "src/zk/witness.h"
 
 /* No znode has this version: they count from 0, and -1 is "any". */
 enum { VERSION_IMPOSSIBLE = INT32_MIN };

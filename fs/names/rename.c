@@ -14,7 +14,7 @@
  *	in a mode     create as the mode says, delete source
  *
  * Before the source is deleted, a witness is created and deleted where the target can have one
- * (fs/core/witness.h).
+ * (src/zk/witness.h).
  *
  * With the option posix the mtime stays. A setData can't do that, so a setACL follows it.
  *

@@ -11,12 +11,12 @@
 #include "fs/core/name.h"
 #include "fs/core/protect.h"
 #include "fs/core/reply.h"
-#include "fs/core/witness.h"
 #include "fs/events/change.h"
 #include "fs/file/file.h"
 #include "fs/names/namespace.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
+#include "src/zk/witness.h"
 
 enum { RENAME_TRIES_MAX = 5, WITNESS_OPERATIONS = 2 };
 

@@ -6,12 +6,12 @@
 #include <unistd.h>
 
 #include "fs/core/credentials.h"
-#include "fs/core/witness.h"
 #include "fs/events/event_line.h"
 #include "fs/events/readers.h"
 #include "fs/past/ask.h"
 #include "src/base/mem.h"
 #include "src/zk/path.h"
+#include "src/zk/witness.h"
 
 /* The next page is fetched when fewer bytes than this wait for the reader. */
 enum { TEXT_SIZE_LOW = 64 << 10 };

@@ -1,10 +1,9 @@
-#include "fs/core/witness.h"
+#include "src/zk/witness.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/core/name.h"
 #include "src/base/mem.h"
 #include "src/base/siphash.h"
 #include "src/zk/path.h"
@@ -46,14 +45,21 @@ static uint64_t number_at(const char *digits)
 	return strtoull(text, NULL, HEXADECIMAL);
 }
 
+static bool are_digits(const char *text)
+{
+	for (size_t i = 0; i < NUMBERS_SIZE; i++)
+		if (!memchr("0123456789abcdef", text[i], HEXADECIMAL))
+			return false;
+	return true;
+}
+
 static bool parse(struct bytes path, const char *suffix, struct witness *ret_witness)
 {
 	struct bytes name = zk_path_name(path);
 	const char *text = name.data;
 
-	if (!name_is_contender(name) ||
-	    !bytes_equal_text(bytes_of(text + NUMBERS_SIZE, bytes_size(name) - NUMBERS_SIZE),
-			      suffix))
+	if (bytes_size(name) != NUMBERS_SIZE + strlen(suffix) ||
+	    !bytes_ends_with(name, bytes_of_text(suffix)) || !are_digits(text))
 		return false;
 	*ret_witness = (struct witness){number_at(text), number_at(text + NUMBER_SIZE)};
 	return true;

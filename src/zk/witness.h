@@ -1,5 +1,5 @@
-#ifndef FS_WITNESS_H
-#define FS_WITNESS_H
+#ifndef ZK_WITNESS_H
+#define ZK_WITNESS_H
 
 #include <stdbool.h>
 #include <stdint.h>
