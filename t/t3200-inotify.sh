@@ -199,6 +199,14 @@ test_expect_success "writes and deletes of $burst files that nobody has looked u
 	umount_zkfs m3
 EOT
 
+test_expect_success 'the mount that had those files cached gets through their events too' - <<\EOT
+	watch out -e create m2/burst &&
+	zk create /burst/last &&
+	wait_for 120 'grep last out' &&
+	unwatch &&
+	zk delete /burst/last
+EOT
+
 test_expect_success 'many remote changes of few files: who reads at each event ends with the last values' - <<\EOT
 	watch out -e close_write m2/burst &&
 	zk run <<-\EOF &&
