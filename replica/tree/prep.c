@@ -9,6 +9,8 @@
 #include "replica/tree/tree.h"
 #include "replica/tree/txn.h"
 #include "src/base/assert.h"
+#include "src/base/number.h"
+#include "src/zk/counter.h"
 #include "src/zk/opcode.h"
 #include "src/zk/path.h"
 
@@ -200,12 +202,29 @@ static void put_created(struct prep *prep, const struct prep_request *request,
 	tree_put_acls(prep->tree, znode.acls);
 }
 
+static int32_t next_cversion(const struct overlay_znode *parent)
+{
+	return (int32_t)((uint32_t)parent->stat.cversion + 1);
+}
+
+static enum zk_code check_vacancy(struct prep *prep, struct bytes path,
+				  const struct overlay_znode *parent)
+{
+	struct overlay_znode existing;
+
+	if (overlay_look(&prep->overlay, path, &existing))
+		return ZK_NODEEXISTS;
+	if (znode_kind_of(parent->stat.ephemeral_owner, tree_extended_types(prep->tree)) ==
+	    ZNODE_EPHEMERAL)
+		return ZK_NOCHILDRENFOREPHEMERALS;
+	return ZK_OK;
+}
+
 /* Everything about the place: parent, name, what is there already. */
 static enum zk_code check_place(struct prep *prep, const struct prep_request *request,
 				const struct request_create *create, struct bytes *ret_path,
 				struct overlay_znode *ret_parent)
 {
-	struct overlay_znode existing;
 	enum zk_code code;
 
 	code = find_permitted(prep, request, parent_path(create->path), ZK_PERM_CREATE, ret_parent);
@@ -214,11 +233,9 @@ static enum zk_code check_place(struct prep *prep, const struct prep_request *re
 	*ret_path = final_path(prep, create, ret_parent);
 	if (!zk_path_is_valid(*ret_path))
 		return ZK_BADARGUMENTS;
-	if (overlay_look(&prep->overlay, *ret_path, &existing))
-		return ZK_NODEEXISTS;
-	if (znode_kind_of(ret_parent->stat.ephemeral_owner, tree_extended_types(prep->tree)) ==
-	    ZNODE_EPHEMERAL)
-		return ZK_NOCHILDRENFOREPHEMERALS;
+	code = check_vacancy(prep, *ret_path, ret_parent);
+	if (code != ZK_OK)
+		return code;
 	if (quota_is_bad_create(*ret_path))
 		return ZK_BADARGUMENTS;
 	return check_quota(prep, *ret_path, 1, (int64_t)bytes_size(create->data));
@@ -257,7 +274,7 @@ static enum zk_code prep_create(struct prep *prep, const struct prep_request *re
 		.data = create->data,
 		.acls = acls,
 		.ephemeral = zk_create_is_ephemeral(create->flags),
-		.parent_cversion = (int32_t)((uint32_t)parent.stat.cversion + 1),
+		.parent_cversion = next_cversion(&parent),
 		.ttl_ms = create->ttl_ms,
 	};
 	put_created(prep, request, &ret_record->create, owner, &parent);
@@ -512,6 +529,55 @@ static enum zk_code prep_close_session(struct prep *prep, const struct prep_requ
 	return ZK_OK;
 }
 
+/* ---- raising a sequence counter (src/zk/counter.h) ---- */
+
+static bool is_valid_raise(const struct request_create *create, struct request_multi rest)
+{
+	struct request next;
+
+	return create->flags == ZK_PERSISTENT && bytes_size(create->data) == 0 &&
+	       zk_path_is_valid(create->path) && !zk_path_is_system(create->path) &&
+	       !quota_is_bad_create(create->path) && request_multi_next(&rest, &next) &&
+	       next.opcode == ZK_OP_DELETE && bytes_equal(next.path_version.path, create->path);
+}
+
+static enum zk_code check_raise(struct prep *prep, const struct prep_request *request,
+				struct bytes child, struct overlay_znode *ret_parent)
+{
+	enum zk_code code = check_session(prep, request);
+
+	if (code != ZK_OK)
+		return code;
+	code = find_permitted(prep, request, parent_path(child), ZK_PERM_ADMIN, ret_parent);
+	if (code == ZK_NOAUTH && ret_parent->stat.czxid == request->zxid)
+		code = ZK_OK;
+	return code == ZK_OK ? check_vacancy(prep, child, ret_parent) : code;
+}
+
+/* This decides about both parts, and returns the record of the first. */
+static enum zk_code prep_raise(struct prep *prep, const struct prep_request *request,
+			       struct bytes child, int32_t counter, struct txn_record *ret_record)
+{
+	struct overlay_znode parent;
+	enum zk_code code = check_raise(prep, request, child, &parent);
+
+	if (code != ZK_OK)
+		return code;
+	buf_reset(&prep->acls);
+	zk_acl_write(&prep->acls,
+		     &(struct zk_acl){0, bytes_of_text("world"), bytes_of_text("anyone")});
+	ret_record->type = ZK_OP_CREATE;
+	ret_record->create = (struct txn_create){
+		.path = child,
+		.data = BYTES_NULL,
+		.acls = {1, buf_bytes(&prep->acls)},
+		.parent_cversion = (int32_t)number_max(counter, next_cversion(&parent)),
+	};
+	put_created(prep, request, &ret_record->create, 0, &parent);
+	put_deleted(prep, request->zxid, child);
+	return ZK_OK;
+}
+
 /* ---- any one operation; multi ---- */
 
 static enum zk_code prep_operation(struct prep *prep, const struct prep_request *request,
@@ -542,6 +608,27 @@ static enum zk_code prep_operation(struct prep *prep, const struct prep_request 
 	}
 }
 
+/* *is_raising says whether the previous part began a raise. */
+static enum zk_code prep_part(struct prep *prep, const struct prep_request *request,
+			      const struct request *part, const struct request_multi *rest,
+			      bool *is_raising, struct txn_record *ret_record)
+{
+	int32_t counter;
+
+	if (*is_raising) {
+		*is_raising = false;
+		ret_record->type = ZK_OP_DELETE;
+		ret_record->delete.path = part->path_version.path;
+		return ZK_OK;
+	}
+	if (part->opcode != ZK_OP_CREATE || !zk_counter_read_raise(&part->create.acls, &counter))
+		return prep_operation(prep, request, part, ret_record);
+	if (counter < 0 || !is_valid_raise(&part->create, *rest))
+		return ZK_BADARGUMENTS;
+	*is_raising = true;
+	return prep_raise(prep, request, part->create.path, counter, ret_record);
+}
+
 static struct txn_record error_record(enum zk_code code)
 {
 	return (struct txn_record){.type = ZK_OP_ERROR, .error = {.err = code}};
@@ -558,6 +645,7 @@ static enum zk_code prep_parts(struct prep *prep, const struct prep_request *req
 	struct request_multi multi;
 	struct request operation;
 	enum zk_code failure = ZK_OK;
+	bool is_raising = false;
 	int32_t count = 0;
 
 	buf_reset(&prep->parts);
@@ -571,7 +659,8 @@ static enum zk_code prep_parts(struct prep *prep, const struct prep_request *req
 		if (failure != ZK_OK) {
 			record = error_record(ZK_RUNTIMEINCONSISTENCY);
 		} else {
-			failure = prep_operation(prep, request, &operation, &record);
+			failure =
+				prep_part(prep, request, &operation, &multi, &is_raising, &record);
 			if (failure == ZK_MARSHALLINGERROR)
 				return failure;
 			if (failure != ZK_OK) {

@@ -15,6 +15,7 @@ src_zk_libzk_a_SOURCES = \
 	%D%/client_standby.c \
 	%D%/client_watches.c %D%/client_watches.h \
 	%D%/code.c %D%/code.h \
+	%D%/counter.c %D%/counter.h \
 	%D%/ensemble.c %D%/ensemble.h \
 	%D%/ensemble_text.c %D%/ensemble_text.h \
 	%D%/jute.c %D%/jute.h \

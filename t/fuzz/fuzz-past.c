@@ -2,6 +2,7 @@
 
 #include "src/base/assert.h"
 #include "src/zk/code.h"
+#include "src/zk/counter.h"
 #include "src/zk/past.h"
 
 static void check_when(struct bytes text)
@@ -21,6 +22,18 @@ static void check_when(struct bytes text)
 	buf_release(&written);
 }
 
+static void check_counter(struct bytes text)
+{
+	struct buf entry;
+	int32_t counter;
+
+	buf_init(&entry, SIZE_MAX);
+	zk_acl_write(&entry, &(struct zk_acl){0, bytes_of_text("zkfs-counter"), text});
+	ASSERT(zk_counter_read_raise(&(struct zk_acls){1, buf_bytes(&entry)}, &counter));
+	ASSERT(counter >= -1);
+	buf_release(&entry);
+}
+
 static void check_answer(struct jute_reader reader)
 {
 	struct zk_past_answer answer;
@@ -36,8 +49,8 @@ static void check_answer(struct jute_reader reader)
 }
 
 /*
- * A WHEN, a question about the past, or its answer. Claims: a time is read as it was written, and
- * every change of a log that was accepted can be read.
+ * A WHEN, a counter, a question about the past, or its answer. Claims: a time is read as it was
+ * written, and every change of a log that was accepted can be read.
  */
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -47,6 +60,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (size > FUZZ_SIZE_MAX)
 		return 0;
 	check_when(bytes_of(data, size));
+	check_counter(bytes_of(data, size));
 	if (zk_past_path_parse(bytes_of(data, size), &question) == 0)
 		ASSERT(bytes_begins_with(question.path, bytes_of_text("/")));
 	jute_reader_init(&reader, data, size, size);
