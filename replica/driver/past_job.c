@@ -83,6 +83,7 @@ static int resolve(struct past_inquiry *inquiry)
 		time_ms = local_time_to_wall(when->value);
 	if (time_ms > now_ms + CLOCK_SKEW_MS)
 		return refuse_moment(inquiry, "That time is in the future");
+	inquiry->answer.time_ms = time_ms;
 	error = history_find_zxid(inquiry->reader, time_ms, &inquiry->answer.zxid,
 				  &inquiry->message);
 	return error == 0 && inquiry->job->is_cut_off ? check_cut_off(inquiry) : error;

@@ -73,6 +73,7 @@ static int describe(struct past_inquiry *inquiry, const struct history_znode *fo
 		.acls = {.count = -1},
 		.last_acls = {.count = -1},
 		.children = JUTE_STRINGS_NULL,
+		.lost_counter = -1,
 	};
 	set_kind(inquiry->job, found->ephemeral_owner, znode);
 	if (question->parts & ZK_PAST_ACL) {
@@ -101,5 +102,11 @@ int past_read_znode(struct past_inquiry *inquiry)
 	if (error == 0)
 		error = history_read_last_acls(inquiry->reader, path, found.stat.czxid, &last_acls,
 					       &inquiry->message);
-	return error < 0 ? error : describe(inquiry, &found, &last_acls);
+	if (error == 0)
+		error = describe(inquiry, &found, &last_acls);
+	if (error == 0 && (inquiry->question.parts & ZK_PAST_COUNTER))
+		error = history_read_lost_counter(inquiry->reader, path, found.stat.czxid,
+						  &inquiry->answer.znode.lost_counter,
+						  &inquiry->message);
+	return error;
 }

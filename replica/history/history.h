@@ -111,6 +111,13 @@ int history_read_children(struct history_reader *reader, zxid_t zxid, struct byt
 int history_read_last_acls(struct history_reader *reader, struct bytes path, zxid_t czxid,
 			   struct zk_acls *ret_acls, struct error *ret_error);
 
+/*
+ * The highest sequence counter with which any znode of that path was deleted in the span. It is 0
+ * if the znode with that czxid still exists.
+ */
+int history_read_lost_counter(struct history_reader *reader, struct bytes path, zxid_t czxid,
+			      int32_t *ret_counter, struct error *ret_error);
+
 /* ---- changes ---- */
 
 /* A change's place in history. The changes of one transaction are numbered from 0. */

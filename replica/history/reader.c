@@ -9,6 +9,7 @@
 
 #include "replica/history/delta.h"
 #include "src/base/mem.h"
+#include "src/base/number.h"
 #include "src/zk/path.h"
 
 struct history_reader *history_reader_new(struct history *history)
@@ -405,6 +406,50 @@ int history_read_last_acls(struct history_reader *reader, struct bytes path, zxi
 	keep_bytes(&znode, &reader->last_acls_bytes);
 	*ret_acls = znode.acls;
 	return 0;
+}
+
+/* The search jumps from any write of a znode to its create, so a busy znode costs no more. */
+static int find_lost_counter(struct history_reader *reader, int32_t *counter,
+			     struct error *ret_error)
+{
+	struct history_cursor *cursor = &reader->cursor;
+	uint32_t key = history_key_of_znode(reader->present.path);
+	const struct history_entry *entry;
+	zxid_t last_zxid = INT64_MAX;
+	int result = history_cursor_seek(cursor, last_zxid, false, &key);
+
+	while (result >= 0 && (result = history_cursor_next(cursor, &entry, ret_error)) > 0) {
+		struct history_record record;
+
+		if (entry->kind == TREE_EDIT_CREATE || !is_of_znode(entry, reader->present.path))
+			continue;
+		if (history_cursor_read(cursor, entry, &record, ret_error) < 0)
+			return -EIO;
+		if (record.kind == TREE_EDIT_DELETE) {
+			*counter = (int32_t)number_max(*counter, record.stat.cversion);
+		} else if (record.stat.czxid < last_zxid) {
+			last_zxid = record.stat.czxid;
+			result = history_cursor_seek(cursor, last_zxid, false, &key);
+		}
+	}
+	return result == -ERANGE ? 0 : result; /* The search has left the span. */
+}
+
+int history_read_lost_counter(struct history_reader *reader, struct bytes path, zxid_t czxid,
+			      int32_t *ret_counter, struct error *ret_error)
+{
+	int error = history_reader_ask(reader, path, HISTORY_WANT_STAT, ret_error);
+	struct history_record deleted = {0};
+
+	if (!error && !(reader->present.exists && reader->present.znode.stat.czxid == czxid)) {
+		error = find_deleted(reader, czxid, &deleted, ret_error);
+		if (!error)
+			error = find_lost_counter(reader, &deleted.stat.cversion, ret_error);
+	}
+	error = history_reader_finish(reader, error, ret_error);
+	if (!error)
+		*ret_counter = deleted.stat.cversion;
+	return error;
 }
 
 int history_read_result(struct history_reader *reader, const struct history_change *change,

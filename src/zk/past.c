@@ -136,6 +136,7 @@ static void znode_write(struct buf *buf, const struct zk_past_znode *znode)
 	zk_acls_write(buf, &znode->acls);
 	zk_acls_write(buf, &znode->last_acls);
 	jute_write_strings(buf, &znode->children);
+	jute_write_int(buf, znode->lost_counter);
 }
 
 static void znode_read(struct jute_reader *reader, struct zk_past_znode *ret_znode)
@@ -148,6 +149,7 @@ static void znode_read(struct jute_reader *reader, struct zk_past_znode *ret_zno
 	ret_znode->acls = zk_acls_read(reader);
 	ret_znode->last_acls = zk_acls_read(reader);
 	ret_znode->children = jute_read_strings(reader);
+	ret_znode->lost_counter = jute_left(reader) > 0 ? jute_read_int(reader) : -1;
 }
 
 static void log_write(struct buf *buf, const struct zk_past_log *log)
@@ -176,6 +178,8 @@ void zk_past_answer_write(struct buf *buf, const struct zk_past_answer *answer)
 	jute_write_ustring(buf, answer->message);
 	jute_write_long(buf, answer->zxid);
 	jute_write_int(buf, answer->kind);
+	if (answer->status == ZK_PAST_OK && answer->kind == ZK_PAST_RESOLVE)
+		jute_write_long(buf, answer->time_ms);
 	if (answer->status == ZK_PAST_OK && answer->kind == ZK_PAST_ZNODE)
 		znode_write(buf, &answer->znode);
 	if (answer->status == ZK_PAST_OK && answer->kind == ZK_PAST_LOG)
@@ -205,6 +209,8 @@ void zk_past_answer_read(int32_t code, struct jute_reader body, struct zk_past_a
 	answer.message = jute_read_ustring(&body);
 	answer.zxid = jute_read_long(&body);
 	answer.kind = read_enum(&body, ZK_PAST_LOG);
+	if (answer.status == ZK_PAST_OK && answer.kind == ZK_PAST_RESOLVE && jute_left(&body) > 0)
+		answer.time_ms = jute_read_long(&body);
 	if (answer.status == ZK_PAST_OK && answer.kind == ZK_PAST_ZNODE)
 		znode_read(&body, &answer.znode);
 	if (answer.status == ZK_PAST_OK && answer.kind == ZK_PAST_LOG)

@@ -26,8 +26,9 @@
  *	           ustring path, int parts, int size_max, bool recursive, bool forward, long zxid,
  *	           int index
  *	answer     int status, ustring message, long zxid, int kind, and if the status is OK:
+ *	  RESOLVE  long time (not from 1.0.0)
  *	  ZNODE    Stat, int flags, long ttl, int perms, buffer data, vector<ACL>,
- *	           vector<ACL> last, vector<ustring> children
+ *	           vector<ACL> last, vector<ustring> children, int lost counter (not from 1.0.0)
  *	  LOG      long zxid, int index, bool complete, vector<buffer> changes
  *	change     long zxid, int index, long time, int opcode, ustring path, int size,
  *	           long session, ustring address, ustring ids
@@ -54,7 +55,7 @@ enum zk_past_kind {
 };
 
 /* What ZK_PAST_ZNODE returns besides the Stat. The ACL alone needs READ or ADMIN, all else READ. */
-enum { ZK_PAST_DATA = 1, ZK_PAST_ACL = 2, ZK_PAST_CHILDREN = 4 };
+enum { ZK_PAST_DATA = 1, ZK_PAST_ACL = 2, ZK_PAST_CHILDREN = 4, ZK_PAST_COUNTER = 8 };
 
 enum zk_past_status {
 	ZK_PAST_OK,
@@ -106,6 +107,11 @@ struct zk_past_znode {
 	struct zk_acls acls;      /* Without ADMIN, the hash of a digest is "x". */
 	struct zk_acls last_acls; /* of the same znode, now or when it was deleted; with acls */
 	struct jute_strings children;
+	/*
+	 * The highest sequence counter of all deleted znodes of this path, or 0 if this znode still
+	 * exists. It is -1 without ZK_PAST_COUNTER, or if the server does not know that part.
+	 */
+	int32_t lost_counter;
 };
 
 struct zk_past_change {
@@ -136,6 +142,7 @@ struct zk_past_answer {
 	enum zk_past_status status;
 	struct bytes message; /* a sentence for the user, without a full stop; never null */
 	zxid_t zxid;          /* of `when`, if the status is OK, NONODE or NOAUTH */
+	msec_t time_ms;       /* of a resolved time or age; otherwise 0 */
 	enum zk_past_kind kind;
 	struct zk_past_znode znode;
 	struct zk_past_log log;
