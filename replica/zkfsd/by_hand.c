@@ -165,11 +165,15 @@ static int backup_past(const struct config *config, const struct arguments *argu
 	struct backup_at_summary summary = {0};
 	int error = backup_at(config, &request, &summary, ret_error);
 
-	if (!error)
-		printf("%s has a copy of %s as it was at zxid 0x%" PRIx64 ", with %zu znodes\n",
-		       arguments->dir, config->data_dir, (uint64_t)summary.zxid,
-		       summary.znode_count);
-	return error;
+	if (error)
+		return error;
+	fputs("zkfsd: warning: the copy has the sequence counters of that moment, so after a "
+	      "restore "
+	      "sequential znodes get the later numbers again; zkcli revert avoids that\n",
+	      stderr);
+	printf("%s has a copy of %s as it was at zxid 0x%" PRIx64 ", with %zu znodes\n",
+	       arguments->dir, config->data_dir, (uint64_t)summary.zxid, summary.znode_count);
+	return 0;
 }
 
 int by_hand_backup(const char *dir, const struct zk_when *when, const char *config_file)
