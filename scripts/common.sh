@@ -29,9 +29,9 @@ DEB_PACKAGES="build-essential debhelper fakeroot lintian xz-utils"
 # For scripts/lint.
 # shellcheck disable=SC2034 # scripts/test reads it
 LINT_PACKAGES="clang clang-format clang-tidy flake8 shellcheck mandoc"
-# For the test of the package in scripts/test --all.
+# For the tests of the package and of ClickHouse in scripts/test --all.
 # shellcheck disable=SC2034 # scripts/test reads it
-ALL_PACKAGES="$DEB_PACKAGES debootstrap"
+ALL_PACKAGES="$DEB_PACKAGES debootstrap clickhouse-server"
 
 say () {
 	printf '==> %s\n' "$*"

@@ -63,6 +63,8 @@ SH_TESTS = \
 	%D%/t2422-zkcli-scripting.sh \
 	%D%/t2430-past.sh \
 	%D%/t2432-revert.sh \
+	%D%/t2434-revert-counters.sh \
+	%D%/t2436-revert-live.sh \
 	%D%/t2900-kill9.sh \
 	%D%/t3000-mount.sh \
 	%D%/t3010-host-list.sh \
@@ -174,6 +176,7 @@ SH_TESTS = \
 	%D%/t4630-past-ensemble.sh \
 	%D%/t4632-past-mixed.sh \
 	%D%/t4634-history-model.sh \
+	%D%/t4636-revert-mixed.sh \
 	%D%/t4640-catch-up.sh \
 	%D%/t4650-large-listings.sh
 
@@ -182,7 +185,7 @@ TESTS += $(SH_TESTS)
 EXTRA_DIST += $(SH_TESTS) %D%/test-lib.sh %D%/lib-zkfs.sh %D%/lib-ensemble.sh %D%/lib-tls.sh %D%/lib-sim.sh \
 	%D%/ensemble-load.py %D%/zk.py %D%/proxy.py %D%/raw.py %D%/peer.py %D%/others.py \
 	%D%/browser.py %D%/same-answers.py %D%/whole-tree.py %D%/apache-data.py \
-	%D%/lib-posix.sh %D%/lib-past.sh %D%/lib-reconfig.sh %D%/lib-restore.sh %D%/lib-takeover.sh %D%/cmocka-tap.sh \
+	%D%/lib-posix.sh %D%/lib-past.sh %D%/lib-revert.sh %D%/lib-reconfig.sh %D%/lib-restore.sh %D%/lib-takeover.sh %D%/cmocka-tap.sh \
 	%D%/lib-failure.sh %D%/reaper.py \
 	%D%/lib-names.sh \
 	%D%/lib-manual.sh %D%/manual.py \

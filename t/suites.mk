@@ -14,7 +14,7 @@ longest = t/sim/store/test-store-crash $(call scripts, \
 # Plain scripts/test runs these: at least one script for each part of the product.
 basic_scripts = $(call scripts, \
 	t0000 t0001 t0002 t0003 t0005 t0010 t2000 t2001 t2010 t2014 t2018 t2020 t2040 t2060 t2070 \
-	t2080 t2120 t2190 t2310 t2320 t2400 t2405 t2410 t2420 t2432 t3000 t3010 t3100 t3105 t3110 \
+	t2080 t2120 t2190 t2310 t2320 t2400 t2405 t2410 t2420 t2432 t2434 t2436 t3000 t3010 t3100 t3105 t3110 \
 	t3121 t3130 t3140 t3170 t3171 t3174 t3225 t3226 t3230 t3250 t3255 t3310 t3400 t3410 t3430 \
 	t3500 t3601 t3700 t4000 t4060 t4070 t4072 t4074 t4090 t4340 t4370 t4380 t4396 t4502 t4520 \
 	t4530 t4600 t4610)
@@ -30,7 +30,7 @@ unsanitized_scripts = $(call scripts, \
 sanitized_scripts = $(call scripts, \
 	t2002 t2030 t2050 t2110 t2330 t3106 t3107 t3108 t3141 t3181 t3205 t3210 t3220 t3230 t3240 t3255 \
 	t3300 t3610 t3620 t3700 t3710 t4020 t4040 t4045 t4050 t4080 t4100 t4150 t4160 t4300 t4310 \
-	t4320 t4500 t4504 t4506 t4540 t4560 t2432 t4630 t4640)
+	t4320 t4500 t4504 t4506 t4540 t4560 t2432 t2434 t2436 t4630 t4640)
 
 # make suite SUITE=NAME builds and runs suite_NAME, with the variables in environment_NAME,
 # which gets the path of the test as $(1).

@@ -1,18 +1,7 @@
 #!/bin/sh
 test_description='zkcli revert makes a subtree what it was'
 . "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-past.sh"
-
-# remember PATH: sets moment, and keeps the subtree for is_back.
-remember () {
-	dump "$1" >remembered &&
-	moment=$(now)
-}
-
-is_back () {
-	dump "$1" >actual &&
-	test_cmp remembered actual
-}
+. "$srcdir/t/lib-revert.sh"
 
 test_expect_success 'revert -n prints the plan, and changes nothing' '
 	start_zkfsd server "$super_digest" extendedTypesEnabled=true &&
@@ -215,86 +204,9 @@ test_expect_success 'containers and TTL znodes keep their kind' '
 	! grep -e "not atomic" -e "another kind" err
 '
 
-test_expect_success 'a queue that comes back goes on after its highest number' '
-	lines "create /queue" "create -s /queue/n-" "create -s /queue/n-" "create -s /queue/n-" \
-		"create /queue/at-1798135200" "delete /queue/n-0000000000" \
-		"delete /queue/n-0000000001" | cli &&
-	remember /queue &&
-	cli deleteall /queue &&
-	cli revert -n /queue "$moment" >out &&
-	test_grep "^advance-counter /queue$" out &&
-	cli revert /queue "$moment" &&
-	is_back /queue &&
-	test_equal /queue/n-0000000003 "$(zk create -s /queue/n-)"
-'
-
 test_expect_success 'a missing parent is named' '
 	cli deleteall /kinds &&
 	test_fails_with "revert the parent" cli revert /kinds/ttl "$moment"
-'
-
-# race.py PORT SERVER_PORT PATH COUNT: a relay that sets PATH just before it passes on multi COUNT.
-# With RACE=replace it deletes and creates PATH instead; with RACE=early, before a question for a log.
-# With RACE=acl it sets the ACL of PATH again, before a setACL.
-cat >race.py <<\END
-import os
-import socket
-import struct
-import sys
-import threading
-
-from kazoo.client import KazooClient
-
-listener = socket.create_server(("127.0.0.1", int(sys.argv[1])))
-other = KazooClient("127.0.0.1:" + sys.argv[2])
-other.start()
-print("ready", flush=True)
-client = listener.accept()[0]
-server = socket.create_connection(("127.0.0.1", int(sys.argv[2])))
-
-
-def answer():
-    while data := server.recv(65536):
-        client.sendall(data)
-    client.shutdown(socket.SHUT_WR)
-
-
-threading.Thread(target=answer, daemon=True).start()
-requests, left = client.makefile("rb"), int(sys.argv[4])
-race = os.environ.get("RACE")
-opcode = struct.pack(">i", 7 if race == "acl" else 14)
-while head := requests.read(4):
-    frame = requests.read(struct.unpack(">i", head)[0])
-    if b"//past\0\0\0\0\2" in frame if race == "early" else frame[4:8] == opcode:
-        left -= 1
-        if left == 0 and race == "acl":
-            other.set_acls(sys.argv[3], other.get_acls(sys.argv[3])[0])
-        elif left == 0 and race:
-            other.delete(sys.argv[3])
-            other.create(sys.argv[3], b"raced")
-        elif left == 0:
-            other.set(sys.argv[3], b"raced")
-    server.sendall(head + frame)
-other.stop()
-END
-
-# raced PATH COUNT COMMAND...: cli through that relay.
-raced () {
-	free_port &&
-	rm -f ready &&
-	{ "$PYTHON" race.py "$ret_port" "$(cat server/port)" "$1" "$2" >ready & } &&
-	wait_for 30 "test -s ready" &&
-	shift 2 &&
-	(server_addr=127.0.0.1:$ret_port && cli "$@")
-}
-
-test_expect_success 'a concurrent write fails the whole multi, even to a znode that needed none' '
-	remember /app &&
-	cli set /app/set new &&
-	test_status 1 raced /app/same 1 revert /app "$moment" 2>err &&
-	test_grep "/app/same: another client" err &&
-	test_grep "Nothing was changed" err &&
-	test_equal new "$(cli get /app/set)"
 '
 
 test_expect_success 'a znode that is replaced meanwhile has the same version, and is noticed' '

@@ -105,20 +105,13 @@ static void send_notice(struct store *store)
 		.session = (uint64_t)zk_client_session_id(client_session(fs->client)),
 		.source_hash = witness_hash(path_of(store)),
 	};
-	char *path = notice_path(store->notices_in_parent ? zk_path_parent(path_of(store))
-							  : path_of(store),
-				 &notice);
-	const struct zk_acls open = zk_acls_open();
 	struct zk_request request;
 
-	zk_request_multi_begin(&request);
-	zk_request_multi_create(&request, bytes_of_text(path), bytes_of("", 0), &open, 0);
-	zk_request_multi_delete(&request, bytes_of_text(path), -1);
-	zk_request_multi_end(&request);
-	request.intent = ZK_INTENT_AGAIN;
+	notice_build(&request,
+		     store->notices_in_parent ? zk_path_parent(path_of(store)) : path_of(store),
+		     &notice);
 	if (client_submit(fs->client, &request, on_notice, store, NULL) == 0)
 		store->pending++;
-	free(path);
 }
 
 /* ---- the setACL ---- */

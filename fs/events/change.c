@@ -241,6 +241,15 @@ static struct own *own_of_event(const struct change *change, enum zk_event_type 
 
 /* ---- events ---- */
 
+static void raise_noticed(struct fs *fs, const struct witness *notice, struct bytes path)
+{
+	struct znode *znode = znode_peek(fs, path);
+
+	if (znode && notice->session == NOTICE_OF_REMOVAL)
+		znode->attrs_czxid = 0; /* The next ACL is not compared with the cached mode. */
+	change_raise_attrs(fs, path);
+}
+
 /* False: the event is not that of a notice. */
 static bool take_notice(struct fs *fs, enum zk_event_type type, struct bytes path)
 {
@@ -257,9 +266,10 @@ static bool take_notice(struct fs *fs, enum zk_event_type type, struct bytes pat
 	    notice.session == (uint64_t)zk_client_session_id(client_session(fs->client)))
 		return true;
 	if (notice.source_hash == witness_hash(parent))
-		change_raise_attrs(fs, parent);
-	else if ((znode = znode_of_hash(fs, notice.source_hash)))
-		change_raise_attrs(fs, bytes_of_text(znode->path));
+		raise_noticed(fs, &notice, parent);
+	else if ((znode = znode_of_hash(fs, notice.source_hash)) &&
+		 zk_path_is_within(bytes_of_text(znode->path), parent))
+		raise_noticed(fs, &notice, bytes_of_text(znode->path));
 	return true;
 }
 

@@ -12,6 +12,7 @@ enum { NONE = -1 };
 struct parser {
 	struct arguments *arguments;
 	int waiting; /* the option whose value is next; NONE */
+	size_t value_counts[ARGUMENTS_OPTIONS_MAX];
 	int error;
 	struct error *why;
 };
@@ -58,10 +59,7 @@ static void check_one_of(struct parser *parser, int option)
 
 static void take_value(struct parser *parser, const char *value)
 {
-	const char **first = &parser->arguments->values[parser->waiting];
-
-	if (!*first)
-		*first = value;
+	parser->arguments->values[parser->waiting][parser->value_counts[parser->waiting]++] = value;
 	parser->waiting = NONE;
 }
 
@@ -98,7 +96,7 @@ static void take_dashed(struct parser *parser, const char *word)
 
 	if (option != NONE) {
 		take_option(parser, option);
-	} else if (word[1] == '-') {
+	} else if (word[1] == '-' && !equals) {
 		fail(parser, "Unrecognized option", word);
 	} else if (!equals) {
 		take_letters(parser, word);
@@ -145,6 +143,8 @@ int arguments_parse(struct arguments *arguments, const struct option *options,
 	ASSERT(words->count > 0);
 	*arguments = (struct arguments){.options = options};
 	arguments->operands = mem_zalloc(words->count * sizeof(*arguments->operands));
+	for (size_t i = 0; i < ARGUMENTS_OPTIONS_MAX; i++)
+		arguments->values[i] = mem_zalloc(words->count * sizeof(*arguments->values[i]));
 	for (size_t i = 1; i < words->count && !parser.error; i++)
 		take(&parser, words->items[i], &is_behind);
 	require_value(&parser);
@@ -156,6 +156,8 @@ int arguments_parse(struct arguments *arguments, const struct option *options,
 
 void arguments_release(struct arguments *arguments)
 {
+	for (size_t i = 0; i < ARGUMENTS_OPTIONS_MAX; i++)
+		free(arguments->values[i]);
 	free(arguments->operands);
 	*arguments = (struct arguments){0};
 }
@@ -168,12 +170,17 @@ bool arguments_have(const struct arguments *arguments, const char *option)
 	return arguments->given[at];
 }
 
-const char *arguments_value(const struct arguments *arguments, const char *option)
+const char *const *arguments_values(const struct arguments *arguments, const char *option)
 {
 	int at = find(arguments, option, strlen(option));
 
 	ASSERT(at != NONE);
 	return arguments->values[at];
+}
+
+const char *arguments_value(const struct arguments *arguments, const char *option)
+{
+	return arguments_values(arguments, option)[0];
 }
 
 bool arguments_have_any(const struct arguments *arguments)

@@ -27,8 +27,8 @@ enum { ARGUMENTS_OPTIONS_MAX = 8 };
 struct arguments {
 	const struct option *options; /* one without a name ends them; or NULL */
 	bool given[ARGUMENTS_OPTIONS_MAX];
-	const char *values[ARGUMENTS_OPTIONS_MAX]; /* the first that was given */
-	const char **operands;                     /* without the command's name; NULL ends them */
+	const char **values[ARGUMENTS_OPTIONS_MAX]; /* of each option; NULL ends them */
+	const char **operands;                      /* without the command's name; NULL ends them */
 	size_t count;
 };
 
@@ -38,7 +38,9 @@ int arguments_parse(struct arguments *arguments, const struct option *options,
 void arguments_release(struct arguments *arguments);
 
 bool arguments_have(const struct arguments *arguments, const char *option);
-/* NULL: it was not given. */
+/* The values of an option that may be repeated; NULL ends them. */
+const char *const *arguments_values(const struct arguments *arguments, const char *option);
+/* The first of them, or NULL. */
 const char *arguments_value(const struct arguments *arguments, const char *option);
 /* Was any option given? */
 bool arguments_have_any(const struct arguments *arguments);

@@ -7,6 +7,8 @@
 #include <unistd.h>
 
 #include "src/cli/input.h"
+#include "src/cli/past.h"
+#include "src/zk/code.h"
 
 static const struct option options_add_watch[] = {{.name = "m", .has_value = true}, {0}};
 static const struct option options_config[] = {{.name = "s"}, {.name = "w"}, {.name = "c"}, {0}};
@@ -41,7 +43,11 @@ static const struct option options_removewatches[] = {{.name = "c"},
 						      {.name = "a"},
 						      {.name = "l"},
 						      {0}};
-static const struct option options_revert[] = {{.name = "n"}, {0}};
+static const struct option options_revert[] = {{.name = "n"},
+					       {.name = "-missing"},
+					       {.name = "-exclude", .has_value = true},
+					       {.name = "-force"},
+					       {0}};
 static const struct option options_set[] = {
 	{.name = "s"}, {.name = "v", .has_value = true}, {.name = "b"}, {.name = "i"}, {0}};
 static const struct option options_set_acl[] = {
@@ -170,7 +176,7 @@ const struct command commands[] = {
 	 .operands_min = 1,
 	 .run = command_removewatches},
 	{.name = "revert",
-	 .usage = "[-n] path when",
+	 .usage = "[-n] [--missing] [--exclude path]... [--force] path when",
 	 .options = options_revert,
 	 .operands_min = 2,
 	 .operands_max = 2,
@@ -273,6 +279,7 @@ static int check(struct shell *shell, const struct command *command,
 
 static int run_found(struct shell *shell, const struct command *command, const struct words *words)
 {
+	struct session_alias moment = {0};
 	struct arguments arguments;
 	struct error why;
 	int status;
@@ -280,8 +287,11 @@ static int run_found(struct shell *shell, const struct command *command, const s
 	if (arguments_parse(&arguments, command->options, words, &why) < 0)
 		return shell_fail(shell, "%s", why.text);
 	status = check(shell, command, &arguments);
+	if (status == SHELL_OK && !command->is_local && arguments.count > 0)
+		past_pin(shell, arguments.operands[0], &moment);
 	if (status == SHELL_OK)
 		status = command->run(shell, &arguments);
+	past_unpin(shell, &moment);
 	arguments_release(&arguments);
 	return status;
 }
@@ -372,6 +382,18 @@ bool command_is_public(const struct zk_acls *acls)
 		if ((acl.perms & ZK_PERM_READ) && bytes_equal_text(acl.scheme, "world"))
 			return true;
 	return false;
+}
+
+bool command_exists(struct shell *shell, struct bytes path)
+{
+	struct zk_request request;
+	struct answer answer;
+	int32_t code;
+
+	zk_request_exists(&request, path, false);
+	code = session_ask(shell->session, &request, &answer);
+	answer_release(&answer);
+	return code == ZK_OK || code == ZK_NOAUTH;
 }
 
 void command_print_stat(struct shell *shell, struct answer *answer)

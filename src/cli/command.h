@@ -82,6 +82,12 @@ struct zk_acls command_world_acls(int32_t perms, struct buf *memory);
 /* Whether the ACL lets everybody read. */
 bool command_is_public(const struct zk_acls *acls);
 
+/* Both take a whole path. The second is false if it has no quota that can be read. */
+struct quota;
+bool command_exists(struct shell *shell, struct bytes path);
+bool command_read_quota(struct shell *shell, struct bytes path, struct quota *ret_limits,
+			struct quota *ret_used);
+
 /* Print the Stat that the answer to a set or a setAcl is. */
 void command_print_stat(struct shell *shell, struct answer *answer);
 

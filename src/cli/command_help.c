@@ -63,8 +63,12 @@ static const char *const descriptions[][2] = {
 			  "  -l          even if no server can be reached\n"},
 	{"revert",
 	 "Makes a subtree what it was at a zxid (0x1a), a time (2026-12-24T18:00:00Z) or an\n"
-	 "age (90s, 10m, 2h, 1d). Ephemeral znodes are neither brought back nor removed.\n"
-	 "  -n          print the plan, and change nothing\n"},
+	 "age (90s, 10m, 2h, 1d). Ephemeral znodes are left alone.\n"
+	 "  -n          print the plan, and change nothing\n"
+	 "  --missing   only bring back deleted znodes, whatever other clients are writing\n"
+	 "  --exclude   leave this subtree alone; can be repeated\n"
+	 "  --force     continue although a sequence number may repeat, or a file become "
+	 "readable\n"},
 	{"set", "Replaces the value of a znode.\n"
 		"  -b          the value is given in base64\n" INPUT STAT IF},
 	{"setAcl", "Replaces the ACL of a znode by scheme:id:permissions[,...], with permissions\n"

@@ -225,18 +225,6 @@ static int record_erase(struct shell *shell, struct bytes path)
 	return status;
 }
 
-static bool exists(struct shell *shell, struct bytes path)
-{
-	struct zk_request request;
-	struct answer answer;
-	int32_t code;
-
-	zk_request_exists(&request, path, false);
-	code = session_ask(shell->session, &request, &answer);
-	answer_release(&answer);
-	return code == ZK_OK;
-}
-
 /* A server without this extension would let anybody create the znode, and erase nothing. */
 static int check_server(struct shell *shell)
 {
@@ -251,25 +239,6 @@ static int check_server(struct shell *shell)
 	return status;
 }
 
-/* A mistyped path would look like a successful erase. */
-static bool is_unknown(struct shell *shell, struct bytes path)
-{
-	struct zk_past_question question = {
-		.kind = ZK_PAST_LOG, .path = path, .is_recursive = true, .cursor = ZK_PAST_NEWEST};
-	bool is_empty = true, is_complete = false;
-
-	while (is_empty && !is_complete) {
-		struct past_answer answer;
-
-		is_empty = past_ask(shell, &question, &answer) == ZK_PAST_OK &&
-			   answer.past.log.changes.count <= 0;
-		question.cursor = answer.past.log.next;
-		is_complete = answer.past.log.is_complete;
-		answer_release(&answer.wire);
-	}
-	return is_empty;
-}
-
 int command_erase(struct shell *shell, const struct arguments *arguments)
 {
 	const char *path = arguments->operands[0];
@@ -282,12 +251,12 @@ int command_erase(struct shell *shell, const struct arguments *arguments)
 		buf_printf(&shell->out, "Erased the history of %s and of everything below it\n",
 			   path);
 		shell_print(shell);
-		if (exists(shell, bytes_of_text(whole)))
+		if (command_exists(shell, bytes_of_text(whole)))
 			(void)shell_fail(shell,
 					 "%s still exists. If its present value is the secret, "
 					 "replace or delete it, and then erase again",
 					 path);
-		else if (is_unknown(shell, bytes_of_text(whole)))
+		else if (past_lacks(shell, bytes_of_text(whole)))
 			(void)shell_fail(
 				shell,
 				"%s does not exist, and this server's history has no change "

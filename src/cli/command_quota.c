@@ -104,6 +104,27 @@ static int32_t ask_quota(struct shell *shell, const char *path, struct buf *text
 	return code;
 }
 
+static bool read_quota(struct shell *shell, struct bytes znode, const char *name,
+		       struct quota *ret_quota)
+{
+	char *path = mem_printf(QUOTAS "%.*s%s", znode.size, (const char *)znode.data, name);
+	struct buf text;
+	int32_t code;
+
+	buf_init(&text, SIZE_MAX);
+	code = ask_quota(shell, path, &text, ret_quota);
+	buf_release(&text);
+	free(path);
+	return code == ZK_OK;
+}
+
+bool command_read_quota(struct shell *shell, struct bytes path, struct quota *ret_limits,
+			struct quota *ret_used)
+{
+	return read_quota(shell, path, LIMITS, ret_limits) &&
+	       read_quota(shell, path, STATS, ret_used);
+}
+
 static int32_t ask_create(struct shell *shell, const char *path, struct bytes data)
 {
 	const struct zk_acls acls = zk_acls_open();

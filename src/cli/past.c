@@ -1,8 +1,10 @@
 #include "src/cli/past.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 #include "src/base/local_time.h"
+#include "src/base/mem.h"
 #include "src/zk/code.h"
 #include "src/zk/path.h"
 
@@ -60,28 +62,139 @@ int past_catch_up(struct shell *shell)
 	return status;
 }
 
+bool past_lacks(struct shell *shell, struct bytes path)
+{
+	struct zk_past_question question = {
+		.kind = ZK_PAST_LOG, .path = path, .is_recursive = true, .cursor = ZK_PAST_NEWEST};
+	bool is_empty = true, is_complete = false;
+
+	while (is_empty && !is_complete) {
+		struct past_answer answer;
+
+		is_empty = past_ask(shell, &question, &answer) == ZK_PAST_OK &&
+			   answer.past.log.changes.count <= 0;
+		question.cursor = answer.past.log.next;
+		is_complete = answer.past.log.is_complete;
+		answer_release(&answer.wire);
+	}
+	return is_empty;
+}
+
 static int fail_when(struct shell *shell)
 {
 	return shell_fail(shell, "A moment of the past must be " ZK_WHEN_FORMS);
 }
 
-int past_resolve(struct shell *shell, const char *when, zxid_t *ret_zxid)
+static bool parse_when(const char *text, struct zk_when *ret_when)
 {
-	struct zk_past_question question = {.kind = ZK_PAST_RESOLVE};
+	if (zk_when_parse(bytes_of_text(text), ret_when) < 0)
+		return false;
+	if (ret_when->kind == ZK_WHEN_LOCAL_TIME)
+		*ret_when = (struct zk_when){ZK_WHEN_TIME, local_time_to_wall(ret_when->value)};
+	return true;
+}
+
+static char *text_of_time(const char *prefix, msec_t time_ms)
+{
+	struct buf buf;
+	char *text;
+
+	buf_init(&buf, SIZE_MAX);
+	buf_append_text(&buf, prefix);
+	zk_when_format_time(&buf, time_ms);
+	text = bytes_dup(buf_bytes(&buf));
+	buf_release(&buf);
+	return text;
+}
+
+/* Prints what a time or an age stands for. A server of release 1.0.0 does not say the time. */
+static bool resolve(struct shell *shell, const char *text, struct zk_when when,
+		    struct past_answer *answer)
+{
+	const struct zk_past_question question = {.kind = ZK_PAST_RESOLVE, .when = when};
+	msec_t time_ms;
+	char *time;
+
+	if (past_ask(shell, &question, answer) != ZK_PAST_OK)
+		return false;
+	if (when.kind == ZK_WHEN_ZXID)
+		return true;
+	time_ms = when.kind == ZK_WHEN_TIME ? when.value : answer->past.time_ms;
+	time = text_of_time(", the state at ", time_ms);
+	(void)shell_fail(shell, "%s is zxid 0x%" PRIx64 "%s", text, (uint64_t)answer->past.zxid,
+			 time_ms ? time : "");
+	free(time);
+	return true;
+}
+
+int past_resolve(struct shell *shell, const char *text, zxid_t *ret_zxid)
+{
 	struct past_answer answer;
+	struct zk_when when;
 	int status = SHELL_OK;
 
-	if (zk_when_parse(bytes_of_text(when), &question.when) < 0)
+	if (!parse_when(text, &when))
 		return fail_when(shell);
-	if (question.when.kind == ZK_WHEN_LOCAL_TIME)
-		question.when =
-			(struct zk_when){ZK_WHEN_TIME, local_time_to_wall(question.when.value)};
-	if (past_ask(shell, &question, &answer) == ZK_PAST_OK)
+	if (resolve(shell, text, when, &answer))
 		*ret_zxid = answer.past.zxid;
 	else
 		status = past_fail(shell, &answer, NULL);
 	answer_release(&answer.wire);
 	return status;
+}
+
+/* A real znode of that path hides the past. */
+static bool serves_past(struct shell *shell)
+{
+	struct zk_stat stat = {.czxid = -1};
+	struct zk_request request;
+	struct answer answer;
+
+	zk_request_exists(&request, bytes_of_text(ZK_PAST_AT_PATH), false);
+	if (session_ask(shell->session, &request, &answer) == ZK_OK)
+		zk_stat_read(&answer.body, &stat);
+	answer_release(&answer);
+	return stat.czxid == 0;
+}
+
+/* If the moment is refused, the command's own request is refused too, and reports that. */
+static char *path_of_moment(struct shell *shell, const char *text)
+{
+	struct past_answer answer;
+	struct zk_when when;
+	char *path = NULL;
+
+	if (!parse_when(text, &when) || when.kind == ZK_WHEN_ZXID || !serves_past(shell))
+		return NULL;
+	if (resolve(shell, text, when, &answer))
+		path = mem_printf(ZK_PAST_AT_PATH "/0x%" PRIx64, (uint64_t)answer.past.zxid);
+	else if (when.kind == ZK_WHEN_TIME)
+		path = text_of_time(ZK_PAST_AT_PATH "/", when.value);
+	answer_release(&answer.wire);
+	return path;
+}
+
+void past_pin(struct shell *shell, const char *path, struct session_alias *ret_alias)
+{
+	const struct bytes top = bytes_of_text(ZK_PAST_AT_PATH "/");
+	char *when;
+
+	*ret_alias = (struct session_alias){.from = session_path(shell->session, path)};
+	if (!bytes_begins_with(bytes_of_text(ret_alias->from), top))
+		return;
+	when = ret_alias->from + top.size;
+	when[strcspn(when, "/")] = '\0';
+	ret_alias->to = path_of_moment(shell, when);
+	if (ret_alias->to)
+		session_set_alias(shell->session, ret_alias);
+}
+
+void past_unpin(struct shell *shell, struct session_alias *alias)
+{
+	if (alias->to)
+		session_set_alias(shell->session, NULL);
+	free(alias->from);
+	free(alias->to);
 }
 
 static void explain_path(struct shell *shell, struct bytes path)

@@ -23,8 +23,18 @@ int past_fail(struct shell *shell, const struct past_answer *answer, const char 
 /* Wait until the server has caught up with the leader, unless it is read-only. A status. */
 int past_catch_up(struct shell *shell);
 
+/* Whether the history shows no change at or below a whole path. */
+bool past_lacks(struct shell *shell, struct bytes path);
+
 /* The zxid of a WHEN, whose local time is that of this process. A status. */
-int past_resolve(struct shell *shell, const char *when, zxid_t *ret_zxid);
+int past_resolve(struct shell *shell, const char *text, zxid_t *ret_zxid);
+
+/*
+ * If the user's path is below /zookeeper/at/WHEN, resolve WHEN as past_resolve does. All requests
+ * use that zxid until past_unpin, which also takes a zeroed alias.
+ */
+void past_pin(struct shell *shell, const char *path, struct session_alias *ret_alias);
+void past_unpin(struct shell *shell, struct session_alias *alias);
 
 /* An ordinary request has failed. If its path is below /zookeeper/at, print the server's reason. */
 void past_explain(struct shell *shell, int32_t code, const char *path);

@@ -7,12 +7,14 @@
 #include "src/base/mem.h"
 #include "src/cli/revert.h"
 #include "src/zk/opcode.h"
+#include "src/zk/path.h"
 
-/* An existing znode that the revert writes. */
+/* An existing znode that the revert writes, or whose counter or mode protects new descendants. */
 struct target {
 	struct bytes path;
 	const struct revert_znode *znode;
 	bool is_settled; /* The log has shown the revert's write, or a conflict. */
+	bool is_gone;
 };
 
 struct guard {
@@ -21,12 +23,23 @@ struct guard {
 	struct target *targets; /* sorted */
 	size_t count;
 	int replaced_count;
-	bool is_over; /* The log has reached the revert's only transaction. */
+	zxid_t last_zxid; /* of the revert's only transaction, once the log has reached it */
 };
 
 static int compare_targets(const void *a, const void *b)
 {
 	return bytes_compare(((const struct target *)a)->path, ((const struct target *)b)->path);
+}
+
+static bool is_written(const struct revert_znode *znode)
+{
+	return revert_deletes(znode) || znode->data_differs || znode->acl_differs;
+}
+
+static bool protects_children(const struct revert_znode *znode)
+{
+	return znode->now.exists &&
+	       (znode->gets_numbered_child || (znode->is_private && znode->changes_below));
 }
 
 static void list_targets(struct guard *guard)
@@ -37,37 +50,78 @@ static void list_targets(struct guard *guard)
 	for (size_t i = 0; i < revert->znode_count; i++) {
 		const struct revert_znode *znode = &revert->znodes[i];
 
-		if (revert_deletes(znode) || znode->data_differs || znode->acl_differs)
+		if (is_written(znode) || protects_children(znode))
 			guard->targets[guard->count++] =
 				(struct target){.path = bytes_of_text(znode->path), .znode = znode};
 	}
 	qsort(guard->targets, guard->count, sizeof(*guard->targets), compare_targets);
 }
 
-static void examine(struct guard *guard, const struct zk_past_change *change)
+static struct target *find_unsettled(const struct guard *guard, struct bytes path)
 {
-	const struct zk_client *client =
-		client_session(session_client(guard->revert->shell->session));
-	const struct target key = {.path = change->path};
+	const struct target key = {.path = path};
 	struct target *target =
 		bsearch(&key, guard->targets, guard->count, sizeof(key), compare_targets);
 
-	if (!target || target->is_settled)
-		return;
+	return target && !target->is_settled ? target : NULL;
+}
+
+static void report(struct guard *guard, struct target *target, const char *text)
+{
+	target->is_settled = true;
+	guard->replaced_count++;
+	revert_note(guard->revert, target->znode, text);
+}
+
+static void examine_own_create(struct guard *guard, struct bytes path)
+{
+	while (path.size > 1) {
+		struct target *target;
+
+		path = zk_path_parent(path);
+		target = find_unsettled(guard, path);
+		if (target && target->is_gone)
+			report(guard, target,
+			       "another client replaced it before it got its children back; "
+			       "check its mode, and run the revert again to restore its counter");
+	}
+}
+
+/* A znode that the revert replaces gets the sequence counter that was surveyed. */
+static void examine_other_create(struct guard *guard, struct bytes path)
+{
+	struct target *target = path.size > 1 ? find_unsettled(guard, zk_path_parent(path)) : NULL;
+
+	if (target && target->znode->is_replaced)
+		report(guard, target, "another client has used its sequence counter meanwhile");
+}
+
+static void examine(struct guard *guard, const struct zk_past_change *change)
+{
+	const struct revert *revert = guard->revert;
+	const struct zk_client *client = client_session(session_client(revert->shell->session));
+	struct target *target = find_unsettled(guard, change->path);
+
 	if (change->session_id == zk_client_session_id(client)) {
-		guard->is_over = guard->revert->is_one_multi;
-		target->is_settled =
-			change->opcode != ZK_OP_SET_ACL || !target->znode->data_differs;
-	} else if (change->opcode == ZK_OP_DELETE) {
-		target->is_settled = true;
-		guard->replaced_count++;
-		revert_note(guard->revert, target->znode, guard->text);
+		if (revert->is_one_multi)
+			guard->last_zxid = change->zxid;
+		if (change->opcode == ZK_OP_CREATE)
+			examine_own_create(guard, change->path);
+		if (target)
+			target->is_settled =
+				change->opcode != ZK_OP_SET_ACL || !target->znode->data_differs;
+	} else if (change->opcode == ZK_OP_CREATE) {
+		examine_other_create(guard, change->path);
+	} else if (change->opcode == ZK_OP_DELETE && target) {
+		target->is_gone = true;
+		if (is_written(target->znode) || revert->done_count == 0)
+			report(guard, target, guard->text);
 	}
 }
 
 int revert_find_replaced(const struct revert *revert, const char *text)
 {
-	struct guard guard = {.revert = revert, .text = text};
+	struct guard guard = {.revert = revert, .text = text, .last_zxid = INT64_MAX};
 	struct zk_past_question question = {
 		.kind = ZK_PAST_LOG,
 		.path = bytes_of_text(revert->znodes->path),
@@ -86,11 +140,11 @@ int revert_find_replaced(const struct revert *revert, const char *text)
 		if (past_ask(revert->shell, &question, &answer) != ZK_PAST_OK)
 			status = past_fail(revert->shell, &answer,
 					   "Cannot look for concurrent changes");
-		for (size_t at = 0;
-		     zk_past_changes_next(&log->changes, &at, &change) && !guard.is_over;)
-			examine(&guard, &change);
+		for (size_t at = 0; zk_past_changes_next(&log->changes, &at, &change);)
+			if (change.zxid <= guard.last_zxid && zk_path_is_valid(change.path))
+				examine(&guard, &change);
 		question.cursor = log->next;
-		is_complete = log->is_complete || guard.is_over;
+		is_complete = log->is_complete || log->next.zxid > guard.last_zxid;
 		answer_release(&answer.wire);
 	}
 	free(guard.targets);

@@ -9,11 +9,27 @@ static bool restricts(const struct attrs *attrs)
 }
 
 /* A mount ignores an entry that it can't parse. */
-static struct attrs attrs_of(const struct revert_side *side)
+struct attrs revert_attrs_of(const struct revert_side *side)
 {
 	struct attrs attrs;
 
 	return attrs_parse(attrs_text_of(&side->znode.acls), &attrs) ? attrs : (struct attrs){0};
+}
+
+enum attrs_type revert_type_of(const struct revert_side *side)
+{
+	const struct attrs attrs = revert_attrs_of(side);
+
+	if (bytes_is_null(side->znode.data))
+		return ATTRS_DIR;
+	return attrs.has & ATTRS_TYPE ? attrs.type : ATTRS_FILE;
+}
+
+bool revert_is_private(const struct revert_side *side)
+{
+	const struct attrs attrs = revert_attrs_of(side);
+
+	return restricts(&attrs) && !(attrs.mode & (attrs.type == ATTRS_DIR ? S_IXOTH : S_IROTH));
 }
 
 static bool have_same_owner(const struct attrs *a, const struct attrs *b)
@@ -60,14 +76,14 @@ static mode_t granted_by(const struct attrs *other, const struct attrs *attrs)
 
 bool revert_mode_exposes(const struct revert_side *side, const struct revert_side *other)
 {
-	const struct attrs attrs = attrs_of(side), other_attrs = attrs_of(other);
+	const struct attrs attrs = revert_attrs_of(side), other_attrs = revert_attrs_of(other);
 
 	return (access_of(&attrs, &other_attrs) & ~granted_by(&other_attrs, &attrs)) != 0;
 }
 
 struct attrs revert_shared_attrs(const struct revert_znode *znode)
 {
-	const struct attrs then = attrs_of(&znode->then), now = attrs_of(&znode->now);
+	const struct attrs then = revert_attrs_of(&znode->then), now = revert_attrs_of(&znode->now);
 	bool is_like_then = !restricts(&now) || (restricts(&then) && then.type == ATTRS_DIR);
 	const struct attrs *other = is_like_then ? &now : &then;
 	struct attrs shared = is_like_then ? then : now;

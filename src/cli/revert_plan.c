@@ -2,7 +2,7 @@
  * The order of the writes:
  *
  *  1. ACLs that must change before the znode is written: see order_acl
- *  2. deletes, children first; then creates and values, parents first; then sequence counters
+ *  2. deletes, children first; then creates, values and sequence counters, parents first
  *  3. the other ACLs
  *
  * A multi can't hold a setACL, so only the second part can be one transaction.
@@ -12,62 +12,18 @@
 #include "src/base/mem.h"
 #include "src/cli/command.h"
 #include "src/cli/revert.h"
+#include "src/zk/opcode.h"
 
-enum { SEQUENCE_SIZE = 10, ADVANCE_COUNT_MAX = 100000 };
-
-static void add_step(struct revert *revert, enum revert_verb verb, const struct revert_znode *znode)
+static struct revert_step *add_step(struct revert *revert, enum revert_verb verb,
+				    const struct revert_znode *znode)
 {
 	revert->steps = mem_grow(revert->steps, revert->step_count, &revert->step_capacity,
 				 sizeof(*revert->steps));
-	revert->steps[revert->step_count++] = (struct revert_step){.verb = verb, .znode = znode};
-}
-
-/* ---- sequence counters ---- */
-
-/* The next sequential child gets this number. It counts the children that were ever created. */
-static int64_t counter_of(const struct revert_side *side)
-{
-	const struct zk_stat *stat = &side->znode.stat;
-
-	return side->exists ? ((int64_t)(uint32_t)stat->cversion + stat->num_children) / 2 : 0;
-}
-
-/* -1 if the path does not end with one. */
-static int64_t number_of(const char *path)
-{
-	const char *end = path + strlen(path);
-
-	if (end - path <= SEQUENCE_SIZE ||
-	    strspn(end - SEQUENCE_SIZE, "0123456789") < SEQUENCE_SIZE)
-		return -1;
-	return strtoll(end - SEQUENCE_SIZE, NULL, 10);
-}
-
-/*
- * The sequence counter of a re-created znode starts at 0. It would give lower numbers than its old
- * children have, and then fail forever at the first name that is taken.
- */
-static void plan_counter(const struct revert *revert, struct revert_znode *znode)
-{
-	int64_t missing = znode->next_number - counter_of(&znode->now) - znode->created_count;
-
-	if (missing > ADVANCE_COUNT_MAX) {
-		revert_note(
-			revert, znode,
-			"its sequence counter is too far behind to be restored, so new sequential "
-			"children will get lower numbers than the old ones");
-	} else if (missing > 0) {
-		znode->advance_count = missing;
-		znode->needed_perms |= ZK_PERM_CREATE | ZK_PERM_DELETE;
-	}
+	revert->steps[revert->step_count] = (struct revert_step){.verb = verb, .znode = znode};
+	return &revert->steps[revert->step_count++];
 }
 
 /* ---- ACLs ---- */
-
-static bool grants(const struct revert_side *side, int32_t perms)
-{
-	return (side->znode.perms & perms) == perms;
-}
 
 bool revert_shares_reader(const struct zk_acls *acls, const struct zk_acl *entry)
 {
@@ -102,36 +58,50 @@ static void order_acl(struct revert_znode *znode, int32_t needed)
 	const struct revert_side *then = &znode->then, *now = &znode->now;
 	bool changes_content = znode->data_differs || znode->changes_below;
 
-	znode->keeps_permissions = grants(now, needed) && !has_other_readers(now, then);
+	znode->keeps_permissions = revert_grants(now, needed) && !has_other_readers(now, then);
 	if (znode->keeps_permissions && !revert_mode_exposes(now, then))
 		return;
 	znode->sets_acl_first =
-		(needed == 0 || (grants(then, needed) && !has_other_readers(then, now))) &&
+		(needed == 0 || (revert_grants(then, needed) && !has_other_readers(then, now))) &&
 		!(changes_content && revert_mode_exposes(then, now));
 	znode->needs_temporary_acl = !znode->sets_acl_first;
 }
 
 /* ---- the plan ---- */
 
+/* The children have been planned. A znode that can't be replaced is set in place. */
+static void plan_type(struct revert_znode *znode, int32_t parent_perms)
+{
+	const int32_t perms = ZK_PERM_CREATE | ZK_PERM_DELETE;
+
+	if (!znode->type_differs || znode->keeps_child || (parent_perms & perms) != perms ||
+	    !revert_grants(&znode->now, znode->needed_perms & ZK_PERM_DELETE))
+		return;
+	znode->is_replaced = true;
+	znode->data_differs = znode->acl_differs = false;
+	znode->needed_perms &= ~ZK_PERM_DELETE;
+}
+
 /* Children come first, so a znode that must stay keeps all znodes above it. */
 static void tell_parents(struct revert *revert)
 {
 	for (size_t i = revert->znode_count; i-- > 1;) {
-		const struct revert_znode *znode = &revert->znodes[i];
+		struct revert_znode *znode = &revert->znodes[i];
 		struct revert_znode *parent = &revert->znodes[znode->parent];
-		int64_t number = number_of(znode->path);
 
-		if (znode->now.exists && znode->is_left && revert_deletes(parent)) {
+		plan_type(znode, parent->now.znode.perms);
+		parent->keeps_child |= znode->now.exists && !revert_deletes(znode);
+		parent->keeps_content |= znode->keeps_content;
+		if (parent->keeps_child && revert_deletes(parent)) {
 			revert_note(revert, parent,
 				    "is not removed, because a znode below it stays");
 			parent->is_left = true;
 		}
-		if (znode->then.exists && number >= parent->next_number &&
-		    number < counter_of(&parent->then))
-			parent->next_number = number + 1;
 		if (revert_creates(znode)) {
 			parent->needed_perms |= ZK_PERM_CREATE;
 			parent->created_count++;
+			parent->first_created = i;
+			parent->gets_numbered_child |= revert_is_numbered(znode);
 		}
 		if (revert_deletes(znode))
 			parent->needed_perms |= ZK_PERM_DELETE;
@@ -139,6 +109,7 @@ static void tell_parents(struct revert *revert)
 					 znode->data_differs || znode->acl_differs ||
 					 znode->changes_below;
 	}
+	plan_type(revert->znodes, revert->parent_perms);
 }
 
 static void check_permissions(struct revert *revert, struct revert_znode *znode)
@@ -150,18 +121,57 @@ static void check_permissions(struct revert *revert, struct revert_znode *znode)
 			      "its old ACL has password hashes, which you may not see without the "
 			      "admin permission");
 	if (revert_creates(znode)) {
-		znode->needs_temporary_acl = !grants(&znode->then, needed);
+		znode->needs_temporary_acl = !revert_grants(&znode->then, needed);
 		return;
 	}
-	if (znode->acl_differs && !grants(&znode->now, ZK_PERM_ADMIN))
+	if (znode->acl_differs && znode->is_private && znode->keeps_content &&
+	    revert_mode_exposes(&znode->then, &znode->now))
+		revert_warn(revert, znode,
+			    "gets a wider mode, so more local users can reach the files that stay");
+	if (znode->was_more_private && znode->changes_below)
+		revert_warn(
+			revert, znode,
+			"had a stricter mode, so more local users can reach the restored files");
+	if (znode->acl_differs && !revert_grants(&znode->now, ZK_PERM_ADMIN))
 		revert_object(revert, znode, "you may not change its ACL");
 	if (znode->acl_differs)
 		order_acl(znode, needed);
-	else if (!grants(&znode->now, needed))
+	else if (!revert_grants(&znode->now, needed))
 		revert_object(revert, znode,
 			      needed & ~znode->now.znode.perms & ZK_PERM_WRITE
 				      ? "you may not write it"
 				      : "you may not create or delete its children");
+}
+
+/* No other client may create a child between the create of a znode and these steps. */
+static void add_counter_steps(struct revert *revert, const struct revert_znode *znode)
+{
+	enum { CHILD_COUNT_MAX = 10 };
+	int32_t left = znode->raise_to > 0 ? 1 : znode->advance_count;
+
+	while (left > 0) {
+		struct revert_step *step = add_step(revert, REVERT_ADVANCE, znode);
+
+		step->child_count = left < CHILD_COUNT_MAX ? left : CHILD_COUNT_MAX;
+		step->is_joined = revert_creates(znode);
+		left -= step->child_count;
+	}
+}
+
+/* The leader removes an empty container that has had a child, so its first one comes with it. */
+static void add_writes(struct revert *revert, struct revert_znode *znode)
+{
+	for (bool is_joined = false; !znode->has_steps; is_joined = true) {
+		znode->has_steps = true;
+		if (revert_creates(znode))
+			add_step(revert, REVERT_CREATE, znode)->is_joined = is_joined;
+		if (znode->data_differs)
+			add_step(revert, REVERT_SET, znode);
+		add_counter_steps(revert, znode);
+		if (znode->then.znode.flags != ZK_CONTAINER || znode->first_created == 0)
+			return;
+		znode = &revert->znodes[znode->first_created];
+	}
 }
 
 static void add_steps(struct revert *revert)
@@ -181,15 +191,22 @@ static void add_steps(struct revert *revert)
 	for (znode = end; znode > first; znode--)
 		if (revert_deletes(znode - 1))
 			add_step(revert, REVERT_DELETE, znode - 1);
-	for (znode = first; znode < end; znode++)
-		if (revert_creates(znode) || znode->data_differs)
-			add_step(revert, znode->data_differs ? REVERT_SET : REVERT_CREATE, znode);
-	for (znode = first; znode < end; znode++)
-		for (int64_t i = 0; i < znode->advance_count; i++)
-			add_step(revert, REVERT_ADVANCE, znode);
+	for (size_t i = 0; i < revert->znode_count; i++)
+		add_writes(revert, &revert->znodes[i]);
 	for (znode = first; znode < end; znode++)
 		if (znode->needs_temporary_acl || (znode->acl_differs && !znode->sets_acl_first))
 			add_step(revert, REVERT_SET_ACL, znode);
+}
+
+/* Other clients can take numbers between two transactions. */
+static void plan_for_split(struct revert *revert)
+{
+	for (size_t i = 0; i < revert->znode_count; i++) {
+		revert_plan_early_counter(revert, &revert->znodes[i]);
+		revert->znodes[i].has_steps = false;
+	}
+	revert->step_count = 0;
+	add_steps(revert);
 }
 
 int revert_plan(struct revert *revert)
@@ -197,7 +214,7 @@ int revert_plan(struct revert *revert)
 	if (revert->obstacle_count == 0) {
 		tell_parents(revert);
 		for (size_t i = 0; i < revert->znode_count; i++) {
-			plan_counter(revert, &revert->znodes[i]);
+			revert_plan_counter(revert, &revert->znodes[i]);
 			check_permissions(revert, &revert->znodes[i]);
 		}
 	}
@@ -205,5 +222,7 @@ int revert_plan(struct revert *revert)
 		return shell_fail(revert->shell, "Nothing was changed, because of %zu obstacle%s",
 				  revert->obstacle_count, revert->obstacle_count > 1 ? "s" : "");
 	add_steps(revert);
+	if (revert_may_be_split(revert))
+		plan_for_split(revert);
 	return SHELL_OK;
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "src/base/mem.h"
+#include "src/cli/command.h"
 #include "src/cli/revert.h"
 #include "src/zk/opcode.h"
 #include "src/zk/path.h"
@@ -30,12 +31,36 @@ void revert_object(struct revert *revert, const struct revert_znode *znode, cons
 		revert_note(revert, znode, text);
 }
 
+void revert_warn(struct revert *revert, const struct revert_znode *znode, const char *text)
+{
+	char *whole = mem_printf("%s; --force accepts that", text);
+
+	if (revert->is_forced)
+		revert_note(revert, znode, text);
+	else
+		revert_object(revert, znode, whole);
+	free(whole);
+}
+
+static bool is_excluded(const struct revert *revert, const char *path)
+{
+	for (char **excluded = revert->excluded; *excluded; excluded++)
+		if (strcmp(*excluded, path) == 0)
+			return true;
+	return false;
+}
+
 static void add(struct revert *revert, char *path, size_t parent, bool was_there, bool is_there)
 {
 	revert->znodes = mem_grow(revert->znodes, revert->znode_count, &revert->znode_capacity,
 				  sizeof(*revert->znodes));
 	revert->znodes[revert->znode_count++] = (struct revert_znode){
-		.path = path, .parent = parent, .then.exists = was_there, .now.exists = is_there};
+		.path = path,
+		.parent = parent,
+		.then.exists = was_there,
+		.now.exists = is_there,
+		.is_left = is_excluded(revert, path),
+	};
 }
 
 /* ---- children ---- */
@@ -72,7 +97,8 @@ static void add_children(struct revert *revert, size_t index)
 						  : bytes_compare(*old, *new);
 		char *path = zk_path_join(parent, order <= 0 ? *old : *new);
 
-		if (zk_path_is_system(bytes_of_text(path)))
+		if (zk_path_is_system(bytes_of_text(path)) ||
+		    (revert->is_missing_only && order > 0))
 			free(path);
 		else
 			add(revert, path, index, order <= 0, order >= 0);
@@ -114,6 +140,14 @@ static bool are_acls_equal(const struct zk_past_znode *then, const struct zk_pas
 	return memcmp(old, new, stamp) == 0 && memcmp(old + rest, new + rest, size - rest) == 0;
 }
 
+/* A client that sets null data, or replaces it, has not replaced a file with a directory. */
+static bool has_other_type(const struct revert_znode *znode)
+{
+	return revert_type_of(&znode->then) != revert_type_of(&znode->now) &&
+	       (znode->then.znode.stat.czxid != znode->now.znode.stat.czxid ||
+		revert_attrs_of(&znode->then).type != revert_attrs_of(&znode->now).type);
+}
+
 static void compare(const struct revert *revert, struct revert_znode *znode)
 {
 	const struct zk_past_znode *then = &znode->then.znode, *now = &znode->now.znode;
@@ -127,6 +161,27 @@ static void compare(const struct revert *revert, struct revert_znode *znode)
 		revert_note(revert, znode,
 			    "was another kind of znode (persistent, container or TTL); "
 			    "it keeps its present kind");
+	else
+		znode->type_differs = has_other_type(znode);
+}
+
+/* With --missing, an existing znode only gets children back. A child would hide a mount's file. */
+static void judge_kept(const struct revert *revert, struct revert_znode *znode)
+{
+	const struct zk_past_znode *then = &znode->then.znode, *now = &znode->now.znode;
+
+	znode->was_more_private =
+		revert_is_private(&znode->then) && revert_mode_exposes(&znode->now, &znode->then);
+	if (then->stat.czxid == now->stat.czxid)
+		return;
+	znode->is_left = (revert_attrs_of(&znode->now).has & ATTRS_TYPE) &&
+			 revert_type_of(&znode->now) != ATTRS_DIR &&
+			 revert_type_of(&znode->then) == ATTRS_DIR;
+	if (znode->is_left)
+		revert_note(revert, znode,
+			    "is no longer a directory, so nothing is restored below it");
+	else if (!bytes_equal(then->data, now->data))
+		revert_note(revert, znode, "was created again, and keeps its new value");
 }
 
 static void judge(const struct revert *revert, struct revert_znode *znode)
@@ -134,11 +189,16 @@ static void judge(const struct revert *revert, struct revert_znode *znode)
 	bool is_same = znode->then.exists && znode->now.exists &&
 		       znode->then.znode.stat.czxid == znode->now.znode.stat.czxid;
 
-	if (is_ephemeral(&znode->then) && !is_same) {
+	if (is_ephemeral(&znode->now) && is_same) {
+		revert_note(revert, znode, "is ephemeral, and keeps its value");
+		znode->is_left = true;
+		return;
+	}
+	if (is_ephemeral(&znode->then)) {
 		revert_note(revert, znode, "was ephemeral, and is not brought back");
 		znode->then.exists = false;
 	}
-	if (is_ephemeral(&znode->now) && !is_same) {
+	if (is_ephemeral(&znode->now)) {
 		revert_note(
 			revert, znode,
 			znode->then.exists
@@ -148,7 +208,13 @@ static void judge(const struct revert *revert, struct revert_znode *znode)
 		return;
 	}
 	znode->has_masked_acl = znode->then.exists && has_masked_entry(&znode->then.znode.acls);
-	if (znode->then.exists && znode->now.exists)
+	znode->is_left = revert->is_missing_only && !znode->then.exists;
+	if (!znode->then.exists || !znode->now.exists)
+		return;
+	znode->is_private = revert_is_private(&znode->now);
+	if (revert->is_missing_only)
+		judge_kept(revert, znode);
+	else
 		compare(revert, znode);
 }
 
@@ -161,7 +227,8 @@ static void begin_side(struct revert *revert, const struct revert_znode *znode, 
 		.kind = ZK_PAST_ZNODE,
 		.when = {ZK_WHEN_ZXID, zxid},
 		.path = bytes_of_text(znode->path),
-		.parts = ZK_PAST_DATA | ZK_PAST_ACL | ZK_PAST_CHILDREN,
+		.parts = ZK_PAST_DATA | ZK_PAST_ACL | ZK_PAST_CHILDREN |
+			 (zxid == revert->then_zxid ? ZK_PAST_COUNTER : 0),
 	};
 
 	past_begin(revert->shell, &question, answer);
@@ -170,6 +237,8 @@ static void begin_side(struct revert *revert, const struct revert_znode *znode, 
 static void begin(struct revert *revert, const struct revert_znode *znode, struct reading *reading)
 {
 	reading->then.wire = reading->now.wire = (struct answer){.is_done = true};
+	if (znode->is_left)
+		return;
 	if (znode->then.exists)
 		begin_side(revert, znode, revert->then_zxid, &reading->then);
 	if (znode->now.exists)
@@ -213,6 +282,7 @@ static int take(struct revert *revert, size_t index, struct reading *reading)
 
 	if (status == SHELL_OK)
 		status = take_side(revert, znode, &znode->now, &reading->now);
+	znode->keeps_content = znode->is_left && znode->now.exists;
 	if (status == SHELL_OK && !znode->is_left)
 		judge(revert, znode);
 	if (status != SHELL_OK || znode->is_left)
@@ -237,6 +307,33 @@ static void end(struct revert *revert, struct reading *reading)
 	answer_release(&reading->now.wire);
 }
 
+/* Nothing is permitted above the user's root, or in a parent that can't be read. */
+static void read_parent_perms(struct revert *revert, struct bytes path)
+{
+	struct zk_past_question question = {.kind = ZK_PAST_ZNODE,
+					    .when = {ZK_WHEN_ZXID, revert->now_zxid}};
+	struct past_answer answer;
+
+	if (bytes_equal_text(session_path_inside(revert->shell->session, path), "/"))
+		return;
+	question.path = zk_path_parent(path);
+	if (past_ask(revert->shell, &question, &answer) == ZK_PAST_OK)
+		revert->parent_perms = answer.past.znode.perms;
+	answer_release(&answer.wire);
+}
+
+/* A mistyped exclusion would revert what it was meant to protect. */
+static void check_exclusion(struct revert *revert, char *path)
+{
+	for (size_t i = 0; i < revert->znode_count; i++)
+		if (strcmp(path, revert->znodes[i].path) == 0)
+			return;
+	if (!command_exists(revert->shell, bytes_of_text(path)) &&
+	    past_lacks(revert->shell, bytes_of_text(path)))
+		revert_warn(revert, &(struct revert_znode){.path = path},
+			    "is excluded, but was not found");
+}
+
 int revert_survey(struct revert *revert, const char *whole_path)
 {
 	struct reading *readings = mem_alloc(AHEAD * sizeof(*readings));
@@ -253,5 +350,9 @@ int revert_survey(struct revert *revert, const char *whole_path)
 	for (; done < begun; done++)
 		end(revert, &readings[done % AHEAD]);
 	free(readings);
+	for (char **excluded = revert->excluded; status == SHELL_OK && *excluded; excluded++)
+		check_exclusion(revert, *excluded);
+	if (status == SHELL_OK && revert->znodes->type_differs)
+		read_parent_perms(revert, bytes_of_text(whole_path));
 	return status;
 }

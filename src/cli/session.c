@@ -15,6 +15,7 @@ struct session {
 	struct client *client;
 	struct session_options options;
 	char *chroot;
+	const struct session_alias *alias;
 	size_t server_count;
 	char *reason;
 };
@@ -23,8 +24,21 @@ struct session {
 
 char *session_path(const struct session *session, const char *path)
 {
-	return mem_printf("%s%s", session->chroot,
-			  *session->chroot && strcmp(path, "/") == 0 ? "" : path);
+	const struct session_alias *alias = session->alias;
+	char *whole = mem_printf("%s%s", session->chroot,
+				 *session->chroot && strcmp(path, "/") == 0 ? "" : path);
+	char *replaced;
+
+	if (!alias || !zk_path_is_within(bytes_of_text(whole), bytes_of_text(alias->from)))
+		return whole;
+	replaced = mem_printf("%s%s", alias->to, whole + strlen(alias->from));
+	free(whole);
+	return replaced;
+}
+
+void session_set_alias(struct session *session, const struct session_alias *alias)
+{
+	session->alias = alias;
 }
 
 struct bytes session_path_inside(const struct session *session, struct bytes path)
@@ -330,6 +344,14 @@ int32_t session_ask(struct session *session, struct zk_request *request, struct 
 {
 	session_begin(session, request, answer);
 	return session_wait(session, answer);
+}
+
+int32_t session_wait_multi(struct session *session, struct answer *answer, size_t *ret_part)
+{
+	*ret_part = 0;
+	if (session_wait(session, answer) == ZK_OK && !answer->is_resolved)
+		answer->code = zk_multi_reply_error(answer->body, ret_part);
+	return answer->code;
 }
 
 void session_abandon(struct session *session, struct answer *answer)

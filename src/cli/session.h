@@ -58,6 +58,12 @@ struct client *session_client(const struct session *session);
 char *session_path(const struct session *session, const char *path);
 struct bytes session_path_inside(const struct session *session, struct bytes path);
 
+/* session_path replaces this beginning of whole paths. The caller keeps the alias; NULL ends it. */
+struct session_alias {
+	char *from, *to;
+};
+void session_set_alias(struct session *session, const struct session_alias *alias);
+
 /*
  * Wait until it is connected: true; or until the time is over, or, unless it is patient, every
  * server was tried once.
@@ -86,6 +92,8 @@ struct answer {
 void session_begin(struct session *session, struct zk_request *request, struct answer *answer);
 int32_t session_wait(struct session *session, struct answer *answer);
 int32_t session_ask(struct session *session, struct zk_request *request, struct answer *answer);
+/* session_wait for a multi: returns the code and the index of the part that has failed. */
+int32_t session_wait_multi(struct session *session, struct answer *answer, size_t *ret_part);
 /* Nobody waits for it any more. */
 void session_abandon(struct session *session, struct answer *answer);
 void answer_release(struct answer *answer);

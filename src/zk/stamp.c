@@ -37,19 +37,19 @@ uint64_t zk_stamp_ahead(struct bytes path, size_t size, int32_t version, size_t 
 	return hash(state_ahead(size, version), (int32_t)child_count, (int32_t)child_count, path);
 }
 
-static bool was_foreseen(uint64_t stamp, struct bytes path, const struct zk_stat *stat, bool is_dir)
+uint64_t zk_stamp_foresee(struct bytes path, const struct zk_stat *stat, bool is_dir)
 {
-	return stamp == hash(state_ahead((size_t)stat->data_length, stat->version),
-			     is_dir ? stat->cversion : 0, is_dir ? stat->num_children : 0, path);
+	return hash(state_ahead((size_t)stat->data_length, stat->version),
+		    is_dir ? stat->cversion : 0, is_dir ? stat->num_children : 0, path);
 }
 
 bool zk_stamp_holds(uint64_t stamp, struct bytes path, const struct zk_stat *stat, bool is_dir)
 {
 	return stamp == stamp_of(stat, is_dir, 0) || stamp == zk_stamp_of(stat, is_dir) ||
-	       was_foreseen(stamp, path, stat, is_dir) ||
+	       stamp == zk_stamp_foresee(path, stat, is_dir) ||
 	       (path.size > SEQUENCE_SIZE &&
-		was_foreseen(stamp, bytes_of(path.data, bytes_size(path) - SEQUENCE_SIZE), stat,
-			     is_dir));
+		stamp == zk_stamp_foresee(bytes_of(path.data, bytes_size(path) - SEQUENCE_SIZE),
+					  stat, is_dir));
 }
 
 size_t zk_stamp_find(const struct zk_acls *acls)

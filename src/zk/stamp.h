@@ -13,6 +13,8 @@
 uint64_t zk_stamp_of(const struct zk_stat *stat, bool is_dir);
 /* For a znode that a write is about to give that size, version and number of new children. */
 uint64_t zk_stamp_ahead(struct bytes path, size_t size, int32_t version, size_t child_count);
+/* For a new znode that is about to get the size, cversion and number of children in the Stat. */
+uint64_t zk_stamp_foresee(struct bytes path, const struct zk_stat *stat, bool is_dir);
 /* Whether the znode has not changed since it was stamped. */
 bool zk_stamp_holds(uint64_t stamp, struct bytes path, const struct zk_stat *stat, bool is_dir);
 

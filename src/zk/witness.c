@@ -37,6 +37,19 @@ char *notice_path(struct bytes parent, const struct witness *notice)
 	return path_with(parent.size > 1 ? parent : bytes_of("", 0), notice, notice_suffix);
 }
 
+void notice_build(struct zk_request *request, struct bytes parent, const struct witness *notice)
+{
+	char *path = notice_path(parent, notice);
+	const struct zk_acls open = zk_acls_open();
+
+	zk_request_multi_begin(request);
+	zk_request_multi_create(request, bytes_of_text(path), bytes_of("", 0), &open, 0);
+	zk_request_multi_delete(request, bytes_of_text(path), -1);
+	zk_request_multi_end(request);
+	request->intent = ZK_INTENT_AGAIN;
+	free(path);
+}
+
 static uint64_t number_at(const char *digits)
 {
 	char text[NUMBER_SIZE + 1] = "";

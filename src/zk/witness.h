@@ -5,6 +5,7 @@
 #include <stdint.h>
 
 #include "src/base/bytes.h"
+#include "src/zk/client_request.h"
 #include "src/zk/record.h"
 
 /*
@@ -40,8 +41,14 @@ bool witness_is_shown_by(const struct zk_stat *stat);
  * A notice is the same kind of child, with the number 2147483646. It reports that the stored
  * attributes of a znode have changed (fs/core/attr_store.h), and has the hash of that znode's path.
  * Its parent is that znode or, where that is not possible, the znode's parent.
+ *
+ * NOTICE_OF_REMOVAL in place of the session says that the mode was removed on purpose, so a mount
+ * need not keep the znode private.
  */
+#define NOTICE_OF_REMOVAL UINT64_MAX
 char *notice_path(struct bytes parent, const struct witness *notice);
+/* The multi that creates and deletes it. */
+void notice_build(struct zk_request *request, struct bytes parent, const struct witness *notice);
 bool notice_parse(struct bytes path, struct witness *ret_notice);
 
 #endif
