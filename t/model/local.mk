@@ -34,7 +34,8 @@ EXTRA_DIST += \
 	%D%/steps/outages.py \
 	%D%/steps/paths.py \
 	%D%/steps/races.py \
-	%D%/steps/storms.py
+	%D%/steps/storms.py \
+	%D%/steps/undo.py
 
 # make mutant MUTANT=PATH links a zkfs at PATH in which PATH.c replaces one file of fs/. It needs a
 # finished build, and changes nothing in it, because other tests may be running.

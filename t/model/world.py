@@ -24,7 +24,8 @@ class World:
         self.mounts, self.daemons = [], []
         self.users = {}     # by (mount number, uid)
         self.held = {}      # by (mount number, uid, slot)
-        self.moments = []   # zxids to revert to
+        self.moments = []   # zxids to revert to, with their trees
+        self.numbers = {}   # the highest sequence number that each path has given
 
     # ---- life
 
@@ -156,14 +157,14 @@ class World:
             held.values.add(content_of(self.tree, path))
 
     @contextlib.contextmanager
-    def foreign_change(self, is_rename=False):
+    def foreign_change(self, is_rename=False, has_notices=False):
         """The body changes znodes directly. The local file system then takes over the result."""
         before = judges.check_server(self)
         yield before
         after = self.znodes.read()
         kept = {path for path in {*before} & {*after}
                 if before[path].stat.czxid == after[path].stat.czxid}
-        for path in kept:
+        for path in () if has_notices else kept:
             if before[path].stat.aversion != after[path].stat.aversion and allow("unreported ACL"):
                 for mount in self.mounts:
                     mount.unreported.add(path)

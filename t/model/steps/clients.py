@@ -7,7 +7,7 @@ from differences import allow
 from expect import PATIENCE_SECONDS, expect, expect_among, expect_none, require
 from pick import step
 from processes import expect_no_crash, product_environment
-from setups import LOGIN, SUPER_LOGIN
+from setups import LOGIN
 from trees import DIR, FILE, LINK, USERS, difference, parent_of
 
 
@@ -23,6 +23,7 @@ def zkcli(world, *words, login=LOGIN, statuses=(0,)):
                           timeout=PATIENCE_SECONDS)
     expect_no_crash("zkcli", done.stderr)
     expect(done.returncode in statuses, f"zkcli {words[0]} succeeds", done.stderr)
+    return done
 
 
 @step(4, lambda pick: (pick.path(FILE, LINK), pick.value(), pick.among("kazoo", "zkcli")))
@@ -152,47 +153,3 @@ def zkcli_set_acl(world, path, *flags):
     with world.foreign_change():
         zkcli(world, "setAcl", *flags, world.znodes.full(path), acl)
     expect_none(difference(tree, world.tree), "zkcli setAcl keeps the attributes")
-
-
-@step(2)
-def note_moment(world):
-    require(not world.servers.kind.is_apache)
-    world.moments.append(world.znodes.last_zxid())
-
-
-def close_retyped(world):
-    znodes = world.znodes.read()
-    for held in list(world.held.values()):
-        is_file = held.kind == FILE and not held.fate and held.path in znodes
-        if is_file and znodes[held.path].entry.kind != FILE and allow("retyped file"):
-            world.reconnect(held.mount)
-            lockstep.discard(world, held)
-
-
-@step(3, lambda pick: (pick.among("", pick.likely()), pick.among(1, 1, 2, 3)))
-def revert(world, path, age):
-    """The mounts must follow whatever the revert does; its own result is not judged."""
-    require(age <= len(world.moments))
-    with world.foreign_change() as before:
-        zkcli(world, "revert", world.znodes.full(path), hex(world.moments[-age]), statuses=(0, 1))
-        close_retyped(world)
-        for name, new in world.znodes.read().items():
-            old = before.get(name, new)
-            if new.entry.kind == DIR and new.stat.dataLength and allow("data of a directory"):
-                world.znodes.zk.set(world.znodes.full(name), None)
-            is_in_place = old.stat.czxid == new.stat.czxid
-            if is_in_place and old.entry.kind == DIR != new.entry.kind:
-                allow("stays a directory")
-                replace_znode(world, name, new.entry.value)
-            elif is_in_place and (old.entry.kind, new.entry.kind) == (FILE, LINK):
-                allow("link by setACL")
-                world.znodes.zk.set(world.znodes.full(name), new.entry.value)
-            elif old.has_mode and not new.has_mode and allow("kept attributes"):
-                world.znodes.store_attributes(name, new.entry)
-
-
-@step(0.3, lambda pick: [pick.path()])
-def erase(world, path):
-    require(not world.servers.kind.is_apache and not world.servers.kind.is_embedded)
-    zkcli(world, "erase", world.znodes.full(path), login=SUPER_LOGIN)
-    judges.check_server(world)

@@ -1,0 +1,115 @@
+"""zkcli revert and erase, and the sequence numbers that a revert must not repeat."""
+import re
+
+import judges
+import lockstep
+from differences import allow
+from expect import expect, expect_none, require
+from pick import step
+from setups import SUPER_LOGIN
+from steps.clients import kind_of, replace_znode, zkcli
+from trees import DIR, FILE, LINK, difference
+from znodes import tree_of
+
+REFUSALS = re.compile("revert the parent|nothing to bring back|history was erased|"
+                      "had a stricter mode|gets a wider mode|zxid is too old")
+LEFT_ALONE = re.compile("history was erased|is not removed, because|no longer a directory")
+
+
+def counter_of(stat):
+    return (stat.cversion + stat.numChildren) // 2
+
+
+def within(tree, top):
+    return {path: entry for path, entry in tree.items() if f"{path}/".startswith(f"{top}/")}
+
+
+def note_number(world, path, number):
+    world.numbers[path] = max(world.numbers.get(path, -1), number)
+
+
+@step(2)
+def note_moment(world):
+    require(not world.servers.kind.is_apache)
+    znodes = world.znodes.read()
+    world.moments.append((world.znodes.last_zxid(), tree_of(znodes)))
+    for path, znode in znodes.items():
+        note_number(world, path, counter_of(znode.stat) - 1)
+
+
+@step(2, lambda pick: [pick.path(DIR)])
+def take_number(world, path):
+    require(kind_of(world, path) == DIR)
+    with world.foreign_change():
+        child = world.znodes.zk.create(world.znodes.full(f"{path}/n-"), sequence=True)
+        world.znodes.zk.delete(child)
+    note_number(world, path, int(child[-10:]))
+
+
+def judge_numbers(world, before, after):
+    for path in {*after} & {*world.numbers}:
+        if path not in before or before[path].stat.czxid != after[path].stat.czxid:
+            expect(counter_of(after[path].stat) > world.numbers[path],
+                   "a revert gives no sequence number twice", path)
+
+
+def judge_tree(path, flags, old, before, after):
+    if flags:
+        kept = {name for name in {*before} & {*after}
+                if before[name].stat.mzxid == after[name].stat.mzxid}
+        expect_none({*before} - kept, "revert --missing changes no existing znode")
+        expect_none({*after} ^ {*before, *within(old, path)},
+                    "revert --missing restores the deleted znodes")
+    else:
+        expect_none(difference(within(old, path), within(tree_of(after), path)),
+                    "a revert restores the subtree")
+
+
+def close_retyped(world, znodes):
+    for held in list(world.held.values()):
+        is_file = held.kind == FILE and not held.fate and held.path in znodes
+        if is_file and znodes[held.path].entry.kind != FILE and allow("retyped file"):
+            world.reconnect(held.mount)
+            lockstep.discard(world, held)
+
+
+def settle(world, name, old, new):
+    """Ends the states that the local file system cannot have."""
+    if new.entry.kind == DIR and new.stat.dataLength and allow("data of a directory"):
+        world.znodes.zk.set(world.znodes.full(name), None)
+    if old.stat.czxid != new.stat.czxid:
+        return
+    if old.entry.kind == DIR != new.entry.kind and allow("stays a directory"):
+        replace_znode(world, name, new.entry.value)
+    elif (old.entry.kind, new.entry.kind) == (FILE, LINK) and allow("link by setACL"):
+        expect(new.stat.numChildren, "only a locked file becomes a link in place", name)
+        world.znodes.zk.set(world.znodes.full(name), new.entry.value)
+    elif old.has_mode and not new.has_mode and allow("kept attributes"):
+        world.znodes.store_attributes(name, new.entry)
+        for mount in world.mounts:
+            mount.unreported.add(name)
+
+
+@step(4, lambda pick: (pick.among("", pick.likely()), pick.among(1, 1, 2, 3),
+                       *pick.among([], [], ["--missing"])))
+def revert(world, path, age, *flags):
+    require(age <= len(world.moments))
+    zxid, old = world.moments[-age]
+    with world.foreign_change(has_notices=True) as before:
+        done = zkcli(world, "revert", *flags, world.znodes.full(path), hex(zxid), statuses=(0, 1))
+        after = world.znodes.read()
+        judge_numbers(world, before, after)
+        if done.returncode:
+            expect(REFUSALS.search(done.stderr), "a revert fails only for a reason", done.stderr)
+        elif not LEFT_ALONE.search(done.stderr):
+            judge_tree(path, flags, old, before, after)
+        close_retyped(world, after)
+        for name, new in after.items():
+            settle(world, name, before.get(name, new), new)
+
+
+@step(0.3, lambda pick: [pick.path()])
+def erase(world, path):
+    require(not world.servers.kind.is_apache and not world.servers.kind.is_embedded)
+    zkcli(world, "erase", world.znodes.full(path), login=SUPER_LOGIN)
+    judges.check_server(world)
