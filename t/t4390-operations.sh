@@ -84,7 +84,12 @@ test_expect_success 'Undo a mistake' '
 	all_have /app/config good 1 2 3 &&
 	super_cli getAcl /app/config >out &&
 	test_grep 127.0.0.1 out &&
-	follow "Undo a mistake" 3 &&
+	super_cli delete /app/config &&
+	super_cli create /app/offsets busy &&
+	run_example "Undo a mistake" 3 &&
+	all_have /app/config good 1 2 3 &&
+	all_have /app/offsets busy 1 2 3 &&
+	follow "Undo a mistake" 4 &&
 	zkfsd --verify backup/before-mistake >out &&
 	test_grep "$moment" out
 '
