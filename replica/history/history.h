@@ -60,13 +60,29 @@ enum history_origin {
 	HISTORY_LOST,     /* A file was damaged or missing, or could not be written in time. */
 };
 
-/* The tree is known after each zxid from first_zxid to last_zxid, and from first_ms on. */
+/*
+ * The server missed the changes after from_zxid, up to and including to_zxid. It knows the tree at
+ * both of these zxids, and at no moment between them.
+ */
+struct history_gap {
+	zxid_t from_zxid;
+	zxid_t to_zxid;
+	msec_t from_ms; /* of the last change before the gap */
+	msec_t to_ms;
+};
+
+/* One gap more removes the history before the oldest. */
+enum { HISTORY_GAP_COUNT_MAX = 8 };
+
+/* The tree is known from first_zxid and first_ms to last_zxid, except in the gaps. */
 struct history_span {
 	zxid_t first_zxid;
 	zxid_t last_zxid; /* This is the last transaction that was applied. */
 	msec_t first_ms;  /* wall clock */
 	enum history_origin origin;
-	uint64_t size; /* of the files */
+	uint64_t size;                                  /* of the files */
+	struct history_gap gaps[HISTORY_GAP_COUNT_MAX]; /* oldest first */
+	size_t gap_count;
 };
 
 /* -ERANGE: there is no span at present, as during a SNAP or on a full disk. */
@@ -126,12 +142,16 @@ struct history_place {
 	uint32_t index;
 };
 
+/* Why a session ended. Release 1.0.0 did not record that. The numbers are stored. */
+enum history_session_end { HISTORY_SESSION_ENDED, HISTORY_SESSION_CLOSED, HISTORY_SESSION_EXPIRED };
+
 /* What a transaction did to one znode. The upkeep of quota statistics is not listed. */
 struct history_change {
 	struct history_place place;
 	msec_t time_ms;
 	int32_t opcode;   /* ZK_OP_CREATE, ZK_OP_DELETE, ZK_OP_SET_DATA or ZK_OP_SET_ACL */
 	int32_t txn_type; /* such as ZK_OP_MULTI, ZK_OP_CLOSE_SESSION or ZK_OP_RECONFIG */
+	enum history_session_end session_end; /* if txn_type is ZK_OP_CLOSE_SESSION */
 	struct bytes path;
 	zxid_t czxid;
 	int32_t size;        /* of the value after the change, or of the one that was deleted */
@@ -157,8 +177,9 @@ struct history_query {
 
 /*
  * HISTORY_END: forward, every change that was applied before the call has been returned; backward,
- * the beginning of the span is reached. HISTORY_PAUSED: the budget is used up.
- * Forward, a place at or before the span's first zxid gives -ERANGE.
+ * the beginning of the span or a gap is reached. HISTORY_PAUSED: the budget is used up.
+ * Forward, a place at or before the span's first zxid gives -ERANGE, and so does reaching a gap.
+ * A query that starts on the other side of a gap lists the changes there.
  */
 enum { HISTORY_END, HISTORY_CHANGE, HISTORY_PAUSED };
 int history_next_change(struct history_reader *reader, struct history_query *query,
