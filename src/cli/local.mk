@@ -7,6 +7,7 @@ src_cli_libcli_a_SOURCES = \
 	%D%/command_config.c \
 	%D%/command_digest.c \
 	%D%/command_ensemble.c \
+	%D%/command_erase.c \
 	%D%/command_help.c \
 	%D%/command_log.c \
 	%D%/command_quota.c \
