@@ -23,6 +23,7 @@ src_cli_libcli_a_SOURCES = \
 	%D%/input.c %D%/input.h \
 	%D%/messages.c %D%/messages.h \
 	%D%/past.c %D%/past.h \
+	%D%/past_log.c %D%/past_log.h \
 	%D%/revert.h %D%/revert_counter.c %D%/revert_guard.c %D%/revert_mode.c %D%/revert_plan.c \
 	%D%/revert_replan.c %D%/revert_request.c %D%/revert_send.c %D%/revert_survey.c \
 	%D%/session.c %D%/session.h \
