@@ -57,6 +57,8 @@ static void write_row(const struct zk_past_change *change, struct buf *html)
 		buf_append_text(html, "the server");
 	write_known(html, "from", change->address);
 	write_known(html, "as", change->ids);
+	if (change->session_end != ZK_PAST_NO_SESSION_END)
+		buf_printf(html, " (%s)", zk_past_session_end_text(change->session_end));
 	buf_append_text(html, "\n");
 }
 
@@ -94,7 +96,9 @@ void page_write_history(const struct admin_view *view, struct bytes path, struct
 		buf_append_text(html, "<p class=dim>");
 		html_text(html, answer->message);
 		buf_append_text(html, ".</p>\n");
-		return;
+		if (answer->status != ZK_PAST_OK || answer->log.older.zxid < 0)
+			return;
+		next = answer->log.older.zxid + 1;
 	}
 	buf_append_text(html, "<p><a href=\"/tree?path=");
 	html_url(html, path);

@@ -43,18 +43,29 @@ static int refuse_moment(struct past_inquiry *inquiry, const char *why)
 static int resolve_zxid(struct past_inquiry *inquiry, zxid_t zxid)
 {
 	const struct past_job *job = inquiry->job;
-	struct history_span span;
-	int error;
 
 	if (zxid > job->applied_zxid)
 		return refuse_moment(inquiry, "This server has not reached that zxid");
 	inquiry->answer.zxid = zxid < job->tree_zxid ? zxid : job->tree_zxid;
-	if (inquiry->question.kind != ZK_PAST_RESOLVE)
-		return 0; /* reading the znode checks the span */
-	error = history_read_span(inquiry->reader, &span, &inquiry->message);
-	if (error == 0 && inquiry->answer.zxid < span.first_zxid)
+	return 0;
+}
+
+static int check_span(struct past_inquiry *inquiry)
+{
+	zxid_t zxid = inquiry->answer.zxid;
+	struct history_span span;
+	int error = history_read_span(inquiry->reader, &span, &inquiry->message);
+
+	if (error < 0)
+		return error;
+	if (zxid < span.first_zxid)
 		return refuse_moment(inquiry, "That zxid is too old");
-	return error;
+	for (size_t i = 0; i < span.gap_count; i++)
+		if (zxid > span.gaps[i].from_zxid && zxid < span.gaps[i].to_zxid)
+			return refuse_moment(inquiry, "That zxid is in a gap");
+	inquiry->answer.is_unbroken =
+		span.gap_count == 0 || zxid >= span.gaps[span.gap_count - 1].to_zxid;
+	return 0;
 }
 
 /* Without a leader, only a later change proves that this server has all changes up to a time. */
@@ -101,7 +112,9 @@ static int inquire(struct past_inquiry *inquiry)
 	if (question->kind == ZK_PAST_LOG)
 		return past_read_log(inquiry);
 	error = resolve(inquiry);
-	return error == 0 && question->kind == ZK_PAST_ZNODE ? past_read_znode(inquiry) : error;
+	if (error < 0)
+		return error;
+	return question->kind == ZK_PAST_ZNODE ? past_read_znode(inquiry) : check_span(inquiry);
 }
 
 static enum zk_past_status status_of(int error)

@@ -13,6 +13,8 @@ enum {
 	PAGE_SIZE_MAX = 256 << 10,
 	/* A page ends after it has searched so many bytes of history. */
 	SEARCH_SIZE_MAX = 16 << 20,
+	/* After so many, it checks whether it has passed the question's first zxid. */
+	SEARCH_STEP_SIZE = 128 << 10,
 	/* A page does so much work even if its time is over, as it may be on a busy machine. */
 	LOOKUP_COUNT_MIN = 32,
 	DIRECTORIES_KEPT = 16,
@@ -30,6 +32,7 @@ struct directory {
 struct listing {
 	struct past_inquiry *inquiry;
 	struct history_query query;
+	int64_t searched_size;
 	struct directory directories[DIRECTORIES_KEPT]; /* by their depth */
 };
 
@@ -111,6 +114,16 @@ static int may_see(struct listing *listing, const struct history_change *change)
 
 /* ---- the page ---- */
 
+static enum zk_past_session_end session_end_of(const struct history_change *change)
+{
+	if (change->txn_type != ZK_OP_CLOSE_SESSION)
+		return ZK_PAST_NO_SESSION_END;
+	if (change->session_end == HISTORY_SESSION_EXPIRED)
+		return ZK_PAST_SESSION_EXPIRED;
+	return change->session_end == HISTORY_SESSION_CLOSED ? ZK_PAST_SESSION_CLOSED
+							     : ZK_PAST_SESSION_ENDED;
+}
+
 static void append(struct past_inquiry *inquiry, const struct history_change *found)
 {
 	bool sets_value = found->opcode == ZK_OP_CREATE || found->opcode == ZK_OP_SET_DATA;
@@ -125,6 +138,7 @@ static void append(struct past_inquiry *inquiry, const struct history_change *fo
 		.session_id = found->session_id,
 		.address = BYTES_NULL,
 		.ids = BYTES_NULL,
+		.session_end = session_end_of(found),
 	};
 
 	if (inquiry->job->sees_authors)
@@ -140,6 +154,31 @@ static bool is_page_over(const struct past_inquiry *inquiry)
 	       (inquiry->lookup_count >= LOOKUP_COUNT_MIN && usec_monotonic() >= inquiry->due_us);
 }
 
+static int next_change(struct listing *listing, struct history_change *ret_change)
+{
+	struct past_inquiry *inquiry = listing->inquiry;
+	struct history_query *query = &listing->query;
+	int result = HISTORY_PAUSED;
+
+	while (result == HISTORY_PAUSED && listing->searched_size < SEARCH_SIZE_MAX &&
+	       (query->is_forward || query->place.zxid >= inquiry->question.first_zxid)) {
+		query->budget = SEARCH_STEP_SIZE;
+		result = history_next_change(inquiry->reader, query, ret_change, &inquiry->message);
+		listing->searched_size += SEARCH_STEP_SIZE - query->budget;
+	}
+	return result;
+}
+
+/* The oldest changes may be removed while they are listed. Another member may still have this one.
+ */
+static int end_before(struct listing *listing, const struct history_change *change)
+{
+	listing->query.place.index++;
+	listing->inquiry->answer.log.end =
+		(struct zk_past_moment){change->place.zxid, change->time_ms};
+	return HISTORY_END;
+}
+
 /* Returns the last result of history_next_change. */
 static int fill_page(struct listing *listing)
 {
@@ -148,15 +187,13 @@ static int fill_page(struct listing *listing)
 	int result, is_seen;
 
 	do {
-		result = history_next_change(inquiry->reader, &listing->query, &change,
-					     &inquiry->message);
+		result = next_change(listing, &change);
 		if (result != HISTORY_CHANGE)
 			return result;
 		inquiry->lookup_count++;
 		is_seen = may_see(listing, &change);
-		/* The oldest changes may be removed while they are listed. */
 		if (is_seen == -ERANGE && !listing->query.is_forward)
-			return HISTORY_END;
+			return end_before(listing, &change);
 		if (is_seen < 0)
 			return is_seen;
 		if (is_seen)
@@ -180,6 +217,29 @@ static struct zk_past_cursor cursor_of(struct history_place place)
 				       place.index < INT32_MAX ? (int32_t)place.index : INT32_MAX};
 }
 
+/* Say where the backward log from the question's cursor ends, and where history resumes. */
+static int find_end(struct past_inquiry *inquiry)
+{
+	const struct history_place place = place_of(inquiry->question.cursor);
+	zxid_t newest = place.index > 0 ? place.zxid : place.zxid - 1;
+	struct zk_past_log *log = &inquiry->answer.log;
+	struct history_span span;
+	struct zk_past_moment end;
+	int error = history_read_span(inquiry->reader, &span, &inquiry->message);
+
+	if (error < 0)
+		return error;
+	end = (struct zk_past_moment){span.first_zxid, span.first_ms};
+	for (size_t i = 0; i < span.gap_count && span.gaps[i].from_zxid < newest; i++) {
+		end = (struct zk_past_moment){span.gaps[i].to_zxid, span.gaps[i].to_ms};
+		log->older = (struct zk_past_moment){span.gaps[i].from_zxid, span.gaps[i].from_ms};
+	}
+	if (end.zxid > log->end.zxid)
+		log->end = end;
+	history_describe_span(&span, &inquiry->message);
+	return 0;
+}
+
 int past_read_log(struct past_inquiry *inquiry)
 {
 	const struct zk_past_question *question = &inquiry->question;
@@ -189,13 +249,14 @@ int past_read_log(struct past_inquiry *inquiry)
 		.query = {.path = question->path,
 			  .is_recursive = question->is_recursive,
 			  .is_forward = question->is_forward,
-			  .place = place_of(question->cursor),
-			  .budget = SEARCH_SIZE_MAX},
+			  .place = place_of(question->cursor)},
 	};
 	int result;
 
+	log->end = log->older = ZK_PAST_NO_MOMENT;
 	if (question->is_forward && listing.query.place.zxid > inquiry->job->tree_zxid) {
-		*log = (struct zk_past_log){.next = question->cursor, .is_complete = true};
+		log->next = question->cursor;
+		log->is_complete = true;
 		return 0;
 	}
 	for (size_t i = 0; i < DIRECTORIES_KEPT; i++)
@@ -209,5 +270,5 @@ int past_read_log(struct past_inquiry *inquiry)
 	log->is_complete = result == HISTORY_END;
 	log->changes.encoded = buf_bytes(&inquiry->scratch);
 	inquiry->message.text[0] = '\0';
-	return log->is_complete && !question->is_forward ? past_name_span(inquiry) : 0;
+	return log->is_complete && !question->is_forward ? find_end(inquiry) : 0;
 }

@@ -30,6 +30,25 @@ static void cursor_read(struct jute_reader *reader, struct zk_past_cursor *ret_c
 		jute_fail(reader);
 }
 
+static void moment_write(struct buf *buf, struct zk_past_moment moment)
+{
+	jute_write_long(buf, moment.zxid);
+	jute_write_long(buf, moment.time_ms);
+}
+
+static struct zk_past_moment moment_read(struct jute_reader *reader)
+{
+	struct zk_past_moment moment;
+
+	if (jute_left(reader) == 0)
+		return ZK_PAST_NO_MOMENT;
+	moment.zxid = jute_read_long(reader);
+	moment.time_ms = jute_read_long(reader);
+	if (moment.time_ms < 0)
+		moment.time_ms = 0;
+	return moment.zxid < 0 ? ZK_PAST_NO_MOMENT : moment;
+}
+
 /* ---- questions ---- */
 
 void zk_request_past(struct zk_request *request, const struct zk_past_question *question)
@@ -46,6 +65,7 @@ void zk_request_past(struct zk_request *request, const struct zk_past_question *
 	jute_write_boolean(buf, question->is_recursive);
 	jute_write_boolean(buf, question->is_forward);
 	cursor_write(buf, &question->cursor);
+	jute_write_long(buf, question->first_zxid);
 }
 
 void zk_past_question_read(struct jute_reader *reader, struct zk_past_question *ret_question)
@@ -59,6 +79,7 @@ void zk_past_question_read(struct jute_reader *reader, struct zk_past_question *
 	ret_question->is_recursive = jute_read_boolean(reader);
 	ret_question->is_forward = jute_read_boolean(reader);
 	cursor_read(reader, &ret_question->cursor);
+	ret_question->first_zxid = jute_left(reader) > 0 ? jute_read_long(reader) : 0;
 	if (ret_question->when.value < 0)
 		jute_fail(reader);
 }
@@ -95,8 +116,16 @@ void zk_past_change_write(struct buf *buf, const struct zk_past_change *change)
 	jute_write_long(buf, change->session_id);
 	jute_write_ustring(buf, change->address);
 	jute_write_ustring(buf, change->ids);
+	jute_write_int(buf, change->session_end);
 	if (!buf->error)
 		endian_put_u32(buf->data + begin, (uint32_t)(buf->size - begin - 4));
+}
+
+static enum zk_past_session_end session_end_read(struct jute_reader *reader)
+{
+	int32_t end = jute_left(reader) > 0 ? jute_read_int(reader) : ZK_PAST_NO_SESSION_END;
+
+	return end >= 0 && end <= ZK_PAST_SESSION_EXPIRED ? end : ZK_PAST_SESSION_ENDED;
 }
 
 static bool change_read(struct bytes encoded, struct zk_past_change *ret_change)
@@ -113,6 +142,7 @@ static bool change_read(struct bytes encoded, struct zk_past_change *ret_change)
 	ret_change->session_id = jute_read_long(&reader);
 	ret_change->address = jute_read_ustring(&reader);
 	ret_change->ids = jute_read_ustring(&reader);
+	ret_change->session_end = session_end_read(&reader);
 	return !reader.error && bytes_size(ret_change->path) > 0;
 }
 
@@ -122,6 +152,17 @@ bool zk_past_changes_next(const struct jute_strings *changes, size_t *at,
 	struct bytes encoded;
 
 	return jute_strings_next(changes, at, &encoded) && change_read(encoded, ret_change);
+}
+
+const char *zk_past_session_end_text(enum zk_past_session_end end)
+{
+	static const char *const texts[] = {
+		[ZK_PAST_SESSION_ENDED] = "its session ended",
+		[ZK_PAST_SESSION_CLOSED] = "its session was closed",
+		[ZK_PAST_SESSION_EXPIRED] = "its session expired",
+	};
+
+	return texts[end];
 }
 
 /* ---- answers ---- */
@@ -157,6 +198,8 @@ static void log_write(struct buf *buf, const struct zk_past_log *log)
 	cursor_write(buf, &log->next);
 	jute_write_boolean(buf, log->is_complete);
 	jute_write_strings(buf, &log->changes);
+	moment_write(buf, log->end);
+	moment_write(buf, log->older);
 }
 
 static void log_read(struct jute_reader *reader, struct zk_past_log *ret_log)
@@ -167,6 +210,8 @@ static void log_read(struct jute_reader *reader, struct zk_past_log *ret_log)
 	cursor_read(reader, &ret_log->next);
 	ret_log->is_complete = jute_read_boolean(reader);
 	ret_log->changes = jute_read_strings(reader);
+	ret_log->end = moment_read(reader);
+	ret_log->older = moment_read(reader);
 	for (size_t at = 0; !reader->error && jute_strings_next(&ret_log->changes, &at, &encoded);)
 		if (bytes_is_null(encoded) || !change_read(encoded, &change))
 			jute_fail(reader);
@@ -178,8 +223,10 @@ void zk_past_answer_write(struct buf *buf, const struct zk_past_answer *answer)
 	jute_write_ustring(buf, answer->message);
 	jute_write_long(buf, answer->zxid);
 	jute_write_int(buf, answer->kind);
-	if (answer->status == ZK_PAST_OK && answer->kind == ZK_PAST_RESOLVE)
+	if (answer->status == ZK_PAST_OK && answer->kind == ZK_PAST_RESOLVE) {
 		jute_write_long(buf, answer->time_ms);
+		jute_write_boolean(buf, answer->is_unbroken);
+	}
 	if (answer->status == ZK_PAST_OK && answer->kind == ZK_PAST_ZNODE)
 		znode_write(buf, &answer->znode);
 	if (answer->status == ZK_PAST_OK && answer->kind == ZK_PAST_LOG)
@@ -209,8 +256,10 @@ void zk_past_answer_read(int32_t code, struct jute_reader body, struct zk_past_a
 	answer.message = jute_read_ustring(&body);
 	answer.zxid = jute_read_long(&body);
 	answer.kind = read_enum(&body, ZK_PAST_LOG);
-	if (answer.status == ZK_PAST_OK && answer.kind == ZK_PAST_RESOLVE && jute_left(&body) > 0)
+	if (answer.status == ZK_PAST_OK && answer.kind == ZK_PAST_RESOLVE && jute_left(&body) > 0) {
 		answer.time_ms = jute_read_long(&body);
+		answer.is_unbroken = jute_read_boolean(&body);
+	}
 	if (answer.status == ZK_PAST_OK && answer.kind == ZK_PAST_ZNODE)
 		znode_read(&body, &answer.znode);
 	if (answer.status == ZK_PAST_OK && answer.kind == ZK_PAST_LOG)

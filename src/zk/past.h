@@ -24,14 +24,16 @@
  *
  *	question   ustring ZK_PAST_PATH, bool false, int kind, int when's kind, long when's value,
  *	           ustring path, int parts, int size_max, bool recursive, bool forward, long zxid,
- *	           int index
+ *	           int index, long first zxid (not from 1.0.0)
  *	answer     int status, ustring message, long zxid, int kind, and if the status is OK:
- *	  RESOLVE  long time (not from 1.0.0)
+ *	  RESOLVE  long time, bool unbroken (not from 1.0.0)
  *	  ZNODE    Stat, int flags, long ttl, int perms, buffer data, vector<ACL>,
  *	           vector<ACL> last, vector<ustring> children, int lost counter (not from 1.0.0)
- *	  LOG      long zxid, int index, bool complete, vector<buffer> changes
+ *	  LOG      long zxid, int index, bool complete, vector<buffer> changes,
+ *	           moment end, moment older (not from 1.0.0)
+ *	moment     long zxid, long time
  *	change     long zxid, int index, long time, int opcode, ustring path, int size,
- *	           long session, ustring address, ustring ids
+ *	           long session, ustring address, ustring ids, int session's end (not from 1.0.0)
  *
  * A later version may append fields to a question, an answer and a change.
  *
@@ -95,6 +97,7 @@ struct zk_past_question {
 	bool is_recursive;
 	bool is_forward; /* oldest first */
 	struct zk_past_cursor cursor;
+	zxid_t first_zxid; /* A page of a backward log may end once it is past this transaction. */
 };
 
 struct zk_past_znode {
@@ -114,6 +117,14 @@ struct zk_past_znode {
 	int32_t lost_counter;
 };
 
+/* Whether the end of its session has deleted an ephemeral. An unknown value is read as ENDED. */
+enum zk_past_session_end {
+	ZK_PAST_NO_SESSION_END,
+	ZK_PAST_SESSION_ENDED, /* the cause is not known */
+	ZK_PAST_SESSION_CLOSED,
+	ZK_PAST_SESSION_EXPIRED,
+};
+
 struct zk_past_change {
 	zxid_t zxid;
 	int32_t index;
@@ -125,17 +136,31 @@ struct zk_past_change {
 	/* These are empty if they are not known, and null if the client may not see them. */
 	struct bytes address;
 	struct bytes ids; /* "scheme:user", separated by commas */
+	enum zk_past_session_end session_end;
 };
+
+/* The moment after a transaction. */
+struct zk_past_moment {
+	zxid_t zxid;
+	msec_t time_ms;
+};
+#define ZK_PAST_NO_MOMENT ((struct zk_past_moment){.zxid = -1})
 
 /*
  * One page of a log. It may be empty and yet not complete. A complete forward log has reached all
  * that the server had applied when it took the question; `next` continues it later, on any server.
- * A complete backward log has reached the start of the span, which the answer's message names.
+ * A complete backward log has reached a gap or the start of the span, which the message names.
  */
 struct zk_past_log {
 	struct zk_past_cursor next;
 	bool is_complete;
 	struct jute_strings changes; /* for zk_past_changes_next */
+	/*
+	 * Of a complete backward log. The server lacks the changes after `older` and up to `end`,
+	 * which can include the cursor. `older` is ZK_PAST_NO_MOMENT at the start of the span.
+	 */
+	struct zk_past_moment end;
+	struct zk_past_moment older;
 };
 
 struct zk_past_answer {
@@ -143,6 +168,7 @@ struct zk_past_answer {
 	struct bytes message; /* a sentence for the user, without a full stop; never null */
 	zxid_t zxid;          /* of `when`, if the status is OK, NONODE or NOAUTH */
 	msec_t time_ms;       /* of a resolved time or age; otherwise 0 */
+	bool is_unbroken;     /* The server vouches that no gap follows the resolved moment. */
 	enum zk_past_kind kind;
 	struct zk_past_znode znode;
 	struct zk_past_log log;
@@ -158,6 +184,9 @@ void zk_past_answer_read(int32_t code, struct jute_reader body, struct zk_past_a
 /* False at the end. *at is 0 before the first. */
 bool zk_past_changes_next(const struct jute_strings *changes, size_t *at,
 			  struct zk_past_change *ret_change);
+
+/* "its session expired" and the like, or NULL. */
+const char *zk_past_session_end_text(enum zk_past_session_end end);
 
 /* The positive errno for a status: ERANGE outside the span, ENODATA for what is erased. */
 int zk_past_errno(enum zk_past_status status);

@@ -43,8 +43,11 @@ static void check_answer(struct jute_reader reader)
 	zk_past_answer_read(ZK_OK, reader, &answer);
 	ASSERT(!bytes_is_null(answer.message));
 	ASSERT((zk_past_errno(answer.status) == 0) == (answer.status == ZK_PAST_OK));
-	for (size_t at = 0; zk_past_changes_next(&answer.log.changes, &at, &change);)
-		count++;
+	for (size_t at = 0; zk_past_changes_next(&answer.log.changes, &at, &change); count++)
+		ASSERT(!zk_past_session_end_text(change.session_end) ==
+		       (change.session_end == ZK_PAST_NO_SESSION_END));
+	ASSERT(answer.log.end.zxid >= -1 && answer.log.end.time_ms >= 0);
+	ASSERT(answer.log.older.zxid >= -1 && answer.log.older.time_ms >= 0);
 	ASSERT(count == answer.log.changes.count || answer.log.changes.count < 0);
 }
 

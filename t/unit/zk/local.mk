@@ -14,6 +14,7 @@ unit_tests += \
 	%D%/test-code \
 	%D%/test-connect-string \
 	%D%/test-jute \
+	%D%/test-past \
 	%D%/test-path \
 	%D%/test-records \
 	%D%/test-when
