@@ -13,6 +13,7 @@ static const struct contact nobody = {
 	.epoch = ENSEMBLE_NOT_KNOWN,
 	.voted_ms = CONTACT_NEVER,
 	.reported_ms = CONTACT_NEVER,
+	.history_ms = CONTACT_NEVER,
 };
 
 static struct contact *find(const struct contacts *contacts, int64_t sid)

@@ -38,6 +38,10 @@ struct contact {
 	msec_t reported_ms;
 	enum ensemble_state reported_state;
 	int64_t reported_lag;
+
+	/* Of any learner, from the same source. */
+	msec_t history_ms;
+	struct ensemble_history history;
 };
 
 struct contacts {

@@ -75,6 +75,8 @@ static void describe_self(const struct zab *zab, struct ensemble_member *member)
 	member->zxid = zab->logged;
 	member->lag = lag_of(zab, zab->logged);
 	member->contact_ms = 0;
+	if (zab->view.has_history)
+		member->history = zab->view.history;
 	ensemble_set_text(member->version, sizeof(member->version),
 			  bytes_of_text(zab->config.version));
 	if (zab->is_serving)
@@ -200,6 +202,8 @@ static void describe(const struct zab *zab, struct ensemble_member *member)
 	bool follows = zab->is_serving && zab->state != ZAB_LEADING;
 
 	memcpy(member->version, contact->version, sizeof(member->version));
+	if (is_recent(zab, contact->history_ms))
+		member->history = contact->history;
 	if (member->sid == zab->config.myid)
 		describe_self(zab, member);
 	else if (learner &&
@@ -344,6 +348,8 @@ static void take_told(const struct zab *zab, struct ensemble_view *view)
 
 		*member = told->members[i];
 		member->contact_ms = aged(member->contact_ms, age_ms);
+		if (member->sid == view->self && zab->view.has_history)
+			member->history = zab->view.history;
 	}
 }
 
@@ -355,16 +361,18 @@ void view_take(const struct zab *zab, struct ensemble_view *ret_view)
 		take_own(zab, ret_view);
 }
 
-void view_take_observers(const struct zab *zab, struct ensemble_view *ret_view)
+void view_take_report(const struct zab *zab, struct ensemble_view *ret_view)
 {
 	const struct members *members = &zab->committed_members;
 
 	ensemble_view_init(ret_view);
 	for (size_t i = 0; i < members->count; i++) {
 		int64_t sid = members->members[i].sid;
+		bool is_observer = members->members[i].is_observer;
 
-		if (members->members[i].is_observer &&
-		    (sid == zab->config.myid || (zab->is_master && leader_find_server(zab, sid))))
+		if (sid == zab->config.myid
+			    ? is_observer || zab->view.has_history
+			    : is_observer && zab->is_master && leader_find_server(zab, sid))
 			describe(zab, ensemble_add(ret_view, sid));
 	}
 }
@@ -380,6 +388,12 @@ static void add_address(const struct zab *zab, struct ensemble_member *member)
 	members_write_address(configured, &text);
 	ensemble_set_text(member->address, sizeof(member->address), buf_bytes(&text));
 	buf_release(&text);
+}
+
+void zab_set_history(struct zab *zab, const struct ensemble_history *history)
+{
+	zab->view.has_history = true;
+	zab->view.history = *history;
 }
 
 void zab_get_view(const struct zab *zab, struct ensemble_view *ret_view)

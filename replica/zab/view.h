@@ -15,7 +15,7 @@
  *	learner                                   leader
  *	FOLLOWERINFO with its version      -->
  *	                                   <--    VIEW: all members
- *	VIEW: itself and its observers     -->    (observers and their masters only)
+ *	VIEW: itself and its observers     -->    (a voter only for its history of changes)
  *
  * A learner that sends no version is sent no VIEW, and a learner sends one only in answer to one.
  * An observer master passes the leader's view on to its observers.
@@ -37,6 +37,8 @@ struct view {
 	enum ensemble_grade grade;
 	msec_t graded_ms; /* when the grade last changed */
 	struct pace pace; /* of the own log */
+	bool has_history; /* zab_set_history was called */
+	struct ensemble_history history;
 	/* The last VIEW of the current leader; it has no members before the first. */
 	struct ensemble_view told;
 	msec_t told_ms;
@@ -48,8 +50,8 @@ struct view {
 msec_t view_patience_ms(const struct zab *zab);
 /* The view without its addresses and sentences. The caller releases it. */
 void view_take(const struct zab *zab, struct ensemble_view *ret_view);
-/* The observers among this server and its learners, and nothing else. Likewise. */
-void view_take_observers(const struct zab *zab, struct ensemble_view *ret_view);
+/* What a learner reports: itself, and the observers that it serves. Likewise. */
+void view_take_report(const struct zab *zab, struct ensemble_view *ret_view);
 /* The last transaction that a learner is known to have, or ENSEMBLE_NOT_KNOWN. */
 zxid_t view_zxid_of(const struct zab *zab, const struct learner *learner);
 

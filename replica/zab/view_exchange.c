@@ -123,14 +123,17 @@ static void encode(const struct ensemble_view *view, struct buf *ret_data)
 	ensemble_view_write(ret_data, view);
 }
 
-/* Observers acknowledge nothing, and the leader has no link to those of an observer master. */
+/*
+ * Observers acknowledge nothing, and the leader has no link to those of an observer master. Of a
+ * voter, the leader lacks only the span of its history of changes.
+ */
 static void report(struct zab *zab)
 {
 	struct zab_packet packet = zab_plain(ZAB_VIEW, 0);
 	struct ensemble_view view;
 	struct buf data;
 
-	view_take_observers(zab, &view);
+	view_take_report(zab, &view);
 	encode(&view, &data);
 	packet.data = buf_bytes(&data);
 	if (view.member_count > 0)
@@ -162,7 +165,11 @@ static void take_report(struct zab *zab, const struct ensemble_member *member)
 {
 	struct contact *contact = contacts_edit(zab, member->sid);
 
-	if (!contact || members_is_voter(&zab->committed_members, member->sid))
+	if (!contact)
+		return;
+	contact->history = member->history;
+	contact->history_ms = zab->now_ms;
+	if (members_is_voter(&zab->committed_members, member->sid))
 		return;
 	if (contact->reported_ms == CONTACT_NEVER || contact->reported_state != member->state)
 		zab->view.is_due = true;

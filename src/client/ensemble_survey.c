@@ -113,6 +113,21 @@ static void combine(const struct question *questions, size_t count, struct ensem
 		       "%zu of the %zu servers that were asked are serving.", serving_count, count);
 }
 
+/* Under a leader that does not pass them on, each server knows only its own history. */
+static void add_histories(const struct question *questions, size_t count,
+			  struct ensemble_view *view)
+{
+	for (size_t i = 0; i < count; i++) {
+		const struct ensemble_view *other = &questions[i].result.view;
+		const struct ensemble_member *own = ensemble_find(other, other->self);
+		struct ensemble_member *member = ensemble_find(view, other->self);
+
+		if (own && member && knows_members(&questions[i].result) &&
+		    member->history.span_ms == ENSEMBLE_NOT_KNOWN)
+			member->history = own->history;
+	}
+}
+
 /* ---- asking ---- */
 
 void ensemble_survey_cancel(struct ensemble_survey *survey)
@@ -135,6 +150,7 @@ static void finish(struct ensemble_survey *survey)
 		best->view = (struct ensemble_view){0}; /* the result owns it now */
 	else
 		combine(survey->questions, survey->count, &result.view);
+	add_histories(survey->questions, survey->count, &result.view);
 	advise_on_source(&result.view, result.source);
 	ensemble_survey_cancel(survey);
 	on_result(&result, data);

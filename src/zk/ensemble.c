@@ -43,6 +43,7 @@ struct ensemble_member *ensemble_add(struct ensemble_view *view, int64_t sid)
 		.zxid = ENSEMBLE_NOT_KNOWN,
 		.lag = ENSEMBLE_NOT_KNOWN,
 		.contact_ms = ENSEMBLE_NOT_KNOWN,
+		.history = ENSEMBLE_HISTORY_NOT_KNOWN,
 	};
 	return &view->members[view->member_count++];
 }
@@ -138,6 +139,12 @@ static void write_member(struct buf *buf, const struct ensemble_member *member)
 	jute_write_long(buf, member->contact_ms);
 	jute_write_ustring(buf, bytes_of_text(member->address));
 	jute_write_ustring(buf, bytes_of_text(member->version));
+	if (member->history.span_ms != ENSEMBLE_NOT_KNOWN) {
+		jute_write_long(buf, member->history.span_ms);
+		jute_write_long(buf, member->history.retain_ms);
+		jute_write_long(buf, member->history.first_zxid);
+		jute_write_long(buf, member->history.gap_count);
+	}
 	if (!buf->error)
 		endian_put_u32(buf->data + begin, (uint32_t)(buf->size - begin - LENGTH_SIZE));
 }
@@ -190,6 +197,17 @@ static void read_text(struct jute_reader *reader, char *field, size_t size)
 	ensemble_set_text(field, size, jute_read_ustring(reader));
 }
 
+static struct ensemble_history read_history(struct jute_reader *reader)
+{
+	struct ensemble_history history;
+
+	history.span_ms = read_age(reader);
+	history.retain_ms = read_age(reader);
+	history.first_zxid = read_number(reader);
+	history.gap_count = read_number(reader);
+	return history.span_ms == ENSEMBLE_NOT_KNOWN ? ENSEMBLE_HISTORY_NOT_KNOWN : history;
+}
+
 static void read_member(struct jute_reader *outer, struct ensemble_view *view)
 {
 	struct bytes bytes = jute_read_buffer(outer);
@@ -207,6 +225,8 @@ static void read_member(struct jute_reader *outer, struct ensemble_view *view)
 	member->contact_ms = read_age(&reader);
 	read_text(&reader, member->address, sizeof(member->address));
 	read_text(&reader, member->version, sizeof(member->version));
+	if (jute_left(&reader) > 0)
+		member->history = read_history(&reader);
 	if (reader.error)
 		jute_fail(outer);
 }

@@ -76,6 +76,17 @@ enum ensemble_obstacle {
 	ENSEMBLE_OBSTACLE_COUNT,
 };
 
+/* How far back a member's history of changes reaches (zk/past.h). */
+struct ensemble_history {
+	msec_t span_ms; /* 0 if it has none */
+	msec_t retain_ms;
+	zxid_t first_zxid;
+	int64_t gap_count;
+};
+#define ENSEMBLE_HISTORY_NOT_KNOWN                                                                 \
+	((struct ensemble_history){ENSEMBLE_NOT_KNOWN, ENSEMBLE_NOT_KNOWN, ENSEMBLE_NOT_KNOWN,     \
+				   ENSEMBLE_NOT_KNOWN})
+
 struct ensemble_member {
 	int64_t sid;   /* 0 for a standalone server */
 	bool is_voter; /* by the configuration */
@@ -87,6 +98,7 @@ struct ensemble_member {
 	msec_t contact_ms; /* since the leader, or else this server, last heard from it */
 	char address[ENSEMBLE_ADDRESS_SIZE]; /* "host:port" of its quorum port */
 	char version[ENSEMBLE_VERSION_SIZE];
+	struct ensemble_history history;
 };
 
 struct ensemble_view {
@@ -128,7 +140,8 @@ const char *ensemble_state_name(enum ensemble_state state); /* "in sync", "silen
  *	long tolerated | ustring summary | vector<ustring> advice | vector<buffer> members
  *
  *	member: long sid | bool voter | int role | int state | int obstacle | long zxid |
- *	        long lag | long contact | ustring address | ustring version
+ *	        long lag | long contact | ustring address | ustring version |
+ *	        long span | long retention | long first zxid | long gaps (only if they are known)
  *
  * A later version may append fields to the view and to each member. A value of an enum that this
  * version does not have is read as unknown.

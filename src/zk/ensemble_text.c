@@ -113,6 +113,28 @@ static void write_paragraph(struct buf *text, const char *bullet, const char *wo
 	buf_append_text(text, "\n");
 }
 
+static void write_history(struct buf *text, const struct ensemble_member *member)
+{
+	const struct ensemble_history *history = &member->history;
+	char span[CELL_SIZE], retention[CELL_SIZE];
+
+	if (member->sid == ENSEMBLE_NOT_KNOWN)
+		buf_printf(text, "History of %s: ", member->address);
+	else
+		buf_printf(text, "History of server %lld: ", (long long)member->sid);
+	if (history->span_ms <= 0) {
+		buf_append_text(text, history->span_ms == 0 ? "none\n" : "unknown\n");
+		return;
+	}
+	set_age(span, history->span_ms);
+	set_age(retention, history->retain_ms);
+	buf_append_text(text, span);
+	if (history->gap_count > 0)
+		buf_printf(text, " with %lld gap%s", (long long)history->gap_count,
+			   history->gap_count > 1 ? "s" : "");
+	buf_printf(text, " (retention: %s)\n", retention);
+}
+
 void ensemble_write_report(struct buf *text, const struct ensemble_view *view)
 {
 	char age[CELL_SIZE];
@@ -132,6 +154,9 @@ void ensemble_write_report(struct buf *text, const struct ensemble_view *view)
 		buf_append_text(text, "\n");
 	for (size_t i = 0; i < view->advice_count; i++)
 		write_paragraph(text, "* ", view->advice[i]);
+	buf_append_text(text, "\n");
+	for (size_t i = 0; i < view->member_count; i++)
+		write_history(text, &view->members[i]);
 }
 
 /* ---- JSON ---- */
@@ -182,6 +207,9 @@ static void write_member(struct buf *text, const struct ensemble_member *member)
 	write_number(text, ", \"last_contact_ms\": ", member->contact_ms);
 	write_text(text, ", \"address\": ", member->address);
 	write_text(text, ", \"version\": ", member->version);
+	write_number(text, ", \"history_ms\": ", member->history.span_ms);
+	write_number(text, ", \"history_retain_ms\": ", member->history.retain_ms);
+	write_number(text, ", \"history_gaps\": ", member->history.gap_count);
 	buf_append_text(text, "}");
 }
 

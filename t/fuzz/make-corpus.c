@@ -557,6 +557,7 @@ static void add_views(void)
 	for (int64_t sid = 1; sid <= 3; sid++)
 		ensemble_set_text(ensemble_add(&view, sid)->version, ENSEMBLE_VERSION_SIZE,
 				  version);
+	view.members[0].history = (struct ensemble_history){1000, 2000, 5, 1};
 	ensemble_view_write(&data, &view);
 	add("ensemble", 1, nothing, buf_bytes(&data));
 	add("ensemble", 2, nothing,

@@ -264,6 +264,27 @@ static void observers_of_a_follower_are_in_the_view_and_get_it(void **state)
 	assert_all_see(4, ENSEMBLE_SILENT, 1);
 }
 
+static void all_know_the_history_of_each_member_that_answers(void **state)
+{
+	int64_t leader = begin(4), frozen = follower_of(leader, 1);
+
+	for (int64_t sid = 1; sid <= 4; sid++)
+		zab_set_history(core(sid)->zab, &(struct ensemble_history){sid, 10, 20, 30});
+	run_for(NOTICED_MS);
+	for (int64_t at = 1; at <= 4; at++) {
+		look_from(at);
+		for (int64_t of = 1; of <= 4; of++) {
+			const struct ensemble_history expected = {of, 10, 20, 30};
+
+			assert_memory_equal(&member(of)->history, &expected, sizeof(expected));
+		}
+	}
+	freeze(frozen, 20000);
+	run_for(NOTICED_MS);
+	look_from(leader);
+	assert_int_equal(member(frozen)->history.span_ms, ENSEMBLE_NOT_KNOWN);
+}
+
 /* ---- tolerated failures ---- */
 
 static bool is_in(const void *data, int64_t sid)
@@ -329,6 +350,7 @@ int main(void)
 		WITH(set_up, a_member_with_another_history_is_foreign),
 		WITH(set_up, under_a_leader_without_views_the_others_are_unknown),
 		WITH(NULL, observers_of_a_follower_are_in_the_view_and_get_it),
+		WITH(set_up_observer, all_know_the_history_of_each_member_that_answers),
 		cmocka_unit_test(the_margin_is_the_fewest_failures_that_end_a_quorum),
 	};
 
