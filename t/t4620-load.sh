@@ -131,6 +131,36 @@ test_expect_success PROMETHEUS 'a leader whose voters do not keep up raises an a
 	promtool test rules stalled.yml
 EOT
 
+# history_series JOB INSTANCE SPAN GAP TRUNCATED: an hour of metrics, with a retention of one day.
+history_series () {
+	for metric in "span_seconds $3" "gap_seconds $4x60" "truncated $5x60" "retain_seconds 86400x60"
+	do
+		echo "      - series: 'zkfs_history_${metric%% *}{job=\"$1\",instance=\"$2\"}'"
+		echo "        values: ${metric#* }"
+	done
+}
+
+test_expect_success PROMETHEUS 'a short history raises an alert, unless the ensemble is young' - <<\EOT
+	cat >history.yml <<-END &&
+		rule_files: ["$shipped/alerts.yml"]
+		tests:
+		  - interval: 1m
+		    input_series:
+		$(history_series a young 0+60x60 0 0)
+		$(history_series b whole 86400x60 0 0)
+		$(history_series b enough 40000x60 0 1)
+		$(history_series b replaced 0+60x60 0 0)
+		$(history_series b gap 86400x60 80000 0)
+		$(history_series c full 600x60 0 1)
+		$(history_series d restored "86400x5 0+60x55" 0 0)
+		    promql_expr_test:
+		      - expr: count by (instance) (ALERTS{alertname="ZkfsHistoryShort",alertstate="firing"})
+		        eval_time: 30m
+		        exp_samples: [$(printf "{labels: '{instance=\"%s\"}', value: 1}," replaced gap full restored)]
+	END
+	promtool test rules history.yml
+EOT
+
 test_expect_success 'top needs read and admin on the root, and uses the login at every server' - <<\EOT
 	printf '%s\n' 'addauth digest ops:secret' 'setAcl / world:anyone:cdrw,auth::cdrwa' top |
 		"$builddir/zkcli" -server "$hosts" >top.out &&

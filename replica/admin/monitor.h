@@ -48,12 +48,16 @@ struct monitor_disk {
 
 enum { MONITOR_DISK_COUNT = 2 };
 
-/* The numbers are 0 while there is no span. */
+/* The numbers but retain_ms are 0 while there is no span. */
 struct monitor_history {
 	bool is_on;
 	uint64_t size;
 	zxid_t first_zxid;
 	msec_t span_ms;
+	msec_t retain_ms;
+	size_t gap_count;
+	msec_t gap_ms;     /* of all gaps */
+	bool is_truncated; /* by a size limit, a full disk or an error */
 };
 
 struct monitor {

@@ -304,6 +304,13 @@ static void write_history(const struct output *output, const struct monitor_hist
 		    history->first_zxid);
 	write_gauge(output, "zkfs_history_span_seconds", "How far back history reaches.",
 		    history->span_ms / 1000);
+	write_gauge(output, "zkfs_history_gap_seconds", "How much of that span lies in gaps.",
+		    history->gap_ms / 1000);
+	write_gauge(output, "zkfs_history_retain_seconds", "The value of history.retain.",
+		    history->retain_ms / 1000);
+	write_gauge(output, "zkfs_history_truncated",
+		    "Whether a limit or an error has removed the oldest history.",
+		    history->is_truncated);
 }
 
 void prometheus_write(const struct monitor *monitor, const struct admin_request *request,

@@ -6,6 +6,7 @@
 
 #include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/base/number.h"
 
 static void wake_loop(void *data)
 {
@@ -51,16 +52,22 @@ struct history *driver_open_history(struct driver *driver)
 
 struct monitor_history driver_monitor_history(struct driver *driver)
 {
-	struct history_span span;
+	struct monitor_history history = {.is_on = driver->history,
+					  .retain_ms = driver->config->history.retain_ms};
+	struct history_span span = {0};
+	bool has_span = history_get_span(driver->history, replica_tree(driver->replica), &span);
 
-	if (!history_get_span(driver->history, replica_tree(driver->replica), &span))
-		return (struct monitor_history){.is_on = driver->history};
-	return (struct monitor_history){
-		.is_on = true,
-		.size = span.size,
-		.first_zxid = span.first_zxid,
-		.span_ms = span.first_ms < msec_wall() ? msec_wall() - span.first_ms : 0,
-	};
+	history.is_truncated = span.origin == HISTORY_FULL || span.origin == HISTORY_NO_SPACE ||
+			       span.origin == HISTORY_LOST;
+	if (!has_span)
+		return history;
+	history.size = span.size;
+	history.first_zxid = span.first_zxid;
+	history.span_ms = number_max(msec_wall() - span.first_ms, 1);
+	history.gap_count = span.gap_count;
+	for (size_t i = 0; i < span.gap_count; i++)
+		history.gap_ms += number_max(span.gaps[i].to_ms - span.gaps[i].from_ms, 0);
+	return history;
 }
 
 void driver_await_history(zxid_t zxid, void *data)

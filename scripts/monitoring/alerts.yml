@@ -68,6 +68,19 @@ groups:
           summary: "Less than 10 % of the {{ $labels.disk }} disk of {{ $labels.instance }} is free."
           description: "The server exits when the disk is full."
 
+      # A young ensemble has a short history too, but has neither truncated it nor had a longer one.
+      - alert: ZkfsHistoryShort
+        expr: >-
+          zkfs_history_span_seconds - zkfs_history_gap_seconds < zkfs_history_retain_seconds / 4
+          and (zkfs_history_truncated == 1
+          or zkfs_history_span_seconds - zkfs_history_gap_seconds < on (job) group_left ()
+          max by (job) (max_over_time(zkfs_history_span_seconds[1d])) / 4)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The history of {{ $labels.instance }} covers less than a quarter of history.retain."
+          description: "zkcli get /zookeeper/at on that server shows why, and zkcli status what the others have."
+
       - alert: ZkfsFewFileDescriptors
         expr: open_file_descriptor_count{job="zkfs"} / max_file_descriptor_count{job="zkfs"} > 0.9
         for: 5m
