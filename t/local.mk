@@ -65,6 +65,7 @@ SH_TESTS = \
 	%D%/t2432-revert.sh \
 	%D%/t2434-revert-counters.sh \
 	%D%/t2436-revert-live.sh \
+	%D%/t2437-log.sh \
 	%D%/t2900-kill9.sh \
 	%D%/t3000-mount.sh \
 	%D%/t3010-host-list.sh \
@@ -177,6 +178,7 @@ SH_TESTS = \
 	%D%/t4632-past-mixed.sh \
 	%D%/t4634-history-model.sh \
 	%D%/t4636-revert-mixed.sh \
+	%D%/t4637-past-members.sh \
 	%D%/t4640-catch-up.sh \
 	%D%/t4650-large-listings.sh
 

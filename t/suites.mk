@@ -30,7 +30,7 @@ unsanitized_scripts = $(call scripts, \
 sanitized_scripts = $(call scripts, \
 	t2002 t2030 t2050 t2110 t2330 t3106 t3107 t3108 t3141 t3181 t3205 t3210 t3220 t3230 t3240 t3255 \
 	t3300 t3610 t3620 t3700 t3710 t4020 t4040 t4045 t4050 t4080 t4100 t4150 t4160 t4300 t4310 \
-	t4320 t4500 t4504 t4506 t4540 t4560 t2432 t2434 t2436 t4630 t4640)
+	t4320 t4500 t4504 t4506 t4540 t4560 t2432 t2434 t2436 t2437 t4630 t4637 t4640)
 
 # make suite SUITE=NAME builds and runs suite_NAME, with the variables in environment_NAME,
 # which gets the path of the test as $(1).

@@ -32,6 +32,15 @@ test_expect_success 'Apache is asked without harm, and its clients cannot erase'
 	test_fails_with "nsufficient permission" cli create /zookeeper/erased
 '
 
+test_expect_success 'zkcli goes from Apache to a member with history' '
+	server_addr=$(address_of 3),$(address_of 1) &&
+	zxid=$(cli stat /key | sed -n "s/^cZxid = //p") &&
+	wait_for 30 "cli get /zookeeper/at/$zxid/key >out 2>err && grep \"Using the history\" err" &&
+	test_grep hunter2 out &&
+	wait_for 30 "cli log /key >out 2>err && grep Apache err" &&
+	test_equal 2 "$(grep -c /key out)"
+'
+
 test_expect_success 'Apache reads its log again, and an erase passes through it as the leader' '
 	stop_member 3 &&
 	start_member apache 3 &&

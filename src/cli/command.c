@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "src/cli/input.h"
+#include "src/cli/members.h"
 #include "src/cli/past.h"
 #include "src/zk/code.h"
 
@@ -26,7 +27,12 @@ static const struct option options_digest[] = {{.name = "a", .has_value = true},
 static const struct option options_get[] = {
 	{.name = "s"}, {.name = "w"}, {.name = "b"}, {.name = "x"}, {0}};
 static const struct option options_get_acl[] = {{.name = "s"}, {0}};
-static const struct option options_log[] = {{.name = "R"}, {.name = "p"}, {0}};
+static const struct option options_log[] = {{.name = "R"},
+					    {.name = "p"},
+					    {.name = "n", .has_value = true},
+					    {.name = "-since", .has_value = true},
+					    {.name = "-json"},
+					    {0}};
 static const struct option options_ls[] = {
 	{.name = "?"}, {.name = "s"}, {.name = "w"}, {.name = "R"}, {0}};
 static const struct option options_reconfig[] = {{.name = "s"},
@@ -148,7 +154,7 @@ const struct command commands[] = {
 	{.name = "history", .usage = "", .run = command_history, .is_local = true},
 	{.name = "listquota", .usage = "path", .operands_min = 1, .run = command_listquota},
 	{.name = "log",
-	 .usage = "[-R] [-p] path",
+	 .usage = "[-R] [-p] [-n count] [--since when] [--json] path",
 	 .options = options_log,
 	 .operands_min = 1,
 	 .operands_max = 1,
@@ -292,6 +298,7 @@ static int run_found(struct shell *shell, const struct command *command, const s
 	if (status == SHELL_OK)
 		status = command->run(shell, &arguments);
 	past_unpin(shell, &moment);
+	members_close(shell);
 	arguments_release(&arguments);
 	return status;
 }

@@ -3,6 +3,7 @@
 
 #include "src/cli/arguments.h"
 #include "src/cli/shell.h"
+#include "src/client/ensemble_query.h"
 
 /*
  * The shell's commands: one row of a table and one small function each. A function gets options and
@@ -90,5 +91,8 @@ bool command_read_quota(struct shell *shell, struct bytes path, struct quota *re
 
 /* Print the Stat that the answer to a set or a setAcl is. */
 void command_print_stat(struct shell *shell, struct answer *answer);
+
+/* Ask the servers of a connect string for their view, which the caller releases. */
+struct ensemble_result command_survey(struct shell *shell, const char *server);
 
 #endif

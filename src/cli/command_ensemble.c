@@ -22,8 +22,7 @@ static void on_result(const struct ensemble_result *result, void *data)
 	*(struct waiting *)data = (struct waiting){.is_done = true, .result = *result};
 }
 
-/* server is a connect string. The caller releases the view. */
-static struct ensemble_result survey(struct shell *shell, const char *server)
+struct ensemble_result command_survey(struct shell *shell, const char *server)
 {
 	struct client *client = shell->session ? session_client(shell->session) : NULL;
 	struct waiting waiting = {0};
@@ -49,7 +48,7 @@ static struct ensemble_result survey(struct shell *shell, const char *server)
 /* A session costs the ensemble two writes, so one is opened only if a server demands a login. */
 static void take_view(struct shell *shell, struct ensemble_view *ret_view)
 {
-	struct ensemble_result result = survey(shell, shell->server);
+	struct ensemble_result result = command_survey(shell, shell->server);
 	bool prints_watches = shell->prints_watches;
 
 	if (result.source == ENSEMBLE_FROM_SRVR_WITHOUT_LOGIN &&
@@ -58,7 +57,7 @@ static void take_view(struct shell *shell, struct ensemble_view *ret_view)
 		if ((shell->session || shell_connect(shell, NULL) == SHELL_OK) &&
 		    session_wait_connected(shell->session, ENSEMBLE_QUERY_TIMEOUT_MS, false)) {
 			ensemble_view_release(&result.view);
-			result = survey(shell, shell->server);
+			result = command_survey(shell, shell->server);
 		}
 		shell->prints_watches = prints_watches;
 	}
@@ -208,7 +207,7 @@ int command_handover(struct shell *shell, const struct arguments *arguments)
 	if (!session_wait_connected(shell->session, shell->settings->timeout_ms, false))
 		return shell_fail(shell, "handover: no server accepts a session: %s",
 				  client_last_error(client));
-	result = survey(shell, client_server(client));
+	result = command_survey(shell, client_server(client));
 	if (result.source == ENSEMBLE_FROM_VIEW)
 		status = hand_over(shell, &result.view, target);
 	else if (result.source == ENSEMBLE_FROM_SRVR)

@@ -46,7 +46,10 @@ static const char *const descriptions[][2] = {
 	{"log", "Lists the changes of a znode, newest first, even if it was deleted: zxid, time,\n"
 		"operation, size, path and author.\n"
 		"  -R          also of everything below the path\n"
-		"  -p          show the differences of text values and ACLs\n"},
+		"  -p          show the differences of text values and ACLs\n"
+		"  -n count    only the newest changes\n"
+		"  --since when  only the changes after a zxid, a time or an age\n"
+		"  --json      one JSON object for each change\n"},
 	{"ls", "Lists the children of a znode.\n"
 	       "  -R          list everything below the path\n" STAT WATCH},
 	{"printwatches", "Turns the printing of watch events on or off.\n"},

@@ -3,14 +3,33 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "src/base/text.h"
 #include "src/cli/command.h"
 #include "src/cli/diff.h"
-#include "src/cli/past.h"
+#include "src/cli/members.h"
+#include "src/cli/past_log.h"
+#include "src/client/attrs_entry.h"
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"
 #include "src/zk/path.h"
 
-/* ---- log -p ---- */
+enum { MODE_TEXT_SIZE = sizeof("default") };
+
+struct listing {
+	struct shell *shell;
+	bool has_patches;
+	bool is_json;
+	int64_t count;
+	int64_t count_max;
+	zxid_t previous_zxid;
+	struct buf previous_path;
+
+	/* Of the change that is being printed. */
+	char modes[2][MODE_TEXT_SIZE]; /* before and after; equal unless it is a chmod */
+	struct buf patch;
+};
+
+/* ---- patches and modes ---- */
 
 static struct bytes text_of(const struct past_answer *answer, int32_t parts, struct buf *memory)
 {
@@ -47,9 +66,25 @@ static void write_difference(struct buf *out, const struct past_answer sides[2],
 		buf_release(&memory[i]);
 }
 
-/* The znode before and after the whole transaction. */
-static int write_patch(struct shell *shell, const struct zk_past_change *change)
+static void format_mode(const struct past_answer *side, char ret_text[MODE_TEXT_SIZE])
 {
+	struct attrs attrs;
+
+	if (attrs_parse(attrs_text_of(&side->past.znode.acls), &attrs) && (attrs.has & ATTRS_MODE))
+		(void)snprintf(ret_text, MODE_TEXT_SIZE, "%04o", attrs.mode & 07777);
+	else
+		(void)snprintf(ret_text, MODE_TEXT_SIZE, "default");
+}
+
+static bool is_chmod(const struct listing *listing)
+{
+	return strcmp(listing->modes[0], listing->modes[1]) != 0;
+}
+
+/* The znode before and after the whole transaction. */
+static int compare(struct listing *listing, const struct zk_past_change *change)
+{
+	struct shell *shell = listing->shell;
 	struct zk_past_question question = {
 		.kind = ZK_PAST_ZNODE,
 		.path = change->path,
@@ -65,14 +100,18 @@ static int write_patch(struct shell *shell, const struct zk_past_change *change)
 	for (int i = 0; i < 2; i++)
 		if (past_wait(shell, &sides[i]) == ZK_PAST_FAILED && status == SHELL_OK)
 			status = past_fail(shell, &sides[i], NULL);
-	if (status == SHELL_OK)
-		write_difference(&shell->out, sides, question.parts);
+	if (status == SHELL_OK && listing->has_patches)
+		write_difference(&listing->patch, sides, question.parts);
+	if (question.parts == ZK_PAST_ACL && sides[0].past.status == ZK_PAST_OK &&
+	    sides[1].past.status == ZK_PAST_OK)
+		for (int i = 0; i < 2; i++)
+			format_mode(&sides[i], listing->modes[i]);
 	for (int i = 0; i < 2; i++)
 		answer_release(&sides[i].wire);
 	return status;
 }
 
-/* ---- log ---- */
+/* ---- text ---- */
 
 static void write_known(struct buf *out, const char *word, struct bytes text)
 {
@@ -80,8 +119,9 @@ static void write_known(struct buf *out, const char *word, struct bytes text)
 		buf_printf(out, " %s %.*s", word, text.size, (const char *)text.data);
 }
 
-static void write_change(struct shell *shell, const struct zk_past_change *change)
+static void write_line(const struct listing *listing, const struct zk_past_change *change)
 {
+	struct shell *shell = listing->shell;
 	struct bytes path = session_path_inside(shell->session, change->path);
 	struct buf *out = &shell->out;
 
@@ -99,22 +139,82 @@ static void write_change(struct shell *shell, const struct zk_past_change *chang
 		buf_append_text(out, "the server");
 	write_known(out, "from", change->address);
 	write_known(out, "as", change->ids);
+	if (change->session_end != ZK_PAST_NO_SESSION_END)
+		buf_printf(out, " (%s)", zk_past_session_end_text(change->session_end));
+	if (is_chmod(listing))
+		buf_printf(out, " (mode %s -> %s)", listing->modes[0], listing->modes[1]);
 	buf_append_text(out, "\n");
+	buf_append(out, listing->patch.data, listing->patch.size);
 }
 
-static int print_page(struct shell *shell, const struct zk_past_log *log, bool has_patches)
+/* ---- JSON ---- */
+
+static void write_field(struct buf *out, const char *name, struct bytes text)
 {
-	struct zk_past_change change, previous = {0};
+	buf_printf(out, ", \"%s\": ", name);
+	if (bytes_size(text) == 0) {
+		buf_append_text(out, "null");
+		return;
+	}
+	buf_append_text(out, "\"");
+	text_append_json(out, text);
+	buf_append_text(out, "\"");
+}
+
+/* Zxids and sessions are text, because many readers of JSON would round them. */
+static void write_object(const struct listing *listing, const struct zk_past_change *change)
+{
+	static const char *const ends[] = {[ZK_PAST_SESSION_ENDED] = "ended",
+					   [ZK_PAST_SESSION_CLOSED] = "closed",
+					   [ZK_PAST_SESSION_EXPIRED] = "expired"};
+	struct buf *out = &listing->shell->out;
+
+	buf_printf(out, "{\"zxid\": \"0x%" PRIx64 "\", \"time\": \"", (uint64_t)change->zxid);
+	zk_when_format_time(out, change->time_ms);
+	buf_append_text(out, "\"");
+	write_field(out, "operation", bytes_of_text(zk_opcode_name(change->opcode)));
+	if (change->size >= 0)
+		buf_printf(out, ", \"size\": %" PRId32, change->size);
+	else
+		write_field(out, "size", BYTES_NULL);
+	write_field(out, "path", session_path_inside(listing->shell->session, change->path));
+	if (change->session_id != 0)
+		buf_printf(out, ", \"session\": \"0x%" PRIx64 "\"", (uint64_t)change->session_id);
+	else
+		write_field(out, "session", BYTES_NULL);
+	write_field(out, "address", change->address);
+	write_field(out, "identities", change->ids);
+	write_field(out, "session_end", bytes_of_text(ends[change->session_end]));
+	write_field(out, "old_mode", bytes_of_text(is_chmod(listing) ? listing->modes[0] : NULL));
+	write_field(out, "new_mode", bytes_of_text(is_chmod(listing) ? listing->modes[1] : NULL));
+	write_field(out, "patch", buf_bytes(&listing->patch));
+	write_field(out, "server", bytes_of_text(members_current(listing->shell)));
+	buf_append_text(out, "}\n");
+}
+
+/* ---- the command ---- */
+
+static int print_change(const struct zk_past_change *change, void *data)
+{
+	struct listing *listing = data;
+	bool is_compared = change->zxid == listing->previous_zxid &&
+			   bytes_equal(change->path, buf_bytes(&listing->previous_path));
 	int status = SHELL_OK;
 
-	for (size_t at = 0; status == SHELL_OK && zk_past_changes_next(&log->changes, &at, &change);
-	     previous = change) {
-		write_change(shell, &change);
-		if (has_patches &&
-		    !(change.zxid == previous.zxid && bytes_equal(change.path, previous.path)))
-			status = write_patch(shell, &change);
-		shell_print(shell);
-	}
+	buf_reset(&listing->patch);
+	listing->modes[0][0] = listing->modes[1][0] = '\0';
+	if (!is_compared && (listing->has_patches || change->opcode == ZK_OP_SET_ACL))
+		status = compare(listing, change);
+	if (listing->is_json)
+		write_object(listing, change);
+	else
+		write_line(listing, change);
+	shell_print(listing->shell);
+	listing->previous_zxid = change->zxid;
+	buf_reset(&listing->previous_path);
+	buf_append(&listing->previous_path, change->path.data, bytes_size(change->path));
+	if (status == SHELL_OK && (++listing->count == listing->count_max || ferror(stdout)))
+		return PAST_LOG_STOP;
 	return status;
 }
 
@@ -132,35 +232,50 @@ static int check_readable(struct shell *shell, const char *path, struct bytes wh
 	return status;
 }
 
+/* An empty list must mean that nothing has changed, and a list since a moment must be whole. */
+static int judge(const struct listing *listing, const struct past_log *log)
+{
+	if (log->has_missed) {
+		(void)members_warn_of_unasked(listing->shell, ZK_PAST_NO_MOMENT);
+		return listing->count == 0 || log->first_zxid || log->first_ms ? SHELL_FAILED
+									       : SHELL_OK;
+	}
+	if (log->is_exhausted && members_warn_of_unasked(listing->shell, log->end) &&
+	    listing->count == 0)
+		return SHELL_FAILED;
+	return SHELL_OK;
+}
+
 int command_log(struct shell *shell, const struct arguments *arguments)
 {
-	const char *path = arguments->operands[0];
+	const char *path = arguments->operands[0], *count = arguments_value(arguments, "n");
+	const char *since = arguments_value(arguments, "-since");
 	char *whole = shell_path(shell, path);
-	struct zk_past_question question = {
-		.kind = ZK_PAST_LOG,
-		.path = bytes_of_text(whole),
-		.is_recursive = arguments_have(arguments, "R"),
-		.cursor = ZK_PAST_NEWEST,
-	};
-	int status = whole ? past_catch_up(shell) : SHELL_FAILED;
-	bool is_complete = false;
+	struct past_log log = {.path = bytes_of_text(whole),
+			       .is_recursive = arguments_have(arguments, "R"),
+			       .is_verbose = true};
+	struct listing listing = {.shell = shell,
+				  .has_patches = arguments_have(arguments, "p"),
+				  .is_json = arguments_have(arguments, "-json"),
+				  .count_max = INT64_MAX};
+	int status = whole ? SHELL_OK : SHELL_FAILED;
 
+	buf_init(&listing.previous_path, SIZE_MAX);
+	buf_init(&listing.patch, SIZE_MAX);
+	if (count && !command_number(count, 1, INT64_MAX, &listing.count_max))
+		status = shell_fail(shell, "log: -n needs a positive number of changes");
 	if (status == SHELL_OK)
-		status = check_readable(shell, path, question.path);
-	while (status == SHELL_OK && !is_complete && !ferror(stdout)) {
-		struct past_answer answer;
-
-		if (past_ask(shell, &question, &answer) == ZK_PAST_OK)
-			status =
-				print_page(shell, &answer.past.log, arguments_have(arguments, "p"));
-		else
-			status = past_fail(shell, &answer, NULL);
-		question.cursor = answer.past.log.next;
-		is_complete = answer.past.log.is_complete;
-		if (is_complete) /* The message names the span. */
-			(void)past_fail(shell, &answer, NULL);
-		answer_release(&answer.wire);
-	}
+		status = past_catch_up(shell);
+	if (status == SHELL_OK)
+		status = check_readable(shell, path, log.path);
+	if (status == SHELL_OK && since)
+		status = past_resolve_limit(shell, since, &log.first_zxid, &log.first_ms);
+	if (status == SHELL_OK)
+		status = past_log_walk(shell, &log, print_change, &listing);
+	if (status == SHELL_OK)
+		status = judge(&listing, &log);
+	buf_release(&listing.previous_path);
+	buf_release(&listing.patch);
 	free(whole);
 	return status;
 }

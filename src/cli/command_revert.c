@@ -204,12 +204,12 @@ static int read_exclusions(struct revert *revert, const char *const *paths, cons
 
 static int find_moments(struct revert *revert, const char *when)
 {
-	const struct zk_client *client = client_session(session_client(revert->shell->session));
 	int status = past_catch_up(revert->shell);
 
 	if (status == SHELL_OK)
 		status = past_resolve(revert->shell, when, &revert->then_zxid);
-	revert->now_zxid = zk_client_last_zxid(client);
+	revert->now_zxid =
+		zk_client_last_zxid(client_session(session_client(revert->shell->session)));
 	return status;
 }
 

@@ -21,6 +21,7 @@ src_cli_libcli_a_SOURCES = \
 	%D%/diff.c %D%/diff.h \
 	%D%/history_file.c %D%/history_file.h \
 	%D%/input.c %D%/input.h \
+	%D%/members.c %D%/members.h \
 	%D%/messages.c %D%/messages.h \
 	%D%/past.c %D%/past.h \
 	%D%/past_log.c %D%/past_log.h \

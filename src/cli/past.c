@@ -5,6 +5,9 @@
 
 #include "src/base/local_time.h"
 #include "src/base/mem.h"
+#include "src/base/number.h"
+#include "src/cli/members.h"
+#include "src/cli/past_log.h"
 #include "src/zk/code.h"
 #include "src/zk/path.h"
 
@@ -40,11 +43,28 @@ static int print_message(struct shell *shell, const struct past_answer *answer, 
 			  (const char *)message.data);
 }
 
+bool past_is_lost(const struct past_answer *answer)
+{
+	return answer->wire.code != ZK_OK && answer->wire.code != ZK_NONODE;
+}
+
 int past_fail(struct shell *shell, const struct past_answer *answer, const char *path)
 {
-	if (answer->wire.code != ZK_OK && answer->wire.code != ZK_NONODE)
+	if (past_is_lost(answer))
 		return shell_fail_code(shell, &answer->wire, path);
 	return print_message(shell, answer, path);
+}
+
+int past_fail_at_member(struct shell *shell, const struct past_answer *answer)
+{
+	return print_message(shell, answer,
+			     members_are_several(shell) ? members_current(shell) : NULL);
+}
+
+void past_name_member(struct shell *shell)
+{
+	if (shell->session != members_get(shell, 0))
+		(void)shell_fail(shell, "Using the history of %s", members_current(shell));
 }
 
 int past_catch_up(struct shell *shell)
@@ -62,22 +82,19 @@ int past_catch_up(struct shell *shell)
 	return status;
 }
 
+static int note_change(const struct zk_past_change *change, void *data)
+{
+	*(bool *)data = true;
+	return PAST_LOG_STOP;
+}
+
 bool past_lacks(struct shell *shell, struct bytes path)
 {
-	struct zk_past_question question = {
-		.kind = ZK_PAST_LOG, .path = path, .is_recursive = true, .cursor = ZK_PAST_NEWEST};
-	bool is_empty = true, is_complete = false;
+	struct past_log log = {.path = path, .is_recursive = true};
+	bool has_change = false;
 
-	while (is_empty && !is_complete) {
-		struct past_answer answer;
-
-		is_empty = past_ask(shell, &question, &answer) == ZK_PAST_OK &&
-			   answer.past.log.changes.count <= 0;
-		question.cursor = answer.past.log.next;
-		is_complete = answer.past.log.is_complete;
-		answer_release(&answer.wire);
-	}
-	return is_empty;
+	return past_log_walk(shell, &log, note_change, &has_change) == SHELL_OK && !has_change &&
+	       log.end.zxid >= 0;
 }
 
 static int fail_when(struct shell *shell)
@@ -127,6 +144,63 @@ static bool resolve(struct shell *shell, const char *text, struct zk_when when,
 	return true;
 }
 
+/* How well a member's history serves a moment. */
+enum fitness { LACKS_MOMENT, HAS_MOMENT, HAS_ALL_SINCE, IS_LOST };
+
+static enum fitness probe(struct shell *shell, struct zk_when when, bool says_why)
+{
+	const struct zk_past_question question = {.kind = ZK_PAST_RESOLVE, .when = when};
+	enum fitness fitness = LACKS_MOMENT;
+	struct past_answer answer;
+
+	if (past_ask(shell, &question, &answer) == ZK_PAST_OK)
+		fitness = answer.past.is_unbroken ? HAS_ALL_SINCE : HAS_MOMENT;
+	else if (past_is_lost(&answer) && shell->session == members_get(shell, 0))
+		fitness = IS_LOST;
+	else if (says_why)
+		(void)past_fail_at_member(shell, &answer);
+	answer_release(&answer.wire);
+	return fitness;
+}
+
+/*
+ * Move to the first member that is fit enough, or else to the best. If all lack the moment, print
+ * the reasons of the others, and leave that of the shell's own session to the caller.
+ */
+static void choose_member(struct shell *shell, struct zk_when when, enum fitness enough)
+{
+	enum fitness best = LACKS_MOMENT;
+	size_t chosen = 0;
+
+	if (!members_are_several(shell))
+		return;
+	for (size_t i = 0; best < enough && members_get(shell, i); i++) {
+		enum fitness fitness;
+
+		shell->session = members_get(shell, i);
+		fitness = probe(shell, when, false);
+		if (fitness > best) {
+			best = fitness;
+			chosen = i;
+		}
+	}
+	for (size_t i = 1; best == LACKS_MOMENT && members_get(shell, i); i++) {
+		shell->session = members_get(shell, i);
+		(void)probe(shell, when, true);
+	}
+	shell->session = members_get(shell, chosen);
+	past_name_member(shell);
+}
+
+static int fail_for_all(struct shell *shell, const struct past_answer *answer)
+{
+	(void)past_fail_at_member(shell, answer);
+	if (answer->past.status == ZK_PAST_UNSUPPORTED ||
+	    answer->past.status == ZK_PAST_OUT_OF_SPAN)
+		(void)members_warn_of_unasked(shell, ZK_PAST_NO_MOMENT);
+	return SHELL_FAILED;
+}
+
 int past_resolve(struct shell *shell, const char *text, zxid_t *ret_zxid)
 {
 	struct past_answer answer;
@@ -135,16 +209,48 @@ int past_resolve(struct shell *shell, const char *text, zxid_t *ret_zxid)
 
 	if (!parse_when(text, &when))
 		return fail_when(shell);
+	choose_member(shell, when, HAS_ALL_SINCE);
 	if (resolve(shell, text, when, &answer))
 		*ret_zxid = answer.past.zxid;
-	else
+	else if (past_is_lost(&answer))
 		status = past_fail(shell, &answer, NULL);
+	else
+		status = fail_for_all(shell, &answer);
 	answer_release(&answer.wire);
 	return status;
 }
 
-/* A real znode of that path hides the past. */
-static bool serves_past(struct shell *shell)
+static zxid_t zxid_after(zxid_t zxid)
+{
+	return zxid < INT64_MAX ? zxid + 1 : zxid;
+}
+
+int past_resolve_limit(struct shell *shell, const char *text, zxid_t *ret_zxid, msec_t *ret_ms)
+{
+	struct past_answer answer;
+	struct zk_when when;
+	int status = SHELL_OK;
+
+	if (!parse_when(text, &when))
+		return fail_when(shell);
+	if (when.kind == ZK_WHEN_ZXID) {
+		*ret_zxid = zxid_after(when.value);
+		return SHELL_OK;
+	}
+	if (resolve(shell, text, when, &answer))
+		*ret_zxid = zxid_after(answer.past.zxid);
+	else if (when.kind == ZK_WHEN_AGE)
+		*ret_ms = number_max(msec_wall() - when.value, 0) + 1;
+	else if (when.value <= msec_wall())
+		*ret_ms = number_max(when.value, 0) + 1;
+	else
+		status = shell_fail(shell, "That time is in the future");
+	answer_release(&answer.wire);
+	return status;
+}
+
+/* A real znode of that path hides the past. A server without history has none, or refuses. */
+static bool means_past(struct shell *shell)
 {
 	struct zk_stat stat = {.czxid = -1};
 	struct zk_request request;
@@ -154,7 +260,7 @@ static bool serves_past(struct shell *shell)
 	if (session_ask(shell->session, &request, &answer) == ZK_OK)
 		zk_stat_read(&answer.body, &stat);
 	answer_release(&answer);
-	return stat.czxid == 0;
+	return stat.czxid == 0 || answer.code == ZK_NONODE || answer.code == ZK_UNIMPLEMENTED;
 }
 
 /* If the moment is refused, the command's own request is refused too, and reports that. */
@@ -164,7 +270,10 @@ static char *path_of_moment(struct shell *shell, const char *text)
 	struct zk_when when;
 	char *path = NULL;
 
-	if (!parse_when(text, &when) || when.kind == ZK_WHEN_ZXID || !serves_past(shell))
+	if (!parse_when(text, &when) || !means_past(shell))
+		return NULL;
+	choose_member(shell, when, HAS_MOMENT);
+	if (when.kind == ZK_WHEN_ZXID)
 		return NULL;
 	if (resolve(shell, text, when, &answer))
 		path = mem_printf(ZK_PAST_AT_PATH "/0x%" PRIx64, (uint64_t)answer.past.zxid);
@@ -207,7 +316,7 @@ static void explain_path(struct shell *shell, struct bytes path)
 		return;
 	}
 	if (past_ask(shell, &question, &answer) != ZK_PAST_OK)
-		(void)print_message(shell, &answer, NULL);
+		(void)fail_for_all(shell, &answer);
 	answer_release(&answer.wire);
 }
 

@@ -115,7 +115,7 @@ void revert_plan_counter(struct revert *revert, struct revert_znode *znode)
 		return;
 	if (then->lost_counter < 0)
 		revert_warn(revert, znode,
-			    MAY_REPEAT "this server runs zkfs 1.0.0 and does not report them");
+			    MAY_REPEAT "this server has a gap in its history, or runs zkfs 1.0.0");
 	/* Restored children advance the counter too, but too late to protect their numbers. */
 	if (wanted - present <= (znode->gets_numbered_child ? 0 : znode->created_count))
 		return;

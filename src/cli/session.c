@@ -253,13 +253,21 @@ bool session_wait_connected(struct session *session, msec_t timeout_ms, bool is_
 	return zk_client_state(client) == ZK_CLIENT_CONNECTED;
 }
 
-void session_pause(struct session *session, msec_t pause_ms)
+/* The timer is active until that time has passed. The caller closes it. */
+static uv_timer_t *start_timer(struct session *session, msec_t time_ms)
 {
 	uv_timer_t *timer = mem_alloc(sizeof(*timer));
 
 	loop_catch_up(session->loop);
-	(void)uv_timer_init(&session->loop->uv, timer);           /* always 0 */
-	(void)uv_timer_start(timer, wake, (uint64_t)pause_ms, 0); /* it has a callback */
+	(void)uv_timer_init(&session->loop->uv, timer);          /* always 0 */
+	(void)uv_timer_start(timer, wake, (uint64_t)time_ms, 0); /* it has a callback */
+	return timer;
+}
+
+void session_pause(struct session *session, msec_t pause_ms)
+{
+	uv_timer_t *timer = start_timer(session, pause_ms);
+
 	while (uv_is_active((uv_handle_t *)timer))
 		loop_turn(session->loop, true);
 	uv_close((uv_handle_t *)timer, (uv_close_cb)free);
@@ -327,10 +335,13 @@ void session_begin(struct session *session, struct zk_request *request, struct a
 	answer->reason = reason_of(session, err);
 }
 
-int32_t session_wait(struct session *session, struct answer *answer)
+static bool is_awaited(const struct session *session, const struct answer *answer)
 {
-	while (!answer->is_done && !has_tried_all(session, answer->tries))
-		loop_turn(session->loop, true);
+	return !answer->is_done && !has_tried_all(session, answer->tries);
+}
+
+static int32_t end_wait(struct session *session, struct answer *answer)
+{
 	if (!answer->is_done) {
 		session_abandon(session, answer);
 		answer->code = ZK_CONNECTIONLOSS;
@@ -338,6 +349,23 @@ int32_t session_wait(struct session *session, struct answer *answer)
 	if ((answer->code == ZK_CONNECTIONLOSS || answer->code == ZK_AUTHFAILED) && !answer->reason)
 		answer->reason = reason_of(session, 0);
 	return answer->code;
+}
+
+int32_t session_wait(struct session *session, struct answer *answer)
+{
+	while (is_awaited(session, answer))
+		loop_turn(session->loop, true);
+	return end_wait(session, answer);
+}
+
+int32_t session_wait_for(struct session *session, struct answer *answer, msec_t timeout_ms)
+{
+	uv_timer_t *timer = start_timer(session, timeout_ms);
+
+	while (timeout_ms > 0 && uv_is_active((uv_handle_t *)timer) && is_awaited(session, answer))
+		loop_turn(session->loop, true);
+	uv_close((uv_handle_t *)timer, (uv_close_cb)free);
+	return end_wait(session, answer);
 }
 
 int32_t session_ask(struct session *session, struct zk_request *request, struct answer *answer)

@@ -91,6 +91,8 @@ struct answer {
 /* Begin; the answer must stay where it is until session_wait returns or it is abandoned. */
 void session_begin(struct session *session, struct zk_request *request, struct answer *answer);
 int32_t session_wait(struct session *session, struct answer *answer);
+/* session_wait that gives up after this time, with ZK_CONNECTIONLOSS. */
+int32_t session_wait_for(struct session *session, struct answer *answer, msec_t timeout_ms);
 int32_t session_ask(struct session *session, struct zk_request *request, struct answer *answer);
 /* session_wait for a multi: returns the code and the index of the part that has failed. */
 int32_t session_wait_multi(struct session *session, struct answer *answer, size_t *ret_part);

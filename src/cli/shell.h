@@ -19,8 +19,9 @@ enum { SHELL_HISTORY_MAX = 10000 };
 struct shell {
 	struct loop loop;
 	const struct settings *settings;
-	char *server;            /* the connect string, as it was typed */
-	struct session *session; /* NULL: there never was one */
+	char *server;                    /* the connect string, as it was typed */
+	struct session *session;         /* NULL: there never was one */
+	struct member_sessions *members; /* of the running command (members.h), or NULL */
 	bool prints_watches;
 	bool has_ephemerals; /* a znode was made that ends with the session */
 	bool is_ended;       /* by quit */

@@ -1,0 +1,87 @@
+#!/bin/sh
+test_description='zkcli log: limits, JSON, the end of an ephemeral, and modes'
+. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "$srcdir/t/lib-past.sh"
+
+# sizes OPTION...: the size in each line of the log of /a.
+sizes () {
+	cli log "$@" /a >out &&
+	awk '{ printf "%s", $4 }' out
+}
+
+# field NAME: its value in each JSON object of the file out.
+field () {
+	"$PYTHON" -c 'import json, sys
+print(*(json.loads(line)[sys.argv[1]] for line in open("out")))' "$1"
+}
+
+test_expect_success '-n lists the newest changes' '
+	start_zkfsd server "$super_digest" minSessionTimeout=500 &&
+	cli create /a 1 && cli set /a 22 &&
+	zxid=$(cli stat /a | sed -n "s/^mZxid = //p") &&
+	time=$(date -u +%Y-%m-%dT%H:%M:%S.%3NZ) &&
+	cli set /a 333 && as alice set /a 4444 &&
+	test_equal 43 "$(sizes -n 2)" &&
+	test_equal 4321 "$(sizes -n 9)" &&
+	test_fails_with "positive number" cli log -n 0 /a
+'
+
+test_expect_success '--since lists the changes after a zxid, a time or an age' '
+	test_equal 43 "$(sizes --since "$zxid")" &&
+	test_equal 43 "$(sizes -R --since="$time")" &&
+	test_equal 4 "$(sizes --since "$zxid" -n 1)" &&
+	test_equal 4321 "$(sizes --since 1w)" &&
+	cli log --since 0s /a >out && ! test -s out &&
+	test_fails_with "in the future" cli log --since 9999-01-01 /a &&
+	test_fails_with "or an age" cli log --since yesterday /a
+'
+
+test_expect_success '--json prints one object for each change' - <<\EOT
+	as super log --json -p -n 2 /a >out &&
+	test_equal "4 3" "$(field size)" &&
+	test_equal "digest:alice None" "$(field identities)" &&
+	field patch | grep -x +4444 &&
+	cli create '/a/"\é' && cli delete '/a/"\é' &&
+	cli log --json -R -n 1 /a >out &&
+	test_equal 'delete None /a/"\é' "$(field operation) $(field size) $(field path)"
+EOT
+
+test_expect_success 'a chmod is shown as modes, and another change of an ACL is not' '
+	for mode in 0644 0600
+	do
+		cli setAcl /a "world:anyone:cdrwa,digest:zkfs=1;type=file;mode=$mode:0:" || return 1
+	done &&
+	cli setAcl /a world:anyone:rwa &&
+	cli log -n 3 /a >out &&
+	sed "s/.* by session 0x[0-9a-f]*//" out >actual &&
+	lines "" " (mode 0644 -> 0600)" " (mode default -> 0644)" >expected &&
+	test_cmp expected actual &&
+	cli log --json -n 2 /a >out &&
+	test_equal "None 0644 None 0600" "$(field old_mode) $(field new_mode)"
+'
+
+test_expect_success 'the end of an ephemeral has its cause' '
+	lines "create -e /e" "delete /e" "create -e /e" quit | cli &&
+	cli -timeout 1500 create -e /e &&
+	wait_for 30 "! cli stat /e" &&
+	cli log /e >out &&
+	sed -n "s/.* delete .* by session 0x[0-9a-f]*//p" out >actual &&
+	lines " (its session expired)" " (its session was closed)" "" >expected &&
+	test_cmp expected actual &&
+	cli log --json -n 3 /e >out &&
+	test_equal "expired None closed" "$(field session_end)"
+'
+
+test_expect_success '--since fails if history does not reach that far, and lists the rest' '
+	stop_zkfsd && rm -r server/data/zkfs-1/history* && start_zkfsd &&
+	cli log /a >out && ! test -s out &&
+	cli set /a 55555 &&
+	for when in "$zxid" "$time" 1w
+	do
+		test_status 1 cli log --since "$when" /a >out 2>err &&
+		test_equal "setData 5 /a" "$(changes out)" &&
+		test_grep "No server that was asked has the changes up to zxid" err || return 1
+	done
+'
+
+test_done
