@@ -349,10 +349,11 @@ int recovery_run(struct store *store, const struct config *config, struct metric
 	msec_t began_ms = msec_monotonic();
 	int error = load_store(store, config, &loader, &recovery, ret_error);
 
+	if (error >= 0)
+		error = history_load(history, recovery.tree, ret_error);
 	if (error < 0) {
 		tree_free(recovery.tree);
 	} else {
-		history_load(history, recovery.tree);
 		replica = new_replica(store_state(store), config, recovery.tree);
 		error = recover_log(&recovery, replica, ret_error);
 		measure(&recovery, began_ms, metrics);

@@ -247,6 +247,7 @@ static void run_turn(struct loop_hook *hook)
 	driver_reload_if_wanted(driver);
 	driver_update_peers(driver);
 	driver_begin_history_if_due(driver);
+	history_make_way(driver->history, replica_partial_tree(driver->replica));
 	driver_write_tree(driver);
 	driver_follow_erases(driver);
 	history_serve(driver->history, replica_tree(driver->replica));

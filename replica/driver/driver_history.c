@@ -4,6 +4,7 @@
 #include <sys/eventfd.h>
 #include <sys/stat.h>
 
+#include "replica/system/memory_limit.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 
@@ -36,6 +37,7 @@ struct history *driver_open_history(struct driver *driver)
 		.mode = mode_of_store(driver),
 		.retain_ms = config->retain_ms,
 		.size_max = config->size_max > 0 ? (uint64_t)config->size_max : 0,
+		.memory_size = memory_limit_of_process(),
 		.notify = wake_loop,
 		.data = driver,
 	};

@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/statvfs.h>
@@ -10,6 +11,7 @@
 
 #include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/base/number.h"
 
 enum {
 	/* History is removed a file at a time: this share of its size, or of its duration. */
@@ -54,6 +56,36 @@ static uint64_t total_size(const struct history_archive *archive)
 	return archive->sealed_size + (last && !last->is_sealed ? size_on_disk(last) : 0);
 }
 
+static void begin_after(struct history_span *span, const struct history_gap *gap)
+{
+	span->first_zxid = gap->to_zxid;
+	span->first_ms = gap->to_ms;
+}
+
+static void add_gap(struct history_span *span, const struct history_gap *gap)
+{
+	if (gap->from_zxid < span->first_zxid) { /* A part of its bridge was removed. */
+		begin_after(span, gap);
+		return;
+	}
+	if (span->gap_count == HISTORY_GAP_COUNT_MAX) {
+		begin_after(span, &span->gaps[0]);
+		span->origin = HISTORY_SNAPSHOT;
+		memmove(span->gaps, span->gaps + 1, --span->gap_count * sizeof(*gap));
+	}
+	span->gaps[span->gap_count++] = *gap;
+}
+
+static void add_to_span(struct history_span *span, const struct history_file *file)
+{
+	if (file->set_back_zxid != 0) {
+		span->set_back_zxid = file->set_back_zxid;
+		span->first_ms = number_min(span->first_ms, file->earliest_ms);
+	}
+	for (size_t i = 0; i < file->gap_count; i++)
+		add_gap(span, &file->gaps[i]);
+}
+
 bool history_archive_span(const struct history_archive *archive, struct history_span *ret_span)
 {
 	*ret_span = (struct history_span){.origin = archive->origin};
@@ -65,7 +97,10 @@ bool history_archive_span(const struct history_archive *archive, struct history_
 		.first_ms = archive->files[0].head.first_ms,
 		.origin = archive->files[0].head.origin,
 		.size = total_size(archive),
+		.last_ms = archive->end.last_ms,
 	};
+	for (size_t i = 0; i < archive->count; i++)
+		add_to_span(ret_span, &archive->files[i]);
 	return true;
 }
 
@@ -146,24 +181,48 @@ static void give_up_on(struct history_archive *archive, int error)
 		history_archive_give_up(archive, last_file(archive)->number, error);
 }
 
-static void add_file(struct history_archive *archive)
+/* False after a temporary error. Any other error is left to the caller. */
+static bool create_file(struct history_archive *archive, struct history_file *file, int *ret_error)
 {
 	const struct history_file_head head = {
 		.first_zxid = archive->end.last_zxid,
 		.first_ms = archive->end.last_ms,
-		.created_ms = msec_wall(),
+		.created_ms = history_archive_now_ms(archive),
 		.origin = archive->count > 0 ? HISTORY_LOST : archive->origin,
 	};
-	struct history_file *file;
+	bool has_warned = archive->lacks_next_file;
+
+	*ret_error =
+		history_file_create(file, archive->dir, archive->next_number, archive->mode, &head);
+	archive->lacks_next_file = file->fd < 0 && history_error_is_temporary(*ret_error);
+	if (!archive->lacks_next_file)
+		return true;
+	if (!has_warned)
+		log_warn("history", "%s: %s; %s until this file can be created", file->path,
+			 strerror(-*ret_error),
+			 archive->count > 0 ? "the previous file grows" : "no history is kept");
+	history_file_close(file);
+	return false;
+}
+
+/* The last file is sealed only once it has a successor. */
+static void add_file(struct history_archive *archive)
+{
+	struct history_file file, *last = last_file(archive);
 	int error;
 
-	archive->files =
-		mem_grow(archive->files, archive->count, &archive->capacity, sizeof(*file));
-	file = &archive->files[archive->count++];
-	error = history_file_create(file, archive->dir, archive->next_number++, archive->mode,
-				    &head);
+	if (!create_file(archive, &file, &error))
+		return;
+	if (!error && last) {
+		error = history_file_seal(last);
+		archive->sealed_size += size_on_disk(last);
+		history_direct_pass_buffer(&last->direct, &file.direct);
+	}
 	if (!error && archive->end.is_checkpoint)
-		error = repeat_checkpoint(file, &archive->end);
+		error = repeat_checkpoint(&file, &archive->end);
+	archive->files = mem_grow(archive->files, archive->count, &archive->capacity, sizeof(file));
+	archive->files[archive->count++] = file;
+	archive->next_number++;
 	archive->is_dir_dirty = true;
 	give_up_on(archive, error);
 }
@@ -174,19 +233,6 @@ static void add_first_file(struct history_archive *archive)
 		archive->origin = archive->is_disk_low ? HISTORY_NO_SPACE : HISTORY_FULL;
 	else if (msec_monotonic() >= archive->retry_ms)
 		add_file(archive);
-}
-
-static void seal_and_add_file(struct history_archive *archive)
-{
-	int error = history_file_seal(last_file(archive));
-
-	archive->sealed_size += size_on_disk(last_file(archive));
-	give_up_on(archive, error);
-	if (!error)
-		add_file(archive);
-	if (archive->count > 1)
-		history_direct_pass_buffer(&archive->files[archive->count - 2].direct,
-					   &last_file(archive)->direct);
 }
 
 static bool is_full(const struct history_archive *archive, const struct history_file *file)
@@ -236,32 +282,36 @@ void history_archive_append(struct history_archive *archive, struct buf *chunk)
 		if (archive->count == 0)
 			add_first_file(archive);
 		else if (is_full(archive, last_file(archive)))
-			seal_and_add_file(archive);
+			add_file(archive);
 		at += append_run(archive, chunk->data + at, chunk->size - at);
 	}
 }
 
 int history_archive_take_dirty(struct history_archive *archive, uint32_t *ret_number)
 {
+	int fd;
+
 	for (size_t i = 0; i < archive->count; i++) {
 		struct history_file *file = &archive->files[i];
-		int fd;
 
 		if (!file->is_dirty)
 			continue;
 		/* ThreadSanitizer would take a duplicate for a socket that libuv has closed. */
 		fd = open(file->path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
-		if (fd < 0)
+		if (fd < 0) {
+			file->is_dirty = fdatasync(file->fd) < 0;
 			continue;
+		}
 		file->is_dirty = false;
 		*ret_number = file->number;
 		return fd;
 	}
 	if (!archive->is_dir_dirty || archive->count == 0)
 		return -1;
-	archive->is_dir_dirty = false;
+	fd = open(archive->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	archive->is_dir_dirty = fd < 0;
 	*ret_number = last_file(archive)->number;
-	return open(archive->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	return fd;
 }
 
 /* ---- limits ---- */
@@ -295,21 +345,23 @@ static void set_limit(struct history_archive *archive)
 			 archive->dir, (unsigned long long)(reserve >> 20));
 }
 
-static bool is_older(const struct history_file *file, msec_t age_ms)
+static bool is_older(const struct history_archive *archive, const struct history_file *file,
+		     msec_t age_ms)
 {
-	return file->head.created_ms < msec_wall() - age_ms;
+	return file->head.created_ms < history_archive_now_ms(archive) - age_ms;
 }
 
 void history_archive_tend(struct history_archive *archive)
 {
 	if (!archive->is_loaded)
 		return;
+	history_archive_follow_clock(archive);
 	set_limit(archive);
 	if (archive->count > 0 && last_file(archive)->earliest_ms != INT64_MAX &&
-	    is_older(last_file(archive), archive->retain_ms / FILES_BY_AGE))
-		seal_and_add_file(archive);
+	    is_older(archive, last_file(archive), archive->retain_ms / FILES_BY_AGE))
+		add_file(archive);
 	/* A file has no change that is newer than its successor. */
-	while (archive->count > 1 && is_older(&archive->files[1], archive->retain_ms))
+	while (archive->count > 1 && is_older(archive, &archive->files[1], archive->retain_ms))
 		remove_oldest(archive, 1, HISTORY_EXPIRED);
 	keep_within_limit(archive);
 	if (archive->count == 0 && archive->end.last_zxid >= 0)
@@ -322,6 +374,7 @@ struct numbers {
 	uint32_t *items; /* in ascending order */
 	size_t count;
 	size_t capacity;
+	int error; /* of opening the directory */
 };
 
 static int compare_numbers(const void *a, const void *b)
@@ -339,7 +392,7 @@ static struct numbers list_files(const char *dir)
 	uint32_t number;
 
 	if (!stream)
-		return numbers;
+		return (struct numbers){.error = -errno};
 	while ((entry = readdir(stream))) {
 		if (!history_file_parse_name(entry->d_name, &number))
 			continue;
@@ -438,7 +491,7 @@ static int load_previous(struct history_archive *archive, bool is_writable)
 		error = history_file_load_sealed(&file);
 	if (!error && history_file_last_zxid(&file) != next->head.first_zxid)
 		error = -EBADMSG;
-	if (error && error != -ENOENT && is_writable)
+	if (error && error != -ENOENT && !history_error_is_temporary(error) && is_writable)
 		log_warn("history", "%s: %s; the history up to this file is discarded", file.path,
 			 error == -EBADMSG ? "the file is damaged" : strerror(-error));
 	if (error)
@@ -448,16 +501,48 @@ static int load_previous(struct history_archive *archive, bool is_writable)
 	return error;
 }
 
-bool history_archive_load(struct history_archive *archive, const struct history_target *target)
+/* Returns only a temporary error. Any other error is where the history begins. */
+static int load_files(struct history_archive *archive, const struct history_target *target,
+		      const struct numbers *numbers)
+{
+	bool may_be_earlier = true;
+	int error = numbers->error;
+
+	for (size_t i = numbers->count;
+	     i > 0 && archive->count == 0 && may_be_earlier && !history_error_is_temporary(error);
+	     i--)
+		error = load_last(archive, target, numbers->items[i - 1], &may_be_earlier);
+	while (archive->count > 0 && !error)
+		error = load_previous(archive, target->is_writable);
+	return history_error_is_temporary(error) ? error : 0;
+}
+
+/* A start cannot tell a long stop from a clock that is ahead, so it reports what expires. */
+static void tend_at_start(struct history_archive *archive)
+{
+	uint32_t first = archive->count > 0 ? archive->files[0].number : 0;
+
+	history_archive_tend(archive);
+	if (archive->origin == HISTORY_EXPIRED && archive->count > 0)
+		log_warn("history",
+			 "%" PRIu32 " history files, up to zxid 0x%" PRIx64
+			 ", have expired while the server was stopped, according to the clock",
+			 archive->files[0].number - first,
+			 (uint64_t)archive->files[0].head.first_zxid);
+}
+
+int history_archive_load(struct history_archive *archive, const struct history_target *target)
 {
 	struct numbers numbers = list_files(archive->dir);
-	bool may_be_earlier = true;
+	int error;
 
 	ASSERT(archive->count == 0);
-	for (size_t i = numbers.count; i > 0 && archive->count == 0 && may_be_earlier; i--)
-		(void)load_last(archive, target, numbers.items[i - 1], &may_be_earlier); /* count */
-	while (archive->count > 0 && load_previous(archive, target->is_writable) == 0)
-		continue;
+	error = load_files(archive, target, &numbers);
+	if (error) {
+		history_archive_unload(archive);
+		free(numbers.items);
+		return error;
+	}
 	if (archive->count > 0) {
 		archive->next_number = last_file(archive)->number + 1;
 	} else {
@@ -471,7 +556,7 @@ bool history_archive_load(struct history_archive *archive, const struct history_
 		log_warn("history",
 			 "the history in %s does not lead to the stored tree, and is discarded",
 			 archive->dir);
-	history_archive_tend(archive);
+	tend_at_start(archive);
 	free(numbers.items);
 	return archive->count > 0;
 }

@@ -8,7 +8,7 @@
  * The files of one history, within its limits. The caller provides the locking.
  *
  * History can begin at any block, because a record needs only later ones. So the answer to every
- * limit and every error is the same: remove the oldest files, or all, and log why.
+ * limit and every lasting error is the same: remove the oldest files, or all, and log why.
  *
  * Invariants:
  *  1. the files have consecutive numbers, and each begins with the last zxid of the one before
@@ -33,15 +33,18 @@ struct history_archive {
 
 	struct history_block end;   /* the head of the last block, even if it was not kept */
 	enum history_origin origin; /* why there is no file, if there is none */
-	msec_t retry_ms; /* After an error, no file is made before this monotonic time. */
+	msec_t retry_ms;      /* After an error, no file is made before this monotonic time. */
+	bool lacks_next_file; /* A temporary error makes the last file grow beyond its share. */
+	msec_t boot_ms; /* The machine booted at this time, by the clock that dates the files. */
 };
 
 void history_archive_init(struct history_archive *archive, const struct history_options *options);
 void history_archive_release(struct history_archive *archive);
 
 /*
- * Open the history up to the checkpoint of a tree; false if there is none. A writer removes all
- * else from the disk. on_author, unless it is NULL, gets the authors of the last file.
+ * Open the history up to the checkpoint of a tree: 1, or 0 if there is none. A writer removes all
+ * else from the disk. A temporary error is returned, and removes no file. on_author, unless it is
+ * NULL, gets the authors of the last file.
  */
 struct history_target {
 	zxid_t zxid;
@@ -50,11 +53,15 @@ struct history_target {
 	void (*on_author)(const struct history_author *author, void *data);
 	void *data;
 };
-bool history_archive_load(struct history_archive *archive, const struct history_target *target);
+int history_archive_load(struct history_archive *archive, const struct history_target *target);
 void history_archive_unload(struct history_archive *archive);
 
 /* Append the recorder's blocks, and fill in their checksums. */
 void history_archive_append(struct history_archive *archive, struct buf *chunk);
+/* The wall clock, without any step that the dates of the files have not followed yet. */
+msec_t history_archive_now_ms(const struct history_archive *archive);
+/* Move the dates of the files with a step of the wall clock, so that they keep their ages. */
+void history_archive_follow_clock(struct history_archive *archive);
 /* Apply the limits of age and free space. It should be called about once a second. */
 void history_archive_tend(struct history_archive *archive);
 /* A file has an error: remove it and all before it. */

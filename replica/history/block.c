@@ -1,10 +1,11 @@
 /*
  * The fields of a record, in order. Most are differences, which keeps them short.
  *
- *	every record		zxid, index, time, transaction type, new size, author, ACL
+ *	every record		zxid, index, time, transaction type, new size, author, ACL or 0
  *	all but a create	czxid, mzxid, pzxid, ctime, mtime, version, cversion, aversion,
  *				ephemeral owner, number of children
  *	a create or a delete	the parent's pzxid, cversion and number of children
+ *	a session's end		its cause (not in format 1)
  *
  * An ACL has its elements as data and their number as field. An author has the session and a zxid.
  */
@@ -15,6 +16,7 @@
 
 #include "replica/crc/crc.h"
 #include "src/base/endian.h"
+#include "src/zk/opcode.h"
 #include "src/zk/path.h"
 
 enum {
@@ -30,12 +32,14 @@ enum {
 
 	FLAG_CHECKPOINT = 1,
 	FLAG_BEGINNING = 2,
+	FLAG_ENDS_GAP = 4,
+	KIND_LONG_ACL = 0x20,
 	KIND_DELTA = 0x40,
 	KIND_ERASED = 0x80,
 
 	VARINT_SIZE_MAX = 10,
-	/* What an entry needs besides its path and data: a kind, three sizes and 20 fields. */
-	ENTRY_OVERHEAD_MAX = 2 + 22 * VARINT_SIZE_MAX,
+	/* What an entry needs besides its path and data: a kind, three sizes and 21 fields. */
+	ENTRY_OVERHEAD_MAX = 2 + 23 * VARINT_SIZE_MAX,
 };
 
 /* ---- writing ---- */
@@ -149,18 +153,21 @@ void history_block_add(struct history_block_writer *writer, const struct history
 		       uint32_t author_entry)
 {
 	struct history_block *head = &writer->head;
+	int kind = (int)record->kind | (record->is_delta ? KIND_DELTA : 0);
 	uint8_t *fields, *at;
 
-	add_acls(writer, &record->acls);
-	at = fields = begin_entry(writer, (int)record->kind | (record->is_delta ? KIND_DELTA : 0),
-				  record->path, record->data);
+	if (!record->omits_acls) {
+		add_acls(writer, &record->acls);
+		kind |= record->acls.encoded.size >= HISTORY_LONG_SIZE ? KIND_LONG_ACL : 0;
+	}
+	at = fields = begin_entry(writer, kind, record->path, record->data);
 	at = put_difference(at, record->place.zxid, head->base_zxid);
 	at = put(at, record->place.index);
 	at = put_difference(at, record->time_ms, head->base_ms);
 	at = put_difference(at, record->txn_type, 0);
 	at = put(at, (uint32_t)record->size);
 	at = put(at, author_entry);
-	at = put(at, writer->acl_entry);
+	at = put(at, record->omits_acls ? 0 : writer->acl_entry);
 	if (record->kind != TREE_EDIT_CREATE)
 		at = put_stat(at, record);
 	if (history_changes_parent(record->kind)) {
@@ -168,6 +175,8 @@ void history_block_add(struct history_block_writer *writer, const struct history
 		at = put(at, (uint32_t)record->parent.cversion);
 		at = put(at, record->parent.child_count);
 	}
+	if (record->txn_type == ZK_OP_CLOSE_SESSION)
+		at = put(at, record->session_end);
 	end_entry(writer, fields, at);
 	buf_prefetch(writer->buf, bytes_size(record->data) + ENTRY_OVERHEAD_MAX);
 	head->last_zxid = record->place.zxid;
@@ -184,7 +193,8 @@ void history_block_end(struct history_block_writer *writer)
 	endian_put_u32(at, 0);
 	endian_put_u32(at + AT_SIZE, offset_of_end(writer));
 	endian_put_u32(at + AT_FLAGS, (head->is_checkpoint ? FLAG_CHECKPOINT : 0) |
-					      (head->is_beginning ? FLAG_BEGINNING : 0));
+					      (head->is_beginning ? FLAG_BEGINNING : 0) |
+					      (head->ends_gap ? FLAG_ENDS_GAP : 0));
 	endian_put_u32(at + AT_ORIGIN, head->origin);
 	endian_put_u64(at + AT_BASE_ZXID, (uint64_t)head->base_zxid);
 	endian_put_u64(at + AT_BASE_MS, (uint64_t)head->base_ms);
@@ -224,6 +234,7 @@ int history_block_read(struct bytes bytes, struct history_block *ret_block)
 		.bytes = bytes_of(at, size),
 		.is_checkpoint = endian_get_u32(at + AT_FLAGS) & FLAG_CHECKPOINT,
 		.is_beginning = endian_get_u32(at + AT_FLAGS) & FLAG_BEGINNING,
+		.ends_gap = endian_get_u32(at + AT_FLAGS) & FLAG_ENDS_GAP,
 		.origin = (enum history_origin)endian_get_u32(at + AT_ORIGIN),
 		.base_zxid = (zxid_t)endian_get_u64(at + AT_BASE_ZXID),
 		.base_ms = (msec_t)endian_get_u64(at + AT_BASE_MS),
@@ -300,7 +311,8 @@ int history_entry_read(struct bytes block, size_t offset, struct history_entry *
 		return -EBADMSG;
 	reader = reader_of(block, offset);
 	kind = get_byte(&reader);
-	entry.kind = kind & ~(KIND_DELTA | KIND_ERASED);
+	entry.kind = kind & ~(KIND_LONG_ACL | KIND_DELTA | KIND_ERASED);
+	entry.has_long_acls = kind & KIND_LONG_ACL;
 	entry.is_delta = kind & KIND_DELTA;
 	entry.is_erased = kind & KIND_ERASED;
 	entry.path = get_bytes(&reader, get(&reader));
@@ -309,7 +321,7 @@ int history_entry_read(struct bytes block, size_t offset, struct history_entry *
 	entry.fields = get_bytes(&reader, get_byte(&reader));
 	entry.end = (uint32_t)(reader.at - (const uint8_t *)block.data);
 	if (reader.error || entry.kind > HISTORY_ENTRY_AUTHOR ||
-	    (entry.is_delta && entry.kind != TREE_EDIT_SET_DATA))
+	    (entry.is_delta && entry.kind != TREE_EDIT_SET_DATA && entry.kind != TREE_EDIT_SET_ACL))
 		return -EBADMSG;
 	/* Everyone who reads a record may rely on its path having a parent, or being the root. */
 	if (history_entry_is_record(&entry) &&
@@ -380,6 +392,7 @@ int history_entry_read_record(const struct history_entry *entry, struct history_
 		.is_erased = entry->is_erased,
 	};
 	struct history_entry author, acls;
+	uint64_t acl_entry, session_end;
 
 	ASSERT(history_entry_is_record(entry));
 	record.place.zxid = get_difference(&reader, (zxid_t)endian_get_u64(head + AT_BASE_ZXID));
@@ -388,9 +401,13 @@ int history_entry_read_record(const struct history_entry *entry, struct history_
 	record.txn_type = (int32_t)get_difference(&reader, 0);
 	record.size = (int32_t)get(&reader);
 	if (history_entry_read(entry->block, get(&reader), &author) < 0 ||
-	    history_entry_read_author(&author, &record.author) < 0 ||
-	    history_entry_read(entry->block, get(&reader), &acls) < 0 ||
-	    read_acls(&acls, &record.acls) < 0)
+	    history_entry_read_author(&author, &record.author) < 0)
+		return -EBADMSG;
+	acl_entry = get(&reader);
+	record.omits_acls = acl_entry == 0 && !entry->has_long_acls &&
+			    (record.kind == TREE_EDIT_SET_DATA || record.kind == TREE_EDIT_UPKEEP);
+	if (!record.omits_acls && (history_entry_read(entry->block, acl_entry, &acls) < 0 ||
+				   read_acls(&acls, &record.acls) < 0))
 		return -EBADMSG;
 	if (record.kind != TREE_EDIT_CREATE)
 		get_stat(&reader, &record);
@@ -399,6 +416,10 @@ int history_entry_read_record(const struct history_entry *entry, struct history_
 		record.parent.cversion = (int32_t)get(&reader);
 		record.parent.child_count = (uint32_t)get(&reader);
 	}
+	session_end = jute_left(&reader) > 0 ? get(&reader) : HISTORY_SESSION_ENDED;
+	if (session_end > HISTORY_SESSION_EXPIRED)
+		return -EBADMSG;
+	record.session_end = (enum history_session_end)session_end;
 	if (!reader.error)
 		*ret_record = record;
 	return reader.error;

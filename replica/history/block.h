@@ -15,11 +15,20 @@
  * Numbers of a fixed size are big-endian; (v) is a varint of 7 bits a byte, low bits first. The
  * crc covers everything after it. An entry is a record, an ACL or an author. A record refers to an
  * ACL and an author by their offsets in the block; block.c lists its fields.
+ *
+ * A record omits a long value or a long ACL that its change kept. A reader finds that part in the
+ * znode's next record that has it, or in the present tree.
  */
 enum {
 	HISTORY_BLOCK_HEAD_SIZE = 64,
 	/* A block ends when it has reached this size. */
 	HISTORY_BLOCK_SIZE = 16 << 10,
+	/* A shorter value or ACL takes little more space than the rest of its record. */
+	HISTORY_LONG_SIZE = 256,
+	/* The transaction type of the records that bridge a gap (recorder.h). */
+	HISTORY_TXN_BRIDGE = -1000,
+	/* Clocks of leaders differ. A larger step back in time means that a clock was set back. */
+	HISTORY_SKEW_MS_MAX = 60000,
 };
 
 struct history_block {
@@ -30,6 +39,8 @@ struct history_block {
 	/* Everything before this block is void, for this reason. */
 	bool is_beginning;
 	enum history_origin origin;
+	/* A gap ends with this block. The records of base_zxid are its bridge. */
+	bool ends_gap;
 	/* The base is the previous block's last. A transaction may continue in the next block. */
 	zxid_t base_zxid;
 	zxid_t last_zxid;
@@ -57,11 +68,13 @@ struct history_record {
 	struct history_place place; /* Upkeep has the place of the change that follows it. */
 	msec_t time_ms;
 	int32_t txn_type;
+	enum history_session_end session_end;
 	int32_t size; /* of the new value */
 	struct bytes path;
 	struct bytes data;
 	bool is_delta; /* The data is not the value itself (delta.h). */
 	bool is_erased;
+	bool omits_acls;
 	struct zk_acls acls;
 	struct znode_stat stat;
 	uint32_t child_count;
@@ -72,6 +85,12 @@ struct history_record {
 static inline bool history_changes_parent(int kind)
 {
 	return kind == TREE_EDIT_CREATE || kind == TREE_EDIT_DELETE;
+}
+
+static inline bool history_is_set_back(msec_t before_ms, msec_t after_ms)
+{
+	return after_ms < before_ms &&
+	       (uint64_t)before_ms - (uint64_t)after_ms > HISTORY_SKEW_MS_MAX;
 }
 
 /* ---- writing: the block is the end of a buffer, from the offset start on ---- */
@@ -115,6 +134,7 @@ struct history_entry {
 	int kind; /* enum tree_edit_kind for a record */
 	bool is_delta;
 	bool is_erased;
+	bool has_long_acls; /* Earlier records may have omitted them. */
 	struct bytes path;
 	struct bytes data;
 	struct bytes fields;
@@ -123,6 +143,13 @@ struct history_entry {
 static inline bool history_entry_is_record(const struct history_entry *entry)
 {
 	return entry->kind <= TREE_EDIT_UPKEEP;
+}
+
+/* Whether the record has a value that earlier records may have omitted, or a delta for it. */
+static inline bool history_entry_has_long_value(const struct history_entry *entry)
+{
+	return entry->is_delta ? entry->kind == TREE_EDIT_SET_DATA
+			       : entry->data.size >= HISTORY_LONG_SIZE;
 }
 
 /* The first is at HISTORY_BLOCK_HEAD_SIZE, and each other one at the end of the one before. */

@@ -196,6 +196,7 @@ int history_cursor_find_time(struct history_cursor *cursor, msec_t time_ms, zxid
 {
 	const struct history_entry *entry;
 	struct history_record record;
+	const struct history_gap *gap;
 	struct history_span span;
 	zxid_t zxid = -1;
 	int result;
@@ -213,8 +214,12 @@ int history_cursor_find_time(struct history_cursor *cursor, msec_t time_ms, zxid
 			return -EIO;
 		if (record.place.zxid > span.first_zxid && record.time_ms > time_ms)
 			continue;
-		if (record.place.zxid > span.first_zxid)
-			*ret_zxid = record.place.zxid;
+		if (record.place.zxid <= span.first_zxid)
+			return 0;
+		gap = history_span_find_gap(&span, record.place.zxid);
+		if (gap ? time_ms < gap->to_ms : record.txn_type == HISTORY_TXN_BRIDGE)
+			return -ERANGE;
+		*ret_zxid = gap ? gap->to_zxid : record.place.zxid;
 		return 0;
 	}
 	return result;

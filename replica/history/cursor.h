@@ -19,7 +19,7 @@ struct history_cursor {
 	pthread_mutex_t *lock; /* NULL if nobody else uses the archive */
 	bool is_forward;
 	bool has_key;
-	uint32_t key;
+	uint32_t key; /* The caller may change it between two records. */
 	/* The extent to look at next; backward, -1 is the end of the previous file. */
 	uint32_t file;
 	int64_t extent;

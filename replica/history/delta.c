@@ -3,11 +3,10 @@
 #include <errno.h>
 #include <string.h>
 
+#include "replica/history/block.h"
 #include "src/zk/jute.h"
 
 enum {
-	/* A smaller value takes little more space than the rest of its record. */
-	VALUE_SIZE_MIN = 256,
 	/* Values are compared in long steps, and then in short ones. */
 	LONG_STEP = 256,
 	SHORT_STEP = 32,
@@ -46,7 +45,20 @@ static bool may_have_delta(const struct tree_edit *edit)
 	       version - 1 == (uint32_t)znode_stored_stat(edit->znode).version;
 }
 
-bool history_delta_make(const struct tree_edit *edit, struct buf *delta)
+static bool write_delta(const struct znode *znode, size_t prefix_size, size_t suffix_size,
+			struct buf *delta)
+{
+	const uint8_t *old = znode_data(znode).data;
+
+	buf_reset(delta);
+	jute_write_int(delta, (int32_t)znode->content_crc);
+	jute_write_int(delta, (int32_t)prefix_size);
+	jute_write_int(delta, (int32_t)suffix_size);
+	buf_append(delta, old + prefix_size, znode->data_size - prefix_size - suffix_size);
+	return !delta->error;
+}
+
+static bool compare_values(const struct tree_edit *edit, struct buf *delta)
 {
 	const struct znode *znode = edit->znode;
 	size_t old_size = znode->data_size, new_size = bytes_size(edit->data);
@@ -54,19 +66,22 @@ bool history_delta_make(const struct tree_edit *edit, struct buf *delta)
 	const uint8_t *old, *new = edit->data.data;
 	size_t prefix_size, suffix_size;
 
-	if (common_max < VALUE_SIZE_MIN || !may_have_delta(edit))
+	if (common_max < HISTORY_LONG_SIZE || !may_have_delta(edit))
 		return false;
 	old = znode_data(znode).data;
 	prefix_size = common_prefix_size(old, new, common_max);
 	suffix_size = common_suffix_size(old + old_size, new + new_size, common_max - prefix_size);
 	if (prefix_size + suffix_size < old_size / 4)
 		return false;
-	buf_reset(delta);
-	jute_write_int(delta, (int32_t)znode->content_crc);
-	jute_write_int(delta, (int32_t)prefix_size);
-	jute_write_int(delta, (int32_t)suffix_size);
-	buf_append(delta, old + prefix_size, old_size - prefix_size - suffix_size);
-	return !delta->error;
+	return write_delta(znode, prefix_size, suffix_size, delta);
+}
+
+bool history_delta_make(const struct tree_edit *edit, struct buf *delta)
+{
+	if (edit->kind == TREE_EDIT_SET_DATA)
+		return compare_values(edit, delta);
+	return edit->kind == TREE_EDIT_SET_ACL && edit->znode->data_size >= HISTORY_LONG_SIZE &&
+	       write_delta(edit->znode, edit->znode->data_size, 0, delta);
 }
 
 int history_delta_apply(struct bytes delta, struct bytes path, struct buf *value)

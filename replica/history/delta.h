@@ -12,13 +12,14 @@
  * The old value is the prefix and the suffix of the new one, with the middle between them. The crc
  * is its znode_content_crc. A delta refers forward, so removing or erasing old records never breaks
  * a newer one. The new value is in the znode's next record, or in the present tree.
+ *
+ * The delta of a setACL has the whole value as its prefix. A reader skips those in a chain.
  */
 
-/* A znode has at most this many deltas in a row, which bounds the cost of a read. */
+/* A znode has at most this many deltas of a setData in a row, which bounds the cost of a read. */
 enum { HISTORY_DELTA_CHAIN_MAX = 15 };
 
-/* For a setData: replace the content of delta. False: the record should hold the znode's whole
- * value. */
+/* Replace the content of delta. False: the record should hold the znode's whole value. */
 bool history_delta_make(const struct tree_edit *edit, struct buf *delta);
 
 /* Turn the new value into the old one. -EBADMSG if the delta was not made for that value. */

@@ -120,7 +120,7 @@ static int erase_records(struct history_eraser *eraser)
 static int erase_extent(struct history_eraser *eraser, struct history_archive *archive,
 			struct history_file *file)
 {
-	size_t extent = eraser->extent++;
+	size_t extent = eraser->extent;
 	int result = history_file_read_extent(file, extent, &eraser->records.bytes);
 
 	if (result == 0)
@@ -182,12 +182,15 @@ bool history_eraser_step(struct history_eraser *eraser, struct history_archive *
 	}
 	if (has_work(eraser, file) && has_extent(eraser, file)) {
 		error = erase_extent(eraser, archive, file);
+		eraser->extent += !error;
 	} else {
 		if (has_work(eraser, file))
 			error = finish_file(eraser, file);
-		eraser->file++;
+		eraser->file += !error;
 		eraser->extent = 0;
 	}
+	if (history_error_is_temporary(error))
+		return false;
 	if (error)
 		history_archive_give_up(archive, file->number, error);
 	return true;

@@ -37,7 +37,7 @@ void history_eraser_release(struct history_eraser *eraser);
 /* Take over these erases. The archive must have every record up to their zxids. */
 void history_eraser_add(struct history_eraser *eraser, struct list *erases,
 			const struct history_archive *archive);
-/* Work on one extent or file. False when nothing is left to do. */
+/* Work on one extent or file. False when nothing is left, or the step must be repeated later. */
 bool history_eraser_step(struct history_eraser *eraser, struct history_archive *archive);
 
 #endif

@@ -11,9 +11,11 @@
 #include "replica/crc/crc.h"
 #include "src/base/endian.h"
 #include "src/base/mem.h"
+#include "src/base/number.h"
 
-#define PREFIX "history."
-#define MAGIC  "zkfshis1"
+#define PREFIX  "history."
+#define MAGIC   "zkfshis2"
+#define MAGIC_1 "zkfshis1"
 
 enum {
 	MAGIC_SIZE = sizeof(MAGIC) - 1,
@@ -21,12 +23,31 @@ enum {
 	CRC_SIZE = 4,
 	EXTENT_SIZE = 20,
 	FENCE_SIZE = 8,
+	SET_BACK_SIZE = 8,
+	GAP_SIZE = 32,
+	GAP_COUNT_MAX = 1 << 16,
 	TRAILER_SIZE = 16,
+	RETRY_COUNT_MAX = 100,
+	RETRY_US = 100000,
 	/* A block joins the last extent unless that has reached a block's size, or this one. */
 	EXTENT_BYTES_MAX = 2 * HISTORY_BLOCK_SIZE,
 };
 
 /* ---- bytes ---- */
+
+bool history_error_is_temporary(int error)
+{
+	return error == -EMFILE || error == -ENFILE || error == -ENOMEM;
+}
+
+/* A failed write breaks the undo log, so it is repeated for a while if the kernel lacks memory. */
+static bool should_write_again(int *retry_count)
+{
+	if (!history_error_is_temporary(-errno) || (*retry_count)++ == RETRY_COUNT_MAX)
+		return errno == EINTR;
+	(void)usleep(RETRY_US); /* A shorter pause does no harm. */
+	return true;
+}
 
 static int read_at(const struct history_file *file, void *data, size_t size, uint64_t offset)
 {
@@ -54,13 +75,15 @@ static int read_into(const struct history_file *file, struct buf *buf, size_t si
 
 static int write_at(struct history_file *file, struct bytes bytes, uint64_t offset)
 {
+	int retry_count = 0;
+
 	file->is_dirty = true;
 	history_direct_forget(&file->direct);
 	for (size_t done = 0; done < bytes_size(bytes);) {
 		ssize_t count = pwrite(file->fd, (const char *)bytes.data + done,
 				       bytes_size(bytes) - done, (off_t)(offset + done));
 
-		if (count < 0 && errno != EINTR)
+		if (count < 0 && !should_write_again(&retry_count))
 			return -errno;
 		done += count < 0 ? 0 : (size_t)count;
 	}
@@ -123,7 +146,8 @@ static int read_head(struct history_file *file)
 
 	if (error)
 		return error;
-	if (memcmp(bytes, MAGIC, MAGIC_SIZE) != 0 || !ends_with_crc(bytes, sizeof(bytes)))
+	if ((memcmp(bytes, MAGIC, MAGIC_SIZE) != 0 && memcmp(bytes, MAGIC_1, MAGIC_SIZE) != 0) ||
+	    !ends_with_crc(bytes, sizeof(bytes)))
 		return -EBADMSG;
 	jute_reader_init(&reader, bytes + MAGIC_SIZE, sizeof(bytes) - MAGIC_SIZE, 0);
 	file->head.first_zxid = jute_read_long(&reader);
@@ -175,6 +199,7 @@ void history_file_close(struct history_file *file)
 	history_direct_pass_buffer(&file->direct, NULL);
 	history_index_release(&file->index);
 	free(file->extents);
+	free(file->gaps);
 	free(file->path);
 }
 
@@ -184,6 +209,7 @@ zxid_t history_file_last_zxid(const struct history_file *file)
 				      : file->head.first_zxid;
 }
 
+/* The size without the gaps, as in format 1. */
 static uint64_t table_size(uint64_t extent_count, size_t item_count)
 {
 	return extent_count * EXTENT_SIZE +
@@ -198,7 +224,8 @@ static uint64_t page_offset(const struct history_file *file, size_t page)
 uint64_t history_file_size(const struct history_file *file)
 {
 	return page_offset(file, history_index_page_count(file->index.count)) +
-	       table_size(file->extent_count, file->index.count);
+	       table_size(file->extent_count, file->index.count) + SET_BACK_SIZE +
+	       file->gap_count * GAP_SIZE;
 }
 
 /* ---- appending ---- */
@@ -230,16 +257,29 @@ static size_t extent_size(const struct history_file *file, size_t extent)
 	       file->extents[extent].offset;
 }
 
+static void add_gap(struct history_file *file, struct history_gap gap)
+{
+	file->gaps = mem_grow(file->gaps, file->gap_count, &file->gap_capacity, sizeof(gap));
+	file->gaps[file->gap_count++] = gap;
+}
+
 int history_file_note_block(struct history_file *file, const struct history_block *block)
 {
 	size_t size = bytes_size(block->bytes);
 	size_t last_size = file->extent_count > 0 ? extent_size(file, file->extent_count - 1) : 0;
 
 	ASSERT(!file->is_sealed);
-	if (block->base_zxid != history_file_last_zxid(file) || block->last_zxid < block->base_zxid)
+	if (block->base_zxid != history_file_last_zxid(file) ||
+	    block->last_zxid < block->base_zxid || (block->ends_gap && block->base_zxid <= 0))
 		return -EBADMSG;
-	if (size > UINT32_MAX - file->blocks_end || file->extent_count == HISTORY_EXTENT_COUNT_MAX)
+	if (size > UINT32_MAX - file->blocks_end ||
+	    file->extent_count == HISTORY_EXTENT_COUNT_MAX || file->gap_count == GAP_COUNT_MAX)
 		return -EFBIG;
+	if (block->ends_gap)
+		add_gap(file, (struct history_gap){block->base_zxid - 1, block->last_zxid,
+						   block->base_ms, block->last_ms});
+	if (history_is_set_back(block->base_ms, number_min(block->earliest_ms, block->last_ms)))
+		file->set_back_zxid = block->base_zxid + (block->base_zxid < block->last_zxid);
 	if (last_size == 0 || last_size >= HISTORY_BLOCK_SIZE ||
 	    last_size + size > EXTENT_BYTES_MAX)
 		(void)add_extent(file, file->blocks_end); /* It is the last one now. */
@@ -258,6 +298,17 @@ int history_file_write_noted(struct history_file *file, struct bytes blocks)
 	return write_at(file, blocks, offset);
 }
 
+static void write_gaps(const struct history_file *file, struct buf *buf)
+{
+	jute_write_long(buf, file->set_back_zxid);
+	for (size_t i = 0; i < file->gap_count; i++) {
+		jute_write_long(buf, file->gaps[i].from_zxid);
+		jute_write_long(buf, file->gaps[i].to_zxid);
+		jute_write_long(buf, file->gaps[i].from_ms);
+		jute_write_long(buf, file->gaps[i].to_ms);
+	}
+}
+
 int history_file_seal(struct history_file *file)
 {
 	struct buf buf;
@@ -274,6 +325,7 @@ int history_file_seal(struct history_file *file)
 	}
 	for (size_t i = 0; i < history_index_page_count(file->index.count); i++)
 		jute_write_long(&buf, (int64_t)file->index.items[i]);
+	write_gaps(file, &buf);
 	jute_write_int(&buf, (int32_t)file->blocks_end);
 	jute_write_int(&buf, (int32_t)file->extent_count);
 	jute_write_int(&buf, (int32_t)file->index.count);
@@ -289,6 +341,24 @@ int history_file_seal(struct history_file *file)
 }
 
 /* ---- loading ---- */
+
+static int read_gaps(struct history_file *file, struct jute_reader *reader)
+{
+	if (jute_left(reader) > TRAILER_SIZE)
+		file->set_back_zxid = jute_read_long(reader);
+	while (jute_left(reader) >= GAP_SIZE + TRAILER_SIZE) {
+		struct history_gap gap;
+
+		gap.from_zxid = jute_read_long(reader);
+		gap.to_zxid = jute_read_long(reader);
+		gap.from_ms = jute_read_long(reader);
+		gap.to_ms = jute_read_long(reader);
+		if (gap.from_zxid >= gap.to_zxid)
+			return -EBADMSG;
+		add_gap(file, gap);
+	}
+	return jute_left(reader) == TRAILER_SIZE ? 0 : -EBADMSG;
+}
 
 static int read_table(struct history_file *file, struct bytes table, size_t extent_count)
 {
@@ -314,7 +384,7 @@ static int read_table(struct history_file *file, struct bytes table, size_t exte
 	for (size_t i = 0; i < page_count; i++)
 		file->index.items[i] = (uint64_t)jute_read_long(&reader);
 	file->is_sealed = true;
-	return 0;
+	return read_gaps(file, &reader);
 }
 
 static int get_size(const struct history_file *file, uint64_t *ret_size)
@@ -330,7 +400,7 @@ static int get_size(const struct history_file *file, uint64_t *ret_size)
 int history_file_load_sealed(struct history_file *file)
 {
 	uint8_t trailer[TRAILER_SIZE];
-	uint64_t file_size = 0, size;
+	uint64_t file_size = 0, table_at, size_min;
 	uint32_t extent_count;
 	struct buf table;
 	int error = get_size(file, &file_size);
@@ -342,12 +412,13 @@ int history_file_load_sealed(struct history_file *file)
 	file->blocks_end = endian_get_u32(trailer);
 	extent_count = endian_get_u32(trailer + 4);
 	file->index.count = endian_get_u32(trailer + 8);
-	size = table_size(extent_count, file->index.count);
-	if (extent_count > HISTORY_EXTENT_COUNT_MAX ||
-	    page_offset(file, history_index_page_count(file->index.count)) + size != file_size)
+	table_at = page_offset(file, history_index_page_count(file->index.count));
+	size_min = table_at + table_size(extent_count, file->index.count);
+	if (extent_count > HISTORY_EXTENT_COUNT_MAX || file_size < size_min ||
+	    file_size - size_min > SET_BACK_SIZE + GAP_COUNT_MAX * GAP_SIZE)
 		return -EBADMSG;
 	buf_init(&table, INT32_MAX);
-	error = read_into(file, &table, size, file_size - size);
+	error = read_into(file, &table, file_size - table_at, table_at);
 	if (!error)
 		error = read_table(file, buf_bytes(&table), extent_count);
 	buf_release(&table);
@@ -396,10 +467,10 @@ int history_file_cut(struct history_file *file)
 
 	if (!error && size > file->blocks_end && ftruncate(file->fd, file->blocks_end) < 0)
 		error = -errno;
-	if (error || file->head.erased_zxid <= history_file_last_zxid(file))
-		return error;
-	file->head.erased_zxid = history_file_last_zxid(file);
-	return history_file_write_head(file);
+	if (file->head.erased_zxid > history_file_last_zxid(file))
+		file->head.erased_zxid = history_file_last_zxid(file);
+	/* The new head also names the format of the blocks that will be appended. */
+	return error ? error : history_file_write_head(file);
 }
 
 /* ---- reading ---- */

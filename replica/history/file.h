@@ -9,14 +9,19 @@
 /*
  * One file of history, history.NUMBER. Blocks are appended to it until it is sealed:
  *
- *	head	"zkfshis1" first_zxid(8) first_ms(8) created_ms(8) erased_zxid(8) origin(4) crc(4)
+ *	head	"zkfshis2" first_zxid(8) first_ms(8) created_ms(8) erased_zxid(8) origin(4) crc(4)
  *	block...
- *	page...						these three only once it is sealed
+ *	page...						the rest only once it is sealed
  *	{offset(4) last_zxid(8) earliest_ms(8)}...	one for each extent
- *	fence(8)... blocks_end(4) extent_count(4) item_count(4) crc(4)
+ *	fence(8)...
+ *	set_back_zxid(8) {from_zxid(8) to_zxid(8) from_ms(8) to_ms(8)}...	one for each gap
+ *	blocks_end(4) extent_count(4) item_count(4) crc(4)
  *
  * The last crc covers everything after the pages. An extent is one block or a run of small ones,
  * and is what a reader reads at once.
+ *
+ * A file of format 1, "zkfshis1", is also valid as format 2. It lacks the line with the gaps, and
+ * its records omit nothing. Release 1.0.0 discards files of format 2.
  *
  * These are not SQLite databases: a b-tree and its WAL would cost more than the write that they
  * record. Functions return 0 or a negative errno, and -EBADMSG for damage.
@@ -49,10 +54,17 @@ struct history_file {
 	size_t extent_capacity;
 	struct history_index index;
 	uint32_t blocks_end;
-	msec_t earliest_ms; /* of all records; INT64_MAX if there is none */
+	msec_t earliest_ms;       /* of all records; INT64_MAX if there is none */
+	struct history_gap *gaps; /* those that end in this file */
+	size_t gap_count;
+	size_t gap_capacity;
+	zxid_t set_back_zxid; /* as in struct history_span */
 	bool is_sealed;
 	bool is_dirty; /* It was written since the last sync. */
 };
+
+/* Such an error says that descriptors or memory are short, and nothing about the file. */
+bool history_error_is_temporary(int error);
 
 /* False if that is not the name of a history file. */
 bool history_file_parse_name(const char *name, uint32_t *ret_number);

@@ -1,7 +1,9 @@
 /* The loop's side of history, the queue, and the thread that writes it. */
 #include <errno.h>
+#include <inttypes.h>
 #include <sched.h>
 #include <stdlib.h>
+#include <string.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -17,6 +19,8 @@ enum {
 	/* Old values wait in memory for the disk, but not more of them than history would keep. */
 	QUEUE_SIZE_MIN = 64 << 20,
 	QUEUE_SIZE_MAX = 1 << 30,
+	QUEUE_MEMORY_SHARE = 8,
+	REPLAY_PATIENCE_MS = 60000,
 	TEND_INTERVAL_MS_MIN = 50,
 	TEND_INTERVAL_MS_MAX = 1000,
 	TENDS_PER_RETENTION = 16,
@@ -112,6 +116,9 @@ static void on_chunk_full(struct history_recorder *recorder)
 	bool is_overrun;
 
 	lock(history);
+	while (history->queue_size > history->queue_size_max &&
+	       wait_until(history, &history->is_done, history->patient_until_ms))
+		continue;
 	is_overrun = history->queue_size > history->queue_size_max;
 	if (is_overrun) {
 		discard_queue(history);
@@ -121,7 +128,10 @@ static void on_chunk_full(struct history_recorder *recorder)
 	unlock(history);
 	wake(&history->has_work);
 	if (is_overrun)
-		log_warn("history", "the disk cannot keep up with history, which begins again");
+		log_warn("history",
+			 "the disk cannot keep up with history, which begins again: more than %zu "
+			 "MiB were waiting in memory",
+			 history->queue_size_max >> 20);
 }
 
 /* With the archive's lock held. Returns the size of the chunk that it wrote, or 0. */
@@ -139,13 +149,15 @@ static size_t write_chunk(struct history *history)
 	unlock(history);
 	if (!chunk)
 		return 0;
+	wake(&history->is_done);
 	size = chunk->buf.size;
 	history_archive_append(&history->archive, &chunk->buf);
 	buf_reset(&chunk->buf);
 	if (chunk->buf.capacity > (size_t)2 * CHUNK_SIZE)
 		buf_release(&chunk->buf);
 	lock(history);
-	if (history->spare_count < SPARE_COUNT_MAX) {
+	if (history->spare_count < SPARE_COUNT_MAX &&
+	    history->spare_count * 2 * CHUNK_SIZE < history->queue_size_max / 2) {
 		list_prepend(&history->spares, &chunk->link);
 		history->spare_count++;
 		chunk = NULL;
@@ -194,7 +206,7 @@ static void sync_files(struct history *history)
 			int error = fdatasync(fds[i]) < 0 && errno != EINVAL ? -errno : 0;
 
 			(void)close(fds[i]); /* The sync has told what there is to tell. */
-			if (!error)
+			if (!error || history_error_is_temporary(error))
 				continue;
 			history_lock_archive(history);
 			history_archive_give_up(&history->archive, numbers[i], error);
@@ -352,13 +364,19 @@ static void answer(struct history *history, struct history_present *present,
 
 void history_serve(struct history *history, const struct tree *tree)
 {
-	bool has_erases = history && !list_is_empty(&history->turn_erases);
+	bool has_erases;
 
-	if (!history || (!history->has_questions && !has_erases))
+	if (!history)
+		return;
+	history->patient_until_ms = 0;
+	/* An erase in a gap applies to the old tree too, so it waits until that is recorded. */
+	has_erases = !list_is_empty(&history->turn_erases) && !history->old.kept;
+	if (!history->has_questions && !has_erases)
 		return;
 	lock(history);
 	enqueue(history);
-	list_splice(&history->erases, &history->turn_erases);
+	if (has_erases)
+		list_splice(&history->erases, &history->turn_erases);
 	history->has_questions = false;
 	list_for_each_safe (&history->questions, at) {
 		struct history_present *present = list_item(at, struct history_present, link);
@@ -434,7 +452,7 @@ static void add_author(const struct history_author *author, void *data)
 	history_recorder_add_author(data, author);
 }
 
-void history_load(struct history *history, struct tree *tree)
+int history_load(struct history *history, struct tree *tree, struct error *ret_error)
 {
 	struct history_target target = {
 		.zxid = tree_zxid(tree),
@@ -442,16 +460,23 @@ void history_load(struct history *history, struct tree *tree)
 		.is_writable = true,
 		.on_author = add_author,
 	};
+	int result;
 
 	if (!history)
-		return;
+		return 0;
+	history->patient_until_ms = msec_monotonic() + REPLAY_PATIENCE_MS;
 	target.data = &history->recorder;
 	history_lock_archive(history);
-	history->has_recorded = history_archive_load(&history->archive, &target);
+	result = history_archive_load(&history->archive, &target);
+	history->has_recorded = result > 0;
 	if (history->has_recorded)
 		history_recorder_observe(&history->recorder, tree, history->archive.end.last_ms);
 	publish_span(history);
 	history_unlock_archive(history);
+	if (result < 0)
+		return error_set(ret_error, result, "cannot open the history in %s: %s",
+				 history->archive.dir, strerror(-result));
+	return 0;
 }
 
 void history_unload(struct history *history)
@@ -467,8 +492,22 @@ void history_unload(struct history *history)
 	history_eraser_release(&history->eraser);
 	history_eraser_init(&history->eraser);
 	history->has_recorded = false;
+	history_old_tree_release(&history->old);
 	history->lineage++;
 	history_unlock_archive(history);
+}
+
+static bool adopt_tree(struct tree_observer *observer, struct tree *tree)
+{
+	struct history *history = list_item(observer, struct history, recorder.observer);
+
+	return history->has_recorded && history_old_tree_keep(&history->old, tree);
+}
+
+void history_make_way(struct history *history, const struct tree *tree)
+{
+	if (history && history_old_tree_tend(&history->old, tree))
+		history->notify(history->data);
 }
 
 void history_resume(struct history *history, struct tree *tree)
@@ -476,15 +515,39 @@ void history_resume(struct history *history, struct tree *tree)
 	if (!history || !tree)
 		return;
 	if (history->has_recorded && tree_zxid(tree) == history->recorder.zxid &&
-	    tree_digest(tree) == history->recorder.digest)
+	    tree_digest(tree) == history->recorder.digest) {
 		tree_set_observer(tree, &history->recorder.observer);
+		history_old_tree_drop(&history->old);
+	}
 	history->next_origin = HISTORY_SNAPSHOT;
 }
 
-bool history_begin(struct history *history, struct tree *tree)
+static bool bridge_gap(struct history *history, struct tree *tree)
 {
-	if (!history || !tree || is_recording(history, tree))
+	zxid_t from_zxid = history->recorder.zxid;
+	msec_t began_ms = msec_monotonic();
+	bool is_bridged;
+
+	if (!history->old.kept || tree_zxid(tree) <= from_zxid)
 		return false;
+	history->patient_until_ms = began_ms + AWAIT_MS;
+	is_bridged =
+		history_recorder_add_gap(&history->recorder, history->old.kept, tree, msec_wall());
+	history->patient_until_ms = 0;
+	if (is_bridged)
+		log_info("history",
+			 "the snapshot leaves a gap from zxid 0x%" PRIx64 " to 0x%" PRIx64
+			 "; comparing the trees took %" PRId64 " ms",
+			 (uint64_t)from_zxid, (uint64_t)tree_zxid(tree),
+			 msec_monotonic() - began_ms);
+	return is_bridged;
+}
+
+static void start_over(struct history *history, struct tree *tree)
+{
+	if (history->old.kept)
+		log_warn("history", "the history is discarded, because the leader's tree does not "
+				    "continue this server's");
 	lock(history);
 	discard_queue(history);
 	history->durable_zxid = -1;
@@ -493,6 +556,15 @@ bool history_begin(struct history *history, struct tree *tree)
 	history->has_recorded = true;
 	history_recorder_observe(&history->recorder, tree, msec_wall());
 	history_recorder_add_beginning(&history->recorder, history->next_origin);
+}
+
+bool history_begin(struct history *history, struct tree *tree)
+{
+	if (!history || !tree || is_recording(history, tree))
+		return false;
+	if (!bridge_gap(history, tree))
+		start_over(history, tree);
+	history_old_tree_drop(&history->old);
 	request_sync(history);
 	return true;
 }
@@ -526,9 +598,13 @@ struct history *history_new(const struct history_options *options)
 	history->notify = options->notify;
 	history->data = options->data;
 	history->queue_size_max = (size_t)clamp(size_max, QUEUE_SIZE_MIN, QUEUE_SIZE_MAX);
+	if (history->queue_size_max > options->memory_size / QUEUE_MEMORY_SHARE)
+		history->queue_size_max = options->memory_size / QUEUE_MEMORY_SHARE;
+	history->old.memory_size = options->memory_size;
 	history->tend_interval_ms = clamp(options->retain_ms / TENDS_PER_RETENTION,
 					  TEND_INTERVAL_MS_MIN, TEND_INTERVAL_MS_MAX);
 	history_recorder_init(&history->recorder, CHUNK_SIZE, on_chunk_full);
+	history->recorder.observer.adopt = adopt_tree;
 	history_archive_init(&history->archive, options);
 	history_eraser_init(&history->eraser);
 	list_init(&history->turn_erases);

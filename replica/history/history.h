@@ -17,9 +17,10 @@
  *
  * History is an undo log. Before a transaction changes a znode, the server records the znode as it
  * was. So a znode after zxid Z is the one in the first record after Z, or the present one if there
- * is no such record. (A record may hold only the changed part of a value: see delta.h.) It follows
- *that history is one span that ends at the present: a gap (a SNAP, a restore, a time with history
- *switched off) discards everything before it.
+ * is no such record. (A record may hold only the changed part of a value: see delta.h.) So history
+ * is one span that ends at the present. A SNAP leaves a gap in it: the difference between the two
+ * trees is recorded, but not the changes that made it. A restore, or a run with history switched
+ * off, discards everything before it.
  *
  * A reader belongs to one thread, which must not be the loop's. Its calls block: they read files,
  * and they wait for the loop to look at the present tree. Each call sees at least every
@@ -28,7 +29,7 @@
  *
  * A call returns 0 or a negative errno, with a sentence for the user in ret_error:
  *
- *	-ERANGE		the moment is outside the span, which the sentence names
+ *	-ERANGE		the moment is in a gap or outside the span, which the sentence names
  *	-ENOENT		the znode did not exist at that moment
  *	-EIDRM		the value was erased
  *	-E2BIG		the names of the children exceed HISTORY_CHILDREN_SIZE_MAX
@@ -60,6 +61,8 @@ enum history_origin {
 	HISTORY_LOST,     /* A file was damaged or missing, or could not be written in time. */
 };
 
+const char *history_origin_text(enum history_origin origin);
+
 /*
  * The server missed the changes after from_zxid, up to and including to_zxid. It knows the tree at
  * both of these zxids, and at no moment between them.
@@ -71,7 +74,7 @@ struct history_gap {
 	msec_t to_ms;
 };
 
-/* One gap more removes the history before the oldest. */
+/* With one gap more, the span begins after the oldest. */
 enum { HISTORY_GAP_COUNT_MAX = 8 };
 
 /* The tree is known from first_zxid and first_ms to last_zxid, except in the gaps. */
@@ -83,7 +86,18 @@ struct history_span {
 	uint64_t size;                                  /* of the files */
 	struct history_gap gaps[HISTORY_GAP_COUNT_MAX]; /* oldest first */
 	size_t gap_count;
+	msec_t last_ms; /* of the last change */
+	/* The leaders' clock was last set back just before this zxid, or never (0). */
+	zxid_t set_back_zxid;
 };
+
+/* Whether the tree after that zxid is known. */
+bool history_span_has(const struct history_span *span, zxid_t zxid);
+/* The gap with the change of that zxid, or NULL. */
+const struct history_gap *history_span_find_gap(const struct history_span *span, zxid_t zxid);
+/* An age has led to zxid. -ERANGE if a clock that was set back since then makes that wrong. */
+int history_span_check_age(const struct history_span *span, zxid_t zxid, msec_t now_ms,
+			   struct error *ret_error);
 
 /* -ERANGE: there is no span at present, as during a SNAP or on a full disk. */
 int history_read_span(struct history_reader *reader, struct history_span *ret_span,
@@ -129,7 +143,7 @@ int history_read_last_acls(struct history_reader *reader, struct bytes path, zxi
 
 /*
  * The highest sequence counter with which any znode of that path was deleted in the span. It is 0
- * if the znode with that czxid still exists.
+ * if the znode with that czxid still exists, and -1 if one was deleted in a gap.
  */
 int history_read_lost_counter(struct history_reader *reader, struct bytes path, zxid_t czxid,
 			      int32_t *ret_counter, struct error *ret_error);

@@ -7,6 +7,7 @@
 #include "replica/history/archive.h"
 #include "replica/history/eraser.h"
 #include "replica/history/history_life.h"
+#include "replica/history/old_tree.h"
 #include "replica/history/recorder.h"
 
 /* What history.c and the readers share. The loop never takes the archive's lock while it serves. */
@@ -22,6 +23,8 @@ struct history {
 	struct history_recorder recorder;
 	bool has_recorded; /* The archive will reach up to the recorder's zxid. */
 	enum history_origin next_origin;
+	struct history_old_tree old;
+	msec_t patient_until_ms; /* While nobody is served, a full queue waits for the disk. */
 	struct list turn_erases; /* struct history_erase */
 
 	/* It changes whenever the tree that readers saw may have nothing to do with the files. */

@@ -17,7 +17,10 @@
  * Each write-out of the tree adds a checkpoint, which is made durable before that write-out is. A
  * start cuts history back to the checkpoint of the stored tree, and the replay of the log records
  * the rest again. So a crash costs no history, although no write ever waits for it. If that
- * checkpoint is missing, history begins again. No error of history stops the server.
+ * checkpoint is missing, history begins again. No error of history stops a running server.
+ *
+ * When a SNAP begins, history keeps the old tree in memory, if two trees fit. history_begin then
+ * records the difference, so that the past before the gap stays readable.
  *
  *	history = history_new(&options)
  *	history_load(history, tree)			the stored tree, before the log is replayed
@@ -37,7 +40,8 @@ struct history_options {
 	mode_t mode;     /* of new files */
 	msec_t retain_ms;
 	uint64_t size_max; /* 0: HISTORY_DEFAULT_SIZE_MAX, or a tenth of the disk if that is less */
-	/* Called on a reader's thread: the loop must call history_serve soon. Must not block. */
+	uint64_t memory_size; /* that the whole process may use */
+	/* Called on any thread: the loop must call history_serve soon. Must not block. */
 	void (*notify)(void *data);
 	void *data;
 };
@@ -47,18 +51,23 @@ struct history *history_new(const struct history_options *options);
 /* A tree that it observes must not change any more. */
 void history_free(struct history *history);
 
-/* Continue the history that led to this tree, if the files have it. */
-void history_load(struct history *history, struct tree *tree);
+/*
+ * Continue the history that led to this tree, if the files have it. The call fails only for a lack
+ * of descriptors or memory. The server must not start then, because that would lose the history.
+ */
+int history_load(struct history *history, struct tree *tree, struct error *ret_error);
 /* Write what is queued and close the files, before the directory is given up. */
 void history_unload(struct history *history);
 /* Remove the files of a directory whose history is not loaded. Returns whether there were any. */
 bool history_remove_files(const char *dir);
 
+/* In each turn: the server's tree, even an incomplete one or NULL, comes before the old one. */
+void history_make_way(struct history *history, const struct tree *tree);
 /* After a SNAP, complete or not, there is a new tree. If it equals the old one, history goes on. */
 void history_resume(struct history *history, struct tree *tree);
 /*
- * Unless history has led to this tree, discard it and record from now on. A tree that is not served
- * yet may hold parts of later transactions (replay.h), so history must not begin earlier.
+ * Unless history has led to this tree, record from now on, after a gap or from scratch. A tree that
+ * is not served yet may hold parts of later transactions (replay.h), so this must not come earlier.
  * Returns whether it began; it survives a crash once this tree or a later one is stored.
  */
 bool history_begin(struct history *history, struct tree *tree);

@@ -92,13 +92,19 @@ int history_index_add(struct history_index *index, struct bytes block, uint32_t 
 	struct bytes last_parent = BYTES_NULL;
 	struct history_record record;
 	struct history_entry entry;
+	uint32_t key;
 
 	for (size_t at = HISTORY_BLOCK_HEAD_SIZE; at < bytes_size(block); at = entry.end) {
 		if (history_entry_read(block, at, &entry) < 0)
 			return -EBADMSG;
 		if (!history_entry_is_record(&entry))
 			continue;
-		add(index, history_key_of_znode(entry.path), extent);
+		key = history_key_of_znode(entry.path);
+		add(index, key, extent);
+		if (history_entry_has_long_value(&entry))
+			add(index, key + HISTORY_KEY_LONG_VALUE, extent);
+		if (entry.has_long_acls)
+			add(index, key + HISTORY_KEY_LONG_ACLS, extent);
 		if (!history_changes_parent(entry.kind))
 			continue;
 		if (!bytes_equal(zk_path_parent(entry.path), last_parent)) {

@@ -26,6 +26,9 @@ uint32_t history_key_of_znode(struct bytes path);
 uint32_t history_key_of_children(struct bytes path);
 uint32_t history_key_of_delete(struct bytes path, zxid_t czxid);
 
+/* The key of a znode plus one of these is the key of its records that have that part. */
+enum { HISTORY_KEY_LONG_VALUE = 1, HISTORY_KEY_LONG_ACLS = 2 };
+
 /* An item is key << 16 | extent. A zeroed index is empty. */
 struct history_index {
 	uint64_t *items; /* the fences, once it is sealed */

@@ -1,6 +1,7 @@
 noinst_LIBRARIES += replica/history/libhistory.a
 replica_history_libhistory_a_SOURCES = \
 	%D%/archive.c %D%/archive.h \
+	%D%/archive_clock.c \
 	%D%/block.c %D%/block.h \
 	%D%/cursor.c %D%/cursor.h \
 	%D%/delta.c %D%/delta.h \
@@ -9,9 +10,11 @@ replica_history_libhistory_a_SOURCES = \
 	%D%/file.c %D%/file.h \
 	%D%/history.c %D%/history.h %D%/history_impl.h %D%/history_life.h \
 	%D%/key_index.c %D%/key_index.h \
+	%D%/old_tree.c %D%/old_tree.h \
 	%D%/reader.c %D%/reader.h \
 	%D%/reader_changes.c \
 	%D%/reader_children.c \
 	%D%/recorder.c %D%/recorder.h \
 	%D%/records.c %D%/records.h \
-	%D%/rollback.c %D%/rollback.h
+	%D%/rollback.c %D%/rollback.h \
+	%D%/span.c

@@ -2,10 +2,7 @@
 #include "replica/history/reader.h"
 
 #include <errno.h>
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 
 #include "replica/history/delta.h"
 #include "src/base/mem.h"
@@ -26,6 +23,8 @@ struct history_reader *history_reader_new(struct history *history)
 	buf_init(&reader->value, SIZE_MAX);
 	buf_init(&reader->znode_bytes, SIZE_MAX);
 	buf_init(&reader->last_acls_bytes, SIZE_MAX);
+	buf_init(&reader->znode_acls_bytes, SIZE_MAX);
+	buf_init(&reader->change_acls_bytes, SIZE_MAX);
 	buf_init(&reader->result_bytes, SIZE_MAX);
 	return reader;
 }
@@ -43,36 +42,13 @@ void history_reader_free(struct history_reader *reader)
 	buf_release(&reader->value);
 	buf_release(&reader->znode_bytes);
 	buf_release(&reader->last_acls_bytes);
+	buf_release(&reader->znode_acls_bytes);
+	buf_release(&reader->change_acls_bytes);
 	buf_release(&reader->result_bytes);
 	free(reader);
 }
 
 /* ---- the span ---- */
-
-static const char *const origin_texts[] = {
-	[HISTORY_STARTED] = "this server did not record older changes",
-	[HISTORY_SNAPSHOT] = "this server received a snapshot from the leader then",
-	[HISTORY_EXPIRED] = "older changes have expired (history.retain)",
-	[HISTORY_FULL] = "older changes did not fit (history.maxBytes)",
-	[HISTORY_NO_SPACE] = "older changes were removed because the disk was low on free space",
-	[HISTORY_LOST] = "older changes were lost to a damaged, missing or unwritable file",
-};
-
-void history_describe_span(const struct history_span *span, struct error *ret_text)
-{
-	/* Rounded up, the time is one that a user can ask for. */
-	time_t seconds = (time_t)(span->first_ms / 1000 + (span->first_ms % 1000 > 0));
-	char time[64];
-	struct tm parts;
-
-	if (!gmtime_r(&seconds, &parts) ||
-	    !strftime(time, sizeof(time), "%Y-%m-%dT%H:%M:%SZ", &parts))
-		(void)snprintf(time, sizeof(time), "an invalid time");
-	(void)error_set(ret_text, 0,
-			"history reaches from zxid 0x%" PRIx64 " (%s) to 0x%" PRIx64 "; %s",
-			(uint64_t)span->first_zxid, time, (uint64_t)span->last_zxid,
-			origin_texts[span->origin]);
-}
 
 /* As of the last question to the loop. */
 static int get_span(struct history_reader *reader, struct history_span *ret_span,
@@ -89,7 +65,7 @@ static int get_span(struct history_reader *reader, struct history_span *ret_span
 	history_unlock_archive(reader->history);
 	if (!has_span)
 		return error_set(ret_error, -ERANGE, "history is empty: %s",
-				 origin_texts[span.origin]);
+				 history_origin_text(span.origin));
 	span.last_zxid =
 		reader->present.zxid > span.first_zxid ? reader->present.zxid : span.first_zxid;
 	*ret_span = span;
@@ -128,7 +104,7 @@ int history_reader_ask_at(struct history_reader *reader, zxid_t zxid, struct byt
 
 	if (!error)
 		error = get_span(reader, &span, ret_error);
-	if (!error && (zxid < span.first_zxid || zxid > reader->present.zxid))
+	if (!error && (!history_span_has(&span, zxid) || zxid > reader->present.zxid))
 		error = -ERANGE;
 	return error;
 }
@@ -231,18 +207,31 @@ static int fail_as_damaged(const struct history_reader *reader, struct error *re
 	return fail_about(reader, -EIO, "has a damaged history", ret_error);
 }
 
+static bool has_long_value(const struct history_entry *entry, struct bytes path)
+{
+	return history_entry_has_long_value(entry) && is_of_znode(entry, path);
+}
+
+/* The reader takes the first setACL of a chain, and skips the others. */
+enum { DELTA_COUNT_MAX = HISTORY_DELTA_CHAIN_MAX + 1 };
+
 /* The cursor has just returned a record with a delta. Copy it and those that follow it. */
-static int collect_deltas(struct history_reader *reader, const struct wanted *wanted,
+static int collect_deltas(struct history_reader *reader, struct wanted wanted,
 			  struct history_record record, struct blob *ret_deltas[],
 			  size_t *ret_count, struct error *ret_error)
 {
 	while (record.is_delta) {
 		int found;
 
-		if (*ret_count == HISTORY_DELTA_CHAIN_MAX)
+		if (*ret_count == DELTA_COUNT_MAX)
 			return fail_as_damaged(reader, ret_error);
 		ret_deltas[(*ret_count)++] = blob_new(record.data);
-		found = find_next(reader, wanted, &record, ret_error);
+		/* Files of format 1 lack this key, but none of them follows such a record. */
+		if (record.kind == TREE_EDIT_SET_ACL) {
+			reader->cursor.key = wanted.key + HISTORY_KEY_LONG_VALUE;
+			wanted.matches = has_long_value;
+		}
+		found = find_next(reader, &wanted, &record, ret_error);
 		if (found < 0)
 			return found;
 		if (!found)
@@ -260,9 +249,9 @@ static int restore_value(struct history_reader *reader, const struct wanted *wan
 			 struct buf *bytes, struct history_record *znode, struct error *ret_error)
 {
 	struct blob *acls = blob_new(znode->acls.encoded); /* The cursor will move on. */
-	struct blob *deltas[HISTORY_DELTA_CHAIN_MAX];
+	struct blob *deltas[DELTA_COUNT_MAX];
 	size_t count = 0;
-	int error = collect_deltas(reader, wanted, *znode, deltas, &count, ret_error);
+	int error = collect_deltas(reader, *wanted, *znode, deltas, &count, ret_error);
 
 	while (count-- > 0) {
 		if (!error && history_delta_apply(blob_bytes(deltas[count]), reader->present.path,
@@ -277,6 +266,35 @@ static int restore_value(struct history_reader *reader, const struct wanted *wan
 	return error;
 }
 
+static bool has_long_acls(const struct history_entry *entry, struct bytes path)
+{
+	return entry->has_long_acls && is_of_znode(entry, path);
+}
+
+int history_reader_restore_acls(struct history_reader *reader, struct history_record *record,
+				struct buf *bytes, struct error *ret_error)
+{
+	const struct history_present *present = &reader->present;
+	struct wanted wanted = {history_key_of_znode(present->path) + HISTORY_KEY_LONG_ACLS,
+				has_long_acls, record->place, present->zxid};
+	struct history_record later = {0};
+	int found;
+
+	wanted.from.index += record->kind != TREE_EDIT_UPKEEP;
+	found = find_first(reader, &wanted, &later, ret_error);
+	if (found < 0)
+		return found;
+	if (!found)
+		later = present->znode;
+	if ((!found && !present->exists) || later.stat.czxid != record->stat.czxid ||
+	    later.stat.aversion != record->stat.aversion)
+		return fail_as_damaged(reader, ret_error);
+	later.data = BYTES_NULL;
+	keep_bytes(&later, bytes);
+	record->acls = later.acls;
+	return 0;
+}
+
 int history_reader_find(struct history_reader *reader, struct history_place place,
 			struct buf *bytes, struct history_record *ret_znode,
 			struct error *ret_error)
@@ -285,6 +303,7 @@ int history_reader_find(struct history_reader *reader, struct history_place plac
 	const struct wanted wanted = {history_key_of_znode(present->path), is_of_znode, place,
 				      present->zxid};
 	int found = find_first(reader, &wanted, ret_znode, ret_error);
+	int error = 0;
 
 	if (found < 0)
 		return found;
@@ -298,11 +317,16 @@ int history_reader_find(struct history_reader *reader, struct history_place plac
 		ret_znode->data = BYTES_NULL;
 	else if (ret_znode->is_erased)
 		return fail_as_erased(reader, ret_error);
-	else if (ret_znode->is_delta)
-		return restore_value(reader, &wanted, bytes, ret_znode, ret_error);
-	if (bytes)
+	if (!bytes)
+		return 0;
+	if (present->wants_data && ret_znode->is_delta)
+		error = restore_value(reader, &wanted, bytes, ret_znode, ret_error);
+	else
 		keep_bytes(ret_znode, bytes);
-	return 0;
+	if (!error && ret_znode->omits_acls)
+		error = history_reader_restore_acls(reader, ret_znode, &reader->znode_acls_bytes,
+						    ret_error);
+	return error;
 }
 
 /* ---- znodes ---- */
@@ -425,6 +449,10 @@ static int find_lost_counter(struct history_reader *reader, int32_t *counter,
 			continue;
 		if (history_cursor_read(cursor, entry, &record, ret_error) < 0)
 			return -EIO;
+		if (record.kind == TREE_EDIT_DELETE && record.txn_type == HISTORY_TXN_BRIDGE) {
+			*counter = -1;
+			return 0;
+		}
 		if (record.kind == TREE_EDIT_DELETE) {
 			*counter = (int32_t)number_max(*counter, record.stat.cversion);
 		} else if (record.stat.czxid < last_zxid) {

@@ -22,6 +22,7 @@ struct history_walk {
 	unsigned lineage;
 	zxid_t first_zxid;
 	zxid_t last_zxid;
+	bool ends_at_gap; /* A gap follows last_zxid. */
 };
 
 struct history_reader {
@@ -34,6 +35,8 @@ struct history_reader {
 	/* These hold what each function has returned. */
 	struct buf znode_bytes;
 	struct buf last_acls_bytes;
+	struct buf znode_acls_bytes;
+	struct buf change_acls_bytes;
 	struct buf result_bytes;
 };
 
@@ -60,6 +63,10 @@ int history_reader_finish(struct history_reader *reader, int result, struct erro
 int history_reader_find(struct history_reader *reader, struct history_place place,
 			struct buf *bytes, struct history_record *ret_znode,
 			struct error *ret_error);
+
+/* Find the ACL that a record of the same znode has omitted, and copy it to bytes. */
+int history_reader_restore_acls(struct history_reader *reader, struct history_record *record,
+				struct buf *bytes, struct error *ret_error);
 
 static inline bool history_is_before(struct history_place a, struct history_place b)
 {

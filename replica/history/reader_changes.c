@@ -18,6 +18,20 @@ static bool continues(const struct history_reader *reader, const struct history_
 	       bytes_equal(buf_bytes(&walk->path), query->path);
 }
 
+/* A walk stays between the gaps on either side of its query. */
+static void bound_walk(struct history_walk *walk, const struct history_span *span,
+		       const struct history_query *query)
+{
+	zxid_t next_zxid = query->place.zxid - (!query->is_forward && query->place.index == 0);
+	size_t at = 0;
+
+	while (at < span->gap_count && span->gaps[at].from_zxid < next_zxid)
+		at++;
+	walk->first_zxid = at > 0 ? span->gaps[at - 1].to_zxid : span->first_zxid;
+	walk->ends_at_gap = at < span->gap_count;
+	walk->last_zxid = walk->ends_at_gap ? span->gaps[at].from_zxid : span->last_zxid;
+}
+
 static int open_walk(struct history_reader *reader, const struct history_query *query,
 		     struct error *ret_error)
 {
@@ -31,8 +45,9 @@ static int open_walk(struct history_reader *reader, const struct history_query *
 	buf_reset(&walk->path);
 	buf_append(&walk->path, query->path.data, bytes_size(query->path));
 	walk->lineage = reader->present.lineage;
-	walk->first_zxid = span.first_zxid;
-	walk->last_zxid = span.last_zxid;
+	bound_walk(walk, &span, query);
+	if (query->is_forward && query->place.zxid <= walk->first_zxid)
+		return -ERANGE;
 	return history_cursor_seek(&walk->cursor, query->place.zxid, query->is_forward,
 				   query->is_recursive ? NULL : &key);
 }
@@ -46,16 +61,17 @@ static void describe(const struct history_record *record, struct history_change 
 		[TREE_EDIT_SET_ACL] = ZK_OP_SET_ACL,
 	};
 	bool is_create = record->kind == TREE_EDIT_CREATE;
-	bool has_new_value = is_create || record->kind == TREE_EDIT_SET_DATA;
+	bool has_size = is_create || record->kind == TREE_EDIT_SET_DATA || record->is_delta;
 
 	*ret_change = (struct history_change){
 		.place = record->place,
 		.time_ms = record->time_ms,
 		.opcode = opcodes[record->kind],
 		.txn_type = record->txn_type,
+		.session_end = record->session_end,
 		.path = record->path,
 		.czxid = is_create ? record->place.zxid : record->stat.czxid,
-		.size = has_new_value ? record->size : (int32_t)bytes_size(record->data),
+		.size = has_size ? record->size : (int32_t)bytes_size(record->data),
 		.acls = record->acls,
 		.session_id = record->author.session_id,
 		.author = bytes_size(record->author.bytes) > 0 ? record->author.bytes
@@ -79,17 +95,20 @@ static bool pass(struct history_query *query, struct history_place place)
 	return true;
 }
 
-static int end_walk(const struct history_walk *walk, struct history_query *query)
+/* Forward, a walk pauses at a gap, so that the caller delivers what it has before the error. */
+static int end_walk(struct history_walk *walk, struct history_query *query)
 {
+	walk->is_open = false;
 	if (query->is_forward && query->place.zxid <= walk->last_zxid)
 		query->place = (struct history_place){.zxid = walk->last_zxid + 1};
-	return HISTORY_END;
+	return query->is_forward && walk->ends_at_gap ? HISTORY_PAUSED : HISTORY_END;
 }
 
 /* A record that does not match is decoded only to pause at it, once the budget is used up. */
 static int step(struct history_walk *walk, struct history_query *query,
-		struct history_change *ret_change, struct error *ret_error)
+		struct history_record *ret_record, struct error *ret_error)
 {
+	walk->is_open = true;
 	for (;;) {
 		uint64_t read_size = walk->cursor.read_size;
 		const struct history_entry *entry;
@@ -112,9 +131,20 @@ static int step(struct history_walk *walk, struct history_query *query,
 			continue;
 		if (!is_match)
 			return HISTORY_PAUSED;
-		describe(&record, ret_change);
+		*ret_record = record;
 		return HISTORY_CHANGE;
 	}
+}
+
+static int restore_acls(struct history_reader *reader, struct history_record *record,
+			struct error *ret_error)
+{
+	int error = history_reader_ask(reader, record->path, HISTORY_WANT_STAT, ret_error);
+
+	if (!error)
+		error = history_reader_restore_acls(reader, record, &reader->change_acls_bytes,
+						    ret_error);
+	return error ? error : HISTORY_CHANGE;
 }
 
 int history_next_change(struct history_reader *reader, struct history_query *query,
@@ -122,22 +152,27 @@ int history_next_change(struct history_reader *reader, struct history_query *que
 {
 	struct history_walk *walk = &reader->walk;
 	bool is_resumed = continues(reader, query);
+	struct history_record record = {0};
 	int result = HISTORY_END;
 
 	if (query->budget <= 0)
 		return HISTORY_PAUSED;
 	if (is_resumed)
-		result = step(walk, query, ret_change, ret_error);
+		result = step(walk, query, &record, ret_error);
 	/* A walk ends at the present of the call that opened it, and more may have happened since.
 	 */
 	if (!is_resumed || (result == HISTORY_END && query->is_forward)) {
 		result = open_walk(reader, query, ret_error);
 		if (result == 0)
-			result = step(walk, query, ret_change, ret_error);
+			result = step(walk, query, &record, ret_error);
 	}
+	if (result == HISTORY_CHANGE && record.omits_acls)
+		result = restore_acls(reader, &record, ret_error);
+	if (result == HISTORY_CHANGE)
+		describe(&record, ret_change);
 	if (result >= 0 && walk->lineage != reader->history->lineage)
 		result = -ERANGE;
-	walk->is_open = result > 0;
+	walk->is_open = walk->is_open && result > 0;
 	walk->query = *query;
 	return result == -ERANGE ? history_reader_finish(reader, result, ret_error) : result;
 }

@@ -5,6 +5,7 @@
 
 #include "replica/history/delta.h"
 #include "src/base/mem.h"
+#include "src/base/number.h"
 
 /* Beyond this many sessions, the author that was named longest ago becomes unknown. */
 enum { AUTHOR_COUNT_MAX = 100000 };
@@ -168,6 +169,9 @@ static void set_place(struct history_recorder *recorder, struct history_record *
 	record->place = (struct history_place){txn->header.zxid, recorder->index};
 	record->time_ms = txn->header.time;
 	record->txn_type = txn->header.type;
+	/* A leader closes an expired session by a request of its own, which has no xid. */
+	record->session_end =
+		txn->header.cxid == 0 ? HISTORY_SESSION_EXPIRED : HISTORY_SESSION_CLOSED;
 	if (record->kind != TREE_EDIT_UPKEEP)
 		recorder->index++;
 }
@@ -180,7 +184,8 @@ static void edit(struct tree_observer *observer, const struct tree_edit *edit)
 
 	record.kind = edit->kind;
 	record.path = edit->path;
-	record.size = (int32_t)bytes_size(edit->data);
+	record.size = (int32_t)(edit->kind == TREE_EDIT_SET_ACL ? edit->znode->data_size
+								: bytes_size(edit->data));
 	if (edit->znode) {
 		record.data = znode_data(edit->znode);
 		record.acls = acl_list_acls(edit->znode->acls);
@@ -197,13 +202,16 @@ static void edit(struct tree_observer *observer, const struct tree_edit *edit)
 							znode_child_count(edit->parent)};
 	}
 	set_place(recorder, &record);
-	record.is_delta =
-		record.kind == TREE_EDIT_SET_DATA && history_delta_make(edit, &recorder->delta);
+	record.omits_acls = edit->keeps_acls && record.acls.encoded.size >= HISTORY_LONG_SIZE;
+	record.is_delta = recorder->txn && history_delta_make(edit, &recorder->delta);
 	if (record.is_delta)
 		record.data = buf_bytes(&recorder->delta);
 
 	/* A large value gets a block of its own, so that nobody reads it for a neighbour. */
 	if (record.data.size >= HISTORY_BLOCK_SIZE)
+		history_recorder_end_block(recorder);
+	/* A block's head shows that the clock was set back only if the block begins there. */
+	if (history_is_set_back(recorder->writer.head.last_ms, record.time_ms))
 		history_recorder_end_block(recorder);
 	begin_block(recorder);
 	history_block_add(&recorder->writer, &record, write_author(recorder));
@@ -212,6 +220,32 @@ static void edit(struct tree_observer *observer, const struct tree_edit *edit)
 	history_block_end(&recorder->writer);
 	if (recorder->chunk.size >= recorder->chunk_size)
 		recorder->full(recorder);
+}
+
+bool history_recorder_add_gap(struct history_recorder *recorder, struct tree *old,
+			      struct tree *tree, msec_t now_ms)
+{
+	const struct txn bridge = {
+		.header = {.zxid = recorder->zxid + 1,
+			   .time = number_min(recorder->writer.head.last_ms, INT64_MAX - 1) + 1,
+			   .type = HISTORY_TXN_BRIDGE}};
+	bool is_complete;
+
+	ASSERT(tree_observer(old) == &recorder->observer && tree_zxid(tree) > recorder->zxid);
+	history_recorder_end_block(recorder);
+	begin_txn(&recorder->observer, &bridge);
+	is_complete = tree_observe_difference(old, tree);
+	end_txn(&recorder->observer, tree);
+	if (!is_complete)
+		return false;
+	history_recorder_end_block(recorder);
+	begin_block(recorder);
+	recorder->writer.head.ends_gap = true;
+	recorder->writer.head.last_ms = now_ms;
+	recorder->zxid = tree_zxid(tree);
+	history_recorder_add_checkpoint(recorder);
+	tree_set_observer(tree, &recorder->observer);
+	return true;
 }
 
 /* ---- life ---- */

@@ -46,4 +46,12 @@ void history_recorder_add_checkpoint(struct history_recorder *recorder);
 /* Add a block that voids all earlier ones. Between two transactions it is a checkpoint too. */
 void history_recorder_add_beginning(struct history_recorder *recorder, enum history_origin origin);
 
+/*
+ * Go on from the observed tree to a later one, which a snapshot has brought at now_ms. Their
+ * difference is recorded as a bridge: one transaction with the first zxid of the gap, so that every
+ * erase in the gap applies to it. After false, history must begin again.
+ */
+bool history_recorder_add_gap(struct history_recorder *recorder, struct tree *old,
+			      struct tree *tree, msec_t now_ms);
+
 #endif

@@ -35,7 +35,7 @@ struct history_rollback *history_rollback_open(const char *dir, zxid_t zxid, uin
 	map_init(&rollback->erased);
 	list_init(&rollback->erases);
 	if (history_archive_load(&rollback->archive,
-				 &(struct history_target){.zxid = zxid, .digest = digest}))
+				 &(struct history_target){.zxid = zxid, .digest = digest}) > 0)
 		return rollback;
 	history_rollback_close(rollback);
 	return NULL;
@@ -145,7 +145,7 @@ static int restore_value(struct history_rollback *rollback, const struct tree *t
 	if (!record->is_delta)
 		return 0;
 	record->is_erased = record->is_erased || map_find(&rollback->erased, record->path);
-	if (record->is_erased)
+	if (record->is_erased || record->kind == TREE_EDIT_SET_ACL)
 		return 0;
 	znode = tree_find(tree, record->path);
 	if (!znode)
@@ -158,6 +158,15 @@ static int restore_value(struct history_rollback *rollback, const struct tree *t
 	return 0;
 }
 
+/* Only the value and the Stat change, so that a long ACL costs no time. */
+static int undo_value(struct tree *tree, const struct tree_row *row)
+{
+	if (tree_set_data(tree, row->path, row->data, 0, 0, 0) != ZK_OK)
+		return -EBADMSG;
+	tree_put_stat(tree, row->path, &row->stat);
+	return 0;
+}
+
 static int undo(struct tree *tree, const struct history_record *record)
 {
 	const struct tree_row row = {
@@ -167,6 +176,12 @@ static int undo(struct tree *tree, const struct history_record *record)
 		.stat = record->stat,
 	};
 
+	if (record->omits_acls)
+		return undo_value(tree, &row);
+	if (record->kind == TREE_EDIT_SET_ACL && record->is_delta && !record->is_erased)
+		return tree_set_acls(tree, row.path, &row.acls, row.stat.aversion) == ZK_OK
+			       ? 0
+			       : -EBADMSG;
 	if (record->kind == TREE_EDIT_CREATE ? tree_delete(tree, record->path, 0) != ZK_OK
 					     : tree_put_row(tree, &row) < 0)
 		return -EBADMSG;
@@ -214,7 +229,7 @@ int history_rollback_run(struct history_rollback *rollback, struct tree *tree, z
 	const struct history_span span = history_rollback_span(rollback);
 	int error;
 
-	if (zxid < span.first_zxid || zxid > span.last_zxid)
+	if (!history_span_has(&span, zxid))
 		return -ERANGE;
 	find_pending_erases(rollback, tree);
 	error = undo_after(rollback, tree, zxid, ret_error);

@@ -511,6 +511,11 @@ struct tree *replica_tree(struct replica *replica)
 	return replica->is_staging ? NULL : replica->tree;
 }
 
+const struct tree *replica_partial_tree(const struct replica *replica)
+{
+	return replica->tree;
+}
+
 const char *replica_mode(const struct replica *replica)
 {
 	if (!visible_server(replica))

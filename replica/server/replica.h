@@ -187,6 +187,8 @@ const struct zab *replica_zab(const struct replica *replica); /* NULL: a standal
 zxid_t replica_committed(const struct replica *replica);
 /* For write-out; NULL while a SNAP streams in or the tree is being reloaded. */
 struct tree *replica_tree(struct replica *replica);
+/* The same, but during a SNAP the part that has arrived. */
+const struct tree *replica_partial_tree(const struct replica *replica);
 /* "standalone", "leader", "follower", "observer", "read-only", or NULL while nothing is served
  * (srvr's Mode). */
 const char *replica_mode(const struct replica *replica);

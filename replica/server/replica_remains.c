@@ -3,6 +3,7 @@
  * ended. To free millions of them at once would hold up an election or a sync.
  */
 #include "replica/server/replica_impl.h"
+#include "replica/tree/tree_observer.h"
 #include "replica/tree/watch.h"
 #include "src/base/mem.h"
 
@@ -24,7 +25,7 @@ void replica_retire_tree(struct replica *replica)
 	if (!replica->tree)
 		return;
 	/* Whoever walks the tree is cut off now. */
-	if (!tree_free_some(replica->tree, 0)) {
+	if (!tree_give_to_observer(replica->tree) && !tree_free_some(replica->tree, 0)) {
 		replica->old_trees = mem_grow(replica->old_trees, replica->old_tree_count,
 					      &replica->old_tree_capacity, sizeof(struct tree *));
 		replica->old_trees[replica->old_tree_count++] = replica->tree;

@@ -81,13 +81,18 @@ static uint64_t resource_limit(int resource)
 										   : UINT64_MAX;
 }
 
-size_t memory_limit_for_clients(int configured_mib)
+size_t memory_limit_of_process(void)
 {
 	uint64_t size = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
 
-	if (configured_mib > 0)
-		return (size_t)lower((uint64_t)configured_mib << 20, SIZE_MAX);
 	size = lower(size, memory_limit_of_cgroups("/proc/self/cgroup", "/sys/fs/cgroup"));
 	size = lower(size, lower(resource_limit(RLIMIT_AS), resource_limit(RLIMIT_DATA)));
-	return (size_t)(lower(size, SIZE_MAX) / CLIENTS_SHARE);
+	return (size_t)lower(size, SIZE_MAX);
+}
+
+size_t memory_limit_for_clients(int configured_mib)
+{
+	if (configured_mib > 0)
+		return (size_t)lower((uint64_t)configured_mib << 20, SIZE_MAX);
+	return memory_limit_of_process() / CLIENTS_SHARE;
 }

@@ -10,10 +10,12 @@
  */
 uint64_t memory_limit_of_cgroups(const char *list_path, const char *root);
 
+/* Return the lowest of the machine's memory, the cgroups' limit, RLIMIT_AS and RLIMIT_DATA. */
+size_t memory_limit_of_process(void);
+
 /*
  * Return the bytes that all client connections together may hold. configured_mib is
- * clientMemoryLimitMb. If that is 0, they get a quarter of the lowest of the machine's memory, the
- * control groups' limit, RLIMIT_AS and RLIMIT_DATA.
+ * clientMemoryLimitMb. If that is 0, they get a quarter of the process's limit.
  */
 size_t memory_limit_for_clients(int configured_mib);
 

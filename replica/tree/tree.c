@@ -549,7 +549,7 @@ enum zk_code tree_set_data(struct tree *tree, struct bytes path, struct bytes da
 
 	if (!znode)
 		return ZK_NONODE;
-	tree_observe_set_data(tree, path, znode, data, version);
+	tree_observe_set_data(tree, TREE_EDIT_SET_DATA, path, znode, data, version);
 	size = znode->data_size;
 	rest = znode_get_rest(znode);
 	begin_change(tree, znode);
@@ -566,7 +566,7 @@ enum zk_code tree_set_data(struct tree *tree, struct bytes path, struct bytes da
 
 void tree_rewrite(struct tree *tree, struct znode *znode, struct bytes path, struct bytes data)
 {
-	tree_observe(tree, TREE_EDIT_UPKEEP, path, znode);
+	tree_observe_set_data(tree, TREE_EDIT_UPKEEP, path, znode, data, 0);
 	begin_change(tree, znode);
 	znode_set_data(znode, path, data);
 	end_change(tree, znode);

@@ -92,8 +92,8 @@ void tree_walks_cut(struct tree *tree);
 /* Show the observer, if there is one, what is about to change. A null path is looked up. */
 void tree_observe(struct tree *tree, enum tree_edit_kind kind, struct bytes path,
 		  const struct znode *znode);
-void tree_observe_set_data(struct tree *tree, struct bytes path, const struct znode *znode,
-			   struct bytes data, int32_t version);
+void tree_observe_set_data(struct tree *tree, enum tree_edit_kind kind, struct bytes path,
+			   const struct znode *znode, struct bytes data, int32_t version);
 void tree_observe_create(struct tree *tree, const struct tree_create *create,
 			 const struct znode *parent);
 void tree_observe_delete(struct tree *tree, struct bytes path, const struct znode *top,

@@ -16,6 +16,12 @@ struct tree_observer *tree_observer(const struct tree *tree)
 	return tree->observer;
 }
 
+bool tree_give_to_observer(struct tree *tree)
+{
+	tree_walks_cut(tree);
+	return tree->observer && tree->observer->adopt(tree->observer, tree);
+}
+
 void tree_observe(struct tree *tree, enum tree_edit_kind kind, struct bytes path,
 		  const struct znode *znode)
 {
@@ -31,19 +37,20 @@ void tree_observe(struct tree *tree, enum tree_edit_kind kind, struct bytes path
 		});
 }
 
-void tree_observe_set_data(struct tree *tree, struct bytes path, const struct znode *znode,
-			   struct bytes data, int32_t version)
+void tree_observe_set_data(struct tree *tree, enum tree_edit_kind kind, struct bytes path,
+			   const struct znode *znode, struct bytes data, int32_t version)
 {
 	if (!tree->observer)
 		return;
 	tree->observer->edit(
 		tree->observer,
 		&(struct tree_edit){
-			.kind = TREE_EDIT_SET_DATA,
+			.kind = kind,
 			.path = bytes_size(path) > 0 ? path : znode_path(znode, &tree->path),
 			.znode = znode,
 			.data = data,
 			.version = version,
+			.keeps_acls = true,
 		});
 }
 

@@ -3,6 +3,11 @@
 
 #include <stdint.h>
 
+static inline int64_t number_min(int64_t a, int64_t b)
+{
+	return a < b ? a : b;
+}
+
 static inline int64_t number_max(int64_t a, int64_t b)
 {
 	return a > b ? a : b;

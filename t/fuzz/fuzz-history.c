@@ -21,29 +21,35 @@ struct sample {
 
 static struct history_file file_of(int fd)
 {
-	return (struct history_file){
-		.fd = dup(fd), .blocks_end = HISTORY_FILE_HEAD_SIZE, .earliest_ms = INT64_MAX};
+	return (struct history_file){.fd = dup(fd),
+				     .head.first_zxid = 1,
+				     .blocks_end = HISTORY_FILE_HEAD_SIZE,
+				     .earliest_ms = INT64_MAX};
 }
 
 static void write_block(struct buf *buf)
 {
 	const struct history_author author = {1, 1, bytes_of_text("author")};
-	struct history_block_writer writer = {0};
+	struct history_block_writer writer = {.head.last_zxid = 1};
 	uint32_t author_entry;
 
 	history_block_begin(&writer, buf);
 	author_entry = history_block_add_author(&writer, &author);
 	for (int kind = TREE_EDIT_CREATE; kind <= TREE_EDIT_UPKEEP; kind++)
-		history_block_add(&writer,
-				  &(struct history_record){
-					  .kind = (enum tree_edit_kind)kind,
-					  .place = {.zxid = kind + 1},
-					  .path = bytes_of_text("/a/b"),
-					  .data = bytes_of(DELTA, sizeof(DELTA) - 1),
-					  .is_delta = kind == TREE_EDIT_SET_DATA,
-					  .acls = kind % 2 ? zk_acls_open() : zk_acls_read_only(),
-				  },
-				  author_entry);
+		history_block_add(
+			&writer,
+			&(struct history_record){
+				.kind = (enum tree_edit_kind)kind,
+				.place = {.zxid = kind + 1},
+				.path = bytes_of_text("/a/b"),
+				.data = bytes_of(DELTA, sizeof(DELTA) - 1),
+				.is_delta = kind == TREE_EDIT_SET_DATA || kind == TREE_EDIT_SET_ACL,
+				.omits_acls = kind == TREE_EDIT_UPKEEP,
+				.txn_type = kind == TREE_EDIT_DELETE ? ZK_OP_CLOSE_SESSION : 0,
+				.acls = kind % 2 ? zk_acls_open() : zk_acls_read_only(),
+			},
+			author_entry);
+	writer.head.ends_gap = true;
 	history_block_end(&writer);
 }
 

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "replica/tree/tree_observer.h"
 #include "src/base/disk.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -33,6 +34,7 @@ int recording_setup(void **state)
 		.mode = 0600,
 		.retain_ms = 3600000,
 		.size_max = 64 << 20,
+		.memory_size = 1 << 30,
 		.notify = serve,
 		.data = recording,
 	};
@@ -84,10 +86,11 @@ void recording_start(struct recording *recording)
 	recording->history = history_new(&recording->options);
 	recording->reader = history_reader_new(recording->history);
 	set_tree(recording, tree_copy(recording->stored, true));
-	history_load(recording->history, recording->tree);
+	assert_int_equal(history_load(recording->history, recording->tree, &recording->why), 0);
 	for (size_t i = 0; i < recording->log_count; i++)
 		apply_bytes(recording, recording->log[i]);
 	(void)history_begin(recording->history, recording->tree); /* The tests look at the span. */
+	serve(recording);
 	if (recording->time_ms <= msec_wall())
 		recording->time_ms = msec_wall() + 1;
 }
@@ -110,9 +113,20 @@ void recording_write_out(struct recording *recording)
 	forget_log(recording);
 }
 
-void recording_replace_tree(struct recording *recording, struct tree *tree)
+void recording_fall_behind(struct recording *recording)
 {
-	set_tree(recording, tree);
+	struct tree *leaders = tree_copy(recording->tree, true);
+
+	if (tree_give_to_observer(recording->tree))
+		recording->tree = NULL;
+	set_tree(recording, leaders);
+}
+
+void recording_catch_up(struct recording *recording)
+{
+	struct tree *tree = recording->tree;
+
+	history_make_way(recording->history, tree);
 	history_resume(recording->history, tree);
 	recording_write_out(recording);
 	(void)history_begin(recording->history, tree); /* The tests look at the span. */
@@ -165,6 +179,16 @@ zxid_t recording_delete(struct recording *recording, const char *path)
 {
 	return recording_apply(recording, (struct txn_record){.type = ZK_OP_DELETE,
 							      .delete = {bytes_of_text(path)}});
+}
+
+struct zk_acls recording_long_acls(char letter, size_t size, struct buf *memory)
+{
+	buf_init(memory, SIZE_MAX);
+	jute_write_int(memory, ZK_PERM_ALL);
+	jute_write_ustring(memory, bytes_of_text("digest"));
+	jute_write_int(memory, (int32_t)size);
+	memset(buf_extend(memory, size), letter, size);
+	return (struct zk_acls){.count = 1, .encoded = buf_bytes(memory)};
 }
 
 struct history_span recording_span(struct recording *recording)

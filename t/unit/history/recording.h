@@ -36,14 +36,18 @@ int recording_teardown(void **state);
 void recording_start(struct recording *recording);
 void recording_stop(struct recording *recording);
 void recording_write_out(struct recording *recording);
-/* Go on with this tree, as after a SNAP. */
-void recording_replace_tree(struct recording *recording, struct tree *tree);
+/* The server misses the transactions between these two calls, and gets their result by a SNAP. */
+void recording_fall_behind(struct recording *recording);
+void recording_catch_up(struct recording *recording);
 
 /* Each returns the transaction's zxid. */
 zxid_t recording_apply(struct recording *recording, struct txn_record record);
 zxid_t recording_create(struct recording *recording, const char *path, struct bytes data);
 zxid_t recording_set(struct recording *recording, const char *path, struct bytes data);
 zxid_t recording_delete(struct recording *recording, const char *path);
+
+/* An ACL of about that size, in memory, which differs with the letter. */
+struct zk_acls recording_long_acls(char letter, size_t size, struct buf *memory);
 
 struct history_span recording_span(struct recording *recording);
 /* The files, oldest first; NULL after the last. The caller frees the path. */

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replica/tree/tree_observer.h"
+#include "replica/history/rollback.h"
 #include "src/base/mem.h"
 #include "src/base/prng.h"
 #include "src/zk/path.h"
@@ -39,12 +39,15 @@ enum {
 	PERMANENT_COUNT = 2, /* The first paths are never deleted. */
 	STEP_COUNT = 2500,
 	SESSION_COUNT = 3,
+	ACLS_COUNT = 4,
 	VALUE_SIZE_MAX = 40000,
 };
 
 struct moment {
 	msec_t time_ms;
 	bool has_change;
+	bool is_missed;           /* The server did not see this transaction. */
+	bool is_unknown;          /* Nor did it see the resulting tree. */
 	char *znodes[PATH_COUNT]; /* NULL if it does not exist */
 };
 
@@ -67,7 +70,9 @@ struct model {
 	struct tree *shadow;
 	uint32_t index;
 	bool is_in_multi;
-	zxid_t snapshot_zxid;
+	size_t gap_count;
+	struct zk_acls acls[ACLS_COUNT];
+	struct buf acls_memory[2];
 	size_t answered;
 	size_t asked;
 	uint8_t values[2 * VALUE_SIZE_MAX];
@@ -170,7 +175,7 @@ static struct txn_record draw_create(struct model *model, struct bytes path)
 		.path = path,
 		.data = zk_path_is_system(path) ? bytes_of_text("count=0,bytes=0")
 						: draw_value(model),
-		.acls = draw(model, 2) ? zk_acls_open() : zk_acls_read_only(),
+		.acls = model->acls[draw(model, ACLS_COUNT)],
 		.ephemeral = is_leaf && record.type == ZK_OP_CREATE,
 		.parent_cversion = -1,
 		.ttl_ms = record.type == ZK_OP_CREATE_TTL ? 5000 : 0,
@@ -197,8 +202,7 @@ static struct txn_record draw_operation(struct model *model, size_t at)
 	if (choice < 5 && !model->is_in_multi)
 		return (struct txn_record){
 			.type = ZK_OP_SET_ACL,
-			.set_acl = {path, choice % 2 ? zk_acls_open() : zk_acls_read_only(),
-				    version}};
+			.set_acl = {path, model->acls[draw(model, ACLS_COUNT)], version}};
 	return (struct txn_record){
 		.type = ZK_OP_SET_DATA,
 		.set_data = {path,
@@ -345,7 +349,7 @@ static void check_znode(struct model *model, zxid_t zxid, size_t at,
 	int error = history_read_znode(recording->reader, zxid, path, &znode, &recording->why);
 
 	model->asked++;
-	if (zxid < span->first_zxid) {
+	if (zxid < span->first_zxid || model->moments[zxid].is_unknown) {
 		assert_int_equal(error, -ERANGE);
 		assert_non_null(strstr(recording->why.text, "history reaches from zxid"));
 		return;
@@ -387,6 +391,8 @@ static void check_change(struct model *model, const struct history_change *found
 		history_read_result(recording->reader, found, &data, &acls, &recording->why), 0);
 	assert_int_equal(crc_of(data), expected->new_crc);
 	assert_int_equal(found->size, bytes_size(data));
+	assert_true(found->opcode == ZK_OP_SET_ACL ||
+		    bytes_equal(found->acls.encoded, acls.encoded));
 }
 
 static bool is_listed(const struct change *change, const struct history_query *query, zxid_t low,
@@ -428,11 +434,15 @@ static void check_changes(struct model *model, const struct history_span *span)
 		.is_forward = draw(model, 2),
 		.place = {.zxid = from},
 	};
-	zxid_t low = query.is_forward ? from : span->first_zxid + 1;
-	zxid_t high = query.is_forward ? INT64_MAX : from - 1;
 	struct history_change found;
+	zxid_t low = from, high = from - 1;
 	size_t count = 0;
 
+	while (query.is_forward && high < span->last_zxid && !model->moments[high + 1].is_missed)
+		high++;
+	while (!query.is_forward && low - 1 > span->first_zxid &&
+	       !model->moments[low - 1].is_missed)
+		low--;
 	for (size_t i = 0; i < model->change_count; i++) {
 		const struct change *change =
 			&model->changes[query.is_forward ? i : model->change_count - 1 - i];
@@ -444,7 +454,8 @@ static void check_changes(struct model *model, const struct history_span *span)
 		if (++count == CHECKED_MAX)
 			return;
 	}
-	assert_int_equal(next_change(model, &query, &found), HISTORY_END);
+	assert_int_equal(next_change(model, &query, &found),
+			 query.is_forward && high < span->last_zxid ? -ERANGE : HISTORY_END);
 }
 
 /* The zxid that a time gives has every change up to that time, and no later one. */
@@ -455,12 +466,40 @@ static void check_time(struct model *model, zxid_t zxid, const struct history_sp
 	zxid_t found;
 	int error = history_find_zxid(recording->reader, time_ms, &found, &recording->why);
 
+	/* The model's clock is not the server's, which dates the end of a gap. */
+	if (model->gap_count > 0) {
+		assert_true(error == -ERANGE || (!error && !model->moments[found].is_unknown));
+		return;
+	}
 	assert_int_equal(error, time_ms < span->first_ms ? -ERANGE : 0);
 	if (error)
 		return;
 	assert_true(found == span->first_zxid || model->moments[found].time_ms <= time_ms);
 	for (zxid_t at = found + 1; at <= last_zxid(model); at++)
 		assert_true(!model->moments[at].has_change || model->moments[at].time_ms > time_ms);
+}
+
+static void check_rollback(struct model *model, zxid_t zxid, const struct history_span *span)
+{
+	struct recording *recording = model->recording;
+	struct tree *tree = tree_copy(recording->tree, true);
+	struct history_rollback *rollback =
+		history_rollback_open(recording->dir, tree_zxid(tree), tree_digest(tree));
+	bool is_known = zxid >= span->first_zxid && !model->moments[zxid].is_unknown;
+
+	assert_non_null(rollback);
+	assert_int_equal(history_rollback_run(rollback, tree, zxid, NULL, NULL, &recording->why),
+			 is_known ? 0 : -ERANGE);
+	/* The last path has the statistics of a quota, which a rollback counts again. */
+	for (size_t i = 0; is_known && i < PATH_COUNT - 1; i++) {
+		const char *expected = model->moments[zxid].znodes[i];
+		char *found = describe_present(tree, paths[i]);
+
+		assert_string_equal(found ? found : "", expected ? expected : "");
+		free(found);
+	}
+	history_rollback_close(rollback);
+	tree_free(tree);
 }
 
 static void check(struct model *model)
@@ -471,44 +510,49 @@ static void check(struct model *model)
 
 	assert_int_equal(span.last_zxid, last_zxid(model));
 	assert_true(span.size <= model->recording->options.size_max);
-	/* History begins at the last snapshot, unless that much does not fit. */
+	/* History begins at the start, unless that much does not fit. */
 	if (span.origin == HISTORY_FULL)
 		assert_true(span.size > model->recording->options.size_max / 4);
-	else
-		assert_int_equal(span.first_zxid, model->snapshot_zxid);
+	else if (model->gap_count <= HISTORY_GAP_COUNT_MAX)
+		assert_int_equal(span.first_zxid, 0);
 	zxid = zxid < 0 ? 0 : zxid;
 	for (size_t i = 0; i < PATH_COUNT; i++)
 		check_znode(model, zxid, i, &span);
 	check_changes(model, &span);
 	check_time(model, zxid, &span);
+	if (model->recording->log_count == 0)
+		check_rollback(model, zxid, &span);
 }
 
 /* ---- the run ---- */
 
-/* The server misses a transaction, or none, and gets the tree from its leader. */
-static void take_snapshot(struct model *model, bool has_missed)
+/* The server misses some transactions, or none, and gets the tree from its leader. */
+static void take_snapshot(struct model *model, uint64_t missed_count)
 {
-	struct recording *recording = model->recording;
-
-	if (has_missed) {
-		tree_set_observer(recording->tree, NULL);
+	recording_fall_behind(model->recording);
+	model->gap_count += missed_count > 0;
+	while (missed_count-- > 0 && last_zxid(model) < STEP_COUNT) {
 		write_once(model);
-		model->snapshot_zxid = last_zxid(model);
+		model->moments[last_zxid(model)].is_missed = true;
+		model->moments[last_zxid(model)].is_unknown = true;
 	}
-	recording_replace_tree(recording, tree_copy(recording->tree, true));
+	model->moments[last_zxid(model)].is_unknown = false;
+	recording_catch_up(model->recording);
 }
 
 static void step(struct model *model)
 {
 	uint64_t choice = draw(model, 3000);
 
-	if (choice < 4) {
-		take_snapshot(model, choice < 2);
+	if (choice < 9) {
+		take_snapshot(model, choice < 3 ? choice : draw(model, 60));
 	} else if (choice < 20) {
 		recording_stop(model->recording);
 		recording_start(model->recording);
 	} else if (choice < 60) {
 		recording_write_out(model->recording);
+		if (choice < 30)
+			check(model);
 	} else if (choice < 150) {
 		check(model);
 	} else {
@@ -526,6 +570,10 @@ static void run(uint64_t seed, size_t *answered, size_t *asked)
 	model->recording = state;
 	model->recording->options.size_max = seed % 2 ? 1 << 20 : 8 << 20;
 	model->shadow = tree_new(true);
+	model->acls[0] = zk_acls_open();
+	model->acls[1] = zk_acls_read_only();
+	model->acls[2] = recording_long_acls('a', 300, &model->acls_memory[0]);
+	model->acls[3] = recording_long_acls('b', 300, &model->acls_memory[1]);
 	prng_init(&model->prng, seed);
 	for (size_t i = 0; i < sizeof(model->values); i++)
 		model->values[i] = (uint8_t)prng_next(&model->prng);
@@ -540,6 +588,8 @@ static void run(uint64_t seed, size_t *answered, size_t *asked)
 			free(model->moments[i].znodes[at]);
 	assert_int_equal(recording_teardown(&state), 0);
 	tree_free(model->shadow);
+	buf_release(&model->acls_memory[0]);
+	buf_release(&model->acls_memory[1]);
 	free(model->changes);
 	free(model);
 }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -191,6 +192,38 @@ static void test_a_file_that_cannot_be_made_costs_history_alone(void **state)
 	free(moved);
 }
 
+static rlim_t lowest_free_fd(void)
+{
+	int fd = open(".", O_RDONLY | O_CLOEXEC);
+
+	assert_int_equal(close(fd), 0);
+	return (rlim_t)fd;
+}
+
+static void test_a_lack_of_descriptors_costs_no_history(void **state)
+{
+	struct recording *recording = *state;
+	zxid_t zxid = begin_with_files(recording);
+	struct rlimit limit;
+	int error;
+
+	assert_int_equal(getrlimit(RLIMIT_NOFILE, &limit), 0);
+	assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){0, limit.rlim_max}), 0);
+	fill(recording, 300);
+	recording_write_out(recording);
+	history_unload(recording->history);
+	/* This is enough for the directory and the newest file. */
+	assert_int_equal(setrlimit(RLIMIT_NOFILE, &limit), 0);
+	assert_int_equal(
+		setrlimit(RLIMIT_NOFILE, &(struct rlimit){lowest_free_fd() + 1, limit.rlim_max}),
+		0);
+	error = history_load(recording->history, recording->tree, &recording->why);
+	assert_int_equal(setrlimit(RLIMIT_NOFILE, &limit), 0);
+	assert_int_equal(error, -EMFILE);
+	restart(recording);
+	assert_value(recording, zxid, "/a", "old");
+}
+
 /* ---- limits ---- */
 
 static uint64_t size_on_disk(const struct recording *recording)
@@ -283,6 +316,55 @@ static void test_old_values_leave_the_disk_of_an_idle_server(void **state)
 	assert_value(recording, zxid, "/a", "present");
 }
 
+static void test_the_queue_fits_a_small_memory_and_a_replay_waits_for_the_disk(void **state)
+{
+	static const char value[1 << 20];
+	struct recording *recording = *state;
+
+	recording->options.memory_size = 16 << 20;
+	recording_start(recording);
+	recording_create(recording, "/a", bytes_of_text("old"));
+	for (int i = 0; i < 30; i++) {
+		recording_set(recording, "/a", bytes_of(value, sizeof(value)));
+		assert_int_equal(recording_span(recording).first_zxid, 0);
+	}
+	restart(recording);
+	assert_value(recording, 1, "/a", "old");
+	history_lock_archive(recording->history);
+	for (int i = 0; i < 4; i++)
+		recording_set(recording, "/a", bytes_of(value, sizeof(value)));
+	history_unlock_archive(recording->history);
+	assert_refused(recording, 1, "/a", -ERANGE, "were lost");
+}
+
+static void test_a_record_omits_the_long_value_or_acl_that_its_change_keeps(void **state)
+{
+	enum { SIZE = 60000, COUNT = 1000 };
+	static const char value[SIZE];
+	struct recording *recording = *state;
+	struct txn_record set_acl = {.type = ZK_OP_SET_ACL,
+				     .set_acl = {bytes_of_text("/a"), zk_acls_open(), 1}};
+	struct history_znode znode;
+	struct buf memory;
+	zxid_t zxid;
+
+	recording_start(recording);
+	recording_create(recording, "/a", bytes_of(value, SIZE));
+	for (int i = 0; i < COUNT; i++)
+		recording_apply(recording, set_acl);
+	set_acl.set_acl.acls = recording_long_acls('a', SIZE, &memory);
+	zxid = recording_apply(recording, set_acl);
+	for (int i = 0; i < COUNT; i++)
+		recording_set(recording, "/a", BYTES_NULL);
+	recording_delete(recording, "/a");
+	assert_true(recording_span(recording).size < 2 * SIZE + 2 * COUNT * 60);
+	assert_int_equal(read_at(recording, 1, "/a", &znode), 0);
+	assert_true(bytes_equal(znode.data, bytes_of(value, SIZE)));
+	assert_int_equal(read_at(recording, zxid, "/a", &znode), 0);
+	assert_true(bytes_equal(znode.acls.encoded, buf_bytes(&memory)));
+	buf_release(&memory);
+}
+
 /* ---- erasing ---- */
 
 static void erase(struct recording *recording, const char *path, zxid_t zxid)
@@ -330,6 +412,90 @@ static void test_an_erase_removes_a_file_that_it_cannot_read(void **state)
 	AWAIT(!recording_files_contain(recording, "/a\4old") &&
 	      !recording_files_contain(recording, "/a\4new"));
 	assert_int_equal(recording_span(recording).origin, HISTORY_LOST);
+}
+
+/* ---- gaps and clocks ---- */
+
+/* /a is created at zxid 1, and deleted in a gap that has not ended yet. */
+static void miss_a_delete(struct recording *recording)
+{
+	recording_start(recording);
+	recording_create(recording, "/a", bytes_of_text("secret"));
+	recording_fall_behind(recording);
+	recording_delete(recording, "/a");
+	fill(recording, 3);
+}
+
+static void test_an_erase_in_a_gap_reaches_the_values_before_it(void **state)
+{
+	struct recording *recording = *state;
+	struct history_znode znode;
+
+	miss_a_delete(recording);
+	erase(recording, "/a", 3);
+	recording_catch_up(recording);
+	AWAIT(read_at(recording, 1, "/a", &znode) == -EIDRM);
+	assert_false(recording_files_contain(recording, "secret"));
+}
+
+static void test_the_times_and_lost_counters_of_a_gap_are_unknown(void **state)
+{
+	struct recording *recording = *state;
+	int32_t counter;
+	zxid_t zxid;
+
+	miss_a_delete(recording);
+	AWAIT(msec_wall() > recording->time_ms + 2);
+	recording_catch_up(recording);
+	assert_value(recording, 1, "/a", "secret");
+	assert_refused(recording, 2, "/a", -ERANGE, "a gap from 0x1 to 0x7");
+	assert_int_equal(
+		history_find_zxid(recording->reader, recording->time_ms, &zxid, &recording->why),
+		0);
+	assert_int_equal(zxid, 1);
+	assert_int_equal(history_find_zxid(recording->reader, recording->time_ms + 1, &zxid,
+					   &recording->why),
+			 -ERANGE);
+	assert_int_equal(history_find_zxid(recording->reader, msec_wall(), &zxid, &recording->why),
+			 0);
+	assert_int_equal(zxid, 7);
+	assert_int_equal(history_read_lost_counter(recording->reader, bytes_of_text("/a"), 1,
+						   &counter, &recording->why),
+			 0);
+	assert_int_equal(counter, -1);
+}
+
+static void test_the_old_tree_gives_way_to_a_large_snapshot(void **state)
+{
+	static const char value[1 << 20];
+	struct recording *recording = *state;
+
+	recording->options.memory_size = 2 * sizeof(value);
+	miss_a_delete(recording);
+	recording_create(recording, "/large", bytes_of(value, sizeof(value)));
+	recording_catch_up(recording);
+	assert_refused(recording, 1, "/a", -ERANGE, "received a snapshot");
+}
+
+static void test_an_age_that_reaches_over_a_step_back_of_the_clock_is_refused(void **state)
+{
+	struct recording *recording = *state;
+	zxid_t before = begin_with_files(recording), after;
+	struct history_span span = recording_span(recording);
+
+	assert_int_equal(history_span_check_age(&span, before, recording->time_ms, &recording->why),
+			 0);
+	recording->time_ms -= 3600000;
+	assert_int_equal(history_span_check_age(&span, before, recording->time_ms, &recording->why),
+			 -ERANGE);
+	after = recording_delete(recording, "/a");
+	fill(recording, 200);
+	recording_write_out(recording);
+	restart(recording);
+	span = recording_span(recording);
+	assert_int_equal(history_span_check_age(&span, after - 1, msec_wall(), &recording->why),
+			 -ERANGE);
+	assert_int_equal(history_span_check_age(&span, after, msec_wall(), &recording->why), 0);
 }
 
 /* ---- deltas ---- */
@@ -587,12 +753,19 @@ int main(void)
 		TEST(test_the_log_restores_whatever_a_crash_cut_off),
 		TEST(test_the_history_of_another_tree_with_the_same_zxid_is_discarded),
 		TEST(test_a_file_that_cannot_be_made_costs_history_alone),
+		TEST(test_a_lack_of_descriptors_costs_no_history),
 		TEST(test_history_fills_its_limit_and_stays_within_it),
 		TEST(test_a_value_beyond_the_limit_ends_history_and_it_begins_again),
 		TEST(test_writes_go_on_while_history_is_stalled_and_its_memory_is_bounded),
 		TEST(test_old_values_leave_the_disk_of_an_idle_server),
+		TEST(test_the_queue_fits_a_small_memory_and_a_replay_waits_for_the_disk),
+		TEST(test_a_record_omits_the_long_value_or_acl_that_its_change_keeps),
 		TEST(test_an_erase_removes_the_values_of_a_subtree_and_no_others),
 		TEST(test_an_erase_removes_a_file_that_it_cannot_read),
+		TEST(test_an_erase_in_a_gap_reaches_the_values_before_it),
+		TEST(test_the_times_and_lost_counters_of_a_gap_are_unknown),
+		TEST(test_the_old_tree_gives_way_to_a_large_snapshot),
+		TEST(test_an_age_that_reaches_over_a_step_back_of_the_clock_is_refused),
 		TEST(test_small_edits_take_little_space_and_read_back_whole),
 		TEST(test_an_erase_removes_deltas_and_keeps_the_later_ones),
 		TEST(test_a_delta_for_another_value_is_an_error),

@@ -1,0 +1,67 @@
+/* Which moments a span has, and its description for users. */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <time.h>
+
+#include "replica/history/block.h"
+
+static const char *const origin_texts[] = {
+	[HISTORY_STARTED] = "this server did not record older changes",
+	[HISTORY_SNAPSHOT] = "this server received a snapshot from the leader then",
+	[HISTORY_EXPIRED] = "older changes have expired (history.retain)",
+	[HISTORY_FULL] = "older changes did not fit (history.maxBytes)",
+	[HISTORY_NO_SPACE] = "older changes were removed because the disk was low on free space",
+	[HISTORY_LOST] = "older changes were lost to a damaged, missing or unwritable file",
+};
+
+const char *history_origin_text(enum history_origin origin)
+{
+	return origin_texts[origin];
+}
+
+void history_describe_span(const struct history_span *span, struct error *ret_text)
+{
+	/* Rounded up, the time is one that a user can ask for. */
+	time_t seconds = (time_t)(span->first_ms / 1000 + (span->first_ms % 1000 > 0));
+	char time[64];
+	struct tm parts;
+
+	if (!gmtime_r(&seconds, &parts) ||
+	    !strftime(time, sizeof(time), "%Y-%m-%dT%H:%M:%SZ", &parts))
+		(void)snprintf(time, sizeof(time), "an invalid time");
+	(void)error_set(ret_text, 0,
+			"history reaches from zxid 0x%" PRIx64 " (%s) to 0x%" PRIx64 "; %s",
+			(uint64_t)span->first_zxid, time, (uint64_t)span->last_zxid,
+			origin_texts[span->origin]);
+	for (size_t i = 0; i < span->gap_count; i++)
+		(void)error_set(ret_text, 0, "%s%s from 0x%" PRIx64 " to 0x%" PRIx64,
+				ret_text->text, i == 0 ? "; a snapshot left a gap" : ", and",
+				(uint64_t)span->gaps[i].from_zxid, (uint64_t)span->gaps[i].to_zxid);
+}
+
+const struct history_gap *history_span_find_gap(const struct history_span *span, zxid_t zxid)
+{
+	for (size_t i = 0; i < span->gap_count; i++)
+		if (zxid > span->gaps[i].from_zxid && zxid <= span->gaps[i].to_zxid)
+			return &span->gaps[i];
+	return NULL;
+}
+
+bool history_span_has(const struct history_span *span, zxid_t zxid)
+{
+	const struct history_gap *gap = history_span_find_gap(span, zxid);
+
+	return zxid >= span->first_zxid && zxid <= span->last_zxid &&
+	       (!gap || zxid == gap->to_zxid);
+}
+
+int history_span_check_age(const struct history_span *span, zxid_t zxid, msec_t now_ms,
+			   struct error *ret_error)
+{
+	if (zxid >= span->set_back_zxid && !history_is_set_back(span->last_ms, now_ms))
+		return 0;
+	return error_set(ret_error, -ERANGE,
+			 "a clock was set back, so that age would mean an earlier state than "
+			 "intended; use a zxid from zkcli log");
+}
