@@ -103,6 +103,7 @@ struct client_socket *clients_add(struct clients *clients, struct conn *conn, ms
 	list_append(&clients->nascent, &client->nascent);
 	list_init(&client->clogged_link);
 	list_init(&client->yielded);
+	list_init(&client->deferred);
 	list_init(&client->closing);
 	list_init(&client->sasl.stepped);
 	clients->slots[slot] = client;
@@ -119,6 +120,8 @@ void clients_remove(struct clients *clients, struct client_socket *client)
 	list_remove(&client->nascent);
 	list_remove(&client->clogged_link);
 	list_remove(&client->yielded);
+	list_remove(&client->deferred);
+	blob_unref(client->past_batch);
 	list_remove(&client->closing);
 	list_remove(&client->sasl.stepped);
 	exchange_free(client->sasl.exchange);
@@ -225,6 +228,7 @@ void clients_init(struct clients *clients, int per_host_max, int count_max)
 	list_init(&clients->nascent);
 	list_init(&clients->clogged);
 	list_init(&clients->yielded);
+	list_init(&clients->deferred);
 	map_init(&clients->hosts);
 }
 

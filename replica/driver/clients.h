@@ -58,6 +58,9 @@ struct client_socket {
 	struct list nascent; /* ... until it has a session */
 	struct list clogged_link;
 	struct list yielded;
+	/* Requests about the past that wait until the client has read its earlier answers. */
+	struct blob *past_batch;
+	struct list deferred;
 	struct list closing; /* the owner's */
 	msec_t opened_ms;
 	msec_t opened_wall_ms;
@@ -97,6 +100,7 @@ struct clients {
 	struct list nascent;
 	struct list clogged;
 	struct list yielded;
+	struct list deferred; /* those with a past_batch */
 	struct map hosts;
 	struct clients_notice ahead; /* refused, as they had seen more than there is here */
 	/* Limits; 0 is none. */

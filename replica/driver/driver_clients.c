@@ -85,6 +85,38 @@ static void limit_memory(struct driver *driver)
 		driver_free_memory(driver, &driver->ports->clients, &driver->ports->closing);
 }
 
+/* The size of an answer about the past is unknown, so none is made for a clogged client. */
+static void ask_past(struct driver *driver, struct client_socket *client, struct bytes batch)
+{
+	const struct server_action action = {
+		.type = SERVER_PAST, .connection = client->id, .bytes = batch};
+
+	ASSERT(!client->past_batch);
+	if (client->clogged) {
+		client->past_batch = blob_new(batch);
+		list_append(&driver->ports->clients.deferred, &client->deferred);
+	} else if (!driver_ask_past(driver, &action)) {
+		close_client(driver, client, "its request cannot be answered");
+	}
+}
+
+static void ask_deferred(struct driver *driver)
+{
+	list_for_each_safe (&driver->ports->clients.deferred, at) {
+		struct client_socket *client = list_item(at, struct client_socket, deferred);
+		struct blob *batch = client->past_batch;
+
+		if (client->clogged || !client->conn)
+			continue;
+		list_remove(at);
+		client->past_batch = NULL;
+		ask_past(driver, client, blob_bytes(batch));
+		blob_unref(batch);
+	}
+	if (!list_is_empty(&driver->ports->closing))
+		driver_pump(driver);
+}
+
 /* An action may still name a connection that is just ending. */
 void driver_perform_client(struct driver *driver, const struct server_action *action)
 {
@@ -106,8 +138,7 @@ void driver_perform_client(struct driver *driver, const struct server_action *ac
 			log_ahead(driver, client, action);
 		close_client(driver, client, action->why);
 	} else if (action->type == SERVER_PAST) {
-		if (!driver_ask_past(driver, action))
-			close_client(driver, client, "its request cannot be answered");
+		ask_past(driver, client, action->bytes);
 	} else if (action->type == SERVER_SASL) {
 		driver_step_sasl(driver, client, action->bytes);
 	} else {
@@ -188,6 +219,7 @@ void driver_update_clients(struct driver *driver)
 	struct client_socket *answered;
 
 	clients_unclog(&ports->clients);
+	ask_deferred(driver);
 	if (ports->turn == driver->loop->turn_count)
 		return;
 	ports->turn = driver->loop->turn_count;
