@@ -87,11 +87,47 @@ static uint64_t stored_digest(const struct store_tree_head *head)
 	return digest;
 }
 
+/* A member that is cut off goes on serving for up to syncLimit. */
+static msec_t cut_off_ms(const struct config *config)
+{
+	return config_is_ensemble(config) ? (msec_t)config->tick_time_ms * config->sync_limit_ticks
+					  : 0;
+}
+
+static bool has_seen_moment(const struct backup *backup)
+{
+	if (backup->request->when.kind == ZK_WHEN_ZXID || !config_is_ensemble(backup->config))
+		return true;
+	return msec_wall() > backup->time_ms + cut_off_ms(backup->config) &&
+	       data_dir_is_locked(backup->files.data) &&
+	       backup->request->has_leader(backup->config);
+}
+
+/* A committed transaction after the moment also proves that the member has all earlier ones. */
+static int check_later_txn(struct backup *backup, struct error *ret_error)
+{
+	zxid_t last_change;
+
+	if (backup->committed_zxid > number_max(backup->zxid, backup->reader.tree.head.zxid) ||
+	    (history_rollback_find_zxid(backup->rollback, INT64_MAX, &last_change, ret_error) ==
+		     0 &&
+	     last_change > backup->zxid))
+		return 0;
+	return error_set(
+		ret_error, -EAGAIN,
+		"this member may have missed changes before that time, because it has no later "
+		"change and is not known to have a leader; use another member, or --at 0x%" PRIx64
+		" for the last state that this one knows",
+		(uint64_t)backup->zxid);
+}
+
 /* -EAGAIN: a server that is running may soon have what is missing. */
 static int find_moment(struct backup *backup, struct error *ret_error)
 {
 	const struct store_tree_head *head = &backup->reader.tree.head;
 	const struct zk_when *when = &backup->request->when;
+	bool is_complete = has_seen_moment(backup); /* The files must be read after this. */
+	struct history_span span;
 	int error = store_reader_open(&backup->reader, &backup->files, ret_error);
 
 	if (error)
@@ -110,11 +146,15 @@ static int find_moment(struct backup *backup, struct error *ret_error)
 						   ret_error);
 	if (error && error != -ERANGE)
 		return error;
-	if (error || backup->zxid > backup->logged_zxid ||
-	    backup->zxid < history_rollback_span(backup->rollback).first_zxid)
+	span = history_rollback_span(backup->rollback);
+	span.last_zxid = backup->logged_zxid;
+	if (error || !history_span_has(&span, backup->zxid))
 		return refuse_moment(backup, -ERANGE, ret_error);
-	return backup->zxid > backup->committed_zxid ? refuse_moment(backup, -EAGAIN, ret_error)
-						     : 0;
+	if (backup->zxid > backup->committed_zxid)
+		return refuse_moment(backup, -EAGAIN, ret_error);
+	if (when->kind == ZK_WHEN_AGE && backup->zxid <= head->zxid)
+		error = history_span_check_age(&span, backup->zxid, msec_wall(), ret_error);
+	return error || is_complete ? error : check_later_txn(backup, ret_error);
 }
 
 static void close_files(struct backup *backup)
@@ -127,7 +167,7 @@ static void close_files(struct backup *backup)
 /* Only a rollback leaves erased values out, so it has to start after the erase. */
 static int await_moment(struct backup *backup, struct error *ret_error)
 {
-	msec_t deadline_ms = msec_monotonic() + PATIENCE_MS;
+	msec_t deadline_ms = msec_monotonic() + PATIENCE_MS + cut_off_ms(backup->config);
 	int error;
 
 	while (((error = find_moment(backup, ret_error)) == -EAGAIN ||

@@ -12,6 +12,8 @@
 struct backup_at_request {
 	const char *dir; /* absolute */
 	struct zk_when when;
+	/* Whether the server is running and has a leader. */
+	bool (*has_leader)(const struct config *config);
 	history_erased_fn *on_erased;
 	void *data;
 };

@@ -21,6 +21,7 @@
 #include "replica/store/store_backup.h"
 #include "replica/store/store_convert.h"
 #include "replica/store/store_replace.h"
+#include "replica/zkfsd/status.h"
 #include "src/base/disk.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -160,8 +161,10 @@ static void say_erased(struct bytes path, void *data)
 static int backup_past(const struct config *config, const struct arguments *arguments,
 		       struct error *ret_error)
 {
-	const struct backup_at_request request = {
-		.dir = arguments->dir, .when = *arguments->when, .on_erased = say_erased};
+	const struct backup_at_request request = {.dir = arguments->dir,
+						  .when = *arguments->when,
+						  .has_leader = status_has_leader,
+						  .on_erased = say_erased};
 	struct backup_at_summary summary = {0};
 	int error = backup_at(config, &request, &summary, ret_error);
 

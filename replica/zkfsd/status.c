@@ -42,32 +42,44 @@ static void print_failure(const struct config *config, int error, const struct e
 	free(databases);
 }
 
-static int ask(const struct config *config, const char *host, int port)
+/* The mode is NULL if the server is not serving. */
+static int ask_mode(const struct config *config, const char *host, int port, const char **ret_mode,
+		    struct error *ret_error)
 {
 	struct word_request request = {
 		.host = host, .port = (uint16_t)port, .word = "srvr", .timeout_ms = TIMEOUT_MS};
 	const char *mode;
 	struct buf answer;
-	struct error why;
-	int error = config->client_port < 0 ? open_tls(config, &request.tls, &why) : 0;
+	int error = config->client_port < 0 ? open_tls(config, &request.tls, ret_error) : 0;
 
 	(void)signal(SIGPIPE, SIG_IGN); /* can't fail */
 	buf_init(&answer, ANSWER_SIZE_MAX);
 	if (error == 0)
-		error = word_ask_and_wait(&request, &answer, &why);
+		error = word_ask_and_wait(&request, &answer, ret_error);
 	mode = error ? NULL : word_srvr_mode(buf_bytes(&answer));
 	if (!error && !mode &&
 	    !bytes_begins_with(buf_bytes(&answer),
 			       bytes_of_text("This ZooKeeper instance is not currently serving")))
-		error = error_set(&why, -EPROTO, "the answer is not that of a ZooKeeper server");
+		error = error_set(ret_error, -EPROTO,
+				  "the answer is not that of a ZooKeeper server");
+	buf_release(&answer);
+	tls_context_free(request.tls);
+	*ret_mode = mode;
+	return error;
+}
+
+static int ask(const struct config *config, const char *host, int port)
+{
+	const char *mode;
+	struct error why;
+	int error = ask_mode(config, host, port, &mode, &why);
+
 	if (error && error != -ECONNREFUSED)
 		fprintf(stderr, "zkfsd: %s\n", why.text);
 	if (mode)
 		printf("Mode: %s\n", mode);
 	else
 		print_failure(config, error, &why);
-	buf_release(&answer);
-	tls_context_free(request.tls);
 	return mode ? 0 : STATUS_FAILED;
 }
 
@@ -86,12 +98,27 @@ static int find_port(const struct config *config)
 	return port;
 }
 
+static const char *find_host(const struct config *config)
+{
+	const char *configured = config->client_port < 0 ? config->secure_client_port_address
+							 : config->client_port_address;
+
+	return address_is_any(configured) ? "localhost" : configured;
+}
+
+bool status_has_leader(const struct config *config)
+{
+	const char *mode;
+	struct error why;
+
+	return ask_mode(config, find_host(config), find_port(config), &mode, &why) == 0 && mode &&
+	       strcmp(mode, "read-only") != 0;
+}
+
 static int print_status(const struct config *config)
 {
 	bool is_secure = config->client_port < 0;
-	const char *configured =
-		is_secure ? config->secure_client_port_address : config->client_port_address;
-	const char *host = address_is_any(configured) ? "localhost" : configured;
+	const char *host = find_host(config);
 	int port = find_port(config);
 
 	if (config->is_client_port_of_line)
