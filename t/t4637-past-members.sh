@@ -60,6 +60,8 @@ test_expect_success 'member 1 keeps no history, 2 has lost its own, and observer
 	observers="3 4" &&
 	make_ensemble 4 client.portUnification=true $(tls_lines) &&
 	echo history.retain=0 >>1/zoo.cfg &&
+	free_port && http_port=$ret_port &&
+	lines admin.enableServer=true "admin.serverPort=$http_port" >>3/zoo.cfg &&
 	start_member zkfsd $members &&
 	on 3 && cli log /never &&
 	cli create /app && as alice create /app/a 1 auth::cdrwa &&
@@ -142,6 +144,18 @@ test_expect_success 'log continues before a gap, and says what is missing' '
 	test_fails_with "No server that was asked" cli log /brief &&
 	test_fails_with "No server that was asked" as alice log --since "$before" /app/a &&
 	test_fails_with "in a gap" as alice revert /app/a "$inside"
+'
+
+test_expect_success FUSE 'a mount delivers the changes before a gap, and then fails' '
+	mount_for_now mnt &&
+	test_status 1 timeout 30 cat "mnt/.zkfs/since/$zxid" >out &&
+	test_grep "CREATED /ids$" out
+'
+
+test_expect_success 'the page of a znode links to the changes before a gap' '
+	page="http://127.0.0.1:$http_port/tree?path=" &&
+	older=$(curl -s --noproxy "*" "$page/app" | grep -o "before=0x[0-9a-f]*") &&
+	curl -s --noproxy "*" "$page/e&$older" | grep "its session was closed"
 '
 
 test_expect_success 'revert prefers a member without a later gap' '

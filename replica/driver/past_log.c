@@ -32,7 +32,6 @@ struct directory {
 struct listing {
 	struct past_inquiry *inquiry;
 	struct history_query query;
-	int64_t searched_size;
 	struct directory directories[DIRECTORIES_KEPT]; /* by their depth */
 };
 
@@ -154,17 +153,22 @@ static bool is_page_over(const struct past_inquiry *inquiry)
 	       (inquiry->lookup_count >= LOOKUP_COUNT_MIN && usec_monotonic() >= inquiry->due_us);
 }
 
+/* A forward log takes no steps: it pauses before a gap, and its page must end there. */
 static int next_change(struct listing *listing, struct history_change *ret_change)
 {
 	struct past_inquiry *inquiry = listing->inquiry;
 	struct history_query *query = &listing->query;
 	int result = HISTORY_PAUSED;
 
-	while (result == HISTORY_PAUSED && listing->searched_size < SEARCH_SIZE_MAX &&
-	       (query->is_forward || query->place.zxid >= inquiry->question.first_zxid)) {
+	if (query->is_forward)
+		return history_next_change(inquiry->reader, query, ret_change, &inquiry->message);
+	while (result == HISTORY_PAUSED && query->budget > 0 &&
+	       query->place.zxid >= inquiry->question.first_zxid) {
+		int64_t rest = query->budget - SEARCH_STEP_SIZE;
+
 		query->budget = SEARCH_STEP_SIZE;
 		result = history_next_change(inquiry->reader, query, ret_change, &inquiry->message);
-		listing->searched_size += SEARCH_STEP_SIZE - query->budget;
+		query->budget += rest;
 	}
 	return result;
 }
@@ -249,7 +253,8 @@ int past_read_log(struct past_inquiry *inquiry)
 		.query = {.path = question->path,
 			  .is_recursive = question->is_recursive,
 			  .is_forward = question->is_forward,
-			  .place = place_of(question->cursor)},
+			  .place = place_of(question->cursor),
+			  .budget = SEARCH_SIZE_MAX},
 	};
 	int result;
 
