@@ -60,9 +60,8 @@ static int check_span(struct past_inquiry *inquiry)
 		return error;
 	if (zxid < span.first_zxid)
 		return refuse_moment(inquiry, "That zxid is too old");
-	for (size_t i = 0; i < span.gap_count; i++)
-		if (zxid > span.gaps[i].from_zxid && zxid < span.gaps[i].to_zxid)
-			return refuse_moment(inquiry, "That zxid is in a gap");
+	if (!history_span_has(&span, zxid))
+		return refuse_moment(inquiry, "That zxid is in a gap");
 	inquiry->answer.is_unbroken =
 		span.gap_count == 0 || zxid >= span.gaps[span.gap_count - 1].to_zxid;
 	return 0;
@@ -78,6 +77,16 @@ static int check_cut_off(struct past_inquiry *inquiry)
 		return error;
 	return refuse_moment(inquiry, "This server has no leader, and may have missed changes "
 				      "before that time");
+}
+
+static int check_age(struct past_inquiry *inquiry, msec_t now_ms)
+{
+	struct history_span span;
+	int error = history_read_span(inquiry->reader, &span, &inquiry->message);
+
+	if (error < 0)
+		return error;
+	return history_span_check_age(&span, inquiry->answer.zxid, now_ms, &inquiry->message);
 }
 
 static int resolve(struct past_inquiry *inquiry)
@@ -97,6 +106,8 @@ static int resolve(struct past_inquiry *inquiry)
 	inquiry->answer.time_ms = time_ms;
 	error = history_find_zxid(inquiry->reader, time_ms, &inquiry->answer.zxid,
 				  &inquiry->message);
+	if (error == 0 && when->kind == ZK_WHEN_AGE)
+		error = check_age(inquiry, now_ms);
 	return error == 0 && inquiry->job->is_cut_off ? check_cut_off(inquiry) : error;
 }
 
