@@ -21,6 +21,7 @@ from kazoo.security import make_acl
 PATHS = ["/m", "/m/a", "/m/a/x", "/m/a/y", "/m/b", "/m/b/x", "/m/e1", "/m/e2"]
 FAULTS = ["restart", "kill", "kill-leader", "kill-all", "miss", "wipe"]
 WRITE_COUNT = 30
+GAP_COUNT_MAX = 8
 CHECK_COUNT = 10
 
 logging.basicConfig(level=logging.CRITICAL)
@@ -98,6 +99,14 @@ def write(seed, hosts):
                 write_once(zk, draw, tree)
 
 
+def may_refuse(span, zxid, may_lose):
+    first, _, *ends = (int(text, 16) for text in re.findall(r"0x\w+", span))
+    gaps = list(zip(ends[::2], ends[1::2]))
+    if zxid < first:
+        return may_lose or len(gaps) == GAP_COUNT_MAX
+    return any(start < zxid < end for start, end in gaps)
+
+
 def check_server(model, draw, host, may_lose):
     with session(host) as zk:
         span = zk.get("/zookeeper/at")[0].decode()
@@ -108,8 +117,7 @@ def check_server(model, draw, host, may_lose):
                 tree = see(zk, "/zookeeper/at/0x%x" % zxid)
             except BadArgumentsError:
                 span = zk.get("/zookeeper/at")[0].decode()
-                assert zxid < int(re.search(r"0x\w+", span)[0], 16), (hex(zxid), span)
-                assert may_lose or "snapshot" in span, span
+                assert may_refuse(span, zxid, may_lose), (hex(zxid), span)
                 model["refused"] += 1
             else:
                 assert tree == model["moments"][zxid], (host, hex(zxid), tree)
@@ -117,7 +125,7 @@ def check_server(model, draw, host, may_lose):
 
 
 def check(seed, *hosts):
-    """Only a snapshot may cost a server its history, but the last is also trimmed and wiped."""
+    """A snapshot costs a server only its gap, but the last server is also trimmed and wiped."""
     with model_file() as model:
         for host in hosts:
             check_server(model, random.Random(seed + host), host, host == hosts[-1])

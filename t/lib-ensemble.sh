@@ -96,6 +96,12 @@ zxid_of () {
 	four_letter "$(cat "$1/port")" srvr | sed -n 's/^Zxid: //p'
 }
 
+# tree_is_written N: from then on it keeps no more than commitLogCount transactions in memory.
+tree_is_written () {
+	test "$(sqlite3 -readonly "$1"/data/zkfs-1/tree.*.db "select printf('0x%x', zxid) from tree")" = \
+		"$(zxid_of "$1")"
+}
+
 # leader: the member that leads, or nothing.
 leader () {
 	member_in leader

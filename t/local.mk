@@ -38,6 +38,7 @@ SH_TESTS = \
 	%D%/t2030-others-at-data.sh \
 	%D%/t2040-backup.sh \
 	%D%/t2044-history.sh \
+	%D%/t2046-history-limits.sh \
 	%D%/t2050-identity.sh \
 	%D%/t2060-sasl.sh \
 	%D%/t2070-kerberos.sh \
@@ -176,6 +177,7 @@ SH_TESTS = \
 	%D%/t4630-past-ensemble.sh \
 	%D%/t4632-past-mixed.sh \
 	%D%/t4634-history-model.sh \
+	%D%/t4635-history-gaps.sh \
 	%D%/t4636-revert-mixed.sh \
 	%D%/t4640-catch-up.sh \
 	%D%/t4650-large-listings.sh

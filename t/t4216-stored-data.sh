@@ -30,12 +30,13 @@ test_expect_success 'a sample has links, modes, owners, times and values of ever
 for signal in TERM KILL
 do
 	test_expect_success "$signal: the release stores a tree, changes it, and ends" '
-		builddir=$release start_zkfsd $signal "$super_digest" &&
+		builddir=$release start_zkfsd $signal "$super_digest" history.maxBytes=16M &&
 		builddir=$release mount_zkfs m posix &&
 		cp -a sample m/kept && cp -a sample m/changed && echo hunter2 >m/secret &&
 		before=$(now) &&
 		echo more >>m/changed/large && chmod 600 m/changed/split &&
 		rm -r m/changed/etc m/secret &&
+		cp sample/large m/seals-a-file && rm m/seals-a-file &&
 		umount_zkfs m &&
 		as super erase /secret &&
 		all_znodes >znodes &&
@@ -51,6 +52,7 @@ do
 
 	test_expect_success "$signal: this zkfs shows the present and the past, without the erased value" '
 		mount_zkfs m posix &&
+		chmod 640 m/changed/large && echo again >>m/changed/large &&
 		is_sample m/kept &&
 		is_sample m/.zkfs/at/$before/changed &&
 		ls m/.zkfs/at/$before | grep -x secret &&
@@ -59,5 +61,12 @@ do
 		stop_server $signal
 	'
 done
+
+test_expect_success 'the release serves the tree again, and discards the newer history' '
+	builddir=$release start_zkfsd TERM &&
+	cli get /changed/large | grep -a again &&
+	test_grep "history .* is discarded" TERM/log &&
+	stop_server TERM
+'
 
 test_done

@@ -36,14 +36,15 @@ suffer () {
 	kill-all)
 		kill_member 1 && kill_member 2 && kill_member 3 && start_member zkfsd $members ;;
 	miss)
-		kill_member 2 && wait_for_modes 1 3 && write 1 3 && start_member zkfsd 2 ;;
+		kill_member 2 && wait_for_modes 1 3 && write 1 3 &&
+		wait_for 60 "tree_is_written $leader" && start_member zkfsd 2 ;;
 	wipe)
 		stop_member 3 && rm -r 3/data/zkfs-1 && start_member zkfsd 3 ;;
 	esac &&
 	wait_for_modes $members
 }
 
-test_expect_success 'each member gives the tree of the model, or refuses a moment before its span' '
+test_expect_success 'each member gives the tree of the model, or refuses a moment outside its span' '
 	make_ensemble 3 commitLogCount=10 &&
 	echo history.maxBytes=128K >>3/zoo.cfg &&
 	start_member zkfsd $members &&
@@ -54,7 +55,8 @@ test_expect_success 'each member gives the tree of the model, or refuses a momen
 		suffer "$fault" &&
 		model check "$seed.$round" $(address_of $members) || return 1
 	done &&
-	model verdict
+	model verdict &&
+	zk_at 2 get /zookeeper/at | grep "left a gap"
 '
 
 test_expect_success 'each member writes the same backup of a past moment, running or killed' '

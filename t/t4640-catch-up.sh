@@ -45,12 +45,6 @@ write () {
 	END
 }
 
-# The leader keeps no more than commitLogCount transactions in memory once its tree has them.
-tree_is_written () {
-	test "$(sqlite3 -readonly "$lead"/data/zkfs-1/tree.*.db "select printf('0x%x', zxid) from tree")" = \
-		"$(zxid_of "$lead")"
-}
-
 # begin_snap KIND N: the member starts without data, and its SNAP stands still.
 begin_snap () {
 	rm -rf go held "$2/data/zkfs-1" "$2/data/version-2" &&
@@ -75,7 +69,7 @@ agrees () {
 joins () {
 	begin_snap "$1" "$2" &&
 	write "$3" &&
-	wait_for 60 tree_is_written &&
+	wait_for 60 "tree_is_written $lead" &&
 	: >go &&
 	write 5 &&
 	serves "$2" 120 &&
@@ -109,7 +103,7 @@ begin_ensemble () {
 	Session().do(create(b"/small"), *[create(b"/%d" % at, bytes(MB)) for at in range(20)], (CLOSE, b""))
 	END
 	write 2 &&
-	wait_for 60 tree_is_written &&
+	wait_for 60 "tree_is_written $lead" &&
 	free_port && relay_port=$ret_port &&
 	mkdir relay &&
 	launch relay "$PYTHON" relay.py "$relay_port" "$(cat "$lead/quorum_port")"
@@ -155,7 +149,7 @@ test_expect_success OWN_MEMORY 'after a broken snapshot, a learner reloads its t
 	agrees 3 &&
 	stop_member 3 &&
 	write 20 &&
-	wait_for 60 tree_is_written &&
+	wait_for 60 "tree_is_written $lead" &&
 	rm -f go held &&
 	head -c 8 /dev/zero >meter &&
 	launch 3 env TURN_METER=meter LD_PRELOAD="$builddir/t/turn-meter.so" \

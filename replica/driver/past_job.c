@@ -69,6 +69,16 @@ static int check_cut_off(struct past_inquiry *inquiry)
 				      "before that time");
 }
 
+static int check_age(struct past_inquiry *inquiry)
+{
+	struct history_span span;
+	int error = history_read_span(inquiry->reader, &span, &inquiry->message);
+
+	return error < 0 ? error
+			 : history_span_check_age(&span, inquiry->answer.zxid, msec_wall(),
+						  &inquiry->message);
+}
+
 static int resolve(struct past_inquiry *inquiry)
 {
 	const struct zk_when *when = &inquiry->question.when;
@@ -86,6 +96,8 @@ static int resolve(struct past_inquiry *inquiry)
 	inquiry->answer.time_ms = time_ms;
 	error = history_find_zxid(inquiry->reader, time_ms, &inquiry->answer.zxid,
 				  &inquiry->message);
+	if (error == 0 && when->kind == ZK_WHEN_AGE)
+		error = check_age(inquiry);
 	return error == 0 && inquiry->job->is_cut_off ? check_cut_off(inquiry) : error;
 }
 
