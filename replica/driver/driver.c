@@ -230,6 +230,7 @@ static void tend_heap(struct driver *driver)
 		heap_trim_step(&whole_of(driver)->trim, loop_now_ms(driver->loop),
 			       tree_znode_count(tree) * ZNODE_SIZE + tree_data_size(tree) +
 				       tree_session_count(tree) * CONNECTION_SIZE +
+				       history_old_tree_size(driver->history) +
 				       (server ? server_watches(server)->size : 0));
 }
 

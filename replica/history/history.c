@@ -510,6 +510,11 @@ void history_make_way(struct history *history, const struct tree *tree)
 		history->notify(history->data);
 }
 
+size_t history_old_tree_size(const struct history *history)
+{
+	return history && (history->old.kept || history->old.dropped) ? history->old.size : 0;
+}
+
 void history_resume(struct history *history, struct tree *tree)
 {
 	if (!history || !tree)

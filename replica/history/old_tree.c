@@ -37,6 +37,7 @@ bool history_old_tree_keep(struct history_old_tree *old, struct tree *tree)
 {
 	history_old_tree_release(old);
 	old->kept = check_size(old, tree, tree) ? tree : NULL;
+	old->size = (size_t)size_of(tree);
 	return old->kept;
 }
 

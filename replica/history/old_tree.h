@@ -8,6 +8,7 @@ struct history_old_tree {
 	uint64_t memory_size; /* that the whole process may use */
 	struct tree *kept;    /* NULL, or the tree that the history leads to */
 	struct tree *dropped; /* NULL, or one that is being freed in slices */
+	size_t size;          /* an estimate for whichever there is */
 };
 
 /* Take over a tree. False, with a warning, if a second tree of its size would not fit. */
