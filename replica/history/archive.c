@@ -1,9 +1,7 @@
 #include "replica/history/archive.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/statvfs.h>
@@ -368,88 +366,9 @@ void history_archive_tend(struct history_archive *archive)
 		add_first_file(archive);
 }
 
-/* ---- loading ---- */
+/* ---- life ---- */
 
-struct numbers {
-	uint32_t *items; /* in ascending order */
-	size_t count;
-	size_t capacity;
-	int error; /* of opening the directory */
-};
-
-static int compare_numbers(const void *a, const void *b)
-{
-	uint32_t first = *(const uint32_t *)a, second = *(const uint32_t *)b;
-
-	return (first > second) - (first < second);
-}
-
-static struct numbers list_files(const char *dir)
-{
-	struct numbers numbers = {0};
-	DIR *stream = opendir(dir);
-	struct dirent *entry;
-	uint32_t number;
-
-	if (!stream)
-		return (struct numbers){.error = -errno};
-	while ((entry = readdir(stream))) {
-		if (!history_file_parse_name(entry->d_name, &number))
-			continue;
-		numbers.items =
-			mem_grow(numbers.items, numbers.count, &numbers.capacity, sizeof(number));
-		numbers.items[numbers.count++] = number;
-	}
-	(void)closedir(stream); /* It was only read. */
-	if (numbers.count > 0)
-		qsort(numbers.items, numbers.count, sizeof(number), compare_numbers);
-	return numbers;
-}
-
-/* Removes the files that the archive does not hold; all of them without an archive. */
-static bool remove_others(const char *dir, const struct history_archive *archive)
-{
-	struct numbers numbers = list_files(dir);
-
-	for (size_t i = 0; i < numbers.count; i++) {
-		char *path = history_file_path(dir, numbers.items[i]);
-
-		if (!archive || !history_archive_file(archive, numbers.items[i]))
-			(void)unlink(path); /* Every start tries again. */
-		free(path);
-	}
-	free(numbers.items);
-	return numbers.count > 0;
-}
-
-bool history_remove_files(const char *dir)
-{
-	return remove_others(dir, NULL);
-}
-
-struct loading {
-	struct history_archive *archive;
-	const struct history_target *target;
-};
-
-static bool visit_block(const struct history_block *block, void *data)
-{
-	const struct loading *loading = data;
-	const struct history_target *target = loading->target;
-	struct history_author author;
-	struct history_entry entry;
-
-	for (size_t at = HISTORY_BLOCK_HEAD_SIZE;
-	     target->on_author && history_entry_read(block->bytes, at, &entry) == 0; at = entry.end)
-		if (entry.kind == HISTORY_ENTRY_AUTHOR &&
-		    history_entry_read_author(&entry, &author) == 0)
-			target->on_author(&author, target->data);
-	loading->archive->end = *block;
-	return block->is_checkpoint && block->last_zxid == target->zxid &&
-	       block->digest == target->digest;
-}
-
-static void prepend(struct history_archive *archive, const struct history_file *file)
+void history_archive_prepend(struct history_archive *archive, const struct history_file *file)
 {
 	archive->files =
 		mem_grow(archive->files, archive->count, &archive->capacity, sizeof(*file));
@@ -457,108 +376,6 @@ static void prepend(struct history_archive *archive, const struct history_file *
 	archive->files[0] = *file;
 	if (file->is_sealed)
 		archive->sealed_size += size_on_disk(file);
-}
-
-/* -ERANGE: the file begins after the checkpoint. -ENOENT: it is missing, or has no checkpoint. */
-static int load_last(struct history_archive *archive, const struct history_target *target,
-		     uint32_t number, bool *ret_may_be_earlier)
-{
-	struct loading loading = {archive, target};
-	struct history_file file;
-	int error = history_file_open(&file, archive->dir, number, target->is_writable);
-
-	*ret_may_be_earlier = error || file.head.first_zxid >= target->zxid;
-	if (!error && file.head.first_zxid > target->zxid)
-		error = -ERANGE;
-	if (!error)
-		error = history_file_load_until(&file, visit_block, &loading);
-	if (!error && target->is_writable)
-		error = history_file_cut(&file);
-	if (error)
-		history_file_close(&file);
-	else
-		prepend(archive, &file);
-	return error;
-}
-
-static int load_previous(struct history_archive *archive, bool is_writable)
-{
-	const struct history_file *next = &archive->files[0];
-	struct history_file file;
-	int error = history_file_open(&file, archive->dir, next->number - 1, is_writable);
-
-	if (!error)
-		error = history_file_load_sealed(&file);
-	if (!error && history_file_last_zxid(&file) != next->head.first_zxid)
-		error = -EBADMSG;
-	if (error && error != -ENOENT && !history_error_is_temporary(error) && is_writable)
-		log_warn("history", "%s: %s; the history up to this file is discarded", file.path,
-			 error == -EBADMSG ? "the file is damaged" : strerror(-error));
-	if (error)
-		history_file_close(&file);
-	else
-		prepend(archive, &file);
-	return error;
-}
-
-/* Returns only a temporary error. Any other error is where the history begins. */
-static int load_files(struct history_archive *archive, const struct history_target *target,
-		      const struct numbers *numbers)
-{
-	bool may_be_earlier = true;
-	int error = numbers->error;
-
-	for (size_t i = numbers->count;
-	     i > 0 && archive->count == 0 && may_be_earlier && !history_error_is_temporary(error);
-	     i--)
-		error = load_last(archive, target, numbers->items[i - 1], &may_be_earlier);
-	while (archive->count > 0 && !error)
-		error = load_previous(archive, target->is_writable);
-	return history_error_is_temporary(error) ? error : 0;
-}
-
-/* A start cannot tell a long stop from a clock that is ahead, so it reports what expires. */
-static void tend_at_start(struct history_archive *archive)
-{
-	uint32_t first = archive->count > 0 ? archive->files[0].number : 0;
-
-	history_archive_tend(archive);
-	if (archive->origin == HISTORY_EXPIRED && archive->count > 0)
-		log_warn("history",
-			 "%" PRIu32 " history files, up to zxid 0x%" PRIx64
-			 ", have expired while the server was stopped, according to the clock",
-			 archive->files[0].number - first,
-			 (uint64_t)archive->files[0].head.first_zxid);
-}
-
-int history_archive_load(struct history_archive *archive, const struct history_target *target)
-{
-	struct numbers numbers = list_files(archive->dir);
-	int error;
-
-	ASSERT(archive->count == 0);
-	error = load_files(archive, target, &numbers);
-	if (error) {
-		history_archive_unload(archive);
-		free(numbers.items);
-		return error;
-	}
-	if (archive->count > 0) {
-		archive->next_number = last_file(archive)->number + 1;
-	} else {
-		archive->end = (struct history_block){.last_zxid = -1};
-		archive->next_number +=
-			numbers.count > 0 ? numbers.items[numbers.count - 1] + 2 : 1;
-	}
-	archive->origin = HISTORY_STARTED;
-	archive->is_loaded = target->is_writable;
-	if (target->is_writable && remove_others(archive->dir, archive) && archive->count == 0)
-		log_warn("history",
-			 "the history in %s does not lead to the stored tree, and is discarded",
-			 archive->dir);
-	tend_at_start(archive);
-	free(numbers.items);
-	return archive->count > 0;
 }
 
 void history_archive_unload(struct history_archive *archive)

@@ -54,6 +54,8 @@ struct history_target {
 	void *data;
 };
 int history_archive_load(struct history_archive *archive, const struct history_target *target);
+/* While loading: take over an open file, which becomes the oldest. */
+void history_archive_prepend(struct history_archive *archive, const struct history_file *file);
 void history_archive_unload(struct history_archive *archive);
 
 /* Append the recorder's blocks, and fill in their checksums. */

@@ -2,6 +2,7 @@ noinst_LIBRARIES += replica/history/libhistory.a
 replica_history_libhistory_a_SOURCES = \
 	%D%/archive.c %D%/archive.h \
 	%D%/archive_clock.c \
+	%D%/archive_load.c \
 	%D%/block.c %D%/block.h \
 	%D%/cursor.c %D%/cursor.h \
 	%D%/delta.c %D%/delta.h \
