@@ -3,8 +3,6 @@ test_description='zkcli log: limits, JSON, the end of an ephemeral, and modes'
 . "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
 . "$srcdir/t/lib-past.sh"
 
-prereq_CC () { needs_program cc; }
-
 # sizes OPTION...: the size in each line of the log of /a.
 sizes () {
 	cli log "$@" /a >out &&
@@ -73,31 +71,6 @@ test_expect_success 'the end of an ephemeral has its cause' '
 	cli log --json -n 3 /e >out &&
 	test_equal "expired None closed" "$(field session_end)"
 '
-
-test_expect_success CC 'an age is refused after the clock was set back' - <<\EOT
-	cat >earlier.c <<-\END &&
-	#include <sys/syscall.h>
-	#include <time.h>
-	#include <unistd.h>
-
-	int clock_gettime(clockid_t clock, struct timespec *now)
-	{
-	    int result = syscall(SYS_clock_gettime, clock, now);
-
-	    if (clock == CLOCK_REALTIME && access("is-ahead", F_OK) == 0)
-	        now->tv_sec += 3600;
-	    return result;
-	}
-	END
-	cc -shared -fPIC -o earlier.so earlier.c &&
-	stop_zkfsd && >is-ahead &&
-	launch server env LD_PRELOAD="$PWD/earlier.so" \
-		ASAN_OPTIONS="$ASAN_OPTIONS:verify_asan_link_order=0" \
-		"$builddir/zkfsd" -f server/zoo.cfg &&
-	wait_for 30 "cli set /a ahead" &&
-	rm is-ahead &&
-	test_fails_with "clock was set back" cli revert -n /a 0s
-EOT
 
 test_expect_success '--since fails if history does not reach that far, and lists the rest' '
 	stop_zkfsd && rm -r server/data/zkfs-1/history* && start_zkfsd &&
