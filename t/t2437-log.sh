@@ -84,4 +84,8 @@ test_expect_success '--since fails if history does not reach that far, and lists
 	done
 '
 
+test_expect_success 'status shows the history of a standalone server' '
+	wait_for 10 "cli status | grep \"^History of server 0: [0-9.]*s (retention: 24h)$\""
+'
+
 test_done

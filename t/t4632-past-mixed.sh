@@ -60,6 +60,11 @@ test_expect_success 'Apache reads its log again, and an erase passes through it 
 	never_a_mismatch
 '
 
+test_expect_success 'under an Apache leader, status shows the history of each listed zkfsd' '
+	server_addr=$(address_of 1),$(address_of 2) &&
+	test_equal 2 "$(cli status | grep -c "^History of server [12]: .*retention")"
+'
+
 test_expect_success RELEASED 'a released member follows, and reads its log again' '
 	stop_member 3 &&
 	rm -r 3/data/version-2 &&

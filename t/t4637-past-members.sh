@@ -180,4 +180,19 @@ test_expect_success RELEASED 'a member of 1.0.0 gives its part of a log' '
 	on 2 4 && until_seen "^$(address_of 4): History" logs 87654 --since "$before" /app/a
 '
 
+test_expect_success 'status shows the history of all members, through any one of them' - <<\EOT
+	shows_all () {
+		cli status | sed -n 's/: [0-9.]*\(s\|min\) /: SPAN /; s/^History of server //p' >actual &&
+		test_cmp expected actual
+	} &&
+	stop_member 4 &&
+	lines "1: none" "2: SPAN (retention: 24h)" "3: SPAN with 1 gap (retention: 24h)" \
+		"4: unknown" >expected &&
+	for member in 1 2 3
+	do
+		on $member && wait_for 30 shows_all || return 1
+	done &&
+	cli status --json | grep '"id": 3,.*"history_ms": [1-9].*"history_gaps": 1}'
+EOT
+
 test_done

@@ -252,6 +252,7 @@ static void run_turn(struct loop_hook *hook)
 	driver_write_tree(driver);
 	driver_follow_erases(driver);
 	history_serve(driver->history, replica_tree(driver->replica));
+	driver_share_history(driver);
 	driver_look_for_room(driver);
 	tend_heap(driver);
 	driver_move_clients_if_due(driver);

@@ -9,6 +9,8 @@
 #include "src/base/mem.h"
 #include "src/base/number.h"
 
+enum { SHARE_INTERVAL_MS = 10 };
+
 static void wake_loop(void *data)
 {
 	struct driver *driver = data;
@@ -70,6 +72,22 @@ struct monitor_history driver_monitor_history(struct driver *driver)
 	for (size_t i = 0; i < span.gap_count; i++)
 		history.gap_ms += number_max(span.gaps[i].to_ms - span.gaps[i].from_ms, 0);
 	return history;
+}
+
+void driver_share_history(struct driver *driver)
+{
+	struct monitor_history history;
+
+	if (loop_now_ms(driver->loop) < driver->history_share_at_ms)
+		return;
+	driver->history_share_at_ms = loop_now_ms(driver->loop) + SHARE_INTERVAL_MS;
+	history = driver_monitor_history(driver);
+	replica_set_history(driver->replica, &(struct ensemble_history){
+						     .span_ms = history.span_ms,
+						     .retain_ms = history.retain_ms,
+						     .first_zxid = history.first_zxid,
+						     .gap_count = (int64_t)history.gap_count,
+					     });
 }
 
 void driver_await_history(zxid_t zxid, void *data)

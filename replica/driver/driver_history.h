@@ -13,6 +13,9 @@ struct history *driver_open_history(struct driver *driver);
 
 struct monitor_history driver_monitor_history(struct driver *driver);
 
+/* Keep the span in the view of the ensemble up to date. Call it in each turn. */
+void driver_share_history(struct driver *driver);
+
 /* The store's before_tree event. */
 void driver_await_history(zxid_t zxid, void *data);
 

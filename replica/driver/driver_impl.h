@@ -43,6 +43,7 @@ struct driver {
 	const struct config *config;
 	struct store *store;
 	struct history *history; /* It is NULL if history is switched off. */
+	msec_t history_share_at_ms;
 	struct replica *replica;
 	struct metrics *metrics;
 	struct tls_setup tls;

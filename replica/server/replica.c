@@ -22,6 +22,7 @@ struct replica *replica_new(const struct replica_config *config, const struct za
 	replica->tree = tree;
 	replica->state = ZAB_LOOKING;
 	replica->may_intake = true;
+	replica->history = ENSEMBLE_HISTORY_NOT_KNOWN;
 	replica->committed = config->is_standalone ? INT64_MAX : durable->committed_zxid;
 	replica->appended = tree_zxid(tree);
 	replay_init(&replica->replay, tree);
@@ -550,7 +551,16 @@ static void describe_standalone(const struct replica *replica, struct ensemble_v
 	self->state = ENSEMBLE_IN_SYNC;
 	self->zxid = replica->committed;
 	self->lag = self->contact_ms = 0;
+	self->history = replica->history;
 	ensemble_set_text(self->version, sizeof(self->version), bytes_of_text(zk_short_version));
+}
+
+void replica_set_history(struct replica *replica, const struct ensemble_history *history)
+{
+	if (replica->zab)
+		zab_set_history(replica->zab, history);
+	else
+		replica->history = *history;
 }
 
 void replica_get_ensemble(const struct replica *replica, struct ensemble_view *ret_view)

@@ -65,6 +65,7 @@ struct replica {
 	msec_t started_ms;
 	msec_t now_ms;
 	msec_t wall_ms;
+	struct ensemble_history history; /* for the view of a standalone */
 
 	/* The remains, which are freed in slices. */
 	struct tree **old_trees;
