@@ -88,6 +88,14 @@ test_expect_success OWN_MEMORY,FAKETIME 'after a step back, only the ages that r
 	test_equal corrected "$(cli get /zookeeper/at/0s/a)"
 '
 
+test_expect_success OWN_MEMORY,FAKETIME 'one start with a slow clock costs no history' '
+	for clock in -3d +1d
+	do
+		stop_zkfsd steps && set_clock $clock && start_with_clock steps || return 1
+	done &&
+	test_equal old "$(cli get "$at/a")"
+'
+
 test_expect_success OWN_MEMORY,FAKETIME 'a start reports what its clock expires' '
 	stop_zkfsd steps &&
 	set_clock +365d &&

@@ -105,7 +105,8 @@ test_expect_success 'a server without a quorum answers for a zxid, and not for a
 	wait_for 30 "answers 1 isro ro" &&
 	wait_for 30 "cli -r get $at/a >out" &&
 	test_grep "^old$" out &&
-	test_fails_with "has no leader" cli -r get /zookeeper/at/0s/a
+	test_fails_with "has no leader" cli -r get /zookeeper/at/0s/a &&
+	test_fails_with "has no leader" cli -r log /created-elsewhere
 '
 
 test_done

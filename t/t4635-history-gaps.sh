@@ -6,7 +6,7 @@ test_description='a snapshot leaves a gap in the history, and what lies before i
 test_skip_file_without KAZOO
 
 on () {
-	server_addr=$(address_of "$1")
+	server_addr=$(address_of "$@" | paste -sd , -)
 }
 
 # backup MEMBER WHEN
@@ -64,8 +64,9 @@ test_expect_success 'after a rolling restart under load, every member has a dele
 		on $member &&
 		test_equal good "$(zk get "/zookeeper/at/$before/app/config")" || return 1
 	done &&
-	cli revert /app "$before" &&
-	test_equal good "$(cli get /app/config)"
+	test_fails_with "list all members" cli revert /app "$before" &&
+	on $members && cli revert /app "$before" &&
+	on 1 && cli sync / && test_equal good "$(cli get /app/config)"
 '
 
 test_expect_success 'a backup of a recent time needs a member that cannot have missed a change' '
@@ -94,6 +95,36 @@ test_expect_success 'after a restart, the gap is refused and the time before it 
 	start_member zkfsd 4 &&
 	test_fails_with BadArguments zk get "/zookeeper/at/$missed/app/config" &&
 	test_equal good "$(zk get "/zookeeper/at/$before/app/config")"
+'
+
+test_expect_success 'a gap is no way around an ACL that was set in it' '
+	lines "create /private hunter3" "create /jobs" "create /jobs/ids" "create /jobs/a value" | cli &&
+	moment=$(now) &&
+	cli delete /jobs/ids &&
+	leave 4 &&
+	lines "setAcl /private auth::cdrwa" "delete /private" "delete /jobs/a" \
+		"create /jobs/ids" "create -s /jobs/ids/" "deleteall /jobs/ids" | as alice &&
+	come_back 4 &&
+	test_fails_with "its last ACL is unknown" cli get "/zookeeper/at/$moment/private" &&
+	test_equal hunter3 "$(as super get "/zookeeper/at/$moment/private")"
+'
+
+test_expect_success 'a revert takes from other members the values and numbers that a gap hides' '
+	other=$(a_follower) && leave "$other" && come_back "$other" &&
+	on 4 "$other" &&
+	for round in 1 2 3 4 5 6 7 8
+	do
+		test_equal value "$(cli get "/zookeeper/at/$moment/jobs/a")" &&
+		cli revert /jobs "$moment" &&
+		lines "sync /" "stat /jobs/ids" "deleteall /jobs" | cli >stat &&
+		test_grep "^cversion = [1-9]" stat || return 1
+	done
+'
+
+test_expect_success 'log fails if a gap or the future hides a part of what was asked for' '
+	on 4 &&
+	test_fails_with "No server that was asked" as super log -n 1 /private &&
+	test_fails_with "has not reached that zxid" cli log --since 0xfffffffffff /private
 '
 
 test_expect_success APACHE 'the snapshot of an Apache leader leaves a gap too' '

@@ -106,12 +106,8 @@ static bool has_seen_moment(const struct backup *backup)
 /* A committed transaction after the moment also proves that the member has all earlier ones. */
 static int check_later_txn(struct backup *backup, struct error *ret_error)
 {
-	zxid_t last_change;
-
 	if (backup->committed_zxid > number_max(backup->zxid, backup->reader.tree.head.zxid) ||
-	    (history_rollback_find_zxid(backup->rollback, INT64_MAX, &last_change, ret_error) ==
-		     0 &&
-	     last_change > backup->zxid))
+	    history_rollback_span(backup->rollback).last_ms > backup->time_ms)
 		return 0;
 	return error_set(
 		ret_error, -EAGAIN,
@@ -152,8 +148,12 @@ static int find_moment(struct backup *backup, struct error *ret_error)
 		return refuse_moment(backup, -ERANGE, ret_error);
 	if (backup->zxid > backup->committed_zxid)
 		return refuse_moment(backup, -EAGAIN, ret_error);
-	if (when->kind == ZK_WHEN_AGE && backup->zxid <= head->zxid)
-		error = history_span_check_age(&span, backup->zxid, msec_wall(), ret_error);
+	if (when->kind != ZK_WHEN_ZXID && backup->zxid <= head->zxid)
+		error = history_span_check_time(&span,
+						&(struct history_time){backup->time_ms,
+								       when->kind == ZK_WHEN_AGE,
+								       msec_wall(), backup->zxid},
+						ret_error);
 	return error || is_complete ? error : check_later_txn(backup, ret_error);
 }
 

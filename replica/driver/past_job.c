@@ -79,14 +79,16 @@ static int check_cut_off(struct past_inquiry *inquiry)
 				      "before that time");
 }
 
-static int check_age(struct past_inquiry *inquiry)
+static int check_time(struct past_inquiry *inquiry)
 {
+	const struct history_time time = {.time_ms = inquiry->answer.time_ms,
+					  .is_age = inquiry->question.when.kind == ZK_WHEN_AGE,
+					  .now_ms = msec_wall(),
+					  .zxid = inquiry->answer.zxid};
 	struct history_span span;
 	int error = history_read_span(inquiry->reader, &span, &inquiry->message);
 
-	return error < 0 ? error
-			 : history_span_check_age(&span, inquiry->answer.zxid, msec_wall(),
-						  &inquiry->message);
+	return error < 0 ? error : history_span_check_time(&span, &time, &inquiry->message);
 }
 
 static int resolve(struct past_inquiry *inquiry)
@@ -106,8 +108,8 @@ static int resolve(struct past_inquiry *inquiry)
 	inquiry->answer.time_ms = time_ms;
 	error = history_find_zxid(inquiry->reader, time_ms, &inquiry->answer.zxid,
 				  &inquiry->message);
-	if (error == 0 && when->kind == ZK_WHEN_AGE)
-		error = check_age(inquiry);
+	if (error == 0)
+		error = check_time(inquiry);
 	return error == 0 && inquiry->job->is_cut_off ? check_cut_off(inquiry) : error;
 }
 

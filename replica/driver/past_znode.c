@@ -85,6 +85,18 @@ static int describe(struct past_inquiry *inquiry, const struct history_znode *fo
 	return add_children(inquiry);
 }
 
+/* The znode may have been made private before it was deleted. Its name and size stay known. */
+static int protect_value(struct past_inquiry *inquiry, const struct history_znode *found)
+{
+	if (inquiry->job->reads_all || !(inquiry->question.parts & ZK_PAST_DATA) ||
+	    bytes_size(found->data) == 0 || !past_granted(inquiry->job, &found->acls, ZK_PERM_READ))
+		return 0;
+	return error_set(&inquiry->message, -ERANGE,
+			 "%.*s was deleted in a gap of this server's history, so its last ACL is "
+			 "unknown; ask another member, or log in as the super user",
+			 inquiry->question.path.size, (const char *)inquiry->question.path.data);
+}
+
 int past_read_znode(struct past_inquiry *inquiry)
 {
 	struct bytes path = inquiry->question.path;
@@ -102,6 +114,8 @@ int past_read_znode(struct past_inquiry *inquiry)
 	if (error == 0)
 		error = history_read_last_acls(inquiry->reader, path, found.stat.czxid, &last_acls,
 					       &inquiry->message);
+	if (error == HISTORY_DELETED_IN_GAP)
+		error = protect_value(inquiry, &found);
 	if (error == 0)
 		error = describe(inquiry, &found, &last_acls);
 	if (error == 0 && (inquiry->question.parts & ZK_PAST_COUNTER))

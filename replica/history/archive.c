@@ -78,7 +78,9 @@ static void add_to_span(struct history_span *span, const struct history_file *fi
 {
 	if (file->set_back_zxid != 0) {
 		span->set_back_zxid = file->set_back_zxid;
-		span->first_ms = number_min(span->first_ms, file->earliest_ms);
+		span->set_back_ms = file->set_back_ms;
+		if (span->first_ms > msec_wall())
+			span->first_ms = number_min(span->first_ms, file->earliest_ms);
 	}
 	for (size_t i = 0; i < file->gap_count; i++)
 		add_gap(span, &file->gaps[i]);
@@ -239,6 +241,20 @@ static bool is_full(const struct history_archive *archive, const struct history_
 	       history_file_size(file) >= HISTORY_BLOCK_SIZE;
 }
 
+static void report_cost_of_gap(const struct history_archive *archive)
+{
+	struct history_span span;
+
+	if (!history_archive_span(archive, &span) || span.gap_count == 0)
+		log_warn("history", "the history before the snapshot is gone: %s",
+			 history_origin_text(span.origin));
+	else if (span.origin == HISTORY_SNAPSHOT &&
+		 span.first_zxid > archive->files[0].head.first_zxid)
+		log_warn("history",
+			 "the history has more than %d gaps, and now begins at zxid 0x%llx",
+			 HISTORY_GAP_COUNT_MAX, (unsigned long long)span.first_zxid);
+}
+
 /* Appends blocks with one write, as long as they go into one file. Returns their size. */
 static size_t append_run(struct history_archive *archive, uint8_t *bytes, size_t size)
 {
@@ -256,12 +272,14 @@ static size_t append_run(struct history_archive *archive, uint8_t *bytes, size_t
 			error = history_file_note_block(file, &block);
 		archive->end = block;
 		at += bytes_size(block.bytes);
-	} while (at < size && !error && !(file && is_full(archive, file)));
+	} while (at < size && !error && !block.ends_gap && !(file && is_full(archive, file)));
 	if (!error)
 		keep_within_limit(archive);
 	if (!error && archive->count > 0)
 		error = history_file_write_noted(last_file(archive), bytes_of(bytes, at));
 	give_up_on(archive, error);
+	if (archive->end.ends_gap)
+		report_cost_of_gap(archive);
 	return at;
 }
 
@@ -312,6 +330,16 @@ int history_archive_take_dirty(struct history_archive *archive, uint32_t *ret_nu
 	return fd;
 }
 
+void history_archive_fail_sync(struct history_archive *archive, uint32_t number, int error)
+{
+	struct history_file *file = history_archive_file(archive, number);
+
+	if (file && history_error_is_temporary(error))
+		file->is_dirty = archive->is_dir_dirty = true;
+	else
+		history_archive_give_up(archive, number, error);
+}
+
 /* ---- limits ---- */
 
 static void set_limit(struct history_archive *archive)
@@ -346,7 +374,7 @@ static void set_limit(struct history_archive *archive)
 static bool is_older(const struct history_archive *archive, const struct history_file *file,
 		     msec_t age_ms)
 {
-	return file->head.created_ms < history_archive_now_ms(archive) - age_ms;
+	return file->date_ms < history_archive_now_ms(archive) - age_ms;
 }
 
 void history_archive_tend(struct history_archive *archive)

@@ -71,6 +71,8 @@ void history_archive_give_up(struct history_archive *archive, uint32_t number, i
 
 /* A new descriptor of a file that needs a sync, which is then up to the caller; or -1. */
 int history_archive_take_dirty(struct history_archive *archive, uint32_t *ret_number);
+/* That sync has failed. After a temporary error, the next checkpoint repeats it. */
+void history_archive_fail_sync(struct history_archive *archive, uint32_t number, int error);
 
 /* NULL if it is gone, or not there yet. Valid until the archive changes. */
 struct history_file *history_archive_file(const struct history_archive *archive, uint32_t number);

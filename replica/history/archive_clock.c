@@ -35,14 +35,18 @@ void history_archive_follow_clock(struct history_archive *archive)
 			"history",
 			"the clock was set %s by %lld s; the history still expires by its real age",
 			step_ms < 0 ? "back" : "forward", llabs(step_ms) / 1000);
-	for (size_t i = 0; i < archive->count; i++) {
+	for (size_t i = archive->count; i-- > 0;) {
 		struct history_file *file = &archive->files[i];
 
 		/* A file is from the future if the clock was set back while no server ran. */
-		if (step_ms == 0 && file->head.created_ms < now_ms + STEP_MS_MIN)
+		if (file->date_ms < now_ms - step_ms + STEP_MS_MIN)
+			file->date_ms += step_ms;
+		else
+			file->date_ms = i + 1 < archive->count ? file[1].date_ms : now_ms;
+		/* A stored date never goes back: a slow clock would expire it at the next start. */
+		if (file->date_ms <= file->head.created_ms)
 			continue;
-		file->head.created_ms =
-			number_min(file->head.created_ms, now_ms - step_ms) + step_ms;
+		file->head.created_ms = file->date_ms;
 		(void)history_file_write_head(file); /* The date in memory holds until a restart. */
 	}
 }

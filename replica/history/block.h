@@ -45,7 +45,7 @@ struct history_block {
 	zxid_t base_zxid;
 	zxid_t last_zxid;
 	msec_t base_ms;
-	msec_t last_ms;     /* of the last record */
+	msec_t last_ms;     /* of the last record, or of a checkpoint's last transaction */
 	msec_t earliest_ms; /* of all records; INT64_MAX if there is none */
 };
 

@@ -80,7 +80,9 @@ bool history_delta_make(const struct tree_edit *edit, struct buf *delta)
 {
 	if (edit->kind == TREE_EDIT_SET_DATA)
 		return compare_values(edit, delta);
+	/* The configuration is the only long value that is rewritten without a record. */
 	return edit->kind == TREE_EDIT_SET_ACL && edit->znode->data_size >= HISTORY_LONG_SIZE &&
+	       !bytes_equal_text(edit->path, TREE_CONFIG_PATH) &&
 	       write_delta(edit->znode, edit->znode->data_size, 0, delta);
 }
 

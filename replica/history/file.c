@@ -23,7 +23,7 @@ enum {
 	CRC_SIZE = 4,
 	EXTENT_SIZE = 20,
 	FENCE_SIZE = 8,
-	SET_BACK_SIZE = 8,
+	SET_BACK_SIZE = 16,
 	GAP_SIZE = 32,
 	GAP_COUNT_MAX = 1 << 16,
 	TRAILER_SIZE = 16,
@@ -152,7 +152,7 @@ static int read_head(struct history_file *file)
 	jute_reader_init(&reader, bytes + MAGIC_SIZE, sizeof(bytes) - MAGIC_SIZE, 0);
 	file->head.first_zxid = jute_read_long(&reader);
 	file->head.first_ms = jute_read_long(&reader);
-	file->head.created_ms = jute_read_long(&reader);
+	file->date_ms = file->head.created_ms = jute_read_long(&reader);
 	file->head.erased_zxid = jute_read_long(&reader);
 	origin = (uint32_t)jute_read_int(&reader);
 	file->head.origin = origin <= HISTORY_LOST ? (enum history_origin)origin : HISTORY_LOST;
@@ -181,6 +181,7 @@ int history_file_create(struct history_file *file, const char *dir, uint32_t num
 	int error = open_with(file, dir, number, O_RDWR | O_CREAT | O_EXCL, mode);
 
 	file->head = *head;
+	file->date_ms = head->created_ms;
 	return error ? error : history_file_write_head(file);
 }
 
@@ -278,8 +279,10 @@ int history_file_note_block(struct history_file *file, const struct history_bloc
 	if (block->ends_gap)
 		add_gap(file, (struct history_gap){block->base_zxid - 1, block->last_zxid,
 						   block->base_ms, block->last_ms});
-	if (history_is_set_back(block->base_ms, number_min(block->earliest_ms, block->last_ms)))
+	if (history_is_set_back(block->base_ms, number_min(block->earliest_ms, block->last_ms))) {
 		file->set_back_zxid = block->base_zxid + (block->base_zxid < block->last_zxid);
+		file->set_back_ms = block->base_ms;
+	}
 	if (last_size == 0 || last_size >= HISTORY_BLOCK_SIZE ||
 	    last_size + size > EXTENT_BYTES_MAX)
 		(void)add_extent(file, file->blocks_end); /* It is the last one now. */
@@ -301,6 +304,7 @@ int history_file_write_noted(struct history_file *file, struct bytes blocks)
 static void write_gaps(const struct history_file *file, struct buf *buf)
 {
 	jute_write_long(buf, file->set_back_zxid);
+	jute_write_long(buf, file->set_back_ms);
 	for (size_t i = 0; i < file->gap_count; i++) {
 		jute_write_long(buf, file->gaps[i].from_zxid);
 		jute_write_long(buf, file->gaps[i].to_zxid);
@@ -344,8 +348,10 @@ int history_file_seal(struct history_file *file)
 
 static int read_gaps(struct history_file *file, struct jute_reader *reader)
 {
-	if (jute_left(reader) > TRAILER_SIZE)
+	if (jute_left(reader) > TRAILER_SIZE) {
 		file->set_back_zxid = jute_read_long(reader);
+		file->set_back_ms = jute_read_long(reader);
+	}
 	while (jute_left(reader) >= GAP_SIZE + TRAILER_SIZE) {
 		struct history_gap gap;
 

@@ -14,7 +14,7 @@
  *	page...						the rest only once it is sealed
  *	{offset(4) last_zxid(8) earliest_ms(8)}...	one for each extent
  *	fence(8)...
- *	set_back_zxid(8) {from_zxid(8) to_zxid(8) from_ms(8) to_ms(8)}...	one for each gap
+ *	set_back_zxid(8) set_back_ms(8) gap{from_zxid(8) to_zxid(8) from_ms(8) to_ms(8)}...
  *	blocks_end(4) extent_count(4) item_count(4) crc(4)
  *
  * The last crc covers everything after the pages. An extent is one block or a run of small ones,
@@ -59,6 +59,8 @@ struct history_file {
 	size_t gap_count;
 	size_t gap_capacity;
 	zxid_t set_back_zxid; /* as in struct history_span */
+	msec_t set_back_ms;
+	msec_t date_ms; /* head.created_ms, corrected for the steps of the clock since then */
 	bool is_sealed;
 	bool is_dirty; /* It was written since the last sync. */
 };

@@ -206,10 +206,10 @@ static void sync_files(struct history *history)
 			int error = fdatasync(fds[i]) < 0 && errno != EINVAL ? -errno : 0;
 
 			(void)close(fds[i]); /* The sync has told what there is to tell. */
-			if (!error || history_error_is_temporary(error))
+			if (!error)
 				continue;
 			history_lock_archive(history);
-			history_archive_give_up(&history->archive, numbers[i], error);
+			history_archive_fail_sync(&history->archive, numbers[i], error);
 			history_unlock_archive(history);
 		}
 	} while (count == sizeof(fds) / sizeof(*fds));

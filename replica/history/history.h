@@ -70,7 +70,7 @@ const char *history_origin_text(enum history_origin origin);
 struct history_gap {
 	zxid_t from_zxid;
 	zxid_t to_zxid;
-	msec_t from_ms; /* of the last change before the gap */
+	msec_t from_ms; /* of the last transaction before the gap */
 	msec_t to_ms;
 };
 
@@ -86,18 +86,28 @@ struct history_span {
 	uint64_t size;                                  /* of the files */
 	struct history_gap gaps[HISTORY_GAP_COUNT_MAX]; /* oldest first */
 	size_t gap_count;
-	msec_t last_ms; /* of the last change */
+	msec_t last_ms; /* of the last change, or of a later transaction */
 	/* The leaders' clock was last set back just before this zxid, or never (0). */
 	zxid_t set_back_zxid;
+	msec_t set_back_ms; /* It had reached this time. */
 };
 
 /* Whether the tree after that zxid is known. */
 bool history_span_has(const struct history_span *span, zxid_t zxid);
 /* The gap with the change of that zxid, or NULL. */
 const struct history_gap *history_span_find_gap(const struct history_span *span, zxid_t zxid);
-/* An age has led to zxid. -ERANGE if a clock that was set back since then makes that wrong. */
-int history_span_check_age(const struct history_span *span, zxid_t zxid, msec_t now_ms,
-			   struct error *ret_error);
+
+/* A time or an age, and the zxid that was found for it. */
+struct history_time {
+	msec_t time_ms;
+	bool is_age;
+	msec_t now_ms;
+	zxid_t zxid;
+};
+
+/* -EINVAL if a clock was set back, so that the zxid may not be the one that was meant. */
+int history_span_check_time(const struct history_span *span, const struct history_time *time,
+			    struct error *ret_error);
 
 /* -ERANGE: there is no span at present, as during a SNAP or on a full disk. */
 int history_read_span(struct history_reader *reader, struct history_span *ret_span,
@@ -137,7 +147,9 @@ int history_read_children(struct history_reader *reader, zxid_t zxid, struct byt
 /*
  * The present ACL of the znode with that path and czxid, or the one that it was deleted with.
  * -ERANGE if the delete is not in the span, which may have shrunk since the caller saw the znode.
+ * HISTORY_DELETED_IN_GAP: the ACL is that from before the gap, and may have changed in it.
  */
+enum { HISTORY_DELETED_IN_GAP = 1 };
 int history_read_last_acls(struct history_reader *reader, struct bytes path, zxid_t czxid,
 			   struct zk_acls *ret_acls, struct error *ret_error);
 

@@ -429,7 +429,7 @@ int history_read_last_acls(struct history_reader *reader, struct bytes path, zxi
 	znode.data = BYTES_NULL;
 	keep_bytes(&znode, &reader->last_acls_bytes);
 	*ret_acls = znode.acls;
-	return 0;
+	return znode.txn_type == HISTORY_TXN_BRIDGE ? HISTORY_DELETED_IN_GAP : 0;
 }
 
 /* The search jumps from any write of a znode to its create, so a busy znode costs no more. */

@@ -109,12 +109,23 @@ void history_recorder_end_block(struct history_recorder *recorder)
 		history_block_end(&recorder->writer);
 }
 
+/* A block's head shows that the clock was set back only if its records begin there. */
+static void begin_block_at(struct history_recorder *recorder, msec_t time_ms)
+{
+	const struct history_block *head = &recorder->writer.head;
+
+	if (history_is_set_back(head->last_ms, time_ms) && head->earliest_ms != INT64_MAX)
+		history_recorder_end_block(recorder);
+	begin_block(recorder);
+}
+
 void history_recorder_add_checkpoint(struct history_recorder *recorder)
 {
-	begin_block(recorder);
+	begin_block_at(recorder, recorder->txn ? recorder->txn->header.time : recorder->time_ms);
 	if (!recorder->txn) {
 		recorder->writer.head.is_checkpoint = true;
 		recorder->writer.head.last_zxid = recorder->zxid;
+		recorder->writer.head.last_ms = recorder->time_ms;
 		recorder->writer.head.digest = recorder->digest;
 	}
 	history_block_end(&recorder->writer);
@@ -151,6 +162,7 @@ static void end_txn(struct tree_observer *observer, const struct tree *tree)
 		forget_author(recorder, find_author(recorder, header->session_id));
 	recorder->txn = NULL;
 	recorder->zxid = header->zxid;
+	recorder->time_ms = header->time;
 	recorder->digest = tree_digest(tree);
 }
 
@@ -210,10 +222,7 @@ static void edit(struct tree_observer *observer, const struct tree_edit *edit)
 	/* A large value gets a block of its own, so that nobody reads it for a neighbour. */
 	if (record.data.size >= HISTORY_BLOCK_SIZE)
 		history_recorder_end_block(recorder);
-	/* A block's head shows that the clock was set back only if the block begins there. */
-	if (history_is_set_back(recorder->writer.head.last_ms, record.time_ms))
-		history_recorder_end_block(recorder);
-	begin_block(recorder);
+	begin_block_at(recorder, record.time_ms);
 	history_block_add(&recorder->writer, &record, write_author(recorder));
 	if (recorder->chunk.size - recorder->writer.start < HISTORY_BLOCK_SIZE)
 		return;
@@ -227,7 +236,7 @@ bool history_recorder_add_gap(struct history_recorder *recorder, struct tree *ol
 {
 	const struct txn bridge = {
 		.header = {.zxid = recorder->zxid + 1,
-			   .time = number_min(recorder->writer.head.last_ms, INT64_MAX - 1) + 1,
+			   .time = number_min(recorder->time_ms, INT64_MAX - 1) + 1,
 			   .type = HISTORY_TXN_BRIDGE}};
 	bool is_complete;
 
@@ -241,7 +250,7 @@ bool history_recorder_add_gap(struct history_recorder *recorder, struct tree *ol
 	history_recorder_end_block(recorder);
 	begin_block(recorder);
 	recorder->writer.head.ends_gap = true;
-	recorder->writer.head.last_ms = now_ms;
+	recorder->time_ms = now_ms;
 	recorder->zxid = tree_zxid(tree);
 	history_recorder_add_checkpoint(recorder);
 	tree_set_observer(tree, &recorder->observer);
@@ -280,6 +289,6 @@ void history_recorder_observe(struct history_recorder *recorder, struct tree *tr
 	recorder->zxid = tree_zxid(tree);
 	recorder->digest = tree_digest(tree);
 	recorder->writer.head.last_zxid = recorder->zxid;
-	recorder->writer.head.last_ms = last_ms;
+	recorder->writer.head.last_ms = recorder->time_ms = last_ms;
 	tree_set_observer(tree, &recorder->observer);
 }

@@ -19,6 +19,7 @@ struct history_recorder {
 	/* The tree after its last transaction. */
 	zxid_t zxid;
 	uint64_t digest;
+	msec_t time_ms;
 
 	struct history_block_writer writer; /* Its buf is NULL between two blocks. */
 	uint64_t block_count;

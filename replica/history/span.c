@@ -56,12 +56,18 @@ bool history_span_has(const struct history_span *span, zxid_t zxid)
 	       (!gap || zxid == gap->to_zxid);
 }
 
-int history_span_check_age(const struct history_span *span, zxid_t zxid, msec_t now_ms,
-			   struct error *ret_error)
+int history_span_check_time(const struct history_span *span, const struct history_time *time,
+			    struct error *ret_error)
 {
-	if (zxid >= span->set_back_zxid && !history_is_set_back(span->last_ms, now_ms))
+	/* The clock has shown that time twice, or was wrong for a while and has been corrected. */
+	bool is_repeated = time->zxid >= span->set_back_zxid && time->time_ms < span->set_back_ms &&
+			   span->set_back_ms <= time->now_ms;
+	bool is_before_step = time->zxid < span->set_back_zxid ||
+			      history_is_set_back(span->last_ms, time->now_ms);
+
+	if (!is_repeated && !(time->is_age && is_before_step))
 		return 0;
-	return error_set(ret_error, -ERANGE,
-			 "a clock was set back, so that age would mean an earlier state than "
-			 "intended; use a zxid from zkcli log");
+	return error_set(
+		ret_error, -EINVAL,
+		"a clock was set back, so that moment is ambiguous; use a zxid from zkcli log");
 }

@@ -232,13 +232,15 @@ static int check_readable(struct shell *shell, const char *path, struct bytes wh
 	return status;
 }
 
-/* An empty list must mean that nothing has changed, and a list since a moment must be whole. */
+/* An empty list must mean that nothing has changed, and a list with a limit must be whole. */
 static int judge(const struct listing *listing, const struct past_log *log)
 {
 	if (log->has_missed) {
 		(void)members_warn_of_unasked(listing->shell, ZK_PAST_NO_MOMENT);
-		return listing->count == 0 || log->first_zxid || log->first_ms ? SHELL_FAILED
-									       : SHELL_OK;
+		return listing->count == 0 || listing->count_max < INT64_MAX || log->first_zxid ||
+				       log->first_ms
+			       ? SHELL_FAILED
+			       : SHELL_OK;
 	}
 	if (log->is_exhausted && members_warn_of_unasked(listing->shell, log->end) &&
 	    listing->count == 0)

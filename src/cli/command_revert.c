@@ -207,7 +207,8 @@ static int find_moments(struct revert *revert, const char *when)
 	int status = past_catch_up(revert->shell);
 
 	if (status == SHELL_OK)
-		status = past_resolve(revert->shell, when, &revert->then_zxid);
+		status =
+			past_resolve(revert->shell, when, &revert->then_zxid, &revert->is_unbroken);
 	revert->now_zxid =
 		zk_client_last_zxid(client_session(session_client(revert->shell->session)));
 	return status;

@@ -35,6 +35,34 @@ enum zk_past_status past_ask(struct shell *shell, const struct zk_past_question 
 	return past_wait(shell, answer);
 }
 
+static bool has_moment(const struct past_answer *answer)
+{
+	enum zk_past_status status = answer->past.status;
+
+	return status == ZK_PAST_OK || status == ZK_PAST_NONODE || status == ZK_PAST_NOAUTH ||
+	       status == ZK_PAST_ERASED;
+}
+
+bool past_ask_next(struct shell *shell, size_t *index, const struct zk_past_question *question,
+		   struct past_answer *answer)
+{
+	struct session *own = shell->session, *other;
+
+	if (!members_are_several(shell))
+		return false;
+	while ((other = members_get(shell, (*index)++))) {
+		if (other == own)
+			continue;
+		shell->session = other;
+		(void)past_ask(shell, question, answer); /* The answer has the status. */
+		shell->session = own;
+		if (has_moment(answer))
+			return true;
+		answer_release(&answer->wire);
+	}
+	return false;
+}
+
 static int print_message(struct shell *shell, const struct past_answer *answer, const char *path)
 {
 	struct bytes message = answer->past.message;
@@ -147,13 +175,14 @@ static bool resolve(struct shell *shell, const char *text, struct zk_when when,
 /* How well a member's history serves a moment. */
 enum fitness { LACKS_MOMENT, HAS_MOMENT, HAS_ALL_SINCE, IS_LOST };
 
-static enum fitness probe(struct shell *shell, struct zk_when when, bool says_why)
+static enum fitness probe(struct shell *shell, const struct zk_past_question *question,
+			  bool says_why)
 {
-	const struct zk_past_question question = {.kind = ZK_PAST_RESOLVE, .when = when};
 	enum fitness fitness = LACKS_MOMENT;
 	struct past_answer answer;
 
-	if (past_ask(shell, &question, &answer) == ZK_PAST_OK)
+	(void)past_ask(shell, question, &answer); /* The answer has the status. */
+	if (has_moment(&answer))
 		fitness = answer.past.is_unbroken ? HAS_ALL_SINCE : HAS_MOMENT;
 	else if (past_is_lost(&answer) && shell->session == members_get(shell, 0))
 		fitness = IS_LOST;
@@ -167,7 +196,8 @@ static enum fitness probe(struct shell *shell, struct zk_when when, bool says_wh
  * Move to the first member that is fit enough, or else to the best. If all lack the moment, print
  * the reasons of the others, and leave that of the shell's own session to the caller.
  */
-static void choose_member(struct shell *shell, struct zk_when when, enum fitness enough)
+static void choose_member(struct shell *shell, const struct zk_past_question *question,
+			  enum fitness enough)
 {
 	enum fitness best = LACKS_MOMENT;
 	size_t chosen = 0;
@@ -178,7 +208,7 @@ static void choose_member(struct shell *shell, struct zk_when when, enum fitness
 		enum fitness fitness;
 
 		shell->session = members_get(shell, i);
-		fitness = probe(shell, when, false);
+		fitness = probe(shell, question, false);
 		if (fitness > best) {
 			best = fitness;
 			chosen = i;
@@ -186,7 +216,7 @@ static void choose_member(struct shell *shell, struct zk_when when, enum fitness
 	}
 	for (size_t i = 1; best == LACKS_MOMENT && members_get(shell, i); i++) {
 		shell->session = members_get(shell, i);
-		(void)probe(shell, when, true);
+		(void)probe(shell, question, true);
 	}
 	shell->session = members_get(shell, chosen);
 	past_name_member(shell);
@@ -201,7 +231,7 @@ static int fail_for_all(struct shell *shell, const struct past_answer *answer)
 	return SHELL_FAILED;
 }
 
-int past_resolve(struct shell *shell, const char *text, zxid_t *ret_zxid)
+int past_resolve(struct shell *shell, const char *text, zxid_t *ret_zxid, bool *ret_is_unbroken)
 {
 	struct past_answer answer;
 	struct zk_when when;
@@ -209,13 +239,15 @@ int past_resolve(struct shell *shell, const char *text, zxid_t *ret_zxid)
 
 	if (!parse_when(text, &when))
 		return fail_when(shell);
-	choose_member(shell, when, HAS_ALL_SINCE);
-	if (resolve(shell, text, when, &answer))
+	choose_member(shell, &(struct zk_past_question){.kind = ZK_PAST_RESOLVE, .when = when},
+		      HAS_ALL_SINCE);
+	if (resolve(shell, text, when, &answer)) {
 		*ret_zxid = answer.past.zxid;
-	else if (past_is_lost(&answer))
-		status = past_fail(shell, &answer, NULL);
-	else
-		status = fail_for_all(shell, &answer);
+		*ret_is_unbroken = answer.past.is_unbroken;
+	} else {
+		status = past_is_lost(&answer) ? past_fail(shell, &answer, NULL)
+					       : fail_for_all(shell, &answer);
+	}
 	answer_release(&answer.wire);
 	return status;
 }
@@ -234,11 +266,16 @@ int past_resolve_limit(struct shell *shell, const char *text, zxid_t *ret_zxid, 
 	if (!parse_when(text, &when))
 		return fail_when(shell);
 	if (when.kind == ZK_WHEN_ZXID) {
+		if (when.value >
+		    zk_client_last_zxid(client_session(session_client(shell->session))))
+			return shell_fail(shell, "This server has not reached that zxid");
 		*ret_zxid = zxid_after(when.value);
 		return SHELL_OK;
 	}
 	if (resolve(shell, text, when, &answer))
 		*ret_zxid = zxid_after(answer.past.zxid);
+	else if (answer.past.status == ZK_PAST_INVALID)
+		status = past_fail(shell, &answer, NULL);
 	else if (when.kind == ZK_WHEN_AGE)
 		*ret_ms = number_max(msec_wall() - when.value, 0) + 1;
 	else if (when.value <= msec_wall())
@@ -264,15 +301,20 @@ static bool means_past(struct shell *shell)
 }
 
 /* If the moment is refused, the command's own request is refused too, and reports that. */
-static char *path_of_moment(struct shell *shell, const char *text)
+static char *path_of_moment(struct shell *shell, const char *text, const char *znode)
 {
+	struct zk_past_question question = {.kind = ZK_PAST_ZNODE,
+					    .path = bytes_of_text(*znode ? znode : "/"),
+					    .parts = ZK_PAST_DATA,
+					    .size_max = 1};
 	struct past_answer answer;
 	struct zk_when when;
 	char *path = NULL;
 
 	if (!parse_when(text, &when) || !means_past(shell))
 		return NULL;
-	choose_member(shell, when, HAS_MOMENT);
+	question.when = when;
+	choose_member(shell, &question, HAS_MOMENT);
 	if (when.kind == ZK_WHEN_ZXID)
 		return NULL;
 	if (resolve(shell, text, when, &answer))
@@ -286,14 +328,16 @@ static char *path_of_moment(struct shell *shell, const char *text)
 void past_pin(struct shell *shell, const char *path, struct session_alias *ret_alias)
 {
 	const struct bytes top = bytes_of_text(ZK_PAST_AT_PATH "/");
-	char *when;
+	char *when, *znode;
 
 	*ret_alias = (struct session_alias){.from = session_path(shell->session, path)};
 	if (!bytes_begins_with(bytes_of_text(ret_alias->from), top))
 		return;
 	when = ret_alias->from + top.size;
+	znode = mem_strdup(when + strcspn(when, "/"));
 	when[strcspn(when, "/")] = '\0';
-	ret_alias->to = path_of_moment(shell, when);
+	ret_alias->to = path_of_moment(shell, when, znode);
+	free(znode);
 	if (ret_alias->to)
 		session_set_alias(shell->session, ret_alias);
 }
@@ -308,7 +352,7 @@ void past_unpin(struct shell *shell, struct session_alias *alias)
 
 static void explain_path(struct shell *shell, struct bytes path)
 {
-	struct zk_past_question question = {0};
+	struct zk_past_question question = {.parts = ZK_PAST_DATA, .size_max = 1};
 	struct past_answer answer;
 
 	if (zk_past_path_parse(path, &question) < 0) {

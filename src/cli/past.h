@@ -17,6 +17,10 @@ enum zk_past_status past_wait(struct shell *shell, struct past_answer *answer);
 enum zk_past_status past_ask(struct shell *shell, const struct zk_past_question *question,
 			     struct past_answer *answer);
 
+/* The answer of the next other member that has one. *index begins at 0. False at the end. */
+bool past_ask_next(struct shell *shell, size_t *index, const struct zk_past_question *question,
+		   struct past_answer *answer);
+
 /* Say why the question about the user's path has failed. Returns SHELL_FAILED. */
 int past_fail(struct shell *shell, const struct past_answer *answer, const char *path);
 
@@ -39,7 +43,7 @@ bool past_lacks(struct shell *shell, struct bytes path);
  * The zxid of a WHEN, whose local time is that of this process. The rest of the command runs on a
  * member that has this moment, and if possible no gap after it. A status.
  */
-int past_resolve(struct shell *shell, const char *text, zxid_t *ret_zxid);
+int past_resolve(struct shell *shell, const char *text, zxid_t *ret_zxid, bool *ret_is_unbroken);
 
 /*
  * The first zxid after a WHEN. If this server can't resolve a time, the first millisecond after it.

@@ -172,6 +172,26 @@ static int skip(struct walker *walker)
 	return is_too_old(log, older.zxid, older.time_ms) ? PAST_LOG_STOP : SHELL_OK;
 }
 
+/* A server without a leader may lack the newest changes. */
+static bool is_cut_off(const struct session *session)
+{
+	return zk_client_is_read_only(client_session(session_client(session)));
+}
+
+static int read_members(struct walker *walker, size_t first, bool is_described[])
+{
+	struct shell *shell = walker->shell;
+	int status = SHELL_OK;
+
+	walker->has_moved = walker->has_failure = false;
+	walker->older = ZK_PAST_NO_MOMENT;
+	for (size_t i = first; status == SHELL_OK && members_get(shell, i); i++) {
+		shell->session = members_get(shell, i);
+		status = read_member(walker, &is_described[i]);
+	}
+	return status;
+}
+
 int past_log_walk(struct shell *shell, struct past_log *log, past_log_visit *visit, void *data)
 {
 	struct walker walker = {.shell = shell, .log = log, .visit = visit, .data = data};
@@ -188,13 +208,15 @@ int past_log_walk(struct shell *shell, struct past_log *log, past_log_visit *vis
 	};
 	log->has_missed = log->is_exhausted = false;
 	log->end = ZK_PAST_NO_MOMENT;
+	if (is_cut_off(members_get(shell, 0))) {
+		status = read_members(&walker, 1, is_described);
+		log->has_missed = status == SHELL_OK &&
+				  walker.question.cursor.zxid >
+					  zk_client_last_zxid(client_session(
+						  session_client(members_get(shell, 0))));
+	}
 	while (status == SHELL_OK) {
-		walker.has_moved = walker.has_failure = false;
-		walker.older = ZK_PAST_NO_MOMENT;
-		for (size_t i = 0; status == SHELL_OK && members_get(shell, i); i++) {
-			shell->session = members_get(shell, i);
-			status = read_member(&walker, &is_described[i]);
-		}
+		status = read_members(&walker, 0, is_described);
 		if (status == SHELL_OK && !walker.has_moved)
 			status = skip(&walker);
 	}

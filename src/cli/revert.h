@@ -79,6 +79,8 @@ struct revert {
 	char *command;   /* It repeats this revert after an interruption. */
 	zxid_t then_zxid;
 	zxid_t now_zxid;
+	bool is_unbroken; /* The member has no gap after then_zxid. */
+	bool has_noted_gap;
 	size_t size_max;      /* of all parts of a multi */
 	int32_t parent_perms; /* on the parent of the top, if the top's type differs */
 	enum { REVERT_LEADER_UNKNOWN, REVERT_LEADER_RAISES, REVERT_LEADER_IS_PLAIN } leader;
@@ -112,6 +114,8 @@ void revert_check_atomicity(struct revert *revert);
 void revert_plan_counter(struct revert *revert, struct revert_znode *znode);
 /* Raise the counter even if the restored children will advance it far enough. */
 void revert_plan_early_counter(struct revert *revert, struct revert_znode *znode);
+/* Once both sides are read: ask the other members for the numbers that a gap may hide. */
+void revert_complete_counter(struct revert *revert, struct revert_znode *znode);
 bool revert_is_numbered(const struct revert_znode *znode);
 
 /* ---- revert_request.c ---- */

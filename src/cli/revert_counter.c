@@ -4,6 +4,7 @@
  * each number takes the create and the delete of a child.
  */
 #include "src/base/number.h"
+#include "src/cli/past.h"
 #include "src/cli/revert.h"
 #include "src/zk/code.h"
 #include "src/zk/counter.h"
@@ -30,6 +31,35 @@ static int32_t highest_counter(const struct revert_znode *znode)
 {
 	return (int32_t)number_max(znode->then.znode.lost_counter,
 				   number_max(counter_of(&znode->then), counter_of(&znode->now)));
+}
+
+void revert_complete_counter(struct revert *revert, struct revert_znode *znode)
+{
+	const struct zk_past_question question = {.kind = ZK_PAST_ZNODE,
+						  .when = {ZK_WHEN_ZXID, revert->then_zxid},
+						  .path = bytes_of_text(znode->path),
+						  .parts = ZK_PAST_COUNTER};
+	struct zk_past_znode *then = &znode->then.znode;
+	struct past_answer answer;
+	bool has_second = false;
+
+	if (!znode->then.exists || znode->is_left || then->flags == ZK_EPHEMERAL ||
+	    (znode->now.exists && znode->now.znode.stat.czxid == then->stat.czxid) ||
+	    (revert->is_unbroken && then->lost_counter >= 0))
+		return;
+	for (size_t index = 0; past_ask_next(revert->shell, &index, &question, &answer);) {
+		if (answer.past.status == ZK_PAST_OK && answer.past.znode.lost_counter >= 0) {
+			then->lost_counter = (int32_t)number_max(then->lost_counter,
+								 answer.past.znode.lost_counter);
+			has_second = true;
+		}
+		answer_release(&answer.wire);
+	}
+	if (has_second || then->lost_counter < 0 || revert->has_noted_gap)
+		return;
+	revert->has_noted_gap = true;
+	revert_warn(revert, znode,
+		    MAY_REPEAT "this server has a gap in its history; list all members in -server");
 }
 
 /* Every leader refuses a negative counter. Only one without the extension blames the ACL. */

@@ -220,16 +220,22 @@ static void judge(const struct revert *revert, struct revert_znode *znode)
 
 /* ---- reading ---- */
 
-static void begin_side(struct revert *revert, const struct revert_znode *znode, zxid_t zxid,
-		       struct past_answer *answer)
+static struct zk_past_question question_of(const struct revert *revert,
+					   const struct revert_znode *znode, zxid_t zxid)
 {
-	const struct zk_past_question question = {
+	return (struct zk_past_question){
 		.kind = ZK_PAST_ZNODE,
 		.when = {ZK_WHEN_ZXID, zxid},
 		.path = bytes_of_text(znode->path),
 		.parts = ZK_PAST_DATA | ZK_PAST_ACL | ZK_PAST_CHILDREN |
 			 (zxid == revert->then_zxid ? ZK_PAST_COUNTER : 0),
 	};
+}
+
+static void begin_side(struct revert *revert, const struct revert_znode *znode, zxid_t zxid,
+		       struct past_answer *answer)
+{
+	const struct zk_past_question question = question_of(revert, znode, zxid);
 
 	past_begin(revert->shell, &question, answer);
 }
@@ -245,12 +251,28 @@ static void begin(struct revert *revert, const struct revert_znode *znode, struc
 		begin_side(revert, znode, revert->now_zxid, &reading->now);
 }
 
+/* A member refuses the value of a znode that was deleted in its gap. */
+static void ask_others(struct revert *revert, const struct revert_znode *znode,
+		       struct past_answer *answer)
+{
+	const struct zk_past_question question = question_of(revert, znode, revert->then_zxid);
+	struct past_answer other;
+	size_t index = 0;
+
+	if (!past_ask_next(revert->shell, &index, &question, &other))
+		return;
+	answer_release(&answer->wire);
+	*answer = other;
+}
+
 static int take_side(struct revert *revert, struct revert_znode *znode, struct revert_side *side,
 		     struct past_answer *answer)
 {
 	if (!side->exists || znode->is_left)
 		return SHELL_OK;
-	switch (past_wait(revert->shell, answer)) {
+	if (past_wait(revert->shell, answer) == ZK_PAST_OUT_OF_SPAN && side == &znode->then)
+		ask_others(revert, znode, answer);
+	switch (answer->past.status) {
 	case ZK_PAST_OK:
 		side->znode = answer->past.znode;
 		return SHELL_OK;
@@ -282,6 +304,8 @@ static int take(struct revert *revert, size_t index, struct reading *reading)
 
 	if (status == SHELL_OK)
 		status = take_side(revert, znode, &znode->now, &reading->now);
+	if (status == SHELL_OK)
+		revert_complete_counter(revert, znode);
 	znode->keeps_content = znode->is_left && znode->now.exists;
 	if (status == SHELL_OK && !znode->is_left)
 		judge(revert, znode);

@@ -367,9 +367,9 @@ static void check_znode(struct model *model, zxid_t zxid, size_t at,
 	found = describe(&znode.stat, znode.ephemeral_owner, znode.data, &znode.acls, sum);
 	assert_string_equal(found, expected);
 	free(found);
-	assert_int_equal(history_read_last_acls(recording->reader, path, znode.stat.czxid, &last,
-						&recording->why),
-			 0);
+	assert_in_range(history_read_last_acls(recording->reader, path, znode.stat.czxid, &last,
+					       &recording->why),
+			0, model->gap_count > 0 ? HISTORY_DELETED_IN_GAP : 0);
 }
 
 static void check_change(struct model *model, const struct history_change *found,

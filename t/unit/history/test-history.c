@@ -477,25 +477,32 @@ static void test_the_old_tree_gives_way_to_a_large_snapshot(void **state)
 	assert_refused(recording, 1, "/a", -ERANGE, "received a snapshot");
 }
 
+static int check_age(const struct history_span *span, zxid_t zxid, msec_t now_ms)
+{
+	struct error why;
+
+	return history_span_check_time(
+		span, &(struct history_time){now_ms - 600000, true, now_ms, zxid}, &why);
+}
+
 static void test_an_age_that_reaches_over_a_step_back_of_the_clock_is_refused(void **state)
 {
 	struct recording *recording = *state;
 	zxid_t before = begin_with_files(recording), after;
 	struct history_span span = recording_span(recording);
 
-	assert_int_equal(history_span_check_age(&span, before, recording->time_ms, &recording->why),
-			 0);
+	assert_int_equal(check_age(&span, before, recording->time_ms), 0);
 	recording->time_ms -= 3600000;
-	assert_int_equal(history_span_check_age(&span, before, recording->time_ms, &recording->why),
-			 -ERANGE);
+	assert_int_equal(check_age(&span, before, recording->time_ms), -EINVAL);
 	after = recording_delete(recording, "/a");
 	fill(recording, 200);
 	recording_write_out(recording);
 	restart(recording);
 	span = recording_span(recording);
-	assert_int_equal(history_span_check_age(&span, after - 1, msec_wall(), &recording->why),
-			 -ERANGE);
-	assert_int_equal(history_span_check_age(&span, after, msec_wall(), &recording->why), 0);
+	assert_int_equal(check_age(&span, after - 1, msec_wall() - 3000000), -EINVAL);
+	assert_int_equal(check_age(&span, after, msec_wall() - 3000000), 0);
+	/* The step was a mistake, and has been corrected. */
+	assert_int_equal(check_age(&span, after, msec_wall() + 1000), -EINVAL);
 }
 
 /* ---- deltas ---- */
