@@ -4,6 +4,7 @@
 
 #include "replica/driver/past_job.h"
 #include "src/zk/acl_mask.h"
+#include "src/zk/erase.h"
 #include "src/zk/opcode.h"
 
 static void set_kind(const struct past_job *job, session_id_t owner, struct zk_past_znode *znode)
@@ -62,7 +63,8 @@ static int describe(struct past_inquiry *inquiry, const struct history_znode *fo
 	int32_t then = past_granted(inquiry->job, &found->acls, ZK_PERM_ALL);
 	int32_t both = past_granted(inquiry->job, last_acls, then & (ZK_PERM_READ | ZK_PERM_ADMIN));
 
-	if (!(both & enough))
+	if (!(both & enough) &&
+	    !zk_erase_is_record(question->path, (size_t)found->stat.num_children))
 		return error_set(&inquiry->message, -EACCES,
 				 "The znode's ACL of that time, or its last one, denies reading");
 	*znode = (struct zk_past_znode){
@@ -75,6 +77,11 @@ static int describe(struct past_inquiry *inquiry, const struct history_znode *fo
 		.children = JUTE_STRINGS_NULL,
 		.lost_counter = -1,
 	};
+	if (!(both & enough)) {
+		znode->stat.data_length = 0;
+		znode->perms |= ZK_PERM_READ;
+		znode->data = question->parts & ZK_PAST_DATA ? bytes_of("", 0) : BYTES_NULL;
+	}
 	set_kind(inquiry->job, found->ephemeral_owner, znode);
 	if (question->parts & ZK_PAST_ACL) {
 		znode->acls = found->acls;

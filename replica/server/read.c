@@ -12,6 +12,7 @@
 #include "src/base/endian.h"
 #include "src/base/mem.h"
 #include "src/zk/acl_mask.h"
+#include "src/zk/erase.h"
 #include "src/zk/opcode.h"
 #include "src/zk/record.h"
 #include "src/zk/unreported.h"
@@ -25,6 +26,7 @@ struct read {
 	struct bytes body;
 	struct buf *out;
 	struct bytes path; /* of the znode that was found readable */
+	bool hides_value;  /* of the znode that was checked last (src/zk/erase.h) */
 };
 
 bool read_is_permitted(const struct server *server, const struct connection *connection,
@@ -42,11 +44,19 @@ static bool may(const struct read *read, const struct znode *znode, int32_t perm
 	return read_is_permitted(read->server, read->connection, &acls, perms);
 }
 
+static bool may_see(struct read *read, struct bytes path, const struct znode *znode, int32_t perms)
+{
+	read->hides_value = !may(read, znode, perms);
+	return !read->hides_value || zk_erase_is_record(path, znode_child_count(znode));
+}
+
 static void write_stat(struct read *read, const struct znode *znode)
 {
 	struct zk_stat stat;
 
 	znode_stat(znode, tree_extended_types(read->server->tree), &stat);
+	if (read->hides_value)
+		stat.data_length = 0;
 	zk_stat_write(read->out, &stat);
 }
 
@@ -104,7 +114,7 @@ static enum zk_code read_exists(struct read *read)
 	    memchr(request.path.data, '\0', bytes_size(request.path)))
 		return ZK_BADARGUMENTS;
 	znode = tree_find(read->server->tree, request.path);
-	if (znode && !may(read, znode, ZK_PERM_READ))
+	if (znode && !may_see(read, request.path, znode, ZK_PERM_READ))
 		return ZK_NOAUTH;
 	if (request.watch)
 		watching_register(read->server, read->connection, WATCH_DATA, request.path);
@@ -123,7 +133,7 @@ static enum zk_code find_readable(struct read *read, struct bytes path,
 
 	if (!znode)
 		return ZK_NONODE;
-	if (!may(read, znode, ZK_PERM_READ))
+	if (!may_see(read, path, znode, ZK_PERM_READ))
 		return ZK_NOAUTH;
 	read->path = path;
 	*ret_znode = znode;
@@ -147,8 +157,10 @@ static enum zk_code find_watched(struct read *read, enum watch_table_id table,
 static void write_data(struct read *read, const struct znode *znode)
 {
 	usage_note_read(read->server, read->path, bytes_size(znode_data(znode)));
-	if (znode->data == ZNODE_DATA_BLOB &&
-	    (znode->data_size >= LARGE_VALUE_SIZE || reply_is_long(read->connection))) {
+	if (read->hides_value) {
+		jute_write_buffer(read->out, bytes_of("", 0));
+	} else if (znode->data == ZNODE_DATA_BLOB &&
+		   (znode->data_size >= LARGE_VALUE_SIZE || reply_is_long(read->connection))) {
 		jute_write_int(read->out, (int32_t)znode->data_size);
 		reply_insert(read->connection, znode_blob(znode));
 	} else {
@@ -234,7 +246,7 @@ static enum zk_code read_get_acl(struct read *read)
 	znode = tree_find(read->server->tree, path);
 	if (!znode)
 		return ZK_NONODE;
-	if (!may(read, znode, ZK_PERM_READ | ZK_PERM_ADMIN))
+	if (!may_see(read, path, znode, ZK_PERM_READ | ZK_PERM_ADMIN))
 		return ZK_NOAUTH;
 	acls = acl_list_acls(znode->acls);
 	if (may(read, znode, ZK_PERM_ADMIN))
@@ -309,7 +321,7 @@ static enum zk_code read_part(struct read *read, struct parts *parts, const stru
 	parts->checked_size += znode->acls->size + read->connection->auth.encoded.size;
 	if (parts->checked_size > AUTH_CHECKED_SIZE_MAX)
 		return ZK_BADARGUMENTS;
-	if (!may(read, znode, ZK_PERM_READ))
+	if (!may_see(read, part->read.path, znode, ZK_PERM_READ))
 		return ZK_NOAUTH;
 	read->path = part->read.path;
 	zk_multi_header_write(read->out, &header);

@@ -17,6 +17,7 @@ src_zk_libzk_a_SOURCES = \
 	%D%/code.c %D%/code.h \
 	%D%/counter.c %D%/counter.h \
 	%D%/ensemble.c %D%/ensemble.h \
+	%D%/erase.h \
 	%D%/ensemble_text.c %D%/ensemble_text.h \
 	%D%/jute.c %D%/jute.h \
 	%D%/load.c %D%/load.h \
