@@ -1,32 +1,73 @@
 #include "replica/driver/driver_past.h"
 
 #include <stdlib.h>
+#include <unistd.h>
 
+#include "replica/driver/driver_ports.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/zk/erase.h"
 #include "src/zk/path.h"
 
 /* ---- erases ---- */
 
-static struct blob *report_erases(struct history *history, const struct znode *top)
-{
-	const struct znode *erase = NULL;
-	struct blob *erases;
-	struct buf list;
+struct erase {
+	struct bytes path;
+	zxid_t zxid;
+};
 
-	buf_init(&list, SIZE_MAX);
-	while ((erase = znode_next_child(top, erase))) {
-		struct bytes path = znode_data(erase);
+static int compare_erases(const void *left, const void *right)
+{
+	const struct erase *a = left, *b = right;
+	int order = bytes_compare(a->path, b->path);
+
+	return order ? order : (a->zxid > b->zxid) - (a->zxid < b->zxid);
+}
+
+/* past_access.c describes the table. */
+static struct blob *make_table(struct erase *erases, size_t count)
+{
+	size_t offset = 4 * (1 + count);
+	struct blob *blob;
+	struct buf table;
+
+	qsort(erases, count, sizeof(*erases), compare_erases);
+	buf_init(&table, SIZE_MAX);
+	jute_write_int(&table, (int32_t)count);
+	for (size_t i = 0; i < count; i++) {
+		jute_write_int(&table, (int32_t)offset);
+		offset += 4 + bytes_size(erases[i].path) + 8;
+	}
+	for (size_t i = 0; i < count; i++) {
+		jute_write_buffer(&table, erases[i].path);
+		jute_write_long(&table, erases[i].zxid);
+	}
+	blob = blob_new(buf_bytes(&table));
+	buf_release(&table);
+	return blob;
+}
+
+/* The history already knows the erases up to reported_zxid. */
+static struct blob *report_erases(struct history *history, const struct znode *top,
+				  zxid_t reported_zxid)
+{
+	struct erase *erases = mem_alloc((1 + (size_t)znode_child_count(top)) * sizeof(*erases));
+	const struct znode *record = NULL;
+	struct blob *table;
+	size_t count = 0;
+
+	while ((record = znode_next_child(top, record))) {
+		struct bytes path = znode_data(record);
 
 		if (bytes_size(path) == 0 || !zk_path_is_valid(path))
 			continue;
-		history_erase(history, path, erase->czxid);
-		jute_write_long(&list, erase->czxid);
-		jute_write_ustring(&list, path);
+		if (record->czxid > reported_zxid)
+			history_erase(history, path, record->czxid);
+		erases[count++] = (struct erase){path, record->czxid};
 	}
-	erases = blob_new(buf_bytes(&list));
-	buf_release(&list);
-	return erases;
+	table = make_table(erases, count);
+	free(erases);
+	return table;
 }
 
 void driver_follow_erases(struct driver *driver)
@@ -35,18 +76,59 @@ void driver_follow_erases(struct driver *driver)
 	const struct znode *top = tree ? tree_find(tree, bytes_of_text(ZK_PAST_ERASED_PATH)) : NULL;
 	struct znode_stat stat = top ? znode_stored_stat(top) : (struct znode_stat){0};
 	struct driver_past *past = driver->past;
+	zxid_t reported_zxid = stat.czxid == past->erases_czxid ? past->erases_pzxid : 0;
 
 	if (!tree || (stat.czxid == past->erases_czxid && stat.pzxid == past->erases_pzxid))
 		return;
 	past->erases_czxid = stat.czxid;
 	past->erases_pzxid = stat.pzxid;
 	blob_unref(past->erases);
-	past->erases = top ? report_erases(driver->history, top) : NULL;
+	past->erases = top ? report_erases(driver->history, top, reported_zxid) : NULL;
 }
 
 void driver_repeat_erases(struct driver *driver)
 {
 	driver->past->erases_czxid = -1;
+}
+
+/* The parts of the batch's first request if that is a ZK_PAST_RESOLVE, or 0. */
+static int32_t resolve_parts_of(struct bytes batch)
+{
+	struct zk_path_watch_request request;
+	struct zk_past_question question;
+	struct jute_reader reader;
+	struct bytes body;
+
+	jute_reader_init(&reader, batch.data, bytes_size(batch), bytes_size(batch));
+	(void)jute_read_int(&reader); /* the opcode */
+	body = jute_read_buffer(&reader);
+	jute_reader_init(&reader, body.data, bytes_size(body), bytes_size(body));
+	zk_path_watch_request_read(&reader, &request);
+	if (!bytes_equal_text(request.path, ZK_PAST_PATH))
+		return 0;
+	zk_past_question_read(&reader, &question);
+	return !reader.error && question.kind == ZK_PAST_RESOLVE ? question.parts : 0;
+}
+
+/* These two users can change the data directory anyway. */
+static bool is_owner(struct driver *driver, connection_id_t connection)
+{
+	struct client_socket *client = clients_find(&driver->ports->clients, connection);
+	uid_t user;
+
+	return client && client->conn && conn_peer_user(client->conn, &user) == 0 &&
+	       (user == 0 || user == geteuid());
+}
+
+static void let_owner_erase(struct driver *driver, const struct server_action *action)
+{
+	int32_t parts = driver->config->mount.is_embedded ? resolve_parts_of(action->bytes) : 0;
+	struct server *server = replica_server(driver->replica);
+
+	if (server && (parts == ZK_ERASE_BEGIN || parts == ZK_ERASE_END))
+		server_connection_set_super(server, action->connection,
+					    parts == ZK_ERASE_BEGIN &&
+						    is_owner(driver, action->connection));
 }
 
 /* ---- jobs ---- */
@@ -120,6 +202,7 @@ bool driver_ask_past(struct driver *driver, const struct server_action *action)
 	struct auth_ids ids = replica_client_ids(driver->replica, action->connection);
 	struct past_job *job = driver_new_past_job(driver, &ids);
 
+	let_owner_erase(driver, action);
 	buf_append(&job->requests, action->bytes.data, bytes_size(action->bytes));
 	job->asker.connection = action->connection;
 	job->done = answer_client;

@@ -197,6 +197,9 @@ void server_connection_certified(struct server *server, connection_id_t connecti
  */
 void server_connection_is_own(struct server *server, connection_id_t connection);
 
+/* Give a connection the rights of the super user, or take back those given here. Not an event. */
+void server_connection_set_super(struct server *server, connection_id_t connection, bool is_super);
+
 /* A whole frame without its length word, which the driver has checked against jute_maxbuffer. */
 void server_frame(struct server *server, connection_id_t connection, struct bytes frame);
 
