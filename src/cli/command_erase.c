@@ -1,108 +1,279 @@
-/* erase removes the old values of a path from the servers. */
+/*
+ * erase removes the old values of a path from the servers, and those of the other names that its
+ * files had. A file that is renamed onto one with the secret counts as an edited copy of it.
+ */
 #include <stdlib.h>
 
+#include "src/base/mem.h"
 #include "src/cli/command.h"
+#include "src/cli/erase_record.h"
+#include "src/cli/erase_renames.h"
+#include "src/cli/members.h"
 #include "src/cli/past.h"
-#include "src/zk/code.h"
-#include "src/zk/opcode.h"
 #include "src/zk/path.h"
 
-static int32_t create(struct shell *shell, const char *path, struct bytes data,
-		      const struct zk_acls *acls, int32_t flags, struct answer *answer)
-{
-	struct zk_request request;
+enum { FIRST_ZXID = 1 };
 
-	zk_request_create(&request, bytes_of_text(path), data, acls, flags, 0);
-	return session_ask(shell->session, &request, answer);
+struct erase {
+	struct shell *shell;
+	struct bytes path; /* whole */
+	struct renames renames;
+	struct map others; /* struct stay: the other paths to erase */
+};
+
+/* How the user calls a whole path. The caller frees it. */
+static char *name_of(struct shell *shell, struct bytes path)
+{
+	char *root = session_path(shell->session, "/");
+	bool is_inside = zk_path_is_within(path, bytes_of_text(root));
+
+	free(root);
+	path = session_path_inside(shell->session, path);
+	return mem_printf("%.*s%s", path.size, (const char *)path.data,
+			  is_inside ? "" : " (outside the chroot)");
 }
 
-/* Whether everybody may list all znodes above the path. */
-static bool is_name_public(struct shell *shell, struct bytes path)
+static int warn(struct shell *shell, struct bytes path, const char *text)
 {
-	bool is_public = true;
+	char *name = name_of(shell, path);
+	int status = shell_fail(shell, "%s %s", name, text);
 
-	while (is_public && bytes_size(path) > 1) {
-		struct zk_get_acl_response response;
-		struct zk_request request;
-		struct answer answer;
-
-		path = zk_path_parent(path);
-		zk_request_get_acl(&request, path);
-		is_public = session_ask(shell->session, &request, &answer) == ZK_OK;
-		if (is_public) {
-			zk_get_acl_response_read(&answer.body, &response);
-			is_public = !answer.body.error && command_is_public(&response.acls);
-		}
-		answer_release(&answer);
-	}
-	return is_public;
-}
-
-/* Apache's servers enforce only the ACLs, so these let nobody but the super user write. */
-static int record_erase(struct shell *shell, struct bytes path)
-{
-	struct zk_acls acls = zk_acls_read_only();
-	struct answer answer;
-	struct buf encoded;
-	int status = SHELL_OK;
-	int32_t code =
-		create(shell, ZK_PAST_ERASED_PATH, BYTES_NULL, &acls, ZK_PERSISTENT, &answer);
-
-	buf_init(&encoded, SIZE_MAX);
-	if (code == ZK_OK || code == ZK_NODEEXISTS) {
-		answer_release(&answer);
-		/* An unreadable znode stops ls -R, so only a private name gets one. */
-		acls = command_world_acls(is_name_public(shell, path) ? ZK_PERM_READ : 0, &encoded);
-		code = create(shell, ZK_PAST_ERASED_PATH "/", path, &acls, ZK_PERSISTENT_SEQUENTIAL,
-			      &answer);
-	}
-	if (code == ZK_NOAUTH)
-		status = shell_fail(shell, "Only the super user may erase history");
-	else if (code != ZK_OK)
-		status = shell_fail_code(shell, &answer, ZK_PAST_ERASED_PATH);
-	answer_release(&answer);
-	buf_release(&encoded);
+	free(name);
 	return status;
 }
 
-/* A server without this extension would let anybody create the znode, and erase nothing. */
-static int check_server(struct shell *shell)
+/* ---- following renames ---- */
+
+static bool is_named(const struct erase *erase, const struct stay *stay)
 {
-	struct zk_past_question question = {.kind = ZK_PAST_RESOLVE, .when = {ZK_WHEN_AGE, 0}};
-	struct past_answer answer;
+	return zk_path_is_within(stay->path, erase->path);
+}
+
+static bool lacks_moment(enum zk_past_status status)
+{
+	return status == ZK_PAST_OUT_OF_SPAN || status == ZK_PAST_UNSUPPORTED;
+}
+
+static void read_znode(struct shell *shell, struct bytes path, zxid_t zxid,
+		       struct past_answer *answer)
+{
+	const struct zk_past_question question = {.kind = ZK_PAST_ZNODE,
+						  .when = {ZK_WHEN_ZXID, zxid},
+						  .path = path,
+						  .parts = ZK_PAST_DATA};
+
+	for (size_t next = 1;
+	     lacks_moment(past_ask(shell, &question, answer)) && members_get(shell, next); next++) {
+		answer_release(&answer->wire);
+		shell->session = members_get(shell, next);
+	}
+	shell->session = members_get(shell, 0);
+}
+
+static bool is_empty(const struct zk_past_answer *answer)
+{
+	return answer->status == ZK_PAST_NONODE ||
+	       (answer->status == ZK_PAST_OK && answer->znode.stat.data_length == 0 &&
+		answer->znode.stat.num_children == 0);
+}
+
+enum movement { NOT_MOVED, MOVED, PERHAPS_MOVED };
+
+/* An application's multi can have the form of a rename, so the values decide if they are known. */
+static enum movement judge(const struct stay *source, const struct zk_past_answer *from,
+			   const struct zk_past_answer *to)
+{
+	if (is_empty(from) || is_empty(to))
+		return NOT_MOVED;
+	if (from->status == ZK_PAST_OK && to->status == ZK_PAST_OK)
+		return bytes_equal(from->znode.data, to->znode.data) ? MOVED : NOT_MOVED;
+	if (from->status == ZK_PAST_ERASED && to->status == ZK_PAST_ERASED)
+		return MOVED;
+	return source->has_witness || source->is_of_tree ? MOVED : PERHAPS_MOVED;
+}
+
+/* A rename onto .data of a directory concerns none of its children. */
+static bool is_onto_directory(const struct stay *source, const struct zk_past_answer *to)
+{
+	return !source->has_witness && !source->is_of_tree && to->status == ZK_PAST_OK &&
+	       to->znode.stat.num_children > 0;
+}
+
+/* Follow the rename that ended source to other, which is its target or the source itself. */
+static void follow(struct erase *erase, struct stay *source, struct stay *other)
+{
+	struct past_answer from, to;
+	enum movement movement;
+
+	if (is_named(erase, other))
+		return;
+	read_znode(erase->shell, source->path, source->zxid - 1, &from);
+	read_znode(erase->shell, source->target->path, source->zxid, &to);
+	movement = judge(source, &from.past, &to.past);
+	if (movement == PERHAPS_MOVED)
+		(void)warn(erase->shell, other->path,
+			   "may be another name, but the values can no longer be compared. "
+			   "If it had the secret, erase it too");
+	if (movement == MOVED) {
+		source->needs_erase = from.past.status != ZK_PAST_ERASED;
+		if (other == source) {
+			other->secret_zxid = FIRST_ZXID;
+		} else if (!other->secret_zxid) {
+			other->secret_zxid = source->zxid;
+			other->needs_erase = true;
+			other->is_spared = source->is_spared || is_onto_directory(source, &to.past);
+		}
+	}
+	answer_release(&to.wire);
+	answer_release(&from.wire);
+}
+
+static bool has_secret(const struct erase *erase, const struct stay *stay, zxid_t zxid)
+{
+	return is_named(erase, stay) || (stay->secret_zxid && stay->secret_zxid < zxid);
+}
+
+static void follow_renames(struct erase *erase)
+{
+	struct list *stays = &erase->renames.stays;
+
+	for (struct list *at = stays->prev; at != stays; at = at->prev) {
+		struct stay *source = list_item(at, struct stay, link);
+
+		if (source->target && has_secret(erase, source, source->zxid))
+			follow(erase, source, source->target);
+	}
+	list_for_each (stays, at) {
+		struct stay *source = list_item(at, struct stay, link);
+
+		if (source->target && has_secret(erase, source->target, source->zxid))
+			follow(erase, source, source);
+	}
+}
+
+static bool has_ancestor(const struct map *paths, struct bytes path)
+{
+	while (bytes_size(path) > 1) {
+		path = zk_path_parent(path);
+		if (map_find(paths, path))
+			return true;
+	}
+	return false;
+}
+
+static int choose_others(struct erase *erase)
+{
 	int status = SHELL_OK;
 
-	(void)past_ask(shell, &question, &answer); /* other members may have a history */
-	if (answer.wire.code != ZK_OK)
-		status = past_fail(shell, &answer, NULL);
-	answer_release(&answer.wire);
+	list_for_each (&erase->renames.stays, at) {
+		struct stay *stay = list_item(at, struct stay, link);
+
+		if (!stay->needs_erase || is_named(erase, stay) ||
+		    map_find(&erase->others, stay->path))
+			continue;
+		if (stay->is_spared)
+			status = warn(erase->shell, stay->path,
+				      "got the value by a rename, and is not erased: its children "
+				      "would lose their history. To accept that, erase it");
+		else
+			map_insert(&erase->others, &stay->by_path, stay->path);
+	}
+	map_for_each (&erase->others, at)
+		if (has_ancestor(&erase->others, map_entry_key(at)))
+			map_remove(&erase->others, at);
+	return status;
+}
+
+static bool are_siblings(struct bytes a, struct bytes b)
+{
+	return bytes_size(a) > 1 && bytes_size(b) > 1 &&
+	       bytes_equal(zk_path_parent(a), zk_path_parent(b));
+}
+
+/* ---- erasing ---- */
+
+static int erase_path(struct shell *shell, struct bytes path, bool is_public, bool is_other)
+{
+	char *name;
+
+	if (erase_record(shell, path, is_public) != SHELL_OK)
+		return warn(shell, path, "may not be erased yet. Repeat the command");
+	name = name_of(shell, path);
+	buf_printf(&shell->out,
+		   is_other ? "Followed a rename, and erased the history of %s\n"
+			    : "Erased the history of %s and of everything below it\n",
+		   name);
+	shell_print(shell);
+	free(name);
+	if (command_exists(shell, path))
+		(void)warn(shell, path,
+			   "still exists. If its present value is the secret, replace or delete "
+			   "it, and then erase again");
+	return SHELL_OK;
+}
+
+/* Reads of the past come first, because they are slow while the servers overwrite their files. */
+static int erase_paths(struct erase *erase)
+{
+	struct shell *shell = erase->shell;
+	bool is_unknown = !command_exists(shell, erase->path) && past_lacks(shell, erase->path);
+	bool is_public = erase_is_name_public(shell, erase->path);
+	const struct stay *last = NULL;
+
+	map_for_each (&erase->others, at) {
+		struct stay *stay = map_item(at, struct stay, by_path);
+
+		stay->is_public = last && are_siblings(last->path, stay->path)
+					  ? last->is_public
+					  : erase_is_name_public(shell, stay->path);
+		last = stay;
+	}
+	if (erase_path(shell, erase->path, is_public, false) != SHELL_OK)
+		return SHELL_FAILED;
+	if (is_unknown)
+		(void)warn(shell, erase->path,
+			   "does not exist, and this server's history has no change of it. "
+			   "Check the path");
+	map_for_each (&erase->others, at) {
+		const struct stay *stay = map_item(at, struct stay, by_path);
+
+		if (erase_path(shell, stay->path, stay->is_public, true) != SHELL_OK)
+			return SHELL_FAILED;
+	}
+	return SHELL_OK;
+}
+
+/* The search comes first, because it compares values. If it fails, what is known is erased. */
+static int erase_all(struct shell *shell, struct bytes path)
+{
+	struct erase erase = {.shell = shell, .path = path};
+	int status = renames_read(shell, &erase.renames);
+
+	map_init(&erase.others);
+	follow_renames(&erase);
+	if (choose_others(&erase) != SHELL_OK)
+		status = SHELL_FAILED;
+	if (erase_paths(&erase) != SHELL_OK)
+		status = SHELL_FAILED;
+	if (erase.renames.is_incomplete)
+		(void)shell_fail(shell, "The history that was searched for renames is incomplete, "
+					"so the values may remain under other names");
+	map_release(&erase.others);
+	renames_release(&erase.renames);
 	return status;
 }
 
 int command_erase(struct shell *shell, const struct arguments *arguments)
 {
-	const char *path = arguments->operands[0];
-	char *whole = shell_path(shell, path);
-	int status = whole ? check_server(shell) : SHELL_FAILED;
+	char *whole = shell_path(shell, arguments->operands[0]);
+	int status;
 
+	if (!whole)
+		return SHELL_FAILED;
+	status = erase_begin(shell);
 	if (status == SHELL_OK)
-		status = record_erase(shell, bytes_of_text(whole));
-	if (status == SHELL_OK) {
-		buf_printf(&shell->out, "Erased the history of %s and of everything below it\n",
-			   path);
-		shell_print(shell);
-		if (command_exists(shell, bytes_of_text(whole)))
-			(void)shell_fail(shell,
-					 "%s still exists. If its present value is the secret, "
-					 "replace or delete it, and then erase again",
-					 path);
-		else if (past_lacks(shell, bytes_of_text(whole)))
-			(void)shell_fail(
-				shell,
-				"%s does not exist, and this server's history has no change "
-				"of it. Check the path",
-				path);
-	}
+		status = erase_all(shell, bytes_of_text(whole));
+	erase_end(shell);
 	free(whole);
 	return status;
 }

@@ -19,6 +19,8 @@ src_cli_libcli_a_SOURCES = \
 	%D%/completion.c %D%/completion.h \
 	%D%/editor.h \
 	%D%/diff.c %D%/diff.h \
+	%D%/erase_record.c %D%/erase_record.h \
+	%D%/erase_renames.c %D%/erase_renames.h \
 	%D%/history_file.c %D%/history_file.h \
 	%D%/input.c %D%/input.h \
 	%D%/members.c %D%/members.h \

@@ -1,0 +1,18 @@
+#ifndef CLI_ERASE_RECORD_H
+#define CLI_ERASE_RECORD_H
+
+#include "src/cli/shell.h"
+
+/* The znodes by which the servers learn of an erase (src/zk/past.h, src/zk/erase.h). */
+
+/* Check that the server can erase, and that the user may. A status; erase_end follows any. */
+int erase_begin(struct shell *shell);
+void erase_end(struct shell *shell);
+
+/* Whether everybody could learn this whole path by listing its ancestors, now or in the past. */
+bool erase_is_name_public(struct shell *shell, struct bytes path);
+
+/* Erase a whole path. A status. */
+int erase_record(struct shell *shell, struct bytes path, bool is_public);
+
+#endif

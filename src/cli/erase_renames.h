@@ -1,0 +1,44 @@
+#ifndef CLI_ERASE_RENAMES_H
+#define CLI_ERASE_RENAMES_H
+
+#include "src/base/map.h"
+#include "src/cli/shell.h"
+
+/*
+ * All renames in the history. ZooKeeper has no rename, so they are recognized by the form of their
+ * transactions (fs/names/rename.c, rename_tree.c). The rename of a directory moves each znode in
+ * it.
+ */
+enum { RENAMES_STAY_COUNT_MAX = 2000000 };
+
+/* A path from its creation to its deletion. A rename onto it, as by sed -i, does not end that. */
+struct stay {
+	struct list link;
+	struct map_entry by_path; /* The caller may use it. */
+	struct bytes path;
+
+	/* The rename that ended it. target is NULL if there is none. */
+	struct stay *target;
+	zxid_t zxid;
+	bool has_witness; /* src/zk/witness.h */
+	bool is_of_tree;  /* It moved several znodes. */
+
+	/* These are the caller's, and begin as zero. */
+	zxid_t secret_zxid; /* The path may have had the secret from then on. */
+	bool needs_erase;
+	bool is_spared;
+	bool is_public;
+	char bytes[];
+};
+
+struct renames {
+	struct list stays; /* those that a rename touched; the newest rename comes first */
+	size_t count;
+	bool is_incomplete;
+};
+
+/* A status. The result has what was found, and must be released, also after a failure. */
+int renames_read(struct shell *shell, struct renames *renames);
+void renames_release(struct renames *renames);
+
+#endif
