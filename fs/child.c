@@ -77,24 +77,29 @@ void child_port_release(struct child_port *port)
 
 /* ---- the command ---- */
 
+/* Frees the flag. */
+static void prepend_flag(char *flag)
+{
+	const char *flags = getenv("SERVER_JVMFLAGS");
+	char *all = mem_printf("%s %s", flag, flags ? flags : "");
+
+	(void)setenv("SERVER_JVMFLAGS", all, 1); /* fails without memory */
+	free(all);
+	free(flag);
+}
+
 /*
  * Give the server the limit of the mount, unless its own configuration has one.
  * SERVER_JVMFLAGS is for servers with a zoo.cfg, not for an embedded replica.
  */
 void child_prepare(const struct fs_options *options)
 {
-	const char *flags = getenv("SERVER_JVMFLAGS");
-	char *all;
-
-	if (options->source_kind == FS_SOURCE_EMBEDDED) {
+	if (options->source_kind == FS_SOURCE_EMBEDDED)
 		(void)unsetenv("SERVER_JVMFLAGS"); /* fails for a bad name only */
-		flags = NULL;
-	}
-	if (options->jute_maxbuffer == ZK_JUTE_MAXBUFFER_DEFAULT)
-		return;
-	all = mem_printf("-Djute.maxbuffer=%zu %s", options->jute_maxbuffer, flags ? flags : "");
-	(void)setenv("SERVER_JVMFLAGS", all, 1); /* fails without memory */
-	free(all);
+	if (options->jute_maxbuffer != ZK_JUTE_MAXBUFFER_DEFAULT)
+		prepend_flag(mem_printf("-Djute.maxbuffer=%zu", options->jute_maxbuffer));
+	if (options->history_retain)
+		prepend_flag(mem_printf("-Dzookeeper.history.retain=%s", options->history_retain));
 }
 
 struct command {

@@ -84,6 +84,8 @@ static const char usage[] =
 	"  principal=NAME         the servers' principal (default zookeeper/HOST)\n"
 	"\n"
 	"Other mount options:\n"
+	"  history.retain=TIME    how long a private server keeps old values, e.g. 2h\n"
+	"                         (default 1d; 0 turns history off)\n"
 	"  loglevel=LEVEL         error, warn, info (default) or debug\n"
 	"  debug                  the same as loglevel=debug: trace each request\n"
 	"  auto_unmount           unmount when zkfs is killed\n"
@@ -105,6 +107,14 @@ static const char *const ignored_options[] = {
 static const char *const ignored_prefixes[] = {
 	"x-", "X-", "comment=", "user=", "user_id=", "group_id=",
 };
+
+static bool is_listed(const char *const *names, size_t count, const char *name)
+{
+	for (size_t i = 0; i < count; i++)
+		if (strcmp(names[i], name) == 0)
+			return true;
+	return false;
+}
 
 static bool parse_number(const char *text, int base, unsigned long max, unsigned long *ret_number)
 {
@@ -251,6 +261,21 @@ static bool set_jute_maxbuffer(struct fs_options *options, const char *value)
 	return true;
 }
 
+/* The form is that of zoo.cfg. */
+static bool set_history_retain(struct fs_options *options, const char *value)
+{
+	static const char *const units[] = {"ms", "s", "m", "h", "d"};
+	size_t digit_count = value ? strspn(value, "0123456789") : 0;
+
+	if (digit_count == 0 ||
+	    (strcmp(value, "0") != 0 &&
+	     !is_listed(units, sizeof(units) / sizeof(*units), value + digit_count)))
+		return false;
+	free(options->history_retain);
+	options->history_retain = mem_strdup(value);
+	return true;
+}
+
 static bool set_watch(struct fs_options *options, const char *value)
 {
 	static const char *const names[] = {"auto", "tree", "nodes"};
@@ -361,6 +386,8 @@ static const struct mount_option {
 	{"fmode", "fmode=OCTAL, e.g. fmode=0644", set_file_mode},
 	{"dmode", "dmode=OCTAL, e.g. dmode=0755", set_dir_mode},
 	{"jute.maxbuffer", "jute.maxbuffer=BYTES, 1024 or more", set_jute_maxbuffer},
+	{"history.retain", "history.retain=0, or a number with ms, s, m, h or d",
+	 set_history_retain},
 	{"watch", "watch=auto, watch=tree or watch=nodes", set_watch},
 	{"loglevel", "loglevel=error, warn, info or debug", set_log_level},
 	{"debug", "debug, without a value", set_debug},
@@ -407,14 +434,6 @@ static const struct flag_option {
 	{"tls", offsetof(struct fs_options, tls), true},
 	{"sasl", offsetof(struct fs_options, sasl), true},
 };
-
-static bool is_listed(const char *const *names, size_t count, const char *name)
-{
-	for (size_t i = 0; i < count; i++)
-		if (strcmp(names[i], name) == 0)
-			return true;
-	return false;
-}
 
 static bool is_ignored(const char *option)
 {
@@ -633,6 +652,15 @@ static int check_sasl(const struct fs_options *options, struct error *ret_error)
 	return FS_EXIT_OK;
 }
 
+static int check_history(const struct fs_options *options, struct error *ret_error)
+{
+	if (options->history_retain && options->source_kind != FS_SOURCE_EMBEDDED)
+		return error_set(ret_error, FS_EXIT_USAGE,
+				 "option 'history.retain' is for an embedded server; for other "
+				 "servers, set it in zoo.cfg");
+	return FS_EXIT_OK;
+}
+
 static int take_operands(struct fs_options *options, int count, char **operands,
 			 struct error *ret_error)
 {
@@ -654,6 +682,8 @@ static int take_operands(struct fs_options *options, int count, char **operands,
 		status = check_tls(options, ret_error);
 	if (!status)
 		status = check_sasl(options, ret_error);
+	if (!status)
+		status = check_history(options, ret_error);
 	return status ? status : resolve_dir(options, operands[1], ret_error);
 }
 
@@ -726,6 +756,7 @@ void fs_options_release(struct fs_options *options)
 	free(options->key);
 	free(options->jaas);
 	free(options->principal);
+	free(options->history_retain);
 	free(options->fsname);
 	*options = (struct fs_options){0};
 }
