@@ -101,6 +101,35 @@ test_expect_success 'Erase a secret' '
 	test_fails_with erased super_cli get "/zookeeper/at/$moment/app/password"
 '
 
+test_expect_success 'Purge the disks of an ensemble' '
+	grep -rl hunter2 1/data &&
+	for member in 1 2 3
+	do
+		on $member "zkServer.sh restart" && wait_for_modes 1 2 3 || return 1
+	done &&
+	for host in 1 2 3
+	do
+		on $host "$(example "Purge the disks" | cut -d" " -f2- | localize)" &&
+		all_serve monday 1 2 3 || return 1
+	done &&
+	! grep -rl hunter2 1/data 2/data 3/data
+'
+
+test_expect_success FUSE 'Purge the disk of an embedded server' '
+	host=embedded && mkdir $host &&
+	mount_zkfs mnt "" $host/data/ &&
+	echo hunter2 >mnt/password && echo monday >mnt/value &&
+	wait_for 30 "grep -l hunter2 $host/data/zkfs-1/tree.*" &&
+	rm mnt/password &&
+	"$builddir/zkcli" -q -server "$(status_of mnt server)" erase /password &&
+	umount_zkfs mnt &&
+	grep -rl hunter2 $host &&
+	run_example "Purge the disks" 2 &&
+	mount_for_now mnt "" $host/data/ &&
+	test_equal monday "$(cat mnt/value)" &&
+	! grep -rl hunter2 $host
+'
+
 test_expect_success 'Back up, and Restore' '
 	follow "Back up" &&
 	zk_at 1 set /value tuesday &&
