@@ -67,6 +67,7 @@ SH_TESTS = \
 	%D%/t2434-revert-counters.sh \
 	%D%/t2436-revert-live.sh \
 	%D%/t2437-log.sh \
+	%D%/t2438-erase.sh \
 	%D%/t2900-kill9.sh \
 	%D%/t3000-mount.sh \
 	%D%/t3010-host-list.sh \
@@ -181,6 +182,7 @@ SH_TESTS = \
 	%D%/t4635-history-gaps.sh \
 	%D%/t4636-revert-mixed.sh \
 	%D%/t4637-past-members.sh \
+	%D%/t4638-erase-mixed.sh \
 	%D%/t4640-catch-up.sh \
 	%D%/t4650-large-listings.sh
 

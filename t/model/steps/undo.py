@@ -1,5 +1,9 @@
 """zkcli revert and erase, and the sequence numbers that a revert must not repeat."""
+import contextlib
+import random
 import re
+
+from kazoo.exceptions import BadArgumentsError, NoNodeError
 
 import judges
 import lockstep
@@ -14,6 +18,8 @@ from znodes import tree_of
 REFUSALS = re.compile("revert the parent|nothing to bring back|history was erased|"
                       "had a stricter mode|gets a wider mode|zxid is too old")
 LEFT_ALONE = re.compile("history was erased|is not removed, because|no longer a directory")
+ERASED_CLAIM = "no erased value can be read by any path"
+SCRATCH, SECRET, BYSTANDER = "/scratch", b"hunter2", b"harmless"
 
 
 def counter_of(stat):
@@ -108,8 +114,72 @@ def revert(world, path, age, *flags):
             settle(world, name, before.get(name, new), new)
 
 
+def move_secret(world, actor, top, chance):
+    """Writes SECRET below top, moves it about, and removes it. Returns each zxid with its path."""
+    def put(path, value):
+        actor.must("write", top + path, "WRONLY|CREAT|TRUNC", chance.choice([0o644, 0o600]), value)
+
+    def note():
+        trail.append((world.znodes.last_zxid(), f"{SCRATCH}/{folder}/{name}"))
+
+    trail, folder, name = [], "d", "f"
+    actor.must("mkdir", top, 0o755)
+    actor.must("mkdir", f"{top}/d", 0o755)
+    put("/d/f", SECRET)
+    put("/d/bystander", BYSTANDER)
+    note()
+    for new in map(str, range(chance.randint(2, 6))):
+        moved = chance.choice(["file", "file", "folder", "copy"])
+        how = chance.choice(["replace", "exchange"]) if world.setup.is_posix else "replace"
+        has_target = how == "exchange" or chance.random() < 0.5
+        if moved == "copy":
+            expect(actor.must("run", "sed", "-i", "s/^/x/", f"{top}/{folder}/{name}") == 0,
+                   "sed succeeds", name)
+        elif moved == "file":
+            if has_target:
+                put(f"/{folder}/{new}", b"other")
+            actor.must("rename", f"{top}/{folder}/{name}", f"{top}/{folder}/{new}", how)
+            name = new
+        else:
+            if has_target:
+                actor.must("mkdir", f"{top}/{new}", 0o755)
+            actor.must("rename", f"{top}/{folder}", f"{top}/{new}", how)
+            folder = new
+        note()
+    expect(actor.must("run", "rm", "-r", top) == 0, "rm succeeds", top)
+    return trail
+
+
+def old_value(world, zxid, path):
+    with contextlib.suppress(BadArgumentsError, NoNodeError):
+        return world.znodes.zk.get(f"/zookeeper/at/{zxid:#x}{world.znodes.full(path)}")[0]
+    return None
+
+
+def erase_and_judge(world, path, places):
+    zkcli(world, "erase", world.znodes.full(path), login=SUPER_LOGIN)
+    world.znodes.zk.sync("/")
+    expect_none([place for place in places if old_value(world, *place)], ERASED_CLAIM)
+
+
+def erase_secret(world, mount, chance):
+    world.catch_up(mount)
+    with world.foreign_change():
+        trail = move_secret(world, mount.inspector, mount.prefix + SCRATCH, chance)
+    erase_and_judge(world, chance.choice(trail)[1], trail)
+    log = zkcli(world, "log", "-R", "-p", world.znodes.full(SCRATCH)).stdout
+    expect(SECRET.decode() not in log, ERASED_CLAIM, log)
+    expect(old_value(world, trail[0][0], f"{SCRATCH}/d/bystander") == BYSTANDER,
+           "an erase keeps the history of other files", log)
+
+
 @step(0.3, lambda pick: [pick.path()])
 def erase(world, path):
-    require(not world.servers.kind.is_apache and not world.servers.kind.is_embedded)
-    zkcli(world, "erase", world.znodes.full(path), login=SUPER_LOGIN)
+    """Other steps copy and repeat values, so only a new secret can be sought under all paths."""
+    require(not world.servers.kind.is_apache)
+    erase_and_judge(world, path, [(zxid, name) for zxid, tree in world.moments
+                                  for name in within(tree, path)])
+    for mount in world.mounts:
+        if world.tree and not mount.outage:
+            erase_secret(world, mount, random.Random(f"{world.setup.seed} {mount.number} {path}"))
     judges.check_server(world)
