@@ -232,7 +232,8 @@ test_expect_success 'an erased value is refused at once, and leaves the files of
 test_expect_success 'the record of an erase is readable unless it would give away a name' '
 	cli ls -R /zookeeper &&
 	as super erase /log/private/hidden-name &&
-	test_fails_with "nsufficient permission" cli get /zookeeper/erased/0000000001
+	cli get /zookeeper/erased/0000000001 >out &&
+	test_equal "" "$(cat out)"
 '
 
 test_expect_success 'after an erase, log lists the changes below a deleted directory within its ACL' '

@@ -95,7 +95,7 @@ static void ask_past(struct driver *driver, struct client_socket *client, struct
 	if (client->clogged) {
 		client->past_batch = blob_new(batch);
 		list_append(&driver->ports->clients.deferred, &client->deferred);
-	} else if (!driver_ask_past(driver, &action)) {
+	} else if (!driver_ask_past(driver, &action, client->conn)) {
 		close_client(driver, client, "its request cannot be answered");
 	}
 }

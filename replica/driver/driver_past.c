@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "replica/driver/driver_ports.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/zk/erase.h"
@@ -111,24 +110,22 @@ static int32_t resolve_parts_of(struct bytes batch)
 }
 
 /* These two users can change the data directory anyway. */
-static bool is_owner(struct driver *driver, connection_id_t connection)
+static bool is_owner(const struct conn *conn)
 {
-	struct client_socket *client = clients_find(&driver->ports->clients, connection);
 	uid_t user;
 
-	return client && client->conn && conn_peer_user(client->conn, &user) == 0 &&
-	       (user == 0 || user == geteuid());
+	return conn && conn_peer_user(conn, &user) == 0 && (user == 0 || user == geteuid());
 }
 
-static void let_owner_erase(struct driver *driver, const struct server_action *action)
+static void let_owner_erase(struct driver *driver, const struct server_action *action,
+			    const struct conn *conn)
 {
 	int32_t parts = driver->config->mount.is_embedded ? resolve_parts_of(action->bytes) : 0;
 	struct server *server = replica_server(driver->replica);
 
 	if (server && (parts == ZK_ERASE_BEGIN || parts == ZK_ERASE_END))
 		server_connection_set_super(server, action->connection,
-					    parts == ZK_ERASE_BEGIN &&
-						    is_owner(driver, action->connection));
+					    parts == ZK_ERASE_BEGIN && is_owner(conn));
 }
 
 /* ---- jobs ---- */
@@ -197,12 +194,13 @@ static void answer_client(struct past_job *job)
 	driver_free_past_job(job);
 }
 
-bool driver_ask_past(struct driver *driver, const struct server_action *action)
+bool driver_ask_past(struct driver *driver, const struct server_action *action,
+		     const struct conn *conn)
 {
 	struct auth_ids ids = replica_client_ids(driver->replica, action->connection);
 	struct past_job *job = driver_new_past_job(driver, &ids);
 
-	let_owner_erase(driver, action);
+	let_owner_erase(driver, action, conn);
 	buf_append(&job->requests, action->bytes.data, bytes_size(action->bytes));
 	job->asker.connection = action->connection;
 	job->done = answer_client;

@@ -3,6 +3,7 @@
 
 #include "replica/driver/driver_impl.h"
 #include "replica/driver/past_pool.h"
+#include "src/io/conn.h"
 
 /* Requests about the past go to other threads, and erases go from the tree to the history. */
 struct driver_past {
@@ -20,7 +21,8 @@ void driver_free_past_job(struct past_job *job);
 bool driver_submit_past_job(struct driver *driver, struct past_job *job);
 
 /* SERVER_PAST. False as above: the connection can't be answered. */
-bool driver_ask_past(struct driver *driver, const struct server_action *action);
+bool driver_ask_past(struct driver *driver, const struct server_action *action,
+		     const struct conn *conn);
 /* The connection has ended. Its job is dropped, or clients that hang up could queue any number. */
 void driver_forget_past(struct driver *driver, connection_id_t connection);
 

@@ -29,7 +29,7 @@ struct past_job {
 	bool is_cut_off;     /* The server has no leader, so others may have later changes. */
 	zxid_t tree_zxid;    /* of the last transaction that was applied */
 	zxid_t applied_zxid; /* The same, or the start of an epoch that has no transaction yet. */
-	struct blob *erases; /* a long zxid and a ustring path for each; or NULL */
+	struct blob *erases; /* the table that past_access.c describes, or NULL */
 
 	/* It is called on the loop, also if the job was cancelled: then there are no replies. */
 	void (*done)(struct past_job *job);
