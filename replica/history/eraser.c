@@ -31,11 +31,13 @@ void history_eraser_init(struct history_eraser *eraser)
 {
 	*eraser = (struct history_eraser){0};
 	list_init(&eraser->erases);
+	map_init(&eraser->by_path);
 	history_records_init(&eraser->records);
 }
 
 void history_eraser_release(struct history_eraser *eraser)
 {
+	map_release(&eraser->by_path);
 	history_erases_free(&eraser->erases);
 	history_records_release(&eraser->records);
 }
@@ -54,6 +56,24 @@ bool history_erase_is_pending(const struct history_erase *erase,
 	return false;
 }
 
+static struct history_erase *find(const struct history_eraser *eraser, struct bytes path)
+{
+	struct map_entry *entry = map_find(&eraser->by_path, path);
+
+	return entry ? map_item(entry, struct history_erase, by_path) : NULL;
+}
+
+static void add(struct history_eraser *eraser, struct history_erase *erase)
+{
+	struct history_erase *same = find(eraser, erase->path);
+
+	list_append(&eraser->erases, &erase->link);
+	if (!same)
+		map_insert(&eraser->by_path, &erase->by_path, erase->path);
+	else if (erase->zxid > same->zxid)
+		same->zxid = erase->zxid;
+}
+
 void history_eraser_add(struct history_eraser *eraser, struct list *erases,
 			const struct history_archive *archive)
 {
@@ -67,7 +87,7 @@ void history_eraser_add(struct history_eraser *eraser, struct list *erases,
 		}
 		if (list_is_empty(&eraser->erases) || erase->zxid > eraser->last_zxid)
 			eraser->last_zxid = erase->zxid;
-		list_append(&eraser->erases, at);
+		add(eraser, erase);
 		eraser->file = archive->files[0].number;
 		eraser->extent = 0;
 	}
@@ -80,17 +100,16 @@ static int is_to_be_erased(const struct history_eraser *eraser, const struct his
 
 	if (entry->is_erased || entry->kind == TREE_EDIT_CREATE)
 		return 0;
-	list_for_each (&eraser->erases, at) {
-		const struct history_erase *erase = list_item(at, struct history_erase, link);
+	for (struct bytes path = entry->path;; path = zk_path_parent(path)) {
+		const struct history_erase *erase = find(eraser, path);
 
-		if (!zk_path_is_within(entry->path, erase->path))
-			continue;
-		if (history_entry_read_record(entry, &record) < 0)
+		if (erase && history_entry_read_record(entry, &record) < 0)
 			return -EBADMSG;
-		if (record.place.zxid <= erase->zxid)
+		if (erase && record.place.zxid <= erase->zxid)
 			return 1;
+		if (bytes_size(path) <= 1)
+			return 0;
 	}
-	return 0;
 }
 
 /* Returns the number of values that were overwritten in memory, or -EBADMSG. */

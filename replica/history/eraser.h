@@ -4,6 +4,7 @@
 #include "replica/history/archive.h"
 #include "replica/history/records.h"
 #include "src/base/list.h"
+#include "src/base/map.h"
 
 /*
  * Overwrites values in the files, in place and in small steps. A file's head says up to which zxid
@@ -11,6 +12,7 @@
  */
 struct history_erase {
 	struct list link;
+	struct map_entry by_path;
 	zxid_t zxid;
 	struct bytes path;
 	char bytes[];
@@ -18,6 +20,7 @@ struct history_erase {
 
 struct history_eraser {
 	struct list erases; /* struct history_erase, being worked on */
+	struct map by_path; /* the latest of them for each path */
 	zxid_t last_zxid;   /* the highest of them */
 	uint32_t file;
 	size_t extent;
