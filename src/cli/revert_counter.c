@@ -48,7 +48,7 @@ void revert_complete_counter(struct revert *revert, struct revert_znode *znode)
 	    (revert->is_unbroken && then->lost_counter >= 0))
 		return;
 	for (size_t index = 0; past_ask_next(revert->shell, &index, &question, &answer);) {
-		if (answer.past.status == ZK_PAST_OK && answer.past.znode.lost_counter >= 0) {
+		if (answer.past.status == ZK_PAST_OK) {
 			then->lost_counter = (int32_t)number_max(then->lost_counter,
 								 answer.past.znode.lost_counter);
 			has_second = true;
