@@ -79,9 +79,10 @@ static void add_to_span(struct history_span *span, const struct history_file *fi
 	if (file->set_back_zxid != 0) {
 		span->set_back_zxid = file->set_back_zxid;
 		span->set_back_ms = file->set_back_ms;
-		if (span->first_ms > msec_wall())
-			span->first_ms = number_min(span->first_ms, file->earliest_ms);
 	}
+	/* The history began while the clock was ahead. */
+	if (span->first_ms > msec_wall())
+		span->first_ms = number_min(span->first_ms, file->earliest_ms);
 	for (size_t i = 0; i < file->gap_count; i++)
 		add_gap(span, &file->gaps[i]);
 }
