@@ -97,9 +97,12 @@ static int compare(struct listing *listing, const struct zk_past_change *change)
 		question.when = (struct zk_when){ZK_WHEN_ZXID, change->zxid - 1 + i};
 		past_begin(shell, &question, &sides[i]);
 	}
-	for (int i = 0; i < 2; i++)
-		if (past_wait(shell, &sides[i]) == ZK_PAST_FAILED && status == SHELL_OK)
+	for (int i = 0; i < 2; i++) {
+		question.when.value = change->zxid - 1 + i;
+		if (past_wait_any(shell, &question, &sides[i]) == ZK_PAST_FAILED &&
+		    status == SHELL_OK)
 			status = past_fail(shell, &sides[i], NULL);
+	}
 	if (status == SHELL_OK && listing->has_patches)
 		write_difference(&listing->patch, sides, question.parts);
 	if (question.parts == ZK_PAST_ACL && sides[0].past.status == ZK_PAST_OK &&

@@ -63,6 +63,20 @@ bool past_ask_next(struct shell *shell, size_t *index, const struct zk_past_ques
 	return false;
 }
 
+enum zk_past_status past_wait_any(struct shell *shell, const struct zk_past_question *question,
+				  struct past_answer *answer)
+{
+	struct past_answer other;
+	size_t index = 0;
+
+	if (past_wait(shell, answer) == ZK_PAST_OUT_OF_SPAN &&
+	    past_ask_next(shell, &index, question, &other)) {
+		answer_release(&answer->wire);
+		*answer = other;
+	}
+	return answer->past.status;
+}
+
 static int print_message(struct shell *shell, const struct past_answer *answer, const char *path)
 {
 	struct bytes message = answer->past.message;

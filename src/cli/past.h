@@ -21,6 +21,10 @@ enum zk_past_status past_ask(struct shell *shell, const struct zk_past_question 
 bool past_ask_next(struct shell *shell, size_t *index, const struct zk_past_question *question,
 		   struct past_answer *answer);
 
+/* As past_wait, but another member answers if this one lacks the moment or the value. */
+enum zk_past_status past_wait_any(struct shell *shell, const struct zk_past_question *question,
+				  struct past_answer *answer);
+
 /* Say why the question about the user's path has failed. Returns SHELL_FAILED. */
 int past_fail(struct shell *shell, const struct past_answer *answer, const char *path);
 

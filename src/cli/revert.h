@@ -79,7 +79,8 @@ struct revert {
 	char *command;   /* It repeats this revert after an interruption. */
 	zxid_t then_zxid;
 	zxid_t now_zxid;
-	bool is_unbroken; /* The member has no gap after then_zxid. */
+	bool is_unbroken;      /* The member has no gap after then_zxid. */
+	bool are_gaps_covered; /* Other members are known to have those changes. */
 	bool has_noted_gap;
 	size_t size_max;      /* of all parts of a multi */
 	int32_t parent_perms; /* on the parent of the top, if the top's type differs */

@@ -4,7 +4,7 @@
  * each number takes the create and the delete of a child.
  */
 #include "src/base/number.h"
-#include "src/cli/past.h"
+#include "src/cli/past_log.h"
 #include "src/cli/revert.h"
 #include "src/zk/code.h"
 #include "src/zk/counter.h"
@@ -33,6 +33,24 @@ static int32_t highest_counter(const struct revert_znode *znode)
 				   number_max(counter_of(&znode->then), counter_of(&znode->now)));
 }
 
+static int skip_change(const struct zk_past_change *change, void *data)
+{
+	return SHELL_OK;
+}
+
+/* Members that were down together have the same gap. The walk takes a path that has no changes. */
+static bool are_gaps_covered(struct revert *revert)
+{
+	struct past_log log = {.path = bytes_of_text(ZK_PAST_AT_PATH),
+			       .first_zxid = revert->then_zxid + 1};
+
+	if (!revert->are_gaps_covered)
+		revert->are_gaps_covered =
+			past_log_walk(revert->shell, &log, skip_change, NULL) == SHELL_OK &&
+			!log.has_missed;
+	return revert->are_gaps_covered;
+}
+
 void revert_complete_counter(struct revert *revert, struct revert_znode *znode)
 {
 	const struct zk_past_question question = {.kind = ZK_PAST_ZNODE,
@@ -55,7 +73,8 @@ void revert_complete_counter(struct revert *revert, struct revert_znode *znode)
 		}
 		answer_release(&answer.wire);
 	}
-	if (has_second || then->lost_counter < 0 || revert->has_noted_gap)
+	if (then->lost_counter < 0 || revert->has_noted_gap ||
+	    (has_second && are_gaps_covered(revert)))
 		return;
 	revert->has_noted_gap = true;
 	revert_warn(revert, znode,

@@ -251,28 +251,15 @@ static void begin(struct revert *revert, const struct revert_znode *znode, struc
 		begin_side(revert, znode, revert->now_zxid, &reading->now);
 }
 
-/* A member refuses the value of a znode that was deleted in its gap. */
-static void ask_others(struct revert *revert, const struct revert_znode *znode,
-		       struct past_answer *answer)
-{
-	const struct zk_past_question question = question_of(revert, znode, revert->then_zxid);
-	struct past_answer other;
-	size_t index = 0;
-
-	if (!past_ask_next(revert->shell, &index, &question, &other))
-		return;
-	answer_release(&answer->wire);
-	*answer = other;
-}
-
 static int take_side(struct revert *revert, struct revert_znode *znode, struct revert_side *side,
 		     struct past_answer *answer)
 {
+	const struct zk_past_question question = question_of(
+		revert, znode, side == &znode->then ? revert->then_zxid : revert->now_zxid);
+
 	if (!side->exists || znode->is_left)
 		return SHELL_OK;
-	if (past_wait(revert->shell, answer) == ZK_PAST_OUT_OF_SPAN && side == &znode->then)
-		ask_others(revert, znode, answer);
-	switch (answer->past.status) {
+	switch (past_wait_any(revert->shell, &question, answer)) {
 	case ZK_PAST_OK:
 		side->znode = answer->past.znode;
 		return SHELL_OK;
@@ -288,7 +275,10 @@ static int take_side(struct revert *revert, struct revert_znode *znode, struct r
 		if (znode == revert->znodes)
 			revert_object(revert, znode, "its history was erased");
 		else
-			revert_note(revert, znode, "its history was erased, so it stays as it is");
+			revert_note(revert, znode,
+				    znode->now.exists
+					    ? "its history was erased, so it stays as it is"
+					    : "its history was erased, so it is not brought back");
 		break;
 	default:
 		return past_fail(revert->shell, answer, NULL);
