@@ -14,10 +14,10 @@ longest = t/sim/store/test-store-crash $(call scripts, \
 # Plain scripts/test runs these: at least one script for each part of the product.
 basic_scripts = $(call scripts, \
 	t0000 t0001 t0002 t0003 t0005 t0010 t2000 t2001 t2010 t2014 t2018 t2020 t2040 t2046 t2060 t2070 \
-	t2080 t2120 t2190 t2310 t2320 t2400 t2405 t2410 t2420 t2432 t2434 t2436 t2438 t3000 t3010 t3100 t3105 t3110 \
+	t2080 t2120 t2190 t2310 t2320 t2400 t2405 t2410 t2420 t2432 t2434 t2436 t2437 t2438 t3000 t3010 t3100 t3105 t3110 \
 	t3121 t3130 t3140 t3170 t3171 t3174 t3225 t3226 t3230 t3250 t3255 t3310 t3400 t3410 t3430 \
 	t3500 t3601 t3700 t4000 t4060 t4070 t4072 t4074 t4090 t4340 t4370 t4380 t4396 t4502 t4520 \
-	t4530 t4600 t4610)
+	t4530 t4600 t4610 t4635)
 
 # These run in the gcc build only: they are too slow with sanitizers, or test no code of ours.
 unsanitized_scripts = $(call scripts, \

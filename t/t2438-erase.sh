@@ -64,6 +64,31 @@ test_expect_success 'a directory is followed as a whole, and so is what left it'
 	history_lacks SECRET3
 '
 
+# save FILE: as vim does it, with a swap file and a backup.
+save () {
+	cp "a/$1" "a/.$1.swp" && mv "a/$1" "a/$1~" && cat "a/$1~" >"a/$1" && rm "a/$1~" "a/.$1.swp"
+}
+
+for named in first last
+do
+	test_expect_success "the saves of an editor are followed from the $named name" '
+		echo SECRET >a/first && mv a/first a/between &&
+		save between && sed -i s/^/x/ a/between && sed -i.bak s/^/x/ a/between && save between &&
+		mv a/between a/last && rm a/last a/between.bak &&
+		as super erase -n /$named >out &&
+		test_grep "^Would erase the history of /.between.swp " out &&
+		history_has SECRET &&
+		erase /$named &&
+		history_lacks SECRET
+	'
+done
+
+test_expect_success 'a file that was emptied before its rename is erased or named' '
+	echo earlier >a/full && : >a/full && mv a/full a/emptied &&
+	erase /emptied &&
+	grep ^/full others err
+'
+
 test_expect_success 'an exchange is followed' - <<\EOT
 	mkdir a/x a/y && echo SECRET4 >a/x/f && echo SECRET5 >a/y/g &&
 	"$PYTHON" -c 'import ctypes; exit(ctypes.CDLL(None).renameat2(-100, b"a/x", -100, b"a/y", 2))' &&
@@ -131,6 +156,14 @@ test_expect_success 'an erase of the root covers every path' '
 	at=/zookeeper/at/$(now) &&
 	erase / && others_are &&
 	test_fails_with "was erased" cli get "$at/dir/f"
+'
+
+test_expect_success 'a name stays private if its directory was opened only later' '
+	lines "create /opened x auth::cdrwa" "create /opened/HIDDEN" "delete /opened/HIDDEN" \
+		"setAcl /opened world:anyone:cdrwa" | as alice &&
+	erase /opened/HIDDEN &&
+	history_has "^+/opened/HIDDEN" &&
+	cli log -R -p /zookeeper/erased >all && ! grep HIDDEN all
 '
 
 test_expect_success 'erase says that it had no history to search' '

@@ -15,7 +15,7 @@ localize () {
 	sed "s,/backup/,$PWD/backup/,; s,/etc/zkfs,$PWD/$host,; s,/var/lib/zkfs,$PWD/$host/data,g
 		s|zk1,zk2,zk3|$(address_of 1 2 3 | paste -sd,)|
 		s,-server zk1[:0-9]*,-server $(address_of 1),; s,server.4=zk4[^']*,$(line_of 4),
-		s,10m,${moment-},"
+		s,/srv/embedded,$PWD/embedded/data,; s,10m,${moment-},"
 }
 
 # all_serve VALUE N...: they are one ensemble, and have that value.
@@ -127,6 +127,7 @@ test_expect_success FUSE 'Purge the disk of an embedded server' '
 	run_example "Purge the disks" 2 &&
 	mount_for_now mnt "" $host/data/ &&
 	test_equal monday "$(cat mnt/value)" &&
+	rm -r $host/data/before-restore-* &&
 	! grep -rl hunter2 $host
 '
 

@@ -81,7 +81,8 @@ test_expect_success 'a backup of a recent time needs a member that cannot have m
 
 test_expect_success 'an erase in the gap reaches the value from before it' '
 	cli delete /key &&
-	as super erase /key &&
+	test_fails_with incomplete as super erase -n /key &&
+	on 1 2 3 && as super erase /key && on 1 &&
 	come_back 4 &&
 	wait_for 30 "grep \"are complete in the history files\" 4/log" &&
 	! grep -l hunter2 4/data/zkfs-1/history.*
@@ -125,6 +126,12 @@ test_expect_success 'log fails if a gap or the future hides a part of what was a
 	on 4 &&
 	test_fails_with "No server that was asked" as super log -n 1 /private &&
 	test_fails_with "has not reached that zxid" cli log --since 0xfffffffffff /private
+'
+
+test_expect_success 'two members with the same gap do not vouch for each other' '
+	other=$(a_follower) &&
+	leave 4 && leave "$other" && come_back "$other" && come_back 4 &&
+	on 4 "$other" && test_fails_with "may repeat" cli revert -n /jobs "$moment"
 '
 
 test_expect_success APACHE 'the snapshot of an Apache leader leaves a gap too' '

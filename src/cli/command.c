@@ -27,6 +27,7 @@ static const struct option options_digest[] = {{.name = "a", .has_value = true},
 static const struct option options_get[] = {
 	{.name = "s"}, {.name = "w"}, {.name = "b"}, {.name = "x"}, {0}};
 static const struct option options_get_acl[] = {{.name = "s"}, {0}};
+static const struct option options_erase[] = {{.name = "n"}, {0}};
 static const struct option options_log[] = {{.name = "R"},
 					    {.name = "p"},
 					    {.name = "n", .has_value = true},
@@ -114,7 +115,8 @@ const struct command commands[] = {
 	 .is_offline = true,
 	 .is_extension = true},
 	{.name = "erase",
-	 .usage = "path",
+	 .usage = "[-n] path",
+	 .options = options_erase,
 	 .operands_min = 1,
 	 .operands_max = 1,
 	 .run = command_erase,

@@ -17,6 +17,7 @@ enum { FIRST_ZXID = 1 };
 struct erase {
 	struct shell *shell;
 	struct bytes path; /* whole */
+	bool is_dry_run;
 	struct renames renames;
 	struct map others; /* struct stay: the other paths to erase */
 };
@@ -83,6 +84,10 @@ enum movement { NOT_MOVED, MOVED, PERHAPS_MOVED };
 static enum movement judge(const struct stay *source, const struct zk_past_answer *from,
 			   const struct zk_past_answer *to)
 {
+	/* A file that was emptied before its rename has older values. */
+	if (is_empty(from) && is_empty(to) && to->status == ZK_PAST_OK &&
+	    from->znode.stat.version > 0)
+		return source->has_witness || source->is_of_tree ? MOVED : PERHAPS_MOVED;
 	if (is_empty(from) || is_empty(to))
 		return NOT_MOVED;
 	if (from->status == ZK_PAST_OK && to->status == ZK_PAST_OK)
@@ -105,6 +110,7 @@ static void follow(struct erase *erase, struct stay *source, struct stay *other)
 	struct past_answer from, to;
 	enum movement movement;
 
+	source->is_followed = true;
 	if (is_named(erase, other))
 		return;
 	read_znode(erase->shell, source->path, source->zxid - 1, &from);
@@ -133,22 +139,40 @@ static bool has_secret(const struct erase *erase, const struct stay *stay, zxid_
 	return is_named(erase, stay) || (stay->secret_zxid && stay->secret_zxid < zxid);
 }
 
-static void follow_renames(struct erase *erase)
+static void follow_forward(struct erase *erase)
 {
 	struct list *stays = &erase->renames.stays;
 
 	for (struct list *at = stays->prev; at != stays; at = at->prev) {
 		struct stay *source = list_item(at, struct stay, link);
 
-		if (source->target && has_secret(erase, source, source->zxid))
+		if (!source->target || !has_secret(erase, source, source->zxid))
+			continue;
+		if (!source->is_followed)
 			follow(erase, source, source->target);
+		if (source->successor && !source->successor->secret_zxid)
+			source->successor->secret_zxid = source->zxid;
 	}
-	list_for_each (stays, at) {
+}
+
+static void follow_backward(struct erase *erase)
+{
+	list_for_each (&erase->renames.stays, at) {
 		struct stay *source = list_item(at, struct stay, link);
 
+		if (source->successor && has_secret(erase, source->successor, source->zxid))
+			source->secret_zxid = FIRST_ZXID;
 		if (source->target && has_secret(erase, source->target, source->zxid))
 			follow(erase, source, source);
 	}
+}
+
+/* The last pass reaches the backups that were made under earlier names. */
+static void follow_renames(struct erase *erase)
+{
+	follow_forward(erase);
+	follow_backward(erase);
+	follow_forward(erase);
 }
 
 static bool has_ancestor(const struct map *paths, struct bytes path)
@@ -159,6 +183,35 @@ static bool has_ancestor(const struct map *paths, struct bytes path)
 			return true;
 	}
 	return false;
+}
+
+/* vim adds no second dot to a name that begins with one. */
+static bool is_swap_of_erased(const struct erase *erase, struct bytes path)
+{
+	const struct bytes name = renames_swapped_name(path);
+	bool is_erased = false;
+
+	for (int dot_count = 0; dot_count < 2; dot_count++) {
+		char *file = mem_printf("%.*s%.*s%.*s", path.size - zk_path_name(path).size,
+					(const char *)path.data, dot_count, ".", name.size,
+					(const char *)name.data);
+
+		is_erased |= bytes_equal_text(erase->path, file) ||
+			     map_find(&erase->others, bytes_of_text(file));
+		free(file);
+	}
+	return is_erased;
+}
+
+static void add_swap_files(struct erase *erase)
+{
+	list_for_each (&erase->renames.stays, at) {
+		struct stay *stay = list_item(at, struct stay, link);
+
+		if (stay->is_swap_file && !is_named(erase, stay) &&
+		    !map_find(&erase->others, stay->path) && is_swap_of_erased(erase, stay->path))
+			map_insert(&erase->others, &stay->by_path, stay->path);
+	}
 }
 
 static int choose_others(struct erase *erase)
@@ -178,6 +231,7 @@ static int choose_others(struct erase *erase)
 		else
 			map_insert(&erase->others, &stay->by_path, stay->path);
 	}
+	add_swap_files(erase);
 	map_for_each (&erase->others, at)
 		if (has_ancestor(&erase->others, map_entry_key(at)))
 			map_remove(&erase->others, at);
@@ -192,17 +246,21 @@ static bool are_siblings(struct bytes a, struct bytes b)
 
 /* ---- erasing ---- */
 
-static int erase_path(struct shell *shell, struct bytes path, bool is_public, bool is_other)
+static int erase_path(const struct erase *erase, struct bytes path, bool is_public,
+		      const struct stay *other)
 {
+	struct shell *shell = erase->shell;
 	char *name;
 
-	if (erase_record(shell, path, is_public) != SHELL_OK)
+	if (!erase->is_dry_run && erase_record(shell, path, is_public) != SHELL_OK)
 		return warn(shell, path, "may not be erased yet. Repeat the command");
 	name = name_of(shell, path);
-	buf_printf(&shell->out,
-		   is_other ? "Followed a rename, and erased the history of %s\n"
-			    : "Erased the history of %s and of everything below it\n",
-		   name);
+	if (other && !erase->is_dry_run)
+		buf_printf(&shell->out, "%s, and erased the history of %s\n",
+			   other->is_swap_file ? "Found a swap file" : "Followed a rename", name);
+	else
+		buf_printf(&shell->out, "%s the history of %s and of everything below it\n",
+			   erase->is_dry_run ? "Would erase" : "Erased", name);
 	shell_print(shell);
 	free(name);
 	if (command_exists(shell, path))
@@ -228,7 +286,7 @@ static int erase_paths(struct erase *erase)
 					  : erase_is_name_public(shell, stay->path);
 		last = stay;
 	}
-	if (erase_path(shell, erase->path, is_public, false) != SHELL_OK)
+	if (erase_path(erase, erase->path, is_public, NULL) != SHELL_OK)
 		return SHELL_FAILED;
 	if (is_unknown)
 		(void)warn(shell, erase->path,
@@ -237,25 +295,25 @@ static int erase_paths(struct erase *erase)
 	map_for_each (&erase->others, at) {
 		const struct stay *stay = map_item(at, struct stay, by_path);
 
-		if (erase_path(shell, stay->path, stay->is_public, true) != SHELL_OK)
+		if (erase_path(erase, stay->path, stay->is_public, stay) != SHELL_OK)
 			return SHELL_FAILED;
 	}
 	return SHELL_OK;
 }
 
 /* The search comes first, because it compares values. If it fails, what is known is erased. */
-static int erase_all(struct shell *shell, struct bytes path)
+static int erase_all(struct shell *shell, struct bytes path, bool is_dry_run)
 {
-	struct erase erase = {.shell = shell, .path = path};
+	struct erase erase = {.shell = shell, .path = path, .is_dry_run = is_dry_run};
 	int status = renames_read(shell, &erase.renames);
 
 	map_init(&erase.others);
 	follow_renames(&erase);
 	if (choose_others(&erase) != SHELL_OK)
 		status = SHELL_FAILED;
-	if (erase_paths(&erase) != SHELL_OK)
+	if (erase_paths(&erase) != SHELL_OK || erase.renames.has_hole)
 		status = SHELL_FAILED;
-	if (erase.renames.is_incomplete)
+	if (erase.renames.is_incomplete || erase.renames.has_hole)
 		(void)shell_fail(shell, "The history that was searched for renames is incomplete, "
 					"so the values may remain under other names");
 	map_release(&erase.others);
@@ -272,7 +330,7 @@ int command_erase(struct shell *shell, const struct arguments *arguments)
 		return SHELL_FAILED;
 	status = erase_begin(shell);
 	if (status == SHELL_OK)
-		status = erase_all(shell, bytes_of_text(whole));
+		status = erase_all(shell, bytes_of_text(whole), arguments_have(arguments, "n"));
 	erase_end(shell);
 	free(whole);
 	return status;

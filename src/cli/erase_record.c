@@ -32,7 +32,7 @@ static bool lets_all_list(const struct zk_acls *acls)
 	return command_is_public(acls);
 }
 
-static int judge_deleted(const struct zk_past_change *change, void *data)
+static int judge_earlier_acl(const struct zk_past_change *change, void *data)
 {
 	const struct zk_past_question question = {.kind = ZK_PAST_ZNODE,
 						  .when = {ZK_WHEN_ZXID, change->zxid - 1},
@@ -41,7 +41,7 @@ static int judge_deleted(const struct zk_past_change *change, void *data)
 	struct directory *directory = data;
 	struct past_answer answer;
 
-	if (change->opcode != ZK_OP_DELETE)
+	if (change->opcode != ZK_OP_DELETE && change->opcode != ZK_OP_SET_ACL)
 		return SHELL_OK;
 	directory->is_public = past_ask(directory->shell, &question, &answer) == ZK_PAST_OK &&
 			       lets_all_list(&answer.past.znode.acls);
@@ -49,7 +49,7 @@ static int judge_deleted(const struct zk_past_change *change, void *data)
 	return directory->is_public ? SHELL_OK : PAST_LOG_STOP;
 }
 
-/* Whether this path has or had a znode, and everybody may list each of those. */
+/* Whether this path has or had a znode, and everybody could always list each of those. */
 static bool is_directory_public(struct shell *shell, struct bytes path)
 {
 	struct directory directory = {.shell = shell};
@@ -68,8 +68,8 @@ static bool is_directory_public(struct shell *shell, struct bytes path)
 	answer_release(&answer);
 	if (bytes_size(path) == 1 || (!directory.is_public && code != ZK_NONODE))
 		return directory.is_public;
-	return past_log_walk(shell, &log, judge_deleted, &directory) == SHELL_OK &&
-	       directory.is_public;
+	return past_log_walk(shell, &log, judge_earlier_acl, &directory) == SHELL_OK &&
+	       !(log.has_missed && log.end.zxid >= 0) && directory.is_public;
 }
 
 bool erase_is_name_public(struct shell *shell, struct bytes path)

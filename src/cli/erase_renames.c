@@ -30,7 +30,7 @@ struct edit {
 
 struct search {
 	struct renames *renames;
-	struct map stays; /* by path: those that exist after the transaction */
+	struct map stays; /* by path: the earliest after the transaction */
 
 	/* The transaction that is being read. Its last change comes first. */
 	zxid_t zxid;
@@ -97,21 +97,26 @@ static bool pair_edits(struct search *search)
 
 /* ---- stays ---- */
 
-static void forget_stay(struct search *search, struct bytes path)
+/* The search goes back in time, so any earlier change of the path belongs to another stay. */
+static struct stay *pass_beginning(struct search *search, struct bytes path)
 {
 	struct map_entry *entry = map_find(&search->stays, path);
+	struct stay *stay = entry ? map_item(entry, struct stay, by_path) : NULL;
 
-	if (entry)
-		map_remove(&search->stays, entry);
+	if (stay)
+		stay->has_begun = true;
+	return stay;
 }
 
 static struct stay *get_stay(struct search *search, struct bytes path)
 {
 	struct map_entry *entry = map_find(&search->stays, path);
-	struct stay *stay;
+	struct stay *stay = entry ? map_item(entry, struct stay, by_path) : NULL;
 
-	if (entry)
-		return map_item(entry, struct stay, by_path);
+	if (stay && !stay->has_begun)
+		return stay;
+	if (stay)
+		map_remove(&search->stays, entry);
 	stay = mem_zalloc(sizeof(*stay) + bytes_size(path));
 	memcpy(stay->bytes, path.data, bytes_size(path));
 	stay->path = bytes_of(stay->bytes, bytes_size(path));
@@ -123,10 +128,13 @@ static struct stay *get_stay(struct search *search, struct bytes path)
 
 static void add_source(struct search *search, const struct edit *write)
 {
-	struct stay *stay;
+	struct stay *later = pass_beginning(search, write->source->path);
+	struct stay *stay = get_stay(search, write->source->path);
 
-	forget_stay(search, write->source->path);
-	stay = get_stay(search, write->source->path);
+	/* The name of a backup extends that of its file. A shared temporary name has no successor.
+	 */
+	if (bytes_begins_with(write->path, stay->path))
+		stay->successor = later;
 	stay->target = write->stay;
 	stay->zxid = search->zxid;
 	stay->has_witness = search->has_witness;
@@ -144,7 +152,7 @@ static void end_transaction(struct search *search)
 		if (is_rename)
 			write->stay = get_stay(search, write->path);
 		if (write->opcode == ZK_OP_CREATE && !map_find(&search->deletes, write->path))
-			forget_stay(search, write->path);
+			(void)pass_beginning(search, write->path); /* Most paths have no stay. */
 	}
 	list_for_each_safe (&search->writes, at) {
 		struct edit *write = list_item(at, struct edit, link);
@@ -174,6 +182,18 @@ static struct edit *edit_new(const struct zk_past_change *change)
 	return edit;
 }
 
+struct bytes renames_swapped_name(struct bytes path)
+{
+	const char *name = zk_path_name(path).data;
+	size_t size = bytes_size(zk_path_name(path));
+
+	if (size > 2 && name[0] == '#' && name[size - 1] == '#')
+		return bytes_of(name + 1, size - 2);
+	if (size > 5 && name[0] == '.' && memcmp(name + size - 4, ".sw", 3) == 0)
+		return bytes_of(name + 1, size - 5);
+	return BYTES_NULL;
+}
+
 static int take_change(const struct zk_past_change *change, void *data)
 {
 	struct search *search = data;
@@ -183,9 +203,11 @@ static int take_change(const struct zk_past_change *change, void *data)
 		end_transaction(search);
 	search->zxid = change->zxid;
 	if (search->renames->count > RENAMES_STAY_COUNT_MAX) {
-		search->renames->is_incomplete = true;
+		search->renames->has_hole = true;
 		return PAST_LOG_STOP;
 	}
+	if (bytes_size(change->path) > 1 && !bytes_is_null(renames_swapped_name(change->path)))
+		get_stay(search, change->path)->is_swap_file = true;
 	if (witness_parse(change->path, &witness)) {
 		search->has_witness = true;
 	} else if (change->opcode == ZK_OP_CREATE || change->opcode == ZK_OP_SET_DATA) {
@@ -215,6 +237,7 @@ int renames_read(struct shell *shell, struct renames *renames)
 	if ((log.is_exhausted && members_warn_of_unasked(shell, log.end)) || log.has_missed ||
 	    status != SHELL_OK)
 		renames->is_incomplete = true;
+	renames->has_hole |= log.has_missed && log.end.zxid >= 0;
 	map_release(&search.deletes);
 	map_release(&search.stays);
 	return status;

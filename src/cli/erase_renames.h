@@ -22,9 +22,15 @@ struct stay {
 	zxid_t zxid;
 	bool has_witness; /* src/zk/witness.h */
 	bool is_of_tree;  /* It moved several znodes. */
+	/* If that rename made a backup, as vim's do: the file that was then written in its place.
+	 */
+	struct stay *successor;
+	bool has_begun; /* The search has passed its creation. */
+	bool is_swap_file;
 
 	/* These are the caller's, and begin as zero. */
 	zxid_t secret_zxid; /* The path may have had the secret from then on. */
+	bool is_followed;
 	bool needs_erase;
 	bool is_spared;
 	bool is_public;
@@ -32,13 +38,17 @@ struct stay {
 };
 
 struct renames {
-	struct list stays; /* those that a rename touched; the newest rename comes first */
+	struct list stays; /* of renamed files and swap files; the newest rename comes first */
 	size_t count;
-	bool is_incomplete;
+	bool is_incomplete; /* Another member may know more. */
+	bool has_hole;      /* A part of the history is known to be missing. */
 };
 
 /* A status. The result has what was found, and must be released, also after a failure. */
 int renames_read(struct shell *shell, struct renames *renames);
 void renames_release(struct renames *renames);
+
+/* NAME if the path ends in .NAME.swp (vim, nano) or #NAME# (Emacs); otherwise null. */
+struct bytes renames_swapped_name(struct bytes path);
 
 #endif

@@ -133,7 +133,8 @@ def move_secret(world, actor, top, chance):
         how = chance.choice(["replace", "exchange"]) if world.setup.is_posix else "replace"
         has_target = how == "exchange" or chance.random() < 0.5
         if moved == "copy":
-            expect(actor.must("run", "sed", "-i", "s/^/x/", f"{top}/{folder}/{name}") == 0,
+            in_place = chance.choice(["-i", "-i.bak"])
+            expect(actor.must("run", "sed", in_place, "s/^/x/", f"{top}/{folder}/{name}") == 0,
                    "sed succeeds", name)
         elif moved == "file":
             if has_target:
