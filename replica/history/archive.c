@@ -92,6 +92,7 @@ bool history_archive_span(const struct history_archive *archive, struct history_
 	*ret_span = (struct history_span){.origin = archive->origin};
 	if (archive->count == 0)
 		return false;
+	ASSERT(archive->files);
 	*ret_span = (struct history_span){
 		.first_zxid = archive->files[0].head.first_zxid,
 		.last_zxid = archive->end.last_zxid,
