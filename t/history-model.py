@@ -109,6 +109,7 @@ def may_refuse(span, zxid, may_lose):
 
 def check_server(model, draw, host, may_lose):
     with session(host) as zk:
+        zk.add_auth("digest", "super:test")  # Nobody else may read what was deleted in a gap.
         span = zk.get("/zookeeper/at")[0].decode()
         print(host, span)
         assert "lost" not in span, span

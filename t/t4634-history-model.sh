@@ -2,6 +2,7 @@
 test_description='through restarts, crashes, snapshots and trimming, the past on every member is what clients saw'
 . "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
 . "$srcdir/t/lib-ensemble.sh"
+. "$srcdir/t/lib-past.sh"
 test_skip_file_without KAZOO
 
 seed=${TEST_SEED:-1}
@@ -45,7 +46,7 @@ suffer () {
 }
 
 test_expect_success 'each member gives the tree of the model, or refuses a moment outside its span' '
-	make_ensemble 3 commitLogCount=10 &&
+	make_ensemble 3 commitLogCount=10 "$super_digest" &&
 	echo history.maxBytes=128K >>3/zoo.cfg &&
 	start_member zkfsd $members &&
 	round=0 &&
