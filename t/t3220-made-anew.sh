@@ -57,6 +57,25 @@ test_expect_success 'a file that is moved while its change is raised leaves its 
 	test_equal '3 2' "$(zk get /late/from) $(zk get /late/to)"
 EOT
 
+# While the inode has both names, a write to the old one goes to the target. A watch shows that.
+test_expect_success 'a late creation does not give the old name to a file that was replaced during its mv' - <<\EOT
+	start_proxy slow && mount_zkfs s debug "$(cat slow/addr)" &&
+	test_when_finished "umount_zkfs s && stop_proxy slow" &&
+	mkdir s/raced && hold_notifier s &&
+	zk create /raced/first && zk create /raced/from 1 && sync s &&
+	ls -l s/raced && cat s/raced/from && ! test -e s/raced/to &&
+	kill -s STOP "$(cat slow/pid)" &&
+	{ "$PYTHON" -c 'import os; os.rename("s/raced/from", "s/raced/to")' & } && mover=$! &&
+	wait_for 10 'grep -i "rename.*from" s.log' &&
+	zk delete /raced/from && zk create /raced/from 2 &&
+	kill -s CONT "$(cat slow/pid)" && wait "$mover" &&
+	watch out -e create -e delete -e close_write -e delete_self s/raced s/raced/to &&
+	kill -s CONT "$notifier" && after_a_marker out s/raced &&
+	! grep s/raced/to out.before &&
+	echo 3 >s/raced/from &&
+	test_equal '3 2' "$(zk get /raced/from) $(zk get /raced/to)"
+EOT
+
 test_expect_success 'a late deletion does not empty the directory that was moved to its name' - <<\EOT
 	mkdir m/late/old m/late/new && echo x >m/late/new/f &&
 	watch out -e create,delete,moved_to m/late && hold_notifier m &&

@@ -178,8 +178,9 @@ static struct node *short_lived(struct fs *fs, struct command *command, enum nod
 {
 	struct command *deleted = command->pair;
 
+	/* A rename that was in progress may have revived that node under another name. */
 	if (deleted->node && deleted->node->kind == kind &&
-	    deleted->node->is_link == command->is_link)
+	    deleted->node->is_link == command->is_link && !has_left_name(command, deleted->node))
 		return deleted->node;
 	if (deleted->node)
 		node_drop(fs, deleted->node);
