@@ -199,7 +199,7 @@ static void on_members(const struct ensemble_result *result, void *data)
 	struct opened *opened = data;
 
 	opened->survey = NULL;
-	ensemble_write_table(&opened->text, &view);
+	ensemble_write_members(&opened->text, &view);
 	ensemble_view_release(&view);
 	readers_wake(&opened->readers, false);
 }

@@ -45,7 +45,7 @@ bool page_check_access(const struct admin_view *view, const struct admin_request
 void page_explain_login(const struct admin_view *view, const struct admin_request *request,
 			struct buf *html);
 
-/* The ensemble's grade, lowered if this server has a warning of its own. */
+/* The ensemble's grade, lowered if any server has a warning. */
 struct page_verdict {
 	const char *headline;
 	const char *tone; /* a class of the style sheet */

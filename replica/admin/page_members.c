@@ -3,9 +3,10 @@
 #include <string.h>
 
 #include "replica/admin/page.h"
+#include "src/zk/ensemble_warnings.h"
 
-enum { SERVER, ROLE, STATE, LAG, CONTACT, ZXID, RELEASE };
-static const char *const columns[] = {"Server",        "Role",      "State",   "#Lag",
+enum { SERVER, ROLE, STATE, WARNINGS, LAG, CONTACT, ZXID, RELEASE };
+static const char *const columns[] = {"Server",        "Role",      "State",   "Warnings", "#Lag",
 				      "#Last contact", "Last zxid", "Version", NULL};
 
 static const char unknown[] = "<span class=dim>unknown</span>";
@@ -48,6 +49,8 @@ static void write_server(const struct admin_view *view, const struct ensemble_me
 	}
 	if (member->sid == view->ensemble->self)
 		buf_append_text(html, " <span class=dim>(this server)</span>");
+	if (!ensemble_find(view->ensemble, member->sid))
+		buf_append_text(html, " <span class=dim>(not a member)</span>");
 }
 
 static void write_role(const struct ensemble_member *member, struct buf *html)
@@ -76,6 +79,19 @@ static const char *tone_of(enum ensemble_state state)
 	default:
 		return "bad";
 	}
+}
+
+static void write_warning_count(const struct ensemble_view *ensemble,
+				const struct ensemble_member *member, struct buf *html)
+{
+	struct ensemble_warnings warnings;
+
+	ensemble_get_warnings(ensemble, member, &warnings);
+	if (warnings.count > 0)
+		buf_printf(html, "<span class=\"pill warn\">%zu</span>", warnings.count);
+	else
+		buf_append_text(html,
+				member->checkup.freshness == ENSEMBLE_CURRENT ? "none" : unknown);
 }
 
 static void write_contact(const struct ensemble_member *member, struct buf *html)
@@ -114,6 +130,8 @@ static void write_member(const struct admin_view *view, const struct ensemble_me
 	html_cell(html, columns[STATE]);
 	buf_printf(html, "<span class=\"pill %s\">%s</span>", tone_of(member->state),
 		   ensemble_state_name(member->state));
+	html_cell(html, columns[WARNINGS]);
+	write_warning_count(view->ensemble, member, html);
 	html_cell(html, columns[LAG]);
 	if (member->lag == ENSEMBLE_NOT_KNOWN)
 		buf_append_text(html, unknown);
@@ -142,7 +160,7 @@ void page_write_members(const struct admin_view *view, struct buf *html)
 		buf_printf(html, "epoch %" PRId64 " &middot; ", ensemble->epoch);
 	buf_append_text(html, "lag is in transactions</small></h2>\n");
 	html_begin_table(html, columns);
-	for (size_t i = 0; i < ensemble->member_count; i++)
+	for (size_t i = 0; i < ensemble_row_count(ensemble); i++)
 		write_member(view, &ensemble->members[i], html);
 	html_end_table(html);
 }

@@ -3,27 +3,19 @@
 
 #include "replica/admin/page.h"
 #include "replica/admin/warnings.h"
+#include "src/zk/ensemble_warnings.h"
 
 enum { EVENTS_SHOWN_FIRST = 8 };
 
 /* ---- the verdict ---- */
 
-static void count_warning(void *data, const char *text)
-{
-	size_t *count = data;
-
-	(*count)++;
-}
-
 struct page_verdict page_judge(const struct admin_view *view)
 {
-	size_t warning_count = 0;
-
 	switch (view->ensemble->grade) {
 	case ENSEMBLE_HEALTHY:
-		warnings_find(view, count_warning, &warning_count);
-		return warning_count > 0 ? (struct page_verdict){"Needs attention", "warn", true}
-					 : (struct page_verdict){"Healthy", "good", false};
+		return ensemble_count_warnings(view->ensemble) > 0
+			       ? (struct page_verdict){"Needs attention", "warn", true}
+			       : (struct page_verdict){"Healthy", "good", false};
 	case ENSEMBLE_DEGRADED:
 		return (struct page_verdict){"Degraded", "warn", false};
 	case ENSEMBLE_NOT_SERVING:
@@ -84,15 +76,20 @@ static void write_verdict(const struct admin_view *view, struct buf *html)
 	buf_append_text(html, "</p>\n");
 	for (size_t i = 0; i < ensemble->advice_count; i++)
 		write_advice(&list, ensemble->advice[i]);
-	warnings_find(view, write_advice, &list);
+	ensemble_visit_warnings(ensemble, write_advice, &list);
 	buf_append_text(html, list.count > 0 ? "</ul></section>\n" : "</section>\n");
 }
 
-static void write_remark(void *data, const char *text)
+static void write_remarks(const struct admin_view *view, struct buf *html)
 {
-	buf_append_text(data, "<p class=notice>");
-	html_escape(data, bytes_of_text(text));
-	buf_append_text(data, "</p>\n");
+	struct ensemble_checkup remarks = {0};
+
+	warnings_find_remarks(view, &remarks);
+	for (size_t i = 0; i < remarks.warning_count; i++) {
+		buf_append_text(html, "<p class=notice>");
+		html_escape(html, bytes_of_text(remarks.warnings[i].text));
+		buf_append_text(html, "</p>\n");
+	}
 }
 
 /* ---- events ---- */
@@ -164,7 +161,7 @@ void page_overview(const struct admin_view *view, const struct admin_request *re
 	struct buf *html = &answer->body;
 
 	write_verdict(view, html);
-	warnings_find_remarks(view, write_remark, html);
+	write_remarks(view, html);
 	page_write_members(view, html);
 	write_events(view, admin_argument(request, "events") != NULL, html);
 	write_figures(view, html);

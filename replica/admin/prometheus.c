@@ -5,6 +5,7 @@
 #include "replica/admin/json.h"
 #include "replica/admin/per_namespace.h"
 #include "src/zk/ensemble_text.h"
+#include "src/zk/ensemble_warnings.h"
 
 struct output {
 	const struct admin_request *request;
@@ -280,6 +281,36 @@ static void write_infos(const struct output *output, const struct ensemble_view 
 	}
 }
 
+static bool is_first_of_kind(const struct ensemble_warnings *warnings, size_t index)
+{
+	for (size_t i = 0; i < index; i++)
+		if (strcmp(warnings->items[i].kind, warnings->items[index].kind) == 0)
+			return false;
+	return true;
+}
+
+static void write_warnings(const struct output *output, const struct ensemble_view *view)
+{
+	struct ensemble_warnings warnings;
+
+	if (!begin_gauge(output, "zkfs_member_warning",
+			 "1 for each kind of warning of the member."))
+		return;
+	for (size_t i = 0; i < ensemble_row_count(view); i++) {
+		if (view->members[i].checkup.freshness != ENSEMBLE_CURRENT)
+			continue;
+		ensemble_get_warnings(view, &view->members[i], &warnings);
+		for (size_t j = 0; j < warnings.count; j++) {
+			if (!is_first_of_kind(&warnings, j))
+				continue;
+			buf_printf(output->text, "zkfs_member_warning{member=\"%lld\",kind=",
+				   (long long)view->members[i].sid);
+			ensemble_write_quoted(output->text, warnings.items[j].kind);
+			buf_append_text(output->text, "} 1\n");
+		}
+	}
+}
+
 static void write_ensemble(const struct output *output, const struct ensemble_view *view)
 {
 	int64_t voter_count = 0;
@@ -294,6 +325,7 @@ static void write_ensemble(const struct output *output, const struct ensemble_vi
 	write_gauge(output, "zkfs_ensemble_voters", "Configured voters.", voter_count);
 	write_members(output, view);
 	write_infos(output, view);
+	write_warnings(output, view);
 }
 
 static void write_history(const struct output *output, const struct monitor_history *history)

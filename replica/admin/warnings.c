@@ -13,20 +13,19 @@ enum {
 
 struct warnings {
 	const struct admin_view *view;
-	warning_fn *warn;
-	void *data;
+	struct ensemble_checkup *checkup;
 };
 
-static void __attribute__((format(printf, 2, 3)))
-say(const struct warnings *warnings, const char *format, ...)
+static void __attribute__((format(printf, 3, 4)))
+say(const struct warnings *warnings, const char *kind, const char *format, ...)
 {
-	char text[256];
+	char text[ENSEMBLE_WARNING_SIZE];
 	va_list args;
 
 	va_start(args, format);
 	(void)vsnprintf(text, sizeof(text), format, args); /* it fits */
 	va_end(args);
-	warnings->warn(warnings->data, text);
+	ensemble_add_warning(warnings->checkup, bytes_of_text(kind), bytes_of_text(text));
 }
 
 static void look_at_disk(const struct warnings *warnings)
@@ -36,11 +35,12 @@ static void look_at_disk(const struct warnings *warnings)
 	int64_t slowest_ms = summary_quantile(syncs, 990);
 
 	if (view->room_level > 0)
-		say(warnings, "This server's disk is nearly full, and the server stops when it "
-			      "can't write. Free some space, or enlarge the disk.");
+		say(warnings, "space",
+		    "The disk is nearly full, and the server stops when it "
+		    "can't write. Free some space, or enlarge the disk.");
 	if (syncs->count >= SLOW_SYNCS_MIN && slowest_ms >= SLOW_SYNC_MS)
-		say(warnings,
-		    "This server's disk is slow: 1 in 100 writes to the log takes %lld ms or more, "
+		say(warnings, "slow_disk",
+		    "The disk is slow: 1 in 100 writes to the log takes %lld ms or more, "
 		    "and clients wait as long. Give the log a disk of its own (dataLogDir).",
 		    (long long)slowest_ms);
 }
@@ -50,8 +50,8 @@ static void look_at_process(const struct warnings *warnings)
 	const struct monitor_process *process = &warnings->view->monitor.process;
 
 	if (process->open_files * 100 > process->open_files_max * FILES_SHARE)
-		say(warnings,
-		    "This server has %llu of at most %llu files and connections open; at the limit "
+		say(warnings, "descriptors",
+		    "The server has %llu of at most %llu files and connections open; at the limit "
 		    "nobody can connect. Raise it (LimitNOFILE, ulimit -n).",
 		    (unsigned long long)process->open_files,
 		    (unsigned long long)process->open_files_max);
@@ -62,7 +62,7 @@ static void look_at_tree(const struct warnings *warnings)
 	uint64_t count = warnings->view->monitor.stats.digest_mismatches;
 
 	if (count > 0)
-		say(warnings,
+		say(warnings, "digest",
 		    "This server's tree differs from the leader's (digest mismatches: %llu). See "
 		    "zkfsd(8), DIAGNOSTICS.",
 		    (unsigned long long)count);
@@ -79,22 +79,22 @@ static void look_at_certificates(const struct warnings *warnings)
 		if (certificate->expiry_s == 0 || left_s > (int64_t)EXPIRY_NOTICE_DAYS * DAY_S)
 			continue;
 		if (left_s < 0)
-			say(warnings,
-			    "The certificate of this server's %s port, or its CA, has expired. "
+			say(warnings, "certificate",
+			    "The certificate of the %s port, or its CA, has expired. "
 			    "Renew it; the log names it.",
 			    certificate->port);
 		else
-			say(warnings,
-			    "The certificate of this server's %s port, or its CA, expires within "
+			say(warnings, "certificate",
+			    "The certificate of the %s port, or its CA, expires within "
 			    "%lld day%s. Renew it; the log names it.",
 			    certificate->port, (long long)(left_s / DAY_S) + 1,
 			    left_s < DAY_S ? "" : "s");
 	}
 }
 
-void warnings_find(const struct admin_view *view, warning_fn *warn, void *data)
+void warnings_find(const struct admin_view *view, struct ensemble_checkup *checkup)
 {
-	const struct warnings warnings = {.view = view, .warn = warn, .data = data};
+	const struct warnings warnings = {.view = view, .checkup = checkup};
 
 	look_at_tree(&warnings);
 	look_at_disk(&warnings);
@@ -102,17 +102,18 @@ void warnings_find(const struct admin_view *view, warning_fn *warn, void *data)
 	look_at_certificates(&warnings);
 }
 
-void warnings_find_remarks(const struct admin_view *view, warning_fn *warn, void *data)
+void warnings_find_remarks(const struct admin_view *view, struct ensemble_checkup *checkup)
 {
-	const struct warnings warnings = {.view = view, .warn = warn, .data = data};
+	const struct warnings warnings = {.view = view, .checkup = checkup};
 	size_t count = view->monitor.voter_count;
 
 	if (count > 0 && count % 2 == 0)
-		say(&warnings,
+		say(&warnings, "voters",
 		    "An ensemble of %zu voters tolerates no more failures than one of %zu. Add a "
 		    "voter, or make one an observer.",
 		    count, count - 1);
 	if (view->settings.skips_acls)
-		say(&warnings, "ACLs are not checked, so every client may read and write "
-			       "everything. Remove skipACL from the configuration to check them.");
+		say(&warnings, "acl",
+		    "ACLs are not checked, so every client may read and write "
+		    "everything. Remove skipACL from the configuration to check them.");
 }

@@ -3,12 +3,12 @@
 
 #include "replica/admin/view.h"
 
-/* Each warning is plain text that says what is wrong and what to do. */
-typedef void warning_fn(void *data, const char *text);
-
-/* What is wrong with this server itself, the worst first. view->ensemble covers the ensemble. */
-void warnings_find(const struct admin_view *view, warning_fn *warn, void *data);
-/* What is questionable in the configuration. It does not affect the verdict. */
-void warnings_find_remarks(const struct admin_view *view, warning_fn *warn, void *data);
+/*
+ * Adds what is wrong with this server itself, the worst first. Every member shows these warnings
+ * after the server's ID, to clients without a login. view->ensemble is not used.
+ */
+void warnings_find(const struct admin_view *view, struct ensemble_checkup *checkup);
+/* Adds what is questionable in the configuration. Only this server's page shows that. */
+void warnings_find_remarks(const struct admin_view *view, struct ensemble_checkup *checkup);
 
 #endif

@@ -294,6 +294,7 @@ void driver_open_admin(struct driver *driver)
 	driver->admin = mem_zalloc(sizeof(*driver->admin));
 	driver->admin->file_text = read_file_text(driver->config);
 	driver->admin->transfer = transfer_new(driver);
+	driver->admin->checkup = driver_checkup_new(driver);
 	(void)gethostname(driver->admin->hostname,
 			  sizeof(driver->admin->hostname) - 1);        /* or none */
 	(void)uv_timer_init(&driver->loop->uv, &driver->admin->clock); /* always 0 */
@@ -325,6 +326,7 @@ void driver_close_admin(struct driver *driver)
 	http_close(driver->admin->http);
 	http_close(driver->admin->metrics);
 	transfer_free(driver->admin->transfer);
+	driver_checkup_free(driver->admin->checkup);
 	free(driver->admin->file_text);
 	driver->admin->clock.data = driver->admin;
 	uv_close((uv_handle_t *)&driver->admin->clock, loop_free_data);

@@ -6,11 +6,12 @@
 #include "replica/driver/driver_transfer.h"
 #include "replica/http/http.h"
 
-/* What driver_admin.c, which answers, and driver_view.c, which looks, share. */
+/* This is shared by driver_admin.c, driver_view.c and driver_checkup.c. */
 struct driver_admin {
 	struct http *http;
 	struct http *metrics; /* the port for metrics alone */
 	struct transfer *transfer;
+	struct driver_checkup *checkup;
 	struct trend trend;
 	uv_timer_t clock;       /* of the trend and the events */
 	uint64_t expired_count; /* METRIC_SESSIONS_EXPIRED, as far as the events have it */
@@ -28,6 +29,10 @@ struct driver_sight {
 
 /* Everything that an answer is made of, as it is now. */
 void driver_look(struct driver *driver, const struct driver_sight *sight, struct admin_view *view);
+
+/* Gives the replica this server's warnings and settings every second, with or without HTTP. */
+struct driver_checkup *driver_checkup_new(struct driver *driver);
+void driver_checkup_free(struct driver_checkup *checkup);
 
 /* A port that can't be opened is only a warning. */
 void driver_open_admin(struct driver *driver);

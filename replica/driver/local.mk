@@ -3,6 +3,7 @@ replica_driver_libdriver_a_SOURCES = \
 	%D%/clients.c %D%/clients.h \
 	%D%/driver.c %D%/driver.h \
 	%D%/driver_admin.c %D%/driver_admin.h \
+	%D%/driver_checkup.c \
 	%D%/driver_clients.c %D%/driver_clients.h \
 	%D%/driver_commit.c %D%/driver_commit.h \
 	%D%/driver_feeds.c %D%/driver_feeds.h \

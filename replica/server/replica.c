@@ -552,6 +552,7 @@ static void describe_standalone(const struct replica *replica, struct ensemble_v
 	self->zxid = replica->committed;
 	self->lag = self->contact_ms = 0;
 	self->history = replica->history;
+	self->checkup = replica->checkup;
 	ensemble_set_text(self->version, sizeof(self->version), bytes_of_text(zk_short_version));
 }
 
@@ -561,6 +562,14 @@ void replica_set_history(struct replica *replica, const struct ensemble_history 
 		zab_set_history(replica->zab, history);
 	else
 		replica->history = *history;
+}
+
+void replica_set_checkup(struct replica *replica, const struct ensemble_checkup *checkup)
+{
+	if (replica->zab)
+		zab_set_checkup(replica->zab, checkup);
+	else
+		replica->checkup = *checkup;
 }
 
 void replica_get_ensemble(const struct replica *replica, struct ensemble_view *ret_view)

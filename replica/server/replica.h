@@ -197,6 +197,7 @@ bool replica_is_read_only(const struct replica *replica);
 void replica_get_ensemble(const struct replica *replica, struct ensemble_view *ret_view);
 /* What that view says of this server's history of changes. It causes no action. */
 void replica_set_history(struct replica *replica, const struct ensemble_history *history);
+void replica_set_checkup(struct replica *replica, const struct ensemble_checkup *checkup);
 /* Whether enforced authentication lets that connection ask for anything, without a login. */
 bool replica_client_is_admitted(const struct replica *replica, connection_id_t connection);
 

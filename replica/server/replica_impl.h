@@ -66,6 +66,7 @@ struct replica {
 	msec_t now_ms;
 	msec_t wall_ms;
 	struct ensemble_history history; /* for the view of a standalone */
+	struct ensemble_checkup checkup; /* likewise */
 
 	/* The remains, which are freed in slices. */
 	struct tree **old_trees;

@@ -226,6 +226,11 @@ const struct auth_digest *auth_digest_find(const char *name)
 	return NULL;
 }
 
+const char *auth_digest_name(const struct auth_digest *digest)
+{
+	return digest && digest->algorithm != EVP_sha1 ? digest->name : "SHA1";
+}
+
 bool auth_digest_can_yield(const struct auth_digest *digest, const char *id)
 {
 	static const char base64[] =

@@ -28,6 +28,8 @@ struct auth_digest;
 /* A digest algorithm by Java's name (MessageDigest.getInstance), in any case; NULL: there is none.
  */
 const struct auth_digest *auth_digest_find(const char *name);
+/* The same name for all spellings of an algorithm. digest NULL: SHA-1. */
+const char *auth_digest_name(const struct auth_digest *digest);
 /* Could a login yield this id, "user:hash"? digest NULL: SHA-1. */
 bool auth_digest_can_yield(const struct auth_digest *digest, const char *id);
 

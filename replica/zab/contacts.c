@@ -31,29 +31,47 @@ const struct contact *contacts_get(const struct zab *zab, int64_t sid)
 	return contact ? contact : &nobody;
 }
 
+bool contacts_is_joiner(const struct zab *zab, const struct contact *contact)
+{
+	if (!zab_has_learners(zab) || members_find(&zab->committed_members, contact->sid))
+		return false;
+	return leader_find_server(zab, contact->sid) ||
+	       (contact->reported_ms != CONTACT_NEVER &&
+		zab->now_ms - contact->reported_ms <= view_patience_ms(zab));
+}
+
 static void forget_removed(struct zab *zab)
 {
 	struct contacts *contacts = &zab->contacts;
 
 	for (size_t i = contacts->count; i > 0; i--)
-		if (!members_find(&zab->committed_members, contacts->items[i - 1].sid))
+		if (!members_find(&zab->committed_members, contacts->items[i - 1].sid) &&
+		    !contacts_is_joiner(zab, &contacts->items[i - 1]))
 			contacts->items[i - 1] = contacts->items[--contacts->count];
 }
 
-struct contact *contacts_edit(struct zab *zab, int64_t sid)
+struct contact *contacts_admit(struct zab *zab, int64_t sid)
 {
 	struct contacts *contacts = &zab->contacts;
 	struct contact *contact = find(contacts, sid);
 
-	if (contact || sid == zab->config.myid || !members_find(&zab->committed_members, sid))
+	if (contact || sid == zab->config.myid || sid < 0)
 		return contact;
 	forget_removed(zab);
+	if (contacts->count >= MEMBERS_MAX && !members_find(&zab->committed_members, sid))
+		return NULL;
 	contacts->items =
 		mem_grow(contacts->items, contacts->count, &contacts->capacity, sizeof(*contact));
 	contact = &contacts->items[contacts->count++];
 	*contact = nobody;
 	contact->sid = sid;
 	return contact;
+}
+
+struct contact *contacts_edit(struct zab *zab, int64_t sid)
+{
+	return members_find(&zab->committed_members, sid) ? contacts_admit(zab, sid)
+							  : find(&zab->contacts, sid);
 }
 
 /* ---- what the election port tells ---- */

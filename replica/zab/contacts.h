@@ -42,10 +42,11 @@ struct contact {
 	/* Of any learner, from the same source. */
 	msec_t history_ms;
 	struct ensemble_history history;
+	struct ensemble_checkup checkup; /* A learner also keeps those of its leader's VIEW. */
 };
 
 struct contacts {
-	struct contact *items; /* at most MEMBERS_MAX */
+	struct contact *items; /* of the members, and at most MEMBERS_MAX others */
 	size_t count;
 	size_t capacity;
 	msec_t heartbeat_at_ms;
@@ -53,8 +54,12 @@ struct contacts {
 
 /* Of a server that was never heard of, a contact that knows nothing. */
 const struct contact *contacts_get(const struct zab *zab, int64_t sid);
-/* For changing it; NULL unless sid is another member. Valid until the next call. */
+/* For changing it; NULL unless sid is another member or was admitted. Valid until the next call. */
 struct contact *contacts_edit(struct zab *zab, int64_t sid);
+/* The same for a learner, which need not be a member. NULL if there are too many. */
+struct contact *contacts_admit(struct zab *zab, int64_t sid);
+/* Whether it is no member, but follows this server directly or through an observer master. */
+bool contacts_is_joiner(const struct zab *zab, const struct contact *contact);
 
 void contacts_note_notification(struct zab *zab, int64_t sid, struct bytes bytes);
 void contacts_note_reach(struct zab *zab, int64_t sid, enum election_reach reach);

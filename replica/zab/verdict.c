@@ -120,6 +120,15 @@ static void advise_on_members(const struct zab *zab, struct ensemble_view *view)
 				(long long)view->members[i].sid);
 }
 
+static void advise_on_joiners(struct ensemble_view *view)
+{
+	for (size_t i = view->member_count; i < ensemble_row_count(view); i++)
+		ensemble_advise(view,
+				"Server %lld is not a member, so it has no vote. Add it when it is "
+				"in sync, or stop it if it was removed.",
+				(long long)view->members[i].sid);
+}
+
 /* ---- with a leader ---- */
 
 static void write_serving(struct ensemble_view *view)
@@ -242,4 +251,5 @@ void verdict_write(const struct zab *zab, struct ensemble_view *view)
 	else
 		write_serving(view);
 	advise_on_members(zab, view);
+	advise_on_joiners(view);
 }

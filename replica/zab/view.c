@@ -75,6 +75,7 @@ static void describe_self(const struct zab *zab, struct ensemble_member *member)
 	member->zxid = zab->logged;
 	member->lag = lag_of(zab, zab->logged);
 	member->contact_ms = 0;
+	member->checkup = zab->view.checkup;
 	if (zab->view.has_history)
 		member->history = zab->view.history;
 	ensemble_set_text(member->version, sizeof(member->version),
@@ -194,6 +195,22 @@ static void describe_contact(const struct zab *zab, const struct contact *contac
 		member->lag = lag_of(zab, member->zxid);
 }
 
+/* The last warnings of a member that has dropped out may say why it did. */
+static void add_checkup(const struct zab *zab, const struct contact *contact,
+			struct ensemble_member *member)
+{
+	bool has_dropped_out =
+		member->state == ENSEMBLE_SILENT ||
+		(member->role == ENSEMBLE_NO_ROLE && member->state != ENSEMBLE_STATE_UNKNOWN);
+
+	if (contact->checkup.freshness == ENSEMBLE_UNREPORTED ||
+	    (!has_dropped_out && !is_recent(zab, contact->history_ms)))
+		return;
+	member->checkup = contact->checkup;
+	if (has_dropped_out)
+		member->checkup.freshness = ENSEMBLE_OUTDATED;
+}
+
 static void describe(const struct zab *zab, struct ensemble_member *member)
 {
 	const struct contact *contact = contacts_get(zab, member->sid);
@@ -215,6 +232,28 @@ static void describe(const struct zab *zab, struct ensemble_member *member)
 		describe_contact(zab, contact, member);
 	if (follows && member->sid == zab->vote.leader)
 		member->role = ENSEMBLE_LEADER;
+	add_checkup(zab, contact, member);
+}
+
+static void add_joiner(const struct zab *zab, int64_t sid, struct ensemble_view *view)
+{
+	struct ensemble_member *joiner = ensemble_add_joiner(view, sid);
+
+	if (joiner)
+		describe(zab, joiner);
+}
+
+/* Adds the servers that follow this one but are no members, and this server if it has no row. */
+static void add_joiners(const struct zab *zab, struct ensemble_view *view)
+{
+	for (size_t i = 0; i < zab->contacts.count; i++) {
+		const struct contact *contact = &zab->contacts.items[i];
+
+		if (contacts_is_joiner(zab, contact) && !ensemble_find_row(view, contact->sid))
+			add_joiner(zab, contact->sid, view);
+	}
+	if (!ensemble_find_row(view, zab->config.myid))
+		add_joiner(zab, zab->config.myid, view);
 }
 
 /* ---- the grade ---- */
@@ -343,11 +382,16 @@ static void take_told(const struct zab *zab, struct ensemble_view *view)
 	view->leader = told->leader;
 	view->epoch = told->epoch;
 	view->tolerated_failures = told->tolerated_failures;
-	for (size_t i = 0; i < told->member_count; i++) {
-		struct ensemble_member *member = ensemble_add(view, told->members[i].sid);
+	for (size_t i = 0; i < ensemble_row_count(told); i++) {
+		int64_t sid = told->members[i].sid;
+		struct ensemble_member *member = i < told->member_count
+							 ? ensemble_add(view, sid)
+							 : ensemble_add_joiner(view, sid);
 
 		*member = told->members[i];
 		member->contact_ms = aged(member->contact_ms, age_ms);
+		if (member->sid == view->self)
+			member->checkup = zab->view.checkup;
 		if (member->sid == view->self && zab->view.has_history)
 			member->history = zab->view.history;
 	}
@@ -359,6 +403,7 @@ void view_take(const struct zab *zab, struct ensemble_view *ret_view)
 		take_told(zab, ret_view);
 	else
 		take_own(zab, ret_view);
+	add_joiners(zab, ret_view);
 }
 
 void view_take_report(const struct zab *zab, struct ensemble_view *ret_view)
@@ -370,11 +415,11 @@ void view_take_report(const struct zab *zab, struct ensemble_view *ret_view)
 		int64_t sid = members->members[i].sid;
 		bool is_observer = members->members[i].is_observer;
 
-		if (sid == zab->config.myid
-			    ? is_observer || zab->view.has_history
-			    : is_observer && zab->is_master && leader_find_server(zab, sid))
+		if (sid == zab->config.myid ||
+		    (is_observer && zab->is_master && leader_find_server(zab, sid)))
 			describe(zab, ensemble_add(ret_view, sid));
 	}
+	add_joiners(zab, ret_view);
 }
 
 static void add_address(const struct zab *zab, struct ensemble_member *member)
@@ -396,10 +441,15 @@ void zab_set_history(struct zab *zab, const struct ensemble_history *history)
 	zab->view.history = *history;
 }
 
+void zab_set_checkup(struct zab *zab, const struct ensemble_checkup *checkup)
+{
+	zab->view.checkup = *checkup;
+}
+
 void zab_get_view(const struct zab *zab, struct ensemble_view *ret_view)
 {
 	view_take(zab, ret_view);
-	for (size_t i = 0; i < ret_view->member_count; i++)
+	for (size_t i = 0; i < ensemble_row_count(ret_view); i++)
 		add_address(zab, &ret_view->members[i]);
 	verdict_write(zab, ret_view);
 }

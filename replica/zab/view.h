@@ -14,8 +14,8 @@
  *
  *	learner                                   leader
  *	FOLLOWERINFO with its version      -->
- *	                                   <--    VIEW: all members
- *	VIEW: itself and its observers     -->    (a voter only for its history of changes)
+ *	                                   <--    VIEW: all members and joiners
+ *	VIEW: itself and its observers     -->    (a voter only for its history and checkup)
  *
  * A learner that sends no version is sent no VIEW, and a learner sends one only in answer to one.
  * An observer master passes the leader's view on to its observers.
@@ -39,6 +39,7 @@ struct view {
 	struct pace pace; /* of the own log */
 	bool has_history; /* zab_set_history was called */
 	struct ensemble_history history;
+	struct ensemble_checkup checkup;
 	/* The last VIEW of the current leader; it has no members before the first. */
 	struct ensemble_view told;
 	msec_t told_ms;

@@ -40,12 +40,13 @@ void view_note_ping(struct zab *zab)
 
 void view_note_info(struct zab *zab, struct learner *learner, struct bytes version)
 {
-	struct contact *contact = contacts_edit(zab, learner->sid);
+	struct contact *contact = contacts_admit(zab, learner->sid);
 
 	learner->has_extensions = zab->config.version && bytes_size(version) > 0;
 	if (!contact)
 		return;
 	contact->reported_ms = CONTACT_NEVER;
+	contact->checkup.freshness = ENSEMBLE_UNREPORTED; /* it may have restarted */
 	if (bytes_size(version) > 0)
 		ensemble_set_text(contact->version, sizeof(contact->version), version);
 }
@@ -82,7 +83,11 @@ static void remember(struct zab *zab, const struct ensemble_member *member)
 	struct contact *contact = contacts_edit(zab, member->sid);
 	msec_t heard_ms = zab->view.told_ms - member->contact_ms;
 
-	if (!contact || member->contact_ms == ENSEMBLE_NOT_KNOWN || heard_ms < contact->heard_ms)
+	if (!contact)
+		return;
+	if (!zab->is_master || !leader_find_server(zab, member->sid))
+		contact->checkup = member->checkup;
+	if (member->contact_ms == ENSEMBLE_NOT_KNOWN || heard_ms < contact->heard_ms)
 		return;
 	contact->voted_ms = CONTACT_NEVER;
 	contact->heard_ms = heard_ms;
@@ -125,7 +130,7 @@ static void encode(const struct ensemble_view *view, struct buf *ret_data)
 
 /*
  * Observers acknowledge nothing, and the leader has no link to those of an observer master. Of a
- * voter, the leader lacks only the span of its history of changes.
+ * voter, the leader lacks only the span of its history of changes, and its checkup.
  */
 static void report(struct zab *zab)
 {
@@ -133,11 +138,13 @@ static void report(struct zab *zab)
 	struct ensemble_view view;
 	struct buf data;
 
+	if (zab->state == ZAB_FOLLOWING && !zab->is_master && !zab->view.has_history &&
+	    zab->view.checkup.freshness == ENSEMBLE_UNREPORTED)
+		return;
 	view_take_report(zab, &view);
 	encode(&view, &data);
 	packet.data = buf_bytes(&data);
-	if (view.member_count > 0)
-		zab_send_packet(zab, zab->follow.link, &packet);
+	zab_send_packet(zab, zab->follow.link, &packet);
 	buf_release(&data);
 	ensemble_view_release(&view);
 }
@@ -163,10 +170,14 @@ void view_take_from_leader(struct zab *zab, struct bytes data)
 
 static void take_report(struct zab *zab, const struct ensemble_member *member)
 {
-	struct contact *contact = contacts_edit(zab, member->sid);
+	struct contact *contact = contacts_admit(zab, member->sid);
 
 	if (!contact)
 		return;
+	if (contact->checkup.freshness == ENSEMBLE_UNREPORTED &&
+	    member->checkup.freshness == ENSEMBLE_CURRENT)
+		zab->view.is_due = true;
+	contact->checkup = member->checkup;
 	contact->history = member->history;
 	contact->history_ms = zab->now_ms;
 	if (members_is_voter(&zab->committed_members, member->sid))
@@ -189,7 +200,7 @@ void view_take_from_learner(struct zab *zab, const struct learner *learner, stru
 
 	if (!learner->has_extensions || ensemble_view_read(data, &view) < 0)
 		return;
-	for (size_t i = 0; i < view.member_count; i++)
+	for (size_t i = 0; i < ensemble_row_count(&view); i++)
 		take_report(zab, &view.members[i]);
 	ensemble_view_release(&view);
 }

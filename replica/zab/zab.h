@@ -384,6 +384,8 @@ void zab_get_status(const struct zab *zab, struct zab_status *ret_status);
 void zab_get_view(const struct zab *zab, struct ensemble_view *ret_view);
 /* What the view says of this server's history of changes. It causes no action. */
 void zab_set_history(struct zab *zab, const struct ensemble_history *history);
+/* Likewise for its warnings and settings. */
+void zab_set_checkup(struct zab *zab, const struct ensemble_checkup *checkup);
 /* For read-only mode. False: a peer has data and this server has none, or a peer was restored. */
 bool zab_has_readable_data(const struct zab *zab);
 /* While no leader is known: a sentence that says why, and what helps. False: that is unknown. */

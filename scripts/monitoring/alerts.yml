@@ -37,6 +37,15 @@ groups:
           summary: "The ensemble serves, but a member is down or out of sync."
           description: "zkcli status names the member, and says how many more may fail."
 
+      # Every member reports the warnings of all, so this also covers members that are not scraped.
+      - alert: ZkfsMemberWarning
+        expr: max by (job, member, kind) (zkfs_member_warning) == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Member {{ $labels.member }} has a warning of the kind {{ $labels.kind }}."
+          description: "zkcli status shows the warning, and says what to do."
+
       - alert: ZkfsMemberLagging
         expr: min by (job, member) (zkfs_member_lag_transactions) > 10000
         for: 5m

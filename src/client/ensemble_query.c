@@ -90,6 +90,7 @@ void ensemble_read_srvr(struct bytes answer, const char *address, struct ensembl
 		member->state = ENSEMBLE_LOOKING;
 		summarize(ret_view, "The server is running, but accepts no writes.");
 	} else {
+		ret_view->is_unanswered = true;
 		summarize(ret_view, "The answer is not that of a ZooKeeper server.");
 	}
 	free(text);
@@ -120,11 +121,24 @@ static void finish(struct ensemble_query *query, const struct ensemble_result *r
 	on_result(result, data);
 }
 
+/* A TLS port closes a plain connection, or sends an alert. */
+static const char *hint_at_tls(const struct ensemble_query *query, int error)
+{
+	if (query->request.tls || (error != 0 && error != -ECONNRESET && error != -EPIPE))
+		return "";
+	return ". This port may need TLS.";
+}
+
 static void finish_with_srvr(struct ensemble_query *query, enum ensemble_source source)
 {
 	struct ensemble_result result = {.source = source};
 
 	ensemble_read_srvr(buf_bytes(&query->srvr), query->address, &result.view);
+	if (result.view.is_unanswered) {
+		result.source = ENSEMBLE_FROM_NOTHING;
+		ensemble_advise(&result.view, "%s: the server sent no status%s", query->address,
+				hint_at_tls(query, 0));
+	}
 	finish(query, &result);
 }
 
@@ -146,9 +160,10 @@ static void finish_with_error(struct ensemble_query *query, int error, const str
 
 	begin_view(view, query->address)->state =
 		error == -ETIMEDOUT ? ENSEMBLE_SILENT : ENSEMBLE_UNREACHABLE;
+	view->is_unanswered = true;
 	summarize(view, "The server does not answer.");
 	ensemble_set_text(reason, sizeof(reason), bytes_of_text(why->text));
-	ensemble_advise(view, "%s: %s", query->address, reason);
+	ensemble_advise(view, "%s: %s%s", query->address, reason, hint_at_tls(query, error));
 	finish(query, &result);
 }
 

@@ -5,6 +5,9 @@
 
 #include "src/base/mem.h"
 
+/* How long the other servers get to add their warnings to the leader's view. */
+enum { GRACE_MS = 300 };
+
 struct question {
 	struct ensemble_survey *survey;
 	struct ensemble_query *query; /* NULL: it is over */
@@ -14,6 +17,8 @@ struct question {
 struct ensemble_survey {
 	ensemble_on_result *on_result;
 	void *data;
+	bool has_tls;
+	uv_timer_t grace;
 	size_t open_count;
 	size_t count;
 	struct question questions[];
@@ -45,11 +50,19 @@ static bool serves(const struct ensemble_result *result)
 	       result->view.grade != ENSEMBLE_NOT_SERVING;
 }
 
+/* An older server drops the checkups and the joiners from its leader's view. */
+static bool knows_checkups(const struct ensemble_view *view)
+{
+	const struct ensemble_member *own = ensemble_find_row(view, view->self);
+
+	return own && own->checkup.freshness == ENSEMBLE_CURRENT;
+}
+
 /* A server that serves says more about the ensemble than one that is cut off from it. */
 static int rank_of(const struct ensemble_result *result)
 {
 	if (is_complete(result))
-		return 5;
+		return knows_checkups(&result->view) ? 6 : 5;
 	if (knows_members(result))
 		return serves(result) ? 4 : 2;
 	if (runs_alone(result))
@@ -82,6 +95,21 @@ static void advise_on_source(struct ensemble_view *view, enum ensemble_source so
 				"which may not be all members.");
 }
 
+static void explain_silence(struct ensemble_view *view, bool has_tls)
+{
+	view->is_unanswered = true;
+	ensemble_set_text(
+		view->summary, sizeof(view->summary),
+		bytes_of_text("No server answered, so the state of the ensemble is unknown."));
+	if (has_tls)
+		ensemble_advise(view, "This client uses TLS. If the servers are running, check the "
+				      "certificates, and that the port is their secureClientPort.");
+	else
+		ensemble_advise(view,
+				"This client does not use TLS. If the servers require it, use "
+				"their secureClientPort and -client-configuration; see zkcli(1).");
+}
+
 /* One row for each server that was asked. */
 static void combine(const struct question *questions, size_t count, struct ensemble_view *view)
 {
@@ -90,7 +118,8 @@ static void combine(const struct question *questions, size_t count, struct ensem
 	ensemble_view_init(view);
 	for (size_t i = 0; i < count; i++) {
 		const struct ensemble_result *result = &questions[i].result;
-		const struct ensemble_member *own = ensemble_find(&result->view, result->view.self);
+		const struct ensemble_member *own =
+			ensemble_find_row(&result->view, result->view.self);
 
 		if (own)
 			*ensemble_add(view, own->sid) = *own;
@@ -113,30 +142,63 @@ static void combine(const struct question *questions, size_t count, struct ensem
 		       "%zu of the %zu servers that were asked are serving.", serving_count, count);
 }
 
-/* Under a leader that does not pass them on, each server knows only its own history. */
-static void add_histories(const struct question *questions, size_t count,
-			  struct ensemble_view *view)
+/* Apache's leaders and older ones do not list a server that follows them without being a member. */
+static void add_joiner(struct ensemble_view *view, const struct ensemble_view *other,
+		       const struct ensemble_member *own)
+{
+	struct ensemble_member *joiner;
+
+	if (view->leader == ENSEMBLE_NOT_KNOWN || other->leader != view->leader ||
+	    other->epoch != view->epoch)
+		return;
+	joiner = ensemble_add_joiner(view, own->sid);
+	if (!joiner)
+		return;
+	*joiner = *own;
+	joiner->is_voter = false;
+}
+
+/* Under a leader that does not pass them on, each server knows only its own history and checkup. */
+static void add_own_reports(const struct question *questions, size_t count,
+			    struct ensemble_view *view)
 {
 	for (size_t i = 0; i < count; i++) {
 		const struct ensemble_view *other = &questions[i].result.view;
-		const struct ensemble_member *own = ensemble_find(other, other->self);
-		struct ensemble_member *member = ensemble_find(view, other->self);
+		const struct ensemble_member *own = ensemble_find_row(other, other->self);
+		struct ensemble_member *member = ensemble_find_row(view, other->self);
 
-		if (own && member && knows_members(&questions[i].result) &&
-		    member->history.span_ms == ENSEMBLE_NOT_KNOWN)
+		if (!own || !knows_members(&questions[i].result))
+			continue;
+		if (!member) {
+			add_joiner(view, other, own);
+			continue;
+		}
+		if (member->history.span_ms == ENSEMBLE_NOT_KNOWN)
 			member->history = own->history;
+		if (own->checkup.freshness == ENSEMBLE_CURRENT)
+			member->checkup = own->checkup;
 	}
+}
+
+static bool has_all_checkups(const struct ensemble_view *view)
+{
+	for (size_t i = 0; i < view->member_count; i++)
+		if (view->members[i].checkup.freshness != ENSEMBLE_CURRENT)
+			return false;
+	return true;
 }
 
 /* ---- asking ---- */
 
 void ensemble_survey_cancel(struct ensemble_survey *survey)
 {
-	for (size_t i = 0; survey && i < survey->count; i++) {
+	if (!survey)
+		return;
+	for (size_t i = 0; i < survey->count; i++) {
 		ensemble_cancel(survey->questions[i].query);
 		ensemble_view_release(&survey->questions[i].result.view);
 	}
-	free(survey);
+	uv_close((uv_handle_t *)&survey->grace, loop_free_data);
 }
 
 static void finish(struct ensemble_survey *survey)
@@ -150,20 +212,30 @@ static void finish(struct ensemble_survey *survey)
 		best->view = (struct ensemble_view){0}; /* the result owns it now */
 	else
 		combine(survey->questions, survey->count, &result.view);
-	add_histories(survey->questions, survey->count, &result.view);
+	add_own_reports(survey->questions, survey->count, &result.view);
 	advise_on_source(&result.view, result.source);
+	if (result.source == ENSEMBLE_FROM_NOTHING)
+		explain_silence(&result.view, survey->has_tls);
 	ensemble_survey_cancel(survey);
 	on_result(&result, data);
+}
+
+static void on_grace(uv_timer_t *timer)
+{
+	finish(timer->data);
 }
 
 static void on_answer(const struct ensemble_result *result, void *data)
 {
 	struct question *question = data;
+	struct ensemble_survey *survey = question->survey;
 
 	question->query = NULL;
 	question->result = *result;
-	if (--question->survey->open_count == 0 || is_complete(result))
-		finish(question->survey);
+	if (--survey->open_count == 0 || (is_complete(result) && has_all_checkups(&result->view)))
+		finish(survey);
+	else if (is_complete(result))
+		(void)uv_timer_start(&survey->grace, on_grace, GRACE_MS, 0); /* always 0 */
 }
 
 struct ensemble_survey *ensemble_survey_begin(struct loop *loop, const struct zk_servers *servers,
@@ -175,6 +247,9 @@ struct ensemble_survey *ensemble_survey_begin(struct loop *loop, const struct zk
 
 	survey->on_result = on_result;
 	survey->data = data;
+	survey->has_tls = tls;
+	(void)uv_timer_init(&loop->uv, &survey->grace); /* always 0 */
+	survey->grace.data = survey;
 	survey->count = survey->open_count = servers->count;
 	for (size_t i = 0; i < servers->count; i++) {
 		const struct ensemble_request request = {.host = servers->servers[i].host,

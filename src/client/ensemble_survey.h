@@ -6,8 +6,9 @@
 
 /*
  * Asks all servers of a connect string at once (client/ensemble_query.h), and takes the view that
- * knows most. It ends as soon as one has the leader's view. If no server gives a view, the result
- * has one member for each server, with what srvr says of it.
+ * knows most. It ends as soon as one has the leader's view, or a moment later if that view lacks a
+ * member's warnings. If no server gives a view, the result has one member for each server, with
+ * what srvr says of it.
  */
 struct ensemble_survey;
 

@@ -9,7 +9,7 @@
 #include "src/base/mem.h"
 #include "src/zk/jute.h"
 
-enum { MAGIC = 0x7a6b6673, LENGTH_SIZE = 4 };
+enum { MAGIC = 0x7a6b6673, LENGTH_SIZE = 4, PAIR_SIZE_MIN = 2 * LENGTH_SIZE };
 
 /* About 300 years. Larger ages are cut to it, so that they can be added to. */
 #define AGE_MS_MAX ((msec_t)10000000000000)
@@ -30,30 +30,77 @@ void ensemble_view_release(struct ensemble_view *view)
 {
 	free(view->members);
 	view->members = NULL;
-	view->member_count = 0;
+	view->member_count = view->joiner_count = 0;
 }
 
-struct ensemble_member *ensemble_add(struct ensemble_view *view, int64_t sid)
+static struct ensemble_member *add_row(struct ensemble_view *view, int64_t sid, size_t *count)
 {
-	ASSERT(view->member_count < ENSEMBLE_MEMBERS_MAX);
-	view->members =
-		mem_realloc(view->members, (view->member_count + 1) * sizeof(*view->members));
-	view->members[view->member_count] = (struct ensemble_member){
+	size_t at = ensemble_row_count(view);
+
+	ASSERT(at < ENSEMBLE_MEMBERS_MAX);
+	view->members = mem_realloc(view->members, (at + 1) * sizeof(*view->members));
+	view->members[at] = (struct ensemble_member){
 		.sid = sid,
 		.zxid = ENSEMBLE_NOT_KNOWN,
 		.lag = ENSEMBLE_NOT_KNOWN,
 		.contact_ms = ENSEMBLE_NOT_KNOWN,
 		.history = ENSEMBLE_HISTORY_NOT_KNOWN,
 	};
-	return &view->members[view->member_count++];
+	(*count)++;
+	return &view->members[at];
+}
+
+struct ensemble_member *ensemble_add(struct ensemble_view *view, int64_t sid)
+{
+	ASSERT(view->joiner_count == 0);
+	return add_row(view, sid, &view->member_count);
+}
+
+struct ensemble_member *ensemble_add_joiner(struct ensemble_view *view, int64_t sid)
+{
+	if (ensemble_row_count(view) == ENSEMBLE_MEMBERS_MAX)
+		return NULL;
+	return add_row(view, sid, &view->joiner_count);
+}
+
+static struct ensemble_member *find(struct ensemble_member *rows, size_t count, int64_t sid)
+{
+	for (size_t i = 0; i < count; i++)
+		if (rows[i].sid == sid)
+			return &rows[i];
+	return NULL;
 }
 
 struct ensemble_member *ensemble_find(const struct ensemble_view *view, int64_t sid)
 {
-	for (size_t i = 0; i < view->member_count; i++)
-		if (view->members[i].sid == sid)
-			return &view->members[i];
-	return NULL;
+	return find(view->members, view->member_count, sid);
+}
+
+struct ensemble_member *ensemble_find_row(const struct ensemble_view *view, int64_t sid)
+{
+	return find(view->members, ensemble_row_count(view), sid);
+}
+
+void ensemble_add_warning(struct ensemble_checkup *checkup, struct bytes kind, struct bytes text)
+{
+	struct ensemble_warning *warning;
+
+	if (checkup->warning_count == ENSEMBLE_WARNINGS_MAX)
+		return;
+	warning = &checkup->warnings[checkup->warning_count++];
+	ensemble_set_text(warning->kind, sizeof(warning->kind), kind);
+	ensemble_set_text(warning->text, sizeof(warning->text), text);
+}
+
+void ensemble_add_setting(struct ensemble_checkup *checkup, struct bytes key, struct bytes value)
+{
+	struct ensemble_setting *setting;
+
+	if (checkup->setting_count == ENSEMBLE_SETTINGS_MAX)
+		return;
+	setting = &checkup->settings[checkup->setting_count++];
+	ensemble_set_text(setting->key, sizeof(setting->key), key);
+	ensemble_set_text(setting->value, sizeof(setting->value), value);
 }
 
 void ensemble_advise(struct ensemble_view *view, const char *format, ...)
@@ -124,7 +171,29 @@ const char *ensemble_state_name(enum ensemble_state state)
 
 /* ---- writing ---- */
 
-static void write_member(struct buf *buf, const struct ensemble_member *member)
+/* Writes nothing if the checkup needs more than *left_size bytes. */
+static void write_checkup(struct buf *buf, const struct ensemble_checkup *checkup,
+			  size_t *left_size)
+{
+	size_t begin = buf->size;
+
+	jute_write_int(buf, (int32_t)checkup->freshness);
+	jute_write_int(buf, (int32_t)checkup->warning_count);
+	for (size_t i = 0; i < checkup->warning_count; i++) {
+		jute_write_ustring(buf, bytes_of_text(checkup->warnings[i].kind));
+		jute_write_ustring(buf, bytes_of_text(checkup->warnings[i].text));
+	}
+	jute_write_int(buf, (int32_t)checkup->setting_count);
+	for (size_t i = 0; i < checkup->setting_count; i++) {
+		jute_write_ustring(buf, bytes_of_text(checkup->settings[i].key));
+		jute_write_ustring(buf, bytes_of_text(checkup->settings[i].value));
+	}
+	if (buf->size - begin > *left_size)
+		buf_truncate(buf, begin);
+	*left_size -= buf->size - begin;
+}
+
+static void write_member(struct buf *buf, const struct ensemble_member *member, size_t *left_size)
 {
 	size_t begin = buf->size;
 
@@ -139,18 +208,20 @@ static void write_member(struct buf *buf, const struct ensemble_member *member)
 	jute_write_long(buf, member->contact_ms);
 	jute_write_ustring(buf, bytes_of_text(member->address));
 	jute_write_ustring(buf, bytes_of_text(member->version));
-	if (member->history.span_ms != ENSEMBLE_NOT_KNOWN) {
-		jute_write_long(buf, member->history.span_ms);
-		jute_write_long(buf, member->history.retain_ms);
-		jute_write_long(buf, member->history.first_zxid);
-		jute_write_long(buf, member->history.gap_count);
-	}
+	jute_write_long(buf, member->history.span_ms);
+	jute_write_long(buf, member->history.retain_ms);
+	jute_write_long(buf, member->history.first_zxid);
+	jute_write_long(buf, member->history.gap_count);
+	if (member->checkup.freshness != ENSEMBLE_UNREPORTED)
+		write_checkup(buf, &member->checkup, left_size);
 	if (!buf->error)
 		endian_put_u32(buf->data + begin, (uint32_t)(buf->size - begin - LENGTH_SIZE));
 }
 
 void ensemble_view_write(struct buf *buf, const struct ensemble_view *view)
 {
+	size_t left_size = ENSEMBLE_ENCODED_SIZE_MAX / 2; /* for the checkups */
+
 	jute_write_int(buf, MAGIC);
 	jute_write_int(buf, (int32_t)view->grade);
 	jute_write_long(buf, view->since_ms);
@@ -165,7 +236,10 @@ void ensemble_view_write(struct buf *buf, const struct ensemble_view *view)
 		jute_write_ustring(buf, bytes_of_text(view->advice[i]));
 	jute_write_int(buf, (int32_t)view->member_count);
 	for (size_t i = 0; i < view->member_count; i++)
-		write_member(buf, &view->members[i]);
+		write_member(buf, &view->members[i], &left_size);
+	jute_write_int(buf, (int32_t)view->joiner_count);
+	for (size_t i = view->member_count; i < ensemble_row_count(view); i++)
+		write_member(buf, &view->members[i], &left_size);
 }
 
 /* ---- reading ---- */
@@ -208,14 +282,32 @@ static struct ensemble_history read_history(struct jute_reader *reader)
 	return history.span_ms == ENSEMBLE_NOT_KNOWN ? ENSEMBLE_HISTORY_NOT_KNOWN : history;
 }
 
-static void read_member(struct jute_reader *outer, struct ensemble_view *view)
+static void read_pairs(struct jute_reader *reader, struct ensemble_checkup *checkup,
+		       void (*add)(struct ensemble_checkup *, struct bytes, struct bytes))
+{
+	for (int32_t left = jute_read_count(reader, PAIR_SIZE_MIN); left > 0; left--) {
+		struct bytes first = jute_read_ustring(reader);
+
+		add(checkup, first, jute_read_ustring(reader));
+	}
+}
+
+static void read_checkup(struct jute_reader *reader, struct ensemble_checkup *checkup)
+{
+	checkup->freshness = (enum ensemble_freshness)read_enum(reader, ENSEMBLE_FRESHNESS_COUNT);
+	if (checkup->freshness == ENSEMBLE_UNREPORTED)
+		return;
+	read_pairs(reader, checkup, ensemble_add_warning);
+	read_pairs(reader, checkup, ensemble_add_setting);
+}
+
+static void read_member(struct jute_reader *outer, struct ensemble_member *member)
 {
 	struct bytes bytes = jute_read_buffer(outer);
-	struct ensemble_member *member;
 	struct jute_reader reader;
 
 	jute_reader_init(&reader, bytes.data, bytes_size(bytes), bytes_size(bytes));
-	member = ensemble_add(view, read_number(&reader));
+	member->sid = read_number(&reader);
 	member->is_voter = jute_read_boolean(&reader);
 	member->role = (enum ensemble_role)read_enum(&reader, ENSEMBLE_ROLE_COUNT);
 	member->state = (enum ensemble_state)read_enum(&reader, ENSEMBLE_STATE_COUNT);
@@ -227,8 +319,20 @@ static void read_member(struct jute_reader *outer, struct ensemble_view *view)
 	read_text(&reader, member->version, sizeof(member->version));
 	if (jute_left(&reader) > 0)
 		member->history = read_history(&reader);
+	if (jute_left(&reader) > 0)
+		read_checkup(&reader, &member->checkup);
 	if (reader.error)
 		jute_fail(outer);
+}
+
+static void read_rows(struct jute_reader *reader, struct ensemble_view *view, size_t *count)
+{
+	int32_t left = jute_read_count(reader, LENGTH_SIZE);
+
+	if (left > ENSEMBLE_MEMBERS_MAX - (int32_t)ensemble_row_count(view))
+		jute_fail(reader);
+	for (; left > 0 && !reader->error; left--)
+		read_member(reader, add_row(view, ENSEMBLE_NOT_KNOWN, count));
 }
 
 static void read_advice(struct jute_reader *reader, struct ensemble_view *view)
@@ -246,7 +350,6 @@ int ensemble_view_read(struct bytes bytes, struct ensemble_view *ret_view)
 {
 	struct ensemble_view view = {0};
 	struct jute_reader reader;
-	int32_t count;
 
 	jute_reader_init(&reader, bytes.data, bytes_size(bytes), bytes_size(bytes));
 	if (jute_read_int(&reader) != MAGIC)
@@ -260,11 +363,9 @@ int ensemble_view_read(struct bytes bytes, struct ensemble_view *ret_view)
 	view.tolerated_failures = read_number(&reader);
 	read_text(&reader, view.summary, sizeof(view.summary));
 	read_advice(&reader, &view);
-	count = jute_read_count(&reader, LENGTH_SIZE);
-	if (count > ENSEMBLE_MEMBERS_MAX)
-		jute_fail(&reader);
-	for (int32_t i = 0; i < count && !reader.error; i++)
-		read_member(&reader, &view);
+	read_rows(&reader, &view, &view.member_count);
+	if (jute_left(&reader) > 0)
+		read_rows(&reader, &view, &view.joiner_count);
 	if (reader.error) {
 		ensemble_view_release(&view);
 		return -EBADMSG;

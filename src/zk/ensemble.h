@@ -23,10 +23,15 @@ enum {
 	ENSEMBLE_NOT_KNOWN = -1,
 	ENSEMBLE_MEMBERS_MAX = 255,
 	ENSEMBLE_ADVICE_MAX = 8,
+	ENSEMBLE_WARNINGS_MAX = 10, /* of one member, as is the next */
+	ENSEMBLE_SETTINGS_MAX = 12,
 	/* Sizes include the final '\0'. */
 	ENSEMBLE_ADDRESS_SIZE = 264,
 	ENSEMBLE_VERSION_SIZE = 64,
 	ENSEMBLE_TEXT_SIZE = 640,
+	ENSEMBLE_KIND_SIZE = 16,
+	ENSEMBLE_WARNING_SIZE = 304,
+	ENSEMBLE_SETTING_SIZE = 48,
 };
 
 /* The values of these enums are sent to other programs: add new ones at the end. */
@@ -87,6 +92,34 @@ struct ensemble_history {
 	((struct ensemble_history){ENSEMBLE_NOT_KNOWN, ENSEMBLE_NOT_KNOWN, ENSEMBLE_NOT_KNOWN,     \
 				   ENSEMBLE_NOT_KNOWN})
 
+/* Clients read warnings without a login, so a warning never names a znode or a session. */
+struct ensemble_warning {
+	char kind[ENSEMBLE_KIND_SIZE];    /* a word for programs, such as "space" */
+	char text[ENSEMBLE_WARNING_SIZE]; /* what is wrong, and what to do */
+};
+
+/* A setting that must be equal on all members. It is as public as a warning. */
+struct ensemble_setting {
+	char key[ENSEMBLE_SETTING_SIZE];
+	char value[ENSEMBLE_SETTING_SIZE];
+};
+
+enum ensemble_freshness {
+	ENSEMBLE_UNREPORTED,
+	ENSEMBLE_CURRENT,
+	ENSEMBLE_OUTDATED, /* the last report of a member that has dropped out */
+	ENSEMBLE_FRESHNESS_COUNT,
+};
+
+/* A checkup is what a member has found out about itself. It never affects the grade. */
+struct ensemble_checkup {
+	enum ensemble_freshness freshness;
+	size_t warning_count;
+	struct ensemble_warning warnings[ENSEMBLE_WARNINGS_MAX]; /* the worst first */
+	size_t setting_count;
+	struct ensemble_setting settings[ENSEMBLE_SETTINGS_MAX];
+};
+
 struct ensemble_member {
 	int64_t sid;   /* 0 for a standalone server */
 	bool is_voter; /* by the configuration */
@@ -99,6 +132,7 @@ struct ensemble_member {
 	char address[ENSEMBLE_ADDRESS_SIZE]; /* "host:port" of its quorum port */
 	char version[ENSEMBLE_VERSION_SIZE];
 	struct ensemble_history history;
+	struct ensemble_checkup checkup;
 };
 
 struct ensemble_view {
@@ -113,8 +147,17 @@ struct ensemble_view {
 	size_t advice_count;              /* what is wrong and what to do, most urgent first */
 	char advice[ENSEMBLE_ADVICE_MAX][ENSEMBLE_TEXT_SIZE];
 	size_t member_count;
-	struct ensemble_member *members; /* by sid; owned */
+	/* A joiner follows the leader, but is not in its configuration. The grade ignores it. */
+	size_t joiner_count;
+	struct ensemble_member *members; /* the members by sid, then the joiners; owned */
+	bool is_unanswered; /* A client sets this if no server answered. It is not encoded. */
 };
+
+/* The number of members and joiners; at most ENSEMBLE_MEMBERS_MAX. */
+static inline size_t ensemble_row_count(const struct ensemble_view *view)
+{
+	return view->member_count + view->joiner_count;
+}
 
 /* A view in which nothing is known. */
 void ensemble_view_init(struct ensemble_view *view);
@@ -123,6 +166,13 @@ void ensemble_view_release(struct ensemble_view *view); /* takes a zeroed one */
 /* Appends a member of which nothing is known. The result is valid until the next call. */
 struct ensemble_member *ensemble_add(struct ensemble_view *view, int64_t sid);
 struct ensemble_member *ensemble_find(const struct ensemble_view *view, int64_t sid); /* or NULL */
+/* Appends a joiner, after which no member may be added. Returns NULL if the view is full. */
+struct ensemble_member *ensemble_add_joiner(struct ensemble_view *view, int64_t sid);
+/* Finds a member or a joiner. */
+struct ensemble_member *ensemble_find_row(const struct ensemble_view *view, int64_t sid);
+/* These two append an entry unless the list is full. They cut long texts. */
+void ensemble_add_warning(struct ensemble_checkup *checkup, struct bytes kind, struct bytes text);
+void ensemble_add_setting(struct ensemble_checkup *checkup, struct bytes key, struct bytes value);
 /* Appends a paragraph of advice, unless ENSEMBLE_ADVICE_MAX are there. A long one is cut. */
 void ensemble_advise(struct ensemble_view *view, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
@@ -137,11 +187,18 @@ const char *ensemble_state_name(enum ensemble_state state); /* "in sync", "silen
  * The encoding, between servers and towards our own clients:
  *
  *	int "zkfs" | int grade | long since | long self | long leader | long newest | long epoch |
- *	long tolerated | ustring summary | vector<ustring> advice | vector<buffer> members
+ *	long tolerated | ustring summary | vector<ustring> advice | vector<buffer> members |
+ *	vector<buffer> joiners
  *
  *	member: long sid | bool voter | int role | int state | int obstacle | long zxid |
  *	        long lag | long contact | ustring address | ustring version |
- *	        long span | long retention | long first zxid | long gaps (only if they are known)
+ *	        long span | long retention | long first zxid | long gaps | checkup
+ *
+ *	checkup: int freshness | vector<ustring kind, ustring text> warnings |
+ *	         vector<ustring key, ustring value> settings
+ *
+ * The view may end before the joiners, and a member before its span or its checkup. A checkup is
+ * left out if all of them together would exceed half of ENSEMBLE_ENCODED_SIZE_MAX.
  *
  * A later version may append fields to the view and to each member. A value of an enum that this
  * version does not have is read as unknown.

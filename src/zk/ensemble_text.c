@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "src/zk/ensemble_warnings.h"
+
 enum { CELL_SIZE = ENSEMBLE_ADDRESS_SIZE, LINE_WIDTH = 78 };
 
 /* ---- the table ---- */
@@ -69,23 +71,34 @@ static void fill_row(const struct ensemble_view *view, size_t index, struct row 
 		set(row->cells[PROGRAM], "%s", member->version);
 }
 
-void ensemble_write_table(struct buf *text, const struct ensemble_view *view)
+static void write_table(struct buf *text, const struct ensemble_view *view)
 {
 	size_t widths[COLUMN_COUNT] = {0};
 	struct row row;
 
-	for (size_t i = 0; i <= view->member_count; i++) {
+	for (size_t i = 0; i <= ensemble_row_count(view); i++) {
 		fill_row(view, i, &row);
 		for (size_t j = 0; j < COLUMN_COUNT; j++)
 			if (strlen(row.cells[j]) > widths[j])
 				widths[j] = strlen(row.cells[j]);
 	}
-	for (size_t i = 0; i <= view->member_count; i++) {
+	for (size_t i = 0; i <= ensemble_row_count(view); i++) {
 		fill_row(view, i, &row);
 		for (size_t j = 0; j < PROGRAM; j++)
 			buf_printf(text, "%-*s  ", (int)widths[j], row.cells[j]);
 		buf_printf(text, "%s\n", row.cells[PROGRAM]);
 	}
+}
+
+static void write_warning_line(void *text, const char *warning)
+{
+	buf_printf(text, "! %s\n", warning);
+}
+
+void ensemble_write_members(struct buf *text, const struct ensemble_view *view)
+{
+	write_table(text, view);
+	ensemble_visit_warnings(view, write_warning_line, text);
 }
 
 /* ---- the report ---- */
@@ -135,26 +148,61 @@ static void write_history(struct buf *text, const struct ensemble_member *member
 	buf_printf(text, " (retention: %s)\n", retention);
 }
 
-void ensemble_write_report(struct buf *text, const struct ensemble_view *view)
+static void write_warning_paragraph(void *text, const char *warning)
 {
+	write_paragraph(text, "! ", warning);
+}
+
+/* Without this line, a server that reports nothing would seem to have no warnings. */
+static void write_unreported(struct buf *text, const struct ensemble_view *view)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < ensemble_row_count(view); i++) {
+		const struct ensemble_member *member = &view->members[i];
+
+		if (member->checkup.freshness != ENSEMBLE_CURRENT &&
+		    member->sid != ENSEMBLE_NOT_KNOWN)
+			buf_printf(text, "%s %lld",
+				   count++ ? "," : "Servers whose current warnings are unknown:",
+				   (long long)member->sid);
+	}
+	if (count > 0)
+		buf_append_text(text, "\n");
+}
+
+static void write_headline(struct buf *text, const struct ensemble_view *view)
+{
+	size_t warning_count = ensemble_count_warnings(view);
 	char age[CELL_SIZE];
 
-	buf_printf(text, "Status: %s", ensemble_grade_name(view->grade));
+	buf_printf(text, "Status: %s",
+		   view->is_unanswered ? "no answer" : ensemble_grade_name(view->grade));
 	if (view->since_ms != ENSEMBLE_NOT_KNOWN) {
 		set_age(age, view->since_ms);
 		buf_printf(text, " for %s", age);
 	}
-	if (view->self != ENSEMBLE_NOT_KNOWN && view->member_count > 1)
+	if (view->self != ENSEMBLE_NOT_KNOWN && ensemble_row_count(view) > 1)
 		buf_printf(text, ", according to server %lld", (long long)view->self);
+	if (warning_count > 0)
+		buf_printf(text, ", with %zu warning%s", warning_count,
+			   warning_count > 1 ? "s" : "");
 	buf_append_text(text, "\n");
+}
+
+void ensemble_write_report(struct buf *text, const struct ensemble_view *view)
+{
+	write_headline(text, view);
 	write_paragraph(text, "", view->summary);
+	ensemble_visit_warnings(view, write_warning_paragraph, text);
 	buf_append_text(text, "\n");
-	ensemble_write_table(text, view);
+	write_table(text, view);
 	if (view->advice_count > 0)
 		buf_append_text(text, "\n");
 	for (size_t i = 0; i < view->advice_count; i++)
 		write_paragraph(text, "* ", view->advice[i]);
 	buf_append_text(text, "\n");
+	write_unreported(text, view);
 	for (size_t i = 0; i < view->member_count; i++)
 		write_history(text, &view->members[i]);
 }
@@ -210,7 +258,42 @@ static void write_member(struct buf *text, const struct ensemble_member *member)
 	write_number(text, ", \"history_ms\": ", member->history.span_ms);
 	write_number(text, ", \"history_retain_ms\": ", member->history.retain_ms);
 	write_number(text, ", \"history_gaps\": ", member->history.gap_count);
-	buf_append_text(text, "}");
+	buf_printf(text, ", \"warnings_known\": %s}",
+		   member->checkup.freshness == ENSEMBLE_CURRENT ? "true" : "false");
+}
+
+static void write_rows(struct buf *text, const char *name, const struct ensemble_view *view,
+		       size_t begin, size_t end)
+{
+	buf_printf(text, ",\n  \"%s\": [", name);
+	for (size_t i = begin; i < end; i++) {
+		buf_append_text(text, i > begin ? ",\n" : "\n");
+		write_member(text, &view->members[i]);
+	}
+	buf_append_text(text, end > begin ? "\n  ]" : "]");
+}
+
+static void write_warnings(struct buf *text, const struct ensemble_view *view)
+{
+	struct ensemble_warnings warnings;
+	size_t count = 0;
+
+	buf_append_text(text, ",\n  \"warnings\": [");
+	for (size_t i = 0; i < ensemble_row_count(view); i++) {
+		const struct ensemble_member *member = &view->members[i];
+		bool is_current = member->checkup.freshness == ENSEMBLE_CURRENT;
+
+		ensemble_get_warnings(view, member, &warnings);
+		for (size_t j = 0; j < warnings.count; j++) {
+			buf_append_text(text, count++ > 0 ? ",\n" : "\n");
+			write_number(text, "    {\"member\": ", member->sid);
+			write_text(text, ", \"kind\": ", warnings.items[j].kind);
+			buf_printf(text, ", \"current\": %s", is_current ? "true" : "false");
+			write_text(text, ", \"text\": ", warnings.items[j].text);
+			buf_append_text(text, "}");
+		}
+	}
+	buf_append_text(text, count > 0 ? "\n  ]" : "]");
 }
 
 void ensemble_write_json(struct buf *text, const struct ensemble_view *view)
@@ -229,12 +312,11 @@ void ensemble_write_json(struct buf *text, const struct ensemble_view *view)
 		ensemble_write_quoted(text, view->advice[i]);
 	}
 	buf_append_text(text, view->advice_count > 0 ? "\n  ]" : "]");
-	buf_append_text(text, ",\n  \"members\": [");
-	for (size_t i = 0; i < view->member_count; i++) {
-		buf_append_text(text, i > 0 ? ",\n" : "\n");
-		write_member(text, &view->members[i]);
-	}
-	buf_append_text(text, "\n  ]\n}\n");
+	buf_printf(text, ",\n  \"answered\": %s", view->is_unanswered ? "false" : "true");
+	write_warnings(text, view);
+	write_rows(text, "members", view, 0, view->member_count);
+	write_rows(text, "joining", view, view->member_count, ensemble_row_count(view));
+	buf_append_text(text, "\n}\n");
 }
 
 /* ---- handovers ---- */

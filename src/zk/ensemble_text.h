@@ -9,10 +9,10 @@
 
 /* The view of an ensemble (zk/ensemble.h) as people and programs read it. */
 
-/* The grade, the summary, the advice and the table of members. */
+/* The grade, the summary, the warnings, the advice and the table of members. */
 void ensemble_write_report(struct buf *text, const struct ensemble_view *view);
-/* The table alone: a heading and a line for each member. "-" stands for what is unknown. */
-void ensemble_write_table(struct buf *text, const struct ensemble_view *view);
+/* The table, in which "-" stands for what is unknown, and then a line for each warning. */
+void ensemble_write_members(struct buf *text, const struct ensemble_view *view);
 /* All of it as a JSON object. null stands for what is unknown. */
 void ensemble_write_json(struct buf *text, const struct ensemble_view *view);
 /* A text of the view in double quotes, as JSON and the labels of Prometheus want it. */

@@ -1,0 +1,130 @@
+/* The server examines itself regularly, and the view carries the result (zk/ensemble.h). */
+#include <stdio.h>
+
+#include "replica/admin/warnings.h"
+#include "replica/driver/driver_admin.h"
+#include "replica/driver/driver_room.h"
+#include "replica/system/process.h"
+#include "src/base/mem.h"
+
+enum {
+	INTERVAL_MS = 1000,
+	COUNTED_CONNECTIONS_MAX = 1000,
+};
+
+struct driver_checkup {
+	struct driver *driver;
+	uv_timer_t timer;
+	struct monitor_process process; /* as of the last count of the descriptors */
+	uint64_t other_file_count;      /* those of them that were not clients' connections */
+};
+
+/* ---- settings that must be equal on all members ---- */
+
+static void add_text(struct ensemble_checkup *result, const char *key, const char *value)
+{
+	ensemble_add_setting(result, bytes_of_text(key), bytes_of_text(value));
+}
+
+static void add_number(struct ensemble_checkup *result, const char *key, int value)
+{
+	char text[ENSEMBLE_SETTING_SIZE];
+
+	(void)snprintf(text, sizeof(text), "%d", value); /* it fits */
+	add_text(result, key, text);
+}
+
+static void add_boolean(struct ensemble_checkup *result, const char *key, bool value)
+{
+	add_text(result, key, value ? "true" : "false");
+}
+
+/* Only the IDs are compared, because servers may know each other under different addresses. */
+static void add_voters(struct ensemble_checkup *result, const struct members *members)
+{
+	struct buf text;
+
+	buf_init(&text, MEMBERS_TEXT_SIZE_MAX);
+	for (size_t i = 0; i < members->count; i++)
+		if (!members->members[i].is_observer)
+			buf_printf(&text, "%s%lld", text.size > 0 ? "," : "",
+				   (long long)members->members[i].sid);
+	ensemble_add_setting(result, bytes_of_text("The list of voters"), buf_bytes(&text));
+	buf_release(&text);
+}
+
+/* Members match settings by their keys, so a key must not change between releases. */
+static void add_settings(struct ensemble_checkup *result, const struct config *config,
+			 const struct zab *zab)
+{
+	add_number(result, "jute.maxbuffer", config->jute_maxbuffer_size);
+	add_number(result, "tickTime", config->tick_time_ms);
+	add_boolean(result, "extendedTypesEnabled", config->extended_types);
+	add_boolean(result, "reconfigEnabled", config->reconfig_enabled);
+	add_boolean(result, "enforceQuota", config->enforce_quota);
+	add_boolean(result, "digest.enabled", config->digest_enabled);
+	add_text(result, "skipACL", config->skip_acl ? "yes" : "no");
+	add_text(result, "DigestAuthenticationProvider.digestAlg",
+		 auth_digest_name(config->auth.digest));
+	if (!config->reconfig_enabled)
+		add_voters(result, zab_members(zab));
+}
+
+/* ---- the checkup ---- */
+
+/*
+ * Before Linux 6.2, counting descriptors reads a directory entry for each, which would stall the
+ * loop. With many connections, the other descriptors are therefore taken from the last count.
+ */
+static void count_files(struct driver_checkup *checkup, struct monitor *monitor)
+{
+	if (monitor->connection_count <= COUNTED_CONNECTIONS_MAX) {
+		process_look(&checkup->process);
+		if (checkup->process.open_files > monitor->connection_count)
+			checkup->other_file_count =
+				checkup->process.open_files - monitor->connection_count;
+	}
+	monitor->process.open_files = checkup->other_file_count + monitor->connection_count;
+	monitor->process.open_files_max = checkup->process.open_files_max;
+}
+
+static void examine(struct driver_checkup *checkup)
+{
+	struct ensemble_checkup result = {.freshness = ENSEMBLE_CURRENT};
+	struct driver *driver = checkup->driver;
+	const struct zab *zab = replica_zab(driver->replica);
+	struct admin_view view;
+
+	driver_look_for_room(driver);
+	driver_look(driver, &(struct driver_sight){0}, &view);
+	count_files(checkup, &view.monitor);
+	warnings_find(&view, &result);
+	if (zab)
+		add_settings(&result, driver->config, zab);
+	replica_set_checkup(driver->replica, &result);
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+	struct driver_checkup *checkup = timer->data;
+
+	if (driver_is_over(checkup->driver))
+		return;
+	examine(checkup);
+}
+
+struct driver_checkup *driver_checkup_new(struct driver *driver)
+{
+	struct driver_checkup *checkup = mem_zalloc(sizeof(*checkup));
+
+	checkup->driver = driver;
+	(void)uv_timer_init(&driver->loop->uv, &checkup->timer); /* always 0 */
+	checkup->timer.data = checkup;
+	(void)uv_timer_start(&checkup->timer, on_timer, 0, INTERVAL_MS); /* it has a callback */
+	return checkup;
+}
+
+void driver_checkup_free(struct driver_checkup *checkup)
+{
+	uv_close((uv_handle_t *)&checkup->timer, loop_free_data);
+}

@@ -1,0 +1,25 @@
+#ifndef ZK_ENSEMBLE_WARNINGS_H
+#define ZK_ENSEMBLE_WARNINGS_H
+
+#include "src/zk/ensemble.h"
+
+/*
+ * The warnings that are shown for a server: those of its checkup, and one of the kind "settings"
+ * for each setting in which it differs from most members. The reader of a view compares the
+ * settings, because under an Apache leader only a client can collect all checkups.
+ */
+struct ensemble_warnings {
+	size_t count;
+	struct ensemble_warning items[ENSEMBLE_WARNINGS_MAX + ENSEMBLE_SETTINGS_MAX];
+};
+
+void ensemble_get_warnings(const struct ensemble_view *view, const struct ensemble_member *member,
+			   struct ensemble_warnings *ret_warnings);
+/* Counts the warnings of all members and joiners. */
+size_t ensemble_count_warnings(const struct ensemble_view *view);
+
+/* Calls visit with each warning as a text that names its server: "Server 3: The disk ...". */
+void ensemble_visit_warnings(const struct ensemble_view *view,
+			     void (*visit)(void *data, const char *text), void *data);
+
+#endif
