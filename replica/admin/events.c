@@ -5,6 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 
+/* After a planned change of the leader, the members get this long to join it. */
+enum { REJOIN_MS = 2000 };
+
 /* Frees the first place by moving the events before `at` down, over the one at `at`. */
 static struct event *shift(struct events *events, size_t at)
 {
@@ -49,7 +52,8 @@ void events_note_role(struct events *events, enum zab_state state, int64_t leade
 	events->is_looking = state == ZAB_LOOKING;
 	if (state == ZAB_LEADING)
 		describe(add(events, EVENT_GOOD, now_ms),
-			 "This server was elected leader of epoch %" PRIu32 ".", epoch);
+			 "This server %s leader of epoch %" PRIu32 ".",
+			 events->is_planned ? "took over as" : "was elected", epoch);
 	else if (state != ZAB_LOOKING)
 		describe(add(events, EVENT_GOOD, now_ms),
 			 "This server joined leader %" PRId64 " in epoch %" PRIu32 ", as %s.",
@@ -57,6 +61,16 @@ void events_note_role(struct events *events, enum zab_state state, int64_t leade
 	else if (!was_looking)
 		describe(add(events, EVENT_BAD, now_ms),
 			 "This server lost its quorum or its leader, and began an election.");
+	events->is_planned = false;
+}
+
+void events_note_appointment(struct events *events, int64_t leader, msec_t now_ms)
+{
+	events->is_planned = true;
+	events->quiet_until_ms = now_ms + REJOIN_MS;
+	describe(add(events, EVENT_NEUTRAL, now_ms),
+		 "A planned handover or reconfiguration began: server %" PRId64 " leads next.",
+		 leader);
 }
 
 /* ---- the others ---- */
@@ -93,6 +107,8 @@ void events_note_members(struct events *events, const struct ensemble_view *ense
 	struct event_member members[ENSEMBLE_MEMBERS_MAX];
 	size_t count = 0;
 
+	if (now_ms < events->quiet_until_ms)
+		return;
 	for (size_t i = 0; i < events->member_count; i++)
 		if (!ensemble_find(ensemble, events->members[i].sid))
 			describe(add(events, EVENT_NEUTRAL, now_ms),

@@ -36,7 +36,9 @@ struct event {
 struct events {
 	struct event items[EVENTS_COUNT_MAX]; /* the newest first */
 	size_t count;
-	bool is_looking; /* this server has no role that serves */
+	bool is_looking;       /* this server has begun an election, and does not serve yet */
+	bool is_planned;       /* the next leader was appointed */
+	msec_t quiet_until_ms; /* the members are expected to be absent until then */
 	/* The other members, as events_note_members last saw them. */
 	struct event_member {
 		int64_t sid;
@@ -49,6 +51,8 @@ void events_note_start(struct events *events, msec_t now_ms);
 /* This server began to look for a leader, or to serve under `leader` in `epoch`. */
 void events_note_role(struct events *events, enum zab_state state, int64_t leader, uint32_t epoch,
 		      msec_t now_ms);
+/* This server left its role as planned, in a handover or a reconfig; `leader` leads next. */
+void events_note_appointment(struct events *events, int64_t leader, msec_t now_ms);
 /* Adds an event for each other member whose state differs from that in the last call. */
 void events_note_members(struct events *events, const struct ensemble_view *ensemble,
 			 msec_t now_ms);

@@ -73,6 +73,10 @@ static void note_event(struct driver *driver, const struct zab_action *action, m
 
 	if (action->state != ZAB_LOOKING && !action->is_serving)
 		return;
+	if (action->state == ZAB_LOOKING && action->sid >= 0) {
+		events_note_appointment(&driver->measures->events, action->sid, now_ms);
+		return;
+	}
 	zab_get_status(replica_zab(driver->replica), &status);
 	events_note_role(&driver->measures->events, action->state, status.leader, action->epoch,
 			 now_ms);

@@ -101,6 +101,7 @@ void zab_take_role(struct zab *zab, enum zab_state state, uint32_t epoch, bool i
 	action->state = state;
 	action->epoch = epoch;
 	action->is_serving = is_serving;
+	action->sid = zab->appointed;
 	zab->is_serving = is_serving;
 	view_note_role(zab);
 }

@@ -20,9 +20,9 @@ static const struct {
 	 "Servers with different histories do not follow each other. Either side may have the only "
 	 "copy of some data: read \"Two histories\" in " MANUAL " before you remove any."},
 	{ENSEMBLE_UNREACHABLE, "cannot be reached", "cannot be reached",
-	 "Start a server that is down. If it is running, check the network, the firewall and the "
-	 "TLS "
-	 "settings of its election port."},
+	 "Start a server that is down; its log says why it stopped, for example for a full disk. "
+	 "If it is running, check the network, the firewall and the TLS settings of its election "
+	 "port."},
 	{ENSEMBLE_SILENT, "has stopped answering", "have stopped answering",
 	 "Look for a stopped process, an overloaded machine or a network that drops packets."},
 	{ENSEMBLE_DISCONNECTED, "is not connected to the leader", "are not connected to the leader",
@@ -191,7 +191,8 @@ static void explain_election(const struct zab *zab, struct ensemble_view *view)
 	const struct ensemble_member *leader = find_leader(view);
 	char reason[ZAB_REASON_SIZE_MAX];
 
-	summarize(view, "This server has no leader, and accepts no writes.");
+	summarize(view, "%sThis server has no leader, and accepts no writes.",
+		  zab_may_be_cut_off(zab) ? "The other servers may be serving. " : "");
 	if (leader) {
 		ensemble_advise(
 			view,

@@ -11,6 +11,8 @@
 enum { EXPLAIN_AFTER_MS = 3000, EXPLAIN_EVERY_MS = 60000, LISTED_MAX = 6 };
 
 #define MANUAL "zkfsd-operations(7)"
+/* A recovery beside a serving ensemble would split it, so this precedes any other advice. */
+#define ASK_OTHERS "the other servers may be serving: ask them with zkcli status. If they are not: "
 
 /* ---- who is there ---- */
 
@@ -100,6 +102,21 @@ static void list_those_without_vote(struct buf *text, const struct census *censu
 	list(text, "With data but without a vote", &census->by_presence[PRESENCE_NO_VOTE]);
 	list(text, "With another history", &census->by_presence[PRESENCE_STRANGER]);
 	list(text, "Not answering", &census->by_presence[PRESENCE_SILENT]);
+}
+
+bool zab_may_be_cut_off(const struct zab *zab)
+{
+	struct zab_voters others;
+
+	zab_voters_init(zab, &others);
+	for (size_t i = 0; i < zab->election.peer_count; i++) {
+		int64_t sid = zab->election.peers[i].sid;
+		const struct contact *contact = contacts_get(zab, sid);
+
+		if (!contacts_has_recent_vote(zab, contact) || contact->state != ZAB_LOOKING)
+			zab_voters_add(&others, sid);
+	}
+	return zab_is_quorum(zab, &others);
 }
 
 /* ---- the reasons; each writes nothing if it does not apply ---- */
@@ -204,8 +221,8 @@ static void explain_too_few_members(const struct zab *zab, const struct census *
 	if (census->newest == ZAB_NOBODY ||
 	    zab_is_quorum(zab, &census->by_presence[PRESENCE_VOTES]))
 		return;
-	buf_append_text(text, "no leader can be elected: the voters that have the ensemble's data "
-			      "are no quorum.");
+	buf_append_text(text, "no leader can be elected here: the voters that answer and have the "
+			      "ensemble's data are no quorum.");
 	list_those_without_vote(text, census);
 	buf_printf(text,
 		   " Bring back a server with its data. If that is lost for good, stop the "
@@ -265,7 +282,8 @@ bool zab_why_no_leader(const struct zab *zab, char text[ZAB_REASON_SIZE_MAX])
 	buf_init(&reason, (size_t)4 * ZAB_REASON_SIZE_MAX);
 	find_reason(zab, &reason);
 	if (reason.size > 0)
-		(void)snprintf(text, ZAB_REASON_SIZE_MAX, "%.*s", (int)reason.size,
+		(void)snprintf(text, ZAB_REASON_SIZE_MAX, "%s%.*s",
+			       zab_may_be_cut_off(zab) ? ASK_OTHERS : "", (int)reason.size,
 			       (const char *)reason.data); /* a long one is cut */
 	buf_release(&reason);
 	return text[0] != '\0';

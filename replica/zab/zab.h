@@ -326,6 +326,7 @@ enum zab_action_type {
  * clients and what it had in process). Then the new state, serving, once the epoch is established
  * and all of its history is delivered: a leader before anything is proposed, a learner at UPTODATE.
  * is_serving false with another state than LOOKING tells srvr's Mode only.
+ * With LOOKING, sid is the leader that a handover or a reconfig has appointed, or -1.
  */
 struct zab_action {
 	enum zab_action_type type;
@@ -389,7 +390,7 @@ void zab_set_checkup(struct zab *zab, const struct ensemble_checkup *checkup);
 /* For read-only mode. False: a peer has data and this server has none, or a peer was restored. */
 bool zab_has_readable_data(const struct zab *zab);
 /* While no leader is known: a sentence that says why, and what helps. False: that is unknown. */
-enum { ZAB_REASON_SIZE_MAX = 512 };
+enum { ZAB_REASON_SIZE_MAX = 600 };
 bool zab_why_no_leader(const struct zab *zab, char text[ZAB_REASON_SIZE_MAX]);
 /* The committed configuration, valid until the next ZAB_MEMBERS. */
 const struct members *zab_members(const struct zab *zab);

@@ -481,6 +481,8 @@ bool zab_has_source_of(const struct zab *zab, const struct election_disk *disk);
 
 /* ---- waiting.c ---- */
 
+/* Whether the voters that are not known to look for a leader could have one among them. */
+bool zab_may_be_cut_off(const struct zab *zab);
 /* Logs zab_why_no_leader from time to time. */
 void zab_explain_waiting(struct zab *zab);
 
