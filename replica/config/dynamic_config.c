@@ -27,6 +27,11 @@ static const char *name_of(const struct config *config)
 	return strrchr(config->path, '/') + 1;
 }
 
+static char *folder_of(const struct config *config)
+{
+	return mem_printf("%.*s", (int)(name_of(config) - config->path), config->path);
+}
+
 /* "zoo.cfg.dynamic.100000000", beside zoo.cfg or in dataDir. */
 static char *beside(const struct config *config, const char *suffix)
 {
@@ -298,8 +303,7 @@ char *dynamic_config_find(const struct config *config, uint64_t version)
 
 uint64_t dynamic_config_newest(const struct config *config)
 {
-	size_t size = (size_t)(name_of(config) - config->path);
-	char *folder = mem_printf("%.*s", (int)size, config->path);
+	char *folder = folder_of(config);
 	char *files[] = {find_newest(config, folder, 0), find_newest(config, config->data_dir, 0)};
 	uint64_t newest = 0;
 
@@ -310,6 +314,22 @@ uint64_t dynamic_config_newest(const struct config *config)
 	}
 	free(folder);
 	return newest;
+}
+
+uint64_t dynamic_config_floor(const struct config *config, bool has_data)
+{
+	uint64_t version = config_version(config);
+
+	return version == 0 && has_data ? dynamic_config_newest(config) : version;
+}
+
+bool dynamic_config_is_next_obsolete(const struct config *config, bool has_data)
+{
+	char *folder = folder_of(config);
+	bool is_obsolete = !has_data && config_version(config) == 0 && access(folder, W_OK) == 0;
+
+	free(folder);
+	return is_obsolete;
 }
 
 bool dynamic_config_load_next(const struct config *config, struct members *ret_members)

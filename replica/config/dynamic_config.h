@@ -33,6 +33,18 @@ int dynamic_config_store_next(const struct config *config, const struct members 
 char *dynamic_config_find(const struct config *config, uint64_t version);
 /* The highest version of which there is a file, in dataDir or beside zoo.cfg; 0: none. */
 uint64_t dynamic_config_newest(const struct config *config);
+/*
+ * The highest version that this server has had in its present ensemble. Files that the
+ * configuration does not name may be those of an earlier ensemble. They count only for a server
+ * that has kept its data but was given lines without a version, because nothing else then tells
+ * which versions it has seen.
+ */
+uint64_t dynamic_config_floor(const struct config *config, bool has_data);
+/*
+ * Whether a file of proposed members is to be ignored: the server has neither data nor a version.
+ * A file that cannot be removed counts, because it would take effect at the next start anyway.
+ */
+bool dynamic_config_is_next_obsolete(const struct config *config, bool has_data);
 /* What was proposed when the last process ended; false: nothing was. */
 bool dynamic_config_load_next(const struct config *config, struct members *ret_members);
 

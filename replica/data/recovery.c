@@ -120,7 +120,7 @@ static void configure_server(struct server_config *server, const struct config *
 	}
 }
 
-static void configure_zab(struct zab_config *zab, const struct config *config)
+static void configure_zab(struct zab_config *zab, const struct config *config, bool has_data)
 {
 	struct buf text;
 	int error;
@@ -152,8 +152,9 @@ static void configure_zab(struct zab_config *zab, const struct config *config)
 	zab->may_reconfigure = config->reconfig_enabled;
 	if (!config->reconfig_enabled)
 		return;
-	zab->members_floor = (zxid_t)dynamic_config_newest(config);
-	(void)dynamic_config_load_next(config, &zab->last_seen); /* mostly there is none */
+	zab->members_floor = (zxid_t)dynamic_config_floor(config, has_data);
+	if (!dynamic_config_is_next_obsolete(config, has_data))
+		(void)dynamic_config_load_next(config, &zab->last_seen); /* mostly there is none */
 }
 
 static msec_t read_only_after_ms(const struct config *config)
@@ -227,7 +228,7 @@ static struct replica *new_replica(const struct store_state *state, const struct
 
 	configure_server(&replica_config.server, config);
 	if (!replica_config.is_standalone)
-		configure_zab(&replica_config.zab, config);
+		configure_zab(&replica_config.zab, config, state->standing != ZAB_EMPTY);
 	replica = replica_new(&replica_config, &durable, tree);
 	members_release(&replica_config.zab.members);
 	members_release(&replica_config.zab.last_seen);
