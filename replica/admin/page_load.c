@@ -1,4 +1,5 @@
-/* The page /load: who has caused this server's requests during the last minute. */
+/* The page /load: who has caused this server's requests during the last minute, and the largest
+ * znodes. */
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -67,6 +68,71 @@ static void write_table(const struct admin_view *view, const struct admin_visito
 	html_end_table(html);
 }
 
+/* ---- the largest znodes ---- */
+
+struct asker {
+	const struct admin_view *view;
+	const struct admin_visitor *visitor;
+};
+
+static bool may_read(const void *data, const struct znode *znode)
+{
+	const struct asker *asker = data;
+
+	return admin_may_read(asker->view, asker->visitor, znode);
+}
+
+/* The page needs no admin permission, so it shows nothing of a hidden znode but its warning. */
+static void write_largest_table(const struct zk_largest_table *table, struct buf *html)
+{
+	enum { SIZE = 1, CHILDREN };
+	static const char *const columns[] = {"Path", "#Size", "#Children", NULL};
+
+	html_begin_table(html, columns);
+	for (size_t i = 0; i < table->count; i++) {
+		const struct zk_largest_row *row = &table->rows[i];
+
+		if (row->path_size == 0)
+			continue;
+		buf_append_text(html, "<tr><td class=wide>");
+		html_text(html, zk_largest_name(row));
+		html_cell(html, columns[SIZE]);
+		html_size(html, row->size);
+		html_cell(html, columns[CHILDREN]);
+		html_count(html, row->child_count);
+		buf_append_text(html, "\n");
+	}
+	html_end_table(html);
+}
+
+static void write_size_warnings(const struct zk_largest_table *table, const char *noun,
+				struct buf *html)
+{
+	for (size_t i = 0; i < table->count && zk_largest_warning(table->rows[i].size); i++) {
+		buf_printf(html, "<p class=notice>The %s of ", noun);
+		html_text(html, zk_largest_name(&table->rows[i]));
+		buf_printf(html, " %s.</p>\n", zk_largest_warning(table->rows[i].size));
+	}
+}
+
+static void write_largest(const struct asker *asker, struct buf *html)
+{
+	const struct size_scan *scan = server_size_scan(replica_server(asker->view->replica));
+	struct zk_largest largest;
+
+	if (!size_scan_has_result(scan)) {
+		buf_append_text(html, "<p class=dim>The largest znodes are not known yet.</p>\n");
+		return;
+	}
+	size_scan_report(scan, may_read, asker, &largest);
+	for (enum zk_largest_kind kind = 0; kind < ZK_LARGEST_KIND_COUNT; kind++) {
+		buf_printf(html, "<h2>%s <small>as of zxid 0x%" PRIx64 "</small></h2>\n",
+			   zk_largest_title(kind), (uint64_t)largest.zxid);
+		write_size_warnings(&largest.tables[kind], zk_largest_noun(kind), html);
+		write_largest_table(&largest.tables[kind], html);
+	}
+}
+
 void page_load(const struct admin_view *view, const struct admin_request *request,
 	       struct admin_answer *answer)
 {
@@ -87,4 +153,5 @@ void page_load(const struct admin_view *view, const struct admin_request *reques
 	for (enum zk_load_kind kind = 0; kind < ZK_LOAD_KIND_COUNT; kind++)
 		write_table(view, &request->visitor, report, kind, html);
 	free(report);
+	write_largest(&(struct asker){view, &request->visitor}, html);
 }

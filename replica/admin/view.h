@@ -61,6 +61,7 @@ struct admin_settings {
 	const char *log_dir;
 	int tick_ms;
 	int max_client_cnxns;
+	int jute_maxbuffer_size;
 	int min_session_timeout_ms;
 	int max_session_timeout_ms;
 	int64_t server_id;

@@ -3,6 +3,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "src/base/number.h"
+
 enum {
 	SLOW_SYNC_MS = 100,
 	SLOW_SYNCS_MIN = 20, /* fewer may be chance */
@@ -92,6 +94,30 @@ static void look_at_certificates(const struct warnings *warnings)
 	}
 }
 
+/* An operator who has raised the server's limit is assumed to have raised that of the clients. */
+static void look_at_sizes(const struct warnings *warnings)
+{
+	const struct admin_view *view = warnings->view;
+	uint64_t limit =
+		(uint64_t)number_max(view->settings.jute_maxbuffer_size, ZK_LARGEST_DEFAULT_LIMIT);
+	const struct size_scan *scan;
+
+	if (!view->monitor.mode)
+		return;
+	scan = server_size_scan(replica_server(view->replica));
+	for (enum zk_largest_kind kind = 0; kind < ZK_LARGEST_KIND_COUNT; kind++) {
+		enum zk_largest_risk risk = zk_largest_risk(size_scan_maximum(scan, kind), limit);
+
+		if (risk != ZK_LARGEST_FITS)
+			say(warnings, "size",
+			    "A %s is %s for a client with jute.maxbuffer=%llu. zkcli top and the "
+			    "page /load name the znode.",
+			    zk_largest_noun(kind),
+			    risk == ZK_LARGEST_EXCEEDS ? "too large" : "nearly too large",
+			    (unsigned long long)limit);
+	}
+}
+
 void warnings_find(const struct admin_view *view, struct ensemble_checkup *checkup)
 {
 	const struct warnings warnings = {.view = view, .checkup = checkup};
@@ -100,6 +126,7 @@ void warnings_find(const struct admin_view *view, struct ensemble_checkup *check
 	look_at_disk(&warnings);
 	look_at_process(&warnings);
 	look_at_certificates(&warnings);
+	look_at_sizes(&warnings);
 }
 
 void warnings_find_remarks(const struct admin_view *view, struct ensemble_checkup *checkup)

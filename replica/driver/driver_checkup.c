@@ -6,15 +6,23 @@
 #include "replica/driver/driver_room.h"
 #include "replica/system/process.h"
 #include "src/base/mem.h"
+#include "src/base/number.h"
 
 enum {
 	INTERVAL_MS = 1000,
 	COUNTED_CONNECTIONS_MAX = 1000,
+	SCAN_SLICE_NS = 500 * 1000,
+	SCAN_STEP_COUNT = 256,
+	SCAN_SLICE_PAUSE_MS = 5,
+	SCAN_PAUSE_FACTOR = 200, /* a pause is this many times as long as the pass before it */
 };
 
 struct driver_checkup {
 	struct driver *driver;
 	uv_timer_t timer;
+	msec_t due_ms; /* of the next examination */
+	msec_t scan_due_ms;
+	uint64_t scan_ns;               /* the time that the running pass has taken */
 	struct monitor_process process; /* as of the last count of the descriptors */
 	uint64_t other_file_count;      /* those of them that were not clients' connections */
 };
@@ -70,6 +78,33 @@ static void add_settings(struct ensemble_checkup *result, const struct config *c
 		add_voters(result, zab_members(zab));
 }
 
+/* ---- the largest znodes ---- */
+
+/* Returns whether the pass has more to do. */
+static bool scan_for_a_slice(struct driver_checkup *checkup, msec_t now_ms)
+{
+	struct replica *replica = checkup->driver->replica;
+	uint64_t began_ns = uv_hrtime();
+	struct size_scan *scan;
+	bool has_more;
+
+	if (!replica_mode(replica))
+		return false;
+	scan = server_size_scan(replica_server(replica));
+	if (now_ms < checkup->scan_due_ms && size_scan_has_result(scan))
+		return false;
+	do
+		has_more = size_scan_step(scan, SCAN_STEP_COUNT);
+	while (has_more && uv_hrtime() - began_ns < SCAN_SLICE_NS);
+	/* A slice in which the process was descheduled must not prolong the pause. */
+	checkup->scan_ns += (uint64_t)number_min((int64_t)(uv_hrtime() - began_ns), SCAN_SLICE_NS);
+	if (has_more)
+		return true;
+	checkup->scan_due_ms = now_ms + (msec_t)(checkup->scan_ns * SCAN_PAUSE_FACTOR / 1000000);
+	checkup->scan_ns = 0;
+	return false;
+}
+
 /* ---- the checkup ---- */
 
 /*
@@ -107,10 +142,20 @@ static void examine(struct driver_checkup *checkup)
 static void on_timer(uv_timer_t *timer)
 {
 	struct driver_checkup *checkup = timer->data;
+	msec_t now_ms = loop_now_ms(checkup->driver->loop);
+	bool is_scanning;
 
 	if (driver_is_over(checkup->driver))
 		return;
-	examine(checkup);
+	is_scanning = scan_for_a_slice(checkup, now_ms);
+	if (now_ms >= checkup->due_ms) {
+		checkup->due_ms = now_ms + INTERVAL_MS;
+		examine(checkup);
+	}
+	(void)uv_timer_start(timer, on_timer,
+			     is_scanning ? SCAN_SLICE_PAUSE_MS
+					 : (uint64_t)(checkup->due_ms - now_ms),
+			     0); /* it has a callback */
 }
 
 struct driver_checkup *driver_checkup_new(struct driver *driver)
@@ -120,7 +165,7 @@ struct driver_checkup *driver_checkup_new(struct driver *driver)
 	checkup->driver = driver;
 	(void)uv_timer_init(&driver->loop->uv, &checkup->timer); /* always 0 */
 	checkup->timer.data = checkup;
-	(void)uv_timer_start(&checkup->timer, on_timer, 0, INTERVAL_MS); /* it has a callback */
+	(void)uv_timer_start(&checkup->timer, on_timer, 0, 0); /* it has a callback */
 	return checkup;
 }
 

@@ -138,6 +138,7 @@ static void set_settings(const struct driver *driver, struct admin_settings *set
 		.log_dir = driver->log_path,
 		.tick_ms = config->tick_time_ms,
 		.max_client_cnxns = config->max_client_cnxns,
+		.jute_maxbuffer_size = config->jute_maxbuffer_size,
 		.min_session_timeout_ms = config->min_session_timeout_ms,
 		.max_session_timeout_ms = config->max_session_timeout_ms,
 		.server_id = config_is_ensemble(config) ? config->myid : 0,

@@ -46,6 +46,7 @@ struct server *server_new(const struct server_config *config, struct tree *tree)
 	ASSERT(config->extended_types == tree_extended_types(tree));
 	server->config = *config;
 	server->tree = tree;
+	server->sizes = size_scan_new(tree);
 	server->intake = true;
 	server->is_fenced = true;
 	watches_init(&server->watches);
@@ -103,6 +104,7 @@ void server_free_into(struct server *server, struct list *watch_remains)
 		session_tracker_release(&server->tracker);
 	}
 	spool_release(&server->in_process);
+	size_scan_free(server->sizes);
 	authors_free(server->authors);
 	free(server->expiries);
 	spool_release(&server->txns);

@@ -12,6 +12,7 @@
 #include "replica/tree/auth.h"
 #include "replica/tree/prep.h"
 #include "replica/tree/session.h"
+#include "replica/tree/size_scan.h"
 #include "replica/tree/tree.h"
 #include "replica/tree/watch.h"
 #include "replica/zab/zab.h"
@@ -411,6 +412,8 @@ struct server_connection_stats {
 
 /* Who has caused the load of the last minute. The server must have metrics. */
 void server_report_load(const struct server *server, struct zk_load_report *ret_report);
+/* The search for the largest znodes. The server owns it, and the driver gives it time. */
+struct size_scan *server_size_scan(const struct server *server);
 
 /* False if there is no such connection. */
 bool server_get_connection_stats(const struct server *server, connection_id_t connection,

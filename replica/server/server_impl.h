@@ -132,6 +132,7 @@ struct server {
 	msec_t now_ms;
 	msec_t wall_ms;
 	struct tree *tree;
+	struct size_scan *sizes;
 	struct watches watches;
 	struct session_tracker tracker; /* of a learner: of local sessions alone */
 	size_t local_session_count;

@@ -144,6 +144,32 @@ void server_report_load(const struct server *server, struct zk_load_report *ret_
 	}
 }
 
+struct size_scan *server_size_scan(const struct server *server)
+{
+	return server->sizes;
+}
+
+struct asker {
+	const struct server *server;
+	const struct connection *connection;
+};
+
+static bool may_read(const void *data, const struct znode *znode)
+{
+	const struct asker *asker = data;
+	struct zk_acls acls = acl_list_acls(znode->acls);
+
+	return read_is_permitted(asker->server, asker->connection, &acls, ZK_PERM_READ);
+}
+
+static void write_largest(const struct asker *asker, struct buf *out)
+{
+	struct zk_largest largest;
+
+	size_scan_report(asker->server->sizes, may_read, asker, &largest);
+	zk_largest_write(out, &largest);
+}
+
 /* The report names other clients, so it is for those who administer the root. */
 enum zk_code usage_write_report(const struct server *server, const struct connection *connection,
 				struct buf *out)
@@ -158,6 +184,8 @@ enum zk_code usage_write_report(const struct server *server, const struct connec
 	server_report_load(server, report);
 	zk_load_report_write(out, report);
 	free(report);
+	if (size_scan_has_result(server->sizes))
+		write_largest(&(struct asker){server, connection}, out);
 	return ZK_OK;
 }
 

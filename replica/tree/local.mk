@@ -15,6 +15,7 @@ replica_tree_libtree_a_SOURCES = \
 	%D%/replay.c %D%/replay.h \
 	%D%/request.c %D%/request.h \
 	%D%/session.c %D%/session.h \
+	%D%/size_scan.c %D%/size_scan.h \
 	%D%/snapshot.h \
 	%D%/snapshot_acls.h \
 	%D%/snapshot_reader.c \

@@ -1,5 +1,4 @@
-/* top: who has caused the load of the last minute, summed over all servers of the connect string.
- */
+/* top: the load of the last minute on all servers of the connect string, and the largest znodes. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,14 +7,32 @@
 #include "src/base/utf8.h"
 #include "src/cli/command.h"
 #include "src/zk/code.h"
+#include "src/zk/largest.h"
 #include "src/zk/load.h"
 
 enum { ROWS_DEFAULT = 10 };
 
+struct sum {
+	struct zk_load_report load;
+	bool has_largest;
+	struct zk_largest largest; /* from the server with the most recent scan */
+};
+
 /* ---- asking ---- */
 
+static void add_largest(struct jute_reader *reader, struct sum *sum)
+{
+	struct zk_largest largest;
+
+	zk_largest_read(reader, &largest);
+	if (reader->error || (sum->has_largest && largest.zxid <= sum->largest.zxid))
+		return;
+	sum->has_largest = true;
+	sum->largest = largest;
+}
+
 /* Returns NULL, or why the answer holds no report. */
-static const char *add_answer(struct answer *answer, struct zk_load_report *sum)
+static const char *add_answer(struct answer *answer, struct sum *sum)
 {
 	struct zk_path_record path;
 
@@ -26,13 +43,14 @@ static const char *add_answer(struct answer *answer, struct zk_load_report *sum)
 	zk_path_record_read(&answer->body, &path);
 	if (jute_left(&answer->body) == 0)
 		return "this server does not count its load: it is Apache's, or an older zkfsd";
-	zk_load_report_add(&answer->body, sum);
+	zk_load_report_add(&answer->body, &sum->load);
+	if (jute_left(&answer->body) > 0)
+		add_largest(&answer->body, sum);
 	return answer->body.error ? "the server's report is malformed" : NULL;
 }
 
 /* False: the server is not counted, and the reason was printed. */
-static bool add_server(struct shell *shell, const struct zk_server *server,
-		       struct zk_load_report *sum)
+static bool add_server(struct shell *shell, const struct zk_server *server, struct sum *sum)
 {
 	const struct zk_servers alone = {.servers = {*server}, .count = 1, .chroot = ""};
 	struct session *session = session_open_like(shell->session, &alone);
@@ -61,21 +79,25 @@ static void print_rate(struct buf *out, const struct zk_load_report *report, uin
 }
 
 /* A name is any bytes that some client has sent, and must not break its line. */
+static void print_name(struct buf *out, struct bytes name)
+{
+	size_t name_at = out->size;
+
+	utf8_append_repaired(out, name);
+	for (size_t at = name_at; at < out->size; at++)
+		if (out->data[at] < ' ')
+			out->data[at] = '?';
+}
+
 static void print_row(struct buf *out, const struct zk_load_report *report, struct bytes name,
 		      const struct load_counts *counts)
 {
-	size_t name_at;
-
 	print_rate(out, report, counts->reads);
 	print_rate(out, report, counts->writes);
 	print_rate(out, report, counts->read_size);
 	print_rate(out, report, counts->written_size);
 	buf_append_text(out, "  ");
-	name_at = out->size;
-	utf8_append_repaired(out, name);
-	for (size_t at = name_at; at < out->size; at++)
-		if (out->data[at] < ' ')
-			out->data[at] = '?';
+	print_name(out, name);
 	buf_append_text(out, "\n");
 }
 
@@ -99,11 +121,46 @@ static void print_table(struct buf *out, const struct zk_load_report *report,
 		print_row(out, report, bytes_of_text("(others)"), &others);
 }
 
+static void print_largest_table(struct buf *out, const struct zk_largest *largest,
+				enum zk_largest_kind kind, size_t rows_max)
+{
+	const struct zk_largest_table *table = &largest->tables[kind];
+	size_t count = table->count < rows_max ? table->count : rows_max;
+
+	buf_printf(out, "\n%12s%12s  %s, as of zxid 0x%" PRIx64 "\n", "Bytes", "Children",
+		   zk_largest_title(kind), (uint64_t)largest->zxid);
+	for (size_t i = 0; i < count; i++) {
+		const struct zk_largest_row *row = &table->rows[i];
+
+		buf_printf(out, "%12" PRIu64 "%12" PRIu32 "  ", row->size, row->child_count);
+		print_name(out, zk_largest_name(row));
+		buf_append_text(out, "\n");
+	}
+	for (size_t i = 0; i < count && zk_largest_warning(table->rows[i].size); i++) {
+		buf_printf(out, "! The %s of ", zk_largest_noun(kind));
+		print_name(out, zk_largest_name(&table->rows[i]));
+		buf_printf(out, " %s.\n", zk_largest_warning(table->rows[i].size));
+	}
+}
+
+static void print_tables(struct buf *out, const struct sum *sum, size_t rows_max)
+{
+	for (int kind = 0; kind < ZK_LOAD_KIND_COUNT; kind++)
+		print_table(out, &sum->load, kind, rows_max);
+	if (!sum->has_largest) {
+		buf_append_text(out, "\nThe largest znodes are unknown: the servers are too old, "
+				     "or still scanning.\n");
+		return;
+	}
+	for (int kind = 0; kind < ZK_LARGEST_KIND_COUNT; kind++)
+		print_largest_table(out, &sum->largest, kind, rows_max);
+}
+
 int command_top(struct shell *shell, const struct arguments *arguments)
 {
 	const char *rows_text = arguments_value(arguments, "n");
 	int64_t rows_max = ROWS_DEFAULT;
-	struct zk_load_report *sum;
+	struct sum *sum;
 	struct zk_servers servers;
 	struct error why;
 	size_t counted = 0;
@@ -119,9 +176,8 @@ int command_top(struct shell *shell, const struct arguments *arguments)
 	if (counted > 0) {
 		buf_printf(&shell->out,
 			   "Requests during the last %" PRId64 " s, at %zu of %zu listed servers\n",
-			   (sum->span_ms + 999) / 1000, counted, servers.count);
-		for (int kind = 0; kind < ZK_LOAD_KIND_COUNT; kind++)
-			print_table(&shell->out, sum, kind, (size_t)rows_max);
+			   (sum->load.span_ms + 999) / 1000, counted, servers.count);
+		print_tables(&shell->out, sum, (size_t)rows_max);
 		shell_print(shell);
 	}
 	status = counted == servers.count ? SHELL_OK : SHELL_FAILED;

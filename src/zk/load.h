@@ -12,13 +12,14 @@
 /*
  * A load report says who caused a server's requests during the last minute. A client asks for it
  * with a sync of ZK_LOAD_PATH, where no znode exists. Other servers answer that with the path
- *alone. A server with this extension appends the report, or answers NOAUTH:
+ * alone. A server with this extension appends the report, or answers NOAUTH:
  *
  *	report   int ZK_LOAD_MAGIC, int span_ms, and one table for each enum zk_load_kind
  *	table    int count, and so many rows
  *	row      buffer name, long reads, long writes, long read_size, long written_size
  *
  * The row with the empty name is the sum of everything that has no row of its own.
+ * The largest znodes (zk/largest.h) may follow the report.
  */
 
 #define ZK_LOAD_PATH "/zookeeper/load"
