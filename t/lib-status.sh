@@ -41,6 +41,17 @@ says () {
 	tr -s '\n ' ' ' <out | grep -F -e "$1"
 }
 
+# soon_says N TEXT: waits until the status at that member has the text.
+soon_says () {
+	soon_text=$2
+	wait_for 30 "status_at $1 && says \"\$soon_text\""
+}
+
+# page_at N PATH: writes that member's answer over HTTP to the file page.
+page_at () {
+	"$PYTHON" "$srcdir/t/monitoring.py" get "$(cat "$1/http_port")" "$2" >page
+}
+
 # as_super N COMMAND...: zkcli runs it at that member, and writes to out.
 as_super () {
 	super_server=$(address_of "$1")

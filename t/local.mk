@@ -173,9 +173,13 @@ SH_TESTS = \
 	%D%/t4540-severed.sh \
 	%D%/t4560-changed-lines.sh \
 	%D%/t4600-status.sh \
+	%D%/t4601-warnings.sh \
+	%D%/t4602-joining.sh \
+	%D%/t4603-warnings-mixed.sh \
 	%D%/t4605-status-mixed.sh \
 	%D%/t4610-handover.sh \
 	%D%/t4620-load.sh \
+	%D%/t4621-largest.sh \
 	%D%/t4630-past-ensemble.sh \
 	%D%/t4632-past-mixed.sh \
 	%D%/t4634-history-model.sh \

@@ -115,6 +115,12 @@ test_expect_success 'a new quota counts a large subtree, and its memory goes bac
 	client.ask(read(GET_DATA, quota + b"/zookeeper_stats"))
 	assert b"count=%d,bytes=%d" % (watch_count + 1, 250 * (watch_count - 1)) in client.frame()
 
+	def scan():
+	    name = b"/scanned-%d" % time.monotonic_ns()
+	    client.do(create(name, bytes(1000)))
+	    wait_until(lambda: name in page("/load").partition(b"Largest values")[2])
+	check("finding the largest", scan)
+
 	full_size = memory_size()
 	for_all(lambda path: (2, string(path) + number(-1)))
 	held = held_ms(lambda: wait_until(lambda: memory_size() < full_size / 2))

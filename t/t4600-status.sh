@@ -6,7 +6,7 @@ test_description='the page, the metrics and zkcli status of every member tell th
 
 ok='in sync'
 
-test_expect_success 'a server that is down does not serve; a single one is healthy' '
+test_expect_success 'a server that is down gives no answer; a single one is healthy' '
 	write_zoo_cfg single &&
 	status_at single && test_equal 2 $status &&
 	says "refused" &&
@@ -37,7 +37,7 @@ test_expect_success FUSE 'a mount shows the same table' '
 	mount_for_now mnt "" "$(address_of 2)" &&
 	ls mnt/.zkfs >names && grep -x members names &&
 	cat mnt/.zkfs/members >table &&
-	test_equal 5 "$(wc -l <table)" &&
+	test_equal 5 "$(grep -c -v "^! " table)" &&
 	grep "^1  *leader  *yes  *in sync " table
 '
 

@@ -42,6 +42,7 @@ test_expect_success 'two voters and an observer, of which two export namespaces'
 		free_port && echo "$ret_port" >"$n/http" &&
 		sed -i "s/^admin.enableServer=.*/admin.serverPort=$ret_port/" "$n/zoo.cfg" || return 1
 	done &&
+	echo jute.maxbuffer=2000000 >>3/zoo.cfg &&
 	echo metricsProvider.exportNamespaces=true | tee -a 1/zoo.cfg >>2/zoo.cfg &&
 	start_member zkfsd 1 2 3
 EOT
@@ -60,11 +61,11 @@ EOT
 test_expect_success 'one server shows only its own clients, in top and on its page' - <<\EOT
 	top "$(address_of 2)" &&
 	test_equal /single "$(first_row Subtree)" &&
-	! grep /shared top.out &&
+	! sed '/Largest values/,$d' top.out | grep /shared &&
 	get 2 /load >page &&
 	test_grep ">/single<" page &&
 	test_grep "$(cat session-single-node)" page &&
-	! grep /shared page
+	! sed '/Largest values/,$d' page | grep /shared
 EOT
 
 test_expect_success 'a name with markup, control characters or quotes stays text' - <<\EOT
@@ -110,9 +111,10 @@ test_expect_success PROMETHEUS 'promtool accepts the rules, and every panel has 
 	launch prometheus prometheus --config.file=prometheus/config.yml \
 		--storage.tsdb.path=prometheus/data --web.listen-address="127.0.0.1:$prometheus" &&
 	wait_for 60 'monitoring dashboard "$prometheus" "$shipped/dashboard.json"' &&
+	wait_for 30 'monitoring alerts "$prometheus" | grep ZkfsMemberWarning' &&
 	test_equal zkfs_certificate_expiry_timestamp_seconds \
 		"$(monitoring unknown "$prometheus" "$shipped/alerts.yml")" &&
-	wait_for 20 'monitoring alerts "$prometheus" >alerts && ! grep -v Disk alerts'
+	wait_for 20 'monitoring alerts "$prometheus" >alerts && ! grep -v -e Disk -e MemberWarning alerts'
 EOT
 
 test_expect_success PROMETHEUS 'a leader whose voters do not keep up raises an alert' - <<\EOT

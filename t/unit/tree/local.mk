@@ -6,6 +6,7 @@ unit_tests += \
 	%D%/test-prefetch \
 	%D%/test-session \
 	%D%/test-snapshot \
+	%D%/test-size-scan \
 	%D%/test-tree \
 	%D%/test-txn \
 	%D%/test-watch \

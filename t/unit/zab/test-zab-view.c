@@ -252,6 +252,20 @@ static void under_a_leader_without_views_the_others_are_unknown(void **state)
 	assert_int_equal(view.grade, ENSEMBLE_DEGRADED);
 }
 
+static void assert_all_get_a_warning_of(int64_t sid)
+{
+	struct ensemble_checkup checkup = {.freshness = ENSEMBLE_CURRENT};
+
+	ensemble_add_warning(&checkup, bytes_of_text("space"), bytes_of_text("Full."));
+	zab_set_checkup(core(sid)->zab, &checkup);
+	run_for(NOTICED_MS);
+	for (int64_t at = 1; at <= cluster.count; at++) {
+		look_from(at);
+		assert_int_equal(member(sid)->checkup.freshness, ENSEMBLE_CURRENT);
+		assert_string_equal(member(sid)->checkup.warnings[0].text, "Full.");
+	}
+}
+
 static void observers_of_a_follower_are_in_the_view_and_get_it(void **state)
 {
 	set_up_servers(3, 2);
@@ -259,6 +273,7 @@ static void observers_of_a_follower_are_in_the_view_and_get_it(void **state)
 		node(sid)->config.has_observer_masters = true;
 	begin(5);
 	assert_all_see(4, ENSEMBLE_IN_SYNC, 1);
+	assert_all_get_a_warning_of(4);
 	freeze(4, 20000);
 	run_for(NOTICED_MS);
 	assert_all_see(4, ENSEMBLE_SILENT, 1);
@@ -283,6 +298,37 @@ static void all_know_the_history_of_each_member_that_answers(void **state)
 	run_for(NOTICED_MS);
 	look_from(leader);
 	assert_int_equal(member(frozen)->history.span_ms, ENSEMBLE_NOT_KNOWN);
+}
+
+static void the_largest_view_is_encoded_without_its_last_checkups(void **state)
+{
+	char letters[ENSEMBLE_TEXT_SIZE];
+	struct bytes text = bytes_of(memset(letters, 'x', sizeof(letters)), sizeof(letters));
+	struct buf encoded;
+
+	ensemble_view_init(&view);
+	for (int64_t sid = 1; sid <= ENSEMBLE_MEMBERS_MAX; sid++) {
+		struct ensemble_member *added = ensemble_add(&view, sid);
+
+		ensemble_advise(&view, "%.*s", (int)sizeof(letters), letters);
+		ensemble_set_text(added->address, sizeof(added->address), text);
+		ensemble_set_text(added->version, sizeof(added->version), text);
+		added->checkup.freshness = ENSEMBLE_CURRENT;
+		for (int i = 0; i <= ENSEMBLE_SETTINGS_MAX; i++) {
+			ensemble_add_warning(&added->checkup, text, text);
+			ensemble_add_setting(&added->checkup, text, text);
+		}
+	}
+	assert_null(ensemble_add_joiner(&view, 1000));
+	buf_init(&encoded, ENSEMBLE_ENCODED_SIZE_MAX);
+	ensemble_view_write(&encoded, &view);
+	ensemble_view_release(&view);
+	assert_int_equal(encoded.error, 0);
+	assert_int_equal(ensemble_view_read(buf_bytes(&encoded), &view), 0);
+	assert_true(strlen(member(1)->checkup.warnings[ENSEMBLE_WARNINGS_MAX - 1].text) >= 300);
+	assert_int_equal(member(ENSEMBLE_MEMBERS_MAX)->checkup.freshness, ENSEMBLE_UNREPORTED);
+	ensemble_view_release(&view);
+	buf_release(&encoded);
 }
 
 /* ---- tolerated failures ---- */
@@ -351,6 +397,7 @@ int main(void)
 		WITH(set_up, under_a_leader_without_views_the_others_are_unknown),
 		WITH(NULL, observers_of_a_follower_are_in_the_view_and_get_it),
 		WITH(set_up_observer, all_know_the_history_of_each_member_that_answers),
+		cmocka_unit_test(the_largest_view_is_encoded_without_its_last_checkups),
 		cmocka_unit_test(the_margin_is_the_fewest_failures_that_end_a_quorum),
 	};
 
