@@ -255,11 +255,12 @@ static void write_member(struct buf *text, const struct ensemble_member *member)
 	write_number(text, ", \"last_contact_ms\": ", member->contact_ms);
 	write_text(text, ", \"address\": ", member->address);
 	write_text(text, ", \"version\": ", member->version);
+	buf_printf(text, ", \"warnings_known\": %s",
+		   member->checkup.freshness == ENSEMBLE_CURRENT ? "true" : "false");
 	write_number(text, ", \"history_ms\": ", member->history.span_ms);
 	write_number(text, ", \"history_retain_ms\": ", member->history.retain_ms);
 	write_number(text, ", \"history_gaps\": ", member->history.gap_count);
-	buf_printf(text, ", \"warnings_known\": %s}",
-		   member->checkup.freshness == ENSEMBLE_CURRENT ? "true" : "false");
+	buf_append_text(text, "}");
 }
 
 static void write_rows(struct buf *text, const char *name, const struct ensemble_view *view,
