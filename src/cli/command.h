@@ -52,6 +52,8 @@ command_function command_delquota, command_listquota, command_setquota;
 command_function command_add_watch, command_removewatches;
 /* command_log.c, command_revert.c */
 command_function command_erase, command_log, command_revert;
+/* command_compare.c */
+command_function command_compare;
 /* command_top.c */
 command_function command_top;
 /* command_config.c */

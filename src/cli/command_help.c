@@ -15,6 +15,7 @@ static const char *const descriptions[][2] = {
 	{"addWatch", "Reports every change of a znode, by default with all znodes below it.\n"},
 	{"addauth", "Adds an identity to the session, as in: addauth digest user:password\n"},
 	{"close", "Closes the session. Its ephemeral znodes are deleted.\n"},
+	{"compare", "Lists the znodes that differ between the servers in -server.\n"},
 	{"config", "Prints the members of the ensemble.\n"
 		   "  -c          print only the version and the connect string\n" STAT WATCH},
 	{"connect", "Closes the session and opens a new one, by default with the same servers.\n"},

@@ -4,6 +4,7 @@ src_cli_libcli_a_SOURCES = \
 	%D%/arguments.c %D%/arguments.h \
 	%D%/command.c %D%/command.h \
 	%D%/command_acl.c \
+	%D%/command_compare.c \
 	%D%/command_config.c \
 	%D%/command_digest.c \
 	%D%/command_ensemble.c \

@@ -97,6 +97,22 @@ bool members_are_several(const struct shell *shell)
 	return client_servers(session_client(own))->count > 1;
 }
 
+bool members_are_complete(struct shell *shell)
+{
+	const struct client *own = session_client(members_get(shell, 0));
+	const struct session *other;
+	size_t count = 1;
+
+	for (; (other = members_get(shell, count)); count++) {
+		if (strcmp(client_server(own), client_server(session_client(other))) == 0) {
+			(void)shell_fail(shell, "A session has moved to %s: try again",
+					 client_server(own));
+			return false;
+		}
+	}
+	return count == client_servers(own)->count;
+}
+
 const char *members_current(const struct shell *shell)
 {
 	return client_server(session_client(shell->session));

@@ -24,6 +24,9 @@ struct session *members_get(struct shell *shell, size_t index);
 /* Whether the connect string has more than one server. */
 bool members_are_several(const struct shell *shell);
 
+/* Whether each of those servers has a session. A session that has moved leaves one without. */
+bool members_are_complete(struct shell *shell);
+
 /* "host:port" of the server that shell->session uses. */
 const char *members_current(const struct shell *shell);
 
