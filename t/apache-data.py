@@ -3,12 +3,14 @@
 
 usage: apache-data.py snapshot DIR ZXID PATH...     DIR/version-2/snapshot.ZXID with these znodes
        apache-data.py log DIR ZXID=PATH[*SIZE]...   DIR/version-2/log.ZXID with their creates
+       apache-data.py lose DIR PATH                 drops the rest of an epoch, from PATH on
 
 Zxids are hexadecimal, znodes have SIZE bytes of data, or none, and an open ACL. A path's parent
 comes before it. In a snapshot PATH*COUNT is PATH0, PATH1 and so on, and PATH@CZXID[,OWNER] has
 that czxid and ephemeral owner. A last argument digest=ZXID[,ERROR] adds the tree's digest, plus
 ERROR, as that of ZXID.
 """
+import glob
 import os
 import struct
 import sys
@@ -78,7 +80,22 @@ def log(folder, *creates):
         file.write(bytes(4096))
 
 
+def lose(folder, path):
+    epoch = None
+    for name in sorted(glob.glob(folder + "/version-2/log.*")):
+        with open(name, "rb") as file:
+            kept = file.read(16)
+            while size := int.from_bytes((head := file.read(12))[8:], "big"):
+                txn = file.read(size + 1)
+                if epoch is None and ustring(path) in txn:
+                    epoch = txn[12:16]
+                if txn[12:16] != epoch:
+                    kept += head + txn
+        with open(name, "wb") as file:
+            file.write(kept + bytes(4096))
+
+
 if __name__ == "__main__":
     if len(sys.argv) < 4:
         sys.exit(__doc__)
-    {"snapshot": snapshot, "log": log}[sys.argv[1]](*sys.argv[2:])
+    {"snapshot": snapshot, "log": log, "lose": lose}[sys.argv[1]](*sys.argv[2:])

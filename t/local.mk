@@ -188,7 +188,10 @@ SH_TESTS = \
 	%D%/t4637-past-members.sh \
 	%D%/t4638-erase-mixed.sh \
 	%D%/t4640-catch-up.sh \
-	%D%/t4650-large-listings.sh
+	%D%/t4650-large-listings.sh \
+	%D%/t4660-wrong-tree.sh \
+	%D%/t4662-apache-followers.sh \
+	%D%/t4664-maxbuffer.sh
 
 include t/sim/local.mk
 TESTS += $(SH_TESTS)

@@ -56,7 +56,7 @@ cmocka.h
 '
 
 # The driver's parts in their order (replica/driver/driver_impl.h); none includes a later one.
-driver_parts='impl metrics room history store past sasl memory ports words clients feeds peers members commit open restore transfer admin view checkup'
+driver_parts='impl metrics room history store wrong_tree past sasl memory ports words clients feeds peers members commit open restore transfer admin view checkup'
 
 # What is the same function of its arguments on every replica, and nothing else.
 pure='src/zk replica/crc replica/quorum replica/zab replica/tree replica/metrics replica/server replica/admin'

@@ -145,6 +145,14 @@ test_expect_success 'Replace a disk' '
 	all_serve wednesday 1 2 3
 '
 
+test_expect_success 'A wrong tree' '
+	run_example "A wrong tree" 1 >out &&
+	test_grep " 0 different" out &&
+	follow "A wrong tree" 2 &&
+	all_serve wednesday 1 2 3 &&
+	"$builddir/zkfsd" --verify 1/data/replaced-tree
+'
+
 test_expect_success 'Recover from a lost quorum' '
 	on 3 "zkServer.sh stop" &&
 	mv 3/data 3/thought-lost &&

@@ -89,8 +89,9 @@ struct admin_view {
 	const struct zk_past_answer *history; /* to page_ask_history; or NULL */
 	const struct trend *trend;
 	const struct events *events;
-	int room_level; /* of the fullest disk: 0, or how many marks are passed (room.h) */
-	msec_t now_ms;  /* in the time of server_connection_stats */
+	int room_level;         /* of the fullest disk: 0, or how many marks are passed (room.h) */
+	bool has_replaced_tree; /* only in a checkup */
+	msec_t now_ms;          /* in the time of server_connection_stats */
 	msec_t wall_ms;
 	bool is_stopping;
 	/* What commands may change. */

@@ -59,15 +59,30 @@ static void look_at_process(const struct warnings *warnings)
 		    (unsigned long long)process->open_files_max);
 }
 
+#define TREE_ADVICE "Read \"A wrong tree\" in zkfsd-operations(7)."
+
 static void look_at_tree(const struct warnings *warnings)
 {
-	uint64_t count = warnings->view->monitor.stats.digest_mismatches;
+	const struct admin_view *view = warnings->view;
+	const struct zab *zab = replica_zab(view->replica);
 
-	if (count > 0)
+	if (zab && zab_is_suspect(zab))
 		say(warnings, "digest",
-		    "This server's tree differs from the leader's (digest mismatches: %llu). See "
-		    "zkfsd(8), DIAGNOSTICS.",
-		    (unsigned long long)count);
+		    "The tree is wrong, so the server does not serve until it has the snapshot of "
+		    "another member. " TREE_ADVICE);
+	else if (zab && zab_has_diverged(zab))
+		say(warnings, "digest",
+		    "The tree differs from that of another member (digest mismatch), and either "
+		    "may be wrong. Run zkcli compare. " TREE_ADVICE);
+	else if (view->monitor.stats.unfit_count > 0)
+		say(warnings, "digest",
+		    "Transactions without a digest did not fit the tree, so it may differ from the "
+		    "leader's. Run zkcli compare. " TREE_ADVICE);
+	if (view->has_replaced_tree)
+		say(warnings, ENSEMBLE_KIND_REPLACED,
+		    "The server had a wrong tree (digest mismatch), and keeps it in "
+		    "dataDir/replaced-tree. Remove that directory when you have inspected "
+		    "it. " TREE_ADVICE);
 }
 
 static void look_at_certificates(const struct warnings *warnings)

@@ -9,6 +9,7 @@
 
 #include "replica/apache/apache_data.h"
 #include "replica/tree/replay.h"
+#include "replica/tree/tree_digest.h"
 #include "src/base/log.h"
 #include "src/zk/code.h"
 
@@ -33,15 +34,13 @@ static void note_comparison(struct apache_base *base, zxid_t zxid, bool agrees)
 static void compare_with_snapshot(struct apache_base *base, zxid_t zxid)
 {
 	if (base->digest.is_known && base->digest.zxid == zxid)
-		note_comparison(base, zxid, base->digest.value == tree_digest(base->tree));
+		note_comparison(base, zxid, tree_matches_digest(base->tree, base->digest.value));
 }
 
 static void compare_with_txn(struct apache_base *base, const struct txn *txn)
 {
-	if (txn_confirms_digest(txn, tree_digest(base->tree)))
-		note_comparison(base, txn->header.zxid, true);
-	else if (txn_contradicts_digest(txn, tree_digest(base->tree)))
-		note_comparison(base, txn->header.zxid, false);
+	if (txn_has_known_digest(txn))
+		note_comparison(base, txn->header.zxid, tree_contradicted_zxid(base->tree) == 0);
 }
 
 static void note_unfit(struct run *run, zxid_t zxid, const struct apply_outcome *outcome)

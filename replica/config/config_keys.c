@@ -115,7 +115,7 @@ static const struct config_key keys[] = {
 	/* System properties: clients and requests */
 	{.name = "jute.maxbuffer", .kind = CONFIG_NUMBER, .is_system = true, .is_bent = true,
 	 FIELD(jute_maxbuffer_size), .min = 0, .max = 1 << 30},
-	ABSENT("jute.maxbuffer.extrasize", "", "servers accept twice jute.maxbuffer from each other"),
+	ABSENT("jute.maxbuffer.extrasize", "", "servers accept 64 MiB from each other"),
 	{.name = "4lw.commands.whitelist", .kind = CONFIG_WORDS, .is_system = true,
 	 FIELD(fourletter_whitelist)},
 	BENT_NUMBER("globalOutstandingLimit", global_outstanding_limit, 0),

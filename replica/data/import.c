@@ -8,7 +8,9 @@
 
 #include "replica/apache/apache_source.h"
 #include "replica/apache/progress.h"
+#include "replica/data/oversized.h"
 #include "replica/data/restore.h"
+#include "replica/data/wrong_tree.h"
 #include "replica/quorum/history.h"
 #include "replica/store/store.h"
 #include "src/base/log.h"
@@ -361,6 +363,14 @@ static void date_backup(const struct apache_data *data, struct apache_base *base
 	tree_set_zxid(base->tree, zxid_make((uint32_t)epoch, 0));
 }
 
+/* Only a member can get a better tree, and a part is replaced in any case. */
+static bool is_wrong(const struct config *config, const struct apache_base *base,
+		     const struct apache_end *end)
+{
+	return base->comparison == APACHE_DIGEST_DIFFERS && config_is_ensemble(config) &&
+	       end->has_epochs && !end->is_part;
+}
+
 int import_take(struct import *import, const struct apache_data *data, bool may_be_part,
 		struct apache_end *end, struct error *ret_error)
 {
@@ -380,6 +390,9 @@ int import_take(struct import *import, const struct apache_data *data, bool may_
 	error = keeps_log
 			? stage_logged(import, data, &base, may_be_part, end, &digest, ret_error)
 			: stage_applied(import, data, &base, may_be_part, end, &digest, ret_error);
+	if (!error)
+		error = wrong_tree_set_flag(import->config->data_dir,
+					    is_wrong(import->config, &base, end), ret_error);
 	if (error) {
 		tree_free(base.tree);
 		return error;
@@ -400,6 +413,10 @@ int import_check(const struct config *config, const struct apache_data *data, bo
 	error = read_logs(data, &base, NULL, may_be_part, end, ret_error);
 	if (!error && !config_is_ensemble(config))
 		error = raise_zxid(&base, end, ret_error);
+	if (!error && is_wrong(config, &base, end))
+		log_warn("takeover",
+			 "this server will not serve until a leader has replaced its tree");
+	oversized_warn(base.tree, config);
 	tree_free(base.tree);
 	return error;
 }

@@ -9,7 +9,9 @@
 #include <uv.h>
 
 #include "replica/config/dynamic_config.h"
+#include "replica/data/oversized.h"
 #include "replica/data/takeover.h"
+#include "replica/data/wrong_tree.h"
 #include "replica/quorum/members.h"
 #include "replica/store/data_dir.h"
 #include "replica/system/audit.h"
@@ -24,8 +26,6 @@
 
 enum {
 	STANDALONE_SERVER_ID = 1,
-	/* What a transaction can have beyond the request that it was made of. */
-	PACKET_EXTRA_SIZE = 1 << 20,
 	/* What a leader can give a learner at once, instead of a snapshot. */
 	HISTORY_SIZE_MAX = 32 << 20,
 	/* QuorumPeer: a search for a leader takes as long at least before it is one in vain. */
@@ -131,7 +131,6 @@ static void configure_zab(struct zab_config *zab, const struct config *config, b
 	zab->tick_ms = config->tick_time_ms;
 	zab->init_limit = config->init_limit_ticks;
 	zab->sync_limit = config->sync_limit_ticks;
-	zab->data_size_max = 2 * (uint32_t)config->jute_maxbuffer_size + PACKET_EXTRA_SIZE;
 	zab->history_size_max = HISTORY_SIZE_MAX;
 	zab->history_count_max = (size_t)config->commit_log_count;
 	zab->connect_limit = config->connect_limit_ticks;
@@ -222,6 +221,7 @@ static struct replica *new_replica(const struct store_state *state, const struct
 		.base_zxid = state->base_zxid,
 		.tree_zxid = state->tree_zxid,
 		.tree_digest = state->tree_digest,
+		.is_tree_wrong = wrong_tree_is_flagged(config->data_dir),
 		.committed_zxid = state->committed_zxid,
 	};
 	struct replica *replica;
@@ -358,6 +358,7 @@ int recovery_run(struct store *store, const struct config *config, struct metric
 		replica = new_replica(store_state(store), config, recovery.tree);
 		error = recover_log(&recovery, replica, ret_error);
 		measure(&recovery, began_ms, metrics);
+		oversized_warn(recovery.tree, config);
 	}
 	release_log(recovery.log, recovery.log_count);
 	/* The log's transactions, and what SQLite had, left holes between what stays. */

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "replica/data/oversized.h"
 #include "replica/data/recovery.h"
 #include "replica/data/takeover.h"
 #include "replica/store/data_dir.h"
@@ -44,6 +45,7 @@ static int load(struct store_reader *reader, const struct config *config,
 			tree_zxid(tree) || row->current_epoch ? ZAB_MEMBER : ZAB_EMPTY;
 	else
 		ret_state->standing = (enum zab_standing)row->standing;
+	oversized_warn(tree, config);
 	tree_free(tree);
 	return 0;
 }

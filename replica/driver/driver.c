@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "replica/data/rehearsal.h"
+#include "replica/data/wrong_tree.h"
 #include "replica/driver/driver_admin.h"
 #include "replica/driver/driver_clients.h"
 #include "replica/driver/driver_commit.h"
@@ -23,6 +24,7 @@
 #include "replica/driver/driver_room.h"
 #include "replica/driver/driver_sasl.h"
 #include "replica/driver/driver_store.h"
+#include "replica/driver/driver_wrong_tree.h"
 #include "replica/driver/preflight.h"
 #include "replica/store/data_dir.h"
 #include "replica/system/heap_trim.h"
@@ -47,6 +49,7 @@ struct whole {
 	struct driver_measures measures;
 	struct driver_room room;
 	struct driver_disk disk;
+	struct driver_wrong_tree wrong_tree;
 	struct driver_past past;
 	struct driver_sasl sasl;
 	struct driver_memory memory;
@@ -62,6 +65,7 @@ struct whole {
 	msec_t timer_ms;  /* The timer is set to this time. */
 	msec_t due_ms;    /* The next turn was due at this time. */
 	int late_turns;   /* So many turns will only read the sockets, as the loop was late. */
+	msec_t stop_ms;   /* The server stops at this time at the latest; or 0. */
 	struct memory_heap heap;
 	struct heap_trim trim;
 };
@@ -92,6 +96,8 @@ static bool perform_rest(struct driver *driver, const struct zab_action *action)
 		log_say(action->level, "zab", "%s", action->text);
 	else if (action->type == ZAB_FATAL)
 		driver_fail(driver, "zab", action->text);
+	else if (action->type == ZAB_SAVE_TREE)
+		driver_save_tree(driver);
 	else if (action->type == ZAB_MEMBERS && driver->peers->links)
 		driver_follow_members(driver);
 	else
@@ -168,6 +174,11 @@ static void on_timer(uv_timer_t *timer)
 		whole_of(driver)->late_turns--;
 }
 
+static bool is_lingering(struct driver *driver)
+{
+	return driver->state == DRIVER_SERVING && whole_of(driver)->stop_ms != 0;
+}
+
 static void set_timer(struct driver *driver)
 {
 	struct client_socket *nascent = clients_first_nascent(&driver->ports->clients);
@@ -183,6 +194,10 @@ static void set_timer(struct driver *driver)
 	due_ms = min_ms(due_ms, driver->room->due_ms);
 	if (replica_tree(driver->replica))
 		due_ms = min_ms(due_ms, whole_of(driver)->trim.due_ms);
+	if (driver->wrong_tree->retry_ms != 0)
+		due_ms = min_ms(due_ms, driver->wrong_tree->retry_ms);
+	if (is_lingering(driver))
+		due_ms = min_ms(due_ms, whole_of(driver)->stop_ms);
 	if (driver->ports->move_due_ms != 0)
 		due_ms = min_ms(due_ms, driver->ports->move_due_ms);
 	if (whole_of(driver)->late_turns > 0 || driver_clients_have_work(driver))
@@ -209,6 +224,18 @@ static bool is_all_written(struct driver *driver)
 		return false;
 	return !tree ||
 	       (!store_is_writing_tree(driver->store) && tree_zxid(tree) == driver->disk->written);
+}
+
+static void begin_stop(struct driver *driver)
+{
+	const struct zab *zab = replica_zab(driver->replica);
+
+	if (zab && zab_awaits_apache(zab) && loop_now_ms(driver->loop) < whole_of(driver)->stop_ms)
+		return;
+	driver->state = DRIVER_STOPPING;
+	data_dir_remove_address(driver->data_path);
+	driver_unlisten(driver);
+	driver_close_peers(driver);
 }
 
 static void finish_stop(struct driver *driver)
@@ -244,7 +271,10 @@ static void run_turn(struct loop_hook *hook)
 	driver_drop_sessionless(driver);
 	driver_update_clients(driver);
 	driver_warn_of_slow_disk(driver);
-	driver_update_intake(driver, whole_of(driver)->late_turns > 0);
+	if (is_lingering(driver))
+		begin_stop(driver);
+	driver_update_intake(driver, whole_of(driver)->late_turns > 0 || is_lingering(driver));
+	driver_tend_wrong_tree(driver);
 	driver_reload_if_wanted(driver);
 	driver_update_peers(driver);
 	driver_begin_history_if_due(driver);
@@ -317,6 +347,7 @@ static int start(struct driver *driver, struct error *ret_error)
 		return error;
 	driver->measures->started_ms = loop_now_ms(driver->loop);
 	events_note_start(&driver->measures->events, driver->measures->started_ms);
+	driver->wrong_tree->is_flagged = wrong_tree_is_flagged(driver->config->data_dir);
 	store_start(driver->store);
 	replica_start(driver->replica, driver->measures->started_ms, msec_wall());
 	driver_pump(driver);
@@ -338,6 +369,7 @@ static struct driver *new_driver(struct loop *loop, const struct config *config)
 		.measures = &whole->measures,
 		.room = &whole->room,
 		.disk = &whole->disk,
+		.wrong_tree = &whole->wrong_tree,
 		.past = &whole->past,
 		.sasl = &whole->sasl,
 		.memory = &whole->memory,
@@ -419,6 +451,7 @@ static int open_handles(struct driver *driver)
 
 static void release(struct driver *driver)
 {
+	driver_close_wrong_tree(driver);
 	driver_close_past(driver);
 	driver_close_admin(driver);
 	driver_close_clients(driver);
@@ -531,13 +564,11 @@ int driver_open(struct loop *loop, const struct config *config, struct driver **
 
 void driver_stop(struct driver *driver)
 {
-	if (driver->state != DRIVER_SERVING)
+	if (driver->state != DRIVER_SERVING || is_lingering(driver))
 		return;
 	log_info("node", "stops");
-	driver->state = DRIVER_STOPPING;
-	data_dir_remove_address(driver->data_path);
-	driver_unlisten(driver);
-	driver_close_peers(driver);
+	whole_of(driver)->stop_ms = loop_now_ms(driver->loop) + ZAB_FAREWELL_MS;
+	begin_stop(driver);
 }
 
 int driver_close(struct driver *driver)

@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "replica/admin/warnings.h"
+#include "replica/data/wrong_tree.h"
 #include "replica/driver/driver_admin.h"
 #include "replica/driver/driver_room.h"
 #include "replica/system/process.h"
@@ -133,6 +134,7 @@ static void examine(struct driver_checkup *checkup)
 	driver_look_for_room(driver);
 	driver_look(driver, &(struct driver_sight){0}, &view);
 	count_files(checkup, &view.monitor);
+	view.has_replaced_tree = wrong_tree_has_backup(driver->config->data_dir);
 	warnings_find(&view, &result);
 	if (zab)
 		add_settings(&result, driver->config, zab);

@@ -14,6 +14,7 @@
  *	driver_room		free space on the disks
  *	driver_history		the recording of history
  *	driver_store		the store's events and actions, and how far it may lag
+ *	driver_wrong_tree	saving a wrong tree before it is replaced
  *	driver_past		requests about the past, and erases
  *	driver_sasl		authentication by SASL
  *	driver_memory		the limit on the memory of all connections
@@ -63,6 +64,7 @@ struct driver {
 	struct driver_measures *measures;
 	struct driver_room *room;
 	struct driver_disk *disk;
+	struct driver_wrong_tree *wrong_tree;
 	struct driver_past *past;
 	struct driver_sasl *sasl;
 	struct driver_memory *memory;

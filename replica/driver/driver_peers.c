@@ -11,6 +11,7 @@
 #include "replica/driver/driver_sasl.h"
 #include "replica/driver/driver_store.h"
 #include "replica/store/data_dir.h"
+#include "replica/tree/txn.h"
 #include "src/base/assert.h"
 #include "src/base/endian.h"
 #include "src/base/log.h"
@@ -430,7 +431,7 @@ static void open_links(struct driver *driver, const struct peers_places *places)
 		.server_count = driver->servers.count,
 		.places = places,
 		.tls = tls_of(driver),
-		.input_size_max = 2 * (size_t)config->jute_maxbuffer_size + LINK_INPUT_EXTRA_SIZE,
+		.input_size_max = TXN_SIZE_MAX + LINK_INPUT_EXTRA_SIZE,
 		.output_size_max = LINK_OUTPUT_SIZE_MAX,
 		.first_timeout_ms = (msec_t)config->tick_time_ms * config->init_limit_ticks,
 		.connect_timeout_ms = (msec_t)config->tick_time_ms * config->sync_limit_ticks,

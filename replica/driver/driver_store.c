@@ -10,6 +10,7 @@
 #include "replica/driver/driver_history.h"
 #include "replica/driver/driver_metrics.h"
 #include "replica/store/data_dir.h"
+#include "replica/tree/txn.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 
@@ -44,6 +45,7 @@ enum {
 };
 
 _Static_assert((int)ZAB_MARKS_SIZE_MAX <= (int)STORE_MARKS_SIZE_MAX, "the store keeps all marks");
+_Static_assert((int)TXN_SIZE_MAX <= (int)STORE_TXN_SIZE_MAX, "the store keeps any transaction");
 
 /* ---- events ---- */
 
@@ -140,11 +142,11 @@ void driver_warn_of_slow_disk(struct driver *driver)
 }
 
 /* New transactions wait while the disk is behind: restarts stay short, and memory bounded. */
-void driver_update_intake(struct driver *driver, bool is_late)
+void driver_update_intake(struct driver *driver, bool is_paused)
 {
 	bool is_admitted = pace_admits(&driver->disk->pace, loop_now_ms(driver->loop),
 				       pace_lag(store_lag(driver->store)));
-	bool intake = driver->state == DRIVER_SERVING && is_admitted && !is_late &&
+	bool intake = driver->state == DRIVER_SERVING && is_admitted && !is_paused &&
 		      store_queue_size(driver->store) < APPEND_QUEUE_SIZE;
 
 	if (intake == driver->disk->intake)

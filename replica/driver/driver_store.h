@@ -36,9 +36,9 @@ void driver_plan_history(struct driver *driver, bool is_serving);
 void driver_begin_history_if_due(struct driver *driver);
 /* Return whether the store can take more from the leader. */
 bool driver_store_has_room(struct driver *driver);
-/* Call these four once a turn. While the loop is late, no new transaction is admitted. */
+/* Call these four once a turn. While is_paused, no new transaction is admitted. */
 void driver_warn_of_slow_disk(struct driver *driver);
-void driver_update_intake(struct driver *driver, bool is_late);
+void driver_update_intake(struct driver *driver, bool is_paused);
 void driver_reload_if_wanted(struct driver *driver);
 void driver_write_tree(struct driver *driver);
 /* Return when the intake may change or a write-out is due; INT64_MAX if only after an event. */

@@ -23,6 +23,7 @@ replica_driver_libdriver_a_SOURCES = \
 	%D%/driver_transfer.c %D%/driver_transfer.h \
 	%D%/driver_view.c \
 	%D%/driver_words.c %D%/driver_words.h \
+	%D%/driver_wrong_tree.c %D%/driver_wrong_tree.h \
 	%D%/fourletter.c %D%/fourletter.h \
 	%D%/fourletter_dump.c %D%/fourletter_dump.h \
 	%D%/past_access.c %D%/past_job.c %D%/past_job.h %D%/past_log.c %D%/past_znode.c \

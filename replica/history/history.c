@@ -501,7 +501,14 @@ static bool adopt_tree(struct tree_observer *observer, struct tree *tree)
 {
 	struct history *history = list_item(observer, struct history, recorder.observer);
 
-	return history->has_recorded && history_old_tree_keep(&history->old, tree);
+	return history->has_recorded && !history->is_tree_wrong &&
+	       history_old_tree_keep(&history->old, tree);
+}
+
+void history_distrust_tree(struct history *history)
+{
+	if (history)
+		history->is_tree_wrong = true;
 }
 
 void history_make_way(struct history *history, const struct tree *tree)
@@ -565,7 +572,10 @@ static void start_over(struct history *history, struct tree *tree)
 
 bool history_begin(struct history *history, struct tree *tree)
 {
-	if (!history || !tree || is_recording(history, tree))
+	if (!history || !tree)
+		return false;
+	history->is_tree_wrong = false;
+	if (is_recording(history, tree))
 		return false;
 	if (!bridge_gap(history, tree))
 		start_over(history, tree);

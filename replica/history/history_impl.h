@@ -21,6 +21,7 @@ struct history {
 
 	/* These are the loop's. */
 	struct history_recorder recorder;
+	bool is_tree_wrong;
 	bool has_recorded; /* The archive will reach up to the recorder's zxid. */
 	enum history_origin next_origin;
 	struct history_old_tree old;

@@ -65,6 +65,8 @@ bool history_remove_files(const char *dir);
 void history_make_way(struct history *history, const struct tree *tree);
 /* About how much memory the old tree takes, until all of it is freed. */
 size_t history_old_tree_size(const struct history *history);
+/* The tree is wrong, so its history ends with it: the next SNAP bridges no gap. */
+void history_distrust_tree(struct history *history);
 /* After a SNAP, complete or not, there is a new tree. If it equals the old one, history goes on. */
 void history_resume(struct history *history, struct tree *tree);
 /*

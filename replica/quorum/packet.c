@@ -31,12 +31,13 @@ static const char *const names[] = {
 };
 
 static const char *const own_names[] = {
-	"VIEW", "HANDOVER_REQUEST", "HANDOVER_OFFER", "HANDOVER_READY", "HANDOVER",
+	"VIEW",     "HANDOVER_REQUEST", "HANDOVER_OFFER", "HANDOVER_READY",
+	"HANDOVER", "DIGEST_QUERY",     "DIGESTS",
 };
 
 const char *zab_packet_name(int32_t type)
 {
-	if (type >= ZAB_VIEW && type <= ZAB_HANDOVER)
+	if (type >= ZAB_VIEW && type <= ZAB_DIGESTS)
 		return own_names[type - ZAB_VIEW];
 	if (type < 0 || (size_t)type >= sizeof(names) / sizeof(names[0]) || !names[type])
 		return "unknown";

@@ -43,6 +43,8 @@ enum zab_packet_type {
 	ZAB_HANDOVER_OFFER = 10003,
 	ZAB_HANDOVER_READY = 10004,
 	ZAB_HANDOVER = 10005,
+	ZAB_DIGEST_QUERY = 10006, /* zab/digests.h, as is the next */
+	ZAB_DIGESTS = 10007,
 };
 
 /* "PROPOSAL"; of a type that is none, "unknown". */

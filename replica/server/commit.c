@@ -4,6 +4,7 @@
  */
 #include "replica/server/answer.h"
 #include "replica/server/server_impl.h"
+#include "replica/tree/tree_digest.h"
 #include "src/base/assert.h"
 #include "src/zk/opcode.h"
 
@@ -103,9 +104,11 @@ static void check_digest(struct server *server, const struct txn *txn)
 		ASSERT(!differs);
 		return;
 	}
+	tree_check_txn(&server->apply, txn);
 	/* A transaction that does not fit the tree shows a difference without any digest. */
 	if (!(differs && server->config.digest_enabled) && !apply_find_failure(&server->apply))
 		return;
+	server->unfit_count += !txn_has_known_digest(txn);
 	server->digest_mismatches++;
 	server->digest_mismatch_zxid = txn->header.zxid;
 }

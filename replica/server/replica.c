@@ -37,8 +37,9 @@ struct replica *replica_new(const struct replica_config *config, const struct za
 	buf_init(&replica->packet, SIZE_MAX);
 	buf_init(&replica->table, SIZE_MAX);
 	buf_init(&replica->staged_path, SIZE_MAX);
+	replica->config.zab.compares_trees = config->zab.version != NULL;
 	if (!config->is_standalone)
-		replica->zab = zab_new(&config->zab, durable);
+		replica->zab = zab_new(&replica->config.zab, durable);
 	/* The core has its own copy, and the caller's may go. */
 	replica->config.zab.members = replica->config.zab.last_seen = (struct members){0};
 	return replica;
@@ -177,6 +178,7 @@ void replica_start(struct replica *replica, msec_t now_ms, msec_t wall_ms)
 	ASSERT(tree_zxid(replica->tree) <= replica->committed);
 	replica->committed = tree_zxid(replica->tree);
 	replica_set_config(replica);
+	replica_report_contradiction(replica);
 	if (replica->zab)
 		zab_start(replica->zab, now_ms);
 	else
@@ -463,6 +465,11 @@ void replica_tree_durable(struct replica *replica, zxid_t zxid)
 {
 	if (replica->zab && !replica->is_installing)
 		zab_tree_durable(replica->zab, zxid);
+}
+
+void replica_tree_saved(struct replica *replica)
+{
+	zab_tree_saved(replica->zab);
 }
 
 void replica_snapshot_opened(struct replica *replica, zab_link_t link, zxid_t zxid)

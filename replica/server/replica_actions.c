@@ -9,6 +9,7 @@
 
 #include "replica/server/replica_impl.h"
 #include "replica/tree/prefetch.h"
+#include "replica/tree/tree_digest.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 
@@ -238,6 +239,16 @@ static void deliver_to_learner(struct replica *replica, const struct zab_action 
 		tell_mismatch(replica, action->zxid);
 }
 
+void replica_report_contradiction(struct replica *replica)
+{
+	zxid_t zxid = tree_contradicted_zxid(replica->tree);
+
+	if (zxid == replica->contradicted_zxid || !replica->zab)
+		return;
+	replica->contradicted_zxid = zxid;
+	zab_set_contradicted(replica->zab, zxid);
+}
+
 static void deliver(struct replica *replica, const struct zab_action *action)
 {
 	int error;
@@ -253,6 +264,7 @@ static void deliver(struct replica *replica, const struct zab_action *action)
 		metrics_count(replica->config.server.metrics, METRIC_LEARNER_COMMITS, 1);
 		deliver_to_learner(replica, action);
 	}
+	replica_report_contradiction(replica);
 }
 
 static int take_request(struct replica *replica, zab_link_t link, const struct zab_packet *packet)
@@ -425,6 +437,10 @@ static enum taken take_zab(struct replica *replica, struct replica_action *ret_a
 		return TAKEN_DONE;
 	case ZAB_RECEIVED:
 		receive(replica, action);
+		return TAKEN_DONE;
+	case ZAB_MEASURE_TREE:
+		zab_tree_measured(replica->zab, tree_zxid(replica->tree),
+				  tree_digest(replica->tree));
 		return TAKEN_DONE;
 	case ZAB_PINGED:
 		pong(replica);

@@ -61,6 +61,7 @@ struct replica {
 	struct server *server;      /* NULL: nothing is served */
 	bool is_server_hidden;      /* it is read-only, and serves the own mount alone */
 	uint64_t digest_mismatches; /* of the servers and trees before */
+	zxid_t contradicted_zxid;   /* as the core knows it */
 	bool is_started;
 	msec_t started_ms;
 	msec_t now_ms;
@@ -150,6 +151,8 @@ bool replica_lets_own_mount_read(struct replica *replica);
 
 void replica_put(struct replica *replica, const struct replica_action *action);
 void replica_forget_wishes(struct replica *replica);
+/* Tell the core if tree_contradicted_zxid has changed. */
+void replica_report_contradiction(struct replica *replica);
 /* ZAB_LOG */
 void replica_log(struct replica *replica, enum log_level level, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));

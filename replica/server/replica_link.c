@@ -13,12 +13,21 @@
 
 /* Behind the designated leader of INFORMANDACTIVATE. */
 enum { DESIGNATED_SIZE = 8 };
+/* The length of a packet's data follows its type and zxid. */
+enum { DATA_LENGTH_AT = 12 };
 
 static struct bytes skip(struct bytes bytes, size_t size)
 {
 	if (bytes_size(bytes) < size)
 		return BYTES_NULL;
 	return bytes_of((const uint8_t *)bytes.data + size, bytes_size(bytes) - size);
+}
+
+/* jute.maxbuffer has no say here: the other members may have, or have had, a larger one. */
+static size_t data_size_max(const struct replica *replica, zab_link_t link)
+{
+	return zab_link_is_proven(replica->zab, link) ? TXN_SIZE_MAX
+						      : replica->config.zab.data_size_max;
 }
 
 static bool is_good_txn(zxid_t zxid, struct bytes bytes)
@@ -117,7 +126,7 @@ void replica_forget_skipped(struct replica *replica, zab_link_t link)
 static int64_t begin_to_skip(struct replica *replica, zab_link_t link, struct bytes bytes,
 			     struct zab_packet *ret_packet)
 {
-	int64_t size = zab_packet_read_head(bytes, replica->config.zab.data_size_max, ret_packet);
+	int64_t size = zab_packet_read_head(bytes, data_size_max(replica, link), ret_packet);
 	struct skipped_ids *skipped;
 
 	if (size <= 0 || ret_packet->type != ZAB_REQUEST || ret_packet->auth_count <= 0 ||
@@ -139,6 +148,22 @@ static size_t refuse(struct replica *replica, zab_link_t link, struct bytes byte
 	return bytes_size(bytes);
 }
 
+static size_t refuse_packet(struct replica *replica, zab_link_t link, struct bytes bytes)
+{
+	struct bytes length = skip(bytes, DATA_LENGTH_AT);
+	int32_t size =
+		bytes_size(length) >= sizeof(size) ? (int32_t)endian_get_u32(length.data) : 0;
+
+	if (size <= TXN_SIZE_MAX || !zab_link_is_proven(replica->zab, link))
+		return refuse(replica, link, bytes);
+	replica_log(replica, LOG_LEVEL_WARN,
+		    "a member's %s has %d bytes, above the fixed limit of %d MiB: closing the "
+		    "connection; lower jute.maxbuffer on the other members",
+		    zab_packet_name((int32_t)endian_get_u32(bytes.data)), size, TXN_SIZE_MAX >> 20);
+	replica_close_link(replica, link);
+	return bytes_size(bytes);
+}
+
 static size_t skip_ids(struct replica *replica, struct skipped_ids *skipped, struct bytes bytes)
 {
 	size_t used = skipped->size < bytes_size(bytes) ? skipped->size : bytes_size(bytes);
@@ -147,7 +172,7 @@ static size_t skip_ids(struct replica *replica, struct skipped_ids *skipped, str
 	if (used == 0 && bytes_size(bytes) >= sizeof(int32_t)) {
 		int32_t size = (int32_t)endian_get_u32(bytes.data);
 
-		if (size < -1 || size > (int64_t)replica->config.zab.data_size_max)
+		if (size < -1 || size > TXN_SIZE_MAX)
 			return refuse(replica, skipped->learner, bytes);
 		skipped->size = size > 0 ? (size_t)size : 0;
 		skipped->string_count--;
@@ -173,13 +198,13 @@ size_t replica_link_bytes(struct replica *replica, zab_link_t link, struct bytes
 		return skip_ids(replica, skipped, bytes);
 	if (link == replica->receiving)
 		return replica_snapshot_bytes(replica, bytes);
-	size = zab_packet_read(bytes, replica->config.zab.data_size_max, &packet);
+	size = zab_packet_read(bytes, data_size_max(replica, link), &packet);
 	if (size == 0)
 		return 0;
 	if (size < 0)
 		size = begin_to_skip(replica, link, bytes, &packet);
 	if (size < 0)
-		return refuse(replica, link, bytes);
+		return refuse_packet(replica, link, bytes);
 	if (!is_good(&packet)) {
 		replica_log(replica, LOG_LEVEL_ERROR,
 			    "%s of 0x%llx holds no valid transaction: closing the connection",

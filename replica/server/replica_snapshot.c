@@ -53,8 +53,7 @@ void replica_begin_snapshot(struct replica *replica, zab_link_t link, zxid_t zxi
 	replica->receiving_zxid = zxid;
 	replica->appended_before = replica->appended;
 	replica->appended = zxid;
-	snapshot_reader_init(&replica->reader, replica->config.zab.data_size_max, &handler,
-			     replica);
+	snapshot_reader_init(&replica->reader, TXN_SIZE_MAX, &handler, replica);
 }
 
 void replica_end_stream(struct replica *replica)
@@ -63,6 +62,22 @@ void replica_end_stream(struct replica *replica)
 		return;
 	replica->receiving = ZAB_LINK_NONE;
 	snapshot_reader_release(&replica->reader);
+}
+
+static void log_refusal(struct replica *replica, int error)
+{
+	const struct snapshot_reader *reader = &replica->reader;
+	bool is_too_large = error != -EBADMSG || reader->acls_size > SNAPSHOT_ACLS_SIZE_MAX ||
+			    reader->node_count == SNAPSHOT_NODE_COUNT_MAX;
+
+	if (reader->refused_size > 0)
+		replica_log(replica, LOG_LEVEL_WARN,
+			    "the leader's snapshot can't be read: a value has %zu bytes, above the "
+			    "fixed limit of %d MiB",
+			    reader->refused_size, TXN_SIZE_MAX >> 20);
+	else
+		replica_log(replica, LOG_LEVEL_WARN, "the leader's snapshot can't be read: %s",
+			    is_too_large ? "it is too large" : "it is malformed");
 }
 
 size_t replica_snapshot_bytes(struct replica *replica, struct bytes bytes)
@@ -78,9 +93,8 @@ size_t replica_snapshot_bytes(struct replica *replica, struct bytes bytes)
 		bytes = bytes_of(bytes.data, size_max);
 	error = snapshot_reader_feed(&replica->reader, bytes, &consumed);
 	if (error < 0) {
+		log_refusal(replica, error);
 		replica_end_stream(replica);
-		replica_log(replica, LOG_LEVEL_WARN, "the leader's snapshot can't be read: %s",
-			    error == -EBADMSG ? "it is malformed" : "it is too large");
 		zab_snapshot_received(replica->zab, link, false);
 		return given;
 	}

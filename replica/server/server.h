@@ -373,6 +373,7 @@ struct server_stats {
 	   the last of them that was delivered (0: none was). */
 	uint64_t digest_mismatches;
 	zxid_t digest_mismatch_zxid;
+	uint64_t unfit_count; /* those of this role that had no digest, but did not fit the tree */
 	size_t connection_count;
 	size_t session_count; /* without the local ones, which are the next */
 	size_t local_session_count;

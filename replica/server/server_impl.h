@@ -179,6 +179,7 @@ struct server {
 	struct bucket bucket;    /* of connect requests */
 	uint64_t digest_mismatches;
 	zxid_t digest_mismatch_zxid;
+	uint64_t unfit_count;
 	struct last_listing last_listing;
 	struct buf txn;     /* the one that is being made */
 	struct buf packets; /* data and ids of the packets that the steps name */

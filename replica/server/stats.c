@@ -8,6 +8,7 @@ void server_get_stats(const struct server *server, struct server_stats *ret_stat
 	ret_stats->connection_drop_chance = server->bucket.drop_chance;
 	ret_stats->pending_sync_count = learners_pending_syncs(server);
 	ret_stats->digest_mismatches = server->digest_mismatches;
+	ret_stats->unfit_count = server->unfit_count;
 	ret_stats->digest_mismatch_zxid = server->digest_mismatch_zxid;
 	ret_stats->connection_count = server->connections.count;
 	ret_stats->session_count = tree_session_count(server->tree);

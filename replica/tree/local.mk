@@ -25,6 +25,7 @@ replica_tree_libtree_a_SOURCES = \
 	%D%/tree_bound.h \
 	%D%/tree_impl.h \
 	%D%/tree_difference.c \
+	%D%/tree_digest.c %D%/tree_digest.h \
 	%D%/tree_observer.c %D%/tree_observer.h \
 	%D%/tree_quota.c \
 	%D%/tree_removable.c \

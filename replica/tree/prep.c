@@ -19,7 +19,7 @@ void prep_init(struct prep *prep, const struct prep_config *config, struct tree 
 {
 	*prep = (struct prep){.config = *config, .tree = tree, .tracker = tracker};
 	overlay_init(&prep->overlay, tree, tracker);
-	buf_init(&prep->path, txn_size_max(config->jute_maxbuffer));
+	buf_init(&prep->path, INT32_MAX); /* a learner may have a larger jute.maxbuffer */
 	buf_init(&prep->acls, txn_size_max(config->jute_maxbuffer));
 	buf_init(&prep->parts, txn_size_max(config->jute_maxbuffer));
 	buf_init(&prep->warning, txn_size_max(config->jute_maxbuffer));

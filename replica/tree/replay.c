@@ -2,6 +2,7 @@
 
 #include <errno.h>
 
+#include "replica/tree/tree_digest.h"
 #include "replica/tree/txn.h"
 
 void replay_init(struct replay *replay, struct tree *tree)
@@ -43,6 +44,7 @@ int replay_txn(struct replay *replay, zxid_t zxid, struct bytes bytes)
 		replay->unfit++;
 		replay->unfit_zxid = zxid;
 	}
+	tree_check_txn(&replay->apply, &txn);
 	compare_digest(replay, &txn, tree_digest(tree));
 	if (replay->is_settled)
 		tree_mark_digest(tree);

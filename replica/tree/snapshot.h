@@ -127,11 +127,11 @@ struct snapshot_reader {
 	bool ends_with_nodes; /* as in a file: what follows the terminator is not the reader's */
 	struct map acls;      /* struct snapshot_acls by id */
 	size_t acls_size;
+	size_t refused_size; /* of a field that was too long for the last feed; or 0 */
 };
 
 /*
- * field_size_max bounds a path, a znode's data, and an ACL list as a whole
- * (jute.maxbuffer and what ZooKeeper allows beyond it). handler must live as
+ * field_size_max bounds a path, a znode's data, and an ACL list as a whole. handler must live as
  * long as the reader. Who sets ends_with_nodes behind it reads no signature.
  */
 void snapshot_reader_init(struct snapshot_reader *reader, size_t field_size_max,

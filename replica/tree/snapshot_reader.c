@@ -23,6 +23,7 @@ struct scan {
 	const uint8_t *at;
 	const uint8_t *end;
 	size_t field_size_max;
+	size_t refused_size;
 	bool is_short;
 	bool is_bad;
 };
@@ -55,6 +56,8 @@ static void scan_field(struct scan *scan, size_t size_max, bool may_be_null)
 
 	if (scan->is_short || scan->is_bad || (size == -1 && may_be_null))
 		return;
+	if (size > 0 && (size_t)size > scan->field_size_max)
+		scan->refused_size = (size_t)size;
 	if (size < 0 || (size_t)size > size_max)
 		scan->is_bad = true;
 	else
@@ -325,6 +328,7 @@ int snapshot_reader_feed(struct snapshot_reader *reader, struct bytes bytes, siz
 		if (!error)
 			skip_empty(reader);
 	}
+	reader->refused_size = scan.refused_size;
 	if (error)
 		reader->state = SNAPSHOT_READER_FAILED;
 	return error;

@@ -90,6 +90,8 @@ static void add_to_sums(struct tree *tree, struct znode *znode)
 	znode->digest = znode_digest(znode->content_crc, &stat);
 	if (znode->digested)
 		tree->digest += znode->digest;
+	if (tree->sums_charsets)
+		tree_sum_charsets(tree, znode, 1);
 	tree->data_size += znode_path_size(znode) + znode->data_size;
 	raise_bound(tree, znode);
 }
@@ -98,6 +100,8 @@ static void take_from_sums(struct tree *tree, const struct znode *znode)
 {
 	if (znode->digested)
 		tree->digest -= znode->digest;
+	if (tree->sums_charsets)
+		tree_sum_charsets(tree, znode, -1);
 	tree->data_size -= znode_path_size(znode) + znode->data_size;
 }
 

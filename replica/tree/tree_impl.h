@@ -8,6 +8,8 @@
 #include "src/base/buf.h"
 
 /* What the files of the tree share (tree.c, tree_*.c), and nobody else includes. */
+enum tree_charset { TREE_UTF8, TREE_ASCII, TREE_LATIN1, TREE_CHARSET_COUNT };
+
 struct tree {
 	struct znode_index index;
 	struct acl_cache acls;
@@ -37,7 +39,16 @@ struct tree {
 	struct tree_mark marks[TREE_MARK_COUNT_MAX]; /* a ring */
 	size_t mark_count;                           /* that ever were */
 	size_t znode_size_bound;
+
+	/* These belong to tree_digest.c. */
+	bool sums_charsets;
+	uint64_t charset_offsets[TREE_CHARSET_COUNT]; /* from digest */
+	uint64_t container_excess;
+	zxid_t contradicted_zxid;
 };
+
+/* While sums_charsets is set: the znode enters the sums (sign 1), or leaves them (-1). */
+void tree_sum_charsets(struct tree *tree, const struct znode *znode, int sign);
 
 /* What a new tree has. */
 enum { TREE_SYSTEM_ZNODES = 4 };

@@ -15,7 +15,7 @@ size_t txn_size_max(uint32_t jute_maxbuffer)
 	size_t extra_size = jute_maxbuffer < EXTRA_SIZE_MIN ? EXTRA_SIZE_MIN : jute_maxbuffer;
 	size_t size_max = jute_maxbuffer + extra_size;
 
-	return size_max < INT32_MAX ? size_max : INT32_MAX;
+	return size_max < TXN_SIZE_MAX ? size_max : TXN_SIZE_MAX;
 }
 
 size_t txn_ephemeral_size_max(uint32_t jute_maxbuffer)
@@ -387,19 +387,19 @@ int txn_decode(struct bytes bytes, struct txn *ret_txn)
 	return reader.error;
 }
 
-static bool has_known_digest(const struct txn *txn)
+bool txn_has_known_digest(const struct txn *txn)
 {
 	return txn->has_digest && txn->digest.version == TXN_DIGEST_VERSION;
 }
 
 bool txn_contradicts_digest(const struct txn *txn, uint64_t tree_digest)
 {
-	return has_known_digest(txn) && (uint64_t)txn->digest.tree_digest != tree_digest;
+	return txn_has_known_digest(txn) && (uint64_t)txn->digest.tree_digest != tree_digest;
 }
 
 bool txn_confirms_digest(const struct txn *txn, uint64_t tree_digest)
 {
-	return has_known_digest(txn) && (uint64_t)txn->digest.tree_digest == tree_digest;
+	return txn_has_known_digest(txn) && (uint64_t)txn->digest.tree_digest == tree_digest;
 }
 
 int txn_decode_header(struct bytes bytes, struct txn_header *ret_header)

@@ -130,6 +130,8 @@ enum { TXN_DIGEST_SIZE = 12, TXN_DIGEST_VERSION = 2 };
  * its log alike.
  */
 size_t txn_size_max(uint32_t jute_maxbuffer);
+/* No setting raises that above this size, and a zkfsd accepts this size with any setting. */
+enum { TXN_SIZE_MAX = 64 << 20 };
 /* What of it a closeSession has for the paths of the session's ephemerals, 4 bytes for each length
  * included. */
 size_t txn_ephemeral_size_max(uint32_t jute_maxbuffer);
@@ -168,6 +170,7 @@ void txn_append_author_distance(struct buf *txn, uint32_t distance);
  */
 int txn_decode(struct bytes bytes, struct txn *ret_txn);
 
+bool txn_has_known_digest(const struct txn *txn);
 /* Does its digest say that the tree behind it is another than one of that digest, or that one? */
 bool txn_contradicts_digest(const struct txn *txn, uint64_t tree_digest);
 bool txn_confirms_digest(const struct txn *txn, uint64_t tree_digest);

@@ -175,6 +175,11 @@ void candidacy_fail(struct election *election, msec_t now_ms)
 	candidacy->pause_until_ms = now_ms + pause_ms(election);
 }
 
+void candidacy_defer(struct election *election, msec_t now_ms, int turns)
+{
+	election->candidacy.pause_until_ms = now_ms + turns * pause_ms(election);
+}
+
 /* A voter that was last heard long ago, and has not answered this server's vote, may be gone. */
 static void forget_silent(struct election *election)
 {

@@ -77,6 +77,8 @@ void candidacy_begin(struct election *election);
 void candidacy_succeed(struct candidacy *candidacy);
 /* This server led, and too few voters reached it. It begins the next election aside. */
 void candidacy_fail(struct election *election, msec_t now_ms);
+/* This server begins the next election aside, for so many pauses. */
+void candidacy_defer(struct election *election, msec_t now_ms, int turns);
 
 /* Call after every event while the election is searching. */
 enum candidacy_step candidacy_review(struct election *election);

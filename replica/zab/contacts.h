@@ -27,6 +27,7 @@ struct contact {
 	zxid_t zxid;     /* or ENSEMBLE_NOT_KNOWN */
 	int64_t epoch;   /* its currentEpoch, by its last notification */
 	char version[ENSEMBLE_VERSION_SIZE];
+	bool has_diverged;  /* by its last VIEW */
 	bool has_heartbeat; /* it repeats its vote steadily while it has no leader */
 
 	/* By its last notification, unless it has served since. */

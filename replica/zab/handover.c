@@ -73,9 +73,15 @@ void handover_find_obstacles(const struct zab *zab, struct ensemble_view *view)
 
 static void enter(struct zab *zab, enum handover_phase phase)
 {
+	static const msec_t limits_ms[] = {
+		[HANDOVER_OFFERING] = OFFER_LIMIT_MS,
+		[HANDOVER_LINGERING] = ZAB_FAREWELL_MS,
+		[HANDOVER_DRAINING] = PAUSE_LIMIT_MS,
+		[HANDOVER_PASSING] = PAUSE_LIMIT_MS,
+	};
+
 	zab->lead.handover.phase = phase;
-	zab->lead.handover.deadline_ms =
-		zab->now_ms + (phase == HANDOVER_OFFERING ? OFFER_LIMIT_MS : PAUSE_LIMIT_MS);
+	zab->lead.handover.deadline_ms = zab->now_ms + limits_ms[phase];
 }
 
 static void give_up(struct zab *zab, const char *why)
@@ -135,7 +141,20 @@ void handover_take_from_learner(struct zab *zab, const struct learner *learner,
 	if (packet->type == ZAB_HANDOVER_REQUEST)
 		request(zab, packet->zxid);
 	else if (handover->phase == HANDOVER_OFFERING && learner->link == handover->link)
-		enter(zab, HANDOVER_DRAINING);
+		enter(zab, HANDOVER_LINGERING);
+}
+
+bool zab_awaits_apache(const struct zab *zab)
+{
+	if (zab->state != ZAB_LEADING)
+		return false;
+	leader_for_each(zab, learner)
+	{
+		if (learner->phase == LEARNER_SYNCED && !learner->has_extensions &&
+		    !learner->is_observer && learner->acked < learner->sent)
+			return true;
+	}
+	return false;
 }
 
 /* Expiring sessions are closed even while clients' writes wait, so the end can move. */
@@ -175,6 +194,9 @@ bool handover_advance(struct zab *zab)
 		pass(zab);
 	} else if (!target) {
 		give_up(zab, "its connection has ended");
+	} else if (handover->phase == HANDOVER_LINGERING &&
+		   (zab->now_ms >= handover->deadline_ms || !zab_awaits_apache(zab))) {
+		enter(zab, HANDOVER_DRAINING);
 	} else if (zab->now_ms >= handover->deadline_ms) {
 		give_up(zab, handover->phase == HANDOVER_DRAINING ? "it has not caught up in time"
 								  : "it has not answered in time");
@@ -197,7 +219,7 @@ void handover_take_from_leader(struct zab *zab, const struct zab_packet *packet)
 		return;
 	if (packet->type == ZAB_HANDOVER) {
 		follow_target(zab, target);
-	} else if (target == zab->config.myid) {
+	} else if (target == zab->config.myid && !zab_has_diverged(zab)) {
 		zab->follow.is_offered = true;
 		zab->has_new_mark = true; /* storing the epochs again shows that the disk works */
 	}

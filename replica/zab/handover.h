@@ -12,7 +12,8 @@
  *	any learner          leader                            target
  *	HANDOVER_REQUEST --> OFFERING   HANDOVER_OFFER    -->  writes to its disk
  *	                                                  <--  HANDOVER_READY
- *	                     DRAINING   proposes no more, until all is committed
+ *	                     LINGERING  proposes no more; see zab_awaits_apache
+ *	                     DRAINING   waits until all is committed
  *	                                and the target has logged it
  *	                     PASSING    HANDOVER          -->  closes its link, and leads
  *	HANDOVER         <-- follows the target
@@ -34,6 +35,7 @@ struct learner;
 enum handover_phase {
 	HANDOVER_NONE,
 	HANDOVER_OFFERING,
+	HANDOVER_LINGERING,
 	HANDOVER_DRAINING,
 	HANDOVER_PASSING,
 };

@@ -651,7 +651,7 @@ bool leader_advance(struct zab *zab)
 		if (!has_promises(zab) || !has_enough(zab, LEARNER_PROMISED) ||
 		    !may_share_history(zab))
 			return false;
-		if (zab->current_epoch != lead->epoch)
+		if (zab->current_epoch != lead->epoch && !zab_is_suspect(zab))
 			enter_epoch(zab, ZAB_MEMBER);
 		enter(zab, LEAD_SYNC);
 		lead->ping_at_ms = zab->now_ms + zab->config.tick_ms / 2;
@@ -659,6 +659,10 @@ bool leader_advance(struct zab *zab)
 			leader_catch_up(zab, learner);
 		return true;
 	case LEAD_SYNC:
+		if (zab_is_suspect(zab))
+			return suspect_advance(zab);
+		if (zab->current_epoch != lead->epoch && zab->pending_count == 0)
+			enter_epoch(zab, ZAB_MEMBER); /* it was a suspect until now */
 		if (zab->current_epoch != lead->epoch || zab->pending_count > 0 ||
 		    !has_quorum(zab, LEARNER_ACKED))
 			return false;
@@ -669,7 +673,7 @@ bool leader_advance(struct zab *zab)
 		establish(zab);
 		return true;
 	case LEAD_ESTABLISHED:
-		return leader_retire(zab) || handover_advance(zab);
+		return leader_retire(zab) || handover_advance(zab) || digests_advance(zab);
 	}
 	return false;
 }

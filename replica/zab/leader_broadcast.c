@@ -250,6 +250,7 @@ void leader_uptodate(struct zab *zab, struct learner *learner)
 	learner->phase = LEARNER_SYNCED;
 	learner->deadline_ms = zab->now_ms + zab_sync_limit_ms(zab);
 	leader_sync_ask(zab, learner);
+	zab->digests.is_due = true;
 	view_gain_learner(zab, learner);
 	zab_log(zab, LOG_LEVEL_INFO, "learner %lld: is up to date at 0x%llx",
 		(long long)learner->sid, (unsigned long long)leader_committed(zab));
@@ -354,6 +355,9 @@ void leader_broadcast_packet(struct zab *zab, struct learner *learner,
 	case ZAB_VIEW:
 		view_take_from_learner(zab, learner, packet->data);
 		return;
+	case ZAB_DIGESTS:
+		digests_take_from_learner(zab, learner, packet);
+		return;
 	case ZAB_HANDOVER_REQUEST:
 	case ZAB_HANDOVER_READY:
 		handover_take_from_learner(zab, learner, packet);
@@ -381,6 +385,8 @@ static void ping(struct zab *zab)
 	leader_for_each(zab, learner) if (learner->phase >= LEARNER_SYNCING)
 		zab_send_packet(zab, learner->link, &packet);
 	zab->lead.ping_at_ms = zab->now_ms + zab->config.tick_ms / 2;
+	zab->digests.is_due = true;
+	leader_review_snapshots(zab);
 	view_note_ping(zab);
 }
 

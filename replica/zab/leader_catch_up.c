@@ -67,6 +67,39 @@ static void sync_by_snapshot(struct zab *zab, struct learner *learner)
 	zab_emit(zab, ZAB_SEND_SNAPSHOT, NULL)->link = learner->link;
 }
 
+/* A tree that is only disputed is sent if the ensemble would otherwise have no quorum. */
+static bool withholds_tree(const struct zab *zab)
+{
+	return zab_is_suspect(zab) || (zab_has_diverged(zab) && zab->is_serving);
+}
+
+static void offer_snapshot(struct zab *zab, struct learner *learner)
+{
+	learner->awaits_snapshot = withholds_tree(zab);
+	if (learner->awaits_snapshot)
+		zab_log(zab, LOG_LEVEL_WARN,
+			"learner %lld: gets no snapshot while this server's tree may be "
+			"wrong. " ZAB_WRONG_TREE_ADVICE,
+			(long long)learner->sid);
+	else
+		sync_by_snapshot(zab, learner);
+}
+
+void leader_review_snapshots(struct zab *zab)
+{
+	leader_for_each(zab, learner)
+	{
+		if (withholds_tree(zab) && learner->has_snapshot &&
+		    learner->phase < LEARNER_SYNCING)
+			leader_drop(zab, learner, LOG_LEVEL_WARN,
+				    "its snapshot may be wrong, and is canceled");
+		if (!learner->awaits_snapshot || withholds_tree(zab))
+			continue;
+		learner->asked = history_last(&zab->history);
+		offer_snapshot(zab, learner);
+	}
+}
+
 /* Whether our history has the learner's last transaction: that itself, not another at its zxid. */
 static bool has_last_of(const struct zab *zab, const struct learner *learner,
 			const struct election_disk *disk)
@@ -135,8 +168,9 @@ void leader_catch_up(struct zab *zab, struct learner *learner)
 	} else if (zab_is_alone(standing) && !has_last_of(zab, learner, &peer->disk) &&
 		   !MUTATES(zab, ZAB_MUTATION_REPLACE_ALONE)) {
 		refuse_alone(zab, learner);
-	} else if (standing == ZAB_COPY || !sync_by_log(zab, learner)) {
-		sync_by_snapshot(zab, learner);
+	} else if (standing == ZAB_COPY || !suspect_may_send_log(zab, learner) ||
+		   !sync_by_log(zab, learner)) {
+		offer_snapshot(zab, learner);
 	}
 }
 

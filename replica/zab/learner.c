@@ -233,7 +233,7 @@ void learner_connected(struct zab *zab, zab_link_t link)
 /* A copy may be one of any history, so a part of it is never gone on from. */
 static bool needs_snapshot(const struct zab *zab)
 {
-	return zab->needs_snapshot || zab->standing == ZAB_COPY;
+	return zab->needs_snapshot || zab->standing == ZAB_COPY || zab_is_suspect(zab);
 }
 
 /* What a leader decides our sync by; -1 is not counted in its quorum. */
@@ -248,7 +248,8 @@ static zxid_t reported_zxid(const struct zab *zab)
 static void send_ackepoch(struct zab *zab, uint32_t current_epoch)
 {
 	struct zab_packet packet = zab_plain(ZAB_ACKEPOCH, reported_zxid(zab));
-	bool is_promise = zab->standing == ZAB_EMPTY || zab_may_count(zab);
+	bool is_promise =
+		zab->standing == ZAB_EMPTY || (zab_may_count(zab) && suspect_may_promise(zab));
 	uint8_t data[4];
 
 	endian_put_u32(data, is_promise ? current_epoch : UINT32_MAX);

@@ -179,6 +179,10 @@ void learner_broadcast_packet(struct zab *zab, const struct zab_packet *packet)
 	case ZAB_VIEW:
 		view_take_from_leader(zab, packet->data);
 		break;
+	case ZAB_DIGEST_QUERY:
+	case ZAB_DIGESTS:
+		digests_take_from_leader(zab, packet);
+		break;
 	case ZAB_HANDOVER_OFFER:
 	case ZAB_HANDOVER:
 		handover_take_from_leader(zab, packet);

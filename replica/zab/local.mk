@@ -4,6 +4,7 @@ zab_sources = \
 	%D%/action.c \
 	%D%/candidacy.c %D%/candidacy.h \
 	%D%/contacts.c %D%/contacts.h \
+	%D%/digests.c %D%/digests.h \
 	%D%/election.c %D%/election.h \
 	%D%/election_check.c \
 	%D%/election_votes.c %D%/election_votes.h \
@@ -23,6 +24,7 @@ zab_sources = \
 	%D%/reconfig.c \
 	%D%/role.c \
 	%D%/strangers.c \
+	%D%/suspect.c %D%/suspect.h \
 	%D%/status.c \
 	%D%/verdict.c %D%/verdict.h \
 	%D%/view.c %D%/view.h \

@@ -6,6 +6,9 @@
 /* Between roles that fail: 12, 25, ... 400 ms. */
 enum { RETRY_MS = 6, RETRY_STEPS = 6 };
 
+/* Sound members stand first, then disputed ones, and suspects last. */
+enum { SUSPECT_TURNS = 3 };
+
 /* ---- notifications ---- */
 
 /*
@@ -103,6 +106,7 @@ void zab_take_role(struct zab *zab, enum zab_state state, uint32_t epoch, bool i
 	action->is_serving = is_serving;
 	action->sid = zab->appointed;
 	zab->is_serving = is_serving;
+	digests_note_role(zab);
 	view_note_role(zab);
 }
 
@@ -185,7 +189,7 @@ static bool begin_election(struct zab *zab)
 
 	if (MUTATES(zab, ZAB_MUTATION_NO_DRAIN) && zab->pending_count == 0)
 		history_truncate(&zab->history, zab->logged); /* the rest comes later, unseen */
-	if (!zab_is_drained(zab) || zab->now_ms < zab->look_at_ms)
+	if (!zab_is_drained(zab) || zab->now_ms < zab->look_at_ms || !suspect_may_elect(zab))
 		return false;
 	if (zab->standing == ZAB_EMPTY && zab_appended(zab) > zab->base) {
 		/* Part of a history whose rest never came: it counts for nothing. */
@@ -194,6 +198,9 @@ static bool begin_election(struct zab *zab)
 	}
 	election_set_disk(&zab->election, &disk);
 	zab->election.candidacy.patience_ms_max = leader_lonely_limit_ms(zab);
+	if (zab_has_diverged(zab))
+		candidacy_defer(&zab->election, zab->now_ms,
+				zab_is_suspect(zab) ? SUSPECT_TURNS : 1);
 	if (zab->appointed != ZAB_NOBODY)
 		election_appoint(&zab->election, vote_for_appointed(zab), zab->now_ms);
 	else
@@ -205,7 +212,7 @@ static bool begin_election(struct zab *zab)
 
 static void explain_aside(struct zab *zab)
 {
-	if (!zab->election.candidacy.is_aside || zab->has_said_aside)
+	if (!zab->election.candidacy.is_aside || zab->has_said_aside || zab_has_diverged(zab))
 		return;
 	zab->has_said_aside = true;
 	zab_log(zab, LOG_LEVEL_INFO,

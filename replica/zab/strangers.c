@@ -53,7 +53,7 @@ bool zab_has_readable_data(const struct zab *zab)
 	for (size_t i = 0; zab->standing == ZAB_EMPTY && i < zab->election.peer_count; i++)
 		if (zab->election.peers[i].disk.logged > 0)
 			return false;
-	return true;
+	return !zab_is_suspect(zab);
 }
 
 /* ---- identities ---- */

@@ -19,6 +19,10 @@ static const struct {
 	{ENSEMBLE_FOREIGN, "has data of another history", "have data of another history",
 	 "Servers with different histories do not follow each other. Either side may have the only "
 	 "copy of some data: read \"Two histories\" in " MANUAL " before you remove any."},
+	{ENSEMBLE_DIVERGED, "has a tree that differs from another member's",
+	 "have trees that differ from another member's",
+	 "Clients may read wrong data. \"zkcli compare\" lists the "
+	 "differences. " ZAB_WRONG_TREE_ADVICE " before you remove any data."},
 	{ENSEMBLE_UNREACHABLE, "cannot be reached", "cannot be reached",
 	 "Start a server that is down; its log says why it stopped, for example for a full disk. "
 	 "If it is running, check the network, the firewall and the TLS settings of its election "

@@ -80,7 +80,9 @@ static void describe_self(const struct zab *zab, struct ensemble_member *member)
 		member->history = zab->view.history;
 	ensemble_set_text(member->version, sizeof(member->version),
 			  bytes_of_text(zab->config.version));
-	if (zab->is_serving)
+	if (zab->is_serving ? zab_has_diverged(zab) : zab_is_suspect(zab))
+		member->state = ENSEMBLE_DIVERGED;
+	else if (zab->is_serving)
 		member->state = is_late(zab, &zab->view.pace, zab->logged) ? ENSEMBLE_LAGGING
 									   : ENSEMBLE_IN_SYNC;
 	else if (zab->has_said_kept_out)
@@ -117,6 +119,8 @@ static void describe_learner(const struct zab *zab, const struct learner *learne
 		member->state = ENSEMBLE_SILENT;
 	else if (is_late(zab, &learner->pace, member->zxid))
 		member->state = ENSEMBLE_LAGGING;
+	else if (contact->has_diverged)
+		member->state = ENSEMBLE_DIVERGED;
 	else
 		member->state = ENSEMBLE_IN_SYNC;
 	/* An observer's zxid is as old as its last report, and it has gone on since. */
@@ -280,7 +284,8 @@ static void grade_as_leader(const struct zab *zab, struct ensemble_view *view)
 
 	zab_voters_init(zab, &voters);
 	for (size_t i = 0; i < view->member_count; i++)
-		if (view->members[i].state == ENSEMBLE_IN_SYNC &&
+		if ((view->members[i].state == ENSEMBLE_IN_SYNC ||
+		     view->members[i].state == ENSEMBLE_DIVERGED) &&
 		    !verdict_is_miscast(&view->members[i]))
 			zab_voters_add(&voters, view->members[i].sid);
 	/* A server that a reconfiguration is adding has no row yet. */
@@ -404,6 +409,9 @@ void view_take(const struct zab *zab, struct ensemble_view *ret_view)
 	else
 		take_own(zab, ret_view);
 	add_joiners(zab, ret_view);
+	/* A leader of release 1.0.0 does not know this. */
+	if (zab->is_serving && zab_has_diverged(zab))
+		(void)ensemble_set_diverged(ret_view, ret_view->self); /* the verdict follows */
 }
 
 void view_take_report(const struct zab *zab, struct ensemble_view *ret_view)

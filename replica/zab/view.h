@@ -59,6 +59,8 @@ zxid_t view_zxid_of(const struct zab *zab, const struct learner *learner);
 /* ---- view_exchange.c: events of the core ---- */
 
 void view_note_role(struct zab *zab);
+/* This server has diverged, or agrees again. */
+void view_note_own_state(struct zab *zab);
 /* This server has sent its pings, or has received one. */
 void view_note_ping(struct zab *zab);
 void view_note_info(struct zab *zab, struct learner *learner, struct bytes version);

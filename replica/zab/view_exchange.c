@@ -46,6 +46,7 @@ void view_note_info(struct zab *zab, struct learner *learner, struct bytes versi
 	if (!contact)
 		return;
 	contact->reported_ms = CONTACT_NEVER;
+	contact->has_diverged = false;
 	contact->checkup.freshness = ENSEMBLE_UNREPORTED; /* it may have restarted */
 	if (bytes_size(version) > 0)
 		ensemble_set_text(contact->version, sizeof(contact->version), version);
@@ -138,8 +139,8 @@ static void report(struct zab *zab)
 	struct ensemble_view view;
 	struct buf data;
 
-	if (zab->state == ZAB_FOLLOWING && !zab->is_master && !zab->view.has_history &&
-	    zab->view.checkup.freshness == ENSEMBLE_UNREPORTED)
+	if (zab->state == ZAB_FOLLOWING && !zab->is_master && !zab->config.compares_trees &&
+	    !zab->view.has_history && zab->view.checkup.freshness == ENSEMBLE_UNREPORTED)
 		return;
 	view_take_report(zab, &view);
 	encode(&view, &data);
@@ -147,6 +148,13 @@ static void report(struct zab *zab)
 	zab_send_packet(zab, zab->follow.link, &packet);
 	buf_release(&data);
 	ensemble_view_release(&view);
+}
+
+void view_note_own_state(struct zab *zab)
+{
+	zab->view.is_due = true;
+	if (zab->follow.has_extensions && zab->follow.link != ZAB_LINK_NONE)
+		report(zab);
 }
 
 void view_take_from_leader(struct zab *zab, struct bytes data)
@@ -180,6 +188,9 @@ static void take_report(struct zab *zab, const struct ensemble_member *member)
 	contact->checkup = member->checkup;
 	contact->history = member->history;
 	contact->history_ms = zab->now_ms;
+	if (contact->has_diverged != (member->state == ENSEMBLE_DIVERGED))
+		zab->view.is_due = true;
+	contact->has_diverged = member->state == ENSEMBLE_DIVERGED;
 	if (members_is_voter(&zab->committed_members, member->sid))
 		return;
 	if (contact->reported_ms == CONTACT_NEVER || contact->reported_state != member->state)

@@ -83,6 +83,19 @@ bool zab_may_count(const struct zab *zab)
 	return zab->election.right != ELECTION_MEMBER && election_counts(&zab->election);
 }
 
+/* It lacks space only while the server lines change. */
+static void write_dispute(struct zab *zab)
+{
+	size_t size = zab->scratch.size;
+
+	if (zab->digests.disputed_since == 0)
+		return;
+	rosters_write_end(&zab->scratch, &zab->rosters);
+	jute_write_long(&zab->scratch, zab->digests.disputed_since);
+	if (zab->scratch.size > ZAB_MARKS_SIZE_MAX)
+		buf_truncate(&zab->scratch, size);
+}
+
 void zab_set_epochs(struct zab *zab, uint32_t accepted_epoch, uint32_t current_epoch,
 		    enum zab_standing standing)
 {
@@ -95,6 +108,7 @@ void zab_set_epochs(struct zab *zab, uint32_t accepted_epoch, uint32_t current_e
 	marks_write(&zab->scratch, &zab->marks);
 	identity_write(&zab->scratch, &zab->next_identity);
 	rosters_write(&zab->scratch, &zab->rosters);
+	write_dispute(zab);
 	marks = blob_new(buf_bytes(&zab->scratch));
 	action = zab_emit(zab, is_install ? ZAB_INSTALL_SNAPSHOT : ZAB_SET_EPOCHS, marks);
 	action->bytes = blob_bytes(marks);
@@ -148,6 +162,8 @@ void zab_advance(struct zab *zab)
 			break;
 		zab_emit_txn(zab, ZAB_DELIVER, entry->zxid, entry->txn, 0);
 		zab->delivered = entry->zxid;
+		if (zab->digests.awaits_zxid)
+			digests_note_delivery(zab);
 		zab_activate_reconfig(zab, entry);
 	}
 	if (target > zab->committed)
@@ -184,6 +200,8 @@ static void install(struct zab *zab)
 	}
 	zab->is_staging = false;
 	zab->needs_snapshot = false;
+	zab->suspect = SUSPECT_NONE;
+	digests_note_new_tree(zab);
 }
 
 void zab_abort_staged(struct zab *zab)
@@ -236,6 +254,8 @@ static void read_marks(struct zab *zab, struct bytes marks)
 	marks_read(&reader, &zab->marks);
 	zab->identity = zab->next_identity = identity_read(&reader);
 	read_rosters(zab, &reader);
+	zab->digests.disputed_since = jute_read_long(&reader); /* 0 if it is absent */
+	zab->digests.is_disputed = zab->digests.disputed_since != 0;
 }
 
 void zab_write_restored(struct buf *buf, uint64_t source, zxid_t restored_zxid)
@@ -271,13 +291,14 @@ struct zab *zab_new(const struct zab_config *config, const struct zab_durable *d
 	zab->delivered = durable->committed_zxid;
 	read_marks(zab, durable->marks);
 	zab->digest = durable->tree_digest;
+	if (durable->is_tree_wrong && durable->standing == ZAB_MEMBER)
+		zab->suspect = SUSPECT_DRAINING;
 	history_init(&zab->history, durable->tree_zxid);
 	history_init(&zab->staged, 0);
 	list_init(&zab->lead.learners);
 	spool_init(&zab->txns, SPOOL_CHUNK_LARGE);
 	spool_init(&zab->packets, SPOOL_CHUNK_LARGE);
 	spool_init(&zab->wholes, SPOOL_CHUNK_SMALL);
-	/* The log can hold transactions from a time with a larger data_size_max. */
 	buf_init(&zab->scratch, INT32_MAX);
 	buf_init(&zab->output, INT32_MAX);
 	zab->follow.lost_at_ms = zab->follow.needed_at_ms = INT64_MAX;
@@ -369,6 +390,8 @@ void zab_start(struct zab *zab, msec_t now_ms)
 	}
 	zab->logged = history_last(&zab->history);
 	ASSERT(zab->committed <= zab->logged);
+	if (zab->logged == 0)
+		zab->suspect = SUSPECT_NONE; /* no leader would send a snapshot for that */
 	if (zab_is_alone(zab->standing))
 		zab_mark_end(zab);
 	zab_trim(zab);
@@ -497,6 +520,13 @@ static bool is_leaders_link(const struct zab *zab, zab_link_t link)
 {
 	return (zab->state == ZAB_FOLLOWING || zab->state == ZAB_OBSERVING) &&
 	       link != ZAB_LINK_NONE && zab->follow.link == link;
+}
+
+bool zab_link_is_proven(const struct zab *zab, zab_link_t link)
+{
+	const struct learner *learner = find_learner(zab, link);
+
+	return learner ? learner->phase == LEARNER_SYNCED : is_leaders_link(zab, link);
 }
 
 void zab_link_closed(struct zab *zab, zab_link_t link)
@@ -657,7 +687,7 @@ bool zab_can_propose(const struct zab *zab)
 {
 	return !zab->is_dead && zab->state == ZAB_LEADING && zab->lead.phase == LEAD_ESTABLISHED &&
 	       zab->lead.successor == zab->config.myid &&
-	       zab->lead.handover.phase < HANDOVER_DRAINING &&
+	       zab->lead.handover.phase < HANDOVER_LINGERING &&
 	       zxid_counter(zab->lead.proposed) < UINT32_MAX - 1 &&
 	       history_size_after(&zab->history, zab->known) < zab->config.outstanding_size_max;
 }

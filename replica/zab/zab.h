@@ -98,7 +98,7 @@ struct zab_config {
 	msec_t resend_max_ms;
 	msec_t followers_wait_ms; /* of a new leader for enough followers */
 	msec_t observer_pause_ms; /* before an observer that has lost its leader looks for one */
-	uint32_t data_size_max; /* of a packet's data: jute.maxbuffer and what a transaction adds */
+	uint32_t data_size_max;   /* of the data in a packet of an unknown peer */
 	/* History that is kept in memory below the tree's zxid, for a DIFF. */
 	size_t history_size_max;
 	size_t history_count_max;
@@ -129,11 +129,13 @@ struct zab_config {
 	 * NULL: the core acts as releases did that had neither views (zab/view.h) nor handovers.
 	 */
 	const char *version;
+	/* The application answers ZAB_MEASURE_TREE (zab/digests.h). This needs a version. */
+	bool compares_trees;
 };
 /* ZooKeeper's sample values, members empty. history_*_max are ours: 32 MiB, 100,000. */
 void zab_config_init(struct zab_config *config);
 
-/* Marks, identity and rosters are stored together. */
+/* Marks, identity and rosters are stored together; and a dispute (zab/digests.h), if it fits. */
 enum { ZAB_MARKS_SIZE_MAX = MARKS_SIZE_MAX + IDENTITY_SIZE + ROSTERS_SIZE_MAX };
 
 /* What the disk holds at start. */
@@ -153,6 +155,8 @@ struct zab_durable {
 	struct bytes marks;
 	/* Of the tree at tree_zxid, equal only where that is; 0 if there is none. */
 	uint64_t tree_digest;
+	/* A member begins as a suspect (zab/suspect.h). */
+	bool is_tree_wrong;
 };
 
 struct zab;
@@ -237,6 +241,16 @@ void zab_link_drained(struct zab *zab, zab_link_t link, struct history *txns);
  */
 zxid_t zab_log_needed_after(const struct zab *zab, zab_link_t *ret_link);
 
+/* ---- events: the application's tree ---- */
+
+void zab_tree_measured(struct zab *zab, zxid_t zxid, uint64_t digest);
+void zab_tree_saved(struct zab *zab);
+/* The tree contradicts the digest in this transaction; with 0, it agrees again. */
+void zab_set_contradicted(struct zab *zab, zxid_t zxid);
+/* Whether this server's tree is disputed (zab/digests.h), or the server is even a suspect. */
+bool zab_has_diverged(const struct zab *zab);
+bool zab_is_suspect(const struct zab *zab);
+
 /* ---- the application ---- */
 
 /* Whether it leads an established epoch and has room (outstanding_size_max). */
@@ -268,6 +282,13 @@ void zab_pong(struct zab *zab, struct bytes table);
  * reports the outcome but the view, and the leader's log.
  */
 void zab_hand_over(struct zab *zab, int64_t target);
+/*
+ * Whether this server leads, and a follower that may be Apache's is still logging. Before 3.9.3,
+ * such a follower drops that work when its leader leaves (ZOOKEEPER-4541). So a leader that leaves
+ * by choice first pauses the writes, for at most ZAB_FAREWELL_MS.
+ */
+bool zab_awaits_apache(const struct zab *zab);
+enum { ZAB_FAREWELL_MS = 2000 };
 
 /* ---- actions ---- */
 
@@ -309,12 +330,16 @@ enum zab_action_type {
 	/* The committed or the last seen configuration is another (zab_members, zab_last_seen):
 	   both are durable before the next action is performed, and peers are known by them. */
 	ZAB_MEMBERS,
+	/* The tree is wrong. Keep a copy of it, and set zab_durable.is_tree_wrong for as long as
+	   zab_is_suspect -> zab_tree_saved */
+	ZAB_SAVE_TREE,
 	/* To the application. */
-	ZAB_ROLE,     /* state, epoch, is_serving: see below */
-	ZAB_DELIVER,  /* zxid, txn: committed and logged; in order, without a gap */
-	ZAB_RECEIVED, /* packet of link for the application: REQUEST, REVALIDATE, SYNC, PING (a
-			 learner's table; sid is who) */
-	ZAB_PINGED,   /* we are asked for our touched sessions: answer with zab_pong */
+	ZAB_MEASURE_TREE, /* zxid: the last one that was delivered -> zab_tree_measured */
+	ZAB_ROLE,         /* state, epoch, is_serving: see below */
+	ZAB_DELIVER,      /* zxid, txn: committed and logged; in order, without a gap */
+	ZAB_RECEIVED,     /* packet of link for the application: REQUEST, REVALIDATE, SYNC, PING (a
+			     learner's table; sid is who) */
+	ZAB_PINGED,       /* we are asked for our touched sessions: answer with zab_pong */
 	/* For the operator: text, level. */
 	ZAB_LOG,
 	/* The replica can't go on: say text and end the process, exit status not zero. */
@@ -405,6 +430,8 @@ bool zab_next_learner(const struct zab *zab, size_t *at, struct zab_learner_stat
 /* Whether this is an observer that follows a follower which has not shown to be a zkfsd. */
 bool zab_has_foreign_master(const struct zab *zab);
 
+/* Whether the link is that of the leader, or of a synchronized learner. */
+bool zab_link_is_proven(const struct zab *zab, zab_link_t link);
 /* The sid behind an accepted link, or -1. */
 int64_t zab_link_sid(const struct zab *zab, zab_link_t link);
 

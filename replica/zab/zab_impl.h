@@ -3,8 +3,10 @@
 
 #include "replica/quorum/history.h"
 #include "replica/zab/contacts.h"
+#include "replica/zab/digests.h"
 #include "replica/zab/handover.h"
 #include "replica/zab/mutation.h"
+#include "replica/zab/suspect.h"
 #include "replica/zab/view.h"
 #include "replica/zab/zab.h"
 #include "src/base/list.h"
@@ -29,6 +31,8 @@
  *	learner.c            a learner until UPTODATE
  *	learner_broadcast.c  afterwards
  *	handover.c           the leadership moves to another server
+ *	digests.c            the members compare their trees
+ *	suspect.c            a member whose tree is wrong
  *	contacts.c           what was last heard of each member
  *	view.c               the state of each member, and the grade of the ensemble
  *	view_exchange.c      how leader and learners share that view
@@ -102,6 +106,8 @@ struct learner {
 	msec_t deadline_ms; /* INT64_MAX while its stream is on the way */
 	msec_t heard_ms;
 	bool has_extensions; /* it knows views and handovers */
+	bool owes_digest;
+	bool awaits_snapshot; /* LEARNER_PROMISED: this server withholds its tree */
 	struct pace pace;
 	struct feed feed;
 };
@@ -275,6 +281,7 @@ struct zab {
 	struct history staged;
 	/* A leader's TRUNC asked for less than the tree holds: the next sync must be a SNAP. */
 	bool needs_snapshot;
+	enum suspect_phase suspect;
 
 	enum zab_state state;
 	bool is_started;
@@ -303,6 +310,7 @@ struct zab {
 	bool is_master; /* FOLLOWING, and observers may follow */
 	struct contacts contacts;
 	struct view view;
+	struct digests digests;
 
 	struct spool txns; /* the blobs of what a leader sends */
 
@@ -510,6 +518,8 @@ void leader_drop(struct zab *zab, struct learner *learner, enum log_level level,
 /* ---- leader_catch_up.c ---- */
 
 void leader_catch_up(struct zab *zab, struct learner *learner);
+/* Cancel snapshots if this server's tree has diverged; or send those that were withheld. */
+void leader_review_snapshots(struct zab *zab);
 void leader_snapshot_opened(struct zab *zab, struct learner *learner, zxid_t zxid);
 void leader_snapshot_sent(struct zab *zab, struct learner *learner);
 void leader_send_newleader(struct zab *zab, struct learner *learner);

@@ -110,4 +110,4 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The data of {{ $labels.instance }} differs from its leader's."
-          description: "See DIAGNOSTICS in zkfsd(8)."
+          description: "Run zkcli status, and read 'A wrong tree' in zkfsd-operations(7)."

@@ -301,6 +301,24 @@ static int erase_paths(struct erase *erase)
 	return SHELL_OK;
 }
 
+static void name_replaced_trees(struct shell *shell)
+{
+	struct ensemble_view view = command_survey(shell, shell->server).view;
+
+	for (size_t i = 0; i < ensemble_row_count(&view); i++) {
+		const struct ensemble_checkup *checkup = &view.members[i].checkup;
+
+		for (size_t k = 0; k < checkup->warning_count; k++)
+			if (strcmp(checkup->warnings[k].kind, ENSEMBLE_KIND_REPLACED) == 0)
+				(void)shell_fail(
+					shell,
+					"Server %lld keeps old values in dataDir/replaced-tree, "
+					"which erase does not reach. Remove that directory",
+					(long long)view.members[i].sid);
+	}
+	ensemble_view_release(&view);
+}
+
 /* The search comes first, because it compares values. If it fails, what is known is erased. */
 static int erase_all(struct shell *shell, struct bytes path, bool is_dry_run)
 {
@@ -316,6 +334,7 @@ static int erase_all(struct shell *shell, struct bytes path, bool is_dry_run)
 	if (erase.renames.is_incomplete || erase.renames.has_hole)
 		(void)shell_fail(shell, "The history that was searched for renames is incomplete, "
 					"so the values may remain under other names");
+	name_replaced_trees(shell);
 	map_release(&erase.others);
 	renames_release(&erase.renames);
 	return status;

@@ -177,6 +177,11 @@ static void add_own_reports(const struct question *questions, size_t count,
 			member->history = own->history;
 		if (own->checkup.freshness == ENSEMBLE_CURRENT)
 			member->checkup = own->checkup;
+		if (own->state == ENSEMBLE_DIVERGED && ensemble_set_diverged(view, own->sid) &&
+		    view->grade == ENSEMBLE_DEGRADED)
+			(void)snprintf(view->summary, sizeof(view->summary),
+				       "The tree of server %lld differs from another member's.",
+				       (long long)own->sid); /* it fits */
 	}
 }
 

@@ -103,6 +103,22 @@ void ensemble_add_setting(struct ensemble_checkup *checkup, struct bytes key, st
 	ensemble_set_text(setting->value, sizeof(setting->value), value);
 }
 
+bool ensemble_set_diverged(struct ensemble_view *view, int64_t sid)
+{
+	struct ensemble_member *member = ensemble_find(view, sid);
+
+	if (!member || member->state == ENSEMBLE_DIVERGED)
+		return false;
+	member->state = ENSEMBLE_DIVERGED;
+	if (member->obstacle == ENSEMBLE_NO_OBSTACLE)
+		member->obstacle = ENSEMBLE_IS_NOT_IN_SYNC;
+	if (view->grade == ENSEMBLE_HEALTHY || view->grade == ENSEMBLE_GRADE_UNKNOWN) {
+		view->grade = ENSEMBLE_DEGRADED;
+		view->since_ms = ENSEMBLE_NOT_KNOWN;
+	}
+	return true;
+}
+
 void ensemble_advise(struct ensemble_view *view, const char *format, ...)
 {
 	va_list arguments;
@@ -164,6 +180,7 @@ const char *ensemble_state_name(enum ensemble_state state)
 		[ENSEMBLE_UNCONFIRMED] = "unconfirmed",
 		[ENSEMBLE_FOREIGN] = "foreign",
 		[ENSEMBLE_SERVING] = "serving",
+		[ENSEMBLE_DIVERGED] = "diverged",
 	};
 
 	return names[state];

@@ -66,6 +66,7 @@ enum ensemble_state {
 	ENSEMBLE_UNCONFIRMED,  /* likewise, with a copy or with data that no ensemble has */
 	ENSEMBLE_FOREIGN,      /* its data has another history, so it is kept out */
 	ENSEMBLE_SERVING,      /* it says that it serves; its lag is not known */
+	ENSEMBLE_DIVERGED,     /* its tree differs from that of another member */
 	ENSEMBLE_STATE_COUNT,
 };
 
@@ -97,6 +98,9 @@ struct ensemble_warning {
 	char kind[ENSEMBLE_KIND_SIZE];    /* a word for programs, such as "space" */
 	char text[ENSEMBLE_WARNING_SIZE]; /* what is wrong, and what to do */
 };
+
+/* The member keeps a copy of a wrong tree, which an erase does not reach. */
+#define ENSEMBLE_KIND_REPLACED "replaced_tree"
 
 /* A setting that must be equal on all members. It is as public as a warning. */
 struct ensemble_setting {
@@ -170,6 +174,8 @@ struct ensemble_member *ensemble_find(const struct ensemble_view *view, int64_t 
 struct ensemble_member *ensemble_add_joiner(struct ensemble_view *view, int64_t sid);
 /* Finds a member or a joiner. */
 struct ensemble_member *ensemble_find_row(const struct ensemble_view *view, int64_t sid);
+/* Corrects a view that does not know that this member has diverged. False: it knew. */
+bool ensemble_set_diverged(struct ensemble_view *view, int64_t sid);
 /* These two append an entry unless the list is full. They cut long texts. */
 void ensemble_add_warning(struct ensemble_checkup *checkup, struct bytes kind, struct bytes text);
 void ensemble_add_setting(struct ensemble_checkup *checkup, struct bytes key, struct bytes value);

@@ -67,11 +67,12 @@ t_sim_store_librig_a_SOURCES = \
 	$(tree_libs) $(SQLITE_LIBS) $(CMOCKA_LIBS)
 
 sim_tests = %D%/scenario/test-scenarios %D%/scenario/test-formations %D%/store/test-store-crash \
-	%D%/store/test-store-convert
+	%D%/scenario/test-wrong-trees %D%/store/test-store-convert
 check_PROGRAMS += $(sim_tests)
 TESTS += $(sim_tests)
 t_sim_scenario_test_scenarios_CPPFLAGS = $(mutable)
 t_sim_scenario_test_formations_CPPFLAGS = $(mutable)
+t_sim_scenario_test_wrong_trees_CPPFLAGS = $(mutable)
 t_sim_store_test_store_convert_LDFLAGS = $(t_sim_store_test_store_crash_LDFLAGS)
 t_sim_store_test_store_crash_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=rename -Wl,--wrap=fsync
 endif

@@ -33,6 +33,53 @@ static bool leads(const struct whole_replica *replica)
 	return replica->host.is_serving && replica->host.state == ZAB_LEADING;
 }
 
+/* ---- silent corruption ---- */
+
+#define CORRUPTED_PATH bytes_of_text("/zookeeper")
+
+static void corrupt(struct whole_replica *replica, struct tree *tree)
+{
+	const struct zk_acls acls = zk_acls_open();
+
+	replica->host.world->has_corruption = true;
+	(void)tree_set_acls(tree, CORRUPTED_PATH, &acls, 1); /* every tree has that znode */
+}
+
+static bool is_corrupt(const struct whole_replica *replica, const struct tree *tree)
+{
+	return replica->host.world->has_corruption && tree &&
+	       znode_stored_stat(tree_find(tree, CORRUPTED_PATH)).aversion != 0;
+}
+
+void whole_replica_corrupt(struct whole_replica *replica)
+{
+	corrupt(replica, replica_tree(replica->replica));
+}
+
+bool whole_replica_is_corrupt(const struct whole_replica *replica)
+{
+	return is_corrupt(replica, replica_tree(replica->replica));
+}
+
+static void save_wrong_tree(struct whole_replica *replica)
+{
+	if (!replica->is_flagged && !whole_replica_is_corrupt(replica))
+		sim_fail(replica->host.world, "server %" PRId64 " gives up a right tree",
+			 replica->host.sid);
+	replica->is_flagged = true;
+	replica_tree_saved(replica->replica);
+}
+
+static void clear_flag(struct whole_replica *replica)
+{
+	if (!replica->is_flagged || zab_is_suspect(replica_zab(replica->replica)))
+		return;
+	replica->is_flagged = replica->loads_corrupt_tree = false;
+	if (whole_replica_is_corrupt(replica))
+		sim_fail(replica->host.world, "server %" PRId64 " accepts a wrong tree",
+			 replica->host.sid);
+}
+
 /* ---- what the tree has become ---- */
 
 /* The first row that is above it. */
@@ -79,7 +126,7 @@ static void look(struct whole_replica *replica)
 	else
 		look_at_txns(replica, tree_zxid(tree));
 	replica->seen = tree_zxid(tree);
-	if (!host->world->has_failed)
+	if (!host->world->has_failed && !is_corrupt(replica, tree))
 		whole_check_tree(replica->check, host->sid, tree);
 }
 
@@ -96,7 +143,9 @@ static struct tree *load(struct whole_replica *replica)
 		tree = whole_rows_load(replica->rows, valid->tree_zxid);
 	if (!tree)
 		sim_fail(host->world, "server %" PRId64 ": its tree can't be read", host->sid);
-	else if (replica->check && valid->tree)
+	else if (replica->loads_corrupt_tree)
+		corrupt(replica, tree);
+	else if (replica->check && valid->tree && !is_corrupt(replica, tree))
 		whole_check_tree(replica->check, host->sid, tree);
 	replica->seen = valid->tree_zxid;
 	return tree;
@@ -181,6 +230,7 @@ static bool begin(struct sim_host *host, struct zab_durable *durable)
 	config.server.reconfig_enabled = config.server.skip_acl = host->config.may_reconfigure;
 	if (durable->tree_zxid != 0)
 		durable->tree_digest = tree_digest(tree);
+	durable->is_tree_wrong = replica->is_flagged;
 	replica->replica = replica_new(&config, durable, tree);
 	replica_set_mutation(replica->replica, replica->mutation);
 	recover(replica);
@@ -222,7 +272,7 @@ static void check_digests(const struct whole_replica *replica)
 	const struct server *server = replica_server(replica->replica);
 	struct server_stats stats;
 
-	if (!server || server_digest_mismatches(server) == 0)
+	if (!server || server_digest_mismatches(server) == 0 || replica->host.world->has_corruption)
 		return;
 	server_get_stats(server, &stats);
 	sim_fail(replica->host.world, "server %" PRId64 " counts a digest mismatch at 0x%" PRIx64,
@@ -241,6 +291,7 @@ static void rest(struct sim_host *host)
 		replica_check(replica->replica);
 	sim_host_check_status(host, replica_zab(replica->replica));
 	check_digests(replica);
+	clear_flag(replica);
 }
 
 /* ---- actions ---- */
@@ -313,6 +364,9 @@ static void install(struct whole_replica *replica, const struct replica_action *
 			 "server %" PRId64 ": what is staged at 0x%" PRIx64
 			 " is not the tree that came",
 			 replica->host.sid, action->zab.zxid);
+	if (is_corrupt(replica, tree) && !replica->may_copy_corrupt_tree)
+		sim_fail(replica->host.world, "a wrong tree has spread to server %" PRId64,
+			 replica->host.sid);
 	if (tree)
 		tree_free(tree);
 	replica->staged = replica->rows;
@@ -347,6 +401,8 @@ static void perform_zab(struct whole_replica *replica, const struct replica_acti
 	if (action->zab.type == ZAB_MEMBERS)
 		sim_host_keep_members(host, zab_members(replica_zab(replica->replica)),
 				      zab_last_seen(replica_zab(replica->replica)));
+	else if (action->zab.type == ZAB_SAVE_TREE)
+		save_wrong_tree(replica);
 	else
 		sim_host_perform(host, &action->zab);
 	if (action->type == REPLICA_ROLE && replica->check && leads(replica))

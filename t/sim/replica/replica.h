@@ -27,6 +27,9 @@ struct whole_replica {
 	/* Takes what its clients are told; NULL: they are nodes of the network. */
 	void (*perform_client)(void *data, const struct server_action *action);
 	void *data;
+	bool is_flagged;         /* zab_durable.is_tree_wrong */
+	bool loads_corrupt_tree; /* until a snapshot has replaced it */
+	bool may_copy_corrupt_tree;
 
 	/* A process. */
 	struct replica *replica; /* NULL: it is down */
@@ -46,5 +49,9 @@ void whole_replica_init(struct whole_replica *replica, struct sim_world *world, 
 			const struct zab_config *config, const struct server_config *server,
 			uint64_t seed);
 void whole_replica_release(struct whole_replica *replica);
+
+/* This changes the tree's digest, but nothing that a client reads. */
+void whole_replica_corrupt(struct whole_replica *replica);
+bool whole_replica_is_corrupt(const struct whole_replica *replica);
 
 #endif

@@ -342,6 +342,8 @@ void sim_host_perform(struct sim_host *host, const struct zab_action *action)
 	case ZAB_DELIVER:
 	case ZAB_RECEIVED:
 	case ZAB_PINGED:
+	case ZAB_MEASURE_TREE:
+	case ZAB_SAVE_TREE:
 		break; /* the program's */
 	}
 }

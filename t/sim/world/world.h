@@ -34,8 +34,9 @@ struct sim_world {
 	uint64_t extended_waits;
 	uint64_t unfelt_stalls;
 	bool is_tracing;
-	bool has_failed; /* or has ended before */
-	bool is_moot;    /* ... for what nobody can do anything about */
+	bool has_corruption; /* a tree was made wrong, so digests may differ */
+	bool has_failed;     /* or has ended before */
+	bool is_moot;        /* ... for what nobody can do anything about */
 	char failure[512];
 };
 

@@ -456,7 +456,7 @@ static void the_largest_is_what_apache_reads(void **state)
 {
 	assert_int_equal(txn_size_max(1048575), 2097150);
 	assert_int_equal(txn_size_max(100), 1124);
-	assert_int_equal(txn_size_max(1 << 30), INT32_MAX);
+	assert_int_equal(txn_size_max(1 << 30), TXN_SIZE_MAX);
 	assert_int_equal(txn_ephemeral_size_max(1048575), 2097150 - 48);
 }
 

@@ -98,6 +98,10 @@ static void act(const struct zab_action *action)
 	case ZAB_RECEIVED:
 		trace("received", (uint64_t)action->packet.type);
 		break;
+	case ZAB_MEASURE_TREE:
+	case ZAB_SAVE_TREE:
+		trace("tree", 0);
+		break;
 	case ZAB_PINGED:
 		trace("pinged", 0);
 		break;

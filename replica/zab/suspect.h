@@ -1,0 +1,46 @@
+#ifndef ZAB_SUSPECT_H
+#define ZAB_SUSPECT_H
+
+#include <stdbool.h>
+
+#include "src/zk/zxid.h"
+
+/*
+ * A suspect is a member whose tree is known to be wrong: a quorum has outvoted it (zab/digests.h),
+ * it contradicted Apache's digest at the takeover, or the operator has said so.
+ *
+ *	NONE --> DRAINING --> SAVING ------------> WAITING ------------> NONE
+ *	                      ZAB_SAVE_TREE        asks for a SNAP       it is installed
+ *
+ * A suspect serves no client, sends no snapshot and acknowledges no proposal. But unlike a copy
+ * (quorum/standing.h), it has the end of its log and has kept its promises. So it may help to elect
+ * a member whose log is as long as its own, and two suspects of three do not end the ensemble.
+ *
+ * It stands aside in each election (zab/candidacy.h), and is elected only if nobody else is. Even
+ * then it establishes no epoch:
+ *
+ *  - A voter lacks only the last transactions of the suspect's last epoch. The suspect sends them
+ *    and resigns. Only that voter has stored the new epoch, so its vote is the better one now.
+ *  - All voters are there, and each is a suspect, a copy or empty. No better tree exists, so the
+ *    leader stops being a suspect.
+ *  - Otherwise it waits for more voters, or for the operator.
+ */
+struct zab;
+struct learner;
+
+enum suspect_phase { SUSPECT_NONE, SUSPECT_DRAINING, SUSPECT_SAVING, SUSPECT_WAITING };
+
+#define ZAB_WRONG_TREE_ADVICE "Read \"A wrong tree\" in zkfsd-operations(7)"
+
+/* A quorum had another digest at zxid. */
+void suspect_begin(struct zab *zab, zxid_t zxid);
+/* Call this with a drained log. False: the election must wait until the tree is saved. */
+bool suspect_may_elect(struct zab *zab);
+/* Whether this learner's ACKEPOCH may count although it does not name the last zxid. */
+bool suspect_may_promise(const struct zab *zab);
+/* Whether this leader's log is fit to synchronize the learner. */
+bool suspect_may_send_log(const struct zab *zab, const struct learner *learner);
+/* An elected suspect takes its next step. False: it waits. */
+bool suspect_advance(struct zab *zab);
+
+#endif
