@@ -1,5 +1,6 @@
 #!/bin/sh
 test_description='a member with a wrong tree is outvoted or reported, and its tree does not spread'
+: "${TEST_TIMEOUT:=600}"
 . "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
 . "$srcdir/t/lib-ensemble.sh"
 . "$srcdir/t/lib-status.sh"
@@ -127,6 +128,57 @@ test_expect_success 'a disputed leader sends no snapshot until the operator deci
 	launch_member zkfsd 3 &&
 	all_are_right &&
 	test "$(replaced)" = 3
+'
+
+test_expect_success 'a disputed tree does not replace that of a member that is far behind' '
+	start_over &&
+	has_data 2 /a /lost && has_data 3 /a &&
+	has_data 1 /a /lost && rm 1/data/version-2/*.1* &&
+	apache_data snapshot 1/data 100000001 /a /lost && apache_data log 1/data 100000002=/old &&
+	start_member zkfsd 2 3 &&
+	all_say "2 3" degraded 0 unreachable diverged diverged &&
+	stop_member 2 && stop_member 3 &&
+	launch_member zkfsd 1 && launch_member zkfsd 3 &&
+	wait_for 30 "grep \"learner 1: gets no snapshot\" 3/log" &&
+	! grep "by SNAP" 1/log
+'
+
+test_expect_success 'a copy of a disputed tree neither confirms it nor outvotes the other' '
+	stop_member 1 &&
+	touch 1/data/tree-is-wrong &&
+	start_member zkfsd 1 &&
+	all_say "1 3" degraded 0 "in sync" unreachable diverged &&
+	start_member zkfsd 2 &&
+	all_say "1 2 3" degraded 1 "in sync" diverged diverged &&
+	as_super 2 stat /lost
+'
+
+test_expect_success 'a sound voter that has missed an epoch gets it from a marked one' '
+	start_over &&
+	start_member zkfsd 1 2 3 &&
+	as_super 1 create /lost &&
+	stop_ensemble &&
+	start_member zkfsd 2 3 &&
+	as_super 3 create /newest &&
+	stop_member 2 && stop_member 3 &&
+	touch 2/data/tree-is-wrong 3/data/tree-is-wrong &&
+	start_member zkfsd 1 2 3 &&
+	all_are_right &&
+	as_super 1 stat /newest
+'
+
+test_expect_success APACHE 'a marked member does not help a lagging Apache server to lead' '
+	start_over &&
+	has_data 1 /lost && has_data 2 /lost && has_data 3 /lost &&
+	apache_data log 2/data 10000000b=/newest && apache_data log 3/data 10000000b=/newest &&
+	start_member zkfsd 2 3 &&
+	stop_member 2 && stop_member 3 &&
+	touch 3/data/tree-is-wrong &&
+	launch_member apache 1 && launch_member zkfsd 3 &&
+	wait_for 60 "grep \"learner 1: gets no snapshot\" 3/log" &&
+	launch_member zkfsd 2 &&
+	wait_for 60 "compare 1 2 3" &&
+	as_super 1 stat /newest
 '
 
 test_expect_success 'two contradicted takeovers serve nobody, and wait for the sound member' '

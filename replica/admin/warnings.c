@@ -80,9 +80,9 @@ static void look_at_tree(const struct warnings *warnings)
 		    "leader's. Run zkcli compare. " TREE_ADVICE);
 	if (view->has_replaced_tree)
 		say(warnings, ENSEMBLE_KIND_REPLACED,
-		    "The server had a wrong tree (digest mismatch), and keeps it in "
-		    "dataDir/replaced-tree. Remove that directory when you have inspected "
-		    "it. " TREE_ADVICE);
+		    "After a digest mismatch, the server has saved its former tree in "
+		    "dataDir/replaced-tree. Check that it has nothing that the ensemble lacks, and "
+		    "then remove it. " TREE_ADVICE);
 }
 
 static void look_at_certificates(const struct warnings *warnings)

@@ -414,8 +414,9 @@ int import_check(const struct config *config, const struct apache_data *data, bo
 	if (!error && !config_is_ensemble(config))
 		error = raise_zxid(&base, end, ret_error);
 	if (!error && is_wrong(config, &base, end))
-		log_warn("takeover",
-			 "this server will not serve until a leader has replaced its tree");
+		log_warn("takeover", "this server will not serve until a leader has replaced its "
+				     "tree; the digests are the leader's, so first check with "
+				     "zkcli compare that the leader is right");
 	oversized_warn(base.tree, config);
 	tree_free(base.tree);
 	return error;

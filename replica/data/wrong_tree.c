@@ -86,12 +86,12 @@ static int back_up(const char *data_dir, const char *log_dir, struct error *ret_
 {
 	char *backup = mem_printf("%s/" WRONG_TREE_BACKUP, data_dir);
 	struct store_backup_summary summary;
-	int error;
+	int error = check_space(data_dir, ret_error);
 
-	data_dir_remove_databases(backup);
-	error = check_space(data_dir, ret_error);
-	if (!error)
+	if (!error) {
+		data_dir_remove_databases(backup);
 		error = store_backup(data_dir, log_dir, backup, &summary, ret_error);
+	}
 	free(backup);
 	return error;
 }

@@ -82,7 +82,7 @@ static void send_reports(struct zab *zab, const struct digest_report *reports, s
 
 /* ---- the verdict ---- */
 
-/* Unless since is 0, only the voters with an older snapshot count. */
+/* Unless since is 0, other voters count only with an older snapshot. */
 static bool has_quorum(const struct zab *zab, uint64_t digest, zxid_t since)
 {
 	struct zab_voters voters;
@@ -91,7 +91,8 @@ static bool has_quorum(const struct zab *zab, uint64_t digest, zxid_t since)
 	for (size_t i = 0; i < zab->digests.report_count; i++) {
 		const struct digest_report *report = &zab->digests.reports[i];
 
-		if (report->digest == digest && (since == 0 || report->base < since))
+		if (report->digest == digest &&
+		    (since == 0 || report->base < since || report->sid == zab->config.myid))
 			zab_voters_add(&voters, report->sid);
 	}
 	return zab_is_quorum(zab, &voters);
@@ -110,17 +111,38 @@ static int64_t find_opponent(const struct zab *zab)
 {
 	int64_t sid = ZAB_NOBODY;
 
-	for (size_t i = 0; i < zab->digests.report_count && sid != zab->vote.leader; i++)
-		if (zab->digests.reports[i].digest != zab->digests.own)
-			sid = zab->digests.reports[i].sid;
+	for (size_t i = 0; i < zab->digests.report_count && sid != zab->vote.leader; i++) {
+		const struct digest_report *report = &zab->digests.reports[i];
+
+		if (report->digest != zab->digests.own &&
+		    (report->sid > sid || report->sid == zab->vote.leader))
+			sid = report->sid;
+	}
 	return sid;
 }
 
-static void store_dispute(struct zab *zab, zxid_t since)
+static void store_dispute(struct zab *zab, zxid_t since, int64_t opponent)
 {
-	if (zab->digests.disputed_since != since)
+	struct digests *digests = &zab->digests;
+
+	if (digests->disputed_since != since || digests->opponent != opponent)
 		zab->has_new_mark = true;
-	zab->digests.disputed_since = since;
+	digests->is_disputed = since != 0;
+	digests->disputed_since = since;
+	digests->opponent = opponent;
+}
+
+/* The absence of the other party settles nothing, unless it has been removed. */
+static bool has_opponent_yielded(const struct zab *zab)
+{
+	int64_t sid = zab->digests.opponent;
+	const struct learner *learner = zab_has_learners(zab) ? leader_find_server(zab, sid) : NULL;
+
+	for (size_t i = 0; i < zab->digests.report_count; i++)
+		if (zab->digests.reports[i].sid == sid)
+			return zab->digests.reports[i].digest == zab->digests.own;
+	return !zab_is_voter(zab, sid) ||
+	       (learner && learner->has_snapshot && learner->phase == LEARNER_SYNCED);
 }
 
 static void confirm(struct zab *zab)
@@ -130,8 +152,8 @@ static void confirm(struct zab *zab)
 	if (zab_has_diverged(zab))
 		zab_log(zab, LOG_LEVEL_INFO, "a quorum has confirmed this server's tree at 0x%llx",
 			(unsigned long long)digests->zxid);
-	digests->is_disputed = digests->is_contradicted = digests->is_on_probation = false;
-	store_dispute(zab, 0);
+	digests->is_contradicted = digests->is_on_probation = false;
+	store_dispute(zab, 0, 0);
 	if (find_opponent(zab) == zab->vote.leader)
 		digests->ignored_epoch = zab->current_epoch;
 }
@@ -145,24 +167,24 @@ static void dispute(struct zab *zab)
 			"digest mismatch: the tree at 0x%llx differs from that of server %lld, and "
 			"it is not known which is right. " ZAB_WRONG_TREE_ADVICE,
 			(unsigned long long)digests->zxid, (long long)find_opponent(zab));
-	digests->is_disputed = true;
-	if (digests->disputed_since == 0)
-		store_dispute(zab, digests->zxid);
+	store_dispute(zab, digests->disputed_since ? digests->disputed_since : digests->zxid,
+		      find_opponent(zab));
 }
 
 static void judge(struct zab *zab)
 {
 	struct digests *digests = &zab->digests;
+	bool is_opposed = find_opponent(zab) != ZAB_NOBODY;
 	bool did_differ = zab_has_diverged(zab);
 
 	digests->is_open = false;
-	if (has_quorum(zab, digests->own, 0))
+	if (!is_opposed && has_opponent_yielded(zab))
+		store_dispute(zab, 0, 0);
+	if (has_quorum(zab, digests->own, digests->disputed_since))
 		confirm(zab);
-	else if (find_opponent(zab) == ZAB_NOBODY)
-		digests->is_disputed = false;
 	else if (!digests->is_on_probation && has_any_quorum(zab, digests->disputed_since))
-		suspect_begin(zab, digests->zxid);
-	else
+		suspect_begin(zab, "a quorum agrees on another tree", digests->zxid);
+	else if (is_opposed)
 		dispute(zab);
 	if (zab_has_diverged(zab) != did_differ)
 		view_note_own_state(zab);
@@ -227,8 +249,8 @@ void digests_note_role(struct zab *zab)
 
 void digests_note_new_tree(struct zab *zab)
 {
-	zab->digests.is_disputed = zab->digests.is_contradicted = false;
-	store_dispute(zab, 0);
+	zab->digests.is_contradicted = false;
+	store_dispute(zab, 0, 0);
 }
 
 /* ---- a learner ---- */

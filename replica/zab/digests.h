@@ -27,9 +27,8 @@
  * A contradicted transaction causes a dispute too, until a later one or a quorum agrees.
  *
  * Two rules protect a tree from a wrong verdict:
- *  1. A voter whose snapshot (base) is not older than the dispute may be a copy of the other party,
- *     so it is no witness against this server. The beginning of a dispute is stored with the
- *epochs.
+ *  1. A voter whose snapshot (base) is not older than the dispute may be a copy of either party,
+ *     so it is no witness. The dispute is stored with the epochs, as long since | long opponent.
  *  2. A replacement is not replaced again before a quorum has confirmed it once.
  */
 struct zab;
@@ -54,10 +53,11 @@ struct digests {
 	size_t report_count;
 
 	/* What is known of the own tree. */
-	bool is_disputed;       /* by the last round */
-	bool is_contradicted;   /* by the last transaction */
-	bool is_on_probation;   /* rule 2 */
-	zxid_t disputed_since;  /* rule 1; 0: a quorum has confirmed the tree since */
+	bool is_disputed;      /* by the last round */
+	bool is_contradicted;  /* by the last transaction */
+	bool is_on_probation;  /* rule 2 */
+	zxid_t disputed_since; /* rule 1; 0: there is no dispute */
+	int64_t opponent;
 	uint32_t ignored_epoch; /* its leader was outvoted, so its digests mean nothing */
 };
 

@@ -67,15 +67,22 @@ static void sync_by_snapshot(struct zab *zab, struct learner *learner)
 	zab_emit(zab, ZAB_SEND_SNAPSHOT, NULL)->link = learner->link;
 }
 
-/* A tree that is only disputed is sent if the ensemble would otherwise have no quorum. */
-static bool withholds_tree(const struct zab *zab)
+/*
+ * A disputed tree replaces no data but that of a learner which has given up its own: if that is the
+ * other party, or if the ensemble would otherwise have no quorum.
+ */
+static bool withholds_tree(const struct zab *zab, const struct learner *learner)
 {
-	return zab_is_suspect(zab) || (zab_has_diverged(zab) && zab->is_serving);
+	if (zab_is_suspect(zab))
+		return true;
+	if (!zab->digests.is_disputed)
+		return zab->digests.is_contradicted && zab->is_serving;
+	return learner->last_zxid > 0 || (zab->is_serving && learner->sid != zab->digests.opponent);
 }
 
 static void offer_snapshot(struct zab *zab, struct learner *learner)
 {
-	learner->awaits_snapshot = withholds_tree(zab);
+	learner->awaits_snapshot = withholds_tree(zab, learner);
 	if (learner->awaits_snapshot)
 		zab_log(zab, LOG_LEVEL_WARN,
 			"learner %lld: gets no snapshot while this server's tree may be "
@@ -89,11 +96,11 @@ void leader_review_snapshots(struct zab *zab)
 {
 	leader_for_each(zab, learner)
 	{
-		if (withholds_tree(zab) && learner->has_snapshot &&
+		if (withholds_tree(zab, learner) && learner->has_snapshot &&
 		    learner->phase < LEARNER_SYNCING)
 			leader_drop(zab, learner, LOG_LEVEL_WARN,
 				    "its snapshot may be wrong, and is canceled");
-		if (!learner->awaits_snapshot || withholds_tree(zab))
+		if (!learner->awaits_snapshot || withholds_tree(zab, learner))
 			continue;
 		learner->asked = history_last(&zab->history);
 		offer_snapshot(zab, learner);
@@ -127,7 +134,7 @@ static void refuse_alone(struct zab *zab, struct learner *learner)
  * gap, so a zxid within it that it does not hold is one of an epoch that we know to have ended
  * before it (SNAP), or of no transaction: epoch, 0.
  */
-static bool sync_by_log(struct zab *zab, struct learner *learner)
+bool leader_sync_by_log(struct zab *zab, struct learner *learner)
 {
 	const struct history *history = &zab->history;
 	zxid_t last = leader_committed(zab);
@@ -169,7 +176,7 @@ void leader_catch_up(struct zab *zab, struct learner *learner)
 		   !MUTATES(zab, ZAB_MUTATION_REPLACE_ALONE)) {
 		refuse_alone(zab, learner);
 	} else if (standing == ZAB_COPY || !suspect_may_send_log(zab, learner) ||
-		   !sync_by_log(zab, learner)) {
+		   !leader_sync_by_log(zab, learner)) {
 		offer_snapshot(zab, learner);
 	}
 }

@@ -409,6 +409,10 @@ static void take_snap(struct zab *zab, zxid_t zxid)
 			  (unsigned long long)zxid, zab->follow.epoch);
 		return;
 	}
+	if (zab->digests.is_disputed && zab->standing == ZAB_MEMBER && !zab_is_suspect(zab)) {
+		suspect_begin(zab, "the leader can only send its whole tree", zxid);
+		return;
+	}
 	action = zab_emit(zab, ZAB_RECEIVE_SNAPSHOT, NULL);
 	action->link = zab->follow.link;
 	action->zxid = zxid;
@@ -536,7 +540,8 @@ static void take_newleader(struct zab *zab, const struct zab_packet *packet)
 			  zxid_epoch(packet->zxid), zab->follow.epoch);
 		return;
 	}
-	take_config(zab, packet->data);
+	if (suspect_may_install(zab))
+		take_config(zab, packet->data);
 	if (zab->is_leaving)
 		return;
 	/* What has come with its COMMIT is never acknowledged. */

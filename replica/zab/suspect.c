@@ -8,15 +8,14 @@ bool zab_is_suspect(const struct zab *zab)
 	return zab->suspect != SUSPECT_NONE;
 }
 
-void suspect_begin(struct zab *zab, zxid_t zxid)
+void suspect_begin(struct zab *zab, const char *why, zxid_t zxid)
 {
 	zab->suspect = SUSPECT_DRAINING;
 	zab->digests.is_on_probation = true;
-	zab_leave(
-		zab, LOG_LEVEL_ERROR,
-		"digest mismatch: a quorum agrees on another tree at 0x%llx, so this server stops "
-		"serving until it has replaced its own",
-		(unsigned long long)zxid);
+	zab_leave(zab, LOG_LEVEL_ERROR,
+		  "digest mismatch: %s at 0x%llx, so this server does not serve until it has saved "
+		  "and replaced its own",
+		  why, (unsigned long long)zxid);
 }
 
 bool suspect_may_elect(struct zab *zab)
@@ -48,27 +47,52 @@ bool suspect_may_promise(const struct zab *zab)
 	return zab->vote.peer_epoch == zab->current_epoch && zab->vote.zxid >= zab->logged;
 }
 
-/* The log may lack the end of an earlier epoch. Within an epoch, the counters prove it whole. */
-bool suspect_may_send_log(const struct zab *zab, const struct learner *learner)
+/* Only a snapshot of Apache's, which is the base then, can hold uncommitted transactions. */
+bool suspect_may_install(struct zab *zab)
 {
-	return !zab_is_suspect(zab) ||
-	       (learner->last_zxid > 0 &&
-		zxid_epoch(learner->last_zxid) >= zxid_epoch(zab->lead.history));
+	if (!zab_is_suspect(zab) || zab->delivered == zab->base ||
+	    zab_appended(zab) >= zab->delivered)
+		return true;
+	zab_leave(zab, LOG_LEVEL_ERROR,
+		  "the data of server %lld ends at 0x%llx, but 0x%llx was committed: it is refused",
+		  (long long)zab->follow.leader, (unsigned long long)zab_appended(zab),
+		  (unsigned long long)zab->delivered);
+	return false;
 }
 
-static bool is_best_tree(const struct zab *zab)
+/*
+ * The log may lack the end of an earlier epoch. Within an epoch, the counters prove it whole.
+ * Apache's server stores the new epoch before the transactions, and would lead without them.
+ */
+bool suspect_may_send_log(const struct zab *zab, const struct learner *learner)
 {
-	for (size_t i = 0; i < zab->election.peer_count; i++) {
-		const struct learner *voter = leader_find_server(zab, zab->election.peers[i].sid);
+	if (!zab_is_suspect(zab) || learner->last_zxid == zab->lead.history)
+		return true;
+	return learner->has_extensions && learner->last_zxid > 0 &&
+	       zxid_epoch(learner->last_zxid) >= zxid_epoch(zab->lead.history);
+}
 
-		if (!voter || !voter->awaits_snapshot || voter->last_zxid > 0)
+/* If all other voters wait, this finds the newest one with sound data, or NULL. */
+static bool do_all_wait(const struct zab *zab, struct learner **ret_sound)
+{
+	struct learner *sound = NULL;
+
+	for (size_t i = 0; i < zab->election.peer_count; i++) {
+		struct learner *voter = leader_find_server(zab, zab->election.peers[i].sid);
+
+		if (!voter || !voter->awaits_snapshot)
 			return false;
+		if (voter->last_zxid > (sound ? sound->last_zxid : 0))
+			sound = voter;
 	}
+	*ret_sound = sound;
 	return true;
 }
 
 bool suspect_advance(struct zab *zab)
 {
+	struct learner *sound;
+
 	leader_for_each(zab, learner)
 	{
 		if (!learner->is_voter || learner->phase != LEARNER_ACKED)
@@ -78,8 +102,12 @@ bool suspect_advance(struct zab *zab)
 			  (long long)learner->sid);
 		return true;
 	}
-	if (!is_best_tree(zab))
+	if (!do_all_wait(zab, &sound))
 		return false;
+	if (sound) {
+		sound->awaits_snapshot = !sound->has_extensions || !leader_sync_by_log(zab, sound);
+		return !sound->awaits_snapshot;
+	}
 	zab_log(zab, LOG_LEVEL_ERROR,
 		"no voter has a tree that is known to be right, so the ensemble continues with "
 		"this server's, which may lack changes. " ZAB_WRONG_TREE_ADVICE);

@@ -19,8 +19,9 @@
  * It stands aside in each election (zab/candidacy.h), and is elected only if nobody else is. Even
  * then it establishes no epoch:
  *
- *  - A voter lacks only the last transactions of the suspect's last epoch. The suspect sends them
+ *  - A zkfsd lacks only the last transactions of the suspect's last epoch. The suspect sends them
  *    and resigns. Only that voter has stored the new epoch, so its vote is the better one now.
+ *    If all voters are there, no better log exists, so the transactions may span epochs.
  *  - All voters are there, and each is a suspect, a copy or empty. No better tree exists, so the
  *    leader stops being a suspect.
  *  - Otherwise it waits for more voters, or for the operator.
@@ -32,8 +33,10 @@ enum suspect_phase { SUSPECT_NONE, SUSPECT_DRAINING, SUSPECT_SAVING, SUSPECT_WAI
 
 #define ZAB_WRONG_TREE_ADVICE "Read \"A wrong tree\" in zkfsd-operations(7)"
 
-/* A quorum had another digest at zxid. */
-void suspect_begin(struct zab *zab, zxid_t zxid);
+/* The log says why, and "at" zxid. */
+void suspect_begin(struct zab *zab, const char *why, zxid_t zxid);
+/* Call this at NEWLEADER. False: the staged data is too old, and this server leaves. */
+bool suspect_may_install(struct zab *zab);
 /* Call this with a drained log. False: the election must wait until the tree is saved. */
 bool suspect_may_elect(struct zab *zab);
 /* Whether this learner's ACKEPOCH may count although it does not name the last zxid. */

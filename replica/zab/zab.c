@@ -92,6 +92,7 @@ static void write_dispute(struct zab *zab)
 		return;
 	rosters_write_end(&zab->scratch, &zab->rosters);
 	jute_write_long(&zab->scratch, zab->digests.disputed_since);
+	jute_write_long(&zab->scratch, zab->digests.opponent);
 	if (zab->scratch.size > ZAB_MARKS_SIZE_MAX)
 		buf_truncate(&zab->scratch, size);
 }
@@ -255,6 +256,7 @@ static void read_marks(struct zab *zab, struct bytes marks)
 	zab->identity = zab->next_identity = identity_read(&reader);
 	read_rosters(zab, &reader);
 	zab->digests.disputed_since = jute_read_long(&reader); /* 0 if it is absent */
+	zab->digests.opponent = jute_read_long(&reader);
 	zab->digests.is_disputed = zab->digests.disputed_since != 0;
 }
 

@@ -518,6 +518,8 @@ void leader_drop(struct zab *zab, struct learner *learner, enum log_level level,
 /* ---- leader_catch_up.c ---- */
 
 void leader_catch_up(struct zab *zab, struct learner *learner);
+/* Begin a DIFF or a TRUNC. False: only a SNAP will do. */
+bool leader_sync_by_log(struct zab *zab, struct learner *learner);
 /* Cancel snapshots if this server's tree has diverged; or send those that were withheld. */
 void leader_review_snapshots(struct zab *zab);
 void leader_snapshot_opened(struct zab *zab, struct learner *learner, zxid_t zxid);

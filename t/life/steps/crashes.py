@@ -27,3 +27,12 @@ def replace_a_disk(life, dice):
     member.new_disk()
     life.clients.see_progress()
     life.ensemble.start(dice)
+    replace_a_tree(life, dice)
+
+
+def replace_a_tree(life, dice):
+    member = life.ensemble.pick(dice, life.ensemble.dispensable)
+    member.kill()
+    (member.data / "tree-is-wrong").touch()
+    life.ensemble.start(dice)
+    member.verify(member.data / "replaced-tree")
