@@ -130,6 +130,9 @@ static int find_moment(struct backup *backup, struct error *ret_error)
 		return error;
 	backup->rollback =
 		history_rollback_open(backup->files.data, head->zxid, stored_digest(head));
+	if (!backup->rollback && errno != ENOENT)
+		return error_set(ret_error, -errno, "the history in %s can't be read: %s",
+				 backup->files.data, strerror(errno));
 	if (!backup->rollback)
 		return error_set(ret_error, -EAGAIN, "%s has no history that leads to its tree",
 				 backup->files.data);

@@ -28,16 +28,19 @@ struct erased_path {
 struct history_rollback *history_rollback_open(const char *dir, zxid_t zxid, uint64_t digest)
 {
 	struct history_rollback *rollback = mem_zalloc(sizeof(*rollback));
+	int result;
 
 	history_archive_init(&rollback->archive, &(struct history_options){.dir = dir});
 	history_cursor_init(&rollback->cursor, &rollback->archive, NULL);
 	buf_init(&rollback->value, SIZE_MAX);
 	map_init(&rollback->erased);
 	list_init(&rollback->erases);
-	if (history_archive_load(&rollback->archive,
-				 &(struct history_target){.zxid = zxid, .digest = digest}) > 0)
+	result = history_archive_load(&rollback->archive,
+				      &(struct history_target){.zxid = zxid, .digest = digest});
+	if (result > 0)
 		return rollback;
 	history_rollback_close(rollback);
+	errno = result < 0 ? -result : ENOENT;
 	return NULL;
 }
 

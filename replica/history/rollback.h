@@ -10,7 +10,10 @@
  */
 struct history_rollback;
 
-/* The history in dir that leads to the stored tree with this zxid and digest; NULL if none does. */
+/*
+ * Return the history in dir that leads to the stored tree with this zxid and digest. If the result
+ * is NULL, errno is ENOENT if no history does, or else names the resource that is lacking.
+ */
 struct history_rollback *history_rollback_open(const char *dir, zxid_t zxid, uint64_t digest);
 void history_rollback_close(struct history_rollback *rollback);
 
