@@ -49,6 +49,8 @@ SH_TESTS = \
 	%D%/t2120-throttles.sh \
 	%D%/t2130-memory.sh \
 	%D%/t2140-stalls.sh \
+	%D%/t2150-limits.sh \
+	%D%/t2152-many-watches.sh \
 	%D%/t2190-seeds.sh \
 	%D%/t2200-consensus.sh \
 	%D%/t2210-whole-replicas.sh \
@@ -143,6 +145,7 @@ SH_TESTS = \
 	%D%/t4150-observer-masters.sh \
 	%D%/t4160-tls.sh \
 	%D%/t4170-greedy-clients.sh \
+	%D%/t4180-descriptors.sh \
 	%D%/t4200-migration.sh \
 	%D%/t4210-upgrade.sh \
 	%D%/t4212-formats.sh \
@@ -198,7 +201,7 @@ EXTRA_DIST += $(SH_TESTS) %D%/test-lib.sh %D%/lib-zkfs.sh %D%/lib-ensemble.sh %D
 	%D%/history-model.py \
 	%D%/monitoring.py \
 	%D%/name-server.py \
-	%D%/greedy.py \
+	%D%/crowd.py %D%/greedy.py %D%/limits.py \
 	%D%/lib-status.sh %D%/status.py \
 	%D%/pipelined.py \
 	%D%/lib-trips.sh %D%/trips.py \

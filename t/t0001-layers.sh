@@ -26,7 +26,7 @@ replica/admin	src/base src/zk replica/quorum replica/zab replica/tree replica/me
 replica/config	src/base src/zk src/sasl replica/quorum replica/zab replica/tree replica/store
 replica/system	src/base replica/admin replica/store
 replica/data	src/base src/zk replica/quorum replica/zab replica/tree replica/server replica/store replica/history replica/apache replica/config replica/system
-replica/http	src/base src/tls src/io replica/admin
+replica/http	src/base src/tls src/io replica/metrics replica/admin
 replica/driver	src/base src/zk src/tls src/io src/client src/sasl replica/quorum replica/zab replica/tree replica/metrics replica/server replica/admin replica/store replica/history replica/peers replica/apache replica/config replica/system replica/data replica/http
 replica/zkfsd	src/base src/zk src/tls src/io src/client replica/tree replica/store replica/history replica/config replica/system replica/data replica/driver
 fs/core		src/base src/zk src/sasl src/client
@@ -56,7 +56,7 @@ cmocka.h
 '
 
 # The driver's parts in their order (replica/driver/driver_impl.h); none includes a later one.
-driver_parts='impl metrics room history store past sasl memory ports words clients feeds peers members commit open restore transfer admin view'
+driver_parts='impl limits metrics room history store past sasl memory ports words clients listen feeds peers members commit open restore transfer admin view'
 
 # What is the same function of its arguments on every replica, and nothing else.
 pure='src/zk replica/crc replica/quorum replica/zab replica/tree replica/metrics replica/server replica/admin'

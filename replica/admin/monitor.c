@@ -119,6 +119,8 @@ static void visit_rest(const struct monitor *monitor, const struct visit *visit)
 		gauge(visit, "quorum_size", (int64_t)monitor->voter_count);
 	gauge(visit, "client_memory_bytes", (int64_t)monitor->client_memory_size);
 	gauge(visit, "client_memory_limit_bytes", (int64_t)monitor->client_memory_size_max);
+	gauge(visit, "client_descriptors", (int64_t)monitor->client_descriptor_count);
+	gauge(visit, "client_descriptors_limit", (int64_t)monitor->client_descriptor_count_max);
 }
 
 static void visit_counters(const struct monitor *monitor, const struct visit *visit)
@@ -133,6 +135,23 @@ static void visit_counters(const struct monitor *monitor, const struct visit *vi
 		if (metric_counter_name(i))
 			visit->visitor->number(visit->data, metric_counter_name(i), MONITOR_COUNTER,
 					       (int64_t)value);
+	}
+}
+
+static void visit_limits(const struct monitor *monitor, const struct visit *visit)
+{
+	for (enum limit limit = 0; limit < LIMIT_COUNT; limit++) {
+		const char *set = limit_only_delays(limit) ? "limit_delays" : "limit_refusals";
+		int64_t count = (int64_t)monitor->limit_counts[limit];
+		char name[64];
+
+		if (visit->visitor->keyed) {
+			visit->visitor->keyed(visit->data, set, MONITOR_COUNTER, limit_name(limit),
+					      count);
+			continue;
+		}
+		(void)snprintf(name, sizeof(name), "%s_%s", limit_name(limit), set); /* it fits */
+		visit->visitor->number(visit->data, name, MONITOR_COUNTER, count);
 	}
 }
 
@@ -177,6 +196,7 @@ void monitor_visit(const struct monitor *monitor, const struct monitor_visitor *
 		visit_rest(monitor, &visit);
 	}
 	visit_counters(monitor, &visit);
+	visit_limits(monitor, &visit);
 	visit_summaries(monitor->metrics, &visit);
 }
 
@@ -255,7 +275,7 @@ void monitor_visit_summary(const struct monitor_summary *summary,
 
 static void word_summary(void *data, const struct monitor_summary *summary);
 
-static const struct monitor_visitor words = {word_number, word_ratio, word_summary};
+static const struct monitor_visitor words = {word_number, word_ratio, word_summary, NULL};
 
 static void word_summary(void *data, const struct monitor_summary *summary)
 {

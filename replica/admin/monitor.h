@@ -73,6 +73,9 @@ struct monitor {
 	size_t connection_count;
 	size_t client_memory_size; /* All connections together hold this memory. */
 	size_t client_memory_size_max;
+	size_t client_descriptor_count;     /* So many connections have requested a session. */
+	size_t client_descriptor_count_max; /* The budget of descriptors allows so many. */
+	uint64_t limit_counts[LIMIT_COUNT];
 	size_t handshake_count;        /* of TLS, that are not over */
 	uint64_t insecure_visit_count; /* METRIC_INSECURE_VISITS, which another thread counts */
 	uint64_t word_count;           /* four-letter words since srst: each is a packet received */
@@ -106,6 +109,9 @@ struct monitor_visitor {
 	/* A gauge that is no whole number: sum / count, and 0 for no count. */
 	void (*ratio)(void *data, const char *name, uint64_t sum, uint64_t count);
 	void (*summary)(void *data, const struct monitor_summary *summary);
+	/* It gets one number of a set. If it is NULL, `number` gets the value as KEY_NAME. */
+	void (*keyed)(void *data, const char *name, enum monitor_kind kind, const char *key,
+		      int64_t value);
 };
 void monitor_visit(const struct monitor *monitor, const struct monitor_visitor *visitor,
 		   void *data);

@@ -316,7 +316,8 @@ static void write_history(const struct output *output, const struct monitor_hist
 void prometheus_write(const struct monitor *monitor, const struct admin_request *request,
 		      struct buf *text)
 {
-	static const struct monitor_visitor visitor = {write_number, write_ratio, write_summary};
+	static const struct monitor_visitor visitor = {write_number, write_ratio, write_summary,
+						       write_keyed};
 	static const struct per_namespace_visitor keyed = {write_summary, write_keyed};
 	struct output output = {.request = request, .text = text};
 

@@ -70,7 +70,8 @@ static void configure_throttles(struct server_config *server, const struct confi
 	server->request_wait_max_ms = config->request_wait_max_ms;
 	server->large_request_threshold = config->large_request_threshold;
 	server->large_requests_size_max = config->large_requests_size_max;
-	server->output_size_max = memory_limit_for_clients(config->client_memory_mib_max) / 2;
+	server->memory_size_max = memory_limit_for_clients(config->client_memory_mib_max);
+	server->output_size_max = server->memory_size_max / 2;
 	server->connects = (struct bucket_config){
 		.size = weigh(config->connect_tokens, global),
 		.fill_ms = config->connect_fill_ms,

@@ -5,6 +5,15 @@
 
 #include "src/base/assert.h"
 #include "src/base/mem.h"
+#include "src/base/number.h"
+
+enum {
+	REFUSED_HOSTS_MAX = 65536,
+	REFUSED_KEPT_MS = 60000,
+	/* Refused addresses share 20 attempts a second, and can save up those of one second. */
+	RETRY_INTERVAL_MS = 50,
+	RETRY_SAVED_MS = 1000,
+};
 
 static size_t slot_of(connection_id_t id)
 {
@@ -13,16 +22,16 @@ static size_t slot_of(connection_id_t id)
 
 /* ---- hosts ---- */
 
-static struct client_host *get_host(struct clients *clients, const char *address)
+static struct client_host *get_host(struct map *hosts, const char *address)
 {
-	struct map_entry *entry = map_find(&clients->hosts, bytes_of_text(address));
+	struct map_entry *entry = map_find(hosts, bytes_of_text(address));
 	struct client_host *host;
 
 	if (entry)
 		return map_item(entry, struct client_host, entry);
 	host = mem_zalloc(sizeof(*host));
 	memcpy(host->address, address, strlen(address) + 1);
-	map_insert(&clients->hosts, &host->entry, bytes_of_text(host->address));
+	map_insert(hosts, &host->entry, bytes_of_text(host->address));
 	return host;
 }
 
@@ -32,6 +41,34 @@ static void put_host(struct clients *clients, struct client_host *host)
 		return;
 	map_remove(&clients->hosts, &host->entry);
 	free(host);
+}
+
+static void forget_refused(struct clients *clients)
+{
+	map_for_each (&clients->refused_hosts, entry) {
+		map_remove(&clients->refused_hosts, entry);
+		free(map_item(entry, struct client_host, entry));
+	}
+}
+
+void clients_note_refused(struct clients *clients, const char *address, msec_t now_ms)
+{
+	if (clients->refused_hosts.count == REFUSED_HOSTS_MAX ||
+	    now_ms - clients->refused_ms > REFUSED_KEPT_MS)
+		forget_refused(clients);
+	clients->refused_ms = now_ms;
+	(void)get_host(&clients->refused_hosts, address); /* Only its presence matters. */
+}
+
+bool clients_allow_retry(struct clients *clients, const char *address, msec_t now_ms)
+{
+	if (!map_find(&clients->refused_hosts, bytes_of_text(address)))
+		return true;
+	if (clients->retry_ms > now_ms)
+		return false;
+	clients->retry_ms =
+		number_max(clients->retry_ms, now_ms - RETRY_SAVED_MS) + RETRY_INTERVAL_MS;
+	return true;
 }
 
 /* ---- slots ---- */
@@ -67,28 +104,29 @@ struct client_socket *clients_find(const struct clients *clients, connection_id_
 
 /* ---- coming and going ---- */
 
-static const char *limit_reached(const struct clients *clients, const struct client_host *host)
+static bool is_full(const struct clients *clients, const struct client_host *host,
+		    struct limit_hit *ret_hit)
 {
 	if (clients->per_host_max > 0 && host->count >= clients->per_host_max)
-		return "the limit of connections from one address (maxClientCnxns) is reached";
-	if (clients->count_max > 0 && clients->count >= (size_t)clients->count_max)
-		return "maxCnxns is reached";
-	if (clients->count >= CLIENTS_COUNT_MAX)
-		return "the maximum number of connections is reached";
-	return NULL;
+		*ret_hit = (struct limit_hit){.limit = LIMIT_HOST_CONNECTIONS,
+					      .max = (uint64_t)host->count};
+	else if (clients->count >= CLIENTS_COUNT_MAX ||
+		 (clients->count_max > 0 && clients->count >= (size_t)clients->count_max))
+		*ret_hit = (struct limit_hit){.limit = LIMIT_CONNECTIONS, .max = clients->count};
+	else
+		return false;
+	return true;
 }
 
 struct client_socket *clients_add(struct clients *clients, struct conn *conn, msec_t now_ms,
-				  msec_t wall_ms, struct error *ret_error)
+				  msec_t wall_ms, struct limit_hit *ret_hit)
 {
-	struct client_host *host = get_host(clients, conn_peer_host(conn));
-	const char *why = limit_reached(clients, host);
+	struct client_host *host = get_host(&clients->hosts, conn_peer_host(conn));
 	struct client_socket *client;
 	size_t slot;
 
-	if (why) {
+	if (is_full(clients, host, ret_hit)) {
 		put_host(clients, host);
-		error_set(ret_error, -EUSERS, "%s", why);
 		return NULL;
 	}
 	slot = find_free_slot(clients);
@@ -146,17 +184,18 @@ void clients_set_paused(struct clients *clients, struct client_socket *client, b
 	update_reading(client);
 }
 
-void clients_check_output(struct clients *clients, struct client_socket *client)
+bool clients_check_output(struct clients *clients, struct client_socket *client)
 {
 	if (client->clogged || conn_output_size(client->conn) < CLIENTS_CLOGGED_SIZE)
-		return;
+		return false;
 	/* Most often it is only a large answer, and the kernel takes it. */
 	conn_flush(client->conn);
 	if (conn_output_size(client->conn) < CLIENTS_CLOGGED_SIZE)
-		return;
+		return false;
 	client->clogged = true;
 	list_append(&clients->clogged, &client->clogged_link);
 	update_reading(client);
+	return true;
 }
 
 void clients_unclog(struct clients *clients)
@@ -230,12 +269,15 @@ void clients_init(struct clients *clients, int per_host_max, int count_max)
 	list_init(&clients->yielded);
 	list_init(&clients->deferred);
 	map_init(&clients->hosts);
+	map_init(&clients->refused_hosts);
 }
 
 void clients_release(struct clients *clients)
 {
 	ASSERT(clients->count == 0 && clients->hosts.count == 0);
 	map_release(&clients->hosts);
+	forget_refused(clients);
+	map_release(&clients->refused_hosts);
 	free(clients->slots);
 	clients->slots = NULL;
 }

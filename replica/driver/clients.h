@@ -5,8 +5,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "replica/metrics/limit.h"
 #include "replica/server/server.h"
-#include "src/base/error.h"
 #include "src/base/list.h"
 #include "src/base/map.h"
 #include "src/io/conn.h"
@@ -66,8 +66,9 @@ struct client_socket {
 	msec_t opened_wall_ms;
 	bool paused;
 	bool clogged;
-	bool is_own;    /* it came by the port of the replica's own mount */
-	bool said_word; /* it came for a four-letter word */
+	bool is_admitted; /* it has requested a session, and may keep its descriptor */
+	bool is_own;      /* it came by the port of the replica's own mount */
+	bool said_word;   /* it came for a four-letter word */
 	/* A long answer to its word is being made. The replica has forgotten such a client. */
 	struct word_listing *listing;
 	struct client_sasl {
@@ -102,6 +103,9 @@ struct clients {
 	struct list yielded;
 	struct list deferred; /* those with a past_batch */
 	struct map hosts;
+	struct map refused_hosts; /* Sessions from these addresses were recently refused. */
+	msec_t refused_ms;        /* The last one was refused at this time. */
+	msec_t retry_ms;          /* Their attempts have used up their allowance until this time. */
 	struct clients_notice ahead; /* refused, as they had seen more than there is here */
 	/* Limits; 0 is none. */
 	int per_host_max;
@@ -113,21 +117,27 @@ void clients_init(struct clients *clients, int per_host_max, int count_max);
 void clients_release(struct clients *clients);
 
 /*
- * A client for an accepted connection, or NULL and in *ret_error a phrase that
- * says which limit is reached; then conn stays the caller's.
+ * A client for an accepted connection, or NULL and in *ret_hit the limit that is reached;
+ * then conn stays the caller's.
  */
 struct client_socket *clients_add(struct clients *clients, struct conn *conn, msec_t now_ms,
-				  msec_t wall_ms, struct error *ret_error);
+				  msec_t wall_ms, struct limit_hit *ret_hit);
 /* Frees the client; its conn must be gone. */
 void clients_remove(struct clients *clients, struct client_socket *client);
+
+/* Remember that a full server has refused a session from this address. */
+void clients_note_refused(struct clients *clients, const char *address, msec_t now_ms);
+/* Return false if that happened to this address, and all such addresses together retry too often.
+ */
+bool clients_allow_retry(struct clients *clients, const char *address, msec_t now_ms);
 
 /* NULL if it is gone. */
 struct client_socket *clients_find(const struct clients *clients, connection_id_t id);
 
 /* The server's wish to read, or not, from it. */
 void clients_set_paused(struct clients *clients, struct client_socket *client, bool paused);
-/* Call it after output was appended. */
-void clients_check_output(struct clients *clients, struct client_socket *client);
+/* Call it after output was appended. Return true if the client has just become clogged. */
+bool clients_check_output(struct clients *clients, struct client_socket *client);
 /* Call it once a turn: reads again from those whose output has drained. */
 void clients_unclog(struct clients *clients);
 /* Read nothing from the client until clients_end_yields is called. */

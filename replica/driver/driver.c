@@ -14,6 +14,8 @@
 #include "replica/driver/driver_commit.h"
 #include "replica/driver/driver_feeds.h"
 #include "replica/driver/driver_history.h"
+#include "replica/driver/driver_limits.h"
+#include "replica/driver/driver_listen.h"
 #include "replica/driver/driver_members.h"
 #include "replica/driver/driver_memory.h"
 #include "replica/driver/driver_metrics.h"
@@ -44,6 +46,7 @@ enum {
 /* The driver, its parts, and the fields that only this file uses are one allocation. */
 struct whole {
 	struct driver driver;
+	struct driver_limits limits;
 	struct driver_measures measures;
 	struct driver_room room;
 	struct driver_disk disk;
@@ -335,6 +338,7 @@ static struct driver *new_driver(struct loop *loop, const struct config *config)
 		.config = config,
 		.begin_turn = begin_turn,
 		.pump = pump,
+		.limits = &whole->limits,
 		.measures = &whole->measures,
 		.room = &whole->room,
 		.disk = &whole->disk,
@@ -364,6 +368,8 @@ static struct driver *new_driver(struct loop *loop, const struct config *config)
 	conn_budget_init(&driver->memory->budget);
 	driver->memory->size_max = memory_limit_for_clients(config->client_memory_mib_max);
 	clients_init(&driver->ports->clients, config->max_client_cnxns, config->max_cnxns);
+	conn_pool_init(&driver->ports->pool, 0);
+	driver_init_limits(driver, &driver->ports->clients);
 	fourletter_init(&driver->ports->fourletter, config->fourletter_whitelist);
 	return driver;
 }
@@ -523,6 +529,7 @@ int driver_open(struct loop *loop, const struct config *config, struct driver **
 	}
 	if (!config_is_ensemble(config))
 		data_dir_forget_bootstrap(config->data_dir); /* a member first has to find others */
+	driver_budget_descriptors(driver);
 	driver_log_ports(driver);
 	driver_open_admin(driver);
 	*ret_driver = driver;

@@ -13,6 +13,7 @@
 #include "replica/admin/routes.h"
 #include "replica/admin/task.h"
 #include "replica/config/config_show.h"
+#include "replica/driver/descriptors.h"
 #include "replica/driver/driver_metrics.h"
 #include "replica/driver/driver_past.h"
 #include "replica/driver/tls_setup.h"
@@ -244,6 +245,8 @@ static struct http *open_port(struct driver *driver, const char *what, const cha
 		.host = host,
 		.port = port,
 		.idle_timeout_ms = config->idle_timeout_ms,
+		.descriptors_max = descriptors_plan(driver->config, driver->servers.count).http_max,
+		.metrics = driver->metrics,
 		.rules = rules_of(driver->config),
 		.open_tls = has_tls ? open_tls : NULL,
 		.tls_data = driver,

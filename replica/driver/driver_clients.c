@@ -1,33 +1,27 @@
 #include "replica/driver/driver_clients.h"
 
 #include <errno.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "replica/driver/descriptors.h"
+#include "replica/driver/driver_limits.h"
 #include "replica/driver/driver_memory.h"
 #include "replica/driver/driver_metrics.h"
 #include "replica/driver/driver_past.h"
 #include "replica/driver/driver_sasl.h"
 #include "replica/driver/driver_store.h"
 #include "replica/driver/driver_words.h"
-#include "replica/store/data_dir.h"
+#include "replica/tree/request.h"
 #include "src/base/log.h"
-#include "src/base/mem.h"
 #include "src/io/address.h"
-#include "src/zk/client_servers.h"
 
 enum {
 	/* A client whose requests have taken this long waits for the next turn. */
 	TURN_SHARE_MS = 4,
 	REFUSED_LOG_INTERVAL_MS = 1000,
-	/* Between tries to listen where the clients are to be. */
-	MOVE_INTERVAL_MS = 2000,
-	/* Names of ZK_SERVERS_MAX servers: no more than a client takes. */
-	ADDRESSES_SIZE_MAX = 32 << 10,
 };
 
 /* ---- ends ---- */
@@ -129,12 +123,12 @@ void driver_perform_client(struct driver *driver, const struct server_action *ac
 			conn_write_shared(client->conn, action->blob);
 		else
 			conn_write(client->conn, action->bytes);
-		clients_check_output(&driver->ports->clients, client);
+		if (clients_check_output(&driver->ports->clients, client))
+			driver_report_client(driver, client, LIMIT_SLOW_READER,
+					     CLIENTS_CLOGGED_SIZE);
 		limit_memory(driver);
 	} else if (action->type == SERVER_CLOSE) {
-		if (action->is_refusal)
-			log_refused(driver, client->conn, action->why);
-		else if (action->seen_zxid && !client->is_own)
+		if (action->seen_zxid && !client->is_own)
 			log_ahead(driver, client, action);
 		close_client(driver, client, action->why);
 	} else if (action->type == SERVER_PAST) {
@@ -261,6 +255,50 @@ static void on_input_kept(struct conn *conn, void *data)
 	driver_pump(driver);
 }
 
+/* The limit on open files and the number of members can change while the server runs. */
+static struct descriptors update_budget(struct driver *driver)
+{
+	struct descriptors plan = descriptors_plan(driver->config, driver->servers.count);
+
+	driver->ports->pool.count_max = plan.sockets_max;
+	return plan;
+}
+
+void driver_budget_descriptors(struct driver *driver)
+{
+	struct descriptors plan = update_budget(driver);
+
+	if (plan.is_short)
+		log_warn("node",
+			 "the limit of %zu open files may be too low for this server's own files, "
+			 "and allows only %zu clients; raise it (LimitNOFILE, ulimit -n)",
+			 plan.limit, plan.clients_max);
+}
+
+/* Only its first frame distinguishes a client from a four-letter word, which is always answered. */
+static bool admit(struct driver *driver, struct client_socket *client)
+{
+	struct descriptors plan = update_budget(driver);
+	size_t count_max = plan.clients_max;
+
+	if (client->is_own)
+		count_max = plan.own_clients_max;
+	else if (conn_is_local(client->conn))
+		count_max = plan.local_clients_max;
+	if (driver->ports->pool.kept_count < count_max) {
+		client->is_admitted = true;
+		conn_keep(client->conn);
+		return true;
+	}
+	metrics_count(driver->metrics, METRIC_CONNECTIONS_REJECTED, 1);
+	driver_report_client(driver, client, LIMIT_DESCRIPTORS, plan.clients_max);
+	clients_note_refused(&driver->ports->clients, conn_peer_host(client->conn),
+			     loop_now_ms(driver->loop));
+	close_client(driver, client, "there are too many clients");
+	driver_pump(driver);
+	return false;
+}
+
 static void on_frame(struct conn *conn, struct bytes frame, void *data)
 {
 	struct client_socket *client = data;
@@ -272,6 +310,8 @@ static void on_frame(struct conn *conn, struct bytes frame, void *data)
 	driver_enter(driver);
 	if (!clients_find(&driver->ports->clients, id))
 		return;
+	if (!client->is_admitted && !admit(driver, client))
+		return;
 	driver->disk->request_count++;
 	metrics_count(driver->metrics, METRIC_BYTES_RECEIVED, bytes_size(frame) + 4);
 	replica_prefetch_frames(driver->replica, conn_unread(conn));
@@ -280,20 +320,41 @@ static void on_frame(struct conn *conn, struct bytes frame, void *data)
 	yield_if_due(driver, id);
 }
 
+static void on_oversized(struct conn *conn, uint32_t size, struct bytes head, void *data)
+{
+	const struct client_socket *client = data;
+	struct limit_hit hit = {
+		.limit = LIMIT_REQUEST_SIZE,
+		.max = (uint64_t)client->driver->config->jute_maxbuffer_size,
+		.connection = client->id,
+		.size = size,
+	};
+	struct zk_request_header header;
+	struct jute_reader reader;
+
+	jute_reader_init(&reader, head.data, bytes_size(head), bytes_size(head));
+	zk_request_header_read(&reader, &header);
+	/* The first frame of a connection has no such header. */
+	if (client->is_admitted && !reader.error) {
+		hit.has_opcode = true;
+		hit.opcode = header.opcode;
+		hit.path =
+			request_peek_path(header.opcode, bytes_of(reader.at, jute_left(&reader)));
+	}
+	metrics_report_limit(client->driver->metrics, &hit);
+}
+
 static void on_closed(struct conn *conn, int error, void *data)
 {
 	struct client_socket *client = data;
 	struct driver *driver = client->driver;
 
-	if (error == -EMSGSIZE)
-		log_warn("client",
-			 "%s: sent a frame of more than %d bytes (jute.maxbuffer); closed",
-			 conn_peer(conn), driver->config->jute_maxbuffer_size);
+	if (error == -EMFILE)
+		driver_report_client(driver, client, LIMIT_IDLE_CONNECTIONS,
+				     driver->ports->pool.count_max);
 	else if (error == -ENOBUFS)
-		log_warn("client", "%s: did not read %d bytes of replies; closed", conn_peer(conn),
-			 CLIENTS_OUTPUT_SIZE_MAX);
-	else
-		log_closed("client", conn_peer(conn), conn_end_reason(conn, error));
+		driver_report_client(driver, client, LIMIT_UNREAD_REPLIES, CLIENTS_OUTPUT_SIZE_MAX);
+	log_closed("client", conn_peer(conn), conn_end_reason(conn, error));
 	client->conn = NULL;
 	list_append(&driver->ports->closing, &client->closing);
 	driver_enter(driver);
@@ -323,16 +384,42 @@ static bool on_word(struct conn *conn, const char word[4], struct bytes rest, vo
 	return true;
 }
 
+/*
+ * Refused clients reconnect without end, and their handshakes would take all of the loop's time.
+ * Other addresses always get a handshake, since they may come for a four-letter word.
+ */
+static bool allows_handshake(struct conn *conn, void *data)
+{
+	struct driver *driver = data;
+	size_t count_max = update_budget(driver).clients_max;
+
+	if (driver->ports->pool.kept_count < count_max || conn_is_local(conn) ||
+	    clients_allow_retry(&driver->ports->clients, conn_peer_host(conn),
+				loop_now_ms(driver->loop)))
+		return true;
+	metrics_count(driver->metrics, METRIC_CONNECTIONS_REJECTED, 1);
+	driver_report_conn(driver, conn, LIMIT_DESCRIPTORS, count_max);
+	return false;
+}
+
 /* The connection's TLS never got so far. */
 static void on_refused(struct conn *conn, int error, void *data)
 {
 	const char *why = conn_refusal(conn, error);
 	struct driver *driver = data;
 
-	metrics_count(driver->metrics, METRIC_HANDSHAKES_FAILED, 1);
+	metrics_count(driver->metrics, METRIC_HANDSHAKES_FAILED,
+		      error != -EUSERS && error != -EMFILE);
 	metrics_count(driver->metrics, METRIC_HANDSHAKES_EXCEEDED, error == -EBUSY);
 	log_closed("client", conn_peer(conn), why ? why : conn_end_reason(conn, error));
-	if (why)
+	if (error == -EMFILE)
+		driver_report_conn(driver, conn, LIMIT_IDLE_CONNECTIONS,
+				   driver->ports->pool.count_max);
+	else if (error == -EBUSY)
+		driver_report_conn(driver, conn, LIMIT_HANDSHAKES, CONN_HANDSHAKES_MAX);
+	else if (error == -ETIMEDOUT && !conn_insecure(conn))
+		driver_report_conn(driver, conn, LIMIT_HANDSHAKE_TIME, CONN_HANDSHAKE_TIMEOUT_MS);
+	else if (why)
 		log_refused(driver, conn, why);
 }
 
@@ -340,8 +427,10 @@ static const struct conn_callbacks client_callbacks = {
 	.on_frame = on_frame,
 	.on_word = on_word,
 	.on_refused = on_refused,
+	.allows_handshake = allows_handshake,
 	.on_progress = on_progress,
 	.on_input_kept = on_input_kept,
+	.on_oversized = on_oversized,
 	.on_closed = on_closed,
 };
 
@@ -374,27 +463,31 @@ static void open_own_client(struct driver *driver, struct client_socket *client)
 	replica_client_opened(driver->replica, client->id, host);
 	replica_client_is_own(driver->replica, client->id);
 	client->is_own = true;
-	/* has_session can't see a hidden server. */
+	/* driver_session_of can't see a hidden server. */
 	if (!driver->config->mount.is_public)
 		list_remove(&client->nascent);
 }
 
-static void on_accept(struct listener *listener, struct conn *conn, void *data)
+void driver_accept_client(struct listener *listener, struct conn *conn, void *data)
 {
 	struct driver *driver = data;
 	bool is_own = listener == driver->ports->mount_listener;
 	const char *refusal = refuse_user(driver, conn, is_own);
 	struct client_socket *client = NULL;
-	struct error why;
+	struct limit_hit hit;
 
 	driver_enter(driver);
 	if (!refusal)
 		client = clients_add(&driver->ports->clients, conn, loop_now_ms(driver->loop),
-				     msec_wall(), &why);
+				     msec_wall(), &hit);
 	if (!client) {
 		metrics_count(driver->metrics, METRIC_CONNECTIONS_REJECTED, 1);
-		log_refused(driver, conn, refusal ? refusal : why.text);
-		log_closed("client", conn_peer(conn), refusal ? refusal : why.text);
+		if (refusal)
+			log_refused(driver, conn, refusal);
+		else
+			driver_report_conn(driver, conn, hit.limit, hit.max);
+		log_closed("client", conn_peer(conn),
+			   refusal ? refusal : "there are too many connections");
 		conn_close(conn);
 		return;
 	}
@@ -416,15 +509,6 @@ static void on_accept(struct listener *listener, struct conn *conn, void *data)
 	driver_pump(driver);
 }
 
-static bool has_session(const struct driver *driver, const struct client_socket *client)
-{
-	struct server *server = replica_server(driver->replica);
-	struct server_connection_stats stats;
-
-	return server && server_get_connection_stats(server, client->id, &stats) &&
-	       stats.session_id != 0;
-}
-
 /* zookeeper.nio.sessionlessCnxnTimeout: who connects and asks for no session may not stay. */
 void driver_drop_sessionless(struct driver *driver)
 {
@@ -434,69 +518,16 @@ void driver_drop_sessionless(struct driver *driver)
 	while ((client = clients_first_nascent(&driver->ports->clients)) &&
 	       client->opened_ms <= before_ms) {
 		list_remove(&client->nascent);
-		if (has_session(driver, client))
+		if (driver_session_of(driver, client->id) != 0)
 			continue;
+		driver_report_client(driver, client, LIMIT_SESSIONLESS_TIME,
+				     (uint64_t)driver->config->sessionless_timeout_ms);
 		close_client(driver, client, "it did not request a session in time");
 		driver_pump(driver);
 	}
 }
 
-/* ---- listening ---- */
-
-/* NULL is, too. */
-static bool is_any_address(const char *host)
-{
-	return !host || strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0;
-}
-
-static char *make_address(const char *host, int port)
-{
-	if (is_any_address(host))
-		host = "127.0.0.1";
-	return mem_printf(strchr(host, ':') ? "[%s]:%d" : "%s:%d", host, port);
-}
-
-/* Where a mount with or without TLS reaches another server. Nothing is added if it can't. */
-static void append_address(struct buf *text, const struct config *config,
-			   const struct quorum_server *server)
-{
-	const char *host = server->client_host;
-	int port = host ? server->client_port : config->client_port;
-
-	if (config->mount.has_tls && config->secure_client_port >= 0) {
-		host = NULL;
-		port = config->secure_client_port;
-	} else if (!config->mount.has_tls && config->client_port < 0) {
-		return;
-	}
-	if (is_any_address(host))
-		host = server->addresses[0].host;
-	if (port > 0)
-		buf_printf(text, strchr(host, ':') ? ",[%s]:%d" : ",%s:%d", host, port);
-}
-
-char *driver_addresses(const struct driver *driver)
-{
-	const struct driver_servers *servers = &driver->servers;
-	const struct driver_ports *ports = driver->ports;
-	size_t count = 1;
-	struct buf text;
-	char *addresses;
-
-	buf_init(&text, ADDRESSES_SIZE_MAX);
-	if (ports->mount_listener && (driver->config->mount.has_tls || !ports->listener))
-		buf_printf(&text, "127.0.0.1:%d", listener_port(ports->mount_listener));
-	else
-		buf_append_text(&text, ports->address);
-	for (size_t i = 0; i < servers->count; i++)
-		if (&servers->servers[i] != driver->self && ++count <= ZK_SERVERS_MAX)
-			append_address(&text, driver->config, &servers->servers[i]);
-	addresses = bytes_dup(buf_bytes(&text));
-	buf_release(&text);
-	return addresses;
-}
-
-static struct conn_options client_options(const struct driver *driver, bool takes_tls,
+struct conn_options driver_client_options(const struct driver *driver, bool takes_tls,
 					  bool takes_plain)
 {
 	return (struct conn_options){
@@ -506,198 +537,6 @@ static struct conn_options client_options(const struct driver *driver, bool take
 		.tls = takes_tls ? driver->tls.clients : NULL,
 		.takes_plain = takes_plain,
 		.budget = &driver->memory->budget,
+		.pool = &driver->ports->pool,
 	};
-}
-
-void driver_log_ports(const struct driver *driver)
-{
-	const struct driver_ports *ports = driver->ports;
-	struct listener *listener = driver->config->mount.is_embedded && ports->mount_listener
-					    ? ports->mount_listener
-					    : ports->listener;
-	char *plain = listener ? listener_describe(listener) : NULL;
-	char *secure = ports->secure_listener ? listener_describe(ports->secure_listener) : NULL;
-
-	log_info("node", "serves clients %s%s%s%s%s; its last transaction is 0x%" PRIx64,
-		 plain ? "at " : "", plain ? plain : "", plain && secure ? " and " : "",
-		 secure ? "with TLS at " : "", secure ? secure : "",
-		 (uint64_t)store_state(driver->store)->logged_zxid);
-	free(secure);
-	free(plain);
-}
-
-static int open_listener(struct driver *driver, const char *host, int port, bool is_secure,
-			 struct listener **ret_listener, struct error *ret_error)
-{
-	const struct config *config = driver->config;
-	int backlog = config->listen_backlog > 0 ? config->listen_backlog : SOMAXCONN;
-	struct conn_options options =
-		client_options(driver, is_secure || config->client_port_unification, !is_secure);
-	int error = listener_open(driver->loop, host, (uint16_t)port, backlog, &options, on_accept,
-				  driver, ret_listener);
-
-	if (error < 0)
-		return error_set(ret_error, error, "can't listen on %s port %d: %s",
-				 host ? host : "any address,", port, strerror(-error));
-	return 0;
-}
-
-/* What others on this machine find in dataDir. */
-static int tell_address(struct driver *driver, const char *host, int port, struct error *ret_error)
-{
-	char *address = make_address(host, port);
-	int error = data_dir_write_address(driver->data_path, address);
-
-	if (error < 0) {
-		free(address);
-		return error_set(ret_error, error, "%s: can't be written to: %s", driver->data_path,
-				 strerror(-error));
-	}
-	free(driver->ports->address);
-	driver->ports->address = address;
-	return 0;
-}
-
-/* In place of the listener that is there. */
-static int listen_at(struct driver *driver, const char *host, int port, struct error *ret_error)
-{
-	struct listener *listener;
-	char *copy;
-	int error = open_listener(driver, host, port, false, &listener, ret_error);
-
-	if (error < 0)
-		return error;
-	error = tell_address(driver, host, listener_port(listener), ret_error);
-	if (error < 0) {
-		listener_close(listener);
-		return error;
-	}
-	copy = host ? mem_strdup(host) : NULL;
-	listener_close(driver->ports->listener);
-	free(driver->ports->client_host);
-	driver->ports->listener = listener;
-	driver->ports->client_host = copy;
-	driver->ports->client_port = listener_port(listener);
-	return 0;
-}
-
-static bool listens_at(const struct driver *driver, const char *host, int port)
-{
-	if (driver->ports->client_port != port)
-		return false;
-	if (is_any_address(host) || is_any_address(driver->ports->client_host))
-		return is_any_address(host) && is_any_address(driver->ports->client_host);
-	return strcmp(driver->ports->client_host, host) == 0;
-}
-
-/* A listener at all addresses of a port keeps every other one from it. */
-static void give_port_up(struct driver *driver)
-{
-	listener_close(driver->ports->listener);
-	driver->ports->listener = NULL;
-}
-
-void driver_move_clients(struct driver *driver, const char *host, int port)
-{
-	bool is_known = driver->ports->move_due_ms != 0;
-	struct error why;
-
-	driver->ports->move_due_ms = 0;
-	if (listens_at(driver, host, port))
-		return;
-	if (driver->ports->client_port == port)
-		give_port_up(driver);
-	if (listen_at(driver, host, port, &why) == 0) {
-		driver_log_ports(driver);
-		return;
-	}
-	driver->ports->move_due_ms = loop_now_ms(driver->loop) + MOVE_INTERVAL_MS;
-	if (!is_known)
-		log_error("node",
-			  "%s; the ensemble's configuration names that address; until it can be "
-			  "used, clients are served at %s",
-			  why.text, driver->ports->address);
-	if (driver->ports->listener ||
-	    listen_at(driver, driver->ports->client_host, driver->ports->client_port, &why) == 0)
-		return;
-	driver_fail(driver, "node", why.text);
-}
-
-void driver_move_clients_if_due(struct driver *driver)
-{
-	const struct quorum_server *self = driver->self;
-
-	if (driver->ports->move_due_ms == 0 ||
-	    loop_now_ms(driver->loop) < driver->ports->move_due_ms)
-		return;
-	if (self->client_host)
-		driver_move_clients(driver, self->client_host, self->client_port);
-	else
-		driver->ports->move_due_ms = 0; /* by a newer configuration it is where it is */
-}
-
-static int listen_for_tls(struct driver *driver, struct error *ret_error)
-{
-	const char *host = driver->config->secure_client_port_address;
-	int error = open_listener(driver, host, driver->config->secure_client_port, true,
-				  &driver->ports->secure_listener, ret_error);
-
-	if (error < 0)
-		return error;
-	driver->ports->secure_client_port = listener_port(driver->ports->secure_listener);
-	if (driver->ports->listener)
-		return 0;
-	return tell_address(driver, host, driver->ports->secure_client_port, ret_error);
-}
-
-/* This is the only port of an embedded replica. */
-static int listen_for_mount(struct driver *driver, struct error *ret_error)
-{
-	const struct config *config = driver->config;
-	struct driver_ports *ports = driver->ports;
-	struct conn_options options = client_options(driver, config->mount.has_tls, true);
-	int error;
-
-	if (config->mount.has_tls && config->secure_client_port < 0 &&
-	    !config->client_port_unification)
-		return error_set(ret_error, -EINVAL,
-				 "%s: the mount option 'tls' needs secureClientPort or "
-				 "client.portUnification",
-				 config->file);
-	error = listener_adopt(driver->loop, config->mount.fd, SOMAXCONN, &options, on_accept,
-			       driver, &ports->mount_listener);
-	if (error < 0)
-		return error_set(ret_error, error, "can't listen on --mount-fd: %s",
-				 strerror(-error));
-	if (!config->mount.is_embedded)
-		return 0;
-	ports->client_port = listener_port(ports->mount_listener);
-	return tell_address(driver, NULL, ports->client_port, ret_error);
-}
-
-int driver_listen(struct driver *driver, struct error *ret_error)
-{
-	const struct config *config = driver->config;
-	int error = 0;
-
-	driver->ports->client_port = driver->ports->secure_client_port = -1;
-	if (config->mount.fd)
-		error = listen_for_mount(driver, ret_error);
-	if (error == 0 && config->client_port >= 0 && driver->ports->client_port < 0)
-		error = listen_at(driver, config->client_port_address, config->client_port,
-				  ret_error);
-	if (error == 0 && config->secure_client_port >= 0)
-		error = listen_for_tls(driver, ret_error);
-	return error;
-}
-
-void driver_unlisten(struct driver *driver)
-{
-	listener_close(driver->ports->listener);
-	listener_close(driver->ports->secure_listener);
-	listener_close(driver->ports->mount_listener);
-	driver->ports->mount_listener = NULL;
-	driver->ports->listener = NULL;
-	driver->ports->secure_listener = NULL;
-	driver->ports->move_due_ms = 0;
 }

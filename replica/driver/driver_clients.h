@@ -3,12 +3,13 @@
 
 #include "replica/driver/driver_ports.h"
 
-int driver_listen(struct driver *driver, struct error *ret_error);
-void driver_unlisten(struct driver *driver); /* idempotent */
-/* Listen there from now on. If that fails, log an error, keep the old port and try again later. */
-void driver_move_clients(struct driver *driver, const char *host, int port);
-/* Call these two once a turn. The second closes connections that asked for no session in time. */
-void driver_move_clients_if_due(struct driver *driver);
+/* A client port listens with these options and this callback, whose data is the driver. */
+struct conn_options driver_client_options(const struct driver *driver, bool takes_tls,
+					  bool takes_plain);
+void driver_accept_client(struct listener *listener, struct conn *conn, void *data);
+/* Call it once at the start. It warns if the limit on open files is too low. */
+void driver_budget_descriptors(struct driver *driver);
+/* Call it once a turn. It closes connections that asked for no session in time. */
 void driver_drop_sessionless(struct driver *driver);
 /* Call it once a turn. It reads again from the clients that were clogged or have yielded. */
 void driver_update_clients(struct driver *driver);
@@ -19,8 +20,5 @@ void driver_perform_client(struct driver *driver, const struct server_action *ac
 bool driver_report_closed(struct driver *driver);
 /* Close all connections without a report to the replica. */
 void driver_close_clients(struct driver *driver);
-
-/* Logs the addresses that the client ports are bound to. */
-void driver_log_ports(const struct driver *driver);
 
 #endif

@@ -10,6 +10,7 @@
  * The state that all parts of the driver share. Each part keeps its own fields in its own header,
  * and may include only the parts that are listed before it (t/t0001-layers.sh checks this):
  *
+ *	driver_limits		the warnings and counts of limits that are reached
  *	driver_metrics		measurements of the disk and of elections
  *	driver_room		free space on the disks
  *	driver_history		the recording of history
@@ -18,7 +19,8 @@
  *	driver_sasl		authentication by SASL
  *	driver_memory		the limit on the memory of all connections
  *	driver_words		the four-letter words, which report on driver_ports.h
- *	driver_clients		the client ports and their connections
+ *	driver_clients		the connections of clients
+ *	driver_listen		the client ports
  *	driver_feeds		learners that catch up from the log
  *	driver_peers		the other servers of an ensemble
  *	driver_members		changes of the ensemble's configuration
@@ -60,6 +62,7 @@ struct driver {
 	void (*begin_turn)(struct driver *driver);
 	void (*pump)(struct driver *driver);
 
+	struct driver_limits *limits;
 	struct driver_measures *measures;
 	struct driver_room *room;
 	struct driver_disk *disk;
@@ -97,5 +100,8 @@ static inline bool driver_is_over(const struct driver *driver)
 
 /* Log the sentence and stop the loop: nothing is performed or answered any more. */
 void driver_fail(struct driver *driver, const char *area, const char *sentence);
+
+/* Return the session of a client's connection, or 0. */
+session_id_t driver_session_of(const struct driver *driver, connection_id_t id);
 
 #endif

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "replica/config/dynamic_config.h"
-#include "replica/driver/driver_clients.h"
+#include "replica/driver/driver_listen.h"
 #include "replica/driver/driver_peers.h"
 #include "replica/driver/driver_sasl.h"
 #include "src/base/assert.h"

@@ -1,9 +1,5 @@
 #include "replica/driver/driver_memory.h"
 
-#include <inttypes.h>
-
-#include "src/base/log.h"
-
 enum { STUCK_MS = 100, STUCK_WEIGHT = 4 };
 
 static size_t size_in_server(const struct driver *driver, const struct client_socket *client)
@@ -24,21 +20,19 @@ static size_t weigh(const struct driver *driver, const struct client_socket *cli
 	return client->conn ? weigh_conn(client->conn) + size_in_server(driver, client) : 0;
 }
 
-static void close_conn(struct driver *driver, struct conn *conn, size_t size)
+/* id is 0 for a lingering connection. */
+static void close_conn(struct driver *driver, struct conn *conn, connection_id_t id, size_t size)
 {
-	uint64_t untold_count;
+	const struct limit_hit hit = {
+		.limit = LIMIT_CLIENT_MEMORY,
+		.max = driver->memory->size_max >> 20,
+		.connection = id,
+		.address = bytes_of_text(conn_peer(conn)),
+		.size = size,
+	};
 
 	metrics_count(driver->metrics, METRIC_CLOSED_FOR_MEMORY, 1);
-	if (clients_notice_is_due(&driver->memory->notice, loop_now_ms(driver->loop),
-				  &untold_count))
-		log_warn("client",
-			 "%s: closed: all connections together hold more than %zu MiB "
-			 "(clientMemoryLimitMb), and this one is the worst, with %zu KiB; %" PRIu64
-			 " others were closed since the last such line",
-			 conn_peer(conn), driver->memory->size_max >> 20, size >> 10, untold_count);
-	else
-		log_debug("client", "%s: closed: it holds %zu KiB (clientMemoryLimitMb)",
-			  conn_peer(conn), size >> 10);
+	metrics_report_limit(driver->metrics, &hit);
 	conn_close(conn);
 }
 
@@ -47,7 +41,7 @@ static void close_client(struct driver *driver, struct client_socket *client, st
 	size_t size = size_in_server(driver, client);
 
 	driver->memory->freed_size += size;
-	close_conn(driver, client->conn, size + conn_memory_size(client->conn));
+	close_conn(driver, client->conn, client->id, size + conn_memory_size(client->conn));
 	client->conn = NULL;
 	list_append(closing, &client->closing);
 }
@@ -89,7 +83,7 @@ static bool close_worst(struct driver *driver, struct clients *clients, struct l
 		close_client(driver, worst, closing);
 		close_similar(driver, clients, worst_weight, closing);
 	} else if (worst_weight > 0) {
-		close_conn(driver, lingering, conn_memory_size(lingering));
+		close_conn(driver, lingering, 0, conn_memory_size(lingering));
 	}
 	return worst_weight > 0;
 }

@@ -12,7 +12,6 @@ struct driver_memory {
 	struct conn_budget budget;
 	size_t size_max;
 	size_t freed_size; /* The server frees this much when it learns of the closed clients. */
-	struct clients_notice notice; /* It limits the log lines about closed connections. */
 };
 
 static inline size_t driver_memory_size(const struct driver *driver)

@@ -8,8 +8,8 @@
 
 #include "replica/data/recovery.h"
 #include "replica/data/takeover.h"
-#include "replica/driver/driver_clients.h"
 #include "replica/driver/driver_history.h"
+#include "replica/driver/driver_listen.h"
 #include "replica/driver/driver_store.h"
 #include "replica/store/data_dir.h"
 #include "replica/store/store_replace.h"

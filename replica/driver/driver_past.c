@@ -139,6 +139,7 @@ struct past_job *driver_new_past_job(struct driver *driver, const struct auth_id
 
 	driver_follow_erases(driver);
 	*job = (struct past_job){
+		.metrics = driver->metrics,
 		.auth = {.count = ids->count},
 		.rules = &config->auth,
 		.reads_all = config->skip_acl || auth_is_super(ids),
@@ -203,6 +204,7 @@ bool driver_ask_past(struct driver *driver, const struct server_action *action,
 	let_owner_erase(driver, action, conn);
 	buf_append(&job->requests, action->bytes.data, bytes_size(action->bytes));
 	job->asker.connection = action->connection;
+	job->session_id = driver_session_of(driver, action->connection);
 	job->done = answer_client;
 	return driver_submit_past_job(driver, job);
 }

@@ -7,6 +7,7 @@
 #include "replica/driver/driver_clients.h"
 #include "replica/driver/driver_commit.h"
 #include "replica/driver/driver_history.h"
+#include "replica/driver/driver_listen.h"
 #include "replica/driver/driver_open.h"
 #include "replica/driver/driver_past.h"
 #include "replica/driver/driver_store.h"

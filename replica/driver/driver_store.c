@@ -149,6 +149,8 @@ void driver_update_intake(struct driver *driver, bool is_late)
 
 	if (intake == driver->disk->intake)
 		return;
+	if (!intake && !is_late && driver->state == DRIVER_SERVING)
+		metrics_report_limit(driver->metrics, &(struct limit_hit){.limit = LIMIT_DISK_LAG});
 	driver->disk->intake = intake;
 	replica_set_intake(driver->replica, intake);
 	driver_pump(driver);

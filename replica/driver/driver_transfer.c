@@ -171,6 +171,8 @@ static bool answer_snapshot(struct transfer *transfer, struct http_exchange *exc
 			      "This ZooKeeper instance is not currently serving requests");
 	if (transfer->exchange || msec_monotonic() < transfer->snapshot_due_ms) {
 		metrics_count(transfer->driver->metrics, METRIC_SNAPSHOTS_LIMITED, 1);
+		http_report_limit(exchange, LIMIT_HTTP_TRANSFER_RATE,
+				  (uint64_t)config->snapshot_interval_ms);
 		return refuse(exchange, "snapshot", 429,
 			      "The last snapshot was created less than "
 			      "admin.rateLimiterIntervalInMS ago");
@@ -186,7 +188,8 @@ static bool answer_snapshot(struct transfer *transfer, struct http_exchange *exc
 
 /* ---- restore ---- */
 
-static const char *find_obstacle(struct transfer *transfer, int *ret_status)
+static const char *find_obstacle(struct transfer *transfer, struct http_exchange *exchange,
+				 int *ret_status)
 {
 	const struct config *config = transfer->driver->config;
 	long long now = msec_monotonic();
@@ -201,6 +204,8 @@ static const char *find_obstacle(struct transfer *transfer, int *ret_status)
 	*ret_status = 429;
 	if (now < atomic_load(&transfer->restore_due_ms)) {
 		atomic_fetch_add(&transfer->limited_count, 1);
+		http_report_limit(exchange, LIMIT_HTTP_TRANSFER_RATE,
+				  (uint64_t)config->http.snapshot_interval_ms);
 		return "The last restore was less than admin.rateLimiterIntervalInMS ago";
 	}
 	atomic_store(&transfer->restore_due_ms, now + config->http.snapshot_interval_ms);
@@ -216,7 +221,7 @@ bool transfer_begin(struct transfer *transfer, struct http_exchange *exchange)
 
 	if (status != 200)
 		return refuse(exchange, "restore", status, why.text);
-	obstacle = find_obstacle(transfer, &status);
+	obstacle = find_obstacle(transfer, exchange, &status);
 	if (obstacle)
 		return refuse(exchange, "restore", status, obstacle);
 	exchange->upload = snapshot_file_make(transfer->driver->config->data_dir);

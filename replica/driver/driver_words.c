@@ -3,10 +3,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "replica/driver/descriptors.h"
+#include "replica/driver/driver_limits.h"
 #include "replica/driver/driver_memory.h"
 #include "replica/driver/driver_metrics.h"
 #include "replica/http/http.h"
-#include "src/base/log.h"
 #include "src/base/mem.h"
 
 /* So many listings may wait for their clients to read. One more ends the oldest. */
@@ -28,6 +29,9 @@ void driver_monitor(const struct driver *driver, struct monitor *monitor)
 		.connection_count = driver->ports->clients.count,
 		.client_memory_size = driver_memory_size(driver),
 		.client_memory_size_max = driver->memory->size_max,
+		.client_descriptor_count = driver->ports->pool.kept_count,
+		.client_descriptor_count_max =
+			descriptors_plan(driver->config, driver->servers.count).clients_max,
 		.handshake_count = listener_handshake_count(driver->ports->listener) +
 				   listener_handshake_count(driver->ports->secure_listener),
 		.has_observers = driver->config->observer_master_port > 0,
@@ -40,6 +44,7 @@ void driver_monitor(const struct driver *driver, struct monitor *monitor)
 				 {"quorum", tls_context_expiry_s(driver->tls.quorum)},
 				 {"http", tls_context_expiry_s(driver->tls.http)}},
 	};
+	driver_get_limit_counts(driver, monitor->limit_counts);
 	monitor_look(monitor, driver->replica);
 }
 
@@ -141,9 +146,8 @@ struct client_socket *driver_continue_words(struct driver *driver)
 	if (!listing || (!is_blocked && write_slice(driver, listing)))
 		return NULL;
 	if (is_blocked)
-		log_debug("client",
-			  "%s: closed: it does not read the answer to its four-letter word",
-			  conn_peer(listing->client->conn));
+		driver_report_client(driver, listing->client, LIMIT_UNREAD_LISTINGS,
+				     BLOCKED_COUNT_MAX);
 	list_remove(&listing->link);
 	return listing->client;
 }

@@ -1,6 +1,7 @@
 noinst_LIBRARIES += replica/driver/libdriver.a
 replica_driver_libdriver_a_SOURCES = \
 	%D%/clients.c %D%/clients.h \
+	%D%/descriptors.c %D%/descriptors.h \
 	%D%/driver.c %D%/driver.h \
 	%D%/driver_admin.c %D%/driver_admin.h \
 	%D%/driver_clients.c %D%/driver_clients.h \
@@ -8,6 +9,8 @@ replica_driver_libdriver_a_SOURCES = \
 	%D%/driver_feeds.c %D%/driver_feeds.h \
 	%D%/driver_history.c %D%/driver_history.h \
 	%D%/driver_impl.c %D%/driver_impl.h \
+	%D%/driver_limits.c %D%/driver_limits.h \
+	%D%/driver_listen.c %D%/driver_listen.h \
 	%D%/driver_members.c %D%/driver_members.h \
 	%D%/driver_memory.c %D%/driver_memory.h \
 	%D%/driver_metrics.c %D%/driver_metrics.h \

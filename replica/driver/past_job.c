@@ -161,6 +161,20 @@ static bool is_too_large(const struct zk_past_znode *znode)
 	       REPLY_SIZE_MAX;
 }
 
+static void report_too_large(const struct past_inquiry *inquiry)
+{
+	const struct auth_ids ids = auth_get_ids(&inquiry->job->auth);
+	const struct limit_hit hit = {
+		.limit = LIMIT_HISTORY_REPLY_SIZE,
+		.max = REPLY_SIZE_MAX,
+		.address = auth_ids_address(&ids),
+		.session_id = inquiry->job->session_id,
+		.path = inquiry->question.path,
+	};
+
+	metrics_report_limit(inquiry->job->metrics, &hit);
+}
+
 /* Fill in the answer by `find`, unless history is off. */
 static void answer_by(struct past_inquiry *inquiry, int (*find)(struct past_inquiry *inquiry))
 {
@@ -172,6 +186,8 @@ static void answer_by(struct past_inquiry *inquiry, int (*find)(struct past_inqu
 
 	if (error == 0 && is_too_large(&inquiry->answer.znode))
 		error = error_set(&inquiry->message, -E2BIG, "The answer is larger than 64 MiB");
+	if (error == -E2BIG)
+		report_too_large(inquiry);
 	text[0] = (char)toupper((unsigned char)text[0]);
 	inquiry->answer.status = status_of(error);
 	inquiry->answer.kind = inquiry->question.kind;

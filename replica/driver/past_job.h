@@ -2,6 +2,7 @@
 #define REPLICA_PAST_JOB_H
 
 #include "replica/history/history.h"
+#include "replica/metrics/metrics.h"
 #include "replica/tree/auth.h"
 #include "src/base/blob.h"
 #include "src/base/list.h"
@@ -20,6 +21,10 @@ struct past_job {
 	struct list link;
 	struct buf requests; /* as SERVER_PAST has them */
 	struct buf replies;  /* to the first of them, at least one, for server_past_answered */
+
+	/* A reply that is too large is reported here, with this session and the address in auth. */
+	const struct metrics *metrics;
+	int64_t session_id;
 
 	struct auth auth;
 	const struct auth_rules *rules;

@@ -1,6 +1,7 @@
 #include "replica/http/http.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
@@ -11,10 +12,12 @@
 #include "replica/http/http_impl.h"
 #include "replica/http/http_listen.h"
 #include "src/base/mem.h"
+#include "src/base/number.h"
 
 enum {
 	/* Loop time that may be overdrawn, so that a few cheap requests need no timer. */
 	DEBT_US_MAX = 1000,
+	CONNECTIONS_MIN = 8,
 };
 
 /* Unlike the wall clock, it does not charge a request for the time that other processes ran. */
@@ -139,9 +142,26 @@ static void on_wake(uv_poll_t *wake, int status, int events)
 
 static const char no_thread[] = "the thread for HTTP can't be started";
 
-static void on_message(void *data, const char *format, va_list args)
+/* libmicrohttpd refuses oversized headers by itself, and reports that only in a message. */
+static void __attribute__((format(printf, 2, 0)))
+on_message(void *data, const char *format, va_list args)
 {
-	/* What clients do wrong is theirs to know. */
+	const struct limit_hit hit = {.limit = LIMIT_HTTP_HEADER_SIZE,
+				      .max = HTTP_REQUEST_SIZE_MAX};
+	const struct http *http = data;
+	char text[80];
+
+	(void)vsnprintf(text, sizeof(text), format, args); /* The code is near the beginning. */
+	if (strstr(text, "response code is 414") || strstr(text, "response code is 431"))
+		metrics_report_limit(http->options.metrics, &hit);
+}
+
+unsigned http_connections_max(const struct http_options *options)
+{
+	size_t count = options->descriptors_max / (options->open_tls ? HTTP_TLS_DESCRIPTORS : 1);
+
+	return (unsigned)number_max(CONNECTIONS_MIN,
+				    number_min((int64_t)count, HTTP_CONNECTIONS_MAX));
 }
 
 /* fd: where it listens; -1: nowhere, as the front does. */
@@ -152,9 +172,8 @@ static struct MHD_Daemon *start_daemon(struct http *http, int fd)
 	return MHD_start_daemon(
 		MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME |
 			MHD_USE_ERROR_LOG | (fd < 0 ? MHD_USE_NO_LISTEN_SOCKET : 0),
-		0, NULL, NULL, http_on_request, http, MHD_OPTION_EXTERNAL_LOGGER, on_message, NULL,
-		MHD_OPTION_CONNECTION_LIMIT, (unsigned)HTTP_CONNECTIONS_MAX,
-		MHD_OPTION_PER_IP_CONNECTION_LIMIT, (unsigned)HTTP_CONNECTIONS_OF_ONE_MAX,
+		0, NULL, NULL, http_on_request, http, MHD_OPTION_EXTERNAL_LOGGER, on_message, http,
+		MHD_OPTION_CONNECTION_LIMIT, http_connections_max(options),
 		MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)HTTP_REQUEST_SIZE_MAX,
 		MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)(options->idle_timeout_ms + 999) / 1000,
 		MHD_OPTION_NOTIFY_COMPLETED, http_on_completed, http, MHD_OPTION_NOTIFY_CONNECTION,

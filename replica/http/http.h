@@ -5,6 +5,7 @@
 #include <stddef.h>
 
 #include "replica/admin/request.h"
+#include "replica/metrics/metrics.h"
 #include "src/base/error.h"
 #include "src/io/loop.h"
 #include "src/tls/context.h"
@@ -23,8 +24,9 @@
 enum {
 	HTTP_CONNECTIONS_MAX = 256,
 	HTTP_CONNECTIONS_OF_ONE_MAX = 32,
-	/* With so many, the one that is slowest makes room for a newcomer. */
-	HTTP_CONNECTIONS_FREE_MAX = 192,
+	/* With TLS, each connection allows two visitors, each with an end of a socket pair. */
+	HTTP_TLS_DESCRIPTORS = 5,
+	HTTP_DESCRIPTORS_MAX = HTTP_TLS_DESCRIPTORS * HTTP_CONNECTIONS_MAX,
 	/* A request's line, headers and arguments. */
 	HTTP_REQUEST_SIZE_MAX = 16 << 10,
 	/* Of all answers that were not read yet; beyond it there is none but 503. */
@@ -74,6 +76,8 @@ struct http_options {
 	const char *host; /* NULL, "0.0.0.0" or "::": all addresses */
 	int port;         /* 0: any free one */
 	int idle_timeout_ms;
+	size_t descriptors_max;        /* A low value reduces the number of connections. */
+	const struct metrics *metrics; /* It receives the limits that are reached. */
 	struct admin_rules rules;
 	/*
 	 * NULL: there is no TLS. Otherwise how it goes; 0, or a negative errno with a sentence. The
@@ -92,6 +96,9 @@ int http_open(struct loop *loop, const struct http_options *options,
 int http_port(const struct http *http);
 /* How many came without TLS, where it has TLS. Takes NULL. */
 uint64_t http_insecure_count(const struct http *http);
+
+/* Report that the exchange has reached a limit. The thread that has the exchange calls this. */
+void http_report_limit(struct http_exchange *exchange, enum limit limit, uint64_t max);
 
 /* An exchange of which `answer` said that its answer comes later has it. On the loop's thread. */
 void http_finish(struct http *http, struct http_exchange *exchange);

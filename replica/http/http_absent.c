@@ -21,6 +21,10 @@ uint64_t http_insecure_count(const struct http *http)
 	return 0;
 }
 
+void http_report_limit(struct http_exchange *exchange, enum limit limit, uint64_t max)
+{
+}
+
 void http_finish(struct http *http, struct http_exchange *exchange)
 {
 }

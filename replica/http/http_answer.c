@@ -92,10 +92,13 @@ enum MHD_Result http_reply(struct job *job)
 	enum MHD_Result result;
 
 	if (answer->body.error ||
-	    atomic_load(&job->http->answers_size) + answer->body.size > HTTP_ANSWERS_SIZE_MAX)
+	    atomic_load(&job->http->answers_size) + answer->body.size > HTTP_ANSWERS_SIZE_MAX) {
+		http_report_limit(&job->exchange, LIMIT_HTTP_RESPONSE_SIZE,
+				  HTTP_ANSWERS_SIZE_MAX / 2);
 		http_say(answer, 503,
 			 "The response is too large, or too many responses are waiting to be "
 			 "read\n");
+	}
 	response = make_response(job);
 	if (!response)
 		return MHD_NO;

@@ -18,8 +18,8 @@ enum {
 	PIECE_SIZE = 16 << 10,
 	/* Of an answer that its visitor does not read; libmicrohttpd keeps the rest. */
 	OUTPUT_SIZE_MAX = 256 << 10,
-	/* On their way to libmicrohttpd: it makes room for each, and has some to spare. */
-	ARRIVALS_MAX = (HTTP_CONNECTIONS_MAX - HTTP_CONNECTIONS_FREE_MAX) / 2,
+	/* Such a part of the connections may be on its way to libmicrohttpd. */
+	ARRIVALS_SHARE = 8,
 	ARRIVAL_MS_MAX = 1000,
 };
 
@@ -27,6 +27,9 @@ struct http_front {
 	struct loop loop;
 	struct tls_context *tls;
 	struct listener *listener;
+	struct conn_pool pool;
+	unsigned connections_max;
+	const struct metrics *metrics;
 	struct list passages;
 	uv_async_t end;
 	pthread_t thread;
@@ -41,6 +44,7 @@ struct http_front {
 struct passage {
 	struct list link;
 	struct conn *conn;
+	const struct http_front *front;
 	int fd;
 	uv_poll_t poll;
 	bool is_full; /* it takes no more of what the visitor says */
@@ -123,14 +127,36 @@ static void on_drained(struct conn *conn, void *data)
 	look_again(data);
 }
 
+static void report(const struct http_front *front, const struct conn *conn, enum limit limit,
+		   uint64_t max)
+{
+	const struct limit_hit hit = {
+		.limit = limit, .max = max, .address = bytes_of_text(conn_peer(conn))};
+
+	metrics_report_limit(front->metrics, &hit);
+}
+
 static void on_closed(struct conn *conn, int error, void *data)
 {
+	struct passage *passage = data;
+
+	if (error == -EMFILE)
+		report(passage->front, conn, LIMIT_HTTP_CONNECTIONS,
+		       passage->front->pool.count_max);
 	log_closed("http", conn_peer(conn), conn_end_reason(conn, error));
-	end_passage(data);
+	end_passage(passage);
 }
 
 static void on_refused(struct conn *conn, int error, void *data)
 {
+	const struct http_front *front = data;
+
+	if (error == -EMFILE)
+		report(front, conn, LIMIT_HTTP_CONNECTIONS, front->pool.count_max);
+	else if (error == -EBUSY)
+		report(front, conn, LIMIT_HANDSHAKES, CONN_HANDSHAKES_MAX);
+	else if (error == -ETIMEDOUT)
+		report(front, conn, LIMIT_HANDSHAKE_TIME, CONN_HANDSHAKE_TIMEOUT_MS);
 	log_closed("http", conn_peer(conn), conn_end_reason(conn, error));
 }
 
@@ -147,8 +173,8 @@ static bool is_crowded(const struct http_front *front)
 	const union MHD_DaemonInfo *there =
 		MHD_get_daemon_info(front->daemon, MHD_DAEMON_INFO_CURRENT_CONNECTIONS);
 
-	return on_their_way >= ARRIVALS_MAX ||
-	       there->num_connections + on_their_way >= HTTP_CONNECTIONS_MAX;
+	return on_their_way >= front->connections_max / ARRIVALS_SHARE ||
+	       there->num_connections + on_their_way >= front->connections_max;
 }
 
 /* The rest waits in the kernel's queue, as where the port is libmicrohttpd's own. */
@@ -176,7 +202,6 @@ static bool hand_over(struct http_front *front, const struct conn *conn, int fd)
 		(void)close(fd);
 		return false;
 	}
-	/* libmicrohttpd applies its limit per address only if the size is exactly the family's. */
 	size = address.ss_family == AF_INET ? sizeof(struct sockaddr_in)
 					    : sizeof(struct sockaddr_in6);
 	wait_for_others(front);
@@ -202,12 +227,14 @@ static void on_accept(struct listener *listener, struct conn *conn, void *data)
 	}
 	if (!hand_over(front, conn, ends[1])) {
 		(void)close(ends[0]);
+		report(front, conn, LIMIT_HTTP_CONNECTIONS, front->connections_max);
 		log_closed("http", conn_peer(conn), "there are too many connections");
 		conn_close(conn);
 		return;
 	}
 	passage = mem_zalloc(sizeof(*passage));
 	passage->conn = conn;
+	passage->front = front;
 	passage->fd = ends[0];
 	passage->poll.data = passage;
 	list_append(&front->passages, &passage->link);
@@ -249,6 +276,7 @@ static int start_to_listen(struct http_front *front, const struct http_options *
 		.output_size_max = OUTPUT_SIZE_MAX,
 		.callbacks = &callbacks,
 		.tls = front->tls,
+		.pool = &front->pool,
 		.takes_plain = options->takes_plain,
 	};
 
@@ -267,6 +295,9 @@ int http_front_open(const struct http_options *options, struct http_front **ret_
 		return error_set(ret_error, error, "no event loop: %s", strerror(-error));
 	}
 	list_init(&front->passages);
+	front->metrics = options->metrics;
+	front->connections_max = http_connections_max(options);
+	conn_pool_init(&front->pool, 2 * (size_t)front->connections_max);
 	front->end.data = front;
 	(void)uv_async_init(&front->loop.uv, &front->end, on_end); /* the loop has its descriptor */
 	error = options->open_tls(&front->loop, options->tls_data, &front->tls, ret_error);

@@ -10,6 +10,7 @@
 #include "replica/http/http.h"
 #include "src/base/error.h"
 #include "src/base/list.h"
+#include "src/io/address.h"
 
 /*
  * What the parts of HTTP share:
@@ -32,12 +33,14 @@ struct job {
 	struct list link; /* on one of http->queues */
 	enum { JOB_READS, JOB_WAITS, JOB_ANSWERED } state;
 	uint64_t body_size;
+	char host[INET6_ADDRSTRLEN];
 };
 
 /* A connection, for who looks which one makes room for another. */
 struct line {
 	struct list link; /* on http->lines; the one where something new began last is last */
 	int fd;
+	char host[ADDRESS_TEXT_SIZE];
 	bool is_held;    /* it keeps its place whatever comes */
 	bool is_ended;   /* by us */
 	const char *why; /* it ends; NULL: nothing went wrong */
@@ -80,6 +83,8 @@ struct http {
 /* On any thread: there is a request for it. */
 void http_wake_loop(struct http *http);
 
+unsigned http_connections_max(const struct http_options *options);
+
 /* Returns error. */
 int http_cannot_listen(const struct http_options *options, int error, struct error *ret_error);
 
@@ -106,6 +111,8 @@ void http_on_connection(void *data, struct MHD_Connection *connection, void **so
 			enum MHD_ConnectionNotificationCode code);
 /* A request begins or ends on the connection. is_held: it keeps its place whatever comes. */
 void http_hold_line(struct http *http, struct MHD_Connection *connection, bool is_held);
+/* Return whether the server has ended the connection. It then takes no more requests from it. */
+bool http_line_is_ended(struct MHD_Connection *connection);
 void http_note_end(struct MHD_Connection *connection, enum MHD_RequestTerminationCode code);
 
 #endif

@@ -1,4 +1,5 @@
 #include <stdlib.h>
+#include <string.h>
 #include <sys/socket.h>
 
 #include "replica/http/http_front.h"
@@ -15,6 +16,37 @@ static struct line *find_line(struct MHD_Connection *connection)
 	return info ? info->socket_context : NULL;
 }
 
+static void end_line(struct http *http, struct line *line, enum limit limit, uint64_t max)
+{
+	const struct limit_hit hit = {
+		.limit = limit, .max = max, .address = bytes_of_text(line->host)};
+
+	metrics_report_limit(http->options.metrics, &hit);
+	line->is_ended = true;
+	line->why = "there are too many connections";
+	http->line_count--;
+	(void)shutdown(line->fd, SHUT_RDWR); /* or its peer has ended it */
+}
+
+bool http_line_is_ended(struct MHD_Connection *connection)
+{
+	const struct line *line = find_line(connection);
+
+	return line && line->is_ended;
+}
+
+static size_t count_lines_of(const struct http *http, const char *host)
+{
+	size_t count = 0;
+
+	list_for_each (&http->lines, at) {
+		const struct line *line = list_item(at, struct line, link);
+
+		count += !line->is_ended && strcmp(line->host, host) == 0;
+	}
+	return count;
+}
+
 /*
  * Whoever says a request letter by letter, or nothing, or does not read its answer, keeps its place
  * only while nobody else wants one: the line on which nothing new has begun for longest goes. So
@@ -22,17 +54,17 @@ static struct line *find_line(struct MHD_Connection *connection)
  */
 static void make_room(struct http *http)
 {
-	if (http->line_count < HTTP_CONNECTIONS_FREE_MAX)
+	/* The last quarter is for the connections that are arriving or ending. */
+	unsigned count_max = http_connections_max(&http->options) * 3 / 4;
+
+	if (http->line_count <= count_max)
 		return;
 	list_for_each (&http->lines, at) {
 		struct line *line = list_item(at, struct line, link);
 
 		if (line->is_ended || line->is_held)
 			continue;
-		line->is_ended = true;
-		line->why = "its place was needed for a new connection";
-		http->line_count--;
-		(void)shutdown(line->fd, SHUT_RDWR); /* or its peer has ended it */
+		end_line(http, line, LIMIT_HTTP_CONNECTIONS, count_max);
 		return;
 	}
 }
@@ -64,18 +96,6 @@ void http_note_end(struct MHD_Connection *connection, enum MHD_RequestTerminatio
 		line->why = reasons[code];
 }
 
-static void log_line_closed(struct MHD_Connection *connection, const struct line *line)
-{
-	const struct sockaddr *address =
-		MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS)
-			->client_addr;
-	char host[ADDRESS_TEXT_SIZE];
-
-	address_host(address, host);
-	log_closed("http", host,
-		   line->why ? line->why : "the client is done, or was idle until the timeout");
-}
-
 void http_on_connection(void *data, struct MHD_Connection *connection, void **socket_context,
 			enum MHD_ConnectionNotificationCode code)
 {
@@ -84,18 +104,26 @@ void http_on_connection(void *data, struct MHD_Connection *connection, void **so
 
 	if (code == MHD_CONNECTION_NOTIFY_CLOSED) {
 		line = *socket_context;
-		log_line_closed(connection, line);
+		log_closed("http", line->host,
+			   line->why ? line->why
+				     : "the client is done, or was idle until the timeout");
 		http->line_count -= !line->is_ended;
 		list_remove(&line->link);
 		free(line);
 		return;
 	}
 	http_front_note_taken(http->front);
-	make_room(http);
 	http->line_count++;
 	line = mem_zalloc(sizeof(*line));
 	line->fd =
 		MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+	address_host(MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS)
+			     ->client_addr,
+		     line->host);
+	if (count_lines_of(http, line->host) >= HTTP_CONNECTIONS_OF_ONE_MAX)
+		end_line(http, line, LIMIT_HTTP_HOST_CONNECTIONS, HTTP_CONNECTIONS_OF_ONE_MAX);
+	else
+		make_room(http);
 	list_append(&http->lines, &line->link);
 	*socket_context = line;
 }

@@ -66,9 +66,8 @@ static void identify(struct job *job)
 	static const char *const of_proxies[] = {"Forwarded", "X-Forwarded-For", "X-Real-IP",
 						 "Via"};
 	struct MHD_Connection *connection = job->connection;
-	char address[INET6_ADDRSTRLEN];
 	struct admin_origin origin = {
-		.address = address,
+		.address = job->host,
 		.host = header(connection, "Host"),
 		.fetch_site = header(connection, "Sec-Fetch-Site"),
 		.page = header(connection, "Origin"),
@@ -77,7 +76,7 @@ static void identify(struct job *job)
 		.hostname = job->http->hostname,
 	};
 
-	print_peer(connection, address, sizeof(address));
+	print_peer(connection, job->host, sizeof(job->host));
 	for (size_t i = 0; i < 4 && !origin.forwarded; i++)
 		origin.forwarded = header(connection, of_proxies[i]);
 	admin_visitor_init(&job->exchange.request.visitor, &job->http->options.rules, &origin,
@@ -124,6 +123,20 @@ static void free_job(struct job *job)
 	free(job);
 }
 
+void http_report_limit(struct http_exchange *exchange, enum limit limit, uint64_t max)
+{
+	const struct job *job = list_item(exchange, struct job, exchange);
+	const struct limit_hit hit = {
+		.limit = limit,
+		.max = max,
+		.address = bytes_of_text(job->host),
+		.size = job->body_size,
+		.path = bytes_of_text(exchange->request.path),
+	};
+
+	metrics_report_limit(job->http->options.metrics, &hit);
+}
+
 /* False: it is more than anybody wants. */
 static bool take_body(struct job *job, const char *bytes, size_t size)
 {
@@ -131,8 +144,10 @@ static bool take_body(struct job *job, const char *bytes, size_t size)
 		job->exchange.upload < 0 ? IGNORED_SIZE_MAX : job->exchange.upload_size_max;
 
 	job->body_size += size;
-	if (job->body_size > size_max)
+	if (job->body_size > size_max) {
+		http_report_limit(&job->exchange, LIMIT_HTTP_BODY_SIZE, size_max);
 		return false;
+	}
 	while (job->exchange.upload >= 0 && size > 0) {
 		ssize_t written = write(job->exchange.upload, bytes, size);
 
@@ -190,6 +205,8 @@ enum MHD_Result http_on_request(void *data, struct MHD_Connection *connection, c
 	if (!http->is_nice)
 		http_be_nice();
 	http->is_nice = true;
+	if (!job && http_line_is_ended(connection))
+		return MHD_NO;
 	if (!job)
 		return begin(http, connection, path, method, state);
 	if (*size > 0 && job->state == JOB_READS) {

@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "replica/metrics/limit.h"
 #include "replica/metrics/load.h"
 #include "replica/metrics/namespaces.h"
 #include "replica/metrics/summary.h"
@@ -130,6 +131,9 @@ struct metrics {
 	struct load load;
 	bool counts_namespaces; /* set by the owner */
 	struct map namespaces;  /* struct namespace_metrics */
+	/* The owner sets these two before any other thread starts. */
+	void (*on_limit)(const struct limit_hit *hit, void *data);
+	void *limit_data;
 };
 
 struct metrics *metrics_new(void);
@@ -147,6 +151,13 @@ static inline void metrics_observe(struct metrics *metrics, enum metric_summary 
 {
 	if (metrics)
 		summary_observe(&metrics->summaries[summary], value);
+}
+
+/* Any thread may report a limit, but only the loop's thread may name a connection. */
+static inline void metrics_report_limit(const struct metrics *metrics, const struct limit_hit *hit)
+{
+	if (metrics && metrics->on_limit)
+		metrics->on_limit(hit, metrics->limit_data);
 }
 
 /* Once a turn of the loop: what is observed until the next is of that time. */

@@ -18,11 +18,22 @@ static void count_ensemble(const struct server *server, struct bytes payload, en
 
 /* A learner sends the ids with every write, and Apache's leader reads no string beyond this size.
  */
-static bool are_ids_too_large(const struct server *server, const struct connection *connection)
+static size_t ids_size_max(const struct server *server)
 {
-	return auth_is_full(&connection->auth) ||
-	       (server->role == SERVER_LEARNER &&
-		connection->auth.encoded.size > txn_size_max(server->config.jute_maxbuffer));
+	size_t forwarded_max = txn_size_max(server->config.jute_maxbuffer);
+
+	return server->role == SERVER_LEARNER && forwarded_max < AUTH_SIZE_MAX ? forwarded_max
+									       : AUTH_SIZE_MAX;
+}
+
+/* Report the limit and return false if the connection's ids are too large. */
+static bool check_ids_size(const struct server *server, const struct connection *connection)
+{
+	if (!auth_is_full(&connection->auth) &&
+	    connection->auth.encoded.size <= ids_size_max(server))
+		return true;
+	limiting_report(server, connection, NULL, LIMIT_CREDENTIALS, ids_size_max(server));
+	return false;
 }
 
 static void take_auth(struct server *server, struct connection *connection, int32_t xid,
@@ -37,7 +48,7 @@ static void take_auth(struct server *server, struct connection *connection, int3
 	if (!reader.error)
 		code = auth_add(&connection->auth, &server->config.auth, packet.scheme,
 				packet.auth);
-	if (code == ZK_OK && are_ids_too_large(server, connection))
+	if (code != ZK_BADARGUMENTS && !check_ids_size(server, connection))
 		code = ZK_AUTHFAILED;
 	if (!reader.error && bytes_equal_text(packet.scheme, "ensemble") &&
 	    auth_has_scheme(&server->config.auth, "ensemble"))
@@ -127,7 +138,7 @@ void authentication_take_sasl_step(struct server *server, struct connection *con
 		if (is_sasl_super_user(server, step->id))
 			auth_add_id(&connection->auth, "super", bytes_of("", 0));
 	}
-	if (are_ids_too_large(server, connection)) {
+	if (!check_ids_size(server, connection)) {
 		answer_sasl(server, connection, xid, ZK_AUTHFAILED, BYTES_NULL);
 		return;
 	}

@@ -162,6 +162,7 @@ struct connection {
 				size. */
 	struct list held;    /* struct held */
 	size_t held_size;
+	const struct client_request *executing; /* This read is being answered, if any is. */
 	size_t charged_size; /* server->connections_size has this much for the connection. */
 	struct buf out;
 	size_t frame_at;            /* where in out the frame begins that is being written */

@@ -274,9 +274,8 @@ void establish_connect(struct server *server, struct connection *connection, str
 	metrics_count(server->config.metrics, METRIC_CONNECTION_REQUESTS, 1);
 	if (!has_token(server, &request)) {
 		metrics_count(server->config.metrics, METRIC_CONNECTIONS_REJECTED, 1);
-		server_refuse_connection(
-			server, connection,
-			"more clients request sessions than connection_throttle_tokens allows");
+		limiting_close(server, connection, NULL, LIMIT_CONNECTION_RATE,
+			       (uint64_t)server->bucket.config.size);
 		return;
 	}
 	list_remove(&connection->unestablished);

@@ -95,15 +95,17 @@ static size_t ephemeral_size_of(const struct request_create *create)
  * way counts as if it were there already.
  */
 static enum zk_code judge_size(const struct server *server, const struct connection *connection,
-			       size_t ephemeral_size)
+			       const struct client_request *request, size_t ephemeral_size)
 {
+	size_t size_max = txn_ephemeral_size_max(server->config.jute_maxbuffer);
 	const struct tree_session *session =
 		tree_find_session(server->tree, connection->session_id);
 	size_t present_size = session ? session->ephemeral_size : 0;
 
-	if (ephemeral_size == 0 || present_size + connection->ephemeral_size + ephemeral_size <=
-					   txn_ephemeral_size_max(server->config.jute_maxbuffer))
+	if (ephemeral_size == 0 ||
+	    present_size + connection->ephemeral_size + ephemeral_size <= size_max)
 		return ZK_OK;
+	limiting_report(server, connection, request, LIMIT_EPHEMERALS, size_max);
 	return ZK_BADARGUMENTS;
 }
 
@@ -180,13 +182,19 @@ static bool fits_in_txn(const struct server *server, int32_t opcode, struct byte
 	return size <= size_max;
 }
 
-bool forward_is_harmless(const struct server *server, int32_t opcode, struct bytes body,
+bool forward_is_harmless(const struct server *server, const struct zab_request *request,
 			 const struct auth_ids *ids)
 {
 	size_t ignored = 0;
 
-	return opcode != ZK_OP_CHECK && judge(opcode, body, &ignored) == ZK_OK &&
-	       fits_in_txn(server, opcode, body, ids);
+	if (request->opcode == ZK_OP_CHECK ||
+	    judge(request->opcode, request->body, &ignored) != ZK_OK)
+		return false;
+	if (fits_in_txn(server, request->opcode, request->body, ids))
+		return true;
+	limiting_report_forwarded(server, request, ids, LIMIT_TRANSACTION_SIZE,
+				  txn_size_max(server->config.jute_maxbuffer));
+	return false;
 }
 
 /* The request counts in server->unapplied_size until it is answered. */
@@ -215,10 +223,13 @@ void forward_write(struct server *server, struct connection *connection,
 	enum zk_code code = judge(request->opcode, request->body, &ephemeral_size);
 	struct queued *queued;
 
-	if (code == ZK_OK && !fits_in_txn(server, request->opcode, request->body, &ids))
+	if (code == ZK_OK && !fits_in_txn(server, request->opcode, request->body, &ids)) {
+		limiting_report(server, connection, request, LIMIT_TRANSACTION_SIZE,
+				txn_size_max(server->config.jute_maxbuffer));
 		code = ZK_BADARGUMENTS;
+	}
 	if (code == ZK_OK)
-		code = judge_size(server, connection, ephemeral_size);
+		code = judge_size(server, connection, request, ephemeral_size);
 	if (code != ZK_OK) {
 		intake_refuse(server, connection, request, code);
 		return;

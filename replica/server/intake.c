@@ -111,6 +111,20 @@ static bool is_throttled(const struct server *server, const struct connection *c
 		connection->answer_size > CONNECTION_ANSWER_SIZE_MAX);
 }
 
+static void throttle(struct server *server, struct connection *connection)
+{
+	if (connection->queued_size > CONNECTION_QUEUED_SIZE_MAX)
+		limiting_report(server, connection, NULL, LIMIT_PIPELINE,
+				CONNECTION_QUEUED_SIZE_MAX);
+	else if (connection->answer_size > CONNECTION_ANSWER_SIZE_MAX)
+		limiting_report(server, connection, NULL, LIMIT_PIPELINE,
+				CONNECTION_ANSWER_SIZE_MAX);
+	else
+		limiting_report(server, connection, NULL, LIMIT_OUTSTANDING_REQUESTS,
+				server->outstanding_limit);
+	server_pause(server, connection, PAUSE_THROTTLE);
+}
+
 void intake_drain(struct server *server, struct connection *connection)
 {
 	struct queued *first;
@@ -216,6 +230,8 @@ static void take_request(struct server *server, struct connection *connection,
 		return;
 	if (is_overdue(server, request)) {
 		metrics_count(server->config.metrics, METRIC_THROTTLED_OPS, 1);
+		limiting_report(server, connection, request, LIMIT_REQUEST_WAIT,
+				(uint64_t)server->config.request_wait_max_ms);
 		intake_refuse(server, connection, request, ZK_THROTTLEDOP);
 	} else if (request->opcode == ZK_OP_SYNC && server->role == SERVER_READ_ONLY)
 		intake_refuse(server, connection, request, ZK_NOTREADONLY);
@@ -228,7 +244,7 @@ static void take_request(struct server *server, struct connection *connection,
 	else
 		take_read(server, connection, request);
 	if (connection->state == CONNECTION_ESTABLISHED && is_throttled(server, connection))
-		server_pause(server, connection, PAUSE_THROTTLE);
+		throttle(server, connection);
 }
 
 /* ---- frames ---- */
@@ -276,15 +292,14 @@ static void take_frame(struct server *server, struct connection *connection, str
 	if (large_size_of(server, &request) + server->large_size >
 	    (size_t)server->config.large_requests_size_max) {
 		metrics_count(server->config.metrics, METRIC_LARGE_REQUESTS_REJECTED, 1);
-		server_refuse_connection(server, connection,
-					 "its large request would exceed largeRequestMaxBytes");
+		limiting_close(server, connection, &request, LIMIT_LARGE_REQUESTS,
+			       (uint64_t)server->config.large_requests_size_max);
 		return;
 	}
 	if (is_stale(server, connection, &request)) {
 		metrics_count(server->config.metrics, METRIC_STALE_REQUESTS_DROPPED, 1);
-		server_refuse_connection(server, connection,
-					 "its request has waited for longer than its session's "
-					 "timeout");
+		limiting_close(server, connection, &request, LIMIT_STALE_REQUEST,
+			       (uint64_t)connection->timeout_ms);
 		return;
 	}
 	if (server->config.request_count_max > 0)
@@ -358,6 +373,9 @@ static bool must_hold(struct server *server, struct connection *connection, stru
 		if (!list_is_linked(&connection->writer))
 			list_append(&server->writers, &connection->writer);
 		server->has_waiting_writes = true;
+		if (server->intake)
+			limiting_report(server, connection, NULL, LIMIT_WRITES_IN_PROGRESS,
+					SERVER_UNAPPLIED_SIZE_MAX);
 		server_pause(server, connection, PAUSE_INTAKE);
 		return true;
 	}
@@ -366,6 +384,8 @@ static bool must_hold(struct server *server, struct connection *connection, stru
 	if (!list_is_linked(&connection->stalled))
 		list_append(&server->stalled, &connection->stalled);
 	metrics_count(server->config.metrics, METRIC_REQUEST_WAITS, 1);
+	limiting_report(server, connection, NULL, LIMIT_REQUEST_THROTTLE,
+			(uint64_t)server->config.request_count_max);
 	server_pause(server, connection, PAUSE_STALLED);
 	return true;
 }
@@ -408,7 +428,8 @@ static void hold(struct server *server, struct connection *connection, struct by
 	 */
 	(void)server_touch(server, connection);
 	if (connection_hold(connection, frame, received_ms))
-		server_close_connection(server, connection, "too many of its requests are waiting");
+		limiting_close(server, connection, NULL, LIMIT_HELD_REQUESTS,
+			       CONNECTION_HELD_SIZE_MAX);
 }
 
 void intake_frame(struct server *server, struct connection *connection, struct bytes frame,

@@ -217,8 +217,13 @@ static void take_request(struct server *server, zab_link_t link, const struct za
 		proposal_refuse(server, &prep, ZK_UNIMPLEMENTED);
 		break;
 	default: /* a read, or nothing that is known, is dropped, as Java has it */
-		if (intake_is_write(request->opcode))
-			take_write(server, &prep, ids != NULL);
+		if (!intake_is_write(request->opcode))
+			break;
+		/* A client always has its address as an id, unless replica_link.c skipped them. */
+		if (ids && ids->count == 0)
+			limiting_report_forwarded(server, request, ids, LIMIT_FORWARDED_CREDENTIALS,
+						  ZAB_AUTH_SIZE_MAX);
+		take_write(server, &prep, ids != NULL);
 	}
 }
 
@@ -327,7 +332,9 @@ static void hold(struct server *server, zab_link_t link, struct held_request *he
 	server_emit(server, &close);
 }
 
-static struct held_request *copy_header(const struct zab_request *request)
+static struct held_request *copy_header(const struct server *server,
+					const struct zab_request *request,
+					const struct auth_ids *ids)
 {
 	struct zab_request header = *request;
 	struct held_request *held;
@@ -338,6 +345,9 @@ static struct held_request *copy_header(const struct zab_request *request)
 	held = copy_request(&header, NULL);
 	held->is_throttled =
 		intake_is_write(request->opcode) && request->opcode != ZK_OP_CLOSE_SESSION;
+	if (held->is_throttled)
+		limiting_report_forwarded(server, request, ids, LIMIT_FORWARDED_REQUESTS,
+					  HELD_SIZE_MAX);
 	return held;
 }
 
@@ -392,7 +402,7 @@ void learners_take_request(struct server *server, zab_link_t link,
 	}
 	server->has_waiting_writes = true;
 	hold(server, link,
-	     learner && learner->held_size > HELD_SIZE_MAX ? copy_header(request)
+	     learner && learner->held_size > HELD_SIZE_MAX ? copy_header(server, request, ids)
 							   : copy_request(request, ids));
 }
 

@@ -14,6 +14,7 @@ server_sources = \
 	%D%/intake.c \
 	%D%/last_listing.c %D%/last_listing.h \
 	%D%/learners.c \
+	%D%/limiting.c \
 	%D%/local.c \
 	%D%/mutation.h \
 	%D%/past.c \

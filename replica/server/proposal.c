@@ -65,6 +65,8 @@ bool proposal_make(struct server *server, struct prep_request *request)
 	place(server, request);
 	if (prep_request(&server->prep, request, &server->txn))
 		return false;
+	if (server->prep.limit != PREP_LIMIT_NONE)
+		limiting_report_prepared(server, request);
 	usage_note_prepared(server, request);
 	if (server->authors)
 		authors_sign(server->authors, request, txn_size_max(server->config.jute_maxbuffer),

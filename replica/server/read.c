@@ -378,6 +378,9 @@ static void write_parts(struct read *read)
 	}
 	zk_multi_header_write(read->out, &end);
 	release_listings(&parts.listings);
+	if (parts.checked_size > AUTH_CHECKED_SIZE_MAX)
+		limiting_report(read->server, read->connection, read->connection->executing,
+				LIMIT_ACL_CHECKS, AUTH_CHECKED_SIZE_MAX);
 }
 
 /* ---- sync, recall, ping, getEphemerals, whoAmI ---- */
@@ -626,8 +629,8 @@ static void answer_unknown(struct read *read, int32_t xid)
 	(void)reply_begin_at(read->server, read->connection, xid, -1, ZK_UNIMPLEMENTED);
 	reply_end(read->server, read->connection);
 	if (read->connection->state != CONNECTION_CLOSED)
-		server_close_connection(read->server, read->connection,
-					"it sent an unknown operation");
+		limiting_close(read->server, read->connection, read->connection->executing,
+			       LIMIT_UNKNOWN_OPCODE, 0);
 }
 
 static void dispatch(struct read *read, int32_t xid, int32_t opcode)
@@ -654,7 +657,9 @@ void read_execute(struct server *server, struct connection *connection,
 	struct read read = {.server = server, .connection = connection, .body = request->body};
 
 	reply_count(server, connection, request);
+	connection->executing = request;
 	dispatch(&read, request->xid, request->opcode);
+	connection->executing = NULL;
 	if (connection->state != CONNECTION_CLOSED)
 		usage_count_read(server, connection, request, server->stats.response_size);
 	if (connection->is_full && connection->state != CONNECTION_CLOSED)

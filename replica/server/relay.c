@@ -82,7 +82,7 @@ static void make_harmless(const struct server *server, struct zab_request *reque
 	static const uint8_t body[] = {0, 0, 0, 1, '/', 0xff, 0xff, 0xff, 0xff};
 
 	if (request->opcode == ZK_OP_CREATE_SESSION || request->opcode == ZK_OP_CLOSE_SESSION ||
-	    forward_is_harmless(server, request->opcode, request->body, ids ? ids : &AUTH_IDS_NONE))
+	    forward_is_harmless(server, request, ids ? ids : &AUTH_IDS_NONE))
 		return;
 	request->opcode = ZK_OP_DELETE;
 	request->body = bytes_of(body, sizeof(body));

@@ -74,11 +74,14 @@ bool reply_fits(struct server *server, struct connection *connection)
 
 void reply_refuse(struct server *server, struct connection *connection)
 {
-	server_refuse_connection(
-		server, connection,
-		connection->out.error
-			? "its answers would take too much memory (clientMemoryLimitMb)"
-			: "its watches take more than 256 MiB");
+	if (connection->out.error) {
+		limiting_close(server, connection, connection->executing, LIMIT_REPLY_SIZE,
+			       connection->out.size_max);
+		return;
+	}
+	metrics_count(server->config.metrics, METRIC_CLOSED_FOR_MEMORY, 1);
+	limiting_close(server, connection, NULL, LIMIT_CLIENT_MEMORY,
+		       server->config.memory_size_max >> 20);
 }
 
 /* The frame's size; 0: it has no room, and the connection ends. */

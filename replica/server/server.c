@@ -29,6 +29,7 @@ void server_config_init(struct server_config *config)
 		.sessionless_timeout_ms = SESSIONLESS_TIMEOUT_MS_DEFAULT,
 		.large_requests_size_max = LARGE_REQUESTS_SIZE_MAX_DEFAULT,
 		.output_size_max = CONNECTION_OUTPUT_SIZE_MAX,
+		.memory_size_max = SIZE_MAX,
 		.new_session_cost = 1,
 		.resumed_session_cost = 1,
 		.digest_enabled = true,
@@ -252,8 +253,7 @@ struct connection *server_find_connection(const struct server *server, connectio
 	return entry ? map_item(entry, struct connection, by_id) : NULL;
 }
 
-static void end_connection(struct server *server, struct connection *connection, const char *why,
-			   bool is_refusal)
+void server_close_connection(struct server *server, struct connection *connection, const char *why)
 {
 	const struct server_action close = {
 		.type = SERVER_CLOSE,
@@ -261,7 +261,6 @@ static void end_connection(struct server *server, struct connection *connection,
 		.zxid = server_applied(server),
 		.seen_zxid = connection->seen_zxid,
 		.why = why,
-		.is_refusal = is_refusal,
 	};
 
 	ASSERT(connection->state != CONNECTION_CLOSED);
@@ -280,16 +279,6 @@ static void end_connection(struct server *server, struct connection *connection,
 		connection_cut_inserts(connection, connection->frame_at);
 	}
 	server_emit(server, &close);
-}
-
-void server_close_connection(struct server *server, struct connection *connection, const char *why)
-{
-	end_connection(server, connection, why, false);
-}
-
-void server_refuse_connection(struct server *server, struct connection *connection, const char *why)
-{
-	end_connection(server, connection, why, true);
 }
 
 void server_pause(struct server *server, struct connection *connection, enum pause_reason reason)
@@ -373,6 +362,8 @@ static void close_sessionless(struct server *server)
 		if (sessionless_end_ms(server, connection) > server->now_ms)
 			return;
 		metrics_count(server->config.metrics, METRIC_SESSIONLESS_EXPIRED, 1);
+		limiting_report(server, connection, NULL, LIMIT_SESSIONLESS_TIME,
+				(uint64_t)server->config.sessionless_timeout_ms);
 		server_close_connection(server, connection, "it did not request a session in time");
 	}
 }

@@ -88,6 +88,7 @@ struct server_config {
 	int32_t large_requests_size_max; /* of all large ones that are in process */
 	size_t output_size_max; /* One event may copy this much into the outputs of all connections.
 				 */
+	size_t memory_size_max; /* It is clientMemoryLimitMb, in bytes. */
 	struct bucket_config connects; /* connection_throttle_* */
 	int32_t new_session_cost;      /* in tokens */
 	int32_t resumed_session_cost;
@@ -327,7 +328,6 @@ struct server_action {
 	zxid_t zxid;        /* APPEND; CLOSE: the last that is applied here */
 	zxid_t seen_zxid;   /* CLOSE: the client has seen this one, and was refused for it; or 0 */
 	const char *why;    /* CLOSE, CLOSE_LEARNER: for the log */
-	bool is_refusal;    /* CLOSE: why deserves a warning */
 	struct blob *txn;   /* APPEND: take a reference to keep it beyond the next event */
 	struct blob *blob;  /* SEND: it holds the bytes, or is NULL */
 	zab_link_t link;    /* SYNC, TO_LEARNER, CLOSE_LEARNER */

@@ -215,9 +215,6 @@ struct connection *server_find_connection(const struct server *server, connectio
 bool server_touch(struct server *server, struct connection *connection);
 /* What is queued goes out, then the connection ends; its watches and requests are gone at once. */
 void server_close_connection(struct server *server, struct connection *connection, const char *why);
-/* The same, with a sentence for the log. */
-void server_refuse_connection(struct server *server, struct connection *connection,
-			      const char *why);
 /* Bring connections_size up to date after the connection's requests or ids have changed. */
 static inline void server_charge(struct server *server, struct connection *connection)
 {
@@ -326,7 +323,7 @@ void forward_touch(struct server *server, struct connection *connection);
 /* The next PING tells that the session's client was heard of. */
 void forward_note_touched(struct server *server, session_id_t session_id, int32_t timeout_ms);
 /* Would a Java leader survive it? */
-bool forward_is_harmless(const struct server *server, int32_t opcode, struct bytes body,
+bool forward_is_harmless(const struct server *server, const struct zab_request *request,
 			 const struct auth_ids *ids);
 /* Find out when the leader has handled the requests of closed connections, if they are many. */
 void forward_reclaim(struct server *server);
@@ -449,6 +446,20 @@ void usage_note_read(const struct server *server, struct bytes path, size_t size
 void usage_note_applied(const struct server *server, const struct txn *txn);
 /* server->txn holds the request's transaction. */
 void usage_note_prepared(const struct server *server, const struct prep_request *request);
+
+/* ---- limiting.c ---- */
+
+/* Report that the connection has reached a limit whose value is max. request may be NULL. */
+void limiting_report(const struct server *server, const struct connection *connection,
+		     const struct client_request *request, enum limit limit, uint64_t max);
+/* Report it, and close the connection. */
+void limiting_close(struct server *server, struct connection *connection,
+		    const struct client_request *request, enum limit limit, uint64_t max);
+/* Report it for a client of another server. ids may be NULL. */
+void limiting_report_forwarded(const struct server *server, const struct zab_request *request,
+			       const struct auth_ids *ids, enum limit limit, uint64_t max);
+/* Report server->prep.limit, for a client of any server. */
+void limiting_report_prepared(const struct server *server, const struct prep_request *request);
 
 /* ---- reply.c ---- */
 

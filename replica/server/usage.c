@@ -6,33 +6,15 @@
 
 #include "replica/server/answer.h"
 #include "replica/server/server_impl.h"
-#include "src/base/endian.h"
+#include "replica/tree/request.h"
 #include "src/base/mem.h"
 #include "src/zk/opcode.h"
 #include "src/zk/path.h"
 
 enum {
-	MULTI_HEADER_SIZE = 9,
 	/* Apache adds the size of a Stat to that of each read. */
 	STAT_SIZE = 68,
 };
-
-/*
- * Nearly every request begins with its path, and a multi with the path of its first operation. This
- * is on the path of every request, so the body is not decoded. Returns null for any other body.
- */
-static inline struct bytes path_of(int32_t opcode, struct bytes body)
-{
-	size_t at = opcode == ZK_OP_MULTI || opcode == ZK_OP_MULTI_READ ? MULTI_HEADER_SIZE : 0;
-	const uint8_t *bytes = body.data;
-	size_t size;
-
-	if (bytes_size(body) < at + 5 || bytes[at + 4] != '/')
-		return BYTES_NULL;
-	size = endian_get_u32(bytes + at);
-	return size > 0 && size <= bytes_size(body) - at - 4 ? bytes_of(bytes + at + 4, size)
-							     : BYTES_NULL;
-}
 
 /* ---- the last minute ---- */
 
@@ -83,7 +65,7 @@ static inline __attribute__((always_inline)) void count(struct load *load,
 							const struct client_request *request,
 							bool is_write, size_t size)
 {
-	struct bytes path = path_of(request->opcode, request->body);
+	struct bytes path = request_peek_path(request->opcode, request->body);
 	size_t at = (uint64_t)load->slot % LOAD_SLOT_COUNT;
 
 	if (!has_rows(usage, load->slot, path)) {
@@ -219,6 +201,6 @@ void usage_note_prepared(const struct server *server, const struct prep_request 
 
 	if (counts_namespaces(server) && txn_decode(buf_bytes(&server->txn), &txn) == 0 &&
 	    answer_is_refused(&txn, ZK_QUOTAEXCEEDED) &&
-	    (metrics = namespace_of(server, path_of(request->opcode, request->body))))
+	    (metrics = namespace_of(server, request_peek_path(request->opcode, request->body))))
 		metrics->quota_errors++;
 }

@@ -10,11 +10,12 @@ static struct connection *connection_of(struct watcher *watcher)
 	return list_item(watcher, struct connection, watcher);
 }
 
-/* A connection whose watches take too much ends: it can come back and watch less. */
+/* The driver checks the memory only between events, and one event can add millions of watches. */
 static void add(struct server *server, struct connection *connection, enum watch_table_id table,
 		struct bytes path, unsigned modes)
 {
-	if (watch_add(&server->watches, table, path, &connection->watcher, modes))
+	watch_add(&server->watches, table, path, &connection->watcher, modes);
+	if (connection->watcher.size > server->config.memory_size_max)
 		connection->is_full = true;
 	if (modes & WATCH_RECURSIVE)
 		connection->unreported_zxid = tree_zxid(server->tree);

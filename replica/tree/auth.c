@@ -82,6 +82,16 @@ void auth_release(struct auth *auth)
 	buf_release(&auth->encoded);
 }
 
+struct bytes auth_ids_address(const struct auth_ids *ids)
+{
+	struct auth_id id;
+
+	for (size_t at = 0; auth_ids_next(ids, &at, &id);)
+		if (bytes_equal_text(id.scheme, "ip"))
+			return id.id;
+	return BYTES_NULL;
+}
+
 struct auth_ids auth_get_ids(const struct auth *auth)
 {
 	return (struct auth_ids){.count = auth->count,

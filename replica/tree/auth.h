@@ -60,6 +60,8 @@ struct auth_ids {
 
 /* False at the end. *at is 0 before the first. */
 bool auth_ids_next(const struct auth_ids *ids, size_t *at, struct auth_id *ret_id);
+/* Return the client's address, or null. Apache's servers forward it as an id too. */
+struct bytes auth_ids_address(const struct auth_ids *ids);
 
 /* The ids of one connection, growing. */
 struct auth {

@@ -41,6 +41,25 @@ void prep_applied(struct prep *prep, zxid_t zxid)
 
 /* ---- checks ---- */
 
+static enum zk_code refuse_at(struct prep *prep, enum prep_limit limit, struct bytes path,
+			      enum zk_code code)
+{
+	prep->limit = limit;
+	prep->limit_path = path;
+	return code;
+}
+
+static enum zk_code fix_acls(struct prep *prep, const struct prep_request *request,
+			     struct bytes path, const struct zk_acls *acls,
+			     struct zk_acls *ret_acls)
+{
+	enum zk_code code;
+
+	buf_reset(&prep->acls);
+	code = auth_fix_acls(&prep->config.auth, &request->ids, acls, &prep->acls, ret_acls);
+	return prep->acls.error ? refuse_at(prep, PREP_LIMIT_TXN_SIZE, path, code) : code;
+}
+
 /* LeaderSessionTracker.checkSession: who is unknown, and did not begin here, is a learner's. */
 static bool is_local_elsewhere(const struct prep *prep, const struct prep_request *request)
 {
@@ -112,8 +131,10 @@ static struct bytes parent_path(struct bytes path)
 static enum zk_code check_quota(struct prep *prep, struct bytes path, int64_t count, int64_t bytes)
 {
 	const struct quota_use use = {.path = path, .count = count, .bytes = bytes};
+	enum zk_code code =
+		quota_check(prep->tree, &use, prep->config.enforce_quota, &prep->warning);
 
-	return quota_check(prep->tree, &use, prep->config.enforce_quota, &prep->warning);
+	return code == ZK_QUOTAEXCEEDED ? refuse_at(prep, PREP_LIMIT_QUOTA, path, code) : code;
 }
 
 static bool is_special(struct bytes path)
@@ -257,15 +278,13 @@ static enum zk_code prep_create(struct prep *prep, const struct prep_request *re
 		code = check_ownership(prep, request->session_id);
 	if (code == ZK_OK && !has_parent_path(create->path))
 		code = ZK_BADARGUMENTS;
-	buf_reset(&prep->acls);
 	if (code == ZK_OK)
-		code = auth_fix_acls(&prep->config.auth, &request->ids, &create->acls, &prep->acls,
-				     &acls);
+		code = fix_acls(prep, request, create->path, &create->acls, &acls);
 	if (code == ZK_OK)
 		code = check_place(prep, request, create, &path, &parent);
 	if (code == ZK_OK && owner != 0 && owner == request->session_id &&
 	    !has_room_for_ephemeral(prep, owner, path))
-		code = ZK_BADARGUMENTS;
+		code = refuse_at(prep, PREP_LIMIT_EPHEMERALS, path, ZK_BADARGUMENTS);
 	if (code != ZK_OK)
 		return code;
 	ret_record->type = create->type;
@@ -373,8 +392,7 @@ static enum zk_code prep_set_acl(struct prep *prep, const struct prep_request *r
 		return code;
 	if (!zk_path_is_valid(set->path))
 		return ZK_BADARGUMENTS;
-	buf_reset(&prep->acls);
-	code = auth_fix_acls(&prep->config.auth, &request->ids, &set->acls, &prep->acls, &acls);
+	code = fix_acls(prep, request, set->path, &set->acls, &acls);
 	if (code != ZK_OK)
 		return code;
 	code = find_permitted(prep, request, set->path, ZK_PERM_ADMIN, &znode);
@@ -654,8 +672,8 @@ static enum zk_code prep_parts(struct prep *prep, const struct prep_request *req
 	while (request_multi_next(&multi, &operation)) {
 		struct txn_record record = {0};
 
-		if (prep->parts.error || prep->checked_size > AUTH_CHECKED_SIZE_MAX)
-			return ZK_BADARGUMENTS;
+		if (prep->checked_size > AUTH_CHECKED_SIZE_MAX)
+			return refuse_at(prep, PREP_LIMIT_ACL_CHECKS, BYTES_NULL, ZK_BADARGUMENTS);
 		if (failure != ZK_OK) {
 			record = error_record(ZK_RUNTIMEINCONSISTENCY);
 		} else {
@@ -672,10 +690,12 @@ static enum zk_code prep_parts(struct prep *prep, const struct prep_request *req
 		if (record.type == ZK_OP_CREATE2)
 			record.type = ZK_OP_CREATE;
 		txn_multi_append(&prep->parts, &record);
+		if (prep->parts.error)
+			return refuse_at(prep, PREP_LIMIT_TXN_SIZE, BYTES_NULL, ZK_BADARGUMENTS);
 		count++;
 	}
 	*ret_count = count;
-	return prep->parts.error ? ZK_BADARGUMENTS : ZK_OK;
+	return ZK_OK;
 }
 
 static enum zk_code prep_multi(struct prep *prep, const struct prep_request *request,
@@ -732,6 +752,7 @@ int prep_request(struct prep *prep, const struct prep_request *request, struct b
 	enum zk_code code;
 
 	ASSERT(request->opcode != ZK_OP_CHECK);
+	prep->limit = PREP_LIMIT_NONE;
 	overlay_begin(&prep->overlay);
 	if (request->opcode == ZK_OP_MULTI) {
 		code = prep_multi(prep, request, &record);
@@ -744,7 +765,7 @@ int prep_request(struct prep *prep, const struct prep_request *request, struct b
 		encode(prep, request, &record, ret_txn);
 	if (code == ZK_OK &&
 	    (ret_txn->error || ret_txn->size > txn_size_max(prep->config.jute_maxbuffer)))
-		code = ZK_BADARGUMENTS;
+		code = refuse_at(prep, PREP_LIMIT_TXN_SIZE, BYTES_NULL, ZK_BADARGUMENTS);
 	if (code != ZK_OK)
 		encode_error(prep, request, code, ret_txn);
 	ASSERT(!ret_txn->error);

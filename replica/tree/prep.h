@@ -49,6 +49,14 @@ struct prep_config {
 	void *reconfigure_data;
 };
 
+enum prep_limit {
+	PREP_LIMIT_NONE,
+	PREP_LIMIT_EPHEMERALS,
+	PREP_LIMIT_TXN_SIZE,
+	PREP_LIMIT_ACL_CHECKS,
+	PREP_LIMIT_QUOTA,
+};
+
 struct prep {
 	struct prep_config config;
 	struct tree *tree;
@@ -61,6 +69,10 @@ struct prep {
 	struct buf parts;
 	/* A request that has passed a soft quota, for the log, until somebody empties it. */
 	struct buf warning;
+	/* The last prep_request failed at this limit. The path may be null, or point into its body.
+	 */
+	enum prep_limit limit;
+	struct bytes limit_path;
 	zxid_t reconfig_zxid; /* the last one proposed: there is no other until it is applied */
 };
 

@@ -5,6 +5,8 @@
 #include <stdint.h>
 
 #include "src/base/bytes.h"
+#include "src/base/endian.h"
+#include "src/zk/opcode.h"
 #include "src/zk/record.h"
 
 /*
@@ -34,6 +36,25 @@ struct request {
 
 /* False if it does not decode, or has a null path where Java's processor ends in an exception. */
 bool request_read(int32_t opcode, struct bytes body, struct request *ret_request);
+
+/*
+ * Nearly every request begins with its path, and a multi with the path of its first operation. This
+ * runs for every request, so the body is not decoded, and may be incomplete. Returns null for any
+ * other body.
+ */
+static inline struct bytes request_peek_path(int32_t opcode, struct bytes body)
+{
+	const size_t multi_header_size = 9;
+	size_t at = opcode == ZK_OP_MULTI || opcode == ZK_OP_MULTI_READ ? multi_header_size : 0;
+	const uint8_t *bytes = body.data;
+	size_t size;
+
+	if (bytes_size(body) < at + 5 || bytes[at + 4] != '/')
+		return BYTES_NULL;
+	size = endian_get_u32(bytes + at);
+	return size > 0 && size <= bytes_size(body) - at - 4 ? bytes_of(bytes + at + 4, size)
+							     : BYTES_NULL;
+}
 
 /* The parts of a multi or multiRead. */
 struct request_multi {

@@ -1,6 +1,5 @@
 #include "replica/tree/watch.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -200,8 +199,8 @@ static void set_modes(struct watches *watches, struct watch *watch, unsigned mod
 	watch->modes = (uint8_t)modes;
 }
 
-int watch_add(struct watches *watches, enum watch_table_id table, struct bytes path,
-	      struct watcher *watcher, unsigned modes)
+void watch_add(struct watches *watches, enum watch_table_id table, struct bytes path,
+	       struct watcher *watcher, unsigned modes)
 {
 	struct watch_set *set = watcher->sets[table];
 	struct watch_path *at;
@@ -209,9 +208,7 @@ int watch_add(struct watches *watches, enum watch_table_id table, struct bytes p
 
 	/* A null path is accepted, as Java's map does; no znode has it, so it never fires. */
 	if (bytes_is_null(path))
-		return 0;
-	if (watcher->size + bytes_size(path) > WATCHER_SIZE_MAX)
-		return -ENOBUFS;
+		return;
 	at = find_path(&watches->tables[table], path);
 	if (!at)
 		at = add_path(watches, table, path);
@@ -221,7 +218,6 @@ int watch_add(struct watches *watches, enum watch_table_id table, struct bytes p
 	set_modes(watches, watch, watch->modes | modes);
 	/* Clients must not be able to add watches faster than abandoned ones are freed. */
 	sweep(watches, size_of(at));
-	return 0;
 }
 
 /* ---- walking ---- */

@@ -28,9 +28,6 @@ enum watch_mode { WATCH_STANDARD = 1, WATCH_PERSISTENT = 2, WATCH_RECURSIVE = 4 
 
 enum watch_table_id { WATCH_DATA, WATCH_CHILD, WATCH_TABLE_COUNT };
 
-/* About what one connection's watches may take; a connection that passes it is closed. */
-enum { WATCHER_SIZE_MAX = 256 * 1024 * 1024 };
-
 struct watcher {
 	struct watch_set *sets[WATCH_TABLE_COUNT]; /* NULL where it has no watch */
 	size_t watch_count;
@@ -70,9 +67,9 @@ bool watches_need_sweep(const struct watches *watches);
 /* Free some of the watches of released watchers, about a millisecond's worth. */
 void watches_sweep(struct watches *watches);
 
-/* Add modes to the watch of that path. 0, or -ENOBUFS when the watcher is full. */
-int watch_add(struct watches *watches, enum watch_table_id table, struct bytes path,
-	      struct watcher *watcher, unsigned modes);
+/* Add modes to the watch of that path. The caller limits watcher->size. */
+void watch_add(struct watches *watches, enum watch_table_id table, struct bytes path,
+	       struct watcher *watcher, unsigned modes);
 /* Take modes away; returns those that were there. */
 unsigned watch_remove(struct watches *watches, enum watch_table_id table, struct bytes path,
 		      struct watcher *watcher, unsigned modes);

@@ -71,6 +71,7 @@ struct conn *conn_new(struct loop *loop, enum conn_state state, const struct con
 	list_init(&conn->securing);
 	list_init(&conn->backlog);
 	list_init(&conn->lingering);
+	list_init(&conn->closable);
 	buf_init(&conn->input, input_size_max(options));
 	buf_init(&conn->output, options->output_size_max);
 	buf_init(&conn->writing, options->output_size_max);
@@ -136,6 +137,7 @@ void conn_destroy(struct conn *conn)
 	if (!uv_is_closing((uv_handle_t *)&conn->tcp))
 		uv_close((uv_handle_t *)&conn->tcp, on_handle_closed);
 	conn_leave_budget(conn);
+	conn_leave_pool(conn);
 }
 
 void conn_fail(struct conn *conn, int error)
@@ -194,6 +196,7 @@ void conn_close_after_flush(struct conn *conn)
 		return;
 	}
 	conn->state = CONN_LINGERING;
+	conn_stop_keeping(conn);
 	loop_orphan_add(conn->loop, &conn->orphan);
 	if (conn->options.budget)
 		list_append(&conn->options.budget->lingering, &conn->lingering);
@@ -294,4 +297,16 @@ const char *conn_peer_host(const struct conn *conn)
 uint16_t conn_peer_port(const struct conn *conn)
 {
 	return conn->peer_port;
+}
+
+bool conn_is_local(const struct conn *conn)
+{
+	char host[ADDRESS_TEXT_SIZE];
+	union address address;
+	int size = sizeof(address);
+
+	if (uv_tcp_getsockname(&conn->tcp, &address.any, &size))
+		return false;
+	address_host(&address.any, host);
+	return strcmp(host, conn->peer_host) == 0;
 }

@@ -67,6 +67,12 @@ struct conn_callbacks {
 	 */
 	void (*on_refused)(struct conn *conn, int error, void *data);
 
+	/*
+	 * An accepted connection wants to begin TLS. If this returns false, it ends with -EUSERS
+	 * instead. data is the listener's. May be NULL.
+	 */
+	bool (*allows_handshake)(struct conn *conn, void *data);
+
 	/* Output had passed half its maximum, and is below a quarter of it again. May be NULL. */
 	void (*on_drained)(struct conn *conn, void *data);
 
@@ -75,6 +81,9 @@ struct conn_callbacks {
 
 	/* The input keeps an unfinished frame in memory, so the budget has grown. May be NULL. */
 	void (*on_input_kept)(struct conn *conn, void *data);
+
+	/* A frame is too large, and on_closed will follow. head has arrived of it. May be NULL. */
+	void (*on_oversized)(struct conn *conn, uint32_t size, struct bytes head, void *data);
 
 	/*
 	 * -ECONNRESET: the peer has closed it (cleanly or not); -EMSGSIZE: a length
@@ -106,6 +115,23 @@ size_t conn_memory_size(const struct conn *conn);
 /* Return for how long the peer has neither sent anything nor taken output that had to wait. */
 msec_t conn_idle_ms(const struct conn *conn);
 
+/*
+ * A pool limits the sockets that some listeners have accepted, including handshakes and lingering
+ * connections. When it is full, a listener ends an idle connection that is not kept, with -EMFILE.
+ * At CONN_HANDSHAKES_MAX it ends an idle handshake, with -EBUSY. While none is idle, new
+ * connections wait in the kernel's queue. The pool must outlive its connections.
+ */
+struct conn_pool {
+	size_t count;
+	size_t count_max; /* The owner may change it at any time. */
+	size_t kept_count;
+	struct list closable; /* These connections are not kept; the oldest is first. */
+};
+
+void conn_pool_init(struct conn_pool *pool, size_t count_max);
+/* The pool never ends this connection, until it lingers. Call this at most once. */
+void conn_keep(struct conn *conn);
+
 struct conn_options {
 	size_t frame_size_max;
 	size_t output_size_max;                 /* appended and not yet taken by the kernel */
@@ -114,6 +140,7 @@ struct conn_options {
 	struct tls_context
 		*tls; /* NULL: no TLS, and no work for it. Freed after conn or listener */
 	struct conn_budget *budget; /* It may be NULL. */
+	struct conn_pool *pool;     /* Only a listener may have one. */
 	bool takes_plain;           /* a listener's: who begins without TLS is served without */
 };
 
@@ -219,6 +246,8 @@ enum { CONN_ADDRESS_SIZE = 80 };
 const char *conn_peer(const struct conn *conn);
 const char *conn_peer_host(const struct conn *conn);
 uint16_t conn_peer_port(const struct conn *conn);
+/* Return whether both ends have the same address, so that the peer is on this machine. */
+bool conn_is_local(const struct conn *conn);
 
 /*
  * The user who owns the other end of an IPv4 connection from this machine. Returns a negative errno

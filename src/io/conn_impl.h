@@ -73,6 +73,10 @@ struct conn {
 	msec_t active_ms;      /* The last read or delayed write was at this time. */
 	struct list lingering; /* It links the conn into the budget's list. */
 
+	/* These fields belong to conn_pool.c. */
+	struct list closable;
+	msec_t arrived_ms; /* The peer entered the kernel's queue, or last sent something there. */
+
 	struct tls *tls;               /* NULL: it is plain, or has not said what it is */
 	struct name_check *name_check; /* conn_names.c's, while SECURING; or NULL */
 	struct listener *listener;
@@ -133,6 +137,15 @@ void conn_backlog_take(struct conn *conn);
 /* Bring the budget up to date after a buffer has changed; take a closed conn out of it. */
 void conn_charge(struct conn *conn);
 void conn_leave_budget(struct conn *conn);
+
+/* conn_pool.c: these three do nothing without a pool. */
+void conn_join_pool(struct conn *conn);
+void conn_stop_keeping(struct conn *conn);
+void conn_leave_pool(struct conn *conn);
+/* Return whether the connection is idle enough to be ended for a new one. */
+bool conn_is_dispensable(const struct conn *conn);
+/* Return false if a new connection has to wait. */
+bool conn_pool_make_room(struct conn_pool *pool);
 
 /* conn.c: close a lingering conn unless it makes progress within CONN_LINGER_MS. */
 void conn_linger(struct conn *conn);

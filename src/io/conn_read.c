@@ -35,6 +35,15 @@ static void deliver_word(struct conn *conn, const uint8_t *data, size_t size)
 		bytes_of(data + CONN_LENGTH_SIZE, size - CONN_LENGTH_SIZE), conn->data);
 }
 
+static void refuse_frame(struct conn *conn, const uint8_t *data, size_t size)
+{
+	struct bytes head = bytes_of(data + CONN_LENGTH_SIZE, size - CONN_LENGTH_SIZE);
+
+	conn_fail_later(conn, -EMSGSIZE);
+	if (conn->options.callbacks->on_oversized)
+		conn->options.callbacks->on_oversized(conn, endian_get_u32(data), head, conn->data);
+}
+
 static size_t deliver_frames(struct conn *conn, const uint8_t *data, size_t size)
 {
 	size_t at = 0;
@@ -44,7 +53,7 @@ static size_t deliver_frames(struct conn *conn, const uint8_t *data, size_t size
 
 		/* A negative length is a large one here. */
 		if (length > conn->options.frame_size_max) {
-			conn_fail_later(conn, -EMSGSIZE);
+			refuse_frame(conn, data + at, size - at);
 			return at;
 		}
 		if (size - at - CONN_LENGTH_SIZE < length)

@@ -135,6 +135,11 @@ void conn_take_secured(struct conn *conn, const uint8_t *data, size_t size)
 		take_plain(conn, data, size);
 		return;
 	}
+	if (!conn->tls && conn->options.callbacks->allows_handshake &&
+	    !conn->options.callbacks->allows_handshake(conn, conn->data)) {
+		conn_fail(conn, -EUSERS);
+		return;
+	}
 	if (!conn->tls)
 		begin(conn, TLS_SERVER);
 	tls_receive(conn->tls, bytes_of(data, size));

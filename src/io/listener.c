@@ -8,9 +8,13 @@
 #include "src/io/conn_impl.h"
 #include "src/io/resolver.h"
 
+enum { RETRY_MS = 2 };
+
 struct listener {
 	struct loop *loop;
 	uv_tcp_t tcp;
+	uv_timer_t retry; /* It runs while a connection waits for a place in the pool. */
+	int closed_count; /* So many of these two handles are closed. */
 	struct conn_options options;
 	listener_on_accept *on_accept;
 	void *data;
@@ -74,22 +78,57 @@ void listener_hand_out(struct listener *listener, struct conn *conn)
 	listener->on_accept(listener, conn, listener->data);
 }
 
-static void on_incoming(uv_stream_t *stream, int status)
+static bool make_room_in_pool(struct listener *listener)
 {
-	struct listener *listener = stream->data;
+	if (listener->securing_count < CONN_HANDSHAKES_MAX)
+		return conn_pool_make_room(listener->options.pool);
+	list_for_each (&listener->securing, at) {
+		struct conn *conn = list_item(at, struct conn, securing);
+
+		if (conn_is_dispensable(conn)) {
+			conn_fail(conn, -EBUSY);
+			return true;
+		}
+	}
+	return false;
+}
+
+static void on_retry(uv_timer_t *timer);
+
+/* libuv holds one accepted socket, and accepts no other until uv_accept has taken it. */
+static void accept_or_wait(struct listener *listener)
+{
+	uv_stream_t *stream = (uv_stream_t *)&listener->tcp;
 	struct conn *conn;
 	int err;
 
-	/* The peer has gone again, or there is no descriptor: libuv tries later. */
-	if (status)
+	if (listener->options.pool && !make_room_in_pool(listener)) {
+		(void)uv_timer_start(&listener->retry, on_retry, RETRY_MS, 0); /* always 0 */
+		return;
+	}
+	/* The owner may have closed the listener when it learned of an ended connection. */
+	if (uv_is_closing((uv_handle_t *)stream))
 		return;
 	conn = conn_new(listener->loop, CONN_SECURING, &listener->options, listener->data);
 	conn_init_tcp(conn);
 	err = uv_accept(stream, (uv_stream_t *)&conn->tcp);
-	ASSERT(!err); /* libuv: succeeds when called once in this callback */
+	ASSERT(!err); /* libuv: succeeds when called once for each on_incoming */
 	conn->expects_word = listener->options.callbacks->on_word;
 	conn->listener = listener;
+	conn_join_pool(conn);
 	conn_open(conn);
+}
+
+static void on_retry(uv_timer_t *timer)
+{
+	accept_or_wait(timer->data);
+}
+
+static void on_incoming(uv_stream_t *stream, int status)
+{
+	/* After an error the peer has gone again, or there is no descriptor: libuv tries later. */
+	if (status == 0)
+		accept_or_wait(stream->data);
 }
 
 static bool is_any(const char *host)
@@ -120,7 +159,8 @@ static struct listener *listener_new(const struct listener *form)
 	int err = uv_tcp_init(&form->loop->uv, &listener->tcp);
 
 	ASSERT(!err);
-	listener->tcp.data = listener;
+	(void)uv_timer_init(&form->loop->uv, &listener->retry); /* always 0 */
+	listener->tcp.data = listener->retry.data = listener;
 	list_init(&listener->securing);
 	return listener;
 }
@@ -179,6 +219,14 @@ int listener_open(struct loop *loop, const char *host, uint16_t port, int backlo
 	return err;
 }
 
+static void on_handle_closed(uv_handle_t *handle)
+{
+	struct listener *listener = handle->data;
+
+	if (++listener->closed_count == 2)
+		free(listener);
+}
+
 void listener_close(struct listener *listener)
 {
 	struct list *first;
@@ -187,7 +235,8 @@ void listener_close(struct listener *listener)
 		return;
 	while ((first = list_first(&listener->securing)))
 		conn_close(list_item(first, struct conn, securing));
-	uv_close((uv_handle_t *)&listener->tcp, loop_free_data);
+	uv_close((uv_handle_t *)&listener->retry, on_handle_closed);
+	uv_close((uv_handle_t *)&listener->tcp, on_handle_closed);
 }
 
 static union address bound_address(const struct listener *listener)

@@ -4,6 +4,7 @@ src_io_libio_a_SOURCES = \
 	%D%/conn.c %D%/conn.h %D%/conn_impl.h \
 	%D%/conn_budget.c \
 	%D%/conn_names.c \
+	%D%/conn_pool.c \
 	%D%/conn_read.c \
 	%D%/conn_tls.c \
 	%D%/conn_user.c \

@@ -40,9 +40,8 @@ static int teardown(void **state)
 static void add(struct fixture *fixture, int watcher, enum watch_table_id table, const char *path,
 		unsigned modes)
 {
-	assert_int_equal(watch_add(&fixture->watches, table, bytes_of_text(path),
-				   &fixture->watchers[watcher], modes),
-			 0);
+	watch_add(&fixture->watches, table, bytes_of_text(path), &fixture->watchers[watcher],
+		  modes);
 	watches_check(&fixture->watches);
 }
 
@@ -156,22 +155,9 @@ static void test_null_and_relative_paths_are_taken(void **state)
 
 	add(fixture, 0, WATCH_DATA, "", WATCH_RECURSIVE);
 	add(fixture, 0, WATCH_DATA, "relative", WATCH_RECURSIVE);
-	assert_int_equal(watch_add(&fixture->watches, WATCH_DATA, BYTES_NULL, &fixture->watchers[0],
-				   WATCH_PERSISTENT),
-			 0);
+	watch_add(&fixture->watches, WATCH_DATA, BYTES_NULL, &fixture->watchers[0],
+		  WATCH_PERSISTENT);
 	assert_string_equal(trigger(fixture, WATCH_DATA, "/relative"), "");
-}
-
-static void test_a_watcher_has_a_maximum(void **state)
-{
-	struct fixture *fixture = *state;
-
-	fixture->watchers[0].size = WATCHER_SIZE_MAX;
-	assert_int_equal(watch_add(&fixture->watches, WATCH_DATA, bytes_of_text("/a"),
-				   &fixture->watchers[0], WATCH_STANDARD),
-			 -ENOBUFS);
-	fixture->watchers[0].size = 0;
-	assert_int_equal(watches_count(&fixture->watches), 0);
 }
 
 static void count_visit(void *data, struct bytes path, const struct watcher *watcher, bool is_first)
@@ -191,12 +177,10 @@ static void test_thousands_of_watches_on_one_path_and_by_one_watcher(void **stat
 	for (int at = 0; at < MANY; at++) {
 		watcher_init(&many[at]);
 		(void)snprintf(path, sizeof(path), "/n%d", at);
-		assert_int_equal(watch_add(&fixture->watches, WATCH_DATA, bytes_of_text("/one"),
-					   &many[at], WATCH_PERSISTENT),
-				 0);
-		assert_int_equal(watch_add(&fixture->watches, WATCH_DATA, bytes_of_text(path),
-					   &fixture->watchers[0], WATCH_STANDARD),
-				 0);
+		watch_add(&fixture->watches, WATCH_DATA, bytes_of_text("/one"), &many[at],
+			  WATCH_PERSISTENT);
+		watch_add(&fixture->watches, WATCH_DATA, bytes_of_text(path), &fixture->watchers[0],
+			  WATCH_STANDARD);
 	}
 	watch_walk_begin(&walk, &fixture->watches, WATCH_BY_PATH);
 	while (watch_walk_step(&walk, count_visit, &visited))
@@ -215,9 +199,8 @@ static void add_many(struct fixture *fixture, int watcher, int count)
 
 	for (int at = 0; at < count; at++) {
 		(void)snprintf(path, sizeof(path), "/n%d", at);
-		assert_int_equal(watch_add(&fixture->watches, WATCH_DATA, bytes_of_text(path),
-					   &fixture->watchers[watcher], WATCH_STANDARD),
-				 0);
+		watch_add(&fixture->watches, WATCH_DATA, bytes_of_text(path),
+			  &fixture->watchers[watcher], WATCH_STANDARD);
 	}
 }
 
@@ -339,7 +322,6 @@ int main(void)
 						teardown),
 		cmocka_unit_test_setup_teardown(test_null_and_relative_paths_are_taken, setup,
 						teardown),
-		cmocka_unit_test_setup_teardown(test_a_watcher_has_a_maximum, setup, teardown),
 		cmocka_unit_test_setup_teardown(
 			test_thousands_of_watches_on_one_path_and_by_one_watcher, setup, teardown),
 		cmocka_unit_test_setup_teardown(

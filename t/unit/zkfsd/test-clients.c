@@ -17,7 +17,7 @@ static struct clients clients;
 static struct client_socket *accepted[CONNS_MAX];
 static struct conn *peers[CONNS_MAX]; /* NULL once the server has closed it */
 static int accepted_count, refused_count, peer_count;
-static struct error refused_why;
+static struct limit_hit refused_why;
 static size_t peer_received;
 
 static void on_frame(struct conn *conn, struct bytes frame, void *data)
@@ -124,7 +124,7 @@ static void limits_refuse_and_a_place_that_is_free_again_is_taken(void **state)
 		join();
 	assert_int_equal(accepted_count, 2);
 	assert_int_equal(refused_count, 1);
-	assert_non_null(strstr(refused_why.text, "maxClientCnxns"));
+	assert_int_equal(refused_why.limit, LIMIT_HOST_CONNECTIONS);
 	leave(accepted[0]);
 	join();
 	assert_int_equal(accepted_count, 3);
@@ -137,7 +137,7 @@ static void the_limit_of_all_counts_every_host(void **state)
 	join();
 	join();
 	assert_int_equal(refused_count, 1);
-	assert_string_equal(refused_why.text, "maxCnxns is reached");
+	assert_int_equal(refused_why.limit, LIMIT_CONNECTIONS);
 	assert_int_equal(clients.hosts.count, 1);
 	tear_down();
 }
@@ -230,11 +230,30 @@ static void what_happens_again_and_again_is_told_once_an_interval(void **state)
 	assert_false(clients_notice_is_due(&notice, 6 + CLIENTS_NOTICE_INTERVAL_MS, &untold_count));
 }
 
+static void refused_addresses_share_their_retries_and_delay_no_other(void **state)
+{
+	int allowed_count = 0;
+
+	set_up(0, 0);
+	clients_note_refused(&clients, "a", 5000);
+	clients_note_refused(&clients, "b", 5000);
+	for (msec_t now_ms = 5000; now_ms < 7000; now_ms++) {
+		allowed_count += clients_allow_retry(&clients, now_ms % 2 ? "a" : "b", now_ms);
+		assert_true(clients_allow_retry(&clients, "c", now_ms));
+	}
+	assert_int_equal(allowed_count, 20 + 2 * 20);
+	clients_note_refused(&clients, "b", 70000);
+	for (int i = 0; i < 100; i++)
+		assert_true(clients_allow_retry(&clients, "a", 70000));
+	tear_down();
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_number_is_found_while_it_lives_and_never_again),
 		cmocka_unit_test(limits_refuse_and_a_place_that_is_free_again_is_taken),
+		cmocka_unit_test(refused_addresses_share_their_retries_and_delay_no_other),
 		cmocka_unit_test(the_limit_of_all_counts_every_host),
 		cmocka_unit_test(they_are_listed_in_the_order_in_which_they_came),
 		cmocka_unit_test(who_does_not_read_is_not_read_from_until_it_does),

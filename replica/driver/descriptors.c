@@ -1,0 +1,64 @@
+#include "replica/driver/descriptors.h"
+
+#include <sys/resource.h>
+
+#include "replica/http/http.h"
+#include "src/base/number.h"
+
+enum {
+	/* The loops, listeners, log files, name lookups and the store's databases need these. */
+	BASE_COUNT = 64,
+	/* The history keeps its files open: 32 by size, 16 by age, or more of the largest size. */
+	HISTORY_COUNT = 56,
+	HISTORY_FILE_SIZE = 256 << 20,
+	/* A member needs its connections, and the databases from which it is synchronized. */
+	MEMBER_COUNT = 12,
+	UNIDENTIFIED_PEER_COUNT = 32,
+	/* Each HTTP port, and the connections without a session, get such a part of the limit. */
+	HTTP_PORT_SHARE = 12,
+	SESSIONLESS_SHARE = 16,
+	SESSIONLESS_COUNT_MAX = 1024,
+	LOCAL_COUNT = 8,
+	OWN_COUNT = 4,
+	CLIENT_COUNT_MIN = 8,
+};
+
+static int64_t read_limit(void)
+{
+	struct rlimit limit = {.rlim_cur = RLIM_INFINITY};
+
+	(void)getrlimit(RLIMIT_NOFILE, &limit); /* It fails only for wrong arguments. */
+	return limit.rlim_cur < INT32_MAX ? (int64_t)limit.rlim_cur : INT32_MAX;
+}
+
+static int64_t count_own_files(const struct config *config, size_t member_count)
+{
+	int64_t count = BASE_COUNT;
+
+	if (config->history.retain_ms != 0 && config->history.size_max != 0)
+		count += HISTORY_COUNT + config->history.size_max / HISTORY_FILE_SIZE;
+	if (member_count > 0)
+		count += UNIDENTIFIED_PEER_COUNT + MEMBER_COUNT * (int64_t)member_count;
+	return count;
+}
+
+struct descriptors descriptors_plan(const struct config *config, size_t member_count)
+{
+	int64_t limit = read_limit();
+	int64_t http = number_min(limit / HTTP_PORT_SHARE, HTTP_DESCRIPTORS_MAX);
+	int64_t sessionless = number_min(limit / SESSIONLESS_SHARE, SESSIONLESS_COUNT_MAX);
+	int http_port_count = config->http.is_enabled + config_has_metrics_port(config);
+	int64_t rest = limit - count_own_files(config, member_count) - http_port_count * http -
+		       sessionless - LOCAL_COUNT - OWN_COUNT;
+	size_t clients = (size_t)number_max(rest, CLIENT_COUNT_MIN);
+
+	return (struct descriptors){
+		.limit = (size_t)limit,
+		.http_max = (size_t)http,
+		.sockets_max = clients + LOCAL_COUNT + OWN_COUNT + (size_t)sessionless,
+		.clients_max = clients,
+		.local_clients_max = clients + LOCAL_COUNT,
+		.own_clients_max = clients + LOCAL_COUNT + OWN_COUNT,
+		.is_short = rest < CLIENT_COUNT_MIN,
+	};
+}

@@ -1,0 +1,167 @@
+#!/bin/sh
+test_description='with 1,024 descriptors and 3,000 clients, the members write and answer their operator'
+: "${TEST_TIMEOUT:=600}"
+. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "$srcdir/t/lib-ensemble.sh"
+. "$srcdir/t/lib-tls.sh"
+
+prereq_MANY_FILES () {
+	prlimit --nofile=3100 true && test "$(cat /proc/sys/net/core/somaxconn)" -ge 4096 && return
+	echo "3,000 connections need higher limits"
+	return 1
+}
+
+test_skip_file_without OPENSSL,MANY_FILES
+
+export no_proxy='*'
+
+# start_members LINE...: with $TEST_TLS, the members have only TLS ports.
+start_members () {
+	rm -rf 1 2 3 &&
+	make_ensemble 3 maxSessionTimeout=600000 syncLimit=60 initLimit=60 history.maxBytes=400M \
+		admin.enableServer=true "$@" &&
+	for at in $members
+	do
+		free_port && echo "$ret_port" >"$at/http_port" &&
+		echo "admin.serverPort=$ret_port" >>"$at/zoo.cfg" &&
+		sed -i "${TEST_TLS+s/^clientPort=/secureClientPort=/}" "$at/zoo.cfg" &&
+		launch "$at" prlimit --nofile=1024 "$builddir/zkfsd" -f "$at/zoo.cfg" || return 1
+	done &&
+	wait_for 60 "zkcli_at 1 status && zkcli_at 2 status && zkcli_at 3 status"
+}
+
+zkcli_at () {
+	zkcli_port=$(cat "$1/port")
+	shift
+	"$builddir/zkcli" -q -server "localhost:$zkcli_port" "$@"
+}
+
+# metric_of N NAME
+metric_of () {
+	curl -sSf -m 30 --cacert tls/ca.pem "http${TEST_TLS+s}://localhost:$(cat "$1/http_port")/metrics" |
+		sed -n "s/^$2 \(.*\)\.0$/\1/p" | grep .
+}
+
+# crowd MODE COUNT PORT-FILE...: each port has such a crowd until the test point ends.
+crowd () {
+	crowd_mode=$1 crowd_count=$2
+	shift 2
+	for file
+	do
+		: >"$file.crowd"
+		"$PYTHON" "$srcdir/t/crowd.py" "$crowd_mode" "$crowd_count" "$(cat "$file")" >"$file.crowd" &
+		test_when_finished "kill $! && { wait $! || :; }"
+	done
+	for file
+	do
+		wait_for 120 "test -s $file.crowd" || return 1
+	done
+}
+
+# answers_operator N: every attempt must succeed.
+answers_operator () {
+	for _ in 1 2 3
+	do
+		zkcli_at "$1" status &&
+		zkcli_at "$1" set / written &&
+		test "$(metric_of "$1" open_file_descriptor_count)" -lt 950 || return 1
+	done
+}
+
+# client_of N SOURCE: runs Python from stdin as greedy does, from that address and with $TEST_TLS.
+client_of () {
+	cat connect.py - | greedy "$(cat "$1/port")" "$2"
+}
+
+cat >connect.py <<\END
+import os, ssl
+def connect(address, timeout, plain=socket.create_connection):
+    connection = plain(address, timeout, (args[0], 0))
+    if "TEST_TLS" not in os.environ:
+        return connection
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.load_verify_locations("tls/ca.pem")
+    context.load_cert_chain(os.environ["TEST_TLS"])
+    return context.wrap_socket(connection, server_hostname="localhost")
+socket.create_connection = connect
+END
+
+# A segment of the log holds at most 64 MiB, and a history file here 12.5 MiB.
+write_much () {
+	client_of 1 127.0.0.1 <<-\END
+	client = Session()
+	for _ in range(200):
+	    client.do(set_data(b"/", os.urandom(MB)))
+	END
+}
+
+test_expect_success 'certificates' '
+	make_authority && make_certificate server && make_certificate client
+'
+
+for ports in plain TLS
+do
+	test_expect_success "$ports: three members start" '
+		if test $ports = plain
+		then
+			start_members
+		else
+			export TEST_TLS="$PWD/tls/client.pem" &&
+			export CLIENT_JVMFLAGS="-Dzookeeper.client.secure=true $(tls_lines -Dzookeeper.ssl. client | xargs)" &&
+			start_members admin.forceHttps=true sslQuorum=true $(tls_lines) $(tls_lines ssl.quorum.)
+		fi
+	'
+
+	test_expect_success "$ports: full members write several log segments and history files" '
+		crowd session 1000 1/port 2/port 3/port &&
+		for at in $members
+		do
+			wait_for 30 "grep WARN.*127.0.0.2.*limit=descriptors $at/log" || return 1
+		done &&
+		write_much &&
+		for at in $members
+		do
+			wait_for 60 "test \$(find $at/data -name \"history*\" | wc -l) -ge 5" &&
+			answers_operator $at &&
+			test "$(metric_of $at client_descriptors)" -ge "$(metric_of $at client_descriptors_limit)" ||
+				return 1
+		done
+	'
+
+	test_expect_success "$ports: a member answers while 3,000 clients keep reconnecting to it" '
+		crowd session 3000 1/port &&
+		answers_operator 1 &&
+		# The address 127.0.0.3 stands for an operator on another machine.
+		client_of 1 127.0.0.3 <<-\END
+		for _ in range(5):
+		    client = Client(port)
+		    client.send(b"ruok")
+		    assert client.receive(4) == b"imok"
+		END
+	'
+
+	test_expect_success "$ports: a full member answers while 3,000 clients send nothing" '
+		cp 2/port 2/same_port &&
+		crowd session 700 2/same_port &&
+		crowd silent 3000 2/port &&
+		crowd silent 500 2/http_port &&
+		wait_for 30 "grep limit=idle_connections 2/log" &&
+		answers_operator 2
+	'
+
+	test $ports = plain || for mode in silent handshake
+	do
+		test_expect_success "$ports: a member without sessions answers among 3,000 idle clients: $mode" '
+			crowd $mode 3000 3/port &&
+			answers_operator 3
+		'
+	done
+
+	test_expect_success "$ports: no member has lacked a descriptor" '
+		wait_for 30 "test \$(metric_of 1 client_descriptors) = 0" &&
+		! grep -e "Too many open files" -e ERROR 1/log 2/log 3/log &&
+		stop_ensemble
+	'
+done
+
+test_done
