@@ -151,6 +151,8 @@ void driver_update_intake(struct driver *driver, bool is_paused)
 
 	if (intake == driver->disk->intake)
 		return;
+	if (!intake && !is_paused && driver->state == DRIVER_SERVING)
+		metrics_report_limit(driver->metrics, &(struct limit_hit){.limit = LIMIT_DISK_LAG});
 	driver->disk->intake = intake;
 	replica_set_intake(driver->replica, intake);
 	driver_pump(driver);

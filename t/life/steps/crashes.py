@@ -33,6 +33,6 @@ def replace_a_disk(life, dice):
 def replace_a_tree(life, dice):
     member = life.ensemble.pick(dice, life.ensemble.dispensable)
     member.kill()
-    (member.data / "tree-is-wrong").touch()
+    (member.data_dir / "tree-is-wrong").touch()
     life.ensemble.start(dice)
-    member.verify(member.data / "replaced-tree")
+    member.verify(member.data_dir / "replaced-tree")
