@@ -157,9 +157,10 @@ test_expect_success 'a sound voter that has missed an epoch gets it from a marke
 	start_over &&
 	start_member zkfsd 1 2 3 &&
 	as_super 1 create /lost &&
-	stop_ensemble &&
-	start_member zkfsd 2 3 &&
-	as_super 3 create /newest &&
+	hand_over 3 &&
+	stop_member 1 &&
+	as_super 3 handover 2 &&
+	wait_for 30 "as_super 2 create /newest" &&
 	stop_member 2 && stop_member 3 &&
 	touch 2/data/tree-is-wrong 3/data/tree-is-wrong &&
 	start_member zkfsd 1 2 3 &&

@@ -49,14 +49,15 @@ static void look_at_disk(const struct warnings *warnings)
 
 static void look_at_process(const struct warnings *warnings)
 {
-	const struct monitor_process *process = &warnings->view->monitor.process;
+	const struct monitor *monitor = &warnings->view->monitor;
 
-	if (process->open_files * 100 > process->open_files_max * FILES_SHARE)
+	if (monitor->client_descriptor_count * 100 >
+	    monitor->client_descriptor_count_max * FILES_SHARE)
 		say(warnings, "descriptors",
-		    "The server has %llu of at most %llu files and connections open; at the limit "
-		    "nobody can connect. Raise it (LimitNOFILE, ulimit -n).",
-		    (unsigned long long)process->open_files,
-		    (unsigned long long)process->open_files_max);
+		    "The server has %zu clients, and its limit on open files allows only %zu. "
+		    "Raise "
+		    "that limit (LimitNOFILE, ulimit -n).",
+		    monitor->client_descriptor_count, monitor->client_descriptor_count_max);
 }
 
 #define TREE_ADVICE "Read \"A wrong tree\" in zkfsd-operations(7)."

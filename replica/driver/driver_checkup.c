@@ -5,13 +5,11 @@
 #include "replica/data/wrong_tree.h"
 #include "replica/driver/driver_admin.h"
 #include "replica/driver/driver_room.h"
-#include "replica/system/process.h"
 #include "src/base/mem.h"
 #include "src/base/number.h"
 
 enum {
 	INTERVAL_MS = 1000,
-	COUNTED_CONNECTIONS_MAX = 1000,
 	SCAN_SLICE_NS = 500 * 1000,
 	SCAN_STEP_COUNT = 256,
 	SCAN_SLICE_PAUSE_MS = 5,
@@ -23,9 +21,7 @@ struct driver_checkup {
 	uv_timer_t timer;
 	msec_t due_ms; /* of the next examination */
 	msec_t scan_due_ms;
-	uint64_t scan_ns;               /* the time that the running pass has taken */
-	struct monitor_process process; /* as of the last count of the descriptors */
-	uint64_t other_file_count;      /* those of them that were not clients' connections */
+	uint64_t scan_ns; /* the time that the running pass has taken */
 };
 
 /* ---- settings that must be equal on all members ---- */
@@ -108,22 +104,6 @@ static bool scan_for_a_slice(struct driver_checkup *checkup, msec_t now_ms)
 
 /* ---- the checkup ---- */
 
-/*
- * Before Linux 6.2, counting descriptors reads a directory entry for each, which would stall the
- * loop. With many connections, the other descriptors are therefore taken from the last count.
- */
-static void count_files(struct driver_checkup *checkup, struct monitor *monitor)
-{
-	if (monitor->connection_count <= COUNTED_CONNECTIONS_MAX) {
-		process_look(&checkup->process);
-		if (checkup->process.open_files > monitor->connection_count)
-			checkup->other_file_count =
-				checkup->process.open_files - monitor->connection_count;
-	}
-	monitor->process.open_files = checkup->other_file_count + monitor->connection_count;
-	monitor->process.open_files_max = checkup->process.open_files_max;
-}
-
 static void examine(struct driver_checkup *checkup)
 {
 	struct ensemble_checkup result = {.freshness = ENSEMBLE_CURRENT};
@@ -133,7 +113,6 @@ static void examine(struct driver_checkup *checkup)
 
 	driver_look_for_room(driver);
 	driver_look(driver, &(struct driver_sight){0}, &view);
-	count_files(checkup, &view.monitor);
 	view.has_replaced_tree = wrong_tree_has_backup(driver->config->data_dir);
 	warnings_find(&view, &result);
 	if (zab)

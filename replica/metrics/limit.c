@@ -54,7 +54,7 @@ static const struct {
 			      "exceed # bytes (about twice jute.maxbuffer)"},
 	[LIMIT_TRANSACTION_SIZE] = {"transaction_size",
 				    "request refused: its transaction, with expanded ACLs, would "
-				    "exceed # bytes (twice jute.maxbuffer)"},
+				    "exceed # bytes (twice jute.maxbuffer, at most 64 MiB)"},
 	[LIMIT_ACL_CHECKS] = {"acl_checks", "request refused: its permission checks examine more "
 					    "than # bytes of ACLs and credentials"},
 	[LIMIT_QUOTA] =

@@ -105,6 +105,14 @@ groups:
           summary: "The {{ $labels.port }} certificate of {{ $labels.instance }} expires within 14 days."
           description: "Replace the key store."
 
+      - alert: ZkfsLimitReached
+        expr: increase(limit_refusals{job="zkfs"}[5m]) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps refusing clients at the limit {{ $labels.key }}."
+          description: "Its log names the clients and the setting; see LIMITS in zkfsd(8)."
+
       - alert: ZkfsDataMismatch
         expr: increase(digest_mismatches_count{job="zkfs"}[10m]) > 0
         labels: {severity: critical}
