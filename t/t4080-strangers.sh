@@ -179,7 +179,8 @@ test_expect_success 'quorum port: a stranger that follows and then sends nonsens
 		refused("REQUEST of server 99 is malformed", info(99), then(packet(REQUEST, -1, b"123")))
 		refused("REQUEST of server 99 is malformed", info(99), then(packet(REQUEST, -1)))
 		refused("REVALIDATE of server 99 is malformed", info(99), then(packet(REVALIDATE, -1, b"1")))
-		refused("a peer sent an invalid packet", info(99),
+		refused("a peer sent an invalid packet", info(99), then(struct.pack(">iqi", REQUEST, -1, -2)))
+		refused("REQUEST has 2147483647 bytes, above the fixed limit", info(99),
 		        then(struct.pack(">iqi", REQUEST, -1, 0x7fffffff)))
 		# Acks of what was never proposed, and kinds that are unknown: as Apache, it goes on.
 		with dial() as s:

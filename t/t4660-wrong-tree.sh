@@ -147,10 +147,16 @@ test_expect_success 'a copy of a disputed tree neither confirms it nor outvotes 
 	stop_member 1 &&
 	touch 1/data/tree-is-wrong &&
 	start_member zkfsd 1 &&
-	all_say "1 3" degraded 0 "in sync" unreachable diverged &&
+	all_say "1 3" degraded 0 diverged unreachable diverged &&
+	stop_member 3 && start_member zkfsd 3 &&
+	all_say "1 3" degraded 0 diverged unreachable diverged &&
 	start_member zkfsd 2 &&
-	all_say "1 2 3" degraded 1 "in sync" diverged diverged &&
-	as_super 2 stat /lost
+	all_say "1 2 3" degraded 1 diverged diverged diverged &&
+	as_super 2 stat /lost &&
+	stop_member 1 && stop_member 3 &&
+	touch 1/data/tree-is-wrong 3/data/tree-is-wrong &&
+	start_member zkfsd 1 3 &&
+	all_are_right
 '
 
 test_expect_success 'a sound voter that has missed an epoch gets it from a marked one' '
@@ -182,9 +188,10 @@ test_expect_success APACHE 'a marked member does not help a lagging Apache serve
 	as_super 1 stat /newest
 '
 
-test_expect_success 'two contradicted takeovers serve nobody, and wait for the sound member' '
+test_expect_success 'a contradicted and a marked takeover serve nobody, and wait for the sound member' '
 	start_over readonlymode.enabled=true &&
-	has_data 1 /a /lost && has_data 2 /a $contradicted && has_data 3 /a $contradicted &&
+	has_data 1 /a /lost && has_data 2 /a && has_data 3 /a $contradicted &&
+	touch 2/data/tree-is-wrong &&
 	apache_data log 3/data 10000000b=/newest &&
 	"$builddir/zkfsd" --check 3/zoo.cfg 2>err &&
 	test_grep "will not serve" err &&
@@ -247,15 +254,27 @@ test_expect_success APACHE 'under an Apache leader, a wrong member reports itsel
 	test -z "$(replaced)"
 '
 
+test_expect_success APACHE 'it remembers that, and saves its tree before a snapshot replaces it' '
+	stop_ensemble &&
+	echo forceSnapshotSync=true >>3/zoo.cfg &&
+	launch_member apache 3 &&
+	start_member zkfsd 2 &&
+	let_lead 3 &&
+	start_member zkfsd 1 &&
+	test "$(replaced)" = 1 &&
+	compare 1 2 3
+'
+
 test_expect_success APACHE 'it takes the tree of the Apache leader when the operator says so' '
 	stop_member 1 &&
+	rm -r 1/data/replaced-tree &&
 	touch 1/data/tree-is-wrong &&
 	start_member zkfsd 1 &&
-	compare 1 2 3 &&
+	test "$(replaced)" = 1 &&
 	status_at 1 && ! says diverged
 '
 
-# write_oddly NAME: causes both harmless mismatches. No transaction follows the second.
+# write_oddly CHARSET: causes harmless mismatches. No transaction follows the last one.
 write_oddly () {
 	server_addr=$(address_of 3) &&
 	zk run "$1" <<-\END
@@ -268,6 +287,11 @@ write_oddly () {
 	result = zk.handler.async_result()
 	zk._call(Create(top + "/flagged", b"", OPEN_ACL_UNSAFE, 4), result)
 	result.get()
+	if args[0] == "ISO-8859-1":
+	    multi = zk.transaction()
+	    multi.set_data("/", b"x")
+	    multi.create("/child")
+	    multi.commit()
 	os._exit(0)
 	END
 }
@@ -279,7 +303,7 @@ do
 		SERVER_JVMFLAGS=-Dfile.encoding=$charset &&
 		start_member apache 2 3 &&
 		start_member zkfsd 1 &&
-		write_oddly first &&
+		write_oddly $charset &&
 		wait_for 30 "test \$(zxid_of 1) = \$(zxid_of 3)" &&
 		four_letter "$(cat 1/port)" mntr | grep "digest_mismatches_count.[1-9]" &&
 		status_at 1 && says "in sync" && ! says diverged && ! says "differs" &&

@@ -39,7 +39,7 @@ static void compare_with_snapshot(struct apache_base *base, zxid_t zxid)
 
 static void compare_with_txn(struct apache_base *base, const struct txn *txn)
 {
-	if (txn_has_known_digest(txn))
+	if (txn_has_known_digest(txn) && tree_contradicted_zxid(base->tree) != TREE_UNCHECKED)
 		note_comparison(base, txn->header.zxid, tree_contradicted_zxid(base->tree) == 0);
 }
 

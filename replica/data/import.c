@@ -390,9 +390,9 @@ int import_take(struct import *import, const struct apache_data *data, bool may_
 	error = keeps_log
 			? stage_logged(import, data, &base, may_be_part, end, &digest, ret_error)
 			: stage_applied(import, data, &base, may_be_part, end, &digest, ret_error);
-	if (!error)
-		error = wrong_tree_set_flag(import->config->data_dir,
-					    is_wrong(import->config, &base, end), ret_error);
+	if (!error && (is_wrong(import->config, &base, end) ||
+		       wrong_tree_is_flagged(import->config->data_dir)))
+		error = wrong_tree_set_flag(import->config->data_dir, true, ret_error);
 	if (error) {
 		tree_free(base.tree);
 		return error;

@@ -5,6 +5,7 @@
 
 #include "replica/server/reconfig.h"
 #include "replica/server/replica_impl.h"
+#include "replica/tree/tree_digest.h"
 #include "replica/tree/txn.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
@@ -22,6 +23,7 @@ struct replica *replica_new(const struct replica_config *config, const struct za
 	replica->tree = tree;
 	replica->state = ZAB_LOOKING;
 	replica->may_intake = true;
+	replica->contradicted_zxid = TREE_UNCHECKED;
 	replica->history = ENSEMBLE_HISTORY_NOT_KNOWN;
 	replica->committed = config->is_standalone ? INT64_MAX : durable->committed_zxid;
 	replica->appended = tree_zxid(tree);

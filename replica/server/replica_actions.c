@@ -246,7 +246,8 @@ void replica_report_contradiction(struct replica *replica)
 	if (zxid == replica->contradicted_zxid || !replica->zab)
 		return;
 	replica->contradicted_zxid = zxid;
-	zab_set_contradicted(replica->zab, zxid);
+	if (zxid != TREE_UNCHECKED)
+		zab_set_contradicted(replica->zab, zxid);
 }
 
 static void deliver(struct replica *replica, const struct zab_action *action)

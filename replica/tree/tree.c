@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "replica/tree/tree_bound.h"
+#include "replica/tree/tree_digest.h"
 #include "replica/tree/tree_impl.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
@@ -271,6 +272,7 @@ struct tree *tree_new(bool extended_types)
 	buf_init(&tree->quota_path, INT32_MAX);
 	buf_init(&tree->quota_text, INT32_MAX);
 	tree->extended_types = extended_types;
+	tree->contradicted_zxid = TREE_UNCHECKED;
 	add_system_znode(tree, "/", zk_acls_open(), 0);
 	tree->root = tree_find_mutable(tree, bytes_of("/", 1));
 	add_system_znode(tree, "/zookeeper", zk_acls_open(), 0);

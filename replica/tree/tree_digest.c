@@ -111,6 +111,14 @@ static bool is_from_containers(const struct apply *apply, uint64_t excess,
 
 /* ---- transactions ---- */
 
+static bool writes_root(const struct apply *apply)
+{
+	for (size_t i = 0; i < apply->outcome_count; i++)
+		if (bytes_equal_text(apply->outcomes[i].path, "/"))
+			return true;
+	return false;
+}
+
 void tree_check_txn(const struct apply *apply, const struct txn *txn)
 {
 	struct tree *tree = apply->tree;
@@ -127,7 +135,9 @@ void tree_check_txn(const struct apply *apply, const struct txn *txn)
 			return;
 		}
 	}
-	tree->contradicted_zxid = txn->header.zxid;
+	/* Apache predicts the root twice, as "/" and as "", so such a digest proves nothing. */
+	if (!writes_root(apply))
+		tree->contradicted_zxid = txn->header.zxid;
 }
 
 zxid_t tree_contradicted_zxid(const struct tree *tree)

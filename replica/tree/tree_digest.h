@@ -19,6 +19,7 @@ bool tree_matches_digest(struct tree *tree, uint64_t digest);
 /* Call this after apply_txn, for a transaction that another server has proposed. */
 void tree_check_txn(const struct apply *apply, const struct txn *txn);
 /* The last checked transaction with a digest, if the tree contradicts that digest; or 0. */
+enum { TREE_UNCHECKED = -1 }; /* before the first such transaction */
 zxid_t tree_contradicted_zxid(const struct tree *tree);
 
 #endif

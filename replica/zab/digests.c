@@ -3,11 +3,47 @@
 #include "replica/zab/zab_impl.h"
 #include "src/zk/jute.h"
 
-enum { REPORT_SIZE = 24 };
+enum { REPORT_SIZE = 40 };
 
 bool zab_has_diverged(const struct zab *zab)
 {
 	return zab->digests.is_disputed || zab->digests.is_contradicted || zab_is_suspect(zab);
+}
+
+/* ---- what is stored ---- */
+
+void digests_write(struct zab *zab, struct buf *marks)
+{
+	struct digests *digests = &zab->digests;
+	size_t size = marks->size;
+
+	digests->is_contradiction_stored = digests->is_contradicted;
+	if (digests->disputed_since == 0 && !digests->is_contradicted)
+		return;
+	rosters_write_end(marks, &zab->rosters);
+	jute_write_long(marks, digests->disputed_since);
+	jute_write_long(marks, digests->opponent);
+	jute_write_boolean(marks, digests->is_contradicted);
+	/* This can happen only while the server lines change. */
+	if (marks->size > ZAB_MARKS_SIZE_MAX)
+		buf_truncate(marks, size);
+}
+
+/* Absent fields are read as 0. */
+void digests_read(struct digests *digests, struct jute_reader *marks)
+{
+	digests->disputed_since = jute_read_long(marks);
+	digests->opponent = jute_read_long(marks);
+	digests->is_contradicted = digests->is_contradiction_stored = jute_read_boolean(marks);
+	digests->is_disputed = digests->disputed_since != 0;
+}
+
+/* A contradiction can come and go with each transaction, so only a ping stores its end. */
+void digests_note_ping(struct zab *zab)
+{
+	zab->digests.is_due = true;
+	if (zab->digests.is_contradicted != zab->digests.is_contradiction_stored)
+		zab->has_new_mark = true;
 }
 
 /* ---- reports ---- */
@@ -32,6 +68,8 @@ static struct digest_report read_report(struct jute_reader *reader)
 	report.sid = jute_read_long(reader);
 	report.digest = (uint64_t)jute_read_long(reader);
 	report.base = jute_read_long(reader);
+	report.disputed_since = jute_read_long(reader);
+	report.opponent = jute_read_long(reader);
 	return report;
 }
 
@@ -71,6 +109,8 @@ static void send_reports(struct zab *zab, const struct digest_report *reports, s
 		jute_write_long(&data, reports[i].sid);
 		jute_write_long(&data, (int64_t)reports[i].digest);
 		jute_write_long(&data, reports[i].base);
+		jute_write_long(&data, reports[i].disputed_since);
+		jute_write_long(&data, reports[i].opponent);
 	}
 	packet.data = buf_bytes(&data);
 	if (zab->state == ZAB_LEADING)
@@ -82,7 +122,7 @@ static void send_reports(struct zab *zab, const struct digest_report *reports, s
 
 /* ---- the verdict ---- */
 
-/* Unless since is 0, other voters count only with an older snapshot. */
+/* Unless since is 0, voters count only with an older snapshot. */
 static bool has_quorum(const struct zab *zab, uint64_t digest, zxid_t since)
 {
 	struct zab_voters voters;
@@ -91,8 +131,7 @@ static bool has_quorum(const struct zab *zab, uint64_t digest, zxid_t since)
 	for (size_t i = 0; i < zab->digests.report_count; i++) {
 		const struct digest_report *report = &zab->digests.reports[i];
 
-		if (report->digest == digest &&
-		    (since == 0 || report->base < since || report->sid == zab->config.myid))
+		if (report->digest == digest && (since == 0 || report->base < since))
 			zab_voters_add(&voters, report->sid);
 	}
 	return zab_is_quorum(zab, &voters);
@@ -145,6 +184,19 @@ static bool has_opponent_yielded(const struct zab *zab)
 	       (learner && learner->has_snapshot && learner->phase == LEARNER_SYNCED);
 }
 
+static void inherit_dispute(struct zab *zab)
+{
+	const struct digests *digests = &zab->digests;
+
+	for (size_t i = 0; i < digests->report_count && digests->disputed_since == 0; i++) {
+		const struct digest_report *report = &digests->reports[i];
+
+		if (report->digest == digests->own && report->disputed_since > 0 &&
+		    zab->base >= report->disputed_since && report->opponent != zab->config.myid)
+			store_dispute(zab, report->disputed_since, report->opponent);
+	}
+}
+
 static void confirm(struct zab *zab)
 {
 	struct digests *digests = &zab->digests;
@@ -178,6 +230,8 @@ static void judge(struct zab *zab)
 	bool did_differ = zab_has_diverged(zab);
 
 	digests->is_open = false;
+	digests->is_disputed = digests->disputed_since != 0;
+	inherit_dispute(zab);
 	if (!is_opposed && has_opponent_yielded(zab))
 		store_dispute(zab, 0, 0);
 	if (has_quorum(zab, digests->own, digests->disputed_since))
@@ -213,7 +267,8 @@ void digests_note_delivery(struct zab *zab)
 
 void zab_tree_measured(struct zab *zab, zxid_t zxid, uint64_t digest)
 {
-	const struct digest_report own = {zab->config.myid, digest, zab->base};
+	const struct digest_report own = {zab->config.myid, digest, zab->base,
+					  zab->digests.disputed_since, zab->digests.opponent};
 	struct digests *digests = &zab->digests;
 
 	if (zab->is_dead || !digests->is_open || zxid != digests->zxid)
@@ -236,6 +291,8 @@ void zab_set_contradicted(struct zab *zab, zxid_t zxid)
 	if (is_contradicted == zab->digests.is_contradicted)
 		return;
 	zab->digests.is_contradicted = is_contradicted;
+	if (is_contradicted && !zab->digests.is_contradiction_stored)
+		zab->has_new_mark = true;
 	view_note_own_state(zab);
 }
 

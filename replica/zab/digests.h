@@ -4,6 +4,7 @@
 #include "replica/quorum/members.h"
 #include "replica/quorum/packet.h"
 #include "src/base/msec.h"
+#include "src/zk/jute.h"
 
 /*
  * The members compare their trees. The digest in a transaction shows only that a learner and its
@@ -14,7 +15,7 @@
  *	                                <--     DIGESTS: its own (voters only)
  *	DIGESTS: all that have arrived  -->
  *
- *	DIGESTS: (long sid | long digest | long base)...
+ *	DIGESTS: (long sid | long digest | long base | long disputed since | long opponent)...
  *
  * An observer master passes both packets on. Apache's servers get neither, and release 1.0.0
  * ignores them. Each member judges itself, and the leader is no exception:
@@ -27,8 +28,8 @@
  * A contradicted transaction causes a dispute too, until a later one or a quorum agrees.
  *
  * Two rules protect a tree from a wrong verdict:
- *  1. A voter whose snapshot (base) is not older than the dispute may be a copy of either party,
- *     so it is no witness. The dispute is stored with the epochs, as long since | long opponent.
+ *  1. A voter whose snapshot (base) is not older than the dispute may be a copy of either party.
+ *     It is no witness, and it inherits the dispute of the party whose digest it has.
  *  2. A replacement is not replaced again before a quorum has confirmed it once.
  */
 struct zab;
@@ -38,6 +39,8 @@ struct digest_report {
 	int64_t sid;
 	uint64_t digest;
 	zxid_t base;
+	zxid_t disputed_since;
+	int64_t opponent;
 };
 
 struct digests {
@@ -53,14 +56,20 @@ struct digests {
 	size_t report_count;
 
 	/* What is known of the own tree. */
-	bool is_disputed;      /* by the last round */
-	bool is_contradicted;  /* by the last transaction */
+	bool is_disputed;     /* by the last round */
+	bool is_contradicted; /* by the last transaction */
+	bool is_contradiction_stored;
 	bool is_on_probation;  /* rule 2 */
 	zxid_t disputed_since; /* rule 1; 0: there is no dispute */
 	int64_t opponent;
 	uint32_t ignored_epoch; /* its leader was outvoted, so its digests mean nothing */
 };
 
+/* A dispute is stored after the rosters: long since | long opponent | bool contradicted. */
+void digests_write(struct zab *zab, struct buf *marks);
+void digests_read(struct digests *digests, struct jute_reader *marks);
+
+void digests_note_ping(struct zab *zab);
 void digests_note_role(struct zab *zab);
 void digests_note_new_tree(struct zab *zab);
 /* Call this whenever zab->delivered has advanced while awaits_zxid is set. */

@@ -385,7 +385,7 @@ static void ping(struct zab *zab)
 	leader_for_each(zab, learner) if (learner->phase >= LEARNER_SYNCING)
 		zab_send_packet(zab, learner->link, &packet);
 	zab->lead.ping_at_ms = zab->now_ms + zab->config.tick_ms / 2;
-	zab->digests.is_due = true;
+	digests_note_ping(zab);
 	leader_review_snapshots(zab);
 	view_note_ping(zab);
 }

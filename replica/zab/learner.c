@@ -409,7 +409,8 @@ static void take_snap(struct zab *zab, zxid_t zxid)
 			  (unsigned long long)zxid, zab->follow.epoch);
 		return;
 	}
-	if (zab->digests.is_disputed && zab->standing == ZAB_MEMBER && !zab_is_suspect(zab)) {
+	if ((zab_has_diverged(zab) || zab->digests.disputed_since != 0) &&
+	    zab->standing == ZAB_MEMBER && !zab_is_suspect(zab)) {
 		suspect_begin(zab, "the leader can only send its whole tree", zxid);
 		return;
 	}

@@ -174,6 +174,7 @@ void learner_broadcast_packet(struct zab *zab, const struct zab_packet *packet)
 	case ZAB_PING:
 		zab->follow.pinged = packet->zxid;
 		zab_emit(zab, ZAB_PINGED, NULL)->link = zab->follow.link;
+		digests_note_ping(zab);
 		view_note_ping(zab);
 		break;
 	case ZAB_VIEW:

@@ -83,20 +83,6 @@ bool zab_may_count(const struct zab *zab)
 	return zab->election.right != ELECTION_MEMBER && election_counts(&zab->election);
 }
 
-/* It lacks space only while the server lines change. */
-static void write_dispute(struct zab *zab)
-{
-	size_t size = zab->scratch.size;
-
-	if (zab->digests.disputed_since == 0)
-		return;
-	rosters_write_end(&zab->scratch, &zab->rosters);
-	jute_write_long(&zab->scratch, zab->digests.disputed_since);
-	jute_write_long(&zab->scratch, zab->digests.opponent);
-	if (zab->scratch.size > ZAB_MARKS_SIZE_MAX)
-		buf_truncate(&zab->scratch, size);
-}
-
 void zab_set_epochs(struct zab *zab, uint32_t accepted_epoch, uint32_t current_epoch,
 		    enum zab_standing standing)
 {
@@ -109,7 +95,7 @@ void zab_set_epochs(struct zab *zab, uint32_t accepted_epoch, uint32_t current_e
 	marks_write(&zab->scratch, &zab->marks);
 	identity_write(&zab->scratch, &zab->next_identity);
 	rosters_write(&zab->scratch, &zab->rosters);
-	write_dispute(zab);
+	digests_write(zab, &zab->scratch);
 	marks = blob_new(buf_bytes(&zab->scratch));
 	action = zab_emit(zab, is_install ? ZAB_INSTALL_SNAPSHOT : ZAB_SET_EPOCHS, marks);
 	action->bytes = blob_bytes(marks);
@@ -255,9 +241,7 @@ static void read_marks(struct zab *zab, struct bytes marks)
 	marks_read(&reader, &zab->marks);
 	zab->identity = zab->next_identity = identity_read(&reader);
 	read_rosters(zab, &reader);
-	zab->digests.disputed_since = jute_read_long(&reader); /* 0 if it is absent */
-	zab->digests.opponent = jute_read_long(&reader);
-	zab->digests.is_disputed = zab->digests.disputed_since != 0;
+	digests_read(&zab->digests, &reader);
 }
 
 void zab_write_restored(struct buf *buf, uint64_t source, zxid_t restored_zxid)
