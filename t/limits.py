@@ -109,6 +109,14 @@ def hit_sessionless_time():
     idle(1)
 
 
+def hit_first_frame():
+    for start in b"\x16\x03\x01\x02", b"GET ", b"rouk":
+        idle(1)
+        held[-1].sendall(start)
+    wait_until(lambda: count() == 3)
+    assert b"zk_request_size_limit_refusals\t0" in word("mntr")
+
+
 def hit_request_size():
     client = session()
     client.send(number(1300000) + request(1, SET_DATA) + string(b"/a\n\"" + b"x" * 5000))

@@ -150,8 +150,8 @@ test_expect_success 'ZOO_LOG_DIR and ZOO_LOG_FILE name the log; moved away, it b
 	mv "$log" "$log.old" &&
 	! takes 100000000 20 &&
 	wait_for 10 "test -s \"$log\"" &&
-	test_grep "sent a frame of more than" "$log" &&
-	! grep "sent a frame" "$log.old"
+	test_grep limit=first_frame "$log" &&
+	! grep limit=first_frame "$log.old"
 '
 
 test_expect_success 'a log that can not be written is told, and the server starts' '

@@ -149,6 +149,20 @@ do
 		answers_operator 2
 	'
 
+	test_expect_success "$ports: a full leader keeps and admits members among silent peers" '
+		leading=$(zkcli_at 1 status --json | "$PYTHON" -c "import json; print(json.load(open(0))[\"leader\"])") &&
+		other=$((leading % 3 + 1)) &&
+		crowd session 700 $leading/port &&
+		crowd silent 400 $leading/quorum_port $leading/election_port &&
+		answers_operator $leading &&
+		test "$(metric_of $leading open_file_descriptor_count)" -lt 820 &&
+		stop_server $other &&
+		cp $other/log earlier.log &&
+		launch $other prlimit --nofile=1024 "$builddir/zkfsd" -f $other/zoo.cfg &&
+		wait_for 60 "zkcli_at $other status" &&
+		test_equal 2 "$(metric_of $leading synced_followers)"
+	'
+
 	test $ports = plain || for mode in silent handshake
 	do
 		test_expect_success "$ports: a member without sessions answers among 3,000 idle clients: $mode" '
@@ -159,9 +173,32 @@ do
 
 	test_expect_success "$ports: no member has lacked a descriptor" '
 		wait_for 30 "test \$(metric_of 1 client_descriptors) = 0" &&
-		! grep -e "Too many open files" -e ERROR 1/log 2/log 3/log &&
+		! grep -e "Too many open files" -e ERROR 1/log 2/log 3/log earlier.log &&
 		stop_ensemble
 	'
 done
+
+test_expect_success 'idle HTTPS connections do not end a paused snapshot download' '
+	free_port && https_port=$ret_port &&
+	prepare_server https admin.enableServer=true admin.serverPort=$https_port admin.forceHttps=true \
+		admin.snapshot.enabled=true $(tls_lines ssl.quorum.) \
+		DigestAuthenticationProvider.superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU= &&
+	launch https prlimit --nofile=1024 "$builddir/zkfsd" -f https/zoo.cfg &&
+	test_when_finished "stop_server https" &&
+	wait_until_it_serves &&
+	greedy "$server_port" "$https_port" <<-\END
+	import http.client, os, ssl
+	Session().do(*[create(b"/%d" % at, os.urandom(MB)) for at in range(30)])
+	context = ssl.create_default_context(cafile="tls/ca.pem")
+	download = http.client.HTTPSConnection("localhost", int(args[0]), context=context)
+	download.request("GET", "/commands/snapshot", headers={"Authorization": "digest super:test"})
+	response = download.getresponse()
+	# Each round takes at least half a second, so the download becomes idle.
+	for _ in range(6):
+	    idle = [socket.create_connection(("127.0.0.1", int(args[0])), 60) for _ in range(40)]
+	    assert idle[0].recv(1) == b""
+	assert len(response.read()) > 30 * MB
+	END
+'
 
 test_done

@@ -7,8 +7,8 @@
 
 enum {
 	SLOW_SYNC_MS = 100,
-	SLOW_SYNCS_MIN = 20, /* fewer may be chance */
-	FILES_SHARE = 80,    /* percent */
+	SLOW_SYNCS_MIN = 5, /* fewer may be chance */
+	FILES_SHARE = 80,   /* percent */
 	DAY_S = 24 * 3600,
 	EXPIRY_NOTICE_DAYS = 14, /* as in the log */
 };
@@ -40,7 +40,8 @@ static void look_at_disk(const struct warnings *warnings)
 		say(warnings, "space",
 		    "The disk is nearly full, and the server stops when it "
 		    "can't write. Free some space, or enlarge the disk.");
-	if (syncs->count >= SLOW_SYNCS_MIN && slowest_ms >= SLOW_SYNC_MS)
+	if (slowest_ms >= SLOW_SYNC_MS &&
+	    summary_count_recent(syncs, SLOW_SYNC_MS) >= SLOW_SYNCS_MIN)
 		say(warnings, "slow_disk",
 		    "The disk is slow: 1 in 100 writes to the log takes %lld ms or more, "
 		    "and clients wait as long. Give the log a disk of its own (dataLogDir).",
@@ -55,8 +56,7 @@ static void look_at_process(const struct warnings *warnings)
 	    monitor->client_descriptor_count_max * FILES_SHARE)
 		say(warnings, "descriptors",
 		    "The server has %zu clients, and its limit on open files allows only %zu. "
-		    "Raise "
-		    "that limit (LimitNOFILE, ulimit -n).",
+		    "Raise that limit (LimitNOFILE, ulimit -n).",
 		    monitor->client_descriptor_count, monitor->client_descriptor_count_max);
 }
 

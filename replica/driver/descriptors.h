@@ -14,6 +14,7 @@
 struct descriptors {
 	size_t limit;             /* It is the present RLIMIT_NOFILE. */
 	size_t http_max;          /* Each HTTP port may use so many. */
+	size_t unknown_peers_max; /* It is the unknown_max of peers_listen_new. */
 	size_t sockets_max;       /* All client ports together may use so many. */
 	size_t clients_max;       /* A session is refused if so many connections have one. */
 	size_t local_clients_max; /* The same holds for a client on this machine, such as zkcli, */

@@ -332,10 +332,13 @@ static void on_oversized(struct conn *conn, uint32_t size, struct bytes head, vo
 	struct zk_request_header header;
 	struct jute_reader reader;
 
+	if (!client->is_admitted) {
+		driver_report_client(client->driver, client, LIMIT_FIRST_FRAME, 0);
+		return;
+	}
 	jute_reader_init(&reader, head.data, bytes_size(head), bytes_size(head));
 	zk_request_header_read(&reader, &header);
-	/* The first frame of a connection has no such header. */
-	if (client->is_admitted && !reader.error) {
+	if (!reader.error) {
 		hit.has_opcode = true;
 		hit.opcode = header.opcode;
 		hit.path =

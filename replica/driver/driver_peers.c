@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "replica/data/takeover.h"
+#include "replica/driver/descriptors.h"
 #include "replica/driver/driver_feeds.h"
 #include "replica/driver/driver_sasl.h"
 #include "replica/driver/driver_store.h"
@@ -431,6 +432,7 @@ static void open_links(struct driver *driver, const struct peers_places *places)
 		.server_count = driver->servers.count,
 		.places = places,
 		.tls = tls_of(driver),
+		.unknown_max = descriptors_plan(config, driver->servers.count).unknown_peers_max,
 		.input_size_max = TXN_SIZE_MAX + LINK_INPUT_EXTRA_SIZE,
 		.output_size_max = LINK_OUTPUT_SIZE_MAX,
 		.first_timeout_ms = (msec_t)config->tick_time_ms * config->init_limit_ticks,
@@ -457,6 +459,7 @@ static int open_election(struct driver *driver, const struct peers_places *place
 		.myid = config->myid,
 		.places = places,
 		.tls = tls_of(driver),
+		.unknown_max = descriptors_plan(config, driver->servers.count).unknown_peers_max,
 		.tells_all_addresses = config->multi_address,
 		.initiation_timeout_ms =
 			config->initiation_timeout_ms > 0

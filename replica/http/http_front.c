@@ -47,7 +47,8 @@ struct passage {
 	const struct http_front *front;
 	int fd;
 	uv_poll_t poll;
-	bool is_full; /* it takes no more of what the visitor says */
+	bool is_full;  /* it takes no more of what the visitor says */
+	bool is_ended; /* libmicrohttpd has closed its end, but some of the answer may be left. */
 };
 
 /* ---- passages ---- */
@@ -83,7 +84,7 @@ static void on_poll(uv_poll_t *poll, int status, int events);
 static void look_again(struct passage *passage)
 {
 	int events = (conn_is_crowded(passage->conn) ? 0 : UV_READABLE) |
-		     (passage->is_full ? UV_WRITABLE : 0);
+		     (passage->is_full ? UV_WRITABLE : 0) | (passage->is_ended ? 0 : UV_DISCONNECT);
 
 	(void)uv_poll_start(&passage->poll, events, on_poll); /* fails for one that is closing */
 }
@@ -96,6 +97,10 @@ static void on_poll(uv_poll_t *poll, int status, int events)
 		conn_close_after_flush(passage->conn);
 		end_passage(passage);
 		return;
+	}
+	if (status < 0 || (events & UV_DISCONNECT)) {
+		passage->is_ended = true;
+		conn_stop_keeping(passage->conn);
 	}
 	if (events & UV_WRITABLE) {
 		passage->is_full = false;
@@ -240,6 +245,8 @@ static void on_accept(struct listener *listener, struct conn *conn, void *data)
 	list_append(&front->passages, &passage->link);
 	(void)uv_poll_init(&front->loop.uv, &passage->poll, ends[0]); /* it is a socket */
 	conn_set_data(conn, passage);
+	/* http_lines.c limits these connections, since only it knows which ones are held. */
+	conn_keep(conn);
 	look_again(passage);
 }
 

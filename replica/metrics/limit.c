@@ -34,6 +34,9 @@ static const struct {
 	[LIMIT_SESSIONLESS_TIME] =
 		{"sessionless_time",
 		 "closed: it did not request a session within # ms (nio.sessionlessCnxnTimeout)"},
+	[LIMIT_FIRST_FRAME] = {"first_frame",
+			       "closed: it did not begin with a session request; it probably sent "
+			       "TLS to a plain port, HTTP, or a mistyped four-letter word"},
 	[LIMIT_REQUEST_SIZE] = {"request_size",
 				"closed: it sent a frame of more than # bytes (jute.maxbuffer)"},
 	[LIMIT_UNKNOWN_OPCODE] = {"unknown_opcode",
@@ -42,7 +45,7 @@ static const struct {
 						    "exceed # bytes (largeRequestMaxBytes)"},
 	[LIMIT_STALE_REQUEST] = {"stale_request",
 				 "closed: its request waited longer than its session timeout of # "
-				 "ms (request_throttle_max_requests)"},
+				 "ms (request_stale_latency_check)"},
 	[LIMIT_REQUEST_WAIT] =
 		{"request_wait",
 		 "request refused: it waited longer than # ms (throttled_op_wait_time)"},

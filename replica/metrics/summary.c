@@ -58,12 +58,20 @@ static uint64_t count_in(const struct summary *summary, size_t bucket)
 	return count;
 }
 
-int64_t summary_quantile(const struct summary *summary, unsigned thousandths)
+uint64_t summary_count_recent(const struct summary *summary, int64_t value_min)
 {
-	uint64_t total = 0, passed = 0, wanted;
+	uint64_t count = 0;
 
 	for (size_t i = 0; i < SUMMARY_BUCKET_COUNT; i++)
-		total += count_in(summary, i);
+		if (value_of(i) >= value_min)
+			count += count_in(summary, i);
+	return count;
+}
+
+int64_t summary_quantile(const struct summary *summary, unsigned thousandths)
+{
+	uint64_t total = summary_count_recent(summary, 0), passed = 0, wanted;
+
 	if (total == 0)
 		return -1;
 	wanted = (total * thousandths + 999) / 1000;

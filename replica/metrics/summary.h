@@ -31,6 +31,9 @@ void summary_observe(struct summary *summary, int64_t value);
 /* The oldest window is forgotten, and a new one begins. */
 void summary_turn(struct summary *summary);
 
+/* Return how many values in these windows are known to be at least value_min. */
+uint64_t summary_count_recent(const struct summary *summary, int64_t value_min);
+
 /*
  * The value that a share of all is not above, in thousandths: 500 for the median. -1 if nothing was
  * observed in these windows.

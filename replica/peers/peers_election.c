@@ -281,9 +281,9 @@ static struct peer *admit_stranger(struct wire *wire, int64_t sid)
 	struct peers_election *peers = wire->peers;
 	unsigned left_out;
 
-	if (peers->stranger_count >= PEERS_STRANGERS_MAX) {
-		refuse(wire, "server %" PRId64 " is not configured, and neither are %d others", sid,
-		       PEERS_STRANGERS_MAX);
+	if (peers->stranger_count >= peers_listen_cap(peers->listen, PEERS_STRANGERS_MAX)) {
+		refuse(wire, "server %" PRId64 " is not configured, and neither are %zu others",
+		       sid, peers->stranger_count);
 		return NULL;
 	}
 	if (sparse_log_is_due(&peers->strangers, peers_now_ms(peers), &left_out))
@@ -509,10 +509,10 @@ static void on_accept(struct conn *conn, void *data)
 	wire->number = conn_number(conn);
 	conn_set_data(conn, wire);
 	list_append(&peers->half_open, &wire->half_open);
-	if (++peers->half_open_count > PEERS_HALF_OPEN_MAX)
+	if (++peers->half_open_count > peers_listen_cap(peers->listen, PEERS_HALF_OPEN_MAX))
 		refuse(list_item(list_first(&peers->half_open), struct wire, half_open),
-		       "has not identified itself, and neither have %d others",
-		       PEERS_HALF_OPEN_MAX);
+		       "has not identified itself, and neither have %zu others",
+		       peers->half_open_count - 1);
 	peers_wake_at(peers, peers_now_ms(peers) + peers->options.initiation_timeout_ms);
 }
 
@@ -557,7 +557,8 @@ static void become_stranger(struct peer *peer)
 		wire_drop(peer->dial, "its server is no longer a member");
 		peer->has_called = false;
 	}
-	if (++peer->peers->stranger_count > PEERS_STRANGERS_MAX) {
+	if (++peer->peers->stranger_count >
+	    peers_listen_cap(peer->peers->listen, PEERS_STRANGERS_MAX)) {
 		wire_drop(peer->wire, "its server is no longer a member");
 		wire_drop(peer->dial, "its server is no longer a member");
 	}
@@ -621,7 +622,8 @@ int peers_election_open(struct loop *loop, const struct peers_election_options *
 	peers->timer.data = peers;
 	loop_hook_add(loop, &peers->hook, unclog);
 	add_members(peers);
-	peers->listen = peers_listen_new(loop, &wire_options, &options->tls, on_accept, peers);
+	peers->listen = peers_listen_new(loop, &wire_options, &options->tls, options->unknown_max,
+					 on_accept, peers);
 	error = peers_election_move(peers, options->places, ret_error);
 	if (error < 0) {
 		peers_election_close(peers);

@@ -85,6 +85,7 @@ struct peers_election_options {
 	bool keeps_alive;                    /* conn_set_keep_alive */
 	const struct peers_sasl_rules *sasl; /* NULL: nobody authenticates; it must outlive it */
 	struct peers_tls tls;
+	size_t unknown_max; /* See peers_listen_new. */
 };
 
 /* notification and reach may call peers_election_send. */

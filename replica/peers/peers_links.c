@@ -402,7 +402,7 @@ static void on_accept(struct conn *conn, void *data)
 	links->fresh_count++;
 	wake_at(links, link->deadline_ms);
 	links->events.accepted(link->id, links->data);
-	if (links->fresh_count > PEERS_LINKS_FRESH_MAX)
+	if (links->fresh_count > peers_listen_cap(links->listen, PEERS_LINKS_FRESH_MAX))
 		refuse(list_item(list_first(&links->fresh), struct link, fresh),
 		       "has sent nothing, and too many connections are waiting");
 }
@@ -687,8 +687,8 @@ struct peers_links *peers_links_new(struct loop *loop, const struct peers_links_
 		.callbacks = &link_callbacks,
 		.tls = options->tls.dials ? options->tls.context : NULL,
 	};
-	links->listen =
-		peers_listen_new(loop, &links->dial_options, &options->tls, on_accept, links);
+	links->listen = peers_listen_new(loop, &links->dial_options, &options->tls,
+					 options->unknown_max, on_accept, links);
 	links->timer_ms = INT64_MAX;
 	map_init_for_ids(&links->links);
 	list_init(&links->fresh);

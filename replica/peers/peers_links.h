@@ -50,6 +50,7 @@ struct peers_links_options {
 	size_t server_count;
 	const struct peers_places *places; /* where it listens; copied */
 	struct peers_tls tls;
+	size_t unknown_max;    /* See peers_listen_new. */
 	size_t input_size_max; /* of what is not whole yet */
 	size_t output_size_max;
 	/* For the first whole thing, and for a stream to move on: tickTime * initLimit. */

@@ -17,6 +17,7 @@ struct peers_listen {
 	struct listener *listeners[QUORUM_SERVER_ADDRESSES_MAX];
 	struct loop *loop;
 	struct conn_options options;
+	struct conn_pool handshakes;
 	struct sparse_log refused;
 };
 
@@ -59,7 +60,7 @@ void peers_places_find(struct loop *loop, struct peers_places *ret_places,
 void peers_listen_note_refused(struct conn *conn, int error, void *data)
 {
 	struct peers_listen *listen = data;
-	const char *why = conn_refusal(conn, error);
+	const char *why = conn_refusal(conn, error == -EMFILE ? -EBUSY : error);
 	unsigned left_out;
 
 	log_closed("peers", conn_peer(conn), why ? why : conn_end_reason(conn, error));
@@ -72,6 +73,7 @@ static void on_accept(struct listener *listener, struct conn *conn, void *data)
 {
 	struct peers_listen *listen = data;
 
+	conn_leave_pool(conn);
 	listen->on_accept(conn, listen->data);
 }
 
@@ -148,9 +150,14 @@ bool peers_listen_is_open(const struct peers_listen *listen)
 	return listen->count > 0;
 }
 
+size_t peers_listen_cap(const struct peers_listen *listen, size_t count_max)
+{
+	return count_max < listen->handshakes.count_max ? count_max : listen->handshakes.count_max;
+}
+
 struct peers_listen *peers_listen_new(struct loop *loop, const struct conn_options *options,
-				      const struct peers_tls *tls, peers_listen_on_accept *accept,
-				      void *data)
+				      const struct peers_tls *tls, size_t unknown_max,
+				      peers_listen_on_accept *accept, void *data)
 {
 	struct peers_listen *listen = mem_zalloc(sizeof(*listen));
 
@@ -158,6 +165,8 @@ struct peers_listen *peers_listen_new(struct loop *loop, const struct conn_optio
 	listen->options = *options;
 	listen->options.tls = tls->context;
 	listen->options.takes_plain = tls->takes_plain;
+	listen->options.pool = &listen->handshakes;
+	conn_pool_init(&listen->handshakes, unknown_max > 0 ? unknown_max : CONN_HANDSHAKES_MAX);
 	listen->on_accept = accept;
 	listen->data = data;
 	return listen;

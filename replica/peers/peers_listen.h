@@ -50,11 +50,17 @@ typedef void peers_listen_on_accept(struct conn *conn, void *data);
 /*
  * A port that can be opened, closed and moved. TLS is given once, here, and replaces that of
  * options, so a port cannot be reopened without it. options and tls are copied.
+ *
+ * unknown_max, unless it is 0, lowers the cap on each kind of connection that is not known to be a
+ * member's. The port applies it to TLS handshakes, and its owner uses peers_listen_cap for the
+ * rest.
  */
 struct peers_listen *peers_listen_new(struct loop *loop, const struct conn_options *options,
-				      const struct peers_tls *tls,
+				      const struct peers_tls *tls, size_t unknown_max,
 				      peers_listen_on_accept *on_accept, void *data);
 void peers_listen_free(struct peers_listen *listen); /* takes NULL */
+/* Return count_max, or unknown_max if that is lower. */
+size_t peers_listen_cap(const struct peers_listen *listen, size_t count_max);
 
 /*
  * Listens at these places instead of any earlier ones. Returns 0, or a negative errno with a

@@ -91,11 +91,13 @@ groups:
           description: "zkcli get /zookeeper/at on that server shows why, and zkcli status what the others have."
 
       - alert: ZkfsFewFileDescriptors
-        expr: open_file_descriptor_count{job="zkfs"} / max_file_descriptor_count{job="zkfs"} > 0.9
+        expr: >-
+          open_file_descriptor_count{job="zkfs"} / max_file_descriptor_count{job="zkfs"} > 0.9
+          or client_descriptors{job="zkfs"} / client_descriptors_limit{job="zkfs"} > 0.9
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} uses more than 90 % of its file descriptors."
+          summary: "{{ $labels.instance }} uses more than 90 % of its file descriptors, or of those for clients."
           description: "Raise the limit, or find the client that leaks connections."
 
       - alert: ZkfsCertificateExpiresSoon

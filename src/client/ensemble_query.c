@@ -121,12 +121,15 @@ static void finish(struct ensemble_query *query, const struct ensemble_result *r
 	on_result(result, data);
 }
 
-/* A TLS port closes a plain connection, or sends an alert. */
-static const char *hint_at_tls(const struct ensemble_query *query, int error)
+/* A TLS port closes a plain connection, or sends an alert. A server at a limit closes any. */
+static const char *hint_at_cause(const struct ensemble_query *query, int error)
 {
-	if (query->request.tls || (error != 0 && error != -ECONNRESET && error != -EPIPE))
+	if (error != 0 && error != -ECONNRESET && error != -EPIPE)
 		return "";
-	return ". This port may need TLS.";
+	if (query->request.tls)
+		return ". The server may have reached maxCnxns or maxClientCnxns.";
+	return ". This port may need TLS, or the server may have reached maxCnxns or "
+	       "maxClientCnxns.";
 }
 
 static void finish_with_srvr(struct ensemble_query *query, enum ensemble_source source)
@@ -137,7 +140,7 @@ static void finish_with_srvr(struct ensemble_query *query, enum ensemble_source 
 	if (result.view.is_unanswered) {
 		result.source = ENSEMBLE_FROM_NOTHING;
 		ensemble_advise(&result.view, "%s: the server sent no status%s", query->address,
-				hint_at_tls(query, 0));
+				hint_at_cause(query, 0));
 	}
 	finish(query, &result);
 }
@@ -163,7 +166,7 @@ static void finish_with_error(struct ensemble_query *query, int error, const str
 	view->is_unanswered = true;
 	summarize(view, "The server does not answer.");
 	ensemble_set_text(reason, sizeof(reason), bytes_of_text(why->text));
-	ensemble_advise(view, "%s: %s%s", query->address, reason, hint_at_tls(query, error));
+	ensemble_advise(view, "%s: %s%s", query->address, reason, hint_at_cause(query, error));
 	finish(query, &result);
 }
 

@@ -305,6 +305,9 @@ bool conn_is_local(const struct conn *conn)
 	union address address;
 	int size = sizeof(address);
 
+	/* Linux uses this source for every address in 127.0.0.0/8. */
+	if (strcmp(conn->peer_host, "127.0.0.1") == 0)
+		return true;
 	if (uv_tcp_getsockname(&conn->tcp, &address.any, &size))
 		return false;
 	address_host(&address.any, host);

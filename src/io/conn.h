@@ -63,7 +63,8 @@ struct conn_callbacks {
 
 	/*
 	 * An accepted connection has ended before it was handed out, as its TLS never got so far:
-	 * see conn_refusal. data is the listener's. May be NULL.
+	 * see conn_refusal. It is also called, with -EMFILE, for a lingering connection that loses
+	 * its output to a full pool. data is the listener's. May be NULL.
 	 */
 	void (*on_refused)(struct conn *conn, int error, void *data);
 
@@ -131,6 +132,10 @@ struct conn_pool {
 void conn_pool_init(struct conn_pool *pool, size_t count_max);
 /* The pool never ends this connection, until it lingers. Call this at most once. */
 void conn_keep(struct conn *conn);
+/* The pool may end this connection again. This does nothing if it is not kept. */
+void conn_stop_keeping(struct conn *conn);
+/* The pool, if there is one, neither counts nor ends this connection from now on. */
+void conn_leave_pool(struct conn *conn);
 
 struct conn_options {
 	size_t frame_size_max;
@@ -246,7 +251,7 @@ enum { CONN_ADDRESS_SIZE = 80 };
 const char *conn_peer(const struct conn *conn);
 const char *conn_peer_host(const struct conn *conn);
 uint16_t conn_peer_port(const struct conn *conn);
-/* Return whether both ends have the same address, so that the peer is on this machine. */
+/* Return whether the peer has the address that a client on this machine gets by default. */
 bool conn_is_local(const struct conn *conn);
 
 /*

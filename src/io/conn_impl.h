@@ -138,14 +138,12 @@ void conn_backlog_take(struct conn *conn);
 void conn_charge(struct conn *conn);
 void conn_leave_budget(struct conn *conn);
 
-/* conn_pool.c: these three do nothing without a pool. */
+/* conn_pool.c: conn_join_pool does nothing without a pool. */
 void conn_join_pool(struct conn *conn);
-void conn_stop_keeping(struct conn *conn);
-void conn_leave_pool(struct conn *conn);
 /* Return whether the connection is idle enough to be ended for a new one. */
 bool conn_is_dispensable(const struct conn *conn);
 /* Return false if a new connection has to wait. */
-bool conn_pool_make_room(struct conn_pool *pool);
+bool conn_pool_make_room(struct conn_pool *pool, void *listener_data);
 
 /* conn.c: close a lingering conn unless it makes progress within CONN_LINGER_MS. */
 void conn_linger(struct conn *conn);

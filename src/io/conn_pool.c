@@ -66,6 +66,7 @@ void conn_leave_pool(struct conn *conn)
 	conn_stop_keeping(conn);
 	list_remove(&conn->closable);
 	conn->options.pool->count--;
+	conn->options.pool = NULL;
 }
 
 static bool is_overdue(const struct conn *conn)
@@ -91,7 +92,17 @@ bool conn_is_dispensable(const struct conn *conn)
 	return !conn->reading || ioctl(fd_of(conn), FIONREAD, &unread_size) < 0 || unread_size == 0;
 }
 
-bool conn_pool_make_room(struct conn_pool *pool)
+static void evict(struct conn *conn, void *listener_data)
+{
+	bool loses_output = conn->state == CONN_LINGERING && conn_output_size(conn) > 0;
+
+	conn_fail(conn, -EMFILE);
+	/* A lingering connection has no owner whom conn_fail could inform. */
+	if (loses_output && conn->options.callbacks->on_refused)
+		conn->options.callbacks->on_refused(conn, -EMFILE, listener_data);
+}
+
+bool conn_pool_make_room(struct conn_pool *pool, void *listener_data)
 {
 	size_t searched_count = 0;
 
@@ -102,7 +113,7 @@ bool conn_pool_make_room(struct conn_pool *pool)
 		struct conn *conn = list_item(at, struct conn, closable);
 
 		if (conn_is_dispensable(conn)) {
-			conn_fail(conn, -EMFILE);
+			evict(conn, listener_data);
 			return true;
 		}
 		if (++searched_count == SEARCH_COUNT_MAX)

@@ -81,7 +81,7 @@ void listener_hand_out(struct listener *listener, struct conn *conn)
 static bool make_room_in_pool(struct listener *listener)
 {
 	if (listener->securing_count < CONN_HANDSHAKES_MAX)
-		return conn_pool_make_room(listener->options.pool);
+		return conn_pool_make_room(listener->options.pool, listener->data);
 	list_for_each (&listener->securing, at) {
 		struct conn *conn = list_item(at, struct conn, securing);
 
