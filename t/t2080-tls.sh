@@ -139,7 +139,13 @@ test_expect_success KEYTOOL "key and trust store may be Java's own" '
 
 test "$TEST_SERVER" = zkfsd || test_done
 
+# AddressSanitizer's quarantine would keep the memory of the handshakes that have ended.
 test_expect_success 'a thousand half handshakes take little memory, and keep nobody out' '
+	stop_server server &&
+	asan_options=$ASAN_OPTIONS &&
+	ASAN_OPTIONS=$asan_options:quarantine_size_mb=1 &&
+	start_server server &&
+	ASAN_OPTIONS=$asan_options &&
 	before=$(sed -n "s/^VmRSS:[^0-9]*\([0-9]*\).*/\1/p" /proc/$server_pid/status) &&
 	cat >half.py <<-END &&
 		import socket, sys, time
