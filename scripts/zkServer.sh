@@ -9,6 +9,8 @@
 # and /etc/zookeeper/conf. zkEnv.sh says which files have options for the server. The process id is in
 # $ZOOPIDFILE, or dataDir/zookeeper_server.pid. What the server says in the background goes to syslog
 # and to a file in $ZOO_LOG_DIR.
+#
+# A node is a server with its mount. stop ends both, start brings both back, and restart keeps the mount.
 
 if test "${1-}" = --config
 then
@@ -40,6 +42,27 @@ then
 	test -x "$ZKFSD" || ZKFSD=zkfsd
 fi
 
+# find_node: sets node_script for a node of zkfs-install, and node_unit for a node under systemd.
+find_node () {
+	node_script='' node_unit=''
+	node_dir=$(dirname "$(readlink -f "$config")")
+	test "$config" -ef "$node_dir/zoo.cfg" && test -e "$node_dir/start" || return 0
+	if grep -qsxF '# Installed by zkfs-install.' "$node_dir/start"
+	then
+		node_script=$node_dir/start
+		ZOOPIDFILE=/run/zkfs-node.pid
+	fi
+	test -d /run/systemd/system || return 0
+	for unit in zkfs-node.service "$node_dir"/zkfs-node-[0-9]*.service
+	do
+		program=$(systemctl show -p ExecStart "${unit##*/}" | sed -n 's/.* path=\([^ ]*\) .*/\1/p')
+		if test "$program" -ef "$node_dir/start"
+		then
+			node_unit=${unit##*/}
+		fi
+	done
+}
+
 find_pid_file () {
 	pid_file=${ZOOPIDFILE-}
 	test -z "$pid_file" || { mkdir -p "$(dirname "$pid_file")"; return; }
@@ -51,6 +74,7 @@ find_pid_file () {
 # The pid in the file, if it is a process's, also one that this user may not signal. The server writes
 # the file, so a file of this user that names another user's process is stale.
 running_pid () {
+	test -n "$node_unit" && pid=$(systemctl show -p MainPID --value "$node_unit") && test "$pid" != 0 && return
 	test -s "$pid_file" && pid=$(cat "$pid_file") && test "$pid" -gt 0 2>/dev/null || return 1
 	case $(LC_ALL=C; kill -0 "$pid" 2>&1) in
 	'') return 0 ;;
@@ -81,6 +105,62 @@ fail_to_stop () {
 	exit 1
 }
 
+# The unit in a folder of zkfs-init is active before it has mounted.
+start_unit () {
+	if systemctl start "$node_unit"
+	then
+		mount_point=$(sed -n 's,^exec .* ,,p' "$node_dir/start")
+		deadline=$((SECONDS + 900))
+		while test "$SECONDS" -lt "$deadline" && systemctl -q is-active "$node_unit"
+		do
+			! stat -f -c %T "$mount_point" 2>/dev/null | grep -q ^fuse || return 0
+			sleep 0.1
+		done
+	fi
+	echo "see 'journalctl -u $node_unit'" >&2
+	return 1
+}
+
+# remember_node: writes a script that repeats the command of the running node. The command of another
+# user's process must never run as this user.
+remember_node () (
+	umask 077
+	set -o noclobber
+	rm -f "$config.start" && {
+		echo "# 'zkServer.sh start' runs this script once, to bring back the mount that 'stop' ended."
+		if grep -q "^Uid:[[:blank:]]*${UID}[[:blank:]]" "/proc/$pid/status"
+		then
+			mapfile -d '' words <"/proc/$pid/cmdline"
+			printf 'cd %q\nPATH=$PATH:%q\nexec' "$(readlink "/proc/$pid/cwd")" "$(dirname "$(readlink "/proc/$pid/exe")")"
+			printf ' %q' "${words[@]}"
+			echo
+		else
+			echo 'echo "another user had mounted this node; remove $0, and mount it again" >&2; exit 1'
+		fi
+	} >"$config.start"
+)
+
+launch () {
+	if test -n "$node_unit"
+	then
+		start_unit
+	elif test -n "$node_script"
+	then
+		"$node_script"
+	elif test -O "$config.start" && test ! -L "$config.start"
+	then
+		bash "$config.start" && rm "$config.start"
+	elif test -e "$config.start"
+	then
+		echo "$config.start belongs to another user, who stopped this node; remove it, and mount again" >&2
+		return 1
+	else
+		! grep -qs '^exec zkfs ' "$node_dir/start" ||
+			echo "(without a mount: $node_dir/start starts the whole node)" >&2
+		"$ZKFSD" --pid-file "$pid_file" "$config"
+	fi
+}
+
 start () {
 	printf 'Starting zookeeper ... '
 	if running_pid
@@ -89,7 +169,7 @@ start () {
 		exit 1
 	fi
 	find_log_dir
-	if "$ZKFSD" --pid-file "$pid_file" "$config"
+	if launch
 	then
 		echo STARTED
 	else
@@ -103,6 +183,13 @@ start () {
 stop () {
 	printf 'Stopping zookeeper ... '
 	test ! -e "$pid_file" || test -r "$pid_file" || fail_to_stop "$pid_file can't be read"
+	if test -n "$node_unit"
+	then
+		systemctl stop "$node_unit" || fail_to_stop "systemd did not stop $node_unit"
+	elif test -z "$node_script" && is_node && kill -0 "$pid" 2>/dev/null
+	then
+		remember_node || echo "'start' will not mount this node again" >&2
+	fi
 	if running_pid
 	then
 		kill "$pid" 2>/dev/null || ! running_pid ||
@@ -117,7 +204,7 @@ stop () {
 	elif server_runs
 	then
 		fail_to_stop "the server is running, but $pid_file does not name it or can't be read; was it started by systemd or in the foreground?"
-	elif test ! -e "$pid_file"
+	elif test ! -e "$pid_file" && test -z "$node_unit"
 	then
 		echo "no zookeeper to stop (could not find file $pid_file)"
 		return
@@ -180,6 +267,7 @@ esac
 
 echo "ZooKeeper JMX enabled by default" >&2
 echo "Using config: $config" >&2
+find_node
 
 case $1 in
 start)
@@ -187,6 +275,7 @@ start)
 	start
 	;;
 start-foreground)
+	test -z "$node_script" || exec "$node_script" -f
 	exec "$ZKFSD" -f "$config"
 	;;
 stop)

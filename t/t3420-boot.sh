@@ -86,6 +86,15 @@ test_expect_success 'zkServer.sh restart restarts the server of a node, and keep
 	umount_zkfs n
 EOT
 
+test_expect_success 'zkServer.sh start brings back the mount that stop ended, from any directory' - <<\EOT
+	before=$(grep " $PWD/m " /proc/self/mounts) &&
+	ZKFSD=$builddir/zkfsd bash "$srcdir/scripts/zkServer.sh" stop "$PWD/node/zoo.cfg" &&
+	! is_mounted m &&
+	(cd node && ZKFSD=$builddir/zkfsd bash "$srcdir/scripts/zkServer.sh" start ./zoo.cfg) &&
+	test_equal "$before" "$(grep " $PWD/m " /proc/self/mounts)" &&
+	test ! -e node/zoo.cfg.start
+EOT
+
 test_expect_success 'zkServer.sh stop ends the node' - <<\EOT
 	ZKFSD=$builddir/zkfsd bash "$srcdir/scripts/zkServer.sh" stop "$PWD/node/zoo.cfg" >said &&
 	test_grep STOPPED said &&
