@@ -3,7 +3,7 @@ EXTRA_DIST += %D%/common.sh %D%/test %D%/lint %D%/quickstart %D%/portability %D%
 EXTRA_DIST += %D%/test-run %D%/test-report %D%/build-release
 
 dist_bin_SCRIPTS += %D%/zkCli.sh %D%/zkServer.sh %D%/zkServer-initialize.sh %D%/zkEnv.sh
-dist_bin_SCRIPTS += %D%/zkfs-init %D%/zkCleanup.sh
+dist_bin_SCRIPTS += %D%/zkfs-init %D%/zkfs-install %D%/zkCleanup.sh
 
 # Tutorials look for the sample in conf/ beside bin/. A shared prefix has no such folder.
 EXTRA_DIST += %D%/zoo_sample.cfg

@@ -27,6 +27,7 @@ SH_TESTS = \
 	%D%/t0010-install.sh \
 	%D%/t0012-release.sh \
 	%D%/t0020-package.sh \
+	%D%/t0022-day.sh \
 	%D%/t2000-clients.sh \
 	%D%/t2001-wire.sh \
 	%D%/t2002-same-answers.sh \
@@ -163,6 +164,7 @@ SH_TESTS = \
 	%D%/t4370-restore.sh \
 	%D%/t4380-recover.sh \
 	%D%/t4390-operations.sh \
+	%D%/t4391-day.sh \
 	%D%/t4392-securing.sh \
 	%D%/t4394-examples.sh \
 	%D%/t4396-manual-lists.sh \
@@ -204,6 +206,7 @@ EXTRA_DIST += $(SH_TESTS) %D%/test-lib.sh %D%/lib-zkfs.sh %D%/lib-ensemble.sh %D
 	%D%/lib-posix.sh %D%/lib-past.sh %D%/lib-revert.sh %D%/lib-reconfig.sh %D%/lib-restore.sh %D%/lib-takeover.sh %D%/cmocka-tap.sh \
 	%D%/lib-failure.sh %D%/reaper.py \
 	%D%/lib-names.sh \
+	%D%/lib-day.sh %D%/lib-hosts.sh %D%/lib-package.sh \
 	%D%/lib-manual.sh %D%/manual.py \
 	%D%/history-model.py \
 	%D%/monitoring.py \

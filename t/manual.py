@@ -75,15 +75,19 @@ def getopt_options(name, variable):
     return {"--" + option for option in long} | {"-" + letter for letter in short if letter != ":"}
 
 
+def script_options(name):
+    cases = re.findall(r"^\t(-[-\w |]+)\)", source(name), re.M)
+    return SOURCE / name, {flag for case in cases for flag in case.split(" | ")} - {"--"}
+
+
 def check_options():
-    init_cases = re.findall(r"^\t(-[-\w |]+)\)", source("scripts/zkfs-init"), re.M)
     programs = {
         "zkfs.8": (BUILD / "zkfs", getopt_options(MOUNT_OPTIONS, "long_options")),
         "zkfsd.8": (BUILD / "zkfsd", getopt_options("replica/zkfsd/main.c", "known_options")),
         "zkcli.1": (BUILD / "zkcli",
                     set(re.findall(r'"(--?[-\w]+)"', source("src/cli/settings.c"))) - {"-D"}),
-        "zkfs-init.8": (SOURCE / "scripts/zkfs-init",
-                        {flag for case in init_cases for flag in case.split(" | ")} - {"--"}),
+        "zkfs-init.8": script_options("scripts/zkfs-init"),
+        "zkfs-install.8": script_options("scripts/zkfs-install"),
     }
     for page, (program, options) in programs.items():
         compare(f"options in {page}", flags(" ".join(heads(section(page, "OPTIONS")))), options)

@@ -7,7 +7,7 @@ test_programs = $(filter-out %.sh,$(TESTS))
 
 # These take longest and so start first: started last, one of them would run alone.
 longest = t/sim/store/test-store-crash $(call scripts, \
-	t3602 t3601 \
+	t3602 t3601 t4391 \
 	t4360 t4400 t2300 t4100 t3300 t2200 t2210 t4160 t2030 t4080 t3150 t3120 t4220 t4200 \
 	t4330 t3200 t4150 t4040 t2002 t4020 t2080 t2060 t2040 t4050 t2110 t4000 t3160 t3250 t4340)
 
@@ -17,11 +17,11 @@ basic_scripts = $(call scripts, \
 	t2080 t2120 t2150 t2190 t2310 t2320 t2400 t2405 t2410 t2420 t2432 t2434 t2436 t2437 t2438 t3000 t3010 t3100 t3105 t3110 \
 	t3121 t3130 t3140 t3170 t3171 t3174 t3225 t3226 t3230 t3250 t3255 t3310 t3400 t3410 t3430 \
 	t3500 t3601 t3700 t4000 t4060 t4070 t4072 t4074 t4090 t4340 t4370 t4380 t4396 t4502 t4520 \
-	t4530 t4600 t4601 t4602 t4610 t4621 t4635 t4660 t4664)
+	t4530 t4600 t4601 t4602 t4610 t4621 t4635 t4660 t4664 t4391)
 
 # These run in the gcc build only: they are too slow with sanitizers, or test no code of ours.
 unsanitized_scripts = $(call scripts, \
-	t0003 t0012 t2152 t3602 t4076 t4180 t4214 t4216 \
+	t0003 t0012 t0022 t2152 t3602 t4076 t4180 t4214 t4216 t4391 \
 	t0000 t0001 t0002 t0010 t0020 t2081 t2100 t2140 t2300 t2310 t3120 t3150 t3160 t3161 t3172 \
 	t3173 t3180 t3182 t3200 t3420 t3600 t4010 t4030 t4110 t4120 t4130 t4140 t4170 t4200 t4210 t4212 t4220 t4305 \
 	t4330 t4340 t4350 t4360 t4390 t4392 t4394 t4396 t4400 t4634 t4632)
@@ -45,8 +45,8 @@ suite_releases = $(call scripts,t4212 t4216)
 suite_units = $(unit_tests) $(fuzzers)
 environment_units = STORE_EVERY=16 SNAP_STEPS=12
 
-# This script compiles, so it runs alone.
-suite_package = $(call scripts,t0020)
+# These scripts compile, so they run apart from the others.
+suite_package = $(call scripts,t0020 t0022)
 environment_package = TEST_PACKAGE=1
 
 # A script that runs under the sanitizers, too, has its turn on Apache's server there.

@@ -2,18 +2,10 @@
 test_description="Debian's package on a machine of its own: systemd starts what it installs, and data outlive it"
 : "${TEST_TIMEOUT:=7200}"
 . "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-
-prereq_DEBOOTSTRAP () { needs_program debootstrap && needs_program nsenter; }
-
-prereq_PACKAGE () {
-	test -n "${TEST_PACKAGE-}${TEST_LONG-}" || { echo "only with TEST_PACKAGE=1"; return 1; }
-}
+. "$srcdir/t/lib-package.sh"
 
 # This file builds the package and downloads a system to install it in, which takes minutes.
 test_skip_file_without PACKAGE,ROOT,DEBOOTSTRAP
-
-# The package's make must not inherit the variables of the make that runs the tests.
-unset MAKEFLAGS MFLAGS MAKELEVEL MAKEOVERRIDES TESTS
 
 root=$PWD/root
 
@@ -42,8 +34,7 @@ on_machine () {
 }
 
 test_expect_success 'the package is built, and lintian has nothing to say' - <<\EOT
-	"$srcdir/scripts/package" >out &&
-	package=$srcdir/$(tail -n 1 out) &&
+	build_package &&
 	test -s "$package"
 EOT
 

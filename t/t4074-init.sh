@@ -49,7 +49,8 @@ test_expect_success 'wrong arguments are refused, and nothing is written' '
 
 test_expect_success 'each host gets a configuration that zkfsd accepts without a warning' '
 	zkfs-init named zk1 192.0.2.7:10 "[2001:db8::1]" >out &&
-	test_grep "scp -rp $PWD/named/zk1 root@zk1:$PWD/named/" out &&
+	test_grep "scp -rp $PWD/named/zk1 root@zk1:$" out &&
+	test_grep "ssh root@zk1 zkfs-install zk1$" out &&
 	id=0 &&
 	for name in zk1 192.0.2.7-10 2001_db8__1
 	do
@@ -64,6 +65,33 @@ test_expect_success 'it overwrites nothing' '
 	cp -a named before &&
 	refused 1 "named/zk1 already exists" zkfs-init named zk4 zk5 zk1 &&
 	diff -r before named
+'
+
+test_expect_success 'a wrong change is refused, and changes nothing' '
+	refused 1 "named/zk1 already exists" zkfs-init --add zk1 named &&
+	refused 2 "another node uses port" zkfs-init --add ZK1. named &&
+	refused 1 "zk9 is not a member" zkfs-init --remove zk9 named &&
+	refused 1 "has no certificates" zkfs-init --renew named &&
+	refused 1 "has no certificates" zkfs-init --client app named &&
+	refused 2 "may contain only" zkfs-init --client ../app named &&
+	refused 2 "is reserved" zkfs-init --client client-1 named &&
+	refused 2 "only one of" zkfs-init --renew --add zk4 named &&
+	refused 1 "name the directory" zkfs-init --add zk4 nowhere &&
+	refused 1 "another zkfs-init" flock named zkfs-init --add zk4 named &&
+	diff -r before named
+'
+
+test_expect_success '--add and --remove update all lists, keep other edits, and never reuse an ID' '
+	echo maxClientCnxns=7 >>named/zk1/zoo.cfg &&
+	zkfs-init --remove "[2001:db8::1]" named &&
+	zkfs-init --add "[2001:db8::1]" named &&
+	zkfsd --check named/2001_db8__1/zoo.cfg >out &&
+	test_grep "is server 4, a participant, of an ensemble of 3" out &&
+	test_equal "$(grep ^server named/2001_db8__1/zoo.cfg)" "$(grep ^server named/zk1/zoo.cfg)" &&
+	test_grep maxClientCnxns=7 named/zk1/zoo.cfg &&
+	zkfs-init --remove zk1 named &&
+	test_equal "zkcli.server=192.0.2.7:2191,[2001:db8::1]:2181" "$(cat named/client.properties)" &&
+	grep -F "[\"192.0.2.7:8090\",\"[2001:db8::1]:8080\"]" named/prometheus.yml
 '
 
 test_expect_success FUSE 'three plain nodes start by the printed commands' '
@@ -113,11 +141,12 @@ serial_of_server () {
 	openssl s_client -connect $net.1:58080 </dev/null | openssl x509 -noout -serial
 }
 
-test_expect_success OPENSSL,FUSE "the manual's commands renew a certificate" '
-	sed -n "/^(umask/,/^}/{s/\\\\e/\\\\/; s/zk1/$first/g; p;}" "$srcdir/src/man/zkfs-init.8" >renew &&
-	(cd ensemble && sh -e ../renew) &&
+test_expect_success OPENSSL,FUSE '--renew replaces the certificates, and keeps their names' '
+	zkfs-init --renew ensemble >instructions &&
 	old=$(serial_of_server) &&
-	cp ensemble/server.pem srv/$first/server.pem &&
+	test -s "ensemble/replaced/server-1-${old#serial=}.pem" &&
+	sed -n "s/^    //p" instructions | sh -ex &&
+	secure_cli whoami | grep CN=client-1 &&
 	test "$old" != "$(serial_of_server)" &&
 	test_equal secure "$(secure_cli get /f)"
 '
@@ -133,6 +162,10 @@ test_expect_success OPENSSL,FUSE,ROOT 'the line for fstab and the unit start the
 	launch unit $(sed -n "s/^ExecStart=//p" srv/$second/zkfs-node-50010.service) &&
 	wait_for 20 "is_mounted zk-50010" &&
 	replicates again &&
+	kill -s KILL "$(cat unit/pid)" &&
+	wait_for 30 "! stat zk-50010" &&
+	launch unit $(sed -n "s/^ExecStart=//p" srv/$second/zkfs-node-50010.service) &&
+	replicates after-a-crash &&
 	stop_server unit &&
 	! is_mounted zk-50010
 '

@@ -1,5 +1,5 @@
 #!/bin/sh
-test_description='the commands in zkfsd-operations(7), as they are printed, do what it says'
+test_description='the procedures in zkfsd-operations(7) work on bare servers, with the changes that it names'
 . "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
 . "$srcdir/t/lib-ensemble.sh"
 . "$srcdir/t/lib-manual.sh"
@@ -13,8 +13,9 @@ host=1
 
 localize () {
 	sed "s,/backup/,$PWD/backup/,; s,/etc/zkfs,$PWD/$host,; s,/var/lib/zkfs,$PWD/$host/data,g
-		s|zk1,zk2,zk3|$(address_of 1 2 3 | paste -sd,)|
-		s,-server zk1[:0-9]*,-server $(address_of 1),; s,server.4=zk4[^']*,$(line_of 4),
+		s|zkcli |&-server $(address_of 1 2 3 | paste -sd,) -authfile super.auth |
+		s,zkfs-install --repair,mkdir $host/data; echo $host >$host/data/myid; zkServer.sh start,
+		/^zkfs-init /d; /^scp /d; /^ssh /d; s,server.4=zk4.*,'$(line_of 4)',
 		s,/srv/embedded,$PWD/embedded/data,; s,10m,${moment-},"
 }
 
@@ -134,7 +135,7 @@ test_expect_success FUSE 'Purge the disk of an embedded server' '
 test_expect_success 'Back up, and Restore' '
 	follow "Back up" &&
 	zk_at 1 set /value tuesday &&
-	follow Restore &&
+	follow Restore 2 &&
 	all_serve monday 1 2 3
 '
 
@@ -187,10 +188,12 @@ test_expect_success 'Grow and Shrink by reconfig' '
 	each "echo reconfigEnabled=true >>\$ZOOCFGDIR/zoo.cfg" 1 2 3 4 &&
 	each "zkServer.sh restart" 1 2 3 &&
 	wait_for_modes 1 2 3 &&
-	follow Grow 1 &&
+	on 4 "zkServer.sh start" &&
+	run_example Grow 1 &&
 	all_serve thursday 1 2 3 4 &&
 	all_have_voters "1 2 3 4" "1 2 3 4" &&
-	follow Shrink 1 &&
+	run_example Shrink 1 &&
+	on 4 "zkServer.sh stop" &&
 	all_serve thursday 1 2 3 &&
 	all_have_voters "1 2 3" "1 2 3"
 '
@@ -212,7 +215,7 @@ test_expect_success PREVIOUS 'Downgrade, and Upgrade' '
 	runs 1 "$previous" &&
 	zk_at 1 set /value friday &&
 	install "$builddir/zkfsd" 1 &&
-	follow Upgrade &&
+	follow Upgrade 2 &&
 	runs 1 "$builddir/zkfsd" &&
 	all_serve friday 1 2 3
 '

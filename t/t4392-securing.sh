@@ -10,7 +10,7 @@ page=zkfsd-operations.7
 
 localize () {
 	sed "s,/etc/zkfs,$PWD/$host,g; s|DNS:zk[123]|DNS:localhost,IP:127.0.0.1|; s, /zk\$, $PWD/zk,
-		s,zk1:2181,$(address_of 1),; s,zk1:2281,127.0.0.1:2281,
+		s,-q create,-server $(address_of 1) &,; s,zk1:2281,127.0.0.1:2281,
 		s,2281,$(cat "$host/secure_port"),"
 }
 
@@ -76,6 +76,7 @@ test_expect_success 'Enable TLS: a client and a mount' '
 test_expect_success 'Enable SASL: a client and a mount' '
 	example "Enable SASL" 3 >app.jaas &&
 	run_example "Enable SASL" 4 &&
+	"$builddir/zkfs" -o sasl,jaas=app.jaas "$(address_of 1)" zk &&
 	test_equal secret "$(cat zk/private)" &&
 	unmount zk &&
 	test_fails_with "Insufficient permission" "$builddir/zkcli" -q -server "$(address_of 1)" get /private
@@ -88,7 +89,7 @@ test_expect_success 'Renew a certificate that has expired, without a restart' '
 	mv tls/old.pem 1/server.pem &&
 	test_fails_with "certificate has expired" tls_word "$(cat 1/secure_port)" ruok ../app &&
 	cp zk1.pem 1/server.pem.new &&
-	follow "Renew a certificate" &&
+	follow "Renew a certificate" 2 &&
 	test_equal imok "$(tls_word "$(cat 1/secure_port)" ruok ../app)"
 '
 

@@ -1,6 +1,7 @@
 dist_man_MANS += \
 	%D%/zkcli.1 \
 	%D%/zkfs-init.8 \
+	%D%/zkfs-install.8 \
 	%D%/zkfs-recipes.7 \
 	%D%/zkfs.8 \
 	%D%/zkfsd-http.7 \

@@ -1,0 +1,435 @@
+# shellcheck shell=sh
+# An operator's day: the README's "Three nodes", and then the procedures of zkfsd-operations(7),
+# exactly as printed, while a client writes. t0022 runs it with systemd and the package, and t4391
+# without them. They define:
+#	prereq_SYSTEMD
+#	provide HOST [old]	boot a new host with this release, or with 1.0.0
+#	come_back HOST		what it takes until the node runs after a boot or a crash
+
+page=zkfsd-operations.7
+nodes="zk1 zk2 zk3"
+
+# operate HEADING [NUMBER [HOST]]: runs each command where its prompt says, with HOST for zk1.
+operate () {
+	example "$1" "${2:-1}" >printed &&
+	sed "s/zk1/${3:-zk1}/g; s/ 10m/ ${moment-}/; s,/10m/,/${moment-}/," printed >commands &&
+	while read -r prompt command
+	do
+		case $prompt in
+		\$) admin "$command" ;;
+		zk?\#) at "${prompt%#}" "$command" ;;
+		esac </dev/null || return 1
+	done <commands
+}
+
+each_node () {
+	for node in $nodes
+	do
+		eval "$1" || return 1
+	done
+}
+
+# The file acknowledged lists the writes that must survive.
+start_writer () {
+	touch writing acknowledged &&
+	{
+		while test -e writing
+		do
+			name=$(now_ms)
+			! admin "zkcli -q ${zkcli_options-} create /writes/$name" || echo "$name" >>acknowledged
+			sleep 0.2
+		done >/dev/null 2>&1 &
+	} &&
+	writer=$!
+}
+
+stop_writer () {
+	rm writing && wait "$writer"
+}
+
+status_is_true () {
+	admin "zkcli ${zkcli_options-} status" >status &&
+	test_grep "^Status: healthy" status &&
+	test_equal "$nodes" "$(sed -n 's/.* yes  *in sync .* \(zk.\):2888 .*/\1/p' status | paste -sd ' ')"
+}
+
+has_all_writes () {
+	name=$1-$(now_ms) &&
+	wait_for 60 "at $1 'test -e /zk/.zkfs/status && echo >/zk/writes/$name'" &&
+	echo "$name" >>acknowledged &&
+	sort -u acknowledged >expected &&
+	at "$1" "sync /zk/writes && ls /zk/writes" >found &&
+	test_equal "" "$(comm -23 expected found)"
+}
+
+# Only the mount's private port is on loopback.
+takes_no_plain_text () {
+	test_equal "2281 3888 8080" "$(sockets "$1" -l | awk '$4 !~ /^127.0.0.1:/ { print $4 }' |
+		sed 's/.*://; /^2888$/d' | sort -u | paste -sd ' ')" &&
+	test_status 2 admin "ZKCLI_CONFIG= zkcli -server $1:2281 status" >plain &&
+	test_grep "no answer" plain
+}
+
+all_is_well () {
+	wait_for 60 status_is_true &&
+	each_node 'has_all_writes $node && takes_no_plain_text $node'
+}
+
+mount_says () {
+	at "$1" cat /zk/.zkfs/status | sed -n "s/^$2 //p" | grep .
+}
+
+server_is_confined () {
+	at "$1" cat "/proc/$(mount_says "$1" replica_pid)/status" >process &&
+	uid=$(at "$1" id -u zkfs) &&
+	test_grep "^Uid:.$uid.$uid.$uid.$uid$" process &&
+	test_equal 3 "$(grep -Ec '^Cap(Prm|Eff|Bnd):.0+$' process)" &&
+	{ ! prereq_SYSTEMD || test_grep "^Seccomp:.2" process; }
+}
+
+refuses_writes () {
+	test_fails_with /zk/lost at "$1" "echo text >/zk/lost" &&
+	test_fails_with /zk/lock at "$1" flock /zk/lock true
+}
+
+# The connections of the mounts, with their ports.
+connections () {
+	each_node 'sockets $node -p state established | awk "/\"zkfs\"/ { print \$3, \$4 }" | grep .'
+}
+
+new_disk () {
+	at "$1" "zkServer.sh stop && rm -r /var/lib/zkfs && mkdir /var/lib/zkfs"
+}
+
+test_expect_success "the README's three nodes form, and the manual has the same commands" - <<\EOT
+	make_network &&
+	each_node 'provide $node' &&
+	sed -n '/^Three nodes/,/^Keep/{ s/ *#.*//; s/^   *//p; }' "$srcdir/README" >three &&
+	example "Set up" | tr -d '\t' | test_cmp three - &&
+	admin "$(cat three)" &&
+	admin "zkcli -q create /writes" &&
+	start_writer &&
+	all_is_well
+EOT
+
+test_expect_success 'zkcli needs no arguments, and no server is root' - <<\EOT
+	operate "Check the ensemble" >out &&
+	test_grep "^3 of 3" out &&
+	operate "Find the source of load" >out &&
+	test_grep /writes out &&
+	each_node 'at $node zkcli status && server_is_confined $node' &&
+	at zk2 zkcli -q whoami >out &&
+	test_grep CN=client-2 out
+EOT
+
+test_expect_success SYSTEMD,INOTIFYWAIT "locks and inotify work within the unit's limits" - <<\EOT
+	root=/proc/$(cat "$hosts/zk1/pid")/root &&
+	at zk2 "mkdir /zk/watched && touch /zk/lock" &&
+	at zk1 "sync /zk" &&
+	{ inotifywait -t 60 -e create "$root/zk/watched" >event 2>watching & } &&
+	wait_for 20 "grep established watching" &&
+	at zk2 touch /zk/watched/new &&
+	wait $! &&
+	test_grep "CREATE new" event &&
+	test_status 7 flock "$root/zk/lock" bin/ssh zk2 flock -n -E 7 /zk/lock true
+EOT
+
+ask_prometheus () {
+	admin "curl -sSfG http://127.0.0.1:9090/api/v1/$1"
+}
+
+prereq_PROMETHEUS () { needs_program prometheus; }
+
+test_expect_success PROMETHEUS 'Prometheus has all targets up, and no alert' - <<\EOT
+	{ admin "echo \$\$ >../prometheus.pid; exec $(example "Monitor with Prometheus" | cut -c 3-)" 2>prometheus.log & } &&
+	test_when_finished 'kill "$(cat prometheus.pid)"' &&
+	wait_for 90 'ask_prometheus "query -d query=sum\(up*zkfs_has_leader\)" | grep -F "\"3\"]"' &&
+	ask_prometheus rules >before &&
+	wait_for 60 'ask_prometheus rules >rules && ! cmp before rules && ! grep -e unknown\" -e pending -e firing rules' &&
+	test_grep ZkfsEnsembleNotServing rules
+EOT
+
+test_expect_success 'a stopped node refuses writes, and start brings back its mount' - <<\EOT
+	at zk2 zkServer.sh stop &&
+	test_status 1 at zk2 pgrep zkfs &&
+	refuses_writes zk2 &&
+	wait_for 30 'admin "zkcli status" | grep "^Status: degraded"' &&
+	at zk2 "zkServer.sh start && test -e /zk/.zkfs/status" &&
+	all_is_well &&
+	operate "Stop and start" &&
+	all_is_well
+EOT
+
+test_expect_success SYSTEMD 'systemctl and zkServer.sh act on the same node' - <<\EOT
+	at zk3 systemctl stop zkfsd &&
+	refuses_writes zk3 &&
+	at zk3 "zkServer.sh start && systemctl is-active zkfs-node && zkServer.sh stop" &&
+	test_equal inactive "$(at zk3 systemctl is-active zkfs-node)" &&
+	at zk3 "systemctl start zkfs-node && test -e /zk/.zkfs/status" &&
+	all_is_well &&
+	at zk3 journalctl -u zkfs-node >out &&
+	test_grep "serves clients with TLS" out
+EOT
+
+test_expect_success 'a handover, a restart and a killed server keep the session of the mount' - <<\EOT
+	at zk1 touch /zk/.ephemeral/held &&
+	operate "Move the leadership" &&
+	all_is_well &&
+	old=$(mount_says zk1 replica_pid) &&
+	operate "Restart without an outage" &&
+	test "$old" != "$(mount_says zk1 replica_pid)" &&
+	at zk1 kill -9 "$(mount_says zk1 replica_pid)" &&
+	wait_for 30 "at zk1 zkServer.sh status" &&
+	all_is_well &&
+	at zk2 test -e /zk/held
+EOT
+
+test_expect_success 'a node comes back after kill -9 of its mount' - <<\EOT
+	at zk3 'touch /zk/uncached && kill -9 "$(cat /run/zkfs-node.pid)"' &&
+	come_back zk3 &&
+	all_is_well
+EOT
+
+test_expect_success 'after a power cut, one node alone can be read, and then all serve' - <<\EOT
+	each_node 'cut_power $node' &&
+	boot zk1 && come_back zk1 &&
+	wait_for 60 "at zk1 ls /zk/writes" &&
+	test_status 2 at zk1 zkcli status &&
+	boot zk2 && come_back zk2 && boot zk3 && come_back zk3 &&
+	all_is_well
+EOT
+
+test_expect_success SYSTEMD 'a reboot stops the node cleanly' - <<\EOT
+	at zk2 touch /zk/.ephemeral/rebooting &&
+	{ at zk2 systemctl reboot || :; } &&
+	wait_until_off zk2 &&
+	at zk1 "sync /zk && test ! -e /zk/rebooting" &&
+	boot zk2 && come_back zk2 &&
+	all_is_well
+EOT
+
+test_expect_success 'Undo a mistake, and Erase a secret' - <<\EOT
+	at zk1 "mkdir /zk/app && echo good >/zk/app/config && echo hunter2 >/zk/app/password" &&
+	moment=$(mount_says zk1 zxid) &&
+	at zk1 rm -rf /zk/app &&
+	operate "Undo a mistake" 1 >out &&
+	test_grep "^good$" out &&
+	operate "Undo a mistake" 2 &&
+	operate "Undo a mistake" 3 &&
+	operate "Undo a mistake" 4 &&
+	wait_for 20 "at zk2 grep good /zk/app/config" &&
+	operate "Erase a secret" &&
+	test_fails_with erased admin "zkcli -q get /zookeeper/at/$moment/app/password"
+EOT
+
+test_expect_success SYSTEMD 'Back up every day' - <<\EOT
+	operate "Back up every day" &&
+	at zk1 systemctl list-timers >out &&
+	test_grep zkfs-backup.timer out
+EOT
+
+test_expect_success 'Grow takes four commands, and disconnects nobody' - <<\EOT
+	provide zk4 &&
+	connections >before &&
+	test_equal 4 "$(example Grow | wc -l)" &&
+	operate Grow &&
+	nodes="zk1 zk2 zk3 zk4" && all_is_well &&
+	connections | head -n "$(wc -l <before)" | test_cmp before - &&
+	test_grep zk4:8080 ensemble/prometheus.yml
+EOT
+
+test_expect_success 'Replace a disk, whose zoo.cfg lacks the new member' - <<\EOT
+	new_disk zk3 &&
+	operate "Replace a disk" &&
+	all_is_well
+EOT
+
+test_expect_success 'a new host replaces a lost one, with its log on another disk' - <<\EOT
+	provide zk4 &&
+	echo dataLogDir=/mnt/fast/log >>ensemble/zk4/zoo.cfg &&
+	admin "scp -rp zk4 root@zk4: && ssh root@zk4 zkfs-install zk4" &&
+	wait_for 60 "at zk4 zkServer.sh status" &&
+	all_is_well &&
+	at zk4 "ls /mnt/fast/log/zkfs-1/log.*"
+EOT
+
+test_expect_success 'Shrink' - <<\EOT
+	operate Shrink &&
+	nodes="zk1 zk2 zk3" && all_is_well &&
+	at zk4 "test ! -e /zk && test -d /var/lib/zkfs/zkfs-1" &&
+	test_status 1 at zk4 pgrep zkfs &&
+	! grep zk4 ensemble/prometheus.yml ensemble/client.properties
+EOT
+
+test_expect_success 'zkfs-install refuses to harm what is on a host' - <<\EOT
+	admin "scp -rp zk2 root@zk1: && scp -rp zk2 root@zk4:" &&
+	test_fails_with "server 1 is installed here" at zk1 zkfs-install zk2 &&
+	test_fails_with "belongs to another server" at zk4 zkfs-install zk2 &&
+	at zk4 "rm -r /var/lib/zkfs && mkdir /zk && touch /zk/local" &&
+	test_fails_with "has local files" at zk4 zkfs-install zk2 &&
+	test_fails_with "no node is installed" at zk4 zkfs-install --repair &&
+	test_fails_with "not a node's folder" at zk4 zkfs-install /tmp &&
+	at zk1 zkfs-init --secure other zk1 zk2 zk3 &&
+	test_fails_with "not valid under" at zk1 zkfs-install other/zk1 &&
+	at zk1 cat /etc/zkfs/server.pem | cmp - ensemble/zk1/server.pem
+EOT
+
+test_expect_success 'a mount point that cannot be made immutable refuses writes too' - <<\EOT
+	at zk4 "rm -r /zk && ln -sf false /usr/bin/chattr && zkfs-init alone zk4 && zkfs-install alone/zk4" &&
+	at zk4 "echo kept >/zk/file && zkServer.sh stop" &&
+	refuses_writes zk4 &&
+	at zk4 "zkServer.sh start && grep kept /zk/file && zkfs-install --remove && test ! -e /zk"
+EOT
+
+test_expect_success SYSTEMD 'zkfsd.service runs a bare server with a separate dataLogDir' - <<\EOT
+	at zk4 "rm -r /var/lib/zkfs && install -d -o zkfs -g zkfs /srv/log &&
+		sed '\$a dataLogDir=/srv/log' /usr/share/zkfs/zoo.cfg >/etc/zkfs/zoo.cfg &&
+		systemctl start zkfsd && zkcli -q create /bare && ls /srv/log/zkfs-1/log.*" &&
+	test_fails_with "" at zk4 zkfs-install alone/zk4 &&
+	at zk4 zkcli -q stat /bare
+EOT
+
+test_expect_success 'Back up, and Restore' - <<\EOT
+	stop_writer &&
+	has_all_writes zk1 &&
+	operate "Back up" &&
+	at zk2 touch /zk/after-backup &&
+	operate Restore 1 &&
+	operate Restore 2 &&
+	all_is_well &&
+	at zk2 test ! -e /zk/after-backup
+EOT
+
+test_expect_success 'Recover from a lost quorum' - <<\EOT
+	has_all_writes zk1 &&
+	at zk3 "zkServer.sh stop && cp -a /var/lib/zkfs/zkfs-1 thought-lost" &&
+	new_disk zk2 && new_disk zk3 &&
+	operate "Recover from a lost quorum" &&
+	start_writer &&
+	all_is_well
+EOT
+
+test_expect_success 'Two histories, A wrong tree, and Purge the disks' - <<\EOT
+	at zk3 "zkServer.sh stop && rm -r /var/lib/zkfs/zkfs-1 && mv thought-lost /var/lib/zkfs/zkfs-1 &&
+		zkServer.sh start" &&
+	wait_for 60 'admin "zkcli status" | grep foreign' &&
+	operate "Two histories" 1 &&
+	operate "Two histories" 2 &&
+	all_is_well &&
+	operate "A wrong tree" 1 &&
+	operate "A wrong tree" 2 &&
+	wait_for 60 "at zk1 zkfsd --verify /var/lib/zkfs/replaced-tree" &&
+	all_is_well &&
+	operate "Purge the disks" &&
+	all_is_well
+EOT
+
+serves_certificate () {
+	test_equal "$(openssl x509 -noout -serial -in "ensemble/$1/server.pem")" \
+		"$(admin "openssl s_client -connect $1:2281 -cert admin.pem </dev/null" | openssl x509 -noout -serial)"
+}
+
+test_expect_success 'Add a client, and Renew a certificate' - <<\EOT
+	operate "Add a client" >out &&
+	test_grep "x509: CN=app" out &&
+	connections >before &&
+	cp ensemble/zk1/server.pem old.pem &&
+	operate "Renew a certificate" &&
+	! cmp old.pem ensemble/zk1/server.pem &&
+	each_node 'serves_certificate $node && at $node cat /etc/zkfs/client.pem | cmp - ensemble/$node/client.pem' &&
+	connections | test_cmp before - &&
+	admin "cd clients/app && zkcli -q ls /" &&
+	all_is_well
+EOT
+
+test_expect_success 'Revoke a certificate' - <<\EOT
+	admin "$(example "Revoke a certificate")" &&
+	each_node 'operate "Revoke a certificate" 2 $node' &&
+	all_is_well &&
+	test_fails_with revoked admin "cd clients/app && zkcli -q -timeout 3000 ls /"
+EOT
+
+prereq_RELEASE () {
+	git -C "$srcdir" cat-file -e ff7ff072 2>/dev/null || { echo "no commit ff7ff072"; return 1; }
+}
+
+start_in_place () {
+	admin "scp -rp $1 root@$1:/srv/" &&
+	if prereq_SYSTEMD
+	then
+		at "$1" systemctl enable --now "/srv/$1/zkfs-node.service"
+	else
+		at "$1" "/srv/$1/start"
+	fi
+}
+
+test_expect_success RELEASE 'the folders of 1.0.0 run in place' - <<\EOT
+	stop_writer &&
+	rm -r ensemble acknowledged &&
+	each_node 'provide $node old' &&
+	git -C "$srcdir" show ff7ff072:scripts/zkfs-init >old-init &&
+	sh old-init --secure --target /srv ensemble zk1 zk2 zk3 &&
+	each_node 'echo quorumListenOnAllIPs=true >>ensemble/$node/zoo.cfg && start_in_place $node' &&
+	sed "s,/srv/,," ensemble/zk1/client.properties >old.properties &&
+	zkcli_options="-client-configuration ../old.properties -server zk1:2281,zk2:2281,zk3:2281" &&
+	wait_for 60 status_is_true &&
+	admin "zkcli -q $zkcli_options create /writes" &&
+	start_writer &&
+	all_is_well
+EOT
+
+runs_installed_programs () {
+	wait_for 60 "mount_says $1 replica_pid" &&
+	at "$1" 'for pid in $(pgrep zkfs); do readlink /proc/$pid/exe; done' | sort -u >programs &&
+	test_equal "/usr/bin/zkfs /usr/bin/zkfsd" "$(paste -sd ' ' programs)"
+}
+
+test_expect_success RELEASE,SYSTEMD 'the package restarts the nodes of 1.0.0, with their mounts' - <<\EOT
+	each_node 'at $node "$(example Upgrade | sed -n "1s/^zk1# //p")" && runs_installed_programs $node && all_is_well'
+EOT
+
+test_expect_success RELEASE 'zkServer.sh stops and starts a node of 1.0.0, with its mount' - <<\EOT
+	at zk1 "zkServer.sh stop /srv/zk1/zoo.cfg && test ! -e /zk/.zkfs" &&
+	at zk1 "zkServer.sh start /srv/zk1/zoo.cfg && test -e /zk/.zkfs" &&
+	at zk1 zkServer.sh restart /srv/zk1/zoo.cfg &&
+	all_is_well
+EOT
+
+test_expect_success RELEASE 'the nodes of 1.0.0 are installed, and their ensemble can grow' - <<\EOT
+	test_fails_with "has already run in /srv/zk1" admin "scp -rp zk1 root@zk1: && ssh root@zk1 zkfs-install zk1" &&
+	each_node 'operate Upgrade 3 $node && server_is_confined $node && all_is_well' &&
+	operate "Renew a certificate" &&
+	zkcli_options= &&
+	at zk1 "zkcli status && zkcli -client-configuration /srv/zk1/client.properties -server zk1:2281 status" &&
+	at zk1 "zkServer.sh stop /srv/zk1/zoo.cfg && zkServer.sh start /srv/zk1/zoo.cfg" &&
+	all_is_well &&
+	provide zk4 &&
+	operate Grow &&
+	nodes="zk1 zk2 zk3 zk4" && all_is_well &&
+	operate Upgrade 2 &&
+	all_is_well
+EOT
+
+test_expect_success RELEASE,SYSTEMD 'an installed node survives a downgrade to 1.0.0, an upgrade and a boot' - <<\EOT
+	at zk1 dpkg -i old.deb &&
+	runs_installed_programs zk1 &&
+	all_is_well &&
+	at zk1 "$(example Upgrade | sed -n "1s/^zk1# //p") && zkfs-install --repair" &&
+	runs_installed_programs zk1 &&
+	all_is_well &&
+	server_is_confined zk1 &&
+	cut_power zk1 && boot zk1 && come_back zk1 &&
+	all_is_well
+EOT
+
+test_expect_success SYSTEMD 'removing the package stops the node, and keeps its files' - <<\EOT
+	at zk1 dpkg --purge zkfs &&
+	test_status 1 at zk1 pgrep zkfs &&
+	refuses_writes zk1 &&
+	at zk1 "dpkg -i zkfs_*.deb && zkfs-install --repair" &&
+	all_is_well
+EOT
+
+rm -f writing
+nodes="zk1 zk2 zk3 zk4"
+each_node 'cut_power $node'
