@@ -110,8 +110,6 @@ static bool share_a_port(const struct quorum_server *a, const struct quorum_serv
 
 static enum zk_code join(struct next *next, const struct quorum_server *server)
 {
-	if (!server->client_host)
-		return ZK_BADARGUMENTS;
 	for (size_t i = 0; i < next->count; i++)
 		if (next->servers[i].id != server->id && share_a_port(server, &next->servers[i]))
 			return ZK_BADARGUMENTS;
