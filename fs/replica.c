@@ -10,6 +10,7 @@
 
 #include "fs/child.h"
 #include "fs/mountpoint.h"
+#include "src/base/disk.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 
@@ -127,10 +128,12 @@ static void on_report(void *data, const char *text)
 	const char *log_file = after_prefix(text, "log-file ");
 	const char *pid_file = after_prefix(text, "pid-file ");
 	bool is_restart = replica->state == RESTARTING;
+	/* The pid file is the last name that a server with runAs sends as root. */
+	bool takes_names = replica->state == FIRST_START && !replica->pid_file;
 
-	if (log_file && replica->state == FIRST_START)
+	if (log_file && takes_names)
 		set_text(&replica->log_file, log_file);
-	if (pid_file && replica->state == FIRST_START)
+	if (pid_file && takes_names)
 		set_text(&replica->pid_file, pid_file);
 	if (log_file || pid_file || replica->state == STOPPING)
 		return;
@@ -242,14 +245,16 @@ static int wait_until_it_serves(struct replica *replica, struct error *ret_error
 /* With the pid of zkfs, `zkServer.sh stop` ends the whole node, which would restart a replica. */
 static void write_pid_file(struct replica *replica)
 {
-	FILE *file = fopen(replica->pid_file, "we");
+	int fd = disk_open_to_write(replica->pid_file, 0, 0644);
+	int error = fd < 0 ? fd : 0;
 
-	if (file) {
-		(void)fprintf(file, "%ld\n", (long)getpid()); /* fclose reports errors */
-		if (fclose(file) == 0)
-			return;
-	}
-	log_warn("replica", "can't write %s: %s", replica->pid_file, strerror(errno));
+	if (!error && (ftruncate(fd, 0) < 0 || dprintf(fd, "%ld\n", (long)getpid()) < 0))
+		error = -errno;
+	if (fd >= 0 && close(fd) < 0)
+		error = -errno;
+	if (!error)
+		return;
+	log_warn("replica", "can't write %s: %s", replica->pid_file, strerror(-error));
 	set_text(&replica->pid_file, NULL);
 }
 
@@ -355,7 +360,7 @@ void replica_stop(struct replica *replica)
 	(void)uv_timer_stop(&replica->timer); /* always 0 */
 	/* The next replica of this data may start, and write the file, as soon as this one ends. */
 	if (replica->pid_file)
-		(void)unlink(replica->pid_file); /* zkServer.sh may have removed it */
+		(void)disk_remove(replica->pid_file); /* zkServer.sh may have removed it */
 	if (replica->child)
 		child_stop(replica->child);
 	while (replica->child)

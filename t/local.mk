@@ -31,6 +31,7 @@ SH_TESTS = \
 	%D%/t2001-wire.sh \
 	%D%/t2002-same-answers.sh \
 	%D%/t2010-zkfsd.sh \
+	%D%/t2012-run-as.sh \
 	%D%/t2014-check.sh \
 	%D%/t2016-private-copies.sh \
 	%D%/t2018-log.sh \

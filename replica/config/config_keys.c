@@ -63,6 +63,7 @@ static const struct config_key keys[] = {
 	/* QuorumPeerConfig.parseProperties */
 	TEXT("dataDir", data_dir),
 	TEXT("dataLogDir", data_log_dir),
+	TEXT("runAs", run_as), /* only zkfsd has it */
 	NUMBER("clientPort", client_port, 0, PORT_MAX),
 	TEXT("clientPortAddress", client_port_address),
 	NUMBER("clientPortListenBacklog", listen_backlog, INT_MIN, INT_MAX),

@@ -208,7 +208,7 @@ static int load_options(struct config *config, const char *jvm_flags)
 	return error ? error : config_parse_java_variable(config, "$_JAVA_OPTIONS");
 }
 
-int config_load(struct config *config, const char *file, const char *jvm_flags)
+int config_load_main(struct config *config, const char *file, const char *jvm_flags)
 {
 	int error = load_options(config, jvm_flags);
 
@@ -216,8 +216,17 @@ int config_load(struct config *config, const char *file, const char *jvm_flags)
 		error = load_text(config, file, PROPERTIES_SIZE_MAX, config_parse);
 	config->path = mem_strdup(file);
 	config_make_absolute(&config->path);
-	if (error == 0 && config->dynamic_config_file)
-		error = load_dynamic(config);
+	if (error == 0 && config->run_as)
+		error = config_set_directories(config);
+	if (error < 0)
+		add_unknown_keys(config);
+	return error;
+}
+
+int config_load_rest(struct config *config)
+{
+	int error = config->dynamic_config_file ? load_dynamic(config) : 0;
+
 	if (error == 0 && config->reconfig_enabled && config->data_dir && config->server_count > 0)
 		error = load_newer_members(config);
 	if (error == 0 && config->data_dir && config->server_count > 0)
@@ -233,4 +242,11 @@ int config_load(struct config *config, const char *file, const char *jvm_flags)
 	if (error < 0)
 		add_unknown_keys(config);
 	return error;
+}
+
+int config_load(struct config *config, const char *file, const char *jvm_flags)
+{
+	int error = config_load_main(config, file, jvm_flags);
+
+	return error ? error : config_load_rest(config);
 }

@@ -436,7 +436,7 @@ const struct quorum_server *config_self(const struct config *config)
 	return self;
 }
 
-static void warn_of(struct config *config, const char *key, const char *what)
+void config_warn_of(struct config *config, const char *key, const char *what)
 {
 	config_warn(config, &(struct place){.file = config->file, .key = key}, "%s", what);
 }
@@ -505,7 +505,8 @@ static int check_ensemble(struct config *config)
 			return config_fail_missing(config, "server.N",
 						   "a single participant can't have observers");
 		if (!config->standalone_enabled)
-			warn_of(config, "standaloneEnabled",
+			config_warn_of(
+				config, "standaloneEnabled",
 				"false has no effect: there is no server.N line, so this server "
 				"runs standalone");
 		return 0;
@@ -565,27 +566,35 @@ static void check_read_only_mode(struct config *config)
 	config->fourletter_whitelist = mem_printf("%s%sisro", words, *words ? "," : "");
 	free(words);
 	if (config_is_ensemble(config) && !config->local_sessions)
-		warn_of(config, "readonlymode.enabled",
+		config_warn_of(
+			config, "readonlymode.enabled",
 			"no session can be created without a quorum, because localSessionsEnabled "
 			"is false");
 }
 
-int config_check(struct config *config)
+int config_set_directories(struct config *config)
 {
-	int error;
-
 	if (!config->data_dir || !*config->data_dir)
 		return config_fail_missing(config, "dataDir", "is missing");
 	if (!config->data_log_dir || !*config->data_log_dir) {
 		free(config->data_log_dir);
 		config->data_log_dir = mem_strdup(config->data_dir);
 	}
-	if (config->skip_acl)
-		warn_of(config, "skipACL",
-			"yes: every client that can connect may read and write everything, "
-			"regardless of ACLs");
 	config_make_absolute(&config->data_dir);
 	config_make_absolute(&config->data_log_dir);
+	return 0;
+}
+
+int config_check(struct config *config)
+{
+	int error = config_set_directories(config);
+
+	if (error < 0)
+		return error;
+	if (config->skip_acl)
+		config_warn_of(config, "skipACL",
+			       "yes: every client that can connect may read and write everything, "
+			       "regardless of ACLs");
 	error = check_sessions(config);
 	if (error == 0)
 		error = config_check_identity(config);
@@ -685,6 +694,7 @@ void config_release(struct config *config)
 	free(config->servers);
 	free(config->file);
 	free(config->path);
+	free(config->run_as);
 	free(config->data_dir);
 	free(config->data_log_dir);
 	free(config->client_port_address);

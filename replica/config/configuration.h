@@ -90,6 +90,9 @@ struct config {
 	char *data_dir;
 	char *data_log_dir;
 
+	char *run_as;           /* NULL: the process keeps its user */
+	bool root_creates_dirs; /* root has started it, and creates them for that user */
+
 	int client_port;             /* -1: none, but a secure one; 0: any free port */
 	char *client_port_address;   /* NULL: all addresses */
 	bool is_client_port_of_line; /* the own server line alone has it */
@@ -268,6 +271,12 @@ void config_release(struct config *config);
  * config->error; then nothing but the error and a release is of use.
  */
 int config_load(struct config *config, const char *file, const char *jvm_flags);
+/* The two halves of config_load. The first reads only the file itself, which is enough for runAs.
+ */
+int config_load_main(struct config *config, const char *file, const char *jvm_flags);
+int config_load_rest(struct config *config);
+
+void config_warn_of(struct config *config, const char *key, const char *what);
 
 /*
  * The parts of config_load that need no file: parse each text, then check

@@ -63,4 +63,7 @@ void config_warn_unknown(struct config *config, const struct place *place);
  */
 int config_parse_java_variable(struct config *config, const char *variable);
 
+/* Requires dataDir, fills in dataLogDir, and makes both absolute. */
+int config_set_directories(struct config *config);
+
 #endif

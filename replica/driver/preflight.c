@@ -43,6 +43,8 @@ static int check_directory(const struct config *config, const char *key, const c
 		slash[slash == path] = '\0';
 	error = try_directory(path);
 	is_made = strlen(path) >= strlen(directory);
+	if (error == -EACCES && !is_made && config->root_creates_dirs && eaccess(path, X_OK) == 0)
+		error = 0;
 	if (error)
 		error_set(ret_error, error, "%s: %s: %s can't be %s: %s", config->file, key,
 			  is_made ? path : directory, is_made ? "written to" : "created",

@@ -111,8 +111,7 @@ void background_keep_log_in(const char *directory)
 	last_directory = directory;
 }
 
-/* The caller frees it; NULL: there shall be none. */
-static char *log_file_name(void)
+char *background_log_name(void)
 {
 	const char *directory = getenv("ZOO_LOG_DIR");
 	const char *name = getenv("ZOO_LOG_FILE");
@@ -152,7 +151,7 @@ static bool can_log_to(char *name)
 
 char *background_log_file(void)
 {
-	char *name = log_file_name();
+	char *name = background_log_name();
 
 	if (name && !can_log_to(name)) {
 		free(name);

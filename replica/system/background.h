@@ -22,6 +22,8 @@ void background_enter(void);
 void background_keep_log_in(const char *directory); /* it must live until background_enter */
 /* Create that file and return its name, which the caller frees. NULL means that there is none. */
 char *background_log_file(void);
+/* The same name, without an attempt to create the file. */
+char *background_log_name(void);
 
 /* How the start went, once: an exit status, and a sentence or "". In the foreground, to stderr. */
 void background_report(int status, const char *sentence);

@@ -4,6 +4,7 @@ replica_system_libsystem_a_SOURCES = \
 	%D%/background.c %D%/background.h \
 	%D%/environment.c %D%/environment.h \
 	%D%/heap_trim.c %D%/heap_trim.h \
+	%D%/landlock.c %D%/landlock.h \
 	%D%/memory.c %D%/memory.h \
 	%D%/memory_limit.c %D%/memory_limit.h \
 	%D%/notify.c %D%/notify.h \

@@ -21,6 +21,7 @@
 #include "replica/store/store_backup.h"
 #include "replica/store/store_convert.h"
 #include "replica/store/store_replace.h"
+#include "replica/zkfsd/run_as.h"
 #include "replica/zkfsd/status.h"
 #include "src/base/disk.h"
 #include "src/base/log.h"
@@ -34,6 +35,7 @@ struct arguments {
 	const char *dir; /* absolute, or NULL */
 	int64_t epoch_min;
 	const struct zk_when *when;
+	bool creates_data;
 };
 
 /* What one of the commands does. */
@@ -52,13 +54,15 @@ static int run(command_fn *command, struct arguments arguments, const char *conf
 {
 	struct error why = {0};
 	char *path = arguments.dir ? absolute_path(arguments.dir) : NULL;
+	const struct run_as how = {
+		.is_command = true, .creates_data = arguments.creates_data, .operand = path};
 	struct config config;
 	int status = 0;
 
 	arguments.dir = path;
 	config_init(&config);
 	log_set_level(LOG_LEVEL_WARN);
-	if (config_load(&config, config_file, getenv("SERVER_JVMFLAGS")) < 0) {
+	if (run_as_load(&config, config_file, &how) < 0) {
 		fprintf(stderr, "zkfsd: %s\n", config.error);
 		status = STATUS_REFUSED;
 	} else if (command(&config, &arguments, &why) < 0) {
@@ -241,7 +245,7 @@ static int import(const struct config *config, const struct arguments *arguments
 
 int by_hand_import(const char *dir, const char *config_file)
 {
-	return run(import, (struct arguments){.dir = dir}, config_file);
+	return run(import, (struct arguments){.dir = dir, .creates_data = true}, config_file);
 }
 
 /* ---- restore and recover ---- */
@@ -302,7 +306,9 @@ static int restore(const struct config *config, const struct arguments *argument
 
 int by_hand_restore(const char *source, int64_t epoch_min, const char *config_file)
 {
-	return run(restore, (struct arguments){.dir = source, .epoch_min = epoch_min}, config_file);
+	return run(restore,
+		   (struct arguments){.dir = source, .epoch_min = epoch_min, .creates_data = true},
+		   config_file);
 }
 
 /* ---- export ---- */

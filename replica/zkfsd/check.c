@@ -10,6 +10,7 @@
 #include "replica/driver/driver.h"
 #include "replica/store/data_dir.h"
 #include "replica/store/store_replace.h"
+#include "replica/zkfsd/run_as.h"
 #include "src/base/disk.h"
 #include "src/base/log.h"
 
@@ -131,7 +132,7 @@ int check_print(const char *config_file)
 	config_init(&config);
 	buf_init(&text, TEXT_SIZE_MAX);
 	buf_init(&notes, TEXT_SIZE_MAX);
-	error = config_load(&config, config_file, getenv("SERVER_JVMFLAGS"));
+	error = run_as_load(&config, config_file, &(struct run_as){0});
 	for (size_t i = 0; i < config.warning_count; i++)
 		fprintf(stderr, "zkfsd: %s\n", config.warnings[i]);
 	if (error < 0) {

@@ -23,6 +23,7 @@
 #include "replica/data/restore.h"
 #include "replica/driver/driver.h"
 #include "replica/driver/fourletter.h"
+#include "replica/store/data_dir.h"
 #include "replica/store/store.h"
 #include "replica/system/audit.h"
 #include "replica/system/background.h"
@@ -31,6 +32,7 @@
 #include "replica/zkfsd/by_hand.h"
 #include "replica/zkfsd/check.h"
 #include "replica/zkfsd/log_print.h"
+#include "replica/zkfsd/run_as.h"
 #include "replica/zkfsd/status.h"
 #include "src/base/disk.h"
 #include "src/base/log.h"
@@ -59,6 +61,7 @@ struct options {
 	struct config_mount mount;
 	bool mount_keeps_log;
 	char *pid_file; /* absolute; NULL: none */
+	int pid_fd;     /* that file, if it was opened before runAs took effect; else negative */
 };
 
 static const char usage[] =
@@ -228,7 +231,8 @@ static int tell_files(const struct config *config, int fd)
 	int error;
 
 	background_keep_log_in(config->data_dir);
-	error = tell_file(fd, "log-file", background_log_file());
+	error = tell_file(fd, "log-file",
+			  config->run_as ? background_log_name() : background_log_file());
 	if (error < 0)
 		return error;
 	return tell_file(fd, "pid-file",
@@ -241,7 +245,9 @@ static int tell_mount(const struct service *service, const struct config *config
 		      const struct options *options)
 {
 	char *addresses = driver_addresses(service->driver);
-	int error = options->mount_keeps_log ? tell_files(config, options->port_fd) : 0;
+	int error = options->mount_keeps_log && !config->run_as
+			    ? tell_files(config, options->port_fd)
+			    : 0;
 
 	if (error == 0)
 		error = write_line(options->port_fd, addresses);
@@ -249,10 +255,15 @@ static int tell_mount(const struct service *service, const struct config *config
 	return error;
 }
 
-static int write_pid_file(const char *name)
+static int write_pid_file(const struct options *options)
 {
-	FILE *file = fopen(name, "we");
+	int fd = options->pid_fd;
+	FILE *file;
 
+	if (fd >= 0)
+		return ftruncate(fd, 0) < 0 || dprintf(fd, "%ld\n", (long)getpid()) < 0 ? -errno
+											: 0;
+	file = fopen(options->pid_file, "we");
 	if (!file)
 		return -errno;
 	(void)fprintf(file, "%ld\n", (long)getpid()); /* fclose tells */
@@ -272,7 +283,7 @@ static int run(struct service *service, const struct config *config, const struc
 		background_report(EXIT_USAGE, "--port-fd can't be written to");
 		return EXIT_USAGE;
 	}
-	if (options->pid_file && write_pid_file(options->pid_file) < 0) {
+	if (options->pid_file && write_pid_file(options) < 0) {
 		background_report(EXIT_USAGE, "--pid-file can't be written");
 		return EXIT_USAGE;
 	}
@@ -286,7 +297,9 @@ static int run(struct service *service, const struct config *config, const struc
 	notify_manager("STOPPING=1");
 	if (config->has_audit)
 		audit_process("serverStop", "invoked");
-	if (options->pid_file)
+	if (options->pid_fd >= 0)
+		(void)!ftruncate(options->pid_fd, 0); /* the server may not remove it */
+	else if (options->pid_file)
 		(void)unlink(options->pid_file); /* somebody may have done that already */
 	return 0;
 }
@@ -364,21 +377,55 @@ static void log_warnings(const struct config *config)
 		log_warn("config", "%s", config->warnings[i]);
 }
 
-static int load_config(struct config *config, const struct options *options)
+/* Root's zkfs trusts the names of its files, so they are sent before the user has any influence. */
+static int load_as_user(struct config *config, struct options *options)
+{
+	const char *named = getenv("ZOO_LOG_DIR");
+	char *log_dir = named && *named ? disk_absolute_path(named) : NULL;
+	struct run_as how = {.creates_data = true, .log_dir = options->foreground ? NULL : log_dir};
+	int error;
+
+	if (options->mount_keeps_log) {
+		if (log_dir && run_as_controls(config, log_dir))
+			how.log_dir = log_dir;
+		else if (log_dir)
+			(void)data_dir_make(log_dir); /* zkfs warns if it can't write there */
+		(void)tell_files(config,
+				 options->port_fd); /* tell_mount fails too, and reports it */
+	}
+	if (options->pid_file && run_as_controls(config, options->pid_file))
+		how.pid_file = options->pid_file;
+	else if (options->pid_file)
+		options->pid_fd = disk_open_to_write(options->pid_file, 0, 0644);
+	error = run_as_load_rest(config, &how);
+	free(log_dir);
+	return error;
+}
+
+static int load_file(struct config *config, struct options *options)
+{
+	int error = config_load_main(config, options->operands[0], getenv("SERVER_JVMFLAGS"));
+
+	if (error < 0)
+		return error;
+	return config->run_as ? load_as_user(config, options) : config_load_rest(config);
+}
+
+static int load_config(struct config *config, struct options *options)
 {
 	int error;
 
 	if (options->embedded_dir)
 		error = load_embedded(config, options);
 	else
-		error = config_load(config, options->operands[0], getenv("SERVER_JVMFLAGS"));
+		error = load_file(config, options);
 	config->mount = options->mount;
 	if (error == 0)
 		log_warnings(config);
 	return error;
 }
 
-static int start(const struct options *options)
+static int start(struct options *options)
 {
 	struct config config;
 	int status;
@@ -628,7 +675,8 @@ static int run_by_hand(const struct options *options)
 
 int main(int argc, char **argv)
 {
-	struct options options = {.control_fd = -1, .port_fd = -1, .log_level = LOG_LEVEL_INFO};
+	struct options options = {
+		.control_fd = -1, .port_fd = -1, .pid_fd = -1, .log_level = LOG_LEVEL_INFO};
 	int status;
 
 	if (!parse_options(argc, argv, &options))

@@ -8,6 +8,7 @@
 
 #include "replica/config/configuration.h"
 #include "replica/store/data_dir.h"
+#include "replica/zkfsd/run_as.h"
 #include "src/client/word.h"
 #include "src/io/address.h"
 #include "src/tls/context.h"
@@ -138,7 +139,7 @@ int status_print(const char *config_file)
 	int status = STATUS_REFUSED;
 
 	config_init(&config);
-	if (config_load(&config, config_file, getenv("SERVER_JVMFLAGS")) < 0)
+	if (run_as_load(&config, config_file, &(struct run_as){.is_command = true}) < 0)
 		fprintf(stderr, "zkfsd: %s\n", config.error);
 	else
 		status = print_status(&config);

@@ -4,7 +4,9 @@
 #include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -47,6 +49,101 @@ int disk_sync_parent(const char *path)
 	if (fd >= 0)
 		(void)close(fd); /* nothing was written through it */
 	free(copy);
+	return error;
+}
+
+/* The owner of a directory if root must beware of that user, and otherwise 0. */
+static uid_t foreign_owner(int directory)
+{
+	struct stat file;
+
+	return geteuid() == 0 && fstat(directory, &file) == 0 ? file.st_uid : 0;
+}
+
+/* Closes the parent. */
+static int descend(int parent, const char *name)
+{
+	const int flags = O_PATH | O_DIRECTORY | O_CLOEXEC;
+	int fd = openat(parent, name, flags | O_NOFOLLOW);
+	uid_t owner = fd < 0 ? foreign_owner(parent) : 0;
+
+	if (fd < 0)
+		fd = openat(parent, name, flags);
+	if (fd < 0) {
+		fd = -errno;
+	} else if (owner && foreign_owner(fd) != owner) {
+		(void)close(fd); /* it is only a path, as is the parent */
+		fd = -EPERM;
+	}
+	(void)close(parent);
+	return fd;
+}
+
+static int open_parent(const char *path, const char **ret_name)
+{
+	int fd = open(*path == '/' ? "/" : ".", O_PATH | O_CLOEXEC);
+
+	if (fd < 0)
+		fd = -errno;
+	for (const char *slash; fd >= 0 && (slash = strchr(path, '/')); path = slash + 1) {
+		char *name = mem_printf("%.*s", (int)(slash - path), path);
+
+		if (*name)
+			fd = descend(fd, name);
+		free(name);
+	}
+	*ret_name = path;
+	return fd;
+}
+
+int disk_open_to_write(const char *path, int flags, mode_t mode)
+{
+	const char *name;
+	int parent = open_parent(path, &name);
+	struct stat file;
+	int fd, guard;
+
+	if (parent < 0)
+		return parent;
+	guard = foreign_owner(parent) ? O_NOFOLLOW | O_NONBLOCK : 0;
+	fd = openat(parent, name, O_WRONLY | O_CREAT | O_CLOEXEC | flags | guard, mode);
+	if (fd < 0) {
+		fd = -errno;
+	} else if (guard &&
+		   (fstat(fd, &file) < 0 || !S_ISREG(file.st_mode) || file.st_nlink != 1)) {
+		(void)close(fd); /* nothing was written */
+		fd = -EPERM;
+	}
+	(void)close(parent); /* it is only a path */
+	return fd;
+}
+
+int disk_add_suffix(const char *path, const char *suffix)
+{
+	const char *name;
+	int parent = open_parent(path, &name);
+	char *longer;
+	int error;
+
+	if (parent < 0)
+		return parent;
+	longer = mem_printf("%s%s", name, suffix);
+	error = renameat(parent, name, parent, longer) < 0 ? -errno : 0;
+	free(longer);
+	(void)close(parent); /* it is only a path */
+	return error;
+}
+
+int disk_remove(const char *path)
+{
+	const char *name;
+	int parent = open_parent(path, &name);
+	int error;
+
+	if (parent < 0)
+		return parent;
+	error = unlinkat(parent, name, 0) < 0 ? -errno : 0;
+	(void)close(parent); /* it is only a path */
 	return error;
 }
 

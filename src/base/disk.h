@@ -3,6 +3,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <sys/types.h>
 
 /* Files by name. A function that returns int returns 0 or a negative errno. */
 
@@ -11,6 +12,15 @@ int disk_read_file(const char *path, size_t size_max, char **ret_text, size_t *r
 
 /* Makes the creation, renaming or removal of path durable, by an fsync of its directory. */
 int disk_sync_parent(const char *path);
+
+/*
+ * These are for files that root keeps in another user's directory, such as a log. Root follows a
+ * link there only to a directory of the same user, and writes only to a regular file with one name.
+ */
+int disk_open_to_write(const char *path, int flags,
+		       mode_t mode); /* creates; returns a descriptor */
+int disk_add_suffix(const char *path, const char *suffix);
+int disk_remove(const char *path);
 
 bool disk_exists(const char *path);
 bool disk_exists_in(const char *directory, const char *name);

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "src/base/disk.h"
 #include "src/base/mem.h"
 
 static char *file_name;
@@ -18,9 +19,8 @@ static int open_file(const char *name)
 {
 	struct stat before;
 	mode_t mode = file_name && fstat(file_fd, &before) == 0 ? before.st_mode & 0644 : 0644;
-	int fd = open(name, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, mode);
 
-	return fd < 0 ? -errno : fd;
+	return disk_open_to_write(name, O_APPEND, mode);
 }
 
 /* The file takes the place of the one before, or of stderr, at the same descriptor. */
@@ -59,14 +59,6 @@ static bool is_same_file(const struct stat *a, const struct stat *b)
 	return a->st_dev == b->st_dev && a->st_ino == b->st_ino;
 }
 
-static void keep_as_the_one_before(void)
-{
-	char *before = mem_printf("%s.1", file_name);
-
-	(void)rename(file_name, before); /* if it fails, the file grows on */
-	free(before);
-}
-
 void log_file_look(void)
 {
 	struct stat opened, named;
@@ -78,6 +70,6 @@ void log_file_look(void)
 	if (is_named && opened.st_size < LOG_FILE_SIZE_MAX)
 		return;
 	if (is_named)
-		keep_as_the_one_before();
+		(void)disk_add_suffix(file_name, ".1"); /* if it fails, the file grows on */
 	(void)put_in_place(file_name, file_fd); /* if it fails, the old file is still there */
 }
