@@ -37,6 +37,8 @@ TZ=UTC
 export LC_ALL TZ
 # Mounts check their invariants after each request (fs/check.h).
 export ZKFS_CHECK=1
+# zkcli must not find this machine's servers or logins.
+export ZKCLI_CONFIG='' ZKCLI_AUTH=''
 : "${srcdir:=$(cd "$(dirname "$0")/.." && pwd)}"
 : "${builddir:=$PWD}"
 : "${PYTHON:=/usr/bin/python3}"

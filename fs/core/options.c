@@ -18,6 +18,7 @@
 #include "src/base/bytes.h"
 #include "src/base/mem.h"
 #include "src/base/text.h"
+#include "src/client/auth_file.h"
 #include "src/sasl/principal.h"
 #include "src/zk/acl.h"
 #include "src/zk/client.h"
@@ -354,21 +355,26 @@ static bool add_auth(struct fs_options *options, const char *text)
 	return true;
 }
 
-/* A line each; empty ones, and those that begin with '#', are passed over. */
+static void print_warning(const char *sentence)
+{
+	fprintf(stderr, "zkfs: warning: %s\n", sentence);
+}
+
+/* The reader is lenient, so that a line of fstab with an empty auth file keeps mounting. */
 static bool read_authfile(struct fs_options *options, const char *value)
 {
-	FILE *file = value ? fopen(value, "re") : NULL;
-	char *line = NULL;
-	size_t capacity = 0;
-	bool is_good = file != NULL;
+	struct auth_file file = {.warn = print_warning, .is_lenient = true};
+	struct error why;
+	bool is_good;
 
-	while (is_good && getline(&line, &capacity, file) > 0) {
-		line[strcspn(line, "\r\n")] = '\0';
-		is_good = *line == '\0' || *line == '#' || add_auth(options, line);
-	}
-	free(line);
-	if (file)
-		(void)fclose(file); /* it was only read */
+	if (!value)
+		return false;
+	is_good = auth_file_read(&file, value, &why) == 0;
+	if (!is_good)
+		fprintf(stderr, "zkfs: %s\n", why.text);
+	for (size_t i = 0; is_good && i < file.count; i++)
+		is_good = add_auth(options, file.logins[i]);
+	auth_file_release(&file);
 	return is_good;
 }
 

@@ -1,9 +1,9 @@
 #include "replica/config/config_keys.h"
 
-#include <ctype.h>
 #include <string.h>
 
 #include "replica/config/configuration.h"
+#include "src/base/spelling.h"
 
 /* clang-format off */
 #define FIELD(field) .offset = offsetof(struct config, field)
@@ -325,60 +325,14 @@ const struct config_key *config_key_at(size_t index)
 
 /* ---- typing mistakes ---- */
 
-enum { NAME_SIZE_MAX = 64, MISTAKES_MAX = 2 };
-
-static size_t smallest(size_t a, size_t b, size_t c)
-{
-	size_t smaller = a < b ? a : b;
-
-	return smaller < c ? smaller : c;
-}
-
-/* Letters to put in, leave out or replace (Levenshtein), whatever their case. */
-static size_t count_mistakes(const char *typed, const char *meant)
-{
-	size_t row[NAME_SIZE_MAX + 1];
-	size_t meant_size = strlen(meant);
-
-	for (size_t i = 0; i <= meant_size; i++)
-		row[i] = i;
-	for (size_t i = 0; typed[i]; i++) {
-		size_t diagonal = row[0];
-
-		row[0] = i + 1;
-		for (size_t j = 0; j < meant_size; j++) {
-			bool is_equal = tolower((unsigned char)typed[i]) ==
-					tolower((unsigned char)meant[j]);
-			size_t best = smallest(diagonal + !is_equal, row[j] + 1, row[j + 1] + 1);
-
-			diagonal = row[j + 1];
-			row[j + 1] = best;
-		}
-	}
-	return row[meant_size];
-}
-
 const char *config_key_guess(const char *name)
 {
-	const char *guess = NULL;
-	size_t fewest = MISTAKES_MAX + 1;
+	struct spelling_guess guess = {0};
 
 	if (strncmp(name, SYSTEM_PREFIX, strlen(SYSTEM_PREFIX)) == 0)
 		name += strlen(SYSTEM_PREFIX);
-	/* A short name is two mistakes away from any other. */
-	if (strlen(name) <= 2 * MISTAKES_MAX || strlen(name) > NAME_SIZE_MAX)
-		return NULL;
-	for (size_t i = 0; i < KEY_COUNT; i++) {
-		size_t size = strlen(keys[i].name);
-		size_t mistakes;
-
-		if (keys[i].name[size - 1] == '*' || size > NAME_SIZE_MAX)
-			continue;
-		mistakes = count_mistakes(name, keys[i].name);
-		if (mistakes < fewest) {
-			fewest = mistakes;
-			guess = keys[i].name;
-		}
-	}
-	return guess;
+	for (size_t i = 0; i < KEY_COUNT; i++)
+		if (!strchr(keys[i].name, '*'))
+			spelling_consider(&guess, name, keys[i].name);
+	return guess.name;
 }

@@ -10,6 +10,7 @@
 #include "replica/config/configuration_impl.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
+#include "src/base/text.h"
 
 enum { UNKNOWN_KEYS_SIZE_MAX = 512 };
 
@@ -188,13 +189,6 @@ static int set_boolean(struct config *config, const struct config_key *key,
 	return 0;
 }
 
-static bool is_quoted(const char *value)
-{
-	size_t size = strlen(value);
-
-	return size > 1 && (*value == '"' || *value == '\'') && value[size - 1] == *value;
-}
-
 /*
  * Properties know no quotes and no comments behind a value. Apache's server keeps its data in a
  * directory of that odd name, then, so this one looks for it there, and says so. The value may be
@@ -204,15 +198,10 @@ static void set_text(struct config *config, const struct config_key *key, const 
 		     const char *value)
 {
 	char **text = field(config, key);
+	const char *oddity = text_find_oddity(value);
 
-	if (is_quoted(value))
-		config_warn(config, place, "the quotes are part of the value");
-	else if (strstr(value, " #") || strstr(value, "\t#"))
-		config_warn(
-			config, place,
-			"the text after the # is part of the value: put a comment on its own line");
-	else if (strstr(value, "\xc2\xa0"))
-		config_warn(config, place, "there is a no-break space in the value");
+	if (oddity)
+		config_warn(config, place, "%s", oddity);
 	free(*text);
 	*text = mem_strdup(value);
 }

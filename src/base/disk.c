@@ -10,22 +10,17 @@
 
 #include "src/base/mem.h"
 
-int disk_read_file(const char *path, size_t size_max, char **ret_text, size_t *ret_size)
+int disk_read_rest(int fd, size_t size_max, char **ret_text, size_t *ret_size)
 {
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	char *text = mem_alloc(size_max + 1);
 	size_t size = 0;
 	ssize_t got = 1;
-	char *text;
 
-	if (fd < 0)
-		return -errno;
-	text = mem_alloc(size_max + 1);
 	while (got > 0 && size <= size_max) {
 		got = read(fd, text + size, size_max + 1 - size);
 		if (got > 0)
 			size += (size_t)got;
 	}
-	(void)close(fd); /* nothing was written */
 	if (got != 0) {
 		int error = got < 0 ? -errno : -EFBIG;
 
@@ -36,6 +31,18 @@ int disk_read_file(const char *path, size_t size_max, char **ret_text, size_t *r
 	*ret_text = text;
 	*ret_size = size;
 	return 0;
+}
+
+int disk_read_file(const char *path, size_t size_max, char **ret_text, size_t *ret_size)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	int error;
+
+	if (fd < 0)
+		return -errno;
+	error = disk_read_rest(fd, size_max, ret_text, ret_size);
+	(void)close(fd); /* nothing was written */
+	return error;
 }
 
 int disk_sync_parent(const char *path)

@@ -8,6 +8,8 @@
 
 /* The whole file, followed by '\0'; the caller frees it. -EFBIG: it exceeds size_max. */
 int disk_read_file(const char *path, size_t size_max, char **ret_text, size_t *ret_size);
+/* The same for an open file. */
+int disk_read_rest(int fd, size_t size_max, char **ret_text, size_t *ret_size);
 
 /* Makes the creation, renaming or removal of path durable, by an fsync of its directory. */
 int disk_sync_parent(const char *path);

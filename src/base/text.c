@@ -148,6 +148,33 @@ char *text_trim(char *text, const char *blanks)
 	return text;
 }
 
+static bool is_quoted(const char *text)
+{
+	size_t size = strlen(text);
+
+	return size > 1 && (*text == '"' || *text == '\'') && text[size - 1] == *text;
+}
+
+bool text_unquote(char *text)
+{
+	size_t size = strlen(text);
+
+	if (!is_quoted(text))
+		return false;
+	memmove(text, text + 1, size - 2);
+	text[size - 2] = '\0';
+	return true;
+}
+
+const char *text_find_oddity(const char *value)
+{
+	if (is_quoted(value))
+		return "the quotes are part of the value";
+	if (strstr(value, " #") || strstr(value, "\t#"))
+		return "the text after the # is part of the value: put a comment on its own line";
+	return strstr(value, "\xc2\xa0") ? "there is a no-break space in the value" : NULL;
+}
+
 int text_compare(const void *a, const void *b)
 {
 	return strcmp(*(char *const *)a, *(char *const *)b);

@@ -37,7 +37,7 @@ struct ensemble_result command_survey(struct shell *shell, const char *server)
 		return waiting.result;
 	}
 	loop_catch_up(&shell->loop);
-	(void)ensemble_survey_begin(&shell->loop, &servers, shell->settings->tls, client, on_result,
+	(void)ensemble_survey_begin(&shell->loop, &servers, shell->profile->tls, client, on_result,
 				    &waiting); /* it runs to its end */
 	while (!waiting.is_done)
 		loop_turn(&shell->loop, true);

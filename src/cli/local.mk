@@ -18,6 +18,8 @@ src_cli_libcli_a_SOURCES = \
 	%D%/command_watch.c \
 	%D%/command_znode.c \
 	%D%/completion.c %D%/completion.h \
+	%D%/config_file.c %D%/config_file.h \
+	%D%/config_values.c %D%/config_values.h \
 	%D%/editor.h \
 	%D%/diff.c %D%/diff.h \
 	%D%/erase_record.c %D%/erase_record.h \
@@ -28,6 +30,7 @@ src_cli_libcli_a_SOURCES = \
 	%D%/messages.c %D%/messages.h \
 	%D%/past.c %D%/past.h \
 	%D%/past_log.c %D%/past_log.h \
+	%D%/profile.c %D%/profile.h \
 	%D%/revert.h %D%/revert_counter.c %D%/revert_guard.c %D%/revert_mode.c %D%/revert_plan.c \
 	%D%/revert_replan.c %D%/revert_request.c %D%/revert_send.c %D%/revert_survey.c \
 	%D%/session.c %D%/session.h \

@@ -101,9 +101,13 @@ static int run(const struct settings *settings)
 
 	if (!shell || shell_init(shell, settings) != SHELL_OK)
 		return SHELL_FAILED;
-	if (connects && !settings->is_quiet)
-		printf("Connecting to %s\n", settings->server);
-	shell->status = connects ? shell_connect(shell, NULL) : SHELL_OK;
+	if (connects || only->run == command_status)
+		shell->status = shell_configure(shell);
+	if (connects && shell->status == SHELL_OK) {
+		if (!settings->is_quiet)
+			printf("Connecting to %s\n", shell->server);
+		shell->status = shell_connect(shell, NULL);
+	}
 	if (shell->status == SHELL_OK && settings->command)
 		run_command(shell);
 	else if (shell->status == SHELL_OK)
@@ -130,13 +134,14 @@ static const char usage[] =
 	"\n"
 	"Run COMMAND, or read commands from standard input, one per line.\n"
 	"\n"
-	"  -server SERVERS             connect to these servers (default localhost:2181)\n"
+	"  -server SERVERS             connect to these servers (default: zkcli.server of\n"
+	"                              client.properties, or localhost:2181)\n"
 	"  -timeout MILLISECONDS       request this session timeout (default 30000)\n"
 	"  -r                          accept a server in read-only mode\n"
 	"  -q                          print only the output of the commands\n"
 	"  -e                          stop at the first command of a script that fails\n"
 	"  -waitforconnection          wait for the connection before the first command\n"
-	"  -client-configuration FILE  read TLS and SASL properties from FILE\n"
+	"  -client-configuration FILE  read servers, TLS and logins from FILE\n"
 	"  -authfile FILE              log in with each SCHEME:CREDENTIALS line of FILE\n"
 	"  -h, --help                  print this help\n"
 	"  -V, --version               print the version\n"
@@ -204,7 +209,6 @@ int main(int argc, char **argv)
 		printf("zkcli %s\n", zk_version);
 	else
 		status = run(&settings);
-	settings_release(&settings);
 	free(flags);
 	return finish_output(status);
 }

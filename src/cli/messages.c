@@ -1,6 +1,8 @@
 #include "src/cli/messages.h"
 
+#include <stdarg.h>
 #include <stddef.h>
+#include <stdio.h>
 
 #include "src/zk/code.h"
 #include "src/zk/path.h"
@@ -159,4 +161,15 @@ bool message_of_path(struct buf *text, struct bytes path)
 	else
 		return find_fault(text, path);
 	return true;
+}
+
+void message_warn(const char *format, ...)
+{
+	va_list arguments;
+
+	fputs("zkcli: warning: ", stderr);
+	va_start(arguments, format);
+	vfprintf(stderr, format, arguments);
+	va_end(arguments);
+	fputc('\n', stderr);
 }

@@ -23,4 +23,7 @@ void message_of_exception(struct buf *text, int32_t code, struct bytes path);
  */
 bool message_of_path(struct buf *text, struct bytes path);
 
+/* Prints a warning on standard error. */
+void message_warn(const char *format, ...) __attribute__((format(printf, 1, 2)));
+
 #endif

@@ -73,6 +73,66 @@ char *shell_path(struct shell *shell, const char *path)
 	return is_bad ? NULL : session_path(shell->session, path);
 }
 
+/* ---- the configuration ---- */
+
+/*
+ * Only this function sets the servers and their profile, so the credentials of a file that zkcli
+ * has found can't reach a server that the file does not name. A failure changes neither.
+ */
+static int choose_servers(struct shell *shell, const char *server)
+{
+	char *named = config_file_match(&shell->config, server);
+	bool uses_config = named || shell->settings->config_path;
+	struct profile **profile = uses_config ? &shell->with_config : &shell->without_config;
+	struct error why;
+
+	if (!*profile)
+		*profile = profile_new(shell->settings, uses_config ? &shell->config : NULL, &why);
+	if (!*profile) {
+		(void)shell_fail(shell, "%s", why.text);
+		if (uses_config)
+			(void)shell_fail(shell, "zkcli: the configuration is %s",
+					 shell->config.path);
+		free(named);
+		return SETTINGS_INVALID;
+	}
+	free(shell->server);
+	shell->server = mem_strdup(
+		named && server != shell->config.server && shell->config.has_server_key ? named
+											: server);
+	shell->profile = *profile;
+	shell->has_named_config = false;
+	free(named);
+	return SHELL_OK;
+}
+
+int shell_configure(struct shell *shell)
+{
+	const char *server = shell->settings->server;
+	struct error why;
+
+	if (config_file_load(&shell->config, shell->settings, &why) == 0)
+		return choose_servers(shell, server ? server : shell->config.server);
+	(void)shell_fail(shell, "%s", why.text);
+	return SETTINGS_INVALID;
+}
+
+/* After a failure, the user learns once about a file that is not on the command line. */
+static void name_config(struct shell *shell)
+{
+	const char *path = shell->config.path;
+
+	if (!path || shell->settings->config_path || shell->has_named_config)
+		return;
+	shell->has_named_config = true;
+	if (shell->profile == shell->with_config)
+		(void)shell_fail(shell, "zkcli: the configuration is %s", path);
+	else if (!shell->session || zk_client_state(client_session(
+					    session_client(shell->session))) != ZK_CLIENT_CONNECTED)
+		(void)shell_fail(shell, "zkcli: %s was not used, because it is only for %s", path,
+				 shell->config.server);
+}
+
 /* ---- the session ---- */
 
 static bool is_shown(const struct shell *shell, const struct event *event)
@@ -111,12 +171,13 @@ static void begin_session(struct shell *shell, const struct zk_servers *servers)
 	const struct session_options options = {
 		.servers = servers,
 		.client = {.timeout_ms = settings->timeout_ms,
-			   .frame_size_max = settings->frame_size_max,
+			   .frame_size_max = shell->profile->frame_size_max,
 			   .takes_read_only = settings->takes_read_only,
+			   .begins_with_first = strcmp(shell->server, shell->config.server) == 0,
 			   .onexpire = ZK_ONEXPIRE_FAIL,
-			   .tls = settings->tls,
-			   .sasl = settings->sasl,
-			   .server_principal = settings->server_principal},
+			   .tls = shell->profile->tls,
+			   .sasl = shell->profile->sasl,
+			   .server_principal = shell->profile->server_principal},
 		.on_event = on_event,
 		.data = shell,
 	};
@@ -126,34 +187,55 @@ static void begin_session(struct shell *shell, const struct zk_servers *servers)
 
 static int log_in(struct shell *shell)
 {
-	const struct words *logins = &shell->settings->logins;
+	const struct auth_file *auth = &shell->profile->auth;
 	int error = 0;
 
-	for (size_t i = 0; !error && i < logins->count; i += 2)
+	for (size_t i = 0; !error && i < auth->count; i++) {
+		const char *login = auth->logins[i];
+		size_t scheme_size = strcspn(login, ":");
+
 		error = client_add_auth(session_client(shell->session),
-					bytes_of_text(logins->items[i]),
-					bytes_of_text(logins->items[i + 1]));
+					bytes_of(login, scheme_size),
+					bytes_of_text(login + scheme_size + 1));
+	}
 	return error ? shell_fail(shell, "zkcli: the login can't be sent: %s", strerror(-error))
 		     : SHELL_OK;
+}
+
+static int parse_servers(struct shell *shell, const char *server, struct zk_servers *ret_servers)
+{
+	struct error why;
+
+	return zk_servers_parse(server, ret_servers, &why) < 0 ? shell_fail(shell, "%s", why.text)
+							       : SHELL_OK;
+}
+
+/* A mistyped connect string leaves the shell with its servers. */
+static int change_servers(struct shell *shell, const char *server)
+{
+	struct zk_servers servers;
+
+	if (parse_servers(shell, server, &servers) != SHELL_OK)
+		return SHELL_FAILED;
+	zk_servers_release(&servers);
+	return choose_servers(shell, server);
 }
 
 int shell_connect(struct shell *shell, const char *server)
 {
 	struct zk_servers servers;
-	char *copy = mem_strdup(server ? server : shell->server);
-	struct error why;
-	int status = SHELL_OK;
+	int status = server ? change_servers(shell, server) : SHELL_OK;
 
-	if (zk_servers_parse(copy, &servers, &why) < 0) {
-		status = shell_fail(shell, "%s", why.text);
-		free(copy);
+	/* The next commands of a script are not meant for the former servers. */
+	if (status == SETTINGS_INVALID)
+		shell->is_ended = true;
+	if (status == SHELL_OK)
+		status = parse_servers(shell, shell->server, &servers);
+	if (status != SHELL_OK)
 		return status;
-	}
 	/* Only the end of the program leaves ephemeral znodes to the session's timeout. */
 	shell->has_ephemerals = false;
 	end_session(shell);
-	free(shell->server);
-	shell->server = copy;
 	begin_session(shell, &servers);
 	zk_servers_release(&servers);
 	if (log_in(shell) != SHELL_OK)
@@ -162,6 +244,8 @@ int shell_connect(struct shell *shell, const char *server)
 	    !session_wait_connected(shell->session, shell->settings->timeout_ms, true))
 		status = shell_fail(shell, "KeeperErrorCode = ConnectionLoss\n%s",
 				    client_last_error(session_client(shell->session)));
+	if (status != SHELL_OK)
+		name_config(shell);
 	return status;
 }
 
@@ -198,6 +282,8 @@ void shell_set_line(struct shell *shell, const char *line)
 void shell_run(struct shell *shell, const struct words *words)
 {
 	shell->status = command_run(shell, words);
+	if (shell->status != SHELL_OK && !shell->is_ended)
+		name_config(shell);
 }
 
 static bool is_comment(struct bytes line)
@@ -242,7 +328,6 @@ int shell_init(struct shell *shell, const struct settings *settings)
 
 	*shell = (struct shell){
 		.settings = settings,
-		.server = mem_strdup(settings->server),
 		.prints_watches = true,
 		.is_terminal = isatty(STDOUT_FILENO),
 	};
@@ -262,4 +347,7 @@ void shell_release(struct shell *shell)
 	free(shell->server);
 	buf_release(&shell->out);
 	(void)loop_release(&shell->loop); /* the program ends */
+	profile_free(shell->with_config);
+	profile_free(shell->without_config);
+	config_file_release(&shell->config);
 }

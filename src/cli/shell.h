@@ -3,6 +3,7 @@
 
 #include <stdbool.h>
 
+#include "src/cli/profile.h"
 #include "src/cli/session.h"
 #include "src/cli/settings.h"
 #include "src/cli/words.h"
@@ -19,7 +20,12 @@ enum { SHELL_HISTORY_MAX = 10000 };
 struct shell {
 	struct loop loop;
 	const struct settings *settings;
-	char *server;                    /* the connect string, as it was typed */
+	struct config_file config;
+	/* Each profile is made at its first use, because its files may be pipes. */
+	struct profile *with_config, *without_config;
+	const struct profile *profile;   /* the one for server */
+	bool has_named_config;           /* after a failure with that server */
+	char *server;                    /* the connect string */
 	struct session *session;         /* NULL: there never was one */
 	struct member_sessions *members; /* of the running command (members.h), or NULL */
 	bool prints_watches;
@@ -41,6 +47,9 @@ struct shell {
 int shell_init(struct shell *shell, const struct settings *settings);
 /* The session is closed, but for one with ephemeral znodes that ends without a quit. */
 void shell_release(struct shell *shell);
+
+/* Read the configuration and choose the first servers, without connecting. Returns a status. */
+int shell_configure(struct shell *shell);
 
 /* End the session there is, and begin one with these servers; NULL: with the same. A status. */
 int shell_connect(struct shell *shell, const char *server);

@@ -1,6 +1,7 @@
 noinst_LIBRARIES += src/client/libclient.a
 src_client_libclient_a_SOURCES = \
 	%D%/attrs_entry.c %D%/attrs_entry.h \
+	%D%/auth_file.c %D%/auth_file.h \
 	%D%/client.c %D%/client.h \
 	%D%/ensemble_query.c %D%/ensemble_query.h \
 	%D%/ensemble_survey.c %D%/ensemble_survey.h \

@@ -54,7 +54,7 @@ static const char *find_colon(const char *at, const char *end)
 
 /*
  * Cut "host", "host:port", "[address]" or "[address]:port". Returns a sentence
- * about what is wrong, or NULL.
+ * about what is wrong, or NULL. The port is 0 if it is left out.
  */
 static const char *split(struct bytes text, struct bytes *ret_host, uint16_t *ret_port)
 {
@@ -80,10 +80,8 @@ static const char *split(struct bytes text, struct bytes *ret_host, uint16_t *re
 	if (rest < end && *rest != ':')
 		return "a port was expected after the bracket";
 	*ret_host = bytes_of(begin, (size_t)(host_end - begin));
-	*ret_port = ZK_PORT_DEFAULT;
-	if (rest < end)
-		*ret_port = parse_port(bytes_of(rest + 1, (size_t)(end - rest - 1)));
-	return *ret_port ? NULL : "the port is not a number from 1 to 65535";
+	*ret_port = rest < end ? parse_port(bytes_of(rest + 1, (size_t)(end - rest - 1))) : 0;
+	return *ret_port || rest == end ? NULL : "the port is not a number from 1 to 65535";
 }
 
 static const char *add_server(struct zk_servers *servers, struct bytes text)
@@ -97,7 +95,9 @@ static const char *add_server(struct zk_servers *servers, struct bytes text)
 	if (servers->count == ZK_SERVERS_MAX)
 		return "there are too many servers";
 	servers->servers[servers->count++] =
-		(struct zk_server){.host = bytes_dup(host), .port = port};
+		(struct zk_server){.host = bytes_dup(host),
+				   .port = port ? port : ZK_PORT_DEFAULT,
+				   .has_port = port != 0};
 	return NULL;
 }
 

@@ -1,6 +1,7 @@
 #ifndef ZK_CLIENT_SERVERS_H
 #define ZK_CLIENT_SERVERS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -20,6 +21,7 @@ enum { ZK_SERVERS_MAX = 64, ZK_PORT_DEFAULT = 2181 };
 struct zk_server {
 	char *host; /* a name or an address, without brackets */
 	uint16_t port;
+	bool has_port; /* the connect string gave one */
 };
 
 struct zk_servers {

@@ -1,0 +1,212 @@
+#include "src/cli/config_file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "src/base/disk.h"
+#include "src/base/mem.h"
+#include "src/base/spelling.h"
+#include "src/base/text.h"
+#include "src/cli/messages.h"
+
+#define DEFAULT_SERVER "localhost:2181"
+
+/* ---- reading ---- */
+
+void config_file_release(struct config_file *file)
+{
+	free(file->path);
+	properties_release(&file->properties);
+	zk_servers_release(&file->servers);
+	*file = (struct config_file){.server = DEFAULT_SERVER};
+}
+
+/* The status is that of the very file that was read. */
+static int read_properties(struct config_file *file, const char *path, int flags,
+			   struct stat *ret_status, struct error *ret_error)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC | flags);
+	char *text = NULL;
+	size_t size = 0;
+	int error;
+
+	file->path = mem_strdup(path);
+	if (fd < 0)
+		return error_of_file(ret_error, path);
+	error = fstat(fd, ret_status) < 0 ? -errno
+					  : disk_read_rest(fd, PROPERTIES_SIZE_MAX, &text, &size);
+	(void)close(fd); /* nothing was written */
+	if (error)
+		return error_set(ret_error, error, "%s: %s", path, strerror(-error));
+	if (properties_parse(&file->properties, text, size) < 0)
+		error = error_set(ret_error, -EINVAL, "%s:%d: %s", path,
+				  file->properties.error_line, file->properties.error);
+	file->has_server_key = properties_find(&file->properties, CONFIG_FILE_SERVER_KEY);
+	free(text);
+	return error;
+}
+
+static int parse_servers(struct config_file *file, struct error *ret_error)
+{
+	const struct property *property =
+		properties_find(&file->properties, CONFIG_FILE_SERVER_KEY);
+	const char *fault;
+
+	if (!property)
+		return zk_servers_parse(file->server, &file->servers, ret_error);
+	(void)text_unquote(property->value); /* the quotes are optional */
+	file->server = property->value;
+	fault = text_find_oddity(file->server);
+	if (!fault && zk_servers_parse(file->server, &file->servers, ret_error) == 0)
+		return 0;
+	return error_set(ret_error, -EINVAL, "%s:%d: %s: %s", file->path, property->line,
+			 property->key, fault ? fault : ret_error->text);
+}
+
+/* ---- searching ---- */
+
+static bool has_trusted_owner(const struct stat *status)
+{
+	return status->st_uid == 0 || status->st_uid == geteuid();
+}
+
+static const char *find_danger(const struct stat *link, const struct stat *status)
+{
+	if (!has_trusted_owner(link) || !has_trusted_owner(status))
+		return "it belongs to another user";
+	return status->st_mode & S_IWOTH ? "everybody can write to it" : NULL;
+}
+
+static void warn_of_near_miss(const struct config_file *file)
+{
+	for (size_t i = 0; i < file->properties.count; i++) {
+		const struct property *property = &file->properties.entries[i];
+
+		if (spelling_is_near_miss(property->key, CONFIG_FILE_SERVER_KEY))
+			message_warn("%s:%d: %s is not %s, so the file is skipped", file->path,
+				     property->line, property->key, CONFIG_FILE_SERVER_KEY);
+	}
+}
+
+/*
+ * Leaves the file empty if it is skipped. A file that may be another program's is mentioned only
+ * if zkcli needs a server from it. A FIFO of that name must not block.
+ */
+static int try_path(struct config_file *file, const char *path, bool needs_server,
+		    struct error *ret_error)
+{
+	struct stat link, status = {0};
+	const char *danger;
+	int error;
+
+	if (lstat(path, &link) < 0)
+		return 0;
+	error = read_properties(file, path, O_NONBLOCK | O_NOCTTY, &status, ret_error);
+	danger = find_danger(&link, &status);
+	if (file->has_server_key && !danger)
+		return error;
+	if (file->has_server_key)
+		message_warn("%s is skipped, because %s", path, danger);
+	else if (needs_server && error)
+		message_warn("%s; the file is skipped", ret_error->text);
+	else if (needs_server && file->properties.count == 0)
+		message_warn("%s is skipped, because it has no properties", path);
+	else
+		warn_of_near_miss(file);
+	config_file_release(file);
+	return 0;
+}
+
+/* Returns NULL if the user has no home. */
+static char *user_path(void)
+{
+	const char *directory = getenv("XDG_CONFIG_HOME"), *home = getenv("HOME");
+
+	if (directory && *directory)
+		return mem_printf("%s/zkfs/client.properties", directory);
+	return home && *home ? mem_printf("%s/.config/zkfs/client.properties", home) : NULL;
+}
+
+static int search(struct config_file *file, bool needs_server, struct error *ret_error)
+{
+	char *own = user_path();
+	const char *paths[] = {"./client.properties", own, "/etc/zkfs/client.properties"};
+	int error = 0;
+
+	for (size_t i = 0; i < sizeof(paths) / sizeof(*paths) && !file->path; i++)
+		if (paths[i])
+			error = try_path(file, paths[i], needs_server, ret_error);
+	free(own);
+	return error;
+}
+
+int config_file_load(struct config_file *file, const struct settings *settings,
+		     struct error *ret_error)
+{
+	const char *path = settings->config_path ? settings->config_path : getenv("ZKCLI_CONFIG");
+	struct stat status;
+	int error = 0;
+
+	*file = (struct config_file){.server = DEFAULT_SERVER};
+	if (!path)
+		error = search(file, !settings->server, ret_error);
+	else if (*path || settings->config_path)
+		error = read_properties(file, path, 0, &status, ret_error);
+	if (!error && file->path)
+		error = parse_servers(file, ret_error);
+	if (!error || path || !settings->server)
+		return error;
+	/* A broken file that nobody asked for must not stop a script that names its servers. */
+	message_warn("%s; the file is skipped", ret_error->text);
+	config_file_release(file);
+	return 0;
+}
+
+/* ---- matching ---- */
+
+/* Returns 0 if the server is not named. */
+static uint16_t find_port(const struct zk_servers *named, const struct zk_server *server)
+{
+	uint16_t port = 0;
+
+	for (size_t i = 0; i < named->count; i++) {
+		if (strcasecmp(named->servers[i].host, server->host) != 0)
+			continue;
+		if (named->servers[i].port == server->port)
+			return server->port;
+		if (!server->has_port && port == 0)
+			port = named->servers[i].port;
+	}
+	return port;
+}
+
+char *config_file_match(const struct config_file *file, const char *server)
+{
+	struct zk_servers given;
+	bool are_named = true;
+	struct error why;
+	struct buf text;
+	char *complete;
+
+	if (zk_servers_parse(server, &given, &why) < 0)
+		return NULL;
+	buf_init(&text, SIZE_MAX);
+	for (size_t i = 0; i < given.count && are_named; i++) {
+		const char *host = given.servers[i].host;
+		uint16_t port = find_port(&file->servers, &given.servers[i]);
+
+		are_named = port != 0;
+		buf_printf(&text, strchr(host, ':') ? "%s[%s]:%u" : "%s%s:%u", i > 0 ? "," : "",
+			   host, port);
+	}
+	buf_append_text(&text, given.chroot);
+	complete = are_named ? bytes_dup(buf_bytes(&text)) : NULL;
+	buf_release(&text);
+	zk_servers_release(&given);
+	return complete;
+}
