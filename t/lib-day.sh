@@ -114,7 +114,7 @@ EOT
 
 test_expect_success 'zkcli needs no arguments, and no server is root' - <<\EOT
 	operate "Check the ensemble" >out &&
-	test_grep "^3 of 3" out &&
+	test_grep "^Every member is in sync" out &&
 	operate "Find the source of load" >out &&
 	test_grep /writes out &&
 	each_node 'at $node zkcli status && server_is_confined $node' &&
@@ -173,6 +173,7 @@ EOT
 
 test_expect_success 'a handover, a restart and a killed server keep the session of the mount' - <<\EOT
 	at zk1 touch /zk/.ephemeral/held &&
+	admin "zkcli handover 2" && all_is_well &&
 	operate "Move the leadership" &&
 	all_is_well &&
 	old=$(mount_says zk1 replica_pid) &&
@@ -209,7 +210,7 @@ test_expect_success SYSTEMD 'a reboot stops the node cleanly' - <<\EOT
 EOT
 
 test_expect_success 'Undo a mistake, and Erase a secret' - <<\EOT
-	at zk1 "mkdir /zk/app && echo good >/zk/app/config && echo hunter2 >/zk/app/password" &&
+	at zk1 "mkdir -p /zk/app/offsets && echo good >/zk/app/config && echo hunter2 >/zk/app/password" &&
 	moment=$(mount_says zk1 zxid) &&
 	at zk1 rm -rf /zk/app &&
 	operate "Undo a mistake" 1 >out &&
