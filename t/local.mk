@@ -173,6 +173,7 @@ SH_TESTS = \
 	%D%/t4502-tls-members.sh \
 	%D%/t4504-long-partition.sh \
 	%D%/t4506-silent-responder.sh \
+	%D%/t4508-ordinary-hosts.sh \
 	%D%/t4520-sync.sh \
 	%D%/t4530-recall.sh \
 	%D%/t4540-severed.sh \

@@ -1,10 +1,14 @@
 /* The server examines itself regularly, and the view carries the result (zk/ensemble.h). */
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "replica/admin/warnings.h"
 #include "replica/data/wrong_tree.h"
 #include "replica/driver/driver_admin.h"
+#include "replica/driver/driver_peers.h"
 #include "replica/driver/driver_room.h"
+#include "replica/peers/peers_loopback.h"
+#include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/base/number.h"
 
@@ -22,6 +26,7 @@ struct driver_checkup {
 	msec_t due_ms; /* of the next examination */
 	msec_t scan_due_ms;
 	uint64_t scan_ns; /* the time that the running pass has taken */
+	bool has_logged_loopback;
 };
 
 /* ---- settings that must be equal on all members ---- */
@@ -104,6 +109,23 @@ static bool scan_for_a_slice(struct driver_checkup *checkup, msec_t now_ms)
 
 /* ---- the checkup ---- */
 
+static void look_at_loopback(struct driver_checkup *checkup, struct ensemble_checkup *result)
+{
+	const struct driver *driver = checkup->driver;
+	const struct peers_loopback_check check = {.places = &driver->peers->places,
+						   .myid = driver->config->myid,
+						   .servers = driver->servers.servers,
+						   .server_count = driver->servers.count};
+	char *warning = peers_loopback_warning(driver->loop, &check);
+
+	if (warning)
+		ensemble_add_warning(result, bytes_of_text("loopback"), bytes_of_text(warning));
+	if (warning && !checkup->has_logged_loopback)
+		log_warn("peers", "%s", warning);
+	checkup->has_logged_loopback = warning != NULL;
+	free(warning);
+}
+
 static void examine(struct driver_checkup *checkup)
 {
 	struct ensemble_checkup result = {.freshness = ENSEMBLE_CURRENT};
@@ -114,6 +136,7 @@ static void examine(struct driver_checkup *checkup)
 	driver_look_for_room(driver);
 	driver_look(driver, &(struct driver_sight){0}, &view);
 	view.has_replaced_tree = wrong_tree_has_backup(driver->config->data_dir);
+	look_at_loopback(checkup, &result);
 	warnings_find(&view, &result);
 	if (zab)
 		add_settings(&result, driver->config, zab);

@@ -111,6 +111,7 @@ static void move_peers(struct driver *driver, const struct quorum_server *to)
 
 	peers_places_find(driver->loop, &places, to, driver->config->quorum_listen_on_all_ips,
 			  (uint16_t)driver->config->observer_master_port);
+	driver->peers->places = places;
 	peers_links_move(driver->peers->links, &places);
 	if (peers_election_move(driver->peers->election, &places, &why) < 0)
 		driver_fail(driver, "node", why.text);

@@ -537,6 +537,7 @@ int driver_open_peers(struct driver *driver, struct error *ret_error)
 	peers_places_find(driver->loop, &places, driver->self,
 			  driver->config->quorum_listen_on_all_ips,
 			  (uint16_t)driver->config->observer_master_port);
+	driver->peers->places = places;
 	open_links(driver, &places);
 	error = listen_in_time(driver, &places, ret_error);
 	if (error == 0)

@@ -8,7 +8,9 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "replica/peers/peers_loopback.h"
 #include "replica/store/data_dir.h"
+#include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/io/resolver.h"
 
@@ -142,6 +144,26 @@ static int try_port(struct loop *loop, const struct port *port)
 	return error;
 }
 
+static void warn_of_loopback(struct loop *loop, const struct config *config)
+{
+	const struct quorum_server *self = config_is_ensemble(config) ? config_self(config) : NULL;
+	struct peers_places places;
+	const struct peers_loopback_check check = {.places = &places,
+						   .myid = config->myid,
+						   .servers = config->servers,
+						   .server_count = config->server_count,
+						   .may_block = true};
+	char *warning;
+
+	if (!self)
+		return;
+	peers_places_find(loop, &places, self, config->quorum_listen_on_all_ips, 0);
+	warning = peers_loopback_warning(loop, &check);
+	if (warning)
+		log_warn("peers", "%s", warning);
+	free(warning);
+}
+
 int preflight_try_ports(struct loop *loop, const struct config *config, struct buf *notes,
 			struct error *ret_error)
 {
@@ -159,5 +181,6 @@ int preflight_try_ports(struct loop *loop, const struct config *config, struct b
 					 port->host ? port->host : "any address,", port->number,
 					 strerror(-error));
 	}
+	warn_of_loopback(loop, config);
 	return 0;
 }

@@ -17,7 +17,7 @@ int preflight_check(struct loop *loop, const struct config *config, struct error
 /*
  * For a check without a start: binds each port without listening, so a server that uses it is not
  * disturbed. A port that is in use is no error, since the check precedes the stop of the old
- * server; it gets a comment line in notes.
+ * server; it gets a comment line in notes. Peer ports that other hosts can't reach are logged.
  */
 int preflight_try_ports(struct loop *loop, const struct config *config, struct buf *notes,
 			struct error *ret_error);

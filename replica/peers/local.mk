@@ -6,6 +6,7 @@ replica_peers_libpeers_a_SOURCES = \
 	%D%/peers_links.c %D%/peers_links.h \
 	%D%/peers_listen.c %D%/peers_listen.h \
 	%D%/peers_impl.h \
+	%D%/peers_loopback.c %D%/peers_loopback.h \
 	%D%/peers_names.c %D%/peers_names.h \
 	%D%/peers_sasl.c %D%/peers_sasl.h \
 	%D%/sparse_log.h

@@ -71,6 +71,14 @@ int address_parse(const char *host, uint16_t port, struct sockaddr_storage *ret_
 	return -EINVAL;
 }
 
+bool address_is_loopback(const struct sockaddr *address)
+{
+	char host[ADDRESS_TEXT_SIZE];
+
+	address_host(address, host);
+	return strncmp(host, "127.", 4) == 0 || strcmp(host, "0:0:0:0:0:0:0:1") == 0;
+}
+
 bool address_is_literal(const char *host)
 {
 	struct sockaddr_storage address;

@@ -27,6 +27,8 @@ uint16_t address_port(const struct sockaddr *address);
  */
 int address_parse(const char *host, uint16_t port, struct sockaddr_storage *ret_address);
 
+bool address_is_loopback(const struct sockaddr *address);
+
 bool address_is_literal(const char *host);
 
 /* Whether a server listens everywhere that is to listen at host: NULL, "0.0.0.0", "::". */

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "src/base/assert.h"
 #include "src/base/map.h"
@@ -225,6 +226,19 @@ static const struct address_list *known_addresses(const struct resolver *resolve
 	if (list_is_empty(&name->watches) || name->resolution.addresses.count == 0)
 		return NULL;
 	return &name->resolution.addresses;
+}
+
+int resolver_known_address(struct loop *loop, const char *host, union address *ret_address)
+{
+	struct sockaddr_storage literal;
+
+	if (address_parse(host, 0, &literal) == 0) {
+		memcpy(ret_address, &literal, sizeof(*ret_address));
+		return 0;
+	}
+	if (!known_addresses(loop->resolver, host))
+		return -EADDRNOTAVAIL;
+	return resolver_first_address(loop, host, ret_address);
 }
 
 int resolver_first_address(struct loop *loop, const char *host, union address *ret_address)

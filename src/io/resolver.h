@@ -68,6 +68,8 @@ const struct resolution *resolver_result(const struct resolver_watch *watch);
  * the name; otherwise this blocks for a look-up. Returns 0, or -EADDRNOTAVAIL.
  */
 int resolver_first_address(struct loop *loop, const char *host, union address *ret_address);
+/* The same without blocking: it fails for a name whose addresses are not known yet. */
+int resolver_known_address(struct loop *loop, const char *host, union address *ret_address);
 
 /* For loop_release. Takes NULL. */
 void resolver_free(struct resolver *resolver);
