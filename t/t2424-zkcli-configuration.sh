@@ -138,6 +138,7 @@ EOT
 test_expect_success 'typing mistakes are understood or named' - <<\EOT
 	edited 's/=\(.*\)/ = "\1" \r/; 1s/^/\xef\xbb\xbf/' whoami >out 2>err && ! grep ^zkcli: err && test_cmp known out &&
 	test_fails_with ":3: zookeeper.client.secure must be true or false" edited s/true/yes/ ls / &&
+	edited s/true// ls / 2>err && test_grep ":3: .* the value is empty" err &&
 	test_fails_with "is zookeeper.ssl.keyStore.location meant?" edited s/keyStore/keystore/ ls /
 EOT
 

@@ -93,6 +93,8 @@ static int prepare(const struct config_file *file, struct property *property, en
 	if (file->has_server_key && kind != PASSWORD)
 		(void)text_unquote(value); /* the quotes are optional */
 	oddity = text_find_oddity(value);
+	if (!*value && file->has_server_key && kind != PASSWORD)
+		oddity = "the value is empty, so the default applies";
 	if (oddity)
 		message_warn("%s:%d: %s: %s", file->path, property->line, property->key, oddity);
 	if (kind == PATH && file->has_server_key) {
