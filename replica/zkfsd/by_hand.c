@@ -136,6 +136,24 @@ int by_hand_verify(const char *name)
 					   : run(verify, (struct arguments){0}, name);
 }
 
+/*
+ * A young server has its znodes only in the log, so the count of its tree database would suggest
+ * an empty backup. A larger tree is not loaded for that, because it would need the memory.
+ */
+static void count_logged_znodes(const char *dir, struct store_backup_summary *summary)
+{
+	enum { SMALL_TREE_COUNT = 100 };
+	struct restore_source source;
+	struct error why;
+
+	if (summary->znode_count > SMALL_TREE_COUNT ||
+	    restore_source_load(dir, NULL, &source, &why) < 0)
+		return;
+	summary->znode_count = tree_znode_count(source.tree);
+	summary->tree_zxid = tree_zxid(source.tree);
+	tree_free(source.tree);
+}
+
 static int backup(const struct config *config, const struct arguments *arguments,
 		  struct error *ret_error)
 {
@@ -143,12 +161,13 @@ static int backup(const struct config *config, const struct arguments *arguments
 	struct store_backup_summary summary;
 	int error = store_backup(config->data_dir, config->data_log_dir, dir, &summary, ret_error);
 
-	if (!error)
-		printf("%s has a copy of %s up to zxid 0x%" PRIx64 ", with %zu znodes at 0x%" PRIx64
-		       "\n",
-		       dir, config->data_dir, (uint64_t)summary.last_zxid, summary.znode_count,
-		       (uint64_t)summary.tree_zxid);
-	return error;
+	if (error)
+		return error;
+	count_logged_znodes(dir, &summary);
+	printf("%s has a copy of %s up to zxid 0x%" PRIx64 ", with %zu znodes at 0x%" PRIx64 "\n",
+	       dir, config->data_dir, (uint64_t)summary.last_zxid, summary.znode_count,
+	       (uint64_t)summary.tree_zxid);
+	return 0;
 }
 
 static void say_erased(struct bytes path, void *data)
