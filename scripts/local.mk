@@ -19,6 +19,22 @@ install-sample:
 uninstall-sample:
 	$(find_sample_dir) && rm -f "$$dir/zoo_sample.cfg"
 
+# The scheduled backup. systemd finds these units if the prefix is /usr or /usr/local.
+dist_bin_SCRIPTS += %D%/zkfs-backup
+unitdir = $(prefix)/lib/systemd/system
+dist_unit_DATA = %D%/zkfs-backup.timer
+EXTRA_DIST += %D%/zkfs-backup.service.in
+install-data-local: install-backup-service
+uninstall-local: uninstall-backup-service
+.PHONY: install-backup-service uninstall-backup-service
+install-backup-service:
+	$(MKDIR_P) '$(DESTDIR)$(unitdir)'
+	sed 's|[@]bindir@|$(bindir)|' $(srcdir)/%D%/zkfs-backup.service.in \
+		>'$(DESTDIR)$(unitdir)/zkfs-backup.service'
+	chmod 644 '$(DESTDIR)$(unitdir)/zkfs-backup.service'
+uninstall-backup-service:
+	rm -f '$(DESTDIR)$(unitdir)/zkfs-backup.service'
+
 # The Debian package is built from a release, too.
 EXTRA_DIST += %D%/package \
 	%D%/debian/control \

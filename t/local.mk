@@ -37,6 +37,7 @@ SH_TESTS = \
 	%D%/t2020-store.sh \
 	%D%/t2030-others-at-data.sh \
 	%D%/t2040-backup.sh \
+	%D%/t2042-scheduled-backup.sh \
 	%D%/t2044-history.sh \
 	%D%/t2046-history-limits.sh \
 	%D%/t2050-identity.sh \

@@ -13,7 +13,7 @@ longest = t/sim/store/test-store-crash $(call scripts, \
 
 # Plain scripts/test runs these: at least one script for each part of the product.
 basic_scripts = $(call scripts, \
-	t0000 t0001 t0002 t0003 t0005 t0010 t2000 t2001 t2010 t2014 t2018 t2020 t2040 t2046 t2060 t2070 \
+	t0000 t0001 t0002 t0003 t0005 t0010 t2000 t2001 t2010 t2014 t2018 t2020 t2040 t2042 t2046 t2060 t2070 \
 	t2080 t2120 t2150 t2190 t2310 t2320 t2400 t2405 t2410 t2420 t2424 t2426 \
 	t2432 t2434 t2436 t2437 t2438 t3000 t3010 t3100 t3105 t3110 \
 	t3121 t3130 t3140 t3170 t3171 t3174 t3225 t3226 t3230 t3250 t3255 t3310 t3400 t3410 t3430 \

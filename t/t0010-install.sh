@@ -48,11 +48,16 @@ test_expect_success 'what is installed runs' - <<\EOT
 	"root$prefix/bin/zkfsd" --version
 EOT
 
+test_expect_success 'the backup timer runs the installed script' - <<\EOT
+	test -s "root$prefix/lib/systemd/system/zkfs-backup.timer" &&
+	"root$(sed -n 's/^ExecStart=//p' "root$prefix/lib/systemd/system/zkfs-backup.service")" --help
+EOT
+
 test_expect_success 'nothing else is installed' - <<\EOT
 	find root ! -type d | sed s,^root,, | sort >installed &&
 	cat installed &&
 	! grep -v -e "^$prefix/bin/zk" -e "^$prefix/share/man/man[1578]/" \
-		-e "^$prefix/share/zkfs/monitoring/" \
+		-e "^$prefix/share/zkfs/monitoring/" -e "^$prefix/lib/systemd/system/zkfs-backup\." \
 		-e "/zoo_sample\.cfg$" -e "^$helper_dir/mount\.zkfs$" installed
 EOT
 

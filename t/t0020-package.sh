@@ -93,6 +93,13 @@ test_expect_success 'the service has started when it serves, and mount needs no 
 	test_equal value "$(on_machine cat /srv/zk/kept)"
 EOT
 
+test_expect_success 'the backup timer is off at first, and its service makes a backup' - <<\EOT
+	test_equal disabled "$(on_machine systemctl is-enabled zkfs-backup.timer)" &&
+	on_machine systemctl start zkfs-backup.timer zkfs-backup.service &&
+	on_machine zkfsd --verify /var/backups/zkfs/latest >out &&
+	test_grep ": 5 znodes" out
+EOT
+
 test_expect_success 'an upgrade keeps a reconfiguration, mounts and their sessions, and asks nothing' - <<\EOT
 	cat >>"$root/etc/zkfs/zoo.cfg" <<-\END &&
 		reconfigEnabled=true

@@ -47,10 +47,10 @@ getent passwd zkfs >/dev/null || useradd --system --gid zkfs --comment 'zkfs ser
 	--home-dir %{_sharedstatedir}/zkfs --shell /sbin/nologin zkfs
 
 %post
-%systemd_post zkfsd.service
+%systemd_post zkfsd.service zkfs-backup.timer
 
 %preun
-%systemd_preun zkfsd.service
+%systemd_preun zkfsd.service zkfs-backup.timer
 
 %postun
 %systemd_postun_with_restart zkfsd.service
@@ -63,6 +63,7 @@ getent passwd zkfs >/dev/null || useradd --system --gid zkfs --comment 'zkfs ser
 %{_datadir}/zkfs/
 %{_mandir}/man[1578]/*
 %{_unitdir}/zkfsd.service
+%{_unitdir}/zkfs-backup.*
 %dir %{_sysconfdir}/zkfs
 %config(noreplace) %{_sysconfdir}/zkfs/zoo.cfg
 %config %{_sysconfdir}/zkfs/zoo_sample.cfg

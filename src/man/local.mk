@@ -1,5 +1,6 @@
 dist_man_MANS += \
 	%D%/zkcli.1 \
+	%D%/zkfs-backup.8 \
 	%D%/zkfs-init.8 \
 	%D%/zkfs-recipes.7 \
 	%D%/zkfs.8 \
