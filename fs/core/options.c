@@ -361,21 +361,25 @@ static void print_warning(const char *sentence)
 }
 
 /* The reader is lenient, so that a line of fstab with an empty auth file keeps mounting. */
-static bool read_authfile(struct fs_options *options, const char *value)
+static int read_authfile(struct fs_options *options, const char *path, struct error *ret_error)
 {
 	struct auth_file file = {.warn = print_warning, .is_lenient = true};
-	struct error why;
-	bool is_good;
+	int error = auth_file_read(&file, path, ret_error);
 
-	if (!value)
-		return false;
-	is_good = auth_file_read(&file, value, &why) == 0;
-	if (!is_good)
-		fprintf(stderr, "zkfs: %s\n", why.text);
-	for (size_t i = 0; is_good && i < file.count; i++)
-		is_good = add_auth(options, file.logins[i]);
+	for (size_t i = 0; !error && i < file.count; i++)
+		if (!add_auth(options, file.logins[i]))
+			error = error_set(ret_error, -ENOSPC, "%s: there are too many logins",
+					  path);
 	auth_file_release(&file);
-	return is_good;
+	return error ? error_set(ret_error, FS_EXIT_USAGE, "option authfile=FILE: %s",
+				 ret_error->text)
+		     : FS_EXIT_OK;
+}
+
+/* apply_option reads the file afterwards, because a fault in it has its own message. */
+static bool has_authfile(struct fs_options *options, const char *value)
+{
+	return value && *value;
 }
 
 static const struct mount_option {
@@ -400,7 +404,7 @@ static const struct mount_option {
 	{"onexpire", "onexpire=recover or onexpire=fail", set_onexpire},
 	{"auth", "auth=SCHEME:CREDENTIALS, e.g. auth=digest:user:password", add_auth},
 	{"authfile", "authfile=FILE, a readable file with SCHEME:CREDENTIALS on each line",
-	 read_authfile},
+	 has_authfile},
 	{"ca", "ca=FILE, the trusted CA certificates", set_ca},
 	{"cert", "cert=FILE, the client certificate", set_cert},
 	{"key", "key=FILE, the private key of cert", set_key},
@@ -489,6 +493,8 @@ static int apply_option(struct fs_options *options, const char *text, bool slopp
 	else if (option && !option->set(options, value))
 		status = error_set(ret_error, FS_EXIT_USAGE, "option '%s' is wrong: write it as %s",
 				   text, option->form);
+	else if (value && strcmp(name, "authfile") == 0)
+		status = read_authfile(options, value, ret_error);
 	else if (!option && !is_ignored(text) && !sloppy)
 		status = error_set(ret_error, FS_EXIT_USAGE,
 				   "unknown option '%s'; see 'zkfs --help'", text);
