@@ -153,11 +153,16 @@ static void warn_of_loopback(struct loop *loop, const struct config *config)
 						   .servers = config->servers,
 						   .server_count = config->server_count,
 						   .may_block = true};
+	union address address;
 	char *warning;
 
-	if (!self)
+	if (!self || config->quorum_listen_on_all_ips)
 		return;
-	peers_places_find(loop, &places, self, config->quorum_listen_on_all_ips, 0);
+	/* A name that does not resolve is no fault here: the file may be for another machine. */
+	for (size_t i = 0; i < self->address_count; i++)
+		if (resolver_first_address(loop, self->addresses[i].host, &address) < 0)
+			return;
+	peers_places_find(loop, &places, self, false, 0);
 	warning = peers_loopback_warning(loop, &check);
 	if (warning)
 		log_warn("peers", "%s", warning);
