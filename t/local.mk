@@ -39,6 +39,7 @@ SH_TESTS = \
 	%D%/t2020-store.sh \
 	%D%/t2030-others-at-data.sh \
 	%D%/t2040-backup.sh \
+	%D%/t2042-scheduled-backup.sh \
 	%D%/t2044-history.sh \
 	%D%/t2046-history-limits.sh \
 	%D%/t2050-identity.sh \
@@ -176,6 +177,7 @@ SH_TESTS = \
 	%D%/t4502-tls-members.sh \
 	%D%/t4504-long-partition.sh \
 	%D%/t4506-silent-responder.sh \
+	%D%/t4508-ordinary-hosts.sh \
 	%D%/t4520-sync.sh \
 	%D%/t4530-recall.sh \
 	%D%/t4540-severed.sh \
