@@ -159,6 +159,8 @@ SH_TESTS = \
 	%D%/t4320-starts.sh \
 	%D%/t4330-growth.sh \
 	%D%/t4340-reconfig.sh \
+	%D%/t4342-reconfig-ports.sh \
+	%D%/t4344-read-only-config.sh \
 	%D%/t4350-reconfig-mixed.sh \
 	%D%/t4360-grow-and-shrink.sh \
 	%D%/t4370-restore.sh \

@@ -150,9 +150,26 @@ static int load_dynamic(struct config *config)
 	return 0;
 }
 
+/*
+ * A server that is yet to be added has stored members without itself. It needs its own line to
+ * start, and must not count itself as a voter.
+ */
+static void keep_own_line(struct config *config, struct quorum_server *own)
+{
+	if (config_find_server(config, own->id) || config->server_count == CONFIG_SERVERS_MAX)
+		return;
+	own->is_observer = true;
+	quorum_server_copy(&config->servers[config->server_count++], own);
+	config_warn_of(config, "server.N",
+		       "this server is not among the stored members, so it has no vote until a "
+		       "reconfig adds it");
+}
+
 static int load_newer_members(struct config *config)
 {
 	char *file = dynamic_config_find(config, config_version(config));
+	const struct quorum_server *self = config_find_server(config, config->myid);
+	struct quorum_server own = {0};
 	int error;
 
 	if (!file)
@@ -161,8 +178,14 @@ static int load_newer_members(struct config *config)
 		    "the members are read from %s, because the ensemble was reconfigured; to use "
 		    "the server lines of this file again, move that file away",
 		    file);
+	if (self)
+		quorum_server_copy(&own, self);
 	config_forget_members(config);
 	error = load_text(config, file, PROPERTIES_SIZE_MAX, config_parse_dynamic);
+	if (error == 0 && self)
+		keep_own_line(config, &own);
+	quorum_server_release(&own);
+	config->has_members_in_data_dir = true;
 	free(config->dynamic_config_file);
 	config->dynamic_config_file = file;
 	return error;
@@ -227,10 +250,10 @@ int config_load_rest(struct config *config)
 {
 	int error = config->dynamic_config_file ? load_dynamic(config) : 0;
 
-	if (error == 0 && config->reconfig_enabled && config->data_dir && config->server_count > 0)
-		error = load_newer_members(config);
 	if (error == 0 && config->data_dir && config->server_count > 0)
 		error = load_myid(config); /* a single server has no number */
+	if (error == 0 && config->reconfig_enabled && config->data_dir && config->server_count > 0)
+		error = load_newer_members(config);
 	if (error == 0)
 		error = config_check(config);
 	if (error == 0)

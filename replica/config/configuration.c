@@ -11,6 +11,7 @@
 
 #include "replica/config/config_keys.h"
 #include "replica/config/configuration_impl.h"
+#include "replica/config/plain_port.h"
 #include "replica/quorum/members.h"
 #include "src/base/mem.h"
 #include "src/base/properties.h"
@@ -67,7 +68,7 @@ void config_warn(struct config *config, const struct place *place, const char *f
 
 /* ---- server.N, weight.N, group.N ---- */
 
-static struct quorum_server *find_server(struct config *config, int64_t id)
+struct quorum_server *config_find_server(struct config *config, int64_t id)
 {
 	for (size_t i = 0; i < config->server_count; i++)
 		if (config->servers[i].id == id)
@@ -85,7 +86,7 @@ static int add_server(struct config *config, const struct place *place, const ch
 	if (!config_parse_id(number, &id))
 		return config_fail(config, place, "'%s' is not a server ID, as in server.1",
 				   number);
-	if (find_server(config, id))
+	if (config_find_server(config, id))
 		return config_fail(config, place, "server %lld is listed twice", (long long)id);
 	if (config->server_count == CONFIG_SERVERS_MAX)
 		return config_fail(config, place, "more than %d servers", CONFIG_SERVERS_MAX);
@@ -122,7 +123,7 @@ static int set_weight(struct config *config, const struct place *place, const ch
 
 	if (!config_parse_id(strchr(place->key, '.') + 1, &id) || !config_parse_id(value, &weight))
 		return config_fail(config, place, "needs weight.N=W, two numbers");
-	server = find_server(config, id);
+	server = config_find_server(config, id);
 	if (server)
 		server->weight = weight;
 	else
@@ -293,6 +294,7 @@ int config_parse_dynamic(struct config *config, const char *file, const char *te
 	struct properties properties;
 	int error;
 
+	plain_port_read_note(config, text, size);
 	properties_init(&properties);
 	error = parse_properties(config, file, text, size, &properties);
 	for (size_t i = 0; error == 0 && i < properties.count; i++) {
@@ -473,7 +475,7 @@ static int check_identity(struct config *config)
 			config, &place,
 			"%s has no file myid; it holds the N of this server's own server.N line",
 			config->data_dir);
-	if (!find_server(config, config->myid))
+	if (!config_find_server(config, config->myid))
 		return config_fail(config, &place, "%s/myid says %lld, but there is no server.%lld",
 				   config->data_dir, (long long)config->myid,
 				   (long long)config->myid);
@@ -518,30 +520,13 @@ static int check_ensemble(struct config *config)
 	return check_identity(config);
 }
 
-/* As QuorumPeerConfig.setupClientPort: the own line's client part is the client port. */
 static int check_client_port(struct config *config)
 {
-	struct quorum_server *self = find_server(config, config->myid);
+	struct quorum_server *self = config_find_server(config, config->myid);
 
 	if (!self && config->server_count == 1)
 		self = &config->servers[0];
-	if (self && self->client_host) {
-		if (config->client_port >= 0 && config->client_port != self->client_port)
-			return config_fail_missing(
-				config, "clientPort",
-				"contradicts the client address in this server's own server line");
-		config->is_client_port_of_line = config->client_port < 0;
-		config->client_port = self->client_port;
-		if (strcmp(self->client_host, "0.0.0.0") != 0) {
-			free(config->client_port_address);
-			config->client_port_address = mem_strdup(self->client_host);
-		}
-	}
-	if (config->client_port < 0 && config->client_port_address)
-		return config_fail_missing(config, "clientPortAddress", "needs clientPort");
-	if (config->client_port < 0 && config->secure_client_port < 0)
-		return config_fail_missing(config, "clientPort", "is missing");
-	return config_refuse_empty(config, "clientPortAddress", config->client_port_address);
+	return plain_port_choose(config, self);
 }
 
 void config_make_absolute(char **path)
@@ -724,6 +709,7 @@ void config_release(struct config *config)
 	free(config->quorum_sasl.learner_section);
 	jaas_release(&config->jaas);
 	free(config->dynamic_config_file);
+	free(config->port_note);
 	free(config->unknown_keys);
 	free(config->error);
 	*config = (struct config){0};

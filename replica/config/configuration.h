@@ -96,6 +96,7 @@ struct config {
 	int client_port;             /* -1: none, but a secure one; 0: any free port */
 	char *client_port_address;   /* NULL: all addresses */
 	bool is_client_port_of_line; /* the own server line alone has it */
+	bool is_client_line_ignored; /* plain_port.h */
 	int secure_client_port;      /* for TLS; -1: none */
 	char *secure_client_port_address;
 	bool client_port_unification; /* client_port takes TLS, too */
@@ -249,6 +250,8 @@ struct config {
 	bool quorum_listen_on_all_ips;
 	bool is_observer; /* peerType */
 	char *dynamic_config_file;
+	char *port_note; /* the first line of that file (plain_port.h) */
+	bool has_members_in_data_dir;
 	struct quorum_server *servers; /* in the order of the file */
 	size_t server_count;
 	struct config_group groups[CONFIG_GROUPS_MAX]; /* none: a majority is a quorum */

@@ -66,4 +66,6 @@ int config_parse_java_variable(struct config *config, const char *variable);
 /* Requires dataDir, fills in dataLogDir, and makes both absolute. */
 int config_set_directories(struct config *config);
 
+struct quorum_server *config_find_server(struct config *config, int64_t id); /* or NULL */
+
 #endif

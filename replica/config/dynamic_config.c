@@ -171,7 +171,7 @@ static bool has_dynamic_file(const char *text)
 	return has_file;
 }
 
-static int point_to(const struct config *config, const struct members *members, const char *file)
+static int point_to(const struct config *config, const char *file, bool is_port_in_line)
 {
 	char *text = read_text(config->path);
 	char *edited, *kept;
@@ -181,7 +181,7 @@ static int point_to(const struct config *config, const struct members *members, 
 	if (!text)
 		return -EACCES;
 	is_first = !has_dynamic_file(text);
-	edited = edit(text, file, has_client_part(config, members));
+	edited = edit(text, file, is_port_in_line);
 	kept = mem_printf("%s.bak", config->path);
 	if (is_first)
 		error = derived_file_write(kept, text, config->path);
@@ -213,15 +213,16 @@ static int write_dynamic(const struct config *config, const char *file, const ch
 }
 
 int dynamic_config_store(const struct config *config, const struct members *members,
-			 struct error *ret_error)
+			 const char *note, struct error *ret_error)
 {
 	char *version = mem_printf("%" PRIx64, (uint64_t)members->version);
 	char *file = beside(config, version);
-	char *text = write_members(members, false);
+	char *lines = write_members(members, false);
+	char *text = mem_printf("%s%s", note ? note : "", lines);
 	int error = write_dynamic(config, file, text);
 
 	if (error == 0) {
-		error = point_to(config, members, file);
+		error = point_to(config, file, !note && has_client_part(config, members));
 		if (error < 0)
 			(void)unlink(file); /* nothing names it */
 	}
@@ -232,6 +233,7 @@ int dynamic_config_store(const struct config *config, const struct members *memb
 	}
 	if (error < 0)
 		error = fail(ret_error, file, error);
+	free(lines);
 	free(version);
 	free(file);
 	free(text);

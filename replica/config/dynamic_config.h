@@ -22,9 +22,9 @@
  * from the next start on, if it is newer than what zoo.cfg says.
  */
 
-/* Durable when it returns. 0, or a negative errno with a sentence. */
+/* Durable when it returns; 0, or a negative errno. The note (plain_port.h) may be NULL. */
 int dynamic_config_store(const struct config *config, const struct members *members,
-			 struct error *ret_error);
+			 const char *note, struct error *ret_error);
 /* NULL: nothing is proposed any more. */
 int dynamic_config_store_next(const struct config *config, const struct members *members,
 			      struct error *ret_error);

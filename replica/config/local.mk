@@ -12,4 +12,5 @@ replica_config_libconfig_a_SOURCES = \
 	%D%/configuration.c %D%/configuration.h \
 	%D%/configuration_impl.h \
 	%D%/derived_file.c %D%/derived_file.h \
-	%D%/dynamic_config.c %D%/dynamic_config.h
+	%D%/dynamic_config.c %D%/dynamic_config.h \
+	%D%/plain_port.c %D%/plain_port.h

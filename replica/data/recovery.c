@@ -212,7 +212,14 @@ static struct replica *new_replica(const struct store_state *state, const struct
 		.keeps_leader_free = !config->leader_serves,
 		.read_only_after_ms = read_only_after_ms(config),
 		.reconfig = {.is_standalone_enabled = config->standalone_enabled,
-			     .may_have_several_addresses = config->multi_address},
+			     .may_have_several_addresses = config->multi_address,
+			     .has_extended_types = config->extended_types,
+			     .myid = config->myid,
+			     .plain = {config->client_port_address, config->client_port},
+			     .secure = {config->secure_client_port_address,
+					config->secure_client_port},
+			     .admin = {config->http.address,
+				       config->http.is_enabled ? config->http.port : 0}},
 	};
 	const struct zab_durable durable = {
 		.standing = state->standing,

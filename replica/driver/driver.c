@@ -344,6 +344,7 @@ static int start(struct driver *driver, struct error *ret_error)
 		error = driver_listen(driver, ret_error);
 	if (error == 0 && config_is_ensemble(driver->config)) {
 		driver_begin_servers(driver);
+		driver_make_way_for_peers(driver);
 		error = driver_open_peers(driver, ret_error);
 	}
 	if (error < 0)

@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 
 #include "replica/driver/driver_clients.h"
+#include "replica/driver/preflight.h"
 #include "replica/store/data_dir.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -146,7 +147,7 @@ static int listen_at(struct driver *driver, const char *host, int port, struct e
 
 static bool listens_at(const struct driver *driver, const char *host, int port)
 {
-	if (driver->ports->client_port != port)
+	if (!driver->ports->listener || driver->ports->client_port != port)
 		return false;
 	if (is_any_address(host) || is_any_address(driver->ports->client_host))
 		return is_any_address(host) && is_any_address(driver->ports->client_host);
@@ -160,17 +161,36 @@ static void give_port_up(struct driver *driver)
 	driver->ports->listener = NULL;
 }
 
-void driver_move_clients(struct driver *driver, const char *host, int port)
+static int move_to(struct driver *driver, const struct quorum_server *self, struct error *ret_error)
 {
+	/* Only a leader has its quorum port open, so an attempt to listen would not tell. */
+	if (preflight_is_client_port_taken(driver->loop, driver->config, self))
+		return error_set(ret_error, -EADDRINUSE,
+				 "port %d is this server's secure, quorum or election port",
+				 self->client_port);
+	if (driver->ports->client_port == self->client_port)
+		give_port_up(driver);
+	return listen_at(driver, self->client_host, self->client_port, ret_error);
+}
+
+void driver_move_clients(struct driver *driver)
+{
+	const struct quorum_server *self = driver->self;
+	bool was_open = driver->ports->listener != NULL;
 	bool is_known = driver->ports->move_due_ms != 0;
 	struct error why;
 
 	driver->ports->move_due_ms = 0;
-	if (listens_at(driver, host, port))
+	if (!self->client_host || listens_at(driver, self->client_host, self->client_port))
 		return;
-	if (driver->ports->client_port == port)
-		give_port_up(driver);
-	if (listen_at(driver, host, port, &why) == 0) {
+	if (driver->config->client_port < 0) {
+		log_warn("node",
+			 "this server stays TLS-only and ignores port %d of its new line; to allow "
+			 "plain text, set clientPort in %s",
+			 self->client_port, driver->config->file);
+		return;
+	}
+	if (move_to(driver, self, &why) == 0) {
 		driver_log_ports(driver);
 		return;
 	}
@@ -180,23 +200,32 @@ void driver_move_clients(struct driver *driver, const char *host, int port)
 			  "%s; the ensemble's configuration names that address; until it can be "
 			  "used, clients are served at %s",
 			  why.text, driver->ports->address);
-	if (driver->ports->listener ||
+	if (!was_open || driver->ports->listener ||
 	    listen_at(driver, driver->ports->client_host, driver->ports->client_port, &why) == 0)
 		return;
 	driver_fail(driver, "node", why.text);
 }
 
-void driver_move_clients_if_due(struct driver *driver)
+static void make_way(struct driver *driver, struct listener **listener, const char *host, int port)
 {
-	const struct quorum_server *self = driver->self;
-
-	if (driver->ports->move_due_ms == 0 ||
-	    loop_now_ms(driver->loop) < driver->ports->move_due_ms)
+	if (!*listener ||
+	    !preflight_is_peer_port(driver->loop, driver->config, driver->self, host, port))
 		return;
-	if (self->client_host)
-		driver_move_clients(driver, self->client_host, self->client_port);
-	else
-		driver->ports->move_due_ms = 0; /* by a newer configuration it is where it is */
+	log_warn("node",
+		 "client port %d is closed, because a reconfig made it this server's quorum or "
+		 "election port; to open it again, correct the line and restart the server",
+		 port);
+	listener_close(*listener);
+	*listener = NULL;
+}
+
+void driver_make_way_for_peers(struct driver *driver)
+{
+	struct driver_ports *ports = driver->ports;
+
+	make_way(driver, &ports->listener, ports->client_host, ports->client_port);
+	make_way(driver, &ports->secure_listener, driver->config->secure_client_port_address,
+		 ports->secure_client_port);
 }
 
 static int listen_for_tls(struct driver *driver, struct error *ret_error)

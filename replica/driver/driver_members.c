@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "replica/config/dynamic_config.h"
+#include "replica/config/plain_port.h"
 #include "replica/driver/driver_listen.h"
 #include "replica/driver/driver_peers.h"
 #include "replica/driver/driver_sasl.h"
@@ -15,16 +16,34 @@
 
 /* ---- files ---- */
 
+/* NULL if the next start can obey the own line. */
+static char *make_note(const struct driver *driver)
+{
+	const struct config *config = driver->config;
+	const struct driver_ports *ports = driver->ports;
+	bool has_part = driver->self->client_host != NULL;
+
+	if (config->client_port < 0)
+		return has_part ? plain_port_note(config->myid, NULL, -1) : NULL;
+	if (has_part ? ports->move_due_ms != 0
+		     : ports->was_in_line && config->secure_client_port < 0)
+		return plain_port_note(config->myid, ports->client_host, ports->client_port);
+	return NULL;
+}
+
 /* What is told, acknowledged or committed from here on depends on it: so it has to be on disk. */
-static void store_members(struct driver *driver)
+static void store_members(struct driver *driver, bool has_moved)
 {
 	const struct zab *zab = replica_zab(driver->replica);
 	const struct members *members = zab_members(zab);
+	char *note = make_note(driver);
 	struct error why;
 	int error = 0;
 
-	if (members->version != driver->peers->members_version)
-		error = dynamic_config_store(driver->config, members, &why);
+	if (members->version != driver->peers->members_version ||
+	    (has_moved && members->version > 0))
+		error = dynamic_config_store(driver->config, members, note, &why);
+	free(note);
 	if (error == 0)
 		error = dynamic_config_store_next(driver->config, zab_last_seen(zab), &why);
 	if (error == 0)
@@ -76,6 +95,9 @@ void driver_begin_servers(struct driver *driver)
 		quorum_server_copy(&servers->servers[servers->count++], &config->servers[i]);
 	driver->self = find(servers, config->myid);
 	driver->peers->members_version = (zxid_t)config_version(config);
+	driver->ports->was_in_line = config->is_client_port_of_line || driver->self->client_host;
+	if (config->is_client_line_ignored && config->client_port >= 0 && driver->self->client_host)
+		driver->ports->move_due_ms = loop_now_ms(driver->loop);
 	tell_sasl(driver);
 }
 
@@ -109,6 +131,7 @@ static void move_peers(struct driver *driver, const struct quorum_server *to)
 	struct peers_places places;
 	struct error why;
 
+	driver_make_way_for_peers(driver);
 	peers_places_find(driver->loop, &places, to, driver->config->quorum_listen_on_all_ips,
 			  (uint16_t)driver->config->observer_master_port);
 	peers_links_move(driver->peers->links, &places);
@@ -138,8 +161,8 @@ void driver_follow_members(struct driver *driver)
 	size_t count_max = zab_members(zab)->count + (last_seen ? last_seen->count : 0) + 1;
 	const struct quorum_server *old_self = driver->self;
 	const struct quorum_server *self;
+	bool has_moved;
 
-	store_members(driver);
 	*servers = (struct driver_servers){
 		.servers = mem_zalloc(count_max * sizeof(*servers->servers))};
 	add(servers, zab_members(zab));
@@ -150,9 +173,26 @@ void driver_follow_members(struct driver *driver)
 	peers_election_set_servers(driver->peers->election, servers->servers, servers->count);
 	tls_setup_set_servers(&driver->tls, servers->servers, servers->count);
 	tell_sasl(driver);
+	has_moved = !is_same_client_place(old_self, self);
 	if (!is_same_election_place(old_self, self))
 		move_peers(driver, self);
-	if (!is_same_client_place(old_self, self))
-		driver_move_clients(driver, self->client_host, self->client_port);
+	if (has_moved) {
+		driver->ports->was_in_line = true;
+		driver->ports->move_due_ms = 0;
+		driver_move_clients(driver);
+	}
+	store_members(driver, has_moved);
 	driver_release_servers(&before);
+}
+
+void driver_move_clients_if_due(struct driver *driver)
+{
+	const struct driver_ports *ports = driver->ports;
+
+	if (ports->move_due_ms == 0 || loop_now_ms(driver->loop) < ports->move_due_ms ||
+	    !driver->replica)
+		return;
+	driver_move_clients(driver);
+	if (ports->move_due_ms == 0 && driver->config->reconfig_enabled)
+		store_members(driver, true);
 }

@@ -13,6 +13,7 @@ struct driver_ports {
 	int client_port;        /* It is -1 if there is no plain port. */
 	int secure_client_port; /* It is -1 if there is no secure port. */
 	char *address;          /* Clients on this machine reach the server here. */
+	bool was_in_line;       /* The own line has named the plain port, so zoo.cfg may lack it. */
 	msec_t move_due_ms;     /* A failed move of the port is tried again then; else it is 0. */
 	struct clients clients;
 	struct conn_pool pool; /* It keeps the connections that have requested a session. */

@@ -67,10 +67,15 @@ struct port {
 
 enum { PORTS_MAX = 2 + 2 * QUORUM_SERVER_ADDRESSES_MAX };
 
-/* The ports without which a start fails. The HTTP ports are not among them. */
-static size_t list_ports(const struct config *config, struct port ports[PORTS_MAX])
+static const struct quorum_server *own_line(const struct config *config)
 {
-	const struct quorum_server *self = config_is_ensemble(config) ? config_self(config) : NULL;
+	return config_is_ensemble(config) ? config_self(config) : NULL;
+}
+
+/* The ports without which a start fails. The HTTP ports are not among them. */
+static size_t list_ports(const struct config *config, const struct quorum_server *self,
+			 struct port ports[PORTS_MAX])
+{
 	size_t count = 0;
 
 	if (config->client_port >= 0)
@@ -107,15 +112,48 @@ static bool collide(struct loop *loop, const struct port *a, const struct port *
 	return strcmp(texts[0], texts[1]) == 0;
 }
 
+bool preflight_is_client_port_taken(struct loop *loop, const struct config *config,
+				    const struct quorum_server *self)
+{
+	const struct port client = {"clientPort", self->client_host, self->client_port, false};
+	struct port ports[PORTS_MAX];
+	size_t count = list_ports(config, self, ports);
+
+	for (size_t i = 0; i < count; i++)
+		if (collide(loop, &client, &ports[i]))
+			return true;
+	return false;
+}
+
+bool preflight_is_peer_port(struct loop *loop, const struct config *config,
+			    const struct quorum_server *self, const char *host, int port)
+{
+	const struct port client = {"clientPort", host, port, false};
+	struct port ports[PORTS_MAX];
+	size_t count = list_ports(config, self, ports);
+
+	for (size_t i = 0; i < count; i++)
+		if (ports[i].is_for_peers && collide(loop, &client, &ports[i]))
+			return true;
+	return false;
+}
+
+/* A client port gives way to a port for peers that a reconfig has chosen (driver_listen.h). */
+static bool gives_way(const struct config *config, const struct port *a, const struct port *b)
+{
+	return config_version(config) > 0 && a->is_for_peers != b->is_for_peers;
+}
+
 int preflight_check(struct loop *loop, const struct config *config, struct error *ret_error)
 {
 	struct port ports[PORTS_MAX];
-	size_t count = list_ports(config, ports);
+	size_t count = list_ports(config, own_line(config), ports);
 	int error;
 
 	for (size_t i = 0; i < count; i++)
 		for (size_t k = 0; k < i; k++)
-			if (collide(loop, &ports[k], &ports[i]))
+			if (collide(loop, &ports[k], &ports[i]) &&
+			    !gives_way(config, &ports[k], &ports[i]))
 				return error_set(ret_error, -EADDRINUSE,
 						 "%s: %s and %s are both %d", config->file,
 						 ports[k].key, ports[i].key, ports[i].number);
@@ -148,7 +186,7 @@ int preflight_try_ports(struct loop *loop, const struct config *config, struct b
 			struct error *ret_error)
 {
 	struct port ports[PORTS_MAX];
-	size_t count = list_ports(config, ports);
+	size_t count = list_ports(config, own_line(config), ports);
 
 	for (const struct port *port = ports; port < ports + count; port++) {
 		int error = try_port(loop, port);

@@ -221,3 +221,31 @@ bool quorum_server_is_at_same_place(const struct quorum_server *a, const struct 
 			return false;
 	return true;
 }
+
+static bool is_any(const char *host)
+{
+	return !host || host[strspn(host, "0.:")] == '\0';
+}
+
+static bool overlap(const char *a, const char *b)
+{
+	return is_any(a) || is_any(b) || strcmp(a, b) == 0;
+}
+
+bool quorum_server_has_peer_port(const struct quorum_server *server, const char *host, int port)
+{
+	for (size_t i = 0; port > 0 && i < server->address_count; i++) {
+		const struct quorum_address *at = &server->addresses[i];
+
+		if ((at->quorum_port == port || at->election_port == port) &&
+		    overlap(at->host, host))
+			return true;
+	}
+	return false;
+}
+
+bool quorum_server_has_client_port(const struct quorum_server *server, const char *host, int port)
+{
+	return port > 0 && server->client_host && server->client_port == port &&
+	       overlap(server->client_host, host);
+}

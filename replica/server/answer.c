@@ -95,6 +95,8 @@ void answer_write(const struct answer *answer, struct buf *out)
 		write_multi(answer, out);
 	else if (answer_code(answer) == ZK_OK)
 		write_outcome(answer, out, &answer->outcomes[0]);
+	else if (bytes_size(answer->txn->reason) > 0) /* Other clients skip the body of an error. */
+		jute_write_buffer(out, answer->txn->reason);
 }
 
 static bool is_error(const struct txn_record *record, enum zk_code code)

@@ -1,6 +1,7 @@
 #include "replica/server/reconfig.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -8,6 +9,8 @@
 #include "replica/quorum/quorum_server.h"
 #include "src/base/mem.h"
 #include "src/base/text.h"
+
+enum { REASON_SIZE_MAX = 240, EXTENDED_SID_MAX = 254 };
 
 /* ---- words ---- */
 
@@ -108,20 +111,25 @@ static bool share_a_port(const struct quorum_server *a, const struct quorum_serv
 	return false;
 }
 
-static enum zk_code join(struct next *next, const struct quorum_server *server)
+static enum zk_code join(struct next *next, const struct quorum_server *server,
+			 struct error *ret_error)
 {
 	for (size_t i = 0; i < next->count; i++)
 		if (next->servers[i].id != server->id && share_a_port(server, &next->servers[i]))
-			return ZK_BADARGUMENTS;
+			return error_set(ret_error, ZK_BADARGUMENTS,
+					 "server.%" PRId64
+					 " has an address and port of server.%" PRId64,
+					 server->id, next->servers[i].id);
 	leave(next, server->id);
 	if (next->count == MEMBERS_MAX)
-		return ZK_BADARGUMENTS;
+		return error_set(ret_error, ZK_BADARGUMENTS, "an ensemble has at most %d servers",
+				 MEMBERS_MAX);
 	quorum_server_copy(&next->servers[next->count++], server);
 	return ZK_OK;
 }
 
 /* "server.4=zk4:2888:3888;2181"; before the number may stand what one likes. */
-static enum zk_code read_joining(struct next *next, char *word)
+static enum zk_code read_joining(struct next *next, char *word, struct error *ret_error)
 {
 	char *value = strchr(word, '=');
 	struct quorum_server server;
@@ -131,22 +139,25 @@ static enum zk_code read_joining(struct next *next, char *word)
 	int64_t sid;
 
 	if (!value || strchr(value + 1, '='))
-		return ZK_BADARGUMENTS;
+		return error_set(ret_error, ZK_BADARGUMENTS,
+				 "'%.80s' is not of the form server.N=host:port:port", word);
 	*value++ = '\0';
 	word = text_trim(word, BLANKS);
 	dot = strrchr(word, '.');
 	/* What is no number ends in an exception there that clients get as this code. */
 	if (!read_sid(dot ? dot + 1 : word, &sid))
-		return ZK_MARSHALLINGERROR;
+		return error_set(ret_error, ZK_MARSHALLINGERROR, "'%.80s' is not a server ID",
+				 word);
 	if (quorum_server_parse(sid, text_trim(value, BLANKS), &server, &why) < 0)
-		return ZK_BADARGUMENTS;
-	code = join(next, &server);
+		return error_set(ret_error, ZK_BADARGUMENTS, "server.%" PRId64 ": %s", sid,
+				 why.text);
+	code = join(next, &server, ret_error);
 	quorum_server_release(&server);
 	return code;
 }
 
 /* A server that leaves goes first, so that its address is free. */
-static enum zk_code change(struct next *next, char *leaving, char *joining)
+static enum zk_code change(struct next *next, char *leaving, char *joining, struct error *ret_error)
 {
 	enum zk_code code = ZK_OK;
 	char *word;
@@ -154,27 +165,31 @@ static enum zk_code change(struct next *next, char *leaving, char *joining)
 
 	while ((word = next_word(&leaving))) {
 		if (!read_sid(word, &sid))
-			return ZK_MARSHALLINGERROR;
+			return error_set(ret_error, ZK_MARSHALLINGERROR,
+					 "'%.80s' is not a server ID", word);
 		leave(next, sid);
 	}
 	while (code == ZK_OK && (word = next_word(&joining)))
-		code = read_joining(next, word);
+		code = read_joining(next, word, ret_error);
 	return code;
 }
 
 static enum zk_code change_some(const struct members *last,
-				const struct zk_reconfig_request *request, struct buf *ret_lines)
+				const struct zk_reconfig_request *request, struct buf *ret_lines,
+				struct error *ret_error)
 {
 	struct next *next;
 	char *leaving, *joining;
 	enum zk_code code;
 
 	if (last->has_groups)
-		return ZK_BADARGUMENTS;
+		return error_set(
+			ret_error, ZK_BADARGUMENTS,
+			"an ensemble with groups can only be changed with -members or -file");
 	next = begin(last);
 	leaving = bytes_dup(request->leaving_servers);
 	joining = bytes_dup(request->joining_servers);
-	code = change(next, leaving, joining);
+	code = change(next, leaving, joining, ret_error);
 	for (size_t i = 0; i < next->count; i++)
 		quorum_server_write(ret_lines, &next->servers[i]);
 	free(leaving);
@@ -192,22 +207,107 @@ static void take_all(const struct zk_reconfig_request *request, struct buf *ret_
 			ret_lines->data[i] = '\n';
 }
 
+/* members_parse gives no reason, so the server lines are read again to find one. */
+static enum zk_code explain(const struct buf *lines, struct error *ret_error)
+{
+	struct next *next = mem_zalloc(sizeof(*next));
+	char *text = bytes_dup(buf_bytes(lines));
+	enum zk_code code = ZK_OK;
+
+	error_set(ret_error, 0,
+		  "the members need a participant, only server.N, group.N and weight.N lines, and "
+		  "with groups each participant in exactly one");
+	for (char *rest = text, *line; code == ZK_OK && (line = strsep(&rest, "\n"));)
+		if (text_begins_with(line + strspn(line, BLANKS), "server."))
+			code = read_joining(next, line, ret_error);
+	free(text);
+	release(next);
+	return ZK_BADARGUMENTS;
+}
+
+/* ---- lines with which a server could not start ---- */
+
+/*
+ * The leader knows only its own zoo.cfg. Another server survives a client port that it can't use,
+ * but not such a quorum or election port, so for those it is taken to have the leader's ports.
+ */
+static const char *find_fault(const struct reconfig_rules *rules,
+			      const struct quorum_server *server)
+{
+	bool is_own = server->id == rules->myid;
+
+	if (server->address_count > 1 && !rules->may_have_several_addresses)
+		return "several addresses need multiAddress.enabled=true";
+	if (rules->has_extended_types && server->id > EXTENDED_SID_MAX)
+		return "with extendedTypesEnabled, the largest ID is 254";
+	if (server->client_host &&
+	    quorum_server_has_peer_port(server, server->client_host, server->client_port))
+		return "its client port is also its quorum or election port";
+	if (!server->client_host &&
+	    quorum_server_has_peer_port(server, rules->plain.host, rules->plain.number))
+		return "its quorum or election port is the leader's clientPort";
+	if (quorum_server_has_peer_port(server, rules->secure.host, rules->secure.number))
+		return "its quorum or election port is the leader's secureClientPort";
+	if (quorum_server_has_peer_port(server, rules->admin.host, rules->admin.number))
+		return "its quorum or election port is the leader's admin.serverPort";
+	if (is_own &&
+	    quorum_server_has_client_port(server, rules->secure.host, rules->secure.number))
+		return "the port after ';' is for plain text, but is its secureClientPort; leave "
+		       "it out";
+	if (is_own && quorum_server_has_client_port(server, rules->admin.host, rules->admin.number))
+		return "its client port is also its admin.serverPort";
+	return NULL;
+}
+
+static enum zk_code check_line(const struct reconfig_rules *rules, const struct member *old,
+			       const struct member *member, bool is_added, struct error *ret_error)
+{
+	struct quorum_server server;
+	const char *fault;
+
+	if (old && strcmp(old->address, member->address) == 0)
+		return ZK_OK;
+	if (quorum_server_parse(member->sid, member->address, &server, ret_error) < 0)
+		return ZK_BADARGUMENTS;
+	fault = find_fault(rules, &server);
+	/* Apache's servers and earlier releases would not start again. */
+	if (is_added && old && strchr(old->address, ';') && !server.client_host &&
+	    rules->secure.number <= 0)
+		fault = "its present line has its client port, so the new line needs one too";
+	quorum_server_release(&server);
+	return fault ? error_set(ret_error, ZK_BADARGUMENTS, "server.%" PRId64 ": %s", member->sid,
+				 fault)
+		     : ZK_OK;
+}
+
 /* ---- all of it ---- */
 
 static enum zk_code check(const struct zab *zab, const struct reconfig_rules *rules,
-			  const struct members *members)
+			  const struct members *members, bool is_incremental,
+			  struct error *ret_error)
 {
-	for (size_t i = 0; !rules->may_have_several_addresses && i < members->count; i++)
-		if (strchr(members->members[i].address, '|'))
+	for (size_t i = 0; i < members->count; i++) {
+		const struct member *member = &members->members[i];
+
+		if (check_line(rules, members_find(zab_members(zab), member->sid), member,
+			       is_incremental, ret_error) != ZK_OK)
 			return ZK_BADARGUMENTS;
-	if (members_voter_count(members) < (rules->is_standalone_enabled ? 2 : 1))
-		return ZK_BADARGUMENTS;
+	}
+	if (rules->is_standalone_enabled && members_voter_count(members) < 2)
+		return error_set(ret_error, ZK_BADARGUMENTS,
+				 "a single voter needs standaloneEnabled=false");
 	return zab_is_synced_quorum(zab, members) ? ZK_OK : ZK_NEWCONFIGNOQUORUM;
 }
 
-enum zk_code reconfig_make(const struct zab *zab, const struct reconfig_rules *rules,
-			   const struct zk_reconfig_request *request, zxid_t zxid,
-			   struct buf *ret_text)
+static enum zk_code refuse_size(struct error *ret_error)
+{
+	return error_set(ret_error, ZK_BADARGUMENTS, "the lines are longer than %d bytes",
+			 MEMBERS_TEXT_SIZE_MAX);
+}
+
+static enum zk_code make(const struct zab *zab, const struct reconfig_rules *rules,
+			 const struct zk_reconfig_request *request, zxid_t zxid,
+			 struct buf *ret_text, struct error *ret_error)
 {
 	const struct members *last = zab_members(zab);
 	enum zk_code code = ZK_OK;
@@ -220,17 +320,32 @@ enum zk_code reconfig_make(const struct zab *zab, const struct reconfig_rules *r
 		return ZK_BADVERSION;
 	buf_init(&lines, MEMBERS_TEXT_SIZE_MAX);
 	if (bytes_is_null(request->new_members))
-		code = change_some(last, request, &lines);
+		code = change_some(last, request, &lines, ret_error);
 	else
 		take_all(request, &lines);
 	if (code == ZK_OK && (lines.error || members_parse(buf_bytes(&lines), &members) < 0))
-		code = ZK_BADARGUMENTS;
+		code = lines.error ? refuse_size(ret_error) : explain(&lines, ret_error);
 	buf_release(&lines);
 	if (code != ZK_OK)
 		return code;
-	code = check(zab, rules, &members);
+	code = check(zab, rules, &members, bytes_is_null(request->new_members), ret_error);
 	members_write(&members, zxid, ret_text);
 	members_release(&members);
 	/* The text is longer than the client's, perhaps too long for any server to read. */
-	return ret_text->size > MEMBERS_TEXT_SIZE_MAX ? ZK_BADARGUMENTS : code;
+	return ret_text->size > MEMBERS_TEXT_SIZE_MAX ? refuse_size(ret_error) : code;
+}
+
+enum zk_code reconfig_make(const struct zab *zab, const struct reconfig_rules *rules,
+			   const struct zk_reconfig_request *request, zxid_t zxid,
+			   struct buf *ret_text)
+{
+	struct error why = {0};
+	enum zk_code code = make(zab, rules, request, zxid, ret_text, &why);
+
+	if (code != ZK_BADARGUMENTS && code != ZK_MARSHALLINGERROR)
+		return code;
+	buf_reset(ret_text);
+	for (const char *at = why.text; *at && at < why.text + REASON_SIZE_MAX; at++)
+		buf_append(ret_text, *at >= ' ' && *at <= '~' ? at : "?", 1);
+	return code;
 }

@@ -443,7 +443,7 @@ static enum zk_code prep_reconfig(struct prep *prep, const struct prep_request *
 				  struct txn_record *ret_record)
 {
 	struct overlay_znode znode;
-	enum zk_code code;
+	enum zk_code code, permission;
 
 	if (!prep->config.reconfig_enabled)
 		return ZK_RECONFIGDISABLED;
@@ -457,12 +457,18 @@ static enum zk_code prep_reconfig(struct prep *prep, const struct prep_request *
 	buf_reset(&prep->parts);
 	code = prep->config.reconfigure(prep->config.reconfigure_data, reconfig, request->zxid,
 					&prep->parts);
-	if (code != ZK_OK)
-		return code;
-	code = find_permitted(prep, request, bytes_of_text(TREE_CONFIG_PATH), ZK_PERM_WRITE,
-			      &znode);
-	if (code != ZK_OK)
-		return code;
+	permission = find_permitted(prep, request, bytes_of_text(TREE_CONFIG_PATH), ZK_PERM_WRITE,
+				    &znode);
+	/* A client without the permission must not fill the log. */
+	prep->has_reason = code == ZK_BADARGUMENTS || code == ZK_MARSHALLINGERROR;
+	if (prep->has_reason && permission == ZK_OK) {
+		buf_reset(&prep->warning);
+		buf_printf(&prep->warning, "a reconfig was refused: %.*s", (int)prep->parts.size,
+			   (const char *)prep->parts.data);
+		buf_append(&prep->warning, "", 1);
+	}
+	if (code != ZK_OK || permission != ZK_OK)
+		return code != ZK_OK ? code : permission;
 	prep->reconfig_zxid = request->zxid;
 	ret_record->type = ZK_OP_RECONFIG;
 	ret_record->set_data = (struct txn_set_data){.path = bytes_of_text(TREE_CONFIG_PATH),
@@ -753,6 +759,7 @@ int prep_request(struct prep *prep, const struct prep_request *request, struct b
 
 	ASSERT(request->opcode != ZK_OP_CHECK);
 	prep->limit = PREP_LIMIT_NONE;
+	prep->has_reason = false;
 	overlay_begin(&prep->overlay);
 	if (request->opcode == ZK_OP_MULTI) {
 		code = prep_multi(prep, request, &record);
@@ -768,6 +775,9 @@ int prep_request(struct prep *prep, const struct prep_request *request, struct b
 		code = refuse_at(prep, PREP_LIMIT_TXN_SIZE, BYTES_NULL, ZK_BADARGUMENTS);
 	if (code != ZK_OK)
 		encode_error(prep, request, code, ret_txn);
+	if (prep->has_reason) /* One that does not fit is left out. */
+		(void)txn_append_reason(ret_txn, buf_bytes(&prep->parts),
+					txn_size_max(prep->config.jute_maxbuffer));
 	ASSERT(!ret_txn->error);
 	return 0;
 }

@@ -31,7 +31,10 @@
  *    closeSession such a one. Clients of every version know that code
  *  - a quota of "/", and quota statistics that can't be read, are BADARGUMENTS (quota.h)
  */
-/* Append the text of the configuration that a reconfig asks for, with that version. */
+/*
+ * Append the text of the configuration that a reconfig asks for, with that version. With
+ * BADARGUMENTS or MARSHALLINGERROR, append the reason instead.
+ */
 typedef enum zk_code prep_reconfigure_fn(void *data, const struct zk_reconfig_request *request,
 					 zxid_t version, struct buf *ret_text);
 
@@ -67,12 +70,13 @@ struct prep {
 	struct buf acls;
 	size_t checked_size; /* The checks of permissions in this multi have examined so much. */
 	struct buf parts;
-	/* A request that has passed a soft quota, for the log, until somebody empties it. */
+	/* A passed soft quota or a refused reconfig, for the log, until somebody empties it. */
 	struct buf warning;
 	/* The last prep_request failed at this limit. The path may be null, or point into its body.
 	 */
 	enum prep_limit limit;
 	struct bytes limit_path;
+	bool has_reason;      /* The last prep_request failed for the reason in parts. */
 	zxid_t reconfig_zxid; /* the last one proposed: there is no other until it is applied */
 };
 

@@ -61,18 +61,28 @@ static void trailer_write(struct buf *buf, char form, uint32_t number)
 	jute_write_int(buf, (int32_t)((uint32_t)form << 24 | number));
 }
 
-bool txn_append_author(struct buf *txn, struct bytes author, size_t size_max)
+static bool append_text(struct buf *txn, char kind, struct bytes text, size_t size_max)
 {
 	struct txn decoded;
 
-	if (txn->size + TXN_DIGEST_SIZE + TXN_TRAILER_SIZE_MIN + bytes_size(author) > size_max ||
+	if (txn->size + TXN_DIGEST_SIZE + TXN_TRAILER_SIZE_MIN + bytes_size(text) > size_max ||
 	    txn_decode(buf_bytes(txn), &decoded) < 0)
 		return false;
 	if (!decoded.has_digest)
 		digest_write(txn, &(struct txn_digest){0});
-	trailer_write(txn, 'A', (uint32_t)bytes_size(author));
-	buf_append(txn, author.data, bytes_size(author));
+	trailer_write(txn, kind, (uint32_t)bytes_size(text));
+	buf_append(txn, text.data, bytes_size(text));
 	return true;
+}
+
+bool txn_append_author(struct buf *txn, struct bytes author, size_t size_max)
+{
+	return append_text(txn, 'A', author, size_max);
+}
+
+bool txn_append_reason(struct buf *txn, struct bytes reason, size_t size_max)
+{
+	return append_text(txn, 'R', reason, size_max);
 }
 
 void txn_append_author_distance(struct buf *txn, uint32_t distance)
@@ -88,10 +98,14 @@ static void trailer_read(struct jute_reader *reader, struct txn *txn)
 
 	if (head >> 24 == 'a' && txn->header.zxid > number)
 		txn->author_zxid = txn->header.zxid - number;
-	if (head >> 24 != 'A' || number > jute_left(reader))
+	if ((head >> 24 != 'A' && head >> 24 != 'R') || number > jute_left(reader))
 		return;
-	txn->author_zxid = txn->header.zxid;
-	txn->author = bytes_of(reader->at, number);
+	if (head >> 24 == 'R') {
+		txn->reason = bytes_of(reader->at, number);
+	} else {
+		txn->author_zxid = txn->header.zxid;
+		txn->author = bytes_of(reader->at, number);
+	}
 	if (txn->digest.version == 0)
 		txn->has_digest = false;
 }
@@ -379,7 +393,7 @@ int txn_decode(struct bytes bytes, struct txn *ret_txn)
 	ret_txn->has_digest = jute_left(&reader) >= TXN_DIGEST_SIZE;
 	ret_txn->digest = (struct txn_digest){0};
 	ret_txn->author_zxid = 0;
-	ret_txn->author = (struct bytes){0};
+	ret_txn->author = ret_txn->reason = (struct bytes){0};
 	if (ret_txn->has_digest)
 		digest_read(&reader, &ret_txn->digest);
 	if (!reader.error && jute_left(&reader) >= TXN_TRAILER_SIZE_MIN)

@@ -144,6 +144,7 @@ struct txn {
 	/* The transaction that names its author: this one, an earlier one of the session, or 0. */
 	zxid_t author_zxid;
 	struct bytes author; /* It is empty unless this transaction names it. */
+	struct bytes reason; /* An error may say why its request was refused. */
 };
 
 /*
@@ -152,13 +153,15 @@ struct txn {
  *
  *	byte 'A', 3 bytes size, author    the author (replica/server/author.h)
  *	byte 'a', 3 bytes distance        the author is that of the transaction at zxid - distance
+ *	byte 'R', 3 bytes size, reason    why a reconfig was refused
  *
- * Without a digest the first form would be read as one, so it gets a digest of version 0 in front,
+ * Without a digest a text would be read as one, so it gets a digest of version 0 in front,
  * which no server compares. txn_encode writes no trailer.
  */
 enum { TXN_TRAILER_SIZE_MIN = 4, TXN_AUTHOR_DISTANCE_MAX = 0xffffff };
 /* txn holds one whole transaction. False, and nothing is appended, if it would pass size_max. */
 bool txn_append_author(struct buf *txn, struct bytes author, size_t size_max);
+bool txn_append_reason(struct buf *txn, struct bytes reason, size_t size_max);
 void txn_append_author_distance(struct buf *txn, uint32_t distance);
 
 /*

@@ -194,6 +194,20 @@ static int read_change(struct shell *shell, const struct arguments *arguments,
 	return file ? read_member_file(shell, file, &change->members) : SHELL_OK;
 }
 
+static int fail_to_reconfigure(struct shell *shell, struct answer *answer)
+{
+	struct bytes reason = answer->frame.size > 0 ? jute_read_buffer(&answer->body) : BYTES_NULL;
+
+	if (bytes_size(reason) > 0)
+		return shell_fail(shell, "Arguments are not valid : %.*s", reason.size,
+				  (const char *)reason.data);
+	if (answer->code == ZK_BADARGUMENTS)
+		return shell_fail(shell,
+				  "Arguments are not valid : the server gave no reason; Apache's "
+				  "servers and zkfsd 1.0.0 need a client port in each added line");
+	return shell_fail_code(shell, answer, NULL);
+}
+
 static int reconfigure(struct shell *shell, const struct change *change, bool shows_stat)
 {
 	const struct zk_reconfig_request record = {
@@ -216,7 +230,7 @@ static int reconfigure(struct shell *shell, const struct change *change, bool sh
 			show_stat(&shell->out, &response.stat);
 		shell_print(shell);
 	} else {
-		status = shell_fail_code(shell, &answer, NULL);
+		status = fail_to_reconfigure(shell, &answer);
 	}
 	if (answer.code == ZK_OK || answer.code == ZK_NEWCONFIGNOQUORUM)
 		voters_warn_of_absent(shell, change->joining ? change->joining : change->members);

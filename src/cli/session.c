@@ -293,7 +293,8 @@ static void on_reply(const struct zk_reply *reply, void *data)
 	answer->is_resolved = reply->outcome == ZK_OUTCOME_RESOLVED;
 	answer->has_stat = reply->has_stat;
 	answer->stat = reply->stat;
-	if (reply->outcome == ZK_OUTCOME_REPLIED && reply->code == ZK_OK)
+	if (reply->outcome == ZK_OUTCOME_REPLIED &&
+	    (reply->code == ZK_OK || jute_left(&reply->body) > 0))
 		copy_body(answer, &reply->body);
 	else if (reply->outcome == ZK_OUTCOME_UNKNOWN)
 		answer->reason =

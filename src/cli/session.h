@@ -75,7 +75,7 @@ void session_pause(struct session *session, msec_t pause_ms);
 
 struct answer {
 	int32_t code;
-	struct jute_reader body; /* where code is ZK_OK, and it was not resolved */
+	struct jute_reader body; /* if it was not resolved; an error may have a reason here */
 	bool is_resolved;        /* done, and its answer was lost: has_stat, or nothing more */
 	bool has_stat;
 	struct zk_stat stat;

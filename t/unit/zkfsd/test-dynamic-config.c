@@ -90,7 +90,7 @@ static void store(const struct config *config, const char *text)
 	struct error why;
 
 	assert_int_equal(members_parse(bytes_of_text(text), &members), 0);
-	if (dynamic_config_store(config, &members, &why) < 0)
+	if (dynamic_config_store(config, &members, NULL, &why) < 0)
 		fail_msg("%s", why.text);
 	members_release(&members);
 }

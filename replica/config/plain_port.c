@@ -1,0 +1,113 @@
+#include "replica/config/plain_port.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "replica/config/configuration_impl.h"
+#include "src/base/mem.h"
+#include "src/base/text.h"
+
+#define NOTE "# server %" PRId64 " keeps its plain client port: "
+#define AT   " at "
+
+char *plain_port_note(int64_t myid, const char *host, int port)
+{
+	return port < 0 ? mem_printf(NOTE "none\n", myid)
+			: mem_printf(NOTE "%d" AT "%s\n", myid, port, host ? host : "0.0.0.0");
+}
+
+void plain_port_read_note(struct config *config, const char *text, size_t size)
+{
+	free(config->port_note);
+	config->port_note = mem_printf("%.*s", (int)size, text);
+	config->port_note[strcspn(config->port_note, "\r\n")] = '\0';
+}
+
+static void take(struct config *config, const char *host, int port)
+{
+	config->is_client_port_of_line = config->client_port != port;
+	config->client_port = port;
+	if (strcmp(host, "0.0.0.0") == 0)
+		return;
+	free(config->client_port_address);
+	config->client_port_address = mem_strdup(host);
+}
+
+/* False if there is no note for this server. clientPort wins over the note. */
+static bool take_note(struct config *config)
+{
+	char *prefix = mem_printf(NOTE, config->myid);
+	bool is_own = config->port_note && text_begins_with(config->port_note, prefix);
+
+	if (is_own && config->client_port < 0) {
+		char *end;
+		long port = strtol(config->port_note + strlen(prefix), &end, 10);
+
+		if (port >= 0 && port <= UINT16_MAX && text_begins_with(end, AT))
+			take(config, end + strlen(AT), (int)port);
+	}
+	free(prefix);
+	return is_own;
+}
+
+static bool collides(const struct config *config, const struct quorum_server *self)
+{
+	return quorum_server_has_peer_port(self, self->client_host, self->client_port) ||
+	       quorum_server_has_client_port(self, config->secure_client_port_address,
+					     config->secure_client_port);
+}
+
+static void ignore_line(struct config *config, const struct quorum_server *self)
+{
+	const struct place place = {.file = config->file, .key = "clientPort"};
+
+	config->is_client_line_ignored = true;
+	if (config->client_port >= 0)
+		config_warn(config, &place,
+			    "a reconfig left no usable client port in this server's line, so the "
+			    "server keeps port %d",
+			    config->client_port);
+	else if (self->client_host)
+		config_warn(
+			config, &place,
+			"is not set, so this server stays TLS-only and ignores port %d of its line",
+			self->client_port);
+}
+
+/* As QuorumPeerConfig.setupClientPort, but a reconfig can't update a read-only zoo.cfg. */
+static int take_line(struct config *config, const struct quorum_server *self)
+{
+	if (config->client_port >= 0 && config->client_port != self->client_port) {
+		if (!config->has_members_in_data_dir)
+			return config_fail_missing(
+				config, "clientPort",
+				"contradicts the client address in this server's own server line");
+		config_warn_of(config, "clientPort",
+			       "is ignored, because a reconfig has moved the port");
+	}
+	take(config, self->client_host, self->client_port);
+	return 0;
+}
+
+int plain_port_choose(struct config *config, const struct quorum_server *self)
+{
+	bool is_stored = config_version(config) > 0;
+	bool has_part = self && self->client_host;
+	bool has_other = config->client_port >= 0 || config->secure_client_port >= 0;
+	int error = 0;
+
+	/* Earlier releases stored lines with colliding ports, and wrote no note. */
+	if ((self && take_note(config)) ||
+	    (has_part && is_stored && has_other && collides(config, self)))
+		ignore_line(config, self);
+	else if (has_part)
+		error = take_line(config, self);
+	if (error < 0)
+		return error;
+	if (config->client_port < 0 && config->client_port_address && !is_stored)
+		return config_fail_missing(config, "clientPortAddress", "needs clientPort");
+	if (config->client_port < 0 && config->secure_client_port < 0)
+		return config_fail_missing(config, "clientPort", "is missing");
+	return config_refuse_empty(config, "clientPortAddress", config->client_port_address);
+}

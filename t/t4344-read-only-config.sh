@@ -1,0 +1,138 @@
+#!/bin/sh
+test_description='members that are stored in dataDir, because zoo.cfg is read-only and so has outdated lines'
+. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "$srcdir/t/lib-ensemble.sh"
+. "$srcdir/t/lib-reconfig.sh"
+. "$srcdir/t/lib-restore.sh"
+
+test_skip_file_without ROOT,KAZOO,MOUNT_NAMESPACE,TMPFS
+
+# lose N...: these members, which are down, lose all of dataDir but myid.
+lose () {
+	for lose_at
+	do
+		find "/mnt/$lose_at" -mindepth 1 ! -name myid -delete || return 1
+	done
+}
+
+stop () {
+	for stop_each
+	do
+		stop_member "$stop_each" || return 1
+	done
+}
+
+# The test's own directory may be closed to other users, so the servers' files are in /mnt.
+launch_zkfsd () {
+	install -m 644 "$1/zoo.cfg" "/mnt/etc/$1" &&
+	launch "$1" "$builddir/zkfsd" -f "/mnt/etc/$1/zoo.cfg"
+}
+
+test_expect_success 'three servers run as a user who cannot write their zoo.cfg' - <<\EOT
+	mount -n -t tmpfs -o mode=755 none /mnt &&
+	make_ensemble 5 runAs=nobody reconfigEnabled=true standaloneEnabled=false quorumListenOnAllIPs=true \
+		"DigestAuthenticationProvider.superDigest=$super" &&
+	for member in $members
+	do
+		install -d /mnt/etc/$member &&
+		mv $member/data /mnt/$member && chown -R nobody /mnt/$member &&
+		sed -i "s,^dataDir=.*,dataDir=/mnt/$member," $member/zoo.cfg &&
+		configure $member $(seq $((member > 3 ? member : 3))) || return 1
+	done &&
+	start_member zkfsd 1 2 3 &&
+	zk_at 1 create /value kept
+EOT
+
+test_expect_success 'a member that has just started is added, and no client is disconnected' - <<\EOT
+	launch_member zkfsd 4 &&
+	zk_at 1 run "$(line_of 4)" $(address_of 1 2 3 4) <<-\EOF &&
+		from kazoo.client import KazooClient
+		clients, changes = [KazooClient(address) for address in args[1:]], []
+		for client in clients[:3]:
+		    client.start()
+		    client.add_listener(changes.append)
+		zk.add_auth("digest", "super:secret")
+		zk.reconfig(joining=args[0], leaving=None, new_members=None)
+		clients[3].start(40)
+		for client in clients:
+		    client.set("/value", b"kept")
+		assert not changes, changes
+	EOF
+	all_have_voters '1 2 3 4' '1 2 3 4'
+EOT
+
+test_expect_success 'a new server restarts before it is added, and is added while it is down' - <<\EOT
+	start_member zkfsd 5 &&
+	stop 5 && start_member zkfsd 5 &&
+	all_have_voters '1 2 3 4' '1 5' &&
+	stop 5 &&
+	reconfigure 1 "$(line_of 5)" '' &&
+	start_member zkfsd 5 &&
+	wait_for 30 'test "$(mode_of 5)" = follower' &&
+	all_have_voters '1 2 3 4 5' "$members"
+EOT
+
+test_expect_success 'a member is removed, restarts without a vote, and can be added again' - <<\EOT
+	let_lead 5 &&
+	reconfigure 1 '' 3 &&
+	all_have_voters '1 2 4 5' "$members" &&
+	stop 3 && start_member zkfsd 3 &&
+	all_have_voters '1 2 4 5' "$members" &&
+	reconfigure 1 "$(line_of 3)" '' &&
+	wait_for 30 'test "$(mode_of 3)" = follower' &&
+	reconfigure 1 '' 3 &&
+	stop 3
+EOT
+
+test_expect_success 'an emptied member finds a leader that its lines lack' - <<\EOT
+	stop 1 && lose 1 &&
+	start_member zkfsd 1 &&
+	all_have_voters '1 2 4 5' 1 &&
+	all_have /value kept 1
+EOT
+
+test_expect_success '--recover works when the others have only their outdated lines' - <<\EOT
+	zkfsd --backup backup 2/zoo.cfg &&
+	for survivor in 1 5
+	do
+		stop 1 2 4 5 && lose $(all_but $survivor) &&
+		zkfsd --recover $survivor/zoo.cfg &&
+		start_member zkfsd 1 2 4 5 &&
+		all_have_voters '1 2 4 5' '1 2 4 5' &&
+		all_have /value kept 1 2 4 5 || return 1
+	done
+EOT
+
+test_expect_success '--restore works while one server still has the members' - <<\EOT
+	for restored in 4 1 '1 2 4 5'
+	do
+		zk_at 1 set /value later &&
+		stop 1 2 4 5 && lose 1 2 5 && rm -r /mnt/4/zkfs-1 || return 1
+		for member in $restored
+		do
+			zkfsd --restore backup $member/zoo.cfg || return 1
+		done
+		start_member zkfsd 1 2 4 5 &&
+		all_have_voters '1 2 4 5' '1 2 4 5' &&
+		all_have /value kept 1 2 4 5 || return 1
+	done
+EOT
+
+test_expect_success 'a recovery drops a machine that is not replaced' - <<\EOT
+	stop 1 2 4 5 && lose 2 4 &&
+	configure 1 1 2 4 && configure 2 1 2 4 && configure 4 1 2 4 &&
+	rm /mnt/1/zoo.cfg.dynamic.* &&
+	zkfsd --recover 1/zoo.cfg &&
+	start_member zkfsd 1 2 4 &&
+	all_have_voters '1 2 4' '1 2 4' &&
+	all_have /value kept 1 2 4
+EOT
+
+test_expect_success 'a server whose port was moved starts despite its clientPort' - <<\EOT
+	free_port &&
+	reconfigure 1 "$(line_of 2);$ret_port" '' &&
+	echo "$ret_port" >2/port && serves 2 &&
+	stop 2 && start_member zkfsd 2
+EOT
+
+test_done
