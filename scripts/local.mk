@@ -42,7 +42,8 @@ EXTRA_DIST += %D%/rpm/zkfs.spec \
 	%D%/container/Containerfile.dockerignore \
 	%D%/container/compose.yaml \
 	%D%/container/entrypoint \
-	%D%/container/kubernetes.yaml
+	%D%/container/kubernetes.yaml \
+	%D%/container/maintenance.yaml
 
 monitoringdir = $(pkgdatadir)/monitoring
 dist_monitoring_DATA = %D%/monitoring/alerts.yml %D%/monitoring/dashboard.json

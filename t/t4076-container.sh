@@ -53,6 +53,8 @@ test_expect_success 'an ID is never guessed, and bad values are named' - <<\EOT
 	test_fails_with 'must be a number' enter ZOO_MY_ID=one true &&
 	test_fails_with 'from 1 to 255' enter ZOO_REPLICAS=0 true &&
 	test_fails_with 'not both' enter ZOO_REPLICAS=3 ZOO_SERVERS=server.1=a:1:2 true &&
+	test_fails_with USER:HASH enter ZOO_SUPER_DIGEST=super:password true &&
+	test_fails_with USER:HASH enter ZOO_SUPER_DIGEST= true &&
 	test ! -e data/myid &&
 	start_over &&
 	enter 'ZOO_SERVERS=server.1=a.test:1:2 server.2=0.0.0.0:1:2' true &&
@@ -115,7 +117,7 @@ make_image () {
 		cd /mnt
 		exec setpriv --reuid 1000 --regid 1000 --clear-groups env -i PATH=/mnt/bin:/usr/bin:/bin \
 			ZOO_CONF_DIR=/mnt/volumes/conf ZOO_DATA_DIR=/mnt/volumes/data \
-			ZOO_DATA_LOG_DIR=/mnt/volumes/datalog "$@" entrypoint
+			ZOO_DATA_LOG_DIR=/mnt/volumes/datalog "$@" entrypoint ${POD_ARGS-}
 	END
 }
 
@@ -194,6 +196,56 @@ test_expect_success CONTAINERS 'a pod that is replaced keeps only its data, and 
 	stop pod-1 &&
 	rm -r pod-1/volumes/conf &&
 	run 2 pod-1 ZOO_REPLICAS=3 &&
+	all_have /from pods &&
+	stop pod-0 && stop pod-1 && stop pod-2
+EOT
+
+# in_pod HOST ARGUMENT...: zkfsd with the pod's zoo.cfg, as kubectl exec runs it.
+in_pod () {
+	in_pid=$(pgrep -P "$(cat "$1/pid")") &&
+	shift &&
+	nsenter -t "$in_pid" -m -u -n -p -S 1000 -G 1000 /mnt/bin/zkfsd "$@" /mnt/volumes/conf/zoo.cfg
+}
+
+run_pods () {
+	digest=$(echo secret | "$builddir/zkcli" digest super) &&
+	rm -rf pod-?/volumes/conf &&
+	for n in 1 2 3
+	do
+		run $n pod-$((n - 1)) ZOO_REPLICAS=3 "ZOO_SUPER_DIGEST=$digest" || return 1
+	done
+}
+
+test_expect_success CONTAINERS 'ZOO_SUPER_DIGEST makes a super user' - <<\EOT
+	run_pods &&
+	all_have /from pods &&
+	set -- "$builddir/zkcli" -q -server 10.213.8.1 &&
+	in_hub "$@" create /closed value world:anyone:c &&
+	test_status 1 in_hub "$@" get /closed &&
+	in_hub env ZKCLI_AUTH=digest:super:secret "$@" get /closed
+EOT
+
+# maintain ARGUMENT...: the steps of zkfsd-operations(7) around that command.
+maintain () {
+	stop pod-0 && stop pod-1 && stop pod-2 &&
+	rm -r pod-0/volumes/conf &&
+	export POD_ARGS='sleep infinity' &&
+	run 1 pod-0 ZOO_REPLICAS=3 &&
+	unset POD_ARGS &&
+	wait_for 30 'sleeper=$(pgrep -x -P "$(cat pod-0/pid)" sleep)' &&
+	in_pod pod-0 "$@" &&
+	kill -s KILL "$sleeper" &&
+	! wait "$(cat pod-0/pid)" &&
+	rm -r pod-1/volumes pod-2/volumes &&
+	run_pods
+}
+
+test_expect_success CONTAINERS 'a running pod is backed up, and a pod without a server recovers and restores' - <<\EOT
+	in_pod pod-0 --backup /mnt/volumes/backup &&
+	in_hub "$builddir/zkcli" -q -server 10.213.8.1 set /from later &&
+	maintain --recover &&
+	all_have /from later &&
+	maintain --restore /mnt/volumes/backup &&
 	all_have /from pods &&
 	stop pod-0 && stop pod-1 && stop pod-2
 EOT

@@ -1,5 +1,6 @@
 # Three servers as a StatefulSet. Push the image to your registry, name it below, and run
 #
+#     kubectl create secret generic zkfs-super --from-literal=digest="$(zkcli digest super)"
 #     kubectl apply -f scripts/container/kubernetes.yaml
 #
 # Clients connect to zkfs:2181. Do not change the number of servers with kubectl scale: the members
@@ -91,6 +92,9 @@ spec:
             - {name: ZOO_DATA_LOG_DIR, value: /data}
             - {name: ZOO_INIT_LIMIT, value: "10"}
             - {name: ZOO_SYNC_LIMIT, value: "5"}
+            - name: ZOO_SUPER_DIGEST
+              valueFrom:
+                secretKeyRef: {name: zkfs-super, key: digest}
           ports:
             - {name: client, containerPort: 2181}
             - {name: quorum, containerPort: 2888}
