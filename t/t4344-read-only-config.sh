@@ -96,7 +96,8 @@ test_expect_success '--recover works when the others have only their outdated li
 	for survivor in 1 5
 	do
 		stop 1 2 4 5 && lose $(all_but $survivor) &&
-		zkfsd --recover $survivor/zoo.cfg &&
+		zkfsd --recover $survivor/zoo.cfg >said &&
+		test_grep "members are in /mnt/$survivor/zoo.cfg.dynamic" said &&
 		start_member zkfsd 1 2 4 5 &&
 		all_have_voters '1 2 4 5' '1 2 4 5' &&
 		all_have /value kept 1 2 4 5 || return 1

@@ -282,6 +282,11 @@ static void say_restored(const struct config *config, const char *source,
 		printf("Start all voters, in any order. Every other server, observers included, "
 		       "must be empty%s.\n",
 		       source ? " or restored from the same source" : "");
+	if (config->has_members_in_data_dir)
+		printf("The members are in %s. Before the start, copy its server lines to zoo.cfg "
+		       "on each empty server: with outdated lines, these can form an empty "
+		       "ensemble.\n",
+		       config->dynamic_config_file);
 }
 
 static int restore(const struct config *config, const struct arguments *arguments,
