@@ -254,6 +254,19 @@ test_expect_success 'a new host replaces a lost one, with its log on another dis
 	at zk4 "ls /mnt/fast/log/zkfs-1/log.*"
 EOT
 
+test_expect_success 'the first three nodes lose their disks, and wait for the fourth' - <<\EOT
+	stop_writer &&
+	has_all_writes zk4 &&
+	at zk4 "zkServer.sh stop && zkfsd --recover /etc/zkfs/zoo.cfg" &&
+	new_disk zk1 && new_disk zk2 && new_disk zk3 &&
+	at zk1 zkfs-install --repair && at zk2 zkfs-install --repair && at zk3 zkfs-install --repair &&
+	test_status 2 admin "zkcli status" >out &&
+	test_grep " zk4:2888 " out &&
+	at zk4 zkServer.sh start &&
+	start_writer &&
+	all_is_well
+EOT
+
 test_expect_success 'Shrink' - <<\EOT
 	operate Shrink &&
 	nodes="zk1 zk2 zk3" && all_is_well &&
@@ -350,6 +363,18 @@ test_expect_success 'Revoke a certificate' - <<\EOT
 	test_fails_with revoked admin "cd clients/app && zkcli -q -timeout 3000 ls /"
 EOT
 
+test_expect_success 'a recovery drops a machine that is not replaced' - <<\EOT
+	stop_writer &&
+	has_all_writes zk1 &&
+	at zk1 zkServer.sh stop && new_disk zk2 && cut_power zk3 &&
+	operate "Recover from a lost quorum" 2 &&
+	at zk2 "$(sed -n "s/^zk1# //p" printed)" &&
+	at zk1 "zkfsd --recover /etc/zkfs/zoo.cfg && zkServer.sh start" &&
+	at zk2 zkfs-install --repair &&
+	nodes="zk1 zk2" && all_is_well &&
+	test_equal 2 "$(admin "zkcli -q config" | grep -c ^server)"
+EOT
+
 prereq_RELEASE () {
 	git -C "$srcdir" cat-file -e ff7ff072 2>/dev/null || { echo "no commit ff7ff072"; return 1; }
 }
@@ -365,7 +390,7 @@ start_in_place () {
 }
 
 test_expect_success RELEASE 'the folders of 1.0.0 run in place' - <<\EOT
-	stop_writer &&
+	nodes="zk1 zk2 zk3" &&
 	rm -r ensemble acknowledged &&
 	each_node 'provide $node old' &&
 	git -C "$srcdir" show ff7ff072:scripts/zkfs-init >old-init &&

@@ -74,6 +74,11 @@ boot_script () {
 		mount -t tmpfs -o mode=755 none run
 		mount -t tmpfs -o mode=755 none dev
 		cp -a /dev/null /dev/zero /dev/random /dev/urandom /dev/fuse /dev/fd /dev/std* dev
+		mkdir dev/pts dev/shm
+		mount -t devpts none dev/pts
+		ln -s pts/ptmx dev/ptmx
+		mknod -m 666 dev/full c 1 7
+		mknod -m 666 dev/tty c 5 0
 		test -z "${cgroups-}" || mount -t cgroup2 none sys/fs/cgroup
 		mkdir -p old
 		pivot_root . old

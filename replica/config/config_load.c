@@ -175,8 +175,8 @@ static int load_newer_members(struct config *config)
 	if (!file)
 		return 0;
 	config_warn(config, &(struct place){.file = config->file, .key = "server.N"},
-		    "the members are read from %s, because the ensemble was reconfigured; to use "
-		    "the server lines of this file again, move that file away",
+		    "the members are read from %s, which overrides the server lines of this file; "
+		    "use reconfig to change them",
 		    file);
 	if (self)
 		quorum_server_copy(&own, self);

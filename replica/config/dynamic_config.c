@@ -43,6 +43,16 @@ static char *in_data_dir(const struct config *config, const char *suffix)
 	return mem_printf("%s/%s.dynamic.%s", config->data_dir, name_of(config), suffix);
 }
 
+char *dynamic_config_copies(const struct config *config)
+{
+	char *directory = mem_printf("%s.members", config->path);
+
+	if (disk_exists(directory))
+		return directory;
+	free(directory);
+	return NULL;
+}
+
 uint64_t dynamic_config_version(const char *file)
 {
 	const char *dot = strrchr(file, '.');
@@ -212,6 +222,29 @@ static int write_dynamic(const struct config *config, const char *file, const ch
 	return derived_file_write(file, text, source);
 }
 
+/* The copy comes first, because a server that has the file in dataDir does not store it again. */
+static int store_in_data_dir(const struct config *config, const char *version, const char *text,
+			     struct error *ret_error)
+{
+	char *copies = dynamic_config_copies(config);
+	char *files[] = {
+		copies ? mem_printf("%s/%s.dynamic.%s", copies, name_of(config), version) : NULL,
+		in_data_dir(config, version),
+	};
+	int error = 0;
+
+	for (size_t i = 0; i < 2; i++) {
+		if (error == 0 && files[i]) {
+			error = write_dynamic(config, files[i], text);
+			if (error < 0)
+				error = fail(ret_error, files[i], error);
+		}
+		free(files[i]);
+	}
+	free(copies);
+	return error;
+}
+
 int dynamic_config_store(const struct config *config, const struct members *members,
 			 const char *note, struct error *ret_error)
 {
@@ -226,13 +259,8 @@ int dynamic_config_store(const struct config *config, const struct members *memb
 		if (error < 0)
 			(void)unlink(file); /* nothing names it */
 	}
-	if (error < 0) {
-		free(file);
-		file = in_data_dir(config, version);
-		error = write_dynamic(config, file, text);
-	}
 	if (error < 0)
-		error = fail(ret_error, file, error);
+		error = store_in_data_dir(config, version, text, ret_error);
 	free(lines);
 	free(version);
 	free(file);
@@ -300,13 +328,23 @@ static char *find_newest(const struct config *config, const char *in, uint64_t v
 
 char *dynamic_config_find(const struct config *config, uint64_t version)
 {
-	return find_newest(config, config->data_dir, version);
+	char *copies = dynamic_config_copies(config);
+	char *file = find_newest(config, config->data_dir, version);
+	char *newer = NULL;
+
+	if (copies)
+		newer = find_newest(config, copies, file ? dynamic_config_version(file) : version);
+	free(copies);
+	if (!newer)
+		return file;
+	free(file);
+	return newer;
 }
 
 uint64_t dynamic_config_newest(const struct config *config)
 {
 	char *folder = folder_of(config);
-	char *files[] = {find_newest(config, folder, 0), find_newest(config, config->data_dir, 0)};
+	char *files[] = {find_newest(config, folder, 0), dynamic_config_find(config, 0)};
 	uint64_t newest = 0;
 
 	for (size_t i = 0; i < 2; i++) {

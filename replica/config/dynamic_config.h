@@ -20,7 +20,13 @@
  * Comments and all other keys of zoo.cfg stay. Where it can't be written, as that of a package
  * often can't, it stays as it is, and the other files are in dataDir: the newest one there counts
  * from the next start on, if it is newer than what zoo.cfg says.
+ *
+ * If the directory zoo.cfg.members exists, it gets a copy of the members in dataDir. Without that,
+ * servers with new disks would fall back to outdated lines, and could form an empty ensemble.
  */
+
+/* The directory of the copies, which the caller frees; NULL if it does not exist. */
+char *dynamic_config_copies(const struct config *config);
 
 /* Durable when it returns; 0, or a negative errno. The note (plain_port.h) may be NULL. */
 int dynamic_config_store(const struct config *config, const struct members *members,
@@ -29,7 +35,7 @@ int dynamic_config_store(const struct config *config, const struct members *memb
 int dynamic_config_store_next(const struct config *config, const struct members *members,
 			      struct error *ret_error);
 
-/* The newest file in dataDir above that version, which the caller frees; NULL: there is none. */
+/* The newest file in dataDir, or copy, above that version, which the caller frees; or NULL. */
 char *dynamic_config_find(const struct config *config, uint64_t version);
 /* The highest version of which there is a file, in dataDir or beside zoo.cfg; 0: none. */
 uint64_t dynamic_config_newest(const struct config *config);

@@ -302,8 +302,9 @@ static void say_restored(const struct config *config, const char *source,
 		       "must be empty%s.\n",
 		       source ? " or restored from the same source" : "");
 	if (config->has_members_in_data_dir)
-		printf("The members are in %s. Before the start, copy its server lines to zoo.cfg "
-		       "on each empty server: with outdated lines, these can form an empty "
+		printf("The members are in %s. Each empty server needs the same lines, in zoo.cfg "
+		       "or "
+		       "in zoo.cfg.members: servers with outdated lines can form an empty "
 		       "ensemble.\n",
 		       config->dynamic_config_file);
 }

@@ -14,13 +14,14 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "replica/config/dynamic_config.h"
 #include "replica/store/data_dir.h"
 #include "replica/system/landlock.h"
 #include "src/base/disk.h"
 #include "src/base/mem.h"
 #include "src/base/text.h"
 
-enum { PLACES_MAX = 6, OVERRIDE = 1 << CAP_DAC_OVERRIDE };
+enum { PLACES_MAX = 7, OVERRIDE = 1 << CAP_DAC_OVERRIDE };
 
 /* ---- directories ---- */
 
@@ -177,6 +178,7 @@ static char *nearest_existing(const char *path)
 static int confine(const struct config *config, const struct run_as *how, uint32_t kept)
 {
 	char *config_dir = parent_of(config->path);
+	char *copies = dynamic_config_copies(config);
 	struct places places = {0};
 	int error = 0;
 
@@ -184,6 +186,8 @@ static int confine(const struct config *config, const struct run_as *how, uint32
 	add(&places, mem_strdup(config->data_log_dir));
 	if (config->reconfig_enabled && access(config_dir, W_OK) == 0)
 		add(&places, mem_strdup(config_dir));
+	if (copies)
+		add(&places, copies);
 	if (how->log_dir)
 		add(&places, mem_strdup(how->log_dir));
 	if (how->pid_file)
