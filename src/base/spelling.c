@@ -41,7 +41,7 @@ void spelling_consider(struct spelling_guess *guess, const char *typed, const ch
 	size_t count;
 
 	/* A short name is two mistakes away from any other. */
-	if (strlen(typed) <= 2 * MISTAKES_MAX || strlen(typed) > NAME_SIZE_MAX ||
+	if (strlen(typed) <= (size_t)2 * MISTAKES_MAX || strlen(typed) > NAME_SIZE_MAX ||
 	    strlen(name) > NAME_SIZE_MAX)
 		return;
 	count = count_mistakes(typed, name);
