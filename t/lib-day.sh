@@ -356,6 +356,23 @@ test_expect_success 'Add a client, and Renew a certificate' - <<\EOT
 	all_is_well
 EOT
 
+# expire HOST FILE: that certificate has expired, on the host and in its folder.
+expire () {
+	admin "openssl pkey -in $1/$2
+		openssl x509 -in $1/$2 -key $1/$2 -x509toreq -copy_extensions copy |
+		openssl x509 -req -copy_extensions copy -days 0 -CA ca.pem -CAkey ca.key" >expired.pem &&
+	cp expired.pem "ensemble/$1/$2" &&
+	at "$1" "cat >/etc/zkfs/$2" <expired.pem
+}
+
+test_expect_success 'a renewal brings back nodes that have started with expired certificates' - <<\EOT
+	each_node 'at $node zkServer.sh stop && expire $node server.pem && expire $node client.pem' &&
+	each_node 'at $node zkServer.sh start' &&
+	wait_for 30 'admin "zkcli status" | grep "certificate has expired"' &&
+	operate "Renew a certificate" &&
+	all_is_well
+EOT
+
 test_expect_success 'Revoke a certificate' - <<\EOT
 	admin "$(example "Revoke a certificate")" &&
 	each_node 'operate "Revoke a certificate" 2 $node' &&

@@ -170,6 +170,15 @@ test_expect_success OPENSSL,FUSE,ROOT 'the line for fstab and the unit start the
 	! is_mounted zk-50010
 '
 
+test_expect_success OPENSSL '--renew gives each folder the CA that has issued its certificates' '
+	zkfs-init --client app ensemble &&
+	zkfs-init --secure other zk1 &&
+	cp other/ca.key other/ca.pem ensemble &&
+	zkfs-init --renew ensemble &&
+	openssl verify -trusted ensemble/$first/ca.pem ensemble/$first/server.pem &&
+	openssl verify -trusted ensemble/clients/app/ca.pem ensemble/clients/app/client.pem
+'
+
 test_expect_success 'zkfsd accepts the sample configuration without a warning' '
 	sed "s,^dataDir=.*,dataDir=$PWD/sample," "$srcdir/scripts/zoo_sample.cfg" >zoo.cfg &&
 	zkfsd --check zoo.cfg >out 2>err &&
