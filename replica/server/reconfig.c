@@ -301,8 +301,8 @@ static enum zk_code check(const struct zab *zab, const struct reconfig_rules *ru
 
 static enum zk_code refuse_size(struct error *ret_error)
 {
-	return error_set(ret_error, ZK_BADARGUMENTS, "the lines are longer than %d bytes",
-			 MEMBERS_TEXT_SIZE_MAX);
+	error_set(ret_error, 0, "the lines are longer than %d bytes", MEMBERS_TEXT_SIZE_MAX);
+	return ZK_BADARGUMENTS;
 }
 
 static enum zk_code make(const struct zab *zab, const struct reconfig_rules *rules,
