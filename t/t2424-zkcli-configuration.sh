@@ -71,7 +71,8 @@ test_expect_success 'options and variables override the file' - <<\EOT
 	zkcli -authfile bob whoami >out && test_grep bob out && ! grep alice out &&
 	with ZKCLI_AUTH=digest:bob:x whoami >out && test_grep bob out && ! grep alice out &&
 	flags=CLIENT_JVMFLAGS=-Dzookeeper.ssl.keyStore.location=tls/server.pem &&
-	with "$flags" whoami >out && test_grep CN=server out &&
+	with "$flags" whoami >out && test_grep CN=server out && ! grep alice out &&
+	test_fails_with 'use -server' with "CLIENT_JVMFLAGS=-Dzkcli.server=$other" whoami &&
 	with "$flags" -client-configuration admin/client.properties -server "$other" whoami >out &&
 	test_cmp known out
 EOT

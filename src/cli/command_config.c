@@ -203,8 +203,9 @@ static int fail_to_reconfigure(struct shell *shell, struct answer *answer)
 				  (const char *)reason.data);
 	if (answer->code == ZK_BADARGUMENTS)
 		return shell_fail(shell,
-				  "Arguments are not valid : the server gave no reason; Apache's "
-				  "servers and zkfsd 1.0.0 need a client port in each added line");
+				  "Arguments are not valid : the server gave no reason; see the "
+				  "leader's log. Apache's servers and zkfsd 1.0.0 need a client "
+				  "port in each added line");
 	return shell_fail_code(shell, answer, NULL);
 }
 

@@ -165,9 +165,30 @@ static void warn_of_login(const char *sentence)
 	message_warn("%s", sentence);
 }
 
+/* A script that brings its own certificate or SASL login must not gain the logins of a found file.
+ */
+static const char *find_auth_file(const struct profile *profile)
+{
+	const struct properties *flags = &profile->flags;
+
+	if (profile->sources[0] == flags && !properties_find(flags, "zkcli.authfile") &&
+	    (properties_find(flags, "zookeeper.ssl.keyStore.location") ||
+	     properties_find(flags, "java.security.auth.login.config")))
+		return NULL;
+	return find(profile, "zkcli.authfile");
+}
+
+static int refuse_server_flag(const struct profile *profile, struct error *ret_error)
+{
+	if (!properties_find(&profile->flags, CONFIG_FILE_SERVER_KEY))
+		return 0;
+	return error_set(ret_error, -EINVAL, "zkcli: %s works only in a file; use -server",
+			 CONFIG_FILE_SERVER_KEY);
+}
+
 static int read_logins(struct profile *profile, const char *path, struct error *ret_error)
 {
-	const char *variable = getenv("ZKCLI_AUTH"), *configured = find(profile, "zkcli.authfile");
+	const char *variable = getenv("ZKCLI_AUTH"), *configured = find_auth_file(profile);
 	int error = 0;
 
 	profile->auth.warn = warn_of_login;
@@ -191,7 +212,8 @@ struct profile *profile_new(const struct settings *settings, struct config_file 
 	/* The file of -client-configuration overrides the flags, as in Apache's shell. */
 	profile->sources[0] = settings->config_path ? of_file : &profile->flags;
 	profile->sources[1] = settings->config_path ? &profile->flags : of_file;
-	if ((file && config_values_prepare(file, ret_error) < 0) ||
+	if (refuse_server_flag(profile, ret_error) < 0 ||
+	    (file && config_values_prepare(file, ret_error) < 0) ||
 	    read_logins(profile, settings->auth_file, ret_error) < 0 ||
 	    apply(profile, settings->flags, ret_error) < 0) {
 		profile_free(profile);

@@ -22,7 +22,7 @@ struct profile {
 	const struct properties *sources[2]; /* the first one wins; either may be NULL */
 };
 
-/* file may be NULL, and must outlive the profile. Returns NULL on failure. */
+/* The optional configuration file must outlive the profile. The result is NULL on failure. */
 struct profile *profile_new(const struct settings *settings, struct config_file *file,
 			    struct error *ret_error);
 void profile_free(struct profile *profile);
