@@ -131,6 +131,10 @@ static void on_report(void *data, const char *text)
 	/* The pid file is the last name that a server with runAs sends as root. */
 	bool takes_names = replica->state == FIRST_START && !replica->pid_file;
 
+	if (strcmp(text, "drops-root") == 0) {
+		disk_distrust_links();
+		return;
+	}
 	if (log_file && takes_names)
 		set_text(&replica->log_file, log_file);
 	if (pid_file && takes_names)

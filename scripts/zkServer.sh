@@ -71,11 +71,19 @@ find_pid_file () {
 	pid_file=${data:-.}/zookeeper_server.pid
 }
 
+# With runAs, the server's user can write the pid file, but must not make root signal another process.
+is_pid_foreign () {
+	test -r "$config" && test -n "$(value_of runAs)" && owner=$(stat -c %u "$pid_file") &&
+		test "$owner" != 0 && test -e "/proc/$pid" &&
+		! grep -qs "^Uid:[[:blank:]]*${owner}[[:blank:]]" "/proc/$pid/status"
+}
+
 # The pid in the file, if it is a process's, also one that this user may not signal. The server writes
 # the file, so a file of this user that names another user's process is stale.
 running_pid () {
 	test -n "$node_unit" && pid=$(systemctl show -p MainPID --value "$node_unit") && test "$pid" != 0 && return
 	test -s "$pid_file" && pid=$(cat "$pid_file") && test "$pid" -gt 0 2>/dev/null || return 1
+	! is_pid_foreign || return 1
 	case $(LC_ALL=C; kill -0 "$pid" 2>&1) in
 	'') return 0 ;;
 	*'not permitted'*) test -O "$pid_file" || return 0 ;;

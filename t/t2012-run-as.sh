@@ -108,6 +108,13 @@ test_expect_success 'a wrong owner is reported with a command that mends it' - <
 	done
 EOT
 
+test_expect_success 'a dataLogDir that is a link in dataDir is refused with the remedy' - <<\EOT
+	ln -s /mnt/txlog $data/link &&
+	test_when_finished "rm $data/link" &&
+	sed "s,^dataLogDir=.*,dataLogDir=$data/link," $cfg >other.cfg &&
+	test_fails_with 'set dataLogDir=/mnt/txlog' zkfsd --check other.cfg
+EOT
+
 test_expect_success LANDLOCK 'the server writes nowhere else, whoever starts it' - <<\EOT
 	mv $data/zkfs-1 /mnt/elsewhere &&
 	ln -s /mnt/elsewhere $data/zkfs-1 &&
@@ -127,6 +134,18 @@ test_expect_success 'a server in the background writes its log and pid file' - <
 		test_grep 'shut down cleanly' /mnt/logs/log &&
 		rm /mnt/logs/log || return 1
 	done
+EOT
+
+test_expect_success "zkServer.sh signals only the user's own process for the user's pid file" - <<\EOT
+	set -- env ZKFSD=/mnt/zkfsd ZOO_LOG_DIR=/mnt/logs "$srcdir/scripts/zkServer.sh" &&
+	mkdir bystander && launch bystander tail -f /dev/null &&
+	install -o nobody bystander/pid $data/zookeeper_server.pid &&
+	"$@" stop $cfg &&
+	kill "$(cat bystander/pid)" &&
+	"$@" start $cfg &&
+	cp $data/zookeeper_server.pid server/pid &&
+	"$@" stop $cfg &&
+	! zkfsd --status $cfg
 EOT
 
 test_expect_success FUSE "a node logs to a directory of root's, and restarts its server" - <<\EOT
@@ -154,6 +173,14 @@ test_expect_success FUSE 'a node follows no link in dataDir' - <<\EOT
 			rm $data/log $data/zookeeper_server.pid || return 1
 		done
 	done
+EOT
+
+test_expect_success FUSE "without runAs, a node follows links in a user's directory" - <<\EOT
+	sed /^runAs/d $cfg >other.cfg &&
+	export ZOO_LOG_DIR=$data/logs ZOOPIDFILE=$data/logs/pid &&
+	mount_for_now mnt '' "$PWD/other.cfg" &&
+	test_equal "$(mount_pid mnt)" "$(cat /mnt/roots/pid)" &&
+	wait_for 30 'grep -v untouched /mnt/roots/log'
 EOT
 
 test_done

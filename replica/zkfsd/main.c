@@ -231,6 +231,9 @@ static int tell_files(const struct config *config, int fd)
 	int error;
 
 	background_keep_log_in(config->data_dir);
+	error = config->run_as ? write_line(fd, "drops-root") : 0;
+	if (error < 0)
+		return error;
 	error = tell_file(fd, "log-file",
 			  config->run_as ? background_log_name() : background_log_file());
 	if (error < 0)
@@ -385,6 +388,7 @@ static int load_as_user(struct config *config, struct options *options)
 	struct run_as how = {.creates_data = true, .log_dir = options->foreground ? NULL : log_dir};
 	int error;
 
+	disk_distrust_links();
 	if (options->mount_keeps_log) {
 		if (log_dir && run_as_controls(config, log_dir))
 			how.log_dir = log_dir;

@@ -126,6 +126,23 @@ static int check_owners(const struct config *config, const char *directory, stru
 	return error;
 }
 
+/* The user can change a link in dataDir, so such a link must not widen the confinement. */
+static int check_log_dir(const struct config *config, struct error *ret_error)
+{
+	char *data = realpath(config->data_dir, NULL), *log = realpath(config->data_log_dir, NULL);
+	int error = 0;
+
+	if (data && log && is_below(config->data_log_dir, config->data_dir) &&
+	    strcmp(log, data) != 0 && !is_below(log, data))
+		error = error_set(
+			ret_error, -EINVAL,
+			"%s leads out of dataDir through a symbolic link; set dataLogDir=%s",
+			config->data_log_dir, log);
+	free(data);
+	free(log);
+	return error;
+}
+
 /* ---- privileges ---- */
 
 static int set_capabilities(uint32_t permitted, uint32_t effective)
@@ -240,7 +257,8 @@ static int enter(struct config *config, const struct run_as *how, struct error *
 	}
 	(void)umask(027);
 	if ((!how->is_command || how->creates_data) &&
-	    (check_owners(config, config->data_dir, ret_error) < 0 ||
+	    (check_log_dir(config, ret_error) < 0 ||
+	     check_owners(config, config->data_dir, ret_error) < 0 ||
 	     check_owners(config, config->data_log_dir, ret_error) < 0 ||
 	     create_all(config, how, &user, ret_error) < 0))
 		return -EINVAL;

@@ -59,12 +59,19 @@ int disk_sync_parent(const char *path)
 	return error;
 }
 
+static bool distrusts_links;
+
+void disk_distrust_links(void)
+{
+	distrusts_links = true;
+}
+
 /* The owner of a directory if root must beware of that user, and otherwise 0. */
 static uid_t foreign_owner(int directory)
 {
 	struct stat file;
 
-	return geteuid() == 0 && fstat(directory, &file) == 0 ? file.st_uid : 0;
+	return distrusts_links && geteuid() == 0 && fstat(directory, &file) == 0 ? file.st_uid : 0;
 }
 
 /* Closes the parent. */

@@ -16,9 +16,11 @@ int disk_read_rest(int fd, size_t size_max, char **ret_text, size_t *ret_size);
 int disk_sync_parent(const char *path);
 
 /*
- * These are for files that root keeps in another user's directory, such as a log. Root follows a
- * link there only to a directory of the same user, and writes only to a regular file with one name.
+ * These are for files that root keeps in another user's directory, such as a log. Once the process
+ * has called disk_distrust_links, root follows a link there only to a directory of the same user,
+ * and writes only to a regular file with one name.
  */
+void disk_distrust_links(void);
 int disk_open_to_write(const char *path, int flags,
 		       mode_t mode); /* creates; returns a descriptor */
 int disk_add_suffix(const char *path, const char *suffix);
