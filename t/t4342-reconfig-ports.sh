@@ -108,10 +108,47 @@ test_expect_success 'a voter whose secure port becomes its election port keeps r
 	tls_word "$(cat 2/secure)" ruok server
 EOT
 
+status_at () {
+	"$builddir/zkcli" -server "$(address_of "$1")" status | tr -s ' \n' ' '
+}
+
+test_expect_success 'a voter whose new election port is taken warns, and moves once it is free' - <<\EOT
+	line=$(line_of 1 | sed "s/:$(cat 1/election_port):/:$(cat 4/secure):/") &&
+	ask 3 -add "$line" &&
+	wait_for 30 "status_at 3 | grep 'port $(cat 4/secure): .* before a restart'" &&
+	serves 1 &&
+	stop_member 4 &&
+	wait_for 30 "grep 'listens for elections at .*$(cat 4/secure)' 1/log" &&
+	wait_for 30 "status_at 3 >said; grep leader said && ! grep 'before a restart' said" &&
+	ask 3 -add "$(line_of 1)" &&
+	has_stored 1 "$(line_of 1)" &&
+	launch_member zkfsd 4
+EOT
+
+test_expect_success "stored lines that only the leader's settings allow do not prevent a start" - <<\EOT
+	for lines in "$(line_of 1) server.2=127.0.0.1:1:2|127.0.0.2:1:2" "$(line_of 1) $(bare 4)"
+	do
+		printf '%s\n' $lines | tee members.written >members.100000001 &&
+		for file in written 100000001
+		do
+			sed "/^dynamicConfigFile=/s,=.*,=members.$file," 1/zoo.cfg >$file.cfg
+		done &&
+		test_status 2 "$builddir/zkfsd" --check written.cfg &&
+		"$builddir/zkfsd" --check 100000001.cfg || return 1
+	done
+EOT
+
 test_expect_success 'a server whose line loses its only client port keeps that port' - <<\EOT
 	ask 3 -members "$(bare 1),$(line_of 2),$(line_of 3),$(bare 4)" &&
 	has_stored 1 "$(bare 1)" &&
 	restart 1 && serves 1
+EOT
+
+test_expect_success 'a server with a secure port warns when its line loses the plain one' - <<\EOT
+	ask 3 -members "$(bare 1),$(bare 2),$(line_of 3),$(bare 4)" &&
+	wait_for 10 "grep 'port $(cat 2/port) closes at the next restart' 2/log" &&
+	ask 3 -add "$(line_of 2)" &&
+	has_stored 2 "$(line_of 2)"
 EOT
 
 # lead_by KIND: server 3 is of that kind, and leads.
@@ -133,11 +170,15 @@ test_expect_success APACHE "a server stays TLS-only under Apache's leader" '
 	lead_by apache && stays_tls_only
 '
 
-test_expect_success 'clientPort allows the plain port' - <<\EOT
+test_expect_success 'clientPort opens the plain port at its own address, until the key is removed' - <<\EOT
 	stays_tls_only &&
-	echo "clientPort=$plain" >>4/zoo.cfg &&
+	printf '%s\n' "clientPort=$plain" clientPortAddress=127.0.0.1 >>4/zoo.cfg &&
 	restart 4 && restart 4 &&
-	test_equal imok "$(four_letter "$plain" ruok)"
+	test_equal imok "$(four_letter "$plain" ruok)" &&
+	! grep "port $plain of all addresses" 4/log &&
+	sed -i /^clientPort/d 4/zoo.cfg &&
+	restart 4 &&
+	! four_letter "$plain" ruok
 EOT
 
 test_done

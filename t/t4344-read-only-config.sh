@@ -4,6 +4,7 @@ test_description='members that are stored in dataDir, because zoo.cfg is read-on
 . "$srcdir/t/lib-ensemble.sh"
 . "$srcdir/t/lib-reconfig.sh"
 . "$srcdir/t/lib-restore.sh"
+. "$srcdir/t/lib-tls.sh"
 
 test_skip_file_without ROOT,KAZOO,MOUNT_NAMESPACE,TMPFS
 
@@ -20,6 +21,15 @@ stop () {
 	do
 		stop_member "$stop_each" || return 1
 	done
+}
+
+newest_in () {
+	printf '%s\n' "$1"/zoo.cfg.dynamic.[0-9]*[0-9a-f] | tail -n 1
+}
+
+# form_with_value N...: these members start, are the voters, and have the data.
+form_with_value () {
+	start_member zkfsd "$@" && all_have_voters "$*" "$*" && all_have /value kept "$@"
 }
 
 # The test's own directory may be closed to other users, so the servers' files are in /mnt.
@@ -80,8 +90,18 @@ test_expect_success 'a member is removed, restarts without a vote, and can be ad
 	all_have_voters '1 2 4 5' "$members" &&
 	reconfigure 1 "$(line_of 3)" '' &&
 	wait_for 30 'test "$(mode_of 3)" = follower' &&
+	all_have_voters '1 2 3 4 5' "$members"
+EOT
+
+test_expect_success 'a removed server does not pass its own line to a member that missed the removal' - <<\EOT
+	stop 2 &&
 	reconfigure 1 '' 3 &&
-	stop 3
+	all_have_voters '1 2 4 5' '1 3' &&
+	stop 3 1 4 5 &&
+	launch_member zkfsd 3 && launch_member zkfsd 2 &&
+	wait_for 30 'cmp "$(newest_in /mnt/2)" "$(newest_in /mnt/1)"' &&
+	stop 3 &&
+	start_member zkfsd 1 4 5
 EOT
 
 test_expect_success 'an emptied member finds a leader that its lines lack' - <<\EOT
@@ -98,9 +118,7 @@ test_expect_success '--recover works when the others have only their outdated li
 		stop 1 2 4 5 && lose $(all_but $survivor) &&
 		zkfsd --recover $survivor/zoo.cfg >said &&
 		test_grep "members are in /mnt/$survivor/zoo.cfg.dynamic" said &&
-		start_member zkfsd 1 2 4 5 &&
-		all_have_voters '1 2 4 5' '1 2 4 5' &&
-		all_have /value kept 1 2 4 5 || return 1
+		form_with_value 1 2 4 5 || return 1
 	done
 EOT
 
@@ -113,9 +131,7 @@ test_expect_success '--restore works while one server still has the members' - <
 		do
 			zkfsd --restore backup $member/zoo.cfg || return 1
 		done
-		start_member zkfsd 1 2 4 5 &&
-		all_have_voters '1 2 4 5' '1 2 4 5' &&
-		all_have /value kept 1 2 4 5 || return 1
+		form_with_value 1 2 4 5 || return 1
 	done
 EOT
 
@@ -124,9 +140,7 @@ test_expect_success 'a recovery drops a machine that is not replaced' - <<\EOT
 	configure 1 1 2 4 && configure 2 1 2 4 && configure 4 1 2 4 &&
 	rm /mnt/1/zoo.cfg.dynamic.* &&
 	zkfsd --recover 1/zoo.cfg &&
-	start_member zkfsd 1 2 4 &&
-	all_have_voters '1 2 4' '1 2 4' &&
-	all_have /value kept 1 2 4
+	form_with_value 1 2 4
 EOT
 
 test_expect_success 'a server whose port was moved starts despite its clientPort' - <<\EOT
@@ -134,6 +148,27 @@ test_expect_success 'a server whose port was moved starts despite its clientPort
 	reconfigure 1 "$(line_of 2);$ret_port" '' &&
 	echo "$ret_port" >2/port && serves 2 &&
 	stop 2 && start_member zkfsd 2
+EOT
+
+test_expect_success 'an unwritable zoo.cfg.members causes a warning, and a later start fills it' - <<\EOT
+	copies=/mnt/etc/1/zoo.cfg.members &&
+	mkdir $copies &&
+	reconfigure 1 "$(line_of 1);$(cat 1/port)" '' &&
+	wait_for 30 "'$builddir/zkcli' -server $(address_of 1) status | grep '^! .*the members can.t be copied'" &&
+	chown nobody $copies &&
+	stop 1 && start_member zkfsd 1 &&
+	test_cmp "$(newest_in /mnt/1)" "$(newest_in $copies)"
+EOT
+
+test_expect_success OPENSSL 'a TLS-only zoo.cfg closes the plain port of the stored line' - <<\EOT
+	make_authority && make_certificate server &&
+	cp -r tls /mnt && chown -R nobody /mnt/tls &&
+	free_port && secure=$ret_port &&
+	sed -i "s/^clientPort=.*/secureClientPort=$secure/" 1/zoo.cfg &&
+	tls_lines | sed 's,=.*tls/,=/mnt/tls/,' >>1/zoo.cfg &&
+	stop 1 && launch_member zkfsd 1 &&
+	wait_for 30 "tls_word $secure srvr server | grep ^Mode" &&
+	! four_letter "$(cat 1/port)" ruok
 EOT
 
 test_done

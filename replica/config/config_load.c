@@ -8,6 +8,7 @@
 
 #include "replica/config/configuration_impl.h"
 #include "replica/config/dynamic_config.h"
+#include "replica/config/plain_port.h"
 #include "replica/store/data_dir.h"
 #include "src/base/disk.h"
 #include "src/base/mem.h"
@@ -152,13 +153,13 @@ static int load_dynamic(struct config *config)
 
 /*
  * A server that is yet to be added has stored members without itself. It needs its own line to
- * start, and must not count itself as a voter.
+ * listen, but must neither count itself as a voter nor show that line to the members.
  */
 static void keep_own_line(struct config *config, struct quorum_server *own)
 {
 	if (config_find_server(config, own->id) || config->server_count == CONFIG_SERVERS_MAX)
 		return;
-	own->is_observer = true;
+	config->is_joiner = own->is_observer = true;
 	quorum_server_copy(&config->servers[config->server_count++], own);
 	config_warn_of(config, "server.N",
 		       "this server is not among the stored members, so it has no vote until a "
@@ -180,14 +181,15 @@ static int load_newer_members(struct config *config)
 		    file);
 	if (self)
 		quorum_server_copy(&own, self);
+	plain_port_read_own_line(config, self);
 	config_forget_members(config);
+	free(config->dynamic_config_file);
+	config->dynamic_config_file = file;
 	error = load_text(config, file, PROPERTIES_SIZE_MAX, config_parse_dynamic);
 	if (error == 0 && self)
 		keep_own_line(config, &own);
 	quorum_server_release(&own);
 	config->has_members_in_data_dir = true;
-	free(config->dynamic_config_file);
-	config->dynamic_config_file = file;
 	return error;
 }
 

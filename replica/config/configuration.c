@@ -95,9 +95,13 @@ static int add_server(struct config *config, const struct place *place, const ch
 		return config_fail(config, place, "%s", why.text);
 	server->line = place->line;
 	config->server_count++;
-	if (server->address_count > 1 && !config->multi_address)
+	if (server->address_count == 1 || config->multi_address)
+		return 0;
+	/* The leader's setting has allowed a line that a reconfig stored. */
+	if (config_version(config) == 0)
 		return config_fail(config, place,
 				   "several addresses need multiAddress.enabled=true");
+	config_warn(config, place, "has several addresses, so set multiAddress.enabled=true");
 	return 0;
 }
 
@@ -425,8 +429,10 @@ size_t config_voter_count(const struct config *config)
 bool config_is_ensemble(const struct config *config)
 {
 	size_t voters = config_voter_count(config);
+	/* The leader's standaloneEnabled has allowed the observers that a reconfig stored. */
+	bool has_stored_observers = config_version(config) > 0 && config->server_count > voters;
 
-	return voters > 1 || (voters == 1 && !config->standalone_enabled);
+	return voters > 1 || (voters == 1 && (!config->standalone_enabled || has_stored_observers));
 }
 
 const struct quorum_server *config_self(const struct config *config)

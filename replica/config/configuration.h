@@ -97,6 +97,7 @@ struct config {
 	char *client_port_address;   /* NULL: all addresses */
 	bool is_client_port_of_line; /* the own server line alone has it */
 	bool is_client_line_ignored; /* plain_port.h */
+	bool is_plain_port_fixed;    /* Only zoo.cfg decides on it (plain_port.h). */
 	int secure_client_port;      /* for TLS; -1: none */
 	char *secure_client_port_address;
 	bool client_port_unification; /* client_port takes TLS, too */
@@ -252,6 +253,7 @@ struct config {
 	char *dynamic_config_file;
 	char *port_note; /* the first line of that file (plain_port.h) */
 	bool has_members_in_data_dir;
+	bool is_joiner; /* The own line is among the servers, but not among the stored members. */
 	struct quorum_server *servers; /* in the order of the file */
 	size_t server_count;
 	struct config_group groups[CONFIG_GROUPS_MAX]; /* none: a majority is a quorum */

@@ -222,29 +222,6 @@ static int write_dynamic(const struct config *config, const char *file, const ch
 	return derived_file_write(file, text, source);
 }
 
-/* The copy comes first, because a server that has the file in dataDir does not store it again. */
-static int store_in_data_dir(const struct config *config, const char *version, const char *text,
-			     struct error *ret_error)
-{
-	char *copies = dynamic_config_copies(config);
-	char *files[] = {
-		copies ? mem_printf("%s/%s.dynamic.%s", copies, name_of(config), version) : NULL,
-		in_data_dir(config, version),
-	};
-	int error = 0;
-
-	for (size_t i = 0; i < 2; i++) {
-		if (error == 0 && files[i]) {
-			error = write_dynamic(config, files[i], text);
-			if (error < 0)
-				error = fail(ret_error, files[i], error);
-		}
-		free(files[i]);
-	}
-	free(copies);
-	return error;
-}
-
 int dynamic_config_store(const struct config *config, const struct members *members,
 			 const char *note, struct error *ret_error)
 {
@@ -252,15 +229,21 @@ int dynamic_config_store(const struct config *config, const struct members *memb
 	char *file = beside(config, version);
 	char *lines = write_members(members, false);
 	char *text = mem_printf("%s%s", note ? note : "", lines);
+	bool is_new = !disk_exists(file);
 	int error = write_dynamic(config, file, text);
 
 	if (error == 0) {
 		error = point_to(config, file, !note && has_client_part(config, members));
-		if (error < 0)
+		if (error < 0 && is_new)
 			(void)unlink(file); /* nothing names it */
 	}
+	if (error < 0) {
+		free(file);
+		file = in_data_dir(config, version);
+		error = write_dynamic(config, file, text);
+	}
 	if (error < 0)
-		error = store_in_data_dir(config, version, text, ret_error);
+		error = fail(ret_error, file, error);
 	free(lines);
 	free(version);
 	free(file);
@@ -339,6 +322,34 @@ char *dynamic_config_find(const struct config *config, uint64_t version)
 		return file;
 	free(file);
 	return newer;
+}
+
+static int copy_into(const char *directory, const char *file)
+{
+	char *copy = mem_printf("%s%s", directory, strrchr(file, '/'));
+	char *text = read_text(file), *copied = read_text(copy);
+	int error = text ? 0 : -EIO;
+
+	if (text && (!copied || strcmp(text, copied) != 0))
+		error = derived_file_write(copy, text, file);
+	free(copied);
+	free(text);
+	free(copy);
+	return error;
+}
+
+int dynamic_config_copy(const struct config *config, struct error *ret_error)
+{
+	char *copies = dynamic_config_copies(config);
+	char *file = copies ? find_newest(config, config->data_dir, 0) : NULL;
+	int error = file ? copy_into(copies, file) : 0;
+
+	if (error < 0)
+		error_set(ret_error, error, "the members can't be copied to %s: %s", copies,
+			  strerror(-error));
+	free(file);
+	free(copies);
+	return error;
 }
 
 uint64_t dynamic_config_newest(const struct config *config)

@@ -27,6 +27,8 @@
 
 /* The directory of the copies, which the caller frees; NULL if it does not exist. */
 char *dynamic_config_copies(const struct config *config);
+/* Updates the copy, if that directory exists. Returns 0 or a negative errno. */
+int dynamic_config_copy(const struct config *config, struct error *ret_error);
 
 /* Durable when it returns; 0, or a negative errno. The note (plain_port.h) may be NULL. */
 int dynamic_config_store(const struct config *config, const struct members *members,

@@ -9,11 +9,12 @@
 #include "src/base/text.h"
 
 #define NOTE "# server %" PRId64 " keeps its plain client port: "
+#define NONE "none"
 #define AT   " at "
 
 char *plain_port_note(int64_t myid, const char *host, int port)
 {
-	return port < 0 ? mem_printf(NOTE "none\n", myid)
+	return port < 0 ? mem_printf(NOTE NONE "\n", myid)
 			: mem_printf(NOTE "%d" AT "%s\n", myid, port, host ? host : "0.0.0.0");
 }
 
@@ -40,7 +41,9 @@ static bool take_note(struct config *config)
 	char *prefix = mem_printf(NOTE, config->myid);
 	bool is_own = config->port_note && text_begins_with(config->port_note, prefix);
 
-	if (is_own && config->client_port < 0) {
+	if (is_own && strcmp(config->port_note + strlen(prefix), NONE) == 0)
+		config->is_plain_port_fixed = true;
+	if (is_own && config->client_port < 0 && !config->is_plain_port_fixed) {
 		char *end;
 		long port = strtol(config->port_note + strlen(prefix), &end, 10);
 
@@ -64,10 +67,10 @@ static void ignore_line(struct config *config, const struct quorum_server *self)
 
 	config->is_client_line_ignored = true;
 	if (config->client_port >= 0)
-		config_warn(config, &place,
-			    "a reconfig left no usable client port in this server's line, so the "
-			    "server keeps port %d",
-			    config->client_port);
+		config_warn(
+			config, &place,
+			"this server keeps port %d, regardless of the line that a reconfig gave it",
+			config->client_port);
 	else if (self->client_host)
 		config_warn(
 			config, &place,
@@ -90,6 +93,12 @@ static int take_line(struct config *config, const struct quorum_server *self)
 	return 0;
 }
 
+void plain_port_read_own_line(struct config *config, const struct quorum_server *self)
+{
+	config->is_plain_port_fixed = self && !self->client_host && config->client_port < 0 &&
+				      config->secure_client_port >= 0;
+}
+
 int plain_port_choose(struct config *config, const struct quorum_server *self)
 {
 	bool is_stored = config_version(config) > 0;
@@ -98,13 +107,15 @@ int plain_port_choose(struct config *config, const struct quorum_server *self)
 	int error = 0;
 
 	/* Earlier releases stored lines with colliding ports, and wrote no note. */
-	if ((self && take_note(config)) ||
+	if ((self && (take_note(config) || config->is_plain_port_fixed)) ||
 	    (has_part && is_stored && has_other && collides(config, self)))
 		ignore_line(config, self);
 	else if (has_part)
 		error = take_line(config, self);
 	if (error < 0)
 		return error;
+	if (config->client_port < 0)
+		config->is_plain_port_fixed = true;
 	if (config->client_port < 0 && config->client_port_address && !is_stored)
 		return config_fail_missing(config, "clientPortAddress", "needs clientPort");
 	if (config->client_port < 0 && config->secure_client_port < 0)

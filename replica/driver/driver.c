@@ -288,7 +288,7 @@ static void run_turn(struct loop_hook *hook)
 	driver_share_history(driver);
 	driver_look_for_room(driver);
 	tend_heap(driver);
-	driver_move_clients_if_due(driver);
+	driver_repeat_moves(driver);
 	if (driver->state == DRIVER_STOPPING)
 		finish_stop(driver);
 	set_timer(driver);

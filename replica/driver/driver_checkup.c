@@ -137,6 +137,12 @@ static void examine(struct driver_checkup *checkup)
 	driver_look(driver, &(struct driver_sight){0}, &view);
 	view.has_replaced_tree = wrong_tree_has_backup(driver->config->data_dir);
 	look_at_loopback(checkup, &result);
+	if (driver->peers->move.due_ms != 0)
+		ensemble_add_warning(&result, bytes_of_text("port"),
+				     bytes_of_text(driver->peers->move.warning.text));
+	if (*driver->peers->copy_warning.text)
+		ensemble_add_warning(&result, bytes_of_text("members_copy"),
+				     bytes_of_text(driver->peers->copy_warning.text));
 	warnings_find(&view, &result);
 	if (zab)
 		add_settings(&result, driver->config, zab);

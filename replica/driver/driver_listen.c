@@ -190,6 +190,11 @@ void driver_move_clients(struct driver *driver)
 			 self->client_port, driver->config->file);
 		return;
 	}
+	if (driver->config->is_plain_port_fixed) {
+		log_warn("node", "this server keeps its clientPort, and ignores the client address "
+				 "of its new line");
+		return;
+	}
 	if (move_to(driver, self, &why) == 0) {
 		driver_log_ports(driver);
 		return;

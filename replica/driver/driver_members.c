@@ -14,6 +14,8 @@
 #include "src/base/log.h"
 #include "src/base/mem.h"
 
+enum { ELECTION_RETRY_MS = 5000 };
+
 /* ---- files ---- */
 
 /* NULL if the next start can obey the own line. */
@@ -23,12 +25,25 @@ static char *make_note(const struct driver *driver)
 	const struct driver_ports *ports = driver->ports;
 	bool has_part = driver->self->client_host != NULL;
 
-	if (config->client_port < 0)
+	if (config->is_plain_port_fixed)
 		return has_part ? plain_port_note(config->myid, NULL, -1) : NULL;
 	if (has_part ? ports->move_due_ms != 0
 		     : ports->was_in_line && config->secure_client_port < 0)
 		return plain_port_note(config->myid, ports->client_host, ports->client_port);
 	return NULL;
+}
+
+/* A failure must not stop the server: the same mistake is likely on all members. */
+static void copy_members(struct driver *driver)
+{
+	struct error *warning = &driver->peers->copy_warning;
+
+	*warning = (struct error){0};
+	if (!driver->config->reconfig_enabled || dynamic_config_copy(driver->config, warning) == 0)
+		return;
+	error_set(warning, 0, "%s; let the server's user write there, and restart the server",
+		  warning->text);
+	log_warn("node", "%s", warning->text);
 }
 
 /* What is told, acknowledged or committed from here on depends on it: so it has to be on disk. */
@@ -41,8 +56,10 @@ static void store_members(struct driver *driver, bool has_moved)
 	int error = 0;
 
 	if (members->version != driver->peers->members_version ||
-	    (has_moved && members->version > 0))
+	    (has_moved && members->version > 0)) {
 		error = dynamic_config_store(driver->config, members, note, &why);
+		copy_members(driver);
+	}
 	free(note);
 	if (error == 0)
 		error = dynamic_config_store_next(driver->config, zab_last_seen(zab), &why);
@@ -96,8 +113,10 @@ void driver_begin_servers(struct driver *driver)
 	driver->self = find(servers, config->myid);
 	driver->peers->members_version = (zxid_t)config_version(config);
 	driver->ports->was_in_line = config->is_client_port_of_line || driver->self->client_host;
-	if (config->is_client_line_ignored && config->client_port >= 0 && driver->self->client_host)
+	if (config->is_client_line_ignored && !config->is_plain_port_fixed &&
+	    driver->self->client_host)
 		driver->ports->move_due_ms = loop_now_ms(driver->loop);
+	copy_members(driver);
 	tell_sasl(driver);
 }
 
@@ -126,18 +145,46 @@ static bool is_same_client_place(const struct quorum_server *a, const struct quo
 				   a->client_port == b->client_port);
 }
 
-static void move_peers(struct driver *driver, const struct quorum_server *to)
+/* Without a secure port, the server keeps its plain one (make_note). */
+static void warn_of_dropped_port(const struct driver *driver)
 {
-	struct peers_places places;
+	if (driver->config->secure_client_port >= 0 && !driver->config->is_plain_port_fixed)
+		log_warn("node",
+			 "this server's new line has no client port, so port %d closes at the next "
+			 "restart unless clientPort is set",
+			 driver->ports->client_port);
+}
+
+/* After a failure the old port stays open, so that a reconfig back to it reaches this server. */
+static void move_election(struct driver *driver)
+{
+	struct driver_peers *peers = driver->peers;
 	struct error why;
 
+	if (peers_election_move(peers->election, &peers->move.to, &why) == 0) {
+		peers->places = peers->move.to;
+		peers->move.due_ms = 0;
+		return;
+	}
+	error_set(&peers->move.warning, 0,
+		  "%s; free the port or change the line with reconfig before a restart", why.text);
+	if (peers->move.due_ms == 0)
+		log_warn("peers", "%s", peers->move.warning.text);
+	peers->move.due_ms = loop_now_ms(driver->loop) + ELECTION_RETRY_MS;
+	(void)peers_election_move(peers->election, &peers->places, &why); /* it is repeated too */
+}
+
+static void move_peers(struct driver *driver, const struct quorum_server *to)
+{
+	struct driver_peers *peers = driver->peers;
+
 	driver_make_way_for_peers(driver);
-	peers_places_find(driver->loop, &places, to, driver->config->quorum_listen_on_all_ips,
+	peers_places_find(driver->loop, &peers->move.to, to,
+			  driver->config->quorum_listen_on_all_ips,
 			  (uint16_t)driver->config->observer_master_port);
-	driver->peers->places = places;
-	peers_links_move(driver->peers->links, &places);
-	if (peers_election_move(driver->peers->election, &places, &why) < 0)
-		driver_fail(driver, "node", why.text);
+	peers_links_move(peers->links, &peers->move.to);
+	peers->move.due_ms = 0;
+	move_election(driver);
 }
 
 static bool is_same_election_place(const struct quorum_server *a, const struct quorum_server *b)
@@ -182,16 +229,24 @@ void driver_follow_members(struct driver *driver)
 		driver->ports->move_due_ms = 0;
 		driver_move_clients(driver);
 	}
+	if (old_self->client_host && !self->client_host)
+		warn_of_dropped_port(driver);
 	store_members(driver, has_moved);
 	driver_release_servers(&before);
 }
 
-void driver_move_clients_if_due(struct driver *driver)
+static bool is_due(const struct driver *driver, msec_t due_ms)
+{
+	return due_ms != 0 && loop_now_ms(driver->loop) >= due_ms;
+}
+
+void driver_repeat_moves(struct driver *driver)
 {
 	const struct driver_ports *ports = driver->ports;
 
-	if (ports->move_due_ms == 0 || loop_now_ms(driver->loop) < ports->move_due_ms ||
-	    !driver->replica)
+	if (is_due(driver, driver->peers->move.due_ms) && driver->peers->election)
+		move_election(driver);
+	if (!is_due(driver, ports->move_due_ms) || !driver->replica)
 		return;
 	driver_move_clients(driver);
 	if (ports->move_due_ms == 0 && driver->config->reconfig_enabled)

@@ -9,7 +9,7 @@ void driver_release_servers(struct driver_servers *servers);
 /* Perform a ZAB_MEMBERS action. The new configuration is durable when it returns. */
 void driver_follow_members(struct driver *driver);
 
-/* Call it once a turn. It repeats a move of the client port that has failed. */
-void driver_move_clients_if_due(struct driver *driver);
+/* Call it once a turn. It repeats a failed move of the client or election port. */
+void driver_repeat_moves(struct driver *driver);
 
 #endif

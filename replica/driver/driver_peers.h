@@ -19,6 +19,14 @@ struct driver_peers {
 	bool is_listening;      /* The core accepts learners. */
 	bool is_leader_paused;  /* Nothing is read from the leader for now. */
 	size_t sync_size; /* The leader sent so much in this turn, before this server serves. */
+	struct error copy_warning; /* It has a text while zoo.cfg.members is outdated. */
+
+	/* The last move of the election port by a reconfig. */
+	struct {
+		struct peers_places to;
+		msec_t due_ms; /* Unless it is 0, the move has failed and is repeated then. */
+		struct error warning;
+	} move;
 };
 
 /* Listen for the other servers of the ensemble. */

@@ -270,7 +270,7 @@ static enum zk_code check_line(const struct reconfig_rules *rules, const struct 
 	if (quorum_server_parse(member->sid, member->address, &server, ret_error) < 0)
 		return ZK_BADARGUMENTS;
 	fault = find_fault(rules, &server);
-	/* Apache's servers and earlier releases would not start again. */
+	/* After a restart, Apache's servers would have no client port, and 1.0.0 would fail. */
 	if (is_added && old && strchr(old->address, ';') && !server.client_host &&
 	    rules->secure.number <= 0)
 		fault = "its present line has its client port, so the new line needs one too";

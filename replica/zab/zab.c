@@ -254,7 +254,7 @@ struct zab *zab_new(const struct zab_config *config, const struct zab_durable *d
 {
 	struct zab *zab = mem_zalloc(sizeof(*zab));
 
-	ASSERT(members_find(&config->members, config->myid) != NULL);
+	ASSERT(config->may_reconfigure || members_find(&config->members, config->myid) != NULL);
 	ASSERT(durable->accepted_epoch >= durable->current_epoch);
 	ASSERT(durable->base_zxid <= durable->tree_zxid);
 	ASSERT(durable->tree_zxid <= durable->committed_zxid);

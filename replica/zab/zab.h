@@ -88,7 +88,7 @@ typedef uint64_t zab_link_t;
 
 struct zab_config {
 	int64_t myid;
-	struct members members; /* the committed configuration; copied. myid belongs to it */
+	struct members members; /* the committed configuration; copied. A joiner is not in it */
 	msec_t tick_ms;
 	int32_t init_limit; /* ticks */
 	int32_t sync_limit;

@@ -326,7 +326,9 @@ void sim_host_keep_members(struct sim_host *host, const struct members *members,
 		  last_seen ? last_seen->version : 0, 0);
 }
 
-/* A server that was removed starts only when its operator has told it whom to ask: without a vote.
+/*
+ * The operator of a removed server adds its line as an observer's. Servers with an even ID have a
+ * read-only zoo.cfg, and start without being among their members.
  */
 static void add_self(struct sim_host *host)
 {
@@ -334,7 +336,8 @@ static void add_self(struct sim_host *host)
 	struct buf text;
 	int error;
 
-	if (host->members.count == 0 || members_find(&host->members, host->sid))
+	if (host->members.count == 0 || host->sid % 2 == 0 ||
+	    members_find(&host->members, host->sid))
 		return;
 	buf_init(&text, (size_t)2 * MEMBERS_TEXT_SIZE_MAX);
 	buf_printf(&text, "server.%" PRId64 "=127.0.0.1:%" PRId64 ":%" PRId64 ":observer\n",
