@@ -268,6 +268,7 @@ test_expect_success 'the first three nodes lose their disks, and wait for the fo
 EOT
 
 test_expect_success 'Shrink' - <<\EOT
+	test_fails_with "still one of the voters 1,2,3,4" at zk4 zkfs-install --remove &&
 	operate Shrink &&
 	nodes="zk1 zk2 zk3" && all_is_well &&
 	at zk4 "test ! -e /zk && test -d /var/lib/zkfs/zkfs-1" &&
@@ -285,7 +286,48 @@ test_expect_success 'zkfs-install refuses to harm what is on a host' - <<\EOT
 	test_fails_with "not a node's folder" at zk4 zkfs-install /tmp &&
 	at zk1 zkfs-init --secure other zk1 zk2 zk3 &&
 	test_fails_with "not valid under" at zk1 zkfs-install other/zk1 &&
+	test_fails_with "has no server.pem" at zk1 "zkfs-init plain zk1 && zkfs-install plain/zk1" &&
 	at zk1 cat /etc/zkfs/server.pem | cmp - ensemble/zk1/server.pem
+EOT
+
+# install_trial LINE: installs a node of its own on zk4, with that line in its zoo.cfg.
+install_trial () {
+	at zk4 "rm -rf changed && cp -a trial/zk4 changed && echo $1 >>changed/zoo.cfg && zkfs-install changed"
+}
+
+test_expect_success 'zkfs-install installs nothing that could not start, and takes no shared directory' - <<\EOT
+	at zk4 "mkdir /real && ln -s real /link && zkfs-init --secure --mount /link/zk trial zk4 &&
+		install -m 600 trial/zk4/server.pem /srv/roots.pem" &&
+	test_fails_with "nothing was installed" install_trial maxClientCnxns=many &&
+	test_fails_with "roots.pem" install_trial ssl.keyStore.location=/srv/roots.pem &&
+	test_fails_with "/var/log has other files" install_trial dataLogDir=/var/log &&
+	at zk4 test ! -e /etc/zkfs/start
+EOT
+
+test_expect_success "--repair follows no link of the server's user, and reports a server that is down" - <<\EOT
+	install_trial dataLogDir=/var/lib/zkfs/log &&
+	wait_for 60 "at zk4 touch /link/zk/tried" &&
+	at zk4 "cd /var/lib/zkfs && mv log log.real && ln -s /srv log" &&
+	test_fails_with "can change the link" at zk4 zkfs-install --repair &&
+	test_equal root "$(at zk4 stat -c %U /srv)" &&
+	at zk4 "cd /var/lib/zkfs && rm log && mv log.real log && chmod 600 /etc/zkfs/server.pem && pkill zkfsd" &&
+	wait_for 30 "at zk4 grep server.pem /link/zk/.zkfs/status" &&
+	test_fails_with "its server is not running" at zk4 zkfs-install --repair
+EOT
+
+test_expect_success "a node refuses a package's default zoo.cfg" - <<\EOT
+	at zk4 "zkServer.sh stop && mv /etc/zkfs/zoo.cfg . && cat >/etc/zkfs/zoo.cfg" <"$srcdir/scripts/debian/zoo.cfg" &&
+	test_fails_with "not this node's file" at zk4 /etc/zkfs/start &&
+	at zk4 mv zoo.cfg /etc/zkfs
+EOT
+
+test_expect_success "a trial's members don't override a new ensemble, and its removal can be undone" - <<\EOT
+	at zk4 zkfs-install --remove >out &&
+	at zk4 "test ! -e /real/zk && zkfs-init --secure real zk4 zk5 zk6" &&
+	test_fails_with "an ensemble of the servers 1, but" at zk4 zkfs-install real/zk4 &&
+	at zk4 "$(sed -n 's/^To undo this, run: //p' out)" &&
+	wait_for 60 "at zk4 test -e /link/zk/tried" &&
+	at zk4 "zkfs-install --remove && rm -r /var/lib/zkfs"
 EOT
 
 test_expect_success 'a mount point that cannot be made immutable refuses writes too' - <<\EOT
@@ -312,6 +354,15 @@ test_expect_success 'Back up, and Restore' - <<\EOT
 	operate Restore 2 &&
 	all_is_well &&
 	at zk2 test ! -e /zk/after-backup
+EOT
+
+test_expect_success 'Restore, after all disks were lost' - <<\EOT
+	has_all_writes zk1 &&
+	at zk1 rm -r /backup/monday &&
+	operate "Back up" &&
+	each_node 'new_disk $node' &&
+	operate Restore 3 &&
+	all_is_well
 EOT
 
 test_expect_success 'Recover from a lost quorum' - <<\EOT
@@ -450,6 +501,14 @@ test_expect_success RELEASE 'the nodes of 1.0.0 are installed, and their ensembl
 	operate Grow &&
 	nodes="zk1 zk2 zk3 zk4" && all_is_well &&
 	operate Upgrade 2 &&
+	all_is_well
+EOT
+
+test_expect_success RELEASE 'a node of 1.0.0 that was removed is not installed without its data' - <<\EOT
+	at zk2 "zkServer.sh stop && zkfs-install --remove" &&
+	test_fails_with "has data in /srv/zk2/data" at zk2 zkfs-install zk2 &&
+	at zk2 "zkfs-install /etc/zkfs/removed.*" >out &&
+	test_grep "its data in /srv/zk2/data" out &&
 	all_is_well
 EOT
 
