@@ -226,7 +226,12 @@ EOT
 test_expect_success SYSTEMD 'Back up every day' - <<\EOT
 	operate "Back up every day" &&
 	at zk1 systemctl list-timers >out &&
-	test_grep zkfs-backup.timer out
+	test_grep zkfs-backup.timer out &&
+	drop_ins=/run/systemd/system/zkfs-backup.timer.d &&
+	printf '%s\n' '[Timer]' OnActiveSec=1 AccuracySec=1 RandomizedDelaySec=0 |
+		at zk2 install -D -m 644 /dev/stdin $drop_ins/soon.conf &&
+	at zk2 "systemctl daemon-reload && systemctl start zkfs-backup.timer" &&
+	wait_for 60 "at zk2 zkfsd --verify /var/backups/zkfs/latest"
 EOT
 
 test_expect_success 'Grow takes four commands, and disconnects nobody' - <<\EOT
