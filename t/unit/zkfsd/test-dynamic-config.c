@@ -145,6 +145,20 @@ static void what_it_was_is_kept_once(void **state)
 	config_release(&config);
 }
 
+static void a_failed_rewrite_keeps_the_file_in_use(void **state)
+{
+	struct config config;
+
+	(void)state;
+	write_config(MEMBERS);
+	load(&config);
+	store(&config, MEMBERS "version=100000000");
+	assert_int_equal(mkdir(path_of("zoo.cfg.new"), 0700), 0);
+	store(&config, MEMBERS "version=100000000");
+	assert_int_equal(access(path_of("zoo.cfg.dynamic.100000000"), F_OK), 0);
+	config_release(&config);
+}
+
 /* A client port that is not in the members' lines stays where it is. */
 static void a_client_port_of_zoo_cfg_stays(void **state)
 {
@@ -240,6 +254,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(all_but_the_members_stays_in_zoo_cfg),
 		TEST(what_it_was_is_kept_once),
+		TEST(a_failed_rewrite_keeps_the_file_in_use),
 		TEST(a_client_port_of_zoo_cfg_stays),
 		TEST(a_zoo_cfg_that_cannot_be_written_stays),
 		TEST(new_files_are_as_private_as_zoo_cfg),
