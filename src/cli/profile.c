@@ -165,8 +165,7 @@ static void warn_of_login(const char *sentence)
 	message_warn("%s", sentence);
 }
 
-/* A script that brings its own certificate or SASL login must not gain the logins of a found file.
- */
+/* A script with its own certificate or SASL login must not gain the logins of a found file. */
 static const char *find_auth_file(const struct profile *profile)
 {
 	const struct properties *flags = &profile->flags;
