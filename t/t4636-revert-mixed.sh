@@ -51,6 +51,14 @@ insert () {
 	done
 }
 
+# skip_blocks TABLE COUNT: a million numbers would not fit into the deadline of one command.
+skip_blocks () {
+	for _ in $(seq 10)
+	do
+		use_numbers "/$1/block_numbers/all" $(($2 / 10)) || return 1
+	done
+}
+
 test_expect_success 'a follower forwards a raise, and an Apache follower applies it' '
 	make_ensemble 3 &&
 	launch_member zkfsd 1 && launch_member zkfsd 2 && start_member apache 3 &&
@@ -67,7 +75,7 @@ do
 	test_expect_success CLICKHOUSE "ClickHouse loses no row, with block numbers above $skipped" - <<\EOT
 	on 1 && start_clickhouse && table=t$skipped &&
 	sql "create table $table (n UInt32) engine = ReplicatedMergeTree('/$table', 'one') order by n" &&
-	insert $table 1 5 && use_numbers /$table/block_numbers/all $skipped && insert $table 6 10 &&
+	insert $table 1 5 && skip_blocks $table $skipped && insert $table 6 10 &&
 	wait_for 60 'sql "optimize table $table final" &&
 		test "$(sql "select uniq(_part) from $table")" = 1' &&
 	before=$(now) && wait_for 30 "cli deleteall /$table" &&
