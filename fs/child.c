@@ -2,6 +2,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
 #include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,8 +11,12 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "src/base/buf.h"
 #include "src/base/mem.h"
+#include "src/base/workdir.h"
 #include "src/zk/opcode.h"
+
+#define SHELL_PATH "/bin/bash"
 
 enum { ARGUMENTS_MAX = 24 };
 
@@ -70,12 +76,92 @@ int child_port_reserve(struct child_port *ret_port)
 	return 0;
 }
 
-void child_port_release(struct child_port *port)
+/* ---- the setup ---- */
+
+/*
+ * The path of a program or script beside zkfs, so that a build tree and an
+ * installation each use their own; else beside the installed zkfsd.
+ */
+static char *find_beside(const char *name)
 {
-	close_fd(&port->fd);
+	char self[PATH_MAX];
+	ssize_t size = readlink("/proc/self/exe", self, sizeof(self) - 1);
+	char *path = NULL;
+
+	if (size > 0) {
+		self[size] = '\0';
+		path = mem_printf("%.*s/%s", (int)(strrchr(self, '/') - self), self, name);
+		if (access(path, R_OK) == 0)
+			return path;
+		free(path);
+	}
+	return mem_printf("%.*s/%s", (int)(strrchr(ZKFSD_PATH, '/') - ZKFSD_PATH), ZKFSD_PATH,
+			  name);
 }
 
-/* ---- the command ---- */
+/* zkEnv.sh runs these scripts. */
+static void declare_scripts(const char *source, struct needs *needs)
+{
+	static const char *const names[] = {"environment", "zookeeper-env.sh", "java.env"};
+	const char *directory = getenv("ZOOCFGDIR");
+	char *copy = mem_strdup(source);
+
+	if (!directory || !*directory)
+		directory = dirname(copy);
+	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
+		needs_add_in(needs, "the configuration", directory, names[i]);
+	needs_add(needs, "the program", SHELL_PATH);
+	free(copy);
+}
+
+void child_declare_needs(const struct fs_options *options, struct needs *needs)
+{
+	bool is_node = options->source_kind == FS_SOURCE_CONFIG;
+	char *program = find_beside("zkfsd");
+
+	needs_add(needs, is_node ? "the configuration" : "the data directory", options->source);
+	if (is_node)
+		declare_scripts(options->source, needs);
+	needs_add(needs, "the program", program);
+	needs_add(needs, "the system directory", "/etc");
+	free(program);
+}
+
+/* A restart must not look into the mount, which waits for that very server. */
+static void remove_hidden(const char *variable, const char *mount_point)
+{
+	const char *list = getenv(variable);
+	char *copy = list ? mem_strdup(list) : NULL;
+	struct buf kept;
+
+	buf_init(&kept, SIZE_MAX);
+	for (char *rest = copy; rest;) {
+		const char *path = strsep(&rest, ":");
+
+		if (*path != '/' || !needs_is_hidden(mount_point, path))
+			buf_printf(&kept, ":%s", path);
+	}
+	buf_append(&kept, "", 1);
+	/* These fail without memory. */
+	if (kept.size > 1)
+		(void)setenv(variable, (const char *)kept.data + 1, 1);
+	else
+		(void)unsetenv(variable);
+	buf_release(&kept);
+	free(copy);
+}
+
+static void set_places(const char *mount_point)
+{
+	static const char *const searched[] = {"PATH",   "LD_LIBRARY_PATH", "PWD",
+					       "OLDPWD", "TMPDIR",          "SQLITE_TMPDIR"};
+
+	for (size_t i = 0; i < sizeof(searched) / sizeof(*searched); i++)
+		remove_hidden(searched[i], mount_point);
+	/* These fail without memory. */
+	(void)setenv(NEEDS_MOUNT_VARIABLE, mount_point, 1);
+	(void)setenv(WORKDIR_VARIABLE, workdir_name() ? workdir_name() : "", 1);
+}
 
 /* Frees the flag. */
 static void prepend_flag(char *flag)
@@ -92,7 +178,7 @@ static void prepend_flag(char *flag)
  * Give the server the limit of the mount, unless its own configuration has one.
  * SERVER_JVMFLAGS is for servers with a zoo.cfg, not for an embedded replica.
  */
-void child_prepare(const struct fs_options *options)
+static void set_flags(const struct fs_options *options)
 {
 	if (options->source_kind == FS_SOURCE_EMBEDDED)
 		(void)unsetenv("SERVER_JVMFLAGS"); /* fails for a bad name only */
@@ -101,6 +187,31 @@ void child_prepare(const struct fs_options *options)
 	if (options->history_retain)
 		prepend_flag(mem_printf("-Dzookeeper.history.retain=%s", options->history_retain));
 }
+
+void child_setup_init(struct child_setup *setup, const struct fs_options *options)
+{
+	*setup = (struct child_setup){
+		.options = options,
+		.program = find_beside("zkfsd"),
+		.environment = find_beside("zkEnv.sh"),
+		.source = workdir_path(options->source),
+		.enters_workdir = workdir_name() && !needs_is_hidden(options->dir, workdir_name()),
+		.port.fd = -1,
+	};
+	set_flags(options);
+	set_places(options->dir);
+	(void)unsetenv("SHELLOPTS"); /* xtrace would log passwords, and errexit end the scripts */
+}
+
+void child_setup_release(struct child_setup *setup)
+{
+	close_fd(&setup->port.fd);
+	free(setup->program);
+	free(setup->environment);
+	free(setup->source);
+}
+
+/* ---- the command ---- */
 
 struct command {
 	const char *words[ARGUMENTS_MAX];
@@ -113,18 +224,26 @@ static void add(struct command *command, const char *word)
 	command->words[command->count++] = word;
 }
 
-/* The files beside a zoo.cfg are shell scripts: zkEnv.sh reads them, as for zkServer.sh. */
-static void add_shell(struct command *command, const char *environment, const char *source)
+#define ENTER_WORKDIR "cd \"$" WORKDIR_VARIABLE "\" 2>/dev/null && unset " WORKDIR_VARIABLE "; "
+#define RUN_SERVER                                                                                 \
+	"zoo_bin=${0%/*} zoo_name=$1; shift; . \"$0\"; find_log_dir; export ZOOPIDFILE; exec "     \
+	"\"$@\""
+
+/*
+ * The files beside a zoo.cfg are shell scripts: zkEnv.sh reads them, as for zkServer.sh. They run
+ * in the directory in which zkfs was started, if that still exists.
+ */
+static void add_shell(struct command *command, const struct child_setup *setup)
 {
-	if (access(environment, R_OK) < 0 || access("/bin/bash", X_OK) < 0)
+	if (access(setup->environment, R_OK) < 0 || access(SHELL_PATH, X_OK) < 0)
 		return;
 	/* The shell looks for a name without a directory in PATH. */
-	command->config_name = mem_printf(strchr(source, '/') ? "%s" : "./%s", source);
-	add(command, "/bin/bash");
+	command->config_name =
+		mem_printf(strchr(setup->source, '/') ? "%s" : "./%s", setup->source);
+	add(command, SHELL_PATH);
 	add(command, "-c");
-	add(command, "zoo_bin=${0%/*} zoo_name=$1; shift; . \"$0\"; find_log_dir; "
-		     "export ZOOPIDFILE; exec \"$@\"");
-	add(command, environment);
+	add(command, setup->enters_workdir ? ENTER_WORKDIR RUN_SERVER : RUN_SERVER);
+	add(command, setup->environment);
 	add(command, command->config_name);
 }
 
@@ -135,7 +254,7 @@ static void make_command(struct command *command, const struct child_setup *setu
 	bool is_node = options->source_kind == FS_SOURCE_CONFIG;
 
 	if (is_node)
-		add_shell(command, setup->environment, options->source);
+		add_shell(command, setup);
 	add(command, setup->program);
 	add(command, "-f");
 	add(command, "--control-fd=3");
@@ -150,7 +269,7 @@ static void make_command(struct command *command, const struct child_setup *setu
 	if (!is_node && options->is_public)
 		add(command, "--public");
 	add(command, is_node ? "--" : "--embedded");
-	add(command, options->source);
+	add(command, setup->source);
 }
 
 /* ---- the process ---- */

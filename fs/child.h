@@ -6,6 +6,7 @@
 #include "fs/core/options.h"
 #include "fs/messages.h"
 #include "src/base/error.h"
+#include "src/base/needs.h"
 
 /*
  * One run of zkfsd as a child process. It ends when its control pipe closes.
@@ -25,13 +26,14 @@ struct child_port {
 };
 
 int child_port_reserve(struct child_port *ret_port); /* 0, or a negative errno */
-void child_port_release(struct child_port *port);
 
 /* What all runs have in common. */
 struct child_setup {
 	const struct fs_options *options;
-	char *program;     /* the path of zkfsd */
-	char *environment; /* the path of zkEnv.sh, which may be missing */
+	char *program;       /* the path of zkfsd */
+	char *environment;   /* the path of zkEnv.sh, which may be missing */
+	char *source;        /* absolute */
+	bool enters_workdir; /* false: the mount hides that directory, or it has no name */
 	struct child_port port;
 	bool logs_debug; /* otherwise its level is info */
 };
@@ -43,8 +45,12 @@ struct child_callbacks {
 	void (*on_exit)(void *data, const char *how);
 };
 
-/* Call it once, before there are threads: it sets up the environment of all children. */
-void child_prepare(const struct fs_options *options);
+/* Declares the files that each start opens before the server has read its configuration. */
+void child_declare_needs(const struct fs_options *options, struct needs *needs);
+
+/* Call it once, before there are threads: it also sets up the environment of all children. */
+void child_setup_init(struct child_setup *setup, const struct fs_options *options);
+void child_setup_release(struct child_setup *setup);
 
 /* Returns 0, or a negative errno. */
 int child_start(struct loop *loop, const struct child_setup *setup,

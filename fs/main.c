@@ -6,69 +6,81 @@
  */
 #include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "fs/child.h"
 #include "fs/core/options.h"
 #include "fs/events/notifier.h"
 #include "fs/mount.h"
 #include "fs/mount_flags.h"
 #include "fs/mountpoint.h"
 #include "fs/report.h"
+#include "fs/secure.h"
+#include "src/base/inherited.h"
 #include "src/base/log.h"
-#include "src/base/mem.h"
+#include "src/base/workdir.h"
 #include "src/io/log_signals.h"
+#include "src/sasl/kerberos_files.h"
 
-/* Report a failure, and free its sentence. */
-static int refuse(struct report *report, int status, char *sentence)
-{
-	report_failure(report, status, sentence);
-	free(sentence);
-	return status;
-}
+enum { DESCRIPTORS_MIN = 24 };
 
-static int check_places(const struct fs_options *options, struct report *report)
+static int check_places(const struct fs_options *options, struct error *ret_error)
 {
 	int err;
 
 	if (access("/dev/fuse", R_OK | W_OK) < 0)
-		return refuse(report, FS_EXIT_MOUNT,
-			      mem_printf("/dev/fuse: %s; load the module (modprobe fuse), and give "
-					 "this user the right to open it",
-					 strerror(errno)));
+		return error_set(ret_error, FS_EXIT_MOUNT,
+				 "/dev/fuse: %s; load the module (modprobe fuse), and give "
+				 "this user the right to open it",
+				 strerror(errno));
 	err = mountpoint_clean(options->dir);
 	if (err)
-		return refuse(
-			report, FS_EXIT_MOUNT,
-			mem_printf("the dead mount at %s can't be removed: %s; run 'umount -l "
-				   "%s' as root",
-				   options->dir, strerror(-err), options->dir));
+		return error_set(ret_error, FS_EXIT_MOUNT,
+				 "the dead mount at %s can't be removed: %s; run 'umount -l "
+				 "%s' as root",
+				 options->dir, strerror(-err), options->dir);
 	if (mountpoint_is_zkfs(options->dir))
-		return refuse(report, FS_EXIT_MOUNT,
-			      mem_printf("%s is already a zkfs mount; run 'umount %s' first",
-					 options->dir, options->dir));
+		return error_set(ret_error, FS_EXIT_MOUNT,
+				 "%s is already a zkfs mount; run 'umount %s' first", options->dir,
+				 options->dir);
 	if (options->source_kind != FS_SOURCE_ENSEMBLE &&
 	    mountpoint_is_inside_zkfs(options->source))
-		return refuse(report, FS_EXIT_CONFIG,
-			      mem_printf("%s is inside a zkfs mount, which could deadlock; keep "
-					 "the replica's data elsewhere",
-					 options->source));
+		return error_set(ret_error, FS_EXIT_CONFIG,
+				 "%s is inside a zkfs mount, which could deadlock; keep "
+				 "the replica's data elsewhere",
+				 options->source);
 	return FS_EXIT_OK;
 }
 
-static int run(const struct fs_options *options, struct report *report)
+/* The server checks the files that its configuration names. */
+static int check_needs(const struct fs_options *options, struct error *ret_error)
+{
+	struct needs needs = {.mount_point = options->dir};
+
+	if (options->source_kind != FS_SOURCE_ENSEMBLE)
+		child_declare_needs(options, &needs);
+	secure_declare_needs(options, &needs);
+	needs_add(&needs, "the system directory", "/dev");
+	needs_add(&needs, "the system directory", "/proc");
+	return needs.is_hidden ? error_set(ret_error, FS_EXIT_CONFIG, "%s", needs.why.text)
+			       : FS_EXIT_OK;
+}
+
+static int run(const struct fs_options *options)
 {
 	struct notifier notifier = {.fd = -1};
+	struct report report;
 	struct mount_parts parts = {
 		.options = options,
 		.notifier = &notifier,
-		.report = report,
+		.report = &report,
 	};
-	int status = check_places(options, report);
+	int status;
 
-	if (status)
-		return status;
+	log_signals_ignore();
+	log_set_level(options->log_level);
+	report_init(&report, !options->foreground);
 	if (options->inotify)
 		(void)notifier_start(
 			&notifier); /* if it fails, .zkfs/status says that inotify is off */
@@ -77,26 +89,40 @@ static int run(const struct fs_options *options, struct report *report)
 	return status;
 }
 
+/* All that comes before the fork. *ret_done says that there is nothing to mount. */
+static int prepare(struct fs_options *options, int argc, char **argv, bool *ret_done,
+		   struct error *ret_error)
+{
+	int status;
+
+	inherited_repair_daemon();
+	if (inherited_repair(DESCRIPTORS_MIN, ret_error) < 0)
+		return FS_EXIT_MOUNT;
+	workdir_init();
+	kerberos_files_resolve_variables();
+	status = fs_options_parse(options, argc, argv, ret_done, ret_error);
+	*ret_done |= options->fake;
+	if (status || *ret_done)
+		return status;
+	if (options->remount) {
+		*ret_done = true;
+		return mount_flags_remount(options, ret_error);
+	}
+	status = check_places(options, ret_error);
+	return status ? status : check_needs(options, ret_error);
+}
+
 int main(int argc, char **argv)
 {
-	struct fs_options options;
-	struct report report;
+	struct fs_options options = {0};
 	struct error why;
 	bool done = false;
-	int status = fs_options_parse(&options, argc, argv, &done, &why);
+	int status = prepare(&options, argc, argv, &done, &why);
 
-	if (!status && !done && !options.fake && options.remount) {
-		status = mount_flags_remount(&options, &why);
-		done = true;
-	}
-	if (status) {
+	if (status)
 		fprintf(stderr, "zkfs: %s\n", why.text);
-	} else if (!done && !options.fake) {
-		log_signals_ignore();
-		log_set_level(options.log_level);
-		report_init(&report, !options.foreground);
-		status = run(&options, &report);
-	}
+	else if (!done)
+		status = run(&options);
 	fs_options_release(&options);
 	return status;
 }

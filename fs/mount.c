@@ -27,6 +27,7 @@
 #include "fs/secure.h"
 #include "fs/stale.h"
 #include "src/base/assert.h"
+#include "src/base/inherited.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/client/client.h"
@@ -156,6 +157,7 @@ static void do_mount(struct mount *mount)
 	const struct fs_options *options = mount->parts->options;
 
 	uv_timer_stop(&mount->deadline);
+	report_detach(mount->parts->report);
 	mount->fs.fuse = kernel_new_session(&mount->fs);
 	if (!mount->fs.fuse || fuse_session_mount(mount->fs.fuse, options->dir) < 0) {
 		if (mount->fs.fuse)
@@ -591,14 +593,15 @@ static void on_log_level(void *data)
 static void watch_signals(struct mount *mount)
 {
 	static const int numbers[] = {SIGTERM, SIGINT, SIGHUP};
+	bool ignores_hangup = mount->parts->options->foreground && inherited_ignores_hangup();
 
-	signal(SIGPIPE, SIG_IGN);
 	mount->log_signals = (struct log_signals){.on_change = on_log_level, .data = mount};
 	log_signals_watch(&mount->log_signals, &mount->loop);
 	for (size_t i = 0; i < sizeof(numbers) / sizeof(*numbers); i++) {
 		uv_signal_init(&mount->loop.uv, &mount->signals[i]);
 		mount->signals[i].data = mount;
-		uv_signal_start(&mount->signals[i], on_signal, numbers[i]);
+		if (numbers[i] != SIGHUP || !ignores_hangup)
+			uv_signal_start(&mount->signals[i], on_signal, numbers[i]);
 	}
 }
 

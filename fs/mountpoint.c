@@ -11,88 +11,25 @@
 #include <unistd.h>
 
 #include "src/base/mem.h"
+#include "src/base/mount_table.h"
 
-/* mountinfo writes blanks and the like as \ooo (proc(5)). */
-static void unescape(char *text)
+static bool is_on_zkfs(const char *path, bool must_be_root)
 {
-	char *to = text;
+	struct mount_table mounts;
+	const struct mount_entry *entry;
+	bool is_on;
 
-	for (char *at = text; *at; at++) {
-		unsigned code;
-
-		if (at[0] == '\\' && sscanf(at + 1, "%3o", &code) == 1) {
-			*to++ = (char)code;
-			at += 3;
-		} else {
-			*to++ = *at;
-		}
-	}
-	*to = '\0';
-}
-
-static bool is_within(const char *path, const char *dir)
-{
-	size_t size = strlen(dir);
-
-	if (strcmp(dir, "/") == 0)
-		return true;
-	return strncmp(path, dir, size) == 0 && (path[size] == '/' || path[size] == '\0');
-}
-
-/* A line is "36 35 98:0 /root /mount/point options [tags] - type source ..." */
-static bool parse_line(char *line, char **ret_dir, char **ret_type)
-{
-	char *rest = line;
-	char *separator = strstr(line, " - ");
-	char *field = NULL;
-
-	if (!separator)
-		return false;
-	*separator = '\0';
-	for (int i = 0; i < 5; i++)
-		field = strsep(&rest, " ");
-	if (!field)
-		return false;
-	unescape(field);
-	*ret_dir = field;
-	*ret_type = separator + 3;
-	(*ret_type)[strcspn(*ret_type, " ")] = '\0';
-	return true;
-}
-
-/* The last mount in the list that holds path is the one that is seen there. */
-static bool type_at(const char *path, bool itself, char ret_type[64])
-{
-	FILE *file = fopen("/proc/self/mountinfo", "re");
-	char *line = NULL;
-	size_t capacity = 0;
-	size_t longest = 0;
-	bool found = false;
-
-	while (file && getline(&line, &capacity, file) > 0) {
-		char *dir, *type;
-
-		line[strcspn(line, "\n")] = '\0';
-		if (!parse_line(line, &dir, &type))
-			continue;
-		if (itself ? strcmp(path, dir) == 0
-			   : is_within(path, dir) && strlen(dir) >= longest) {
-			longest = strlen(dir);
-			snprintf(ret_type, 64, "%s", type);
-			found = true;
-		}
-	}
-	free(line);
-	if (file)
-		fclose(file);
-	return found;
+	mount_table_init(&mounts);
+	entry = mount_table_find(&mounts, path);
+	is_on = entry && strcmp(entry->type, MOUNTPOINT_TYPE) == 0 &&
+		(!must_be_root || strcmp(entry->point, path) == 0);
+	mount_table_release(&mounts);
+	return is_on;
 }
 
 bool mountpoint_is_zkfs(const char *dir)
 {
-	char type[64];
-
-	return type_at(dir, true, type) && strcmp(type, MOUNTPOINT_TYPE) == 0;
+	return is_on_zkfs(dir, true);
 }
 
 /* Resolve the part of path that exists: a new directory lies where its parent lies. */
@@ -114,17 +51,8 @@ static bool resolve_existing(const char *path, char ret_resolved[PATH_MAX])
 bool mountpoint_is_inside_zkfs(const char *path)
 {
 	char resolved[PATH_MAX];
-	char type[64];
 
-	return resolve_existing(path, resolved) && type_at(resolved, false, type) &&
-	       strcmp(type, MOUNTPOINT_TYPE) == 0;
-}
-
-bool mountpoint_holds(const char *dir, const char *path)
-{
-	char resolved[PATH_MAX];
-
-	return realpath(path, resolved) && is_within(resolved, dir);
+	return resolve_existing(path, resolved) && is_on_zkfs(resolved, false);
 }
 
 /* A user can unmount only through the setuid helper. */

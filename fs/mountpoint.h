@@ -22,9 +22,6 @@ bool mountpoint_is_zkfs(const char *dir);
 /* Whether path, which need not exist yet, lies on a zkfs mount. */
 bool mountpoint_is_inside_zkfs(const char *path);
 
-/* Whether the existing file at path will be hidden by a mount at dir. */
-bool mountpoint_holds(const char *dir, const char *path);
-
 /*
  * How long a request to a FUSE file system may take before the kernel ends the mount, less what
  * a clean answer needs; 0: as long as it wants. fs.fuse.default_request_timeout and

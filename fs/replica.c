@@ -1,18 +1,18 @@
 #include "fs/replica.h"
 
 #include <errno.h>
-#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include "fs/child.h"
-#include "fs/mountpoint.h"
 #include "src/base/disk.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/base/workdir.h"
 
 enum {
 	EARLY_LINES_SIZE_MAX = 256 << 10,
@@ -197,9 +197,10 @@ static int start_child(struct replica *replica, struct error *ret_error)
 }
 
 /* An embedded replica would begin again with an empty tree, and the mount would show that. */
-static int check_data(const struct fs_options *options, struct error *ret_error)
+static int check_data(const struct child_setup *setup, struct error *ret_error)
 {
-	char *name = mem_printf("%s/zkfs-1", options->source);
+	const struct fs_options *options = setup->options;
+	char *name = mem_printf("%s/zkfs-1", setup->source);
 	int error = 0;
 
 	if (options->source_kind == FS_SOURCE_EMBEDDED && access(name, F_OK) < 0)
@@ -215,7 +216,7 @@ static void on_pause_over(uv_timer_t *timer)
 
 	replica->state = RESTARTING;
 	replica->restart_count++;
-	if (check_data(replica->options, &why) == 0 && start_child(replica, &why) == 0)
+	if (check_data(&replica->setup, &why) == 0 && start_child(replica, &why) == 0)
 		return;
 	set_text(&replica->complaint, why.text);
 	on_child_exit(replica, "did not start");
@@ -262,42 +263,27 @@ static void write_pid_file(struct replica *replica)
 	set_text(&replica->pid_file, NULL);
 }
 
-static int open_files(struct replica *replica, struct report *report, struct error *ret_error)
+/*
+ * zkServer.sh repeats the command of a node that it has stopped, in the same directory. It finds
+ * this file in /proc/PID/fd, where the server's user can't forge it. The file is never closed.
+ */
+static void publish_workdir(void)
 {
-	bool is_hidden =
-		replica->log_file && mountpoint_holds(replica->options->dir, replica->log_file);
+	int fd = workdir_name() ? memfd_create("zkfs-workdir", MFD_CLOEXEC) : -1;
 
-	report_open_log(report, is_hidden ? NULL : replica->log_file);
-	replica->has_log = true;
-	if (is_hidden)
-		return error_set(ret_error, FS_EXIT_CONFIG,
-				 "the log file %s would be inside the mount; change ZOO_LOG_DIR",
-				 replica->log_file);
-	log_early_lines(replica);
-	if (replica->pid_file)
-		write_pid_file(replica);
-	return FS_EXIT_OK;
+	if (fd >= 0)
+		(void)dprintf(fd, "%s", workdir_name()); /* fails without memory */
 }
 
-/*
- * The path of a program or script beside zkfs, so that a build tree and an
- * installation each use their own; else beside the installed zkfsd.
- */
-static char *find_beside(const char *name)
+static void open_files(struct replica *replica, struct report *report)
 {
-	char self[PATH_MAX];
-	ssize_t size = readlink("/proc/self/exe", self, sizeof(self) - 1);
-	char *path = NULL;
-
-	if (size > 0) {
-		self[size] = '\0';
-		path = mem_printf("%.*s/%s", (int)(strrchr(self, '/') - self), self, name);
-		if (access(path, R_OK) == 0)
-			return path;
-		free(path);
-	}
-	return mem_printf("%.*s/%s", (int)(strrchr(ZKFSD_PATH, '/') - ZKFSD_PATH), ZKFSD_PATH,
-			  name);
+	report_open_log(report, replica->log_file);
+	replica->has_log = true;
+	log_early_lines(replica);
+	if (!replica->pid_file)
+		return;
+	publish_workdir();
+	write_pid_file(replica);
 }
 
 static int start_first(struct replica *replica, struct error *ret_error)
@@ -309,7 +295,6 @@ static int start_first(struct replica *replica, struct error *ret_error)
 		return error_set(ret_error, FS_EXIT_MOUNT,
 				 "can't get a port on 127.0.0.1 for the replica: %s",
 				 strerror(-error));
-	child_prepare(replica->options);
 	if (start_child(replica, ret_error) < 0)
 		return FS_EXIT_CONFIG;
 	return wait_until_it_serves(replica, ret_error);
@@ -322,16 +307,13 @@ int replica_start(struct loop *loop, const struct fs_options *options, struct re
 	int status;
 
 	*replica = (struct replica){.loop = loop, .options = options};
-	replica->setup = (struct child_setup){.options = options,
-					      .program = find_beside("zkfsd"),
-					      .environment = find_beside("zkEnv.sh"),
-					      .port.fd = -1};
+	child_setup_init(&replica->setup, options);
 	buf_init(&replica->early_lines, EARLY_LINES_SIZE_MAX);
 	(void)uv_timer_init(&loop->uv, &replica->timer); /* never fails */
 	replica->timer.data = replica;
 	status = start_first(replica, ret_error);
 	if (status == FS_EXIT_OK)
-		status = open_files(replica, report, ret_error);
+		open_files(replica, report);
 	buf_release(&replica->early_lines);
 	if (status == FS_EXIT_OK)
 		*ret_replica = replica;
@@ -369,9 +351,7 @@ void replica_stop(struct replica *replica)
 		child_stop(replica->child);
 	while (replica->child)
 		loop_turn(replica->loop, true);
-	child_port_release(&replica->setup.port);
-	free(replica->setup.program);
-	free(replica->setup.environment);
+	child_setup_release(&replica->setup);
 	free(replica->complaint);
 	free(replica->last_exit);
 	free(replica->warning);

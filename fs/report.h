@@ -4,10 +4,8 @@
 #include <stdbool.h>
 
 /*
- * Going to the background. zkfs forks before anything else is made. The parent
- * waits on a pipe for one exit status and at most one sentence, prints that, and
- * exits; the child makes the mount and reports once. If the child dies without a
- * report, the parent says so and exits with FS_EXIT_MOUNT.
+ * How the start went. In the background (src/base/daemon.h), the child makes the mount and reports
+ * once, and the parent exits with that status.
  *
  * In the foreground there is no fork, and the sentence of a failure goes
  * straight to stderr.
@@ -27,6 +25,12 @@ void report_open_log(struct report *report, const char *file);
 /* Log a warning, and show it on the terminal of the user who mounts. Call it before report_ready.
  */
 void report_warning(struct report *report, const char *sentence);
+
+/*
+ * Give up the caller's directory and standard descriptors; the parent then prints the messages.
+ * Call it before mounting, because with auto_unmount fusermount3 keeps what it inherits.
+ */
+void report_detach(const struct report *report);
 
 /* The mount is ready: the parent exits with 0, messages go to syslog, the terminal is closed. */
 void report_ready(struct report *report);

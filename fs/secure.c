@@ -1,5 +1,6 @@
 #include "fs/secure.h"
 
+#include <openssl/x509.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 
@@ -45,16 +46,41 @@ static int open_tls(struct secure *secure, const struct fs_options *options,
 	return FS_EXIT_OK;
 }
 
+static int open_sasl(struct secure *secure, const struct fs_options *options,
+		     struct error *ret_error)
+{
+	struct needs needs = {.mount_point = options->dir};
+
+	if (login_of_client(options->jaas, "Client", getenv("CLIENT_JVMFLAGS"), &secure->sasl,
+			    ret_error) < 0)
+		return FS_EXIT_CONFIG;
+	login_declare_needs(secure->sasl, &needs);
+	return needs.is_hidden ? error_set(ret_error, FS_EXIT_CONFIG, "%s", needs.why.text)
+			       : FS_EXIT_OK;
+}
+
 int secure_open(struct secure *secure, const struct fs_options *options, struct error *ret_error)
 {
 	int status = open_tls(secure, options, ret_error);
 
-	if (status != FS_EXIT_OK || !options->sasl)
-		return status;
-	if (login_of_client(options->jaas, "Client", getenv("CLIENT_JVMFLAGS"), &secure->sasl,
-			    ret_error) < 0)
-		return FS_EXIT_CONFIG;
-	return FS_EXIT_OK;
+	return status == FS_EXIT_OK && options->sasl ? open_sasl(secure, options, ret_error)
+						     : status;
+}
+
+void secure_declare_needs(const struct fs_options *options, struct needs *needs)
+{
+	const char *directories = getenv("SSL_CERT_DIR"), *bundle = getenv("SSL_CERT_FILE");
+	struct needs before_mounting = {0};
+
+	needs_add(&before_mounting, "the JAAS file", options->jaas);
+	needs_add(needs, "the CA file", options->ca);
+	needs_add(needs, "the certificate", options->cert);
+	needs_add(needs, "the private key", options->key);
+	if (!options->tls || options->ca)
+		return;
+	needs_add(needs, "the CA file", bundle ? bundle : X509_get_default_cert_file());
+	needs_add_list(needs, "the CA directory",
+		       directories ? directories : X509_get_default_cert_dir());
 }
 
 const char *secure_exposure(const struct fs_options *options)

@@ -3,6 +3,7 @@
 
 #include "fs/core/options.h"
 #include "src/base/error.h"
+#include "src/base/needs.h"
 #include "src/io/loop.h"
 #include "src/sasl/login.h"
 #include "src/tls/context.h"
@@ -26,6 +27,9 @@ int secure_open(struct secure *secure, const struct fs_options *options, struct 
 void secure_watch_expiry(struct secure *secure, struct loop *loop);
 /* After secure_watch_expiry, the struct must live until the loop is released. */
 void secure_close(struct secure *secure);
+
+/* Declares the files that the options name. secure_open checks those of Kerberos. */
+void secure_declare_needs(const struct fs_options *options, struct needs *needs);
 
 /* A warning if other local users can read what only the mount's credentials may; else NULL. */
 const char *secure_exposure(const struct fs_options *options);

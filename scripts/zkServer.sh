@@ -129,6 +129,16 @@ start_unit () {
 	return 1
 }
 
+# zkfs leaves the directory in which it was started, and keeps the name in a file in memory. Version
+# 1.0.0 stays in that directory.
+workdir_of_node () {
+	for file in "/proc/$pid/fd/"*
+	do
+		test "$(readlink "$file")" != '/memfd:zkfs-workdir (deleted)' || { cat "$file"; return; }
+	done
+	readlink "/proc/$pid/cwd"
+}
+
 # remember_node: writes a script that repeats the command of the running node. The command of another
 # user's process must never run as this user.
 remember_node () (
@@ -139,7 +149,7 @@ remember_node () (
 		if grep -q "^Uid:[[:blank:]]*${UID}[[:blank:]]" "/proc/$pid/status"
 		then
 			mapfile -d '' words <"/proc/$pid/cmdline"
-			printf 'cd %q\nPATH=$PATH:%q\nexec' "$(readlink "/proc/$pid/cwd")" "$(dirname "$(readlink "/proc/$pid/exe")")"
+			printf 'cd %q\nPATH=$PATH:%q\nexec' "$(workdir_of_node)" "$(dirname "$(readlink "/proc/$pid/exe")")"
 			printf ' %q' "${words[@]}"
 			echo
 		else

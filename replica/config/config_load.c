@@ -14,6 +14,7 @@
 #include "src/base/mem.h"
 #include "src/base/properties.h"
 #include "src/base/text.h"
+#include "src/base/workdir.h"
 
 enum { MYID_SIZE_MAX = 4096 };
 
@@ -28,10 +29,11 @@ static int load_text(struct config *config, const char *file, size_t size_max,
 		     int (*parse)(struct config *config, const char *file, const char *text,
 				  size_t size))
 {
-	char *text;
+	char *path = workdir_path(file), *text;
 	size_t size;
-	int error = disk_read_file(file, size_max, &text, &size);
+	int error = disk_read_file(path, size_max, &text, &size);
 
+	free(path);
 	if (error < 0)
 		return fail_to_read(config, file, error);
 	error = parse(config, file, text, size);
@@ -115,19 +117,24 @@ static int check_directories(struct config *config)
 /* ---- SASL ---- */
 
 /* A path, or a URL of one; Java's "=PATH" says that no other file counts, and none does. */
-static int load_jaas(struct config *config)
+const char *config_jaas_path(const struct config *config)
 {
 	const char *file = config->jaas_file;
 
 	if (!file)
-		return config_find_logins(config);
-	if (config_refuse_empty(config, "java.security.auth.login.config", file) < 0)
-		return -EINVAL;
+		return NULL;
 	if (*file == '=')
 		file++;
-	if (strncmp(file, "file:", 5) == 0)
-		file += 5;
-	return load_text(config, file, JAAS_SIZE_MAX, config_parse_jaas);
+	return strncmp(file, "file:", 5) == 0 ? file + 5 : file;
+}
+
+static int load_jaas(struct config *config)
+{
+	if (!config->jaas_file)
+		return config_find_logins(config);
+	if (config_refuse_empty(config, "java.security.auth.login.config", config->jaas_file) < 0)
+		return -EINVAL;
+	return load_text(config, config_jaas_path(config), JAAS_SIZE_MAX, config_parse_jaas);
 }
 
 /* ---- members in other files ---- */
@@ -241,6 +248,7 @@ int config_load_main(struct config *config, const char *file, const char *jvm_fl
 		error = load_text(config, file, PROPERTIES_SIZE_MAX, config_parse);
 	config->path = mem_strdup(file);
 	config_make_absolute(&config->path);
+	config_make_absolute(&config->data_dir);
 	if (error == 0 && config->run_as)
 		error = config_set_directories(config);
 	if (error < 0)

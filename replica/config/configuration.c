@@ -16,6 +16,7 @@
 #include "src/base/mem.h"
 #include "src/base/properties.h"
 #include "src/base/text.h"
+#include "src/base/workdir.h"
 #include "src/zk/opcode.h"
 
 /* ---- sentences ---- */
@@ -537,12 +538,8 @@ static int check_client_port(struct config *config)
 
 void config_make_absolute(char **path)
 {
-	char here[PATH_MAX];
-	char *absolute;
+	char *absolute = *path ? workdir_path(*path) : NULL;
 
-	if (!*path || **path == '/' || !**path || !getcwd(here, sizeof(here)))
-		return;
-	absolute = mem_printf("%s/%s", here, *path);
 	free(*path);
 	*path = absolute;
 }
@@ -573,7 +570,11 @@ int config_set_directories(struct config *config)
 	}
 	config_make_absolute(&config->data_dir);
 	config_make_absolute(&config->data_log_dir);
-	return 0;
+	if (*config->data_dir == '/' && *config->data_log_dir == '/')
+		return 0;
+	return config_fail_missing(config, *config->data_dir == '/' ? "dataLogDir" : "dataDir",
+				   "is relative, but the working directory was removed or is not "
+				   "accessible; use an absolute path");
 }
 
 int config_check(struct config *config)

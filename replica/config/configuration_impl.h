@@ -55,6 +55,7 @@ void config_forget_members(struct config *config);
 
 /* The daemon changes its directory, so a relative path is that of the start. */
 void config_make_absolute(char **path);
+const char *config_jaas_path(const struct config *config); /* NULL: there is no JAAS file */
 
 /* The warning of a key that nobody knows. */
 void config_warn_unknown(struct config *config, const struct place *place);

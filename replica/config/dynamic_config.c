@@ -15,6 +15,7 @@
 #include "src/base/mem.h"
 #include "src/base/properties.h"
 #include "src/base/text.h"
+#include "src/base/workdir.h"
 
 enum { TEXT_SIZE_MAX = 2 * PROPERTIES_SIZE_MAX };
 
@@ -215,11 +216,13 @@ static int fail(struct error *ret_error, const char *path, int error)
 /* The members came from the dynamic file, if there is one, and otherwise from zoo.cfg. */
 static int write_dynamic(const struct config *config, const char *file, const char *text)
 {
-	const char *source = config->dynamic_config_file;
+	char *source =
+		config->dynamic_config_file ? workdir_path(config->dynamic_config_file) : NULL;
+	int error = derived_file_write(file, text,
+				       source && disk_exists(source) ? source : config->path);
 
-	if (!source || access(source, F_OK) < 0)
-		source = config->path;
-	return derived_file_write(file, text, source);
+	free(source);
+	return error;
 }
 
 int dynamic_config_store(const struct config *config, const struct members *members,

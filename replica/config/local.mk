@@ -5,6 +5,7 @@ replica_config_libconfig_a_SOURCES = \
 	%D%/config_keys.c %D%/config_keys.h \
 	%D%/config_load.c \
 	%D%/config_members.c \
+	%D%/config_needs.c %D%/config_needs.h \
 	%D%/config_quantity.c %D%/config_quantity.h \
 	%D%/config_show.c %D%/config_show.h \
 	%D%/config_tls.c \

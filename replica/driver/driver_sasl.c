@@ -7,6 +7,7 @@
 
 #include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/base/workdir.h"
 #include "src/sasl/exchange.h"
 #include "src/sasl/principal.h"
 
@@ -74,11 +75,13 @@ static int open_for_peers(struct driver *driver, struct error *ret_error)
 int driver_open_sasl(struct driver *driver, struct error *ret_error)
 {
 	const char *kerberos_file = driver->config->kerberos_file;
+	char *paths = kerberos_file ? workdir_path_list(kerberos_file) : NULL;
 	int error;
 
 	/* The library takes it from there alone. No other thread has begun yet. */
-	if (kerberos_file && setenv("KRB5_CONFIG", kerberos_file, true) < 0)
-		return error_set(ret_error, -errno, "out of memory");
+	if (paths)
+		(void)setenv("KRB5_CONFIG", paths, true); /* fails without memory */
+	free(paths);
 	error = open_for_clients(driver, ret_error);
 	return error < 0 ? error : open_for_peers(driver, ret_error);
 }

@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -14,13 +13,12 @@
 #include <unistd.h>
 
 #include "replica/store/data_dir.h"
+#include "src/base/daemon.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/base/workdir.h"
 
-/*
- * Where the child tells its parent how the start went: an exit status as one
- * byte, then the sentence. -1 in the foreground.
- */
+/* The pipe to the parent (daemon.h); -1 in the foreground. */
 static int report_fd = -1;
 
 /* Whoever names a folder for the log has all there that the server says, as by Apache's script. */
@@ -30,8 +28,6 @@ static const char *last_directory; /* see background_keep_log_in; or NULL */
 
 void background_report(int status, const char *sentence)
 {
-	unsigned char byte = (unsigned char)status;
-
 	if (report_fd < 0) {
 		if (*sentence && log_is_json())
 			log_error("zkfsd", "%s", sentence);
@@ -39,42 +35,12 @@ void background_report(int status, const char *sentence)
 			fprintf(stderr, "zkfsd: %s\n", sentence);
 		return;
 	}
-	/* A parent that is gone has nobody to tell. */
-	(void)!write(report_fd, &byte, 1);
-	(void)!write(report_fd, sentence, strlen(sentence));
-	(void)close(report_fd);
+	if (*sentence)
+		(void)dprintf(report_fd, "zkfsd: %s\n", sentence); /* the parent may be gone */
+	if (status == 0)
+		daemon_detach(is_stderr_kept ? STDERR_FILENO : DAEMON_NO_STDERR);
+	daemon_report(report_fd, status);
 	report_fd = -1;
-}
-
-static size_t read_all(int fd, char *text, size_t size_max)
-{
-	size_t size = 0;
-	ssize_t got = 1;
-
-	while (size < size_max && got != 0) {
-		got = read(fd, text + size, size_max - size);
-		if (got < 0 && errno != EINTR)
-			break;
-		if (got > 0)
-			size += (size_t)got;
-	}
-	return size;
-}
-
-/* The parent: waits for the report, says it, and ends with its status. */
-_Noreturn static void relay_report(int fd)
-{
-	char text[4096];
-	size_t size = read_all(fd, text, sizeof(text) - 1);
-
-	text[size] = '\0';
-	if (size == 0) {
-		fprintf(stderr, "zkfsd: the server exited before it was ready\n");
-		_exit(EXIT_FAILURE);
-	}
-	if (size > 1)
-		fprintf(stderr, "zkfsd: %s\n", text + 1);
-	_exit((unsigned char)text[0]);
 }
 
 /* ---- the log ---- */
@@ -96,12 +62,8 @@ static bool has_syslog(void)
 
 static char *absolute(char *name)
 {
-	char here[PATH_MAX];
-	char *path;
+	char *path = workdir_path(name);
 
-	if (*name == '/' || !getcwd(here, sizeof(here)))
-		return name;
-	path = mem_printf("%s/%s", here, name);
 	free(name);
 	return path;
 }
@@ -177,35 +139,9 @@ static void open_log(const char *file)
 void background_enter(void)
 {
 	char *log_file = background_log_file();
-	int fds[2];
-	pid_t pid;
 
-	if (pipe2(fds, O_CLOEXEC) < 0 || (pid = fork()) < 0) {
-		fprintf(stderr, "zkfsd: can't fork: %s\n", strerror(errno));
-		exit(EXIT_FAILURE);
-	}
-	if (pid > 0) {
-		(void)close(fds[1]);
-		relay_report(fds[0]);
-	}
-	(void)close(fds[0]);
-	(void)setsid(); /* can't fail: the child of a fork leads no group */
-	report_fd = fds[1];
+	report_fd = daemon_fork("zkfsd", EXIT_FAILURE);
 	(void)signal(SIGHUP, SIG_IGN); /* can't fail */
 	open_log(log_file);
 	free(log_file);
-}
-
-void background_detach(void)
-{
-	int fd = open("/dev/null", O_RDWR | O_CLOEXEC);
-
-	if (chdir("/") < 0)
-		log_warn("zkfsd", "staying in the directory in which the server was started: %s",
-			 strerror(errno));
-	if (fd < 0)
-		return;
-	for (int at = STDIN_FILENO; at <= (is_stderr_kept ? STDOUT_FILENO : STDERR_FILENO); at++)
-		(void)dup2(fd, at); /* both descriptors are good */
-	(void)close(fd);
 }

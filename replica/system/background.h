@@ -6,8 +6,7 @@
  * parent waits for one report, says the sentence and ends with the status.
  *
  *	background_enter()		only the child returns
- *	background_report(0, "")	it serves
- *	background_detach()
+ *	background_report(0, "")	it serves, and holds nothing of its caller's
  */
 
 /*
@@ -27,8 +26,5 @@ char *background_log_name(void);
 
 /* How the start went, once: an exit status, and a sentence or "". In the foreground, to stderr. */
 void background_report(int status, const char *sentence);
-
-/* Let go of the terminal and of the directory that the program was started in. */
-void background_detach(void);
 
 #endif

@@ -1,4 +1,5 @@
 #include "replica/system/environment.h"
+#include "src/base/workdir.h"
 
 #include <pwd.h>
 #include <stdio.h>
@@ -20,12 +21,11 @@ static void visit_java(admin_pair_fn *visit, void *data)
 static void visit_user(admin_pair_fn *visit, void *data)
 {
 	struct passwd *user = getpwuid(getuid());
-	char directory[1024] = "";
+	const char *directory = workdir_name();
 
-	(void)!getcwd(directory, sizeof(directory)); /* what the system does not tell stays empty */
 	visit(data, "user.name", user ? user->pw_name : "?");
 	visit(data, "user.home", user ? user->pw_dir : "?");
-	visit(data, "user.dir", directory);
+	visit(data, "user.dir", directory ? directory : "");
 }
 
 static void visit_size(const char *name, unsigned long long size, admin_pair_fn *visit, void *data)

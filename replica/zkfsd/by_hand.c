@@ -26,6 +26,7 @@
 #include "src/base/disk.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/base/workdir.h"
 #include "src/io/conn.h"
 #include "src/io/loop.h"
 
@@ -47,7 +48,7 @@ static char *absolute_path(const char *dir)
 	char path[PATH_MAX];
 
 	/* A directory that isn't there yet is made below the current one. */
-	return realpath(dir, path) ? mem_strdup(path) : disk_absolute_path(dir);
+	return realpath(dir, path) ? mem_strdup(path) : workdir_path(dir);
 }
 
 static int run(command_fn *command, struct arguments arguments, const char *config_file)

@@ -16,9 +16,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
+#include "replica/config/config_needs.h"
 #include "replica/config/configuration.h"
 #include "replica/data/restore.h"
 #include "replica/driver/driver.h"
@@ -35,14 +35,18 @@
 #include "replica/zkfsd/run_as.h"
 #include "replica/zkfsd/status.h"
 #include "src/base/disk.h"
+#include "src/base/inherited.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/base/workdir.h"
 #include "src/io/log_signals.h"
 #include "src/io/loop.h"
+#include "src/sasl/kerberos_files.h"
 
 #define WORKER_THREADS "16"
 
 enum { EXIT_USAGE = 1, EXIT_FAILED = 1, EXIT_REFUSED = 2 };
+enum { DESCRIPTORS_MIN = 32 /* to start; replica/driver/descriptors.h shares out the rest */ };
 
 struct options {
 	int what; /* an option that is a command of its own, or 0 */
@@ -155,14 +159,6 @@ static void on_control_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *b
 	driver_stop(service->driver);
 }
 
-/* Under nohup(1) the end of the terminal is not the server's end. */
-static bool is_hangup_ignored(void)
-{
-	struct sigaction action;
-
-	return sigaction(SIGHUP, NULL, &action) == 0 && action.sa_handler == SIG_IGN;
-}
-
 static void watch_signals(struct service *service)
 {
 	static const int numbers[] = {SIGTERM, SIGINT, SIGHUP};
@@ -173,7 +169,7 @@ static void watch_signals(struct service *service)
 		/* These fail for a bad number only. */
 		(void)uv_signal_init(&service->loop.uv, handle);
 		handle->data = service;
-		if (numbers[i] != SIGHUP || !is_hangup_ignored())
+		if (numbers[i] != SIGHUP || !inherited_ignores_hangup())
 			(void)uv_signal_start(handle, on_signal, numbers[i]);
 	}
 }
@@ -240,7 +236,7 @@ static int tell_files(const struct config *config, int fd)
 		return error;
 	return tell_file(fd, "pid-file",
 			 pid_file && *pid_file
-				 ? mem_strdup(pid_file)
+				 ? workdir_path(pid_file)
 				 : mem_printf("%s/zookeeper_server.pid", config->data_dir));
 }
 
@@ -282,6 +278,8 @@ static int run(struct service *service, const struct config *config, const struc
 		background_report(EXIT_USAGE, "--control-fd is not a pipe");
 		return EXIT_USAGE;
 	}
+	if (getenv(NEEDS_MOUNT_VARIABLE))
+		workdir_leave(); /* zkfs may be in the background */
 	if (options->port_fd >= 0 && tell_mount(service, config, options) < 0) {
 		background_report(EXIT_USAGE, "--port-fd can't be written to");
 		return EXIT_USAGE;
@@ -291,8 +289,6 @@ static int run(struct service *service, const struct config *config, const struc
 		return EXIT_USAGE;
 	}
 	background_report(0, "");
-	if (!options->foreground)
-		background_detach();
 	notify_manager("READY=1");
 	if (config->has_audit)
 		audit_process("serverStart", "success");
@@ -340,19 +336,6 @@ static int serve(const struct config *config, const struct options *options)
 	return status;
 }
 
-/* A connection is a descriptor, so take as many as there may be. */
-static void raise_descriptor_limit(void)
-{
-	struct rlimit limit;
-
-	if (getrlimit(RLIMIT_NOFILE, &limit) < 0 || limit.rlim_cur == limit.rlim_max)
-		return;
-	limit.rlim_cur = limit.rlim_max;
-	if (setrlimit(RLIMIT_NOFILE, &limit) < 0)
-		log_warn("zkfsd", "the limit of open files stays at %llu: %s",
-			 (unsigned long long)limit.rlim_cur, strerror(errno));
-}
-
 /* ---- configurations ---- */
 
 static int load_embedded(struct config *config, const struct options *options)
@@ -384,7 +367,7 @@ static void log_warnings(const struct config *config)
 static int load_as_user(struct config *config, struct options *options)
 {
 	const char *named = getenv("ZOO_LOG_DIR");
-	char *log_dir = named && *named ? disk_absolute_path(named) : NULL;
+	char *log_dir = named && *named ? workdir_path(named) : NULL;
 	struct run_as how = {.creates_data = true, .log_dir = options->foreground ? NULL : log_dir};
 	int error;
 
@@ -406,10 +389,31 @@ static int load_as_user(struct config *config, struct options *options)
 	return error;
 }
 
+/* Refuses a configuration whose files the mount of zkfs would hide. */
+static int check_needs(struct config *config, const struct options *options)
+{
+	struct needs needs = {.mount_point = getenv(NEEDS_MOUNT_VARIABLE)};
+	char *log_file = background_log_name();
+
+	config_declare_needs(config, &needs);
+	needs_add(&needs, "the pid file", options->pid_file);
+	if (options->mount_keeps_log)
+		needs_add(&needs, "the pid file (ZOOPIDFILE)", getenv("ZOOPIDFILE"));
+	if (options->mount_keeps_log || !options->foreground)
+		needs_add(&needs, "the log file (ZOO_LOG_DIR)", log_file);
+	free(log_file);
+	if (!needs.is_hidden)
+		return 0;
+	config->error = mem_strdup(needs.why.text);
+	return -EINVAL;
+}
+
 static int load_file(struct config *config, struct options *options)
 {
 	int error = config_load_main(config, options->operands[0], getenv("SERVER_JVMFLAGS"));
 
+	if (error == 0)
+		error = check_needs(config, options); /* before any of those files is touched */
 	if (error < 0)
 		return error;
 	return config->run_as ? load_as_user(config, options) : config_load_rest(config);
@@ -425,6 +429,8 @@ static int load_config(struct config *config, struct options *options)
 		error = load_file(config, options);
 	config->mount = options->mount;
 	if (error == 0)
+		error = check_needs(config, options);
+	if (error == 0)
 		log_warnings(config);
 	return error;
 }
@@ -434,6 +440,8 @@ static int start(struct options *options)
 	struct config config;
 	int status;
 
+	inherited_repair_daemon();
+	kerberos_files_resolve_variables();
 	log_signals_ignore();
 	log_set_level(options->log_level);
 	if (options->logs_json)
@@ -449,12 +457,11 @@ static int start(struct options *options)
 		background_enter();
 		log_warnings(&config); /* in the log, too */
 	}
-	raise_descriptor_limit();
+	(void)inherited_raise_file_limit(RLIM_INFINITY); /* the driver warns of a low limit */
 	memory_tune();
 	/* Logins of servers share libuv's threads with requests for OCSP and revocation lists. */
 	if (config_is_ensemble(&config))
 		(void)setenv("UV_THREADPOOL_SIZE", WORKER_THREADS, 0); /* fails without memory */
-	(void)signal(SIGPIPE, SIG_IGN);                                /* can't fail */
 	status = serve(&config, options);
 	config_release(&config);
 	return status;
@@ -470,6 +477,7 @@ static bool parse_fd(const char *text, int *ret_fd)
 
 	if (!*text || *end || fd < 0 || fd > INT_MAX || fcntl((int)fd, F_GETFD) < 0)
 		return false;
+	inherited_keep((int)fd);
 	*ret_fd = (int)fd;
 	return true;
 }
@@ -605,7 +613,7 @@ static bool parse_options(int argc, char **argv, struct options *options)
 		case OPTION_PID_FILE:
 			free(options->pid_file);
 			options->pid_file =
-				disk_absolute_path(optarg); /* the server leaves this directory */
+				workdir_path(optarg); /* the server leaves this directory */
 			break;
 		case OPTION_EPOCH:
 			if (!parse_epoch(optarg, &options->epoch_min))
@@ -681,8 +689,14 @@ int main(int argc, char **argv)
 {
 	struct options options = {
 		.control_fd = -1, .port_fd = -1, .pid_fd = -1, .log_level = LOG_LEVEL_INFO};
+	struct error why;
 	int status;
 
+	if (inherited_repair(DESCRIPTORS_MIN, &why) < 0) {
+		fprintf(stderr, "zkfsd: %s\n", why.text);
+		return EXIT_REFUSED;
+	}
+	workdir_init();
 	if (!parse_options(argc, argv, &options))
 		return complain();
 	switch (options.what) {

@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -180,13 +179,4 @@ size_t disk_file_size(const char *path)
 	struct stat file;
 
 	return stat(path, &file) == 0 ? (size_t)file.st_size : 0;
-}
-
-char *disk_absolute_path(const char *path)
-{
-	char here[PATH_MAX];
-
-	if (*path == '/' || !getcwd(here, sizeof(here)))
-		return mem_strdup(path);
-	return mem_printf("%s/%s", here, path);
 }

@@ -30,7 +30,4 @@ bool disk_exists(const char *path);
 bool disk_exists_in(const char *directory, const char *name);
 size_t disk_file_size(const char *path); /* 0 if there is no such file */
 
-/* A relative path is appended to the current directory. The caller frees the result. */
-char *disk_absolute_path(const char *path);
-
 #endif

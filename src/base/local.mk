@@ -4,18 +4,22 @@ src_base_libbase_a_SOURCES = \
 	%D%/blob.c %D%/blob.h \
 	%D%/buf.c %D%/buf.h \
 	%D%/bytes.c %D%/bytes.h \
+	%D%/daemon.c %D%/daemon.h \
 	%D%/disk.c %D%/disk.h \
 	%D%/endian.h \
 	%D%/error.c %D%/error.h \
 	%D%/heap.c %D%/heap.h \
+	%D%/inherited.c %D%/inherited.h \
 	%D%/list.h \
 	%D%/local_time.h \
 	%D%/log.c %D%/log.h \
 	%D%/log_file.c %D%/log_file.h \
 	%D%/map.c %D%/map.h \
 	%D%/mem.c %D%/mem.h \
+	%D%/mount_table.c %D%/mount_table.h \
 	%D%/msec.h \
 	%D%/mutation.h \
+	%D%/needs.c %D%/needs.h \
 	%D%/number.h \
 	%D%/prng.c %D%/prng.h \
 	%D%/properties.c %D%/properties.h \
@@ -24,4 +28,5 @@ src_base_libbase_a_SOURCES = \
 	%D%/spool.c %D%/spool.h \
 	%D%/text.c %D%/text.h \
 	%D%/thread.h \
-	%D%/utf8.c %D%/utf8.h
+	%D%/utf8.c %D%/utf8.h \
+	%D%/workdir.c %D%/workdir.h

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "src/base/buf.h"
+#include "src/base/inherited.h"
 #include "src/base/mem.h"
 #include "src/cli/command.h"
 #include "src/cli/editor.h"
@@ -13,6 +14,8 @@
 #include "src/cli/settings.h"
 #include "src/cli/shell.h"
 #include "src/zk/version.h"
+
+enum { DESCRIPTORS_MIN = 12 };
 
 static void run_command(struct shell *shell)
 {
@@ -198,9 +201,15 @@ int main(int argc, char **argv)
 {
 	struct settings settings;
 	struct error why;
-	char *flags = java_options();
-	int status = settings_read(&settings, argc, argv, flags, &why);
+	char *flags;
+	int status;
 
+	if (inherited_repair(DESCRIPTORS_MIN, &why) < 0) {
+		fprintf(stderr, "zkcli: %s\n", why.text);
+		return SHELL_FAILED;
+	}
+	flags = java_options();
+	status = settings_read(&settings, argc, argv, flags, &why);
 	if (status)
 		fprintf(stderr, "%s\n", why.text);
 	else if (settings.is_help)

@@ -16,6 +16,10 @@ void login_free(struct login *login)
 {
 }
 
+void login_declare_needs(const struct login *login, struct needs *needs)
+{
+}
+
 const char *login_mechanism(const struct login *login)
 {
 	return "";

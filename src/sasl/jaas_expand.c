@@ -7,6 +7,7 @@
 
 #include "src/base/buf.h"
 #include "src/base/mem.h"
+#include "src/base/workdir.h"
 #include "src/sasl/jaas.h"
 
 /* The functions that find a value return it on the heap, or NULL. */
@@ -40,7 +41,7 @@ static char *find_default(const char *name)
 	if (strcmp(name, "java.io.tmpdir") == 0)
 		return mem_strdup("/tmp");
 	if (strcmp(name, "user.dir") == 0)
-		return getcwd(NULL, 0);
+		return workdir_path(".");
 	if (strcmp(name, "user.home") != 0 && strcmp(name, "user.name") != 0)
 		return NULL;
 	user = getpwuid(getuid());

@@ -3,6 +3,7 @@ src_sasl_libsasl_a_SOURCES = \
 	%D%/client_login.c \
 	%D%/exchange.h \
 	%D%/jaas.c %D%/jaas_expand.c %D%/jaas.h \
+	%D%/kerberos_files.c %D%/kerberos_files.h \
 	%D%/login.h \
 	%D%/principal.c %D%/principal.h \
 	%D%/steps.c %D%/steps.h

@@ -7,6 +7,7 @@
 
 #include "src/base/mem.h"
 #include "src/base/text.h"
+#include "src/sasl/kerberos_files.h"
 #include "src/sasl/login_impl.h"
 #include "src/sasl/principal.h"
 
@@ -150,15 +151,6 @@ int login_acquire(const struct login *login, gss_cred_id_t *ret_credentials,
 	return GSS_ERROR(major) ? gss_error(major, minor, ret_error) : 0;
 }
 
-static char *copy_option(const struct jaas_module *module, const char *key)
-{
-	const char *value = jaas_option(module, key);
-
-	if (value && strncmp(value, "file:", 5) == 0)
-		value += 5;
-	return value ? mem_strdup(value) : NULL;
-}
-
 static int take_principal(struct login *login, const char *text, struct error *ret_error)
 {
 	struct principal principal;
@@ -186,8 +178,8 @@ static int take_kerberos(struct login *login, const struct jaas_module *module,
 	if (login->is_kerberos)
 		return error_set(ret_error, -EINVAL, "it has two principals");
 	login->is_kerberos = true;
-	login->keytab = copy_option(module, "keyTab");
-	login->ticket_cache = copy_option(module, "ticketCache");
+	login->keytab = kerberos_files_option(module, "keyTab");
+	login->ticket_cache = kerberos_files_option(module, "ticketCache");
 	/* Whoever has a ticket is who that says. */
 	if (!principal && connects && !login->keytab)
 		return 0;
@@ -259,6 +251,12 @@ void login_free(struct login *login)
 	free(login->service);
 	free(login->default_realm);
 	free(login);
+}
+
+void login_declare_needs(const struct login *login, struct needs *needs)
+{
+	if (login->is_kerberos)
+		kerberos_files_declare(needs, login->keytab, login->ticket_cache);
 }
 
 const char *login_mechanism(const struct login *login)

@@ -4,6 +4,7 @@
 #include <stdbool.h>
 
 #include "src/base/error.h"
+#include "src/base/needs.h"
 #include "src/sasl/jaas.h"
 
 /*
@@ -45,6 +46,9 @@ void login_free(struct login *login); /* takes NULL */
  */
 int login_of_client(const char *file, const char *section, const char *jvm_flags,
 		    struct login **ret_login, struct error *ret_error);
+
+/* Declares the files that each exchange opens again. */
+void login_declare_needs(const struct login *login, struct needs *needs);
 
 /* "DIGEST-MD5" or "GSSAPI" */
 const char *login_mechanism(const struct login *login);

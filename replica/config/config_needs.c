@@ -1,0 +1,49 @@
+#include "replica/config/config_needs.h"
+
+#include <stdlib.h>
+
+#include "replica/config/configuration_impl.h"
+#include "replica/store/data_dir.h"
+#include "src/base/mem.h"
+#include "src/sasl/kerberos_files.h"
+
+/* The mount point may be in a data directory, but not in place of what the server uses there. */
+static void declare_data(struct needs *needs, const char *key, const char *directory)
+{
+	char *databases;
+
+	if (!directory || !*directory)
+		return;
+	databases = data_dir_databases(directory);
+	needs_add(needs, key, directory);
+	needs_add(needs, "the server's data", databases);
+	needs_add_in(needs, "the server's data", directory, "version-2");
+	needs_add_in(needs, "the server's data", directory, "myid");
+	free(databases);
+}
+
+static void declare_tls(struct needs *needs, const struct config_tls *tls)
+{
+	needs_add(needs, "the key store", tls->key_store);
+	needs_add(needs, "the password file", tls->key_password_file);
+	needs_add(needs, "the trust store", tls->trust_store);
+	needs_add(needs, "the password file", tls->trust_password_file);
+}
+
+void config_declare_needs(const struct config *config, struct needs *needs)
+{
+	char *members = config->path ? mem_printf("%s.members", config->path) : NULL;
+
+	declare_data(needs, "dataDir", config->data_dir);
+	declare_data(needs, "dataLogDir", config->data_log_dir);
+	needs_add(needs, "the configuration", config->dynamic_config_file);
+	needs_add(needs, "the configuration", members);
+	declare_tls(needs, &config->client_tls);
+	declare_tls(needs, &config->quorum_tls);
+	needs_add(needs, "the JAAS file", config_jaas_path(config));
+	needs_add_list(needs, "the Kerberos configuration", config->kerberos_file);
+	kerberos_files_declare_section(needs, config->client_login);
+	kerberos_files_declare_section(needs, config->quorum_sasl.server_login);
+	kerberos_files_declare_section(needs, config->quorum_sasl.learner_login);
+	free(members);
+}

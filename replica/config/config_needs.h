@@ -1,0 +1,13 @@
+#ifndef REPLICA_CONFIG_NEEDS_H
+#define REPLICA_CONFIG_NEEDS_H
+
+#include "replica/config/configuration.h"
+#include "src/base/needs.h"
+
+/*
+ * Declares the files that a server opens while it runs or when it is restarted. All but those of
+ * Kerberos logins are known after config_load_main.
+ */
+void config_declare_needs(const struct config *config, struct needs *needs);
+
+#endif

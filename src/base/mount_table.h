@@ -1,0 +1,35 @@
+#ifndef BASE_MOUNT_TABLE_H
+#define BASE_MOUNT_TABLE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+/*
+ * The mounts of this process, from /proc/self/mountinfo. The table is empty without /proc. All
+ * paths here are absolute and have no symbolic links, and no function accesses them.
+ */
+struct mount_entry {
+	char *line;       /* the memory of the strings */
+	const char *root; /* the directory of the file system that is mounted */
+	const char *point;
+	const char *type;
+	long peer_group;   /* see mount_namespaces(7); 0: none */
+	long master_group; /* the group from which it receives mounts; 0: none */
+};
+
+struct mount_table {
+	struct mount_entry *entries;
+	size_t count;
+	size_t capacity;
+};
+
+void mount_table_init(struct mount_table *table);
+void mount_table_release(struct mount_table *table);
+
+/* Returns the mount that is visible at path, or NULL. */
+const struct mount_entry *mount_table_find(const struct mount_table *table, const char *path);
+
+/* Whether a new mount at point would also appear at other, through a bind mount. */
+bool mount_table_propagates(const struct mount_table *table, const char *point, const char *other);
+
+#endif
