@@ -203,7 +203,8 @@ SH_TESTS = \
 	%D%/t4650-large-listings.sh \
 	%D%/t4660-wrong-tree.sh \
 	%D%/t4662-apache-followers.sh \
-	%D%/t4664-maxbuffer.sh
+	%D%/t4664-maxbuffer.sh \
+	%D%/t4700-unusual-starts.sh
 
 include t/sim/local.mk
 TESTS += $(SH_TESTS)
@@ -218,7 +219,7 @@ EXTRA_DIST += $(SH_TESTS) %D%/test-lib.sh %D%/lib-zkfs.sh %D%/lib-ensemble.sh %D
 	%D%/history-model.py \
 	%D%/monitoring.py \
 	%D%/name-server.py \
-	%D%/crowd.py %D%/greedy.py %D%/limits.py \
+	%D%/crowd.py %D%/greedy.py %D%/inherit.py %D%/limits.py \
 	%D%/lib-status.sh %D%/status.py \
 	%D%/pipelined.py \
 	%D%/lib-trips.sh %D%/trips.py \

@@ -79,7 +79,7 @@ test_expect_success 'what a server of an ensemble lacks is said in one sentence'
 	refused "zoo.cfg: dataDir: $PWD/ens/myid says 7, but there is no server.7" \
 		dataDir=ens "$@" &&
 	echo one >ens/myid &&
-	refused "ens/myid:1: myid: '\''one'\'' is not a number" dataDir=ens "$@" &&
+	refused "$PWD/ens/myid:1: myid: '\''one'\'' is not a number" dataDir=ens "$@" &&
 	test_equal myid "$(ls ens)"
 '
 

@@ -165,6 +165,22 @@ test_expect_success FUSE 'a mount whose ticket is gone says so, and goes on with
 	wait_for 20 "test_equal one \"\$(cat mnt/f)\""
 '
 
+test_expect_success FUSE 'relative names of Kerberos files keep their meaning in the background' '
+	sed "s,$TEST_WORK/,," jaas.conf >relative.conf &&
+	write_zoo_cfg relative "$PROVIDER" && mkdir by-keytab by-ticket &&
+	test_when_finished "unmount by-keytab; unmount by-ticket; stop_server relative KILL" &&
+	start_relative () {
+		SERVER_JVMFLAGS="-Djava.security.auth.login.config=relative.conf -Djava.security.krb5.conf=krb5.conf" \
+			"$builddir/zkfsd" --pid-file relative/pid relative/zoo.cfg
+	} &&
+	start_relative && address=127.0.0.1:$(cat relative/port) &&
+	KRB5_CONFIG=krb5.conf "$builddir/zkfs" -o sasl,jaas=relative.conf,acl=auth::cdrwa $address by-keytab &&
+	KRB5_CONFIG=krb5.conf KRB5CCNAME=FILE:tickets "$builddir/zkfs" -o sasl $address by-ticket &&
+	stop_server relative KILL && start_relative &&
+	wait_for 20 "/bin/echo one >by-keytab/f" &&
+	wait_for 20 "grep one by-ticket/f"
+'
+
 QUORUM_SASL="quorum.auth.enableSasl=true quorum.auth.learnerRequireSasl=true
 	quorum.auth.serverRequireSasl=true quorum.auth.kerberos.servicePrincipal=zkquorum/_HOST"
 

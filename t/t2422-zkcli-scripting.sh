@@ -35,7 +35,7 @@ EOT
 test_expect_success 'an unknown option stops zkcli before it does anything' - <<\EOT
 	zkcli create /kept &&
 	test_status 2 zkcli --server=other deleteall /kept 2>err &&
-	test_grep "unknown option --server=other" err &&
+	test_grep "unknown option --server=" err &&
 	zkcli stat /kept &&
 	zkcli -V >out &&
 	test_grep "^zkcli 3" out

@@ -104,7 +104,7 @@ EOT
 
 test_expect_success 'a log inside the mount is refused' - <<\EOT
 	refused 2 "inside the mount" env ZOO_LOG_DIR="$PWD/m" "$builddir/zkfs" node/zoo.cfg m &&
-	rm m/*.log
+	test_equal '' "$(ls m)"
 EOT
 
 test_expect_success 'a node with bg waits for the others, and its status has the reason of its server' - <<\EOT

@@ -13,6 +13,7 @@ fs_libfs_a_SOURCES += \
 	%D%/name.c %D%/name.h \
 	%D%/node.c %D%/node.h \
 	%D%/node_znode.c \
+	%D%/operands.c %D%/operands.h \
 	%D%/options.c %D%/options.h \
 	%D%/pause.c %D%/pause.h \
 	%D%/place.c %D%/place.h \

@@ -3,26 +3,25 @@
 #include <errno.h>
 #include <getopt.h>
 #include <grp.h>
-#include <limits.h>
-#include <netdb.h>
 #include <pwd.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "config.h"
+#include "fs/core/operands.h"
 #include "src/base/buf.h"
-#include "src/base/bytes.h"
 #include "src/base/mem.h"
+#include "src/base/mistyped.h"
+#include "src/base/needs.h"
 #include "src/base/text.h"
+#include "src/base/workdir.h"
 #include "src/client/auth_file.h"
 #include "src/sasl/principal.h"
 #include "src/zk/acl.h"
 #include "src/zk/client.h"
-#include "src/zk/client_servers.h"
 #include "src/zk/opcode.h"
 #include "src/zk/version.h"
 
@@ -290,16 +289,29 @@ static bool set_watch(struct fs_options *options, const char *value)
 	return false;
 }
 
-/* zkfs may look at it again after it went to the background. */
 static bool set_file(char **file, const char *value)
 {
 	if (!value || !*value)
 		return false;
 	free(*file);
-	*file = realpath(value, NULL);
-	if (!*file)
-		*file = mem_strdup(value); /* its error is told when it is read */
+	*file = workdir_path(value);
 	return true;
+}
+
+/*
+ * A link is followed again for each connection, because certbot and Kubernetes renew a certificate
+ * by changing one. But a link that will not last, such as /dev/stdin, is followed now.
+ */
+static void resolve_short_lived(char **file, const char *dir)
+{
+	char *target = NULL;
+
+	if (*file && (needs_is_hidden(dir, *file) || needs_is_hidden("/proc", *file)))
+		target = realpath(*file, NULL);
+	if (!target)
+		return;
+	free(*file);
+	*file = target;
 }
 
 static bool set_ca(struct fs_options *options, const char *value)
@@ -470,9 +482,43 @@ static const struct flag_option *find_flag(const char *name)
 	return NULL;
 }
 
-/* Apply one "name" or "name=value". sloppy (mount -s): unknown ones are skipped. */
-static int apply_option(struct fs_options *options, const char *text, bool sloppy,
-			struct error *ret_error)
+/* Where an option stands in its list. */
+struct list_place {
+	int after_login; /* the distance from auth=, whose password may have a comma; 0: none */
+	bool is_sloppy;  /* mount -s: unknown options are skipped */
+};
+
+static int refuse_value(const char *name, const char *value, const char *form,
+			const struct list_place *place, struct error *ret_error)
+{
+	bool is_secret =
+		place->after_login > 0 || strcmp(name, "auth") == 0 || strcmp(name, "sasl") == 0;
+
+	return error_set(ret_error, FS_EXIT_USAGE, "option '%s%s%s' is wrong: write it as %s%s",
+			 name, value ? "=" : "",
+			 is_secret && value ? "..." : mistyped_value(value ? value : "").text,
+			 form ? form : name, form ? "" : ", without a value");
+}
+
+static int refuse_unknown(const char *text, const struct list_place *place, struct error *ret_error)
+{
+	if (place->after_login > 0)
+		error_set(ret_error, FS_EXIT_USAGE,
+			  "option %d after auth= is unknown; it is not shown, because it may "
+			  "belong to the password. Put a password that has a comma in a file, and "
+			  "use authfile=FILE",
+			  place->after_login);
+	else
+		error_set(ret_error, FS_EXIT_USAGE, "unknown option '%s'; see 'zkfs --help'",
+			  mistyped_option(text).text);
+	if (place->is_sloppy && place->after_login > 0)
+		print_warning(ret_error->text);
+	return place->is_sloppy ? FS_EXIT_OK : FS_EXIT_USAGE;
+}
+
+/* Apply one "name" or "name=value". */
+static int apply_option(struct fs_options *options, const char *text,
+			const struct list_place *place, struct error *ret_error)
 {
 	char *name = mem_strdup(text);
 	char *value = strchr(name, '=');
@@ -485,19 +531,15 @@ static int apply_option(struct fs_options *options, const char *text, bool slopp
 	option = find_option(name);
 	flag = find_flag(name);
 	if (flag && value)
-		status = error_set(ret_error, FS_EXIT_USAGE,
-				   "option '%s' is wrong: write it as %s, without a value", text,
-				   name);
+		status = refuse_value(name, value, NULL, place, ret_error);
 	else if (flag)
 		*(bool *)((char *)options + flag->offset) = flag->value;
 	else if (option && !option->set(options, value))
-		status = error_set(ret_error, FS_EXIT_USAGE, "option '%s' is wrong: write it as %s",
-				   text, option->form);
+		status = refuse_value(name, value, option->form, place, ret_error);
 	else if (value && strcmp(name, "authfile") == 0)
 		status = read_authfile(options, value, ret_error);
-	else if (!option && !is_ignored(text) && !sloppy)
-		status = error_set(ret_error, FS_EXIT_USAGE,
-				   "unknown option '%s'; see 'zkfs --help'", text);
+	else if (!option && !is_ignored(text))
+		status = refuse_unknown(text, place, ret_error);
 	free(name);
 	return status;
 }
@@ -505,6 +547,7 @@ static int apply_option(struct fs_options *options, const char *text, bool slopp
 static int apply_option_list(struct fs_options *options, const char *list, bool sloppy,
 			     struct error *ret_error)
 {
+	struct list_place place = {.is_sloppy = sloppy};
 	char *copy = mem_strdup(list);
 	char *rest = copy;
 	int status = FS_EXIT_OK;
@@ -526,7 +569,11 @@ static int apply_option_list(struct fs_options *options, const char *list, bool 
 			}
 		}
 		if (*text)
-			status = apply_option(options, text, sloppy, ret_error);
+			status = apply_option(options, text, &place, ret_error);
+		if (text_begins_with(text, "auth="))
+			place.after_login = 1;
+		else if (place.after_login > 0)
+			place.after_login++;
 	}
 	free(copy);
 	return status;
@@ -547,99 +594,6 @@ static void set_defaults(struct fs_options *options)
 		.inotify = true,
 		.log_level = LOG_LEVEL_INFO,
 	};
-}
-
-static int check_servers(const char *source, struct error *ret_error)
-{
-	struct zk_servers servers;
-
-	if (zk_servers_parse(source, &servers, ret_error) != 0)
-		return FS_EXIT_USAGE;
-	zk_servers_release(&servers);
-	return FS_EXIT_OK;
-}
-
-/* "localhost", "zk1,zk2/app": without a port a host is told from a mistyped file by being known. */
-static bool begins_with_known_host(const char *source)
-{
-	char *host = bytes_dup(bytes_of(source, strcspn(source, ",/")));
-	struct addrinfo *found = NULL;
-	bool is_known = *host && *host != '.' && getaddrinfo(host, NULL, NULL, &found) == 0;
-
-	if (is_known)
-		freeaddrinfo(found);
-	free(host);
-	return is_known;
-}
-
-/* Its first name need not resolve, as long as another one does. */
-static bool is_list_of_hosts(const char *source)
-{
-	return source[0] != '.' && source[strcspn(source, ",/")] == ',';
-}
-
-static int classify_source(struct fs_options *options, struct error *ret_error)
-{
-	const char *source = options->source;
-	size_t size = strlen(source);
-	struct stat stat_buf;
-
-	if (size == 0)
-		return error_set(ret_error, FS_EXIT_USAGE, "SOURCE is empty; see 'zkfs --help'");
-	if (stat(source, &stat_buf) == 0)
-		options->source_kind =
-			S_ISDIR(stat_buf.st_mode) ? FS_SOURCE_EMBEDDED : FS_SOURCE_CONFIG;
-	else if (strchr(source, ':') && source[0] != '/' && source[0] != '.')
-		options->source_kind = FS_SOURCE_ENSEMBLE;
-	else if (source[size - 1] == '/')
-		options->source_kind = FS_SOURCE_EMBEDDED;
-	else if (is_list_of_hosts(source) || begins_with_known_host(source))
-		options->source_kind = FS_SOURCE_ENSEMBLE;
-	else if (text_ends_with(source, ".cfg"))
-		return error_set(ret_error, FS_EXIT_USAGE, "there is no configuration file '%s'",
-				 source);
-	else
-		return error_set(ret_error, FS_EXIT_USAGE,
-				 "'%s' is not a known host, file or directory; to create a new "
-				 "data directory, write it as '%s/'",
-				 source, source);
-	return options->source_kind == FS_SOURCE_ENSEMBLE ? check_servers(source, ret_error)
-							  : FS_EXIT_OK;
-}
-
-/*
- * DIR as an absolute path. A mount whose daemon died answers every call on it
- * with ENOTCONN; it is named by its parent then, to be cleaned up.
- */
-static int resolve_dir(struct fs_options *options, const char *dir, struct error *ret_error)
-{
-	char resolved[PATH_MAX];
-	struct stat stat_buf;
-	char *copy;
-	char *slash;
-
-	if (realpath(dir, resolved)) {
-		options->dir = mem_strdup(resolved);
-		if (stat(resolved, &stat_buf) < 0 || S_ISDIR(stat_buf.st_mode))
-			return FS_EXIT_OK;
-		errno = ENOTDIR;
-	}
-	if (errno != ENOTCONN)
-		return error_set(ret_error, FS_EXIT_MOUNT, "%s: %s; create the directory first",
-				 dir, strerror(errno));
-	copy = mem_strdup(dir);
-	for (size_t size = strlen(copy); size > 1 && copy[size - 1] == '/'; size--)
-		copy[size - 1] = '\0';
-	slash = strrchr(copy, '/');
-	if (slash)
-		*slash = '\0';
-	if (realpath(slash ? (*copy ? copy : "/") : ".", resolved))
-		options->dir = mem_printf("%s/%s", strcmp(resolved, "/") == 0 ? "" : resolved,
-					  slash ? slash + 1 : copy);
-	free(copy);
-	if (!options->dir)
-		return error_set(ret_error, FS_EXIT_MOUNT, "%s: %s", dir, strerror(ENOTCONN));
-	return FS_EXIT_OK;
 }
 
 static int check_tls(const struct fs_options *options, struct error *ret_error)
@@ -686,17 +640,24 @@ static int take_operands(struct fs_options *options, int count, char **operands,
 	options->source = mem_strdup(operands[0]);
 	options->fsname = mem_strdup(operands[0]);
 	if (options->remount)
-		return resolve_dir(options, operands[1], ret_error);
+		return operands_resolve_dir(options, operands[1], ret_error);
 	if (options->allow_root)
 		options->allow_other = false;
-	status = classify_source(options, ret_error);
+	status = operands_classify_source(options, ret_error);
 	if (!status)
 		status = check_tls(options, ret_error);
 	if (!status)
 		status = check_sasl(options, ret_error);
 	if (!status)
 		status = check_history(options, ret_error);
-	return status ? status : resolve_dir(options, operands[1], ret_error);
+	if (!status)
+		status = operands_resolve_dir(options, operands[1], ret_error);
+	if (status)
+		return status;
+	resolve_short_lived(&options->ca, options->dir);
+	resolve_short_lived(&options->cert, options->dir);
+	resolve_short_lived(&options->key, options->dir);
+	return FS_EXIT_OK;
 }
 
 static bool is_mount_helper(const char *program)
@@ -723,10 +684,9 @@ int fs_options_parse(struct fs_options *options, int argc, char **argv, bool *re
 
 	*ret_done = false;
 	set_defaults(options);
-	opterr = 0;
 	optind = 1;
-	while ((c = getopt_long(argc, argv, helper ? "sfnvN:t:o:" : "fho:V", long_options, NULL)) !=
-	       -1) {
+	while ((c = mistyped_getopt(argc, argv, helper ? "sfnvN:t:o:" : "fho:V", long_options,
+				    ret_error)) != -1) {
 		if (c == 'h' || c == 'V') {
 			if (c == 'h')
 				fputs(usage, stdout);
@@ -736,17 +696,18 @@ int fs_options_parse(struct fs_options *options, int argc, char **argv, bool *re
 			return FS_EXIT_OK;
 		}
 		if (c == '?')
-			return error_set(
-				ret_error, FS_EXIT_USAGE,
-				"'%s' is not an option, or lacks its value; see 'zkfs --help'",
-				argv[optind - 1]);
+			return error_set(ret_error, FS_EXIT_USAGE, "%s; see 'zkfs --help'",
+					 ret_error->text);
+		if (c == 'o' && list_count == sizeof(lists) / sizeof(*lists))
+			return error_set(ret_error, FS_EXIT_USAGE,
+					 "-o is given too often; separate the options with commas");
 		if (c == 'f' && helper)
 			options->fake = true;
 		else if (c == 'f')
 			options->foreground = true;
 		else if (c == 's')
 			sloppy = true;
-		else if (c == 'o' && list_count < sizeof(lists) / sizeof(*lists))
+		else if (c == 'o')
 			lists[list_count++] = optarg;
 	}
 	for (size_t i = 0; i < list_count && status == FS_EXIT_OK; i++)

@@ -9,9 +9,6 @@
 #include <config.h> /* of configure: the one in quotes is zoo.cfg's */
 
 #include <errno.h>
-#include <fcntl.h>
-#include <getopt.h>
-#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,7 +17,6 @@
 
 #include "replica/config/config_needs.h"
 #include "replica/config/configuration.h"
-#include "replica/data/restore.h"
 #include "replica/driver/driver.h"
 #include "replica/driver/fourletter.h"
 #include "replica/store/data_dir.h"
@@ -31,6 +27,7 @@
 #include "replica/system/notify.h"
 #include "replica/zkfsd/by_hand.h"
 #include "replica/zkfsd/check.h"
+#include "replica/zkfsd/command_line.h"
 #include "replica/zkfsd/log_print.h"
 #include "replica/zkfsd/run_as.h"
 #include "replica/zkfsd/status.h"
@@ -47,82 +44,6 @@
 
 enum { EXIT_USAGE = 1, EXIT_FAILED = 1, EXIT_REFUSED = 2 };
 enum { DESCRIPTORS_MIN = 32 /* to start; replica/driver/descriptors.h shares out the rest */ };
-
-struct options {
-	int what; /* an option that is a command of its own, or 0 */
-	char **operands;
-	int operand_count;
-	const char *dir;   /* of --backup, --restore, --import and --export */
-	int64_t epoch_min; /* of --restore and --recover; 0: none */
-	bool has_when;     /* --at, of --backup */
-	struct zk_when when;
-	const char *embedded_dir;
-	bool foreground;
-	bool logs_json;
-	enum log_level log_level;
-	int control_fd; /* -1: none */
-	int port_fd;
-	struct config_mount mount;
-	bool mount_keeps_log;
-	char *pid_file; /* absolute; NULL: none */
-	int pid_fd;     /* that file, if it was opened before runAs took effect; else negative */
-};
-
-static const char usage[] =
-	"usage: zkfsd [-f] [--pid-file FILE] [--log-format text|json]\n"
-	"             [--log-level LEVEL] zoo.cfg\n"
-	"       zkfsd --embedded DIR [--public] [--control-fd N] [--port-fd N]\n"
-	"       zkfsd --status | --check | --verify zoo.cfg\n"
-	"       zkfsd --backup DIR [--at WHEN] zoo.cfg\n"
-	"       zkfsd --import DIR | --export DIR zoo.cfg\n"
-	"       zkfsd --restore SOURCE | --recover [--epoch N] zoo.cfg\n"
-	"       zkfsd --verify SOURCE\n"
-	"       zkfsd --downgrade zoo.cfg | DIR\n"
-	"       zkfsd --log FILE...\n"
-	"       zkfsd --version | --help\n"
-	"\n"
-	"Run a server:\n"
-	"  -f, --foreground     stay in the foreground, and log to standard error\n"
-	"  --pid-file FILE      write the process ID to FILE\n"
-	"  --log-format FORMAT  text (default), or json for one JSON object per line\n"
-	"  --log-level LEVEL    error, warn, info (default) or debug; SIGUSR1 makes a\n"
-	"                       running server log more, and SIGUSR2 less\n"
-	"  --embedded DIR       run a standalone server with its data in DIR, in the\n"
-	"                       foreground, on a free port of 127.0.0.1\n"
-	"  --public             with --embedded: accept all local users, not only the\n"
-	"                       server's user and root\n"
-	"\n"
-	"Inspect a server:\n"
-	"  --status             print the role of the running server\n"
-	"  --check              test the configuration, and print it with all defaults\n"
-	"  --verify             check and summarize a stopped server's data, or SOURCE\n"
-	"  --log FILE...        print the transactions in these log segments\n"
-	"\n"
-	"Copy or replace its data:\n"
-	"  --backup DIR         copy the data of a running or stopped server to DIR\n"
-	"  --at WHEN            with --backup: copy the tree as it was at a zxid (0x1a),\n"
-	"                       a time (2026-12-24T18:00:00Z) or an age (10m)\n"
-	"  --restore SOURCE     replace a stopped server's data with SOURCE: a backup,\n"
-	"                       a snapshot file or a version-2 directory\n"
-	"  --recover            continue from this stopped server's data after a quorum\n"
-	"                       of disks is lost; acknowledged writes may be missing\n"
-	"  --epoch N            with --restore or --recover: continue from epoch N or later\n"
-	"  --import DIR         convert the Apache ZooKeeper data in DIR/version-2\n"
-	"  --export DIR         write the data to DIR/version-2 for Apache ZooKeeper\n"
-	"  --downgrade          convert a stopped server's data, or the data directory or\n"
-	"                       backup DIR, to the format of zkfsd 0.1.0\n"
-	"\n"
-	"For programs that start a server, such as zkfs:\n"
-	"  --control-fd N       stop when the pipe at descriptor N is closed\n"
-	"  --port-fd N          write the client addresses to descriptor N when listening\n"
-	"  --mount-fd N         also serve the server's user and root on TCP socket N\n"
-	"  --mount-tls          accept TLS on that socket too\n"
-	"  --mount-log          first write the log and pid file names to --port-fd\n"
-	"\n"
-	"  --version            print the version\n"
-	"  -h, --help           print this help\n"
-	"\n"
-	"See zkfsd(8) and zoo.cfg(5).\n";
 
 /* ---- what ends it ---- */
 
@@ -241,7 +162,7 @@ static int tell_files(const struct config *config, int fd)
 }
 
 static int tell_mount(const struct service *service, const struct config *config,
-		      const struct options *options)
+		      const struct command_line *options)
 {
 	char *addresses = driver_addresses(service->driver);
 	int error = options->mount_keeps_log && !config->run_as
@@ -254,7 +175,7 @@ static int tell_mount(const struct service *service, const struct config *config
 	return error;
 }
 
-static int write_pid_file(const struct options *options)
+static int write_pid_file(const struct command_line *options)
 {
 	int fd = options->pid_fd;
 	FILE *file;
@@ -270,7 +191,8 @@ static int write_pid_file(const struct options *options)
 }
 
 /* Everything between the driver's opening and its end. */
-static int run(struct service *service, const struct config *config, const struct options *options)
+static int run(struct service *service, const struct config *config,
+	       const struct command_line *options)
 {
 	watch_signals(service);
 	log_signals_watch(&service->log_signals, &service->loop);
@@ -303,7 +225,7 @@ static int run(struct service *service, const struct config *config, const struc
 	return 0;
 }
 
-static int serve(const struct config *config, const struct options *options)
+static int serve(const struct config *config, const struct command_line *options)
 {
 	struct service service = {0};
 	struct error why;
@@ -338,7 +260,7 @@ static int serve(const struct config *config, const struct options *options)
 
 /* ---- configurations ---- */
 
-static int load_embedded(struct config *config, const struct options *options)
+static int load_embedded(struct config *config, const struct command_line *options)
 {
 	char *text =
 		mem_printf("clientPort=0\nclientPortAddress=127.0.0.1\nmaxClientCnxns=0\n"
@@ -364,7 +286,7 @@ static void log_warnings(const struct config *config)
 }
 
 /* Root's zkfs trusts the names of its files, so they are sent before the user has any influence. */
-static int load_as_user(struct config *config, struct options *options)
+static int load_as_user(struct config *config, struct command_line *options)
 {
 	const char *named = getenv("ZOO_LOG_DIR");
 	char *log_dir = named && *named ? workdir_path(named) : NULL;
@@ -390,7 +312,7 @@ static int load_as_user(struct config *config, struct options *options)
 }
 
 /* Refuses a configuration whose files the mount of zkfs would hide. */
-static int check_needs(struct config *config, const struct options *options)
+static int check_needs(struct config *config, const struct command_line *options)
 {
 	struct needs needs = {.mount_point = getenv(NEEDS_MOUNT_VARIABLE)};
 	char *log_file = background_log_name();
@@ -408,7 +330,7 @@ static int check_needs(struct config *config, const struct options *options)
 	return -EINVAL;
 }
 
-static int load_file(struct config *config, struct options *options)
+static int load_file(struct config *config, struct command_line *options)
 {
 	int error = config_load_main(config, options->operands[0], getenv("SERVER_JVMFLAGS"));
 
@@ -419,7 +341,7 @@ static int load_file(struct config *config, struct options *options)
 	return config->run_as ? load_as_user(config, options) : config_load_rest(config);
 }
 
-static int load_config(struct config *config, struct options *options)
+static int load_config(struct config *config, struct command_line *options)
 {
 	int error;
 
@@ -435,7 +357,7 @@ static int load_config(struct config *config, struct options *options)
 	return error;
 }
 
-static int start(struct options *options)
+static int start(struct command_line *options)
 {
 	struct config config;
 	int status;
@@ -467,206 +389,10 @@ static int start(struct options *options)
 	return status;
 }
 
-/* ---- the command line ---- */
+/* ---- commands ---- */
 
-/* An open descriptor. */
-static bool parse_fd(const char *text, int *ret_fd)
+static int run_by_hand(const struct command_line *options)
 {
-	char *end;
-	long fd = strtol(text, &end, 10);
-
-	if (!*text || *end || fd < 0 || fd > INT_MAX || fcntl((int)fd, F_GETFD) < 0)
-		return false;
-	inherited_keep((int)fd);
-	*ret_fd = (int)fd;
-	return true;
-}
-
-static bool is_tcp_socket(int fd)
-{
-	return fd > STDERR_FILENO && uv_guess_handle(fd) == UV_TCP;
-}
-
-/* Decimal, or hexadecimal after 0x, as zxids are printed. */
-static bool parse_epoch(const char *text, int64_t *ret_epoch)
-{
-	char *end;
-	long long epoch = strtoll(text, &end, strncmp(text, "0x", 2) == 0 ? 16 : 10);
-
-	if (*end || epoch < 1 || epoch > RESTORE_EPOCH_MAX) {
-		fprintf(stderr, "zkfsd: --epoch takes a number from 1 to %d\n", RESTORE_EPOCH_MAX);
-		return false;
-	}
-	*ret_epoch = epoch;
-	return true;
-}
-
-static bool parse_when(const char *text, struct zk_when *ret_when)
-{
-	if (zk_when_parse(bytes_of_text(text), ret_when) == 0)
-		return true;
-	fputs("zkfsd: --at takes " ZK_WHEN_FORMS "\n", stderr);
-	return false;
-}
-
-enum {
-	OPTION_EMBEDDED = 256,
-	OPTION_CONTROL_FD,
-	OPTION_PORT_FD,
-	OPTION_PUBLIC,
-	OPTION_MOUNT_FD,
-	OPTION_MOUNT_TLS,
-	OPTION_MOUNT_LOG,
-	OPTION_LOG,
-	OPTION_VERSION,
-	OPTION_PID_FILE,
-	OPTION_STATUS,
-	OPTION_IMPORT,
-	OPTION_EXPORT,
-	OPTION_VERIFY,
-	OPTION_BACKUP,
-	OPTION_RESTORE,
-	OPTION_RECOVER,
-	OPTION_DOWNGRADE,
-	OPTION_EPOCH,
-	OPTION_AT,
-	OPTION_CHECK,
-	OPTION_LOG_LEVEL,
-	OPTION_LOG_FORMAT
-};
-
-static const struct option known_options[] = {
-	{"foreground", no_argument, NULL, 'f'},
-	{"embedded", required_argument, NULL, OPTION_EMBEDDED},
-	{"control-fd", required_argument, NULL, OPTION_CONTROL_FD},
-	{"port-fd", required_argument, NULL, OPTION_PORT_FD},
-	{"public", no_argument, NULL, OPTION_PUBLIC},
-	{"mount-fd", required_argument, NULL, OPTION_MOUNT_FD},
-	{"mount-tls", no_argument, NULL, OPTION_MOUNT_TLS},
-	{"mount-log", no_argument, NULL, OPTION_MOUNT_LOG},
-	{"pid-file", required_argument, NULL, OPTION_PID_FILE},
-	{"status", no_argument, NULL, OPTION_STATUS},
-	{"import", required_argument, NULL, OPTION_IMPORT},
-	{"export", required_argument, NULL, OPTION_EXPORT},
-	{"verify", no_argument, NULL, OPTION_VERIFY},
-	{"backup", required_argument, NULL, OPTION_BACKUP},
-	{"restore", required_argument, NULL, OPTION_RESTORE},
-	{"recover", no_argument, NULL, OPTION_RECOVER},
-	{"downgrade", no_argument, NULL, OPTION_DOWNGRADE},
-	{"epoch", required_argument, NULL, OPTION_EPOCH},
-	{"at", required_argument, NULL, OPTION_AT},
-	{"check", no_argument, NULL, OPTION_CHECK},
-	{"log", no_argument, NULL, OPTION_LOG},
-	{"log-format", required_argument, NULL, OPTION_LOG_FORMAT},
-	{"log-level", required_argument, NULL, OPTION_LOG_LEVEL},
-	{"version", no_argument, NULL, OPTION_VERSION},
-	{"help", no_argument, NULL, 'h'},
-	{0},
-};
-
-/* False: the usage is the answer. */
-static bool parse_options(int argc, char **argv, struct options *options)
-{
-	int option;
-
-	while ((option = getopt_long(argc, argv, "fh", known_options, NULL)) != -1) {
-		switch (option) {
-		case 'f':
-			options->foreground = true;
-			break;
-		case OPTION_EMBEDDED:
-			options->embedded_dir = optarg;
-			options->mount.is_embedded = true;
-			options->foreground = true;
-			break;
-		case OPTION_CONTROL_FD:
-			if (!parse_fd(optarg, &options->control_fd))
-				return false;
-			break;
-		case OPTION_PORT_FD:
-			if (!parse_fd(optarg, &options->port_fd))
-				return false;
-			break;
-		case OPTION_PUBLIC:
-			options->mount.is_public = true;
-			break;
-		case OPTION_MOUNT_FD:
-			if (!parse_fd(optarg, &options->mount.fd) ||
-			    !is_tcp_socket(options->mount.fd))
-				return false;
-			break;
-		case OPTION_MOUNT_TLS:
-			options->mount.has_tls = true;
-			break;
-		case OPTION_MOUNT_LOG:
-			options->mount_keeps_log = true;
-			break;
-		case OPTION_LOG_FORMAT:
-			options->logs_json = strcmp(optarg, "json") == 0;
-			if (!options->logs_json && strcmp(optarg, "text") != 0)
-				return false;
-			break;
-		case OPTION_LOG_LEVEL:
-			if (!log_parse_level(optarg, &options->log_level))
-				return false;
-			break;
-		case OPTION_PID_FILE:
-			free(options->pid_file);
-			options->pid_file =
-				workdir_path(optarg); /* the server leaves this directory */
-			break;
-		case OPTION_EPOCH:
-			if (!parse_epoch(optarg, &options->epoch_min))
-				return false;
-			break;
-		case OPTION_AT:
-			options->has_when = true;
-			if (!parse_when(optarg, &options->when))
-				return false;
-			break;
-		case OPTION_BACKUP:
-		case OPTION_RESTORE:
-		case OPTION_IMPORT:
-		case OPTION_EXPORT:
-			options->dir = optarg;
-			options->what = option;
-			break;
-		case OPTION_LOG:
-		case OPTION_RECOVER:
-		case OPTION_DOWNGRADE:
-		case OPTION_VERIFY:
-		case OPTION_STATUS:
-		case OPTION_CHECK:
-		case OPTION_VERSION:
-		case 'h':
-			options->what = option;
-			break;
-		default:
-			return false;
-		}
-	}
-	options->operands = argv + optind;
-	options->operand_count = argc - optind;
-	if (options->mount.is_public && !options->mount.is_embedded)
-		return false;
-	if (options->has_when && options->what != OPTION_BACKUP)
-		return false;
-	if (options->what == OPTION_RECOVER)
-		return !options->dir;
-	return options->epoch_min == 0 || options->what == OPTION_RESTORE;
-}
-
-static int complain(void)
-{
-	fputs(usage, stderr);
-	return EXIT_USAGE;
-}
-
-static int run_by_hand(const struct options *options)
-{
-	/* An unset variable in a script must not stand for the current directory. */
-	if (options->operand_count != 1 || (options->dir && !*options->dir))
-		return complain();
 	switch (options->what) {
 	case OPTION_BACKUP:
 		return by_hand_backup(options->dir, options->has_when ? &options->when : NULL,
@@ -685,45 +411,43 @@ static int run_by_hand(const struct options *options)
 	}
 }
 
+static int run_command(struct command_line *options)
+{
+	switch (options->what) {
+	case 0:
+		return start(options);
+	case OPTION_STATUS:
+		return status_print(options->operands[0]);
+	case OPTION_CHECK:
+		return check_print(options->operands[0]);
+	case OPTION_LOG:
+		return log_print(options->operands);
+	case OPTION_VERSION:
+		printf("zkfsd %s (Zookeeper version: %s)\n", PACKAGE_VERSION, fourletter_version());
+		return 0;
+	case 'h':
+		fputs(command_line_usage, stdout);
+		return 0;
+	default:
+		return run_by_hand(options);
+	}
+}
+
 int main(int argc, char **argv)
 {
-	struct options options = {
-		.control_fd = -1, .port_fd = -1, .pid_fd = -1, .log_level = LOG_LEVEL_INFO};
+	struct command_line options;
 	struct error why;
-	int status;
+	int status = EXIT_USAGE;
 
 	if (inherited_repair(DESCRIPTORS_MIN, &why) < 0) {
 		fprintf(stderr, "zkfsd: %s\n", why.text);
 		return EXIT_REFUSED;
 	}
 	workdir_init();
-	if (!parse_options(argc, argv, &options))
-		return complain();
-	switch (options.what) {
-	case OPTION_STATUS:
-		return options.operand_count == 1 ? status_print(options.operands[0]) : complain();
-	case OPTION_BACKUP:
-	case OPTION_IMPORT:
-	case OPTION_EXPORT:
-	case OPTION_RESTORE:
-	case OPTION_RECOVER:
-	case OPTION_DOWNGRADE:
-	case OPTION_VERIFY:
-		return run_by_hand(&options);
-	case OPTION_CHECK:
-		return options.operand_count == 1 ? check_print(options.operands[0]) : complain();
-	case OPTION_LOG:
-		return options.operand_count > 0 ? log_print(options.operands) : complain();
-	case OPTION_VERSION:
-		printf("zkfsd %s (Zookeeper version: %s)\n", PACKAGE_VERSION, fourletter_version());
-		return 0;
-	case 'h':
-		fputs(usage, stdout);
-		return 0;
-	}
-	if (options.operand_count != (options.embedded_dir ? 0 : 1))
-		return complain();
-	status = start(&options);
+	if (command_line_parse(&options, argc, argv, &why) == 0)
+		status = run_command(&options);
+	else
+		command_line_complain(&why);
 	free(options.pid_file);
 	return status;
 }

@@ -16,6 +16,7 @@ src_base_libbase_a_SOURCES = \
 	%D%/log_file.c %D%/log_file.h \
 	%D%/map.c %D%/map.h \
 	%D%/mem.c %D%/mem.h \
+	%D%/mistyped.c %D%/mistyped.h \
 	%D%/mount_table.c %D%/mount_table.h \
 	%D%/msec.h \
 	%D%/mutation.h \

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "src/base/mistyped.h"
 #include "src/cli/input.h"
 #include "src/cli/members.h"
 #include "src/cli/past.h"
@@ -316,7 +317,8 @@ int command_run(struct shell *shell, const struct words *words)
 
 	if (!command) {
 		print_help(shell);
-		(void)shell_fail(shell, "Command not found: Command not found %s", words->items[0]);
+		(void)shell_fail(shell, "Command not found: Command not found %s",
+				 mistyped_value(words->items[0]).text);
 		return SHELL_NO_COMMAND;
 	}
 	if (!command->is_local && (!shell->session || !session_is_alive(shell->session))) {

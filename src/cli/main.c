@@ -106,6 +106,8 @@ static int run(const struct settings *settings)
 		return SHELL_FAILED;
 	if (connects || only->run == command_status)
 		shell->status = shell_configure(shell);
+	if (connects && shell->status == SHELL_OK)
+		shell->status = shell_check_servers(shell, shell->server);
 	if (connects && shell->status == SHELL_OK) {
 		if (!settings->is_quiet)
 			printf("Connecting to %s\n", shell->server);

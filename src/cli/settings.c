@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "src/base/mistyped.h"
+
 enum { TIMEOUT_DEFAULT_MS = 30000 };
 
 static int read_timeout(struct settings *settings, const char *text, struct error *ret_error)
@@ -80,7 +82,7 @@ int settings_read(struct settings *settings, int argc, char **argv, const char *
 			error = error_set(ret_error, SETTINGS_INVALID,
 					  "zkcli: unknown option %s; nothing was done. zkcli -h "
 					  "lists the options",
-					  argv[at]);
+					  mistyped_option(argv[at]).text);
 		}
 	}
 	if (error)

@@ -101,7 +101,7 @@ static int choose_servers(struct shell *shell, const char *server)
 		named && server != shell->config.server && shell->config.has_server_key ? named
 											: server);
 	shell->profile = *profile;
-	shell->has_named_config = false;
+	shell->has_explained_setup = false;
 	free(named);
 	return SHELL_OK;
 }
@@ -117,14 +117,20 @@ int shell_configure(struct shell *shell)
 	return SETTINGS_INVALID;
 }
 
-/* After a failure, the user learns once about a file that is not on the command line. */
-static void name_config(struct shell *shell)
+/* After a failure, the user learns once about a doubtful chroot, and about a file that was found.
+ */
+static void explain_setup(struct shell *shell)
 {
+	const char *advice = shell->server ? zk_servers_chroot_advice(shell->server) : NULL;
 	const char *path = shell->config.path;
 
-	if (!path || shell->settings->config_path || shell->has_named_config)
+	if (shell->has_explained_setup)
 		return;
-	shell->has_named_config = true;
+	shell->has_explained_setup = true;
+	if (advice)
+		(void)shell_fail(shell, "zkcli: %s", advice);
+	if (!path || shell->settings->config_path)
+		return;
 	if (shell->profile == shell->with_config)
 		(void)shell_fail(shell, "zkcli: the configuration is %s", path);
 	else if (!shell->session || zk_client_state(client_session(
@@ -210,15 +216,21 @@ static int parse_servers(struct shell *shell, const char *server, struct zk_serv
 							       : SHELL_OK;
 }
 
-/* A mistyped connect string leaves the shell with its servers. */
-static int change_servers(struct shell *shell, const char *server)
+int shell_check_servers(struct shell *shell, const char *server)
 {
 	struct zk_servers servers;
 
 	if (parse_servers(shell, server, &servers) != SHELL_OK)
 		return SHELL_FAILED;
 	zk_servers_release(&servers);
-	return choose_servers(shell, server);
+	return SHELL_OK;
+}
+
+/* A mistyped connect string leaves the shell with its servers. */
+static int change_servers(struct shell *shell, const char *server)
+{
+	return shell_check_servers(shell, server) == SHELL_OK ? choose_servers(shell, server)
+							      : SHELL_FAILED;
 }
 
 int shell_connect(struct shell *shell, const char *server)
@@ -245,7 +257,7 @@ int shell_connect(struct shell *shell, const char *server)
 		status = shell_fail(shell, "KeeperErrorCode = ConnectionLoss\n%s",
 				    client_last_error(session_client(shell->session)));
 	if (status != SHELL_OK)
-		name_config(shell);
+		explain_setup(shell);
 	return status;
 }
 
@@ -283,7 +295,7 @@ void shell_run(struct shell *shell, const struct words *words)
 {
 	shell->status = command_run(shell, words);
 	if (shell->status != SHELL_OK && !shell->is_ended)
-		name_config(shell);
+		explain_setup(shell);
 }
 
 static bool is_comment(struct bytes line)

@@ -24,7 +24,7 @@ struct shell {
 	/* Each profile is made at its first use, because its files may be pipes. */
 	struct profile *with_config, *without_config;
 	const struct profile *profile;   /* the one for server */
-	bool has_named_config;           /* after a failure with that server */
+	bool has_explained_setup;        /* after a failure with that server */
 	char *server;                    /* the connect string */
 	struct session *session;         /* NULL: there never was one */
 	struct member_sessions *members; /* of the running command (members.h), or NULL */
@@ -50,6 +50,8 @@ void shell_release(struct shell *shell);
 
 /* Read the configuration and choose the first servers, without connecting. Returns a status. */
 int shell_configure(struct shell *shell);
+/* Explains a mistyped connect string. Such a string may hold a password, and is not to be shown. */
+int shell_check_servers(struct shell *shell, const char *server);
 
 /* End the session there is, and begin one with these servers; NULL: with the same. A status. */
 int shell_connect(struct shell *shell, const char *server);

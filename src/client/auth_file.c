@@ -6,6 +6,7 @@
 
 #include "src/base/disk.h"
 #include "src/base/mem.h"
+#include "src/base/mistyped.h"
 #include "src/base/spelling.h"
 #include "src/base/text.h"
 
@@ -115,6 +116,10 @@ int auth_file_read(struct auth_file *file, const char *path, struct error *ret_e
 	size_t size;
 	int error = disk_read_file(path, FILE_SIZE_MAX, &text, &size);
 
+	if (error && *path != '/' && strchr(path, ':'))
+		return error_set(ret_error, error,
+				 "%s: %s; give the name of a file that holds the login",
+				 mistyped_value(path).text, strerror(-error));
 	if (error)
 		return error_set(ret_error, error, "%s: %s", path, strerror(-error));
 	error = auth_file_parse(file, path, bytes_of(text, size), ret_error);

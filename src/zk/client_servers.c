@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "src/base/mem.h"
+#include "src/base/mistyped.h"
 #include "src/zk/path.h"
 
 static bool is_space(char byte)
@@ -52,6 +53,22 @@ static const char *find_colon(const char *at, const char *end)
 	return end;
 }
 
+static bool resembles_ipv6(struct bytes text)
+{
+	const char *at = text.data;
+	size_t colon_count = 0;
+
+	for (size_t i = 0; i < bytes_size(text) && at[i] != '%'; i++) {
+		if (!strchr("0123456789abcdefABCDEF.:", at[i]))
+			return false;
+		colon_count += at[i] == ':';
+	}
+	return colon_count >= 6 || memmem(at, bytes_size(text), "::", 2);
+}
+
+/* Such a text may be a login, so the message shows only its beginning. */
+static const char too_many_colons[] = "there are too many colons; write each server as HOST:PORT";
+
 /*
  * Cut "host", "host:port", "[address]" or "[address]:port". Returns a sentence
  * about what is wrong, or NULL. The port is 0 if it is left out.
@@ -73,7 +90,8 @@ static const char *split(struct bytes text, struct bytes *ret_host, uint16_t *re
 		host_end = find_colon(begin, end);
 		rest = host_end;
 		if (rest < end && find_colon(rest + 1, end) < end)
-			return "an IPv6 address needs brackets";
+			return resembles_ipv6(text) ? "an IPv6 address needs brackets"
+						    : too_many_colons;
 	}
 	if (host_end == begin)
 		return "there is no host";
@@ -122,34 +140,74 @@ static const char *parse_list(struct zk_servers *servers, struct bytes list, str
 	return servers->count == 0 ? "there is no server" : NULL;
 }
 
+static const char bad_chroot[] = "the chroot is not a valid path";
+
 static const char *parse_chroot(struct zk_servers *servers, const char *text)
 {
 	bool none = !text || !strcmp(text, "/");
 
 	if (!none && !zk_path_is_valid(bytes_of_text(text)))
-		return "the chroot is not a valid path";
+		return bad_chroot;
 	servers->chroot = mem_strdup(none ? "" : text);
 	return NULL;
+}
+
+/* Names the mistake, where the first rule that it breaks would mislead. */
+static int explain(const char *text, struct bytes at, const char *wrong, struct error *ret_error)
+{
+	const char *login_end = strrchr(text, '@'), *scheme_end = strstr(text, "://");
+	char *part = bytes_dup(at);
+	size_t size = strcspn(part, "; \t\n/");
+	struct bytes host;
+	uint16_t port;
+
+	if (login_end && (scheme_end || wrong != bad_chroot))
+		error_set(ret_error, -EINVAL,
+			  "'...%s': a login can't be part of the servers; put it in an authfile",
+			  mistyped_option(login_end).text);
+	else if (scheme_end)
+		error_set(ret_error, -EINVAL, "'%s': write the servers as HOST:PORT, not as a URL",
+			  mistyped_value(text).text);
+	else if (part[size] && part[size] != '/' && !split(bytes_of(part, size), &host, &port))
+		error_set(ret_error, -EINVAL,
+			  "'%.*s' is followed by a %s; separate the servers with commas", (int)size,
+			  part, part[size] == ';' ? "semicolon" : "space");
+	else
+		error_set(ret_error, -EINVAL, "'%s': %s",
+			  wrong == too_many_colons ? mistyped_value(part).text : part, wrong);
+	free(part);
+	return -EINVAL;
 }
 
 int zk_servers_parse(const char *text, struct zk_servers *ret_servers, struct error *ret_error)
 {
 	struct zk_servers servers = {.count = 0};
-	const char *slash = strchr(text, '/');
-	struct bytes at = bytes_of_text(text);
-	const char *wrong = parse_chroot(&servers, slash);
+	struct bytes at;
+	const char *wrong = parse_list(&servers, bytes_of(text, strcspn(text, "/")), &at);
 
-	if (!wrong)
-		wrong = parse_list(&servers,
-				   bytes_of(text, slash ? (size_t)(slash - text) : strlen(text)),
-				   &at);
+	/* Beside other servers, such a name is only one that does not resolve. */
+	if (!wrong && servers.count == 1 && strpbrk(servers.servers[0].host, "; \t\n@"))
+		wrong = "this is not a host name";
+	if (!wrong) {
+		at = bytes_of_text(text);
+		wrong = parse_chroot(&servers, strchr(text, '/'));
+	}
 	if (wrong) {
 		zk_servers_release(&servers);
-		return error_set(ret_error, -EINVAL, "'%.*s': %s", (int)bytes_size(at),
-				 (const char *)at.data, wrong);
+		return explain(text, at, wrong, ret_error);
 	}
 	*ret_servers = servers;
 	return 0;
+}
+
+const char *zk_servers_chroot_advice(const char *text)
+{
+	const char *chroot = strchr(text, '/');
+
+	if (!chroot || !strpbrk(chroot, ",;"))
+		return NULL;
+	return "the chroot is everything from the first slash on; write it once, after the last "
+	       "server, as in zk1:2181,zk2:2181/app";
 }
 
 void zk_servers_release(struct zk_servers *servers)

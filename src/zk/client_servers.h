@@ -37,4 +37,10 @@ struct zk_servers {
 int zk_servers_parse(const char *text, struct zk_servers *ret_servers, struct error *ret_error);
 void zk_servers_release(struct zk_servers *servers);
 
+/*
+ * Advice for a failure with a connect string such as "a/app,b/app", or NULL. That string is valid:
+ * all clients take "/app,b/app" as the chroot, and some applications keep their data there.
+ */
+const char *zk_servers_chroot_advice(const char *text);
+
 #endif
