@@ -7,6 +7,7 @@ fs_libfs_a_CPPFLAGS = $(AM_CPPFLAGS) -DZKFSD_PATH='"$(bindir)/zkfsd"'
 fs_libfs_a_SOURCES = \
 	%D%/check.c %D%/check.h \
 	%D%/child.c %D%/child.h \
+	%D%/chroot.c %D%/chroot.h \
 	%D%/describe.c %D%/describe.h \
 	%D%/kernel.c %D%/kernel.h \
 	%D%/messages.c %D%/messages.h \

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "fs/check.h"
+#include "fs/chroot.h"
 #include "fs/core/fs.h"
 #include "fs/core/inval.h"
 #include "fs/core/name.h"
@@ -249,9 +250,12 @@ static void set_watch(struct mount *mount)
 }
 
 /* False if the mount has failed for what that server says of its root. */
-static bool accepts_root(struct mount *mount, const struct zk_reply *reply, const char *server)
+static bool accepts_root(struct mount *mount, const struct zk_reply *reply, const char *refusal,
+			 const char *server)
 {
-	if (reply->code == ZK_NONODE)
+	if (refusal)
+		fail(mount, FS_EXIT_MOUNT, mem_strdup(refusal));
+	else if (reply->code == ZK_NONODE)
 		fail(mount, FS_EXIT_MOUNT,
 		     mem_printf("the ensemble at %s has no znode %s; create it first, or leave the "
 				"chroot out",
@@ -264,7 +268,7 @@ static bool accepts_root(struct mount *mount, const struct zk_reply *reply, cons
 	return mount->phase < PHASE_CLOSING;
 }
 
-static void on_root_answer(const struct zk_reply *reply, void *data)
+static void on_root_answer(const struct zk_reply *reply, const char *refusal, void *data)
 {
 	struct mount *mount = data;
 
@@ -274,17 +278,14 @@ static void on_root_answer(const struct zk_reply *reply, void *data)
 		fail(mount, FS_EXIT_MOUNT,
 		     mem_printf("the connection to %s was lost before the mount was ready",
 				client_server(mount->fs.client)));
-	else if (accepts_root(mount, reply, client_server(mount->fs.client)))
+	else if (accepts_root(mount, reply, refusal, client_server(mount->fs.client)))
 		set_watch(mount);
 }
 
-static void ask_for_root(struct mount *mount, zk_client_on_reply *on_reply)
+static void ask_for_root(struct mount *mount, chroot_then_fn then)
 {
-	struct zk_request request;
-	int err;
+	int err = chroot_check(&mount->fs, then, mount);
 
-	zk_request_exists(&request, bytes_of_text(mount->fs.root_path), false);
-	err = client_submit(mount->fs.client, &request, on_reply, mount, NULL);
 	if (err)
 		fail(mount, FS_EXIT_MOUNT,
 		     mem_printf("can't ask for %s: %s", mount->fs.root_path, strerror(-err)));
@@ -366,12 +367,12 @@ static void take_refusal(struct mount *mount, const struct client *client)
 	fail(mount, FS_EXIT_MOUNT, sentence);
 }
 
-static void on_stale_root(const struct zk_reply *reply, void *data)
+static void on_stale_root(const struct zk_reply *reply, const char *refusal, void *data)
 {
 	struct mount *mount = data;
 
 	if (reply->is_stale && reply->outcome == ZK_OUTCOME_REPLIED &&
-	    accepts_root(mount, reply, client_server(client_standby(mount->fs.client))) &&
+	    accepts_root(mount, reply, refusal, client_server(client_standby(mount->fs.client))) &&
 	    mount->phase == PHASE_UNMOUNTED)
 		do_mount(mount);
 }
@@ -550,7 +551,7 @@ static void print_status(const struct fs *fs, struct buf *buf)
 {
 	const struct mount *mount = list_item(fs, struct mount, fs);
 
-	if (fs->root_is_missing)
+	if (fs->root_is_missing || fs->root_is_link)
 		buf_append_text(buf, "root_missing yes\n");
 	stale_print_status(mount->stale, buf);
 	if (!mount->replica)

@@ -108,6 +108,7 @@ SH_TESTS = \
 	%D%/t3220-made-anew.sh \
 	%D%/t3225-removed-root.sh \
 	%D%/t3226-removed-names.sh \
+	%D%/t3227-linked-root.sh \
 	%D%/t3230-watch-nodes.sh \
 	%D%/t3240-containers.sh \
 	%D%/t3250-locks.sh \

@@ -1,5 +1,6 @@
 #include "fs/core/attrs.h"
 
+#include <limits.h>
 #include <sys/stat.h>
 
 #include "fs/core/options.h"
@@ -111,4 +112,10 @@ bool attrs_mtime_holds(const struct attrs *attrs, struct bytes path, const struc
 		       bool is_dir)
 {
 	return (attrs->has & ATTRS_MTIME) && zk_stamp_holds(attrs->stamp, path, stat, is_dir);
+}
+
+bool attrs_show_link(const struct attrs *attrs, const struct zk_stat *stat)
+{
+	return (attrs->has & ATTRS_TYPE) && attrs->type == ATTRS_LINK && stat->data_length > 0 &&
+	       stat->data_length < PATH_MAX;
 }

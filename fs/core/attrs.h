@@ -47,4 +47,7 @@ void attrs_stamp_next(struct attrs *attrs, struct bytes path, size_t size, int32
 bool attrs_mtime_holds(const struct attrs *attrs, struct bytes path, const struct zk_stat *stat,
 		       bool is_dir);
 
+/* Whether the stored type is that of a link, and the value has the size of a target. */
+bool attrs_show_link(const struct attrs *attrs, const struct zk_stat *stat);
+
 #endif

@@ -8,6 +8,7 @@
 #include "fs/core/listing.h"
 #include "fs/core/protect.h"
 #include "fs/core/reply.h"
+#include "fs/core/root.h"
 #include "src/base/log.h"
 #include "src/client/client.h"
 #include "src/zk/path.h"
@@ -137,6 +138,9 @@ static void on_dir_acl(const struct zk_reply *reply, void *data)
 		client_abandon(birth->fs->client, birth->id);
 	else
 		error = reply_acl(reply, &response);
+	if (!error && root_may_be_link(birth->fs, bytes_of_text(birth->dir_path)) &&
+	    root_acl_shows_link(&response))
+		error = ENOENT;
 	if (!error || error == EACCES)
 		error = inherit(birth, birth->fs->options, birth->dir_path, &response.acls);
 	if (!error)
@@ -152,7 +156,7 @@ void birth_refresh(struct birth *birth, struct fs *fs, struct bytes path,
 	int error;
 
 	if (!birth->is_inherited) {
-		then(data, 0);
+		root_guard(fs, zk_path_parent(path), then, data);
 		return;
 	}
 	free(birth->dir_path);

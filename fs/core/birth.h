@@ -39,8 +39,8 @@ int birth_in_dir(struct birth *birth, const struct fs *fs, const struct znode *d
 
 /*
  * Inherit the ACL again, from the server, right before the create of path: no watch reports a
- * setACL, so the cached one may be outdated. then gets 0 or an errno, at once if nothing is
- * inherited. birth must stay in place until then.
+ * setACL, so the cached one may be outdated. then gets 0 or an errno. If nothing is inherited, this
+ * is root_guard (fs/core/root.h). birth must stay in place until then.
  */
 void birth_refresh(struct birth *birth, struct fs *fs, struct bytes path,
 		   void (*then)(void *data, int error), void *data);

@@ -90,6 +90,7 @@
  *	secure       TLS and SASL towards the servers
  *	mount        the life of a mount, from the session to the umount
  *	check        its invariants, for tests
+ *	chroot       whether its root can be mounted
  *	stale        reads without a quorum
  *	kernel       the FUSE session, and what it negotiates
  *	mount_flags  the options that the kernel enforces, and remount
@@ -162,6 +163,7 @@
  *	znode_proof.c   renews the whole cache with one question to a zkfsd
  *	znode_shown.c   whether a znode is a file or a directory
  *	znode_stale  what the cache answers when no server does
+ *	root         a root that is replaced by a symbolic link
  *	listing      which names a directory does not have
  *	ahead        reads ahead of programs that walk a tree
  *	value.c      a znode's value, shared by the cache and the handles
@@ -217,6 +219,7 @@ struct fs {
 	struct tls_context *word_tls; /* for four-letter words; NULL: without TLS */
 	bool session_live;            /* a session is established and its connection is up */
 	bool root_is_missing;         /* another client has deleted the chroot */
+	bool root_is_link;            /* it has put a symbolic link there: fs/core/root.h */
 	bool is_read_only;            /* by the option ro, or a remount */
 	bool is_stale;                /* it is not, and reads go on with old data: fs/stale.h */
 	bool standby_live;            /* it is stale, and a server answers reads */

@@ -21,6 +21,7 @@ fs_libfs_a_SOURCES += \
 	%D%/reply.c %D%/reply.h \
 	%D%/request.c %D%/request.h \
 	%D%/retry.c %D%/retry.h \
+	%D%/root.c %D%/root.h \
 	%D%/signals.c %D%/signals.h \
 	%D%/stored_name.c %D%/stored_name.h \
 	%D%/trace.c %D%/trace.h \

@@ -1,6 +1,5 @@
 #include "fs/core/node.h"
 
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -320,9 +319,7 @@ enum attrs_type node_type(const struct node *node)
 
 bool node_shows_link(const struct fs *fs, const struct znode *znode)
 {
-	return fs->options->posix && (znode->attrs.has & ATTRS_TYPE) &&
-	       znode->attrs.type == ATTRS_LINK && znode->stat.data_length > 0 &&
-	       znode->stat.data_length < PATH_MAX;
+	return fs->options->posix && attrs_show_link(&znode->attrs, &znode->stat);
 }
 
 struct bytes node_local_target(char ret_target[NODE_LOCAL_SIZE_MAX])

@@ -209,7 +209,7 @@ void znode_cache_release(struct znode_cache *cache);
  * are known, else when the server has answered.
  *
  *	code ZK_OK      the parts are in znode until then returns
- *	code ZK_NONODE  it doesn't exist (znode may be NULL)
+ *	code ZK_NONODE  it doesn't exist (znode may be NULL); see also fs/core/root.h
  *	other           error is what to answer; znode may be NULL
  *
  * Equal questions in flight are asked once.

@@ -25,6 +25,7 @@
 #include "fs/core/fs.h"
 #include "fs/core/listing.h"
 #include "fs/core/reply.h"
+#include "fs/core/root.h"
 #include "fs/core/znode_stale.h"
 #include "src/base/mem.h"
 #include "src/client/client.h"
@@ -183,7 +184,11 @@ static void wake_with_acl(struct fs *fs, struct znode *znode, enum question ques
 	enum { ACL_TRIES_MAX = 32 };
 	bool fits = znode->acl.is_known;
 
-	if (fits || list_is_empty(&znode->waiting) || ++znode->acl_tries == ACL_TRIES_MAX) {
+	if (root_is_link(fs, znode)) {
+		znode->acl_tries = 0;
+		znode->known = 0;
+		wake(fs, znode, question, ZK_NONODE, ENOENT);
+	} else if (fits || list_is_empty(&znode->waiting) || ++znode->acl_tries == ACL_TRIES_MAX) {
 		znode->acl_tries = 0;
 		wake(fs, znode, question, fits ? ZK_OK : ZK_MARSHALLINGERROR, fits ? 0 : EIO);
 	} else if (!(znode->asked & question)) {

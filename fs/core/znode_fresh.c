@@ -1,5 +1,6 @@
 /* How long what the cache knows of a znode may be used. */
 #include "fs/core/fs.h"
+#include "fs/core/root.h"
 #include "fs/core/znode_impl.h"
 #include "src/client/client.h"
 
@@ -9,7 +10,7 @@ bool znode_is_covered(const struct fs *fs, const struct znode *znode)
 		fs->znodes.watched || (fs->znodes.one_shot && znode->armed == ZNODE_BOTH_WATCHES);
 
 	return fs->session_live && is_watched && znode->exists && znode->readable &&
-	       znode->acl.is_known;
+	       znode->acl.is_known && !root_is_link(fs, znode);
 }
 
 void znode_check_again(struct fs *fs)

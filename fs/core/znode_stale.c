@@ -2,6 +2,7 @@
 
 #include "fs/core/fs.h"
 #include "fs/core/listing.h"
+#include "fs/core/root.h"
 
 void znode_stale_keep(struct fs *fs)
 {
@@ -38,7 +39,8 @@ bool znode_stale_recall(const struct fs *fs, struct znode *znode, unsigned want)
 	if (!znode->children_memory || !znode->readable)
 		parts &= ~(unsigned)ZNODE_CHILDREN;
 	/* The ACL has the file's mode. */
-	if (!znode_stale_is_alone(fs) || !znode->acl.is_known || (parts & want) != want)
+	if (!znode_stale_is_alone(fs) || !znode->acl.is_known || (parts & want) != want ||
+	    root_is_link(fs, znode))
 		return false;
 	znode->known = parts;
 	return true;

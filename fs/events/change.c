@@ -7,6 +7,7 @@
 #include "fs/core/inval.h"
 #include "fs/core/listing.h"
 #include "fs/core/name.h"
+#include "fs/core/root.h"
 #include "fs/events/compare.h"
 #include "fs/events/former.h"
 #include "fs/events/inject.h"
@@ -367,8 +368,10 @@ static void on_answered(struct fs *fs, struct znode *znode)
 
 	/* No event reports a root that returns during a disconnection, or is unreadable at first.
 	 */
-	if (fs->root_is_missing && fs_is_root(fs, path))
+	if (fs->root_is_missing && fs_is_root(fs, path) && !root_is_link(fs, znode))
 		change_raise(fs, ZK_EVENT_NODE_CREATED, path, NULL);
+	if (root_may_be_link(fs, path) && znode->acl.is_known)
+		change_raise_root_type(fs, root_is_link(fs, znode));
 	former_answered(fs, znode);
 }
 

@@ -82,4 +82,7 @@ void change_one_shot_own(struct fs *fs, enum zk_event_type kind, struct bytes pa
 /* Compare path, and its name, anew, as if events had come. */
 void change_one_shot_look_again(struct fs *fs, struct bytes path);
 
+/* An answer has shown whether the root is a symbolic link (fs/core/root.h). */
+void change_raise_root_type(struct fs *fs, bool is_link);
+
 #endif

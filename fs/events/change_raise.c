@@ -3,6 +3,7 @@
 #include "fs/core/fs.h"
 #include "fs/core/inval.h"
 #include "fs/core/name.h"
+#include "fs/core/root.h"
 #include "fs/events/change_impl.h"
 #include "fs/events/compare.h"
 #include "fs/events/former.h"
@@ -255,13 +256,38 @@ void change_raise_found_attrs(struct fs *fs, struct znode *znode)
 }
 
 /* The kernel cannot replace the inode of the root, so it stays while its znode comes and goes. */
-static void take_root(struct fs *fs, bool is_missing)
+static void invalidate_root(struct fs *fs, bool is_missing)
 {
 	struct node *data = node_of_key(fs, NODE_DATA, bytes_of_text(fs->root_path), NULL);
 
 	if (data && is_missing)
 		data_is_gone(fs, data);
 	inval_inode(fs, FUSE_ROOT_ID);
+}
+
+void change_raise_root_type(struct fs *fs, bool is_link)
+{
+	if (is_link == fs->root_is_link)
+		return;
+	fs->root_is_link = is_link;
+	invalidate_root(fs, is_link);
+	if (is_link)
+		log_warn("mount",
+			 "%s, the root of this mount, is a symbolic link; operations fail with "
+			 "ENOENT until it is a directory",
+			 fs->root_path);
+}
+
+static void on_new_root(void *data, int32_t code, int error, struct znode *znode)
+{
+	/* The answer has gone to change_raise_root_type. */
+}
+
+static void take_root(struct fs *fs, bool is_missing)
+{
+	struct bytes path = bytes_of_text(fs->root_path);
+
+	invalidate_root(fs, is_missing);
 	if (is_missing && !fs->root_is_missing)
 		log_warn("mount",
 			 "%s, the root of this mount, was deleted or renamed; operations fail with "
@@ -270,6 +296,8 @@ static void take_root(struct fs *fs, bool is_missing)
 	else if (!is_missing && fs->root_is_missing)
 		log_info("mount", "%s, the root of this mount, exists again", fs->root_path);
 	fs->root_is_missing = is_missing;
+	if (!is_missing && root_may_be_link(fs, path))
+		znode_get(fs, path, ZNODE_STAT, on_new_root, NULL);
 }
 
 void change_raise(struct fs *fs, enum zk_event_type type, struct bytes path, struct node *node)

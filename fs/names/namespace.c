@@ -10,6 +10,7 @@
 #include "fs/core/name.h"
 #include "fs/core/place.h"
 #include "fs/core/reply.h"
+#include "fs/core/root.h"
 #include "fs/events/change.h"
 #include "fs/file/file.h"
 #include "fs/lock/lock.h"
@@ -260,6 +261,16 @@ static int check_new_path(const struct place *place)
 	return zk_path_name_is_valid(zk_path_name(bytes_of_text(place->path))) ? 0 : EINVAL;
 }
 
+static void on_birth_prepared(void *data, int error)
+{
+	struct op *op = data;
+
+	if (error)
+		op_fail(op, error);
+	else
+		op->on_birth(op);
+}
+
 static void on_dir_of_birth(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct op *op = data;
@@ -267,10 +278,7 @@ static void on_dir_of_birth(void *data, int32_t code, int error, struct znode *z
 	if (!error)
 		error = birth_in_dir(&op->birth, op->fs, znode, &op->request->caller,
 				     op->file_mode);
-	if (error)
-		op_fail(op, error);
-	else
-		op->on_birth(op);
+	on_birth_prepared(op, error);
 }
 
 /* Find out what the znode at the place is to be created with. */
@@ -284,7 +292,7 @@ static void op_prepare_birth(struct op *op, const struct place *place, void (*th
 	birth_init(&op->birth, op->fs->options);
 	op->on_birth = then;
 	if (!op->fs->options->posix || place->kind != PLACE_ZNODE) {
-		then(op);
+		root_guard(op->fs, op_path(op), on_birth_prepared, op);
 		return;
 	}
 	/* Each create outdates the Stat of the directory, but not its ACL. */
@@ -584,14 +592,19 @@ static void on_data_removed(struct request *request, const struct zk_reply *repl
 	op_fail(op, error);
 }
 
-static void unlink_data(struct op *op)
+static void unlink_data(void *data, int error)
 {
+	struct op *op = data;
 	struct node *unborn = unborn_node(op->fs, NODE_DATA, op_path(op));
 	struct zk_request zk_request;
 
 	if (unborn) {
 		namespace_unlinked(op->fs, unborn);
 		op_fail(op, 0);
+		return;
+	}
+	if (error) {
+		op_fail(op, error);
 		return;
 	}
 	zk_request_set_data(&zk_request, op_path(op), BYTES_NULL, -1);
@@ -613,7 +626,7 @@ static void on_unlink_place(void *data, int error, const struct place *place)
 	}
 	op_take_place(op, place);
 	if (place->kind == PLACE_DATA)
-		unlink_data(op);
+		root_guard(op->fs, op_path(op), unlink_data, op);
 	else
 		unlink_znode(op);
 }

@@ -9,6 +9,7 @@
 
 #include "fs/core/credentials.h"
 #include "fs/core/reply.h"
+#include "fs/core/root.h"
 #include "fs/events/change.h"
 #include "fs/file/file.h"
 #include "fs/names/gone.h"
@@ -311,10 +312,15 @@ static void on_data_removed(struct request *request, const struct zk_reply *repl
 	op_fail(op, error);
 }
 
-static void remove_data(struct op *op)
+static void remove_data(void *data, int error)
 {
+	struct op *op = data;
 	struct zk_request zk_request;
 
+	if (error) {
+		op_fail(op, error);
+		return;
+	}
 	zk_request_set_data(&zk_request, op_path(op), BYTES_NULL, -1);
 	change_own_begin(op->request->fs, ZK_EVENT_NODE_DATA_CHANGED, op_path(op));
 	request_submit(op->request, &zk_request, on_data_removed, op);
@@ -340,7 +346,7 @@ static void on_settled(void *data, int error)
 	else if (op->action == ACTION_SET_ACL)
 		set_acl(op);
 	else
-		remove_data(op);
+		root_guard(op->request->fs, op_path(op), remove_data, op);
 }
 
 static void run(struct op *op)

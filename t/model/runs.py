@@ -72,6 +72,8 @@ class Run:
             with contextlib.suppress(Inapplicable):
                 if (step := picker.step())[0] not in self.options.without:
                     yield step
+        if self.setup.ends_with_link and "link_top" not in self.options.without:
+            yield from [LAST_STEP, ("link_top",), ("restore_top",)]
 
     def perform(self, step):
         self.steps.append(step)

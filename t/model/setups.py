@@ -32,6 +32,7 @@ class Setup:
         self.top = "/app" if chance(0.7, "top") else ""     # the znode that the steps work in
         self.is_posix = chance(0.75, "posix")
         self.top_mode = 0o2777 if chance(0.2, "setgid") else 0o777
+        self.ends_with_link = chance(0.6, "link")   # a symbolic link replaces the top
         self.has_login = chance(0.3, "login")
         self.fmode, self.dmode = (0o644, 0o755) if self.is_posix else (0o666, 0o777)
         common = ["posix"] if self.is_posix else [f"fmode={self.fmode:o}", f"dmode={self.dmode:o}"]

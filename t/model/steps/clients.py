@@ -4,20 +4,22 @@ import subprocess
 import judges
 import lockstep
 from differences import allow
-from expect import PATIENCE_SECONDS, expect, expect_among, expect_none, require
+from expect import PATIENCE_SECONDS, eventually, expect, expect_among, expect_none, require
 from pick import step
-from processes import expect_no_crash, product_environment
+from processes import Daemon, expect_no_crash, product_environment
 from setups import LOGIN
-from trees import DIR, FILE, LINK, USERS, difference, parent_of
+from trees import DIR, FILE, LINK, USERS, Entry, difference, parent_of
+from znodes import attribute_acl
 
 
 def kind_of(world, path):
     return world.tree[path].kind if path in world.tree else None
 
 
-def zkcli(world, *words, login=LOGIN, statuses=(0,)):
+def zkcli(world, *words, login=LOGIN, statuses=(0,), server=None):
     """A new session may be on a server that is behind, so it begins with a sync."""
-    done = subprocess.run([world.programs.zkcli, "-q", "-e", "-server", world.servers.address],
+    server = server or world.servers.address
+    done = subprocess.run([world.programs.zkcli, "-q", "-e", "-server", server],
                           input=f"sync /\n{' '.join(words)}\n", text=True, capture_output=True,
                           env={**product_environment(), "ZKCLI_AUTH": "digest:" + login},
                           timeout=PATIENCE_SECONDS)
@@ -67,7 +69,7 @@ def delete_all(world, path):
     expect(path not in world.tree, "deleteall deletes", path)
 
 
-def replace_znode(world, path, value):
+def replace_znode(world, path, value, acl=None):
     """Deletes it with all that is below it, and creates it again, in one transaction."""
     def delete(full):
         for name in world.znodes.zk.get_children(full):
@@ -76,7 +78,7 @@ def replace_znode(world, path, value):
 
     transaction = world.znodes.zk.transaction()
     delete(world.znodes.full(path))
-    transaction.create(world.znodes.full(path), value or b"")
+    transaction.create(world.znodes.full(path), value or b"", acl)
     # kazoo's transactions refuse null data.
     transaction.operations[-1] = transaction.operations[-1]._replace(data=value)
     expect_none([one for one in transaction.commit() if isinstance(one, Exception)],
@@ -95,6 +97,43 @@ def restore_top(world):
     require(not world.tree)
     with world.foreign_change():
         world.create_top()
+
+
+def expect_link_refused(world, options, source):
+    point = world.folder / "refused"
+    point.mkdir(exist_ok=True)
+    log = point.with_suffix(".log")
+    log.write_text("")
+    daemon = Daemon(log, [world.programs.zkfs, "-f", "-o", ",".join(options), source, point])
+    try:
+        eventually(lambda: daemon.process.poll() is None, "a link in a chroot is refused")
+    finally:
+        daemon.stop()
+    daemon.check([32])
+    expect("symbolic link to v1" in log.read_text(), "a refusal names the link", log.read_text())
+
+
+@step(0)
+def link_top(world):
+    """The chroot is a symbolic link for a while, and is then deleted. Set-ups choose this step."""
+    require(world.setup.is_posix and world.setup.top and world.tree)
+    top, zk = world.setup.top, world.znodes.zk
+    acl = world.znodes.acl + [attribute_acl(Entry(LINK, 0o777, 0, 0, None))]
+    with world.foreign_change():
+        replace_znode(world, "", b"v1", acl)
+        link, server = zk.get(top), f"127.0.0.1:{world.servers.ports[0]}"
+        zkcli(world, "stat", top, server=server)    # that server has the link from now on
+        for mount in (mount for mount in world.mounts if mount.chroot):
+            world.reconnect(mount)
+            mount.inspector.must("sync_top")
+            expect_none(judges.missing_top_objection(mount), "a root that is a link is missing")
+            for path in "/new", "/.data":
+                expect_among(mount.inspector.call("write", path, "WRONLY|CREAT", 0o644, b"x"),
+                             ["ENOENT"], "a root that is a link takes no write")
+            for below in "", "/conf":
+                expect_link_refused(world, mount.options, server + top + below)
+        expect_among(zk.get(top), [link], "no mount changes a link that is its root")
+        zk.delete(top)
 
 
 @step(0.5, lambda pick: [pick.mount()])

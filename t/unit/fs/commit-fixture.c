@@ -105,6 +105,11 @@ void znode_end_recent(struct fs *fs)
 {
 }
 
+bool znode_is_fresh(const struct fs *fs, const struct znode *znode)
+{
+	return false;
+}
+
 bool znode_is_recent(const struct fs *fs, const struct znode *znode)
 {
 	return false;

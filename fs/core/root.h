@@ -1,0 +1,26 @@
+#ifndef FS_ROOT_H
+#define FS_ROOT_H
+
+#include "fs/core/fs.h"
+
+/*
+ * A root that is a symbolic link. The kernel takes the root of a mount for a directory, but a new
+ * child would turn the link into one for everybody, and .data would be its target. With the option
+ * posix, such a root therefore counts as missing: it is never fresh in the cache, and znode_get
+ * answers ZK_NONODE. Its watches stay, and report when it is replaced.
+ */
+
+/* Whether path is the chroot of a mount with posix. */
+bool root_may_be_link(const struct fs *fs, struct bytes path);
+/* Whether znode is that chroot, and is known to be a link. */
+bool root_is_link(const struct fs *fs, const struct znode *znode);
+/* Whether the answer to a getACL is that of a link. */
+bool root_acl_shows_link(const struct zk_get_acl_response *response);
+
+/*
+ * For a write to path, or below it, that reads nothing first. then gets ENOENT if path is a root
+ * that is a link, another errno, or 0. It runs at once unless the server must be asked.
+ */
+void root_guard(struct fs *fs, struct bytes path, void (*then)(void *data, int error), void *data);
+
+#endif
