@@ -84,6 +84,7 @@ SH_TESTS = \
 	%D%/t3106-replaced.sh \
 	%D%/t3107-under-replacement.sh \
 	%D%/t3108-protected-mv.sh \
+	%D%/t3109-mv-in-quota.sh \
 	%D%/t3110-types.sh \
 	%D%/t3120-values.sh \
 	%D%/t3121-compare-and-set.sh \
