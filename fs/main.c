@@ -108,6 +108,8 @@ static int prepare(struct fs_options *options, int argc, char **argv, bool *ret_
 		*ret_done = true;
 		return mount_flags_remount(options, ret_error);
 	}
+	if (inherited_check_threads(ret_error) < 0)
+		return FS_EXIT_MOUNT;
 	status = check_places(options, ret_error);
 	return status ? status : check_needs(options, ret_error);
 }

@@ -253,13 +253,15 @@ static void set_watch(struct mount *mount)
 static bool accepts_root(struct mount *mount, const struct zk_reply *reply, const char *refusal,
 			 const char *server)
 {
+	const char *advice = zk_servers_chroot_advice(mount->fs.root_path);
+
 	if (refusal)
 		fail(mount, FS_EXIT_MOUNT, mem_strdup(refusal));
 	else if (reply->code == ZK_NONODE)
 		fail(mount, FS_EXIT_MOUNT,
-		     mem_printf("the ensemble at %s has no znode %s; create it first, or leave the "
-				"chroot out",
-				server, mount->fs.root_path));
+		     mem_printf("the ensemble at %s has no znode %s; %s", server,
+				mount->fs.root_path,
+				advice ? advice : "create it first, or leave the chroot out"));
 	else if (reply->code == ZK_SESSIONCLOSEDREQUIRESASLAUTH)
 		fail(mount, FS_EXIT_MOUNT,
 		     mem_printf("%s requires an authentication scheme that this mount does not use "

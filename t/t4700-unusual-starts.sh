@@ -275,9 +275,19 @@ done <<\EOT
 1|8 open files is too low; raise it|inherit hard_limit,NOFILE,8 zkcli -server $server_addr ls /
 2|8 open files is too low; raise it|inherit hard_limit,NOFILE,8 zkfsd node/zoo.cfg
 32|8 open files is too low; raise it|inherit hard_limit,NOFILE,8 zkfs node/zoo.cfg m
+2|limited to 100000 bytes.*ulimit -f|inherit soft_limit,FSIZE,100000 zkfsd node/zoo.cfg
+2|limited to 100000 bytes.*ulimit -f|inherit soft_limit,FSIZE,100000 zkfs node/zoo.cfg m
 2|working directory was removed.*absolute path|inherit removed_directory zkfsd --embedded ../node/data
 2|working directory was removed.*absolute path|inherit removed_directory zkfs ../node/data/ $W/m
 EOT
+
+# The leak checker needs a thread of its own.
+test_expect_success ROOT,OWN_MEMORY 'a daemon that cannot start its threads says so' '
+	afresh &&
+	limited="setpriv --reuid=64123 --inh-caps=+dac_override --ambient-caps=+dac_override prlimit --nproc=3" &&
+	is_refused 2 "threads can be started.*ulimit -u" "$limited bin/zkfsd node/zoo.cfg" &&
+	is_refused 32 "threads can be started.*ulimit -u" "$limited bin/zkfs $server_addr m"
+'
 
 test_expect_success 'a chroot that has a comma still works' '
 	afresh && zkcli -q -server $server_addr create /a,b &&

@@ -44,6 +44,7 @@
 
 enum { EXIT_USAGE = 1, EXIT_FAILED = 1, EXIT_REFUSED = 2 };
 enum { DESCRIPTORS_MIN = 32 /* to start; replica/driver/descriptors.h shares out the rest */ };
+enum { FILE_SIZE_MIN = 4 << 20 /* the smallest segment of the log */ };
 
 /* ---- what ends it ---- */
 
@@ -357,9 +358,26 @@ static int load_config(struct config *config, struct command_line *options)
 	return error;
 }
 
+static int check_limits(struct error *ret_error)
+{
+	struct rlimit size;
+
+	if (getrlimit(RLIMIT_FSIZE, &size) == 0 && size.rlim_cur != RLIM_INFINITY) {
+		error_set(ret_error, -EFBIG,
+			  "files are limited to %llu bytes, and the server exits when a database "
+			  "needs more; raise the limit with 'ulimit -f' or LimitFSIZE",
+			  (unsigned long long)size.rlim_cur);
+		if (size.rlim_cur < FILE_SIZE_MIN)
+			return -EFBIG;
+		log_warn("zkfsd", "%s", ret_error->text);
+	}
+	return inherited_check_threads(ret_error);
+}
+
 static int start(struct command_line *options)
 {
 	struct config config;
+	struct error why;
 	int status;
 
 	inherited_repair_daemon();
@@ -368,6 +386,10 @@ static int start(struct command_line *options)
 	log_set_level(options->log_level);
 	if (options->logs_json)
 		log_use_json();
+	if (check_limits(&why) < 0) {
+		background_report(EXIT_REFUSED, why.text);
+		return EXIT_REFUSED;
+	}
 	config_init(&config);
 	if (load_config(&config, options) < 0) {
 		background_report(EXIT_REFUSED, config.error); /* in the foreground still */

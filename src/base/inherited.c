@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -12,7 +13,7 @@
 
 /* Without /proc, so many descriptors are tried. A container's limit can be a billion. */
 enum { GUESSED_COUNT = 65536 };
-enum { USUAL_FILE_LIMIT = 1024 };
+enum { USUAL_FILE_LIMIT = 1024, THREADS_MIN = 8, TRIAL_STACK_SIZE = 256 << 10 };
 
 static int *kept_fds;
 static size_t kept_count, kept_capacity;
@@ -60,6 +61,40 @@ int inherited_repair(int descriptor_count, struct error *ret_error)
 			 "the limit of %llu open files is too low; raise it with 'ulimit -n' or "
 			 "LimitNOFILE",
 			 (unsigned long long)limit);
+}
+
+static void *wait_at_gate(void *gate)
+{
+	(void)pthread_mutex_lock(gate);
+	(void)pthread_mutex_unlock(gate);
+	return NULL;
+}
+
+/* Only an attempt shows what the limits of the user and of all enclosing cgroups allow. */
+int inherited_check_threads(struct error *ret_error)
+{
+	pthread_mutex_t gate = PTHREAD_MUTEX_INITIALIZER;
+	pthread_t threads[THREADS_MIN];
+	pthread_attr_t small;
+	int count = 0;
+
+	/* With these arguments, only pthread_create can fail. */
+	(void)pthread_attr_init(&small);
+	(void)pthread_attr_setstacksize(&small, TRIAL_STACK_SIZE);
+	(void)pthread_mutex_lock(&gate);
+	while (count < THREADS_MIN &&
+	       pthread_create(&threads[count], &small, wait_at_gate, &gate) == 0)
+		count++;
+	(void)pthread_mutex_unlock(&gate);
+	for (int i = 0; i < count; i++)
+		(void)pthread_join(threads[i], NULL);
+	(void)pthread_attr_destroy(&small);
+	if (count == THREADS_MIN)
+		return 0;
+	return error_set(
+		ret_error, -EAGAIN,
+		"only %d threads can be started; raise the limit with 'ulimit -u' or TasksMax",
+		count);
 }
 
 void inherited_repair_daemon(void)

@@ -30,6 +30,9 @@ rlim_t inherited_raise_file_limit(rlim_t wanted);
  */
 void inherited_repair_daemon(void);
 
+/* Returns 0 if a daemon can start its first threads, or -EAGAIN. */
+int inherited_check_threads(struct error *ret_error);
+
 /* Whether the caller has chosen that the process survives its terminal, as nohup(1) does. */
 bool inherited_ignores_hangup(void);
 
