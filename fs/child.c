@@ -99,19 +99,37 @@ static char *find_beside(const char *name)
 			  name);
 }
 
-/* zkEnv.sh runs these scripts. */
-static void declare_scripts(const char *source, struct needs *needs)
+static void declare_scripts_in(const char *directory, struct needs *needs)
 {
 	static const char *const names[] = {"environment", "zookeeper-env.sh", "java.env"};
-	const char *directory = getenv("ZOOCFGDIR");
-	char *copy = mem_strdup(source);
 
-	if (!directory || !*directory)
-		directory = dirname(copy);
 	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
 		needs_add_in(needs, "the configuration", directory, names[i]);
-	needs_add(needs, "the program", SHELL_PATH);
+}
+
+static void declare_scripts_near(const char *file, const char *way, struct needs *needs)
+{
+	char *copy = mem_strdup(file);
+	char *directory = mem_printf("%s%s", dirname(copy), way);
+
+	declare_scripts_in(directory, needs);
+	free(directory);
 	free(copy);
+}
+
+/* zkEnv.sh looks for scripts in these places. */
+static void declare_scripts(const char *source, const char *program, struct needs *needs)
+{
+	const char *named = getenv("ZOOCFGDIR");
+
+	needs_add(needs, "the program", SHELL_PATH);
+	if (named && *named) {
+		declare_scripts_in(named, needs);
+		return;
+	}
+	declare_scripts_near(program, "/../conf", needs);
+	declare_scripts_near(program, "/../etc/zookeeper", needs);
+	declare_scripts_near(source, "", needs);
 }
 
 void child_declare_needs(const struct fs_options *options, struct needs *needs)
@@ -120,9 +138,9 @@ void child_declare_needs(const struct fs_options *options, struct needs *needs)
 	char *program = find_beside("zkfsd");
 
 	needs_add(needs, is_node ? "the configuration" : "the data directory", options->source);
-	if (is_node)
-		declare_scripts(options->source, needs);
 	needs_add(needs, "the program", program);
+	if (is_node)
+		declare_scripts(options->source, program, needs);
 	needs_add(needs, "the system directory", "/etc");
 	free(program);
 }
@@ -138,7 +156,7 @@ static void remove_hidden(const char *variable, const char *mount_point)
 	for (char *rest = copy; rest;) {
 		const char *path = strsep(&rest, ":");
 
-		if (*path != '/' || !needs_is_hidden(mount_point, path))
+		if (!*path || strcmp(path, ".") == 0 || !needs_is_hidden(mount_point, path))
 			buf_printf(&kept, ":%s", path);
 	}
 	buf_append(&kept, "", 1);
@@ -153,8 +171,8 @@ static void remove_hidden(const char *variable, const char *mount_point)
 
 static void set_places(const char *mount_point)
 {
-	static const char *const searched[] = {"PATH",   "LD_LIBRARY_PATH", "PWD",
-					       "OLDPWD", "TMPDIR",          "SQLITE_TMPDIR"};
+	static const char *const searched[] = {"PATH",   "LD_LIBRARY_PATH", "PWD",     "OLDPWD",
+					       "TMPDIR", "SQLITE_TMPDIR",   "BASH_ENV"};
 
 	for (size_t i = 0; i < sizeof(searched) / sizeof(*searched); i++)
 		remove_hidden(searched[i], mount_point);
@@ -198,6 +216,8 @@ void child_setup_init(struct child_setup *setup, const struct fs_options *option
 		.enters_workdir = workdir_name() && !needs_is_hidden(options->dir, workdir_name()),
 		.port.fd = -1,
 	};
+	if (options->source_kind == FS_SOURCE_CONFIG && workdir_name() && !setup->enters_workdir)
+		workdir_stay(); /* the scripts could not get back there */
 	set_flags(options);
 	set_places(options->dir);
 	(void)unsetenv("SHELLOPTS"); /* xtrace would log passwords, and errexit end the scripts */

@@ -3,8 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fs/core/name.h"
 #include "fs/core/reply.h"
 #include "fs/core/root.h"
+#include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/base/text.h"
 #include "src/client/client.h"
@@ -97,12 +99,49 @@ static void ask_next(struct search *search, struct zk_request *request,
 		answer(search, &(struct zk_reply){.outcome = ZK_OUTCOME_DROPPED}, NULL);
 }
 
+static bool has_real_child(const struct zk_get_children2_response *response)
+{
+	struct bytes name;
+
+	for (size_t at = 0; jute_strings_next(&response->children, &at, &name);)
+		if (!name_is_contender(name))
+			return true;
+	return false;
+}
+
+/* A link that has got a real child is a directory. */
+static void on_children(const struct zk_reply *reply, void *data)
+{
+	struct search *search = data;
+	bool is_root = fs_is_root(search->fs, search->path);
+	struct zk_get_children2_response response = {0};
+	struct jute_reader body = reply->body;
+	struct zk_request request;
+
+	if (reply_errno(reply) == 0)
+		zk_get_children2_response_read(&body, &response);
+	if (reply->outcome != ZK_OUTCOME_REPLIED) {
+		answer(search, reply, NULL);
+	} else if (!body.error && has_real_child(&response)) {
+		if (is_root)
+			search->fs->former_link_czxid = response.stat.czxid;
+		answer(search, reply, NULL);
+	} else if (is_root && !search->fs->options->posix) {
+		log_warn("mount",
+			 "%s is a symbolic link for mounts with posix; a new file in this mount "
+			 "turns it into a directory",
+			 search->fs->root_path);
+		answer(search, reply, NULL);
+	} else {
+		zk_request_get_data(&request, search->path, false);
+		ask_next(search, &request, on_target);
+	}
+}
+
 static void on_acl(const struct zk_reply *reply, void *data)
 {
 	struct search *search = data;
 	bool is_root = fs_is_root(search->fs, search->path);
-	/* Without posix a link is a file, which can be mounted. A path below it never exists. */
-	bool refuses_link = search->fs->options->posix || !is_root;
 	struct zk_get_acl_response response;
 	struct zk_request request;
 
@@ -113,10 +152,10 @@ static void on_acl(const struct zk_reply *reply, void *data)
 		search->path = zk_path_parent(search->path);
 		zk_request_get_acl(&request, search->path);
 		ask_next(search, &request, on_acl);
-	} else if (reply->outcome == ZK_OUTCOME_REPLIED && refuses_link &&
-		   reply_acl(reply, &response) == 0 && root_acl_shows_link(&response)) {
-		zk_request_get_data(&request, search->path, false);
-		ask_next(search, &request, on_target);
+	} else if (reply->outcome == ZK_OUTCOME_REPLIED && reply_acl(reply, &response) == 0 &&
+		   root_acl_shows_link(search->fs, &response)) {
+		zk_request_get_children2(&request, search->path, false);
+		ask_next(search, &request, on_children);
 	} else {
 		answer(search, reply, NULL);
 	}

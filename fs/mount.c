@@ -508,6 +508,7 @@ static char *explain_no_session(const struct mount *mount)
 	const char *warning = mount->replica ? replica_warning(mount->replica) : NULL;
 	const char *why = client_last_error(mount->fs.client);
 	int seconds = connect_timeout_ms(options) / 1000;
+	const char *advice = zk_servers_chroot_advice(mount->fs.root_path);
 	const char *colon = *why ? ": " : "";
 
 	if (warning)
@@ -518,10 +519,9 @@ static char *explain_no_session(const struct mount *mount)
 		return mem_printf("the node of %s found no quorum within %d s%s%s; start the other "
 				  "servers, or mount with option 'bg' to wait without a limit",
 				  options->source, seconds, colon, why);
-	return mem_printf(
-		"no server of %s answered within %d s%s%s; is it running, and is this its "
-		"clientPort?",
-		options->source, seconds, colon, why);
+	return mem_printf("no server of %s answered within %d s%s%s; %s", options->source, seconds,
+			  colon, why,
+			  advice ? advice : "is it running, and is this its clientPort?");
 }
 
 static void on_connect_deadline(uv_timer_t *timer)

@@ -297,6 +297,7 @@ static int start_first(struct replica *replica, struct error *ret_error)
 				 strerror(-error));
 	if (start_child(replica, ret_error) < 0)
 		return FS_EXIT_CONFIG;
+	(void)setenv(WORKDIR_RESTART_VARIABLE, "1", 1); /* there are no threads yet */
 	return wait_until_it_serves(replica, ret_error);
 }
 

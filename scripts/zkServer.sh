@@ -149,7 +149,8 @@ remember_node () (
 		if grep -q "^Uid:[[:blank:]]*${UID}[[:blank:]]" "/proc/$pid/status"
 		then
 			mapfile -d '' words <"/proc/$pid/cmdline"
-			printf 'cd %q\nPATH=$PATH:%q\nexec' "$(workdir_of_node)" "$(dirname "$(readlink "/proc/$pid/exe")")"
+			printf 'cd %q || { cd /; export ZKFS_RESTART=1; }\n' "$(workdir_of_node)"
+			printf 'PATH=$PATH:%q\nexec' "$(dirname "$(readlink "/proc/$pid/exe")")"
 			printf ' %q' "${words[@]}"
 			echo
 		else

@@ -1,4 +1,4 @@
-"""inherit.py WAY COMMAND...: runs the command with the state that an unusual caller leaves behind."""
+"""inherit.py WAY COMMAND...: runs the command with the state that an unusual caller leaves."""
 
 import os
 import resource

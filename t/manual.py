@@ -71,7 +71,7 @@ def explained(text):
 
 def getopt_options(name, variable):
     long = re.findall(r'\{"([-\w]+)"', table(name, variable))
-    short = re.search(r'getopt_long\(argc, argv, (?:\w+ \? "\S+" : )?"(\S+)"', source(name))[1]
+    short = re.search(r'getopt\(argc, argv, (?:\w+ \? "\S+" : )?"(\S+)"', source(name))[1]
     return {"--" + option for option in long} | {"-" + letter for letter in short if letter != ":"}
 
 
@@ -83,7 +83,8 @@ def script_options(name):
 def check_options():
     programs = {
         "zkfs.8": (BUILD / "zkfs", getopt_options(MOUNT_OPTIONS, "long_options")),
-        "zkfsd.8": (BUILD / "zkfsd", getopt_options("replica/zkfsd/main.c", "known_options")),
+        "zkfsd.8": (BUILD / "zkfsd",
+                    getopt_options("replica/zkfsd/command_line.c", "known_options")),
         "zkcli.1": (BUILD / "zkcli",
                     set(re.findall(r'"(--?[-\w]+)"', source("src/cli/settings.c"))) - {"-D"}),
         "zkfs-init.8": script_options("scripts/zkfs-init"),

@@ -56,8 +56,14 @@ test_expect_success 'nobody is advised to create a path below a link' - <<\EOT
 EOT
 
 test_expect_success 'a link is mounted without posix, or once it has become a directory' - <<\EOT
-	mount_for_now plain rw "$server_addr/app/up" && echo 1 >plain/child &&
-	mount_for_now m posix "$server_addr/app/up" && echo 2 >m/child
+	mount_for_now plain rw "$server_addr/app/up" 2>err && test_grep 'is a symbolic link' err &&
+	echo 1 >plain/child &&
+	mount_for_now m posix "$server_addr/app/up" && rm m/child && echo 2 >m/child
+EOT
+
+test_expect_success 'a lock on a link does not make it a directory' - <<\EOT
+	ln -s v1 all/app/locked && mount_for_now plain &&
+	{ flock 9 && is_refused posix /app/locked 'is a symbolic link'; } 9<plain/app/locked
 EOT
 
 test_expect_success 'an ACL that hides the attributes does not stop a mount' - <<\EOT

@@ -118,7 +118,7 @@ test_expect_success 'under nohup, a mount in the foreground survives its termina
 	{ as_caller nohup zkfs -f $server_addr ../m 2>nohup.log & } &&
 	wait_for 20 "grep \"is mounted\" nohup.log" &&
 	kill -s HUP "$(mount_pid m)" && kill -s USR1 "$(mount_pid m)" &&
-	wait_for 20 "grep -i debug nohup.log" &&
+	wait_for 20 "grep -i \"level.*debug\" nohup.log" &&
 	echo value >m/after-hangup
 '
 
@@ -127,7 +127,8 @@ test_expect_success OPENSSL 'a descriptor that the configuration names stays ope
 	afresh secureClientPort=$ret_port ssl.keyStore.location=/dev/fd/7 ssl.clientAuth=none &&
 	as_caller "zkfsd --port-fd 6 ../node/zoo.cfg 7<../tls/server.pem 6>address" &&
 	test_grep ":$port" caller/address &&
-	as_caller "zkfs -o tls,ca=/dev/fd/7 127.0.0.1:$ret_port ../m 7<../tls/ca.pem" &&
+	cp tls/ca.pem caller &&
+	as_caller "{ rm ca.pem && zkfs -o tls,ca=/dev/fd/7 127.0.0.1:$ret_port ../m; } 7<ca.pem" &&
 	echo value >m/f
 '
 
@@ -144,13 +145,44 @@ done <<\EOT
 relative paths of a node keep their meaning|zkfs ../node/zoo.cfg ../m
 a relative data directory keeps its meaning|zkfs ../node/data/ ../m
 the working directory may be removed later|zkfs ../node/zoo.cfg ../m && rmdir ../caller
-the working directory may be the mount point|cd ../m && zkfs -o hard ../node/zoo.cfg .
+the working directory may be the mount point|cd ../m && zkfs -o hard ../node/data/ .
 java.env runs in the working directory|: >here && echo 'test -e here || exit' >../node/java.env && zkfs ../node/zoo.cfg ../m
 java.env may change the directory|echo "cd $W/node" >../node/java.env && cd .. && zkfs node/zoo.cfg m
-PATH may lead into the mount|: >../node/java.env && PATH=$W/m/bin:$PATH zkfs -o hard ../node/zoo.cfg ../m
+PATH may lead into the mount|: >../node/java.env && PATH=$W/m/bin:../m/bin:$PATH zkfs -o hard ../node/zoo.cfg ../m
 a file that is read once may be hidden|echo digest:a:b >../m/auth && zkfs -o authfile=../m/auth ../node/data/ ../m
 a name may begin like the mount point|ln -s node ../m2 && zkfs ../m2/zoo.cfg ../m
 EOT
+
+for arguments in '../../node/zoo.cfg' '-f ../../node/zoo.cfg' '-f ../../node/data/'
+do
+	test_expect_success "a server restarts in a directory that the mount hides: $arguments" '
+		afresh dataDir=../../node/data && mkdir m/below && : >m/below/here &&
+		echo "test -e here || exit" >node/java.env &&
+		{ as_caller "cd ../m/below && zkfs -o hard $arguments .." & } &&
+		wait_for 20 "test -e m/.zkfs/status" && survives_a_restart
+	'
+done
+
+test_expect_success 'a node whose directory was replaced does not restart with an empty tree' '
+	afresh dataDir=data && as_caller zkfs ../node/zoo.cfg ../m && echo kept >m/f &&
+	silence "$(status_of m replica_pid)" && mv caller node/moved && mkdir -p caller/data &&
+	kill -s KILL "$(status_of m replica_pid)" &&
+	wait_for 20 "status_of m replica_last_exit | grep \"set an absolute dataDir\"" &&
+	test ! -e caller/data/zkfs-1 && echo "dataDir=$W/node/moved/data" >>node/zoo.cfg &&
+	wait_for 60 "grep kept m/f"
+'
+
+test_expect_success 'zkServer.sh does not mount an empty tree if the directory of a node is gone' '
+	afresh "dataDir=${W#/}/node/data" && echo "ZOOPIDFILE=$W/node/pid" >node/java.env &&
+	as_caller zkfs "$W/node/zoo.cfg" "$W/m" &&
+	bash "$srcdir/scripts/zkServer.sh" stop "$W/node/zoo.cfg" && mv caller node/moved &&
+	test_fails_with "set an absolute dataDir" bash "$srcdir/scripts/zkServer.sh" start "$W/node/zoo.cfg" &&
+	! is_mounted m
+'
+
+test_expect_success 'a server with a final slash gets a warning' '
+	afresh && as_caller zkfs 127.0.0.1/app/ ../m 2>err && test_grep "new local data directory" err
+'
 
 test_expect_success OPENSSL 'a mount follows a relative link to a renewed certificate' '
 	make_certificate old && make_certificate new && free_port &&
@@ -176,7 +208,7 @@ kerberos () {
 }
 
 files () {
-	find caller node m -printf '%p %s %T@\n' | sort
+	find caller node m -printf '%p %s %T@ %u %m\n' | sort
 }
 
 # is_refused STATUS PATTERN COMMAND: the command says why, prints no secret and leaves nothing.
@@ -209,6 +241,7 @@ the configuration|mv node/zoo.cfg m|zkfs m/zoo.cfg m
 the configuration|mv node/zoo.cfg m && ln -s ../m/zoo.cfg node|
 the configuration|ln -s ../m/java.env node|
 the configuration|add dynamicConfigFile=m/dynamic|
+the configuration|ln -s m conf && test_when_finished "rm conf"|
 the program|cp -a bin/* m|m/zkfs node/zoo.cfg m
 dataDir|add dataDir=m/data|
 dataDir|add dataDir=m/data && add runAs=nobody|
@@ -243,8 +276,8 @@ while IFS='|' read -r status message command
 do
 	test_expect_success "the cause is named: $command" 'afresh && is_refused "$status" "$message" "$command"'
 done <<\EOT
-1|option 1 after auth= .*comma.*authfile|zkfs -o ro,auth=digest:u:SECRET,SECRET $server_addr m
-1|option 2 after auth= .*comma.*authfile|zkfs -o auth=digest:u:SECRET,ro,SECRET=SECRET $server_addr m
+1|follows auth=.*authfile.*comma|zkfs -o ro,auth=digest:u:SECRET,SECRET $server_addr m
+1|follows auth=.*authfile.*comma|zkfs -o auth=digest:u:SECRET,ro,SECRET=SECRET $server_addr m
 1|'uid=...' is wrong|zkfs -o auth=digest:u:SECRET,uid=SECRET $server_addr m
 1|unknown option 'posx'|zkfs -o auth=digest:u:SECRET -o posx $server_addr m
 1|write it as auth=SCHEME|zkfs -o auth=SECRET $server_addr m
@@ -270,7 +303,14 @@ done <<\EOT
 1|'-D' is not an option|zkfsd -Dzookeeper.ssl.keyStore.password=SECRET node/zoo.cfg
 1|too many operands.*'password=...'|zkfsd node/zoo.cfg password=SECRET
 1|--log-level takes error, warn|zkfsd --log-level verbose node/zoo.cfg
-1|'--pid-file' .* lacks its value|zkfsd node/zoo.cfg --pid-file
+1|'--pid-file' lacks its value|zkfsd node/zoo.cfg --pid-file
+1|'--check=...' takes no value|zkfsd --check=1 node/zoo.cfg
+1|Unrecognized option: -auth=...|zkcli -server $server_addr ls / -auth=digest:u:SECRET
+1|'u:...': the port|zkcli -server u:SECRET ls /
+2|digest:...: No such file|zkcli -client-configuration digest:u:SECRET ls /
+1|authfile|zkfs $server_addr/app,auth=digest:u:SECRET m
+1|write it as ca=|zkfs -o 'tls,ca=/ca auth=digest:u:SECRET' $server_addr m
+1|write it as jaas=|zkfs -o sasl,jaas=u:SECRET $server_addr m
 1|--at needs --backup|zkfsd --at 10m node/zoo.cfg
 1|8 open files is too low; raise it|inherit hard_limit,NOFILE,8 zkcli -server $server_addr ls /
 2|8 open files is too low; raise it|inherit hard_limit,NOFILE,8 zkfsd node/zoo.cfg

@@ -139,7 +139,7 @@ static void on_dir_acl(const struct zk_reply *reply, void *data)
 	else
 		error = reply_acl(reply, &response);
 	if (!error && root_may_be_link(birth->fs, bytes_of_text(birth->dir_path)) &&
-	    root_acl_shows_link(&response))
+	    root_acl_shows_link(birth->fs, &response))
 		error = ENOENT;
 	if (!error || error == EACCES)
 		error = inherit(birth, birth->fs->options, birth->dir_path, &response.acls);

@@ -217,6 +217,7 @@ struct fs {
 	struct list streams;          /* the open directories: fs/names/dir.h */
 	struct retries retries;       /* of system calls that were ESTALE */
 	struct tls_context *word_tls; /* for four-letter words; NULL: without TLS */
+	zxid_t former_link_czxid;     /* see fs/core/root.h; or 0 */
 	bool session_live;            /* a session is established and its connection is up */
 	bool root_is_missing;         /* another client has deleted the chroot */
 	bool root_is_link;            /* it has put a symbolic link there: fs/core/root.h */

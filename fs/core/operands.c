@@ -3,9 +3,11 @@
 #include <errno.h>
 #include <limits.h>
 #include <netdb.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "src/base/bytes.h"
 #include "src/base/mem.h"
@@ -42,6 +44,29 @@ static bool is_list_of_hosts(const char *source)
 	return source[0] != '.' && strcspn(source, ",;") < strcspn(source, "/");
 }
 
+static bool is_ensemble(const char *source)
+{
+	if (strchr(source, ':') && source[0] != '/' && source[0] != '.')
+		return true;
+	return !text_ends_with(source, "/") &&
+	       (is_list_of_hosts(source) || begins_with_known_host(source));
+}
+
+/* "zk1/app/" is a valid name for a new data directory, but was probably not meant as one. */
+static void warn_of_final_slash(const char *source)
+{
+	char *first = bytes_dup(bytes_of(source, strcspn(source, "/")));
+	bool has_chroot = strlen(first) + 1 < strlen(source);
+
+	if (access(first, F_OK) < 0 &&
+	    (is_list_of_hosts(source) || (has_chroot && begins_with_known_host(source))))
+		fprintf(stderr,
+			"zkfs: warning: '%s' ends in '/', so it is a new local data directory; to "
+			"connect to %s, omit that slash\n",
+			source, first);
+	free(first);
+}
+
 int operands_classify_source(struct fs_options *options, struct error *ret_error)
 {
 	const char *source = options->source;
@@ -53,12 +78,10 @@ int operands_classify_source(struct fs_options *options, struct error *ret_error
 	if (stat(source, &stat_buf) == 0)
 		options->source_kind =
 			S_ISDIR(stat_buf.st_mode) ? FS_SOURCE_EMBEDDED : FS_SOURCE_CONFIG;
-	else if (strchr(source, ':') && source[0] != '/' && source[0] != '.')
+	else if (is_ensemble(source))
 		options->source_kind = FS_SOURCE_ENSEMBLE;
 	else if (source[size - 1] == '/')
 		options->source_kind = FS_SOURCE_EMBEDDED;
-	else if (is_list_of_hosts(source) || begins_with_known_host(source))
-		options->source_kind = FS_SOURCE_ENSEMBLE;
 	else if (text_ends_with(source, ".cfg"))
 		return error_set(ret_error, FS_EXIT_USAGE, "there is no configuration file '%s'",
 				 source);
@@ -67,6 +90,8 @@ int operands_classify_source(struct fs_options *options, struct error *ret_error
 				 "'%s' is not a known host, file or directory; to create a new "
 				 "data directory, write it as '%s/'",
 				 source, source);
+	if (options->source_kind == FS_SOURCE_EMBEDDED)
+		warn_of_final_slash(source);
 	return options->source_kind == FS_SOURCE_ENSEMBLE ? check_servers(source, ret_error)
 							  : FS_EXIT_OK;
 }
@@ -90,7 +115,7 @@ int operands_resolve_dir(struct fs_options *options, const char *dir, struct err
 	}
 	if (errno != ENOTCONN)
 		return error_set(ret_error, FS_EXIT_MOUNT, "%s: %s; create the directory first",
-				 mistyped_value(dir).text, strerror(errno));
+				 mistyped_path(dir).text, strerror(errno));
 	copy = mem_strdup(dir);
 	for (size_t size = strlen(copy); size > 1 && copy[size - 1] == '/'; size--)
 		copy[size - 1] = '\0';

@@ -293,6 +293,9 @@ static bool set_file(char **file, const char *value)
 {
 	if (!value || !*value)
 		return false;
+	/* The error of a missing file would show a misplaced login. */
+	if (strcmp(mistyped_path(value).text, value) != 0 && access(value, F_OK) < 0)
+		return false;
 	free(*file);
 	*file = workdir_path(value);
 	return true;
@@ -484,15 +487,15 @@ static const struct flag_option *find_flag(const char *name)
 
 /* Where an option stands in its list. */
 struct list_place {
-	int after_login; /* the distance from auth=, whose password may have a comma; 0: none */
-	bool is_sloppy;  /* mount -s: unknown options are skipped */
+	bool follows_login; /* so it may be the rest of a password that has a comma */
+	bool is_sloppy;     /* mount -s: unknown options are skipped */
 };
 
 static int refuse_value(const char *name, const char *value, const char *form,
 			const struct list_place *place, struct error *ret_error)
 {
 	bool is_secret =
-		place->after_login > 0 || strcmp(name, "auth") == 0 || strcmp(name, "sasl") == 0;
+		place->follows_login || strcmp(name, "auth") == 0 || strcmp(name, "sasl") == 0;
 
 	return error_set(ret_error, FS_EXIT_USAGE, "option '%s%s%s' is wrong: write it as %s%s",
 			 name, value ? "=" : "",
@@ -502,16 +505,15 @@ static int refuse_value(const char *name, const char *value, const char *form,
 
 static int refuse_unknown(const char *text, const struct list_place *place, struct error *ret_error)
 {
-	if (place->after_login > 0)
+	if (place->follows_login)
 		error_set(ret_error, FS_EXIT_USAGE,
-			  "option %d after auth= is unknown; it is not shown, because it may "
-			  "belong to the password. Put a password that has a comma in a file, and "
-			  "use authfile=FILE",
-			  place->after_login);
+			  "an unknown option follows auth=, and may be part of the password; use "
+			  "authfile=FILE for a password with a comma, or put auth= last to see the "
+			  "option's name");
 	else
 		error_set(ret_error, FS_EXIT_USAGE, "unknown option '%s'; see 'zkfs --help'",
 			  mistyped_option(text).text);
-	if (place->is_sloppy && place->after_login > 0)
+	if (place->is_sloppy && place->follows_login)
 		print_warning(ret_error->text);
 	return place->is_sloppy ? FS_EXIT_OK : FS_EXIT_USAGE;
 }
@@ -570,10 +572,7 @@ static int apply_option_list(struct fs_options *options, const char *list, bool 
 		}
 		if (*text)
 			status = apply_option(options, text, &place, ret_error);
-		if (text_begins_with(text, "auth="))
-			place.after_login = 1;
-		else if (place.after_login > 0)
-			place.after_login++;
+		place.follows_login |= text_begins_with(text, "auth=");
 	}
 	free(copy);
 	return status;

@@ -10,10 +10,9 @@ struct guard {
 	void *data;
 };
 
-/* A link that has got a child is a directory. */
-static bool is_link(const struct attrs *attrs, const struct zk_stat *stat)
+static bool is_link(const struct fs *fs, const struct attrs *attrs, const struct zk_stat *stat)
 {
-	return attrs_show_link(attrs, stat) && stat->num_children == 0;
+	return attrs_show_link(attrs, stat) && stat->czxid != fs->former_link_czxid;
 }
 
 bool root_may_be_link(const struct fs *fs, struct bytes path)
@@ -23,16 +22,16 @@ bool root_may_be_link(const struct fs *fs, struct bytes path)
 
 bool root_is_link(const struct fs *fs, const struct znode *znode)
 {
-	return znode->acl.is_known && is_link(&znode->attrs, &znode->stat) &&
+	return znode->acl.is_known && is_link(fs, &znode->attrs, &znode->stat) &&
 	       root_may_be_link(fs, bytes_of_text(znode->path));
 }
 
-bool root_acl_shows_link(const struct zk_get_acl_response *response)
+bool root_acl_shows_link(const struct fs *fs, const struct zk_get_acl_response *response)
 {
 	struct attrs attrs;
 
 	return attrs_parse(attrs_text_of(&response->acls), &attrs) &&
-	       is_link(&attrs, &response->stat);
+	       is_link(fs, &attrs, &response->stat);
 }
 
 /* last_known survives a change of the children, but not a reconnection. */

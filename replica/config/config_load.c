@@ -34,6 +34,8 @@ static int load_text(struct config *config, const char *file, size_t size_max,
 	int error = disk_read_file(path, size_max, &text, &size);
 
 	free(path);
+	if (error == -EACCES) /* the user of runAs may lack access to an ancestor */
+		error = disk_read_file(file, size_max, &text, &size);
 	if (error < 0)
 		return fail_to_read(config, file, error);
 	error = parse(config, file, text, size);
@@ -248,6 +250,8 @@ int config_load_main(struct config *config, const char *file, const char *jvm_fl
 		error = load_text(config, file, PROPERTIES_SIZE_MAX, config_parse);
 	config->path = mem_strdup(file);
 	config_make_absolute(&config->path);
+	config->was_data_dir_relative =
+		config->data_dir && *config->data_dir && *config->data_dir != '/';
 	config_make_absolute(&config->data_dir);
 	if (error == 0 && config->run_as)
 		error = config_set_directories(config);

@@ -1,10 +1,13 @@
 #include "replica/config/config_needs.h"
 
+#include <errno.h>
 #include <stdlib.h>
 
 #include "replica/config/configuration_impl.h"
 #include "replica/store/data_dir.h"
+#include "src/base/disk.h"
 #include "src/base/mem.h"
+#include "src/base/workdir.h"
 #include "src/sasl/kerberos_files.h"
 
 /* The mount point may be in a data directory, but not in place of what the server uses there. */
@@ -46,4 +49,36 @@ void config_declare_needs(const struct config *config, struct needs *needs)
 	kerberos_files_declare_section(needs, config->quorum_sasl.server_login);
 	kerberos_files_declare_section(needs, config->quorum_sasl.learner_login);
 	free(members);
+}
+
+static bool stays_relative(const char *path)
+{
+	return path && *path && *path != '/' && !workdir_name();
+}
+
+/* A member without data gets it from the others, and does not start without its myid. */
+static bool would_start_empty(const struct config *config)
+{
+	char *databases = data_dir_databases(config->data_dir);
+	bool has_data = disk_exists(databases) || disk_exists_in(config->data_dir, "version-2");
+	bool is_member = (config->server_count > 1 || config->dynamic_config_file) &&
+			 disk_exists_in(config->data_dir, "myid");
+
+	free(databases);
+	return !has_data && !is_member && !data_dir_may_bootstrap(config->data_dir);
+}
+
+int config_check_workdir(const struct config *config, struct error *ret_error)
+{
+	if (stays_relative(config->data_dir) || stays_relative(config->data_log_dir))
+		return error_set(ret_error, -EINVAL,
+				 "a data directory is relative, but the working directory was "
+				 "removed or is not accessible; use an absolute path");
+	if (getenv(WORKDIR_RESTART_VARIABLE) && config->was_data_dir_relative &&
+	    would_start_empty(config))
+		return error_set(ret_error, -ENOENT,
+				 "dataDir is relative, and %s has no data; if the working "
+				 "directory of zkfs was moved, set an absolute dataDir",
+				 config->data_dir);
+	return 0;
 }

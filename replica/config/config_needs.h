@@ -10,4 +10,7 @@
  */
 void config_declare_needs(const struct config *config, struct needs *needs);
 
+/* Returns a negative errno if a relative data directory may have lost its meaning, or else 0. */
+int config_check_workdir(const struct config *config, struct error *ret_error);
+
 #endif

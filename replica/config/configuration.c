@@ -570,11 +570,7 @@ int config_set_directories(struct config *config)
 	}
 	config_make_absolute(&config->data_dir);
 	config_make_absolute(&config->data_log_dir);
-	if (*config->data_dir == '/' && *config->data_log_dir == '/')
-		return 0;
-	return config_fail_missing(config, *config->data_dir == '/' ? "dataLogDir" : "dataDir",
-				   "is relative, but the working directory was removed or is not "
-				   "accessible; use an absolute path");
+	return 0;
 }
 
 int config_check(struct config *config)

@@ -89,6 +89,7 @@ struct config {
 	/* Absolute paths, dataDir also where dataLogDir was not given. */
 	char *data_dir;
 	char *data_log_dir;
+	bool was_data_dir_relative;
 
 	char *run_as;           /* NULL: the process keeps its user */
 	bool root_creates_dirs; /* root has started it, and creates them for that user */

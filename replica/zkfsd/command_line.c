@@ -219,11 +219,17 @@ static int check_operands(const struct command_line *options, struct error *ret_
 		return 0;
 	if (options->what == OPTION_LOG)
 		return require(options->operand_count > 0, "--log needs a file", ret_error);
-	if (options->operand_count > count)
-		return error_set(ret_error, -EINVAL,
-				 "there are too many operands, beginning with '%s'",
-				 mistyped_option(options->operands[count]).text);
-	return require(options->operand_count == count, "the path of zoo.cfg is missing",
+	if (options->operand_count == count)
+		return 0;
+	if (count == 0)
+		return require(false, "--embedded takes no zoo.cfg", ret_error);
+	if (options->operand_count > 1)
+		return error_set(ret_error, -EINVAL, "there are too many operands: '%s' and '%s'",
+				 mistyped_option(options->operands[0]).text,
+				 mistyped_option(options->operands[1]).text);
+	return require(false,
+		       options->dir ? "this command needs two paths, of which zoo.cfg is the second"
+				    : "the path of zoo.cfg is missing",
 		       ret_error);
 }
 

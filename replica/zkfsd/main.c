@@ -312,7 +312,7 @@ static int load_as_user(struct config *config, struct command_line *options)
 	return error;
 }
 
-/* Refuses a configuration whose files the mount of zkfs would hide. */
+/* Refuses a configuration whose files the server would lose. */
 static int check_needs(struct config *config, const struct command_line *options)
 {
 	struct needs needs = {.mount_point = getenv(NEEDS_MOUNT_VARIABLE)};
@@ -325,7 +325,7 @@ static int check_needs(struct config *config, const struct command_line *options
 	if (options->mount_keeps_log || !options->foreground)
 		needs_add(&needs, "the log file (ZOO_LOG_DIR)", log_file);
 	free(log_file);
-	if (!needs.is_hidden)
+	if (!needs.is_hidden && config_check_workdir(config, &needs.why) == 0)
 		return 0;
 	config->error = mem_strdup(needs.why.text);
 	return -EINVAL;

@@ -29,6 +29,23 @@ struct mistyped mistyped_value(const char *text)
 	return cut_after(text, "=:");
 }
 
+struct mistyped mistyped_path(const char *text)
+{
+	bool has_login = strstr(text, "auth=") || strcspn(text, ":") < strcspn(text, "/");
+
+	return cut_after(text, has_login ? "=:" : "");
+}
+
+static const char *find_fault(const char *letters, const char *long_option)
+{
+	if (!long_option)
+		return optopt != ':' && strchr(letters, optopt) ? "lacks its value"
+								: "is not an option";
+	if (optopt == 0)
+		return "is not an option";
+	return strchr(long_option, '=') ? "takes no value" : "lacks its value";
+}
+
 int mistyped_getopt(int argc, char **argv, const char *letters, const struct option *long_options,
 		    struct error *ret_error)
 {
@@ -45,7 +62,8 @@ int mistyped_getopt(int argc, char **argv, const char *letters, const struct opt
 	/* Within a group of letters, optind does not move, so it follows an earlier argument. */
 	is_long = optind > first && optind <= argc && text_begins_with(argv[optind - 1], "--");
 	letter[1] = (char)optopt;
-	error_set(ret_error, -EINVAL, "'%s' is not an option, or lacks its value",
-		  mistyped_option(is_long ? argv[optind - 1] : letter).text);
+	error_set(ret_error, -EINVAL, "'%s' %s",
+		  mistyped_option(is_long ? argv[optind - 1] : letter).text,
+		  find_fault(letters, is_long ? argv[optind - 1] : NULL));
 	return option;
 }

@@ -16,8 +16,11 @@ struct mistyped {
 /* Keeps only the name: "auht=digest:bob:secret" becomes "auht=...". */
 struct mistyped mistyped_option(const char *text);
 
-/* Keeps a number or a path: "digest:bob:secret" becomes "digest:...". */
+/* Keeps a number or a word: "digest:bob:secret" becomes "digest:...". */
 struct mistyped mistyped_value(const char *text);
+
+/* Keeps a whole path, unless it looks like a login or has "auth=" in it. */
+struct mistyped mistyped_path(const char *text);
 
 /*
  * getopt_long(3), which explains a result of '?' in ret_error instead of printing the argument.

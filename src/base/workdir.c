@@ -12,7 +12,7 @@
 
 static char name[PATH_MAX];
 static bool is_remembered;
-static bool is_needed; /* a path has stayed relative */
+static bool is_needed;
 
 const char *workdir_name(void)
 {
@@ -108,10 +108,19 @@ void workdir_init(void)
 {
 	const char *inherited = getenv(WORKDIR_VARIABLE);
 
-	if ((!workdir_name() || strcmp(name, "/") == 0) && inherited && *inherited == '/')
+	/* The inherited directory is not accessed, because the mount may hide it. */
+	if (inherited && *inherited == '/' &&
+	    (!getcwd(name, sizeof(name)) || strcmp(name, "/") == 0 || strcmp(name, inherited) == 0))
 		(void)snprintf(name, sizeof(name), "%s", inherited); /* it came from getcwd */
+	else
+		(void)workdir_name(); /* it sets the name */
 	is_remembered = true;
 	resolve_variables();
+}
+
+void workdir_stay(void)
+{
+	is_needed = true;
 }
 
 void workdir_leave(void)

@@ -14,6 +14,8 @@
  * directory is "/" or has no name.
  */
 #define WORKDIR_VARIABLE "ZKFS_WORKDIR"
+/* This variable is set for a restart, by which time the directory may have been replaced. */
+#define WORKDIR_RESTART_VARIABLE "ZKFS_RESTART"
 
 /*
  * Remembers the directory, and makes the paths absolute in the environment variables that libraries
@@ -29,7 +31,8 @@ char *workdir_path(const char *path);
 /* The same for paths that are separated by colons. */
 char *workdir_path_list(const char *list);
 
-/* Changes to "/". */
+/* Changes to "/", unless a path has stayed relative or workdir_stay was called. */
 void workdir_leave(void);
+void workdir_stay(void);
 
 #endif

@@ -6,6 +6,7 @@
 
 #include "src/base/assert.h"
 #include "src/base/mem.h"
+#include "src/base/mistyped.h"
 
 enum { NONE = -1 };
 
@@ -33,7 +34,8 @@ static int find(const struct arguments *arguments, const char *name, size_t size
 static void fail(struct parser *parser, const char *what, const char *name)
 {
 	if (!parser->error)
-		parser->error = error_set(parser->why, -EINVAL, "%s: %s", what, name);
+		parser->error =
+			error_set(parser->why, -EINVAL, "%s: %s", what, mistyped_path(name).text);
 }
 
 static void require_value(struct parser *parser)

@@ -10,6 +10,7 @@
 
 #include "src/base/disk.h"
 #include "src/base/mem.h"
+#include "src/base/mistyped.h"
 #include "src/base/spelling.h"
 #include "src/base/text.h"
 #include "src/cli/messages.h"
@@ -37,7 +38,7 @@ static int read_properties(struct config_file *file, const char *path, int flags
 
 	file->path = mem_strdup(path);
 	if (fd < 0)
-		return error_of_file(ret_error, path);
+		return error_of_file(ret_error, mistyped_path(path).text);
 	error = fstat(fd, ret_status) < 0 ? -errno
 					  : disk_read_rest(fd, PROPERTIES_SIZE_MAX, &text, &size);
 	(void)close(fd); /* nothing was written */

@@ -116,10 +116,10 @@ int auth_file_read(struct auth_file *file, const char *path, struct error *ret_e
 	size_t size;
 	int error = disk_read_file(path, FILE_SIZE_MAX, &text, &size);
 
-	if (error && *path != '/' && strchr(path, ':'))
+	if (error && strcmp(mistyped_path(path).text, path) != 0)
 		return error_set(ret_error, error,
 				 "%s: %s; give the name of a file that holds the login",
-				 mistyped_value(path).text, strerror(-error));
+				 mistyped_path(path).text, strerror(-error));
 	if (error)
 		return error_set(ret_error, error, "%s: %s", path, strerror(-error));
 	error = auth_file_parse(file, path, bytes_of(text, size), ret_error);

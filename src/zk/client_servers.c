@@ -59,14 +59,15 @@ static bool resembles_ipv6(struct bytes text)
 	size_t colon_count = 0;
 
 	for (size_t i = 0; i < bytes_size(text) && at[i] != '%'; i++) {
-		if (!strchr("0123456789abcdefABCDEF.:", at[i]))
+		if (!strchr("0123456789abcdefABCDEF.:", at[i]) ||
+		    (at[i] == '.' && colon_count == 0))
 			return false;
 		colon_count += at[i] == ':';
 	}
 	return colon_count >= 6 || memmem(at, bytes_size(text), "::", 2);
 }
 
-/* Such a text may be a login, so the message shows only its beginning. */
+static const char bad_port[] = "the port is not a number from 1 to 65535";
 static const char too_many_colons[] = "there are too many colons; write each server as HOST:PORT";
 
 /*
@@ -99,7 +100,7 @@ static const char *split(struct bytes text, struct bytes *ret_host, uint16_t *re
 		return "a port was expected after the bracket";
 	*ret_host = bytes_of(begin, (size_t)(host_end - begin));
 	*ret_port = rest < end ? parse_port(bytes_of(rest + 1, (size_t)(end - rest - 1))) : 0;
-	return *ret_port || rest == end ? NULL : "the port is not a number from 1 to 65535";
+	return *ret_port || rest == end ? NULL : bad_port;
 }
 
 static const char *add_server(struct zk_servers *servers, struct bytes text)
@@ -140,16 +141,31 @@ static const char *parse_list(struct zk_servers *servers, struct bytes list, str
 	return servers->count == 0 ? "there is no server" : NULL;
 }
 
+static const char login_in_chroot[] = "auth= can't follow the chroot; put the login in an authfile";
 static const char bad_chroot[] = "the chroot is not a valid path";
 
 static const char *parse_chroot(struct zk_servers *servers, const char *text)
 {
 	bool none = !text || !strcmp(text, "/");
 
+	if (!none && strstr(text, "auth=digest:"))
+		return login_in_chroot;
 	if (!none && !zk_path_is_valid(bytes_of_text(text)))
 		return bad_chroot;
 	servers->chroot = mem_strdup(none ? "" : text);
 	return NULL;
+}
+
+/* A password in place of a port has more than the one wrong character of a slip. */
+static bool may_be_login(const char *part, const char *wrong)
+{
+	size_t other_count = 0;
+
+	if (wrong != bad_port)
+		return wrong == too_many_colons;
+	for (const char *at = strrchr(part, ':') + 1; *at; at++)
+		other_count += *at < '0' || *at > '9';
+	return other_count > 1;
 }
 
 /* Names the mistake, where the first rule that it breaks would mislead. */
@@ -161,7 +177,9 @@ static int explain(const char *text, struct bytes at, const char *wrong, struct 
 	struct bytes host;
 	uint16_t port;
 
-	if (login_end && (scheme_end || wrong != bad_chroot))
+	if (wrong == login_in_chroot)
+		error_set(ret_error, -EINVAL, "%s", wrong);
+	else if (login_end && (scheme_end || wrong != bad_chroot))
 		error_set(ret_error, -EINVAL,
 			  "'...%s': a login can't be part of the servers; put it in an authfile",
 			  mistyped_option(login_end).text);
@@ -170,11 +188,12 @@ static int explain(const char *text, struct bytes at, const char *wrong, struct 
 			  mistyped_value(text).text);
 	else if (part[size] && part[size] != '/' && !split(bytes_of(part, size), &host, &port))
 		error_set(ret_error, -EINVAL,
-			  "'%.*s' is followed by a %s; separate the servers with commas", (int)size,
-			  part, part[size] == ';' ? "semicolon" : "space");
+			  "'%.*s' is followed by a %s; separate the servers with commas, as in "
+			  "zk1:2181,zk2:2181",
+			  (int)size, part, part[size] == ';' ? "semicolon" : "space");
 	else
 		error_set(ret_error, -EINVAL, "'%s': %s",
-			  wrong == too_many_colons ? mistyped_value(part).text : part, wrong);
+			  may_be_login(part, wrong) ? mistyped_value(part).text : part, wrong);
 	free(part);
 	return -EINVAL;
 }

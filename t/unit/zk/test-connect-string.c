@@ -46,10 +46,12 @@ static void bad_connect_strings_are_explained(void **state)
 		{"::1", "'::1': an IPv6 address needs brackets"},
 		{"fe80::1", "'fe80::1': an IPv6 address needs brackets"},
 		{"1:2:3:4:5:6:7:8", "'1:2:3:4:5:6:7:8': an IPv6 address needs brackets"},
-		{"a:1;b:2/c", "'a:1' is followed by a semicolon; separate the servers with commas"},
-		{"[::1]:1;b",
-		 "'[::1]:1' is followed by a semicolon; separate the servers with commas"},
-		{"a b", "'a' is followed by a space; separate the servers with commas"},
+		{"a:1;b:2/c", "'a:1' is followed by a semicolon; separate the servers with commas, "
+			      "as in zk1:2181,zk2:2181"},
+		{"[::1]:1;b", "'[::1]:1' is followed by a semicolon; separate the servers with "
+			      "commas, as in zk1:2181,zk2:2181"},
+		{"a b", "'a' is followed by a space; separate the servers with commas, as in "
+			"zk1:2181,zk2:2181"},
 		{"a:2888:3888;2181",
 		 "'a:...': there are too many colons; write each server as HOST:PORT"},
 		{"zk://a:1", "'zk:...': write the servers as HOST:PORT, not as a URL"},
