@@ -23,8 +23,6 @@
 #include "src/io/log_signals.h"
 #include "src/sasl/kerberos_files.h"
 
-enum { DESCRIPTORS_MIN = 24 };
-
 static int check_places(const struct fs_options *options, struct error *ret_error)
 {
 	int err;
@@ -96,7 +94,7 @@ static int prepare(struct fs_options *options, int argc, char **argv, bool *ret_
 	int status;
 
 	inherited_repair_daemon();
-	if (inherited_repair(DESCRIPTORS_MIN, ret_error) < 0)
+	if (inherited_repair(ret_error) < 0)
 		return FS_EXIT_MOUNT;
 	workdir_init();
 	kerberos_files_resolve_variables();
@@ -108,7 +106,7 @@ static int prepare(struct fs_options *options, int argc, char **argv, bool *ret_
 		*ret_done = true;
 		return mount_flags_remount(options, ret_error);
 	}
-	if (inherited_check_threads(ret_error) < 0)
+	if (inherited_check_daemon(ret_error) < 0)
 		return FS_EXIT_MOUNT;
 	status = check_places(options, ret_error);
 	return status ? status : check_needs(options, ret_error);

@@ -1,6 +1,5 @@
 #include "fs/secure.h"
 
-#include <openssl/x509.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 
@@ -69,18 +68,14 @@ int secure_open(struct secure *secure, const struct fs_options *options, struct 
 
 void secure_declare_needs(const struct fs_options *options, struct needs *needs)
 {
-	const char *directories = getenv("SSL_CERT_DIR"), *bundle = getenv("SSL_CERT_FILE");
 	struct needs before_mounting = {0};
 
 	needs_add(&before_mounting, "the JAAS file", options->jaas);
 	needs_add(needs, "the CA file", options->ca);
 	needs_add(needs, "the certificate", options->cert);
 	needs_add(needs, "the private key", options->key);
-	if (!options->tls || options->ca)
-		return;
-	needs_add(needs, "the CA file", bundle ? bundle : X509_get_default_cert_file());
-	needs_add_list(needs, "the CA directory",
-		       directories ? directories : X509_get_default_cert_dir());
+	if (options->tls && !options->ca)
+		tls_declare_system_cas(needs);
 }
 
 const char *secure_exposure(const struct fs_options *options)

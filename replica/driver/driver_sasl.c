@@ -9,6 +9,7 @@
 #include "src/base/mem.h"
 #include "src/base/workdir.h"
 #include "src/sasl/exchange.h"
+#include "src/sasl/kerberos_files.h"
 #include "src/sasl/principal.h"
 
 static int open_login(struct driver *driver, const struct jaas_section *section,
@@ -82,6 +83,7 @@ int driver_open_sasl(struct driver *driver, struct error *ret_error)
 	if (paths)
 		(void)setenv("KRB5_CONFIG", paths, true); /* fails without memory */
 	free(paths);
+	kerberos_files_resolve_variables();
 	error = open_for_clients(driver, ret_error);
 	return error < 0 ? error : open_for_peers(driver, ret_error);
 }

@@ -8,12 +8,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include <uv.h>
 
 #include "replica/data/restore.h"
 #include "src/base/inherited.h"
 #include "src/base/mistyped.h"
 #include "src/base/workdir.h"
+#include "src/io/loop.h"
 
 const char command_line_usage[] =
 	"usage: zkfsd [-f] [--pid-file FILE] [--log-format text|json]\n"

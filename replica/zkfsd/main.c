@@ -38,12 +38,10 @@
 #include "src/base/workdir.h"
 #include "src/io/log_signals.h"
 #include "src/io/loop.h"
-#include "src/sasl/kerberos_files.h"
 
 #define WORKER_THREADS "16"
 
 enum { EXIT_USAGE = 1, EXIT_FAILED = 1, EXIT_REFUSED = 2 };
-enum { DESCRIPTORS_MIN = 32 /* to start; replica/driver/descriptors.h shares out the rest */ };
 enum { FILE_SIZE_MIN = 4 << 20 /* the smallest segment of the log */ };
 
 /* ---- what ends it ---- */
@@ -371,7 +369,7 @@ static int check_limits(struct error *ret_error)
 			return -EFBIG;
 		log_warn("zkfsd", "%s", ret_error->text);
 	}
-	return inherited_check_threads(ret_error);
+	return inherited_check_daemon(ret_error);
 }
 
 static int start(struct command_line *options)
@@ -381,7 +379,6 @@ static int start(struct command_line *options)
 	int status;
 
 	inherited_repair_daemon();
-	kerberos_files_resolve_variables();
 	log_signals_ignore();
 	log_set_level(options->log_level);
 	if (options->logs_json)
@@ -461,7 +458,7 @@ int main(int argc, char **argv)
 	struct error why;
 	int status = EXIT_USAGE;
 
-	if (inherited_repair(DESCRIPTORS_MIN, &why) < 0) {
+	if (inherited_repair(&why) < 0) {
 		fprintf(stderr, "zkfsd: %s\n", why.text);
 		return EXIT_REFUSED;
 	}

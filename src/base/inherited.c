@@ -13,7 +13,8 @@
 
 /* Without /proc, so many descriptors are tried. A container's limit can be a billion. */
 enum { GUESSED_COUNT = 65536 };
-enum { USUAL_FILE_LIMIT = 1024, THREADS_MIN = 8, TRIAL_STACK_SIZE = 256 << 10 };
+enum { USUAL_FILE_LIMIT = 1024, FREE_FILES_MIN = 12, DAEMON_FREE_FILES_MIN = 32 };
+enum { THREADS_MIN = 8, TRIAL_STACK_SIZE = 256 << 10 };
 
 static int *kept_fds;
 static size_t kept_count, kept_capacity;
@@ -42,17 +43,11 @@ rlim_t inherited_raise_file_limit(rlim_t wanted)
 	return limit.rlim_cur;
 }
 
-int inherited_repair(int descriptor_count, struct error *ret_error)
+static int check_files(int descriptor_count, struct error *ret_error)
 {
 	rlim_t limit = inherited_raise_file_limit(USUAL_FILE_LIMIT);
 	int free_count = 0;
-	sigset_t none;
 
-	/* These fail only for wrong arguments. */
-	(void)signal(SIGXFSZ, SIG_IGN);
-	(void)sigemptyset(&none);
-	(void)sigprocmask(SIG_SETMASK, &none, NULL);
-	fill_standard_descriptors();
 	for (int fd = 0; (rlim_t)fd < limit && free_count < descriptor_count; fd++)
 		free_count += is_free(fd);
 	if (free_count == descriptor_count)
@@ -63,6 +58,18 @@ int inherited_repair(int descriptor_count, struct error *ret_error)
 			 (unsigned long long)limit);
 }
 
+int inherited_repair(struct error *ret_error)
+{
+	sigset_t none;
+
+	/* These fail only for wrong arguments. */
+	(void)signal(SIGXFSZ, SIG_IGN);
+	(void)sigemptyset(&none);
+	(void)sigprocmask(SIG_SETMASK, &none, NULL);
+	fill_standard_descriptors();
+	return check_files(FREE_FILES_MIN, ret_error);
+}
+
 static void *wait_at_gate(void *gate)
 {
 	(void)pthread_mutex_lock(gate);
@@ -71,7 +78,7 @@ static void *wait_at_gate(void *gate)
 }
 
 /* Only an attempt shows what the limits of the user and of all enclosing cgroups allow. */
-int inherited_check_threads(struct error *ret_error)
+static int check_threads(struct error *ret_error)
 {
 	pthread_mutex_t gate = PTHREAD_MUTEX_INITIALIZER;
 	pthread_t threads[THREADS_MIN];
@@ -95,6 +102,13 @@ int inherited_check_threads(struct error *ret_error)
 		ret_error, -EAGAIN,
 		"only %d threads can be started; raise the limit with 'ulimit -u' or TasksMax",
 		count);
+}
+
+int inherited_check_daemon(struct error *ret_error)
+{
+	int error = check_files(DAEMON_FREE_FILES_MIN, ret_error);
+
+	return error ? error : check_threads(ret_error);
 }
 
 void inherited_repair_daemon(void)

@@ -16,10 +16,10 @@
  * standard descriptors. Reading a closed standard input still fails, so that nothing takes it for
  * an empty value. A write beyond the limit of a file's size fails instead of killing the process.
  *
- * A soft limit of open files below 1,024 is raised. Returns 0, or -EMFILE if fewer than
- * descriptor_count are free even then, because libuv aborts if it can't get its own.
+ * A soft limit of open files below 1,024 is raised. Returns 0, or -EMFILE if too few descriptors
+ * are free even then, because libuv aborts if it can't get its own.
  */
-int inherited_repair(int descriptor_count, struct error *ret_error);
+int inherited_repair(struct error *ret_error);
 
 /* Raises the soft limit of open files as far as the hard one allows, and returns it. */
 rlim_t inherited_raise_file_limit(rlim_t wanted);
@@ -30,8 +30,8 @@ rlim_t inherited_raise_file_limit(rlim_t wanted);
  */
 void inherited_repair_daemon(void);
 
-/* Returns 0 if a daemon can start its first threads, or -EAGAIN. */
-int inherited_check_threads(struct error *ret_error);
+/* Returns 0 if a daemon can open its first files and start its threads, or a negative errno. */
+int inherited_check_daemon(struct error *ret_error);
 
 /* Whether the caller has chosen that the process survives its terminal, as nohup(1) does. */
 bool inherited_ignores_hangup(void);

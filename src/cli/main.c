@@ -15,8 +15,6 @@
 #include "src/cli/shell.h"
 #include "src/zk/version.h"
 
-enum { DESCRIPTORS_MIN = 12 };
-
 static void run_command(struct shell *shell)
 {
 	struct words words = {0};
@@ -206,7 +204,7 @@ int main(int argc, char **argv)
 	char *flags;
 	int status;
 
-	if (inherited_repair(DESCRIPTORS_MIN, &why) < 0) {
+	if (inherited_repair(&why) < 0) {
 		fprintf(stderr, "zkcli: %s\n", why.text);
 		return SHELL_FAILED;
 	}

@@ -118,6 +118,15 @@ static bool works_without_trust(const struct tls_options *options)
 	       options->client_certificate != TLS_CLIENT_NEEDS_CERTIFICATE;
 }
 
+void tls_declare_system_cas(struct needs *needs)
+{
+	const char *directories = getenv("SSL_CERT_DIR"), *bundle = getenv("SSL_CERT_FILE");
+
+	needs_add(needs, "the CA file", bundle ? bundle : X509_get_default_cert_file());
+	needs_add_list(needs, "the CA directory",
+		       directories ? directories : X509_get_default_cert_dir());
+}
+
 static int load_trust(SSL_CTX *ssl, const struct tls_options *options,
 		      struct credentials *ret_store, struct error *ret_error)
 {

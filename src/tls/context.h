@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "src/base/error.h"
+#include "src/base/needs.h"
 #include "src/tls/responders.h"
 
 /*
@@ -114,5 +115,8 @@ bool tls_context_answer(struct tls_context *context, struct question *question);
 SSL_CTX *tls_context_newest(struct tls_context *context);
 const BIO_METHOD *tls_context_pipe_method(const struct tls_context *context);
 const struct tls_options *tls_context_options(const struct tls_context *context);
+
+/* Declares the files that a context without a trust store opens during handshakes. */
+void tls_declare_system_cas(struct needs *needs);
 
 #endif
