@@ -97,6 +97,7 @@ zxid_of () {
 }
 
 # tree_is_written N: from then on it keeps no more than commitLogCount transactions in memory.
+# The caller must not write while it waits for this, and a new session is a write.
 tree_is_written () {
 	test "$(sqlite3 -readonly "$1"/data/zkfs-1/tree.*.db "select printf('0x%x', zxid) from tree")" = \
 		"$(zxid_of "$1")"

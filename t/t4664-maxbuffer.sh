@@ -68,7 +68,8 @@ test_expect_success '--check and the start warn about the stored values' '
 test_expect_success 'a new disk gets them by a snapshot' '
 	rm -r 3/data/zkfs-1 &&
 	: >3/log &&
-	wait_for 60 "as_super 1 sync / && tree_is_written \$(leader)" &&
+	wait_for 60 "as_super 1 sync /" &&
+	wait_for 60 "tree_is_written \$(leader)" &&
 	start_member zkfsd 3 &&
 	test_grep "by SNAP" 3/log &&
 	all_are_in_sync &&
