@@ -80,4 +80,13 @@ test_expect_success 'comments are skipped, and -e stops at the first failure' - 
 	zkcli stat /after
 EOT
 
+test_expect_success 'SIGPIPE ends zkcli quietly when its output has no reader' - <<\EOT
+	yes "ls /" | {
+		timeout 30 env --default-signal=PIPE "$builddir/zkcli" -q -server "$server_addr" 2>err
+		echo $? >status
+	} | head -n 1 &&
+	test "$(cat status)" = 141 &&
+	! test -s err
+EOT
+
 test_done

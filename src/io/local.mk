@@ -15,4 +15,5 @@ src_io_libio_a_SOURCES = \
 	%D%/lookup.c %D%/lookup.h \
 	%D%/loop.c %D%/loop.h \
 	%D%/resolver.c %D%/resolver.h \
+	%D%/sigpipe.c %D%/sigpipe.h \
 	%D%/work_queue.c %D%/work_queue.h

@@ -5,6 +5,7 @@
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/io/resolver.h"
+#include "src/io/sigpipe.h"
 
 /*
  * Hooks run from a marker on: the list's links are kept valid over removal of
@@ -65,6 +66,7 @@ int loop_init(struct loop *loop)
 
 	if (err)
 		return err;
+	sigpipe_limit_to_output();
 	list_init(&loop->hooks);
 	list_init(&loop->flushes);
 	list_init(&loop->orphans);

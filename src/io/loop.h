@@ -54,6 +54,7 @@ struct loop_hook {
 	void (*run)(struct loop_hook *hook);
 };
 
+/* This also keeps a closed connection from killing the process; see sigpipe.h. */
 int loop_init(struct loop *loop);
 
 /*

@@ -473,6 +473,23 @@ static void drained_is_told_also_when_the_kernel_took_all_at_once(void **state)
 	assert_int_equal(f->drained, 2);
 }
 
+/* The peer's kernel answers the first write with a reset, and a later one raises SIGPIPE. */
+static void writing_to_a_closed_peer_ends_only_the_connection(void **state)
+{
+	struct fixture *f = *state;
+	uint64_t begin_ms = uv_hrtime() / 1000000;
+
+	open_pair(f, &frame_options);
+	conn_pause(f->conn);
+	assert_int_equal(close(f->peer), 0);
+	f->peer = -1;
+	while (!f->is_closed) {
+		conn_write(f->conn, bytes_of_text("x"));
+		turn(f, begin_ms);
+	}
+	assert_true(f->closed_with == -EPIPE || f->closed_with == -ECONNRESET);
+}
+
 static void output_beyond_its_maximum_ends_it(void **state)
 {
 	struct fixture *f = *state;
@@ -756,6 +773,7 @@ int main(void)
 		TEST(appends_of_a_turn_arrive_in_order),
 		TEST(large_output_arrives_whole_and_drains),
 		TEST(drained_is_told_also_when_the_kernel_took_all_at_once),
+		TEST(writing_to_a_closed_peer_ends_only_the_connection),
 		TEST(output_beyond_its_maximum_ends_it),
 		TEST(output_bound_holds_while_a_write_is_on_its_way),
 		TEST(close_after_flush_sends_all_then_the_end),
