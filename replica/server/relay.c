@@ -17,10 +17,10 @@
 #include "src/base/mem.h"
 #include "src/zk/opcode.h"
 
-/* A REVALIDATE of an observer's that the leader has not answered. */
+/* A REVALIDATE that the leader has not answered. Several may be of the same session. */
 struct relayed {
 	struct list link;
-	zab_link_t observer;
+	zab_link_t observer; /* SESSION_OWNER_SELF: this server has asked; NONE: the link is gone */
 	struct zab_session session;
 };
 
@@ -53,8 +53,19 @@ static bool has_moved(const struct server *server, session_id_t id, zab_link_t o
 	return session && session->owner != observer;
 }
 
+static void await_answer(struct server *server, zab_link_t observer,
+			 const struct zab_session *session)
+{
+	struct relayed *relayed = mem_zalloc(sizeof(*relayed));
+
+	relayed->observer = observer;
+	relayed->session = *session;
+	list_append(&server->relayed, &relayed->link);
+}
+
 void relay_take_session(struct server *server, session_id_t id)
 {
+	await_answer(server, SESSION_OWNER_SELF, &(struct zab_session){.id = id});
 	if (server->has_observers)
 		move_session(server, id, SESSION_OWNER_SELF);
 }
@@ -122,16 +133,13 @@ void relay_request(struct server *server, zab_link_t observer, const struct zab_
 void relay_revalidate(struct server *server, zab_link_t observer, const struct zab_session *session)
 {
 	struct connection *connection = establish_find(server, session->id);
-	struct relayed *relayed = mem_zalloc(sizeof(*relayed));
 
 	server->has_observers = true;
 	move_session(server, session->id, observer);
 	if (connection)
 		server_close_connection(server, connection,
 					"its session has moved to another server");
-	relayed->observer = observer;
-	relayed->session = *session;
-	list_append(&server->relayed, &relayed->link);
+	await_answer(server, observer, session);
 	forward_send_revalidate(server, session);
 }
 
@@ -141,32 +149,39 @@ static void forget(struct relayed *relayed)
 	free(relayed);
 }
 
+static void answer(struct server *server, const struct relayed *relayed, bool is_valid)
+{
+	if (is_valid)
+		forward_note_touched(server, relayed->session.id, relayed->session.timeout_ms);
+	zab_revalidated_write(
+		server_packet_begin(server, SERVER_TO_LEARNER, relayed->observer, ZAB_REVALIDATE),
+		relayed->session.id, is_valid);
+	server_packet_end(server, NULL);
+}
+
 bool relay_revalidated(struct server *server, session_id_t session_id, bool is_valid)
 {
 	list_for_each (&server->relayed, at) {
 		struct relayed *relayed = list_item(at, struct relayed, link);
+		bool is_own = relayed->observer == SESSION_OWNER_SELF;
 
 		if (relayed->session.id != session_id)
 			continue;
-		if (is_valid)
-			forward_note_touched(server, session_id, relayed->session.timeout_ms);
-		zab_revalidated_write(server_packet_begin(server, SERVER_TO_LEARNER,
-							  relayed->observer, ZAB_REVALIDATE),
-				      session_id, is_valid);
-		server_packet_end(server, NULL);
+		if (!is_own && relayed->observer != ZAB_LINK_NONE)
+			answer(server, relayed, is_valid);
 		forget(relayed);
-		return true;
+		return !is_own;
 	}
 	return false;
 }
 
 void relay_forget(struct server *server, zab_link_t observer)
 {
-	list_for_each_safe (&server->relayed, at) {
+	list_for_each (&server->relayed, at) {
 		struct relayed *relayed = list_item(at, struct relayed, link);
 
 		if (relayed->observer == observer)
-			forget(relayed);
+			relayed->observer = ZAB_LINK_NONE;
 	}
 	list_for_each (&server->asked_syncs, at) {
 		struct asked_sync *asked = list_item(at, struct asked_sync, link);
