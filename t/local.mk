@@ -206,7 +206,8 @@ SH_TESTS = \
 	%D%/t4660-wrong-tree.sh \
 	%D%/t4662-apache-followers.sh \
 	%D%/t4664-maxbuffer.sh \
-	%D%/t4700-unusual-starts.sh
+	%D%/t4700-unusual-starts.sh \
+	%D%/t4800-failover.sh
 
 include t/sim/local.mk
 TESTS += $(SH_TESTS)
@@ -221,7 +222,7 @@ EXTRA_DIST += $(SH_TESTS) %D%/test-lib.sh %D%/lib-zkfs.sh %D%/lib-ensemble.sh %D
 	%D%/history-model.py \
 	%D%/monitoring.py \
 	%D%/name-server.py \
-	%D%/crowd.py %D%/greedy.py %D%/inherit.py %D%/limits.py \
+	%D%/crowd.py %D%/failover.py %D%/greedy.py %D%/inherit.py %D%/limits.py \
 	%D%/lib-status.sh %D%/status.py \
 	%D%/pipelined.py \
 	%D%/lib-trips.sh %D%/trips.py \

@@ -13,4 +13,8 @@ test_expect_success 'whole replicas and their clients keep their invariants in 5
 	holds 50
 '
 
+test_expect_success 'they do so through failovers that keep the connections' '
+	holds 20 --story failovers
+'
+
 test_done

@@ -45,6 +45,10 @@ test_expect_success 'it does so too if followers lose their leader at different 
 	holds $((seeds / 5)) --story severed-twice --servers 5+0
 '
 
+test_expect_success 'no lease outlasts its leader' '
+	tells failovers
+'
+
 test_expect_success 'static server lines change one server at a time, and there is one history' '
 	tells resized
 '
@@ -94,6 +98,7 @@ story_of () {
 	wait-for-gone) echo starts ;;
 	never-aside) echo severed ;;
 	ignore-election) echo severed-twice --servers 5+0 ;;
+	lease-without-quorum) echo failovers ;;
 	new-lines-suffice) echo resized ;;
 	stalled-leads) echo stalled ;;
 	old-quorum-suffices) echo reconfigured ;;

@@ -20,7 +20,7 @@ test_expect_success 'seeds of three and five voters, with and without observers'
 '
 
 test_expect_success 'they meet what they are there for' '
-	for word in writes reads events moves expired removed unknown resolved crashes leaderships \
+	for word in writes reads events moves kept expired removed unknown resolved crashes leaderships \
 		snapshots installed reloads truncations wipes
 	do
 		test "$(count "$word")" -ge 1 || { echo "no $word"; cat out; return 1; }
@@ -42,6 +42,10 @@ test_expect_success 'a connected quorum serves in time, whatever the rest of the
 	holds $((seeds / 40)) --story severed-twice --servers 5+0
 '
 
+test_expect_success 'connections outlive elections, and end before their sessions expire' '
+	holds $((seeds / 5)) --story failovers
+'
+
 test_expect_success 'members change again and again, and nothing is lost' '
 	holds $((seeds / 10)) --story reconfigured
 '
@@ -54,10 +58,18 @@ test_expect_success 'there are mutations, and one that does not exist is refused
 	has_mutations 12
 '
 
+# The rules of holds and leases matter in few seeds, even of their own story.
+finds_mutation () {
+	case $1 in
+	move-unlogged|no-barrier|renew-unconfirmed|deposed-renews) finds 1000 "$1" --story failovers ;;
+	*) finds 240 "$1" ;;
+	esac
+}
+
 for mutation in $(mutations_to_find)
 do
 	test_expect_success "a server with the fault $mutation is found out" "
-		finds 240 $mutation
+		finds_mutation $mutation
 	"
 done
 

@@ -133,8 +133,7 @@ test_expect_success 'a write that is applied after its server has lost the leade
 	{ greedy "$client_port" <<-\END &
 	client = Session()
 	open("go").read()
-	client.ask(create(b"/across"))
-	assert client.is_closed()
+	assert client.call(create(b"/across")) == 0
 	END
 	} &&
 	client_pid=$! &&

@@ -149,6 +149,7 @@ test_expect_success 'so they do after a change of leader' '
 '
 
 test_expect_success 'and after a restart of the whole ensemble' '
+	recall write 1 &&
 	stop_ensemble &&
 	start_member zkfsd 1 2 3 4 &&
 	recall logged 1 2 3 4

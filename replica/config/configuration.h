@@ -236,6 +236,8 @@ struct config {
 	int bind_tries_max;        /* 0: any number */
 	int resend_min_ms;
 	int resend_max_ms;
+	int leader_timeout_ms; /* 0: it depends on syncLimit */
+	int client_hold_ms;
 	int followers_wait_ms; /* -1: two ticks */
 	int snapshots_max;     /* sent at once; each has a thread that reads the database */
 	int leader_retry_ms;

@@ -30,6 +30,10 @@ enum {
 	HISTORY_SIZE_MAX = 32 << 20,
 	/* QuorumPeer: a search for a leader takes as long at least before it is one in vain. */
 	READ_ONLY_AFTER_MS_MIN = 2000,
+	LEADER_TIMEOUT_MS_DEFAULT = 2000,
+	PACKAGED_SYNC_LIMIT_MS = 10000,
+	HEARTBEATS_PER_TIMEOUT = 8,
+	HEARTBEAT_MS_MIN = 5,
 };
 
 struct recovery {
@@ -121,6 +125,25 @@ static void configure_server(struct server_config *server, const struct config *
 	}
 }
 
+/* An operator who has raised syncLimit expects long pauses. */
+static msec_t silence_ms(const struct config *config)
+{
+	msec_t limit_ms = (msec_t)config->sync_limit_ticks * config->tick_time_ms;
+
+	if (config->leader_timeout_ms > 0)
+		return msec_min(config->leader_timeout_ms, limit_ms);
+	return limit_ms > PACKAGED_SYNC_LIMIT_MS ? limit_ms
+						 : msec_min(LEADER_TIMEOUT_MS_DEFAULT, limit_ms);
+}
+
+static msec_t heartbeat_ms(const struct config *config)
+{
+	msec_t shortest_ms = msec_min(msec_min(silence_ms(config), LEADER_TIMEOUT_MS_DEFAULT),
+				      config->min_session_timeout_ms);
+
+	return msec_max(shortest_ms / HEARTBEATS_PER_TIMEOUT, HEARTBEAT_MS_MIN);
+}
+
 static void configure_zab(struct zab_config *zab, const struct config *config, bool has_data)
 {
 	struct buf text;
@@ -138,6 +161,8 @@ static void configure_zab(struct zab_config *zab, const struct config *config, b
 	zab->resend_min_ms = config->resend_min_ms;
 	zab->resend_max_ms = config->resend_max_ms;
 	zab->followers_wait_ms = config->followers_wait_ms;
+	zab->silence_ms = silence_ms(config);
+	zab->heartbeat_ms = heartbeat_ms(config);
 	zab->observer_pause_ms = config->observer_pause_ms;
 	zab->has_observer_masters = config->observer_master_port > 0;
 	/* Without random numbers it stays 0, and the ensemble has no ID. */
@@ -211,6 +236,7 @@ static struct replica *new_replica(const struct store_state *state, const struct
 		.is_standalone = !config_is_ensemble(config),
 		.keeps_leader_free = !config->leader_serves,
 		.read_only_after_ms = read_only_after_ms(config),
+		.hold_ms = config->client_hold_ms,
 		.reconfig = {.is_standalone_enabled = config->standalone_enabled,
 			     .may_have_several_addresses = config->multi_address,
 			     .has_extended_types = config->extended_types,

@@ -241,8 +241,8 @@ static void on_progress(struct conn *conn, void *data)
 	if (driver_is_over(driver))
 		return;
 	driver_enter(driver);
-	if (replica_server(driver->replica))
-		server_connection_heard(replica_server(driver->replica), id);
+	if (replica_clients_server(driver->replica))
+		server_connection_heard(replica_clients_server(driver->replica), id);
 }
 
 static void on_input_kept(struct conn *conn, void *data)

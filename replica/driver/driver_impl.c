@@ -14,7 +14,7 @@ void driver_fail(struct driver *driver, const char *area, const char *sentence)
 
 session_id_t driver_session_of(const struct driver *driver, connection_id_t id)
 {
-	struct server *server = replica_server(driver->replica);
+	struct server *server = replica_clients_server(driver->replica);
 	struct server_connection_stats stats;
 
 	return server && server_get_connection_stats(server, id, &stats) ? stats.session_id : 0;

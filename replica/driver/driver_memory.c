@@ -4,7 +4,7 @@ enum { STUCK_MS = 100, STUCK_WEIGHT = 4 };
 
 static size_t size_in_server(const struct driver *driver, const struct client_socket *client)
 {
-	const struct server *server = replica_server(driver->replica);
+	const struct server *server = replica_clients_server(driver->replica);
 
 	return server ? server_connection_memory_size(server, client->id) : 0;
 }

@@ -16,7 +16,7 @@ struct driver_memory {
 
 static inline size_t driver_memory_size(const struct driver *driver)
 {
-	const struct server *server = replica_server(driver->replica);
+	const struct server *server = replica_clients_server(driver->replica);
 
 	return driver->memory->budget.size + (server ? server_memory_size(server) : 0);
 }

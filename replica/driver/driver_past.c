@@ -121,7 +121,7 @@ static void let_owner_erase(struct driver *driver, const struct server_action *a
 			    const struct conn *conn)
 {
 	int32_t parts = driver->config->mount.is_embedded ? resolve_parts_of(action->bytes) : 0;
-	struct server *server = replica_server(driver->replica);
+	struct server *server = replica_clients_server(driver->replica);
 
 	if (server && (parts == ZK_ERASE_BEGIN || parts == ZK_ERASE_END))
 		server_connection_set_super(server, action->connection,
@@ -134,7 +134,7 @@ struct past_job *driver_new_past_job(struct driver *driver, const struct auth_id
 {
 	const struct config *config = driver->config;
 	const struct tree *tree = replica_tree(driver->replica);
-	const struct server *server = replica_server(driver->replica);
+	const struct server *server = replica_clients_server(driver->replica);
 	struct past_job *job = mem_alloc(sizeof(*job));
 
 	driver_follow_erases(driver);

@@ -256,6 +256,8 @@ static void pause_leader(struct driver *driver)
 static void resume_leader(struct driver *driver)
 {
 	driver->peers->sync_size = 0;
+	if (driver->peers->is_leader_paused)
+		replica_link_paused(driver->replica, driver->peers->leader_link);
 	if (!driver->peers->is_leader_paused || !driver_store_has_room(driver))
 		return;
 	driver->peers->is_leader_paused = false;

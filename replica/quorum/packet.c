@@ -32,12 +32,12 @@ static const char *const names[] = {
 
 static const char *const own_names[] = {
 	"VIEW",     "HANDOVER_REQUEST", "HANDOVER_OFFER", "HANDOVER_READY",
-	"HANDOVER", "DIGEST_QUERY",     "DIGESTS",
+	"HANDOVER", "DIGEST_QUERY",     "DIGESTS",        "HEARTBEAT",
 };
 
 const char *zab_packet_name(int32_t type)
 {
-	if (type >= ZAB_VIEW && type <= ZAB_DIGESTS)
+	if (type >= ZAB_VIEW && type <= ZAB_HEARTBEAT)
 		return own_names[type - ZAB_VIEW];
 	if (type < 0 || (size_t)type >= sizeof(names) / sizeof(names[0]) || !names[type])
 		return "unknown";
@@ -198,6 +198,8 @@ int zab_learner_info_read(struct bytes data, struct zab_learner_info *ret_info)
 		return reader.error;
 	if (jute_read_int(&reader) == LEARNER_INFO_MAGIC)
 		info.version = jute_read_ustring(&reader);
+	info.wants_heartbeats =
+		bytes_size(info.version) > 0 && jute_read_int(&reader) == ZAB_HEARTBEAT;
 	*ret_info = info;
 	return 0;
 }
@@ -211,6 +213,33 @@ void zab_learner_info_write(struct buf *buf, const struct zab_learner_info *info
 		return;
 	jute_write_int(buf, LEARNER_INFO_MAGIC);
 	jute_write_ustring(buf, info->version);
+	if (info->wants_heartbeats)
+		jute_write_int(buf, ZAB_HEARTBEAT);
+}
+
+int zab_heartbeat_read(struct bytes data, struct zab_heartbeat *ret_heartbeat)
+{
+	struct jute_reader reader = reader_of(data);
+	struct zab_heartbeat heartbeat;
+
+	heartbeat.lease.reported_ms = jute_read_long(&reader);
+	heartbeat.lease.backed_ms = jute_read_long(&reader);
+	heartbeat.moves_since = (uint32_t)jute_read_int(&reader);
+	heartbeat.silence_ms = jute_read_int(&reader);
+	heartbeat.is_replaceable = jute_read_boolean(&reader);
+	if (reader.error)
+		return reader.error;
+	*ret_heartbeat = heartbeat;
+	return 0;
+}
+
+void zab_heartbeat_write(struct buf *buf, const struct zab_heartbeat *heartbeat)
+{
+	jute_write_long(buf, heartbeat->lease.reported_ms);
+	jute_write_long(buf, heartbeat->lease.backed_ms);
+	jute_write_int(buf, (int32_t)heartbeat->moves_since);
+	jute_write_int(buf, heartbeat->silence_ms);
+	jute_write_boolean(buf, heartbeat->is_replaceable);
 }
 
 int zab_session_read(struct bytes data, struct zab_session *ret_session)

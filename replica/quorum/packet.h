@@ -7,6 +7,7 @@
 
 #include "src/base/buf.h"
 #include "src/base/bytes.h"
+#include "src/base/msec.h"
 #include "src/zk/zxid.h"
 
 /*
@@ -45,6 +46,7 @@ enum zab_packet_type {
 	ZAB_HANDOVER = 10005,
 	ZAB_DIGEST_QUERY = 10006, /* zab/digests.h, as is the next */
 	ZAB_DIGESTS = 10007,
+	ZAB_HEARTBEAT = 10008, /* zab/heartbeat.h */
 };
 
 /* "PROPOSAL"; of a type that is none, "unknown". */
@@ -90,6 +92,7 @@ struct zab_learner_info {
 	 * knows the packets from ZAB_VIEW to ZAB_HANDOVER. Empty: it is not sent.
 	 */
 	struct bytes version;
+	bool wants_heartbeats; /* The int ZAB_HEARTBEAT follows the version. */
 };
 /* 0 or -EBADMSG: less than 12 bytes; peers before 3.4 are not spoken to. */
 int zab_learner_info_read(struct bytes data, struct zab_learner_info *ret_info);
@@ -108,6 +111,27 @@ void zab_session_write(struct buf *buf, const struct zab_session *session);
 /* REVALIDATE's answer: long id, byte valid. */
 int zab_revalidated_read(struct bytes data, session_id_t *ret_id, bool *ret_valid);
 void zab_revalidated_write(struct buf *buf, session_id_t id, bool valid);
+
+/* ---- data of a leader's HEARTBEAT ---- */
+
+/* The times are those of the clock of the server that holds the lease. */
+struct zab_lease {
+	msec_t reported_ms; /* The leader knows of all contacts with clients before this time. */
+	msec_t backed_ms;   /* The leader had no successor at this time. */
+};
+/* This time lies before all others, and leaves space for arithmetic. */
+#define ZAB_NEVER_MS (INT64_MIN / 4)
+
+struct zab_heartbeat {
+	struct zab_lease lease;
+	uint32_t moves_since; /* as in ZAB_ROLE */
+	int32_t silence_ms;   /* of the sender's configuration */
+	bool is_replaceable;  /* The followers can replace a silent leader in that time. */
+};
+enum { ZAB_HEARTBEAT_SIZE = 25 };
+/* Return 0 or -EBADMSG. Further bytes are ignored. */
+int zab_heartbeat_read(struct bytes data, struct zab_heartbeat *ret_heartbeat);
+void zab_heartbeat_write(struct buf *buf, const struct zab_heartbeat *heartbeat);
 
 /* ---- data of REQUEST ---- */
 

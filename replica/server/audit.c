@@ -86,14 +86,19 @@ static struct audited_session *find_session(const struct audit_log *log, session
 	return entry ? map_item(entry, struct audited_session, entry) : NULL;
 }
 
-static void finish(struct audit_log *log, struct audited_write *write, const struct apply *apply,
-		   const char *result)
+static void forget(struct audit_log *log, struct audited_write *write)
 {
-	write_lines(log, write, apply, result);
 	log->inherited_count -= write->is_inherited;
 	list_remove(&write->link);
 	buf_release(&write->texts);
 	free(write);
+}
+
+static void finish(struct audit_log *log, struct audited_write *write, const struct apply *apply,
+		   const char *result)
+{
+	write_lines(log, write, apply, result);
+	forget(log, write);
 }
 
 static void drop_if_unused(struct audit_log *log, struct audited_session *session)
@@ -139,6 +144,24 @@ void audit_log_note(struct audit_log *log, const struct auth_rules *rules,
 	write->body = bytes_of(write->texts.data + user_size + bytes_size(address),
 			       bytes_size(request->body));
 	list_append(&session->writes, &write->link);
+}
+
+void audit_log_withdraw(struct audit_log *log, session_id_t session_id, int32_t cxid,
+			zxid_t first_zxid)
+{
+	struct audited_session *session = find_session(log, session_id);
+
+	if (!session)
+		return;
+	list_for_each (&session->writes, at) {
+		struct audited_write *write = list_item(at, struct audited_write, link);
+
+		if (write->cxid != cxid || write->first_zxid != first_zxid)
+			continue;
+		forget(log, write);
+		drop_if_unused(log, session);
+		return;
+	}
 }
 
 static bool has_failed(const struct apply *apply)

@@ -34,6 +34,9 @@ void audit_log_tick(struct audit_log *log, msec_t now_ms);
 void audit_log_note(struct audit_log *log, const struct auth_rules *rules,
 		    const struct connection *connection, const struct client_request *request,
 		    zxid_t first_zxid, zxid_t last_zxid);
+/* Forget a noted write without a line, because it is sent again. */
+void audit_log_withdraw(struct audit_log *log, session_id_t session_id, int32_t cxid,
+			zxid_t first_zxid);
 /* The transaction was just applied. Write its lines if it is that of a noted write. */
 void audit_log_applied(struct audit_log *log, const struct txn *txn, const struct apply *apply);
 /* The session is about to go, with its ephemerals. The user is that of the process. */

@@ -162,8 +162,12 @@ void commit_apply(struct server *server, const struct txn *txn)
 		recall_log_add(server->config.recall, txn, &server->apply);
 	if (server->config.audit_log)
 		audit_log_applied(server->config.audit_log, txn, &server->apply);
+	if (txn->header.type == ZK_OP_ERROR)
+		hold_note_error(server, txn);
 	answer_origin(server, txn);
 	follow_session(server, &txn->header);
 	answer_syncs(server);
 	learners_answer(server);
+	if (txn->header.zxid >= server->barrier_zxid)
+		hold_release(server);
 }

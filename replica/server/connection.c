@@ -18,6 +18,7 @@ struct connection *connection_new(connection_id_t id, const char *address, msec_
 	list_init(&connection->stalled);
 	list_init(&connection->writer);
 	heap_entry_init(&connection->silence);
+	heap_entry_init(&connection->lease.entry);
 	list_init(&connection->queue);
 	list_init(&connection->held);
 	auth_init(&connection->auth, bytes_of_text(address));
@@ -80,7 +81,10 @@ struct queued *connection_enqueue(struct connection *connection, struct spool *s
 	/* A body that is not kept here is in a transaction, or on its way to the leader. */
 	queued->size = (uint32_t)(sizeof(*queued) + bytes_size(request->body));
 	connection->queued_size += queued->size;
-	connection->written_size += bytes_size(request->body) - size;
+	queued->ids_size = (uint32_t)connection->auth.encoded.size;
+	queued->is_write = intake_is_write(request->opcode);
+	if (queued->is_write)
+		connection->written_size += bytes_size(request->body);
 	return queued;
 }
 
@@ -99,8 +103,8 @@ void connection_dequeue(struct connection *connection, struct queued *queued)
 		queued->asked->queued = NULL;
 	connection->queue_count--;
 	connection->queued_size -= queued->size;
-	connection->written_size -=
-		queued->size - sizeof(*queued) - bytes_size(queued->request.body);
+	if (queued->is_write)
+		connection->written_size -= queued->size - sizeof(*queued);
 	connection->answer_size -= queued->answer_size;
 	connection->ephemeral_size -= queued->ephemeral_size;
 	spool_free(queued);

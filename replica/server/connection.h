@@ -32,7 +32,7 @@
  *	 |  request        v     is applied       v
  *	 +-------------> CLOSED <-----------------+
  *
- * A reconnect goes from NEW to ESTABLISHED at once, but on a learner by way of REVALIDATING,
+ * A reconnect goes from NEW to ESTABLISHED at once, but in an ensemble by way of REVALIDATING,
  * until the leader has answered that and the sync behind it. CLOSED means that a SERVER_CLOSE
  * was emitted; the driver reports the end later.
  */
@@ -98,6 +98,8 @@ struct queued {
 	uint32_t size;         /* The request counts with this size in queued_size. */
 	uint32_t answer_size;  /* READ: the answer is expected to have this size */
 	uint32_t sent_size;    /* A learner counts it with this size in unapplied_size. */
+	uint32_t ids_size;     /* The connection's ids had this size when the request came. */
+	bool is_write;         /* It counts in written_size. */
 	uint8_t body[];
 };
 
@@ -124,6 +126,15 @@ struct connection_usage {
 	struct load_window window;
 };
 
+/* The times of contacts with the client (lease.c): connected <= renewed <= pending <= touched. */
+struct connection_lease {
+	struct heap_entry entry; /* in server->leases */
+	msec_t connected_ms;
+	msec_t renewed_ms; /* The leader is known to have heard of this one. */
+	msec_t pending_ms; /* This one waits for that confirmation. */
+	msec_t touched_ms; /* This is the last one. */
+};
+
 struct connection {
 	struct map_entry by_id;
 	struct map_entry by_session; /* while session_id != 0 */
@@ -137,8 +148,12 @@ struct connection {
 	unsigned paused; /* enum pause_reason */
 	session_id_t session_id;
 	int32_t timeout_ms;
-	zxid_t seen_zxid;     /* what it has seen and we have not: why it is refused */
-	msec_t heard_ms;      /* when its last frame came, or we began to listen again */
+	zxid_t seen_zxid; /* what it has seen and we have not: why it is refused */
+	msec_t heard_ms;  /* when its last frame came, or we began to listen again */
+	struct connection_lease lease;
+	bool is_held;         /* Its writes and syncs are queued, but not sent (hold.c). */
+	bool awaits_move;     /* It resumes a session, and no move has been applied since. */
+	bool may_have_moved;  /* The session may have a later connection elsewhere. */
 	bool is_valid;        /* REVALIDATING: the leader knows the session */
 	bool is_closing;      /* its closeSession was forwarded, or waits for its turn (local.c) */
 	uint64_t touch_round; /* of a learner: the last in which the session was touched */
@@ -158,8 +173,7 @@ struct connection {
 	size_t ephemeral_size; /* of all in queue */
 	size_t queued_size;    /* It is the sum over the queue, as is the next. */
 	size_t answer_size;
-	size_t written_size; /* The bodies that the queue does not keep, those of writes, have this
-				size. */
+	size_t written_size; /* The bodies of the queued writes have this size. */
 	struct list held;    /* struct held */
 	size_t held_size;
 	const struct client_request *executing; /* This read is being answered, if any is. */

@@ -50,15 +50,18 @@ static void welcome(struct server *server, struct connection *connection)
 		.received_ms = server->now_ms,
 	};
 
+	if (!lease_review(server, connection))
+		return;
 	connection->state = CONNECTION_ESTABLISHED;
+	connection->awaits_move = false;
 	connection->stats.timeout_ms = connection->timeout_ms;
 	respond(server, connection, true);
 	reply_count(server, connection, &request);
-	if (server->role == SERVER_LEARNER) {
+	if (server->role == SERVER_LEARNER)
 		heap_insert(&server->silences, &connection->silence,
 			    server->now_ms + connection->timeout_ms);
+	if (server->role == SERVER_LEARNER || server->terms.has_leases)
 		(void)server_touch(server, connection); /* it is alive */
-	}
 	server_resume(server, connection, PAUSE_CONNECT);
 }
 
@@ -132,6 +135,15 @@ static void refuse_session(struct server *server, struct connection *connection)
 					"a read-only server can't create such a session");
 }
 
+void establish_create_session(struct server *server, const struct connection *connection)
+{
+	if (server->role != SERVER_LEARNER)
+		proposal_create_session(server, connection->session_id, connection->timeout_ms,
+					SESSION_OWNER_SELF);
+	else if (!connection->is_held)
+		forward_create_session(server, connection);
+}
+
 static void begin_session(struct server *server, struct connection *connection)
 {
 	session_id_t id = next_session_id(server);
@@ -150,10 +162,7 @@ static void begin_session(struct server *server, struct connection *connection)
 	}
 	connection->state = CONNECTION_ESTABLISHING;
 	server_pause(server, connection, PAUSE_CONNECT);
-	if (server->role == SERVER_LEARNER)
-		forward_create_session(server, connection);
-	else
-		proposal_create_session(server, id, connection->timeout_ms, SESSION_OWNER_SELF);
+	establish_create_session(server, connection);
 }
 
 static bool is_password(session_id_t session_id, struct bytes password)
@@ -168,9 +177,10 @@ static void revalidate(struct server *server, struct connection *connection,
 		       session_id_t session_id)
 {
 	connection->state = CONNECTION_REVALIDATING;
+	connection->awaits_move = true;
 	establish_set_session(server, connection, session_id);
 	server_pause(server, connection, PAUSE_CONNECT);
-	connection->is_valid = local_find(server, session_id);
+	connection->is_valid = server->role == SERVER_LEADER || local_find(server, session_id);
 	if (connection->is_valid)
 		forward_catch_up(server, connection);
 	else
@@ -180,6 +190,12 @@ static void revalidate(struct server *server, struct connection *connection,
 static void take_over(struct server *server, struct connection *connection, session_id_t session_id)
 {
 	session_set_owner(&server->tracker, session_id, SESSION_OWNER_SELF);
+	if (server->terms.has_leases) {
+		if (!local_find(server, session_id))
+			hold_log_move(server, session_id);
+		revalidate(server, connection, session_id);
+		return;
+	}
 	establish_set_session(server, connection, session_id);
 	welcome(server, connection);
 }
@@ -281,6 +297,7 @@ void establish_connect(struct server *server, struct connection *connection, str
 	list_remove(&connection->unestablished);
 	connection->has_read_only = request.has_read_only;
 	connection->timeout_ms = clamp_timeout(server, request.timeout_ms);
+	lease_request(server, connection);
 	if (request.session_id == 0) {
 		begin_session(server, connection);
 	} else {

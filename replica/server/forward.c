@@ -197,22 +197,29 @@ bool forward_is_harmless(const struct server *server, const struct zab_request *
 	return false;
 }
 
-/* The request counts in server->unapplied_size until it is answered. */
-static void count_sent(struct server *server, struct queued *queued)
+void forward_count_sent(struct server *server, struct queued *queued)
 {
 	queued->sent_size =
 		(uint32_t)(queued->size + queued->connection->auth.encoded.size + HELD_GROWTH);
 	server->unapplied_size += queued->sent_size;
 }
 
-static void send_write(struct server *server, struct connection *connection, int32_t xid,
-		       int32_t opcode, struct bytes body)
+void forward_send_write(struct server *server, struct queued *queued,
+			const struct client_request *request)
 {
+	struct connection *connection = queued->connection;
+	bool is_close = request->opcode == ZK_OP_CLOSE_SESSION;
+
+	queued->zxid = server->proposed;
+	if (server->config.audit_log)
+		audit_log_note(server->config.audit_log, &server->config.auth, connection, request,
+			       queued->zxid + 1,
+			       zxid_make(zxid_epoch(server->epoch_zxid), UINT32_MAX));
 	/* Java drops what comes behind it, and so do we. */
-	connection->is_closing = opcode == ZK_OP_CLOSE_SESSION;
-	if (connection->is_closing)
-		body = bytes_of("", 0);
-	send_for(server, connection, xid, opcode, body);
+	connection->is_closing |= is_close;
+	if (!connection->is_held)
+		send_for(server, connection, request->xid, request->opcode,
+			 is_close ? bytes_of("", 0) : request->body);
 }
 
 void forward_write(struct server *server, struct connection *connection,
@@ -234,19 +241,14 @@ void forward_write(struct server *server, struct connection *connection,
 		intake_refuse(server, connection, request, code);
 		return;
 	}
-	queued = intake_enqueue(server, connection, request, false);
+	queued = intake_enqueue(server, connection, request, server->terms.can_hold);
 	queued->ephemeral_size = ephemeral_size;
 	connection->ephemeral_size += ephemeral_size;
 	queued->kind = QUEUED_FORWARDED;
-	count_sent(server, queued);
-	queued->zxid = server->proposed;
+	forward_count_sent(server, queued);
 	if (ephemeral_size > 0 && local_find(server, connection->session_id))
 		queued->err = ZK_EPHEMERALONLOCALSESSION;
-	if (server->config.audit_log)
-		audit_log_note(server->config.audit_log, &server->config.auth, connection, request,
-			       queued->zxid + 1,
-			       zxid_make(zxid_epoch(server->epoch_zxid), UINT32_MAX));
-	send_write(server, connection, request->xid, request->opcode, request->body);
+	forward_send_write(server, queued, request);
 	if (MUTATES(server, SERVER_MUTATION_ANSWER_EARLY) && request->opcode == ZK_OP_DELETE) {
 		queued->kind = QUEUED_FAILED;
 		queued->err = ZK_OK;
@@ -292,21 +294,39 @@ void forward_relay_sync(struct server *server, zab_link_t observer,
 	forward_send(server, request, ids);
 }
 
-static void ask_sync(struct server *server, struct queued *queued, struct bytes body)
+void forward_send_sync(struct server *server, struct queued *queued, struct bytes body)
 {
 	const struct server_action own = {.type = SERVER_SYNC, .link = ZAB_LINK_NONE};
-	struct asked_sync *asked = add_asked(server);
 
-	asked->queued = queued;
-	queued->kind = QUEUED_ASKED;
-	queued->asked = asked;
-	queued->zxid = server->proposed;
-	if (server->role == SERVER_LEADER) {
-		server_emit(server, &own);
+	if (queued->connection->is_held)
 		return;
-	}
-	count_sent(server, queued);
-	send_for(server, queued->connection, queued->request.xid, ZK_OP_SYNC, body);
+	queued->asked = add_asked(server);
+	queued->asked->queued = queued;
+	queued->zxid = server->proposed;
+	if (server->role == SERVER_LEADER)
+		server_emit(server, &own);
+	else
+		send_for(server, queued->connection, queued->request.xid, ZK_OP_SYNC, body);
+}
+
+static void ask_sync(struct server *server, struct queued *queued, struct bytes body)
+{
+	queued->kind = QUEUED_ASKED;
+	if (server->role == SERVER_LEARNER)
+		forward_count_sent(server, queued);
+	forward_send_sync(server, queued, body);
+}
+
+/* The sync belongs to no session. */
+static struct asked_sync *ask_own_sync(struct server *server)
+{
+	send_request(server, 0, 0, ZK_OP_SYNC, bytes_of(root, sizeof(root)), &AUTH_IDS_NONE);
+	return add_asked(server);
+}
+
+void forward_send_barrier(struct server *server)
+{
+	ask_own_sync(server)->is_barrier = true;
 }
 
 /*
@@ -315,11 +335,10 @@ static void ask_sync(struct server *server, struct queued *queued, struct bytes 
  */
 void forward_reclaim(struct server *server)
 {
-	if (server->abandoned_size < ABANDONED_SIZE_MAX)
+	if (server->abandoned_size < ABANDONED_SIZE_MAX || server->is_leaderless)
 		return;
-	add_asked(server)->abandoned_size = server->abandoned_size;
+	ask_own_sync(server)->abandoned_size = server->abandoned_size;
 	server->abandoned_size = 0;
-	send_request(server, 0, 0, ZK_OP_SYNC, bytes_of(root, sizeof(root)), &AUTH_IDS_NONE);
 }
 
 void forward_sync(struct server *server, struct connection *connection,
@@ -388,7 +407,11 @@ bool forward_synced(struct server *server)
 	/* What it was to wait for went to the observer before. */
 	if (asked->observer != ZAB_LINK_NONE)
 		learners_send_sync(server, asked->observer);
+	if (asked->is_barrier)
+		server->barrier_zxid = server->proposed;
 	forget_sync(asked);
+	if (server->barrier_zxid <= server_applied(server))
+		hold_release(server);
 	if (!queued)
 		return true;
 	queued->asked = NULL;
@@ -488,7 +511,7 @@ void forward_touch(struct server *server, struct connection *connection)
 }
 
 /* A table that takes more than half of the largest packet goes on in the next. */
-void server_take_touched(struct server *server, struct buf *table)
+bool server_take_touched(struct server *server, struct buf *table)
 {
 	size_t count_max = txn_size_max(server->config.jute_maxbuffer) / 2 / ZAB_SESSION_SIZE;
 
@@ -504,6 +527,7 @@ void server_take_touched(struct server *server, struct buf *table)
 		forget_touched(server, touched);
 	}
 	server->touch_round++;
+	return server->touched.count > 0;
 }
 
 void forward_forget_all(struct server *server)
@@ -513,4 +537,5 @@ void forward_forget_all(struct server *server)
 	map_for_each (&server->touched, at)
 		forget_touched(server, map_item(at, struct touched, entry));
 	map_release(&server->touched);
+	server->touch_round++;
 }

@@ -120,6 +120,7 @@ static void move_session(struct server *server, zab_link_t link, session_id_t se
 	struct connection *connection = establish_find(server, session_id);
 
 	session_set_owner(&server->tracker, session_id, link);
+	hold_log_move(server, session_id);
 	if (connection)
 		server_close_connection(server, connection,
 					"its session has moved to another server");
@@ -410,13 +411,14 @@ void learners_take_request(struct server *server, zab_link_t link,
 
 /*
  * A REVALIDATE must not overtake the REQUESTs that are held. It would give the session back to
- * their link, and let a write pass that another server has reported as not applied.
+ * their link, and let a write pass that another server has reported as not applied. A move that is
+ * logged also waits until transactions may be made.
  */
 void learners_revalidate(struct server *server, zab_link_t link, const struct zab_session *session)
 {
 	struct held_request *held;
 
-	if (!find_learner(server, link)) {
+	if (!find_learner(server, link) && (server->intake || !server->terms.can_hold)) {
 		take_revalidate(server, link, session);
 		return;
 	}
@@ -427,6 +429,7 @@ void learners_revalidate(struct server *server, zab_link_t link, const struct za
 	held->size = sizeof(*held);
 	held->is_revalidate = true;
 	held->session = *session;
+	server->has_waiting_writes = true;
 	hold(server, link, held);
 }
 
@@ -436,9 +439,7 @@ static void touch(struct server *server, const struct zab_session *session)
 	if (server->role == SERVER_LEARNER)
 		forward_note_touched(server, session->id, session->timeout_ms);
 	else
-		/* A session that is gone, or closing, is not brought back by this. */
-		(void)session_touch(&server->tracker, session->id, session->timeout_ms,
-				    server->now_ms);
+		session_extend(&server->tracker, session->id, session->timeout_ms, server->now_ms);
 }
 
 int server_learner_touched(struct server *server, struct bytes table)
@@ -456,6 +457,29 @@ int server_learner_touched(struct server *server, struct bytes table)
 		touch(server, &session);
 	}
 	return 0;
+}
+
+/* The core has closed a member's old link before it takes a packet from the new one. */
+void server_learner_is(struct server *server, zab_link_t link, int64_t sid)
+{
+	if (server->role != SERVER_LEADER || !server->terms.can_hold)
+		return;
+	for (size_t i = 0; i < server->member_link_count; i++) {
+		struct member_link *known = &server->member_links[i];
+
+		if (known->sid != sid)
+			continue;
+		if (known->link != link)
+			session_replace_owner(&server->tracker, known->link, link);
+		known->link = link;
+		return;
+	}
+	if (server->member_link_count == MEMBERS_MAX)
+		return;
+	server->member_links =
+		mem_grow(server->member_links, server->member_link_count,
+			 &server->member_link_capacity, sizeof(*server->member_links));
+	server->member_links[server->member_link_count++] = (struct member_link){sid, link};
 }
 
 /* ---- the end ---- */
@@ -479,6 +503,7 @@ void learners_forget_all(struct server *server)
 	map_for_each (&server->learners, at)
 		forget_learner(server, map_item(at, struct held_learner, entry));
 	map_release(&server->learners);
+	server->member_link_count = 0;
 	list_for_each_safe (&server->learner_waits, at)
 		forget_wait(list_item(at, struct learner_wait, link));
 }

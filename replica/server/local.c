@@ -60,10 +60,9 @@ void local_upgrade(struct server *server, struct connection *connection,
 		return;
 	if (server->role == SERVER_LEARNER) {
 		forget(server, session->id);
-		forward_create_session(server, connection);
-		return;
+	} else {
+		session->is_local = false;
+		server->local_session_count--;
 	}
-	session->is_local = false;
-	server->local_session_count--;
-	proposal_create_session(server, session->id, connection->timeout_ms, SESSION_OWNER_SELF);
+	establish_create_session(server, connection);
 }

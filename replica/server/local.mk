@@ -11,9 +11,11 @@ server_sources = \
 	%D%/connection.c %D%/connection.h \
 	%D%/establish.c \
 	%D%/forward.c \
+	%D%/hold.c \
 	%D%/intake.c \
 	%D%/last_listing.c %D%/last_listing.h \
 	%D%/learners.c \
+	%D%/lease.c \
 	%D%/limiting.c \
 	%D%/local.c \
 	%D%/mutation.h \
@@ -28,12 +30,14 @@ server_sources = \
 	%D%/replica.c %D%/replica.h \
 	%D%/replica_actions.c \
 	%D%/replica_clients.c \
+	%D%/replica_hold.c \
 	%D%/replica_impl.h \
 	%D%/replica_link.c \
 	%D%/replica_prefetch.c \
 	%D%/replica_remains.c \
 	%D%/replica_snapshot.c \
 	%D%/reply.c \
+	%D%/role.c \
 	%D%/server.c %D%/server.h \
 	%D%/server_impl.h \
 	%D%/stats.c \

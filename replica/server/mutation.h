@@ -25,6 +25,10 @@ enum server_mutation {
 	SERVER_MUTATION_OLD_OWNER_WRITES, /* a session that has moved may write from where it was */
 	SERVER_MUTATION_SYNC_UNCONFIRMED, /* an idle leader answers sync without its quorum */
 	SERVER_MUTATION_SYNC_OVERTAKES,   /* SYNC is sent before the commits of earlier requests */
+	SERVER_MUTATION_MOVE_UNLOGGED,    /* only the leader's memory has the move of a session */
+	SERVER_MUTATION_NO_BARRIER,       /* held writes are sent again at once */
+	SERVER_MUTATION_RENEW_UNCONFIRMED, /* a client's contact alone renews its lease */
+	SERVER_MUTATION_DEPOSED_RENEWS,    /* a lease needs no quorum */
 	SERVER_MUTATION_COUNT,
 };
 

@@ -75,9 +75,10 @@ bool proposal_make(struct server *server, struct prep_request *request)
 	return true;
 }
 
-void proposal_submit(struct server *server, struct connection *connection,
-		     const struct client_request *request)
+void proposal_send_write(struct server *server, struct queued *queued,
+			 const struct client_request *request)
 {
+	const struct connection *connection = queued->connection;
 	struct prep_request prep = {
 		.session_id = connection->session_id,
 		.owner = SESSION_OWNER_SELF,
@@ -86,18 +87,27 @@ void proposal_submit(struct server *server, struct connection *connection,
 		.body = request->body,
 		.ids = auth_get_ids(&connection->auth),
 	};
-	struct queued *queued;
 
 	if (!proposal_make(server, &prep)) {
-		intake_refuse(server, connection, request, ZK_MARSHALLINGERROR);
+		queued->kind = QUEUED_FAILED;
+		queued->err = ZK_MARSHALLINGERROR;
 		return;
 	}
-	queued = intake_enqueue(server, connection, request, false);
 	queued->kind = QUEUED_COMMIT;
 	queued->zxid = server->proposed;
 	if (server->config.audit_log)
 		audit_log_note(server->config.audit_log, &server->config.auth, connection, request,
 			       queued->zxid, queued->zxid);
+}
+
+void proposal_submit(struct server *server, struct connection *connection,
+		     const struct client_request *request)
+{
+	struct queued *queued = intake_enqueue(server, connection, request, server->terms.can_hold);
+
+	proposal_send_write(server, queued, request);
+	if (queued->kind == QUEUED_FAILED)
+		intake_drain(server, connection);
 }
 
 void proposal_create_session(struct server *server, session_id_t session_id, int32_t timeout_ms,

@@ -11,6 +11,8 @@
 #include "src/base/mem.h"
 #include "src/zk/version.h"
 
+enum { LAPSED_PAUSE_MS = 1000 };
+
 /* ---- life ---- */
 
 struct replica *replica_new(const struct replica_config *config, const struct zab_durable *durable,
@@ -40,6 +42,8 @@ struct replica *replica_new(const struct replica_config *config, const struct za
 	buf_init(&replica->table, SIZE_MAX);
 	buf_init(&replica->staged_path, SIZE_MAX);
 	replica->config.zab.compares_trees = config->zab.version != NULL;
+	replica->config.zab.logs_moves = config->hold_ms > 0;
+	replica->lapsed_said_ms = ZAB_NEVER_MS;
 	if (!config->is_standalone)
 		replica->zab = zab_new(&replica->config.zab, durable);
 	/* The core has its own copy, and the caller's may go. */
@@ -219,6 +223,7 @@ void replica_drop_server(struct replica *replica)
 	server_free_into(replica->server, &replica->old_watches);
 	replica->server = NULL;
 	replica->is_server_hidden = false;
+	replica->hold = (struct replica_hold){0};
 	replica_close_clients(replica);
 }
 
@@ -291,7 +296,7 @@ void replica_begin_server(struct replica *replica, enum server_role role, uint32
 	/* An id is given once in the life of the process, whatever the clock says. */
 	if (replica->next_session_id != 0)
 		config.first_session_id = replica->next_session_id;
-	if (role == SERVER_LEADER)
+	if (replica->zab)
 		config.reconfigure = reconfigure;
 	config.reconfigure_data = replica;
 	config.get_ensemble = get_ensemble;
@@ -307,6 +312,7 @@ void replica_begin_server(struct replica *replica, enum server_role role, uint32
 #ifdef WITH_MUTATIONS
 	server_set_mutation(replica->server, replica->mutation);
 #endif
+	server_set_terms(replica->server, replica->hold.terms);
 	server_start(replica->server, role, epoch, replica->now_ms, replica->wall_ms);
 	if (role == SERVER_LEARNER)
 		server_note_proposed(replica->server, replica->appended);
@@ -340,6 +346,7 @@ static void begin_read_only(struct replica *replica)
 {
 	if (read_only_due_ms(replica) > replica->now_ms)
 		return;
+	replica_abandon_hold(replica, "read-only mode begins");
 	replica_log(replica, LOG_LEVEL_WARN,
 		    "has found no quorum for %lld ms: now serving read-only clients",
 		    (long long)(replica->now_ms - replica->looking_ms));
@@ -350,7 +357,7 @@ static void begin_read_only(struct replica *replica)
 
 bool replica_lets_own_mount_read(struct replica *replica)
 {
-	if (!can_serve_reads_alone(replica))
+	if (!can_serve_reads_alone(replica) || replica->hold.is_active)
 		return false;
 	if (!replica->server) {
 		replica_begin_server(replica, SERVER_READ_ONLY, 0);
@@ -361,7 +368,8 @@ bool replica_lets_own_mount_read(struct replica *replica)
 
 bool replica_has_read_only_server(const struct replica *replica)
 {
-	return replica->server && replica->zab && replica->state == ZAB_LOOKING;
+	return replica->server && replica->zab && replica->state == ZAB_LOOKING &&
+	       !replica->hold.is_active;
 }
 
 bool replica_is_read_only(const struct replica *replica)
@@ -371,6 +379,23 @@ bool replica_is_read_only(const struct replica *replica)
 
 /* ---- events: time ---- */
 
+/* Many leases lapse at about the same time, so one line in a second sums them up. */
+static void log_lapsed(struct replica *replica)
+{
+	size_t count;
+
+	if (replica->now_ms < replica->lapsed_said_ms + LAPSED_PAUSE_MS)
+		return;
+	count = server_take_lapsed(replica->server);
+	if (count == 0)
+		return;
+	replica->lapsed_said_ms = replica->now_ms;
+	replica_log(replica, LOG_LEVEL_WARN,
+		    "closed %zu client connections: no leader with a quorum has renewed their "
+		    "sessions in time",
+		    count);
+}
+
 void replica_tick(struct replica *replica, msec_t now_ms, msec_t wall_ms)
 {
 	ASSERT(replica->is_started && now_ms >= replica->now_ms);
@@ -378,8 +403,14 @@ void replica_tick(struct replica *replica, msec_t now_ms, msec_t wall_ms)
 	replica->wall_ms = wall_ms;
 	if (replica_has_remains(replica))
 		replica_free_remains(replica, REPLICA_REMAINS_SLICE);
-	if (replica->server)
+	if (replica->hold.is_active)
+		replica_review_hold(replica);
+	if (replica->hold.terms.has_leases)
+		server_set_lease(replica->server, zab_get_lease(replica->zab));
+	if (replica->server) {
 		server_tick(replica->server, now_ms, wall_ms);
+		log_lapsed(replica);
+	}
 	if (replica->zab)
 		zab_tick(replica->zab, now_ms);
 	if (replica_has_read_only_server(replica) && !zab_has_readable_data(replica->zab))
@@ -391,7 +422,7 @@ msec_t replica_next_tick_ms(const struct replica *replica)
 {
 	msec_t server_ms = replica->server ? server_next_tick_ms(replica->server) : INT64_MAX;
 	msec_t zab_ms = replica->zab ? zab_next_tick_ms(replica->zab) : INT64_MAX;
-	msec_t due_ms = read_only_due_ms(replica);
+	msec_t due_ms = msec_min(read_only_due_ms(replica), replica_hold_end_ms(replica));
 
 	if (replica_has_remains(replica))
 		return replica->now_ms;
@@ -434,6 +465,11 @@ void replica_link_closed(struct replica *replica, zab_link_t link)
 	if (link == replica->receiving)
 		replica_end_stream(replica);
 	zab_link_closed(replica->zab, link);
+}
+
+void replica_link_paused(struct replica *replica, zab_link_t link)
+{
+	zab_link_heard(replica->zab, link);
 }
 
 /* ---- events: the store ---- */
@@ -504,6 +540,11 @@ bool replica_is_serving(const struct replica *replica)
 struct server *replica_server(struct replica *replica)
 {
 	return visible_server(replica);
+}
+
+struct server *replica_clients_server(const struct replica *replica)
+{
+	return replica->server;
 }
 
 const struct zab *replica_zab(const struct replica *replica)

@@ -22,7 +22,7 @@
  *
  *	zab  --DELIVER-->  tree, server  --APPEND-->  zab        (leader: proposals)
  *	                         server  --packet-->  zab        (learner: REQUEST, REVALIDATE)
- *	zab  --ROLE----->  a new server for every role that serves; none while LOOKING
+ *	zab  --ROLE----->  a server for every role that serves; hidden or none while LOOKING
  *
  * The tree is the replica's and outlives the servers. It is at `delivered`, the
  * zxid up to which transactions are committed and logged here.
@@ -69,6 +69,7 @@ struct replica_config {
 	/* readonlymode.enabled: how long there is no leader before clients are served that only
 	 * read; 0: they aren't. */
 	msec_t read_only_after_ms;
+	msec_t hold_ms; /* clientHoldMs: connections wait so long for a leader (hold.c). */
 };
 
 /*
@@ -122,6 +123,8 @@ void replica_set_reachable(struct replica *replica, int64_t sid, enum election_r
 void replica_link_accepted(struct replica *replica, zab_link_t link);
 void replica_connected(struct replica *replica, zab_link_t link);
 void replica_link_closed(struct replica *replica, zab_link_t link);
+/* The driver does not read the link for now, so its peer must not be taken for silent. */
+void replica_link_paused(struct replica *replica, zab_link_t link);
 /*
  * Bytes that came on a link: packets, or a snapshot stream. Handles at most ONE step of them (a
  * packet, a run of ACKs or COMMITs, or a piece of the stream) and returns how many bytes were
@@ -183,6 +186,8 @@ bool replica_take_action(struct replica *replica, struct replica_action *ret_act
 /* Whether clients are served; then replica_server is not NULL. */
 bool replica_is_serving(const struct replica *replica);
 struct server *replica_server(struct replica *replica);
+/* Return the server that has the connections, even if it is hidden; or NULL. */
+struct server *replica_clients_server(const struct replica *replica);
 const struct zab *replica_zab(const struct replica *replica); /* NULL: a standalone */
 /* The last transaction that the tree is to have (replica_reloaded). */
 zxid_t replica_committed(const struct replica *replica);

@@ -204,14 +204,13 @@ static void change_role(struct replica *replica, const struct zab_action *action
 
 	if (action->state == ZAB_LOOKING)
 		replica->looking_ms = replica->now_ms;
-	if (action->state == ZAB_LOOKING || replica_has_read_only_server(replica))
+	if (replica_has_read_only_server(replica) ||
+	    (action->state == ZAB_LOOKING && !replica_begin_hold(replica)))
 		replica_drop_server(replica);
 	replica->state = action->state;
 	replica_put(replica, &role);
 	if (action->is_serving)
-		replica_begin_server(replica,
-				     action->state == ZAB_LEADING ? SERVER_LEADER : SERVER_LEARNER,
-				     action->epoch);
+		replica_serve_role(replica, &role.zab);
 }
 
 /* Each mismatch is counted; the first, and ever fewer of the next, are worth a line. */
@@ -258,7 +257,7 @@ static void deliver(struct replica *replica, const struct zab_action *action)
 	if (!replica->server) {
 		error = replica_replay(replica, action->zxid, blob_bytes(action->txn));
 		ASSERT(!error); /* it was looked at when it came */
-	} else if (replica->state == ZAB_LEADING) {
+	} else if (replica->state == ZAB_LEADING && !replica->hold.is_active) {
 		metrics_committed(replica->config.server.metrics, action->zxid);
 		server_committed(replica->server, action->zxid);
 	} else {
@@ -342,10 +341,12 @@ static void receive(struct replica *replica, const struct zab_action *action)
 
 	if (!replica->server)
 		return;
-	if (is_from_learner(replica, action->link))
+	if (is_from_learner(replica, action->link)) {
+		server_learner_is(replica->server, action->link, action->sid);
 		error = receive_from_learner(replica, action->link, packet);
-	else
+	} else {
 		error = receive_from_leader(replica, packet);
+	}
 	if (error == 0)
 		return;
 	replica_log(replica, LOG_LEVEL_WARN,
@@ -356,10 +357,15 @@ static void receive(struct replica *replica, const struct zab_action *action)
 
 static void pong(struct replica *replica)
 {
-	buf_reset(&replica->table);
-	if (replica->server && replica->state != ZAB_LEADING)
-		server_take_touched(replica->server, &replica->table);
-	zab_pong(replica->zab, buf_bytes(&replica->table));
+	bool has_more;
+
+	do {
+		buf_reset(&replica->table);
+		has_more = replica->server && replica->state != ZAB_LEADING &&
+			   server_take_touched(replica->server, &replica->table);
+		zab_pong(replica->zab, buf_bytes(&replica->table));
+	} while (has_more);
+	zab_sessions_reported(replica->zab);
 }
 
 /* By the leader's clock, which the transaction's header tells, and ours. */
@@ -377,7 +383,7 @@ static void note_appended(struct replica *replica, const struct zab_action *acti
 	zxid_t zxid = action->zxid;
 
 	replica->appended = zxid;
-	if (!replica->server || replica->state == ZAB_LEADING)
+	if (!replica->server || replica->state == ZAB_LEADING || replica->hold.is_active)
 		return;
 	measure_proposal(replica, blob_bytes(action->txn));
 	server_note_proposed(replica->server, zxid);
@@ -404,6 +410,7 @@ static void follow(struct replica *replica, struct replica_action *action)
 		replica->appended = action->zab.zxid;
 		break;
 	case ZAB_RECEIVE_SNAPSHOT:
+		replica_abandon_hold(replica, "the leader sends a snapshot");
 		replica_begin_snapshot(replica, action->zab.link, action->zab.zxid);
 		break;
 	case ZAB_INSTALL_SNAPSHOT:

@@ -15,6 +15,7 @@
  *	replica.c           life, events, what an operator sees
  *	replica_actions.c   what server and core want of each other, and of the driver
  *	replica_clients.c   connections, whether there is a server or not
+ *	replica_hold.c      whether the server outlives an election
  *	replica_link.c      bytes of peers: packets
  *	replica_snapshot.c  bytes of peers: the stream behind SNAP; the tree that goes and comes
  */
@@ -51,6 +52,15 @@ struct wish {
 	struct blob *text; /* of a ZAB_LOG */
 };
 
+/* The last role that served, and whether its server waits for the next. */
+struct replica_hold {
+	uint32_t epoch;
+	bool has_master; /* It followed an observer master. */
+	struct server_terms terms;
+	bool is_active;
+	msec_t began_ms;
+};
+
 struct replica {
 	struct replica_config config;
 	struct zab *zab;            /* NULL: a standalone */
@@ -59,7 +69,7 @@ struct replica {
 	struct recall_log recall;   /* of all that the tree has had applied */
 	struct audit_log audit;     /* It is empty unless config.server.audit is set. */
 	struct server *server;      /* NULL: nothing is served */
-	bool is_server_hidden;      /* it is read-only, and serves the own mount alone */
+	bool is_server_hidden;      /* it holds its connections, or serves the own mount alone */
 	uint64_t digest_mismatches; /* of the servers and trees before */
 	zxid_t contradicted_zxid;   /* as the core knows it */
 	bool is_started;
@@ -77,6 +87,8 @@ struct replica {
 
 	/* The role. */
 	enum zab_state state;
+	struct replica_hold hold;
+	msec_t lapsed_said_ms;        /* when lapsed leases were last logged */
 	msec_t looking_ms;            /* since when it was LOOKING last */
 	session_id_t next_session_id; /* 0: as the config says */
 	bool may_intake;              /* as far as the store goes */
@@ -170,6 +182,18 @@ bool replica_serve_client(struct replica *replica);
 /* The server has closed a client's connection. */
 void replica_note_client_closed(struct replica *replica, connection_id_t connection);
 void replica_free_clients(struct replica *replica);
+
+/* ---- replica_hold.c ---- */
+
+/* A search for a leader begins. Return false if the server can't hold its connections. */
+bool replica_begin_hold(struct replica *replica);
+/* Close the held connections, if there is a hold. */
+void replica_abandon_hold(struct replica *replica, const char *why);
+/* Call it at each tick of a hold. */
+void replica_review_hold(struct replica *replica);
+msec_t replica_hold_end_ms(const struct replica *replica);
+/* Serve in the role, with the server that holds or with a new one. */
+void replica_serve_role(struct replica *replica, const struct zab_action *role);
 
 /* ---- replica_link.c ---- */
 

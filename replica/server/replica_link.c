@@ -199,8 +199,10 @@ size_t replica_link_bytes(struct replica *replica, zab_link_t link, struct bytes
 	if (link == replica->receiving)
 		return replica_snapshot_bytes(replica, bytes);
 	size = zab_packet_read(bytes, data_size_max(replica, link), &packet);
-	if (size == 0)
+	if (size == 0) {
+		zab_link_heard(replica->zab, link);
 		return 0;
+	}
 	if (size < 0)
 		size = begin_to_skip(replica, link, bytes, &packet);
 	if (size < 0)

@@ -58,6 +58,9 @@ struct server *server_new(const struct server_config *config, struct tree *tree)
 	list_init(&server->stalled);
 	list_init(&server->writers);
 	heap_init(&server->silences);
+	heap_init(&server->leases);
+	server->lease = (struct zab_lease){ZAB_NEVER_MS, ZAB_NEVER_MS};
+	server->barrier_zxid = INT64_MAX;
 	list_init(&server->proposals);
 	spool_init(&server->in_process, SPOOL_CHUNK_SMALL);
 	spool_init(&server->txns, SPOOL_CHUNK_LARGE);
@@ -96,17 +99,14 @@ void server_free_into(struct server *server, struct list *watch_remains)
 	map_release(&server->connections);
 	map_release(&server->by_session);
 	heap_release(&server->silences);
-	proposal_forget_all(server);
-	forward_forget_all(server);
-	relay_forget_all(server);
-	learners_forget_all(server);
+	heap_release(&server->leases);
 	if (server->started) {
-		prep_release(&server->prep);
+		role_end(server);
 		session_tracker_release(&server->tracker);
 	}
 	spool_release(&server->in_process);
 	size_scan_free(server->sizes);
-	authors_free(server->authors);
+	free(server->member_links);
 	free(server->expiries);
 	spool_release(&server->txns);
 	apply_release(&server->apply);
@@ -127,86 +127,9 @@ void server_free(struct server *server)
 	watch_remains_free(&remains, SIZE_MAX);
 }
 
-static void track_sessions(struct server *server)
-{
-	const struct tree_session *at = NULL;
-
-	while ((at = tree_next_session(server->tree, at))) {
-		struct session *session;
-
-		if (!at->open)
-			continue;
-		session = session_track(&server->tracker, at->id, at->timeout_ms, server->now_ms);
-		session->ephemeral_size = at->ephemeral_size;
-	}
-}
-
-/* Ephemerals of no session, as a foreign snapshot can hold them, go by a transaction like any
- * other. */
-static void close_orphans(struct server *server)
-{
-	const struct tree_session *at = NULL;
-
-	while ((at = tree_next_session(server->tree, at)))
-		if (!at->open)
-			proposal_close_session(server, at->id);
-}
-
-static bool makes_transactions(const struct server *server)
-{
-	return server->role == SERVER_STANDALONE || server->role == SERVER_LEADER;
-}
-
 static zxid_t max_zxid(zxid_t a, zxid_t b)
 {
 	return a > b ? a : b;
-}
-
-void server_start(struct server *server, enum server_role role, uint32_t epoch, msec_t now_ms,
-		  msec_t wall_ms)
-{
-	const struct prep_config prep = {
-		.jute_maxbuffer = server->config.jute_maxbuffer,
-		.digest_enabled = server->config.digest_enabled,
-		.skip_acl = server->config.skip_acl,
-		.auth = server->config.auth,
-		.reconfig_enabled = server->config.reconfig_enabled,
-		.local_sessions = server->config.local_sessions && role == SERVER_LEADER,
-		.server_id = server->config.server_id,
-		.never_used_max_ms = server->config.never_used_max_ms,
-		.enforce_quota = server->config.enforce_quota,
-		.reconfigure = server->config.reconfigure,
-		.reconfigure_data = server->config.reconfigure_data,
-	};
-	session_id_t first_id = server->config.first_session_id;
-
-	ASSERT(!server->started);
-	server->started = true;
-	server->role = role;
-	server->now_ms = now_ms;
-	server->wall_ms = wall_ms;
-	server->epoch_zxid = zxid_make(epoch, 0);
-	ASSERT(role != SERVER_LEADER || tree_zxid(server->tree) <= server->epoch_zxid);
-	server->proposed = server_applied(server);
-	server->committed = server->proposed;
-	/* Java's clock is monotonic, but begins anew with the machine: the wall's doesn't. */
-	if (first_id == 0)
-		first_id = session_first_id(server->config.server_id, wall_ms);
-	session_tracker_init(&server->tracker, server->config.tick_ms, first_id);
-	bucket_init(&server->bucket, &server->config.connects, now_ms, (uint64_t)first_id);
-	if (makes_transactions(server))
-		track_sessions(server);
-	prep_init(&server->prep, &prep, server->tree, &server->tracker);
-	apply_init(&server->apply, server->tree, &server->watches, watching_event, server);
-	if (server->config.audit_log && role != SERVER_READ_ONLY)
-		audit_log_begin_epoch(server->config.audit_log, epoch,
-				      now_ms + server->config.timeout_max_ms);
-	if (!makes_transactions(server))
-		return;
-	if (server->config.names_authors)
-		server->authors = authors_new(&server->config.auth);
-	close_orphans(server);
-	removal_start(server);
 }
 
 zxid_t server_applied(const struct server *server)
@@ -272,6 +195,7 @@ void server_close_connection(struct server *server, struct connection *connectio
 	list_remove(&connection->stalled);
 	list_remove(&connection->writer);
 	heap_remove(&server->silences, &connection->silence);
+	heap_remove(&server->leases, &connection->lease.entry);
 	watcher_release(&server->watches, &connection->watcher);
 	while (connection->queue_count > 0)
 		intake_dequeue(server, connection_first(connection));
@@ -326,17 +250,12 @@ const char *server_take_warning(struct server *server)
 
 /* ---- events ---- */
 
-static msec_t min_ms(msec_t a, msec_t b)
-{
-	return a < b ? a : b;
-}
-
 static msec_t sessionless_end_ms(const struct server *server, const struct connection *connection)
 {
 	return connection->stats.opened_ms + server->config.sessionless_timeout_ms;
 }
 
-bool server_touch(struct server *server, struct connection *connection)
+bool server_renew(struct server *server, struct connection *connection)
 {
 	int32_t timeout_ms = connection->timeout_ms;
 
@@ -344,12 +263,21 @@ bool server_touch(struct server *server, struct connection *connection)
 		timeout_ms /= 2;
 	if (connection->is_closing)
 		return false;
-	if (makes_transactions(server) || local_find(server, connection->session_id))
+	if (role_makes_transactions(server) || local_find(server, connection->session_id))
 		return session_touch(&server->tracker, connection->session_id, timeout_ms,
 				     server->now_ms);
 	if (connection->state != CONNECTION_ESTABLISHED)
 		return false;
 	forward_touch(server, connection);
+	return true;
+}
+
+bool server_touch(struct server *server, struct connection *connection)
+{
+	if (!server_renew(server, connection))
+		return false;
+	if (connection->lease.touched_ms != server->now_ms)
+		lease_touch(server, connection);
 	return true;
 }
 
@@ -425,7 +353,7 @@ static void do_what_is_due(struct server *server)
 {
 	close_silent(server);
 	expire_sessions(server);
-	if (makes_transactions(server))
+	if (role_makes_transactions(server))
 		removal_tick(server);
 }
 
@@ -435,6 +363,7 @@ void server_tick(struct server *server, msec_t now_ms, msec_t wall_ms)
 	ASSERT(now_ms >= server->now_ms);
 	server->now_ms = now_ms;
 	server->wall_ms = wall_ms;
+	lease_tick(server);
 	close_sessionless(server);
 	do_what_is_due(server);
 	watches_sweep(&server->watches);
@@ -455,16 +384,17 @@ msec_t server_next_tick_ms(const struct server *server)
 		return server->now_ms;
 	if (watches_need_sweep(&server->watches))
 		return server->now_ms;
+	due_ms = msec_min(due_ms, lease_next_tick_ms(server));
 	if (!server->intake)
-		return INT64_MAX;
+		return due_ms;
 	if (silence)
-		due_ms = min_ms(due_ms, silence->key);
-	if (makes_transactions(server))
-		due_ms = min_ms(due_ms, server->removal.due_ms);
+		due_ms = msec_min(due_ms, silence->key);
+	if (role_makes_transactions(server))
+		due_ms = msec_min(due_ms, server->removal.due_ms);
 	if (first)
-		due_ms = min_ms(due_ms,
-				sessionless_end_ms(server, list_item(first, struct connection,
-								     unestablished)));
+		due_ms = msec_min(due_ms,
+				  sessionless_end_ms(server, list_item(first, struct connection,
+								       unestablished)));
 	return due_ms;
 }
 
@@ -556,7 +486,7 @@ static void close_full(struct server *server)
 void server_committed(struct server *server, zxid_t zxid)
 {
 	server_begin_event(server);
-	ASSERT(makes_transactions(server));
+	ASSERT(role_makes_transactions(server));
 	ASSERT(zxid >= server->committed && zxid <= server->proposed);
 	server->committed = zxid;
 	proposal_apply(server);
@@ -662,7 +592,7 @@ static void check_proposals(const struct server *server)
 
 	list_for_each (&server->proposals, at)
 		ASSERT(list_item(at, struct proposal, link)->zxid == ++zxid);
-	ASSERT(zxid == server->proposed || !makes_transactions(server));
+	ASSERT(zxid == server->proposed || !role_makes_transactions(server));
 	ASSERT(zxid <= server->proposed);
 	ASSERT(server->abandoned_size <= server->unapplied_size);
 	ASSERT(server->committed <= server->proposed);
@@ -673,7 +603,7 @@ static void check_owner(const struct server *server, const struct connection *co
 {
 	const struct session *session;
 
-	if (!makes_transactions(server) || connection->state != CONNECTION_ESTABLISHED)
+	if (!role_makes_transactions(server) || connection->state != CONNECTION_ESTABLISHED)
 		return;
 	session = session_find(&server->tracker, connection->session_id);
 	if (session)
@@ -687,7 +617,7 @@ static void check_local_sessions(const struct server *server)
 	map_for_each (&server->tracker.sessions, at)
 		count += map_item(at, struct session, entry)->is_local;
 	ASSERT(count == server->local_session_count);
-	ASSERT(makes_transactions(server) || count == server->tracker.sessions.count);
+	ASSERT(role_makes_transactions(server) || count == server->tracker.sessions.count);
 }
 
 void server_check(const struct server *server)

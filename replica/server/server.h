@@ -28,7 +28,7 @@
  * request processors do. It turns requests into transactions (or has its leader do that), is
  * told what is committed, applies that in zxid order, and answers.
  *
- * A server has one role all its life:
+ * A server has one of these roles:
  *
  *	standalone	makes transactions, and commits what is logged
  *	leader		makes them for its own clients and for those of its learners, who send
@@ -47,9 +47,9 @@
  *
  * Life cycle: server_new with a tree that everything committed so far was applied to
  * (tree/replay.h); server_start once; then events. Time comes from server_tick only: call it
- * at every turn of the loop, before the other events of that turn. At the end of a role it is
- * freed: whoever was connected is told nothing, and what was in process is as lost as on a
- * connection that breaks.
+ * at every turn of the loop, before the other events of that turn. At the end of a role, a
+ * leader or a learner may hold its connections for the next one (hold.c). Otherwise it is freed:
+ * its clients are told nothing, and their requests are as lost as on a connection that breaks.
  *
  * Order that it guarantees to clients: replies of a connection are in the order
  * of its requests (auth excepted); a read sees the connection's own writes;
@@ -170,6 +170,23 @@ void server_set_voter_count(struct server *server, size_t count);
  */
 void server_set_fenced(struct server *server, bool is_fenced);
 
+/* What a member's leader makes possible. At first a server has neither. */
+struct server_terms {
+	bool has_leases; /* Connections end before their sessions can expire (lease.c). */
+	bool can_hold;   /* The moves of sessions are logged, and server_hold is allowed. */
+};
+/* Call it before server_start. */
+void server_set_terms(struct server *server, struct server_terms terms);
+/* Call it before each server_tick. It is not an event. */
+void server_set_lease(struct server *server, struct zab_lease lease);
+
+/* ---- events: elections ---- */
+
+/* The role has ended. Give the server no new connections, and server_deliver what it has missed. */
+void server_hold(struct server *server);
+/* The next role begins, as with server_start. A learner's log ends at proposed. */
+void server_rejoin(struct server *server, enum server_role role, uint32_t epoch, zxid_t proposed);
+
 /* ---- events ---- */
 
 /*
@@ -259,6 +276,8 @@ void server_learner_revalidate(struct server *server, zab_link_t link,
 /* The table of a PING. 0, or -EBADMSG: the link is to be closed. Not an event: there is no action.
  */
 int server_learner_touched(struct server *server, struct bytes table);
+/* The link is that of the member sid, which keeps the sessions of its last one. Not an event. */
+void server_learner_is(struct server *server, zab_link_t link, int64_t sid);
 /* What it asked for and was not answered is forgotten, what it had proposed is not. */
 void server_learner_closed(struct server *server, zab_link_t link);
 
@@ -277,8 +296,8 @@ void server_revalidated(struct server *server, session_id_t session_id, bool is_
 /* Everything up to zxid was proposed (logged here, or about to be). Not an event. */
 void server_note_proposed(struct server *server, zxid_t zxid);
 /* Append the table for a PING: sessions whose clients were heard of since the last one. Not an
- * event. */
-void server_take_touched(struct server *server, struct buf *table);
+ * event. Return whether more of them remain, which did not fit. */
+bool server_take_touched(struct server *server, struct buf *table);
 
 /* ---- actions ---- */
 
@@ -351,6 +370,9 @@ struct server_expiry {
 	int32_t timeout_ms;
 };
 size_t server_take_expiries(struct server *server, const struct server_expiry **ret_expiries);
+
+/* For the log: how many connections were closed since the last call for lack of a renewal. */
+size_t server_take_lapsed(struct server *server);
 
 struct server_stats {
 	uint64_t packets_received;

@@ -21,6 +21,9 @@
  * What the parts of the server share:
  *
  *	server.c      life, events
+ *	role.c        a role begins and ends
+ *	hold.c        connections that outlive an election
+ *	lease.c       connections that end before their sessions can expire
  *	stats.c       what an operator sees
  *	action.c      the actions of an event
  *	establish.c   connect requests, sessions that begin
@@ -68,6 +71,7 @@ struct asked_sync {
 	struct queued *queued; /* NULL: its client is gone, or was an observer's */
 	zab_link_t observer;   /* who is to have the answer; or NONE */
 	size_t abandoned_size; /* The answer takes this much from server->unapplied_size. */
+	bool is_barrier;       /* The held connections wait for it. */
 };
 
 /* A session whose client was heard of since the last PING. */
@@ -83,6 +87,12 @@ struct held_learner {
 	zab_link_t link;
 	struct list held; /* struct held_request */
 	size_t held_size;
+};
+
+/* The last link of a member, which owns its clients' sessions. */
+struct member_link {
+	int64_t sid;
+	zab_link_t link;
 };
 
 /* The answer to a learner's REVALIDATE, which is sent when zxid is applied. */
@@ -127,8 +137,14 @@ struct server {
 	zxid_t epoch_zxid; /* all that is at or below it was applied when the role began */
 	bool started;
 	bool intake;
-	bool is_applying; /* More commits are applied when the actions have been taken. */
-	bool is_fenced;   /* server_set_fenced */
+	bool is_applying;   /* More commits are applied when the actions have been taken. */
+	bool is_fenced;     /* server_set_fenced */
+	bool is_leaderless; /* from server_hold to server_rejoin */
+	struct server_terms terms;
+	zxid_t barrier_zxid; /* The held connections are released at this zxid; or INT64_MAX. */
+	struct zab_lease lease;
+	struct heap leases; /* The connections are ordered by the time of their next review. */
+	size_t lapsed_count;
 	msec_t now_ms;
 	msec_t wall_ms;
 	struct tree *tree;
@@ -155,12 +171,14 @@ struct server {
 	struct list asked_syncs; /* of a learner or a leader */
 	/* Of a follower. */
 	bool has_observers;
-	struct list relayed; /* what they asked the leader */
+	struct list relayed; /* the REVALIDATEs that wait for their answers */
 	struct map relayed_sessions;
-	struct map touched;        /* of a learner: struct touched by session */
-	uint64_t touch_round;      /* how often it was taken, and one more */
-	struct map learners;       /* of a leader: struct held_learner by link */
-	struct list learner_waits; /* of a leader: by zxid */
+	struct map touched;               /* of a learner: struct touched by session */
+	uint64_t touch_round;             /* how often it was taken, and one more */
+	struct map learners;              /* of a leader: struct held_learner by link */
+	struct list learner_waits;        /* of a leader: by zxid */
+	struct member_link *member_links; /* of a leader */
+	size_t member_link_count, member_link_capacity;
 	zxid_t proposed;
 	zxid_t committed;
 	zxid_t acl_zxid; /* of the last setACL that this server has applied */
@@ -215,6 +233,8 @@ void server_packet_end(struct server *server, const struct auth_ids *ids);
 struct connection *server_find_connection(const struct server *server, connection_id_t id);
 /* The client is there. False: its session is gone, or being closed. */
 bool server_touch(struct server *server, struct connection *connection);
+/* Renew the session as server_touch does, but without a new contact with its client. */
+bool server_renew(struct server *server, struct connection *connection);
 /* What is queued goes out, then the connection ends; its watches and requests are gone at once. */
 void server_close_connection(struct server *server, struct connection *connection, const char *why);
 /* Bring connections_size up to date after the connection's requests or ids have changed. */
@@ -229,8 +249,40 @@ static inline void server_charge(struct server *server, struct connection *conne
 void server_pause(struct server *server, struct connection *connection, enum pause_reason reason);
 void server_resume(struct server *server, struct connection *connection, enum pause_reason reason);
 
+/* ---- role.c ---- */
+
+static inline bool role_makes_transactions(const struct server *server)
+{
+	return server->role == SERVER_STANDALONE || server->role == SERVER_LEADER;
+}
+void role_begin(struct server *server, enum server_role role, uint32_t epoch);
+/* Tell the audit log that the unanswered writes of earlier roles will not be sent again. */
+void role_begin_audit(struct server *server);
+/* Forget everything of the role but the connections and the local sessions. */
+void role_end(struct server *server);
+
+/* ---- hold.c ---- */
+
+void hold_log_move(struct server *server, session_id_t session_id);
+/* An error transaction was applied, which may be a move. */
+void hold_note_error(struct server *server, const struct txn *txn);
+/* barrier_zxid is applied. */
+void hold_release(struct server *server);
+
+/* ---- lease.c ---- */
+
+/* The connect request goes to the leader now. A welcome shows that a quorum has confirmed it. */
+void lease_request(const struct server *server, struct connection *connection);
+/* Set the time of the next review; or close the connection, and return false. */
+bool lease_review(struct server *server, struct connection *connection);
+void lease_touch(const struct server *server, struct connection *connection);
+void lease_tick(struct server *server);
+msec_t lease_next_tick_ms(const struct server *server);
+
 /* ---- establish.c ---- */
 
+/* Propose or forward the createSession of the connection's session. */
+void establish_create_session(struct server *server, const struct connection *connection);
 void establish_connect(struct server *server, struct connection *connection, struct bytes frame);
 /* The createSession was applied, or (not is_valid) the leader refused it. */
 void establish_finish(struct server *server, session_id_t session_id, bool is_valid);
@@ -281,6 +333,9 @@ void authentication_take_sasl_step(struct server *server, struct connection *con
 
 void proposal_submit(struct server *server, struct connection *connection,
 		     const struct client_request *request);
+/* Propose a write that is in its queue. It becomes QUEUED_COMMIT or QUEUED_FAILED. */
+void proposal_send_write(struct server *server, struct queued *queued,
+			 const struct client_request *request);
 /* The transaction of a request, with the next zxid. False: it makes none, as it does not decode. */
 bool proposal_make(struct server *server, struct prep_request *request);
 /* An error transaction for one who waits for a transaction. */
@@ -307,6 +362,14 @@ void forward_write(struct server *server, struct connection *connection,
 /* The sync waits for the leader's SYNC; on a leader, for that of its own core. */
 void forward_sync(struct server *server, struct connection *connection,
 		  const struct client_request *request);
+/* Send a request that is in its queue, unless its connection is held. */
+void forward_send_write(struct server *server, struct queued *queued,
+			const struct client_request *request);
+void forward_send_sync(struct server *server, struct queued *queued, struct bytes body);
+/* The request counts in server->unapplied_size until it is answered. */
+void forward_count_sent(struct server *server, struct queued *queued);
+/* Send the sync whose answer sets barrier_zxid. */
+void forward_send_barrier(struct server *server);
 /* Before that transaction is applied: answer the syncs that wait in front of its request. */
 void forward_settle_syncs(struct server *server, const struct txn *txn);
 /* The oldest sync that was forwarded has its answer. False: there is none. */

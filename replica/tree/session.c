@@ -110,6 +110,27 @@ bool session_touch(struct session_tracker *tracker, session_id_t id, int32_t tim
 	return true;
 }
 
+void session_extend(struct session_tracker *tracker, session_id_t id, int32_t timeout_ms,
+		    msec_t now_ms)
+{
+	struct session *session = session_find(tracker, id);
+
+	if (session && !session->closing &&
+	    expiry_of(tracker, timeout_ms, now_ms) > session->expiry.key)
+		touch(tracker, session, timeout_ms, now_ms);
+}
+
+void session_replace_owner(struct session_tracker *tracker, session_owner_t old_owner,
+			   session_owner_t new_owner)
+{
+	map_for_each (&tracker->sessions, at) {
+		struct session *session = map_item(at, struct session, entry);
+
+		if (session->owner == old_owner)
+			session->owner = new_owner;
+	}
+}
+
 void session_set_owner(struct session_tracker *tracker, session_id_t id, session_owner_t owner)
 {
 	struct session *session = session_find(tracker, id);

@@ -80,6 +80,11 @@ struct session *session_find(const struct session_tracker *tracker, session_id_t
  */
 bool session_touch(struct session_tracker *tracker, session_id_t id, int32_t timeout_ms,
 		   msec_t now_ms);
+/* Do the same, but never make the session's life shorter. */
+void session_extend(struct session_tracker *tracker, session_id_t id, int32_t timeout_ms,
+		    msec_t now_ms);
+void session_replace_owner(struct session_tracker *tracker, session_owner_t old_owner,
+			   session_owner_t new_owner);
 /* Note where the session's client is; of an unknown session nothing is noted. */
 void session_set_owner(struct session_tracker *tracker, session_id_t id, session_owner_t owner);
 /*

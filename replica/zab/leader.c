@@ -191,6 +191,7 @@ static void take_info(struct zab *zab, struct learner *learner, const struct zab
 		drop_older(zab, learner);
 		learner->phase = LEARNER_INFORMED;
 		view_note_info(zab, learner, info.version);
+		heartbeat_init_peer(zab, learner, info.wants_heartbeats);
 	}
 }
 
@@ -404,6 +405,7 @@ void leader_begin(struct zab *zab)
 		.identity = zab->identity,
 		.lonely_until_ms = zab->now_ms + leader_first_lonely_limit_ms(zab),
 		.began_ms = zab->now_ms,
+		.moves_since = heartbeat_next_moves_since(zab),
 		.silence_ms = INT64_MIN,
 		.successor = zab->config.myid,
 		.retire_at_ms = INT64_MAX,
@@ -605,6 +607,7 @@ static void fix_epoch(struct zab *zab)
 static void enter_epoch(struct zab *zab, enum zab_standing standing)
 {
 	zab->next_identity = zab->lead.identity;
+	zab->moves_since = zab->lead.moves_since;
 	(void)rosters_add(&zab->rosters, &zab->committed_members); /* has_roster_space */
 	zab_set_epochs(zab, zab->lead.epoch, zab->lead.epoch, standing);
 }

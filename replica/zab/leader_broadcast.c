@@ -250,6 +250,8 @@ void leader_uptodate(struct zab *zab, struct learner *learner)
 	learner->phase = LEARNER_SYNCED;
 	learner->deadline_ms = zab->now_ms + zab_sync_limit_ms(zab);
 	leader_sync_ask(zab, learner);
+	if (learner->heartbeat.is_wanted)
+		zab->lead.heartbeat_at_ms = zab->now_ms;
 	zab->digests.is_due = true;
 	view_gain_learner(zab, learner);
 	zab_log(zab, LOG_LEVEL_INFO, "learner %lld: is up to date at 0x%llx",
@@ -272,6 +274,7 @@ void leader_established(struct zab *zab)
 	zab_log(zab, LOG_LEVEL_INFO, "leads epoch %u from 0x%llx on", zab->lead.epoch,
 		(unsigned long long)zab->known);
 	zab_serve(zab, zab->lead.epoch);
+	heartbeat_send_all(zab);
 	leader_for_each(zab, learner) if (learner->phase == LEARNER_ACKED)
 		leader_feed(zab, learner);
 }
@@ -352,6 +355,9 @@ void leader_broadcast_packet(struct zab *zab, struct learner *learner,
 		}
 		leader_sync_take_ping(zab, learner, packet->zxid);
 		break;
+	case ZAB_HEARTBEAT:
+		heartbeat_take_from_learner(zab, learner, packet->zxid);
+		return;
 	case ZAB_VIEW:
 		view_take_from_learner(zab, learner, packet->data);
 		return;
@@ -490,6 +496,8 @@ void leader_tick(struct zab *zab)
 	leader_sync_advance(zab); /* a new configuration may need fewer answers */
 	if (zab->now_ms >= lead->ping_at_ms)
 		ping(zab);
+	if (zab->now_ms >= lead->heartbeat_at_ms)
+		heartbeat_send_all(zab);
 	if (zab->now_ms >= lead->check_at_ms)
 		check_quorum(zab);
 }
@@ -505,7 +513,8 @@ msec_t leader_next_tick_ms(const struct zab *zab)
 	msec_t next = lead->deadline_ms;
 
 	if (lead->phase == LEAD_ESTABLISHED)
-		next = earlier(lead->retire_at_ms, earlier(lead->ping_at_ms, lead->check_at_ms));
+		next = earlier(earlier(lead->retire_at_ms, lead->heartbeat_at_ms),
+			       earlier(lead->ping_at_ms, lead->check_at_ms));
 	else
 		next = earlier(next, lead->lonely_until_ms);
 	if (lead->phase == LEAD_SYNC)

@@ -27,6 +27,7 @@ void leader_send_newleader(struct zab *zab, struct learner *learner)
 	if (!MUTATES(zab, ZAB_MUTATION_NEWLEADER_BEFORE_SNAP) || !learner->has_snapshot)
 		send_newleader(zab, learner);
 	learner->phase = LEARNER_SYNCING;
+	heartbeat_send(zab, learner);
 }
 
 /* The learner has everything up to zxid, which may be that of no transaction: epoch, 0. */

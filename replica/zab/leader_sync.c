@@ -103,9 +103,16 @@ static void advance_rounds(struct zab *zab)
 	struct zab_syncs *syncs = &zab->syncs;
 
 	while (syncs->asked == syncs->confirmed || is_round_confirmed(zab)) {
+		bool is_awaited =
+			first_waiting(syncs) && syncs->waiting[syncs->end - 1].round > syncs->asked;
+
+		if (syncs->confirmed < syncs->asked)
+			zab->lease.backed_ms = syncs->asked_ms;
 		syncs->confirmed = syncs->asked;
-		if (!first_waiting(syncs) || syncs->waiting[syncs->end - 1].round <= syncs->asked)
+		if (!is_awaited && !syncs->is_renewal_due)
 			return;
+		syncs->is_renewal_due = false;
+		syncs->asked_ms = zab->now_ms;
 		syncs->asked++;
 		leader_for_each(zab, learner) leader_sync_ask(zab, learner);
 	}
@@ -134,6 +141,12 @@ void leader_sync_advance(struct zab *zab)
 	while ((sync = first_waiting(&zab->syncs)) && sync->round <= zab->syncs.confirmed &&
 	       sync->after <= zab->known)
 		answer_first(zab);
+}
+
+void leader_sync_renew(struct zab *zab)
+{
+	zab->syncs.is_renewal_due = true;
+	leader_sync_advance(zab);
 }
 
 void leader_sync_before_commit(struct zab *zab, zxid_t zxid)

@@ -88,6 +88,7 @@ void learner_begin(struct zab *zab, int64_t leader)
 		.heard_ms = CONTACT_NEVER,
 		.lost_at_ms = INT64_MAX,
 		.needed_at_ms = INT64_MAX,
+		.silent_at_ms = INT64_MAX,
 	};
 	enter(zab, FOLLOW_CONNECTING);
 	set_deadline(zab, connect_limit_ms(zab));
@@ -209,6 +210,7 @@ void learner_connected(struct zab *zab, zab_link_t link)
 		.protocol_version = ZAB_PROTOCOL_VERSION,
 		.config_version = zab_told_version(zab),
 		.version = bytes_of_text(zab->config.version),
+		.wants_heartbeats = zab->config.heartbeat_ms > 0,
 	};
 	struct zab_packet packet =
 		zab_plain(zab->state == ZAB_OBSERVING ? ZAB_OBSERVERINFO : ZAB_FOLLOWERINFO,
@@ -547,6 +549,7 @@ static void take_newleader(struct zab *zab, const struct zab_packet *packet)
 		return;
 	/* What has come with its COMMIT is never acknowledged. */
 	zab->follow.acked = zab->known;
+	zab->moves_since = 0;
 	zab_take_over_marks(zab, zab->follow.leader);
 	zab_set_rosters(zab, &zab->follow.joint);
 	/* One durable step behind all that was appended, or a crash would leave a vote that is too
@@ -611,6 +614,8 @@ static void take_history(struct zab *zab, const struct zab_packet *packet)
 		take_newleader(zab, packet);
 	else if (packet->type == ZAB_UPTODATE && phase == FOLLOW_ACKED)
 		take_uptodate(zab);
+	else if (packet->type == ZAB_HEARTBEAT && phase != FOLLOW_HISTORY)
+		heartbeat_take_from_leader(zab, packet->data);
 	else if (packet->type == ZAB_NEWLEADER || packet->type == ZAB_UPTODATE)
 		zab_leave(zab, LOG_LEVEL_WARN, "unexpected %s", zab_packet_name(packet->type));
 	/* PING, and types that are unknown: no answer before UPTODATE, as Apache's learners */
@@ -620,6 +625,7 @@ void learner_packet(struct zab *zab, const struct zab_packet *packet)
 {
 	zab->follow.heard_ms = zab->now_ms;
 	zab->follow.needed_at_ms = INT64_MAX;
+	heartbeat_note_heard(zab);
 	if (zab->follow.deadline_ms != INT64_MAX)
 		set_deadline(zab, zab->follow.phase == FOLLOW_BROADCAST ? zab_sync_limit_ms(zab)
 									: zab_init_limit_ms(zab));
@@ -649,10 +655,9 @@ void learner_packet(struct zab *zab, const struct zab_packet *packet)
 msec_t learner_next_tick_ms(const struct zab *zab)
 {
 	const struct follow *follow = &zab->follow;
-	msec_t next_ms =
-		follow->lost_at_ms < follow->deadline_ms ? follow->lost_at_ms : follow->deadline_ms;
 
-	return follow->needed_at_ms < next_ms ? follow->needed_at_ms : next_ms;
+	return msec_min(msec_min(follow->lost_at_ms, follow->deadline_ms),
+			msec_min(follow->needed_at_ms, follow->silent_at_ms));
 }
 
 void learner_tick(struct zab *zab)
@@ -666,4 +671,6 @@ void learner_tick(struct zab *zab)
 			  (long long)zab->follow.leader);
 	else if (zab->now_ms >= zab->follow.needed_at_ms)
 		join_election(zab);
+	else if (zab->now_ms >= zab->follow.silent_at_ms)
+		heartbeat_check_silence(zab);
 }

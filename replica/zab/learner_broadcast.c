@@ -177,6 +177,9 @@ void learner_broadcast_packet(struct zab *zab, const struct zab_packet *packet)
 		digests_note_ping(zab);
 		view_note_ping(zab);
 		break;
+	case ZAB_HEARTBEAT:
+		heartbeat_take_from_leader(zab, packet->data);
+		break;
 	case ZAB_VIEW:
 		view_take_from_leader(zab, packet->data);
 		break;

@@ -10,6 +10,7 @@ zab_sources = \
 	%D%/election_votes.c %D%/election_votes.h \
 	%D%/formation.c %D%/formation.h \
 	%D%/handover.c %D%/handover.h \
+	%D%/heartbeat.c %D%/heartbeat.h \
 	%D%/leader.c \
 	%D%/leader_broadcast.c \
 	%D%/leader_catch_up.c \

@@ -27,6 +27,7 @@ void master_begin(struct zab *zab)
 	};
 	list_init(&zab->lead.learners);
 	zab->is_master = true;
+	heartbeat_send_all(zab);
 	action = zab_emit(zab, ZAB_LISTEN, NULL);
 	action->is_master = true;
 }

@@ -102,3 +102,15 @@ void zab_set_rosters(struct zab *zab, const struct rosters *rosters)
 		zab->has_new_mark = true;
 	zab->rosters = next;
 }
+
+bool zab_may_reach_quorum(const struct zab *zab)
+{
+	struct zab_voters voters;
+
+	zab_voters_init(zab, &voters);
+	zab_voters_add(&voters, zab->config.myid);
+	for (size_t i = 0; i < zab->election.peer_count; i++)
+		if (zab->election.peers[i].reach != ELECTION_UNREACHABLE)
+			zab_voters_add(&voters, zab->election.peers[i].sid);
+	return zab_is_quorum(zab, &voters);
+}

@@ -105,6 +105,9 @@ void zab_take_role(struct zab *zab, enum zab_state state, uint32_t epoch, bool i
 	action->epoch = epoch;
 	action->is_serving = is_serving;
 	action->sid = zab->appointed;
+	action->is_master = state == ZAB_OBSERVING && zab->follow.leader != zab->vote.leader;
+	action->has_lease = heartbeat_is_active(zab);
+	action->moves_since = zab->moves_since;
 	zab->is_serving = is_serving;
 	digests_note_role(zab);
 	view_note_role(zab);

@@ -266,6 +266,9 @@ struct zab *zab_new(const struct zab_config *config, const struct zab_durable *d
 	members_copy(&zab->last_seen_members, config->last_seen.version > config->members.version
 						      ? &config->last_seen
 						      : &config->members);
+	if (!config->version)
+		zab->config.heartbeat_ms = 0;
+	zab->lease = (struct zab_lease){ZAB_NEVER_MS, ZAB_NEVER_MS};
 	zab->appointed = ZAB_NOBODY;
 	zab->standing = durable->standing;
 	zab->accepted_epoch = durable->accepted_epoch;
@@ -544,6 +547,12 @@ void zab_packet(struct zab *zab, zab_link_t link, const struct zab_packet *packe
 	else if ((learner = find_learner(zab, link)))
 		leader_packet(zab, learner, packet);
 	zab_settle(zab); /* of a link that was closed here: nothing */
+}
+
+void zab_link_heard(struct zab *zab, zab_link_t link)
+{
+	if (is_leaders_link(zab, link))
+		heartbeat_note_heard(zab);
 }
 
 /* ---- events: the own disk ---- */

@@ -131,6 +131,10 @@ struct zab_config {
 	const char *version;
 	/* The application answers ZAB_MEASURE_TREE (zab/digests.h). This needs a version. */
 	bool compares_trees;
+	/* See zab/heartbeat.h. This needs a version. With 0, the next two have no effect. */
+	msec_t heartbeat_ms;
+	msec_t silence_ms;
+	bool logs_moves; /* The application logs the moves of sessions while it leads. */
 };
 /* ZooKeeper's sample values, members empty. history_*_max are ours: 32 MiB, 100,000. */
 void zab_config_init(struct zab_config *config);
@@ -195,6 +199,9 @@ void zab_connected(struct zab *zab, zab_link_t link);
 /* The peer or the driver ended it; not after ZAB_CLOSE. */
 void zab_link_closed(struct zab *zab, zab_link_t link);
 void zab_packet(struct zab *zab, zab_link_t link, const struct zab_packet *packet);
+
+/* The peer is not silent: a part of a packet has come, or the link is not being read. */
+void zab_link_heard(struct zab *zab, zab_link_t link);
 
 /* ---- events: the own disk ---- */
 
@@ -276,6 +283,10 @@ void zab_sync(struct zab *zab, zab_link_t link);
 void zab_send(struct zab *zab, zab_link_t link, const struct zab_packet *packet);
 /* The answer to ZAB_PINGED: the table of touched sessions (never null; struct zab_session). */
 void zab_pong(struct zab *zab, struct bytes table);
+/* Call it after one or more zab_pong, when every touched session has been in a table. */
+void zab_sessions_reported(struct zab *zab);
+/* The lease advances while the server serves in a role that has one. */
+struct zab_lease zab_get_lease(const struct zab *zab);
 
 /*
  * Asks the leader to hand the leadership over to the server target (zab/handover.h). Nothing
@@ -347,17 +358,21 @@ enum zab_action_type {
 };
 
 /*
- * ZAB_ROLE: first LOOKING, not serving (at every change of role, once; the application drops its
- * clients and what it had in process). Then the new state, serving, once the epoch is established
+ * ZAB_ROLE: first LOOKING, not serving (at every change of role, once; the application holds or
+ * drops its clients and their requests). Then the new state, serving, once the epoch is established
  * and all of its history is delivered: a leader before anything is proposed, a learner at UPTODATE.
  * is_serving false with another state than LOOKING tells srvr's Mode only.
  * With LOOKING, sid is the leader that a handover or a reconfig has appointed, or -1.
+ * With is_serving, all leaders from the epoch moves_since on have logged the moves of sessions. It
+ * is 0 if the current one does not. is_master says that this server follows an observer master.
  */
 struct zab_action {
 	enum zab_action_type type;
 	zab_link_t link;
 	int64_t sid;
-	bool is_master; /* LISTEN, CONNECT */
+	bool is_master; /* LISTEN, CONNECT, ROLE */
+	bool has_lease;
+	uint32_t moves_since;
 	zxid_t zxid;
 	zxid_t committed;
 	uint32_t accepted_epoch;
@@ -414,6 +429,8 @@ void zab_set_history(struct zab *zab, const struct ensemble_history *history);
 void zab_set_checkup(struct zab *zab, const struct ensemble_checkup *checkup);
 /* For read-only mode. False: a peer has data and this server has none, or a peer was restored. */
 bool zab_has_readable_data(const struct zab *zab);
+/* Return false if so many voters are known to be unreachable that the others are no quorum. */
+bool zab_may_reach_quorum(const struct zab *zab);
 /* While no leader is known: a sentence that says why, and what helps. False: that is unknown. */
 enum { ZAB_REASON_SIZE_MAX = 600 };
 bool zab_why_no_leader(const struct zab *zab, char text[ZAB_REASON_SIZE_MAX]);

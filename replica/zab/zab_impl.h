@@ -5,6 +5,7 @@
 #include "replica/zab/contacts.h"
 #include "replica/zab/digests.h"
 #include "replica/zab/handover.h"
+#include "replica/zab/heartbeat.h"
 #include "replica/zab/mutation.h"
 #include "replica/zab/suspect.h"
 #include "replica/zab/view.h"
@@ -31,6 +32,7 @@
  *	learner.c            a learner until UPTODATE
  *	learner_broadcast.c  afterwards
  *	handover.c           the leadership moves to another server
+ *	heartbeat.c          a silent leader, and the leases of sessions
  *	digests.c            the members compare their trees
  *	suspect.c            a member whose tree is wrong
  *	contacts.c           what was last heard of each member
@@ -110,6 +112,7 @@ struct learner {
 	bool awaits_snapshot; /* LEARNER_PROMISED: this server withholds its tree */
 	struct pace pace;
 	struct feed feed;
+	struct heartbeat_peer heartbeat;
 };
 
 enum lead_phase {
@@ -147,6 +150,8 @@ struct lead {
 	zxid_t log_at;
 	msec_t log_until_ms;
 	msec_t ping_at_ms;
+	msec_t heartbeat_at_ms;
+	uint32_t moves_since;
 	msec_t check_at_ms;
 	struct handover handover;
 };
@@ -168,8 +173,10 @@ struct zab_syncs {
 	size_t first;
 	size_t end;
 	size_t capacity;
-	int64_t asked;     /* the last round that was begun */
-	int64_t confirmed; /* the last that a quorum has answered: asked, or the one before */
+	int64_t asked;       /* the last round that was begun */
+	int64_t confirmed;   /* the last that a quorum has answered: asked, or the one before */
+	msec_t asked_ms;     /* The last round began at this time. */
+	bool is_renewal_due; /* The lease needs another round. */
 };
 
 /* ---- a learner's side ---- */
@@ -206,6 +213,12 @@ struct follow {
 	msec_t needed_at_ms; /* BROADCAST: it joins the others' election then; INT64_MAX: never */
 	msec_t heard_ms;
 	bool is_offered; /* the leadership, and the answer is still to be sent */
+	bool has_heartbeats;
+	bool owes_heartbeat;
+	bool is_replaceable; /* as the last heartbeat said */
+	bool is_last_look;
+	msec_t silence_ms;
+	msec_t silent_at_ms; /* The learner checks for silence then; INT64_MAX: never. */
 };
 
 /* ---- the core ---- */
@@ -308,6 +321,8 @@ struct zab {
 	struct zab_syncs syncs; /* while LEADING */
 	struct follow follow;
 	bool is_master; /* FOLLOWING, and observers may follow */
+	struct zab_lease lease;
+	uint32_t moves_since; /* of currentEpoch; 0 also if that is unknown */
 	struct contacts contacts;
 	struct view view;
 	struct digests digests;
@@ -586,6 +601,8 @@ void leader_sync_ask(struct zab *zab, const struct learner *learner);
 void leader_sync_take_ping(struct zab *zab, struct learner *learner, zxid_t zxid);
 /* A quorum has acknowledged zxid, and its commit is sent next: answer all syncs before it. */
 void leader_sync_before_commit(struct zab *zab, zxid_t zxid);
+/* Begin a round as soon as none is in flight, to renew the lease. */
+void leader_sync_renew(struct zab *zab);
 bool leader_sync_is_waiting(const struct zab *zab);
 /* Answer the syncs that wait for nothing any more, and begin a round for those that need one. */
 void leader_sync_advance(struct zab *zab);

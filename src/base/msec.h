@@ -30,4 +30,14 @@ static inline msec_t msec_monotonic(void)
 	return usec_monotonic() / 1000;
 }
 
+static inline msec_t msec_min(msec_t a, msec_t b)
+{
+	return a < b ? a : b;
+}
+
+static inline msec_t msec_max(msec_t a, msec_t b)
+{
+	return a > b ? a : b;
+}
+
 #endif

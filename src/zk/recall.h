@@ -36,8 +36,10 @@
  *     itself has closed it, and has forwarded its requests before those of the new one.
  *  2. The sync passes through the leader after that, so every transaction of the old connection
  *     is applied here when the sync is answered. Recall is answered after the sync, in order.
- *  3. A change of leader closes all connections. The new epoch begins with every transaction of
- *     the old one that will ever be committed.
+ *  3. A new epoch begins with every transaction of the old one that will ever be committed. The old
+ *     server sends the old connection's requests to no later leader: it has either closed all its
+ *     connections, or has first applied the transaction that records the move, and closed that one
+ *     (replica/server/hold.c).
  * Apache's leader gives the same guarantees, but may answer a sync after it has been replaced.
  * Such a leader commits nothing, so the client first sends a transaction that changes nothing.
  *

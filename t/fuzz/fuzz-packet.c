@@ -22,6 +22,7 @@ static void check_written(struct buf *buf, struct bytes bytes)
 static void check_data(struct buf *buf, struct bytes data)
 {
 	struct zab_learner_info info;
+	struct zab_heartbeat heartbeat;
 	struct zab_session session;
 	struct zab_request request;
 	session_id_t id;
@@ -29,6 +30,11 @@ static void check_data(struct buf *buf, struct bytes data)
 
 	if (zab_learner_info_read(data, &info) == 0 && data.size >= 20) {
 		zab_learner_info_write(buf, &info);
+		check_written(buf, data);
+	}
+	if (zab_heartbeat_read(data, &heartbeat) == 0 &&
+	    ((const uint8_t *)data.data)[ZAB_HEARTBEAT_SIZE - 1] <= 1) {
+		zab_heartbeat_write(buf, &heartbeat);
 		check_written(buf, data);
 	}
 	if (zab_session_read(data, &session) == 0) {

@@ -31,15 +31,18 @@ t_sim_libsim_a_SOURCES = \
 	%D%/core/server.c %D%/core/server.h \
 	%D%/check/check.c %D%/check/check.h %D%/check/check-impl.h \
 	%D%/check/history.c %D%/check/history.h \
+	%D%/check/lease.c \
 	%D%/check/promise.c \
 	%D%/check/strict.c %D%/check/strict.h \
 	%D%/check/tree.c %D%/check/tree.h \
 	%D%/replica/client.c %D%/replica/client.h %D%/replica/client-impl.h \
 	%D%/replica/ensemble.c %D%/replica/ensemble.h \
+	%D%/replica/expiry.c %D%/replica/expiry.h \
 	%D%/replica/replica.c %D%/replica/replica.h \
 	%D%/replica/rows.c %D%/replica/rows.h \
 	%D%/replica/watch.c \
 	%D%/replica/wire.c \
+	%D%/scenario/failovers.c %D%/scenario/failovers.h \
 	%D%/scenario/life.c %D%/scenario/life.h \
 	%D%/scenario/operator.c %D%/scenario/operator.h \
 	%D%/scenario/past.c %D%/scenario/past.h \

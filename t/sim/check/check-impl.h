@@ -1,7 +1,7 @@
 #ifndef T_SIM_CHECK_CHECK_IMPL_H
 #define T_SIM_CHECK_CHECK_IMPL_H
 
-/* Only for check.c and promise.c. */
+/* Only for check.c, lease.c and promise.c. */
 #include "t/sim/check/check.h"
 
 enum { SIM_EPOCHS_MAX = 4096 };
@@ -12,9 +12,11 @@ struct sim_entry {
 };
 
 struct sim_epoch {
-	uint64_t offerers;   /* a bit for each who sent LEADERINFO, or needed none */
-	int64_t candidate;   /* who sent NEWLEADER; 0: nobody */
-	int64_t leader;      /* who established it; 0: nobody */
+	uint64_t offerers; /* a bit for each who sent LEADERINFO, or needed none */
+	int64_t candidate; /* who sent NEWLEADER; 0: nobody */
+	int64_t leader;    /* who established it; 0: nobody */
+	int64_t established_us;
+	bool logs_moves;
 	zxid_t initial_zxid; /* where its history begins: the last that the candidate had */
 };
 

@@ -297,6 +297,7 @@ static void check_leader(struct sim_check *check, int64_t sid, uint32_t number)
 			 " leads epoch %u without the history before it, up to 0x%" PRIx64,
 			 sid, number, last_of(check));
 	epoch->leader = sid;
+	epoch->established_us = check->world->now_us;
 	if (number > check->established)
 		check->established = number;
 }

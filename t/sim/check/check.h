@@ -29,6 +29,7 @@
  *     proposals, votes.
  *  7. currentEpoch says that the log begins as its leader's did.
  *  8. What is elected, or serves, has a quorum behind it.
+ *  9. No later epoch had begun at the time of a lease, and moves_since is true.
  *
  * What the transactions do is for others to check: check/history.h, check/tree.h.
  *
@@ -69,6 +70,10 @@ void sim_check_elected(struct sim_check *check, int64_t sid, int64_t leader);
 /* A handover lets sid take leader for elected without votes, once. */
 void sim_check_appointed(struct sim_check *check, int64_t sid, int64_t leader);
 void sim_check_serving(struct sim_check *check, int64_t sid, enum zab_state state, uint32_t epoch);
+/* The server begins to serve with that ZAB_ROLE. */
+void sim_check_moves(struct sim_check *check, int64_t sid, uint32_t epoch, uint32_t moves_since);
+/* The server serves with a lease, whose backed_ms is that time of the world. */
+void sim_check_backed(struct sim_check *check, int64_t sid, uint32_t epoch, int64_t backed_us);
 /* Epochs became durable, or are found so at a start. may_lead: they can be those of its own
  * leading. */
 void sim_check_epochs(struct sim_check *check, int64_t sid, bool may_lead);

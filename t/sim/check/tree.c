@@ -39,6 +39,7 @@ struct path {
 struct sent {
 	uint64_t connection;
 	int32_t xid;
+	zxid_t late_zxid; /* It was proposed with this zxid after its client had moved. */
 };
 
 struct session {
@@ -51,6 +52,7 @@ struct session {
 	struct sent *sent;
 	size_t sent_count;
 	size_t sent_capacity;
+	size_t given_up_count;  /* So many of them were sent on earlier connections. */
 	size_t committed_count; /* of sent: all that can come is behind */
 };
 
@@ -394,6 +396,13 @@ void whole_check_sent(struct whole_check *check, session_id_t id, uint64_t conne
 	session->sent[session->sent_count++] = (struct sent){.connection = connection, .xid = xid};
 }
 
+void whole_check_moved(struct whole_check *check, session_id_t id)
+{
+	struct session *session = get_session(check, id);
+
+	session->given_up_count = session->sent_count;
+}
+
 /* A refused transaction has no effect; a multi says so in each of its parts. */
 static bool is_refused(const struct txn *txn)
 {
@@ -433,6 +442,11 @@ static void check_order(struct whole_check *check, const struct txn *txn)
 				 ", but request %d, sent before it, is not committed",
 				 txn->header.zxid, txn->header.cxid, session->id,
 				 session->sent[before].xid);
+	if (session->sent[at].late_zxid == txn->header.zxid && !is_refused(txn))
+		sim_fail(check->world,
+			 "0x%" PRIx64 " is request %d of session 0x%" PRIx64
+			 ", which had moved before",
+			 txn->header.zxid, txn->header.cxid, session->id);
 	session->committed_count = at + 1;
 }
 
@@ -614,6 +628,9 @@ void whole_check_proposed(struct whole_check *check, int64_t sid, struct bytes b
 	if (txn_decode(bytes, &txn))
 		return; /* for whole_check_delivered to say */
 	session = get_session(check, txn.header.session_id);
+	for (size_t at = session->committed_count; at < session->given_up_count; at++)
+		if (session->sent[at].xid == txn.header.cxid)
+			session->sent[at].late_zxid = txn.header.zxid;
 	if (txn.header.type == ZK_OP_CREATE_SESSION) {
 		session->timeout_ms = txn.record.create_session.timeout_ms;
 		whole_check_touched(check, sid, session->id, now_ms);

@@ -21,7 +21,8 @@
  *     model, too.
  *  2. What is acknowledged is in the history, as that session's request, at that zxid.
  *  3. A session's writes are in the history in the order in which they were sent, each once;
- *     none of a connection is left out between two.
+ *     none of a connection is left out between two. None takes effect that was proposed after
+ *     its client was welcomed on a later connection.
  *  4. Numbers of sequential znodes grow, for each parent.
  *  5. An ephemeral has an open session; nothing of a session outlives its closeSession.
  *  6. A session expires only when its timeout has passed on the leader's own clock since the
@@ -63,6 +64,8 @@ size_t whole_check_removed(const struct whole_check *check);
 
 /* ---- clients ---- */
 
+/* The client has been welcomed on a new connection. */
+void whole_check_moved(struct whole_check *check, session_id_t id);
 /* A write went out on a connection: a number that is never used twice. */
 void whole_check_sent(struct whole_check *check, session_id_t id, uint64_t connection, int32_t xid);
 /* ... and was answered. */

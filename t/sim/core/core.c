@@ -160,6 +160,7 @@ static bool act(struct sim_host *host)
 		break;
 	case ZAB_PINGED:
 		zab_pong(core->zab, bytes_of("", 0));
+		zab_sessions_reported(core->zab);
 		break;
 	default:
 		core->is_installing = core->is_installing || action.type == ZAB_INSTALL_SNAPSHOT;

@@ -165,6 +165,8 @@ static const char *mutation_name(int mutation)
 		[ZAB_MUTATION_ACTIVATE_EARLY] = "activate-early",
 		[ZAB_MUTATION_NEVER_ASIDE] = "never-aside",
 		[ZAB_MUTATION_IGNORE_ELECTION] = "ignore-election",
+		[ZAB_MUTATION_LEASE_WITHOUT_QUORUM] = "lease-without-quorum",
+		[ZAB_MUTATION_ALL_LOG_MOVES] = "all-log-moves",
 		[ZAB_MUTATION_NEWLEADER_BEFORE_HISTORY] = "newleader-before-history",
 	};
 

@@ -16,6 +16,8 @@ enum {
 	THINK_US_MAX = 40 * 1000,
 	PENDING_MAX = 6,
 	MOVE_ONE_IN = 100,
+	GIVE_UP_ONE_IN = 12,
+	DOZE_ONE_IN = 60,
 	SLEEP_ONE_IN = 100,
 	CLOSE_ONE_IN = 150,
 	DIE_ONE_IN = 150,
@@ -561,6 +563,9 @@ static void move(struct whole_client *client)
 	if (!client->link)
 		return;
 	client->counts.moves++;
+	/* The old server may never hear that the client has left. */
+	if (sim_one_in(&client->chance, 2))
+		client->link = 0;
 	whole_client_hang_up(client);
 	zk_client_disconnected(client->client, whole_client_now_ms(client));
 	whole_client_pump(client);
@@ -581,6 +586,17 @@ static void fall_asleep(struct whole_client *client)
 						      1000);
 }
 
+/* The client keeps its connection. It sends nothing for most of its patience, and then only pings.
+ */
+static void doze(struct whole_client *client)
+{
+	int64_t silent_us = client->timeout_ms * 1000 * 3 / 5;
+
+	sim_timer_set(client->world, &client->tick, client->world->now_us + silent_us);
+	sim_timer_set(client->world, &client->think,
+		      client->world->now_us + silent_us * sim_between(&client->chance, 1, 4));
+}
+
 static void wake_up(struct whole_client *client)
 {
 	client->is_asleep = false;
@@ -590,16 +606,20 @@ static void wake_up(struct whole_client *client)
 
 static void live(struct whole_client *client)
 {
+	bool is_waiting = client->sent_count >= PENDING_MAX;
+
 	if (sim_one_in(&client->chance, DIE_ONE_IN)) {
 		end_life(client);
 	} else if (sim_one_in(&client->chance, CLOSE_ONE_IN)) {
 		client->is_closing = true;
 		zk_client_close(client->client, whole_client_now_ms(client));
 		whole_client_pump(client);
-	} else if (sim_one_in(&client->chance, MOVE_ONE_IN)) {
+	} else if (sim_one_in(&client->chance, is_waiting ? GIVE_UP_ONE_IN : MOVE_ONE_IN)) {
 		move(client);
 	} else if (!client->is_awake && sim_one_in(&client->chance, SLEEP_ONE_IN)) {
 		fall_asleep(client);
+	} else if (client->dozes && !client->is_awake && sim_one_in(&client->chance, DOZE_ONE_IN)) {
+		doze(client);
 	} else if (zk_client_state(client->client) == ZK_CLIENT_CONNECTED &&
 		   zk_client_pending(client->client) < PENDING_MAX) {
 		if (!client->has_prepared)

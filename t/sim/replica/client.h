@@ -39,6 +39,7 @@ struct whole_client {
 	msec_t timeout_ms;
 	int64_t think_us_max;
 	bool is_awake;   /* it never sleeps any more */
+	bool dozes;      /* it may stay connected without asking for anything */
 	bool is_stopped; /* it asks for nothing more, and never moves by itself */
 	struct sim_timer think;
 
@@ -59,6 +60,7 @@ struct whole_client {
 	uint64_t link; /* 0: none */
 	struct buf input;
 	bool is_greeted; /* the connect request was answered */
+	uint32_t epoch;  /* of its last write; or 0 */
 	bool has_sent;   /* it was sent */
 	session_id_t session_id;
 	struct {
@@ -70,6 +72,8 @@ struct whole_client {
 
 	struct {
 		uint64_t writes, reads, events, lives, moves, unknown, resolved, refused;
+		uint64_t kept; /* A connection has had writes answered in another epoch than before.
+				*/
 	} counts;
 	int64_t last_write_us;
 	uint64_t token;

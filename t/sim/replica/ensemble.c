@@ -48,6 +48,9 @@ static struct sim_host *new_host(struct sim_ensemble *ensemble, const struct zab
 
 	draw_config(ensemble, (int32_t)config->tick_ms, &server);
 	whole_replica_init(replica, &ensemble->world, &ensemble->net, config, &server, seed);
+	if (!sim_one_in(&ensemble->chance, 12))
+		replica->hold_ms =
+			config->tick_ms * sim_between(&ensemble->chance, 2, TIMEOUT_TICKS_MAX);
 	replica->mutation = (enum server_mutation)ensemble->options.mutation;
 	return &replica->host;
 }
@@ -84,6 +87,7 @@ static void make_clients(struct sim_ensemble *ensemble)
 		whole_client_init(&crowd->clients[i], &ensemble->world, &ensemble->net,
 				  crowd->check, SIM_NODES_MAX + i, ensemble->count, timeout_ms,
 				  prng_next(&ensemble->chance));
+		crowd->clients[i].dozes = i % 2 == 1;
 	}
 }
 
@@ -234,6 +238,7 @@ static void count(const struct sim_ensemble *ensemble, struct sim_tally *tally)
 		sim_tally_add(tally, "events", client->counts.events);
 		sim_tally_add(tally, "lives", client->counts.lives);
 		sim_tally_add(tally, "moves", client->counts.moves);
+		sim_tally_add(tally, "kept", client->counts.kept);
 		sim_tally_add(tally, "unknown", client->counts.unknown);
 		sim_tally_add(tally, "resolved", client->counts.resolved);
 	}
@@ -258,6 +263,10 @@ static const char *mutation_name(int mutation)
 		[SERVER_MUTATION_OLD_OWNER_WRITES] = "old-owner-writes",
 		[SERVER_MUTATION_SYNC_UNCONFIRMED] = "sync-unconfirmed",
 		[SERVER_MUTATION_SYNC_OVERTAKES] = "sync-overtakes",
+		[SERVER_MUTATION_MOVE_UNLOGGED] = "move-unlogged",
+		[SERVER_MUTATION_NO_BARRIER] = "no-barrier",
+		[SERVER_MUTATION_RENEW_UNCONFIRMED] = "renew-unconfirmed",
+		[SERVER_MUTATION_DEPOSED_RENEWS] = "deposed-renews",
 	};
 
 	return mutation < SERVER_MUTATION_COUNT ? names[mutation] : NULL;

@@ -5,6 +5,7 @@
 #include "replica/server/replica_impl.h"
 #include "replica/tree/replay.h"
 #include "src/base/endian.h"
+#include "t/sim/replica/expiry.h"
 
 enum {
 	WALL_SKEW_MS_MAX = 500,
@@ -221,6 +222,7 @@ static bool begin(struct sim_host *host, struct zab_durable *durable)
 		.server = replica->server,
 		.zab = host->config,
 		.read_only_after_ms = replica->read_only_after_ms,
+		.hold_ms = replica->hold_ms,
 	};
 	struct tree *tree = load(replica);
 
@@ -382,6 +384,7 @@ static void note_proposal(struct whole_replica *replica, const struct zab_action
 	if (!replica->check || !leads(replica))
 		return;
 	sim_check_proposed(host->check, host->sid, action->zxid);
+	whole_expiry_check(replica, blob_bytes(action->txn));
 	whole_check_proposed(replica->check, host->sid, blob_bytes(action->txn),
 			     sim_host_now_ms(host));
 }

@@ -136,6 +136,7 @@ static void note_greeting(struct whole_client *client, struct bytes frame)
 	sim_trace(client->world, client->node, "session", response.session_id, response.timeout_ms,
 		  0);
 	client->session_id = response.session_id;
+	whole_check_moved(client->check, client->session_id);
 }
 
 static void note_reply(struct whole_client *client, const struct zk_reply_header *header)
@@ -156,8 +157,11 @@ static void note_reply(struct whole_client *client, const struct zk_reply_header
 	whole_check_answered(client->check, client->session_id, xid, opcode, header->zxid,
 			     header->err);
 	client->counts.writes += header->err == ZK_OK;
-	if (header->err == ZK_OK)
-		client->last_write_us = client->world->now_us;
+	if (header->err != ZK_OK)
+		return;
+	client->last_write_us = client->world->now_us;
+	client->counts.kept += client->epoch != 0 && client->epoch != zxid_epoch(header->zxid);
+	client->epoch = zxid_epoch(header->zxid);
 }
 
 static void note_frame(struct whole_client *client, struct bytes frame)
@@ -216,6 +220,7 @@ static void connected(struct whole_client *client, uint64_t link)
 	client->link = link;
 	client->is_greeted = false;
 	client->has_sent = false;
+	client->epoch = 0;
 	client->sent_first = client->sent_count = 0;
 	buf_reset(&client->input);
 	if (link)

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "t/sim/run.h"
+#include "t/sim/scenario/failovers.h"
 #include "t/sim/scenario/life.h"
 #include "t/sim/scenario/past.h"
 #include "t/sim/scenario/resized.h"
@@ -233,6 +234,10 @@ static const struct {
 				     .tell = sim_severed_twice_tell,
 				     .voters_min = 3,
 				     .ends_there = true},
+	[SIM_STORY_FAILOVERS] = {.name = "failovers",
+				 .tell = sim_failovers_tell,
+				 .voters_min = 3,
+				 .ends_there = true},
 	[SIM_STORY_RESIZED] = {.name = "resized",
 			       .tell = sim_resized_tell,
 			       .voters_min = 3,

@@ -60,6 +60,8 @@ enum sim_story {
 	SIM_STORY_RECONFIGURED,
 	/* As SIM_STORY_SEVERED, with two faults in a row. Told only when it is asked for. */
 	SIM_STORY_SEVERED_TWICE,
+	/* Servers lose their leader, but not their clients. Told only when it is asked for. */
+	SIM_STORY_FAILOVERS,
 	SIM_STORY_COUNT,
 };
 

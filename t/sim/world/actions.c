@@ -214,7 +214,9 @@ static void send_packet(struct sim_host *host, const struct zab_action *action)
 	}
 	sim_trace(host->world, host->sid, zab_packet_name(packet.type), packet.zxid, link->peer,
 		  (int64_t)link->number);
-	sim_check_sent(host->check, host->sid, &link->talk, &packet);
+	/* An observer master only repeats what its leader has promised. */
+	if (!host->check || !host->is_master || !host->servers[link->peer - 1]->is_observer)
+		sim_check_sent(host->check, host->sid, &link->talk, &packet);
 	link->talk.is_streaming = link->talk.is_streaming || packet.type == ZAB_SNAP;
 	if (packet.type == ZAB_HANDOVER) {
 		host->counts.handovers += packet.zxid == link->peer;
@@ -257,6 +259,7 @@ static void change_role(struct sim_host *host, const struct zab_action *action)
 			 host->sid, zab_state_name(host->state), host->epoch);
 	host->counts.leaderships += host->state == ZAB_LEADING;
 	sim_check_serving(host->check, host->sid, host->state, host->epoch);
+	sim_check_moves(host->check, host->sid, host->epoch, action->moves_since);
 }
 
 static void say(struct sim_host *host, const char *text)

@@ -81,7 +81,12 @@ static void make_config(struct sim_ensemble *ensemble, struct zab_config *ret_co
 		ret_config->history_count_max = 20;
 		ret_config->pinned_size_max = 1000000;
 		ret_config->may_bootstrap = true;
+		return;
 	}
+	ret_config->heartbeat_ms = ret_config->tick_ms / 4;
+	ret_config->silence_ms =
+		ret_config->tick_ms * sim_between(&ensemble->chance, 2, ret_config->sync_limit);
+	ret_config->logs_moves = true;
 }
 
 static void make_machines(struct sim_ensemble *ensemble)

@@ -272,9 +272,13 @@ static void write_tree(void *data)
 
 void sim_host_check_status(struct sim_host *host, const struct zab *zab)
 {
+	msec_t backed_ms = zab_get_lease(zab).backed_ms;
 	struct zab_status status;
 
 	zab_get_status(zab, &status);
+	if (status.is_serving && backed_ms >= host->clock.first_ms)
+		sim_check_backed(host->check, host->sid, status.current_epoch,
+				 sim_host_world_us(host, backed_ms));
 	if (status.logged > sim_disk_logged(&host->disk))
 		sim_fail(host->world,
 			 "server %" PRId64 " says that it has logged 0x%" PRIx64

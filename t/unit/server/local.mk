@@ -35,5 +35,6 @@ cluster_tests += \
 	%D%/test-replica \
 	%D%/test-replica-chaos \
 	%D%/test-replica-epoch \
+	%D%/test-replica-hold \
 	%D%/test-replica-read-only \
 	%D%/test-replica-runs

@@ -88,6 +88,18 @@ void cluster_serve_readers(struct sim_ensemble *cluster, msec_t after_ms, bool l
 	}
 }
 
+void cluster_hold_connections(struct sim_ensemble *cluster)
+{
+	for (int64_t sid = 1; sid <= CLUSTER_NODE_COUNT; sid++) {
+		struct whole_replica *replica = &node_of(cluster, sid)->replica;
+
+		replica->hold_ms = CLUSTER_HOLD_MS;
+		replica->host.config.silence_ms = CLUSTER_SILENCE_MS;
+		replica->host.config.heartbeat_ms = CLUSTER_SILENCE_MS / 10;
+		replica->host.config.sync_limit = 200;
+	}
+}
+
 static void perform_all(struct fake_driver *driver)
 {
 	sim_turn_end(driver->data);

@@ -19,6 +19,9 @@ struct replica *cluster_replica(struct sim_ensemble *cluster, int64_t sid); /* N
 void cluster_keep_history(struct sim_ensemble *cluster, size_t count_max);
 /* Without a quorum for so long they serve who only reads. */
 void cluster_serve_readers(struct sim_ensemble *cluster, msec_t after_ms, bool local_sessions);
+/* They have heartbeats and hold their connections. syncLimit is 40 seconds. */
+enum { CLUSTER_SILENCE_MS = 500, CLUSTER_HOLD_MS = 3000 };
+void cluster_hold_connections(struct sim_ensemble *cluster);
 /* All three, from nothing; who leads. */
 int64_t cluster_begin(struct sim_ensemble *cluster);
 void cluster_start(struct sim_ensemble *cluster, int64_t sid);

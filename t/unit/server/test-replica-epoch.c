@@ -62,6 +62,32 @@ static void test_transactions_beyond_the_end_of_an_epoch_are_dropped(void **stat
 	test_free(cluster);
 }
 
+static void test_clients_do_not_notice_the_end_of_an_epoch(void **state)
+{
+	enum { WRITES = 5 };
+	struct sim_ensemble *cluster = test_calloc(1, sizeof(*cluster));
+
+	cluster_init_replicas(cluster, 1);
+	cluster_hold_connections(cluster);
+	assert_int_not_equal(cluster_begin(cluster), 0);
+	for (int64_t sid = 1; sid <= CLUSTER_NODE_COUNT; sid++)
+		skip_to(cluster, sid, 0x1fffffff8);
+	for (int64_t sid = 1; sid <= CLUSTER_NODE_COUNT; sid++)
+		assert_int_not_equal(cluster_connect(cluster, sid, 1, 0), 0);
+	for (int64_t sid = 1; sid <= CLUSTER_NODE_COUNT; sid++)
+		for (int i = 0; i < WRITES; i++)
+			fake_set_data(cluster_driver(cluster, sid), 1, "/", "", -1);
+	cluster_run(cluster, 1000);
+	for (int64_t sid = 1; sid <= CLUSTER_NODE_COUNT; sid++)
+		for (int32_t xid = 1; xid <= WRITES; xid++)
+			fake_expect_reply(cluster_driver(cluster, sid), 1, xid, ZK_OK);
+	/* The first epoch had zxids for three of them. */
+	assert_int_equal(tree_zxid(replica_tree(cluster_replica(cluster, 1))),
+			 zxid_make(2, CLUSTER_NODE_COUNT * WRITES - 3));
+	sim_ensemble_release(cluster);
+	test_free(cluster);
+}
+
 /* There is no transaction of the epoch yet; it begins above the tree's zxid all the same. */
 static void test_nothing_waits_for_the_first_transaction_of_an_epoch(void **state)
 {
@@ -92,6 +118,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_transactions_beyond_the_end_of_an_epoch_are_dropped),
+		cmocka_unit_test(test_clients_do_not_notice_the_end_of_an_epoch),
 		cmocka_unit_test(test_nothing_waits_for_the_first_transaction_of_an_epoch),
 	};
 

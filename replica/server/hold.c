@@ -1,0 +1,216 @@
+/*
+ * A member that loses its leader holds its connections, so that their clients see only a slow
+ *reply.
+ *
+ *	serving --server_hold--> leaderless --server_rejoin--> barrier --> serving
+ *
+ * A leaderless server is a learner that sends nothing, even if it was the leader. It answers reads,
+ * and queues writes and syncs. It applies the transactions that it has missed as usual, which fires
+ * the watches and answers the writes that turn out to be committed.
+ *
+ * The barrier is a sync. The old link is closed by then, so a write that is unanswered after the
+ * barrier will never be committed. The server sends those writes again, in their order. A new
+ * leader has its whole history already, and needs no barrier.
+ *
+ * Meanwhile a client may have moved, and may have learned that its write was not applied. So:
+ *  1. A leader logs each move as a transaction, and the client is welcomed only after its commit.
+ *  2. A server that applies a move never holds the session's earlier connection again.
+ *  3. A move that the barrier does not cover was made by the current leader, which then refuses
+ *     the old connection's writes with SESSIONMOVED.
+ *  4. The replica ends the server if a leader may not have logged its moves (replica_hold.c).
+ *
+ * A move is an error transaction of the session with SESSIONMOVED, and with a cxid that no request
+ * has. Apache's servers and earlier releases store it like any other, and ignore it.
+ */
+#include "replica/server/server_impl.h"
+#include "src/base/assert.h"
+#include "src/zk/opcode.h"
+
+enum { MOVE_CXID = ZK_XID_NOTIFICATION };
+
+/* ---- moves ---- */
+
+void hold_log_move(struct server *server, session_id_t session_id)
+{
+	struct prep_request request = {.session_id = session_id, .cxid = MOVE_CXID};
+
+	if (server->terms.can_hold && !MUTATES(server, SERVER_MUTATION_MOVE_UNLOGGED))
+		proposal_refuse(server, &request, ZK_SESSIONMOVED);
+}
+
+void hold_note_error(struct server *server, const struct txn *txn)
+{
+	struct connection *connection = establish_find(server, txn->header.session_id);
+
+	if (!connection || txn->header.cxid != MOVE_CXID ||
+	    txn->record.error.err != ZK_SESSIONMOVED)
+		return;
+	/* One move before the welcome is the connection's own. Of two, it may be the first. */
+	connection->may_have_moved = !connection->awaits_move;
+	connection->awaits_move = false;
+	if (connection->is_held)
+		server_close_connection(server, connection,
+					"its session has moved to another server");
+}
+
+/* ---- the leader is lost ---- */
+
+static bool is_write(const struct queued *queued)
+{
+	return queued->kind == QUEUED_COMMIT || queued->kind == QUEUED_FORWARDED;
+}
+
+static void hold_request(struct queued *queued)
+{
+	if (queued->kind == QUEUED_COMMIT) {
+		queued->kind = QUEUED_FORWARDED;
+		queued->zxid--;
+		queued->connection->is_closing |= queued->request.opcode == ZK_OP_CLOSE_SESSION;
+	} else if (queued->kind == QUEUED_ASKED || queued->kind == QUEUED_ZXID) {
+		if (queued->asked)
+			queued->asked->queued = NULL;
+		queued->asked = NULL;
+		queued->kind = QUEUED_ASKED;
+		list_remove(&queued->sync);
+	}
+}
+
+/* A leader drops the requests of a session that it expires, so that queue has gaps. */
+static bool can_be_held(const struct server *server, const struct connection *connection)
+{
+	const struct session *session = session_find(&server->tracker, connection->session_id);
+
+	return connection->state == CONNECTION_ESTABLISHED && !connection->may_have_moved &&
+	       (!session || !session->closing || connection->is_closing);
+}
+
+static void hold_connection(struct server *server, struct connection *connection)
+{
+	list_for_each (&connection->queue, at)
+		hold_request(list_item(at, struct queued, link));
+	if (can_be_held(server, connection))
+		connection->is_held = lease_review(server, connection);
+	else
+		server_close_connection(server, connection,
+					"this server has stopped serving in its role");
+}
+
+/* A learner and a leader keep different accounts of their connections. */
+static void adopt(struct server *server, struct connection *connection)
+{
+	heap_remove(&server->silences, &connection->silence);
+	if (server->role == SERVER_LEARNER)
+		heap_insert(&server->silences, &connection->silence,
+			    server->now_ms + connection->timeout_ms);
+	else
+		session_set_owner(&server->tracker, connection->session_id, SESSION_OWNER_SELF);
+	list_for_each (&connection->queue, at) {
+		struct queued *queued = list_item(at, struct queued, link);
+
+		queued->sent_size = 0;
+		if (server->role == SERVER_LEARNER &&
+		    (is_write(queued) || queued->kind == QUEUED_ASKED))
+			forward_count_sent(server, queued);
+	}
+	/* The leader may not have heard of the client's last contact. */
+	if (!server->is_leaderless)
+		(void)server_renew(server, connection); /* a session that is closing stays so */
+}
+
+static void for_each_open(struct server *server,
+			  void (*visit)(struct server *server, struct connection *connection))
+{
+	map_for_each (&server->connections, at) {
+		struct connection *connection = map_item(at, struct connection, by_id);
+
+		if (connection->state != CONNECTION_CLOSED)
+			visit(server, connection);
+	}
+}
+
+static void change_role(struct server *server, enum server_role role, uint32_t epoch)
+{
+	role_end(server);
+	role_begin(server, role, epoch);
+	for_each_open(server, adopt);
+}
+
+void server_hold(struct server *server)
+{
+	server_begin_event(server);
+	ASSERT(server->terms.can_hold && !server->is_leaderless);
+	server->is_leaderless = true;
+	server->barrier_zxid = INT64_MAX;
+	for_each_open(server, hold_connection);
+	change_role(server, SERVER_LEARNER, zxid_epoch(server->epoch_zxid));
+}
+
+/* ---- there is a leader again ---- */
+
+/* A write must not get the ids that its connection has added since. */
+static bool has_same_ids(const struct connection *connection)
+{
+	list_for_each (&connection->queue, at) {
+		const struct queued *queued = list_item(at, struct queued, link);
+
+		if (is_write(queued) && queued->ids_size != connection->auth.encoded.size)
+			return false;
+	}
+	return true;
+}
+
+static void send_again(struct server *server, struct queued *queued)
+{
+	if (queued->kind == QUEUED_ASKED)
+		forward_send_sync(server, queued, queued->request.body);
+	if (queued->kind != QUEUED_FORWARDED)
+		return;
+	if (server->config.audit_log)
+		audit_log_withdraw(server->config.audit_log, queued->connection->session_id,
+				   queued->request.xid, queued->zxid + 1);
+	if (server->role == SERVER_LEARNER)
+		forward_send_write(server, queued, &queued->request);
+	else
+		proposal_send_write(server, queued, &queued->request);
+}
+
+static void release(struct server *server, struct connection *connection)
+{
+	if (!connection->is_held)
+		return;
+	connection->is_held = false;
+	if (!has_same_ids(connection)) {
+		server_close_connection(server, connection,
+					"it has authenticated while its writes were held");
+		return;
+	}
+	/* The end of a session closes its connection, so this is the upgrade of a local one. */
+	if (!local_find(server, connection->session_id) &&
+	    !tree_find_session(server->tree, connection->session_id))
+		establish_create_session(server, connection);
+	list_for_each (&connection->queue, at)
+		send_again(server, list_item(at, struct queued, link));
+	intake_drain(server, connection);
+}
+
+void hold_release(struct server *server)
+{
+	server->barrier_zxid = INT64_MAX;
+	for_each_open(server, release);
+	role_begin_audit(server);
+}
+
+void server_rejoin(struct server *server, enum server_role role, uint32_t epoch, zxid_t proposed)
+{
+	server_begin_event(server);
+	ASSERT(server->is_leaderless);
+	server->is_leaderless = false;
+	change_role(server, role, epoch);
+	if (role == SERVER_LEARNER)
+		server_note_proposed(server, proposed);
+	if (role == SERVER_LEARNER && !MUTATES(server, SERVER_MUTATION_NO_BARRIER))
+		forward_send_barrier(server);
+	else
+		hold_release(server);
+	intake_unstall(server);
+}

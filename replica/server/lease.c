@@ -1,0 +1,131 @@
+/*
+ * A member closes a connection before its session can expire, so that the client stops relying on
+ * its ephemeral znodes in time. Two leaders could expire the session:
+ *
+ *  - The current one waits for the connection's timeout after it was told of the client. The last
+ *    contact that is known to have reached it is the connection's renewed_ms.
+ *  - A successor waits for the timeout that the tree has, from its own start. No successor had
+ *    started at the lease's backed_ms.
+ *
+ * A member that may be cut off closes after two thirds of those times, as clients do with a silent
+ * server. That leaves the client time to keep its session at another member.
+ */
+#include "replica/server/server_impl.h"
+
+/* This part of the timeout is left for the close to reach the client, or for the client to move. */
+enum { NOTICE_SHARE = 10, MOVE_SHARE = 3 };
+
+static void settle(const struct server *server, struct connection_lease *lease)
+{
+	if (lease->touched_ms < server->lease.reported_ms ||
+	    MUTATES(server, SERVER_MUTATION_RENEW_UNCONFIRMED))
+		lease->pending_ms = lease->touched_ms;
+	else if (lease->pending_ms >= server->lease.reported_ms)
+		return;
+	lease->renewed_ms = lease->pending_ms;
+	lease->pending_ms = lease->touched_ms;
+}
+
+static msec_t renewal_end_ms(const struct server *server, const struct connection *connection)
+{
+	return connection->lease.renewed_ms + connection->timeout_ms -
+	       connection->timeout_ms / (server->is_leaderless ? MOVE_SHARE : NOTICE_SHARE);
+}
+
+static msec_t backing_end_ms(const struct server *server, const struct connection *connection)
+{
+	const struct tree_session *session =
+		tree_find_session(server->tree, connection->session_id);
+	msec_t timeout_ms = connection->timeout_ms;
+
+	if (MUTATES(server, SERVER_MUTATION_DEPOSED_RENEWS))
+		return INT64_MAX;
+	if (session && session->open)
+		timeout_ms = msec_min(timeout_ms, session->timeout_ms);
+	return msec_max(server->lease.backed_ms, connection->lease.connected_ms) + timeout_ms -
+	       timeout_ms / MOVE_SHARE;
+}
+
+/* No leader expires a local session, but it may be upgraded at any time. */
+static msec_t end_ms(const struct server *server, struct connection *connection)
+{
+	if (local_find(server, connection->session_id))
+		return server->now_ms + 1 + connection->timeout_ms / MOVE_SHARE;
+	settle(server, &connection->lease);
+	return msec_min(renewal_end_ms(server, connection), backing_end_ms(server, connection));
+}
+
+static void close_lapsed(struct server *server, struct connection *connection)
+{
+	bool is_silent = connection->lease.renewed_ms == connection->lease.touched_ms &&
+			 backing_end_ms(server, connection) > server->now_ms &&
+			 !server->is_leaderless && connection->state == CONNECTION_ESTABLISHED;
+
+	server->lapsed_count += !is_silent;
+	server_close_connection(server, connection,
+				is_silent ? "it was silent for its session timeout"
+					  : "no leader has renewed its session in time");
+}
+
+void lease_request(const struct server *server, struct connection *connection)
+{
+	struct connection_lease *lease = &connection->lease;
+
+	lease->connected_ms = server->now_ms;
+	lease->renewed_ms = lease->pending_ms = lease->touched_ms = server->now_ms;
+}
+
+bool lease_review(struct server *server, struct connection *connection)
+{
+	msec_t due_ms;
+
+	if (!server->terms.has_leases)
+		return true;
+	due_ms = end_ms(server, connection);
+	if (due_ms <= server->now_ms) {
+		close_lapsed(server, connection);
+		return false;
+	}
+	heap_update(&server->leases, &connection->lease.entry, due_ms);
+	return true;
+}
+
+void lease_touch(const struct server *server, struct connection *connection)
+{
+	struct connection_lease *lease = &connection->lease;
+
+	settle(server, lease);
+	lease->touched_ms = server->now_ms;
+	if (lease->pending_ms == lease->renewed_ms)
+		lease->pending_ms = server->now_ms;
+}
+
+msec_t lease_next_tick_ms(const struct server *server)
+{
+	const struct heap_entry *first = heap_first(&server->leases);
+
+	return first ? first->key : INT64_MAX;
+}
+
+void lease_tick(struct server *server)
+{
+	struct heap_entry *first;
+
+	/* Either outcome takes the connection from the top of the heap. */
+	while ((first = heap_first(&server->leases)) && first->key <= server->now_ms)
+		(void)lease_review(server, list_item(first, struct connection, lease.entry));
+}
+
+void server_set_lease(struct server *server, struct zab_lease lease)
+{
+	server->lease.reported_ms = msec_max(server->lease.reported_ms, lease.reported_ms);
+	server->lease.backed_ms = msec_max(server->lease.backed_ms, lease.backed_ms);
+}
+
+size_t server_take_lapsed(struct server *server)
+{
+	size_t count = server->lapsed_count;
+
+	server->lapsed_count = 0;
+	return count;
+}

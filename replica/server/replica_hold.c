@@ -1,0 +1,117 @@
+/* The replica decides whether its server outlives an election (hold.c), and for how long. */
+#include "replica/server/replica_impl.h"
+
+/* An election connection that was only replaced is back within this time. */
+enum { REACH_GRACE_MS = 300 };
+
+static size_t count_clients(const struct replica *replica)
+{
+	size_t count = 0;
+
+	map_for_each (&replica->clients, at)
+		count += map_item(at, struct replica_client, by_id)->state == CLIENT_SERVED;
+	return count;
+}
+
+bool replica_begin_hold(struct replica *replica)
+{
+	if (replica->hold.is_active)
+		return true;
+	if (!replica->server || !replica->hold.terms.can_hold || count_clients(replica) == 0 ||
+	    zab_has_diverged(replica->zab))
+		return false;
+	replica->hold.is_active = true;
+	replica->hold.began_ms = replica->now_ms;
+	replica->is_server_hidden = true;
+	server_hold(replica->server);
+	return true;
+}
+
+/* A configuration can also come with an election, and not by a transaction. */
+static void update_config(struct replica *replica)
+{
+	const struct members *members = zab_members(replica->zab);
+	const struct znode *znode = tree_find(replica->tree, bytes_of_text(TREE_CONFIG_PATH));
+
+	if (znode && !bytes_equal(znode_data(znode), bytes_of(members->text, members->text_size)))
+		replica_set_config(replica);
+}
+
+void replica_abandon_hold(struct replica *replica, const char *why)
+{
+	size_t count;
+
+	if (!replica->hold.is_active)
+		return;
+	count = count_clients(replica);
+	if (count > 0)
+		replica_log(replica, LOG_LEVEL_INFO, "closing %zu held client connections: %s",
+			    count, why);
+	replica_drop_server(replica);
+	update_config(replica);
+}
+
+/* Return why the connections can't be kept in that role, or NULL. */
+static const char *find_obstacle(const struct replica *replica, const struct zab_action *role)
+{
+	const struct replica_hold *hold = &replica->hold;
+
+	if (role->moves_since == 0 || role->moves_since > hold->epoch + 1)
+		return "a leader may not have logged the moves of sessions";
+	/* The barrier could overtake the requests that an observer master still relays. */
+	if (role->epoch == hold->epoch && (role->is_master || hold->has_master))
+		return "an observer master may still have their requests";
+	if (role->state == ZAB_LEADING && replica->config.keeps_leader_free)
+		return "this server leads, and leaderServes is off";
+	return NULL;
+}
+
+void replica_serve_role(struct replica *replica, const struct zab_action *role)
+{
+	enum server_role server_role = role->state == ZAB_LEADING ? SERVER_LEADER : SERVER_LEARNER;
+	const char *obstacle = find_obstacle(replica, role);
+	struct replica_hold *hold = &replica->hold;
+
+	if (obstacle)
+		replica_abandon_hold(replica, obstacle);
+	hold->epoch = role->epoch;
+	hold->has_master = role->is_master;
+	hold->terms.has_leases = role->has_lease;
+	hold->terms.can_hold = role->moves_since != 0 && replica->config.hold_ms > 0;
+	if (!hold->is_active) {
+		replica_begin_server(replica, server_role, role->epoch);
+		return;
+	}
+	replica_log(replica, LOG_LEVEL_INFO,
+		    "has kept %zu client connections through %lld ms without a leader",
+		    count_clients(replica), (long long)(replica->now_ms - hold->began_ms));
+	update_config(replica);
+	hold->is_active = false;
+	replica->is_server_hidden = false;
+	server_rejoin(replica->server, server_role, role->epoch, replica->appended);
+}
+
+static bool is_hopeless(const struct replica *replica)
+{
+	return replica->state == ZAB_LOOKING && !zab_may_reach_quorum(replica->zab);
+}
+
+msec_t replica_hold_end_ms(const struct replica *replica)
+{
+	msec_t hold_ms = replica->config.hold_ms;
+
+	if (!replica->hold.is_active)
+		return INT64_MAX;
+	return replica->hold.began_ms +
+	       (is_hopeless(replica) ? msec_min(hold_ms, REACH_GRACE_MS) : hold_ms);
+}
+
+void replica_review_hold(struct replica *replica)
+{
+	if (!zab_has_readable_data(replica->zab))
+		replica_abandon_hold(replica, "this server's data is going to be replaced");
+	else if (replica->now_ms >= replica_hold_end_ms(replica))
+		replica_abandon_hold(replica, is_hopeless(replica)
+						      ? "no quorum is reachable"
+						      : "no leader was found within clientHoldMs");
+}

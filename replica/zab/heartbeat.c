@@ -1,0 +1,187 @@
+#include "replica/zab/heartbeat.h"
+
+#include "replica/zab/zab_impl.h"
+
+/* A learner reads its sockets for this long before it believes that they are empty. */
+enum { LAST_LOOK_MS = 50 };
+
+bool heartbeat_is_active(const struct zab *zab)
+{
+	return zab->state == ZAB_LEADING ? zab->config.heartbeat_ms > 0
+					 : zab->follow.has_heartbeats;
+}
+
+struct zab_lease zab_get_lease(const struct zab *zab)
+{
+	struct zab_lease lease = zab->lease;
+
+	if (zab->state == ZAB_LEADING && zab->is_serving)
+		lease.reported_ms = zab->now_ms + 1;
+	return lease;
+}
+
+/* ---- a leader or an observer master ---- */
+
+void heartbeat_init_peer(const struct zab *zab, struct learner *learner, bool is_wanted)
+{
+	const struct heartbeat_report none = {ZAB_NEVER_MS, ZAB_NEVER_MS};
+
+	learner->heartbeat = (struct heartbeat_peer){
+		.is_wanted = is_wanted && heartbeat_is_active(zab),
+		.last = none,
+		.pending = none,
+		.reported_ms = ZAB_NEVER_MS,
+	};
+}
+
+uint32_t heartbeat_next_moves_since(const struct zab *zab)
+{
+	if (!zab->config.logs_moves || zab->config.heartbeat_ms == 0)
+		return 0;
+	if (MUTATES(zab, ZAB_MUTATION_ALL_LOG_MOVES))
+		return 1;
+	return zab->moves_since != 0 ? zab->moves_since : zab->current_epoch + 1;
+}
+
+static bool is_replaceable(const struct zab *zab)
+{
+	struct zab_voters voters;
+
+	if (zab->is_master)
+		return zab->follow.is_replaceable;
+	zab_voters_init(zab, &voters);
+	leader_for_each(zab, learner)
+	{
+		if (learner->phase != LEARNER_SYNCED || !learner->is_voter)
+			continue;
+		if (!learner->heartbeat.is_wanted)
+			return false;
+		zab_voters_add(&voters, learner->sid);
+	}
+	return zab_is_quorum(zab, &voters);
+}
+
+static struct zab_lease grant_lease(const struct zab *zab, struct heartbeat_peer *peer)
+{
+	struct zab_lease own = zab_get_lease(zab);
+	msec_t age_ms = msec_max(0, peer->last.received_ms - own.backed_ms);
+
+	if (MUTATES(zab, ZAB_MUTATION_LEASE_WITHOUT_QUORUM))
+		age_ms = 0;
+	if (peer->last.received_ms < own.reported_ms)
+		peer->pending = peer->last;
+	if (peer->pending.received_ms < own.reported_ms) {
+		peer->reported_ms = peer->pending.sent_ms;
+		peer->pending = peer->last;
+	}
+	/* The sessions that the learner has held must reach this leader first. */
+	if (peer->reported_ms == ZAB_NEVER_MS)
+		return (struct zab_lease){ZAB_NEVER_MS, ZAB_NEVER_MS};
+	return (struct zab_lease){.reported_ms = peer->reported_ms,
+				  .backed_ms = peer->last.sent_ms - age_ms};
+}
+
+void heartbeat_send(struct zab *zab, struct learner *learner)
+{
+	struct zab_packet packet = zab_plain(ZAB_HEARTBEAT, 0);
+	struct zab_heartbeat heartbeat;
+	struct buf data;
+
+	if (!learner->heartbeat.is_wanted)
+		return;
+	heartbeat = (struct zab_heartbeat){
+		.lease = grant_lease(zab, &learner->heartbeat),
+		.moves_since = zab->is_master ? zab->moves_since : zab->lead.moves_since,
+		.silence_ms = (int32_t)msec_min(zab->config.silence_ms, INT32_MAX),
+		.is_replaceable = is_replaceable(zab),
+	};
+	buf_init(&data, ZAB_HEARTBEAT_SIZE);
+	zab_heartbeat_write(&data, &heartbeat);
+	packet.data = buf_bytes(&data);
+	zab_send_packet(zab, learner->link, &packet);
+	buf_release(&data);
+}
+
+void heartbeat_send_all(struct zab *zab)
+{
+	if (!heartbeat_is_active(zab)) {
+		zab->lead.heartbeat_at_ms = INT64_MAX;
+		return;
+	}
+	zab->lead.heartbeat_at_ms = zab->now_ms + zab->config.heartbeat_ms;
+	leader_sync_renew(zab);
+	leader_for_each(zab, learner)
+	{
+		if (learner->phase == LEARNER_SYNCED)
+			heartbeat_send(zab, learner);
+	}
+}
+
+void heartbeat_take_from_learner(const struct zab *zab, struct learner *learner, msec_t sent_ms)
+{
+	if (learner->phase == LEARNER_SYNCED && sent_ms > ZAB_NEVER_MS)
+		learner->heartbeat.last = (struct heartbeat_report){sent_ms, zab->now_ms};
+}
+
+/* ---- a learner ---- */
+
+static void advance(const struct zab *zab, msec_t *known_ms, msec_t told_ms)
+{
+	if (told_ms > *known_ms && told_ms <= zab->now_ms)
+		*known_ms = told_ms;
+}
+
+void heartbeat_take_from_leader(struct zab *zab, struct bytes data)
+{
+	struct follow *follow = &zab->follow;
+	struct zab_heartbeat heartbeat;
+
+	if (zab->config.heartbeat_ms == 0 || zab_heartbeat_read(data, &heartbeat) < 0)
+		return;
+	follow->has_heartbeats = true;
+	follow->is_replaceable = heartbeat.is_replaceable;
+	follow->silence_ms = msec_max(zab->config.silence_ms, heartbeat.silence_ms);
+	zab->moves_since = heartbeat.moves_since;
+	if (follow->phase != FOLLOW_BROADCAST)
+		return;
+	advance(zab, &zab->lease.reported_ms, heartbeat.lease.reported_ms);
+	advance(zab, &zab->lease.backed_ms, heartbeat.lease.backed_ms);
+	heartbeat_note_heard(zab);
+	follow->owes_heartbeat = true;
+	zab_emit(zab, ZAB_PINGED, NULL)->link = follow->link;
+}
+
+void zab_sessions_reported(struct zab *zab)
+{
+	const struct zab_packet packet = zab_plain(ZAB_HEARTBEAT, zab->now_ms);
+
+	if (zab->follow.owes_heartbeat)
+		zab_send(zab, ZAB_LINK_NONE, &packet);
+	zab->follow.owes_heartbeat = false;
+}
+
+void heartbeat_note_heard(struct zab *zab)
+{
+	struct follow *follow = &zab->follow;
+
+	follow->is_last_look = false;
+	follow->silent_at_ms = follow->is_replaceable && follow->phase == FOLLOW_BROADCAST
+				       ? zab->now_ms + follow->silence_ms
+				       : INT64_MAX;
+}
+
+/* A late timer shows that this server was stalled, so it looks once more. */
+void heartbeat_check_silence(struct zab *zab)
+{
+	struct follow *follow = &zab->follow;
+
+	if (follow->is_last_look && zab->now_ms - follow->silent_at_ms <= LAST_LOOK_MS) {
+		zab_leave(zab, LOG_LEVEL_WARN,
+			  "the leader, server %lld, has been silent for too long: leaderTimeoutMs "
+			  "is %lld",
+			  (long long)follow->leader, (long long)follow->silence_ms);
+		return;
+	}
+	follow->is_last_look = true;
+	follow->silent_at_ms = zab->now_ms + LAST_LOOK_MS;
+}
