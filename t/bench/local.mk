@@ -11,5 +11,5 @@ t_bench_nullserver_SOURCES = %D%/nullserver.c $(load_tool)
 t_bench_zkload_SOURCES = %D%/zkload.c $(load_tool)
 t_bench_zkmany_SOURCES = %D%/zkmany.c $(load_tool)
 
-EXTRA_DIST += t/bench/bench t/bench/bench-ensemble t/bench/bench-growth \
+EXTRA_DIST += t/bench/bench t/bench/bench-ensemble t/bench/bench-failover t/bench/bench-growth \
 	t/bench/bench-history t/bench/bench-mount t/bench/bench-starts
