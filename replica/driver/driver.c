@@ -451,7 +451,7 @@ static int open_handles(struct driver *driver)
 	(void)uv_poll_start(&whole_of(driver)->news, UV_READABLE, on_news);
 	(void)uv_timer_init(&driver->loop->uv, &whole_of(driver)->timer);
 	whole_of(driver)->timer.data = driver;
-	whole_of(driver)->handle_count = 4;
+	whole_of(driver)->handle_count = 3;
 	loop_hook_add(driver->loop, &whole_of(driver)->hook, run_turn);
 	return 0;
 }

@@ -312,7 +312,6 @@ static void on_frame(struct conn *conn, struct bytes frame, void *data)
 		return;
 	if (!client->is_admitted && !admit(driver, client))
 		return;
-	driver->disk->request_count++;
 	metrics_count(driver->metrics, METRIC_BYTES_RECEIVED, bytes_size(frame) + 4);
 	replica_prefetch_frames(driver->replica, conn_unread(conn));
 	replica_client_frame(driver->replica, id, frame);

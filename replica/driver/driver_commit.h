@@ -8,7 +8,6 @@ struct driver_gather {
 	int fd; /* It is a timerfd, because the loop's timers count whole milliseconds. */
 	uv_poll_t poll;
 	int64_t due_us; /* The timerfd is set to this time; INT64_MAX means that it is off. */
-	uv_idle_t look; /* It is active between a commit on this thread and its report. */
 };
 
 int driver_open_gather(struct driver *driver);

@@ -25,7 +25,7 @@
  *	driver_feeds		learners that catch up from the log
  *	driver_peers		the other servers of an ensemble
  *	driver_members		changes of the ensemble's configuration
- *	driver_commit		when the log is committed, and on which thread
+ *	driver_commit		when the log is committed
  *	driver_open		opening the data, also after a restore (driver_restore.c)
  *	driver_transfer		snapshots that are served or received over HTTP
  *	driver_admin		everything else that is served over HTTP (also driver_view.c)

@@ -5,7 +5,6 @@
 
 #include "replica/data/import.h"
 #include "replica/driver/driver_clients.h"
-#include "replica/driver/driver_commit.h"
 #include "replica/driver/driver_history.h"
 #include "replica/driver/driver_listen.h"
 #include "replica/driver/driver_open.h"
@@ -25,7 +24,6 @@ static void close_data(struct driver *driver)
 	if (driver->ticked)
 		store_uncork(driver->store);
 	driver->ticked = false;
-	(void)uv_idle_stop(&driver->gather->look); /* always 0 */
 	history_unload(driver->history);
 	driver_repeat_erases(driver);
 	store_close(driver->store);
@@ -44,7 +42,6 @@ static int open_data(struct driver *driver, struct error *ret_error)
 		return error;
 	loop_catch_up(driver->loop); /* it can have taken long */
 	driver->disk->changed_ms = 0;
-	driver->disk->request_count = driver->disk->append_count = 0;
 	driver->disk->pace = (struct pace){0};
 	store_start(driver->store);
 	replica_start(driver->replica, loop_now_ms(driver->loop), msec_wall());

@@ -54,8 +54,6 @@ static void on_log_durable(zxid_t zxid, void *data)
 {
 	struct driver *driver = data;
 
-	driver->disk->request_count = 0;
-	driver->disk->append_count = 0;
 	if (driver->state == DRIVER_FAILED || driver->disk->staging != DRIVER_STAGING_NOTHING)
 		return;
 	driver_enter(driver);
@@ -293,7 +291,6 @@ static void append(struct driver *driver, const struct zab_action *action)
 	char sentence[128];
 
 	note_proposal(driver, action->txn->size);
-	driver->disk->append_count++;
 	driver->disk->appended = action->zxid;
 	if (error == 0)
 		return;

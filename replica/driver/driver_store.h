@@ -22,8 +22,6 @@ struct driver_disk {
 	zxid_t appended;        /* This is the last append since the replica stopped serving. */
 	bool wants_reload;      /* The tree was dropped for a snapshot that never arrived. */
 	struct reload *reload;  /* That tree is being loaded again; else it is NULL. */
-	uint64_t request_count; /* These requests arrived since the last commit was reported. */
-	uint64_t append_count;  /* These transactions were appended since then. */
 };
 
 /* The callbacks' data is the driver. */

@@ -266,16 +266,9 @@ int store_append(struct store *store, zxid_t zxid, struct bytes txn, zxid_t comm
  * so: store_gather_due_us is the time of CLOCK_MONOTONIC, in microseconds, at
  * which the caller has to cork and uncork once more, or INT64_MAX. So it has to
  * after a store_poll.
- *
- * store_commit is a store_uncork that may make what was appended durable at once,
- * on this thread: if that is count_max transactions at most, the log worker has
- * nothing to do, and the disk has been quick. It saves two switches of threads,
- * and holds the caller up for a commit. True: store_poll has that to tell, of
- * which notify says nothing.
  */
 void store_cork(struct store *store);
 void store_uncork(struct store *store);
-bool store_commit(struct store *store, size_t count_max);
 int64_t store_gather_due_us(const struct store *store);
 /* What the slowest commit of the log took that was told since the last call; 0: none was. */
 int64_t store_take_slowest_us(struct store *store);

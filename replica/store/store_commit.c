@@ -2,12 +2,7 @@
 
 #include "src/base/msec.h"
 
-/* When a commit begins, and on which thread. All on the loop thread. */
-
-enum {
-	/* The loop waits for a disk only if a commit mostly takes less than this. */
-	HERE_COMMIT_US_MAX = 1000,
-};
+/* This file decides when the log worker begins a commit. It runs on the loop thread. */
 
 void store_wake_to_commit(struct store *store)
 {
@@ -40,49 +35,19 @@ static void set_wanted(struct store *store)
 		store->gather_due_us = store->gather.until_us;
 }
 
-static void uncork(struct store *store, bool *ret_can_begin)
+void store_uncork(struct store *store)
 {
+	bool stops_waiting;
+
 	ASSERT(store->is_corked);
 	store->is_corked = false;
 	store_lock(store);
 	if (store->gathers)
 		set_wanted(store);
-	*ret_can_begin = store_has_job(store);
-	store_unlock(store);
-}
-
-static void wake_worker(struct store *store)
-{
-	bool stops_waiting;
-
-	store_lock(store);
-	stops_waiting = store_stops_waiting(store, STORE_LOG_WORKER);
+	stops_waiting = store_has_job(store) && store_stops_waiting(store, STORE_LOG_WORKER);
 	store_unlock(store);
 	if (stops_waiting)
 		store_post(store, STORE_LOG_WORKER);
-}
-
-void store_uncork(struct store *store)
-{
-	bool can_begin;
-
-	uncork(store, &can_begin);
-	if (can_begin)
-		wake_worker(store);
-}
-
-bool store_commit(struct store *store, size_t count_max)
-{
-	bool can_begin;
-
-	uncork(store, &can_begin);
-	if (!can_begin)
-		return false;
-	if (store->gather.commit_us < HERE_COMMIT_US_MAX && store->gather.in_flight <= count_max &&
-	    store_work_here(store))
-		return true;
-	wake_worker(store);
-	return false;
 }
 
 int64_t store_take_slowest_us(struct store *store)

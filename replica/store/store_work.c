@@ -13,8 +13,6 @@
 enum {
 	/* How far a segment may grow beyond its size while the next one isn't ready. */
 	SEGMENT_OVERRUN = 4,
-	/* The most that is committed on the loop thread. */
-	HERE_SIZE_MAX = 64 << 10,
 	/* The part of its size at which a segment without a WAL gives way to one that has it. */
 	MAKESHIFT_SHARE = 16,
 };
@@ -319,7 +317,7 @@ static int do_job(struct store *store, struct store_job *job, struct error *ret_
 }
 
 /* False if there was none. */
-static bool do_next_job(struct store *store)
+static bool work_on_log(struct store *store)
 {
 	struct store_job *job = take_job(store);
 	struct error why;
@@ -336,35 +334,8 @@ static bool do_next_job(struct store *store)
 	} else {
 		finish_job(store, job, usec_monotonic() - begun_us);
 	}
-	return true;
-}
-
-static bool work_on_log(struct store *store)
-{
-	if (!do_next_job(store))
-		return false;
 	store->events.notify(store->data);
 	return true;
-}
-
-/* With the mutex held. While the worker waits, what is its own may be looked at here. */
-static bool can_work_here(const struct store *store)
-{
-	const struct store_job *job = first_job(store);
-
-	return job && job == store_open_job(store) && store->threads[STORE_LOG_WORKER].is_waiting &&
-	       store->parked.generation == 0 && !store->has_failed && !wants_segment(store) &&
-	       job->batch.txns.size <= HERE_SIZE_MAX;
-}
-
-bool store_work_here(struct store *store)
-{
-	bool can_work;
-
-	store_lock(store);
-	can_work = can_work_here(store);
-	store_unlock(store);
-	return can_work && do_next_job(store);
 }
 
 /* ---- the tree worker ---- */

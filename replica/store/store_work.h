@@ -213,12 +213,6 @@ void store_wake_to_commit(struct store *store);
 /* Whether there is a job that the log worker may take; with the mutex held. */
 bool store_has_job(const struct store *store);
 
-/*
- * Do the log worker's job on the loop thread, without notify: if it waits, and there is
- * one small batch and no segment to begin, which takes long. False if not.
- */
-bool store_work_here(struct store *store);
-
 /* Do one thing for that worker; false if there is nothing to do, or after a failure. */
 bool store_work(struct store *store, enum store_worker worker);
 

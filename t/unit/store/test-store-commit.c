@@ -1,5 +1,4 @@
-/* When a commit begins: with others, at last alone, and on which thread. Real threads, real time.
- */
+/* A commit begins with others, or at last alone. These tests use real threads and real time. */
 #include <stdlib.h>
 #include <time.h>
 
@@ -60,35 +59,6 @@ static void must_hold_all(struct rig *rig)
 	rig_close(rig);
 	store_must_open(rig);
 	assert_int_equal(rig->loaded, appended);
-}
-
-/* A disk that is slow just now is left to the log worker. So it is in memory, and tried again. */
-static void test_a_lone_commit_may_be_done_here(void **state)
-{
-	struct rig *rig = *state;
-	unsigned here = 0;
-
-	start(rig);
-	for (unsigned i = 0; i < TRIES_MAX && here < 5; i++) {
-		unsigned before = rig->now.durable;
-
-		store_cork(rig->store);
-		rig_append(rig, 1);
-		if (store_commit(rig->store, 1)) {
-			assert_int_equal(rig->now.durable, before);
-			store_poll(rig->store);
-			assert_int_equal(rig->now.durable, rig->now.appended);
-			here++;
-		} else {
-			wait_until_durable(rig);
-		}
-	}
-	assert_int_equal(here, 5);
-	store_cork(rig->store);
-	rig_append(rig, 2);
-	assert_false(store_commit(rig->store, 1));
-	wait_until_durable(rig);
-	must_hold_all(rig);
 }
 
 /* Where two were in flight, one waits for the other: true once it does. */
@@ -169,8 +139,6 @@ static void test_a_close_ends_a_wait(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(test_a_lone_commit_may_be_done_here, store_setup,
-						store_teardown),
 		cmocka_unit_test_setup_teardown(test_one_waits_for_the_other, store_setup,
 						store_teardown),
 		cmocka_unit_test_setup_teardown(test_a_wait_is_ended, store_setup, store_teardown),

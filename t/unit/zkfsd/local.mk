@@ -7,7 +7,6 @@ unit_tests += \
 	%D%/test-config-ensemble \
 	%D%/test-config-identity \
 	%D%/test-config-keys \
-	%D%/test-driver-commit \
 	%D%/test-dynamic-config \
 	%D%/test-fourletter \
 	%D%/test-memory \
@@ -22,6 +21,3 @@ unit_tests += \
 check_LIBRARIES += %D%/libfixtures.a
 t_unit_zkfsd_libfixtures_a_SOURCES = \
 	%D%/config-fixture.c %D%/config-fixture.h
-
-# This test intercepts the driver's commits.
-t_unit_zkfsd_test_driver_commit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=store_commit
