@@ -18,6 +18,7 @@ struct reload {
 	struct tree *tree;
 
 	struct store_snapshot *snapshot; /* NULL before the first slice and after its end */
+	bool has_zxid;
 	struct snapshot_reader reader;
 	uint64_t row_count;
 
@@ -80,12 +81,17 @@ static int refuse_tree(const struct reload *reload, const char *why, struct erro
 static int begin_snapshot(struct reload *reload, struct error *ret_error)
 {
 	zxid_t zxid;
-	int error = store_open_snapshot(reload->store, &zxid, &reload->snapshot, ret_error);
+	int error = 0;
 
+	if (!reload->snapshot)
+		error = store_open_snapshot(reload->store, &reload->snapshot, ret_error);
+	if (!error)
+		error = store_snapshot_zxid(reload->snapshot, false, &zxid, ret_error);
 	if (error)
-		return error;
+		return error == -EINPROGRESS ? RELOAD_WAITS : error;
 	tree_set_zxid(reload->tree, zxid);
-	return RELOAD_WAITS;
+	reload->has_zxid = true;
+	return RELOAD_CONTINUES;
 }
 
 static int end_snapshot(struct reload *reload, struct error *ret_error)
@@ -156,7 +162,7 @@ static int replay_slice(struct reload *reload, struct error *ret_error)
 int reload_step(struct reload *reload, struct tree **ret_tree, struct error *ret_error)
 {
 	if (!snapshot_reader_is_done(&reload->reader))
-		return reload->snapshot ? load_piece(reload, ret_error)
+		return reload->has_zxid ? load_piece(reload, ret_error)
 					: begin_snapshot(reload, ret_error);
 	if (tree_zxid(reload->tree) < reload->committed_zxid)
 		return replay_slice(reload, ret_error);

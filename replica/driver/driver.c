@@ -80,6 +80,11 @@ static struct whole *whole_of(struct driver *driver)
 
 /* ---- actions ---- */
 
+static void forget_bootstrap(const char *dir, const char *text)
+{
+	data_dir_forget_bootstrap(dir);
+}
+
 /* What an operator is to know of it, the core says. */
 static void perform_role(struct driver *driver, const struct zab_action *action)
 {
@@ -89,8 +94,8 @@ static void perform_role(struct driver *driver, const struct zab_action *action)
 	driver->measures->role_ms = loop_now_ms(driver->loop);
 	driver_note_role(driver, action);
 	driver_plan_history(driver, action->is_serving);
-	if (action->is_serving)
-		data_dir_forget_bootstrap(driver->config->data_dir);
+	if (action->is_serving && data_dir_may_bootstrap(driver->config->data_dir))
+		driver_change_file(driver, driver->config->data_dir, NULL, forget_bootstrap);
 }
 
 static bool perform_rest(struct driver *driver, const struct zab_action *action)
@@ -236,9 +241,9 @@ static void begin_stop(struct driver *driver)
 	if (zab && zab_awaits_apache(zab) && loop_now_ms(driver->loop) < whole_of(driver)->stop_ms)
 		return;
 	driver->state = DRIVER_STOPPING;
-	data_dir_remove_address(driver->data_path);
 	driver_unlisten(driver);
 	driver_close_peers(driver);
+	data_dir_remove_address(driver->data_path); /* It comes last, because it may block. */
 }
 
 static void finish_stop(struct driver *driver)

@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 
 #include "replica/driver/driver_clients.h"
+#include "replica/driver/driver_store.h"
 #include "replica/driver/preflight.h"
 #include "replica/store/data_dir.h"
 #include "src/base/log.h"
@@ -106,12 +107,25 @@ static int open_listener(struct driver *driver, const char *host, int port, bool
 	return 0;
 }
 
-/* What others on this machine find in dataDir. */
+static void rewrite_address(const char *dir, const char *address)
+{
+	int error = data_dir_write_address(dir, address);
+
+	if (error < 0)
+		log_warn("node", "the new client address can't be written to %s: %s", dir,
+			 strerror(-error));
+}
+
+/* What others on this machine find in dataDir. Only a start waits for the disk. */
 static int tell_address(struct driver *driver, const char *host, int port, struct error *ret_error)
 {
 	char *address = make_address(host, port);
-	int error = data_dir_write_address(driver->data_path, address);
+	int error = 0;
 
+	if (driver->ports->address)
+		driver_change_file(driver, driver->data_path, address, rewrite_address);
+	else
+		error = data_dir_write_address(driver->data_path, address);
 	if (error < 0) {
 		free(address);
 		return error_set(ret_error, error, "%s: can't be written to: %s", driver->data_path,

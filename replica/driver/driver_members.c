@@ -10,6 +10,7 @@
 #include "replica/driver/driver_listen.h"
 #include "replica/driver/driver_peers.h"
 #include "replica/driver/driver_sasl.h"
+#include "replica/store/store_chore.h"
 #include "src/base/assert.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -34,39 +35,74 @@ static char *make_note(const struct driver *driver)
 }
 
 /* A failure must not stop the server: the same mistake is likely on all members. */
-static void copy_members(struct driver *driver)
+static struct error copy_members(const struct config *config)
 {
-	struct error *warning = &driver->peers->copy_warning;
+	struct error warning = {0};
 
-	*warning = (struct error){0};
-	if (!driver->config->reconfig_enabled || dynamic_config_copy(driver->config, warning) == 0)
-		return;
-	error_set(warning, 0, "%s; let the server's user write there, and restart the server",
-		  warning->text);
-	log_warn("node", "%s", warning->text);
+	if (!config->reconfig_enabled || dynamic_config_copy(config, &warning) == 0)
+		return warning;
+	error_set(&warning, 0, "%s; let the server's user write there, and restart the server",
+		  warning.text);
+	log_warn("node", "%s", warning.text);
+	return warning;
 }
 
-/* What is told, acknowledged or committed from here on depends on it: so it has to be on disk. */
+struct members_chore {
+	struct store_chore chore;
+	struct driver *driver;    /* The log worker reads only its config, which never changes. */
+	struct members committed; /* It is empty if its file stays as it is. */
+	struct members last_seen; /* It is empty if nothing is proposed. */
+	char *note;
+	struct error copy_warning;
+};
+
+static int write_members(struct store_chore *chore, struct error *ret_error)
+{
+	struct members_chore *files = list_item(chore, struct members_chore, chore);
+	const struct config *config = files->driver->config;
+
+	if (files->committed.count > 0) {
+		int error = dynamic_config_store(config, &files->committed, files->note, ret_error);
+
+		if (error < 0)
+			return error;
+		files->copy_warning = copy_members(config);
+	}
+	return dynamic_config_store_next(
+		config, files->last_seen.count > 0 ? &files->last_seen : NULL, ret_error);
+}
+
+static void on_members_written(struct store_chore *chore)
+{
+	struct members_chore *files = list_item(chore, struct members_chore, chore);
+
+	if (files->committed.count > 0)
+		files->driver->peers->copy_warning = files->copy_warning;
+	members_release(&files->committed);
+	members_release(&files->last_seen);
+	free(files->note);
+	free(files);
+}
+
+/* Each later promise or acknowledgement waits for the log worker, and so for these files. */
 static void store_members(struct driver *driver, bool has_moved)
 {
 	const struct zab *zab = replica_zab(driver->replica);
 	const struct members *members = zab_members(zab);
-	char *note = make_note(driver);
-	struct error why;
-	int error = 0;
+	struct members_chore *files = mem_alloc(sizeof(*files));
 
+	*files = (struct members_chore){
+		.chore = {.run = write_members, .done = on_members_written},
+		.driver = driver,
+		.note = make_note(driver),
+	};
 	if (members->version != driver->peers->members_version ||
-	    (has_moved && members->version > 0)) {
-		error = dynamic_config_store(driver->config, members, note, &why);
-		copy_members(driver);
-	}
-	free(note);
-	if (error == 0)
-		error = dynamic_config_store_next(driver->config, zab_last_seen(zab), &why);
-	if (error == 0)
-		driver->peers->members_version = members->version;
-	else
-		driver_fail(driver, "node", why.text);
+	    (has_moved && members->version > 0))
+		members_copy(&files->committed, members);
+	if (zab_last_seen(zab))
+		members_copy(&files->last_seen, zab_last_seen(zab));
+	driver->peers->members_version = members->version;
+	store_hurry_chore(driver->store, &files->chore);
 }
 
 /* ---- who is connected to ---- */
@@ -116,7 +152,7 @@ void driver_begin_servers(struct driver *driver)
 	if (config->is_client_line_ignored && !config->is_plain_port_fixed &&
 	    driver->self->client_host)
 		driver->ports->move_due_ms = loop_now_ms(driver->loop);
-	copy_members(driver);
+	driver->peers->copy_warning = copy_members(config);
 	tell_sasl(driver);
 }
 

@@ -12,6 +12,7 @@
 #include "replica/driver/driver_sasl.h"
 #include "replica/driver/driver_store.h"
 #include "replica/store/data_dir.h"
+#include "replica/store/store_chore.h"
 #include "replica/tree/txn.h"
 #include "src/base/assert.h"
 #include "src/base/endian.h"
@@ -35,6 +36,7 @@ struct snapshot_stream {
 	struct list link; /* on driver->peers->streams, the oldest first */
 	zab_link_t to;
 	struct store_snapshot *snapshot; /* NULL: it waits until fewer are on their way */
+	bool has_begun;                  /* The snapshot is open, and the core knows its zxid. */
 };
 
 static struct snapshot_stream *find_stream(const struct driver *driver, zab_link_t to)
@@ -79,11 +81,24 @@ static void begin_stream(struct driver *driver, struct snapshot_stream *stream)
 	struct error why = {0};
 	zab_link_t to = stream->to;
 	zxid_t zxid;
+	int error = 0;
 
-	if (store_open_snapshot(driver->store, &zxid, &stream->snapshot, &why) < 0) {
-		fail_stream(driver, stream, why.text);
+	if (!stream->snapshot)
+		error = store_open_snapshot(driver->store, &stream->snapshot, &why);
+	if (!error)
+		error = store_snapshot_zxid(stream->snapshot, false, &zxid, &why);
+	if (error) {
+		if (error != -EINPROGRESS)
+			fail_stream(driver, stream, why.text);
 		return;
 	}
+	/* A later tree was reported meanwhile, so the core may lack what follows this one. */
+	if (zxid < store_state(driver->store)->tree_zxid) {
+		store_close_snapshot(stream->snapshot);
+		stream->snapshot = NULL;
+		return;
+	}
+	stream->has_begun = true;
 	log_info("quorum", "%s: is sent a snapshot of 0x%" PRIx64,
 		 peers_links_address(driver->peers->links, to), (uint64_t)zxid);
 	/* The core sends SNAP; what is sent from then on has to wait. */
@@ -100,11 +115,12 @@ static void begin_waiting_streams(struct driver *driver)
 	list_for_each (&driver->peers->streams, at) {
 		struct snapshot_stream *stream = list_item(at, struct snapshot_stream, link);
 
-		count += stream->snapshot != NULL;
-		if (!waiting && !stream->snapshot)
+		count += stream->has_begun;
+		if (!waiting && !stream->has_begun)
 			waiting = stream;
 	}
-	if (waiting && count < driver->config->snapshots_max)
+	/* A closed snapshot keeps its thread and its files until a chore has run. */
+	if (waiting && count < driver->config->snapshots_max && !store_has_chores(driver->store))
 		begin_stream(driver, waiting);
 }
 

@@ -10,7 +10,7 @@ struct driver_peers {
 	struct peers_election *election;
 	struct peers_links *links;
 	struct peers_places places; /* The server listens for its peers there. */
-	zxid_t members_version;     /* The configuration files on disk have this version. */
+	zxid_t members_version;     /* The configuration files have or will get this version. */
 	struct list streams;        /* These snapshots are on their way to learners. */
 	zab_link_t leader_link;     /* It is ZAB_LINK_NONE while there is no link to a leader. */
 	zab_link_t lost_link;   /* This link's end is being reported, unless the replica ends it. */

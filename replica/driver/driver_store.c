@@ -10,6 +10,7 @@
 #include "replica/driver/driver_history.h"
 #include "replica/driver/driver_metrics.h"
 #include "replica/store/data_dir.h"
+#include "replica/store/store_chore.h"
 #include "replica/tree/txn.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -269,6 +270,46 @@ bool driver_store_has_room(struct driver *driver)
 		return false;
 	return !tree || store_can_write_tree(driver->store) ||
 	       tree_change_size(tree) < CHANGES_SIZE_MAX;
+}
+
+/* ---- small files ---- */
+
+struct file_change {
+	struct store_chore chore;
+	char *dir;
+	char *text;
+	void (*change)(const char *dir, const char *text);
+};
+
+static int change_file(struct store_chore *chore, struct error *ret_error)
+{
+	struct file_change *file = list_item(chore, struct file_change, chore);
+
+	file->change(file->dir, file->text);
+	return 0;
+}
+
+static void on_file_changed(struct store_chore *chore)
+{
+	struct file_change *file = list_item(chore, struct file_change, chore);
+
+	free(file->dir);
+	free(file->text);
+	free(file);
+}
+
+void driver_change_file(struct driver *driver, const char *dir, const char *text,
+			void (*change)(const char *dir, const char *text))
+{
+	struct file_change *file = mem_alloc(sizeof(*file));
+
+	*file = (struct file_change){
+		.chore = {.run = change_file, .done = on_file_changed},
+		.dir = mem_strdup(dir),
+		.text = text ? mem_strdup(text) : NULL,
+		.change = change,
+	};
+	store_hurry_chore(driver->store, &file->chore);
 }
 
 /* ---- actions ---- */

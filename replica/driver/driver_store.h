@@ -19,9 +19,9 @@ struct driver_disk {
 	bool wants_writeout; /* A crash before the next write-out would cost a new history. */
 	bool wants_history;  /* History is to begin once the tree has reached history_zxid. */
 	zxid_t history_zxid;
-	zxid_t appended;        /* This is the last append since the replica stopped serving. */
-	bool wants_reload;      /* The tree was dropped for a snapshot that never arrived. */
-	struct reload *reload;  /* That tree is being loaded again; else it is NULL. */
+	zxid_t appended;       /* This is the last append since the replica stopped serving. */
+	bool wants_reload;     /* The tree was dropped for a snapshot that never arrived. */
+	struct reload *reload; /* That tree is being loaded again; else it is NULL. */
 };
 
 /* The callbacks' data is the driver. */
@@ -42,5 +42,9 @@ void driver_write_tree(struct driver *driver);
 /* Return when the intake may change or a write-out is due; INT64_MAX if only after an event. */
 msec_t driver_intake_due_ms(const struct driver *driver);
 msec_t driver_writeout_due_ms(const struct driver *driver);
+
+/* Have a chore (store_chore.h) call change, with copies of dir and of text, which may be NULL. */
+void driver_change_file(struct driver *driver, const char *dir, const char *text,
+			void (*change)(const char *dir, const char *text));
 
 #endif

@@ -60,9 +60,11 @@ static void *make_snapshot(void *data)
 {
 	struct transfer *transfer = data;
 	const char *dir = transfer->driver->config->data_dir;
-	int error = snapshot_file_write(dir, transfer->snapshot, transfer->zxid, &transfer->file,
-					&transfer->why);
+	int error = store_snapshot_zxid(transfer->snapshot, true, &transfer->zxid, &transfer->why);
 
+	if (!error)
+		error = snapshot_file_write(dir, transfer->snapshot, transfer->zxid,
+					    &transfer->file, &transfer->why);
 	if (!error && !is_streaming(transfer->exchange))
 		error = snapshot_file_keep(dir, transfer->file, transfer->zxid);
 	end_thread(transfer, error);
@@ -147,8 +149,7 @@ static bool begin_to_read(struct transfer *transfer)
 		return false;
 	transfer->file = -1;
 	transfer->state = TRANSFER_READS_TREE;
-	transfer->error = store_open_snapshot(driver->store, &transfer->zxid, &transfer->snapshot,
-					      &transfer->why);
+	transfer->error = store_open_snapshot(driver->store, &transfer->snapshot, &transfer->why);
 	if (!transfer->error && start_thread(transfer, make_snapshot))
 		return false;
 	if (!transfer->error)

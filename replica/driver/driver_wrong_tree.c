@@ -3,11 +3,13 @@
 #include <stdlib.h>
 
 #include "replica/data/wrong_tree.h"
+#include "replica/driver/driver_store.h"
 #include "replica/history/history_life.h"
+#include "replica/store/store_chore.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 
-enum { RETRY_MS = 10000 };
+enum { RETRY_MS = 10000, CHORE_RETRY_MS = 50 };
 
 struct tree_saving {
 	uv_work_t work;
@@ -56,31 +58,43 @@ static void on_saved(uv_work_t *work, int status)
 
 void driver_save_tree(struct driver *driver)
 {
-	struct tree_saving *saving = mem_zalloc(sizeof(*saving));
+	struct tree_saving *saving;
 
+	*driver->wrong_tree = (struct driver_wrong_tree){.is_flagged = true};
+	history_distrust_tree(driver->history);
+	/* A chore may be about to remove the flag of an earlier wrong tree. */
+	if (store_has_chores(driver->store)) {
+		driver->wrong_tree->retry_ms = loop_now_ms(driver->loop) + CHORE_RETRY_MS;
+		return;
+	}
+	driver->wrong_tree->saving = saving = mem_zalloc(sizeof(*saving));
 	saving->work.data = saving;
 	saving->driver = driver;
 	saving->data_dir = mem_strdup(driver->config->data_dir);
 	saving->log_dir = mem_strdup(driver->config->data_log_dir);
-	*driver->wrong_tree = (struct driver_wrong_tree){.is_flagged = true, .saving = saving};
-	history_distrust_tree(driver->history);
 	/* This fails only without a function. */
 	(void)uv_queue_work(&driver->loop->uv, &saving->work, save, on_saved);
+}
+
+static void remove_flag(const char *dir, const char *text)
+{
+	struct error why;
+
+	if (wrong_tree_set_flag(dir, false, &why) < 0)
+		log_warn("store", "%s; remove that file before the next start", why.text);
 }
 
 void driver_tend_wrong_tree(struct driver *driver)
 {
 	struct driver_wrong_tree *wrong = driver->wrong_tree;
 	const struct zab *zab = replica_zab(driver->replica);
-	struct error why;
 
 	if (wrong->retry_ms != 0 && loop_now_ms(driver->loop) >= wrong->retry_ms)
 		driver_save_tree(driver);
 	if (!wrong->is_flagged || (zab && zab_is_suspect(zab)))
 		return;
 	wrong->is_flagged = false;
-	if (wrong_tree_set_flag(driver->config->data_dir, false, &why) < 0)
-		log_warn("store", "%s; remove that file before the next start", why.text);
+	driver_change_file(driver, driver->config->data_dir, NULL, remove_flag);
 }
 
 void driver_close_wrong_tree(struct driver *driver)

@@ -183,6 +183,7 @@ static struct store *alloc_store(const struct store_options *options,
 	store->events = all_events(events);
 	store->data = data;
 	list_init(&store->jobs);
+	list_init(&store->chores);
 	store->gather_due_us = INT64_MAX;
 	list_init(&store->stage_batches);
 	list_init(&store->voids);
@@ -204,6 +205,8 @@ static void free_writeouts(struct list *writeouts)
 
 static void free_store(struct store *store)
 {
+	while (store_has_chores(store))
+		store_tell_chore(store);
 	ASSERT(store->snapshot_count == 0);
 	store_release_generations(store);
 	store_segment_close(&store->segment);
@@ -501,6 +504,9 @@ static void tell_done(struct store *store, const struct store_news *done)
 		store->state.base_zxid = done->base_zxid;
 		store->events.truncated(store->data);
 		break;
+	case STORE_JOB_CHORE:
+		store_tell_chore(store);
+		break;
 	case STORE_JOB_INSTALL:
 		store_tell_installed(store);
 		store->events.epochs_durable(store->data);
@@ -699,7 +705,8 @@ bool store_is_writing_tree(const struct store *store)
 
 bool store_can_write_tree(const struct store *store)
 {
-	return store->writeout_count < STORE_WRITEOUTS_MAX && store->staged_generation == 0;
+	return store->writeout_count < STORE_WRITEOUTS_MAX && store->staged_generation == 0 &&
+	       !store_has_chores(store);
 }
 
 void store_write_tree(struct store *store, struct store_writeout *writeout)

@@ -322,7 +322,7 @@ void store_writeout_add(void *writeout, const struct tree_change *change);
 
 /*
  * Whether some that were handed over are not durable yet; whether another may be:
- * never while a generation is staged.
+ * never while a generation is staged or a chore waits (store_chore.h).
  */
 bool store_is_writing_tree(const struct store *store);
 bool store_can_write_tree(const struct store *store);
@@ -381,14 +381,21 @@ void store_abort_generation(struct store *store);
 
 /*
  * The tree that is on disk, in the encoding that follows SNAP
- * (replica/tree/snapshot.h), at exactly the zxid that is given: not below
- * store_state's, and durable. A thread of its own reads it, in pieces of about
+ * (replica/tree/snapshot.h), at one durable zxid, which is not below store_state's
+ * at this call. A thread of its own opens and reads it, in pieces of about
  * 1 MiB and two ahead at most, while trees are written as ever (the database's
  * WAL can't restart meanwhile, so it grows). There can be several. Each piece
  * ends with a whole record.
  */
 struct store_snapshot;
-int store_open_snapshot(struct store *store, zxid_t *ret_zxid, struct store_snapshot **ret_snapshot,
+int store_open_snapshot(struct store *store, struct store_snapshot **ret_snapshot,
+			struct error *ret_error);
+
+/*
+ * Return 0 and that zxid, or the error with which the database failed to open. Until either is
+ * known, the call waits if it may; otherwise it returns -EINPROGRESS, and notify will come.
+ */
+int store_snapshot_zxid(struct store_snapshot *snapshot, bool may_wait, zxid_t *ret_zxid,
 			struct error *ret_error);
 
 /*
@@ -408,7 +415,7 @@ int store_snapshot_wait(struct store_snapshot *snapshot, struct bytes *ret_piece
 void store_cancel_snapshot(struct store_snapshot *snapshot);
 uint64_t store_snapshot_digest(const struct store_snapshot *snapshot);
 
-/* At any time. Takes NULL. */
+/* At any time. Takes NULL. A chore waits for the thread. */
 void store_close_snapshot(struct store_snapshot *snapshot);
 
 /* ---- zkfsd --log ---- */

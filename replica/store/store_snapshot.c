@@ -30,7 +30,10 @@ enum {
 struct store_snapshot {
 	struct store *store;
 	struct store_tree_db tree;
+	uint32_t generation;
+	bool has_thread;
 	pthread_t thread;
+	struct store_chore closing;
 
 	/* the thread's */
 	struct snapshot_writer writer;
@@ -47,6 +50,7 @@ struct store_snapshot {
 	pthread_cond_t news; /* who takes pieces waits for one */
 	/* under the mutex */
 	struct buf ready;
+	bool is_open; /* The tree's head is known. */
 	bool is_ready;
 	bool is_cancelled;
 	bool is_over;
@@ -218,15 +222,32 @@ static int look_for_cancel(void *data)
 	return is_cancelled;
 }
 
+static int open_tree(struct store_snapshot *snapshot, struct error *ret_error)
+{
+	struct store *store = snapshot->store;
+	int error = store_tree_open_to_read(&snapshot->tree, &store->dir, snapshot->generation,
+					    ret_error);
+
+	if (error)
+		return error;
+	sqlite3_progress_handler(snapshot->tree.db.sqlite, PROGRESS_COUNT, look_for_cancel,
+				 snapshot);
+	lock(snapshot);
+	snapshot->is_open = true;
+	ASSERT(pthread_cond_signal(&snapshot->news) == 0);
+	unlock(snapshot);
+	store->events.notify(store->data);
+	return 0;
+}
+
 static void *run(void *data)
 {
 	struct store_snapshot *snapshot = data;
 	struct error why = {0};
-	int error;
+	int error = open_tree(snapshot, &why);
 
-	sqlite3_progress_handler(snapshot->tree.db.sqlite, PROGRESS_COUNT, look_for_cancel,
-				 snapshot);
-	error = write_stream(snapshot, &why);
+	if (!error)
+		error = write_stream(snapshot, &why);
 	if (snapshot->filling.error)
 		error = error_set(&why, -EMSGSIZE, "%s has a znode that is too large to send",
 				  snapshot->tree.db.path);
@@ -243,19 +264,18 @@ static void *run(void *data)
 
 /* ---- the loop thread ---- */
 
-static int start_thread(struct store_snapshot *snapshot, struct error *ret_error)
+/* This may block. The log worker calls it, unless the store has failed or has no threads. */
+static void close_tree(struct store_snapshot *snapshot)
 {
-	int error = thread_start(&snapshot->thread, run, snapshot);
-
-	if (error)
-		return error_set(ret_error, error, "no thread to read %s: %s",
-				 snapshot->tree.db.path, strerror(-error));
-	return 0;
+	if (snapshot->has_thread)
+		ASSERT(pthread_join(snapshot->thread, NULL) == 0);
+	snapshot->has_thread = false;
+	store_tree_close(&snapshot->tree);
 }
 
 static void release(struct store_snapshot *snapshot)
 {
-	store_tree_close(&snapshot->tree);
+	close_tree(snapshot);
 	snapshot_writer_release(&snapshot->writer);
 	path_set_release(&snapshot->written);
 	path_set_release(&snapshot->put_off);
@@ -273,6 +293,7 @@ static struct store_snapshot *new_snapshot(struct store *store)
 	struct store_snapshot *snapshot = mem_zalloc(sizeof(*snapshot));
 
 	snapshot->store = store;
+	snapshot->generation = store->state.generation;
 	snapshot_writer_init(&snapshot->writer);
 	path_set_init(&snapshot->written);
 	path_set_init(&snapshot->put_off);
@@ -285,25 +306,42 @@ static struct store_snapshot *new_snapshot(struct store *store)
 	return snapshot;
 }
 
-int store_open_snapshot(struct store *store, zxid_t *ret_zxid, struct store_snapshot **ret_snapshot,
+int store_open_snapshot(struct store *store, struct store_snapshot **ret_snapshot,
 			struct error *ret_error)
 {
 	struct store_snapshot *snapshot = new_snapshot(store);
 	int error;
 
 	ASSERT(store->is_loaded);
-	error = store_tree_open_to_read(&snapshot->tree, &store->dir, store->state.generation,
-					ret_error);
-	if (!error)
-		error = start_thread(snapshot, ret_error);
+	error = thread_start(&snapshot->thread, run, snapshot);
 	if (error) {
 		release(snapshot);
-		return error;
+		return error_set(ret_error, error, "no thread to read the tree: %s",
+				 strerror(-error));
 	}
+	snapshot->has_thread = true;
 	store->snapshot_count++;
-	*ret_zxid = snapshot->tree.head.zxid;
 	*ret_snapshot = snapshot;
 	return 0;
+}
+
+int store_snapshot_zxid(struct store_snapshot *snapshot, bool may_wait, zxid_t *ret_zxid,
+			struct error *ret_error)
+{
+	int error = -EINPROGRESS;
+
+	lock(snapshot);
+	while (may_wait && !snapshot->is_open && !snapshot->is_over)
+		ASSERT(pthread_cond_wait(&snapshot->news, &snapshot->mutex) == 0);
+	if (snapshot->is_open) {
+		error = 0;
+		*ret_zxid = snapshot->tree.head.zxid;
+	} else if (snapshot->is_over) {
+		error = snapshot->error;
+		*ret_error = snapshot->why;
+	}
+	unlock(snapshot);
+	return error;
 }
 
 int store_snapshot_read(struct store_snapshot *snapshot, struct bytes *ret_piece,
@@ -355,12 +393,23 @@ uint64_t store_snapshot_digest(const struct store_snapshot *snapshot)
 	return snapshot->tree.head.digest;
 }
 
+static int run_closing(struct store_chore *chore, struct error *ret_error)
+{
+	close_tree(list_item(chore, struct store_snapshot, closing));
+	return 0;
+}
+
+static void on_closed(struct store_chore *chore)
+{
+	release(list_item(chore, struct store_snapshot, closing));
+}
+
 void store_close_snapshot(struct store_snapshot *snapshot)
 {
 	if (!snapshot)
 		return;
 	store_cancel_snapshot(snapshot);
-	ASSERT(pthread_join(snapshot->thread, NULL) == 0);
 	snapshot->store->snapshot_count--;
-	release(snapshot);
+	snapshot->closing = (struct store_chore){.run = run_closing, .done = on_closed};
+	store_add_chore(snapshot->store, &snapshot->closing);
 }

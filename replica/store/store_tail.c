@@ -22,6 +22,8 @@ struct store_tail {
 	bool has_thread;
 	pthread_t thread;
 	atomic_bool is_done;
+	zxid_t needed_zxid;
+	struct store_chore closing;
 
 	/* These belong to the thread while it runs. */
 	char *path;
@@ -79,6 +81,8 @@ static int read_segment(struct store_tail *tail, struct error *ret_error)
 {
 	int error = 0;
 
+	if (tail->db.sqlite && strcmp(tail->db.path, tail->path) != 0)
+		store_db_close(&tail->db);
 	if (!tail->db.sqlite)
 		error = store_db_open_read_only(&tail->db, tail->path, ret_error);
 	if (!error)
@@ -111,7 +115,7 @@ struct store_tail *store_tail_open(struct store *store)
 	struct store_tail *tail = mem_zalloc(sizeof(*tail));
 
 	tail->store = store;
-	tail->segment.previous_zxid = STORE_KEEP_NOTHING;
+	tail->needed_zxid = tail->segment.previous_zxid = STORE_KEEP_NOTHING;
 	return tail;
 }
 
@@ -122,16 +126,36 @@ static void join(struct store_tail *tail)
 	tail->has_thread = false;
 }
 
+/* This may block. The log worker calls it, unless the store has failed or has no threads. */
+static void close_segment(struct store_tail *tail)
+{
+	join(tail);
+	if (tail->db.sqlite)
+		store_db_close(&tail->db);
+}
+
+static int run_closing(struct store_chore *chore, struct error *ret_error)
+{
+	close_segment(list_item(chore, struct store_tail, closing));
+	return 0;
+}
+
+static void on_closed(struct store_chore *chore)
+{
+	struct store_tail *tail = list_item(chore, struct store_tail, closing);
+
+	close_segment(tail);
+	history_release(&tail->txns);
+	free(tail->path);
+	free(tail);
+}
+
 void store_tail_close(struct store_tail *tail)
 {
 	if (!tail)
 		return;
-	join(tail);
-	if (tail->db.sqlite)
-		store_db_close(&tail->db);
-	history_release(&tail->txns);
-	free(tail->path);
-	free(tail);
+	tail->closing = (struct store_chore){.run = run_closing, .done = on_closed};
+	store_add_chore(tail->store, &tail->closing);
 }
 
 /* The segment with the transaction after zxid. False: it has been removed. */
@@ -162,8 +186,9 @@ void store_tail_ask(struct store_tail *tail, zxid_t zxid, size_t size)
 		finish(tail, lacks(tail, &tail->why));
 		return;
 	}
-	if (tail->db.sqlite && segment.first_zxid != tail->segment.first_zxid)
-		store_db_close(&tail->db);
+	/* The former segment stays open until the thread has closed it. */
+	if (segment.previous_zxid < tail->needed_zxid)
+		tail->needed_zxid = segment.previous_zxid;
 	tail->segment = segment;
 	free(tail->path);
 	tail->path = store_dir_log(&store->dir, store->state.generation, segment.first_zxid);
@@ -179,6 +204,7 @@ int store_tail_take(struct store_tail *tail, struct history *ret_txns, struct er
 	if (!atomic_load(&tail->is_done))
 		return -EINPROGRESS;
 	join(tail);
+	tail->needed_zxid = tail->segment.previous_zxid;
 	if (tail->error) {
 		history_release(&tail->txns);
 		*ret_error = tail->why;
@@ -191,5 +217,5 @@ int store_tail_take(struct store_tail *tail, struct history *ret_txns, struct er
 
 zxid_t store_tail_needs(const struct store_tail *tail)
 {
-	return tail->segment.previous_zxid;
+	return tail->needed_zxid;
 }

@@ -22,7 +22,7 @@ void store_keep_log(struct store *store, zxid_t zxid);
 
 struct store_tail;
 struct store_tail *store_tail_open(struct store *store);
-/* Takes NULL. It waits for a read that is running. */
+/* Takes NULL. A chore (store_chore.h) waits for a read that is running. */
 void store_tail_close(struct store_tail *tail);
 
 /*

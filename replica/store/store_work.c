@@ -54,8 +54,7 @@ void store_job_free(struct store_job *job)
 	free(job);
 }
 
-/* The first failure is the one that counts; nothing is done after it. */
-static void fail(struct store *store, const struct error *why)
+void store_fail(struct store *store, const struct error *why)
 {
 	store_lock(store);
 	if (!store->has_failed)
@@ -136,7 +135,8 @@ static int begin_segment(struct store *store, const char *made, const struct sto
 /* With the mutex held: whether the segment behind the oldest begins at or below the tree. */
 static bool has_passed_segment(const struct store *store)
 {
-	return store->segment_count >= 2 && store->segments[1].previous_zxid <= store->tree_zxid &&
+	return store->chores_to_run == 0 && store->segment_count >= 2 &&
+	       store->segments[1].previous_zxid <= store->tree_zxid &&
 	       !(store->keeps_log && store->segments[1].previous_zxid > store->kept_zxid);
 }
 
@@ -284,6 +284,9 @@ static void finish_job(struct store *store, struct store_job *job, int64_t took_
 		store->queue_size -= job->batch.txns.size;
 	} else if (job->type == STORE_JOB_TRUNCATE) {
 		store->durable_zxid = job->zxid;
+	} else if (job->type == STORE_JOB_CHORE) {
+		store->chores_to_run--;
+		store_wake(store, STORE_TREE_WORKER);
 	}
 	if (job->type != STORE_JOB_BEGIN && job->type != STORE_JOB_ABORT)
 		add_news(store, job, took_us);
@@ -306,6 +309,8 @@ static int do_job(struct store *store, struct store_job *job, struct error *ret_
 		return store_truncate_log(store, job->zxid, ret_error);
 	case STORE_JOB_INSTALL:
 		return store_stage_install(store, job, ret_error);
+	case STORE_JOB_CHORE:
+		return job->chore->run(job->chore, ret_error);
 	case STORE_JOB_BEGIN:
 		store_stage_begin(store, job);
 		return 0;
@@ -329,7 +334,7 @@ static bool work_on_log(struct store *store)
 	begun_us = usec_monotonic();
 	error = do_job(store, job, &why);
 	if (error) {
-		fail(store, &why);
+		store_fail(store, &why);
 		store_job_free(job);
 	} else {
 		finish_job(store, job, usec_monotonic() - begun_us);
@@ -487,7 +492,7 @@ static bool work_on_tree(struct store *store)
 		return false;
 	has_worked = do_tree_task(store, &error, &why);
 	if (error)
-		fail(store, &why);
+		store_fail(store, &why);
 	store_lock(store);
 	store->is_tree_busy = false;
 	tells_idle = store->is_idle_awaited;

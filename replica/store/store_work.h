@@ -8,6 +8,7 @@
 #include "replica/sqlite/store_append.h"
 #include "replica/store/gather.h"
 #include "replica/store/store.h"
+#include "replica/store/store_chore.h"
 #include "replica/store/store_dir.h"
 #include "replica/store/store_lag.h"
 #include "replica/store/store_recover.h"
@@ -32,6 +33,7 @@ enum store_job_type {
 	STORE_JOB_BEGIN,    /* the log is now that of generation, behind zxid */
 	STORE_JOB_INSTALL,  /* that one, and the epochs, become valid */
 	STORE_JOB_ABORT,    /* the log is again that of the valid generation */
+	STORE_JOB_CHORE,
 };
 
 struct store_job {
@@ -45,6 +47,7 @@ struct store_job {
 	zxid_t zxid;
 	uint32_t generation;
 	struct store_batch batch;
+	struct store_chore *chore;
 };
 
 /* The log segment that comes next. LACKING: there was no room; it is wanted again when some is. */
@@ -121,6 +124,8 @@ struct store {
 	size_t writeout_count; /* handed over, and not yet told to be durable */
 	zxid_t handed_zxid;    /* the last one's, or the tree's */
 	bool has_told_failure;
+	struct list chores;       /* struct store_chore, until they are done; oldest first */
+	int64_t chore_wait_ms;    /* The loop has waited so long since that list was empty. */
 	uint32_t last_generation; /* whose number was ever taken */
 	unsigned snapshot_count;  /* being read */
 	/* of the staged generation; 0: there is none */
@@ -153,6 +158,7 @@ struct store {
 	/* under the mutex: to do */
 	struct list jobs; /* struct store_job */
 	size_t jobs_in_hand;
+	size_t chores_to_run;
 	size_t queue_size;
 	size_t wanted; /* a batch of fewer, with nothing behind it, is left where it is */
 	struct list stage_batches; /* struct store_stage_batch */
@@ -212,6 +218,12 @@ void store_wake_to_commit(struct store *store);
 
 /* Whether there is a job that the log worker may take; with the mutex held. */
 bool store_has_job(const struct store *store);
+
+/* The first failure is the one that counts; nothing is done after it. */
+void store_fail(struct store *store, const struct error *why);
+
+/* On the loop thread: the oldest chore is done. */
+void store_tell_chore(struct store *store);
 
 /* Do one thing for that worker; false if there is nothing to do, or after a failure. */
 bool store_work(struct store *store, enum store_worker worker);

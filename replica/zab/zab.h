@@ -328,7 +328,7 @@ enum zab_action_type {
 	ZAB_ABORT_SNAPSHOT,   /* drop what is staged, appends to it included; the old generation is
 				 valid */
 	/* The committed or the last seen configuration is another (zab_members, zab_last_seen):
-	   both are durable before the next action is performed, and peers are known by them. */
+	   both are durable before any later disk action or tree, and peers are known by them. */
 	ZAB_MEMBERS,
 	/* The tree is wrong. Keep a copy of it, and set zab_durable.is_tree_wrong for as long as
 	   zab_is_suspect -> zab_tree_saved */

@@ -271,7 +271,8 @@ static void check_snap(struct node *node)
 	zxid_t zxid;
 	int result;
 
-	ASSERT(store_open_snapshot(node->store, &zxid, &snapshot, &why) == 0);
+	ASSERT(store_open_snapshot(node->store, &snapshot, &why) == 0);
+	ASSERT(store_snapshot_zxid(snapshot, true, &zxid, &why) == 0);
 	snapshot_reader_init(&reader, STORE_TXN_SIZE_MAX, &handler, tree);
 	while ((result = store_snapshot_wait(snapshot, &piece, &why)) == STORE_SNAPSHOT_PIECE)
 		ASSERT(snapshot_reader_feed(&reader, piece, &consumed) == 0 &&

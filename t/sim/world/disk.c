@@ -15,7 +15,7 @@ enum {
 	ROWS_DROPPED_ONE_IN = 3,
 };
 
-enum operation_type { APPEND, SET_EPOCHS, TRUNCATE, INSTALL };
+enum operation_type { APPEND, SET_EPOCHS, TRUNCATE, INSTALL, MEMBERS };
 
 struct operation {
 	struct list link;
@@ -225,6 +225,9 @@ static void take_effect(struct sim_disk *disk, struct operation *operation)
 			disk->is_installing = false;
 		}
 		break;
+	case MEMBERS:
+		disk->unwritten_members--;
+		break;
 	case TRUNCATE:
 		truncate_rows(disk, operation->zxid);
 		break;
@@ -270,7 +273,7 @@ static void finish(struct sim_disk *disk, size_t count)
 			list_item(list_first(&disk->operations), struct operation, link);
 
 		take_effect(disk, operation);
-		if (operation->type != APPEND || !operation->is_staged) {
+		if (operation->type != MEMBERS && !operation->is_staged) {
 			event.type = events[operation->type];
 			event.zxid = operation->row.zxid;
 			is_told = true;
@@ -323,6 +326,12 @@ static void ask_epochs(struct sim_disk *disk, enum operation_type type,
 void sim_disk_set_epochs(struct sim_disk *disk, const struct zab_action *action)
 {
 	ask_epochs(disk, SET_EPOCHS, action);
+}
+
+void sim_disk_write_members(struct sim_disk *disk)
+{
+	disk->unwritten_members++;
+	ask(disk, (struct operation){.type = MEMBERS});
 }
 
 void sim_disk_truncate(struct sim_disk *disk, zxid_t zxid)
@@ -406,7 +415,7 @@ void sim_disk_write_tree(struct sim_disk *disk, zxid_t zxid, struct blob *tree)
 
 bool sim_disk_can_write_tree(const struct sim_disk *disk)
 {
-	return !disk->writing_tree && !disk->is_installing;
+	return !disk->writing_tree && !disk->is_installing && disk->unwritten_members == 0;
 }
 
 /* ---- life ---- */

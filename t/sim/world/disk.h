@@ -84,6 +84,7 @@ struct sim_disk {
 	struct sim_timer tree_timer;
 	struct blob *writing_tree; /* being written */
 	zxid_t writing_zxid;
+	size_t unwritten_members; /* After a crash, the host takes these changes back. */
 
 	int64_t sync_us_min;
 	int64_t sync_us_max;
@@ -148,6 +149,8 @@ size_t sim_disk_pending(const struct sim_disk *disk);
 
 void sim_disk_append(struct sim_disk *disk, zxid_t zxid, struct blob *txn, zxid_t committed);
 void sim_disk_set_epochs(struct sim_disk *disk, const struct zab_action *action);
+/* The host keeps the contents of these files. Nobody is told when they are durable. */
+void sim_disk_write_members(struct sim_disk *disk);
 void sim_disk_truncate(struct sim_disk *disk, zxid_t zxid);
 /* Appends go to a new generation from here on. Its tree comes by sim_disk_stage_tree, which keeps a
  * reference, and is durable with its installation. */

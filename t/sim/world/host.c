@@ -304,15 +304,58 @@ void sim_host_init(struct sim_host *host, const struct sim_program *program,
 	sim_disk_init(&host->disk, world, host->sid, prng_next(&host->chance));
 	list_init(&host->links);
 	list_init(&host->streams);
+	list_init(&host->former_members);
 	sim_timer_init(&host->wake, wake, host);
 	sim_timer_init(&host->write_tree, write_tree, host);
 	sim_stream_init(host);
 	sim_net_add(net, host->sid, on_event, host);
 }
 
+struct former_members {
+	struct list link; /* newest first */
+	struct members members, last_seen;
+	struct zab_config config; /* It points into these, or at the ensemble's first members. */
+};
+
+static void set_members_aside(struct sim_host *host)
+{
+	struct former_members *former = mem_alloc(sizeof(*former));
+
+	*former = (struct former_members){
+		.members = host->members, .last_seen = host->last_seen, .config = host->config};
+	list_prepend(&host->former_members, &former->link);
+	host->members = host->last_seen = (struct members){0};
+}
+
+/* The process has ended, and the changes that were not durable are lost. */
+static void take_members_back(struct sim_host *host)
+{
+	list_for_each_safe (&host->former_members, at) {
+		struct former_members *former = list_item(at, struct former_members, link);
+		bool is_lost = host->disk.unwritten_members > 0;
+
+		members_release(is_lost ? &host->members : &former->members);
+		members_release(is_lost ? &host->last_seen : &former->last_seen);
+		if (is_lost) {
+			host->disk.unwritten_members--;
+			host->members = former->members;
+			host->last_seen = former->last_seen;
+			host->config.members = former->config.members;
+			host->config.last_seen = former->config.last_seen;
+			host->config.members_floor = former->config.members_floor;
+		}
+		list_remove(at);
+		free(former);
+	}
+}
+
 void sim_host_keep_members(struct sim_host *host, const struct members *members,
 			   const struct members *last_seen)
 {
+	if (host->disk.is_open) {
+		set_members_aside(host);
+		sim_disk_write_members(&host->disk);
+	}
 	members_release(&host->members);
 	members_copy(&host->members, members);
 	members_release(&host->last_seen);
@@ -423,6 +466,7 @@ void sim_host_crash(struct sim_host *host, bool is_silent)
 	host->state = ZAB_LOOKING;
 	host->actions_left = 0;
 	sim_disk_crash(&host->disk, survivors);
+	take_members_back(host);
 	sim_net_down(host->net, host->sid, is_silent);
 }
 

@@ -71,6 +71,7 @@ struct sim_host {
 	struct zab_config config; /* its members belong to the caller, or are those below */
 	/* What its files say since it was reconfigured; at first nothing. */
 	struct members members, last_seen;
+	struct list former_members; /* what each ZAB_MEMBERS of this process has replaced */
 	struct prng chance;
 	struct sim_disk disk;
 	bool was_wiped;
@@ -133,7 +134,7 @@ void sim_host_pause(struct sim_host *host, int64_t until_us);
 /* Does nothing unless the process is running. */
 void sim_host_hand_over(struct sim_host *host, int64_t target);
 bool sim_host_is_paused(const struct sim_host *host);
-/* ZAB_MEMBERS: the next process is configured with them. last_seen may be NULL. */
+/* ZAB_MEMBERS: once durable, they configure the next process. last_seen may be NULL. */
 void sim_host_keep_members(struct sim_host *host, const struct members *members,
 			   const struct members *last_seen);
 /* Give a server that is down a new disk. */

@@ -460,7 +460,8 @@ static int drain(struct rig *rig, struct store_snapshot *snapshot, struct taken 
 
 static void must_open_snapshot(struct rig *rig, zxid_t *ret_zxid, struct store_snapshot **snapshot)
 {
-	assert_int_equal(store_open_snapshot(rig->store, ret_zxid, snapshot, &rig->why), 0);
+	assert_int_equal(store_open_snapshot(rig->store, snapshot, &rig->why), 0);
+	assert_int_equal(store_snapshot_zxid(*snapshot, true, ret_zxid, &rig->why), 0);
 }
 
 /* At the zxid at which it was opened, whatever is written meanwhile; several at once. */
