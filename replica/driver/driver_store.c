@@ -69,6 +69,7 @@ static void on_tree_durable(zxid_t zxid, void *data)
 
 	pace_passed(&driver->disk->pace, loop_now_ms(driver->loop),
 		    pace_lag(store_lag(driver->store)));
+	replica_set_tree_behind(driver->replica, false);
 	log_debug("store", "the tree's database is at zxid 0x%" PRIx64, (uint64_t)zxid);
 	if (driver->state == DRIVER_FAILED || driver->disk->staging == DRIVER_STAGING_INSTALLED)
 		return;
@@ -148,6 +149,8 @@ void driver_update_intake(struct driver *driver, bool is_paused)
 	bool intake = driver->state == DRIVER_SERVING && is_admitted && !is_paused &&
 		      store_queue_size(driver->store) < APPEND_QUEUE_SIZE;
 
+	if (!is_admitted && store_is_writing_tree(driver->store))
+		replica_set_tree_behind(driver->replica, true);
 	if (intake == driver->disk->intake)
 		return;
 	if (!intake && !is_paused && driver->state == DRIVER_SERVING)

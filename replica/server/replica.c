@@ -469,6 +469,12 @@ void replica_tree_durable(struct replica *replica, zxid_t zxid)
 		zab_tree_durable(replica->zab, zxid);
 }
 
+void replica_set_tree_behind(struct replica *replica, bool is_behind)
+{
+	if (replica->zab)
+		zab_set_tree_behind(replica->zab, is_behind);
+}
+
 void replica_tree_saved(struct replica *replica)
 {
 	zab_tree_saved(replica->zab);

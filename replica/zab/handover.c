@@ -54,17 +54,24 @@ static enum ensemble_obstacle obstacle_of(const struct zab *zab,
 	return has_quorum ? ENSEMBLE_NO_OBSTACLE : ENSEMBLE_LACKS_QUORUM;
 }
 
-void handover_find_obstacles(const struct zab *zab, struct ensemble_view *view)
+/* The server absent, which may be ZAB_NOBODY, does not count. */
+static bool does_quorum_take_part(const struct zab *zab, const struct ensemble_view *view,
+				  int64_t absent)
 {
 	struct zab_voters voters;
-	bool has_quorum;
 
 	zab_voters_init(zab, &voters);
 	for (size_t i = 0; i < view->member_count; i++)
-		if (view->members[i].state == ENSEMBLE_IN_SYNC &&
+		if (view->members[i].state == ENSEMBLE_IN_SYNC && view->members[i].sid != absent &&
 		    takes_part(zab, &view->members[i]))
 			zab_voters_add(&voters, view->members[i].sid);
-	has_quorum = zab_is_quorum(zab, &voters);
+	return zab_is_quorum(zab, &voters);
+}
+
+void handover_find_obstacles(const struct zab *zab, struct ensemble_view *view)
+{
+	bool has_quorum = does_quorum_take_part(zab, view, ZAB_NOBODY);
+
 	for (size_t i = 0; i < view->member_count; i++)
 		view->members[i].obstacle = obstacle_of(zab, &view->members[i], has_quorum);
 }
@@ -92,7 +99,7 @@ static void give_up(struct zab *zab, const char *why)
 	zab->view.is_due = true;
 }
 
-static void begin(struct zab *zab, int64_t target)
+static void begin(struct zab *zab, int64_t target, bool is_for_disk)
 {
 	char why[ENSEMBLE_TEXT_SIZE];
 	struct ensemble_view view;
@@ -107,9 +114,44 @@ static void begin(struct zab *zab, int64_t target)
 	}
 	zab_log(zab, LOG_LEVEL_INFO, "offers the leadership to server %lld", (long long)target);
 	zab->lead.handover.target = target;
+	zab->lead.handover.is_for_disk = is_for_disk;
 	zab->lead.handover.link = leader_find_server(zab, target)->link;
 	enter(zab, HANDOVER_OFFERING);
 	send(zab, zab->lead.handover.link, ZAB_HANDOVER_OFFER, target);
+}
+
+/* Returns the possible target that has logged most, or NULL. */
+static const struct learner *find_relief(const struct zab *zab, const struct ensemble_view *view)
+{
+	const struct learner *best = NULL;
+	char why[ENSEMBLE_TEXT_SIZE];
+
+	if (!does_quorum_take_part(zab, view, zab->config.myid))
+		return NULL;
+	leader_for_each(zab, learner)
+	{
+		if (learner->phase == LEARNER_SYNCED && (!best || learner->acked > best->acked) &&
+		    ensemble_can_hand_over(view, learner->sid, why))
+			best = learner;
+	}
+	return best;
+}
+
+static void begin_if_disk_is_slow(struct zab *zab)
+{
+	const char *why = zab->config.version ? slow_disk_find(zab) : NULL;
+	const struct learner *target;
+	struct ensemble_view view;
+
+	if (!why || is_changing(zab))
+		return;
+	view_take(zab, &view);
+	target = find_relief(zab, &view);
+	ensemble_view_release(&view);
+	zab_log(zab, LOG_LEVEL_WARN, "this leader's disk is slow, %s: %s",
+		target ? "so it hands over" : "but no follower can take over", why);
+	if (target)
+		begin(zab, target->sid, true);
 }
 
 /* A learner passes the request on, if its leader has shown that it knows handovers. */
@@ -118,7 +160,7 @@ static void request(struct zab *zab, int64_t target)
 	if (!zab->is_serving || !zab->config.version)
 		return;
 	if (zab->state == ZAB_LEADING)
-		begin(zab, target);
+		begin(zab, target, false);
 	else if (zab->view.told.member_count > 0)
 		send(zab, zab->follow.link, ZAB_HANDOVER_REQUEST, target);
 }
@@ -162,7 +204,8 @@ static bool is_drained(const struct zab *zab, const struct learner *target)
 {
 	zxid_t end = zab_appended(zab);
 
-	return zab->known >= end && zab->logged == end && target->acked >= end;
+	return zab->known >= end && target->acked >= end &&
+	       (zab->logged == end || zab->lead.handover.is_for_disk);
 }
 
 /* The target listens by now, so nobody has to connect twice. */
@@ -175,6 +218,8 @@ static void pass(struct zab *zab)
 		if (learner->phase == LEARNER_SYNCED && learner->has_extensions)
 			send(zab, learner->link, ZAB_HANDOVER, target);
 	}
+	if (zab->lead.handover.is_for_disk)
+		slow_disk_rest(zab);
 	follow_target(zab, target);
 }
 
@@ -183,7 +228,10 @@ bool handover_advance(struct zab *zab)
 	const struct handover *handover = &zab->lead.handover;
 	const struct learner *target;
 
-	if (handover->phase == HANDOVER_NONE || zab->is_leaving)
+	if (zab->is_leaving)
+		return false;
+	begin_if_disk_is_slow(zab);
+	if (handover->phase == HANDOVER_NONE)
 		return false;
 	target = leader_find(zab, handover->link);
 	if (zab_last_seen(zab) || zab->lead.successor != zab->config.myid ||
@@ -219,7 +267,8 @@ void handover_take_from_leader(struct zab *zab, const struct zab_packet *packet)
 		return;
 	if (packet->type == ZAB_HANDOVER) {
 		follow_target(zab, target);
-	} else if (target == zab->config.myid && !zab_has_diverged(zab)) {
+	} else if (target == zab->config.myid && !zab_has_diverged(zab) &&
+		   !slow_disk_declines(zab)) {
 		zab->follow.is_offered = true;
 		zab->has_new_mark = true; /* storing the epochs again shows that the disk works */
 	}

@@ -28,6 +28,9 @@
  *
  * Learners that do not know these packets lose their link, look for a leader, and find the target.
  * The others must therefore be a quorum by themselves.
+ *
+ * A leader with a slow disk begins a handover by itself (slow_disk.h), and does not wait for its
+ *own log. It follows the target only when that log has drained, so it is no part of that quorum.
  */
 struct zab;
 struct learner;
@@ -45,6 +48,7 @@ struct handover {
 	int64_t target;
 	uint64_t link; /* the target's zab_link_t */
 	msec_t deadline_ms;
+	bool is_for_disk;
 };
 
 /* Of a leader: sets the obstacle of each member, whose state is known. */

@@ -25,6 +25,7 @@ zab_sources = \
 	%D%/role.c \
 	%D%/strangers.c \
 	%D%/suspect.c %D%/suspect.h \
+	%D%/slow_disk.c %D%/slow_disk.h \
 	%D%/status.c \
 	%D%/verdict.c %D%/verdict.h \
 	%D%/view.c %D%/view.h \

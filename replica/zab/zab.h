@@ -108,6 +108,8 @@ struct zab_config {
 	size_t portion_size;
 	/* Transactions proposed and not committed; zab_can_propose is false beyond it. */
 	size_t outstanding_size_max;
+	/* A leader whose disk is slow for so long hands over (zab/slow_disk.h). */
+	msec_t slow_disk_ms;
 	/* Whether an empty store may vote at once: the operator says that this is a new ensemble.
 	 */
 	bool may_bootstrap;
@@ -210,6 +212,8 @@ void zab_truncated(struct zab *zab);
 /* The tree's database is at zxid; the valid generation's, so not from ZAB_INSTALL_SNAPSHOT until
  * that is durable. */
 void zab_tree_durable(struct zab *zab, zxid_t zxid);
+/* Writes have been held back for the running write-out of the tree. It causes no action. */
+void zab_set_tree_behind(struct zab *zab, bool is_behind);
 
 /* ---- events: snapshots ---- */
 

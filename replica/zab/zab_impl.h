@@ -6,6 +6,7 @@
 #include "replica/zab/digests.h"
 #include "replica/zab/handover.h"
 #include "replica/zab/mutation.h"
+#include "replica/zab/slow_disk.h"
 #include "replica/zab/suspect.h"
 #include "replica/zab/view.h"
 #include "replica/zab/zab.h"
@@ -252,6 +253,7 @@ struct zab {
 	zxid_t warned_version;            /* of a newer configuration */
 	int64_t appointed;                /* who leads next, without an election; or ZAB_NOBODY */
 	bool is_handed_over;              /* a handover has appointed it */
+	struct slow_disk slow_disk;
 	msec_t now_ms;
 
 	enum zab_standing standing; /* of what is durable */

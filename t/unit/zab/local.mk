@@ -8,6 +8,7 @@ unit_tests += \
 	%D%/test-zab-codecs \
 	%D%/test-zab-leader \
 	%D%/test-zab-learner \
+	%D%/test-zab-slow-disk \
 	%D%/test-zab-strangers \
 	%D%/test-zab-vectors
 
