@@ -34,6 +34,7 @@
 #include "src/base/disk.h"
 #include "src/base/inherited.h"
 #include "src/base/log.h"
+#include "src/base/log_queue.h"
 #include "src/base/mem.h"
 #include "src/base/workdir.h"
 #include "src/io/log_signals.h"
@@ -53,6 +54,7 @@ struct service {
 	struct log_signals log_signals;
 	uv_pipe_t control;
 	bool has_control;
+	struct loop_hook audit_hook;
 };
 
 static void on_signal(uv_signal_t *handle, int number)
@@ -118,6 +120,21 @@ static void stop_watching(struct service *service)
 }
 
 /* ---- serving ---- */
+
+/* This hook runs after the driver's, and before the turn's replies are sent. */
+static void await_audit_lines(struct loop_hook *hook)
+{
+	log_queue_wait();
+}
+
+static void run_loop(struct service *service)
+{
+	log_queue_start();
+	loop_hook_add(&service->loop, &service->audit_hook, await_audit_lines);
+	loop_run(&service->loop);
+	loop_hook_remove(&service->audit_hook);
+	log_queue_stop();
+}
 
 static int write_line(int fd, const char *text)
 {
@@ -213,7 +230,7 @@ static int run(struct service *service, const struct config *config,
 	notify_manager("READY=1");
 	if (config->has_audit)
 		audit_process("serverStart", "success");
-	loop_run(&service->loop);
+	run_loop(service);
 	notify_manager("STOPPING=1");
 	if (config->has_audit)
 		audit_process("serverStop", "invoked");

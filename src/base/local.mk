@@ -14,6 +14,7 @@ src_base_libbase_a_SOURCES = \
 	%D%/local_time.h \
 	%D%/log.c %D%/log.h \
 	%D%/log_file.c %D%/log_file.h \
+	%D%/log_queue.c %D%/log_queue.h \
 	%D%/map.c %D%/map.h \
 	%D%/mem.c %D%/mem.h \
 	%D%/mistyped.c %D%/mistyped.h \

@@ -12,6 +12,7 @@
 
 #include "src/base/buf.h"
 #include "src/base/log_file.h"
+#include "src/base/log_queue.h"
 #include "src/base/text.h"
 
 static struct {
@@ -123,26 +124,45 @@ static void append_json(struct buf *line, enum log_level level, const char *area
 }
 
 /* One write(2) a line, so that lines of several threads don't mix. */
-static void print_line(enum log_level level, const char *area, const char *sentence)
+static void print_line(int priority, const char *line)
 {
-	struct buf line;
-
-	buf_init(&line, SIZE_MAX);
-	(sink.is_json ? append_json : append_plain)(&line, level, area, sentence);
 	(void)pthread_mutex_lock(&sink.lock); /* it is a plain one: neither can fail */
 	log_file_look();
 	/* There is nobody to tell that it is gone. */
-	(void)!write(log_file_fd(), line.data, line.size);
+	(void)!write(log_file_fd(), line, strlen(line));
 	(void)pthread_mutex_unlock(&sink.lock);
-	buf_release(&line);
+}
+
+static void send_line(int priority, const char *line)
+{
+	syslog(priority, "%s", line);
+}
+
+static void add_line(struct buf *line, enum log_level level,
+		     void (*output)(int priority, const char *text))
+{
+	buf_append(line, "", 1);
+	log_queue_add(syslog_priority(level), (const char *)line->data, output);
+	buf_reset(line);
 }
 
 static void emit(enum log_level level, const char *area, const char *sentence)
 {
-	if (sink.to_syslog)
-		syslog(syslog_priority(level), "%s: %s", area, sentence);
-	if (sink.to_stderr)
-		print_line(level, area, sentence);
+	struct buf line;
+
+	buf_init(&line, SIZE_MAX);
+	if (sink.to_syslog) {
+		buf_printf(&line, "%s: %s", area, sentence);
+		add_line(&line, level, send_line);
+	}
+	if (sink.to_stderr) {
+		(sink.is_json ? append_json : append_plain)(&line, level, area, sentence);
+		add_line(&line, level, print_line);
+	}
+	buf_release(&line);
+	/* Each write has an audit line, so the server waits for those only once a turn. */
+	if (strcmp(area, "audit") != 0)
+		log_queue_wait();
 }
 
 void log_step_level(bool shows_more)
