@@ -18,7 +18,7 @@ basic_scripts = $(call scripts, \
 	t2432 t2434 t2436 t2437 t2438 t3000 t3010 t3100 t3105 t3109 t3110 \
 	t3121 t3130 t3140 t3170 t3171 t3174 t3225 t3226 t3227 t3230 t3250 t3255 t3310 t3400 t3410 t3430 \
 	t3500 t3601 t3700 t4000 t4060 t4070 t4072 t4074 t4090 t4340 t4342 t4344 t4370 t4380 t4396 t4502 t4508 t4520 \
-	t4530 t4600 t4601 t4602 t4610 t4621 t4635 t4660 t4664 t4700 t4391)
+	t4530 t4600 t4601 t4602 t4610 t4621 t4635 t4660 t4664 t4700 t4810 t4391)
 
 # These run in the gcc build only: they are too slow with sanitizers, or test no code of ours.
 unsanitized_scripts = $(call scripts, \
@@ -59,7 +59,7 @@ environment_sanitizers = STORE_EVERY=16 SNAP_STEPS=12 ZABSIM_SEEDS=200 REPLICASI
 	SIM_MUTATIONS=no
 
 # Together these tests start every thread that the product has:
-#	the store's workers	t/unit/store, test-driver-commit, t2020
+#	the store's workers	t/unit/store, t2020
 #	snapshot and transfer	t4000, t4370
 #	HTTP			t2405
 #	name look-ups		test-io, t3010, t4506
@@ -67,8 +67,7 @@ environment_sanitizers = STORE_EVERY=16 SNAP_STEPS=12 ZABSIM_SEEDS=200 REPLICASI
 #	history and its readers	t/unit/history, t2430
 #	the mount		t3100, t3230
 suite_threads = $(call scripts,t4000 t4370 t4506 t2020 t2405 t2430 t3010 t3100 t3230) \
-	$(filter t/unit/store/test-store% t/unit/history/% t/unit/net/test-io% t/unit/net/test-sasl \
-		t/unit/zkfsd/test-driver-commit,$(unit_tests))
+	$(filter t/unit/store/test-store% t/unit/history/% t/unit/net/test-io% t/unit/net/test-sasl,$(unit_tests))
 environment_threads = STORE_EVERY=16 TEST_SERVERS=zkfsd TSAN_OPTIONS=die_after_fork=0
 # The ThreadSanitizer of gcc 12 can't map its memory under the address randomization of newer kernels.
 wrapper_threads = setarch --addr-no-randomize

@@ -5,6 +5,7 @@ unit_tests += \
 	%D%/test-reload \
 	%D%/test-store \
 	%D%/test-store-append \
+	%D%/test-store-chores \
 	%D%/test-store-commit \
 	%D%/test-store-damage \
 	%D%/test-store-generations \

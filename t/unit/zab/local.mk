@@ -8,7 +8,6 @@ unit_tests += \
 	%D%/test-zab-codecs \
 	%D%/test-zab-leader \
 	%D%/test-zab-learner \
-	%D%/test-zab-slow-disk \
 	%D%/test-zab-strangers \
 	%D%/test-zab-vectors
 
@@ -32,6 +31,7 @@ cluster_tests += \
 	%D%/test-zab-disks \
 	%D%/test-zab-growth \
 	%D%/test-zab-handover \
+	%D%/test-zab-slow-disk \
 	%D%/test-zab-identity \
 	%D%/test-zab-masters \
 	%D%/test-zab-severed \
