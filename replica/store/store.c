@@ -159,6 +159,7 @@ static struct store_events all_events(const struct store_events *events)
 {
 	return (struct store_events){
 		.notify = events->notify ? events->notify : ignore,
+		.before_tree = events->before_tree,
 		.log_durable = events->log_durable ? events->log_durable : ignore_zxid,
 		.epochs_durable = events->epochs_durable ? events->epochs_durable : ignore,
 		.truncated = events->truncated ? events->truncated : ignore,

@@ -254,10 +254,18 @@ static void epochs_durable(void *data)
 	}
 }
 
+static void before_tree(zxid_t zxid, void *data)
+{
+	struct rig *rig = data;
+
+	rig->announced_tree = zxid;
+}
+
 static void tree_durable(zxid_t zxid, void *data)
 {
 	struct rig *rig = data;
 
+	ASSERT(rig->announced_tree >= zxid);
 	ASSERT(!rig->has_failed);
 	if (rig->has_before)
 		rig->before.tree = number_of(zxid);
@@ -506,6 +514,7 @@ int rig_open(struct rig *rig)
 	};
 	struct store_events events = {
 		.notify = notify,
+		.before_tree = before_tree,
 		.log_durable = log_durable,
 		.epochs_durable = epochs_durable,
 		.truncated = truncated,

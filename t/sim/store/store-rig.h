@@ -48,6 +48,7 @@ struct rig {
 	uint8_t branch; /* of what is appended; no other is higher */
 	bool has_failed;
 	unsigned notified;
+	_Atomic zxid_t announced_tree; /* by before_tree */
 
 	/* What is valid until a truncation, or the generation that was begun, is durable. */
 	bool has_before;
