@@ -27,6 +27,7 @@ lead_with () {
 
 # while_frozen: runs Python from stdin after the disk of member 3 was frozen, as it stays until the end
 # of the test point. zk is a client of member 1; reader and writer are clients of member 3.
+# shellcheck disable=SC2120 # a test point passes arguments
 while_frozen () {
 	test_when_finished "fsfreeze -u $TEST_WORK/3 || :" &&
 	{
