@@ -10,6 +10,7 @@
 #include "replica/driver/driver_history.h"
 #include "replica/driver/driver_metrics.h"
 #include "replica/store/data_dir.h"
+#include "replica/store/store_chore.h"
 #include "replica/tree/txn.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -54,8 +55,6 @@ static void on_log_durable(zxid_t zxid, void *data)
 {
 	struct driver *driver = data;
 
-	driver->disk->request_count = 0;
-	driver->disk->append_count = 0;
 	if (driver->state == DRIVER_FAILED || driver->disk->staging != DRIVER_STAGING_NOTHING)
 		return;
 	driver_enter(driver);
@@ -70,6 +69,7 @@ static void on_tree_durable(zxid_t zxid, void *data)
 
 	pace_passed(&driver->disk->pace, loop_now_ms(driver->loop),
 		    pace_lag(store_lag(driver->store)));
+	replica_set_tree_behind(driver->replica, false);
 	log_debug("store", "the tree's database is at zxid 0x%" PRIx64, (uint64_t)zxid);
 	if (driver->state == DRIVER_FAILED || driver->disk->staging == DRIVER_STAGING_INSTALLED)
 		return;
@@ -149,6 +149,8 @@ void driver_update_intake(struct driver *driver, bool is_paused)
 	bool intake = driver->state == DRIVER_SERVING && is_admitted && !is_paused &&
 		      store_queue_size(driver->store) < APPEND_QUEUE_SIZE;
 
+	if (!is_admitted && store_is_writing_tree(driver->store))
+		replica_set_tree_behind(driver->replica, true);
 	if (intake == driver->disk->intake)
 		return;
 	if (!intake && !is_paused && driver->state == DRIVER_SERVING)
@@ -273,6 +275,46 @@ bool driver_store_has_room(struct driver *driver)
 	       tree_change_size(tree) < CHANGES_SIZE_MAX;
 }
 
+/* ---- small files ---- */
+
+struct file_change {
+	struct store_chore chore;
+	char *dir;
+	char *text;
+	void (*change)(const char *dir, const char *text);
+};
+
+static int change_file(struct store_chore *chore, struct error *ret_error)
+{
+	struct file_change *file = list_item(chore, struct file_change, chore);
+
+	file->change(file->dir, file->text);
+	return 0;
+}
+
+static void on_file_changed(struct store_chore *chore)
+{
+	struct file_change *file = list_item(chore, struct file_change, chore);
+
+	free(file->dir);
+	free(file->text);
+	free(file);
+}
+
+void driver_change_file(struct driver *driver, const char *dir, const char *text,
+			void (*change)(const char *dir, const char *text))
+{
+	struct file_change *file = mem_alloc(sizeof(*file));
+
+	*file = (struct file_change){
+		.chore = {.run = change_file, .done = on_file_changed},
+		.dir = mem_strdup(dir),
+		.text = text ? mem_strdup(text) : NULL,
+		.change = change,
+	};
+	store_hurry_chore(driver->store, &file->chore);
+}
+
 /* ---- actions ---- */
 
 static void note_proposal(struct driver *driver, int64_t size)
@@ -293,7 +335,6 @@ static void append(struct driver *driver, const struct zab_action *action)
 	char sentence[128];
 
 	note_proposal(driver, action->txn->size);
-	driver->disk->append_count++;
 	driver->disk->appended = action->zxid;
 	if (error == 0)
 		return;

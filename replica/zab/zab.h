@@ -108,6 +108,8 @@ struct zab_config {
 	size_t portion_size;
 	/* Transactions proposed and not committed; zab_can_propose is false beyond it. */
 	size_t outstanding_size_max;
+	/* A leader whose disk is slow for so long hands over (zab/slow_disk.h). */
+	msec_t slow_disk_ms;
 	/* Whether an empty store may vote at once: the operator says that this is a new ensemble.
 	 */
 	bool may_bootstrap;
@@ -217,6 +219,8 @@ void zab_truncated(struct zab *zab);
 /* The tree's database is at zxid; the valid generation's, so not from ZAB_INSTALL_SNAPSHOT until
  * that is durable. */
 void zab_tree_durable(struct zab *zab, zxid_t zxid);
+/* Writes have been held back for the running write-out of the tree. It causes no action. */
+void zab_set_tree_behind(struct zab *zab, bool is_behind);
 
 /* ---- events: snapshots ---- */
 
@@ -339,7 +343,7 @@ enum zab_action_type {
 	ZAB_ABORT_SNAPSHOT,   /* drop what is staged, appends to it included; the old generation is
 				 valid */
 	/* The committed or the last seen configuration is another (zab_members, zab_last_seen):
-	   both are durable before the next action is performed, and peers are known by them. */
+	   both are durable before any later disk action or tree, and peers are known by them. */
 	ZAB_MEMBERS,
 	/* The tree is wrong. Keep a copy of it, and set zab_durable.is_tree_wrong for as long as
 	   zab_is_suspect -> zab_tree_saved */

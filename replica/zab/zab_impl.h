@@ -7,6 +7,7 @@
 #include "replica/zab/handover.h"
 #include "replica/zab/heartbeat.h"
 #include "replica/zab/mutation.h"
+#include "replica/zab/slow_disk.h"
 #include "replica/zab/suspect.h"
 #include "replica/zab/view.h"
 #include "replica/zab/zab.h"
@@ -265,6 +266,7 @@ struct zab {
 	zxid_t warned_version;            /* of a newer configuration */
 	int64_t appointed;                /* who leads next, without an election; or ZAB_NOBODY */
 	bool is_handed_over;              /* a handover has appointed it */
+	struct slow_disk slow_disk;
 	msec_t now_ms;
 
 	enum zab_standing standing; /* of what is durable */
