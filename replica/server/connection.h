@@ -144,6 +144,7 @@ struct connection {
 	uint64_t touch_round; /* of a learner: the last in which the session was touched */
 	bool is_full;       /* its watches or its output passed their maximum: it is to be closed */
 	bool is_own;        /* see server_connection_is_own */
+	bool is_read_only;  /* its writes and syncs are refused */
 	bool has_read_only; /* the connect request had the byte, so the response has it */
 	bool was_offered_recall; /* by a sync, so all earlier writes of its session are applied */
 	zxid_t unreported_zxid;  /* its watches may have missed this change (zk/unreported.h) */

@@ -34,7 +34,7 @@ static void respond(struct server *server, struct connection *connection, bool i
 		.session_id = is_valid ? connection->session_id : 0,
 		.password = bytes_of(password, sizeof(password)),
 		.has_read_only = connection->has_read_only,
-		.read_only = server->role == SERVER_READ_ONLY,
+		.read_only = connection->is_read_only,
 	};
 
 	if (is_valid)
@@ -135,8 +135,7 @@ static void refuse_session(struct server *server, struct connection *connection)
 static void begin_session(struct server *server, struct connection *connection)
 {
 	session_id_t id = next_session_id(server);
-	bool is_local =
-		local_begins(server) || (server->role == SERVER_READ_ONLY && connection->is_own);
+	bool is_local = local_begins(server) || (connection->is_read_only && connection->is_own);
 
 	if (server->role == SERVER_READ_ONLY && !is_local) {
 		refuse_session(server, connection);
@@ -280,6 +279,10 @@ void establish_connect(struct server *server, struct connection *connection, str
 	}
 	list_remove(&connection->unestablished);
 	connection->has_read_only = request.has_read_only;
+	/* The mount's port of a standalone server may be that of all its clients. */
+	connection->is_read_only =
+		server->role == SERVER_READ_ONLY ||
+		(connection->is_own && request.read_only && server->role != SERVER_STANDALONE);
 	connection->timeout_ms = clamp_timeout(server, request.timeout_ms);
 	if (request.session_id == 0) {
 		begin_session(server, connection);

@@ -201,7 +201,7 @@ static void take_write(struct server *server, struct connection *connection,
 		take_read(server, connection, request);
 		return;
 	}
-	if (server->role == SERVER_READ_ONLY)
+	if (connection->is_read_only)
 		code = ZK_NOTREADONLY;
 	if (code != ZK_OK) {
 		intake_refuse(server, connection, request, code);
@@ -233,7 +233,7 @@ static void take_request(struct server *server, struct connection *connection,
 		limiting_report(server, connection, request, LIMIT_REQUEST_WAIT,
 				(uint64_t)server->config.request_wait_max_ms);
 		intake_refuse(server, connection, request, ZK_THROTTLEDOP);
-	} else if (request->opcode == ZK_OP_SYNC && server->role == SERVER_READ_ONLY)
+	} else if (request->opcode == ZK_OP_SYNC && connection->is_read_only)
 		intake_refuse(server, connection, request, ZK_NOTREADONLY);
 	else if (request->opcode == ZK_OP_SYNC)
 		take_sync(server, connection, request);

@@ -194,8 +194,9 @@ void server_connection_certified(struct server *server, connection_id_t connecti
 				 const char *subject);
 
 /*
- * A new connection is that of the replica's own mount. A read-only server gives it a local session
- * also without localSessionsEnabled. Not an event.
+ * A new connection is that of the replica's own mount. If it accepts a read-only server, a member
+ * in any role gives it a local session that can only read, also without localSessionsEnabled. Not
+ * an event.
  */
 void server_connection_is_own(struct server *server, connection_id_t connection);
 
