@@ -449,6 +449,13 @@ static void on_event(const struct zk_client_event *event, void *data)
 	contenders_resume(&mount->fs);
 }
 
+static void on_recall(void *data)
+{
+	struct mount *mount = data;
+
+	stale_note_recall(mount->stale);
+}
+
 /* ---- the end ---- */
 
 static void on_all_committed(void *data, int error)
@@ -658,6 +665,7 @@ static void init_fs(struct mount *mount)
 	struct zk_client_callbacks callbacks = {
 		.on_state = on_state,
 		.on_event = on_event,
+		.on_recall = on_recall,
 		.data = mount,
 	};
 

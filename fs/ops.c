@@ -56,7 +56,7 @@ static bool is_virtual(const struct node *node)
 /* False: answered. Changes, locks and sync need a quorum. */
 static bool has_quorum(fuse_req_t fuse)
 {
-	if (!fs_of(fuse)->is_stale)
+	if (!fs_of(fuse)->lacks_quorum)
 		return true;
 	refuse(fuse, EROFS);
 	return false;

@@ -2,26 +2,42 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 #include <time.h>
 
 #include "fs/core/znode_stale.h"
 #include "fs/events/change.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/client/word.h"
 
-enum state { CONNECTED, WAITING, SERVING, EXPIRED };
+enum state { CONNECTED, WAITING, READING, REFUSING, EXPIRED };
+
+enum { POLLS_PER_GRACE = 4, SRVR_SIZE_MAX = 4096 };
+
+/* The question to one server whether it has a quorum. */
+struct poll {
+	struct stale *stale;
+	struct word_query *query; /* NULL: none is under way */
+	struct buf answer;
+};
 
 struct stale {
 	struct fs *fs;
 	struct stale_source source;
 	enum state state;
-	uv_timer_t timer;    /* it fires at state_end_ms */
-	msec_t state_end_ms; /* of WAITING or SERVING; INT64_MAX: never */
+	uv_timer_t timer;
+	msec_t read_ms;   /* when WAITING ends */
+	msec_t refuse_ms; /* when READING ends */
+	msec_t poll_ms;   /* when the servers are polled next */
 	msec_t lost_ms;
 	time_t lost_time;
 	zxid_t event_zxid; /* of the last watch event */
 	zxid_t zxid;       /* the state that reads show; 0: nothing is known */
 	unsigned older_count;
+	bool has_news;     /* the standby has shown changes that have raised no events yet */
+	bool has_compared; /* on this connection of the standby */
+	struct poll polls[ZK_SERVERS_MAX];
 };
 
 static msec_t min_ms(msec_t a, msec_t b)
@@ -34,7 +50,54 @@ static msec_t grace_ms(const struct fs_options *options)
 	return min_ms(STALE_GRACE_MS, min_ms(options->timeout_ms, options->stale_ms) / 2 + 1);
 }
 
+/* ---- the quorum ---- */
+
+static void on_srvr(int error, const struct error *why, void *data)
+{
+	struct poll *poll = data;
+	struct stale *stale = poll->stale;
+	const char *mode = word_srvr_mode(buf_bytes(&poll->answer));
+
+	poll->query = NULL;
+	/* The claim stands until the next poll. */
+	if (mode && strcmp(mode, "read-only") != 0)
+		stale->refuse_ms = stale->poll_ms + grace_ms(stale->fs->options);
+}
+
+static void poll_servers(struct stale *stale)
+{
+	struct fs *fs = stale->fs;
+	const struct zk_servers *servers = client_servers(fs->client);
+
+	stale->poll_ms = loop_now_ms(fs->loop) + grace_ms(fs->options) / POLLS_PER_GRACE + 1;
+	for (size_t i = 0; i < servers->count; i++) {
+		struct poll *poll = &stale->polls[i];
+		const struct word_request request = {
+			.host = servers->servers[i].host,
+			.port = servers->servers[i].port,
+			.word = "srvr",
+			.tls = fs->word_tls,
+			.timeout_ms = STALE_GRACE_MS,
+		};
+
+		if (poll->query)
+			continue;
+		buf_reset(&poll->answer);
+		poll->query = word_ask(fs->loop, &request, &poll->answer, on_srvr, poll);
+	}
+}
+
 /* ---- the standby ---- */
+
+/* A server that has a quorum again may advance with each reply of the comparison itself. */
+static void compare_once(struct stale *stale)
+{
+	if (stale->state != REFUSING || !stale->has_news || stale->has_compared)
+		return;
+	stale->has_news = false;
+	stale->has_compared = true;
+	change_compare_all(stale->fs);
+}
 
 static void on_standby_state(enum zk_client_state state, bool new_session, void *data)
 {
@@ -44,6 +107,7 @@ static void on_standby_state(enum zk_client_state state, bool new_session, void 
 
 	stale->fs->standby_live = state == ZK_CLIENT_CONNECTED;
 	if (stale->fs->standby_live) {
+		stale->has_compared = false;
 		log_info("stale", "reads are served by %s", server);
 		/* The reply has the server's zxid; if this fails, so has the next one. */
 		zk_request_exists(&request, bytes_of_text("/"), false);
@@ -75,13 +139,13 @@ static void on_standby_advance(void *data)
 	if (before == 0)
 		change_begins_at(fs, zxid);
 	else
-		change_compare_all(fs);
+		stale->has_news = true;
+	compare_once(stale);
 }
 
-static void begin_serving(struct stale *stale)
+static void begin_reading(struct stale *stale)
 {
 	struct fs *fs = stale->fs;
-	struct client_options options = stale->source.options;
 	const struct zk_client_callbacks callbacks = {
 		.on_state = on_standby_state,
 		.on_event = ignore_event,
@@ -89,26 +153,31 @@ static void begin_serving(struct stale *stale)
 		.data = stale,
 	};
 
-	/* A mount that has never known anything waits as it would without the option. */
-	if (stale->zxid != 0) {
-		options.hard = false;
-		options.first_patience_ms = grace_ms(fs->options);
-	}
-	log_warn("stale", "no quorum is reachable: reads may be out of date, and writes fail");
-	stale->state = SERVING;
-	stale->state_end_ms = fs->options->stale_ms == FS_STALE_UNLIMITED
-				      ? INT64_MAX
-				      : stale->lost_ms + fs->options->stale_ms;
+	log_info("stale", "the session has no server: reads may be out of date");
+	stale->state = READING;
 	fs->is_stale = true;
+	change_save_lists(fs);
 	client_note_zxid(fs->client, stale->event_zxid);
-	client_begin_standby(fs->client, stale->source.servers, &options, &callbacks);
+	client_begin_standby(fs->client, stale->source.servers, &stale->source.options, &callbacks);
+}
+
+static void begin_refusing(struct stale *stale)
+{
+	struct fs *fs = stale->fs;
+
+	log_warn("stale", "no quorum is reachable: reads may be out of date, and writes fail");
+	stale->state = REFUSING;
+	fs->lacks_quorum = true;
+	/* A mount that has never known anything waits as it would without the option. */
+	client_stop_waiting(fs->client, stale->zxid != 0 ? grace_ms(fs->options) : 0);
+	compare_once(stale);
 }
 
 static void stop_serving(struct stale *stale, enum state next)
 {
 	stale->state = next;
-	stale->state_end_ms = INT64_MAX;
-	stale->fs->is_stale = stale->fs->standby_live = false;
+	stale->has_news = false;
+	stale->fs->is_stale = stale->fs->lacks_quorum = stale->fs->standby_live = false;
 	client_end_standby(stale->fs->client);
 }
 
@@ -116,9 +185,25 @@ static void stop_serving(struct stale *stale, enum state next)
 
 static void on_timer(uv_timer_t *timer);
 
+static msec_t limit_ms(const struct stale *stale)
+{
+	int64_t stale_ms = stale->fs->options->stale_ms;
+
+	return stale_ms == FS_STALE_UNLIMITED ? INT64_MAX : stale->lost_ms + stale_ms;
+}
+
+static msec_t next_due_ms(const struct stale *stale)
+{
+	if (stale->state == WAITING)
+		return min_ms(stale->poll_ms, stale->read_ms);
+	if (stale->state == READING)
+		return min_ms(stale->poll_ms, min_ms(stale->refuse_ms, limit_ms(stale)));
+	return stale->state == REFUSING ? limit_ms(stale) : INT64_MAX;
+}
+
 static void set_timer(struct stale *stale)
 {
-	msec_t due_ms = stale->state_end_ms;
+	msec_t due_ms = next_due_ms(stale);
 	msec_t now_ms = loop_now_ms(stale->fs->loop);
 
 	/* Both fail only for a closing timer. */
@@ -134,9 +219,13 @@ static void on_timer(uv_timer_t *timer)
 	struct stale *stale = timer->data;
 	msec_t now_ms = loop_now_ms(stale->fs->loop);
 
-	if (now_ms >= stale->state_end_ms && stale->state == WAITING) {
-		begin_serving(stale);
-	} else if (now_ms >= stale->state_end_ms) {
+	if (stale->state == WAITING && now_ms >= stale->read_ms)
+		begin_reading(stale);
+	if (stale->state == READING && now_ms >= stale->refuse_ms)
+		begin_refusing(stale);
+	if ((stale->state == WAITING || stale->state == READING) && now_ms >= stale->poll_ms)
+		poll_servers(stale);
+	if (stale->fs->is_stale && now_ms >= limit_ms(stale)) {
 		log_warn("stale",
 			 "the limit of option 'stale' is reached: reads need a quorum again");
 		stop_serving(stale, EXPIRED);
@@ -151,7 +240,8 @@ static void begin_waiting(struct stale *stale)
 	stop_serving(stale, WAITING);
 	stale->lost_ms = loop_now_ms(stale->fs->loop);
 	stale->lost_time = time(NULL);
-	stale->state_end_ms = stale->lost_ms + grace_ms(stale->fs->options);
+	stale->read_ms = stale->refuse_ms = stale->lost_ms + grace_ms(stale->fs->options);
+	stale->poll_ms = stale->lost_ms + grace_ms(stale->fs->options) / POLLS_PER_GRACE;
 }
 
 static void note_loss(struct stale *stale, const struct zk_client *session)
@@ -159,6 +249,10 @@ static void note_loss(struct stale *stale, const struct zk_client *session)
 	zxid_t watched = zk_client_watched_zxid(session);
 
 	begin_waiting(stale);
+	/* Reads overtake a write only after it has had the time of an election. */
+	if (stale->fs->options->source_kind == FS_SOURCE_CONFIG &&
+	    !zk_client_has_write_in_doubt(session))
+		stale->read_ms = min_ms(stale->read_ms, stale->lost_ms + STALE_NODE_DELAY_MS);
 	if (watched > stale->zxid)
 		stale->zxid = watched;
 	if (stale->event_zxid > stale->zxid)
@@ -170,7 +264,7 @@ static void forget_history(struct stale *stale)
 {
 	stale->zxid = stale->event_zxid = 0;
 	znode_stale_drop(stale->fs);
-	if (stale->state == SERVING)
+	if (stale->fs->is_stale)
 		begin_waiting(stale);
 }
 
@@ -199,13 +293,26 @@ void stale_note_event(struct stale *stale, zxid_t zxid)
 		stale->event_zxid = zxid;
 }
 
+void stale_note_recall(struct stale *stale)
+{
+	if (!stale)
+		return;
+	znode_stale_drop(stale->fs);
+	begin_waiting(stale);
+	set_timer(stale);
+}
+
 void stale_print_status(const struct stale *stale, struct buf *buf)
 {
 	const struct client *standby;
 	char since[32];
 	struct tm day;
 
-	if (!stale || stale->state < SERVING)
+	if (!stale || stale->state < READING)
+		return;
+	/* Monitoring must not take an ordinary election for an outage. */
+	if (stale->state == READING &&
+	    loop_now_ms(stale->fs->loop) - stale->lost_ms <= grace_ms(stale->fs->options))
 		return;
 	standby = client_standby(stale->fs->client);
 	(void)strftime(since, sizeof(since), "%Y-%m-%dT%H:%M:%SZ",
@@ -216,6 +323,7 @@ void stale_print_status(const struct stale *stale, struct buf *buf)
 	else
 		buf_printf(buf, "stale_source %s\n", standby && stale->zxid ? "cache" : "none");
 	buf_printf(buf, "stale_zxid 0x%" PRIx64 "\n", (uint64_t)stale->zxid);
+	buf_printf(buf, "stale_changes %s\n", stale->fs->lacks_quorum ? "fail" : "wait");
 }
 
 /* ---- life ---- */
@@ -227,6 +335,10 @@ struct stale *stale_new(struct fs *fs, const struct stale_source *source)
 	*stale = (struct stale){.fs = fs, .source = *source};
 	(void)uv_timer_init(&fs->loop->uv, &stale->timer); /* never fails */
 	stale->timer.data = stale;
+	for (size_t i = 0; i < ZK_SERVERS_MAX; i++) {
+		stale->polls[i].stale = stale;
+		buf_init(&stale->polls[i].answer, SRVR_SIZE_MAX);
+	}
 	begin_waiting(stale);
 	set_timer(stale);
 	return stale;
@@ -234,6 +346,11 @@ struct stale *stale_new(struct fs *fs, const struct stale_source *source)
 
 void stale_free(struct stale *stale)
 {
-	if (stale)
-		uv_close((uv_handle_t *)&stale->timer, loop_free_data);
+	if (!stale)
+		return;
+	for (size_t i = 0; i < ZK_SERVERS_MAX; i++) {
+		word_cancel(stale->polls[i].query);
+		buf_release(&stale->polls[i].answer);
+	}
+	uv_close((uv_handle_t *)&stale->timer, loop_free_data);
 }

@@ -7,26 +7,36 @@
 /*
  * The option stale: reads go on while the mount's session has no server.
  *
- *	          no server            STALE_GRACE_MS             the limit
- *	CONNECTED ---------> WAITING -----------------> SERVING -----------> EXPIRED
- *	    ^                   |                          |                    |
- *	    +-------------------+--------------------------+--------------------+
+ *	          no server           a delay           no quorum           the limit
+ *	CONNECTED ---------> WAITING --------> READING ----------> REFUSING ---------> EXPIRED
  *
- * The mount starts in WAITING, which lets an ordinary election pass unnoticed. In SERVING,
- * fs->is_stale is set, and a standby session (src/client/client.h) answers the reads. While that
- * has no server either, the cache answers what it can (fs/core/znode_stale.h).
+ * The mount starts in WAITING, and every state ends when the session has a server. The limit also
+ * ends READING.
+ *
+ * In READING and REFUSING, fs->is_stale is set, and a standby session (src/client/client.h) answers
+ * the reads. While that has no server either, the cache answers what it can
+ * (fs/core/znode_stale.h).
+ *
+ * Members may need syncLimit to notice a silent leader, so a session without a server proves
+ * nothing about the quorum. The mount therefore polls all servers with srvr, and no call fails
+ * earlier than it would without the option until none has claimed a quorum for STALE_GRACE_MS. Then
+ * REFUSING sets fs->lacks_quorum.
  *
  * Reads never go backwards, because
  *  1. the standby uses no server that is behind what the mount has seen;
  *  2. the mount's session then uses no server that is behind what the standby has seen;
- *  3. the cache is dropped when the standby shows a newer state.
+ *  3. the cache is dropped when the standby shows a newer state;
+ *  4. the standby ends before the session reports the outcome of a write.
  *
  * Locks end with the session, as they do without the option. Their holders notice a lost server
- * because their descriptors fail while the mount is stale (fs/file/file.c).
+ * because their descriptors wait in READING, and fail in REFUSING (fs/file/file.c).
  */
 struct stale;
 
-enum { STALE_GRACE_MS = 2000 };
+enum {
+	STALE_GRACE_MS = 2000,
+	STALE_NODE_DELAY_MS = 250, /* a node's session has this long to reach another member */
+};
 
 struct stale_source {
 	const struct zk_servers *servers; /* for the standby; they are borrowed */
@@ -44,6 +54,8 @@ void stale_free(struct stale *stale);
 void stale_session_changed(struct stale *stale, enum zk_client_state state);
 /* Report the zxid of each watch event. */
 void stale_note_event(struct stale *stale, zxid_t zxid);
+/* Report on_recall of fs->client. */
+void stale_note_recall(struct stale *stale);
 
 /* Append the lines of .zkfs/status. */
 void stale_print_status(const struct stale *stale, struct buf *buf);

@@ -206,7 +206,8 @@ SH_TESTS = \
 	%D%/t4660-wrong-tree.sh \
 	%D%/t4662-apache-followers.sh \
 	%D%/t4664-maxbuffer.sh \
-	%D%/t4700-unusual-starts.sh
+	%D%/t4700-unusual-starts.sh \
+	%D%/t4820-stale-failover.sh
 
 include t/sim/local.mk
 TESTS += $(SH_TESTS)

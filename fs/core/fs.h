@@ -223,6 +223,7 @@ struct fs {
 	bool root_is_link;            /* it has put a symbolic link there: fs/core/root.h */
 	bool is_read_only;            /* by the option ro, or a remount */
 	bool is_stale;                /* it is not, and reads go on with old data: fs/stale.h */
+	bool lacks_quorum;            /* it is stale, and changes fail instead of waiting */
 	bool standby_live;            /* it is stale, and a server answers reads */
 	bool syncs_by_txn; /* the server of this connection does not confirm a sync: fs/file/sync.h
 			    */

@@ -325,6 +325,11 @@ void change_begins_at(struct fs *fs, zxid_t zxid)
 	compare_from(fs->change->compare, zxid);
 }
 
+void change_save_lists(struct fs *fs)
+{
+	compare_save_lists(fs->change->compare);
+}
+
 void change_compare_all(struct fs *fs)
 {
 	compare_begin(fs->change->compare);

@@ -15,6 +15,7 @@
 /* A path to be compared; in compare->waiting until it is asked for. */
 struct item {
 	struct list link;
+	struct map_entry by_path; /* in compare->saved */
 	struct compare *compare;
 	unsigned round;
 	char *path;
@@ -48,6 +49,7 @@ struct compare {
 	bool complete;  /* no comparison is under way */
 	struct list waiting;
 	struct list asked;
+	struct map saved;   /* items with the lists of compare_save_lists */
 	size_t in_flight;   /* items in asked */
 	struct map deleted; /* notes of ends that were told */
 	struct map own;     /* of own writes during a comparison */
@@ -504,6 +506,36 @@ void compare_from(struct compare *compare, zxid_t zxid)
 	compare->seen_zxid = zxid;
 }
 
+void compare_save_lists(struct compare *compare)
+{
+	map_for_each (&compare->fs->nodes.by_id, at) {
+		const struct node *node = map_item(at, struct node, by_id);
+		struct item *item;
+
+		if (!is_compared(node) || node->kind != NODE_DIR ||
+		    map_find(&compare->saved, bytes_of_text(node->path)))
+			continue;
+		item = item_new(compare, node->path);
+		keep_list(item, znode_peek(compare->fs, bytes_of_text(node->path)));
+		map_insert(&compare->saved, &item->by_path, bytes_of_text(item->path));
+	}
+}
+
+static struct item *take_saved(struct compare *compare, struct map_entry *entry)
+{
+	struct item *item = map_item(entry, struct item, by_path);
+
+	map_remove(&compare->saved, entry);
+	item->round = compare->round;
+	return item;
+}
+
+static void drop_saved(struct compare *compare)
+{
+	map_for_each (&compare->saved, at)
+		item_free(take_saved(compare, at));
+}
+
 void compare_begin(struct compare *compare)
 {
 	struct fs *fs = compare->fs;
@@ -512,17 +544,20 @@ void compare_begin(struct compare *compare)
 	for (struct map_entry *at = map_first(&fs->nodes.by_id); at;
 	     at = map_next(&fs->nodes.by_id, at)) {
 		const struct node *node = map_item(at, struct node, by_id);
+		struct map_entry *saved;
 		struct item *item;
 
 		if (!is_compared(node))
 			continue;
-		item = item_new(compare, node->path);
+		saved = map_find(&compare->saved, bytes_of_text(node->path));
+		item = saved ? take_saved(compare, saved) : item_new(compare, node->path);
 		item->czxid = node->czxid;
 		item->is_dir = node->kind == NODE_DIR;
-		if (item->is_dir)
+		if (item->is_dir && !item->list_memory)
 			keep_list(item, znode_peek(fs, bytes_of_text(node->path)));
 		list_append(&compare->waiting, &item->link);
 	}
+	drop_saved(compare);
 	ask_next(compare);
 }
 
@@ -550,6 +585,7 @@ struct compare *compare_new(struct fs *fs, compare_difference_fn on_difference, 
 	compare->complete = true;
 	list_init(&compare->waiting);
 	list_init(&compare->asked);
+	map_init(&compare->saved);
 	map_init(&compare->deleted);
 	map_init(&compare->own);
 	map_init(&compare->told);
@@ -562,6 +598,8 @@ void compare_free(struct compare *compare)
 		return;
 	drop(&compare->waiting);
 	drop(&compare->asked); /* the client is gone: no answer comes any more */
+	drop_saved(compare);
+	map_release(&compare->saved);
 	notes_clear(&compare->deleted);
 	map_release(&compare->deleted);
 	notes_clear(&compare->own);

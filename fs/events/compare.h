@@ -44,6 +44,9 @@ void compare_interrupted(struct compare *compare);
 /* The next comparison reports what is newer than zxid; with 0, all live files as CHANGED. */
 void compare_from(struct compare *compare, zxid_t zxid);
 
+/* Save the old lists for the next comparison, because reads may replace them before it. */
+void compare_save_lists(struct compare *compare);
+
 /* The connection is back: compare. */
 void compare_begin(struct compare *compare);
 

@@ -7,6 +7,7 @@
 
 #include "fs/core/inval.h"
 #include "fs/core/reply.h"
+#include "fs/core/znode_live.h"
 #include "fs/events/inject.h"
 #include "fs/file/commit.h"
 #include "fs/file/due.h"
@@ -105,8 +106,8 @@ void file_refresh(struct handle *handle, file_then_fn then, void *data)
 		/* The end of a lock's contender outdates the Stat, but not the value. */
 		on_refreshed(mem_dup(&refreshing, sizeof(refreshing)), ZK_OK, 0, znode);
 	} else {
-		znode_get(fs, bytes_of_text(handle->file->node->path), ZNODE_STAT | ZNODE_DATA,
-			  on_refreshed, mem_dup(&refreshing, sizeof(refreshing)));
+		znode_get_live(fs, bytes_of_text(handle->file->node->path), ZNODE_STAT | ZNODE_DATA,
+			       on_refreshed, mem_dup(&refreshing, sizeof(refreshing)));
 	}
 }
 
@@ -122,8 +123,12 @@ static void take_newest(struct operation *operation)
 {
 	const struct file *file = operation->handle->file;
 
-	znode_get(file->fs, bytes_of_text(file->node->path), ZNODE_STAT | ZNODE_DATA, on_newest,
-		  operation);
+	if (operation->handle->lock_count > 0)
+		znode_get_live(file->fs, bytes_of_text(file->node->path), ZNODE_STAT | ZNODE_DATA,
+			       on_newest, operation);
+	else
+		znode_get(file->fs, bytes_of_text(file->node->path), ZNODE_STAT | ZNODE_DATA,
+			  on_newest, operation);
 }
 
 /* Take what the caller itself, or a process that it descends from, has written. */
@@ -160,7 +165,7 @@ static bool must_ask(struct handle *handle, const struct viewer *caller, size_t 
 /* A stale mount can't tell whether its session has expired, and another has the locks by now. */
 static bool may_be_lost(const struct handle *handle)
 {
-	return handle->lost || (handle->lock_count > 0 && handle->file->fs->is_stale);
+	return handle->lost || (handle->lock_count > 0 && handle->file->fs->lacks_quorum);
 }
 
 /* ---- READ ---- */
@@ -330,7 +335,7 @@ static void on_live(void *data, int32_t code, int error, struct znode *znode)
 	(void)znode; /* the server has answered: that is enough */
 	if (code == ZK_OK || code == ZK_NONODE || code == ZK_NOAUTH)
 		error = 0;
-	edit_now(operation, operation->request->fs->is_stale ? EROFS : error);
+	edit_now(operation, operation->request->fs->lacks_quorum ? EROFS : error);
 }
 
 /* Without a session, the first write has to fail: errors of later ones are often ignored. */
@@ -374,8 +379,8 @@ void file_write(struct request *request, struct fuse_file_info *fi, const void *
 	operation->data = mem_dup(data, size);
 	operation->synchronous = synchronous;
 	if (must_wait_for_session(handle))
-		znode_get(fs, bytes_of_text(handle->file->node->path), ZNODE_STAT, on_live,
-			  operation);
+		znode_get_live(fs, bytes_of_text(handle->file->node->path), ZNODE_STAT, on_live,
+			       operation);
 	else
 		edit_now(operation, 0);
 }

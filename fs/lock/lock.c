@@ -371,7 +371,7 @@ static void grant(void *data, int error)
 	struct lock *converted = find_held(file, lock->owner);
 
 	/* The refresh has waited for a server, and the session may have expired meanwhile. */
-	if (file->fs->is_stale)
+	if (file->fs->lacks_quorum)
 		error = EROFS;
 	if (give_up(lock, lock->handle->lost || contender_is_lost(lock->contender) ? EIO : error))
 		return;

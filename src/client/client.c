@@ -327,7 +327,6 @@ static struct client *make_client(struct loop *loop, const struct zk_servers *se
 		.takes_read_only = options->takes_read_only || standby_number > 0,
 		.is_standby = standby_number > 0,
 		.id_base = standby_number << STANDBY_ID_BITS,
-		.first_patience_ms = options->first_patience_ms,
 		.onexpire = options->onexpire,
 		.hard = options->hard,
 	};
@@ -400,6 +399,14 @@ void client_begin_standby(struct client *client, const struct zk_servers *server
 	zk_client_note_zxid(standby, 1);
 	zk_client_note_zxid(standby, zk_client_seen_zxid(client->session));
 	zk_client_move_reads(client->session, standby);
+}
+
+void client_stop_waiting(struct client *client, msec_t patience_ms)
+{
+	ASSERT(client->standby);
+	if (patience_ms > 0)
+		zk_client_limit_patience(client->standby->session,
+					 loop_now_ms(client->loop) + patience_ms);
 	zk_client_stop_waiting(client->session);
 }
 

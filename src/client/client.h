@@ -40,7 +40,6 @@ struct client_options {
 	bool hard;
 	bool begins_with_first;        /* of the servers, the first is tried before all others */
 	bool takes_read_only;          /* as in zk/client.h */
-	msec_t first_patience_ms;      /* as in zk/client.h */
 	uint64_t seed;                 /* 0: one of its own, from the system */
 	struct tls_context *tls;       /* NULL: without TLS; it must outlive the client */
 	struct tls_context *first_tls; /* it replaces tls for the first server; or NULL */
@@ -76,7 +75,7 @@ void client_note_zxid(struct client *client, zxid_t zxid);
  * Start a standby session, with the credentials of the client, which must have no server. Until
  * client_end_standby, or until the client has a server again, the standby answers the reads that
  * belong to no session, those that already wait included. It uses read-only servers, but none that
- * is behind what the client has seen. All other requests time out at once, also if hard.
+ * is behind what the client has seen. All other requests wait for the client.
  *
  * The caller must end the standby when the client is CONNECTED, AUTH_FAILED or CLOSED. Neither
  * function may be called from a callback of the standby, and this one from no callback.
@@ -84,6 +83,11 @@ void client_note_zxid(struct client *client, zxid_t zxid);
 void client_begin_standby(struct client *client, const struct zk_servers *servers,
 			  const struct client_options *options,
 			  const struct zk_client_callbacks *callbacks);
+/*
+ * zk_client_stop_waiting, until client_end_standby. A standby that has no server waits for one for
+ * patience_ms, or with 0 as its options say. Not for callbacks.
+ */
+void client_stop_waiting(struct client *client, msec_t patience_ms);
 /* The reads go back to the client. Without a standby it does nothing. */
 void client_end_standby(struct client *client);
 /* For queries; NULL if there is none. */

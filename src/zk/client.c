@@ -50,8 +50,7 @@ struct zk_client *zk_client_new(const struct zk_client_options *options,
 	client->now_ms = now_ms;
 	client->retry_at_ms = now_ms;
 	client->last_heard_ms = now_ms;
-	client->patience_end_ms = now_ms + (options->first_patience_ms ? options->first_patience_ms
-								       : options->timeout_ms);
+	client->patience_end_ms = now_ms + options->timeout_ms;
 	client->last_id = options->id_base;
 	client->timeout_ms = options->timeout_ms;
 	prng_init(&client->prng, options->seed);
@@ -315,7 +314,7 @@ static int refusal(const struct zk_client *client, const struct zk_request *requ
 		return -EIO;
 	if (request->frame.error || zk_request_size(request) > client->options.frame_size_max)
 		return -EFBIG;
-	if (client->patience_is_over)
+	if (client->patience_is_over || client->has_stopped_waiting)
 		return -ETIMEDOUT;
 	if (client->request_count >= ZK_CLIENT_REQUESTS_MAX ||
 	    client->byte_count + request->frame.size > ZK_CLIENT_BYTES_MAX)

@@ -84,8 +84,7 @@ struct zk_client_options {
 	 * and its replies are is_stale.
 	 */
 	bool is_standby;
-	msec_t first_patience_ms; /* soft: how long it waits for its first server; 0: timeout_ms */
-	uint64_t id_base;         /* the ids of its requests are above this */
+	uint64_t id_base; /* the ids of its requests are above this */
 	enum zk_onexpire onexpire;
 	bool hard;
 };
@@ -162,6 +161,8 @@ struct zk_client_callbacks {
 	/* zk_client_last_zxid has grown. It is called before the reply's callback, and may be NULL.
 	 */
 	void (*on_advance)(void *data);
+	/* A write whose reply was lost is about to get it, before CONNECTED. It may be NULL. */
+	void (*on_recall)(void *data);
 };
 
 struct zk_client *zk_client_new(const struct zk_client_options *options,
@@ -224,12 +225,16 @@ void zk_client_copy_auths(const struct zk_client *from, struct zk_client *to);
 /* The user has seen this zxid elsewhere. From now on only servers that have it are used. */
 void zk_client_note_zxid(struct zk_client *client, zxid_t zxid);
 /*
- * Act as if no server had been found for the timeout, also if hard: end the requests that wait, and
- * refuse new ones. It must have no server. Not for callbacks.
+ * End the requests that wait, and refuse new ones, also if hard. Writes that were sent go on
+ * waiting for their outcome. The client must have no server. Not for callbacks.
  */
 void zk_client_stop_waiting(struct zk_client *client);
 /* Undo zk_client_stop_waiting. */
 void zk_client_resume_waiting(struct zk_client *client);
+/* Make the client soft. If it has no server now, its requests wait until end_ms at most. */
+void zk_client_limit_patience(struct zk_client *client, msec_t end_ms);
+/* Whether a write has lost its connection, and its outcome is not known yet. */
+bool zk_client_has_write_in_doubt(const struct zk_client *client);
 
 /* ---- the owner's side: what happened ---- */
 

@@ -157,6 +157,7 @@ struct zk_client {
 	msec_t last_ping_ms;
 	msec_t patience_end_ms; /* soft: when those who wait for a server have waited enough */
 	bool patience_is_over;
+	bool has_stopped_waiting; /* see zk_client_stop_waiting */
 
 	/* session */
 	session_id_t session_id;
@@ -271,6 +272,8 @@ void zk_client_take_calls(struct zk_client *client, struct list *calls,
 			  bool (*chosen)(const struct zk_client *client, const struct call *call),
 			  struct list *ret_taken);
 void zk_client_expire_calls(struct zk_client *client);
+/* Time out all requests but the writes in doubt. */
+void zk_client_end_waiting(struct zk_client *client);
 /* Soft: no server for the timeout. */
 void zk_client_end_patience(struct zk_client *client);
 

@@ -25,7 +25,7 @@ static bool is_open(const struct zk_client *client, const struct call *call)
 	return !zk_call_is_repeatable(call) && !call->cleared;
 }
 
-static bool has_open(const struct zk_client *client)
+bool zk_client_has_write_in_doubt(const struct zk_client *client)
 {
 	list_for_each (&client->doubt, at)
 		if (is_open(client, list_item(at, struct call, link)))
@@ -126,6 +126,11 @@ static void end_decided(struct zk_client *client, struct call *call, struct zk_r
 		if (is_later && other->base < reply->zxid)
 			other->base = reply->zxid;
 		is_later = is_later || other == call;
+	}
+	if (client->callbacks.on_recall) {
+		client->callback_depth++;
+		client->callbacks.on_recall(client->callbacks.data);
+		client->callback_depth--;
 	}
 	zk_client_end_call(client, call, reply);
 }
@@ -253,7 +258,7 @@ static void conclude(struct zk_client *client)
 	struct list dropped;
 
 	client->inquiry.begun_count = 0;
-	if (has_open(client) && should_ask_another(client)) {
+	if (zk_client_has_write_in_doubt(client) && should_ask_another(client)) {
 		client->disconnect_wanted = "another server may know what became of a request";
 		zk_client_try_next(client);
 		return;
@@ -276,7 +281,7 @@ void zk_client_reset_inquiry(struct zk_client *client)
 
 bool zk_client_begin_inquiry(struct zk_client *client)
 {
-	if (!has_open(client))
+	if (!zk_client_has_write_in_doubt(client))
 		return false;
 	client->phase = PHASE_INQUIRY;
 	ask_barrier(client);

@@ -102,7 +102,7 @@ static void tell_late(struct zk_client *client)
 	list_for_each (&client->doubt, at) {
 		struct call *call = list_item(at, struct call, link);
 
-		if (call->late || !call->on_reply)
+		if (call->late || !call->on_reply || zk_call_is_read(call))
 			continue;
 		call->late = true;
 		client->callback_depth++;
@@ -111,13 +111,18 @@ static void tell_late(struct zk_client *client)
 	}
 }
 
-void zk_client_end_patience(struct zk_client *client)
+void zk_client_end_waiting(struct zk_client *client)
 {
 	struct list ended;
 
-	client->patience_is_over = true;
 	zk_client_take_calls(client, &client->doubt, is_read, &ended);
 	list_splice(&ended, &client->waiting);
-	tell_late(client);
 	zk_client_end_list(client, &ended, ZK_OUTCOME_TIMED_OUT, ZK_OPERATIONTIMEOUT);
+}
+
+void zk_client_end_patience(struct zk_client *client)
+{
+	client->patience_is_over = true;
+	tell_late(client);
+	zk_client_end_waiting(client);
 }

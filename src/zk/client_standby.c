@@ -67,12 +67,19 @@ void zk_client_note_zxid(struct zk_client *client, zxid_t zxid)
 void zk_client_stop_waiting(struct zk_client *client)
 {
 	ASSERT(client->phase != PHASE_ESTABLISHED && client->callback_depth == 0);
-	if (client->phase != PHASE_DEAD)
-		zk_client_end_patience(client);
+	client->has_stopped_waiting = true;
+	zk_client_end_waiting(client);
 }
 
 void zk_client_resume_waiting(struct zk_client *client)
 {
-	client->patience_is_over =
-		false; /* if the timeout has passed, the next tick ends it again */
+	client->has_stopped_waiting = false;
+	/* If the timeout has passed, the next tick ends the reads that have moved back. */
+	client->patience_is_over = false;
+}
+
+void zk_client_limit_patience(struct zk_client *client, msec_t end_ms)
+{
+	client->options.hard = false;
+	client->patience_end_ms = end_ms;
 }

@@ -52,6 +52,22 @@ static void only_reads_of_no_session_move(void **state)
 	finish(w);
 }
 
+static void a_write_that_was_sent_waits_for_the_timeout(void **state)
+{
+	struct world *w = begin_established(NULL);
+
+	submit_set(w, "/sent", -1, 1);
+	take(w, ZK_OP_SET_DATA);
+	lose(w);
+	zk_client_stop_waiting(w->client);
+	advance(w, TIMEOUT_MS - 1);
+	assert_int_equal(w->note_count, 0);
+	advance(w, 1);
+	assert_int_equal(w->note_count, 1);
+	assert_int_equal(w->notes[0].outcome, ZK_OUTCOME_LATE);
+	finish(w);
+}
+
 static void the_session_asks_for_what_was_seen_elsewhere(void **state)
 {
 	struct world *w = begin_established(NULL);
@@ -81,6 +97,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(only_reads_of_no_session_move),
+		cmocka_unit_test(a_write_that_was_sent_waits_for_the_timeout),
 		cmocka_unit_test(the_session_asks_for_what_was_seen_elsewhere),
 		cmocka_unit_test(a_standby_refuses_a_server_with_a_quorum),
 	};
