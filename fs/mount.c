@@ -17,6 +17,7 @@
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
 #include "fs/file/file.h"
+#include "fs/home.h"
 #include "fs/kernel.h"
 #include "fs/lock/contender.h"
 #include "fs/lock/lock.h"
@@ -62,7 +63,8 @@ struct mount {
 	struct zk_servers servers;
 	struct zk_servers own_server; /* a node reads from this one without a quorum */
 	struct stale *stale;          /* NULL without the option */
-	struct check *check;          /* NULL outside of tests */
+	struct home *home;
+	struct check *check; /* NULL outside of tests */
 	struct secure secure;
 	enum phase phase;
 	enum setup setup;
@@ -315,7 +317,7 @@ static void on_lost(struct mount *mount)
 	change_disconnected(&mount->fs);
 	file_disconnected(&mount->fs);
 	lock_connection_changed(&mount->fs);
-	if (mount->phase < PHASE_CLOSING)
+	if (mount->phase < PHASE_CLOSING && !zk_client_is_moving(client_session(mount->fs.client)))
 		log_warn("session", "the connection to %s is lost (%s); looking for a server",
 			 client_server(mount->fs.client), *why ? why : "no answer");
 }
@@ -415,6 +417,7 @@ static void on_state(enum zk_client_state state, bool new_session, void *data)
 	struct mount *mount = data;
 
 	stale_session_changed(mount->stale, state);
+	home_session_changed(mount->home, state);
 	note_older_data(mount);
 	if (state == ZK_CLIENT_CONNECTED) {
 		on_connected(mount, new_session);
@@ -454,6 +457,13 @@ static void on_recall(void *data)
 	struct mount *mount = data;
 
 	stale_note_recall(mount->stale);
+}
+
+static void on_watching(void *data)
+{
+	struct mount *mount = data;
+
+	home_note_watching(mount->home);
 }
 
 /* ---- the end ---- */
@@ -666,6 +676,7 @@ static void init_fs(struct mount *mount)
 		.on_state = on_state,
 		.on_event = on_event,
 		.on_recall = on_recall,
+		.on_watching = on_watching,
 		.data = mount,
 	};
 
@@ -688,6 +699,7 @@ static void init_fs(struct mount *mount)
 	fs->client = client_new(&mount->loop, &mount->servers, &client_options, &callbacks);
 	mount->check = check_new(fs);
 	authenticate(fs);
+	mount->home = home_new(fs, &client_options, &callbacks);
 	if (options->stale_ms > 0)
 		init_stale(mount, &client_options);
 	uv_timer_init(&mount->loop.uv, &mount->deadline);
@@ -731,6 +743,7 @@ static void release(struct mount *mount)
 		fuse_session_unmount(fs->fuse);
 	inval_free(fs->inval);
 	fs->inval = NULL; /* commits that fail from here on have nothing to invalidate */
+	home_free(mount->home);
 	stale_free(mount->stale);
 	client_free(fs->client);
 	inject_free(fs->inject);

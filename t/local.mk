@@ -207,7 +207,8 @@ SH_TESTS = \
 	%D%/t4662-apache-followers.sh \
 	%D%/t4664-maxbuffer.sh \
 	%D%/t4700-unusual-starts.sh \
-	%D%/t4820-stale-failover.sh
+	%D%/t4820-stale-failover.sh \
+	%D%/t4821-move-home.sh
 
 include t/sim/local.mk
 TESTS += $(SH_TESTS)

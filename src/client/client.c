@@ -425,6 +425,38 @@ const struct client *client_standby(const struct client *client)
 	return client->standby;
 }
 
+/* ---- the first server ---- */
+
+struct client *client_new_at_home(const struct client *client, const struct client_options *options,
+				  const struct zk_client_callbacks *callbacks)
+{
+	struct zk_servers home = client->servers;
+	struct client *other;
+
+	home.count = 1;
+	other = client_new(client->loop, &home, options, callbacks);
+	zk_client_copy_auths(client->session, other->session);
+	return other;
+}
+
+bool client_is_at_home(const struct client *client)
+{
+	return client->server_at == 0;
+}
+
+void client_move_home(struct client *client)
+{
+	zk_client_move_home(client->session);
+}
+
+void client_hold_input(struct client *client, bool holds)
+{
+	if (client->conn && holds)
+		conn_pause(client->conn);
+	else if (client->conn)
+		conn_resume(client->conn);
+}
+
 /* ---- the session's operations, with the loop's time ---- */
 
 int client_submit(struct client *client, struct zk_request *request, zk_client_on_reply *on_reply,

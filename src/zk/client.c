@@ -140,6 +140,15 @@ void zk_client_set_state(struct zk_client *client, enum zk_client_state state, b
 	client->callback_depth--;
 }
 
+void zk_client_notify(struct zk_client *client, void (*callback)(void *data))
+{
+	if (!callback)
+		return;
+	client->callback_depth++;
+	callback(client->callbacks.data);
+	client->callback_depth--;
+}
+
 const char *zk_client_state_name(enum zk_client_state state)
 {
 	switch (state) {

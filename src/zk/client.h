@@ -163,6 +163,8 @@ struct zk_client_callbacks {
 	void (*on_advance)(void *data);
 	/* A write whose reply was lost is about to get it, before CONNECTED. It may be NULL. */
 	void (*on_recall)(void *data);
+	/* The watches are set again, as of zk_client_last_zxid. It may be NULL. */
+	void (*on_watching)(void *data);
 };
 
 struct zk_client *zk_client_new(const struct zk_client_options *options,
@@ -210,6 +212,15 @@ bool zk_client_get_auth(const struct zk_client *client, size_t index, struct byt
  * ends CLOSED at once. CLOSED is the last callback.
  */
 void zk_client_close(struct zk_client *client, msec_t now_ms);
+
+/*
+ * Move a CONNECTED session to server 0, with begins_with_first. Requests are held back until those
+ * in flight and a sync are answered, so none is put in doubt. DISCONNECTED and CONNECTED follow. If
+ * server 0 does not take the session, the present server is tried next.
+ */
+void zk_client_move_home(struct zk_client *client);
+/* Whether the client has left its server for that move, and the try of server 0 is not over. */
+bool zk_client_is_moving(const struct zk_client *client);
 
 /* ---- a standby session, which reads while this one has no server ---- */
 

@@ -36,6 +36,7 @@ enum call_kind {
 	CALL_SYNC,
 	CALL_RECALL,
 	CALL_PROBE,
+	CALL_LEAVE, /* the last one before a move home */
 	CALL_CLOSE,
 };
 
@@ -146,6 +147,8 @@ struct zk_client {
 	size_t *order; /* shuffled indices */
 	size_t order_at;
 	size_t server;
+	bool is_leaving;   /* CALL_LEAVE is not answered yet */
+	bool is_moving;    /* this try, or the next, is that of a move home */
 	unsigned attempts; /* since a connection last answered something */
 
 	/* time */
@@ -205,6 +208,8 @@ struct zk_client {
 /* ---- client.c ---- */
 
 void zk_client_set_state(struct zk_client *client, enum zk_client_state state, bool new_session);
+/* Run one of the optional callbacks. */
+void zk_client_notify(struct zk_client *client, void (*callback)(void *data));
 
 /* Does nothing the server does for it change anything? Then it can be dropped, or done twice. */
 bool zk_call_is_read(const struct call *call);
@@ -267,6 +272,8 @@ int zk_client_told(struct zk_client *client, const struct zk_reply_header *heade
 
 /* The established connection is gone. */
 void zk_client_lost(struct zk_client *client);
+/* CALL_LEAVE is answered. */
+void zk_client_leave(struct zk_client *client);
 /* Take those that chosen() says out of calls, in their order. */
 void zk_client_take_calls(struct zk_client *client, struct list *calls,
 			  bool (*chosen)(const struct zk_client *client, const struct call *call),

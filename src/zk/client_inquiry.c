@@ -127,11 +127,7 @@ static void end_decided(struct zk_client *client, struct call *call, struct zk_r
 			other->base = reply->zxid;
 		is_later = is_later || other == call;
 	}
-	if (client->callbacks.on_recall) {
-		client->callback_depth++;
-		client->callbacks.on_recall(client->callbacks.data);
-		client->callback_depth--;
-	}
+	zk_client_notify(client, client->callbacks.on_recall);
 	zk_client_end_call(client, call, reply);
 }
 

@@ -65,6 +65,36 @@ void zk_client_lost(struct zk_client *client)
 		zk_client_finish_close(client);
 }
 
+/* ---- a move home ---- */
+
+void zk_client_move_home(struct zk_client *client)
+{
+	struct zk_request sync;
+
+	ASSERT(client->phase == PHASE_ESTABLISHED && client->options.begins_with_first);
+	if (client->is_leaving || client->closing)
+		return;
+	client->is_leaving = true;
+	zk_request_sync(&sync, bytes_of_text("/"));
+	list_append(&client->control, &zk_call_new(CALL_LEAVE, &sync)->link);
+}
+
+void zk_client_leave(struct zk_client *client)
+{
+	ASSERT(client->flight_count == 0);
+	client->disconnect_wanted = "the session moves to the nearest server";
+	client->attempts = 0;
+	zk_client_try_next(client);
+	client->is_moving = true;
+	client->patience_end_ms = client->now_ms + client->options.timeout_ms;
+	zk_client_set_state(client, ZK_CLIENT_DISCONNECTED, false);
+}
+
+bool zk_client_is_moving(const struct zk_client *client)
+{
+	return client->is_moving;
+}
+
 /* ---- no session, no server ---- */
 
 static bool is_in_doubt_for_good(const struct zk_client *client, const struct call *call)

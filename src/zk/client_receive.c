@@ -23,8 +23,9 @@ static int receive_handshake(struct zk_client *client, struct jute_reader *reade
 	if (!response.read_only && client->options.is_standby)
 		return -EBADMSG;
 	if (response.timeout_ms <= 0) {
-		/* For a session that was never there it says nothing but "not here". */
-		if (client->session_id == 0 || client->asks)
+		/* For a session that was never there it says nothing but "not here". A local
+		 * session lives on at the server that a move has left. */
+		if (client->session_id == 0 || client->asks || client->is_moving)
 			return -EBADMSG;
 		zk_client_expired(client);
 		return 0;
@@ -89,8 +90,10 @@ static bool has_set_watches(const struct list *calls)
 
 static void set_watches_answered(struct zk_client *client, const struct call *call, int32_t err)
 {
-	if (!has_set_watches(&client->control) && !has_set_watches(&client->flight))
+	if (!has_set_watches(&client->control) && !has_set_watches(&client->flight)) {
 		client->has_void_watches = false;
+		zk_client_notify(client, client->callbacks.on_watching);
+	}
 	if (err == ZK_OK || call->opcode != ZK_OP_SET_WATCHES2)
 		return;
 	drop_persistent_watches(client, ZK_WATCHES_PERSISTENT);
@@ -121,6 +124,8 @@ static int own_answered(struct zk_client *client, struct call *call,
 
 	if (call->kind == CALL_SET_WATCHES)
 		set_watches_answered(client, call, header->err);
+	else if (call->kind == CALL_LEAVE)
+		zk_client_leave(client);
 	else if (call->kind == CALL_CLOSE)
 		zk_client_finish_close(client);
 	else
@@ -132,11 +137,7 @@ static int own_answered(struct zk_client *client, struct call *call,
 static void advance(struct zk_client *client, zxid_t zxid)
 {
 	client->last_zxid = zxid;
-	if (!client->callbacks.on_advance)
-		return;
-	client->callback_depth++;
-	client->callbacks.on_advance(client->callbacks.data);
-	client->callback_depth--;
+	zk_client_notify(client, client->callbacks.on_advance);
 }
 
 static int receive_reply(struct zk_client *client, const struct zk_reply_header *header,

@@ -42,7 +42,7 @@ void zk_client_try_next(struct zk_client *client)
 {
 	zk_client_drop_own(client);
 	client->phase = PHASE_WAITING;
-	client->asks = false;
+	client->asks = client->is_leaving = client->is_moving = false;
 	client->retry_at_ms = client->now_ms + backoff(client);
 }
 
@@ -63,10 +63,13 @@ static msec_t attempt_ms(const struct zk_client *client)
 
 static void begin_attempt(struct zk_client *client, struct zk_client_action *ret_action)
 {
+	size_t count = client->options.server_count;
+
+	/* A move steps back, so that the server which it has left is the next one. */
 	if (!client->asks)
-		client->order_at = (client->order_at + 1) % client->options.server_count;
+		client->order_at = (client->order_at + (client->is_moving ? count - 1 : 1)) % count;
 	client->refused_tries++;
-	client->server = client->order[client->order_at];
+	client->server = client->is_moving ? 0 : client->order[client->order_at];
 	client->attempts++;
 	client->phase = PHASE_CONNECTING;
 	client->attempt_end_ms = client->now_ms + attempt_ms(client);
@@ -155,6 +158,9 @@ void zk_client_established(struct zk_client *client, bool new_session)
 	client->phase = PHASE_ESTABLISHED;
 	client->last_ping_ms = client->now_ms;
 	client->patience_is_over = false;
+	if (client->is_moving)
+		client->order_at = 0;
+	client->is_moving = false;
 	queue_set_watches(client);
 	zk_client_set_state(client, ZK_CLIENT_CONNECTED, new_session);
 	zk_client_end_list(client, &bound, ZK_OUTCOME_NOT_SENT, ZK_CONNECTIONLOSS);
@@ -202,6 +208,7 @@ void zk_client_die(struct zk_client *client)
 {
 	if (client->phase != PHASE_WAITING && client->phase != PHASE_DEAD)
 		client->disconnect_wanted = "the session is closed or refused";
+	client->is_moving = false;
 	client->phase = PHASE_DEAD;
 }
 
@@ -246,7 +253,7 @@ static bool has_patience_to_end(const struct zk_client *client)
 static bool must_finish_close(const struct zk_client *client)
 {
 	return client->closing && client->state != ZK_CLIENT_CLOSED &&
-	       client->phase != PHASE_ESTABLISHED;
+	       client->phase != PHASE_ESTABLISHED && !client->is_moving;
 }
 
 static msec_t phase_deadline(const struct zk_client *client)
@@ -473,7 +480,7 @@ static struct call *next_call(struct zk_client *client)
 
 	if (!list_is_empty(&client->control))
 		return first_call(&client->control);
-	if (client->phase == PHASE_INQUIRY || is_trying_alone(client))
+	if (client->phase == PHASE_INQUIRY || client->is_leaving || is_trying_alone(client))
 		return NULL;
 	if (again)
 		return again->losses >= LOSSES_ALONE && client->flight_count > 0 ? NULL : again;

@@ -432,9 +432,62 @@ static void expiry_with_fail_ends_everything(void **state)
 	finish(w);
 }
 
+/* The session leaves another server while a write waits. Returns that server. */
+static size_t leave_for_home(struct world *w)
+{
+	size_t away;
+
+	lose(w);
+	come_back(w);
+	away = w->server;
+	submit_set(w, "/in-flight", -1, 1);
+	take(w, ZK_OP_SET_DATA);
+	zk_client_move_home(w->client);
+	submit_set(w, "/held", -1, 2);
+	answer(w, NEW, ZK_OK);
+	take(w, ZK_OP_SYNC);
+	assert_true(nothing_is_sent(w));
+	answer(w, NEW, ZK_OK);
+	assert_int_equal(w->state, ZK_CLIENT_DISCONNECTED);
+	return away;
+}
+
+static const struct zk_client_options of_node = {
+	.server_count = 3, .timeout_ms = TIMEOUT_MS, .seed = 1, .begins_with_first = true};
+
+static void a_move_home_ends_no_request_even_if_the_user_closes(void **state)
+{
+	struct world *w = begin_established(&of_node);
+
+	assert_int_not_equal(leave_for_home(w), 0);
+	zk_client_close(w->client, w->now_ms);
+	come_back(w);
+	assert_int_equal(w->server, 0);
+	take(w, ZK_OP_SET_DATA);
+	answer(w, NEW + 1, ZK_OK);
+	take(w, ZK_OP_CLOSE_SESSION);
+	finish(w);
+}
+
+static void a_session_that_is_unknown_at_home_goes_back(void **state)
+{
+	struct world *w = begin_established(&of_node);
+	size_t away = leave_for_home(w);
+
+	accept_connection(w);
+	(void)take_handshake(w);
+	assert_int_equal(answer_handshake(w, 0, 0), -EBADMSG);
+	come_back(w);
+	assert_int_equal(w->server, away);
+	take(w, ZK_OP_SET_DATA);
+	finish(w);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_move_home_ends_no_request_even_if_the_user_closes),
+		cmocka_unit_test(a_session_that_is_unknown_at_home_goes_back),
 		cmocka_unit_test(first_handshake_asks_for_a_new_session),
 		cmocka_unit_test(reconnect_offers_the_session_and_what_it_has_seen),
 		cmocka_unit_test(all_servers_are_tried_in_turn_with_growing_delays),
