@@ -13,7 +13,7 @@
 
 enum state { CONNECTED, WAITING, READING, REFUSING, EXPIRED };
 
-enum { POLLS_PER_GRACE = 4, SRVR_SIZE_MAX = 4096 };
+enum { POLLS_PER_GRACE = 8, SRVR_SIZE_MAX = 4096 };
 
 /* The question to one server whether it has a quorum. */
 struct poll {
