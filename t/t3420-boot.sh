@@ -162,6 +162,7 @@ test_expect_success 'in a TLS-only ensemble a node moves to another server, and 
 	wait_for 60 'sync t2 t4' &&
 	status_of t2 server | grep "^127.0.0.[34]:$secure$" &&
 	kill -s CONT "$replica" &&
+	wait_for 60 'status_of t2 server | grep "^127.0.0.1:"' &&
 	umount_zkfs t2 && umount_zkfs t3 &&
 	wait_for 30 'status_of t4 stale_source | grep "^127"' &&
 	test_equal secret "$(cat t4/f)"

@@ -2,7 +2,7 @@
 test_description='stale while members still believe in a silent leader'
 . "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
 . "$srcdir/t/lib-ensemble.sh"
-test_skip_file_without FUSE
+test_skip_file_without FUSE,INOTIFYWAIT
 
 # A mount gives up its connection after 4 s, and the members give up their leader after 10.5 s.
 options=stale,hard,timeout=6
@@ -61,6 +61,24 @@ test_expect_success 'without a quorum, only a change that was sent waits' - <<\E
 	test_equal old "$(cat node/unread)" &&
 	kill -s CONT "$(cat "$leader/pid")" &&
 	wait "$call" && test -d node/e/sent
+EOT
+
+test_expect_success 'a listing without a session hides no deletion from watchers' - <<\EOT
+	umount_zkfs client && umount_zkfs node && stop_member "$leader" &&
+	rm -r 1 2 3 && client_parts=yes make_ensemble 3 maxSessionTimeout=90000 &&
+	sed -i "/^server.3/s/;.*/;$(address_of 2)/" 1/zoo.cfg &&
+	launch_member zkfsd 3 && launch_member zkfsd 2 &&
+	mount_zkfs node stale,timeout=90 1/zoo.cfg && server_addr=$(address_of 3) &&
+	zk create /d '' && zk create /d/gone x && zk create /d/kept x &&
+	wait_for 20 'test "$(status_of node server)" = "$(address_of 1)" && sync node' &&
+	watch events node/d && ls node/d &&
+	: the session hangs at member 2, the only other one that it knows &&
+	silence "$(cat 2/pid)" && kill "$(status_of node replica_pid)" &&
+	wait_for 20 'test -n "$(status_of node stale_since)" && test -n "$(mode_of 1)"' &&
+	zk delete /d/gone &&
+	wait_for 10 'test "$(ls node/d)" = kept' &&
+	kill -s CONT "$(cat 2/pid)" &&
+	wait_for 60 'grep "DELETE node/d/gone" events'
 EOT
 
 test_done

@@ -48,9 +48,9 @@ DIFFERENCES = {
                    "the descriptor fails with EIO",
     "expiry": "When the session expires, its ephemeral znodes and locks are gone, and files that "
               "were open fail with EIO",
-    "stale reads": "Anything that is not cached fails with ETIMEDOUT",
+    "stale reads": "anything that is not cached fails with ETIMEDOUT",
     "stale modes": "The cache does not notice ACL changes.",
-    "stale changes": "Changes, new locks, fsync and sync DIR fail at once with EROFS",
+    "stale changes": "changes, new locks, fsync and sync DIR fail at once with EROFS",
     "unreported ACL": "No events are raised for ACL changes",
     "link by setACL": "a path through it fails with ENOTDIR until the link itself is accessed",
     "kept attributes": "A mount that has a private file or directory in its cache keeps its mode "

@@ -441,6 +441,7 @@ static size_t leave_for_home(struct world *w)
 	come_back(w);
 	away = w->server;
 	submit_set(w, "/in-flight", -1, 1);
+	pump(w);
 	take(w, ZK_OP_SET_DATA);
 	zk_client_move_home(w->client);
 	submit_set(w, "/held", -1, 2);

@@ -57,6 +57,7 @@ static void a_write_that_was_sent_waits_for_the_timeout(void **state)
 	struct world *w = begin_established(NULL);
 
 	submit_set(w, "/sent", -1, 1);
+	pump(w);
 	take(w, ZK_OP_SET_DATA);
 	lose(w);
 	zk_client_stop_waiting(w->client);
