@@ -208,7 +208,9 @@ SH_TESTS = \
 	%D%/t4664-maxbuffer.sh \
 	%D%/t4700-unusual-starts.sh \
 	%D%/t4800-failover.sh \
-	%D%/t4810-stalled-disk.sh
+	%D%/t4810-stalled-disk.sh \
+	%D%/t4820-stale-failover.sh \
+	%D%/t4821-move-home.sh
 
 include t/sim/local.mk
 TESTS += $(SH_TESTS)

@@ -327,7 +327,6 @@ static struct client *make_client(struct loop *loop, const struct zk_servers *se
 		.takes_read_only = options->takes_read_only || standby_number > 0,
 		.is_standby = standby_number > 0,
 		.id_base = standby_number << STANDBY_ID_BITS,
-		.first_patience_ms = options->first_patience_ms,
 		.onexpire = options->onexpire,
 		.hard = options->hard,
 	};
@@ -400,6 +399,14 @@ void client_begin_standby(struct client *client, const struct zk_servers *server
 	zk_client_note_zxid(standby, 1);
 	zk_client_note_zxid(standby, zk_client_seen_zxid(client->session));
 	zk_client_move_reads(client->session, standby);
+}
+
+void client_stop_waiting(struct client *client, msec_t patience_ms)
+{
+	ASSERT(client->standby);
+	if (patience_ms > 0)
+		zk_client_limit_patience(client->standby->session,
+					 loop_now_ms(client->loop) + patience_ms);
 	zk_client_stop_waiting(client->session);
 }
 
@@ -416,6 +423,38 @@ void client_end_standby(struct client *client)
 const struct client *client_standby(const struct client *client)
 {
 	return client->standby;
+}
+
+/* ---- the first server ---- */
+
+struct client *client_new_at_home(const struct client *client, const struct client_options *options,
+				  const struct zk_client_callbacks *callbacks)
+{
+	struct zk_servers home = client->servers;
+	struct client *other;
+
+	home.count = 1;
+	other = client_new(client->loop, &home, options, callbacks);
+	zk_client_copy_auths(client->session, other->session);
+	return other;
+}
+
+bool client_is_at_home(const struct client *client)
+{
+	return client->server_at == 0;
+}
+
+void client_move_home(struct client *client)
+{
+	zk_client_move_home(client->session);
+}
+
+void client_hold_input(struct client *client, bool holds)
+{
+	if (client->conn && holds)
+		conn_pause(client->conn);
+	else if (client->conn)
+		conn_resume(client->conn);
 }
 
 /* ---- the session's operations, with the loop's time ---- */

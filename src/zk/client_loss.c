@@ -65,6 +65,36 @@ void zk_client_lost(struct zk_client *client)
 		zk_client_finish_close(client);
 }
 
+/* ---- a move home ---- */
+
+void zk_client_move_home(struct zk_client *client)
+{
+	struct zk_request sync;
+
+	ASSERT(client->phase == PHASE_ESTABLISHED && client->options.begins_with_first);
+	if (client->is_leaving || client->closing)
+		return;
+	client->is_leaving = true;
+	zk_request_sync(&sync, bytes_of_text("/"));
+	list_append(&client->control, &zk_call_new(CALL_LEAVE, &sync)->link);
+}
+
+void zk_client_leave(struct zk_client *client)
+{
+	ASSERT(client->flight_count == 0);
+	client->disconnect_wanted = "the session moves to the nearest server";
+	client->attempts = 0;
+	zk_client_try_next(client);
+	client->is_moving = true;
+	client->patience_end_ms = client->now_ms + client->options.timeout_ms;
+	zk_client_set_state(client, ZK_CLIENT_DISCONNECTED, false);
+}
+
+bool zk_client_is_moving(const struct zk_client *client)
+{
+	return client->is_moving;
+}
+
 /* ---- no session, no server ---- */
 
 static bool is_in_doubt_for_good(const struct zk_client *client, const struct call *call)
@@ -102,7 +132,7 @@ static void tell_late(struct zk_client *client)
 	list_for_each (&client->doubt, at) {
 		struct call *call = list_item(at, struct call, link);
 
-		if (call->late || !call->on_reply)
+		if (call->late || !call->on_reply || zk_call_is_read(call))
 			continue;
 		call->late = true;
 		client->callback_depth++;
@@ -111,13 +141,18 @@ static void tell_late(struct zk_client *client)
 	}
 }
 
-void zk_client_end_patience(struct zk_client *client)
+void zk_client_end_waiting(struct zk_client *client)
 {
 	struct list ended;
 
-	client->patience_is_over = true;
 	zk_client_take_calls(client, &client->doubt, is_read, &ended);
 	list_splice(&ended, &client->waiting);
-	tell_late(client);
 	zk_client_end_list(client, &ended, ZK_OUTCOME_TIMED_OUT, ZK_OPERATIONTIMEOUT);
+}
+
+void zk_client_end_patience(struct zk_client *client)
+{
+	client->patience_is_over = true;
+	tell_late(client);
+	zk_client_end_waiting(client);
 }
