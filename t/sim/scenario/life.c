@@ -7,6 +7,7 @@ enum {
 	/* How long nobody may serve. */
 	REFUSAL_TICKS = 60,
 	ENDS_MAX = 4,
+	RELOADS_MAX = 3,
 };
 
 int64_t life_draw(struct sim_ensemble *ensemble, int64_t low, int64_t high)
@@ -25,18 +26,20 @@ void life_go_on(struct sim_ensemble *ensemble)
 			    ensemble->world.now_us + life_draw(ensemble, 0, LIFE_US_MAX));
 }
 
-/* The time starts again after a reload that the simulator has delayed. */
+/* The time starts again after each of a few reloads that the simulator has delayed. */
 void life_need(struct sim_ensemble *ensemble, sim_condition_fn *condition, const char *what)
 {
-	const struct sim_world *world = &ensemble->world;
+	struct sim_world *world = &ensemble->world;
 	int64_t began_us = world->now_us;
 
-	if (sim_ensemble_wait(ensemble, condition, SIM_RECOVERY_MS_MAX))
-		return;
-	if (began_us < world->reloaded_us)
-		began_us = world->reloaded_us;
-	(void)sim_ensemble_need(ensemble, condition, began_us + SIM_RECOVERY_MS_MAX * INT64_C(1000),
-				what);
+	for (int reloads = 0; reloads <= RELOADS_MAX; reloads++) {
+		if (sim_ensemble_wait(ensemble, condition,
+				      SIM_RECOVERY_MS_MAX + (began_us - world->now_us) / 1000))
+			return;
+		if (began_us < world->reloaded_us)
+			began_us = world->reloaded_us;
+	}
+	sim_fail(world, "%s in time", what);
 }
 
 static void await_commit(struct sim_ensemble *ensemble)
