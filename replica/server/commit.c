@@ -167,7 +167,7 @@ void commit_apply(struct server *server, const struct txn *txn)
 	answer_origin(server, txn);
 	follow_session(server, &txn->header);
 	answer_syncs(server);
-	learners_answer(server);
+	learners_answer(server, txn->header.zxid);
 	if (txn->header.zxid >= server->barrier_zxid)
 		hold_release(server);
 }

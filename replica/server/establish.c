@@ -189,7 +189,7 @@ static void revalidate(struct server *server, struct connection *connection,
 static void take_over(struct server *server, struct connection *connection, session_id_t session_id)
 {
 	session_set_owner(&server->tracker, session_id, SESSION_OWNER_SELF);
-	if (server->terms.has_leases) {
+	if (server->role == SERVER_LEADER && server->terms.has_leases) {
 		if (!local_find(server, session_id))
 			hold_log_move(server, session_id);
 		revalidate(server, connection, session_id);
@@ -207,7 +207,8 @@ static bool is_beyond_reach(const struct server *server, session_id_t session_id
 {
 	const struct tree_session *session = tree_find_session(server->tree, session_id);
 
-	return server->role == SERVER_READ_ONLY && session && session->open;
+	return (server->role == SERVER_READ_ONLY || server->is_leaderless) && session &&
+	       session->open;
 }
 
 static void resume_session(struct server *server, struct connection *connection,
@@ -224,7 +225,7 @@ static void resume_session(struct server *server, struct connection *connection,
 		server_close_connection(server, earlier, "its session has a newer connection");
 	if (!is_password(request->session_id, request->password))
 		turn_away(server, connection);
-	else if (server->role == SERVER_LEARNER)
+	else if (server->role == SERVER_LEARNER && !server->is_leaderless)
 		revalidate(server, connection, request->session_id);
 	else if (session_touch(&server->tracker, request->session_id, connection->timeout_ms,
 			       server->now_ms))

@@ -98,6 +98,8 @@ static void hold_connection(struct server *server, struct connection *connection
 /* A learner and a leader keep different accounts of their connections. */
 static void adopt(struct server *server, struct connection *connection)
 {
+	if (connection->state != CONNECTION_ESTABLISHED)
+		return;
 	heap_remove(&server->silences, &connection->silence);
 	if (server->role == SERVER_LEARNER)
 		heap_insert(&server->silences, &connection->silence,

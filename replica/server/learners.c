@@ -74,18 +74,27 @@ static void forget_wait(struct learner_wait *wait)
 	free(wait);
 }
 
-void learners_answer(struct server *server)
+void learners_answer(struct server *server, zxid_t zxid)
 {
 	struct list *first;
 
 	while ((first = list_first(&server->learner_waits))) {
 		struct learner_wait *wait = list_item(first, struct learner_wait, link);
 
-		if (wait->zxid > tree_zxid(server->tree))
+		if (wait->zxid > zxid)
 			return;
 		send_answer(server, wait);
 		forget_wait(wait);
 	}
+}
+
+bool server_quorum_committed(struct server *server, zxid_t zxid)
+{
+	if (list_is_empty(&server->learner_waits))
+		return false;
+	server_begin_event(server);
+	learners_answer(server, zxid);
+	return server->step_count > 0;
 }
 
 size_t learners_pending_syncs(const struct server *server)

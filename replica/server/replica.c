@@ -357,7 +357,9 @@ static void begin_read_only(struct replica *replica)
 
 bool replica_lets_own_mount_read(struct replica *replica)
 {
-	if (!can_serve_reads_alone(replica) || replica->hold.is_active)
+	if (replica->hold.is_active)
+		return true;
+	if (!can_serve_reads_alone(replica))
 		return false;
 	if (!replica->server) {
 		replica_begin_server(replica, SERVER_READ_ONLY, 0);

@@ -478,6 +478,16 @@ static enum taken update_intake(struct replica *replica)
 	return TAKEN_DONE;
 }
 
+/* A session that moves to a learner does not wait for the leader's own disk. */
+static enum taken answer_moves(struct replica *replica)
+{
+	if (!replica->server || replica->state != ZAB_LEADING)
+		return TAKEN_NOTHING;
+	return server_quorum_committed(replica->server, zab_known_committed(replica->zab))
+		       ? TAKEN_DONE
+		       : TAKEN_NOTHING;
+}
+
 static enum taken serve_waiting(struct replica *replica)
 {
 	if (list_is_empty(&replica->waiting) || !replica_is_serving(replica))
@@ -510,6 +520,8 @@ static enum taken take(struct replica *replica, struct replica_action *ret_actio
 		taken = take_zab(replica, ret_action);
 	if (taken == TAKEN_NOTHING)
 		taken = update_intake(replica);
+	if (taken == TAKEN_NOTHING)
+		taken = answer_moves(replica);
 	return taken;
 }
 

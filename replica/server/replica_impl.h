@@ -156,7 +156,7 @@ void replica_drop_server(struct replica *replica);
 void replica_begin_server(struct replica *replica, enum server_role role, uint32_t epoch);
 /* Whether the server is a read-only one, hidden or not. */
 bool replica_has_read_only_server(const struct replica *replica);
-/* Whether a read-only server runs for the own mount. A hidden one is started if necessary. */
+/* Whether a server lets the own mount read. A hidden one is started if necessary. */
 bool replica_lets_own_mount_read(struct replica *replica);
 
 /* ---- replica_actions.c ---- */

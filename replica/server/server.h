@@ -182,7 +182,10 @@ void server_set_lease(struct server *server, struct zab_lease lease);
 
 /* ---- events: elections ---- */
 
-/* The role has ended. Give the server no new connections, and server_deliver what it has missed. */
+/*
+ * The role has ended. The server gets what it has missed by server_deliver, and no new connections
+ * but those on which the own mount only reads.
+ */
 void server_hold(struct server *server);
 /* The next role begins, as with server_start. A learner's log ends at proposed. */
 void server_rejoin(struct server *server, enum server_role role, uint32_t epoch, zxid_t proposed);
@@ -271,9 +274,12 @@ void server_set_intake(struct server *server, bool allowed);
 void server_learner_request(struct server *server, zab_link_t link,
 			    const struct zab_request *request, const struct auth_ids *ids);
 /* REVALIDATE: a client moved there. The answer is an action, once all that is proposed now is
- * applied. */
+ * committed. */
 void server_learner_revalidate(struct server *server, zab_link_t link,
 			       const struct zab_session *session);
+/* A quorum has committed zxid, perhaps without this server's disk. Return whether actions follow.
+ */
+bool server_quorum_committed(struct server *server, zxid_t zxid);
 /* The table of a PING. 0, or -EBADMSG: the link is to be closed. Not an event: there is no action.
  */
 int server_learner_touched(struct server *server, struct bytes table);

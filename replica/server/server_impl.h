@@ -95,7 +95,7 @@ struct member_link {
 	zab_link_t link;
 };
 
-/* The answer to a learner's REVALIDATE, which is sent when zxid is applied. */
+/* The answer to a learner's REVALIDATE, which is sent when zxid is committed. */
 struct learner_wait {
 	struct list link;
 	zab_link_t learner;
@@ -442,8 +442,8 @@ void learners_forget(struct server *server, zab_link_t link);
 void learners_take_held(struct server *server);
 /* Transactions that syncs wait for. */
 size_t learners_pending_syncs(const struct server *server);
-/* What waited for what is applied now. */
-void learners_answer(struct server *server);
+/* Send the answers that have waited for the commit of zxid. */
+void learners_answer(struct server *server, zxid_t zxid);
 void learners_forget_all(struct server *server);
 
 /* ---- commit.c ---- */

@@ -688,6 +688,11 @@ bool zab_can_propose(const struct zab *zab)
 	       history_size_after(&zab->history, zab->known) < zab->config.outstanding_size_max;
 }
 
+zxid_t zab_known_committed(const struct zab *zab)
+{
+	return zab->known;
+}
+
 zxid_t zab_next_zxid(const struct zab *zab)
 {
 	ASSERT(zab->state == ZAB_LEADING);

@@ -266,6 +266,8 @@ bool zab_is_suspect(const struct zab *zab);
 
 /* Whether it leads an established epoch and has room (outstanding_size_max). */
 bool zab_can_propose(const struct zab *zab);
+/* Return the last transaction that is known to be committed, whether it is logged here or not. */
+zxid_t zab_known_committed(const struct zab *zab);
 /* The zxid that zab_propose will take next. While it leads. */
 zxid_t zab_next_zxid(const struct zab *zab);
 /*

@@ -260,6 +260,54 @@ static void test_a_hold_does_not_delay_read_only_mode(void **state)
 	assert_true(replica_is_read_only(f->driver->replica));
 }
 
+static void test_a_session_moves_while_the_disk_of_the_leader_is_stalled(void **state)
+{
+	struct fixture *f = *state;
+
+	begin(f);
+	cluster_stick(&f->cluster, f->leader, true);
+	assert_int_equal(cluster_connect(&f->cluster, f->away, OTHER, f->session), f->session);
+}
+
+static session_id_t connect_own_reader(struct fixture *f, connection_id_t id, session_id_t session)
+{
+	uint8_t password[ZK_PASSWORD_SIZE];
+	const struct zk_connect_request request = {
+		.timeout_ms = TIMEOUT_MS,
+		.session_id = session,
+		.password = bytes_of(password, sizeof(password)),
+		.has_read_only = true,
+		.read_only = true,
+	};
+	struct buf record = fake_record();
+
+	session_password(session, password);
+	zk_connect_request_write(&record, &request);
+	fake_open(f->driver, id, "127.0.0.1");
+	replica_client_is_own(f->driver->replica, id);
+	fake_send(f->driver, id, buf_bytes(&record));
+	buf_release(&record);
+	return fake_take_session(f->driver, id);
+}
+
+static void test_the_own_mount_reads_during_a_hold(void **state)
+{
+	struct fixture *f = *state;
+	session_id_t session;
+
+	begin(f);
+	silence_others(f);
+	assert_int_equal(keep_asking(f, 1000), 1000);
+	session = connect_own_reader(f, OTHER + 1, 0);
+	assert_int_not_equal(session, 0);
+	assert_int_equal(connect_own_reader(f, OTHER, session), session);
+	fake_read(f->driver, OTHER, ZK_OP_EXISTS, "/", false);
+	assert_int_equal(fake_take_code(f->driver, OTHER), ZK_OK);
+	fake_create(f->driver, OTHER, "/a", "", ZK_PERSISTENT);
+	assert_int_equal(fake_take_code(f->driver, OTHER), ZK_NOTREADONLY);
+	assert_false(fake_is_closed(f->driver, CLIENT));
+}
+
 /* ---- silence ---- */
 
 static void test_a_follower_with_a_bad_link_does_not_unseat_the_leader(void **state)
@@ -380,6 +428,8 @@ int main(void)
 		TEST(test_a_hold_is_bounded),
 		TEST(test_a_hold_ends_soon_if_the_other_members_are_down),
 		TEST(test_a_hold_does_not_delay_read_only_mode),
+		TEST(test_a_session_moves_while_the_disk_of_the_leader_is_stalled),
+		TEST(test_the_own_mount_reads_during_a_hold),
 		TEST(test_a_follower_with_a_bad_link_does_not_unseat_the_leader),
 		TEST(test_followers_wait_for_synclimit_beside_an_earlier_release),
 		TEST(test_a_stalled_follower_does_not_take_its_leader_for_silent),
