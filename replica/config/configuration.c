@@ -653,6 +653,7 @@ void config_init(struct config *config)
 		.bind_tries_max = 1,
 		.resend_min_ms = 200,
 		.resend_max_ms = 60000,
+		.has_session_leases = true,
 		.client_hold_ms = 5000,
 		.followers_wait_ms = -1,
 		.snapshots_max = 4,

@@ -238,6 +238,7 @@ struct config {
 	int resend_max_ms;
 	int leader_timeout_ms; /* 0: it depends on syncLimit */
 	int client_hold_ms;
+	bool has_session_leases;
 	int followers_wait_ms; /* -1: two ticks */
 	int snapshots_max;     /* sent at once; each has a thread that reads the database */
 	int leader_retry_ms;

@@ -236,6 +236,7 @@ static struct replica *new_replica(const struct store_state *state, const struct
 		.is_standalone = !config_is_ensemble(config),
 		.keeps_leader_free = !config->leader_serves,
 		.read_only_after_ms = read_only_after_ms(config),
+		.ignores_leases = !config->has_session_leases,
 		.hold_ms = config->client_hold_ms,
 		.reconfig = {.is_standalone_enabled = config->standalone_enabled,
 			     .may_have_several_addresses = config->multi_address,

@@ -100,6 +100,13 @@ void establish_revalidated(struct server *server, session_id_t session_id, bool 
 		turn_away(server, connection);
 }
 
+static bool is_owned_here(const struct server *server, session_id_t session_id)
+{
+	const struct session *session = session_find(&server->tracker, session_id);
+
+	return session && !session->closing && session->owner == SESSION_OWNER_SELF;
+}
+
 void establish_resume(struct server *server, struct connection *connection)
 {
 	struct queued *sync = connection_first(connection);
@@ -109,7 +116,10 @@ void establish_resume(struct server *server, struct connection *connection)
 	    sync->zxid > server_applied(server))
 		return;
 	intake_dequeue(server, sync);
-	welcome(server, connection);
+	if (server->role == SERVER_LEADER && !is_owned_here(server, connection->session_id))
+		turn_away(server, connection);
+	else
+		welcome(server, connection);
 }
 
 /* The tracker of a learner knows no sessions, the tree those of all. */
@@ -176,7 +186,7 @@ static void revalidate(struct server *server, struct connection *connection,
 		       session_id_t session_id)
 {
 	connection->state = CONNECTION_REVALIDATING;
-	connection->awaits_move = true;
+	connection->awaits_move = !local_find(server, session_id);
 	establish_set_session(server, connection, session_id);
 	server_pause(server, connection, PAUSE_CONNECT);
 	connection->is_valid = server->role == SERVER_LEADER || local_find(server, session_id);
@@ -189,7 +199,7 @@ static void revalidate(struct server *server, struct connection *connection,
 static void take_over(struct server *server, struct connection *connection, session_id_t session_id)
 {
 	session_set_owner(&server->tracker, session_id, SESSION_OWNER_SELF);
-	if (server->role == SERVER_LEADER && server->terms.has_leases) {
+	if (server->role == SERVER_LEADER && (server->terms.has_leases || server->terms.can_hold)) {
 		if (!local_find(server, session_id))
 			hold_log_move(server, session_id);
 		revalidate(server, connection, session_id);
@@ -230,6 +240,8 @@ static void resume_session(struct server *server, struct connection *connection,
 	else if (session_touch(&server->tracker, request->session_id, connection->timeout_ms,
 			       server->now_ms))
 		take_over(server, connection, request->session_id);
+	else if (server->role == SERVER_LEADER && hold_log_refusal(server, request->session_id))
+		revalidate(server, connection, request->session_id);
 	else
 		turn_away(server, connection);
 }

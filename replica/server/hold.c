@@ -38,6 +38,15 @@ void hold_log_move(struct server *server, session_id_t session_id)
 		proposal_refuse(server, &request, ZK_SESSIONMOVED);
 }
 
+/* It may be a local session of another member, whose client has given up its connection. */
+bool hold_log_refusal(struct server *server, session_id_t session_id)
+{
+	if (!server->terms.can_hold || !server->config.local_sessions)
+		return false;
+	hold_log_move(server, session_id);
+	return true;
+}
+
 void hold_note_error(struct server *server, const struct txn *txn)
 {
 	struct connection *connection = establish_find(server, txn->header.session_id);

@@ -254,6 +254,8 @@ static void take_revalidate(struct server *server, zab_link_t link,
 
 	if (answer.is_valid)
 		move_session(server, link, session->id);
+	else
+		(void)hold_log_refusal(server, session->id); /* the answer waits in either case */
 	answer_in_turn(server, &answer);
 }
 

@@ -69,7 +69,8 @@ struct replica_config {
 	/* readonlymode.enabled: how long there is no leader before clients are served that only
 	 * read; 0: they aren't. */
 	msec_t read_only_after_ms;
-	msec_t hold_ms; /* clientHoldMs: connections wait so long for a leader (hold.c). */
+	msec_t hold_ms;      /* clientHoldMs: connections wait so long for a leader (hold.c). */
+	bool ignores_leases; /* sessionLeasesEnabled=false */
 };
 
 /*

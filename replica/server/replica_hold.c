@@ -75,8 +75,9 @@ void replica_serve_role(struct replica *replica, const struct zab_action *role)
 	if (obstacle)
 		replica_abandon_hold(replica, obstacle);
 	hold->epoch = role->epoch;
+	hold->has_led = role->state == ZAB_LEADING;
 	hold->has_master = role->is_master;
-	hold->terms.has_leases = role->has_lease;
+	hold->terms.has_leases = role->has_lease && !replica->config.ignores_leases;
 	hold->terms.can_hold = role->moves_since != 0 && replica->config.hold_ms > 0;
 	if (!hold->is_active) {
 		replica_begin_server(replica, server_role, role->epoch);
@@ -91,9 +92,15 @@ void replica_serve_role(struct replica *replica, const struct zab_action *role)
 	server_rejoin(replica->server, server_role, role->epoch, replica->appended);
 }
 
+/* A leader steps down only after syncLimit, so its clients may have waited long enough already. */
 static bool is_hopeless(const struct replica *replica)
 {
-	return replica->state == ZAB_LOOKING && !zab_may_reach_quorum(replica->zab);
+	const struct replica_hold *hold = &replica->hold;
+	msec_t waited_ms = hold->began_ms - zab_get_lease(replica->zab).backed_ms;
+
+	return replica->state == ZAB_LOOKING &&
+	       (!zab_may_reach_quorum(replica->zab) ||
+		(hold->has_led && waited_ms >= replica->config.hold_ms));
 }
 
 msec_t replica_hold_end_ms(const struct replica *replica)

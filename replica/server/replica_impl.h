@@ -55,6 +55,7 @@ struct wish {
 /* The last role that served, and whether its server waits for the next. */
 struct replica_hold {
 	uint32_t epoch;
+	bool has_led;
 	bool has_master; /* It followed an observer master. */
 	struct server_terms terms;
 	bool is_active;

@@ -264,6 +264,8 @@ void role_end(struct server *server);
 /* ---- hold.c ---- */
 
 void hold_log_move(struct server *server, session_id_t session_id);
+/* The leader refuses to resume the session. Return whether the answer must wait for a commit. */
+bool hold_log_refusal(struct server *server, session_id_t session_id);
 /* An error transaction was applied, which may be a move. */
 void hold_note_error(struct server *server, const struct txn *txn);
 /* barrier_zxid is applied. */

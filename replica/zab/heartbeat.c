@@ -61,12 +61,26 @@ static bool is_replaceable(const struct zab *zab)
 	return zab_is_quorum(zab, &voters);
 }
 
-static struct zab_lease grant_lease(const struct zab *zab, struct heartbeat_peer *peer)
+/* Such a follower's own report proves the leadership, sooner than a round does. */
+static bool completes_quorum(const struct zab *zab, const struct learner *learner)
 {
+	struct zab_voters voters;
+
+	if (learner->is_observer)
+		return false;
+	zab_voters_init(zab, &voters);
+	zab_voters_add(&voters, zab->config.myid);
+	zab_voters_add(&voters, learner->sid);
+	return leader_is_quorum(zab, &voters);
+}
+
+static struct zab_lease grant_lease(const struct zab *zab, struct learner *learner)
+{
+	struct heartbeat_peer *peer = &learner->heartbeat;
 	struct zab_lease own = zab_get_lease(zab);
 	msec_t age_ms = msec_max(0, peer->last.received_ms - own.backed_ms);
 
-	if (MUTATES(zab, ZAB_MUTATION_LEASE_WITHOUT_QUORUM))
+	if (completes_quorum(zab, learner) || MUTATES(zab, ZAB_MUTATION_LEASE_WITHOUT_QUORUM))
 		age_ms = 0;
 	if (peer->last.received_ms < own.reported_ms)
 		peer->pending = peer->last;
@@ -90,7 +104,7 @@ void heartbeat_send(struct zab *zab, struct learner *learner)
 	if (!learner->heartbeat.is_wanted)
 		return;
 	heartbeat = (struct zab_heartbeat){
-		.lease = grant_lease(zab, &learner->heartbeat),
+		.lease = grant_lease(zab, learner),
 		.moves_since = zab->is_master ? zab->moves_since : zab->lead.moves_since,
 		.silence_ms = (int32_t)msec_min(zab->config.silence_ms, INT32_MAX),
 		.is_replaceable = is_replaceable(zab),

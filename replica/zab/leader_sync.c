@@ -9,8 +9,8 @@
  *  - A quorum has acknowledged a transaction that was proposed after the sync.
  *  - A quorum has answered a PING that was sent after the sync. Every follower copies the zxid
  *    field of a PING into its answer and makes no other use of it (Learner.ping), so these PINGs
- *    carry the number of their round there, negated. One round is in flight at a time; the syncs
- *    that arrive meanwhile share the next.
+ *    carry the number of their round there, negated. Syncs have one round in flight at a time, and
+ *    those that arrive meanwhile share the next. Each heartbeat begins a round too (heartbeat.h).
  *
  * Apache's learners keep all requests that they have forwarded in one queue, and hang unless the
  * answers come in that order (CommitProcessor.run). So a SYNC leaves after the commit of everything
@@ -84,7 +84,7 @@ void leader_sync_ask(struct zab *zab, const struct learner *learner)
 		zab_send_packet(zab, learner->link, &ping);
 }
 
-static bool is_round_confirmed(const struct zab *zab)
+static bool is_round_confirmed(const struct zab *zab, int64_t round)
 {
 	struct zab_voters voters;
 
@@ -92,30 +92,41 @@ static bool is_round_confirmed(const struct zab *zab)
 	zab_voters_add(&voters, zab->config.myid);
 	leader_for_each(zab, learner)
 	{
-		if (!learner->is_observer && learner->confirmed == zab->syncs.asked)
+		if (!learner->is_observer && learner->confirmed >= round)
 			zab_voters_add(&voters, learner->sid);
 	}
 	return leader_is_quorum(zab, &voters);
+}
+
+static void confirm_rounds(struct zab *zab)
+{
+	struct zab_syncs *syncs = &zab->syncs;
+
+	while (syncs->confirmed < syncs->asked && is_round_confirmed(zab, syncs->confirmed + 1))
+		zab->lease.backed_ms = syncs->asked_ms[++syncs->confirmed % ZAB_ROUNDS_MAX];
+}
+
+static void begin_round(struct zab *zab)
+{
+	struct zab_syncs *syncs = &zab->syncs;
+
+	if (syncs->asked - syncs->confirmed == ZAB_ROUNDS_MAX)
+		return;
+	syncs->asked_ms[++syncs->asked % ZAB_ROUNDS_MAX] = zab->now_ms;
+	leader_for_each(zab, learner) leader_sync_ask(zab, learner);
+	confirm_rounds(zab); /* a single voter needs no answer */
 }
 
 static void advance_rounds(struct zab *zab)
 {
 	struct zab_syncs *syncs = &zab->syncs;
 
-	while (syncs->asked == syncs->confirmed || is_round_confirmed(zab)) {
-		bool is_awaited =
-			first_waiting(syncs) && syncs->waiting[syncs->end - 1].round > syncs->asked;
-
-		if (syncs->confirmed < syncs->asked)
-			zab->lease.backed_ms = syncs->asked_ms;
-		syncs->confirmed = syncs->asked;
-		if (!is_awaited && !syncs->is_renewal_due)
-			return;
-		syncs->is_renewal_due = false;
-		syncs->asked_ms = zab->now_ms;
-		syncs->asked++;
-		leader_for_each(zab, learner) leader_sync_ask(zab, learner);
-	}
+	confirm_rounds(zab);
+	if (syncs->confirmed < syncs->asked_for_sync || !first_waiting(syncs) ||
+	    syncs->waiting[syncs->end - 1].round <= syncs->asked)
+		return;
+	begin_round(zab);
+	syncs->asked_for_sync = syncs->asked;
 }
 
 /* ---- events ---- */
@@ -145,8 +156,8 @@ void leader_sync_advance(struct zab *zab)
 
 void leader_sync_renew(struct zab *zab)
 {
-	zab->syncs.is_renewal_due = true;
-	leader_sync_advance(zab);
+	if (leads(zab))
+		begin_round(zab);
 }
 
 void leader_sync_before_commit(struct zab *zab, zxid_t zxid)
@@ -164,9 +175,9 @@ bool leader_sync_is_waiting(const struct zab *zab)
 
 void leader_sync_take_ping(struct zab *zab, struct learner *learner, zxid_t zxid)
 {
-	if (zxid >= 0 || zxid != -zab->syncs.asked)
+	if (zxid >= -learner->confirmed || zxid < -zab->syncs.asked)
 		return;
-	learner->confirmed = zab->syncs.asked;
+	learner->confirmed = -zxid;
 	leader_sync_advance(zab);
 }
 

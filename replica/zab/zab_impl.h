@@ -165,19 +165,21 @@ struct zab_sync {
 	size_t count;
 };
 
+enum { ZAB_ROUNDS_MAX = 256 }; /* in flight */
+
 /*
  * The syncs that a leader has not answered, oldest first. A link has at most one entry for each
- * outstanding proposal and each of two rounds.
+ * outstanding proposal and each round in flight.
  */
 struct zab_syncs {
 	struct zab_sync *waiting; /* [first, end) */
 	size_t first;
 	size_t end;
 	size_t capacity;
-	int64_t asked;       /* the last round that was begun */
-	int64_t confirmed;   /* the last that a quorum has answered: asked, or the one before */
-	msec_t asked_ms;     /* The last round began at this time. */
-	bool is_renewal_due; /* The lease needs another round. */
+	int64_t asked;          /* the last round that was begun */
+	int64_t confirmed;      /* the last that a quorum has answered */
+	int64_t asked_for_sync; /* the last that was begun for a sync, and not for the lease */
+	msec_t asked_ms[ZAB_ROUNDS_MAX]; /* when each round in flight began, as a ring */
 };
 
 /* ---- a learner's side ---- */
@@ -597,13 +599,13 @@ msec_t leader_next_tick_ms(const struct zab *zab);
 
 /* An epoch is established: forget the syncs of an earlier one. */
 void leader_sync_reset(struct zab *zab);
-/* Send the learner the PING of the round in flight, if there is one and the learner can vote. */
+/* Send the learner the PING of the last round, if that is in flight and the learner can vote. */
 void leader_sync_ask(struct zab *zab, const struct learner *learner);
 /* The learner has answered a PING that carried zxid. */
 void leader_sync_take_ping(struct zab *zab, struct learner *learner, zxid_t zxid);
 /* A quorum has acknowledged zxid, and its commit is sent next: answer all syncs before it. */
 void leader_sync_before_commit(struct zab *zab, zxid_t zxid);
-/* Begin a round as soon as none is in flight, to renew the lease. */
+/* Begin a round to renew the lease. */
 void leader_sync_renew(struct zab *zab);
 bool leader_sync_is_waiting(const struct zab *zab);
 /* Answer the syncs that wait for nothing any more, and begin a round for those that need one. */

@@ -51,6 +51,7 @@ static struct sim_host *new_host(struct sim_ensemble *ensemble, const struct zab
 	if (!sim_one_in(&ensemble->chance, 12))
 		replica->hold_ms =
 			config->tick_ms * sim_between(&ensemble->chance, 2, TIMEOUT_TICKS_MAX);
+	replica->ignores_leases = sim_one_in(&ensemble->chance, 12);
 	replica->mutation = (enum server_mutation)ensemble->options.mutation;
 	return &replica->host;
 }

@@ -222,6 +222,7 @@ static bool begin(struct sim_host *host, struct zab_durable *durable)
 		.server = replica->server,
 		.zab = host->config,
 		.read_only_after_ms = replica->read_only_after_ms,
+		.ignores_leases = replica->ignores_leases,
 		.hold_ms = replica->hold_ms,
 	};
 	struct tree *tree = load(replica);

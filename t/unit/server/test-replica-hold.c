@@ -229,6 +229,26 @@ static void test_the_upgrade_of_a_local_session_is_sent_again(void **state)
 	assert_true(tree_find_session(leaders_tree(f), f->session)->open);
 }
 
+static void move_local_session(struct fixture *f, int64_t sid)
+{
+	cluster_serve_readers(&f->cluster, 0, true);
+	begin(f);
+	give_up_a_write(f);
+	assert_int_equal(cluster_connect(&f->cluster, sid, OTHER, f->session), 0);
+	hand_over(f, f->away);
+	expect_no_effect(f);
+}
+
+static void test_a_local_session_that_a_follower_has_refused_writes_no_more(void **state)
+{
+	move_local_session(*state, 2);
+}
+
+static void test_a_local_session_that_the_leader_has_refused_writes_no_more(void **state)
+{
+	move_local_session(*state, 3);
+}
+
 static void test_a_hold_is_bounded(void **state)
 {
 	enum { END_MS = CLUSTER_SILENCE_MS + CLUSTER_HOLD_MS };
@@ -402,6 +422,29 @@ static void test_a_contact_that_the_leader_has_not_confirmed_renews_nothing(void
 	assert_non_null(tree_find_session(leaders_tree(f), f->session));
 }
 
+static void test_leases_last_on_a_slow_link(void **state)
+{
+	struct fixture *f = *state;
+
+	for (int64_t sid = 1; sid <= CLUSTER_NODE_COUNT; sid++)
+		member(f, sid)->host.config.silence_ms = 60000;
+	begin(f);
+	f->cluster.net.delay_us_min = f->cluster.net.delay_us_max = 2000000;
+	assert_int_equal(keep_asking(f, 30000), 30000);
+}
+
+static void test_without_leases_a_deposed_leader_waits_for_synclimit_and_no_longer(void **state)
+{
+	struct fixture *f = *state;
+
+	member(f, 3)->ignores_leases = true;
+	begin(f);
+	connect_to(f, f->leader);
+	sim_host_pause(&member(f, f->home)->host, INT32_MAX);
+	sim_host_pause(&member(f, f->away)->host, INT32_MAX);
+	assert_in_range(keep_asking(f, 60000), 40000, 40500);
+}
+
 static void test_leases_need_no_disk(void **state)
 {
 	struct fixture *f = *state;
@@ -425,6 +468,8 @@ int main(void)
 		TEST(test_a_leader_in_between_may_not_have_logged_the_move),
 		TEST(test_a_connection_is_kept_through_several_epochs),
 		TEST(test_the_upgrade_of_a_local_session_is_sent_again),
+		TEST(test_a_local_session_that_a_follower_has_refused_writes_no_more),
+		TEST(test_a_local_session_that_the_leader_has_refused_writes_no_more),
 		TEST(test_a_hold_is_bounded),
 		TEST(test_a_hold_ends_soon_if_the_other_members_are_down),
 		TEST(test_a_hold_does_not_delay_read_only_mode),
@@ -437,6 +482,8 @@ int main(void)
 		TEST(test_a_deposed_leader_does_so_too),
 		TEST(test_a_held_write_does_not_delay_that),
 		TEST(test_a_contact_that_the_leader_has_not_confirmed_renews_nothing),
+		TEST(test_leases_last_on_a_slow_link),
+		TEST(test_without_leases_a_deposed_leader_waits_for_synclimit_and_no_longer),
 		TEST(test_leases_need_no_disk),
 	};
 
