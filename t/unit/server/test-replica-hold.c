@@ -8,6 +8,7 @@ enum { TIMEOUT_MS = 10000, CLIENT = 1, OTHER = 2 };
 struct fixture {
 	struct sim_ensemble cluster;
 	int64_t leader, home, away; /* The client is at the follower home. */
+	struct sim_obstacles obstacles;
 	struct fake_driver *driver;
 	session_id_t session;
 };
@@ -53,17 +54,22 @@ static void begin(struct fixture *f)
 	connect_to(f, f->home);
 }
 
-static void set_isolated(struct fixture *f, int64_t sid, bool is_isolated)
+/* Only the links fall silent, so the server does not know that the others are out of reach. */
+static void isolate(struct fixture *f, int64_t sid)
 {
 	for (int64_t other = 1; other <= CLUSTER_NODE_COUNT; other++) {
-		if (other == sid)
-			continue;
-		(is_isolated ? sim_net_cut : sim_net_mend)(&f->cluster.net, sid, other);
-		(is_isolated ? sim_net_cut : sim_net_mend)(&f->cluster.net, other, sid);
+		sim_net_obstruct(&f->cluster.net, &f->obstacles, SIM_QUORUM_BLOCKED, sid, other);
+		sim_net_obstruct(&f->cluster.net, &f->obstacles, SIM_QUORUM_BLOCKED, other, sid);
 	}
 }
 
-/* The other machines freeze. Unlike with a cut, their election connections stay. */
+static void reconnect_home(struct fixture *f)
+{
+	cluster_cut(&f->cluster, f->home);
+	sim_net_clear(&f->cluster.net, &f->obstacles);
+	cluster_run(&f->cluster, 1500);
+}
+
 static void silence_others(struct fixture *f)
 {
 	sim_host_pause(&member(f, f->leader)->host, INT32_MAX);
@@ -146,15 +152,14 @@ static void test_a_write_that_the_same_leader_has_proposed_is_not_sent_again(voi
 
 static void give_up_a_write(struct fixture *f)
 {
-	set_isolated(f, f->home, true);
+	isolate(f, f->home);
 	fake_create(f->driver, CLIENT, "/given-up", "", ZK_PERSISTENT);
 }
 
 static void expect_no_effect(struct fixture *f)
 {
 	assert_false(fake_is_closed(f->driver, CLIENT));
-	set_isolated(f, f->home, false);
-	cluster_run(&f->cluster, 1500);
+	reconnect_home(f);
 	assert_true(sim_ensemble_is_whole(&f->cluster));
 	assert_true(fake_is_closed(f->driver, CLIENT));
 	fake_expect_nothing(f->driver, CLIENT);
@@ -206,12 +211,11 @@ static void test_a_connection_is_kept_through_several_epochs(void **state)
 	struct fixture *f = *state;
 
 	begin(f);
-	set_isolated(f, f->home, true);
+	isolate(f, f->home);
 	fake_create(f->driver, CLIENT, "/a", "", ZK_PERSISTENT);
 	hand_over(f, f->away);
 	hand_over(f, f->leader);
-	set_isolated(f, f->home, false);
-	cluster_run(&f->cluster, 1500);
+	reconnect_home(f);
 	assert_int_equal(cluster_code(&f->cluster, f->home, CLIENT), ZK_OK);
 }
 
@@ -352,7 +356,7 @@ static void test_followers_wait_for_synclimit_beside_an_earlier_release(void **s
 
 	member(f, 2)->host.is_released = true;
 	begin(f);
-	set_isolated(f, f->leader, true);
+	isolate(f, f->leader);
 	cluster_run(&f->cluster, 3000);
 	assert_true(sim_ensemble_host(&f->cluster, f->home)->is_serving);
 }
@@ -374,7 +378,7 @@ static void test_a_stalled_follower_does_not_take_its_leader_for_silent(void **s
 static void expect_time_to_move(struct fixture *f, int64_t isolated)
 {
 	assert_int_equal(keep_asking(f, 15000), 15000);
-	set_isolated(f, isolated, true);
+	isolate(f, isolated);
 	assert_in_range(keep_asking(f, TIMEOUT_MS), 6000, 6800);
 	cluster_run(&f->cluster, 3000);
 	assert_int_equal(cluster_connect(&f->cluster, f->away, OTHER, f->session), f->session);
@@ -417,20 +421,23 @@ static void test_a_contact_that_the_leader_has_not_confirmed_renews_nothing(void
 	member(f, 1)->host.config.silence_ms = 60000;
 	begin(f);
 	cluster_run(&f->cluster, 6000);
-	set_isolated(f, f->home, true);
+	isolate(f, f->home);
 	assert_in_range(keep_asking(f, TIMEOUT_MS), 2500, 3500);
 	assert_non_null(tree_find_session(leaders_tree(f), f->session));
 }
 
-static void test_leases_last_on_a_slow_link(void **state)
+static void test_a_renewal_does_not_wait_for_the_answer_to_the_last_one(void **state)
 {
 	struct fixture *f = *state;
 
-	for (int64_t sid = 1; sid <= CLUSTER_NODE_COUNT; sid++)
-		member(f, sid)->host.config.silence_ms = 60000;
 	begin(f);
-	f->cluster.net.delay_us_min = f->cluster.net.delay_us_max = 2000000;
-	assert_int_equal(keep_asking(f, 30000), 30000);
+	connect_to(f, f->leader);
+	cluster_stop(&f->cluster, f->away);
+	sim_net_cut(&f->cluster.net, f->home, f->leader);
+	assert_int_equal(keep_asking(f, 5000), 5000);
+	sim_net_cut(&f->cluster.net, f->leader, f->home);
+	sim_net_mend(&f->cluster.net, f->home, f->leader);
+	assert_int_equal(keep_asking(f, 5000), 5000);
 }
 
 static void test_without_leases_a_deposed_leader_waits_for_synclimit_and_no_longer(void **state)
@@ -482,7 +489,7 @@ int main(void)
 		TEST(test_a_deposed_leader_does_so_too),
 		TEST(test_a_held_write_does_not_delay_that),
 		TEST(test_a_contact_that_the_leader_has_not_confirmed_renews_nothing),
-		TEST(test_leases_last_on_a_slow_link),
+		TEST(test_a_renewal_does_not_wait_for_the_answer_to_the_last_one),
 		TEST(test_without_leases_a_deposed_leader_waits_for_synclimit_and_no_longer),
 		TEST(test_leases_need_no_disk),
 	};
