@@ -23,7 +23,7 @@ struct home {
 	msec_t pause_ms;
 	struct client *scout; /* in IDLE it is closing, or NULL */
 	struct buf events;    /* the zxid and the record of each event of the scout */
-	zxid_t left_zxid;     /* 0: the session has not left yet */
+	zxid_t left_zxid;     /* -1: the session has not left yet */
 };
 
 static void on_timer(uv_timer_t *timer);
@@ -90,7 +90,7 @@ static void on_scouted(const struct zk_reply *reply, void *data)
 	}
 	log_info("session", "returning to the own server, %s", client_server(home->scout));
 	home->state = MOVING;
-	home->left_zxid = 0;
+	home->left_zxid = -1;
 	home->pause_ms = home->pause_ms < PAUSE_MAX_MS / 2 ? home->pause_ms * 2 : PAUSE_MAX_MS;
 	client_move_home(home->fs->client);
 	/* Servers do report what one-shot watches have missed. */
@@ -192,7 +192,7 @@ void home_note_watching(struct home *home)
 	struct fs *fs = home->fs;
 	struct zk_request sync;
 
-	if (home->state != MOVING || home->left_zxid == 0)
+	if (home->state != MOVING || home->left_zxid < 0)
 		return;
 	home->state = BRIDGING;
 	client_hold_input(fs->client, true);

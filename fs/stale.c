@@ -20,6 +20,7 @@ struct poll {
 	struct stale *stale;
 	struct word_query *query; /* NULL: none is under way */
 	struct buf answer;
+	bool is_electing; /* its last answer had no mode */
 };
 
 struct stale {
@@ -40,17 +41,22 @@ struct stale {
 	struct poll polls[ZK_SERVERS_MAX];
 };
 
-static msec_t min_ms(msec_t a, msec_t b)
-{
-	return a < b ? a : b;
-}
-
 static msec_t grace_ms(const struct fs_options *options)
 {
-	return min_ms(STALE_GRACE_MS, min_ms(options->timeout_ms, options->stale_ms) / 2 + 1);
+	return msec_min(STALE_GRACE_MS, msec_min(options->timeout_ms, options->stale_ms) / 2 + 1);
 }
 
 /* ---- the quorum ---- */
+
+static bool is_majority_electing(const struct stale *stale)
+{
+	size_t count = client_servers(stale->fs->client)->count;
+	size_t electing = 0;
+
+	for (size_t i = 0; i < count; i++)
+		electing += stale->polls[i].is_electing;
+	return electing > 1 && electing > count / 2;
+}
 
 static void on_srvr(int error, const struct error *why, void *data)
 {
@@ -59,6 +65,11 @@ static void on_srvr(int error, const struct error *why, void *data)
 	const char *mode = word_srvr_mode(buf_bytes(&poll->answer));
 
 	poll->query = NULL;
+	poll->is_electing = !error && !mode;
+	if (is_majority_electing(stale))
+		stale->refuse_ms = msec_max(stale->refuse_ms,
+					    msec_min(stale->poll_ms + grace_ms(stale->fs->options),
+						     stale->lost_ms + STALE_ELECTION_MS));
 	/* The claim stands until the next poll. */
 	if (mode && strcmp(mode, "read-only") != 0)
 		stale->refuse_ms = stale->poll_ms + grace_ms(stale->fs->options);
@@ -195,9 +206,9 @@ static msec_t limit_ms(const struct stale *stale)
 static msec_t next_due_ms(const struct stale *stale)
 {
 	if (stale->state == WAITING)
-		return min_ms(stale->poll_ms, stale->read_ms);
+		return msec_min(stale->poll_ms, stale->read_ms);
 	if (stale->state == READING)
-		return min_ms(stale->poll_ms, min_ms(stale->refuse_ms, limit_ms(stale)));
+		return msec_min(stale->poll_ms, msec_min(stale->refuse_ms, limit_ms(stale)));
 	return stale->state == REFUSING ? limit_ms(stale) : INT64_MAX;
 }
 
@@ -240,6 +251,8 @@ static void begin_waiting(struct stale *stale)
 	stop_serving(stale, WAITING);
 	stale->lost_ms = loop_now_ms(stale->fs->loop);
 	stale->lost_time = time(NULL);
+	for (size_t i = 0; i < ZK_SERVERS_MAX; i++)
+		stale->polls[i].is_electing = false;
 	stale->read_ms = stale->refuse_ms = stale->lost_ms + grace_ms(stale->fs->options);
 	stale->poll_ms = stale->lost_ms + grace_ms(stale->fs->options) / POLLS_PER_GRACE;
 }
@@ -252,7 +265,7 @@ static void note_loss(struct stale *stale, const struct zk_client *session)
 	/* Reads overtake a write only after it has had the time of an election. */
 	if (stale->fs->options->source_kind == FS_SOURCE_CONFIG &&
 	    !zk_client_has_write_in_doubt(session))
-		stale->read_ms = min_ms(stale->read_ms, stale->lost_ms + STALE_NODE_DELAY_MS);
+		stale->read_ms = msec_min(stale->read_ms, stale->lost_ms + STALE_NODE_DELAY_MS);
 	if (watched > stale->zxid)
 		stale->zxid = watched;
 	if (stale->event_zxid > stale->zxid)

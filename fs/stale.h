@@ -35,6 +35,7 @@ struct stale;
 
 enum {
 	STALE_GRACE_MS = 2000,
+	STALE_ELECTION_MS = 7000,  /* a majority that answers has this long to elect a leader */
 	STALE_NODE_DELAY_MS = 250, /* a node's session has this long to reach another member */
 };
 

@@ -36,7 +36,8 @@ enum call_kind {
 	CALL_SYNC,
 	CALL_RECALL,
 	CALL_PROBE,
-	CALL_LEAVE, /* the last one before a move home */
+	CALL_CATCH_UP, /* a sync for a zxid that was noted after the handshake */
+	CALL_LEAVE,    /* the last one before a move home */
 	CALL_CLOSE,
 };
 
@@ -166,10 +167,11 @@ struct zk_client {
 	session_id_t session_id;
 	uint8_t password[ZK_PASSWORD_SIZE];
 	msec_t timeout_ms;
-	zxid_t last_zxid;   /* of the last reply; the watches have told everything up to it */
-	zxid_t passed_zxid; /* of the last write or inquiry: all in flight comes after it */
-	zxid_t pinged_zxid; /* of the last ping on this connection */
-	zxid_t noted_zxid;  /* see zk_client_note_zxid */
+	zxid_t last_zxid;      /* of the last reply; the watches have told everything up to it */
+	zxid_t passed_zxid;    /* of the last write or inquiry: all in flight comes after it */
+	zxid_t pinged_zxid;    /* of the last ping on this connection */
+	zxid_t noted_zxid;     /* see zk_client_note_zxid */
+	zxid_t handshake_zxid; /* the server of this connection has at least this one */
 	bool handshake_sent;
 	bool is_read_only; /* the server lets its clients only read */
 	struct auth auths[ZK_CLIENT_AUTHS_MAX];

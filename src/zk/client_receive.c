@@ -128,7 +128,7 @@ static int own_answered(struct zk_client *client, struct call *call,
 		zk_client_leave(client);
 	else if (call->kind == CALL_CLOSE)
 		zk_client_finish_close(client);
-	else
+	else if (call->kind != CALL_CATCH_UP)
 		err = zk_client_inquiry_told(client, call, header, body);
 	zk_call_free(call);
 	return err;

@@ -142,6 +142,17 @@ static void queue_set_watches(struct zk_client *client)
 		client->has_void_watches = false;
 }
 
+/* A standby may have read newer data while the handshake was on its way. */
+static void queue_catch_up(struct zk_client *client)
+{
+	struct zk_request sync;
+
+	if (client->noted_zxid <= client->handshake_zxid)
+		return;
+	zk_request_sync(&sync, bytes_of_text("/"));
+	list_append(&client->control, &zk_call_new(CALL_CATCH_UP, &sync)->link);
+}
+
 static bool is_connection_bound(const struct zk_client *client, const struct call *call)
 {
 	return call->connection_bound;
@@ -162,6 +173,7 @@ void zk_client_established(struct zk_client *client, bool new_session)
 		client->order_at = 0;
 	client->is_moving = false;
 	queue_set_watches(client);
+	queue_catch_up(client);
 	zk_client_set_state(client, ZK_CLIENT_CONNECTED, new_session);
 	zk_client_end_list(client, &bound, ZK_OUTCOME_NOT_SENT, ZK_CONNECTIONLOSS);
 }
@@ -347,6 +359,7 @@ static bool send_handshake(struct zk_client *client, struct zk_client_action *re
 		record.password = bytes_of(no_password, ZK_PASSWORD_SIZE);
 	}
 	client->handshake_sent = true;
+	client->handshake_zxid = record.last_zxid_seen;
 	(void)begin_frame(client);
 	zk_connect_request_write(&client->output, &record);
 	end_frame(client, ret_action);

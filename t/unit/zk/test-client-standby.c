@@ -83,6 +83,22 @@ static void the_session_asks_for_what_was_seen_elsewhere(void **state)
 	finish(w);
 }
 
+static void reads_wait_for_what_was_seen_during_the_handshake(void **state)
+{
+	struct world *w = begin_established(NULL);
+
+	lose(w);
+	accept_connection(w);
+	assert_int_equal(take_handshake(w).last_zxid_seen, BASE);
+	zk_client_note_zxid(w->client, NEW);
+	submit_get(w, "/a", false, 1);
+	assert_int_equal(answer_handshake(w, SESSION, TIMEOUT_MS), 0);
+	take(w, ZK_OP_SYNC);
+	answer(w, NEW, ZK_OK);
+	take(w, ZK_OP_GET_DATA);
+	finish(w);
+}
+
 static void a_standby_refuses_a_server_with_a_quorum(void **state)
 {
 	struct world *w = begin(&standby_options);
@@ -100,6 +116,7 @@ int main(void)
 		cmocka_unit_test(only_reads_of_no_session_move),
 		cmocka_unit_test(a_write_that_was_sent_waits_for_the_timeout),
 		cmocka_unit_test(the_session_asks_for_what_was_seen_elsewhere),
+		cmocka_unit_test(reads_wait_for_what_was_seen_during_the_handshake),
 		cmocka_unit_test(a_standby_refuses_a_server_with_a_quorum),
 	};
 
