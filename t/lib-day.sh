@@ -97,6 +97,12 @@ connections () {
 	each_node 'sockets $node -p state established | awk "/\"zkfs\"/ { print \$3, \$4 }" | grep .'
 }
 
+# Each mount has returned to its own server, and has one connection. The file "before" lists them.
+mounts_are_home () {
+	connections >before && ! grep -v ' 127\.0\.0\.1:' before &&
+	test -z "$(cut -d ' ' -f 2 before | uniq -d)"
+}
+
 new_disk () {
 	at "$1" "zkServer.sh stop && rm -r /var/lib/zkfs && mkdir /var/lib/zkfs"
 }
@@ -402,7 +408,7 @@ serves_certificate () {
 test_expect_success 'Add a client, and Renew a certificate' - <<\EOT
 	operate "Add a client" >out &&
 	test_grep "x509: CN=app" out &&
-	connections >before &&
+	wait_for 60 mounts_are_home &&
 	cp ensemble/zk1/server.pem old.pem &&
 	operate "Renew a certificate" &&
 	! cmp old.pem ensemble/zk1/server.pem &&

@@ -45,6 +45,13 @@ test_expect_success 'it does so too if followers lose their leader at different 
 	holds $((seeds / 5)) --story severed-twice --servers 5+0
 '
 
+# The bound allows for one election. In this seed the second fault lets a server win that too few
+# can follow, and two more candidates then stand aside in turn. No safety rule is broken.
+test_expect_success 'a known seed of that story misses the bound' '
+	test_status 1 "$simulator" --seed 5458 --story severed-twice --servers 5+0 >out &&
+	test_grep "a quorum is connected, and has not written" out
+'
+
 test_expect_success 'no lease outlasts its leader' '
 	tells failovers
 '
@@ -89,7 +96,7 @@ test_expect_success 'there are mutations, and one that does not exist is refused
 	has_mutations 20
 '
 
-# The story that is about what a mutation undoes, and where to begin if few seeds find it.
+# The story that is about what a mutation undoes.
 story_of () {
 	case $1 in
 	ignore-marks) echo earlier ;;
@@ -101,8 +108,7 @@ story_of () {
 	lease-without-quorum) echo failovers ;;
 	new-lines-suffice) echo resized ;;
 	stalled-leads) echo stalled ;;
-	old-quorum-suffices) echo reconfigured ;;
-	activate-early) echo reconfigured --seed 2131 ;;
+	old-quorum-suffices|activate-early) echo reconfigured ;;
 	*) echo new ;;
 	esac
 }

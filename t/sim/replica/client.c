@@ -688,7 +688,7 @@ void whole_client_release(struct whole_client *client)
 void whole_client_awake(struct whole_client *client)
 {
 	client->is_awake = true;
-	if (client->is_asleep)
+	if (client->is_asleep || client->dozes)
 		sim_timer_set(client->world, &client->think, client->world->now_us);
 }
 
