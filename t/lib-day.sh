@@ -242,7 +242,7 @@ EOT
 
 test_expect_success 'Grow takes four commands, and disconnects nobody' - <<\EOT
 	provide zk4 &&
-	connections >before &&
+	wait_for 60 mounts_are_home &&
 	test_equal 4 "$(example Grow | wc -l)" &&
 	operate Grow &&
 	nodes="zk1 zk2 zk3 zk4" && all_is_well &&
