@@ -1,6 +1,5 @@
 /*
- * A member that loses its leader holds its connections, so that their clients see only a slow
- *reply.
+ * A member that loses its leader holds its connections, so that clients see only a slow reply.
  *
  *	serving --server_hold--> leaderless --server_rejoin--> barrier --> serving
  *

@@ -277,8 +277,7 @@ void server_learner_request(struct server *server, zab_link_t link,
  * committed. */
 void server_learner_revalidate(struct server *server, zab_link_t link,
 			       const struct zab_session *session);
-/* A quorum has committed zxid, perhaps without this server's disk. Return whether actions follow.
- */
+/* A quorum has committed zxid, perhaps without this server. Return whether actions follow. */
 bool server_quorum_committed(struct server *server, zxid_t zxid);
 /* The table of a PING. 0, or -EBADMSG: the link is to be closed. Not an event: there is no action.
  */

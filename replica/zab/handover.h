@@ -30,7 +30,7 @@
  * The others must therefore be a quorum by themselves.
  *
  * A leader with a slow disk begins a handover by itself (slow_disk.h), and does not wait for its
- *own log. It follows the target only when that log has drained, so it is no part of that quorum.
+ * own log. It follows the target only when that log has drained, so it is no part of that quorum.
  */
 struct zab;
 struct learner;

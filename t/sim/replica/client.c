@@ -586,8 +586,7 @@ static void fall_asleep(struct whole_client *client)
 						      1000);
 }
 
-/* The client keeps its connection. It sends nothing for most of its patience, and then only pings.
- */
+/* The client stays connected. It is silent for most of its patience, and then only pings. */
 static void doze(struct whole_client *client)
 {
 	int64_t silent_us = client->timeout_ms * 1000 * 3 / 5;

@@ -72,8 +72,7 @@ struct whole_client {
 
 	struct {
 		uint64_t writes, reads, events, lives, moves, unknown, resolved, refused;
-		uint64_t kept; /* A connection has had writes answered in another epoch than before.
-				*/
+		uint64_t kept; /* connections that went on writing in another epoch */
 	} counts;
 	int64_t last_write_us;
 	uint64_t token;
