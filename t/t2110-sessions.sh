@@ -47,7 +47,7 @@ test_expect_success 'the end of a connection whose client has moved, and says no
 		pings.start()
 		begun = time.monotonic()
 		assert here.is_closed()
-		assert time.monotonic() - begun > 0.9
+		assert time.monotonic() - begun > 0.7  # its lease ends 0.9 s after it connected
 		ended.set()
 		pings.join()
 		moved.send_frame(request(-2, 11))
