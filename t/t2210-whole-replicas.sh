@@ -42,7 +42,7 @@ test_expect_success 'a connected quorum serves in time, whatever the rest of the
 	holds $((seeds / 40)) --story severed-twice --servers 5+0
 '
 
-test_expect_success 'connections outlive elections, and end before their sessions expire' '
+test_expect_success 'connections survive elections, and end before their sessions expire' '
 	holds $((seeds / 5)) --story failovers
 '
 

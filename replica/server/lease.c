@@ -2,7 +2,7 @@
  * A member closes a connection before its session can expire, so that the client stops relying on
  * its ephemeral znodes in time. Two leaders could expire the session:
  *
- *  - The current one waits for the connection's timeout after it was told of the client. The last
+ *  - The current one waits for the connection's timeout after it last heard of the client. The last
  *    contact that is known to have reached it is the connection's renewed_ms.
  *  - A successor waits for the timeout that the tree has, from its own start. No successor had
  *    started at the lease's backed_ms.

@@ -15,7 +15,7 @@
  *	replica.c           life, events, what an operator sees
  *	replica_actions.c   what server and core want of each other, and of the driver
  *	replica_clients.c   connections, whether there is a server or not
- *	replica_hold.c      whether the server outlives an election
+ *	replica_hold.c      whether the server survives an election
  *	replica_link.c      bytes of peers: packets
  *	replica_snapshot.c  bytes of peers: the stream behind SNAP; the tree that goes and comes
  */

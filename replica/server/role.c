@@ -1,4 +1,4 @@
-/* A server's role begins and ends. Connections, watches and local sessions can outlive it. */
+/* A server's role begins and ends. Connections, watches and local sessions can survive it. */
 #include "replica/server/server_impl.h"
 #include "src/base/assert.h"
 

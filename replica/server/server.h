@@ -49,7 +49,7 @@
  * (tree/replay.h); server_start once; then events. Time comes from server_tick only: call it
  * at every turn of the loop, before the other events of that turn. At the end of a role, a
  * leader or a learner may hold its connections for the next one (hold.c). Otherwise it is freed:
- * its clients are told nothing, and their requests are as lost as on a connection that breaks.
+ * its clients get no replies, and their requests are as lost as on a connection that breaks.
  *
  * Order that it guarantees to clients: replies of a connection are in the order
  * of its requests (auth excepted); a read sees the connection's own writes;

@@ -22,7 +22,7 @@
  *
  *	server.c      life, events
  *	role.c        a role begins and ends
- *	hold.c        connections that outlive an election
+ *	hold.c        connections that survive an election
  *	lease.c       connections that end before their sessions can expire
  *	stats.c       what an operator sees
  *	action.c      the actions of an event

@@ -149,7 +149,7 @@ size_t sim_disk_pending(const struct sim_disk *disk);
 
 void sim_disk_append(struct sim_disk *disk, zxid_t zxid, struct blob *txn, zxid_t committed);
 void sim_disk_set_epochs(struct sim_disk *disk, const struct zab_action *action);
-/* The host keeps the contents of these files. Nobody is told when they are durable. */
+/* The host keeps the contents of these files. The disk does not report their syncs. */
 void sim_disk_write_members(struct sim_disk *disk);
 void sim_disk_truncate(struct sim_disk *disk, zxid_t zxid);
 /* Appends go to a new generation from here on. Its tree comes by sim_disk_stage_tree, which keeps a

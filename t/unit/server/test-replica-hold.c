@@ -1,4 +1,4 @@
-/* Connections outlive an election, and end before their sessions can expire. */
+/* Connections survive an election, and end before their sessions can expire. */
 #include "src/zk/opcode.h"
 #include "t/unit/lib/cmocka.h"
 #include "t/unit/server/replica-cluster.h"
