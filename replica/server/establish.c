@@ -275,6 +275,26 @@ static bool has_token(struct server *server, const struct zk_connect_request *re
 	return true;
 }
 
+/* The mount's port of a standalone server may be that of all its clients. */
+static bool is_read_only(const struct server *server, const struct connection *connection,
+			 const struct zk_connect_request *request)
+{
+	return server->role == SERVER_READ_ONLY ||
+	       (connection->is_own && request->read_only && server->role != SERVER_STANDALONE);
+}
+
+bool establish_begins_reader(const struct server *server, const struct connection *connection,
+			     struct bytes frame)
+{
+	struct zk_connect_request request;
+	struct jute_reader reader;
+
+	jute_reader_init(&reader, frame.data, bytes_size(frame), bytes_size(frame));
+	zk_connect_request_read(&reader, &request);
+	return !reader.error && request.session_id == 0 &&
+	       is_read_only(server, connection, &request);
+}
+
 /*
  * A client that has seen more than we have must not see time go back: it tries another server.
  * Of an epoch nothing is seen before its first transaction, but Java's leader shows its zxid.
@@ -308,10 +328,7 @@ void establish_connect(struct server *server, struct connection *connection, str
 	}
 	list_remove(&connection->unestablished);
 	connection->has_read_only = request.has_read_only;
-	/* The mount's port of a standalone server may be that of all its clients. */
-	connection->is_read_only =
-		server->role == SERVER_READ_ONLY ||
-		(connection->is_own && request.read_only && server->role != SERVER_STANDALONE);
+	connection->is_read_only = is_read_only(server, connection, &request);
 	connection->timeout_ms = clamp_timeout(server, request.timeout_ms);
 	lease_request(server, connection);
 	if (request.session_id == 0) {

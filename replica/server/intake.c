@@ -333,7 +333,7 @@ static bool waits_for_intake(const struct server *server, const struct connectio
 	if (intake_takes_writes(server) || server->role == SERVER_READ_ONLY)
 		return false;
 	if (connection->state == CONNECTION_NEW)
-		return !server->intake;
+		return !server->intake && !establish_begins_reader(server, connection, frame);
 	if (!read_request(frame, 0, &request))
 		return false;
 	if (intake_is_write(request.opcode) && !server->intake)

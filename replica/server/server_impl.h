@@ -285,6 +285,9 @@ msec_t lease_next_tick_ms(const struct server *server);
 
 /* Propose or forward the createSession of the connection's session. */
 void establish_create_session(struct server *server, const struct connection *connection);
+/* Whether that connect request begins a read-only session, which needs no transaction. */
+bool establish_begins_reader(const struct server *server, const struct connection *connection,
+			     struct bytes frame);
 void establish_connect(struct server *server, struct connection *connection, struct bytes frame);
 /* The createSession was applied, or (not is_valid) the leader refused it. */
 void establish_finish(struct server *server, session_id_t session_id, bool is_valid);

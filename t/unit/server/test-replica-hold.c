@@ -332,6 +332,22 @@ static void test_the_own_mount_reads_during_a_hold(void **state)
 	assert_false(fake_is_closed(f->driver, CLIENT));
 }
 
+static void test_the_own_mount_reads_while_the_server_takes_no_writes(void **state)
+{
+	struct fixture *f = *state;
+
+	begin(f);
+	member(f, f->home)->pending_max = 0;
+	fake_create(f->driver, CLIENT, "/a", "", ZK_PERSISTENT);
+	cluster_run(&f->cluster, 100);
+	fake_create(f->driver, CLIENT, "/b", "", ZK_PERSISTENT);
+	cluster_run(&f->cluster, 100);
+	assert_false(exists(f, "/b"));
+	assert_int_not_equal(connect_own_reader(f, OTHER, 0), 0);
+	fake_read(f->driver, OTHER, ZK_OP_EXISTS, "/", false);
+	assert_int_equal(fake_take_code(f->driver, OTHER), ZK_OK);
+}
+
 /* ---- silence ---- */
 
 static void test_a_follower_with_a_bad_link_does_not_unseat_the_leader(void **state)
@@ -482,6 +498,7 @@ int main(void)
 		TEST(test_a_hold_does_not_delay_read_only_mode),
 		TEST(test_a_session_moves_while_the_disk_of_the_leader_is_stalled),
 		TEST(test_the_own_mount_reads_during_a_hold),
+		TEST(test_the_own_mount_reads_while_the_server_takes_no_writes),
 		TEST(test_a_follower_with_a_bad_link_does_not_unseat_the_leader),
 		TEST(test_followers_wait_for_synclimit_beside_an_earlier_release),
 		TEST(test_a_stalled_follower_does_not_take_its_leader_for_silent),
