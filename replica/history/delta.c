@@ -12,13 +12,15 @@ enum {
 	SHORT_STEP = 32,
 };
 
+/* The compiler inlines a short memcmp only if its size is a constant. */
 static size_t common_prefix_size(const uint8_t *a, const uint8_t *b, size_t size_max)
 {
 	size_t size = 0;
 
-	for (size_t step = LONG_STEP; step >= SHORT_STEP; step /= LONG_STEP / SHORT_STEP)
-		while (size + step <= size_max && memcmp(a + size, b + size, step) == 0)
-			size += step;
+	while (size + LONG_STEP <= size_max && memcmp(a + size, b + size, LONG_STEP) == 0)
+		size += LONG_STEP;
+	while (size + SHORT_STEP <= size_max && memcmp(a + size, b + size, SHORT_STEP) == 0)
+		size += SHORT_STEP;
 	return size;
 }
 
@@ -26,10 +28,12 @@ static size_t common_suffix_size(const uint8_t *a_end, const uint8_t *b_end, siz
 {
 	size_t size = 0;
 
-	for (size_t step = LONG_STEP; step >= SHORT_STEP; step /= LONG_STEP / SHORT_STEP)
-		while (size + step <= size_max &&
-		       memcmp(a_end - size - step, b_end - size - step, step) == 0)
-			size += step;
+	while (size + LONG_STEP <= size_max &&
+	       memcmp(a_end - size - LONG_STEP, b_end - size - LONG_STEP, LONG_STEP) == 0)
+		size += LONG_STEP;
+	while (size + SHORT_STEP <= size_max &&
+	       memcmp(a_end - size - SHORT_STEP, b_end - size - SHORT_STEP, SHORT_STEP) == 0)
+		size += SHORT_STEP;
 	return size;
 }
 

@@ -107,6 +107,8 @@ void connection_dequeue(struct connection *connection, struct queued *queued)
 		connection->written_size -= queued->size - sizeof(*queued);
 	connection->answer_size -= queued->answer_size;
 	connection->ephemeral_size -= queued->ephemeral_size;
+	/* The bodies of writes keep the requests too far apart for the CPU's own prefetcher. */
+	mem_prefetch(connection->queue.next->next, sizeof(*queued));
 	spool_free(queued);
 }
 

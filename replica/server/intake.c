@@ -42,7 +42,9 @@ static size_t large_size_of(const struct server *server, const struct client_req
 struct queued *intake_enqueue(struct server *server, struct connection *connection,
 			      const struct client_request *request, bool keeps_body)
 {
-	struct queued *queued = connection_enqueue(connection, &server->in_process, request,
+	struct spool *spool = keeps_body && intake_is_write(request->opcode) ? &server->writes
+									     : &server->in_process;
+	struct queued *queued = connection_enqueue(connection, spool, request,
 						   keeps_body || request->opcode == ZK_OP_MULTI);
 
 	queued->large_size = large_size_of(server, request);

@@ -173,6 +173,7 @@ static void append(struct recall_log *log, struct recall_session *session,
 		memcpy(batch->replies + batch->used + sizeof(*reply), log->body.data,
 		       reply->body_size);
 	batch->used += size;
+	mem_prefetch(batch->replies + batch->used, size);
 	batch->last = reply->zxid;
 	batch->count++;
 	session->count++;

@@ -63,6 +63,7 @@ struct server *server_new(const struct server_config *config, struct tree *tree)
 	server->barrier_zxid = INT64_MAX;
 	list_init(&server->proposals);
 	spool_init(&server->in_process, SPOOL_CHUNK_SMALL);
+	spool_init(&server->writes, SPOOL_CHUNK_LARGE);
 	spool_init(&server->txns, SPOOL_CHUNK_LARGE);
 	list_init(&server->syncs);
 	list_init(&server->asked_syncs);
@@ -105,6 +106,7 @@ void server_free_into(struct server *server, struct list *watch_remains)
 		session_tracker_release(&server->tracker);
 	}
 	spool_release(&server->in_process);
+	spool_release(&server->writes);
 	size_scan_free(server->sizes);
 	free(server->member_links);
 	free(server->expiries);

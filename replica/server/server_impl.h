@@ -165,7 +165,8 @@ struct server {
 		silences; /* of a learner: connections by when to look whether they are silent */
 	struct removal removal; /* not of a learner */
 	struct list proposals;
-	struct spool in_process; /* struct queued and struct proposal */
+	struct spool writes;     /* struct queued of writes that keep their bodies */
+	struct spool in_process; /* other struct queued, and struct proposal */
 	struct spool txns;       /* the proposals' blobs, which a history keeps for longer */
 	struct list syncs;       /* struct queued that wait for their zxid, in its order */
 	struct list asked_syncs; /* of a learner or a leader */
