@@ -4,6 +4,8 @@
 #include <sys/timerfd.h>
 #include <unistd.h>
 
+#include "replica/driver/driver_peers.h"
+
 /* The turn is all that is needed: driver_commit sees that it is time. */
 static void on_gather_due(uv_poll_t *gather, int status, int events)
 {
@@ -57,6 +59,9 @@ static void set_gather_timer(struct driver *driver)
 
 void driver_commit(struct driver *driver)
 {
+	/* Proposals leave first, because the log worker may preempt this thread. */
+	if (driver->peers->links)
+		peers_links_flush(driver->peers->links);
 	store_uncork(driver->store);
 	set_gather_timer(driver);
 }

@@ -267,6 +267,12 @@ void peers_links_send(struct peers_links *links, zab_link_t id, struct bytes pac
 		buf_append(&link->behind, packet.data, bytes_size(packet));
 }
 
+void peers_links_flush(struct peers_links *links)
+{
+	map_for_each (&links->links, at)
+		conn_flush(map_item(at, struct link, by_id)->conn);
+}
+
 /* The peer has taken something of the stream. */
 static void note_movement(struct link *link)
 {

@@ -103,6 +103,8 @@ void peers_links_disconnect(struct peers_links *links);
 
 /* Send one whole packet; to a link that is gone it is dropped. */
 void peers_links_send(struct peers_links *links, zab_link_t link, struct bytes packet);
+/* Pass what was sent to the kernel now, and not at the end of the turn. It causes no event. */
+void peers_links_flush(struct peers_links *links);
 void peers_links_end(struct peers_links *links, zab_link_t link, const char *why);
 /* End it, and report that by the event `closed`. */
 void peers_links_fail(struct peers_links *links, zab_link_t link, const char *why);
