@@ -60,6 +60,7 @@ EOT
 test_expect_success 'ACLs apply, writes fail, and other clients are not served' - <<\EOT
 	test_equal his "$(cat m3/of-bob)" &&
 	test_fails_with "Permission denied" cat m3/of-others &&
+	wait_for 20 'test "$(status_of m3 stale_changes)" = fail' &&
 	test_fails_with "Read-only" mkdir m3/new &&
 	test_fails_with "Read-only" flock m3/etc/large true &&
 	answers 3 srvr "not currently serving" &&
