@@ -326,6 +326,7 @@ static void on_connected(struct mount *mount, bool new_session)
 {
 	/* Replies that were recalled after the loss tell of the past. */
 	znode_forget_all(&mount->fs);
+	client_forget_error(mount->fs.client);
 	mount->fs.session_live = true;
 	mount->session_id = zk_client_session_id(client_session(mount->fs.client));
 	virtual_connected(&mount->fs);
@@ -336,8 +337,7 @@ static void on_connected(struct mount *mount, bool new_session)
 	if (mount->phase == PHASE_UNMOUNTED)
 		return;
 	log_info("session", "%s session 0x%llx at %s", new_session ? "new" : "back with",
-		 (unsigned long long)zk_client_session_id(client_session(mount->fs.client)),
-		 client_server(mount->fs.client));
+		 (unsigned long long)mount->session_id, client_server(mount->fs.client));
 	lock_connection_changed(&mount->fs);
 	contenders_resume(&mount->fs);
 	if (mount->phase < PHASE_CLOSING && mount->setup == SETUP_DONE)

@@ -21,6 +21,7 @@ struct poll {
 	struct word_query *query; /* NULL: none is under way */
 	struct buf answer;
 	bool is_electing; /* its last answer had no mode */
+	bool is_silent;   /* the last question got no answer */
 };
 
 struct stale {
@@ -28,6 +29,8 @@ struct stale {
 	struct stale_source source;
 	enum state state;
 	uv_timer_t timer;
+	struct loop_hook hook; /* on a node */
+	msec_t quiet_ms;  /* requests have had no reply since then; INT64_MAX: none is pending */
 	msec_t read_ms;   /* when WAITING ends */
 	msec_t refuse_ms; /* when READING ends */
 	msec_t poll_ms;   /* when the servers are polled next */
@@ -65,6 +68,7 @@ static void on_srvr(int error, const struct error *why, void *data)
 	const char *mode = word_srvr_mode(buf_bytes(&poll->answer));
 
 	poll->query = NULL;
+	poll->is_silent = error != 0;
 	poll->is_electing = !error && !mode;
 	if (is_majority_electing(stale))
 		stale->refuse_ms = msec_max(stale->refuse_ms,
@@ -96,6 +100,44 @@ static void poll_servers(struct stale *stale)
 		buf_reset(&poll->answer);
 		poll->query = word_ask(fs->loop, &request, &poll->answer, on_srvr, poll);
 	}
+}
+
+/* ---- a connection that waits for the quorum ---- */
+
+static bool lacks_majority(const struct stale *stale)
+{
+	size_t count = client_servers(stale->fs->client)->count;
+	size_t silent = 0;
+
+	for (size_t i = 0; i < count; i++)
+		silent += stale->polls[i].is_silent;
+	return count > 1 && count - silent <= count / 2;
+}
+
+static void begin_quiet(struct stale *stale, msec_t quiet_ms)
+{
+	stale->quiet_ms = quiet_ms;
+	stale->poll_ms = quiet_ms + STALE_QUIET_MS;
+	for (size_t i = 0; i < ZK_SERVERS_MAX; i++)
+		stale->polls[i].is_silent = false;
+}
+
+static bool awaits_reply(const struct stale *stale)
+{
+	return stale->fs->session_live && zk_client_pending(client_session(stale->fs->client)) > 0;
+}
+
+static void check_connection(struct stale *stale, msec_t now_ms)
+{
+	msec_t heard_ms = zk_client_last_heard(client_session(stale->fs->client));
+
+	if (heard_ms > stale->quiet_ms) {
+		begin_quiet(stale, heard_ms);
+		return;
+	}
+	poll_servers(stale);
+	if (now_ms >= stale->quiet_ms + STALE_QUIET_MS + STALE_GRACE_MS && lacks_majority(stale))
+		client_release_reads(stale->fs->client);
 }
 
 /* ---- the standby ---- */
@@ -205,6 +247,8 @@ static msec_t limit_ms(const struct stale *stale)
 
 static msec_t next_due_ms(const struct stale *stale)
 {
+	if (stale->state == CONNECTED)
+		return stale->quiet_ms == INT64_MAX ? INT64_MAX : stale->poll_ms;
 	if (stale->state == WAITING)
 		return msec_min(stale->poll_ms, stale->read_ms);
 	if (stale->state == READING)
@@ -230,6 +274,8 @@ static void on_timer(uv_timer_t *timer)
 	struct stale *stale = timer->data;
 	msec_t now_ms = loop_now_ms(stale->fs->loop);
 
+	if (stale->state == CONNECTED && now_ms >= next_due_ms(stale))
+		check_connection(stale, now_ms);
 	if (stale->state == WAITING && now_ms >= stale->read_ms)
 		begin_reading(stale);
 	if (stale->state == READING && now_ms >= stale->refuse_ms)
@@ -242,6 +288,18 @@ static void on_timer(uv_timer_t *timer)
 		stop_serving(stale, EXPIRED);
 	}
 	set_timer(stale);
+}
+
+static void on_turn(struct loop_hook *hook)
+{
+	struct stale *stale = list_item(hook, struct stale, hook);
+
+	if (!awaits_reply(stale)) {
+		stale->quiet_ms = INT64_MAX;
+	} else if (stale->quiet_ms == INT64_MAX) {
+		begin_quiet(stale, loop_now_ms(stale->fs->loop));
+		set_timer(stale);
+	}
 }
 
 /* ---- the mount's session ---- */
@@ -257,14 +315,19 @@ static void begin_waiting(struct stale *stale)
 	stale->poll_ms = stale->lost_ms + grace_ms(stale->fs->options) / POLLS_PER_GRACE;
 }
 
+/* Reads overtake a write only after it has had the time of an election. */
+static bool may_read_soon(const struct stale *stale, const struct zk_client *session)
+{
+	return !zk_client_has_write_in_doubt(session) ||
+	       stale->quiet_ms <= stale->lost_ms - STALE_QUIET_MS - STALE_GRACE_MS;
+}
+
 static void note_loss(struct stale *stale, const struct zk_client *session)
 {
 	zxid_t watched = zk_client_watched_zxid(session);
 
 	begin_waiting(stale);
-	/* Reads overtake a write only after it has had the time of an election. */
-	if (stale->fs->options->source_kind == FS_SOURCE_CONFIG &&
-	    !zk_client_has_write_in_doubt(session))
+	if (stale->fs->options->source_kind == FS_SOURCE_CONFIG && may_read_soon(stale, session))
 		stale->read_ms = msec_min(stale->read_ms, stale->lost_ms + STALE_NODE_DELAY_MS);
 	if (watched > stale->zxid)
 		stale->zxid = watched;
@@ -345,7 +408,10 @@ struct stale *stale_new(struct fs *fs, const struct stale_source *source)
 {
 	struct stale *stale = mem_alloc(sizeof(*stale));
 
-	*stale = (struct stale){.fs = fs, .source = *source};
+	*stale = (struct stale){.fs = fs, .source = *source, .quiet_ms = INT64_MAX};
+	list_init(&stale->hook.link);
+	if (fs->options->source_kind == FS_SOURCE_CONFIG)
+		loop_hook_add(fs->loop, &stale->hook, on_turn);
 	(void)uv_timer_init(&fs->loop->uv, &stale->timer); /* never fails */
 	stale->timer.data = stale;
 	for (size_t i = 0; i < ZK_SERVERS_MAX; i++) {
@@ -365,5 +431,6 @@ void stale_free(struct stale *stale)
 		word_cancel(stale->polls[i].query);
 		buf_release(&stale->polls[i].answer);
 	}
+	loop_hook_remove(&stale->hook);
 	uv_close((uv_handle_t *)&stale->timer, loop_free_data);
 }

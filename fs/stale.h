@@ -22,6 +22,10 @@
  * earlier than it would without the option until none has claimed a quorum for STALE_GRACE_MS. Then
  * REFUSING sets fs->lacks_quorum.
  *
+ * A server answers a session in order, so one request that waits for the quorum blocks all later
+ * reads. A node therefore also polls while it is CONNECTED and gets no replies. If a read waits and
+ * no majority answers, it gives up the connection. A slow disk or a silent leader is not enough.
+ *
  * Reads never go backwards, because
  *  1. the standby uses no server that is behind what the mount has seen;
  *  2. the mount's session then uses no server that is behind what the standby has seen;
@@ -35,6 +39,7 @@ struct stale;
 
 enum {
 	STALE_GRACE_MS = 2000,
+	STALE_QUIET_MS = 1000,     /* a node waits this long for a reply before it polls */
 	STALE_ELECTION_MS = 7000,  /* a majority that answers has this long to elect a leader */
 	STALE_NODE_DELAY_MS = 250, /* a node's session has this long to reach another member */
 };

@@ -210,7 +210,8 @@ SH_TESTS = \
 	%D%/t4800-failover.sh \
 	%D%/t4810-stalled-disk.sh \
 	%D%/t4820-stale-failover.sh \
-	%D%/t4821-move-home.sh
+	%D%/t4821-move-home.sh \
+	%D%/t4822-stale-blocked-reads.sh
 
 include t/sim/local.mk
 TESTS += $(SH_TESTS)

@@ -410,6 +410,11 @@ void client_stop_waiting(struct client *client, msec_t patience_ms)
 	zk_client_stop_waiting(client->session);
 }
 
+void client_release_reads(struct client *client)
+{
+	zk_client_release_reads(client->session, loop_now_ms(client->loop));
+}
+
 void client_end_standby(struct client *client)
 {
 	if (!client->standby)
@@ -526,6 +531,11 @@ const char *client_last_error(const struct client *client)
 	if (!*client->last_error && client->conn && conn_unresolved(client->conn))
 		return client->wait_error;
 	return client->last_error;
+}
+
+void client_forget_error(struct client *client)
+{
+	client->last_error[0] = '\0';
 }
 
 const char *client_sasl_error(const struct client *client)

@@ -88,6 +88,7 @@ void client_begin_standby(struct client *client, const struct zk_servers *server
  * patience_ms, or with 0 as its options say. Not for callbacks.
  */
 void client_stop_waiting(struct client *client, msec_t patience_ms);
+void client_release_reads(struct client *client); /* see zk_client_release_reads */
 /* The reads go back to the client. Without a standby it does nothing. */
 void client_end_standby(struct client *client);
 /* For queries; NULL if there is none. */
@@ -113,6 +114,7 @@ const struct zk_servers *client_servers(const struct client *client);
 /* "host:port" of the server in use, or tried last; what went wrong last ("" if nothing has). */
 const char *client_server(const struct client *client);
 const char *client_last_error(const struct client *client);
+void client_forget_error(struct client *client);
 /* For ZK_CLIENT_AUTH_FAILED: a sentence, if it was SASL that failed; else NULL. */
 const char *client_sasl_error(const struct client *client);
 

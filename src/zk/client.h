@@ -231,6 +231,11 @@ bool zk_request_is_movable(const struct zk_request *request);
  * has a connection, it can only be freed afterwards.
  */
 void zk_client_move_reads(struct zk_client *from, struct zk_client *to);
+/*
+ * End the connection if such a read waits for it. Soft requests time out no earlier than if the
+ * connection had stayed silent. Not for callbacks.
+ */
+void zk_client_release_reads(struct zk_client *client, msec_t now_ms);
 /* Add the credentials of `from` to a new client. */
 void zk_client_copy_auths(const struct zk_client *from, struct zk_client *to);
 /* The user has seen this zxid elsewhere. From now on only servers that have it are used. */

@@ -236,6 +236,8 @@ void zk_client_set_now(struct zk_client *client, msec_t now_ms);
 
 /* ---- client_session.c ---- */
 
+/* When the client gives up a connection on which nothing arrives. */
+msec_t zk_client_silence_end(const struct zk_client *client);
 /* An attempt has ended without a session: the next one, with the next server, begins in time. */
 void zk_client_try_next(struct zk_client *client);
 /* The server has taken the session: the inquiry begins, or the session is established. */

@@ -251,7 +251,7 @@ static msec_t ping_at(const struct zk_client *client)
 	return idle_since + client->timeout_ms / 6 + 1;
 }
 
-static msec_t silence_end(const struct zk_client *client)
+msec_t zk_client_silence_end(const struct zk_client *client)
 {
 	return client->last_heard_ms + client->timeout_ms * 2 / 3;
 }
@@ -282,10 +282,10 @@ static msec_t phase_deadline(const struct zk_client *client)
 	case PHASE_ASKING:
 		return client->attempt_end_ms;
 	case PHASE_INQUIRY:
-		return silence_end(client);
+		return zk_client_silence_end(client);
 	case PHASE_ESTABLISHED:
 		ping_ms = ping_at(client);
-		silence_ms = silence_end(client);
+		silence_ms = zk_client_silence_end(client);
 		return ping_ms < silence_ms ? ping_ms : silence_ms;
 	case PHASE_DEAD:
 		break;
@@ -307,7 +307,7 @@ msec_t zk_client_deadline(const struct zk_client *client)
 void zk_client_tick(struct zk_client *client, msec_t now_ms)
 {
 	zk_client_set_now(client, now_ms);
-	if (client->phase == PHASE_ESTABLISHED && now_ms >= silence_end(client)) {
+	if (client->phase == PHASE_ESTABLISHED && now_ms >= zk_client_silence_end(client)) {
 		client->disconnect_wanted = "the server was silent for too long";
 		zk_client_lost(client);
 	} else if (is_trying(client) && now_ms >= phase_deadline(client)) {

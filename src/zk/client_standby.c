@@ -18,6 +18,26 @@ static bool is_movable(const struct zk_client *client, const struct call *call)
 	       !call->session_bound && !call->connection_bound;
 }
 
+static bool has_movable(const struct zk_client *client, const struct list *calls)
+{
+	list_for_each (calls, at)
+		if (is_movable(client, list_item(at, struct call, link)))
+			return true;
+	return false;
+}
+
+void zk_client_release_reads(struct zk_client *client, msec_t now_ms)
+{
+	zk_client_set_now(client, now_ms);
+	if (client->phase != PHASE_ESTABLISHED || client->closing ||
+	    (!has_movable(client, &client->flight) && !has_movable(client, &client->waiting)))
+		return;
+	client->disconnect_wanted = "reads are waiting, and no majority of the servers answers";
+	zk_client_lost(client);
+	client->patience_end_ms =
+		msec_max(now_ms, zk_client_silence_end(client)) + client->options.timeout_ms;
+}
+
 /* Returns how many were moved. */
 static size_t move_list(struct zk_client *from, struct list *calls, struct zk_client *to)
 {

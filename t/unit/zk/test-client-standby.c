@@ -69,6 +69,27 @@ static void a_write_that_was_sent_waits_for_the_timeout(void **state)
 	finish(w);
 }
 
+static void only_a_read_ends_the_connection_and_the_write_keeps_its_time(void **state)
+{
+	struct world *w = begin_established(NULL);
+
+	submit_set(w, "/sent", -1, 1);
+	advance(w, 1000);
+	zk_client_release_reads(w->client, w->now_ms);
+	assert_int_equal(w->state, ZK_CLIENT_CONNECTED);
+	submit_get(w, "/blocked", false, 2);
+	pump(w);
+	zk_client_release_reads(w->client, w->now_ms);
+	pump(w);
+	assert_int_equal(w->state, ZK_CLIENT_DISCONNECTED);
+	assert_false(w->is_connected);
+	advance(w, TIMEOUT_MS * 2 / 3 - 1000 + TIMEOUT_MS - 1);
+	assert_int_equal(w->note_count, 0);
+	advance(w, 1);
+	assert_int_equal(w->note_count, 2);
+	finish(w);
+}
+
 static void the_session_asks_for_what_was_seen_elsewhere(void **state)
 {
 	struct world *w = begin_established(NULL);
@@ -115,6 +136,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(only_reads_of_no_session_move),
 		cmocka_unit_test(a_write_that_was_sent_waits_for_the_timeout),
+		cmocka_unit_test(only_a_read_ends_the_connection_and_the_write_keeps_its_time),
 		cmocka_unit_test(the_session_asks_for_what_was_seen_elsewhere),
 		cmocka_unit_test(reads_wait_for_what_was_seen_during_the_handshake),
 		cmocka_unit_test(a_standby_refuses_a_server_with_a_quorum),
