@@ -33,6 +33,7 @@ struct stale {
 	msec_t quiet_ms;  /* requests have had no reply since then; INT64_MAX: none is pending */
 	msec_t read_ms;   /* when WAITING ends */
 	msec_t refuse_ms; /* when READING ends */
+	msec_t held_ms;   /* READING lasts at least until then */
 	msec_t poll_ms;   /* when the servers are polled next */
 	msec_t lost_ms;
 	time_t lost_time;
@@ -104,14 +105,22 @@ static void poll_servers(struct stale *stale)
 
 /* ---- a connection that waits for the quorum ---- */
 
-static bool lacks_majority(const struct stale *stale)
+/* A leader that is cut off still claims a quorum, and the servers include observers. */
+static bool seems_cut_off(const struct stale *stale)
 {
 	size_t count = client_servers(stale->fs->client)->count;
-	size_t silent = 0;
+	size_t answering = 0, electing = 0;
 
-	for (size_t i = 0; i < count; i++)
-		silent += stale->polls[i].is_silent;
-	return count > 1 && count - silent <= count / 2;
+	for (size_t i = 0; i < count; i++) {
+		answering += !stale->polls[i].is_silent;
+		electing += stale->polls[i].is_electing;
+	}
+	return answering <= count / 2 || answering == electing;
+}
+
+static bool is_overdue(const struct stale *stale, msec_t now_ms)
+{
+	return stale->quiet_ms <= now_ms - STALE_QUIET_MS - STALE_GRACE_MS;
 }
 
 static void begin_quiet(struct stale *stale, msec_t quiet_ms)
@@ -119,7 +128,7 @@ static void begin_quiet(struct stale *stale, msec_t quiet_ms)
 	stale->quiet_ms = quiet_ms;
 	stale->poll_ms = quiet_ms + STALE_QUIET_MS;
 	for (size_t i = 0; i < ZK_SERVERS_MAX; i++)
-		stale->polls[i].is_silent = false;
+		stale->polls[i].is_silent = stale->polls[i].is_electing = false;
 }
 
 static bool awaits_reply(const struct stale *stale)
@@ -136,7 +145,7 @@ static void check_connection(struct stale *stale, msec_t now_ms)
 		return;
 	}
 	poll_servers(stale);
-	if (now_ms >= stale->quiet_ms + STALE_QUIET_MS + STALE_GRACE_MS && lacks_majority(stale))
+	if (is_overdue(stale, now_ms) && seems_cut_off(stale))
 		client_release_reads(stale->fs->client);
 }
 
@@ -245,6 +254,11 @@ static msec_t limit_ms(const struct stale *stale)
 	return stale_ms == FS_STALE_UNLIMITED ? INT64_MAX : stale->lost_ms + stale_ms;
 }
 
+static msec_t refusal_ms(const struct stale *stale)
+{
+	return msec_max(stale->refuse_ms, stale->held_ms);
+}
+
 static msec_t next_due_ms(const struct stale *stale)
 {
 	if (stale->state == CONNECTED)
@@ -252,7 +266,7 @@ static msec_t next_due_ms(const struct stale *stale)
 	if (stale->state == WAITING)
 		return msec_min(stale->poll_ms, stale->read_ms);
 	if (stale->state == READING)
-		return msec_min(stale->poll_ms, msec_min(stale->refuse_ms, limit_ms(stale)));
+		return msec_min(stale->poll_ms, msec_min(refusal_ms(stale), limit_ms(stale)));
 	return stale->state == REFUSING ? limit_ms(stale) : INT64_MAX;
 }
 
@@ -278,7 +292,7 @@ static void on_timer(uv_timer_t *timer)
 		check_connection(stale, now_ms);
 	if (stale->state == WAITING && now_ms >= stale->read_ms)
 		begin_reading(stale);
-	if (stale->state == READING && now_ms >= stale->refuse_ms)
+	if (stale->state == READING && now_ms >= refusal_ms(stale))
 		begin_refusing(stale);
 	if ((stale->state == WAITING || stale->state == READING) && now_ms >= stale->poll_ms)
 		poll_servers(stale);
@@ -318,8 +332,7 @@ static void begin_waiting(struct stale *stale)
 /* Reads overtake a write only after it has had the time of an election. */
 static bool may_read_soon(const struct stale *stale, const struct zk_client *session)
 {
-	return !zk_client_has_write_in_doubt(session) ||
-	       stale->quiet_ms <= stale->lost_ms - STALE_QUIET_MS - STALE_GRACE_MS;
+	return !zk_client_has_write_in_doubt(session) || is_overdue(stale, stale->lost_ms);
 }
 
 static void note_loss(struct stale *stale, const struct zk_client *session)
@@ -329,6 +342,9 @@ static void note_loss(struct stale *stale, const struct zk_client *session)
 	begin_waiting(stale);
 	if (stale->fs->options->source_kind == FS_SOURCE_CONFIG && may_read_soon(stale, session))
 		stale->read_ms = msec_min(stale->read_ms, stale->lost_ms + STALE_NODE_DELAY_MS);
+	/* The server might have held the connection through a short outage. */
+	if (is_overdue(stale, stale->lost_ms))
+		stale->held_ms = stale->quiet_ms + STALE_ELECTION_MS + STALE_GRACE_MS;
 	if (watched > stale->zxid)
 		stale->zxid = watched;
 	if (stale->event_zxid > stale->zxid)

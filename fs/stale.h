@@ -24,7 +24,7 @@
  *
  * A server answers a session in order, so one request that waits for the quorum blocks all later
  * reads. A node therefore also polls while it is CONNECTED and gets no replies. If a read waits and
- * no majority answers, it gives up the connection. A slow disk or a silent leader is not enough.
+ * no quorum answers, it gives up the connection. A slow disk or a quick election is not enough.
  *
  * Reads never go backwards, because
  *  1. the standby uses no server that is behind what the mount has seen;

@@ -41,13 +41,18 @@ reads_during () {
 	wait "$call"
 }
 
-test_expect_success 'the members and the mount tolerate a minute of silence' - <<\EOT
-	client_parts=yes make_ensemble 3 tickTime=500 syncLimit=120 maxSessionTimeout=90000 \
+# begin LINE...: member 1 of a new ensemble is a node, which has read none of its files.
+begin () {
+	client_parts=yes make_ensemble 3 "$@" maxSessionTimeout=90000 \
 		DigestAuthenticationProvider.superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU= &&
 	launch_member zkfsd 3 && launch_member zkfsd 2 &&
 	mount_zkfs node stale,timeout=90 1/zoo.cfg && server_addr=$(address_of 3) &&
 	mkdir node/writes node/a node/b node/c &&
 	zk create /a/f old && zk create /b/f old && zk create /c/f old
+}
+
+test_expect_success 'the members and the mount tolerate a minute of silence' - <<\EOT
+	begin tickTime=500 syncLimit=120
 EOT
 
 test_expect_success 'the node keeps its connection while a majority answers' - <<\EOT
@@ -69,6 +74,17 @@ test_expect_success 'a leader reads during a sync, and keeps its lock' - <<\EOT
 	lead_by 1 && exec 9<node/a/f && flock 9 &&
 	reads_during node/c/f sync node/writes &&
 	test_equal old "$(cat <&9)" && exec 9<&-
+EOT
+
+test_expect_success 'with the packaged timing, a short outage fails no call' - <<\EOT
+	umount_zkfs node && stop_member 2 && stop_member 3 && rm -r 1 2 3 &&
+	begin tickTime=2000 syncLimit=5 && lead_by 3 &&
+	silence "$(cat 2/pid)" && silence "$(cat 3/pid)" &&
+	block sync node/writes &&
+	test_equal old "$(cat node/a/f)" &&
+	wait_for_silence 5500 &&
+	kill -s CONT "$(cat 2/pid)" "$(cat 3/pid)" &&
+	wait "$call"
 EOT
 
 test_done
