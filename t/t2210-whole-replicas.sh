@@ -1,5 +1,6 @@
 #!/bin/sh
 test_description='whole replicas and their clients in a simulated world that breaks: seeds, and faults that must be found'
+: "${TEST_TIMEOUT:=600}"
 test -z "${TEST_LONG-}" || TEST_TIMEOUT=1800
 . "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
 . "$srcdir/t/lib-sim.sh"
@@ -58,10 +59,11 @@ test_expect_success 'there are mutations, and one that does not exist is refused
 	has_mutations 12
 '
 
-# The rules of holds and leases matter in few seeds, even of their own story.
+# The rules of moves, holds and leases matter in few seeds, even of their own story.
 finds_mutation () {
 	case $1 in
-	move-unlogged|no-barrier|renew-unconfirmed|deposed-renews) finds 1000 "$1" --story failovers ;;
+	accept-ahead|move-unlogged|no-barrier|renew-unconfirmed|deposed-renews)
+		finds 1000 "$1" --story failovers ;;
 	*) finds 240 "$1" ;;
 	esac
 }

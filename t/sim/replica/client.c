@@ -553,7 +553,14 @@ static void end_life(struct whole_client *client)
 static void tick(void *data)
 {
 	struct whole_client *client = data;
+	int64_t ping_us =
+		(zk_client_last_heard(client->client) + client->timeout_ms * 3 / 5) * 1000;
 
+	if (client->is_dozing && client->world->now_us < ping_us &&
+	    zk_client_state(client->client) == ZK_CLIENT_CONNECTED) {
+		sim_timer_set(client->world, &client->tick, ping_us);
+		return;
+	}
 	zk_client_tick(client->client, whole_client_now_ms(client));
 	whole_client_pump(client);
 }
@@ -586,14 +593,13 @@ static void fall_asleep(struct whole_client *client)
 						      1000);
 }
 
-/* The client stays connected. It is silent for most of its patience, and then only pings. */
+/* The client stays connected. It only pings, and as late as its own patience allows. */
 static void doze(struct whole_client *client)
 {
-	int64_t silent_us = client->timeout_ms * 1000 * 3 / 5;
-
-	sim_timer_set(client->world, &client->tick, client->world->now_us + silent_us);
+	client->is_dozing = true;
 	sim_timer_set(client->world, &client->think,
-		      client->world->now_us + silent_us * sim_between(&client->chance, 1, 4));
+		      client->world->now_us +
+			      client->timeout_ms * 1000 * sim_between(&client->chance, 1, 3));
 }
 
 static void wake_up(struct whole_client *client)
@@ -636,6 +642,9 @@ static void think(void *data)
 	sim_timer_set(client->world, &client->think,
 		      client->world->now_us +
 			      sim_between(&client->chance, 100, client->think_us_max));
+	if (client->is_dozing)
+		sim_timer_set(client->world, &client->tick, client->world->now_us);
+	client->is_dozing = false;
 	if (client->client && client->is_over)
 		end_life(client);
 	else if (client->is_asleep)

@@ -38,8 +38,9 @@ struct whole_client {
 	int server_count;
 	msec_t timeout_ms;
 	int64_t think_us_max;
-	bool is_awake;   /* it never sleeps any more */
-	bool dozes;      /* it may stay connected without asking for anything */
+	bool is_awake; /* it never sleeps any more */
+	bool dozes;    /* it may stay connected without asking for anything */
+	bool is_dozing;
 	bool is_stopped; /* it asks for nothing more, and never moves by itself */
 	struct sim_timer think;
 
