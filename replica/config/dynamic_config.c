@@ -294,7 +294,7 @@ int dynamic_config_store_next(const struct config *config, const struct members 
 static char *find_newest(const struct config *config, const char *in, uint64_t version)
 {
 	char *prefix = mem_printf("%s.dynamic.", name_of(config));
-	DIR *directory = opendir(in);
+	DIR *directory = disk_open_dir(in);
 	char *newest = NULL;
 	struct dirent *at;
 

@@ -55,7 +55,7 @@ static bool is_saved(const char *data_dir)
 static uint64_t size_of_files(const char *parent, const char *prefix)
 {
 	char *path = data_dir_databases(parent);
-	DIR *dir = opendir(path);
+	DIR *dir = disk_open_dir(path);
 	const struct dirent *entry;
 	struct stat status;
 	uint64_t size = 0;

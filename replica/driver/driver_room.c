@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
+#include "src/base/disk.h"
 #include "src/base/log.h"
 
 enum {
@@ -22,7 +23,7 @@ enum {
 /* What the databases take; what can't be looked at takes nothing. */
 static uint64_t databases_size(const char *path)
 {
-	DIR *stream = opendir(path);
+	DIR *stream = disk_open_dir(path);
 	struct dirent *entry;
 	struct stat file;
 	uint64_t size = 0;

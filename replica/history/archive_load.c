@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "replica/history/archive.h"
+#include "src/base/disk.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 
@@ -27,7 +28,7 @@ static int compare_numbers(const void *a, const void *b)
 static struct numbers list_files(const char *dir)
 {
 	struct numbers numbers = {0};
-	DIR *stream = opendir(dir);
+	DIR *stream = disk_open_dir(dir);
 	struct dirent *entry;
 	uint32_t number;
 

@@ -130,7 +130,7 @@ static void remove_files(DIR *dir, const char *prefix)
 void data_dir_remove_databases(const char *path)
 {
 	char *databases = data_dir_databases(path);
-	DIR *dir = opendir(databases);
+	DIR *dir = disk_open_dir(databases);
 
 	/* The lock is the store's (store_dir.h): another process may have come. */
 	if (dir && flock(dirfd(dir), LOCK_EX | LOCK_NB) == 0) {

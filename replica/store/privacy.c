@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "replica/store/data_dir.h"
+#include "src/base/disk.h"
 
 /* The classes of the target's users that lack access (S_IROTH or S_IXOTH) to this file. */
 static mode_t shut_out(const struct stat *file, mode_t access, gid_t group)
@@ -18,7 +19,7 @@ static mode_t shut_out(const struct stat *file, mode_t access, gid_t group)
 
 static mode_t shut_out_of_files(const char *path, gid_t group)
 {
-	DIR *folder = opendir(path);
+	DIR *folder = disk_open_dir(path);
 	struct dirent *entry;
 	struct stat file;
 	mode_t mask = 0;

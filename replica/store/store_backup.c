@@ -15,6 +15,7 @@
 #include "replica/store/data_dir.h"
 #include "replica/store/privacy.h"
 #include "replica/store/store_reader.h"
+#include "src/base/disk.h"
 #include "src/base/mem.h"
 
 enum {
@@ -237,7 +238,7 @@ static int read_copy(struct backup *backup, const char *directory, size_t *ret_c
 /* Refuses another server's data, or a copy, of zkfsd or of Apache's server. */
 static int check_free(const char *directory, struct error *ret_error)
 {
-	DIR *stream = opendir(directory);
+	DIR *stream = disk_open_dir(directory);
 	struct dirent *entry;
 	int error = 0;
 

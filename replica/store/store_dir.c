@@ -173,7 +173,7 @@ static int lock_directory(const struct store_dir *dir, const char *path, int *re
 /* A later zkfsd may keep its files in a folder with a higher number, and leave ours behind. */
 int store_dir_check_format(const char *parent, struct error *ret_error)
 {
-	DIR *stream = opendir(parent);
+	DIR *stream = disk_open_dir(parent);
 	struct dirent *entry;
 	int format, size;
 	int error = 0;
@@ -356,7 +356,7 @@ static int each_name(const struct store_dir *dir, const char *path,
 				  void *data, struct error *ret_error),
 		     void *data, struct error *ret_error)
 {
-	DIR *stream = opendir(path);
+	DIR *stream = disk_open_dir(path);
 	struct dirent *entry;
 	int error = 0;
 

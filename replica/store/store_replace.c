@@ -36,7 +36,7 @@ static int give_to_owner_of(const char *model, const char *directory, struct err
 
 	if (geteuid() != 0 || stat(model, &owner) < 0 || owner.st_uid == 0)
 		return 0;
-	stream = opendir(directory);
+	stream = disk_open_dir(directory);
 	if (!stream)
 		return refuse_path(ret_error, -errno, directory);
 	while (!error && (entry = readdir(stream)))

@@ -180,3 +180,13 @@ size_t disk_file_size(const char *path)
 
 	return stat(path, &file) == 0 ? (size_t)file.st_size : 0;
 }
+
+DIR *disk_open_dir(const char *path)
+{
+	int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	DIR *stream = fd < 0 ? NULL : fdopendir(fd);
+
+	if (fd >= 0 && !stream)
+		(void)close(fd); /* It succeeds, so errno is that of fdopendir. */
+	return stream;
+}

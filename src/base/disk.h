@@ -1,6 +1,7 @@
 #ifndef BASE_DISK_H
 #define BASE_DISK_H
 
+#include <dirent.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
@@ -29,5 +30,11 @@ int disk_remove(const char *path);
 bool disk_exists(const char *path);
 bool disk_exists_in(const char *directory, const char *name);
 size_t disk_file_size(const char *path); /* 0 if there is no such file */
+
+/*
+ * This is opendir(3) for worker threads. ThreadSanitizer sees neither the open of opendir nor the
+ * close of libuv, so it would report a race with the socket that had the same descriptor before.
+ */
+DIR *disk_open_dir(const char *path);
 
 #endif
