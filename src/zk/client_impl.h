@@ -57,6 +57,7 @@ struct call {
 	bool cleared; /* in doubt, and sure to have had no effect: only to be sent again */
 	unsigned losses;
 	zxid_t base;          /* its transaction, if there is one, is later */
+	zxid_t ceiling;       /* that transaction is earlier than this one */
 	struct call *about;   /* RECALL, PROBE: the write in doubt */
 	bool looks_at_parent; /* PROBE */
 	struct buf frame;

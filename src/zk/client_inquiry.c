@@ -115,7 +115,7 @@ static void ask_probe(struct zk_client *client, struct call *call, bool looks_at
 
 /* ---- answers ---- */
 
-/* The writes that were sent after this one can only have later transactions. */
+/* The transactions of a session's writes are in the order in which the writes were sent. */
 static void end_decided(struct zk_client *client, struct call *call, struct zk_reply *reply)
 {
 	bool is_later = false;
@@ -125,6 +125,8 @@ static void end_decided(struct zk_client *client, struct call *call, struct zk_r
 
 		if (is_later && other->base < reply->zxid)
 			other->base = reply->zxid;
+		if (!is_later && other->ceiling > reply->zxid)
+			other->ceiling = reply->zxid;
 		is_later = is_later || other == call;
 	}
 	zk_client_notify(client, client->callbacks.on_recall);
@@ -213,7 +215,9 @@ static void take_probe(struct zk_client *client, const struct call *probe, int32
 		call->cleared = true;
 		return;
 	case ZK_PROOF_APPLIED:
-		end_created(client, call, &finding.stat);
+		/* A later write, whose reply was recalled, may have created the znode. */
+		if (finding.stat.czxid < call->ceiling)
+			end_created(client, call, &finding.stat);
 		return;
 	case ZK_PROOF_AT_PARENT:
 		ask_probe(client, call, true);

@@ -445,6 +445,7 @@ static void send_call(struct zk_client *client, struct call *call,
 	/* Pings keep the base of an idle session recent: the later it is, the more can be proven.
 	 */
 	call->base = zk_client_watched_zxid(client);
+	call->ceiling = INT64_MAX;
 	call->sent = true;
 	call->cleared = false;
 	call->xid = call->kind == CALL_SET_WATCHES ? ZK_XID_SET_WATCHES : next_xid(client);

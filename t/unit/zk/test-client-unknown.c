@@ -234,6 +234,32 @@ static void a_create_that_was_answered_is_no_proof_for_the_next(void **state)
 	finish(w);
 }
 
+static void a_create_that_was_recalled_is_no_proof_for_an_earlier_one(void **state)
+{
+	const struct zk_client_options options = {.server_count = 1, .timeout_ms = TIMEOUT_MS};
+
+	for (zxid_t czxid = NEW - 1; czxid <= NEW; czxid++) {
+		struct world *w = begin_established(&options);
+
+		submit_create(w, "/n", ZK_EPHEMERAL, 1);
+		submit_create(w, "/n", ZK_EPHEMERAL, 2);
+		pump(w);
+		lose(w);
+		come_back_to_inquiry(w, true);
+		(void)take_recall(w);
+		answer_recall(w, ZK_RECALL_UNKNOWN, 0, ZK_OK, NULL);
+		(void)take_recall(w);
+		answer_recall(w, ZK_RECALL_REPLIED, NEW, czxid == NEW ? ZK_OK : ZK_NODEEXISTS,
+			      NULL);
+		take_probe(w, "/n");
+		show_node(w, &(struct node)NODE(czxid, czxid, .owner = SESSION));
+		assert_int_equal(w->notes[1].tag, 1);
+		assert_int_equal(w->notes[1].outcome,
+				 czxid == NEW ? ZK_OUTCOME_UNKNOWN : ZK_OUTCOME_RESOLVED);
+		finish(w);
+	}
+}
+
 static void pings_keep_the_proofs_of_an_idle_session_recent(void **state)
 {
 	struct world *w = begin_established(NULL);
@@ -305,6 +331,7 @@ int main(void)
 		cmocka_unit_test(a_znode_that_is_gone_proves_no_delete_and_no_rename),
 		cmocka_unit_test(of_two_creates_in_doubt_the_owner_proves_neither),
 		cmocka_unit_test(a_create_that_was_answered_is_no_proof_for_the_next),
+		cmocka_unit_test(a_create_that_was_recalled_is_no_proof_for_an_earlier_one),
 		cmocka_unit_test(pings_keep_the_proofs_of_an_idle_session_recent),
 		cmocka_unit_test(nothing_is_judged_where_the_barrier_failed),
 		cmocka_unit_test(an_unreadable_znode_proves_nothing),
