@@ -112,11 +112,56 @@ EOT
 test_expect_success ROOT "another user's file is skipped, and an unreadable key is explained" - <<\EOT
 	here "zkcli.server=$other" && chown 12345 client.properties &&
 	test_equal ours "$(zkcli get /name 2>err)" && test_grep "belongs to another user" err &&
+	test_status 2 zkcli deleteall /name &&
 	cp "$builddir/zkcli" copy &&
 	chmod 0 tls/client.pem && test_when_finished 'chmod 600 tls/client.pem' &&
 	test_status 2 setpriv --bounding-set=-all --inh-caps=-all ./copy status 2>err &&
 	test_grep "client.pem: Permission denied. Run zkcli as" err &&
 	test_grep "the configuration is $HOME/" err
+EOT
+
+# is_refused ARGUMENT...
+is_refused () {
+	test_status 2 zkcli "$@" 2>err &&
+	test_grep "was not sent to .* the skipped file ./client.properties" err
+}
+
+test_expect_success 'after a distrusted file, no command changes the servers of the next one' - <<\EOT
+	zkcli stat /name >before && zkcli ls -R / >>before &&
+	here "zkcli.server=$other" && chmod o+w client.properties &&
+	for command in 'create /new' 'delete /name' 'deleteall /name' 'rmr /name' 'set /name x' \
+		'setAcl /name world:anyone:r' 'setquota -n 1 /name' 'delquota /name' 'erase /name' \
+		'revert /name 1s' handover 'reconfig -remove 1'
+	do
+		is_refused $command || return 1
+	done &&
+	printf '%s\n' "delete /name" connect "redo 0" | is_refused &&
+	zkcli stat /name >after && zkcli ls -R / >>after && test_cmp before after &&
+	zkcli revert -n /name "$(sed -n 's/^mZxid = //p' before)"
+EOT
+
+test_expect_success 'the same holds for a misspelled, broken or unreadable file, and for a chroot' - <<\EOT
+	here "zkcli.servers=$other" && is_refused delete /name &&
+	here 'path=\unknown' "zkcli.server=$other" && is_refused delete /name &&
+	here "zkcli.server=$ours/staging" && chmod o+w client.properties && is_refused delete /name &&
+	here zkcli.server=127.0.0.1:port && is_refused delete /name &&
+	ln -sf missing client.properties && is_refused delete /name
+EOT
+
+test_expect_success 'servers that the user names can be changed, unless the skipped file has their port' - <<\EOT
+	here "zkcli.server=$other" && chmod o+w client.properties &&
+	zkcli -server "$ours" create /named &&
+	printf '%s\n' "connect $ours" "delete /named" | zkcli &&
+	with ZKCLI_CONFIG=client.properties create /named &&
+	is_refused -server "${other%:*}" delete /named &&
+	zkcli -server "$other" delete /named
+EOT
+
+test_expect_success 'a skipped file stops no write if it names the same servers, or none' - <<\EOT
+	here "zkcli.server=$other,$ours" && chmod o+w client.properties && zkcli set /name ours &&
+	here bootstrap.servers=kafka:9092 && zkcli set /name ours &&
+	here "" && zkcli set /name ours &&
+	mkdir -p folder/client.properties && (cd folder && zkcli set /name ours)
 EOT
 
 test_expect_success 'a broken file stops only the commands that need it' - <<\EOT

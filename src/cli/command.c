@@ -95,22 +95,26 @@ const struct command commands[] = {
 	 .usage = "[-s] [-e] [-c] [-t ttl] path [data] [acl]",
 	 .options = options_create,
 	 .operands_min = 1,
-	 .run = command_create},
+	 .run = command_create,
+	 .writes = true},
 	{.name = "delete",
 	 .usage = "[-v version] path",
 	 .options = options_delete,
 	 .operands_min = 1,
-	 .run = command_delete},
+	 .run = command_delete,
+	 .writes = true},
 	{.name = "deleteall",
 	 .usage = "path [-b batch size]",
 	 .options = options_deleteall,
 	 .operands_min = 1,
-	 .run = command_deleteall},
+	 .run = command_deleteall,
+	 .writes = true},
 	{.name = "delquota",
 	 .usage = "[-n|-b|-N|-B] path",
 	 .options = options_delquota,
 	 .operands_min = 1,
-	 .run = command_delquota},
+	 .run = command_delquota,
+	 .writes = true},
 	{.name = "digest",
 	 .usage = "[-a algorithm] user",
 	 .options = options_digest,
@@ -126,6 +130,7 @@ const struct command commands[] = {
 	 .operands_min = 1,
 	 .operands_max = 1,
 	 .run = command_erase,
+	 .writes = true,
 	 .is_extension = true},
 	{.name = "exit", .usage = "", .run = command_quit, .is_local = true, .instead = ""},
 	{.name = "get",
@@ -151,6 +156,7 @@ const struct command commands[] = {
 	 .usage = "[id]",
 	 .operands_max = 1,
 	 .run = command_handover,
+	 .writes = true,
 	 .is_extension = true},
 	{.name = "help",
 	 .usage = "[command]",
@@ -182,7 +188,8 @@ const struct command commands[] = {
 		  "[,...]*]] | [-add serverId=host:port1:port2;port3[,...]]* [-remove serverId"
 		  "[,...]*]",
 	 .options = options_reconfig,
-	 .run = command_reconfig},
+	 .run = command_reconfig,
+	 .writes = true},
 	{.name = "redo", .usage = "cmdno", .run = command_redo, .is_local = true},
 	{.name = "removewatches",
 	 .usage = "path [-c|-d|-a] [-l]",
@@ -195,12 +202,15 @@ const struct command commands[] = {
 	 .operands_min = 2,
 	 .operands_max = 2,
 	 .run = command_revert,
+	 .writes = true,
+	 .dry_run = "n",
 	 .is_extension = true},
 	{.name = "rmr",
 	 .usage = "path",
 	 .options = options_deleteall,
 	 .operands_min = 1,
 	 .run = command_deleteall,
+	 .writes = true,
 	 .instead = "The command 'rmr' has been deprecated. Please use 'deleteall' instead."},
 	{.name = "set",
 	 .usage = "path data [-s] [-v version] [-b]",
@@ -209,19 +219,22 @@ const struct command commands[] = {
 		    " -v <arg>   Set with an expected version\n",
 	 .options = options_set,
 	 .operands_min = 1,
-	 .run = command_set},
+	 .run = command_set,
+	 .writes = true},
 	{.name = "setAcl",
 	 .usage = "[-s] [-v version] [-R] path acl",
 	 .options = options_set_acl,
 	 .operands_min = 2,
-	 .run = command_set_acl},
+	 .run = command_set_acl,
+	 .writes = true},
 	{.name = "setquota",
 	 .usage = "-n|-b|-N|-B val path",
 	 .options = options_setquota,
 	 .choice = "[-n num soft quota, -b bytes soft quota, -N num hard quota, -B bytes hard "
 		   "quota]",
 	 .operands_min = 1,
-	 .run = command_setquota},
+	 .run = command_setquota,
+	 .writes = true},
 	{.name = "stat",
 	 .usage = "[-w] path",
 	 .options = options_stat,
@@ -281,6 +294,22 @@ static bool has_too_many(const struct command *command, const struct arguments *
 	return command->operands_max && arguments->count > (size_t)command->operands_max;
 }
 
+static bool is_write(const struct command *command, const struct arguments *arguments)
+{
+	return command->writes &&
+	       !(command->dry_run && arguments_have(arguments, command->dry_run));
+}
+
+static int refuse_write(struct shell *shell, const struct command *command)
+{
+	(void)shell_fail(shell,
+			 "zkcli: %s was not sent to %s, because the skipped file %s may be for "
+			 "other servers. Correct that file, or choose the servers with "
+			 "-server HOST:PORT or ZKCLI_CONFIG=FILE.",
+			 command->name, shell->server, shell->skipped_config.path);
+	return SETTINGS_INVALID;
+}
+
 static int check(struct shell *shell, const struct command *command,
 		 const struct arguments *arguments)
 {
@@ -288,6 +317,8 @@ static int check(struct shell *shell, const struct command *command,
 		return shell_fail(shell, "Missing required option: %s", command->choice);
 	if (arguments->count < command->operands_min || has_too_many(command, arguments))
 		return command_fail_usage(shell, command);
+	if (!shell->may_write && is_write(command, arguments))
+		return refuse_write(shell, command);
 	return SHELL_OK;
 }
 

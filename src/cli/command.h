@@ -22,6 +22,8 @@ struct command {
 	size_t operands_min;
 	int operands_max; /* 0: any number; COMMAND_HAS_NONE */
 	command_function *run;
+	bool writes;         /* It can change the tree or the ensemble, */
+	const char *dry_run; /* except with this option; or NULL */
 	bool is_local;       /* needs no session */
 	bool is_offline;     /* as the only command, it needs no connection */
 	bool is_extension;   /* Apache's shell lacks it, and so does the list after a mistake */

@@ -83,26 +83,44 @@ static const char *find_danger(const struct stat *link, const struct stat *statu
 	return status->st_mode & S_IWOTH ? "everybody can write to it" : NULL;
 }
 
-static void warn_of_near_miss(const struct config_file *file)
+/* Returns whether there is one. */
+static bool warn_of_near_miss(const struct config_file *file)
 {
+	bool has_near_miss = false;
+
 	for (size_t i = 0; i < file->properties.count; i++) {
 		const struct property *property = &file->properties.entries[i];
 
-		if (spelling_is_near_miss(property->key, CONFIG_FILE_SERVER_KEY))
-			message_warn("%s:%d: %s is not %s, so the file is skipped", file->path,
-				     property->line, property->key, CONFIG_FILE_SERVER_KEY);
+		if (!spelling_is_near_miss(property->key, CONFIG_FILE_SERVER_KEY))
+			continue;
+		message_warn("%s:%d: %s is not %s, so the file is skipped", file->path,
+			     property->line, property->key, CONFIG_FILE_SERVER_KEY);
+		has_near_miss = true;
 	}
+	return has_near_miss;
+}
+
+/* Moves the file to skipped. */
+static void remember(struct config_file *file, struct config_file *skipped, bool is_understood)
+{
+	struct error ignored;
+
+	*skipped = *file;
+	*file = (struct config_file){0};
+	if (is_understood)
+		(void)parse_servers(skipped, &ignored); /* A failure leaves the list empty. */
 }
 
 /*
  * Leaves the file empty if it is skipped. A file that may be another program's is mentioned only
  * if zkcli needs a server from it. A FIFO of that name must not block.
  */
-static int try_path(struct config_file *file, const char *path, bool needs_server,
-		    struct error *ret_error)
+static int try_path(struct config_file *file, struct config_file *skipped, const char *path,
+		    bool needs_server, struct error *ret_error)
 {
 	struct stat link, status = {0};
 	const char *danger;
+	bool may_name_servers;
 	int error;
 
 	if (lstat(path, &link) < 0)
@@ -111,14 +129,17 @@ static int try_path(struct config_file *file, const char *path, bool needs_serve
 	danger = find_danger(&link, &status);
 	if (file->has_server_key && !danger)
 		return error;
+	may_name_servers = file->has_server_key || (error && error != -EISDIR);
 	if (file->has_server_key)
 		message_warn("%s is skipped, because %s", path, danger);
 	else if (needs_server && error)
 		message_warn("%s; the file is skipped", ret_error->text);
 	else if (needs_server && file->properties.count == 0)
 		message_warn("%s is skipped, because it has no properties", path);
-	else
-		warn_of_near_miss(file);
+	else if (warn_of_near_miss(file))
+		may_name_servers = true;
+	if (may_name_servers && !skipped->path)
+		remember(file, skipped, file->has_server_key && !error);
 	config_file_release(file);
 	return 0;
 }
@@ -133,7 +154,8 @@ static char *user_path(void)
 	return home && *home ? mem_printf("%s/.config/zkfs/client.properties", home) : NULL;
 }
 
-static int search(struct config_file *file, bool needs_server, struct error *ret_error)
+static int search(struct config_file *file, struct config_file *skipped, bool needs_server,
+		  struct error *ret_error)
 {
 	char *own = user_path();
 	const char *paths[] = {"./client.properties", own, "/etc/zkfs/client.properties"};
@@ -141,21 +163,21 @@ static int search(struct config_file *file, bool needs_server, struct error *ret
 
 	for (size_t i = 0; i < sizeof(paths) / sizeof(*paths) && !file->path; i++)
 		if (paths[i])
-			error = try_path(file, paths[i], needs_server, ret_error);
+			error = try_path(file, skipped, paths[i], needs_server, ret_error);
 	free(own);
 	return error;
 }
 
-int config_file_load(struct config_file *file, const struct settings *settings,
-		     struct error *ret_error)
+int config_file_load(struct config_file *file, struct config_file *skipped,
+		     const struct settings *settings, struct error *ret_error)
 {
 	const char *path = settings->config_path ? settings->config_path : getenv("ZKCLI_CONFIG");
 	struct stat status;
 	int error = 0;
 
-	*file = (struct config_file){.server = DEFAULT_SERVER};
+	*file = *skipped = (struct config_file){.server = DEFAULT_SERVER};
 	if (!path)
-		error = search(file, !settings->server, ret_error);
+		error = search(file, skipped, !settings->server, ret_error);
 	else if (*path || settings->config_path)
 		error = read_properties(file, path, 0, &status, ret_error);
 	if (!error && file->path)
@@ -210,4 +232,33 @@ char *config_file_match(const struct config_file *file, const char *server)
 	buf_release(&text);
 	zk_servers_release(&given);
 	return complete;
+}
+
+/* Whether every server of the connect string is named, with the port that a connection uses. */
+static bool names_all(const struct zk_servers *named, const struct zk_servers *servers)
+{
+	for (size_t i = 0; i < servers->count; i++)
+		if (find_port(named, &servers->servers[i]) != servers->servers[i].port)
+			return false;
+	return true;
+}
+
+bool config_file_allows(const struct config_file *skipped, const char *given, const char *chosen)
+{
+	/* To servers that the user gave, a file can only add ports. */
+	char *completed = given ? config_file_match(skipped, given) : NULL;
+	bool would_choose = given ? completed != NULL : skipped->path != NULL;
+	struct zk_servers servers;
+	struct error why;
+	bool are_same;
+
+	free(completed);
+	if (!would_choose)
+		return true;
+	if (zk_servers_parse(chosen, &servers, &why) < 0)
+		return false;
+	are_same = names_all(&skipped->servers, &servers) &&
+		   (given || strcmp(skipped->servers.chroot, servers.chroot) == 0);
+	zk_servers_release(&servers);
+	return are_same;
 }

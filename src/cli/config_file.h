@@ -16,9 +16,13 @@ struct config_file {
 	struct zk_servers servers; /* the same, parsed; empty without a file */
 };
 
-/* Returns 0 or a negative errno. The caller releases the file in either case. */
-int config_file_load(struct config_file *file, const struct settings *settings,
-		     struct error *ret_error);
+/*
+ * Returns 0 or a negative errno. The caller releases both files in either case. skipped becomes the
+ * first file that was skipped although it names servers, or may do so. Its list of servers is empty
+ * if they are unknown. It is not trusted, and serves only for config_file_allows.
+ */
+int config_file_load(struct config_file *file, struct config_file *skipped,
+		     const struct settings *settings, struct error *ret_error);
 void config_file_release(struct config_file *file);
 
 /*
@@ -27,5 +31,11 @@ void config_file_release(struct config_file *file);
  * are written, so that DNS does not decide who gets a login.
  */
 char *config_file_match(const struct config_file *file, const char *server);
+
+/*
+ * Whether the skipped file would have led to the chosen servers too, so that zkcli may change their
+ * data. given is the user's connect string, or NULL.
+ */
+bool config_file_allows(const struct config_file *skipped, const char *given, const char *chosen);
 
 #endif

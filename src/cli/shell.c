@@ -95,9 +95,11 @@ int shell_require_znode(struct shell *shell, const char *path, bool watches, she
 /*
  * Only this function sets the servers and their profile, so the credentials of a file that zkcli
  * has found can't reach a server that the file does not name. A failure changes neither.
+ * given is NULL if the user has named no servers.
  */
-static int choose_servers(struct shell *shell, const char *server)
+static int choose_servers(struct shell *shell, const char *given)
 {
+	const char *server = given ? given : shell->config.server;
 	char *named = config_file_match(&shell->config, server);
 	bool uses_config = named || shell->settings->config_path;
 	struct profile **profile = uses_config ? &shell->with_config : &shell->without_config;
@@ -114,9 +116,8 @@ static int choose_servers(struct shell *shell, const char *server)
 		return SETTINGS_INVALID;
 	}
 	free(shell->server);
-	shell->server = mem_strdup(
-		named && server != shell->config.server && shell->config.has_server_key ? named
-											: server);
+	shell->server = mem_strdup(named && given && shell->config.has_server_key ? named : server);
+	shell->may_write = config_file_allows(&shell->skipped_config, given, shell->server);
 	shell->profile = *profile;
 	shell->has_explained_setup = false;
 	free(named);
@@ -125,11 +126,10 @@ static int choose_servers(struct shell *shell, const char *server)
 
 int shell_configure(struct shell *shell)
 {
-	const char *server = shell->settings->server;
 	struct error why;
 
-	if (config_file_load(&shell->config, shell->settings, &why) == 0)
-		return choose_servers(shell, server ? server : shell->config.server);
+	if (config_file_load(&shell->config, &shell->skipped_config, shell->settings, &why) == 0)
+		return choose_servers(shell, shell->settings->server);
 	(void)shell_fail(shell, "%s", why.text);
 	return SETTINGS_INVALID;
 }
@@ -379,4 +379,5 @@ void shell_release(struct shell *shell)
 	profile_free(shell->with_config);
 	profile_free(shell->without_config);
 	config_file_release(&shell->config);
+	config_file_release(&shell->skipped_config);
 }

@@ -20,7 +20,7 @@ enum { SHELL_HISTORY_MAX = 10000 };
 struct shell {
 	struct loop loop;
 	const struct settings *settings;
-	struct config_file config;
+	struct config_file config, skipped_config;
 	/* Each profile is made at its first use, because its files may be pipes. */
 	struct profile *with_config, *without_config;
 	const struct profile *profile;   /* the one for server */
@@ -28,6 +28,7 @@ struct shell {
 	char *server;                    /* the connect string */
 	struct session *session;         /* NULL: there never was one */
 	struct member_sessions *members; /* of the running command (members.h), or NULL */
+	bool may_write;                  /* false: skipped_config may be for other servers */
 	bool prints_watches;
 	bool has_ephemerals; /* a znode was made that ends with the session */
 	bool is_ended;       /* by quit */
