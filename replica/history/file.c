@@ -191,6 +191,12 @@ int undo_log_file_open(struct undo_log_file *file, const char *dir, uint32_t num
 {
 	int error = open_with(file, dir, number, is_writable ? O_RDWR : O_RDONLY, 0);
 
+	/*
+	 * After a failed sync, the kernel may have cached pages that the disk lacks. A writer must
+	 * not build on them, so it reads the disk. The call fails only where the kernel lacks it.
+	 */
+	if (!error && is_writable)
+		(void)posix_fadvise(file->fd, 0, 0, POSIX_FADV_DONTNEED);
 	return error ? error : read_head(file);
 }
 
