@@ -38,6 +38,7 @@ SH_TESTS = \
 	%D%/t2016-private-copies.sh \
 	%D%/t2018-log.sh \
 	%D%/t2020-store.sh \
+	%D%/t2022-failed-sync.sh \
 	%D%/t2030-others-at-data.sh \
 	%D%/t2040-backup.sh \
 	%D%/t2042-scheduled-backup.sh \

@@ -3,10 +3,6 @@ test_description='a disk that stands still: whoever leads on it is replaced, and
 . "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
 . "$srcdir/t/lib-ensemble.sh"
 
-prereq_LOOP () {
-	needs_program fsfreeze && needs_program mkfs.ext4 || return 1
-	losetup --find >/dev/null 2>&1 || { echo "no loop device"; return 1; }
-}
 test_skip_file_without ROOT,LOOP,KAZOO
 
 # disk_for N: member N keeps its data on a disk of its own, which can be frozen.

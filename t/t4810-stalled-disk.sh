@@ -4,10 +4,6 @@ test_description='one stalled disk stops neither the reads of its member nor the
 . "$srcdir/t/lib-ensemble.sh"
 . "$srcdir/t/lib-reconfig.sh"
 
-prereq_LOOP () {
-	needs_program fsfreeze && needs_program mkfs.ext4 || return 1
-	losetup --find >/dev/null 2>&1 || { echo "no loop device"; return 1; }
-}
 test_skip_file_without ROOT,LOOP,KAZOO
 
 leads () {

@@ -398,6 +398,10 @@ prereq_IP_RULES () { needs_network_feature "routing rules" rule add ipproto tcp 
 prereq_IPV6 () {
 	grep -qs '^0*1 .* lo$' /proc/net/if_inet6 || { echo "no IPv6 on loopback"; return 1; }
 }
+prereq_LOOP () {
+	needs_program fsfreeze && needs_program mkfs.ext4 || return 1
+	losetup --find >/dev/null 2>&1 || { echo "no loop device"; return 1; }
+}
 prereq_TMPFS () {
 	unshare -m mount -n -t tmpfs none "$TEST_WORK" 2>/dev/null ||
 		{ echo "no permission to mount a tmpfs"; return 1; }

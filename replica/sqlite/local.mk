@@ -5,5 +5,6 @@ replica_sqlite_libsqlite_a_SOURCES = \
 	%D%/store_db.c %D%/store_db.h \
 	%D%/store_format.h \
 	%D%/store_probe.c %D%/store_probe.h \
+	%D%/store_resync.c %D%/store_resync.h \
 	%D%/store_wal.c %D%/store_wal.h \
 	%D%/store_writer.c %D%/store_writer.h

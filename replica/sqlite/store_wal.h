@@ -39,7 +39,8 @@ enum { STORE_WAL_HEADER_SIZE = 32, STORE_WAL_FRAME_HEADER_SIZE = 24 };
 /*
  * For any database, before SQLite opens it: a process that was killed may have
  * left a commit that it never synced. It will be believed from now on, so it
- * must not be lost when the power is, later.
+ * must not be lost when the power is, later. After a sync that has failed, this
+ * is not enough (store_resync.h).
  */
 int store_wal_sync(const char *database, struct error *ret_error);
 

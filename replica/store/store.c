@@ -7,6 +7,7 @@
 #include <sys/statvfs.h>
 
 #include "replica/sqlite/store_probe.h"
+#include "replica/sqlite/store_resync.h"
 #include "replica/store/store_convert.h"
 #include "replica/store/store_log_place.h"
 #include "replica/store/store_truncate.h"
@@ -68,7 +69,7 @@ static int open_tree(struct store *store, struct error *ret_error)
 	int error;
 
 	if (disk_exists(path))
-		error = store_tree_open(&store->tree, &store->dir, store->generation, ret_error);
+		error = store_tree_recover(&store->tree, &store->dir, store->generation, ret_error);
 	else
 		error = error_set(ret_error, -EBADMSG, "%s is missing", path);
 	free(path);
@@ -290,6 +291,22 @@ static int recover_log(struct store *store, const struct store_loader *loader, v
 }
 
 /*
+ * A failed sync ends the store, so only the newest segment can have had one, and only while it was
+ * written or truncated. A missing segment is reported when the log is read.
+ */
+static int resync_log(struct store *store, struct error *ret_error)
+{
+	const struct store_state_row *row = &store->state_db.row;
+	char *path = store_dir_log(&store->dir, row->generation, row->segment_zxid);
+	int error = 0;
+
+	if ((!row->log_ends || row->truncate_zxid != STORE_TRUNCATE_NONE) && disk_exists(path))
+		error = store_resync(store->vfs, path, true, ret_error);
+	free(path);
+	return error;
+}
+
+/*
  * What a process that ended had begun, before the log is looked at: the end
  * that was truncated, and segments that the tree had passed.
  */
@@ -384,6 +401,7 @@ static void note_recovered(struct store *store, const struct store_recovered *re
 	store->segments = recovered->segments;
 	store->segment_count = recovered->segment_count;
 	store->tree_zxid = store->state.tree_zxid;
+	store->is_tree_durable = !store->tree.needs_resync;
 	store->state.logged_zxid = recovered->logged_zxid;
 	store->state.committed_zxid = recovered->committed_zxid;
 	store->state.standing = (enum zab_standing)store->state_db.row.standing;
@@ -402,7 +420,9 @@ int store_load(struct store *store, const struct store_loader *loader, void *dat
 	int error;
 
 	ASSERT(!store->is_loaded);
-	error = finish_begun(store, ret_error);
+	error = resync_log(store, ret_error);
+	if (!error)
+		error = finish_begun(store, ret_error);
 	if (!error)
 		error = store_tree_load(&store->tree, loader, data, ret_error);
 	if (!error)

@@ -51,6 +51,8 @@
  *  3. after failed() nothing is reported any more, and nothing more is written
  *  4. what was reported durable is there after any crash, or the next open or load is refused;
  *     or it is a member's whose log is gone, which opens as a ZAB_COPY (store_log_place.h)
+ *  5. what store_load gave is as durable, also if the last process ended with a failed sync
+ *     (replica/sqlite/store_resync.h)
  *
  * What 4 leaves out, because no disk tells: damage to the very last commit
  * before a crash looks like a commit that the crash tore. After store_close it

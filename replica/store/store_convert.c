@@ -242,6 +242,8 @@ int store_convert_tree(struct store_tree_db *tree, const struct store_dir *dir, 
 		 tree->db.format, format, total);
 	error = store_db_begin_writing(&tree->db, ret_error);
 	if (!error)
+		error = store_tree_finish_resync(tree, ret_error);
+	if (!error)
 		error = make_copy(tree, dir, made, format, &copied, ret_error);
 	if (!error)
 		error = replace(tree, dir, made, path, ret_error);
@@ -285,7 +287,7 @@ int store_downgrade(const struct store_options *options, struct error *ret_error
 	if (!error)
 		error = store_state_read(&dir, &state, ret_error);
 	if (!error)
-		error = store_tree_open(&tree, &dir, state.generation, ret_error);
+		error = store_tree_recover(&tree, &dir, state.generation, ret_error);
 	if (!error && tree.db.format != STORE_FORMAT)
 		error = store_convert_tree(&tree, &dir, state.generation, STORE_FORMAT, ret_error);
 	store_tree_close(&tree);

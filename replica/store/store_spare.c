@@ -1,7 +1,6 @@
 #include "replica/store/store_spare.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -113,20 +112,6 @@ static int remove_wal(const struct store_dir *dir, const char *path, struct erro
 	return 0;
 }
 
-/*
- * The writer goes past the page cache (store_append.h); whatever lies there is
- * looked for and thrown out at each of its writes. It is only slower if not.
- */
-static void drop_from_cache(const char *path)
-{
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-
-	if (fd < 0)
-		return;
-	(void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
-	(void)close(fd);
-}
-
 static int make_wal(const struct store_dir *dir, const char *path, size_t size,
 		    struct error *ret_error)
 {
@@ -142,7 +127,8 @@ static int make_wal(const struct store_dir *dir, const char *path, size_t size,
 	if (code == SQLITE_OK) {
 		code = fill(file, (sqlite3_int64)size);
 		close_wal(file);
-		drop_from_cache(path);
+		/* Cached pages only slow down the writer, which bypasses them (store_append.h). */
+		(void)disk_drop_cache(path, 0, 0);
 	}
 	if (code == SQLITE_OK)
 		return 0;

@@ -19,6 +19,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "replica/sqlite/store_resync.h"
 #include "replica/sqlite/store_wal.h"
 #include "src/base/assert.h"
 #include "src/base/buf.h"
@@ -327,6 +328,8 @@ int store_state_open(struct store_state_db *state, const struct store_dir *dir,
 
 	*state = (struct store_state_db){0};
 	error = store_wal_check(path, ret_error);
+	if (!error)
+		error = store_resync(dir->vfs, path, true, ret_error);
 	if (!error)
 		error = store_db_open(&state->db, dir->vfs, path, ret_error);
 	if (!error)

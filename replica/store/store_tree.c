@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "replica/crc/crc.h"
-#include "replica/sqlite/store_wal.h"
+#include "replica/sqlite/store_resync.h"
 #include "replica/store/store_tree_schema.h"
 #include "src/base/assert.h"
 #include "src/base/disk.h"
@@ -205,9 +205,7 @@ static int open_to_write(struct store_tree_db *tree, const struct store_dir *dir
 	*tree = (struct store_tree_db){0};
 	tree->vfs = mem_alloc(sizeof(*tree->vfs));
 	store_append_vfs_init_for_tree(tree->vfs, dir->vfs);
-	error = store_wal_sync(path, ret_error);
-	if (!error)
-		error = open(&tree->db, tree->vfs->name, path, ret_error);
+	error = open(&tree->db, tree->vfs->name, path, ret_error);
 	if (!error)
 		error = store_tree_set_cache(tree, STORE_TREE_CACHE_KIB, ret_error);
 	if (!error && tree->db.format == STORE_TREE_FORMAT)
@@ -240,6 +238,21 @@ int store_tree_open(struct store_tree_db *tree, const struct store_dir *dir, uin
 	/* The hook that was there before was none. */
 	(void)sqlite3_wal_hook(tree->db.sqlite, note_commit, tree);
 	return 0;
+}
+
+int store_tree_recover(struct store_tree_db *tree, const struct store_dir *dir, uint32_t generation,
+		       struct error *ret_error)
+{
+	char *path = store_dir_tree(dir, generation);
+	int error = store_resync(dir->vfs, path, false, ret_error);
+	bool is_locked = error == -EAGAIN;
+
+	free(path);
+	if (!error || is_locked)
+		error = store_tree_open(tree, dir, generation, ret_error);
+	if (!error)
+		tree->needs_resync = is_locked;
+	return error;
 }
 
 int store_tree_open_to_fill_at(struct store_tree_db *tree, const struct store_dir *dir,
@@ -302,13 +315,24 @@ void store_tree_close(struct store_tree_db *tree)
 
 /* ---- writing ---- */
 
+int store_tree_finish_resync(struct store_tree_db *tree, struct error *ret_error)
+{
+	int error = tree->needs_resync ? store_resync_wal(&tree->db, ret_error) : 0;
+
+	if (!error)
+		tree->needs_resync = false;
+	return error;
+}
+
 int store_tree_write(struct store_tree_db *tree, struct store_writeout *writeout,
 		     struct error *ret_error)
 {
 	int error;
 
 	ASSERT(tree->writer);
-	error = store_tree_commit(tree, writeout, ret_error);
+	error = store_tree_finish_resync(tree, ret_error);
+	if (!error)
+		error = store_tree_commit(tree, writeout, ret_error);
 	return error ? error : count_pages(tree, ret_error);
 }
 

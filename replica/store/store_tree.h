@@ -28,6 +28,7 @@ struct store_tree_db {
 	int64_t page_count;
 	int64_t checkpoint_page_count; /* at the last checkpoint */
 	int64_t peak_page_count;       /* since the files last shrank */
+	bool needs_resync;             /* The head may not be durable: see store_tree_recover. */
 };
 
 /* The zxid of a staged tree before its last row is in it. No load takes such a tree. */
@@ -44,6 +45,14 @@ int store_tree_make_at(const struct store_dir *dir, const char *path, int format
 /* Opens it and reads the head. */
 int store_tree_open(struct store_tree_db *tree, const struct store_dir *dir, uint32_t generation,
 		    struct error *ret_error);
+/*
+ * The same for a tree that another process wrote, which needs a resync (store_resync.h). A start
+ * does not wait for a program that holds the write lock. The resync is then finished before the
+ * first write, and until then the log must be kept.
+ */
+int store_tree_recover(struct store_tree_db *tree, const struct store_dir *dir, uint32_t generation,
+		       struct error *ret_error);
+int store_tree_finish_resync(struct store_tree_db *tree, struct error *ret_error);
 /* For the rows of a tree that doesn't count yet (store_db_open_to_fill). */
 int store_tree_open_to_fill(struct store_tree_db *tree, const struct store_dir *dir,
 			    uint32_t generation, struct error *ret_error);

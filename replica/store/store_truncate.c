@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "replica/sqlite/others.h"
+#include "replica/sqlite/store_resync.h"
 #include "replica/sqlite/store_wal.h"
 #include "replica/store/store_segment.h"
 #include "src/base/assert.h"
@@ -31,6 +32,9 @@ static int seal(const struct store_dir *dir, const char *path, struct error *ret
 	struct store_db db;
 	int error = store_wal_check(path, ret_error);
 
+	/* The sync of an earlier seal may have failed. */
+	if (!error)
+		error = store_resync(dir->vfs, path, true, ret_error);
 	if (!error)
 		error = store_db_open(&db, dir->vfs, path, ret_error);
 	if (error)

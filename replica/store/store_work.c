@@ -135,7 +135,7 @@ static int begin_segment(struct store *store, const char *made, const struct sto
 /* With the mutex held: whether the segment behind the oldest begins at or below the tree. */
 static bool has_passed_segment(const struct store *store)
 {
-	return store->chores_to_run == 0 && store->segment_count >= 2 &&
+	return store->is_tree_durable && store->chores_to_run == 0 && store->segment_count >= 2 &&
 	       store->segments[1].previous_zxid <= store->tree_zxid &&
 	       !(store->keeps_log && store->segments[1].previous_zxid > store->kept_zxid);
 }
@@ -384,6 +384,7 @@ static int write_tree(struct store *store, struct store_writeout *writeout, stru
 		return error;
 	writeout->took_us = usec_monotonic() - began_us;
 	store_lock(store);
+	store->is_tree_durable = true;
 	/* The valid generation's, which may be parked. */
 	if (store->parked.generation)
 		store->parked.tree_zxid = writeout->zxid;

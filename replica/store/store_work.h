@@ -173,6 +173,7 @@ struct store {
 	struct store_segment_mark *segments; /* with rows; oldest first */
 	size_t segment_count;
 	zxid_t tree_zxid;
+	bool is_tree_durable; /* false: no segment may be removed yet (store_tree_recover) */
 	bool keeps_log; /* after kept_zxid, even where the tree has passed it (store_tail.h) */
 	zxid_t kept_zxid;
 	struct store_parked_log parked;

@@ -58,6 +58,18 @@ int disk_sync_parent(const char *path)
 	return error;
 }
 
+int disk_drop_cache(const char *path, off_t offset, off_t size)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+
+	if (fd < 0)
+		return -errno;
+	/* The call fails only where the kernel or a sandbox lacks it, and nothing replaces it. */
+	(void)posix_fadvise(fd, offset, size, POSIX_FADV_DONTNEED);
+	(void)close(fd); /* nothing was written */
+	return 0;
+}
+
 static bool distrusts_links;
 
 void disk_distrust_links(void)

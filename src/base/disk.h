@@ -17,6 +17,12 @@ int disk_read_rest(int fd, size_t size_max, char **ret_text, size_t *ret_size);
 int disk_sync_parent(const char *path);
 
 /*
+ * Evicts the clean pages of a range from the kernel's cache; a size of 0 reaches to the file's end.
+ * The call opens and closes the file, which releases this process's fcntl(2) locks on it.
+ */
+int disk_drop_cache(const char *path, off_t offset, off_t size);
+
+/*
  * These are for files that root keeps in another user's directory, such as a log. Once the process
  * has called disk_distrust_links, root follows a link there only to a directory of the same user,
  * and writes only to a regular file with one name.

@@ -64,18 +64,21 @@ t_sim_replicasim_CPPFLAGS = $(mutable)
 if HAVE_CMOCKA
 check_LIBRARIES += %D%/store/librig.a
 t_sim_store_librig_a_SOURCES = \
+	%D%/store/crash-inode.c %D%/store/crash-inode.h \
 	%D%/store/crash-vfs.c %D%/store/crash-vfs.h \
 	%D%/store/store-rig.c %D%/store/store-rig.h
 %D%/store/%: LDADD = t/sim/store/librig.a replica/store/libstore.a replica/sqlite/libsqlite.a replica/zab/libzab.a \
 	$(tree_libs) $(SQLITE_LIBS) $(CMOCKA_LIBS)
 
 sim_tests = %D%/scenario/test-scenarios %D%/scenario/test-formations %D%/store/test-store-crash \
-	%D%/scenario/test-wrong-trees %D%/store/test-store-convert
+	%D%/scenario/test-wrong-trees %D%/store/test-store-convert %D%/store/test-store-resync
 check_PROGRAMS += $(sim_tests)
 TESTS += $(sim_tests)
 t_sim_scenario_test_scenarios_CPPFLAGS = $(mutable)
 t_sim_scenario_test_formations_CPPFLAGS = $(mutable)
 t_sim_scenario_test_wrong_trees_CPPFLAGS = $(mutable)
-t_sim_store_test_store_convert_LDFLAGS = $(t_sim_store_test_store_crash_LDFLAGS)
-t_sim_store_test_store_crash_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=rename -Wl,--wrap=fsync
+crash_disk_ldflags = $(AM_LDFLAGS) -Wl,--wrap=rename -Wl,--wrap=fsync -Wl,--wrap=posix_fadvise
+t_sim_store_test_store_convert_LDFLAGS = $(crash_disk_ldflags)
+t_sim_store_test_store_resync_LDFLAGS = $(crash_disk_ldflags)
+t_sim_store_test_store_crash_LDFLAGS = $(crash_disk_ldflags)
 endif

@@ -21,28 +21,12 @@
 #include "src/base/list.h"
 #include "src/base/mem.h"
 #include "src/base/prng.h"
-
-enum { SECTOR_SIZE = 512 };
-
-/* A write, or with no bytes, a change of size to offset. */
-struct change {
-	struct list link;
-	int64_t offset;
-	size_t size;
-	uint8_t bytes[];
-};
-
-struct inode {
-	struct list link;
-	uint8_t *bytes;
-	size_t size;
-	struct list changes; /* since the last sync */
-};
+#include "t/sim/store/crash-inode.h"
 
 struct name {
 	struct list link;
 	char *path;
-	struct inode *inode;
+	struct crash_inode *inode;
 };
 
 /* A name that comes (from NULL), moves, or goes (to NULL). */
@@ -50,7 +34,7 @@ struct name_change {
 	struct list link;
 	char *from;
 	char *to;
-	struct inode *inode;
+	struct crash_inode *inode;
 };
 
 static struct {
@@ -65,6 +49,7 @@ static struct {
 	unsigned lies;
 	unsigned changes;
 	unsigned armed;
+	unsigned syncs_to_failure;
 	enum crash_kind kind;
 	bool is_down;
 	int64_t room; /* -1: no limit */
@@ -72,7 +57,7 @@ static struct {
 
 struct file {
 	sqlite3_file base;
-	struct inode *inode;
+	struct crash_inode *inode;
 	char *path;
 	int type;
 	bool syncs_directory; /* as unixOpen and unixSync do it */
@@ -103,7 +88,7 @@ static void remove_name(struct list *names, const char *path)
 	free(name);
 }
 
-static void put_name(struct list *names, const char *path, struct inode *inode)
+static void put_name(struct list *names, const char *path, struct crash_inode *inode)
 {
 	struct name *name;
 
@@ -124,7 +109,7 @@ static void apply_name_change(struct list *names, const struct name_change *chan
 		put_name(names, change->to, change->inode);
 }
 
-static void change_name(const char *from, const char *to, struct inode *inode)
+static void change_name(const char *from, const char *to, struct crash_inode *inode)
 {
 	struct name_change *change = mem_zalloc(sizeof(*change));
 
@@ -168,88 +153,6 @@ static void sync_directory_of(const char *path)
 	sync_directory(path, (size_t)(strrchr(path, '/') - path));
 }
 
-/* ---- contents ---- */
-
-static struct inode *new_inode(void)
-{
-	struct inode *inode = mem_zalloc(sizeof(*inode));
-
-	list_init(&inode->changes);
-	list_append(&disk.inodes, &inode->link);
-	return inode;
-}
-
-static void free_changes(struct inode *inode)
-{
-	list_for_each_safe (&inode->changes, at) {
-		list_remove(at);
-		free(list_item(at, struct change, link));
-	}
-}
-
-static void free_inode(struct inode *inode)
-{
-	free_changes(inode);
-	list_remove(&inode->link);
-	free(inode->bytes);
-	free(inode);
-}
-
-static void set_size(struct inode *inode, size_t size)
-{
-	inode->bytes = mem_realloc(inode->bytes, size + 1);
-	if (size > inode->size)
-		memset(inode->bytes + inode->size, 0, size - inode->size);
-	inode->size = size;
-}
-
-static void put_bytes(struct inode *inode, int64_t offset, const uint8_t *bytes, size_t size)
-{
-	if ((size_t)offset + size > inode->size)
-		set_size(inode, (size_t)offset + size);
-	memcpy(inode->bytes + offset, bytes, size);
-}
-
-static void change_bytes(struct inode *inode, int64_t offset, const void *bytes, size_t size)
-{
-	struct change *change = mem_zalloc(sizeof(*change) + size);
-
-	change->offset = offset;
-	change->size = size;
-	if (size > 0)
-		memcpy(change->bytes, bytes, size);
-	list_append(&inode->changes, &change->link);
-}
-
-/* Keep each sector of a write, or a change of size, with this chance in eight. */
-static void apply_change(struct inode *inode, const struct change *change, unsigned chance)
-{
-	size_t at = 0;
-
-	if (chance == 8 && change->size > 0) {
-		put_bytes(inode, change->offset, change->bytes, change->size);
-		return;
-	}
-	if (change->size == 0 && prng_below(&disk.prng, 8) < chance)
-		set_size(inode, (size_t)change->offset);
-	while (at < change->size) {
-		size_t part = SECTOR_SIZE - ((size_t)change->offset + at) % SECTOR_SIZE;
-
-		if (part > change->size - at)
-			part = change->size - at;
-		if (prng_below(&disk.prng, 8) < chance)
-			put_bytes(inode, change->offset + (int64_t)at, change->bytes + at, part);
-		at += part;
-	}
-}
-
-static void apply_changes(struct inode *inode, unsigned chance)
-{
-	list_for_each (&inode->changes, at)
-		apply_change(inode, list_item(at, struct change, link), chance);
-	free_changes(inode);
-}
-
 /* ---- the disk ---- */
 
 /* Before each change; false: it is the one on which the crash came, or comes after it. */
@@ -274,6 +177,18 @@ void crash_disk_arm(unsigned change, enum crash_kind kind)
 {
 	disk.armed = change == 0 ? 0 : disk.changes + change;
 	disk.kind = kind;
+	disk.syncs_to_failure = 0;
+}
+
+void crash_disk_fail_sync(unsigned number)
+{
+	crash_disk_arm(0, CRASH_NOT_BUT_FAIL);
+	disk.syncs_to_failure = number;
+}
+
+bool crash_disk_has_failed(void)
+{
+	return disk.armed != 0 && disk.changes >= disk.armed;
 }
 
 void crash_disk_lie(unsigned lies)
@@ -314,7 +229,7 @@ static void remove_files(const char *directory)
 	(void)closedir(stream);
 }
 
-static void write_file(const char *path, const struct inode *inode)
+static void write_file(const char *path, const struct crash_inode *inode)
 {
 	int fd = open(path, O_CREAT | O_TRUNC | O_WRONLY | O_CLOEXEC, 0600);
 
@@ -345,15 +260,19 @@ static void draw_names(unsigned chance)
 	}
 }
 
-static void cut_power(void)
+static unsigned draw_chance(void)
 {
 	static const unsigned chances[] = {0, 1, 4, 7, 8};
-	size_t count = sizeof(chances) / sizeof(chances[0]);
 
-	draw_names(chances[prng_below(&disk.prng, count)]);
+	return chances[prng_below(&disk.prng, sizeof(chances) / sizeof(chances[0]))];
+}
+
+static void cut_power(void)
+{
+	draw_names(draw_chance());
 	list_for_each (&disk.inodes, at)
-		apply_changes(list_item(at, struct inode, link),
-			      chances[prng_below(&disk.prng, count)]);
+		crash_inode_cut_power(list_item(at, struct crash_inode, link), &disk.prng,
+				      draw_chance());
 	remove_files(disk.directory);
 	free_names(&disk.seen);
 	list_for_each (&disk.durable, at) {
@@ -423,7 +342,7 @@ static int write_bytes(sqlite3_file *base, const void *from, int size, sqlite3_i
 		return SQLITE_FULL;
 	goes = goes_on();
 	if (goes || leaves_a_part())
-		change_bytes(file->inode, offset, from, (size_t)size);
+		crash_inode_change(file->inode, offset, from, (size_t)size);
 	if (!goes)
 		return SQLITE_IOERR_WRITE;
 	return file->real->pMethods->xWrite(file->real, from, size, offset);
@@ -438,7 +357,7 @@ static int truncate_file(sqlite3_file *base, sqlite3_int64 size)
 		return SQLITE_IOERR_TRUNCATE;
 	goes = goes_on();
 	if (goes || leaves_a_part())
-		change_bytes(file->inode, size, NULL, 0);
+		crash_inode_change(file->inode, size, NULL, 0);
 	if (!goes)
 		return SQLITE_IOERR_TRUNCATE;
 	return file->real->pMethods->xTruncate(file->real, size);
@@ -451,18 +370,28 @@ static bool is_lie(const struct file *file)
 	return disk.lies & (unsigned)(is_wal ? CRASH_NO_WAL_SYNC : CRASH_NO_DATABASE_SYNC);
 }
 
+/* False: the sync fails. */
+static bool begin_sync(struct crash_inode *inode)
+{
+	if (!disk.is_down && disk.syncs_to_failure > 0 && crash_inode_is_dirty(inode) &&
+	    --disk.syncs_to_failure == 0)
+		crash_disk_arm(1, CRASH_NOT_BUT_FAIL);
+	if (goes_on())
+		return true;
+	if (disk.kind == CRASH_NOT_BUT_FAIL)
+		crash_inode_fail_sync(inode, &disk.prng, draw_chance());
+	return false;
+}
+
 /* The real file needs no sync: no machine crashes here. */
 static int sync_file(sqlite3_file *base, int flags)
 {
 	struct file *file = file_of(base);
 
-	if (!goes_on()) {
-		if (disk.kind == CRASH_NOT_BUT_FAIL)
-			free_changes(file->inode);
+	if (!begin_sync(file->inode))
 		return SQLITE_IOERR_FSYNC;
-	}
 	if (!is_lie(file))
-		apply_changes(file->inode, 8);
+		crash_inode_sync(file->inode);
 	if (file->syncs_directory)
 		sync_directory_of(file->path);
 	file->syncs_directory = false;
@@ -587,7 +516,7 @@ static int open_file(sqlite3_vfs *vfs, const char *path, sqlite3_file *base, int
 	if (code != SQLITE_OK)
 		return code;
 	if (!name) {
-		change_name(NULL, path, new_inode());
+		change_name(NULL, path, crash_inode_new(&disk.inodes));
 		name = find_name(&disk.seen, path);
 	}
 	file->inode = name->inode;
@@ -634,6 +563,7 @@ int __real_rename(const char *from, const char *to);
 int __wrap_rename(const char *from, const char *to);
 int __real_fsync(int fd);
 int __wrap_fsync(int fd);
+int __wrap_posix_fadvise(int fd, off_t offset, off_t size, int advice);
 
 static bool is_on_disk(const char *path)
 {
@@ -663,27 +593,46 @@ int __wrap_rename(const char *from, const char *to)
 	return __real_rename(from, to);
 }
 
-int __wrap_fsync(int fd)
+static void get_path(int fd, char path[PATH_MAX])
 {
-	char path[PATH_MAX];
 	char link[64];
-	struct name *name;
 	ssize_t size;
 
 	snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
-	size = readlink(link, path, sizeof(path) - 1);
+	size = readlink(link, path, PATH_MAX - 1);
 	ASSERT(size > 0);
 	path[size] = '\0';
+}
+
+int __wrap_fsync(int fd)
+{
+	char path[PATH_MAX];
+	struct name *name;
+
+	get_path(fd, path);
 	if (!is_on_disk(path))
 		return __real_fsync(fd);
-	errno = EIO;
-	if (!goes_on())
-		return -1;
 	name = find_name(&disk.seen, path);
+	if (!(name ? begin_sync(name->inode) : goes_on())) {
+		errno = EIO;
+		return -1;
+	}
 	if (name)
-		apply_changes(name->inode, 8);
+		crash_inode_sync(name->inode);
 	else
-		sync_directory(path, (size_t)size);
+		sync_directory(path, strlen(path));
+	return 0;
+}
+
+int __wrap_posix_fadvise(int fd, off_t offset, off_t size, int advice)
+{
+	char path[PATH_MAX];
+	struct name *name;
+
+	get_path(fd, path);
+	name = is_on_disk(path) ? find_name(&disk.seen, path) : NULL;
+	if (name && advice == POSIX_FADV_DONTNEED && !disk.is_down)
+		crash_inode_evict(name->inode, path, offset, size ? offset + size : INT64_MAX);
 	return 0;
 }
 
@@ -691,6 +640,9 @@ int __wrap_fsync(int fd)
 
 void crash_disk_init(const char *directory, uint64_t seed)
 {
+	/* A test that failed has left its disk, and SQLite would loop over a VFS registered twice. */
+	if (disk.directory)
+		crash_disk_release();
 	memset(&disk, 0, sizeof(disk));
 	disk.real = sqlite3_vfs_find(NULL);
 	ASSERT(disk.real);
@@ -719,7 +671,7 @@ void crash_disk_release(void)
 	free_names(&disk.seen);
 	free_names(&disk.durable);
 	list_for_each_safe (&disk.inodes, at)
-		free_inode(list_item(at, struct inode, link));
+		crash_inode_free(list_item(at, struct crash_inode, link));
 	free(disk.directory);
 	disk.directory = NULL;
 }

@@ -16,8 +16,8 @@
  * A name is not made durable by syncing the file, but by syncing the directory
  * (or, as SQLite's own VFS does it, by the first sync of a new WAL or journal).
  *
- * What the store does beside SQLite goes through rename(2) and fsync(2), which
- * the test's link wraps (-Wl,--wrap=rename -Wl,--wrap=fsync).
+ * What the store does beside SQLite goes through rename(2), fsync(2) and
+ * posix_fadvise(2), which the test's link wraps (crash_disk_ldflags in t/sim/local.mk).
  *
  *	crash_disk_init(directory, seed)
  *	crash_disk_arm(n, ...)	the n-th change from now on doesn't end, nor does anything after it
@@ -45,8 +45,8 @@ enum crash_kind {
 	CRASH_POWER,
 	CRASH_KILL,
 	/*
-	 * No crash: that change alone fails, and everything goes on. What a sync that
-	 * failed was to make durable never will be, though later ones succeed.
+	 * No crash: that change alone fails, and everything goes on. crash-inode.h says
+	 * what a failed sync leaves.
 	 */
 	CRASH_NOT_BUT_FAIL,
 };
@@ -57,6 +57,10 @@ void crash_disk_release(void);
 
 /* 0: never. */
 void crash_disk_arm(unsigned change, enum crash_kind kind);
+/* As CRASH_NOT_BUT_FAIL, but only the syncs of files that have something to write are counted. */
+void crash_disk_fail_sync(unsigned number);
+/* Whether the change or sync that was chosen last has come. */
+bool crash_disk_has_failed(void);
 void crash_disk_lie(unsigned lies);
 /* Files can grow by so many bytes from now on, then the disk is full; -1: by any number. */
 void crash_disk_limit(int64_t size);

@@ -391,12 +391,17 @@ static void crash_must_be_survived(uint64_t seed)
 	print_message("# seed %llu: %u crashes\n", (unsigned long long)seed, crashes);
 }
 
-static void test_every_crash_is_survived(void **state)
+static unsigned seed_count(void)
 {
 	const char *more = getenv("STORE_CRASH_SEEDS");
 	unsigned seeds = more ? (unsigned)strtoul(more, NULL, 10) : 0;
 
-	for (unsigned seed = 1; seed <= SEEDS_MIN || seed <= seeds; seed++)
+	return seeds > SEEDS_MIN ? seeds : SEEDS_MIN;
+}
+
+static void test_every_crash_is_survived(void **state)
+{
+	for (unsigned seed = 1; seed <= seed_count(); seed++)
 		crash_must_be_survived(seed);
 	print_message("# %u WALs kept, %u truncations, %u generations installed, %u aborted\n",
 		      wals_kept, truncations, installations, abortions);
@@ -462,6 +467,108 @@ static void test_a_failed_change_is_the_end(void **state)
 {
 	failures_must_be_the_end(false);
 	failures_must_be_the_end(true);
+}
+
+/* ---- a sync that fails, and a restart without a reboot ---- */
+
+/* What happens after the failed sync. Each variant ends with a power cut. */
+enum variant {
+	START_IS_KILLED,
+	START_FAILS_A_SYNC,
+	START_LOSES_POWER,
+	NOTHING_IS_WRITTEN,
+	MORE_IS_WRITTEN,
+	VARIANT_COUNT,
+};
+
+/* A start has about so many changes, and so many syncs that write something. */
+enum { START_CHANGES = 32, START_SYNCS = 8 };
+
+/* A start that fails has told nothing. */
+static void start_and_close(struct rig *rig, struct told *told)
+{
+	if (rig_open(rig) == 0)
+		*told = told_by(rig);
+	else
+		(void)expect(crash_disk_has_failed(), rig, "the restart");
+	rig_close(rig);
+}
+
+static void restart_and_cut_power(struct rig *rig, struct prng *prng, bool is_of_ensemble,
+				  enum variant variant)
+{
+	struct told told = told_by(rig);
+
+	rig_close(rig);
+	if (variant == START_FAILS_A_SYNC) {
+		crash_disk_fail_sync(1 + (unsigned)prng_below(prng, START_SYNCS));
+		start_and_close(rig, &told);
+	} else if (variant == START_IS_KILLED || variant == START_LOSES_POWER) {
+		crash_disk_arm(1 + (unsigned)prng_below(prng, START_CHANGES),
+			       variant == START_IS_KILLED ? CRASH_KILL : CRASH_POWER);
+		start_and_close(rig, &told);
+	}
+	if (!crash_disk_is_down())
+		crash_disk_arm(0, CRASH_KILL);
+	reopen_and_check(rig, &told);
+	if (broken[0])
+		return;
+	if (variant != NOTHING_IS_WRITTEN) {
+		pass_segments(rig);
+		live(rig, prng, is_of_ensemble, ROUNDS_AFTER);
+	}
+	told = told_by(rig);
+	crash_disk_arm(1, CRASH_POWER);
+	reopen_and_check(rig, &told);
+}
+
+/* False if the life has no sync of that number. */
+static bool live_and_fail_sync(uint64_t seed, unsigned number, enum variant variant)
+{
+	uint64_t own_seed = (seed * 1000003 + number) * VARIANT_COUNT + variant;
+	bool is_of_ensemble = seed % SEEDS_A_LIFE == 1;
+	char *dir = rig_make_dir();
+	struct rig rig;
+	struct prng prng;
+	bool came;
+
+	prng_init(&prng, seed);
+	crash_disk_init(dir, own_seed);
+	rig_init(&rig, dir);
+	rig.vfs = CRASH_VFS_NAME;
+	rig.segment_size = seed % 2 == 0 ? SEGMENT_SIZE_LARGE : SEGMENT_SIZE_SMALL;
+	may_fail = true;
+	crash_disk_fail_sync(number);
+	live(&rig, &prng, is_of_ensemble, is_of_ensemble ? ROUNDS_OF_ENSEMBLE : ROUNDS);
+	may_fail = false;
+	came = crash_disk_has_failed();
+	prng_init(&prng, own_seed);
+	if (came)
+		restart_and_cut_power(&rig, &prng, is_of_ensemble, variant);
+	rig_release(&rig);
+	crash_disk_release();
+	rig_remove_dir(dir);
+	free(dir);
+	if (broken[0])
+		fail_msg("seed %llu, sync %u, variant %u: %s", (unsigned long long)seed, number,
+			 variant, broken);
+	return came;
+}
+
+static void test_a_failed_sync_loses_nothing_later(void **state)
+{
+	/* A stride that shares no factor with the number of variants reaches each of them. */
+	unsigned step = stride / VARIANT_COUNT * VARIANT_COUNT + 1;
+
+	broken[0] = '\0';
+	for (unsigned seed = 1; seed <= seed_count(); seed++) {
+		unsigned i = 0;
+
+		while (live_and_fail_sync(seed, 1 + i / VARIANT_COUNT, i % VARIANT_COUNT))
+			i += step;
+		print_message("# seed %u: %u failed syncs\n", seed, i / step);
+		assert_true(i / VARIANT_COUNT > 30);
+	}
 }
 
 /* ---- the test can fail ---- */
@@ -608,6 +715,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_every_crash_is_survived),
 		cmocka_unit_test(test_a_failed_change_is_the_end),
+		cmocka_unit_test(test_a_failed_sync_loses_nothing_later),
 		cmocka_unit_test(test_a_log_without_sync_shows),
 		cmocka_unit_test(test_databases_without_sync_show),
 		cmocka_unit_test(test_directories_without_sync_show),

@@ -26,4 +26,4 @@ t_unit_store_libfixtures_a_SOURCES = \
 
 # These tests intercept system calls of the store.
 t_unit_store_test_store_append_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=pwrite
-t_unit_store_test_store_standing_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=rename -Wl,--wrap=fsync
+t_unit_store_test_store_standing_LDFLAGS = $(crash_disk_ldflags)
