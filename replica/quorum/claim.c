@@ -19,6 +19,8 @@ void claim_write(struct buf *buf, const struct claim *claim)
 		return;
 	voter_sets_write_end(buf, &claim->voter_sets);
 	jute_write_ustring(buf, claim->version);
+	if (claim->process_id != 0)
+		jute_write_long(buf, (int64_t)claim->process_id);
 }
 
 bool claim_read(struct bytes bytes, struct claim *ret_claim)
@@ -41,14 +43,14 @@ bool claim_read(struct bytes bytes, struct claim *ret_claim)
 	claim.identity = identity_read(&reader);
 	left = jute_left(&reader);
 	claim.voter_sets = voter_sets_read(&reader);
-	/* More fields follow only a full list, or the end that voter_sets_read has skipped. */
-	has_more = claim.voter_sets.count == VOTER_SETS_MAX ||
-		   left - jute_left(&reader) > claim.voter_sets.count * VOTER_SET_SIZE;
+	has_more = voter_sets_have_ended(&claim.voter_sets, left - jute_left(&reader));
 	if (reader.error || standing < ZAB_MEMBER || standing > ZAB_COPY || part < CLAIM_FORMS ||
 	    part > CLAIM_WAITS)
 		return false;
 	if (has_more && jute_left(&reader) > 0)
 		claim.version = jute_read_ustring(&reader);
+	if (bytes_size(claim.version) > 0)
+		claim.process_id = (uint64_t)jute_read_long(&reader);
 	claim.standing = (enum zab_standing)standing;
 	claim.part = (enum claim_part)part;
 	*ret_claim = claim;

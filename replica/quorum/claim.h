@@ -25,9 +25,10 @@ enum claim_part {
  *
  *	int "zkfs" | int standing | int part | int acceptedEpoch | int currentEpoch |
  *	long logged | int count, count * (long zxid, long hash) | identity (quorum/identity.h) |
- *	voter sets (quorum/voter_set.h) | the end of the voter sets | ustring version
+ *	voter sets (quorum/voter_set.h) | the end of the voter sets | ustring version |
+ *	long process ID
  *
- * Earlier releases end after the voter sets, and a later one may append fields.
+ * Earlier releases end after the voter sets or the version, and a later one may append fields.
  */
 struct claim {
 	enum zab_standing standing;
@@ -40,6 +41,7 @@ struct claim {
 	struct identity identity;
 	struct voter_sets voter_sets;
 	struct bytes version; /* of its program; empty: it is not sent */
+	uint64_t process_id;  /* See zab/destination.h. 0: it is not sent. */
 };
 
 void claim_write(struct buf *buf, const struct claim *claim);

@@ -85,7 +85,7 @@ static bool is_of_failed_founding(const struct identity_holder *holder,
 	       (other->logged == 0 || holder->current_epoch < other->current_epoch);
 }
 
-static bool have_different_ids(const struct identity_holder *a, const struct identity_holder *b)
+bool identity_have_different_ids(const struct identity_holder *a, const struct identity_holder *b)
 {
 	return is_of_ensemble(a) && is_of_ensemble(b) && a->identity.id != 0 &&
 	       b->identity.id != 0 && a->identity.id != b->identity.id &&
@@ -101,5 +101,6 @@ enum identity_conflict identity_compare(const struct identity_holder *own,
 		return IDENTITY_PEER_NOT_RESTORED;
 	if (keeps_out(peer, own))
 		return IDENTITY_PEER_RESTORED;
-	return have_different_ids(own, peer) ? IDENTITY_OTHER_ENSEMBLE : IDENTITY_NO_CONFLICT;
+	return identity_have_different_ids(own, peer) ? IDENTITY_OTHER_ENSEMBLE
+						      : IDENTITY_NO_CONFLICT;
 }

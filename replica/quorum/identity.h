@@ -15,6 +15,7 @@
  * A leader that was no member before bootstraps an ensemble (zab/formation.h), and draws its ID.
  * Every learner gets the identity with LEADERINFO, and stores it before or with the leader's
  * history. Servers with different IDs stay apart, whatever their epochs and transactions are.
+ * They compare IDs in elections, and again on the quorum link (zab/destination.h).
  *
  * The ID is unknown in ensembles that Apache's server or an earlier zkfsd founded, and on a server
  * that got all its data from such a leader. An unknown ID proves nothing; quorum/marks.h applies
@@ -58,6 +59,9 @@ bool identity_shares_source(const struct identity_holder *restored,
 
 /* Whether data that ends at that zxid is older than the restore from which identity stems. */
 bool identity_is_after(const struct identity *identity, zxid_t logged);
+
+/* Whether both have an ensemble's ID, and a failed founding does not explain the difference. */
+bool identity_have_different_ids(const struct identity_holder *a, const struct identity_holder *b);
 
 enum identity_conflict {
 	IDENTITY_NO_CONFLICT, /* as far as identities can tell */

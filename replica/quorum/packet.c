@@ -185,6 +185,19 @@ static struct jute_reader reader_of(struct bytes data)
 	return reader;
 }
 
+static void read_after_version(struct jute_reader *reader, struct zab_learner_info *info)
+{
+	int32_t wanted_packet = jute_read_int(reader);
+
+	info->wants_heartbeats = wanted_packet == ZAB_HEARTBEAT;
+	if ((wanted_packet != 0 && !info->wants_heartbeats) ||
+	    jute_left(reader) < 3 * sizeof(int64_t))
+		return;
+	info->process_id = (uint64_t)jute_read_long(reader);
+	info->destination.ensemble_id = (uint64_t)jute_read_long(reader);
+	info->destination.process_id = (uint64_t)jute_read_long(reader);
+}
+
 int zab_learner_info_read(struct bytes data, struct zab_learner_info *ret_info)
 {
 	struct jute_reader reader = reader_of(data);
@@ -198,8 +211,8 @@ int zab_learner_info_read(struct bytes data, struct zab_learner_info *ret_info)
 		return reader.error;
 	if (jute_read_int(&reader) == LEARNER_INFO_MAGIC)
 		info.version = jute_read_ustring(&reader);
-	info.wants_heartbeats =
-		bytes_size(info.version) > 0 && jute_read_int(&reader) == ZAB_HEARTBEAT;
+	if (bytes_size(info.version) > 0)
+		read_after_version(&reader, &info);
 	*ret_info = info;
 	return 0;
 }
@@ -213,8 +226,40 @@ void zab_learner_info_write(struct buf *buf, const struct zab_learner_info *info
 		return;
 	jute_write_int(buf, LEARNER_INFO_MAGIC);
 	jute_write_ustring(buf, info->version);
-	if (info->wants_heartbeats)
-		jute_write_int(buf, ZAB_HEARTBEAT);
+	if (info->wants_heartbeats || info->process_id != 0)
+		jute_write_int(buf, info->wants_heartbeats ? ZAB_HEARTBEAT : 0);
+	if (info->process_id == 0)
+		return;
+	jute_write_long(buf, (int64_t)info->process_id);
+	jute_write_long(buf, (int64_t)info->destination.ensemble_id);
+	jute_write_long(buf, (int64_t)info->destination.process_id);
+}
+
+struct zab_leader_info zab_leader_info_read(struct bytes data)
+{
+	struct jute_reader reader = reader_of(data);
+	struct zab_leader_info info = {0};
+	size_t left;
+
+	(void)jute_read_int(&reader); /* All leaders have the same protocol version. */
+	info.identity = identity_read(&reader);
+	left = jute_left(&reader);
+	info.voter_sets = voter_sets_read(&reader);
+	if (voter_sets_have_ended(&info.voter_sets, left - jute_left(&reader)))
+		info.process_id = (uint64_t)jute_read_long(&reader);
+	return info;
+}
+
+void zab_leader_info_write(struct buf *buf, const struct zab_leader_info *info)
+{
+	jute_write_int(buf, ZAB_PROTOCOL_VERSION);
+	if (info->identity.id != 0 || info->voter_sets.count > 0 || info->process_id != 0)
+		identity_write(buf, &info->identity);
+	voter_sets_write(buf, &info->voter_sets);
+	if (info->process_id == 0)
+		return;
+	voter_sets_write_end(buf, &info->voter_sets);
+	jute_write_long(buf, (int64_t)info->process_id);
 }
 
 int zab_heartbeat_read(struct bytes data, struct zab_heartbeat *ret_heartbeat)

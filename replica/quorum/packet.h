@@ -5,6 +5,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "replica/quorum/identity.h"
+#include "replica/quorum/voter_set.h"
 #include "src/base/buf.h"
 #include "src/base/bytes.h"
 #include "src/base/msec.h"
@@ -83,6 +85,12 @@ void zab_packet_write(struct buf *buf, const struct zab_packet *packet);
 
 /* ---- data of FOLLOWERINFO and OBSERVERINFO ---- */
 
+/* A name identifies a running server (zab/destination.h). A part is 0 if it is unknown. */
+struct zab_name {
+	uint64_t ensemble_id;
+	uint64_t process_id;
+};
+
 struct zab_learner_info {
 	int64_t sid;
 	int32_t protocol_version;
@@ -93,10 +101,33 @@ struct zab_learner_info {
 	 */
 	struct bytes version;
 	bool wants_heartbeats; /* The int ZAB_HEARTBEAT follows the version. */
+	/*
+	 * Three longs follow that int, which is 0 without heartbeats. They are not sent if
+	 * process_id is 0.
+	 */
+	uint64_t process_id;
+	struct zab_name destination;
 };
 /* 0 or -EBADMSG: less than 12 bytes; peers before 3.4 are not spoken to. */
 int zab_learner_info_read(struct bytes data, struct zab_learner_info *ret_info);
 void zab_learner_info_write(struct buf *buf, const struct zab_learner_info *info);
+
+/* ---- data of LEADERINFO ---- */
+
+/*
+ *	int protocol version | identity | voter sets | the end of the voter sets | long process ID
+ *
+ * The data ends after the last field that is set. Apache's learners read only the first.
+ */
+struct zab_leader_info {
+	struct identity identity;
+	struct voter_sets voter_sets;
+	uint64_t process_id;
+};
+enum { ZAB_LEADER_INFO_SIZE_MAX = 4 + IDENTITY_SIZE + VOTER_SETS_SIZE_MAX + 8 };
+/* Missing fields are 0, and further bytes are ignored. */
+struct zab_leader_info zab_leader_info_read(struct bytes data);
+void zab_leader_info_write(struct buf *buf, const struct zab_leader_info *info);
 
 /* ---- data of REVALIDATE, and an element of PING's table ---- */
 

@@ -67,5 +67,7 @@ void voter_sets_write(struct buf *buf, const struct voter_sets *voter_sets);
 /* Call after voter_sets_write where more fields follow. */
 void voter_sets_write_end(struct buf *buf, const struct voter_sets *voter_sets);
 struct voter_sets voter_sets_read(struct jute_reader *reader);
+/* More fields follow only a full list or its end. voter_sets_read has consumed read_size bytes. */
+bool voter_sets_have_ended(const struct voter_sets *voter_sets, size_t read_size);
 
 #endif

@@ -18,6 +18,7 @@ static void check_claim(struct bytes bytes)
 	ASSERT(claim_read(buf_bytes(&buf), &again));
 	ASSERT(again.standing == claim.standing && again.logged == claim.logged);
 	ASSERT(bytes_size(again.version) == bytes_size(claim.version));
+	ASSERT(again.process_id == claim.process_id);
 	ASSERT(again.marks.count == claim.marks.count);
 	for (size_t i = 0; i < claim.marks.count; i++)
 		ASSERT(again.marks.marks[i].zxid == claim.marks.marks[i].zxid &&

@@ -19,6 +19,20 @@ static void check_written(struct buf *buf, struct bytes bytes)
 	buf_reset(buf);
 }
 
+static void check_leader_info(struct buf *buf, struct bytes data)
+{
+	struct zab_leader_info info = zab_leader_info_read(data);
+	struct zab_leader_info again;
+
+	zab_leader_info_write(buf, &info);
+	ASSERT(buf->size <= ZAB_LEADER_INFO_SIZE_MAX);
+	again = zab_leader_info_read(buf_bytes(buf));
+	ASSERT(again.identity.id == info.identity.id);
+	ASSERT(voter_sets_equal(&again.voter_sets, &info.voter_sets));
+	ASSERT(again.process_id == info.process_id);
+	buf_reset(buf);
+}
+
 static void check_data(struct buf *buf, struct bytes data)
 {
 	struct zab_learner_info info;
@@ -28,6 +42,7 @@ static void check_data(struct buf *buf, struct bytes data)
 	session_id_t id;
 	bool valid;
 
+	check_leader_info(buf, data);
 	if (zab_learner_info_read(data, &info) == 0 && data.size >= 20) {
 		zab_learner_info_write(buf, &info);
 		check_written(buf, data);

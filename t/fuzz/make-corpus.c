@@ -566,10 +566,16 @@ static void add_views(void)
 	    bytes_of_text("Zookeeper version: 3.8.0-1, built\nZxid: 0x100000002\nMode: leader\n"));
 	buf_reset(&data);
 	notification_write(&data, &vote);
-	claim_write(&data, &(struct claim){.version = version});
+	claim_write(&data, &(struct claim){.version = version, .process_id = 1});
 	add("notification", 9000, nothing, buf_bytes(&data));
 	buf_reset(&data);
-	zab_learner_info_write(&data, &(struct zab_learner_info){.version = version});
+	zab_learner_info_write(&data,
+			       &(struct zab_learner_info){.version = version, .process_id = 1});
+	packet.data = buf_bytes(&data);
+	zab_packet_write(&whole, &packet);
+	buf_reset(&data);
+	zab_leader_info_write(&data, &(struct zab_leader_info){.process_id = 1});
+	packet.type = ZAB_LEADERINFO;
 	packet.data = buf_bytes(&data);
 	zab_packet_write(&whole, &packet);
 	add("packet", 9000, nothing, buf_bytes(&whole));

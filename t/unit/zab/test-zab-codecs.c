@@ -244,6 +244,25 @@ static void a_learner_of_3_4_sends_no_config_version(void **state)
 	assert_int_equal(zab_learner_info_read(BYTES_NULL, &info), -EBADMSG);
 }
 
+static void a_destination_is_read_whole_or_not_at_all(void **state)
+{
+	const struct zab_learner_info sent = {
+		.version = bytes_of_text("1"), .process_id = 5, .destination = {6, 7}};
+	struct zab_learner_info info;
+	struct buf buf;
+
+	buf_init(&buf, 128);
+	zab_learner_info_write(&buf, &sent);
+	for (size_t size = 20; size <= buf.size; size++) {
+		assert_int_equal(zab_learner_info_read(first(buf_bytes(&buf), size), &info), 0);
+		assert_false(info.wants_heartbeats);
+		assert_int_equal(info.process_id, size == buf.size ? 5 : 0);
+	}
+	assert_int_equal(info.destination.ensemble_id, 6);
+	assert_int_equal(info.destination.process_id, 7);
+	buf_release(&buf);
+}
+
 static void data_that_is_too_short_is_refused(void **state)
 {
 	struct bytes data = SPAN("\1\0\0\0\0\0\0\2\0\0\0\3\0\0\0\4");
@@ -723,6 +742,7 @@ int main(void)
 		cmocka_unit_test(ids_are_bounded_as_a_whole),
 		cmocka_unit_test(names_are_those_of_the_protocol),
 		cmocka_unit_test(a_learner_of_3_4_sends_no_config_version),
+		cmocka_unit_test(a_destination_is_read_whole_or_not_at_all),
 		cmocka_unit_test(data_that_is_too_short_is_refused),
 		cmocka_unit_test(captured_notifications_are_read_and_written_to_the_same_bytes),
 		cmocka_unit_test(fields_are_where_java_has_them),
