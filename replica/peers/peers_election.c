@@ -238,6 +238,15 @@ void peers_election_send(struct peers_election *peers, int64_t sid, struct bytes
 	peer_dial_if_wanted(peer);
 }
 
+void peers_election_doubt(struct peers_election *peers, int64_t sid)
+{
+	struct peer *peer = find_peer(peers, sid);
+
+	if (peer && peer->server && peer->wire &&
+	    peers_now_ms(peers) - peer->wire->begin_ms >= PEERS_DOUBT_MS)
+		wire_drop(peer->wire, "it may lead to another ensemble");
+}
+
 static msec_t acknowledge_ms(const struct peers_election *peers)
 {
 	msec_t timeout_ms = peers->options.connect_timeout_ms;

@@ -68,6 +68,7 @@ enum {
 	/* After a connection ended: for its server's port to answer, and to stay open then. */
 	PEERS_CHECK_TIMEOUT_MS = 500,
 	PEERS_CHECK_HOLD_MS = 50,
+	PEERS_DOUBT_MS = 10000,
 };
 
 struct peers_election;
@@ -126,6 +127,12 @@ int peers_election_move(struct peers_election *peers, const struct peers_places 
 
 /* Into sid's slot; to nobody if it is a stranger that has gone. Not to the own sid. */
 void peers_election_send(struct peers_election *peers, int64_t sid, struct bytes message);
+
+/*
+ * The connection to sid may lead to a wrong server. Close it if it is older than PEERS_DOUBT_MS, so
+ * that the next message resolves the name again.
+ */
+void peers_election_doubt(struct peers_election *peers, int64_t sid);
 
 /* ---- what tests look at ---- */
 
