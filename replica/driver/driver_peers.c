@@ -367,6 +367,8 @@ bool driver_perform_peer(struct driver *driver, const struct zab_action *action)
 		return true;
 	switch (action->type) {
 	case ZAB_NOTIFY:
+		if (action->is_doubted)
+			peers_election_doubt(driver->peers->election, action->sid);
 		peers_election_send(driver->peers->election, action->sid, action->bytes);
 		return true;
 	case ZAB_LISTEN:
@@ -406,6 +408,10 @@ bool driver_perform_peer(struct driver *driver, const struct zab_action *action)
 		driver_await_drain(driver, action);
 		return true;
 	case ZAB_CLOSE:
+		if (action->level == LOG_LEVEL_WARN)
+			log_warn("quorum", "%s: %s",
+				 peers_links_address(driver->peers->links, action->link),
+				 action->why);
 		end_link(driver, action->link, action->why);
 		return true;
 	default:

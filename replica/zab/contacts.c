@@ -78,6 +78,12 @@ struct contact *contacts_edit(struct zab *zab, int64_t sid)
 
 static void note_claim(struct contact *contact, const struct claim *claim)
 {
+	contact->may_get_new_id = claim->standing != ZAB_MEMBER && claim->standing != ZAB_FORMING;
+	contact->name = (struct zab_name){
+		.ensemble_id = contact->may_get_new_id ? 0 : claim->identity.id,
+		.process_id =
+			claim->process_id != 0 ? claim->process_id : DESTINATION_OLDER_PROCESS,
+	};
 	contact->has_heartbeat = bytes_size(claim->version) > 0;
 	contact->standing = claim->standing;
 	contact->zxid = claim->logged < 0 ? ENSEMBLE_NOT_KNOWN : claim->logged;
@@ -91,6 +97,8 @@ static void note_vote(struct contact *contact, const struct notification *notifi
 {
 	const struct zab_vote *vote = &notification->vote;
 
+	contact->may_get_new_id = false;
+	contact->name = (struct zab_name){.process_id = DESTINATION_OLDER_PROCESS};
 	contact->has_heartbeat = false;
 	contact->standing = election_is_empty_vote(vote) ? ZAB_EMPTY : ZAB_MEMBER;
 	ensemble_set_text(contact->version, sizeof(contact->version),

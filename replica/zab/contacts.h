@@ -5,12 +5,13 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "replica/quorum/packet.h"
 #include "replica/zab/election.h"
 #include "src/zk/ensemble.h"
 
 /*
  * What this server last heard of each other member, on any connection. Contacts outlast elections
- * and roles. They feed the view (zab/view.h); no vote or commit depends on them.
+ * and roles. They feed the view (zab/view.h) and the check of a new link (zab/destination.h).
  *
  * A server without a leader repeats its vote at growing intervals, up to a minute. That is too
  * rare to tell it from a frozen one, so it also repeats the vote at a steady rate to the peers
@@ -29,6 +30,12 @@ struct contact {
 	char version[ENSEMBLE_VERSION_SIZE];
 	bool has_diverged;  /* by its last VIEW */
 	bool has_heartbeat; /* it repeats its vote steadily while it has no leader */
+
+	/* These come from its last notification. */
+	struct zab_name name;
+	bool may_get_new_id; /* It had not yet founded or joined an ensemble. */
+
+	uint64_t foreign_process; /* The log has reported the data of this process as foreign. */
 
 	/* By its last notification, unless it has served since. */
 	msec_t voted_ms;

@@ -24,6 +24,41 @@ struct election_peer *election_find_peer(const struct election *election, int64_
 	return NULL;
 }
 
+struct identity_holder election_holder_of(const struct election_disk *disk)
+{
+	return (struct identity_holder){
+		.identity = disk->identity,
+		.standing = disk->standing,
+		.current_epoch = disk->current_epoch,
+		.logged = disk->logged,
+	};
+}
+
+static bool are_apart(const struct election_peer *a, const struct election_peer *b)
+{
+	struct identity_holder one = election_holder_of(&a->disk);
+	struct identity_holder other = election_holder_of(&b->disk);
+
+	return identity_have_different_ids(&one, &other);
+}
+
+const struct election_peer *election_find_rival(const struct election *election,
+						const struct election_peer *peer)
+{
+	for (size_t i = 0; i < election->peer_count && !peer->is_stranger; i++)
+		if (!election->peers[i].is_stranger && are_apart(peer, &election->peers[i]))
+			return &election->peers[i];
+	return NULL;
+}
+
+bool election_doubts(const struct election *election, int64_t sid)
+{
+	const struct election_peer *peer = election_find_peer(election, sid);
+
+	return peer && election_is_searching(election) &&
+	       (peer->is_stranger || election_find_rival(election, peer));
+}
+
 static bool may_lead(const struct election *election, int64_t sid)
 {
 	const struct election_peer *peer = election_find_peer(election, sid);
@@ -150,7 +185,7 @@ static const struct election_vote *vote_in(const struct election_peer *peer, enu
 static bool has_voted(const void *data, int64_t sid)
 {
 	const struct tally *tally = data;
-	const struct election_peer *peer;
+	const struct election_peer *peer, *leader;
 	const struct election_vote *vote;
 	struct election_vote own;
 
@@ -160,7 +195,9 @@ static bool has_voted(const void *data, int64_t sid)
 		       election_votes_match(ELECTION_RECEIVED, &own, tally->vote);
 	}
 	peer = election_find_peer(tally->election, sid);
-	if (!peer)
+	leader = election_find_peer(tally->election, tally->vote->vote.leader);
+	/* A peer of another ensemble votes for another server, which has the same number. */
+	if (!peer || (leader && are_apart(peer, leader)))
 		return false;
 	vote = vote_in(peer, tally->set);
 	return vote->is_present && election_votes_match(tally->set, vote, tally->vote);

@@ -16,6 +16,16 @@ bool election_is_voter(const struct election *election, int64_t sid);
 bool election_is_member(const struct election *election, int64_t sid);
 struct election_peer *election_find_peer(const struct election *election, int64_t sid);
 
+struct identity_holder election_holder_of(const struct election_disk *disk);
+/*
+ * Find a voter that belongs to another ensemble than peer, although this server accepts both. That
+ * happens to a server without an ID. The result is NULL if there is none.
+ */
+const struct election_peer *election_find_rival(const struct election *election,
+						const struct election_peer *peer);
+/* Whether this server has no leader, and sid may belong to another ensemble. */
+bool election_doubts(const struct election *election, int64_t sid);
+
 /* Whether this server has no vote (quorum/standing.h), or not yet. */
 bool election_is_voteless(const struct election *election);
 /* Whether this server looks for a leader, and has not decided yet. */

@@ -241,6 +241,16 @@ static void explain_joining(const struct zab *zab, struct ensemble_view *view)
 	}
 }
 
+static void advise_on_address(const struct zab *zab, struct ensemble_view *view)
+{
+	char text[ZAB_REASON_SIZE_MAX];
+
+	if (zab->destination.miss_count == 0)
+		return;
+	destination_explain(zab, text);
+	ensemble_advise(view, "The %s.", text);
+}
+
 void health_describe(const struct zab *zab, struct ensemble_view *view)
 {
 	if (!zab->is_serving && zab->state == ZAB_LOOKING)
@@ -255,6 +265,7 @@ void health_describe(const struct zab *zab, struct ensemble_view *view)
 		write_without_view(zab, view);
 	else
 		write_serving(view);
+	advise_on_address(zab, view);
 	advise_on_members(zab, view);
 	advise_on_joiners(view);
 }

@@ -112,24 +112,30 @@ void leader_sweep(struct zab *zab)
 
 /* ---- the handshake ---- */
 
-static void send_leaderinfo(struct zab *zab, struct learner *learner)
+void leader_send_info(struct zab *zab, const struct learner *learner, uint32_t epoch)
 {
-	struct zab_packet packet = zab_plain(ZAB_LEADERINFO, zxid_make(zab->lead.epoch, 0));
+	struct zab_packet packet = zab_plain(ZAB_LEADERINFO, zxid_make(epoch, 0));
+	struct zab_leader_info info = {.identity = zab->lead.identity};
 	/* Otherwise the learner takes the voter set from this server's lines in NEWLEADER. */
 	bool has_voter_sets =
 		zab->is_master ? zab->voter_sets.count > 0
 			       : !voter_sets_match(&zab->voter_sets, &zab->committed_members);
 	struct buf data;
 
-	buf_init(&data, 4 + IDENTITY_SIZE + VOTER_SETS_SIZE_MAX);
-	jute_write_int(&data, ZAB_PROTOCOL_VERSION);
-	if (zab->lead.identity.id != 0 || has_voter_sets)
-		identity_write(&data, &zab->lead.identity);
 	if (has_voter_sets)
-		voter_sets_write(&data, &zab->voter_sets);
+		info.voter_sets = zab->voter_sets;
+	if (learner->process_id != 0)
+		info.process_id = destination_own_process(zab);
+	buf_init(&data, ZAB_LEADER_INFO_SIZE_MAX);
+	zab_leader_info_write(&data, &info);
 	packet.data = buf_bytes(&data);
 	zab_send_packet(zab, learner->link, &packet);
 	buf_release(&data);
+}
+
+static void send_leaderinfo(struct zab *zab, struct learner *learner)
+{
+	leader_send_info(zab, learner, zab->lead.epoch);
 	learner->phase = LEARNER_PROMISING;
 }
 
@@ -140,11 +146,14 @@ static void drop_older(struct zab *zab, const struct learner *learner)
 		leader_drop(zab, other, LOG_LEVEL_INFO, "has connected again");
 }
 
-static bool is_stranger(const struct zab *zab, int64_t sid)
+/* A server of another ensemble may have voted under the learner's number. */
+static bool is_stranger(const struct zab *zab, const struct learner *learner)
 {
-	const struct election_peer *peer = election_find_peer(&zab->election, sid);
+	const struct election_peer *peer = election_find_peer(&zab->election, learner->sid);
+	uint64_t voter = contacts_get(zab, learner->sid)->name.process_id;
 
-	return peer && peer->is_stranger;
+	return peer && peer->is_stranger &&
+	       (learner->process_id == 0 || learner->process_id == voter);
 }
 
 static void take_info(struct zab *zab, struct learner *learner, const struct zab_packet *packet)
@@ -161,6 +170,9 @@ static void take_info(struct zab *zab, struct learner *learner, const struct zab
 			    zab_packet_name(packet->type));
 		return;
 	}
+	learner->process_id = info.process_id;
+	if (!destination_admits(zab, learner, &info))
+		return;
 	if (zab->is_master && packet->type != ZAB_OBSERVERINFO) {
 		leader_drop(zab, learner, LOG_LEVEL_WARN,
 			    "is not an observer, and this server is not the leader");
@@ -170,7 +182,7 @@ static void take_info(struct zab *zab, struct learner *learner, const struct zab
 	learner->is_observer = packet->type == ZAB_OBSERVERINFO;
 	learner->is_voter = zab_counts(zab, learner);
 	learner->accepted_epoch = zxid_epoch(packet->zxid);
-	if (is_stranger(zab, info.sid)) {
+	if (is_stranger(zab, learner)) {
 		leader_drop(zab, learner, LOG_LEVEL_DEBUG, "has another history");
 	} else if (info.protocol_version < ZAB_PROTOCOL_VERSION) {
 		leader_drop(zab, learner, LOG_LEVEL_WARN,

@@ -90,6 +90,7 @@ void learner_begin(struct zab *zab, int64_t leader)
 		.needed_at_ms = INT64_MAX,
 		.silent_at_ms = INT64_MAX,
 	};
+	destination_choose(zab);
 	enter(zab, FOLLOW_CONNECTING);
 	set_deadline(zab, connect_limit_ms(zab));
 	action = zab_emit(zab, ZAB_CONNECT, NULL);
@@ -211,6 +212,8 @@ void learner_connected(struct zab *zab, zab_link_t link)
 		.config_version = zab_told_version(zab),
 		.version = bytes_of_text(zab->config.version),
 		.wants_heartbeats = zab->config.heartbeat_ms > 0,
+		.process_id = destination_own_process(zab),
+		.destination = zab->destination.wanted,
 	};
 	struct zab_packet packet =
 		zab_plain(zab->state == ZAB_OBSERVING ? ZAB_OBSERVERINFO : ZAB_FOLLOWERINFO,
@@ -267,7 +270,7 @@ static void send_ackepoch(struct zab *zab, uint32_t current_epoch)
 static void stay_out(struct zab *zab, const char *why)
 {
 	zab->is_kept_out = true;
-	zab_leave(zab, zab->has_said_kept_out ? 0 : 2,
+	zab_leave(zab, zab->has_said_kept_out ? LOG_LEVEL_DEBUG : LOG_LEVEL_WARN,
 		  "server %lld leads an ensemble in epoch %u %s: this server stays out, and none "
 		  "of its data is replaced. " ZAB_STRANGER_ADVICE,
 		  (long long)zab->follow.leader, zab->follow.epoch, why);
@@ -275,18 +278,13 @@ static void stay_out(struct zab *zab, const char *why)
 }
 
 /* A leader that knows no identity continues a member's history, so the member keeps its own. */
-static void read_leaderinfo(struct zab *zab, const struct zab_packet *leaderinfo)
+static void note_leaderinfo(struct zab *zab, const struct zab_leader_info *info)
 {
 	bool is_member = zab->standing == ZAB_MEMBER || zab->standing == ZAB_FORMING;
-	size_t size = bytes_size(leaderinfo->data);
-	struct jute_reader reader;
-	struct identity told;
+	struct identity told = info->identity;
 
-	jute_reader_init(&reader, leaderinfo->data.data, size, size);
-	(void)jute_read_int(&reader); /* the protocol's version */
-	told = identity_read(&reader);
 	zab->follow.identity = told.id == 0 && is_member && zab->logged > 0 ? zab->identity : told;
-	zab->follow.joint = voter_sets_read(&reader);
+	zab->follow.joint = info->voter_sets;
 	if (zab->follow.leader != zab->vote.leader && zab->follow.joint.count == 0)
 		zab->follow.joint = zab->voter_sets;
 	zab->follow.leaders = zab->follow.joint;
@@ -294,6 +292,7 @@ static void read_leaderinfo(struct zab *zab, const struct zab_packet *leaderinfo
 
 static void take_leaderinfo(struct zab *zab, const struct zab_packet *packet)
 {
+	struct zab_leader_info info = zab_leader_info_read(packet->data);
 	uint32_t epoch = zxid_epoch(packet->zxid);
 
 	if (packet->type != ZAB_LEADERINFO) {
@@ -301,8 +300,10 @@ static void take_leaderinfo(struct zab *zab, const struct zab_packet *packet)
 			  zab_packet_name(packet->type));
 		return;
 	}
+	if (!destination_is_reached(zab, &info))
+		return;
 	zab->follow.epoch = epoch;
-	read_leaderinfo(zab, packet);
+	note_leaderinfo(zab, &info);
 	if (is_left_behind(zab, epoch < zab->current_epoch))
 		return;
 	if (epoch < zab->current_epoch) {

@@ -63,7 +63,7 @@ static size_t count_others(const struct members *members, int64_t leader)
 
 /*
  * The followers take turns, and each observer begins with another one. The leader comes behind
- * them: there may be none that serves observers.
+ * them: there may be none that serves observers. It also replaces one with foreign data.
  */
 int64_t master_choose(const struct zab *zab)
 {
@@ -80,7 +80,7 @@ int64_t master_choose(const struct zab *zab)
 		const struct member *member = &members->members[i];
 
 		if (!member->is_observer && member->sid != leader && skip-- == 0)
-			return member->sid;
+			return zab_is_stranger(zab, member->sid) ? leader : member->sid;
 	}
 	ASSERT(!"a follower");
 	return leader;

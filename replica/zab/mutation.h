@@ -48,6 +48,8 @@ enum zab_mutation {
 	ZAB_MUTATION_IGNORE_ELECTION,      /* a follower always waits syncLimit for its leader */
 	ZAB_MUTATION_LEASE_WITHOUT_QUORUM, /* a deposed leader renews its learners' leases */
 	ZAB_MUTATION_ALL_LOG_MOVES,        /* a leader vouches for all earlier epochs */
+	ZAB_MUTATION_FOLLOW_ANY_LEADER,    /* a learner does not check whom it has reached */
+	ZAB_MUTATION_ADMIT_ANY_LEARNER,    /* a leader does not check whom a learner wants */
 	ZAB_MUTATION_COUNT,
 };
 

@@ -235,6 +235,8 @@ static void check_target(struct zab *zab)
 
 static bool look(struct zab *zab)
 {
+	bool is_retry;
+
 	if (!zab->is_electing)
 		return begin_election(zab);
 	explain_withdrawal(zab);
@@ -250,9 +252,11 @@ static bool look(struct zab *zab)
 	if (zab->is_handed_over)
 		contacts_repeat_vote(zab); /* no election has carried the current claims */
 	zab_take_role(zab, zab->state, 0, false);
-	zab_log(zab, LOG_LEVEL_INFO, "%s after %lld ms: server %lld leads",
-		zab_state_name(zab->state), (long long)zab->election_ms,
-		(long long)zab->vote.leader);
+	is_retry =
+		zab->destination.miss_count > 0 && zab->destination.missed_sid == zab->vote.leader;
+	zab_log(zab, is_retry ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO,
+		"%s after %lld ms: server %lld leads", zab_state_name(zab->state),
+		(long long)zab->election_ms, (long long)zab->vote.leader);
 	if (zab->state == ZAB_LEADING)
 		leader_begin(zab);
 	else if (zab->state == ZAB_OBSERVING && zab->config.has_observer_masters)
@@ -268,6 +272,7 @@ static bool look(struct zab *zab)
 void zab_serve(struct zab *zab, uint32_t epoch)
 {
 	zab->has_said_kept_out = false;
+	zab->destination.miss_count = 0;
 	zab->has_said_withdrawn = false;
 	candidacy_succeed(&zab->election.candidacy);
 	/* Else servers that restart may never agree with those that didn't. */

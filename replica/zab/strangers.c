@@ -45,6 +45,15 @@ bool zab_is_stranger(const struct zab *zab, int64_t sid)
 	return find(zab, sid) != NULL;
 }
 
+const char *zab_line_of(const struct zab *zab, int64_t sid)
+{
+	const struct member *member = members_find(zab_newest_members(zab), sid);
+
+	if (!member)
+		member = members_find(&zab->committed_members, sid);
+	return member ? member->address : "(removed)";
+}
+
 bool zab_has_readable_data(const struct zab *zab)
 {
 	for (size_t i = 0; i < zab->stranger_count; i++)
@@ -69,20 +78,10 @@ struct identity_holder zab_own_holder(const struct zab *zab)
 	};
 }
 
-static struct identity_holder holder_of(const struct election_disk *disk)
-{
-	return (struct identity_holder){
-		.identity = disk->identity,
-		.standing = disk->standing,
-		.current_epoch = disk->current_epoch,
-		.logged = disk->logged,
-	};
-}
-
 bool zab_has_source_of(const struct zab *zab, const struct election_disk *disk)
 {
 	struct identity_holder own = zab_own_holder(zab);
-	struct identity_holder peer = holder_of(disk);
+	struct identity_holder peer = election_holder_of(disk);
 
 	return identity_shares_source(&peer, &own);
 }
@@ -130,7 +129,7 @@ bool zab_has_our_end(const struct zab *zab, const struct election_disk *disk)
 {
 	const struct mark *end = marks_find(&disk->marks, zab->logged);
 	struct identity_holder own = zab_own_holder(zab);
-	struct identity_holder peer = holder_of(disk);
+	struct identity_holder peer = election_holder_of(disk);
 
 	if (identity_is_freshly_restored(&own))
 		return identity_shares_source(&own, &peer);
@@ -201,6 +200,7 @@ void zab_write_claim(const struct zab *zab, int64_t sid, struct buf *buf)
 		.current_epoch = zab->current_epoch,
 		.logged = zab->standing == ZAB_EMPTY ? 0 : zab->logged,
 		.version = bytes_of_text(zab->config.version),
+		.process_id = destination_own_process(zab),
 	};
 	struct mark own;
 
@@ -272,6 +272,10 @@ static void say_other_history(struct zab *zab, const struct zab_stranger *strang
 	};
 	long long sid = stranger->sid;
 
+	zab_log(zab, LOG_LEVEL_WARN,
+		"the data of server %lld is foreign. Before you change any data, check that "
+		"server.%lld=%s is right, and that no other ensemble uses this server's address",
+		sid, sid, zab_line_of(zab, sid));
 	if (conflict != IDENTITY_NO_CONFLICT)
 		zab_log(zab, LOG_LEVEL_WARN,
 			"server %lld has another history than this server: %s. Neither follows the "
@@ -288,6 +292,19 @@ static void say_other_history(struct zab *zab, const struct zab_stranger *strang
 			"server %lld has data that was written without an ensemble, as this server "
 			"has, and nothing shows that it is the same. " ZAB_STRANGER_ADVICE,
 			sid);
+}
+
+/* A foreign server and the member with its number take the election connection in turn. */
+static bool is_new_process(struct zab *zab, int64_t sid, const struct claim *claim)
+{
+	struct contact *contact = contacts_edit(zab, sid);
+
+	if (!contact || claim->process_id == 0)
+		return true;
+	if (contact->foreign_process == claim->process_id)
+		return false;
+	contact->foreign_process = claim->process_id;
+	return true;
 }
 
 bool zab_judge(void *data, int64_t sid, const struct claim *claim)
@@ -322,7 +339,8 @@ bool zab_judge(void *data, int64_t sid, const struct claim *claim)
 		return true;
 	stranger.is_restored = conflict == IDENTITY_PEER_RESTORED;
 	remember(zab, &stranger);
-	say_other_history(zab, &stranger, conflict);
+	if (is_new_process(zab, sid, claim))
+		say_other_history(zab, &stranger, conflict);
 	return true;
 }
 

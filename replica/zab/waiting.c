@@ -130,6 +130,45 @@ static bool could_vote_for_me(const void *data, int64_t sid)
 					 peer->is_looking && peer->disk.standing == ZAB_MEMBER);
 }
 
+/* A server without an ID cannot tell which of the two belongs to its own ensemble. */
+static void explain_two_ensembles(const struct zab *zab, struct buf *text)
+{
+	const struct election *election = &zab->election;
+
+	for (size_t i = 0; i < election->peer_count && text->size == 0; i++) {
+		int64_t sid = election->peers[i].sid;
+		const struct election_peer *rival =
+			election_find_rival(election, &election->peers[i]);
+
+		if (rival)
+			buf_printf(text,
+				   "two voters belong to different ensembles. Check server.%lld=%s "
+				   "and server.%lld=%s. If both are right, read \"Two histories\" "
+				   "in " MANUAL,
+				   (long long)sid, zab_line_of(zab, sid), (long long)rival->sid,
+				   zab_line_of(zab, rival->sid));
+	}
+}
+
+/* A server of another ensemble may accept the connection and never answer under that number. */
+static void explain_unheard_leader(const struct zab *zab, struct buf *text)
+{
+	const struct election *election = &zab->election;
+
+	for (size_t i = 0; i < election->peer_count && text->size == 0; i++) {
+		const struct election_peer *peer = &election->peers[i];
+		long long sid = peer->out_of_election.vote.leader;
+		const struct election_peer *leader = election_find_peer(election, sid);
+
+		if (peer->out_of_election.is_present && peer->reach != ELECTION_UNREACHABLE &&
+		    leader && (leader->is_stranger || !leader->is_heard))
+			buf_printf(text,
+				   "server %lld follows server %lld, which does not answer here. "
+				   "Check the network and server.%lld=%s",
+				   (long long)peer->sid, sid, sid, zab_line_of(zab, sid));
+	}
+}
+
 static void explain_changed_lines(const struct zab *zab, const struct census *census,
 				  struct buf *text)
 {
@@ -275,16 +314,20 @@ static bool is_waiting(const struct zab *zab)
 bool zab_why_no_leader(const struct zab *zab, char text[ZAB_REASON_SIZE_MAX])
 {
 	struct buf reason;
+	bool is_about_address;
 
 	text[0] = '\0';
 	if (zab->state != ZAB_LOOKING || !zab->is_electing)
 		return false;
 	buf_init(&reason, (size_t)4 * ZAB_REASON_SIZE_MAX);
+	explain_two_ensembles(zab, &reason);
+	explain_unheard_leader(zab, &reason);
+	is_about_address = reason.size > 0;
 	find_reason(zab, &reason);
 	if (reason.size > 0)
 		(void)snprintf(text, ZAB_REASON_SIZE_MAX, "%s%.*s",
-			       zab_may_be_cut_off(zab) ? ASK_OTHERS : "", (int)reason.size,
-			       (const char *)reason.data); /* a long one is cut */
+			       !is_about_address && zab_may_be_cut_off(zab) ? ASK_OTHERS : "",
+			       (int)reason.size, (const char *)reason.data); /* a long one is cut */
 	buf_release(&reason);
 	return text[0] != '\0';
 }

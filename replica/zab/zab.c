@@ -20,6 +20,7 @@ static void notify(void *data, int64_t sid, struct bytes bytes)
 	owned = blob_new(buf_bytes(&zab->scratch));
 	action = zab_emit(zab, ZAB_NOTIFY, owned);
 	action->sid = sid;
+	action->is_doubted = election_doubts(&zab->election, sid);
 	action->bytes = blob_bytes(owned);
 }
 
@@ -393,6 +394,7 @@ void zab_start(struct zab *zab, msec_t now_ms)
 	zab->is_started = true;
 	zab->now_ms = now_ms;
 	zab->looking_since_ms = now_ms;
+	zab->destination.warn_at_ms = now_ms;
 	zab_take_role(zab, ZAB_LOOKING, 0, false);
 	if (MUTATES(zab, ZAB_MUTATION_APPLY_TAIL_AT_RESTART)) {
 		zab->known = zab->logged;
@@ -473,6 +475,7 @@ void zab_close_link(struct zab *zab, zab_link_t link, const char *why)
 	struct zab_action *action = zab_emit(zab, ZAB_CLOSE, NULL);
 
 	action->link = link;
+	action->level = LOG_LEVEL_DEBUG;
 	action->why = why;
 }
 

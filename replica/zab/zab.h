@@ -124,7 +124,10 @@ struct zab_config {
 	struct members last_seen;
 	/* An empty store takes no part in forming an ensemble, unless it may bootstrap. */
 	bool waits_for_data;
-	/* A random number: the ID of an ensemble that this server founds. 0: it founds none. */
+	/*
+	 * This random number is the ID of an ensemble that this server founds, and its process ID
+	 * (zab/destination.h). 0: it has neither.
+	 */
 	uint64_t founding_id;
 	/*
 	 * The program's version, shorter than ENSEMBLE_VERSION_SIZE; it must outlive the core.
@@ -376,7 +379,8 @@ struct zab_action {
 	enum zab_action_type type;
 	zab_link_t link;
 	int64_t sid;
-	bool is_master; /* LISTEN, CONNECT, ROLE */
+	bool is_master;  /* LISTEN, CONNECT, ROLE */
+	bool is_doubted; /* NOTIFY: the connection to sid may lead to another ensemble. */
 	bool has_lease;
 	bool has_keeper_writes; /* ROLE: the leader understands those of src/zk/keeper.h. */
 	uint32_t moves_since;
@@ -394,7 +398,7 @@ struct zab_action {
 	struct blob *txn;         /* APPEND, DELIVER: take a reference to keep it */
 	struct zab_packet packet; /* RECEIVED */
 	const char *text;
-	const char *why; /* CLOSE: a constant phrase for the debug log */
+	const char *why; /* CLOSE: a constant phrase for the log, at level DEBUG or WARN */
 };
 
 /* False when there is none left. Fields that an action's type does not name may be anything. */

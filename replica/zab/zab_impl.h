@@ -3,6 +3,7 @@
 
 #include "replica/quorum/history.h"
 #include "replica/zab/contacts.h"
+#include "replica/zab/destination.h"
 #include "replica/zab/digests.h"
 #include "replica/zab/handover.h"
 #include "replica/zab/heartbeat.h"
@@ -22,6 +23,7 @@
  *	quorum.c             sets of voters
  *	reconfig.c           configurations that change
  *	strangers.c          servers whose disks are of another ensemble
+ *	destination.c        links that lead to another ensemble
  *	waiting.c            why an election does not end
  *	leader.c             a leader until its epoch is established
  *	leader_catch_up.c    how it brings a learner to its own state
@@ -92,9 +94,10 @@ struct learner {
 	struct list link_in_list;
 	zab_link_t link;
 	enum learner_phase phase;
-	int64_t sid;      /* -1 before its info */
-	bool is_observer; /* what it said: INFORM instead of PROPOSAL */
-	bool is_voter;    /* a participant of the configuration that says so too */
+	int64_t sid;         /* -1 before its info */
+	bool is_observer;    /* what it said: INFORM instead of PROPOSAL */
+	bool is_voter;       /* a participant of the configuration that says so too */
+	uint64_t process_id; /* 0: it has sent none */
 	uint32_t accepted_epoch;
 	zxid_t last_zxid;      /* of its ACKEPOCH */
 	int32_t current_epoch; /* of its ACKEPOCH; -1: it had accepted this epoch before */
@@ -325,6 +328,7 @@ struct zab {
 	struct lead lead;       /* while LEADING, or is_master */
 	struct zab_syncs syncs; /* while LEADING */
 	struct follow follow;
+	struct destination destination;
 	bool is_master; /* FOLLOWING, and observers may follow */
 	struct zab_lease lease;
 	uint32_t moves_since; /* of currentEpoch; 0 also if that is unknown */
@@ -480,6 +484,8 @@ void zab_forget_held_of(struct zab *zab, int64_t sid);
 	"you "                                                                                     \
 	"stop a server and move zkfs-1 in its dataDir aside"
 
+/* Return the value of the line server.SID, for messages. */
+const char *zab_line_of(const struct zab *zab, int64_t sid);
 /* Whether sid was last seen with data that keeps it out. */
 bool zab_is_stranger(const struct zab *zab, int64_t sid);
 /* What this server says of its disk to sid; the bytes go behind a notification. */
@@ -531,6 +537,7 @@ void leader_end(struct zab *zab);
 void leader_sweep(struct zab *zab);
 void leader_free_learner(struct learner *learner);
 void leader_accept(struct zab *zab, zab_link_t link);
+void leader_send_info(struct zab *zab, const struct learner *learner, uint32_t epoch);
 void leader_packet(struct zab *zab, struct learner *learner, const struct zab_packet *packet);
 void leader_drop(struct zab *zab, struct learner *learner, enum log_level level, const char *format,
 		 ...) __attribute__((format(printf, 4, 5)));

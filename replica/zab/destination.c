@@ -1,0 +1,147 @@
+#include "replica/zab/destination.h"
+
+#include <stdio.h>
+
+#include "replica/zab/election_votes.h"
+#include "replica/zab/zab_impl.h"
+
+enum { WARN_EVERY_MS = 60000 };
+
+uint64_t destination_own_process(const struct zab *zab)
+{
+	return zab->config.version ? zab->config.founding_id : 0;
+}
+
+static bool ids_differ(uint64_t a, uint64_t b)
+{
+	return a != 0 && b != 0 && a != b;
+}
+
+static bool names_differ(const struct zab_name *a, const struct zab_name *b)
+{
+	return ids_differ(a->ensemble_id, b->ensemble_id) ||
+	       ids_differ(a->process_id, b->process_id);
+}
+
+static enum log_level next_log_level(struct zab *zab)
+{
+	if (zab->now_ms < zab->destination.warn_at_ms)
+		return LOG_LEVEL_DEBUG;
+	zab->destination.warn_at_ms = zab->now_ms + WARN_EVERY_MS;
+	return LOG_LEVEL_WARN;
+}
+
+/* ---- the learner's side ---- */
+
+/* A voter that has not spoken on its current election connection may have been restarted. */
+static const struct contact *current_contact(const struct zab *zab, int64_t sid)
+{
+	const struct election_peer *peer = election_find_peer(&zab->election, sid);
+
+	return contacts_get(zab, peer && peer->is_heard ? sid : ZAB_NOBODY);
+}
+
+/* An ID without a transaction may come from a founding that failed, so it binds no server. */
+static uint64_t wanted_ensemble(const struct zab *zab)
+{
+	bool is_member = zab->standing == ZAB_MEMBER || zab->standing == ZAB_FORMING;
+
+	if (is_member && zab->logged > 0 && !MUTATES(zab, ZAB_MUTATION_IGNORE_MARKS))
+		return zab->identity.id;
+	if (zab->follow.leader != zab->vote.leader)
+		return current_contact(zab, zab->vote.leader)->name.ensemble_id;
+	return 0;
+}
+
+void destination_choose(struct zab *zab)
+{
+	const struct contact *contact = current_contact(zab, zab->follow.leader);
+	struct destination *destination = &zab->destination;
+
+	destination->wanted = (struct zab_name){
+		.ensemble_id = wanted_ensemble(zab),
+		.process_id = destination_own_process(zab) != 0 ? contact->name.process_id : 0,
+	};
+	destination->has_voted_id =
+		contact->name.process_id == DESTINATION_OLDER_PROCESS && !contact->may_get_new_id;
+	destination->voted_id = contact->name.ensemble_id;
+}
+
+static bool is_wanted(const struct destination *destination, const struct zab_leader_info *info)
+{
+	const struct zab_name name = {
+		.ensemble_id = info->identity.id,
+		.process_id = info->process_id != 0 ? info->process_id : DESTINATION_OLDER_PROCESS,
+	};
+
+	if (destination->has_voted_id && destination->voted_id != name.ensemble_id)
+		return false;
+	return !names_differ(&destination->wanted, &name);
+}
+
+void destination_explain(const struct zab *zab, char text[ZAB_REASON_SIZE_MAX])
+{
+	long long sid = zab->destination.missed_sid;
+
+	(void)snprintf(
+		text, ZAB_REASON_SIZE_MAX,
+		"address of server %lld leads to another ensemble, unless that server has just "
+		"restarted. This server keeps its data and tries again. Check the host name and "
+		"the ports in server.%lld=%s%s",
+		sid, sid, zab_line_of(zab, sid),
+		zab->config.has_observer_masters ? ", and observerMasterPort"
+						 : ""); /* A long line is cut. */
+}
+
+bool destination_is_reached(struct zab *zab, const struct zab_leader_info *info)
+{
+	struct destination *destination = &zab->destination;
+	char text[ZAB_REASON_SIZE_MAX];
+
+	if (is_wanted(destination, info) || MUTATES(zab, ZAB_MUTATION_FOLLOW_ANY_LEADER)) {
+		destination->miss_count = 0;
+		return true;
+	}
+	destination->missed_sid = zab->follow.leader;
+	/* The first miss may come from a restart of the leader, so no pause follows it. */
+	zab->is_kept_out = destination->miss_count++ > 0;
+	destination_explain(zab, text);
+	zab_leave(zab, next_log_level(zab), "the %s", text);
+	return false;
+}
+
+/* ---- the leader's side ---- */
+
+/* A member that was downgraded votes before it connects, and that vote has no process ID. */
+static bool is_misdirected(const struct zab *zab, const struct zab_learner_info *info)
+{
+	const struct zab_name own = {.ensemble_id = zab->lead.identity.id,
+				     .process_id = destination_own_process(zab)};
+
+	if (own.process_id == 0 || MUTATES(zab, ZAB_MUTATION_ADMIT_ANY_LEARNER))
+		return false;
+	if (info->process_id != 0)
+		return names_differ(&info->destination, &own);
+	return ids_differ(contacts_get(zab, info->sid)->name.process_id, DESTINATION_OLDER_PROCESS);
+}
+
+bool destination_admits(struct zab *zab, struct learner *learner,
+			const struct zab_learner_info *info)
+{
+	struct zab_action *closing;
+
+	if (!is_misdirected(zab, info))
+		return true;
+	/* An older learner would conclude from epoch 0 that its own data is foreign. */
+	if (learner->process_id != 0)
+		leader_send_info(zab, learner, 0);
+	closing = zab_emit(zab, ZAB_CLOSE, NULL);
+	closing->link = learner->link;
+	closing->level = next_log_level(zab);
+	closing->why = "this learner is refused: it belongs to another ensemble, unless one of the "
+		       "two servers has just restarted. Check the server lines on that host";
+	learner->link = ZAB_LINK_NONE;
+	leader_drop(zab, learner, LOG_LEVEL_DEBUG, "has ID %lld, and meant to reach another server",
+		    (long long)info->sid);
+	return false;
+}

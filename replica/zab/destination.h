@@ -1,0 +1,59 @@
+#ifndef ZAB_DESTINATION_H
+#define ZAB_DESTINATION_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "replica/quorum/packet.h"
+#include "replica/zab/zab.h"
+#include "src/base/msec.h"
+
+/*
+ * Both ends of a quorum link check that it leads to the server that the learner meant to reach.
+ *
+ * The election compares histories (strangers.c), but on other connections. A wrong port or a stale
+ * name can then take the learner to another ensemble. So the learner names its destination in
+ * FOLLOWERINFO or OBSERVERINFO, and the leader or observer master names itself in LEADERINFO. Each
+ * side compares the two before it stores or counts anything. A name has two parts:
+ *
+ *  - The ensemble ID (quorum/identity.h). Released leaders send it too.
+ *  - The process ID, a random number that a server draws at its start and sends with each vote.
+ *    It also separates ensembles that have no ID, that are being founded, or that were cloned.
+ *
+ * A leader refuses with a LEADERINFO of epoch 0, so that the learner can report the cause. The
+ * learner then starts an election. That also corrects a process ID that a restart has outdated.
+ *
+ * Apache's servers and zkfs up to 1.1.0 have no process ID, and check nothing. A leader refuses
+ * such a learner only if the member with that number had a process ID in its last vote.
+ */
+struct learner;
+
+/* This stands for the process ID of a server that has sent none. */
+#define DESTINATION_OLDER_PROCESS UINT64_MAX
+
+struct destination {
+	struct zab_name wanted; /* A part that is 0 matches any server. */
+	/* An older server must repeat the ensemble ID of its vote, even if that is 0. */
+	bool has_voted_id;
+	uint64_t voted_id;
+
+	uint32_t miss_count; /* So many links in a row have led to a wrong server. */
+	int64_t missed_sid;
+	msec_t warn_at_ms; /* The next warning is not logged before this time. */
+};
+
+/* The result is 0 if this server sends no process ID. */
+uint64_t destination_own_process(const struct zab *zab);
+
+/* Call this when the learner has chosen its leader or observer master. */
+void destination_choose(struct zab *zab);
+/* False: the LEADERINFO comes from a wrong server, and this learner leaves. */
+bool destination_is_reached(struct zab *zab, const struct zab_leader_info *info);
+/* After a miss, write which address the operator must check. The caller puts "the" before it. */
+void destination_explain(const struct zab *zab, char text[ZAB_REASON_SIZE_MAX]);
+
+/* False: the learner meant to reach another server, and this one has dropped it. */
+bool destination_admits(struct zab *zab, struct learner *learner,
+			const struct zab_learner_info *info);
+
+#endif
