@@ -64,6 +64,10 @@ test_expect_success 'disks of an earlier ensemble never serve, and end no epoch'
 	tells earlier
 '
 
+test_expect_success 'a server whose addresses lead to another ensemble changes nothing on either side' '
+	tells misdirected
+'
+
 test_expect_success 'an ensemble grows from a single server, and has its data' '
 	tells grown
 '
@@ -100,6 +104,7 @@ test_expect_success 'there are mutations, and one that does not exist is refused
 story_of () {
 	case $1 in
 	ignore-marks) echo earlier ;;
+	follow-any-leader|admit-any-learner) echo misdirected ;;
 	lagging-leads) echo survivors ;;
 	yield-to-old-disk|forming-ends-early|replace-alone) echo left-out ;;
 	wait-for-gone) echo starts ;;

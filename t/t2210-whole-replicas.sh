@@ -47,6 +47,10 @@ test_expect_success 'connections survive elections, and end before their session
 	holds $((seeds / 5)) --story failovers
 '
 
+test_expect_success 'a server whose addresses lead to another ensemble changes nothing on either side' '
+	holds $((seeds / 40)) --story misdirected
+'
+
 test_expect_success 'members change again and again, and nothing is lost' '
 	holds $((seeds / 10)) --story reconfigured
 '

@@ -18,6 +18,7 @@ t_sim_libsim_a_SOURCES = \
 	%D%/world/faults.c %D%/world/faults.h \
 	%D%/world/host.c %D%/world/host.h \
 	%D%/world/mail.c %D%/world/mail.h \
+	%D%/world/neighbor.c %D%/world/neighbor.h \
 	%D%/world/net.c %D%/world/net.h \
 	%D%/world/shapes.c %D%/world/shapes.h \
 	%D%/world/stream.c \
@@ -44,6 +45,7 @@ t_sim_libsim_a_SOURCES = \
 	%D%/replica/wire.c \
 	%D%/scenario/failovers.c %D%/scenario/failovers.h \
 	%D%/scenario/life.c %D%/scenario/life.h \
+	%D%/scenario/misdirected.c %D%/scenario/misdirected.h \
 	%D%/scenario/operator.c %D%/scenario/operator.h \
 	%D%/scenario/past.c %D%/scenario/past.h \
 	%D%/scenario/resized.c %D%/scenario/resized.h \

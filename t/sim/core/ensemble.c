@@ -168,6 +168,8 @@ static const char *mutation_name(int mutation)
 		[ZAB_MUTATION_LEASE_WITHOUT_QUORUM] = "lease-without-quorum",
 		[ZAB_MUTATION_ALL_LOG_MOVES] = "all-log-moves",
 		[ZAB_MUTATION_NEWLEADER_BEFORE_HISTORY] = "newleader-before-history",
+		[ZAB_MUTATION_FOLLOW_ANY_LEADER] = "follow-any-leader",
+		[ZAB_MUTATION_ADMIT_ANY_LEARNER] = "admit-any-learner",
 	};
 
 	return mutation < ZAB_MUTATION_COUNT ? names[mutation] : NULL;

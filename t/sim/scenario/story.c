@@ -5,6 +5,7 @@
 #include "t/sim/run.h"
 #include "t/sim/scenario/failovers.h"
 #include "t/sim/scenario/life.h"
+#include "t/sim/scenario/misdirected.h"
 #include "t/sim/scenario/past.h"
 #include "t/sim/scenario/resized.h"
 #include "t/sim/scenario/severed.h"
@@ -242,6 +243,9 @@ static const struct {
 			       .tell = sim_resized_tell,
 			       .voters_min = 3,
 			       .ends_there = true},
+	[SIM_STORY_MISDIRECTED] = {.name = "misdirected",
+				   .tell = sim_misdirected_tell,
+				   .voters_min = 3},
 	[SIM_STORY_COPIES] = {.name = "copies", .tell = sim_past_copies},
 	[SIM_STORY_SURVIVORS] = {.name = "survivors",
 				 .tell = sim_past_survivors,

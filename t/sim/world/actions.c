@@ -334,6 +334,7 @@ void sim_host_perform(struct sim_host *host, const struct zab_action *action)
 		change_role(host, action);
 		break;
 	case ZAB_LOG:
+		host->counts.messages += action->level != LOG_LEVEL_DEBUG;
 		say(host, action->text);
 		break;
 	case ZAB_FATAL:

@@ -419,7 +419,9 @@ void sim_host_start(struct sim_host *host)
 	add_self(host);
 	host->config.version = host->is_reticent || host->is_released ? NULL : "simulated";
 	host->config.founding_id =
-		host->is_reticent ? 0 : (uint64_t)host->world->now_us << 8 | (uint64_t)host->sid;
+		host->is_reticent
+			? 0
+			: host->id_salt | (uint64_t)host->world->now_us << 8 | (uint64_t)host->sid;
 	sim_disk_open(disk, on_event, host);
 	sim_trace(host->world, host->sid, "start", sim_disk_logged(disk), durable.committed_zxid,
 		  durable.tree_zxid);

@@ -74,6 +74,7 @@ struct sim_host {
 	struct list former_members; /* what each ZAB_MEMBERS of this process has replaced */
 	struct prng chance;
 	struct sim_disk disk;
+	uint64_t id_salt; /* It separates the random IDs of this world from those of a neighbor. */
 	bool was_wiped;
 	/* The disk's history is not the ensemble's, or can't be known to be whole. */
 	bool must_not_serve;
@@ -118,6 +119,7 @@ struct sim_host {
 	struct {
 		unsigned crashes, leaderships, snapshots, diffs, truncations, installs, reloads;
 		unsigned handovers, batches, log_reads;
+		unsigned messages; /* Debug lines do not count. */
 	} counts;
 };
 

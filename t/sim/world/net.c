@@ -332,7 +332,8 @@ static void try_to_connect(void *data)
 {
 	struct sim_node *node = data;
 	struct sim_net *net = node->net;
-	struct sim_node *to = node_of(net, node->connecting_to);
+	int64_t wrong = node->wrong_addresses[node->connecting_to];
+	struct sim_node *to = node_of(net, wrong != 0 ? wrong : node->connecting_to);
 	bool is_cut = !sim_net_carries(net, node->sid, to->sid) ||
 		      sim_net_has(net, SIM_NAME_UNKNOWN, node->sid, to->sid);
 

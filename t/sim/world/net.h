@@ -31,6 +31,7 @@
  *    another, or only for the election connection between the two
  *  - a server does not know another's address, because the name fails or has changed: its
  *    connections stay, and it can make no new one
+ *  - a server has a wrong address for another's links (neighbor.h)
  *  - a link breaks: both ends hear it, what was under way is lost
  *  - a process pauses: what comes for it waits
  *  - a process ends: what it sent arrives up to some point, then the end of the link
@@ -67,6 +68,8 @@ struct sim_node {
 	bool is_up;
 	bool is_listening[SIM_PORT_COUNT];
 	int64_t paused_until_us;
+	/* A link that it makes to server i arrives at node wrong_addresses[i], unless that is 0. */
+	int64_t wrong_addresses[SIM_NET_NODES_MAX];
 	/* The last ZAB_CONNECT. */
 	int64_t connecting_to; /* 0: none */
 	enum sim_port connecting_port;

@@ -28,6 +28,7 @@ cluster_tests += \
 	%D%/test-election-world \
 	%D%/test-reconfig \
 	%D%/test-zab \
+	%D%/test-zab-destination \
 	%D%/test-zab-disks \
 	%D%/test-zab-growth \
 	%D%/test-zab-handover \

@@ -1,0 +1,422 @@
+/* A wrong address takes a learner to another ensemble, and both sides stay as they were. */
+#include "t/sim/world/neighbor.h"
+#include "t/unit/lib/cmocka.h"
+#include "t/unit/zab/zab-cluster.h"
+
+/* Server 3 leads each ensemble that has all of its voters. */
+enum { FOLLOWER = 1, LEADER = 3, OBSERVER = 4, QUIET_MS = 20000, VISITS_MAX = 12 };
+
+enum version { CURRENT, RELEASED, APACHE, VERSION_COUNT };
+
+static struct sim_neighbor neighbor;
+static struct sim_ensemble *const other = &neighbor.ensemble;
+
+static int set_up_both(void **state)
+{
+	set_up_servers(3, 1);
+	sim_neighbor_init(&neighbor, &cluster);
+	return 0;
+}
+
+static int tear_down_both(void **state)
+{
+	sim_neighbor_release(&neighbor);
+	return tear_down(state);
+}
+
+static struct sim_host *foreign(int64_t sid)
+{
+	return sim_ensemble_host(other, sid);
+}
+
+static void set_version(struct sim_host *host, enum version version)
+{
+	host->is_released = version == RELEASED;
+	host->is_reticent = version == APACHE;
+}
+
+/* Start all servers with that version, in a new epoch. An ensemble of Apache's gets no ID. */
+static void run_as(struct sim_ensemble *ensemble, enum version version)
+{
+	sim_ensemble_crash(ensemble);
+	cluster_run(ensemble, 1000);
+	for (int i = 0; i < ensemble->count; i++)
+		set_version(ensemble->hosts[i], version);
+	for (int i = ensemble->count; i > 0; i--)
+		sim_host_start(ensemble->hosts[i - 1]);
+	assert_int_equal(cluster_await(ensemble, ensemble->count), LEADER);
+}
+
+static void begin(enum version own, enum version others)
+{
+	run_as(&cluster, own);
+	propose(LEADER, "own");
+	run_as(other, others);
+}
+
+static void use_masters(void)
+{
+	for (int64_t sid = 1; sid <= OBSERVER; sid++)
+		node(sid)->config.has_observer_masters = true;
+	for (int64_t sid = 1; sid <= LEADER; sid++)
+		foreign(sid)->config.has_observer_masters = true;
+}
+
+/* The server is down, and starts with wrong addresses. */
+static void assert_stores_nothing(int64_t sid)
+{
+	const struct sim_disk *disk = &node(sid)->disk;
+	uint32_t accepted_epoch = disk->accepted_epoch;
+	zxid_t logged = sim_disk_logged(disk);
+
+	sim_neighbor_misdirect(&neighbor, sid, true);
+	start(sid);
+	run_for(QUIET_MS);
+	assert_true(neighbor.visits > 0);
+	assert_int_equal(neighbor.promises, 0);
+	assert_int_equal(disk->accepted_epoch, accepted_epoch);
+	assert_int_equal(sim_disk_logged(disk), logged);
+	assert_int_equal(times_said(sid, "aside"), 0);
+}
+
+static void assert_comes_back(int64_t sid, const char *texts)
+{
+	sim_neighbor_misdirect(&neighbor, sid, false);
+	cluster_await(&cluster, cluster.count);
+	assert_applied(sid, texts);
+}
+
+static void assert_is_refused(int64_t sid)
+{
+	unsigned messages = node(sid)->counts.messages;
+
+	set_version(node(sid), CURRENT);
+	assert_stores_nothing(sid);
+	assert_true(times_said(sid, "Check the host name and the ports in server."));
+	assert_in_range(neighbor.visits, 2, VISITS_MAX);
+	assert_int_equal(node(sid)->counts.messages - messages, 2); /* one election, one warning */
+	assert_comes_back(sid, "own");
+}
+
+/* The other ensemble keeps its follower with that number, and skips no epoch afterwards. */
+static void assert_is_refused_unnoticed(int64_t sid)
+{
+	size_t said_size = foreign(FOLLOWER)->said->size;
+	uint32_t epoch = foreign(LEADER)->epoch;
+
+	assert_is_refused(sid);
+	assert_int_equal(neighbor.offers, 0);
+	assert_int_equal(foreign(FOLLOWER)->said->size, said_size);
+	run_as(other, CURRENT);
+	assert_int_equal(foreign(LEADER)->epoch, epoch + 1);
+}
+
+/* ---- a wrong quorum port ---- */
+
+static void the_foreign_epoch_may_be_earlier_equal_or_later(void **state)
+{
+	for (int epoch = 1; epoch <= 3; epoch++)
+		for (int64_t sid = FOLLOWER; sid <= OBSERVER; sid += OBSERVER - FOLLOWER) {
+			set_up_both(state);
+			begin(CURRENT, CURRENT);
+			run_as(&cluster, CURRENT);
+			for (int i = 1; i < epoch; i++)
+				run_as(other, CURRENT);
+			crash(sid);
+			assert_is_refused_unnoticed(sid);
+			tear_down_both(state);
+		}
+}
+
+static void meet_versions(enum version own, enum version others, bool is_empty)
+{
+	set_up_both(NULL);
+	begin(own, others);
+	run_as(other, others);
+	crash(FOLLOWER);
+	if (is_empty)
+		sim_host_wipe(node(FOLLOWER));
+	assert_is_refused(FOLLOWER);
+	assert_true(others != CURRENT || neighbor.offers == 0);
+	tear_down_both(NULL);
+}
+
+static void a_learner_notices_unless_both_leaders_are_apache(void **state)
+{
+	for (enum version own = CURRENT; own < VERSION_COUNT; own++)
+		for (enum version others = CURRENT; others < VERSION_COUNT; others++) {
+			if (own == APACHE && others == APACHE)
+				continue;
+			meet_versions(own, others, false);
+			meet_versions(own, others, true);
+		}
+}
+
+static void two_ensembles_without_ids_stay_apart(void **state)
+{
+	begin(APACHE, APACHE);
+	run_as(&cluster, CURRENT);
+	run_as(other, CURRENT);
+	crash(FOLLOWER);
+	assert_is_refused_unnoticed(FOLLOWER);
+}
+
+static void a_new_ensemble_gets_nothing_from_its_neighbor(void **state)
+{
+	run_as(other, CURRENT);
+	start(2);
+	start(3);
+	assert_stores_nothing(FOLLOWER);
+	start(OBSERVER);
+	assert_comes_back(FOLLOWER, "");
+}
+
+static void a_leader_refuses_an_older_learner_with_a_members_number(void **state)
+{
+	begin(RELEASED, CURRENT);
+	crash(FOLLOWER);
+	assert_stores_nothing(FOLLOWER);
+	assert_int_equal(neighbor.offers, 0);
+	assert_comes_back(FOLLOWER, "own");
+}
+
+static void a_leader_in_discovery_does_not_count_a_foreign_learner(void **state)
+{
+	struct sim_obstacles obstacles = {0};
+
+	begin(CURRENT, CURRENT);
+	run_as(&cluster, CURRENT);
+	run_as(&cluster, CURRENT);
+	sim_ensemble_crash(other);
+	for (int64_t from = 1; from <= LEADER; from++)
+		for (int64_t to = 1; to <= LEADER; to++)
+			sim_net_obstruct(&other->net, &obstacles, SIM_QUORUM_BLOCKED, from, to);
+	sim_ensemble_start(other);
+	crash(FOLLOWER);
+	assert_stores_nothing(FOLLOWER);
+	for (int64_t sid = 1; sid <= LEADER; sid++)
+		assert_int_equal(foreign(sid)->disk.accepted_epoch, 1);
+	sim_net_clear(&other->net, &obstacles);
+	assert_int_equal(foreign(cluster_await(other, 3))->epoch, 2);
+}
+
+static void a_misdirected_voter_leads_if_the_quorum_needs_it(void **state)
+{
+	begin(CURRENT, CURRENT);
+	sim_neighbor_misdirect(&neighbor, FOLLOWER, true);
+	crash(LEADER);
+	assert_int_equal(cluster_await(&cluster, 3), FOLLOWER);
+	assert_int_equal(neighbor.promises, 0);
+}
+
+/* The observer has no vote of server 1, so only the ensemble ID can expose that master. */
+static void meet_masters(bool is_empty)
+{
+	use_masters();
+	begin(CURRENT, CURRENT);
+	crash(FOLLOWER);
+	crash(OBSERVER);
+	if (is_empty)
+		sim_host_wipe(node(OBSERVER));
+	assert_stores_nothing(OBSERVER);
+	assert_int_equal(neighbor.offers, 0);
+	start(FOLLOWER);
+	assert_comes_back(OBSERVER, "own");
+}
+
+static void an_observer_follows_no_foreign_master(void **state)
+{
+	meet_masters(false);
+}
+
+static void an_empty_observer_follows_no_foreign_master(void **state)
+{
+	meet_masters(true);
+}
+
+/* Only the epoch separates two ensembles of Apache's. Each try logs its election. */
+static void a_leader_with_an_earlier_epoch_is_reported_once(void **state)
+{
+	unsigned messages;
+
+	begin(APACHE, APACHE);
+	run_as(&cluster, APACHE);
+	crash(FOLLOWER);
+	messages = node(FOLLOWER)->counts.messages;
+	sim_neighbor_misdirect(&neighbor, FOLLOWER, true);
+	start(FOLLOWER);
+	run_for(QUIET_MS);
+	assert_int_equal(node(FOLLOWER)->counts.messages - messages, neighbor.visits + 1);
+	assert_comes_back(FOLLOWER, "own");
+}
+
+/* ---- a wrong election port ---- */
+
+/* Server `to` hears a member of another ensemble, which has the same leader number and epoch. */
+static void hear_foreign_vote(int64_t to, int64_t from)
+{
+	const struct notification notification = {
+		.state = from == LEADER ? ZAB_LEADING : ZAB_FOLLOWING,
+		.vote = {.leader = LEADER, .peer_epoch = 1},
+		.election_epoch = 1,
+		.version = NOTIFICATION_VERSION,
+		.config = bytes_of_text(cluster.members.text),
+	};
+	const struct claim claim = {
+		.accepted_epoch = 1,
+		.current_epoch = 1,
+		.logged = 0x100000001,
+		.identity.id = 77,
+		.version = bytes_of_text("1"),
+		.process_id = 78,
+	};
+	struct buf bytes;
+
+	buf_init(&bytes, NOTIFICATION_SIZE_MAX);
+	notification_write(&bytes, &notification);
+	claim_write(&bytes, &claim);
+	sim_net_tell(
+		&cluster.net.nodes[to],
+		(struct sim_event){.type = SIM_HEARD, .sid = from, .bytes = buf_bytes(&bytes)});
+	buf_release(&bytes);
+}
+
+static void an_empty_server_adds_no_votes_of_two_ensembles(void **state)
+{
+	struct sim_obstacles obstacles = {0};
+
+	begin(CURRENT, CURRENT);
+	crash(FOLLOWER);
+	sim_host_wipe(node(FOLLOWER));
+	sim_net_obstruct(&cluster.net, &obstacles, SIM_ELECTION_BLOCKED, FOLLOWER, LEADER);
+	start(FOLLOWER);
+	run_for(1000);
+	hear_foreign_vote(FOLLOWER, LEADER);
+	assert_int_equal(node(FOLLOWER)->state, ZAB_LOOKING);
+	run_for(QUIET_MS);
+	assert_int_equal(times_said(FOLLOWER, "different ensembles. Check server.2="), 1);
+	assert_int_equal(times_said(FOLLOWER, "--recover"), 0);
+	sim_net_clear(&cluster.net, &obstacles);
+	assert_comes_back(FOLLOWER, "own");
+}
+
+static void a_foreign_vote_does_not_bar_the_member_with_that_number(void **state)
+{
+	struct sim_obstacles obstacles = {0};
+
+	begin(CURRENT, CURRENT);
+	crash(FOLLOWER);
+	sim_net_obstruct(&cluster.net, &obstacles, SIM_QUORUM_BLOCKED, FOLLOWER, LEADER);
+	start(FOLLOWER);
+	run_for(300);
+	assert_int_equal(node(FOLLOWER)->state, ZAB_FOLLOWING);
+	hear_foreign_vote(LEADER, FOLLOWER);
+	assert_int_equal(times_said(LEADER, "check that server.1=127.0.0.1:2001:3001"), 1);
+	sim_net_clear(&cluster.net, &obstacles);
+	assert_comes_back(FOLLOWER, "own");
+	assert_int_equal(times_said(LEADER, "learner 1: has another history"), 0);
+}
+
+static void a_foreign_voter_is_reported_once(void **state)
+{
+	begin(CURRENT, CURRENT);
+	for (int i = 0; i < 2; i++) {
+		hear_foreign_vote(LEADER, FOLLOWER);
+		crash(FOLLOWER);
+		start(FOLLOWER);
+		assert_comes_back(FOLLOWER, "own");
+	}
+	assert_int_equal(times_said(LEADER, "server 1 has another history"), 1);
+}
+
+static void a_server_names_the_line_of_a_leader_that_does_not_answer(void **state)
+{
+	struct sim_obstacles obstacles = {0};
+
+	begin(CURRENT, CURRENT);
+	crash(FOLLOWER);
+	sim_host_wipe(node(FOLLOWER));
+	sim_net_obstruct(&cluster.net, &obstacles, SIM_ELECTION_BLOCKED, FOLLOWER, LEADER);
+	start(FOLLOWER);
+	run_for(QUIET_MS);
+	assert_int_equal(times_said(FOLLOWER, "Check the network and server.3=127.0.0.1:2003"), 1);
+	assert_int_equal(times_said(FOLLOWER, "--recover"), 0);
+}
+
+static void an_observer_skips_a_master_whose_vote_was_foreign(void **state)
+{
+	use_masters();
+	begin(CURRENT, CURRENT);
+	crash(FOLLOWER);
+	crash(OBSERVER);
+	start(OBSERVER);
+	hear_foreign_vote(OBSERVER, FOLLOWER);
+	run_for(500);
+	assert_true(node(OBSERVER)->is_serving);
+}
+
+/* ---- right addresses ---- */
+
+static void upgrades_and_downgrades_cause_no_refusal(void **state)
+{
+	static const enum version versions[] = {CURRENT, APACHE, CURRENT, RELEASED};
+
+	begin(RELEASED, CURRENT);
+	for (size_t i = 0; i < sizeof(versions) / sizeof(versions[0]); i++)
+		for (int64_t sid = 1; sid <= OBSERVER; sid++) {
+			crash(sid);
+			run_for(1000);
+			set_version(node(sid), versions[i]);
+			start(sid);
+			assert_comes_back(sid, "own");
+		}
+	for (int64_t sid = 1; sid <= OBSERVER; sid++) {
+		assert_int_equal(times_said(sid, "another ensemble"), 0);
+		assert_int_equal(times_said(sid, "meant to reach"), 0);
+	}
+}
+
+static void a_learner_follows_at_once_if_its_leader_has_only_restarted(void **state)
+{
+	struct sim_obstacles obstacles = {0};
+
+	begin(CURRENT, CURRENT);
+	crash(OBSERVER);
+	sim_net_obstruct(&cluster.net, &obstacles, SIM_QUORUM_BLOCKED, OBSERVER, LEADER);
+	start(OBSERVER);
+	run_for(300);
+	assert_int_equal(node(OBSERVER)->state, ZAB_OBSERVING);
+	crash(LEADER);
+	start(LEADER);
+	assert_int_equal(cluster_await(&cluster, 3), LEADER);
+	sim_net_clear(&cluster.net, &obstacles);
+	run_for(300);
+	assert_int_equal(times_said(OBSERVER, "has just restarted"), 1);
+	assert_true(node(OBSERVER)->is_serving);
+}
+
+int main(void)
+{
+#define OF_TWO(name) cmocka_unit_test_setup_teardown(name, set_up_both, tear_down_both)
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(the_foreign_epoch_may_be_earlier_equal_or_later),
+		cmocka_unit_test(a_learner_notices_unless_both_leaders_are_apache),
+		OF_TWO(two_ensembles_without_ids_stay_apart),
+		OF_TWO(a_new_ensemble_gets_nothing_from_its_neighbor),
+		OF_TWO(a_leader_refuses_an_older_learner_with_a_members_number),
+		OF_TWO(a_leader_in_discovery_does_not_count_a_foreign_learner),
+		OF_TWO(a_misdirected_voter_leads_if_the_quorum_needs_it),
+		OF_TWO(an_observer_follows_no_foreign_master),
+		OF_TWO(an_empty_observer_follows_no_foreign_master),
+		OF_TWO(a_leader_with_an_earlier_epoch_is_reported_once),
+		OF_TWO(an_empty_server_adds_no_votes_of_two_ensembles),
+		OF_TWO(a_foreign_vote_does_not_bar_the_member_with_that_number),
+		OF_TWO(a_foreign_voter_is_reported_once),
+		OF_TWO(a_server_names_the_line_of_a_leader_that_does_not_answer),
+		OF_TWO(an_observer_skips_a_master_whose_vote_was_foreign),
+		OF_TWO(upgrades_and_downgrades_cause_no_refusal),
+		OF_TWO(a_learner_follows_at_once_if_its_leader_has_only_restarted),
+	};
+
+	return cmocka_run_group_tests_name("zab-destination", tests, NULL, NULL);
+}
