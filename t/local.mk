@@ -164,6 +164,7 @@ SH_TESTS = \
 	%D%/t4300-nodes.sh \
 	%D%/t4305-stale-nodes.sh \
 	%D%/t4310-old-disk.sh \
+	%D%/t4312-wrong-address.sh \
 	%D%/t4320-starts.sh \
 	%D%/t4330-growth.sh \
 	%D%/t4340-reconfig.sh \
