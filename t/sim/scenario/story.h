@@ -62,7 +62,7 @@ enum sim_story {
 	SIM_STORY_SEVERED_TWICE,
 	/* Servers lose their leader, but not their clients. Told only when it is asked for. */
 	SIM_STORY_FAILOVERS,
-	/* A server's addresses lead to another ensemble for a while. Told only when it is asked for. */
+	/* A server's addresses lead to another ensemble. Told only when it is asked for. */
 	SIM_STORY_MISDIRECTED,
 	SIM_STORY_COUNT,
 };

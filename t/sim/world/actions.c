@@ -278,6 +278,7 @@ void sim_host_perform(struct sim_host *host, const struct zab_action *action)
 	trace(host, action);
 	switch (action->type) {
 	case ZAB_NOTIFY:
+		host->counts.doubts += action->is_doubted;
 		notify(host, action);
 		break;
 	case ZAB_LISTEN:

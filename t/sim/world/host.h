@@ -120,6 +120,7 @@ struct sim_host {
 		unsigned crashes, leaderships, snapshots, diffs, truncations, installs, reloads;
 		unsigned handovers, batches, log_reads;
 		unsigned messages; /* Debug lines do not count. */
+		unsigned doubts;   /* So many notifications have asked for a new connection. */
 	} counts;
 };
 

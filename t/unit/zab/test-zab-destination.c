@@ -176,6 +176,7 @@ static void a_leader_refuses_an_older_learner_with_a_members_number(void **state
 	begin(RELEASED, CURRENT);
 	crash(FOLLOWER);
 	assert_stores_nothing(FOLLOWER);
+	assert_int_equal(times_said(FOLLOWER, "another ensemble"), 0); /* It got no LEADERINFO. */
 	assert_int_equal(neighbor.offers, 0);
 	assert_comes_back(FOLLOWER, "own");
 }
@@ -241,13 +242,13 @@ static void a_leader_with_an_earlier_epoch_is_reported_once(void **state)
 
 	begin(APACHE, APACHE);
 	run_as(&cluster, APACHE);
-	crash(FOLLOWER);
-	messages = node(FOLLOWER)->counts.messages;
-	sim_neighbor_misdirect(&neighbor, FOLLOWER, true);
-	start(FOLLOWER);
-	run_for(QUIET_MS);
-	assert_int_equal(node(FOLLOWER)->counts.messages - messages, neighbor.visits + 1);
-	assert_comes_back(FOLLOWER, "own");
+	crash(OBSERVER);
+	messages = node(OBSERVER)->counts.messages;
+	sim_neighbor_misdirect(&neighbor, OBSERVER, true);
+	start(OBSERVER);
+	run_for(QUIET_MS + 1000); /* The time ends between two tries. */
+	assert_int_equal(node(OBSERVER)->counts.messages - messages, neighbor.visits + 1);
+	assert_comes_back(OBSERVER, "own");
 }
 
 /* ---- a wrong election port ---- */
@@ -295,6 +296,8 @@ static void an_empty_server_adds_no_votes_of_two_ensembles(void **state)
 	assert_int_equal(node(FOLLOWER)->state, ZAB_LOOKING);
 	run_for(QUIET_MS);
 	assert_int_equal(times_said(FOLLOWER, "different ensembles. Check server.2="), 1);
+	assert_true(node(FOLLOWER)->counts.doubts > 0);
+	assert_int_equal(node(2)->counts.doubts, 0);
 	assert_int_equal(times_said(FOLLOWER, "--recover"), 0);
 	sim_net_clear(&cluster.net, &obstacles);
 	assert_comes_back(FOLLOWER, "own");
@@ -395,6 +398,43 @@ static void a_learner_follows_at_once_if_its_leader_has_only_restarted(void **st
 	assert_true(node(OBSERVER)->is_serving);
 }
 
+static void a_handover_does_not_rely_on_an_outdated_vote(void **state)
+{
+	struct sim_obstacles obstacles = {0};
+
+	begin(CURRENT, CURRENT);
+	crash(2);
+	run_for(1000);
+	sim_net_obstruct(&cluster.net, &obstacles, SIM_ELECTION_BLOCKED, OBSERVER, 2);
+	start(2);
+	cluster_await(&cluster, cluster.count);
+	run_for(1000);
+	sim_host_hand_over(node(LEADER), 2);
+	run_for(1000);
+	assert_int_equal(cluster_leader(&cluster, cluster.count), 2);
+}
+
+static void an_id_without_a_transaction_does_not_bind(void **state)
+{
+	run_as(&cluster, CURRENT);
+	crash_all();
+	for (int64_t sid = 1; sid <= LEADER; sid++)
+		sim_host_wipe(node(sid));
+	run_as(&cluster, CURRENT);
+	assert_int_equal(times_said(OBSERVER, "another ensemble"), 0);
+}
+
+static void the_id_of_a_copy_does_not_bind(void **state)
+{
+	begin(CURRENT, CURRENT);
+	crash_all();
+	node(3)->disk.standing = ZAB_COPY;
+	(void)begin_anew_without_3();
+	start(3);
+	cluster_await(&cluster, 3);
+	assert_applied(3, "new");
+}
+
 int main(void)
 {
 #define OF_TWO(name) cmocka_unit_test_setup_teardown(name, set_up_both, tear_down_both)
@@ -416,6 +456,9 @@ int main(void)
 		OF_TWO(an_observer_skips_a_master_whose_vote_was_foreign),
 		OF_TWO(upgrades_and_downgrades_cause_no_refusal),
 		OF_TWO(a_learner_follows_at_once_if_its_leader_has_only_restarted),
+		OF_TWO(a_handover_does_not_rely_on_an_outdated_vote),
+		OF_TWO(an_id_without_a_transaction_does_not_bind),
+		OF_TWO(the_id_of_a_copy_does_not_bind),
 	};
 
 	return cmocka_run_group_tests_name("zab-destination", tests, NULL, NULL);
