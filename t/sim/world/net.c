@@ -39,6 +39,7 @@ struct link {
 		bool is_open;
 	} ends[2];
 	struct way ways[2]; /* ways[i] leads to ends[i] */
+	int64_t dialed;     /* ends[0] takes its peer for this server, even at a wrong address. */
 	bool is_delivering;
 };
 
@@ -139,6 +140,7 @@ static struct link *link_new(struct sim_net *net, int64_t from, int64_t to)
 	struct link *link = mem_zalloc(sizeof(*link));
 
 	link->net = net;
+	link->dialed = net->nodes[from].connecting_to;
 	for (int i = 0; i < 2; i++) {
 		link->ends[i].sid = i == 0 ? from : to;
 		link->ends[i].number = ++net->last_link;
@@ -193,7 +195,7 @@ static void way_put(struct way *way, struct blob *blob, int64_t delay_us)
 static void hand_over(struct link *link, int end, const struct parcel *parcel)
 {
 	struct sim_event event = {.type = SIM_RECEIVED,
-				  .sid = link->ends[!end].sid,
+				  .sid = end == 0 ? link->dialed : link->ends[0].sid,
 				  .link = link->ends[end].number,
 				  .bytes = blob_bytes(parcel->blob)};
 
