@@ -160,8 +160,22 @@ EOT
 test_expect_success 'a skipped file stops no write if it names the same servers, or none' - <<\EOT
 	here "zkcli.server=$other,$ours" && chmod o+w client.properties && zkcli set /name ours &&
 	here bootstrap.servers=kafka:9092 && zkcli set /name ours &&
+	here 'ssl.truststore.location=C:\users' && zkcli set /name ours &&
 	here "" && zkcli set /name ours &&
 	mkdir -p folder/client.properties && (cd folder && zkcli set /name ours)
+EOT
+
+# without_privileges ARGUMENT...: runs zkcli with the user's file in closed/zkfs, and the machine's.
+without_privileges () {
+	XDG_CONFIG_HOME=closed timeout 30 unshare -m sh -c 'mount -n --bind xdg /etc &&
+		exec setpriv --bounding-set=-all --inh-caps=-all ./copy -q "$@"' - "$@"
+}
+
+test_expect_success ROOT,MOUNT_NAMESPACE 'a closed directory zkfs stops writes, and a closed home does not' - <<\EOT
+	mkdir -p closed/zkfs && chmod 0 closed/zkfs &&
+	test_status 2 without_privileges delete /name 2>err && test_grep "was not sent to $other" err &&
+	chmod 0 closed &&
+	without_privileges set /name other
 EOT
 
 test_expect_success 'a broken file stops only the commands that need it' - <<\EOT

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -27,6 +28,19 @@ void config_file_release(struct config_file *file)
 	*file = (struct config_file){.server = DEFAULT_SERVER};
 }
 
+static bool mentions_zkcli(const char *text, size_t size)
+{
+	struct buf decoded;
+	bool is_mentioned;
+
+	buf_init(&decoded, SIZE_MAX);
+	text_decode(&decoded, text, size);
+	is_mentioned =
+		decoded.size > 0 && memmem(decoded.data, decoded.size, "zkcli", strlen("zkcli"));
+	buf_release(&decoded);
+	return is_mentioned;
+}
+
 /* The status is that of the very file that was read. */
 static int read_properties(struct config_file *file, const char *path, int flags,
 			   struct stat *ret_status, struct error *ret_error)
@@ -48,6 +62,7 @@ static int read_properties(struct config_file *file, const char *path, int flags
 		error = error_set(ret_error, -EINVAL, "%s:%d: %s", path,
 				  file->properties.error_line, file->properties.error);
 	file->has_server_key = properties_find(&file->properties, CONFIG_FILE_SERVER_KEY);
+	file->is_foreign = !mentions_zkcli(text, size);
 	free(text);
 	return error;
 }
@@ -100,6 +115,16 @@ static bool warn_of_near_miss(const struct config_file *file)
 	return has_near_miss;
 }
 
+/* A closed directory zkfs hides a file. A closed home or working directory is usual under sudo. */
+static bool is_hidden(const char *path, int error)
+{
+	char *copy = mem_strdup(path);
+	bool is_so = error == -EACCES && disk_exists(dirname(copy));
+
+	free(copy);
+	return is_so;
+}
+
 /* Moves the file to skipped. */
 static void remember(struct config_file *file, struct config_file *skipped, bool is_understood)
 {
@@ -118,18 +143,18 @@ static void remember(struct config_file *file, struct config_file *skipped, bool
 static int try_path(struct config_file *file, struct config_file *skipped, const char *path,
 		    bool needs_server, struct error *ret_error)
 {
-	struct stat link, status = {0};
+	struct stat link = {0}, status = {0};
 	const char *danger;
 	bool may_name_servers;
 	int error;
 
-	if (lstat(path, &link) < 0)
+	if (lstat(path, &link) < 0 && !is_hidden(path, -errno))
 		return 0;
 	error = read_properties(file, path, O_NONBLOCK | O_NOCTTY, &status, ret_error);
 	danger = find_danger(&link, &status);
 	if (file->has_server_key && !danger)
 		return error;
-	may_name_servers = file->has_server_key || (error && error != -EISDIR);
+	may_name_servers = file->has_server_key || (error && error != -EISDIR && !file->is_foreign);
 	if (file->has_server_key)
 		message_warn("%s is skipped, because %s", path, danger);
 	else if (needs_server && error)

@@ -12,6 +12,7 @@ struct config_file {
 	char *path; /* NULL: there is no file */
 	struct properties properties;
 	bool has_server_key;
+	bool is_foreign;           /* It was read, and its text does not mention zkcli. */
 	const char *server;        /* the value of zkcli.server, or its default */
 	struct zk_servers servers; /* the same, parsed; empty without a file */
 };
