@@ -84,7 +84,8 @@ int store_resync_wal(struct store_db *db, struct error *ret_error)
 
 	if (error)
 		return error;
-	code = forget_checkpoints(db);
+	/* SQLite opens a write-protected file read-only, and then takes no write lock. */
+	code = sqlite3_db_readonly(db->sqlite, "main") ? SQLITE_READONLY : forget_checkpoints(db);
 	if (code == SQLITE_OK)
 		code = rewrite_wal(db);
 	if (code == SQLITE_FULL)

@@ -205,6 +205,17 @@ static void test_a_checkpoint_that_a_reader_had_stopped_is_repeated_in_full(void
 	rows_must_survive(&trial, 22);
 }
 
+static void test_a_read_only_connection_rewrites_nothing(void **state)
+{
+	struct trial trial;
+
+	begin_database(&trial, 1, 5);
+	store_db_close(&trial.db);
+	assert_int_equal(store_db_open_read_only(&trial.db, trial.path, &trial.why), 0);
+	assert_true(store_resync_wal(&trial.db, &trial.why) < 0);
+	rows_must_survive(&trial, 5);
+}
+
 /* ---- the store ---- */
 
 static void must_open(struct rig *rig)
@@ -473,6 +484,7 @@ int main(void)
 		cmocka_unit_test(test_the_power_may_fail_during_the_next_checkpoint),
 		cmocka_unit_test(test_a_failed_checkpoint_that_grew_the_database_is_repeated),
 		cmocka_unit_test(test_a_checkpoint_that_a_reader_had_stopped_is_repeated_in_full),
+		cmocka_unit_test(test_a_read_only_connection_rewrites_nothing),
 		cmocka_unit_test(test_the_log_is_kept_while_another_program_locks_the_tree),
 		cmocka_unit_test(test_a_locked_tree_gets_its_resync_before_the_first_write),
 		cmocka_unit_test(test_the_power_may_fail_during_a_downgrade),
