@@ -62,7 +62,7 @@ struct monitor_history driver_monitor_history(struct driver *driver)
 	bool has_span = undo_log_get_span(driver->undo_log, replica_tree(driver->replica), &span);
 
 	history.is_truncated = span.origin == UNDO_LOG_FULL || span.origin == UNDO_LOG_NO_SPACE ||
-			       span.origin == UNDO_LOG_LOST;
+			       span.origin == UNDO_LOG_LOST || span.origin == UNDO_LOG_OVERRUN;
 	if (!has_span)
 		return history;
 	history.size = span.size;

@@ -97,7 +97,7 @@ bool undo_log_archive_span(const struct undo_log_archive *archive, struct undo_l
 		.first_zxid = archive->files[0].head.first_zxid,
 		.last_zxid = archive->end.last_zxid,
 		.first_ms = archive->files[0].head.first_ms,
-		.origin = archive->files[0].head.origin,
+		.origin = archive->was_overrun ? UNDO_LOG_OVERRUN : archive->files[0].head.origin,
 		.size = total_size(archive),
 		.last_ms = archive->end.last_ms,
 	};
@@ -122,6 +122,7 @@ static void remove_oldest(struct undo_log_archive *archive, size_t count,
 	}
 	archive->count -= count;
 	archive->origin = origin;
+	archive->was_overrun = false;
 	if (archive->count == 0) {
 		archive->sealed_size = 0;
 		archive->next_number++; /* No file that stayed can pass for a predecessor. */
@@ -296,6 +297,7 @@ void undo_log_archive_append(struct undo_log_archive *archive, struct buf *chunk
 		       0);
 		if (block.is_beginning) {
 			remove_oldest(archive, archive->count, block.origin);
+			archive->was_overrun = block.origin == UNDO_LOG_LOST;
 			archive->end = (struct undo_log_block){.last_zxid = block.base_zxid,
 							       .last_ms = block.base_ms};
 		}

@@ -33,6 +33,7 @@ struct undo_log_archive {
 
 	struct undo_log_block end;   /* the head of the last block, even if it was not kept */
 	enum undo_log_origin origin; /* why there is no file, if there is none */
+	bool was_overrun;            /* The last removal of files was due to a full queue. */
 	msec_t retry_ms;      /* After an error, no file is made before this monotonic time. */
 	bool lacks_next_file; /* A temporary error makes the last file grow beyond its share. */
 	msec_t boot_ms; /* The machine booted at this time, by the clock that dates the files. */

@@ -12,7 +12,9 @@ static const char *const origin_texts[] = {
 	[UNDO_LOG_EXPIRED] = "older changes have expired (history.retain)",
 	[UNDO_LOG_FULL] = "older changes did not fit (history.maxBytes)",
 	[UNDO_LOG_NO_SPACE] = "older changes were removed because the disk was low on free space",
-	[UNDO_LOG_LOST] = "older changes were lost to a damaged, missing or unwritable file",
+	[UNDO_LOG_LOST] =
+		"older changes were lost to a slow disk, or a damaged, missing or unwritable file",
+	[UNDO_LOG_OVERRUN] = "older changes were lost because the disk was too slow to record them",
 };
 
 const char *undo_log_origin_text(enum undo_log_origin origin)

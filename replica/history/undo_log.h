@@ -58,6 +58,7 @@ enum undo_log_origin {
 	UNDO_LOG_FULL,     /* history.maxBytes */
 	UNDO_LOG_NO_SPACE, /* The disk ran low. */
 	UNDO_LOG_LOST,     /* A file was damaged or missing, or could not be written in time. */
+	UNDO_LOG_OVERRUN,  /* The disk was too slow. The files store this as UNDO_LOG_LOST. */
 };
 
 const char *undo_log_origin_text(enum undo_log_origin origin);

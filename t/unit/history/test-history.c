@@ -334,7 +334,10 @@ static void test_the_queue_fits_a_small_memory_and_a_replay_waits_for_the_disk(v
 	for (int i = 0; i < 4; i++)
 		recording_set(recording, "/a", bytes_of(value, sizeof(value)));
 	undo_log_unlock_archive(recording->undo_log);
-	assert_refused(recording, 1, "/a", -ERANGE, "were lost");
+	assert_refused(recording, 1, "/a", -ERANGE, "were lost because the disk was too slow");
+	recording_write_out(recording);
+	restart(recording);
+	assert_refused(recording, 1, "/a", -ERANGE, "were lost to a slow disk, or");
 }
 
 static void test_a_record_omits_the_long_value_or_acl_that_its_change_keeps(void **state)
