@@ -94,6 +94,7 @@ static void add_to_sums(struct tree *tree, struct znode *znode)
 	if (tree->sums_charsets)
 		tree_sum_charsets(tree, znode, 1);
 	tree->data_size += znode_path_size(znode) + znode->data_size;
+	tree->memory_size += znode_memory_size(znode);
 	raise_bound(tree, znode);
 }
 
@@ -104,6 +105,7 @@ static void take_from_sums(struct tree *tree, const struct znode *znode)
 	if (tree->sums_charsets)
 		tree_sum_charsets(tree, znode, -1);
 	tree->data_size -= znode_path_size(znode) + znode->data_size;
+	tree->memory_size -= znode_memory_size(znode);
 }
 
 /* Between begin_change and end_change a linked znode's data and Stat may be written. */
@@ -403,6 +405,11 @@ size_t tree_ephemeral_count(const struct tree *tree)
 uint64_t tree_data_size(const struct tree *tree)
 {
 	return tree->data_size;
+}
+
+size_t tree_memory_size(const struct tree *tree)
+{
+	return tree->memory_size;
 }
 
 const struct znode *tree_next_beside(const struct znode *znode, const struct znode *top)

@@ -33,6 +33,7 @@ struct tree {
 	zxid_t zxid;
 	uint64_t digest;
 	uint64_t data_size;
+	size_t memory_size;
 	size_t ephemeral_count;
 	size_t open_session_count;
 	bool extended_types;

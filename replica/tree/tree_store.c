@@ -186,6 +186,7 @@ int tree_load_session(struct tree *tree, session_id_t id, int32_t timeout_ms)
 struct sums {
 	uint64_t digest;
 	uint64_t data_size;
+	size_t memory_size;
 	size_t znodes;
 	size_t ephemerals;
 	size_t removables;
@@ -256,6 +257,7 @@ static void check_znode(const struct tree *tree, const struct znode *znode, stru
 	if (znode->digested)
 		sums->digest += znode->digest;
 	sums->data_size += znode_path_size(znode) + bytes_size(znode_data(znode));
+	sums->memory_size += znode_memory_size(znode);
 	sums->znodes++;
 }
 
@@ -311,6 +313,7 @@ void tree_check(const struct tree *tree)
 	ASSERT(sums.znodes == tree->index.count);
 	ASSERT(sums.digest == tree->digest);
 	ASSERT(sums.data_size == tree->data_size);
+	ASSERT(sums.memory_size == tree->memory_size);
 	ASSERT(sums.quotas == tree->quotas.count);
 	ASSERT(sums.ephemerals == tree->ephemeral_count);
 	ASSERT(sums.session_ephemerals == tree->ephemeral_count);

@@ -106,6 +106,13 @@ struct blob *znode_blob(const struct znode *znode);
 /* path: the znode's. */
 void znode_set_data(struct znode *znode, struct bytes path, struct bytes data);
 
+/* Deleting the znode frees at least this much, unless its value is shared. */
+static inline size_t znode_memory_size(const struct znode *znode)
+{
+	return sizeof(*znode) + znode->name_size + znode->room +
+	       (znode->data == ZNODE_DATA_BLOB ? znode->data_size : 0);
+}
+
 /* A write needs it several times, and mostly a few of its fields. */
 static inline struct znode_stat znode_stored_stat(const struct znode *znode)
 {
