@@ -265,7 +265,7 @@ static void tend_heap(struct driver *driver)
 		heap_trim_step(&whole_of(driver)->trim, loop_now_ms(driver->loop),
 			       tree_znode_count(tree) * ZNODE_SIZE + tree_data_size(tree) +
 				       tree_session_count(tree) * CONNECTION_SIZE +
-				       undo_log_old_tree_size(driver->undo_log) +
+				       undo_log_held_size(driver->undo_log) +
 				       (server ? server_watches(server)->size : 0));
 }
 

@@ -149,8 +149,8 @@ static uint8_t *put_stat(uint8_t *at, const struct undo_log_record *record)
 	return put(at, record->child_count);
 }
 
-void undo_log_block_add(struct undo_log_block_writer *writer, const struct undo_log_record *record,
-			uint32_t author_entry)
+size_t undo_log_block_add(struct undo_log_block_writer *writer,
+			  const struct undo_log_record *record, uint32_t author_entry)
 {
 	struct undo_log_block *head = &writer->head;
 	int kind = (int)record->kind | (record->is_delta ? KIND_DELTA : 0);
@@ -183,6 +183,7 @@ void undo_log_block_add(struct undo_log_block_writer *writer, const struct undo_
 	head->last_ms = record->time_ms;
 	if (record->time_ms < head->earliest_ms)
 		head->earliest_ms = record->time_ms;
+	return (size_t)(fields - 1 - writer->buf->data) - bytes_size(record->data);
 }
 
 void undo_log_block_end(struct undo_log_block_writer *writer)

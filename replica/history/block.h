@@ -110,9 +110,9 @@ void undo_log_block_begin(struct undo_log_block_writer *writer, struct buf *buf)
 /* Returns the offset by which records refer to it. */
 uint32_t undo_log_block_add_author(struct undo_log_block_writer *writer,
 				   const struct undo_log_author *author);
-/* record->author is ignored. */
-void undo_log_block_add(struct undo_log_block_writer *writer, const struct undo_log_record *record,
-			uint32_t author_entry);
+/* record->author is ignored. Returns the offset of the record's data in the buffer. */
+size_t undo_log_block_add(struct undo_log_block_writer *writer,
+			  const struct undo_log_record *record, uint32_t author_entry);
 /* Writes the head, without the crc. */
 void undo_log_block_end(struct undo_log_block_writer *writer);
 void undo_log_block_set_crc(uint8_t *block, size_t size);

@@ -11,6 +11,7 @@ replica_history_libhistory_a_SOURCES = \
 	%D%/file.c %D%/file.h \
 	%D%/key_index.c %D%/key_index.h \
 	%D%/old_tree.c %D%/old_tree.h \
+	%D%/packed.c %D%/packed.h \
 	%D%/reader.c %D%/reader.h \
 	%D%/reader_changes.c \
 	%D%/reader_children.c \

@@ -141,6 +141,14 @@ void undo_log_recorder_add_beginning(struct undo_log_recorder *recorder,
 	undo_log_recorder_add_checkpoint(recorder);
 }
 
+void undo_log_recorder_reset_chunk(struct undo_log_recorder *recorder)
+{
+	buf_reset(&recorder->chunk);
+	while (recorder->value_count > 0)
+		blob_unref(recorder->values[--recorder->value_count].blob);
+	recorder->added_size = 0;
+}
+
 /* ---- the observer ---- */
 
 static void begin_txn(struct tree_observer *observer, const struct txn *txn)
@@ -189,11 +197,25 @@ static void set_place(struct undo_log_recorder *recorder, struct undo_log_record
 		recorder->index++;
 }
 
+static void note_values(struct undo_log_recorder *recorder, const struct tree_edit *edit,
+			const struct undo_log_record *record, size_t offset)
+{
+	recorder->added_size += bytes_size(edit->data);
+	if (record->is_delta || record->data.size <= ZNODE_INLINE_SIZE_MAX)
+		return;
+	recorder->values = mem_grow(recorder->values, recorder->value_count,
+				    &recorder->value_capacity, sizeof(*recorder->values));
+	recorder->values[recorder->value_count++] =
+		(struct undo_log_value){offset, blob_ref(znode_blob(edit->znode))};
+}
+
 /* This runs for every write, so it leaves unset the fields that the kind of record lacks. */
 static void edit(struct tree_observer *observer, const struct tree_edit *edit)
 {
 	struct undo_log_recorder *recorder = recorder_of(observer);
 	struct undo_log_record record;
+	size_t offset;
+	bool has_grown;
 
 	record.kind = edit->kind;
 	record.path = edit->path;
@@ -224,11 +246,14 @@ static void edit(struct tree_observer *observer, const struct tree_edit *edit)
 	if (record.data.size >= UNDO_LOG_BLOCK_SIZE)
 		undo_log_recorder_end_block(recorder);
 	begin_block_at(recorder, record.time_ms);
-	undo_log_block_add(&recorder->writer, &record, write_author(recorder));
-	if (recorder->chunk.size - recorder->writer.start < UNDO_LOG_BLOCK_SIZE)
+	offset = undo_log_block_add(&recorder->writer, &record, write_author(recorder));
+	if (recorder->is_packing)
+		note_values(recorder, edit, &record, offset);
+	has_grown = recorder->added_size >= recorder->chunk_size;
+	if (!has_grown && recorder->chunk.size - recorder->writer.start < UNDO_LOG_BLOCK_SIZE)
 		return;
 	undo_log_block_end(&recorder->writer);
-	if (recorder->chunk.size >= recorder->chunk_size)
+	if (has_grown || recorder->chunk.size >= recorder->chunk_size)
 		recorder->full(recorder);
 }
 
@@ -280,6 +305,8 @@ void undo_log_recorder_release(struct undo_log_recorder *recorder)
 		forget_author(recorder, map_item(at, struct known_author, entry));
 	map_release(&recorder->authors);
 	free(recorder->unknown);
+	undo_log_recorder_reset_chunk(recorder);
+	free(recorder->values);
 	buf_release(&recorder->chunk);
 	buf_release(&recorder->delta);
 }

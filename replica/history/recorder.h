@@ -2,6 +2,7 @@
 #define REPLICA_HISTORY_RECORDER_H
 
 #include "replica/history/block.h"
+#include "replica/history/packed.h"
 #include "src/base/map.h"
 
 /*
@@ -15,6 +16,17 @@ struct undo_log_recorder {
 	/* Called when the chunk has reached chunk_size, and holds whole blocks only. */
 	void (*full)(struct undo_log_recorder *recorder);
 	size_t chunk_size;
+
+	/*
+	 * While the owner packs chunks, the recorder keeps references to the long values in the
+	 * chunk. It also calls full after chunk_size bytes of new values, so that the owner
+	 * notices a growing tree.
+	 */
+	bool is_packing;
+	struct undo_log_value *values;
+	size_t value_count;
+	size_t value_capacity;
+	size_t added_size;
 
 	/* The tree after its last transaction. */
 	zxid_t zxid;
@@ -41,6 +53,9 @@ void undo_log_recorder_observe(struct undo_log_recorder *recorder, struct tree *
 /* An earlier process recorded this author. */
 void undo_log_recorder_add_author(struct undo_log_recorder *recorder,
 				  const struct undo_log_author *author);
+
+/* The owner calls this when it has taken or dropped the blocks. */
+void undo_log_recorder_reset_chunk(struct undo_log_recorder *recorder);
 
 /* Each of these leaves the chunk with whole blocks only. */
 void undo_log_recorder_end_block(struct undo_log_recorder *recorder);

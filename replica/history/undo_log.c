@@ -20,6 +20,8 @@ enum {
 	QUEUE_SIZE_MIN = 64 << 20,
 	QUEUE_SIZE_MAX = 1 << 30,
 	QUEUE_MEMORY_SHARE = 8,
+	/* Packing costs time, so it begins when the credit exceeds this share of the limit. */
+	PACKING_SHARE = 16,
 	REPLAY_PATIENCE_MS = 60000,
 	TEND_INTERVAL_MS_MIN = 50,
 	TEND_INTERVAL_MS_MAX = 1000,
@@ -31,7 +33,8 @@ enum {
 
 struct chunk {
 	struct list link;
-	struct buf buf;
+	struct buf buf; /* A packed chunk uses it only while it is being written. */
+	struct undo_log_packed packed;
 };
 
 static void lock(struct undo_log *undo_log)
@@ -65,73 +68,150 @@ static bool is_recording(const struct undo_log *undo_log, const struct tree *tre
 
 /* ---- the queue ---- */
 
-static void free_chunks(struct list *chunks)
+static size_t size_of(const struct chunk *chunk)
+{
+	return chunk->packed.pieces ? chunk->packed.memory_size : chunk->buf.size;
+}
+
+static struct chunk *new_chunk(void)
+{
+	struct chunk *chunk = mem_zalloc(sizeof(*chunk));
+
+	buf_init(&chunk->buf, SIZE_MAX);
+	return chunk;
+}
+
+/* Only the loop may free packed chunks. */
+static void free_chunks(struct undo_log *undo_log, struct list *chunks)
 {
 	list_for_each_safe (chunks, at) {
 		struct chunk *chunk = list_item(at, struct chunk, link);
 
+		if (chunk->packed.pieces)
+			undo_log->packed_size -= chunk->packed.memory_size;
+		undo_log_packed_release(&chunk->packed);
 		buf_release(&chunk->buf);
 		free(chunk);
 	}
 	list_init(chunks);
 }
 
-/* With the lock held: the recorder's blocks go to the queue, and it gets an empty buffer. */
-static void enqueue(struct undo_log *undo_log)
+static struct chunk *pack_blocks(struct undo_log *undo_log)
+{
+	const struct undo_log_recorder *recorder = &undo_log->recorder;
+	struct chunk *chunk = new_chunk();
+
+	undo_log_packed_init(&chunk->packed, &recorder->chunk, recorder->values,
+			     recorder->value_count);
+	undo_log->packed_size += chunk->packed.memory_size;
+	return chunk;
+}
+
+static struct chunk *swap_blocks(struct undo_log *undo_log)
 {
 	struct list *spare = list_first(&undo_log->spares);
-	struct buf blocks;
-	struct chunk *chunk;
+	struct chunk *chunk = spare ? list_item(spare, struct chunk, link) : new_chunk();
+	struct buf blocks = undo_log->recorder.chunk;
 
-	undo_log_recorder_end_block(&undo_log->recorder);
-	blocks = undo_log->recorder.chunk;
-	if (blocks.size == 0)
-		return;
 	if (spare) {
-		chunk = list_item(spare, struct chunk, link);
 		list_remove(spare);
 		undo_log->spare_count--;
-	} else {
-		chunk = mem_alloc(sizeof(*chunk));
-		buf_init(&chunk->buf, SIZE_MAX);
 	}
 	undo_log->recorder.chunk = chunk->buf;
 	chunk->buf = blocks;
+	return chunk;
+}
+
+/* With the lock held: the recorder's blocks go to the queue, and it gets an empty buffer. */
+static void enqueue(struct undo_log *undo_log)
+{
+	struct chunk *chunk;
+
+	undo_log_recorder_end_block(&undo_log->recorder);
+	if (undo_log->recorder.chunk.size == 0)
+		return;
+	chunk = undo_log->recorder.is_packing ? pack_blocks(undo_log) : swap_blocks(undo_log);
+	undo_log_recorder_reset_chunk(&undo_log->recorder);
 	list_append(&undo_log->queue, &chunk->link);
-	undo_log->queue_size += blocks.size;
+	undo_log->queue_size += size_of(chunk);
 }
 
 static void discard_queue(struct undo_log *undo_log)
 {
 	undo_log_recorder_end_block(&undo_log->recorder);
-	buf_reset(&undo_log->recorder.chunk);
-	free_chunks(&undo_log->queue);
+	undo_log_recorder_reset_chunk(&undo_log->recorder);
+	free_chunks(undo_log, &undo_log->queue);
 	undo_log->queue_size = 0;
 	undo_log->lineage++;
+}
+
+static void update_credit(struct undo_log *undo_log, size_t tree_size, size_t credit_size_max)
+{
+	size_t total_size = undo_log->tree_size + undo_log->credit_size;
+	size_t size = total_size > tree_size ? total_size - tree_size : 0;
+
+	undo_log->tree_size = tree_size;
+	undo_log->credit_size = size < credit_size_max ? size : credit_size_max;
+	undo_log->recorder.is_packing =
+		undo_log->credit_size > undo_log->queue_size_max / PACKING_SHARE;
+}
+
+static bool is_overfull(const struct undo_log *undo_log)
+{
+	return undo_log->queue_size > undo_log->queue_size_max + undo_log->credit_size;
+}
+
+/* The recorder's blocks go to the queue. History begins again if the queue is overfull. */
+static void enqueue_or_discard(struct undo_log *undo_log)
+{
+	size_t lost_size;
+
+	lock(undo_log);
+	while (is_overfull(undo_log) &&
+	       wait_until(undo_log, &undo_log->is_done, undo_log->patient_until_ms))
+		continue;
+	free_chunks(undo_log, &undo_log->written);
+	lost_size = is_overfull(undo_log) ? undo_log->queue_size : 0;
+	if (lost_size > 0) {
+		discard_queue(undo_log);
+		undo_log_recorder_add_beginning(&undo_log->recorder, UNDO_LOG_LOST);
+	}
+	enqueue(undo_log);
+	unlock(undo_log);
+	wake(&undo_log->has_work);
+	if (lost_size > 0)
+		log_warn("history",
+			 "the disk cannot keep up with history, which begins again: more than %zu "
+			 "MiB were waiting in memory",
+			 lost_size >> 20);
 }
 
 static void on_chunk_full(struct undo_log_recorder *recorder)
 {
 	struct undo_log *undo_log = list_item(recorder, struct undo_log, recorder);
-	bool is_overrun;
+
+	update_credit(undo_log, tree_memory_size(undo_log->tree), SIZE_MAX);
+	enqueue_or_discard(undo_log);
+}
+
+/* The queue returns the memory and the credit that it no longer needs. */
+static void tend_queue(struct undo_log *undo_log, const struct tree *tree)
+{
+	size_t old_size = undo_log->old.kept ? tree_memory_size(undo_log->old.kept) : 0;
+	size_t needed_size;
 
 	lock(undo_log);
-	while (undo_log->queue_size > undo_log->queue_size_max &&
-	       wait_until(undo_log, &undo_log->is_done, undo_log->patient_until_ms))
-		continue;
-	is_overrun = undo_log->queue_size > undo_log->queue_size_max;
-	if (is_overrun) {
-		discard_queue(undo_log);
-		undo_log_recorder_add_beginning(recorder, UNDO_LOG_LOST);
-	}
-	enqueue(undo_log);
+	free_chunks(undo_log, &undo_log->written);
+	/* Packing can enlarge the recorder's blocks. */
+	needed_size = undo_log->queue_size + 2 * undo_log->recorder.chunk.size;
 	unlock(undo_log);
-	wake(&undo_log->has_work);
-	if (is_overrun)
-		log_warn("history",
-			 "the disk cannot keep up with history, which begins again: more than %zu "
-			 "MiB were waiting in memory",
-			 undo_log->queue_size_max >> 20);
+	if (tree)
+		update_credit(undo_log, old_size + tree_memory_size(tree), needed_size);
+	else /* The server is loading a tree of unknown size. */
+		update_credit(undo_log, old_size, 0);
+	/* The recorder does not see such a tree grow. */
+	if (undo_log->packed_size > 0 && !is_recording(undo_log, tree))
+		enqueue_or_discard(undo_log);
 }
 
 /* With the archive's lock held. Returns the size of the chunk that it wrote, or 0. */
@@ -144,20 +224,25 @@ static size_t write_chunk(struct undo_log *undo_log)
 	if (!list_is_empty(&undo_log->queue)) {
 		chunk = list_item(undo_log->queue.next, struct chunk, link);
 		list_remove(&chunk->link);
-		undo_log->queue_size -= chunk->buf.size;
+		undo_log->queue_size -= size_of(chunk);
 	}
 	unlock(undo_log);
 	if (!chunk)
 		return 0;
 	wake(&undo_log->is_done);
-	size = chunk->buf.size;
+	size = size_of(chunk);
+	if (chunk->packed.pieces)
+		undo_log_packed_unpack(&chunk->packed, &chunk->buf);
 	undo_log_archive_append(&undo_log->archive, &chunk->buf);
 	buf_reset(&chunk->buf);
-	if (chunk->buf.capacity > (size_t)2 * CHUNK_SIZE)
+	if (chunk->packed.pieces || chunk->buf.capacity > (size_t)2 * CHUNK_SIZE)
 		buf_release(&chunk->buf);
 	lock(undo_log);
-	if (undo_log->spare_count < SPARE_COUNT_MAX &&
-	    undo_log->spare_count * 2 * CHUNK_SIZE < undo_log->queue_size_max / 2) {
+	if (chunk->packed.pieces) {
+		list_append(&undo_log->written, &chunk->link);
+		chunk = NULL;
+	} else if (undo_log->spare_count < SPARE_COUNT_MAX &&
+		   undo_log->spare_count * 2 * CHUNK_SIZE < undo_log->queue_size_max / 2) {
 		list_prepend(&undo_log->spares, &chunk->link);
 		undo_log->spare_count++;
 		chunk = NULL;
@@ -267,7 +352,7 @@ static void *run(void *data)
 		       wait_until(undo_log, &undo_log->has_work, deadline_ms))
 			continue;
 		if (!has_work(undo_log)) {
-			free_chunks(&undo_log->spares);
+			free_chunks(undo_log, &undo_log->spares);
 			undo_log->spare_count = 0;
 		}
 		list_init(&erases);
@@ -466,6 +551,7 @@ int undo_log_load(struct undo_log *undo_log, struct tree *tree, struct error *re
 	if (!undo_log)
 		return 0;
 	undo_log->patient_until_ms = msec_monotonic() + REPLAY_PATIENCE_MS;
+	undo_log->tree = tree;
 	target.data = &undo_log->recorder;
 	undo_log_lock_archive(undo_log);
 	result = undo_log_archive_load(&undo_log->archive, &target);
@@ -489,6 +575,9 @@ void undo_log_unload(struct undo_log *undo_log)
 	unlock(undo_log);
 	write_queue(undo_log);
 	undo_log_lock_archive(undo_log);
+	lock(undo_log);
+	free_chunks(undo_log, &undo_log->written);
+	unlock(undo_log);
 	undo_log_archive_unload(&undo_log->archive);
 	undo_log_eraser_release(&undo_log->eraser);
 	undo_log_eraser_init(&undo_log->eraser);
@@ -514,13 +603,19 @@ void undo_log_distrust_tree(struct undo_log *undo_log)
 
 void undo_log_make_way(struct undo_log *undo_log, const struct tree *tree)
 {
-	if (undo_log && undo_log_old_tree_tend(&undo_log->old, tree))
+	if (!undo_log)
+		return;
+	if (undo_log_old_tree_tend(&undo_log->old, tree))
 		undo_log->notify(undo_log->data);
+	tend_queue(undo_log, tree);
 }
 
-size_t undo_log_old_tree_size(const struct undo_log *undo_log)
+size_t undo_log_held_size(const struct undo_log *undo_log)
 {
-	return undo_log && (undo_log->old.kept || undo_log->old.dropped) ? undo_log->old.size : 0;
+	if (!undo_log)
+		return 0;
+	return undo_log->packed_size +
+	       (undo_log->old.kept || undo_log->old.dropped ? undo_log->old.size : 0);
 }
 
 void undo_log_resume(struct undo_log *undo_log, struct tree *tree)
@@ -529,6 +624,7 @@ void undo_log_resume(struct undo_log *undo_log, struct tree *tree)
 		return;
 	if (undo_log->has_recorded && tree_zxid(tree) == undo_log->recorder.zxid &&
 	    tree_digest(tree) == undo_log->recorder.digest) {
+		undo_log->tree = tree;
 		tree_set_observer(tree, &undo_log->recorder.observer);
 		undo_log_old_tree_drop(&undo_log->old);
 	}
@@ -578,6 +674,7 @@ bool undo_log_begin(struct undo_log *undo_log, struct tree *tree)
 	undo_log->is_tree_wrong = false;
 	if (is_recording(undo_log, tree))
 		return false;
+	undo_log->tree = tree;
 	if (!bridge_gap(undo_log, tree))
 		start_over(undo_log, tree);
 	undo_log_old_tree_drop(&undo_log->old);
@@ -625,6 +722,7 @@ struct undo_log *undo_log_new(const struct undo_log_options *options)
 	undo_log_eraser_init(&undo_log->eraser);
 	list_init(&undo_log->turn_erases);
 	list_init(&undo_log->queue);
+	list_init(&undo_log->written);
 	list_init(&undo_log->spares);
 	list_init(&undo_log->erases);
 	list_init(&undo_log->questions);
@@ -646,7 +744,7 @@ void undo_log_free(struct undo_log *undo_log)
 	undo_log_unload(undo_log);
 	undo_log_erases_free(&undo_log->turn_erases);
 	undo_log_erases_free(&undo_log->erases);
-	free_chunks(&undo_log->spares);
+	free_chunks(undo_log, &undo_log->spares);
 	undo_log_eraser_release(&undo_log->eraser);
 	undo_log_archive_release(&undo_log->archive);
 	undo_log_recorder_release(&undo_log->recorder);

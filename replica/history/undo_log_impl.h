@@ -29,6 +29,10 @@ struct undo_log {
 	struct undo_log_old_tree old;
 	msec_t patient_until_ms; /* While nobody is served, a full queue waits for the disk. */
 	struct list turn_erases; /* struct undo_log_erase */
+	const struct tree *tree; /* It is valid only while the recorder reports a full chunk. */
+	size_t tree_size;        /* The tree took this much memory when the credit was updated. */
+	size_t credit_size;      /* The queue may exceed queue_size_max by this much. */
+	size_t packed_size;      /* of all packed chunks, written or not */
 
 	/* It changes whenever the tree that readers saw may have nothing to do with the files. */
 	atomic_uint lineage;
@@ -43,8 +47,9 @@ struct undo_log {
 	pthread_cond_t has_work; /* for the thread */
 	pthread_cond_t is_done;  /* for readers and the tree worker */
 	struct list queue;       /* struct chunk, oldest first */
-	size_t queue_size;
-	struct list spares; /* struct chunk */
+	size_t queue_size;       /* in memory */
+	struct list written;     /* These packed chunks wait for the loop to free them. */
+	struct list spares;      /* struct chunk */
 	size_t spare_count;
 	struct list erases;    /* struct undo_log_erase */
 	struct list questions; /* struct undo_log_present */

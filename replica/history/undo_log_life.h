@@ -19,6 +19,12 @@
  * the rest again. So a crash costs no history, although no write ever waits for it. If that
  * checkpoint is missing, history begins again. No error of history stops a running server.
  *
+ * The queue has a limit, and a credit on top of it: the memory that the tree has given up, as long
+ * as the queue needs it (packed.h). A growing tree takes the credit back. So a large delete fits,
+ * while the tree and the queue together stay within an earlier size of the tree plus the limit.
+ * Beyond that, history begins again. It cannot leave a gap instead, because every earlier moment
+ * needs the old values that were dropped.
+ *
  * When a SNAP begins, history keeps the old tree in memory, if two trees fit. undo_log_begin then
  * records the difference, so that the past before the gap stays readable.
  *
@@ -61,10 +67,10 @@ void undo_log_unload(struct undo_log *undo_log);
 /* Remove the files of a directory whose history is not loaded. Returns whether there were any. */
 bool undo_log_remove_files(const char *dir);
 
-/* In each turn: the server's tree, even an incomplete one or NULL, comes before the old one. */
+/* In each turn: the server's tree, which may be incomplete or NULL, gets memory before history. */
 void undo_log_make_way(struct undo_log *undo_log, const struct tree *tree);
-/* About how much memory the old tree takes, until all of it is freed. */
-size_t undo_log_old_tree_size(const struct undo_log *undo_log);
+/* About how much memory history holds that was the tree's: the old tree and packed chunks. */
+size_t undo_log_held_size(const struct undo_log *undo_log);
 /* The tree is wrong, so its history ends with it: the next SNAP bridges no gap. */
 void undo_log_distrust_tree(struct undo_log *undo_log);
 /* After a SNAP, complete or not, there is a new tree. If it equals the old one, history goes on. */
