@@ -39,6 +39,8 @@ enum {
 	 * znodes are written again, but so that it is done before intake slows.
 	 */
 	WRITEOUT_LAG = PACE_LAG_FREE / 5 * 4,
+	/* This many changes may wait long for history. They take about 10 MB. */
+	WAITING_COUNT_MAX = 50000,
 	/* Log bytes that wait for the disk at which new transactions have to wait, too. */
 	APPEND_QUEUE_SIZE = 64 << 20,
 	/* Changes of the tree that wait for a write-out, at which a leader has to wait. */
@@ -196,14 +198,24 @@ static void hand_tree_over(struct driver *driver, struct tree *tree)
 {
 	struct store_writeout *writeout = store_writeout_new(tree_zxid(tree), tree_digest(tree));
 
-	if (!store_is_writing_tree(driver->store))
+	if (!store_is_writing_tree(driver->store)) {
 		pace_begin(&driver->disk->pace, loop_now_ms(driver->loop));
+		driver->disk->handed_count = 0;
+	}
+	driver->disk->handed_count += tree_change_count(tree);
 	undo_log_checkpoint(driver->undo_log, tree);
 	driver->disk->wants_writeout = false;
 	tree_take_changes(tree, store_writeout_add, writeout);
 	driver->disk->written = tree_zxid(tree);
 	driver->disk->changed_ms = 0;
 	store_write_tree(driver->store, writeout);
+}
+
+/* The wait must not delay new writes or a new tree, or fill the memory with checkpoints. */
+static bool can_wait_for_history(struct driver *driver)
+{
+	return replica_tree(driver->replica) && pace_lag(store_lag(driver->store)) < WRITEOUT_LAG &&
+	       driver->disk->handed_count <= WAITING_COUNT_MAX;
 }
 
 /* The tree is behind its log on disk, but what was applied is in the log: it may be written. */
@@ -213,6 +225,7 @@ void driver_write_tree(struct driver *driver)
 
 	if (driver->state == DRIVER_STOPPING)
 		store_hurry(driver->store);
+	undo_log_allow_long_wait(driver->undo_log, can_wait_for_history(driver));
 	if (!tree || tree_zxid(tree) == driver->disk->written)
 		return;
 	if (driver->disk->changed_ms == 0 || tree_zxid(tree) != driver->disk->last_changed)

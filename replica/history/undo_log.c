@@ -22,11 +22,14 @@ enum {
 	QUEUE_MEMORY_SHARE = 8,
 	/* Packing costs time, so it begins when the credit exceeds this share of the limit. */
 	PACKING_SHARE = 16,
+	/* If the tree took half of the memory, only this share of the limit adds to the credit. */
+	TIGHT_SHARE = 4,
 	REPLAY_PATIENCE_MS = 60000,
 	TEND_INTERVAL_MS_MIN = 50,
 	TEND_INTERVAL_MS_MAX = 1000,
 	TENDS_PER_RETENTION = 16,
 	AWAIT_MS = 2000,
+	LONG_AWAIT_MS = 60000,
 	ERASE_STEPS = 16,
 	SYNC_COUNT_MAX = 8,
 };
@@ -158,7 +161,11 @@ static void update_credit(struct undo_log *undo_log, size_t tree_size, size_t cr
 
 static bool is_overfull(const struct undo_log *undo_log)
 {
-	return undo_log->queue_size > undo_log->queue_size_max + undo_log->credit_size;
+	bool is_tight = undo_log->tree_size + undo_log->credit_size > undo_log->old.memory_size / 2;
+	size_t extra_size = undo_log->queue_size_max / (is_tight ? TIGHT_SHARE : 1);
+
+	return undo_log->queue_size > undo_log->queue_size_max &&
+	       undo_log->queue_size > undo_log->credit_size + extra_size;
 }
 
 /* The recorder's blocks go to the queue. History begins again if the queue is overfull. */
@@ -395,17 +402,28 @@ void undo_log_checkpoint(struct undo_log *undo_log, const struct tree *tree)
 	request_sync(undo_log);
 }
 
+void undo_log_allow_long_wait(struct undo_log *undo_log, bool is_allowed)
+{
+	if (undo_log)
+		undo_log->waits_long = is_allowed && undo_log->packed_size > 0;
+}
+
 /* A stalled history delays one checkpoint, and no other until it has caught up. */
 void undo_log_await_checkpoint(struct undo_log *undo_log, zxid_t zxid)
 {
 	msec_t deadline_ms = msec_monotonic() + AWAIT_MS;
+	msec_t last_deadline_ms = msec_monotonic() + LONG_AWAIT_MS;
 
 	if (!undo_log)
 		return;
 	lock(undo_log);
 	while ((undo_log->wants_sync || undo_log->is_syncing) && undo_log->durable_zxid < zxid &&
-	       !undo_log->is_overdue)
-		undo_log->is_overdue = !wait_until(undo_log, &undo_log->is_done, deadline_ms);
+	       !undo_log->is_overdue) {
+		if (wait_until(undo_log, &undo_log->is_done, deadline_ms))
+			continue;
+		deadline_ms += AWAIT_MS;
+		undo_log->is_overdue = !undo_log->waits_long || deadline_ms > last_deadline_ms;
+	}
 	unlock(undo_log);
 }
 

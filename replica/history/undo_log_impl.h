@@ -31,12 +31,13 @@ struct undo_log {
 	struct list turn_erases; /* struct undo_log_erase */
 	const struct tree *tree; /* It is valid only while the recorder reports a full chunk. */
 	size_t tree_size;        /* The tree took this much memory when the credit was updated. */
-	size_t credit_size;      /* The queue may exceed queue_size_max by this much. */
+	size_t credit_size;      /* The tree has left this much memory to the queue. */
 	size_t packed_size;      /* of all packed chunks, written or not */
 
 	/* It changes whenever the tree that readers saw may have nothing to do with the files. */
 	atomic_uint lineage;
 	atomic_bool has_questions;
+	atomic_bool waits_long; /* See undo_log_allow_long_wait. */
 
 	/* The archive's lock is taken first. */
 	pthread_mutex_t archive_lock;

@@ -88,6 +88,11 @@ void undo_log_serve(struct undo_log *undo_log, const struct tree *tree);
 void undo_log_checkpoint(struct undo_log *undo_log, const struct tree *tree);
 /* Wait for the checkpoint at zxid to be durable, but not for long. */
 void undo_log_await_checkpoint(struct undo_log *undo_log, zxid_t zxid);
+/*
+ * A crash costs the history if the stored tree is ahead of it. After a large delete, that wait may
+ * therefore last a minute. The loop says in each turn whether the server can afford this.
+ */
+void undo_log_allow_long_wait(struct undo_log *undo_log, bool is_allowed);
 
 /* The span as the history thread last saw it, for metrics. False if there is none. */
 bool undo_log_get_span(struct undo_log *undo_log, const struct tree *tree,

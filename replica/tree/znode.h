@@ -106,10 +106,10 @@ struct blob *znode_blob(const struct znode *znode);
 /* path: the znode's. */
 void znode_set_data(struct znode *znode, struct bytes path, struct bytes data);
 
-/* Deleting the znode frees at least this much, unless its value is shared. */
+/* Deleting the znode frees about this much, with malloc's header, unless its value is shared. */
 static inline size_t znode_memory_size(const struct znode *znode)
 {
-	return sizeof(*znode) + znode->name_size + znode->room +
+	return sizeof(size_t) + sizeof(*znode) + znode->name_size + znode->room +
 	       (znode->data == ZNODE_DATA_BLOB ? znode->data_size : 0);
 }
 
