@@ -44,6 +44,7 @@ SH_TESTS = \
 	%D%/t2042-scheduled-backup.sh \
 	%D%/t2044-history.sh \
 	%D%/t2046-history-limits.sh \
+	%D%/t2048-history-backlog.sh \
 	%D%/t2050-identity.sh \
 	%D%/t2060-sasl.sh \
 	%D%/t2070-kerberos.sh \

@@ -1,6 +1,7 @@
 # Tests of replica/history.
 unit_tests += \
 	%D%/test-history \
+	%D%/test-history-backlog \
 	%D%/test-history-model
 
 %D%/%: LDADD = t/unit/history/libfixtures.a t/unit/lib/libshared.a replica/history/libhistory.a \

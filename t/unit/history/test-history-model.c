@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "replica/history/rollback.h"
+#include "replica/history/undo_log_impl.h"
 #include "src/base/mem.h"
 #include "src/base/prng.h"
 #include "src/zk/path.h"
@@ -41,6 +42,9 @@ enum {
 	SESSION_COUNT = 3,
 	ACLS_COUNT = 4,
 	VALUE_SIZE_MAX = 40000,
+	/* Some seeds begin with these znodes, and delete them while the disk stalls. */
+	BALLAST_COUNT = 100,
+	BALLAST_SIZE = 100000,
 };
 
 struct moment {
@@ -54,7 +58,7 @@ struct moment {
 struct change {
 	struct undo_log_place place;
 	int32_t opcode;
-	size_t path;
+	char path[48];
 	session_id_t session_id;
 	uint32_t new_crc;
 };
@@ -219,17 +223,18 @@ static uint32_t shadow_crc(const struct model *model, size_t at)
 	return crc_of(znode ? znode_data(znode) : BYTES_NULL);
 }
 
-static void expect_change(struct model *model, int32_t opcode, size_t at, uint32_t new_crc)
+static void expect_change(struct model *model, int32_t opcode, const char *path, uint32_t new_crc)
 {
 	model->changes = mem_grow(model->changes, model->change_count, &model->change_capacity,
 				  sizeof(*model->changes));
 	model->changes[model->change_count++] = (struct change){
 		.place = {last_zxid(model) + 1, model->index++},
 		.opcode = opcode,
-		.path = at,
 		.session_id = model->recording->session_id,
 		.new_crc = new_crc,
 	};
+	(void)snprintf(model->changes[model->change_count - 1].path, sizeof(model->changes->path),
+		       "%s", path);
 }
 
 static bool apply_to_shadow(struct model *model, struct txn_record record)
@@ -259,7 +264,7 @@ static struct txn_record next_operation(struct model *model)
 			 record.type != ZK_OP_SET_ACL;
 
 	if (apply_to_shadow(model, record))
-		expect_change(model, is_create ? ZK_OP_CREATE : record.type, at,
+		expect_change(model, is_create ? ZK_OP_CREATE : record.type, paths[at],
 			      is_create                       ? crc_of(record.create.data)
 			      : record.type == ZK_OP_SET_DATA ? crc_of(record.set_data.data)
 							      : old_crc);
@@ -291,7 +296,7 @@ static void close_session(struct model *model)
 
 		jute_write_ustring(&names, map_entry_key(at));
 		record.close_session.paths.count++;
-		expect_change(model, ZK_OP_DELETE, path, 0);
+		expect_change(model, ZK_OP_DELETE, paths[path], 0);
 	}
 	record.close_session.paths.encoded = buf_bytes(&names);
 	assert_true(apply_to_shadow(model, record));
@@ -382,7 +387,7 @@ static void check_change(struct model *model, const struct undo_log_change *foun
 	assert_int_equal(found->place.zxid, expected->place.zxid);
 	assert_int_equal(found->place.index, expected->place.index);
 	assert_int_equal(found->opcode, expected->opcode);
-	assert_true(bytes_equal_text(found->path, paths[expected->path]));
+	assert_true(bytes_equal_text(found->path, expected->path));
 	assert_int_equal(found->session_id, expected->session_id);
 	assert_int_equal(found->time_ms, model->moments[found->place.zxid].time_ms);
 	if (found->opcode == ZK_OP_DELETE)
@@ -398,7 +403,7 @@ static void check_change(struct model *model, const struct undo_log_change *foun
 static bool is_listed(const struct change *change, const struct undo_log_query *query, zxid_t low,
 		      zxid_t high)
 {
-	struct bytes path = bytes_of_text(paths[change->path]);
+	struct bytes path = bytes_of_text(change->path);
 
 	return change->place.zxid >= low && change->place.zxid <= high &&
 	       (query->is_recursive ? zk_path_is_within(path, query->path)
@@ -541,6 +546,46 @@ static void take_snapshot(struct model *model, uint64_t missed_count)
 	recording_catch_up(model->recording);
 }
 
+/* The disk stalls, and the tree loses more than the queue's limit amid other writes. */
+static void delete_much(struct model *model)
+{
+	struct recording *recording = model->recording;
+
+	(void)recording_span(recording); /* The call empties the queue. */
+	undo_log_lock_archive(recording->undo_log);
+	for (int i = 0; i < BALLAST_COUNT; i++) {
+		char *path = mem_printf("/zookeeper/%d", i);
+
+		undo_log_make_way(recording->undo_log, recording->tree);
+		model->index = 0;
+		expect_change(model, ZK_OP_DELETE, path, 0);
+		recording_delete(recording, path);
+		remember(model);
+		free(path);
+		for (uint64_t count = draw(model, 8); count > 0; count--)
+			write_once(model);
+	}
+	undo_log_unlock_archive(recording->undo_log);
+}
+
+static void add_ballast(struct model *model)
+{
+	static const char value[BALLAST_SIZE];
+
+	model->recording->options.size_max = 64 << 20;
+	model->recording->options.memory_size = (uint64_t)5 * BALLAST_COUNT * BALLAST_SIZE;
+	for (int i = 0; i < BALLAST_COUNT; i++) {
+		char *path = mem_printf("/zookeeper/%d", i);
+		const struct tree_create create = {.path = bytes_of_text(path),
+						   .data = bytes_of(value, sizeof(value)),
+						   .acls = zk_acls_open(),
+						   .parent_cversion = -1};
+
+		assert_int_equal(tree_create(model->recording->stored, &create), ZK_OK);
+		free(path);
+	}
+}
+
 static void step(struct model *model)
 {
 	uint64_t choice = draw(model, 3000);
@@ -564,6 +609,7 @@ static void step(struct model *model)
 static void run(uint64_t seed, size_t *answered, size_t *asked)
 {
 	struct model *model = mem_zalloc(sizeof(*model));
+	bool has_ballast = seed % 5 == 0;
 	void *state;
 
 	print_message("seed %" PRIu64 "\n", seed);
@@ -578,8 +624,14 @@ static void run(uint64_t seed, size_t *answered, size_t *asked)
 	prng_init(&model->prng, seed);
 	for (size_t i = 0; i < sizeof(model->values); i++)
 		model->values[i] = (uint8_t)prng_next(&model->prng);
+	if (has_ballast)
+		add_ballast(model);
 	recording_start(model->recording);
 	remember(model);
+	while (last_zxid(model) < STEP_COUNT / 4)
+		step(model);
+	if (has_ballast)
+		delete_much(model);
 	while (last_zxid(model) < STEP_COUNT)
 		step(model);
 	*answered += model->answered;
@@ -599,7 +651,7 @@ static void test_the_past_equals_the_model(void **state)
 {
 	const char *seed = getenv("TEST_SEED");
 	uint64_t first = seed ? strtoull(seed, NULL, 10) : 1;
-	uint64_t count = seed ? 1 : getenv("TEST_LONG") ? 300 : 4;
+	uint64_t count = seed ? 1 : getenv("TEST_LONG") ? 375 : 5;
 	size_t answered = 0, asked = 0;
 
 	for (uint64_t i = 0; i < count; i++)
