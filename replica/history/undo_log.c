@@ -209,8 +209,7 @@ static void tend_queue(struct undo_log *undo_log, const struct tree *tree)
 
 	lock(undo_log);
 	free_chunks(undo_log, &undo_log->written);
-	/* Packing can enlarge the recorder's blocks. */
-	needed_size = undo_log->queue_size + 2 * undo_log->recorder.chunk.size;
+	needed_size = undo_log->queue_size + undo_log->recorder.chunk.size;
 	unlock(undo_log);
 	if (tree)
 		update_credit(undo_log, old_size + tree_memory_size(tree), needed_size);
