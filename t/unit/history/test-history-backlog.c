@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 #include "replica/history/undo_log_impl.h"
 #include "t/unit/history/recording.h"
@@ -151,6 +152,16 @@ static void test_a_tree_that_filled_the_memory_is_kept(void **state)
 	assert_kept(recording, 2 * COUNT, SIZE);
 }
 
+static void test_values_that_were_cut_short_are_kept_as_deltas(void **state)
+{
+	struct recording *recording = fill_and_stall(state, COUNT, SIZE);
+
+	for (int i = 0; i < COUNT; i++)
+		recording_set(recording, path_of(i), value_of(i, SIZE / 3));
+	resume(recording);
+	assert_kept(recording, COUNT, SIZE);
+}
+
 static void test_a_stop_writes_the_backlog(void **state)
 {
 	struct recording *recording = fill_and_stall(state, COUNT, SIZE);
@@ -173,6 +184,49 @@ static void test_values_that_were_deleted_in_a_gap_are_kept(void **state)
 	end_turn(recording);
 	resume(recording);
 	assert_kept(recording, COUNT, SIZE / 2);
+}
+
+static void *await_checkpoint(void *undo_log)
+{
+	undo_log_await_checkpoint(undo_log, INT64_MAX);
+	return NULL;
+}
+
+/* Returns whether the tree worker stops waiting for the stalled disk within that time. */
+static bool gives_up_within(struct recording *recording, int seconds)
+{
+	struct timespec deadline;
+	pthread_t worker;
+	bool has_ended;
+
+	undo_log_checkpoint(recording->undo_log, recording->tree);
+	undo_log_allow_long_wait(recording->undo_log, true);
+	assert_int_equal(pthread_create(&worker, NULL, await_checkpoint, recording->undo_log), 0);
+	assert_int_equal(clock_gettime(CLOCK_REALTIME, &deadline), 0);
+	deadline.tv_sec += seconds;
+	has_ended = pthread_timedjoin_np(worker, NULL, &deadline) == 0;
+	resume(recording);
+	if (!has_ended)
+		assert_int_equal(pthread_join(worker, NULL), 0);
+	return has_ended;
+}
+
+static void test_a_checkpoint_waits_long_after_a_large_delete(void **state)
+{
+	struct recording *recording = fill_and_stall(state, COUNT, SIZE);
+
+	/* On a busy disk, the first checkpoint may be overdue, and then no other one waits. */
+	resume(recording);
+	recording_stop(recording);
+	recording_start(recording);
+	stall(recording);
+	delete_all(recording, COUNT);
+	assert_false(gives_up_within(recording, 3));
+}
+
+static void test_an_ordinary_checkpoint_does_not_wait_long(void **state)
+{
+	assert_true(gives_up_within(fill_and_stall(state, 1, SIZE), 30));
 }
 
 /* ---- what does not fit ---- */
@@ -275,8 +329,11 @@ int main(void)
 		TEST(test_values_that_were_emptied_and_partly_refilled_are_kept),
 		TEST(test_small_znodes_that_are_deleted_in_many_turns_are_kept),
 		TEST(test_a_tree_that_filled_the_memory_is_kept),
+		TEST(test_values_that_were_cut_short_are_kept_as_deltas),
 		TEST(test_a_stop_writes_the_backlog),
 		TEST(test_values_that_were_deleted_in_a_gap_are_kept),
+		TEST(test_a_checkpoint_waits_long_after_a_large_delete),
+		TEST(test_an_ordinary_checkpoint_does_not_wait_long),
 		TEST(test_a_growing_tree_takes_its_memory_back),
 		TEST(test_a_tree_that_filled_the_memory_takes_it_back_sooner),
 		TEST(test_a_snapshot_takes_the_memory_back),
