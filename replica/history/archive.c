@@ -311,22 +311,24 @@ void undo_log_archive_append(struct undo_log_archive *archive, struct buf *chunk
 
 int undo_log_archive_take_dirty(struct undo_log_archive *archive, uint32_t *ret_number)
 {
+	uint32_t number;
 	int fd;
 
-	for (size_t i = 0; i < archive->count; i++) {
-		struct undo_log_file *file = &archive->files[i];
-
+	/* A failed sync removes files, so the loop goes by their numbers. */
+	for (struct undo_log_file *file = archive->count > 0 ? archive->files : NULL; file;
+	     file = undo_log_archive_file(archive, number + 1)) {
+		number = file->number;
 		if (!file->is_dirty)
 			continue;
+		file->is_dirty = false;
 		/* ThreadSanitizer would take a duplicate for a socket that libuv has closed. */
 		fd = open(file->path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
-		if (fd < 0) {
-			file->is_dirty = fdatasync(file->fd) < 0;
-			continue;
+		if (fd >= 0) {
+			*ret_number = number;
+			return fd;
 		}
-		file->is_dirty = false;
-		*ret_number = file->number;
-		return fd;
+		if (fdatasync(file->fd) < 0 && errno != EINVAL)
+			undo_log_archive_fail_sync(archive, number, -errno);
 	}
 	if (!archive->is_dir_dirty || archive->count == 0)
 		return -1;

@@ -224,6 +224,32 @@ static void test_a_lack_of_descriptors_costs_no_history(void **state)
 	assert_value(recording, zxid, "/a", "old");
 }
 
+/* A second sync would succeed without writing anything. */
+static void test_a_sync_that_fails_without_a_free_descriptor_is_not_repeated(void **state)
+{
+	struct recording *recording = *state;
+	int unsyncable = open(".", O_PATH | O_CLOEXEC);
+	struct undo_log_archive *archive;
+	struct rlimit limit;
+	uint32_t first, number;
+	bool is_kept;
+
+	begin_with_files(recording);
+	archive = &recording->undo_log->archive;
+	assert_int_equal(getrlimit(RLIMIT_NOFILE, &limit), 0);
+	undo_log_lock_archive(recording->undo_log);
+	first = archive->files[0].number;
+	assert_true(dup2(unsyncable, archive->files[0].fd) >= 0);
+	archive->files[0].is_dirty = true;
+	assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){0, limit.rlim_max}), 0);
+	assert_int_equal(undo_log_archive_take_dirty(archive, &number), -1);
+	assert_int_equal(setrlimit(RLIMIT_NOFILE, &limit), 0);
+	is_kept = undo_log_archive_file(archive, first);
+	undo_log_unlock_archive(recording->undo_log);
+	assert_int_equal(close(unsyncable), 0);
+	assert_false(is_kept);
+}
+
 /* ---- limits ---- */
 
 static uint64_t size_on_disk(const struct recording *recording)
@@ -764,6 +790,7 @@ int main(void)
 		TEST(test_the_history_of_another_tree_with_the_same_zxid_is_discarded),
 		TEST(test_a_file_that_cannot_be_made_costs_history_alone),
 		TEST(test_a_lack_of_descriptors_costs_no_history),
+		TEST(test_a_sync_that_fails_without_a_free_descriptor_is_not_repeated),
 		TEST(test_history_fills_its_limit_and_stays_within_it),
 		TEST(test_a_value_beyond_the_limit_ends_history_and_it_begins_again),
 		TEST(test_writes_go_on_while_history_is_stalled_and_its_memory_is_bounded),
