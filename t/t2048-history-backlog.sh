@@ -4,6 +4,7 @@ test_description='a large delete can be reverted, although memory is short and t
 . "$srcdir/t/lib-past.sh"
 
 prereq_CC () { needs_program cc; }
+prereq_CURL () { needs_program curl; }
 prereq_SQLITE3 () { needs_program sqlite3; }
 
 # Writes to the history wait while the file "stalled" exists. It grows by a byte every 10 ms.
@@ -127,6 +128,25 @@ test_expect_success CC,OWN_MEMORY,SQLITE3 'very many deletes do not wait in memo
 	: >stalled &&
 	cli deleteall /app &&
 	wait_for 30 "is_stored $(now)" &&
+	rm stalled &&
+	stop_zkfsd server
+EOT
+
+test_expect_success CC,OWN_MEMORY,CURL 'a snapshot over HTTP does not wait for the backlog' - <<\EOT
+	free_port && http=$ret_port &&
+	sed -i /^admin.enableServer/d server/zoo.cfg &&
+	printf '%s\n' admin.serverAddress=127.0.0.1 "admin.serverPort=$http" \
+		DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4= >>server/zoo.cfg &&
+	start_capped &&
+	greedy "$server_port" <<-\END &&
+	Session().do(create(b"/app"), *(create(b"/app/%d" % n, bytes(MB)) for n in range(15)))
+	END
+	stop_zkfsd server &&
+	start_capped &&
+	: >stalled &&
+	cli deleteall /app &&
+	curl -fsS --noproxy '*' -m 40 -H 'Authorization: digest super:secret' -o snapshot \
+		"http://127.0.0.1:$http/commands/snapshot" &&
 	rm stalled &&
 	stop_zkfsd server
 EOT

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/eventfd.h>
 
+#include "replica/driver/driver_admin.h"
 #include "replica/driver/driver_history.h"
 #include "replica/driver/driver_metrics.h"
 #include "replica/store/data_dir.h"
@@ -211,9 +212,11 @@ static void hand_tree_over(struct driver *driver, struct tree *tree)
 	store_write_tree(driver->store, writeout);
 }
 
-/* The wait must not delay new writes or a new tree, or fill the memory with checkpoints. */
+/* The wait must not delay writes, a snapshot or a new tree, or fill the memory with checkpoints. */
 static bool can_wait_for_history(struct driver *driver)
 {
+	if (driver->admin && transfer_awaits_tree(driver->admin->transfer))
+		return false;
 	return replica_tree(driver->replica) && pace_lag(store_lag(driver->store)) < WRITEOUT_LAG &&
 	       driver->disk->handed_count <= WAITING_COUNT_MAX;
 }

@@ -340,6 +340,11 @@ void transfer_free(struct transfer *transfer)
 	free(transfer);
 }
 
+bool transfer_awaits_tree(const struct transfer *transfer)
+{
+	return transfer->exchange && transfer->state == TRANSFER_WAITS;
+}
+
 bool transfer_is_restoring(const struct transfer *transfer)
 {
 	return atomic_load(&transfer->is_restoring);

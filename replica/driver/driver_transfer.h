@@ -38,6 +38,9 @@ bool transfer_answer(struct transfer *transfer, const char *command,
 /* Once a turn. */
 void transfer_update(struct transfer *transfer, struct http *http);
 
+/* Return whether a snapshot is waiting for a checkpoint of the tree. */
+bool transfer_awaits_tree(const struct transfer *transfer);
+
 /* On any thread: is the data being replaced, so that the loop has no time? */
 bool transfer_is_restoring(const struct transfer *transfer);
 
