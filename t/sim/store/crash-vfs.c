@@ -640,7 +640,7 @@ int __wrap_posix_fadvise(int fd, off_t offset, off_t size, int advice)
 
 void crash_disk_init(const char *directory, uint64_t seed)
 {
-	/* A test that failed has left its disk, and SQLite would loop over a VFS registered twice. */
+	/* A failed test leaves its disk, and SQLite would loop over a VFS registered twice. */
 	if (disk.directory)
 		crash_disk_release();
 	memset(&disk, 0, sizeof(disk));
