@@ -31,6 +31,30 @@ static enum log_level next_log_level(struct zab *zab)
 	return LOG_LEVEL_WARN;
 }
 
+/* Older servers all have the same process ID, so their ensemble ID must match too. */
+static bool is_name_of_follower(const struct zab *zab, const struct zab_name *name)
+{
+	for (size_t i = 0; name->process_id != 0 && i < zab->election.peer_count; i++) {
+		int64_t sid = zab->election.peers[i].sid;
+		const struct zab_name *voter = &contacts_get(zab, sid)->name;
+
+		if (sid == zab->vote.leader || zab_is_stranger(zab, sid) ||
+		    voter->process_id != name->process_id)
+			continue;
+		if (name->process_id != DESTINATION_OLDER_PROCESS ||
+		    voter->ensemble_id == name->ensemble_id)
+			return true;
+	}
+	return false;
+}
+
+static bool is_of_ensemble(const struct zab *zab, uint64_t ensemble_id, const struct zab_name *name)
+{
+	if (ensemble_id != 0 && name->ensemble_id != 0)
+		return ensemble_id == name->ensemble_id;
+	return is_name_of_follower(zab, name);
+}
+
 /* ---- the learner's side ---- */
 
 /* A voter that has not spoken on its current election connection may have been restarted. */
@@ -67,13 +91,17 @@ void destination_choose(struct zab *zab)
 	destination->voted_id = contact->name.ensemble_id;
 }
 
-static bool is_wanted(const struct destination *destination, const struct zab_leader_info *info)
+static bool is_wanted(const struct zab *zab, const struct zab_leader_info *info)
 {
+	const struct destination *destination = &zab->destination;
 	const struct zab_name name = {
 		.ensemble_id = info->identity.id,
 		.process_id = info->process_id != 0 ? info->process_id : DESTINATION_OLDER_PROCESS,
 	};
 
+	if (zab->follow.leader != zab->vote.leader &&
+	    is_of_ensemble(zab, destination->wanted.ensemble_id, &name))
+		return true;
 	if (destination->has_voted_id && destination->voted_id != name.ensemble_id)
 		return false;
 	return !names_differ(&destination->wanted, &name);
@@ -98,7 +126,7 @@ bool destination_is_reached(struct zab *zab, const struct zab_leader_info *info)
 	struct destination *destination = &zab->destination;
 	char text[ZAB_REASON_SIZE_MAX];
 
-	if (is_wanted(destination, info) || MUTATES(zab, ZAB_MUTATION_FOLLOW_ANY_LEADER)) {
+	if (is_wanted(zab, info) || MUTATES(zab, ZAB_MUTATION_FOLLOW_ANY_LEADER)) {
 		destination->miss_count = 0;
 		return true;
 	}
@@ -119,6 +147,8 @@ static bool is_misdirected(const struct zab *zab, const struct zab_learner_info 
 				     .process_id = destination_own_process(zab)};
 
 	if (own.process_id == 0 || MUTATES(zab, ZAB_MUTATION_ADMIT_ANY_LEARNER))
+		return false;
+	if (zab->is_master && is_of_ensemble(zab, own.ensemble_id, &info->destination))
 		return false;
 	if (info->process_id != 0)
 		return names_differ(&info->destination, &own);

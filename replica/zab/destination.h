@@ -20,6 +20,9 @@
  *  - The process ID, a random number that a server draws at its start and sends with each vote.
  *    It also separates ensembles that have no ID, that are being founded, or that were cloned.
  *
+ * An observer dials the same observerMasterPort on every host. If voters share a host, it may reach
+ * another follower than it chose. So any server of the same ensemble will do as an observer master.
+ *
  * A leader refuses with a LEADERINFO of epoch 0, so that the learner can report the cause. The
  * learner then starts an election. That also corrects a process ID that a restart has outdated.
  *

@@ -435,6 +435,42 @@ static void the_id_of_a_copy_does_not_bind(void **state)
 	assert_applied(3, "new");
 }
 
+/* ---- observer masters that share a host ---- */
+
+static void reach_another_master(enum version founders)
+{
+	use_masters();
+	begin(founders, CURRENT);
+	run_as(&cluster, CURRENT);
+	crash(OBSERVER);
+	cluster.net.nodes[OBSERVER].wrong_addresses[1] = 2;
+	cluster.net.nodes[OBSERVER].wrong_addresses[2] = 1;
+	start(OBSERVER);
+	run_for(500);
+	assert_true(node(OBSERVER)->is_serving);
+	assert_int_equal(times_said(OBSERVER, "another ensemble"), 0);
+}
+
+static void any_master_with_the_ensembles_id_will_do(void **state)
+{
+	reach_another_master(CURRENT);
+}
+
+static void any_master_that_has_voted_will_do_without_an_id(void **state)
+{
+	reach_another_master(APACHE);
+}
+
+static void a_foreign_master_is_refused_without_an_id(void **state)
+{
+	use_masters();
+	begin(APACHE, APACHE);
+	run_as(&cluster, CURRENT);
+	run_as(other, CURRENT);
+	crash(OBSERVER);
+	assert_stores_nothing(OBSERVER);
+}
+
 int main(void)
 {
 #define OF_TWO(name) cmocka_unit_test_setup_teardown(name, set_up_both, tear_down_both)
@@ -459,6 +495,9 @@ int main(void)
 		OF_TWO(a_handover_does_not_rely_on_an_outdated_vote),
 		OF_TWO(an_id_without_a_transaction_does_not_bind),
 		OF_TWO(the_id_of_a_copy_does_not_bind),
+		OF_TWO(any_master_with_the_ensembles_id_will_do),
+		OF_TWO(any_master_that_has_voted_will_do_without_an_id),
+		OF_TWO(a_foreign_master_is_refused_without_an_id),
 	};
 
 	return cmocka_run_group_tests_name("zab-destination", tests, NULL, NULL);
