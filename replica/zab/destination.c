@@ -5,7 +5,7 @@
 #include "replica/zab/election_votes.h"
 #include "replica/zab/zab_impl.h"
 
-enum { WARN_EVERY_MS = 60000 };
+enum { WARN_EVERY_MS = 60000, ADVICE_MS = 5 * ZAB_KEPT_OUT_PAUSE_MS };
 
 uint64_t destination_own_process(const struct zab *zab)
 {
@@ -121,6 +121,34 @@ void destination_explain(const struct zab *zab, char text[ZAB_REASON_SIZE_MAX])
 						 : ""); /* A long line is cut. */
 }
 
+bool destination_is_in_doubt(const struct zab *zab)
+{
+	const struct destination *destination = &zab->destination;
+
+	return destination->miss_count > 0 && !zab_is_stranger(zab, destination->missed_sid) &&
+	       zab->now_ms - destination->missed_ms <= ADVICE_MS + zab->config.observer_pause_ms;
+}
+
+/* The address is not to blame if the voter itself has answered, or is known to have other data. */
+static bool has_other_history(const struct zab *zab, const struct zab_leader_info *info)
+{
+	int64_t sid = zab->follow.leader;
+
+	return zab_is_stranger(zab, sid) ||
+	       (info->process_id != 0 && info->process_id == zab->destination.wanted.process_id);
+}
+
+static void leave_other_history(struct zab *zab)
+{
+	zab->destination.miss_count = 0;
+	zab->is_kept_out = zab->has_said_kept_out;
+	zab_leave(zab, zab->has_said_kept_out ? LOG_LEVEL_DEBUG : LOG_LEVEL_WARN,
+		  "server %lld has another history than this server: this server stays out, and "
+		  "none of its data is replaced. " ZAB_STRANGER_ADVICE,
+		  (long long)zab->follow.leader);
+	zab->has_said_kept_out = true;
+}
+
 bool destination_is_reached(struct zab *zab, const struct zab_leader_info *info)
 {
 	struct destination *destination = &zab->destination;
@@ -130,6 +158,11 @@ bool destination_is_reached(struct zab *zab, const struct zab_leader_info *info)
 		destination->miss_count = 0;
 		return true;
 	}
+	if (has_other_history(zab, info)) {
+		leave_other_history(zab);
+		return false;
+	}
+	destination->missed_ms = zab->now_ms;
 	destination->missed_sid = zab->follow.leader;
 	/* The first miss may come from a restart of the leader, so no pause follows it. */
 	zab->is_kept_out = destination->miss_count++ > 0;
@@ -170,6 +203,9 @@ bool destination_admits(struct zab *zab, struct learner *learner,
 	closing->level = next_log_level(zab);
 	closing->why = "this learner is refused: it belongs to another ensemble, unless one of the "
 		       "two servers has just restarted. Check the server lines on that host";
+	if (info->destination.process_id == destination_own_process(zab))
+		closing->why = "this learner has another history than this server: it stays "
+			       "out. " ZAB_STRANGER_ADVICE;
 	learner->link = ZAB_LINK_NONE;
 	leader_drop(zab, learner, LOG_LEVEL_DEBUG, "has ID %lld, and meant to reach another server",
 		    (long long)info->sid);

@@ -42,6 +42,7 @@ struct destination {
 
 	uint32_t miss_count; /* So many links in a row have led to a wrong server. */
 	int64_t missed_sid;
+	msec_t missed_ms;
 	msec_t warn_at_ms; /* The next warning is not logged before this time. */
 };
 
@@ -52,6 +53,8 @@ uint64_t destination_own_process(const struct zab *zab);
 void destination_choose(struct zab *zab);
 /* False: the LEADERINFO comes from a wrong server, and this learner leaves. */
 bool destination_is_reached(struct zab *zab, const struct zab_leader_info *info);
+/* True: a recent link has led to a wrong server, and the address may be the cause. */
+bool destination_is_in_doubt(const struct zab *zab);
 /* After a miss, write which address the operator must check. The caller puts "the" before it. */
 void destination_explain(const struct zab *zab, char text[ZAB_REASON_SIZE_MAX]);
 

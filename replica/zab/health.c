@@ -245,7 +245,7 @@ static void advise_on_address(const struct zab *zab, struct ensemble_view *view)
 {
 	char text[ZAB_REASON_SIZE_MAX];
 
-	if (zab->destination.miss_count == 0)
+	if (!destination_is_in_doubt(zab))
 		return;
 	destination_explain(zab, text);
 	ensemble_advise(view, "The %s.", text);

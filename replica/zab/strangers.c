@@ -272,10 +272,12 @@ static void say_other_history(struct zab *zab, const struct zab_stranger *strang
 	};
 	long long sid = stranger->sid;
 
-	zab_log(zab, LOG_LEVEL_WARN,
-		"the data of server %lld is foreign. Before you change any data, check that "
-		"server.%lld=%s is right, and that no other ensemble uses this server's address",
-		sid, sid, zab_line_of(zab, sid));
+	if (conflict != IDENTITY_PEER_RESTORED && conflict != IDENTITY_PEER_NOT_RESTORED)
+		zab_log(zab, LOG_LEVEL_WARN,
+			"the data of server %lld is foreign. Before you change any data, check "
+			"that server.%lld=%s is right, and that no other ensemble uses this "
+			"server's address",
+			sid, sid, zab_line_of(zab, sid));
 	if (conflict != IDENTITY_NO_CONFLICT)
 		zab_log(zab, LOG_LEVEL_WARN,
 			"server %lld has another history than this server: %s. Neither follows the "

@@ -1,4 +1,6 @@
 /* A wrong address takes a learner to another ensemble, and both sides stay as they were. */
+#include <string.h>
+
 #include "t/sim/world/neighbor.h"
 #include "t/unit/lib/cmocka.h"
 #include "t/unit/zab/zab-cluster.h"
@@ -471,6 +473,51 @@ static void a_foreign_master_is_refused_without_an_id(void **state)
 	assert_stores_nothing(OBSERVER);
 }
 
+/* ---- advice ---- */
+
+static bool advises(int64_t sid, const char *text)
+{
+	struct ensemble_view view;
+	bool is_found = false;
+
+	zab_get_view(core(sid)->zab, &view);
+	for (size_t i = 0; i < view.advice_count; i++)
+		is_found = is_found || strstr(view.advice[i], text);
+	ensemble_view_release(&view);
+	return is_found;
+}
+
+static void the_advice_on_an_address_ends_with_the_misses(void **state)
+{
+	begin(CURRENT, CURRENT);
+	crash(OBSERVER);
+	assert_stores_nothing(OBSERVER);
+	assert_true(advises(OBSERVER, "leads to another ensemble"));
+	crash(2);
+	crash(LEADER);
+	run_for(QUIET_MS);
+	assert_false(advises(OBSERVER, "leads to another ensemble"));
+}
+
+/* The disks are held, so the observer hears the votes before they carry the new ID. */
+static void a_new_history_at_the_right_address_is_reported_as_such(void **state)
+{
+	begin(CURRENT, CURRENT);
+	crash_all();
+	for (int64_t sid = 1; sid <= LEADER; sid++) {
+		node(sid)->disk.standing = ZAB_COPY;
+		start(sid);
+		hold(sid, true);
+	}
+	run_for(300);
+	start(OBSERVER);
+	run_for(300);
+	assert_int_equal(times_said(OBSERVER, "leads to another ensemble"), 0);
+	assert_int_equal(times_said(OBSERVER, "has another history"), 1);
+	assert_false(advises(OBSERVER, "leads to another ensemble"));
+	assert_true(advises(OBSERVER, "another history"));
+}
+
 int main(void)
 {
 #define OF_TWO(name) cmocka_unit_test_setup_teardown(name, set_up_both, tear_down_both)
@@ -498,6 +545,8 @@ int main(void)
 		OF_TWO(any_master_with_the_ensembles_id_will_do),
 		OF_TWO(any_master_that_has_voted_will_do_without_an_id),
 		OF_TWO(a_foreign_master_is_refused_without_an_id),
+		OF_TWO(the_advice_on_an_address_ends_with_the_misses),
+		OF_TWO(a_new_history_at_the_right_address_is_reported_as_such),
 	};
 
 	return cmocka_run_group_tests_name("zab-destination", tests, NULL, NULL);

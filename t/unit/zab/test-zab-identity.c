@@ -163,6 +163,8 @@ static void a_restored_server_neither_joins_nor_disturbs_the_old_ensemble(void *
 	start_all();
 	assert_stays_out(3, "a");
 	assert_all_serve(2, "old");
+	assert_int_equal(times_said(1, "check that server."), 0);
+	assert_int_equal(times_said(3, "check that server."), 0);
 	assert_int_equal(node(1)->epoch, 2);
 }
 
