@@ -173,6 +173,14 @@ bool destination_is_reached(struct zab *zab, const struct zab_leader_info *info)
 
 /* ---- the leader's side ---- */
 
+bool destination_lacks_vote(const struct zab *zab, const struct zab_learner_info *info)
+{
+	return info->process_id == 0 && destination_own_process(zab) != 0 && !zab->is_master &&
+	       !zab->destination.is_reconfigured && info->sid != zab->config.myid &&
+	       members_is_voter(&zab->committed_members, info->sid) &&
+	       contacts_get(zab, info->sid)->name.process_id == 0;
+}
+
 /* A member that was downgraded votes before it connects, and that vote has no process ID. */
 static bool is_misdirected(const struct zab *zab, const struct zab_learner_info *info)
 {
@@ -185,7 +193,8 @@ static bool is_misdirected(const struct zab *zab, const struct zab_learner_info 
 		return false;
 	if (info->process_id != 0)
 		return names_differ(&info->destination, &own);
-	return ids_differ(contacts_get(zab, info->sid)->name.process_id, DESTINATION_OLDER_PROCESS);
+	return destination_lacks_vote(zab, info) ||
+	       ids_differ(contacts_get(zab, info->sid)->name.process_id, DESTINATION_OLDER_PROCESS);
 }
 
 bool destination_admits(struct zab *zab, struct learner *learner,
@@ -206,6 +215,10 @@ bool destination_admits(struct zab *zab, struct learner *learner,
 	if (info->destination.process_id == destination_own_process(zab))
 		closing->why = "this learner has another history than this server: it stays "
 			       "out. " ZAB_STRANGER_ADVICE;
+	else if (destination_lacks_vote(zab, info))
+		closing->why = "this learner is refused: its vote has not arrived, so it may "
+			       "belong to another ensemble. Check the server lines on that host, "
+			       "and the election ports";
 	learner->link = ZAB_LINK_NONE;
 	leader_drop(zab, learner, LOG_LEVEL_DEBUG, "has ID %lld, and meant to reach another server",
 		    (long long)info->sid);

@@ -27,7 +27,10 @@
  * learner then starts an election. That also corrects a process ID that a restart has outdated.
  *
  * Apache's servers and zkfs up to 1.1.0 have no process ID, and check nothing. A leader refuses
- * such a learner only if the member with that number had a process ID in its last vote.
+ * such a learner if the member with that number had a process ID in its last vote, or is a voter
+ * that it has never heard. The vote may still be on its way, so that link first waits for a tick.
+ * A reconfiguration makes voters without an exchange of votes. After one, the leader admits
+ * unheard voters until its next election.
  */
 struct learner;
 
@@ -39,6 +42,8 @@ struct destination {
 	/* An older server must repeat the ensemble ID of its vote, even if that is 0. */
 	bool has_voted_id;
 	uint64_t voted_id;
+
+	bool is_reconfigured; /* The members have changed since the last election began. */
 
 	uint32_t miss_count; /* So many links in a row have led to a wrong server. */
 	int64_t missed_sid;
@@ -58,6 +63,8 @@ bool destination_is_in_doubt(const struct zab *zab);
 /* After a miss, write which address the operator must check. The caller puts "the" before it. */
 void destination_explain(const struct zab *zab, char text[ZAB_REASON_SIZE_MAX]);
 
+/* True: this older learner cannot be admitted before a vote with its number has arrived. */
+bool destination_lacks_vote(const struct zab *zab, const struct zab_learner_info *info);
 /* False: the learner meant to reach another server, and this one has dropped it. */
 bool destination_admits(struct zab *zab, struct learner *learner,
 			const struct zab_learner_info *info);

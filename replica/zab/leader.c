@@ -95,6 +95,7 @@ void leader_free_learner(struct learner *learner)
 {
 	list_remove(&learner->link_in_list);
 	leader_feed_release(&learner->feed);
+	blob_unref(learner->held.data);
 	free(learner);
 }
 
@@ -268,6 +269,52 @@ static void follow_up_info(struct zab *zab, struct learner *learner)
 		send_leaderinfo(zab, learner);
 }
 
+static bool lacks_vote(const struct zab *zab, const struct zab_packet *packet)
+{
+	struct zab_learner_info info;
+
+	return (packet->type == ZAB_FOLLOWERINFO || packet->type == ZAB_OBSERVERINFO) &&
+	       zab_learner_info_read(packet->data, &info) == 0 &&
+	       destination_lacks_vote(zab, &info);
+}
+
+static void take_or_hold_info(struct zab *zab, struct learner *learner,
+			      const struct zab_packet *packet)
+{
+	struct held_info *held = &learner->held;
+
+	if (held->data) {
+		leader_drop(zab, learner, LOG_LEVEL_WARN, "unexpected %s",
+			    zab_packet_name(packet->type));
+	} else if (lacks_vote(zab, packet)) {
+		held->data = blob_new(packet->data);
+		held->packet = zab_plain(packet->type, packet->zxid);
+		held->packet.data = blob_bytes(held->data);
+		held->until_ms = zab->now_ms + zab->config.tick_ms;
+	} else {
+		take_info(zab, learner, packet);
+		follow_up_info(zab, learner);
+	}
+}
+
+/* A refusal is not urgent, so it has no timer and comes with the leader's next event. */
+static bool take_held_info(struct zab *zab)
+{
+	leader_for_each(zab, learner)
+	{
+		struct held_info *held = &learner->held;
+
+		if (!held->data || (zab->now_ms < held->until_ms && lacks_vote(zab, &held->packet)))
+			continue;
+		take_info(zab, learner, &held->packet);
+		follow_up_info(zab, learner);
+		blob_unref(held->data);
+		*held = (struct held_info){0};
+		return true;
+	}
+	return false;
+}
+
 static bool has_promised(const struct lead *lead, int64_t sid)
 {
 	for (size_t i = 0; i < lead->promise_count; i++)
@@ -377,8 +424,7 @@ void leader_packet(struct zab *zab, struct learner *learner, const struct zab_pa
 	learner->heard_ms = zab->now_ms;
 	switch (learner->phase) {
 	case LEARNER_CONNECTED:
-		take_info(zab, learner, packet);
-		follow_up_info(zab, learner);
+		take_or_hold_info(zab, learner, packet);
 		break;
 	case LEARNER_PROMISING:
 		take_ackepoch(zab, learner, packet);
@@ -645,7 +691,7 @@ bool leader_advance(struct zab *zab)
 {
 	struct lead *lead = &zab->lead;
 
-	if (is_deserted(zab))
+	if (take_held_info(zab) || is_deserted(zab))
 		return true;
 	switch (lead->phase) {
 	case LEAD_DISCOVERY:

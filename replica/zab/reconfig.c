@@ -164,6 +164,7 @@ void zab_activate_members(struct zab *zab, const struct members *members, int64_
 	follow_up(zab);
 	if (!is_other)
 		return;
+	zab->destination.is_reconfigured = true;
 	zab_log(zab, LOG_LEVEL_INFO, "the ensemble's configuration is version %llx: %zu voters",
 		(unsigned long long)members->version, members_voter_count(members));
 	if (zab->state == ZAB_FOLLOWING || zab->state == ZAB_OBSERVING)

@@ -205,10 +205,12 @@ static bool begin_election(struct zab *zab)
 	if (zab_has_diverged(zab))
 		candidacy_defer(&zab->election, zab->now_ms,
 				zab_is_suspect(zab) ? SUSPECT_TURNS : 1);
-	if (zab->appointed != ZAB_NOBODY)
+	if (zab->appointed != ZAB_NOBODY) {
 		election_appoint(&zab->election, vote_for_appointed(zab), zab->now_ms);
-	else
+	} else {
+		zab->destination.is_reconfigured = false;
 		election_start(&zab->election, own_vote(zab), zab->now_ms);
+	}
 	zab->appointed = ZAB_NOBODY;
 	zab->is_electing = true;
 	return true;

@@ -90,6 +90,13 @@ struct feed {
 	msec_t gain_due_ms;
 };
 
+/* The first packet of an older learner waits here for that learner's vote (zab/destination.h). */
+struct held_info {
+	struct blob *data;        /* NULL: no packet waits. */
+	struct zab_packet packet; /* It points into data. */
+	msec_t until_ms;
+};
+
 struct learner {
 	struct list link_in_list;
 	zab_link_t link;
@@ -115,6 +122,7 @@ struct learner {
 	bool owes_digest;
 	bool awaits_snapshot; /* LEARNER_PROMISED: this server withholds its tree */
 	struct zab_progress progress;
+	struct held_info held;
 	struct feed feed;
 	struct heartbeat_peer heartbeat;
 };

@@ -518,6 +518,23 @@ static void a_new_history_at_the_right_address_is_reported_as_such(void **state)
 	assert_true(advises(OBSERVER, "another history"));
 }
 
+/* ---- older learners whose vote the leader has not heard ---- */
+
+static void an_older_learner_does_not_replace_a_voter_that_is_down(void **state)
+{
+	begin(RELEASED, CURRENT);
+	sim_ensemble_crash(other);
+	run_for(1000);
+	sim_host_start(foreign(LEADER));
+	sim_host_start(foreign(2));
+	assert_int_equal(cluster_await(other, 2), LEADER);
+	crash(FOLLOWER);
+	sim_host_wipe(node(FOLLOWER));
+	assert_stores_nothing(FOLLOWER);
+	assert_int_equal(neighbor.offers, 0);
+	assert_comes_back(FOLLOWER, "own");
+}
+
 int main(void)
 {
 #define OF_TWO(name) cmocka_unit_test_setup_teardown(name, set_up_both, tear_down_both)
@@ -547,6 +564,7 @@ int main(void)
 		OF_TWO(a_foreign_master_is_refused_without_an_id),
 		OF_TWO(the_advice_on_an_address_ends_with_the_misses),
 		OF_TWO(a_new_history_at_the_right_address_is_reported_as_such),
+		OF_TWO(an_older_learner_does_not_replace_a_voter_that_is_down),
 	};
 
 	return cmocka_run_group_tests_name("zab-destination", tests, NULL, NULL);
