@@ -499,21 +499,25 @@ static void the_advice_on_an_address_ends_with_the_misses(void **state)
 	assert_false(advises(OBSERVER, "leads to another ensemble"));
 }
 
-/* The disks are held, so the observer hears the votes before they carry the new ID. */
+/* The links are blocked, so the observer hears the votes before they carry the new ID. */
 static void a_new_history_at_the_right_address_is_reported_as_such(void **state)
 {
+	struct sim_obstacles obstacles = {0};
+
 	begin(CURRENT, CURRENT);
 	crash_all();
 	for (int64_t sid = 1; sid <= LEADER; sid++) {
 		node(sid)->disk.standing = ZAB_COPY;
-		start(sid);
-		hold(sid, true);
+		sim_net_obstruct(&cluster.net, &obstacles, SIM_QUORUM_BLOCKED, sid, LEADER);
 	}
-	run_for(300);
-	start(OBSERVER);
-	run_for(300);
+	sim_net_obstruct(&cluster.net, &obstacles, SIM_QUORUM_BLOCKED, OBSERVER, LEADER);
+	start_all();
+	run_for(500);
+	assert_int_equal(node(OBSERVER)->state, ZAB_OBSERVING);
+	sim_net_clear(&cluster.net, &obstacles);
+	run_for(3000);
 	assert_int_equal(times_said(OBSERVER, "leads to another ensemble"), 0);
-	assert_int_equal(times_said(OBSERVER, "has another history"), 1);
+	assert_int_equal(times_said(OBSERVER, "another history than this server: this server"), 1);
 	assert_false(advises(OBSERVER, "leads to another ensemble"));
 	assert_true(advises(OBSERVER, "another history"));
 }
@@ -533,6 +537,50 @@ static void an_older_learner_does_not_replace_a_voter_that_is_down(void **state)
 	assert_stores_nothing(FOLLOWER);
 	assert_int_equal(neighbor.offers, 0);
 	assert_comes_back(FOLLOWER, "own");
+}
+
+/* The vote has no claim, as that of an Apache server. */
+static void hear_older_vote(int64_t to, int64_t from)
+{
+	const struct notification notification = {
+		.state = from == LEADER ? ZAB_LEADING : ZAB_FOLLOWING,
+		.vote = {.leader = LEADER, .peer_epoch = node(LEADER)->epoch},
+		.election_epoch = 1,
+		.version = NOTIFICATION_VERSION,
+		.config = bytes_of_text(cluster.members.text),
+	};
+	struct buf bytes;
+
+	buf_init(&bytes, NOTIFICATION_SIZE_MAX);
+	notification_write(&bytes, &notification);
+	sim_net_tell(
+		&cluster.net.nodes[to],
+		(struct sim_event){.type = SIM_HEARD, .sid = from, .bytes = buf_bytes(&bytes)});
+	buf_release(&bytes);
+}
+
+static void the_link_of_an_older_voter_waits_for_a_late_vote(void **state)
+{
+	struct sim_obstacles obstacles = {0};
+
+	begin(CURRENT, CURRENT);
+	crash_all();
+	run_for(1000);
+	start(LEADER);
+	start(2);
+	assert_int_equal(cluster_await(&cluster, 2), LEADER);
+	sim_net_obstruct(&cluster.net, &obstacles, SIM_ELECTION_BLOCKED, FOLLOWER, LEADER);
+	sim_net_obstruct(&cluster.net, &obstacles, SIM_ELECTION_BLOCKED, LEADER, FOLLOWER);
+	set_version(node(FOLLOWER), APACHE);
+	start(FOLLOWER);
+	run_for(300);
+	hear_older_vote(FOLLOWER, LEADER);
+	run_for(20);
+	assert_int_equal(node(FOLLOWER)->state, ZAB_FOLLOWING);
+	assert_false(node(FOLLOWER)->is_serving);
+	hear_older_vote(LEADER, FOLLOWER);
+	run_for(20);
+	assert_true(node(FOLLOWER)->is_serving);
 }
 
 int main(void)
@@ -565,6 +613,7 @@ int main(void)
 		OF_TWO(the_advice_on_an_address_ends_with_the_misses),
 		OF_TWO(a_new_history_at_the_right_address_is_reported_as_such),
 		OF_TWO(an_older_learner_does_not_replace_a_voter_that_is_down),
+		OF_TWO(the_link_of_an_older_voter_waits_for_a_late_vote),
 	};
 
 	return cmocka_run_group_tests_name("zab-destination", tests, NULL, NULL);
