@@ -455,6 +455,10 @@ static void reach_another_master(enum version founders)
 
 static void any_master_with_the_ensembles_id_will_do(void **state)
 {
+	struct sim_obstacles obstacles = {0};
+
+	/* The observer hears the master that it chooses, and not the one that it reaches. */
+	sim_net_obstruct(&cluster.net, &obstacles, SIM_ELECTION_BLOCKED, OBSERVER, 2);
 	reach_another_master(CURRENT);
 }
 
