@@ -16,6 +16,7 @@
 #include "replica/driver/descriptors.h"
 #include "replica/driver/driver_metrics.h"
 #include "replica/driver/driver_past.h"
+#include "replica/driver/driver_store.h"
 #include "replica/driver/tls_setup.h"
 #include "replica/system/process.h"
 #include "src/base/log.h"
@@ -319,6 +320,7 @@ void driver_update_admin(struct driver *driver)
 {
 	if (driver->admin && !driver_is_over(driver))
 		transfer_update(driver->admin->transfer, driver->admin->http);
+	driver->disk->is_awaited = driver->admin && transfer_awaits_tree(driver->admin->transfer);
 }
 
 void driver_close_admin(struct driver *driver)

@@ -7,7 +7,6 @@
 #include <string.h>
 #include <sys/eventfd.h>
 
-#include "replica/driver/driver_admin.h"
 #include "replica/driver/driver_history.h"
 #include "replica/driver/driver_metrics.h"
 #include "replica/store/data_dir.h"
@@ -215,7 +214,7 @@ static void hand_tree_over(struct driver *driver, struct tree *tree)
 /* The wait must not delay writes, a snapshot or a new tree, or fill the memory with checkpoints. */
 static bool can_wait_for_history(struct driver *driver)
 {
-	if (driver->admin && transfer_awaits_tree(driver->admin->transfer))
+	if (driver->disk->is_awaited)
 		return false;
 	return replica_tree(driver->replica) && pace_lag(store_lag(driver->store)) < WRITEOUT_LAG &&
 	       driver->disk->handed_count <= WAITING_COUNT_MAX;

@@ -17,6 +17,7 @@ struct driver_disk {
 	msec_t last_changed_ms; /* The tree reached last_changed at this time. */
 	enum driver_staging staging;
 	bool wants_writeout; /* A crash before the next checkpoint would cost a new history. */
+	bool is_awaited;     /* A snapshot over HTTP waits for a checkpoint. */
 	size_t handed_count; /* The tree worker got this many changes since it was last idle. */
 	bool wants_history;  /* History is to begin once the tree has reached history_zxid. */
 	zxid_t history_zxid;
