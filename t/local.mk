@@ -11,7 +11,7 @@ AM_TESTS_ENVIRONMENT = \
 
 TEST_EXTENSIONS = .sh
 LOG_DRIVER = env AM_TAP_AWK='$(AWK)' $(SHELL) $(top_srcdir)/build-aux/tap-driver.sh
-LOG_COMPILER = $(top_srcdir)/%D%/cmocka-tap.sh
+LOG_COMPILER = $(top_srcdir)/%D%/lib/cmocka-tap.sh
 SH_LOG_DRIVER = $(LOG_DRIVER)
 # A shell test that ends early has no plan or says so; its status counts nothing twice.
 AM_SH_LOG_DRIVER_FLAGS = --ignore-exit
@@ -225,23 +225,7 @@ SH_TESTS = \
 
 include t/sim/local.mk
 TESTS += $(SH_TESTS)
-EXTRA_DIST += $(SH_TESTS) %D%/test-lib.sh %D%/lib-zkfs.sh %D%/lib-ensemble.sh %D%/lib-tls.sh %D%/lib-sim.sh \
-	%D%/ensemble-load.py %D%/zk.py %D%/proxy.py %D%/raw.py %D%/peer.py %D%/others.py \
-	%D%/browser.py %D%/same-answers.py %D%/whole-tree.py %D%/apache-data.py \
-	%D%/lib-posix.sh %D%/lib-past.sh %D%/lib-revert.sh %D%/lib-reconfig.sh %D%/lib-restore.sh %D%/lib-takeover.sh %D%/cmocka-tap.sh \
-	%D%/lib-keeper.sh %D%/keeper.py %D%/keeper-model.py \
-	%D%/lib-failure.sh %D%/reaper.py \
-	%D%/lib-names.sh \
-	%D%/lib-day.sh %D%/lib-hosts.sh %D%/lib-package.sh \
-	%D%/lib-manual.sh %D%/manual.py \
-	%D%/history-model.py \
-	%D%/clickhouse.py \
-	%D%/monitoring.py \
-	%D%/name-server.py \
-	%D%/crowd.py %D%/failover.py %D%/greedy.py %D%/inherit.py %D%/limits.py \
-	%D%/lib-status.sh %D%/status.py \
-	%D%/pipelined.py \
-	%D%/lib-trips.sh %D%/trips.py \
+EXTRA_DIST += $(SH_TESTS) \
 	%D%/life/__init__.py \
 	%D%/life/__main__.py \
 	%D%/life/clients.py \
@@ -258,10 +242,9 @@ EXTRA_DIST += $(SH_TESTS) %D%/test-lib.sh %D%/lib-zkfs.sh %D%/lib-ensemble.sh %D
 	%D%/life/steps/mistakes.py \
 	%D%/life/steps/programs.py \
 	%D%/life/steps/restores.py \
-	%D%/life/steps/step.py \
-	%D%/replacing.py
+	%D%/life/steps/step.py
 
-check_PROGRAMS += %D%/kill-load
+include t/lib/local.mk
 
 # A test program links the LDADD of its folder: the pattern with the longest folder applies. It
 # depends on those libraries alone, so a change relinks only the programs that it can affect.
@@ -280,12 +263,4 @@ include t/unit/local.mk
 include t/fuzz/local.mk
 include t/model/local.mk
 include t/bench/local.mk
-
-# Tests preload this library. It gets none of the flags of the build, which may ask for a sanitizer.
-check_DATA += %D%/turn-meter.so
-EXTRA_DIST += %D%/turn-meter.c
-CLEANFILES += %D%/turn-meter.so
-%D%/turn-meter.so: %D%/turn-meter.c
-	$(AM_V_CC)$(CC) -D_GNU_SOURCE -O2 -fPIC -shared -o $@ $(srcdir)/%D%/turn-meter.c
-%D%/t2140-stalls.log %D%/t4640-catch-up.log: %D%/turn-meter.so
 include t/suites.mk

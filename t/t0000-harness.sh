@@ -1,13 +1,13 @@
 #!/bin/sh
 test_description='the harness itself: what it must report, and what it must leave behind'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 
 # run_file [OPTION...]: a test file made of stdin's lines, in the harness, as a process
 # of its own; its TAP goes to tap, its status to status.
 run_file () {
 	{
 		echo 'test_description=inner' &&
-		echo ". '$srcdir/t/test-lib.sh'" &&
+		echo ". '$srcdir/t/lib/test-lib.sh'" &&
 		cat
 	} >inner.sh &&
 	mkdir -p build &&
@@ -266,7 +266,7 @@ EOT
 
 test_expect_success 'a skip of cmocka is no failure; its failures and its status stay' - <<\EOT
 	printf '%s\n' 'not ok 1 # SKIP one' 'not ok 2 - two' >said &&
-	test_status 3 "$srcdir/t/cmocka-tap.sh" sh -c 'cat said; exit 3' >tap &&
+	test_status 3 "$srcdir/t/lib/cmocka-tap.sh" sh -c 'cat said; exit 3' >tap &&
 	printf '%s\n' 'ok 1 # SKIP one' 'not ok 2 - two' >expected &&
 	test_cmp expected tap
 EOT

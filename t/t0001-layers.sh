@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='who includes whom: a folder is a layer, and the pure ones know no clock and no I/O'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 
 # A folder, then the folders whose headers it may include besides its own.
 layers='

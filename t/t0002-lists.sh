@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='no test is forgotten: each is in a list of a local.mk, so make check runs it'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 
 # unlisted DIR: prints the tests in the tree at DIR that their folder's local.mk does not list.
 unlisted () {

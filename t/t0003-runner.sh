@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='the runner of scripts/test: what gets a second try, what is resumed, and what is reported'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 
 new_run () {
 	rm -rf run && mkdir -p run/t && : >list
@@ -15,7 +15,7 @@ add_script () {
 	{
 		cat <<-END &&
 			test_description=inner
-			. '$srcdir/t/test-lib.sh'
+			. '$srcdir/t/lib/test-lib.sh'
 			echo >>'$PWD/run/$script.tries'
 			again () { test "\$(wc -l <'$PWD/run/$script.tries')" -gt 1; }
 		END
@@ -150,7 +150,7 @@ test_expect_success 'so is one after an assertion, a sanitizer report or a faile
 EOT
 
 test_expect_success 'simulators and test programs get no second try' - <<\EOT
-	is_final deadline '. "$srcdir/t/lib-sim.sh" && wait_for 0 again' &&
+	is_final deadline '. "$srcdir/t/lib/sim.sh" && wait_for 0 again' &&
 	new_run &&
 	add_program wrong 'printf "%s\n" 1..1 "not ok 1 - sum" "# 1 != 2"; exit 1' &&
 	add_program aborts 'echo 1..1; echo "a.c:1: f: bug: x" >&2; kill -ABRT $$' &&

@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='scripts/test --explore reports each failure with a command that replays it'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 
 # stub PATH COMMANDS: a program in the build directory "stubs".
 stub () {

@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='the programs are hardened, unless configure was given --disable-hardening'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 
 made_with () {
 	sed -n "s/^$1 = //p" "$builddir/Makefile"

@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='a release installs without root, and each build says which commit it is'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 
 # This make has nothing to do with the one that runs the tests.
 make_in_build () {

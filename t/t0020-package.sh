@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description="Debian's package on a machine of its own: systemd starts what it installs, and data outlive it"
 : "${TEST_TIMEOUT:=7200}"
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-package.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/package.sh"
 
 # This file builds the package and downloads a system to install it in, which takes minutes.
 test_skip_file_without PACKAGE,ROOT,DEBOOTSTRAP

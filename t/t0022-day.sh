@@ -1,10 +1,10 @@
 #!/bin/sh
 test_description="the README's nodes and the manual's procedures, on four Debian systems with systemd"
 : "${TEST_TIMEOUT:=7200}"
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-hosts.sh"
-. "$srcdir/t/lib-manual.sh"
-. "$srcdir/t/lib-package.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/hosts.sh"
+. "$srcdir/t/lib/manual.sh"
+. "$srcdir/t/lib/package.sh"
 test_skip_file_without PACKAGE,DEBOOTSTRAP,FUSE,VETH,BRIDGE,OVERLAY
 
 image=$PWD/image init=/lib/systemd/systemd
@@ -43,6 +43,6 @@ provide () {
 	at "$1" dpkg -i "${2:-zkfs_*}.deb"
 }
 
-. "$srcdir/t/lib-day.sh"
+. "$srcdir/t/lib/day.sh"
 rmdir "$cgroups"
 test_done

@@ -1,10 +1,10 @@
 #!/bin/sh
 test_description="clients that know nothing of us: ZooKeeper's shell, the C client, kazoo and its recipes"
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_on_both_servers
 test_skip_file_without KAZOO
 
-# kazoo ARG...: Python from stdin with zk (connected); see t/zk.py.
+# kazoo ARG...: Python from stdin with zk (connected); see t/lib/zk.py.
 kazoo () {
 	zk run "$@"
 }

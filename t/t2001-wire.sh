@@ -1,12 +1,12 @@
 #!/bin/sh
 test_description='the client protocol byte by byte: limits, what is malformed, and the four-letter words'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_on_both_servers
 test_skip_file_without KAZOO
 
 # raw [ARG...]: Python from stdin with a few helpers for bytes on a socket; args are ARGs.
 raw () {
-	cat "$srcdir/t/raw.py" - | timeout 60 "$PYTHON" - "$server_port" "$@"
+	cat "$srcdir/t/lib/raw.py" - | timeout 60 "$PYTHON" - "$server_port" "$@"
 }
 
 test_expect_success 'it starts' '

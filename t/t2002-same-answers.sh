@@ -1,10 +1,10 @@
 #!/bin/sh
 test_description='zkfsd and Apache, side by side: the same requests bring the same answers and events'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_skip_file_without APACHE
 
 same_answers () {
-	timeout 200 "$PYTHON" "$srcdir/t/same-answers.py" "$1" "$(cat apache/port)" "$(cat ours/port)" \
+	timeout 200 "$PYTHON" "$srcdir/t/lib/same-answers.py" "$1" "$(cat apache/port)" "$(cat ours/port)" \
 		"$2" "$3"
 }
 
@@ -33,7 +33,7 @@ do
 done
 
 test_expect_success 'requests of all kinds that are pipelined' '
-	"$PYTHON" "$srcdir/t/pipelined.py" 1 "$(cat apache/port)" "$(cat ours/port)"
+	"$PYTHON" "$srcdir/t/lib/pipelined.py" 1 "$(cat apache/port)" "$(cat ours/port)"
 '
 
 test_expect_success 'requests that are cut, too long, or have lengths that are none' '

@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='zkfsd: its command line, its configuration, its start and end'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 
 zkfsd=$builddir/zkfsd
 
@@ -201,7 +201,7 @@ test_expect_success 'maxClientCnxns closes what is too many, and only that' - <<
 	sed -i s/^maxClientCnxns=.*/maxClientCnxns=3/ limited/zoo.cfg &&
 	stop_zkfsd limited &&
 	start_zkfsd limited &&
-	cat "$srcdir/t/raw.py" - <<-\EOF | "$PYTHON" - "$server_port" &&
+	cat "$srcdir/t/lib/raw.py" - <<-\EOF | "$PYTHON" - "$server_port" &&
 	import time
 	clients = [Client(port) for _ in range(3)]
 	for c in clients:
@@ -224,7 +224,7 @@ EOT
 
 test_expect_success 'who asks for no session is dropped in time, who has one is not' - <<\EOT
 	start_zkfsd idle nio.sessionlessCnxnTimeout=300 &&
-	cat "$srcdir/t/raw.py" - <<-\EOF | "$PYTHON" - "$server_port" &&
+	cat "$srcdir/t/lib/raw.py" - <<-\EOF | "$PYTHON" - "$server_port" &&
 	import time
 	kept = Client(port)
 	kept.connect(timeout_ms=10000)
@@ -242,7 +242,7 @@ EOT
 
 test_expect_success 'after it was stopped, who had sent a ping meanwhile keeps the session' - <<\EOT
 	start_zkfsd late &&
-	cat "$srcdir/t/raw.py" - <<-\EOF | "$PYTHON" - "$server_port" "$server_pid" &&
+	cat "$srcdir/t/lib/raw.py" - <<-\EOF | "$PYTHON" - "$server_port" "$server_pid" &&
 	import os, signal, time
 	server = int(args[0])
 	clients = [Client(port) for _ in range(20)]
@@ -266,7 +266,7 @@ EOT
 
 test_expect_success 'jute.maxbuffer may be set as a key' - <<\EOT
 	start_zkfsd small jute.maxbuffer=2048 &&
-	cat "$srcdir/t/raw.py" - <<-\EOF | "$PYTHON" - "$server_port" &&
+	cat "$srcdir/t/lib/raw.py" - <<-\EOF | "$PYTHON" - "$server_port" &&
 	c = Client(port)
 	c.connect()
 	c.send_frame(c.create_frame(1, b"/a", b"x" * 1900))
@@ -357,7 +357,7 @@ EOT
 
 test_expect_success 'who does not read its replies is not read from, and harms nobody' - <<\EOT
 	start_zkfsd slow &&
-	cat "$srcdir/t/raw.py" - <<-\EOF | "$PYTHON" - "$server_port" "$server_pid" &&
+	cat "$srcdir/t/lib/raw.py" - <<-\EOF | "$PYTHON" - "$server_port" "$server_pid" &&
 	import time
 	def resident_mib():
 	    with open("/proc/%s/status" % args[0]) as status:

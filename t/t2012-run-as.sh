@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='runAs: a server that root starts becomes another user, and confines itself'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-reconfig.sh"
-. "$srcdir/t/lib-restore.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/reconfig.sh"
+. "$srcdir/t/lib/restore.sh"
 
 prereq_SETPRIV () { needs_program setpriv; }
 prereq_CURL () { needs_program curl; }

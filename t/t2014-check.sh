@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='zkfsd --check agrees with a start, and changes nothing'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 
 zkfsd=$builddir/zkfsd
 

@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='a copy of the data is no more readable than its source'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 
 zkfsd=$builddir/zkfsd
 umask 022

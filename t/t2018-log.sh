@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='the log: its level, the addresses, expired sessions, and why connections close'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 
 # serve [OPTION...]: a server with its log in ./log, until the end of the test.
 serve () {

@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='what zkfsd keeps: over restarts, beside sqlite3, after damage, on a full disk'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_skip_file_without KAZOO
 
 prereq_SQLITE3 () { needs_program sqlite3; }
@@ -73,7 +73,7 @@ test_expect_success 'dataLogDir takes the log, and only that' '
 '
 
 test_expect_success 'a session and its ephemerals live through a restart' - <<\EOT
-	cat "$srcdir/t/raw.py" - >session.py <<-\EOF &&
+	cat "$srcdir/t/lib/raw.py" - >session.py <<-\EOF &&
 	c = Client(port)
 	if not args:
 	    timeout, session, password = c.connect(timeout_ms=10000)
@@ -97,7 +97,7 @@ test_expect_success 'a session and its ephemerals live through a restart' - <<\E
 EOT
 
 test_expect_success 'a session whose client does not come back expires after the restart' - <<\EOT
-	cat "$srcdir/t/raw.py" - <<-\EOF | "$PYTHON" - "$server_port" &&
+	cat "$srcdir/t/lib/raw.py" - <<-\EOF | "$PYTHON" - "$server_port" &&
 	c = Client(port)
 	c.connect(timeout_ms=3000)
 	c.send_frame(c.create_frame(1, b"/orphan", b"", flags=1))
@@ -210,7 +210,7 @@ test_expect_success TMPFS 'on a full disk it stops in one sentence, and goes on 
 	{ "$builddir/zkfsd" -f full/zoo.cfg 2>full/log & } &&
 	pid=$! &&
 	wait_for 10 "four_letter $(cat full/port) srvr | grep Mode:" &&
-	cat "$srcdir/t/raw.py" - <<-\EOF | "$PYTHON" - "$(cat full/port)" >acknowledged &&
+	cat "$srcdir/t/lib/raw.py" - <<-\EOF | "$PYTHON" - "$(cat full/port)" >acknowledged &&
 	c = Client(port)
 	c.connect(timeout_ms=10000)
 	count = 0

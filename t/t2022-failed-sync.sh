@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='after a failed sync and a restart, zkfsd builds on nothing that only the cache has'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 
 test_skip_file_without ROOT,LOOP,TMPFS
 

@@ -2,8 +2,8 @@
 test_description='other programs at the databases of a server that runs, and of one that was killed'
 : "${TEST_TIMEOUT:=600}"
 test -z "${TEST_LONG-}" || TEST_TIMEOUT=1800
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 test_skip_file_without KAZOO
 
 databases=server/data/zkfs-1
@@ -17,7 +17,7 @@ remove_load () {
 
 # others_come DIRECTORY...: others use all databases there, until others_go.
 others_come () {
-	"$PYTHON" "$srcdir/t/others.py" loop "$@" >others.out 2>others.log &
+	"$PYTHON" "$srcdir/t/lib/others.py" loop "$@" >others.out 2>others.log &
 	others_pid=$!
 	wait_for 10 "grep -qx loops others.out"
 }

@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='zkfsd --backup: a copy of a server that runs, or not, from which another starts'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 test_skip_file_without KAZOO
 
 backup () {
@@ -15,7 +15,7 @@ start_copy () {
 
 # start_writer: creates one znode after the other, whose numbers go to writer.out.
 start_writer () {
-	"$PYTHON" "$srcdir/t/zk.py" "$server_addr" run >writer.out 2>&1 <<-\EOF &
+	"$PYTHON" "$srcdir/t/lib/zk.py" "$server_addr" run >writer.out 2>&1 <<-\EOF &
 	number = 0
 	while True:
 	    zk.create("/during-%06d" % number, b"")

@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='zkfs-backup keeps the newest verified backups, and never loses a good one to a bad one'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 
 export PATH="$builddir:$PATH" ZKFS_BACKUP_CONFIG=server/zoo.cfg ZKFS_BACKUP_KEEP=2
 export ZKFS_BACKUP_DIR="$TEST_WORK/all backups"

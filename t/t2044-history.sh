@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='the history files of a server: their limits, their gaps, and zkfsd --backup --at'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-past.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/past.sh"
 test_skip_file_without KAZOO
 
 backup () {
@@ -162,7 +162,7 @@ test_expect_success 'a failed restore does not bring an erased value back' - <<\
 	free_port &&
 	http_port=$ret_port &&
 	start_zkfsd refusing admin.enableServer=true "admin.serverPort=$http_port" "$super_digest" &&
-	"$PYTHON" "$srcdir/t/apache-data.py" snapshot last-epoch 0 /app@7fffffff00000001 &&
+	"$PYTHON" "$srcdir/t/lib/apache-data.py" snapshot last-epoch 0 /app@7fffffff00000001 &&
 	lines "create /key hunter2-hunter2" "delete /key" "erase /key" | as super &&
 	curl -s -H "Authorization: digest super:test" --data-binary @last-epoch/version-2/snapshot.0 \
 		"http://127.0.0.1:$http_port/commands/restore" &&
@@ -177,7 +177,7 @@ EOT
 test_expect_success 'the history of an observer begins after all that its snapshot may hold' - <<\EOT
 	observers=3 &&
 	write_ensemble leader follower fuzzy -- initLimit=100 syncLimit=100 &&
-	cat "$srcdir/t/peer.py" - >leader.py <<-\END &&
+	cat "$srcdir/t/lib/peer.py" - >leader.py <<-\END &&
 	INFORM, SET_DATA, FOLLOWING, LEADING, EPOCH = 8, 5, 1, 2, 1 << 32
 	quorum = socket.create_server(("127.0.0.1", port))
 	elections = [socket.create_server(("127.0.0.1", int(arg))) for arg in args]

@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='history does not hurt the present, and survives a clock that jumps'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-past.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/past.sh"
 
 prereq_FAKETIME () {
 	ls /usr/lib/*/faketime/libfaketimeMT.so.1 >faketime || { echo "no libfaketime"; return 1; }

@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='a large delete can be reverted, although memory is short and the disk stalls'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-past.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/past.sh"
 
 prereq_CC () { needs_program cc; }
 prereq_CURL () { needs_program curl; }

@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='who a client is: zkfsd and Apache with the same zoo.cfg take the same for it'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_skip_file_without APACHE
 
 PROVIDER=org.apache.zookeeper.server.auth
@@ -16,7 +16,7 @@ both () {
 }
 
 same_identities () {
-	timeout 200 "$PYTHON" "$srcdir/t/same-answers.py" identity "$(cat apache/port)" \
+	timeout 200 "$PYTHON" "$srcdir/t/lib/same-answers.py" identity "$(cat apache/port)" \
 		"$(cat ours/port)"
 }
 

@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='SASL: the users of a JAAS file get in as at an Apache server, with its clients and kazoo'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_skip_file_without APACHE
 
 PROVIDER=authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider
@@ -34,7 +34,7 @@ both () {
 }
 
 same_answers () {
-	timeout 200 "$PYTHON" "$srcdir/t/same-answers.py" sasl "$(cat apache/port)" "$(cat ours/port)"
+	timeout 200 "$PYTHON" "$srcdir/t/lib/same-answers.py" sasl "$(cat apache/port)" "$(cat ours/port)"
 }
 
 test_expect_success 'good, bad and odd exchanges, and who one is then' '

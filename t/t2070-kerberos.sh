@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='Kerberos: clients and servers know each other by GSSAPI, as Apache servers and clients do'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-reconfig.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/reconfig.sh"
 PATH=$PATH:/usr/sbin
 prereq_KDC () { needs_program krb5kdc && needs_program kadmin.local && needs_program kinit; }
 test_skip_file_without APACHE,KAZOO,KDC

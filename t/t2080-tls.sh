@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='clients by TLS: zkfsd and Apache with the same zoo.cfg serve the same, and refuse the same'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-tls.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/tls.sh"
 
 test_on_both_servers
 test_skip_file_without KAZOO,OPENSSL

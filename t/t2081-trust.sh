@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='what a TLS port trusts, how that stays current, and which configurations it refuses'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-tls.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/tls.sh"
 
 prereq_KEYTOOL () { needs_program keytool; }
 prereq_CC () { needs_program cc; }

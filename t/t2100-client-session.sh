@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='the client session: no write is lost and none is done twice, whatever the connection does'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_on_both_servers
 
 # start_load NAME SERVERS: client-load in the background, on /NAME, working when this returns.

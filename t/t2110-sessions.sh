@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='sessions of zkfsd beside Apache servers: their ephemerals, their connections, who is refused'
 : "${TEST_TIMEOUT:=300}"
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 
 test_skip_file_without KAZOO
 
@@ -21,9 +21,9 @@ test_expect_success 'a client that has seen more is refused, and one line tells 
 	stop_server lost
 '
 
-# raw PORT [ARG...]: Python from stdin behind t/raw.py.
+# raw PORT [ARG...]: Python from stdin behind t/lib/raw.py.
 raw () {
-	cat "$srcdir/t/raw.py" - | timeout 60 "$PYTHON" - "$@"
+	cat "$srcdir/t/lib/raw.py" - | timeout 60 "$PYTHON" - "$@"
 }
 
 test_expect_success 'the end of a connection whose client has moved, and says no more, is closed' '

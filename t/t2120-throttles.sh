@@ -1,12 +1,12 @@
 #!/bin/sh
 test_description='who is held back: more connects than tokens, large requests beyond their maximum'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_on_both_servers
 test_skip_file_without KAZOO
 
 # raw: Python from stdin with a few helpers for bytes on a socket.
 raw () {
-	cat "$srcdir/t/raw.py" - | timeout 60 "$PYTHON" - "$server_port"
+	cat "$srcdir/t/lib/raw.py" - | timeout 60 "$PYTHON" - "$server_port"
 }
 
 # with_connects: as raw, with connects(), which is true if the server accepts a new session.

@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='no client exhausts the memory of a server, and a client that reads gets all its answers'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 
 test_expect_success 'one setData and 900 getData of 1 MB are all answered, in 32 MB more memory' '
 	start_zkfsd reads &&

@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='no word, page or stream of requests holds the loop of a server for long'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 
 # Sanitizers make everything several times slower, and their library must be loaded first.
 test_skip_file_without OWN_MEMORY
@@ -68,7 +68,7 @@ test_expect_success 'a server starts with a meter on its loop' '
 	prepare_server server maxSessionTimeout=600000 clientMemoryLimitMb=1024 admin.showValues=true &&
 	sed -i "s/^admin.enableServer=false/admin.serverPort=$http_port/" server/zoo.cfg &&
 	head -c 8 /dev/zero >meter &&
-	launch server env TURN_METER=meter LD_PRELOAD="$builddir/t/turn-meter.so" \
+	launch server env TURN_METER=meter LD_PRELOAD="$builddir/t/lib/turn-meter.so" \
 		"$builddir/zkfsd" -f server/zoo.cfg &&
 	wait_until_it_serves
 '

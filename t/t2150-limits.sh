@@ -1,9 +1,9 @@
 #!/bin/sh
 test_description='every limit is logged and counted when it is reached'
 : "${TEST_TIMEOUT:=600}"
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-tls.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/tls.sh"
 
 export no_proxy='*' http_port tls_port
 
@@ -112,7 +112,7 @@ do
 	test_expect_success "$@" "the limit $name has its line and its metric: $setup" '
 		test_when_finished stop_ensemble &&
 		"start_$setup" $settings &&
-		greedy "$(cat "$entry/port")" "$name" "$logger" <"$srcdir/t/limits.py" &&
+		greedy "$(cat "$entry/port")" "$name" "$logger" <"$srcdir/t/lib/limits.py" &&
 		wait_for 10 "grep -w limit=$name $logger/log >lines" &&
 		cat lines &&
 		grep -Eq "$line" lines

@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='only clientMemoryLimitMb limits the watches of a connection'
 : "${TEST_TIMEOUT:=300}"
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 
 # The memory suffices for one copy of the watches, and not for two.
 test_expect_success 'a client has 1.5 million watches, and sets them again when it reconnects' '

@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='a few seeds of each simulator, for make quick; t2200 and t2210 run many'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-sim.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/sim.sh"
 
 simulator=$builddir/t/sim/zabsim
 test_expect_success 'the consensus core keeps its invariants in 50 seeds' '

@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='the consensus core in a simulated world that breaks: seeds, and faults that must be found'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-sim.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/sim.sh"
 
 simulator=$builddir/t/sim/zabsim
 

@@ -2,9 +2,9 @@
 test_description='data goes out to an Apache server, and is imported and verified by hand'
 : "${TEST_TIMEOUT:=300}"
 test -z "${TEST_LONG-}" || TEST_TIMEOUT=1800
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-zkfs.sh"
-. "$srcdir/t/lib-takeover.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/zkfs.sh"
+. "$srcdir/t/lib/takeover.sh"
 
 test_skip_file_without APACHE,KAZOO
 

@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='what Apache servers leave by chance, or operators make of it, is taken over or refused'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-takeover.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/takeover.sh"
 
 test_skip_file_without KAZOO
 
@@ -99,7 +99,7 @@ test_expect_success 'what Apache writes until its port is free is taken over, to
 	launch last "$builddir/zkfsd" -f last/zoo.cfg &&
 	timeout 20 sh -c "exec 6>last/data/version-2/currentEpoch &&
 		rm last/data/version-2/currentEpoch &&
-		$PYTHON $srcdir/t/apache-data.py log last/data 2=/b &&
+		$PYTHON $srcdir/t/lib/apache-data.py log last/data 2=/b &&
 		echo 0 >&6" &&
 	server_name=last && wait_until_it_serves &&
 	zk exists /b &&

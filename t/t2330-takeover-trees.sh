@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='every tree that an Apache server serves is taken over, stored and passed on'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-takeover.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/takeover.sh"
 
 test_skip_file_without KAZOO
 

@@ -1,11 +1,11 @@
 #!/bin/sh
 test_description='what zkfsd serves over HTTP: the commands of the AdminServer, metrics, snapshots'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 
 is_newer=${APACHE_CLASSPATH-}
 # Debian's package leaves out what Jetty needs.
 : "${APACHE_CLASSPATH:=/usr/share/java/zookeeper.jar:/usr/share/java/servlet-api.jar}"
-. "$srcdir/t/lib-tls.sh"
+. "$srcdir/t/lib/tls.sh"
 
 test_skip_file_without KAZOO
 prereq_APACHE_HTTP () {
@@ -279,7 +279,7 @@ test_expect_success 'a snapshot has all that was answered, and takes the place o
 '
 
 test_expect_success 'after a restore a server is ahead of its znodes, and of clients of the lost server' '
-	"$PYTHON" "$srcdir/t/apache-data.py" snapshot nameless 0 /app@700000005 &&
+	"$PYTHON" "$srcdir/t/lib/apache-data.py" snapshot nameless 0 /app@700000005 &&
 	with_http zkfsd fresh &&
 	http fresh POST nameless/version-2/snapshot.0 /commands/restore \
 		Authorization "digest super:test" &&

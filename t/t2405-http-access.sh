@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='HTTP shows nothing that the client port would refuse'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-tls.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/tls.sh"
 
 test_skip_file_without KAZOO
 

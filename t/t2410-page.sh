@@ -1,13 +1,13 @@
 #!/bin/sh
 test_description='the page of zkfsd in a browser: members, sessions and the tree, while a member is killed'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 
 prereq_CHROMIUM () { needs_program chromium; }
 test_skip_file_without KAZOO,CHROMIUM
 
-# browse [ARG...]: Python from stdin with the pages of a; see t/browser.py.
+# browse [ARG...]: Python from stdin with the pages of a; see t/lib/browser.py.
 browse () {
-	timeout 100 "$PYTHON" "$srcdir/t/browser.py" "http://127.0.0.1:$http_port" "$@"
+	timeout 100 "$PYTHON" "$srcdir/t/lib/browser.py" "http://127.0.0.1:$http_port" "$@"
 }
 
 test_expect_success 'an ensemble serves, and its first member a page' '

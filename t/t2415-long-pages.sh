@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='pages and commands that list much: complete, sorted, and in slices'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 
 test_skip_file_without KAZOO
 

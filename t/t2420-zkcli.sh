@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description="zkcli: every command says what Apache's shell says, on both servers; bad input is told"
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_on_both_servers
 
 # zkcli ARGUMENT...: that, of the server.

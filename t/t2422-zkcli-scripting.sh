@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='zkcli in scripts: unknown options, help, logins, values from standard input'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 
 zkcli () {
 	timeout 30 "$builddir/zkcli" -q -server "$server_addr" "$@"

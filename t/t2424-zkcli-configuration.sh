@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='zkcli finds client.properties, and uses it only for the servers that it names'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-tls.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/tls.sh"
 
 test_skip_file_without OPENSSL
 

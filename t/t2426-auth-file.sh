@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='zkcli and the mount read an auth file as people type it'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 
 zkcli () {
 	timeout 30 "$builddir/zkcli" -q -server "$server_addr" "$@"

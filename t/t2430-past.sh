@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='any client reads the past, within the ACLs; zkcli log and erase'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-past.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/past.sh"
 
 test_expect_success 'the four reads show the tree of a zxid' - <<\EOT
 	free_port && http_port=$ret_port &&

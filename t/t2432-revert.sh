@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='zkcli revert makes a subtree what it was'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-revert.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/revert.sh"
 
 test_expect_success 'revert -n prints the plan, and changes nothing' '
 	start_zkfsd server "$super_digest" extendedTypesEnabled=true &&

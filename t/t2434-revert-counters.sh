@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='no sequence number is given again after zkcli revert'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-revert.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/revert.sh"
 
 test_expect_success 'a generator without children continues after the numbers that it gave later' '
 	start_zkfsd server "$super_digest" &&

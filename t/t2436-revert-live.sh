@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='zkcli revert beside other clients, mounts and quotas'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-revert.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/revert.sh"
 
 test_expect_success 'a write to a znode that needs no change is no conflict' '
 	start_zkfsd server "$super_digest" enforceQuota=true &&

@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='zkcli log: limits, JSON, the end of an ephemeral, and modes'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-past.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/past.sh"
 
 # sizes OPTION...: the size in each line of the log of /a.
 sizes () {

@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='erase follows renames, leaves the tree walkable, and works on an embedded server'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-past.sh"
-. "$srcdir/t/lib-posix.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/past.sh"
+. "$srcdir/t/lib/posix.sh"
 test_skip_file_without FUSE,KAZOO
 
 # erase PATH: the other paths that it has erased go to the file others, and its warnings to err.

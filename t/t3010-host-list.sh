@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='a list of hosts without ports is an ensemble, also if its first name does not resolve'
-. "${srcdir:-$(dirname "$0")/..}/t/lib-names.sh"
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/names.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_skip_file_without FUSE,OWN_NAMES
 
 test_expect_success 'the mount goes to the second host' - <<\EOT

@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='what mount(8) and fstab pass: user, noexec, ro, remount, auto_unmount, allow_root'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_skip_file_without FUSE,ROOT,INOTIFYWAIT
 
 flags_of () {

@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='znodes as files and directories: lookup, ls, cat, echo, mkdir, rm, rmdir, mv'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_on_both_servers
 test_skip_file_without FUSE,KAZOO
 

@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='a mv on another mount looks like a mv: to open files, running programs and watchers'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_on_both_servers
 test_skip_file_without FUSE,KAZOO,INOTIFYWAIT
 

@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='after a mv, nobody can read the value who could not read the source'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_on_both_servers
 test_skip_file_without FUSE,KAZOO,XATTR
 

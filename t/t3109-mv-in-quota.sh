@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='under a hard quota, mv needs free space for the target while the source still counts'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_on_both_servers
 test_skip_file_without FUSE
 

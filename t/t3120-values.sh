@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='values: a read is one version, a write is one version; append, compare-and-set, temporary files'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_on_both_servers
 test_skip_file_without FUSE,KAZOO
 
@@ -570,7 +570,7 @@ test_expect_success 'a new znode of that name is not written by a handle of the 
 	python m1/reborn <<-EOF &&
 	import os, subprocess, sys, time
 	fd = os.open(sys.argv[1], os.O_WRONLY)
-	zk = ["$PYTHON", "$srcdir/t/zk.py", "$server_addr"]
+	zk = ["$PYTHON", "$srcdir/t/lib/zk.py", "$server_addr"]
 	subprocess.check_call(zk + ["delete", "/reborn"])
 	subprocess.check_call(zk + ["create", "/reborn", "newborn"])
 	sees(sys.argv[1], b"newborn")

@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='sync DIR: the mount obeys new ACLs, and a leader without a quorum does not answer it'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_on_both_servers
 test_skip_file_without FUSE,KAZOO
 

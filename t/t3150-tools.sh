@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='tools on a mount: tar, cp -a, rsync -a, sed -i, vim, rm -rf lose nothing'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_on_both_servers
 test_skip_file_without FUSE,KAZOO
 

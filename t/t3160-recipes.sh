@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='zkfs-recipes(7): its scripts and its kazoo programs do together what the page says'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_on_both_servers
 test_skip_file_without FUSE,KAZOO,INOTIFYWAIT,RSYNC
 

@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='zkfs-recipes(7): a cluster-wide configuration directory, and switching its files at once'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 test_skip_file_without FUSE,ROOT,INOTIFYWAIT,XATTR
 
 prereq_UTS () { unshare -u true; }

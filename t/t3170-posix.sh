@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='with posix, modes, owners and times are stored, enforced, and the same on every mount'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-posix.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/posix.sh"
 test_on_both_servers
 test_skip_file_without FUSE,ROOT,KAZOO,XATTR
 
@@ -189,7 +189,7 @@ EOT
 
 test_expect_success 'the time that a mv stores does not undo a later chmod' - <<\EOT
 	free_port && mkdir delay &&
-	launch delay "$PYTHON" "$srcdir/t/trips.py" $ret_port $server_port delay 20 &&
+	launch delay "$PYTHON" "$srcdir/t/lib/trips.py" $ret_port $server_port delay 20 &&
 	test_when_finished 'stop_server delay KILL' &&
 	wait_for 10 'test -p delay/answers' &&
 	mount_for_now slow posix,noinotify 127.0.0.1:$ret_port &&

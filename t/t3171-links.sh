@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='with posix: symbolic links, atomic switches, RENAME_EXCHANGE and .zkfs/local'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-posix.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/posix.sh"
 test_on_both_servers
 test_skip_file_without FUSE,ROOT,KAZOO,XATTR
 
@@ -105,7 +105,7 @@ test_expect_success 'RENAME_EXCHANGE swaps files, links and trees in one transac
 	done &&
 	exchange a/x/two/dangling a/x/one/etc && exchange a/f a/name && sync b &&
 	test_equal '/no/such/file two text' "$(readlink b/x/one/etc) $(cat b/x/two/dangling/readonly) $(cat b/f)" &&
-	test_fails_with busy flock b/f sh -c ". '$srcdir/t/lib-posix.sh' && exchange a/name a/f" &&
+	test_fails_with busy flock b/f sh -c ". '$srcdir/t/lib/posix.sh' && exchange a/name a/f" &&
 	test_fails_with 'not permitted' exchange a/f a/zookeeper
 EOT
 

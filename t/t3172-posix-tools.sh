@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='with posix, the tools of a system administrator work on two mounts'
 test -z "${TEST_LONG-}" || : "${TEST_TIMEOUT:=900}"
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-posix.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/posix.sh"
 test_on_both_servers
 test_skip_file_without FUSE,ROOT
 

@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='stored attributes cost few round trips, disturb no released mount, and survive a migration'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-posix.sh"
-. "$srcdir/t/lib-trips.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/posix.sh"
+. "$srcdir/t/lib/trips.sh"
 test_on_both_servers
 test_skip_file_without FUSE,ROOT,KAZOO
 

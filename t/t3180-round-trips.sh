@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='the serial round trips of common operations, and the bounds of read-ahead'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-trips.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/trips.sh"
 test_on_both_servers
 test_skip_file_without FUSE,KAZOO
 

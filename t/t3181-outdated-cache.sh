@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='a change that meets what another machine has just done, before any event reports it'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-trips.sh"
-. "$srcdir/t/lib-posix.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/trips.sh"
+. "$srcdir/t/lib/posix.sh"
 test_on_both_servers
 test_skip_file_without FUSE,KAZOO
 

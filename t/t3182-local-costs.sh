@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='the work of the mount for common operations, apart from the server'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_skip_file_without FUSE,ROOT,KAZOO,STRACE
 
 prereq_LONG_READDIR () {

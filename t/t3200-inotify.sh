@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='inotify: what other mounts and other clients change raises the events of a local change'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_on_both_servers
 test_skip_file_without FUSE,KAZOO,INOTIFYWAIT
 

@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='inotify in bursts: few round trips, and the order of events in each directory'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-trips.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/trips.sh"
 test_skip_file_without FUSE,KAZOO,INOTIFYWAIT
 
 count=200

@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='a mount whose chroot is deleted or renamed shows it as gone, and shows it again'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_on_both_servers
 test_skip_file_without FUSE,KAZOO,INOTIFYWAIT,XATTR
 

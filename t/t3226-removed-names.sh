@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='what another mount has removed or replaced gives the errors of a local disk'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-posix.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/posix.sh"
 test_on_both_servers
 test_skip_file_without FUSE,KAZOO,INOTIFYWAIT,ROOT
 

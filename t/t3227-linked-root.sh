@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='a chroot that is a symbolic link is refused, and no write through it changes the link'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_on_both_servers
 test_skip_file_without FUSE,KAZOO,INOTIFYWAIT,XATTR
 

@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='watch=nodes: one-shot watches on what the kernel holds tell what a recursive watch would'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_on_both_servers
 test_skip_file_without FUSE,KAZOO,INOTIFYWAIT
 

@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='bind mounts, refused system calls and a pid namespace take no guarantee away silently'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_on_both_servers
 test_skip_file_without FUSE,KAZOO,INOTIFYWAIT,ROOT
 

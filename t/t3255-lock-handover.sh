@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='a free or released lock takes one round trip, and no waiter gets a lock that it has lost'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-trips.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/trips.sh"
 test_on_both_servers
 test_skip_file_without FUSE,KAZOO
 

@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='kill -9 of a mount: its ephemerals go at the session timeout, and not before'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_on_both_servers
 test_skip_file_without FUSE,KAZOO
 

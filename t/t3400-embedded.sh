@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='mounting a data directory or a zoo.cfg: the replica lives and ends with the mount'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_skip_file_without FUSE,KAZOO
 
 # The address of the embedded replica.

@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='other local users: the port of an embedded replica, and the credentials of a mount'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_skip_file_without FUSE,ROOT,XATTR
 
 as_nobody () {

@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='boot and supervision: bg, restarts of the replica, the log of a node, TLS-only nodes'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-tls.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/tls.sh"
 test_skip_file_without FUSE,INOTIFYWAIT,OPENSSL
 
 test_expect_success 'bg mounts without a server: soft fails, hard waits, and both see the tree later' - <<\EOT

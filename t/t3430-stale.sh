@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='stale without any server: the cache answers what it knows, and nothing else'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_skip_file_without FUSE,INOTIFYWAIT
 
 is_stale () {

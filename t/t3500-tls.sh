@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='a mount by TLS: whose certificate is shown, whose counts, and what a refusal says'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-tls.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/tls.sh"
 
 test_skip_file_without FUSE,KAZOO,OPENSSL
 

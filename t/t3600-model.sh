@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='a model of the mount: with rivals and lost frames, each change takes effect once or reports that it may not have'
 test -z "${TEST_LONG-}" || : "${TEST_TIMEOUT:=1800}"
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 test_on_both_servers
 test_skip_file_without FUSE,KAZOO
 

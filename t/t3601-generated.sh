@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='the whole product keeps its promises in set-ups and steps that a seed chooses'
 : "${TEST_TIMEOUT:=1200}"
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 
 model=$srcdir/t/model
 

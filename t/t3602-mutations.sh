@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='the generated test catches deliberate bugs in the mount'
 : "${TEST_TIMEOUT:=3000}"
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_with_recent_apache
 test_skip_file_without APACHE,FUSE,KAZOO,NETNS,TMPFS
 

@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='appends of a shell arrive exactly once while connections are cut and servers are killed'
 test -z "${TEST_LONG-}" || : "${TEST_TIMEOUT:=1800}"
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 test_skip_file_without FUSE,KAZOO
 
 rounds=300

@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='the reply to a change is lost: what the caller is told after a restart, a gap, a signal or a timeout'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-trips.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/trips.sh"
 test_on_both_servers
 test_skip_file_without FUSE,KAZOO
 
@@ -186,7 +186,7 @@ test_expect_success 'nor is a write that waited for such a commit' - <<\EOT
 	stop_server held.counter KILL && stop_server &&
 	flock -u 8 &&
 	start_server 8>&- &&
-	launch held.counter "$PYTHON" "$srcdir/t/proxy.py" "${counter_addr#*:}" "$server_port" 8>&- &&
+	launch held.counter "$PYTHON" "$srcdir/t/lib/proxy.py" "${counter_addr#*:}" "$server_port" 8>&- &&
 	wait_for 30 'flock -n held/queued true' &&
 	test_fails_with 'Input/output error' sh -c 'dd if=/dev/null conv=fsync >&8' &&
 	test_equal first "$(zk get /queued)"

@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='.zkfs/at: the past as a read-only tree, with the attributes of that time and the restrictions of today'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-posix.sh"
-. "$srcdir/t/lib-trips.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/posix.sh"
+. "$srcdir/t/lib/trips.sh"
 test_skip_file_without FUSE,ROOT,KAZOO
 
 # now [MOUNT]: sets then to the directory that will keep showing what the mount shows now.

@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='.zkfs/since: every change from a transaction on; and servers without history'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-posix.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/posix.sh"
 test_skip_file_without FUSE,ROOT,KAZOO
 
 prereq_RELEASED_SERVER () {

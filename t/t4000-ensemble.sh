@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='three servers: elections, roles, writes, crashes, a wiped disk, strangers'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 
 test_skip_file_without KAZOO
 

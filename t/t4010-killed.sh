@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='members of an ensemble are killed under load: nothing acknowledged is lost, it serves again by itself'
 test -z "${TEST_LONG-}" || : "${TEST_TIMEOUT:=7200}"
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 
 rounds=${KILL_ROUNDS:-2}
 test -z "${TEST_LONG-}" || rounds=${KILL_ROUNDS:-100}

@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='a member is killed in each step of installing a snapshot: it is the old state or the new one'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 
 # A learner that gets a SNAP makes it durable call by call; strace kills it at the Nth of these.
 calls=fdatasync,fsync,unlink,rename

@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='members are cut off from each other: a minority serves nothing, and all heals'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 
 # Each member in a network namespace of its own, joined by a bridge in another, where the clients are.
 space=$TEST_NETNS
@@ -40,7 +40,7 @@ in_hub () {
 
 start_load_in_hub () {
 	# shellcheck disable=SC2086 # one word an address
-	nsenter --net="/run/netns/$space-hub" "$PYTHON" "$srcdir/t/ensemble-load.py" load 600 3 load.state $hosts \
+	nsenter --net="/run/netns/$space-hub" "$PYTHON" "$srcdir/t/lib/ensemble-load.py" load 600 3 load.state $hosts \
 		>load.out 2>load.err &
 	load_pid=$!
 	load_has_begun
@@ -143,7 +143,7 @@ test_expect_success VETH,BRIDGE 'nothing acknowledged is lost, and the trees are
 	kill "$load_pid" &&
 	{ wait "$load_pid" || { cat load.err >&2; return 1; }; } &&
 	cat load.out &&
-	in_hub "$PYTHON" "$srcdir/t/ensemble-load.py" prove load.state $hosts
+	in_hub "$PYTHON" "$srcdir/t/lib/ensemble-load.py" prove load.state $hosts
 '
 
 test_done

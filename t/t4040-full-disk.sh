@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='small disks and full ones: a server warns, then leaves with a sentence, and with room it is back'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 
 test_skip_file_without TMPFS,KAZOO
 

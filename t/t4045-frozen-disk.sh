@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='a disk that stands still: whoever leads on it is replaced, and nothing is lost'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 
 test_skip_file_without ROOT,LOOP,KAZOO
 

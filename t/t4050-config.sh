@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='/zookeeper/config of an ensemble: as Apache has it, on every member, whatever it went through'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 
 test_skip_file_without KAZOO
 

@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='mistakes in zoo.cfg and in a JAAS file are reported by the name of their key'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-tls.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/tls.sh"
 
 SASL=authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider
 

@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='four-letter words of a leader, a follower and an observer, beside those of Apache servers'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 
 test_skip_file_without APACHE,KAZOO
 

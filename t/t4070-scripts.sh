@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='zkServer-initialize.sh: a new ensemble begins, and no data is lost by it'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 
 test_skip_file_without KAZOO
 

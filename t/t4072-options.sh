@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='zkServer.sh takes what people have set for Apache'"'"'s server, where they have set it'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 
 # As Apache is unpacked, and in a folder with blanks in its name: bin, conf, logs.
 home="$TEST_WORK/the servers/zookeeper"

@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='zkfs-init: from nothing to a mounted ensemble; and the sample configuration'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-tls.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/tls.sh"
 
 PATH=$builddir:$srcdir/scripts:$PATH
 

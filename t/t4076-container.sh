@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description="the image's entry point makes servers of ZOO_* variables and of a StatefulSet's names"
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 
 entrypoint=$srcdir/scripts/container/entrypoint
 

@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='what no peer would send, on the ports for peers: the connection ends with a line, and nobody else notices'
 : "${TEST_TIMEOUT:=400}"
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 
 test_skip_file_without KAZOO
 
@@ -9,11 +9,11 @@ all='zk1 zk2 zk3'
 # What a server may take beyond what it had, for all of this.
 growth_max_kib=200000
 
-# peer NAME PORT [ARG...]: Python from stdin with what t/peer.py has; PORT is quorum or election.
+# peer NAME PORT [ARG...]: Python from stdin with what t/lib/peer.py has; PORT is quorum or election.
 peer () {
 	peer_name=$1 peer_port=$(cat "$1/$2_port")
 	shift 2
-	cat "$srcdir/t/peer.py" - | timeout 120 "$PYTHON" - "$peer_port" "$peer_name/log" "$@"
+	cat "$srcdir/t/lib/peer.py" - | timeout 120 "$PYTHON" - "$peer_port" "$peer_name/log" "$@"
 }
 
 # highest NAME: the most memory it ever had, in KiB.
@@ -244,7 +244,7 @@ test_expect_success 'a follower has no quorum port' '
 
 # full_session NAME: ephemerals as fast as they go, until the server refuses; then the session ends.
 full_session () {
-	cat "$srcdir/t/raw.py" - <<-\END | timeout 60 "$PYTHON" - "$(cat "$1/port")"
+	cat "$srcdir/t/lib/raw.py" - <<-\END | timeout 60 "$PYTHON" - "$(cat "$1/port")"
 		c = Client(port)
 		c.connect(timeout_ms=8000)
 		count = 500

@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='SASL between servers: zkfsd and Apache know each other by it, and nobody else gets in'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 test_skip_file_without APACHE,KAZOO
 
 write_jaas () {

@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='zkfsd and Apache servers in one ensemble: either leads, and brings the other up to date'
 : "${TEST_TIMEOUT:=900}"
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 test_with_recent_apache
 
 test_skip_file_without APACHE,KAZOO
@@ -107,7 +107,7 @@ do
 	'
 
 	test_expect_success "$kind leads: all members answer pipelined requests alike" '
-		"$PYTHON" "$srcdir/t/pipelined.py" 1 $(cat 1/port 2/port 3/port)
+		"$PYTHON" "$srcdir/t/lib/pipelined.py" 1 $(cat 1/port 2/port 3/port)
 	'
 
 	test_expect_success "$kind leads: members are killed in turn under load" '
@@ -195,7 +195,7 @@ do
 		begin_all &&
 		let_lead 3 &&
 		test_equal "observer observer" "$(mode_of 4) $(mode_of 5)" &&
-		"$PYTHON" "$srcdir/t/pipelined.py" 2 $(cat 1/port 2/port 3/port 4/port 5/port) &&
+		"$PYTHON" "$srcdir/t/lib/pipelined.py" 2 $(cat 1/port 2/port 3/port 4/port 5/port) &&
 		start_load 5 &&
 		for member in 4 5
 		do

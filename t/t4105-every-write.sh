@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description="Apache's followers apply every kind of write that a zkfsd leads, alone and in a multi"
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 test_skip_file_without APACHE,KAZOO
 
 SERVER_JVMFLAGS=-Dzookeeper.extendedTypesEnabled=true
@@ -9,7 +9,7 @@ export SERVER_JVMFLAGS
 
 # write_all N: through member N. Prints the type of the first result of each multi.
 write_all () {
-	"$PYTHON" -B - "$srcdir/t" "$(cat "$1/port")" "/by-$1" <<-\END
+	"$PYTHON" -B - "$srcdir/t/lib" "$(cat "$1/port")" "/by-$1" <<-\END
 		import importlib, sys
 		sys.path.insert(0, sys.argv[1])
 		zk = importlib.import_module("same-answers")

@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='containers and znodes with a time to live go when they are over, whoever leads'
 : "${TEST_TIMEOUT:=600}"
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 
 test_skip_file_without KAZOO
 

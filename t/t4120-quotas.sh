@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='quotas in an ensemble of both kinds: every member counts alike, whoever leads'
 : "${TEST_TIMEOUT:=300}"
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 
 test_skip_file_without APACHE,KAZOO
 

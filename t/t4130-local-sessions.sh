@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='localSessionsEnabled: sessions that one server alone knows, as Apache has them and beside it'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 
 test_skip_file_without KAZOO
 
@@ -51,7 +51,7 @@ all_live () {
 # refused_at N: an ephemeral of a local session, which stays one and goes on to write.
 refused_at () {
 	"$PYTHON" - "$(cat "$1/port")" >actual <<-END &&
-		$(cat "$srcdir/t/raw.py")
+		$(cat "$srcdir/t/lib/raw.py")
 		client = Client(port)
 		client.connect()
 		client.send_frame(client.create_frame(1, b"/refused", b"x", 1))

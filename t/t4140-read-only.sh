@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='readonlymode.enabled: a member without a quorum serves clients that only read, as Apache'\''s does'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 
 test_skip_file_without KAZOO
 

@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='observerMasterPort: observers follow followers, of either kind'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 test_with_recent_apache
 
 test_skip_file_without KAZOO
@@ -103,7 +103,7 @@ test_expect_success 'a leader without followers serves them itself' '
 # both_follow N: the observers do, and their clients notice nothing.
 both_follow () {
 	wait_for 60 "test \"\$(master_of 4)\" = $1 && test \"\$(master_of 5)\" = $1" &&
-	"$PYTHON" "$srcdir/t/pipelined.py" "$1" "$(cat "$1/port")" "$(cat 4/port)" "$(cat 5/port)" &&
+	"$PYTHON" "$srcdir/t/lib/pipelined.py" "$1" "$(cat "$1/port")" "$(cat 4/port)" "$(cat 5/port)" &&
 	clients_of 4 5 &&
 	clients_of 5 4
 }

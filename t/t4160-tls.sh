@@ -1,9 +1,9 @@
 #!/bin/sh
 test_description='servers that speak TLS to each other: with Apache, with who may not, and from plain to TLS under load'
 : "${TEST_TIMEOUT:=400}"
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-tls.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/tls.sh"
 
 test_skip_file_without KAZOO,OPENSSL
 
@@ -116,7 +116,7 @@ test_expect_success 'a running ensemble goes from plain to TLS, with its clients
 	test "$(loaded expired)" = 0 &&
 	prove_load &&
 	never_a_mismatch &&
-	test_fails_with "" env -u TEST_TLS "$PYTHON" "$srcdir/t/zk.py" "$(address_of 1)" ls / &&
+	test_fails_with "" env -u TEST_TLS "$PYTHON" "$srcdir/t/lib/zk.py" "$(address_of 1)" ls / &&
 	stop_ensemble
 '
 

@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='no client breaks the link of its server to the leader, or evades the audit log'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 
 port_of () {
 	cat "$1/port"

@@ -1,9 +1,9 @@
 #!/bin/sh
 test_description='with 1,024 descriptors and 3,000 clients, the members write and answer their operator'
 : "${TEST_TIMEOUT:=600}"
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-tls.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/tls.sh"
 
 prereq_MANY_FILES () {
 	prlimit --nofile=3100 true && test "$(cat /proc/sys/net/core/somaxconn)" -ge 4096 && return
@@ -49,7 +49,7 @@ crowd () {
 	for file
 	do
 		: >"$file.crowd"
-		"$PYTHON" "$srcdir/t/crowd.py" "$crowd_mode" "$crowd_count" "$(cat "$file")" >"$file.crowd" &
+		"$PYTHON" "$srcdir/t/lib/crowd.py" "$crowd_mode" "$crowd_count" "$(cat "$file")" >"$file.crowd" &
 		test_when_finished "kill $! && { wait $! || :; }"
 	done
 	for file

@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='an ensemble of Apache servers becomes one of zkfsd server by server, under load, and back'
 : "${TEST_TIMEOUT:=600}"
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 test_with_recent_apache
 
 test_skip_file_without APACHE,KAZOO

@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='an ensemble of the released zkfsd becomes one of this zkfsd server by server, under load'
 : "${TEST_TIMEOUT:=600}"
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 
 test_skip_file_without RELEASED,KAZOO
 

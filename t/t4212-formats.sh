@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='the tree of a released zkfsd is converted to format 3, and back'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-restore.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/restore.sh"
 
 releases=$srcdir/build/released
 

@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='a rolling upgrade from f35e74d under load, with mounts of both versions, loses nothing'
 : "${TEST_TIMEOUT:=600}"
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 
 release=$srcdir/build/released/f35e74d
 released_zkfsd=$release/zkfsd

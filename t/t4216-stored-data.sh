@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='the tree, the history and the stored attributes of ff7ff072 open whole'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-past.sh"
-. "$srcdir/t/lib-posix.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/past.sh"
+. "$srcdir/t/lib/posix.sh"
 
 # t4212 has the data of the earlier releases, which kept neither history nor attributes.
 release=$srcdir/build/released/ff7ff072

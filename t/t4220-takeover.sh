@@ -1,9 +1,9 @@
 #!/bin/sh
 test_description='an ensemble of Apache servers is stopped, and one of zkfsd goes on with its data'
 : "${TEST_TIMEOUT:=600}"
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-takeover.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/takeover.sh"
 
 test_skip_file_without APACHE,KAZOO
 

@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='three nodes mounted by their zoo.cfg: replica and mount in one'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 
 test_skip_file_without FUSE,KAZOO
 

@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='stale with a server that has no quorum: the own replica of a node, or read-only mode'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 test_skip_file_without FUSE,INOTIFYWAIT,KAZOO
 
 # boot N [OPTIONS]

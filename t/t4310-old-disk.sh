@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='the disk of an earlier ensemble comes back beside a new one: what the new one answered stays'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 
 test_skip_file_without KAZOO
 

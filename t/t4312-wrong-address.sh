@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='the address of a peer leads to the leader of another ensemble: both sides keep their data'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 
 # cli NAME COMMAND...
 cli () {
@@ -13,7 +13,7 @@ cli () {
 # resolve PORT NAME: new connections of member 1 to that port of server 3 lead to member NAME.
 resolve () {
 	{ ! test -e "$1/pid" || stop_proxy "$1"; } &&
-	launch "$1" "$PYTHON" "$srcdir/t/proxy.py" "$(cat "$1/port")" "$(cat "$2/$1")"
+	launch "$1" "$PYTHON" "$srcdir/t/lib/proxy.py" "$(cat "$1/port")" "$(cat "$2/$1")"
 }
 
 # misdirect PORT...: starts member 1 while these ports lead to the foreign leader.

@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='members that are started at random distances in time serve as soon as a quorum of them is there'
 test -z "${TEST_LONG-}" || TEST_TIMEOUT=1800
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 
 starts=16
 test -z "${TEST_LONG-}" || starts=${STARTS:-1000}

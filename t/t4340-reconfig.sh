@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='an ensemble is reconfigured while it serves: it grows and shrinks, its leader goes, and nothing is lost'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-reconfig.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/reconfig.sh"
 
 test_skip_file_without KAZOO
 

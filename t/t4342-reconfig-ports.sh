@@ -1,9 +1,9 @@
 #!/bin/sh
 test_description='a reconfig explains its refusals, opens no plain port, and leaves servers able to start'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-reconfig.sh"
-. "$srcdir/t/lib-tls.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/reconfig.sh"
+. "$srcdir/t/lib/tls.sh"
 
 test_skip_file_without KAZOO,OPENSSL
 

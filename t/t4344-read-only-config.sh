@@ -1,10 +1,10 @@
 #!/bin/sh
 test_description='members that are stored in dataDir, because zoo.cfg is read-only and so has outdated lines'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-reconfig.sh"
-. "$srcdir/t/lib-restore.sh"
-. "$srcdir/t/lib-tls.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/reconfig.sh"
+. "$srcdir/t/lib/restore.sh"
+. "$srcdir/t/lib/tls.sh"
 
 test_skip_file_without ROOT,KAZOO,MOUNT_NAMESPACE,TMPFS
 

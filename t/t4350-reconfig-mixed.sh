@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='zkfsd and Apache servers are reconfigured together, whoever of them leads'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-reconfig.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/reconfig.sh"
 test_with_recent_apache
 
 test_skip_file_without KAZOO,APACHE

@@ -1,9 +1,9 @@
 #!/bin/sh
 test_description='one server becomes three, five, and one again under load, with zkfsd alone and mixed with Apache'
 : "${TEST_TIMEOUT:=600}"
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-reconfig.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/reconfig.sh"
 test_with_recent_apache
 # Members 2 and 4 are of the kind that the run is for; the others are zkfsd.
 test_on_both_servers

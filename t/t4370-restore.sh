@@ -1,9 +1,9 @@
 #!/bin/sh
 test_description='zkfsd --backup, --verify and --restore, on every kind of server and from every source'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-reconfig.sh"
-. "$srcdir/t/lib-restore.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/reconfig.sh"
+. "$srcdir/t/lib/restore.sh"
 test_skip_file_without KAZOO
 
 # restore SOURCE N...: the output for member N is in N/said.
@@ -18,7 +18,7 @@ restore () {
 
 # start_holder: a client with an ephemeral. It prints each new session in which it has written.
 start_holder () {
-	"$PYTHON" "$srcdir/t/zk.py" "$(address_of 1)" run >holder.out 2>holder.log <<-\EOF &
+	"$PYTHON" "$srcdir/t/lib/zk.py" "$(address_of 1)" run >holder.out 2>holder.log <<-\EOF &
 	import time
 	from kazoo.exceptions import KazooException
 	zk._connection.retry_sleeper.max_delay = 0.5  # kazoo would back off for minutes

@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='zkfsd --recover: one survivor brings an ensemble back after a quorum of disks is lost'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-restore.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/restore.sh"
 test_with_recent_apache
 test_skip_file_without KAZOO
 

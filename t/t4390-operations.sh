@@ -1,11 +1,11 @@
 #!/bin/sh
 test_description='the procedures in zkfsd-operations(7) work on bare servers, with the changes that it names'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-manual.sh"
-. "$srcdir/t/lib-reconfig.sh"
-. "$srcdir/t/lib-restore.sh"
-. "$srcdir/t/lib-tls.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/manual.sh"
+. "$srcdir/t/lib/reconfig.sh"
+. "$srcdir/t/lib/restore.sh"
+. "$srcdir/t/lib/tls.sh"
 test_skip_file_without KAZOO,OPENSSL
 
 page=zkfsd-operations.7

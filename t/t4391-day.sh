@@ -1,10 +1,10 @@
 #!/bin/sh
 test_description="the README's nodes and the manual's procedures, on four hosts without systemd"
 : "${TEST_TIMEOUT:=900}"
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-hosts.sh"
-. "$srcdir/t/lib-manual.sh"
-. "$srcdir/t/lib-tls.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/hosts.sh"
+. "$srcdir/t/lib/manual.sh"
+. "$srcdir/t/lib/tls.sh"
 test_skip_file_without FUSE,OPENSSL,VETH,BRIDGE,OVERLAY
 
 # This process 1 only collects orphans.
@@ -27,5 +27,5 @@ come_back () {
 	at "$1" zkServer.sh start
 }
 
-. "$srcdir/t/lib-day.sh"
+. "$srcdir/t/lib/day.sh"
 test_done

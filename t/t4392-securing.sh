@@ -1,9 +1,9 @@
 #!/bin/sh
 test_description='zkfsd-operations(7) adds TLS and SASL to a running ensemble, and renews a certificate'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-manual.sh"
-. "$srcdir/t/lib-tls.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/manual.sh"
+. "$srcdir/t/lib/tls.sh"
 test_skip_file_without OPENSSL,FUSE
 
 page=zkfsd-operations.7

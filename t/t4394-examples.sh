@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='the examples of the reference pages run as they are printed'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-manual.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/manual.sh"
 
 export no_proxy='*' ZOO_LOG_DIR="$PWD" ZOO_LOG_FILE=log
 free_port && port=$ret_port

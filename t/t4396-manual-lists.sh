@@ -1,13 +1,13 @@
 #!/bin/sh
 test_description='the manual pages and --help list exactly the options, commands and metrics that exist'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-tls.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/tls.sh"
 
 export no_proxy='*' srcdir builddir
 
 compare () {
-	"$PYTHON" "$srcdir/t/manual.py" "$@"
+	"$PYTHON" "$srcdir/t/lib/manual.py" "$@"
 }
 
 test_expect_success 'command-line options' '

@@ -3,8 +3,8 @@ test_description='the whole life of an ensemble, drawn from a seed: every task o
 # TEST_SEEDS="4 7" runs those seeds, and TEST_LONG runs 200. The test itself is t/life/.
 test -z "${TEST_LONG-}${TEST_SEEDS-}" || : "${TEST_TIMEOUT:=14400}"
 : "${TEST_TIMEOUT:=900}"
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-tls.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/tls.sh"
 test_with_recent_apache
 
 test_skip_file_without KAZOO,OPENSSL

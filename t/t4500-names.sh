@@ -1,9 +1,9 @@
 #!/bin/sh
 test_description='ensembles, mounts and zkcli go on while DNS fails or is slow, and follow a name that moves'
-. "${srcdir:-$(dirname "$0")/..}/t/lib-names.sh"
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-reconfig.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/names.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/reconfig.sh"
 
 test_skip_file_without OWN_NAMES
 

@@ -1,10 +1,10 @@
 #!/bin/sh
 test_description='TLS between servers while the members change: joining servers, moved ports, absolute names'
-. "${srcdir:-$(dirname "$0")/..}/t/lib-names.sh"
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-reconfig.sh"
-. "$srcdir/t/lib-tls.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/names.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/reconfig.sh"
+. "$srcdir/t/lib/tls.sh"
 
 test_skip_file_without OWN_NAMES,KAZOO,OPENSSL
 

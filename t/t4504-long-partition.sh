@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='after a long partition that loses all packets, servers do not wait for TCP to retransmit'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 
 test_skip_file_without VETH
 

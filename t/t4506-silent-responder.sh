@@ -1,9 +1,9 @@
 #!/bin/sh
 test_description='a silent OCSP responder delays neither look-ups, nor SASL between servers, nor a shutdown'
-. "${srcdir:-$(dirname "$0")/..}/t/lib-names.sh"
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-tls.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/names.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/tls.sh"
 
 test_skip_file_without OWN_NAMES,OPENSSL
 

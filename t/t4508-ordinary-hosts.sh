@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='secure nodes on hosts whose own name is 127.0.1.1, with two interfaces, or with only IPv6'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-tls.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/tls.sh"
 
 for feature in VETH BRIDGE MOUNT_NAMESPACE FUSE OPENSSL
 do

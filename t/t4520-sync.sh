@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='sync: answered in the order of the requests, and only by a leader with a quorum'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 test_with_recent_apache
 
 test_skip_file_without KAZOO
@@ -61,7 +61,7 @@ do
 	'
 
 	test_expect_success $needs "the $kind follower answers pipelined requests as the others do" '
-		"$PYTHON" "$srcdir/t/pipelined.py" 1 $(cat 1/port 2/port 3/port) &&
+		"$PYTHON" "$srcdir/t/lib/pipelined.py" 1 $(cat 1/port 2/port 3/port) &&
 		stop_ensemble
 	'
 done

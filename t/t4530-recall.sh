@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='recall: every zkfsd tells a session what became of its last writes'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 
 # recall.py write PORT     a new session writes in every way; its replies are kept in a file
 # recall.py write-apache PORT   the same, with a ping when a reply is late
@@ -102,7 +102,7 @@ recall () {
 	shift
 	for recall_at
 	do
-		PYTHONPATH=$srcdir/t "$PYTHON" -B recall.py "$recall_what" "$(cat "$recall_at/port")" ||
+		PYTHONPATH=$srcdir/t/lib "$PYTHON" -B recall.py "$recall_what" "$(cat "$recall_at/port")" ||
 			return 1
 	done
 }

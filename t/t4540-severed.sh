@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='a connected majority elects a leader, whatever the rest of the network does'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 
 test_skip_file_without VETH,IP_RULES
 

@@ -1,9 +1,9 @@
 #!/bin/sh
 test_description='static server lines change in a rolling restart, and there is never a second leader'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-reconfig.sh"
-. "$srcdir/t/lib-restore.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/reconfig.sh"
+. "$srcdir/t/lib/restore.sh"
 
 cli () {
 	cli_at=$1

@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='the page, the metrics and zkcli status of every member tell the truth about the ensemble'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-status.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/status.sh"
 
 ok='in sync'
 

@@ -1,9 +1,9 @@
 #!/bin/sh
 test_description='every member shows the warnings of all members'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-status.sh"
-. "$srcdir/t/lib-tls.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/status.sh"
+. "$srcdir/t/lib/tls.sh"
 
 differs='Server 1: jute.maxbuffer is 2000000, but server 3 has 1048575.'
 

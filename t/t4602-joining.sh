@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='servers that are not members yet, and the first epoch of a new ensemble'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-status.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/status.sh"
 
 row='^4  *follower  *VOTES  *in sync  *0x[0-9a-f]*  *0 .* zkfs [0-9]'
 

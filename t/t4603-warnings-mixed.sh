@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='warnings in an ensemble with Apache or zkfs 1.0.0'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-status.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/status.sh"
 test_with_recent_apache
 
 released_zkfsd=$srcdir/build/released/ff7ff072/zkfsd

@@ -1,9 +1,9 @@
 #!/bin/sh
 test_description='the view of an ensemble with enforced logins, with TLS alone, and beside other servers'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-status.sh"
-. "$srcdir/t/lib-tls.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/status.sh"
+. "$srcdir/t/lib/tls.sh"
 test_with_recent_apache
 
 ok='in sync'

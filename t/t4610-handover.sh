@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='zkcli handover moves the leadership without stopping a server'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-status.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/status.sh"
 
 test_expect_success 'a single server has nobody to hand over to' '
 	start_zkfsd single "$super_digest" &&

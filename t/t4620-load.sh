@@ -1,13 +1,13 @@
 #!/bin/sh
 test_description='who causes the load: zkcli top, the page, and what Prometheus gets'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 test_skip_file_without KAZOO
 
 prereq_PROMETHEUS () { needs_program prometheus && needs_program promtool; }
 shipped=$srcdir/scripts/monitoring
 
-monitoring () { "$PYTHON" "$srcdir/t/monitoring.py" "$@"; }
+monitoring () { "$PYTHON" "$srcdir/t/lib/monitoring.py" "$@"; }
 get () { monitoring get "$(cat "$1/http")" "$2"; }
 top () { "$builddir/zkcli" -server "$1" top >top.out; }
 

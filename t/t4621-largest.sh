@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='zkcli top and the page name the largest values and lists'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-status.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/status.sh"
 test_skip_file_without KAZOO
 
 top () { "$zkcli" -server "$(address_of 1)" top "$@" >out; }

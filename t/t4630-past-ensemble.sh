@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='the past on every member: authors, erases, and a large revert after a restart'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-past.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/past.sh"
 
 on () {
 	server_addr=$(address_of "$1")

@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='authors and erases beside members that know neither'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-past.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/past.sh"
 test_with_recent_apache
 test_skip_file_without APACHE
 

@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='through restarts, crashes, snapshots and trimming, the past on every member is what clients saw'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-past.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/past.sh"
 test_skip_file_without KAZOO
 
 seed=${TEST_SEED:-1}
@@ -15,7 +15,7 @@ fi
 echo "# TEST_SEED=$seed"
 
 model () {
-	"$PYTHON" "$srcdir/t/history-model.py" "$@"
+	"$PYTHON" "$srcdir/t/lib/history-model.py" "$@"
 }
 
 # write MEMBER...: random writes, through one of these.

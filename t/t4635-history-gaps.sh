@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='a snapshot leaves a gap in the history, and what lies before it stays readable'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-past.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/past.sh"
 test_skip_file_without KAZOO
 
 on () {

@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='restored sequence counters beside other servers, and under ClickHouse'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-revert.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/revert.sh"
 test_with_recent_apache
 test_skip_file_without APACHE
 

@@ -1,9 +1,9 @@
 #!/bin/sh
 test_description='zkcli asks the other members for the history that one lacks'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-tls.sh"
-. "$srcdir/t/lib-past.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/tls.sh"
+. "$srcdir/t/lib/past.sh"
 test_skip_file_without OPENSSL
 
 released_zkfsd=$srcdir/build/released/ff7ff072/zkfsd

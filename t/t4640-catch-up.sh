@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='a learner catches up, however much is written during its SNAP'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 test_with_recent_apache
 
 # relay.py PORT TARGET: it passes on the beginning of a snapshot, and the rest when "go" exists.
@@ -153,7 +153,7 @@ test_expect_success OWN_MEMORY 'after a broken snapshot, a learner reloads its t
 	wait_for 60 "tree_is_written $lead" &&
 	rm -f go held &&
 	head -c 8 /dev/zero >meter &&
-	launch 3 env TURN_METER=meter LD_PRELOAD="$builddir/t/turn-meter.so" \
+	launch 3 env TURN_METER=meter LD_PRELOAD="$builddir/t/lib/turn-meter.so" \
 		"$builddir/zkfsd" -f 3/zoo.cfg &&
 	wait_for 60 "test -e held && answers 3 ruok imok" &&
 	start_us=$(od -An -t d8 meter) &&

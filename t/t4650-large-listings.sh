@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='a large list of children, of which a server keeps a copy, is current in every role'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 
 test_skip_file_without KAZOO
 

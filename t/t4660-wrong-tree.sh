@@ -1,10 +1,10 @@
 #!/bin/sh
 test_description='a member with a wrong tree is outvoted or reported, and its tree does not spread'
 : "${TEST_TIMEOUT:=600}"
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-status.sh"
-. "$srcdir/t/lib-takeover.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/status.sh"
+. "$srcdir/t/lib/takeover.sh"
 test_with_recent_apache
 test_skip_file_without KAZOO
 

@@ -1,9 +1,9 @@
 #!/bin/sh
 test_description='Apache followers that lose the end of an epoch (ZOOKEEPER-4541): prevention and repair'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-status.sh"
-. "$srcdir/t/lib-takeover.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/status.sh"
+. "$srcdir/t/lib/takeover.sh"
 test_skip_file_without KAZOO
 test_skip_file_without APACHE
 

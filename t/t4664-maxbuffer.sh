@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='jute.maxbuffer limits clients, and never keeps a member out'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-status.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/status.sh"
 test_skip_file_without KAZOO
 
 all_are_in_sync () {

@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='however it is started, a program works or refuses with the reason'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-tls.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/tls.sh"
 test_skip_file_without FUSE
 
 W=$TEST_WORK
@@ -12,11 +12,11 @@ mkdir bin
 cp "$builddir/zkfs" bin
 ln -s "$builddir/zkfsd" "$builddir/zkcli" "$srcdir/scripts/zkEnv.sh" bin
 
-# inherit WAY PROGRAM ARGUMENT...: replaces this shell by that program, in a state of t/inherit.py.
+# inherit WAY PROGRAM ARGUMENT...: replaces this shell by that program, in a state of t/lib/inherit.py.
 inherit () {
 	inherit_way=$1 inherit_program=$W/bin/$2
 	shift 2
-	exec "$PYTHON" -S "$srcdir/t/inherit.py" "$inherit_way" "$inherit_program" "$@"
+	exec "$PYTHON" -S "$srcdir/t/lib/inherit.py" "$inherit_way" "$inherit_program" "$@"
 }
 
 # as_caller COMMAND...: runs a command line in the directory caller. "mount_pids m" lists its processes.

@@ -1,9 +1,9 @@
 #!/bin/sh
 test_description='clients keep their connections when the leader fails or moves'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-status.sh"
-. "$srcdir/t/lib-tls.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/status.sh"
+. "$srcdir/t/lib/tls.sh"
 
 test_skip_file_without KAZOO
 
@@ -11,7 +11,7 @@ test_skip_file_without KAZOO
 begin_writing () {
 	{
 		writers_status=0
-		"$PYTHON" -B "$srcdir/t/failover.py" "$@" >writers.out 2>&1 || writers_status=$?
+		"$PYTHON" -B "$srcdir/t/lib/failover.py" "$@" >writers.out 2>&1 || writers_status=$?
 		echo $writers_status >writers.status
 	} &
 	writers_pid=$!

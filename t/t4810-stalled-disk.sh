@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='one stalled disk stops neither the reads of its member nor the writes of the others'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-reconfig.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/reconfig.sh"
 
 test_skip_file_without ROOT,LOOP,KAZOO
 

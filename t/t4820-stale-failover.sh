@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='stale while members still believe in a silent leader'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 test_skip_file_without FUSE,INOTIFYWAIT
 
 # A mount gives up its connection after 4 s, and the members give up their leader after 10.5 s.

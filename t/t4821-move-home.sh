@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='the mount of a node returns to its own server'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 test_skip_file_without FUSE,INOTIFYWAIT
 
 is_at () {

@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='a stale node reads although an earlier request waits for the quorum'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 test_skip_file_without FUSE,KAZOO
 
 leads () {

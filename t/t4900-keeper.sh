@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='the extensions of ClickHouse Keeper on one server'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-keeper.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/keeper.sh"
 
 run () {
 	keeper "$(port_of server)" "$@"

@@ -1,9 +1,9 @@
 #!/bin/sh
 test_description='the extensions of ClickHouse Keeper in an ensemble'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-status.sh"
-. "$srcdir/t/lib-keeper.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/status.sh"
+. "$srcdir/t/lib/keeper.sh"
 
 # all_go_on N...: the model at each of these members completes three more rounds.
 all_go_on () {

@@ -1,8 +1,8 @@
 #!/bin/sh
 test_description='the extensions of ClickHouse Keeper beside an Apache server and release 1.0.0'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
-. "$srcdir/t/lib-keeper.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/keeper.sh"
 test_with_recent_apache
 
 released_zkfsd=$srcdir/build/released/ff7ff072/zkfsd

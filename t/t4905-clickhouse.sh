@@ -7,8 +7,8 @@ if test -n "${TEST_INNER-}" && test -z "${TEST_OWN_NETWORK-}" && unshare -n true
 then
 	TEST_OWN_NETWORK=1 exec unshare -n sh "$0"
 fi
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-ensemble.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 
 prereq_CHDB () {
 	"${CHDB_PYTHON:-false}" -c 'from importlib.metadata import version; version("chdb-core")' 2>/dev/null ||
@@ -27,7 +27,7 @@ run () (
 	shift 3 &&
 	mkdir "$directory" &&
 	env -i -C "$directory" TEST_STATE="$TEST_STATE" HOME="$PWD" timeout 120 \
-		"$CHDB_PYTHON" "$srcdir/t/clickhouse.py" "$workload" $servers "$@" \
+		"$CHDB_PYTHON" "$srcdir/t/lib/clickhouse.py" "$workload" $servers "$@" \
 		>"$directory/results" 2>"$directory/log" &&
 	test -s "$directory/results" &&
 	take_tree >"$directory/tree"

@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='a file is removed and created again while a change is on its way: only zkfsd protects the new one'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-past.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/past.sh"
 test_on_both_servers
 test_skip_file_without FUSE,KAZOO
 

@@ -1,7 +1,7 @@
 #!/bin/sh
 test_description='the mount and zkcli use the features and the size limit that their server offers'
-. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
-. "$srcdir/t/lib-revert.sh"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/revert.sh"
 test_skip_file_without FUSE,KAZOO
 
 # restart_with LINE: the mount keeps its session.

@@ -32,7 +32,7 @@ start_names () {
 		mount -n --bind "dns/$names_file" "/etc/$names_file" || return 1
 	done &&
 	ip link set lo up &&
-	launch dns "$PYTHON" "$srcdir/t/name-server.py" "$TEST_WORK/dns" &&
+	launch dns "$PYTHON" "$srcdir/t/lib/name-server.py" "$TEST_WORK/dns" &&
 	wait_for 20 "test -e dns/ready"
 }
 

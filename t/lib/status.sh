@@ -22,9 +22,9 @@ make_watched () {
 	done
 }
 
-# all_say MEMBERS GRADE TOLERATED STATE...: waits until t/status.py agrees.
+# all_say MEMBERS GRADE TOLERATED STATE...: waits until t/lib/status.py agrees.
 all_say () {
-	wait_for 30 "\"\$PYTHON\" \"\$srcdir/t/status.py\" \"\$zkcli\" $(printf "'%s' " "$@")"
+	wait_for 30 "\"\$PYTHON\" \"\$srcdir/t/lib/status.py\" \"\$zkcli\" $(printf "'%s' " "$@")"
 }
 
 # status_at N [OPTION...]: zkcli status writes to out; status is its exit status.
@@ -49,7 +49,7 @@ soon_says () {
 
 # page_at N PATH: writes that member's answer over HTTP to the file page.
 page_at () {
-	"$PYTHON" "$srcdir/t/monitoring.py" get "$(cat "$1/http_port")" "$2" >page
+	"$PYTHON" "$srcdir/t/lib/monitoring.py" get "$(cat "$1/http_port")" "$2" >page
 }
 
 # as_super N COMMAND...: zkcli runs it at that member, and writes to out.

@@ -3,7 +3,7 @@
 #
 #	#!/bin/sh
 #	test_description='what this file is about'
-#	. "${srcdir:-$(dirname "$0")/..}/t/test-lib.sh"
+#	. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 #	test_on_both_servers			# or not
 #
 #	test_expect_success 'the claim' '
@@ -47,8 +47,8 @@ export srcdir builddir PYTHON
 # The ports of a file.
 TEST_PORTS=50
 
-# shellcheck source=t/lib-failure.sh
-. "$srcdir/t/lib-failure.sh"
+# shellcheck source=t/lib/failure.sh
+. "$srcdir/t/lib/failure.sh"
 
 # ---------------------------------------------------------------- for bodies
 
@@ -416,8 +416,8 @@ then
 	trap '{ set +x; } 2>/dev/null; note_jobs' EXIT
 	trap 'exit 129' HUP
 	test_count=$(cat "$TEST_STATE/count")
-	# shellcheck source=t/lib-zkfs.sh
-	. "$srcdir/t/lib-zkfs.sh"
+	# shellcheck source=t/lib/zkfs.sh
+	. "$srcdir/t/lib/zkfs.sh"
 	cd "$TEST_WORK" || exit 1
 	return 0
 fi
@@ -529,7 +529,7 @@ test_run_inner () {
 	mkdir "$TEST_WORK" || exit 1
 	rm -f "$TEST_STATE/finished" "$TEST_STATE/jobs"
 	set -- sh "$test_file"
-	! command -v "$PYTHON" >/dev/null || set -- "$PYTHON" "$srcdir/t/reaper.py" "$TEST_STATE/crashes" "$@"
+	! command -v "$PYTHON" >/dev/null || set -- "$PYTHON" "$srcdir/t/lib/reaper.py" "$TEST_STATE/crashes" "$@"
 	# In the background, so that a signal reaches this shell at once; which
 	# would make the tests ignore SIGINT. The deadline sends SIGHUP, because a shell
 	# that traps SIGTERM may lose one that is sent to a job that it has just forked.

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 # What the tests of zkcli revert share.
-. "$srcdir/t/lib-past.sh"
+. "$srcdir/t/lib/past.sh"
 
 # remember PATH: sets moment, and keeps the subtree for is_back.
 remember () {

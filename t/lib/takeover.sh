@@ -7,12 +7,12 @@ export JAVA_TOOL_OPTIONS
 
 # whole_tree make|show|hold HOST:PORT...: see the program.
 whole_tree () {
-	"$PYTHON" "$srcdir/t/whole-tree.py" "$@"
+	"$PYTHON" "$srcdir/t/lib/whole-tree.py" "$@"
 }
 
-# apache_data COMMAND...: writes files in the formats of Apache's server; see t/apache-data.py.
+# apache_data COMMAND...: writes files in the formats of Apache's server; see t/lib/apache-data.py.
 apache_data () {
-	"$PYTHON" "$srcdir/t/apache-data.py" "$@"
+	"$PYTHON" "$srcdir/t/lib/apache-data.py" "$@"
 }
 
 # refuses NAME TEXT: that server exits with status 2 at its start, and its message contains TEXT.

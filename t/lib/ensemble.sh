@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 # Ensembles of zkfsd, the released one among them, of Apache's server, and of all.  Member N has the directory
-# N, with what lib-zkfs.sh keeps for a server: N/zoo.cfg, N/data, N/port, N/pid, N/log.
+# N, with what zkfs.sh keeps for a server: N/zoo.cfg, N/data, N/port, N/pid, N/log.
 # A member's directory is of one kind as long as it runs: each kind keeps its own data
 # beside the other's.
 
@@ -148,7 +148,7 @@ address_of () {
 start_load () {
 	rm -f load.state load.out
 	# shellcheck disable=SC2086 # one word an address
-	"$PYTHON" "$srcdir/t/ensemble-load.py" load 600 "$1" load.state $hosts >load.out 2>load.err &
+	"$PYTHON" "$srcdir/t/lib/ensemble-load.py" load 600 "$1" load.state $hosts >load.out 2>load.err &
 	load_pid=$!
 	load_has_begun
 }
@@ -176,13 +176,13 @@ loaded () {
 # prove_load: what was acknowledged is on every member, and all trees are one.
 prove_load () {
 	# shellcheck disable=SC2086
-	"$PYTHON" "$srcdir/t/ensemble-load.py" prove load.state $hosts
+	"$PYTHON" "$srcdir/t/lib/ensemble-load.py" prove load.state $hosts
 }
 
 # same_trees: the second half of that.
 same_trees () {
 	# shellcheck disable=SC2086
-	"$PYTHON" "$srcdir/t/ensemble-load.py" same $hosts
+	"$PYTHON" "$srcdir/t/lib/ensemble-load.py" same $hosts
 }
 
 # no_mismatch: no member's tree has another digest than the leader says. A snapshot that an Apache

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Counts the serial round trips that a command costs a mount. The count uses no clock (t/trips.py).
+# Counts the serial round trips that a command costs a mount. The count uses no clock (t/lib/trips.py).
 
 # mount_counted NAME [OPT[,OPT...] [CHROOT]]: mounts the server at NAME, through a counting proxy.
 mount_counted () {
@@ -12,7 +12,7 @@ start_counter () {
 	if ! test -p "$1.counter/answers"
 	then
 		mkdir -p "$1.counter" && free_port && echo "127.0.0.1:$ret_port" >"$1.counter/addr" &&
-		launch "$1.counter" "$PYTHON" "$srcdir/t/trips.py" "$ret_port" "$server_port" "$1.counter" &&
+		launch "$1.counter" "$PYTHON" "$srcdir/t/lib/trips.py" "$ret_port" "$server_port" "$1.counter" &&
 		wait_for 30 "test -p $1.counter/answers" || return 1
 	fi &&
 	counter_addr=$(cat "$1.counter/addr")

@@ -1,4 +1,4 @@
-"""A name server for lib-names.sh, on 127.0.0.1:53 of the test's own network namespace.
+"""A name server for names.sh, on 127.0.0.1:53 of the test's own network namespace.
 
 Usage: name-server.py DIR. It reads these files for every question:
 

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Backups, restores and recoveries, beside lib-ensemble.sh.
+# Backups, restores and recoveries, beside ensemble.sh.
 
 zkfsd () {
 	timeout 60 "$builddir/zkfsd" "$@"

@@ -5,12 +5,12 @@ keeper () {
 	{
 		echo 'import sys; from keeper import *; port, *args = sys.argv[1:]; zk = Client(port)' &&
 		cat
-	} | PYTHONPATH=$srcdir/t timeout 120 "$PYTHON" -B - "$@"
+	} | PYTHONPATH=$srcdir/t/lib timeout 120 "$PYTHON" -B - "$@"
 }
 
 # keeper_model PORT SEED ROUNDS
 keeper_model () {
-	"$PYTHON" -B "$srcdir/t/keeper-model.py" "$@"
+	"$PYTHON" -B "$srcdir/t/lib/keeper-model.py" "$@"
 }
 
 port_of () {

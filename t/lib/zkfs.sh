@@ -21,7 +21,7 @@ four_letter () {
 
 # greedy PORT [ARG...]: runs Python from stdin with the clients of raw.py and greedy.py.
 greedy () {
-	cat "$srcdir/t/raw.py" "$srcdir/t/greedy.py" - | timeout 280 "$PYTHON" - "$@"
+	cat "$srcdir/t/lib/raw.py" "$srcdir/t/lib/greedy.py" - | timeout 280 "$PYTHON" - "$@"
 }
 
 prereq_OWN_MEMORY () {
@@ -88,7 +88,7 @@ launch_apache () {
 # hold DATABASE STATEMENT: another program, holder_pid, has the locks of that statement, until let_go.
 hold () {
 	: >holder.out
-	"$PYTHON" "$srcdir/t/others.py" hold "$1" "$2" >holder.out 2>holder.log &
+	"$PYTHON" "$srcdir/t/lib/others.py" hold "$1" "$2" >holder.out 2>holder.log &
 	holder_pid=$!
 	wait_for 10 "grep -qx holds holder.out || ! alive $holder_pid" &&
 	grep -x holds holder.out
@@ -350,9 +350,9 @@ status_of () {
 
 # ---------------------------------------------------------------- the other client
 
-# zk COMMAND...: a ZooKeeper client that knows nothing of zkfs; see t/zk.py.
+# zk COMMAND...: a ZooKeeper client that knows nothing of zkfs; see t/lib/zk.py.
 zk () {
-	timeout 60 "$PYTHON" "$srcdir/t/zk.py" "$server_addr" "$@"
+	timeout 60 "$PYTHON" "$srcdir/t/lib/zk.py" "$server_addr" "$@"
 }
 
 # java_client ARGUMENT...: java, tuned for a program that runs for a second or two.
@@ -367,7 +367,7 @@ start_proxy () {
 	{ test -e "$1/port" || { free_port && echo "$ret_port" >"$1/port"; }; } &&
 	proxy_port=$(cat "$1/port") &&
 	echo "127.0.0.1:$proxy_port" >"$1/addr" &&
-	launch "$1" "$PYTHON" "$srcdir/t/proxy.py" "$proxy_port" "$server_port" &&
+	launch "$1" "$PYTHON" "$srcdir/t/lib/proxy.py" "$proxy_port" "$server_port" &&
 	wait_for 10 "four_letter $proxy_port srvr | grep Mode:"
 }
 

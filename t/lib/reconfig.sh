@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Ensembles that are reconfigured, beside lib-ensemble.sh: members are written with client parts, and
+# Ensembles that are reconfigured, beside ensemble.sh: members are written with client parts, and
 # all of them know who is super.
 
 # The user who may do anything: "super:secret".

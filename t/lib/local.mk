@@ -1,0 +1,60 @@
+# The harness of the scripts (test-lib.sh), and the functions and programs that they share.
+EXTRA_DIST += \
+	%D%/apache-data.py \
+	%D%/browser.py \
+	%D%/clickhouse.py \
+	%D%/cmocka-tap.sh \
+	%D%/crowd.py \
+	%D%/day.sh \
+	%D%/ensemble-load.py \
+	%D%/ensemble.sh \
+	%D%/failover.py \
+	%D%/failure.sh \
+	%D%/greedy.py \
+	%D%/history-model.py \
+	%D%/hosts.sh \
+	%D%/inherit.py \
+	%D%/keeper-model.py \
+	%D%/keeper.py \
+	%D%/keeper.sh \
+	%D%/limits.py \
+	%D%/manual.py \
+	%D%/manual.sh \
+	%D%/monitoring.py \
+	%D%/name-server.py \
+	%D%/names.sh \
+	%D%/others.py \
+	%D%/package.sh \
+	%D%/past.sh \
+	%D%/peer.py \
+	%D%/pipelined.py \
+	%D%/posix.sh \
+	%D%/proxy.py \
+	%D%/raw.py \
+	%D%/reaper.py \
+	%D%/reconfig.sh \
+	%D%/replacing.py \
+	%D%/restore.sh \
+	%D%/revert.sh \
+	%D%/same-answers.py \
+	%D%/sim.sh \
+	%D%/status.py \
+	%D%/status.sh \
+	%D%/takeover.sh \
+	%D%/test-lib.sh \
+	%D%/tls.sh \
+	%D%/trips.py \
+	%D%/trips.sh \
+	%D%/whole-tree.py \
+	%D%/zk.py \
+	%D%/zkfs.sh
+
+check_PROGRAMS += %D%/kill-load
+
+# Tests preload this library. It gets none of the flags of the build, which may ask for a sanitizer.
+check_DATA += %D%/turn-meter.so
+EXTRA_DIST += %D%/turn-meter.c
+CLEANFILES += %D%/turn-meter.so
+%D%/turn-meter.so: %D%/turn-meter.c
+	$(AM_V_CC)$(CC) -D_GNU_SOURCE -O2 -fPIC -shared -o $@ $(srcdir)/%D%/turn-meter.c
+t/t2140-stalls.log t/t4640-catch-up.log: %D%/turn-meter.so
