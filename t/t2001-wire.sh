@@ -4,11 +4,6 @@ test_description='the client protocol byte by byte: limits, what is malformed, a
 test_on_both_servers
 test_skip_file_without KAZOO
 
-# raw [ARG...]: Python from stdin with a few helpers for bytes on a socket; args are ARGs.
-raw () {
-	cat "$srcdir/t/lib/raw.py" - | timeout 60 "$PYTHON" - "$server_port" "$@"
-}
-
 test_expect_success 'it starts' '
 	start_server
 '
@@ -93,10 +88,10 @@ test_expect_success 'ACLs hold, and digest users pass them' - <<\EOT
 EOT
 
 test_expect_success 'a session goes on over another connection, which takes it from the first' - <<\EOT
-	raw <<-\EOF
+	raw "$server_port" <<-\EOF
 	s = Client(port)
 	_, session, password = s.connect()
-	s.send_frame(s.create_frame(1, b"/moved", b"", flags=1))
+	s.send_frame(request(1, *create(b"/moved", b"", flags=1)))
 	assert s.reply() == (1, 0)
 	t = Client(port)
 	assert t.connect(session, password) == (5000, session, password)
@@ -117,11 +112,11 @@ EOT
 # ---------------------------------------------------------------- bytes
 
 test_expect_success 'a request of jute.maxbuffer is served, one byte more closes the connection' - <<\EOT
-	raw <<-\EOF
+	raw "$server_port" <<-\EOF
 	s = Client(port)
 	s.connect()
 	filler = 1048575 - 8 - (4 + 4) - 4 - (4 + 4 + 4 + 5 + 4 + 6) - 4
-	frame = s.create_frame(1, b"/big", b"x" * filler)
+	frame = request(1, *create(b"/big", b"x" * filler))
 	assert len(frame) == 1048575, len(frame)
 	s.send_frame(frame)
 	assert s.reply() == (1, 0)
@@ -137,7 +132,7 @@ test_expect_success 'a request of jute.maxbuffer is served, one byte more closes
 EOT
 
 test_expect_success 'requests that are cut short get MARSHALLINGERROR, headers that are close' - <<\EOT
-	raw <<-\EOF
+	raw "$server_port" <<-\EOF
 	s = Client(port)
 	s.connect()
 	for xid, body in ((1, request(1, 4)), (2, request(2, 4) + struct.pack(">i", 5) + b"/a"),
@@ -151,7 +146,7 @@ test_expect_success 'requests that are cut short get MARSHALLINGERROR, headers t
 EOT
 
 test_expect_success 'an unknown operation is UNIMPLEMENTED, and the end' - <<\EOT
-	raw <<-\EOF
+	raw "$server_port" <<-\EOF
 	s = Client(port)
 	s.connect()
 	s.send_frame(request(7, 999))
@@ -161,7 +156,7 @@ test_expect_success 'an unknown operation is UNIMPLEMENTED, and the end' - <<\EO
 EOT
 
 test_expect_success 'a connect request that does not decode closes the connection' - <<\EOT
-	raw <<-\EOF
+	raw "$server_port" <<-\EOF
 	for frame in (b"", b"\0" * 10, struct.pack(">iqiqi", 0, 0, 5000, 0, 100) + b"short"):
 	    s = Client(port)
 	    s.send_frame(frame)
@@ -173,7 +168,7 @@ test_expect_success 'a connect request that does not decode closes the connectio
 EOT
 
 test_expect_success 'a wrong password gets the answer of an expired session' - <<\EOT
-	raw <<-\EOF
+	raw "$server_port" <<-\EOF
 	s = Client(port)
 	timeout, session, password = s.connect()
 	assert timeout == 5000 and session != 0
@@ -187,21 +182,21 @@ test_expect_success 'a wrong password gets the answer of an expired session' - <
 EOT
 
 test_expect_success 'timeouts are kept within their limits' - <<\EOT
-	raw <<-\EOF
+	raw "$server_port" <<-\EOF
 	assert Client(port).connect(timeout_ms=1)[0] == 1000
 	assert Client(port).connect(timeout_ms=10 ** 8)[0] == 10000
 	EOF
 EOT
 
 test_expect_success 'pipelined requests, cut anywhere, are answered in order' - <<\EOT
-	raw <<-\EOF
+	raw "$server_port" <<-\EOF
 	s = Client(port)
 	s.connect()
 	stream = b""
 	for xid in range(1, 401):
-	    body = s.create_frame(xid, b"/p%d" % xid, b"v") if xid % 2 else \
+	    body = request(xid, *create(b"/p%d" % xid, b"v")) if xid % 2 else \
 	        request(xid, 4) + string(b"/p%d" % (xid - 1)) + b"\0"
-	    stream += struct.pack(">i", len(body)) + body
+	    stream += string(body)
 	for at in range(0, len(stream), 997):
 	    s.send(stream[at:at + 997])
 	for xid in range(1, 401):
@@ -210,7 +205,7 @@ test_expect_success 'pipelined requests, cut anywhere, are answered in order' - 
 EOT
 
 test_expect_success 'closeSession is answered, then the connection ends' - <<\EOT
-	raw <<-\EOF
+	raw "$server_port" <<-\EOF
 	s = Client(port)
 	s.connect()
 	s.send_frame(request(9, -11))
@@ -220,7 +215,7 @@ test_expect_success 'closeSession is answered, then the connection ends' - <<\EO
 EOT
 
 test_expect_success 'bytes that are no frame, and half ones, harm nobody' - <<\EOT
-	raw <<-\EOF
+	raw "$server_port" <<-\EOF
 	import random
 	random.seed(1)
 	for _ in range(200):
@@ -275,7 +270,7 @@ EOT
 
 # Lines of two words, as Apache's server prints them; a watch by path, by session, and counted.
 test_expect_success 'wchs, wchc and wchp show a watch' - <<\EOT
-	raw >words <<-\EOF &&
+	raw "$server_port" >words <<-\EOF &&
 	import subprocess
 	s = Client(port)
 	_, session, _ = s.connect()
@@ -319,7 +314,7 @@ test_expect_success 'wchs, wchc and wchp show a watch' - <<\EOT
 EOT
 
 test_expect_success 'a word of the wire is no word inside a session' - <<\EOT
-	raw <<-\EOF
+	raw "$server_port" <<-\EOF
 	s = Client(port)
 	s.connect()
 	s.send(b"ruok")

@@ -201,7 +201,7 @@ test_expect_success 'maxClientCnxns closes what is too many, and only that' - <<
 	sed -i s/^maxClientCnxns=.*/maxClientCnxns=3/ limited/zoo.cfg &&
 	stop_zkfsd limited &&
 	start_zkfsd limited &&
-	cat "$srcdir/t/lib/raw.py" - <<-\EOF | "$PYTHON" - "$server_port" &&
+	raw "$server_port" <<-\EOF &&
 	import time
 	clients = [Client(port) for _ in range(3)]
 	for c in clients:
@@ -224,7 +224,7 @@ EOT
 
 test_expect_success 'who asks for no session is dropped in time, who has one is not' - <<\EOT
 	start_zkfsd idle nio.sessionlessCnxnTimeout=300 &&
-	cat "$srcdir/t/lib/raw.py" - <<-\EOF | "$PYTHON" - "$server_port" &&
+	raw "$server_port" <<-\EOF &&
 	import time
 	kept = Client(port)
 	kept.connect(timeout_ms=10000)
@@ -242,7 +242,7 @@ EOT
 
 test_expect_success 'after it was stopped, who had sent a ping meanwhile keeps the session' - <<\EOT
 	start_zkfsd late &&
-	cat "$srcdir/t/lib/raw.py" - <<-\EOF | "$PYTHON" - "$server_port" "$server_pid" &&
+	raw "$server_port" "$server_pid" <<-\EOF &&
 	import os, signal, time
 	server = int(args[0])
 	clients = [Client(port) for _ in range(20)]
@@ -266,10 +266,10 @@ EOT
 
 test_expect_success 'jute.maxbuffer may be set as a key' - <<\EOT
 	start_zkfsd small jute.maxbuffer=2048 &&
-	cat "$srcdir/t/lib/raw.py" - <<-\EOF | "$PYTHON" - "$server_port" &&
+	raw "$server_port" <<-\EOF &&
 	c = Client(port)
 	c.connect()
-	c.send_frame(c.create_frame(1, b"/a", b"x" * 1900))
+	c.send_frame(request(1, *create(b"/a", b"x" * 1900)))
 	assert c.reply() == (1, 0)
 	c.send(struct.pack(">i", 2049))
 	assert c.is_closed()
@@ -357,20 +357,18 @@ EOT
 
 test_expect_success 'who does not read its replies is not read from, and harms nobody' - <<\EOT
 	start_zkfsd slow &&
-	cat "$srcdir/t/lib/raw.py" - <<-\EOF | "$PYTHON" - "$server_port" "$server_pid" &&
+	raw "$server_port" "$server_pid" <<-\EOF &&
 	import time
 	def resident_mib():
 	    with open("/proc/%s/status" % args[0]) as status:
 	        return int([l.split()[1] for l in status if l.startswith("VmRSS")][0]) >> 10
 	c = Client(port)
 	c.connect(timeout_ms=10000)
-	c.send_frame(c.create_frame(1, b"/big", b"x" * 1000000))
+	c.send_frame(request(1, *create(b"/big", b"x" * 1000000)))
 	assert c.reply() == (1, 0)
 	before = resident_mib()
-	get = request(2, 4) + string(b"/big") + b"\0"
-	frame = struct.pack(">i", len(get)) + get
 	for _ in range(300):
-	    c.send(frame)
+	    c.send_frame(request(2, *read(GET_DATA, b"/big")))
 	other = Client(port)
 	other.connect()
 	for xid in range(1, 1001):

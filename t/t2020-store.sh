@@ -73,11 +73,11 @@ test_expect_success 'dataLogDir takes the log, and only that' '
 '
 
 test_expect_success 'a session and its ephemerals live through a restart' - <<\EOT
-	cat "$srcdir/t/lib/raw.py" - >session.py <<-\EOF &&
+	cat >session.py <<-\EOF &&
 	c = Client(port)
 	if not args:
 	    timeout, session, password = c.connect(timeout_ms=10000)
-	    c.send_frame(c.create_frame(1, b"/ephemeral", b"", flags=1))
+	    c.send_frame(request(1, *create(b"/ephemeral", b"", flags=1)))
 	    assert c.reply() == (1, 0)
 	    print(session, password.hex())
 	else:
@@ -89,18 +89,18 @@ test_expect_success 'a session and its ephemerals live through a restart' - <<\E
 	    assert c.reply() == (3, 0)
 	    print("closed")
 	EOF
-	identity=$("$PYTHON" session.py "$server_port") &&
+	identity=$(raw "$server_port" <session.py) &&
 	stop_zkfsd server KILL &&
 	start_zkfsd &&
-	test_equal closed "$("$PYTHON" session.py "$server_port" $identity)" &&
+	test_equal closed "$(raw "$server_port" $identity <session.py)" &&
 	! zk exists /ephemeral
 EOT
 
 test_expect_success 'a session whose client does not come back expires after the restart' - <<\EOT
-	cat "$srcdir/t/lib/raw.py" - <<-\EOF | "$PYTHON" - "$server_port" &&
+	raw "$server_port" <<-\EOF &&
 	c = Client(port)
 	c.connect(timeout_ms=3000)
-	c.send_frame(c.create_frame(1, b"/orphan", b"", flags=1))
+	c.send_frame(request(1, *create(b"/orphan", b"", flags=1)))
 	assert c.reply() == (1, 0)
 	EOF
 	stop_zkfsd server KILL &&
@@ -210,13 +210,13 @@ test_expect_success TMPFS 'on a full disk it stops in one sentence, and goes on 
 	{ "$builddir/zkfsd" -f full/zoo.cfg 2>full/log & } &&
 	pid=$! &&
 	wait_for 10 "four_letter $(cat full/port) srvr | grep Mode:" &&
-	cat "$srcdir/t/lib/raw.py" - <<-\EOF | "$PYTHON" - "$(cat full/port)" >acknowledged &&
+	raw "$(cat full/port)" >acknowledged <<-\EOF &&
 	c = Client(port)
 	c.connect(timeout_ms=10000)
 	count = 0
 	try:
 	    while True:
-	        c.send_frame(c.create_frame(count, b"/n%d" % count, b"v" * 50000))
+	        c.send_frame(request(count, *create(b"/n%d" % count, b"v" * 50000)))
 	        assert c.reply() == (count, 0)
 	        count += 1
 	except (EOFError, ConnectionResetError, BrokenPipeError):

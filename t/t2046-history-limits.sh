@@ -18,9 +18,8 @@ test_expect_success OWN_MEMORY 'under a cap of 512 MiB, 100,000 setACL of 1 MB w
 	greedy "$server_port" <<-\END &&
 	client = Session()
 	client.do(create(b"/big", b"x" * MB))
-	acl = number(1) + number(31) + string(b"world") + string(b"anyone")
 	for _ in range(50):
-	    client.do(*[(7, string(b"/big") + acl + number(-1))] * 2000)
+	    client.do(*[(SET_ACL, string(b"/big") + acl(ANYONE) + number(-1))] * 2000)
 	client.do(set_data(b"/big", b"small"))
 	END
 	stop_zkfsd capped KILL &&

@@ -102,8 +102,7 @@ EOT
 
 test_expect_success CC,OWN_MEMORY 'endless creates and deletes cost the history, not the server' - <<\EOT
 	greedy "$server_port" <<-\END &&
-	delete = 2, string(b"/big") + number(-1)
-	Session().do(*[create(b"/big", bytes(MB)), delete] * 450)
+	Session().do(*[create(b"/big", bytes(MB)), delete(b"/big")] * 450)
 	END
 	rm stalled &&
 	test_grep "cannot keep up" server/log &&

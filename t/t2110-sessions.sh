@@ -8,23 +8,16 @@ test_skip_file_without KAZOO
 
 test_expect_success 'a client that has seen more is refused, and one line tells both zxids' '
 	start_zkfsd lost &&
-	"$PYTHON" - "$(cat lost/port)" <<-END &&
-		import socket, struct, sys
-		body = struct.pack(">iqiqi", 0, 0x1234, 10000, 0, 16) + bytes(17)
+	raw "$(cat lost/port)" <<-END &&
 		for _ in range(20):
-		    with socket.create_connection(("127.0.0.1", int(sys.argv[1])), 10) as client:
-		        client.sendall(struct.pack(">i", len(body)) + body)
-		        assert client.recv(1) == b""
+		    client = Client(port)
+		    client.send_frame(connect_request(timeout_ms=10000, last_zxid=0x1234))
+		    assert client.socket.recv(1) == b""
 	END
 	test_grep "refused: it has seen zxid 0x1234, and the last one here is 0x0" lost/log &&
 	test_equal 1 "$(grep -c "refused: it has seen" lost/log)" &&
 	stop_server lost
 '
-
-# raw PORT [ARG...]: Python from stdin behind t/lib/raw.py.
-raw () {
-	cat "$srcdir/t/lib/raw.py" - | timeout 60 "$PYTHON" - "$@"
-}
 
 test_expect_success 'the end of a connection whose client has moved, and says no more, is closed' '
 	make_ensemble 3 &&

@@ -4,11 +4,6 @@ test_description='who is held back: more connects than tokens, large requests be
 test_on_both_servers
 test_skip_file_without KAZOO
 
-# raw: Python from stdin with a few helpers for bytes on a socket.
-raw () {
-	cat "$srcdir/t/lib/raw.py" - | timeout 60 "$PYTHON" - "$server_port"
-}
-
 # with_connects: as raw, with connects(), which is true if the server accepts a new session.
 with_connects () {
 	{
@@ -21,7 +16,7 @@ with_connects () {
 		        return False
 		END
 		cat
-	} | raw
+	} | raw "$server_port"
 }
 
 test_expect_success 'a connect without a token is closed' '
@@ -53,14 +48,14 @@ test_expect_success 'a token comes back with time' '
 
 test_expect_success 'a request that is too large with all that are large ends its connection' '
 	start_server large largeRequestThreshold=1000 largeRequestMaxBytes=5000 &&
-	raw <<-\END &&
+	raw "$server_port" <<-\END &&
 	client = Client(port)
 	client.connect()
-	client.send_frame(client.create_frame(1, b"/small", b"x" * 900))
-	client.send_frame(client.create_frame(2, b"/large", b"x" * 4000))
+	client.send_frame(request(1, *create(b"/small", b"x" * 900)))
+	client.send_frame(request(2, *create(b"/large", b"x" * 4000)))
 	print(client.reply(), client.reply())
 	assert Client(port).connect()[0] > 0
-	client.send_frame(client.create_frame(3, b"/huge", b"x" * 6000))
+	client.send_frame(request(3, *create(b"/huge", b"x" * 6000)))
 	assert client.is_closed()
 	END
 	stop_server large

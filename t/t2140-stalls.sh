@@ -122,7 +122,7 @@ test_expect_success 'a new quota counts a large subtree, and its memory goes bac
 	check("finding the largest", scan)
 
 	full_size = memory_size()
-	for_all(lambda path: (2, string(path) + number(-1)))
+	for_all(delete)
 	held = held_ms(lambda: wait_until(lambda: memory_size() < full_size / 2))
 	print("giving back", held, "ms;", full_size, "->", memory_size(), "kB")
 	assert held <= 2 * LIMIT_MS  # This has only one try.

@@ -112,7 +112,7 @@ do
 	test_expect_success "$@" "the limit $name has its line and its metric: $setup" '
 		test_when_finished stop_ensemble &&
 		"start_$setup" $settings &&
-		greedy "$(cat "$entry/port")" "$name" "$logger" <"$srcdir/t/lib/limits.py" &&
+		timeout 280 "$PYTHON" -B "$srcdir/t/lib/limits.py" "$(cat "$entry/port")" "$name" "$logger" &&
 		wait_for 10 "grep -w limit=$name $logger/log >lines" &&
 		cat lines &&
 		grep -Eq "$line" lines

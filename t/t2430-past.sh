@@ -90,7 +90,7 @@ test_expect_success 'clients that hang up while they wait do no harm' - <<\EOT
 	    client = Client(port)
 	    client.connect()
 	    frame = request(1, 4) + string(b"/zookeeper/at/0s/order") + b"\0"
-	    client.send((struct.pack(">i", len(frame)) + frame) * 200)
+	    client.send(string(frame) * 200)
 	    client.socket.close()
 	client = Client(port)
 	client.connect()

@@ -244,12 +244,12 @@ test_expect_success 'a follower has no quorum port' '
 
 # full_session NAME: ephemerals as fast as they go, until the server refuses; then the session ends.
 full_session () {
-	cat "$srcdir/t/lib/raw.py" - <<-\END | timeout 60 "$PYTHON" - "$(cat "$1/port")"
+	raw "$(cat "$1/port")" <<-\END
 		c = Client(port)
 		c.connect(timeout_ms=8000)
 		count = 500
 		for xid in range(1, count + 1):
-		    c.send_frame(c.create_frame(xid, b"/" + b"%04d" % xid + b"x" * 190, b"", 1))
+		    c.send_frame(request(xid, *create(b"/" + b"%04d" % xid + b"x" * 190, b"", 1)))
 		codes = [c.reply() for _ in range(count)]
 		assert [xid for xid, _ in codes] == list(range(1, count + 1))
 		made = sum(code == 0 for _, code in codes)

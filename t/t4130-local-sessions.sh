@@ -50,13 +50,12 @@ all_live () {
 
 # refused_at N: an ephemeral of a local session, which stays one and goes on to write.
 refused_at () {
-	"$PYTHON" - "$(cat "$1/port")" >actual <<-END &&
-		$(cat "$srcdir/t/lib/raw.py")
+	raw "$(cat "$1/port")" >actual <<-END &&
 		client = Client(port)
 		client.connect()
-		client.send_frame(client.create_frame(1, b"/refused", b"x", 1))
+		client.send_frame(request(1, *create(b"/refused", b"x", 1)))
 		print(client.reply())
-		client.send_frame(client.create_frame(2, b"/refused-", b"x", 2))
+		client.send_frame(request(2, *create(b"/refused-", b"x", 2)))
 		print(client.reply())
 		client.send_frame(request(3, -11))
 		print(client.reply(), client.is_closed())

@@ -1,74 +1,24 @@
-"""Clients that ask for too much. It follows raw.py, and the test's own lines follow it."""
-# flake8: noqa: F821
+"""Clients that ask for too much. Their default port is the first argument of the program."""
 import itertools
+import socket
+import sys
 import threading
 import time
 
-CREATE, EXISTS, GET_DATA, SET_DATA, SET_ACL, GET_CHILDREN = 1, 3, 4, 5, 7, 8
-SYNC, MULTI, MULTI_READ, AUTH, SET_WATCHES, ADD_WATCH, CLOSE = 9, 14, 22, 100, 101, 106, -11
-BAD_ARGUMENTS, NO_AUTH = -8, -102
+from raw import GET_DATA, Client, read, request, set_data, string
+
 MB = 1000000
-ANYONE = [(31, b"world", b"anyone")]
-
-
-def number(value):
-    return struct.pack(">i", value)
-
-
-def strings(items):
-    return number(len(items)) + b"".join(map(string, items))
-
-
-def acl(entries):
-    return number(len(entries)) + b"".join(
-        number(perms) + string(scheme) + string(name) for perms, scheme, name in entries)
-
-
-# An operation is a pair of opcode and body.
-def create(path, data=b"", flags=0, entries=ANYONE):
-    return CREATE, string(path) + string(data) + acl(entries) + number(flags)
-
-
-def set_data(path, data):
-    return SET_DATA, string(path) + string(data) + number(-1)
-
-
-def read(opcode, path, watch=False):
-    return opcode, string(path) + bytes([watch])
-
-
-def multi(parts, opcode=MULTI):
-    return opcode, b"".join(struct.pack(">i?i", kind, False, -1) + body
-                            for kind, body in parts) + struct.pack(">i?i", -1, True, -1)
-
-
-def add_auth(login):
-    return AUTH, number(0) + string(b"digest") + string(login)
-
-
-def watch_missing(paths):
-    return SET_WATCHES, bytes(8) + strings([]) + strings(paths) + strings([])
+port = int(sys.argv[1])
 
 
 class Session(Client):
     def __init__(self, to_port=port, timeout_ms=60000):
-        super().__init__(to_port)
-        self.socket.settimeout(120)
+        super().__init__(to_port, patience_s=120)
         self.connect(timeout_ms=timeout_ms)
         self.xids = itertools.count(1)
 
-    def receive(self, size):
-        data = memoryview(bytearray(size))
-        at = 0
-        while at < size:
-            count = self.socket.recv_into(data[at:])
-            if count == 0:
-                raise EOFError("the server closed the connection")
-            at += count
-        return data.obj
-
     def ask(self, *operations):
-        self.send(b"".join(string(request(next(self.xids), opcode) + body)
+        self.send(b"".join(string(request(next(self.xids), opcode, body))
                            for opcode, body in operations))
 
     def call(self, operation):

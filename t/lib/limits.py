@@ -1,14 +1,24 @@
-"""Each function hit_NAME reaches the limit NAME. This follows greedy.py; see t2150-limits.sh."""
-# flake8: noqa: F821
+"""limits.py PORT NAME LOGGER: reaches the limit NAME, and waits until the member LOGGER counts it.
+
+Each limit has a function hit_NAME; see t2150-limits.sh.
+"""
 import contextlib
 import os
 import re
 import resource
 import signal
+import socket
+import struct
+import sys
 import urllib.error
 import urllib.request
 
-name, logger = args[:2]
+from greedy import MB, Session, metric, port, wait_until, word
+from raw import (ADD_WATCH, ANYONE, BAD_ARGUMENTS, CLOSE, EXISTS, GET_CHILDREN, GET_DATA,
+                 MULTI_READ, SET_DATA, add_auth, create, multi, number, read, request, set_data,
+                 string, watch_missing)
+
+name, logger = sys.argv[2:]
 http_port, tls_port = int(os.environ["http_port"]), int(os.environ["tls_port"])
 held = []  # These connections stay open until the end.
 MINE = [(31, b"auth", b"")]
@@ -57,8 +67,9 @@ def stopped(member):
 def http(path, data=None, **headers):
     headers["Authorization"] = "digest super:test"
     url = "http://127.0.0.1:%d%s" % (http_port, path)
+    question = urllib.request.Request(url, data, headers)
     try:
-        with urllib.request.urlopen(urllib.request.Request(url, data, headers), timeout=60) as reply:
+        with urllib.request.urlopen(question, timeout=60) as reply:
             reply.read()
             return reply.status
     except urllib.error.HTTPError as error:

@@ -19,9 +19,22 @@ four_letter () {
 	timeout 5 bash -c 'exec 3<>"/dev/tcp/127.0.0.1/$0" && printf %s "$1" >&3 && cat <&3' "$1" "$2"
 }
 
-# greedy PORT [ARG...]: runs Python from stdin with the clients of raw.py and greedy.py.
+# with_lib COMMAND...: the Python that COMMAND runs can import the modules of t/lib.
+with_lib () (
+	export PYTHONPATH="$srcdir/t/lib" PYTHONDONTWRITEBYTECODE=1
+	"$@"
+)
+
+raw_names='import sys; from raw import *; port, args = int(sys.argv[1]), sys.argv[2:]'
+
+# raw PORT [ARG...]: runs Python from stdin with port, args and the names of raw.py.
+raw () {
+	{ echo "$raw_names" && cat; } | with_lib timeout 60 "$PYTHON" - "$@"
+}
+
+# greedy PORT [ARG...]: as raw, with more time and also the names of greedy.py.
 greedy () {
-	cat "$srcdir/t/lib/raw.py" "$srcdir/t/lib/greedy.py" - | timeout 280 "$PYTHON" - "$@"
+	{ echo "$raw_names; from greedy import *" && cat; } | with_lib timeout 280 "$PYTHON" - "$@"
 }
 
 prereq_OWN_MEMORY () {
