@@ -4,7 +4,7 @@ test_description='zkfsd and Apache, side by side: the same requests bring the sa
 test_skip_file_without APACHE
 
 same_answers () {
-	timeout 200 "$PYTHON" "$srcdir/t/lib/same-answers.py" "$1" "$(cat apache/port)" "$(cat ours/port)" \
+	timeout 200 "$PYTHON" -B "$srcdir/t/lib/same-answers.py" "$1" "$(cat apache/port)" "$(cat ours/port)" \
 		"$2" "$3"
 }
 

@@ -16,7 +16,7 @@ both () {
 }
 
 same_identities () {
-	timeout 200 "$PYTHON" "$srcdir/t/lib/same-answers.py" identity "$(cat apache/port)" \
+	timeout 200 "$PYTHON" -B "$srcdir/t/lib/same-answers.py" identity "$(cat apache/port)" \
 		"$(cat ours/port)"
 }
 

@@ -34,7 +34,7 @@ both () {
 }
 
 same_answers () {
-	timeout 200 "$PYTHON" "$srcdir/t/lib/same-answers.py" sasl "$(cat apache/port)" "$(cat ours/port)"
+	timeout 200 "$PYTHON" -B "$srcdir/t/lib/same-answers.py" sasl "$(cat apache/port)" "$(cat ours/port)"
 }
 
 test_expect_success 'good, bad and odd exchanges, and who one is then' '
@@ -64,35 +64,25 @@ export ASAN_OPTIONS
 
 test_expect_success 'exchanges that never end cost little, and the others are served on' '
 	both "$PROVIDER" allowSaslFailedClients=true &&
-	cat >endless.py <<-\END &&
-	import socket, struct, sys
+	raw "$(cat ours/port)" "$(cat ours/pid)" <<-\END &&
 	def rss():
-	    status = open(f"/proc/{sys.argv[2]}/status").read()
+	    status = open(f"/proc/{args[0]}/status").read()
 	    return int(status.split("VmRSS:")[1].split()[0])
-	def frame(body):
-	    return struct.pack(">i", len(body)) + body
-	def exactly(connection, size):
-	    got = b""
-	    while len(got) < size:
-	        got += connection.recv(size - len(got)) or sys.exit("closed")
-	    return got
-	def sasl(connection, token):
-	    connection.sendall(frame(struct.pack(">iii", 1, 102, len(token)) + token))
-	    return exactly(connection, struct.unpack(">i", exactly(connection, 4))[0])
-	connections = []
+	def sasl(client, token):
+	    client.send_frame(request(1, SASL, string(token)))
+	    return client.frame()
+	clients = []
 	before = rss()
-	for number in range(500):
-	    connection = socket.create_connection(("127.0.0.1", int(sys.argv[1])), timeout=10)
-	    connection.sendall(frame(struct.pack(">iqiqi", 0, 0, 10000, 0, 16) + bytes(17)))
-	    exactly(connection, struct.unpack(">i", exactly(connection, 4))[0])
-	    assert b"nonce" in sasl(connection, b"")
-	    connections.append(connection)
-	for number in range(5000):
-	    sasl(connections[-1], b"," * 500000 if number % 100 == 0 else b"again")
+	for _ in range(500):
+	    client = Client(port)
+	    client.connect(timeout_ms=10000)
+	    assert b"nonce" in sasl(client, b"")
+	    clients.append(client)
+	for at in range(5000):
+	    sasl(clients[-1], b"," * 500000 if at % 100 == 0 else b"again")
 	print(rss() - before, "KiB more")
 	assert rss() - before < 32 * 1024
 	END
-	timeout 60 "$PYTHON" endless.py "$(cat ours/port)" "$(cat ours/pid)" &&
 	zk create /served x &&
 	test "$(grep -c "failed to authenticate" ours/log)" -le 2
 '

@@ -5,7 +5,8 @@ test_description='pages and commands that list much: complete, sorted, and in sl
 test_skip_file_without KAZOO
 
 cat >common.py <<'EOF'
-import html, http.client, json, re, socket, struct
+import html, http.client, json, re, socket
+import raw
 
 
 def ask(path, headers={}):
@@ -27,23 +28,19 @@ def rows(page):
 
 def watch(paths, timeout_ms=60000):
     """A new session with a watch on each path. It sends no pings, so its timeout is long."""
-    def frame(body):
-        return struct.pack(">i", len(body)) + body
-    client = socket.create_connection(("127.0.0.1", int(args[1])))
-    replies = client.makefile("rb")
-    client.sendall(frame(struct.pack(">iqiqi", 0, 0, timeout_ms, 0, 16) + bytes(17)))
-    replies.read(41)
+    client = raw.Client(int(args[1]), patience_s=None)
+    client.connect(timeout_ms=timeout_ms)
     for at in range(0, len(paths), 1000):
         some = paths[at:at + 1000]
-        client.sendall(b"".join(frame(struct.pack(">ii", 1, 3) + frame(path.encode()) + b"\1")
-                                for path in some))
-        replies.read(20 * len(some))
-    return client
+        client.send(b"".join(raw.string(raw.request(1, raw.EXISTS, raw.string(path.encode()) + b"\1"))
+                             for path in some))
+        client.receive(20 * len(some))
+    return client.socket
 EOF
 
 # run: Python from stdin, with a client zk and the functions above.
 run () {
-	cat common.py - | zk_at server run "$http_port" "$(cat server/port)"
+	cat common.py - | with_lib zk_at server run "$http_port" "$(cat server/port)"
 }
 
 test_expect_success 'the tree is sorted, and every child is on exactly one page' '

@@ -18,8 +18,8 @@ write_all () {
 		connection = zk.Connection(int(sys.argv[2]))
 
 		def ask(opcode, body):
-		    connection.send(integer(1) + integer(opcode) + body)
-		    reply = connection.receive()
+		    connection.send_frame(integer(1) + integer(opcode) + body)
+		    reply = connection.frame()
 		    assert reply[12:16] == integer(0), opcode
 		    return reply[16:]
 

@@ -23,15 +23,15 @@ UNKNOWN, NOT_APPLIED, REPLIED, WITHOUT_STAT = range(4)
 
 
 def ask(connection, xid, opcode, body):
-    connection.send(integer(xid) + integer(opcode) + body)
+    connection.send_frame(integer(xid) + integer(opcode) + body)
     # Apache 3.8.0's CommitProcessor can miss a wake-up, and then sleeps until the next request.
     pings = sys.argv[1] == "write-apache" and not select.select([connection.socket], [], [], 2)[0]
     if pings:
-        connection.send(integer(-2) + integer(zk.PING))
-    reader = zk.Reader(connection.receive())
+        connection.send_frame(integer(-2) + integer(zk.PING))
+    reader = zk.Reader(connection.frame())
     assert reader.integer() == xid
     if pings:
-        assert zk.Reader(connection.receive()).integer() == -2
+        assert zk.Reader(connection.frame()).integer() == -2
     return reader.long(), reader.integer(), reader.data
 
 

@@ -90,7 +90,7 @@ def converse(port, bursts):
             for xid, opcode, body in asked))
         for xid, opcode, _ in asked:
             try:
-                while (answer := zk.shown(opcode, connection.receive().replace(root, ROOT),
+                while (answer := zk.shown(opcode, connection.frame().replace(root, ROOT),
                                           Reader))[0] == "event":
                     got.append(answer)
             except socket.timeout:
@@ -99,7 +99,7 @@ def converse(port, bursts):
                 sys.exit(f"port {port}: {answer} answers request {xid}, after zxid {last_zxid}")
             last_zxid = answer[1]
             got.append((xid, opcode) + answer[2:])
-    connection.send(integer(sent + 1) + integer(zk.CLOSE_SESSION))
+    connection.send_frame(integer(sent + 1) + integer(zk.CLOSE_SESSION))
     zk.answers(connection, zk.CLOSE_SESSION)
     return got
 

@@ -14,6 +14,8 @@ import struct
 import sys
 import time
 
+from raw import Client, connect_request, number as integer
+
 CREATE, DELETE, EXISTS, GET_DATA, SET_DATA, GET_ACL, SET_ACL, GET_CHILDREN, SYNC = range(1, 10)
 PING, GET_CHILDREN2, CHECK, MULTI, CREATE2, RECONFIG = 11, 12, 13, 14, 15, 16
 CHECK_WATCHES, REMOVE_WATCHES, CREATE_CONTAINER, CREATE_TTL, MULTI_READ = 17, 18, 19, 21, 22
@@ -22,10 +24,6 @@ SET_WATCHES2, ADD_WATCH, WHO_AM_I, CLOSE_SESSION = 105, 106, 107, -11
 
 NO, YES = b"\0", b"\1"
 OPEN = [(31, "world", "anyone")]
-
-
-def integer(value):
-    return struct.pack(">i", value)
 
 
 def long(value):
@@ -54,25 +52,23 @@ def part(opcode, record):
 END = integer(-1) + YES + integer(-1)
 
 
-class Connection:
+class Connection(Client):
     def __init__(self, port, session=0, password=bytes(16), timeout_ms=10000):
+        super().__init__(port)
         self.port = port
-        self.socket = socket.create_connection(("127.0.0.1", port))
-        self.socket.settimeout(10)
-        self.send(integer(0) + long(0) + integer(timeout_ms) + long(session) + string(password) +
-                  NO)
-        reader = Reader(self.receive())
+        self.send_frame(connect_request(session, password, timeout_ms))
+        reader = Reader(self.frame())
         self.greeting = reader.integer(), reader.integer()
         self.session, self.password = reader.long(), reader.string()
 
     def again(self):
-        self.socket.close()
+        self.close()
         return Connection(self.port, self.session, self.password)
 
     def is_open(self):
         try:
-            self.send(integer(-2) + integer(PING))
-            self.receive()
+            self.send_frame(integer(-2) + integer(PING))
+            self.frame()
             return True
         except (EOFError, ConnectionError):
             return False
@@ -83,27 +79,12 @@ class Connection:
         while self.is_open() and time.monotonic() < deadline:
             time.sleep(0.01)
 
-    def send(self, body):
-        self.socket.sendall(integer(len(body)) + body)
-
-    def exactly(self, size):
-        data = b""
-        while len(data) < size:
-            more = self.socket.recv(size - len(data))
-            if not more:
-                raise EOFError
-            data += more
-        return data
-
-    def receive(self):
-        return self.exactly(struct.unpack(">i", self.exactly(4))[0])
-
 
 # ---------------------------------------------------------------- answers, without what may differ
 
 class Reader:
     def __init__(self, data):
-        self.data = data
+        self.data = bytes(data)
 
     def take(self, size):
         taken, self.data = self.data[:size], self.data[size:]
@@ -171,7 +152,7 @@ def shown(opcode, frame, make_reader=Reader):
 def answers(connection, opcode):
     got = []
     while not got or got[-1][0] == "event":
-        got.append(shown(opcode, connection.receive()))
+        got.append(shown(opcode, connection.frame()))
     return got
 
 
@@ -221,14 +202,14 @@ def outcome(port, opcode, body):
     connection = Connection(port)
     got = []
     try:
-        connection.send(integer(1) + integer(opcode) + body)
-        connection.send(integer(-2) + integer(PING))
+        connection.send_frame(integer(1) + integer(opcode) + body)
+        connection.send_frame(integer(-2) + integer(PING))
         while len(got) < 2:
-            xid, _, code, = struct.unpack(">iqi", (frame := connection.receive())[:16])
+            xid, _, code, = struct.unpack(">iqi", (frame := connection.frame())[:16])
             got.append((xid, code, len(frame) - 16 if code else None))
     except (EOFError, ConnectionError):
         got.append("closed")
-    connection.socket.close()
+    connection.close()
     return got
 
 
@@ -315,14 +296,14 @@ def said(port, conversation):
         for opcode, body in conversation:
             if callable(body):
                 body = body(record)
-            connection.send(integer(1) + integer(opcode) + body)
+            connection.send_frame(integer(1) + integer(opcode) + body)
             _, _, code, record, _ = answers(connection, opcode)[-1]
             shown_records = {GET_ACL: lambda: record[0], MULTI: lambda: record,
                              WHO_AM_I: lambda: record, SASL: lambda: directives(record)}
             got.append((code, code == 0 and shown_records.get(opcode, lambda: None)()))
     except (EOFError, ConnectionError):
         got.append("closed")
-    connection.socket.close()
+    connection.close()
     return got
 
 
@@ -544,11 +525,11 @@ class Conversation:
     # What one server says to them, to the sender and, up to a ping's answer, to the others.
     def say(self, connections, role, requests):
         for _, message in requests:
-            connections[role].send(message)
+            connections[role].send_frame(message)
         said = [answers(connections[role], opcode) for opcode, _ in requests]
         for other in connections:
             if other is not connections[role]:
-                other.send(integer(-2) + integer(PING))
+                other.send_frame(integer(-2) + integer(PING))
                 said.append(answers(other, PING))
         self.zxid = max(self.zxid, said[-1][-1][1])
         return said
@@ -562,7 +543,7 @@ class Conversation:
         for connections in servers:
             old = connections[role]
             if way == "again":
-                old.socket.close()
+                old.close()
             new = Connection(old.port, old.session + (99 if way == "lost" else 0),
                              bytes(16) if way == "liar" else old.password)
             outcome = [new.greeting, new.session == old.session, new.password == old.password,
@@ -570,7 +551,7 @@ class Conversation:
             if way in ("again", "moved"):
                 connections[role] = new
             else:
-                new.socket.close()
+                new.close()
             if way == "liar":
                 old.await_close()
             for at, connection in enumerate(connections):
@@ -595,9 +576,9 @@ class Conversation:
                              f"Apache {apache}\nours   {ours}")
             xid += len(requests)
         for connection in servers[0] + servers[1]:
-            connection.send(integer(xid) + integer(CLOSE_SESSION))
+            connection.send_frame(integer(xid) + integer(CLOSE_SESSION))
             answers(connection, CLOSE_SESSION)
-            connection.socket.close()
+            connection.close()
 
 
 # ---------------------------------------------------------------- quotas
@@ -655,7 +636,7 @@ class QuotaConversation(Conversation):
 def tree(connection, path="/"):
     found = {}
     for opcode in (GET_DATA, GET_ACL, GET_CHILDREN2):
-        connection.send(integer(1) + integer(opcode) + string(path) + NO)
+        connection.send_frame(integer(1) + integer(opcode) + string(path) + NO)
         found[path, opcode] = answers(connection, opcode)[-1][2:]
     children = found[path, GET_CHILDREN2][1]  # None: they may not be read
     for name in children[0] if children else []:
@@ -689,7 +670,7 @@ def make_removable(connections, seed):
     requests += [(DELETE, string(path) + integer(-1)) for path in chance.sample(paths, 100)]
     for connection in connections:
         for opcode, body in requests:
-            connection.send(integer(1) + integer(opcode) + body)
+            connection.send_frame(integer(1) + integer(opcode) + body)
     for connection in connections:
         for opcode, _ in requests:
             answers(connection, opcode)
