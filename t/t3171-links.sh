@@ -150,25 +150,19 @@ EOT
 # The relay runs a change between zkcli's getACL and its first setACL or setACLIf.
 test_expect_success 'setAcl undoes no concurrent chmod, and notices a znode that was replaced' - <<\EOT
 	echo value >a/raced && echo value >a/recreated &&
-	zk run "$builddir/zkcli" "$server_port" "$TEST_SERVER" <<-\EOF
-	import contextlib, socket, subprocess, threading
-	def copy(source, target):
-	    with contextlib.suppress(OSError):
-	        while data := source.recv(65536):
-	            target.sendall(data)
+	with_lib zk run "$builddir/zkcli" "$server_port" "$TEST_SERVER" <<-\EOF
+	import proxy, subprocess
 	def race(path, change):
-	    listener = socket.create_server(("127.0.0.1", 0))
+	    def requests(client):
+	        changes = [change]
+	        for frame in proxy.frames(client):
+	            if proxy.opcode_of(frame) in (7, 10020) and changes:
+	                subprocess.check_call(changes.pop(), shell=True)
+	            yield frame
+	    listener = proxy.listen()
 	    cli = subprocess.Popen([args[0], "-q", "-server", "%s:%d" % listener.getsockname(),
 	                            "setAcl", path, "ip:127.0.0.1:cdrwa"])
-	    near, far = listener.accept()[0], socket.create_connection(("127.0.0.1", int(args[1])))
-	    threading.Thread(target=copy, args=[far, near], daemon=True).start()
-	    frames = near.makefile("rb")
-	    while size := frames.read(4):
-	        frame = frames.read(int.from_bytes(size, "big"))
-	        if int.from_bytes(frame[4:8], "big") in (7, 10020) and change:
-	            subprocess.check_call(change, shell=True)
-	            change = None
-	        far.sendall(size + frame)
+	    proxy.forward(listener.accept()[0], int(args[1]), requests)
 	    return cli.wait()
 	assert race("/raced", "chmod 600 a/raced") == 0
 	acl = zk.get_acls("/raced")[0]

@@ -6,32 +6,21 @@ test_with_recent_apache
 
 # relay.py PORT TARGET: it passes on the beginning of a snapshot, and the rest when "go" exists.
 cat >relay.py <<'EOF'
-import os, socket, sys, threading, time
+import os, proxy, socket, sys, time
 
 
-def copy(source, sink, is_held):
+def held(leader):
+    leader.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 18)
     size = 0
-    try:
-        while data := source.recv(1 << 18):
-            sink.sendall(data)
-            size += len(data)
-            while is_held and size > 100000 and not os.path.exists("go"):
-                open("held", "w").close()
-                time.sleep(0.02)
-    finally:
-        sink.shutdown(socket.SHUT_RDWR)
+    while data := leader.recv(1 << 18):
+        yield data
+        size += len(data)
+        while size > 100000 and not os.path.exists("go"):
+            open("held", "w").close()
+            time.sleep(0.02)
 
 
-listener = socket.socket()
-listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-listener.bind(("127.0.0.1", int(sys.argv[1])))
-listener.listen()
-while True:
-    near, far = listener.accept()[0], socket.socket()
-    far.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 18)
-    far.connect(("127.0.0.1", int(sys.argv[2])))
-    for args in (near, far, False), (far, near, True):
-        threading.Thread(target=copy, args=args).start()
+proxy.serve(proxy.listen(int(sys.argv[1])), int(sys.argv[2]), replies=held)
 EOF
 
 # write MB: overwrites 20 znodes with that many megabytes, between small transactions.
@@ -107,7 +96,8 @@ begin_ensemble () {
 	wait_for 60 "tree_is_written $lead" &&
 	free_port && relay_port=$ret_port &&
 	mkdir relay &&
-	launch relay "$PYTHON" relay.py "$relay_port" "$(cat "$lead/quorum_port")"
+	launch relay env PYTHONPATH="$srcdir/t/lib" "$PYTHON" -B relay.py \
+		"$relay_port" "$(cat "$lead/quorum_port")"
 }
 
 end_ensemble () {
@@ -164,7 +154,8 @@ test_expect_success OWN_MEMORY 'after a broken snapshot, a learner reloads its t
 	echo "the start held the loop for $start_us us, and the reload for $reload_us" &&
 	test "$reload_us" -lt $((start_us / 3)) &&
 	: >go &&
-	launch relay "$PYTHON" relay.py "$relay_port" "$(cat "$lead/quorum_port")" &&
+	launch relay env PYTHONPATH="$srcdir/t/lib" "$PYTHON" -B relay.py \
+		"$relay_port" "$(cat "$lead/quorum_port")" &&
 	serves 3 120 &&
 	agrees 3 &&
 	stop_member 3

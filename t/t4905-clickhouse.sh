@@ -27,7 +27,7 @@ run () (
 	shift 3 &&
 	mkdir "$directory" &&
 	env -i -C "$directory" TEST_STATE="$TEST_STATE" HOME="$PWD" timeout 120 \
-		"$CHDB_PYTHON" "$srcdir/t/lib/clickhouse.py" "$workload" $servers "$@" \
+		"$CHDB_PYTHON" -B "$srcdir/t/lib/clickhouse.py" "$workload" $servers "$@" \
 		>"$directory/results" 2>"$directory/log" &&
 	test -s "$directory/results" &&
 	take_tree >"$directory/tree"

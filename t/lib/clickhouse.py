@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/python3 -B
 """Runs a workload in ClickHouse (the package chdb-core), and prints the results of its queries.
 
 Run it in an empty directory, in a network namespace that has only loopback. ClickHouse prefers
@@ -17,8 +17,9 @@ import socket
 import socketserver
 import struct
 import sys
-import threading
 import time
+
+import proxy
 
 PING = 11
 PROTOCOL_XID_64 = 11
@@ -59,10 +60,25 @@ class Recorder:
         self.file = open("requests", "w", buffering=1)
         self.victim, self.kill_at, self.count = victim, kill_at, 0
 
-    def connect(self, version):
-        self.file.write(f"connect {version}\n")
+    def relay(self, server):
+        """Returns the port of a new relay to that server."""
+        listener = proxy.listen()
+        proxy.spawn(proxy.serve, listener, int(server.split(":")[1]), self.requests)
+        return listener.getsockname()[1]
 
-    def request(self, frame):
+    def requests(self, client):
+        if len(head := client.recv(8, socket.MSG_WAITALL)) < 8:
+            return
+        size, version = struct.unpack(">ii", head)
+        has_xid_64 = version == PROTOCOL_XID_64
+        # That handshake has one byte more than its length says.
+        yield head + client.recv(size - 4 + has_xid_64, socket.MSG_WAITALL)
+        self.file.write(f"connect {version}\n")
+        for frame in proxy.frames(client):
+            yield frame
+            self.record(frame[12 if has_xid_64 else 8:])
+
+    def record(self, frame):
         opcode, = struct.unpack_from(">i", frame)
         if opcode == PING:
             return
@@ -70,39 +86,6 @@ class Recorder:
         self.count += 1
         if self.count == self.kill_at:
             os.kill(self.victim, signal.SIGKILL)
-
-
-class Relay(socketserver.StreamRequestHandler):
-    disable_nagle_algorithm = True
-
-    def handle(self):
-        with contextlib.suppress(OSError), socket.create_connection(self.server.target) as far:
-            far.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-            threading.Thread(target=self.forward_replies, args=(far,), daemon=True).start()
-            self.forward_requests(far)
-            far.shutdown(socket.SHUT_WR)
-
-    def forward_requests(self, far):
-        frame = self.read_frame()
-        version = int.from_bytes(frame[4:8], "big")
-        has_xid_64 = version == PROTOCOL_XID_64
-        # That handshake has one byte more than its length says.
-        far.sendall(frame + self.rfile.read(1 if has_xid_64 else 0))
-        self.server.recorder.connect(version)
-        while frame := self.read_frame():
-            far.sendall(frame)
-            self.server.recorder.request(frame[12 if has_xid_64 else 8:])
-
-    def forward_replies(self, far):
-        with contextlib.suppress(OSError):
-            while data := far.recv(1 << 16):
-                self.request.sendall(data)
-        with contextlib.suppress(OSError):
-            self.request.shutdown(socket.SHUT_RDWR)
-
-    def read_frame(self):
-        length = self.rfile.read(4)
-        return length + self.rfile.read(int.from_bytes(length, "big"))
 
 
 def until_deadline():
@@ -196,11 +179,11 @@ WORKLOADS = {"map": keeper_map, "serial": serial, "replicated": replicated, "ove
              "unordered": lambda ch: queue(ch, "unordered")}
 
 
-def serve(handler, **attributes):
+def serve_bucket():
     """Returns the port."""
-    server = socketserver.ThreadingTCPServer(("127.0.0.1", 0), handler)
-    vars(server).update(attributes, daemon_threads=True)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
+    server = socketserver.ThreadingTCPServer(("127.0.0.1", 0), Bucket)
+    server.daemon_threads = True
+    proxy.spawn(server.serve_forever)
     return server.server_address[1]
 
 
@@ -224,18 +207,17 @@ def work(workload, bucket_port, retries):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("workload", choices=WORKLOADS)
-    parser.add_argument("servers", nargs="+", metavar="HOST:PORT")
+    parser.add_argument("servers", nargs="+", metavar="127.0.0.1:PORT")
     parser.add_argument("--settings", default="", help="XML to add to <zookeeper>")
     parser.add_argument("--kill", nargs=2, type=int, default=(0, 0), metavar=("PID", "COUNT"),
                         help="kill PID after COUNT requests, and repeat the queries that fail")
     args = parser.parse_args()
     os.environ["AWS_EC2_METADATA_DISABLED"] = "true"
     recorder = Recorder(*args.kill)
-    write_config([serve(Relay, target=tuple(server.split(":")), recorder=recorder)
-                  for server in args.servers], args.settings)
+    write_config(map(recorder.relay, args.servers), args.settings)
     # ClickHouse has its own process, so that it can't block the relay by holding Python's lock.
     client = multiprocessing.get_context("spawn").Process(
-        target=work, args=(args.workload, serve(Bucket), any(args.kill)))
+        target=work, args=(args.workload, serve_bucket(), any(args.kill)))
     client.start()
     client.join()
     return client.exitcode

@@ -19,50 +19,49 @@ is_back () {
 # multi, whose name goes to the file "ready". RACE=acl sets the ACL of PATH again, before a setACL.
 cat >race.py <<\END
 import os
-import socket
-import struct
 import sys
-import threading
 
 from kazoo.client import KazooClient
 
-listener = socket.create_server(("127.0.0.1", int(sys.argv[1])))
-other = KazooClient("127.0.0.1:" + sys.argv[2])
+import proxy
+
+port, server_port, path, count = int(sys.argv[1]), int(sys.argv[2]), sys.argv[3], int(sys.argv[4])
+race = os.environ.get("RACE")
+opcodes = (7, 10020) if race == "acl" else (14,)
+
+
+def interfere():
+    if race == "take":
+        if other.exists(os.path.dirname(path)):
+            print(other.create(path, sequence=True), flush=True)
+    elif race == "create":
+        other.create(path, b"raced")
+    elif race == "delete":
+        other.delete(path, recursive=True)
+    elif race == "acl":
+        other.set_acls(path, other.get_acls(path)[0])
+    elif race:
+        other.delete(path)
+        other.create(path, b"raced")
+    else:
+        other.set(path, b"raced")
+
+
+def requests(client):
+    seen = 0
+    for frame in proxy.frames(client):
+        if b"//past\0\0\0\0\2" in frame if race == "early" else proxy.opcode_of(frame) in opcodes:
+            seen += 1
+            if seen == count or race == "take":
+                interfere()
+        yield frame
+
+
+listener = proxy.listen(port)
+other = KazooClient("127.0.0.1:%d" % server_port)
 other.start()
 print("ready", flush=True)
-client = listener.accept()[0]
-server = socket.create_connection(("127.0.0.1", int(sys.argv[2])))
-
-
-def answer():
-    while data := server.recv(65536):
-        client.sendall(data)
-    client.shutdown(socket.SHUT_WR)
-
-
-threading.Thread(target=answer, daemon=True).start()
-requests, left = client.makefile("rb"), int(sys.argv[4])
-race = os.environ.get("RACE")
-opcodes = [struct.pack(">i", opcode) for opcode in ((7, 10020) if race == "acl" else (14,))]
-while head := requests.read(4):
-    frame = requests.read(struct.unpack(">i", head)[0])
-    if b"//past\0\0\0\0\2" in frame if race == "early" else frame[4:8] in opcodes:
-        left -= 1
-        if race == "take":
-            if other.exists(os.path.dirname(sys.argv[3])):
-                print(other.create(sys.argv[3], sequence=True), flush=True)
-        elif left == 0 and race == "create":
-            other.create(sys.argv[3], b"raced")
-        elif left == 0 and race == "delete":
-            other.delete(sys.argv[3], recursive=True)
-        elif left == 0 and race == "acl":
-            other.set_acls(sys.argv[3], other.get_acls(sys.argv[3])[0])
-        elif left == 0 and race:
-            other.delete(sys.argv[3])
-            other.create(sys.argv[3], b"raced")
-        elif left == 0:
-            other.set(sys.argv[3], b"raced")
-    server.sendall(head + frame)
+proxy.forward(listener.accept()[0], server_port, requests)
 other.stop()
 END
 
@@ -70,7 +69,7 @@ END
 raced () {
 	free_port &&
 	rm -f ready &&
-	{ "$PYTHON" race.py "$ret_port" "$(cat server/port)" "$1" "$2" >ready & } &&
+	{ with_lib "$PYTHON" race.py "$ret_port" "$(cat server/port)" "$1" "$2" >ready & } &&
 	wait_for 30 "test -s ready" &&
 	shift 2 &&
 	(server_addr=127.0.0.1:$ret_port && cli "$@")

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/python3 -B
 """A relay between one client and its servers that loses the frames it is told to lose.
 
 A fault hits one request, and then breaks that connection:
@@ -25,6 +25,10 @@ import struct
 import sys
 import threading
 import weakref
+from pathlib import Path
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / "lib"))
+from proxy import dial, frames, hang_up, listen, spawn  # noqa: E402
 
 KINDS = ("request", "reply", "cut", "late")
 CHANGES = {1, 2, 5, 7, 14, 15, 19, 21, 503, 10020}
@@ -40,35 +44,12 @@ def random_faults(rng, skip_max):
     return [Fault(rng.randrange(skip), rng.choice(KINDS), rng.randrange(5)) for skip in skips]
 
 
-def frames(connection):
-    with connection.makefile("rb") as stream:
-        while len(head := stream.read(4)) == 4 and not head.isalpha():
-            size = struct.unpack(">i", head)[0]
-            if len(body := stream.read(size)) < size:
-                return
-            yield head + body
-
-
-def hang_up(*connections):
-    for connection in connections:
-        try:
-            connection.shutdown(socket.SHUT_RDWR)
-        except OSError:
-            pass  # the other end was faster
-
-
-def spawn(function, *arguments):
-    threading.Thread(target=function, args=arguments, daemon=True).start()
-
-
 class Link:
     """One connection of the client, and the one to the server that stands for it."""
 
     def __init__(self, relay, near, far):
         self.relay, self.near, self.far = relay, near, far
         self.lost_xid = None  # the connection breaks instead of passing on this reply
-        for end in near, far:
-            end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         spawn(self.pass_requests)
         spawn(self.pass_replies)
 
@@ -119,7 +100,7 @@ class Relay:
         self.hits = collections.Counter()  # by kind, of changes
         self.admission = threading.Lock()  # held while a connection becomes a link
         self.links = weakref.WeakSet()
-        self.listeners = [socket.create_server(("127.0.0.1", 0)) for _ in ports]
+        self.listeners = [listen() for _ in ports]
         self.address = ",".join("127.0.0.1:%d" % one.getsockname()[1] for one in self.listeners)
         for listener, port in zip(self.listeners, ports):
             spawn(self.accept, listener, port)
@@ -130,11 +111,11 @@ class Relay:
                 self.admit(listener.accept()[0], port)
 
     def admit(self, near, port):
-        with self.admission, contextlib.suppress(OSError):
-            if not self.is_closed:
-                self.links.add(Link(self, near, socket.create_connection(("127.0.0.1", port))))
-                return
-        near.close()
+        with self.admission:
+            if self.is_closed:
+                near.close()
+            elif far := dial(near, port):
+                self.links.add(Link(self, near, far))
 
     def on_request(self):
         """A subclass can delay each request here."""

@@ -1,16 +1,16 @@
 """The network between a mount and its servers: a relay that can also be cut or fall silent."""
-import socket
+import contextlib
 import struct
+import sys
 import threading
+from pathlib import Path
 
 from expect import PATIENCE_SECONDS, SESSION_SECONDS
-from relay import Relay, frames, hang_up
+from relay import Relay
 
-CLOSE_SESSION = -11
-
-
-def framed(body):
-    return struct.pack(">i", len(body)) + body
+sys.path.append(str(Path(__file__).resolve().parents[1] / "lib"))
+from proxy import hang_up  # noqa: E402
+from raw import CLOSE, Client, request  # noqa: E402
 
 
 class Wire(Relay):
@@ -29,7 +29,7 @@ class Wire(Relay):
 
     def on_reply(self, frame, is_greeting):
         if is_greeting and any(frame[12:20]):
-            self.session = frame[12:40]
+            self.session = struct.unpack_from(">q4x16s", frame, 12)
         self.reply_count -= 1
         if self.reply_count < 0:
             self.flowing.wait()
@@ -55,12 +55,11 @@ class Wire(Relay):
     def expire(self):
         """Cuts the wire, and closes the mount's session. The mount is later told it has expired."""
         self.cut()
-        with socket.create_connection(("127.0.0.1", self.ports[0]), PATIENCE_SECONDS) as server:
-            replies = frames(server)
-            server.sendall(framed(struct.pack(">iqi", 0, 0, SESSION_SECONDS * 1000) + self.session))
-            next(replies)
-            server.sendall(framed(struct.pack(">ii", 1, CLOSE_SESSION)))
-            next(replies, None)
+        with contextlib.closing(Client(self.ports[0], PATIENCE_SECONDS)) as client:
+            client.connect(*self.session, SESSION_SECONDS * 1000)
+            client.send_frame(request(1, CLOSE))
+            with contextlib.suppress(EOFError):
+                client.frame()
 
     def close(self):
         hang_up(*self.listeners)
