@@ -1,6 +1,6 @@
 # Run from the source tree; scripts/test and scripts/quickstart are not installed.
 EXTRA_DIST += %D%/common.sh %D%/test %D%/lint %D%/quickstart %D%/portability %D%/smoke .ci/run
-EXTRA_DIST += %D%/test-run %D%/test-report %D%/build-release
+EXTRA_DIST += %D%/test-run %D%/test-report %D%/build-release %D%/releases
 EXTRA_DIST += %D%/test-explore %D%/apache %D%/apache-jars
 
 dist_bin_SCRIPTS += %D%/zkCli.sh %D%/zkServer.sh %D%/zkServer-initialize.sh %D%/zkEnv.sh

@@ -5,17 +5,19 @@ test_description="the README's nodes and the manual's procedures, on four Debian
 . "$srcdir/t/lib/hosts.sh"
 . "$srcdir/t/lib/manual.sh"
 . "$srcdir/t/lib/package.sh"
+. "$srcdir/t/lib/releases.sh"
 test_skip_file_without PACKAGE,DEBOOTSTRAP,FUSE,VETH,BRIDGE,OVERLAY
 
 image=$PWD/image init=/lib/systemd/systemd
-old_package=$srcdir/build/released/ff7ff072.deb
+use_release 1.0.0
+old_package=$release_dir.deb
 
 prereq_SYSTEMD () { :; }
 
 build_old_package () {
-	test ! -e "$old_package" && git -C "$srcdir" cat-file -e ff7ff072 || return 0
+	test ! -e "$old_package" && prereq_RELEASED_SOURCE || return 0
 	git clone -q --shared "$srcdir" old &&
-	git -C old checkout -q ff7ff072 &&
+	git -C old checkout -q "$release_commit" &&
 	old/scripts/package >out &&
 	mkdir -p "${old_package%/*}" &&
 	mv "old/$(tail -n 1 out)" "$old_package"

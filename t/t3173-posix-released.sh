@@ -2,21 +2,10 @@
 test_description='stored attributes cost few round trips, disturb no released mount, and survive a migration'
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/posix.sh"
+. "$srcdir/t/lib/releases.sh"
 . "$srcdir/t/lib/trips.sh"
 test_on_both_servers
 test_skip_file_without FUSE,ROOT,KAZOO
-
-released=$srcdir/build/released
-prereq_RELEASED_MOUNTS () {
-	test -x "$released/b577ddf/zkfs" && test -x "$released/f35e74d/zkfs" && return
-	echo "no zkfs in $released, which scripts/test --ci builds"
-	return 1
-}
-
-# mount_released COMMIT NAME [OPTION [SOURCE]]
-mount_released () {
-	(builddir=$released/$1 && shift && mount_zkfs "$@")
-}
 
 # round_trips COMMAND...: how many it takes, one after the other, through the counting proxy.
 round_trips () {
@@ -30,23 +19,25 @@ test_expect_success 'a tree with attributes' - <<\EOT
 	describe sample >expected
 EOT
 
-for commit in b577ddf f35e74d
+for release in 0.1.0-first 0.1.0
 do
-	test_expect_success RELEASED_MOUNTS "the mount of $commit reads it, and renames in one transaction" - <<-\EOT
-		cp -a sample a/$commit &&
-		mount_released $commit old &&
+	use_release $release
+	test_expect_success RELEASED "the mount of $release reads it, and renames in one transaction" - <<-\EOT
+		cp -a sample a/$release &&
+		builddir=$release_dir mount_zkfs old &&
 		test_when_finished 'umount_zkfs old' &&
-		test_equal 'secret etc' "$(cat old/$commit/etc/private/key) $(cat old/$commit/to-dir)" &&
-		"$PYTHON" -c 'import os, sys; os.rename(*sys.argv[1:])' old/$commit/etc/private/key old/$commit/key &&
-		test_equal "$(zk stat /$commit/etc/private pzxid)" "$(zk stat /$commit/key czxid)" &&
-		"$PYTHON" -c 'import os, sys; os.rename(*sys.argv[1:])' old/$commit old/moved-$commit &&
+		test_equal 'secret etc' "$(cat old/$release/etc/private/key) $(cat old/$release/to-dir)" &&
+		"$PYTHON" -c 'import os, sys; os.rename(*sys.argv[1:])' old/$release/etc/private/key old/$release/key &&
+		test_equal "$(zk stat /$release/etc/private pzxid)" "$(zk stat /$release/key czxid)" &&
+		"$PYTHON" -c 'import os, sys; os.rename(*sys.argv[1:])' old/$release old/moved-$release &&
 		sync a &&
-		both_show '640 1234' '%a %u' moved-$commit/key &&
-		test_equal etc "$(readlink b/moved-$commit/to-dir)"
+		both_show '640 1234' '%a %u' moved-$release/key &&
+		test_equal etc "$(readlink b/moved-$release/to-dir)"
 	EOT
 done
 
-test_expect_success RELEASED_MOUNTS 'ls -l and cat take no more round trips than before, tar x one more a file' - <<\EOT
+use_release 0.1.0
+test_expect_success RELEASED 'ls -l and cat take no more round trips than before, tar x one more a file' - <<\EOT
 	mkdir -p flat/sub && for i in $(seq 18); do echo $i >flat/$i; done && : >flat/empty &&
 	chown -R 1234:4000 flat && chmod 640 flat/1* && tar -cf flat.tar flat &&
 	mkdir a/cold a/before a/after && tar -C a/cold -xf flat.tar && cp -a a/cold a/unread &&
@@ -54,7 +45,7 @@ test_expect_success RELEASED_MOUNTS 'ls -l and cat take no more round trips than
 	for when in before after
 	do
 		case $when in
-		before) mount_released f35e74d counted noinotify $counter_addr ;;
+		before) builddir=$release_dir mount_zkfs counted noinotify $counter_addr ;;
 		after) mount_zkfs counted posix,noinotify $counter_addr ;;
 		esac &&
 		cat counted/.zkfs/status && stat counted/$when &&

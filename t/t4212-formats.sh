@@ -4,17 +4,14 @@ test_description='the tree of a released zkfsd is converted to format 3, and bac
 . "$srcdir/t/lib/ensemble.sh"
 . "$srcdir/t/lib/restore.sh"
 
-releases=$srcdir/build/released
-
-prereq_RELEASES () {
-	test -x "$releases/b577ddf/zkfsd" && test -x "$releases/f35e74d/zkfsd" ||
-		{ echo "the programs in $releases, which scripts/test --ci builds"; return 1; }
-}
-
 prereq_SQLITE3 () { needs_program sqlite3; }
 prereq_STRACE () { needs_program strace; }
 
-test_skip_file_without RELEASES,KAZOO,SQLITE3
+for release in 0.1.0-first 0.1.0
+do
+	use_release $release
+	test_skip_file_without RELEASED,KAZOO,SQLITE3
+done
 
 # format_of DIR: the format of the tree in that data directory.
 format_of () {
@@ -67,7 +64,7 @@ serves_all () {
 
 # is_refused N: the released zkfsd does not start on that member's data.
 is_refused () {
-	test_status 2 timeout 60 "$released_zkfsd" -f "$1/zoo.cfg" 2>err &&
+	test_status 2 timeout 60 "$release_dir/zkfsd" -f "$1/zoo.cfg" 2>err &&
 	test_grep "is of format 3" err
 }
 
@@ -79,9 +76,9 @@ use_copy () {
 
 members=1
 
-for story in "b577ddf TERM" "b577ddf KILL" "f35e74d TERM" "f35e74d KILL"
+for story in "0.1.0-first TERM" "0.1.0-first KILL" "0.1.0 TERM" "0.1.0 KILL"
 do
-	released_zkfsd=$releases/${story% *}/zkfsd
+	use_release "${story% *}"
 	signal=${story#* }
 
 	test_expect_success "$story: the first start converts the data, which is whole" '

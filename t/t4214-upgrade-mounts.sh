@@ -1,12 +1,10 @@
 #!/bin/sh
-test_description='a rolling upgrade from f35e74d under load, with mounts of both versions, loses nothing'
+test_description='a rolling upgrade from 0.1.0 under load, with mounts of both versions, loses nothing'
 : "${TEST_TIMEOUT:=600}"
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/ensemble.sh"
 
-release=$srcdir/build/released/f35e74d
-released_zkfsd=$release/zkfsd
-
+use_release 0.1.0
 test_skip_file_without RELEASED,KAZOO,FUSE
 
 # write_through MOUNT: until the file "enough" exists, creates a file and appends a line to a log that
@@ -54,7 +52,7 @@ test_expect_success 'released servers, with a released mount, a new mount and se
 	make_ensemble 3 maxSessionTimeout=30000 &&
 	start_member released 1 2 3 &&
 	servers=$(echo $hosts | tr ' ' ,) &&
-	(builddir=$release && mount_zkfs old timeout=30 "$servers") &&
+	(builddir=$release_dir && mount_zkfs old timeout=30 "$servers") &&
 	mount_zkfs new timeout=30 "$servers" &&
 	mkdir old/files && : >old/log && : >old/lock &&
 	: >old/.ephemeral/old-member && : >new/.ephemeral/new-member &&

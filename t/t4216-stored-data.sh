@@ -1,17 +1,13 @@
 #!/bin/sh
-test_description='the tree, the history and the stored attributes of ff7ff072 open whole'
+test_description='the tree, the history and the stored attributes of 1.0.0 open whole'
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/past.sh"
 . "$srcdir/t/lib/posix.sh"
+. "$srcdir/t/lib/releases.sh"
 
 # t4212 has the data of the earlier releases, which kept neither history nor attributes.
-release=$srcdir/build/released/ff7ff072
-
-prereq_RELEASE () {
-	test -x "$release/zkfsd" || { echo "no $release, which scripts/test --ci builds"; return 1; }
-}
-
-test_skip_file_without RELEASE,FUSE,ROOT,KAZOO
+use_release 1.0.0
+test_skip_file_without RELEASED,FUSE,ROOT,KAZOO
 
 # is_sample DIR: DIR has the contents and the attributes of the sample.
 is_sample () {
@@ -30,8 +26,8 @@ test_expect_success 'a sample has links, modes, owners, times and values of ever
 for signal in TERM KILL
 do
 	test_expect_success "$signal: the release stores a tree, changes it, and ends" '
-		builddir=$release start_zkfsd $signal "$super_digest" history.maxBytes=16M &&
-		builddir=$release mount_zkfs m posix &&
+		builddir=$release_dir start_zkfsd $signal "$super_digest" history.maxBytes=16M &&
+		builddir=$release_dir mount_zkfs m posix &&
 		cp -a sample m/kept && cp -a sample m/changed && echo hunter2 >m/secret &&
 		before=$(now) &&
 		echo more >>m/changed/large && chmod 600 m/changed/split &&
@@ -63,7 +59,7 @@ do
 done
 
 test_expect_success 'the release serves the tree again, and discards the newer history' '
-	builddir=$release start_zkfsd TERM &&
+	builddir=$release_dir start_zkfsd TERM &&
 	cli get /changed/large | grep -a again &&
 	test_grep "history .* is discarded" TERM/log &&
 	stop_server TERM

@@ -8,7 +8,7 @@ test_description='a reconfig explains its refusals, opens no plain port, and lea
 test_skip_file_without KAZOO,OPENSSL
 
 # The first release has no reconfig.
-released_zkfsd=$srcdir/build/released/ff7ff072/zkfsd
+use_release 1.0.0
 
 # ask N ARGUMENT...: zkcli reconfig at that member.
 ask () {

@@ -198,21 +198,16 @@ test_expect_success 'Grow and Shrink by reconfig' '
 	all_have_voters "1 2 3" "1 2 3"
 '
 
-previous=$srcdir/build/released/f35e74d/zkfsd
-
-prereq_PREVIOUS () {
-	test -x "$previous" || { echo "$previous, which scripts/test --ci builds"; return 1; }
-}
-
 runs () {
 	test "$(readlink "/proc/$(cat "$1/data/zookeeper_server.pid")/exe")" = "$(readlink -f "$2")"
 }
 
-test_expect_success PREVIOUS 'Downgrade, and Upgrade' '
+use_release 0.1.0
+test_expect_success RELEASED 'Downgrade, and Upgrade' '
 	follow Downgrade 1 &&
-	install "$previous" 1 &&
+	install "$release_dir/zkfsd" 1 &&
 	follow Downgrade 2 &&
-	runs 1 "$previous" &&
+	runs 1 "$release_dir/zkfsd" &&
 	zk_at 1 set /value friday &&
 	install "$builddir/zkfsd" 1 &&
 	follow Upgrade 2 &&

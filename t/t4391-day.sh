@@ -4,6 +4,7 @@ test_description="the README's nodes and the manual's procedures, on four hosts 
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/hosts.sh"
 . "$srcdir/t/lib/manual.sh"
+. "$srcdir/t/lib/releases.sh"
 . "$srcdir/t/lib/tls.sh"
 test_skip_file_without FUSE,OPENSSL,VETH,BRIDGE,OVERLAY
 

@@ -4,6 +4,7 @@ test_description='the whole life of an ensemble, drawn from a seed: every task o
 test -z "${TEST_LONG-}${TEST_SEEDS-}" || : "${TEST_TIMEOUT:=14400}"
 : "${TEST_TIMEOUT:=900}"
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/releases.sh"
 . "$srcdir/t/lib/tls.sh"
 test_with_recent_apache
 
@@ -13,14 +14,6 @@ test_skip_file_without KAZOO,OPENSSL
 seeds='72 199 95 59 137 28 186 30 75'
 test -z "${TEST_LONG-}" || seeds=$(seq 1 200)
 seeds=${TEST_SEEDS:-$seeds}
-
-prereq_RELEASES () {
-	for commit in b577ddf f35e74d
-	do
-		test -x "$srcdir/build/released/$commit/zkfsd" ||
-		{ echo "no build/released/$commit/zkfsd, which scripts/test --ci builds"; return 1; }
-	done
-}
 
 prereq_OWN_SEEDS () {
 	test -z "${TEST_SEEDS-}" || { echo "TEST_SEEDS is set"; return 1; }
@@ -64,8 +57,13 @@ test_expect_success APACHE "no step with Apache's server was skipped" '
 	! grep "apache (skipped)" report
 '
 
-test_expect_success RELEASES 'no step with a released zkfsd was skipped' '
-	! grep "release (skipped)" report
-'
+for pair in "first 0.1.0-first" "second 0.1.0"
+do
+	use_release "${pair#* }"
+
+	test_expect_success RELEASED "no step with release $release was skipped" '
+		! grep "${pair% *} release (skipped)" report
+	'
+done
 
 test_done

@@ -5,7 +5,7 @@ test_description='warnings in an ensemble with Apache or zkfs 1.0.0'
 . "$srcdir/t/lib/status.sh"
 test_with_recent_apache
 
-released_zkfsd=$srcdir/build/released/ff7ff072/zkfsd
+use_release 1.0.0
 differs='Server 2: jute.maxbuffer is 2000000, but server 1 has 1048575.'
 
 # beside KIND: server 3 is of that kind. It leads first, then follows. Server 4 is no member.

@@ -6,7 +6,7 @@ test_description='restored sequence counters beside other servers, and under Cli
 test_with_recent_apache
 test_skip_file_without APACHE
 
-released_zkfsd=$srcdir/build/released/ff7ff072/zkfsd
+use_release 1.0.0
 
 # Apache keeps its last 500 transactions in memory, and those of use_numbers are large.
 export _JAVA_OPTIONS=-Xmx2g

@@ -6,7 +6,7 @@ test_description='zkcli asks the other members for the history that one lacks'
 . "$srcdir/t/lib/past.sh"
 test_skip_file_without OPENSSL
 
-released_zkfsd=$srcdir/build/released/ff7ff072/zkfsd
+use_release 1.0.0
 
 on () {
 	server_addr=$(address_of "$@" | paste -sd , -)

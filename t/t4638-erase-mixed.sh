@@ -3,7 +3,7 @@ test_description='erase in an ensemble with release 1.0.0 and Apache'
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/ensemble.sh"
 . "$srcdir/t/lib/past.sh"
-released_zkfsd=$srcdir/build/released/ff7ff072/zkfsd
+use_release 1.0.0
 test_skip_file_without APACHE,RELEASED,FUSE
 
 on () {

@@ -5,7 +5,7 @@ test_description='the extensions of ClickHouse Keeper beside an Apache server an
 . "$srcdir/t/lib/keeper.sh"
 test_with_recent_apache
 
-released_zkfsd=$srcdir/build/released/ff7ff072/zkfsd
+use_release 1.0.0
 test_skip_file_without APACHE,RELEASED,KAZOO
 
 offers_no_writes () {

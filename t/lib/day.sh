@@ -454,9 +454,7 @@ test_expect_success 'a recovery drops a machine that is not replaced' - <<\EOT
 	test_equal 2 "$(admin "zkcli -q config" | grep -c ^server)"
 EOT
 
-prereq_RELEASE () {
-	git -C "$srcdir" cat-file -e ff7ff072 2>/dev/null || { echo "no commit ff7ff072"; return 1; }
-}
+use_release 1.0.0
 
 start_in_place () {
 	admin "scp -rp $1 root@$1:/srv/" &&
@@ -468,11 +466,11 @@ start_in_place () {
 	fi
 }
 
-test_expect_success RELEASE 'the folders of 1.0.0 run in place' - <<\EOT
+test_expect_success RELEASED_SOURCE 'the folders of 1.0.0 run in place' - <<\EOT
 	nodes="zk1 zk2 zk3" &&
 	rm -r ensemble acknowledged &&
 	each_node 'provide $node old' &&
-	git -C "$srcdir" show ff7ff072:scripts/zkfs-init >old-init &&
+	git -C "$srcdir" show "$release_commit:scripts/zkfs-init" >old-init &&
 	sh old-init --secure --target /srv ensemble zk1 zk2 zk3 &&
 	each_node 'echo quorumListenOnAllIPs=true >>ensemble/$node/zoo.cfg && start_in_place $node' &&
 	sed "s,/srv/,," ensemble/zk1/client.properties >old.properties &&
@@ -489,18 +487,18 @@ runs_installed_programs () {
 	test_equal "/usr/bin/zkfs /usr/bin/zkfsd" "$(paste -sd ' ' programs)"
 }
 
-test_expect_success RELEASE,SYSTEMD 'the package restarts the nodes of 1.0.0, with their mounts' - <<\EOT
+test_expect_success RELEASED_SOURCE,SYSTEMD 'the package restarts the nodes of 1.0.0, with their mounts' - <<\EOT
 	each_node 'at $node "$(example Upgrade | sed -n "1s/^zk1# //p")" && runs_installed_programs $node && all_is_well'
 EOT
 
-test_expect_success RELEASE 'zkServer.sh stops and starts a node of 1.0.0, with its mount' - <<\EOT
+test_expect_success RELEASED_SOURCE 'zkServer.sh stops and starts a node of 1.0.0, with its mount' - <<\EOT
 	at zk1 "zkServer.sh stop /srv/zk1/zoo.cfg && test ! -e /zk/.zkfs" &&
 	at zk1 "zkServer.sh start /srv/zk1/zoo.cfg && test -e /zk/.zkfs" &&
 	at zk1 zkServer.sh restart /srv/zk1/zoo.cfg &&
 	all_is_well
 EOT
 
-test_expect_success RELEASE 'the nodes of 1.0.0 are installed, and their ensemble can grow' - <<\EOT
+test_expect_success RELEASED_SOURCE 'the nodes of 1.0.0 are installed, and their ensemble can grow' - <<\EOT
 	test_fails_with "has already run in /srv/zk1" admin "scp -rp zk1 root@zk1: && ssh root@zk1 zkfs-install zk1" &&
 	each_node 'operate Upgrade 3 $node && server_is_confined $node && all_is_well' &&
 	operate "Renew a certificate" &&
@@ -515,7 +513,7 @@ test_expect_success RELEASE 'the nodes of 1.0.0 are installed, and their ensembl
 	all_is_well
 EOT
 
-test_expect_success RELEASE 'a node of 1.0.0 that was removed is not installed without its data' - <<\EOT
+test_expect_success RELEASED_SOURCE 'a node of 1.0.0 that was removed is not installed without its data' - <<\EOT
 	at zk2 "zkServer.sh stop && zkfs-install --remove" &&
 	test_fails_with "has data in /srv/zk2/data" at zk2 zkfs-install zk2 &&
 	at zk2 "zkfs-install /etc/zkfs/removed.*" >out &&
@@ -523,7 +521,7 @@ test_expect_success RELEASE 'a node of 1.0.0 that was removed is not installed w
 	all_is_well
 EOT
 
-test_expect_success RELEASE,SYSTEMD 'an installed node survives a downgrade to 1.0.0, an upgrade and a boot' - <<\EOT
+test_expect_success RELEASED_SOURCE,SYSTEMD 'an installed node survives a downgrade to 1.0.0, an upgrade and a boot' - <<\EOT
 	at zk1 dpkg -i old.deb &&
 	runs_installed_programs zk1 &&
 	all_is_well &&

@@ -4,6 +4,8 @@
 # A member's directory is of one kind as long as it runs: each kind keeps its own data
 # beside the other's.
 
+. "$srcdir/t/lib/releases.sh"
+
 # make_ensemble COUNT [LINE...]: configurations of members 1 to COUNT, as write_ensemble makes them.
 # Sets members and hosts.
 make_ensemble () {
@@ -14,13 +16,6 @@ make_ensemble () {
 	hosts=$(address_of $members)
 }
 
-# The first release, whose data and whose peers every later one has to go on with. scripts/test --ci builds it.
-released_zkfsd=$srcdir/build/released/b577ddf/zkfsd
-
-prereq_RELEASED () {
-	test -x "$released_zkfsd" || { echo "$released_zkfsd, which scripts/test --ci builds"; return 1; }
-}
-
 # launch_member KIND N: starts it as a zkfsd, as a released one or as an apache, and does not wait.
 launch_member () {
 	echo "$1" >"$2/kind"
@@ -28,7 +23,7 @@ launch_member () {
 	zkfsd)
 		launch_zkfsd "$2" ;;
 	released)
-		launch "$2" "$released_zkfsd" -f "$2/zoo.cfg" ;;
+		launch "$2" "$release_dir/zkfsd" -f "$2/zoo.cfg" ;;
 	apache)
 		# shellcheck disable=SC2086 # one word a flag
 		launch "$2" java ${SERVER_JVMFLAGS-} -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 \

@@ -33,6 +33,7 @@ EXTRA_DIST += \
 	%D%/raw.py \
 	%D%/reaper.py \
 	%D%/reconfig.sh \
+	%D%/releases.sh \
 	%D%/replacing.py \
 	%D%/restore.sh \
 	%D%/revert.sh \

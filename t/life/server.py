@@ -32,6 +32,13 @@ def zkfsd_at(name, path):
     return Program(name, (path, "-f"), path)
 
 
+def read_releases():
+    source = Path(os.environ["srcdir"])
+    rows = re.findall(r"^(\d\S*)\s+(\S+)", (source / "scripts/releases").read_text(), re.M)
+    return {name: zkfsd_at(name, source / "build/released" / commit / "zkfsd")
+            for name, commit in rows}
+
+
 def apache_server():
     classpath = os.environ["APACHE_CLASSPATH"]
     command = ("java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
@@ -41,9 +48,8 @@ def apache_server():
 
 
 ZKFSD = zkfsd_at("zkfsd", Path(os.environ["builddir"], "zkfsd"))
-FIRST_RELEASE, SECOND_RELEASE = (
-    zkfsd_at(commit, Path(os.environ["srcdir"], "build/released", commit, "zkfsd"))
-    for commit in ("b577ddf", "f35e74d"))
+RELEASES = read_releases()
+FIRST_RELEASE, SECOND_RELEASE = RELEASES["0.1.0-first"], RELEASES["0.1.0"]
 APACHE = apache_server()
 
 
