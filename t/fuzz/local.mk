@@ -33,7 +33,7 @@ fuzzers = \
 	%D%/fuzz-cli
 
 check_PROGRAMS += $(fuzzers) %D%/make-corpus
-check_DATA = %D%/corpus.stamp
+check_DATA += %D%/corpus.stamp
 
 check_LIBRARIES += %D%/libdriver.a
 t_fuzz_libdriver_a_SOURCES = %D%/driver.c %D%/fuzz.h

@@ -53,7 +53,7 @@ EXTRA_DIST += \
 check_PROGRAMS += %D%/kill-load
 
 # Tests preload this library. It gets none of the flags of the build, which may ask for a sanitizer.
-check_DATA += %D%/turn-meter.so
+check_DATA = %D%/turn-meter.so
 EXTRA_DIST += %D%/turn-meter.c
 CLEANFILES += %D%/turn-meter.so
 %D%/turn-meter.so: %D%/turn-meter.c
