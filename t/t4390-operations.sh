@@ -203,7 +203,7 @@ runs () {
 }
 
 use_release 0.1.0
-test_expect_success RELEASED 'Downgrade, and Upgrade' '
+test_expect_success RELEASED 'Downgrade to 0.1.0, and Upgrade' '
 	follow Downgrade 1 &&
 	install "$release_dir/zkfsd" 1 &&
 	follow Downgrade 2 &&
@@ -213,6 +213,23 @@ test_expect_success RELEASED 'Downgrade, and Upgrade' '
 	follow Upgrade 2 &&
 	runs 1 "$builddir/zkfsd" &&
 	all_serve friday 1 2 3
+'
+
+use_release "$latest_release"
+test_expect_success RELEASED 'Upgrade an ensemble of the latest release, the leader last' '
+	install "$release_dir/zkfsd" 1 2 3 &&
+	each "zkServer.sh restart" 1 2 3 &&
+	wait_for_modes 1 2 3 &&
+	for host in $followers $leader
+	do
+		runs $host "$release_dir/zkfsd" &&
+		zk_at $host set /value saturday-$host &&
+		install "$builddir/zkfsd" $host &&
+		example Upgrade 2 >commands &&
+		on $host "$(sed "s/^zk1# //" commands | localize)" &&
+		runs $host "$builddir/zkfsd" &&
+		all_serve saturday-$host 1 2 3 || return 1
+	done
 '
 
 test_done
