@@ -11,7 +11,7 @@ test_with_recent_apache
 test_skip_file_without KAZOO,OPENSSL
 
 # The slowest come first.
-seeds='72 199 95 59 137 28 186 30 75'
+seeds='245 288 849 168 654 580 197 399 68'
 test -z "${TEST_LONG-}" || seeds=$(seq 1 200)
 seeds=${TEST_SEEDS:-$seeds}
 
@@ -57,12 +57,16 @@ test_expect_success APACHE "no step with Apache's server was skipped" '
 	! grep "apache (skipped)" report
 '
 
-for pair in "first 0.1.0-first" "second 0.1.0"
+for pair in "first 0.1.0-first" "second 0.1.0" "latest $latest_release"
 do
 	use_release "${pair#* }"
 
 	test_expect_success RELEASED "no step with release $release was skipped" '
 		! grep "${pair% *} release (skipped)" report
+	'
+
+	test_expect_success RELEASED,OWN_SEEDS "the zkfsd of release $release has served" '
+		grep -Fx "$(readlink -f "$release_dir/zkfsd")" served
 	'
 done
 

@@ -3,7 +3,7 @@
 usage: python3 -m life "PORT..." SEED...
 
 Each seed lives in the folder seed-N, which is kept if the seed fails.  The file "missed" gets a
-line for each feature and step that no seed drew.
+line for each feature and step that no seed drew, and "served" one for each program that served.
 """
 import logging
 import multiprocessing
@@ -29,6 +29,7 @@ class Outcome(NamedTuple):
     seed: int
     drawn: list             # features, then steps
     skipped: set            # steps whose program is missing
+    executables: set        # the files that have served
     seconds: float
     failure: Optional[str]
 
@@ -64,7 +65,8 @@ def run_seed(seed):
         life.end()
     if not failure:
         shutil.rmtree(folder)
-    return Outcome(seed, drawn, skipped, time.monotonic() - began, failure)
+    executables = {file for machine in life.ensemble.machines for file in machine.executables}
+    return Outcome(seed, drawn, skipped, executables, time.monotonic() - began, failure)
 
 
 def describe(life, error):
@@ -124,6 +126,8 @@ def main(ports, *seeds):
     outcomes = list(run_seeds(map(int, seeds), [int(port) for port in ports.split()]))
     missed = EVERYTHING.difference(*(outcome.drawn for outcome in outcomes))
     Path("missed").write_text("".join(f"{name}\n" for name in sorted(missed)))
+    served = {file for outcome in outcomes for file in outcome.executables}
+    Path("served").write_text("".join(f"{file}\n" for file in sorted(served)))
     print("These seeds draw as much as all together:", *few_that_cover(outcomes))
     failures = [outcome for outcome in outcomes if outcome.failure]
     for outcome in failures:

@@ -50,6 +50,7 @@ def apache_server():
 ZKFSD = zkfsd_at("zkfsd", Path(os.environ["builddir"], "zkfsd"))
 RELEASES = read_releases()
 FIRST_RELEASE, SECOND_RELEASE = RELEASES["0.1.0-first"], RELEASES["0.1.0"]
+LATEST_RELEASE = list(RELEASES.values())[-1]
 APACHE = apache_server()
 
 
@@ -100,6 +101,7 @@ class Server:
         self.is_observer = False
         self.program = None
         self.process = None
+        self.executables = set()    # the files that have served here, according to the kernel
 
     def __str__(self):
         return f"server {self.id}"
@@ -180,7 +182,7 @@ class Server:
         """Does not wait until it serves."""
         if program == ZKFSD:
             self.check()
-        elif program != APACHE and self.program == ZKFSD:
+        elif program in (FIRST_RELEASE, SECOND_RELEASE) and self.program == ZKFSD:
             self.run("--downgrade", self.cfg)
         self.tell(f"{self} starts {program.name}")
         name, *arguments = program.command
@@ -227,6 +229,8 @@ class Server:
     def mode(self):
         """leader, follower, observer or standalone; None while it does not serve."""
         match = re.search(r"^Mode: (\w+)", self.word("srvr"), re.M)
+        if match:
+            self.executables.add(os.readlink(f"/proc/{self.process.pid}/exe"))
         return match and match[1]
 
     def tells_its_mode(self):

@@ -1,5 +1,5 @@
 """First starts, and changes between this zkfsd, the released ones, and Apache's server."""
-from ..server import APACHE, FIRST_RELEASE, REFUSED, SECOND_RELEASE, ZKFSD
+from ..server import APACHE, FIRST_RELEASE, LATEST_RELEASE, REFUSED, SECOND_RELEASE, ZKFSD
 from .step import BEGINNINGS, step
 
 
@@ -43,6 +43,12 @@ def upgrade_from_the_second_release(life, dice):
     change_program(life, dice, ZKFSD)
 
 
+@step(4, needs=LATEST_RELEASE, among=BEGINNINGS)
+def upgrade_from_the_latest_release(life, dice):
+    begin(life, dice, dice.choice([1, 3, 3]), LATEST_RELEASE)
+    change_program(life, dice, ZKFSD)
+
+
 @step(1.2, when=suits_apache, needs=APACHE, among=BEGINNINGS)
 def take_over_from_apache(life, dice):
     begin(life, dice, dice.choice([1, 3]), APACHE)
@@ -77,6 +83,11 @@ def downgrade_to_the_first_release(life, dice):
 @step(1, needs=SECOND_RELEASE)
 def downgrade_to_the_second_release(life, dice):
     downgrade_and_upgrade(life, dice, SECOND_RELEASE)
+
+
+@step(1, needs=LATEST_RELEASE)
+def downgrade_to_the_latest_release(life, dice):
+    downgrade_and_upgrade(life, dice, LATEST_RELEASE)
 
 
 @step(0.25, when=suits_apache, needs=APACHE)
