@@ -7,7 +7,7 @@ AM_CPPFLAGS = -include config.h -I$(top_builddir) -I$(top_srcdir)
 AM_CFLAGS = -std=gnu11 $(WARN_CFLAGS) $(HARDEN_CFLAGS) $(SPEED_CFLAGS) $(SAN_CFLAGS) $(UV_CFLAGS) \
 	$(SQLITE_CFLAGS) $(DEFLATE_CFLAGS) $(CRYPTO_CFLAGS) $(SASL_CFLAGS) $(EDIT_CFLAGS) $(FUSE_CFLAGS) \
 	$(HTTP_CFLAGS) $(CMOCKA_CFLAGS)
-common_ldflags = $(LIBC_LDFLAGS) $(HARDEN_LDFLAGS) $(SAN_CFLAGS) -Wl,--as-needed
+common_ldflags = $(LINKER_LDFLAGS) $(LIBC_LDFLAGS) $(HARDEN_LDFLAGS) $(SAN_CFLAGS) -Wl,--as-needed
 AM_LDFLAGS = $(common_ldflags) $(NO_LTO_LDFLAGS)
 
 # What is installed stays inside the prefix there.
@@ -21,7 +21,7 @@ dist_man_MANS =
 check_LIBRARIES =
 check_PROGRAMS =
 TESTS =
-EXTRA_DIST = LICENSE README src/README t/README t/bench/README .clang-format
+EXTRA_DIST = CONTRIBUTING LICENSE README src/README t/README t/bench/README .clang-format
 CLEANFILES =
 DISTCLEANFILES =
 

@@ -8,6 +8,15 @@ AM_INIT_AUTOMAKE([1.16 foreign subdir-objects -Wall -Wno-override -Wno-portabili
 AC_REQUIRE_AUX_FILE([tap-driver.sh])
 AM_SILENT_RULES([yes])
 
+# This option changes defaults, so it comes before the checks that use them.
+AC_ARG_ENABLE([developer],
+  [AS_HELP_STRING([--enable-developer],
+    [build for a fast loop of editing and testing: -O1 -Werror, no link-time optimization, and no
+     commit in the version])],
+  [], [enable_developer=no])
+AS_IF([test "$enable_developer" = yes], [: "${CFLAGS=-g -O1}" "${enable_werror=yes}" "${enable_lto=no}"])
+AM_CONDITIONAL([DEVELOPER], [test "$enable_developer" = yes])
+
 AC_PROG_CC
 AC_USE_SYSTEM_EXTENSIONS
 AC_SYS_LARGEFILE
@@ -107,6 +116,10 @@ AC_DEFUN([ZKFS_ADD_FLAG], [
   CFLAGS=$saved_CFLAGS
   AC_MSG_RESULT([$accepted])
   AS_IF([test $accepted = yes], [$1="$$1 $2"])])
+
+# A change to a library relinks dozens of test programs, and gold is the faster linker.
+AS_IF([test "$enable_developer" = yes], [ZKFS_ADD_FLAG([LINKER_LDFLAGS], [-fuse-ld=gold])])
+AC_SUBST([LINKER_LDFLAGS])
 
 # The user's CFLAGS and LDFLAGS come after these flags, and so override them.
 AS_IF([test "$enable_hardening" != no], [

@@ -70,6 +70,16 @@ test_expect_success GIT 'a checkout is known by its commit, and the header chang
 	test_equal "$commit-dirty 1700000000" "$("$revision" source)"
 EOT
 
+test_expect_success GIT "no commit changes the header of a developer's build" - <<\EOT
+	test_when_finished 'git -C source reset -q $commit' &&
+	"$revision" source --developer-header header &&
+	test_grep '"dev"' header &&
+	inode=$(stat -c %i header) &&
+	git -C source -c user.name=a -c user.email=a@b commit -q -a -m two &&
+	"$revision" source --developer-header header &&
+	test_equal "$inode" "$(stat -c %i header)"
+EOT
+
 test_expect_success GIT 'an archive keeps its commit, also inside another checkout; a copy has none' - <<\EOT
 	mkdir source/archive copy &&
 	git -C source archive HEAD | tar -x -C source/archive &&

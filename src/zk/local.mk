@@ -40,12 +40,18 @@ src_zk_libzk_a_SOURCES = \
 	%D%/zxid.h
 
 # Only version.o depends on the commit. make looks the commit up each time, and changes revision.h
-# only if it differs. A release archive carries the commit in the file revision.
+# only if it differs. A release archive carries the commit in the file revision. With
+# --enable-developer the version names no commit, so that a commit relinks nothing.
 revision = $(SHELL) $(srcdir)/scripts/revision '$(srcdir)'
 look_up_revision = FORCE
+if DEVELOPER
+revision_header = --developer-header
+else
+revision_header = --header
+endif
 %D%/version.$(OBJEXT): %D%/revision.h
 %D%/revision.h: $(look_up_revision)
-	@$(MKDIR_P) $(@D) && $(revision) --header $@
+	@$(MKDIR_P) $(@D) && $(revision) $(revision_header) $@
 .PHONY: FORCE
 FORCE:
 dist-hook:
