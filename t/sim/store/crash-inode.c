@@ -67,7 +67,10 @@ bool crash_inode_is_dirty(const struct crash_inode *inode)
 
 static void set_size(struct crash_inode *inode, size_t size)
 {
-	inode->bytes = mem_realloc(inode->bytes, size + 1);
+	if (size >= inode->capacity) {
+		inode->capacity = 2 * size + 1;
+		inode->bytes = mem_realloc(inode->bytes, inode->capacity);
+	}
 	if (size > inode->size)
 		memset(inode->bytes + inode->size, 0, size - inode->size);
 	inode->size = size;

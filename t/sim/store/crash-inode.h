@@ -25,6 +25,7 @@ struct crash_inode {
 	struct list link;
 	uint8_t *bytes;
 	size_t size;
+	size_t capacity;
 	struct list changes;
 	bool has_failed; /* The cache may differ from the disk even without changes. */
 	int64_t unwritten_from;
