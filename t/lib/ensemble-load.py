@@ -36,8 +36,10 @@ import time
 from kazoo.client import KazooClient
 from kazoo.exceptions import (ConnectionClosedError, ConnectionLoss, KazooException,
                               NodeExistsError, NoNodeError, SessionExpiredError)
-from kazoo.handlers.threading import KazooTimeoutError
 from kazoo.protocol.states import KazooState
+
+import raw
+from session import LOST, Refusal, child, names_in, open_session, stat_in, value_in
 
 logging.basicConfig(level=logging.CRITICAL)
 
@@ -66,12 +68,12 @@ def tls_options():
             "ca": os.path.join(os.path.dirname(name), "ca.pem")}
 
 
-def connect(hosts, timeout=SESSION_TIMEOUT_S, patience=60, has_tls=True):
-    client = KazooClient(hosts=",".join(hosts), timeout=timeout,
+def connect(hosts, has_tls):
+    client = KazooClient(hosts=",".join(hosts), timeout=SESSION_TIMEOUT_S,
                          **(tls_options() if has_tls else {}),
                          connection_retry={"max_tries": -1, "delay": 0.02, "max_delay": 0.3,
                                            "backoff": 2})
-    client.start(timeout=patience)
+    client.start(timeout=60)
     return client
 
 
@@ -241,41 +243,36 @@ def load(seconds, count, state, hosts):
         sum(session.reconnects for session in sessions)))
 
 
-def walk(client):
-    """Every znode but the servers' own: path -> (data, Stat, ACL)."""
+def walk(session):
+    """Every znode but the servers' own: path -> (data, Stat, the reply to getACL)."""
     found = {}
-    level = ["/"]
+    level = [b"/"]
     while level:
         below = []
         for at in range(0, len(level), BATCH):
             paths = level[at:at + BATCH]
-            asked = [(path, client.get_async(path), client.get_children_async(path),
-                      client.get_acls_async(path)) for path in paths]
-            for path, value, children, acls in asked:
-                try:
-                    found[path] = (value.get(30), str(acls.get(30)[0]))
-                    below += [path.rstrip("/") + "/" + child for child in children.get(30)]
-                except NoNodeError:
-                    fail("%s went away while nobody was writing" % path)
-        level = [path for path in below if path != "/zookeeper/config"]
+            values = session.do_all(raw.read(raw.GET_DATA, path) for path in paths)
+            lists = session.do_all(raw.read(raw.GET_CHILDREN, path) for path in paths)
+            acls = session.do_all((raw.GET_ACL, raw.string(path)) for path in paths)
+            for path, value, children, acl in zip(paths, values, lists, acls):
+                found[path.decode()] = value_in(value), stat_in(value), acl
+                below += [child(path, name) for name in names_in(children)]
+        level = [path for path in below if path != b"/zookeeper/config"]
     return found
 
 
 def tree_of(host):
     until = time.monotonic() + 60
     while True:
-        client = None
         try:
-            client = connect([host], patience=20)
-            client.sync("/")
-            return walk(client)
-        except (ConnectionLoss, ConnectionClosedError, SessionExpiredError, KazooTimeoutError):
+            with open_session([host], patience_s=20) as session:
+                session.do(raw.SYNC, raw.string(b"/"))
+                return walk(session)
+        except Refusal as refusal:
+            fail("%s answered a read of its tree with %s" % (host, refusal))
+        except LOST:
             if time.monotonic() > until:
                 fail("%s does not serve" % host)
-        finally:
-            if client:
-                client.stop()
-                client.close()
 
 
 def difference(host, tree, other_host, other):
@@ -303,7 +300,7 @@ def prove(state, hosts):
             path = "/load/%s/%d" % (number, acknowledged)
             if path not in tree:
                 fail("%s was acknowledged and is lost" % path)
-            if tree[path][0][0] != value_of(int(number), acknowledged):
+            if tree[path][0] != value_of(int(number), acknowledged):
                 fail("%s has another value" % path)
             count += 1
         for path in tree:

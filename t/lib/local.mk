@@ -38,6 +38,7 @@ EXTRA_DIST += \
 	%D%/restore.sh \
 	%D%/revert.sh \
 	%D%/same-answers.py \
+	%D%/session.py \
 	%D%/sim.sh \
 	%D%/status.py \
 	%D%/status.sh \
@@ -47,6 +48,7 @@ EXTRA_DIST += \
 	%D%/trips.py \
 	%D%/trips.sh \
 	%D%/whole-tree.py \
+	%D%/zk-run.py \
 	%D%/zk.py \
 	%D%/zkfs.sh
 

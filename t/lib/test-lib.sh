@@ -43,6 +43,8 @@ export ZKCLI_CONFIG='' ZKCLI_AUTH=''
 : "${builddir:=$PWD}"
 : "${PYTHON:=/usr/bin/python3}"
 export srcdir builddir PYTHON
+# The source tree may be read-only, and must stay clean.
+export PYTHONDONTWRITEBYTECODE=1
 
 # The ports of a file.
 TEST_PORTS=50
@@ -529,7 +531,7 @@ test_run_inner () {
 	mkdir "$TEST_WORK" || exit 1
 	rm -f "$TEST_STATE/finished" "$TEST_STATE/jobs"
 	set -- sh "$test_file"
-	! command -v "$PYTHON" >/dev/null || set -- "$PYTHON" "$srcdir/t/lib/reaper.py" "$TEST_STATE/crashes" "$@"
+	! command -v "$PYTHON" >/dev/null || set -- "$PYTHON" -S "$srcdir/t/lib/reaper.py" "$TEST_STATE/crashes" "$@"
 	# In the background, so that a signal reaches this shell at once; which
 	# would make the tests ignore SIGINT. The deadline sends SIGHUP, because a shell
 	# that traps SIGTERM may lose one that is sent to a job that it has just forked.

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""A ZooKeeper client for the shell tests, made of kazoo, that knows nothing of zkfs.
+"""A ZooKeeper client for the shell tests that shares no code with zkfs.
 
-zk.py HOST:PORT COMMAND [ARG...]
+zk.py HOST:PORT[,...] COMMAND [ARG...]
 
   create [-e] [-s] PATH [DATA]  without DATA the znode's data is null; prints the path
   get PATH                      the data, as it is
@@ -13,133 +13,96 @@ zk.py HOST:PORT COMMAND [ARG...]
   exists PATH
   sync PATH                     the server catches up with its leader
   stat PATH FIELD               one of the Stat's fields, by kazoo's name
-  run [ARG...]                  Python from stdin, with zk (connected), args, wait_for, and
-                                create_container(PATH), create_ttl(PATH, MILLISECONDS)
 """
-import logging
+import contextlib
 import os
-import struct
 import sys
-import time
 
-from kazoo.client import KazooClient
-from kazoo.exceptions import KazooException
-from kazoo.protocol.serialization import Create2, int_struct, write_buffer, write_string
-from kazoo.security import OPEN_ACL_UNSAFE
+import raw
+from session import LOST, Refusal, child, names_in, open_session, stat_in, value_in
 
-logging.basicConfig(level=logging.CRITICAL)
+CREATE_FLAGS = {b"-e": 1, b"-s": 2}
+write = sys.stdout.buffer.write
 
 
-def wait_for(seconds, condition):
-    """Polls until condition() is true; an error once the time is over."""
-    end = time.monotonic() + seconds
-    while not condition():
-        if time.monotonic() > end:
-            raise TimeoutError("waited %s seconds in vain" % seconds)
-        time.sleep(0.01)
-
-
-class CreateSpecial(Create2):
-    """createContainer and createTTL, which kazoo lacks."""
-    ttl_ms = None
-
-    def serialize(self):
-        body = write_string(self.path) + write_buffer(self.data) + int_struct.pack(len(self.acl))
-        for acl in self.acl:
-            body += int_struct.pack(acl.perms)
-            body += write_string(acl.id.scheme) + write_string(acl.id.id)
-        body += int_struct.pack(self.flags)
-        return body + (struct.pack(">q", self.ttl_ms) if self.ttl_ms else b"")
-
-
-def create_special(zk, opcode, flags, path, ttl_ms=None):
-    request = CreateSpecial(path, b"special", OPEN_ACL_UNSAFE, flags)
-    kind = type("Request", (CreateSpecial,), {"type": opcode, "ttl_ms": ttl_ms})
-    result = zk.handler.async_result()
-    zk._call(kind(*request), result)
-    result.get(10)
+@contextlib.contextmanager
+def unless_missing():
+    try:
+        yield
+    except Refusal as refusal:
+        if refusal.name != "NoNodeError":
+            raise
 
 
 def create(zk, *args):
-    flags = [a for a in args if a in ("-e", "-s")]
-    path, *data = [a for a in args if a not in ("-e", "-s")]
-    value = data[0].encode() if data else None
-    print(zk.create(path, value, ephemeral="-e" in flags, sequence="-s" in flags))
+    flags = sum(CREATE_FLAGS.get(word, 0) for word in args)
+    path, *data = [word for word in args if word not in CREATE_FLAGS]
+    value = raw.string(data[0]) if data else raw.number(-1)
+    reply = zk.do(raw.CREATE, raw.string(path) + value + raw.acl(raw.ANYONE) + raw.number(flags))
+    write(value_in(reply) + b"\n")
 
 
 def get(zk, path):
-    sys.stdout.buffer.write(zk.get(path)[0] or b"")
+    write(value_in(zk.do(*raw.read(raw.GET_DATA, path))) or b"")
 
 
 def null(zk, path):
-    return zk.get(path)[0] is None
+    return value_in(zk.do(*raw.read(raw.GET_DATA, path))) is None
 
 
-def set_data(zk, path, data, version="-1"):
-    zk.set(path, data.encode(), int(version))
+def set_data(zk, path, data, version=-1):
+    zk.do(raw.SET_DATA, raw.string(path) + raw.string(data) + raw.number(int(version)))
 
 
-def delete(zk, path, version="-1"):
-    zk.delete(path, int(version))
+def delete(zk, path, version=-1):
+    zk.do(raw.DELETE, raw.string(path) + raw.number(int(version)))
+
+
+def children(zk, path):
+    return names_in(zk.do(*raw.read(raw.GET_CHILDREN, path)))
 
 
 def rmr(zk, path):
-    zk.delete(path, recursive=True)
+    with unless_missing():
+        for name in children(zk, path):
+            rmr(zk, child(path, name))
+        delete(zk, path)
 
 
 def ls(zk, path):
-    for name in sorted(zk.get_children(path)):
-        print(name)
+    write(b"".join(name + b"\n" for name in sorted(children(zk, path))))
 
 
 def exists(zk, path):
-    return zk.exists(path) is not None
+    with unless_missing():
+        zk.do(*raw.read(raw.EXISTS, path))
+        return True
+    return False
 
 
 def sync(zk, path):
-    zk.sync(path)
+    zk.do(raw.SYNC, raw.string(path))
 
 
 def stat(zk, path, field):
-    print(getattr(zk.exists(path), field))
-
-
-def run(zk, *args):
-    names = {
-        "zk": zk, "args": args, "wait_for": wait_for,
-        "create_container": lambda path: create_special(zk, 19, 4, path),
-        "create_ttl": lambda path, ttl_ms: create_special(zk, 21, 5, path, ttl_ms),
-    }
-    exec(compile(sys.stdin.read(), "stdin", "exec"), names)
+    print(getattr(stat_in(zk.do(*raw.read(raw.EXISTS, path))), field.decode()))
 
 
 COMMANDS = {"create": create, "get": get, "null": null, "set": set_data, "delete": delete,
-            "rmr": rmr, "ls": ls, "exists": exists, "stat": stat, "sync": sync,
-            "run": run}
-
-
-def tls_options():
-    """Of $TEST_TLS, a key and its certificate; beside it is ca.pem."""
-    name = os.environ.get("TEST_TLS")
-    if not name:
-        return {}
-    return {"use_ssl": True, "certfile": name, "keyfile": name,
-            "ca": os.path.join(os.path.dirname(name), "ca.pem")}
+            "rmr": rmr, "ls": ls, "exists": exists, "stat": stat, "sync": sync}
 
 
 def main():
     if len(sys.argv) < 3 or sys.argv[2] not in COMMANDS:
         sys.exit(__doc__)
-    zk = KazooClient(hosts=sys.argv[1], timeout=10, **tls_options())
-    zk.start(timeout=15)
+    session = open_session(sys.argv[1].split(","), patience_s=15)
     try:
-        result = COMMANDS[sys.argv[2]](zk, *sys.argv[3:])
-    except KazooException as error:
-        sys.exit("%s: %s" % (type(error).__name__, error))
-    finally:
-        zk.stop()
-        zk.close()
-    return 1 if result is False else 0
+        with session as zk:
+            return COMMANDS[sys.argv[2]](zk, *map(os.fsencode, sys.argv[3:])) is False
+    except Refusal as refusal:
+        return str(refusal)
+    except LOST as error:
+        return f"ConnectionLoss: {error}"
 
 
 if __name__ == "__main__":

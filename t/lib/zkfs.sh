@@ -21,7 +21,7 @@ four_letter () {
 
 # with_lib COMMAND...: the Python that COMMAND runs can import the modules of t/lib.
 with_lib () (
-	export PYTHONPATH="$srcdir/t/lib" PYTHONDONTWRITEBYTECODE=1
+	export PYTHONPATH="$srcdir/t/lib"
 	"$@"
 )
 
@@ -364,8 +364,12 @@ status_of () {
 # ---------------------------------------------------------------- the other client
 
 # zk COMMAND...: a ZooKeeper client that knows nothing of zkfs; see t/lib/zk.py.
+# zk run [ARG...]: runs Python from stdin with kazoo; see t/lib/zk-run.py.
 zk () {
-	timeout 60 "$PYTHON" "$srcdir/t/lib/zk.py" "$server_addr" "$@"
+	case $1 in
+	run) shift && timeout 60 "$PYTHON" "$srcdir/t/lib/zk-run.py" "$server_addr" "$@" ;;
+	*) timeout 60 "$PYTHON" -S "$srcdir/t/lib/zk.py" "$server_addr" "$@" ;;
+	esac
 }
 
 # java_client ARGUMENT...: java, tuned for a program that runs for a second or two.
