@@ -25,6 +25,7 @@ SH_TESTS = \
 	%D%/t0003-runner.sh \
 	%D%/t0004-explore.sh \
 	%D%/t0005-hardening.sh \
+	%D%/t0006-lint.sh \
 	%D%/t0010-install.sh \
 	%D%/t0012-release.sh \
 	%D%/t0020-package.sh \

@@ -1,4 +1,4 @@
-# Which tests run where; t/README explains it. A script that is in no list here runs in the gcc
+# Which tests run where; t/README explains it. A script that is in no list here runs in the optimized
 # build and under the sanitizers of scripts/test --all, so a new script needs no entry.
 
 # $(call scripts,t3100 t4000) is the paths of those scripts, in that order.
@@ -22,22 +22,16 @@ basic_scripts = $(call scripts, \
 
 # scripts/test --ci adds these: they are slow, go deeper, or need the programs of a release.
 ci_scripts = $(call scripts, \
-	t0000 t0003 t0004 t2022 t2040 t2046 t2048 t2150 t2434 t2436 t3174 t3226 t3227 t3310 t3601 \
-	t4060 t4090 t4100 t4212 t4216 t4312 t4342 t4344 t4380 t4391 t4400 t4508 t4601 t4635 t4660 \
-	t4664 t4700 t4810 t4820 t4822)
+	t0000 t0003 t0004 t0006 t2022 t2040 t2046 t2048 t2150 t2434 t2436 t2900 t3160 t3174 t3200 \
+	t3226 t3227 t3310 t3601 t3610 t4060 t4090 t4100 t4200 t4212 t4216 t4312 t4342 t4344 t4380 \
+	t4391 t4400 t4508 t4601 t4635 t4660 t4664 t4700 t4810 t4820 t4822)
 
-# These run in the gcc build only: they are too slow with sanitizers, or test no code of ours.
+# These run in the optimized build only: they are too slow with sanitizers, or test no code of ours.
 unsanitized_scripts = $(call scripts, \
-	t0003 t0004 t0012 t0022 t2152 t3602 t4076 t4180 t4214 t4216 t4391 \
+	t0003 t0004 t0006 t0012 t0022 t2152 t3602 t4076 t4180 t4214 t4216 t4391 \
 	t0000 t0001 t0002 t0010 t0020 t2081 t2100 t2140 t2300 t2310 t3120 t3150 t3160 t3161 t3172 \
 	t3173 t3180 t3182 t3200 t3420 t3600 t4010 t4030 t4110 t4120 t4130 t4140 t4170 t4200 t4210 t4212 t4220 t4305 \
 	t4330 t4340 t4350 t4360 t4390 t4392 t4394 t4396 t4400 t4634 t4632 t4905)
-
-# These run under the sanitizers only, and skip nothing there.
-sanitized_scripts = $(call scripts, \
-	t2002 t2030 t2050 t2110 t2330 t3106 t3107 t3108 t3141 t3181 t3205 t3210 t3220 t3230 t3240 t3255 \
-	t3300 t3610 t3620 t3700 t3710 t4020 t4040 t4045 t4050 t4080 t4100 t4150 t4160 t4300 t4310 \
-	t4320 t4500 t4504 t4506 t4540 t4560 t2432 t2434 t2436 t2437 t4630 t4637 t4640)
 
 # make suite SUITE=NAME builds and runs suite_NAME, with the variables in environment_NAME,
 # which gets the path of the test as $(1).
@@ -48,7 +42,7 @@ environment_basic = STORE_EVERY=16 TEST_SERVERS=zkfsd
 
 # scripts/test --ci runs these two suites.
 suite_ci = $(suite_basic) $(ci_scripts)
-environment_ci = $(environment_basic)
+environment_ci = $(environment_basic) FAILOVER_SEEDS=200 TEST_BURST=1000
 
 suite_units = $(unit_tests) $(fuzzers)
 environment_units = STORE_EVERY=16 SNAP_STEPS=12
@@ -58,7 +52,7 @@ suite_package = $(call scripts,t0020 t0022)
 environment_package = TEST_PACKAGE=1
 
 # A script that runs under the sanitizers, too, has its turn on Apache's server there.
-suite_gcc = $(filter-out $(sanitized_scripts) $(suite_package),$(SH_TESTS)) $(test_programs)
+suite_gcc = $(filter-out $(suite_package),$(SH_TESTS)) $(test_programs)
 environment_gcc = TEST_SERVERS=$(if $(filter $(1),$(unsanitized_scripts)),,zkfsd)
 
 suite_sanitizers = $(filter-out $(unsanitized_scripts),$(SH_TESTS)) $(test_programs)

@@ -14,7 +14,7 @@ test_expect_success 'whole replicas and their clients keep their invariants in 5
 '
 
 test_expect_success 'they do so through failovers that keep the connections' '
-	holds 20 --story failovers
+	holds "${FAILOVER_SEEDS:-20}" --story failovers
 '
 
 test_done
