@@ -4,7 +4,7 @@ test_description="clients that know nothing of us: ZooKeeper's shell, the C clie
 test_on_both_servers
 test_skip_file_without KAZOO
 
-# kazoo ARG...: Python from stdin with zk (connected); see t/lib/zk-run.py.
+# kazoo ARG...: Python from stdin with zk (connected); see t/lib/zk_run.py.
 kazoo () {
 	zk run "$@"
 }

@@ -15,7 +15,7 @@ start_copy () {
 
 # start_writer: creates one znode after the other, whose numbers go to writer.out.
 start_writer () {
-	"$PYTHON" "$srcdir/t/lib/zk-run.py" "$server_addr" >writer.out 2>&1 <<-\EOF &
+	"$PYTHON" "$srcdir/t/lib/zk_run.py" "$server_addr" >writer.out 2>&1 <<-\EOF &
 	number = 0
 	while True:
 	    zk.create("/during-%06d" % number, b"")

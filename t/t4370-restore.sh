@@ -18,7 +18,7 @@ restore () {
 
 # start_holder: a client with an ephemeral. It prints each new session in which it has written.
 start_holder () {
-	"$PYTHON" "$srcdir/t/lib/zk-run.py" "$(address_of 1)" >holder.out 2>holder.log <<-\EOF &
+	"$PYTHON" "$srcdir/t/lib/zk_run.py" "$(address_of 1)" >holder.out 2>holder.log <<-\EOF &
 	import time
 	from kazoo.exceptions import KazooException
 	zk._connection.retry_sleeper.max_delay = 0.5  # kazoo would back off for minutes

@@ -16,7 +16,7 @@ import time
 from kazoo.client import KazooClient
 from kazoo.exceptions import KazooException
 
-from zk import tls_options, wait_for
+from zk_run import tls_options, wait_for
 
 IN_FLIGHT = 8
 TIMEOUT_S = 10

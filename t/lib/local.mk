@@ -48,7 +48,7 @@ EXTRA_DIST += \
 	%D%/trips.py \
 	%D%/trips.sh \
 	%D%/whole-tree.py \
-	%D%/zk-run.py \
+	%D%/zk_run.py \
 	%D%/zk.py \
 	%D%/zkfs.sh
 

@@ -14,7 +14,7 @@ import time
 from kazoo.client import KazooClient
 from kazoo.security import OPEN_ACL_UNSAFE, make_acl, make_digest_acl
 
-from zk import create_special
+from zk_run import create_special
 
 logging.basicConfig(level=logging.CRITICAL)
 

@@ -364,10 +364,10 @@ status_of () {
 # ---------------------------------------------------------------- the other client
 
 # zk COMMAND...: a ZooKeeper client that knows nothing of zkfs; see t/lib/zk.py.
-# zk run [ARG...]: runs Python from stdin with kazoo; see t/lib/zk-run.py.
+# zk run [ARG...]: runs Python from stdin with kazoo; see t/lib/zk_run.py.
 zk () {
 	case $1 in
-	run) shift && timeout 60 "$PYTHON" "$srcdir/t/lib/zk-run.py" "$server_addr" "$@" ;;
+	run) shift && timeout 60 "$PYTHON" "$srcdir/t/lib/zk_run.py" "$server_addr" "$@" ;;
 	*) timeout 60 "$PYTHON" -S "$srcdir/t/lib/zk.py" "$server_addr" "$@" ;;
 	esac
 }

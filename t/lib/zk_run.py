@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""zk-run.py HOST:PORT [ARG...]: runs Python from standard input with a session of kazoo.
+"""zk_run.py HOST:PORT [ARG...]: runs Python from standard input with a session of kazoo.
 
 The code has these names: zk (connected), args, wait_for, create_container(PATH) and
 create_ttl(PATH, MILLISECONDS).
