@@ -201,4 +201,37 @@ test_expect_success 'idle HTTPS connections do not end a paused snapshot downloa
 	END
 '
 
+# A stopped server stands for a slow one: it finds all attempts in one turn of its loop.
+test_expect_success 'a full server that has fallen behind grants refused clients only one handshake' '
+	prepare_server slow maxSessionTimeout=600000 client.portUnification=true $(tls_lines) &&
+	launch slow prlimit --nofile=128 "$builddir/zkfsd" -f slow/zoo.cfg &&
+	test_when_finished "stop_server slow KILL" &&
+	wait_until_it_serves &&
+	greedy "$server_port" "$server_pid" <<-\END
+	import contextlib, os, signal, ssl
+	def connect(address, timeout, plain=socket.create_connection):
+	    return plain(address, timeout, ("127.0.0.2", 0))
+	socket.create_connection = connect
+	sessions = [Client(port) for _ in range(8)]
+	for client in sessions:
+	    client.connect(timeout_ms=600000)
+	hello = ssl.MemoryBIO()
+	with contextlib.suppress(ssl.SSLWantReadError):
+	    ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).wrap_bio(ssl.MemoryBIO(), hello).do_handshake()
+	hello = hello.read()
+	retries = [Client(port) for _ in range(10)]
+	with contextlib.suppress(EOFError):
+	    Client(port).connect()
+	    sys.exit("the server is not full")
+	os.kill(int(args[0]), signal.SIGSTOP)
+	while "(stopped)" not in open(f"/proc/{args[0]}/status").read():
+	    os.sched_yield()
+	for client in retries:
+	    client.send(hello)
+	os.kill(int(args[0]), signal.SIGCONT)
+	granted = sum(not client.is_closed() for client in retries)
+	assert granted == 1, granted
+	END
+'
+
 test_done

@@ -60,12 +60,17 @@ void clients_note_refused(struct clients *clients, const char *address, msec_t n
 	(void)get_host(&clients->refused_hosts, address); /* Only its presence matters. */
 }
 
-bool clients_allow_retry(struct clients *clients, const char *address, msec_t now_ms)
+/*
+ * The rate alone does not protect a slow machine: a long turn saves up many attempts, and their
+ * handshakes make the next turn longer still.
+ */
+bool clients_allow_retry(struct clients *clients, const char *address, msec_t now_ms, uint64_t turn)
 {
 	if (!map_find(&clients->refused_hosts, bytes_of_text(address)))
 		return true;
-	if (clients->retry_ms > now_ms)
+	if (clients->retry_ms > now_ms || clients->retry_turn == turn)
 		return false;
+	clients->retry_turn = turn;
 	clients->retry_ms =
 		number_max(clients->retry_ms, now_ms - RETRY_SAVED_MS) + RETRY_INTERVAL_MS;
 	return true;

@@ -107,6 +107,7 @@ struct clients {
 	struct map refused_hosts; /* Sessions from these addresses were recently refused. */
 	msec_t refused_ms;        /* The last one was refused at this time. */
 	msec_t retry_ms;          /* Their attempts have used up their allowance until this time. */
+	uint64_t retry_turn;      /* The last one was allowed in this turn of the loop. */
 	struct clients_notice ahead; /* refused, as they had seen more than there is here */
 	/* Limits; 0 is none. */
 	int per_host_max;
@@ -128,9 +129,12 @@ void clients_remove(struct clients *clients, struct client_socket *client);
 
 /* Remember that a full server has refused a session from this address. */
 void clients_note_refused(struct clients *clients, const char *address, msec_t now_ms);
-/* Return false if that happened to this address, and all such addresses together retry too often.
+/*
+ * Return false if that happened to this address, and all such addresses together retry too often
+ * or have already had an attempt in this turn of the loop.
  */
-bool clients_allow_retry(struct clients *clients, const char *address, msec_t now_ms);
+bool clients_allow_retry(struct clients *clients, const char *address, msec_t now_ms,
+			 uint64_t turn);
 
 /* NULL if it is gone. */
 struct client_socket *clients_find(const struct clients *clients, connection_id_t id);

@@ -233,18 +233,20 @@ static void what_happens_again_and_again_is_told_once_an_interval(void **state)
 static void refused_addresses_share_their_retries_and_delay_no_other(void **state)
 {
 	int allowed_count = 0;
+	uint64_t turn = 0;
 
 	set_up(0, 0);
 	clients_note_refused(&clients, "a", 5000);
 	clients_note_refused(&clients, "b", 5000);
 	for (msec_t now_ms = 5000; now_ms < 7000; now_ms++) {
-		allowed_count += clients_allow_retry(&clients, now_ms % 2 ? "a" : "b", now_ms);
-		assert_true(clients_allow_retry(&clients, "c", now_ms));
+		allowed_count +=
+			clients_allow_retry(&clients, now_ms % 2 ? "a" : "b", now_ms, ++turn);
+		assert_true(clients_allow_retry(&clients, "c", now_ms, turn));
 	}
 	assert_int_equal(allowed_count, 20 + 2 * 20);
 	clients_note_refused(&clients, "b", 70000);
 	for (int i = 0; i < 100; i++)
-		assert_true(clients_allow_retry(&clients, "a", 70000));
+		assert_true(clients_allow_retry(&clients, "a", 70000, turn));
 	tear_down();
 }
 
