@@ -58,6 +58,18 @@ crowd () {
 	done
 }
 
+is_full () {
+	test "$(metric_of "$1" client_descriptors)" -ge "$(metric_of "$1" client_descriptors_limit)"
+}
+
+# fill N: when all clients have tried, up to 100 of their handshakes are still to be done. Until
+# then the member is not full, and on a slow machine it lags.
+fill () {
+	cp "$1/port" "$1/same_port" &&
+	crowd session 700 "$1/same_port" &&
+	wait_for 60 "is_full $1 && zkcli_at $1 status"
+}
+
 # answers_operator N: every attempt must succeed.
 answers_operator () {
 	for _ in 1 2 3
@@ -123,8 +135,7 @@ do
 		do
 			wait_for 60 "test \$(find $at/data -name \"history*\" | wc -l) -ge 5" &&
 			answers_operator $at &&
-			test "$(metric_of $at client_descriptors)" -ge "$(metric_of $at client_descriptors_limit)" ||
-				return 1
+			is_full $at || return 1
 		done
 	'
 
@@ -141,8 +152,7 @@ do
 	'
 
 	test_expect_success "$ports: a full member answers while 3,000 clients send nothing" '
-		cp 2/port 2/same_port &&
-		crowd session 700 2/same_port &&
+		fill 2 &&
 		crowd silent 3000 2/port &&
 		crowd silent 500 2/http_port &&
 		wait_for 30 "grep limit=idle_connections 2/log" &&
@@ -152,7 +162,7 @@ do
 	test_expect_success "$ports: a full leader keeps and admits members among silent peers" '
 		leading=$(zkcli_at 1 status --json | "$PYTHON" -c "import json; print(json.load(open(0))[\"leader\"])") &&
 		other=$((leading % 3 + 1)) &&
-		crowd session 700 $leading/port &&
+		fill $leading &&
 		crowd silent 400 $leading/quorum_port $leading/election_port &&
 		answers_operator $leading &&
 		test "$(metric_of $leading open_file_descriptor_count)" -lt 820 &&
