@@ -8,18 +8,20 @@
 #include "src/io/conn_impl.h"
 #include "src/io/resolver.h"
 
-enum { RETRY_MS = 2 };
+enum { RETRY_MS = 2, ACCEPTS_PER_TURN = 256 };
 
 struct listener {
 	struct loop *loop;
 	uv_tcp_t tcp;
-	uv_timer_t retry; /* It runs while a connection waits for a place in the pool. */
+	uv_timer_t retry; /* It runs while a connection waits for the pool or a later turn. */
 	int closed_count; /* So many of these two handles are closed. */
 	struct conn_options options;
 	listener_on_accept *on_accept;
 	void *data;
 	struct list securing; /* connections with a handshake; who is silent for longest first */
 	size_t securing_count;
+	uint64_t turn;         /* The last connection came in this turn of the loop, */
+	size_t incoming_count; /* and so many came in it. */
 };
 
 /* ---- handshakes ---- */
@@ -124,11 +126,21 @@ static void on_retry(uv_timer_t *timer)
 	accept_or_wait(timer->data);
 }
 
+/* Before 1.45, libuv accepts until the queue is empty, which a flood can prevent for seconds. */
 static void on_incoming(uv_stream_t *stream, int status)
 {
+	struct listener *listener = stream->data;
+
 	/* After an error the peer has gone again, or there is no descriptor: libuv tries later. */
-	if (status == 0)
-		accept_or_wait(stream->data);
+	if (status != 0)
+		return;
+	if (listener->turn != listener->loop->turn_count)
+		listener->incoming_count = 0;
+	listener->turn = listener->loop->turn_count;
+	if (++listener->incoming_count > ACCEPTS_PER_TURN)
+		(void)uv_timer_start(&listener->retry, on_retry, 0, 0); /* always 0 */
+	else
+		accept_or_wait(listener);
 }
 
 static bool is_any(const char *host)
