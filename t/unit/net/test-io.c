@@ -729,7 +729,7 @@ static void count_closed(struct conn *conn, int error, void *data)
 	((struct crowd *)data)->closed_count++;
 }
 
-static void peers_that_leave_together_are_closed_over_several_turns(void **state)
+static void peers_that_come_or_leave_together_take_several_turns(void **state)
 {
 	static const struct conn_callbacks callbacks = {.on_bytes = note_bytes,
 							.on_closed = count_closed};
@@ -739,13 +739,14 @@ static void peers_that_leave_together_are_closed_over_several_turns(void **state
 	int peers[CROWD_COUNT];
 
 	options.callbacks = &callbacks;
-	assert_int_equal(listener_open(&f->loop, "127.0.0.1", 0, 16, &options, count_accepted,
-				       &crowd, &f->listener),
+	assert_int_equal(listener_open(&f->loop, "127.0.0.1", 0, CROWD_COUNT, &options,
+				       count_accepted, &crowd, &f->listener),
 			 0);
-	for (size_t i = 0; i < CROWD_COUNT; i++) {
+	for (size_t i = 0; i < CROWD_COUNT; i++)
 		peers[i] = connect_peer(listener_port(f->listener));
-		turn_until(f, crowd.accepted_count > i);
-	}
+	loop_turn(&f->loop, false);
+	assert_true(crowd.accepted_count < CROWD_COUNT);
+	turn_until(f, crowd.accepted_count == CROWD_COUNT);
 	for (size_t i = 0; i < CROWD_COUNT; i++)
 		assert_int_equal(close(peers[i]), 0);
 	loop_turn(&f->loop, false);
@@ -766,7 +767,7 @@ int main(void)
 		TEST(frame_before_a_bad_length_is_handled),
 		TEST(pause_holds_frames_back_until_resume),
 		TEST(end_of_stream_is_reset_by_peer),
-		TEST(peers_that_leave_together_are_closed_over_several_turns),
+		TEST(peers_that_come_or_leave_together_take_several_turns),
 		TEST(owner_may_close_within_a_frame),
 		TEST(first_word_is_shown_to_the_owner),
 		TEST(word_that_is_none_is_a_length),
