@@ -19,7 +19,8 @@ test_expect_success OWN_MEMORY 'under a cap of 512 MiB, 100,000 setACL of 1 MB w
 	client = Session()
 	client.do(create(b"/big", b"x" * MB))
 	for _ in range(50):
-	    client.do(*[(SET_ACL, string(b"/big") + acl(ANYONE) + number(-1))] * 2000)
+	    client.ask(*[(SET_ACL, string(b"/big") + acl(ANYONE) + number(-1))] * 2000)
+	    assert {client.reply()[1] for _ in range(2000)} == {0}
 	client.do(set_data(b"/big", b"small"))
 	END
 	stop_zkfsd capped KILL &&
