@@ -2,7 +2,8 @@
 unit_tests += \
 	%D%/test-history \
 	%D%/test-history-backlog \
-	%D%/test-history-model
+	%D%/test-history-model \
+	%D%/test-history-rollback
 
 %D%/%: LDADD = t/unit/history/libfixtures.a t/unit/lib/libshared.a replica/history/libhistory.a \
 	$(tree_libs) $(CMOCKA_LIBS)

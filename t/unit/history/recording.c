@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <glob.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -229,4 +230,27 @@ bool recording_files_contain(const struct recording *recording, const char *text
 		free(path);
 	}
 	return is_found;
+}
+
+const char *recording_edited_text(int version)
+{
+	static char text[EDITED_SIZE + 1];
+
+	(void)snprintf(text, sizeof(text), "%2000s<line %d>%*s", "", version, 1000 + version % 3,
+		       "");
+	return text;
+}
+
+zxid_t recording_write_edits(struct recording *recording)
+{
+	zxid_t zxid = recording_create(recording, "/a", bytes_of_text(recording_edited_text(0)));
+
+	for (int version = 1; version <= EDIT_COUNT; version++)
+		recording_apply(recording,
+				(struct txn_record){
+					.type = ZK_OP_SET_DATA,
+					.set_data = {bytes_of_text("/a"),
+						     bytes_of_text(recording_edited_text(version)),
+						     version}});
+	return zxid;
 }

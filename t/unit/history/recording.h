@@ -46,6 +46,13 @@ zxid_t recording_create(struct recording *recording, const char *path, struct by
 zxid_t recording_set(struct recording *recording, const char *path, struct bytes data);
 zxid_t recording_delete(struct recording *recording, const char *path);
 
+enum { EDIT_COUNT = 50, EDITED_SIZE = 4000 };
+
+/* Create /a, and edit it EDIT_COUNT times. Version n has the zxid that is returned, plus n. */
+zxid_t recording_write_edits(struct recording *recording);
+/* Return the value of that version, which is valid until the next call. */
+const char *recording_edited_text(int version);
+
 /* An ACL of about that size, in memory, which differs with the letter. */
 struct zk_acls recording_long_acls(char letter, size_t size, struct buf *memory);
 

@@ -1,4 +1,4 @@
-/* History on its worst day: damage, missing files, limits, erases; and authors and rollbacks. */
+/* History on its worst day: damage, missing files, limits, erases; and deltas and authors. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -8,13 +8,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "replica/history/rollback.h"
 #include "replica/history/undo_log_impl.h"
 #include "src/base/disk.h"
 #include "src/base/mem.h"
 #include "t/unit/history/recording.h"
 #include "t/unit/lib/cmocka.h"
-#include "t/unit/lib/tree-copy.h"
 
 enum { DEADLINE_MS = 60000, FILLER_SIZE = 1000 };
 
@@ -536,44 +534,20 @@ static void test_an_age_that_reaches_over_a_step_back_of_the_clock_is_refused(vo
 
 /* ---- deltas ---- */
 
-enum { EDIT_COUNT = 50, EDITED_SIZE = 4000 };
-
-/* The text is valid until the next call. */
-static const char *edited_text(int version)
-{
-	static char text[EDITED_SIZE + 1];
-
-	(void)snprintf(text, sizeof(text), "%2000s<line %d>%*s", "", version, 1000 + version % 3,
-		       "");
-	return text;
-}
-
-/* Version n of /a has the zxid that is returned, plus n. */
-static zxid_t write_edits(struct recording *recording)
-{
-	zxid_t zxid = recording_create(recording, "/a", bytes_of_text(edited_text(0)));
-
-	for (int version = 1; version <= EDIT_COUNT; version++)
-		recording_apply(recording, (struct txn_record){
-						   .type = ZK_OP_SET_DATA,
-						   .set_data = {bytes_of_text("/a"),
-								bytes_of_text(edited_text(version)),
-								version}});
-	return zxid;
-}
-
 static void test_small_edits_take_little_space_and_read_back_whole(void **state)
 {
 	struct recording *recording = *state;
 	zxid_t zxid;
 
 	recording_start(recording);
-	zxid = write_edits(recording);
-	assert_true(recording_span(recording).size < EDIT_COUNT * strlen(edited_text(0)) / 5);
+	zxid = recording_write_edits(recording);
+	assert_true(recording_span(recording).size <
+		    EDIT_COUNT * strlen(recording_edited_text(0)) / 5);
 	/* The last deltas lead to the present value first, and then to the record of the delete. */
 	for (int round = 0; round < 2; round++) {
 		for (int version = 0; version <= EDIT_COUNT; version++)
-			assert_value(recording, zxid + version, "/a", edited_text(version));
+			assert_value(recording, zxid + version, "/a",
+				     recording_edited_text(version));
 		recording_delete(recording, "/a");
 		restart(recording);
 	}
@@ -585,13 +559,13 @@ static void test_an_erase_removes_deltas_and_keeps_the_later_ones(void **state)
 	zxid_t zxid;
 
 	recording_start(recording);
-	zxid = write_edits(recording);
-	assert_value(recording, zxid + 4, "/a", edited_text(4));
+	zxid = recording_write_edits(recording);
+	assert_value(recording, zxid + 4, "/a", recording_edited_text(4));
 	assert_true(recording_files_contain(recording, "<line 4>"));
 	erase(recording, "/a", zxid + 5);
 	AWAIT(!recording_files_contain(recording, "<line 4>"));
 	assert_refused(recording, zxid + 4, "/a", -EIDRM, "erased");
-	assert_value(recording, zxid + 5, "/a", edited_text(5));
+	assert_value(recording, zxid + 5, "/a", recording_edited_text(5));
 }
 
 static void test_a_delta_for_another_value_is_an_error(void **state)
@@ -601,11 +575,12 @@ static void test_a_delta_for_another_value_is_an_error(void **state)
 	zxid_t zxid;
 
 	recording_start(recording);
-	zxid = write_edits(recording);
+	zxid = recording_write_edits(recording);
 	observer = tree_observer(recording->tree);
 	tree_set_observer(recording->tree, NULL);
 	assert_int_equal(tree_set_data(recording->tree, bytes_of_text("/a"),
-				       bytes_of_text(edited_text(EDIT_COUNT) + 100), 0, 0, 0),
+				       bytes_of_text(recording_edited_text(EDIT_COUNT) + 100), 0, 0,
+				       0),
 			 ZK_OK);
 	tree_set_observer(recording->tree, observer);
 	assert_refused(recording, zxid + EDIT_COUNT - 1, "/a", -EIO, "damaged history");
@@ -685,99 +660,6 @@ static void test_an_author_is_that_of_the_transaction_pointed_to_or_unknown(void
 	assert_last_author(recording, "");
 }
 
-/* ---- whole trees ---- */
-
-static void count_erased(struct bytes path, void *data)
-{
-	(*(int *)data)++;
-}
-
-static void test_a_rollback_gives_each_earlier_tree(void **state)
-{
-	struct recording *recording = *state;
-	uint64_t digests[8];
-	int erased_count = 0;
-
-	recording_start(recording);
-	for (size_t i = 0; i < 8; i++) {
-		static const char *const paths[] = {"/a", "/a/b", "/a/b/c", "/a/d"};
-
-		digests[i] = tree_digest(recording->tree);
-		recording->time_ms++;
-		if (i < 4)
-			recording_create(recording, paths[i], bytes_of_text(paths[i]));
-		else if (i == 4)
-			recording_set(recording, "/a/b", BYTES_NULL);
-		else /* a leaf, a whole subtree, and a znode that is missing */
-			recording_delete(recording, i == 5 ? "/a/d" : "/a");
-		recording_write_out(recording);
-	}
-	for (zxid_t zxid = 0; zxid < 8; zxid++) {
-		struct tree *tree = tree_copy(recording->tree, true);
-		struct undo_log_rollback *rollback =
-			undo_log_rollback_open(recording->dir, 8, tree_digest(tree));
-
-		assert_non_null(rollback);
-		assert_int_equal(undo_log_rollback_run(rollback, tree, zxid, count_erased,
-						       &erased_count, &recording->why),
-				 0);
-		tree_check(tree);
-		assert_int_equal(tree_digest(tree), digests[zxid]);
-		undo_log_rollback_close(rollback);
-		tree_free(tree);
-	}
-	assert_int_equal(erased_count, 0);
-}
-
-static void test_a_rollback_applies_deltas(void **state)
-{
-	struct recording *recording = *state;
-	int erased_count = 0;
-	zxid_t zxid;
-
-	recording_start(recording);
-	zxid = write_edits(recording);
-	recording_write_out(recording);
-	for (int version = 0; version < EDIT_COUNT; version += 7) {
-		struct tree *tree = tree_copy(recording->tree, true);
-		struct undo_log_rollback *rollback =
-			undo_log_rollback_open(recording->dir, tree_zxid(tree), tree_digest(tree));
-
-		assert_int_equal(undo_log_rollback_run(rollback, tree, zxid + version, count_erased,
-						       &erased_count, &recording->why),
-				 0);
-		assert_true(bytes_equal_text(znode_data(tree_find(tree, bytes_of_text("/a"))),
-					     edited_text(version)));
-		undo_log_rollback_close(rollback);
-		tree_free(tree);
-	}
-}
-
-static void test_a_rollback_applies_an_erase_that_has_not_reached_the_files(void **state)
-{
-	struct recording *recording = *state;
-	struct undo_log_rollback *rollback;
-	struct tree *tree;
-	int erased_count = 0;
-	zxid_t zxid;
-
-	recording_start(recording);
-	zxid = recording_create(recording, "/a", bytes_of_text("secret"));
-	recording_delete(recording, "/a");
-	recording_create(recording, "/zookeeper/erased", BYTES_NULL);
-	recording_create(recording, "/zookeeper/erased/0", bytes_of_text("/a"));
-	recording_write_out(recording);
-	tree = tree_copy(recording->tree, true);
-	rollback = undo_log_rollback_open(recording->dir, tree_zxid(tree), tree_digest(tree));
-	assert_int_equal(undo_log_rollback_run(rollback, tree, zxid, count_erased, &erased_count,
-					       &recording->why),
-			 0);
-	assert_int_equal(erased_count, 1);
-	assert_int_equal(tree_find(tree, bytes_of_text("/a"))->data_size, 0);
-	undo_log_rollback_close(rollback);
-	tree_free(tree);
-}
-
 #define TEST(name) cmocka_unit_test_setup_teardown(name, recording_setup, recording_teardown)
 
 int main(void)
@@ -809,9 +691,6 @@ int main(void)
 		TEST(test_the_last_acl_is_that_of_the_same_znode),
 		TEST(test_a_znode_whose_delete_has_left_the_span_is_not_reported_missing),
 		TEST(test_an_author_is_that_of_the_transaction_pointed_to_or_unknown),
-		TEST(test_a_rollback_gives_each_earlier_tree),
-		TEST(test_a_rollback_applies_deltas),
-		TEST(test_a_rollback_applies_an_erase_that_has_not_reached_the_files),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
