@@ -40,6 +40,7 @@ from kazoo.protocol.states import KazooState
 
 import raw
 from session import LOST, Refusal, child, names_in, open_session, stat_in, value_in
+from zk_run import tls_options
 
 logging.basicConfig(level=logging.CRITICAL)
 
@@ -57,15 +58,6 @@ def fail(text):
 
 def value_of(session, number):
     return ("%d of %d " % (number, session) * 8).encode()
-
-
-def tls_options():
-    """Of $TEST_TLS, a key and its certificate; beside it is ca.pem."""
-    name = os.environ.get("TEST_TLS")
-    if not name:
-        return {}
-    return {"use_ssl": True, "certfile": name, "keyfile": name,
-            "ca": os.path.join(os.path.dirname(name), "ca.pem")}
 
 
 def connect(hosts, has_tls):
