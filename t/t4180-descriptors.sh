@@ -211,14 +211,14 @@ test_expect_success 'idle HTTPS connections do not end a paused snapshot downloa
 	END
 '
 
-# A stopped server stands for a slow one: it finds all attempts in one turn of its loop.
-test_expect_success 'a full server that has fallen behind grants refused clients only one handshake' '
+# The server is stopped, so it finds all attempts in one turn of its loop. Then strace slows it down.
+test_expect_success STRACE 'a full and slow server grants refused clients only one handshake' '
 	prepare_server slow maxSessionTimeout=600000 client.portUnification=true $(tls_lines) &&
 	launch slow prlimit --nofile=128 "$builddir/zkfsd" -f slow/zoo.cfg &&
 	test_when_finished "stop_server slow KILL" &&
 	wait_until_it_serves &&
 	greedy "$server_port" "$server_pid" <<-\END
-	import contextlib, os, signal, ssl
+	import contextlib, os, signal, ssl, subprocess
 	def connect(address, timeout, plain=socket.create_connection):
 	    return plain(address, timeout, ("127.0.0.2", 0))
 	socket.create_connection = connect
@@ -238,8 +238,12 @@ test_expect_success 'a full server that has fallen behind grants refused clients
 	    os.sched_yield()
 	for client in retries:
 	    client.send(hello)
+	tracer = subprocess.Popen(["strace", "-o", "trace", "-e", "inject=read:delay_exit=30000",
+	                           "-p", args[0]], stderr=subprocess.PIPE)
+	assert b"attached" in tracer.stderr.readline()
 	os.kill(int(args[0]), signal.SIGCONT)
 	granted = sum(not client.is_closed() for client in retries)
+	tracer.kill()
 	assert granted == 1, granted
 	END
 '

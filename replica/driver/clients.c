@@ -13,6 +13,7 @@ enum {
 	/* Refused addresses share 20 attempts a second, and can save up those of one second. */
 	RETRY_INTERVAL_MS = 50,
 	RETRY_SAVED_MS = 1000,
+	RETRY_TURN_MS = 25, /* A turn of the loop allows their attempts only for so long. */
 };
 
 static size_t slot_of(connection_id_t id)
@@ -68,9 +69,11 @@ bool clients_allow_retry(struct clients *clients, const char *address, msec_t no
 {
 	if (!map_find(&clients->refused_hosts, bytes_of_text(address)))
 		return true;
-	if (clients->retry_ms > now_ms || clients->retry_turn == turn)
-		return false;
+	if (clients->retry_turn != turn)
+		clients->retry_turn_ms = now_ms;
 	clients->retry_turn = turn;
+	if (clients->retry_ms > now_ms || now_ms - clients->retry_turn_ms > RETRY_TURN_MS)
+		return false;
 	clients->retry_ms =
 		number_max(clients->retry_ms, now_ms - RETRY_SAVED_MS) + RETRY_INTERVAL_MS;
 	return true;

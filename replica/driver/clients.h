@@ -107,7 +107,8 @@ struct clients {
 	struct map refused_hosts; /* Sessions from these addresses were recently refused. */
 	msec_t refused_ms;        /* The last one was refused at this time. */
 	msec_t retry_ms;          /* Their attempts have used up their allowance until this time. */
-	uint64_t retry_turn;      /* The last one was allowed in this turn of the loop. */
+	uint64_t retry_turn;      /* The last one came in this turn of the loop, */
+	msec_t retry_turn_ms;     /* and the first one of that turn at this time. */
 	struct clients_notice ahead; /* refused, as they had seen more than there is here */
 	/* Limits; 0 is none. */
 	int per_host_max;
@@ -131,7 +132,7 @@ void clients_remove(struct clients *clients, struct client_socket *client);
 void clients_note_refused(struct clients *clients, const char *address, msec_t now_ms);
 /*
  * Return false if that happened to this address, and all such addresses together retry too often
- * or have already had an attempt in this turn of the loop.
+ * or have had their time in this turn of the loop. now_ms must advance during a turn.
  */
 bool clients_allow_retry(struct clients *clients, const char *address, msec_t now_ms,
 			 uint64_t turn);

@@ -230,6 +230,26 @@ static void what_happens_again_and_again_is_told_once_an_interval(void **state)
 	assert_false(clients_notice_is_due(&notice, 6 + CLIENTS_NOTICE_INTERVAL_MS, &untold_count));
 }
 
+static int allowed_in_one_turn(msec_t handshake_ms)
+{
+	int count = 0;
+
+	set_up(0, 0);
+	clients_note_refused(&clients, "a", 5000);
+	for (int i = 0; i < 10; i++)
+		count += clients_allow_retry(&clients, "a", 5000 + count * handshake_ms, 1);
+	assert_true(clients_allow_retry(&clients, "a", 5000 + count * handshake_ms, 2));
+	tear_down();
+	return count;
+}
+
+static void only_a_slow_server_refuses_retries_that_arrive_together(void **state)
+{
+	assert_int_equal(allowed_in_one_turn(2), 10);
+	assert_int_equal(allowed_in_one_turn(25), 2);
+	assert_int_equal(allowed_in_one_turn(26), 1);
+}
+
 static void refused_addresses_share_their_retries_and_delay_no_other(void **state)
 {
 	int allowed_count = 0;
@@ -255,6 +275,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_number_is_found_while_it_lives_and_never_again),
 		cmocka_unit_test(limits_refuse_and_a_place_that_is_free_again_is_taken),
+		cmocka_unit_test(only_a_slow_server_refuses_retries_that_arrive_together),
 		cmocka_unit_test(refused_addresses_share_their_retries_and_delay_no_other),
 		cmocka_unit_test(the_limit_of_all_counts_every_host),
 		cmocka_unit_test(they_are_listed_in_the_order_in_which_they_came),
