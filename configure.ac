@@ -153,6 +153,8 @@ AS_IF([test "$enable_lto" = yes && test "$enable_sanitizers" = no],
 # Across files, GCC warns about fields that are only set and read under the same condition.
 AS_IF([test -n "$SPEED_CFLAGS"], [NO_LTO_LDFLAGS=-fno-lto LTO_LDFLAGS=-Wno-maybe-uninitialized],
   [test "$enable_lto" = yes], [enable_lto=no])
+# Even without -flto, GCC would optimize the objects of an earlier configuration at every link.
+AS_IF([test "$enable_lto" = no], [NO_LTO_LDFLAGS=-fno-lto LTO_LDFLAGS=-fno-lto])
 # On x86, GCC clears a small struct with "rep stos", which takes longer to start than plain stores take.
 ZKFS_ADD_FLAG([SPEED_CFLAGS], [-mmemset-strategy=vector_loop:256:noalign,libcall:-1:noalign])
 ZKFS_ADD_FLAG([SPEED_CFLAGS], [-fno-plt])
