@@ -47,7 +47,7 @@ has_all () {
 	test_cmp old.lines actual
 }
 
-for release in 0.1.0 1.0.0 $latest_release
+for release in $(releases_after 0.1.0-first)
 do
 	use_release "$release"
 

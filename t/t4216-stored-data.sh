@@ -22,10 +22,10 @@ test_expect_success 'a sample has links, modes, owners, times and values of ever
 '
 
 # t4212 has the data of the earlier releases, which kept neither history nor attributes.
-for story in "1.0.0 TERM" "1.0.0 KILL" "$latest_release KILL"
+for story in 1.0.0:TERM $(releases_after 0.1.0 | sed 's/$/:KILL/')
 do
-	use_release "${story% *}"
-	signal=${story#* }
+	use_release "${story%:*}"
+	signal=${story#*:}
 	server=$release-$signal
 
 	test_expect_success RELEASED "$story: the release stores a tree, changes it, and ends" '

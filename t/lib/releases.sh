@@ -4,6 +4,11 @@
 releases=$(awk '/^[0-9]/ { print $1 }' "$srcdir/scripts/releases")
 latest_release=$(echo "$releases" | tail -n 1)
 
+# releases_after NAME
+releases_after () {
+	echo "$releases" | awk -v name="$1" 'is_later; $1 == name { is_later = 1 }'
+}
+
 # use_release NAME: from here on, the prerequisite RELEASED and members of the kind "released" mean
 # that release. Sets release, release_commit, and release_dir, which has its zkfs and zkfsd.
 use_release () {
