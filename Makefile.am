@@ -2,6 +2,9 @@
 # The order here is the order of the layers: who may include whom is checked
 # by t/t0001-layers.sh.
 
+# The search for built-in rules would take more than half of the time that make needs to start.
+GNUMAKEFLAGS = --no-builtin-rules
+
 # config.h comes first everywhere: it says which extensions of libc are seen.
 AM_CPPFLAGS = -include config.h -I$(top_builddir) -I$(top_srcdir)
 AM_CFLAGS = -std=gnu11 $(WARN_CFLAGS) $(HARDEN_CFLAGS) $(SPEED_CFLAGS) $(SAN_CFLAGS) $(UV_CFLAGS) \
