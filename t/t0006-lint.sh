@@ -1,5 +1,5 @@
 #!/bin/sh
-test_description='CI gives clang-tidy the newer files that the changes since the latest release affect'
+test_description='CI gives clang-tidy the files that differ from the latest release, unless exempt'
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 
 prereq_GIT () { needs_program git; }
@@ -26,7 +26,7 @@ test_expect_success 'nothing is linted again at a release, except by the full ch
 	sed -i "s/^tidied_since=.*/tidied_since=$(git rev-parse HEAD)/" scripts/lint &&
 	for name in a b c d
 	do
-		echo "#include \"$name.h\"" >$name.c && : >$name.h || return 1
+		echo $name >$name.c || return 1
 	done &&
 	commit release &&
 	echo "1.0.0 $(git rev-parse HEAD)" >scripts/releases &&
@@ -38,12 +38,6 @@ test_expect_success 'changed, moved and new files are linted, also after further
 	echo more | tee -a a.c exempt.c && git mv b.c moved.c && git rm c.c && commit one &&
 	echo new >new.c && commit two &&
 	lints tidy-changed a.c moved.c new.c
-'
-
-test_expect_success 'the files that include a changed header are linted' '
-	test_when_finished "git checkout d.h" &&
-	echo more >d.h &&
-	lints tidy-changed a.c d.c moved.c new.c
 '
 
 test_expect_success 'a change to the checks lints every file' '
