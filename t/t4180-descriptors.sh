@@ -212,7 +212,7 @@ test_expect_success 'idle HTTPS connections do not end a paused snapshot downloa
 '
 
 # The server is stopped, so it finds all attempts in one turn of its loop. Then strace slows it down.
-test_expect_success STRACE 'a full and slow server grants refused clients only one handshake' '
+test_expect_success ROOT,STRACE 'a full and slow server grants refused clients only one handshake' '
 	prepare_server slow maxSessionTimeout=600000 client.portUnification=true $(tls_lines) &&
 	launch slow prlimit --nofile=128 "$builddir/zkfsd" -f slow/zoo.cfg &&
 	test_when_finished "stop_server slow KILL" &&
