@@ -10,7 +10,7 @@ longest = t/sim/store/test-store-crash $(call scripts, \
 	t3602 t3601 t4391 \
 	t4360 t4400 t2300 t4100 t3300 t2200 t2210 t4160 t2030 t4080 t3150 t3120 t4220 t4200 \
 	t4330 t3200 t4150 t4040 t2002 t4020 t2080 t2060 t2040 t4050 t2110 t4000 t3160 t3250 t4340 \
-	t4370 t4800)
+	t4370 t4660 t4700 t4800)
 
 # Plain scripts/test runs these: at least one script for each part of the product.
 basic_scripts = $(call scripts, \
