@@ -15,8 +15,10 @@ import struct
 import sys
 import time
 
+import raw
+
 mode, count, port = sys.argv[1], int(sys.argv[2]), int(sys.argv[3])
-CONNECT = struct.pack(">iiqiqi", 44, 0, 0, 600000, 0, 16) + bytes(16)
+CONNECT = raw.string(raw.connect_request(timeout_ms=600000))
 # This one process would answer thousands of handshakes at once far later than real clients do.
 HANDSHAKES_MAX = 100
 
@@ -24,6 +26,8 @@ context = None
 if "TEST_TLS" in os.environ and mode != "silent":
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.load_cert_chain(os.environ["TEST_TLS"])
+    # Some systems prefer P-384, which makes the same crowd several times as much work.
+    context.set_ecdh_curve("prime256v1")
     context.check_hostname = False
     context.verify_mode = ssl.CERT_NONE
 selector = selectors.DefaultSelector()
