@@ -121,4 +121,30 @@ test_expect_success 'a voter with the data of another ensemble is foreign' '
 	status_at 1 && says "Two histories"
 '
 
+cat >only-srvr.py <<\END
+import sys, proxy
+def requests(source):
+    for data in proxy.chunks(source):
+        if data == b"srvr" or not data.startswith(b"srvr"):
+            yield data
+        elif sys.argv[3] != "stalls":
+            source.sendall(bytes(2 if sys.argv[3] == "truncates" else 0))
+            return
+proxy.serve(proxy.listen(int(sys.argv[1])), int(sys.argv[2]), requests)
+END
+
+for fault in closes stalls truncates
+do
+	test_expect_success "a server that $fault after srvr is not called an older release" '
+		free_port && mkdir $fault && echo $ret_port >$fault/port &&
+		{ PYTHONPATH=$srcdir/t/lib "$PYTHON" only-srvr.py $ret_port "$(cat 1/port)" $fault & } &&
+		test_when_finished "kill $!" &&
+		wait_for 30 "mode_of $fault | grep ." &&
+		status_at $fault && test_equal 1 $status &&
+		! says "older releases" &&
+		says "answered srvr, but not" &&
+		test_fails_with "did not report on the ensemble" as_super $fault handover
+	'
+done
+
 test_done

@@ -216,6 +216,9 @@ int command_handover(struct shell *shell, const struct arguments *arguments)
 			"handover: %s runs Apache ZooKeeper or an older zkfsd; connect to "
 			"a member that supports handovers",
 			client_server(client));
+	else if (result.source == ENSEMBLE_FROM_SRVR_THEN_NOTHING)
+		status = shell_fail(shell, "handover: %s did not report on the ensemble; try again",
+				    client_server(client));
 	else if (result.source == ENSEMBLE_FROM_NOTHING)
 		status = shell_fail(shell, "handover: %s", result.view.advice[0]);
 	else

@@ -145,14 +145,22 @@ static void finish_with_srvr(struct ensemble_query *query, enum ensemble_source 
 	finish(query, &result);
 }
 
+static bool contains(const struct buf *buf, const char *text)
+{
+	return buf->size > 0 && memmem(buf->data, buf->size, text, strlen(text));
+}
+
 static void finish_with_view(struct ensemble_query *query, struct bytes encoded)
 {
 	struct ensemble_result result = {.source = ENSEMBLE_FROM_VIEW};
 
 	if (ensemble_view_read(encoded, &result.view) == 0)
 		finish(query, &result);
-	else
+	else if (word_srvr_mode(buf_bytes(&query->answer)) ||
+		 contains(&query->answer, "not currently serving"))
 		finish_with_srvr(query, ENSEMBLE_FROM_SRVR);
+	else
+		finish_with_srvr(query, ENSEMBLE_FROM_SRVR_THEN_NOTHING);
 }
 
 static void finish_with_error(struct ensemble_query *query, int error, const struct error *why)
@@ -230,11 +238,6 @@ static void ask(struct ensemble_query *query, const char *word, struct buf *answ
 	};
 
 	query->word = word_ask(query->loop, &request, answer, on_answer, query);
-}
-
-static bool contains(const struct buf *buf, const char *text)
-{
-	return buf->size > 0 && memmem(buf->data, buf->size, text, strlen(text));
 }
 
 /*

@@ -29,6 +29,7 @@ enum ensemble_source {
 	ENSEMBLE_FROM_NOTHING, /* the server does not answer */
 	ENSEMBLE_FROM_SRVR,
 	ENSEMBLE_FROM_SRVR_WITHOUT_LOGIN, /* an authenticated session would get the view */
+	ENSEMBLE_FROM_SRVR_THEN_NOTHING,  /* the next question got no complete answer */
 	ENSEMBLE_FROM_VIEW,
 };
 

@@ -88,6 +88,11 @@ static void advise_on_source(struct ensemble_view *view, enum ensemble_source so
 			"The server enforces authentication, and shows the ensemble only to a "
 			"client that has logged in. Without a quorum no login is possible: "
 			"use a client certificate, or read the server's status page.");
+	else if (source == ENSEMBLE_FROM_SRVR_THEN_NOTHING && view->grade != ENSEMBLE_HEALTHY)
+		ensemble_advise(view,
+				"A server answered srvr, but not the request for its view of "
+				"the ensemble. It may be overloaded: try again. The table shows "
+				"the servers of the connect string, which may not be all members.");
 	else if (source == ENSEMBLE_FROM_SRVR && view->grade != ENSEMBLE_HEALTHY)
 		ensemble_advise(view,
 				"Apache ZooKeeper and older releases of zkfsd report only on "
