@@ -313,10 +313,8 @@ test_expect_success 'it votes again then, and has all that the others have' '
 '
 
 test_expect_success 'a snapshot that breaks off leaves what was there' '
-	zk_at "$leader" run <<-\EOF &&
-		results = [zk.create_async("/large-%d" % i, b"x" * 100000) for i in range(1000)]
-		for result in results:
-		    result.get()
+	greedy "$(cat "$leader/port")" <<-\EOF &&
+		Session().do(*[create(b"/large-%d" % i, b"x" * 100000) for i in range(1000)])
 	EOF
 	old=$leader &&
 	learner=$(a_follower) &&
