@@ -146,6 +146,7 @@
  *	lock_impl.h    what those three share
  *	lock_range   the byte ranges that can be locked
  *	contender    what a lock is on the server
+ *	lease        for how long the session, and so its locks, can't expire
  *	content      what one handle reads, and what it has written
  *	draft        writes that can be laid over any version of a value
  *	opener       which process's close(2) commits a handle

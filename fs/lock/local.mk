@@ -1,6 +1,7 @@
 fs_libfs_a_SOURCES += \
 	%D%/contender.c %D%/contender.h %D%/contender_impl.h \
 	%D%/contenders.c \
+	%D%/lease.c %D%/lease.h \
 	%D%/lock.c %D%/lock.h \
 	%D%/lock_check.c \
 	%D%/lock_impl.h \

@@ -506,6 +506,11 @@ void client_want_offer(struct client *client)
 	zk_client_want_offer(client->session);
 }
 
+void client_renew_lease(struct client *client)
+{
+	zk_client_renew_lease(client->session, loop_now_ms(client->loop));
+}
+
 void client_note_zxid(struct client *client, zxid_t zxid)
 {
 	zk_client_note_zxid(client->session, zxid);

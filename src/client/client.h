@@ -71,6 +71,9 @@ void client_close(struct client *client);
 /* zk_client_want_offer */
 void client_want_offer(struct client *client);
 
+/* zk_client_renew_lease */
+void client_renew_lease(struct client *client);
+
 /* zk_client_note_zxid */
 void client_note_zxid(struct client *client, zxid_t zxid);
 

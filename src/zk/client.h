@@ -237,6 +237,16 @@ void zk_client_want_offer(struct zk_client *client);
 bool zk_client_knows_offer(const struct zk_client *client);
 zk_features_t zk_client_features(const struct zk_client *client);
 
+/* ---- the lease (client_lease.c) ---- */
+
+/*
+ * Begin to renew the lease. It does nothing without a server, during a renewal, and for a twentieth
+ * of the timeout after one began. Unless the offer shows a zkfsd as leader, it costs a transaction.
+ */
+void zk_client_renew_lease(struct zk_client *client, msec_t now_ms);
+/* Return for how long after now_ms no leader can expire the session; 0 if that is not known. */
+msec_t zk_client_lease_ms(const struct zk_client *client, msec_t now_ms);
+
 /* ---- a standby session, which reads while this one has no server ---- */
 
 /* Whether any session may answer the request: it is a read that belongs to no session. */

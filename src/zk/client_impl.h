@@ -18,6 +18,7 @@
  *	client_sasl.c     tokens that show who the client is
  *	client_offer.c    the server's features and its size limit
  *	client_expect.c   writes that depend on the identity of a znode
+ *	client_lease.c    the time before which the session can't expire
  *	client_loss.c     a loss, which puts the requests in flight in doubt
  *	client_inquiry.c  what became of the writes among them
  *	client_outcome.c  what znodes prove about such a write, without state
@@ -42,6 +43,8 @@ enum call_kind {
 	CALL_LEAVE,    /* the last one before a move home */
 	CALL_FEATURES,
 	CALL_SIZE_LIMIT,
+	CALL_LEASE_REPORT,
+	CALL_LEASE_CONFIRM,
 	CALL_CLOSE,
 };
 
@@ -53,6 +56,7 @@ struct call {
 	enum call_kind kind;
 	int32_t opcode;
 	int32_t xid; /* of the last time it was sent */
+	msec_t sent_ms;
 	enum zk_intent intent;
 	bool session_bound;
 	bool connection_bound;
@@ -130,6 +134,28 @@ struct offer {
 	zk_features_t features;
 };
 
+/* A message that the server has answered. */
+struct lease_contact {
+	msec_t sent_ms;
+	msec_t answered_ms;
+};
+
+enum { LEASE_CONTACTS_MAX = 32 };
+
+struct client_lease {
+	/* the session */
+	msec_t timeout_ms; /* the shortest that it has had */
+	bool is_confirmed;
+	msec_t confirmed_ms; /* when the last contact was sent that a leader is known to have */
+
+	/* the connection */
+	msec_t handshake_ms;
+	struct lease_contact contacts[LEASE_CONTACTS_MAX]; /* the last one of each recent period */
+	bool is_renewing;
+	msec_t pending_ms; /* confirmed_ms, if this renewal succeeds */
+	msec_t renew_at_ms;
+};
+
 struct client_auth {
 	struct bytes scheme; /* both are the heap's */
 	struct bytes payload;
@@ -172,6 +198,8 @@ struct zk_client {
 	msec_t last_heard_ms;
 	msec_t last_sent_ms;
 	msec_t last_ping_ms;
+	unsigned ping_count;    /* unanswered, on this connection */
+	msec_t first_ping_ms;   /* none of those was sent earlier */
 	msec_t patience_end_ms; /* soft: when those who wait for a server have waited enough */
 	bool patience_is_over;
 	bool has_stopped_waiting; /* see zk_client_stop_waiting */
@@ -192,6 +220,7 @@ struct zk_client {
 	size_t auths_sent; /* on this connection */
 	struct sasl sasl;
 	struct zk_watches watches;
+	struct client_lease lease;
 
 	/* the offer */
 	bool wants_offer;
@@ -288,6 +317,15 @@ bool zk_client_next_of_sasl(struct zk_client *client, struct zk_client_action *r
 void zk_client_ask_offer(struct zk_client *client);
 void zk_client_take_offer(struct zk_client *client, const struct call *call, int32_t err,
 			  struct jute_reader *body);
+
+/* ---- client_lease.c ---- */
+
+/* A server has accepted the session. */
+void zk_client_begin_lease(struct zk_client *client, bool new_session);
+/* The server has answered a message that was sent at sent_ms or later. */
+void zk_client_note_contact(struct zk_client *client, msec_t sent_ms);
+void zk_client_take_renewal(struct zk_client *client, const struct call *call, int32_t err,
+			    const struct jute_reader *body);
 
 /* ---- client_expect.c ---- */
 

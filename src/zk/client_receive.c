@@ -61,6 +61,16 @@ static int receive_auth(struct zk_client *client, const struct zk_reply_header *
 	return 0;
 }
 
+static void receive_ping(struct zk_client *client, const struct zk_reply_header *header)
+{
+	client->pinged_zxid = header->zxid;
+	client->attempts = 0;
+	if (client->ping_count == 0)
+		return;
+	client->ping_count--;
+	zk_client_note_contact(client, client->first_ping_ms);
+}
+
 /* The server is older than addWatch: its caller has to watch by other means. */
 static void drop_persistent_watches(struct zk_client *client, enum zk_watch_table table)
 {
@@ -126,6 +136,8 @@ static int own_answered(struct zk_client *client, struct call *call,
 		set_watches_answered(client, call, header->err);
 	else if (call->kind == CALL_FEATURES || call->kind == CALL_SIZE_LIMIT)
 		zk_client_take_offer(client, call, header->err, body);
+	else if (call->kind == CALL_LEASE_REPORT || call->kind == CALL_LEASE_CONFIRM)
+		zk_client_take_renewal(client, call, header->err, body);
 	else if (call->kind == CALL_LEAVE)
 		zk_client_leave(client);
 	else if (call->kind == CALL_CLOSE)
@@ -152,6 +164,7 @@ static int receive_reply(struct zk_client *client, const struct zk_reply_header 
 		return -EBADMSG;
 	list_remove(&call->link);
 	client->flight_count--;
+	zk_client_note_contact(client, call->sent_ms);
 	/* The watches are not set again yet, so the events up to that zxid are still to come. */
 	if (client->phase != PHASE_INQUIRY && header->zxid > client->last_zxid)
 		advance(client, header->zxid);
@@ -179,8 +192,7 @@ static int receive_frame(struct zk_client *client, struct jute_reader *reader)
 	case ZK_XID_NOTIFICATION:
 		return receive_event(client, &header, reader);
 	case ZK_XID_PING:
-		client->pinged_zxid = header.zxid;
-		client->attempts = 0;
+		receive_ping(client, &header);
 		return 0;
 	case ZK_XID_AUTH:
 		return receive_auth(client, &header);

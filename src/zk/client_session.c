@@ -190,6 +190,8 @@ void zk_client_accepted(struct zk_client *client, const struct zk_connect_respon
 	client->found_zxid = 0;
 	client->pinged_zxid = 0;
 	client->auths_sent = 0;
+	client->ping_count = 0;
+	zk_client_begin_lease(client, new_session);
 	/* A new session inherits only the writes that were sent to a read-only server. */
 	if (new_session || !zk_client_begin_inquiry(client))
 		zk_client_established(client, new_session);
@@ -359,6 +361,7 @@ static bool send_handshake(struct zk_client *client, struct zk_client_action *re
 		record.password = bytes_of(no_password, ZK_PASSWORD_SIZE);
 	}
 	client->handshake_sent = true;
+	client->lease.handshake_ms = client->now_ms;
 	client->handshake_zxid = record.last_zxid_seen;
 	(void)begin_frame(client);
 	zk_connect_request_write(&client->output, &record);
@@ -394,6 +397,8 @@ static void send_ping(struct zk_client *client, struct zk_client_action *ret_act
 {
 	struct zk_request_header header = {.xid = ZK_XID_PING, .opcode = ZK_OP_PING};
 
+	if (client->ping_count++ == 0)
+		client->first_ping_ms = client->now_ms;
 	client->last_ping_ms = client->now_ms;
 	(void)begin_frame(client);
 	zk_request_header_write(&client->output, &header);
@@ -448,6 +453,7 @@ static void send_call(struct zk_client *client, struct call *call,
 	call->base = zk_client_watched_zxid(client);
 	call->ceiling = INT64_MAX;
 	call->sent = true;
+	call->sent_ms = client->now_ms;
 	call->cleared = false;
 	call->xid = call->kind == CALL_SET_WATCHES ? ZK_XID_SET_WATCHES : next_xid(client);
 	endian_put_u32(frame->data, (uint32_t)(frame->size - 4));

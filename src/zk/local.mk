@@ -5,6 +5,7 @@ src_zk_libzk_a_SOURCES = \
 	%D%/client.c %D%/client.h %D%/client_impl.h \
 	%D%/client_expect.c \
 	%D%/client_inquiry.c \
+	%D%/client_lease.c \
 	%D%/client_loss.c \
 	%D%/client_offer.c \
 	%D%/client_outcome.c %D%/client_outcome.h \

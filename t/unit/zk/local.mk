@@ -1,6 +1,7 @@
 # Tests of src/zk and src/client.
 unit_tests += \
 	%D%/test-acl \
+	%D%/test-client-lease \
 	%D%/test-client-loop \
 	%D%/test-client-losses \
 	%D%/test-client-offer \
