@@ -78,6 +78,26 @@ test_expect_success 'the owner proves that an ephemeral was created' '
 	test_equal "$(($(status_of m session)))" "$(zk stat /mine ephemeralOwner)"
 '
 
+test_expect_success 'a file in .ephemeral/.ttl=0 goes if its writer is killed during the create' '
+	lose_reply "dd if=/dev/null of=m/.ephemeral/.ttl=0/tied conv=fsync" &&
+	zk exists /tied &&
+	kill -s KILL "$caller" &&
+	reconnect &&
+	wait_for 20 "! zk exists /tied" &&
+	zk exists /mine
+'
+
+test_expect_success 'its delete is not repeated on a successor' '
+	{ exec 8>m/.ephemeral/.ttl=0/tied; } && echo value >&8 &&
+	tell_relay USR1 armed &&
+	exec 8>&- &&
+	wait_for 20 "grep ^closed $relay/log" &&
+	zk create /tied theirs &&
+	reconnect &&
+	sync m && sync m &&
+	test_equal theirs "$(zk get /tied)"
+'
+
 test_expect_success 'a write is not repeated over a newer value, and the mount shows that value' '
 	echo A >value &&
 	lose_reply "cp value m/f" &&

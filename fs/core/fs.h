@@ -138,6 +138,7 @@
  *	handle       open files and their handles: who holds them, and what they share
  *	commit       commits a handle
  *	fence        makes a commit depend on the znode of the handle's lock
+ *	tether       deletes an ephemeral when the handle that created it ends
  *	due          attributes that wait for a commit
  *	settle       commits all of a file, or of several, before something else
  *	lock         flock and fcntl locks: who has which, and whose close ends it

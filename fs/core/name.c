@@ -292,11 +292,17 @@ bool name_mode_compose(const struct create_mode *outer, const struct create_mode
 		       (outer->container && inner->container) || (outer->ttl_ms && inner->ttl_ms);
 
 	/* ZooKeeper's CreateMode has no other combinations. */
-	if (repeats || (both.ttl_ms && both.ephemeral) ||
+	if (repeats || outer->tethered || (both.ttl_ms && both.ephemeral) ||
 	    (both.container && (both.ephemeral || both.sequential || both.ttl_ms)))
 		return false;
 	*ret_mode = both;
 	return true;
+}
+
+bool name_is_tether(const struct create_mode *outer, const char *shown)
+{
+	return outer->ephemeral && !outer->sequential && !outer->tethered &&
+	       strcmp(shown, ".ttl=0") == 0;
 }
 
 int32_t name_mode_flags(const struct create_mode *mode)
@@ -325,7 +331,7 @@ void name_mode_format(const struct create_mode *mode, char ret_text[64])
 		at += sprintf(ret_text + at, "%s.container", slash);
 		slash = "/";
 	}
-	if (mode->ttl_ms) {
+	if (mode->ttl_ms || mode->tethered) {
 		at += sprintf(ret_text + at, "%s.ttl=%lld", slash,
 			      (long long)(mode->ttl_ms / 1000));
 		slash = "/";

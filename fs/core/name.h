@@ -40,6 +40,8 @@ enum name_meaning name_parse(const char *shown, bool in_root, char **ret_name,
 /* Compose ".ephemeral/.sequential" and the like; false where two exclude each other or repeat. */
 bool name_mode_compose(const struct create_mode *outer, const struct create_mode *inner,
 		       struct create_mode *ret_mode);
+/* Whether the name is ".ttl=0" directly below ".ephemeral". Anywhere else it is NAME_INVALID. */
+bool name_is_tether(const struct create_mode *outer, const char *shown);
 /* The enum zk_create_flags of a mode. */
 int32_t name_mode_flags(const struct create_mode *mode);
 /* ".ephemeral/.sequential", for messages and keys. */

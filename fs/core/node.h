@@ -55,6 +55,7 @@ struct create_mode {
 	bool ephemeral;
 	bool sequential;
 	bool container;
+	bool tethered;  /* ".ttl=0" below ".ephemeral": fs/file/tether.h */
 	int64_t ttl_ms; /* 0: none */
 };
 

@@ -177,6 +177,12 @@ int place_parse(const struct fs *fs, const struct node *dir, const char *shown,
 	*ret_place = (struct place){.kind = PLACE_ZNODE};
 	if (dir->kind == NODE_ZKFS)
 		return place_in_zkfs(fs, shown, ret_place);
+	if (dir->kind == NODE_MODE && name_is_tether(&dir->mode, shown)) {
+		ret_place->kind = PLACE_MODE;
+		ret_place->mode = (struct create_mode){.ephemeral = true, .tethered = true};
+		ret_place->path = mem_strdup(dir->path);
+		return 0;
+	}
 	meaning = name_parse(shown, fs_is_root(fs, bytes_of_text(dir->path)), &name, &mode);
 	error = place_of_name(dir, meaning, name, &mode, ret_place);
 	free(name);

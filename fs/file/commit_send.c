@@ -12,6 +12,7 @@
 #include "fs/file/access.h"
 #include "fs/file/due.h"
 #include "fs/file/fence.h"
+#include "fs/file/tether.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
@@ -78,6 +79,8 @@ static void send_create(struct handle *handle)
 	zk_request_create(&request, path, buf_bytes(&handle->sent), &file->birth.acls,
 			  file->create_flags, 0);
 	handle->sent_create = true;
+	if (handle->is_tethered && !handle->tether)
+		handle->tether = tether_new(file->fs, file->node->path);
 	if (submit(handle, &request))
 		birth_after_create(&file->birth, file->fs, path,
 				   zk_create_is_sequential(file->create_flags));
@@ -381,6 +384,8 @@ static void take_success(struct handle *handle, const struct zk_reply *reply, co
 		access_learn_created(fs, path_bytes, &file->birth.acls);
 	else
 		access_learn(fs, path_bytes, ZK_PERM_WRITE);
+	if (handle->sent_create)
+		tether_note_created(fs, path_bytes, created.stat.czxid);
 	if (is_named)
 		node_move(fs, file->node, path_bytes, created.stat.czxid);
 	change_own_end_as(fs, own_change(handle), bytes_of_text(path), path_bytes, 0);
@@ -429,6 +434,10 @@ static void take_failure(struct handle *handle, const struct zk_reply *reply, co
 
 	znode_forget(fs, bytes_of_text(path), ZNODE_STAT | ZNODE_DATA);
 	change_own_end(fs, own_change(handle), bytes_of_text(path), false);
+	if (handle->tether && handle->sent_create && reply->outcome == ZK_OUTCOME_UNKNOWN) {
+		tether_cut_in_doubt(handle->tether);
+		handle->tether = NULL;
+	}
 	if (reply->outcome == ZK_OUTCOME_NOT_SENT && is_overtaken(handle)) {
 		commit_fail(handle, ETIMEDOUT);
 	} else if (reply->outcome == ZK_OUTCOME_NOT_SENT) {
@@ -438,7 +447,7 @@ static void take_failure(struct handle *handle, const struct zk_reply *reply, co
 	} else if (moved &&
 		   (code == ZK_NONODE || (code == ZK_BADVERSION && handle->sent_version == -1))) {
 		commit_proceed(handle); /* an own rename was faster */
-	} else if ((code == ZK_NODEEXISTS && handle->sent_create) ||
+	} else if ((code == ZK_NODEEXISTS && handle->sent_create && !handle->is_tethered) ||
 		   (code == ZK_BADVERSION && may_lay_over)) {
 		get_newest(handle); /* lay it over the version that was faster */
 	} else {

@@ -423,8 +423,9 @@ static bool flush_commits(const struct request *request, const struct handle *ha
 			  uint64_t owner)
 {
 	pid_t closer = request->caller.thread;
+	bool needs_name = handle->hidden && handle->creates && !handle->is_tethered;
 	bool has_bytes = handle->content.written || handle->has_due ||
-			 handle_is_committing(handle) || (handle->hidden && handle->creates);
+			 handle_is_committing(handle) || needs_name;
 	bool is_emptied = handle_is_uncommitted(handle) && !handle->content.broken;
 
 	if (handle->writable && handle->opener == 0)

@@ -6,6 +6,7 @@
 
 #include "fs/core/inval.h"
 #include "fs/file/access.h"
+#include "fs/file/tether.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/zk/opcode.h"
@@ -22,6 +23,7 @@ struct files *files_new(struct fs *fs)
 	list_init(&files->failed);
 	list_init(&files->released);
 	list_init(&files->blocked);
+	list_init(&files->tethers);
 	heap_init(&files->idle);
 	map_init(&files->access);
 	buf_init(&files->acl_memory, ZK_JUTE_MAXBUFFER_DEFAULT);
@@ -46,6 +48,7 @@ void files_free(struct files *files)
 			handle_free(list_item(link, struct handle, link));
 		file_free(file);
 	}
+	tether_free_all(files->fs);
 	holders_release(&files->holders);
 	heap_release(&files->idle);
 	access_release(&files->access);
@@ -393,6 +396,8 @@ static void free_unneeded_handle(struct handle *handle)
 	if (!handle->released || handle->use_count > 0 || handle_is_committing(handle) ||
 	    handle_is_uncommitted(handle))
 		return;
+	if (handle->tether)
+		tether_cut(handle->tether, file->node);
 	handle_free(handle);
 	free_unneeded(file);
 }

@@ -55,7 +55,8 @@ struct files {
 	uint64_t queued_count; /* of commits, ever */
 	struct heap idle;      /* struct handle, by the time of its next commit or retry */
 	uv_timer_t timer;
-	struct map access; /* fs/file/access.h */
+	struct list tethers; /* fs/file/tether.h */
+	struct map access;   /* fs/file/access.h */
 	struct buf acl_memory;
 	struct zk_acls acls; /* of what is created */
 };
@@ -97,9 +98,11 @@ struct handle {
 	pid_t opener; /* the process that opened it; 0: not known, or it can't write */
 	struct viewer viewer;
 	struct held_file held;
-	uint64_t first_owner; /* the lock owner of its first WRITE or FLUSH; 0: none yet */
-	struct node *runs;    /* held: the inode that execve(2) has opened by it; or NULL */
-	bool looks_truncated; /* to the next stat of its process: fs/file/view.h */
+	uint64_t first_owner;  /* the lock owner of its first WRITE or FLUSH; 0: none yet */
+	struct node *runs;     /* held: the inode that execve(2) has opened by it; or NULL */
+	struct tether *tether; /* from its create on, if is_tethered: fs/file/tether.h */
+	bool is_tethered;      /* the znode that it creates ends with it */
+	bool looks_truncated;  /* to the next stat of its process: fs/file/view.h */
 	bool writable;
 	bool creates;      /* the file is unborn, and the commit of this handle makes it */
 	bool is_new;       /* its open(2) has made the znode, and it has committed nothing yet */

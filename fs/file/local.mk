@@ -14,4 +14,5 @@ fs_libfs_a_SOURCES += \
 	%D%/pages.c \
 	%D%/settle.c %D%/settle.h \
 	%D%/sync.c %D%/sync.h \
+	%D%/tether.c %D%/tether.h \
 	%D%/view.c %D%/view.h

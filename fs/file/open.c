@@ -23,6 +23,7 @@
 #include "fs/file/commit.h"
 #include "fs/file/due.h"
 #include "fs/file/settle.h"
+#include "fs/file/tether.h"
 #include "src/base/assert.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -166,6 +167,7 @@ static void answer(struct opening *opening, int flags)
 
 	handle->viewer = opening->request->caller;
 	handle->creates = opening->creates;
+	handle->is_tethered = opening->mode.tethered;
 	handle->is_new = opening->has_made;
 	handle->runs = opening->runs;
 	opening->runs = NULL;
@@ -483,8 +485,8 @@ static void create_unborn(struct opening *opening)
 	struct fs *fs = opening->fs;
 	struct file *file;
 
-	/* Any number of sequential ones are being written under one name. */
-	if (opening->mode.sequential)
+	/* Any number of these can be written under one name. */
+	if (opening->mode.sequential || opening->mode.tethered)
 		opening->node = node_new_detached(fs, NODE_FILE, bytes_of_text(opening->path));
 	else
 		opening->node = node_get(fs, opening->is_data ? NODE_DATA : NODE_FILE,
@@ -533,6 +535,7 @@ static void made(struct opening *opening, struct bytes path, const struct zk_sta
 	} else {
 		znode_created(fs, path, bytes_of("", 0), stat);
 		znode_acl_set(fs, path, &opening->birth.acls, stat);
+		tether_note_created(fs, path, stat->czxid);
 		opening->has_made = true;
 	}
 	opening->node =
@@ -709,7 +712,7 @@ static void on_may_create(void *data, int error)
 
 	if (!error)
 		create_unborn(opening);
-	else if (error == EACCES)
+	else if (error == EACCES && !opening->mode.tethered)
 		make_now(opening); /* a refusal must be seen at open(2) */
 	else
 		refuse(opening, error);
@@ -733,12 +736,26 @@ static bool parent_is_ephemeral(const struct opening *opening)
 	return znode && znode->stat.ephemeral_owner != 0;
 }
 
+/* The commit decides who gets the name, but a shell sees only the errors of open(2). */
+static void on_tethered_name(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct opening *opening = data;
+
+	if (code == ZK_NONODE)
+		access_check_create(opening->fs, bytes_of_text(opening->dir->path), on_may_create,
+				    opening);
+	else
+		refuse(opening, code == ZK_OK || code == ZK_NOAUTH ? EEXIST : error);
+}
+
 static void begin_create(struct opening *opening)
 {
 	struct fs *fs = opening->fs;
 	struct bytes dir_path = bytes_of_text(opening->dir->path);
 
-	if (!can_be_unborn(opening) || parent_is_ephemeral(opening))
+	if (opening->mode.tethered)
+		znode_get(fs, bytes_of_text(opening->path), ZNODE_STAT, on_tethered_name, opening);
+	else if (!can_be_unborn(opening) || parent_is_ephemeral(opening))
 		make_now(opening);
 	else if (opening->is_data)
 		access_check_write(fs, dir_path, on_may_create, opening);

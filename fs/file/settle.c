@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "fs/file/commit.h"
+#include "fs/file/tether.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 
@@ -136,6 +137,7 @@ void file_after_released(struct fs *fs, file_then_fn then, void *data)
 		join_wait(join);
 		handle_commit(handle, join_anyway, join);
 	}
+	tether_await_all(fs, join);
 	join_end(join);
 }
 

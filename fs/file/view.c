@@ -100,6 +100,9 @@ bool view_differs(const struct node *node, const struct zk_stat *stat)
 	list_for_each (&node->file->handles, at) {
 		const struct handle *handle = list_item(at, struct handle, link);
 
+		/* fsync can't wait for the reveal, which raises no event for a cached name. */
+		if (handle->is_tethered && handle->hidden)
+			return true;
 		if (is_draft(handle) || reads_old_version(handle, stat) ||
 		    handle->content.is_outdated)
 			return true;

@@ -193,7 +193,8 @@ static void lookup_znode(struct op *op)
 
 	if (unborn && !op->has_mode) {
 		op_entry(op, unborn);
-	} else if (op->has_mode && !op->mode.ephemeral && !op->mode.container) {
+	} else if (op->mode.tethered ||
+		   (op->has_mode && !op->mode.ephemeral && !op->mode.container)) {
 		op_fail(op, ENOENT);
 	} else if (listing_lacks(op->fs, op_path(op))) {
 		on_lookup_znode(op, ZK_NONODE, ENOENT, NULL);
@@ -318,6 +319,9 @@ static void on_create_place(void *data, int error, const struct place *place)
 		error = EPERM;
 	if (!error)
 		error = check_new_path(place);
+	/* A tether needs a descriptor. */
+	if (!error && place->mode.tethered && op->is_mknod)
+		error = EPERM;
 	/* A container is made to hold children, so it is no file. */
 	if (!error && place->has_mode && place->mode.container)
 		error = EPERM;
@@ -438,7 +442,7 @@ static void on_symlink_place(void *data, int error, const struct place *place)
 		error = EPERM;
 	if (!error)
 		error = check_new_path(place);
-	if (!error && (place->kind == PLACE_DATA || (place->has_mode && place->mode.container)))
+	if (!error && (place->kind == PLACE_DATA || place->mode.container || place->mode.tethered))
 		error = EPERM;
 	if (error)
 		op_fail(op, error);

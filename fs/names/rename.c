@@ -352,7 +352,7 @@ static int take_target(struct renaming *renaming, const struct place *place)
 	if (place->kind == PLACE_DATA) {
 		renaming->target = TARGET_DATA;
 		renaming->target_czxid = renaming->to_dir->czxid;
-	} else if (place->kind != PLACE_ZNODE) {
+	} else if (place->kind != PLACE_ZNODE || place->mode.tethered) {
 		return EPERM;
 	} else if (place->has_mode) {
 		/* Not every server can create these in a multi. */

@@ -1,0 +1,123 @@
+#!/bin/sh
+test_description='.ephemeral/.ttl=0: an ephemeral that ends with its descriptor'
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+test_on_both_servers
+test_skip_file_without FUSE,KAZOO
+
+tied=.ephemeral/.ttl=0
+
+test_expect_success 'three mounts of one server' '
+	start_server server maxSessionTimeout=60000 && start_proxy proxy &&
+	mount_zkfs m timeout=30 "$(cat proxy/addr)" &&
+	mount_zkfs posix posix,allow_other &&
+	mount_zkfs nodes watch=nodes
+'
+
+for m in m posix nodes
+do
+	test_expect_success "$m: fsync creates it with its value, and close deletes it alone" - <<\EOT
+	mkdir $m/$m && zk run $m <<-\EOF
+	import os
+	m = args[0]
+	path = f"/{m}/a"
+	def begin(value):
+	    file = os.open(f"{m}/{m}/.ephemeral/.ttl=0/a", os.O_CREAT | os.O_WRONLY)
+	    os.close(os.dup(file))
+	    os.write(file, value)
+	    return file
+	def is_taken(call, argument):
+	    try:
+	        call(argument)
+	    except FileExistsError:
+	        return True
+	def sync():
+	    assert os.system("sync " + m) == 0
+	for value in [b"value", b""] * 5:
+	    file, rival = begin(value), begin(b"rival")
+	    assert not zk.exists(path) and not os.listdir(f"{m}/{m}")
+	    os.fsync(file)
+	    assert is_taken(os.fsync, rival) and is_taken(begin, b"")
+	    os.close(rival)
+	    sync()
+	    data, stat = zk.get(path)
+	    assert (data, stat.version) == (value, 0) and stat.ephemeralOwner
+	    for subject in file, m + path:
+	        assert int(os.getxattr(subject, "user.zk.czxid"), 0) == stat.czxid
+	    os.close(file)
+	for replace in lambda: zk.create(path), lambda: os.mknod(f"{m}/{m}/.ephemeral/a"):
+	    file = begin(b"removed")
+	    os.fsync(file)
+	    zk.delete(path)
+	    sync()
+	    replace()
+	    os.close(file)
+	    sync()
+	    zk.delete(path)
+	    sync()
+	EOF
+EOT
+
+	test_expect_success INOTIFYWAIT "$m: a local watcher sees it come, and go after SIGKILL" - <<\EOT
+	mkdir $m/watched-$m && watch events-$m $m/watched-$m &&
+	zk run $m <<-\EOF
+	import os, signal
+	m = args[0]
+	def is_raised(event, name):
+	    return f"{event} {m}/watched-{m}/{name}\n" in open("events-" + m).read()
+	for name in "abcde":
+	    if not (child := os.fork()):
+	        os.fsync(os.open(f"{m}/watched-{m}/.ephemeral/.ttl=0/{name}", os.O_CREAT | os.O_WRONLY))
+	        os.stat(f"{m}/watched-{m}/{name}")
+	        signal.pause()
+	    try:
+	        wait_for(10, lambda: is_raised("MOVED_TO", name))
+	    finally:
+	        os.kill(child, signal.SIGKILL)
+	    wait_for(10, lambda: is_raised("DELETE", name))
+	EOF
+EOT
+done
+
+test_expect_success ROOT 'an ordinary user needs only the write permission of the directory' '
+	mkdir -m 1777 posix/public &&
+	(
+		cd posix &&
+		set -- setpriv --reuid 1234 --regid 1234 --clear-groups sh -c &&
+		"$@" "exec 8>public/$tied/a && echo value >&8 && test -O public/a" &&
+		! "$@" "exec 8>posix/$tied/a"
+	) &&
+	wait_for 10 "! test -e posix/public/a"
+'
+
+test_expect_success 'a file that was renamed goes under its new name' '
+	{ exec 8>m/$tied/old; } && echo value >&8 &&
+	mv m/old m/new && zk exists /new &&
+	exec 8>&- &&
+	wait_for 10 "! test -e m/new"
+'
+
+test_expect_success 'a file that is closed without a connection goes when the session is back' '
+	session=$(status_of m session) &&
+	{ exec 8>m/$tied/cut; } && echo value >&8 &&
+	stop_proxy proxy &&
+	exec 8>&- &&
+	zk exists /cut &&
+	start_proxy proxy &&
+	wait_for 20 "! zk exists /cut" &&
+	test_equal "$session" "$(status_of m session)"
+'
+
+test_expect_success 'what has no descriptor is refused, and .ttl=0 exists nowhere else' '
+	echo value >posix/file &&
+	test_fails_with "not permitted" mkdir posix/$tied/a &&
+	test_fails_with "not permitted" ln -s file posix/$tied/a &&
+	test_fails_with "not permitted" mv posix/file posix/$tied/a &&
+	test_fails_with "not permitted" "$PYTHON" -c "import os; os.mknod(\"posix/$tied/a\")" &&
+	test_fails_with "Invalid argument" mkdir m/.ttl=0 &&
+	for name in .ttl=0 .sequential/$tied $tied/.sequential $tied/.ttl=0 .ephemeral/.ttl=1
+	do
+		test_fails_with "No such file" stat m/$name || return 1
+	done
+'
+
+test_done
