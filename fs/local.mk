@@ -9,6 +9,7 @@ fs_libfs_a_SOURCES = \
 	%D%/child.c %D%/child.h \
 	%D%/chroot.c %D%/chroot.h \
 	%D%/describe.c %D%/describe.h \
+	%D%/ending.c %D%/ending.h \
 	%D%/home.c %D%/home.h \
 	%D%/kernel.c %D%/kernel.h \
 	%D%/messages.c %D%/messages.h \

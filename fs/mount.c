@@ -14,6 +14,7 @@
 #include "fs/core/name.h"
 #include "fs/core/request.h"
 #include "fs/core/znode_stale.h"
+#include "fs/ending.h"
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
 #include "fs/file/file.h"
@@ -52,7 +53,7 @@ enum setup { SETUP_WAITING, SETUP_ASKING, SETUP_DONE };
 enum phase {
 	PHASE_UNMOUNTED,
 	PHASE_READY,
-	PHASE_CLOSING, /* committing, then closing the session */
+	PHASE_CLOSING, /* fs/ending.h */
 	PHASE_ENDED,
 };
 
@@ -72,7 +73,8 @@ struct mount {
 	struct fuse_buf fuse_buf;
 	uv_poll_t fuse_poll;
 	int fuse_fd_copy;    /* for auto_unmount, or -1; valid while fs.fuse is set */
-	uv_timer_t deadline; /* for connecting, then for closing */
+	uv_timer_t deadline; /* for connecting */
+	struct ending ending;
 	uv_signal_t signals[3];
 	struct log_signals log_signals;
 	struct replica *replica; /* NULL where SOURCE is an ensemble */
@@ -327,6 +329,7 @@ static void on_connected(struct mount *mount, bool new_session)
 	znode_forget_all(&mount->fs);
 	client_forget_error(mount->fs.client);
 	mount->fs.session_live = true;
+	mount->fs.connection_count++;
 	mount->session_id = zk_client_session_id(client_session(mount->fs.client));
 	virtual_connected(&mount->fs);
 	if (mount->replica)
@@ -339,7 +342,7 @@ static void on_connected(struct mount *mount, bool new_session)
 		 (unsigned long long)mount->session_id, client_server(mount->fs.client));
 	lock_connection_changed(&mount->fs);
 	contenders_resume(&mount->fs);
-	if (mount->phase < PHASE_CLOSING && mount->setup == SETUP_DONE)
+	if (!mount->fs.closing && mount->setup == SETUP_DONE)
 		change_compare_all(&mount->fs);
 }
 
@@ -411,6 +414,14 @@ static void on_expired(struct mount *mount)
 		 fs->options->dir);
 }
 
+static void on_ended(void *data)
+{
+	struct mount *mount = data;
+
+	mount->phase = PHASE_ENDED;
+	loop_stop(&mount->loop);
+}
+
 static void on_state(enum zk_client_state state, bool new_session, void *data)
 {
 	struct mount *mount = data;
@@ -428,9 +439,7 @@ static void on_state(enum zk_client_state state, bool new_session, void *data)
 	if (state == ZK_CLIENT_EXPIRED)
 		on_expired(mount);
 	if (state == ZK_CLIENT_CLOSED)
-		mount->phase = PHASE_ENDED;
-	if (state == ZK_CLIENT_CLOSED)
-		loop_stop(&mount->loop);
+		on_ended(mount);
 }
 
 static void on_event(const struct zk_client_event *event, void *data)
@@ -467,39 +476,13 @@ static void on_watching(void *data)
 
 /* ---- the end ---- */
 
-static void on_all_committed(void *data, int error)
-{
-	struct mount *mount = data;
-
-	if (error)
-		log_error("mount",
-			  "what was written to a file and not closed could not be "
-			  "committed: %s",
-			  strerror(error));
-	client_close(mount->fs.client);
-}
-
-static void on_close_deadline(uv_timer_t *timer)
-{
-	struct mount *mount = timer->data;
-
-	log_error("session",
-		  "the session could not be closed in time; it will expire after its timeout");
-	mount->phase = PHASE_ENDED;
-	loop_stop(&mount->loop);
-}
-
 static void begin_closing(struct mount *mount)
 {
-	const struct fs_options *options = mount->parts->options;
-
 	if (mount->phase >= PHASE_CLOSING)
 		return;
 	mount->phase = PHASE_CLOSING;
-	mount->fs.closing = true;
-	/* All files are committed and the session is closed in the time of one request. */
-	uv_timer_start(&mount->deadline, on_close_deadline, (uint64_t)options->timeout_ms, 0);
-	file_commit_all(&mount->fs, on_all_committed, mount);
+	uv_timer_stop(&mount->deadline);
+	ending_begin(&mount->ending);
 }
 
 static void on_signal(uv_signal_t *signal, int number)
@@ -704,6 +687,7 @@ static void init_fs(struct mount *mount)
 		init_stale(mount, &client_options);
 	uv_timer_init(&mount->loop.uv, &mount->deadline);
 	mount->deadline.data = mount;
+	ending_init(&mount->ending, fs, on_ended, mount);
 	uv_timer_start(&mount->deadline, on_connect_deadline, (uint64_t)connect_timeout_ms(options),
 		       0);
 }
@@ -758,6 +742,7 @@ static void release(struct mount *mount)
 	node_table_release(fs);
 	znode_cache_release(&fs->znodes);
 	close_handle((uv_handle_t *)&mount->deadline);
+	ending_release(&mount->ending);
 	for (size_t i = 0; i < sizeof(mount->signals) / sizeof(*mount->signals); i++)
 		close_handle((uv_handle_t *)&mount->signals[i]);
 	log_signals_close(&mount->log_signals);

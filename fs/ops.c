@@ -24,6 +24,7 @@
 #include "fs/names/virtual.h"
 #include "fs/names/xattr.h"
 #include "fs/past/past.h"
+#include "src/base/lock_ioctl.h"
 
 static struct fs *fs_of(fuse_req_t fuse)
 {
@@ -247,6 +248,9 @@ static void op_ioctl(fuse_req_t fuse, fuse_ino_t nodeid, unsigned command, void 
 
 	if (node && node->kind == NODE_STATUS)
 		mount_flags_ioctl(fs_of(fuse), fuse, command);
+	else if (node && command == ZKFS_IOC_LEASE && !(flags & FUSE_IOCTL_DIR) &&
+		 !is_virtual(node))
+		lock_lease(request_begin(fs_of(fuse), fuse), fi);
 	else if (node)
 		refuse(fuse, ENOTTY);
 }

@@ -89,6 +89,7 @@
  *	messages     what that child says on stderr
  *	secure       TLS and SASL towards the servers
  *	mount        the life of a mount, from the session to the umount
+ *	ending       how it ends its session
  *	check        its invariants, for tests
  *	chroot       whether its root can be mounted
  *	stale        reads without a quorum
@@ -143,8 +144,10 @@
  *	settle       commits all of a file, or of several, before something else
  *	lock         flock and fcntl locks: who has which, and whose close ends it
  *	lock_query.c   who has one: F_GETLK, and unlink of a locked file
+ *	lock_holders.c who has one on any machine
+ *	lock_lease.c   how long one is certainly held
  *	lock_check.c   their invariants
- *	lock_impl.h    what those three share
+ *	lock_impl.h    what those files share
  *	lock_range   the byte ranges that can be locked
  *	contender    what a lock is on the server
  *	lease        for how long the session, and so its locks, can't expire
@@ -219,6 +222,7 @@ struct fs {
 	struct retries retries;       /* of system calls that were ESTALE */
 	struct tls_context *word_tls; /* for four-letter words; NULL: without TLS */
 	zxid_t former_link_czxid;     /* see fs/core/root.h; or 0 */
+	uint64_t connection_count;    /* how often session_live has become true */
 	bool session_live;            /* a session is established and its connection is up */
 	bool root_is_missing;         /* another client has deleted the chroot */
 	bool root_is_link;            /* it has put a symbolic link there: fs/core/root.h */
@@ -228,6 +232,7 @@ struct fs {
 	bool standby_live;            /* it is stale, and a server answers reads */
 	bool syncs_by_txn; /* the server of this connection does not confirm a sync: fs/file/sync.h
 			    */
+	bool is_stopping;  /* the mount grants no more leases: fs/ending.h */
 	bool closing;      /* the mount is going: dirty files are being committed */
 	bool warned_of_chmod;      /* that it has no effect without the option posix */
 	const char *callers_fault; /* what /proc fails to tell of writers; NULL: nothing */

@@ -512,6 +512,16 @@ void request_reply_lock(struct request *request, const struct flock *lock)
 	end_answer(request);
 }
 
+void request_reply_ioctl(struct request *request, const void *output, size_t size)
+{
+	fuse_req_t fuse = begin_answer(request);
+
+	if (!fuse)
+		return;
+	(void)fuse_reply_ioctl(fuse, 0, output, size);
+	end_answer(request);
+}
+
 void request_fail_all(struct fs *fs, int error)
 {
 	for (struct list *at; (at = list_first(&fs->requests));)

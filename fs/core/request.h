@@ -109,6 +109,7 @@ void request_reply_xattr_size(struct request *request, size_t size);
 void request_reply_statfs(struct request *request, const struct statvfs *statfs);
 void request_reply_offset(struct request *request, off_t offset);
 void request_reply_lock(struct request *request, const struct flock *lock);
+void request_reply_ioctl(struct request *request, const void *output, size_t size);
 
 /* Answer every waiting caller with error: the mount is ending. */
 void request_fail_all(struct fs *fs, int error);

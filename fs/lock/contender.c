@@ -168,6 +168,7 @@ static void on_created(const struct zk_reply *reply, void *data)
 		return;
 	}
 	contender->path = bytes_dup(created.path);
+	contender->czxid = created.stat.czxid;
 	contender->state = contender->then ? LOOKING : ENDING;
 	if (contender->lists_early)
 		contender->is_asking = true;
@@ -315,7 +316,7 @@ static struct found find(const struct contender *contender, const struct jute_st
 static void hold(struct contender *contender)
 {
 	contender->state = HELD;
-	contender->must_verify = !contender->fs->znodes.watched;
+	contender->must_verify = !contender->fs->znodes.watched || contender->czxid == 0;
 	contender_act(contender);
 	contender_tell(contender, 0);
 }
@@ -462,6 +463,15 @@ void contender_take_deletion(struct contender *contender)
 	fs->contenders->on_lost(fs, "its znode was deleted");
 }
 
+static void take_czxid(struct contender *contender, struct jute_reader body)
+{
+	struct zk_get_data_response response;
+
+	zk_get_data_response_read(&body, &response);
+	if (!body.error)
+		contender->czxid = response.stat.czxid;
+}
+
 static void on_verified(const struct zk_reply *reply, void *data)
 {
 	struct contender *contender = data;
@@ -471,7 +481,9 @@ static void on_verified(const struct zk_reply *reply, void *data)
 	contender->verify_id = 0;
 	if (reply->outcome != ZK_OUTCOME_REPLIED)
 		return; /* the next connection verifies it */
-	if (reply->code == ZK_NONODE) {
+	if (reply->code == ZK_OK) {
+		take_czxid(contender, reply->body);
+	} else if (reply->code == ZK_NONODE) {
 		contender_take_deletion(contender);
 	} else if (reply->code == ZK_THROTTLEDOP) {
 		contender->must_verify = true;
@@ -590,6 +602,11 @@ struct contender *contender_new(struct fs *fs, const struct contest *contest,
 struct bytes contender_path(const struct contender *contender)
 {
 	return bytes_of_text(contender->path);
+}
+
+int64_t contender_token(const struct contender *contender)
+{
+	return contender->czxid;
 }
 
 struct contender *contender_share(struct contender *contender)

@@ -2,6 +2,7 @@
 #define FS_CONTENDER_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "src/base/bytes.h"
 
@@ -66,6 +67,8 @@ void contender_end(struct contender *contender);
 
 /* The znode of one that is held. */
 struct bytes contender_path(const struct contender *contender);
+/* The fencing token is that znode's czxid. After a lost reply it is 0 for one round trip. */
+int64_t contender_token(const struct contender *contender);
 bool contender_is_exclusive(const struct contender *contender);
 bool contender_is_held(const struct contender *contender); /* also if it is lost */
 bool contender_is_lost(const struct contender *contender);

@@ -24,6 +24,7 @@ struct contender {
 	char *lock; /* the znode that it contends for */
 	char id[2 * CONTENDER_ID_SIZE + 1];
 	char *path;            /* its own znode's; NULL until that is known */
+	zxid_t czxid;          /* of that znode; 0 until it is known */
 	char *predecessor;     /* WAITING */
 	char *beside;          /* the name of the contender that it passes over, or NULL */
 	unsigned sharer_count; /* users beyond the first */

@@ -4,6 +4,8 @@ fs_libfs_a_SOURCES += \
 	%D%/lease.c %D%/lease.h \
 	%D%/lock.c %D%/lock.h \
 	%D%/lock_check.c \
+	%D%/lock_holders.c \
 	%D%/lock_impl.h \
+	%D%/lock_lease.c \
 	%D%/lock_query.c \
 	%D%/lock_range.c %D%/lock_range.h

@@ -598,6 +598,31 @@ void lock_connection_changed(struct fs *fs)
 	}
 }
 
+static struct lock *find_unleased(const struct fs *fs)
+{
+	list_for_each (&fs->files->all, at) {
+		list_for_each (&list_item(at, struct file, link)->locks, link) {
+			struct lock *lock = list_item(link, struct lock, link);
+
+			/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): as in find_in_state */
+			if (lock->state == LOCK_CONTENDING ||
+			    (lock_is_held(lock) && !lock_handle_is_leased(lock->handle)))
+				return lock;
+		}
+	}
+	return NULL;
+}
+
+void lock_end_unleased(struct fs *fs)
+{
+	for (struct lock *lock; (lock = find_unleased(fs));) {
+		if (lock->state == LOCK_HELD)
+			lose_handle(lock->handle, "the mount is stopping");
+		else
+			(void)give_up(lock, EIO); /* an error always ends the lock */
+	}
+}
+
 void lock_free_all(struct fs *fs)
 {
 	list_for_each (&fs->files->all, at) {

@@ -24,6 +24,8 @@
  *     session expires or another client deletes its znode. Its handle then loses all its locks,
  *     and gives EIO. Until the mount hears of that, fs/file/fence.h stops its commits.
  *  5. Taking a lock that the owner has already asks the ensemble whether it still has it.
+ *  6. A lock is leased once its holder has asked how long it is certainly held. The mount keeps
+ *     that promise: it doesn't remove the file, and doesn't close the session (fs/ending.h).
  */
 struct lock_owner {
 	bool is_flock;
@@ -65,6 +67,17 @@ void lock_end_deletes(struct fs *fs, struct bytes path, bool succeeded);
 /* For .zkfs/locks. line has the fields before the path; visit may append to it. */
 typedef void (*lock_visit_fn)(void *data, struct bytes path, struct buf *line);
 void lock_describe_all(const struct fs *fs, lock_visit_fn visit, void *data);
+
+/* Read the lines of user.zk.holders from the server. The caller holds the request meanwhile. */
+typedef void (*lock_holders_fn)(void *data, int error, const struct buf *lines);
+void lock_holders(struct request *request, struct bytes path, lock_holders_fn then, void *data);
+
+/* Answer ZKFS_IOC_LEASE (src/base/lock_ioctl.h), without waiting for a server. */
+void lock_lease(struct request *request, const struct fuse_file_info *fi);
+/* Return the path of a file whose lock is leased, or NULL. */
+const char *lock_find_leased(const struct fs *fs);
+/* End all other locks, and all waits. */
+void lock_end_unleased(struct fs *fs);
 
 /* A contenders_lost_fn: log and end the locks whose contenders are lost. */
 void lock_end_lost(struct fs *fs, const char *why);

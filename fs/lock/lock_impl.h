@@ -24,6 +24,7 @@ struct lock {
 	bool may_wait;
 	msec_t since_ms; /* the wall clock at the request, and then at the grant */
 	bool is_lost;    /* the loss has been logged */
+	bool is_leased;  /* see fs/lock/lock.h */
 	pid_t process;   /* that has taken it */
 	pid_t opener;    /* that has opened the file: its children may be the ones to lock it */
 	struct contender *contender; /* from LOCK_CONTENDING on; several locks may have the same */
@@ -45,5 +46,7 @@ static inline bool lock_is_owned_by(const struct lock *lock, struct lock_owner o
 {
 	return lock->owner.is_flock == owner.is_flock && lock->owner.id == owner.id;
 }
+
+bool lock_handle_is_leased(const struct handle *handle);
 
 #endif

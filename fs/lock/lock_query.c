@@ -131,7 +131,7 @@ bool lock_is_of(const struct node *node, const struct viewer *caller)
 
 		if (lock->state == LOCK_RELEASING)
 			continue;
-		if (lock->state != LOCK_HELD ||
+		if (lock->state != LOCK_HELD || lock->is_leased ||
 		    (!opener_is_ancestor(lock->process, caller->thread) &&
 		     !opener_is_ancestor(lock->opener, caller->thread)))
 			return false;

@@ -12,6 +12,7 @@
 #include "fs/core/root.h"
 #include "fs/events/change.h"
 #include "fs/file/file.h"
+#include "fs/lock/lock.h"
 #include "fs/names/gone.h"
 #include "fs/names/namespace.h"
 #include "src/base/buf.h"
@@ -112,7 +113,8 @@ static bool is_name(const char *name)
 	struct buf buf;
 	bool is;
 
-	if (strcmp(name, "path") == 0 || strcmp(name, "acl") == 0)
+	if (strcmp(name, "path") == 0 || strcmp(name, "acl") == 0 || strcmp(name, "holders") == 0 ||
+	    strcmp(name, "connection") == 0)
 		return true;
 	buf_init(&buf, XATTR_VALUE_SIZE_MAX);
 	is = print_field(&buf, name, &none);
@@ -235,12 +237,40 @@ static void get_path(struct op *op)
 	buf_release(&buf);
 }
 
+static void get_connection(struct op *op)
+{
+	const struct fs *fs = op->request->fs;
+	struct buf buf;
+
+	buf_init(&buf, XATTR_VALUE_SIZE_MAX);
+	if (fs->session_live)
+		buf_printf(&buf, "0x%" PRIx64 ".%" PRIu64,
+			   (uint64_t)zk_client_session_id(client_session(fs->client)),
+			   fs->connection_count);
+	else
+		buf_append_text(&buf, fs->is_stale ? "stale" : "none");
+	op_value(op, &buf);
+	buf_release(&buf);
+}
+
+static void on_holders(void *data, int error, const struct buf *lines)
+{
+	if (error)
+		op_fail(data, error);
+	else
+		op_value(data, lines);
+}
+
 static void get_value(struct op *op)
 {
 	struct zk_request zk_request;
 
 	if (strcmp(op->name, "path") == 0) {
 		get_path(op);
+	} else if (strcmp(op->name, "connection") == 0) {
+		get_connection(op);
+	} else if (strcmp(op->name, "holders") == 0) {
+		lock_holders(op->request, op_path(op), on_holders, op);
 	} else if (strcmp(op->name, "acl") == 0) {
 		zk_request_get_acl(&zk_request, op_path(op));
 		request_submit(op->request, &zk_request, on_acl, op);

@@ -12,6 +12,7 @@ src_base_libbase_a_SOURCES = \
 	%D%/inherited.c %D%/inherited.h \
 	%D%/list.h \
 	%D%/local_time.h \
+	%D%/lock_ioctl.h \
 	%D%/log.c %D%/log.h \
 	%D%/log_file.c %D%/log_file.h \
 	%D%/log_queue.c %D%/log_queue.h \

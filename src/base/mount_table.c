@@ -45,6 +45,7 @@ static bool parse_line(char *line, struct mount_entry *ret_entry)
 	if (!rest)
 		return false;
 	*ret_entry = (struct mount_entry){.line = line,
+					  .id = strtol(fields[0], NULL, 10),
 					  .root = unescape(fields[3]),
 					  .point = unescape(fields[4]),
 					  .type = strsep(&type, " "),

@@ -10,6 +10,7 @@
  */
 struct mount_entry {
 	char *line;       /* the memory of the strings */
+	long id;          /* mnt_id in /proc/PID/fdinfo */
 	const char *root; /* the directory of the file system that is mounted */
 	const char *point;
 	const char *type;

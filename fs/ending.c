@@ -1,0 +1,97 @@
+#include "fs/ending.h"
+
+#include <string.h>
+
+#include "fs/file/file.h"
+#include "fs/lock/lock.h"
+#include "src/base/log.h"
+
+enum { GRACE_STEP_MS = 10 };
+
+static void on_others_released(const struct zk_reply *reply, void *data)
+{
+	struct ending *ending = data;
+
+	ending->on_abandoned(ending->data);
+}
+
+static void abandon_session(struct ending *ending)
+{
+	struct fs *fs = ending->fs;
+	struct zk_request last;
+
+	log_warn("lock", "%s is still locked, so the session is left to expire",
+		 lock_find_leased(fs));
+	lock_end_unleased(fs);
+	/* A session is answered in order, so this reply follows those of the releases. */
+	zk_request_exists(&last, bytes_of_text(fs->root_path), false);
+	if (client_submit(fs->client, &last, on_others_released, ending, NULL) < 0 ||
+	    !fs->session_live)
+		ending->on_abandoned(ending->data);
+}
+
+static void on_all_committed(void *data, int error)
+{
+	struct ending *ending = data;
+
+	if (error)
+		log_error("mount",
+			  "what was written to a file and not closed could not be "
+			  "committed: %s",
+			  strerror(error));
+	if (lock_find_leased(ending->fs))
+		abandon_session(ending);
+	else
+		client_close(ending->fs->client);
+}
+
+static void on_deadline(uv_timer_t *timer)
+{
+	struct ending *ending = timer->data;
+
+	log_error("session",
+		  "the session could not be closed in time; it will expire after its timeout");
+	ending->on_abandoned(ending->data);
+}
+
+static void await_leased_locks(uv_timer_t *timer)
+{
+	struct ending *ending = timer->data;
+	struct fs *fs = ending->fs;
+
+	/* After a forced unmount, the kernel reports no release. */
+	if (lock_find_leased(fs) && !fuse_session_exited(fs->fuse) &&
+	    loop_now_ms(fs->loop) < ending->grace_end_ms) {
+		uv_timer_start(timer, await_leased_locks, GRACE_STEP_MS, 0);
+		return;
+	}
+	fs->closing = true;
+	/* All files are committed and the session is closed in the time of one request. */
+	uv_timer_start(timer, on_deadline, (uint64_t)fs->options->timeout_ms, 0);
+	file_commit_all(fs, on_all_committed, ending);
+}
+
+void ending_init(struct ending *ending, struct fs *fs, void (*on_abandoned)(void *data), void *data)
+{
+	*ending = (struct ending){.fs = fs, .on_abandoned = on_abandoned, .data = data};
+	(void)uv_timer_init(&fs->loop->uv, &ending->timer); /* never fails */
+	ending->timer.data = ending;
+}
+
+void ending_begin(struct ending *ending)
+{
+	struct fs *fs = ending->fs;
+	const char *leased = lock_find_leased(fs);
+
+	if (leased)
+		log_info("lock", "the mount is stopping, and waits for the holder of %s", leased);
+	fs->is_stopping = true;
+	ending->grace_end_ms =
+		loop_now_ms(fs->loop) + zk_client_timeout_ms(client_session(fs->client)) / 2;
+	await_leased_locks(&ending->timer);
+}
+
+void ending_release(struct ending *ending)
+{
+	uv_close((uv_handle_t *)&ending->timer, NULL);
+}

@@ -1,0 +1,32 @@
+#ifndef FS_ENDING_H
+#define FS_ENDING_H
+
+#include <uv.h>
+
+#include "fs/core/fs.h"
+
+/*
+ * A stopping mount ends its session in three steps:
+ *
+ *  1. It keeps serving until the leased locks are released (fs/lock/lock.h), for at most half of
+ *     the session timeout.
+ *  2. It commits all open files.
+ *  3. It closes the session. If a leased lock remains, its holder may still be running, so the
+ *     mount releases only the other locks, and leaves the session to expire.
+ */
+struct ending {
+	struct fs *fs;
+	uv_timer_t timer;
+	msec_t grace_end_ms;
+	void (*on_abandoned)(void *data);
+	void *data;
+};
+
+/* on_abandoned runs instead of the client's ZK_CLIENT_CLOSED if the session stays open. */
+void ending_init(struct ending *ending, struct fs *fs, void (*on_abandoned)(void *data),
+		 void *data);
+void ending_begin(struct ending *ending);
+/* The struct must stay valid until the loop is released. */
+void ending_release(struct ending *ending);
+
+#endif
