@@ -35,6 +35,7 @@ include src/tls/local.mk
 include src/client/local.mk
 include src/sasl/local.mk
 include src/cli/local.mk
+include src/run/local.mk
 include src/man/local.mk
 include replica/crc/local.mk
 include replica/metrics/local.mk

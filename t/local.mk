@@ -119,6 +119,10 @@ SH_TESTS = \
 	%D%/t3240-containers.sh \
 	%D%/t3250-locks.sh \
 	%D%/t3255-lock-handover.sh \
+	%D%/t3260-zkrun-lock.sh \
+	%D%/t3261-zkrun-lock-faults.sh \
+	%D%/t3262-zkrun-register.sh \
+	%D%/t3263-zkrun-watch.sh \
 	%D%/t3300-no-server.sh \
 	%D%/t3310-killed-mount.sh \
 	%D%/t3400-embedded.sh \

@@ -11,6 +11,7 @@ src/io		src/base src/tls
 src/sasl	src/base src/io
 src/client	src/base src/zk src/tls src/io src/sasl
 src/cli		src/base src/zk src/tls src/io src/sasl src/client
+src/run		src/base
 replica/crc
 replica/quorum	src/base src/zk
 replica/zab	src/base src/zk replica/quorum

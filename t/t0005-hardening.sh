@@ -20,7 +20,7 @@ prereq_FORTIFY () {
 
 test_skip_file_without READELF,HARDENING
 
-for program in zkfs zkfsd zkcli
+for program in zkfs zkfsd zkcli zkrun
 do
 	test_expect_success "$program has the stack protector" '
 		readelf --wide --dyn-syms "$builddir/$program" >symbols &&

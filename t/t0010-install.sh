@@ -20,11 +20,11 @@ prereq_HELPER () {
 
 test_expect_success 'programs and manual pages are where they belong' - <<\EOT
 	make_in_build install &&
-	for program in zkfs zkfsd zkfs-init zkfs-install zkcli zkCleanup.sh zkCli.sh zkServer.sh zkServer-initialize.sh zkEnv.sh
+	for program in zkfs zkfsd zkfs-init zkfs-install zkcli zkrun zkCleanup.sh zkCli.sh zkServer.sh zkServer-initialize.sh zkEnv.sh
 	do
 		test -x "root$prefix/bin/$program" || { echo "no $program" >&2; return 1; }
 	done &&
-	for page in man1/zkcli.1 man8/zkfs.8 man8/mount.zkfs.8 man8/zkfsd.8 man7/zkfs-recipes.7 man7/zkfsd-migrate.7 \
+	for page in man1/zkcli.1 man1/zkrun.1 man8/zkfs.8 man8/mount.zkfs.8 man8/zkfsd.8 man7/zkfs-recipes.7 man7/zkfsd-migrate.7 \
 		man7/zkfsd-http.7 man7/zkfsd-operations.7 man5/zoo.cfg.5 man8/zkfs-init.8 man1/zkCli.sh.1 man8/zkServer.sh.8 \
 		man7/zkfs-semantics.7
 	do

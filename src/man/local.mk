@@ -10,6 +10,7 @@ dist_man_MANS += \
 	%D%/zkfsd-migrate.7 \
 	%D%/zkfsd-operations.7 \
 	%D%/zkfsd.8 \
+	%D%/zkrun.1 \
 	%D%/zoo.cfg.5
 
 # mount.zkfs is zkfs by another name, and the scripts are described with their programs.

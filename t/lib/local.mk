@@ -50,7 +50,7 @@ EXTRA_DIST += \
 	%D%/whole-tree.py \
 	%D%/zk_run.py \
 	%D%/zk.py \
-	%D%/zkfs.sh
+	%D%/zkfs.sh %D%/zkrun.sh
 
 check_PROGRAMS += %D%/kill-load
 

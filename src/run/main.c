@@ -1,0 +1,181 @@
+/* The command line of zkrun. src/run/run.h describes the program. */
+#include <err.h>
+#include <getopt.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "src/base/inherited.h"
+#include "src/base/mem.h"
+#include "src/run/front.h"
+#include "src/run/proc.h"
+
+static const char help[] =
+	"usage: zkrun lock [-ns] [-w SECONDS] [--holders N] FILE COMMAND [ARG...]\n"
+	"       zkrun register [-n] [-w SECONDS] FILE VALUE COMMAND [ARG...]\n"
+	"       zkrun watch PATH COMMAND [ARG...]\n"
+	"       zkrun wait [-n] [-w SECONDS] [--gone] PATH\n"
+	"\n"
+	"Coordinate commands across machines, with paths on a zkfs mount.\n"
+	"\n"
+	"  lock         run COMMAND only while it holds the lock of FILE\n"
+	"  register     keep FILE, with VALUE in it, as long as COMMAND runs\n"
+	"  watch        run COMMAND now, and after each change of a file or tree\n"
+	"  wait         wait until PATH exists\n"
+	"\n"
+	"  -n           exit with status 1 instead of waiting\n"
+	"  -w SECONDS   exit with status 1 after waiting that long\n"
+	"  -E STATUS    use that status instead of 1\n"
+	"  -s           take a shared lock\n"
+	"  --holders N  let up to N commands run at a time\n"
+	"  --gone       wait until PATH does not exist\n"
+	"\n"
+	"Exit status 75 means that the lock was lost. See zkrun(1).\n";
+
+static const struct verb {
+	const char *name;
+	const char *options;  /* the values of those that it takes */
+	const char *operands; /* for the error message */
+	int operand_count;    /* before the command */
+} verbs[] = {
+	[RUN_LOCK] = {"lock", "hnwEsxH", "a file and a command", 1},
+	[RUN_REGISTER] = {"register", "hnwE", "a file, a value and a command", 2},
+	[RUN_WATCH] = {"watch", "h", "a path and a command", 1},
+	[RUN_WAIT] = {"wait", "hnwEG", "one path", 1},
+};
+
+static const struct option long_options[] = {
+	{"conflict-exit-code", required_argument, NULL, 'E'},
+	{"exclusive", no_argument, NULL, 'x'},
+	{"gone", no_argument, NULL, 'G'},
+	{"help", no_argument, NULL, 'h'},
+	{"holders", required_argument, NULL, 'H'},
+	{"nonblock", no_argument, NULL, 'n'},
+	{"shared", no_argument, NULL, 's'},
+	{"timeout", required_argument, NULL, 'w'},
+	{"wait", required_argument, NULL, 'w'},
+	{0},
+};
+
+static _Noreturn void print_and_exit(const char *text)
+{
+	if (fputs(text, stdout) < 0 || fflush(stdout) != 0)
+		err(RUN_EXIT_SYSTEM, "standard output");
+	exit(0);
+}
+
+static enum run_verb parse_verb(const char *word)
+{
+	if (strcmp(word, "-h") == 0 || strcmp(word, "--help") == 0)
+		print_and_exit(help);
+	if (strcmp(word, "-V") == 0 || strcmp(word, "--version") == 0)
+		print_and_exit("zkrun " PACKAGE_VERSION "\n");
+	for (enum run_verb verb = RUN_LOCK; verb <= RUN_WAIT; verb++)
+		if (strcmp(word, verbs[verb].name) == 0)
+			return verb;
+	errx(RUN_EXIT_USAGE,
+	     "the first argument must be lock, register, watch or wait; see --help");
+}
+
+static int parse_integer(const char *option, int min, int max)
+{
+	char *end;
+	long number = strtol(optarg, &end, 10);
+
+	if (end == optarg || *end || number < min || number > max)
+		errx(RUN_EXIT_USAGE, "%s needs a number from %d to %d", option, min, max);
+	return (int)number;
+}
+
+static msec_t parse_seconds(void)
+{
+	char *end;
+	double seconds = strtod(optarg, &end);
+
+	if (end == optarg || *end || !(seconds >= 0 && seconds <= INT_MAX))
+		errx(RUN_EXIT_USAGE, "-w needs a number of seconds, such as 2.5");
+	return (msec_t)(seconds * 1000);
+}
+
+static void take_option(struct run_options *options, int option)
+{
+	if (option == 'h')
+		print_and_exit(help);
+	else if (option == 'n' || option == 'w')
+		options->wait_ms = msec_min(options->wait_ms, option == 'n' ? 0 : parse_seconds());
+	else if (option == 'E')
+		options->conflict_status = parse_integer("-E", 0, 255);
+	else if (option == 'H')
+		options->holder_count = parse_integer("--holders", 1, RUN_HOLDERS_MAX);
+	else if (option == 'G')
+		options->awaits_removal = true;
+	else
+		options->is_shared = option == 's';
+}
+
+/* argv[0] is the verb. Returns the operands. */
+static char **parse_options(struct run_options *options, int argc, char **argv)
+{
+	for (;;) {
+		const char *word = argv[optind];
+		int option = getopt_long(argc, argv, "+:hnsxw:E:", long_options, NULL);
+
+		if (option < 0)
+			break;
+		if (option == ':')
+			errx(RUN_EXIT_USAGE, "%s needs a value", word);
+		if (!strchr(verbs[options->verb].options, option))
+			errx(RUN_EXIT_USAGE, "%s has no option %s; see --help", argv[0], word);
+		take_option(options, option);
+	}
+	if (options->is_shared && options->holder_count > 1)
+		errx(RUN_EXIT_USAGE, "-s and --holders exclude each other");
+	return argv + optind;
+}
+
+/* A working directory would stay on the old mount after a remount. */
+static char *make_absolute(const char *path)
+{
+	char dir[PATH_MAX];
+
+	if (*path == '/')
+		return mem_strdup(path);
+	if (!getcwd(dir, sizeof(dir)))
+		err(RUN_EXIT_PATH, "cannot find the working directory");
+	return mem_printf("%s/%s", dir, path);
+}
+
+static void parse_operands(struct run_options *options, char **operands)
+{
+	const struct verb *verb = &verbs[options->verb];
+	char **command = operands;
+
+	while (*command && command < operands + verb->operand_count)
+		command++;
+	if (*command && strcmp(*command, "--") == 0)
+		command++;
+	if (!operands[0] || !*operands[0] || !*command != (options->verb == RUN_WAIT))
+		errx(RUN_EXIT_USAGE, "%s needs %s; see --help", verb->name, verb->operands);
+	if (*command && **command == '-')
+		errx(RUN_EXIT_USAGE, "%s is not a command; options come before the path", *command);
+	options->path = make_absolute(operands[0]);
+	options->value = operands[1];
+	options->command = command;
+}
+
+int main(int argc, char **argv)
+{
+	static struct run_options options = {
+		.wait_ms = RUN_NEVER, .conflict_status = 1, .holder_count = 1};
+	struct error why;
+
+	if (inherited_repair(&why) < 0)
+		errx(RUN_EXIT_SYSTEM, "%s", why.text);
+	options.verb = parse_verb(argc > 1 ? argv[1] : "");
+	parse_operands(&options, parse_options(&options, argc - 1, argv + 1));
+	if (!proc_is_usable())
+		errx(RUN_EXIT_SYSTEM, "/proc is not mounted, or belongs to another PID namespace");
+	return front_run(&options);
+}

@@ -1,0 +1,54 @@
+#ifndef RUN_RUN_H
+#define RUN_RUN_H
+
+#include <stdbool.h>
+#include <sysexits.h>
+
+#include "src/base/msec.h"
+
+/*
+ * zkrun runs a command under a lock, with a registration, or after changes. It uses only system
+ * calls on a mount. It must stop the command in time even if the mount hangs or the user kills
+ * zkrun, so it has three parts, which exchange messages (message.h):
+ *
+ *	front ------- reaper ------- command ------- descendants
+ *	                 |
+ *	               task ------- mount
+ *
+ *  - The front is the process that the user has started. It forwards signals, prints messages,
+ *    and returns the exit status.
+ *  - The reaper is its child. It starts and stops the command, and while that runs, it makes no
+ *    call that can block.
+ *  - The task is a thread of the reaper, and makes the calls on the mount. Its descriptors, and so
+ *    the lock or the registration, last as long as the reaper.
+ */
+enum run_verb { RUN_LOCK, RUN_REGISTER, RUN_WATCH, RUN_WAIT };
+
+/* The statuses that flock(1) has too are the same. */
+enum {
+	RUN_EXIT_USAGE = EX_USAGE,
+	RUN_EXIT_PATH = EX_NOINPUT,
+	RUN_EXIT_COMMAND = EX_UNAVAILABLE,
+	RUN_EXIT_SYSTEM = EX_OSERR,
+	RUN_EXIT_NO_ANSWER = EX_IOERR,
+	RUN_EXIT_LOST = EX_TEMPFAIL,
+	RUN_EXIT_SIGNAL = 128, /* plus the signal's number */
+};
+
+enum { RUN_HOLDERS_MAX = 256 };
+
+#define RUN_NEVER INT64_MAX
+
+struct run_options {
+	enum run_verb verb;
+	char *path; /* absolute */
+	const char *value;
+	char **command;
+	msec_t wait_ms; /* 0: try once; RUN_NEVER: no limit */
+	int conflict_status;
+	int holder_count;
+	bool is_shared;
+	bool awaits_removal;
+};
+
+#endif

@@ -1,0 +1,86 @@
+#!/bin/sh
+test_description='zkrun lock: a command and its descendants have ended before the next holder starts'
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+test_on_both_servers
+test_skip_file_without FUSE,ROOT
+. "$srcdir/t/lib/zkrun.sh"
+
+# lead: "a" holds the lock through m1 and a proxy. "b" waits, and succeeds if "a" has left no process.
+lead () {
+	{ test -e m1/.zkfs/status || mount_zkfs m1 posix,timeout=4 "$(cat proxy/addr)"; } &&
+	spawn a lock m1/f family && runs a &&
+	spawn b lock m2/f flock -n alive true && contenders 2 /f
+}
+
+hands_over () {
+	ends b 0 && test -e a/term
+}
+
+# freeze PID: stops it until the end of the body.
+freeze () {
+	test_when_finished "! alive $1 || kill -s CONT $1" && silence "$1"
+}
+
+test_expect_success 'the command exits' - <<\EOT
+	start_server && start_proxy proxy && mount_zkfs m2 posix &&
+	lead && kill -s USR1 "$(cat a/command)" && hands_over && ends a 138
+EOT
+
+test_expect_success 'zkrun is killed, alone or with its process group' - <<\EOT
+	lead && tell a KILL && hands_over &&
+	lead && kill -9 "-$(cat a/pid)" && hands_over
+EOT
+
+test_expect_success 'the reaper is killed: zkrun kills the processes and says so' - <<\EOT
+	lead && kill -9 "$(reaper_of a)" && ends a 75 && flock -w 10 alive true
+EOT
+
+test_expect_success 'a short silence stops nothing, and a long one stops even a suspended job' - <<\EOT
+	lead && freeze "$(cat proxy/pid)" && test_status 124 timeout 0.5 sync m1 &&
+	kill -s CONT "$(cat proxy/pid)" && sync m1 && ! test -e a/term &&
+	kill -STOP "-$(cat a/pid)" && freeze "$(cat proxy/pid)" && hands_over &&
+	tell a CONT && ends a 75 && test_grep 'not confirmed in time' a/log
+EOT
+
+test_expect_success 'the mount hangs: zkrun exits meanwhile, and a signal ends a wait' - <<\EOT
+	lead && spawn c lock m1/f idle && contenders 3 /f && freeze "$(mount_pid m1)" &&
+	tell c TERM && ends c 143 && hands_over && ends a 75
+EOT
+
+test_expect_success 'the mount is stopped: it closes its session, and a waiter uses the next mount' - <<\EOT
+	lead && spawn c lock m1/f true && contenders 3 /f && touch m1/.ephemeral/e &&
+	stop_mount m1 && sync m2 && ! test -e m2/e && hands_over && ends a 75 &&
+	test_grep 'the mount is stopping' a/log && wait_for 10 'grep waiting c/log' &&
+	mount_zkfs m1 posix,timeout=4 "$(cat proxy/addr)" && ends c 0
+EOT
+
+test_expect_success 'the mount is detached: neither a holder nor a waiter keeps it alive' - <<\EOT
+	lead && spawn d lock m2/g idle && runs d && spawn c lock m1/g true && contenders 2 /g &&
+	umount -l m1 && hands_over && ends a 75 && wait_for 10 'test -z "$(mount_pids m1)"'
+EOT
+
+test_expect_success 'the mount is killed' - <<\EOT
+	lead && kill_mount m1 && hands_over && ends a 75
+EOT
+
+test_expect_success 'the mount is unmounted by force' - <<\EOT
+	lead && umount -fl m1 && hands_over && ends a 75 && test_grep 'left to expire' m1.log
+EOT
+
+# plain_lock: flock(1) holds m1/plain.
+plain_lock () {
+	{ flock -F m1/plain sleep 300 & } && test_when_finished "kill $!" && contenders 1 /plain
+}
+
+test_expect_success 'a stopping mount leaves a lease to expire after the grace, and no other lock' - <<\EOT
+	lead && plain_lock && freeze "$(reaper_of a)" && stop_mount m1 &&
+	test_status 1 flock -n m2/f true && alive "$(cat b/pid)" && flock -n m2/plain true &&
+	kill -s CONT "$(reaper_of a)" && ends a 75
+EOT
+
+test_expect_success 'a stopping mount does not wait for a plain lock' - <<\EOT
+	rm m1.log && mount_zkfs m1 posix && plain_lock && stop_mount m1 &&
+	flock -n m2/plain true && ! grep 'waits for the holder' m1.log
+EOT
+
+test_done
