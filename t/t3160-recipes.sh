@@ -2,7 +2,7 @@
 test_description='zkfs-recipes(7): its scripts and its kazoo programs do together what the page says'
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_on_both_servers
-test_skip_file_without FUSE,KAZOO,INOTIFYWAIT,RSYNC
+test_skip_file_without FUSE,KAZOO,INOTIFYWAIT,RSYNC,XATTR
 
 mount=m1
 address=''
@@ -40,7 +40,7 @@ start () {
 	*.py) start_with=$PYTHON ;;
 	*) start_with="sh" ;;
 	esac &&
-	launch "$1" env -C "$1" HOST="$1" PATH="$TEST_WORK/bin:$PATH" setsid "$start_with" "$2"
+	launch "$1" env -C "$1" HOST="$1" PATH="$TEST_WORK/bin:$builddir:$PATH" setsid "$start_with" "$2"
 }
 
 # ends MACHINE: its program does, by itself; returns its status.
@@ -98,21 +98,25 @@ test_expect_success 'the mount, and the directories' - <<\EOT
 	test_equal 7 "$(ls m2 | grep -vc zookeeper)"
 EOT
 
+leader_of () (
+	lock=$1 && block who.sh | sh | cut -d ' ' -f 4
+)
+
 test_expect_success 'election: one leads, and the next when that is killed, or cut off, and has ended' - <<\EOT
-	own lead 'touch leads; exec sleep 60' &&
+	own lead 'sleep 60 & echo $! >leads; wait' &&
 	on m2 start a leader.sh && wait_for 10 'test -e a/leads' &&
 	start b leader.py && contenders 2 /app/leader &&
 	lock=other address=$(cat proxy/addr) && start c leader.py && wait_for 10 'test -e c/leads' &&
 	address=$server_addr && start d leader.sh && contenders 2 /app/other &&
-	test_equal 'a c' "$(cat m1/app/leader) $(cat m1/app/other)" &&
+	test_equal "$(uname -n) c" "$(leader_of leader) $(leader_of other)" &&
 	! test -e b/leads && ! test -e d/leads &&
 	silence "$(cat proxy/pid)" &&
-	wait_for 20 'test -e b/leads' && ! alive "$(cat a/pid)" &&
+	wait_for 20 'test -e b/leads' && ! alive "$(cat a/leads)" &&
 	wait_for 20 'test -e d/leads' && ! alive "$(cat c/pid)" &&
 	kill -s CONT "$(cat proxy/pid)" &&
 	start e leader.py && contenders 2 /app/other && ! test -e e/leads &&
-	kill -9 "$(cat d/pid)" && wait_for 10 'test -e e/leads' &&
-	test_equal 'b e' "$(cat m1/app/leader) $(cat m1/app/other)" &&
+	kill -9 "$(cat d/pid)" && wait_for 10 'test -e e/leads' && ! alive "$(cat d/leads)" &&
+	test_equal 'b e' "$(leader_of leader) $(leader_of other)" &&
 	crash b && crash e
 EOT
 
@@ -219,7 +223,7 @@ test_expect_success 'mirror: the directory is the same, and what was so is not w
 	test_equal "$was" "$(zk stat /config/web mzxid)"
 EOT
 
-test_expect_success XATTR 'backup: both put back all but ephemerals' - <<\EOT
+test_expect_success 'backup: both put back all but ephemerals' - <<\EOT
 	program a save.sh && program a load.sh && program a load.py &&
 	echo data >m1/web/.data && mkdir m1/web/null && touch m1/web/empty &&
 	echo x >'m1/web/.ephemeral/e[a]*' && echo x >'m1/web/lasting e[a]' &&
@@ -232,7 +236,7 @@ test_expect_success XATTR 'backup: both put back all but ephemerals' - <<\EOT
 	done
 EOT
 
-test_expect_success XATTR 'backup: sticky directories and persistent sticky files are saved' - <<\EOT
+test_expect_success 'backup: sticky directories and persistent sticky files are saved' - <<\EOT
 	mount_for_now modes posix && mount=modes && program a save.sh &&
 	mkdir -m 1777 modes/spool && echo job >modes/spool/job && chmod +t modes/spool/job &&
 	echo me >modes/spool/.ephemeral/worker &&

@@ -2,7 +2,7 @@
 test_description='zkfs-recipes(7): a cluster-wide configuration directory, and switching its files at once'
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/ensemble.sh"
-test_skip_file_without FUSE,ROOT,INOTIFYWAIT,XATTR
+test_skip_file_without FUSE,ROOT,XATTR
 
 prereq_UTS () { unshare -u true; }
 test_skip_file_without UTS
@@ -17,7 +17,7 @@ script () {
 # on N NAME: node N, whose host name is nodeN, runs that program.
 on () {
 	script "$1" "$2" >"$1/$2" && test -s "$1/$2" &&
-	TEST_MOUNT=$TEST_WORK/m$1 PATH=$TEST_WORK/bin:$PATH \
+	TEST_MOUNT=$TEST_WORK/m$1 PATH=$TEST_WORK/bin:$builddir:$PATH \
 		unshare -u sh -c 'hostname "node$0" && exec sh "$1"' "$1" "$1/$2"
 }
 

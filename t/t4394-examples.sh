@@ -9,7 +9,7 @@ free_port && http_port=$ret_port
 server_addr=127.0.0.1:$port
 
 localize () {
-	sed "s,/var/lib/zkfs,$PWD/data,; s,/etc/zkfs,$PWD,; s,CHILD,${child-},
+	sed "s,/var/lib/zkfs,$PWD/data,; s,/etc/zkfs,$PWD,;
 		s, /zk\\>, $PWD/zk,g; s,\([>\"]\)/zk/,\1$PWD/zk/,; s,zk1:8080,127.0.0.1:$http_port,
 		s,-server zk1[^ ]*,,; s,zkcli ,&-server $server_addr ,; s,mount -t zkfs zk1[^ ]*,zkfs $server_addr,
 		s,localhost:2181,$server_addr,; s,=2181,=$port,; s,inotifywait -m,! inotifywait -t 1,
@@ -78,7 +78,7 @@ test_expect_success FUSE 'zkfs(8): Past states, and Changes since a moment' '
 	umount_zkfs zk
 '
 
-test_expect_success FUSE,INOTIFYWAIT 'zkfs(8): Examples, and finding the holder of a lock' '
+test_expect_success FUSE,INOTIFYWAIT,XATTR 'zkfs(8): Examples, and finding the holder of a lock' '
 	page=zkfs.8 &&
 	mkdir -p zk &&
 	own backup.sh "touch backed-up" &&
@@ -92,10 +92,9 @@ test_expect_success FUSE,INOTIFYWAIT 'zkfs(8): Examples, and finding the holder 
 	test_equal work "$(cat zk/queue/job-*)" &&
 	(
 		flock 8 &&
-		child=$("$builddir/zkcli" -q -server "$server_addr" ls /locks/backup | tr -d "[]") &&
 		run_example "Finding the holder, and breaking a lock" >out
 	) 8>>zk/locks/backup &&
-	test_grep "^$(hostname) pid [0-9]* opener [0-9]" out &&
+	test_grep "^exclusive .* $(hostname) pid [0-9]* opener [0-9]" out &&
 	unmount zk
 '
 

@@ -12,4 +12,5 @@ t_bench_zkload_SOURCES = %D%/zkload.c $(load_tool)
 t_bench_zkmany_SOURCES = %D%/zkmany.c $(load_tool)
 
 EXTRA_DIST += t/bench/bench t/bench/bench-ensemble t/bench/bench-failover t/bench/bench-growth \
+	t/bench/bench-lock \
 	t/bench/bench-history t/bench/bench-mount t/bench/bench-starts
