@@ -446,9 +446,12 @@ static void on_event(const struct zk_client_event *event, void *data)
 {
 	struct mount *mount = data;
 
-	if (event->type == ZK_EVENT_NODE_DELETED && zk_path_is_valid(event->path) &&
-	    name_is_contender(zk_path_name(event->path)))
-		contenders_deleted(&mount->fs, event->path);
+	if (zk_path_is_valid(event->path) && name_is_contender(zk_path_name(event->path))) {
+		if (event->type == ZK_EVENT_NODE_DELETED)
+			contenders_deleted(&mount->fs, event->path);
+		else if (event->type == ZK_EVENT_NODE_DATA_CHANGED && mount->fs.znodes.one_shot)
+			contenders_resume(&mount->fs); /* the event has used up the watch */
+	}
 	stale_note_event(mount->stale, event->zxid);
 	if (event->type != ZK_EVENT_PERSISTENT_WATCH_REMOVED) {
 		change_event(&mount->fs, (enum zk_event_type)event->type, event->path, event->zxid);
