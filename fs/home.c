@@ -109,7 +109,7 @@ static void begin_scouting(struct home *home)
 	struct zk_request request;
 
 	home->state = SCOUTING;
-	home->scout = client_new_at_home(fs->client, &home->options, &callbacks);
+	home->scout = client_new_at(fs->client, 0, &home->options, &callbacks);
 	buf_init(&home->events, EVENTS_SIZE_MAX);
 	if (fs->znodes.one_shot)
 		zk_request_sync(&request, bytes_of_text(fs->root_path));
@@ -166,7 +166,7 @@ static void on_timer(uv_timer_t *timer)
 	}
 	client_free(home->scout);
 	home->scout = NULL;
-	if (fs->session_live && !fs->closing && !client_is_at_home(fs->client))
+	if (fs->session_live && !fs->closing && client_server_index(fs->client) != 0)
 		begin_scouting(home);
 }
 

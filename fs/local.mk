@@ -10,6 +10,7 @@ fs_libfs_a_SOURCES = \
 	%D%/chroot.c %D%/chroot.h \
 	%D%/describe.c %D%/describe.h \
 	%D%/ending.c %D%/ending.h \
+	%D%/failover.c %D%/failover.h \
 	%D%/home.c %D%/home.h \
 	%D%/kernel.c %D%/kernel.h \
 	%D%/messages.c %D%/messages.h \

@@ -17,6 +17,7 @@
 #include "fs/ending.h"
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
+#include "fs/failover.h"
 #include "fs/file/file.h"
 #include "fs/home.h"
 #include "fs/kernel.h"
@@ -65,6 +66,7 @@ struct mount {
 	struct zk_servers own_server; /* a node reads from this one without a quorum */
 	struct stale *stale;          /* NULL without the option */
 	struct home *home;
+	struct failover *failover;
 	struct check *check; /* NULL outside of tests */
 	struct secure secure;
 	enum phase phase;
@@ -686,6 +688,7 @@ static void init_fs(struct mount *mount)
 	authenticate(fs);
 	client_want_offer(fs->client);
 	mount->home = home_new(fs, &client_options, &callbacks);
+	mount->failover = failover_new(fs, &client_options);
 	if (options->stale_ms > 0)
 		init_stale(mount, &client_options);
 	uv_timer_init(&mount->loop.uv, &mount->deadline);
@@ -731,6 +734,7 @@ static void release(struct mount *mount)
 	inval_free(fs->inval);
 	fs->inval = NULL; /* commits that fail from here on have nothing to invalidate */
 	home_free(mount->home);
+	failover_free(mount->failover);
 	stale_free(mount->stale);
 	client_free(fs->client);
 	inject_free(fs->inject);

@@ -119,6 +119,7 @@ SH_TESTS = \
 	%D%/t3240-containers.sh \
 	%D%/t3250-locks.sh \
 	%D%/t3255-lock-handover.sh \
+	%D%/t3257-lock-failover.sh \
 	%D%/t3260-zkrun-lock.sh \
 	%D%/t3261-zkrun-lock-faults.sh \
 	%D%/t3262-zkrun-register.sh \

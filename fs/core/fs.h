@@ -93,6 +93,7 @@
  *	check        its invariants, for tests
  *	chroot       whether its root can be mounted
  *	stale        reads without a quorum
+ *	failover     leaves a silent server early while a lock is held
  *	kernel       the FUSE session, and what it negotiates
  *	mount_flags  the options that the kernel enforces, and remount
  *	mountpoint   what is mounted where, from /proc/self/mountinfo

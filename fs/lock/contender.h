@@ -90,6 +90,8 @@ void contenders_deleted(struct fs *fs, struct bytes path);
 void contenders_resume(struct fs *fs);
 /* The session has expired, and with it all contenders of this mount. */
 void contenders_session_lost(struct fs *fs);
+/* Whether the mount holds any lock. */
+bool contenders_hold_lock(const struct fs *fs);
 
 /* Assert the invariants. user_count locks hold a contender or wait for one. */
 void contenders_check(const struct contenders *contenders, size_t user_count);

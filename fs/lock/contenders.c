@@ -95,6 +95,17 @@ void contenders_session_lost(struct fs *fs)
 	fs->contenders->on_lost(fs, "the session has expired");
 }
 
+bool contenders_hold_lock(const struct fs *fs)
+{
+	list_for_each (&fs->contenders->all, at) {
+		const struct contender *contender = list_item(at, struct contender, link);
+
+		if (contender->state == HELD && !contender->is_lost && !contender->is_unlinked)
+			return true;
+	}
+	return false;
+}
+
 /* ---- invariants ---- */
 
 static void check(const struct contender *contender, bool will_retry)

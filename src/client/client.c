@@ -431,23 +431,32 @@ const struct client *client_standby(const struct client *client)
 	return client->standby;
 }
 
-/* ---- the first server ---- */
+/* ---- moves ---- */
 
-struct client *client_new_at_home(const struct client *client, const struct client_options *options,
-				  const struct zk_client_callbacks *callbacks)
+struct client *client_new_at(const struct client *client, size_t server,
+			     const struct client_options *options,
+			     const struct zk_client_callbacks *callbacks)
 {
-	struct zk_servers home = client->servers;
+	struct zk_servers one = client->servers;
 	struct client *other;
 
-	home.count = 1;
-	other = client_new(client->loop, &home, options, callbacks);
+	one.servers[0] = one.servers[server];
+	one.count = 1;
+	other = client_new(client->loop, &one, options, callbacks);
+	if (server != 0)
+		other->first_tls = other->tls;
 	zk_client_copy_auths(client->session, other->session);
 	return other;
 }
 
-bool client_is_at_home(const struct client *client)
+size_t client_server_index(const struct client *client)
 {
-	return client->server_at == 0;
+	return client->server_at;
+}
+
+bool client_switch_server(struct client *client, size_t server)
+{
+	return zk_client_switch_server(client->session, server, loop_now_ms(client->loop));
 }
 
 void client_move_home(struct client *client)

@@ -100,11 +100,14 @@ void client_end_standby(struct client *client);
 /* For queries; NULL if there is none. */
 const struct client *client_standby(const struct client *client);
 
-/* A new session at the client's first server only, with the client's credentials. */
-struct client *client_new_at_home(const struct client *client, const struct client_options *options,
-				  const struct zk_client_callbacks *callbacks);
-/* Whether the server in use, or tried last, is the first one. */
-bool client_is_at_home(const struct client *client);
+/* A new session at only one of the client's servers, with the client's credentials. */
+struct client *client_new_at(const struct client *client, size_t server,
+			     const struct client_options *options,
+			     const struct zk_client_callbacks *callbacks);
+/* The index of the server in use, or tried last. */
+size_t client_server_index(const struct client *client);
+/* zk_client_switch_server */
+bool client_switch_server(struct client *client, size_t server);
 /* zk_client_move_home */
 void client_move_home(struct client *client);
 /* Hold back the replies and events of the present connection, or release them. */

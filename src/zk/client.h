@@ -226,6 +226,17 @@ void zk_client_move_home(struct zk_client *client);
 /* Whether the client has left its server for that move, and the try of server 0 is not over. */
 bool zk_client_is_moving(const struct zk_client *client);
 
+/* Return since when the session has waited for an answer and heard nothing, or INT64_MAX. */
+msec_t zk_client_waiting_since(const struct zk_client *client);
+/*
+ * Give up the connection or the try, and try that server next. Soft requests time out no earlier
+ * than if the connection had stayed silent. Not for callbacks.
+ *
+ * Return false, and do nothing, if that server is in use, or if a request in flight has lost a
+ * connection before: it may be so large that it is slow on every server.
+ */
+bool zk_client_switch_server(struct zk_client *client, size_t server, msec_t now_ms);
+
 /* ---- the server's offer: its features and its size limit (zk/keeper.h) ---- */
 
 /*

@@ -348,6 +348,8 @@ int zk_client_told(struct zk_client *client, const struct zk_reply_header *heade
 
 /* The established connection is gone. */
 void zk_client_lost(struct zk_client *client);
+/* End it early. Soft requests wait as long as if it had stayed silent. */
+void zk_client_hang_up(struct zk_client *client, const char *why);
 /* CALL_LEAVE is answered. */
 void zk_client_leave(struct zk_client *client);
 /* Take those that chosen() says out of calls, in their order. */

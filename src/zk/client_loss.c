@@ -65,6 +65,60 @@ void zk_client_lost(struct zk_client *client)
 		zk_client_finish_close(client);
 }
 
+void zk_client_hang_up(struct zk_client *client, const char *why)
+{
+	client->disconnect_wanted = why;
+	zk_client_lost(client);
+	client->patience_end_ms = msec_max(client->now_ms, zk_client_silence_end(client)) +
+				  client->options.timeout_ms;
+}
+
+/* ---- a move away from a silent server ---- */
+
+msec_t zk_client_waiting_since(const struct zk_client *client)
+{
+	const struct list *first = list_first(&client->flight);
+	msec_t sent_ms = client->ping_count > 0 ? client->first_ping_ms : INT64_MAX;
+
+	if (client->phase != PHASE_ESTABLISHED)
+		return client->phase == PHASE_DEAD ? INT64_MAX : client->last_heard_ms;
+	if (first)
+		sent_ms = msec_min(sent_ms, list_item(first, struct call, link)->sent_ms);
+	return msec_max(sent_ms, client->last_heard_ms);
+}
+
+static bool may_switch(const struct zk_client *client, size_t server)
+{
+	if (client->phase == PHASE_DEAD || client->closing || client->asks)
+		return false;
+	list_for_each (&client->flight, at)
+		if (list_item(at, struct call, link)->losses > 0)
+			return false;
+	return client->phase == PHASE_WAITING || server != client->server;
+}
+
+bool zk_client_switch_server(struct zk_client *client, size_t server, msec_t now_ms)
+{
+	static const char why[] = "the server is silent, and another one answers";
+	size_t count = client->options.server_count;
+
+	ASSERT(server < count && client->callback_depth == 0);
+	zk_client_set_now(client, now_ms);
+	if (!may_switch(client, server))
+		return false;
+	if (client->phase == PHASE_ESTABLISHED) {
+		zk_client_hang_up(client, why);
+	} else {
+		if (client->phase != PHASE_WAITING)
+			client->disconnect_wanted = why;
+		zk_client_try_next(client);
+	}
+	while (client->order[(client->order_at + 1) % count] != server)
+		client->order_at = (client->order_at + 1) % count;
+	client->retry_at_ms = now_ms;
+	return true;
+}
+
 /* ---- a move home ---- */
 
 void zk_client_move_home(struct zk_client *client)

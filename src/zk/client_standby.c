@@ -33,10 +33,7 @@ void zk_client_release_reads(struct zk_client *client, msec_t now_ms)
 	if (client->phase != PHASE_ESTABLISHED || client->closing ||
 	    (!has_movable(client, &client->flight) && !has_movable(client, &client->waiting)))
 		return;
-	client->disconnect_wanted = "reads are waiting, and no quorum answers";
-	zk_client_lost(client);
-	client->patience_end_ms =
-		msec_max(now_ms, zk_client_silence_end(client)) + client->options.timeout_ms;
+	zk_client_hang_up(client, "reads are waiting, and no quorum answers");
 }
 
 /* Returns how many were moved. */

@@ -1,4 +1,4 @@
-/* The time before which a session can't expire. */
+/* The time before which a session can't expire, and the early move that preserves it. */
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"
 #include "t/unit/zk/client-fixture.h"
@@ -210,6 +210,66 @@ static void a_move_home_ends_a_renewal(void **state)
 	finish(w);
 }
 
+static void a_session_waits_only_while_something_is_unanswered(void **state)
+{
+	struct world *w = begin_established(NULL);
+
+	advance(w, PING_MS - 1);
+	assert_int_equal(zk_client_waiting_since(w->client), INT64_MAX);
+	advance(w, 101);
+	poll_lease(w);
+	advance(w, 100);
+	assert_int_equal(zk_client_waiting_since(w->client), w->now_ms - 200);
+	take(w, ZK_OP_PING);
+	answer(w, BASE, ZK_OK);
+	assert_int_equal(zk_client_waiting_since(w->client), w->now_ms);
+	advance(w, 100);
+	lose(w);
+	assert_int_equal(zk_client_waiting_since(w->client), w->now_ms - 100);
+	finish(w);
+}
+
+static void switch_by(struct world *w, size_t step)
+{
+	size_t server = (w->server + step) % 3;
+
+	assert_true(zk_client_switch_server(w->client, server, w->now_ms));
+	pump(w);
+	assert_true(w->is_connecting);
+	assert_int_equal(w->server, server);
+	assert_false(zk_client_switch_server(w->client, server, w->now_ms));
+}
+
+static void a_switch_ends_a_connection_a_try_or_a_pause(void **state)
+{
+	struct world *w = begin_established(NULL);
+
+	for (size_t step = 1; step <= 2; step++) {
+		switch_by(w, step);
+		accept_connection(w);
+		switch_by(w, step);
+		come_back(w);
+		lose(w);
+		switch_by(w, step);
+		come_back(w);
+	}
+	finish(w);
+}
+
+static void a_slow_request_is_interrupted_only_once(void **state)
+{
+	struct world *w = begin_established(NULL);
+
+	submit_get(w, "/large", false, 1);
+	pump(w);
+	switch_by(w, 1);
+	come_back(w);
+	assert_false(zk_client_switch_server(w->client, (w->server + 1) % 3, w->now_ms));
+	answer_only(w, ZK_OP_GET_DATA);
+	switch_by(w, 1);
+	finish(w);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -222,6 +282,9 @@ int main(void)
 		cmocka_unit_test(the_shortest_timeout_of_the_session_counts),
 		cmocka_unit_test(a_zkfsd_leader_needs_no_transaction),
 		cmocka_unit_test(a_move_home_ends_a_renewal),
+		cmocka_unit_test(a_session_waits_only_while_something_is_unanswered),
+		cmocka_unit_test(a_switch_ends_a_connection_a_try_or_a_pause),
+		cmocka_unit_test(a_slow_request_is_interrupted_only_once),
 	};
 
 	return cmocka_run_group_tests_name("leases", tests, NULL, NULL);
