@@ -47,6 +47,8 @@ struct session {
 	session_id_t id;
 	int32_t timeout_ms; /* 0: no createSession was seen */
 	zxid_t closed;      /* its closeSession; 0: there is none yet */
+	int64_t expired_us; /* when its expiry was first applied; or 0 */
+	int64_t leased_us;  /* its client relies on it until then */
 	bool has_touched[SIM_NODES_MAX];
 	msec_t touched_ms[SIM_NODES_MAX];
 	struct sent *sent;
@@ -396,6 +398,17 @@ void whole_check_sent(struct whole_check *check, session_id_t id, uint64_t conne
 	session->sent[session->sent_count++] = (struct sent){.connection = connection, .xid = xid};
 }
 
+void whole_check_leased(struct whole_check *check, session_id_t id, int64_t until_us)
+{
+	struct session *session = get_session(check, id);
+
+	session->leased_us = until_us;
+	if (session->expired_us != 0 && session->expired_us < until_us)
+		sim_fail(check->world,
+			 "session 0x%" PRIx64 " expires %" PRId64 " us before its client's lease",
+			 id, until_us - session->expired_us);
+}
+
 void whole_check_moved(struct whole_check *check, session_id_t id)
 {
 	struct session *session = get_session(check, id);
@@ -458,7 +471,11 @@ static void follow_session(struct whole_check *check, const struct txn *txn)
 		session->timeout_ms = txn->record.create_session.timeout_ms;
 	if (txn->header.type != ZK_OP_CLOSE_SESSION)
 		return;
-	check->expired += txn->header.cxid == 0 && session->closed == 0;
+	if (txn->header.cxid == 0 && session->closed == 0) {
+		check->expired++;
+		session->expired_us = check->world->now_us;
+		whole_check_leased(check, session->id, session->leased_us);
+	}
 	session->closed = txn->header.zxid;
 	if (tree_find_session(check->model, txn->header.session_id))
 		sim_fail(check->world,

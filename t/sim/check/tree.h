@@ -64,6 +64,8 @@ size_t whole_check_removed(const struct whole_check *check);
 
 /* ---- clients ---- */
 
+/* The client relies on its session until then. */
+void whole_check_leased(struct whole_check *check, session_id_t id, int64_t until_us);
 /* The client has been welcomed on a new connection. */
 void whole_check_moved(struct whole_check *check, session_id_t id);
 /* A write went out on a connection: a number that is never used twice. */

@@ -625,10 +625,24 @@ static void wake_up(struct whole_client *client)
 	whole_client_pump(client);
 }
 
+static void keep_lock(struct whole_client *client)
+{
+	msec_t now_ms = whole_client_now_ms(client);
+
+	zk_client_renew_lease(client->client, now_ms);
+	if (zk_client_waiting_since(client->client) < now_ms - client->timeout_ms / 5 &&
+	    sim_one_in(&client->chance, GIVE_UP_ONE_IN))
+		client->counts.moves += zk_client_switch_server(
+			client->client, (size_t)below(client, client->server_count), now_ms);
+	whole_client_pump(client);
+}
+
 static void live(struct whole_client *client)
 {
 	bool is_waiting = client->sent_count >= PENDING_MAX;
 
+	if (client->holds_lock)
+		keep_lock(client);
 	if (sim_one_in(&client->chance, DIE_ONE_IN)) {
 		end_life(client);
 	} else if (sim_one_in(&client->chance, CLOSE_ONE_IN)) {

@@ -26,6 +26,7 @@
  *  - the event of a watch comes before the read that shows the change
  *  - what was resolved after a loss was done, and what timed out was not, nor is it ever
  *  - of two creates of one ephemeral no more are told as done than were
+ *  - its session does not expire during its lease
  */
 enum { WHOLE_SENT_MAX = 2048 };
 
@@ -41,6 +42,7 @@ struct whole_client {
 	bool is_awake; /* it never sleeps any more */
 	bool dozes;    /* it may stay connected without asking for anything */
 	bool is_dozing;
+	bool holds_lock; /* it renews its lease, and leaves a silent server early */
 	bool is_stopped; /* it asks for nothing more, and never moves by itself */
 	struct sim_timer think;
 

@@ -89,6 +89,7 @@ static void make_clients(struct sim_ensemble *ensemble)
 				  crowd->check, SIM_NODES_MAX + i, ensemble->count, timeout_ms,
 				  prng_next(&ensemble->chance));
 		crowd->clients[i].dozes = i % 2 == 1;
+		crowd->clients[i].holds_lock = i == 0;
 	}
 }
 

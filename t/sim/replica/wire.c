@@ -8,7 +8,7 @@
 #include "src/zk/opcode.h"
 #include "t/sim/replica/client-impl.h"
 
-enum { CONNECT_US_MAX = 150 * 1000, LENGTH_SIZE = 4 };
+enum { CONNECT_US_MAX = 150 * 1000, LENGTH_SIZE = 4, DRIFT_SHARE = 20 };
 
 msec_t whole_client_now_ms(const struct whole_client *client)
 {
@@ -168,6 +168,17 @@ static void note_frame(struct whole_client *client, struct bytes frame)
 	note_reply(client, &header);
 }
 
+/* The clock of a simulated server can be fast. */
+static void note_lease(struct whole_client *client)
+{
+	msec_t now_ms = whole_client_now_ms(client);
+	msec_t lease_ms =
+		zk_client_lease_ms(client->client, now_ms) - client->timeout_ms / DRIFT_SHARE;
+
+	if (lease_ms > 0)
+		whole_check_leased(client->check, client->session_id, (now_ms + lease_ms) * 1000);
+}
+
 static void take_frame(struct whole_client *client, struct bytes frame)
 {
 	uint64_t link = client->link;
@@ -180,6 +191,7 @@ static void take_frame(struct whole_client *client, struct bytes frame)
 		sim_fail(client->world, "client %" PRId64 " does not understand a frame",
 			 client->node);
 	ASSERT(client->link == link);
+	note_lease(client);
 }
 
 static void receive(struct whole_client *client, uint64_t link, struct bytes bytes)
