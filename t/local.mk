@@ -100,6 +100,7 @@ SH_TESTS = \
 	%D%/t3150-tools.sh \
 	%D%/t3160-recipes.sh \
 	%D%/t3161-etc-recipes.sh \
+	%D%/t3162-released-recipes.sh \
 	%D%/t3170-posix.sh \
 	%D%/t3171-links.sh \
 	%D%/t3172-posix-tools.sh \

@@ -60,6 +60,13 @@ test_expect_success 'a mount behind a relay' '
 	mount_by_relay m timeout=30,noinotify "$server_port"
 '
 
+test_expect_success XATTR 'a lock whose reply was lost has the right fencing token' - <<\EOT
+	zk create /lock 1 &&
+	echo 'echo $ZKFS_LOCK_TOKEN >token; getfattr --only-values -n user.zk.holders m/lock' >tell &&
+	lose_reply "$builddir/zkrun lock m/lock sh tell >holders" && reconnect && wait "$caller" &&
+	test_grep "^exclusive $(cat token) " holders
+EOT
+
 # 5 is setData, and 14 is the multi with which zkfsd also checks the czxid.
 # The mount may read the file or its ACL before it, but nothing follows.
 test_expect_success 'without a loss, a write is one request and needs no barrier' '

@@ -142,6 +142,26 @@ test_expect_success SYSTEMD,INOTIFYWAIT "locks and inotify work within the unit'
 	test_status 7 flock "$root/zk/lock" bin/ssh zk2 flock -n -E 7 /zk/lock true
 EOT
 
+# install_leader HOST: the unit of zkfs-recipes(7), with a daemon that keeps the file /run/leads.
+install_leader () {
+	root=/proc/$(cat "$hosts/$1/pid")/root &&
+	recipe leader.service >"$root/etc/systemd/system/leader.service" &&
+	printf '%s\n' '#!/bin/sh' "trap 'rm /run/leads; exit' TERM" 'touch /run/leads' \
+		'sleep 600 & wait' >"$root/usr/bin/lead" &&
+	at "$1" "chmod +x /usr/bin/lead && systemctl enable --now leader"
+}
+
+test_expect_success SYSTEMD 'a daemon moves when its node restarts, and when its unit stops' - <<\EOT
+	at zk1 mkdir /zk/app && install_leader zk1 && wait_for 30 'at zk1 test -e /run/leads' &&
+	install_leader zk2 && wait_for 30 'at zk2 grep ^waiting /zk/.zkfs/locks' &&
+	at zk1 systemctl restart zkfs-node &&
+	wait_for 30 'at zk2 test -e /run/leads' && at zk1 test ! -e /run/leads &&
+	at zk2 systemctl disable --now leader && wait_for 60 'at zk1 test -e /run/leads' &&
+	test_equal inactive "$(at zk2 systemctl is-active leader)" &&
+	at zk1 "systemctl disable --now leader && rm -r /zk/app" &&
+	all_is_well
+EOT
+
 ask_prometheus () {
 	admin "curl -sSfG http://127.0.0.1:9090/api/v1/$1"
 }
