@@ -135,7 +135,9 @@
  *	audience     which events a reader of .zkfs/events may see
  *
  *	file         read, write, flush, fsync, truncate of open files
- *	open.c       open and create
+ *	open.c       open
+ *	create.c     create and mknod
+ *	open_impl.h  what those two share
  *	pages.c      reads that fill the page cache: sendfile, splice, mmap, exec
  *	handle       open files and their handles: who holds them, and what they share
  *	commit       commits a handle

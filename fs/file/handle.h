@@ -22,7 +22,7 @@
 
 /*
  * Files and handles: the state behind fs/file/file.h, private to access.c, file.c,
- * open.c, pages.c, handle.c, commit.c, settle.c, view.c and the locks.
+ * open.c, create.c, pages.c, handle.c, commit.c, settle.c, view.c and the locks.
  *
  *  1. A struct file holds its node. It lives while it has handles, is unborn, or has
  *     an error that no fsync has reported.

@@ -3,13 +3,14 @@ fs_libfs_a_SOURCES += \
 	%D%/commit.c %D%/commit.h %D%/commit_impl.h \
 	%D%/commit_send.c \
 	%D%/content.c %D%/content.h \
+	%D%/create.c \
 	%D%/draft.c %D%/draft.h \
 	%D%/due.c %D%/due.h \
 	%D%/fence.c %D%/fence.h \
 	%D%/file.c %D%/file.h \
 	%D%/handle.c %D%/handle.h \
 	%D%/holder.c %D%/holder.h \
-	%D%/open.c \
+	%D%/open.c %D%/open_impl.h \
 	%D%/opener.c %D%/opener.h \
 	%D%/pages.c \
 	%D%/settle.c %D%/settle.h \

@@ -1,0 +1,348 @@
+/*
+ * Creating a file. A plain, sequential or tethered one is unborn until its first commit (handle.h).
+ * With other modes, O_EXCL of a plain name, or a parent that may refuse, open(2) creates the znode.
+ */
+#include "fs/file/open_impl.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+
+#include "fs/core/name.h"
+#include "fs/core/reply.h"
+#include "fs/events/change.h"
+#include "fs/events/inject.h"
+#include "fs/file/access.h"
+#include "fs/file/tether.h"
+#include "src/base/mem.h"
+#include "src/zk/code.h"
+
+/* ---- creating by the first commit ---- */
+
+static int32_t create_flags(const struct fs *fs, const struct create_mode *mode)
+{
+	struct create_mode actual = *mode;
+
+	/* The option ephemeral is for all that can be ephemeral. */
+	if (fs->options->ephemeral && !mode->container && !mode->ttl_ms)
+		actual.ephemeral = true;
+	return name_mode_flags(&actual);
+}
+
+static void create_unborn(struct opening *opening)
+{
+	struct fs *fs = opening->fs;
+	struct file *file;
+
+	/* Any number of these can be written under one name. */
+	if (opening->mode.sequential || opening->mode.tethered)
+		opening->node = node_new_detached(fs, NODE_FILE, bytes_of_text(opening->path));
+	else
+		opening->node = node_get(fs, opening->is_data ? NODE_DATA : NODE_FILE,
+					 bytes_of_text(opening->path), NULL, 0);
+	node_hold(opening->node);
+	file = file_of(fs, opening->node);
+	file->unborn = true;
+	file->dir = opening->dir;
+	node_hold(file->dir);
+	file->shown = mem_strdup(opening->shown);
+	file->create_flags = create_flags(fs, &opening->mode);
+	file->made_ms = msec_wall();
+	birth_move(&opening->birth, &file->birth);
+	if (!opening->is_data)
+		opening->node->attrs = file->birth.attrs;
+	credentials_free(file->maker);
+	file->maker = opening->credentials;
+	opening->credentials = NULL;
+	opening->creates = true;
+	list_append(&file->dir->unborn, &file->unborn_link);
+	opening_answer(opening, opening->flags);
+}
+
+/* ---- creating now ---- */
+
+/* The new file is empty: O_TRUNC would only cause another write. */
+static void answer_made(struct opening *opening)
+{
+	if (!opening->is_mknod) {
+		opening_answer(opening, opening->flags & ~O_TRUNC);
+		return;
+	}
+	request_reply_entry(opening->request, opening->node);
+	if (opening->dir->kind == NODE_MODE)
+		inject_reveal(opening->fs, opening->dir, opening->shown, opening->node);
+	opening_free(opening);
+}
+
+static void made(struct opening *opening, struct bytes path, const struct zk_stat *stat)
+{
+	struct fs *fs = opening->fs;
+
+	opening->value = value_new(bytes_of("", 0), stat);
+	if (opening->is_data) {
+		znode_set(fs, path, opening->value, stat);
+	} else {
+		znode_created(fs, path, bytes_of("", 0), stat);
+		znode_acl_set(fs, path, &opening->birth.acls, stat);
+		tether_note_created(fs, path, stat->czxid);
+		opening->has_made = true;
+	}
+	opening->node =
+		node_get(fs, opening->is_data ? NODE_DATA : NODE_FILE, path, NULL, stat->czxid);
+	node_hold(opening->node);
+	if (opening->is_data)
+		access_learn(fs, path, ZK_PERM_WRITE);
+	else
+		access_learn_created(fs, path, &opening->birth.acls);
+}
+
+/* Open the znode that is there already. In .ephemeral it must belong to this session. */
+static void on_other(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct opening *opening = data;
+	struct fs *fs = opening->fs;
+
+	if (code != ZK_OK) {
+		opening_refuse(opening, error);
+	} else if (znode_is_shown_as_dir(fs, znode)) {
+		opening_refuse(opening, opening->mode.ephemeral ? EEXIST : EISDIR);
+	} else if (node_shows_link(fs, znode)) {
+		opening_ask_for_retry(opening); /* the kernel follows it */
+	} else if (opening->mode.ephemeral &&
+		   znode->stat.ephemeral_owner !=
+			   zk_client_session_id(client_session(fs->client))) {
+		opening_refuse(opening, EEXIST);
+	} else {
+		opening->node = node_get(fs, NODE_FILE, bytes_of_text(opening->path), NULL,
+					 znode->stat.czxid);
+		node_hold(opening->node);
+		open_existing(opening);
+	}
+}
+
+static bool may_be_other_s(const struct opening *opening)
+{
+	const struct create_mode *mode = &opening->mode;
+
+	return !(opening->flags & O_EXCL) && !opening->is_mknod && !mode->sequential &&
+	       !mode->container && mode->ttl_ms == 0;
+}
+
+static void take_created(struct opening *opening, const struct zk_reply *reply)
+{
+	struct bytes path = bytes_of_text(opening->path);
+	struct zk_create2_response created = {.path = path};
+	bool has_stat = reply_created(reply, &created);
+
+	if (has_stat)
+		made(opening, created.path, &created.stat);
+	change_own_end_as(opening->fs, ZK_EVENT_NODE_CREATED, path, created.path, 0);
+	if (!has_stat) {
+		opening_refuse(opening, EIO); /* it has been made, and a lookup will find it */
+		return;
+	}
+	file_locked_by_name(opening->fs, opening->node, &opening->request->caller);
+	answer_made(opening);
+}
+
+static void on_created(struct request *request, const struct zk_reply *reply, void *data)
+{
+	struct opening *opening = data;
+	struct fs *fs = opening->fs;
+	struct bytes path = bytes_of_text(opening->path);
+
+	(void)request; /* it is opening->request */
+	if (reply_errno(reply) == 0) {
+		take_created(opening, reply);
+		return;
+	}
+	change_own_end(fs, ZK_EVENT_NODE_CREATED, path, false);
+	if (reply->outcome == ZK_OUTCOME_REPLIED && reply->code == ZK_NODEEXISTS &&
+	    may_be_other_s(opening))
+		znode_get_shown(fs, path, on_other, opening);
+	else
+		opening_refuse(opening, reply_errno(reply));
+}
+
+static void create_now(void *data, int error)
+{
+	struct opening *opening = data;
+	struct fs *fs = opening->fs;
+	struct bytes path = bytes_of_text(opening->path);
+	struct zk_request request;
+
+	if (error) {
+		opening_refuse(opening, error);
+		return;
+	}
+	zk_request_create(&request, path, bytes_of("", 0), &opening->birth.acls,
+			  create_flags(fs, &opening->mode), opening->mode.ttl_ms);
+	request.session_bound = true;
+	change_own_begin(fs, ZK_EVENT_NODE_CREATED, path);
+	if (!request_submit(opening->request, &request, on_created, opening))
+		return;
+	birth_after_create(&opening->birth, fs, path, opening->mode.sequential);
+	/* Unlike exists, this sets the data watch only if the create succeeds. */
+	if (fs->znodes.one_shot && !opening->mode.sequential)
+		znode_refresh(fs, path, ZNODE_DATA);
+}
+
+/* ---- creating .data now: null data becomes empty ---- */
+
+static void make_data_now(struct opening *opening);
+
+static void on_data_set(struct request *request, const struct zk_reply *reply, void *data)
+{
+	struct opening *opening = data;
+	struct fs *fs = opening->fs;
+	struct bytes path = bytes_of_text(opening->path);
+	int error = reply_errno(reply);
+	struct zk_stat stat;
+
+	(void)request; /* it is opening->request */
+	if (!error && reply_stat(reply, &stat)) {
+		made(opening, path, &stat);
+		change_own_end(fs, ZK_EVENT_NODE_DATA_CHANGED, path, true);
+		answer_made(opening);
+		return;
+	}
+	znode_forget(fs, path, ZNODE_STAT | ZNODE_DATA);
+	change_own_end(fs, ZK_EVENT_NODE_DATA_CHANGED, path, !error);
+	if (reply->outcome == ZK_OUTCOME_REPLIED && reply->code == ZK_BADVERSION)
+		make_data_now(opening); /* the value has changed: look again */
+	else
+		opening_refuse(opening, error ? error : EIO);
+}
+
+static void on_dir_value(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct opening *opening = data;
+	struct fs *fs = opening->fs;
+	struct bytes path = bytes_of_text(opening->path);
+	struct zk_request request;
+
+	if (code != ZK_OK) {
+		opening_refuse(opening, error);
+	} else if (znode->value->is_null) {
+		zk_request_set_data(&request, path, bytes_of("", 0), znode->stat.version);
+		zk_request_expect(&request, path, znode->stat.czxid);
+		request.session_bound = true;
+		change_own_begin(fs, ZK_EVENT_NODE_DATA_CHANGED, path);
+		request_submit(opening->request, &request, on_data_set, opening);
+	} else if (opening->flags & O_EXCL || opening->is_mknod) {
+		opening_refuse(opening, EEXIST);
+	} else {
+		opening->node = node_get(fs, NODE_DATA, path, NULL, znode->stat.czxid);
+		node_hold(opening->node);
+		open_existing(opening);
+	}
+}
+
+static void make_data_now(struct opening *opening)
+{
+	znode_get(opening->fs, bytes_of_text(opening->path), ZNODE_STAT | ZNODE_DATA, on_dir_value,
+		  opening);
+}
+
+/* ---- now, or by the first commit ---- */
+
+static void make_now(struct opening *opening)
+{
+	if (opening->is_data)
+		make_data_now(opening);
+	else
+		birth_refresh(&opening->birth, opening->fs, bytes_of_text(opening->path),
+			      create_now, opening);
+}
+
+static void on_may_create(void *data, int error)
+{
+	struct opening *opening = data;
+
+	if (!error)
+		create_unborn(opening);
+	else if (error == EACCES && !opening->mode.tethered)
+		make_now(opening); /* a refusal must be seen at open(2) */
+	else
+		opening_refuse(opening, error);
+}
+
+/* Whether open(2) can succeed before the server knows of the file. */
+static bool can_be_unborn(const struct opening *opening)
+{
+	const struct create_mode *mode = &opening->mode;
+
+	if (opening->is_mknod || mode->ephemeral || mode->container || mode->ttl_ms != 0)
+		return false;
+	return mode->sequential || !(opening->flags & O_EXCL);
+}
+
+/* An ephemeral can have no children, which must be seen at open(2). */
+static bool parent_is_ephemeral(const struct opening *opening)
+{
+	const struct znode *znode = opening->dir->znode;
+
+	return znode && znode->stat.ephemeral_owner != 0;
+}
+
+/* The commit decides who gets the name, but a shell sees only the errors of open(2). */
+static void on_tethered_name(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct opening *opening = data;
+
+	if (code == ZK_NONODE)
+		access_check_create(opening->fs, bytes_of_text(opening->dir->path), on_may_create,
+				    opening);
+	else
+		opening_refuse(opening, code == ZK_OK || code == ZK_NOAUTH ? EEXIST : error);
+}
+
+void open_missing(struct opening *opening)
+{
+	struct fs *fs = opening->fs;
+	struct bytes dir_path = bytes_of_text(opening->dir->path);
+
+	if (opening->mode.tethered)
+		znode_get(fs, bytes_of_text(opening->path), ZNODE_STAT, on_tethered_name, opening);
+	else if (!can_be_unborn(opening) || parent_is_ephemeral(opening))
+		make_now(opening);
+	else if (opening->is_data)
+		access_check_write(fs, dir_path, on_may_create, opening);
+	else
+		access_check_create(fs, dir_path, on_may_create, opening);
+}
+
+void file_create(struct request *request, struct node *dir, const char *shown_name,
+		 struct bytes path, const struct create_mode *mode, struct birth *birth,
+		 struct fuse_file_info *fi)
+{
+	struct fs *fs = request->fs;
+	struct opening *opening = opening_new(request, NULL, fi);
+
+	opening->dir = dir;
+	node_hold(dir);
+	opening->shown = mem_strdup(shown_name);
+	opening->path = bytes_dup(path);
+	if (mode)
+		opening->mode = *mode;
+	/* A znode of that name would be shown escaped (fs/core/name.h). */
+	opening->is_data = strcmp(shown_name, ".data") == 0;
+	opening->is_mknod = !fi;
+	birth_move(birth, &opening->birth);
+	opening->credentials = credentials_new(request);
+	/* A node that lookup didn't find in .ephemeral is another session's: EEXIST. */
+	if (may_be_other_s(opening) && !opening->mode.ephemeral)
+		opening->node =
+			node_of_key(fs, opening->is_data ? NODE_DATA : NODE_FILE, path, NULL);
+	if (opening->node && opening->node->is_link) {
+		opening->node = NULL;
+		opening_ask_for_retry(opening);
+		return;
+	}
+	if (!opening->node) {
+		open_missing(opening);
+		return;
+	}
+	node_hold(opening->node);
+	open_existing(opening);
+}
