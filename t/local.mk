@@ -95,6 +95,7 @@ SH_TESTS = \
 	%D%/t3122-close.sh \
 	%D%/t3130-create-modes.sh \
 	%D%/t3131-tethered.sh \
+	%D%/t3132-owners.sh \
 	%D%/t3140-attributes.sh \
 	%D%/t3141-sync.sh \
 	%D%/t3150-tools.sh \

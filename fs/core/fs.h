@@ -142,6 +142,7 @@
  *	handle       open files and their handles: who holds them, and what they share
  *	commit       commits a handle
  *	fence        makes a commit depend on the znode of the handle's lock
+ *	owner        has a quorum confirm that an ephemeral belongs to this session
  *	tether       deletes an ephemeral when the handle that created it ends
  *	due          attributes that wait for a commit
  *	settle       commits all of a file, or of several, before something else

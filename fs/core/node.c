@@ -263,6 +263,7 @@ void node_move(struct fs *fs, struct node *node, struct bytes path, zxid_t czxid
 	free(node->path);
 	free(node->key);
 	node->move_count++;
+	node->is_claimed = false;
 	if (node->kind == NODE_FILE || node->kind == NODE_DIR || node->czxid)
 		node->czxid = czxid;
 	node->path = new_path;

@@ -119,6 +119,8 @@ struct node {
 	bool is_removed;        /* by another client, and no target of a rename came before */
 	bool is_misplaced;      /* the kernel has it under another file's name (rename.c) */
 	unsigned running_count; /* handles that execve(2) has opened, or is opening */
+	/* The kernel has found it in .ephemeral. An OPEN does not say which name was used. */
+	bool is_claimed;
 	/* See fs/events/former.h. */
 	uint64_t stale_until; /* NODE_DIR: the inval_done_count that ends an old name; or 0 */
 	bool is_former;

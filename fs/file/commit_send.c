@@ -390,7 +390,7 @@ static void take_success(struct handle *handle, const struct zk_reply *reply, co
 		node_move(fs, file->node, path_bytes, created.stat.czxid);
 	change_own_end_as(fs, own_change(handle), bytes_of_text(path), path_bytes, 0);
 	/* An open file may have become a directory, whose .data shows this value. */
-	if (!file->node->attached && !handle->sent_create)
+	if ((!file->node->attached || handle->is_aliased) && !handle->sent_create)
 		change_raise_value(fs, path_bytes);
 	if (is_named)
 		inject_reveal(fs, file->dir, file->shown, file->node);

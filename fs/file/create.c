@@ -297,12 +297,21 @@ static void on_tethered_name(void *data, int32_t code, int error, struct znode *
 		opening_refuse(opening, code == ZK_OK || code == ZK_NOAUTH ? EEXIST : error);
 }
 
+static bool has_unborn_rival(const struct opening *opening)
+{
+	const struct node *node = node_of_path(opening->fs, bytes_of_text(opening->path));
+
+	return node && node_is_unborn(node) && !opening->mode.sequential;
+}
+
 void open_missing(struct opening *opening)
 {
 	struct fs *fs = opening->fs;
 	struct bytes dir_path = bytes_of_text(opening->dir->path);
 
-	if (opening->mode.tethered)
+	if (opening->mode.ephemeral && has_unborn_rival(opening))
+		opening_refuse(opening, EEXIST);
+	else if (opening->mode.tethered)
 		znode_get(fs, bytes_of_text(opening->path), ZNODE_STAT, on_tethered_name, opening);
 	else if (!can_be_unborn(opening) || parent_is_ephemeral(opening))
 		make_now(opening);

@@ -102,7 +102,8 @@ struct handle {
 	struct node *runs;     /* held: the inode that execve(2) has opened by it; or NULL */
 	struct tether *tether; /* from its create on, if is_tethered: fs/file/tether.h */
 	bool is_tethered;      /* the znode that it creates ends with it */
-	bool looks_truncated;  /* to the next stat of its process: fs/file/view.h */
+	bool is_aliased; /* it may be open in a mode directory, where no watcher sees its writes */
+	bool looks_truncated; /* to the next stat of its process: fs/file/view.h */
 	bool writable;
 	bool creates;      /* the file is unborn, and the commit of this handle makes it */
 	bool is_new;       /* its open(2) has made the znode, and it has committed nothing yet */

@@ -12,6 +12,7 @@ fs_libfs_a_SOURCES += \
 	%D%/holder.c %D%/holder.h \
 	%D%/open.c %D%/open_impl.h \
 	%D%/opener.c %D%/opener.h \
+	%D%/owner.c %D%/owner.h \
 	%D%/pages.c \
 	%D%/settle.c %D%/settle.h \
 	%D%/sync.c %D%/sync.h \

@@ -14,6 +14,7 @@
 #include "fs/file/access.h"
 #include "fs/file/commit.h"
 #include "fs/file/due.h"
+#include "fs/file/owner.h"
 #include "fs/file/settle.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -76,6 +77,12 @@ void opening_refuse(struct opening *opening, int error)
 bool opening_is_writing(const struct opening *opening)
 {
 	return (opening->flags & O_ACCMODE) != O_RDONLY || (opening->flags & O_TRUNC);
+}
+
+static bool needs_owner(const struct opening *opening)
+{
+	return (opening->node->is_claimed || opening->mode.ephemeral) &&
+	       opening_is_writing(opening);
 }
 
 /* ---- answering ---- */
@@ -152,7 +159,8 @@ void opening_answer(struct opening *opening, int flags)
 		inval_inode(opening->fs, opening->node->nodeid);
 	}
 	opening->node->cached_until_ms = 0; /* a read or a write outdates the kernel's times */
-	handle->hidden = opening->dir && opening->dir->kind == NODE_MODE;
+	handle->is_aliased = opening->is_confirmed;
+	handle->hidden = opening->dir && opening->dir->kind == NODE_MODE && !handle->is_aliased;
 	opening->fi.fh = (uintptr_t)handle;
 	opening->fi.direct_io = 1;
 	if (opening->dir)
@@ -180,6 +188,7 @@ static bool creates_after_all(struct opening *opening, int error)
 	opening->node = NULL;
 	value_drop(opening->value);
 	opening->value = NULL;
+	opening->is_confirmed = false;
 	open_missing(opening);
 	return true;
 }
@@ -272,7 +281,7 @@ static void open_gone(struct opening *opening)
 
 	if (opens_remains(opening))
 		return;
-	if (opening->retry == RETRY_NONE)
+	if (opening->retry == RETRY_NONE || needs_owner(opening))
 		opening_ask_for_retry(opening);
 	else if (++opening->tries > TRIES_MAX)
 		opening_refuse(opening, ESTALE);
@@ -383,14 +392,27 @@ static void open_unlinked(struct opening *opening)
 	opening_answer(opening, opening->flags);
 }
 
+static void on_owner(void *data, int error)
+{
+	struct opening *opening = data;
+
+	opening->is_confirmed = !error;
+	if (error)
+		on_opened(opening, error);
+	else
+		open_existing(opening);
+}
+
 void open_existing(struct opening *opening)
 {
 	struct file *file = opening->node->file;
 
-	if (!file)
-		on_settled(opening, 0);
-	else if (file->unlinked)
+	if (file && file->unlinked)
 		open_unlinked(opening);
+	else if (needs_owner(opening) && !opening->is_confirmed)
+		owner_confirm(opening->request, opening->node, on_owner, opening);
+	else if (!file)
+		on_settled(opening, 0);
 	else if (opening_is_writing(opening) && !is_touching(opening))
 		file_settle_of(file, file->unborn ? 0 : opening->thread, on_settled, opening);
 	else

@@ -16,6 +16,7 @@ struct opening {
 	enum retry retry;
 	int flags;
 	struct caller_credentials *credentials; /* for a file that the kernel has not checked */
+	bool is_confirmed; /* the ensemble has just said that the znode belongs to this mount */
 	/* Of a create: */
 	struct node *dir; /* held; NULL: an open without O_CREAT */
 	char *shown;

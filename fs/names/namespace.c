@@ -150,6 +150,12 @@ static bool has_passed_other_dir(const struct op *op)
 	return !op->dir->attached && op->fs->options->posix && op->request->caller.user != 0;
 }
 
+static void answer_found(struct op *op, struct node *node)
+{
+	node->is_claimed |= op->mode.ephemeral;
+	op_entry(op, node);
+}
+
 static void on_lookup_znode(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct op *op = data;
@@ -161,14 +167,14 @@ static void on_lookup_znode(void *data, int32_t code, int error, struct znode *z
 		retry_end(&op->fs->retries, op->request->caller.thread);
 	if (!error && !node_shows_dir(op->fs, znode))
 		note_found(op->fs, op->request->caller.thread);
-	if (unborn && error)
+	if (unborn && error && !op->mode.ephemeral)
 		op_entry(op, unborn);
 	else if (error)
 		op_fail(op, error);
 	else if (op->has_mode && !is_found_by_mode(op, znode))
 		op_fail(op, ENOENT);
 	else
-		op_entry(op, node_of_znode(op->fs, znode));
+		answer_found(op, node_of_znode(op->fs, znode));
 }
 
 static void on_lookup_data(void *data, int32_t code, int error, struct znode *znode)

@@ -43,6 +43,7 @@ static void move_node(struct renaming *renaming, struct bytes path, zxid_t czxid
 	case TARGET_MODE:
 		if (!renaming->mode.sequential) {
 			node_move(fs, renaming->source, path, czxid);
+			renaming->source->is_claimed = renaming->mode.ephemeral;
 			break;
 		}
 		/* The name that the kernel has it under is free for the next file. */

@@ -1,0 +1,72 @@
+#!/bin/sh
+test_description='writing again through a mode directory succeeds only for the owner'
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
+test_on_both_servers
+test_skip_file_without FUSE,KAZOO
+
+# put VALUE FILE: as in any script, only a failure of open(2) or write(2) is seen.
+put () {
+	sh -c 'echo "$1" >"$2"' put "$@"
+}
+
+# loses_while_cut_off MODE NAME: the name changes hands while the cache of the mount a is fresh.
+loses_while_cut_off () {
+	put a "a/$1/$2" && put a "a/$1/$2" &&
+	silence "$(cat proxy/pid)" &&
+	zk delete "/$2" && wait_for 10 "put b b/$1/$2" &&
+	{ sh -c "echo a >a/$1/$2" 2>err & } && writer=$! &&
+	wait_for 10 "grep -e request_wait -e fuse /proc/$writer/wchan" &&
+	kill -s CONT "$(cat proxy/pid)" &&
+	! wait $writer &&
+	test_grep 'File exists' err &&
+	test_equal b "$(zk get "/$2")"
+}
+
+test_expect_success 'two mounts of the leader of two servers' '
+	make_ensemble 2 syncLimit=100 maxSessionTimeout=60000 extendedTypesEnabled=true &&
+	start_member "$TEST_SERVER" 1 2 &&
+	server_port=$(cat "$(leader)/port") && server_addr=127.0.0.1:$server_port &&
+	start_proxy proxy &&
+	mount_zkfs a timeout=60,posix,allow_other "$(cat proxy/addr)" &&
+	mount_zkfs b timeout=60,watch=nodes
+'
+
+test_expect_success '.ephemeral: the cache does not decide who owns a name' '
+	loses_while_cut_off .ephemeral leader
+'
+
+test_expect_success '.ephemeral: nor does a server without a quorum, but reading needs none' - <<\EOT
+	put a a/.ephemeral/mine &&
+	follower=$(cat "$(a_follower)/pid") &&
+	test_when_finished "kill -s CONT $follower" &&
+	zk run "$follower" <<-\EOF
+	import concurrent.futures, os, pathlib, signal
+	os.kill(int(args[0]), signal.SIGSTOP)
+	tasks = pathlib.Path("/proc", args[0], "task")
+	wait_for(10, lambda: all("(stopped)" in task.read_text() for task in tasks.glob("*/status")))
+	assert open("a/.ephemeral/mine").read() == "a\n"
+	opening = concurrent.futures.ThreadPoolExecutor().submit(open, "a/.ephemeral/mine", "a")
+	for _ in range(200):
+	    zk.exists("/")
+	assert not opening.done()
+	os.kill(int(args[0]), signal.SIGCONT)
+	opening.result(20).close()
+	EOF
+EOT
+
+test_expect_success INOTIFYWAIT '.ephemeral: a local watcher of the directory sees a second write' '
+	mkdir a/d && put 1 a/d/.ephemeral/f &&
+	watch events a/d &&
+	put 2 a/d/.ephemeral/f &&
+	wait_for 10 "grep \"MODIFY a/d/f\" events"
+'
+
+test_expect_success '.ephemeral: a plain file is not owned, whether it is new or was replaced' '
+	test_when_finished "exec 8>&-" && { exec 8>a/plain; } &&
+	test_fails_with "File exists" put a a/.ephemeral/plain &&
+	exec 8>&- &&
+	put b b/.ephemeral/leader && sync b && mv b/leader b/plain && put b b/plain
+'
+
+test_done
