@@ -145,6 +145,13 @@ test_expect_success 'mv FILE D/.sequential/NAME makes it with its value in one t
 	EOF
 EOT
 
+test_expect_success 'if the server allows no TTL, the log names the key' - <<\EOT
+	test_fails_with 'not supported' sh -c 'echo x >m1/.ttl=60/brief' &&
+	test_fails_with 'not supported' mkdir m2/.ttl=60/brief &&
+	test_grep extendedTypesEnabled=true m1.log &&
+	test_grep extendedTypesEnabled=true m2.log
+EOT
+
 test_expect_success 'the mode directories hold nothing: not listed, not removable, empty' - <<\EOT
 	test -z "$(ls -A m1/d/.sequential)" &&
 	test -z "$(ls -A m1/d/.ephemeral)" &&

@@ -69,4 +69,39 @@ test_expect_success '.ephemeral: a plain file is not owned, whether it is new or
 	put b b/.ephemeral/leader && sync b && mv b/leader b/plain && put b b/plain
 '
 
+test_expect_success '.ttl=N: the creator renews its file, and open alone does so' '
+	for m in a b
+	do
+		put 1 $m/.ttl=600/$m && czxid=$(zk stat /$m czxid) &&
+		put 2 $m/.ttl=600/$m && echo 3 >>$m/.ttl=600/$m &&
+		version=$(zk stat /$m version) &&
+		: >>$m/.ttl=600/$m &&
+		test_equal "$czxid $((version + 1))" "$(zk stat /$m czxid) $(zk stat /$m version)" &&
+		touch $m/.ttl=600/$m &&
+		test_equal "2 3" "$(xargs <$m/$m)" || return 1
+	done
+'
+
+test_expect_success '.ttl=N: another mount, another TTL and O_EXCL get EEXIST' '
+	mzxid=$(zk stat /a mzxid) &&
+	test_fails_with "File exists" put x b/.ttl=600/a &&
+	test_fails_with "File exists" put x a/.ttl=601/a &&
+	test_fails_with "File exists" put x a/.ttl=600/plain &&
+	test_fails_with "File exists" dd if=/dev/null of=a/.ttl=600/a conv=excl &&
+	test_equal "$mzxid" "$(zk stat /a mzxid)"
+'
+
+test_expect_success ROOT '.ttl=N: a user who may not write the file does not renew it' '
+	chmod 777 a/d && put 1 a/d/.ttl=600/root && chmod 644 a/d/root &&
+	mzxid=$(zk stat /d/root mzxid) &&
+	test_fails_with "Permission denied" env -C a/d \
+		setpriv --reuid 1234 --regid 1234 --clear-groups sh -c "echo 2 >.ttl=600/root" &&
+	test_equal "$mzxid" "$(zk stat /d/root mzxid)"
+'
+
+test_expect_success '.ttl=N: a successor is not renewed, and a free name is created again' '
+	loses_while_cut_off .ttl=600 lease &&
+	rm b/lease && put 1 a/.ttl=600/lease && put 2 a/.ttl=600/lease
+'
+
 test_done

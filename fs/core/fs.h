@@ -143,6 +143,7 @@
  *	commit       commits a handle
  *	fence        makes a commit depend on the znode of the handle's lock
  *	owner        has a quorum confirm that an ephemeral belongs to this session
+ *	ttl          renews the files that this mount has created with a TTL
  *	tether       deletes an ephemeral when the handle that created it ends
  *	due          attributes that wait for a commit
  *	settle       commits all of a file, or of several, before something else

@@ -14,6 +14,7 @@
 #include "fs/events/inject.h"
 #include "fs/file/access.h"
 #include "fs/file/tether.h"
+#include "fs/file/ttl.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 
@@ -85,6 +86,8 @@ static void made(struct opening *opening, struct bytes path, const struct zk_sta
 		znode_created(fs, path, bytes_of("", 0), stat);
 		znode_acl_set(fs, path, &opening->birth.acls, stat);
 		tether_note_created(fs, path, stat->czxid);
+		if (opening->mode.ttl_ms && !opening->mode.sequential)
+			ttl_remember(fs, path, opening->mode.ttl_ms, stat->czxid);
 		opening->has_made = true;
 	}
 	opening->node =
@@ -128,6 +131,28 @@ static bool may_be_other_s(const struct opening *opening)
 	       !mode->container && mode->ttl_ms == 0;
 }
 
+/* The czxid of the file whose TTL this open may renew, or 0. */
+static zxid_t czxid_to_renew(const struct opening *opening)
+{
+	if ((opening->flags & O_EXCL) || !opening_is_writing(opening) || opening->mode.sequential)
+		return 0;
+	return ttl_own_czxid(opening->fs, bytes_of_text(opening->path), opening->mode.ttl_ms);
+}
+
+static void on_renewable(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct opening *opening = data;
+
+	if (code == ZK_NONODE) {
+		ttl_forget(opening->fs, bytes_of_text(opening->path));
+		open_missing(opening); /* it has just expired */
+	} else if (code == ZK_OK && znode->stat.czxid != czxid_to_renew(opening)) {
+		opening_refuse(opening, EEXIST);
+	} else {
+		on_other(opening, code, error, znode);
+	}
+}
+
 static void take_created(struct opening *opening, const struct zk_reply *reply)
 {
 	struct bytes path = bytes_of_text(opening->path);
@@ -150,6 +175,7 @@ static void on_created(struct request *request, const struct zk_reply *reply, vo
 	struct opening *opening = data;
 	struct fs *fs = opening->fs;
 	struct bytes path = bytes_of_text(opening->path);
+	bool exists = reply->outcome == ZK_OUTCOME_REPLIED && reply->code == ZK_NODEEXISTS;
 
 	(void)request; /* it is opening->request */
 	if (reply_errno(reply) == 0) {
@@ -157,8 +183,10 @@ static void on_created(struct request *request, const struct zk_reply *reply, vo
 		return;
 	}
 	change_own_end(fs, ZK_EVENT_NODE_CREATED, path, false);
-	if (reply->outcome == ZK_OUTCOME_REPLIED && reply->code == ZK_NODEEXISTS &&
-	    may_be_other_s(opening))
+	ttl_explain_refusal(fs, &opening->mode, reply);
+	if (exists && czxid_to_renew(opening))
+		znode_get_shown(fs, path, on_renewable, opening);
+	else if (exists && may_be_other_s(opening))
 		znode_get_shown(fs, path, on_other, opening);
 	else
 		opening_refuse(opening, reply_errno(reply));

@@ -7,6 +7,7 @@
 #include "fs/core/inval.h"
 #include "fs/file/access.h"
 #include "fs/file/tether.h"
+#include "fs/file/ttl.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/zk/opcode.h"
@@ -25,6 +26,7 @@ struct files *files_new(struct fs *fs)
 	list_init(&files->blocked);
 	list_init(&files->tethers);
 	heap_init(&files->idle);
+	map_init(&files->with_ttl);
 	map_init(&files->access);
 	buf_init(&files->acl_memory, ZK_JUTE_MAXBUFFER_DEFAULT);
 	/* The options were checked when they were read. */
@@ -51,6 +53,7 @@ void files_free(struct files *files)
 	tether_free_all(files->fs);
 	holders_release(&files->holders);
 	heap_release(&files->idle);
+	ttl_release(&files->with_ttl);
 	access_release(&files->access);
 	buf_release(&files->acl_memory);
 	files->fs->files = NULL;

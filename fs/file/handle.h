@@ -57,6 +57,8 @@ struct files {
 	uv_timer_t timer;
 	struct list tethers; /* fs/file/tether.h */
 	struct map access;   /* fs/file/access.h */
+	struct map with_ttl; /* fs/file/ttl.h */
+	bool warned_of_ttl;
 	struct buf acl_memory;
 	struct zk_acls acls; /* of what is created */
 };

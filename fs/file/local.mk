@@ -17,4 +17,5 @@ fs_libfs_a_SOURCES += \
 	%D%/settle.c %D%/settle.h \
 	%D%/sync.c %D%/sync.h \
 	%D%/tether.c %D%/tether.h \
+	%D%/ttl.c %D%/ttl.h \
 	%D%/view.c %D%/view.h

@@ -16,6 +16,7 @@
 #include "fs/file/due.h"
 #include "fs/file/owner.h"
 #include "fs/file/settle.h"
+#include "fs/file/ttl.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
@@ -290,11 +291,27 @@ static void open_gone(struct opening *opening)
 			  on_replacement_read, opening);
 }
 
+static void on_renewed(void *data, int error, struct value *value)
+{
+	struct opening *opening = data;
+
+	value_drop(opening->value);
+	opening->value = value;
+	opening->is_confirmed = !error;
+	if (!error)
+		opening_answer(opening, opening->flags);
+	else if (!creates_after_all(opening, error))
+		opening_refuse(opening, error);
+}
+
 static void on_opened(void *data, int error)
 {
 	struct opening *opening = data;
 
-	if (!error)
+	if (!error && opening->mode.ttl_ms)
+		ttl_renew(opening->request, opening->node, opening->mode.ttl_ms, on_renewed,
+			  opening);
+	else if (!error)
 		opening_answer(opening, opening->flags);
 	else if (error == ESTALE && !opening->dir && opening->node->kind == NODE_FILE)
 		open_gone(opening);
@@ -413,7 +430,7 @@ void open_existing(struct opening *opening)
 		owner_confirm(opening->request, opening->node, on_owner, opening);
 	else if (!file)
 		on_settled(opening, 0);
-	else if (opening_is_writing(opening) && !is_touching(opening))
+	else if (opening_is_writing(opening) && (!is_touching(opening) || opening->mode.ttl_ms))
 		file_settle_of(file, file->unborn ? 0 : opening->thread, on_settled, opening);
 	else
 		open_without_writing(opening);

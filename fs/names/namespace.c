@@ -13,6 +13,7 @@
 #include "fs/core/root.h"
 #include "fs/events/change.h"
 #include "fs/file/file.h"
+#include "fs/file/ttl.h"
 #include "fs/lock/lock.h"
 #include "fs/names/gone.h"
 #include "src/base/mem.h"
@@ -372,6 +373,7 @@ static void on_made(struct request *request, const struct zk_reply *reply, void 
 	if (!error && !reply_created(reply, &created))
 		error = EIO;
 	if (error) {
+		ttl_explain_refusal(fs, &op->mode, reply);
 		change_own_end(fs, ZK_EVENT_NODE_CREATED, op_path(op), false);
 		op_fail(op, error);
 		return;
