@@ -18,6 +18,11 @@ test_expect_success 'a directory that ends in / is created, and holds the databa
 	test -f data/zkfs-1/state.db
 EOT
 
+test_expect_success 'a file with a TTL is allowed, and does not wait for the check of containers' - <<\EOT
+	echo alive >m/.ttl=1/brief &&
+	wait_for 10 '! test -e m/brief'
+EOT
+
 test_expect_success 'a mount in the background keeps no descriptor of its caller open' - <<\EOT
 	mkdir m3 &&
 	echo "$(TEST_MOUNT=$PWD/m3 timeout 20 "$builddir/zkfs" data3/ m3)" >said &&

@@ -94,6 +94,18 @@ test_expect_success '--add and --remove update all lists, keep other edits, and 
 	grep -F "[\"192.0.2.7:8090\",\"[2001:db8::1]:8080\"]" named/prometheus.yml
 '
 
+test_expect_success 'a new member allows TTLs only if the others do, and then its ID is not 255' '
+	zkfs-init ttl a && zkfs-init --add b ttl &&
+	test_grep "^extendedTypesEnabled=true" ttl/b/zoo.cfg &&
+	test_grep "^znode.ttl.checkIntervalMs=1000" ttl/b/zoo.cfg &&
+	mkdir -p ttl/removed/254 &&
+	refused 1 extendedTypesEnabled zkfs-init --add c ttl &&
+	sed -i "/^extendedTypes/d; /^znode.ttl/d" ttl/a/zoo.cfg ttl/b/zoo.cfg &&
+	zkfs-init --add c ttl &&
+	! grep -e ^extendedTypes -e ^znode.ttl ttl/c/zoo.cfg &&
+	zkfsd --check ttl/c/zoo.cfg
+'
+
 test_expect_success FUSE 'three plain nodes start by the printed commands' '
 	test_when_finished stop_nodes &&
 	zkfs-init --mount "$PWD/zk" plain $nodes >instructions &&

@@ -128,6 +128,7 @@ static const struct config_key keys[] = {
 	SYSTEM_BOOLEAN("enforceQuota", enforce_quota, CONFIG_IF_TRUE),
 	SYSTEM_BOOLEAN("audit.enable", has_audit, CONFIG_IF_TRUE),
 	SYSTEM_BOOLEAN("digest.enabled", digest_enabled, CONFIG_IF_TRUE),
+	SYSTEM_NUMBER("znode.ttl.checkIntervalMs", ttl_interval_ms, 0, INT_MAX),
 	SYSTEM_NUMBER("znode.container.checkIntervalMs", removal_interval_ms, 1, INT_MAX),
 	SYSTEM_NUMBER("znode.container.maxPerMinute", removals_per_minute, 0, INT_MAX),
 	{.name = "znode.container.maxNeverUsedIntervalMs", .kind = CONFIG_LONG, .is_system = true,

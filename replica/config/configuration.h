@@ -193,6 +193,7 @@ struct config {
 	/* Containers and TTL znodes: server.h. */
 	int removal_interval_ms;
 	int removals_per_minute;
+	int ttl_interval_ms;
 	int64_t never_used_max_ms;
 
 	/* What to do without a server's data: begin with none, or refuse. */

@@ -118,6 +118,7 @@ static void configure_server(struct server_config *server, const struct config *
 	server->keeps_sasl_failed = config->keeps_sasl_failed;
 	server->sasl_super_users = config->sasl_super_names;
 	server->removal_interval_ms = config->removal_interval_ms;
+	server->ttl_interval_ms = config->ttl_interval_ms;
 	server->removals_per_minute = config->removals_per_minute;
 	server->never_used_max_ms = config->never_used_max_ms;
 	if (config->has_audit) {

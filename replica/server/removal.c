@@ -5,59 +5,93 @@
  * A check looks at each of them once, and what it finds goes one by one: a thousand deletes at once
  * would hold up the clients, and wake all who watch at the same moment. A container within another
  * is behind it in the order, so the outer one goes with the next check.
+ *
+ * With znode.ttl.checkIntervalMs, a second check looks at the TTL znodes alone. It is meant to be
+ * punctual, so it removes a few in each millisecond.
  */
 #include "replica/server/server_impl.h"
 #include "src/base/assert.h"
 
 enum {
 	MINUTE_MS = 60 * 1000,
-	LOOKS_MAX = 1000, /* of one turn, which takes a fraction of a millisecond */
+	LOOKS_MAX = 1000,      /* of one turn, which takes a fraction of a millisecond */
+	TTL_REMOVALS_MAX = 10, /* of one turn */
 };
+
+/* What differs between the two checks. */
+struct sweep {
+	void (*rewind)(struct tree *tree);
+	const struct znode *(*next)(struct tree *tree);
+	msec_t interval_ms;
+	int removals_max; /* before a pause */
+	msec_t pause_ms;
+};
+
+static msec_t first_due_ms(const struct server *server, msec_t interval_ms)
+{
+	return server->config.removals_per_minute > 0 && interval_ms > 0
+		       ? server->now_ms + interval_ms
+		       : INT64_MAX;
+}
 
 void removal_start(struct server *server)
 {
-	struct removal *removal = &server->removal;
-
 	ASSERT(server->config.removal_interval_ms > 0);
-	removal->due_ms = server->config.removals_per_minute > 0
-				  ? server->now_ms + server->config.removal_interval_ms
-				  : INT64_MAX;
+	server->removal.due_ms = first_due_ms(server, server->config.removal_interval_ms);
+	server->ttl_removal =
+		(struct removal){.due_ms = first_due_ms(server, server->config.ttl_interval_ms)};
 }
 
-static void begin_check(struct server *server)
+static void take_turn(struct server *server, struct removal *removal, const struct sweep *sweep)
 {
-	server->removal.is_checking = true;
-	server->removal.begun_ms = server->now_ms;
-	tree_rewind_removables(server->tree);
-}
+	int removals = 0;
 
-static void end_check(struct server *server)
-{
-	server->removal.is_checking = false;
-	server->removal.due_ms = server->removal.begun_ms + server->config.removal_interval_ms;
-}
-
-void removal_tick(struct server *server)
-{
-	struct removal *removal = &server->removal;
-	msec_t pause_ms;
-
-	if (!server->intake || removal->due_ms > server->now_ms)
-		return;
-	pause_ms = MINUTE_MS / server->config.removals_per_minute;
-	if (!removal->is_checking)
-		begin_check(server);
+	if (!removal->is_checking) {
+		removal->is_checking = true;
+		removal->begun_ms = server->now_ms;
+		sweep->rewind(server->tree);
+	}
 	for (int looks = 0; looks < LOOKS_MAX; looks++) {
-		const struct znode *znode = tree_next_removable(server->tree);
+		const struct znode *znode = sweep->next(server->tree);
 
 		if (!znode) {
-			end_check(server);
+			removal->is_checking = false;
+			removal->due_ms = removal->begun_ms + sweep->interval_ms;
 			return;
 		}
-		if (proposal_remove(server, znode) && pause_ms > 0) {
-			removal->due_ms = server->now_ms + pause_ms;
+		removals += proposal_remove(server, znode);
+		if (removals >= sweep->removals_max && sweep->pause_ms > 0) {
+			removal->due_ms = server->now_ms + sweep->pause_ms;
 			return;
 		}
 	}
 	removal->due_ms = server->now_ms + 1;
+}
+
+void removal_tick(struct server *server)
+{
+	const struct server_config *config = &server->config;
+
+	if (server->intake && server->removal.due_ms <= server->now_ms) {
+		const struct sweep all = {
+			.rewind = tree_rewind_removables,
+			.next = tree_next_removable,
+			.interval_ms = config->removal_interval_ms,
+			.removals_max = 1,
+			.pause_ms = MINUTE_MS / config->removals_per_minute,
+		};
+
+		take_turn(server, &server->removal, &all);
+	}
+	if (server->intake && server->ttl_removal.due_ms <= server->now_ms) {
+		const struct sweep with_ttl = {
+			.rewind = tree_rewind_with_ttl,
+			.next = tree_next_with_ttl,
+			.interval_ms = config->ttl_interval_ms,
+			.removals_max = TTL_REMOVALS_MAX,
+			.pause_ms = 1,
+		};
+
+		take_turn(server, &server->ttl_removal, &with_ttl);
+	}
 }

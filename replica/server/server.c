@@ -392,7 +392,8 @@ msec_t server_next_tick_ms(const struct server *server)
 	if (silence)
 		due_ms = msec_min(due_ms, silence->key);
 	if (role_makes_transactions(server))
-		due_ms = msec_min(due_ms, server->removal.due_ms);
+		due_ms = msec_min(due_ms,
+				  msec_min(server->removal.due_ms, server->ttl_removal.due_ms));
 	if (first)
 		due_ms = msec_min(due_ms,
 				  sessionless_end_ms(server, list_item(first, struct connection,

@@ -118,6 +118,7 @@ struct server_config {
 	int32_t removal_interval_ms;
 	int32_t removals_per_minute;
 	msec_t never_used_max_ms;
+	int32_t ttl_interval_ms;          /* of an additional check of the TTL znodes; 0: none */
 	prep_reconfigure_fn *reconfigure; /* a leader's; NULL: the members are fixed */
 	void *reconfigure_data;
 	/* For ZK_OP_ENSEMBLE and ZK_OP_HANDOVER; NULL: they are not implemented. */

@@ -167,7 +167,8 @@ struct server {
 	struct list outgoing;      /* connections with bytes that an action names */
 	struct heap
 		silences; /* of a learner: connections by when to look whether they are silent */
-	struct removal removal; /* not of a learner */
+	struct removal removal;     /* not of a learner */
+	struct removal ttl_removal; /* the additional check of TTL znodes */
 	struct list proposals;
 	struct spool writes;     /* struct queued of writes that keep their bodies */
 	struct spool in_process; /* other struct queued, and struct proposal */

@@ -266,6 +266,8 @@ struct tree *tree_new(bool extended_types)
 	acl_cache_init(&tree->acls);
 	map_init_for_ids(&tree->sessions);
 	map_init(&tree->removables);
+	list_init(&tree->with_ttl);
+	tree_rewind_with_ttl(tree);
 	map_init(&tree->quotas);
 	list_init(&tree->walks);
 	changes_init(&tree->changes);

@@ -127,6 +127,9 @@ const struct znode *tree_walk_next(const struct tree *tree, const struct znode *
  */
 void tree_rewind_removables(struct tree *tree);
 const struct znode *tree_next_removable(struct tree *tree);
+/* The same for the TTL znodes alone, with a position of its own. */
+void tree_rewind_with_ttl(struct tree *tree);
+const struct znode *tree_next_with_ttl(struct tree *tree);
 
 /* The znode after this one in that order among those below top, which is the first. */
 const struct znode *tree_next_within(const struct znode *znode, const struct znode *top);

@@ -16,6 +16,8 @@ struct tree {
 	struct map sessions;              /* struct tree_session */
 	struct map removables;            /* struct removable by znode */
 	struct map_entry *next_removable; /* NULL: the end */
+	struct list with_ttl;             /* those of them that have a TTL */
+	struct list *next_with_ttl;       /* with_ttl itself: the end */
 	struct map quotas;                /* by the path that each is for */
 	struct list walks;                /* struct subtree_walk */
 	struct changes changes;

@@ -10,6 +10,7 @@
 
 struct removable {
 	struct map_entry entry;
+	struct list ttl_link;      /* in tree->with_ttl, unless it is a container */
 	const struct znode *znode; /* the key */
 };
 
@@ -23,18 +24,27 @@ void tree_add_removable(struct tree *tree, const struct znode *znode)
 	struct removable *removable = mem_zalloc(sizeof(*removable));
 
 	removable->znode = znode;
+	list_init(&removable->ttl_link);
+	if (znode_kind_of(znode_stored_stat(znode).ephemeral_owner, tree->extended_types) ==
+	    ZNODE_TTL)
+		list_append(&tree->with_ttl, &removable->ttl_link);
 	map_insert(&tree->removables, &removable->entry, key_of(&removable->znode));
 }
 
 void tree_drop_removable(struct tree *tree, const struct znode *znode)
 {
 	struct map_entry *entry = map_find(&tree->removables, key_of(&znode));
+	struct removable *removable;
 
 	ASSERT(entry);
+	removable = map_item(entry, struct removable, entry);
+	if (tree->next_with_ttl == &removable->ttl_link)
+		tree->next_with_ttl = removable->ttl_link.next;
+	list_remove(&removable->ttl_link);
 	if (tree->next_removable == entry)
 		tree->next_removable = map_next(&tree->removables, entry);
 	map_remove(&tree->removables, entry);
-	free(map_item(entry, struct removable, entry));
+	free(removable);
 }
 
 void tree_rewind_removables(struct tree *tree)
@@ -50,4 +60,19 @@ const struct znode *tree_next_removable(struct tree *tree)
 		return NULL;
 	tree->next_removable = map_next(&tree->removables, entry);
 	return map_item(entry, struct removable, entry)->znode;
+}
+
+void tree_rewind_with_ttl(struct tree *tree)
+{
+	tree->next_with_ttl = tree->with_ttl.next;
+}
+
+const struct znode *tree_next_with_ttl(struct tree *tree)
+{
+	struct list *link = tree->next_with_ttl;
+
+	if (link == &tree->with_ttl)
+		return NULL;
+	tree->next_with_ttl = link->next;
+	return list_item(link, struct removable, ttl_link)->znode;
 }

@@ -281,6 +281,7 @@ static int load_embedded(struct config *config, const struct command_line *optio
 	char *text =
 		mem_printf("clientPort=0\nclientPortAddress=127.0.0.1\nmaxClientCnxns=0\n"
 			   "history.showAuthors=true\n"
+			   "extendedTypesEnabled=true\nznode.ttl.checkIntervalMs=1000\n"
 			   "tickTime=2000\n4lw.commands.whitelist=*\nadmin.enableServer=false\n");
 	const char *flags = getenv("SERVER_JVMFLAGS"); /* from the options of zkfs */
 	int error = flags ? config_parse_jvm_flags(config, flags) : 0;

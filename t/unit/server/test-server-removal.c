@@ -269,6 +269,34 @@ static void test_none_goes_where_none_may(void **state)
 	assert_true(is_there(driver, "/used"));
 }
 
+static void test_the_ttl_check_is_punctual_and_leaves_containers(void **state)
+{
+	enum { COUNT = 1500 };
+	struct fake_driver *driver;
+	struct server_config config;
+	char path[32];
+
+	server_config_init(&config);
+	config.extended_types = true;
+	config.ttl_interval_ms = INTERVAL_MS;
+	server_start_anew(state, &config);
+	driver = *state;
+	(void)fake_connect(driver, 1);
+	create_used(driver, "/container");
+	create(driver, "/all", ZK_PERSISTENT, 0);
+	for (int i = 0; i < COUNT; i++) {
+		(void)snprintf(path, sizeof(path), "/all/%d", i);
+		create(driver, path, ZK_PERSISTENT_WITH_TTL, TTL_MS);
+	}
+	pass(driver, TTL_MS);
+	assert_int_equal(count_children(driver, "/all"), COUNT);
+	pass(driver, 2 * INTERVAL_MS);
+	assert_int_equal(count_children(driver, "/all"), 0);
+	assert_true(is_there(driver, "/container"));
+	pass(driver, config.removal_interval_ms);
+	assert_false(is_there(driver, "/container"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -280,6 +308,7 @@ int main(void)
 		TEST(test_a_removal_is_proposed_once),
 		TEST(test_the_transaction_is_apaches),
 		TEST(test_no_more_go_in_a_minute_than_may),
+		TEST(test_the_ttl_check_is_punctual_and_leaves_containers),
 		TEST(test_all_are_looked_at),
 		TEST(test_none_goes_while_no_write_may),
 		TEST(test_none_goes_where_none_may),

@@ -682,9 +682,13 @@ static void test_removables_are_met_once_while_others_come_and_go(void **state)
 	assert_int_equal(create(tree, "/b", "", ZNODE_OWNER_CONTAINER, -1, 5, 1), ZK_OK);
 	assert_int_equal(create(tree, "/c", "", ZNODE_OWNER_CONTAINER, -1, 6, 1), ZK_OK);
 	tree_rewind_removables(tree);
+	tree_rewind_with_ttl(tree);
+	assert_ptr_equal(tree_next_with_ttl(tree), tree_find(tree, text("/t")));
+	tree_rewind_with_ttl(tree);
 	expect_removable(tree, "/a");
 	assert_int_equal(tree_delete(tree, text("/a"), 7), ZK_OK); /* the last one met */
 	assert_int_equal(tree_delete(tree, text("/t"), 8), ZK_OK); /* the next one */
+	assert_null(tree_next_with_ttl(tree));
 	expect_removable(tree, "/b");
 	assert_int_equal(create(tree, "/d", "", ZNODE_OWNER_CONTAINER, -1, 9, 1), ZK_OK);
 	expect_removable(tree, "/c");
