@@ -71,6 +71,7 @@ SH_TESTS = \
 	%D%/t2415-long-pages.sh \
 	%D%/t2420-zkcli.sh \
 	%D%/t2422-zkcli-scripting.sh \
+	%D%/t2423-zkcli-multi.sh \
 	%D%/t2424-zkcli-configuration.sh \
 	%D%/t2426-auth-file.sh \
 	%D%/t2430-past.sh \

@@ -181,6 +181,12 @@ const struct command commands[] = {
 	 .operands_min = 1,
 	 .run = command_ls2,
 	 .instead = "'ls2' has been deprecated. Please use 'ls [-s] path' instead."},
+	{.name = "multi",
+	 .usage = "",
+	 .operands_max = COMMAND_HAS_NONE,
+	 .run = command_multi,
+	 .writes = true,
+	 .is_extension = true},
 	{.name = "printwatches", .usage = "on|off", .run = command_printwatches, .is_local = true},
 	{.name = "quit", .usage = "", .run = command_quit, .is_local = true},
 	{.name = "reconfig",
@@ -370,6 +376,9 @@ int command_read_input(struct shell *shell, struct buf *ret_input)
 	ssize_t size = 1;
 
 	buf_init(ret_input, CLIENT_REPLY_SIZE_MAX);
+	if (shell->multi)
+		return shell_fail(shell,
+				  "-i can't be used, because standard input holds the transaction");
 	if (!shell->settings->command)
 		return shell_fail(shell, "standard input holds the commands: give this command as "
 					 "the arguments of zkcli");

@@ -46,6 +46,8 @@ command_function command_addauth, command_close, command_connect, command_histor
 command_function command_create, command_delete, command_deleteall, command_get, command_ls,
 	command_ls2, command_get_all_children_number, command_get_ephemerals, command_set,
 	command_stat, command_sync;
+/* multi.c */
+command_function command_multi;
 /* command_acl.c */
 command_function command_get_acl, command_set_acl;
 /* command_quota.c */
@@ -92,6 +94,9 @@ struct quota;
 bool command_exists(struct shell *shell, struct bytes path);
 bool command_read_quota(struct shell *shell, struct bytes path, struct quota *ret_limits,
 			struct quota *ret_used);
+
+/* If a create with these flags has failed because the servers allow no TTL, name the key. */
+void command_explain_ttl(struct shell *shell, int32_t code, int32_t flags);
 
 /* Print the Stat that the answer to a set or a setAcl is. */
 void command_print_stat(struct shell *shell, struct answer *answer);

@@ -55,6 +55,9 @@ static const char *const descriptions[][2] = {
 		"  --json      one JSON object for each change\n"},
 	{"ls", "Lists the children of a znode.\n"
 	       "  -R          list everything below the path\n" STAT WATCH},
+	{"multi", "Commits the lines of standard input as one transaction: zkcli multi <FILE\n"
+		  "  check [-v VERSION] PATH  require that the znode exists, with this version\n"
+		  "  create, set, delete      as the commands, without -i\n"},
 	{"printwatches", "Turns the printing of watch events on or off.\n"},
 	{"quit", "Closes the session and exits.\n"},
 	{"reconfig", "Changes the members of the ensemble. Start a new server before you add it.\n"

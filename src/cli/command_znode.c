@@ -5,6 +5,7 @@
 #include "src/base/mem.h"
 #include "src/cli/command.h"
 #include "src/cli/messages.h"
+#include "src/cli/multi.h"
 #include "src/cli/walk.h"
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"
@@ -151,6 +152,24 @@ static int fail_creation(struct shell *shell, const struct answer *answer, const
 	return shell_fail_code(shell, answer, path);
 }
 
+void command_explain_ttl(struct shell *shell, int32_t code, int32_t flags)
+{
+	if (code == ZK_UNIMPLEMENTED && zk_create_has_ttl(flags))
+		(void)shell_fail(shell, "A TTL needs extendedTypesEnabled=true on all servers");
+}
+
+static void add_creation(struct multi *multi, const struct creation *creation, const char *whole,
+			 struct bytes data, const struct zk_acls *acls)
+{
+	const struct multi_part part = {
+		.path = creation->path, .creates = true, .flags = creation->flags};
+	struct zk_request *request = multi_add(multi, part);
+
+	zk_request_multi_create(request, bytes_of_text(whole), data, acls, creation->flags);
+	if (zk_create_has_ttl(creation->flags))
+		jute_write_long(&request->frame, creation->ttl_ms);
+}
+
 static int create(struct shell *shell, const struct creation *creation, struct bytes data,
 		  const struct zk_acls *acls)
 {
@@ -165,6 +184,11 @@ static int create(struct shell *shell, const struct creation *creation, struct b
 		free(path);
 		return fail_creation(shell, &(struct answer){.code = ZK_INVALIDACL}, NULL);
 	}
+	if (shell->multi) {
+		add_creation(shell->multi, creation, path, data, acls);
+		free(path);
+		return SHELL_OK;
+	}
 	zk_request_create(&request, bytes_of_text(path), data, acls, creation->flags,
 			  creation->ttl_ms);
 	free(path);
@@ -172,6 +196,7 @@ static int create(struct shell *shell, const struct creation *creation, struct b
 		tell_created(shell, creation, &answer);
 	else
 		status = fail_creation(shell, &answer, creation->path);
+	command_explain_ttl(shell, answer.code, creation->flags);
 	answer_release(&answer);
 	return status;
 }
@@ -188,8 +213,11 @@ int command_create(struct shell *shell, const struct arguments *arguments)
 	if (status != SHELL_OK)
 		return status;
 	buf_init(&encoded, SIZE_MAX);
-	if (arguments->count > acl_at)
+	if (arguments->count > acl_at && !shell->multi)
 		command_acls(shell, arguments->operands[acl_at], &encoded, &acls);
+	else if (arguments->count > acl_at &&
+		 zk_acls_parse(arguments->operands[acl_at], &encoded, &acls) < 0)
+		status = shell_fail(shell, "The ACL does not have the form scheme:id:perm[,...]");
 	if (reads_input)
 		status = command_read_input(shell, &input);
 	if (status == SHELL_OK)
@@ -223,6 +251,14 @@ int command_delete(struct shell *shell, const struct arguments *arguments)
 	whole = shell_path(shell, path);
 	if (!whole)
 		return SHELL_FAILED;
+	if (shell->multi) {
+		const struct multi_part part = {.path = path};
+
+		zk_request_multi_delete(multi_add(shell->multi, part), bytes_of_text(whole),
+					version);
+		free(whole);
+		return SHELL_OK;
+	}
 	zk_request_delete(&request, bytes_of_text(whole), version);
 	free(whole);
 	status = ask(shell, &request, path, &answer);
@@ -241,6 +277,14 @@ static int set(struct shell *shell, const char *path, struct bytes data, int32_t
 
 	if (!whole)
 		return SHELL_FAILED;
+	if (shell->multi) {
+		const struct multi_part part = {.path = path, .shows_stat = shows_stat};
+
+		zk_request_multi_set_data(multi_add(shell->multi, part), bytes_of_text(whole), data,
+					  version);
+		free(whole);
+		return SHELL_OK;
+	}
 	zk_request_set_data(&request, bytes_of_text(whole), data, version);
 	free(whole);
 	status = ask(shell, &request, path, &answer);

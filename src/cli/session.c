@@ -292,6 +292,9 @@ static void on_reply(const struct zk_reply *reply, void *data)
 	answer->code = reply->code;
 	answer->is_resolved = reply->outcome == ZK_OUTCOME_RESOLVED;
 	answer->is_unsent = reply->outcome == ZK_OUTCOME_NOT_SENT;
+	answer->is_in_doubt = reply->outcome == ZK_OUTCOME_UNKNOWN ||
+			      (reply->sent && (reply->outcome == ZK_OUTCOME_EXPIRED ||
+					       reply->outcome == ZK_OUTCOME_CLOSED));
 	answer->zxid = reply->zxid;
 	answer->has_stat = reply->has_stat;
 	answer->stat = reply->stat;
@@ -347,6 +350,7 @@ static int32_t end_wait(struct session *session, struct answer *answer)
 {
 	if (!answer->is_done) {
 		session_abandon(session, answer);
+		answer->is_in_doubt = true;
 		answer->code = ZK_CONNECTIONLOSS;
 	}
 	if ((answer->code == ZK_CONNECTIONLOSS || answer->code == ZK_AUTHFAILED) && !answer->reason)

@@ -77,7 +77,8 @@ struct answer {
 	int32_t code;
 	struct jute_reader body; /* if it was not resolved; an error may have a reason here */
 	bool is_resolved;        /* done, and its answer was lost: has_stat, or nothing more */
-	bool is_unsent; /* it was bound to a connection that ended, and has had no effect */
+	bool is_unsent;   /* it was bound to a connection that ended, and has had no effect */
+	bool is_in_doubt; /* no reply has come, and it may have had its effect */
 	zxid_t zxid;
 	bool has_stat;
 	struct zk_stat stat;

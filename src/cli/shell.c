@@ -315,7 +315,7 @@ void shell_run(struct shell *shell, const struct words *words)
 		explain_setup(shell);
 }
 
-static bool is_comment(struct bytes line)
+bool shell_is_comment(struct bytes line)
 {
 	const char *text = line.data;
 	size_t at = 0;
@@ -331,7 +331,7 @@ void shell_run_line(struct shell *shell, struct bytes line)
 	struct error why;
 	char *text;
 
-	if (is_comment(line))
+	if (shell_is_comment(line))
 		return;
 	if (words_parse(&words, line, &why) < 0) {
 		shell->status = shell_fail(shell, "%s", why.text);

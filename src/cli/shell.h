@@ -12,7 +12,7 @@
  * The shell between its commands (cli/command.h) and its input: one session at a time, where output
  * goes, what was typed, and the status of the last command, which is the program's in the end.
  */
-enum { SHELL_OK = 0, SHELL_FAILED = 1, SHELL_NO_COMMAND = 127 };
+enum { SHELL_OK = 0, SHELL_FAILED = 1, SHELL_UNKNOWN = 3, SHELL_NO_COMMAND = 127 };
 
 /* Lines that history and redo know; those before are forgotten. */
 enum { SHELL_HISTORY_MAX = 10000 };
@@ -28,6 +28,7 @@ struct shell {
 	char *server;                    /* the connect string */
 	struct session *session;         /* NULL: there never was one */
 	struct member_sessions *members; /* of the running command (members.h), or NULL */
+	struct multi *multi;             /* while its lines are read (multi.h), or NULL */
 	bool may_write;                  /* false: skipped_config may be for other servers */
 	bool prints_watches;
 	bool has_ephemerals; /* a znode was made that ends with the session */
@@ -57,6 +58,7 @@ int shell_check_servers(struct shell *shell, const char *server);
 /* End the session there is, and begin one with these servers; NULL: with the same. A status. */
 int shell_connect(struct shell *shell, const char *server);
 
+bool shell_is_comment(struct bytes line);
 /* Run a line, and remember it. */
 void shell_run_line(struct shell *shell, struct bytes line);
 /* Run a command; it is no line of the history. */
