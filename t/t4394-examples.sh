@@ -52,8 +52,10 @@ test_expect_success 'zkcli(1)' '
 	run_example EXAMPLES 1 >out &&
 	test_grep "^text$" out &&
 	run_example EXAMPLES 2 &&
-	head -c 1000 "$builddir/zkcli" >logo.png &&
 	run_example EXAMPLES 3 &&
+	test_equal 4 "$(zk get /a/b)" &&
+	head -c 1000 "$builddir/zkcli" >logo.png &&
+	run_example EXAMPLES 4 &&
 	cmp logo.png copy.png
 '
 

@@ -194,7 +194,7 @@ static int commit(struct shell *shell, struct multi *multi)
 	struct answer answer;
 	int status;
 
-	/* Without a server, this fails and leaves no doubt. It also learns the server's size limit. */
+	/* Without a server, this fails and leaves no doubt. It also learns the size limit. */
 	zk_request_exists(&probe, bytes_of_text("/"), false);
 	if (session_ask_with_offer(shell->session, &probe, &answer) == ZK_CONNECTIONLOSS) {
 		answer.is_in_doubt = false;
