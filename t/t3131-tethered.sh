@@ -107,6 +107,37 @@ test_expect_success 'a file that is closed without a connection goes when the se
 	test_equal "$session" "$(status_of m session)"
 '
 
+test_expect_success 'no file stays behind, whichever requests and replies are lost' - <<\EOT
+	mkdir relay && launch relay "$PYTHON" -B "$srcdir/t/model/relay.py" 1 25 "$server_port" &&
+	wait_for 20 'grep 127.0.0.1 relay/log' &&
+	mkdir m/lossy && mount_for_now lossy timeout=30 "$(cat relay/log)/lossy" &&
+	zk run "${TEST_LONG:+300}" <<-\EOF
+	import errno, os
+	created = 0
+	for number in range(int(args[0] or 25)):
+	    try:
+	        with open(f"lossy/.ephemeral/.ttl=0/n{number}", "w") as file:
+	            os.fsync(file)
+	            assert zk.exists(f"/lossy/n{number}")
+	            created += 1
+	    except OSError as error:
+	        assert error.errno in (errno.EIO, errno.ECONNABORTED), error
+	    wait_for(20, lambda: not zk.exists(f"/lossy/n{number}"))
+	assert created > number / 2
+	EOF
+EOT
+
+test_expect_success LONG 'a descriptor of an expired session leaves the successor alone' '
+	mount_for_now brief timeout=3 "$(cat proxy/addr)" && test_when_finished "exec 7>&- 8>&-" &&
+	{ exec 8>brief/$tied/again; } && echo old >&8 &&
+	silence "$(cat proxy/pid)" && wait_for 30 "! zk exists /again" &&
+	kill -s CONT "$(cat proxy/pid)" && wait_for 30 "sync brief" &&
+	{ exec 7>brief/$tied/again; } && echo new >&7 &&
+	exec 8>&- && sync brief &&
+	test_equal new "$(zk get /again)" &&
+	exec 7>&- && wait_for 10 "! zk exists /again"
+'
+
 test_expect_success 'what has no descriptor is refused, and .ttl=0 exists nowhere else' '
 	echo value >posix/file &&
 	test_fails_with "not permitted" mkdir posix/$tied/a &&
