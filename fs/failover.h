@@ -16,7 +16,7 @@
  *     one without a leader falls silent, too, as soon as a holder asks about its lock.
  *  3. Another server has then accepted a new session, a scout, and answered its sync. That server
  *     has a quorum, and accepts the mount's TLS and login.
- *  4. The session still has no answer a moment later. After an election, all servers answer at once.
+ *  4. The session still has no answer a moment later. After an election, all answer at once.
  *
  * The same rules end a try to connect to a silent server.
  */
