@@ -200,6 +200,10 @@ SH_TESTS = \
 	%D%/t4530-recall.sh \
 	%D%/t4540-severed.sh \
 	%D%/t4560-changed-lines.sh \
+	%D%/t4570-coordination.sh \
+	%D%/t4571-kept-locks.sh \
+	%D%/t4572-recipes-under-faults.sh \
+	%D%/t4573-leases.sh \
 	%D%/t4600-status.sh \
 	%D%/t4601-warnings.sh \
 	%D%/t4602-joining.sh \

@@ -3,6 +3,8 @@ EXTRA_DIST += \
 	%D%/apache-data.py \
 	%D%/browser.py \
 	%D%/clickhouse.py \
+	%D%/cluster.py \
+	%D%/cluster.sh \
 	%D%/cmocka-tap.sh \
 	%D%/crowd.py \
 	%D%/day.sh \
@@ -12,11 +14,13 @@ EXTRA_DIST += \
 	%D%/failure.sh \
 	%D%/greedy.py \
 	%D%/history-model.py \
+	%D%/holders.py \
 	%D%/hosts.sh \
 	%D%/inherit.py \
 	%D%/keeper-model.py \
 	%D%/keeper.py \
 	%D%/keeper.sh \
+	%D%/leases.py \
 	%D%/limits.py \
 	%D%/manual.py \
 	%D%/manual.sh \
@@ -32,6 +36,7 @@ EXTRA_DIST += \
 	%D%/proxy.py \
 	%D%/raw.py \
 	%D%/reaper.py \
+	%D%/recipes.py \
 	%D%/reconfig.sh \
 	%D%/releases.sh \
 	%D%/replacing.py \

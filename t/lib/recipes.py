@@ -1,0 +1,261 @@
+"""Runs the scripts of zkfs-recipes(7) on three hosts under faults, and judges them from outside.
+
+A round starts new work, causes one fault, ends it, and waits for the results. The seed chooses the
+order of the faults, their victims and their times. The programs that the recipes call report to
+local files, so a verdict never depends on a mount.
+"""
+import argparse
+import os
+import random
+import re
+import signal
+import tarfile
+import threading
+import time
+from pathlib import Path
+
+from cluster import Cluster, cut_off, frozen, read, say, server_killed, wait_for
+
+PRELUDE = """#!/bin/sh
+violated () { echo "$* on $HOST" >>"$JUDGE/verdicts"; }
+# The caller and its descendants hold a local lock until the last of them has ended.
+alone () { exec 8>>"$JUDGE/$1"; flock -n -E 99 8; test $? != 99 || violated "two $1"; }
+"""
+# The recipes' own programs, by recipe and name. $STATE is the script's local directory.
+PROGRAMS = {
+    "leader/lead": """alone leaders
+        (trap '' TERM; exec setsid sleep inf) &
+        echo $HOST $$ >"$JUDGE/leads"
+        wait""",
+    "register/healthy": 'test "$(cat "$JUDGE/sick")" != $HOST',
+    "config/reload": """read -r version <web.conf || violated "an incomplete configuration"
+        echo "$version" >loaded""",
+    "switched/reload": """all=$(cat key.pem cert.pem web.conf) || exit
+        set -- $all
+        test $# = 3 -a "$1" = "$2" -a "$1" = "$3" || violated "mixed versions $*"
+        echo $1 >"$STATE/loaded" """,
+    "cron/date": 'cat "$JUDGE/round"',
+    "cron/backup": 'alone backups; sleep 0.4 && cp "$JUDGE/round" "$JUDGE/backed-up"',
+    "work/handle": """job=$(cat "$1") || exit
+        test -n "$job" || violated "an empty job"
+        sleep 0.1 && echo "$job" >>handled""",
+    "restart/restart": """cd "$JUDGE"; : >down.$HOST
+        set -- down.*
+        test $# = 1 || violated "two machines down"
+        cp round "$STATE/restarted" """,
+    "restart/healthy": 'sleep 0.3; rm -f "$JUDGE/down.$HOST"',
+}
+# How a user calls some of the recipes.
+CALLERS = {
+    "barrier": """{}
+        test ! -e "$JUDGE/closed" || echo "a passed barrier on $HOST" >>"$JUDGE/verdicts" """,
+    "put": """while test -e "$JUDGE/producing"; do
+        id=$HOST-$(date +%s%N); echo $id | ( {} ) && echo $id >>"$JUDGE/queued"; sleep 0.5; done""",
+}
+DAEMONS = "leader", "register", "config", "switched", "work"
+FAULTS = ("server-killed", "server-silent", "host-cut-off", "expiry", "mount-stopped",
+          "mount-killed", "mount-frozen", "scripts-killed")
+
+
+def read_recipes(page):
+    text = Path(page).read_text()
+    blocks = re.findall(r'^\.\\" (\w+)\.sh\n\.Bd[^\n]*\n(.*?)^\.Ed', text, re.M | re.S)
+    recipes = {name: CALLERS.get(name, "{}").format(body.replace("\\e", "\\"))
+               for name, body in blocks}
+    recipes["publish"] = re.search(r'Publish a version with\n\.Ql "(.*)"', text)[1]
+    recipes["setup"] = recipes["setup"].partition("\n")[2]  # the cluster has mounted already
+    return recipes
+
+
+def write(path, text):
+    path = Path(path)
+    path.parent.mkdir(parents=True, exist_ok=True)
+    new = Path(f"{path}.new")
+    new.write_text(f"{text}\n")
+    new.chmod(0o755)
+    new.replace(path)
+
+
+class Service(threading.Thread):
+    """A script under a service manager, which restarts it until it succeeds."""
+
+    def __init__(self, host, recipe, script):
+        super().__init__(daemon=True)
+        self.host, self.recipe, self.state = host, recipe, host.home / recipe
+        write(self.state / "script", re.sub(r"/(zk|srv)\b", lambda m: f"{host.home}{m[0]}", script))
+        self.launch()
+        self.start()
+
+    def launch(self):
+        path = f"{Path.cwd()}/bin/{self.recipe}:{os.environ['PATH']}"
+        environment = dict(os.environ, HOST=self.host.name, STATE=self.state, PATH=path)
+        self.process = self.host.start("scripts", ["sh", "script"], cwd=self.state, env=environment)
+
+    def run(self):
+        while self.process.wait() != 0:
+            time.sleep(0.5)
+            self.launch()
+
+    def finish(self):
+        wait_for(f"the success of {self.recipe} on {self.host.name}", lambda: not self.is_alive())
+
+
+class Trial:
+    def __init__(self, arguments):
+        self.recipes = read_recipes(arguments.page)
+        self.chance = random.Random(arguments.seed)
+        options = arguments.options
+        if arguments.layout == "nodes":
+            write("auth", "digest:nodes:secret")
+            os.chmod("auth", 0o600)
+            options += f",authfile={Path.cwd()}/auth"
+        self.cluster = Cluster(arguments.layout == "nodes", options)
+        self.hosts = self.cluster.clients
+        self.admin = self.cluster.add_client()  # no fault is aimed at it
+        self.timeout = int(self.admin.status("timeout_ms")) / 1000
+        self.services = []
+
+    def start(self, host, recipe, script=None):
+        self.services.append(Service(host, recipe, script or self.recipes[recipe]))
+        return self.services[-1]
+
+    def run(self, script):
+        self.start(self.admin, "admin", script).finish()
+
+    def output(self, recipe):
+        self.run(f"( {self.recipes[recipe]} ) >output; :")
+        return read(self.admin.home / "admin/output")
+
+    def leader(self):
+        """Return the host whose program "lead" is running, or None."""
+        name, _, pid = read("leads").partition(" ")
+        return next((h for h in self.hosts if h.name == name and Path("/proc", pid).exists()), None)
+
+    def set_up(self):
+        for name, text in PROGRAMS.items():
+            write("bin/" + name, PRELUDE + text)
+        write("sick", "")
+        self.run(self.recipes["etc"] if self.cluster.has_nodes else "mkdir /zk/etc")
+        self.run(self.recipes["setup"] + "echo precious >/zk/app/saved")
+        for host in self.hosts:
+            if self.cluster.has_nodes:
+                self.start(host, "local").finish()
+            for recipe in DAEMONS:
+                self.start(host, recipe)
+
+    # ---- faults
+
+    def linger(self, seconds):
+        time.sleep(self.chance.uniform(0, seconds))
+
+    def outlast_session(self, host):
+        wait_for("the expiry", lambda: self.canary not in os.listdir(self.admin.zk / "app"))
+        wait_for("a leader elsewhere", lambda: self.leader() not in (None, host))
+
+    def cause(self, fault, host):
+        if fault in ("server-killed", "server-silent"):
+            server = self.chance.choice([self.cluster.server_of(host), self.cluster.leader()])
+            with server_killed(server) if fault == "server-killed" else frozen(server.server_pid()):
+                self.linger(self.timeout)
+        elif fault == "host-cut-off":
+            with cut_off(host):
+                self.linger(self.timeout)
+        elif fault in ("expiry", "mount-frozen"):
+            with cut_off(host) if fault == "expiry" else frozen(host.zkfs.pid):
+                self.outlast_session(host)
+        elif fault in ("mount-stopped", "mount-killed"):
+            host.end_mount(signal.SIGTERM if fault == "mount-stopped" else signal.SIGKILL)
+            self.linger(2)
+            host.mount()
+        else:
+            for service in self.services:
+                if service.host is host:
+                    service.process.kill()
+
+    # ---- a round
+
+    def start_work(self, version):
+        for name in "round", "producing":
+            write(name, version)
+        write("sick", self.chance.choice(self.hosts).name)
+        publisher = self.chance.choice(self.hosts)
+        for name in ("publish/web.conf", "srv/config/web", "switch/key.pem", "switch/cert.pem",
+                     "switch/web.conf"):
+            write(publisher.home / name, version)
+        work = [self.start(host, recipe)
+                for host in self.hosts for recipe in ("put", "cron", "restart")]
+        for recipe in "switch", self.chance.choice(["publish", "mirror"]):
+            delay = self.chance.uniform(0, 1.5)  # before the fault, or during it
+            work.append(self.start(publisher, recipe, f"sleep {delay:.2f}\n{self.recipes[recipe]}"))
+        return work
+
+    def judge(self, version):
+        for host in self.hosts:
+            for name in "config/loaded", "switched/loaded", "restart/restarted":
+                wait_for(f"{version} in {name} of {host.name}",
+                         lambda: read(host.home / name) == version)
+            if self.cluster.has_nodes:
+                assert read(host.zk / "etc/local/listen.conf") == f"listen {host.name}:443"
+        assert read("backed-up") == version, "the daily job did not run"
+        healthy = [f"{host.name}:8080" for host in self.hosts if host.name != read("sick")]
+        wait_for(f"the services {healthy}", lambda: self.output("services").split() == healthy)
+        wait_for("all queued jobs", lambda: set(read("queued").split()) <= set(self.handled()))
+        assert len(jobs := self.handled()) == len(set(jobs)), "a job went to two workers"
+        if "who" in self.recipes:
+            wait_for("the leader's name",
+                     lambda: (h := self.leader()) and h.name in self.output("who"))
+
+    def handled(self):
+        return [job for host in self.hosts for job in set(read(host.home / "work/handled").split())]
+
+    def play(self, version, fault, aims_at_leader):
+        leader, anyone = wait_for("a leader", self.leader), self.chance.choice(self.hosts)
+        victim = leader if aims_at_leader else anyone
+        say(f"{version}: {fault} at {victim.name}, while {leader.name} leads")
+        self.canary = "canary-" + version
+        self.start(victim, "canary", f"touch /zk/app/.ephemeral/{self.canary}").finish()
+        self.run("touch /zk/app/barrier")
+        write("closed", "")
+        waiters = [self.start(host, "barrier") for host in self.hosts]
+        if self.chance.random() < 0.5:
+            self.run("rm -f /zk/config/web")  # the next version is a new file
+        work = self.start_work(version)
+        saver = self.start(victim, "save")
+        self.linger(1)
+        self.cause(fault, victim)
+        os.remove("producing")
+        self.cluster.settle()
+        for service in *work, saver:
+            service.finish()
+        self.judge(version)
+        with tarfile.open(saver.state / "zk.tgz") as archive:
+            assert archive.extractfile("./app/saved").read() == b"precious\n"
+        os.remove("closed")
+        self.run("rm -f /zk/app/barrier")
+        for service in waiters:
+            service.finish()
+
+    def restore(self):
+        for script in self.recipes["save"], "rm /zk/app/saved", self.recipes["load"]:
+            self.run(script)
+        assert read(self.admin.zk / "app/saved") == "precious"
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("layout", choices=["clients", "nodes"])
+    parser.add_argument("--page", default=os.environ["srcdir"] + "/src/man/zkfs-recipes.7")
+    parser.add_argument("--options", default="", help="more mount options, each after a comma")
+    parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--faults", nargs="+", choices=FAULTS, help="only these, and at the leader")
+    arguments = parser.parse_args()
+    trial = Trial(arguments)
+    trial.set_up()
+    for number, fault in enumerate(arguments.faults or trial.chance.sample(FAULTS, len(FAULTS))):
+        trial.play(f"v{number + 1}", fault, arguments.faults or trial.chance.random() < 0.75)
+    trial.restore()
+    assert read("queued"), "no job was queued"
+    say(f"all promises held; {len(read('queued').split())} jobs were queued")
+
+
+main()

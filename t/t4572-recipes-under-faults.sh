@@ -1,0 +1,36 @@
+#!/bin/sh
+test_description='zkfs-recipes(7) on three hosts under seeded faults; TEST_SEEDS lists the seeds'
+: "${TEST_TIMEOUT:=1500}"
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/cluster.sh"
+. "$srcdir/t/lib/releases.sh"
+test_skip_file_without XATTR,RSYNC
+
+for seed in ${TEST_SEEDS:-1 2}
+do
+	for layout in clients nodes
+	do
+		test_expect_success "the recipes keep their promises on $layout with seed $seed" "
+			in_cluster recipes.py $layout --seed $seed
+		"
+	done
+done
+
+use_release 1.1.0
+
+# finds VERDICT FAULT: in that release's recipes, with the mount option that they ask for.
+finds () {
+	git -C "$srcdir" show "$release_commit:src/man/zkfs-recipes.7" >page &&
+	! in_cluster recipes.py clients --page "$PWD/page" --options ,hard --faults "$2" 2>verdicts &&
+	test_grep "$1" verdicts
+}
+
+test_expect_success RELEASED_SOURCE,INOTIFYWAIT 'the judge finds two leaders with the recipes of 1.1.0' '
+	finds "two leaders" expiry
+'
+
+test_expect_success RELEASED_SOURCE,INOTIFYWAIT 'it finds a passed barrier with them' '
+	finds "a passed barrier" mount-killed
+'
+
+test_done
