@@ -40,9 +40,13 @@ def ip(*lines, prefix=()):
 
 
 def check_verdicts():
-    """Any process can fail the test, by appending a line to the file $JUDGE/verdicts."""
-    if read("verdicts"):
-        sys.exit("violated: " + read("verdicts"))
+    """Any process can fail the test, by appending a line to the file $JUDGE/verdicts.
+
+    If $ONLY_VERDICT is set, the lines without that text are ignored.
+    """
+    for line in read("verdicts").splitlines():
+        if os.environ.get("ONLY_VERDICT", "") in line:
+            sys.exit("violated: " + line)
 
 
 def wait_for(what, condition, seconds=60):
