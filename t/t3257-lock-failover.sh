@@ -64,7 +64,9 @@ test_expect_success 'it does so if all servers need TLS' '
 
 test_expect_success 'after a lost connection, it does not wait for the silent servers that it tries' '
 	begin lost 6 && lock lost &&
-	kill -s STOP ${others% *} && kill -s KILL $own &&
+	kill -s STOP $others && kill -s KILL $own &&
+	wait_for 5 "grep \"trying the other\" lost.log" &&
+	kill -s CONT ${others##* } &&
 	flock -n 9
 '
 

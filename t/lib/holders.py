@@ -74,7 +74,8 @@ def main(layout, tool, *faults):
         wait_for_confirmations(holders)
     if tool == "zkrun":
         say(f"the shortest lease was {ZkrunHolder.shortest:.1f} s")
-        assert ZkrunHolder.shortest > TIMEOUT / 5
+        # zkrun needs a fifth. A mount that waits as usual for its server has barely that left.
+        assert ZkrunHolder.shortest > TIMEOUT / 3
 
 
 main(*sys.argv[1:])
