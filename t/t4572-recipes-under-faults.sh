@@ -19,12 +19,13 @@ done
 use_release 1.1.0
 
 # finds VERDICT FAULT: in that release's recipes, with the mount option that they ask for.
-finds () (
-	export ONLY_VERDICT="$1"
+finds () {
+	test_when_finished "unset ONLY_VERDICT" &&
+	export ONLY_VERDICT="$1" &&
 	git -C "$srcdir" show "$release_commit:src/man/zkfs-recipes.7" >page &&
 	! in_cluster recipes.py clients --page "$PWD/page" --options ,hard --faults "$2" 2>verdicts &&
 	test_grep "^violated: $1" verdicts
-)
+}
 
 test_expect_success RELEASED_SOURCE,INOTIFYWAIT 'the judge finds two leaders with the recipes of 1.1.0' '
 	finds "two leaders" expiry
