@@ -116,6 +116,16 @@ test_expect_success '--holders admits that many, and a waiter takes whichever lo
 	! test -e d/command && tell a TERM && runs d && contenders 1 /s.2
 EOT
 
+# The mount needs 0.1 s for each withdrawal, so 59 in a row would take 6 s.
+test_expect_success 'the command does not wait until zkrun has left the other queues' - <<\EOT
+	spawn a lock m1/many idle && runs a &&
+	spawn others lock m1/f $(seq -f 'flock -F m1/many.%g' 2 60) idle && runs others &&
+	spawn b lock --holders 60 m1/many idle &&
+	wait_for 30 'test "$(grep -c ^waiting m1/.zkfs/locks)" = 60' &&
+	begun=$(now_ms) && tell a TERM && runs b && test_took_less_than 4000 "$begun" &&
+	wait_for 10 '! grep ^waiting m1/.zkfs/locks' && tell others TERM && contenders 0 /f
+EOT
+
 test_expect_success 'user.zk.holders names the holders on any mount, and no waiter' - <<\EOT
 	test_equal "" "$(holders m2/f)" &&
 	spawn a lock m1/f sh -c 'echo $ZKFS_LOCK_TOKEN >token; exec idle' && runs a &&

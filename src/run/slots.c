@@ -15,14 +15,22 @@
 
 /* This signal interrupts a waiting flock(2). It is ignored by default, and nobody else sends it. */
 enum { WITHDRAW_SIGNAL = SIGURG, WITHDRAW_STEP_MS = 10 };
-enum { WAITING = 1 };
+enum { UNDECIDED = INT_MIN };
 
+/* A thread waits for each slot. It closes the descriptor unless that has won. */
 struct slot {
+	struct race *race;
 	pthread_t thread;
 	int fd;
-	int operation; /* LOCK_EX or LOCK_SH */
-	int done_fd;   /* an eventfd(2) for the end of its wait */
-	atomic_int result; /* WAITING, 0 if it is locked, or a negative errno */
+	atomic_bool is_waiting;
+};
+
+struct race {
+	int operation;     /* LOCK_EX or LOCK_SH */
+	atomic_int result; /* UNDECIDED, the locked descriptor, or a negative errno */
+	int decided_fd;    /* an eventfd(2) */
+	int thread_count;
+	struct slot slots[RUN_HOLDERS_MAX];
 };
 
 /* O_CREAT refuses another user's file in a sticky directory, so the first try is without it. */
@@ -46,14 +54,23 @@ static int open_slot(const struct target *target, int index)
 	return fd;
 }
 
-/* The last holder may have removed the file, which the next round creates again. */
-static int lock_slot(const struct slot *slot, int flags)
+/* Returns fd, or a negative errno. The last holder may have removed the file. */
+static int lock_slot(int fd, int operation)
 {
-	if (flock(slot->fd, slot->operation | flags) == 0)
-		return 0;
+	if (flock(fd, operation) == 0)
+		return fd;
 	if (errno == ENOENT || errno == EINTR)
 		return -ESTALE;
 	return errno == EWOULDBLOCK ? -EBUSY : -errno;
+}
+
+/* The first result ends the race. */
+static void decide(struct race *race, int result)
+{
+	int expected = UNDECIDED;
+
+	if (atomic_compare_exchange_strong(&race->result, &expected, result))
+		(void)eventfd_write(race->decided_fd, 1); /* the counter cannot overflow */
 }
 
 static void on_withdraw_signal(int number)
@@ -63,92 +80,123 @@ static void on_withdraw_signal(int number)
 static void *await_slot(void *data)
 {
 	struct slot *slot = data;
+	struct race *race = slot->race;
 	sigset_t set;
 
 	sigemptyset(&set);
 	sigaddset(&set, WITHDRAW_SIGNAL);
 	pthread_sigmask(SIG_UNBLOCK, &set, NULL);
-	slot->result = lock_slot(slot, 0);
-	(void)eventfd_write(slot->done_fd, 1); /* the counter cannot overflow */
+	decide(race, lock_slot(slot->fd, race->operation));
+	slot->is_waiting = false;
+	if (race->result != slot->fd)
+		close(slot->fd);
 	return NULL;
 }
 
-/* Returns the index of the first slot that is granted, or a negative errno. */
-static int await_first(const struct slot *slots, int count, int mounts_fd)
+static void start_waiting(struct race *race, int fd)
 {
-	struct pollfd fds[] = {{slots->done_fd, POLLIN, 0}, {mounts_fd, POLLPRI, 0}};
+	struct slot *slot = &race->slots[race->thread_count];
+	int error;
 
-	while (proc_is_zkfs(proc_mount_of(slots->fd))) {
-		message_poll(fds, 2, RUN_NEVER);
-		for (int i = 0; i < count; i++)
-			if (slots[i].result != WAITING)
-				return slots[i].result == 0 ? i : slots[i].result;
+	slot->race = race;
+	slot->fd = fd;
+	slot->is_waiting = true;
+	error = thread_start(&slot->thread, await_slot, slot);
+	if (error) {
+		decide(race, error);
+		close(fd);
+	} else {
+		race->thread_count++;
 	}
-	return -ENOTCONN;
+}
+
+/* Returns whether a thread was still waiting. */
+static bool interrupt_waits(const struct race *race)
+{
+	bool has_waiter = false;
+
+	for (int i = 0; i < race->thread_count; i++)
+		if (race->slots[i].is_waiting)
+			has_waiter |= pthread_kill(race->slots[i].thread, WITHDRAW_SIGNAL) == 0;
+	return has_waiter;
 }
 
 /* A signal that arrives before the thread has called flock(2) has no effect, so it is repeated. */
-static void withdraw(struct slot *slot)
+static void *end_race(void *data)
 {
-	struct pollfd done = {slot->done_fd, POLLIN, 0};
-	eventfd_t count;
+	struct race *race = data;
 
-	while (slot->result == WAITING) {
-		pthread_kill(slot->thread, WITHDRAW_SIGNAL);
-		if (message_poll(&done, 1, msec_monotonic() + WITHDRAW_STEP_MS))
-			(void)eventfd_read(done.fd, &count); /* it is ready */
-	}
-	pthread_join(slot->thread, NULL);
+	while (interrupt_waits(race))
+		message_poll(NULL, 0, msec_monotonic() + WITHDRAW_STEP_MS);
+	for (int i = 0; i < race->thread_count; i++)
+		pthread_join(race->slots[i].thread, NULL);
+	close(race->decided_fd);
+	free(race);
+	return NULL;
 }
 
-static int await_any(struct slot *slots, int count, int mounts_fd)
+static int await_winner(struct race *race, long mount_id, int mounts_fd)
 {
-	int done_fd = eventfd(0, EFD_CLOEXEC);
-	int started_count = 0;
-	int result = 0;
+	struct pollfd fds[] = {{race->decided_fd, POLLIN, 0}, {mounts_fd, POLLPRI, 0}};
+	pthread_t cleaner;
+	int result;
 
-	if (done_fd < 0)
+	while (race->result == UNDECIDED && proc_is_zkfs(mount_id))
+		message_poll(fds, 2, RUN_NEVER);
+	decide(race, -ENOTCONN);
+	result = race->result;
+	/* The mount takes 0.1 s to end an interrupted wait, which must not delay the command. */
+	if (result >= 0 && thread_start(&cleaner, end_race, race) == 0)
+		pthread_detach(cleaner);
+	else
+		end_race(race);
+	return result;
+}
+
+static int await_any(const struct target *target, int count, int operation, int mounts_fd)
+{
+	int decided_fd = eventfd(0, EFD_CLOEXEC);
+	struct race *race;
+
+	if (decided_fd < 0)
 		return -errno;
+	race = mem_zalloc(sizeof(*race));
+	race->operation = operation;
+	race->result = UNDECIDED;
+	race->decided_fd = decided_fd;
 	sigaction(WITHDRAW_SIGNAL, &(struct sigaction){.sa_handler = on_withdraw_signal}, NULL);
-	while (result == 0 && started_count < count) {
-		struct slot *slot = &slots[started_count];
+	for (int i = 0; i < count && race->result == UNDECIDED; i++) {
+		int fd = open_slot(target, i);
 
-		slot->done_fd = done_fd;
-		slot->result = WAITING;
-		result = thread_start(&slot->thread, await_slot, slot);
-		started_count += result == 0;
+		if (fd < 0)
+			decide(race, fd);
+		else
+			start_waiting(race, fd);
 	}
-	if (result == 0)
-		result = await_first(slots, count, mounts_fd);
-	for (int i = 0; i < started_count; i++)
-		withdraw(&slots[i]);
-	close(done_fd);
+	return await_winner(race, target->mount_id, mounts_fd);
+}
+
+static int try_each(const struct target *target, int count, int operation)
+{
+	int result = -EBUSY;
+
+	for (int i = 0; i < count && result == -EBUSY; i++) {
+		int fd = open_slot(target, i);
+
+		result = fd < 0 ? fd : lock_slot(fd, operation | LOCK_NB);
+		if (result != fd)
+			close(fd);
+	}
 	return result;
 }
 
 int slots_lock(const struct run_options *options, const struct target *target, int mounts_fd)
 {
-	struct slot slots[RUN_HOLDERS_MAX] = {0};
+	int operation = options->is_shared ? LOCK_SH : LOCK_EX;
 	bool may_wait = options->wait_ms != 0;
-	int index = -EBUSY; /* of the locked slot, or a negative errno */
-	int count = 0;
+	int count = options->holder_count;
+	/* A race for free slots would briefly take them all. */
+	int fd = may_wait && count == 1 ? -EBUSY : try_each(target, count, operation);
 
-	for (; index == -EBUSY && count < options->holder_count; count++) {
-		struct slot *slot = &slots[count];
-
-		slot->fd = open_slot(target, count);
-		slot->operation = options->is_shared ? LOCK_SH : LOCK_EX;
-		if (slot->fd < 0)
-			index = slot->fd;
-		else if (!may_wait || options->holder_count > 1)
-			index = lock_slot(slot, LOCK_NB);
-		if (index == 0)
-			index = count;
-	}
-	if (index == -EBUSY && may_wait)
-		index = await_any(slots, count, mounts_fd);
-	for (int i = 0; i < count; i++)
-		if (i != index && slots[i].fd >= 0)
-			close(slots[i].fd);
-	return index < 0 ? index : slots[index].fd;
+	return fd == -EBUSY && may_wait ? await_any(target, count, operation, mounts_fd) : fd;
 }
