@@ -106,6 +106,18 @@ test_expect_success 'tokens grow, also after a removal, and each holder reads th
 	test_equal 21 "$(cat m2/number)" && sort -cnu tokens
 EOT
 
+test_expect_success 'a search for zkrun by name does not find the reaper' - <<\EOT
+	spawn a lock m1/f idle && runs a && grep -q zkrun "/proc/$(cat a/pid)/cmdline" &&
+	test_status 1 grep zkrun "/proc/$(reaper_of a)/comm" "/proc/$(reaper_of a)/cmdline"
+EOT
+
+test_expect_success 'a waiter follows a link that has changed meanwhile' - <<\EOT
+	ln -s first m1/link && spawn a lock m1/link idle && runs a &&
+	spawn b lock m1/link idle && contenders 2 /first &&
+	ln -sfn second m1/link && tell a TERM && runs b &&
+	test_status 1 zkrun lock -n m1/link true
+EOT
+
 test_expect_success '--holders admits that many, and a waiter takes whichever lock is released' - <<\EOT
 	spawn a lock --holders 2 m1/s idle && runs a &&
 	spawn b lock --holders 2 m2/s idle && runs b &&

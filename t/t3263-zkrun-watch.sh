@@ -91,6 +91,12 @@ test_expect_success 'neither watch nor wait takes an expiry or a remount for a r
 	! grep nothing a/runs && alive "$(cat b/pid)" && rm m2/f && ends b 0
 EOT
 
+test_expect_success 'a working directory on the mount works again after a remount' - <<\EOT
+	mkdir m1/cwd && echo 1 >m1/cwd/f &&
+	{ env -C m1/cwd zkrun watch . cat f >a/runs & } && test_when_finished "kill $!" &&
+	sees 1 && stop_mount m1 && echo 2 >m2/cwd/f && mount_zkfs m1 && sees 2
+EOT
+
 test_expect_success 'wait ends when the path exists, by its timeout, or by a signal' - <<\EOT
 	spawn a wait m1/x/y && spawn b wait m1/never && is_watching a && is_watching b &&
 	test_status 1 zkrun wait -n m1/x/y && zkrun wait -n --gone m1/x/y &&

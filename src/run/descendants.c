@@ -65,11 +65,17 @@ void descendants_signal(int number)
 	struct processes all = list_processes();
 	size_t count = collect_children(&all, 0, getpid());
 
-	/* Parents come first, so that a script does not go on to its next command. */
-	for (size_t i = 0; i < count; i++) {
-		if (kill(all.items[i].pid, number) == 0)
-			(void)kill(all.items[i].pid, SIGCONT); /* it may have ended */
+	for (size_t i = 0; i < count; i++)
 		count = collect_children(&all, count, all.items[i].pid);
+	/*
+	 * SIGTERM goes to parents first, so that a script does not go on to its next command.
+	 * SIGKILL goes to them last, because a nested zkrun holds a lock for its children.
+	 */
+	for (size_t i = 0; i < count; i++) {
+		pid_t pid = all.items[number == SIGKILL ? count - 1 - i : i].pid;
+
+		if (kill(pid, number) == 0)
+			(void)kill(pid, SIGCONT); /* it may have ended */
 	}
 	free(all.items);
 }

@@ -1,5 +1,6 @@
 /* The command line of zkrun. src/run/run.h describes the program. */
 #include <err.h>
+#include <fcntl.h>
 #include <getopt.h>
 #include <limits.h>
 #include <stdio.h>
@@ -165,6 +166,25 @@ static void parse_operands(struct run_options *options, char **operands)
 	options->command = command;
 }
 
+static char *find_workdir(void)
+{
+	int fd = open("/proc/self/cwd", O_PATH | O_CLOEXEC);
+	bool is_on_zkfs = proc_is_zkfs(proc_mount_of(fd));
+
+	if (fd >= 0)
+		close(fd);
+	return is_on_zkfs ? getcwd(NULL, 0) : NULL;
+}
+
+static char **copy_words(char **words, int count)
+{
+	char **copy = mem_zalloc(((size_t)count + 1) * sizeof(*copy));
+
+	for (int i = 0; i < count; i++)
+		copy[i] = mem_strdup(words[i]);
+	return copy;
+}
+
 int main(int argc, char **argv)
 {
 	static struct run_options options = {
@@ -174,8 +194,10 @@ int main(int argc, char **argv)
 	if (inherited_repair(&why) < 0)
 		errx(RUN_EXIT_SYSTEM, "%s", why.text);
 	options.verb = parse_verb(argc > 1 ? argv[1] : "");
-	parse_operands(&options, parse_options(&options, argc - 1, argv + 1));
+	parse_operands(&options, parse_options(&options, argc - 1, copy_words(argv + 1, argc - 1)));
+	options.argv = argv;
 	if (!proc_is_usable())
 		errx(RUN_EXIT_SYSTEM, "/proc is not mounted, or belongs to another PID namespace");
+	options.workdir = find_workdir();
 	return front_run(&options);
 }

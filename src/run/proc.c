@@ -44,17 +44,37 @@ long proc_mount_of(int fd)
 	return read_number(path.text, "\nmnt_id:");
 }
 
-bool proc_is_zkfs(long mount_id)
+enum listing { UNKNOWN, LISTED, UNLISTED };
+
+static enum listing find_zkfs(long mount_id)
 {
 	struct mount_table table;
-	bool is_zkfs = false;
+	enum listing listing;
 
 	mount_table_init(&table);
+	listing = table.count > 0 && mount_id >= 0 ? UNLISTED : UNKNOWN;
 	for (size_t i = 0; i < table.count; i++)
-		if (table.entries[i].id == mount_id)
-			is_zkfs = strcmp(table.entries[i].type, "fuse.zkfs") == 0;
+		if (table.entries[i].id == mount_id &&
+		    strcmp(table.entries[i].type, "fuse.zkfs") == 0)
+			listing = LISTED;
 	mount_table_release(&table);
-	return is_zkfs;
+	return listing;
+}
+
+bool proc_is_zkfs(long mount_id)
+{
+	return find_zkfs(mount_id) == LISTED;
+}
+
+/* Before Linux 5.8, a read of the table can skip a line while another mount is removed. */
+bool proc_is_unmounted(long mount_id)
+{
+	enum { READ_COUNT = 3 };
+
+	for (int i = 0; i < READ_COUNT; i++)
+		if (find_zkfs(mount_id) != UNLISTED)
+			return false;
+	return true;
 }
 
 int proc_open_mounts(void)

@@ -15,6 +15,8 @@ long proc_mount_of(int fd);
 
 /* Whether that mount is a zkfs that has not been unmounted, not even lazily. */
 bool proc_is_zkfs(long mount_id);
+/* Whether that zkfs is certainly unmounted. If /proc does not answer, both return false. */
+bool proc_is_unmounted(long mount_id);
 
 /* Returns a descriptor that reports POLLPRI once after a mount or an unmount, or -1. */
 int proc_open_mounts(void);

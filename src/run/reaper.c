@@ -1,10 +1,10 @@
 #include "src/run/reaper.h"
 
-#include <err.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
@@ -20,6 +20,7 @@
 
 enum {
 	GRACE_MS = 1500,    /* between SIGTERM and SIGKILL, if there is no lease */
+	OUTLAST_MS = 600,   /* how long that grace may keep a registration after its command */
 	KILL_STEP_MS = 10,  /* the shortest time between two rounds of SIGKILL */
 	SURVIVAL_MS = 1000, /* processes that survive SIGKILL for this long are reported */
 	ONE_TRY_MS = 10000, /* how long -n waits for an answer */
@@ -69,6 +70,7 @@ static void report_status(struct reaper *reaper)
 static _Noreturn void exec_command(const struct reaper *reaper, pid_t parent, const int gate[2])
 {
 	char **command = reaper->options->command;
+	const char *workdir = reaper->options->workdir;
 	sigset_t none;
 	char byte;
 
@@ -82,8 +84,11 @@ static _Noreturn void exec_command(const struct reaper *reaper, pid_t parent, co
 	(void)signal(SIGXFSZ, SIG_DFL); /* inherited_repair has ignored it */
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
+	/* After a remount, the inherited directory belongs to the old mount. */
+	if (workdir && chdir(workdir) < 0)
+		dprintf(STDERR_FILENO, "zkrun: %s: %s\n", workdir, strerror(errno));
 	execvp(command[0], command);
-	warn("cannot run %s", command[0]);
+	dprintf(STDERR_FILENO, "zkrun: cannot run %s: %s\n", command[0], strerror(errno));
 	/* A watch ends if its command is mistyped, but not if that is missing for a while. */
 	if (!reaper->has_started)
 		message_send_number(reaper->task_fds[1], MESSAGE_EXIT, RUN_EXIT_COMMAND);
@@ -192,7 +197,7 @@ static void take_end_of_command(struct reaper *reaper, int status)
 	if (reaper->options->verb == RUN_LOCK)
 		stop_descendants(reaper);
 	else if (is_stopping(reaper))
-		reaper->kill_ms = 0; /* a registration must not outlast its command */
+		reaper->kill_ms = msec_min(reaper->kill_ms, msec_monotonic() + OUTLAST_MS);
 }
 
 /* The mount names this process as the holder of the lock, so an operator may send it SIGTERM. */
@@ -281,6 +286,18 @@ static void step(struct reaper *reaper)
 		end_wait(reaper);
 }
 
+/* The kernel has put the arguments one after the other. */
+static int take_name(char **argv)
+{
+	size_t size = 0;
+
+	for (char **word = argv; *word == argv[0] + size; word++)
+		size += strlen(*word) + 1;
+	memset(argv[0], 0, size);
+	(void)snprintf(argv[0], size, "%s", REAPER_NAME); /* it may be cut */
+	return prctl(PR_SET_NAME, REAPER_NAME);
+}
+
 static int prepare(struct reaper *reaper)
 {
 	const struct run_options *options = reaper->options;
@@ -288,7 +305,7 @@ static int prepare(struct reaper *reaper)
 
 	if (error)
 		return error;
-	if (prctl(PR_SET_NAME, REAPER_NAME) < 0 ||
+	if (take_name(options->argv) < 0 ||
 	    prctl(PR_SET_CHILD_SUBREAPER, options->verb != RUN_WATCH) < 0)
 		return -errno;
 	if (options->wait_ms != RUN_NEVER)

@@ -44,6 +44,8 @@ struct run_options {
 	char *path; /* absolute */
 	const char *value;
 	char **command;
+	char *workdir;  /* the working directory if that is on zkfs, or NULL */
+	char **argv;    /* the strings that ps(1) shows; no other field points into them */
 	msec_t wait_ms; /* 0: try once; RUN_NEVER: no limit */
 	int conflict_status;
 	int holder_count;

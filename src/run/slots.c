@@ -141,7 +141,7 @@ static int await_winner(struct race *race, long mount_id, int mounts_fd)
 	pthread_t cleaner;
 	int result;
 
-	while (race->result == UNDECIDED && proc_is_zkfs(mount_id))
+	while (race->result == UNDECIDED && !proc_is_unmounted(mount_id))
 		message_poll(fds, 2, RUN_NEVER);
 	decide(race, -ENOTCONN);
 	result = race->result;

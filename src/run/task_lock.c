@@ -64,7 +64,7 @@ static int hold(struct task *task, int fd)
 			pause_ms = msec_min(pause_ms, 1 + (now_ms - begun_ms) / 4);
 		}
 		if (changes_await_mounts(&task->changes, now_ms + pause_ms) &&
-		    !proc_is_zkfs(proc_mount_of(fd)))
+		    proc_is_unmounted(proc_mount_of(fd)))
 			return -ENOTCONN;
 	}
 	return error;
@@ -96,14 +96,18 @@ static int take(struct task *task)
 int task_lock(struct task *task)
 {
 	int fd = take(task);
+	const struct target before = task->target;
 	int error;
 
 	if (fd < 0)
 		return fd == -EBUSY ? task_conflict(task) : fd;
-	/* The command must find this mount at the path, with all that the last holder has done. */
+	/* The command must find this file at the path, and all that the last holder has done. */
 	error = task_find(task, TARGET_SYNCED);
+	if (!error && (task->target.mount_id != before.mount_id ||
+		       task->target.link_times != before.link_times))
+		error = -ESTALE;
 	if (!error)
-		error = task->target.mount_id == proc_mount_of(fd) ? hold(task, fd) : -ESTALE;
+		error = hold(task, fd);
 	if (!task->has_started) {
 		close(fd);
 		return error;

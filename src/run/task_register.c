@@ -68,7 +68,7 @@ int task_register(struct task *task)
 	int error;
 
 	/* The descriptor would keep a lazily unmounted zkfs alive. */
-	if (task->entry.fd >= 0 && !proc_is_zkfs(proc_mount_of(task->entry.fd)))
+	if (task->entry.fd >= 0 && proc_is_unmounted(proc_mount_of(task->entry.fd)))
 		close_entry(task);
 	error = task_find(task, task->has_seen_zkfs ? TARGET_CACHED : TARGET_SYNCED);
 	if (error == -ENOTCONN)
