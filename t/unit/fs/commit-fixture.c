@@ -8,6 +8,7 @@
 #include "fs/core/listing.h"
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
+#include "fs/file/ttl.h"
 #include "src/base/mem.h"
 
 struct commit_world world;
@@ -65,6 +66,21 @@ const struct zk_client *client_session(const struct client *client)
 size_t zk_client_frame_size_max(const struct zk_client *client)
 {
 	return 4096;
+}
+
+session_id_t zk_client_session_id(const struct zk_client *client)
+{
+	return 1;
+}
+
+zxid_t zk_client_last_zxid(const struct zk_client *client)
+{
+	return 0;
+}
+
+void ttl_release(struct map *files)
+{
+	map_release(files);
 }
 
 void client_abandon(struct client *client, uint64_t id)
