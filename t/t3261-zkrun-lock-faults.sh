@@ -31,6 +31,18 @@ test_expect_success 'zkrun is killed, alone or with its process group' - <<\EOT
 	lead && kill -9 "-$(cat a/pid)" && hands_over
 EOT
 
+test_expect_success 'a script that gets SIGKILL does not go on, also under a nested lock' - <<\EOT
+	script stubborn <<-\END &&
+	trap '' TERM
+	exec 9>>alive && flock 9
+	for _ in $(seq 50); do (sleep 300; : >went-on) & done
+	idle
+	END
+	spawn a lock m1/f zkrun lock m2/inner stubborn && runs a &&
+	spawn b lock m2/inner flock -w 10 alive true && contenders 2 /inner &&
+	tell a KILL && ends b 0 && ! test -e went-on
+EOT
+
 test_expect_success 'the reaper is killed: zkrun kills the processes and says so' - <<\EOT
 	lead && kill -9 "$(reaper_of a)" && ends a 75 && flock -w 10 alive true
 EOT

@@ -8,6 +8,7 @@
 
 #include "src/base/mem.h"
 #include "src/run/proc.h"
+#include "src/run/run.h"
 
 struct process {
 	pid_t pid;
@@ -53,6 +54,12 @@ static size_t collect_children(struct processes *all, size_t found_count, pid_t 
 	return found_count;
 }
 
+static void signal_process(pid_t pid, int number)
+{
+	if (kill(pid, number) == 0)
+		(void)kill(pid, SIGCONT); /* it may have ended */
+}
+
 bool descendants_exist(void)
 {
 	siginfo_t info;
@@ -64,18 +71,21 @@ void descendants_signal(int number)
 {
 	struct processes all = list_processes();
 	size_t count = collect_children(&all, 0, getpid());
+	size_t reaper_count = 0;
 
 	for (size_t i = 0; i < count; i++)
 		count = collect_children(&all, count, all.items[i].pid);
 	/*
-	 * SIGTERM goes to parents first, so that a script does not go on to its next command.
-	 * SIGKILL goes to them last, because a nested zkrun holds a lock for its children.
+	 * Parents come first, so that a script does not go on to its next command. But the reaper
+	 * of a nested zkrun comes last, because it holds a lock for its descendants.
 	 */
 	for (size_t i = 0; i < count; i++) {
-		pid_t pid = all.items[number == SIGKILL ? count - 1 - i : i].pid;
-
-		if (kill(pid, number) == 0)
-			(void)kill(pid, SIGCONT); /* it may have ended */
+		if (proc_has_name(all.items[i].pid, REAPER_NAME))
+			all.items[reaper_count++] = all.items[i];
+		else
+			signal_process(all.items[i].pid, number);
 	}
+	while (reaper_count > 0)
+		signal_process(all.items[--reaper_count].pid, number);
 	free(all.items);
 }

@@ -1,6 +1,5 @@
 /* The command line of zkrun. src/run/run.h describes the program. */
 #include <err.h>
-#include <fcntl.h>
 #include <getopt.h>
 #include <limits.h>
 #include <stdio.h>
@@ -166,16 +165,6 @@ static void parse_operands(struct run_options *options, char **operands)
 	options->command = command;
 }
 
-static char *find_workdir(void)
-{
-	int fd = open("/proc/self/cwd", O_PATH | O_CLOEXEC);
-	bool is_on_zkfs = proc_is_zkfs(proc_mount_of(fd));
-
-	if (fd >= 0)
-		close(fd);
-	return is_on_zkfs ? getcwd(NULL, 0) : NULL;
-}
-
 static char **copy_words(char **words, int count)
 {
 	char **copy = mem_zalloc(((size_t)count + 1) * sizeof(*copy));
@@ -198,6 +187,6 @@ int main(int argc, char **argv)
 	options.argv = argv;
 	if (!proc_is_usable())
 		errx(RUN_EXIT_SYSTEM, "/proc is not mounted, or belongs to another PID namespace");
-	options.workdir = find_workdir();
+	options.workdir = proc_is_zkfs(proc_mount_of_workdir()) ? getcwd(NULL, 0) : NULL;
 	return front_run(&options);
 }

@@ -8,18 +8,39 @@
 
 #include "src/base/mount_table.h"
 
+enum { HEAD_SIZE = 512, TABLE_READS_MAX = 3 };
+
+/* The text is empty if the file cannot be read. */
+static void read_head(const char *path, char ret_text[HEAD_SIZE])
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	ssize_t size = fd < 0 ? 0 : read(fd, ret_text, HEAD_SIZE - 1);
+
+	ret_text[size > 0 ? size : 0] = '\0';
+	if (fd >= 0)
+		close(fd);
+}
+
 /* Returns the number after a key in the first lines of a file, or -1. */
 static long read_number(const char *path, const char *key)
 {
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	char text[512] = "";
+	char text[HEAD_SIZE];
 	const char *found;
 
-	if (fd < 0)
-		return -1;
-	found = read(fd, text, sizeof(text) - 1) > 0 ? strstr(text, key) : NULL;
-	close(fd);
+	read_head(path, text);
+	found = strstr(text, key);
 	return found ? strtol(found + strlen(key), NULL, 10) : -1;
+}
+
+bool proc_has_name(pid_t pid, const char *name)
+{
+	struct proc_path path;
+	char text[HEAD_SIZE];
+
+	(void)snprintf(path.text, sizeof(path.text), "/proc/%d/comm", (int)pid); /* it fits */
+	read_head(path.text, text);
+	text[strcspn(text, "\n")] = '\0';
+	return strcmp(text, name) == 0;
 }
 
 bool proc_is_usable(void)
@@ -27,7 +48,7 @@ bool proc_is_usable(void)
 	return read_number("/proc/self/status", "\nPid:") == getpid();
 }
 
-/* The file "stat" would block while an execve(2) of the process waits for a hung mount. */
+/* The file "stat" can block while an execve(2) of the process waits for a hung mount. */
 pid_t proc_parent_of(pid_t pid)
 {
 	struct proc_path path;
@@ -44,37 +65,50 @@ long proc_mount_of(int fd)
 	return read_number(path.text, "\nmnt_id:");
 }
 
-enum listing { UNKNOWN, LISTED, UNLISTED };
+long proc_mount_of_workdir(void)
+{
+	int fd = open("/proc/self/cwd", O_PATH | O_CLOEXEC);
+	long mount_id = proc_mount_of(fd);
 
-static enum listing find_zkfs(long mount_id)
+	if (fd >= 0)
+		close(fd);
+	return mount_id;
+}
+
+enum mount_kind { UNKNOWN, UNLISTED, ZKFS, OTHER };
+
+static enum mount_kind read_kind(long mount_id)
 {
 	struct mount_table table;
-	enum listing listing;
+	enum mount_kind kind;
 
 	mount_table_init(&table);
-	listing = table.count > 0 && mount_id >= 0 ? UNLISTED : UNKNOWN;
+	kind = table.count > 0 && mount_id >= 0 ? UNLISTED : UNKNOWN;
 	for (size_t i = 0; i < table.count; i++)
-		if (table.entries[i].id == mount_id &&
-		    strcmp(table.entries[i].type, "fuse.zkfs") == 0)
-			listing = LISTED;
+		if (table.entries[i].id == mount_id)
+			kind = strcmp(table.entries[i].type, "fuse.zkfs") == 0 ? ZKFS : OTHER;
 	mount_table_release(&table);
-	return listing;
+	return kind;
+}
+
+/* On older kernels, a read of the table can skip a line while another mount is removed. */
+static enum mount_kind kind_of(long mount_id)
+{
+	enum mount_kind kind = UNLISTED;
+
+	for (int i = 0; i < TABLE_READS_MAX && kind == UNLISTED; i++)
+		kind = read_kind(mount_id);
+	return kind;
 }
 
 bool proc_is_zkfs(long mount_id)
 {
-	return find_zkfs(mount_id) == LISTED;
+	return kind_of(mount_id) == ZKFS;
 }
 
-/* Before Linux 5.8, a read of the table can skip a line while another mount is removed. */
 bool proc_is_unmounted(long mount_id)
 {
-	enum { READ_COUNT = 3 };
-
-	for (int i = 0; i < READ_COUNT; i++)
-		if (find_zkfs(mount_id) != UNLISTED)
-			return false;
-	return true;
+	return kind_of(mount_id) == UNLISTED;
 }
 
 int proc_open_mounts(void)

@@ -9,9 +9,12 @@
 /* Whether /proc is mounted, and belongs to the PID namespace of this process. */
 bool proc_is_usable(void);
 
-/* These two return -1 if the answer is unknown. */
+bool proc_has_name(pid_t pid, const char *name);
+
+/* These return -1 if the answer is unknown. */
 pid_t proc_parent_of(pid_t pid);
 long proc_mount_of(int fd);
+long proc_mount_of_workdir(void);
 
 /* Whether that mount is a zkfs that has not been unmounted, not even lazily. */
 bool proc_is_zkfs(long mount_id);

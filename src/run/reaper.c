@@ -16,6 +16,7 @@
 #include "src/base/mem.h"
 #include "src/run/descendants.h"
 #include "src/run/message.h"
+#include "src/run/proc.h"
 #include "src/run/task.h"
 
 enum {
@@ -67,6 +68,16 @@ static void report_status(struct reaper *reaper)
 
 /* ---- starting the command ---- */
 
+/* Failing on the old mount is safer than writing to a bare mount point. */
+static void enter_new_mount(const char *workdir)
+{
+	int fd = open(workdir, O_PATH | O_DIRECTORY | O_CLOEXEC);
+
+	if (fd < 0 || !proc_is_zkfs(proc_mount_of(fd)) || fchdir(fd) < 0)
+		dprintf(STDERR_FILENO, "zkrun: cannot enter the working directory %s again\n",
+			workdir);
+}
+
 static _Noreturn void exec_command(const struct reaper *reaper, pid_t parent, const int gate[2])
 {
 	char **command = reaper->options->command;
@@ -84,9 +95,8 @@ static _Noreturn void exec_command(const struct reaper *reaper, pid_t parent, co
 	(void)signal(SIGXFSZ, SIG_DFL); /* inherited_repair has ignored it */
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
-	/* After a remount, the inherited directory belongs to the old mount. */
-	if (workdir && chdir(workdir) < 0)
-		dprintf(STDERR_FILENO, "zkrun: %s: %s\n", workdir, strerror(errno));
+	if (workdir && proc_is_unmounted(proc_mount_of_workdir()))
+		enter_new_mount(workdir);
 	execvp(command[0], command);
 	dprintf(STDERR_FILENO, "zkrun: cannot run %s: %s\n", command[0], strerror(errno));
 	/* A watch ends if its command is mistyped, but not if that is missing for a while. */
@@ -98,7 +108,7 @@ static _Noreturn void exec_command(const struct reaper *reaper, pid_t parent, co
 /*
  * The command stays in the caller's process group, and so has the terminal. The reaper leaves
  * before the command runs, so that signals to that group neither stop nor kill it. It leaves the
- * session too: otherwise the command's exit could orphan the group, which sends it SIGHUP.
+ * session too: otherwise the command's exit could orphan the group, which can cause SIGHUP.
  */
 static void start_command(struct reaper *reaper)
 {

@@ -8,9 +8,6 @@
  * the lease runs out or the front is gone. It releases a lock only after all of them have ended.
  */
 
-/* The name does not contain "zkrun", so that pkill(1) and killall(1) hit only the front. */
-#define REAPER_NAME "zk-reaper"
-
 /* signal_fd is a signalfd(2) for the blocked signals, which include SIGCHLD. */
 _Noreturn void reaper_run(const struct run_options *options, int front_fd, int signal_fd);
 

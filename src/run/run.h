@@ -37,6 +37,9 @@ enum {
 
 enum { RUN_HOLDERS_MAX = 256 };
 
+/* The reaper's name lacks "zkrun", so that pkill(1) and killall(1) hit only the front. */
+#define REAPER_NAME "zk-reaper"
+
 #define RUN_NEVER INT64_MAX
 
 struct run_options {

@@ -3,6 +3,7 @@
  * answer on to the reaper as two deadlines. If the answers stop, the last deadlines apply.
  */
 #include <errno.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "src/base/lock_ioctl.h"
@@ -93,19 +94,29 @@ static int take(struct task *task)
 	return slots_lock(task->options, &task->target, task->changes.mounts_fd);
 }
 
+/* The command must find the locked file at the path, and all that the last holder has done. */
+static int check_path(struct task *task)
+{
+	const struct target before = task->target;
+	struct stat old_dir, new_dir;
+	int error = fstat(before.dir_fd, &old_dir) < 0 ? -ESTALE : task_find(task, TARGET_SYNCED);
+
+	if (error)
+		return error;
+	if (task->target.mount_id != before.mount_id || fstat(task->target.dir_fd, &new_dir) < 0 ||
+	    new_dir.st_ino != old_dir.st_ino || strcmp(task->target.name, before.name) != 0)
+		return -ESTALE;
+	return 0;
+}
+
 int task_lock(struct task *task)
 {
 	int fd = take(task);
-	const struct target before = task->target;
 	int error;
 
 	if (fd < 0)
 		return fd == -EBUSY ? task_conflict(task) : fd;
-	/* The command must find this file at the path, and all that the last holder has done. */
-	error = task_find(task, TARGET_SYNCED);
-	if (!error && (task->target.mount_id != before.mount_id ||
-		       task->target.link_times != before.link_times))
-		error = -ESTALE;
+	error = check_path(task);
 	if (!error)
 		error = hold(task, fd);
 	if (!task->has_started) {

@@ -16,7 +16,10 @@
  * own start, which is later. The handshake is a contact that reaches the leader at once.
  *
  * The lease assumes that all clocks run at the same rate, that the servers agree on the bounds of
- * session timeouts, and that a leader which answers requests also sends its PINGs in time.
+ * session timeouts, and that a leader which answers requests also sends its PINGs in time. It
+ * has two known gaps. An observer master keeps a report until the leader's next PING, so CONFIRM
+ * can overtake one that was delayed. And Apache's leader picks the expired sessions a moment before
+ * it marks them, so a session whose lease has lapsed can pass a renewal in between.
  */
 #include "src/zk/client_impl.h"
 #include "src/zk/code.h"
