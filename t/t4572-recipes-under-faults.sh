@@ -18,11 +18,11 @@ done
 
 use_release 1.1.0
 
-# finds VERDICT FAULT: in that release's recipes, with the mount option that they ask for.
+# finds VERDICT FAULT [SED]: in that release's recipes, with the mount option that they ask for.
 finds () {
 	test_when_finished "unset ONLY_VERDICT" &&
 	export ONLY_VERDICT="$1" &&
-	git -C "$srcdir" show "$release_commit:src/man/zkfs-recipes.7" >page &&
+	git -C "$srcdir" show "$release_commit:src/man/zkfs-recipes.7" | sed "${3-}" >page &&
 	! in_cluster recipes.py clients --page "$PWD/page" --options ,hard --faults "$2" 2>verdicts &&
 	test_grep "^violated: $1" verdicts
 }
@@ -31,8 +31,9 @@ test_expect_success RELEASED_SOURCE,INOTIFYWAIT 'the judge finds two leaders wit
 	finds "two leaders" expiry
 '
 
+# The leader's child must not keep the old mount open: inotifywait would then hang instead.
 test_expect_success RELEASED_SOURCE,INOTIFYWAIT 'it finds a passed barrier with them' '
-	finds "a passed barrier" mount-killed
+	finds "a passed barrier" mount-stopped "s/^exec lead/& 9>\&-/"
 '
 
 test_done
