@@ -39,12 +39,13 @@ test_expect_success 'a script that gets SIGKILL does not go on, also under a nes
 	idle
 	END
 	spawn a lock m1/f zkrun lock m2/inner stubborn && runs a &&
-	spawn b lock m2/inner flock -w 10 alive true && contenders 2 /inner &&
+	spawn b lock m2/inner flock -n alive true && contenders 2 /inner &&
 	tell a KILL && ends b 0 && ! test -e went-on
 EOT
 
 test_expect_success 'the reaper is killed: zkrun kills the processes and says so' - <<\EOT
-	lead && kill -9 "$(reaper_of a)" && ends a 75 && flock -w 10 alive true
+	lead && kill -9 "$(reaper_of a)" && ends a 75 && flock -w 10 alive true &&
+	test_grep 'was killed' a/log
 EOT
 
 test_expect_success 'a short silence stops nothing, and a long one stops even a suspended job' - <<\EOT

@@ -46,10 +46,10 @@ test_expect_success 'a tree is watched with each kind of mount' - <<\EOT
 EOT
 
 test_expect_success 'changes during a run are merged; locks and siblings are no changes' - <<\EOT
-	echo 0 >m1/f && exec 8>after && flock 8 &&
-	spawn a watch m1/f flock m1/f record m1/f && sees 0 &&
-	for i in 1 2 3 4 5; do echo $i >m2/f || return 1; done &&
-	sync m1 && flock -u 8 && sees 5 &&
+	echo 0 >m2/f && exec 8>after && flock 8 &&
+	spawn a watch m2/f flock -s m2/f record m2/f && sees 0 &&
+	for i in 1 2 3 4 5; do echo $i >m1/f || return 1; done &&
+	sync m2 && flock -u 8 && sees 5 &&
 	touch m2/sibling && flock m2/f true && test_status 1 zkrun wait -w 0.5 m1/absent &&
 	echo 6 >m2/f && sees 6 && test_equal '0 5 6' "$(xargs <a/runs)"
 EOT
@@ -88,13 +88,15 @@ test_expect_success 'neither watch nor wait takes an expiry or a remount for a r
 	outage 2 expire 'start_proxy proxy' &&
 	outage 3 'stop_mount m1' 'mount_zkfs m1' &&
 	outage 4 'kill_mount m1' 'mount_zkfs m1' &&
-	! grep nothing a/runs && alive "$(cat b/pid)" && rm m2/f && ends b 0
+	! grep nothing a/runs && alive "$(cat b/pid)" && tell a TERM && ends a 143 &&
+	rm m2/f && ends b 0
 EOT
 
 test_expect_success 'a working directory on the mount works again after a remount' - <<\EOT
 	mkdir m1/cwd && echo 1 >m1/cwd/f &&
 	{ env -C m1/cwd zkrun watch . cat f >a/runs & } && test_when_finished "kill $!" &&
-	sees 1 && stop_mount m1 && echo 2 >m2/cwd/f && mount_zkfs m1 && sees 2
+	sees 1 && stop_mount m1 && echo 2 >m2/cwd/f && mount_zkfs m1 && sees 2 &&
+	rm -r m2/cwd && mkdir m2/cwd && echo 3 >m2/cwd/f && sees 3
 EOT
 
 test_expect_success 'wait ends when the path exists, by its timeout, or by a signal' - <<\EOT

@@ -77,7 +77,7 @@ void descendants_signal(int number)
 		count = collect_children(&all, count, all.items[i].pid);
 	/*
 	 * Parents come first, so that a script does not go on to its next command. But the reaper
-	 * of a nested zkrun comes last, because it holds a lock for its descendants.
+	 * of a nested zkrun holds a lock for other processes, and is spared until they are gone.
 	 */
 	for (size_t i = 0; i < count; i++) {
 		if (proc_has_name(all.items[i].pid, REAPER_NAME))
@@ -85,7 +85,7 @@ void descendants_signal(int number)
 		else
 			signal_process(all.items[i].pid, number);
 	}
-	while (reaper_count > 0)
-		signal_process(all.items[--reaper_count].pid, number);
+	for (size_t i = 0; i < reaper_count; i++)
+		signal_process(all.items[i].pid, reaper_count == count ? number : SIGCONT);
 	free(all.items);
 }

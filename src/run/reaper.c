@@ -68,8 +68,8 @@ static void report_status(struct reaper *reaper)
 
 /* ---- starting the command ---- */
 
-/* Failing on the old mount is safer than writing to a bare mount point. */
-static void enter_new_mount(const char *workdir)
+/* The directory or its mount may have been replaced. A bare mount point is never entered. */
+static void enter_again(const char *workdir)
 {
 	int fd = open(workdir, O_PATH | O_DIRECTORY | O_CLOEXEC);
 
@@ -95,8 +95,8 @@ static _Noreturn void exec_command(const struct reaper *reaper, pid_t parent, co
 	(void)signal(SIGXFSZ, SIG_DFL); /* inherited_repair has ignored it */
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
-	if (workdir && proc_is_unmounted(proc_mount_of_workdir()))
-		enter_new_mount(workdir);
+	if (workdir)
+		enter_again(workdir);
 	execvp(command[0], command);
 	dprintf(STDERR_FILENO, "zkrun: cannot run %s: %s\n", command[0], strerror(errno));
 	/* A watch ends if its command is mistyped, but not if that is missing for a while. */

@@ -147,7 +147,7 @@ static int await_winner(struct race *race, long mount_id, int mounts_fd)
 	result = race->result;
 	/*
 	 * The mount takes 0.1 s to end an interrupted wait, which must not delay the command. But
-	 * no descriptor may last into another round: on a hung mount, it would block the exec.
+	 * after an error the mount may hang, and its descriptors would block a later exec.
 	 */
 	if (result >= 0 && thread_start(&cleaner, end_race, race) == 0)
 		pthread_detach(cleaner);

@@ -15,7 +15,7 @@ spawn () {
 	shift
 	rm -rf "$spawn_name" && mkdir "$spawn_name" &&
 	launch "$spawn_name" env --default-signal ME="$spawn_name" setsid zkrun "$@" &&
-	test_when_finished "! alive $! || { kill -s KILL $! && ! wait $!; }"
+	test_when_finished "! alive $! || { kill -s KILL $!; wait $!; :; }"
 }
 
 # ends NAME STATUS: that zkrun exits with STATUS.
@@ -57,7 +57,7 @@ END
 script family <<\END
 exec 9>>alive && flock -n 9 || exit
 (COMMAND=$$ setsid sh -c '
-	trap "touch $ME/term" TERM
+	trap ": >$ME/term" TERM
 	echo $COMMAND >"$ME/command"
 	while :; do sleep 300 & wait; done' &)
 exec sleep 300
