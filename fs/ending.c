@@ -8,41 +8,22 @@
 
 enum { GRACE_STEP_MS = 10 };
 
-static void on_others_released(const struct zk_reply *reply, void *data)
-{
-	struct ending *ending = data;
-
-	ending->on_abandoned(ending->data);
-}
-
-static void abandon_session(struct ending *ending)
-{
-	struct fs *fs = ending->fs;
-	struct zk_request last;
-
-	log_warn("lock", "%s is still locked, so the session is left to expire",
-		 lock_find_leased(fs));
-	lock_end_unleased(fs);
-	/* A session is answered in order, so this reply follows those of the releases. */
-	zk_request_exists(&last, bytes_of_text(fs->root_path), false);
-	if (client_submit(fs->client, &last, on_others_released, ending, NULL) < 0 ||
-	    !fs->session_live)
-		ending->on_abandoned(ending->data);
-}
-
 static void on_all_committed(void *data, int error)
 {
-	struct ending *ending = data;
+	struct fs *fs = data;
+	const char *leased = lock_find_leased(fs);
 
 	if (error)
 		log_error("mount",
 			  "what was written to a file and not closed could not be "
 			  "committed: %s",
 			  strerror(error));
-	if (lock_find_leased(ending->fs))
-		abandon_session(ending);
-	else
-		client_close(ending->fs->client);
+	if (leased) {
+		log_warn("lock", "%s is still locked, so the session is left to expire", leased);
+		lock_end_unleased(fs);
+		client_keep_session(fs->client);
+	}
+	client_close(fs->client);
 }
 
 static void on_deadline(uv_timer_t *timer)
@@ -51,7 +32,7 @@ static void on_deadline(uv_timer_t *timer)
 
 	log_error("session",
 		  "the session could not be closed in time; it will expire after its timeout");
-	ending->on_abandoned(ending->data);
+	ending->on_timeout(ending->data);
 }
 
 static void await_leased_locks(uv_timer_t *timer)
@@ -68,12 +49,12 @@ static void await_leased_locks(uv_timer_t *timer)
 	fs->closing = true;
 	/* All files are committed and the session is closed in the time of one request. */
 	uv_timer_start(timer, on_deadline, (uint64_t)fs->options->timeout_ms, 0);
-	file_commit_all(fs, on_all_committed, ending);
+	file_commit_all(fs, on_all_committed, fs);
 }
 
-void ending_init(struct ending *ending, struct fs *fs, void (*on_abandoned)(void *data), void *data)
+void ending_init(struct ending *ending, struct fs *fs, void (*on_timeout)(void *data), void *data)
 {
-	*ending = (struct ending){.fs = fs, .on_abandoned = on_abandoned, .data = data};
+	*ending = (struct ending){.fs = fs, .on_timeout = on_timeout, .data = data};
 	(void)uv_timer_init(&fs->loop->uv, &ending->timer); /* never fails */
 	ending->timer.data = ending;
 }

@@ -18,13 +18,12 @@ struct ending {
 	struct fs *fs;
 	uv_timer_t timer;
 	msec_t grace_end_ms;
-	void (*on_abandoned)(void *data);
+	void (*on_timeout)(void *data);
 	void *data;
 };
 
-/* on_abandoned runs instead of the client's ZK_CLIENT_CLOSED if the session stays open. */
-void ending_init(struct ending *ending, struct fs *fs, void (*on_abandoned)(void *data),
-		 void *data);
+/* on_timeout runs if the client does not report ZK_CLIENT_CLOSED in time. */
+void ending_init(struct ending *ending, struct fs *fs, void (*on_timeout)(void *data), void *data);
 void ending_begin(struct ending *ending);
 /* The struct must stay valid until the loop is released. */
 void ending_release(struct ending *ending);

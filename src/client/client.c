@@ -500,6 +500,11 @@ int client_add_auth(struct client *client, struct bytes scheme, struct bytes aut
 	return zk_client_add_auth(client->session, scheme, auth);
 }
 
+void client_keep_session(struct client *client)
+{
+	zk_client_keep_session(client->session);
+}
+
 void client_close(struct client *client)
 {
 	/* CLOSED ends the standby, whose callback may be the caller. */

@@ -66,6 +66,7 @@ int client_submit(struct client *client, struct zk_request *request, zk_client_o
 void client_abandon(struct client *client, uint64_t id);
 void client_forget_watches(struct client *client, struct bytes path, int32_t type);
 int client_add_auth(struct client *client, struct bytes scheme, struct bytes auth);
+void client_keep_session(struct client *client);
 void client_close(struct client *client);
 
 /* zk_client_want_offer */

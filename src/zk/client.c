@@ -399,6 +399,11 @@ void zk_client_close(struct zk_client *client, msec_t now_ms)
 		zk_client_tick(client, now_ms);
 }
 
+void zk_client_keep_session(struct zk_client *client)
+{
+	client->keeps_session = true;
+}
+
 /* ---- queries ---- */
 
 enum zk_client_state zk_client_state(const struct zk_client *client)

@@ -216,6 +216,8 @@ bool zk_client_get_auth(const struct zk_client *client, size_t index, struct byt
  * ends CLOSED at once. CLOSED is the last callback.
  */
 void zk_client_close(struct zk_client *client, msec_t now_ms);
+/* Make a later zk_client_close end only the connection, and leave the session to expire. */
+void zk_client_keep_session(struct zk_client *client);
 
 /*
  * Move a CONNECTED session to server 0, with begins_with_first. Requests are held back until those

@@ -474,7 +474,11 @@ static struct call *make_close(struct zk_client *client)
 	struct zk_request request;
 	struct call *call;
 
-	zk_request_init(&request, ZK_OP_CLOSE_SESSION, ZK_INTENT_AGAIN);
+	/* The answer to any last request ends the client. */
+	if (client->keeps_session)
+		zk_request_exists(&request, bytes_of_text("/"), false);
+	else
+		zk_request_init(&request, ZK_OP_CLOSE_SESSION, ZK_INTENT_AGAIN);
 	call = zk_call_new(CALL_CLOSE, &request);
 	list_append(&client->control, &call->link);
 	return call;
