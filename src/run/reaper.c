@@ -95,7 +95,8 @@ static _Noreturn void exec_command(const struct reaper *reaper, pid_t parent, co
 	(void)signal(SIGXFSZ, SIG_DFL); /* inherited_repair has ignored it */
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
-	if (workdir)
+	if (workdir &&
+	    (reaper->options->verb == RUN_WATCH || proc_is_unmounted(proc_mount_of_workdir())))
 		enter_again(workdir);
 	execvp(command[0], command);
 	dprintf(STDERR_FILENO, "zkrun: cannot run %s: %s\n", command[0], strerror(errno));
