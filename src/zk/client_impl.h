@@ -179,7 +179,7 @@ struct zk_client {
 	enum phase phase;
 	int callback_depth;
 	bool closing;
-	bool keeps_session; /* see zk_client_keep_session */
+	bool keeps_session;            /* see zk_client_keep_session */
 	const char *disconnect_wanted; /* why, or NULL. The owner has not pulled DISCONNECT yet: its
 					* news are of the past
 					*/
