@@ -14,9 +14,7 @@ static void on_all_committed(void *data, int error)
 	const char *leased = lock_find_leased(fs);
 
 	if (error)
-		log_error("mount",
-			  "what was written to a file and not closed could not be "
-			  "committed: %s",
+		log_error("mount", "cannot commit the changes to an open file: %s",
 			  strerror(error));
 	if (leased) {
 		log_warn("lock", "%s is still locked, so the session is left to expire", leased);

@@ -367,7 +367,7 @@ void file_create(struct request *request, struct node *dir, const char *shown_na
 	opening->is_mknod = !fi;
 	birth_move(birth, &opening->birth);
 	opening->credentials = credentials_new(request);
-	/* A node that lookup didn't find in .ephemeral is another session's: EEXIST. */
+	/* In .ephemeral, the name may belong to another session, so the create must fail. */
 	if (may_be_other_s(opening) && !opening->mode.ephemeral)
 		opening->node =
 			node_of_key(fs, opening->is_data ? NODE_DATA : NODE_FILE, path, NULL);

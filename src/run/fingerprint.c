@@ -19,7 +19,7 @@ struct scan {
 	uint64_t sum; /* of the files' hashes, so that their order does not matter */
 };
 
-/* What is hashed of one file. */
+/* The fingerprint hashes these fields of each file. */
 struct version {
 	uint64_t place; /* the hash of its path */
 	int64_t mode, uid, gid;

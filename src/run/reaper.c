@@ -55,7 +55,7 @@ static void fail(struct reaper *reaper, int error)
 	decide(reaper, RUN_EXIT_SYSTEM);
 }
 
-/* The reaper may outlive the front, and must not keep the caller's pipes open. */
+/* The reaper may run longer than its parent, so it must close the caller's pipes. */
 static void report_status(struct reaper *reaper)
 {
 	if (reaper->has_reported)
