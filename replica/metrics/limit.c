@@ -51,8 +51,8 @@ static const struct {
 	[LIMIT_REQUEST_WAIT] =
 		{"request_wait",
 		 "request refused: it waited longer than # ms (throttled_op_wait_time)"},
-	[LIMIT_HELD_REQUESTS] = {"held_requests",
-				 "closed: more than # bytes of its requests are waiting"},
+	[LIMIT_BACKLOG] = {"held_requests",
+			   "closed: more than # bytes of its requests are waiting"},
 	[LIMIT_CREDENTIALS] = {"credentials", "closed: its credentials exceed # bytes"},
 	[LIMIT_EPHEMERALS] = {"ephemerals",
 			      "request refused: the paths of the session's ephemeral znodes would "

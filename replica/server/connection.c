@@ -20,7 +20,7 @@ struct connection *connection_new(connection_id_t id, const char *address, msec_
 	heap_entry_init(&connection->silence);
 	heap_entry_init(&connection->lease.entry);
 	list_init(&connection->queue);
-	list_init(&connection->held);
+	list_init(&connection->backlog);
 	auth_init(&connection->auth, bytes_of_text(address));
 	buf_init(&connection->sasl_token, SIZE_MAX); /* no more than a frame */
 	buf_init(&connection->past_batch, SIZE_MAX);
@@ -41,8 +41,8 @@ void connection_free(struct connection *connection)
 	ASSERT(connection->watcher.watch_count == 0);
 	while (connection->queue_count > 0)
 		connection_dequeue(connection, connection_first(connection));
-	list_for_each_safe (&connection->held, at)
-		free(list_item(at, struct held, link));
+	list_for_each_safe (&connection->backlog, at)
+		free(list_item(at, struct backlog_frame, link));
 	auth_release(&connection->auth);
 	buf_release(&connection->sasl_token);
 	buf_release(&connection->past_batch);
@@ -112,34 +112,34 @@ void connection_dequeue(struct connection *connection, struct queued *queued)
 	spool_free(queued);
 }
 
-int connection_hold(struct connection *connection, struct bytes frame, msec_t now_ms)
+int connection_push_backlog(struct connection *connection, struct bytes frame, msec_t now_ms)
 {
-	size_t size = sizeof(struct held) + bytes_size(frame);
-	struct held *held;
+	size_t size = sizeof(struct backlog_frame) + bytes_size(frame);
+	struct backlog_frame *waiting;
 
-	if (connection->held_size + size > CONNECTION_HELD_SIZE_MAX)
+	if (connection->backlog_size + size > CONNECTION_BACKLOG_SIZE_MAX)
 		return -ENOBUFS;
-	held = mem_alloc(size);
-	held->received_ms = now_ms;
-	held->size = (uint32_t)bytes_size(frame);
-	if (held->size > 0)
-		memcpy(held->bytes, frame.data, held->size);
-	list_append(&connection->held, &held->link);
-	connection->held_size += size;
+	waiting = mem_alloc(size);
+	waiting->received_ms = now_ms;
+	waiting->size = (uint32_t)bytes_size(frame);
+	if (waiting->size > 0)
+		memcpy(waiting->bytes, frame.data, waiting->size);
+	list_append(&connection->backlog, &waiting->link);
+	connection->backlog_size += size;
 	return 0;
 }
 
-void connection_unhold(struct connection *connection, struct held *held)
+void connection_pop_backlog(struct connection *connection, struct backlog_frame *waiting)
 {
-	list_remove(&held->link);
-	connection->held_size -= sizeof(*held) + held->size;
+	list_remove(&waiting->link);
+	connection->backlog_size -= sizeof(*waiting) + waiting->size;
 }
 
-struct held *connection_first_held(const struct connection *connection)
+struct backlog_frame *connection_peek_backlog(const struct connection *connection)
 {
-	struct list *first = list_first(&connection->held);
+	struct list *first = list_first(&connection->backlog);
 
-	return first ? list_item(first, struct held, link) : NULL;
+	return first ? list_item(first, struct backlog_frame, link) : NULL;
 }
 
 void connection_check(const struct connection *connection)

@@ -48,10 +48,10 @@ enum connection_state {
 enum pause_reason {
 	PAUSE_CONNECT = 1,  /* its session is being established */
 	PAUSE_THROTTLE = 2, /* too many requests in process, or too large ones */
-	PAUSE_INTAKE = 4,   /* it holds a write, and none may be made */
-	PAUSE_STALLED = 8,  /* it holds a request, and as many are in process as may be */
+	PAUSE_INTAKE = 4,   /* it waits with a write, and none may be made */
+	PAUSE_STALLED = 8,  /* it waits until fewer requests are in process */
 	PAUSE_SASL = 16,    /* its SASL token is being looked at */
-	PAUSE_PAST = 32,    /* it holds a write that follows a request about the past */
+	PAUSE_PAST = 32,    /* it waits with a write that follows a request about the past */
 };
 
 enum {
@@ -62,7 +62,7 @@ enum {
 	CONNECTION_QUEUED_SIZE_MAX = 16 << 20,
 	CONNECTION_ANSWER_SIZE_MAX = 2 << 20,
 	/* Frames that a driver gives though it was asked to pause: those of a read or two. */
-	CONNECTION_HELD_SIZE_MAX = 64 * 1024 * 1024,
+	CONNECTION_BACKLOG_SIZE_MAX = 64 * 1024 * 1024,
 	/* An output buffer that grew beyond this isn't kept. */
 	CONNECTION_OUTPUT_SIZE_KEPT = 16 * 1024,
 };
@@ -105,7 +105,7 @@ struct queued {
 };
 
 /* A frame that came before it could be looked at. */
-struct held {
+struct backlog_frame {
 	struct list link;
 	msec_t received_ms;
 	uint32_t size;
@@ -179,8 +179,8 @@ struct connection {
 	size_t queued_size;    /* It is the sum over the queue, as is the next. */
 	size_t answer_size;
 	size_t written_size; /* The bodies of the queued writes have this size. */
-	struct list held;    /* struct held */
-	size_t held_size;
+	struct list backlog; /* struct backlog_frame */
+	size_t backlog_size;
 	const struct client_request *executing; /* This read is being answered, if any is. */
 	size_t charged_size; /* server->connections_size has this much for the connection. */
 	struct buf out;
@@ -208,11 +208,11 @@ struct queued *connection_enqueue(struct connection *connection, struct spool *s
 struct queued *connection_first(const struct connection *connection);
 void connection_dequeue(struct connection *connection, struct queued *queued);
 
-/* 0, or -ENOBUFS: too much is held already. */
-int connection_hold(struct connection *connection, struct bytes frame, msec_t now_ms);
-struct held *connection_first_held(const struct connection *connection);
+/* 0, or -ENOBUFS: the backlog is full. */
+int connection_push_backlog(struct connection *connection, struct bytes frame, msec_t now_ms);
+struct backlog_frame *connection_peek_backlog(const struct connection *connection);
 /* Off the list; the caller frees it. */
-void connection_unhold(struct connection *connection, struct held *held);
+void connection_pop_backlog(struct connection *connection, struct backlog_frame *waiting);
 
 void connection_check(const struct connection *connection);
 

@@ -34,8 +34,8 @@ enum {
 	/* A transaction has a header and a digest beyond its request, and a create a few fields. */
 	TXN_GROWTH = 64,
 	CREATE_GROWTH = 12,
-	/* A leader needs about this much to hold a REQUEST, beyond its body and ids. */
-	HELD_GROWTH = 128,
+	/* A leader needs about this much to store a REQUEST, beyond its body and ids. */
+	BACKLOG_GROWTH = 128,
 	/* The requests of closed connections are reclaimed when they have this size together. */
 	ABANDONED_SIZE_MAX = 1 << 20,
 };
@@ -204,7 +204,7 @@ bool forward_is_harmless(const struct server *server, const struct zab_request *
 void forward_count_sent(struct server *server, struct queued *queued)
 {
 	queued->sent_size =
-		(uint32_t)(queued->size + queued->connection->auth.encoded.size + HELD_GROWTH);
+		(uint32_t)(queued->size + queued->connection->auth.encoded.size + BACKLOG_GROWTH);
 	server->unapplied_size += queued->sent_size;
 }
 

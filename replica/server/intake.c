@@ -377,7 +377,7 @@ static bool waits_for_past(const struct connection *connection, struct bytes fra
 	       zk_opcode_is_write(request.opcode);
 }
 
-static bool must_hold(struct server *server, struct connection *connection, struct bytes frame)
+static bool must_wait(struct server *server, struct connection *connection, struct bytes frame)
 {
 	if (connection->state == CONNECTION_ESTABLISHING ||
 	    connection->state == CONNECTION_REVALIDATING || (connection->paused & PAUSE_SASL))
@@ -418,7 +418,7 @@ static void intake_admit(struct server *server)
 			server_resume(server, list_item(first, struct connection, writer),
 				      PAUSE_INTAKE);
 		}
-		learners_take_held(server);
+		learners_take_backlogs(server);
 		server->has_waiting_writes =
 			!list_is_empty(&server->writers) || server->learners.count > 0;
 	}
@@ -438,15 +438,15 @@ void intake_unstall(struct server *server)
 	}
 }
 
-static void hold(struct server *server, struct connection *connection, struct bytes frame,
-		 msec_t received_ms)
+static void postpone(struct server *server, struct connection *connection, struct bytes frame,
+		     msec_t received_ms)
 {
 	/* The session is alive, however long we let it wait; one that is closing, or none, is not.
 	 */
 	(void)server_touch(server, connection);
-	if (connection_hold(connection, frame, received_ms))
-		limiting_close(server, connection, NULL, LIMIT_HELD_REQUESTS,
-			       CONNECTION_HELD_SIZE_MAX);
+	if (connection_push_backlog(connection, frame, received_ms))
+		limiting_close(server, connection, NULL, LIMIT_BACKLOG,
+			       CONNECTION_BACKLOG_SIZE_MAX);
 }
 
 void intake_frame(struct server *server, struct connection *connection, struct bytes frame,
@@ -457,25 +457,25 @@ void intake_frame(struct server *server, struct connection *connection, struct b
 	connection->heard_ms = received_ms;
 	connection->stats.packets_received++;
 	server->stats.packets_received++;
-	if (!list_is_empty(&connection->held) || must_hold(server, connection, frame))
-		hold(server, connection, frame, received_ms);
+	if (!list_is_empty(&connection->backlog) || must_wait(server, connection, frame))
+		postpone(server, connection, frame, received_ms);
 	else
 		take_frame(server, connection, frame, received_ms);
 }
 
-void intake_held(struct server *server, struct connection *connection)
+void intake_take_backlog(struct server *server, struct connection *connection)
 {
-	struct held *held;
+	struct backlog_frame *waiting;
 
 	while (connection->state != CONNECTION_CLOSED &&
-	       (held = connection_first_held(connection))) {
-		struct bytes frame = bytes_of(held->bytes, held->size);
+	       (waiting = connection_peek_backlog(connection))) {
+		struct bytes frame = bytes_of(waiting->bytes, waiting->size);
 
-		if (must_hold(server, connection, frame))
+		if (must_wait(server, connection, frame))
 			return;
-		connection_unhold(connection, held);
-		take_frame(server, connection, frame, held->received_ms);
-		free(held);
+		connection_pop_backlog(connection, waiting);
+		take_frame(server, connection, frame, waiting->received_ms);
+		free(waiting);
 		server_charge(server, connection);
 	}
 }

@@ -14,13 +14,13 @@
 
 /*
  * REQUESTs of one learner wait until transactions may be made again. The link must still be read,
- * for its ACKs. Our own learners send less than HELD_SIZE_MAX, but Apache's count requests and not
+ * for its ACKs. Our own learners send less than BACKLOG_SIZE_MAX, but Apache's count requests and not
  * bytes. Beyond it only the header of a write is kept, and the write fails with THROTTLEDOP.
  */
-enum { HELD_SIZE_MAX = 64 * 1024 * 1024, HELD_HEADERS_SIZE_MAX = 32 * 1024 * 1024 };
+enum { BACKLOG_SIZE_MAX = 64 * 1024 * 1024, BACKLOG_HEADERS_SIZE_MAX = 32 * 1024 * 1024 };
 
 /* A REQUEST, with its body and ids behind it; or a REVALIDATE that came after one. */
-struct held_request {
+struct backlog_request {
 	struct list link;
 	struct zab_request request;
 	struct auth_ids ids;
@@ -261,41 +261,41 @@ static void take_revalidate(struct server *server, zab_link_t link,
 
 /* ---- what waits ---- */
 
-static struct held_learner *find_learner(const struct server *server, zab_link_t link)
+static struct learner_backlog *find_learner(const struct server *server, zab_link_t link)
 {
 	struct map_entry *entry = map_find(&server->learners, bytes_of(&link, sizeof(link)));
 
-	return entry ? map_item(entry, struct held_learner, entry) : NULL;
+	return entry ? map_item(entry, struct learner_backlog, entry) : NULL;
 }
 
-static struct held_learner *find_or_add(struct server *server, zab_link_t link)
+static struct learner_backlog *find_or_add(struct server *server, zab_link_t link)
 {
-	struct held_learner *learner = find_learner(server, link);
+	struct learner_backlog *learner = find_learner(server, link);
 
 	if (learner)
 		return learner;
 	learner = mem_zalloc(sizeof(*learner));
 	learner->link = link;
-	list_init(&learner->held);
+	list_init(&learner->backlog);
 	map_insert(&server->learners, &learner->entry,
 		   bytes_of(&learner->link, sizeof(learner->link)));
 	return learner;
 }
 
-static void drop_first_held(struct held_learner *learner)
+static void drop_first(struct learner_backlog *learner)
 {
-	struct held_request *held =
-		list_item(list_first(&learner->held), struct held_request, link);
+	struct backlog_request *waiting =
+		list_item(list_first(&learner->backlog), struct backlog_request, link);
 
-	learner->held_size -= held->size;
-	list_remove(&held->link);
-	free(held);
+	learner->backlog_size -= waiting->size;
+	list_remove(&waiting->link);
+	free(waiting);
 }
 
-static void forget_learner(struct server *server, struct held_learner *learner)
+static void forget_learner(struct server *server, struct learner_backlog *learner)
 {
-	while (!list_is_empty(&learner->held))
-		drop_first_held(learner);
+	while (!list_is_empty(&learner->backlog))
+		drop_first(learner);
 	map_remove(&server->learners, &learner->entry);
 	free(learner);
 }
@@ -307,99 +307,99 @@ static void *put(void *at, struct bytes bytes)
 	return (uint8_t *)at + bytes_size(bytes);
 }
 
-static struct held_request *copy_request(const struct zab_request *request,
-					 const struct auth_ids *ids)
+static struct backlog_request *copy_request(const struct zab_request *request,
+					    const struct auth_ids *ids)
 {
 	size_t ids_size = ids ? bytes_size(ids->encoded) : 0;
-	size_t size = sizeof(struct held_request) + bytes_size(request->body) + ids_size;
-	struct held_request *held = mem_zalloc(size);
-	void *ids_at = put(held->bytes, request->body);
+	size_t size = sizeof(struct backlog_request) + bytes_size(request->body) + ids_size;
+	struct backlog_request *waiting = mem_zalloc(size);
+	void *ids_at = put(waiting->bytes, request->body);
 
-	held->size = size;
-	held->request = *request;
-	held->request.body = bytes_of(held->bytes, bytes_size(request->body));
-	held->has_ids = ids != NULL;
+	waiting->size = size;
+	waiting->request = *request;
+	waiting->request.body = bytes_of(waiting->bytes, bytes_size(request->body));
+	waiting->has_ids = ids != NULL;
 	if (ids) {
-		held->ids.count = ids->count;
-		held->ids.encoded = bytes_of(ids_at, ids_size);
+		waiting->ids.count = ids->count;
+		waiting->ids.encoded = bytes_of(ids_at, ids_size);
 		(void)put(ids_at, ids->encoded); /* the end of it */
 	}
-	return held;
+	return waiting;
 }
 
-static void hold(struct server *server, zab_link_t link, struct held_request *held)
+static void postpone(struct server *server, zab_link_t link, struct backlog_request *waiting)
 {
 	const struct server_action close = {
 		.type = SERVER_CLOSE_LEARNER,
 		.link = link,
 		.why = "too many of its requests are waiting",
 	};
-	struct held_learner *learner = find_or_add(server, link);
+	struct learner_backlog *learner = find_or_add(server, link);
 
-	learner->held_size += held->size;
-	list_append(&learner->held, &held->link);
-	if (learner->held_size <= HELD_SIZE_MAX + HELD_HEADERS_SIZE_MAX)
+	learner->backlog_size += waiting->size;
+	list_append(&learner->backlog, &waiting->link);
+	if (learner->backlog_size <= BACKLOG_SIZE_MAX + BACKLOG_HEADERS_SIZE_MAX)
 		return;
 	forget_learner(server, learner);
 	server_emit(server, &close);
 }
 
-static struct held_request *copy_header(const struct server *server,
-					const struct zab_request *request,
-					const struct auth_ids *ids)
+static struct backlog_request *copy_header(const struct server *server,
+					   const struct zab_request *request,
+					   const struct auth_ids *ids)
 {
 	struct zab_request header = *request;
-	struct held_request *held;
+	struct backlog_request *waiting;
 
 	/* The body of a createSession is one int. */
 	if (bytes_size(header.body) > sizeof(int32_t))
 		header.body = bytes_of(header.body.data, sizeof(int32_t));
-	held = copy_request(&header, NULL);
-	held->is_throttled =
+	waiting = copy_request(&header, NULL);
+	waiting->is_throttled =
 		zk_opcode_is_write(request->opcode) && request->opcode != ZK_OP_CLOSE_SESSION;
-	if (held->is_throttled)
+	if (waiting->is_throttled)
 		limiting_report_forwarded(server, request, ids, LIMIT_FORWARDED_REQUESTS,
-					  HELD_SIZE_MAX);
-	return held;
+					  BACKLOG_SIZE_MAX);
+	return waiting;
 }
 
 /* The learner is forgotten with its last request. */
-static void take_first_held(struct server *server, struct held_learner *learner)
+static void take_first(struct server *server, struct learner_backlog *learner)
 {
-	const struct held_request *held =
-		list_item(list_first(&learner->held), struct held_request, link);
-	struct prep_request prep = {.session_id = held->request.session_id,
-				    .cxid = held->request.cxid};
+	const struct backlog_request *waiting =
+		list_item(list_first(&learner->backlog), struct backlog_request, link);
+	struct prep_request prep = {.session_id = waiting->request.session_id,
+				    .cxid = waiting->request.cxid};
 
-	if (held->is_revalidate) {
-		take_revalidate(server, learner->link, &held->session);
-	} else if (held->is_throttled) {
+	if (waiting->is_revalidate) {
+		take_revalidate(server, learner->link, &waiting->session);
+	} else if (waiting->is_throttled) {
 		metrics_count(server->config.metrics, METRIC_THROTTLED_OPS, 1);
 		proposal_refuse(server, &prep, ZK_THROTTLEDOP);
 	} else {
-		take_request(server, learner->link, &held->request,
-			     held->has_ids ? &held->ids : NULL);
+		take_request(server, learner->link, &waiting->request,
+			     waiting->has_ids ? &waiting->ids : NULL);
 	}
-	drop_first_held(learner);
-	if (list_is_empty(&learner->held))
+	drop_first(learner);
+	if (list_is_empty(&learner->backlog))
 		forget_learner(server, learner);
 }
 
-void learners_take_held(struct server *server)
+void learners_take_backlogs(struct server *server)
 {
 	map_for_each (&server->learners, at)
 		if (intake_takes_writes(server))
-			take_first_held(server, map_item(at, struct held_learner, entry));
+			take_first(server, map_item(at, struct learner_backlog, entry));
 }
 
 void learners_take_request(struct server *server, zab_link_t link,
 			   const struct zab_request *request, const struct auth_ids *ids)
 {
-	struct held_learner *learner = find_learner(server, link);
+	struct learner_backlog *learner = find_learner(server, link);
 
 	if (MUTATES(server, SERVER_MUTATION_FORWARD_REORDERS) && server->intake && !learner &&
 	    request->opcode == ZK_OP_SET_DATA) {
-		hold(server, link, copy_request(request, ids));
+		postpone(server, link, copy_request(request, ids));
 		return;
 	}
 	if (MUTATES(server, SERVER_MUTATION_FORWARD_REORDERS) && server->intake && learner) {
@@ -413,21 +413,22 @@ void learners_take_request(struct server *server, zab_link_t link,
 		return;
 	}
 	server->has_waiting_writes = true;
-	hold(server, link,
-	     learner && learner->held_size > HELD_SIZE_MAX ? copy_header(server, request, ids)
-							   : copy_request(request, ids));
+	postpone(server, link,
+		 learner && learner->backlog_size > BACKLOG_SIZE_MAX
+			 ? copy_header(server, request, ids)
+			 : copy_request(request, ids));
 }
 
 /* ---- sessions ---- */
 
 /*
- * A REVALIDATE must not overtake the REQUESTs that are held. It would give the session back to
+ * A REVALIDATE must not overtake the REQUESTs of the backlog. It would give the session back to
  * their link, and let a write pass that another server has reported as not applied. A move that is
  * logged also waits until transactions may be made.
  */
 void learners_revalidate(struct server *server, zab_link_t link, const struct zab_session *session)
 {
-	struct held_request *held;
+	struct backlog_request *waiting;
 
 	if (!find_learner(server, link) && (server->intake || !server->terms.can_hold)) {
 		take_revalidate(server, link, session);
@@ -436,12 +437,12 @@ void learners_revalidate(struct server *server, zab_link_t link, const struct za
 	/* The client is back now, however long its answer waits. The answer says if it is too late.
 	 */
 	(void)session_touch(&server->tracker, session->id, session->timeout_ms, server->now_ms);
-	held = mem_zalloc(sizeof(*held));
-	held->size = sizeof(*held);
-	held->is_revalidate = true;
-	held->session = *session;
+	waiting = mem_zalloc(sizeof(*waiting));
+	waiting->size = sizeof(*waiting);
+	waiting->is_revalidate = true;
+	waiting->session = *session;
 	server->has_waiting_writes = true;
-	hold(server, link, held);
+	postpone(server, link, waiting);
 }
 
 /* A follower tells its leader what observers tell it. */
@@ -497,7 +498,7 @@ void server_learner_is(struct server *server, zab_link_t link, int64_t sid)
 
 void learners_forget(struct server *server, zab_link_t link)
 {
-	struct held_learner *learner = find_learner(server, link);
+	struct learner_backlog *learner = find_learner(server, link);
 
 	if (learner)
 		forget_learner(server, learner);
@@ -512,7 +513,7 @@ void learners_forget(struct server *server, zab_link_t link)
 void learners_forget_all(struct server *server)
 {
 	map_for_each (&server->learners, at)
-		forget_learner(server, map_item(at, struct held_learner, entry));
+		forget_learner(server, map_item(at, struct learner_backlog, entry));
 	map_release(&server->learners);
 	server->member_link_count = 0;
 	list_for_each_safe (&server->learner_waits, at)

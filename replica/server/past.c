@@ -3,7 +3,7 @@
  *
  * Such a request waits in its connection's queue like any read. When it is at the head, it goes to
  * the driver, together with those that follow it directly. A connection has one batch there at a
- * time. Its later writes are held back until the last of them is answered, because a write must be
+ * time. Its later writes wait until the last of them is answered, because a write must be
  * at the head of the queue when its transaction is applied.
  */
 #include "src/zk/past.h"

@@ -229,7 +229,7 @@ void server_resume(struct server *server, struct connection *connection, enum pa
 		return;
 	connection->heard_ms = server->now_ms;
 	server_emit(server, &resume);
-	intake_held(server, connection);
+	intake_take_backlog(server, connection);
 }
 
 size_t server_take_expiries(struct server *server, const struct server_expiry **ret_expiries)
@@ -283,7 +283,7 @@ bool server_touch(struct server *server, struct connection *connection)
 	return true;
 }
 
-/* Not while new sessions are held back: it is we who let them wait. */
+/* Without intake, the server itself delays the connect requests, so it closes none. */
 static void close_sessionless(struct server *server)
 {
 	struct list *first;

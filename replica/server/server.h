@@ -267,7 +267,7 @@ void server_past_answered(struct server *server, connection_id_t connection, str
  */
 void server_committed(struct server *server, zxid_t zxid);
 
-/* Whether new transactions may be made. While not, writes are held back, those of learners
+/* Whether new transactions may be made. While not, writes wait, those of learners
  * included; reads go on. */
 void server_set_intake(struct server *server, bool allowed);
 

@@ -86,11 +86,11 @@ struct touched {
 };
 
 /* A learner whose REQUESTs are held back, of a leader. */
-struct held_learner {
+struct learner_backlog {
 	struct map_entry entry;
 	zab_link_t link;
-	struct list held; /* struct held_request */
-	size_t held_size;
+	struct list backlog; /* struct backlog_request */
+	size_t backlog_size;
 };
 
 /* The last link of a member, which owns its clients' sessions. */
@@ -181,7 +181,7 @@ struct server {
 	struct map relayed_sessions;
 	struct map touched;               /* of a learner: struct touched by session */
 	uint64_t touch_round;             /* how often it was taken, and one more */
-	struct map learners;              /* of a leader: struct held_learner by link */
+	struct map learners;              /* of a leader: struct learner_backlog by link */
 	struct list learner_waits;        /* of a leader: by zxid */
 	struct member_link *member_links; /* of a leader */
 	size_t member_link_count, member_link_capacity;
@@ -246,7 +246,7 @@ void server_close_connection(struct server *server, struct connection *connectio
 /* Bring connections_size up to date after the connection's requests or ids have changed. */
 static inline void server_charge(struct server *server, struct connection *connection)
 {
-	size_t size = connection->queued_size + connection->held_size +
+	size_t size = connection->queued_size + connection->backlog_size +
 		      connection->auth.encoded.capacity + connection->sasl_token.capacity;
 
 	server->connections_size += size - connection->charged_size;
@@ -311,7 +311,7 @@ struct connection *establish_find(const struct server *server, session_id_t sess
 void intake_frame(struct server *server, struct connection *connection, struct bytes frame,
 		  msec_t received_ms);
 /* Look at the frames that were held back, as far as nothing holds them any more. */
-void intake_held(struct server *server, struct connection *connection);
+void intake_take_backlog(struct server *server, struct connection *connection);
 /* Answer what stands at the head of the queue and waits for nothing. */
 void intake_drain(struct server *server, struct connection *connection);
 /* A request is in process from here on ... */
@@ -448,7 +448,7 @@ void learners_take_request(struct server *server, zab_link_t link,
 void learners_revalidate(struct server *server, zab_link_t link, const struct zab_session *session);
 void learners_forget(struct server *server, zab_link_t link);
 /* Take the oldest held REQUEST of each learner, as long as writes may begin. */
-void learners_take_held(struct server *server);
+void learners_take_backlogs(struct server *server);
 /* Transactions that syncs wait for. */
 size_t learners_pending_syncs(const struct server *server);
 /* Send the answers that have waited for the commit of zxid. */
