@@ -168,6 +168,5 @@ void commit_apply(struct server *server, const struct txn *txn)
 	follow_session(server, &txn->header);
 	answer_syncs(server);
 	learners_answer(server, txn->header.zxid);
-	if (txn->header.zxid >= server->barrier_zxid)
-		hold_release(server);
+	hold_note_applied(server);
 }

@@ -44,6 +44,25 @@ enum connection_state {
 	CONNECTION_CLOSED,
 };
 
+/*
+ * This state decides what an election does to the connection (hold.h, move.h).
+ *
+ *	                    its own move,               a move
+ *	AWAITS_OWN_MOVE --- or the welcome ---> READY ----------> MAY_HAVE_MOVED
+ *	                                        |   ^
+ *	                     the leader is lost |   | the barrier is applied
+ *	                                        v   |
+ *	                                        HELD
+ *
+ * An election closes the connection in the two outer states. A move closes it in HELD.
+ */
+enum connection_failover {
+	FAILOVER_READY,
+	FAILOVER_AWAITS_OWN_MOVE, /* It resumes a session, and no move has been applied since. */
+	FAILOVER_MAY_HAVE_MOVED,  /* The session may have a later connection elsewhere. */
+	FAILOVER_HELD,            /* Its writes and syncs are queued, but not sent. */
+};
+
 /* Why nothing more should be read from it. */
 enum pause_reason {
 	PAUSE_CONNECT = 1,  /* its session is being established */
@@ -152,9 +171,7 @@ struct connection {
 	zxid_t seen_zxid; /* what it has seen and we have not: why it is refused */
 	msec_t heard_ms;  /* when its last frame came, or we began to listen again */
 	struct connection_lease lease;
-	bool is_held;         /* Its writes and syncs are queued, but not sent (hold.c). */
-	bool awaits_move;     /* It resumes a session, and no move has been applied since. */
-	bool may_have_moved;  /* The session may have a later connection elsewhere. */
+	enum connection_failover failover;
 	bool is_valid;        /* REVALIDATING: the leader knows the session */
 	bool is_closing;      /* its closeSession was forwarded, or waits for its turn (local.c) */
 	uint64_t touch_round; /* of a learner: the last in which the session was touched */

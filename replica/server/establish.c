@@ -54,7 +54,8 @@ static void welcome(struct server *server, struct connection *connection)
 	if (!lease_review(server, connection))
 		return;
 	connection->state = CONNECTION_ESTABLISHED;
-	connection->awaits_move = false;
+	if (connection->failover == FAILOVER_AWAITS_OWN_MOVE)
+		connection->failover = FAILOVER_READY;
 	connection->stats.timeout_ms = connection->timeout_ms;
 	respond(server, connection, true);
 	reply_count(server, connection, &request);
@@ -151,7 +152,7 @@ void establish_create_session(struct server *server, const struct connection *co
 	if (server->role != SERVER_LEARNER)
 		proposal_create_session(server, connection->session_id, connection->timeout_ms,
 					SESSION_OWNER_SELF);
-	else if (!connection->is_held)
+	else if (connection->failover != FAILOVER_HELD)
 		forward_create_session(server, connection);
 }
 
@@ -187,7 +188,8 @@ static void revalidate(struct server *server, struct connection *connection,
 		       session_id_t session_id)
 {
 	connection->state = CONNECTION_REVALIDATING;
-	connection->awaits_move = !local_find(server, session_id);
+	if (!local_find(server, session_id))
+		connection->failover = FAILOVER_AWAITS_OWN_MOVE;
 	establish_set_session(server, connection, session_id);
 	server_pause(server, connection, PAUSE_CONNECT);
 	connection->is_valid = server->role == SERVER_LEADER || local_find(server, session_id);
@@ -218,8 +220,8 @@ static bool is_beyond_reach(const struct server *server, session_id_t session_id
 {
 	const struct tree_session *session = tree_find_session(server->tree, session_id);
 
-	return (server->role == SERVER_READ_ONLY || server->is_leaderless) && session &&
-	       session->open;
+	return (server->role == SERVER_READ_ONLY || server->hold.phase == HOLD_LEADERLESS) &&
+	       session && session->open;
 }
 
 static void resume_session(struct server *server, struct connection *connection,
@@ -236,7 +238,7 @@ static void resume_session(struct server *server, struct connection *connection,
 		server_close_connection(server, earlier, "its session has a newer connection");
 	if (!is_password(request->session_id, request->password))
 		turn_away(server, connection);
-	else if (server->role == SERVER_LEARNER && !server->is_leaderless)
+	else if (server->role == SERVER_LEARNER && server->hold.phase != HOLD_LEADERLESS)
 		revalidate(server, connection, request->session_id);
 	else if (session_touch(&server->tracker, request->session_id, connection->timeout_ms,
 			       server->now_ms))

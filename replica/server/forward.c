@@ -221,7 +221,7 @@ void forward_send_write(struct server *server, struct queued *queued,
 			       zxid_make(zxid_epoch(server->epoch_zxid), UINT32_MAX));
 	/* Java drops what comes behind it, and so do we. */
 	connection->is_closing |= is_close;
-	if (!connection->is_held)
+	if (connection->failover != FAILOVER_HELD)
 		send_for(server, connection, request->cxid, request->opcode,
 			 is_close ? bytes_of("", 0) : request->body);
 }
@@ -302,7 +302,7 @@ void forward_send_sync(struct server *server, struct queued *queued, struct byte
 {
 	const struct server_action own = {.type = SERVER_SYNC, .link = ZAB_LINK_NONE};
 
-	if (queued->connection->is_held)
+	if (queued->connection->failover == FAILOVER_HELD)
 		return;
 	queued->asked = add_asked(server);
 	queued->asked->queued = queued;
@@ -339,7 +339,7 @@ void forward_send_barrier(struct server *server)
  */
 void forward_reclaim(struct server *server)
 {
-	if (server->abandoned_size < ABANDONED_SIZE_MAX || server->is_leaderless)
+	if (server->abandoned_size < ABANDONED_SIZE_MAX || server->hold.phase == HOLD_LEADERLESS)
 		return;
 	ask_own_sync(server)->abandoned_size = server->abandoned_size;
 	server->abandoned_size = 0;
@@ -412,10 +412,8 @@ bool forward_synced(struct server *server)
 	if (asked->observer != ZAB_LINK_NONE)
 		learners_send_sync(server, asked->observer);
 	if (asked->is_barrier)
-		server->barrier_zxid = server->proposed;
+		hold_note_barrier(server);
 	forget_sync(asked);
-	if (server->barrier_zxid <= server_applied(server))
-		hold_release(server);
 	if (!queued)
 		return true;
 	queued->asked = NULL;

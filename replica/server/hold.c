@@ -54,9 +54,11 @@ void hold_note_error(struct server *server, const struct txn *txn)
 	    txn->record.error.err != ZK_SESSIONMOVED)
 		return;
 	/* One move before the welcome is the connection's own. Of two, it may be the first. */
-	connection->may_have_moved = !connection->awaits_move;
-	connection->awaits_move = false;
-	if (connection->is_held)
+	if (connection->failover == FAILOVER_AWAITS_OWN_MOVE)
+		connection->failover = FAILOVER_READY;
+	else if (connection->failover != FAILOVER_HELD)
+		connection->failover = FAILOVER_MAY_HAVE_MOVED;
+	else
 		server_close_connection(server, connection,
 					"its session has moved to another server");
 }
@@ -88,7 +90,8 @@ static bool can_be_held(const struct server *server, const struct connection *co
 {
 	const struct session *session = session_find(&server->tracker, connection->session_id);
 
-	return connection->state == CONNECTION_ESTABLISHED && !connection->may_have_moved &&
+	return connection->state == CONNECTION_ESTABLISHED &&
+	       connection->failover != FAILOVER_MAY_HAVE_MOVED &&
 	       (!session || !session->closing || connection->is_closing);
 }
 
@@ -96,11 +99,11 @@ static void hold_connection(struct server *server, struct connection *connection
 {
 	list_for_each (&connection->queue, at)
 		hold_request(list_item(at, struct queued, link));
-	if (can_be_held(server, connection))
-		connection->is_held = lease_review(server, connection);
-	else
+	if (!can_be_held(server, connection))
 		server_close_connection(server, connection,
 					"this server has stopped serving in its role");
+	else if (lease_review(server, connection))
+		connection->failover = FAILOVER_HELD;
 }
 
 /* A learner and a leader keep different accounts of their connections. */
@@ -123,7 +126,7 @@ static void adopt(struct server *server, struct connection *connection)
 			forward_count_sent(server, queued);
 	}
 	/* The leader may not have heard of the client's last contact. */
-	if (!server->is_leaderless)
+	if (server->hold.phase != HOLD_LEADERLESS)
 		(void)server_renew(server, connection); /* a session that is closing stays so */
 }
 
@@ -148,9 +151,8 @@ static void change_role(struct server *server, enum server_role role, uint32_t e
 void server_hold(struct server *server)
 {
 	server_begin_event(server);
-	ASSERT(server->terms.can_hold && !server->is_leaderless);
-	server->is_leaderless = true;
-	server->barrier_zxid = INT64_MAX;
+	ASSERT(server->terms.can_hold && server->hold.phase != HOLD_LEADERLESS);
+	server->hold.phase = HOLD_LEADERLESS;
 	for_each_open(server, hold_connection);
 	change_role(server, SERVER_LEARNER, zxid_epoch(server->epoch_zxid));
 }
@@ -186,9 +188,9 @@ static void send_again(struct server *server, struct queued *queued)
 
 static void release(struct server *server, struct connection *connection)
 {
-	if (!connection->is_held)
+	if (connection->failover != FAILOVER_HELD)
 		return;
-	connection->is_held = false;
+	connection->failover = FAILOVER_READY;
 	if (!has_same_ids(connection)) {
 		server_close_connection(server, connection,
 					"it has authenticated while its writes were held");
@@ -203,24 +205,39 @@ static void release(struct server *server, struct connection *connection)
 	intake_drain(server, connection);
 }
 
-void hold_release(struct server *server)
+static void release_all(struct server *server)
 {
-	server->barrier_zxid = INT64_MAX;
+	server->hold.phase = HOLD_NONE;
 	for_each_open(server, release);
 	role_begin_audit(server);
+}
+
+void hold_note_applied(struct server *server)
+{
+	if (server->hold.phase == HOLD_BARRIER_KNOWN &&
+	    server->hold.barrier_zxid <= server_applied(server))
+		release_all(server);
+}
+
+void hold_note_barrier(struct server *server)
+{
+	ASSERT(server->hold.phase == HOLD_BARRIER_SENT);
+	server->hold.phase = HOLD_BARRIER_KNOWN;
+	server->hold.barrier_zxid = server->proposed;
+	hold_note_applied(server);
 }
 
 void server_rejoin(struct server *server, enum server_role role, uint32_t epoch, zxid_t proposed)
 {
 	server_begin_event(server);
-	ASSERT(server->is_leaderless);
-	server->is_leaderless = false;
+	ASSERT(server->hold.phase == HOLD_LEADERLESS);
+	server->hold.phase = HOLD_BARRIER_SENT;
 	change_role(server, role, epoch);
 	if (role == SERVER_LEARNER)
 		server_note_proposed(server, proposed);
 	if (role == SERVER_LEARNER && !MUTATES(server, SERVER_MUTATION_NO_BARRIER))
 		forward_send_barrier(server);
 	else
-		hold_release(server);
+		release_all(server);
 	intake_unstall(server);
 }

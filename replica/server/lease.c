@@ -29,7 +29,8 @@ static void settle(const struct server *server, struct connection_lease *lease)
 static msec_t renewal_end_ms(const struct server *server, const struct connection *connection)
 {
 	return connection->lease.renewed_ms + connection->timeout_ms -
-	       connection->timeout_ms / (server->is_leaderless ? MOVE_SHARE : NOTICE_SHARE);
+	       connection->timeout_ms /
+		       (server->hold.phase == HOLD_LEADERLESS ? MOVE_SHARE : NOTICE_SHARE);
 }
 
 static msec_t backing_end_ms(const struct server *server, const struct connection *connection)
@@ -59,7 +60,8 @@ static void close_lapsed(struct server *server, struct connection *connection)
 {
 	bool is_silent = connection->lease.renewed_ms == connection->lease.touched_ms &&
 			 backing_end_ms(server, connection) > server->now_ms &&
-			 !server->is_leaderless && connection->state == CONNECTION_ESTABLISHED;
+			 server->hold.phase != HOLD_LEADERLESS &&
+			 connection->state == CONNECTION_ESTABLISHED;
 
 	server->lapsed_count += !is_silent;
 	server_close_connection(server, connection,

@@ -60,7 +60,6 @@ struct server *server_new(const struct server_config *config, struct tree *tree)
 	heap_init(&server->silences);
 	heap_init(&server->leases);
 	server->lease = (struct zab_lease){ZAB_NEVER_MS, ZAB_NEVER_MS};
-	server->barrier_zxid = INT64_MAX;
 	list_init(&server->proposals);
 	spool_init(&server->in_process, SPOOL_CHUNK_SMALL);
 	spool_init(&server->writes, SPOOL_CHUNK_LARGE);

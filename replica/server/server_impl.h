@@ -135,17 +135,23 @@ struct watching_told {
 	uint64_t count;
 };
 
+enum hold_phase { HOLD_NONE, HOLD_LEADERLESS, HOLD_BARRIER_SENT, HOLD_BARRIER_KNOWN };
+
+struct hold {
+	enum hold_phase phase;
+	zxid_t barrier_zxid; /* In HOLD_BARRIER_KNOWN, the hold ends when this one is applied. */
+};
+
 struct server {
 	struct server_config config;
 	enum server_role role;
 	zxid_t epoch_zxid; /* all that is at or below it was applied when the role began */
 	bool started;
 	bool intake;
-	bool is_applying;   /* More commits are applied when the actions have been taken. */
-	bool is_fenced;     /* server_set_fenced */
-	bool is_leaderless; /* from server_hold to server_rejoin */
+	bool is_applying; /* More commits are applied when the actions have been taken. */
+	bool is_fenced;   /* server_set_fenced */
 	struct server_terms terms;
-	zxid_t barrier_zxid; /* The held connections are released at this zxid; or INT64_MAX. */
+	struct hold hold;
 	struct zab_lease lease;
 	struct heap leases; /* The connections are ordered by the time of their next review. */
 	size_t lapsed_count;
@@ -220,6 +226,21 @@ struct server {
 #endif
 };
 
+/* Bring connections_size up to date after the connection's requests or ids have changed. */
+static inline void server_charge(struct server *server, struct connection *connection)
+{
+	size_t size = connection->queued_size + connection->backlog_size +
+		      connection->auth.encoded.capacity + connection->sasl_token.capacity;
+
+	server->connections_size += size - connection->charged_size;
+	connection->charged_size = size;
+}
+
+static inline bool role_makes_transactions(const struct server *server)
+{
+	return server->role == SERVER_STANDALONE || server->role == SERVER_LEADER;
+}
+
 /* ---- action.c ---- */
 
 /* The actions of the last event were performed: their bytes go. */
@@ -243,24 +264,11 @@ bool server_touch(struct server *server, struct connection *connection);
 bool server_renew(struct server *server, struct connection *connection);
 /* What is queued goes out, then the connection ends; its watches and requests are gone at once. */
 void server_close_connection(struct server *server, struct connection *connection, const char *why);
-/* Bring connections_size up to date after the connection's requests or ids have changed. */
-static inline void server_charge(struct server *server, struct connection *connection)
-{
-	size_t size = connection->queued_size + connection->backlog_size +
-		      connection->auth.encoded.capacity + connection->sasl_token.capacity;
-
-	server->connections_size += size - connection->charged_size;
-	connection->charged_size = size;
-}
 void server_pause(struct server *server, struct connection *connection, enum pause_reason reason);
 void server_resume(struct server *server, struct connection *connection, enum pause_reason reason);
 
 /* ---- role.c ---- */
 
-static inline bool role_makes_transactions(const struct server *server)
-{
-	return server->role == SERVER_STANDALONE || server->role == SERVER_LEADER;
-}
 void role_begin(struct server *server, enum server_role role, uint32_t epoch);
 /* Tell the audit log that the unanswered writes of earlier roles will not be sent again. */
 void role_begin_audit(struct server *server);
@@ -274,8 +282,8 @@ void hold_log_move(struct server *server, session_id_t session_id);
 bool hold_log_refusal(struct server *server, session_id_t session_id);
 /* An error transaction was applied, which may be a move. */
 void hold_note_error(struct server *server, const struct txn *txn);
-/* barrier_zxid is applied. */
-void hold_release(struct server *server);
+void hold_note_applied(struct server *server);
+void hold_note_barrier(struct server *server);
 
 /* ---- lease.c ---- */
 
@@ -465,9 +473,6 @@ void commit_apply(struct server *server, const struct txn *txn);
 /* The answer, behind everything before it. */
 void read_execute(struct server *server, struct connection *connection,
 		  const struct client_request *request);
-/* Estimate the bytes that the read would examine or answer, once the queued writes are applied. */
-size_t read_estimate(const struct server *server, const struct connection *connection,
-		     const struct client_request *request);
 bool read_is_permitted(const struct server *server, const struct connection *connection,
 		       const struct zk_acls *acls, int32_t perms);
 
@@ -496,7 +501,7 @@ void past_dispatch(struct server *server, struct connection *connection);
 enum zk_code past_check_write(const struct server *server, int32_t opcode, struct bytes body,
 			      const struct auth_ids *ids);
 
-/* ---- watching.c: each returns the code of its answer ---- */
+/* ---- watching.c ---- */
 
 enum zk_code watching_set_watches(struct server *server, struct connection *connection,
 				  struct bytes body, bool has_persistent);
@@ -578,5 +583,11 @@ void reply_code(struct server *server, struct connection *connection, int64_t xi
 /* The request is answered now: count its latency. */
 void reply_count(struct server *server, struct connection *connection,
 		 const struct client_request *request);
+
+/* ---- read_estimate.c ---- */
+
+/* Estimate the bytes that the read would examine or answer, once the queued writes are applied. */
+size_t read_estimate(const struct server *server, const struct connection *connection,
+		     const struct client_request *request);
 
 #endif
