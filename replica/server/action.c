@@ -1,4 +1,6 @@
 /* What an event wants: the actions, in order, and the packets that they name. */
+#include <stdlib.h>
+
 #include "replica/server/server_impl.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
@@ -15,12 +17,12 @@ static struct step *add_step(struct server *server, const struct server_action *
 	return step;
 }
 
-void server_emit(struct server *server, const struct server_action *action)
+void action_emit(struct server *server, const struct server_action *action)
 {
 	(void)add_step(server, action); /* no packet to place */
 }
 
-struct buf *server_packet_begin(struct server *server, enum server_action_type type,
+struct buf *action_packet_begin(struct server *server, enum server_action_type type,
 				zab_link_t link, enum zab_packet_type packet)
 {
 	const struct server_action action = {
@@ -33,7 +35,7 @@ struct buf *server_packet_begin(struct server *server, enum server_action_type t
 	return &server->packets;
 }
 
-void server_packet_end(struct server *server, const struct auth_ids *ids)
+void action_packet_end(struct server *server, const struct auth_ids *ids)
 {
 	struct step *step = &server->steps[server->step_count - 1];
 	struct zab_packet *packet = &step->action.packet;
@@ -47,6 +49,17 @@ void server_packet_end(struct server *server, const struct auth_ids *ids)
 	buf_append(&server->packets, ids->encoded.data, bytes_size(ids->encoded));
 }
 
+void action_send_sync(struct server *server, zab_link_t link)
+{
+	const struct server_action sync = {
+		.type = SERVER_TO_LEARNER,
+		.link = link,
+		.packet = {.type = ZAB_SYNC, .data = BYTES_NULL, .auth_count = -1},
+	};
+
+	action_emit(server, &sync);
+}
+
 /* The buffer is at its final place: nothing more comes before the actions are taken. */
 static void place_packet(const struct server *server, const struct step *step,
 			 struct zab_packet *packet)
@@ -56,6 +69,26 @@ static void place_packet(const struct server *server, const struct step *step,
 	if (!bytes_is_null(packet->data))
 		packet->data = bytes_of(at, bytes_size(packet->data));
 	packet->auth = bytes_of(at + bytes_size(packet->data), bytes_size(packet->auth));
+}
+
+void action_send_output(struct server *server, struct connection *connection)
+{
+	const struct server_action send = {.type = SERVER_SEND, .connection = connection->id};
+
+	list_append(&server->outgoing, &connection->outgoing);
+	add_step(server, &send)->connection = connection;
+}
+
+void action_cut_inserts(struct connection *connection, size_t at)
+{
+	while (connection->insert_count > 0 &&
+	       connection->inserts[connection->insert_count - 1].at > at)
+		blob_unref(connection->inserts[--connection->insert_count].blob);
+	if (connection->insert_count > 0)
+		return;
+	free(connection->inserts);
+	connection->inserts = NULL;
+	connection->insert_capacity = 0;
 }
 
 /*
@@ -79,10 +112,9 @@ static bool take_piece(const struct connection *connection, size_t piece,
 	return end < connection->out.size;
 }
 
-static void take_output(struct server *server, struct server_action *action)
+static void take_output(struct server *server, const struct connection *connection,
+			struct server_action *action)
 {
-	const struct connection *connection = server_find_connection(server, action->connection);
-
 	if (connection->insert_count == 0)
 		action->bytes = buf_bytes(&connection->out);
 	else if (take_piece(connection, server->piece_at++, action))
@@ -91,19 +123,16 @@ static void take_output(struct server *server, struct server_action *action)
 		server->piece_at = 0;
 }
 
-bool server_take_action(struct server *server, struct server_action *ret_action)
+bool action_take(struct server *server, struct server_action *ret_action)
 {
 	const struct step *step;
 
-	while (server->step_at == server->step_count) {
-		if (!server->is_applying)
-			return false;
-		server_committed(server, server->committed);
-	}
+	if (server->step_at == server->step_count)
+		return false;
 	step = &server->steps[server->step_at++];
 	*ret_action = step->action;
 	if (step->action.type == SERVER_SEND)
-		take_output(server, ret_action);
+		take_output(server, step->connection, ret_action);
 	if (step->action.type == SERVER_TO_LEADER || step->action.type == SERVER_TO_LEARNER)
 		place_packet(server, step, &ret_action->packet);
 	return true;
@@ -117,7 +146,7 @@ static void empty(struct buf *buf)
 }
 
 /* Everything of the last event was performed: its bytes are no longer needed. */
-void server_begin_event(struct server *server)
+void action_begin_event(struct server *server)
 {
 	ASSERT(server->started);
 	ASSERT(server->step_at == server->step_count);
@@ -131,6 +160,6 @@ void server_begin_event(struct server *server)
 		empty(&connection->out);
 		connection->out_charged_size = 0;
 		if (connection->inserts)
-			connection_cut_inserts(connection, 0);
+			action_cut_inserts(connection, 0);
 	}
 }

@@ -54,7 +54,7 @@ static void take_auth(struct server *server, struct connection *connection, int6
 	    auth_has_scheme(&server->config.auth, "ensemble"))
 		count_ensemble(server, packet.auth, code);
 	if (code == ZK_BADARGUMENTS) {
-		server_close_connection(
+		connection_close(
 			server, connection,
 			"its authentication request is malformed, or names another ensemble");
 		return;
@@ -62,7 +62,7 @@ static void take_auth(struct server *server, struct connection *connection, int6
 	(void)reply_begin_at(server, connection, xid, 0, code); /* the header is all */
 	reply_end(server, connection);
 	if (code != ZK_OK && connection->state != CONNECTION_CLOSED)
-		server_close_connection(server, connection, "its authentication failed");
+		connection_close(server, connection, "its authentication failed");
 }
 
 /* ---- SASL ---- */
@@ -75,7 +75,7 @@ static void answer_sasl(struct server *server, struct connection *connection, in
 	zk_sasl_token_write(reply_begin_at(server, connection, xid, 0, code), &record);
 	reply_end(server, connection);
 	if (code != ZK_OK && connection->state != CONNECTION_CLOSED)
-		server_close_connection(server, connection, "its SASL login failed");
+		connection_close(server, connection, "its SASL login failed");
 }
 
 static void take_sasl(struct server *server, struct connection *connection, int64_t xid,
@@ -87,7 +87,7 @@ static void take_sasl(struct server *server, struct connection *connection, int6
 	jute_reader_init(&reader, body.data, bytes_size(body), bytes_size(body));
 	zk_sasl_token_read(&reader, &record);
 	if (reader.error || bytes_is_null(record.token)) {
-		server_close_connection(server, connection, "its SASL request is malformed");
+		connection_close(server, connection, "its SASL request is malformed");
 		return;
 	}
 	/* Without any configuration for SASL Java answers with a null token, and goes on. */
@@ -97,8 +97,8 @@ static void take_sasl(struct server *server, struct connection *connection, int6
 	}
 	connection->sasl_xid = xid;
 	buf_append(&connection->sasl_token, record.token.data, bytes_size(record.token));
-	server_pause(server, connection, PAUSE_SASL);
-	server_emit(server, &(struct server_action){.type = SERVER_SASL,
+	connection_pause(server, connection, PAUSE_SASL);
+	action_emit(server, &(struct server_action){.type = SERVER_SASL,
 						    .connection = connection->id,
 						    .bytes = buf_bytes(&connection->sasl_token)});
 }
@@ -168,7 +168,7 @@ static void remove_owner(struct auth *auth)
 
 void server_connection_set_super(struct server *server, connection_id_t id, bool is_super)
 {
-	struct connection *connection = server_find_connection(server, id);
+	struct connection *connection = connection_find(server, id);
 
 	if (connection && is_super)
 		auth_add_id(&connection->auth, "super", bytes_of_text(owner_id));
@@ -193,8 +193,8 @@ static bool check_enforced(struct server *server, struct connection *connection,
 	(void)reply_begin_at(server, connection, xid, 0, ZK_SESSIONCLOSEDREQUIRESASLAUTH);
 	reply_end(server, connection);
 	if (connection->state != CONNECTION_CLOSED)
-		server_close_connection(server, connection,
-					"it has not authenticated as the server requires");
+		connection_close(server, connection,
+				 "it has not authenticated as the server requires");
 	return false;
 }
 
@@ -208,4 +208,12 @@ bool authentication_take(struct server *server, struct connection *connection,
 	else
 		return !check_enforced(server, connection, request->xid);
 	return true;
+}
+
+bool authentication_permits(const struct server *server, const struct connection *connection,
+			    const struct zk_acls *acls, int32_t perms)
+{
+	struct auth_ids ids = auth_get_ids(&connection->auth);
+
+	return server->config.skip_acl || auth_permits(&server->config.auth, &ids, acls, perms);
 }

@@ -37,25 +37,24 @@ static bool is_answer(const struct queued *queued, const struct txn_header *head
 static void answer_origin(struct server *server, const struct txn *txn)
 {
 	const struct txn_header *header = &txn->header;
-	struct connection *connection = establish_find(server, header->session_id);
-	struct queued *first = connection ? connection_first(connection) : NULL;
+	struct connection *connection = connection_of_session(server, header->session_id);
+	struct queued *first = connection ? queue_first(connection) : NULL;
 	bool is_end;
 
 	if (!first || !is_answer(first, header))
 		return;
 	/* The session has moved to another server. Closing this connection tells the client. */
 	if (answer_is_refused(txn, ZK_SESSIONMOVED)) {
-		server_close_connection(server, connection,
-					"its session has moved to another server");
+		connection_close(server, connection, "its session has moved to another server");
 		return;
 	}
 	is_end = first->request.opcode == ZK_OP_CLOSE_SESSION;
 	answer(server, connection, txn, first);
 	if (is_end && connection->state != CONNECTION_CLOSED)
-		server_close_connection(server, connection, "it closed its session");
+		connection_close(server, connection, "it closed its session");
 	if (connection->state == CONNECTION_CLOSED)
 		return;
-	intake_dequeue(server, first);
+	queue_remove(server, first);
 	intake_drain(server, connection);
 }
 
@@ -66,7 +65,7 @@ static void answer_syncs(struct server *server)
 	while ((first = list_first(&server->syncs))) {
 		struct queued *queued = list_item(first, struct queued, sync);
 
-		if (queued->zxid > server_applied(server))
+		if (queued->zxid > role_applied(server))
 			return;
 		list_remove(&queued->sync);
 		intake_drain(server, queued->connection);
@@ -82,7 +81,7 @@ static void answer_syncs(struct server *server)
  */
 static void end_session(struct server *server, session_id_t session_id)
 {
-	struct connection *connection = establish_find(server, session_id);
+	struct connection *connection = connection_of_session(server, session_id);
 
 	if (server->role == SERVER_LEADER && server->config.local_sessions)
 		session_bury(&server->tracker, session_id,
@@ -91,7 +90,7 @@ static void end_session(struct server *server, session_id_t session_id)
 		session_forget(&server->tracker, session_id);
 	relay_forget_session(server, session_id);
 	if (connection)
-		server_close_connection(server, connection, "its session has ended");
+		connection_close(server, connection, "its session has ended");
 }
 
 /* An own proposal leads to the tree that was predicted; what others proposed may be wrong about
@@ -137,7 +136,7 @@ void commit_apply(struct server *server, const struct txn *txn)
 		forward_settle_syncs(server, txn);
 	if (MUTATES(server, SERVER_MUTATION_CLOSE_UNAPPLIED) && server->role == SERVER_LEARNER &&
 	    txn->header.type == ZK_OP_CLOSE_SESSION &&
-	    !establish_find(server, txn->header.session_id)) {
+	    !connection_of_session(server, txn->header.session_id)) {
 		tree_set_zxid(server->tree, txn->header.zxid);
 		return;
 	}

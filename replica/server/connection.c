@@ -8,7 +8,7 @@
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 
-struct connection *connection_new(connection_id_t id, const char *address, msec_t now_ms)
+void connection_open(struct server *server, connection_id_t id, const char *address)
 {
 	struct connection *connection = mem_zalloc(sizeof(*connection));
 
@@ -27,89 +27,104 @@ struct connection *connection_new(connection_id_t id, const char *address, msec_
 	watcher_init(&connection->watcher);
 	buf_init(&connection->out, CONNECTION_OUTPUT_SIZE_MAX);
 	connection->stats.connection = id;
-	connection->stats.opened_ms = now_ms;
+	connection->stats.opened_ms = server->now_ms;
 	(void)snprintf(connection->usage.address, sizeof(connection->usage.address), "%s",
 		       *address ? address : "unknown"); /* any IP address fits */
 	connection->usage.address_size = strlen(connection->usage.address);
-	return connection;
+	if (connection->out.size_max > server->config.output_size_max)
+		connection->out.size_max = server->config.output_size_max;
+	connection->unreported_zxid = tree_zxid(server->tree);
+	map_insert(&server->connections, &connection->by_id,
+		   bytes_of(&connection->id, sizeof(connection->id)));
+	list_append(&server->unestablished, &connection->unestablished);
 }
 
-void connection_free(struct connection *connection)
+void connection_free(struct server *server, struct connection *connection)
 {
-	ASSERT(!list_is_linked(&connection->unestablished));
-	ASSERT(!list_is_linked(&connection->outgoing));
-	ASSERT(connection->watcher.watch_count == 0);
-	while (connection->queue_count > 0)
-		connection_dequeue(connection, connection_first(connection));
+	if (connection->state != CONNECTION_CLOSED)
+		connection_close(server, connection, "it is gone");
+	ASSERT(connection->watcher.watch_count == 0 && connection->queue_count == 0);
+	map_remove(&server->connections, &connection->by_id);
+	server->sender = NULL;
+	list_remove(&connection->outgoing);
+	server->connections_size -= connection->charged_size;
 	list_for_each_safe (&connection->backlog, at)
 		free(list_item(at, struct backlog_frame, link));
 	auth_release(&connection->auth);
 	buf_release(&connection->sasl_token);
 	buf_release(&connection->past_batch);
 	buf_release(&connection->out);
-	connection_cut_inserts(connection, 0);
+	action_cut_inserts(connection, 0);
 	free(connection);
 }
 
-void connection_cut_inserts(struct connection *connection, size_t at)
+struct connection *connection_find(const struct server *server, connection_id_t id)
 {
-	while (connection->insert_count > 0 &&
-	       connection->inserts[connection->insert_count - 1].at > at)
-		blob_unref(connection->inserts[--connection->insert_count].blob);
-	if (connection->insert_count > 0)
-		return;
-	free(connection->inserts);
-	connection->inserts = NULL;
-	connection->insert_capacity = 0;
+	struct map_entry *entry;
+
+	if (server->sender && server->sender->id == id)
+		return server->sender;
+	entry = map_find(&server->connections, bytes_of(&id, sizeof(id)));
+	return entry ? map_item(entry, struct connection, by_id) : NULL;
 }
 
-struct queued *connection_enqueue(struct connection *connection, struct spool *spool,
-				  const struct client_request *request, bool keeps_body)
+struct connection *connection_of_session(const struct server *server, session_id_t session_id)
 {
-	size_t size = keeps_body ? bytes_size(request->body) : 0;
-	struct queued *queued = spool_alloc(spool, sizeof(*queued) + size);
+	struct map_entry *entry =
+		map_find(&server->by_session, bytes_of(&session_id, sizeof(session_id)));
 
-	memset(queued, 0, sizeof(*queued));
-	list_init(&queued->sync);
-	queued->connection = connection;
-	queued->request = *request;
-	if (size > 0)
-		memcpy(queued->body, request->body.data, size);
-	queued->request.body = bytes_of(queued->body, size);
-	list_append(&connection->queue, &queued->link);
-	connection->queue_count++;
-	/* A body that is not kept here is in a transaction, or on its way to the leader. */
-	queued->size = (uint32_t)(sizeof(*queued) + bytes_size(request->body));
-	connection->queued_size += queued->size;
-	queued->ids_size = (uint32_t)connection->auth.encoded.size;
-	queued->is_write = zk_opcode_is_write(request->opcode);
-	if (queued->is_write)
-		connection->written_size += bytes_size(request->body);
-	return queued;
+	return entry ? map_item(entry, struct connection, by_session) : NULL;
 }
 
-struct queued *connection_first(const struct connection *connection)
+void connection_set_session(struct server *server, struct connection *connection,
+			    session_id_t session_id)
 {
-	struct list *first = list_first(&connection->queue);
-
-	return first ? list_item(first, struct queued, link) : NULL;
+	if (connection->session_id != 0)
+		map_remove(&server->by_session, &connection->by_session);
+	connection->session_id = session_id;
+	connection->stats.session_id = session_id;
+	if (session_id != 0)
+		map_insert(&server->by_session, &connection->by_session,
+			   bytes_of(&connection->session_id, sizeof(connection->session_id)));
 }
 
-void connection_dequeue(struct connection *connection, struct queued *queued)
+void connection_close(struct server *server, struct connection *connection, const char *why)
 {
-	list_remove(&queued->link);
-	list_remove(&queued->sync);
-	if (queued->asked)
-		queued->asked->queued = NULL;
-	connection->queue_count--;
-	connection->queued_size -= queued->size;
-	if (queued->is_write)
-		connection->written_size -= queued->size - sizeof(*queued);
-	connection->answer_size -= queued->answer_size;
-	connection->ephemeral_size -= queued->ephemeral_size;
-	/* The bodies of writes keep the requests too far apart for the CPU's own prefetcher. */
-	mem_prefetch(connection->queue.next->next, sizeof(*queued));
-	spool_free(queued);
+	const struct server_action close = {
+		.type = SERVER_CLOSE,
+		.connection = connection->id,
+		.zxid = role_applied(server),
+		.seen_zxid = connection->seen_zxid,
+		.why = why,
+	};
+
+	ASSERT(connection->state != CONNECTION_CLOSED);
+	connection->state = CONNECTION_CLOSED;
+	connection_set_session(server, connection, 0);
+	list_remove(&connection->unestablished);
+	list_remove(&connection->stalled);
+	list_remove(&connection->writer);
+	heap_remove(&server->silences, &connection->silence);
+	heap_remove(&server->leases, &connection->lease.entry);
+	watcher_release(&server->watches, &connection->watcher);
+	while (connection->queue_count > 0)
+		queue_remove(server, queue_first(connection));
+	/* An output that passed its maximum ends in the middle of a frame; what is whole may go. */
+	if (connection->out.error) {
+		buf_truncate(&connection->out, connection->frame_at);
+		action_cut_inserts(connection, connection->frame_at);
+	}
+	action_emit(server, &close);
+}
+
+void connection_pause(struct server *server, struct connection *connection,
+		      enum pause_reason reason)
+{
+	const struct server_action pause = {.type = SERVER_PAUSE, .connection = connection->id};
+
+	if (connection->paused == 0)
+		action_emit(server, &pause);
+	connection->paused |= reason;
 }
 
 int connection_push_backlog(struct connection *connection, struct bytes frame, msec_t now_ms)
@@ -161,6 +176,6 @@ void connection_check(const struct connection *connection)
 		ASSERT(connection->session_id == 0);
 	/* A read never waits at the head: there is nothing to wait for. */
 	if (count > 0)
-		ASSERT(connection_first(connection)->kind != QUEUED_READ &&
-		       connection_first(connection)->kind != QUEUED_FAILED);
+		ASSERT(queue_first(connection)->kind != QUEUED_READ &&
+		       queue_first(connection)->kind != QUEUED_FAILED);
 }

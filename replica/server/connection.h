@@ -101,7 +101,7 @@ struct queued {
 	struct list sync;         /* QUEUED_ZXID: on server->syncs */
 	struct asked_sync *asked; /* QUEUED_ASKED: it names this */
 	struct connection *connection;
-	struct client_request request; /* its body: as connection_enqueue says */
+	struct client_request request; /* its body: as queue_add says */
 	enum {
 		QUEUED_COMMIT,    /* a write: its transaction, zxid, is proposed */
 		QUEUED_FORWARDED, /* a learner's write: its transaction is above zxid */
@@ -210,20 +210,6 @@ struct connection {
 	struct server_connection_stats stats;
 	struct connection_usage usage;
 };
-
-struct connection *connection_new(connection_id_t id, const char *address, msec_t now_ms);
-/* The connection must be off all lists and maps of the server. */
-void connection_free(struct connection *connection);
-
-/* Drop the inserts after the offset. */
-void connection_cut_inserts(struct connection *connection, size_t at);
-
-/* A read or a sync is carried out later, and needs its body then. So does the reply to a multi. */
-struct queued *connection_enqueue(struct connection *connection, struct spool *spool,
-				  const struct client_request *request, bool keeps_body);
-/* The oldest request, or NULL. */
-struct queued *connection_first(const struct connection *connection);
-void connection_dequeue(struct connection *connection, struct queued *queued);
 
 /* 0, or -ENOBUFS: the backlog is full. */
 int connection_push_backlog(struct connection *connection, struct bytes frame, msec_t now_ms);

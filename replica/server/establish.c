@@ -6,26 +6,6 @@
 #include "src/base/assert.h"
 #include "src/zk/record.h"
 
-struct connection *establish_find(const struct server *server, session_id_t session_id)
-{
-	struct map_entry *entry =
-		map_find(&server->by_session, bytes_of(&session_id, sizeof(session_id)));
-
-	return entry ? map_item(entry, struct connection, by_session) : NULL;
-}
-
-void establish_set_session(struct server *server, struct connection *connection,
-			   session_id_t session_id)
-{
-	if (connection->session_id != 0)
-		map_remove(&server->by_session, &connection->by_session);
-	connection->session_id = session_id;
-	connection->stats.session_id = session_id;
-	if (session_id != 0)
-		map_insert(&server->by_session, &connection->by_session,
-			   bytes_of(&connection->session_id, sizeof(connection->session_id)));
-}
-
 static void respond(struct server *server, struct connection *connection, bool is_valid)
 {
 	uint8_t password[ZK_PASSWORD_SIZE] = {0};
@@ -72,26 +52,25 @@ static void turn_away(struct server *server, struct connection *connection)
 {
 	respond(server, connection, false);
 	if (connection->state != CONNECTION_CLOSED)
-		server_close_connection(server, connection,
-					"its session has expired, or the password is wrong");
+		connection_close(server, connection,
+				 "its session has expired, or the password is wrong");
 }
 
 void establish_finish(struct server *server, session_id_t session_id, bool is_valid)
 {
-	struct connection *connection = establish_find(server, session_id);
+	struct connection *connection = connection_of_session(server, session_id);
 
 	if (!connection || connection->state != CONNECTION_ESTABLISHING)
 		return;
 	if (is_valid)
 		welcome(server, connection);
 	else
-		server_close_connection(server, connection,
-					"the leader did not create its session");
+		connection_close(server, connection, "the leader did not create its session");
 }
 
 void establish_revalidated(struct server *server, session_id_t session_id, bool is_valid)
 {
-	struct connection *connection = establish_find(server, session_id);
+	struct connection *connection = connection_of_session(server, session_id);
 
 	if (!connection || connection->state != CONNECTION_REVALIDATING)
 		return;
@@ -111,13 +90,12 @@ static bool is_owned_here(const struct server *server, session_id_t session_id)
 
 void establish_resume(struct server *server, struct connection *connection)
 {
-	struct queued *sync = connection_first(connection);
+	struct queued *sync = queue_first(connection);
 
 	ASSERT(connection->state == CONNECTION_REVALIDATING && sync);
-	if (!connection->is_valid || sync->kind != QUEUED_ZXID ||
-	    sync->zxid > server_applied(server))
+	if (!connection->is_valid || sync->kind != QUEUED_ZXID || sync->zxid > role_applied(server))
 		return;
-	intake_dequeue(server, sync);
+	queue_remove(server, sync);
 	if (server->role == SERVER_LEADER && !is_owned_here(server, connection->session_id))
 		turn_away(server, connection);
 	else
@@ -143,8 +121,8 @@ static void refuse_session(struct server *server, struct connection *connection)
 {
 	reply_code(server, connection, 0, ZK_NOTREADONLY);
 	if (connection->state != CONNECTION_CLOSED)
-		server_close_connection(server, connection,
-					"a read-only server can't create such a session");
+		connection_close(server, connection,
+				 "a read-only server can't create such a session");
 }
 
 void establish_create_session(struct server *server, const struct connection *connection)
@@ -165,14 +143,14 @@ static void begin_session(struct server *server, struct connection *connection)
 		refuse_session(server, connection);
 		return;
 	}
-	establish_set_session(server, connection, id);
+	connection_set_session(server, connection, id);
 	if (is_local) {
 		local_begin(server, id, connection->timeout_ms);
 		welcome(server, connection);
 		return;
 	}
 	connection->state = CONNECTION_ESTABLISHING;
-	server_pause(server, connection, PAUSE_CONNECT);
+	connection_pause(server, connection, PAUSE_CONNECT);
 	establish_create_session(server, connection);
 }
 
@@ -190,8 +168,8 @@ static void revalidate(struct server *server, struct connection *connection,
 	connection->state = CONNECTION_REVALIDATING;
 	if (!local_find(server, session_id))
 		connection->failover = FAILOVER_AWAITS_OWN_MOVE;
-	establish_set_session(server, connection, session_id);
-	server_pause(server, connection, PAUSE_CONNECT);
+	connection_set_session(server, connection, session_id);
+	connection_pause(server, connection, PAUSE_CONNECT);
 	connection->is_valid = server->role == SERVER_LEADER || local_find(server, session_id);
 	if (connection->is_valid)
 		forward_catch_up(server, connection);
@@ -208,7 +186,7 @@ static void take_over(struct server *server, struct connection *connection, sess
 		revalidate(server, connection, session_id);
 		return;
 	}
-	establish_set_session(server, connection, session_id);
+	connection_set_session(server, connection, session_id);
 	welcome(server, connection);
 }
 
@@ -227,15 +205,15 @@ static bool is_beyond_reach(const struct server *server, session_id_t session_id
 static void resume_session(struct server *server, struct connection *connection,
 			   const struct zk_connect_request *request)
 {
-	struct connection *earlier = establish_find(server, request->session_id);
+	struct connection *earlier = connection_of_session(server, request->session_id);
 
 	if (is_beyond_reach(server, request->session_id)) {
-		server_close_connection(server, connection, "its session can't be validated here");
+		connection_close(server, connection, "its session can't be validated here");
 		return;
 	}
 	/* Before the password is looked at, as Java has it. */
 	if (earlier)
-		server_close_connection(server, earlier, "its session has a newer connection");
+		connection_close(server, earlier, "its session has a newer connection");
 	if (!is_password(request->session_id, request->password))
 		turn_away(server, connection);
 	else if (server->role == SERVER_LEARNER && server->hold.phase != HOLD_LEADERLESS)
@@ -262,7 +240,7 @@ static int32_t clamp_timeout(const struct server *server, int32_t timeout_ms)
 static const char *find_refusal(const struct server *server,
 				const struct zk_connect_request *request)
 {
-	if (request->last_zxid_seen > server_applied(server))
+	if (request->last_zxid_seen > role_applied(server))
 		return "it has seen a newer zxid";
 	if (server->role == SERVER_READ_ONLY && !request->read_only)
 		return "this server is read-only, and the client is not";
@@ -322,12 +300,12 @@ void establish_connect(struct server *server, struct connection *connection, str
 	zk_connect_request_read(&reader, &request);
 	if (MUTATES(server, SERVER_MUTATION_ACCEPT_AHEAD))
 		request.last_zxid_seen = 0;
-	if (!reader.error && request.last_zxid_seen > server_applied(server))
+	if (!reader.error && request.last_zxid_seen > role_applied(server))
 		connection->seen_zxid = request.last_zxid_seen;
 	refusal =
 		reader.error ? "its connect request is malformed" : find_refusal(server, &request);
 	if (refusal) {
-		server_close_connection(server, connection, refusal);
+		connection_close(server, connection, refusal);
 		return;
 	}
 	metrics_count(server->config.metrics, METRIC_CONNECTION_REQUESTS, 1);

@@ -47,9 +47,9 @@ static const uint8_t root[] = {0, 0, 0, 1, '/'}; /* a sync's body: a path */
 void forward_send(struct server *server, const struct zab_request *request,
 		  const struct auth_ids *ids)
 {
-	zab_request_write(server_packet_begin(server, SERVER_TO_LEADER, ZAB_LINK_NONE, ZAB_REQUEST),
+	zab_request_write(action_packet_begin(server, SERVER_TO_LEADER, ZAB_LINK_NONE, ZAB_REQUEST),
 			  request);
-	server_packet_end(server, ids);
+	action_packet_end(server, ids);
 }
 
 static void send_request(struct server *server, session_id_t session_id, int32_t cxid,
@@ -245,7 +245,7 @@ void forward_write(struct server *server, struct connection *connection,
 		intake_refuse(server, connection, request, code);
 		return;
 	}
-	queued = intake_enqueue(server, connection, request, server->terms.can_hold);
+	queued = queue_add(server, connection, request, server->terms.can_hold);
 	queued->ephemeral_size = ephemeral_size;
 	connection->ephemeral_size += ephemeral_size;
 	queued->kind = QUEUED_FORWARDED;
@@ -308,7 +308,7 @@ void forward_send_sync(struct server *server, struct queued *queued, struct byte
 	queued->asked->queued = queued;
 	queued->zxid = server->proposed;
 	if (server->role == SERVER_LEADER)
-		server_emit(server, &own);
+		action_emit(server, &own);
 	else
 		send_for(server, queued->connection, queued->request.cxid, ZK_OP_SYNC, body);
 }
@@ -348,7 +348,7 @@ void forward_reclaim(struct server *server)
 void forward_sync(struct server *server, struct connection *connection,
 		  const struct client_request *request)
 {
-	struct queued *queued = intake_enqueue(server, connection, request, true);
+	struct queued *queued = queue_add(server, connection, request, true);
 
 	if (is_sync(request->body)) {
 		ask_sync(server, queued, request->body);
@@ -362,9 +362,9 @@ void forward_sync(struct server *server, struct connection *connection,
 void forward_send_revalidate(struct server *server, const struct zab_session *session)
 {
 	zab_session_write(
-		server_packet_begin(server, SERVER_TO_LEADER, ZAB_LINK_NONE, ZAB_REVALIDATE),
+		action_packet_begin(server, SERVER_TO_LEADER, ZAB_LINK_NONE, ZAB_REVALIDATE),
 		session);
-	server_packet_end(server, NULL);
+	action_packet_end(server, NULL);
 }
 
 void forward_catch_up(struct server *server, struct connection *connection)
@@ -373,7 +373,7 @@ void forward_catch_up(struct server *server, struct connection *connection)
 		.opcode = ZK_OP_CREATE_SESSION,
 		.received_ms = server->now_ms,
 	};
-	struct queued *queued = intake_enqueue(server, connection, &request, false);
+	struct queued *queued = queue_add(server, connection, &request, false);
 
 	ask_sync(server, queued, bytes_of(root, sizeof(root)));
 }
@@ -410,7 +410,7 @@ bool forward_synced(struct server *server)
 	server->unapplied_size -= asked->abandoned_size;
 	/* What it was to wait for went to the observer before. */
 	if (asked->observer != ZAB_LINK_NONE)
-		learners_send_sync(server, asked->observer);
+		action_send_sync(server, asked->observer);
 	if (asked->is_barrier)
 		hold_note_barrier(server);
 	forget_sync(asked);
@@ -420,7 +420,7 @@ bool forward_synced(struct server *server)
 	queued->kind = QUEUED_ZXID;
 	if (server->role == SERVER_LEARNER)
 		queued->zxid = server->proposed;
-	if (queued->zxid > server_applied(server))
+	if (queued->zxid > role_applied(server))
 		list_append(&server->syncs, &queued->sync);
 	else
 		intake_drain(server, queued->connection);
@@ -443,10 +443,7 @@ static void settle(struct queued *queued)
 {
 	if (queued->kind != QUEUED_ASKED && queued->kind != QUEUED_ZXID)
 		return;
-	if (queued->asked)
-		queued->asked->queued = NULL;
-	queued->asked = NULL;
-	list_remove(&queued->sync);
+	queue_detach_sync(queued);
 	queued->kind = QUEUED_READ;
 }
 
@@ -461,14 +458,13 @@ static void settle(struct queued *queued)
 void forward_settle_syncs(struct server *server, const struct txn *txn)
 {
 	const struct txn_header *header = &txn->header;
-	struct connection *connection = establish_find(server, header->session_id);
+	struct connection *connection = connection_of_session(server, header->session_id);
 	struct queued *write = connection ? first_forwarded(connection) : NULL;
 
 	if (!write || !forward_is_answer(write, header))
 		return;
 	if (answer_is_refused(txn, ZK_SESSIONMOVED)) {
-		server_close_connection(server, connection,
-					"its session has moved to another server");
+		connection_close(server, connection, "its session has moved to another server");
 		return;
 	}
 	list_for_each (&connection->queue, at) {

@@ -48,7 +48,7 @@ bool hold_log_refusal(struct server *server, session_id_t session_id)
 
 void hold_note_error(struct server *server, const struct txn *txn)
 {
-	struct connection *connection = establish_find(server, txn->header.session_id);
+	struct connection *connection = connection_of_session(server, txn->header.session_id);
 
 	if (!connection || txn->header.cxid != MOVE_CXID ||
 	    txn->record.error.err != ZK_SESSIONMOVED)
@@ -59,8 +59,7 @@ void hold_note_error(struct server *server, const struct txn *txn)
 	else if (connection->failover != FAILOVER_HELD)
 		connection->failover = FAILOVER_MAY_HAVE_MOVED;
 	else
-		server_close_connection(server, connection,
-					"its session has moved to another server");
+		connection_close(server, connection, "its session has moved to another server");
 }
 
 /* ---- the leader is lost ---- */
@@ -77,11 +76,8 @@ static void hold_request(struct queued *queued)
 		queued->zxid--;
 		queued->connection->is_closing |= queued->request.opcode == ZK_OP_CLOSE_SESSION;
 	} else if (queued->kind == QUEUED_ASKED || queued->kind == QUEUED_ZXID) {
-		if (queued->asked)
-			queued->asked->queued = NULL;
-		queued->asked = NULL;
+		queue_detach_sync(queued);
 		queued->kind = QUEUED_ASKED;
-		list_remove(&queued->sync);
 	}
 }
 
@@ -100,8 +96,7 @@ static void hold_connection(struct server *server, struct connection *connection
 	list_for_each (&connection->queue, at)
 		hold_request(list_item(at, struct queued, link));
 	if (!can_be_held(server, connection))
-		server_close_connection(server, connection,
-					"this server has stopped serving in its role");
+		connection_close(server, connection, "this server has stopped serving in its role");
 	else if (lease_review(server, connection))
 		connection->failover = FAILOVER_HELD;
 }
@@ -150,7 +145,7 @@ static void change_role(struct server *server, enum server_role role, uint32_t e
 
 void server_hold(struct server *server)
 {
-	server_begin_event(server);
+	action_begin_event(server);
 	ASSERT(server->terms.can_hold && server->hold.phase != HOLD_LEADERLESS);
 	server->hold.phase = HOLD_LEADERLESS;
 	for_each_open(server, hold_connection);
@@ -192,8 +187,8 @@ static void release(struct server *server, struct connection *connection)
 		return;
 	connection->failover = FAILOVER_READY;
 	if (!has_same_ids(connection)) {
-		server_close_connection(server, connection,
-					"it has authenticated while its writes were held");
+		connection_close(server, connection,
+				 "it has authenticated while its writes were held");
 		return;
 	}
 	/* The end of a session closes its connection, so this is the upgrade of a local one. */
@@ -215,7 +210,7 @@ static void release_all(struct server *server)
 void hold_note_applied(struct server *server)
 {
 	if (server->hold.phase == HOLD_BARRIER_KNOWN &&
-	    server->hold.barrier_zxid <= server_applied(server))
+	    server->hold.barrier_zxid <= role_applied(server))
 		release_all(server);
 }
 
@@ -229,7 +224,7 @@ void hold_note_barrier(struct server *server)
 
 void server_rejoin(struct server *server, enum server_role role, uint32_t epoch, zxid_t proposed)
 {
-	server_begin_event(server);
+	action_begin_event(server);
 	ASSERT(server->hold.phase == HOLD_LEADERLESS);
 	server->hold.phase = HOLD_BARRIER_SENT;
 	change_role(server, role, epoch);

@@ -11,52 +11,10 @@ enum { MODEST_SIZE_MAX = 4096 };
 
 /* ---- the queue ---- */
 
-/* largeRequestThreshold */
-static size_t large_size_of(const struct server *server, const struct client_request *request)
-{
-	size_t size = bytes_size(request->body);
-	int32_t threshold = server->config.large_request_threshold;
-
-	return threshold > 0 && size > (size_t)threshold ? size : 0;
-}
-
-struct queued *intake_enqueue(struct server *server, struct connection *connection,
-			      const struct client_request *request, bool keeps_body)
-{
-	struct spool *spool = keeps_body && zk_opcode_is_write(request->opcode)
-				      ? &server->writes
-				      : &server->in_process;
-	struct queued *queued = connection_enqueue(connection, spool, request,
-						   keeps_body || request->opcode == ZK_OP_MULTI);
-
-	queued->large_size = large_size_of(server, request);
-	server->large_size += queued->large_size;
-	server->outstanding++;
-	return queued;
-}
-
-void intake_dequeue(struct server *server, struct queued *queued)
-{
-	struct connection *connection = queued->connection;
-
-	server->large_size -= queued->large_size;
-	server->outstanding--;
-	if (queued->kind == QUEUED_PAST) {
-		server->past_count--;
-		connection->past_count--;
-	}
-	if (connection->state == CONNECTION_CLOSED)
-		server->abandoned_size += queued->sent_size;
-	else
-		server->unapplied_size -= queued->sent_size;
-	connection_dequeue(connection, queued);
-	server_charge(server, connection);
-}
-
 void intake_refuse(struct server *server, struct connection *connection,
 		   const struct client_request *request, enum zk_code code)
 {
-	struct queued *queued = intake_enqueue(server, connection, request, false);
+	struct queued *queued = queue_add(server, connection, request, false);
 
 	queued->kind = QUEUED_FAILED;
 	queued->err = code;
@@ -70,7 +28,7 @@ static bool answer_first(struct server *server, struct connection *connection,
 	case QUEUED_READ:
 		break;
 	case QUEUED_ZXID:
-		if (queued->zxid > server_applied(server))
+		if (queued->zxid > role_applied(server))
 			return false;
 		break;
 	case QUEUED_FAILED:
@@ -106,7 +64,7 @@ static void throttle(struct server *server, struct connection *connection)
 	else
 		limiting_report(server, connection, NULL, LIMIT_OUTSTANDING_REQUESTS,
 				server->outstanding_limit);
-	server_pause(server, connection, PAUSE_THROTTLE);
+	connection_pause(server, connection, PAUSE_THROTTLE);
 }
 
 void intake_drain(struct server *server, struct connection *connection)
@@ -115,12 +73,12 @@ void intake_drain(struct server *server, struct connection *connection)
 
 	if (connection->state == CONNECTION_REVALIDATING)
 		establish_resume(server, connection);
-	while (connection->state == CONNECTION_ESTABLISHED &&
-	       (first = connection_first(connection)) && answer_first(server, connection, first)) {
+	while (connection->state == CONNECTION_ESTABLISHED && (first = queue_first(connection)) &&
+	       answer_first(server, connection, first)) {
 		/* An answer that ends the connection takes the queue with it. */
 		if (connection->state == CONNECTION_CLOSED)
 			return;
-		intake_dequeue(server, first);
+		queue_remove(server, first);
 	}
 	if (connection->state == CONNECTION_ESTABLISHED && !is_throttled(server, connection))
 		server_resume(server, connection, PAUSE_THROTTLE);
@@ -135,7 +93,7 @@ static void take_read(struct server *server, struct connection *connection,
 		read_execute(server, connection, request);
 		return;
 	}
-	queued = intake_enqueue(server, connection, request, true);
+	queued = queue_add(server, connection, request, true);
 	queued->kind = QUEUED_READ;
 	queued->answer_size = (uint32_t)read_estimate(server, connection, request);
 	connection->answer_size += queued->answer_size;
@@ -167,7 +125,7 @@ static void take_sync(struct server *server, struct connection *connection,
 		read_execute(server, connection, request);
 		return;
 	}
-	queued = intake_enqueue(server, connection, request, true);
+	queued = queue_add(server, connection, request, true);
 	queued->kind = QUEUED_ZXID;
 	queued->zxid = server->proposed;
 	list_append(&server->syncs, &queued->sync);
@@ -301,10 +259,10 @@ static void take_frame(struct server *server, struct connection *connection, str
 		return;
 	}
 	if (!read_request(connection, frame, received_ms, &request)) {
-		server_close_connection(server, connection, "its request is malformed");
+		connection_close(server, connection, "its request is malformed");
 		return;
 	}
-	if (large_size_of(server, &request) + server->large_size >
+	if (queue_large_size(server, &request) + server->large_size >
 	    (size_t)server->config.large_requests_size_max) {
 		metrics_count(server->config.metrics, METRIC_LARGE_REQUESTS_REJECTED, 1);
 		limiting_close(server, connection, &request, LIMIT_LARGE_REQUESTS,
@@ -327,11 +285,6 @@ static void take_frame(struct server *server, struct connection *connection, str
 	take_request(server, connection, &request);
 }
 
-bool intake_takes_writes(const struct server *server)
-{
-	return server->intake && server->unapplied_size < SERVER_UNAPPLIED_SIZE_MAX;
-}
-
 /* A flood of large writes does not delay a client that has one small write. */
 static bool is_modest(const struct connection *connection, struct bytes frame,
 		      const struct client_request *request)
@@ -347,7 +300,7 @@ static bool waits_for_intake(const struct server *server, const struct connectio
 {
 	struct client_request request;
 
-	if (intake_takes_writes(server) || server->role == SERVER_READ_ONLY)
+	if (queue_takes_writes(server) || server->role == SERVER_READ_ONLY)
 		return false;
 	if (connection->state == CONNECTION_NEW)
 		return !server->intake && !establish_begins_reader(server, connection, frame);
@@ -359,14 +312,6 @@ static bool waits_for_intake(const struct server *server, const struct connectio
 	       !is_modest(connection, frame, &request) &&
 	       (zk_opcode_is_write(request.opcode) ||
 		(request.opcode == ZK_OP_SYNC && server->role == SERVER_LEARNER));
-}
-
-/* request_throttle_max_requests */
-bool intake_has_room(const struct server *server)
-{
-	int32_t limit = server->config.request_count_max;
-
-	return limit == 0 || server->outstanding - server->past_count < (size_t)limit;
 }
 
 static bool waits_for_past(const struct connection *connection, struct bytes frame)
@@ -383,7 +328,7 @@ static bool must_wait(struct server *server, struct connection *connection, stru
 	    connection->state == CONNECTION_REVALIDATING || (connection->paused & PAUSE_SASL))
 		return true;
 	if (waits_for_past(connection, frame)) {
-		server_pause(server, connection, PAUSE_PAST);
+		connection_pause(server, connection, PAUSE_PAST);
 		return true;
 	}
 	if (waits_for_intake(server, connection, frame)) {
@@ -393,24 +338,24 @@ static bool must_wait(struct server *server, struct connection *connection, stru
 		if (server->intake)
 			limiting_report(server, connection, NULL, LIMIT_WRITES_IN_PROGRESS,
 					SERVER_UNAPPLIED_SIZE_MAX);
-		server_pause(server, connection, PAUSE_INTAKE);
+		connection_pause(server, connection, PAUSE_INTAKE);
 		return true;
 	}
-	if (connection->state == CONNECTION_NEW || intake_has_room(server))
+	if (connection->state == CONNECTION_NEW || queue_takes_requests(server))
 		return false;
 	if (!list_is_linked(&connection->stalled))
 		list_append(&server->stalled, &connection->stalled);
 	metrics_count(server->config.metrics, METRIC_REQUEST_WAITS, 1);
 	limiting_report(server, connection, NULL, LIMIT_REQUEST_THROTTLE,
 			(uint64_t)server->config.request_count_max);
-	server_pause(server, connection, PAUSE_STALLED);
+	connection_pause(server, connection, PAUSE_STALLED);
 	return true;
 }
 
 /* The waiting connections and the learners take turns. */
 static void intake_admit(struct server *server)
 {
-	while (server->has_waiting_writes && intake_takes_writes(server)) {
+	while (server->has_waiting_writes && queue_takes_writes(server)) {
 		struct list *first = list_first(&server->writers);
 
 		if (first) {
@@ -430,7 +375,7 @@ void intake_unstall(struct server *server)
 
 	if (server->has_waiting_writes)
 		intake_admit(server);
-	while (intake_has_room(server) && (first = list_first(&server->stalled))) {
+	while (queue_takes_requests(server) && (first = list_first(&server->stalled))) {
 		struct connection *connection = list_item(first, struct connection, stalled);
 
 		list_remove(first);

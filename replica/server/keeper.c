@@ -59,7 +59,7 @@ static size_t frame_size_max(const struct server *server, zk_features_t features
 
 size_t server_frame_size_max(const struct server *server, connection_id_t id)
 {
-	const struct connection *connection = server_find_connection(server, id);
+	const struct connection *connection = connection_find(server, id);
 
 	return frame_size_max(server, connection ? connection->offered_features : 0);
 }

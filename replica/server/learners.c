@@ -34,24 +34,13 @@ struct backlog_request {
 
 /* ---- answers, behind what was proposed before ---- */
 
-void learners_send_sync(struct server *server, zab_link_t link)
-{
-	const struct server_action sync = {
-		.type = SERVER_TO_LEARNER,
-		.link = link,
-		.packet = {.type = ZAB_SYNC, .data = BYTES_NULL, .auth_count = -1},
-	};
-
-	server_emit(server, &sync);
-}
-
 static void send_answer(struct server *server, const struct learner_wait *wait)
 {
 	struct buf *data =
-		server_packet_begin(server, SERVER_TO_LEARNER, wait->learner, ZAB_REVALIDATE);
+		action_packet_begin(server, SERVER_TO_LEARNER, wait->learner, ZAB_REVALIDATE);
 
 	zab_revalidated_write(data, wait->session_id, wait->is_valid);
-	server_packet_end(server, NULL);
+	action_packet_end(server, NULL);
 }
 
 static void answer_in_turn(struct server *server, const struct learner_wait *answer)
@@ -92,7 +81,7 @@ bool server_quorum_committed(struct server *server, zxid_t zxid)
 {
 	if (list_is_empty(&server->learner_waits))
 		return false;
-	server_begin_event(server);
+	action_begin_event(server);
 	learners_answer(server, zxid);
 	return server->step_count > 0;
 }
@@ -116,9 +105,9 @@ static void take_sync(struct server *server, zab_link_t link)
 		list_item(server->proposals.prev, struct proposal, link)->is_awaited = true;
 	if ((MUTATES(server, SERVER_MUTATION_SYNC_UNCONFIRMED) && is_idle) ||
 	    (MUTATES(server, SERVER_MUTATION_SYNC_OVERTAKES) && !is_idle))
-		learners_send_sync(server, link);
+		action_send_sync(server, link);
 	else
-		server_emit(server, &sync);
+		action_emit(server, &sync);
 }
 
 /* ---- writes ---- */
@@ -126,13 +115,12 @@ static void take_sync(struct server *server, zab_link_t link)
 /* The session's client is elsewhere from now on: a connection here has missed that, and ends. */
 static void move_session(struct server *server, zab_link_t link, session_id_t session_id)
 {
-	struct connection *connection = establish_find(server, session_id);
+	struct connection *connection = connection_of_session(server, session_id);
 
 	session_set_owner(&server->tracker, session_id, link);
 	hold_log_move(server, session_id);
 	if (connection)
-		server_close_connection(server, connection,
-					"its session has moved to another server");
+		connection_close(server, connection, "its session has moved to another server");
 }
 
 /* Neither 0 nor what an ephemeral's owner means besides a session. */
@@ -341,7 +329,7 @@ static void postpone(struct server *server, zab_link_t link, struct backlog_requ
 	if (learner->backlog_size <= BACKLOG_SIZE_MAX + BACKLOG_HEADERS_SIZE_MAX)
 		return;
 	forget_learner(server, learner);
-	server_emit(server, &close);
+	action_emit(server, &close);
 }
 
 static struct backlog_request *copy_header(const struct server *server,
@@ -388,7 +376,7 @@ static void take_first(struct server *server, struct learner_backlog *learner)
 void learners_take_backlogs(struct server *server)
 {
 	map_for_each (&server->learners, at)
-		if (intake_takes_writes(server))
+		if (queue_takes_writes(server))
 			take_first(server, map_item(at, struct learner_backlog, entry));
 }
 
@@ -408,7 +396,7 @@ void learners_take_request(struct server *server, zab_link_t link,
 		intake_unstall(server);
 		return;
 	}
-	if (intake_takes_writes(server) && !learner) {
+	if (queue_takes_writes(server) && !learner) {
 		take_request(server, link, request, ids);
 		return;
 	}

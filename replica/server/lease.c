@@ -64,9 +64,9 @@ static void close_lapsed(struct server *server, struct connection *connection)
 			 connection->state == CONNECTION_ESTABLISHED;
 
 	server->lapsed_count += !is_silent;
-	server_close_connection(server, connection,
-				is_silent ? "it was silent for its session timeout"
-					  : "no leader has renewed its session in time");
+	connection_close(server, connection,
+			 is_silent ? "it was silent for its session timeout"
+				   : "no leader has renewed its session in time");
 }
 
 void lease_request(const struct server *server, struct connection *connection)

@@ -29,7 +29,7 @@ void limiting_close(struct server *server, struct connection *connection,
 		    const struct client_request *request, enum limit limit, uint64_t max)
 {
 	limiting_report(server, connection, request, limit, max);
-	server_close_connection(server, connection, "it has reached a limit");
+	connection_close(server, connection, "it has reached a limit");
 }
 
 void limiting_report_forwarded(const struct server *server, const struct zab_request *request,
@@ -46,7 +46,7 @@ void limiting_report_forwarded(const struct server *server, const struct zab_req
 
 void limiting_report_prepared(const struct server *server, const struct prep_request *request)
 {
-	const struct connection *connection = establish_find(server, request->session_id);
+	const struct connection *connection = connection_of_session(server, request->session_id);
 	uint32_t jute_maxbuffer = server->config.jute_maxbuffer;
 	const struct limit_hit hits[] = {
 		[PREP_LIMIT_EPHEMERALS] = {.limit = LIMIT_EPHEMERALS,

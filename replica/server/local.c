@@ -42,12 +42,12 @@ static void forget(struct server *server, session_id_t id)
 
 void local_end(struct server *server, session_id_t id)
 {
-	struct connection *connection = establish_find(server, id);
+	struct connection *connection = connection_of_session(server, id);
 
 	ASSERT(local_find(server, id));
 	forget(server, id);
 	if (connection)
-		server_close_connection(server, connection, "its local session has ended");
+		connection_close(server, connection, "its local session has ended");
 }
 
 void local_upgrade(struct server *server, struct connection *connection,

@@ -22,6 +22,7 @@ server_sources = \
 	%D%/mutation.h \
 	%D%/past.c \
 	%D%/proposal.c \
+	%D%/queue.c \
 	%D%/read.c %D%/read.h \
 	%D%/read_estimate.c \
 	%D%/read_list.c \

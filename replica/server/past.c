@@ -68,7 +68,7 @@ bool past_is_asked(const struct server *server, const struct client_request *req
 void past_enqueue(struct server *server, struct connection *connection,
 		  const struct client_request *request)
 {
-	struct queued *queued = intake_enqueue(server, connection, request, true);
+	struct queued *queued = queue_add(server, connection, request, true);
 
 	queued->kind = QUEUED_PAST;
 	queued->answer_size = ANSWER_SIZE;
@@ -95,7 +95,7 @@ void past_dispatch(struct server *server, struct connection *connection)
 		jute_write_int(batch, queued->request.opcode);
 		jute_write_buffer(batch, queued->request.body);
 	}
-	server_emit(server, &(struct server_action){.type = SERVER_PAST,
+	action_emit(server, &(struct server_action){.type = SERVER_PAST,
 						    .connection = connection->id,
 						    .bytes = buf_bytes(batch)});
 }
@@ -103,7 +103,7 @@ void past_dispatch(struct server *server, struct connection *connection)
 static void answer(struct server *server, struct connection *connection,
 		   struct jute_reader *replies)
 {
-	struct queued *queued = connection_first(connection);
+	struct queued *queued = queue_first(connection);
 	enum zk_code code = jute_read_int(replies);
 	struct bytes body = jute_read_buffer(replies);
 
@@ -115,15 +115,15 @@ static void answer(struct server *server, struct connection *connection,
 	if (connection->state == CONNECTION_CLOSED)
 		return;
 	usage_count_read(server, connection, &queued->request, server->stats.response_size);
-	intake_dequeue(server, queued);
+	queue_remove(server, queued);
 }
 
 void server_past_answered(struct server *server, connection_id_t id, struct bytes replies)
 {
-	struct connection *connection = server_find_connection(server, id);
+	struct connection *connection = connection_find(server, id);
 	struct jute_reader reader;
 
-	server_begin_event(server);
+	action_begin_event(server);
 	if (!connection || connection->state == CONNECTION_CLOSED)
 		return;
 	buf_release(&connection->past_batch);

@@ -42,7 +42,7 @@ static void propose(struct server *server, size_t walked_size)
 	list_append(&server->proposals, &proposal->link);
 	append.zxid = proposal->zxid;
 	append.txn = proposal->txn;
-	server_emit(server, &append);
+	action_emit(server, &append);
 	if (server->txn.capacity > TXN_BUFFER_SIZE_KEPT)
 		buf_release(&server->txn);
 	buf_reset(&server->txn);
@@ -104,7 +104,7 @@ void proposal_send_write(struct server *server, struct queued *queued,
 void proposal_submit(struct server *server, struct connection *connection,
 		     const struct client_request *request)
 {
-	struct queued *queued = intake_enqueue(server, connection, request, server->terms.can_hold);
+	struct queued *queued = queue_add(server, connection, request, server->terms.can_hold);
 
 	proposal_send_write(server, queued, request);
 	if (queued->kind == QUEUED_FAILED)

@@ -17,20 +17,12 @@
 /* A value of this size is inserted into the output by reference, however short the output is. */
 enum { LARGE_VALUE_SIZE = 64 << 10 };
 
-bool read_is_permitted(const struct server *server, const struct connection *connection,
-		       const struct zk_acls *acls, int32_t perms)
-{
-	struct auth_ids ids = auth_get_ids(&connection->auth);
-
-	return server->config.skip_acl || auth_permits(&server->config.auth, &ids, acls, perms);
-}
-
 bool read_may(struct read *read, const struct znode *znode, int32_t perms)
 {
 	struct zk_acls acls = acl_list_acls(znode->acls);
 
 	read->checked_size += znode->acls->size + read->connection->auth.encoded.size;
-	return read_is_permitted(read->server, read->connection, &acls, perms);
+	return authentication_permits(read->server, read->connection, &acls, perms);
 }
 
 static bool may_see(struct read *read, struct bytes path, const struct znode *znode, int32_t perms)
@@ -346,7 +338,7 @@ static enum zk_code read_handover(struct read *read)
 	action.sid = jute_read_long(&reader);
 	if (reader.error)
 		return ZK_MARSHALLINGERROR;
-	server_emit(read->server, &action);
+	action_emit(read->server, &action);
 	return ZK_OK;
 }
 

@@ -108,7 +108,7 @@ static void close_observer(struct server *server, zab_link_t observer)
 	};
 
 	relay_forget(server, observer);
-	server_emit(server, &close);
+	action_emit(server, &close);
 }
 
 void relay_request(struct server *server, zab_link_t observer, const struct zab_request *request,
@@ -132,13 +132,12 @@ void relay_request(struct server *server, zab_link_t observer, const struct zab_
 
 void relay_revalidate(struct server *server, zab_link_t observer, const struct zab_session *session)
 {
-	struct connection *connection = establish_find(server, session->id);
+	struct connection *connection = connection_of_session(server, session->id);
 
 	server->has_observers = true;
 	move_session(server, session->id, observer);
 	if (connection)
-		server_close_connection(server, connection,
-					"its session has moved to another server");
+		connection_close(server, connection, "its session has moved to another server");
 	await_answer(server, observer, session);
 	forward_send_revalidate(server, session);
 }
@@ -154,9 +153,9 @@ static void answer(struct server *server, const struct relayed *relayed, bool is
 	if (is_valid)
 		forward_note_touched(server, relayed->session.id, relayed->session.timeout_ms);
 	zab_revalidated_write(
-		server_packet_begin(server, SERVER_TO_LEARNER, relayed->observer, ZAB_REVALIDATE),
+		action_packet_begin(server, SERVER_TO_LEARNER, relayed->observer, ZAB_REVALIDATE),
 		relayed->session.id, is_valid);
-	server_packet_end(server, NULL);
+	action_packet_end(server, NULL);
 }
 
 bool relay_revalidated(struct server *server, session_id_t session_id, bool is_valid)

@@ -9,14 +9,11 @@ enum { FRAME_LENGTH_SIZE = 4, LONG_OUTPUT_SIZE = 1 << 20 };
 
 struct buf *reply_begin_bare(struct server *server, struct connection *connection)
 {
-	const struct server_action send = {.type = SERVER_SEND, .connection = connection->id};
 	struct buf *out = &connection->out;
 
 	ASSERT(connection->state != CONNECTION_CLOSED);
-	if (!list_is_linked(&connection->outgoing)) {
-		list_append(&server->outgoing, &connection->outgoing);
-		server_emit(server, &send);
-	}
+	if (!list_is_linked(&connection->outgoing))
+		action_send_output(server, connection);
 	if (!out->error)
 		connection->frame_at = out->size;
 	connection->frame_inserted_size = 0;
@@ -128,7 +125,7 @@ void reply_cancel(struct server *server, struct connection *connection)
 	if (connection->out.error)
 		return;
 	buf_truncate(&connection->out, connection->frame_at);
-	connection_cut_inserts(connection, connection->frame_at);
+	action_cut_inserts(connection, connection->frame_at);
 }
 
 void reply_code(struct server *server, struct connection *connection, int64_t xid, enum zk_code err)

@@ -46,7 +46,7 @@ void role_begin(struct server *server, enum server_role role, uint32_t epoch)
 	server->role = role;
 	server->epoch_zxid = zxid_make(epoch, 0);
 	ASSERT(role != SERVER_LEADER || tree_zxid(server->tree) <= server->epoch_zxid);
-	server->proposed = server_applied(server);
+	server->proposed = role_applied(server);
 	server->committed = server->proposed;
 	prep_init(&server->prep, &prep, server->tree, &server->tracker);
 	if (!role_makes_transactions(server))
@@ -81,6 +81,13 @@ void role_end(struct server *server)
 		if (!session->is_local)
 			session_forget(&server->tracker, session->id);
 	}
+}
+
+void server_note_proposed(struct server *server, zxid_t zxid)
+{
+	ASSERT(server->role == SERVER_LEARNER);
+	if (zxid > server->proposed)
+		server->proposed = zxid;
 }
 
 void server_set_terms(struct server *server, struct server_terms terms)

@@ -79,23 +79,12 @@ struct server *server_new(const struct server_config *config, struct tree *tree)
 	return server;
 }
 
-static void remove_connection(struct server *server, struct connection *connection)
-{
-	if (connection->state != CONNECTION_CLOSED)
-		server_close_connection(server, connection, "it is gone");
-	map_remove(&server->connections, &connection->by_id);
-	server->sender = NULL;
-	list_remove(&connection->outgoing);
-	server->connections_size -= connection->charged_size;
-	connection_free(connection);
-}
-
 void server_free_into(struct server *server, struct list *deferred_watches)
 {
 	if (!server)
 		return;
 	map_for_each (&server->connections, at)
-		remove_connection(server, map_item(at, struct connection, by_id));
+		connection_free(server, map_item(at, struct connection, by_id));
 	map_release(&server->connections);
 	map_release(&server->by_session);
 	heap_release(&server->silences);
@@ -126,16 +115,6 @@ void server_free(struct server *server)
 	list_init(&deferred);
 	server_free_into(server, &deferred);
 	watches_free_deferred(&deferred, SIZE_MAX);
-}
-
-static zxid_t max_zxid(zxid_t a, zxid_t b)
-{
-	return a > b ? a : b;
-}
-
-zxid_t server_applied(const struct server *server)
-{
-	return max_zxid(tree_zxid(server->tree), server->epoch_zxid);
 }
 
 #ifdef WITH_MUTATIONS
@@ -169,54 +148,6 @@ uint64_t server_digest_mismatches(const struct server *server)
 
 /* ---- connections ---- */
 
-struct connection *server_find_connection(const struct server *server, connection_id_t id)
-{
-	struct map_entry *entry;
-
-	if (server->sender && server->sender->id == id)
-		return server->sender;
-	entry = map_find(&server->connections, bytes_of(&id, sizeof(id)));
-	return entry ? map_item(entry, struct connection, by_id) : NULL;
-}
-
-void server_close_connection(struct server *server, struct connection *connection, const char *why)
-{
-	const struct server_action close = {
-		.type = SERVER_CLOSE,
-		.connection = connection->id,
-		.zxid = server_applied(server),
-		.seen_zxid = connection->seen_zxid,
-		.why = why,
-	};
-
-	ASSERT(connection->state != CONNECTION_CLOSED);
-	connection->state = CONNECTION_CLOSED;
-	establish_set_session(server, connection, 0);
-	list_remove(&connection->unestablished);
-	list_remove(&connection->stalled);
-	list_remove(&connection->writer);
-	heap_remove(&server->silences, &connection->silence);
-	heap_remove(&server->leases, &connection->lease.entry);
-	watcher_release(&server->watches, &connection->watcher);
-	while (connection->queue_count > 0)
-		intake_dequeue(server, connection_first(connection));
-	/* An output that passed its maximum ends in the middle of a frame; what is whole may go. */
-	if (connection->out.error) {
-		buf_truncate(&connection->out, connection->frame_at);
-		connection_cut_inserts(connection, connection->frame_at);
-	}
-	server_emit(server, &close);
-}
-
-void server_pause(struct server *server, struct connection *connection, enum pause_reason reason)
-{
-	const struct server_action pause = {.type = SERVER_PAUSE, .connection = connection->id};
-
-	if (connection->paused == 0)
-		server_emit(server, &pause);
-	connection->paused |= reason;
-}
-
 void server_resume(struct server *server, struct connection *connection, enum pause_reason reason)
 {
 	const struct server_action resume = {.type = SERVER_RESUME, .connection = connection->id};
@@ -227,7 +158,7 @@ void server_resume(struct server *server, struct connection *connection, enum pa
 	if (connection->paused != 0)
 		return;
 	connection->heard_ms = server->now_ms;
-	server_emit(server, &resume);
+	action_emit(server, &resume);
 	intake_take_backlog(server, connection);
 }
 
@@ -295,7 +226,7 @@ static void close_sessionless(struct server *server)
 		metrics_count(server->config.metrics, METRIC_SESSIONLESS_EXPIRED, 1);
 		limiting_report(server, connection, NULL, LIMIT_SESSIONLESS_TIME,
 				(uint64_t)server->config.sessionless_timeout_ms);
-		server_close_connection(server, connection, "it did not request a session in time");
+		connection_close(server, connection, "it did not request a session in time");
 	}
 }
 
@@ -316,8 +247,8 @@ static void close_silent(struct server *server)
 		msec_t heard_ms = connection->paused ? server->now_ms : connection->heard_ms;
 
 		if (heard_ms + connection->timeout_ms <= server->now_ms)
-			server_close_connection(server, connection,
-						"it was silent for its session timeout");
+			connection_close(server, connection,
+					 "it was silent for its session timeout");
 		else
 			heap_update(&server->silences, first, heard_ms + connection->timeout_ms);
 	}
@@ -360,7 +291,7 @@ static void do_what_is_due(struct server *server)
 
 void server_tick(struct server *server, msec_t now_ms, msec_t wall_ms)
 {
-	server_begin_event(server);
+	action_begin_event(server);
 	ASSERT(now_ms >= server->now_ms);
 	server->now_ms = now_ms;
 	server->wall_ms = wall_ms;
@@ -381,7 +312,7 @@ msec_t server_next_tick_ms(const struct server *server)
 	const struct heap_entry *silence = heap_first(&server->silences);
 	msec_t due_ms = may_expire(server) ? session_next_expiry_ms(&server->tracker) : INT64_MAX;
 
-	if (!list_is_empty(&server->stalled) && intake_has_room(server))
+	if (!list_is_empty(&server->stalled) && queue_takes_requests(server))
 		return server->now_ms;
 	if (watches_need_sweep(&server->watches))
 		return server->now_ms;
@@ -402,21 +333,13 @@ msec_t server_next_tick_ms(const struct server *server)
 
 void server_connection_opened(struct server *server, connection_id_t id, const char *address)
 {
-	struct connection *connection;
-
-	server_begin_event(server);
-	connection = connection_new(id, address, server->now_ms);
-	if (connection->out.size_max > server->config.output_size_max)
-		connection->out.size_max = server->config.output_size_max;
-	connection->unreported_zxid = tree_zxid(server->tree);
-	map_insert(&server->connections, &connection->by_id,
-		   bytes_of(&connection->id, sizeof(connection->id)));
-	list_append(&server->unestablished, &connection->unestablished);
+	action_begin_event(server);
+	connection_open(server, id, address);
 }
 
 void server_connection_certified(struct server *server, connection_id_t id, const char *subject)
 {
-	struct connection *connection = server_find_connection(server, id);
+	struct connection *connection = connection_find(server, id);
 
 	ASSERT(connection);
 	auth_add_certificate(&connection->auth, &server->config.auth, bytes_of_text(subject));
@@ -424,7 +347,7 @@ void server_connection_certified(struct server *server, connection_id_t id, cons
 
 void server_connection_is_own(struct server *server, connection_id_t id)
 {
-	struct connection *connection = server_find_connection(server, id);
+	struct connection *connection = connection_find(server, id);
 
 	ASSERT(connection);
 	connection->is_own = true;
@@ -432,9 +355,9 @@ void server_connection_is_own(struct server *server, connection_id_t id)
 
 void server_frame(struct server *server, connection_id_t id, struct bytes frame)
 {
-	struct connection *connection = server_find_connection(server, id);
+	struct connection *connection = connection_find(server, id);
 
-	server_begin_event(server);
+	action_begin_event(server);
 	ASSERT(connection);
 	server->sender = connection;
 	intake_frame(server, connection, frame, server->now_ms);
@@ -444,7 +367,7 @@ void server_frame(struct server *server, connection_id_t id, struct bytes frame)
 
 void server_connection_heard(struct server *server, connection_id_t id)
 {
-	struct connection *connection = server_find_connection(server, id);
+	struct connection *connection = connection_find(server, id);
 
 	if (!connection || connection->state != CONNECTION_ESTABLISHED)
 		return;
@@ -455,9 +378,9 @@ void server_connection_heard(struct server *server, connection_id_t id)
 void server_sasl_stepped(struct server *server, connection_id_t id,
 			 const struct server_sasl_step *step)
 {
-	struct connection *connection = server_find_connection(server, id);
+	struct connection *connection = connection_find(server, id);
 
-	server_begin_event(server);
+	action_begin_event(server);
 	if (connection && connection->state != CONNECTION_CLOSED)
 		authentication_take_sasl_step(server, connection, step);
 }
@@ -466,11 +389,11 @@ void server_sasl_stepped(struct server *server, connection_id_t id,
  * on with the next event. */
 void server_connection_closed(struct server *server, connection_id_t id)
 {
-	struct connection *connection = server_find_connection(server, id);
+	struct connection *connection = connection_find(server, id);
 
-	server_begin_event(server);
+	action_begin_event(server);
 	ASSERT(connection);
-	remove_connection(server, connection);
+	connection_free(server, connection);
 	server->step_count = 0;
 }
 
@@ -487,7 +410,7 @@ static void close_full(struct server *server)
 
 void server_committed(struct server *server, zxid_t zxid)
 {
-	server_begin_event(server);
+	action_begin_event(server);
 	ASSERT(role_makes_transactions(server));
 	ASSERT(zxid >= server->committed && zxid <= server->proposed);
 	server->committed = zxid;
@@ -496,9 +419,19 @@ void server_committed(struct server *server, zxid_t zxid)
 	intake_unstall(server);
 }
 
+bool server_take_action(struct server *server, struct server_action *ret_action)
+{
+	while (!action_take(server, ret_action)) {
+		if (!server->is_applying)
+			return false;
+		server_committed(server, server->committed);
+	}
+	return true;
+}
+
 static void begin_learner_event(struct server *server, zab_link_t link)
 {
-	server_begin_event(server);
+	action_begin_event(server);
 	ASSERT(server->role == SERVER_LEADER || server->role == SERVER_LEARNER);
 	ASSERT(link != SESSION_OWNER_NONE && link != SESSION_OWNER_SELF);
 }
@@ -537,7 +470,7 @@ void server_deliver(struct server *server, zxid_t zxid, struct bytes bytes)
 	struct txn txn;
 	int error = txn_decode(bytes, &txn);
 
-	server_begin_event(server);
+	action_begin_event(server);
 	ASSERT(server->role == SERVER_LEARNER);
 	ASSERT(!error && txn.header.zxid == zxid);
 	server_note_proposed(server, zxid);
@@ -551,7 +484,7 @@ bool server_synced(struct server *server)
 {
 	bool is_known;
 
-	server_begin_event(server);
+	action_begin_event(server);
 	ASSERT(server->role == SERVER_LEARNER || server->role == SERVER_LEADER);
 	is_known = forward_synced(server);
 	intake_unstall(server);
@@ -560,7 +493,7 @@ bool server_synced(struct server *server)
 
 void server_revalidated(struct server *server, session_id_t session_id, bool is_valid)
 {
-	server_begin_event(server);
+	action_begin_event(server);
 	ASSERT(server->role == SERVER_LEARNER);
 	if (!is_valid)
 		relay_forget_session(server, session_id);
@@ -568,15 +501,9 @@ void server_revalidated(struct server *server, session_id_t session_id, bool is_
 		establish_revalidated(server, session_id, is_valid);
 }
 
-void server_note_proposed(struct server *server, zxid_t zxid)
-{
-	ASSERT(server->role == SERVER_LEARNER);
-	server->proposed = max_zxid(server->proposed, zxid);
-}
-
 void server_set_intake(struct server *server, bool allowed)
 {
-	server_begin_event(server);
+	action_begin_event(server);
 	if (server->intake == allowed)
 		return;
 	server->intake = allowed;
@@ -590,7 +517,7 @@ void server_set_intake(struct server *server, bool allowed)
 
 static void check_proposals(const struct server *server)
 {
-	zxid_t zxid = server_applied(server);
+	zxid_t zxid = role_applied(server);
 
 	list_for_each (&server->proposals, at)
 		ASSERT(list_item(at, struct proposal, link)->zxid == ++zxid);

@@ -126,6 +126,7 @@ struct relayed_session {
 struct step {
 	struct server_action action;
 	size_t packet_at;
+	const struct connection *connection; /* of a SEND */
 };
 
 /* How many watchers an event has, for the metrics. */
@@ -241,30 +242,38 @@ static inline bool role_makes_transactions(const struct server *server)
 	return server->role == SERVER_STANDALONE || server->role == SERVER_LEADER;
 }
 
+/* Return server_applied. */
+static inline zxid_t role_applied(const struct server *server)
+{
+	zxid_t zxid = tree_zxid(server->tree);
+
+	return zxid > server->epoch_zxid ? zxid : server->epoch_zxid;
+}
+
 /* ---- action.c ---- */
 
 /* The actions of the last event were performed: their bytes go. */
-void server_begin_event(struct server *server);
-void server_emit(struct server *server, const struct server_action *action);
+void action_begin_event(struct server *server);
+void action_emit(struct server *server, const struct server_action *action);
 /*
  * Emit an action with a packet, whose data is null; or what is appended to the buf that is
- * returned, and then server_packet_end, which copies the ids (NULL: none).
+ * returned, and then action_packet_end, which copies the ids (NULL: none).
  */
-struct buf *server_packet_begin(struct server *server, enum server_action_type type,
+struct buf *action_packet_begin(struct server *server, enum server_action_type type,
 				zab_link_t link, enum zab_packet_type packet);
-void server_packet_end(struct server *server, const struct auth_ids *ids);
+void action_packet_end(struct server *server, const struct auth_ids *ids);
+/* The answer to a sync. */
+void action_send_sync(struct server *server, zab_link_t link);
+void action_send_output(struct server *server, struct connection *connection);
+void action_cut_inserts(struct connection *connection, size_t at);
+bool action_take(struct server *server, struct server_action *ret_action);
 
 /* ---- server.c ---- */
 
-/* NULL if there is none. */
-struct connection *server_find_connection(const struct server *server, connection_id_t id);
 /* The client is there. False: its session is gone, or being closed. */
 bool server_touch(struct server *server, struct connection *connection);
 /* Renew the session as server_touch does, but without a new contact with its client. */
 bool server_renew(struct server *server, struct connection *connection);
-/* What is queued goes out, then the connection ends; its watches and requests are gone at once. */
-void server_close_connection(struct server *server, struct connection *connection, const char *why);
-void server_pause(struct server *server, struct connection *connection, enum pause_reason reason);
 void server_resume(struct server *server, struct connection *connection, enum pause_reason reason);
 
 /* ---- role.c ---- */
@@ -309,10 +318,6 @@ void establish_finish(struct server *server, session_id_t session_id, bool is_va
 void establish_revalidated(struct server *server, session_id_t session_id, bool is_valid);
 /* Welcome a connection that is REVALIDATING, if nothing is missing any more. */
 void establish_resume(struct server *server, struct connection *connection);
-/* No two connections have one session. */
-void establish_set_session(struct server *server, struct connection *connection,
-			   session_id_t session_id);
-struct connection *establish_find(const struct server *server, session_id_t session_id);
 
 /* ---- intake.c ---- */
 
@@ -322,18 +327,9 @@ void intake_frame(struct server *server, struct connection *connection, struct b
 void intake_take_backlog(struct server *server, struct connection *connection);
 /* Answer what stands at the head of the queue and waits for nothing. */
 void intake_drain(struct server *server, struct connection *connection);
-/* A request is in process from here on ... */
-struct queued *intake_enqueue(struct server *server, struct connection *connection,
-			      const struct client_request *request, bool keeps_body);
-/* ... to here: it is answered, or nobody waits for that any more. */
-void intake_dequeue(struct server *server, struct queued *queued);
 /* The request makes no transaction; code is the answer, in its turn. */
 void intake_refuse(struct server *server, struct connection *connection,
 		   const struct client_request *request, enum zk_code code);
-/* May one more request be in process? */
-bool intake_has_room(const struct server *server);
-/* Return whether another write may begin. */
-bool intake_takes_writes(const struct server *server);
 /* Look at requests that waited until fewer, or smaller ones, are in process. */
 void intake_unstall(struct server *server);
 
@@ -345,6 +341,8 @@ bool authentication_take(struct server *server, struct connection *connection,
 /* What server_sasl_stepped says. */
 void authentication_take_sasl_step(struct server *server, struct connection *connection,
 				   const struct server_sasl_step *step);
+bool authentication_permits(const struct server *server, const struct connection *connection,
+			    const struct zk_acls *acls, int32_t perms);
 
 /* ---- proposal.c ---- */
 
@@ -448,8 +446,6 @@ void relay_forget_all(struct server *server);
 
 /* ---- learners.c ---- */
 
-/* The answer to a sync. */
-void learners_send_sync(struct server *server, zab_link_t link);
 /* What server_learner_request, _revalidate and _closed say. */
 void learners_take_request(struct server *server, zab_link_t link,
 			   const struct zab_request *request, const struct auth_ids *ids);
@@ -473,8 +469,6 @@ void commit_apply(struct server *server, const struct txn *txn);
 /* The answer, behind everything before it. */
 void read_execute(struct server *server, struct connection *connection,
 		  const struct client_request *request);
-bool read_is_permitted(const struct server *server, const struct connection *connection,
-		       const struct zk_acls *acls, int32_t perms);
 
 /* ---- keeper.c ---- */
 
@@ -589,5 +583,35 @@ void reply_count(struct server *server, struct connection *connection,
 /* Estimate the bytes that the read would examine or answer, once the queued writes are applied. */
 size_t read_estimate(const struct server *server, const struct connection *connection,
 		     const struct client_request *request);
+
+/* ---- connection.c ---- */
+
+/* NULL if there is none. */
+struct connection *connection_find(const struct server *server, connection_id_t id);
+/* What is queued goes out, then the connection ends; its watches and requests are gone at once. */
+void connection_close(struct server *server, struct connection *connection, const char *why);
+void connection_pause(struct server *server, struct connection *connection,
+		      enum pause_reason reason);
+/* No two connections have one session. */
+void connection_set_session(struct server *server, struct connection *connection,
+			    session_id_t session_id);
+struct connection *connection_of_session(const struct server *server, session_id_t session_id);
+void connection_open(struct server *server, connection_id_t id, const char *address);
+void connection_free(struct server *server, struct connection *connection);
+
+/* ---- queue.c ---- */
+
+/* A request is in process from here on ... */
+struct queued *queue_add(struct server *server, struct connection *connection,
+			 const struct client_request *request, bool keeps_body);
+/* ... to here: it is answered, or nobody waits for that any more. */
+void queue_remove(struct server *server, struct queued *queued);
+/* May one more request be in process? */
+bool queue_takes_requests(const struct server *server);
+/* Return whether another write may begin. */
+bool queue_takes_writes(const struct server *server);
+size_t queue_large_size(const struct server *server, const struct client_request *request);
+struct queued *queue_first(const struct connection *connection);
+void queue_detach_sync(struct queued *queued);
 
 #endif

@@ -18,7 +18,7 @@ void server_get_stats(const struct server *server, struct server_stats *ret_stat
 	ret_stats->watch_count = watches_count(&server->watches);
 	ret_stats->data_size = tree_data_size(server->tree);
 	ret_stats->zxid =
-		server->role == SERVER_LEADER ? server_applied(server) : tree_zxid(server->tree);
+		server->role == SERVER_LEADER ? role_applied(server) : tree_zxid(server->tree);
 	ret_stats->proposed = server->proposed;
 }
 
@@ -30,7 +30,7 @@ void server_reset_stats(struct server *server)
 bool server_get_connection_stats(const struct server *server, connection_id_t id,
 				 struct server_connection_stats *ret_stats)
 {
-	struct connection *connection = server_find_connection(server, id);
+	struct connection *connection = connection_find(server, id);
 
 	if (!connection)
 		return false;
@@ -64,9 +64,14 @@ size_t server_memory_size(const struct server *server)
 
 size_t server_connection_memory_size(const struct server *server, connection_id_t id)
 {
-	const struct connection *connection = server_find_connection(server, id);
+	const struct connection *connection = connection_find(server, id);
 
 	return connection ? connection->charged_size + connection->watcher.size : 0;
+}
+
+zxid_t server_applied(const struct server *server)
+{
+	return role_applied(server);
 }
 
 struct tree *server_tree(struct server *server)
@@ -98,7 +103,7 @@ static const struct connection *connection_of(const struct watcher *watcher)
 
 struct auth_ids server_connection_ids(const struct server *server, connection_id_t id)
 {
-	const struct connection *connection = server_find_connection(server, id);
+	const struct connection *connection = connection_find(server, id);
 
 	return connection ? auth_get_ids(&connection->auth) : AUTH_IDS_NONE;
 }

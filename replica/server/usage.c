@@ -141,7 +141,7 @@ static bool may_read(const void *data, const struct znode *znode)
 	const struct asker *asker = data;
 	struct zk_acls acls = acl_list_acls(znode->acls);
 
-	return read_is_permitted(asker->server, asker->connection, &acls, ZK_PERM_READ);
+	return authentication_permits(asker->server, asker->connection, &acls, ZK_PERM_READ);
 }
 
 static void write_largest(const struct asker *asker, struct buf *out)
@@ -159,8 +159,8 @@ enum zk_code usage_write_report(const struct server *server, const struct connec
 	struct zk_acls acls = acl_list_acls(tree_find(server->tree, bytes_of_text("/"))->acls);
 	struct zk_load_report *report;
 
-	if (!read_is_permitted(server, connection, &acls, ZK_PERM_READ) ||
-	    !read_is_permitted(server, connection, &acls, ZK_PERM_ADMIN))
+	if (!authentication_permits(server, connection, &acls, ZK_PERM_READ) ||
+	    !authentication_permits(server, connection, &acls, ZK_PERM_ADMIN))
 		return ZK_NOAUTH;
 	report = mem_alloc(sizeof(*report));
 	server_report_load(server, report);

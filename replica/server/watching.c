@@ -84,7 +84,7 @@ void watching_event(void *data, struct watcher *watcher, zxid_t zxid, enum zk_ev
 	struct server *server = data;
 
 	note_told(server, type, path);
-	if (read_is_permitted(server, connection, acls, ZK_PERM_READ))
+	if (authentication_permits(server, connection, acls, ZK_PERM_READ))
 		send_event(server, connection, zxid, type, path);
 	else
 		connection->unreported_zxid = zxid;

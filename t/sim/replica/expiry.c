@@ -7,7 +7,8 @@
 static bool serves(const struct sim_host *host, session_id_t session_id)
 {
 	const struct server *server = replica_clients_server(whole_replica_of(host)->replica);
-	const struct connection *connection = server ? establish_find(server, session_id) : NULL;
+	const struct connection *connection =
+		server ? connection_of_session(server, session_id) : NULL;
 
 	return connection && connection->state == CONNECTION_ESTABLISHED &&
 	       server->terms.has_leases;
