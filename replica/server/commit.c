@@ -4,6 +4,7 @@
  */
 #include "replica/server/answer.h"
 #include "replica/server/server_impl.h"
+#include "replica/tree/prefetch.h"
 #include "replica/tree/tree_digest.h"
 #include "src/base/assert.h"
 #include "src/zk/opcode.h"
@@ -55,6 +56,54 @@ static void answer_origin(struct server *server, const struct txn *txn)
 	if (connection->state == CONNECTION_CLOSED)
 		return;
 	queue_remove(server, first);
+	intake_drain(server, connection);
+}
+
+static struct queued *first_forwarded(const struct connection *connection)
+{
+	list_for_each (&connection->queue, at) {
+		struct queued *queued = list_item(at, struct queued, link);
+
+		if (queued->kind == QUEUED_FORWARDED)
+			return queued;
+	}
+	return NULL;
+}
+
+/* A sync needs to wait no more. */
+static void settle(struct queued *queued)
+{
+	if (queued->kind != QUEUED_ASKED && queued->kind != QUEUED_ZXID)
+		return;
+	queue_detach_sync(queued);
+	queued->kind = QUEUED_READ;
+}
+
+/*
+ * The leader had the sync before the write behind it, so what the sync is to wait for was
+ * proposed before the write, and is applied: the answer needs no SYNC, which can come later
+ * than the COMMIT. Nor may it wait: the write's turn is now.
+ *
+ * A refusal for a session that has moved proves nothing: it may be that of an older request with
+ * the same cxid. It ends the connection in either case.
+ */
+static void settle_syncs(struct server *server, const struct txn *txn)
+{
+	const struct txn_header *header = &txn->header;
+	struct connection *connection = connection_of_session(server, header->session_id);
+	struct queued *write = connection ? first_forwarded(connection) : NULL;
+
+	if (!write || !forward_is_answer(write, header))
+		return;
+	if (answer_is_refused(txn, ZK_SESSIONMOVED)) {
+		connection_close(server, connection, "its session has moved to another server");
+		return;
+	}
+	list_for_each (&connection->queue, at) {
+		if (at == &write->link)
+			break;
+		settle(list_item(at, struct queued, link));
+	}
 	intake_drain(server, connection);
 }
 
@@ -133,7 +182,7 @@ static void follow_session(struct server *server, const struct txn_header *heade
 void commit_apply(struct server *server, const struct txn *txn)
 {
 	if (server->role == SERVER_LEARNER)
-		forward_settle_syncs(server, txn);
+		settle_syncs(server, txn);
 	if (MUTATES(server, SERVER_MUTATION_CLOSE_UNAPPLIED) && server->role == SERVER_LEARNER &&
 	    txn->header.type == ZK_OP_CLOSE_SESSION &&
 	    !connection_of_session(server, txn->header.session_id)) {
@@ -162,10 +211,57 @@ void commit_apply(struct server *server, const struct txn *txn)
 	if (server->config.audit_log)
 		audit_log_applied(server->config.audit_log, txn, &server->apply);
 	if (txn->header.type == ZK_OP_ERROR)
-		hold_note_error(server, txn);
+		move_note_error(server, txn);
 	answer_origin(server, txn);
 	follow_session(server, &txn->header);
 	answer_syncs(server);
 	learners_answer(server, txn->header.zxid);
 	hold_note_applied(server);
+}
+
+/* ---- the server's own proposals ---- */
+
+static void apply_proposal(struct server *server, const struct proposal *proposal)
+{
+	struct txn txn;
+	int error = txn_decode(blob_bytes(proposal->txn), &txn);
+
+	ASSERT(!error && txn.header.zxid == proposal->zxid);
+	commit_apply(server, &txn);
+}
+
+static void prefetch(const struct server *server)
+{
+	const struct blob *txns[PREFETCH_COUNT];
+	size_t count = 0;
+
+	list_for_each (&server->proposals, at) {
+		txns[count++] = list_item(at, struct proposal, link)->txn;
+		if (count == PREFETCH_COUNT)
+			break;
+	}
+	prefetch_txns(server->tree, txns, count);
+}
+
+void commit_apply_proposals(struct server *server)
+{
+	struct list *first;
+
+	server->is_applying = false;
+	while ((first = list_first(&server->proposals))) {
+		struct proposal *proposal = list_item(first, struct proposal, link);
+
+		if (proposal->zxid > server->committed)
+			return;
+		/* The driver takes a large output first, so that it can close the worst connection.
+		 */
+		if (server->output_size > server->config.output_size_max / 8) {
+			server->is_applying = true;
+			return;
+		}
+		if (prefetch_is_due(proposal->zxid))
+			prefetch(server);
+		apply_proposal(server, proposal);
+		proposal_forget(server, proposal);
+	}
 }

@@ -43,7 +43,7 @@ static void welcome(struct server *server, struct connection *connection)
 		heap_insert(&server->silences, &connection->silence,
 			    server->now_ms + connection->timeout_ms);
 	if (server->role == SERVER_LEARNER || server->terms.has_leases)
-		(void)server_touch(server, connection); /* it is alive */
+		(void)touch_session(server, connection); /* it is alive */
 	server_resume(server, connection, PAUSE_CONNECT);
 }
 
@@ -171,10 +171,13 @@ static void revalidate(struct server *server, struct connection *connection,
 	connection_set_session(server, connection, session_id);
 	connection_pause(server, connection, PAUSE_CONNECT);
 	connection->is_valid = server->role == SERVER_LEADER || local_find(server, session_id);
-	if (connection->is_valid)
-		forward_catch_up(server, connection);
-	else
-		forward_revalidate(server, connection);
+	if (!connection->is_valid) {
+		relay_take_session(server, session_id);
+		forward_send_revalidate(
+			server, &(struct zab_session){.id = session_id,
+						      .timeout_ms = connection->timeout_ms});
+	}
+	sync_catch_up(server, connection);
 }
 
 static void take_over(struct server *server, struct connection *connection, session_id_t session_id)
@@ -182,7 +185,7 @@ static void take_over(struct server *server, struct connection *connection, sess
 	session_set_owner(&server->tracker, session_id, SESSION_OWNER_SELF);
 	if (server->role == SERVER_LEADER && (server->terms.has_leases || server->terms.can_hold)) {
 		if (!local_find(server, session_id))
-			hold_log_move(server, session_id);
+			move_log(server, session_id);
 		revalidate(server, connection, session_id);
 		return;
 	}
@@ -221,7 +224,7 @@ static void resume_session(struct server *server, struct connection *connection,
 	else if (session_touch(&server->tracker, request->session_id, connection->timeout_ms,
 			       server->now_ms))
 		take_over(server, connection, request->session_id);
-	else if (server->role == SERVER_LEADER && hold_log_refusal(server, request->session_id))
+	else if (server->role == SERVER_LEADER && move_log_refusal(server, request->session_id))
 		revalidate(server, connection, request->session_id);
 	else
 		turn_away(server, connection);

@@ -25,43 +25,6 @@
 #include "src/base/assert.h"
 #include "src/zk/opcode.h"
 
-enum { MOVE_CXID = ZK_XID_NOTIFICATION };
-
-/* ---- moves ---- */
-
-void hold_log_move(struct server *server, session_id_t session_id)
-{
-	struct prep_request request = {.session_id = session_id, .cxid = MOVE_CXID};
-
-	if (server->terms.can_hold && !MUTATES(server, SERVER_MUTATION_MOVE_UNLOGGED))
-		proposal_refuse(server, &request, ZK_SESSIONMOVED);
-}
-
-/* It may be a local session of another member, whose client has given up its connection. */
-bool hold_log_refusal(struct server *server, session_id_t session_id)
-{
-	if (!server->terms.can_hold || !server->config.local_sessions)
-		return false;
-	hold_log_move(server, session_id);
-	return true;
-}
-
-void hold_note_error(struct server *server, const struct txn *txn)
-{
-	struct connection *connection = connection_of_session(server, txn->header.session_id);
-
-	if (!connection || txn->header.cxid != MOVE_CXID ||
-	    txn->record.error.err != ZK_SESSIONMOVED)
-		return;
-	/* One move before the welcome is the connection's own. Of two, it may be the first. */
-	if (connection->failover == FAILOVER_AWAITS_OWN_MOVE)
-		connection->failover = FAILOVER_READY;
-	else if (connection->failover != FAILOVER_HELD)
-		connection->failover = FAILOVER_MAY_HAVE_MOVED;
-	else
-		connection_close(server, connection, "its session has moved to another server");
-}
-
 /* ---- the leader is lost ---- */
 
 static bool is_write(const struct queued *queued)
@@ -122,7 +85,7 @@ static void adopt(struct server *server, struct connection *connection)
 	}
 	/* The leader may not have heard of the client's last contact. */
 	if (server->hold.phase != HOLD_LEADERLESS)
-		(void)server_renew(server, connection); /* a session that is closing stays so */
+		(void)touch_renew(server, connection); /* a session that is closing stays so */
 }
 
 static void for_each_open(struct server *server,
@@ -169,7 +132,7 @@ static bool has_same_ids(const struct connection *connection)
 static void send_again(struct server *server, struct queued *queued)
 {
 	if (queued->kind == QUEUED_ASKED)
-		forward_send_sync(server, queued, queued->request.body);
+		sync_send(server, queued, queued->request.body);
 	if (queued->kind != QUEUED_FORWARDED)
 		return;
 	if (server->config.audit_log)
@@ -231,7 +194,7 @@ void server_rejoin(struct server *server, enum server_role role, uint32_t epoch,
 	if (role == SERVER_LEARNER)
 		server_note_proposed(server, proposed);
 	if (role == SERVER_LEARNER && !MUTATES(server, SERVER_MUTATION_NO_BARRIER))
-		forward_send_barrier(server);
+		sync_send_barrier(server);
 	else
 		release_all(server);
 	intake_unstall(server);

@@ -118,7 +118,7 @@ static void take_sync(struct server *server, struct connection *connection,
 		return;
 	}
 	if (server->role != SERVER_STANDALONE) {
-		forward_sync(server, connection, request);
+		sync_ask(server, connection, request);
 		return;
 	}
 	if (connection->queue_count == 0 && list_is_empty(&server->proposals)) {
@@ -280,7 +280,7 @@ static void take_frame(struct server *server, struct connection *connection, str
 				server->now_ms - received_ms);
 	/* The session is being closed: Java drops what comes after, and so the answer's all it
 	 * gets. */
-	if (!server_touch(server, connection))
+	if (!touch_session(server, connection))
 		return;
 	take_request(server, connection, &request);
 }
@@ -388,7 +388,7 @@ static void postpone(struct server *server, struct connection *connection, struc
 {
 	/* The session is alive, however long we let it wait; one that is closing, or none, is not.
 	 */
-	(void)server_touch(server, connection);
+	(void)touch_session(server, connection);
 	if (connection_push_backlog(connection, frame, received_ms))
 		limiting_close(server, connection, NULL, LIMIT_BACKLOG,
 			       CONNECTION_BACKLOG_SIZE_MAX);

@@ -1,9 +1,8 @@
 /*
- * What a leader's learners send on behalf of their clients (LearnerHandler): REQUEST, REVALIDATE
- * and the sessions of a PING. A client anywhere in the ensemble is behind it, so whatever it says
+ * What a leader's learners send on behalf of their clients (LearnerHandler): REQUEST and
+ * REVALIDATE. A client anywhere in the ensemble is behind it, so whatever it says
  * must do no harm, and whoever is behind a write must hear of it: by a transaction.
  */
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -118,7 +117,7 @@ static void move_session(struct server *server, zab_link_t link, session_id_t se
 	struct connection *connection = connection_of_session(server, session_id);
 
 	session_set_owner(&server->tracker, session_id, link);
-	hold_log_move(server, session_id);
+	move_log(server, session_id);
 	if (connection)
 		connection_close(server, connection, "its session has moved to another server");
 }
@@ -243,7 +242,7 @@ static void take_revalidate(struct server *server, zab_link_t link,
 	if (answer.is_valid)
 		move_session(server, link, session->id);
 	else
-		(void)hold_log_refusal(server, session->id); /* the answer waits in either case */
+		(void)move_log_refusal(server, session->id); /* the answer waits in either case */
 	answer_in_turn(server, &answer);
 }
 
@@ -431,32 +430,6 @@ void learners_revalidate(struct server *server, zab_link_t link, const struct za
 	waiting->session = *session;
 	server->has_waiting_writes = true;
 	postpone(server, link, waiting);
-}
-
-/* A follower tells its leader what observers tell it. */
-static void touch(struct server *server, const struct zab_session *session)
-{
-	if (server->role == SERVER_LEARNER)
-		forward_note_touched(server, session->id, session->timeout_ms);
-	else
-		session_extend(&server->tracker, session->id, session->timeout_ms, server->now_ms);
-}
-
-int server_learner_touched(struct server *server, struct bytes table)
-{
-	const uint8_t *at = table.data;
-	size_t left = bytes_size(table);
-
-	if (bytes_is_null(table) || left % ZAB_SESSION_SIZE != 0)
-		return -EBADMSG;
-	for (; left > 0; left -= ZAB_SESSION_SIZE, at += ZAB_SESSION_SIZE) {
-		struct zab_session session;
-		int error = zab_session_read(bytes_of(at, ZAB_SESSION_SIZE), &session);
-
-		ASSERT(!error);
-		touch(server, &session);
-	}
-	return 0;
 }
 
 /* The core has closed a member's old link before it takes a packet from the new one. */

@@ -7,6 +7,7 @@ server_sources = \
 	%D%/authentication.c \
 	%D%/author.c %D%/author.h \
 	%D%/bucket.c %D%/bucket.h \
+	%D%/check.c \
 	%D%/commit.c \
 	%D%/connection.c %D%/connection.h \
 	%D%/establish.c \
@@ -19,6 +20,7 @@ server_sources = \
 	%D%/lease.c \
 	%D%/limiting.c \
 	%D%/local.c \
+	%D%/move.c \
 	%D%/mutation.h \
 	%D%/past.c \
 	%D%/proposal.c \
@@ -45,6 +47,9 @@ server_sources = \
 	%D%/server.c %D%/server.h \
 	%D%/server_impl.h \
 	%D%/stats.c \
+	%D%/sync.c \
+	%D%/tick.c \
+	%D%/touch.c \
 	%D%/usage.c \
 	%D%/watching.c
 replica_server_libserver_a_SOURCES = $(server_sources)

@@ -4,16 +4,13 @@
  * committed, it is applied, and only then its client is answered.
  */
 #include "replica/server/server_impl.h"
-#include "replica/tree/prefetch.h"
 #include "src/base/assert.h"
 #include "src/zk/opcode.h"
 #include "src/zk/record.h"
 
 enum { TXN_BUFFER_SIZE_KEPT = 64 * 1024 };
 
-/* ---- making transactions ---- */
-
-static void forget(struct server *server, struct proposal *proposal)
+void proposal_forget(struct server *server, struct proposal *proposal)
 {
 	server->unapplied_size -= proposal->size;
 	list_remove(&proposal->link);
@@ -24,7 +21,7 @@ static void forget(struct server *server, struct proposal *proposal)
 void proposal_forget_all(struct server *server)
 {
 	list_for_each_safe (&server->proposals, at)
-		forget(server, list_item(at, struct proposal, link));
+		proposal_forget(server, list_item(at, struct proposal, link));
 }
 
 /* server->txn holds the transaction of the next zxid. */
@@ -139,51 +136,4 @@ bool proposal_remove(struct server *server, const struct znode *znode)
 		return false;
 	propose(server, 0);
 	return true;
-}
-
-/* ---- commits come in ---- */
-
-static void apply_proposal(struct server *server, const struct proposal *proposal)
-{
-	struct txn txn;
-	int error = txn_decode(blob_bytes(proposal->txn), &txn);
-
-	ASSERT(!error && txn.header.zxid == proposal->zxid);
-	commit_apply(server, &txn);
-}
-
-static void prefetch(const struct server *server)
-{
-	const struct blob *txns[PREFETCH_COUNT];
-	size_t count = 0;
-
-	list_for_each (&server->proposals, at) {
-		txns[count++] = list_item(at, struct proposal, link)->txn;
-		if (count == PREFETCH_COUNT)
-			break;
-	}
-	prefetch_txns(server->tree, txns, count);
-}
-
-void proposal_apply(struct server *server)
-{
-	struct list *first;
-
-	server->is_applying = false;
-	while ((first = list_first(&server->proposals))) {
-		struct proposal *proposal = list_item(first, struct proposal, link);
-
-		if (proposal->zxid > server->committed)
-			return;
-		/* The driver takes a large output first, so that it can close the worst connection.
-		 */
-		if (server->output_size > server->config.output_size_max / 8) {
-			server->is_applying = true;
-			return;
-		}
-		if (prefetch_is_due(proposal->zxid))
-			prefetch(server);
-		apply_proposal(server, proposal);
-		forget(server, proposal);
-	}
 }

@@ -119,7 +119,7 @@ void relay_request(struct server *server, zab_link_t observer, const struct zab_
 	server->has_observers = true;
 	/* The leader's answer names none, so each has to have one. */
 	if (request->opcode == ZK_OP_SYNC) {
-		forward_relay_sync(server, observer, request, ids);
+		sync_relay(server, observer, request, ids);
 		return;
 	}
 	if (has_moved(server, request->session_id, observer)) {
@@ -151,7 +151,7 @@ static void forget(struct relayed *relayed)
 static void answer(struct server *server, const struct relayed *relayed, bool is_valid)
 {
 	if (is_valid)
-		forward_note_touched(server, relayed->session.id, relayed->session.timeout_ms);
+		touch_report(server, relayed->session.id, relayed->session.timeout_ms);
 	zab_revalidated_write(
 		action_packet_begin(server, SERVER_TO_LEARNER, relayed->observer, ZAB_REVALIDATE),
 		relayed->session.id, is_valid);
@@ -182,12 +182,7 @@ void relay_forget(struct server *server, zab_link_t observer)
 		if (relayed->observer == observer)
 			relayed->observer = ZAB_LINK_NONE;
 	}
-	list_for_each (&server->asked_syncs, at) {
-		struct asked_sync *asked = list_item(at, struct asked_sync, link);
-
-		if (asked->observer == observer)
-			asked->observer = ZAB_LINK_NONE;
-	}
+	sync_forget_observer(server, observer);
 }
 
 void relay_forget_all(struct server *server)

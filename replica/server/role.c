@@ -68,7 +68,8 @@ void role_begin_audit(struct server *server)
 void role_end(struct server *server)
 {
 	proposal_forget_all(server);
-	forward_forget_all(server);
+	sync_forget_all(server);
+	touch_forget_all(server);
 	relay_forget_all(server);
 	learners_forget_all(server);
 	prep_release(&server->prep);

@@ -146,8 +146,6 @@ uint64_t server_digest_mismatches(const struct server *server)
 	return server->digest_mismatches;
 }
 
-/* ---- connections ---- */
-
 void server_resume(struct server *server, struct connection *connection, enum pause_reason reason)
 {
 	const struct server_action resume = {.type = SERVER_RESUME, .connection = connection->id};
@@ -162,15 +160,6 @@ void server_resume(struct server *server, struct connection *connection, enum pa
 	intake_take_backlog(server, connection);
 }
 
-size_t server_take_expiries(struct server *server, const struct server_expiry **ret_expiries)
-{
-	size_t count = server->expiry_count;
-
-	*ret_expiries = server->expiries;
-	server->expiry_count = 0;
-	return count;
-}
-
 const char *server_take_warning(struct server *server)
 {
 	struct buf *warning = &server->prep.warning;
@@ -181,155 +170,6 @@ const char *server_take_warning(struct server *server)
 }
 
 /* ---- events ---- */
-
-static msec_t sessionless_end_ms(const struct server *server, const struct connection *connection)
-{
-	return connection->stats.opened_ms + server->config.sessionless_timeout_ms;
-}
-
-bool server_renew(struct server *server, struct connection *connection)
-{
-	int32_t timeout_ms = connection->timeout_ms;
-
-	if (MUTATES(server, SERVER_MUTATION_EXPIRE_EARLY))
-		timeout_ms /= 2;
-	if (connection->is_closing)
-		return false;
-	if (role_makes_transactions(server) || local_find(server, connection->session_id))
-		return session_touch(&server->tracker, connection->session_id, timeout_ms,
-				     server->now_ms);
-	if (connection->state != CONNECTION_ESTABLISHED)
-		return false;
-	forward_touch(server, connection);
-	return true;
-}
-
-bool server_touch(struct server *server, struct connection *connection)
-{
-	if (!server_renew(server, connection))
-		return false;
-	if (connection->lease.touched_ms != server->now_ms)
-		lease_touch(server, connection);
-	return true;
-}
-
-/* Without intake, the server itself delays the connect requests, so it closes none. */
-static void close_sessionless(struct server *server)
-{
-	struct list *first;
-
-	while (server->intake && (first = list_first(&server->unestablished))) {
-		struct connection *connection = list_item(first, struct connection, unestablished);
-
-		if (sessionless_end_ms(server, connection) > server->now_ms)
-			return;
-		metrics_count(server->config.metrics, METRIC_SESSIONLESS_EXPIRED, 1);
-		limiting_report(server, connection, NULL, LIMIT_SESSIONLESS_TIME,
-				(uint64_t)server->config.sessionless_timeout_ms);
-		connection_close(server, connection, "it did not request a session in time");
-	}
-}
-
-/*
- * Whoever says nothing for its session's timeout is gone. The end of the session closes its
- * connection, but not on a learner, if the session lives on elsewhere: the client has moved, and
- * this end of its old connection never heard of that
- * (NIOServerCnxnFactory.ConnectionExpirerThread).
- */
-static void close_silent(struct server *server)
-{
-	struct heap_entry *first;
-
-	while (server->intake && (first = heap_first(&server->silences)) &&
-	       first->key <= server->now_ms) {
-		struct connection *connection = list_item(first, struct connection, silence);
-		/* A paused connection isn't read, so its silence means nothing. */
-		msec_t heard_ms = connection->paused ? server->now_ms : connection->heard_ms;
-
-		if (heard_ms + connection->timeout_ms <= server->now_ms)
-			connection_close(server, connection,
-					 "it was silent for its session timeout");
-		else
-			heap_update(&server->silences, first, heard_ms + connection->timeout_ms);
-	}
-}
-
-/* The end of a session lists its ephemerals, up to two megabytes. It goes ahead of other writes. */
-static bool may_expire(const struct server *server)
-{
-	return server->intake && server->unapplied_size < 2 * (size_t)SERVER_UNAPPLIED_SIZE_MAX;
-}
-
-static void expire_sessions(struct server *server)
-{
-	struct session *session;
-
-	while (may_expire(server) &&
-	       (session = session_next_expired(&server->tracker, server->now_ms))) {
-		metrics_count(server->config.metrics, METRIC_SESSIONS_EXPIRED, 1);
-		server->expiries = mem_grow(server->expiries, server->expiry_count,
-					    &server->expiry_capacity, sizeof(*server->expiries));
-		server->expiries[server->expiry_count++] =
-			(struct server_expiry){session->id, session->timeout_ms};
-		if (session->is_local)
-			local_end(server, session->id);
-		else
-			proposal_close_session(server, session->id);
-	}
-	session_clear_graves(&server->tracker, server->now_ms);
-}
-
-/* Nothing of this is due any more behind it: a driver that finds work overdue takes itself for
- * late. */
-static void do_what_is_due(struct server *server)
-{
-	close_silent(server);
-	expire_sessions(server);
-	if (role_makes_transactions(server))
-		removal_tick(server);
-}
-
-void server_tick(struct server *server, msec_t now_ms, msec_t wall_ms)
-{
-	action_begin_event(server);
-	ASSERT(now_ms >= server->now_ms);
-	server->now_ms = now_ms;
-	server->wall_ms = wall_ms;
-	lease_tick(server);
-	close_sessionless(server);
-	do_what_is_due(server);
-	watches_sweep(&server->watches);
-	last_listing_tick(&server->last_listing, now_ms);
-	forward_reclaim(server);
-	if (server->config.audit_log && server->role == SERVER_LEARNER)
-		audit_log_tick(server->config.audit_log, now_ms);
-	intake_unstall(server);
-}
-
-msec_t server_next_tick_ms(const struct server *server)
-{
-	struct list *first = list_first(&server->unestablished);
-	const struct heap_entry *silence = heap_first(&server->silences);
-	msec_t due_ms = may_expire(server) ? session_next_expiry_ms(&server->tracker) : INT64_MAX;
-
-	if (!list_is_empty(&server->stalled) && queue_takes_requests(server))
-		return server->now_ms;
-	if (watches_need_sweep(&server->watches))
-		return server->now_ms;
-	due_ms = msec_min(due_ms, lease_next_tick_ms(server));
-	if (!server->intake)
-		return due_ms;
-	if (silence)
-		due_ms = msec_min(due_ms, silence->key);
-	if (role_makes_transactions(server))
-		due_ms = msec_min(due_ms,
-				  msec_min(server->removal.due_ms, server->ttl_removal.due_ms));
-	if (first)
-		due_ms = msec_min(due_ms,
-				  sessionless_end_ms(server, list_item(first, struct connection,
-								       unestablished)));
-	return due_ms;
-}
 
 void server_connection_opened(struct server *server, connection_id_t id, const char *address)
 {
@@ -363,16 +203,6 @@ void server_frame(struct server *server, connection_id_t id, struct bytes frame)
 	intake_frame(server, connection, frame, server->now_ms);
 	server_charge(server, connection);
 	intake_unstall(server);
-}
-
-void server_connection_heard(struct server *server, connection_id_t id)
-{
-	struct connection *connection = connection_find(server, id);
-
-	if (!connection || connection->state != CONNECTION_ESTABLISHED)
-		return;
-	connection->heard_ms = server->now_ms;
-	(void)server_touch(server, connection); /* a session that is closing stays so */
 }
 
 void server_sasl_stepped(struct server *server, connection_id_t id,
@@ -414,7 +244,7 @@ void server_committed(struct server *server, zxid_t zxid)
 	ASSERT(role_makes_transactions(server));
 	ASSERT(zxid >= server->committed && zxid <= server->proposed);
 	server->committed = zxid;
-	proposal_apply(server);
+	commit_apply_proposals(server);
 	close_full(server);
 	intake_unstall(server);
 }
@@ -486,7 +316,7 @@ bool server_synced(struct server *server)
 
 	action_begin_event(server);
 	ASSERT(server->role == SERVER_LEARNER || server->role == SERVER_LEADER);
-	is_known = forward_synced(server);
+	is_known = sync_take_answer(server);
 	intake_unstall(server);
 	return is_known;
 }
@@ -499,84 +329,4 @@ void server_revalidated(struct server *server, session_id_t session_id, bool is_
 		relay_forget_session(server, session_id);
 	if (!relay_revalidated(server, session_id, is_valid))
 		establish_revalidated(server, session_id, is_valid);
-}
-
-void server_set_intake(struct server *server, bool allowed)
-{
-	action_begin_event(server);
-	if (server->intake == allowed)
-		return;
-	server->intake = allowed;
-	if (!allowed)
-		return;
-	intake_unstall(server);
-	do_what_is_due(server);
-}
-
-/* ---- server_check ---- */
-
-static void check_proposals(const struct server *server)
-{
-	zxid_t zxid = role_applied(server);
-
-	list_for_each (&server->proposals, at)
-		ASSERT(list_item(at, struct proposal, link)->zxid == ++zxid);
-	ASSERT(zxid == server->proposed || !role_makes_transactions(server));
-	ASSERT(zxid <= server->proposed);
-	ASSERT(server->abandoned_size <= server->unapplied_size);
-	ASSERT(server->committed <= server->proposed);
-}
-
-/* A session that moved away took its connection with it. */
-static void check_owner(const struct server *server, const struct connection *connection)
-{
-	const struct session *session;
-
-	if (!role_makes_transactions(server) || connection->state != CONNECTION_ESTABLISHED)
-		return;
-	session = session_find(&server->tracker, connection->session_id);
-	if (session)
-		ASSERT(session->owner == SESSION_OWNER_SELF);
-}
-
-static void check_local_sessions(const struct server *server)
-{
-	size_t count = 0;
-
-	map_for_each (&server->tracker.sessions, at)
-		count += map_item(at, struct session, entry)->is_local;
-	ASSERT(count == server->local_session_count);
-	ASSERT(role_makes_transactions(server) || count == server->tracker.sessions.count);
-}
-
-void server_check(const struct server *server)
-{
-	size_t outstanding = 0;
-	size_t large_size = 0;
-	size_t with_session = 0;
-
-	tree_check(server->tree);
-	watches_check(&server->watches);
-	session_tracker_check(&server->tracker);
-	check_local_sessions(server);
-	check_proposals(server);
-	if (server->role != SERVER_LEADER)
-		ASSERT(server->learners.count == 0 && list_is_empty(&server->learner_waits));
-	if (server->role != SERVER_LEARNER)
-		ASSERT(server->touched.count == 0 && server->silences.count == 0);
-	if (server->role != SERVER_LEADER && server->role != SERVER_LEARNER)
-		ASSERT(list_is_empty(&server->asked_syncs));
-	map_for_each (&server->connections, at) {
-		const struct connection *connection = map_item(at, struct connection, by_id);
-
-		connection_check(connection);
-		check_owner(server, connection);
-		outstanding += connection->queue_count;
-		list_for_each (&connection->queue, queued)
-			large_size += list_item(queued, struct queued, link)->large_size;
-		with_session += connection->session_id != 0;
-	}
-	ASSERT(outstanding == server->outstanding);
-	ASSERT(large_size == server->large_size);
-	ASSERT(with_session == server->by_session.count);
 }

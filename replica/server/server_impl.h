@@ -204,7 +204,7 @@ struct server {
 	struct list stalled; /* connections with requests that wait until fewer are in process */
 	/* It is the size of the proposals; on a learner, of the requests that were forwarded. */
 	size_t unapplied_size;
-	size_t abandoned_size;   /* This part of it is of closed connections (forward_reclaim). */
+	size_t abandoned_size;   /* This part of it is of closed connections (sync_reclaim). */
 	struct list writers;     /* These connections wait with a write (PAUSE_INTAKE). */
 	bool has_waiting_writes; /* Writers or learners may be waiting for intake_admit. */
 	struct bucket bucket;    /* of connect requests */
@@ -270,10 +270,6 @@ bool action_take(struct server *server, struct server_action *ret_action);
 
 /* ---- server.c ---- */
 
-/* The client is there. False: its session is gone, or being closed. */
-bool server_touch(struct server *server, struct connection *connection);
-/* Renew the session as server_touch does, but without a new contact with its client. */
-bool server_renew(struct server *server, struct connection *connection);
 void server_resume(struct server *server, struct connection *connection, enum pause_reason reason);
 
 /* ---- role.c ---- */
@@ -286,11 +282,6 @@ void role_end(struct server *server);
 
 /* ---- hold.c ---- */
 
-void hold_log_move(struct server *server, session_id_t session_id);
-/* The leader refuses to resume the session. Return whether the answer must wait for a commit. */
-bool hold_log_refusal(struct server *server, session_id_t session_id);
-/* An error transaction was applied, which may be a move. */
-void hold_note_error(struct server *server, const struct txn *txn);
 void hold_note_applied(struct server *server);
 void hold_note_barrier(struct server *server);
 
@@ -361,9 +352,8 @@ void proposal_create_session(struct server *server, session_id_t session_id, int
 void proposal_close_session(struct server *server, session_id_t session_id);
 /* The delete of a container or TTL znode whose time is over. False: it isn't. */
 bool proposal_remove(struct server *server, const struct znode *znode);
-/* Apply what is committed, or a part of it: see is_applying. */
-void proposal_apply(struct server *server);
 void proposal_forget_all(struct server *server);
+void proposal_forget(struct server *server, struct proposal *proposal);
 
 /* ---- removal.c ---- */
 
@@ -374,46 +364,22 @@ void removal_tick(struct server *server);
 
 void forward_write(struct server *server, struct connection *connection,
 		   const struct client_request *request);
-/* The sync waits for the leader's SYNC; on a leader, for that of its own core. */
-void forward_sync(struct server *server, struct connection *connection,
-		  const struct client_request *request);
 /* Send a request that is in its queue, unless its connection is held. */
 void forward_send_write(struct server *server, struct queued *queued,
 			const struct client_request *request);
-void forward_send_sync(struct server *server, struct queued *queued, struct bytes body);
 /* The request counts in server->unapplied_size until it is answered. */
 void forward_count_sent(struct server *server, struct queued *queued);
-/* Send the sync whose answer sets barrier_zxid. */
-void forward_send_barrier(struct server *server);
-/* Before that transaction is applied: answer the syncs that wait in front of its request. */
-void forward_settle_syncs(struct server *server, const struct txn *txn);
-/* The oldest sync that was forwarded has its answer. False: there is none. */
-bool forward_synced(struct server *server);
 void forward_create_session(struct server *server, const struct connection *connection);
-/*
- * Send a sync that is the first request of the connection's queue: when it is answered, all is
- * known that the session has asked for before.
- */
-void forward_catch_up(struct server *server, struct connection *connection);
-/* Send REVALIDATE, and behind it such a sync. */
-void forward_revalidate(struct server *server, struct connection *connection);
 /* Is that the transaction of the forwarded request? */
 bool forward_is_answer(const struct queued *queued, const struct txn_header *header);
-void forward_touch(struct server *server, struct connection *connection);
-/* The next PING tells that the session's client was heard of. */
-void forward_note_touched(struct server *server, session_id_t session_id, int32_t timeout_ms);
 /* Would a Java leader survive it? */
 bool forward_is_harmless(const struct server *server, const struct zab_request *request,
 			 const struct auth_ids *ids);
-/* Find out when the leader has handled the requests of closed connections, if they are many. */
-void forward_reclaim(struct server *server);
 void forward_send(struct server *server, const struct zab_request *request,
 		  const struct auth_ids *ids);
 void forward_send_revalidate(struct server *server, const struct zab_session *session);
-/* The request's answer goes to the observer. */
-void forward_relay_sync(struct server *server, zab_link_t observer,
-			const struct zab_request *request, const struct auth_ids *ids);
-void forward_forget_all(struct server *server);
+void forward_send_for(struct server *server, const struct connection *connection, int32_t xid,
+		      int32_t opcode, struct bytes body);
 
 /* ---- local.c ---- */
 
@@ -461,6 +427,8 @@ void learners_forget_all(struct server *server);
 
 /* ---- commit.c ---- */
 
+/* Apply what is committed, or a part of it: see is_applying. */
+void commit_apply_proposals(struct server *server);
 /* Apply the transaction, fire its watches, answer those that waited for it. */
 void commit_apply(struct server *server, const struct txn *txn);
 
@@ -613,5 +581,46 @@ bool queue_takes_writes(const struct server *server);
 size_t queue_large_size(const struct server *server, const struct client_request *request);
 struct queued *queue_first(const struct connection *connection);
 void queue_detach_sync(struct queued *queued);
+
+/* ---- move.c ---- */
+
+void move_log(struct server *server, session_id_t session_id);
+/* The leader refuses to resume the session. Return whether the answer must wait for a commit. */
+bool move_log_refusal(struct server *server, session_id_t session_id);
+/* An error transaction was applied, which may be a move. */
+void move_note_error(struct server *server, const struct txn *txn);
+
+/* ---- sync.c ---- */
+
+/* The sync waits for the leader's SYNC; on a leader, for that of its own core. */
+void sync_ask(struct server *server, struct connection *connection,
+	      const struct client_request *request);
+void sync_send(struct server *server, struct queued *queued, struct bytes body);
+/* Send the sync whose answer sets barrier_zxid. */
+void sync_send_barrier(struct server *server);
+/* The oldest sync that was forwarded has its answer. False: there is none. */
+bool sync_take_answer(struct server *server);
+/*
+ * Send a sync that is the first request of the connection's queue: when it is answered, all is
+ * known that the session has asked for before.
+ */
+void sync_catch_up(struct server *server, struct connection *connection);
+/* Find out when the leader has handled the requests of closed connections, if they are many. */
+void sync_reclaim(struct server *server);
+/* The request's answer goes to the observer. */
+void sync_relay(struct server *server, zab_link_t observer, const struct zab_request *request,
+		const struct auth_ids *ids);
+void sync_forget_observer(struct server *server, zab_link_t observer);
+void sync_forget_all(struct server *server);
+
+/* ---- touch.c ---- */
+
+/* The client is there. False: its session is gone, or being closed. */
+bool touch_session(struct server *server, struct connection *connection);
+/* Renew the session as touch_session does, but without a new contact with its client. */
+bool touch_renew(struct server *server, struct connection *connection);
+/* The next PING tells that the session's client was heard of. */
+void touch_report(struct server *server, session_id_t session_id, int32_t timeout_ms);
+void touch_forget_all(struct server *server);
 
 #endif

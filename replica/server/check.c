@@ -1,0 +1,69 @@
+/* server_check recomputes the invariants, for the tests and the simulators. */
+#include "replica/server/server_impl.h"
+#include "src/base/assert.h"
+
+static void check_proposals(const struct server *server)
+{
+	zxid_t zxid = role_applied(server);
+
+	list_for_each (&server->proposals, at)
+		ASSERT(list_item(at, struct proposal, link)->zxid == ++zxid);
+	ASSERT(zxid == server->proposed || !role_makes_transactions(server));
+	ASSERT(zxid <= server->proposed);
+	ASSERT(server->abandoned_size <= server->unapplied_size);
+	ASSERT(server->committed <= server->proposed);
+}
+
+/* A session that moved away took its connection with it. */
+static void check_owner(const struct server *server, const struct connection *connection)
+{
+	const struct session *session;
+
+	if (!role_makes_transactions(server) || connection->state != CONNECTION_ESTABLISHED)
+		return;
+	session = session_find(&server->tracker, connection->session_id);
+	if (session)
+		ASSERT(session->owner == SESSION_OWNER_SELF);
+}
+
+static void check_local_sessions(const struct server *server)
+{
+	size_t count = 0;
+
+	map_for_each (&server->tracker.sessions, at)
+		count += map_item(at, struct session, entry)->is_local;
+	ASSERT(count == server->local_session_count);
+	ASSERT(role_makes_transactions(server) || count == server->tracker.sessions.count);
+}
+
+void server_check(const struct server *server)
+{
+	size_t outstanding = 0;
+	size_t large_size = 0;
+	size_t with_session = 0;
+
+	tree_check(server->tree);
+	watches_check(&server->watches);
+	session_tracker_check(&server->tracker);
+	check_local_sessions(server);
+	check_proposals(server);
+	if (server->role != SERVER_LEADER)
+		ASSERT(server->learners.count == 0 && list_is_empty(&server->learner_waits));
+	if (server->role != SERVER_LEARNER)
+		ASSERT(server->touched.count == 0 && server->silences.count == 0);
+	if (server->role != SERVER_LEADER && server->role != SERVER_LEARNER)
+		ASSERT(list_is_empty(&server->asked_syncs));
+	map_for_each (&server->connections, at) {
+		const struct connection *connection = map_item(at, struct connection, by_id);
+
+		connection_check(connection);
+		check_owner(server, connection);
+		outstanding += connection->queue_count;
+		list_for_each (&connection->queue, queued)
+			large_size += list_item(queued, struct queued, link)->large_size;
+		with_session += connection->session_id != 0;
+	}
+	ASSERT(outstanding == server->outstanding);
+	ASSERT(large_size == server->large_size);
+	ASSERT(with_session == server->by_session.count);
+}

@@ -1,0 +1,168 @@
+/* Syncs wait for the leader or its quorum, and then for a zxid. */
+#include <stdlib.h>
+
+#include "replica/server/server_impl.h"
+#include "src/base/mem.h"
+#include "src/zk/opcode.h"
+#include "src/zk/record.h"
+
+/* The requests of closed connections are reclaimed when they have this size together. */
+enum { ABANDONED_SIZE_MAX = 1 << 20 };
+
+static const uint8_t root[] = {0, 0, 0, 1, '/'}; /* a sync's body: a path */
+
+static bool is_sync(struct bytes body)
+{
+	struct zk_path_record record;
+	struct jute_reader reader;
+
+	jute_reader_init(&reader, body.data, bytes_size(body), bytes_size(body));
+	zk_path_record_read(&reader, &record);
+	return !reader.error;
+}
+
+static struct asked_sync *add_asked(struct server *server)
+{
+	struct asked_sync *asked = mem_zalloc(sizeof(*asked));
+
+	list_append(&server->asked_syncs, &asked->link);
+	return asked;
+}
+
+void sync_relay(struct server *server, zab_link_t observer, const struct zab_request *request,
+		const struct auth_ids *ids)
+{
+	add_asked(server)->observer = observer;
+	forward_send(server, request, ids);
+}
+
+void sync_send(struct server *server, struct queued *queued, struct bytes body)
+{
+	const struct server_action own = {.type = SERVER_SYNC, .link = ZAB_LINK_NONE};
+
+	if (queued->connection->failover == FAILOVER_HELD)
+		return;
+	queued->asked = add_asked(server);
+	queued->asked->queued = queued;
+	queued->zxid = server->proposed;
+	if (server->role == SERVER_LEADER)
+		action_emit(server, &own);
+	else
+		forward_send_for(server, queued->connection, queued->request.cxid, ZK_OP_SYNC,
+				 body);
+}
+
+static void ask_sync(struct server *server, struct queued *queued, struct bytes body)
+{
+	queued->kind = QUEUED_ASKED;
+	if (server->role == SERVER_LEARNER)
+		forward_count_sent(server, queued);
+	sync_send(server, queued, body);
+}
+
+/* The sync belongs to no session. */
+static struct asked_sync *ask_own_sync(struct server *server)
+{
+	const struct zab_request request = {.opcode = ZK_OP_SYNC,
+					    .body = bytes_of(root, sizeof(root))};
+
+	forward_send(server, &request, &AUTH_IDS_NONE);
+	return add_asked(server);
+}
+
+void sync_send_barrier(struct server *server)
+{
+	ask_own_sync(server)->is_barrier = true;
+}
+
+/*
+ * A client must not get around the limit on unapplied requests by closing its connection. Nobody
+ * waits for the answers then, so one sync of no session finds out when the leader has handled them.
+ */
+void sync_reclaim(struct server *server)
+{
+	if (server->abandoned_size < ABANDONED_SIZE_MAX || server->hold.phase == HOLD_LEADERLESS)
+		return;
+	ask_own_sync(server)->abandoned_size = server->abandoned_size;
+	server->abandoned_size = 0;
+}
+
+void sync_ask(struct server *server, struct connection *connection,
+	      const struct client_request *request)
+{
+	struct queued *queued = queue_add(server, connection, request, true);
+
+	if (is_sync(request->body)) {
+		ask_sync(server, queued, request->body);
+		return;
+	}
+	/* The request fails in its turn. */
+	queued->kind = QUEUED_READ;
+	intake_drain(server, connection);
+}
+
+void sync_catch_up(struct server *server, struct connection *connection)
+{
+	const struct client_request request = {
+		.opcode = ZK_OP_CREATE_SESSION,
+		.received_ms = server->now_ms,
+	};
+	struct queued *queued = queue_add(server, connection, &request, false);
+
+	ask_sync(server, queued, bytes_of(root, sizeof(root)));
+}
+
+static void forget_sync(struct asked_sync *asked)
+{
+	list_remove(&asked->link);
+	free(asked);
+}
+
+/*
+ * The leader's commits came before it on the link, but not all may be logged here yet. What is
+ * proposed now includes them. A leader itself knows what was proposed before the sync.
+ */
+bool sync_take_answer(struct server *server)
+{
+	struct list *first = list_first(&server->asked_syncs);
+	struct asked_sync *asked = first ? list_item(first, struct asked_sync, link) : NULL;
+	struct queued *queued;
+
+	if (!asked)
+		return false;
+	queued = asked->queued;
+	server->unapplied_size -= asked->abandoned_size;
+	/* What it was to wait for went to the observer before. */
+	if (asked->observer != ZAB_LINK_NONE)
+		action_send_sync(server, asked->observer);
+	if (asked->is_barrier)
+		hold_note_barrier(server);
+	forget_sync(asked);
+	if (!queued)
+		return true;
+	queued->asked = NULL;
+	queued->kind = QUEUED_ZXID;
+	if (server->role == SERVER_LEARNER)
+		queued->zxid = server->proposed;
+	if (queued->zxid > role_applied(server))
+		list_append(&server->syncs, &queued->sync);
+	else
+		intake_drain(server, queued->connection);
+	return true;
+}
+
+void sync_forget_observer(struct server *server, zab_link_t observer)
+{
+	list_for_each (&server->asked_syncs, at) {
+		struct asked_sync *asked = list_item(at, struct asked_sync, link);
+
+		if (asked->observer == observer)
+			asked->observer = ZAB_LINK_NONE;
+	}
+}
+
+void sync_forget_all(struct server *server)
+{
+	list_for_each_safe (&server->asked_syncs, at)
+		forget_sync(list_item(at, struct asked_sync, link));
+}

@@ -1,0 +1,146 @@
+/* Time closes silent connections, expires sessions and starts the periodic work. */
+#include "replica/server/server_impl.h"
+#include "src/base/assert.h"
+#include "src/base/mem.h"
+
+static msec_t sessionless_end_ms(const struct server *server, const struct connection *connection)
+{
+	return connection->stats.opened_ms + server->config.sessionless_timeout_ms;
+}
+
+/* Without intake, the server itself delays the connect requests, so it closes none. */
+static void close_sessionless(struct server *server)
+{
+	struct list *first;
+
+	while (server->intake && (first = list_first(&server->unestablished))) {
+		struct connection *connection = list_item(first, struct connection, unestablished);
+
+		if (sessionless_end_ms(server, connection) > server->now_ms)
+			return;
+		metrics_count(server->config.metrics, METRIC_SESSIONLESS_EXPIRED, 1);
+		limiting_report(server, connection, NULL, LIMIT_SESSIONLESS_TIME,
+				(uint64_t)server->config.sessionless_timeout_ms);
+		connection_close(server, connection, "it did not request a session in time");
+	}
+}
+
+/*
+ * The end of a session closes its connection. But a learner does not see that end if the client has
+ * moved, so it closes a connection that is silent for the session's timeout
+ * (NIOServerCnxnFactory.ConnectionExpirerThread).
+ */
+static void close_silent(struct server *server)
+{
+	struct heap_entry *first;
+
+	while (server->intake && (first = heap_first(&server->silences)) &&
+	       first->key <= server->now_ms) {
+		struct connection *connection = list_item(first, struct connection, silence);
+		/* A paused connection isn't read, so its silence means nothing. */
+		msec_t heard_ms = connection->paused ? server->now_ms : connection->heard_ms;
+
+		if (heard_ms + connection->timeout_ms <= server->now_ms)
+			connection_close(server, connection,
+					 "it was silent for its session timeout");
+		else
+			heap_update(&server->silences, first, heard_ms + connection->timeout_ms);
+	}
+}
+
+/* The end of a session lists its ephemerals, up to two megabytes. It goes ahead of other writes. */
+static bool may_expire(const struct server *server)
+{
+	return server->intake && server->unapplied_size < 2 * (size_t)SERVER_UNAPPLIED_SIZE_MAX;
+}
+
+static void expire_sessions(struct server *server)
+{
+	struct session *session;
+
+	while (may_expire(server) &&
+	       (session = session_next_expired(&server->tracker, server->now_ms))) {
+		metrics_count(server->config.metrics, METRIC_SESSIONS_EXPIRED, 1);
+		server->expiries = mem_grow(server->expiries, server->expiry_count,
+					    &server->expiry_capacity, sizeof(*server->expiries));
+		server->expiries[server->expiry_count++] =
+			(struct server_expiry){session->id, session->timeout_ms};
+		if (session->is_local)
+			local_end(server, session->id);
+		else
+			proposal_close_session(server, session->id);
+	}
+	session_clear_graves(&server->tracker, server->now_ms);
+}
+
+size_t server_take_expiries(struct server *server, const struct server_expiry **ret_expiries)
+{
+	size_t count = server->expiry_count;
+
+	*ret_expiries = server->expiries;
+	server->expiry_count = 0;
+	return count;
+}
+
+/* No work may stay overdue, because the driver would conclude that its loop is late. */
+static void do_what_is_due(struct server *server)
+{
+	close_silent(server);
+	expire_sessions(server);
+	if (role_makes_transactions(server))
+		removal_tick(server);
+}
+
+void server_tick(struct server *server, msec_t now_ms, msec_t wall_ms)
+{
+	action_begin_event(server);
+	ASSERT(now_ms >= server->now_ms);
+	server->now_ms = now_ms;
+	server->wall_ms = wall_ms;
+	lease_tick(server);
+	close_sessionless(server);
+	do_what_is_due(server);
+	watches_sweep(&server->watches);
+	last_listing_tick(&server->last_listing, now_ms);
+	sync_reclaim(server);
+	if (server->config.audit_log && server->role == SERVER_LEARNER)
+		audit_log_tick(server->config.audit_log, now_ms);
+	intake_unstall(server);
+}
+
+msec_t server_next_tick_ms(const struct server *server)
+{
+	struct list *first = list_first(&server->unestablished);
+	const struct heap_entry *silence = heap_first(&server->silences);
+	msec_t due_ms = may_expire(server) ? session_next_expiry_ms(&server->tracker) : INT64_MAX;
+
+	if (!list_is_empty(&server->stalled) && queue_takes_requests(server))
+		return server->now_ms;
+	if (watches_need_sweep(&server->watches))
+		return server->now_ms;
+	due_ms = msec_min(due_ms, lease_next_tick_ms(server));
+	if (!server->intake)
+		return due_ms;
+	if (silence)
+		due_ms = msec_min(due_ms, silence->key);
+	if (role_makes_transactions(server))
+		due_ms = msec_min(due_ms,
+				  msec_min(server->removal.due_ms, server->ttl_removal.due_ms));
+	if (first)
+		due_ms = msec_min(due_ms,
+				  sessionless_end_ms(server, list_item(first, struct connection,
+								       unestablished)));
+	return due_ms;
+}
+
+void server_set_intake(struct server *server, bool allowed)
+{
+	action_begin_event(server);
+	if (server->intake == allowed)
+		return;
+	server->intake = allowed;
+	if (!allowed)
+		return;
+	intake_unstall(server);
+	do_what_is_due(server);
+}

@@ -1,0 +1,128 @@
+/* Each contact with a client renews its session, here or at the leader. */
+#include <errno.h>
+#include <stdlib.h>
+
+#include "replica/server/server_impl.h"
+#include "src/base/assert.h"
+#include "src/base/mem.h"
+
+static void forget_touched(struct server *server, struct touched *touched)
+{
+	map_remove(&server->touched, &touched->entry);
+	free(touched);
+}
+
+void touch_report(struct server *server, session_id_t session_id, int32_t timeout_ms)
+{
+	struct map_entry *entry =
+		map_find(&server->touched, bytes_of(&session_id, sizeof(session_id)));
+	struct touched *touched;
+
+	if (entry) {
+		map_item(entry, struct touched, entry)->timeout_ms = timeout_ms;
+		return;
+	}
+	touched = mem_zalloc(sizeof(*touched));
+	touched->id = session_id;
+	touched->timeout_ms = timeout_ms;
+	map_insert(&server->touched, &touched->entry, bytes_of(&touched->id, sizeof(touched->id)));
+}
+
+static void report_once(struct server *server, struct connection *connection)
+{
+	if (connection->touch_round == server->touch_round ||
+	    MUTATES(server, SERVER_MUTATION_NO_TOUCH))
+		return;
+	connection->touch_round = server->touch_round;
+	touch_report(server, connection->session_id, connection->timeout_ms);
+}
+
+/* One table takes at most half of the largest packet. */
+bool server_take_touched(struct server *server, struct buf *table)
+{
+	size_t count_max = txn_size_max(server->config.jute_maxbuffer) / 2 / ZAB_SESSION_SIZE;
+
+	ASSERT(server->role == SERVER_LEARNER);
+	map_for_each (&server->touched, at) {
+		struct touched *touched = map_item(at, struct touched, entry);
+		const struct zab_session session = {.id = touched->id,
+						    .timeout_ms = touched->timeout_ms};
+
+		if (count_max-- == 0)
+			break;
+		zab_session_write(table, &session);
+		forget_touched(server, touched);
+	}
+	server->touch_round++;
+	return server->touched.count > 0;
+}
+
+void touch_forget_all(struct server *server)
+{
+	map_for_each (&server->touched, at)
+		forget_touched(server, map_item(at, struct touched, entry));
+	map_release(&server->touched);
+	server->touch_round++;
+}
+
+bool touch_renew(struct server *server, struct connection *connection)
+{
+	int32_t timeout_ms = connection->timeout_ms;
+
+	if (MUTATES(server, SERVER_MUTATION_EXPIRE_EARLY))
+		timeout_ms /= 2;
+	if (connection->is_closing)
+		return false;
+	if (role_makes_transactions(server) || local_find(server, connection->session_id))
+		return session_touch(&server->tracker, connection->session_id, timeout_ms,
+				     server->now_ms);
+	if (connection->state != CONNECTION_ESTABLISHED)
+		return false;
+	report_once(server, connection);
+	return true;
+}
+
+bool touch_session(struct server *server, struct connection *connection)
+{
+	if (!touch_renew(server, connection))
+		return false;
+	if (connection->lease.touched_ms != server->now_ms)
+		lease_touch(server, connection);
+	return true;
+}
+
+void server_connection_heard(struct server *server, connection_id_t id)
+{
+	struct connection *connection = connection_find(server, id);
+
+	if (!connection || connection->state != CONNECTION_ESTABLISHED)
+		return;
+	connection->heard_ms = server->now_ms;
+	(void)touch_session(server, connection); /* a session that is closing stays so */
+}
+
+/* A follower passes the sessions of its observers on to the leader. */
+static void touch(struct server *server, const struct zab_session *session)
+{
+	if (server->role == SERVER_LEARNER)
+		touch_report(server, session->id, session->timeout_ms);
+	else
+		session_extend(&server->tracker, session->id, session->timeout_ms, server->now_ms);
+}
+
+int server_learner_touched(struct server *server, struct bytes table)
+{
+	const uint8_t *at = table.data;
+	size_t left = bytes_size(table);
+
+	if (bytes_is_null(table) || left % ZAB_SESSION_SIZE != 0)
+		return -EBADMSG;
+	for (; left > 0; left -= ZAB_SESSION_SIZE, at += ZAB_SESSION_SIZE) {
+		struct zab_session session;
+		int error = zab_session_read(bytes_of(at, ZAB_SESSION_SIZE), &session);
+
+		ASSERT(!error);
+		touch(server, &session);
+	}
+	return 0;
+}
