@@ -143,7 +143,6 @@ void authentication_take_sasl_step(struct server *server, struct connection *con
 		return;
 	}
 	answer_sasl(server, connection, xid, ZK_OK, step->token);
-	server_resume(server, connection, PAUSE_SASL);
 }
 
 /* ---- the owner of an embedded server ---- */

@@ -109,19 +109,23 @@ static void settle_syncs(struct server *server, const struct txn *txn)
 
 static void answer_syncs(struct server *server)
 {
-	struct list *first;
+	struct connection *connection;
 
-	while ((first = list_first(&server->syncs))) {
-		struct queued *queued = list_item(first, struct queued, sync);
-
-		if (queued->zxid > role_applied(server))
-			return;
-		list_remove(&queued->sync);
-		intake_drain(server, queued->connection);
-	}
+	while ((connection = sync_take_applied(server)))
+		intake_drain(server, connection);
 }
 
 /* ---- applying ---- */
+
+static void begin_session(struct server *server, session_id_t session_id, bool is_valid)
+{
+	struct connection *connection = connection_of_session(server, session_id);
+
+	if (!connection || connection->state != CONNECTION_ESTABLISHING)
+		return;
+	establish_finish(server, connection, is_valid);
+	intake_resume(server, connection, PAUSE_CONNECT);
+}
 
 /*
  * With local sessions a leader takes who is unknown to it for one of a learner's. But a learner
@@ -165,14 +169,14 @@ static void follow_session(struct server *server, const struct txn_header *heade
 {
 	switch (header->type) {
 	case ZK_OP_CREATE_SESSION:
-		establish_finish(server, header->session_id, true);
+		begin_session(server, header->session_id, true);
 		break;
 	case ZK_OP_CLOSE_SESSION:
 		end_session(server, header->session_id);
 		break;
 	case ZK_OP_ERROR:
 		/* Until it is there a session asks for nothing but itself. */
-		establish_finish(server, header->session_id, false);
+		begin_session(server, header->session_id, false);
 		break;
 	default:
 		break;

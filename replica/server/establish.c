@@ -44,7 +44,6 @@ static void welcome(struct server *server, struct connection *connection)
 			    server->now_ms + connection->timeout_ms);
 	if (server->role == SERVER_LEARNER || server->terms.has_leases)
 		(void)touch_session(server, connection); /* it is alive */
-	server_resume(server, connection, PAUSE_CONNECT);
 }
 
 /* "Not valid" is an answer, too: the client begins a new session. */
@@ -56,28 +55,20 @@ static void turn_away(struct server *server, struct connection *connection)
 				 "its session has expired, or the password is wrong");
 }
 
-void establish_finish(struct server *server, session_id_t session_id, bool is_valid)
+void establish_finish(struct server *server, struct connection *connection, bool is_valid)
 {
-	struct connection *connection = connection_of_session(server, session_id);
-
-	if (!connection || connection->state != CONNECTION_ESTABLISHING)
-		return;
+	ASSERT(connection->state == CONNECTION_ESTABLISHING);
 	if (is_valid)
 		welcome(server, connection);
 	else
 		connection_close(server, connection, "the leader did not create its session");
 }
 
-void establish_revalidated(struct server *server, session_id_t session_id, bool is_valid)
+void establish_revalidated(struct server *server, struct connection *connection, bool is_valid)
 {
-	struct connection *connection = connection_of_session(server, session_id);
-
-	if (!connection || connection->state != CONNECTION_REVALIDATING)
-		return;
+	ASSERT(connection->state == CONNECTION_REVALIDATING);
 	connection->is_valid = is_valid || MUTATES(server, SERVER_MUTATION_REVALIDATE_ALWAYS);
-	if (connection->is_valid)
-		intake_drain(server, connection);
-	else
+	if (!connection->is_valid)
 		turn_away(server, connection);
 }
 
@@ -88,18 +79,19 @@ static bool is_owned_here(const struct server *server, session_id_t session_id)
 	return session && !session->closing && session->owner == SESSION_OWNER_SELF;
 }
 
-void establish_resume(struct server *server, struct connection *connection)
+bool establish_resume(struct server *server, struct connection *connection)
 {
 	struct queued *sync = queue_first(connection);
 
 	ASSERT(connection->state == CONNECTION_REVALIDATING && sync);
 	if (!connection->is_valid || sync->kind != QUEUED_ZXID || sync->zxid > role_applied(server))
-		return;
+		return false;
 	queue_remove(server, sync);
 	if (server->role == SERVER_LEADER && !is_owned_here(server, connection->session_id))
 		turn_away(server, connection);
 	else
 		welcome(server, connection);
+	return true;
 }
 
 /* The tracker of a learner knows no sessions, the tree those of all. */

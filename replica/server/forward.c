@@ -227,8 +227,8 @@ void forward_send_write(struct server *server, struct queued *queued,
 				 is_close ? bytes_of("", 0) : request->body);
 }
 
-void forward_write(struct server *server, struct connection *connection,
-		   const struct client_request *request)
+enum zk_code forward_write(struct server *server, struct connection *connection,
+			   const struct client_request *request)
 {
 	const struct auth_ids ids = auth_get_ids(&connection->auth);
 	size_t ephemeral_size = 0;
@@ -242,10 +242,8 @@ void forward_write(struct server *server, struct connection *connection,
 	}
 	if (code == ZK_OK)
 		code = judge_size(server, connection, request, ephemeral_size);
-	if (code != ZK_OK) {
-		intake_refuse(server, connection, request, code);
-		return;
-	}
+	if (code != ZK_OK)
+		return code;
 	queued = queue_add(server, connection, request, server->terms.can_hold);
 	queued->ephemeral_size = ephemeral_size;
 	connection->ephemeral_size += ephemeral_size;
@@ -254,11 +252,9 @@ void forward_write(struct server *server, struct connection *connection,
 	if (ephemeral_size > 0 && local_find(server, connection->session_id))
 		queued->err = ZK_EPHEMERALONLOCALSESSION;
 	forward_send_write(server, queued, request);
-	if (MUTATES(server, SERVER_MUTATION_ANSWER_EARLY) && request->opcode == ZK_OP_DELETE) {
+	if (MUTATES(server, SERVER_MUTATION_ANSWER_EARLY) && request->opcode == ZK_OP_DELETE)
 		queued->kind = QUEUED_FAILED;
-		queued->err = ZK_OK;
-		intake_drain(server, connection);
-	}
+	return ZK_OK;
 }
 
 bool forward_is_answer(const struct queued *queued, const struct txn_header *header)

@@ -9,9 +9,25 @@
 
 enum { MODEST_SIZE_MAX = 4096 };
 
+static void take_backlog(struct server *server, struct connection *connection);
+
 /* ---- the queue ---- */
 
-void intake_refuse(struct server *server, struct connection *connection,
+void intake_resume(struct server *server, struct connection *connection, enum pause_reason reason)
+{
+	const struct server_action resume = {.type = SERVER_RESUME, .connection = connection->id};
+
+	if (!(connection->paused & reason) || connection->state == CONNECTION_CLOSED)
+		return;
+	connection->paused &= ~(unsigned)reason;
+	if (connection->paused != 0)
+		return;
+	connection->heard_ms = server->now_ms;
+	action_emit(server, &resume);
+	take_backlog(server, connection);
+}
+
+static void refuse(struct server *server, struct connection *connection,
 		   const struct client_request *request, enum zk_code code)
 {
 	struct queued *queued = queue_add(server, connection, request, false);
@@ -71,8 +87,8 @@ void intake_drain(struct server *server, struct connection *connection)
 {
 	struct queued *first;
 
-	if (connection->state == CONNECTION_REVALIDATING)
-		establish_resume(server, connection);
+	if (connection->state == CONNECTION_REVALIDATING && establish_resume(server, connection))
+		intake_resume(server, connection, PAUSE_CONNECT);
 	while (connection->state == CONNECTION_ESTABLISHED && (first = queue_first(connection)) &&
 	       answer_first(server, connection, first)) {
 		/* An answer that ends the connection takes the queue with it. */
@@ -81,7 +97,7 @@ void intake_drain(struct server *server, struct connection *connection)
 		queue_remove(server, first);
 	}
 	if (connection->state == CONNECTION_ESTABLISHED && !is_throttled(server, connection))
-		server_resume(server, connection, PAUSE_THROTTLE);
+		intake_resume(server, connection, PAUSE_THROTTLE);
 }
 
 static void take_read(struct server *server, struct connection *connection,
@@ -118,7 +134,8 @@ static void take_sync(struct server *server, struct connection *connection,
 		return;
 	}
 	if (server->role != SERVER_STANDALONE) {
-		sync_ask(server, connection, request);
+		if (!sync_ask(server, connection, request))
+			intake_drain(server, connection);
 		return;
 	}
 	if (connection->queue_count == 0 && list_is_empty(&server->proposals)) {
@@ -126,9 +143,28 @@ static void take_sync(struct server *server, struct connection *connection,
 		return;
 	}
 	queued = queue_add(server, connection, request, true);
-	queued->kind = QUEUED_ZXID;
-	queued->zxid = server->proposed;
-	list_append(&server->syncs, &queued->sync);
+	(void)sync_await(server, queued, server->proposed); /* Else it waits for its turn. */
+}
+
+static void forward(struct server *server, struct connection *connection,
+		    const struct client_request *request)
+{
+	enum zk_code code = forward_write(server, connection, request);
+
+	if (code != ZK_OK)
+		refuse(server, connection, request, code);
+	if (MUTATES(server, SERVER_MUTATION_ANSWER_EARLY))
+		intake_drain(server, connection);
+}
+
+static void propose(struct server *server, struct connection *connection,
+		    const struct client_request *request)
+{
+	struct queued *queued = queue_add(server, connection, request, server->terms.can_hold);
+
+	proposal_send_write(server, queued, request);
+	if (queued->kind == QUEUED_FAILED)
+		intake_drain(server, connection);
 }
 
 static void take_write(struct server *server, struct connection *connection,
@@ -154,14 +190,15 @@ static void take_write(struct server *server, struct connection *connection,
 	if (connection->is_read_only)
 		code = ZK_NOTREADONLY;
 	if (code != ZK_OK) {
-		intake_refuse(server, connection, request, code);
+		refuse(server, connection, request, code);
 		return;
 	}
-	local_upgrade(server, connection, request);
+	if (local_upgrade(server, connection, request))
+		establish_create_session(server, connection);
 	if (server->role == SERVER_LEARNER)
-		forward_write(server, connection, request);
+		forward(server, connection, request);
 	else
-		proposal_submit(server, connection, request);
+		propose(server, connection, request);
 }
 
 /* read_execute refuses it in its turn. */
@@ -195,9 +232,9 @@ static void take_request(struct server *server, struct connection *connection,
 		metrics_count(server->config.metrics, METRIC_THROTTLED_OPS, 1);
 		limiting_report(server, connection, request, LIMIT_REQUEST_WAIT,
 				(uint64_t)server->config.request_wait_max_ms);
-		intake_refuse(server, connection, request, ZK_THROTTLEDOP);
+		refuse(server, connection, request, ZK_THROTTLEDOP);
 	} else if (request->opcode == ZK_OP_SYNC && connection->is_read_only)
-		intake_refuse(server, connection, request, ZK_NOTREADONLY);
+		refuse(server, connection, request, ZK_NOTREADONLY);
 	else if (request->opcode == ZK_OP_SYNC)
 		take_sync(server, connection, request);
 	else if (zk_opcode_is_write(request->opcode))
@@ -334,7 +371,6 @@ static bool must_wait(struct server *server, struct connection *connection, stru
 	if (waits_for_intake(server, connection, frame)) {
 		if (!list_is_linked(&connection->writer))
 			list_append(&server->writers, &connection->writer);
-		server->has_waiting_writes = true;
 		if (server->intake)
 			limiting_report(server, connection, NULL, LIMIT_WRITES_IN_PROGRESS,
 					SERVER_UNAPPLIED_SIZE_MAX);
@@ -353,19 +389,18 @@ static bool must_wait(struct server *server, struct connection *connection, stru
 }
 
 /* The waiting connections and the learners take turns. */
-static void intake_admit(struct server *server)
+static void admit_writes(struct server *server)
 {
-	while (server->has_waiting_writes && queue_takes_writes(server)) {
+	while ((!list_is_empty(&server->writers) || learners_have_backlog(server)) &&
+	       queue_takes_writes(server)) {
 		struct list *first = list_first(&server->writers);
 
 		if (first) {
 			list_remove(first);
-			server_resume(server, list_item(first, struct connection, writer),
+			intake_resume(server, list_item(first, struct connection, writer),
 				      PAUSE_INTAKE);
 		}
 		learners_take_backlogs(server);
-		server->has_waiting_writes =
-			!list_is_empty(&server->writers) || server->learners.count > 0;
 	}
 }
 
@@ -373,13 +408,12 @@ void intake_unstall(struct server *server)
 {
 	struct list *first;
 
-	if (server->has_waiting_writes)
-		intake_admit(server);
+	admit_writes(server);
 	while (queue_takes_requests(server) && (first = list_first(&server->stalled))) {
 		struct connection *connection = list_item(first, struct connection, stalled);
 
 		list_remove(first);
-		server_resume(server, connection, PAUSE_STALLED);
+		intake_resume(server, connection, PAUSE_STALLED);
 	}
 }
 
@@ -408,7 +442,7 @@ void intake_frame(struct server *server, struct connection *connection, struct b
 		take_frame(server, connection, frame, received_ms);
 }
 
-void intake_take_backlog(struct server *server, struct connection *connection)
+static void take_backlog(struct server *server, struct connection *connection)
 {
 	struct backlog_frame *waiting;
 

@@ -372,6 +372,11 @@ static void take_first(struct server *server, struct learner_backlog *learner)
 		forget_learner(server, learner);
 }
 
+bool learners_have_backlog(const struct server *server)
+{
+	return server->learners.count > 0;
+}
+
 void learners_take_backlogs(struct server *server)
 {
 	map_for_each (&server->learners, at)
@@ -391,15 +396,13 @@ void learners_take_request(struct server *server, zab_link_t link,
 	}
 	if (MUTATES(server, SERVER_MUTATION_FORWARD_REORDERS) && server->intake && learner) {
 		take_request(server, link, request, ids);
-		server->has_waiting_writes = true;
-		intake_unstall(server);
+		learners_take_backlogs(server);
 		return;
 	}
 	if (queue_takes_writes(server) && !learner) {
 		take_request(server, link, request, ids);
 		return;
 	}
-	server->has_waiting_writes = true;
 	postpone(server, link,
 		 learner && learner->backlog_size > BACKLOG_SIZE_MAX
 			 ? copy_header(server, request, ids)
@@ -428,7 +431,6 @@ void learners_revalidate(struct server *server, zab_link_t link, const struct za
 	waiting->size = sizeof(*waiting);
 	waiting->is_revalidate = true;
 	waiting->session = *session;
-	server->has_waiting_writes = true;
 	postpone(server, link, waiting);
 }
 

@@ -50,19 +50,19 @@ void local_end(struct server *server, session_id_t id)
 		connection_close(server, connection, "its local session has ended");
 }
 
-void local_upgrade(struct server *server, struct connection *connection,
+bool local_upgrade(struct server *server, const struct connection *connection,
 		   const struct client_request *request)
 {
 	struct session *session = local_find(server, connection->session_id);
 
 	if (!session || !server->config.upgrades_sessions ||
 	    !request_makes_ephemeral(request->opcode, request->body))
-		return;
+		return false;
 	if (server->role == SERVER_LEARNER) {
 		forget(server, session->id);
 	} else {
 		session->is_local = false;
 		server->local_session_count--;
 	}
-	establish_create_session(server, connection);
+	return true;
 }

@@ -118,25 +118,14 @@ static void answer(struct server *server, struct connection *connection,
 	queue_remove(server, queued);
 }
 
-void server_past_answered(struct server *server, connection_id_t id, struct bytes replies)
+void past_answer(struct server *server, struct connection *connection, struct bytes replies)
 {
-	struct connection *connection = connection_find(server, id);
 	struct jute_reader reader;
 
-	action_begin_event(server);
-	if (!connection || connection->state == CONNECTION_CLOSED)
-		return;
 	buf_release(&connection->past_batch);
 	jute_reader_init(&reader, replies.data, bytes_size(replies), bytes_size(replies));
 	while (jute_left(&reader) > 0 && connection->state != CONNECTION_CLOSED)
 		answer(server, connection, &reader);
-	/* The pings of a paused connection are not read. */
-	if (connection->paused)
-		server_connection_heard(server, id);
-	intake_drain(server, connection);
-	if (connection->past_count == 0)
-		server_resume(server, connection, PAUSE_PAST);
-	intake_unstall(server);
 }
 
 /* ---- writes ---- */

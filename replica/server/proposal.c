@@ -98,16 +98,6 @@ void proposal_send_write(struct server *server, struct queued *queued,
 			       queued->zxid, queued->zxid);
 }
 
-void proposal_submit(struct server *server, struct connection *connection,
-		     const struct client_request *request)
-{
-	struct queued *queued = queue_add(server, connection, request, server->terms.can_hold);
-
-	proposal_send_write(server, queued, request);
-	if (queued->kind == QUEUED_FAILED)
-		intake_drain(server, connection);
-}
-
 void proposal_create_session(struct server *server, session_id_t session_id, int32_t timeout_ms,
 			     session_owner_t owner)
 {

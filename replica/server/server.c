@@ -146,20 +146,6 @@ uint64_t server_digest_mismatches(const struct server *server)
 	return server->digest_mismatches;
 }
 
-void server_resume(struct server *server, struct connection *connection, enum pause_reason reason)
-{
-	const struct server_action resume = {.type = SERVER_RESUME, .connection = connection->id};
-
-	if (!(connection->paused & reason) || connection->state == CONNECTION_CLOSED)
-		return;
-	connection->paused &= ~(unsigned)reason;
-	if (connection->paused != 0)
-		return;
-	connection->heard_ms = server->now_ms;
-	action_emit(server, &resume);
-	intake_take_backlog(server, connection);
-}
-
 const char *server_take_warning(struct server *server)
 {
 	struct buf *warning = &server->prep.warning;
@@ -211,8 +197,27 @@ void server_sasl_stepped(struct server *server, connection_id_t id,
 	struct connection *connection = connection_find(server, id);
 
 	action_begin_event(server);
-	if (connection && connection->state != CONNECTION_CLOSED)
-		authentication_take_sasl_step(server, connection, step);
+	if (!connection || connection->state == CONNECTION_CLOSED)
+		return;
+	authentication_take_sasl_step(server, connection, step);
+	intake_resume(server, connection, PAUSE_SASL);
+}
+
+void server_past_answered(struct server *server, connection_id_t id, struct bytes replies)
+{
+	struct connection *connection = connection_find(server, id);
+
+	action_begin_event(server);
+	if (!connection || connection->state == CONNECTION_CLOSED)
+		return;
+	past_answer(server, connection, replies);
+	/* The pings of a paused connection are not read. */
+	if (connection->paused)
+		server_connection_heard(server, id);
+	intake_drain(server, connection);
+	if (connection->past_count == 0)
+		intake_resume(server, connection, PAUSE_PAST);
+	intake_unstall(server);
 }
 
 /* The driver knows of the end: there is nothing to tell it. Who waited for its requests' end goes
@@ -312,21 +317,31 @@ void server_deliver(struct server *server, zxid_t zxid, struct bytes bytes)
 
 bool server_synced(struct server *server)
 {
+	struct sync_answer answer = {0};
 	bool is_known;
 
 	action_begin_event(server);
 	ASSERT(server->role == SERVER_LEARNER || server->role == SERVER_LEADER);
-	is_known = sync_take_answer(server);
+	is_known = sync_take_answer(server, &answer);
+	if (answer.is_barrier)
+		hold_note_barrier(server);
+	if (answer.ready)
+		intake_drain(server, answer.ready);
 	intake_unstall(server);
 	return is_known;
 }
 
 void server_revalidated(struct server *server, session_id_t session_id, bool is_valid)
 {
+	struct connection *connection = connection_of_session(server, session_id);
+
 	action_begin_event(server);
 	ASSERT(server->role == SERVER_LEARNER);
 	if (!is_valid)
 		relay_forget_session(server, session_id);
-	if (!relay_revalidated(server, session_id, is_valid))
-		establish_revalidated(server, session_id, is_valid);
+	if (relay_revalidated(server, session_id, is_valid) || !connection ||
+	    connection->state != CONNECTION_REVALIDATING)
+		return;
+	establish_revalidated(server, connection, is_valid);
+	intake_drain(server, connection);
 }

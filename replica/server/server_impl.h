@@ -78,6 +78,11 @@ struct asked_sync {
 	bool is_barrier;       /* The held connections wait for it. */
 };
 
+struct sync_answer {
+	bool is_barrier;
+	struct connection *ready;
+};
+
 /* A session whose client was heard of since the last PING. */
 struct touched {
 	struct map_entry entry;
@@ -204,10 +209,9 @@ struct server {
 	struct list stalled; /* connections with requests that wait until fewer are in process */
 	/* It is the size of the proposals; on a learner, of the requests that were forwarded. */
 	size_t unapplied_size;
-	size_t abandoned_size;   /* This part of it is of closed connections (sync_reclaim). */
-	struct list writers;     /* These connections wait with a write (PAUSE_INTAKE). */
-	bool has_waiting_writes; /* Writers or learners may be waiting for intake_admit. */
-	struct bucket bucket;    /* of connect requests */
+	size_t abandoned_size; /* This part of it is of closed connections (sync_reclaim). */
+	struct list writers;   /* These connections wait with a write (PAUSE_INTAKE). */
+	struct bucket bucket;  /* of connect requests */
 	uint64_t digest_mismatches;
 	zxid_t digest_mismatch_zxid;
 	uint64_t unfit_count;
@@ -268,10 +272,6 @@ void action_send_output(struct server *server, struct connection *connection);
 void action_cut_inserts(struct connection *connection, size_t at);
 bool action_take(struct server *server, struct server_action *ret_action);
 
-/* ---- server.c ---- */
-
-void server_resume(struct server *server, struct connection *connection, enum pause_reason reason);
-
 /* ---- role.c ---- */
 
 void role_begin(struct server *server, enum server_role role, uint32_t epoch);
@@ -304,23 +304,19 @@ bool establish_begins_reader(const struct server *server, const struct connectio
 			     struct bytes frame);
 void establish_connect(struct server *server, struct connection *connection, struct bytes frame);
 /* The createSession was applied, or (not is_valid) the leader refused it. */
-void establish_finish(struct server *server, session_id_t session_id, bool is_valid);
+void establish_finish(struct server *server, struct connection *connection, bool is_valid);
 /* The leader knows the session, or not. */
-void establish_revalidated(struct server *server, session_id_t session_id, bool is_valid);
+void establish_revalidated(struct server *server, struct connection *connection, bool is_valid);
 /* Welcome a connection that is REVALIDATING, if nothing is missing any more. */
-void establish_resume(struct server *server, struct connection *connection);
+bool establish_resume(struct server *server, struct connection *connection);
 
 /* ---- intake.c ---- */
 
+void intake_resume(struct server *server, struct connection *connection, enum pause_reason reason);
 void intake_frame(struct server *server, struct connection *connection, struct bytes frame,
 		  msec_t received_ms);
-/* Look at the frames that were held back, as far as nothing holds them any more. */
-void intake_take_backlog(struct server *server, struct connection *connection);
 /* Answer what stands at the head of the queue and waits for nothing. */
 void intake_drain(struct server *server, struct connection *connection);
-/* The request makes no transaction; code is the answer, in its turn. */
-void intake_refuse(struct server *server, struct connection *connection,
-		   const struct client_request *request, enum zk_code code);
 /* Look at requests that waited until fewer, or smaller ones, are in process. */
 void intake_unstall(struct server *server);
 
@@ -337,8 +333,6 @@ bool authentication_permits(const struct server *server, const struct connection
 
 /* ---- proposal.c ---- */
 
-void proposal_submit(struct server *server, struct connection *connection,
-		     const struct client_request *request);
 /* Propose a write that is in its queue. It becomes QUEUED_COMMIT or QUEUED_FAILED. */
 void proposal_send_write(struct server *server, struct queued *queued,
 			 const struct client_request *request);
@@ -362,8 +356,8 @@ void removal_tick(struct server *server);
 
 /* ---- forward.c ---- */
 
-void forward_write(struct server *server, struct connection *connection,
-		   const struct client_request *request);
+enum zk_code forward_write(struct server *server, struct connection *connection,
+			   const struct client_request *request);
 /* Send a request that is in its queue, unless its connection is held. */
 void forward_send_write(struct server *server, struct queued *queued,
 			const struct client_request *request);
@@ -392,7 +386,7 @@ void local_begin(struct server *server, session_id_t id, int32_t timeout_ms);
 void local_end(struct server *server, session_id_t id);
 /* A local session becomes everybody's, if that is allowed and the request, which is dealt with
  * next, needs it. */
-void local_upgrade(struct server *server, struct connection *connection,
+bool local_upgrade(struct server *server, const struct connection *connection,
 		   const struct client_request *request);
 
 /* ---- relay.c ---- */
@@ -424,6 +418,7 @@ size_t learners_pending_syncs(const struct server *server);
 /* Send the answers that have waited for the commit of zxid. */
 void learners_answer(struct server *server, zxid_t zxid);
 void learners_forget_all(struct server *server);
+bool learners_have_backlog(const struct server *server);
 
 /* ---- commit.c ---- */
 
@@ -462,6 +457,7 @@ void past_dispatch(struct server *server, struct connection *connection);
 /* The past is read-only, and only the super user erases it. ZK_OK for any other write. */
 enum zk_code past_check_write(const struct server *server, int32_t opcode, struct bytes body,
 			      const struct auth_ids *ids);
+void past_answer(struct server *server, struct connection *connection, struct bytes replies);
 
 /* ---- watching.c ---- */
 
@@ -593,13 +589,13 @@ void move_note_error(struct server *server, const struct txn *txn);
 /* ---- sync.c ---- */
 
 /* The sync waits for the leader's SYNC; on a leader, for that of its own core. */
-void sync_ask(struct server *server, struct connection *connection,
+bool sync_ask(struct server *server, struct connection *connection,
 	      const struct client_request *request);
 void sync_send(struct server *server, struct queued *queued, struct bytes body);
 /* Send the sync whose answer sets barrier_zxid. */
 void sync_send_barrier(struct server *server);
 /* The oldest sync that was forwarded has its answer. False: there is none. */
-bool sync_take_answer(struct server *server);
+bool sync_take_answer(struct server *server, struct sync_answer *ret_answer);
 /*
  * Send a sync that is the first request of the connection's queue: when it is answered, all is
  * known that the session has asked for before.
@@ -612,6 +608,8 @@ void sync_relay(struct server *server, zab_link_t observer, const struct zab_req
 		const struct auth_ids *ids);
 void sync_forget_observer(struct server *server, zab_link_t observer);
 void sync_forget_all(struct server *server);
+bool sync_await(struct server *server, struct queued *queued, zxid_t zxid);
+struct connection *sync_take_applied(struct server *server);
 
 /* ---- touch.c ---- */
 

@@ -87,18 +87,18 @@ void sync_reclaim(struct server *server)
 	server->abandoned_size = 0;
 }
 
-void sync_ask(struct server *server, struct connection *connection,
+bool sync_ask(struct server *server, struct connection *connection,
 	      const struct client_request *request)
 {
 	struct queued *queued = queue_add(server, connection, request, true);
 
 	if (is_sync(request->body)) {
 		ask_sync(server, queued, request->body);
-		return;
+		return true;
 	}
 	/* The request fails in its turn. */
 	queued->kind = QUEUED_READ;
-	intake_drain(server, connection);
+	return false;
 }
 
 void sync_catch_up(struct server *server, struct connection *connection)
@@ -118,11 +118,21 @@ static void forget_sync(struct asked_sync *asked)
 	free(asked);
 }
 
+bool sync_await(struct server *server, struct queued *queued, zxid_t zxid)
+{
+	queued->kind = QUEUED_ZXID;
+	queued->zxid = zxid;
+	if (zxid <= role_applied(server))
+		return false;
+	list_append(&server->syncs, &queued->sync);
+	return true;
+}
+
 /*
- * The leader's commits came before it on the link, but not all may be logged here yet. What is
- * proposed now includes them. A leader itself knows what was proposed before the sync.
+ * The leader's commits came before its answer on the link, but not all may be logged here yet. The
+ * proposals that are known now include them. A leader knows what it had proposed before the sync.
  */
-bool sync_take_answer(struct server *server)
+bool sync_take_answer(struct server *server, struct sync_answer *ret_answer)
 {
 	struct list *first = list_first(&server->asked_syncs);
 	struct asked_sync *asked = first ? list_item(first, struct asked_sync, link) : NULL;
@@ -131,24 +141,30 @@ bool sync_take_answer(struct server *server)
 	if (!asked)
 		return false;
 	queued = asked->queued;
+	*ret_answer = (struct sync_answer){.is_barrier = asked->is_barrier};
 	server->unapplied_size -= asked->abandoned_size;
-	/* What it was to wait for went to the observer before. */
+	/* The commits that the sync waited for have gone to the observer already. */
 	if (asked->observer != ZAB_LINK_NONE)
 		action_send_sync(server, asked->observer);
-	if (asked->is_barrier)
-		hold_note_barrier(server);
 	forget_sync(asked);
 	if (!queued)
 		return true;
 	queued->asked = NULL;
-	queued->kind = QUEUED_ZXID;
-	if (server->role == SERVER_LEARNER)
-		queued->zxid = server->proposed;
-	if (queued->zxid > role_applied(server))
-		list_append(&server->syncs, &queued->sync);
-	else
-		intake_drain(server, queued->connection);
+	if (!sync_await(server, queued,
+			server->role == SERVER_LEARNER ? server->proposed : queued->zxid))
+		ret_answer->ready = queued->connection;
 	return true;
+}
+
+struct connection *sync_take_applied(struct server *server)
+{
+	struct list *first = list_first(&server->syncs);
+	struct queued *queued = first ? list_item(first, struct queued, sync) : NULL;
+
+	if (!queued || queued->zxid > role_applied(server))
+		return NULL;
+	list_remove(&queued->sync);
+	return queued->connection;
 }
 
 void sync_forget_observer(struct server *server, zab_link_t observer)
