@@ -1,13 +1,20 @@
-/* What an event wants: the actions, in order, and the packets that they name. */
+#include "replica/server/action.h"
+
 #include <stdlib.h>
 
-#include "replica/server/server_impl.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 
-static struct step *add_step(struct server *server, const struct server_action *action)
+/* An action, and what of its packet lies in server->packets until it is taken. */
+struct action_step {
+	struct server_action action;
+	size_t packet_at;
+	const struct connection *connection; /* of a SEND */
+};
+
+static struct action_step *add_step(struct server *server, const struct server_action *action)
 {
-	struct step *step;
+	struct action_step *step;
 
 	server->steps = mem_grow(server->steps, server->step_count, &server->step_capacity,
 				 sizeof(*server->steps));
@@ -37,7 +44,7 @@ struct buf *action_packet_begin(struct server *server, enum server_action_type t
 
 void action_packet_end(struct server *server, const struct auth_ids *ids)
 {
-	struct step *step = &server->steps[server->step_count - 1];
+	struct action_step *step = &server->steps[server->step_count - 1];
 	struct zab_packet *packet = &step->action.packet;
 
 	/* Where it lies is known when nothing more is appended. */
@@ -61,7 +68,7 @@ void action_send_sync(struct server *server, zab_link_t link)
 }
 
 /* The buffer is at its final place: nothing more comes before the actions are taken. */
-static void place_packet(const struct server *server, const struct step *step,
+static void place_packet(const struct server *server, const struct action_step *step,
 			 struct zab_packet *packet)
 {
 	const uint8_t *at = (const uint8_t *)buf_bytes(&server->packets).data + step->packet_at;
@@ -125,7 +132,7 @@ static void take_output(struct server *server, const struct connection *connecti
 
 bool action_take(struct server *server, struct server_action *ret_action)
 {
-	const struct step *step;
+	const struct action_step *step;
 
 	if (server->step_at == server->step_count)
 		return false;

@@ -1,5 +1,8 @@
-/* Authentication: requests about a connection alone, answered at once, before those that wait. */
-#include "replica/server/server_impl.h"
+#include "replica/server/authentication.h"
+
+#include "replica/server/action.h"
+#include "replica/server/limiting.h"
+#include "replica/server/reply.h"
 #include "src/base/assert.h"
 #include "src/zk/opcode.h"
 #include "src/zk/record.h"
@@ -22,8 +25,8 @@ static size_t ids_size_max(const struct server *server)
 {
 	size_t forwarded_max = txn_size_max(server->config.jute_maxbuffer);
 
-	return server->role == SERVER_LEARNER && forwarded_max < AUTH_SIZE_MAX ? forwarded_max
-									       : AUTH_SIZE_MAX;
+	return server->role.kind == SERVER_LEARNER && forwarded_max < AUTH_SIZE_MAX ? forwarded_max
+										    : AUTH_SIZE_MAX;
 }
 
 /* Report the limit and return false if the connection's ids are too large. */

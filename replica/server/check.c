@@ -1,17 +1,16 @@
 /* server_check recomputes the invariants, for the tests and the simulators. */
-#include "replica/server/server_impl.h"
+#include "replica/server/proposal.h"
+#include "replica/server/queue.h"
 #include "src/base/assert.h"
 
 static void check_proposals(const struct server *server)
 {
 	zxid_t zxid = role_applied(server);
 
-	list_for_each (&server->proposals, at)
+	list_for_each (&server->role.proposer->proposals, at)
 		ASSERT(list_item(at, struct proposal, link)->zxid == ++zxid);
-	ASSERT(zxid == server->proposed || !role_makes_transactions(server));
-	ASSERT(zxid <= server->proposed);
-	ASSERT(server->abandoned_size <= server->unapplied_size);
-	ASSERT(server->committed <= server->proposed);
+	ASSERT(zxid == server->role.proposed);
+	ASSERT(server->role.proposer->committed <= server->role.proposed);
 }
 
 /* A session that moved away took its connection with it. */
@@ -46,13 +45,13 @@ void server_check(const struct server *server)
 	watches_check(&server->watches);
 	session_tracker_check(&server->tracker);
 	check_local_sessions(server);
-	check_proposals(server);
-	if (server->role != SERVER_LEADER)
-		ASSERT(server->learners.count == 0 && list_is_empty(&server->learner_waits));
-	if (server->role != SERVER_LEARNER)
-		ASSERT(server->touched.count == 0 && server->silences.count == 0);
-	if (server->role != SERVER_LEADER && server->role != SERVER_LEARNER)
-		ASSERT(list_is_empty(&server->asked_syncs));
+	ASSERT(role_applied(server) <= server->role.proposed);
+	if (server->role.proposer)
+		check_proposals(server);
+	if (server->role.learner)
+		ASSERT(server->role.learner->abandoned_size <= server->role.unapplied_size);
+	if (server->role.kind != SERVER_LEADER && server->role.kind != SERVER_LEARNER)
+		ASSERT(list_is_empty(&server->role.asked_syncs));
 	map_for_each (&server->connections, at) {
 		const struct connection *connection = map_item(at, struct connection, by_id);
 

@@ -1,9 +1,19 @@
-/*
- * What is committed: the tree changes, watches fire, and whoever waited for it is answered
- * (FinalRequestProcessor).
- */
+#include "replica/server/commit.h"
+
 #include "replica/server/answer.h"
-#include "replica/server/server_impl.h"
+#include "replica/server/establish.h"
+#include "replica/server/forward.h"
+#include "replica/server/hold.h"
+#include "replica/server/intake.h"
+#include "replica/server/learners.h"
+#include "replica/server/move.h"
+#include "replica/server/proposal.h"
+#include "replica/server/queue.h"
+#include "replica/server/relay.h"
+#include "replica/server/reply.h"
+#include "replica/server/sync.h"
+#include "replica/server/usage.h"
+#include "replica/server/watching.h"
 #include "replica/tree/prefetch.h"
 #include "replica/tree/tree_digest.h"
 #include "src/base/assert.h"
@@ -136,12 +146,13 @@ static void end_session(struct server *server, session_id_t session_id)
 {
 	struct connection *connection = connection_of_session(server, session_id);
 
-	if (server->role == SERVER_LEADER && server->config.local_sessions)
+	if (server->role.kind == SERVER_LEADER && server->config.local_sessions)
 		session_bury(&server->tracker, session_id,
 			     server->now_ms + server->config.timeout_max_ms);
 	else
 		session_forget(&server->tracker, session_id);
-	relay_forget_session(server, session_id);
+	if (server->role.relay)
+		relay_forget_session(server, session_id);
 	if (connection)
 		connection_close(server, connection, "its session has ended");
 }
@@ -152,7 +163,7 @@ static void check_digest(struct server *server, const struct txn *txn)
 {
 	bool differs = txn_contradicts_digest(txn, tree_digest(server->tree));
 
-	if (server->role != SERVER_LEARNER) {
+	if (server->role.kind != SERVER_LEARNER) {
 		ASSERT(!differs);
 		return;
 	}
@@ -185,15 +196,15 @@ static void follow_session(struct server *server, const struct txn_header *heade
 
 void commit_apply(struct server *server, const struct txn *txn)
 {
-	if (server->role == SERVER_LEARNER)
+	if (server->role.kind == SERVER_LEARNER)
 		settle_syncs(server, txn);
-	if (MUTATES(server, SERVER_MUTATION_CLOSE_UNAPPLIED) && server->role == SERVER_LEARNER &&
-	    txn->header.type == ZK_OP_CLOSE_SESSION &&
+	if (MUTATES(server, SERVER_MUTATION_CLOSE_UNAPPLIED) &&
+	    server->role.kind == SERVER_LEARNER && txn->header.type == ZK_OP_CLOSE_SESSION &&
 	    !connection_of_session(server, txn->header.session_id)) {
 		tree_set_zxid(server->tree, txn->header.zxid);
 		return;
 	}
-	if (server->role == SERVER_LEARNER)
+	if (server->role.kind == SERVER_LEARNER)
 		metrics_observe(server->config.metrics, METRIC_COMMIT_LATENCY,
 				server->wall_ms - txn->header.time);
 	if (server->config.audit_log && txn->header.type == ZK_OP_CLOSE_SESSION)
@@ -209,7 +220,8 @@ void commit_apply(struct server *server, const struct txn *txn)
 			server->wall_ms - txn->header.time);
 	check_digest(server, txn);
 	tree_mark_digest(server->tree);
-	prep_applied(&server->prep, txn->header.zxid);
+	if (server->role.proposer)
+		prep_applied(&server->role.proposer->prep, txn->header.zxid);
 	if (server->config.recall)
 		recall_log_add(server->config.recall, txn, &server->apply);
 	if (server->config.audit_log)
@@ -219,7 +231,8 @@ void commit_apply(struct server *server, const struct txn *txn)
 	answer_origin(server, txn);
 	follow_session(server, &txn->header);
 	answer_syncs(server);
-	learners_answer(server, txn->header.zxid);
+	if (server->role.learners)
+		learners_answer(server, txn->header.zxid);
 	hold_note_applied(server);
 }
 
@@ -239,7 +252,7 @@ static void prefetch(const struct server *server)
 	const struct blob *txns[PREFETCH_COUNT];
 	size_t count = 0;
 
-	list_for_each (&server->proposals, at) {
+	list_for_each (&server->role.proposer->proposals, at) {
 		txns[count++] = list_item(at, struct proposal, link)->txn;
 		if (count == PREFETCH_COUNT)
 			break;
@@ -249,18 +262,19 @@ static void prefetch(const struct server *server)
 
 void commit_apply_proposals(struct server *server)
 {
+	struct proposer *proposer = server->role.proposer;
 	struct list *first;
 
-	server->is_applying = false;
-	while ((first = list_first(&server->proposals))) {
+	proposer->is_applying = false;
+	while ((first = list_first(&proposer->proposals))) {
 		struct proposal *proposal = list_item(first, struct proposal, link);
 
-		if (proposal->zxid > server->committed)
+		if (proposal->zxid > proposer->committed)
 			return;
 		/* The driver takes a large output first, so that it can close the worst connection.
 		 */
 		if (server->output_size > server->config.output_size_max / 8) {
-			server->is_applying = true;
+			proposer->is_applying = true;
 			return;
 		}
 		if (prefetch_is_due(proposal->zxid))

@@ -1,10 +1,12 @@
-#include "replica/server/server_impl.h"
+#include "replica/server/connection.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "replica/server/action.h"
+#include "replica/server/queue.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 
@@ -104,7 +106,8 @@ void connection_close(struct server *server, struct connection *connection, cons
 	list_remove(&connection->unestablished);
 	list_remove(&connection->stalled);
 	list_remove(&connection->writer);
-	heap_remove(&server->silences, &connection->silence);
+	if (server->role.learner)
+		heap_remove(&server->role.learner->silences, &connection->silence);
 	heap_remove(&server->leases, &connection->lease.entry);
 	watcher_release(&server->watches, &connection->watcher);
 	while (connection->queue_count > 0)

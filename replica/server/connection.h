@@ -95,34 +95,6 @@ struct client_request {
 	struct bytes body;
 };
 
-/* A request in process, in the order of arrival. */
-struct queued {
-	struct list link;
-	struct list sync;         /* QUEUED_ZXID: on server->syncs */
-	struct asked_sync *asked; /* QUEUED_ASKED: it names this */
-	struct connection *connection;
-	struct client_request request; /* its body: as queue_add says */
-	enum {
-		QUEUED_COMMIT,    /* a write: its transaction, zxid, is proposed */
-		QUEUED_FORWARDED, /* a learner's write: its transaction is above zxid */
-		QUEUED_ASKED,     /* sync: the leader, or its quorum, has not answered */
-		QUEUED_ZXID,      /* sync: everything up to zxid has to be applied */
-		QUEUED_READ,      /* waits for what is before it */
-		QUEUED_PAST,      /* the driver answers it, once it is at the head */
-		QUEUED_FAILED,    /* made no transaction: err is the answer */
-	} kind;
-	zxid_t zxid;
-	enum zk_code err;      /* FORWARDED: why the leader will refuse it, if that is known here */
-	size_t ephemeral_size; /* FORWARDED: what it adds to the session's, if it succeeds */
-	size_t large_size;     /* of a large request; else 0 */
-	uint32_t size;         /* The request counts with this size in queued_size. */
-	uint32_t answer_size;  /* READ: the answer is expected to have this size */
-	uint32_t sent_size;    /* A learner counts it with this size in unapplied_size. */
-	uint32_t ids_size;     /* The connection's ids had this size when the request came. */
-	bool is_write;         /* It counts in written_size. */
-	uint8_t body[];
-};
-
 /* A frame that came before it could be looked at. */
 struct backlog_frame {
 	struct list link;
@@ -146,7 +118,7 @@ struct connection_usage {
 	struct load_window window;
 };
 
-/* The times of contacts with the client (lease.c): connected <= renewed <= pending <= touched. */
+/* The times of contacts with the client (lease.h): connected <= renewed <= pending <= touched. */
 struct connection_lease {
 	struct heap_entry entry; /* in server->leases */
 	msec_t connected_ms;
@@ -162,7 +134,7 @@ struct connection {
 	struct list outgoing;        /* on server->outgoing while out holds bytes */
 	struct list stalled;         /* on server->stalled while paused for it */
 	struct list writer;          /* on server->writers while PAUSE_INTAKE */
-	struct heap_entry silence;   /* of a learner, in server->silences while ESTABLISHED */
+	struct heap_entry silence;   /* in a learner's silences while ESTABLISHED */
 	connection_id_t id;
 	enum connection_state state;
 	unsigned paused; /* enum pause_reason */
@@ -173,7 +145,7 @@ struct connection {
 	struct connection_lease lease;
 	enum connection_failover failover;
 	bool is_valid;        /* REVALIDATING: the leader knows the session */
-	bool is_closing;      /* its closeSession was forwarded, or waits for its turn (local.c) */
+	bool is_closing;      /* its closeSession was forwarded, or waits for its turn (local.h) */
 	uint64_t touch_round; /* of a learner: the last in which the session was touched */
 	bool is_full;       /* its watches or its output passed their maximum: it is to be closed */
 	bool is_own;        /* see server_connection_is_own */
@@ -210,6 +182,21 @@ struct connection {
 	struct server_connection_stats stats;
 	struct connection_usage usage;
 };
+
+void connection_open(struct server *server, connection_id_t id, const char *address);
+/* The output is still sent, but the watches and requests are gone at once. */
+void connection_close(struct server *server, struct connection *connection, const char *why);
+void connection_free(struct server *server, struct connection *connection);
+/* intake_resume ends the pause. */
+void connection_pause(struct server *server, struct connection *connection,
+		      enum pause_reason reason);
+
+/* These two return NULL if there is no such connection. */
+struct connection *connection_find(const struct server *server, connection_id_t id);
+struct connection *connection_of_session(const struct server *server, session_id_t session_id);
+/* No two connections have one session. */
+void connection_set_session(struct server *server, struct connection *connection,
+			    session_id_t session_id);
 
 /* 0, or -ENOBUFS: the backlog is full. */
 int connection_push_backlog(struct connection *connection, struct bytes frame, msec_t now_ms);

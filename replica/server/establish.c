@@ -1,8 +1,19 @@
-/* Connect requests: sessions that begin, and those that come back
- * (ZooKeeperServer.processConnectRequest). */
+#include "replica/server/establish.h"
+
 #include <string.h>
 
-#include "replica/server/server_impl.h"
+#include "replica/server/forward.h"
+#include "replica/server/keeper.h"
+#include "replica/server/lease.h"
+#include "replica/server/limiting.h"
+#include "replica/server/local.h"
+#include "replica/server/move.h"
+#include "replica/server/proposal.h"
+#include "replica/server/queue.h"
+#include "replica/server/relay.h"
+#include "replica/server/reply.h"
+#include "replica/server/sync.h"
+#include "replica/server/touch.h"
 #include "src/base/assert.h"
 #include "src/zk/record.h"
 
@@ -39,10 +50,10 @@ static void welcome(struct server *server, struct connection *connection)
 	connection->stats.timeout_ms = connection->timeout_ms;
 	respond(server, connection, true);
 	reply_count(server, connection, &request);
-	if (server->role == SERVER_LEARNER)
-		heap_insert(&server->silences, &connection->silence,
+	if (server->role.kind == SERVER_LEARNER)
+		heap_insert(&server->role.learner->silences, &connection->silence,
 			    server->now_ms + connection->timeout_ms);
-	if (server->role == SERVER_LEARNER || server->terms.has_leases)
+	if (server->role.kind == SERVER_LEARNER || server->terms.has_leases)
 		(void)touch_session(server, connection); /* it is alive */
 }
 
@@ -87,7 +98,7 @@ bool establish_resume(struct server *server, struct connection *connection)
 	if (!connection->is_valid || sync->kind != QUEUED_ZXID || sync->zxid > role_applied(server))
 		return false;
 	queue_remove(server, sync);
-	if (server->role == SERVER_LEADER && !is_owned_here(server, connection->session_id))
+	if (server->role.kind == SERVER_LEADER && !is_owned_here(server, connection->session_id))
 		turn_away(server, connection);
 	else
 		welcome(server, connection);
@@ -119,7 +130,7 @@ static void refuse_session(struct server *server, struct connection *connection)
 
 void establish_create_session(struct server *server, const struct connection *connection)
 {
-	if (server->role != SERVER_LEARNER)
+	if (server->role.kind != SERVER_LEARNER)
 		proposal_create_session(server, connection->session_id, connection->timeout_ms,
 					SESSION_OWNER_SELF);
 	else if (connection->failover != FAILOVER_HELD)
@@ -131,7 +142,7 @@ static void begin_session(struct server *server, struct connection *connection)
 	session_id_t id = next_session_id(server);
 	bool is_local = local_begins(server) || (connection->is_read_only && connection->is_own);
 
-	if (server->role == SERVER_READ_ONLY && !is_local) {
+	if (server->role.kind == SERVER_READ_ONLY && !is_local) {
 		refuse_session(server, connection);
 		return;
 	}
@@ -162,7 +173,7 @@ static void revalidate(struct server *server, struct connection *connection,
 		connection->failover = FAILOVER_AWAITS_OWN_MOVE;
 	connection_set_session(server, connection, session_id);
 	connection_pause(server, connection, PAUSE_CONNECT);
-	connection->is_valid = server->role == SERVER_LEADER || local_find(server, session_id);
+	connection->is_valid = server->role.kind == SERVER_LEADER || local_find(server, session_id);
 	if (!connection->is_valid) {
 		relay_take_session(server, session_id);
 		forward_send_revalidate(
@@ -175,7 +186,8 @@ static void revalidate(struct server *server, struct connection *connection,
 static void take_over(struct server *server, struct connection *connection, session_id_t session_id)
 {
 	session_set_owner(&server->tracker, session_id, SESSION_OWNER_SELF);
-	if (server->role == SERVER_LEADER && (server->terms.has_leases || server->terms.can_hold)) {
+	if (server->role.kind == SERVER_LEADER &&
+	    (server->terms.has_leases || server->terms.can_hold)) {
 		if (!local_find(server, session_id))
 			move_log(server, session_id);
 		revalidate(server, connection, session_id);
@@ -193,7 +205,7 @@ static bool is_beyond_reach(const struct server *server, session_id_t session_id
 {
 	const struct tree_session *session = tree_find_session(server->tree, session_id);
 
-	return (server->role == SERVER_READ_ONLY || server->hold.phase == HOLD_LEADERLESS) &&
+	return (server->role.kind == SERVER_READ_ONLY || server->hold.phase == HOLD_LEADERLESS) &&
 	       session && session->open;
 }
 
@@ -211,12 +223,13 @@ static void resume_session(struct server *server, struct connection *connection,
 		connection_close(server, earlier, "its session has a newer connection");
 	if (!is_password(request->session_id, request->password))
 		turn_away(server, connection);
-	else if (server->role == SERVER_LEARNER && server->hold.phase != HOLD_LEADERLESS)
+	else if (server->role.kind == SERVER_LEARNER && server->hold.phase != HOLD_LEADERLESS)
 		revalidate(server, connection, request->session_id);
 	else if (session_touch(&server->tracker, request->session_id, connection->timeout_ms,
 			       server->now_ms))
 		take_over(server, connection, request->session_id);
-	else if (server->role == SERVER_LEADER && move_log_refusal(server, request->session_id))
+	else if (server->role.kind == SERVER_LEADER &&
+		 move_log_refusal(server, request->session_id))
 		revalidate(server, connection, request->session_id);
 	else
 		turn_away(server, connection);
@@ -237,7 +250,7 @@ static const char *find_refusal(const struct server *server,
 {
 	if (request->last_zxid_seen > role_applied(server))
 		return "it has seen a newer zxid";
-	if (server->role == SERVER_READ_ONLY && !request->read_only)
+	if (server->role.kind == SERVER_READ_ONLY && !request->read_only)
 		return "this server is read-only, and the client is not";
 	if (request->has_xid_64 && !(keeper_features(server) & ZK_FEATURE(XID_64)))
 		return "it asks for 64-bit xids, which are disabled";
@@ -265,8 +278,8 @@ static bool has_token(struct server *server, const struct zk_connect_request *re
 static bool is_read_only(const struct server *server, const struct connection *connection,
 			 const struct zk_connect_request *request)
 {
-	return server->role == SERVER_READ_ONLY ||
-	       (connection->is_own && request->read_only && server->role != SERVER_STANDALONE);
+	return server->role.kind == SERVER_READ_ONLY ||
+	       (connection->is_own && request->read_only && server->role.kind != SERVER_STANDALONE);
 }
 
 bool establish_begins_reader(const struct server *server, const struct connection *connection,

@@ -1,27 +1,12 @@
-/*
- * What a learner can't decide: its clients' writes and syncs go to the leader as REQUEST, new
- * sessions as createSession, those that come back as REVALIDATE (FollowerRequestProcessor,
- * Learner).
- *
- * The link to the leader keeps their order, and so does the leader: a connection's transactions
- * come back in the order of its requests, each known by its session and cxid. Since xids can
- * begin anew with each connection, a transaction is a request's only if it was proposed after
- * that was sent: all that the session asked for over an earlier connection has to be known by
- * then. A leader of ours answers REVALIDATE behind that, but Apache's at once, when the session
- * has moved and what it asked for elsewhere may still be on its way through the request queue.
- * So a sync of the learner's own goes behind each REVALIDATE. Its SYNC comes behind everything
- * that was in that queue, proposed and committed (PrepRequestProcessor, Leader.processSync); the
- * INFORMs of it, too, which are all that an observer hears. The client is welcomed when both
- * answers are here and all that is known by then is applied. What its last server sends later is
- * refused with SESSIONMOVED, which ends the connection if it is taken for the client's.
- *
- * A local session (local.c) has the same sync, and no REVALIDATE.
- */
-#include "replica/server/server_impl.h"
+#include "replica/server/forward.h"
+
+#include "replica/server/action.h"
+#include "replica/server/keeper.h"
+#include "replica/server/limiting.h"
+#include "replica/server/local.h"
+#include "replica/server/queue.h"
 #include "replica/tree/request.h"
-#include "src/base/assert.h"
 #include "src/base/endian.h"
-#include "src/base/mem.h"
 #include "src/zk/opcode.h"
 #include "src/zk/record.h"
 
@@ -206,7 +191,7 @@ void forward_count_sent(struct server *server, struct queued *queued)
 {
 	queued->sent_size =
 		(uint32_t)(queued->size + queued->connection->auth.encoded.size + BACKLOG_GROWTH);
-	server->unapplied_size += queued->sent_size;
+	server->role.unapplied_size += queued->sent_size;
 }
 
 void forward_send_write(struct server *server, struct queued *queued,
@@ -215,11 +200,11 @@ void forward_send_write(struct server *server, struct queued *queued,
 	struct connection *connection = queued->connection;
 	bool is_close = request->opcode == ZK_OP_CLOSE_SESSION;
 
-	queued->zxid = server->proposed;
+	queued->zxid = server->role.proposed;
 	if (server->config.audit_log)
 		audit_log_note(server->config.audit_log, &server->config.auth, connection, request,
 			       queued->zxid + 1,
-			       zxid_make(zxid_epoch(server->epoch_zxid), UINT32_MAX));
+			       zxid_make(zxid_epoch(server->role.epoch_zxid), UINT32_MAX));
 	/* Java drops what comes behind it, and so do we. */
 	connection->is_closing |= is_close;
 	if (connection->failover != FAILOVER_HELD)

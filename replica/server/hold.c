@@ -1,27 +1,16 @@
-/*
- * A member that loses its leader holds its connections, so that clients see only a slow reply.
- *
- *	serving --server_hold--> leaderless --server_rejoin--> barrier --> serving
- *
- * A leaderless server is a learner that sends nothing, even if it was the leader. It answers reads,
- * and queues writes and syncs. It applies the transactions that it has missed as usual, which fires
- * the watches and answers the writes that turn out to be committed.
- *
- * The barrier is a sync. The old link is closed by then, so a write that is unanswered after the
- * barrier will never be committed. The server sends those writes again, in their order. A new
- * leader has its whole history already, and needs no barrier.
- *
- * Meanwhile a client may have moved, and may have learned that its write was not applied. So:
- *  1. A leader logs each move as a transaction, and the client is welcomed only after its commit.
- *  2. A server that applies a move never holds the session's earlier connection again.
- *  3. A move that the barrier does not cover was made by the current leader, which then refuses
- *     the old connection's writes with SESSIONMOVED.
- *  4. The replica ends the server if a leader may not have logged its moves (replica_hold.c).
- *
- * A move is an error transaction of the session with SESSIONMOVED, and with a cxid that no request
- * has. Apache's servers and earlier releases store it like any other, and ignore it.
- */
-#include "replica/server/server_impl.h"
+#include "replica/server/hold.h"
+
+#include "replica/server/action.h"
+#include "replica/server/establish.h"
+#include "replica/server/forward.h"
+#include "replica/server/intake.h"
+#include "replica/server/lease.h"
+#include "replica/server/local.h"
+#include "replica/server/proposal.h"
+#include "replica/server/queue.h"
+#include "replica/server/role.h"
+#include "replica/server/sync.h"
+#include "replica/server/touch.h"
 #include "src/base/assert.h"
 #include "src/zk/opcode.h"
 
@@ -69,9 +58,9 @@ static void adopt(struct server *server, struct connection *connection)
 {
 	if (connection->state != CONNECTION_ESTABLISHED)
 		return;
-	heap_remove(&server->silences, &connection->silence);
-	if (server->role == SERVER_LEARNER)
-		heap_insert(&server->silences, &connection->silence,
+	connection->touch_round = 0;
+	if (server->role.kind == SERVER_LEARNER)
+		heap_insert(&server->role.learner->silences, &connection->silence,
 			    server->now_ms + connection->timeout_ms);
 	else
 		session_set_owner(&server->tracker, connection->session_id, SESSION_OWNER_SELF);
@@ -79,7 +68,7 @@ static void adopt(struct server *server, struct connection *connection)
 		struct queued *queued = list_item(at, struct queued, link);
 
 		queued->sent_size = 0;
-		if (server->role == SERVER_LEARNER &&
+		if (server->role.kind == SERVER_LEARNER &&
 		    (is_write(queued) || queued->kind == QUEUED_ASKED))
 			forward_count_sent(server, queued);
 	}
@@ -112,7 +101,7 @@ void server_hold(struct server *server)
 	ASSERT(server->terms.can_hold && server->hold.phase != HOLD_LEADERLESS);
 	server->hold.phase = HOLD_LEADERLESS;
 	for_each_open(server, hold_connection);
-	change_role(server, SERVER_LEARNER, zxid_epoch(server->epoch_zxid));
+	change_role(server, SERVER_LEARNER, zxid_epoch(server->role.epoch_zxid));
 }
 
 /* ---- there is a leader again ---- */
@@ -138,7 +127,7 @@ static void send_again(struct server *server, struct queued *queued)
 	if (server->config.audit_log)
 		audit_log_withdraw(server->config.audit_log, queued->connection->session_id,
 				   queued->request.cxid, queued->zxid + 1);
-	if (server->role == SERVER_LEARNER)
+	if (server->role.kind == SERVER_LEARNER)
 		forward_send_write(server, queued, &queued->request);
 	else
 		proposal_send_write(server, queued, &queued->request);
@@ -181,7 +170,7 @@ void hold_note_barrier(struct server *server)
 {
 	ASSERT(server->hold.phase == HOLD_BARRIER_SENT);
 	server->hold.phase = HOLD_BARRIER_KNOWN;
-	server->hold.barrier_zxid = server->proposed;
+	server->hold.barrier_zxid = server->role.proposed;
 	hold_note_applied(server);
 }
 

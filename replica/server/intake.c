@@ -1,9 +1,24 @@
-/* Frames come in: what each one is, whether it waits, and the order of answers. */
+#include "replica/server/intake.h"
+
 #include <stdlib.h>
 
-#include "replica/server/server_impl.h"
+#include "replica/server/action.h"
+#include "replica/server/authentication.h"
+#include "replica/server/establish.h"
+#include "replica/server/forward.h"
+#include "replica/server/keeper.h"
+#include "replica/server/learners.h"
+#include "replica/server/limiting.h"
+#include "replica/server/local.h"
+#include "replica/server/past.h"
+#include "replica/server/proposal.h"
+#include "replica/server/queue.h"
+#include "replica/server/read.h"
+#include "replica/server/reply.h"
+#include "replica/server/sync.h"
+#include "replica/server/touch.h"
+#include "replica/server/usage.h"
 #include "replica/tree/request.h"
-#include "src/base/assert.h"
 #include "src/zk/opcode.h"
 #include "src/zk/record.h"
 
@@ -128,22 +143,23 @@ static void take_sync(struct server *server, struct connection *connection,
 		take_read(server, connection, request);
 		return;
 	}
-	if (MUTATES(server, SERVER_MUTATION_SYNC_UNCONFIRMED) && server->role == SERVER_LEADER &&
-	    list_is_empty(&server->proposals)) {
+	if (MUTATES(server, SERVER_MUTATION_SYNC_UNCONFIRMED) &&
+	    server->role.kind == SERVER_LEADER &&
+	    list_is_empty(&server->role.proposer->proposals)) {
 		take_read(server, connection, request);
 		return;
 	}
-	if (server->role != SERVER_STANDALONE) {
+	if (server->role.kind != SERVER_STANDALONE) {
 		if (!sync_ask(server, connection, request))
 			intake_drain(server, connection);
 		return;
 	}
-	if (connection->queue_count == 0 && list_is_empty(&server->proposals)) {
+	if (connection->queue_count == 0 && list_is_empty(&server->role.proposer->proposals)) {
 		read_execute(server, connection, request);
 		return;
 	}
 	queued = queue_add(server, connection, request, true);
-	(void)sync_await(server, queued, server->proposed); /* Else it waits for its turn. */
+	(void)sync_await(server, queued, server->role.proposed); /* Else it waits for its turn. */
 }
 
 static void forward(struct server *server, struct connection *connection,
@@ -195,7 +211,7 @@ static void take_write(struct server *server, struct connection *connection,
 	}
 	if (local_upgrade(server, connection, request))
 		establish_create_session(server, connection);
-	if (server->role == SERVER_LEARNER)
+	if (server->role.kind == SERVER_LEARNER)
 		forward(server, connection, request);
 	else
 		propose(server, connection, request);
@@ -337,7 +353,7 @@ static bool waits_for_intake(const struct server *server, const struct connectio
 {
 	struct client_request request;
 
-	if (queue_takes_writes(server) || server->role == SERVER_READ_ONLY)
+	if (queue_takes_writes(server) || server->role.kind == SERVER_READ_ONLY)
 		return false;
 	if (connection->state == CONNECTION_NEW)
 		return !server->intake && !establish_begins_reader(server, connection, frame);
@@ -345,10 +361,10 @@ static bool waits_for_intake(const struct server *server, const struct connectio
 		return false;
 	if (zk_opcode_is_write(request.opcode) && !server->intake)
 		return true;
-	return server->unapplied_size >= SERVER_UNAPPLIED_SIZE_MAX &&
+	return server->role.unapplied_size >= SERVER_UNAPPLIED_SIZE_MAX &&
 	       !is_modest(connection, frame, &request) &&
 	       (zk_opcode_is_write(request.opcode) ||
-		(request.opcode == ZK_OP_SYNC && server->role == SERVER_LEARNER));
+		(request.opcode == ZK_OP_SYNC && server->role.kind == SERVER_LEARNER));
 }
 
 static bool waits_for_past(const struct connection *connection, struct bytes frame)
@@ -400,7 +416,8 @@ static void admit_writes(struct server *server)
 			intake_resume(server, list_item(first, struct connection, writer),
 				      PAUSE_INTAKE);
 		}
-		learners_take_backlogs(server);
+		if (learners_have_backlog(server))
+			learners_take_backlogs(server);
 	}
 }
 

@@ -1,5 +1,7 @@
-/* The server decides which of Keeper's extensions it offers (src/zk/keeper.h). */
-#include "replica/server/read.h"
+#include "replica/server/keeper.h"
+
+#include "replica/server/limiting.h"
+#include "replica/tree/request.h"
 
 /* Only a leader of this release understands these. Apache's before 3.8.2 lose a create2's Stat. */
 static const zk_features_t leader_features =
@@ -10,7 +12,7 @@ static const zk_features_t leader_features =
 static bool has_able_leader(const struct server *server)
 {
 	return role_makes_transactions(server) ||
-	       (server->role == SERVER_LEARNER && server->terms.has_keeper_writes);
+	       (server->role.kind == SERVER_LEARNER && server->terms.has_keeper_writes);
 }
 
 zk_features_t keeper_features(const struct server *server)
@@ -106,33 +108,36 @@ static void write_failed_parts(struct bytes body, struct buf *out)
 	zk_multi_header_write(out, &(struct zk_multi_header){.type = -1, .done = true, .err = -1});
 }
 
-enum zk_code keeper_refuse_oversized(struct read *read)
+enum zk_code keeper_refuse_oversized(const struct server *server,
+				     const struct connection *connection,
+				     const struct client_request *request, struct buf *out)
 {
-	limiting_report(read->server, read->connection, read->connection->executing,
-			LIMIT_WRITE_SIZE, read->server->config.jute_maxbuffer);
-	if (read->opcode != ZK_OP_MULTI || !request_multi_has_only(read->body, ZK_OPCODE_IN_MULTI))
+	limiting_report(server, connection, request, LIMIT_WRITE_SIZE,
+			server->config.jute_maxbuffer);
+	if (request->opcode != ZK_OP_MULTI ||
+	    !request_multi_has_only(request->body, ZK_OPCODE_IN_MULTI))
 		return ZK_BADARGUMENTS;
-	write_failed_parts(read->body, read->out);
+	write_failed_parts(request->body, out);
 	return ZK_OK;
 }
 
 /* ---- the paths ---- */
 
 /* Return false if the path has no value. */
-static bool write_value(struct read *read, struct bytes path, struct buf *value)
+static bool write_value(const struct server *server, struct connection *connection,
+			struct bytes path, struct buf *value)
 {
-	zk_features_t features = server_offered_features(read->server);
+	zk_features_t features = server_offered_features(server);
 	bool has_sizes = features & ZK_FEATURE(MAX_REQUEST_SIZE);
 
 	if (has_sizes && bytes_equal_text(path, ZK_KEEPER_SIZE_PATH)) {
-		buf_printf(value, "%zu", read->server->config.jute_maxbuffer + sizeof(int32_t));
+		buf_printf(value, "%zu", server->config.jute_maxbuffer + sizeof(int32_t));
 		return true;
 	}
 	if (has_sizes && bytes_equal_text(path, ZK_KEEPER_REQUEST_SIZE_PATH)) {
 		buf_printf(value, "%zu",
-			   frame_size_max(read->server, read->connection->offered_features) +
-				   sizeof(int32_t));
-		read->connection->knows_request_size = true;
+			   frame_size_max(server, connection->offered_features) + sizeof(int32_t));
+		connection->knows_request_size = true;
 		return true;
 	}
 	if (bytes_equal_text(path, ZK_KEEPER_FLAGS_PATH))
@@ -141,11 +146,12 @@ static bool write_value(struct read *read, struct bytes path, struct buf *value)
 		buf_printf(value, "%d", zk_features_api_version(features));
 	else
 		return false;
-	read->connection->offered_features |= features;
+	connection->offered_features |= features;
 	return features != 0;
 }
 
-enum zk_code keeper_read(struct read *read, struct bytes path)
+enum zk_code keeper_read(const struct server *server, struct connection *connection,
+			 struct bytes path, struct buf *out)
 {
 	struct buf value;
 	bool has_value;
@@ -153,10 +159,10 @@ enum zk_code keeper_read(struct read *read, struct bytes path)
 	if (!bytes_begins_with(path, bytes_of_text(ZK_KEEPER_PATH "/")))
 		return ZK_NONODE;
 	buf_init(&value, SIZE_MAX);
-	has_value = write_value(read, path, &value);
+	has_value = write_value(server, connection, path, &value);
 	if (has_value) {
-		jute_write_buffer(read->out, buf_bytes(&value));
-		zk_stat_write(read->out, &(struct zk_stat){.data_length = (int32_t)value.size});
+		jute_write_buffer(out, buf_bytes(&value));
+		zk_stat_write(out, &(struct zk_stat){.data_length = (int32_t)value.size});
 	}
 	buf_release(&value);
 	return has_value ? ZK_OK : ZK_NONODE;

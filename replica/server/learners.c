@@ -1,12 +1,15 @@
-/*
- * What a leader's learners send on behalf of their clients (LearnerHandler): REQUEST and
- * REVALIDATE. A client anywhere in the ensemble is behind it, so whatever it says
- * must do no harm, and whoever is behind a write must hear of it: by a transaction.
- */
+#include "replica/server/learners.h"
+
 #include <stdlib.h>
 #include <string.h>
 
-#include "replica/server/server_impl.h"
+#include "replica/server/action.h"
+#include "replica/server/limiting.h"
+#include "replica/server/local.h"
+#include "replica/server/move.h"
+#include "replica/server/past.h"
+#include "replica/server/proposal.h"
+#include "replica/server/queue.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/zk/opcode.h"
@@ -17,6 +20,29 @@
  * bytes. Beyond it only the header of a write is kept, and the write fails with THROTTLEDOP.
  */
 enum { BACKLOG_SIZE_MAX = 64 * 1024 * 1024, BACKLOG_HEADERS_SIZE_MAX = 32 * 1024 * 1024 };
+
+/* These requests of a learner wait until writes may begin. */
+struct learner_backlog {
+	struct map_entry entry;
+	zab_link_t link;
+	struct list backlog; /* struct backlog_request */
+	size_t backlog_size;
+};
+
+/* The last link of a member, which owns its clients' sessions. */
+struct member_link {
+	int64_t sid;
+	zab_link_t link;
+};
+
+/* The answer to a learner's REVALIDATE, which is sent when zxid is committed. */
+struct learner_wait {
+	struct list link;
+	zab_link_t learner;
+	zxid_t zxid;
+	session_id_t session_id;
+	bool is_valid;
+};
 
 /* A REQUEST, with its body and ids behind it; or a REVALIDATE that came after one. */
 struct backlog_request {
@@ -29,6 +55,13 @@ struct backlog_request {
 	struct zab_session session; /* of a REVALIDATE */
 	size_t size;                /* with the struct */
 	uint8_t bytes[];
+};
+
+struct learners {
+	struct map backlogs; /* struct learner_backlog, by link */
+	struct list waits;   /* struct learner_wait, by zxid */
+	struct member_link links[MEMBERS_MAX];
+	size_t link_count;
 };
 
 /* ---- answers, behind what was proposed before ---- */
@@ -46,14 +79,14 @@ static void answer_in_turn(struct server *server, const struct learner_wait *ans
 {
 	struct learner_wait *wait;
 
-	if (list_is_empty(&server->proposals)) {
+	if (list_is_empty(&server->role.proposer->proposals)) {
 		send_answer(server, answer);
 		return;
 	}
 	wait = mem_alloc(sizeof(*wait));
 	*wait = *answer;
-	wait->zxid = server->proposed;
-	list_append(&server->learner_waits, &wait->link);
+	wait->zxid = server->role.proposed;
+	list_append(&server->role.learners->waits, &wait->link);
 }
 
 static void forget_wait(struct learner_wait *wait)
@@ -66,7 +99,7 @@ void learners_answer(struct server *server, zxid_t zxid)
 {
 	struct list *first;
 
-	while ((first = list_first(&server->learner_waits))) {
+	while ((first = list_first(&server->role.learners->waits))) {
 		struct learner_wait *wait = list_item(first, struct learner_wait, link);
 
 		if (wait->zxid > zxid)
@@ -78,7 +111,7 @@ void learners_answer(struct server *server, zxid_t zxid)
 
 bool server_quorum_committed(struct server *server, zxid_t zxid)
 {
-	if (list_is_empty(&server->learner_waits))
+	if (!server->role.learners || list_is_empty(&server->role.learners->waits))
 		return false;
 	action_begin_event(server);
 	learners_answer(server, zxid);
@@ -89,7 +122,7 @@ size_t learners_pending_syncs(const struct server *server)
 {
 	size_t count = 0;
 
-	list_for_each (&server->proposals, at)
+	list_for_each (&server->role.proposer->proposals, at)
 		count += list_item(at, struct proposal, link)->is_awaited;
 	return count;
 }
@@ -98,10 +131,11 @@ size_t learners_pending_syncs(const struct server *server)
 static void take_sync(struct server *server, zab_link_t link)
 {
 	const struct server_action sync = {.type = SERVER_SYNC, .link = link};
-	bool is_idle = list_is_empty(&server->proposals);
+	bool is_idle = list_is_empty(&server->role.proposer->proposals);
 
 	if (!is_idle)
-		list_item(server->proposals.prev, struct proposal, link)->is_awaited = true;
+		list_item(server->role.proposer->proposals.prev, struct proposal, link)
+			->is_awaited = true;
 	if ((MUTATES(server, SERVER_MUTATION_SYNC_UNCONFIRMED) && is_idle) ||
 	    (MUTATES(server, SERVER_MUTATION_SYNC_OVERTAKES) && !is_idle))
 		action_send_sync(server, link);
@@ -226,7 +260,7 @@ static void take_request(struct server *server, zab_link_t link, const struct za
 
 /*
  * The answer waits for what the session asked for before, so that its client finds that done,
- * and the learner doesn't take it for what the client asks for next (forward.c).
+ * and the learner doesn't take it for what the client asks for next (forward.h).
  */
 static void take_revalidate(struct server *server, zab_link_t link,
 			    const struct zab_session *session)
@@ -250,7 +284,8 @@ static void take_revalidate(struct server *server, zab_link_t link,
 
 static struct learner_backlog *find_learner(const struct server *server, zab_link_t link)
 {
-	struct map_entry *entry = map_find(&server->learners, bytes_of(&link, sizeof(link)));
+	struct map_entry *entry =
+		map_find(&server->role.learners->backlogs, bytes_of(&link, sizeof(link)));
 
 	return entry ? map_item(entry, struct learner_backlog, entry) : NULL;
 }
@@ -264,7 +299,7 @@ static struct learner_backlog *find_or_add(struct server *server, zab_link_t lin
 	learner = mem_zalloc(sizeof(*learner));
 	learner->link = link;
 	list_init(&learner->backlog);
-	map_insert(&server->learners, &learner->entry,
+	map_insert(&server->role.learners->backlogs, &learner->entry,
 		   bytes_of(&learner->link, sizeof(learner->link)));
 	return learner;
 }
@@ -283,7 +318,7 @@ static void forget_learner(struct server *server, struct learner_backlog *learne
 {
 	while (!list_is_empty(&learner->backlog))
 		drop_first(learner);
-	map_remove(&server->learners, &learner->entry);
+	map_remove(&server->role.learners->backlogs, &learner->entry);
 	free(learner);
 }
 
@@ -374,12 +409,12 @@ static void take_first(struct server *server, struct learner_backlog *learner)
 
 bool learners_have_backlog(const struct server *server)
 {
-	return server->learners.count > 0;
+	return server->role.learners && server->role.learners->backlogs.count > 0;
 }
 
 void learners_take_backlogs(struct server *server)
 {
-	map_for_each (&server->learners, at)
+	map_for_each (&server->role.learners->backlogs, at)
 		if (queue_takes_writes(server))
 			take_first(server, map_item(at, struct learner_backlog, entry));
 }
@@ -437,10 +472,12 @@ void learners_revalidate(struct server *server, zab_link_t link, const struct za
 /* The core has closed a member's old link before it takes a packet from the new one. */
 void server_learner_is(struct server *server, zab_link_t link, int64_t sid)
 {
-	if (server->role != SERVER_LEADER || !server->terms.can_hold)
+	struct learners *learners = server->role.learners;
+
+	if (server->role.kind != SERVER_LEADER || !server->terms.can_hold)
 		return;
-	for (size_t i = 0; i < server->member_link_count; i++) {
-		struct member_link *known = &server->member_links[i];
+	for (size_t i = 0; i < learners->link_count; i++) {
+		struct member_link *known = &learners->links[i];
 
 		if (known->sid != sid)
 			continue;
@@ -449,15 +486,20 @@ void server_learner_is(struct server *server, zab_link_t link, int64_t sid)
 		known->link = link;
 		return;
 	}
-	if (server->member_link_count == MEMBERS_MAX)
-		return;
-	server->member_links =
-		mem_grow(server->member_links, server->member_link_count,
-			 &server->member_link_capacity, sizeof(*server->member_links));
-	server->member_links[server->member_link_count++] = (struct member_link){sid, link};
+	if (learners->link_count < MEMBERS_MAX)
+		learners->links[learners->link_count++] = (struct member_link){sid, link};
 }
 
-/* ---- the end ---- */
+/* ---- the beginning and the end ---- */
+
+void learners_begin_role(struct server *server)
+{
+	struct learners *learners = mem_zalloc(sizeof(*learners));
+
+	map_init_for_ids(&learners->backlogs);
+	list_init(&learners->waits);
+	server->role.learners = learners;
+}
 
 void learners_forget(struct server *server, zab_link_t link)
 {
@@ -465,7 +507,7 @@ void learners_forget(struct server *server, zab_link_t link)
 
 	if (learner)
 		forget_learner(server, learner);
-	list_for_each_safe (&server->learner_waits, at) {
+	list_for_each_safe (&server->role.learners->waits, at) {
 		struct learner_wait *wait = list_item(at, struct learner_wait, link);
 
 		if (wait->learner == link)
@@ -473,12 +515,14 @@ void learners_forget(struct server *server, zab_link_t link)
 	}
 }
 
-void learners_forget_all(struct server *server)
+void learners_end_role(struct server *server)
 {
-	map_for_each (&server->learners, at)
+	struct learners *learners = server->role.learners;
+
+	map_for_each (&learners->backlogs, at)
 		forget_learner(server, map_item(at, struct learner_backlog, entry));
-	map_release(&server->learners);
-	server->member_link_count = 0;
-	list_for_each_safe (&server->learner_waits, at)
+	map_release(&learners->backlogs);
+	list_for_each_safe (&learners->waits, at)
 		forget_wait(list_item(at, struct learner_wait, link));
+	free(learners);
 }

@@ -1,16 +1,6 @@
-/*
- * A member closes a connection before its session can expire, so that the client stops relying on
- * its ephemeral znodes in time. Two leaders could expire the session:
- *
- *  - The current one waits for the connection's timeout after it last heard of the client. The last
- *    contact that is known to have reached it is the connection's renewed_ms.
- *  - A successor waits for the timeout that the tree has, from its own start. No successor had
- *    started at the lease's backed_ms.
- *
- * A member that may be cut off closes after two thirds of those times, as clients do with a silent
- * server. That leaves the client time to keep its session at another member.
- */
-#include "replica/server/server_impl.h"
+#include "replica/server/lease.h"
+
+#include "replica/server/local.h"
 
 /* This part of the timeout is left for the close to reach the client, or for the client to move. */
 enum { NOTICE_SHARE = 10, MOVE_SHARE = 3 };

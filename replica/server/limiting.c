@@ -1,5 +1,5 @@
-/* These functions name the client and the request that reached a limit (metrics/limit.h). */
-#include "replica/server/server_impl.h"
+#include "replica/server/limiting.h"
+
 #include "replica/tree/request.h"
 
 enum { REQUEST_HEADER_SIZE = 8 };
@@ -44,7 +44,8 @@ void limiting_report_forwarded(const struct server *server, const struct zab_req
 	metrics_report_limit(server->config.metrics, &hit);
 }
 
-void limiting_report_prepared(const struct server *server, const struct prep_request *request)
+void limiting_report_prepared(const struct server *server, const struct prep *prep,
+			      const struct prep_request *request)
 {
 	const struct connection *connection = connection_of_session(server, request->session_id);
 	uint32_t jute_maxbuffer = server->config.jute_maxbuffer;
@@ -56,12 +57,12 @@ void limiting_report_prepared(const struct server *server, const struct prep_req
 		[PREP_LIMIT_ACL_CHECKS] = {.limit = LIMIT_ACL_CHECKS, .max = AUTH_CHECKED_SIZE_MAX},
 		[PREP_LIMIT_QUOTA] = {.limit = LIMIT_QUOTA},
 	};
-	struct limit_hit hit = hits[server->prep.limit];
+	struct limit_hit hit = hits[prep->limit];
 
 	hit.connection = connection ? connection->id : 0;
 	hit.address = auth_ids_address(&request->ids);
 	hit.session_id = request->session_id;
-	hit.path = server->prep.limit_path;
+	hit.path = prep->limit_path;
 	describe_request(&hit, request->opcode, request->body);
 	metrics_report_limit(server->config.metrics, &hit);
 }

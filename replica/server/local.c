@@ -1,19 +1,11 @@
-/*
- * Local sessions (LocalSessionTracker, UpgradeableSessionTracker): only the server that a client
- * is connected to knows them. They begin and end without a transaction, and are gone with the
- * server's role; a client that comes back to another server begins anew.
- *
- * They write like any other. A leader doesn't know the sessions of its learners, so it takes
- * whoever it doesn't know for one of them (prep.c). But ephemerals need a session that the tree
- * has: it becomes one by a createSession in front of the first request that makes any.
- */
-#include "replica/server/server_impl.h"
+#include "replica/server/local.h"
+
 #include "replica/tree/request.h"
 #include "src/base/assert.h"
 
 bool local_begins(const struct server *server)
 {
-	return server->config.local_sessions && server->role != SERVER_STANDALONE;
+	return server->config.local_sessions && server->role.kind != SERVER_STANDALONE;
 }
 
 struct session *local_find(const struct server *server, session_id_t id)
@@ -58,7 +50,7 @@ bool local_upgrade(struct server *server, const struct connection *connection,
 	if (!session || !server->config.upgrades_sessions ||
 	    !request_makes_ephemeral(request->opcode, request->body))
 		return false;
-	if (server->role == SERVER_LEARNER) {
+	if (server->role.kind == SERVER_LEARNER) {
 		forget(server, session->id);
 	} else {
 		session->is_local = false;

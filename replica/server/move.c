@@ -1,5 +1,6 @@
-/* The leader logs the moves of sessions, and every server notes them. */
-#include "replica/server/server_impl.h"
+#include "replica/server/move.h"
+
+#include "replica/server/proposal.h"
 #include "src/zk/opcode.h"
 
 enum { MOVE_CXID = ZK_XID_NOTIFICATION };

@@ -1,16 +1,13 @@
-/*
- * Requests about the past (src/zk/past.h). The driver answers them on other threads.
- *
- * Such a request waits in its connection's queue like any read. When it is at the head, it goes to
- * the driver, together with those that follow it directly. A connection has one batch there at a
- * time. Its later writes wait until the last of them is answered, because a write must be
- * at the head of the queue when its transaction is applied.
- */
-#include "src/zk/past.h"
-#include "replica/server/server_impl.h"
+#include "replica/server/past.h"
+
+#include "replica/server/action.h"
+#include "replica/server/queue.h"
+#include "replica/server/reply.h"
+#include "replica/server/usage.h"
 #include "replica/tree/request.h"
 #include "src/base/assert.h"
 #include "src/zk/opcode.h"
+#include "src/zk/past.h"
 #include "src/zk/path.h"
 
 enum {

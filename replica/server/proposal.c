@@ -1,75 +1,118 @@
-/*
- * Writes of a standalone or a leader. A request becomes a transaction when it comes in, against
- * everything proposed before; the transaction goes to the log (a leader's zab stands between);
- * committed, it is applied, and only then its client is answered.
- */
-#include "replica/server/server_impl.h"
+#include "replica/server/proposal.h"
+
+#include <stdlib.h>
+
+#include "replica/server/action.h"
+#include "replica/server/limiting.h"
+#include "replica/server/queue.h"
+#include "replica/server/usage.h"
 #include "src/base/assert.h"
+#include "src/base/mem.h"
 #include "src/zk/opcode.h"
 #include "src/zk/record.h"
 
 enum { TXN_BUFFER_SIZE_KEPT = 64 * 1024 };
 
+void proposal_begin_role(struct server *server)
+{
+	const struct prep_config prep = {
+		.jute_maxbuffer = server->config.jute_maxbuffer,
+		.digest_enabled = server->config.digest_enabled,
+		.skip_acl = server->config.skip_acl,
+		.auth = server->config.auth,
+		.reconfig_enabled = server->config.reconfig_enabled,
+		.local_sessions =
+			server->config.local_sessions && server->role.kind == SERVER_LEADER,
+		.server_id = server->config.server_id,
+		.never_used_max_ms = server->config.never_used_max_ms,
+		.enforce_quota = server->config.enforce_quota,
+		.reconfigure = server->config.reconfigure,
+		.reconfigure_data = server->config.reconfigure_data,
+	};
+	struct proposer *proposer = mem_zalloc(sizeof(*proposer));
+
+	prep_init(&proposer->prep, &prep, server->tree, &server->tracker);
+	if (server->config.names_authors)
+		proposer->authors = authors_new(&server->config.auth);
+	buf_init(&proposer->txn, 2 * txn_size_max(server->config.jute_maxbuffer));
+	spool_init(&proposer->txns, SPOOL_CHUNK_LARGE);
+	list_init(&proposer->proposals);
+	proposer->committed = server->role.proposed;
+	server->role.proposer = proposer;
+}
+
+void proposal_end_role(struct server *server)
+{
+	struct proposer *proposer = server->role.proposer;
+
+	list_for_each_safe (&proposer->proposals, at)
+		proposal_forget(server, list_item(at, struct proposal, link));
+	prep_release(&proposer->prep);
+	authors_free(proposer->authors);
+	buf_release(&proposer->txn);
+	spool_release(&proposer->txns);
+	free(proposer);
+}
+
 void proposal_forget(struct server *server, struct proposal *proposal)
 {
-	server->unapplied_size -= proposal->size;
+	server->role.unapplied_size -= proposal->size;
 	list_remove(&proposal->link);
 	blob_unref(proposal->txn);
 	spool_free(proposal);
 }
 
-void proposal_forget_all(struct server *server)
-{
-	list_for_each_safe (&server->proposals, at)
-		proposal_forget(server, list_item(at, struct proposal, link));
-}
-
-/* server->txn holds the transaction of the next zxid. */
+/* The proposer's buffer has the transaction of the next zxid. */
 static void propose(struct server *server, size_t walked_size)
 {
+	struct proposer *proposer = server->role.proposer;
 	struct proposal *proposal = spool_alloc(&server->in_process, sizeof(*proposal));
 	struct server_action append = {.type = SERVER_APPEND};
 
-	ASSERT(!server->txn.error);
-	proposal->zxid = ++server->proposed;
-	proposal->txn = blob_new_spooled(&server->txns, buf_bytes(&server->txn));
+	ASSERT(!proposer->txn.error);
+	proposal->zxid = ++server->role.proposed;
+	proposal->txn = blob_new_spooled(&proposer->txns, buf_bytes(&proposer->txn));
 	proposal->is_awaited = false;
 	proposal->size = proposal->txn->size + walked_size;
-	server->unapplied_size += proposal->size;
-	list_append(&server->proposals, &proposal->link);
+	server->role.unapplied_size += proposal->size;
+	list_append(&proposer->proposals, &proposal->link);
 	append.zxid = proposal->zxid;
 	append.txn = proposal->txn;
 	action_emit(server, &append);
-	if (server->txn.capacity > TXN_BUFFER_SIZE_KEPT)
-		buf_release(&server->txn);
-	buf_reset(&server->txn);
+	if (proposer->txn.capacity > TXN_BUFFER_SIZE_KEPT)
+		buf_release(&proposer->txn);
+	buf_reset(&proposer->txn);
 }
 
 static void place(const struct server *server, struct prep_request *request)
 {
-	request->zxid = server->proposed + 1;
+	request->zxid = server->role.proposed + 1;
 	request->time_ms = server->wall_ms;
 }
 
 void proposal_refuse(struct server *server, struct prep_request *request, enum zk_code code)
 {
+	struct proposer *proposer = server->role.proposer;
+
 	place(server, request);
-	prep_refuse(&server->prep, request, code, &server->txn);
+	prep_refuse(&proposer->prep, request, code, &proposer->txn);
 	propose(server, 0);
 }
 
 bool proposal_make(struct server *server, struct prep_request *request)
 {
+	struct proposer *proposer = server->role.proposer;
+
 	place(server, request);
-	if (prep_request(&server->prep, request, &server->txn))
+	if (prep_request(&proposer->prep, request, &proposer->txn))
 		return false;
-	if (server->prep.limit != PREP_LIMIT_NONE)
-		limiting_report_prepared(server, request);
-	usage_note_prepared(server, request);
-	if (server->authors)
-		authors_sign(server->authors, request, txn_size_max(server->config.jute_maxbuffer),
-			     &server->txn);
-	propose(server, server->prep.walked_size);
+	if (proposer->prep.limit != PREP_LIMIT_NONE)
+		limiting_report_prepared(server, &proposer->prep, request);
+	usage_note_prepared(server, request, buf_bytes(&proposer->txn));
+	if (proposer->authors)
+		authors_sign(proposer->authors, request,
+			     txn_size_max(server->config.jute_maxbuffer), &proposer->txn);
+	propose(server, proposer->prep.walked_size);
 	return true;
 }
 
@@ -92,7 +135,7 @@ void proposal_send_write(struct server *server, struct queued *queued,
 		return;
 	}
 	queued->kind = QUEUED_COMMIT;
-	queued->zxid = server->proposed;
+	queued->zxid = server->role.proposed;
 	if (server->config.audit_log)
 		audit_log_note(server->config.audit_log, &server->config.auth, connection, request,
 			       queued->zxid, queued->zxid);
@@ -101,8 +144,10 @@ void proposal_send_write(struct server *server, struct queued *queued,
 void proposal_create_session(struct server *server, session_id_t session_id, int32_t timeout_ms,
 			     session_owner_t owner)
 {
-	prep_create_session(&server->prep, session_id, timeout_ms, server->proposed + 1,
-			    server->now_ms, server->wall_ms, &server->txn);
+	struct proposer *proposer = server->role.proposer;
+
+	prep_create_session(&proposer->prep, session_id, timeout_ms, server->role.proposed + 1,
+			    server->now_ms, server->wall_ms, &proposer->txn);
 	session_set_owner(&server->tracker, session_id, owner);
 	propose(server, 0);
 }
@@ -122,8 +167,21 @@ void proposal_close_session(struct server *server, session_id_t session_id)
 
 bool proposal_remove(struct server *server, const struct znode *znode)
 {
-	if (!prep_remove(&server->prep, znode, server->proposed + 1, server->wall_ms, &server->txn))
+	struct proposer *proposer = server->role.proposer;
+
+	if (!prep_remove(&proposer->prep, znode, server->role.proposed + 1, server->wall_ms,
+			 &proposer->txn))
 		return false;
 	propose(server, 0);
 	return true;
+}
+
+const char *server_take_warning(struct server *server)
+{
+	struct proposer *proposer = server->role.proposer;
+
+	if (!proposer || proposer->prep.warning.size == 0)
+		return NULL;
+	buf_reset(&proposer->prep.warning);
+	return (const char *)proposer->prep.warning.data;
 }

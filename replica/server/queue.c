@@ -1,7 +1,7 @@
-/* The requests in process wait in the queues of their connections. */
+#include "replica/server/queue.h"
+
 #include <string.h>
 
-#include "replica/server/server_impl.h"
 #include "src/base/mem.h"
 #include "src/zk/opcode.h"
 
@@ -68,10 +68,10 @@ void queue_remove(struct server *server, struct queued *queued)
 		server->past_count--;
 		connection->past_count--;
 	}
-	if (connection->state == CONNECTION_CLOSED)
-		server->abandoned_size += queued->sent_size;
+	if (connection->state == CONNECTION_CLOSED && server->role.learner)
+		server->role.learner->abandoned_size += queued->sent_size;
 	else
-		server->unapplied_size -= queued->sent_size;
+		server->role.unapplied_size -= queued->sent_size;
 	list_remove(&queued->link);
 	queue_detach_sync(queued);
 	connection->queue_count--;
@@ -95,5 +95,5 @@ bool queue_takes_requests(const struct server *server)
 
 bool queue_takes_writes(const struct server *server)
 {
-	return server->intake && server->unapplied_size < SERVER_UNAPPLIED_SIZE_MAX;
+	return server->intake && server->role.unapplied_size < SERVER_UNAPPLIED_SIZE_MAX;
 }

@@ -7,6 +7,15 @@
 
 #include <string.h>
 
+#include "replica/server/action.h"
+#include "replica/server/authentication.h"
+#include "replica/server/keeper.h"
+#include "replica/server/limiting.h"
+#include "replica/server/local.h"
+#include "replica/server/past.h"
+#include "replica/server/reply.h"
+#include "replica/server/usage.h"
+#include "replica/server/watching.h"
 #include "src/base/endian.h"
 #include "src/zk/acl_mask.h"
 #include "src/zk/erase.h"
@@ -145,7 +154,7 @@ static enum zk_code read_single_query(struct read *read)
 	if (code != ZK_NONODE || read->opcode != ZK_OP_GET_DATA)
 		return code;
 	if (!bytes_equal_text(request.query.path, ZK_UNREPORTED_PATH))
-		return keeper_read(read, request.query.path);
+		return keeper_read(read->server, read->connection, request.query.path, read->out);
 	jute_write_long(read->out, watching_unreported(read->server, read->connection));
 	return ZK_OK;
 }
@@ -328,9 +337,9 @@ static enum zk_code read_handover(struct read *read)
 	struct server_action action = {.type = SERVER_HAND_OVER};
 	struct jute_reader reader;
 
-	if (!read->server->config.get_ensemble || read->server->role == SERVER_STANDALONE)
+	if (!read->server->config.get_ensemble || read->server->role.kind == SERVER_STANDALONE)
 		return ZK_UNIMPLEMENTED;
-	if (read->server->role == SERVER_READ_ONLY)
+	if (read->server->role.kind == SERVER_READ_ONLY)
 		return ZK_NOTREADONLY;
 	if (!auth_is_super(&ids))
 		return ZK_NOAUTH;
@@ -424,6 +433,12 @@ static void answer_unknown(struct read *read, int64_t xid)
 			       LIMIT_UNKNOWN_OPCODE, 0);
 }
 
+static enum zk_code refuse_oversized(struct read *read)
+{
+	return keeper_refuse_oversized(read->server, read->connection, read->connection->executing,
+				       read->out);
+}
+
 static void dispatch(struct read *read, int64_t xid, int32_t opcode)
 {
 	/* getData is so frequent that the two look-ups show in a profile. */
@@ -459,7 +474,7 @@ void read_execute(struct server *server, struct connection *connection,
 	reply_count(server, connection, request);
 	connection->executing = request;
 	if (connection->offered_features && keeper_is_oversized(server, connection, request))
-		answer(&read, request->xid, keeper_refuse_oversized);
+		answer(&read, request->xid, refuse_oversized);
 	else
 		dispatch(&read, request->xid, request->opcode);
 	connection->executing = NULL;

@@ -19,6 +19,10 @@ struct read {
 
 /* ---- read.c ---- */
 
+/* Answer the request. All earlier requests of the connection must have their answers. */
+void read_execute(struct server *server, struct connection *connection,
+		  const struct client_request *request);
+
 bool read_may(struct read *read, const struct znode *znode, int32_t perms);
 /* Find a znode that the connection may read. */
 enum zk_code read_find(struct read *read, struct bytes path, const struct znode **ret_znode);
@@ -46,11 +50,10 @@ enum zk_code read_descendants(struct read *read, const struct request_query *que
 /* Write the whole reply. */
 void read_multi(struct read *read, int64_t xid);
 
-/* ---- keeper.c ---- */
+/* ---- read_estimate.c ---- */
 
-/* Answer a getData of one of Keeper's paths, or return NONODE. */
-enum zk_code keeper_read(struct read *read, struct bytes path);
-/* Answer a request for which keeper_is_oversized. */
-enum zk_code keeper_refuse_oversized(struct read *read);
+/* Estimate the bytes that the read would examine or answer, once the queued writes are applied. */
+size_t read_estimate(const struct server *server, const struct connection *connection,
+		     const struct client_request *request);
 
 #endif

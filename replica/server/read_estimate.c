@@ -2,7 +2,7 @@
  * The expected size of a queued read's answer, by which intake.c stops reading from a connection.
  * The ACL counts too, because checking it takes time.
  */
-#include "replica/server/server_impl.h"
+#include "replica/server/read.h"
 #include "replica/tree/request.h"
 #include "replica/tree/tree_bound.h"
 #include "src/zk/opcode.h"

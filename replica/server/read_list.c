@@ -2,6 +2,9 @@
 #include <stdlib.h>
 
 #include "replica/server/read.h"
+#include "replica/server/reply.h"
+#include "replica/server/usage.h"
+#include "replica/server/watching.h"
 #include "src/base/endian.h"
 #include "src/base/mem.h"
 #include "src/base/number.h"

@@ -4,7 +4,9 @@
  * values, and encodes each list of children once. It has ZooKeeper's form or Keeper's
  * (src/zk/keeper.h).
  */
+#include "replica/server/keeper.h"
 #include "replica/server/read.h"
+#include "replica/server/reply.h"
 
 /* A request in Keeper's form may be large, so each part counts as so many examined bytes. */
 enum { PART_SIZE = 512 };

@@ -1,21 +1,21 @@
-/*
- * A follower between its observers and the leader (ObserverMaster, FollowerZooKeeperServer). What
- * they send for their clients goes on to the leader, on the link and in the order in which it came;
- * what that makes of it they hear with all that is committed.
- *
- * To the leader their clients' sessions are this server's, so it can't refuse what an observer
- * still sends for a session whose client has moved to another one, or here: it would come behind
- * what that client has asked for since. That is for this server to do. An Apache observer
- * answers nothing more until it has a transaction for that request, and the client's new connection
- * could take such a transaction for its own. So the observer's link is closed instead.
- */
+#include "replica/server/relay.h"
+
 #include <errno.h>
 #include <stdlib.h>
 
-#include "replica/server/server_impl.h"
-#include "src/base/assert.h"
+#include "replica/server/action.h"
+#include "replica/server/forward.h"
+#include "replica/server/sync.h"
+#include "replica/server/touch.h"
 #include "src/base/mem.h"
 #include "src/zk/opcode.h"
+
+/* Where the client of a session is that has moved: at an observer, or here. */
+struct relayed_session {
+	struct map_entry entry;
+	session_id_t id;
+	session_owner_t owner;
+};
 
 /* A REVALIDATE that the leader has not answered. Several may be of the same session. */
 struct relayed {
@@ -24,11 +24,27 @@ struct relayed {
 	struct zab_session session;
 };
 
+struct relay {
+	bool has_observers;
+	struct list revalidations; /* struct relayed, in their order */
+	struct map sessions;       /* struct relayed_session */
+};
+
+void relay_begin_role(struct server *server)
+{
+	struct relay *relay = mem_zalloc(sizeof(*relay));
+
+	list_init(&relay->revalidations);
+	map_init(&relay->sessions);
+	server->role.relay = relay;
+}
+
 /* ---- where the sessions' clients are ---- */
 
 static struct relayed_session *find_session(const struct server *server, session_id_t id)
 {
-	struct map_entry *entry = map_find(&server->relayed_sessions, bytes_of(&id, sizeof(id)));
+	struct map_entry *entry =
+		map_find(&server->role.relay->sessions, bytes_of(&id, sizeof(id)));
 
 	return entry ? map_item(entry, struct relayed_session, entry) : NULL;
 }
@@ -40,7 +56,7 @@ static void move_session(struct server *server, session_id_t id, session_owner_t
 	if (!session) {
 		session = mem_zalloc(sizeof(*session));
 		session->id = id;
-		map_insert(&server->relayed_sessions, &session->entry,
+		map_insert(&server->role.relay->sessions, &session->entry,
 			   bytes_of(&session->id, sizeof(session->id)));
 	}
 	session->owner = owner;
@@ -60,13 +76,13 @@ static void await_answer(struct server *server, zab_link_t observer,
 
 	relayed->observer = observer;
 	relayed->session = *session;
-	list_append(&server->relayed, &relayed->link);
+	list_append(&server->role.relay->revalidations, &relayed->link);
 }
 
 void relay_take_session(struct server *server, session_id_t id)
 {
 	await_answer(server, SESSION_OWNER_SELF, &(struct zab_session){.id = id});
-	if (server->has_observers)
+	if (server->role.relay->has_observers)
 		move_session(server, id, SESSION_OWNER_SELF);
 }
 
@@ -76,7 +92,7 @@ void relay_forget_session(struct server *server, session_id_t id)
 
 	if (!session)
 		return;
-	map_remove(&server->relayed_sessions, &session->entry);
+	map_remove(&server->role.relay->sessions, &session->entry);
 	free(session);
 }
 
@@ -84,7 +100,7 @@ void relay_forget_session(struct server *server, session_id_t id)
 
 /*
  * Apache's observers send on what their clients sent, whatever it is, and some of that is the end
- * of an Apache leader (forward.c). The client waits for a transaction, which only the leader can
+ * of an Apache leader (forward.h). The client waits for a transaction, which only the leader can
  * make: so it gets one that fails, that of deleting the root.
  */
 static void make_harmless(const struct server *server, struct zab_request *request,
@@ -116,7 +132,7 @@ void relay_request(struct server *server, zab_link_t observer, const struct zab_
 {
 	struct zab_request copy = *request;
 
-	server->has_observers = true;
+	server->role.relay->has_observers = true;
 	/* The leader's answer names none, so each has to have one. */
 	if (request->opcode == ZK_OP_SYNC) {
 		sync_relay(server, observer, request, ids);
@@ -134,7 +150,7 @@ void relay_revalidate(struct server *server, zab_link_t observer, const struct z
 {
 	struct connection *connection = connection_of_session(server, session->id);
 
-	server->has_observers = true;
+	server->role.relay->has_observers = true;
 	move_session(server, session->id, observer);
 	if (connection)
 		connection_close(server, connection, "its session has moved to another server");
@@ -160,7 +176,7 @@ static void answer(struct server *server, const struct relayed *relayed, bool is
 
 bool relay_revalidated(struct server *server, session_id_t session_id, bool is_valid)
 {
-	list_for_each (&server->relayed, at) {
+	list_for_each (&server->role.relay->revalidations, at) {
 		struct relayed *relayed = list_item(at, struct relayed, link);
 		bool is_own = relayed->observer == SESSION_OWNER_SELF;
 
@@ -176,7 +192,7 @@ bool relay_revalidated(struct server *server, session_id_t session_id, bool is_v
 
 void relay_forget(struct server *server, zab_link_t observer)
 {
-	list_for_each (&server->relayed, at) {
+	list_for_each (&server->role.relay->revalidations, at) {
 		struct relayed *relayed = list_item(at, struct relayed, link);
 
 		if (relayed->observer == observer)
@@ -185,11 +201,12 @@ void relay_forget(struct server *server, zab_link_t observer)
 	sync_forget_observer(server, observer);
 }
 
-void relay_forget_all(struct server *server)
+void relay_end_role(struct server *server)
 {
-	list_for_each_safe (&server->relayed, at)
+	list_for_each_safe (&server->role.relay->revalidations, at)
 		forget(list_item(at, struct relayed, link));
-	map_for_each (&server->relayed_sessions, at)
+	map_for_each (&server->role.relay->sessions, at)
 		relay_forget_session(server, map_item(at, struct relayed_session, entry)->id);
-	map_release(&server->relayed_sessions);
+	map_release(&server->role.relay->sessions);
+	free(server->role.relay);
 }

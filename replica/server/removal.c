@@ -1,21 +1,27 @@
-/*
- * What time does (ContainerManager): whoever makes transactions removes the containers that have
- * lost their last child, and the TTL znodes that nobody has written to for their time.
- *
- * A check looks at each of them once, and what it finds goes one by one: a thousand deletes at once
- * would hold up the clients, and wake all who watch at the same moment. A container within another
- * is behind it in the order, so the outer one goes with the next check.
- *
- * With znode.ttl.checkIntervalMs, a second check looks at the TTL znodes alone. It is meant to be
- * punctual, so it removes a few in each millisecond.
- */
-#include "replica/server/server_impl.h"
+#include "replica/server/removal.h"
+
+#include <stdlib.h>
+
+#include "replica/server/proposal.h"
 #include "src/base/assert.h"
+#include "src/base/mem.h"
 
 enum {
 	MINUTE_MS = 60 * 1000,
 	LOOKS_MAX = 1000,      /* of one turn, which takes a fraction of a millisecond */
 	TTL_REMOVALS_MAX = 10, /* of one turn */
+};
+
+/* The check of containers and TTL znodes. */
+struct removal {
+	msec_t due_ms; /* for the next look */
+	msec_t begun_ms;
+	bool is_checking;
+};
+
+struct removals {
+	struct removal all;
+	struct removal with_ttl;
 };
 
 /* What differs between the two checks. */
@@ -34,12 +40,24 @@ static msec_t first_due_ms(const struct server *server, msec_t interval_ms)
 		       : INT64_MAX;
 }
 
-void removal_start(struct server *server)
+void removal_begin_role(struct server *server)
 {
+	struct removals *removals = mem_zalloc(sizeof(*removals));
+
 	ASSERT(server->config.removal_interval_ms > 0);
-	server->removal.due_ms = first_due_ms(server, server->config.removal_interval_ms);
-	server->ttl_removal =
-		(struct removal){.due_ms = first_due_ms(server, server->config.ttl_interval_ms)};
+	removals->all.due_ms = first_due_ms(server, server->config.removal_interval_ms);
+	removals->with_ttl.due_ms = first_due_ms(server, server->config.ttl_interval_ms);
+	server->role.removals = removals;
+}
+
+void removal_end_role(struct server *server)
+{
+	free(server->role.removals);
+}
+
+msec_t removal_next_tick_ms(const struct server *server)
+{
+	return msec_min(server->role.removals->all.due_ms, server->role.removals->with_ttl.due_ms);
 }
 
 static void take_turn(struct server *server, struct removal *removal, const struct sweep *sweep)
@@ -70,9 +88,10 @@ static void take_turn(struct server *server, struct removal *removal, const stru
 
 void removal_tick(struct server *server)
 {
+	struct removals *removals = server->role.removals;
 	const struct server_config *config = &server->config;
 
-	if (server->intake && server->removal.due_ms <= server->now_ms) {
+	if (server->intake && removals->all.due_ms <= server->now_ms) {
 		const struct sweep all = {
 			.rewind = tree_rewind_removables,
 			.next = tree_next_removable,
@@ -81,9 +100,9 @@ void removal_tick(struct server *server)
 			.pause_ms = MINUTE_MS / config->removals_per_minute,
 		};
 
-		take_turn(server, &server->removal, &all);
+		take_turn(server, &removals->all, &all);
 	}
-	if (server->intake && server->ttl_removal.due_ms <= server->now_ms) {
+	if (server->intake && removals->with_ttl.due_ms <= server->now_ms) {
 		const struct sweep with_ttl = {
 			.rewind = tree_rewind_with_ttl,
 			.next = tree_next_with_ttl,
@@ -92,6 +111,6 @@ void removal_tick(struct server *server)
 			.pause_ms = 1,
 		};
 
-		take_turn(server, &server->ttl_removal, &with_ttl);
+		take_turn(server, &removals->with_ttl, &with_ttl);
 	}
 }

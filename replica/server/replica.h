@@ -46,7 +46,7 @@
  *	tree       server/commit.c, tree/apply.c    applied, and watches fire
  *	reply      server/reply.c                   to the socket, at the end of the turn
  *
- * A learner's client goes from intake to server/forward.c and the leader, whose server/learners.c
+ * A learner's client goes from intake to server/forward.h and the leader, whose server/learners.c
  * takes it to proposal; the learner replies when the transaction has come back and is applied.
  *
  * While a SNAP streams in, the tree in memory is dropped first and the new one is built as the
@@ -69,7 +69,7 @@ struct replica_config {
 	/* readonlymode.enabled: how long there is no leader before clients are served that only
 	 * read; 0: they aren't. */
 	msec_t read_only_after_ms;
-	msec_t hold_ms;      /* clientHoldMs: connections wait so long for a leader (hold.c). */
+	msec_t hold_ms;      /* clientHoldMs: connections wait so long for a leader (hold.h). */
 	bool ignores_leases; /* sessionLeasesEnabled=false */
 };
 

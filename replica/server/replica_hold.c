@@ -1,4 +1,4 @@
-/* The replica decides whether its server survives an election (hold.c), and for how long. */
+/* The replica decides whether its server survives an election (hold.h), and for how long. */
 #include "replica/server/replica_impl.h"
 
 /* An election connection that was only replaced is back within this time. */

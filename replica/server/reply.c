@@ -1,6 +1,9 @@
+#include "replica/server/reply.h"
+
 #include <errno.h>
 
-#include "replica/server/server_impl.h"
+#include "replica/server/action.h"
+#include "replica/server/limiting.h"
 #include "src/base/assert.h"
 #include "src/base/endian.h"
 #include "src/base/mem.h"

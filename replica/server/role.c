@@ -1,6 +1,16 @@
-/* A server's role begins and ends. Connections, watches and local sessions can survive it. */
-#include "replica/server/server_impl.h"
+#include "replica/server/role.h"
+
+#include <stdlib.h>
+
+#include "replica/server/learners.h"
+#include "replica/server/proposal.h"
+#include "replica/server/relay.h"
+#include "replica/server/removal.h"
+#include "replica/server/sync.h"
+#include "replica/server/touch.h"
+#include "replica/server/watching.h"
 #include "src/base/assert.h"
+#include "src/base/mem.h"
 
 static void track_sessions(struct server *server)
 {
@@ -27,55 +37,68 @@ static void close_orphans(struct server *server)
 			proposal_close_session(server, at->id);
 }
 
+static void begin_learner(struct server *server)
+{
+	struct learner_role *learner = mem_zalloc(sizeof(*learner));
+
+	map_init_for_ids(&learner->touched);
+	learner->touch_round = 1;
+	heap_init(&learner->silences);
+	server->role.learner = learner;
+	relay_begin_role(server);
+}
+
+static void end_learner(struct server *server)
+{
+	struct learner_role *learner = server->role.learner;
+
+	relay_end_role(server);
+	touch_forget_all(server);
+	map_release(&learner->touched);
+	while (learner->silences.count > 0)
+		heap_remove(&learner->silences, heap_first(&learner->silences));
+	heap_release(&learner->silences);
+	free(learner);
+}
+
 void role_begin(struct server *server, enum server_role role, uint32_t epoch)
 {
-	const struct prep_config prep = {
-		.jute_maxbuffer = server->config.jute_maxbuffer,
-		.digest_enabled = server->config.digest_enabled,
-		.skip_acl = server->config.skip_acl,
-		.auth = server->config.auth,
-		.reconfig_enabled = server->config.reconfig_enabled,
-		.local_sessions = server->config.local_sessions && role == SERVER_LEADER,
-		.server_id = server->config.server_id,
-		.never_used_max_ms = server->config.never_used_max_ms,
-		.enforce_quota = server->config.enforce_quota,
-		.reconfigure = server->config.reconfigure,
-		.reconfigure_data = server->config.reconfigure_data,
-	};
-
-	server->role = role;
-	server->epoch_zxid = zxid_make(epoch, 0);
-	ASSERT(role != SERVER_LEADER || tree_zxid(server->tree) <= server->epoch_zxid);
-	server->proposed = role_applied(server);
-	server->committed = server->proposed;
-	prep_init(&server->prep, &prep, server->tree, &server->tracker);
-	if (!role_makes_transactions(server))
-		return;
-	track_sessions(server);
-	if (server->config.names_authors)
-		server->authors = authors_new(&server->config.auth);
-	close_orphans(server);
-	removal_start(server);
+	server->role = (struct role_state){.kind = role, .epoch_zxid = zxid_make(epoch, 0)};
+	ASSERT(role != SERVER_LEADER || tree_zxid(server->tree) <= server->role.epoch_zxid);
+	server->role.proposed = role_applied(server);
+	list_init(&server->role.asked_syncs);
+	list_init(&server->role.syncs);
+	if (role == SERVER_LEARNER)
+		begin_learner(server);
+	if (role == SERVER_LEADER)
+		learners_begin_role(server);
+	if (role_makes_transactions(server)) {
+		proposal_begin_role(server);
+		removal_begin_role(server);
+		track_sessions(server);
+		close_orphans(server);
+	}
 }
 
 void role_begin_audit(struct server *server)
 {
-	if (server->config.audit_log && server->role != SERVER_READ_ONLY)
-		audit_log_begin_epoch(server->config.audit_log, zxid_epoch(server->epoch_zxid),
+	if (server->config.audit_log && server->role.kind != SERVER_READ_ONLY)
+		audit_log_begin_epoch(server->config.audit_log, zxid_epoch(server->role.epoch_zxid),
 				      server->now_ms + server->config.timeout_max_ms);
 }
 
 void role_end(struct server *server)
 {
-	proposal_forget_all(server);
+	ASSERT(list_is_empty(&server->role.syncs));
 	sync_forget_all(server);
-	touch_forget_all(server);
-	relay_forget_all(server);
-	learners_forget_all(server);
-	prep_release(&server->prep);
-	authors_free(server->authors);
-	server->authors = NULL;
-	server->unapplied_size = server->abandoned_size = 0;
+	if (server->role.kind == SERVER_LEARNER)
+		end_learner(server);
+	if (server->role.kind == SERVER_LEADER)
+		learners_end_role(server);
+	if (role_makes_transactions(server)) {
+		removal_end_role(server);
+		proposal_end_role(server);
+	}
 	map_for_each (&server->tracker.sessions, at) {
 		const struct session *session = map_item(at, struct session, entry);
 
@@ -86,9 +109,9 @@ void role_end(struct server *server)
 
 void server_note_proposed(struct server *server, zxid_t zxid)
 {
-	ASSERT(server->role == SERVER_LEARNER);
-	if (zxid > server->proposed)
-		server->proposed = zxid;
+	ASSERT(server->role.kind == SERVER_LEARNER);
+	if (zxid > server->role.proposed)
+		server->role.proposed = zxid;
 }
 
 void server_set_terms(struct server *server, struct server_terms terms)

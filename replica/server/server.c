@@ -4,7 +4,19 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replica/server/server_impl.h"
+#include "replica/server/action.h"
+#include "replica/server/authentication.h"
+#include "replica/server/commit.h"
+#include "replica/server/establish.h"
+#include "replica/server/hold.h"
+#include "replica/server/intake.h"
+#include "replica/server/learners.h"
+#include "replica/server/past.h"
+#include "replica/server/proposal.h"
+#include "replica/server/relay.h"
+#include "replica/server/reply.h"
+#include "replica/server/role.h"
+#include "replica/server/sync.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 
@@ -57,23 +69,11 @@ struct server *server_new(const struct server_config *config, struct tree *tree)
 	list_init(&server->outgoing);
 	list_init(&server->stalled);
 	list_init(&server->writers);
-	heap_init(&server->silences);
 	heap_init(&server->leases);
 	server->lease = (struct zab_lease){ZAB_NEVER_MS, ZAB_NEVER_MS};
-	list_init(&server->proposals);
 	spool_init(&server->in_process, SPOOL_CHUNK_SMALL);
 	spool_init(&server->writes, SPOOL_CHUNK_LARGE);
-	spool_init(&server->txns, SPOOL_CHUNK_LARGE);
-	list_init(&server->syncs);
-	list_init(&server->asked_syncs);
-	list_init(&server->relayed);
-	map_init(&server->relayed_sessions);
-	map_init_for_ids(&server->touched);
-	server->touch_round = 1;
-	map_init_for_ids(&server->learners);
-	list_init(&server->learner_waits);
 	server_set_voter_count(server, 0);
-	buf_init(&server->txn, 2 * txn_size_max(config->jute_maxbuffer));
 	buf_init(&server->packets, SIZE_MAX);
 	last_listing_init(&server->last_listing);
 	return server;
@@ -87,7 +87,6 @@ void server_free_into(struct server *server, struct list *deferred_watches)
 		connection_free(server, map_item(at, struct connection, by_id));
 	map_release(&server->connections);
 	map_release(&server->by_session);
-	heap_release(&server->silences);
 	heap_release(&server->leases);
 	if (server->started) {
 		role_end(server);
@@ -96,12 +95,9 @@ void server_free_into(struct server *server, struct list *deferred_watches)
 	spool_release(&server->in_process);
 	spool_release(&server->writes);
 	size_scan_free(server->sizes);
-	free(server->member_links);
 	free(server->expiries);
-	spool_release(&server->txns);
 	apply_release(&server->apply);
 	watches_release_into(&server->watches, deferred_watches);
-	buf_release(&server->txn);
 	buf_release(&server->packets);
 	last_listing_release(&server->last_listing);
 	free(server->steps);
@@ -144,15 +140,6 @@ void server_set_fenced(struct server *server, bool is_fenced)
 uint64_t server_digest_mismatches(const struct server *server)
 {
 	return server->digest_mismatches;
-}
-
-const char *server_take_warning(struct server *server)
-{
-	struct buf *warning = &server->prep.warning;
-	bool is_new = warning->size > 0;
-
-	buf_reset(warning);
-	return is_new ? (const char *)warning->data : NULL;
 }
 
 /* ---- events ---- */
@@ -247,8 +234,8 @@ void server_committed(struct server *server, zxid_t zxid)
 {
 	action_begin_event(server);
 	ASSERT(role_makes_transactions(server));
-	ASSERT(zxid >= server->committed && zxid <= server->proposed);
-	server->committed = zxid;
+	ASSERT(zxid >= server->role.proposer->committed && zxid <= server->role.proposed);
+	server->role.proposer->committed = zxid;
 	commit_apply_proposals(server);
 	close_full(server);
 	intake_unstall(server);
@@ -257,9 +244,9 @@ void server_committed(struct server *server, zxid_t zxid)
 bool server_take_action(struct server *server, struct server_action *ret_action)
 {
 	while (!action_take(server, ret_action)) {
-		if (!server->is_applying)
+		if (!server->role.proposer || !server->role.proposer->is_applying)
 			return false;
-		server_committed(server, server->committed);
+		server_committed(server, server->role.proposer->committed);
 	}
 	return true;
 }
@@ -267,7 +254,7 @@ bool server_take_action(struct server *server, struct server_action *ret_action)
 static void begin_learner_event(struct server *server, zab_link_t link)
 {
 	action_begin_event(server);
-	ASSERT(server->role == SERVER_LEADER || server->role == SERVER_LEARNER);
+	ASSERT(server->role.kind == SERVER_LEADER || server->role.kind == SERVER_LEARNER);
 	ASSERT(link != SESSION_OWNER_NONE && link != SESSION_OWNER_SELF);
 }
 
@@ -275,7 +262,7 @@ void server_learner_request(struct server *server, zab_link_t link,
 			    const struct zab_request *request, const struct auth_ids *ids)
 {
 	begin_learner_event(server, link);
-	if (server->role == SERVER_LEADER)
+	if (server->role.kind == SERVER_LEADER)
 		learners_take_request(server, link, request, ids);
 	else
 		relay_request(server, link, request, ids);
@@ -285,7 +272,7 @@ void server_learner_revalidate(struct server *server, zab_link_t link,
 			       const struct zab_session *session)
 {
 	begin_learner_event(server, link);
-	if (server->role == SERVER_LEADER)
+	if (server->role.kind == SERVER_LEADER)
 		learners_revalidate(server, link, session);
 	else
 		relay_revalidate(server, link, session);
@@ -294,7 +281,7 @@ void server_learner_revalidate(struct server *server, zab_link_t link,
 void server_learner_closed(struct server *server, zab_link_t link)
 {
 	begin_learner_event(server, link);
-	if (server->role == SERVER_LEADER)
+	if (server->role.kind == SERVER_LEADER)
 		learners_forget(server, link);
 	else
 		relay_forget(server, link);
@@ -306,10 +293,9 @@ void server_deliver(struct server *server, zxid_t zxid, struct bytes bytes)
 	int error = txn_decode(bytes, &txn);
 
 	action_begin_event(server);
-	ASSERT(server->role == SERVER_LEARNER);
+	ASSERT(server->role.kind == SERVER_LEARNER);
 	ASSERT(!error && txn.header.zxid == zxid);
 	server_note_proposed(server, zxid);
-	server->committed = zxid;
 	commit_apply(server, &txn);
 	close_full(server);
 	intake_unstall(server);
@@ -321,7 +307,7 @@ bool server_synced(struct server *server)
 	bool is_known;
 
 	action_begin_event(server);
-	ASSERT(server->role == SERVER_LEARNER || server->role == SERVER_LEADER);
+	ASSERT(server->role.kind == SERVER_LEARNER || server->role.kind == SERVER_LEADER);
 	is_known = sync_take_answer(server, &answer);
 	if (answer.is_barrier)
 		hold_note_barrier(server);
@@ -336,7 +322,7 @@ void server_revalidated(struct server *server, session_id_t session_id, bool is_
 	struct connection *connection = connection_of_session(server, session_id);
 
 	action_begin_event(server);
-	ASSERT(server->role == SERVER_LEARNER);
+	ASSERT(server->role.kind == SERVER_LEARNER);
 	if (!is_valid)
 		relay_forget_session(server, session_id);
 	if (relay_revalidated(server, session_id, is_valid) || !connection ||

@@ -49,7 +49,7 @@
  * Life cycle: server_new with a tree that everything committed so far was applied to
  * (tree/replay.h); server_start once; then events. Time comes from server_tick only: call it
  * at every turn of the loop, before the other events of that turn. At the end of a role, a
- * leader or a learner may hold its connections for the next one (hold.c). Otherwise it is freed:
+ * leader or a learner may hold its connections for the next one (hold.h). Otherwise it is freed:
  * its clients get no replies, and their requests are as lost as on a connection that breaks.
  *
  * Order that it guarantees to clients: replies of a connection are in the order
@@ -175,7 +175,7 @@ void server_set_fenced(struct server *server, bool is_fenced);
 
 /* What a member's leader makes possible. At first a server has none of it. */
 struct server_terms {
-	bool has_leases;        /* Connections end before their sessions can expire (lease.c). */
+	bool has_leases;        /* Connections end before their sessions can expire (lease.h). */
 	bool can_hold;          /* The moves of sessions are logged, and server_hold is allowed. */
 	bool has_keeper_writes; /* The leader understands the writes of src/zk/keeper.h. */
 };

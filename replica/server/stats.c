@@ -1,12 +1,13 @@
 /* What an operator sees of a server: its statistics, sessions and watches. */
-#include "replica/server/server_impl.h"
+#include "replica/server/learners.h"
+#include "replica/server/usage.h"
 
 void server_get_stats(const struct server *server, struct server_stats *ret_stats)
 {
 	*ret_stats = server->stats;
 	ret_stats->outstanding = server->outstanding;
 	ret_stats->connection_drop_chance = server->bucket.drop_chance;
-	ret_stats->pending_sync_count = learners_pending_syncs(server);
+	ret_stats->pending_sync_count = server->role.learners ? learners_pending_syncs(server) : 0;
 	ret_stats->digest_mismatches = server->digest_mismatches;
 	ret_stats->unfit_count = server->unfit_count;
 	ret_stats->digest_mismatch_zxid = server->digest_mismatch_zxid;
@@ -18,8 +19,8 @@ void server_get_stats(const struct server *server, struct server_stats *ret_stat
 	ret_stats->watch_count = watches_count(&server->watches);
 	ret_stats->data_size = tree_data_size(server->tree);
 	ret_stats->zxid =
-		server->role == SERVER_LEADER ? role_applied(server) : tree_zxid(server->tree);
-	ret_stats->proposed = server->proposed;
+		server->role.kind == SERVER_LEADER ? role_applied(server) : tree_zxid(server->tree);
+	ret_stats->proposed = server->role.proposed;
 }
 
 void server_reset_stats(struct server *server)

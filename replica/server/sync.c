@@ -1,7 +1,10 @@
-/* Syncs wait for the leader or its quorum, and then for a zxid. */
+#include "replica/server/sync.h"
+
 #include <stdlib.h>
 
-#include "replica/server/server_impl.h"
+#include "replica/server/action.h"
+#include "replica/server/forward.h"
+#include "replica/server/queue.h"
 #include "src/base/mem.h"
 #include "src/zk/opcode.h"
 #include "src/zk/record.h"
@@ -25,7 +28,7 @@ static struct asked_sync *add_asked(struct server *server)
 {
 	struct asked_sync *asked = mem_zalloc(sizeof(*asked));
 
-	list_append(&server->asked_syncs, &asked->link);
+	list_append(&server->role.asked_syncs, &asked->link);
 	return asked;
 }
 
@@ -44,8 +47,8 @@ void sync_send(struct server *server, struct queued *queued, struct bytes body)
 		return;
 	queued->asked = add_asked(server);
 	queued->asked->queued = queued;
-	queued->zxid = server->proposed;
-	if (server->role == SERVER_LEADER)
+	queued->zxid = server->role.proposed;
+	if (server->role.kind == SERVER_LEADER)
 		action_emit(server, &own);
 	else
 		forward_send_for(server, queued->connection, queued->request.cxid, ZK_OP_SYNC,
@@ -55,7 +58,7 @@ void sync_send(struct server *server, struct queued *queued, struct bytes body)
 static void ask_sync(struct server *server, struct queued *queued, struct bytes body)
 {
 	queued->kind = QUEUED_ASKED;
-	if (server->role == SERVER_LEARNER)
+	if (server->role.kind == SERVER_LEARNER)
 		forward_count_sent(server, queued);
 	sync_send(server, queued, body);
 }
@@ -81,10 +84,11 @@ void sync_send_barrier(struct server *server)
  */
 void sync_reclaim(struct server *server)
 {
-	if (server->abandoned_size < ABANDONED_SIZE_MAX || server->hold.phase == HOLD_LEADERLESS)
+	if (server->role.learner->abandoned_size < ABANDONED_SIZE_MAX ||
+	    server->hold.phase == HOLD_LEADERLESS)
 		return;
-	ask_own_sync(server)->abandoned_size = server->abandoned_size;
-	server->abandoned_size = 0;
+	ask_own_sync(server)->abandoned_size = server->role.learner->abandoned_size;
+	server->role.learner->abandoned_size = 0;
 }
 
 bool sync_ask(struct server *server, struct connection *connection,
@@ -124,7 +128,7 @@ bool sync_await(struct server *server, struct queued *queued, zxid_t zxid)
 	queued->zxid = zxid;
 	if (zxid <= role_applied(server))
 		return false;
-	list_append(&server->syncs, &queued->sync);
+	list_append(&server->role.syncs, &queued->sync);
 	return true;
 }
 
@@ -134,7 +138,7 @@ bool sync_await(struct server *server, struct queued *queued, zxid_t zxid)
  */
 bool sync_take_answer(struct server *server, struct sync_answer *ret_answer)
 {
-	struct list *first = list_first(&server->asked_syncs);
+	struct list *first = list_first(&server->role.asked_syncs);
 	struct asked_sync *asked = first ? list_item(first, struct asked_sync, link) : NULL;
 	struct queued *queued;
 
@@ -142,7 +146,7 @@ bool sync_take_answer(struct server *server, struct sync_answer *ret_answer)
 		return false;
 	queued = asked->queued;
 	*ret_answer = (struct sync_answer){.is_barrier = asked->is_barrier};
-	server->unapplied_size -= asked->abandoned_size;
+	server->role.unapplied_size -= asked->abandoned_size;
 	/* The commits that the sync waited for have gone to the observer already. */
 	if (asked->observer != ZAB_LINK_NONE)
 		action_send_sync(server, asked->observer);
@@ -151,14 +155,14 @@ bool sync_take_answer(struct server *server, struct sync_answer *ret_answer)
 		return true;
 	queued->asked = NULL;
 	if (!sync_await(server, queued,
-			server->role == SERVER_LEARNER ? server->proposed : queued->zxid))
+			server->role.kind == SERVER_LEARNER ? server->role.proposed : queued->zxid))
 		ret_answer->ready = queued->connection;
 	return true;
 }
 
 struct connection *sync_take_applied(struct server *server)
 {
-	struct list *first = list_first(&server->syncs);
+	struct list *first = list_first(&server->role.syncs);
 	struct queued *queued = first ? list_item(first, struct queued, sync) : NULL;
 
 	if (!queued || queued->zxid > role_applied(server))
@@ -169,7 +173,7 @@ struct connection *sync_take_applied(struct server *server)
 
 void sync_forget_observer(struct server *server, zab_link_t observer)
 {
-	list_for_each (&server->asked_syncs, at) {
+	list_for_each (&server->role.asked_syncs, at) {
 		struct asked_sync *asked = list_item(at, struct asked_sync, link);
 
 		if (asked->observer == observer)
@@ -179,6 +183,6 @@ void sync_forget_observer(struct server *server, zab_link_t observer)
 
 void sync_forget_all(struct server *server)
 {
-	list_for_each_safe (&server->asked_syncs, at)
+	list_for_each_safe (&server->role.asked_syncs, at)
 		forget_sync(list_item(at, struct asked_sync, link));
 }

@@ -1,5 +1,13 @@
 /* Time closes silent connections, expires sessions and starts the periodic work. */
-#include "replica/server/server_impl.h"
+#include "replica/server/action.h"
+#include "replica/server/intake.h"
+#include "replica/server/lease.h"
+#include "replica/server/limiting.h"
+#include "replica/server/local.h"
+#include "replica/server/proposal.h"
+#include "replica/server/queue.h"
+#include "replica/server/removal.h"
+#include "replica/server/sync.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 
@@ -34,7 +42,7 @@ static void close_silent(struct server *server)
 {
 	struct heap_entry *first;
 
-	while (server->intake && (first = heap_first(&server->silences)) &&
+	while (server->intake && (first = heap_first(&server->role.learner->silences)) &&
 	       first->key <= server->now_ms) {
 		struct connection *connection = list_item(first, struct connection, silence);
 		/* A paused connection isn't read, so its silence means nothing. */
@@ -44,14 +52,16 @@ static void close_silent(struct server *server)
 			connection_close(server, connection,
 					 "it was silent for its session timeout");
 		else
-			heap_update(&server->silences, first, heard_ms + connection->timeout_ms);
+			heap_update(&server->role.learner->silences, first,
+				    heard_ms + connection->timeout_ms);
 	}
 }
 
 /* The end of a session lists its ephemerals, up to two megabytes. It goes ahead of other writes. */
 static bool may_expire(const struct server *server)
 {
-	return server->intake && server->unapplied_size < 2 * (size_t)SERVER_UNAPPLIED_SIZE_MAX;
+	return server->intake &&
+	       server->role.unapplied_size < 2 * (size_t)SERVER_UNAPPLIED_SIZE_MAX;
 }
 
 static void expire_sessions(struct server *server)
@@ -85,7 +95,8 @@ size_t server_take_expiries(struct server *server, const struct server_expiry **
 /* No work may stay overdue, because the driver would conclude that its loop is late. */
 static void do_what_is_due(struct server *server)
 {
-	close_silent(server);
+	if (server->role.learner)
+		close_silent(server);
 	expire_sessions(server);
 	if (role_makes_transactions(server))
 		removal_tick(server);
@@ -102,8 +113,9 @@ void server_tick(struct server *server, msec_t now_ms, msec_t wall_ms)
 	do_what_is_due(server);
 	watches_sweep(&server->watches);
 	last_listing_tick(&server->last_listing, now_ms);
-	sync_reclaim(server);
-	if (server->config.audit_log && server->role == SERVER_LEARNER)
+	if (server->role.learner)
+		sync_reclaim(server);
+	if (server->config.audit_log && server->role.kind == SERVER_LEARNER)
 		audit_log_tick(server->config.audit_log, now_ms);
 	intake_unstall(server);
 }
@@ -111,7 +123,8 @@ void server_tick(struct server *server, msec_t now_ms, msec_t wall_ms)
 msec_t server_next_tick_ms(const struct server *server)
 {
 	struct list *first = list_first(&server->unestablished);
-	const struct heap_entry *silence = heap_first(&server->silences);
+	const struct heap_entry *silence =
+		server->role.learner ? heap_first(&server->role.learner->silences) : NULL;
 	msec_t due_ms = may_expire(server) ? session_next_expiry_ms(&server->tracker) : INT64_MAX;
 
 	if (!list_is_empty(&server->stalled) && queue_takes_requests(server))
@@ -124,8 +137,7 @@ msec_t server_next_tick_ms(const struct server *server)
 	if (silence)
 		due_ms = msec_min(due_ms, silence->key);
 	if (role_makes_transactions(server))
-		due_ms = msec_min(due_ms,
-				  msec_min(server->removal.due_ms, server->ttl_removal.due_ms));
+		due_ms = msec_min(due_ms, removal_next_tick_ms(server));
 	if (first)
 		due_ms = msec_min(due_ms,
 				  sessionless_end_ms(server, list_item(first, struct connection,

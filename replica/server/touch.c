@@ -1,21 +1,30 @@
-/* Each contact with a client renews its session, here or at the leader. */
+#include "replica/server/touch.h"
+
 #include <errno.h>
 #include <stdlib.h>
 
-#include "replica/server/server_impl.h"
+#include "replica/server/lease.h"
+#include "replica/server/local.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 
+/* A session whose client was heard of since the last PING. */
+struct touched {
+	struct map_entry entry;
+	session_id_t id;
+	int32_t timeout_ms;
+};
+
 static void forget_touched(struct server *server, struct touched *touched)
 {
-	map_remove(&server->touched, &touched->entry);
+	map_remove(&server->role.learner->touched, &touched->entry);
 	free(touched);
 }
 
 void touch_report(struct server *server, session_id_t session_id, int32_t timeout_ms)
 {
 	struct map_entry *entry =
-		map_find(&server->touched, bytes_of(&session_id, sizeof(session_id)));
+		map_find(&server->role.learner->touched, bytes_of(&session_id, sizeof(session_id)));
 	struct touched *touched;
 
 	if (entry) {
@@ -25,25 +34,27 @@ void touch_report(struct server *server, session_id_t session_id, int32_t timeou
 	touched = mem_zalloc(sizeof(*touched));
 	touched->id = session_id;
 	touched->timeout_ms = timeout_ms;
-	map_insert(&server->touched, &touched->entry, bytes_of(&touched->id, sizeof(touched->id)));
+	map_insert(&server->role.learner->touched, &touched->entry,
+		   bytes_of(&touched->id, sizeof(touched->id)));
 }
 
 static void report_once(struct server *server, struct connection *connection)
 {
-	if (connection->touch_round == server->touch_round ||
+	if (connection->touch_round == server->role.learner->touch_round ||
 	    MUTATES(server, SERVER_MUTATION_NO_TOUCH))
 		return;
-	connection->touch_round = server->touch_round;
+	connection->touch_round = server->role.learner->touch_round;
 	touch_report(server, connection->session_id, connection->timeout_ms);
 }
 
 /* One table takes at most half of the largest packet. */
 bool server_take_touched(struct server *server, struct buf *table)
 {
+	struct learner_role *learner = server->role.learner;
 	size_t count_max = txn_size_max(server->config.jute_maxbuffer) / 2 / ZAB_SESSION_SIZE;
 
-	ASSERT(server->role == SERVER_LEARNER);
-	map_for_each (&server->touched, at) {
+	ASSERT(server->role.kind == SERVER_LEARNER);
+	map_for_each (&learner->touched, at) {
 		struct touched *touched = map_item(at, struct touched, entry);
 		const struct zab_session session = {.id = touched->id,
 						    .timeout_ms = touched->timeout_ms};
@@ -53,16 +64,14 @@ bool server_take_touched(struct server *server, struct buf *table)
 		zab_session_write(table, &session);
 		forget_touched(server, touched);
 	}
-	server->touch_round++;
-	return server->touched.count > 0;
+	learner->touch_round++;
+	return learner->touched.count > 0;
 }
 
 void touch_forget_all(struct server *server)
 {
-	map_for_each (&server->touched, at)
+	map_for_each (&server->role.learner->touched, at)
 		forget_touched(server, map_item(at, struct touched, entry));
-	map_release(&server->touched);
-	server->touch_round++;
 }
 
 bool touch_renew(struct server *server, struct connection *connection)
@@ -104,7 +113,7 @@ void server_connection_heard(struct server *server, connection_id_t id)
 /* A follower passes the sessions of its observers on to the leader. */
 static void touch(struct server *server, const struct zab_session *session)
 {
-	if (server->role == SERVER_LEARNER)
+	if (server->role.kind == SERVER_LEARNER)
 		touch_report(server, session->id, session->timeout_ms);
 	else
 		session_extend(&server->tracker, session->id, session->timeout_ms, server->now_ms);

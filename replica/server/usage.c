@@ -1,11 +1,12 @@
-/* Who causes the load: requests by subtree, client address and session, and Apache's namespaces. */
+#include "replica/server/usage.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "replica/server/answer.h"
-#include "replica/server/server_impl.h"
+#include "replica/server/authentication.h"
 #include "replica/tree/request.h"
 #include "src/base/mem.h"
 #include "src/zk/opcode.h"
@@ -222,12 +223,13 @@ void usage_note_applied(const struct server *server, const struct txn *txn)
 			note_record(server, &part);
 }
 
-void usage_note_prepared(const struct server *server, const struct prep_request *request)
+void usage_note_prepared(const struct server *server, const struct prep_request *request,
+			 struct bytes bytes)
 {
 	struct namespace_metrics *metrics;
 	struct txn txn;
 
-	if (counts_namespaces(server) && txn_decode(buf_bytes(&server->txn), &txn) == 0 &&
+	if (counts_namespaces(server) && txn_decode(bytes, &txn) == 0 &&
 	    answer_is_refused(&txn, ZK_QUOTAEXCEEDED) &&
 	    (metrics = namespace_of(server, request_peek_path(request->opcode, request->body))))
 		metrics->quota_errors++;

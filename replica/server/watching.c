@@ -1,7 +1,10 @@
-/* Requests about watches, and the events that watches bring. */
+#include "replica/server/watching.h"
+
 #include <errno.h>
 
-#include "replica/server/server_impl.h"
+#include "replica/server/authentication.h"
+#include "replica/server/past.h"
+#include "replica/server/reply.h"
 #include "src/zk/opcode.h"
 #include "src/zk/record.h"
 

@@ -16,7 +16,7 @@ static void skip_to(struct sim_ensemble *cluster, int64_t sid, zxid_t zxid)
 	zab_skip_to(replica->zab, zxid);
 	replica->committed = replica->appended = zxid;
 	tree_set_zxid(replica->tree, zxid);
-	replica->server->proposed = replica->server->committed = zxid;
+	replica->server->role.proposed = zxid;
 	blob_unref(valid->tree);
 	valid->tree = host->program->save_tree(host);
 	valid->base = valid->tree_zxid = zxid;

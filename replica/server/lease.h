@@ -1,0 +1,27 @@
+#ifndef SERVER_LEASE_H
+#define SERVER_LEASE_H
+
+#include "replica/server/server_impl.h"
+
+/*
+ * A member closes a connection before its session can expire, so that the client stops relying on
+ * its ephemeral znodes in time. Two leaders could expire the session:
+ *
+ *  - The current one waits for the connection's timeout after it last heard of the client. The last
+ *    contact that is known to have reached it is the connection's renewed_ms.
+ *  - A successor waits for the timeout that the tree has, from its own start. No successor had
+ *    started at the lease's backed_ms.
+ *
+ * A member that may be cut off closes after two thirds of those times, as clients do with a silent
+ * server. That leaves the client time to keep its session at another member.
+ */
+
+/* The connect request goes to the leader now. A welcome shows that a quorum has confirmed it. */
+void lease_request(const struct server *server, struct connection *connection);
+/* Set the time of the next review; or close the connection, and return false. */
+bool lease_review(struct server *server, struct connection *connection);
+void lease_touch(const struct server *server, struct connection *connection);
+void lease_tick(struct server *server);
+msec_t lease_next_tick_ms(const struct server *server);
+
+#endif
