@@ -59,6 +59,9 @@ cmocka.h
 # The driver's parts in their order (replica/driver/driver_impl.h); none includes a later one.
 driver_parts='impl limits metrics room history store wrong_tree past sasl memory ports words clients listen feeds peers members commit open restore transfer admin view checkup'
 
+# The server's modules from the bottom up (replica/server/server_impl.h); none includes a later one.
+server_parts='action queue connection limiting reply local lease touch keeper authentication usage past watching read proposal forward sync move removal relay learners establish intake role hold commit'
+
 # What is the same function of its arguments on every replica, and nothing else.
 pure='src/zk replica/crc replica/quorum replica/zab replica/tree replica/metrics replica/server replica/admin'
 pure_headers='errno.h inttypes.h limits.h stdarg.h stdbool.h stddef.h stdint.h stdio.h stdlib.h
@@ -70,7 +73,7 @@ impure_calls='time gettimeofday clock_gettime clock timespec_get localtime gmtim
 	socket connect accept poll select sleep usleep nanosleep
 	log_say log_error log_warn log_info log_debug'
 
-export driver_parts layers libraries pure pure_headers impure_calls
+export driver_parts server_parts layers libraries pure pure_headers impure_calls
 
 cat >rules.awk <<'EOF'
 function breach(sentence) {
@@ -105,6 +108,13 @@ function place_in_driver(path) {
 	return index(" " ENVIRON["driver_parts"] " ", " " path " ")
 }
 
+# The same for the server, whose read_*.c are parts of read.
+function place_in_server(path) {
+	if (!sub(/^replica\/server\//, "", path) || !sub(/(_.*)?\.[ch]$/, "", path))
+		return 0
+	return index(" " ENVIRON["server_parts"] " ", " " path " ")
+}
+
 function check_own_header(path) {
 	if (path == "config.h")
 		return
@@ -114,6 +124,8 @@ function check_own_header(path) {
 		breach(folder " may not include " path)
 	else if (FILENAME != "replica/driver/driver.c" && place_in_driver(path) > place_in_driver(FILENAME))
 		breach(path " is a later part of the driver")
+	else if (place_in_server(FILENAME) && place_in_server(path) > place_in_server(FILENAME))
+		breach(path " is a higher module of the server")
 }
 
 function check_library(path,	lines, count, i, fields) {
@@ -228,6 +240,15 @@ test_expect_success 'a header of a layer above is a breach' - <<\EOT
 	refuses replica/driver '#include "replica/driver/driver_store.h"' 'replica/driver/driver_store.h is a later' &&
 	accepts fs '#include "fs/core/fs.h"' &&
 	accepts replica/server '#include "replica/tree/tree.h"'
+EOT
+
+test_expect_success 'a module of the server includes no higher one' - <<\EOT
+	mkdir -p up/src up/fs up/replica/server &&
+	echo '#include "replica/server/intake.h"' |
+	tee up/replica/server/read_list.c >up/replica/server/commit.c &&
+	check_layers up >breaches &&
+	test_grep "read_list.c:1: replica/server/intake.h is a higher module" breaches &&
+	! grep commit.c breaches
 EOT
 
 test_expect_success 'a library in another layer than its own is a breach' - <<\EOT

@@ -5,7 +5,7 @@
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 
-/* An action, and what of its packet lies in server->packets until it is taken. */
+/* An action, and what of its packet lies in server->actions.packets until it is taken. */
 struct action_step {
 	struct server_action action;
 	size_t packet_at;
@@ -14,11 +14,12 @@ struct action_step {
 
 static struct action_step *add_step(struct server *server, const struct server_action *action)
 {
+	struct server_actions *actions = &server->actions;
 	struct action_step *step;
 
-	server->steps = mem_grow(server->steps, server->step_count, &server->step_capacity,
-				 sizeof(*server->steps));
-	step = &server->steps[server->step_count++];
+	actions->steps = mem_grow(actions->steps, actions->count, &actions->capacity,
+				  sizeof(*actions->steps));
+	step = &actions->steps[actions->count++];
 	step->action = *action;
 	step->packet_at = 0;
 	return step;
@@ -38,22 +39,23 @@ struct buf *action_packet_begin(struct server *server, enum server_action_type t
 		.packet = {.type = packet, .zxid = -1, .data = BYTES_NULL, .auth_count = -1},
 	};
 
-	add_step(server, &action)->packet_at = server->packets.size;
-	return &server->packets;
+	add_step(server, &action)->packet_at = server->actions.packets.size;
+	return &server->actions.packets;
 }
 
 void action_packet_end(struct server *server, const struct auth_ids *ids)
 {
-	struct action_step *step = &server->steps[server->step_count - 1];
+	struct server_actions *actions = &server->actions;
+	struct action_step *step = &actions->steps[actions->count - 1];
 	struct zab_packet *packet = &step->action.packet;
 
 	/* Where it lies is known when nothing more is appended. */
-	packet->data = bytes_of("", server->packets.size - step->packet_at);
+	packet->data = bytes_of("", actions->packets.size - step->packet_at);
 	if (!ids)
 		return;
 	packet->auth_count = ids->count;
 	packet->auth = ids->encoded;
-	buf_append(&server->packets, ids->encoded.data, bytes_size(ids->encoded));
+	buf_append(&actions->packets, ids->encoded.data, bytes_size(ids->encoded));
 }
 
 void action_send_sync(struct server *server, zab_link_t link)
@@ -71,7 +73,8 @@ void action_send_sync(struct server *server, zab_link_t link)
 static void place_packet(const struct server *server, const struct action_step *step,
 			 struct zab_packet *packet)
 {
-	const uint8_t *at = (const uint8_t *)buf_bytes(&server->packets).data + step->packet_at;
+	const uint8_t *at =
+		(const uint8_t *)buf_bytes(&server->actions.packets).data + step->packet_at;
 
 	if (!bytes_is_null(packet->data))
 		packet->data = bytes_of(at, bytes_size(packet->data));
@@ -82,7 +85,7 @@ void action_send_output(struct server *server, struct connection *connection)
 {
 	const struct server_action send = {.type = SERVER_SEND, .connection = connection->id};
 
-	list_append(&server->outgoing, &connection->outgoing);
+	list_append(&server->actions.outgoing, &connection->outgoing);
 	add_step(server, &send)->connection = connection;
 }
 
@@ -122,21 +125,24 @@ static bool take_piece(const struct connection *connection, size_t piece,
 static void take_output(struct server *server, const struct connection *connection,
 			struct server_action *action)
 {
+	struct server_actions *actions = &server->actions;
+
 	if (connection->insert_count == 0)
 		action->bytes = buf_bytes(&connection->out);
-	else if (take_piece(connection, server->piece_at++, action))
-		server->step_at--;
+	else if (take_piece(connection, actions->piece_at++, action))
+		actions->taken_count--;
 	else
-		server->piece_at = 0;
+		actions->piece_at = 0;
 }
 
 bool action_take(struct server *server, struct server_action *ret_action)
 {
+	struct server_actions *actions = &server->actions;
 	const struct action_step *step;
 
-	if (server->step_at == server->step_count)
+	if (actions->taken_count == actions->count)
 		return false;
-	step = &server->steps[server->step_at++];
+	step = &actions->steps[actions->taken_count++];
 	*ret_action = step->action;
 	if (step->action.type == SERVER_SEND)
 		take_output(server, step->connection, ret_action);
@@ -155,12 +161,14 @@ static void empty(struct buf *buf)
 /* Everything of the last event was performed: its bytes are no longer needed. */
 void action_begin_event(struct server *server)
 {
+	struct server_actions *actions = &server->actions;
+
 	ASSERT(server->started);
-	ASSERT(server->step_at == server->step_count);
-	server->step_at = server->step_count = 0;
-	empty(&server->packets);
-	server->output_size = 0;
-	list_for_each_safe (&server->outgoing, at) {
+	ASSERT(actions->taken_count == actions->count);
+	actions->taken_count = actions->count = 0;
+	empty(&actions->packets);
+	actions->output_size = 0;
+	list_for_each_safe (&actions->outgoing, at) {
 		struct connection *connection = list_item(at, struct connection, outgoing);
 
 		list_remove(&connection->outgoing);

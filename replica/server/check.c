@@ -52,7 +52,7 @@ void server_check(const struct server *server)
 		ASSERT(server->role.learner->abandoned_size <= server->role.unapplied_size);
 	if (server->role.kind != SERVER_LEADER && server->role.kind != SERVER_LEARNER)
 		ASSERT(list_is_empty(&server->role.asked_syncs));
-	map_for_each (&server->connections, at) {
+	map_for_each (&server->connections.by_id, at) {
 		const struct connection *connection = map_item(at, struct connection, by_id);
 
 		connection_check(connection);
@@ -62,7 +62,7 @@ void server_check(const struct server *server)
 			large_size += list_item(queued, struct queued, link)->large_size;
 		with_session += connection->session_id != 0;
 	}
-	ASSERT(outstanding == server->outstanding);
-	ASSERT(large_size == server->large_size);
-	ASSERT(with_session == server->by_session.count);
+	ASSERT(outstanding == server->queues.count);
+	ASSERT(large_size == server->queues.large_size);
+	ASSERT(with_session == server->connections.by_session.count);
 }

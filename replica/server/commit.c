@@ -273,7 +273,7 @@ void commit_apply_proposals(struct server *server)
 			return;
 		/* The driver takes a large output first, so that it can close the worst connection.
 		 */
-		if (server->output_size > server->config.output_size_max / 8) {
+		if (server->actions.output_size > server->config.output_size_max / 8) {
 			proposer->is_applying = true;
 			return;
 		}

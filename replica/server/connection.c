@@ -36,9 +36,9 @@ void connection_open(struct server *server, connection_id_t id, const char *addr
 	if (connection->out.size_max > server->config.output_size_max)
 		connection->out.size_max = server->config.output_size_max;
 	connection->unreported_zxid = tree_zxid(server->tree);
-	map_insert(&server->connections, &connection->by_id,
+	map_insert(&server->connections.by_id, &connection->by_id,
 		   bytes_of(&connection->id, sizeof(connection->id)));
-	list_append(&server->unestablished, &connection->unestablished);
+	list_append(&server->connections.unestablished, &connection->unestablished);
 }
 
 void connection_free(struct server *server, struct connection *connection)
@@ -46,10 +46,10 @@ void connection_free(struct server *server, struct connection *connection)
 	if (connection->state != CONNECTION_CLOSED)
 		connection_close(server, connection, "it is gone");
 	ASSERT(connection->watcher.watch_count == 0 && connection->queue_count == 0);
-	map_remove(&server->connections, &connection->by_id);
-	server->sender = NULL;
+	map_remove(&server->connections.by_id, &connection->by_id);
+	server->connections.sender = NULL;
 	list_remove(&connection->outgoing);
-	server->connections_size -= connection->charged_size;
+	server->connections.size -= connection->charged_size;
 	list_for_each_safe (&connection->backlog, at)
 		free(list_item(at, struct backlog_frame, link));
 	auth_release(&connection->auth);
@@ -64,16 +64,16 @@ struct connection *connection_find(const struct server *server, connection_id_t 
 {
 	struct map_entry *entry;
 
-	if (server->sender && server->sender->id == id)
-		return server->sender;
-	entry = map_find(&server->connections, bytes_of(&id, sizeof(id)));
+	if (server->connections.sender && server->connections.sender->id == id)
+		return server->connections.sender;
+	entry = map_find(&server->connections.by_id, bytes_of(&id, sizeof(id)));
 	return entry ? map_item(entry, struct connection, by_id) : NULL;
 }
 
 struct connection *connection_of_session(const struct server *server, session_id_t session_id)
 {
-	struct map_entry *entry =
-		map_find(&server->by_session, bytes_of(&session_id, sizeof(session_id)));
+	struct map_entry *entry = map_find(&server->connections.by_session,
+					   bytes_of(&session_id, sizeof(session_id)));
 
 	return entry ? map_item(entry, struct connection, by_session) : NULL;
 }
@@ -82,11 +82,11 @@ void connection_set_session(struct server *server, struct connection *connection
 			    session_id_t session_id)
 {
 	if (connection->session_id != 0)
-		map_remove(&server->by_session, &connection->by_session);
+		map_remove(&server->connections.by_session, &connection->by_session);
 	connection->session_id = session_id;
 	connection->stats.session_id = session_id;
 	if (session_id != 0)
-		map_insert(&server->by_session, &connection->by_session,
+		map_insert(&server->connections.by_session, &connection->by_session,
 			   bytes_of(&connection->session_id, sizeof(connection->session_id)));
 }
 
@@ -108,7 +108,7 @@ void connection_close(struct server *server, struct connection *connection, cons
 	list_remove(&connection->writer);
 	if (server->role.learner)
 		heap_remove(&server->role.learner->silences, &connection->silence);
-	heap_remove(&server->leases, &connection->lease.entry);
+	heap_remove(&server->leases.reviews, &connection->lease.entry);
 	watcher_release(&server->watches, &connection->watcher);
 	while (connection->queue_count > 0)
 		queue_remove(server, queue_first(connection));

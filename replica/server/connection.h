@@ -120,7 +120,7 @@ struct connection_usage {
 
 /* The times of contacts with the client (lease.h): connected <= renewed <= pending <= touched. */
 struct connection_lease {
-	struct heap_entry entry; /* in server->leases */
+	struct heap_entry entry; /* in leases.reviews */
 	msec_t connected_ms;
 	msec_t renewed_ms; /* The leader is known to have heard of this one. */
 	msec_t pending_ms; /* This one waits for that confirmation. */
@@ -130,10 +130,10 @@ struct connection_lease {
 struct connection {
 	struct map_entry by_id;
 	struct map_entry by_session; /* while session_id != 0 */
-	struct list unestablished;   /* on server->unestablished while NEW */
-	struct list outgoing;        /* on server->outgoing while out holds bytes */
-	struct list stalled;         /* on server->stalled while paused for it */
-	struct list writer;          /* on server->writers while PAUSE_INTAKE */
+	struct list unestablished;   /* on connections.unestablished while NEW */
+	struct list outgoing;        /* on actions.outgoing while out holds bytes */
+	struct list stalled;         /* on intake.stalled while paused for it */
+	struct list writer;          /* on intake.writers while PAUSE_INTAKE */
 	struct heap_entry silence;   /* in a learner's silences while ESTABLISHED */
 	connection_id_t id;
 	enum connection_state state;
@@ -171,11 +171,11 @@ struct connection {
 	struct list backlog; /* struct backlog_frame */
 	size_t backlog_size;
 	const struct client_request *executing; /* This read is being answered, if any is. */
-	size_t charged_size; /* server->connections_size has this much for the connection. */
+	size_t charged_size; /* connections.size has this much for the connection. */
 	struct buf out;
 	size_t frame_at;            /* where in out the frame begins that is being written */
 	size_t frame_inserted_size; /* The inserts of that frame have this size. */
-	size_t out_charged_size;    /* server->output_size has this much for out. */
+	size_t out_charged_size;    /* actions.output_size has this much for out. */
 	struct insert *inserts;
 	size_t insert_count;
 	size_t insert_capacity;

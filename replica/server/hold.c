@@ -80,7 +80,7 @@ static void adopt(struct server *server, struct connection *connection)
 static void for_each_open(struct server *server,
 			  void (*visit)(struct server *server, struct connection *connection))
 {
-	map_for_each (&server->connections, at) {
+	map_for_each (&server->connections.by_id, at) {
 		struct connection *connection = map_item(at, struct connection, by_id);
 
 		if (connection->state != CONNECTION_CLOSED)

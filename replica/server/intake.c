@@ -79,7 +79,7 @@ static bool answer_first(struct server *server, struct connection *connection,
 static bool is_throttled(const struct server *server, const struct connection *connection)
 {
 	return connection->queue_count > 0 &&
-	       (server->outstanding - server->past_count > server->outstanding_limit ||
+	       (server->queues.count - server->queues.past_count > server->queues.count_max ||
 		connection->queued_size > CONNECTION_QUEUED_SIZE_MAX ||
 		connection->answer_size > CONNECTION_ANSWER_SIZE_MAX);
 }
@@ -94,7 +94,7 @@ static void throttle(struct server *server, struct connection *connection)
 				CONNECTION_ANSWER_SIZE_MAX);
 	else
 		limiting_report(server, connection, NULL, LIMIT_OUTSTANDING_REQUESTS,
-				server->outstanding_limit);
+				server->queues.count_max);
 	connection_pause(server, connection, PAUSE_THROTTLE);
 }
 
@@ -315,7 +315,7 @@ static void take_frame(struct server *server, struct connection *connection, str
 		connection_close(server, connection, "its request is malformed");
 		return;
 	}
-	if (queue_large_size(server, &request) + server->large_size >
+	if (queue_large_size(server, &request) + server->queues.large_size >
 	    (size_t)server->config.large_requests_size_max) {
 		metrics_count(server->config.metrics, METRIC_LARGE_REQUESTS_REJECTED, 1);
 		limiting_close(server, connection, &request, LIMIT_LARGE_REQUESTS,
@@ -356,10 +356,11 @@ static bool waits_for_intake(const struct server *server, const struct connectio
 	if (queue_takes_writes(server) || server->role.kind == SERVER_READ_ONLY)
 		return false;
 	if (connection->state == CONNECTION_NEW)
-		return !server->intake && !establish_begins_reader(server, connection, frame);
+		return !server->intake.is_open &&
+		       !establish_begins_reader(server, connection, frame);
 	if (!read_request(connection, frame, 0, &request))
 		return false;
-	if (zk_opcode_is_write(request.opcode) && !server->intake)
+	if (zk_opcode_is_write(request.opcode) && !server->intake.is_open)
 		return true;
 	return server->role.unapplied_size >= SERVER_UNAPPLIED_SIZE_MAX &&
 	       !is_modest(connection, frame, &request) &&
@@ -386,8 +387,8 @@ static bool must_wait(struct server *server, struct connection *connection, stru
 	}
 	if (waits_for_intake(server, connection, frame)) {
 		if (!list_is_linked(&connection->writer))
-			list_append(&server->writers, &connection->writer);
-		if (server->intake)
+			list_append(&server->intake.writers, &connection->writer);
+		if (server->intake.is_open)
 			limiting_report(server, connection, NULL, LIMIT_WRITES_IN_PROGRESS,
 					SERVER_UNAPPLIED_SIZE_MAX);
 		connection_pause(server, connection, PAUSE_INTAKE);
@@ -396,7 +397,7 @@ static bool must_wait(struct server *server, struct connection *connection, stru
 	if (connection->state == CONNECTION_NEW || queue_takes_requests(server))
 		return false;
 	if (!list_is_linked(&connection->stalled))
-		list_append(&server->stalled, &connection->stalled);
+		list_append(&server->intake.stalled, &connection->stalled);
 	metrics_count(server->config.metrics, METRIC_REQUEST_WAITS, 1);
 	limiting_report(server, connection, NULL, LIMIT_REQUEST_THROTTLE,
 			(uint64_t)server->config.request_count_max);
@@ -407,9 +408,9 @@ static bool must_wait(struct server *server, struct connection *connection, stru
 /* The waiting connections and the learners take turns. */
 static void admit_writes(struct server *server)
 {
-	while ((!list_is_empty(&server->writers) || learners_have_backlog(server)) &&
+	while ((!list_is_empty(&server->intake.writers) || learners_have_backlog(server)) &&
 	       queue_takes_writes(server)) {
-		struct list *first = list_first(&server->writers);
+		struct list *first = list_first(&server->intake.writers);
 
 		if (first) {
 			list_remove(first);
@@ -426,7 +427,7 @@ void intake_unstall(struct server *server)
 	struct list *first;
 
 	admit_writes(server);
-	while (queue_takes_requests(server) && (first = list_first(&server->stalled))) {
+	while (queue_takes_requests(server) && (first = list_first(&server->intake.stalled))) {
 		struct connection *connection = list_item(first, struct connection, stalled);
 
 		list_remove(first);

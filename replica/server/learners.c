@@ -115,7 +115,7 @@ bool server_quorum_committed(struct server *server, zxid_t zxid)
 		return false;
 	action_begin_event(server);
 	learners_answer(server, zxid);
-	return server->step_count > 0;
+	return server->actions.count > 0;
 }
 
 size_t learners_pending_syncs(const struct server *server)
@@ -424,12 +424,13 @@ void learners_take_request(struct server *server, zab_link_t link,
 {
 	struct learner_backlog *learner = find_learner(server, link);
 
-	if (MUTATES(server, SERVER_MUTATION_FORWARD_REORDERS) && server->intake && !learner &&
-	    request->opcode == ZK_OP_SET_DATA) {
+	if (MUTATES(server, SERVER_MUTATION_FORWARD_REORDERS) && server->intake.is_open &&
+	    !learner && request->opcode == ZK_OP_SET_DATA) {
 		postpone(server, link, copy_request(request, ids));
 		return;
 	}
-	if (MUTATES(server, SERVER_MUTATION_FORWARD_REORDERS) && server->intake && learner) {
+	if (MUTATES(server, SERVER_MUTATION_FORWARD_REORDERS) && server->intake.is_open &&
+	    learner) {
 		take_request(server, link, request, ids);
 		learners_take_backlogs(server);
 		return;
@@ -455,7 +456,7 @@ void learners_revalidate(struct server *server, zab_link_t link, const struct za
 {
 	struct backlog_request *waiting;
 
-	if (!find_learner(server, link) && (server->intake || !server->terms.can_hold)) {
+	if (!find_learner(server, link) && (server->intake.is_open || !server->terms.can_hold)) {
 		take_revalidate(server, link, session);
 		return;
 	}

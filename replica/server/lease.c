@@ -7,10 +7,10 @@ enum { NOTICE_SHARE = 10, MOVE_SHARE = 3 };
 
 static void settle(const struct server *server, struct connection_lease *lease)
 {
-	if (lease->touched_ms < server->lease.reported_ms ||
+	if (lease->touched_ms < server->leases.confirmed.reported_ms ||
 	    MUTATES(server, SERVER_MUTATION_RENEW_UNCONFIRMED))
 		lease->pending_ms = lease->touched_ms;
-	else if (lease->pending_ms >= server->lease.reported_ms)
+	else if (lease->pending_ms >= server->leases.confirmed.reported_ms)
 		return;
 	lease->renewed_ms = lease->pending_ms;
 	lease->pending_ms = lease->touched_ms;
@@ -33,8 +33,8 @@ static msec_t backing_end_ms(const struct server *server, const struct connectio
 		return INT64_MAX;
 	if (session && session->open)
 		timeout_ms = msec_min(timeout_ms, session->timeout_ms);
-	return msec_max(server->lease.backed_ms, connection->lease.connected_ms) + timeout_ms -
-	       timeout_ms / MOVE_SHARE;
+	return msec_max(server->leases.confirmed.backed_ms, connection->lease.connected_ms) +
+	       timeout_ms - timeout_ms / MOVE_SHARE;
 }
 
 /* No leader expires a local session, but it may be upgraded at any time. */
@@ -53,7 +53,7 @@ static void close_lapsed(struct server *server, struct connection *connection)
 			 server->hold.phase != HOLD_LEADERLESS &&
 			 connection->state == CONNECTION_ESTABLISHED;
 
-	server->lapsed_count += !is_silent;
+	server->leases.lapsed_count += !is_silent;
 	connection_close(server, connection,
 			 is_silent ? "it was silent for its session timeout"
 				   : "no leader has renewed its session in time");
@@ -78,7 +78,7 @@ bool lease_review(struct server *server, struct connection *connection)
 		close_lapsed(server, connection);
 		return false;
 	}
-	heap_update(&server->leases, &connection->lease.entry, due_ms);
+	heap_update(&server->leases.reviews, &connection->lease.entry, due_ms);
 	return true;
 }
 
@@ -94,7 +94,7 @@ void lease_touch(const struct server *server, struct connection *connection)
 
 msec_t lease_next_tick_ms(const struct server *server)
 {
-	const struct heap_entry *first = heap_first(&server->leases);
+	const struct heap_entry *first = heap_first(&server->leases.reviews);
 
 	return first ? first->key : INT64_MAX;
 }
@@ -104,20 +104,22 @@ void lease_tick(struct server *server)
 	struct heap_entry *first;
 
 	/* Either outcome takes the connection from the top of the heap. */
-	while ((first = heap_first(&server->leases)) && first->key <= server->now_ms)
+	while ((first = heap_first(&server->leases.reviews)) && first->key <= server->now_ms)
 		(void)lease_review(server, list_item(first, struct connection, lease.entry));
 }
 
 void server_set_lease(struct server *server, struct zab_lease lease)
 {
-	server->lease.reported_ms = msec_max(server->lease.reported_ms, lease.reported_ms);
-	server->lease.backed_ms = msec_max(server->lease.backed_ms, lease.backed_ms);
+	server->leases.confirmed.reported_ms =
+		msec_max(server->leases.confirmed.reported_ms, lease.reported_ms);
+	server->leases.confirmed.backed_ms =
+		msec_max(server->leases.confirmed.backed_ms, lease.backed_ms);
 }
 
 size_t server_take_lapsed(struct server *server)
 {
-	size_t count = server->lapsed_count;
+	size_t count = server->leases.lapsed_count;
 
-	server->lapsed_count = 0;
+	server->leases.lapsed_count = 0;
 	return count;
 }

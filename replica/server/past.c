@@ -71,7 +71,7 @@ void past_enqueue(struct server *server, struct connection *connection,
 	queued->answer_size = ANSWER_SIZE;
 	connection->answer_size += ANSWER_SIZE;
 	connection->past_count++;
-	server->past_count++;
+	server->queues.past_count++;
 	if (connection->queue_count == 1)
 		past_dispatch(server, connection);
 }

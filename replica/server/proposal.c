@@ -66,7 +66,7 @@ void proposal_forget(struct server *server, struct proposal *proposal)
 static void propose(struct server *server, size_t walked_size)
 {
 	struct proposer *proposer = server->role.proposer;
-	struct proposal *proposal = spool_alloc(&server->in_process, sizeof(*proposal));
+	struct proposal *proposal = spool_alloc(&server->queues.others, sizeof(*proposal));
 	struct server_action append = {.type = SERVER_APPEND};
 
 	ASSERT(!proposer->txn.error);

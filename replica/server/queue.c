@@ -17,7 +17,8 @@ struct queued *queue_add(struct server *server, struct connection *connection,
 			 const struct client_request *request, bool keeps_body)
 {
 	bool is_write = zk_opcode_is_write(request->opcode);
-	struct spool *spool = keeps_body && is_write ? &server->writes : &server->in_process;
+	struct spool *spool =
+		keeps_body && is_write ? &server->queues.writes : &server->queues.others;
 	size_t size = keeps_body || request->opcode == ZK_OP_MULTI ? bytes_size(request->body) : 0;
 	struct queued *queued = spool_alloc(spool, sizeof(*queued) + size);
 
@@ -38,8 +39,8 @@ struct queued *queue_add(struct server *server, struct connection *connection,
 	if (is_write)
 		connection->written_size += bytes_size(request->body);
 	queued->large_size = queue_large_size(server, request);
-	server->large_size += queued->large_size;
-	server->outstanding++;
+	server->queues.large_size += queued->large_size;
+	server->queues.count++;
 	return queued;
 }
 
@@ -62,10 +63,10 @@ void queue_remove(struct server *server, struct queued *queued)
 {
 	struct connection *connection = queued->connection;
 
-	server->large_size -= queued->large_size;
-	server->outstanding--;
+	server->queues.large_size -= queued->large_size;
+	server->queues.count--;
 	if (queued->kind == QUEUED_PAST) {
-		server->past_count--;
+		server->queues.past_count--;
 		connection->past_count--;
 	}
 	if (connection->state == CONNECTION_CLOSED && server->role.learner)
@@ -90,10 +91,10 @@ bool queue_takes_requests(const struct server *server)
 {
 	int32_t limit = server->config.request_count_max;
 
-	return limit == 0 || server->outstanding - server->past_count < (size_t)limit;
+	return limit == 0 || server->queues.count - server->queues.past_count < (size_t)limit;
 }
 
 bool queue_takes_writes(const struct server *server)
 {
-	return server->intake && server->role.unapplied_size < SERVER_UNAPPLIED_SIZE_MAX;
+	return server->intake.is_open && server->role.unapplied_size < SERVER_UNAPPLIED_SIZE_MAX;
 }

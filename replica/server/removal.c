@@ -91,7 +91,7 @@ void removal_tick(struct server *server)
 	struct removals *removals = server->role.removals;
 	const struct server_config *config = &server->config;
 
-	if (server->intake && removals->all.due_ms <= server->now_ms) {
+	if (server->intake.is_open && removals->all.due_ms <= server->now_ms) {
 		const struct sweep all = {
 			.rewind = tree_rewind_removables,
 			.next = tree_next_removable,
@@ -102,7 +102,7 @@ void removal_tick(struct server *server)
 
 		take_turn(server, &removals->all, &all);
 	}
-	if (server->intake && removals->with_ttl.due_ms <= server->now_ms) {
+	if (server->intake.is_open && removals->with_ttl.due_ms <= server->now_ms) {
 		const struct sweep with_ttl = {
 			.rewind = tree_rewind_with_ttl,
 			.next = tree_next_with_ttl,

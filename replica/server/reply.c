@@ -67,9 +67,9 @@ bool reply_fits(struct server *server, struct connection *connection)
 
 	if (out->capacity <= CONNECTION_OUTPUT_SIZE_KEPT)
 		return !out->error;
-	server->output_size += out->capacity - connection->out_charged_size;
+	server->actions.output_size += out->capacity - connection->out_charged_size;
 	connection->out_charged_size = out->capacity;
-	if (server->output_size > server->config.output_size_max)
+	if (server->actions.output_size > server->config.output_size_max)
 		out->error = -ENOBUFS;
 	return !out->error;
 }

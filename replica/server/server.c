@@ -60,21 +60,21 @@ struct server *server_new(const struct server_config *config, struct tree *tree)
 	server->config = *config;
 	server->tree = tree;
 	server->sizes = size_scan_new(tree);
-	server->intake = true;
+	server->intake.is_open = true;
 	server->is_fenced = true;
 	watches_init(&server->watches);
-	map_init_for_ids(&server->connections);
-	map_init_for_ids(&server->by_session);
-	list_init(&server->unestablished);
-	list_init(&server->outgoing);
-	list_init(&server->stalled);
-	list_init(&server->writers);
-	heap_init(&server->leases);
-	server->lease = (struct zab_lease){ZAB_NEVER_MS, ZAB_NEVER_MS};
-	spool_init(&server->in_process, SPOOL_CHUNK_SMALL);
-	spool_init(&server->writes, SPOOL_CHUNK_LARGE);
+	map_init_for_ids(&server->connections.by_id);
+	map_init_for_ids(&server->connections.by_session);
+	list_init(&server->connections.unestablished);
+	list_init(&server->actions.outgoing);
+	list_init(&server->intake.stalled);
+	list_init(&server->intake.writers);
+	heap_init(&server->leases.reviews);
+	server->leases.confirmed = (struct zab_lease){ZAB_NEVER_MS, ZAB_NEVER_MS};
+	spool_init(&server->queues.others, SPOOL_CHUNK_SMALL);
+	spool_init(&server->queues.writes, SPOOL_CHUNK_LARGE);
 	server_set_voter_count(server, 0);
-	buf_init(&server->packets, SIZE_MAX);
+	buf_init(&server->actions.packets, SIZE_MAX);
 	last_listing_init(&server->last_listing);
 	return server;
 }
@@ -83,24 +83,24 @@ void server_free_into(struct server *server, struct list *deferred_watches)
 {
 	if (!server)
 		return;
-	map_for_each (&server->connections, at)
+	map_for_each (&server->connections.by_id, at)
 		connection_free(server, map_item(at, struct connection, by_id));
-	map_release(&server->connections);
-	map_release(&server->by_session);
-	heap_release(&server->leases);
+	map_release(&server->connections.by_id);
+	map_release(&server->connections.by_session);
+	heap_release(&server->leases.reviews);
 	if (server->started) {
 		role_end(server);
 		session_tracker_release(&server->tracker);
 	}
-	spool_release(&server->in_process);
-	spool_release(&server->writes);
+	spool_release(&server->queues.others);
+	spool_release(&server->queues.writes);
 	size_scan_free(server->sizes);
 	free(server->expiries);
 	apply_release(&server->apply);
 	watches_release_into(&server->watches, deferred_watches);
-	buf_release(&server->packets);
+	buf_release(&server->actions.packets);
 	last_listing_release(&server->last_listing);
-	free(server->steps);
+	free(server->actions.steps);
 	free(server);
 }
 
@@ -127,9 +127,9 @@ void server_set_digest_mismatches(struct server *server, uint64_t count)
 
 void server_set_voter_count(struct server *server, size_t count)
 {
-	server->outstanding_limit = server->config.outstanding_limit;
+	server->queues.count_max = server->config.outstanding_limit;
 	if (count > 2)
-		server->outstanding_limit /= (uint32_t)count - 1;
+		server->queues.count_max /= (uint32_t)count - 1;
 }
 
 void server_set_fenced(struct server *server, bool is_fenced)
@@ -172,7 +172,7 @@ void server_frame(struct server *server, connection_id_t id, struct bytes frame)
 
 	action_begin_event(server);
 	ASSERT(connection);
-	server->sender = connection;
+	server->connections.sender = connection;
 	intake_frame(server, connection, frame, server->now_ms);
 	server_charge(server, connection);
 	intake_unstall(server);
@@ -216,13 +216,13 @@ void server_connection_closed(struct server *server, connection_id_t id)
 	action_begin_event(server);
 	ASSERT(connection);
 	connection_free(server, connection);
-	server->step_count = 0;
+	server->actions.count = 0;
 }
 
 /* Watchers that passed a maximum while events were delivered. */
 static void close_full(struct server *server)
 {
-	list_for_each_safe (&server->outgoing, at) {
+	list_for_each_safe (&server->actions.outgoing, at) {
 		struct connection *connection = list_item(at, struct connection, outgoing);
 
 		if (connection->is_full && connection->state != CONNECTION_CLOSED)

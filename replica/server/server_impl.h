@@ -17,44 +17,38 @@
 #include "src/base/map.h"
 
 /*
- * What the parts of the server share:
+ * The modules of the server share this state. Each calls only modules in the rows below its own,
+ * or to its right (t/t0001-layers.sh checks that).
  *
- *	server.c      life, events
- *	role.c        a role begins and ends
- *	hold.h        connections that survive an election
- *	lease.h       connections that end before their sessions can expire
- *	stats.c       what an operator sees
- *	action.c      the actions of an event
- *	establish.c   connect requests, sessions that begin
- *	intake.c      frames: what each is, and whether it waits
- *	authentication.c  who a connection is, and whether it may ask for anything
- *	proposal.c    writes that become transactions here
- *	forward.h     a learner's: writes, syncs and sessions that go to the leader
- *	learners.c    a leader's: what its learners send
- *	local.h       sessions that this server alone knows
- *	relay.c       a follower's: what its observers send goes on to the leader
- *	removal.c     containers and TTL znodes, which go in time
- *	commit.c      what is committed: applied, answered
- *	answer.c      the reply to a write
- *	recall_log.c  the last replies of all sessions, for clients that have lost them
- *	audit.c       a line for each write, also when its client has gone
- *	read.c        requests that the replica answers from its tree
- *	read_list.c   lists of children and descendants
- *	read_multi.c  multiRead
- *	read_estimate.c  how large their answers will be
- *	keeper.c      which of Keeper's extensions are offered
- *	past.c        requests about the past, which the driver answers
- *	watching.c    requests about watches, and the events
- *	reply.c       the bytes that go to a connection
- *	usage.c       who causes the load
+ *	events      server  tick  stats  check                 the functions of server.h
+ *	               |
+ *	results     commit  hold  role                         transactions and elections
+ *	               |
+ *	order       intake                                     which request is next
+ *	               |
+ *	requests    establish  learners  relay  removal  move  sessions, other servers and time
+ *	            sync  forward  proposal                    to the leader, or to the log
+ *	            read  watching  past                       from the tree, or from the history
+ *	               |
+ *	clients     usage  authentication  keeper              load, rights and extensions
+ *	            touch  lease  local                        how long a session lives
+ *	               |
+ *	output      reply  limiting  connection  queue  action
  *
- * A frame goes intake -> read, or intake -> proposal -> (the log) -> commit, or intake ->
- * forward -> (the leader) -> commit, and ends in reply.
+ * A read goes from intake through read to reply in one event. A write takes two: it goes from
+ * intake through proposal or forward to an action, and later from commit to reply.
+ *
+ *	struct server                survives the elections during which it holds its connections
+ *	  struct connection          has a session, its requests and its watches
+ *	  struct role_state          begins and ends with a role
+ *	    proposer, removals       standalone or leader
+ *	    learners                 leader
+ *	    learner, relay           follower, observer, or any member during an election
  */
 
 /*
  * Writes wait while unapplied_size is beyond this. It keeps what clients cause on the links between
- * servers, and what a leader holds for one of our learners, far below the limits that end a link.
+ * servers, and what a leader stores for one of our learners, far below the limits that end a link.
  */
 enum { SERVER_UNAPPLIED_SIZE_MAX = 32 << 20 };
 
@@ -63,13 +57,6 @@ struct watching_told {
 	enum zk_event_type type;
 	const void *path;
 	uint64_t count;
-};
-
-enum hold_phase { HOLD_NONE, HOLD_LEADERLESS, HOLD_BARRIER_SENT, HOLD_BARRIER_KNOWN };
-
-struct hold {
-	enum hold_phase phase;
-	zxid_t barrier_zxid; /* In HOLD_BARRIER_KNOWN, the hold ends when this one is applied. */
 };
 
 /* Only a learner has this state. */
@@ -99,68 +86,103 @@ struct role_state {
 	struct relay *relay;
 };
 
+/* The current event has produced these actions (action.h). */
+struct server_actions {
+	struct action_step *steps;
+	size_t count;
+	size_t capacity;
+	size_t taken_count;
+	size_t piece_at;      /* So many pieces of the next SEND were taken. */
+	struct buf packets;   /* It has the data and ids of the steps' packets. */
+	struct list outgoing; /* These connections have output that a SEND names. */
+	size_t output_size;   /* The large outputs take this memory. */
+};
+
+/* connection.h */
+struct server_connections {
+	struct map by_id;
+	struct map by_session;
+	struct list unestablished; /* The oldest is first. */
+	struct connection *sender; /* It sent the last frame, which saves look-ups; or NULL. */
+	size_t size;               /* The connections take this memory, without their watches. */
+};
+
+/* These are the totals of all connections' queues (queue.h). */
+struct server_queues {
+	struct spool writes; /* It has the struct queued of writes that keep their bodies. */
+	struct spool others; /* It has the other struct queued, and struct proposal. */
+	size_t count;
+	size_t past_count; /* So many of them ask about the past, and do not count for any limit. */
+	uint32_t count_max; /* It is this server's part of globalOutstandingLimit. */
+	size_t large_size;  /* The large requests have this size together. */
+};
+
+/* intake.h */
+struct server_intake {
+	bool is_open;        /* See server_set_intake. */
+	struct list stalled; /* These connections have PAUSE_STALLED. */
+	struct list writers; /* These have PAUSE_INTAKE. */
+};
+
+/* hold.h draws the phases. */
+struct server_hold {
+	enum { HOLD_NONE, HOLD_LEADERLESS, HOLD_BARRIER_SENT, HOLD_BARRIER_KNOWN } phase;
+	zxid_t barrier_zxid; /* In HOLD_BARRIER_KNOWN, the hold ends when this one is applied. */
+};
+
+/* lease.h */
+struct server_leases {
+	struct zab_lease confirmed; /* The core has confirmed these times. */
+	struct heap reviews; /* The connections are ordered by the time of their next review. */
+	size_t lapsed_count;
+};
+
 struct server {
 	struct server_config config;
-	struct role_state role;
-	bool started;
-	bool intake;
-	bool is_fenced; /* server_set_fenced */
 	struct server_terms terms;
-	struct hold hold;
-	struct zab_lease lease;
-	struct heap leases; /* The connections are ordered by the time of their next review. */
-	size_t lapsed_count;
+	bool started;
+	bool is_fenced; /* server_set_fenced */
 	msec_t now_ms;
 	msec_t wall_ms;
+
+	struct role_state role;
+	struct server_hold hold;
+	struct server_leases leases;
+	struct server_intake intake;
+	struct server_connections connections;
+	struct server_queues queues;
+	struct server_actions actions;
+	struct bucket bucket; /* of connect requests */
+
 	struct tree *tree;
-	struct size_scan *sizes;
-	struct watches watches;
-	struct session_tracker tracker; /* of a learner: of local sessions alone */
-	size_t local_session_count;
 	struct apply apply;
+	struct watches watches;
+	zxid_t acl_zxid; /* of the last setACL that this server has applied */
+	struct last_listing last_listing;
+	struct session_tracker tracker; /* A learner tracks only its local sessions. */
+	size_t local_session_count;
+
+	/* The rest is for the operator. */
+	struct server_stats stats;
+	struct size_scan *sizes;
+	struct watching_told told;      /* by the event that is just being told */
 	struct server_expiry *expiries; /* not taken yet */
 	size_t expiry_count, expiry_capacity;
-	struct map connections;    /* struct connection by id */
-	struct map by_session;     /* and by session */
-	struct list unestablished; /* in the order in which they were opened */
-	struct list outgoing;      /* connections with bytes that an action names */
-	struct spool writes;       /* struct queued of writes that keep their bodies */
-	struct spool in_process;   /* other struct queued, and struct proposal */
-	zxid_t acl_zxid;           /* of the last setACL that this server has applied */
-	size_t outstanding;
-	size_t past_count; /* These of them ask about the past, and do not count for any limit. */
-	uint32_t outstanding_limit; /* this server's part */
-	size_t large_size;          /* of the large requests among them */
-	size_t connections_size;    /* The connections hold this memory, without their watches. */
-	size_t output_size;         /* The large outputs of this event take this memory. */
-	struct list stalled;  /* connections with requests that wait until fewer are in process */
-	struct list writers;  /* These connections wait with a write (PAUSE_INTAKE). */
-	struct bucket bucket; /* of connect requests */
 	uint64_t digest_mismatches;
 	zxid_t digest_mismatch_zxid;
 	uint64_t unfit_count;
-	struct last_listing last_listing;
-	struct buf packets; /* data and ids of the packets that the steps name */
-	struct action_step *steps;
-	size_t step_count;
-	size_t step_at;
-	size_t piece_at; /* So many pieces of the SEND at step_at were taken. */
-	size_t step_capacity;
-	struct server_stats stats;
-	struct watching_told told; /* by the event that is just being told */
-	struct connection *sender; /* It sent the last frame, which saves look-ups; or NULL. */
 #ifdef WITH_MUTATIONS
 	enum server_mutation mutation;
 #endif
 };
 
-/* Bring connections_size up to date after the connection's requests or ids have changed. */
+/* Bring connections.size up to date after the connection's requests or ids have changed. */
 static inline void server_charge(struct server *server, struct connection *connection)
 {
 	size_t size = connection->queued_size + connection->backlog_size +
 		      connection->auth.encoded.capacity + connection->sasl_token.capacity;
 
-	server->connections_size += size - connection->charged_size;
+	server->connections.size += size - connection->charged_size;
 	connection->charged_size = size;
 }
 

@@ -5,13 +5,13 @@
 void server_get_stats(const struct server *server, struct server_stats *ret_stats)
 {
 	*ret_stats = server->stats;
-	ret_stats->outstanding = server->outstanding;
+	ret_stats->outstanding = server->queues.count;
 	ret_stats->connection_drop_chance = server->bucket.drop_chance;
 	ret_stats->pending_sync_count = server->role.learners ? learners_pending_syncs(server) : 0;
 	ret_stats->digest_mismatches = server->digest_mismatches;
 	ret_stats->unfit_count = server->unfit_count;
 	ret_stats->digest_mismatch_zxid = server->digest_mismatch_zxid;
-	ret_stats->connection_count = server->connections.count;
+	ret_stats->connection_count = server->connections.by_id.count;
 	ret_stats->session_count = tree_session_count(server->tree);
 	ret_stats->local_session_count = server->local_session_count;
 	ret_stats->znode_count = tree_znode_count(server->tree) + 1;
@@ -45,7 +45,7 @@ bool server_get_connection_stats(const struct server *server, connection_id_t id
 /* A connection keeps its identity and loses its counts. */
 void server_reset_connection_stats(struct server *server)
 {
-	map_for_each (&server->connections, at) {
+	map_for_each (&server->connections.by_id, at) {
 		struct server_connection_stats *stats =
 			&map_item(at, struct connection, by_id)->stats;
 
@@ -60,7 +60,7 @@ void server_reset_connection_stats(struct server *server)
 
 size_t server_memory_size(const struct server *server)
 {
-	return server->connections_size + server->watches.size;
+	return server->connections.size + server->watches.size;
 }
 
 size_t server_connection_memory_size(const struct server *server, connection_id_t id)

@@ -21,7 +21,7 @@ static void close_sessionless(struct server *server)
 {
 	struct list *first;
 
-	while (server->intake && (first = list_first(&server->unestablished))) {
+	while (server->intake.is_open && (first = list_first(&server->connections.unestablished))) {
 		struct connection *connection = list_item(first, struct connection, unestablished);
 
 		if (sessionless_end_ms(server, connection) > server->now_ms)
@@ -42,7 +42,7 @@ static void close_silent(struct server *server)
 {
 	struct heap_entry *first;
 
-	while (server->intake && (first = heap_first(&server->role.learner->silences)) &&
+	while (server->intake.is_open && (first = heap_first(&server->role.learner->silences)) &&
 	       first->key <= server->now_ms) {
 		struct connection *connection = list_item(first, struct connection, silence);
 		/* A paused connection isn't read, so its silence means nothing. */
@@ -60,7 +60,7 @@ static void close_silent(struct server *server)
 /* The end of a session lists its ephemerals, up to two megabytes. It goes ahead of other writes. */
 static bool may_expire(const struct server *server)
 {
-	return server->intake &&
+	return server->intake.is_open &&
 	       server->role.unapplied_size < 2 * (size_t)SERVER_UNAPPLIED_SIZE_MAX;
 }
 
@@ -122,17 +122,17 @@ void server_tick(struct server *server, msec_t now_ms, msec_t wall_ms)
 
 msec_t server_next_tick_ms(const struct server *server)
 {
-	struct list *first = list_first(&server->unestablished);
+	struct list *first = list_first(&server->connections.unestablished);
 	const struct heap_entry *silence =
 		server->role.learner ? heap_first(&server->role.learner->silences) : NULL;
 	msec_t due_ms = may_expire(server) ? session_next_expiry_ms(&server->tracker) : INT64_MAX;
 
-	if (!list_is_empty(&server->stalled) && queue_takes_requests(server))
+	if (!list_is_empty(&server->intake.stalled) && queue_takes_requests(server))
 		return server->now_ms;
 	if (watches_need_sweep(&server->watches))
 		return server->now_ms;
 	due_ms = msec_min(due_ms, lease_next_tick_ms(server));
-	if (!server->intake)
+	if (!server->intake.is_open)
 		return due_ms;
 	if (silence)
 		due_ms = msec_min(due_ms, silence->key);
@@ -148,9 +148,9 @@ msec_t server_next_tick_ms(const struct server *server)
 void server_set_intake(struct server *server, bool allowed)
 {
 	action_begin_event(server);
-	if (server->intake == allowed)
+	if (server->intake.is_open == allowed)
 		return;
-	server->intake = allowed;
+	server->intake.is_open = allowed;
 	if (!allowed)
 		return;
 	intake_unstall(server);

@@ -111,7 +111,7 @@ void server_report_load(const struct server *server, struct zk_load_report *ret_
 	const struct load *load = &server->config.metrics->load;
 
 	load_report(load, ret_report);
-	map_for_each (&server->by_session, at) {
+	map_for_each (&server->connections.by_session, at) {
 		const struct connection *connection = map_item(at, struct connection, by_session);
 		const struct load_counts counts =
 			load_window_sum(&connection->usage.window, load->slot);

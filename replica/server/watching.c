@@ -40,7 +40,7 @@ static void send_event(struct server *server, struct connection *connection, zxi
 	struct buf *out = reply_begin_at(server, connection, ZK_XID_NOTIFICATION, zxid, ZK_OK);
 
 	/* The watchers leave half of the limit to the replies that follow their events. */
-	if (server->output_size > server->config.output_size_max / 2 &&
+	if (server->actions.output_size > server->config.output_size_max / 2 &&
 	    out->size + bytes_size(path) > CONNECTION_OUTPUT_SIZE_KEPT)
 		out->error = -ENOBUFS;
 	zk_watcher_event_write(out, &event);

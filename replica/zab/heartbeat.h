@@ -22,7 +22,7 @@
  * observer master does the same with the lease that it has received.
  *
  * Moves. A member may keep a client's connection through an election only if every leader since has
- * logged the moves of sessions (replica/server/hold.c). An epoch can pass without a transaction, so
+ * logged the moves of sessions (replica/server/move.h). An epoch can pass without a transaction, so
  * the log does not show that. Instead, each server remembers moves_since for its currentEpoch. No
  * epoch is established between a new leader's currentEpoch and its own, so that leader continues
  * from what it remembers, or from the epoch after its currentEpoch.

@@ -43,7 +43,7 @@
  *  3. A new epoch begins with every transaction of the old one that will ever be committed. The old
  *     server sends the old connection's requests to no later leader: it has either closed all its
  *     connections, or has first applied the transaction that records the move, and closed that one
- *     (replica/server/hold.c).
+ *     (replica/server/hold.h).
  * Apache's leader gives the same guarantees, but may answer a sync after it has been replaced.
  * Such a leader commits nothing, so the client first sends a transaction that changes nothing.
  *
