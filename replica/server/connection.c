@@ -166,8 +166,13 @@ void connection_check(const struct connection *connection)
 	size_t ephemeral_size = 0;
 
 	list_for_each (&connection->queue, at) {
-		ephemeral_size += list_item(at, struct queued, link)->ephemeral_size;
+		const struct queued *queued = list_item(at, struct queued, link);
+
+		ephemeral_size += queued->ephemeral_size;
 		count++;
+		if (connection->failover == FAILOVER_HELD)
+			ASSERT(queued->kind != QUEUED_COMMIT && queued->kind != QUEUED_ZXID &&
+			       !queued->asked);
 	}
 	ASSERT(count == connection->queue_count);
 	ASSERT(count > 0 || connection->queued_size + connection->answer_size == 0);
@@ -177,6 +182,12 @@ void connection_check(const struct connection *connection)
 		ASSERT(count == 0 && connection->watcher.watch_count == 0);
 	if (connection->state == CONNECTION_NEW)
 		ASSERT(connection->session_id == 0);
+	if (connection->failover == FAILOVER_AWAITS_OWN_MOVE)
+		ASSERT(connection->state == CONNECTION_REVALIDATING ||
+		       connection->state == CONNECTION_CLOSED);
+	ASSERT(connection->lease.connected_ms <= connection->lease.renewed_ms);
+	ASSERT(connection->lease.renewed_ms <= connection->lease.pending_ms);
+	ASSERT(connection->lease.pending_ms <= connection->lease.touched_ms);
 	/* A read never waits at the head: there is nothing to wait for. */
 	if (count > 0)
 		ASSERT(queue_first(connection)->kind != QUEUED_READ &&
