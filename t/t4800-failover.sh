@@ -67,6 +67,22 @@ test_expect_success 'the clients of the other members do not notice that the lea
 	start_member zkfsd 3
 '
 
+test_expect_success 'the log, the page and the metrics of each member agree on the failovers' '
+	for at in 1 2 4
+	do
+		grep -o "failover took .*" $at/log >lines &&
+		tail -n 1 lines >last &&
+		test_grep "connections: [1-9] kept.*cause: .*server 3" last &&
+		page_at $at / &&
+		grep -qFf last page &&
+		page_at $at /metrics &&
+		test_grep "^failovers $(wc -l <lines).0" page &&
+		kept=$(sed "s/.*connections: //" lines | awk "{ sum += \$1 } END { print sum }") &&
+		test_grep "^failover_connections{key=\"kept\",} $kept.0" page || return 1
+	done &&
+	! grep -E "vote (to|from) server" ?/log
+'
+
 test_expect_success 'they do not notice that it falls silent, and do not wait for syncLimit' '
 	hand_over 1 &&
 	begin_writing_at 2 3 4 &&

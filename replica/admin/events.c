@@ -64,6 +64,11 @@ void events_note_role(struct events *events, enum zab_state state, int64_t leade
 	events->is_planned = false;
 }
 
+void events_note_failover(struct events *events, const char *summary, msec_t now_ms)
+{
+	describe(add(events, EVENT_NEUTRAL, now_ms), "The %s.", summary);
+}
+
 void events_note_appointment(struct events *events, int64_t leader, msec_t now_ms)
 {
 	events->is_planned = true;

@@ -30,7 +30,7 @@ struct event {
 	uint64_t count; /* of a burst, as are the next two */
 	msec_t began_ms;
 	msec_t slowest_ms; /* of the syncs */
-	char text[128];
+	char text[512];
 };
 
 struct events {
@@ -53,6 +53,7 @@ void events_note_role(struct events *events, enum zab_state state, int64_t leade
 		      msec_t now_ms);
 /* This server left its role as planned, in a handover or a reconfig; `leader` leads next. */
 void events_note_appointment(struct events *events, int64_t leader, msec_t now_ms);
+void events_note_failover(struct events *events, const char *summary, msec_t now_ms);
 /* Adds an event for each other member whose state differs from that in the last call. */
 void events_note_members(struct events *events, const struct ensemble_view *ensemble,
 			 msec_t now_ms);

@@ -138,21 +138,27 @@ static void visit_counters(const struct monitor *monitor, const struct visit *vi
 	}
 }
 
-static void visit_limits(const struct monitor *monitor, const struct visit *visit)
+static void keyed_counter(const struct visit *visit, const char *set, const char *key,
+			  uint64_t count)
 {
-	for (enum limit limit = 0; limit < LIMIT_COUNT; limit++) {
-		const char *set = limit_only_delays(limit) ? "limit_delays" : "limit_refusals";
-		int64_t count = (int64_t)monitor->limit_counts[limit];
-		char name[64];
+	char name[64];
 
-		if (visit->visitor->keyed) {
-			visit->visitor->keyed(visit->data, set, MONITOR_COUNTER, limit_name(limit),
-					      count);
-			continue;
-		}
-		(void)snprintf(name, sizeof(name), "%s_%s", limit_name(limit), set); /* it fits */
-		visit->visitor->number(visit->data, name, MONITOR_COUNTER, count);
+	if (visit->visitor->keyed) {
+		visit->visitor->keyed(visit->data, set, MONITOR_COUNTER, key, (int64_t)count);
+		return;
 	}
+	(void)snprintf(name, sizeof(name), "%s_%s", key, set); /* it fits */
+	visit->visitor->number(visit->data, name, MONITOR_COUNTER, (int64_t)count);
+}
+
+static void visit_keyed_counters(const struct monitor *monitor, const struct visit *visit)
+{
+	for (enum limit limit = 0; limit < LIMIT_COUNT; limit++)
+		keyed_counter(visit, limit_only_delays(limit) ? "limit_delays" : "limit_refusals",
+			      limit_name(limit), monitor->limit_counts[limit]);
+	for (enum failover_outcome outcome = 0; outcome < OUTCOME_COUNT; outcome++)
+		keyed_counter(visit, "failover_connections", failover_outcome_name(outcome),
+			      monitor->metrics->failover_connections[outcome]);
 }
 
 static void visit_summaries(const struct metrics *metrics, const struct visit *visit)
@@ -196,7 +202,7 @@ void monitor_visit(const struct monitor *monitor, const struct monitor_visitor *
 		visit_rest(monitor, &visit);
 	}
 	visit_counters(monitor, &visit);
-	visit_limits(monitor, &visit);
+	visit_keyed_counters(monitor, &visit);
 	visit_summaries(monitor->metrics, &visit);
 }
 

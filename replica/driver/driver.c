@@ -121,6 +121,8 @@ static void perform(struct driver *driver, const struct replica_action *action)
 		driver_perform_client(driver, &action->client);
 	else if (action->type == REPLICA_ROLE)
 		perform_role(driver, &action->zab);
+	else if (action->type == REPLICA_FAILOVER)
+		driver_note_failover(driver, action->zab.text);
 	else if (!driver_perform_store(driver, action)) {
 		is_done = perform_rest(driver, &action->zab);
 		ASSERT(is_done);

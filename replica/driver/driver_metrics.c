@@ -82,6 +82,11 @@ static void note_event(struct driver *driver, const struct zab_action *action, m
 			 now_ms);
 }
 
+void driver_note_failover(struct driver *driver, const char *summary)
+{
+	events_note_failover(&driver->measures->events, summary, loop_now_ms(driver->loop));
+}
+
 void driver_note_role(struct driver *driver, const struct zab_action *action)
 {
 	msec_t now_ms = loop_now_ms(driver->loop);

@@ -23,6 +23,7 @@ struct driver_measures {
 /* These two are callbacks of store_events. */
 void driver_note_log(int64_t took_us, size_t count, void *data);
 void driver_note_tree(int64_t took_us, void *data);
+void driver_note_failover(struct driver *driver, const char *summary);
 /* Record a REPLICA_ROLE action. */
 void driver_note_role(struct driver *driver, const struct zab_action *action);
 

@@ -107,7 +107,7 @@ int driver_open_store(struct driver *driver, struct error *ret_error)
 			     driver_open_undo_log(driver), &driver->replica, ret_error);
 	if (error < 0)
 		return explain(driver, error, ret_error);
-	replica_set_metrics(driver->replica, driver->metrics);
+	replica_set_reporting(driver->replica, driver->metrics, log_level() == LOG_LEVEL_DEBUG);
 	driver->disk->written = store_state(driver->store)->tree_zxid;
 	driver->disk->appended = 0;
 	driver_plan_history(driver, !config_is_ensemble(driver->config));

@@ -12,6 +12,10 @@ static const char *const counter_names[METRIC_COUNTER_COUNT] = {
 	[METRIC_STALE_REQUESTS_DROPPED] = "stale_requests_dropped",
 	[METRIC_LARGE_REQUESTS_REJECTED] = "large_requests_rejected",
 	[METRIC_CLOSED_FOR_MEMORY] = "client_memory_closed_connections",
+	[METRIC_CLOSED_FOR_LEASE] = "lease_closed_connections",
+	[METRIC_FAILOVERS] = "failovers",
+	[METRIC_PLANNED_FAILOVERS] = "planned_failovers",
+	[METRIC_HELD_WRITES] = "failover_held_writes",
 	[METRIC_INSECURE_VISITS] = "insecure_admin_count",
 	[METRIC_CONNECTIONS_REJECTED] = "connection_rejected",
 	[METRIC_CLOSED_WITHOUT_SERVER] = "cnxn_closed_without_zk_server_running",
@@ -75,6 +79,9 @@ static const struct {
 	[METRIC_PROPAGATION_LATENCY] = {"propagation_latency", METRIC_ADVANCED},
 	[METRIC_FLUSH_TIME] = {"sync_processor_queue_flush_time_ms", METRIC_ADVANCED},
 	[METRIC_RESTORE_TIME] = {"restore_time", METRIC_BASIC},
+	[METRIC_FAILOVER_ELECTION_TIME] = {"failover_election_time", METRIC_BASIC},
+	[METRIC_FAILOVER_SYNC_TIME] = {"failover_sync_time", METRIC_BASIC},
+	[METRIC_FAILOVER_BARRIER_TIME] = {"failover_barrier_time", METRIC_BASIC},
 };
 
 struct metrics *metrics_new(void)
@@ -208,6 +215,7 @@ void metrics_reset(struct metrics *metrics)
 	free_acks(metrics);
 	namespaces_clear(&metrics->namespaces);
 	memset(metrics->counters, 0, sizeof(metrics->counters));
+	memset(metrics->failover_connections, 0, sizeof(metrics->failover_connections));
 	memset(metrics->summaries, 0, sizeof(metrics->summaries));
 	metrics->sync_us = 0;
 }
@@ -225,4 +233,24 @@ const char *metric_summary_name(enum metric_summary summary)
 enum metric_detail metric_summary_detail(enum metric_summary summary)
 {
 	return summaries[summary].detail;
+}
+
+const char *failover_outcome_name(enum failover_outcome outcome)
+{
+	static const char *const names[OUTCOME_COUNT] = {
+		[OUTCOME_OTHER] = "other",
+		[OUTCOME_KEPT] = "kept",
+		[OUTCOME_MOVED] = "moved",
+		[OUTCOME_LEASE] = "lease",
+		[OUTCOME_AUTHENTICATED] = "authenticated",
+		[OUTCOME_NO_SESSION] = "no_session",
+		[OUTCOME_TIMEOUT] = "timeout",
+		[OUTCOME_NO_QUORUM] = "no_quorum",
+		[OUTCOME_SNAPSHOT] = "snapshot",
+		[OUTCOME_UNSUPPORTED] = "unsupported",
+		[OUTCOME_OBSERVER_MASTER] = "observer_master",
+		[OUTCOME_ROLE] = "role",
+	};
+
+	return names[outcome];
 }

@@ -60,7 +60,28 @@ enum metric_counter {
 	METRIC_PLAIN_LOCAL,       /* connections without TLS, from this machine */
 	METRIC_PLAIN_REMOTE,      /* and from others */
 	METRIC_CLOSED_FOR_MEMORY, /* connections, as all together passed clientMemoryLimitMb */
+	METRIC_CLOSED_FOR_LEASE,
+	METRIC_FAILOVERS,
+	METRIC_PLANNED_FAILOVERS,
+	METRIC_HELD_WRITES,
 	METRIC_COUNTER_COUNT
+};
+
+/* A failover has one of these outcomes for each connection. zkfsd(8) explains them. */
+enum failover_outcome {
+	OUTCOME_OTHER,
+	OUTCOME_KEPT,
+	OUTCOME_MOVED,
+	OUTCOME_LEASE,
+	OUTCOME_AUTHENTICATED,
+	OUTCOME_NO_SESSION,
+	OUTCOME_TIMEOUT,
+	OUTCOME_NO_QUORUM,
+	OUTCOME_SNAPSHOT,
+	OUTCOME_UNSUPPORTED,
+	OUTCOME_OBSERVER_MASTER,
+	OUTCOME_ROLE,
+	OUTCOME_COUNT
 };
 
 enum metric_summary {
@@ -93,6 +114,9 @@ enum metric_summary {
 	METRIC_PROPAGATION_LATENCY, /* from the leader's proposal to this server's tree */
 	METRIC_FLUSH_TIME,          /* METRIC_FSYNC_TIME, with quantiles */
 	METRIC_RESTORE_TIME,
+	METRIC_FAILOVER_ELECTION_TIME,
+	METRIC_FAILOVER_SYNC_TIME,
+	METRIC_FAILOVER_BARRIER_TIME,
 	METRIC_SUMMARY_COUNT
 };
 
@@ -122,6 +146,7 @@ enum { METRICS_ACKS_MAX = 255 };
 
 struct metrics {
 	uint64_t counters[METRIC_COUNTER_COUNT];
+	uint64_t failover_connections[OUTCOME_COUNT];
 	struct summary summaries[METRIC_SUMMARY_COUNT];
 	uint64_t sync_us; /* the sum of METRIC_FSYNC_TIME, not cut to milliseconds */
 	msec_t window_ms; /* when the present window began; 0: none did */
@@ -182,5 +207,6 @@ void metrics_reset(struct metrics *metrics);
 const char *metric_counter_name(enum metric_counter counter);
 const char *metric_summary_name(enum metric_summary summary);
 enum metric_detail metric_summary_detail(enum metric_summary summary);
+const char *failover_outcome_name(enum failover_outcome outcome);
 
 #endif

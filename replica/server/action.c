@@ -1,5 +1,7 @@
 #include "replica/server/action.h"
 
+#include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "src/base/assert.h"
@@ -28,6 +30,19 @@ static struct action_step *add_step(struct server *server, const struct server_a
 void action_emit(struct server *server, const struct server_action *action)
 {
 	(void)add_step(server, action); /* no packet to place */
+}
+
+void action_log(const struct server *server, enum log_level level, const char *format, ...)
+{
+	char text[256];
+	va_list arguments;
+
+	if (!server->config.log || (level == LOG_LEVEL_DEBUG && !server->config.traces))
+		return;
+	va_start(arguments, format);
+	(void)vsnprintf(text, sizeof(text), format, arguments); /* a long one is cut */
+	va_end(arguments);
+	server->config.log(level, text, server->config.log_data);
 }
 
 struct buf *action_packet_begin(struct server *server, enum server_action_type type,

@@ -21,5 +21,7 @@ void action_send_sync(struct server *server, zab_link_t link);
 void action_send_output(struct server *server, struct connection *connection);
 /* Drop the output's inserts after the offset. */
 void action_cut_inserts(struct connection *connection, size_t at);
+void action_log(const struct server *server, enum log_level level, const char *format, ...)
+	__attribute__((format(printf, 3, 4)));
 
 #endif

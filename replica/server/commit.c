@@ -56,7 +56,7 @@ static void answer_origin(struct server *server, const struct txn *txn)
 		return;
 	/* The session has moved to another server. Closing this connection tells the client. */
 	if (answer_is_refused(txn, ZK_SESSIONMOVED)) {
-		connection_close(server, connection, "its session has moved to another server");
+		connection_close_moved(server, connection);
 		return;
 	}
 	is_end = first->request.opcode == ZK_OP_CLOSE_SESSION;
@@ -106,7 +106,7 @@ static void settle_syncs(struct server *server, const struct txn *txn)
 	if (!write || !forward_is_answer(write, header))
 		return;
 	if (answer_is_refused(txn, ZK_SESSIONMOVED)) {
-		connection_close(server, connection, "its session has moved to another server");
+		connection_close_moved(server, connection);
 		return;
 	}
 	list_for_each (&connection->queue, at) {

@@ -90,7 +90,8 @@ void connection_set_session(struct server *server, struct connection *connection
 			   bytes_of(&connection->session_id, sizeof(connection->session_id)));
 }
 
-void connection_close(struct server *server, struct connection *connection, const char *why)
+void connection_close_as(struct server *server, struct connection *connection,
+			 enum failover_outcome outcome, const char *why)
 {
 	const struct server_action close = {
 		.type = SERVER_CLOSE,
@@ -98,6 +99,7 @@ void connection_close(struct server *server, struct connection *connection, cons
 		.zxid = role_applied(server),
 		.seen_zxid = connection->seen_zxid,
 		.why = why,
+		.outcome = outcome,
 	};
 
 	ASSERT(connection->state != CONNECTION_CLOSED);
@@ -118,6 +120,17 @@ void connection_close(struct server *server, struct connection *connection, cons
 		action_cut_inserts(connection, connection->frame_at);
 	}
 	action_emit(server, &close);
+}
+
+void connection_close(struct server *server, struct connection *connection, const char *why)
+{
+	connection_close_as(server, connection, OUTCOME_OTHER, why);
+}
+
+void connection_close_moved(struct server *server, struct connection *connection)
+{
+	connection_close_as(server, connection, OUTCOME_MOVED,
+			    "its session has moved to another server");
 }
 
 void connection_pause(struct server *server, struct connection *connection,

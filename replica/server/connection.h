@@ -186,6 +186,9 @@ struct connection {
 void connection_open(struct server *server, connection_id_t id, const char *address);
 /* The output is still sent, but the watches and requests are gone at once. */
 void connection_close(struct server *server, struct connection *connection, const char *why);
+void connection_close_as(struct server *server, struct connection *connection,
+			 enum failover_outcome outcome, const char *why);
+void connection_close_moved(struct server *server, struct connection *connection);
 void connection_free(struct server *server, struct connection *connection);
 /* intake_resume ends the pause. */
 void connection_pause(struct server *server, struct connection *connection,

@@ -16,11 +16,6 @@
 
 /* ---- the leader is lost ---- */
 
-static bool is_write(const struct queued *queued)
-{
-	return queued->kind == QUEUED_COMMIT || queued->kind == QUEUED_FORWARDED;
-}
-
 static void hold_request(struct queued *queued)
 {
 	if (queued->kind == QUEUED_COMMIT) {
@@ -34,12 +29,11 @@ static void hold_request(struct queued *queued)
 }
 
 /* A leader drops the requests of a session that it expires, so that queue has gaps. */
-static bool can_be_held(const struct server *server, const struct connection *connection)
+static bool has_session(const struct server *server, const struct connection *connection)
 {
 	const struct session *session = session_find(&server->tracker, connection->session_id);
 
 	return connection->state == CONNECTION_ESTABLISHED &&
-	       connection->failover != FAILOVER_MAY_HAVE_MOVED &&
 	       (!session || !session->closing || connection->is_closing);
 }
 
@@ -47,8 +41,11 @@ static void hold_connection(struct server *server, struct connection *connection
 {
 	list_for_each (&connection->queue, at)
 		hold_request(list_item(at, struct queued, link));
-	if (!can_be_held(server, connection))
-		connection_close(server, connection, "this server has stopped serving in its role");
+	if (connection->failover == FAILOVER_MAY_HAVE_MOVED)
+		connection_close_moved(server, connection);
+	else if (!has_session(server, connection))
+		connection_close_as(server, connection, OUTCOME_NO_SESSION,
+				    "this server has stopped serving in its role");
 	else if (lease_review(server, connection))
 		connection->failover = FAILOVER_HELD;
 }
@@ -69,7 +66,7 @@ static void adopt(struct server *server, struct connection *connection)
 
 		queued->sent_size = 0;
 		if (server->role.kind == SERVER_LEARNER &&
-		    (is_write(queued) || queued->kind == QUEUED_ASKED))
+		    (queued->kind == QUEUED_FORWARDED || queued->kind == QUEUED_ASKED))
 			forward_count_sent(server, queued);
 	}
 	/* The leader may not have heard of the client's last contact. */
@@ -99,7 +96,7 @@ void server_hold(struct server *server)
 {
 	action_begin_event(server);
 	ASSERT(server->terms.can_hold && server->hold.phase != HOLD_LEADERLESS);
-	server->hold.phase = HOLD_LEADERLESS;
+	server->hold = (struct server_hold){.phase = HOLD_LEADERLESS};
 	for_each_open(server, hold_connection);
 	change_role(server, SERVER_LEARNER, zxid_epoch(server->role.epoch_zxid));
 }
@@ -112,7 +109,8 @@ static bool has_same_ids(const struct connection *connection)
 	list_for_each (&connection->queue, at) {
 		const struct queued *queued = list_item(at, struct queued, link);
 
-		if (is_write(queued) && queued->ids_size != connection->auth.encoded.size)
+		if (queued->kind == QUEUED_FORWARDED &&
+		    queued->ids_size != connection->auth.encoded.size)
 			return false;
 	}
 	return true;
@@ -124,6 +122,10 @@ static void send_again(struct server *server, struct queued *queued)
 		sync_send(server, queued, queued->request.body);
 	if (queued->kind != QUEUED_FORWARDED)
 		return;
+	server->hold.write_count++;
+	action_log(server, LOG_LEVEL_DEBUG, "session 0x%llx: sending the held %s with cxid %d",
+		   (unsigned long long)queued->connection->session_id,
+		   zk_opcode_name(queued->request.opcode), (int)queued->request.cxid);
 	if (server->config.audit_log)
 		audit_log_withdraw(server->config.audit_log, queued->connection->session_id,
 				   queued->request.cxid, queued->zxid + 1);
@@ -139,8 +141,8 @@ static void release(struct server *server, struct connection *connection)
 		return;
 	connection->failover = FAILOVER_READY;
 	if (!has_same_ids(connection)) {
-		connection_close(server, connection,
-				 "it has authenticated while its writes were held");
+		connection_close_as(server, connection, OUTCOME_AUTHENTICATED,
+				    "it has authenticated while its writes were held");
 		return;
 	}
 	/* The end of a session closes its connection, so this is the upgrade of a local one. */
@@ -171,6 +173,9 @@ void hold_note_barrier(struct server *server)
 	ASSERT(server->hold.phase == HOLD_BARRIER_SENT);
 	server->hold.phase = HOLD_BARRIER_KNOWN;
 	server->hold.barrier_zxid = server->role.proposed;
+	action_log(server, LOG_LEVEL_DEBUG, "the barrier is at 0x%llx, and 0x%llx is applied",
+		   (unsigned long long)server->role.proposed,
+		   (unsigned long long)role_applied(server));
 	hold_note_applied(server);
 }
 
@@ -187,4 +192,10 @@ void server_rejoin(struct server *server, enum server_role role, uint32_t epoch,
 	else
 		release_all(server);
 	intake_unstall(server);
+}
+
+bool server_has_released(const struct server *server, size_t *ret_write_count)
+{
+	*ret_write_count = server->hold.write_count;
+	return server->hold.phase == HOLD_NONE;
 }

@@ -153,7 +153,7 @@ static void move_session(struct server *server, zab_link_t link, session_id_t se
 	session_set_owner(&server->tracker, session_id, link);
 	move_log(server, session_id);
 	if (connection)
-		connection_close(server, connection, "its session has moved to another server");
+		connection_close_moved(server, connection);
 }
 
 /* Neither 0 nor what an ephemeral's owner means besides a session. */

@@ -1,5 +1,6 @@
 #include "replica/server/lease.h"
 
+#include "replica/server/action.h"
 #include "replica/server/local.h"
 
 /* This part of the timeout is left for the close to reach the client, or for the client to move. */
@@ -53,10 +54,14 @@ static void close_lapsed(struct server *server, struct connection *connection)
 			 server->hold.phase != HOLD_LEADERLESS &&
 			 connection->state == CONNECTION_ESTABLISHED;
 
-	server->leases.lapsed_count += !is_silent;
-	connection_close(server, connection,
-			 is_silent ? "it was silent for its session timeout"
-				   : "no leader has renewed its session in time");
+	if (is_silent) {
+		connection_close(server, connection, "it was silent for its session timeout");
+		return;
+	}
+	server->leases.lapsed_count++;
+	metrics_count(server->config.metrics, METRIC_CLOSED_FOR_LEASE, 1);
+	connection_close_as(server, connection, OUTCOME_LEASE,
+			    "no leader has renewed its session in time");
 }
 
 void lease_request(const struct server *server, struct connection *connection)
@@ -74,6 +79,10 @@ bool lease_review(struct server *server, struct connection *connection)
 	if (!server->terms.has_leases)
 		return true;
 	due_ms = end_ms(server, connection);
+	action_log(server, LOG_LEVEL_DEBUG,
+		   "session 0x%llx: its lease has %lld ms left, and was renewed %lld ms ago",
+		   (unsigned long long)connection->session_id, (long long)(due_ms - server->now_ms),
+		   (long long)(server->now_ms - connection->lease.renewed_ms));
 	if (due_ms <= server->now_ms) {
 		close_lapsed(server, connection);
 		return false;

@@ -37,6 +37,7 @@ server_sources = \
 	%D%/replica_actions.c \
 	%D%/replica_clients.c \
 	%D%/replica_deferred_free.c \
+	%D%/replica_failover.c \
 	%D%/replica_hold.c \
 	%D%/replica_impl.h \
 	%D%/replica_link.c \

@@ -35,5 +35,5 @@ void move_note_error(struct server *server, const struct txn *txn)
 	else if (connection->failover != FAILOVER_HELD)
 		connection->failover = FAILOVER_MAY_HAVE_MOVED;
 	else
-		connection_close(server, connection, "its session has moved to another server");
+		connection_close_moved(server, connection);
 }

@@ -153,7 +153,7 @@ void relay_revalidate(struct server *server, zab_link_t observer, const struct z
 	server->role.relay->has_observers = true;
 	move_session(server, session->id, observer);
 	if (connection)
-		connection_close(server, connection, "its session has moved to another server");
+		connection_close_moved(server, connection);
 	await_answer(server, observer, session);
 	forward_send_revalidate(server, session);
 }

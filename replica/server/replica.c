@@ -205,10 +205,11 @@ void replica_set_tree(struct replica *replica, struct tree *tree)
 	replay_init(&replica->replay, tree);
 }
 
-void replica_set_metrics(struct replica *replica, struct metrics *metrics)
+void replica_set_reporting(struct replica *replica, struct metrics *metrics, bool traces)
 {
 	ASSERT(!replica->is_started);
 	replica->config.server.metrics = metrics;
+	replica->config.server.traces = traces;
 }
 
 void replica_drop_server(struct replica *replica)
@@ -265,6 +266,11 @@ static enum zk_code reconfigure(void *data, const struct zk_reconfig_request *re
 	return reconfig_make(replica->zab, &replica->config.reconfig, request, version, ret_text);
 }
 
+static void write_log(enum log_level level, const char *text, void *data)
+{
+	replica_log(data, level, "%s", text);
+}
+
 static void get_ensemble(void *data, struct ensemble_view *ret_view)
 {
 	replica_get_ensemble(data, ret_view);
@@ -301,6 +307,8 @@ void replica_begin_server(struct replica *replica, enum server_role role, uint32
 	config.reconfigure_data = replica;
 	config.get_ensemble = get_ensemble;
 	config.ensemble_data = replica;
+	config.log = write_log;
+	config.log_data = replica;
 	recall_from_tree(replica);
 	config.recall = &replica->recall;
 	replica->server = server_new(&config, replica->tree);
@@ -346,7 +354,7 @@ static void begin_read_only(struct replica *replica)
 {
 	if (read_only_due_ms(replica) > replica->now_ms)
 		return;
-	replica_abandon_hold(replica, "read-only mode begins");
+	replica_abandon_hold(replica, OUTCOME_ROLE, "read-only mode begins");
 	replica_log(replica, LOG_LEVEL_WARN,
 		    "has found no quorum for %lld ms: now serving read-only clients",
 		    (long long)(replica->now_ms - replica->looking_ms));
@@ -442,6 +450,7 @@ void replica_set_intake(struct replica *replica, bool allowed)
 
 void replica_notification(struct replica *replica, int64_t sid, struct bytes bytes)
 {
+	replica_trace_vote(replica, "from", sid, bytes);
 	zab_notification(replica->zab, sid, bytes);
 	tell_fenced(replica);
 }

@@ -86,8 +86,8 @@ void replica_free(struct replica *replica);
 void replica_leave_to_exit(struct replica *replica);
 /* 0, or -EBADMSG: it does not decode, or does not follow the one before. */
 int replica_recover(struct replica *replica, zxid_t zxid, struct bytes txn);
-/* Where it counts (metrics.h); before replica_start. */
-void replica_set_metrics(struct replica *replica, struct metrics *metrics);
+/* Set these two fields of server_config, before replica_start. */
+void replica_set_reporting(struct replica *replica, struct metrics *metrics, bool traces);
 void replica_start(struct replica *replica, msec_t now_ms, msec_t wall_ms);
 
 /* ---- events: time ---- */
@@ -165,6 +165,7 @@ enum replica_action_type {
 				  RECEIVE_SNAPSHOT); valid until the next action is taken */
 	REPLICA_RELOAD,        /* load the tree from the disk anew -> replica_reloaded */
 	REPLICA_ROLE,          /* action.zab.state, epoch, is_serving: for the operator */
+	REPLICA_FAILOVER,      /* action.zab.text sums up a failover; it was logged already */
 };
 
 struct replica_action {

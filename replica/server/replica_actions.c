@@ -13,7 +13,7 @@
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 
-enum { TEXT_SIZE_MAX = 256 };
+enum { TEXT_SIZE_MAX = 500 };
 
 /* DONE: within the replica, so look for the next. */
 enum taken { TAKEN_NOTHING, TAKEN_DONE, TAKEN_ACTION };
@@ -39,7 +39,7 @@ void replica_forget_wishes(struct replica *replica)
 	replica->wish_at = replica->wish_count = 0;
 }
 
-void replica_log(struct replica *replica, enum log_level level, const char *format, ...)
+const char *replica_log(struct replica *replica, enum log_level level, const char *format, ...)
 {
 	struct wish *wish = add_wish(replica);
 	char text[TEXT_SIZE_MAX];
@@ -53,6 +53,7 @@ void replica_log(struct replica *replica, enum log_level level, const char *form
 	wish->action.zab.type = ZAB_LOG;
 	wish->action.zab.level = level;
 	wish->action.zab.text = (const char *)wish->text->bytes;
+	return wish->action.zab.text;
 }
 
 static enum taken take_wish(struct replica *replica, struct replica_action *ret_action)
@@ -145,17 +146,6 @@ static void cut_learner(struct replica *replica, zab_link_t link, const char *wh
 	zab_link_closed(replica->zab, link);
 }
 
-static void log_expiries(struct replica *replica)
-{
-	const struct server_expiry *expiries;
-	size_t count = server_take_expiries(replica->server, &expiries);
-
-	for (size_t i = 0; i < count; i++)
-		replica_log(replica, LOG_LEVEL_INFO,
-			    "session 0x%llx has expired: its client was silent for more than %d ms",
-			    (unsigned long long)expiries[i].id, (int)expiries[i].timeout_ms);
-}
-
 static enum taken take_server(struct replica *replica, struct replica_action *ret_action)
 {
 	struct server_action *action = &ret_action->client;
@@ -164,7 +154,6 @@ static enum taken take_server(struct replica *replica, struct replica_action *re
 	if (!replica->server)
 		return TAKEN_NOTHING;
 	if (!server_take_action(replica->server, action)) {
-		log_expiries(replica);
 		warning = server_take_warning(replica->server);
 		if (warning)
 			replica_log(replica, LOG_LEVEL_WARN, "%s", warning);
@@ -187,7 +176,7 @@ static enum taken take_server(struct replica *replica, struct replica_action *re
 		cut_learner(replica, action->link, action->why);
 		return TAKEN_DONE;
 	case SERVER_CLOSE:
-		replica_note_client_closed(replica, action->connection);
+		replica_note_client_closed(replica, action->connection, action->outcome);
 		break;
 	default:
 		break;
@@ -202,6 +191,7 @@ static void change_role(struct replica *replica, const struct zab_action *action
 {
 	const struct replica_action role = {.type = REPLICA_ROLE, .zab = *action};
 
+	replica_note_failover_phase(replica, action);
 	if (action->state == ZAB_LOOKING)
 		replica->looking_ms = replica->now_ms;
 	if (replica_has_read_only_server(replica) ||
@@ -406,11 +396,18 @@ static void follow(struct replica *replica, struct replica_action *action)
 	case ZAB_CLOSE:
 		replica_forget_learner(replica, action->zab.link);
 		break;
+	case ZAB_LOG:
+		if (action->zab.ends_service)
+			replica_begin_failover(replica, action->zab.text);
+		break;
+	case ZAB_NOTIFY:
+		replica_trace_vote(replica, "to", action->zab.sid, action->zab.bytes);
+		break;
 	case ZAB_TRUNCATE:
 		replica->appended = action->zab.zxid;
 		break;
 	case ZAB_RECEIVE_SNAPSHOT:
-		replica_abandon_hold(replica, "the leader sends a snapshot");
+		replica_abandon_hold(replica, OUTCOME_SNAPSHOT, "the leader sends a snapshot");
 		replica_begin_snapshot(replica, action->zab.link, action->zab.zxid);
 		break;
 	case ZAB_INSTALL_SNAPSHOT:
@@ -510,6 +507,8 @@ static enum taken take(struct replica *replica, struct replica_action *ret_actio
 {
 	enum taken taken = take_server(replica, ret_action);
 
+	if (taken == TAKEN_NOTHING && replica->failover.phase == FAILOVER_PHASE_BARRIER)
+		replica_end_failover(replica);
 	if (taken == TAKEN_NOTHING)
 		taken = take_wish(replica, ret_action);
 	if (taken == TAKEN_NOTHING)

@@ -169,12 +169,17 @@ void replica_client_closed(struct replica *replica, connection_id_t connection)
 	ASSERT(client);
 	if (client->is_known)
 		server_connection_closed(replica->server, connection);
+	replica_count_outcome(replica, client, OUTCOME_OTHER);
 	forget(replica, client);
 }
 
-void replica_note_client_closed(struct replica *replica, connection_id_t connection)
+void replica_note_client_closed(struct replica *replica, connection_id_t connection,
+				enum failover_outcome outcome)
 {
-	find(replica, connection)->state = CLIENT_CLOSED;
+	struct replica_client *client = find(replica, connection);
+
+	client->state = CLIENT_CLOSED;
+	replica_count_outcome(replica, client, outcome);
 }
 
 void replica_close_clients(struct replica *replica)

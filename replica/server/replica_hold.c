@@ -17,9 +17,13 @@ bool replica_begin_hold(struct replica *replica)
 {
 	if (replica->hold.is_active)
 		return true;
-	if (!replica->server || !replica->hold.terms.can_hold || count_clients(replica) == 0 ||
-	    zab_has_diverged(replica->zab))
+	if (!replica->hold.terms.can_hold || count_clients(replica) == 0 ||
+	    zab_has_diverged(replica->zab)) {
+		replica_count_outcome_of_all(replica, replica->hold.terms.can_hold
+							      ? OUTCOME_SNAPSHOT
+							      : OUTCOME_UNSUPPORTED);
 		return false;
+	}
 	replica->hold.is_active = true;
 	replica->hold.began_ms = replica->now_ms;
 	replica->is_server_hidden = true;
@@ -37,7 +41,7 @@ static void update_config(struct replica *replica)
 		replica_set_config(replica);
 }
 
-void replica_abandon_hold(struct replica *replica, const char *why)
+void replica_abandon_hold(struct replica *replica, enum failover_outcome outcome, const char *why)
 {
 	size_t count;
 
@@ -47,35 +51,37 @@ void replica_abandon_hold(struct replica *replica, const char *why)
 	if (count > 0)
 		replica_log(replica, LOG_LEVEL_INFO, "closing %zu held client connections: %s",
 			    count, why);
+	replica_count_outcome_of_all(replica, outcome);
 	replica_drop_server(replica);
 	update_config(replica);
 }
 
-/* Return why the connections can't be kept in that role, or NULL. */
-static const char *find_obstacle(const struct replica *replica, const struct zab_action *role)
+/* Abandon the hold if the connections can't be kept in that role. */
+static void review_role(struct replica *replica, const struct zab_action *role)
 {
 	const struct replica_hold *hold = &replica->hold;
 
 	if (role->moves_since == 0 || role->moves_since > hold->epoch + 1)
-		return "a leader may not have logged the moves of sessions";
-	if (role->has_keeper_writes != hold->terms.has_keeper_writes)
-		return "the new leader supports other extensions of the protocol";
+		replica_abandon_hold(replica, OUTCOME_UNSUPPORTED,
+				     "a leader may not have logged the moves of sessions");
+	else if (role->has_keeper_writes != hold->terms.has_keeper_writes)
+		replica_abandon_hold(replica, OUTCOME_UNSUPPORTED,
+				     "the new leader supports other extensions of the protocol");
 	/* The barrier could overtake the requests that an observer master still relays. */
-	if (role->epoch == hold->epoch && (role->is_master || hold->has_master))
-		return "an observer master may still have their requests";
-	if (role->state == ZAB_LEADING && replica->config.keeps_leader_free)
-		return "this server leads, and leaderServes is off";
-	return NULL;
+	else if (role->epoch == hold->epoch && (role->is_master || hold->has_master))
+		replica_abandon_hold(replica, OUTCOME_OBSERVER_MASTER,
+				     "an observer master may still have their requests");
+	else if (role->state == ZAB_LEADING && replica->config.keeps_leader_free)
+		replica_abandon_hold(replica, OUTCOME_ROLE,
+				     "this server leads, and leaderServes is off");
 }
 
 void replica_serve_role(struct replica *replica, const struct zab_action *role)
 {
 	enum server_role server_role = role->state == ZAB_LEADING ? SERVER_LEADER : SERVER_LEARNER;
-	const char *obstacle = find_obstacle(replica, role);
 	struct replica_hold *hold = &replica->hold;
 
-	if (obstacle)
-		replica_abandon_hold(replica, obstacle);
+	review_role(replica, role);
 	hold->epoch = role->epoch;
 	hold->has_led = role->state == ZAB_LEADING;
 	hold->has_master = role->is_master;
@@ -86,9 +92,6 @@ void replica_serve_role(struct replica *replica, const struct zab_action *role)
 		replica_begin_server(replica, server_role, role->epoch);
 		return;
 	}
-	replica_log(replica, LOG_LEVEL_INFO,
-		    "has kept %zu client connections through %lld ms without a leader",
-		    count_clients(replica), (long long)(replica->now_ms - hold->began_ms));
 	update_config(replica);
 	hold->is_active = false;
 	replica->is_server_hidden = false;
@@ -119,9 +122,13 @@ msec_t replica_hold_end_ms(const struct replica *replica)
 void replica_review_hold(struct replica *replica)
 {
 	if (!zab_has_readable_data(replica->zab))
-		replica_abandon_hold(replica, "this server's data is going to be replaced");
-	else if (replica->now_ms >= replica_hold_end_ms(replica))
-		replica_abandon_hold(replica, is_hopeless(replica)
-						      ? "no quorum is reachable"
-						      : "no leader was found within clientHoldMs");
+		replica_abandon_hold(replica, OUTCOME_SNAPSHOT,
+				     "this server's data is going to be replaced");
+	else if (replica->now_ms < replica_hold_end_ms(replica))
+		return;
+	else if (is_hopeless(replica))
+		replica_abandon_hold(replica, OUTCOME_NO_QUORUM, "no quorum is reachable");
+	else
+		replica_abandon_hold(replica, OUTCOME_TIMEOUT,
+				     "no leader was found within clientHoldMs");
 }

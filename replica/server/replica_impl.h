@@ -16,6 +16,7 @@
  *	replica_actions.c   what server and core want of each other, and of the driver
  *	replica_clients.c   connections, whether there is a server or not
  *	replica_hold.c      whether the server survives an election
+ *	replica_failover.c  the summary of a failover, for the operator
  *	replica_link.c      bytes of peers: packets
  *	replica_snapshot.c  bytes of peers: the stream behind SNAP; the tree that goes and comes
  */
@@ -34,8 +35,9 @@ struct replica_client {
 	struct list waiting; /* on replica->waiting while WAITING */
 	connection_id_t id;
 	enum { CLIENT_WAITING, CLIENT_SERVED, CLIENT_CLOSED } state;
-	bool is_known; /* to the server */
-	bool is_own;   /* it is the replica's own mount */
+	bool is_known;       /* to the server */
+	bool is_own;         /* it is the replica's own mount */
+	bool awaits_outcome; /* It was served when the failover began. */
 	char *address;
 	char *subject; /* of its certificate; NULL: it has none */
 };
@@ -60,6 +62,21 @@ struct replica_hold {
 	struct server_terms terms;
 	bool is_active;
 	msec_t began_ms;
+};
+
+/* A failover lasts from the end of a role that has served until no connection is held. */
+struct replica_failover {
+	enum {
+		FAILOVER_PHASE_NONE,
+		FAILOVER_PHASE_ELECTION,
+		FAILOVER_PHASE_SYNC,
+		FAILOVER_PHASE_BARRIER
+	} phase;
+	msec_t phase_began_ms;
+	msec_t phase_ms[FAILOVER_PHASE_BARRIER + 1]; /* Each is the sum over all attempts. */
+	size_t counts[OUTCOME_COUNT];
+	bool is_planned;
+	char cause[160];
 };
 
 struct replica {
@@ -89,6 +106,7 @@ struct replica {
 	/* The role. */
 	enum zab_state state;
 	struct replica_hold hold;
+	struct replica_failover failover;
 	msec_t lapsed_said_ms;        /* when lapsed leases were last logged */
 	msec_t looking_ms;            /* since when it was LOOKING last */
 	session_id_t next_session_id; /* 0: as the config says */
@@ -166,8 +184,8 @@ void replica_put(struct replica *replica, const struct replica_action *action);
 void replica_forget_wishes(struct replica *replica);
 /* Tell the core if tree_contradicted_zxid has changed. */
 void replica_report_contradiction(struct replica *replica);
-/* ZAB_LOG */
-void replica_log(struct replica *replica, enum log_level level, const char *format, ...)
+/* Put a ZAB_LOG. The returned text lasts until all wishes are taken. */
+const char *replica_log(struct replica *replica, enum log_level level, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 /* The server forgets what came by that link, if it was a learner's. */
 void replica_forget_learner(struct replica *replica, zab_link_t link);
@@ -181,7 +199,8 @@ void replica_close_clients(struct replica *replica);
 /* Hand a client that waits to the server. False: none waits. */
 bool replica_serve_client(struct replica *replica);
 /* The server has closed a client's connection. */
-void replica_note_client_closed(struct replica *replica, connection_id_t connection);
+void replica_note_client_closed(struct replica *replica, connection_id_t connection,
+				enum failover_outcome outcome);
 void replica_free_clients(struct replica *replica);
 
 /* ---- replica_hold.c ---- */
@@ -189,12 +208,25 @@ void replica_free_clients(struct replica *replica);
 /* A search for a leader begins. Return false if the server can't hold its connections. */
 bool replica_begin_hold(struct replica *replica);
 /* Close the held connections, if there is a hold. */
-void replica_abandon_hold(struct replica *replica, const char *why);
+void replica_abandon_hold(struct replica *replica, enum failover_outcome outcome, const char *why);
 /* Call it at each tick of a hold. */
 void replica_review_hold(struct replica *replica);
 msec_t replica_hold_end_ms(const struct replica *replica);
 /* Serve in the role, with the server that holds or with a new one. */
 void replica_serve_role(struct replica *replica, const struct zab_action *role);
+
+/* ---- replica_failover.c ---- */
+
+void replica_begin_failover(struct replica *replica, const char *cause);
+void replica_note_failover_phase(struct replica *replica, const struct zab_action *role);
+/* Only the first outcome of a client counts. */
+void replica_count_outcome(struct replica *replica, struct replica_client *client,
+			   enum failover_outcome outcome);
+void replica_count_outcome_of_all(struct replica *replica, enum failover_outcome outcome);
+/* Report the failover, unless the barrier still holds connections. */
+void replica_end_failover(struct replica *replica);
+void replica_trace_vote(struct replica *replica, const char *direction, int64_t sid,
+			struct bytes bytes);
 
 /* ---- replica_link.c ---- */
 

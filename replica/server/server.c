@@ -95,7 +95,6 @@ void server_free_into(struct server *server, struct list *deferred_watches)
 	spool_release(&server->queues.others);
 	spool_release(&server->queues.writes);
 	size_scan_free(server->sizes);
-	free(server->expiries);
 	apply_release(&server->apply);
 	watches_release_into(&server->watches, deferred_watches);
 	buf_release(&server->actions.packets);

@@ -126,7 +126,10 @@ struct server_config {
 	void *ensemble_data;
 	struct recall_log *recall; /* is given what is applied; NULL: recall is not offered */
 	struct metrics *metrics;   /* what it counts; NULL: nothing */
-	server_audit_fn *audit;    /* NULL: nobody keeps an audit log */
+	void (*log)(enum log_level level, const char *text, void *data); /* or NULL */
+	void *log_data;
+	bool traces;            /* The log also gets the level DEBUG. */
+	server_audit_fn *audit; /* NULL: nobody keeps an audit log */
 	void *audit_data;
 	struct audit_log *audit_log;   /* The replica makes it of the two above; or it is NULL. */
 	const char *audit_user;        /* whose process this is */
@@ -196,6 +199,8 @@ zk_features_t server_offered_features(const struct server *server);
 void server_hold(struct server *server);
 /* The next role begins, as with server_start. A learner's log ends at proposed. */
 void server_rejoin(struct server *server, enum server_role role, uint32_t epoch, zxid_t proposed);
+/* Return whether no connection is held any more, and how many writes waited for that. */
+bool server_has_released(const struct server *server, size_t *ret_write_count);
 
 /* ---- events ---- */
 
@@ -363,10 +368,11 @@ struct server_action {
 	zxid_t zxid;        /* APPEND; CLOSE: the last that is applied here */
 	zxid_t seen_zxid;   /* CLOSE: the client has seen this one, and was refused for it; or 0 */
 	const char *why;    /* CLOSE, CLOSE_LEARNER: for the log */
-	struct blob *txn;   /* APPEND: take a reference to keep it beyond the next event */
-	struct blob *blob;  /* SEND: it holds the bytes, or is NULL */
-	zab_link_t link;    /* SYNC, TO_LEARNER, CLOSE_LEARNER */
-	int64_t sid;        /* HAND_OVER */
+	enum failover_outcome outcome; /* CLOSE: a failover counts the connection as this. */
+	struct blob *txn;         /* APPEND: take a reference to keep it beyond the next event */
+	struct blob *blob;        /* SEND: it holds the bytes, or is NULL */
+	zab_link_t link;          /* SYNC, TO_LEARNER, CLOSE_LEARNER */
+	int64_t sid;              /* HAND_OVER */
 	struct zab_packet packet; /* TO_LEARNER, TO_LEADER: valid until the next event */
 };
 
@@ -378,13 +384,6 @@ bool server_take_action(struct server *server, struct server_action *ret_action)
 /* For the log, once: that a write has passed a soft quota; NULL: none has. Valid until the next
  * event; of several the last. */
 const char *server_take_warning(struct server *server);
-
-/* For the log: the sessions that have expired since the last call. Valid until the next event. */
-struct server_expiry {
-	session_id_t id;
-	int32_t timeout_ms;
-};
-size_t server_take_expiries(struct server *server, const struct server_expiry **ret_expiries);
 
 /* For the log: how many connections were closed since the last call for lack of a renewal. */
 size_t server_take_lapsed(struct server *server);

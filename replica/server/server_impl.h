@@ -128,6 +128,7 @@ struct server_intake {
 struct server_hold {
 	enum { HOLD_NONE, HOLD_LEADERLESS, HOLD_BARRIER_SENT, HOLD_BARRIER_KNOWN } phase;
 	zxid_t barrier_zxid; /* In HOLD_BARRIER_KNOWN, the hold ends when this one is applied. */
+	size_t write_count;  /* The end of the hold has sent so many writes. */
 };
 
 /* lease.h */
@@ -165,9 +166,7 @@ struct server {
 	/* The rest is for the operator. */
 	struct server_stats stats;
 	struct size_scan *sizes;
-	struct watching_told told;      /* by the event that is just being told */
-	struct server_expiry *expiries; /* not taken yet */
-	size_t expiry_count, expiry_capacity;
+	struct watching_told told; /* by the event that is just being told */
 	uint64_t digest_mismatches;
 	zxid_t digest_mismatch_zxid;
 	uint64_t unfit_count;

@@ -75,6 +75,7 @@ static struct asked_sync *ask_own_sync(struct server *server)
 
 void sync_send_barrier(struct server *server)
 {
+	action_log(server, LOG_LEVEL_DEBUG, "sending the barrier to the leader");
 	ask_own_sync(server)->is_barrier = true;
 }
 

@@ -9,7 +9,6 @@
 #include "replica/server/removal.h"
 #include "replica/server/sync.h"
 #include "src/base/assert.h"
-#include "src/base/mem.h"
 
 static msec_t sessionless_end_ms(const struct server *server, const struct connection *connection)
 {
@@ -71,25 +70,15 @@ static void expire_sessions(struct server *server)
 	while (may_expire(server) &&
 	       (session = session_next_expired(&server->tracker, server->now_ms))) {
 		metrics_count(server->config.metrics, METRIC_SESSIONS_EXPIRED, 1);
-		server->expiries = mem_grow(server->expiries, server->expiry_count,
-					    &server->expiry_capacity, sizeof(*server->expiries));
-		server->expiries[server->expiry_count++] =
-			(struct server_expiry){session->id, session->timeout_ms};
+		action_log(server, LOG_LEVEL_INFO,
+			   "session 0x%llx has expired: its client was silent for more than %d ms",
+			   (unsigned long long)session->id, (int)session->timeout_ms);
 		if (session->is_local)
 			local_end(server, session->id);
 		else
 			proposal_close_session(server, session->id);
 	}
 	session_clear_graves(&server->tracker, server->now_ms);
-}
-
-size_t server_take_expiries(struct server *server, const struct server_expiry **ret_expiries)
-{
-	size_t count = server->expiry_count;
-
-	*ret_expiries = server->expiries;
-	server->expiry_count = 0;
-	return count;
 }
 
 /* No work may stay overdue, because the driver would conclude that its loop is late. */

@@ -105,8 +105,8 @@ size_t zab_peek_deliveries(const struct zab *zab, const struct blob *ret_txns[],
 	return count;
 }
 
-static void emit_text(struct zab *zab, enum zab_action_type type, enum log_level level,
-		      const char *format, va_list arguments)
+static struct zab_action *emit_text(struct zab *zab, enum zab_action_type type,
+				    enum log_level level, const char *format, va_list arguments)
 {
 	char text[512];
 	struct blob *owned;
@@ -117,6 +117,8 @@ static void emit_text(struct zab *zab, enum zab_action_type type, enum log_level
 	action = zab_emit(zab, type, owned);
 	action->level = level;
 	action->text = (const char *)owned->bytes;
+	action->ends_service = false;
+	return action;
 }
 
 void zab_log(struct zab *zab, enum log_level level, const char *format, ...)
@@ -145,7 +147,7 @@ void zab_leave(struct zab *zab, enum log_level level, const char *format, ...)
 	if (zab->is_leaving)
 		return;
 	va_start(arguments, format);
-	emit_text(zab, ZAB_LOG, level, format, arguments);
+	emit_text(zab, ZAB_LOG, level, format, arguments)->ends_service = zab->is_serving;
 	va_end(arguments);
 	zab->is_leaving = true;
 }

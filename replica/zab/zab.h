@@ -393,6 +393,7 @@ struct zab_action {
 	enum zab_state state;
 	uint32_t epoch;
 	bool is_serving;
+	bool ends_service; /* LOG: the text says why a role that has served ends. */
 	enum log_level level;
 	struct bytes bytes;       /* NOTIFY, SEND; SET_EPOCHS, INSTALL_SNAPSHOT: marks */
 	struct blob *txn;         /* APPEND, DELIVER: take a reference to keep it */

@@ -290,6 +290,7 @@ static void perform(struct world *world, const struct replica_action *action)
 		world->must_reload = true;
 		break;
 	case REPLICA_ROLE:
+	case REPLICA_FAILOVER:
 		break;
 	}
 }

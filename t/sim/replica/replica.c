@@ -223,6 +223,7 @@ static bool begin(struct sim_host *host, struct zab_durable *durable)
 		.zab = host->config,
 		.read_only_after_ms = replica->read_only_after_ms,
 		.ignores_leases = replica->ignores_leases,
+		.keeps_leader_free = replica->keeps_leader_free,
 		.hold_ms = replica->hold_ms,
 	};
 	struct tree *tree = load(replica);
@@ -231,6 +232,7 @@ static bool begin(struct sim_host *host, struct zab_durable *durable)
 		return false;
 	/* Clients have no password that would let them. */
 	config.server.reconfig_enabled = config.server.skip_acl = host->config.may_reconfigure;
+	config.server.traces |= host->world->is_tracing;
 	if (durable->tree_zxid != 0)
 		durable->tree_digest = tree_digest(tree);
 	durable->is_tree_wrong = replica->is_flagged;
@@ -486,6 +488,8 @@ static bool act(struct sim_host *host)
 		break;
 	case REPLICA_RELOAD:
 		begin_reload(replica);
+		break;
+	case REPLICA_FAILOVER:
 		break;
 	}
 	return true;

@@ -23,6 +23,7 @@ struct whole_replica {
 	msec_t read_only_after_ms; /* struct replica_config */
 	msec_t hold_ms;            /* likewise */
 	bool ignores_leases;       /* likewise */
+	bool keeps_leader_free;
 	enum server_mutation mutation;
 	size_t pending_max; /* what waits for the disk, beyond which no transactions are made */
 	msec_t wall_skew_ms;
