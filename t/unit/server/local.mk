@@ -14,6 +14,7 @@ unit_tests += \
 	%D%/test-relay \
 	%D%/test-replay \
 	%D%/test-server \
+	%D%/test-server-hold \
 	%D%/test-server-refusals \
 	%D%/test-server-removal \
 	%D%/test-server-sasl \

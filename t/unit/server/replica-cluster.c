@@ -63,11 +63,16 @@ static void free_host(struct sim_host *host)
 	free(node);
 }
 
-void cluster_init_replicas(struct sim_ensemble *cluster, uint64_t seed)
+void cluster_init_observed(struct sim_ensemble *cluster, int observer_count, uint64_t seed)
 {
 	static const struct sim_kind kind = {.new_host = new_host, .free_host = free_host};
 
-	cluster_init(cluster, &kind, CLUSTER_NODE_COUNT, 0, seed);
+	cluster_init(cluster, &kind, CLUSTER_NODE_COUNT, observer_count, seed);
+}
+
+void cluster_init_replicas(struct sim_ensemble *cluster, uint64_t seed)
+{
+	cluster_init_observed(cluster, 0, seed);
 }
 
 /* ---- life ---- */
@@ -80,7 +85,7 @@ void cluster_keep_history(struct sim_ensemble *cluster, size_t count_max)
 
 void cluster_serve_readers(struct sim_ensemble *cluster, msec_t after_ms, bool local_sessions)
 {
-	for (int64_t sid = 1; sid <= CLUSTER_NODE_COUNT; sid++) {
+	for (int64_t sid = 1; sid <= cluster->count; sid++) {
 		struct whole_replica *replica = &node_of(cluster, sid)->replica;
 
 		replica->read_only_after_ms = after_ms;
@@ -90,7 +95,7 @@ void cluster_serve_readers(struct sim_ensemble *cluster, msec_t after_ms, bool l
 
 void cluster_hold_connections(struct sim_ensemble *cluster)
 {
-	for (int64_t sid = 1; sid <= CLUSTER_NODE_COUNT; sid++) {
+	for (int64_t sid = 1; sid <= cluster->count; sid++) {
 		struct whole_replica *replica = &node_of(cluster, sid)->replica;
 
 		replica->hold_ms = CLUSTER_HOLD_MS;
@@ -125,9 +130,9 @@ void cluster_stop(struct sim_ensemble *cluster, int64_t sid)
 
 int64_t cluster_begin(struct sim_ensemble *cluster)
 {
-	for (int64_t sid = 1; sid <= CLUSTER_NODE_COUNT; sid++)
+	for (int64_t sid = 1; sid <= cluster->count; sid++)
 		cluster_start(cluster, sid);
-	return cluster_await(cluster, CLUSTER_NODE_COUNT);
+	return cluster_await(cluster, cluster->count);
 }
 
 void cluster_stick(struct sim_ensemble *cluster, int64_t sid, bool is_stuck)

@@ -12,6 +12,8 @@
 enum { CLUSTER_NODE_COUNT = 3 };
 
 void cluster_init_replicas(struct sim_ensemble *cluster, uint64_t seed);
+/* The observers follow the three voters. */
+void cluster_init_observed(struct sim_ensemble *cluster, int observer_count, uint64_t seed);
 struct fake_driver *cluster_driver(struct sim_ensemble *cluster, int64_t sid);
 struct replica *cluster_replica(struct sim_ensemble *cluster, int64_t sid); /* NULL: it is down */
 

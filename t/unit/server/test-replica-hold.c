@@ -1,4 +1,6 @@
 /* Connections survive an election, and end before their sessions can expire. */
+#include <string.h>
+
 #include "src/zk/opcode.h"
 #include "t/unit/lib/cmocka.h"
 #include "t/unit/server/replica-cluster.h"
@@ -11,6 +13,7 @@ struct fixture {
 	struct sim_obstacles obstacles;
 	struct fake_driver *driver;
 	session_id_t session;
+	struct metrics *metrics; /* Server 1 counts here. */
 };
 
 static int set_up(void **state)
@@ -19,6 +22,8 @@ static int set_up(void **state)
 
 	cluster_init_replicas(&f->cluster, 1);
 	cluster_hold_connections(&f->cluster);
+	f->metrics = metrics_new();
+	whole_replica_of(sim_ensemble_host(&f->cluster, 1))->server.metrics = f->metrics;
 	*state = f;
 	return 0;
 }
@@ -28,6 +33,7 @@ static int tear_down(void **state)
 	struct fixture *f = *state;
 
 	sim_ensemble_release(&f->cluster);
+	metrics_free(f->metrics);
 	test_free(f);
 	return 0;
 }
@@ -103,6 +109,24 @@ static msec_t keep_asking(struct fixture *f, msec_t limit_ms)
 		cluster_run(&f->cluster, 100);
 	}
 	return lasted_ms;
+}
+
+/* Return the server's log from the first occurrence of the text, or NULL. */
+static const char *find_logged(struct fixture *f, int64_t sid, const char *text)
+{
+	struct buf *said = member(f, sid)->host.said;
+
+	buf_append(said, "", 1);
+	said->size--;
+	return strstr((const char *)said->data, text);
+}
+
+/* Server 1 has counted its only connection as this, and as nothing else. */
+static void expect_outcome(struct fixture *f, enum failover_outcome expected)
+{
+	for (enum failover_outcome outcome = 0; outcome < OUTCOME_COUNT; outcome++)
+		assert_int_equal(f->metrics->failover_connections[outcome], outcome == expected);
+	assert_int_equal(fake_is_closed(f->driver, CLIENT), expected != OUTCOME_KEPT);
 }
 
 /* ---- holding ---- */
@@ -190,7 +214,12 @@ static void test_a_connection_whose_session_has_moved_is_not_held(void **state)
 	assert_int_equal(cluster_connect(&f->cluster, f->away, OTHER, f->session), f->session);
 	give_up_a_write(f);
 	hand_over(f, f->away);
+	/* This leader does not know where the session is, so it would accept the write. */
+	hand_over(f, f->leader);
 	expect_no_effect(f);
+	expect_outcome(f, OUTCOME_MOVED);
+	assert_non_null(
+		find_logged(f, f->home, "connections: 0 kept, 1 closed (moved); held writes: 0;"));
 }
 
 static void test_a_leader_in_between_may_not_have_logged_the_move(void **state)
@@ -204,6 +233,7 @@ static void test_a_leader_in_between_may_not_have_logged_the_move(void **state)
 	assert_int_equal(cluster_connect(&f->cluster, f->away, OTHER, f->session), f->session);
 	hand_over(f, f->leader);
 	expect_no_effect(f);
+	expect_outcome(f, OUTCOME_UNSUPPORTED);
 }
 
 static void test_a_connection_is_kept_through_several_epochs(void **state)
@@ -261,6 +291,8 @@ static void test_a_hold_is_bounded(void **state)
 	begin(f);
 	silence_others(f);
 	assert_in_range(keep_asking(f, TIMEOUT_MS), END_MS - 100, END_MS + 200);
+	expect_outcome(f, OUTCOME_TIMEOUT);
+	assert_non_null(find_logged(f, f->home, "closing 1 held client connections: no leader"));
 }
 
 static void test_a_hold_ends_soon_if_the_other_members_are_down(void **state)
@@ -271,6 +303,7 @@ static void test_a_hold_ends_soon_if_the_other_members_are_down(void **state)
 	cluster_stop(&f->cluster, f->away);
 	cluster_stop(&f->cluster, f->leader);
 	assert_in_range(keep_asking(f, TIMEOUT_MS), 0, 500);
+	expect_outcome(f, OUTCOME_NO_QUORUM);
 }
 
 static void test_a_hold_does_not_delay_read_only_mode(void **state)
@@ -282,6 +315,7 @@ static void test_a_hold_does_not_delay_read_only_mode(void **state)
 	silence_others(f);
 	assert_in_range(keep_asking(f, TIMEOUT_MS), 1000, CLUSTER_SILENCE_MS + 1200);
 	assert_true(replica_is_read_only(f->driver->replica));
+	expect_outcome(f, OUTCOME_ROLE);
 }
 
 static void test_a_session_moves_while_the_disk_of_the_leader_is_stalled(void **state)
@@ -346,6 +380,134 @@ static void test_the_own_mount_reads_while_the_server_takes_no_writes(void **sta
 	assert_int_not_equal(connect_own_reader(f, OTHER, 0), 0);
 	fake_read(f->driver, OTHER, ZK_OP_EXISTS, "/", false);
 	assert_int_equal(fake_take_code(f->driver, OTHER), ZK_OK);
+}
+
+static void test_a_leader_that_logs_no_moves_ends_the_hold_and_allows_no_other(void **state)
+{
+	struct fixture *f = *state;
+
+	member(f, 2)->hold_ms = 0;
+	begin(f);
+	hand_over(f, f->away);
+	expect_outcome(f, OUTCOME_UNSUPPORTED);
+	connect_to(f, f->home);
+	metrics_reset(f->metrics);
+	cluster_stop(&f->cluster, f->away);
+	cluster_settle(&f->cluster);
+	expect_outcome(f, OUTCOME_UNSUPPORTED);
+}
+
+static void test_a_member_with_clientholdms_0_holds_nothing(void **state)
+{
+	struct fixture *f = *state;
+
+	member(f, 1)->hold_ms = 0;
+	begin(f);
+	hand_over(f, f->away);
+	expect_outcome(f, OUTCOME_UNSUPPORTED);
+}
+
+static void test_without_leaderserves_only_the_new_leader_closes(void **state)
+{
+	struct fixture *f = *state;
+
+	member(f, 1)->keeps_leader_free = true;
+	begin(f);
+	hand_over(f, f->away);
+	expect_outcome(f, OUTCOME_KEPT);
+	metrics_reset(f->metrics);
+	hand_over(f, f->home);
+	expect_outcome(f, OUTCOME_ROLE);
+}
+
+static void test_a_snapshot_ends_the_hold(void **state)
+{
+	struct fixture *f = *state;
+
+	cluster_keep_history(&f->cluster, 2);
+	begin(f);
+	isolate(f, f->home);
+	for (int i = 0; i < 10; i++)
+		assert_int_not_equal(cluster_connect(&f->cluster, f->away, OTHER, 0), 0);
+	cluster_write_tree(&f->cluster, f->leader);
+	reconnect_home(f);
+	expect_outcome(f, OUTCOME_SNAPSHOT);
+}
+
+static void test_an_observer_keeps_its_clients_with_a_new_leader_but_not_a_new_master(void **state)
+{
+	enum { OBSERVER = 4 };
+	struct fixture *f = *state;
+
+	sim_ensemble_release(&f->cluster);
+	cluster_init_observed(&f->cluster, 1, 1);
+	cluster_hold_connections(&f->cluster);
+	for (int64_t sid = 1; sid <= OBSERVER; sid++)
+		member(f, sid)->host.config.has_observer_masters = true;
+	member(f, OBSERVER)->server.metrics = f->metrics;
+	begin(f);
+	connect_to(f, OBSERVER);
+	hand_over(f, f->away);
+	cluster_run(&f->cluster, 2000);
+	expect_outcome(f, OUTCOME_KEPT);
+	metrics_reset(f->metrics);
+	cluster_cut(&f->cluster, OBSERVER);
+	cluster_run(&f->cluster, 2000);
+	expect_outcome(f, OUTCOME_OBSERVER_MASTER);
+}
+
+/* ---- the report ---- */
+
+static void test_one_line_has_the_cause_the_phases_and_the_connections(void **state)
+{
+	struct fixture *f = *state;
+	const struct summary *times = f->metrics->summaries;
+	const char *line;
+
+	begin(f);
+	assert_null(find_logged(f, f->home, "failover took"));
+	assert_int_not_equal(cluster_connect(&f->cluster, f->home, OTHER, 0), 0);
+	sim_host_pause(&member(f, f->away)->host, f->cluster.world.now_us + 200000);
+	cluster_stick(&f->cluster, f->home, true);
+	cluster_stop(&f->cluster, f->leader);
+	fake_create(f->driver, CLIENT, "/a", "", ZK_PERSISTENT);
+	cluster_run(&f->cluster, 1000);
+	fake_close(f->driver, OTHER);
+	cluster_stick(&f->cluster, f->home, false);
+	cluster_run(&f->cluster, 1000);
+	line = find_logged(f, f->home, "failover took 100");
+	assert_non_null(line);
+	assert_null(strstr(line + 1, "failover took"));
+	assert_non_null(strstr(line, "; connections: 1 kept, 1 closed (other); held writes: 1; "
+				     "cause: the connection to the leader, server 3, has ended"));
+	assert_in_range(times[METRIC_FAILOVER_ELECTION_TIME].sum, 200, 450);
+	assert_in_range(times[METRIC_FAILOVER_SYNC_TIME].sum, 550, 810);
+	assert_in_range(times[METRIC_FAILOVER_BARRIER_TIME].sum, 0, 2);
+	assert_int_equal(f->metrics->counters[METRIC_PLANNED_FAILOVERS], 0);
+	hand_over(f, f->home);
+	assert_int_equal(f->metrics->counters[METRIC_FAILOVERS], 2);
+	assert_int_equal(f->metrics->counters[METRIC_PLANNED_FAILOVERS], 1);
+	assert_int_equal(f->metrics->counters[METRIC_HELD_WRITES], 1);
+}
+
+static void test_the_trace_has_the_decisions_but_no_path_or_value(void **state)
+{
+	static const char *const lines[] = {"vote to server",    "vote from server",
+					    "its lease has",     "sending the barrier",
+					    "the barrier is at", "sending the held create"};
+	struct fixture *f = *state;
+
+	member(f, 1)->server.traces = true;
+	begin(f);
+	assert_int_not_equal(cluster_connect(&f->cluster, f->away, OTHER, 0), 0);
+	cluster_stop(&f->cluster, f->leader);
+	fake_create(f->driver, CLIENT, "/secret", "secret", ZK_PERSISTENT);
+	cluster_run(&f->cluster, 1000);
+	for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
+		assert_non_null(find_logged(f, f->home, lines[i]));
+		assert_null(find_logged(f, f->away, lines[i]));
+	}
+	assert_null(find_logged(f, f->home, "secret"));
 }
 
 /* ---- silence ---- */
@@ -427,6 +589,8 @@ static void test_a_held_write_does_not_delay_that(void **state)
 	silence_others(f);
 	fake_create(f->driver, CLIENT, "/a", "", ZK_PERSISTENT);
 	assert_in_range(keep_asking(f, TIMEOUT_MS), 6000, 6800);
+	expect_outcome(f, OUTCOME_LEASE);
+	assert_int_equal(f->metrics->counters[METRIC_CLOSED_FOR_LEASE], 1);
 }
 
 /* The client was silent for long, so only its last contact could still save the session. */
@@ -499,6 +663,13 @@ int main(void)
 		TEST(test_a_session_moves_while_the_disk_of_the_leader_is_stalled),
 		TEST(test_the_own_mount_reads_during_a_hold),
 		TEST(test_the_own_mount_reads_while_the_server_takes_no_writes),
+		TEST(test_a_leader_that_logs_no_moves_ends_the_hold_and_allows_no_other),
+		TEST(test_a_member_with_clientholdms_0_holds_nothing),
+		TEST(test_without_leaderserves_only_the_new_leader_closes),
+		TEST(test_a_snapshot_ends_the_hold),
+		TEST(test_an_observer_keeps_its_clients_with_a_new_leader_but_not_a_new_master),
+		TEST(test_one_line_has_the_cause_the_phases_and_the_connections),
+		TEST(test_the_trace_has_the_decisions_but_no_path_or_value),
 		TEST(test_a_follower_with_a_bad_link_does_not_unseat_the_leader),
 		TEST(test_followers_wait_for_synclimit_beside_an_earlier_release),
 		TEST(test_a_stalled_follower_does_not_take_its_leader_for_silent),
