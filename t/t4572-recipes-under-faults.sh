@@ -32,8 +32,9 @@ test_expect_success RELEASED_SOURCE,INOTIFYWAIT 'the judge finds two leaders wit
 '
 
 # The leader's child must not keep the old mount open: inotifywait would then hang instead.
+# Other recipes keep it open for a moment, so a quick remount could hide the fault.
 test_expect_success RELEASED_SOURCE,INOTIFYWAIT 'it finds a passed barrier with them' '
-	finds "a passed barrier" mount-stopped "s/^exec lead/& 9>\&-/"
+	finds "a passed barrier" mount-removed "s/^exec lead/& 9>\&-/"
 '
 
 test_done

@@ -167,6 +167,9 @@ class Trial:
             host.end_mount(signal.SIGTERM if fault == "mount-stopped" else signal.SIGKILL)
             self.linger(2)
             host.mount()
+        elif fault == "mount-removed":
+            host.end_mount(signal.SIGTERM)
+            wait_for("a violation", lambda: False)
         else:
             for service in self.services:
                 if service.host is host:
@@ -247,7 +250,8 @@ def main():
     parser.add_argument("--page", default=os.environ["srcdir"] + "/src/man/zkfs-recipes.7")
     parser.add_argument("--options", default="", help="more mount options, each after a comma")
     parser.add_argument("--seed", type=int, default=1)
-    parser.add_argument("--faults", nargs="+", choices=FAULTS, help="only these, and at the leader")
+    parser.add_argument("--faults", nargs="+", choices=(*FAULTS, "mount-removed"),
+                        help="only these, and at the leader")
     arguments = parser.parse_args()
     trial = Trial(arguments)
     trial.set_up()
