@@ -2,6 +2,8 @@
 EXTRA_DIST += %D%/common.sh %D%/test %D%/lint %D%/quickstart %D%/portability %D%/smoke .ci/run
 EXTRA_DIST += %D%/test-run %D%/test-report %D%/build-release %D%/releases
 EXTRA_DIST += %D%/test-explore %D%/apache %D%/apache-jars
+EXTRA_DIST += %D%/coverage %D%/conditions
+EXTRA_DIST += %D%/measure/fast_tests.py %D%/measure/switches.py %D%/measure/switch.h
 
 dist_bin_SCRIPTS += %D%/zkCli.sh %D%/zkServer.sh %D%/zkServer-initialize.sh %D%/zkEnv.sh
 dist_bin_SCRIPTS += %D%/zkfs-init %D%/zkfs-install %D%/zkCleanup.sh

@@ -48,6 +48,9 @@ environment_ci = $(environment_basic) FAILOVER_SEEDS=200 TEST_BURST=1000
 suite_units = $(unit_tests) $(fuzzers)
 environment_units = STORE_EVERY=16 SNAP_STEPS=12
 
+# scripts/coverage and scripts/conditions run these programs, and the simulators.
+suite_fast = $(filter t/unit/zab/% t/unit/server/% t/sim/scenario/%,$(test_programs))
+
 # These scripts compile, so they run apart from the others.
 suite_package = $(call scripts,t0020 t0022)
 environment_package = TEST_PACKAGE=1
