@@ -24,7 +24,7 @@ endif
 
 # Cluster tests link the simulators' libraries instead of their folder's.
 $(cluster_tests): LDADD = t/unit/lib/libcluster.a $(sim_libs)
-cluster_objects = $(addsuffix .o,$(cluster_tests))
+cluster_objects = $(addsuffix .o,$(cluster_tests)) t/unit/server/hold-fixture.o
 $(cluster_objects): AM_CPPFLAGS += -DWITH_MUTATIONS
 
 # make check-FOLDER builds and runs the tests of one folder.

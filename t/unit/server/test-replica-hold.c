@@ -1,133 +1,9 @@
-/* Connections survive an election, and end before their sessions can expire. */
+/* Connections survive an election, and each member reports what became of them. */
 #include <string.h>
 
-#include "src/zk/opcode.h"
-#include "t/unit/lib/cmocka.h"
-#include "t/unit/server/replica-cluster.h"
-
-enum { TIMEOUT_MS = 10000, CLIENT = 1, OTHER = 2 };
-
-struct fixture {
-	struct sim_ensemble cluster;
-	int64_t leader, home, away; /* The client is at the follower home. */
-	struct sim_obstacles obstacles;
-	struct fake_driver *driver;
-	session_id_t session;
-	struct metrics *metrics; /* Server 1 counts here. */
-};
-
-static int set_up(void **state)
-{
-	struct fixture *f = test_calloc(1, sizeof(*f));
-
-	cluster_init_replicas(&f->cluster, 1);
-	cluster_hold_connections(&f->cluster);
-	f->metrics = metrics_new();
-	whole_replica_of(sim_ensemble_host(&f->cluster, 1))->server.metrics = f->metrics;
-	*state = f;
-	return 0;
-}
-
-static int tear_down(void **state)
-{
-	struct fixture *f = *state;
-
-	sim_ensemble_release(&f->cluster);
-	metrics_free(f->metrics);
-	test_free(f);
-	return 0;
-}
-
-static struct whole_replica *member(struct fixture *f, int64_t sid)
-{
-	return whole_replica_of(sim_ensemble_host(&f->cluster, sid));
-}
-
-static void connect_to(struct fixture *f, int64_t sid)
-{
-	f->driver = cluster_driver(&f->cluster, sid);
-	f->session = cluster_connect(&f->cluster, sid, CLIENT, 0);
-	assert_int_not_equal(f->session, 0);
-}
-
-static void begin(struct fixture *f)
-{
-	f->leader = cluster_begin(&f->cluster);
-	assert_int_equal(f->leader, 3);
-	f->home = 1;
-	f->away = 2;
-	cluster_run(&f->cluster, 200);
-	connect_to(f, f->home);
-}
-
-/* Only the links fall silent, so the server does not know that the others are out of reach. */
-static void isolate(struct fixture *f, int64_t sid)
-{
-	for (int64_t other = 1; other <= CLUSTER_NODE_COUNT; other++) {
-		sim_net_obstruct(&f->cluster.net, &f->obstacles, SIM_QUORUM_BLOCKED, sid, other);
-		sim_net_obstruct(&f->cluster.net, &f->obstacles, SIM_QUORUM_BLOCKED, other, sid);
-	}
-}
-
-static void reconnect_home(struct fixture *f)
-{
-	cluster_cut(&f->cluster, f->home);
-	sim_net_clear(&f->cluster.net, &f->obstacles);
-	cluster_run(&f->cluster, 1500);
-}
-
-static void silence_others(struct fixture *f)
-{
-	sim_host_pause(&member(f, f->leader)->host, INT32_MAX);
-	sim_host_pause(&member(f, f->away)->host, INT32_MAX);
-}
-
-static void hand_over(struct fixture *f, int64_t target)
-{
-	sim_host_hand_over(sim_ensemble_leader(&f->cluster), target);
-	cluster_run(&f->cluster, 100);
-	assert_int_equal(sim_ensemble_leader(&f->cluster)->sid, target);
-}
-
-static const struct tree *leaders_tree(struct fixture *f)
-{
-	return replica_tree(cluster_replica(&f->cluster, sim_ensemble_leader(&f->cluster)->sid));
-}
-
-static bool exists(struct fixture *f, const char *path)
-{
-	return tree_find(leaders_tree(f), bytes_of_text(path));
-}
-
-/* The client keeps asking. Return how long its connection lasts, up to the limit. */
-static msec_t keep_asking(struct fixture *f, msec_t limit_ms)
-{
-	msec_t lasted_ms = 0;
-
-	for (; lasted_ms < limit_ms && !fake_is_closed(f->driver, CLIENT); lasted_ms += 100) {
-		fake_read(f->driver, CLIENT, ZK_OP_EXISTS, "/", false);
-		cluster_run(&f->cluster, 100);
-	}
-	return lasted_ms;
-}
-
-/* Return the server's log from the first occurrence of the text, or NULL. */
-static const char *find_logged(struct fixture *f, int64_t sid, const char *text)
-{
-	struct buf *said = member(f, sid)->host.said;
-
-	buf_append(said, "", 1);
-	said->size--;
-	return strstr((const char *)said->data, text);
-}
-
-/* Server 1 has counted its only connection as this, and as nothing else. */
-static void expect_outcome(struct fixture *f, enum failover_outcome expected)
-{
-	for (enum failover_outcome outcome = 0; outcome < OUTCOME_COUNT; outcome++)
-		assert_int_equal(f->metrics->failover_connections[outcome], outcome == expected);
-	assert_int_equal(fake_is_closed(f->driver, CLIENT), expected != OUTCOME_KEPT);
-}
+#include "replica/server/replica_impl.h"
+#include "replica/zab/zab_impl.h"
+#include "t/unit/server/hold-fixture.h"
 
 /* ---- holding ---- */
 
@@ -451,9 +327,124 @@ static void test_an_observer_keeps_its_clients_with_a_new_leader_but_not_a_new_m
 	cluster_run(&f->cluster, 2000);
 	expect_outcome(f, OUTCOME_KEPT);
 	metrics_reset(f->metrics);
+	f->driver->replica->hold.has_master = false; /* Only the new master is an obstacle. */
 	cluster_cut(&f->cluster, OBSERVER);
 	cluster_run(&f->cluster, 2000);
 	expect_outcome(f, OUTCOME_OBSERVER_MASTER);
+}
+
+static void test_the_old_observer_master_is_an_obstacle_too(void **state)
+{
+	struct fixture *f = *state;
+
+	begin(f);
+	f->driver->replica->hold.has_master = true;
+	reconnect_home(f);
+	expect_outcome(f, OUTCOME_OBSERVER_MASTER);
+}
+
+static void test_clients_reconnect_to_a_leader_with_other_extensions(void **state)
+{
+	struct fixture *f = *state;
+
+	begin(f);
+	f->driver->replica->hold.terms.has_keeper_writes = false;
+	hand_over(f, f->away);
+	expect_outcome(f, OUTCOME_UNSUPPORTED);
+}
+
+static void test_a_member_with_a_doubtful_tree_holds_nothing(void **state)
+{
+	struct fixture *f = *state;
+
+	begin(f);
+	zab_set_contradicted(f->driver->replica->zab, replica_committed(f->driver->replica));
+	cluster_stop(&f->cluster, f->leader);
+	cluster_settle(&f->cluster);
+	expect_outcome(f, OUTCOME_SNAPSHOT);
+}
+
+static void test_a_member_without_clients_neither_holds_nor_reports_closing_any(void **state)
+{
+	struct fixture *f = *state;
+
+	begin(f);
+	cluster_stick(&f->cluster, f->away, true);
+	cluster_stop(&f->cluster, f->leader);
+	cluster_run(&f->cluster, 100);
+	assert_null(replica_clients_server(cluster_replica(&f->cluster, f->away)));
+	fake_close(f->driver, CLIENT);
+	cluster_run(&f->cluster, CLUSTER_HOLD_MS);
+	assert_null(find_logged(f, f->home, "held client"));
+}
+
+static void test_a_hold_ends_when_the_data_turns_out_to_be_wrong(void **state)
+{
+	struct fixture *f = *state;
+
+	begin(f);
+	silence_others(f);
+	assert_int_equal(keep_asking(f, 1000), 1000);
+	f->driver->replica->zab->suspect = SUSPECT_WAITING;
+	assert_in_range(keep_asking(f, 1000), 0, 500);
+	expect_outcome(f, OUTCOME_SNAPSHOT);
+}
+
+static void test_the_configuration_is_rewritten_only_if_it_differs(void **state)
+{
+	const struct bytes path = bytes_of_text(TREE_CONFIG_PATH);
+	struct fixture *f = *state;
+	struct tree *tree;
+	msec_t mtime;
+
+	begin(f);
+	tree = replica_tree(f->driver->replica);
+	mtime = znode_stored_stat(tree_find(tree, path)).mtime;
+	hand_over(f, f->away);
+	assert_int_equal(znode_stored_stat(tree_find(tree, path)).mtime, mtime);
+	(void)tree_set_data(tree, path, bytes_of_text("old"), -1, 0, mtime);
+	hand_over(f, f->leader);
+	assert_true(bytes_begins_with(znode_data(tree_find(tree, path)), bytes_of_text("server.")));
+}
+
+static void test_the_wait_for_a_silent_leader_does_not_shorten_the_hold(void **state)
+{
+	struct fixture *f = *state;
+
+	member(f, 1)->hold_ms = CLUSTER_SILENCE_MS - 100;
+	begin(f);
+	silence_others(f);
+	cluster_run(&f->cluster, 2000);
+	expect_outcome(f, OUTCOME_TIMEOUT);
+}
+
+static void test_a_leader_that_steps_down_early_waits_for_the_election(void **state)
+{
+	struct fixture *f = *state;
+
+	begin(f);
+	hand_over(f, f->home);
+	metrics_reset(f->metrics);
+	silence_others(f);
+	cluster_cut(&f->cluster, f->home);
+	assert_in_range(keep_asking(f, TIMEOUT_MS), CLUSTER_HOLD_MS, CLUSTER_HOLD_MS + 500);
+	expect_outcome(f, OUTCOME_TIMEOUT);
+}
+
+static void test_a_leader_that_steps_down_late_waits_for_its_synchronization(void **state)
+{
+	struct fixture *f = *state;
+
+	begin(f);
+	hand_over(f, f->home);
+	metrics_reset(f->metrics);
+	isolate(f, f->home);
+	cluster_run(&f->cluster, CLUSTER_HOLD_MS + 100);
+	cluster_stick(&f->cluster, f->home, true);
+	reconnect_home(f);
+	cluster_stick(&f->cluster, f->home, false);
+	cluster_run(&f->cluster, 100);
+	expect_outcome(f, OUTCOME_KEPT);
 }
 
 /* ---- the report ---- */
@@ -510,141 +501,6 @@ static void test_the_trace_has_the_decisions_but_no_path_or_value(void **state)
 	assert_null(find_logged(f, f->home, "secret"));
 }
 
-/* ---- silence ---- */
-
-static void test_a_follower_with_a_bad_link_does_not_unseat_the_leader(void **state)
-{
-	struct fixture *f = *state;
-
-	begin(f);
-	for (int i = 0; i < 5; i++) {
-		sim_net_cut(&f->cluster.net, f->leader, f->home);
-		assert_int_equal(keep_asking(f, 1000), 1000);
-		assert_false(sim_ensemble_host(&f->cluster, f->home)->is_serving);
-		sim_net_mend(&f->cluster.net, f->leader, f->home);
-		assert_int_equal(cluster_await(&f->cluster, CLUSTER_NODE_COUNT), f->leader);
-		assert_int_equal(keep_asking(f, 200), 200);
-	}
-	assert_int_equal(sim_ensemble_leader(&f->cluster)->epoch, 1);
-}
-
-static void test_followers_wait_for_synclimit_beside_an_earlier_release(void **state)
-{
-	struct fixture *f = *state;
-
-	member(f, 2)->host.is_released = true;
-	begin(f);
-	isolate(f, f->leader);
-	cluster_run(&f->cluster, 3000);
-	assert_true(sim_ensemble_host(&f->cluster, f->home)->is_serving);
-}
-
-static void test_a_stalled_follower_does_not_take_its_leader_for_silent(void **state)
-{
-	struct fixture *f = *state;
-	struct sim_host *host = &member(f, 1)->host;
-
-	begin(f);
-	buf_reset(host->said);
-	sim_host_pause(host, f->cluster.world.now_us + 2000000);
-	cluster_run(&f->cluster, 3000);
-	assert_int_equal(host->said->size, 0);
-}
-
-/* ---- leases ---- */
-
-static void expect_time_to_move(struct fixture *f, int64_t isolated)
-{
-	assert_int_equal(keep_asking(f, 15000), 15000);
-	isolate(f, isolated);
-	assert_in_range(keep_asking(f, TIMEOUT_MS), 6000, 6800);
-	cluster_run(&f->cluster, 3000);
-	assert_int_equal(cluster_connect(&f->cluster, f->away, OTHER, f->session), f->session);
-}
-
-static void test_a_follower_that_is_cut_off_closes_before_the_session_expires(void **state)
-{
-	struct fixture *f = *state;
-
-	member(f, 1)->host.config.silence_ms = 60000;
-	begin(f);
-	expect_time_to_move(f, f->home);
-}
-
-static void test_a_deposed_leader_does_so_too(void **state)
-{
-	struct fixture *f = *state;
-
-	begin(f);
-	connect_to(f, f->leader);
-	expect_time_to_move(f, f->leader);
-}
-
-static void test_a_held_write_does_not_delay_that(void **state)
-{
-	struct fixture *f = *state;
-
-	member(f, 1)->hold_ms = 60000;
-	begin(f);
-	silence_others(f);
-	fake_create(f->driver, CLIENT, "/a", "", ZK_PERSISTENT);
-	assert_in_range(keep_asking(f, TIMEOUT_MS), 6000, 6800);
-	expect_outcome(f, OUTCOME_LEASE);
-	assert_int_equal(f->metrics->counters[METRIC_CLOSED_FOR_LEASE], 1);
-}
-
-/* The client was silent for long, so only its last contact could still save the session. */
-static void test_a_contact_that_the_leader_has_not_confirmed_renews_nothing(void **state)
-{
-	struct fixture *f = *state;
-
-	member(f, 1)->host.config.silence_ms = 60000;
-	begin(f);
-	cluster_run(&f->cluster, 6000);
-	isolate(f, f->home);
-	assert_in_range(keep_asking(f, TIMEOUT_MS), 2500, 3500);
-	assert_non_null(tree_find_session(leaders_tree(f), f->session));
-}
-
-static void test_a_renewal_does_not_wait_for_the_answer_to_the_last_one(void **state)
-{
-	struct fixture *f = *state;
-
-	begin(f);
-	connect_to(f, f->leader);
-	cluster_stop(&f->cluster, f->away);
-	sim_net_cut(&f->cluster.net, f->home, f->leader);
-	assert_int_equal(keep_asking(f, 5000), 5000);
-	sim_net_cut(&f->cluster.net, f->leader, f->home);
-	sim_net_mend(&f->cluster.net, f->home, f->leader);
-	assert_int_equal(keep_asking(f, 5000), 5000);
-}
-
-static void test_without_leases_a_deposed_leader_waits_for_synclimit_and_no_longer(void **state)
-{
-	struct fixture *f = *state;
-
-	member(f, 3)->ignores_leases = true;
-	begin(f);
-	connect_to(f, f->leader);
-	sim_host_pause(&member(f, f->home)->host, INT32_MAX);
-	sim_host_pause(&member(f, f->away)->host, INT32_MAX);
-	assert_in_range(keep_asking(f, 60000), 40000, 40500);
-}
-
-static void test_leases_need_no_disk(void **state)
-{
-	struct fixture *f = *state;
-
-	begin(f);
-	for (int64_t sid = 1; sid <= CLUSTER_NODE_COUNT; sid++)
-		cluster_stick(&f->cluster, sid, true);
-	fake_create(f->driver, CLIENT, "/a", "", ZK_PERSISTENT);
-	assert_int_equal(keep_asking(f, 15000), 15000);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -668,18 +524,17 @@ int main(void)
 		TEST(test_without_leaderserves_only_the_new_leader_closes),
 		TEST(test_a_snapshot_ends_the_hold),
 		TEST(test_an_observer_keeps_its_clients_with_a_new_leader_but_not_a_new_master),
+		TEST(test_the_old_observer_master_is_an_obstacle_too),
+		TEST(test_clients_reconnect_to_a_leader_with_other_extensions),
+		TEST(test_a_member_with_a_doubtful_tree_holds_nothing),
+		TEST(test_a_member_without_clients_neither_holds_nor_reports_closing_any),
+		TEST(test_a_hold_ends_when_the_data_turns_out_to_be_wrong),
+		TEST(test_the_configuration_is_rewritten_only_if_it_differs),
+		TEST(test_the_wait_for_a_silent_leader_does_not_shorten_the_hold),
+		TEST(test_a_leader_that_steps_down_early_waits_for_the_election),
+		TEST(test_a_leader_that_steps_down_late_waits_for_its_synchronization),
 		TEST(test_one_line_has_the_cause_the_phases_and_the_connections),
 		TEST(test_the_trace_has_the_decisions_but_no_path_or_value),
-		TEST(test_a_follower_with_a_bad_link_does_not_unseat_the_leader),
-		TEST(test_followers_wait_for_synclimit_beside_an_earlier_release),
-		TEST(test_a_stalled_follower_does_not_take_its_leader_for_silent),
-		TEST(test_a_follower_that_is_cut_off_closes_before_the_session_expires),
-		TEST(test_a_deposed_leader_does_so_too),
-		TEST(test_a_held_write_does_not_delay_that),
-		TEST(test_a_contact_that_the_leader_has_not_confirmed_renews_nothing),
-		TEST(test_a_renewal_does_not_wait_for_the_answer_to_the_last_one),
-		TEST(test_without_leases_a_deposed_leader_waits_for_synclimit_and_no_longer),
-		TEST(test_leases_need_no_disk),
 	};
 
 	return cmocka_run_group_tests_name("replica-hold", tests, NULL, NULL);
