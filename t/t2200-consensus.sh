@@ -1,5 +1,6 @@
 #!/bin/sh
 test_description='the consensus core in a simulated world that breaks: seeds, and faults that must be found'
+: "${TEST_TIMEOUT:=600}"
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/sim.sh"
 
