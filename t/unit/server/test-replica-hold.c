@@ -242,6 +242,20 @@ static void test_the_own_mount_reads_during_a_hold(void **state)
 	assert_false(fake_is_closed(f->driver, CLIENT));
 }
 
+static void test_the_own_mount_stays_connected_when_read_only_mode_begins(void **state)
+{
+	struct fixture *f = *state;
+
+	cluster_serve_readers(&f->cluster, CLUSTER_HOLD_MS + 1000, false);
+	begin(f);
+	silence_others(f);
+	cluster_run(&f->cluster, CLUSTER_HOLD_MS + 1000);
+	assert_int_not_equal(connect_own_reader(f, OTHER, 0), 0);
+	cluster_run(&f->cluster, 1000);
+	assert_true(replica_is_read_only(f->driver->replica));
+	assert_false(fake_is_closed(f->driver, OTHER));
+}
+
 static void test_the_own_mount_reads_while_the_server_takes_no_writes(void **state)
 {
 	struct fixture *f = *state;
@@ -405,6 +419,10 @@ static void test_the_configuration_is_rewritten_only_if_it_differs(void **state)
 	(void)tree_set_data(tree, path, bytes_of_text("old"), -1, 0, mtime);
 	hand_over(f, f->leader);
 	assert_true(bytes_begins_with(znode_data(tree_find(tree, path)), bytes_of_text("server.")));
+	silence_others(f);
+	assert_int_equal(tree_delete(tree, path, tree_zxid(tree)), ZK_OK);
+	cluster_run(&f->cluster, CLUSTER_HOLD_MS + 1000);
+	assert_null(tree_find(tree, path));
 }
 
 static void test_the_wait_for_a_silent_leader_does_not_shorten_the_hold(void **state)
@@ -518,6 +536,7 @@ int main(void)
 		TEST(test_a_hold_does_not_delay_read_only_mode),
 		TEST(test_a_session_moves_while_the_disk_of_the_leader_is_stalled),
 		TEST(test_the_own_mount_reads_during_a_hold),
+		TEST(test_the_own_mount_stays_connected_when_read_only_mode_begins),
 		TEST(test_the_own_mount_reads_while_the_server_takes_no_writes),
 		TEST(test_a_leader_that_logs_no_moves_ends_the_hold_and_allows_no_other),
 		TEST(test_a_member_with_clientholdms_0_holds_nothing),
