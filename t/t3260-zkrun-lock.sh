@@ -174,6 +174,21 @@ test_expect_success 'any program can ask for the lease, and cannot remove the fi
 	EOF
 EOT
 
+test_expect_success 'the command starts in the directory that has replaced its own' - <<\EOT
+	mkdir m1/cur && spawn a lock m2/deploy idle && runs a &&
+	{ env -C m1/cur zkrun lock "$PWD/m1/deploy" cat version >seen & } && waiter=$! &&
+	contenders 2 /deploy && rmdir m2/cur && mkdir m2/cur && echo 2 >m2/cur/version &&
+	tell a TERM && wait $waiter && test_equal 2 "$(cat seen)"
+EOT
+
+test_expect_success 'a working directory on another mount that hangs does not delay the command' - <<\EOT
+	spawn a lock m1/deploy idle && runs a &&
+	{ env -C m2/cur zkrun lock "$PWD/m1/deploy" touch "$PWD/started" & } && waiter=$! &&
+	contenders 2 /deploy && rm -r m1/cur && sync m2 &&
+	test_when_finished "kill -s CONT $(mount_pid m2)" && silence "$(mount_pid m2)" &&
+	tell a TERM && wait_for 10 'test -e started' && wait $waiter
+EOT
+
 test_expect_success ROOT 'an ordinary user needs only the permissions of the path' - <<\EOT
 	mkdir -m 1777 m1/open && mkdir -m 700 m1/closed && cp "$builddir/zkrun" bin/copy &&
 	chmod a+rx . && nobody='setpriv --reuid=65534 --regid=65534 --clear-groups bin/copy' &&

@@ -53,6 +53,13 @@ test_expect_success 'it does not remove an entry that has replaced its own' - <<
 	sync m1 && test_equal other "$(zk get /web/a)" && zk delete /web/a
 EOT
 
+test_expect_success 'the command starts in the directory that has replaced its own' - <<\EOT
+	mkdir m1/cur && touch m2/web/a &&
+	{ env -C m1/cur zkrun register "$PWD/m1/web/a" a:80 cat version >seen 2>said & } && waiter=$! &&
+	wait_for 10 'grep waiting said' && rmdir m2/cur && mkdir m2/cur && echo 2 >m2/cur/version &&
+	rm m2/web/a && wait $waiter && test_equal 2 "$(cat seen)" && is_unlisted
+EOT
+
 test_expect_success ROOT 'the file returns after a removal, an expiry and each kind of remount' - <<\EOT
 	spawn a register m1/web/a a:80 idle && runs a &&
 	lists a:80 && rm m2/web/a && lists a:80 &&

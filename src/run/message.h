@@ -15,8 +15,8 @@ enum message_kind {
 	MESSAGE_EXIT, /* number: the exit status */
 	/* From the task to the reaper: */
 	MESSAGE_LEASE, /* number: the lock's descriptor; token, term_ms and kill_ms */
-	MESSAGE_START,
-	MESSAGE_LOST, /* text: the reason */
+	MESSAGE_START, /* number: the ID of the path's mount */
+	MESSAGE_LOST,  /* text: the reason */
 	/* From the reaper to the task: */
 	MESSAGE_ENDED,
 };

@@ -35,7 +35,8 @@ struct reaper {
 	struct message lease; /* the last one */
 	pid_t command;        /* 0: none is running */
 	bool has_started;
-	int status; /* -1: not decided. Once it is, no command starts */
+	long mount_id; /* of the path, at the last MESSAGE_START */
+	int status;    /* -1: not decided. Once it is, no command starts */
 	bool has_reported;
 	msec_t wait_end_ms;
 	msec_t kill_ms;       /* RUN_NEVER until SIGTERM has been sent */
@@ -78,6 +79,15 @@ static void enter_again(const char *workdir)
 			workdir);
 }
 
+/* Another mount may hang, which must not block a command that has a lock or a registration. */
+static bool must_enter_again(const struct reaper *reaper)
+{
+	long mount_id = proc_mount_of_workdir();
+
+	return reaper->options->verb == RUN_WATCH || mount_id == reaper->mount_id ||
+	       proc_is_unmounted(mount_id);
+}
+
 static _Noreturn void exec_command(const struct reaper *reaper, pid_t parent, const int gate[2])
 {
 	char **command = reaper->options->command;
@@ -95,8 +105,7 @@ static _Noreturn void exec_command(const struct reaper *reaper, pid_t parent, co
 	(void)signal(SIGXFSZ, SIG_DFL); /* inherited_repair has ignored it */
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
-	if (workdir &&
-	    (reaper->options->verb == RUN_WATCH || proc_is_unmounted(proc_mount_of_workdir())))
+	if (workdir && must_enter_again(reaper))
 		enter_again(workdir);
 	execvp(command[0], command);
 	dprintf(STDERR_FILENO, "zkrun: cannot run %s: %s\n", command[0], strerror(errno));
@@ -246,8 +255,9 @@ static bool take_task_messages(struct reaper *reaper)
 	bool starts = false;
 
 	while (message_receive(reaper->task_fds[0], &message) == 0) {
+		starts |= message.kind == MESSAGE_START;
 		if (message.kind == MESSAGE_START)
-			starts = true;
+			reaper->mount_id = message.number;
 		else if (message.kind == MESSAGE_LEASE)
 			reaper->lease = message;
 		else if (message.kind == MESSAGE_LOST)

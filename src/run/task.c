@@ -23,7 +23,7 @@ void task_start_command(struct task *task)
 {
 	target_release(&task->target);
 	task->has_started = true;
-	message_send_number(task->reaper_fd, MESSAGE_START, 0);
+	message_send_number(task->reaper_fd, MESSAGE_START, (int)task->target.mount_id);
 }
 
 int task_exit(const struct task *task, int status)
