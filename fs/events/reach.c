@@ -7,15 +7,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include "fs/events/new_calls.h"
 #include "src/base/mem.h"
+#include "src/base/mount_table.h"
 
-enum { DIR_FLAGS = O_PATH | O_DIRECTORY | O_CLOEXEC, DECIMAL = 10, OCTAL = 8 };
-
-static const char own_mountinfo[] = "/proc/self/mountinfo";
+enum { DIR_FLAGS = O_PATH | O_DIRECTORY | O_CLOEXEC, DECIMAL = 10 };
 
 /* ---- paths ---- */
 
@@ -75,73 +73,15 @@ static int open_at_mount_point(const struct reach *reach, const char *mount_poin
 
 /* ---- mountinfo ---- */
 
-/* The mounts of one device in a mountinfo file. */
-struct listing {
-	FILE *file; /* NULL: it can't be read */
-	dev_t device;
-	char *line;
-	size_t capacity;
-	char *root; /* of the current mount, within the file system */
-	char *mount_point;
-};
-
-static struct listing listing_open(const char *path, dev_t device)
-{
-	return (struct listing){.file = fopen(path, "re"), .device = device};
-}
-
-static void listing_close(struct listing *listing)
-{
-	free(listing->line);
-	if (listing->file)
-		(void)fclose(listing->file); /* nothing was written */
-}
-
-/* The kernel writes blanks and backslashes as a backslash and three octal digits. */
-static char *unescape(char *text)
-{
-	char *to = text;
-
-	for (const char *at = text; *at; to++) {
-		if (*at == '\\' && strnlen(at, 4) == 4) {
-			*to = (char)strtol((char[]){at[1], at[2], at[3], '\0'}, NULL, OCTAL);
-			at += 4;
-		} else {
-			*to = *at++;
-		}
-	}
-	*to = '\0';
-	return text;
-}
-
-static bool listing_next(struct listing *listing)
-{
-	enum { FIELD_DEVICE = 2, FIELD_ROOT, FIELD_MOUNT_POINT, FIELD_COUNT };
-	char device[32];
-
-	(void)snprintf(device, sizeof(device), "%u:%u", major(listing->device),
-		       minor(listing->device));
-	while (listing->file && getline(&listing->line, &listing->capacity, listing->file) > 0) {
-		char *rest = listing->line;
-		char *fields[FIELD_COUNT];
-
-		for (int i = 0; i < FIELD_COUNT; i++)
-			fields[i] = strsep(&rest, " ");
-		if (!rest || strcmp(fields[FIELD_DEVICE], device) != 0)
-			continue;
-		listing->root = unescape(fields[FIELD_ROOT]);
-		listing->mount_point = unescape(fields[FIELD_MOUNT_POINT]);
-		return true;
-	}
-	return false;
-}
-
 static bool is_listed(const char *mountinfo, dev_t device)
 {
-	struct listing listing = listing_open(mountinfo, device);
-	bool found = listing_next(&listing);
+	struct mount_table mounts;
+	bool found = false;
 
-	listing_close(&listing);
+	mount_table_init_from(&mounts, mountinfo);
+	for (size_t i = 0; i < mounts.count; i++)
+		found |= mounts.entries[i].device == device;
+	mount_table_release(&mounts);
 	return found;
 }
 
@@ -171,30 +111,33 @@ static bool is_listed_elsewhere(dev_t device)
 	return found;
 }
 
-/* -ENOENT: the mount shows another part of the tree. */
-static int open_in_listed(const struct reach *reach, const struct listing *listing,
+/* -ENOENT: the mount shows another part of the tree. -ENODEV: it is another file system. */
+static int open_in_listed(const struct reach *reach, const struct mount_entry *entry,
 			  const char *path)
 {
-	const char *root = listing->root + 1; /* without the first slash */
+	const char *root = entry->root + 1; /* without the first slash */
 	size_t size = strlen(root);
 
+	if (entry->device != reach->device)
+		return -ENODEV;
 	if (size > 0 && (strncmp(path, root, size) != 0 || (path[size] != '/' && path[size])))
 		return -ENOENT;
-	return open_at_mount_point(reach, listing->mount_point, path + size + (path[size] == '/'));
+	return open_at_mount_point(reach, entry->point, path + size + (path[size] == '/'));
 }
 
 static int open_at_any_mount_point(const struct reach *reach, const char *path)
 {
-	struct listing listing = listing_open(own_mountinfo, reach->device);
+	struct mount_table mounts;
 	int fd = -ENODEV;
 
-	while (fd < 0 && listing_next(&listing)) {
-		int opened = open_in_listed(reach, &listing, path);
+	mount_table_init(&mounts);
+	for (size_t i = 0; fd < 0 && i < mounts.count; i++) {
+		int opened = open_in_listed(reach, &mounts.entries[i], path);
 
 		if (opened != -ENODEV)
 			fd = opened;
 	}
-	listing_close(&listing);
+	mount_table_release(&mounts);
 	return fd;
 }
 
@@ -214,7 +157,7 @@ int reach_attach(struct reach *reach, const char *dir)
 	reach->dir = mem_strdup(dir);
 	reach->device = stat_buf.st_dev;
 	reach->is_attached = true;
-	reach->mountinfo = open(own_mountinfo, O_RDONLY | O_CLOEXEC);
+	reach->mountinfo = open(MOUNT_TABLE_OWN, O_RDONLY | O_CLOEXEC);
 	/* Without mountinfo, nothing would tell when the clone has to go. */
 	if (reach->mountinfo >= 0)
 		reach->clone = new_open_tree_clone(dir);
@@ -225,7 +168,8 @@ int reach_attach(struct reach *reach, const char *dir)
 void reach_check(struct reach *reach)
 {
 	reach->is_elsewhere = false;
-	if (!reach->is_attached || reach->mountinfo < 0 || is_listed(own_mountinfo, reach->device))
+	if (!reach->is_attached || reach->mountinfo < 0 ||
+	    is_listed(MOUNT_TABLE_OWN, reach->device))
 		return;
 	reach->is_elsewhere = reach->clone >= 0 && is_listed_elsewhere(reach->device);
 	if (reach->is_elsewhere)

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/sysmacros.h>
 
 #include "src/base/mem.h"
 
@@ -30,6 +31,14 @@ static long find_group(const char *tags, const char *key)
 	return found ? strtol(found + strlen(key), NULL, 10) : 0;
 }
 
+static dev_t parse_device(const char *text)
+{
+	char *rest;
+	unsigned major_id = (unsigned)strtoul(text, &rest, 10);
+
+	return *rest == ':' ? makedev(major_id, (unsigned)strtoul(rest + 1, NULL, 10)) : 0;
+}
+
 /* A line is "36 35 98:0 /root /mount/point options [tags] - type source ...". */
 static bool parse_line(char *line, struct mount_entry *ret_entry)
 {
@@ -46,6 +55,7 @@ static bool parse_line(char *line, struct mount_entry *ret_entry)
 		return false;
 	*ret_entry = (struct mount_entry){.line = line,
 					  .id = strtol(fields[0], NULL, 10),
+					  .device = parse_device(fields[2]),
 					  .root = unescape(fields[3]),
 					  .point = unescape(fields[4]),
 					  .type = strsep(&type, " "),
@@ -56,7 +66,12 @@ static bool parse_line(char *line, struct mount_entry *ret_entry)
 
 void mount_table_init(struct mount_table *table)
 {
-	FILE *file = fopen("/proc/self/mountinfo", "re");
+	mount_table_init_from(table, MOUNT_TABLE_OWN);
+}
+
+void mount_table_init_from(struct mount_table *table, const char *mountinfo)
+{
+	FILE *file = fopen(mountinfo, "re");
 	struct mount_entry entry;
 	char *line = NULL;
 	size_t capacity = 0;

@@ -3,6 +3,9 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <sys/types.h>
+
+#define MOUNT_TABLE_OWN "/proc/self/mountinfo"
 
 /*
  * The mounts of this process, from /proc/self/mountinfo. The table is empty without /proc. All
@@ -11,6 +14,7 @@
 struct mount_entry {
 	char *line;       /* the memory of the strings */
 	long id;          /* mnt_id in /proc/PID/fdinfo */
+	dev_t device;     /* the same for all mounts of one file system */
 	const char *root; /* the directory of the file system that is mounted */
 	const char *point;
 	const char *type;
@@ -25,6 +29,8 @@ struct mount_table {
 };
 
 void mount_table_init(struct mount_table *table);
+/* Reads the mounts of any process from its /proc/PID/mountinfo. */
+void mount_table_init_from(struct mount_table *table, const char *mountinfo);
 void mount_table_release(struct mount_table *table);
 
 /* Returns the mount that is visible at path, or NULL. */

@@ -113,7 +113,7 @@ bool proc_is_unmounted(long mount_id)
 
 int proc_open_mounts(void)
 {
-	return open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
+	return open(MOUNT_TABLE_OWN, O_RDONLY | O_CLOEXEC);
 }
 
 struct proc_path proc_path_of(int fd)
