@@ -11,6 +11,7 @@
 #include "fs/core/trace.h"
 #include "fs/describe.h"
 #include "fs/mount_flags.h"
+#include "fs/mountpoint.h"
 #include "fs/ops.h"
 #include "fs/past_ops.h"
 #include "src/base/log.h"
@@ -190,4 +191,31 @@ void kernel_dispatch(struct fs *fs, const struct fuse_buf *request)
 		dispatch_traced(fs, request);
 	else
 		dispatch(fs, request);
+}
+
+/*
+ * Only fuse_session_unmount frees libfuse's copy of the path, but it also unmounts that path unless
+ * its descriptor reports POLLERR. So a broken pipe, which reports that, replaces the FUSE device.
+ */
+static void disconnect(struct fuse_session *fuse)
+{
+	int ends[2];
+
+	if (pipe2(ends, O_CLOEXEC) < 0)
+		return;
+	(void)dup3(ends[1], fuse_session_fd(fuse), O_CLOEXEC); /* both descriptors are open */
+	close(ends[0]);
+	close(ends[1]);
+}
+
+void kernel_unmount(struct fs *fs, dev_t device)
+{
+	dev_t top = mountpoint_device(fs->options->dir);
+
+	if (device && top && top != device) {
+		log_info("mount", "another file system is mounted at %s, and stays there",
+			 fs->options->dir);
+		disconnect(fs->fuse);
+	}
+	fuse_session_unmount(fs->fuse);
 }

@@ -14,5 +14,10 @@ struct fuse_session *kernel_new_session(struct fs *fs);
 bool kernel_handshake(struct fs *fs);
 /* Hands a request from fuse_session_receive_buf to its operation. */
 void kernel_dispatch(struct fs *fs, const struct fuse_buf *request);
+/*
+ * Ends the connection, and unmounts the directory unless another file system is on top there, as
+ * after "umount -l" and a new mount. device is what mountpoint_device returned after the mount.
+ */
+void kernel_unmount(struct fs *fs, dev_t device);
 
 #endif

@@ -74,6 +74,7 @@ struct mount {
 	int status;
 	struct fuse_buf fuse_buf;
 	uv_poll_t fuse_poll;
+	dev_t device;        /* of the mounted file system; 0: unknown */
 	int fuse_fd_copy;    /* for auto_unmount, or -1; valid while fs.fuse is set */
 	uv_timer_t deadline; /* for connecting */
 	struct ending ending;
@@ -177,6 +178,7 @@ static void do_mount(struct mount *mount)
 				options->dir));
 		return;
 	}
+	mount->device = mountpoint_device(options->dir);
 	mount->fuse_fd_copy = mount_flags_keep_auto_unmount(&mount->fs);
 	if (!kernel_handshake(&mount->fs) || uv_poll_init(&mount->loop.uv, &mount->fuse_poll,
 							  fuse_session_fd(mount->fs.fuse)) != 0) {
@@ -730,7 +732,7 @@ static void release(struct mount *mount)
 	if (fs->fuse && mount->fuse_fd_copy >= 0)
 		(void)close(mount->fuse_fd_copy); /* nothing was written to it */
 	if (fs->fuse)
-		fuse_session_unmount(fs->fuse);
+		kernel_unmount(fs, mount->device);
 	inval_free(fs->inval);
 	fs->inval = NULL; /* commits that fail from here on have nothing to invalidate */
 	home_free(mount->home);

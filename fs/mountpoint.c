@@ -32,6 +32,19 @@ bool mountpoint_is_zkfs(const char *dir)
 	return is_on_zkfs(dir, true);
 }
 
+dev_t mountpoint_device(const char *dir)
+{
+	struct mount_table mounts;
+	const struct mount_entry *entry;
+	dev_t device;
+
+	mount_table_init(&mounts);
+	entry = mount_table_find(&mounts, dir);
+	device = entry && strcmp(entry->point, dir) == 0 ? entry->device : 0;
+	mount_table_release(&mounts);
+	return device;
+}
+
 /* Resolve the part of path that exists: a new directory lies where its parent lies. */
 static bool resolve_existing(const char *path, char ret_resolved[PATH_MAX])
 {

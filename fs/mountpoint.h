@@ -3,6 +3,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 /* Mount points: what is mounted where, from /proc/self/mountinfo. */
 
@@ -18,6 +19,9 @@ int mountpoint_clean(const char *dir);
 
 /* Whether dir itself is the root of a zkfs mount now. */
 bool mountpoint_is_zkfs(const char *dir);
+
+/* Returns the device of the top mount at dir, or 0 if mountinfo lists none or is unreadable. */
+dev_t mountpoint_device(const char *dir);
 
 /* Whether path, which need not exist yet, lies on a zkfs mount. */
 bool mountpoint_is_inside_zkfs(const char *path);

@@ -186,6 +186,18 @@ test_expect_success 'SIGTERM unmounts and closes the session' - <<\EOT
 	! zk exists /short
 EOT
 
+for option in rw auto_unmount
+do
+	test_expect_success "SIGTERM to a detached mount leaves its successor mounted ($option)" - <<-\EOT
+	mount_in_background m $option && old=$(mount_pid m) && old_pids=$(mount_pids m) &&
+	{
+		fusermount3 -uz m && mount_for_now m 8<&- && kill -s TERM "$old" &&
+		wait_for 10 '! mount_pids m | grep -xF "$old_pids"'
+	} 8<m/there &&
+	test_equal before "$(cat m/there)"
+	EOT
+done
+
 test_expect_success 'ro: what changes anything is EROFS, reading works, others changes are seen' - <<\EOT
 	mount_for_now m ro &&
 	test_equal before "$(cat m/there)" &&
