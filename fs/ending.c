@@ -8,22 +8,6 @@
 
 enum { GRACE_STEP_MS = 10 };
 
-static void on_all_committed(void *data, int error)
-{
-	struct fs *fs = data;
-	const char *leased = lock_find_leased(fs);
-
-	if (error)
-		log_error("mount", "cannot commit the changes to an open file: %s",
-			  strerror(error));
-	if (leased) {
-		log_warn("lock", "%s is still locked, so the session is left to expire", leased);
-		lock_end_unleased(fs);
-		client_keep_session(fs->client);
-	}
-	client_close(fs->client);
-}
-
 static void on_deadline(uv_timer_t *timer)
 {
 	struct ending *ending = timer->data;
@@ -31,6 +15,41 @@ static void on_deadline(uv_timer_t *timer)
 	log_error("session",
 		  "the session could not be closed in time; it will expire after its timeout");
 	ending->on_timeout(ending->data);
+}
+
+/* A release can take several requests, and a closing client would refuse the later ones. */
+static void await_other_locks(uv_timer_t *timer)
+{
+	struct ending *ending = timer->data;
+	struct fs *fs = ending->fs;
+	msec_t left_ms = msec_max(ending->deadline_ms - loop_now_ms(fs->loop), 0);
+	bool has_server = fs->session_live || zk_client_is_moving(client_session(fs->client));
+
+	if (lock_any_in_transit(fs) && has_server && left_ms > 0) {
+		uv_timer_start(timer, await_other_locks, GRACE_STEP_MS, 0);
+		return;
+	}
+	uv_timer_start(timer, on_deadline, (uint64_t)left_ms, 0);
+	client_close(fs->client);
+}
+
+static void on_all_committed(void *data, int error)
+{
+	struct ending *ending = data;
+	struct fs *fs = ending->fs;
+	const char *leased = lock_find_leased(fs);
+
+	if (error)
+		log_error("mount", "cannot commit the changes to an open file: %s",
+			  strerror(error));
+	if (!leased) {
+		client_close(fs->client);
+		return;
+	}
+	log_warn("lock", "%s is still locked, so the session is left to expire", leased);
+	lock_end_unleased(fs);
+	client_keep_session(fs->client);
+	await_other_locks(&ending->timer);
 }
 
 static void await_leased_locks(uv_timer_t *timer)
@@ -46,8 +65,9 @@ static void await_leased_locks(uv_timer_t *timer)
 	}
 	fs->closing = true;
 	/* All files are committed and the session is closed in the time of one request. */
+	ending->deadline_ms = loop_now_ms(fs->loop) + fs->options->timeout_ms;
 	uv_timer_start(timer, on_deadline, (uint64_t)fs->options->timeout_ms, 0);
-	file_commit_all(fs, on_all_committed, fs);
+	file_commit_all(fs, on_all_committed, ending);
 }
 
 void ending_init(struct ending *ending, struct fs *fs, void (*on_timeout)(void *data), void *data)

@@ -10,7 +10,7 @@
  *
  *  1. It keeps serving until the leased locks are released (fs/lock/lock.h), for at most half of
  *     the session timeout.
- *  2. It commits all open files.
+ *  2. It commits all open files, and grants no more locks.
  *  3. It closes the session. If a leased lock remains, its holder may still be running, so the
  *     mount releases only the other locks, and leaves the session to expire.
  */
@@ -18,6 +18,7 @@ struct ending {
 	struct fs *fs;
 	uv_timer_t timer;
 	msec_t grace_end_ms;
+	msec_t deadline_ms; /* for steps 2 and 3 */
 	void (*on_timeout)(void *data);
 	void *data;
 };

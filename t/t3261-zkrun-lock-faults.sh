@@ -96,4 +96,53 @@ test_expect_success 'a stopping mount does not wait for a plain lock' - <<\EOT
 	flock -n m2/plain true && ! grep 'waits for the holder' m1.log
 EOT
 
+# The proxy delays a request of the lock NAME, and all later ones, until the mount gives up.
+cat >delay.py <<\END
+import pathlib, sys, time
+from proxy import frames, listen, opcode_of, serve
+port, server_port, opcode = map(int, sys.argv[1:4])
+name = sys.argv[4]
+
+def requests(source):
+    contends = False
+    for frame in frames(source):
+        contends |= f"/{name}/".encode() in frame
+        if contends and opcode_of(frame) == opcode:
+            print("delaying", flush=True)
+            while "left to expire" not in pathlib.Path("m1.log").read_text():
+                time.sleep(0.01)
+        yield frame
+
+serve(listen(port), server_port, requests)
+END
+
+# interrupt NAME OPCODE REDIRECTION: m1 ends with a lease while a flock of NAME awaits that reply.
+# The file changes after the open, so that a writer has to read it again.
+interrupt () {
+	rm m1.log && mkdir "$1" && touch "m2/$1" && free_port &&
+	launch "$1" env PYTHONPATH="$srcdir/t/lib" "$PYTHON" delay.py "$ret_port" "$server_port" "$2" "$1" &&
+	mount_zkfs m1 posix "127.0.0.1:$ret_port" && spawn a lock "m1/$1.leased" idle && runs a &&
+	{ sh -c "exec 9$3m1/$1 && echo new >m2/$1 && sync m1 && ! flock 9" & } &&
+	wait_for 10 "grep delaying $1/log" &&
+	umount -fl m1 && wait_for 20 'test -z "$(mount_pids m1)"' &&
+	test_status 1 flock -n "m2/$1.leased" true
+}
+
+test_expect_success 'a mount that leaves a lease withdraws a lock that is being created' - <<\EOT
+	interrupt creating 15 '<' && flock -n m2/creating true
+EOT
+
+test_expect_success 'it withdraws a lock whose contenders are being listed' - <<\EOT
+	interrupt listing 12 '<' && flock -n m2/listing true
+EOT
+
+test_expect_success 'it withdraws a lock that is about to watch its predecessor' - <<\EOT
+	spawn b lock -s m2/watching idle && runs b &&
+	interrupt watching 4 '<' && flock -ns m2/watching true
+EOT
+
+test_expect_success 'it releases a lock that is won, and whose file is being read' - <<\EOT
+	interrupt reading 4 '<>' && flock -n m2/reading true
+EOT
+
 test_done

@@ -92,6 +92,8 @@ void contenders_resume(struct fs *fs);
 void contenders_session_lost(struct fs *fs);
 /* Whether the mount holds any lock. */
 bool contenders_hold_lock(const struct fs *fs);
+/* Whether no contender is being created, waits, or is being deleted. */
+bool contenders_are_all_held(const struct fs *fs);
 
 /* Assert the invariants. user_count locks hold a contender or wait for one. */
 void contenders_check(const struct contenders *contenders, size_t user_count);

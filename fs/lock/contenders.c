@@ -106,6 +106,14 @@ bool contenders_hold_lock(const struct fs *fs)
 	return false;
 }
 
+bool contenders_are_all_held(const struct fs *fs)
+{
+	list_for_each (&fs->contenders->all, at)
+		if (list_item(at, struct contender, link)->state != HELD)
+			return false;
+	return true;
+}
+
 /* ---- invariants ---- */
 
 static void check(const struct contender *contender, bool will_retry)

@@ -373,6 +373,8 @@ static void grant(void *data, int error)
 	/* The refresh has waited for a server, and the session may have expired meanwhile. */
 	if (file->fs->lacks_quorum)
 		error = EROFS;
+	if (file->fs->closing)
+		error = EIO;
 	if (give_up(lock, lock->handle->lost || contender_is_lost(lock->contender) ? EIO : error))
 		return;
 	lock->state = LOCK_HELD;
@@ -437,7 +439,8 @@ static void contend(struct lock *lock)
 	};
 	char *who;
 
-	if (give_up(lock, file->node->attached || file->node->former_of ? 0 : ESTALE))
+	if (give_up(lock, file->fs->closing ? EIO : 0) ||
+	    give_up(lock, file->node->attached || file->node->former_of ? 0 : ESTALE))
 		return;
 	if (own) {
 		lock->contender = contender_share(own);
@@ -621,6 +624,17 @@ void lock_end_unleased(struct fs *fs)
 		else
 			(void)give_up(lock, EIO); /* an error always ends the lock */
 	}
+}
+
+bool lock_any_in_transit(const struct fs *fs)
+{
+	list_for_each (&fs->files->all, at) {
+		const struct file *file = list_item(at, struct file, link);
+
+		if (find_in_state(file, LOCK_REFRESHING) || find_in_state(file, LOCK_RELEASING))
+			return true;
+	}
+	return !contenders_are_all_held(fs);
 }
 
 void lock_free_all(struct fs *fs)

@@ -78,6 +78,8 @@ void lock_lease(struct request *request, const struct fuse_file_info *fi);
 const char *lock_find_leased(const struct fs *fs);
 /* End all other locks, and all waits. */
 void lock_end_unleased(struct fs *fs);
+/* Whether a lock that is not granted yet, or is being released, may have a znode. */
+bool lock_any_in_transit(const struct fs *fs);
 
 /* A contenders_lost_fn: log and end the locks whose contenders are lost. */
 void lock_end_lost(struct fs *fs, const char *why);
