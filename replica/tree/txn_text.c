@@ -4,6 +4,7 @@
 
 #include "src/base/assert.h"
 #include "src/zk/code.h"
+#include "src/zk/when.h"
 
 static bool is_printable(uint8_t byte)
 {
@@ -138,46 +139,10 @@ static void format_record(struct buf *buf, const struct txn_record *record)
 	}
 }
 
-/*
- * The civil date of a count of days since 1970-01-01 (Howard Hinnant,
- * "chrono-Compatible Low-Level Date Algorithms", civil_from_days): years begin
- * in March there, so that the leap day is the last of its year.
- */
-static void format_date(struct buf *buf, int64_t days)
-{
-	int64_t since_era_0 = days + 719468;
-	int64_t era = (since_era_0 >= 0 ? since_era_0 : since_era_0 - 146096) / 146097;
-	int64_t day_of_era = since_era_0 - era * 146097;
-	int64_t year_of_era =
-		(day_of_era - day_of_era / 1460 + day_of_era / 36524 - day_of_era / 146096) / 365;
-	int64_t day_of_year =
-		day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
-	int64_t month_from_march = (5 * day_of_year + 2) / 153;
-	int64_t day = day_of_year - (153 * month_from_march + 2) / 5 + 1;
-	int64_t month = month_from_march < 10 ? month_from_march + 3 : month_from_march - 9;
-	int64_t year = year_of_era + era * 400 + (month <= 2);
-
-	buf_printf(buf, "%04" PRId64 "-%02" PRId64 "-%02" PRId64, year, month, day);
-}
-
-enum { DAY_MS = 86400000 };
-
-/* UTC. No call of libc's: this folder knows no time zone. */
-static void format_time(struct buf *buf, msec_t time)
-{
-	int64_t rest = time % DAY_MS;
-	int64_t days = time / DAY_MS - (rest < 0);
-	int64_t ms = rest < 0 ? rest + DAY_MS : rest;
-
-	format_date(buf, days);
-	buf_printf(buf, "T%02" PRId64 ":%02" PRId64 ":%02" PRId64 ".%03" PRId64 "Z", ms / 3600000,
-		   ms / 60000 % 60, ms / 1000 % 60, ms % 1000);
-}
-
 void txn_format(struct buf *buf, const struct txn *txn)
 {
 	buf_printf(buf, "0x%" PRIx64 " ", (uint64_t)txn->header.zxid);
-	format_time(buf, txn->header.time);
+	zk_when_format_any_time(buf, txn->header.time);
 	buf_printf(buf, " session 0x%" PRIx64 " cxid %" PRId32 " ",
 		   (uint64_t)txn->header.session_id, txn->header.cxid);
 	format_record(buf, &txn->record);

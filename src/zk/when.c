@@ -1,6 +1,7 @@
 #include "src/zk/when.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdbool.h>
 
 #define SECOND_MS INT64_C(1000)
@@ -105,6 +106,10 @@ static bool parse_age(struct scan scan, struct zk_when *when)
 }
 
 /* ---- the calendar ---- */
+
+/* The calendar repeats after each era. */
+enum { ERA_YEARS = 400 };
+#define ERA_MS (146097 * DAY_MS)
 
 static int leap_years_through(int year)
 {
@@ -212,10 +217,10 @@ int zk_when_parse(struct bytes text, struct zk_when *ret_when)
 	return 0;
 }
 
-void zk_when_format_time(struct buf *buf, msec_t time_ms)
+void zk_when_format_any_time(struct buf *buf, msec_t time_ms)
 {
-	msec_t last_ms = days_before_year(YEAR_MAX + 1) * DAY_MS - 1;
-	msec_t ms = time_ms < 0 ? 0 : time_ms > last_ms ? last_ms : time_ms;
+	int64_t era = time_ms / ERA_MS - (time_ms % ERA_MS < 0);
+	msec_t ms = (time_ms % ERA_MS + ERA_MS) % ERA_MS;
 	int64_t days = ms / DAY_MS;
 	int year = YEAR_MIN + (int)(days / 366);
 	int month = 1;
@@ -224,7 +229,14 @@ void zk_when_format_time(struct buf *buf, msec_t time_ms)
 		year++;
 	for (days -= days_before_year(year); days >= days_of_month(year, month); month++)
 		days -= days_of_month(year, month);
-	buf_printf(buf, "%04d-%02d-%02dT%02d:%02d:%02d.%03dZ", year, month, (int)days + 1,
-		   (int)(ms / HOUR_MS % 24), (int)(ms / MINUTE_MS % 60), (int)(ms / SECOND_MS % 60),
-		   (int)(ms % SECOND_MS));
+	buf_printf(buf, "%04" PRId64 "-%02d-%02dT%02d:%02d:%02d.%03dZ", era * ERA_YEARS + year,
+		   month, (int)days + 1, (int)(ms / HOUR_MS % 24), (int)(ms / MINUTE_MS % 60),
+		   (int)(ms / SECOND_MS % 60), (int)(ms % SECOND_MS));
+}
+
+void zk_when_format_time(struct buf *buf, msec_t time_ms)
+{
+	msec_t last_ms = days_before_year(YEAR_MAX + 1) * DAY_MS - 1;
+
+	zk_when_format_any_time(buf, msec_max(0, msec_min(time_ms, last_ms)));
 }

@@ -40,5 +40,7 @@ int zk_when_parse(struct bytes text, struct zk_when *ret_when);
 
 /* Append "2026-12-24T18:00:00.250Z". A time outside the years 1970 to 9999 is clamped. */
 void zk_when_format_time(struct buf *buf, msec_t time_ms);
+/* Append the time without clamping it, so that the text may be no WHEN. */
+void zk_when_format_any_time(struct buf *buf, msec_t time_ms);
 
 #endif
