@@ -90,6 +90,25 @@ void say_in_version_0(struct fixture *fixture, int64_t sid, enum zab_state state
 	buf_release(&buf);
 }
 
+void say_with_claim(struct fixture *fixture, int64_t sid, enum zab_state state,
+		    struct zab_vote vote, int64_t round, const struct claim *claim)
+{
+	struct notification notification = {
+		.state = state,
+		.vote = vote,
+		.election_epoch = round,
+		.version = NOTIFICATION_VERSION,
+		.config = bytes_of(fixture->members.text, fixture->members.text_size),
+	};
+	struct buf rest;
+
+	buf_init(&rest, SIZE_MAX);
+	claim_write(&rest, claim);
+	notification.rest = buf_bytes(&rest);
+	say_all(fixture, sid, &notification);
+	buf_release(&rest);
+}
+
 void reach(struct fixture *fixture, int64_t sid, enum election_reach value)
 {
 	fixture->sent_count = 0;

@@ -42,6 +42,9 @@ void say(struct fixture *fixture, int64_t sid, enum zab_state state, struct zab_
 	 int64_t round);
 void say_in_version_0(struct fixture *fixture, int64_t sid, enum zab_state state,
 		      struct zab_vote vote, int64_t round);
+/* The notification ends with a claim, as that of a zkfsd does. */
+void say_with_claim(struct fixture *fixture, int64_t sid, enum zab_state state,
+		    struct zab_vote vote, int64_t round, const struct claim *claim);
 
 void reach(struct fixture *fixture, int64_t sid, enum election_reach value);
 void advance(struct fixture *fixture, msec_t ms);

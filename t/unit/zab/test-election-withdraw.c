@@ -182,20 +182,8 @@ static void say_it_leads(struct fixture *f, struct zab_vote vote, int64_t round)
 		.current_epoch = vote.peer_epoch,
 		.logged = vote.zxid,
 	};
-	struct notification notification = {
-		.state = ZAB_LEADING,
-		.vote = vote,
-		.election_epoch = round,
-		.version = NOTIFICATION_VERSION,
-		.config = bytes_of(f->members.text, f->members.text_size),
-	};
-	struct buf rest;
 
-	buf_init(&rest, SIZE_MAX);
-	claim_write(&rest, &claim);
-	notification.rest = buf_bytes(&rest);
-	say_all(f, vote.leader, &notification);
-	buf_release(&rest);
+	say_with_claim(f, vote.leader, ZAB_LEADING, vote, round, &claim);
 }
 
 /* Whom server 2 of five follows at once, if it hears only leader 5 and its follower 3. */

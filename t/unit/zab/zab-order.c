@@ -172,7 +172,7 @@ void notify(int64_t sid, enum zab_state state, struct zab_vote vote)
 		.vote = vote,
 		.election_epoch = rig.round,
 		.version = NOTIFICATION_VERSION,
-		.config = bytes_of_text(members_text),
+		.config = bytes_of(rig.config.members.text, rig.config.members.text_size),
 	};
 	struct buf buf;
 
