@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "src/base/assert.h"
+
 enum { HEADER_SIZE = 32 };
 
 /* FNV-1a, the same on every machine. */
@@ -21,6 +23,14 @@ struct mark mark_of(zxid_t zxid, const struct blob *txn)
 	return (struct mark){.zxid = zxid, .hash = hash_of(txn->bytes, size)};
 }
 
+/* The oldest stays: it is the likeliest that another history has, too. */
+void marks_evict(struct marks *marks)
+{
+	ASSERT(marks->count >= 2);
+	marks->marks[marks->count - 2] = marks->marks[marks->count - 1];
+	marks->count--;
+}
+
 void marks_add(struct marks *marks, const struct mark *mark)
 {
 	size_t i = 0;
@@ -32,9 +42,7 @@ void marks_add(struct marks *marks, const struct mark *mark)
 	if (marks->count == MARKS_MAX) {
 		if (i >= MARKS_MAX - 1)
 			return;
-		/* The oldest stays: it is the likeliest that another history has, too. */
-		marks->marks[MARKS_MAX - 2] = marks->marks[MARKS_MAX - 1];
-		marks->count--;
+		marks_evict(marks);
 	}
 	memmove(&marks->marks[i + 1], &marks->marks[i], (marks->count - i) * sizeof(*mark));
 	marks->marks[i] = *mark;

@@ -41,6 +41,8 @@ struct mark mark_of(zxid_t zxid, const struct blob *txn);
 
 /* Takes its place by its zxid, if there is none of that zxid. */
 void marks_add(struct marks *marks, const struct mark *mark);
+/* Drop the second oldest mark, as marks_add does in a full list. There must be two. */
+void marks_evict(struct marks *marks);
 /* Drop those above zxid. */
 void marks_truncate(struct marks *marks, zxid_t zxid);
 const struct mark *marks_find(const struct marks *marks, zxid_t zxid);

@@ -15,7 +15,6 @@ bool zab_has_diverged(const struct zab *zab)
 void digests_write(struct zab *zab, struct buf *marks)
 {
 	struct digests *digests = &zab->digests;
-	size_t size = marks->size;
 
 	digests->is_contradiction_stored = digests->is_contradicted;
 	if (digests->disputed_since == 0 && !digests->is_contradicted)
@@ -24,9 +23,6 @@ void digests_write(struct zab *zab, struct buf *marks)
 	jute_write_long(marks, digests->disputed_since);
 	jute_write_long(marks, digests->opponent);
 	jute_write_boolean(marks, digests->is_contradicted);
-	/* This can happen only while the server lines change. */
-	if (marks->size > ZAB_MARKS_SIZE_MAX)
-		buf_truncate(marks, size);
 }
 
 /* Absent fields are read as 0. */

@@ -84,6 +84,23 @@ bool zab_may_count(const struct zab *zab)
 	return zab->election.right != ELECTION_MEMBER && election_counts(&zab->election);
 }
 
+/* While the server lines change, a dispute can need the space of two old marks. */
+static struct blob *encode_marks(struct zab *zab)
+{
+	struct marks marks = zab->marks;
+
+	for (;;) {
+		buf_reset(&zab->scratch);
+		marks_write(&zab->scratch, &marks);
+		identity_write(&zab->scratch, &zab->next_identity);
+		voter_sets_write(&zab->scratch, &zab->voter_sets);
+		digests_write(zab, &zab->scratch);
+		if (zab->scratch.size <= ZAB_MARKS_SIZE_MAX)
+			return blob_new(buf_bytes(&zab->scratch));
+		marks_evict(&marks);
+	}
+}
+
 void zab_set_epochs(struct zab *zab, uint32_t accepted_epoch, uint32_t current_epoch,
 		    enum zab_standing standing)
 {
@@ -92,12 +109,7 @@ void zab_set_epochs(struct zab *zab, uint32_t accepted_epoch, uint32_t current_e
 	struct blob *marks;
 
 	zab->has_new_mark = false;
-	buf_reset(&zab->scratch);
-	marks_write(&zab->scratch, &zab->marks);
-	identity_write(&zab->scratch, &zab->next_identity);
-	voter_sets_write(&zab->scratch, &zab->voter_sets);
-	digests_write(zab, &zab->scratch);
-	marks = blob_new(buf_bytes(&zab->scratch));
+	marks = encode_marks(zab);
 	action = zab_emit(zab, is_install ? ZAB_INSTALL_SNAPSHOT : ZAB_SET_EPOCHS, marks);
 	action->bytes = blob_bytes(marks);
 	ASSERT(accepted_epoch >= current_epoch);

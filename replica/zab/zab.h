@@ -144,7 +144,7 @@ struct zab_config {
 /* ZooKeeper's sample values, members empty. history_*_max are ours: 32 MiB, 100,000. */
 void zab_config_init(struct zab_config *config);
 
-/* Marks, identity and voter sets are stored together; and a dispute (zab/digests.h), if it fits. */
+/* Marks, identity, voter sets and a dispute (zab/digests.h) are stored together in this size. */
 enum { ZAB_MARKS_SIZE_MAX = MARKS_SIZE_MAX + IDENTITY_SIZE + VOTER_SETS_SIZE_MAX };
 
 /* What the disk holds at start. */

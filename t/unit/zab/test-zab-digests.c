@@ -288,6 +288,47 @@ static void a_stored_dispute_rests_while_a_new_leader_begins_no_round(void **sta
 	assert_true(zab_has_diverged(rig.zab));
 }
 
+/* This writes the longest list of marks, and the voter sets of interrupted changes. */
+static void write_full_record(struct buf *data, size_t voter_set_count)
+{
+	struct voter_sets voter_sets = {.count = voter_set_count};
+	struct marks marks = {0};
+
+	for (zxid_t zxid = 1; zxid <= MARKS_MAX; zxid++)
+		marks_add(&marks, &(struct mark){.zxid = zxid});
+	for (size_t i = 0; i < voter_set_count; i++)
+		voter_sets.sets[i].bits[0] = (uint8_t)(0x0e | i << 4);
+	marks_write(data, &marks);
+	identity_write(data, &(struct identity){0});
+	voter_sets_write(data, &voter_sets);
+}
+
+static void a_dispute_is_stored_even_if_the_record_is_full(void **state)
+{
+	for (size_t count = 1; count <= VOTER_SETS_MAX; count++) {
+		struct stored after;
+		struct buf data;
+
+		configure_digests(THREE);
+		buf_init(&data, ZAB_MARKS_SIZE_MAX);
+		write_full_record(&data, count);
+		record.disk.marks = buf_bytes(&data);
+		win_election();
+		buf_release(&data);
+		zab_set_contradicted(rig.zab, LOG_END);
+		admit(2, PEER_NEVER_SYNCS);
+		admit(3, PEER_NEVER_SYNCS);
+		after = stored();
+		assert_true(after.digests.is_contradicted);
+		assert_int_equal(after.voter_sets.count, count);
+		assert_int_equal(after.marks.count, count == 1 ? MARKS_MAX : MARKS_MAX - 2);
+		assert_non_null(marks_find(&after.marks, 1));
+		assert_non_null(marks_find(&after.marks, LOG_END - 1));
+		win_election(); /* The core restarts from that record. */
+		assert_true(zab_has_diverged(rig.zab));
+	}
+}
+
 /* ---- a learner's rounds ---- */
 
 static void a_learner_that_is_behind_judges_when_it_has_measured(void **state)
@@ -494,6 +535,7 @@ int main(void)
 		peers_test(a_learner_reports_each_change_of_its_state_once),
 		peers_test(a_contradiction_is_stored_at_once_and_its_end_with_a_ping),
 		peers_test(a_stored_dispute_rests_while_a_new_leader_begins_no_round),
+		peers_test(a_dispute_is_stored_even_if_the_record_is_full),
 		peers_test(a_learner_that_is_behind_judges_when_it_has_measured),
 		peers_test(a_measurement_after_the_end_of_the_role_is_ignored),
 		peers_test(reports_outside_their_round_are_ignored),
