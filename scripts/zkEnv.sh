@@ -5,6 +5,7 @@
 # the server in the files beside it, as Apache's zkEnv.sh does.
 #
 # Before:	zoo_bin		the folder that the script was called in; it may be one of links
+#		here		the folder of the programs, for value_of
 #		zoo_name	the configuration that was asked for, or nothing
 #		ZOOCFGDIR	the folder of the configuration, if somebody named one
 # After:	config		the configuration, with its whole path
@@ -72,8 +73,10 @@ zoo_find_config () {
 	esac
 }
 
-# value_of KEY: what the configuration says; the last one counts.
+# value_of KEY: what the configuration says; the last one counts. sed reads the simple forms
+# if zkfsd is missing or older than --get, so that a server can be stopped during a rollback.
 value_of () {
+	PATH=$here:$PATH zkfsd --get "$1" -- "$config" 2>/dev/null ||
 	zoo_text "$config" |
 		sed -n "s/^[[:blank:]]*$1[[:blank:]]*[=:[:blank:]][[:blank:]]*//p" |
 		sed -n '$s/[[:blank:]]*$//; $s/\\\(.\)/\1/g; $p'

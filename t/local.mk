@@ -151,6 +151,7 @@ SH_TESTS = \
 	%D%/t4051-config-mistakes.sh \
 	%D%/t4060-words.sh \
 	%D%/t4070-scripts.sh \
+	%D%/t4071-get.sh \
 	%D%/t4072-options.sh \
 	%D%/t4074-init.sh \
 	%D%/t4076-container.sh \

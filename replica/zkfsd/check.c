@@ -13,6 +13,7 @@
 #include "replica/zkfsd/run_as.h"
 #include "src/base/disk.h"
 #include "src/base/log.h"
+#include "src/base/properties.h"
 
 enum { CHECK_FAILED = 1, CHECK_REFUSED = 2, TEXT_SIZE_MAX = 1 << 20 };
 
@@ -150,4 +151,30 @@ int check_print(const char *config_file)
 	buf_release(&text);
 	config_release(&config);
 	return status;
+}
+
+int check_print_key(const char *config_file, const char *key)
+{
+	struct properties properties;
+	size_t size, key_size = strlen(key);
+	char *text;
+	int error = disk_read_file(config_file, PROPERTIES_SIZE_MAX, &text, &size);
+
+	if (error < 0) {
+		fprintf(stderr, "zkfsd: %s: can't be read: %s\n", config_file, strerror(-error));
+		return CHECK_REFUSED;
+	}
+	properties_init(&properties);
+	(void)properties_parse(&properties, text, size); /* a bad line must not prevent a stop */
+	for (size_t i = 0; i < properties.count; i++) {
+		const struct property *entry = &properties.entries[i];
+
+		if (key[key_size - 1] == '.' && strncmp(entry->key, key, key_size) == 0)
+			printf("%s=%s\n", entry->key, entry->value);
+		else if (strcmp(entry->key, key) == 0)
+			puts(entry->value);
+	}
+	properties_release(&properties);
+	free(text);
+	return fflush(stdout) == 0 && !ferror(stdout) ? 0 : CHECK_FAILED;
 }

@@ -14,6 +14,9 @@
  */
 int check_print(const char *config_file);
 
+/* `zkfsd --get KEY zoo.cfg`. key is not empty. 0, 1 as above, or 2 for an unreadable file. */
+int check_print_key(const char *config_file, const char *key);
+
 /* Appends the text for a configuration that was loaded. */
 void check_write(const struct config *config, struct buf *text);
 

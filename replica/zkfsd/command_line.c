@@ -20,6 +20,7 @@ const char command_line_usage[] =
 	"             [--log-level LEVEL] zoo.cfg\n"
 	"       zkfsd --embedded DIR [--public] [--control-fd N] [--port-fd N]\n"
 	"       zkfsd --status | --check | --verify zoo.cfg\n"
+	"       zkfsd --get KEY zoo.cfg\n"
 	"       zkfsd --backup DIR [--at WHEN] zoo.cfg\n"
 	"       zkfsd --import DIR | --export DIR zoo.cfg\n"
 	"       zkfsd --restore SOURCE | --recover [--epoch N] zoo.cfg\n"
@@ -42,6 +43,8 @@ const char command_line_usage[] =
 	"Inspect a server:\n"
 	"  --status             print the role of the running server\n"
 	"  --check              test the configuration, and print it with all defaults\n"
+	"  --get KEY            print the value that zoo.cfg has for KEY; if KEY ends in\n"
+	"                       a dot, print key=value for each key that begins with it\n"
 	"  --verify             check and summarize a stopped server's data, or SOURCE\n"
 	"  --log FILE...        print the transactions in these log segments\n"
 	"\n"
@@ -92,6 +95,7 @@ static const struct option known_options[] = {
 	{"epoch", required_argument, NULL, OPTION_EPOCH},
 	{"at", required_argument, NULL, OPTION_AT},
 	{"check", no_argument, NULL, OPTION_CHECK},
+	{"get", required_argument, NULL, OPTION_GET},
 	{"log", no_argument, NULL, OPTION_LOG},
 	{"log-format", required_argument, NULL, OPTION_LOG_FORMAT},
 	{"log-level", required_argument, NULL, OPTION_LOG_LEVEL},
@@ -170,6 +174,10 @@ static int take_value(struct command_line *options, int option, const char *valu
 			return 0;
 		return error_set(ret_error, -EINVAL, "--epoch takes a number from 1 to %d",
 				 RESTORE_EPOCH_MAX);
+	case OPTION_GET:
+		options->key = value;
+		options->what = option;
+		return require(*value, "the key of --get is empty", ret_error);
 	case OPTION_AT:
 		options->has_when = true;
 		return require(zk_when_parse(bytes_of_text(value), &options->when) == 0,

@@ -41,6 +41,7 @@ enum {
 	OPTION_EPOCH,
 	OPTION_AT,
 	OPTION_CHECK,
+	OPTION_GET,
 	OPTION_LOG_LEVEL,
 	OPTION_LOG_FORMAT
 };
@@ -49,6 +50,7 @@ struct command_line {
 	int what; /* an option that is a command of its own, or 0 */
 	char **operands;
 	int operand_count;
+	const char *key;   /* of --get */
 	const char *dir;   /* of --backup, --restore, --import and --export */
 	int64_t epoch_min; /* of --restore and --recover; 0: none */
 	bool has_when;     /* --at, of --backup */

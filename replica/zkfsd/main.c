@@ -457,6 +457,8 @@ static int run_command(struct command_line *options)
 		return status_print(options->operands[0]);
 	case OPTION_CHECK:
 		return check_print(options->operands[0]);
+	case OPTION_GET:
+		return check_print_key(options->operands[0], options->key);
 	case OPTION_LOG:
 		return log_print(options->operands);
 	case OPTION_VERSION:

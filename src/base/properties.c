@@ -241,6 +241,8 @@ static struct property *find_or_add(struct properties *properties, char *key)
 
 static int fail(struct properties *properties, int line, const char *error)
 {
+	if (properties->error)
+		return -EINVAL;
 	properties->error = error;
 	properties->error_line = line;
 	return -EINVAL;
@@ -308,9 +310,9 @@ static int parse_lines(struct properties *properties, const struct buf *text)
 	buf_init(&line, TEXT_SIZE_MAX);
 	buf_init(&key, TEXT_SIZE_MAX);
 	buf_init(&value, TEXT_SIZE_MAX);
-	while (error == 0 && read_logical_line(&source, &line, &number))
-		if (line.size > 0)
-			error = parse_line(properties, &line, number, &key, &value);
+	while (read_logical_line(&source, &line, &number))
+		if (line.size > 0 && parse_line(properties, &line, number, &key, &value) < 0)
+			error = -EINVAL;
 	buf_release(&value);
 	buf_release(&key);
 	buf_release(&line);

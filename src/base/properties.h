@@ -44,7 +44,7 @@ struct properties {
 void properties_init(struct properties *properties);
 void properties_release(struct properties *properties);
 
-/* 0, or -EINVAL with error and error_line set. Call it once. */
+/* 0, or -EINVAL with the first error and its line; the valid lines are kept. Call it once. */
 int properties_parse(struct properties *properties, const char *text, size_t size);
 
 /*

@@ -370,6 +370,16 @@ test_expect_success 'a mount point that cannot be made immutable refuses writes 
 	at zk4 "zkServer.sh start && grep kept /zk/file && zkfs-install --remove && test ! -e /zk"
 EOT
 
+test_expect_success 'zkfs-install takes a byte-order mark, refuses UTF-16, and removes a node with a bad line' - <<\EOT
+	at zk4 "zkfs-init marked zk4 && sed 1d marked/zk4/zoo.cfg >plain.cfg" &&
+	at zk4 "iconv -t UTF-16 plain.cfg >marked/zk4/zoo.cfg" &&
+	test_fails_with "save it as UTF-8" at zk4 zkfs-install marked/zk4 &&
+	printf '\357\273\277' | at zk4 "cat - plain.cfg >marked/zk4/zoo.cfg" &&
+	at zk4 "zkfs-install marked/zk4 && grep kept /zk/file" &&
+	printf '%s\n' 'bad=\u12' | at zk4 "cat - /etc/zkfs/zoo.cfg >bad.cfg && cp bad.cfg /etc/zkfs/zoo.cfg" &&
+	at zk4 zkfs-install --remove
+EOT
+
 test_expect_success SYSTEMD 'zkfsd.service runs a bare server with a separate dataLogDir' - <<\EOT
 	at zk4 "rm -r /var/lib/zkfs && install -d -o zkfs -g zkfs /srv/log &&
 		sed '\$a dataLogDir=/srv/log' /usr/share/zkfs/zoo.cfg >/etc/zkfs/zoo.cfg &&
