@@ -70,4 +70,10 @@ test_expect_success 'zkfs-init gives a new member the settings of edited files' 
 	test_equal "$(grep :2888 plain/a/zoo.cfg)" "$(grep :2888 edited/a/zoo.cfg)"
 EOT
 
+test_expect_success 'zkfs-init changes an ensemble without a usable zkfsd' - <<\EOT
+	cp "$srcdir/scripts/zkfs-init" old && cp -r plain alone &&
+	zkfs-init --add c plain && old/zkfs-init --add c alone &&
+	test_cmp plain/a/zoo.cfg alone/a/zoo.cfg && test_cmp plain/c/zoo.cfg alone/c/zoo.cfg
+EOT
+
 test_done
