@@ -189,6 +189,18 @@ test_expect_success 'a working directory on another mount that hangs does not de
 	tell a TERM && wait_for 10 'test -e started' && wait $waiter
 EOT
 
+# starts_after COMMAND...: it runs while a waiter stands in m1/here. err gets the waiter's messages.
+starts_after () {
+	mkdir m1/here && spawn a lock m2/deploy idle && runs a &&
+	{ env -C m1/here zkrun lock "$PWD/m1/deploy" true 2>err & } && waiter=$! &&
+	contenders 2 /deploy && "$@" && tell a TERM && wait $waiter
+}
+
+test_expect_success 'a removed working directory gets a warning, and a renamed one does not' - <<\EOT
+	starts_after rmdir m2/here && test_grep 'cannot enter the working directory' err &&
+	starts_after mv m1/here m1/there && test_cmp /dev/null err
+EOT
+
 test_expect_success ROOT 'an ordinary user needs only the permissions of the path' - <<\EOT
 	mkdir -m 1777 m1/open && mkdir -m 700 m1/closed && cp "$builddir/zkrun" bin/copy &&
 	chmod a+rx . && nobody='setpriv --reuid=65534 --regid=65534 --clear-groups bin/copy' &&

@@ -10,6 +10,7 @@
 #include <sys/file.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -70,11 +71,15 @@ static void report_status(struct reaper *reaper)
 /* ---- starting the command ---- */
 
 /* The directory or its mount may have been replaced. A bare mount point is never entered. */
-static void enter_again(const char *workdir)
+static void enter_again(const struct reaper *reaper, const char *workdir)
 {
 	int fd = open(workdir, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	struct stat old;
 
-	if (fd < 0 || !proc_is_zkfs(proc_mount_of(fd)) || fchdir(fd) < 0)
+	if (fd >= 0 && proc_is_zkfs(proc_mount_of(fd)) && fchdir(fd) == 0)
+		return;
+	/* The old directory may be intact, although its path is gone or not searchable. */
+	if (proc_mount_of_workdir() != reaper->mount_id || stat(".", &old) < 0 || old.st_nlink == 0)
 		dprintf(STDERR_FILENO, "zkrun: cannot enter the working directory %s again\n",
 			workdir);
 }
@@ -106,7 +111,7 @@ static _Noreturn void exec_command(const struct reaper *reaper, pid_t parent, co
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
 	if (workdir && must_enter_again(reaper))
-		enter_again(workdir);
+		enter_again(reaper, workdir);
 	execvp(command[0], command);
 	dprintf(STDERR_FILENO, "zkrun: cannot run %s: %s\n", command[0], strerror(errno));
 	/* A watch ends if its command is mistyped, but not if that is missing for a while. */
