@@ -213,8 +213,8 @@ void kernel_unmount(struct fs *fs, dev_t device)
 	dev_t top = mountpoint_device(fs->options->dir);
 
 	if (device && top && top != device) {
-		log_info("mount", "another file system is mounted at %s, and stays there",
-			 fs->options->dir);
+		log_debug("mount", "another file system is mounted at %s, and stays there",
+			  fs->options->dir);
 		disconnect(fs->fuse);
 	}
 	fuse_session_unmount(fs->fuse);
