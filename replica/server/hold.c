@@ -42,13 +42,15 @@ static void hold_connection(struct server *server, struct connection *connection
 	list_for_each (&connection->queue, at)
 		hold_request(list_item(at, struct queued, link));
 	if (connection->failover == FAILOVER_MAY_HAVE_MOVED) {
-		connection_close_moved(server, connection);
+		connection_close_as(server, connection, OUTCOME_MOVED,
+				    "its session may have moved");
 	} else if (!has_session(server, connection)) {
 		connection_close_as(server, connection, OUTCOME_NO_SESSION,
 				    "this server has stopped serving in its role");
 	} else {
 		connection->failover = FAILOVER_HELD;
-		(void)lease_review(server, connection); /* It is shorter now, and may have ended. */
+		/* The lease is shorter without a leader, so this may close the connection. */
+		(void)lease_review(server, connection);
 	}
 }
 

@@ -159,7 +159,8 @@ static void take_sync(struct server *server, struct connection *connection,
 		return;
 	}
 	queued = queue_add(server, connection, request, true);
-	(void)sync_await(server, queued, server->role.proposed); /* Else it waits for its turn. */
+	/* If the zxid is applied already, an earlier request will drain the queue. */
+	(void)sync_await(server, queued, server->role.proposed);
 }
 
 static void forward(struct server *server, struct connection *connection,

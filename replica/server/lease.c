@@ -41,10 +41,17 @@ static msec_t backing_end_ms(const struct server *server, const struct connectio
 /* No leader expires a local session, but it may be upgraded at any time. */
 static msec_t end_ms(const struct server *server, struct connection *connection)
 {
+	msec_t due_ms;
+
 	if (local_find(server, connection->session_id))
 		return server->now_ms + 1 + connection->timeout_ms / MOVE_SHARE;
 	settle(server, &connection->lease);
-	return msec_min(renewal_end_ms(server, connection), backing_end_ms(server, connection));
+	due_ms = msec_min(renewal_end_ms(server, connection), backing_end_ms(server, connection));
+	action_log(server, LOG_LEVEL_DEBUG,
+		   "session 0x%llx: its lease has %lld ms left, and was renewed %lld ms ago",
+		   (unsigned long long)connection->session_id, (long long)(due_ms - server->now_ms),
+		   (long long)(server->now_ms - connection->lease.renewed_ms));
+	return due_ms;
 }
 
 static void close_lapsed(struct server *server, struct connection *connection)
@@ -79,10 +86,6 @@ bool lease_review(struct server *server, struct connection *connection)
 	if (!server->terms.has_leases)
 		return true;
 	due_ms = end_ms(server, connection);
-	action_log(server, LOG_LEVEL_DEBUG,
-		   "session 0x%llx: its lease has %lld ms left, and was renewed %lld ms ago",
-		   (unsigned long long)connection->session_id, (long long)(due_ms - server->now_ms),
-		   (long long)(server->now_ms - connection->lease.renewed_ms));
 	if (due_ms <= server->now_ms) {
 		close_lapsed(server, connection);
 		return false;

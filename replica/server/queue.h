@@ -3,9 +3,7 @@
 
 #include "replica/server/server_impl.h"
 
-/* The requests in process wait in the queues of their connections. */
-
-/* A request in process, in the order of arrival. */
+/* The requests in process wait in the queues of their connections, oldest first. */
 struct queued {
 	struct list link;
 	struct list sync;         /* QUEUED_ZXID: on server->role.syncs */
@@ -17,7 +15,7 @@ struct queued {
 		QUEUED_FORWARDED, /* a learner's write: its transaction is above zxid */
 		QUEUED_ASKED,     /* sync: the leader, or its quorum, has not answered */
 		QUEUED_ZXID,      /* sync: everything up to zxid has to be applied */
-		QUEUED_READ,      /* waits for what is before it */
+		QUEUED_READ,      /* waits for the earlier requests */
 		QUEUED_PAST,      /* the driver answers it, once it is at the head */
 		QUEUED_FAILED,    /* made no transaction: err is the answer */
 	} kind;
@@ -37,7 +35,7 @@ struct queued {
 struct asked_sync {
 	struct list link;
 	struct queued *queued; /* NULL: its client is gone, or was an observer's */
-	zab_link_t observer;   /* who is to have the answer; or NONE */
+	zab_link_t observer;   /* This observer gets the answer; or NONE. */
 	size_t abandoned_size; /* The answer takes this much from unapplied_size. */
 	bool is_barrier;       /* The held connections wait for it. */
 };

@@ -86,7 +86,7 @@ void replica_free(struct replica *replica);
 void replica_leave_to_exit(struct replica *replica);
 /* 0, or -EBADMSG: it does not decode, or does not follow the one before. */
 int replica_recover(struct replica *replica, zxid_t zxid, struct bytes txn);
-/* Set these two fields of server_config, before replica_start. */
+/* Set server_config.metrics and server_config.traces, before replica_start. */
 void replica_set_reporting(struct replica *replica, struct metrics *metrics, bool traces);
 void replica_start(struct replica *replica, msec_t now_ms, msec_t wall_ms);
 

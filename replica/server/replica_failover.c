@@ -33,7 +33,8 @@ void replica_note_failover_phase(struct replica *replica, const struct zab_actio
 	if (replica->failover.phase == FAILOVER_PHASE_NONE)
 		return;
 	if (role->state == ZAB_LOOKING) {
-		replica->failover.is_planned |= role->sid >= 0;
+		if (replica->failover.election_count++ == 0)
+			replica->failover.is_planned = role->sid >= 0;
 		enter_phase(replica, FAILOVER_PHASE_ELECTION);
 	} else {
 		enter_phase(replica,

@@ -130,5 +130,5 @@ void replica_review_hold(struct replica *replica)
 		replica_abandon_hold(replica, OUTCOME_NO_QUORUM, "no quorum is reachable");
 	else
 		replica_abandon_hold(replica, OUTCOME_TIMEOUT,
-				     "no leader was found within clientHoldMs");
+				     "no leader was joined within clientHoldMs");
 }

@@ -75,7 +75,8 @@ struct replica_failover {
 	msec_t phase_began_ms;
 	msec_t phase_ms[FAILOVER_PHASE_BARRIER + 1]; /* Each is the sum over all attempts. */
 	size_t counts[OUTCOME_COUNT];
-	bool is_planned;
+	size_t election_count;
+	bool is_planned; /* The first election had an appointed leader. */
 	char cause[160];
 };
 

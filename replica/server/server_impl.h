@@ -92,7 +92,7 @@ struct server_actions {
 	size_t count;
 	size_t capacity;
 	size_t taken_count;
-	size_t piece_at;      /* So many pieces of the next SEND were taken. */
+	size_t piece_at;      /* This many pieces of the next SEND were taken. */
 	struct buf packets;   /* It has the data and ids of the steps' packets. */
 	struct list outgoing; /* These connections have output that a SEND names. */
 	size_t output_size;   /* The large outputs take this memory. */
@@ -103,16 +103,16 @@ struct server_connections {
 	struct map by_id;
 	struct map by_session;
 	struct list unestablished; /* The oldest is first. */
-	struct connection *sender; /* It sent the last frame, which saves look-ups; or NULL. */
+	struct connection *sender; /* This caches the connection of the last frame; or NULL. */
 	size_t size;               /* The connections take this memory, without their watches. */
 };
 
 /* These are the totals of all connections' queues (queue.h). */
 struct server_queues {
-	struct spool writes; /* It has the struct queued of writes that keep their bodies. */
-	struct spool others; /* It has the other struct queued, and struct proposal. */
+	struct spool writes; /* Writes that keep their bodies are allocated here. */
+	struct spool others; /* Other requests and the proposals are allocated here. */
 	size_t count;
-	size_t past_count; /* So many of them ask about the past, and do not count for any limit. */
+	size_t past_count;  /* This many of them ask about the past, and count for no limit. */
 	uint32_t count_max; /* It is this server's part of globalOutstandingLimit. */
 	size_t large_size;  /* The large requests have this size together. */
 };
@@ -128,7 +128,7 @@ struct server_intake {
 struct server_hold {
 	enum { HOLD_NONE, HOLD_LEADERLESS, HOLD_BARRIER_SENT, HOLD_BARRIER_KNOWN } phase;
 	zxid_t barrier_zxid; /* In HOLD_BARRIER_KNOWN, the hold ends when this one is applied. */
-	size_t write_count;  /* The end of the hold has sent so many writes. */
+	size_t write_count;  /* The end of the hold has sent this many writes. */
 };
 
 /* lease.h */

@@ -1,4 +1,4 @@
-/* Time closes silent connections, expires sessions and starts the periodic work. */
+/* A tick closes silent connections, expires sessions and starts the periodic work. */
 #include "replica/server/action.h"
 #include "replica/server/intake.h"
 #include "replica/server/lease.h"

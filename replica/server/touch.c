@@ -8,7 +8,7 @@
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 
-/* A session whose client was heard of since the last PING. */
+/* The client of this session has made contact since the last PING. */
 struct touched {
 	struct map_entry entry;
 	session_id_t id;

@@ -14,7 +14,7 @@
  */
 int check_print(const char *config_file);
 
-/* `zkfsd --get KEY zoo.cfg`. key is not empty. 0, 1 as above, or 2 for an unreadable file. */
+/* `zkfsd --get KEY zoo.cfg`. Return 0, 1 for a failed output, or 2 for an unreadable file. */
 int check_print_key(const char *config_file, const char *key);
 
 /* Appends the text for a configuration that was loaded. */
