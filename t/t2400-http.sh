@@ -156,7 +156,7 @@ test_expect_success APACHE_HTTP 'each value of monitor is one of Apache, by its 
 	http zkfsd keys monitor >zkfsd.monitor &&
 	test_grep "^znode_count int" zkfsd.monitor &&
 	# These are new in 3.9, or our own.
-	comm -13 apache.monitor zkfsd.monitor | sed -E "/restore_|snapshot_|^client_(memory_|descriptors)|limit_(refusals|delays)/d" >unknown &&
+	comm -13 apache.monitor zkfsd.monitor | sed -E "/restore_|snapshot_|^client_(memory_|descriptors)|limit_(refusals|delays)|failover|^lease_/d" >unknown &&
 	test_cmp /dev/null unknown
 '
 
@@ -166,7 +166,7 @@ test_expect_success 'metrics are those of mntr' '
 	grep -c "^# TYPE .* summary" metrics &&
 	sed -n "s/^# TYPE \([a-z_]*\) \(gauge\|counter\)$/zk_\1/p" metrics | grep -Ev "zk_(process|zkfs)_" | sort >in_metrics &&
 	cut -f 1 mntr | grep -Ev "^zk_(avg|min|max|cnt|sum|p[0-9]*)_|version|server_state" |
-		sed -E "s/^zk_.*_(limit_(refusals|delays))$/zk_\1/" | sort -u >in_mntr &&
+		sed -E "s/^zk_.*_(limit_(refusals|delays)|failover_connections)$/zk_\1/" | sort -u >in_mntr &&
 	sed -i -E "/^zk_(avg|min|max)_/d" in_metrics &&
 	test_cmp in_mntr in_metrics &&
 	# Telegraf takes no other line, and collectd reads no more.
@@ -192,7 +192,7 @@ test_expect_success APACHE_PROMETHEUS 'each metric is one of Apache, by its type
 		start_$kind counting-$kind &&
 		timeout 60 "$PYTHON" ask.py "$metrics_port" GET /metrics >out &&
 		stop_server counting-$kind &&
-		sed -n "s/^# TYPE //p" out | grep -Ev "^(zkfs_|client_memory_|client_descriptors|limit_)" | sort >$kind.types || return 1
+		sed -n "s/^# TYPE //p" out | grep -Ev "^(zkfs_|client_memory_|client_descriptors|limit_|lease_|(planned_)?failover)" | sort >$kind.types || return 1
 	done &&
 	comm -13 apache.types zkfsd.types >unknown &&
 	test_cmp /dev/null unknown
