@@ -16,8 +16,8 @@
 
 /*
  * REQUESTs of one learner wait until transactions may be made again. The link must still be read,
- * for its ACKs. Our own learners send less than BACKLOG_SIZE_MAX, but Apache's count requests and not
- * bytes. Beyond it only the header of a write is kept, and the write fails with THROTTLEDOP.
+ * for its ACKs. Our own learners send less than BACKLOG_SIZE_MAX, but Apache's count requests and
+ * not bytes. Beyond it only the header of a write is kept, and the write fails with THROTTLEDOP.
  */
 enum { BACKLOG_SIZE_MAX = 64 * 1024 * 1024, BACKLOG_HEADERS_SIZE_MAX = 32 * 1024 * 1024 };
 
