@@ -1,6 +1,7 @@
 #include "replica/zab/handover.h"
 
 #include "replica/zab/zab_impl.h"
+#include "src/base/assert.h"
 #include "src/zk/ensemble_text.h"
 
 /* The longest that writes wait for a handover that fails: for each of the last two phases. */
@@ -15,8 +16,7 @@ static void send(struct zab *zab, zab_link_t link, enum zab_packet_type type, in
 
 static void follow_target(struct zab *zab, int64_t target)
 {
-	if (zab->is_leaving)
-		return;
+	ASSERT(!zab->is_leaving);
 	zab->appointed = target;
 	zab->is_handed_over = true;
 	zab_leave(zab, LOG_LEVEL_INFO, "the leadership is handed over to server %lld",
@@ -42,7 +42,7 @@ static bool is_changing(const struct zab *zab)
 static enum ensemble_obstacle obstacle_of(const struct zab *zab,
 					  const struct ensemble_member *member, bool has_quorum)
 {
-	if (!member->is_voter || member->role == ENSEMBLE_OBSERVER ||
+	if (member->role == ENSEMBLE_OBSERVER ||
 	    !members_may_lead(&zab->committed_members, member->sid))
 		return ENSEMBLE_HAS_NO_VOTE;
 	if (member->state != ENSEMBLE_IN_SYNC)
@@ -130,7 +130,7 @@ static const struct learner *find_relief(const struct zab *zab, const struct ens
 		return NULL;
 	leader_for_each(zab, learner)
 	{
-		if (learner->phase == LEARNER_SYNCED && (!best || learner->acked > best->acked) &&
+		if ((!best || learner->acked > best->acked) &&
 		    ensemble_can_hand_over(view, learner->sid, why))
 			best = learner;
 	}
@@ -188,8 +188,6 @@ void handover_take_from_learner(struct zab *zab, const struct learner *learner,
 
 bool zab_awaits_apache(const struct zab *zab)
 {
-	if (zab->state != ZAB_LEADING)
-		return false;
 	leader_for_each(zab, learner)
 	{
 		if (learner->phase == LEARNER_SYNCED && !learner->has_extensions &&
@@ -228,8 +226,7 @@ bool handover_advance(struct zab *zab)
 	const struct handover *handover = &zab->lead.handover;
 	const struct learner *target;
 
-	if (zab->is_leaving)
-		return false;
+	ASSERT(!zab->is_leaving);
 	begin_if_disk_is_slow(zab);
 	if (handover->phase == HANDOVER_NONE)
 		return false;
