@@ -219,6 +219,16 @@ static void a_candidate_that_has_its_quorum_does_not_withdraw(void **state)
 	assert_int_equal(leader(&f), SELF);
 }
 
+static void only_a_server_that_has_withdrawn_refuses_a_vote_for_itself(void **state)
+{
+	const struct zab_vote own = vote_of(SELF, ZXID, EPOCH);
+
+	look(THREE, 0);
+	assert_true(candidacy_accepts(&f.election, &own));
+	advance(&f, VOTE_LIMIT_MS);
+	assert_false(candidacy_accepts(&f.election, &own));
+}
+
 static void the_only_voter_never_withdraws(void **state)
 {
 	look("server.3=c:1:2\n", 1);
@@ -337,6 +347,7 @@ int main(void)
 		candidacy_test(an_attempt_counts_from_the_moment_when_a_quorum_is_there),
 		candidacy_test(a_failed_attempt_forgets_the_voters_that_have_not_answered),
 		candidacy_test(a_candidate_that_has_its_quorum_does_not_withdraw),
+		candidacy_test(only_a_server_that_has_withdrawn_refuses_a_vote_for_itself),
 		candidacy_test(the_only_voter_never_withdraws),
 		candidacy_test(a_server_without_a_vote_never_withdraws),
 		candidacy_test(a_server_that_is_no_member_yet_need_not_hear_its_candidate),

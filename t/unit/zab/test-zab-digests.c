@@ -486,6 +486,17 @@ static void without_a_quorum_a_round_waits_for_three_pings(void **state)
 	assert_true(take_sent(2, ZAB_DIGESTS));
 }
 
+static void no_round_begins_before_the_first_transaction(void **state)
+{
+	configure_digests(VOTER(1));
+	record.disk.committed_zxid = 0;
+	lead(SELF);
+	pass_time(PING_MS);
+	assert_false(take_actions(ZAB_MEASURE_TREE));
+	propose();
+	assert_true(take_actions(ZAB_MEASURE_TREE));
+}
+
 /* Apache's server sends no report, so the leader is alone in each round. */
 static void lead_in_dispute_with_3(void)
 {
@@ -548,6 +559,7 @@ int main(void)
 		peers_test(a_short_or_unrequested_report_is_ignored),
 		peers_test(with_a_quorum_a_round_waits_for_the_others_until_the_next_ping),
 		peers_test(without_a_quorum_a_round_waits_for_three_pings),
+		peers_test(no_round_begins_before_the_first_transaction),
 		peers_test(an_opponent_that_returns_with_its_own_tree_has_not_yielded),
 		peers_test(an_opponent_has_yielded_once_it_has_installed_the_leaders_tree),
 	};

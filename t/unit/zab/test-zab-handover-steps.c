@@ -99,6 +99,21 @@ static void a_learner_that_has_announced_no_extensions_cannot_ask(void **state)
 	assert_true(take_sent(TARGET, ZAB_HANDOVER_OFFER));
 }
 
+static void a_learner_that_is_catching_up_cannot_ask(void **state)
+{
+	configure(THREE);
+	rig.config.batch_size = 1;
+	lead(2);
+	admit(3, PEER_NEVER_SYNCS);
+	tell(2, ZAB_ACK, propose());
+	tell(3, ZAB_ACK, NEW_EPOCH);
+	tell(3, ZAB_HANDOVER_REQUEST, TARGET);
+	assert_false(take_sent(TARGET, ZAB_HANDOVER_OFFER));
+	zab_link_drained(rig.zab, 3, NULL);
+	tell(3, ZAB_HANDOVER_REQUEST, TARGET);
+	assert_true(take_sent(TARGET, ZAB_HANDOVER_OFFER));
+}
+
 static void a_learner_asks_only_a_leader_that_has_sent_a_view(void **state)
 {
 	configure(THREE);
@@ -373,6 +388,7 @@ int main(void)
 		peers_test(a_reconfiguration_ends_a_handover_and_allows_no_other),
 		peers_test(a_leader_ignores_requests_before_it_serves),
 		peers_test(a_learner_that_has_announced_no_extensions_cannot_ask),
+		peers_test(a_learner_that_is_catching_up_cannot_ask),
 		peers_test(a_learner_asks_only_a_leader_that_has_sent_a_view),
 		peers_test(only_the_targets_timely_answer_pauses_the_writes),
 		peers_test(the_leader_waits_for_its_log_the_targets_log_and_the_commit),

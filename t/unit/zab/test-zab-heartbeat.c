@@ -205,6 +205,17 @@ static void a_master_grants_no_lease_before_the_leader_has_the_sessions(void **s
 
 /* ---- a learner ---- */
 
+static void a_learner_has_a_lease_only_if_its_leader_sends_heartbeats(void **state)
+{
+	configure_heartbeats(THREE);
+	follow(2);
+	assert_false(record.role.has_lease);
+	sync_with(2);
+	hear_lease(ZAB_NEVER_MS);
+	tell(2, ZAB_UPTODATE, -1);
+	assert_true(record.role.has_lease);
+}
+
 static void a_lease_moves_neither_back_nor_into_the_future(void **state)
 {
 	configure_heartbeats(THREE);
@@ -294,6 +305,7 @@ int main(void)
 		peers_test(a_report_with_an_impossible_time_is_ignored),
 		peers_test(a_master_passes_on_what_its_leader_has_said),
 		peers_test(a_master_grants_no_lease_before_the_leader_has_the_sessions),
+		peers_test(a_learner_has_a_lease_only_if_its_leader_sends_heartbeats),
 		peers_test(a_lease_moves_neither_back_nor_into_the_future),
 		peers_test(a_malformed_or_unwanted_heartbeat_is_ignored),
 		peers_test(a_learner_answers_each_heartbeat_once_and_no_ping),

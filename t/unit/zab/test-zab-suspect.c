@@ -40,6 +40,13 @@ static void receive_snapshot(zxid_t zxid)
 	zab_snapshot_received(rig.zab, 2, true);
 }
 
+static void a_suspect_saves_its_tree_before_it_receives_another(void **state)
+{
+	configure_suspect(THREE);
+	receive_snapshot(LOG_END);
+	assert_int_equal(take_actions(ZAB_SAVE_TREE), 1);
+}
+
 static bool does_install(zxid_t zxid)
 {
 	receive_snapshot(zxid);
@@ -149,14 +156,16 @@ static void with_all_voters_there_the_newest_sound_one_gets_the_log(void **state
 
 static void a_sound_voter_beyond_the_logs_reach_waits_for_a_better_one(void **state)
 {
-	be_elected_by_suspects();
-	admit_at(4, 0, EARLIER_EPOCH_END + 1);
-	admit_at(5, 0, 0);
-	assert_false(take_sent(4, ZAB_DIFF));
+	configure_suspect(THREE);
+	record.disk.base_zxid = record.disk.tree_zxid = EARLIER_EPOCH_END;
+	win_election();
+	admit_at(2, 0, EARLIER_EPOCH_END - 1);
+	admit_at(3, 0, 0);
+	assert_false(take_sent(2, ZAB_DIFF));
 	assert_true(zab_is_suspect(rig.zab));
-	zab_link_closed(rig.zab, 5);
-	admit_at(5, 0, zxid_make(2, 0));
-	assert_true(take_sent(5, ZAB_DIFF));
+	zab_link_closed(rig.zab, 3);
+	admit_at(3, 0, EARLIER_EPOCH_END);
+	assert_true(take_sent(3, ZAB_DIFF));
 }
 
 static void a_suspect_keeps_its_tree_only_if_no_voter_has_a_sound_one(void **state)
@@ -174,6 +183,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		peers_test(a_suspect_promises_nothing_to_an_older_history),
 		peers_test(a_sound_member_leaves_that_check_to_the_leader),
+		peers_test(a_suspect_saves_its_tree_before_it_receives_another),
 		peers_test(a_suspect_refuses_a_snapshot_that_lacks_a_commit),
 		peers_test(the_end_of_a_received_snapshot_is_no_proof_of_a_commit),
 		peers_test(a_copy_is_replaced_even_by_an_older_snapshot),

@@ -210,7 +210,7 @@ static void boot(void)
 	zab_free(rig.zab);
 	rig.zab = zab_new(&rig.config, &record.disk);
 	for (size_t i = 0; i < sizeof(log) / sizeof(log[0]); i++)
-		if (log[i] > record.disk.base_zxid)
+		if (log[i] > record.disk.base_zxid && log[i] <= record.disk.committed_zxid)
 			assert_int_equal(zab_recover(rig.zab, log[i], txn), 0);
 	blob_unref(txn);
 	zab_start(rig.zab, rig.now_ms);
