@@ -115,11 +115,13 @@ def add_switches(file: str, text: str) -> tuple[str, list[Switch]]:
     switches = []
     names: Counter[str] = Counter()
     places = list(enumerate(find_in_file(text)))
-    for index, (function, (start, end, value)) in places:
-        name = f"{function}: {' '.join(text[start:end].split())} => {str(value).lower()}"
+    labels = [f"{function}: {' '.join(text[start:end].split())} => {str(value).lower()}"
+              for _, (function, (start, end, value)) in places]
+    for (index, (_, (start, _, _))), name in zip(places, labels):
         names[name] += 1
-        if names[name] > 1:
-            name += f" ({names[name]})"
+        # If an equal condition comes or goes, no other one may inherit its result.
+        if labels.count(name) > 1:
+            name += f" ({names[name]} of {labels.count(name)})"
         switches.append(Switch(file, text.count("\n", 0, start) + 1, f"{file}#{index}", name))
     for index, (_, (start, end, value)) in reversed(places):
         characters[start] = f"condition_switch({index}, {int(value)}, ({characters[start]}"
