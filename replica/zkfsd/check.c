@@ -165,6 +165,7 @@ int check_print_key(const char *config_file, const char *key)
 		return CHECK_REFUSED;
 	}
 	properties_init(&properties);
+	properties.skips_bad_lines = true;
 	(void)properties_parse(&properties, text, size); /* a bad line must not prevent a stop */
 	for (size_t i = 0; i < properties.count; i++) {
 		const struct property *entry = &properties.entries[i];

@@ -310,7 +310,8 @@ static int parse_lines(struct properties *properties, const struct buf *text)
 	buf_init(&line, TEXT_SIZE_MAX);
 	buf_init(&key, TEXT_SIZE_MAX);
 	buf_init(&value, TEXT_SIZE_MAX);
-	while (read_logical_line(&source, &line, &number))
+	while ((error == 0 || properties->skips_bad_lines) &&
+	       read_logical_line(&source, &line, &number))
 		if (line.size > 0 && parse_line(properties, &line, number, &key, &value) < 0)
 			error = -EINVAL;
 	buf_release(&value);

@@ -1,6 +1,7 @@
 #ifndef BASE_PROPERTIES_H
 #define BASE_PROPERTIES_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 /*
@@ -34,6 +35,7 @@ struct property {
 };
 
 struct properties {
+	bool skips_bad_lines;     /* If the caller sets it, parsing continues after an error. */
 	struct property *entries; /* in the order of their keys' first lines */
 	size_t count;
 	/* After a failure: what is wrong, and in which line. */
@@ -44,7 +46,7 @@ struct properties {
 void properties_init(struct properties *properties);
 void properties_release(struct properties *properties);
 
-/* 0, or -EINVAL with the first error and its line; the valid lines are kept. Call it once. */
+/* 0, or -EINVAL with the first error and its line. Call it once. */
 int properties_parse(struct properties *properties, const char *text, size_t size);
 
 /*
