@@ -489,17 +489,6 @@ void node_take_stat(struct node *node, const struct znode *znode)
 		node->attrs = znode->attrs;
 }
 
-/*
- * The kernel ends the watches of an inode without links when it prunes the inode's name. So a
- * deleted directory keeps its link until the events in it have been raised.
- */
-static bool has_link(const struct fs *fs, const struct node *node)
-{
-	return node->attached || node->former_of ||
-	       (node_is_dir(node) && !node->is_unlinked && fs->is_behind &&
-		fs->is_behind(fs, node));
-}
-
 void node_stat(struct fs *fs, struct node *node, const struct viewer *viewer, struct stat *ret_stat)
 {
 	struct zk_stat seen;
@@ -518,7 +507,7 @@ void node_stat(struct fs *fs, struct node *node, const struct viewer *viewer, st
 	*ret_stat = (struct stat){
 		.st_ino = node_is_root(node) ? FUSE_ROOT_ID : node->ino,
 		.st_mode = mode_of(node, &seen, shown.mode),
-		.st_nlink = has_link(fs, node),
+		.st_nlink = node->attached || node->former_of,
 		.st_uid = shown.uid,
 		.st_gid = shown.gid,
 		.st_blksize = BLOCK_SIZE,

@@ -238,5 +238,5 @@ void inject_reveal(struct fs *fs, struct node *mode_dir, const char *shown, stru
 bool inject_is_behind(const struct fs *fs, const struct node *dir)
 {
 	return fs->inject && (queue_find(&fs->inject->commands, dir) ||
-			      (dir->attached && command_moves_into(fs->inject->current, dir)));
+			      command_moves_into(fs->inject->current, dir));
 }
