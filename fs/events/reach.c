@@ -111,7 +111,10 @@ static bool is_listed_elsewhere(dev_t device)
 	return found;
 }
 
-/* -ENOENT: the mount shows another part of the tree. -ENODEV: it is another file system. */
+/*
+ * Returns -ENOENT if the listed mount does not contain the path, and -ENODEV if that mount belongs
+ * to another file system.
+ */
 static int open_in_listed(const struct reach *reach, const struct mount_entry *entry,
 			  const char *path)
 {
