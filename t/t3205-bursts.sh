@@ -60,4 +60,31 @@ test_expect_success 'the deletes in a tree are raised before its own, also where
 	test_equal 'DELETE,ISDIR far/tree/sub' "$(sed -n 51p out)"
 EOT
 
+# prune_names MOUNT FILE: until FILE exists. A remount drops the unused names, as memory pressure does.
+prune_names () {
+	"$PYTHON" - "$@" <<-\EOF
+	import ctypes, os, sys, time
+	MS_REMOUNT = 32
+	while not os.path.exists(sys.argv[2]):
+	    assert ctypes.CDLL(None).mount(None, sys.argv[1].encode(), None, MS_REMOUNT, None) == 0
+	    open("pruning", "w").close()
+	    time.sleep(0.001)
+	EOF
+}
+
+test_expect_success 'a deleted directory keeps its watch until its last event, although names are pruned' - <<\EOT
+	mkdir near/pruned && (cd near/pruned && touch $(seq 500)) &&
+	sync far &&
+	watch out -e delete far far/pruned &&
+	hold_notifier far &&
+	rm -r near/pruned &&
+	sync far &&
+	test_when_finished ": >enough" &&
+	{ prune_names far enough & } &&
+	wait_for 30 'test -e pruning' &&
+	kill -s CONT $notifier &&
+	wait_for 30 'grep "far/pruned$" out' &&
+	test_equal 500 "$(grep -c far/pruned/. out)"
+EOT
+
 test_done

@@ -489,6 +489,16 @@ void node_take_stat(struct node *node, const struct znode *znode)
 		node->attrs = znode->attrs;
 }
 
+/*
+ * When the kernel prunes the name of an inode without links, it ends the inode's watches. The
+ * notifier still has to raise the last events in a deleted directory, so it is shown a link.
+ */
+static bool has_link(const struct node *node, const struct viewer *viewer)
+{
+	return node->attached || node->former_of ||
+	       (viewer->is_notifier && node_is_dir(node) && !node->is_unlinked);
+}
+
 void node_stat(struct fs *fs, struct node *node, const struct viewer *viewer, struct stat *ret_stat)
 {
 	struct zk_stat seen;
@@ -507,7 +517,7 @@ void node_stat(struct fs *fs, struct node *node, const struct viewer *viewer, st
 	*ret_stat = (struct stat){
 		.st_ino = node_is_root(node) ? FUSE_ROOT_ID : node->ino,
 		.st_mode = mode_of(node, &seen, shown.mode),
-		.st_nlink = node->attached || node->former_of,
+		.st_nlink = has_link(node, viewer),
 		.st_uid = shown.uid,
 		.st_gid = shown.gid,
 		.st_blksize = BLOCK_SIZE,

@@ -64,6 +64,7 @@ struct viewer {
 	pid_t thread; /* as FUSE tells it */
 	uid_t user;
 	gid_t group;
+	bool is_notifier; /* fs/events/notifier.h */
 };
 
 /* What a node asks of its open file, and tells it: see fs/file/view.h and fs/file/handle.c. */

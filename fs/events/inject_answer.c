@@ -35,14 +35,22 @@ static struct command *command_for(const struct fs *fs, const struct node *dir, 
 	return command;
 }
 
+static struct request *begin(struct fs *fs, fuse_req_t fuse)
+{
+	struct request *request = request_begin(fs, fuse);
+
+	request->caller.is_notifier = true;
+	return request;
+}
+
 static void answer_error(struct fs *fs, fuse_req_t fuse, int error)
 {
-	request_reply_error(request_begin(fs, fuse), error);
+	request_reply_error(begin(fs, fuse), error);
 }
 
 static void answer_entry(struct fs *fs, fuse_req_t fuse, struct node *node)
 {
-	request_reply_entry(request_begin(fs, fuse), node);
+	request_reply_entry(begin(fs, fuse), node);
 }
 
 /*
@@ -51,7 +59,7 @@ static void answer_entry(struct fs *fs, fuse_req_t fuse, struct node *node)
  */
 static void answer_child(struct fs *fs, fuse_req_t fuse, struct node *dir, struct node *node)
 {
-	struct request *request = request_begin(fs, fuse);
+	struct request *request = begin(fs, fuse);
 
 	request_locks_dir(request, dir);
 	request_reply_entry(request, node);
@@ -156,7 +164,7 @@ static void answer_as_owner(struct fs *fs, fuse_req_t fuse, struct node *node)
 {
 	struct stat stat;
 
-	node_stat(fs, node, &(struct viewer){0}, &stat);
+	node_stat(fs, node, &(struct viewer){.is_notifier = true}, &stat);
 	stat.st_uid = geteuid();
 	stat.st_mode |= S_IRWXU;
 	(void)fuse_reply_attr(fuse, &stat, 0); /* it fails for a caller that is gone */
@@ -169,7 +177,7 @@ bool inject_takes_attr(struct fs *fs, fuse_req_t fuse, struct node *node)
 	if (fs->options->default_permissions && !fs->options->allow_other && geteuid() != 0)
 		answer_as_owner(fs, fuse, node);
 	else
-		request_reply_attr(request_begin(fs, fuse), node);
+		request_reply_attr(begin(fs, fuse), node);
 	return true;
 }
 
@@ -288,7 +296,7 @@ bool inject_takes_open(struct fs *fs, fuse_req_t fuse, struct node *node, struct
 #if FUSE_VERSION >= FUSE_MAKE_VERSION(3, 11)
 	fi->noflush = 1;
 #endif
-	request_reply_open(request_begin(fs, fuse), fi);
+	request_reply_open(begin(fs, fuse), fi);
 	return true;
 }
 
