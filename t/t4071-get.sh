@@ -72,7 +72,7 @@ EOT
 
 test_expect_success 'zkfs-init changes an ensemble without a usable zkfsd' - <<\EOT
 	cp "$srcdir/scripts/zkfs-init" old && cp -r plain alone &&
-	sed -i 's/^server.2=/server.2 : /' alone/?/zoo.cfg &&
+	sed -i 's/^server.2=/server.2 : /; s/^server.1=/ &/' alone/?/zoo.cfg &&
 	zkfs-init --add c plain && old/zkfs-init --add c alone &&
 	test_cmp plain/a/zoo.cfg alone/a/zoo.cfg && test_cmp plain/c/zoo.cfg alone/c/zoo.cfg &&
 	sed -i 's/^server.3=/&\\\n/' alone/?/zoo.cfg &&
