@@ -87,4 +87,15 @@ test_expect_success 'a deleted directory keeps its watch until its last event, a
 	test_equal 500 "$(grep -c far/pruned/. out)"
 EOT
 
+test_expect_success 'the watches of deleted entries end, although this mount has removed their parent' - <<\EOT
+	mkdir -p near/parent/dir && touch near/parent/file near/parent/dir/below &&
+	sync far &&
+	watch out -e delete_self far/parent/dir far/parent/file far/parent/dir/below &&
+	hold_notifier far &&
+	rm -r near/parent/* &&
+	sync far && rmdir far/parent &&
+	kill -s CONT $notifier &&
+	has_lines 3 out
+EOT
+
 test_done

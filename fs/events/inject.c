@@ -360,6 +360,30 @@ static bool must_repeat(const struct command *command, int result)
 	       (result == -EAGAIN || command->dir_move_count != dir_move_count(command));
 }
 
+/*
+ * The notifier cannot delete a name after a user of this mount has removed its directory. The
+ * watches of the deleted inode itself must still end.
+ */
+static bool has_missed_inode(const struct command *command, int result)
+{
+	const struct node *node = command->node;
+
+	return result == -ENOENT && command->kind == COMMAND_DELETED &&
+	       command->dir->kind == NODE_DIR && !command->dir->attached && node &&
+	       !node->attached && !node->is_unlinked;
+}
+
+static void take_result(struct inject *inject, struct command *command, int result)
+{
+	if (must_repeat(command, result)) {
+		perform(inject, command);
+		return;
+	}
+	if (has_missed_inode(command, result))
+		inject_former(inject->fs, command->node, ZK_EVENT_NODE_DELETED);
+	command_done(inject, command);
+}
+
 static void on_notifier(uv_poll_t *poll, int status, int events)
 {
 	struct inject *inject = poll->data;
@@ -382,10 +406,8 @@ static void on_notifier(uv_poll_t *poll, int status, int events)
 	}
 	inject->attached = true;
 	attach_is_over(inject);
-	if (inject->current && must_repeat(inject->current, result))
-		perform(inject, inject->current);
-	else if (inject->current)
-		command_done(inject, inject->current);
+	if (inject->current)
+		take_result(inject, inject->current, result);
 	inject_pump(inject->fs);
 }
 

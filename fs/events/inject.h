@@ -53,7 +53,10 @@ void inject_modified(struct fs *fs, struct node *node);
 void inject_modified_name(struct fs *fs, struct node *dir, struct bytes path);
 /* Raise IN_ATTRIB for path in the live directory dir. It is left out if too many changes wait. */
 void inject_attrs(struct fs *fs, struct node *dir, struct bytes path);
-/* Raise a DATA_CHANGED or a DELETED on a former inode (fs/events/former.h), and in no directory. */
+/*
+ * Raise a DATA_CHANGED or a DELETED on an inode that has no name, such as a former inode
+ * (fs/events/former.h). No directory gets the event.
+ */
 void inject_former(struct fs *fs, struct node *node, enum zk_event_type type);
 /*
  * Raise IN_MOVED_FROM and IN_MOVED_TO, and nothing else: the kernel moves a stand-in, and

@@ -25,6 +25,7 @@ void inject_former(struct fs *fs, struct node *node, enum zk_event_type type)
 	bool is_end = type == ZK_EVENT_NODE_DELETED;
 	struct commands *commands = inject_commands_for(fs, NULL);
 	struct bytes path = bytes_of_text(node->path);
+	struct command *command;
 	struct node *aside;
 	struct node *dir;
 	char shown[32];
@@ -35,10 +36,10 @@ void inject_former(struct fs *fs, struct node *node, enum zk_event_type type)
 	aside = hold_aside(fs);
 	(void)snprintf(shown, sizeof(shown), "%" PRIu64, node->nodeid);
 	dir = fs_is_root(fs, path) ? NULL : node_of_path(fs, zk_path_parent(path));
-	command_queue(commands,
-		      command_new(commands, is_end ? COMMAND_DELETED : COMMAND_FORMER, aside, path,
-				  shown, node),
-		      dir ? dir : aside);
+	command = command_new(commands, is_end ? COMMAND_DELETED : COMMAND_FORMER, aside, path,
+			      shown, node);
+	command->is_dir = node_is_dir(node);
+	command_queue(commands, command, dir ? dir : aside);
 	inject_pump(fs);
 	node_drop(fs, aside);
 }
