@@ -87,15 +87,35 @@ test_expect_success 'a deleted directory keeps its watch until its last event, a
 	test_equal 500 "$(grep -c far/pruned/. out)"
 EOT
 
-test_expect_success 'the watches of deleted entries end, although this mount has removed their parent' - <<\EOT
-	mkdir -p near/parent/dir && touch near/parent/file near/parent/dir/below &&
+# remove_parent NAME: far removes that directory before it has raised the deletes of three entries.
+remove_parent () {
+	mkdir -p "near/$1/dir" && touch "near/$1/file" "near/$1/dir/below" &&
 	sync far &&
-	watch out -e delete_self far/parent/dir far/parent/file far/parent/dir/below &&
+	watch out -e delete_self "far/$1/dir" "far/$1/file" "far/$1/dir/below" &&
 	hold_notifier far &&
-	rm -r near/parent/* &&
-	sync far && rmdir far/parent &&
+	rm -r "near/$1/dir" "near/$1/file" &&
+	sync far && rmdir "far/$1"
+}
+
+test_expect_success 'the watches of deleted entries end, although this mount has removed their parent' - <<\EOT
+	remove_parent gone &&
 	kill -s CONT $notifier &&
 	has_lines 3 out
+EOT
+
+test_expect_success 'they also end if a file has replaced the parent' - <<\EOT
+	remove_parent retyped && touch far/retyped &&
+	kill -s CONT $notifier &&
+	has_lines 3 out
+EOT
+
+test_expect_success 'new directories with the names of those entries keep their paths' - <<\EOT
+	remove_parent again && mkdir -p far/again/dir far/again/file &&
+	{
+		kill -s CONT $notifier &&
+		has_lines 3 out &&
+		test_equal "$(pwd -P)/far/again/dir" "$(readlink /proc/self/fd/8)"
+	} 8<far/again/dir
 EOT
 
 test_done

@@ -368,9 +368,8 @@ static bool has_missed_inode(const struct command *command, int result)
 {
 	const struct node *node = command->node;
 
-	return result == -ENOENT && command->kind == COMMAND_DELETED &&
-	       command->dir->kind == NODE_DIR && !command->dir->attached && node &&
-	       !node->attached && !node->is_unlinked;
+	return result < 0 && command->kind == COMMAND_DELETED && command->dir->kind == NODE_DIR &&
+	       !command->dir->attached && node && !node->attached && !node->is_unlinked;
 }
 
 static void take_result(struct inject *inject, struct command *command, int result)

@@ -279,9 +279,11 @@ bool inject_takes_remove(struct fs *fs, fuse_req_t fuse, struct node *dir, const
 	if (!is_notifier(fs, fuse))
 		return false;
 	command = command_for(fs, dir, shown);
-	if (command && command->kind == COMMAND_DELETED)
+	if (!command)
+		error = EBUSY; /* After ENOENT, the kernel would drop this unrelated name. */
+	else if (command->kind == COMMAND_DELETED)
 		error = take_deletion(fs, command);
-	else if (command && (command->kind == COMMAND_REVEAL || command->has_stand_in))
+	else if (command->kind == COMMAND_REVEAL || command->has_stand_in)
 		error = 0;
 	answer_error(fs, fuse, error);
 	return true;
