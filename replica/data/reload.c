@@ -20,7 +20,6 @@ struct reload {
 	struct store_snapshot *snapshot; /* NULL before the first slice and after its end */
 	bool has_zxid;
 	struct snapshot_reader reader;
-	uint64_t row_count;
 
 	struct store_tail *tail;
 	bool is_reading_log;
@@ -38,7 +37,6 @@ static int take_row(const struct tree_row *row, void *data)
 {
 	struct reload *reload = data;
 
-	reload->row_count++;
 	return tree_load_row(reload->tree, row);
 }
 
@@ -96,9 +94,7 @@ static int begin_snapshot(struct reload *reload, struct error *ret_error)
 
 static int end_snapshot(struct reload *reload, struct error *ret_error)
 {
-	/* A new store has no rows, and nobody has computed a digest for it. */
-	if (reload->row_count > 0 &&
-	    tree_digest(reload->tree) != store_snapshot_digest(reload->snapshot))
+	if (tree_digest(reload->tree) != store_snapshot_digest(reload->snapshot))
 		return refuse_tree(reload, "does not have its stored digest", ret_error);
 	store_close_snapshot(reload->snapshot);
 	reload->snapshot = NULL;

@@ -415,6 +415,7 @@ int store_snapshot_wait(struct store_snapshot *snapshot, struct bytes *ret_piece
 			struct error *ret_error);
 /* Nobody will read on: who waits gets -ECANCELED. On any thread. */
 void store_cancel_snapshot(struct store_snapshot *snapshot);
+/* The digest is known once the last piece has been read. */
 uint64_t store_snapshot_digest(const struct store_snapshot *snapshot);
 
 /* At any time. Takes NULL. A chore waits for the thread. */

@@ -15,6 +15,7 @@
 #include "replica/store/store_tree.h"
 #include "replica/store/store_work.h"
 #include "replica/tree/snapshot.h"
+#include "replica/tree/tree.h"
 #include "src/base/mem.h"
 #include "src/base/thread.h"
 #include "src/zk/path.h"
@@ -41,6 +42,8 @@ struct store_snapshot {
 	bool has_acls;           /* they were written */
 	struct path_set written; /* the stream must have parents before their children */
 	struct path_set put_off; /* until the rows after them were written */
+	struct tree *initial;    /* stands in for a database without rows; otherwise NULL */
+	uint64_t digest;         /* is set before the last piece */
 
 	/* the loop thread's */
 	struct buf taken;
@@ -158,6 +161,39 @@ static int write_row(const struct tree_row *row, void *data)
 	return put_if_full(snapshot);
 }
 
+/*
+ * A database that was never written out has no rows. Its stream must still have the root and the
+ * system znodes, because Apache's server keeps only the znodes that it receives.
+ */
+static void make_initial_tree(struct store_snapshot *snapshot)
+{
+	const struct znode *at = NULL;
+
+	snapshot->initial = tree_new(false);
+	while ((at = tree_walk_next(snapshot->initial, at))) {
+		struct zk_acls acls = acl_list_acls(at->acls);
+
+		snapshot_writer_note_acls(&snapshot->writer, &acls);
+	}
+}
+
+static void write_initial_tree(struct store_snapshot *snapshot)
+{
+	const struct znode *at = NULL;
+	struct buf path;
+
+	buf_init(&path, PIECE_SIZE);
+	while ((at = tree_walk_next(snapshot->initial, at))) {
+		const struct tree_row row = {.path = znode_path(at, &path),
+					     .data = znode_data(at),
+					     .acls = acl_list_acls(at->acls),
+					     .stat = znode_stored_stat(at)};
+
+		snapshot_writer_row(&snapshot->writer, &snapshot->filling, &row);
+	}
+	buf_release(&path);
+}
+
 /* What was read is what had been written: only now is the stream good. */
 static int write_end(zxid_t zxid, uint64_t digest, struct error *why, void *data)
 {
@@ -166,6 +202,9 @@ static int write_end(zxid_t zxid, uint64_t digest, struct error *why, void *data
 
 	if (error)
 		return error;
+	if (snapshot->initial)
+		write_initial_tree(snapshot);
+	snapshot->digest = snapshot->initial ? tree_digest(snapshot->initial) : digest;
 	snapshot_writer_end(&snapshot->writer, &snapshot->filling);
 	return put_piece(snapshot);
 }
@@ -206,6 +245,8 @@ static int write_stream(struct store_snapshot *snapshot, struct error *ret_error
 					      &session_count, ret_error);
 	if (error)
 		return error;
+	if (snapshot->tree.head.row_count == 0)
+		make_initial_tree(snapshot);
 	snapshot_writer_begin(&snapshot->writer, &snapshot->filling, (int32_t)session_count);
 	return store_tree_load(&snapshot->tree, &loader, snapshot, ret_error);
 }
@@ -276,6 +317,7 @@ static void close_tree(struct store_snapshot *snapshot)
 static void release(struct store_snapshot *snapshot)
 {
 	close_tree(snapshot);
+	tree_free(snapshot->initial);
 	snapshot_writer_release(&snapshot->writer);
 	path_set_release(&snapshot->written);
 	path_set_release(&snapshot->put_off);
@@ -390,7 +432,7 @@ void store_cancel_snapshot(struct store_snapshot *snapshot)
 
 uint64_t store_snapshot_digest(const struct store_snapshot *snapshot)
 {
-	return snapshot->tree.head.digest;
+	return snapshot->digest;
 }
 
 static int run_closing(struct store_chore *chore, struct error *ret_error)

@@ -494,6 +494,27 @@ static void test_a_snapshot_is_of_one_zxid(void **state)
 	assert_true(of_first.rows > 0);
 }
 
+/* Apache's server would otherwise be left without a root. */
+static void test_the_snapshot_of_a_new_store_has_the_system_znodes(void **state)
+{
+	struct rig *rig = *state;
+	struct tree *tree = tree_new(false);
+	struct store_snapshot *snapshot;
+	struct taken taken;
+	zxid_t zxid;
+	bool is_done;
+	unsigned pieces;
+
+	store_must_open(rig);
+	must_open_snapshot(rig, &zxid, &snapshot);
+	assert_int_equal(drain(rig, snapshot, &taken, &is_done, &pieces), STORE_SNAPSHOT_END);
+	assert_true(is_done);
+	assert_int_equal(taken.rows, 4);
+	assert_int_equal(store_snapshot_digest(snapshot), tree_digest(tree));
+	store_close_snapshot(snapshot);
+	tree_free(tree);
+}
+
 /* Values of some MiB in all. */
 static void write_large_tree(struct rig *rig, unsigned count)
 {
@@ -694,6 +715,7 @@ int main(void)
 		TEST(test_a_transaction_ends_emptiness),
 		TEST(test_a_snapshot_is_of_one_zxid),
 		TEST(test_a_large_snapshot_comes_in_pieces),
+		TEST(test_the_snapshot_of_a_new_store_has_the_system_znodes),
 		TEST(test_a_snapshot_can_be_given_up),
 		TEST(test_damage_ends_a_snapshot_before_its_end),
 		TEST(test_threads_do_all_of_it),
