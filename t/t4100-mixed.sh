@@ -51,13 +51,16 @@ left_with_a_tail () {
 	zk_at "$1" run "$1" "$tail_name" $(for at in $(all_but "$1"); do cat "$at/pid"; done) <<-END &&
 		import glob, os, signal
 		for pid in args[2:]:
-		    os.kill(int(pid), signal.SIGKILL)
+		    os.kill(int(pid), signal.SIGSTOP)
+		    threads = "/proc/%s/task/*/status" % pid
+		    wait_for(10, lambda: all("(stopped)" in open(file).read() for file in glob.glob(threads)))
 		zk.create_async("/" + args[1], b"")
 		def logged():
 		    files = glob.glob(args[0] + "/data/zkfs-1/log.*") + glob.glob(args[0] + "/data/version-2/log.*")
 		    return any(args[1].encode() in open(file, "rb").read() for file in files)
 		wait_for(10, logged)
-		os.kill(int(open(args[0] + "/pid").read()), signal.SIGKILL)
+		for pid in [open(args[0] + "/pid").read(), *args[2:]]:
+		    os.kill(int(pid), signal.SIGKILL)
 		os._exit(0)
 	END
 	for at in $members
