@@ -290,6 +290,7 @@ static void run_turn(struct loop_hook *hook)
 	driver_begin_history_if_due(driver);
 	undo_log_make_way(driver->undo_log, replica_partial_tree(driver->replica));
 	driver_write_tree(driver);
+	driver_checkpoint_epochs(driver);
 	driver_follow_erases(driver);
 	undo_log_serve(driver->undo_log, replica_tree(driver->replica));
 	driver_share_history(driver);

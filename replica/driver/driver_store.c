@@ -45,6 +45,8 @@ enum {
 	APPEND_QUEUE_SIZE = 64 << 20,
 	/* Changes of the tree that wait for a write-out, at which a leader has to wait. */
 	CHANGES_SIZE_MAX = 64 << 20,
+	/* An election on slow disks is over after this time. */
+	EPOCHS_CHECKPOINT_MS = 5000,
 };
 
 _Static_assert((int)ZAB_MARKS_SIZE_MAX <= (int)STORE_MARKS_SIZE_MAX, "the store keeps all marks");
@@ -88,6 +90,8 @@ static void on_epochs_durable(void *data)
 		return;
 	if (driver->disk->staging == DRIVER_STAGING_INSTALLED)
 		driver->disk->staging = DRIVER_STAGING_NOTHING;
+	if (driver->disk->epochs_due_ms == 0)
+		driver->disk->epochs_due_ms = loop_now_ms(driver->loop) + EPOCHS_CHECKPOINT_MS;
 	driver_enter(driver);
 	replica_epochs_durable(driver->replica);
 	driver_pump(driver);
@@ -141,6 +145,17 @@ void driver_warn_of_slow_disk(struct driver *driver)
 			 " ms, which delayed the clients that were writing "
 			 "(fsync.warningthresholdms)",
 			 slowest_ms);
+}
+
+/* It needs no timer, because every role has regular turns. */
+void driver_checkpoint_epochs(struct driver *driver)
+{
+	msec_t due_ms = driver->disk->epochs_due_ms;
+
+	if (due_ms == 0 || loop_now_ms(driver->loop) < due_ms)
+		return;
+	driver->disk->epochs_due_ms = 0;
+	store_checkpoint_epochs(driver->store);
 }
 
 /* New transactions wait while the disk is behind: restarts stay short, and memory bounded. */

@@ -21,6 +21,7 @@ struct driver_disk {
 	size_t handed_count; /* The tree worker got this many changes since it was last idle. */
 	bool wants_history;  /* History is to begin once the tree has reached history_zxid. */
 	zxid_t history_zxid;
+	msec_t epochs_due_ms;  /* store_checkpoint_epochs is due then; 0: it is not. */
 	zxid_t appended;       /* This is the last append since the replica stopped serving. */
 	bool wants_reload;     /* The tree was dropped for a snapshot that never arrived. */
 	struct reload *reload; /* That tree is being loaded again; else it is NULL. */
@@ -36,8 +37,9 @@ void driver_plan_history(struct driver *driver, bool is_serving);
 void driver_begin_history_if_due(struct driver *driver);
 /* Return whether the store can take more from the leader. */
 bool driver_store_has_room(struct driver *driver);
-/* Call these four once a turn. While is_paused, no new transaction is admitted. */
+/* Call these five once a turn. While is_paused, no new transaction is admitted. */
 void driver_warn_of_slow_disk(struct driver *driver);
+void driver_checkpoint_epochs(struct driver *driver);
 void driver_update_intake(struct driver *driver, bool is_paused);
 void driver_reload_if_wanted(struct driver *driver);
 void driver_write_tree(struct driver *driver);

@@ -570,6 +570,8 @@ static void note_close(struct store *store)
 	/* All that is lost with it is that knowledge; the process ends anyway. */
 	if (!store->state_db.row.log_ends)
 		(void)store_state_write(&store->state_db, &row, &why);
+	else
+		(void)store_state_checkpoint(&store->state_db, &why);
 }
 
 void store_close(struct store *store)
@@ -689,6 +691,14 @@ void store_set_epochs(struct store *store, const struct store_epochs *epochs)
 	ASSERT(store->is_loaded);
 	store_lock(store);
 	(void)store_new_epochs_job(store, STORE_JOB_EPOCHS, epochs);
+	store_wake(store, STORE_LOG_WORKER);
+	store_unlock(store);
+}
+
+void store_checkpoint_epochs(struct store *store)
+{
+	store_lock(store);
+	(void)store_new_job(store, STORE_JOB_CHECKPOINT); /* It has no fields. */
 	store_wake(store, STORE_LOG_WORKER);
 	store_unlock(store);
 }

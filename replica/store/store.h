@@ -288,6 +288,11 @@ struct store_epochs {
 
 /* Make them durable, after everything that was appended before. -> epochs_durable */
 void store_set_epochs(struct store *store, const struct store_epochs *epochs);
+/*
+ * Call this some time after store_set_epochs, when no election waits for the disk. From then on,
+ * damage to the epochs cannot pass for a torn commit. store_close does it too. No event follows.
+ */
+void store_checkpoint_epochs(struct store *store);
 
 /*
  * Drop the log above zxid, which must be a transaction of the log or where it

@@ -151,21 +151,28 @@ static int update(struct store_state_db *state, const struct store_state_row *ro
 	return store_db_step(&state->db, state->update, ret_error);
 }
 
-/*
- * The checkpoint copies the commit from the WAL, where rot in the last frames
- * looks like a torn commit, to where the checksum tells. If a reader holds it
- * up, it can wait.
- */
-int store_state_write(struct store_state_db *state, const struct store_state_row *row,
-		      struct error *ret_error)
+int store_state_commit(struct store_state_db *state, const struct store_state_row *row,
+		       struct error *ret_error)
 {
 	int error = update(state, row, ret_error);
 
 	if (!error)
-		error = store_db_checkpoint(&state->db, SQLITE_CHECKPOINT_PASSIVE, ret_error);
-	if (!error)
 		state->row = *row;
 	return error;
+}
+
+/* If a reader holds the checkpoint up, it can wait. */
+int store_state_checkpoint(struct store_state_db *state, struct error *ret_error)
+{
+	return store_db_checkpoint(&state->db, SQLITE_CHECKPOINT_PASSIVE, ret_error);
+}
+
+int store_state_write(struct store_state_db *state, const struct store_state_row *row,
+		      struct error *ret_error)
+{
+	int error = store_state_commit(state, row, ret_error);
+
+	return error ? error : store_state_checkpoint(state, ret_error);
 }
 
 static char *write_schema(const struct store_state_row *row)

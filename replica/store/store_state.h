@@ -54,7 +54,15 @@ int store_state_read(const struct store_dir *dir, struct store_state_row *ret_ro
 /* Takes one that is all zeros. */
 void store_state_close(struct store_state_db *state);
 
-/* Durable when it returns. */
+/* The row is durable when this returns. */
+int store_state_commit(struct store_state_db *state, const struct store_state_row *row,
+		       struct error *ret_error);
+/*
+ * Copy the row out of the WAL, where damage to the last frames looks like a torn commit, to where
+ * its checksum reveals damage. That takes two syncs, and adds one to the next commit.
+ */
+int store_state_checkpoint(struct store_state_db *state, struct error *ret_error);
+/* Do both. */
 int store_state_write(struct store_state_db *state, const struct store_state_row *row,
 		      struct error *ret_error);
 

@@ -208,7 +208,7 @@ static int write_epochs(struct store *store, const struct store_job *job, struct
 	state.current_epoch = job->current_epoch;
 	state.standing = job->standing;
 	state.marks = job->marks;
-	return store_state_write(&store->state_db, &state, ret_error);
+	return store_state_commit(&store->state_db, &state, ret_error);
 }
 
 /* With the mutex held: more transactions are expected, and nothing stands behind these. */
@@ -288,7 +288,8 @@ static void finish_job(struct store *store, struct store_job *job, int64_t took_
 		store->chores_to_run--;
 		store_wake(store, STORE_TREE_WORKER);
 	}
-	if (job->type != STORE_JOB_BEGIN && job->type != STORE_JOB_ABORT)
+	if (job->type != STORE_JOB_BEGIN && job->type != STORE_JOB_ABORT &&
+	    job->type != STORE_JOB_CHECKPOINT)
 		add_news(store, job, took_us);
 	store->jobs_in_hand--;
 	surplus = store->free_jobs[1];
@@ -305,6 +306,8 @@ static int do_job(struct store *store, struct store_job *job, struct error *ret_
 		return write_batch(store, &job->batch, ret_error);
 	case STORE_JOB_EPOCHS:
 		return write_epochs(store, job, ret_error);
+	case STORE_JOB_CHECKPOINT:
+		return store_state_checkpoint(&store->state_db, ret_error);
 	case STORE_JOB_TRUNCATE:
 		return store_truncate_log(store, job->zxid, ret_error);
 	case STORE_JOB_INSTALL:

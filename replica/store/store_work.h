@@ -29,10 +29,11 @@
 enum store_job_type {
 	STORE_JOB_BATCH,
 	STORE_JOB_EPOCHS,
-	STORE_JOB_TRUNCATE, /* drop the log above zxid */
-	STORE_JOB_BEGIN,    /* the log is now that of generation, behind zxid */
-	STORE_JOB_INSTALL,  /* that one, and the epochs, become valid */
-	STORE_JOB_ABORT,    /* the log is again that of the valid generation */
+	STORE_JOB_CHECKPOINT, /* of state.db */
+	STORE_JOB_TRUNCATE,   /* drop the log above zxid */
+	STORE_JOB_BEGIN,      /* the log is now that of generation, behind zxid */
+	STORE_JOB_INSTALL,    /* that one, and the epochs, become valid */
+	STORE_JOB_ABORT,      /* the log is again that of the valid generation */
 	STORE_JOB_CHORE,
 };
 

@@ -701,6 +701,8 @@ void rig_set_epochs(struct rig *rig)
 	rig->now.epochs_set++;
 	epochs = rig_epochs(rig, rig->now.epochs_set > 1 ? ZAB_MEMBER : ZAB_EMPTY);
 	store_set_epochs(rig->store, &epochs);
+	if (rig->now.epochs_set % 2 == 0)
+		store_checkpoint_epochs(rig->store);
 }
 
 void rig_work(struct rig *rig)

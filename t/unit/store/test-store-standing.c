@@ -68,6 +68,39 @@ static void test_a_standing_is_kept_with_the_epochs(void **state)
 	}
 }
 
+static int epoch_outside_the_wal(const struct rig *rig)
+{
+	char *uri = mem_printf("file:%s/zkfs-1/state.db?immutable=1", rig->data_dir);
+	sqlite3_stmt *query;
+	sqlite3 *db;
+	int epoch;
+
+	assert_int_equal(sqlite3_open_v2(uri, &db, SQLITE_OPEN_READONLY | SQLITE_OPEN_URI, NULL), 0);
+	assert_int_equal(sqlite3_prepare_v2(db, "select current_epoch from state", -1, &query, NULL), 0);
+	assert_int_equal(sqlite3_step(query), SQLITE_ROW);
+	epoch = sqlite3_column_int(query, 0);
+	assert_int_equal(sqlite3_finalize(query), 0);
+	assert_int_equal(sqlite3_close(db), 0);
+	free(uri);
+	return epoch;
+}
+
+static void test_epochs_are_checkpointed_later_or_at_the_close(void **state)
+{
+	struct rig *rig = *state;
+
+	rig->myid = 1;
+	store_must_open(rig);
+	set_standing(rig, 7, ZAB_MEMBER);
+	assert_int_equal(epoch_outside_the_wal(rig), 0);
+	store_checkpoint_epochs(rig->store);
+	rig_work(rig);
+	assert_int_equal(epoch_outside_the_wal(rig), 7);
+	set_standing(rig, 8, ZAB_MEMBER);
+	rig_close(rig);
+	assert_int_equal(epoch_outside_the_wal(rig), 8);
+}
+
 static void test_an_installed_generation_is_the_ensembles(void **state)
 {
 	struct rig *rig = *state;
@@ -451,6 +484,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(test_a_standing_is_kept_with_the_epochs,
+						store_setup, store_teardown),
+		cmocka_unit_test_setup_teardown(test_epochs_are_checkpointed_later_or_at_the_close,
 						store_setup, store_teardown),
 		cmocka_unit_test_setup_teardown(test_an_installed_generation_is_the_ensembles,
 						store_setup, store_teardown),
