@@ -98,19 +98,7 @@ test_expect_success 'the leader goes on while it opens and drops a snapshot for 
 	start_member zkfsd 2
 EOT
 
-test_expect_success 'a leader whose disk stays stalled hands over long before syncLimit' - <<\EOT
-	lead_with 3 &&
-	while_frozen <<-\EOF &&
-		zk.set_async("/x", b"other").get(timeout=20)
-	EOF
-	wait_for 30 "leads 1 || leads 2" &&
-	zk_at 1 create /meanwhile
-EOT
-
-test_expect_success 'it logs the reason and follows when the disk is back' '
-	wait_for 20 "grep \"disk is slow, so it hands over: its log\" 3/log" &&
-	serves 3 &&
-	zk_at 3 exists /meanwhile &&
+test_expect_success 'the members agree after these stalls' '
 	same_trees &&
 	never_a_mismatch
 '

@@ -139,17 +139,17 @@ static const struct learner *find_relief(const struct zab *zab, const struct ens
 
 static void begin_if_disk_is_slow(struct zab *zab)
 {
-	const char *why = zab->config.version ? slow_disk_find(zab) : NULL;
 	const struct learner *target;
 	struct ensemble_view view;
 
-	if (!why || is_changing(zab))
+	if (!zab->config.version || !slow_disk_is_due(zab) || is_changing(zab))
 		return;
 	view_take(zab, &view);
 	target = find_relief(zab, &view);
 	ensemble_view_release(&view);
-	zab_log(zab, LOG_LEVEL_WARN, "this leader's disk is slow, %s: %s",
-		target ? "so it hands over" : "but no follower can take over", why);
+	zab_log(zab, LOG_LEVEL_WARN,
+		"this leader's disk is slow, %s: all writes wait for its tree's database",
+		target ? "so it hands over" : "but no follower can take over");
 	if (target)
 		begin(zab, target->sid, true);
 }

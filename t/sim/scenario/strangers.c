@@ -42,23 +42,12 @@ static bool may_end_epoch(const struct sim_ensemble *ensemble, uint32_t epoch)
 	return false;
 }
 
-/* A leader with a slow disk hands over without being asked. */
-static unsigned count_handovers(const struct sim_ensemble *ensemble)
-{
-	unsigned count = 0;
-
-	for (int i = 0; i < ensemble->count; i++)
-		count += ensemble->hosts[i]->counts.handovers;
-	return count;
-}
-
 /* The strangers come to an ensemble that works: it goes on as it was. */
 static void meet(struct sim_ensemble *ensemble)
 {
 	struct sim_world *world = &ensemble->world;
 	uint32_t epoch = sim_check_epoch(ensemble->check);
 	bool may_end = may_end_epoch(ensemble, epoch);
-	unsigned handovers = count_handovers(ensemble);
 
 	for (int i = 0; i < ensemble->count && !world->has_failed; i++)
 		if (ensemble->hosts[i]->must_not_serve) {
@@ -67,7 +56,7 @@ static void meet(struct sim_ensemble *ensemble)
 		}
 	sim_world_run_until(
 		world, world->now_us + MEETING_TICKS * ensemble->hosts[0]->config.tick_ms * 1000);
-	if (!may_end && count_handovers(ensemble) == handovers &&
+	if (!may_end &&
 	    (sim_check_epoch(ensemble->check) != epoch || !sim_ensemble_is_whole(ensemble)))
 		sim_fail(world, "epoch %u has ended for a disk of another history", epoch);
 	life_commit(ensemble, 1);

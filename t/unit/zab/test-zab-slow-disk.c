@@ -36,16 +36,16 @@ static size_t handover_count(void)
 	return count;
 }
 
-static void a_leader_with_a_stuck_disk_commits_and_then_hands_over(void **state)
+static void a_leader_with_a_stuck_disk_commits_until_synclimit(void **state)
 {
 	hold(3, true);
 	propose(3, "b");
 	assert_applied(1, "a b");
 	assert_applied(3, "a");
-	run_for(4500);
+	run_for(SYNC_LIMIT_MS - 500);
 	assert_true(zab_can_propose(core(3)->zab));
-	run_for(1000);
-	assert_int_equal(times_said(3, "so it hands over: its log"), 1);
+	run_for(1500);
+	assert_int_equal(times_said(3, "within syncLimit: stepping down"), 1);
 	assert_in_range(cluster_leader(&cluster, 2), 1, 2);
 	propose(cluster_leader(&cluster, 2), "c");
 	hold(3, false);
@@ -53,46 +53,12 @@ static void a_leader_with_a_stuck_disk_commits_and_then_hands_over(void **state)
 	assert_applied(3, "a b c");
 }
 
-static void a_leader_whose_every_sync_is_slow_hands_over(void **state)
+static void a_leader_whose_every_sync_is_slow_stays(void **state)
 {
-	for (int i = 0; i < 6; i++)
+	for (int i = 0; i < 20; i++)
 		delay_one_write(900);
-	assert_int_equal(handover_count(), 1);
-	assert_int_not_equal(cluster_await(&cluster, 3), 3);
-}
-
-static void single_slow_syncs_and_small_delays_move_nothing(void **state)
-{
-	for (int i = 0; i < 5; i++) {
-		delay_one_write(4000);
-		delay_one_write(0);
-	}
-	for (int i = 0; i < 50; i++)
-		delay_one_write(150);
 	assert_int_equal(handover_count(), 0);
-}
-
-static void the_leader_stays_if_all_disks_are_slow(void **state)
-{
-	for (int i = 0; i < 10; i++) {
-		for (int64_t sid = 1; sid <= 3; sid++)
-			hold(sid, true);
-		begin_propose(3, "b");
-		for (int64_t sid = 1; sid <= 3; sid++) {
-			run_for(sid * 1000);
-			hold(sid, false);
-		}
-		run_for(AT_ONCE_MS);
-	}
-	assert_int_equal(handover_count(), 0);
-	assert_int_equal(cluster_leader(&cluster, 3), 3);
-}
-
-static void the_leadership_comes_to_rest_if_every_leader_is_slow(void **state)
-{
-	for (int i = 0; i < 60; i++)
-		delay_one_write(900);
-	assert_in_range(handover_count(), 2, 3);
+	assert_int_equal(cluster_await(&cluster, 3), 3);
 }
 
 static void a_slow_leader_stays_if_the_others_need_it(void **state)
@@ -121,11 +87,8 @@ static void a_stuck_tree_moves_the_leadership_only_to_a_sound_one(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		TEST(a_leader_with_a_stuck_disk_commits_and_then_hands_over),
-		TEST(a_leader_whose_every_sync_is_slow_hands_over),
-		TEST(single_slow_syncs_and_small_delays_move_nothing),
-		TEST(the_leader_stays_if_all_disks_are_slow),
-		TEST(the_leadership_comes_to_rest_if_every_leader_is_slow),
+		TEST(a_leader_with_a_stuck_disk_commits_until_synclimit),
+		TEST(a_leader_whose_every_sync_is_slow_stays),
 		TEST(a_slow_leader_stays_if_the_others_need_it),
 		TEST(a_stuck_tree_moves_the_leadership_only_to_a_sound_one),
 	};
