@@ -226,6 +226,7 @@ void conn_limit_backoff(struct conn *conn, msec_t timeout_ms)
 {
 	const int timeout = timeout_ms < INT_MAX ? (int)timeout_ms : INT_MAX;
 	const int pause_ms_max = 1000;
+	const int on = 1;
 	uv_os_fd_t fd;
 
 	if (uv_fileno((const uv_handle_t *)&conn->tcp, &fd) != 0)
@@ -233,6 +234,7 @@ void conn_limit_backoff(struct conn *conn, msec_t timeout_ms)
 	/* The connection also works on a kernel that lacks an option. */
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout, sizeof(timeout));
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_RTO_MAX_MS, &pause_ms_max, sizeof(pause_ms_max));
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_THIN_LINEAR_TIMEOUTS, &on, sizeof(on));
 }
 
 void conn_set_data(struct conn *conn, void *data)

@@ -197,7 +197,8 @@ void conn_set_keep_alive(struct conn *conn);
 /*
  * TCP doubles its pauses between retransmissions, up to minutes, so a connection can stay silent
  * long after the network is back. With this it ends when data has been unacknowledged or unread for
- * timeout_ms. Until then, Linux 6.15 and later retransmit at least once a second.
+ * timeout_ms. Until then, Linux 6.15 and later retransmit at least once a second. If little data
+ * is in flight, the first six pauses do not grow.
  */
 void conn_limit_backoff(struct conn *conn, msec_t timeout_ms);
 
