@@ -111,7 +111,7 @@ story_of () {
 	wait-for-gone) echo starts ;;
 	never-withdraw) echo severed ;;
 	ignore-election) echo severed-twice --servers 5+0 ;;
-	lease-without-quorum) echo failovers ;;
+	lease-without-quorum|trunc-to-applied|keep-old-tail|skip-own-promise) echo failovers ;;
 	new-lines-suffice) echo resized ;;
 	stalled-leads) echo stalled ;;
 	old-quorum-suffices|activate-early) echo reconfigured ;;

@@ -83,7 +83,24 @@ test_expect_success 'the log, the page and the metrics of each member agree on t
 	! grep -E "vote (to|from) server" ?/log
 '
 
-test_expect_success 'they do not notice that it falls silent, and do not wait for syncLimit' '
+test_expect_success 'a leader that is replaced during a pause keeps its clients' '
+	hand_over 1 &&
+	begin_writing_at $members &&
+	silence "$(cat 1/pid)" &&
+	wait_for 30 "answers 2 srvr Mode:.leader || answers 3 srvr Mode:.leader" &&
+	zk_at 2 create /meanwhile &&
+	kill -CONT "$(cat 1/pid)" &&
+	end_writing 0
+'
+
+test_expect_success 'the new epoch leaves the WAL of state.db soon afterwards' - <<\EOT
+	epoch_in () {
+		sqlite3 "file:2/data/zkfs-1/state.db?$1" "select current_epoch from state"
+	} &&
+	wait_for 30 'test "$(epoch_in mode=ro)" -eq "$(epoch_in immutable=1)"'
+EOT
+
+test_expect_success 'the others do not notice that it falls silent, and do not wait for syncLimit' '
 	hand_over 1 &&
 	begin_writing_at 2 3 4 &&
 	silence "$(cat 1/pid)" &&

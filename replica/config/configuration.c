@@ -14,6 +14,7 @@
 #include "replica/config/plain_port.h"
 #include "replica/quorum/members.h"
 #include "src/base/mem.h"
+#include "src/base/msec.h"
 #include "src/base/properties.h"
 #include "src/base/text.h"
 #include "src/base/workdir.h"
@@ -450,10 +451,22 @@ void config_warn_of(struct config *config, const char *key, const char *what)
 	config_warn(config, &(struct place){.file = config->file, .key = key}, "%s", what);
 }
 
+/* By default, clients stay through any outage that Apache's members would wait out. */
+static void set_default_hold(struct config *config)
+{
+	enum { HOLD_MS_MIN = 5000 };
+	msec_t sync_limit_ms = (msec_t)config->sync_limit_ticks * config->tick_time_ms;
+
+	config->client_hold_ms = (int)msec_max(HOLD_MS_MIN, msec_min(sync_limit_ms, INT_MAX));
+	config->has_default_hold = true;
+}
+
 static int check_sessions(struct config *config)
 {
 	if (config->tick_time_ms > INT_MAX / 20)
 		return config_fail_missing(config, "tickTime", "is too large");
+	if (config->client_hold_ms == -1)
+		set_default_hold(config);
 	if (config->min_session_timeout_ms == -1)
 		config->min_session_timeout_ms = 2 * config->tick_time_ms;
 	if (config->max_session_timeout_ms == -1)
@@ -673,7 +686,7 @@ void config_init(struct config *config)
 		.resend_min_ms = 200,
 		.resend_max_ms = 60000,
 		.has_session_leases = true,
-		.client_hold_ms = 5000,
+		.client_hold_ms = -1,
 		.followers_wait_ms = -1,
 		.snapshots_max = 4,
 		.leader_retry_ms = 100,

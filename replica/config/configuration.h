@@ -240,6 +240,7 @@ struct config {
 	int resend_max_ms;
 	int leader_timeout_ms; /* 0: it depends on syncLimit */
 	int client_hold_ms;
+	bool has_default_hold; /* clientHoldMs is not set. */
 	char *disabled_feature_names;
 	zk_features_t disabled_features;
 	bool has_session_leases;

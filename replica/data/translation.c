@@ -170,6 +170,7 @@ struct replica_config translate_config(const struct config *config, bool has_dat
 		.read_only_after_ms = read_only_after_ms(config),
 		.ignores_leases = !config->has_session_leases,
 		.hold_ms = config->client_hold_ms,
+		.extends_hold = config->has_default_hold,
 		.reconfig = {.is_standalone_enabled = config->standalone_enabled,
 			     .may_have_several_addresses = config->multi_address,
 			     .has_extended_types = config->extended_types,

@@ -196,6 +196,7 @@ static void read_after_version(struct jute_reader *reader, struct zab_learner_in
 	info->process_id = (uint64_t)jute_read_long(reader);
 	info->destination.ensemble_id = (uint64_t)jute_read_long(reader);
 	info->destination.process_id = (uint64_t)jute_read_long(reader);
+	info->trunc_floor = jute_read_long(reader);
 }
 
 int zab_learner_info_read(struct bytes data, struct zab_learner_info *ret_info)
@@ -219,6 +220,8 @@ int zab_learner_info_read(struct bytes data, struct zab_learner_info *ret_info)
 
 void zab_learner_info_write(struct buf *buf, const struct zab_learner_info *info)
 {
+	bool has_longs = info->process_id != 0 || info->trunc_floor != 0;
+
 	jute_write_long(buf, info->sid);
 	jute_write_int(buf, info->protocol_version);
 	jute_write_long(buf, info->config_version);
@@ -226,13 +229,15 @@ void zab_learner_info_write(struct buf *buf, const struct zab_learner_info *info
 		return;
 	jute_write_int(buf, LEARNER_INFO_MAGIC);
 	jute_write_ustring(buf, info->version);
-	if (info->wants_heartbeats || info->process_id != 0)
+	if (info->wants_heartbeats || has_longs)
 		jute_write_int(buf, info->wants_heartbeats ? ZAB_HEARTBEAT : 0);
-	if (info->process_id == 0)
+	if (!has_longs)
 		return;
 	jute_write_long(buf, (int64_t)info->process_id);
 	jute_write_long(buf, (int64_t)info->destination.ensemble_id);
 	jute_write_long(buf, (int64_t)info->destination.process_id);
+	if (info->trunc_floor != 0)
+		jute_write_long(buf, info->trunc_floor);
 }
 
 struct zab_leader_info zab_leader_info_read(struct bytes data)
@@ -273,6 +278,7 @@ int zab_heartbeat_read(struct bytes data, struct zab_heartbeat *ret_heartbeat)
 	heartbeat.silence_ms = jute_read_int(&reader);
 	heartbeat.is_replaceable = jute_read_boolean(&reader);
 	heartbeat.has_keeper_writes = jute_left(&reader) > 0 && jute_read_boolean(&reader);
+	heartbeat.wants_early_report = jute_left(&reader) > 0 && jute_read_boolean(&reader);
 	if (reader.error)
 		return reader.error;
 	*ret_heartbeat = heartbeat;
@@ -287,6 +293,7 @@ void zab_heartbeat_write(struct buf *buf, const struct zab_heartbeat *heartbeat)
 	jute_write_int(buf, heartbeat->silence_ms);
 	jute_write_boolean(buf, heartbeat->is_replaceable);
 	jute_write_boolean(buf, heartbeat->has_keeper_writes);
+	jute_write_boolean(buf, heartbeat->wants_early_report);
 }
 
 int zab_session_read(struct bytes data, struct zab_session *ret_session)

@@ -103,10 +103,15 @@ struct zab_learner_info {
 	bool wants_heartbeats; /* The int ZAB_HEARTBEAT follows the version. */
 	/*
 	 * Three longs follow that int, which is 0 without heartbeats. They are not sent if
-	 * process_id is 0.
+	 * process_id and trunc_floor are 0.
 	 */
 	uint64_t process_id;
 	struct zab_name destination;
+	/*
+	 * The learner accepts a TRUNC to any transaction from this one on, followed by the leader's
+	 * transactions of later epochs. The long follows the other three. 0: it is not sent.
+	 */
+	zxid_t trunc_floor;
 };
 /* 0 or -EBADMSG: less than 12 bytes; peers before 3.4 are not spoken to. */
 int zab_learner_info_read(struct bytes data, struct zab_learner_info *ret_info);
@@ -155,12 +160,13 @@ struct zab_lease {
 
 struct zab_heartbeat {
 	struct zab_lease lease;
-	uint32_t moves_since;   /* as in ZAB_ROLE */
-	int32_t silence_ms;     /* of the sender's configuration */
-	bool is_replaceable;    /* The followers can replace a silent leader in that time. */
-	bool has_keeper_writes; /* as in ZAB_ROLE; false if the byte is missing */
+	uint32_t moves_since;    /* as in ZAB_ROLE */
+	int32_t silence_ms;      /* of the sender's configuration */
+	bool is_replaceable;     /* The followers can replace a silent leader in that time. */
+	bool has_keeper_writes;  /* as in ZAB_ROLE; false if the byte is missing */
+	bool wants_early_report; /* The learner may answer before UPTODATE; likewise. */
 };
-enum { ZAB_HEARTBEAT_SIZE = 26 };
+enum { ZAB_HEARTBEAT_SIZE = 27 };
 /* Return 0 or -EBADMSG. Further bytes are ignored. */
 int zab_heartbeat_read(struct bytes data, struct zab_heartbeat *ret_heartbeat);
 void zab_heartbeat_write(struct buf *buf, const struct zab_heartbeat *heartbeat);

@@ -4,7 +4,6 @@
 #include "replica/server/establish.h"
 #include "replica/server/forward.h"
 #include "replica/server/intake.h"
-#include "replica/server/lease.h"
 #include "replica/server/local.h"
 #include "replica/server/proposal.h"
 #include "replica/server/queue.h"
@@ -49,9 +48,13 @@ static void hold_connection(struct server *server, struct connection *connection
 				    "this server has stopped serving in its role");
 	} else {
 		connection->failover = FAILOVER_HELD;
-		/* The lease is shorter without a leader, so this may close the connection. */
-		(void)lease_review(server, connection);
 	}
+}
+
+/* The leader may not have heard of the client's last contact. */
+static void report_again(struct server *server, struct connection *connection)
+{
+	(void)touch_renew(server, connection); /* a session that is closing stays so */
 }
 
 /* A learner and a leader keep different accounts of their connections. */
@@ -73,9 +76,8 @@ static void adopt(struct server *server, struct connection *connection)
 		    (queued->kind == QUEUED_FORWARDED || queued->kind == QUEUED_ASKED))
 			forward_count_sent(server, queued);
 	}
-	/* The leader may not have heard of the client's last contact. */
 	if (server->hold.phase != HOLD_LEADERLESS)
-		(void)touch_renew(server, connection); /* a session that is closing stays so */
+		report_again(server, connection);
 }
 
 static void for_each_open(struct server *server,
@@ -106,6 +108,12 @@ void server_hold(struct server *server)
 }
 
 /* ---- there is a leader again ---- */
+
+void server_report_again(struct server *server)
+{
+	if (!MUTATES(server, SERVER_MUTATION_REPORT_ONCE))
+		for_each_open(server, report_again);
+}
 
 /* A write must not get the ids that its connection has added since. */
 static bool has_same_ids(const struct connection *connection)

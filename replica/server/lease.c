@@ -3,8 +3,11 @@
 #include "replica/server/action.h"
 #include "replica/server/local.h"
 
-/* This part of the timeout is left for the close to reach the client, or for the client to move. */
-enum { NOTICE_SHARE = 10, MOVE_SHARE = 3 };
+/* A tenth of the timeout is left for the drift of clocks, and for the close to reach the client. */
+static msec_t length_ms(msec_t timeout_ms)
+{
+	return timeout_ms - timeout_ms / 10;
+}
 
 static void settle(const struct server *server, struct connection_lease *lease)
 {
@@ -15,13 +18,6 @@ static void settle(const struct server *server, struct connection_lease *lease)
 		return;
 	lease->renewed_ms = lease->pending_ms;
 	lease->pending_ms = lease->touched_ms;
-}
-
-static msec_t renewal_end_ms(const struct server *server, const struct connection *connection)
-{
-	return connection->lease.renewed_ms + connection->timeout_ms -
-	       connection->timeout_ms /
-		       (server->hold.phase == HOLD_LEADERLESS ? MOVE_SHARE : NOTICE_SHARE);
 }
 
 static msec_t backing_end_ms(const struct server *server, const struct connection *connection)
@@ -35,7 +31,7 @@ static msec_t backing_end_ms(const struct server *server, const struct connectio
 	if (session && session->open)
 		timeout_ms = msec_min(timeout_ms, session->timeout_ms);
 	return msec_max(server->leases.confirmed.backed_ms, connection->lease.connected_ms) +
-	       timeout_ms - timeout_ms / MOVE_SHARE;
+	       length_ms(timeout_ms);
 }
 
 /* No leader expires a local session, but it may be upgraded at any time. */
@@ -44,9 +40,10 @@ static msec_t end_ms(const struct server *server, struct connection *connection)
 	msec_t due_ms;
 
 	if (local_find(server, connection->session_id))
-		return server->now_ms + 1 + connection->timeout_ms / MOVE_SHARE;
+		return server->now_ms + 1 + connection->timeout_ms / 3;
 	settle(server, &connection->lease);
-	due_ms = msec_min(renewal_end_ms(server, connection), backing_end_ms(server, connection));
+	due_ms = msec_min(connection->lease.renewed_ms + length_ms(connection->timeout_ms),
+			  backing_end_ms(server, connection));
 	action_log(server, LOG_LEVEL_DEBUG,
 		   "session 0x%llx: its lease has %lld ms left, and was renewed %lld ms ago",
 		   (unsigned long long)connection->session_id, (long long)(due_ms - server->now_ms),
@@ -58,7 +55,6 @@ static void close_lapsed(struct server *server, struct connection *connection)
 {
 	bool is_silent = connection->lease.renewed_ms == connection->lease.touched_ms &&
 			 backing_end_ms(server, connection) > server->now_ms &&
-			 server->hold.phase != HOLD_LEADERLESS &&
 			 connection->state == CONNECTION_ESTABLISHED;
 
 	if (is_silent) {
@@ -126,6 +122,11 @@ void server_set_lease(struct server *server, struct zab_lease lease)
 		msec_max(server->leases.confirmed.reported_ms, lease.reported_ms);
 	server->leases.confirmed.backed_ms =
 		msec_max(server->leases.confirmed.backed_ms, lease.backed_ms);
+}
+
+void server_pause_expiries(struct server *server, msec_t until_ms)
+{
+	server->tracker.paused_until_ms = msec_max(server->tracker.paused_until_ms, until_ms);
 }
 
 size_t server_take_lapsed(struct server *server)

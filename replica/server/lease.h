@@ -12,8 +12,9 @@
  *  - A successor waits for the timeout that the tree has, from its own start. No successor had
  *    started at the lease's backed_ms.
  *
- * A member that may be cut off closes after two thirds of those times, as clients do with a silent
- * server. That leaves the client time to keep its session at another member.
+ * A member cannot tell a short outage from a long one, so it closes late: after nine tenths of those
+ * times. The client still has time to keep its session at another member, because a leader adds a
+ * tick for the sessions of a silent learner, and a successor starts only after an election.
  */
 
 /* The connect request goes to the leader now. A welcome shows that a quorum has confirmed it. */

@@ -29,6 +29,7 @@ enum server_mutation {
 	SERVER_MUTATION_NO_BARRIER,       /* held writes are sent again at once */
 	SERVER_MUTATION_RENEW_UNCONFIRMED, /* a client's contact alone renews its lease */
 	SERVER_MUTATION_DEPOSED_RENEWS,    /* a lease needs no quorum */
+	SERVER_MUTATION_REPORT_ONCE,       /* a lost report is not repeated before UPTODATE */
 	SERVER_MUTATION_COUNT,
 };
 

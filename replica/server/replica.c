@@ -415,8 +415,11 @@ void replica_tick(struct replica *replica, msec_t now_ms, msec_t wall_ms)
 		replica_free_deferred(replica, REPLICA_DEFERRED_FREE_SLICE);
 	if (replica->hold.is_active)
 		replica_review_hold(replica);
-	if (replica->hold.terms.has_leases)
+	if (replica->hold.terms.has_leases) {
 		server_set_lease(replica->server, zab_get_lease(replica->zab));
+		server_pause_expiries(replica->server,
+				      zab_expiry_pause_end_ms(replica->zab, now_ms));
+	}
 	if (replica->server) {
 		server_tick(replica->server, now_ms, wall_ms);
 		log_lapsed(replica);

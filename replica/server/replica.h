@@ -70,6 +70,7 @@ struct replica_config {
 	 * read; 0: they aren't. */
 	msec_t read_only_after_ms;
 	msec_t hold_ms;      /* clientHoldMs: connections wait so long for a leader (hold.h). */
+	bool extends_hold;   /* That time starts again whenever a synchronization advances. */
 	bool ignores_leases; /* sessionLeasesEnabled=false */
 };
 

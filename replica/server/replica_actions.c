@@ -201,6 +201,8 @@ static void change_role(struct replica *replica, const struct zab_action *action
 	replica_put(replica, &role);
 	if (action->is_serving)
 		replica_serve_role(replica, &role.zab);
+	else if (replica->hold.is_active)
+		server_report_again(replica->server);
 }
 
 /* Each mismatch is counted; the first, and ever fewer of the next, are worth a line. */
@@ -290,7 +292,7 @@ static int receive_from_learner(struct replica *replica, zab_link_t link,
 	case ZAB_REVALIDATE:
 		return take_revalidate(replica, link, packet);
 	case ZAB_PING:
-		return server_learner_touched(replica->server, packet->data);
+		return server_learner_touched(replica->server, link, packet->data);
 	default:
 		return 0;
 	}
@@ -352,6 +354,7 @@ static void pong(struct replica *replica)
 	do {
 		buf_reset(&replica->table);
 		has_more = replica->server && replica->state != ZAB_LEADING &&
+			   !replica_has_read_only_server(replica) &&
 			   server_take_touched(replica->server, &replica->table);
 		zab_pong(replica->zab, buf_bytes(&replica->table));
 	} while (has_more);
@@ -449,6 +452,10 @@ static enum taken take_zab(struct replica *replica, struct replica_action *ret_a
 		return TAKEN_DONE;
 	case ZAB_PINGED:
 		pong(replica);
+		return TAKEN_DONE;
+	case ZAB_LEARNER_SILENT:
+		if (replica->server)
+			server_learner_silent(replica->server, action->link);
 		return TAKEN_DONE;
 	default:
 		ret_action->type = is_for_disk(action->type) ? REPLICA_DISK : REPLICA_PEER;

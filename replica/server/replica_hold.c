@@ -98,15 +98,30 @@ void replica_serve_role(struct replica *replica, const struct zab_action *role)
 	server_rejoin(replica->server, server_role, role->epoch, replica->appended);
 }
 
-/* A leader steps down only after syncLimit, so its clients may have waited long enough already. */
-static bool is_hopeless(const struct replica *replica)
+/*
+ * Return when the member stops hoping for a quorum, or INT64_MAX.
+ *
+ * A leader that is cut off steps down only after syncLimit, so its clients may have waited long
+ * enough already. Peers that are unreachable after a silence may only have lost their network, and
+ * Apache's members would wait syncLimit for them.
+ */
+static msec_t hopeless_at_ms(const struct replica *replica)
 {
 	const struct replica_hold *hold = &replica->hold;
-	msec_t waited_ms = hold->began_ms - zab_get_lease(replica->zab).backed_ms;
+	const struct zab_config *config = &replica->config.zab;
+	msec_t backed_ms = zab_get_lease(replica->zab).backed_ms;
+	msec_t waited_ms = hold->began_ms - backed_ms;
+	msec_t soon_ms = hold->began_ms + REACH_GRACE_MS;
 
-	return replica->state == ZAB_LOOKING &&
-	       (!zab_may_reach_quorum(replica->zab) ||
-		(hold->has_led && waited_ms >= replica->config.hold_ms));
+	if (replica->state != ZAB_LOOKING)
+		return INT64_MAX;
+	if (hold->has_led && waited_ms >= replica->config.hold_ms)
+		return soon_ms;
+	if (zab_may_reach_quorum(replica->zab))
+		return INT64_MAX;
+	if (waited_ms < config->silence_ms)
+		return soon_ms;
+	return msec_max(soon_ms, backed_ms + config->sync_limit * config->tick_ms);
 }
 
 msec_t replica_hold_end_ms(const struct replica *replica)
@@ -115,8 +130,9 @@ msec_t replica_hold_end_ms(const struct replica *replica)
 
 	if (!replica->hold.is_active)
 		return INT64_MAX;
-	return replica->hold.began_ms +
-	       (is_hopeless(replica) ? msec_min(hold_ms, REACH_GRACE_MS) : hold_ms);
+	if (replica->state != ZAB_LOOKING && replica->config.extends_hold)
+		return zab_sync_advanced_ms(replica->zab) + hold_ms;
+	return msec_min(replica->hold.began_ms + hold_ms, hopeless_at_ms(replica));
 }
 
 void replica_review_hold(struct replica *replica)
@@ -126,7 +142,7 @@ void replica_review_hold(struct replica *replica)
 				     "this server's data is going to be replaced");
 	else if (replica->now_ms < replica_hold_end_ms(replica))
 		return;
-	else if (is_hopeless(replica))
+	else if (hopeless_at_ms(replica) != INT64_MAX)
 		replica_abandon_hold(replica, OUTCOME_NO_QUORUM, "no quorum is reachable");
 	else
 		replica_abandon_hold(replica, OUTCOME_TIMEOUT,

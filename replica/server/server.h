@@ -186,6 +186,8 @@ struct server_terms {
 void server_set_terms(struct server *server, struct server_terms terms);
 /* Call it before each server_tick. It is not an event. */
 void server_set_lease(struct server *server, struct zab_lease lease);
+/* No session expires before the latest such time. It causes no action. */
+void server_pause_expiries(struct server *server, msec_t until_ms);
 
 /* Return the flags that a client would read now (src/zk/keeper.h). */
 zk_features_t server_offered_features(const struct server *server);
@@ -197,6 +199,8 @@ zk_features_t server_offered_features(const struct server *server);
  * but those on which the own mount only reads.
  */
 void server_hold(struct server *server);
+/* A holding server tries another link, so its next report must have all of its sessions. */
+void server_report_again(struct server *server);
 /* The next role begins, as with server_start. A learner's log ends at proposed. */
 void server_rejoin(struct server *server, enum server_role role, uint32_t epoch, zxid_t proposed);
 /* Return whether no connection is held any more, and how many writes waited for that. */
@@ -295,7 +299,9 @@ void server_learner_revalidate(struct server *server, zab_link_t link,
 bool server_quorum_committed(struct server *server, zxid_t zxid);
 /* The table of a PING. 0, or -EBADMSG: the link is to be closed. Not an event: there is no action.
  */
-int server_learner_touched(struct server *server, struct bytes table);
+int server_learner_touched(struct server *server, zab_link_t link, struct bytes table);
+/* The learner may be cut off. Its clients get time to move to another member (lease.h). */
+void server_learner_silent(struct server *server, zab_link_t link);
 /* The link is that of the member sid, which keeps the sessions of its last one. Not an event. */
 void server_learner_is(struct server *server, zab_link_t link, int64_t sid);
 /* What it asked for and was not answered is forgotten, what it had proposed is not. */

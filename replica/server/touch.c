@@ -111,15 +111,16 @@ void server_connection_heard(struct server *server, connection_id_t id)
 }
 
 /* A follower passes the sessions of its observers on to the leader. */
-static void touch(struct server *server, const struct zab_session *session)
+static void touch(struct server *server, zab_link_t link, const struct zab_session *session)
 {
 	if (server->role.kind == SERVER_LEARNER)
 		touch_report(server, session->id, session->timeout_ms);
 	else
-		session_extend(&server->tracker, session->id, session->timeout_ms, server->now_ms);
+		session_extend(&server->tracker, session->id, session->timeout_ms, server->now_ms,
+			       link);
 }
 
-int server_learner_touched(struct server *server, struct bytes table)
+int server_learner_touched(struct server *server, zab_link_t link, struct bytes table)
 {
 	const uint8_t *at = table.data;
 	size_t left = bytes_size(table);
@@ -131,7 +132,12 @@ int server_learner_touched(struct server *server, struct bytes table)
 		int error = zab_session_read(bytes_of(at, ZAB_SESSION_SIZE), &session);
 
 		ASSERT(!error);
-		touch(server, &session);
+		touch(server, link, &session);
 	}
 	return 0;
+}
+
+void server_learner_silent(struct server *server, zab_link_t link)
+{
+	session_grant_grace(&server->tracker, link);
 }

@@ -27,6 +27,7 @@ void session_tracker_init(struct session_tracker *tracker, int32_t tick_ms, sess
 	list_init(&tracker->graves);
 	tracker->tick_ms = tick_ms;
 	tracker->next_id = first_id;
+	tracker->paused_until_ms = INT64_MIN;
 }
 
 static void release(struct session_tracker *tracker, struct session *session)
@@ -106,18 +107,34 @@ bool session_touch(struct session_tracker *tracker, session_id_t id, int32_t tim
 
 	if (!session || session->closing)
 		return false;
+	session->reporter = SESSION_OWNER_NONE;
 	touch(tracker, session, timeout_ms, now_ms);
 	return true;
 }
 
 void session_extend(struct session_tracker *tracker, session_id_t id, int32_t timeout_ms,
-		    msec_t now_ms)
+		    msec_t now_ms, session_owner_t reporter)
 {
 	struct session *session = session_find(tracker, id);
+	msec_t expiry_ms = expiry_of(tracker, timeout_ms, now_ms);
 
-	if (session && !session->closing &&
-	    expiry_of(tracker, timeout_ms, now_ms) > session->expiry.key)
-		touch(tracker, session, timeout_ms, now_ms);
+	if (!session || session->closing || expiry_ms < session->expiry.key)
+		return;
+	session->reporter = reporter;
+	touch(tracker, session, timeout_ms, now_ms);
+}
+
+void session_grant_grace(struct session_tracker *tracker, session_owner_t reporter)
+{
+	map_for_each (&tracker->sessions, at) {
+		struct session *session = map_item(at, struct session, entry);
+
+		if (session->reporter != reporter || session->closing)
+			continue;
+		session->reporter = SESSION_OWNER_NONE;
+		heap_update(&tracker->expiry, &session->expiry,
+			    session->expiry.key + tracker->tick_ms);
+	}
 }
 
 void session_replace_owner(struct session_tracker *tracker, session_owner_t old_owner,
@@ -190,14 +207,16 @@ struct session *session_next_expired(const struct session_tracker *tracker, msec
 {
 	struct heap_entry *first = heap_first(&tracker->expiry);
 
-	return first && first->key <= now_ms ? list_item(first, struct session, expiry) : NULL;
+	if (!first || session_next_expiry_ms(tracker) > now_ms)
+		return NULL;
+	return list_item(first, struct session, expiry);
 }
 
 msec_t session_next_expiry_ms(const struct session_tracker *tracker)
 {
 	struct heap_entry *first = heap_first(&tracker->expiry);
 
-	return first ? first->key : INT64_MAX;
+	return first ? msec_max(first->key, tracker->paused_until_ms) : INT64_MAX;
 }
 
 void session_password(session_id_t id, uint8_t ret_password[ZK_PASSWORD_SIZE])

@@ -40,6 +40,7 @@ struct session {
 	session_id_t id;
 	int32_t timeout_ms;
 	session_owner_t owner;
+	session_owner_t reporter; /* This learner has reported the last contact; or NONE. */
 	bool closing;
 	bool is_local;     /* known to this server alone, and not to the tree */
 	struct list grave; /* on the tracker's graves: it is over, and stays known until: */
@@ -56,6 +57,7 @@ struct session_tracker {
 	struct list graves; /* in the order of their end */
 	int32_t tick_ms;
 	session_id_t next_id;
+	msec_t paused_until_ms; /* No session expires before this time. */
 };
 
 /*
@@ -80,9 +82,11 @@ struct session *session_find(const struct session_tracker *tracker, session_id_t
  */
 bool session_touch(struct session_tracker *tracker, session_id_t id, int32_t timeout_ms,
 		   msec_t now_ms);
-/* Do the same, but never make the session's life shorter. */
+/* Do the same for a learner's report, but never make the session's life shorter. */
 void session_extend(struct session_tracker *tracker, session_id_t id, int32_t timeout_ms,
-		    msec_t now_ms);
+		    msec_t now_ms, session_owner_t reporter);
+/* The sessions that this learner has reported last expire one tick later, once for each contact. */
+void session_grant_grace(struct session_tracker *tracker, session_owner_t reporter);
 void session_replace_owner(struct session_tracker *tracker, session_owner_t old_owner,
 			   session_owner_t new_owner);
 /* Note where the session's client is; of an unknown session nothing is noted. */

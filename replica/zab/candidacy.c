@@ -146,7 +146,8 @@ static bool may_withdraw(const struct election *election)
 
 void candidacy_init(struct candidacy *candidacy)
 {
-	*candidacy = (struct candidacy){.patience_ms_max = CANDIDACY_PATIENCE_MS_MIN};
+	*candidacy =
+		(struct candidacy){.last_leader = -1, .patience_ms_max = CANDIDACY_PATIENCE_MS_MIN};
 }
 
 void candidacy_begin(struct election *election)
@@ -159,8 +160,9 @@ void candidacy_begin(struct election *election)
 	candidacy->is_withdrawn = candidacy->pause_until_ms != 0 && may_withdraw(election);
 }
 
-void candidacy_succeed(struct candidacy *candidacy)
+void candidacy_succeed(struct candidacy *candidacy, int64_t leader)
 {
+	candidacy->last_leader = leader;
 	candidacy->is_withdrawn = false;
 	candidacy->is_still_followed = false;
 	candidacy->failures = 0;
@@ -261,6 +263,9 @@ bool candidacy_accepts(const struct election *election, const struct zab_vote *v
 /*
  * A leader gives up if a voter with a newer history connects before its epoch is established. Once
  * the epoch is established, the leader's vote has the newer history.
+ *
+ * The leader of this server's own epoch only seems older, because its vote keeps the zxid of its
+ * election. That leader could also have been elected again, so the exception holds only once.
  */
 bool candidacy_puts_off(struct election *election, const struct zab_vote *vote, int64_t round)
 {
@@ -269,6 +274,10 @@ bool candidacy_puts_off(struct election *election, const struct zab_vote *vote, 
 	if ((!candidacy->is_withdrawn && candidacy->failures == 0) ||
 	    !has_older_history(vote, &election->own))
 		return false;
+	if (vote->leader == candidacy->last_leader) {
+		candidacy->last_leader = -1;
+		return false;
+	}
 	if (round != candidacy->put_off_round)
 		candidacy->join_at_ms = INT64_MAX;
 	candidacy->put_off_round = round;

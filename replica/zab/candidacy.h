@@ -54,6 +54,7 @@ struct candidacy {
 	bool has_audience;      /* the voters that could elect this server are a quorum */
 	bool is_still_followed; /* withdrawn, and a voter has not noticed yet */
 	uint32_t failures;      /* since this server last served */
+	int64_t last_leader;    /* It led then. -1: none, or this server has tried it again. */
 	msec_t patience_ms_max; /* by the configuration */
 	/* INT64_MAX while the timer does not run: */
 	msec_t give_up_at_ms;  /* this server proposes itself */
@@ -74,7 +75,7 @@ void candidacy_init(struct candidacy *candidacy);
 /* An election begins. */
 void candidacy_begin(struct election *election);
 /* This server serves, as leader or learner: its failures are forgotten. */
-void candidacy_succeed(struct candidacy *candidacy);
+void candidacy_succeed(struct candidacy *candidacy, int64_t leader);
 /* This server led, and too few voters reached it. It begins the next election withdrawn. */
 void candidacy_fail(struct election *election, msec_t now_ms);
 /* This server begins the next election withdrawn, for so many pauses. */

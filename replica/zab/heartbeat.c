@@ -5,6 +5,12 @@
 /* A learner reads its sockets for this long before it believes that they are empty. */
 enum { LAST_LOOK_MS = 50 };
 
+/* A learner is silent after so many heartbeats. That is before any of its leases can end. */
+enum { SILENT_HEARTBEATS = 4 };
+
+/* With the packaged timing, so many times silence_ms is syncLimit. */
+enum { PREDECESSOR_SILENCES = 5 };
+
 bool heartbeat_is_active(const struct zab *zab)
 {
 	return zab->state == ZAB_LEADING ? zab->config.heartbeat_ms > 0
@@ -25,6 +31,28 @@ struct zab_lease zab_get_lease(const struct zab *zab)
 	return lease;
 }
 
+/* Return until when the previous leader may only be paused. */
+static msec_t predecessor_due_ms(const struct zab *zab)
+{
+	msec_t silence_ms = zab->config.silence_ms;
+
+	if (zab->lead.began_ms - zab->lead.predecessor_ms < silence_ms)
+		return ZAB_NEVER_MS;
+	return zab->lead.predecessor_ms +
+	       msec_min(zab_sync_limit_ms(zab), PREDECESSOR_SILENCES * silence_ms);
+}
+
+msec_t zab_expiry_pause_end_ms(const struct zab *zab, msec_t now_ms)
+{
+	msec_t tick_ms = zab->config.tick_ms;
+	msec_t limit_ms = msec_max(tick_ms, SILENT_HEARTBEATS * zab->config.heartbeat_ms);
+
+	if (zab->state != ZAB_LEADING || !zab->is_serving)
+		return ZAB_NEVER_MS;
+	return tick_ms +
+	       (now_ms - zab->syncs.confirmed_ms > limit_ms ? now_ms : predecessor_due_ms(zab));
+}
+
 /* ---- a leader or an observer master ---- */
 
 void heartbeat_init_peer(const struct zab *zab, struct learner *learner, bool is_wanted)
@@ -33,6 +61,7 @@ void heartbeat_init_peer(const struct zab *zab, struct learner *learner, bool is
 
 	learner->heartbeat = (struct heartbeat_peer){
 		.is_wanted = is_wanted && heartbeat_is_active(zab),
+		.is_silent = true,
 		.last = none,
 		.pending = none,
 		.reported_ms = ZAB_NEVER_MS,
@@ -71,7 +100,7 @@ static bool completes_quorum(const struct zab *zab, const struct learner *learne
 {
 	struct zab_voters voters;
 
-	if (learner->is_observer)
+	if (learner->is_observer || learner->phase != LEARNER_SYNCED)
 		return false;
 	zab_voters_init(zab, &voters);
 	zab_voters_add(&voters, zab->config.myid);
@@ -100,6 +129,12 @@ static struct zab_lease grant_lease(const struct zab *zab, struct learner *learn
 				  .backed_ms = peer->last.sent_ms - age_ms};
 }
 
+bool heartbeat_wants_early_report(const struct zab *zab, const struct learner *learner)
+{
+	return (learner->phase == LEARNER_SYNCING || learner->phase == LEARNER_ACKED) &&
+	       learner->heartbeat.is_wanted && zab->lead.phase == LEAD_ESTABLISHED;
+}
+
 void heartbeat_send(struct zab *zab, struct learner *learner)
 {
 	struct zab_packet packet = zab_plain(ZAB_HEARTBEAT, 0);
@@ -114,12 +149,24 @@ void heartbeat_send(struct zab *zab, struct learner *learner)
 		.silence_ms = (int32_t)msec_min(zab->config.silence_ms, INT32_MAX),
 		.is_replaceable = is_replaceable(zab),
 		.has_keeper_writes = heartbeat_has_keeper_writes(zab),
+		.wants_early_report = heartbeat_wants_early_report(zab, learner),
 	};
 	buf_init(&data, ZAB_HEARTBEAT_SIZE);
 	zab_heartbeat_write(&data, &heartbeat);
 	packet.data = buf_bytes(&data);
 	zab_send_packet(zab, learner->link, &packet);
 	buf_release(&data);
+}
+
+static void watch_reports(struct zab *zab, struct learner *learner)
+{
+	struct heartbeat_peer *peer = &learner->heartbeat;
+	msec_t limit_ms = SILENT_HEARTBEATS * zab->config.heartbeat_ms;
+
+	if (peer->is_silent || zab->now_ms - peer->last.received_ms < limit_ms)
+		return;
+	peer->is_silent = true;
+	zab_emit(zab, ZAB_LEARNER_SILENT, NULL)->link = learner->link;
 }
 
 void heartbeat_send_all(struct zab *zab)
@@ -132,15 +179,21 @@ void heartbeat_send_all(struct zab *zab)
 	leader_sync_renew(zab);
 	leader_for_each(zab, learner)
 	{
-		if (learner->phase == LEARNER_SYNCED)
+		watch_reports(zab, learner);
+		if (learner->phase >= LEARNER_SYNCING)
 			heartbeat_send(zab, learner);
 	}
 }
 
-void heartbeat_take_from_learner(const struct zab *zab, struct learner *learner, msec_t sent_ms)
+void heartbeat_take_from_learner(struct zab *zab, struct learner *learner, msec_t sent_ms)
 {
-	if (learner->phase == LEARNER_SYNCED && sent_ms > ZAB_NEVER_MS)
-		learner->heartbeat.last = (struct heartbeat_report){sent_ms, zab->now_ms};
+	if (sent_ms <= ZAB_NEVER_MS)
+		return;
+	learner->heartbeat.last = (struct heartbeat_report){sent_ms, zab->now_ms};
+	/* The learner's leases may be about to end. */
+	if (learner->heartbeat.is_silent)
+		heartbeat_send(zab, learner);
+	learner->heartbeat.is_silent = false;
 }
 
 /* ---- a learner ---- */
@@ -163,7 +216,7 @@ void heartbeat_take_from_leader(struct zab *zab, struct bytes data)
 	follow->has_keeper_writes = heartbeat.has_keeper_writes;
 	follow->silence_ms = msec_max(zab->config.silence_ms, heartbeat.silence_ms);
 	zab->moves_since = heartbeat.moves_since;
-	if (follow->phase != FOLLOW_BROADCAST)
+	if (follow->phase != FOLLOW_BROADCAST && !heartbeat.wants_early_report)
 		return;
 	advance(zab, &zab->lease.reported_ms, heartbeat.lease.reported_ms);
 	advance(zab, &zab->lease.backed_ms, heartbeat.lease.backed_ms);
@@ -176,8 +229,8 @@ void zab_sessions_reported(struct zab *zab)
 {
 	const struct zab_packet packet = zab_plain(ZAB_HEARTBEAT, zab->now_ms);
 
-	if (zab->follow.owes_heartbeat)
-		zab_send(zab, ZAB_LINK_NONE, &packet);
+	if (zab->follow.owes_heartbeat && !zab->is_dead)
+		zab_send_packet(zab, zab->follow.link, &packet);
 	zab->follow.owes_heartbeat = false;
 }
 

@@ -5,7 +5,8 @@
 
 /*
  * Heartbeats pass between a leader and each learner that has asked for them in its FOLLOWERINFO.
- * The first one follows NEWLEADER, and the others come every heartbeat_ms after UPTODATE.
+ * The first one follows NEWLEADER, and the others come every heartbeat_ms in an established epoch.
+ * A learner that still synchronizes answers too, so that a slow disk does not cost its sessions.
  *
  *	leader                                      learner
  *	HEARTBEAT: struct zab_heartbeat      -->
@@ -20,6 +21,10 @@
  * followers answer too (leader_sync.c). A quorum's answer shows that it had no successor when the
  * round began. It translates that time to each learner's clock, and errs towards the past. An
  * observer master does the same with the lease that it has received.
+ *
+ * Expiries. Clients whose leases have ended must be able to reconnect, so a leader pauses expiries
+ * in two cases, and for one more tick: while no quorum answers it, and while a silent predecessor
+ * may still come back. Apache's members would not have replaced that leader yet.
  *
  * Moves. A member may keep a client's connection through an election only if every leader since has
  * logged the moves of sessions (replica/server/move.h). An epoch can pass without a transaction, so
@@ -38,6 +43,7 @@ struct heartbeat_report {
 /* The state of a leader, or of an observer master, for one learner. */
 struct heartbeat_peer {
 	bool is_wanted;
+	bool is_silent; /* It has not reported recently, or not yet. */
 	struct heartbeat_report last;
 	struct heartbeat_report pending; /* Its sessions are on the way to the leader. */
 	msec_t reported_ms;              /* of the learner's lease */
@@ -48,10 +54,12 @@ struct heartbeat_peer {
 void heartbeat_init_peer(const struct zab *zab, struct learner *learner, bool is_wanted);
 /* Return moves_since for the epoch that this server is about to lead. */
 uint32_t heartbeat_next_moves_since(const struct zab *zab);
+/* Return whether the learner may report its sessions although it is not up to date. */
+bool heartbeat_wants_early_report(const struct zab *zab, const struct learner *learner);
 void heartbeat_send(struct zab *zab, struct learner *learner);
 /* Send the heartbeats of all learners, and set the time of the next ones. */
 void heartbeat_send_all(struct zab *zab);
-void heartbeat_take_from_learner(const struct zab *zab, struct learner *learner, msec_t sent_ms);
+void heartbeat_take_from_learner(struct zab *zab, struct learner *learner, msec_t sent_ms);
 
 /* ---- a learner ---- */
 

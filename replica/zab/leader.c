@@ -1,14 +1,14 @@
 /*
  * A leader until its epoch is established (Apache's Leader.lead and LearnerHandler.run):
  *
- *	DISCOVERY   a quorum has told its acceptedEpoch: the epoch is the highest + 1
- *	ACCEPTING   the own acceptedEpoch is durable -> LEADERINFO
- *	PROMISES    a quorum has sent ACKEPOCH -> DIFF, TRUNC or SNAP, NEWLEADER
+ *	DISCOVERY   a quorum has told its acceptedEpoch: the epoch is the highest + 1 -> LEADERINFO
+ *	PROMISES    a quorum has sent ACKEPOCH, the own acceptedEpoch is durable
+ *	            -> DIFF, TRUNC or SNAP, NEWLEADER
  *	SYNC        a quorum has acknowledged NEWLEADER, the own currentEpoch is durable
  *	ESTABLISHED -> UPTODATE; leader_broadcast.c
  *
  * Where a formation has elected it (zab/formation.h) all voters take the part of the quorum
- * in the first three: so all have accepted the epoch before anybody has it, and a disk that
+ * in the first two: so all have accepted the epoch before anybody has it, and a disk that
  * is lost later can be told from one that was there.
  */
 #include <stdarg.h>
@@ -183,6 +183,7 @@ static void take_info(struct zab *zab, struct learner *learner, const struct zab
 	learner->is_observer = packet->type == ZAB_OBSERVERINFO;
 	learner->is_voter = zab_counts(zab, learner);
 	learner->accepted_epoch = zxid_epoch(packet->zxid);
+	learner->trunc_floor = info.trunc_floor;
 	if (is_stranger(zab, learner)) {
 		leader_drop(zab, learner, LOG_LEVEL_DEBUG, "has another history");
 	} else if (info.protocol_version < ZAB_PROTOCOL_VERSION) {
@@ -246,8 +247,7 @@ static void take_higher_epoch(struct zab *zab, struct learner *learner)
 			  (long long)learner->sid, learner->accepted_epoch, lead->epoch);
 	} else {
 		zab_keep_out(zab, learner->sid);
-		if (lead->phase >= LEAD_PROMISES)
-			send_leaderinfo(zab, learner);
+		send_leaderinfo(zab, learner);
 	}
 }
 
@@ -263,9 +263,7 @@ static void follow_up_info(struct zab *zab, struct learner *learner)
 		return;
 	}
 	note_accepted_epoch(zab, learner);
-	if (lead->phase == LEAD_DISCOVERY)
-		return;
-	if (lead->phase >= LEAD_PROMISES)
+	if (lead->phase != LEAD_DISCOVERY)
 		send_leaderinfo(zab, learner);
 }
 
@@ -422,6 +420,12 @@ static void take_newleader_ack(struct zab *zab, struct learner *learner,
 void leader_packet(struct zab *zab, struct learner *learner, const struct zab_packet *packet)
 {
 	learner->heard_ms = zab->now_ms;
+	/* A report renews sessions, but gives a synchronization no more time. */
+	if ((packet->type == ZAB_PING || packet->type == ZAB_HEARTBEAT) &&
+	    heartbeat_wants_early_report(zab, learner)) {
+		leader_take_report(zab, learner, packet);
+		return;
+	}
 	switch (learner->phase) {
 	case LEARNER_CONNECTED:
 		take_or_hold_info(zab, learner, packet);
@@ -464,6 +468,7 @@ void leader_begin(struct zab *zab)
 		.identity = zab->identity,
 		.lonely_until_ms = zab->now_ms + leader_first_lonely_limit_ms(zab),
 		.began_ms = zab->now_ms,
+		.predecessor_ms = zab->lease.backed_ms,
 		.moves_since = heartbeat_next_moves_since(zab),
 		.silence_ms = INT64_MIN,
 		.successor = zab->config.myid,
@@ -509,6 +514,16 @@ static bool has_quorum(const struct zab *zab, enum learner_phase phase)
 			zab_voters_add_any(&voters);
 	}
 	return zab_is_quorum(zab, &voters);
+}
+
+/* A leader whose voters have left steps down at once, unless it has told them to leave. */
+void leader_link_closed(struct zab *zab, struct learner *learner)
+{
+	learner->link = ZAB_LINK_NONE;
+	leader_drop(zab, learner, LOG_LEVEL_INFO, "the connection has ended");
+	if (learner->is_voter && zab->lead.successor == zab->config.myid &&
+	    !has_quorum(zab, LEARNER_INFORMED))
+		zab->lead.check_at_ms = zab->now_ms;
 }
 
 static bool has_promises(const struct zab *zab)
@@ -646,7 +661,7 @@ static void establish(struct zab *zab)
 	leader_established(zab);
 }
 
-/* A number that nobody in the quorum has accepted before. */
+/* Nobody in the quorum has accepted this epoch before. All store it at the same time. */
 static void fix_epoch(struct zab *zab)
 {
 	struct lead *lead = &zab->lead;
@@ -660,7 +675,9 @@ static void fix_epoch(struct zab *zab)
 	ASSERT(lead->proposed >= lead->history);
 	zab_begin_members(zab);
 	zab_set_epochs(zab, lead->epoch, zab->current_epoch, zab->standing);
-	enter(zab, LEAD_ACCEPTING);
+	enter(zab, LEAD_PROMISES);
+	leader_for_each(zab, learner) if (learner->phase == LEARNER_INFORMED)
+		send_leaderinfo(zab, learner);
 }
 
 static void enter_epoch(struct zab *zab, enum zab_standing standing)
@@ -702,14 +719,9 @@ bool leader_advance(struct zab *zab)
 		if (has_voter_set_space(zab))
 			fix_epoch(zab);
 		return true;
-	case LEAD_ACCEPTING:
-		if (zab->accepted_epoch != lead->epoch || zab->pending_count > 0)
-			return false;
-		enter(zab, LEAD_PROMISES);
-		leader_for_each(zab, learner) if (learner->phase == LEARNER_INFORMED)
-			send_leaderinfo(zab, learner);
-		return true;
 	case LEAD_PROMISES:
+		if (zab->pending_count > 0 && !MUTATES(zab, ZAB_MUTATION_SKIP_OWN_PROMISE))
+			return false;
 		if (!has_promises(zab) || !has_enough(zab, LEARNER_PROMISED) ||
 		    !may_share_history(zab))
 			return false;

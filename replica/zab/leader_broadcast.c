@@ -336,10 +336,30 @@ static void take_ack(struct zab *zab, struct learner *learner, zxid_t zxid)
 	leader_commit(zab);
 }
 
+static void pass_to_application(struct zab *zab, const struct learner *learner,
+				const struct zab_packet *packet)
+{
+	struct zab_action *action = zab_emit(zab, ZAB_RECEIVED, NULL);
+
+	action->link = learner->link;
+	action->sid = learner->sid;
+	action->packet = *packet;
+}
+
+void leader_take_report(struct zab *zab, struct learner *learner, const struct zab_packet *packet)
+{
+	if (packet->type == ZAB_HEARTBEAT)
+		heartbeat_take_from_learner(zab, learner, packet->zxid);
+	else if (bytes_is_null(packet->data) || bytes_size(packet->data) % ZAB_SESSION_SIZE != 0)
+		leader_drop(zab, learner, LOG_LEVEL_WARN, "its PING is malformed");
+	else
+		pass_to_application(zab, learner, packet);
+}
+
 void leader_broadcast_packet(struct zab *zab, struct learner *learner,
 			     const struct zab_packet *packet)
 {
-	struct zab_action *action;
+	bool is_synced = learner->phase == LEARNER_SYNCED;
 
 	learner->deadline_ms = zab->now_ms + zab_sync_limit_ms(zab);
 	switch (packet->type) {
@@ -348,15 +368,11 @@ void leader_broadcast_packet(struct zab *zab, struct learner *learner,
 			take_ack(zab, learner, packet->zxid);
 		return;
 	case ZAB_PING:
-		if (bytes_is_null(packet->data) ||
-		    bytes_size(packet->data) % ZAB_SESSION_SIZE != 0) {
-			leader_drop(zab, learner, LOG_LEVEL_WARN, "its PING is malformed");
-			return;
-		}
-		leader_sync_take_ping(zab, learner, packet->zxid);
-		break;
 	case ZAB_HEARTBEAT:
-		heartbeat_take_from_learner(zab, learner, packet->zxid);
+		if (packet->type == ZAB_PING)
+			leader_sync_take_ping(zab, learner, packet->zxid);
+		if (is_synced)
+			leader_take_report(zab, learner, packet);
 		return;
 	case ZAB_VIEW:
 		view_take_from_learner(zab, learner, packet->data);
@@ -370,16 +386,12 @@ void leader_broadcast_packet(struct zab *zab, struct learner *learner,
 		return;
 	case ZAB_REQUEST:
 	case ZAB_REVALIDATE:
-		break;
+		if (is_synced)
+			pass_to_application(zab, learner, packet);
+		return;
 	default:
 		return; /* as Apache's leader */
 	}
-	if (learner->phase != LEARNER_SYNCED)
-		return;
-	action = zab_emit(zab, ZAB_RECEIVED, NULL);
-	action->link = learner->link;
-	action->sid = learner->sid;
-	action->packet = *packet;
 }
 
 /* ---- time ---- */

@@ -131,9 +131,33 @@ static void refuse_alone(struct zab *zab, struct learner *learner)
 }
 
 /*
+ * The learner's log ends with proposals that were never committed, as a deposed leader's often
+ * does. Apache's leader sends a SNAP then. This one orders a TRUNC to its own last transaction
+ * before that end. If the learner has that transaction, the two logs are equal up to it. Otherwise
+ * the learner asks for a SNAP.
+ *
+ * A deeper cut would remove transactions that the learner has acknowledged, and a crash could then
+ * leave it voting without them.
+ */
+static bool sync_from_common(struct zab *zab, struct learner *learner)
+{
+	const struct history *history = &zab->history;
+	size_t after = history_after(history, learner->last_zxid);
+	zxid_t common = after > 0 ? history_at(history, after - 1)->zxid : history->base;
+
+	if (learner->trunc_floor <= 0 || common < learner->trunc_floor || zab_has_diverged(zab))
+		return false;
+	if (MUTATES(zab, ZAB_MUTATION_TRUNC_TO_APPLIED) && learner->trunc_floor >= history->base)
+		common = learner->trunc_floor;
+	sync_by(zab, learner, MUTATES(zab, ZAB_MUTATION_KEEP_OLD_TAIL) ? ZAB_DIFF : ZAB_TRUNC,
+		common, common);
+	return true;
+}
+
+/*
  * LearnerHandler.syncFollower's decision; false if only a SNAP will do. The window is without a
  * gap, so a zxid within it that it does not hold is one of an epoch that we know to have ended
- * before it (SNAP), or of no transaction: epoch, 0.
+ * before it, or of no transaction: epoch, 0.
  */
 bool leader_sync_by_log(struct zab *zab, struct learner *learner)
 {
@@ -152,11 +176,12 @@ bool leader_sync_by_log(struct zab *zab, struct learner *learner)
 		sync_by(zab, learner, ZAB_DIFF, last, last);
 	} else if (zxid > last && !is_new_epoch) {
 		sync_by(zab, learner, ZAB_TRUNC, last, last);
-	} else if (zxid < last && zxid >= history->base &&
-		   (is_new_epoch || history_has(history, zxid))) {
+	} else if (zxid > last || zxid < history->base) {
+		return false;
+	} else if (is_new_epoch || history_has(history, zxid)) {
 		sync_by(zab, learner, ZAB_DIFF, last, zxid);
 	} else {
-		return false;
+		return sync_from_common(zab, learner);
 	}
 	return true;
 }

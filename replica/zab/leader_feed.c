@@ -303,6 +303,8 @@ void leader_feed_tick(struct zab *zab, struct learner *learner)
 void leader_note_progress(struct zab *zab, struct learner *learner)
 {
 	learner->deadline_ms = zab->now_ms + patience_ms(zab);
-	if (learner->is_voter && zab->lead.phase == LEAD_SYNC)
-		zab->lead.deadline_ms = zab->now_ms + zab_init_limit_ms(zab);
+	if (!learner->is_voter || zab->lead.phase != LEAD_SYNC)
+		return;
+	zab->lead.deadline_ms = zab->now_ms + zab_init_limit_ms(zab);
+	zab->advanced_ms = zab->now_ms;
 }

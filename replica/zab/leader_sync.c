@@ -102,8 +102,10 @@ static void confirm_rounds(struct zab *zab)
 {
 	struct zab_syncs *syncs = &zab->syncs;
 
-	while (syncs->confirmed < syncs->asked && is_round_confirmed(zab, syncs->confirmed + 1))
+	while (syncs->confirmed < syncs->asked && is_round_confirmed(zab, syncs->confirmed + 1)) {
 		zab->lease.backed_ms = syncs->asked_ms[++syncs->confirmed % ZAB_ROUNDS_MAX];
+		syncs->confirmed_ms = zab->now_ms;
+	}
 }
 
 static void begin_round(struct zab *zab)
@@ -133,8 +135,11 @@ static void advance_rounds(struct zab *zab)
 
 void leader_sync_reset(struct zab *zab)
 {
-	zab->syncs =
-		(struct zab_syncs){.waiting = zab->syncs.waiting, .capacity = zab->syncs.capacity};
+	zab->syncs = (struct zab_syncs){
+		.waiting = zab->syncs.waiting,
+		.capacity = zab->syncs.capacity,
+		.confirmed_ms = zab->now_ms,
+	};
 }
 
 static bool leads(const struct zab *zab)

@@ -214,6 +214,7 @@ void learner_connected(struct zab *zab, zab_link_t link)
 		.wants_heartbeats = zab->config.heartbeat_ms > 0,
 		.process_id = destination_own_process(zab),
 		.destination = zab->destination.wanted,
+		.trunc_floor = zab->standing == ZAB_MEMBER ? zab->delivered : 0,
 	};
 	struct zab_packet packet =
 		zab_plain(zab->state == ZAB_OBSERVING ? ZAB_OBSERVERINFO : ZAB_FOLLOWERINFO,

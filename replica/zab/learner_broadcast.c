@@ -210,6 +210,6 @@ void zab_pong(struct zab *zab, struct bytes table)
 	ASSERT(!bytes_is_null(table)); /* an Apache leader drops the connection */
 	packet.data = table;
 	if (!zab->is_dead && zab->state != ZAB_LEADING && zab->state != ZAB_LOOKING &&
-	    zab->follow.phase == FOLLOW_BROADCAST)
+	    (zab->follow.phase == FOLLOW_BROADCAST || zab->follow.owes_heartbeat))
 		zab_send_packet(zab, zab->follow.link, &packet);
 }

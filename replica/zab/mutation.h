@@ -50,6 +50,9 @@ enum zab_mutation {
 	ZAB_MUTATION_ALL_LOG_MOVES,        /* a leader vouches for all earlier epochs */
 	ZAB_MUTATION_FOLLOW_ANY_LEADER,    /* a learner does not check whom it has reached */
 	ZAB_MUTATION_ADMIT_ANY_LEARNER,    /* a leader does not check whom a learner wants */
+	ZAB_MUTATION_TRUNC_TO_APPLIED,     /* a TRUNC goes below the last common transaction */
+	ZAB_MUTATION_KEEP_OLD_TAIL,        /* a deposed leader keeps its uncommitted proposals */
+	ZAB_MUTATION_SKIP_OWN_PROMISE,     /* NEWLEADER before the leader's acceptedEpoch */
 	ZAB_MUTATION_COUNT,
 };
 

@@ -246,6 +246,7 @@ static bool look(struct zab *zab)
 		return hear_oldest_held(zab);
 	zab->is_electing = false;
 	zab->election_ms = zab->now_ms - zab->looking_since_ms;
+	zab->advanced_ms = zab->now_ms;
 	if (zab->vote.leader == zab->config.myid)
 		zab->state = ZAB_LEADING;
 	else
@@ -276,7 +277,7 @@ void zab_serve(struct zab *zab, uint32_t epoch)
 	zab->has_said_kept_out = false;
 	zab->destination.miss_count = 0;
 	zab->has_said_withdrawn = false;
-	candidacy_succeed(&zab->election.candidacy);
+	candidacy_succeed(&zab->election.candidacy, zab->vote.leader);
 	/* Else servers that restart may never agree with those that didn't. */
 	if (!MUTATES(zab, ZAB_MUTATION_STALE_VOTE)) {
 		zab->vote.peer_epoch = epoch;

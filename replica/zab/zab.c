@@ -546,8 +546,7 @@ void zab_link_closed(struct zab *zab, zab_link_t link)
 			  "the connection to the leader, server %lld, has ended",
 			  (long long)zab->follow.leader);
 	} else if ((learner = find_learner(zab, link))) {
-		learner->link = ZAB_LINK_NONE;
-		leader_drop(zab, learner, LOG_LEVEL_INFO, "the connection has ended");
+		leader_link_closed(zab, learner);
 	}
 	zab_settle(zab);
 }
@@ -575,6 +574,7 @@ void zab_link_heard(struct zab *zab, zab_link_t link)
 
 static void logged(struct zab *zab)
 {
+	zab->advanced_ms = zab->now_ms;
 	/* What a quorum of the last seen configuration alone acknowledges is found again by that
 	 * configuration: so that is committed on the disk of each before. */
 	if (zab_last_seen(zab))
@@ -639,6 +639,7 @@ void zab_truncated(struct zab *zab)
 		return;
 	ASSERT(zab->truncating > 0);
 	zab->truncating--;
+	zab->advanced_ms = zab->now_ms;
 	zab_settle(zab);
 }
 
@@ -706,6 +707,11 @@ bool zab_can_propose(const struct zab *zab)
 zxid_t zab_known_committed(const struct zab *zab)
 {
 	return zab->known;
+}
+
+msec_t zab_sync_advanced_ms(const struct zab *zab)
+{
+	return zab->advanced_ms;
 }
 
 zxid_t zab_next_zxid(const struct zab *zab)

@@ -49,7 +49,7 @@
  * Rules. Servers that broke one of them have lost or mixed data; t/sim has a deliberate fault for
  * nearly each, which has to be found (replica/zab/mutation.h).
  *  1. acceptedEpoch is durable before it is promised: before ACKEPOCH, and a leader's before
- *     LEADERINFO.
+ *     DIFF, TRUNC or SNAP.
  *  2. A new epoch is above all that a quorum has accepted.
  *  3. NEWLEADER is acknowledged when the leader's history is durable, and behind it currentEpoch. A
  *     high epoch with a short history would win elections, and truncate the others.
@@ -72,6 +72,7 @@
  *     too (quorum/voter_set.h).
  * 14. A learner gets the answers to its requests, commits and SYNCs alike, in the order of the
  *     requests. Only a leader that a quorum still follows answers a sync (zab/leader_sync.c).
+ * 15. A log is truncated only on a leader's order, and never below what was delivered.
  *
  * Invariants (zab_check):
  *  1. the four zxids are in order, and history (quorum/history.h) is contiguous from its base to
@@ -108,7 +109,7 @@ struct zab_config {
 	size_t batch_size;
 	/* Transactions proposed and not committed; zab_can_propose is false beyond it. */
 	size_t outstanding_size_max;
-	/* A leader whose disk is slow for so long hands over (zab/slow_disk.h). */
+	/* This limits how long the tree's database may hold writes back (zab/slow_disk.h). */
 	msec_t slow_disk_ms;
 	/* Whether an empty store may vote at once: the operator says that this is a new ensemble.
 	 */
@@ -294,8 +295,12 @@ void zab_send(struct zab *zab, zab_link_t link, const struct zab_packet *packet)
 void zab_pong(struct zab *zab, struct bytes table);
 /* Call it after one or more zab_pong, when every touched session has been in a table. */
 void zab_sessions_reported(struct zab *zab);
-/* The lease advances while the server serves in a role that has one. */
+/* The lease advances in a role that has one. A learner's may advance before it serves. */
 struct zab_lease zab_get_lease(const struct zab *zab);
+/* Return the time before which this leader must expire no session (zab/heartbeat.h). */
+msec_t zab_expiry_pause_end_ms(const struct zab *zab, msec_t now_ms);
+/* Return when a role that does not serve yet began, or last made progress. */
+msec_t zab_sync_advanced_ms(const struct zab *zab);
 
 /*
  * Asks the leader to hand the leadership over to the server target (zab/handover.h). Nothing
@@ -360,6 +365,7 @@ enum zab_action_type {
 	ZAB_RECEIVED,     /* packet of link for the application: REQUEST, REVALIDATE, SYNC, PING (a
 			     learner's table; sid is who) */
 	ZAB_PINGED,       /* we are asked for our touched sessions: answer with zab_pong */
+	ZAB_LEARNER_SILENT, /* The learner at link has stopped reporting its sessions. */
 	/* For the operator: text, level. */
 	ZAB_LOG,
 	/* The replica can't go on: say text and end the process, exit status not zero. */

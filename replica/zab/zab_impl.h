@@ -106,6 +106,7 @@ struct learner {
 	bool is_voter;       /* a participant of the configuration that says so too */
 	uint64_t process_id; /* 0: it has sent none */
 	uint32_t accepted_epoch;
+	zxid_t trunc_floor;    /* of its info */
 	zxid_t last_zxid;      /* of its ACKEPOCH */
 	int32_t current_epoch; /* of its ACKEPOCH; -1: it had accepted this epoch before */
 	zxid_t asked;          /* the end of the history when its sync began */
@@ -129,8 +130,7 @@ struct learner {
 
 enum lead_phase {
 	LEAD_DISCOVERY, /* -> a quorum's infos */
-	LEAD_ACCEPTING, /* acceptedEpoch becomes durable */
-	LEAD_PROMISES,  /* -> a quorum's ACKEPOCHs */
+	LEAD_PROMISES,  /* -> a quorum's ACKEPOCHs, the own acceptedEpoch durable */
 	LEAD_SYNC,      /* -> a quorum's acks of NEWLEADER, the own currentEpoch durable */
 	LEAD_ESTABLISHED,
 };
@@ -156,7 +156,8 @@ struct lead {
 	msec_t deadline_ms;     /* of the phase */
 	msec_t lonely_until_ms; /* too few are connected; INT64_MAX: enough are */
 	msec_t began_ms;
-	msec_t silence_ms; /* when a voter was last dropped for not answering */
+	msec_t predecessor_ms; /* The previous leader is known to have had a quorum then. */
+	msec_t silence_ms;     /* when a voter was last dropped for not answering */
 	/* Established, while the own log has something to write: it moves on from there in time. */
 	bool is_log_busy;
 	zxid_t log_at;
@@ -189,6 +190,7 @@ struct zab_syncs {
 	size_t capacity;
 	int64_t asked;          /* the last round that was begun */
 	int64_t confirmed;      /* the last that a quorum has answered */
+	msec_t confirmed_ms;    /* when it did */
 	int64_t asked_for_sync; /* the last that was begun for a sync, and not for the lease */
 	msec_t asked_ms[ZAB_ROUNDS_MAX]; /* when each round in flight began, as a ring */
 };
@@ -323,6 +325,7 @@ struct zab {
 	msec_t look_at_ms; /* the next election begins not before */
 	msec_t looking_since_ms;
 	msec_t election_ms;
+	msec_t advanced_ms; /* zab_sync_advanced_ms */
 	struct election election;
 	struct zab_held *held; /* at most one a member */
 	size_t held_count;
@@ -549,6 +552,7 @@ void leader_send_info(struct zab *zab, const struct learner *learner, uint32_t e
 void leader_packet(struct zab *zab, struct learner *learner, const struct zab_packet *packet);
 void leader_drop(struct zab *zab, struct learner *learner, enum log_level level, const char *format,
 		 ...) __attribute__((format(printf, 4, 5)));
+void leader_link_closed(struct zab *zab, struct learner *learner);
 
 /* ---- leader_catch_up.c ---- */
 
@@ -598,6 +602,8 @@ void leader_inform_one(struct zab *zab, struct learner *learner, const struct hi
 void leader_watch_acks(struct zab *zab, struct learner *learner);
 void leader_broadcast_packet(struct zab *zab, struct learner *learner,
 			     const struct zab_packet *packet);
+/* Take a PING or a HEARTBEAT. */
+void leader_take_report(struct zab *zab, struct learner *learner, const struct zab_packet *packet);
 /* Whether the voters are a quorum of every configuration that has a say in the next commit. */
 bool leader_is_quorum(const struct zab *zab, const struct zab_voters *voters);
 /* An ack has come, the own one included: commit what a quorum has. */

@@ -25,11 +25,12 @@
  *  4. Durability: when it is delivered for the first time it is durable at a quorum of
  *     voters; where it is delivered, it is durable there.
  *  5. A new leader has the whole history of the epochs before its own before it serves.
- *  6. No promise before its durable write: ACKEPOCH, LEADERINFO, ACKs of NEWLEADER and of
+ *  6. No promise before its durable write: ACKEPOCH, NEWLEADER, ACKs of NEWLEADER and of
  *     proposals, votes.
  *  7. currentEpoch says that the log begins as its leader's did.
  *  8. What is elected, or serves, has a quorum behind it.
  *  9. No later epoch had begun at the time of a lease, and moves_since is true.
+ * 10. A member never truncates a committed transaction of an earlier epoch.
  *
  * What the transactions do is for others to check: check/history.h, check/tree.h.
  *
@@ -57,6 +58,7 @@ size_t sim_check_restored(struct sim_check *check, int64_t sid, zxid_t zxid);
 /* A server delivers a transaction. Returns its place in the history: the last, if it is new. */
 size_t sim_check_delivered(struct sim_check *check, int64_t sid, zxid_t zxid, struct bytes txn);
 void sim_check_proposed(struct sim_check *check, int64_t sid, zxid_t zxid);
+void sim_check_truncation(struct sim_check *check, int64_t sid, zxid_t zxid);
 /* The place of a zxid in the history; the history's length, if it is not there. */
 size_t sim_check_place(const struct sim_check *check, zxid_t zxid);
 

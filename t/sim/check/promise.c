@@ -71,6 +71,11 @@ static void sent_newleader(struct sim_check *check, int64_t sid, struct sim_talk
 	struct sim_epoch *epoch = sim_check_epoch_of(check, number);
 
 	talk->newleader = true;
+	if (check->servers[sid].disk->accepted_epoch < number)
+		sim_fail(check->world,
+			 "server %" PRId64
+			 " sends NEWLEADER of %u before it has accepted that epoch",
+			 sid, number);
 	if (!sim_check_quorum(check, sim_check_voter_promised, number))
 		sim_fail(check->world,
 			 "server %" PRId64 " sends NEWLEADER of %u, which no quorum has promised",
@@ -174,11 +179,6 @@ void sim_check_sent(struct sim_check *check, int64_t sid, struct sim_talk *talk,
 	case ZAB_LEADERINFO:
 		talk->epoch = zxid_epoch(packet->zxid);
 		sim_check_epoch_of(check, talk->epoch)->offerers |= UINT64_C(1) << sid;
-		if (disk->accepted_epoch < talk->epoch)
-			sim_fail(check->world,
-				 "server %" PRId64
-				 " offers epoch %u with acceptedEpoch %u on its disk",
-				 sid, talk->epoch, disk->accepted_epoch);
 		break;
 	case ZAB_ACKEPOCH:
 		sent_ackepoch(check, sid, talk, packet);
@@ -210,6 +210,25 @@ void sim_check_sent(struct sim_check *check, int64_t sid, struct sim_talk *talk,
 		if (!talk->is_uptodate)
 			sim_fail(check->world, "server %" PRId64 " forwards before UPTODATE", sid);
 		break;
+	}
+}
+
+/* In the same epoch, the others may commit a proposal while the TRUNC is on its way. */
+void sim_check_truncation(struct sim_check *check, int64_t sid, zxid_t zxid)
+{
+	const struct sim_disk *disk;
+
+	if (!check || check->only_consequences || check->servers[sid].is_stranger)
+		return;
+	disk = check->servers[sid].disk;
+	for (size_t i = check->count; i > 0 && check->history[i - 1].zxid > zxid; i--) {
+		zxid_t committed = check->history[i - 1].zxid;
+
+		if (disk->standing == ZAB_MEMBER && zxid_epoch(committed) < disk->accepted_epoch &&
+		    sim_disk_holds(disk, committed))
+			sim_fail(check->world,
+				 "server %" PRId64 " truncates 0x%" PRIx64 ", which is committed",
+				 sid, committed);
 	}
 }
 

@@ -170,6 +170,9 @@ static const char *mutation_name(int mutation)
 		[ZAB_MUTATION_NEWLEADER_BEFORE_HISTORY] = "newleader-before-history",
 		[ZAB_MUTATION_FOLLOW_ANY_LEADER] = "follow-any-leader",
 		[ZAB_MUTATION_ADMIT_ANY_LEARNER] = "admit-any-learner",
+		[ZAB_MUTATION_TRUNC_TO_APPLIED] = "trunc-to-applied",
+		[ZAB_MUTATION_KEEP_OLD_TAIL] = "keep-old-tail",
+		[ZAB_MUTATION_SKIP_OWN_PROMISE] = "skip-own-promise",
 	};
 
 	return mutation < ZAB_MUTATION_COUNT ? names[mutation] : NULL;

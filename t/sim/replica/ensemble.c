@@ -51,6 +51,7 @@ static struct sim_host *new_host(struct sim_ensemble *ensemble, const struct zab
 	if (!sim_one_in(&ensemble->chance, 12))
 		replica->hold_ms =
 			config->tick_ms * sim_between(&ensemble->chance, 2, TIMEOUT_TICKS_MAX);
+	replica->extends_hold = seed % 2 == 0;
 	replica->ignores_leases = sim_one_in(&ensemble->chance, 12);
 	replica->mutation = (enum server_mutation)ensemble->options.mutation;
 	return &replica->host;
@@ -269,6 +270,7 @@ static const char *mutation_name(int mutation)
 		[SERVER_MUTATION_NO_BARRIER] = "no-barrier",
 		[SERVER_MUTATION_RENEW_UNCONFIRMED] = "renew-unconfirmed",
 		[SERVER_MUTATION_DEPOSED_RENEWS] = "deposed-renews",
+		[SERVER_MUTATION_REPORT_ONCE] = "report-once",
 	};
 
 	return mutation < SERVER_MUTATION_COUNT ? names[mutation] : NULL;

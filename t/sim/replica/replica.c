@@ -225,6 +225,7 @@ static bool begin(struct sim_host *host, struct zab_durable *durable)
 		.ignores_leases = replica->ignores_leases,
 		.keeps_leader_free = replica->keeps_leader_free,
 		.hold_ms = replica->hold_ms,
+		.extends_hold = replica->extends_hold,
 	};
 	struct tree *tree = load(replica);
 

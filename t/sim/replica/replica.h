@@ -22,6 +22,7 @@ struct whole_replica {
 	struct server_config server;
 	msec_t read_only_after_ms; /* struct replica_config */
 	msec_t hold_ms;            /* likewise */
+	bool extends_hold;         /* likewise */
 	bool ignores_leases;       /* likewise */
 	bool keeps_leader_free;
 	enum server_mutation mutation;

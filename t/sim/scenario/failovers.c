@@ -63,6 +63,24 @@ static void break_link(struct sim_ensemble *ensemble)
 		sim_disk_set_stuck(&ensemble->hosts[i]->disk, false);
 }
 
+/* A learner's last reports are lost, and its disk then delays its return. */
+static void stall_return(struct sim_ensemble *ensemble)
+{
+	int64_t victim = draw_sid(ensemble);
+	struct sim_disk *disk = &sim_ensemble_host(ensemble, victim)->disk;
+	struct sim_obstacles obstacles = {0};
+
+	for (int64_t sid = 1; sid <= ensemble->count; sid++)
+		sim_net_obstruct(&ensemble->net, &obstacles, SIM_CUT, victim, sid);
+	run_up_to(ensemble, 2 * (int64_t)SHORT_TICKS);
+	sim_disk_set_stuck(disk, true);
+	for (int64_t sid = 1; sid <= ensemble->count; sid++)
+		sim_net_break(&ensemble->net, victim, sid);
+	sim_net_clear(&ensemble->net, &obstacles);
+	run_up_to(ensemble, SYNC_TICKS);
+	sim_disk_set_stuck(disk, false);
+}
+
 void sim_failovers_tell(struct sim_ensemble *ensemble)
 {
 	struct sim_world *world = &ensemble->world;
@@ -76,6 +94,8 @@ void sim_failovers_tell(struct sim_ensemble *ensemble)
 	for (int round = 0; round < ROUNDS && !world->has_failed; round++) {
 		if (sim_one_in(&ensemble->chance, 4))
 			break_link(ensemble);
+		else if (sim_one_in(&ensemble->chance, 6))
+			stall_return(ensemble);
 		else
 			fail_over(ensemble);
 		run_up_to(ensemble, SHORT_TICKS);

@@ -31,6 +31,7 @@ static const char *action_name(enum zab_action_type type)
 		[ZAB_DELIVER] = "do deliver",
 		[ZAB_RECEIVED] = "do received",
 		[ZAB_PINGED] = "do pinged",
+		[ZAB_LEARNER_SILENT] = "do learner silent",
 		[ZAB_LOG] = "do log",
 		[ZAB_FATAL] = "do fatal",
 	};
@@ -310,6 +311,7 @@ void sim_host_perform(struct sim_host *host, const struct zab_action *action)
 		break;
 	case ZAB_TRUNCATE:
 		host->counts.truncations++;
+		sim_check_truncation(host->check, host->sid, action->zxid);
 		sim_disk_truncate(disk, action->zxid);
 		break;
 	case ZAB_SEND_SNAPSHOT:
@@ -347,6 +349,7 @@ void sim_host_perform(struct sim_host *host, const struct zab_action *action)
 	case ZAB_DELIVER:
 	case ZAB_RECEIVED:
 	case ZAB_PINGED:
+	case ZAB_LEARNER_SILENT:
 	case ZAB_MEASURE_TREE:
 	case ZAB_SAVE_TREE:
 		break; /* the program's */

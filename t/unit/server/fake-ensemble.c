@@ -313,7 +313,7 @@ void fake_ensemble_ping(struct fake_ensemble *ensemble)
 		buf_init(&table, SIZE_MAX);
 		server_take_touched(fake_node(ensemble, at)->server, &table);
 		assert_int_equal(server_learner_touched(fake_node(ensemble, FAKE_LEADER)->server,
-							buf_bytes(&table)),
+							(zab_link_t)at, buf_bytes(&table)),
 				 0);
 		buf_release(&table);
 	}

@@ -37,10 +37,12 @@ cluster_tests += \
 	%D%/test-replica \
 	%D%/test-replica-chaos \
 	%D%/test-replica-epoch \
+	%D%/test-replica-hiccups \
 	%D%/test-replica-hold \
 	%D%/test-replica-lease \
 	%D%/test-replica-read-only \
 	%D%/test-replica-runs
 
+t_unit_server_test_replica_hiccups_SOURCES = %D%/test-replica-hiccups.c %D%/hold-fixture.c %D%/hold-fixture.h
 t_unit_server_test_replica_hold_SOURCES = %D%/test-replica-hold.c %D%/hold-fixture.c %D%/hold-fixture.h
 t_unit_server_test_replica_lease_SOURCES = %D%/test-replica-lease.c %D%/hold-fixture.c %D%/hold-fixture.h

@@ -434,9 +434,9 @@ static void test_table_of_half_an_entry_is_refused(void **state)
 {
 	struct server *leader = fake_node(*state, LEADER)->server;
 
-	assert_int_equal(server_learner_touched(leader, bytes_of("0123456789a", 11)), -EBADMSG);
-	assert_int_equal(server_learner_touched(leader, BYTES_NULL), -EBADMSG);
-	assert_int_equal(server_learner_touched(leader, bytes_of("", 0)), 0);
+	assert_int_equal(server_learner_touched(leader, 1, bytes_of("0123456789a", 11)), -EBADMSG);
+	assert_int_equal(server_learner_touched(leader, 1, BYTES_NULL), -EBADMSG);
+	assert_int_equal(server_learner_touched(leader, 1, bytes_of("", 0)), 0);
 }
 
 static void test_close_session_at_a_learner(void **state)

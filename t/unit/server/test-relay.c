@@ -240,8 +240,8 @@ static void sessions_of_observers_are_kept_alive(void **state)
 	struct server *server = follower->driver.server;
 	struct buf touched;
 
-	assert_int_equal(server_learner_touched(server, bytes_of(table, sizeof(table))), 0);
-	assert_int_equal(server_learner_touched(server, bytes_of(table, 11)), -EBADMSG);
+	assert_int_equal(server_learner_touched(server, 1, bytes_of(table, sizeof(table))), 0);
+	assert_int_equal(server_learner_touched(server, 1, bytes_of(table, 11)), -EBADMSG);
 	buf_init(&touched, 64);
 	server_take_touched(server, &touched);
 	assert_int_equal(touched.size, sizeof(table));

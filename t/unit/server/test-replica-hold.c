@@ -171,6 +171,37 @@ static void test_a_hold_is_bounded(void **state)
 	assert_non_null(find_logged(f, f->home, "closing 1 held client connections: no leader"));
 }
 
+/* An election takes two syncs in a row. */
+static void fail_over_with_syncs_of(struct fixture *f, msec_t sync_ms)
+{
+	for (int64_t sid = 1; sid <= CLUSTER_NODE_COUNT; sid++)
+		member(f, sid)->host.config.init_limit = 200;
+	begin(f);
+	sim_disk_set_slowness(&member(f, f->home)->host.disk, sync_ms * 1000);
+	cluster_stop(&f->cluster, f->leader);
+	(void)keep_asking(f, 8000); /* The caller checks the outcome. */
+}
+
+static void test_the_default_hold_lasts_while_the_synchronization_advances(void **state)
+{
+	member(*state, 1)->extends_hold = true;
+	fail_over_with_syncs_of(*state, CLUSTER_HOLD_MS - 100);
+	expect_outcome(*state, OUTCOME_KEPT);
+}
+
+static void test_it_ends_if_the_synchronization_stands_still(void **state)
+{
+	member(*state, 1)->extends_hold = true;
+	fail_over_with_syncs_of(*state, CLUSTER_HOLD_MS + 100);
+	expect_outcome(*state, OUTCOME_TIMEOUT);
+}
+
+static void test_a_hold_that_the_operator_has_set_is_not_extended(void **state)
+{
+	fail_over_with_syncs_of(*state, CLUSTER_HOLD_MS - 100);
+	expect_outcome(*state, OUTCOME_TIMEOUT);
+}
+
 static void test_a_hold_ends_soon_if_the_other_members_are_down(void **state)
 {
 	struct fixture *f = *state;
@@ -532,6 +563,9 @@ int main(void)
 		TEST(test_a_local_session_that_a_follower_has_refused_writes_no_more),
 		TEST(test_a_local_session_that_the_leader_has_refused_writes_no_more),
 		TEST(test_a_hold_is_bounded),
+		TEST(test_the_default_hold_lasts_while_the_synchronization_advances),
+		TEST(test_it_ends_if_the_synchronization_stands_still),
+		TEST(test_a_hold_that_the_operator_has_set_is_not_extended),
 		TEST(test_a_hold_ends_soon_if_the_other_members_are_down),
 		TEST(test_a_hold_does_not_delay_read_only_mode),
 		TEST(test_a_session_moves_while_the_disk_of_the_leader_is_stalled),

@@ -48,8 +48,8 @@ static void expect_time_to_move(struct fixture *f, int64_t isolated)
 {
 	assert_int_equal(keep_asking(f, 15000), 15000);
 	isolate(f, isolated);
-	assert_in_range(keep_asking(f, TIMEOUT_MS), 6000, 6800);
-	cluster_run(&f->cluster, 3000);
+	assert_in_range(keep_asking(f, TIMEOUT_MS), 8800, 9100);
+	cluster_run(&f->cluster, 1000);
 	assert_int_equal(cluster_connect(&f->cluster, f->away, OTHER, f->session), f->session);
 }
 
@@ -79,9 +79,52 @@ static void test_a_held_write_does_not_delay_that(void **state)
 	begin(f);
 	silence_others(f);
 	fake_create(f->driver, CLIENT, "/a", "", ZK_PERSISTENT);
-	assert_in_range(keep_asking(f, TIMEOUT_MS), 6000, 6800);
+	assert_in_range(keep_asking(f, TIMEOUT_MS), 8800, 9100);
 	expect_outcome(f, OUTCOME_LEASE);
 	assert_int_equal(f->metrics->counters[METRIC_CLOSED_FOR_LEASE], 1);
+}
+
+/* The client's last contact reaches the leader only if the member reports it again. */
+static void test_a_member_renews_its_sessions_while_it_synchronizes(void **state)
+{
+	struct fixture *f = *state;
+
+	member(f, 1)->hold_ms = 60000;
+	begin(f);
+	cluster_run(&f->cluster, 6000);
+	sim_net_obstruct(&f->cluster.net, &f->obstacles, SIM_CUT, f->home, f->leader);
+	assert_int_equal(keep_asking(f, 100), 100);
+	cluster_stick(&f->cluster, f->home, true);
+	reconnect_home(f);
+	cluster_run(&f->cluster, 5000);
+	assert_int_equal(keep_asking(f, 15000), 15000);
+	assert_false(sim_ensemble_host(&f->cluster, f->home)->is_serving);
+	assert_non_null(tree_find_session(leaders_tree(f), f->session));
+}
+
+/* Return when the session of a client that has died expires, in ticks after its timeout. */
+static msec_t expire_beside_flapping(struct fixture *f, int64_t sid)
+{
+	msec_t lasted_ms = 0;
+
+	begin(f);
+	for (; tree_find_session(leaders_tree(f), f->session); lasted_ms += 10) {
+		assert_true(lasted_ms < 2 * (msec_t)TIMEOUT_MS);
+		if (lasted_ms % 500 == 100)
+			sim_host_pause(&member(f, sid)->host, f->cluster.world.now_us + 400000);
+		cluster_run(&f->cluster, 10);
+	}
+	return (lasted_ms - TIMEOUT_MS - 10) / member(f, sid)->host.config.tick_ms;
+}
+
+static void test_a_silent_member_delays_the_expiry_of_its_sessions_once(void **state)
+{
+	assert_int_equal(expire_beside_flapping(*state, 1), 1);
+}
+
+static void test_it_delays_no_other_expiry(void **state)
+{
+	assert_int_equal(expire_beside_flapping(*state, 2), 0);
 }
 
 /* The client was silent for long, so only its last contact could still save the session. */
@@ -152,6 +195,9 @@ int main(void)
 		TEST(test_a_follower_that_is_cut_off_closes_before_the_session_expires),
 		TEST(test_a_deposed_leader_does_so_too),
 		TEST(test_a_held_write_does_not_delay_that),
+		TEST(test_a_member_renews_its_sessions_while_it_synchronizes),
+		TEST(test_a_silent_member_delays_the_expiry_of_its_sessions_once),
+		TEST(test_it_delays_no_other_expiry),
 		TEST(test_a_contact_that_the_leader_has_not_confirmed_renews_nothing),
 		TEST(test_a_renewal_does_not_wait_for_the_answer_to_the_last_one),
 		TEST(test_without_leases_a_deposed_leader_waits_for_synclimit_and_no_longer),

@@ -7,7 +7,7 @@
 #include "t/unit/lib/cmocka.h"
 #include "t/unit/server/fake-driver.h"
 
-enum { CLIENT = 1, OTHER = 2, LINK = 7, LOG_MAX = 16, TIMEOUT_MS = 10000, TWO_THIRDS_MS = 6667 };
+enum { CLIENT = 1, OTHER = 2, LINK = 7, LOG_MAX = 16, TIMEOUT_MS = 10000 };
 
 static struct fixture {
 	struct server_config config;
@@ -456,10 +456,10 @@ static void begin_with_leases(void)
 	begin_as_learner();
 }
 
-static void test_without_proof_of_a_quorum_a_lease_lasts_two_thirds(void **state)
+static void test_without_proof_of_a_quorum_a_lease_lasts_nine_tenths(void **state)
 {
 	begin_with_leases();
-	expect_end_in(CLIENT, TWO_THIRDS_MS, OUTCOME_LEASE);
+	expect_end_in(CLIENT, 9000, OUTCOME_LEASE);
 }
 
 static void test_a_silent_client_has_nine_tenths_and_is_no_lapse(void **state)
@@ -470,15 +470,14 @@ static void test_a_silent_client_has_nine_tenths_and_is_no_lapse(void **state)
 	expect_end_in(CLIENT, 4000, OUTCOME_OTHER);
 }
 
-static void test_without_a_leader_a_silent_client_has_two_thirds(void **state)
+static void test_a_hold_does_not_shorten_the_lease(void **state)
 {
 	begin_with_leases();
 	fake_advance(&f.driver, 5000);
 	confirm(0, 0);
-	fake_advance(&f.driver, TWO_THIRDS_MS - 5000);
-	assert_false(fake_is_closed(&f.driver, CLIENT));
 	hold();
-	expect_closed(CLIENT, OUTCOME_LEASE);
+	ping();
+	expect_end_in(CLIENT, 4000, OUTCOME_LEASE);
 }
 
 /* The client pings after one, two and three seconds. The time is then six seconds. */
@@ -521,7 +520,7 @@ static void test_a_longer_timeout_of_a_later_connection_does_not_extend_the_leas
 	begin_with_leases();
 	f.server->config.timeout_max_ms = TIMEOUT_MS;
 	resume(1);
-	expect_end_in(OTHER, 4000, OUTCOME_LEASE);
+	expect_end_in(OTHER, 5400, OUTCOME_LEASE);
 }
 
 static void test_a_welcome_that_comes_too_late_is_not_sent(void **state)
@@ -569,9 +568,9 @@ int main(void)
 		TEST(test_only_a_move_closes_a_held_connection),
 		TEST(test_a_connection_is_held_after_its_own_move),
 		TEST(test_a_connection_is_not_held_after_two_moves),
-		TEST(test_without_proof_of_a_quorum_a_lease_lasts_two_thirds),
+		TEST(test_without_proof_of_a_quorum_a_lease_lasts_nine_tenths),
 		TEST(test_a_silent_client_has_nine_tenths_and_is_no_lapse),
-		TEST(test_without_a_leader_a_silent_client_has_two_thirds),
+		TEST(test_a_hold_does_not_shorten_the_lease),
 		TEST(test_a_contact_in_the_millisecond_of_the_report_renews_nothing),
 		TEST(test_later_contacts_do_not_delay_the_renewal_by_the_first),
 		TEST(test_the_last_confirmed_contact_renews_the_lease),

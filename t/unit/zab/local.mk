@@ -7,6 +7,7 @@ unit_tests += \
 	%D%/test-election-rules \
 	%D%/test-history \
 	%D%/test-zab-codecs \
+	%D%/test-zab-deposed \
 	%D%/test-zab-digests \
 	%D%/test-zab-handover-steps \
 	%D%/test-zab-heartbeat \
@@ -24,6 +25,7 @@ t_unit_zab_test_zab_leader_SOURCES = %D%/test-zab-leader.c $(zab_order)
 t_unit_zab_test_zab_learner_SOURCES = %D%/test-zab-learner.c $(zab_order)
 
 zab_peers = %D%/zab-peers.c %D%/zab-peers.h $(zab_order)
+t_unit_zab_test_zab_deposed_SOURCES = %D%/test-zab-deposed.c $(zab_peers)
 t_unit_zab_test_zab_digests_SOURCES = %D%/test-zab-digests.c $(zab_peers)
 t_unit_zab_test_zab_handover_steps_SOURCES = %D%/test-zab-handover-steps.c $(zab_peers)
 t_unit_zab_test_zab_heartbeat_SOURCES = %D%/test-zab-heartbeat.c $(zab_peers)

@@ -331,6 +331,15 @@ static void each_attempt_of_an_older_leader_is_put_off_once(void **state)
 	assert_true(puts_off(2));
 }
 
+static void the_last_leader_is_tried_at_once_but_only_once(void **state)
+{
+	look(THREE, 0);
+	candidacy_succeed(candidacy, 1);
+	advance(&f, VOTE_LIMIT_MS);
+	assert_false(puts_off(1));
+	assert_true(puts_off(1));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -356,6 +365,7 @@ int main(void)
 		candidacy_test(a_server_that_heard_too_few_has_no_pause_even_if_it_is_followed),
 		candidacy_test(only_a_server_that_has_withdrawn_or_failed_puts_off_an_older_leader),
 		candidacy_test(each_attempt_of_an_older_leader_is_put_off_once),
+		candidacy_test(the_last_leader_is_tried_at_once_but_only_once),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -39,7 +39,7 @@ static void hear_lease(msec_t at_ms)
 
 /* ---- the leader ---- */
 
-static void only_synced_learners_that_asked_get_regular_heartbeats(void **state)
+static void only_learners_that_asked_get_regular_heartbeats(void **state)
 {
 	configure_heartbeats(FIVE);
 	lead(3);
@@ -48,7 +48,7 @@ static void only_synced_learners_that_asked_get_regular_heartbeats(void **state)
 	assert_int_equal(take_sent(5, ZAB_HEARTBEAT), 1);
 	assert_true(next_heartbeat(2).has_keeper_writes);
 	assert_false(take_sent(4, ZAB_HEARTBEAT));
-	assert_false(take_sent(5, ZAB_HEARTBEAT));
+	assert_true(next_heartbeat(5).wants_early_report);
 }
 
 static void a_leader_without_heartbeats_sends_none_and_promises_nothing(void **state)
@@ -136,7 +136,7 @@ static void a_report_backs_the_lease_only_if_it_completes_a_quorum(void **state)
 	assert_true(next_heartbeat(3).lease.backed_ms < 0);
 }
 
-static void a_report_before_uptodate_earns_no_lease(void **state)
+static void a_report_before_the_epoch_is_established_earns_no_lease(void **state)
 {
 	configure_heartbeats(FIVE);
 	win_election();
@@ -154,6 +154,89 @@ static void a_report_with_an_impossible_time_is_ignored(void **state)
 	tell(2, ZAB_HEARTBEAT, PEER_CLOCK_MS);
 	tell(2, ZAB_HEARTBEAT, INT64_MIN);
 	assert_int_equal(next_heartbeat(2).lease.reported_ms, PEER_CLOCK_MS);
+}
+
+static void report(int64_t sid)
+{
+	struct buf table;
+
+	buf_init(&table, ZAB_SESSION_SIZE);
+	zab_session_write(&table, &(struct zab_session){.id = 1, .timeout_ms = 4000});
+	tell_data(sid, ZAB_PING, 0, &table);
+	tell(sid, ZAB_HEARTBEAT, PEER_CLOCK_MS);
+}
+
+static void a_syncing_learner_renews_its_sessions_but_proves_no_quorum(void **state)
+{
+	configure_heartbeats(THREE);
+	lead(2);
+	admit(3, PEER_NEVER_SYNCS);
+	report(3);
+	assert_int_equal(take_actions(ZAB_RECEIVED), 1);
+	assert_int_equal(next_heartbeat(3).lease.reported_ms, PEER_CLOCK_MS);
+	assert_true(next_heartbeat(3).lease.backed_ms < 0);
+}
+
+static void reports_do_not_keep_a_stuck_synchronization_alive(void **state)
+{
+	configure_heartbeats(THREE);
+	rig.config.init_limit = rig.config.sync_limit = 1;
+	lead(2);
+	admit(3, PEER_NEVER_SYNCS);
+	for (int i = 0; i < 4; i++) {
+		assert_int_equal(status().learner_count, 2);
+		report(2);
+		report(3);
+		pass_time(PING_MS);
+	}
+	assert_true(take_log("learner 3: has been silent"));
+}
+
+static void a_silence_is_reported_once_and_its_end_is_answered_at_once(void **state)
+{
+	configure_heartbeats(THREE);
+	lead(2);
+	report(2);
+	for (int i = 1; i <= 8; i++) {
+		(void)next_heartbeat(2);
+		assert_int_equal(take_actions(ZAB_LEARNER_SILENT), i == 4);
+	}
+	report(2);
+	report(2);
+	assert_int_equal(take_sent(2, ZAB_HEARTBEAT), 1);
+}
+
+static msec_t expiry_pause_ms(void)
+{
+	return msec_max(0, zab_expiry_pause_end_ms(rig.zab, rig.now_ms) - rig.now_ms);
+}
+
+static void a_leader_pauses_expiries_while_no_quorum_answers(void **state)
+{
+	configure_heartbeats(THREE);
+	lead(2);
+	pass_time(rig.config.tick_ms);
+	assert_int_equal(expiry_pause_ms(), 0);
+	pass_time(1);
+	assert_int_equal(expiry_pause_ms(), rig.config.tick_ms);
+	tell(2, ZAB_PING, -1);
+	assert_int_equal(expiry_pause_ms(), 0);
+}
+
+static msec_t expiry_pause_after(msec_t silence_ms)
+{
+	configure_heartbeats(THREE);
+	follow(2);
+	hear_lease(rig.now_ms - silence_ms);
+	tell(2, ZAB_HANDOVER, SELF);
+	admit(3, 0);
+	return expiry_pause_ms();
+}
+
+static void a_new_leader_pauses_expiries_only_after_a_silence(void **state)
+{
+	assert_int_equal(expiry_pause_after(SILENCE_MS - 1), 0);
+	assert_int_equal(expiry_pause_after(SILENCE_MS), 4 * SILENCE_MS + 2 * PING_MS);
 }
 
 /* ---- an observer master ---- */
@@ -277,6 +360,18 @@ static void a_syncing_learner_takes_no_lease_and_bears_silence(void **state)
 	assert_int_equal(zab_get_lease(rig.zab).backed_ms, ZAB_NEVER_MS);
 }
 
+static void a_syncing_learner_reports_if_its_leader_asks(void **state)
+{
+	configure_heartbeats(THREE);
+	sync_with(2);
+	hear_heartbeat((struct zab_heartbeat){.lease = {5, 5}, .wants_early_report = true});
+	zab_pong(rig.zab, bytes_of("", 0));
+	zab_sessions_reported(rig.zab);
+	assert_true(take_sent(2, ZAB_PING));
+	assert_true(take_sent(2, ZAB_HEARTBEAT));
+	assert_int_equal(zab_get_lease(rig.zab).backed_ms, 5);
+}
+
 static void a_learner_that_was_stalled_looks_once_more(void **state)
 {
 	configure_heartbeats(THREE);
@@ -292,7 +387,7 @@ static void a_learner_that_was_stalled_looks_once_more(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		peers_test(only_synced_learners_that_asked_get_regular_heartbeats),
+		peers_test(only_learners_that_asked_get_regular_heartbeats),
 		peers_test(a_leader_without_heartbeats_sends_none_and_promises_nothing),
 		peers_test(a_leader_vouches_for_moves_only_if_it_logs_them),
 		peers_test(a_new_leader_vouches_for_the_moves_that_its_leader_did),
@@ -301,8 +396,13 @@ int main(void)
 		peers_test(one_voter_without_heartbeats_makes_the_leader_irreplaceable),
 		peers_test(a_leader_has_no_lease_before_it_serves),
 		peers_test(a_report_backs_the_lease_only_if_it_completes_a_quorum),
-		peers_test(a_report_before_uptodate_earns_no_lease),
+		peers_test(a_report_before_the_epoch_is_established_earns_no_lease),
 		peers_test(a_report_with_an_impossible_time_is_ignored),
+		peers_test(a_syncing_learner_renews_its_sessions_but_proves_no_quorum),
+		peers_test(reports_do_not_keep_a_stuck_synchronization_alive),
+		peers_test(a_silence_is_reported_once_and_its_end_is_answered_at_once),
+		peers_test(a_leader_pauses_expiries_while_no_quorum_answers),
+		peers_test(a_new_leader_pauses_expiries_only_after_a_silence),
 		peers_test(a_master_passes_on_what_its_leader_has_said),
 		peers_test(a_master_grants_no_lease_before_the_leader_has_the_sessions),
 		peers_test(a_learner_has_a_lease_only_if_its_leader_sends_heartbeats),
@@ -311,6 +411,7 @@ int main(void)
 		peers_test(a_learner_answers_each_heartbeat_once_and_no_ping),
 		peers_test(a_learner_leaves_a_silent_leader_only_if_it_is_replaceable),
 		peers_test(a_syncing_learner_takes_no_lease_and_bears_silence),
+		peers_test(a_syncing_learner_reports_if_its_leader_asks),
 		peers_test(a_learner_that_was_stalled_looks_once_more),
 	};
 

@@ -64,10 +64,10 @@ static void test_leader_is_established_step_by_step(void **state)
 	(void)state;
 	lead();
 	info(LINK_1, 1, ZAB_FOLLOWERINFO, 1, 0);
-	assert_trace("epochs 200000001");
-	zab_epochs_durable(rig.zab);
-	assert_trace("1:LEADERINFO 200000000");
+	assert_trace("epochs 200000001, 1:LEADERINFO 200000000");
 	ackepoch(LINK_1, 0x100000001, 1);
+	assert_trace("");
+	zab_epochs_durable(rig.zab);
 	assert_trace("epochs 200000002, 1:DIFF 100000002, 1:PROPOSAL 100000002, "
 		     "1:COMMIT 100000002, 1:NEWLEADER 200000000");
 	hear(LINK_1, ZAB_ACK, 0x200000000);
@@ -91,7 +91,7 @@ static void test_epoch_is_above_that_of_observers_too(void **state)
 	info(LINK_3, 4, ZAB_OBSERVERINFO, 6, 0);
 	assert_trace("");
 	info(LINK_1, 1, ZAB_FOLLOWERINFO, 3, 0);
-	assert_trace("epochs 700000001");
+	assert_trace("epochs 700000001, 3:LEADERINFO 700000000, 1:LEADERINFO 700000000");
 }
 
 static void test_observers_and_uncounted_acks_make_no_quorum(void **state)

@@ -104,21 +104,32 @@ static void test_uncommitted_tail_is_cut(void **state)
 	assert_all_applied("a b");
 }
 
-static void test_uncommitted_tail_beside_a_newer_epoch_is_replaced(void **state)
+/* Return how many snapshots the old leader has needed. */
+static unsigned rejoin_a_newer_epoch(bool is_released)
 {
-	int64_t old, leader;
+	int64_t old = begin();
+	int64_t leader;
 
-	(void)state;
-	old = begin();
 	propose(old, "a");
 	leader = lose_leader_with_a_tail(old);
 	propose(leader, "b");
+	node(old)->is_released = is_released;
 	start(old);
 	cluster_await(&cluster, 3);
-	assert_int_equal(node(old)->counts.installs, 1);
 	assert_all_applied("a b");
 	propose(leader, "c");
 	assert_all_applied("a b c");
+	return node(old)->counts.installs;
+}
+
+static void test_uncommitted_tail_beside_a_newer_epoch_is_cut(void **state)
+{
+	assert_int_equal(rejoin_a_newer_epoch(false), 0);
+}
+
+static void test_older_release_with_such_a_tail_gets_a_snapshot(void **state)
+{
+	assert_int_equal(rejoin_a_newer_epoch(true), 1);
 }
 
 static void test_tail_that_a_quorum_logged_is_committed_by_the_next_leader(void **state)
@@ -592,7 +603,8 @@ int main(void)
 		zab_test(test_proposals_are_committed_everywhere),
 		zab_test(test_follower_that_restarts_gets_a_diff),
 		zab_test(test_uncommitted_tail_is_cut),
-		zab_test(test_uncommitted_tail_beside_a_newer_epoch_is_replaced),
+		zab_test(test_uncommitted_tail_beside_a_newer_epoch_is_cut),
+		zab_test(test_older_release_with_such_a_tail_gets_a_snapshot),
 		zab_test(test_tail_that_a_quorum_logged_is_committed_by_the_next_leader),
 		zab_test(test_follower_beyond_the_window_gets_a_snapshot),
 		zab_test(test_proposals_go_on_while_a_snapshot_is_on_its_way),

@@ -102,6 +102,9 @@ static void act(const struct zab_action *action)
 	case ZAB_SAVE_TREE:
 		trace("tree", 0);
 		break;
+	case ZAB_LEARNER_SILENT:
+		trace("silent", 0);
+		break;
 	case ZAB_PINGED:
 		trace("pinged", 0);
 		break;

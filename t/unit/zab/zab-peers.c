@@ -251,6 +251,7 @@ void admit_at(int64_t sid, int flags, zxid_t last_zxid)
 		.protocol_version = ZAB_PROTOCOL_VERSION,
 		.version = bytes_of_text(flags & PEER_APACHE ? "" : "test"),
 		.wants_heartbeats = !(flags & PEER_APACHE),
+		.trunc_floor = record.trunc_floor,
 	};
 	struct buf data;
 

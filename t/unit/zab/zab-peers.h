@@ -34,6 +34,7 @@ enum { PEER_APACHE = 1, PEER_OBSERVES = 2, PEER_NEVER_SYNCS = 4 };
 struct record {
 	struct zab_durable disk; /* The core starts from it. Only the marks are updated. */
 	bool is_disk_frozen;     /* The test calls zab_epochs_durable itself. */
+	zxid_t trunc_floor;      /* The learners announce it. */
 	struct zab_action role;  /* The last ZAB_ROLE. */
 	struct bytes data;       /* The data of the packet that take_sent has found last. */
 };
