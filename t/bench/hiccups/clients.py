@@ -1,7 +1,7 @@
 """These clients witness an event, and record what it costs them.
 
 A client draws its delays from a generator that is seeded with its name. It therefore meets the
-event at the same point between two pings on every kind of server.
+event at the same point between two requests on every kind of server.
 """
 import asyncio
 import ctypes
@@ -17,6 +17,7 @@ import cluster
 import raw
 
 from .ensemble import CLIENT_PORT, becomes_true, require
+from .loads import Session
 
 WRITE_INTERVAL_S = 0.25
 LEAD_IN_S = 3.5  # The event is announced at least so much earlier.
@@ -40,7 +41,8 @@ class Witness:
         self.pause_s = 0.0
 
     def note(self, what: str, detail: str = "") -> None:
-        self.incidents.append((time.monotonic(), what, detail))
+        if what != "failed" or not self.has(what):
+            self.incidents.append((time.monotonic(), what, detail))
 
     def has(self, what: str) -> bool:
         return any(incident[1] == what for incident in self.incidents)
@@ -78,6 +80,8 @@ class Client(Witness):
             if reader := await self.connect(address):
                 last_good = address
                 await self.converse(reader)
+            elif self.waited_s() > 0:  # Java fails the requests that waited for this attempt.
+                self.note("failed", "with ConnectionLoss")
             await asyncio.sleep(self.random.random())
 
     async def connect(self, address: str) -> asyncio.StreamReader | None:
@@ -119,7 +123,7 @@ class Client(Witness):
             self.note("disconnected", "by the client")
         except (OSError, EOFError):
             self.note("disconnected", "by the server")
-        if self.is_busy:  # Java also fails the requests that wait for a connection.
+        if self.is_writing:
             self.note("failed", "with ConnectionLoss")
         self.is_connected = self.is_writing = False
         self.timer.cancel()
@@ -159,8 +163,14 @@ class Client(Witness):
         self.send(raw.request(self.xid, *raw.set_data(ZNODE, b"%d" % self.xid)))
 
     def ping(self) -> None:
-        if self.is_connected:
-            self.send(raw.request(PING_XID, raw.PING))
+        self.send(raw.request(PING_XID, raw.PING))
+
+    def send_early(self) -> None:
+        if self.is_connected and not self.is_busy:
+            self.ping()
+        elif self.is_connected and not self.is_writing:
+            self.write_due = time.monotonic()
+            self.write()
 
 
 async def read_frame(reader: asyncio.StreamReader) -> bytes:
@@ -193,10 +203,11 @@ class ClientThread(threading.Thread):
         return max(client.zxid for client in self.clients) >> 32
 
     def announce(self, event_at: float) -> None:
-        """Spread the clients' last pings over the time before the event."""
+        """Spread the clients' last requests over the time before the event."""
         for client in self.clients:
-            ahead_s = client.random.uniform(0.1, 0.9) * min(client.timeout_s / 3, LEAD_IN_S)
-            self.loop.call_soon_threadsafe(self.loop.call_at, event_at - ahead_s, client.ping)
+            span_s = WRITE_INTERVAL_S if client.is_busy else min(client.timeout_s / 3, LEAD_IN_S)
+            ahead_s = client.random.uniform(0.1, 0.9) * span_s
+            self.loop.call_soon_threadsafe(self.loop.call_at, event_at - ahead_s, client.send_early)
 
 
 class Mount(Witness):
@@ -204,16 +215,19 @@ class Mount(Witness):
     kind = "mount"
 
     def start(self, host: cluster.Host) -> None:
-        """zkfs picks a server at random, so only the first is reachable until it has connected."""
+        # The mount has a root of its own, so that the others' writes send it no events.
+        root = "/" + host.name
+        Session(self.addresses[0]).call(raw.create(root.encode()))
+        # zkfs picks a server at random, so only the first is reachable until it has connected.
         routes = [f"prohibit {address}" for address in self.addresses[1:]]
         cluster.ip(*(f"route add {route}" for route in routes), prefix=host.enter)
-        host.mount("-o", f"timeout={self.timeout_s},bg", ",".join(self.addresses))
+        host.mount("-o", f"timeout={self.timeout_s},bg", ",".join(self.addresses) + root)
         require(becomes_true(lambda: host.status("state") == "CONNECTED"), "a mount has no server")
         cluster.ip(*(f"route del {route}" for route in routes), prefix=host.enter)
         self.is_connected = True
         threading.Thread(target=self.follow_log, args=[host], daemon=True).start()
         if self.is_busy:
-            threading.Thread(target=self.write, args=[host.zk / host.name], daemon=True).start()
+            threading.Thread(target=self.write, args=[host.zk / "written"], daemon=True).start()
 
     def follow_log(self, host: cluster.Host) -> None:
         with open(f"{Path.cwd()}-{host.name}-zkfs.log") as log:
@@ -239,6 +253,5 @@ class Mount(Witness):
                 file.write_text(str(count))
                 self.note_write()
             except OSError as error:
-                if not self.has("failed"):
-                    self.note("failed", f"({error.strerror})")
+                self.note("failed", f"({error.strerror})")
             time.sleep(WRITE_INTERVAL_S)

@@ -99,7 +99,8 @@ def slow_link(ensemble: Ensemble, target: str, mbit_per_s: int) -> Iterator[None
     run(f"tc qdisc add dev {device} root handle 1: htb")
     run(f"tc class add dev {device} parent 1: classid 1:1 htb rate {mbit_per_s}mbit")
     run(f"tc qdisc add dev {device} parent 1:1 bfifo limit {mbit_per_s * 12500}")
-    add_rules("narrow", "forward", f"oif {device} tcp dport != {CLIENT_PORT} meta priority set 1:1")
+    add_rules("narrow", "forward",
+              f'oif {device} tcp dport != {CLIENT_PORT} meta priority set "1:1"')
     yield
     print(counters := run(f"tc -s class show dev {device}"))
     run(f"tc qdisc del dev {device} root")
