@@ -8,6 +8,7 @@ from pathlib import Path
 import cluster
 
 CLIENT_PORT = 2181
+LAG_MAX_S = 0.5  # A trial has no result if a busy machine delays it by so much.
 
 
 class NotTried(Exception):

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from functools import partial
 
 from . import faults, loads
-from .ensemble import Ensemble
+from .ensemble import LAG_MAX_S, Ensemble, require
 
 FIREWALL_IDLE_S = 60
 Fault = Callable[[Ensemble, str], contextlib.AbstractContextManager[None]]
@@ -33,8 +33,12 @@ def calm(_: Ensemble) -> Iterator[None]:
 
 def hiccup(fault: Fault, target: str, seconds: float, ensemble: Ensemble) -> Iterator[None]:
     yield
+    due = time.monotonic() + seconds
     with fault(ensemble, target):
         time.sleep(seconds)
+    late_s = time.monotonic() - due
+    print(f"the fault lasted at most {late_s:.3f} s too long")
+    require(late_s < LAG_MAX_S, f"the machine prolonged the fault by {late_s:.1f} s")
 
 
 def pause_on_slow_disks(target: str, delay_ms: int, ensemble: Ensemble) -> Iterator[None]:

@@ -22,7 +22,7 @@ import raw
 
 from . import faults, loads
 from .clients import LEAD_IN_S, ZNODE, Client, ClientThread, Mount, Witness
-from .ensemble import Ensemble, NotTried, Setup, becomes_true, require
+from .ensemble import LAG_MAX_S, Ensemble, NotTried, Setup, becomes_true, require
 from .rows import FIREWALL_IDLE_S, ROWS, Row
 
 # A profile says which timeout a witness has, whether it is busy, and whether it knows all servers.
@@ -32,7 +32,6 @@ MOUNTS = [(4, False, True), (6, True, False), (10, True, True), (30, False, Fals
 TICK_S = 2
 QUIET_S = 5
 RECOVERY_MAX_S = 45
-LAG_MAX_S = 0.5
 OUTCOME = Path("outcome.json").absolute()
 
 
