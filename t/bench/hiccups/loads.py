@@ -26,11 +26,15 @@ class Session(raw.Client):
         self.xid += 1
         self.send_frame(raw.request(self.xid, *operation))
 
+    def answer(self) -> bytes:
+        reply = self.frame()
+        code = struct.unpack_from(">12xi", reply)[0]
+        require(code == 0, f"a request of the load failed with code {code}")
+        return reply[16:]
+
     def call(self, operation: Operation) -> bytes:
         self.ask(operation)
-        reply = self.frame()
-        require(reply[12:16] == bytes(4), f"a request with opcode {operation[0]} failed")
-        return reply[16:]
+        return self.answer()
 
 
 def count_children(ensemble: Ensemble, path: bytes) -> int | None:
@@ -123,6 +127,10 @@ def await_expiry(ensemble: Ensemble) -> None:
 
 
 def import_data(ensemble: Ensemble, megabytes: int) -> None:
+    """The requests are pipelined, so that a server's latency does not pace them."""
     session = Session(ensemble.leader.address)
-    for number in range(megabytes * 10):
-        session.call(raw.create(b"/import%d" % number, bytes(100000)))
+    numbers = range(megabytes * 10)
+    for number in numbers:
+        session.ask(raw.create(b"/import%d" % number, bytes(100000)))
+    for _ in numbers:
+        session.answer()
