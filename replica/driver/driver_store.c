@@ -45,8 +45,9 @@ enum {
 	APPEND_QUEUE_SIZE = 64 << 20,
 	/* Changes of the tree that wait for a write-out, at which a leader has to wait. */
 	CHANGES_SIZE_MAX = 64 << 20,
-	/* An election on slow disks is over after this time. */
+	/* The epochs are checkpointed so long after their last write, or after so many writes. */
 	EPOCHS_CHECKPOINT_MS = 5000,
+	EPOCH_WRITES_MAX = 16,
 };
 
 _Static_assert((int)ZAB_MARKS_SIZE_MAX <= (int)STORE_MARKS_SIZE_MAX, "the store keeps all marks");
@@ -90,7 +91,7 @@ static void on_epochs_durable(void *data)
 		return;
 	if (driver->disk->staging == DRIVER_STAGING_INSTALLED)
 		driver->disk->staging = DRIVER_STAGING_NOTHING;
-	if (driver->disk->epochs_due_ms == 0)
+	if (driver->disk->epoch_writes++ < EPOCH_WRITES_MAX)
 		driver->disk->epochs_due_ms = loop_now_ms(driver->loop) + EPOCHS_CHECKPOINT_MS;
 	driver_enter(driver);
 	replica_epochs_durable(driver->replica);
@@ -150,11 +151,10 @@ void driver_warn_of_slow_disk(struct driver *driver)
 /* It needs no timer, because every role has regular turns. */
 void driver_checkpoint_epochs(struct driver *driver)
 {
-	msec_t due_ms = driver->disk->epochs_due_ms;
-
-	if (due_ms == 0 || loop_now_ms(driver->loop) < due_ms)
+	if (driver->disk->epoch_writes == 0 ||
+	    loop_now_ms(driver->loop) < driver->disk->epochs_due_ms)
 		return;
-	driver->disk->epochs_due_ms = 0;
+	driver->disk->epoch_writes = 0;
 	store_checkpoint_epochs(driver->store);
 }
 

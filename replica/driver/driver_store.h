@@ -21,7 +21,8 @@ struct driver_disk {
 	size_t handed_count; /* The tree worker got this many changes since it was last idle. */
 	bool wants_history;  /* History is to begin once the tree has reached history_zxid. */
 	zxid_t history_zxid;
-	msec_t epochs_due_ms;  /* store_checkpoint_epochs is due then; 0: it is not. */
+	msec_t epochs_due_ms; /* store_checkpoint_epochs is due then, unless the next is 0. */
+	size_t epoch_writes;
 	zxid_t appended;       /* This is the last append since the replica stopped serving. */
 	bool wants_reload;     /* The tree was dropped for a snapshot that never arrived. */
 	struct reload *reload; /* That tree is being loaded again; else it is NULL. */

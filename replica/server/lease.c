@@ -3,10 +3,15 @@
 #include "replica/server/action.h"
 #include "replica/server/local.h"
 
-/* A tenth of the timeout is left for the drift of clocks, and for the close to reach the client. */
-static msec_t length_ms(msec_t timeout_ms)
+static bool is_short(const struct server *server)
 {
-	return timeout_ms - timeout_ms / 10;
+	return server->hold.phase == HOLD_LEADERLESS && server->hold.has_short_leases;
+}
+
+/* A tenth of the timeout is left for the drift of clocks, and for the close to reach the client. */
+static msec_t length_ms(const struct server *server, msec_t timeout_ms)
+{
+	return timeout_ms - timeout_ms / (is_short(server) ? 3 : 10);
 }
 
 static void settle(const struct server *server, struct connection_lease *lease)
@@ -31,7 +36,7 @@ static msec_t backing_end_ms(const struct server *server, const struct connectio
 	if (session && session->open)
 		timeout_ms = msec_min(timeout_ms, session->timeout_ms);
 	return msec_max(server->leases.confirmed.backed_ms, connection->lease.connected_ms) +
-	       length_ms(timeout_ms);
+	       length_ms(server, timeout_ms);
 }
 
 /* No leader expires a local session, but it may be upgraded at any time. */
@@ -42,7 +47,7 @@ static msec_t end_ms(const struct server *server, struct connection *connection)
 	if (local_find(server, connection->session_id))
 		return server->now_ms + 1 + connection->timeout_ms / 3;
 	settle(server, &connection->lease);
-	due_ms = msec_min(connection->lease.renewed_ms + length_ms(connection->timeout_ms),
+	due_ms = msec_min(connection->lease.renewed_ms + length_ms(server, connection->timeout_ms),
 			  backing_end_ms(server, connection));
 	action_log(server, LOG_LEVEL_DEBUG,
 		   "session 0x%llx: its lease has %lld ms left, and was renewed %lld ms ago",
@@ -54,7 +59,7 @@ static msec_t end_ms(const struct server *server, struct connection *connection)
 static void close_lapsed(struct server *server, struct connection *connection)
 {
 	bool is_silent = connection->lease.renewed_ms == connection->lease.touched_ms &&
-			 backing_end_ms(server, connection) > server->now_ms &&
+			 backing_end_ms(server, connection) > server->now_ms && !is_short(server) &&
 			 connection->state == CONNECTION_ESTABLISHED;
 
 	if (is_silent) {
@@ -124,8 +129,21 @@ void server_set_lease(struct server *server, struct zab_lease lease)
 		msec_max(server->leases.confirmed.backed_ms, lease.backed_ms);
 }
 
-void server_pause_expiries(struct server *server, msec_t until_ms)
+/* The next tick reviews them all. */
+void server_shorten_leases(struct server *server)
 {
+	server->hold.has_short_leases = true;
+	map_for_each (&server->connections.by_id, at) {
+		struct heap_entry *entry = &map_item(at, struct connection, by_id)->lease.entry;
+
+		if (entry->index != HEAP_NOWHERE)
+			heap_update(&server->leases.reviews, entry, server->now_ms + 1);
+	}
+}
+
+void server_pause_expiries(struct server *server, msec_t until_ms, msec_t delay_max_ms)
+{
+	server->tracker.delay_max_ms = delay_max_ms;
 	server->tracker.paused_until_ms = msec_max(server->tracker.paused_until_ms, until_ms);
 }
 

@@ -406,6 +406,16 @@ static void log_lapsed(struct replica *replica)
 		    count);
 }
 
+static void share_lease(struct replica *replica)
+{
+	const struct zab_config *config = &replica->config.zab;
+
+	server_set_lease(replica->server, zab_get_lease(replica->zab));
+	server_pause_expiries(replica->server,
+			      zab_expiry_pause_end_ms(replica->zab, replica->now_ms),
+			      config->sync_limit * config->tick_ms + config->tick_ms);
+}
+
 void replica_tick(struct replica *replica, msec_t now_ms, msec_t wall_ms)
 {
 	ASSERT(replica->is_started && now_ms >= replica->now_ms);
@@ -415,11 +425,8 @@ void replica_tick(struct replica *replica, msec_t now_ms, msec_t wall_ms)
 		replica_free_deferred(replica, REPLICA_DEFERRED_FREE_SLICE);
 	if (replica->hold.is_active)
 		replica_review_hold(replica);
-	if (replica->hold.terms.has_leases) {
-		server_set_lease(replica->server, zab_get_lease(replica->zab));
-		server_pause_expiries(replica->server,
-				      zab_expiry_pause_end_ms(replica->zab, now_ms));
-	}
+	if (replica->hold.terms.has_leases)
+		share_lease(replica);
 	if (replica->server) {
 		server_tick(replica->server, now_ms, wall_ms);
 		log_lapsed(replica);

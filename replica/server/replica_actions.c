@@ -354,7 +354,6 @@ static void pong(struct replica *replica)
 	do {
 		buf_reset(&replica->table);
 		has_more = replica->server && replica->state != ZAB_LEADING &&
-			   !replica_has_read_only_server(replica) &&
 			   server_take_touched(replica->server, &replica->table);
 		zab_pong(replica->zab, buf_bytes(&replica->table));
 	} while (has_more);

@@ -13,6 +13,17 @@ static size_t count_clients(const struct replica *replica)
 	return count;
 }
 
+/* Return for how long the last role had no proof of a quorum before it ended. */
+static msec_t waited_ms(const struct replica *replica)
+{
+	return replica->looking_ms - zab_get_lease(replica->zab).backed_ms;
+}
+
+static bool follows_silence(const struct replica *replica)
+{
+	return waited_ms(replica) >= replica->config.zab.silence_ms;
+}
+
 bool replica_begin_hold(struct replica *replica)
 {
 	if (replica->hold.is_active)
@@ -28,6 +39,8 @@ bool replica_begin_hold(struct replica *replica)
 	replica->hold.began_ms = replica->now_ms;
 	replica->is_server_hidden = true;
 	server_hold(replica->server);
+	if (replica->hold.has_master || !follows_silence(replica))
+		server_shorten_leases(replica->server);
 	return true;
 }
 
@@ -110,16 +123,15 @@ static msec_t hopeless_at_ms(const struct replica *replica)
 	const struct replica_hold *hold = &replica->hold;
 	const struct zab_config *config = &replica->config.zab;
 	msec_t backed_ms = zab_get_lease(replica->zab).backed_ms;
-	msec_t waited_ms = hold->began_ms - backed_ms;
-	msec_t soon_ms = hold->began_ms + REACH_GRACE_MS;
+	msec_t soon_ms = replica->looking_ms + REACH_GRACE_MS;
 
 	if (replica->state != ZAB_LOOKING)
 		return INT64_MAX;
-	if (hold->has_led && waited_ms >= replica->config.hold_ms)
+	if (hold->has_led && waited_ms(replica) >= replica->config.hold_ms)
 		return soon_ms;
 	if (zab_may_reach_quorum(replica->zab))
 		return INT64_MAX;
-	if (waited_ms < config->silence_ms)
+	if (!follows_silence(replica))
 		return soon_ms;
 	return msec_max(soon_ms, backed_ms + config->sync_limit * config->tick_ms);
 }

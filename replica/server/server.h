@@ -186,8 +186,8 @@ struct server_terms {
 void server_set_terms(struct server *server, struct server_terms terms);
 /* Call it before each server_tick. It is not an event. */
 void server_set_lease(struct server *server, struct zab_lease lease);
-/* No session expires before the latest such time. It causes no action. */
-void server_pause_expiries(struct server *server, msec_t until_ms);
+/* Expiries wait for the latest such time, each for at most delay_max_ms. It causes no action. */
+void server_pause_expiries(struct server *server, msec_t until_ms, msec_t delay_max_ms);
 
 /* Return the flags that a client would read now (src/zk/keeper.h). */
 zk_features_t server_offered_features(const struct server *server);
@@ -199,6 +199,8 @@ zk_features_t server_offered_features(const struct server *server);
  * but those on which the own mount only reads.
  */
 void server_hold(struct server *server);
+/* No leader will give the clients of this hold time to move, so their leases must (lease.h). */
+void server_shorten_leases(struct server *server);
 /* A holding server tries another link, so its next report must have all of its sessions. */
 void server_report_again(struct server *server);
 /* The next role begins, as with server_start. A learner's log ends at proposed. */

@@ -126,6 +126,7 @@ struct server_intake {
 
 /* hold.h draws the phases. */
 struct server_hold {
+	bool has_short_leases; /* See server_shorten_leases. */
 	enum { HOLD_NONE, HOLD_LEADERLESS, HOLD_BARRIER_SENT, HOLD_BARRIER_KNOWN } phase;
 	zxid_t barrier_zxid; /* In HOLD_BARRIER_KNOWN, the hold ends when this one is applied. */
 	size_t write_count;  /* The end of the hold has sent this many writes. */

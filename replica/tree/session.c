@@ -28,6 +28,7 @@ void session_tracker_init(struct session_tracker *tracker, int32_t tick_ms, sess
 	tracker->tick_ms = tick_ms;
 	tracker->next_id = first_id;
 	tracker->paused_until_ms = INT64_MIN;
+	tracker->delay_max_ms = 0;
 }
 
 static void release(struct session_tracker *tracker, struct session *session)
@@ -216,7 +217,10 @@ msec_t session_next_expiry_ms(const struct session_tracker *tracker)
 {
 	struct heap_entry *first = heap_first(&tracker->expiry);
 
-	return first ? msec_max(first->key, tracker->paused_until_ms) : INT64_MAX;
+	if (!first)
+		return INT64_MAX;
+	return msec_max(first->key,
+			msec_min(tracker->paused_until_ms, first->key + tracker->delay_max_ms));
 }
 
 void session_password(session_id_t id, uint8_t ret_password[ZK_PASSWORD_SIZE])

@@ -57,7 +57,8 @@ struct session_tracker {
 	struct list graves; /* in the order of their end */
 	int32_t tick_ms;
 	session_id_t next_id;
-	msec_t paused_until_ms; /* No session expires before this time. */
+	msec_t paused_until_ms; /* Expiries wait for this time. */
+	msec_t delay_max_ms;    /* No expiry waits longer, even if one pause follows another. */
 };
 
 /*

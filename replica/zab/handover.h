@@ -29,7 +29,7 @@
  * Learners that do not know these packets lose their link, look for a leader, and find the target.
  * The others must therefore be a quorum by themselves.
  *
- * A leader with a slow disk begins a handover by itself (slow_disk.h), and does not wait for its
+ * A leader with a stalled tree hands over by itself (slow_disk.h), and does not wait for its
  * own log. It follows the target only when that log has drained, so it is no part of that quorum.
  */
 struct zab;

@@ -516,12 +516,12 @@ static bool has_quorum(const struct zab *zab, enum learner_phase phase)
 	return zab_is_quorum(zab, &voters);
 }
 
-/* A leader whose voters have left steps down at once, unless it has told them to leave. */
+/* A leader whose voters have left steps down at once, unless a reconfig makes them leave. */
 void leader_link_closed(struct zab *zab, struct learner *learner)
 {
 	learner->link = ZAB_LINK_NONE;
 	leader_drop(zab, learner, LOG_LEVEL_INFO, "the connection has ended");
-	if (learner->is_voter && zab->lead.successor == zab->config.myid &&
+	if (!zab->is_master && !zab_last_seen(zab) && zab->lead.successor == zab->config.myid &&
 	    !has_quorum(zab, LEARNER_INFORMED))
 		zab->lead.check_at_ms = zab->now_ms;
 }

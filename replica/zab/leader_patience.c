@@ -43,6 +43,6 @@ void leader_note_silence(struct zab *zab, const struct learner *learner)
 	bool is_overdue = zab->now_ms >= learner->deadline_ms ||
 			  (learner->watched != 0 && zab->now_ms >= learner->watched_until_ms);
 
-	if (learner->is_voter && is_overdue)
+	if (learner->is_voter && is_overdue && !zab->is_master)
 		zab->lead.silence_ms = zab->lead.check_at_ms = zab->now_ms;
 }

@@ -358,6 +358,7 @@ static void fail_epochs(struct rig *rig, unsigned number)
 {
 	crash_disk_fail_sync(number);
 	rig_set_epochs(rig);
+	store_checkpoint_epochs(rig->store);
 	rig_work(rig);
 }
 

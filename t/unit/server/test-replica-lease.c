@@ -1,4 +1,5 @@
 /* Members notice a silent leader, and close connections before their sessions can expire. */
+#include "replica/server/replica_impl.h"
 #include "t/unit/server/hold-fixture.h"
 
 /* ---- silence ---- */
@@ -84,6 +85,43 @@ static void test_a_held_write_does_not_delay_that(void **state)
 	assert_int_equal(f->metrics->counters[METRIC_CLOSED_FOR_LEASE], 1);
 }
 
+static void test_a_member_whose_link_has_ended_leaves_a_third_for_the_move(void **state)
+{
+	struct fixture *f = *state;
+
+	member(f, 1)->hold_ms = 60000;
+	begin(f);
+	assert_int_equal(keep_asking(f, 200), 200);
+	cluster_cut(&f->cluster, f->home);
+	silence_others(f);
+	assert_in_range(keep_asking(f, TIMEOUT_MS), 6400, 6800);
+	expect_outcome(f, OUTCOME_LEASE);
+}
+
+static void test_so_does_an_observer_whose_master_is_silent(void **state)
+{
+	struct fixture *f = *state;
+
+	member(f, 1)->hold_ms = 60000;
+	begin(f);
+	f->driver->replica->hold.has_master = true;
+	silence_others(f);
+	assert_in_range(keep_asking(f, TIMEOUT_MS), 6400, 6800);
+}
+
+static void test_pauses_in_a_row_delay_an_expiry_by_about_synclimit(void **state)
+{
+	struct fixture *f = *state;
+
+	begin(f);
+	server_pause_expiries(replica_server(cluster_replica(&f->cluster, f->leader)), INT64_MAX,
+			      0);
+	cluster_run(&f->cluster, TIMEOUT_MS + 40000);
+	assert_non_null(tree_find_session(leaders_tree(f), f->session));
+	cluster_run(&f->cluster, 1000);
+	assert_null(tree_find_session(leaders_tree(f), f->session));
+}
+
 /* The client's last contact reaches the leader only if the member reports it again. */
 static void test_a_member_renews_its_sessions_while_it_synchronizes(void **state)
 {
@@ -96,7 +134,7 @@ static void test_a_member_renews_its_sessions_while_it_synchronizes(void **state
 	assert_int_equal(keep_asking(f, 100), 100);
 	cluster_stick(&f->cluster, f->home, true);
 	reconnect_home(f);
-	cluster_run(&f->cluster, 5000);
+	cluster_run(&f->cluster, 4000);
 	assert_int_equal(keep_asking(f, 15000), 15000);
 	assert_false(sim_ensemble_host(&f->cluster, f->home)->is_serving);
 	assert_non_null(tree_find_session(leaders_tree(f), f->session));
@@ -195,6 +233,9 @@ int main(void)
 		TEST(test_a_follower_that_is_cut_off_closes_before_the_session_expires),
 		TEST(test_a_deposed_leader_does_so_too),
 		TEST(test_a_held_write_does_not_delay_that),
+		TEST(test_a_member_whose_link_has_ended_leaves_a_third_for_the_move),
+		TEST(test_so_does_an_observer_whose_master_is_silent),
+		TEST(test_pauses_in_a_row_delay_an_expiry_by_about_synclimit),
 		TEST(test_a_member_renews_its_sessions_while_it_synchronizes),
 		TEST(test_a_silent_member_delays_the_expiry_of_its_sessions_once),
 		TEST(test_it_delays_no_other_expiry),

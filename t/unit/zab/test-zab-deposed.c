@@ -29,6 +29,15 @@ static void it_waits_for_a_voter_that_is_synchronizing(void **state)
 	assert_true(leads_without(2));
 }
 
+static void it_waits_for_voters_that_change_their_roles(void **state)
+{
+	configure(THREE);
+	rig.config.may_reconfigure = true;
+	lead(2);
+	(void)propose_members(VOTER(1) NONVOTER(2) VOTER(3));
+	assert_true(leads_without(2));
+}
+
 static void an_observer_master_stays_when_its_observer_leaves(void **state)
 {
 	configure(THREE NONVOTER(4));
@@ -83,6 +92,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		peers_test(a_leader_steps_down_with_the_link_that_ends_its_quorum),
 		peers_test(it_waits_for_a_voter_that_is_synchronizing),
+		peers_test(it_waits_for_voters_that_change_their_roles),
 		peers_test(an_observer_master_stays_when_its_observer_leaves),
 		peers_test(the_log_is_truncated_to_the_last_common_transaction),
 		peers_test(a_learner_that_has_applied_more_or_announced_nothing_gets_a_snapshot),
