@@ -465,6 +465,11 @@ void replica_notification(struct replica *replica, int64_t sid, struct bytes byt
 	tell_fenced(replica);
 }
 
+void replica_repeat_vote(struct replica *replica, int64_t sid)
+{
+	zab_repeat_vote(replica->zab, sid);
+}
+
 void replica_set_reachable(struct replica *replica, int64_t sid, enum election_reach reach)
 {
 	zab_set_reachable(replica->zab, sid, reach);

@@ -121,6 +121,7 @@ void replica_set_intake(struct replica *replica, bool allowed);
 /* ---- events: peers (zab.h) ---- */
 
 void replica_notification(struct replica *replica, int64_t sid, struct bytes bytes);
+void replica_repeat_vote(struct replica *replica, int64_t sid);
 void replica_set_reachable(struct replica *replica, int64_t sid, enum election_reach reach);
 void replica_link_accepted(struct replica *replica, zab_link_t link);
 void replica_connected(struct replica *replica, zab_link_t link);

@@ -467,6 +467,12 @@ void zab_notification(struct zab *zab, int64_t sid, struct bytes bytes)
 	zab_settle(zab);
 }
 
+void zab_repeat_vote(struct zab *zab, int64_t sid)
+{
+	if (!zab->is_dead && zab->is_serving)
+		election_repeat(&zab->election, sid);
+}
+
 void zab_set_reachable(struct zab *zab, int64_t sid, enum election_reach reach)
 {
 	if (zab->is_dead)

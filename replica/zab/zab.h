@@ -193,6 +193,8 @@ msec_t zab_next_tick_ms(const struct zab *zab);
 
 /* A frame from sid's election connection. */
 void zab_notification(struct zab *zab, int64_t sid, struct bytes bytes);
+/* The election connection to sid is idle. A server that serves sends its vote again. */
+void zab_repeat_vote(struct zab *zab, int64_t sid);
 /* Of the server, not of a socket: a connection that another replaces is REACHABLE again at once. */
 void zab_set_reachable(struct zab *zab, int64_t sid, enum election_reach reach);
 
