@@ -28,6 +28,9 @@ enum {
 	/* A learner takes so much of a snapshot or of the log in one turn: some milliseconds. */
 	SYNC_SLICE_SIZE = 512 << 10,
 	BIND_RETRY_SECONDS = 1,
+	/* Common idle timeouts of proxies and firewalls begin at 30 seconds. */
+	ELECTION_IDLE_TICKS = 10,
+	ELECTION_IDLE_MS_MAX = 20000,
 };
 
 /* ---- snapshots for learners ---- */
@@ -203,6 +206,17 @@ static void on_reach(int64_t sid, enum election_reach reach, void *data)
 		return;
 	driver_enter(driver);
 	replica_set_reachable(driver->replica, sid, reach);
+	driver_pump(driver);
+}
+
+/* This omits driver_enter, which could change the members while the caller walks them. */
+static void on_idle(int64_t sid, void *data)
+{
+	struct driver *driver = data;
+
+	if (driver_is_over(driver))
+		return;
+	replica_repeat_vote(driver->replica, sid);
 	driver_pump(driver);
 }
 
@@ -475,6 +489,7 @@ static int open_election(struct driver *driver, const struct peers_places *place
 		.is_notification = is_notification,
 		.notification = on_notification,
 		.reach = on_reach,
+		.idle = on_idle,
 	};
 	const struct config *config = driver->config;
 	const struct peers_election_options options = {
@@ -490,6 +505,8 @@ static int open_election(struct driver *driver, const struct peers_places *place
 				? config->initiation_timeout_ms
 				: (msec_t)config->tick_time_ms * config->sync_limit_ticks,
 		.connect_timeout_ms = config->peer_connect_timeout_ms,
+		.idle_ms = msec_min((msec_t)config->tick_time_ms * ELECTION_IDLE_TICKS,
+				    ELECTION_IDLE_MS_MAX),
 		.keeps_alive = config->peer_keep_alive,
 		.sasl = driver_peer_sasl(driver),
 	};

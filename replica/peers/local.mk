@@ -3,6 +3,7 @@ replica_peers_libpeers_a_SOURCES = \
 	%D%/initiation.c %D%/initiation.h \
 	%D%/peers_dial.c \
 	%D%/peers_election.c %D%/peers_election.h \
+	%D%/peers_idle.c \
 	%D%/peers_links.c %D%/peers_links.h \
 	%D%/peers_listen.c %D%/peers_listen.h \
 	%D%/peers_impl.h \

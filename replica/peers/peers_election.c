@@ -42,6 +42,7 @@ static void on_timer(uv_timer_t *timer)
 		if (peer->is_reach_due && peer->wire)
 			tell_reach(peer, ELECTION_REACHABLE);
 		peer->is_reach_due = false;
+		peer_keep_alive(peer);
 		peer_dial_on_time(peer);
 	}
 }
@@ -191,6 +192,7 @@ static void write_frame(struct wire *wire, const struct buf *message)
 	conn_write(wire->conn, buf_bytes(message));
 	conn_frame_end(wire->conn, begin);
 	conn_flush(wire->conn);
+	wire->sent_ms = peers_now_ms(wire->peers);
 }
 
 /* The slot's message, if the peer has taken the one before. */
@@ -268,6 +270,7 @@ void peer_adopt(struct peer *peer, struct wire *wire)
 	wire->peer = peer;
 	wire->begin_ms = peers_now_ms(peer->peers);
 	peer->wire = wire;
+	peer_keep_alive(peer);
 	peer->pause_ms = PEERS_REDIAL_MS_MIN;
 	peer->dial_at_ms = 0;
 	peer->is_called = false;
@@ -432,6 +435,7 @@ static size_t take_frame(struct wire *wire, struct bytes bytes)
 		peer_forget_if_stranger(peer);
 		return size;
 	}
+	wire_note_frame(wire, frame);
 	peers->events.notification(peer->sid, frame, peers->data);
 	return LENGTH_SIZE + length;
 }
@@ -469,6 +473,7 @@ static void on_closed(struct conn *conn, int error, void *data)
 	if (!peer)
 		caller = find_caller(wire, &initiation);
 	log_closed("election", conn_peer(conn), conn_end_reason(conn, error));
+	wire_note_end(wire);
 	wire_free(wire);
 	if (caller) {
 		caller->called_with_sasl = false;

@@ -17,7 +17,7 @@
 /*
  * The connections of leader election (Apache's QuorumCnxManager): one between
  * each pair of servers, which carries notifications as frames.
- * It knows who is connected, and nothing of what they say.
+ * It knows who is connected, and nothing of their votes. peers_idle.c keeps idle ones in use.
  *
  * Of the two that may dial, the connection of the one with the larger sid stays:
  *
@@ -83,13 +83,14 @@ struct peers_election_options {
 	bool tells_all_addresses;            /* multiAddress.enabled */
 	msec_t initiation_timeout_ms;        /* tickTime * syncLimit */
 	msec_t connect_timeout_ms;           /* 0: PEERS_CONNECT_TIMEOUT_MS */
+	msec_t idle_ms;                      /* A keepalive follows this much silence; 0: never. */
 	bool keeps_alive;                    /* conn_set_keep_alive */
 	const struct peers_sasl_rules *sasl; /* NULL: nobody authenticates; it must outlive it */
 	struct peers_tls tls;
 	size_t unknown_max; /* See peers_listen_new. */
 };
 
-/* notification and reach may call peers_election_send. */
+/* notification, reach and idle may call peers_election_send. */
 struct peers_election_events {
 	/* Is that frame a notification? Who sends another is refused. NULL: each is. */
 	bool (*is_notification)(struct bytes frame);
@@ -100,6 +101,8 @@ struct peers_election_events {
 	 * before its first frame; else when it is news (election_set_reachable).
 	 */
 	void (*reach)(int64_t sid, enum election_reach reach, void *data);
+	/* The connection is idle, and should get the current vote. Do not set the servers here. */
+	void (*idle)(int64_t sid, void *data);
 };
 
 /*

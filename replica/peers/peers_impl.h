@@ -13,7 +13,7 @@
 #include "src/io/conn.h"
 
 /*
- * What peers_election.c and peers_dial.c share. Nobody else includes this.
+ * What peers_election.c, peers_dial.c and peers_idle.c share. Nobody else includes this.
  *
  * A wire is one TCP connection, and belongs to
  *
@@ -36,6 +36,11 @@ struct wire {
 	struct peers_sasl *sasl;       /* NULL: nobody asks who it is, or all is said */
 	bool had_sasl;                 /* accepted: it has authenticated */
 	struct initiation *initiation; /* accepted: what it has said before that */
+
+	/* These fields belong to peers_idle.c. */
+	enum { KEEPALIVE_NONE, KEEPALIVE_VOTE, KEEPALIVE_FILLER } keepalive;
+	msec_t sent_ms;         /* The wire counts as idle since this time. */
+	msec_t first_filler_ms; /* It is 0 until a filler is sent. */
 };
 
 struct peer {
@@ -61,6 +66,7 @@ struct peer {
 	bool is_full; /* the slot */
 	struct buf last;
 	bool has_last;
+	bool refuses_fillers;
 	enum election_reach reach;
 	bool is_reach_due; /* a stranger that is connected has become a member */
 };
@@ -103,6 +109,14 @@ void peer_adopt(struct peer *peer, struct wire *wire);
 void peer_tell_reach_if_news(struct peer *peer, enum election_reach reach);
 /* A stranger is forgotten when nothing connects us any more. The peer may be gone then. */
 void peer_forget_if_stranger(struct peer *peer);
+
+/* ---- peers_idle.c ---- */
+
+/* These two learn which keepalive the peer accepts. */
+void wire_note_frame(struct wire *wire, struct bytes frame);
+void wire_note_end(const struct wire *wire);
+/* Send a keepalive if one is due, and set the timer for the next one. */
+void peer_keep_alive(struct peer *peer);
 
 /* ---- peers_dial.c ---- */
 
