@@ -12,6 +12,8 @@
 #include "src/zk/record.h"
 
 enum { TXN_BUFFER_SIZE_KEPT = 64 * 1024 };
+/* The expiry of a session without ephemerals costs about as much as so many deletes. */
+enum { SESSION_WORK = 4 };
 
 void proposal_begin_role(struct server *server)
 {
@@ -57,6 +59,7 @@ void proposal_end_role(struct server *server)
 void proposal_forget(struct server *server, struct proposal *proposal)
 {
 	server->role.unapplied_size -= proposal->size;
+	server->role.proposer->expiry_work -= proposal->expiry_work;
 	list_remove(&proposal->link);
 	blob_unref(proposal->txn);
 	spool_free(proposal);
@@ -72,6 +75,7 @@ static void propose(struct server *server, size_t walked_size)
 	ASSERT(!proposer->txn.error);
 	proposal->zxid = ++server->role.proposed;
 	proposal->txn = blob_new_spooled(&proposer->txns, buf_bytes(&proposer->txn));
+	proposal->expiry_work = 0;
 	proposal->is_awaited = false;
 	proposal->size = proposal->txn->size + walked_size;
 	server->role.unapplied_size += proposal->size;
@@ -160,9 +164,15 @@ void proposal_close_session(struct server *server, session_id_t session_id)
 		.body = bytes_of("", 0),
 		.ids = AUTH_IDS_NONE,
 	};
+	const struct tree_session *session = tree_find_session(server->tree, session_id);
+	struct proposer *proposer = server->role.proposer;
 	bool is_proposed = proposal_make(server, &request);
+	struct proposal *proposal;
 
 	ASSERT(is_proposed);
+	proposal = list_item(proposer->proposals.prev, struct proposal, link);
+	proposal->expiry_work = SESSION_WORK + (session ? (uint32_t)session->ephemerals.count : 0);
+	proposer->expiry_work += proposal->expiry_work;
 }
 
 bool proposal_remove(struct server *server, const struct znode *znode)

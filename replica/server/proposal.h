@@ -14,8 +14,9 @@ struct proposal {
 	struct list link;
 	zxid_t zxid;
 	struct blob *txn;
-	size_t size;     /* It counts with this size in unapplied_size, which also bounds walks. */
-	bool is_awaited; /* by a learner's sync */
+	size_t size; /* It counts with this size in unapplied_size, which also bounds walks. */
+	uint32_t expiry_work; /* This is its part of the proposer's expiry_work. */
+	bool is_awaited;      /* by a learner's sync */
 };
 
 struct proposer {
@@ -24,6 +25,7 @@ struct proposer {
 	struct buf txn;          /* This transaction is being made. */
 	struct spool txns; /* It has the proposals' blobs, which a history keeps for longer. */
 	struct list proposals;
+	size_t expiry_work; /* The proposed expiries cost as much as so many deletes. */
 	zxid_t committed;
 	bool is_applying; /* More commits are applied when the actions have been taken. */
 };

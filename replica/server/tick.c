@@ -10,6 +10,12 @@
 #include "replica/server/sync.h"
 #include "src/base/assert.h"
 
+/*
+ * Further sessions expire only after this much of expiry_work is applied. That bounds the turn that
+ * proposes the expiries, and also the turn that applies them.
+ */
+enum { EXPIRY_WORK_MAX = 8192 };
+
 static msec_t sessionless_end_ms(const struct server *server, const struct connection *connection)
 {
 	return connection->stats.opened_ms + server->config.sessionless_timeout_ms;
@@ -59,7 +65,9 @@ static void close_silent(struct server *server)
 /* The end of a session lists its ephemerals, up to two megabytes. It goes ahead of other writes. */
 static bool may_expire(const struct server *server)
 {
-	return server->intake.is_open &&
+	const struct proposer *proposer = server->role.proposer;
+
+	return server->intake.is_open && (!proposer || proposer->expiry_work < EXPIRY_WORK_MAX) &&
 	       server->role.unapplied_size < 2 * (size_t)SERVER_UNAPPLIED_SIZE_MAX;
 }
 
@@ -118,7 +126,7 @@ msec_t server_next_tick_ms(const struct server *server)
 
 	if (!list_is_empty(&server->intake.stalled) && queue_takes_requests(server))
 		return server->now_ms;
-	if (watches_need_sweep(&server->watches))
+	if (due_ms < server->now_ms || watches_need_sweep(&server->watches))
 		return server->now_ms;
 	due_ms = msec_min(due_ms, lease_next_tick_ms(server));
 	if (!server->intake.is_open)
