@@ -110,6 +110,27 @@ struct client_socket *clients_find(const struct clients *clients, connection_id_
 	return client && client->id == id ? client : NULL;
 }
 
+/* ---- jobs ---- */
+
+static void init_job(struct client_job *job, struct client_socket *client)
+{
+	job->client = client;
+	list_init(&job->link);
+	heap_entry_init(&job->by_cost);
+}
+
+void clients_add_job(struct clients *clients, struct client_job *job)
+{
+	list_append(&clients->jobs, &job->link);
+	heap_insert(&clients->jobs_by_cost, &job->by_cost, (int64_t)job->cost);
+}
+
+void clients_remove_job(struct clients *clients, struct client_job *job)
+{
+	list_remove(&job->link);
+	heap_remove(&clients->jobs_by_cost, &job->by_cost);
+}
+
 /* ---- coming and going ---- */
 
 static bool is_full(const struct clients *clients, const struct client_host *host,
@@ -148,7 +169,8 @@ struct client_socket *clients_add(struct clients *clients, struct conn *conn, ms
 	list_append(&clients->all, &client->link);
 	list_append(&clients->nascent, &client->nascent);
 	list_init(&client->clogged_link);
-	list_init(&client->yielded);
+	init_job(&client->input, client);
+	init_job(&client->output, client);
 	list_init(&client->deferred);
 	list_init(&client->closing);
 	list_init(&client->sasl.stepped);
@@ -165,7 +187,8 @@ void clients_remove(struct clients *clients, struct client_socket *client)
 	list_remove(&client->link);
 	list_remove(&client->nascent);
 	list_remove(&client->clogged_link);
-	list_remove(&client->yielded);
+	clients_remove_job(clients, &client->input);
+	clients_remove_job(clients, &client->output);
 	list_remove(&client->deferred);
 	blob_unref(client->past_batch);
 	list_remove(&client->closing);
@@ -180,7 +203,7 @@ void clients_remove(struct clients *clients, struct client_socket *client)
 
 static void update_reading(struct client_socket *client)
 {
-	if (client->paused || client->clogged || list_is_linked(&client->yielded))
+	if (client->paused || client->clogged)
 		conn_pause(client->conn);
 	else
 		conn_resume(client->conn);
@@ -216,20 +239,6 @@ void clients_unclog(struct clients *clients)
 		client->clogged = false;
 		list_remove(&client->clogged_link);
 		update_reading(client);
-	}
-}
-
-void clients_yield(struct clients *clients, struct client_socket *client)
-{
-	list_append(&clients->yielded, &client->yielded);
-	update_reading(client);
-}
-
-void clients_end_yields(struct clients *clients)
-{
-	list_for_each_safe (&clients->yielded, at) {
-		list_remove(at);
-		update_reading(list_item(at, struct client_socket, yielded));
 	}
 }
 
@@ -274,7 +283,9 @@ void clients_init(struct clients *clients, int per_host_max, int count_max)
 	list_init(&clients->all);
 	list_init(&clients->nascent);
 	list_init(&clients->clogged);
-	list_init(&clients->yielded);
+	list_init(&clients->jobs);
+	heap_init(&clients->jobs_by_cost);
+	list_init(&clients->blocked);
 	list_init(&clients->deferred);
 	map_init(&clients->hosts);
 	map_init(&clients->refused_hosts);
@@ -286,6 +297,7 @@ void clients_release(struct clients *clients)
 	map_release(&clients->hosts);
 	forget_refused(clients);
 	map_release(&clients->refused_hosts);
+	heap_release(&clients->jobs_by_cost);
 	free(clients->slots);
 	clients->slots = NULL;
 }

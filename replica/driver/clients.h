@@ -7,6 +7,7 @@
 
 #include "replica/metrics/limit.h"
 #include "replica/server/server.h"
+#include "src/base/heap.h"
 #include "src/base/list.h"
 #include "src/base/map.h"
 #include "src/io/conn.h"
@@ -23,8 +24,7 @@
  * number unique for ever.
  *
  * Reading from a connection stops while the server wants it to (paused) or
- * while the peer does not take its replies (clogged). It also stops until the next
- * turn when a connection has had its share of this one (yielded).
+ * while the peer does not take its replies (clogged). driver_turn.h explains the jobs.
  *
  * Invariants:
  *  1. slots[client->id & mask] is the client
@@ -49,6 +49,13 @@ struct client_host {
 
 struct driver;
 
+struct client_job {
+	struct client_socket *client;
+	struct list link; /* A job that waits is on jobs or on blocked. */
+	struct heap_entry by_cost;
+	size_t cost; /* The unit is that of server_input_cost. */
+};
+
 struct client_socket {
 	connection_id_t id;
 	struct driver *driver; /* the owner's */
@@ -57,13 +64,15 @@ struct client_socket {
 	struct list link;    /* in order of arrival */
 	struct list nascent; /* ... until it has a session */
 	struct list clogged_link;
-	struct list yielded;
+	struct client_job input;
+	struct client_job output;
 	/* Requests about the past that wait until the client has read its earlier answers. */
 	struct blob *past_batch;
 	struct list deferred;
 	struct list closing; /* the owner's */
 	msec_t opened_ms;
 	msec_t opened_wall_ms;
+	msec_t large_reply_ms; /* The last large reply was made at this time. */
 	bool paused;
 	bool clogged;
 	bool has_xid_64;
@@ -101,8 +110,10 @@ struct clients {
 	struct list all;
 	struct list nascent;
 	struct list clogged;
-	struct list yielded;
-	struct list deferred; /* those with a past_batch */
+	struct list jobs;         /* These jobs wait for a turn; the oldest is first. */
+	struct heap jobs_by_cost; /* It has the same jobs. */
+	struct list blocked;      /* These jobs wait for their clients' earlier requests. */
+	struct list deferred;     /* those with a past_batch */
 	struct map hosts;
 	struct map refused_hosts; /* Sessions from these addresses were recently refused. */
 	msec_t refused_ms;        /* The last one was refused at this time. */
@@ -146,9 +157,10 @@ void clients_set_paused(struct clients *clients, struct client_socket *client, b
 bool clients_check_output(struct clients *clients, struct client_socket *client);
 /* Call it once a turn: reads again from those whose output has drained. */
 void clients_unclog(struct clients *clients);
-/* Read nothing from the client until clients_end_yields is called. */
-void clients_yield(struct clients *clients, struct client_socket *client);
-void clients_end_yields(struct clients *clients);
+
+void clients_add_job(struct clients *clients, struct client_job *job);
+/* This does nothing if the job does not wait. */
+void clients_remove_job(struct clients *clients, struct client_job *job);
 
 /* In order of arrival; NULL at the end. */
 struct client_socket *clients_first(const struct clients *clients);

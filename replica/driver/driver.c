@@ -26,6 +26,8 @@
 #include "replica/driver/driver_room.h"
 #include "replica/driver/driver_sasl.h"
 #include "replica/driver/driver_store.h"
+#include "replica/driver/driver_turn.h"
+#include "replica/driver/driver_words.h"
 #include "replica/driver/driver_wrong_tree.h"
 #include "replica/driver/preflight.h"
 #include "replica/store/data_dir.h"
@@ -198,6 +200,7 @@ static void set_timer(struct driver *driver)
 	if (nascent)
 		due_ms =
 			min_ms(due_ms, nascent->opened_ms + driver->config->sessionless_timeout_ms);
+	due_ms = min_ms(due_ms, driver_jobs_due_ms(driver));
 	due_ms = min_ms(due_ms, driver_writeout_due_ms(driver));
 	due_ms = min_ms(due_ms, driver_intake_due_ms(driver));
 	due_ms = min_ms(due_ms, driver_snapshot_due_ms(driver));
@@ -210,7 +213,7 @@ static void set_timer(struct driver *driver)
 		due_ms = min_ms(due_ms, whole_of(driver)->stop_ms);
 	if (driver->ports->move_due_ms != 0)
 		due_ms = min_ms(due_ms, driver->ports->move_due_ms);
-	if (whole_of(driver)->late_turns > 0 || driver_clients_have_work(driver))
+	if (whole_of(driver)->late_turns > 0 || driver_words_have_work(driver))
 		due_ms = now_ms;
 	whole_of(driver)->due_ms = due_ms;
 	if (due_ms == whole_of(driver)->timer_ms)
@@ -299,6 +302,7 @@ static void run_turn(struct loop_hook *hook)
 	driver_repeat_moves(driver);
 	if (driver->state == DRIVER_STOPPING)
 		finish_stop(driver);
+	driver_unblock_jobs(driver);
 	set_timer(driver);
 	driver->ticked = false;
 	driver_commit(driver);

@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "replica/driver/descriptors.h"
@@ -13,16 +12,13 @@
 #include "replica/driver/driver_past.h"
 #include "replica/driver/driver_sasl.h"
 #include "replica/driver/driver_store.h"
+#include "replica/driver/driver_turn.h"
 #include "replica/driver/driver_words.h"
 #include "replica/tree/request.h"
 #include "src/base/log.h"
 #include "src/io/address.h"
 
-enum {
-	/* A client whose requests have taken this long waits for the next turn. */
-	TURN_SHARE_MS = 4,
-	REFUSED_LOG_INTERVAL_MS = 1000,
-};
+enum { REFUSED_LOG_INTERVAL_MS = 1000 };
 
 /* ---- ends ---- */
 
@@ -123,6 +119,8 @@ void driver_perform_client(struct driver *driver, const struct server_action *ac
 			conn_write_shared(client->conn, action->blob);
 		else
 			conn_write(client->conn, action->bytes);
+		if (bytes_size(action->bytes) >= SERVER_LARGE_COST)
+			client->large_reply_ms = loop_now_ms(driver->loop);
 		if (clients_check_output(&driver->ports->clients, client))
 			driver_report_client(driver, client, LIMIT_SLOW_READER,
 					     CLIENTS_CLOGGED_SIZE);
@@ -137,6 +135,7 @@ void driver_perform_client(struct driver *driver, const struct server_action *ac
 		driver_step_sasl(driver, client, action->bytes);
 	} else {
 		clients_set_paused(&driver->ports->clients, client, action->type == SERVER_PAUSE);
+		driver_plan_renewal(driver);
 	}
 }
 
@@ -188,25 +187,6 @@ void driver_close_clients(struct driver *driver)
  * has called it looks whether the client is still there.
  */
 
-/* The coarse clock is cheap enough to read for every frame. */
-static void yield_if_due(struct driver *driver, connection_id_t id)
-{
-	struct driver_ports *ports = driver->ports;
-	struct client_socket *client;
-	struct timespec now;
-	msec_t now_ms;
-
-	(void)clock_gettime(CLOCK_MONOTONIC_COARSE, &now); /* Linux always has this clock */
-	now_ms = (msec_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-	if (ports->reader != id) {
-		ports->reader = id;
-		ports->reader_ms = now_ms;
-	} else if (now_ms - ports->reader_ms > TURN_SHARE_MS &&
-		   (client = clients_find(&ports->clients, id))) {
-		clients_yield(&ports->clients, client);
-	}
-}
-
 void driver_update_clients(struct driver *driver)
 {
 	struct driver_ports *ports = driver->ports;
@@ -217,8 +197,7 @@ void driver_update_clients(struct driver *driver)
 	if (ports->turn == driver->loop->turn_count)
 		return;
 	ports->turn = driver->loop->turn_count;
-	ports->reader = 0;
-	clients_end_yields(&ports->clients);
+	driver_run_jobs(driver);
 	if (list_is_empty(&ports->listings))
 		return;
 	answered = driver_continue_words(driver);
@@ -227,22 +206,11 @@ void driver_update_clients(struct driver *driver)
 	driver_pump(driver);
 }
 
-bool driver_clients_have_work(const struct driver *driver)
-{
-	return !list_is_empty(&driver->ports->clients.yielded) || driver_words_have_work(driver);
-}
-
 static void on_progress(struct conn *conn, void *data)
 {
 	const struct client_socket *client = data;
-	struct driver *driver = client->driver;
-	connection_id_t id = client->id;
 
-	if (driver_is_over(driver))
-		return;
-	driver_enter(driver);
-	if (replica_clients_server(driver->replica))
-		server_connection_heard(replica_clients_server(driver->replica), id);
+	driver_note_heard(client->driver, client->id);
 }
 
 static void on_input_kept(struct conn *conn, void *data)
@@ -316,7 +284,6 @@ static void on_frame(struct conn *conn, struct bytes frame, void *data)
 	replica_prefetch_frames(driver->replica, conn_unread(conn));
 	replica_client_frame(driver->replica, id, frame);
 	driver_pump(driver);
-	yield_if_due(driver, id);
 }
 
 static size_t uncounted_size(struct bytes frame, void *data)
@@ -444,6 +411,8 @@ static void on_refused(struct conn *conn, int error, void *data)
 
 static const struct conn_callbacks client_callbacks = {
 	.on_frame = on_frame,
+	.allows_frame = driver_allows_frame,
+	.allows_slice = driver_allows_slice,
 	.on_word = on_word,
 	.uncounted_size = uncounted_size,
 	.on_refused = on_refused,

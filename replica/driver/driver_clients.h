@@ -11,10 +11,8 @@ void driver_accept_client(struct listener *listener, struct conn *conn, void *da
 void driver_budget_descriptors(struct driver *driver);
 /* Call it once a turn. It closes connections that asked for no session in time. */
 void driver_drop_sessionless(struct driver *driver);
-/* Call it once a turn. It reads again from the clients that were clogged or have yielded. */
+/* Call it once a turn. It reads again from the clients that were clogged, and runs the jobs. */
 void driver_update_clients(struct driver *driver);
-/* Return whether the next turn has work, so that the loop must not block. */
-bool driver_clients_have_work(const struct driver *driver);
 void driver_perform_client(struct driver *driver, const struct server_action *action);
 /* Enforce the memory limit. Report one closed connection to the replica; false if none was left. */
 bool driver_report_closed(struct driver *driver);

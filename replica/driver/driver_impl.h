@@ -19,6 +19,7 @@
  *	driver_past		requests about the past, and erases
  *	driver_sasl		authentication by SASL
  *	driver_memory		the limit on the memory of all connections
+ *	driver_turn		the clients' share of each turn of the loop
  *	driver_words		the four-letter words, which report on driver_ports.h
  *	driver_clients		the connections of clients
  *	driver_listen		the client ports

@@ -17,7 +17,12 @@ static size_t weigh_conn(const struct conn *conn)
 
 static size_t weigh(const struct driver *driver, const struct client_socket *client)
 {
-	return client->conn ? weigh_conn(client->conn) + size_in_server(driver, client) : 0;
+	if (!client->conn)
+		return 0;
+	/* Output that waits for a turn of the server is not stuck. */
+	return (list_is_linked(&client->output.link) ? conn_memory_size(client->conn)
+						     : weigh_conn(client->conn)) +
+	       size_in_server(driver, client);
 }
 
 /* id is 0 for a lingering connection. */

@@ -4,7 +4,7 @@
 #include "replica/driver/driver_impl.h"
 #include "replica/driver/fourletter.h"
 
-/* driver_clients.c and driver_listen.c own these fields, and driver_words.c reports on them. */
+/* The parts clients, listen and turn own these fields, and driver_words.c reports on them. */
 struct driver_ports {
 	struct listener *listener;        /* It is NULL while there is no plain port. */
 	struct listener *secure_listener; /* It listens on secureClientPort. */
@@ -16,12 +16,13 @@ struct driver_ports {
 	bool was_in_line;       /* The own line has named the plain port, so zoo.cfg may lack it. */
 	msec_t move_due_ms;     /* A failed move of the port is tried again then; else it is 0. */
 	struct clients clients;
-	struct conn_pool pool; /* It keeps the connections that have requested a session. */
-	struct list closing;   /* The replica has yet to learn that these clients are gone. */
-	msec_t refused_ms;     /* A refused connection was last logged at this time. */
-	uint64_t turn; /* The loop had this turn_count when clients last stopped yielding. */
-	connection_id_t reader; /* This client's frames are being handled; 0 in a new turn. */
-	msec_t reader_ms;       /* The first of them was handled at this time. */
+	struct conn_pool pool;   /* It keeps the connections that have requested a session. */
+	struct list closing;     /* The replica has yet to learn that these clients are gone. */
+	msec_t refused_ms;       /* A refused connection was last logged at this time. */
+	uint64_t turn;           /* The loop had this turn_count when the waiting jobs last ran. */
+	connection_id_t running; /* A job of this client is running; else it is 0. */
+	int64_t job_end_us;      /* That job ends at this time. It is 0 before the first frame. */
+	msec_t renewal_ms;       /* The sessions of waiting clients are renewed then; or it is 0. */
 	struct fourletter fourletter;
 	struct list listings; /* These long answers to words are being made, the oldest first. */
 };

@@ -24,6 +24,7 @@ replica_driver_libdriver_a_SOURCES = \
 	%D%/driver_sasl.c %D%/driver_sasl.h \
 	%D%/driver_store.c %D%/driver_store.h \
 	%D%/driver_transfer.c %D%/driver_transfer.h \
+	%D%/driver_turn.c %D%/driver_turn.h \
 	%D%/driver_view.c \
 	%D%/driver_words.c %D%/driver_words.h \
 	%D%/driver_wrong_tree.c %D%/driver_wrong_tree.h \

@@ -22,7 +22,12 @@
 #include "src/zk/opcode.h"
 #include "src/zk/record.h"
 
-enum { MODEST_SIZE_MAX = 4096 };
+enum {
+	MODEST_SIZE_MAX = 4096,
+	/* server_input_cost looks into so many frames, and adds this cost for each byte. */
+	GUESSED_FRAMES_MAX = 8,
+	INPUT_BYTE_COST = 8,
+};
 
 static void take_backlog(struct server *server, struct connection *connection);
 
@@ -128,6 +133,7 @@ static void take_read(struct server *server, struct connection *connection,
 	queued->kind = QUEUED_READ;
 	queued->answer_size = (uint32_t)read_estimate(server, connection, request);
 	connection->answer_size += queued->answer_size;
+	server->queues.answer_size += queued->answer_size;
 }
 
 /*
@@ -476,4 +482,52 @@ static void take_backlog(struct server *server, struct connection *connection)
 		free(waiting);
 		server_charge(server, connection);
 	}
+}
+
+/* ---- the cost of frames that the driver still has ---- */
+
+static size_t guess_reads(const struct server *server, const struct connection *connection,
+			  struct bytes input, int count_max)
+{
+	struct jute_reader reader;
+	size_t cost = 0;
+
+	jute_reader_init(&reader, input.data, bytes_size(input), bytes_size(input));
+	for (int count = 0; count < count_max; count++) {
+		struct bytes frame = jute_read_buffer(&reader);
+		struct client_request request;
+
+		if (reader.error || bytes_size(frame) == 0 ||
+		    !read_request(connection, frame, 0, &request))
+			break;
+		if (zk_opcode_is_write(request.opcode))
+			continue;
+		/* Looking into a long multiRead would itself be costly. */
+		cost += bytes_size(frame) > MODEST_SIZE_MAX
+				? INPUT_BYTE_COST * bytes_size(frame)
+				: read_guess(server, connection, &request);
+	}
+	return cost;
+}
+
+size_t server_input_cost(const struct server *server, connection_id_t id, struct bytes input)
+{
+	const struct connection *connection = connection_find(server, id);
+
+	return INPUT_BYTE_COST * bytes_size(input) +
+	       (connection ? guess_reads(server, connection, input, GUESSED_FRAMES_MAX) : 0);
+}
+
+bool server_should_defer(const struct server *server, connection_id_t id, struct bytes input)
+{
+	return server->queues.answer_size > CONNECTION_ANSWER_SIZE_MAX &&
+	       server_has_requests(server, id) &&
+	       guess_reads(server, connection_find(server, id), input, 1) >= SERVER_LARGE_COST;
+}
+
+bool server_has_requests(const struct server *server, connection_id_t id)
+{
+	const struct connection *connection = connection_find(server, id);
+
+	return connection && connection->queue_count > 0;
 }

@@ -64,6 +64,7 @@ void queue_remove(struct server *server, struct queued *queued)
 	struct connection *connection = queued->connection;
 
 	server->queues.large_size -= queued->large_size;
+	server->queues.answer_size -= queued->answer_size;
 	server->queues.count--;
 	if (queued->kind == QUEUED_PAST) {
 		server->queues.past_count--;

@@ -55,5 +55,8 @@ void read_multi(struct read *read, int64_t xid);
 /* Estimate the bytes that the read would examine or answer, once the queued writes are applied. */
 size_t read_estimate(const struct server *server, const struct connection *connection,
 		     const struct client_request *request);
+/* This is quicker than read_estimate, but it may be far too low. */
+size_t read_guess(const struct server *server, const struct connection *connection,
+		  const struct client_request *request);
 
 #endif

@@ -7,6 +7,9 @@
 #include "replica/tree/tree_bound.h"
 #include "src/zk/opcode.h"
 
+typedef size_t estimate_fn(const struct server *server, const struct connection *connection,
+			   int32_t opcode, struct bytes path);
+
 static size_t estimate_children(const struct znode *znode)
 {
 	const struct znode *child = NULL;
@@ -58,8 +61,38 @@ static size_t estimate_znode(const struct server *server, const struct connectio
 	}
 }
 
+/* The first child stands for all the others, so that no list is walked. */
+static size_t guess_znode(const struct server *server, const struct connection *connection,
+			  int32_t opcode, struct bytes path)
+{
+	const struct znode *znode = bytes_is_null(path) ? NULL : tree_find(server->tree, path);
+	const struct znode *child;
+	size_t size;
+
+	if (!znode)
+		return 0;
+	switch (opcode) {
+	case ZK_OP_GET_DATA:
+		return znode->acls->size + znode->data_size;
+	case ZK_OP_LIST_RECURSIVE:
+		return znode->acls->size + tree_descendant_count(server->tree, znode) *
+						   (ZK_STAT_SIZE + bytes_size(path));
+	case ZK_OP_GET_CHILDREN:
+	case ZK_OP_GET_CHILDREN2:
+	case ZK_OP_FILTERED_LIST:
+	case ZK_OP_LIST_WITH_DATA:
+		child = znode_next_child(znode, NULL);
+		size = child ? sizeof(int32_t) + child->name_size : 0;
+		if (child && opcode == ZK_OP_LIST_WITH_DATA)
+			size += ZK_STAT_SIZE + child->data_size;
+		return znode->acls->size + znode_child_count(znode) * size;
+	default:
+		return znode->acls->size;
+	}
+}
+
 static size_t estimate_multi(const struct server *server, const struct connection *connection,
-			     struct bytes body)
+			     struct bytes body, estimate_fn *estimate)
 {
 	struct request_multi multi;
 	struct request part;
@@ -69,7 +102,7 @@ static size_t estimate_multi(const struct server *server, const struct connectio
 	while (size <= CONNECTION_ANSWER_SIZE_MAX && request_multi_next(&multi, &part))
 		if (zk_opcode_is(part.opcode, ZK_OPCODE_READ))
 			size += bytes_size(part.query.path) +
-				estimate_znode(server, connection, part.opcode, part.query.path);
+				estimate(server, connection, part.opcode, part.query.path);
 	return size;
 }
 
@@ -103,7 +136,7 @@ size_t read_estimate(const struct server *server, const struct connection *conne
 	case ZK_OP_GET_DATA:
 		return estimate_value(server, connection, request);
 	case ZK_OP_MULTI_READ:
-		return estimate_multi(server, connection, request->body);
+		return estimate_multi(server, connection, request->body, estimate_znode);
 	case ZK_OP_GET_EPHEMERALS:
 		session = tree_find_session(server->tree, connection->session_id);
 		return (session ? session->ephemeral_size : 0) + connection->written_size;
@@ -118,4 +151,16 @@ size_t read_estimate(const struct server *server, const struct connection *conne
 		return bytes_size(
 			request->body); /* setWatches has an event for each path at most */
 	}
+}
+
+size_t read_guess(const struct server *server, const struct connection *connection,
+		  const struct client_request *request)
+{
+	if (request->opcode == ZK_OP_MULTI_READ)
+		return estimate_multi(server, connection, request->body, guess_znode);
+	if (request->opcode == ZK_OP_GET_EPHEMERALS)
+		return read_estimate(server, connection, request);
+	if (!zk_opcode_is(request->opcode, ZK_OPCODE_READ))
+		return 0;
+	return guess_znode(server, connection, request->opcode, path_of(request->body));
 }

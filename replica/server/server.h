@@ -247,8 +247,24 @@ size_t server_frame_size_max(const struct server *server, connection_id_t connec
 void server_frame(struct server *server, connection_id_t connection, struct bytes frame);
 
 /*
- * The client is reading a long answer, so it is alive although its pings are not read. The
- * connection may be unknown. Not an event.
+ * The next three functions help a driver to order its work, and are not events. The connection may
+ * be unknown. input has frames with their length words, and the last one may be incomplete.
+ */
+enum { SERVER_LARGE_COST = 16 << 10 };
+/* Return a quick guess of the work for input. The unit is the work for one byte of a reply. */
+size_t server_input_cost(const struct server *server, connection_id_t connection,
+			 struct bytes input);
+/*
+ * One commit can release the queued reads of all connections. Return whether those are so large
+ * that the first frame, another large read, should wait until server_has_requests is false.
+ */
+bool server_should_defer(const struct server *server, connection_id_t connection,
+			 struct bytes input);
+bool server_has_requests(const struct server *server, connection_id_t connection);
+
+/*
+ * The client is reading a long answer or waits for the server, so it counts as alive although its
+ * pings are not read. The connection may be unknown. Not an event.
  */
 void server_connection_heard(struct server *server, connection_id_t connection);
 

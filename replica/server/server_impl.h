@@ -114,6 +114,7 @@ struct server_queues {
 	size_t count;
 	size_t past_count;  /* This many of them ask about the past, and count for no limit. */
 	uint32_t count_max; /* It is this server's part of globalOutstandingLimit. */
+	size_t answer_size; /* The answers to the reads are expected to have this size. */
 	size_t large_size;  /* The large requests have this size together. */
 };
 

@@ -47,6 +47,18 @@ struct conn_callbacks {
 	void (*on_frame)(struct conn *conn, struct bytes frame, void *data);
 
 	/*
+	 * input begins with the length word of a whole frame. If this returns false, that frame and
+	 * all that follows it, even the end of the stream, wait for conn_offer_input. May be NULL.
+	 */
+	bool (*allows_frame)(struct conn *conn, struct bytes input, void *data);
+
+	/*
+	 * A connection with a budget is about to send a slice of a long output. If this returns
+	 * false, the owner must call conn_flush later. It must not write or close. May be NULL.
+	 */
+	bool (*allows_slice)(struct conn *conn, void *data);
+
+	/*
 	 * Instead of on_frame, for what is not framed: all bytes that are there.
 	 * Returns how many of them were used up; the rest is shown again, with more
 	 * behind it. Holding back more than frame_size_max + 4 ends the connection.
@@ -241,6 +253,9 @@ void conn_flush(struct conn *conn);
 void conn_pause(struct conn *conn);
 void conn_resume(struct conn *conn);
 bool conn_is_paused(const struct conn *conn);
+
+/* Deliver now what allows_frame has deferred. No callback of this conn may call this. */
+void conn_offer_input(struct conn *conn);
 
 void conn_raise_frame_size_max(struct conn *conn, size_t size_max);
 

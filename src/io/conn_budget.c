@@ -52,7 +52,9 @@ void conn_budget_release(struct conn_budget *budget)
 
 size_t conn_memory_size(const struct conn *conn)
 {
-	return conn->charged_size + conn->backlog_size;
+	/* A copied piece keeps all its memory until its last slice is sent. */
+	return conn->charged_size +
+	       (conn->copied_size > conn->backlog_size ? conn->copied_size : conn->backlog_size);
 }
 
 msec_t conn_idle_ms(const struct conn *conn)

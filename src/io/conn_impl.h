@@ -31,7 +31,7 @@ enum conn_state {
  *  1. on_closed is called only in the step to CLOSED, and only if that was not
  *     the owner's wish
  *  2. writing holds bytes only while the uv_write of them is on its way
- *  3. input holds bytes only of a frame whose end has not come, or while paused
+ *  3. input holds bytes only of a frame whose end has not come, or while paused or deferred
  *  4. listener is there exactly from accepting to handing out
  *  5. the memory goes when `uses` is 0: one for each open handle
  */
@@ -53,6 +53,7 @@ struct conn {
 	bool expects_word; /* accepted, and its first four bytes have not come */
 	bool deaf;         /* it was a four-letter word: nothing else is looked at */
 	bool paused;
+	bool is_deferred;    /* allows_frame has refused the first frame of input. */
 	bool reading;        /* uv_read_start is on */
 	struct bytes unread; /* It is valid during on_frame. */
 	bool is_delivering;  /* A callback is looking at input. */

@@ -12,6 +12,8 @@
 
 /* Closing so many sockets takes a few milliseconds. */
 enum { ENDS_PER_TURN = 256 };
+/* A turn begins steps of TLS handshakes only for so long. One can take several milliseconds. */
+enum { HANDSHAKES_NS = 10 * 1000 * 1000 };
 
 void conn_stop_reading(struct conn *conn)
 {
@@ -22,7 +24,7 @@ void conn_stop_reading(struct conn *conn)
 
 static bool may_deliver(const struct conn *conn)
 {
-	return conn->state == CONN_OPEN && !conn->paused && !conn->error;
+	return conn->state == CONN_OPEN && !conn->paused && !conn->is_deferred && !conn->error;
 }
 
 static void deliver_word(struct conn *conn, const uint8_t *data, size_t size)
@@ -63,6 +65,11 @@ static size_t deliver_frames(struct conn *conn, const uint8_t *data, size_t size
 			length += (uint32_t)conn->options.callbacks->uncounted_size(
 				bytes_of(data + at + CONN_LENGTH_SIZE, length), conn->data);
 		if (left < length)
+			break;
+		conn->is_deferred = conn->options.callbacks->allows_frame &&
+				    !conn->options.callbacks->allows_frame(
+					    conn, bytes_of(data + at, size - at), conn->data);
+		if (conn->is_deferred)
 			break;
 		conn->has_had_frame = true;
 		at += CONN_LENGTH_SIZE + length;
@@ -137,6 +144,28 @@ static size_t input_missing(const struct conn *conn)
 	return whole > conn->input.size ? whole - conn->input.size : LOOP_READ_BUFFER_SIZE;
 }
 
+/*
+ * Stopping and starting to read costs system calls, and most peers wait for their reply. So a
+ * deferred connection stops reading only when more arrives.
+ */
+static bool has_deferred_input(const struct conn *conn)
+{
+	return conn->is_deferred && conn->state == CONN_OPEN;
+}
+
+/* The bytes stay in the kernel, which reports them again in the next turn. */
+static bool postpone_handshake(struct conn *conn)
+{
+	struct loop *loop = conn->loop;
+
+	if (conn->state != CONN_SECURING || !conn->options.pool)
+		return false;
+	if (loop->handshakes_end_ns != 0)
+		return uv_hrtime() >= loop->handshakes_end_ns;
+	loop->handshakes_end_ns = uv_hrtime() + HANDSHAKES_NS;
+	return false;
+}
+
 /* The rest of a frame is read straight to where its beginning lies. */
 static void on_alloc(uv_handle_t *handle, size_t suggested_size, uv_buf_t *ret_buf)
 {
@@ -145,6 +174,10 @@ static void on_alloc(uv_handle_t *handle, size_t suggested_size, uv_buf_t *ret_b
 	size_t want;
 	void *at;
 
+	if (has_deferred_input(conn) || postpone_handshake(conn)) {
+		*ret_buf = uv_buf_init(NULL, 0); /* on_read gets UV_ENOBUFS. */
+		return;
+	}
 	if (size == 0 || conn->state != CONN_OPEN || conn->tls) {
 		*ret_buf = uv_buf_init(conn->loop->read_buffer, LOOP_READ_BUFFER_SIZE);
 		return;
@@ -201,6 +234,12 @@ static void on_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *buf)
 {
 	struct conn *conn = stream->data;
 
+	if (has_deferred_input(conn)) {
+		conn_stop_reading(conn);
+		return;
+	}
+	if (size == UV_ENOBUFS && buf->len == 0)
+		return;
 	/* A peer that has only shut down its own side still waits for the output. */
 	if (size == UV_EOF && conn->state == CONN_LINGERING && conn_output_size(conn) > 0) {
 		conn->has_peer_ended = true;
@@ -260,9 +299,9 @@ bool conn_is_paused(const struct conn *conn)
 	return conn->paused;
 }
 
-void conn_go_on_reading(struct conn *conn)
+static void deliver_and_read(struct conn *conn)
 {
-	if (conn->paused || conn->reading || conn->error)
+	if (!may_deliver(conn))
 		return;
 	if (conn->input.size > 0) {
 		conn_deliver_input(conn);
@@ -274,4 +313,18 @@ void conn_go_on_reading(struct conn *conn)
 		conn_fail_later(conn, -ECONNRESET);
 	else
 		conn_start_reading(conn);
+}
+
+void conn_go_on_reading(struct conn *conn)
+{
+	if (!conn->reading)
+		deliver_and_read(conn);
+}
+
+void conn_offer_input(struct conn *conn)
+{
+	conn->is_deferred = false;
+	conn->active_ms = loop_now_ms(conn->loop);
+	deliver_and_read(conn);
+	conn_charge(conn);
 }

@@ -115,7 +115,8 @@ static void decrypt(struct conn *conn)
 	if (conn->state == CONN_OPEN && tls_output(conn->tls)->size > 0)
 		loop_flush_add(conn->loop, &conn->flush);
 	/* What the owner does not want yet comes before the end: conn_go_on_reading. */
-	if (got < 0 && conn->state == CONN_OPEN && !(got == -ECONNRESET && conn->paused))
+	if (got < 0 && conn->state == CONN_OPEN &&
+	    !(got == -ECONNRESET && (conn->paused || conn->is_deferred)))
 		fail(conn, got);
 }
 

@@ -105,6 +105,14 @@ static int write_rest(struct conn *conn, struct buf *output, size_t taken)
 	return uv_write(&conn->write, (uv_stream_t *)&conn->tcp, &rest, 1, on_written);
 }
 
+static bool must_slice_wait(struct conn *conn)
+{
+	const struct conn_callbacks *callbacks = conn->options.callbacks;
+
+	return conn->backlog_size > 0 && conn->state == CONN_OPEN && callbacks->allows_slice &&
+	       !callbacks->allows_slice(conn, conn->data);
+}
+
 /* 0 or what ends the connection. */
 static int write_output(struct conn *conn)
 {
@@ -115,7 +123,7 @@ static int write_output(struct conn *conn)
 	if (conn->output.error ||
 	    conn_output_size(conn) - conn->backlog_size > conn->options.output_size_max)
 		return -ENOBUFS;
-	if (conn->writing.size > 0)
+	if (conn->writing.size > 0 || must_slice_wait(conn))
 		return 0;
 	if (conn->backlog_size > 0)
 		conn_backlog_take(conn);

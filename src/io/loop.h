@@ -33,11 +33,12 @@ struct loop {
 	struct list flushes; /* of struct loop_flush: see below */
 	struct list orphans; /* of struct loop_orphan: see below */
 	bool again;
-	uint64_t turn_count;       /* It grows by one between two looks at the sockets. */
-	unsigned end_count;        /* connections that their peers ended in this turn */
-	uint64_t conn_count;       /* connections that were ever connected */
-	struct resolver *resolver; /* NULL until a name is looked up (resolver.h) */
-	void *read_buffer;         /* shared by all connections of the loop */
+	uint64_t turn_count;        /* It grows by one between two looks at the sockets. */
+	unsigned end_count;         /* connections that their peers ended in this turn */
+	uint64_t handshakes_end_ns; /* This turn postpones TLS handshakes after it, if it is set. */
+	uint64_t conn_count;        /* connections that were ever connected */
+	struct resolver *resolver;  /* NULL until a name is looked up (resolver.h) */
+	void *read_buffer;          /* shared by all connections of the loop */
 };
 
 enum { LOOP_READ_BUFFER_SIZE = 64 << 10 };
