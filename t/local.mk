@@ -56,6 +56,7 @@ SH_TESTS = \
 	%D%/t2120-throttles.sh \
 	%D%/t2130-memory.sh \
 	%D%/t2140-stalls.sh \
+	%D%/t2142-crowds.sh \
 	%D%/t2150-limits.sh \
 	%D%/t2152-many-watches.sh \
 	%D%/t2190-seeds.sh \
@@ -195,6 +196,7 @@ SH_TESTS = \
 	%D%/t4500-names.sh \
 	%D%/t4502-tls-members.sh \
 	%D%/t4504-long-partition.sh \
+	%D%/t4505-idle-elections.sh \
 	%D%/t4506-silent-responder.sh \
 	%D%/t4508-ordinary-hosts.sh \
 	%D%/t4520-sync.sh \
