@@ -144,6 +144,7 @@ void clients_note_refused(struct clients *clients, const char *address, msec_t n
 /*
  * Return false if that happened to this address, and all such addresses together retry too often
  * or have had their time in this turn of the loop. now_ms must advance during a turn.
+ * Turns that continue postponed handshakes count as one.
  */
 bool clients_allow_retry(struct clients *clients, const char *address, msec_t now_ms,
 			 uint64_t turn);

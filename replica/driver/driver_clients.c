@@ -381,7 +381,7 @@ static bool allows_handshake(struct conn *conn, void *data)
 
 	if (driver->ports->pool.kept_count < count_max || conn_is_local(conn) ||
 	    clients_allow_retry(&driver->ports->clients, conn_peer_host(conn), msec_monotonic(),
-				driver->loop->turn_count))
+				driver->loop->handshakes.round))
 		return true;
 	metrics_count(driver->metrics, METRIC_CONNECTIONS_REJECTED, 1);
 	driver_report_conn(driver, conn, LIMIT_DESCRIPTORS, count_max);

@@ -156,14 +156,15 @@ static bool has_deferred_input(const struct conn *conn)
 /* The bytes stay in the kernel, which reports them again in the next turn. */
 static bool postpone_handshake(struct conn *conn)
 {
-	struct loop *loop = conn->loop;
+	struct loop_handshakes *handshakes = &conn->loop->handshakes;
 
 	if (conn->state != CONN_SECURING || !conn->options.pool)
 		return false;
-	if (loop->handshakes_end_ns != 0)
-		return uv_hrtime() >= loop->handshakes_end_ns;
-	loop->handshakes_end_ns = uv_hrtime() + HANDSHAKES_NS;
-	return false;
+	if (handshakes->end_ns == 0)
+		handshakes->end_ns = uv_hrtime() + HANDSHAKES_NS;
+	else
+		handshakes->are_postponed = uv_hrtime() >= handshakes->end_ns;
+	return handshakes->are_postponed;
 }
 
 /* The rest of a frame is read straight to where its beginning lies. */

@@ -51,7 +51,8 @@ static void before_blocking(uv_prepare_t *prepare)
 
 	loop->turn_count++;
 	loop->end_count = 0;
-	loop->handshakes_end_ns = 0;
+	loop->handshakes = (struct loop_handshakes){.round = loop->handshakes.round +
+							     !loop->handshakes.are_postponed};
 	do {
 		do {
 			loop->again = false;
@@ -75,7 +76,7 @@ int loop_init(struct loop *loop)
 	loop->resolver = NULL;
 	loop->turn_count = 0;
 	loop->end_count = 0;
-	loop->handshakes_end_ns = 0;
+	loop->handshakes = (struct loop_handshakes){0};
 	loop->read_buffer = mem_alloc(LOOP_READ_BUFFER_SIZE);
 	err = uv_prepare_init(&loop->uv, &loop->prepare);
 	ASSERT(!err); /* these two can't fail */

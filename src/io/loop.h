@@ -33,12 +33,17 @@ struct loop {
 	struct list flushes; /* of struct loop_flush: see below */
 	struct list orphans; /* of struct loop_orphan: see below */
 	bool again;
-	uint64_t turn_count;        /* It grows by one between two looks at the sockets. */
-	unsigned end_count;         /* connections that their peers ended in this turn */
-	uint64_t handshakes_end_ns; /* This turn postpones TLS handshakes after it, if it is set. */
-	uint64_t conn_count;        /* connections that were ever connected */
-	struct resolver *resolver;  /* NULL until a name is looked up (resolver.h) */
-	void *read_buffer;          /* shared by all connections of the loop */
+	uint64_t turn_count;       /* It grows by one between two looks at the sockets. */
+	unsigned end_count;        /* connections that their peers ended in this turn */
+	uint64_t conn_count;       /* connections that were ever connected */
+	struct resolver *resolver; /* NULL until a name is looked up (resolver.h) */
+	void *read_buffer;         /* shared by all connections of the loop */
+
+	struct loop_handshakes {
+		uint64_t end_ns; /* This turn postpones TLS handshakes after this time; or 0. */
+		bool are_postponed;
+		uint64_t round; /* It grows after each turn that has postponed none. */
+	} handshakes;
 };
 
 enum { LOOP_READ_BUFFER_SIZE = 64 << 10 };
