@@ -72,7 +72,7 @@ struct client_socket {
 	struct list closing; /* the owner's */
 	msec_t opened_ms;
 	msec_t opened_wall_ms;
-	msec_t large_reply_ms; /* The last large reply was made at this time. */
+	msec_t output_moved_ms; /* A large reply was made, or the client took output, then. */
 	bool paused;
 	bool clogged;
 	bool has_xid_64;

@@ -120,7 +120,7 @@ void driver_perform_client(struct driver *driver, const struct server_action *ac
 		else
 			conn_write(client->conn, action->bytes);
 		if (bytes_size(action->bytes) >= SERVER_LARGE_COST)
-			client->large_reply_ms = loop_now_ms(driver->loop);
+			client->output_moved_ms = loop_now_ms(driver->loop);
 		if (clients_check_output(&driver->ports->clients, client))
 			driver_report_client(driver, client, LIMIT_SLOW_READER,
 					     CLIENTS_CLOGGED_SIZE);
@@ -208,8 +208,9 @@ void driver_update_clients(struct driver *driver)
 
 static void on_progress(struct conn *conn, void *data)
 {
-	const struct client_socket *client = data;
+	struct client_socket *client = data;
 
+	client->output_moved_ms = loop_now_ms(client->driver->loop);
 	driver_note_heard(client->driver, client->id);
 }
 

@@ -11,7 +11,7 @@ enum {
 	JOB_US = 500,
 	/* Sending so many bytes costs as much as making one byte of a reply. */
 	SENT_BYTES_PER_COST = 16,
-	RECENT_REPLY_MS = 1000,
+	STUCK_OUTPUT_MS = 1000,
 	RENEWALS_PER_TIMEOUT = 8,
 };
 
@@ -71,17 +71,29 @@ static bool is_half_full(const struct driver *driver)
 	return driver->memory->budget.size > driver->memory->size_max / 2;
 }
 
+/* The result is limited, so that one or two huge replies cannot hold up all others. */
+static size_t moving_size(const struct driver *driver, const struct client_socket *client)
+{
+	size_t size_max = driver->memory->size_max / 4;
+
+	if (!client->conn || conn_output_size(client->conn) == 0)
+		return 0;
+	if (loop_now_ms(driver->loop) - client->output_moved_ms >= STUCK_OUTPUT_MS &&
+	    !list_is_linked(&client->output.link))
+		return 0;
+	return conn_memory_size(client->conn) < size_max ? conn_memory_size(client->conn)
+							 : size_max;
+}
+
 static bool has_memory_for_replies(const struct driver *driver)
 {
 	const struct clients *clients = &driver->ports->clients;
-	msec_t since_ms = loop_now_ms(driver->loop) - RECENT_REPLY_MS;
 	size_t size = 0;
 
 	if (!is_half_full(driver))
 		return true;
 	for (struct client_socket *at = clients_first(clients); at; at = clients_next(clients, at))
-		if (at->large_reply_ms > since_ms && at->conn && conn_output_size(at->conn) > 0)
-			size += conn_memory_size(at->conn);
+		size += moving_size(driver, at);
 	return size <= driver->memory->size_max / 2;
 }
 
@@ -238,7 +250,7 @@ void driver_run_jobs(struct driver *driver)
 	run_share(driver, find_oldest);
 }
 
-/* Replies cease to be recent without an event, so jobs that lack memory poll for it. */
+/* Output becomes stuck without an event, so jobs that lack memory poll for it. */
 msec_t driver_jobs_due_ms(const struct driver *driver)
 {
 	const struct driver_ports *ports = driver->ports;

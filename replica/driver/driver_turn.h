@@ -12,8 +12,8 @@
  * modest client overtakes greedy ones. The other half goes to the oldest jobs, so none starves.
  *
  * Costly requests also wait in two other cases:
- *  - Recent replies that are still unsent take half of clientMemoryLimitMb. Older replies do not
- *    count, because their clients may never read. driver_memory.h closes those at the limit.
+ *  - Replies that are being sent take half of clientMemoryLimitMb. Stuck replies do not count,
+ *    because their clients may never read. driver_memory.h closes those at the limit.
  *  - The server would answer too many of them after one commit (server_should_defer).
  *
  * The pings of a waiting client are not read, so this module renews its session.
