@@ -50,13 +50,11 @@ test_expect_success APACHE 'the other members are Apache servers' '
 	stays_in_use_with apache
 '
 
-test_expect_success RELEASED 'the first release refuses one keepalive, and then gets no more' '
+test_expect_success RELEASED 'the first release refuses one keepalive, and then gets votes' '
 	start_with released &&
 	stop_member 3 && rm -r 3/data/zkfs* && start_member zkfsd 3 &&
 	wait_for 30 "grep \"server 1 .*notification\" 2/log" &&
-	wait_for 30 "segments >before && test \$(wc -l <before) = 2" &&
-	wait_for 30 "segments | join before - | awk \"\\\$3 >= \\\$2 + 3\" | grep ." &&
-	test_equal 2 "$(segments | join before - | wc -l)" &&
+	sends_more 3 &&
 	stop_ensemble
 '
 

@@ -42,9 +42,9 @@ void wire_note_frame(struct wire *wire, struct bytes frame)
 
 	if (notification_read(frame, &notification) < 0)
 		return;
-	if (bytes_size(notification.rest) > 0)
+	if (bytes_size(notification.rest) > 0 || wire->peer->refuses_fillers)
 		wire->keepalive = KEEPALIVE_VOTE;
-	else if (notification.version == NOTIFICATION_VERSION && !wire->peer->refuses_fillers)
+	else if (notification.version == NOTIFICATION_VERSION)
 		wire->keepalive = KEEPALIVE_FILLER;
 }
 
