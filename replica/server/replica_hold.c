@@ -16,7 +16,7 @@ static size_t count_clients(const struct replica *replica)
 /* Return for how long the last role had no proof of a quorum before it ended. */
 static msec_t waited_ms(const struct replica *replica)
 {
-	return replica->looking_ms - zab_get_lease(replica->zab).backed_ms;
+	return replica->hold.began_ms - zab_get_lease(replica->zab).backed_ms;
 }
 
 static bool follows_silence(const struct replica *replica)
