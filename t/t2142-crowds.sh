@@ -192,6 +192,20 @@ test_expect_success 'replies wait for memory, so no client that reads is closed'
 	END
 '
 
+test_expect_success 'meanwhile a large write passes, and the session of a dead client expires' '
+	greedy "$server_port" <<-\END
+	import select
+	crowd, other, dying = [Session() for _ in range(60)], Session(), Session(timeout_ms=2000)
+	dying.do(create(b"/lock", flags=1))
+	for client in crowd + [dying]:
+	    client.ask(read(GET_CHILDREN, b"/d"))
+	dying.close()
+	other.do(set_data(b"/", bytes(900000)))
+	wait_until(lambda: other.call(read(EXISTS, b"/lock")) != 0)
+	assert not all(select.select([client.socket], [], [], 0)[0] for client in crowd)
+	END
+'
+
 test_expect_success 'a reader keeps its short session while it waits behind clients that never read' '
 	greedy "$server_port" <<-\END &&
 	crowd, reader = [Session() for _ in range(24)], Session(timeout_ms=2000)

@@ -53,7 +53,8 @@ struct client_job {
 	struct client_socket *client;
 	struct list link; /* A job that waits is on jobs or on blocked. */
 	struct heap_entry by_cost;
-	size_t cost; /* The unit is that of server_input_cost. */
+	size_t cost;       /* The unit is that of server_reads_cost. */
+	bool needs_memory; /* It will make a large reply. */
 };
 
 struct client_socket {
@@ -73,6 +74,7 @@ struct client_socket {
 	msec_t opened_ms;
 	msec_t opened_wall_ms;
 	msec_t output_moved_ms; /* A large reply was made, or the client took output, then. */
+	msec_t wait_began_ms;   /* The client last had to wait for the server then. */
 	bool paused;
 	bool clogged;
 	bool has_xid_64;

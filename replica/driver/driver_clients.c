@@ -135,7 +135,7 @@ void driver_perform_client(struct driver *driver, const struct server_action *ac
 		driver_step_sasl(driver, client, action->bytes);
 	} else {
 		clients_set_paused(&driver->ports->clients, client, action->type == SERVER_PAUSE);
-		driver_plan_renewal(driver);
+		driver_note_wait(client);
 	}
 }
 

@@ -34,12 +34,26 @@ void driver_note_heard(struct driver *driver, connection_id_t id)
 		server_connection_heard(replica_clients_server(driver->replica), id);
 }
 
-void driver_plan_renewal(struct driver *driver)
+static void plan_renewal(struct driver *driver)
 {
 	if (driver->ports->renewal_ms == 0)
 		driver->ports->renewal_ms =
 			loop_now_ms(driver->loop) + 1 +
 			driver->config->min_session_timeout_ms / RENEWALS_PER_TIMEOUT;
+}
+
+void driver_note_wait(struct client_socket *client)
+{
+	client->wait_began_ms = loop_now_ms(client->driver->loop);
+	plan_renewal(client->driver);
+}
+
+/* The server does not read from this client, so it would miss the client's end. */
+static bool may_be_alive(const struct driver *driver, const struct client_socket *client)
+{
+	return client->conn && !conn_has_hung_up(client->conn) &&
+	       loop_now_ms(driver->loop) - client->wait_began_ms <
+		       driver->config->max_session_timeout_ms;
 }
 
 static bool waits_for_server(const struct client_socket *client)
@@ -57,10 +71,10 @@ static void renew_sessions(struct driver *driver)
 	driver->ports->renewal_ms = 0;
 	for (struct client_socket *at = clients_first(clients); at;
 	     at = clients_next(clients, at)) {
-		if (!waits_for_server(at))
+		if (!waits_for_server(at) || !may_be_alive(driver, at))
 			continue;
 		driver_note_heard(driver, at->id);
-		driver_plan_renewal(driver);
+		plan_renewal(driver);
 	}
 }
 
@@ -122,10 +136,10 @@ static bool has_time_for_frame(struct driver *driver, const struct client_socket
 }
 
 /* The driver may have set its timer for this turn already. */
-static void note_waiting(struct driver *driver)
+static void note_waiting(struct client_socket *client)
 {
-	driver_plan_renewal(driver);
-	loop_again(driver->loop);
+	driver_note_wait(client);
+	loop_again(client->driver->loop);
 }
 
 bool driver_allows_frame(struct conn *conn, struct bytes input, void *data)
@@ -135,6 +149,7 @@ bool driver_allows_frame(struct conn *conn, struct bytes input, void *data)
 	struct clients *clients = &driver->ports->clients;
 	struct server *server = replica_clients_server(driver->replica);
 	connection_id_t id = client->id;
+	size_t reads_cost;
 
 	if (driver->state != DRIVER_SERVING || !server || !client->is_admitted)
 		return true;
@@ -142,10 +157,12 @@ bool driver_allows_frame(struct conn *conn, struct bytes input, void *data)
 		list_append(&clients->blocked, &client->input.link);
 	else if (has_time_for_frame(driver, client))
 		return true;
-	client->input.cost = server_input_cost(server, id, input);
+	reads_cost = server_reads_cost(server, id, input);
+	client->input.cost = reads_cost + SERVER_INPUT_BYTE_COST * bytes_size(input);
+	client->input.needs_memory = reads_cost >= SERVER_LARGE_COST;
 	if (!list_is_linked(&client->input.link))
 		clients_add_job(clients, &client->input);
-	note_waiting(driver);
+	note_waiting(client);
 	driver_note_heard(driver, id);
 	return false;
 }
@@ -161,24 +178,20 @@ bool driver_allows_slice(struct conn *conn, void *data)
 	if (!list_is_linked(&client->output.link)) {
 		client->output.cost = conn_output_size(conn) / SENT_BYTES_PER_COST;
 		clients_add_job(&driver->ports->clients, &client->output);
-		note_waiting(driver);
+		note_waiting(client);
 	}
 	return false;
 }
 
 /* ---- waiting jobs ---- */
 
-static bool needs_memory(const struct client_job *job)
-{
-	return job == &job->client->input && job->cost >= SERVER_LARGE_COST;
-}
-
+/* Scarce memory goes to the oldest jobs. Otherwise cheaper ones could always take it first. */
 static struct client_job *find_cheapest(const struct driver *driver)
 {
 	struct heap_entry *first = heap_first(&driver->ports->clients.jobs_by_cost);
 	struct client_job *job = first ? list_item(first, struct client_job, by_cost) : NULL;
 
-	return job && (!needs_memory(job) || has_memory_for_replies(driver)) ? job : NULL;
+	return job && (!job->needs_memory || !is_half_full(driver)) ? job : NULL;
 }
 
 static struct client_job *find_oldest(const struct driver *driver)
@@ -189,7 +202,7 @@ static struct client_job *find_oldest(const struct driver *driver)
 	list_for_each (jobs, at) {
 		struct client_job *job = list_item(at, struct client_job, link);
 
-		if (has_memory || !needs_memory(job))
+		if (has_memory || !job->needs_memory)
 			return job;
 	}
 	return NULL;

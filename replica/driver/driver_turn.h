@@ -11,12 +11,13 @@
  * Otherwise it waits for the end of a turn. Half of the time there goes to the cheapest jobs, so a
  * modest client overtakes greedy ones. The other half goes to the oldest jobs, so none starves.
  *
- * Costly requests also wait in two other cases:
+ * Large reads also wait in two other cases:
  *  - Replies that are being sent take half of clientMemoryLimitMb. Stuck replies do not count,
  *    because their clients may never read. driver_memory.h closes those at the limit.
  *  - The server would answer too many of them after one commit (server_should_defer).
  *
- * The pings of a waiting client are not read, so this module renews its session.
+ * The pings of a waiting client are not read, so this module renews its session: until the client
+ * hangs up, and for at most maxSessionTimeout.
  */
 
 /* These are callbacks of a client's conn. */
@@ -26,7 +27,7 @@ bool driver_allows_slice(struct conn *conn, void *data);
 /* Renew the session of a client that is alive. This calls driver_enter. */
 void driver_note_heard(struct driver *driver, connection_id_t id);
 /* Call this when the server stops reading from a client for a reason of its own. */
-void driver_plan_renewal(struct driver *driver);
+void driver_note_wait(struct client_socket *client);
 
 /* Call this once in each turn. */
 void driver_run_jobs(struct driver *driver);

@@ -24,9 +24,8 @@
 
 enum {
 	MODEST_SIZE_MAX = 4096,
-	/* server_input_cost looks into so many frames, and adds this cost for each byte. */
+	/* server_reads_cost looks into so many frames. */
 	GUESSED_FRAMES_MAX = 8,
-	INPUT_BYTE_COST = 8,
 };
 
 static void take_backlog(struct server *server, struct connection *connection);
@@ -504,18 +503,17 @@ static size_t guess_reads(const struct server *server, const struct connection *
 			continue;
 		/* Looking into a long multiRead would itself be costly. */
 		cost += bytes_size(frame) > MODEST_SIZE_MAX
-				? INPUT_BYTE_COST * bytes_size(frame)
+				? SERVER_INPUT_BYTE_COST * bytes_size(frame)
 				: read_guess(server, connection, &request);
 	}
 	return cost;
 }
 
-size_t server_input_cost(const struct server *server, connection_id_t id, struct bytes input)
+size_t server_reads_cost(const struct server *server, connection_id_t id, struct bytes input)
 {
 	const struct connection *connection = connection_find(server, id);
 
-	return INPUT_BYTE_COST * bytes_size(input) +
-	       (connection ? guess_reads(server, connection, input, GUESSED_FRAMES_MAX) : 0);
+	return connection ? guess_reads(server, connection, input, GUESSED_FRAMES_MAX) : 0;
 }
 
 bool server_should_defer(const struct server *server, connection_id_t id, struct bytes input)

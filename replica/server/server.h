@@ -250,9 +250,9 @@ void server_frame(struct server *server, connection_id_t connection, struct byte
  * The next three functions help a driver to order its work, and are not events. The connection may
  * be unknown. input has frames with their length words, and the last one may be incomplete.
  */
-enum { SERVER_LARGE_COST = 16 << 10 };
-/* Return a quick guess of the work for input. The unit is the work for one byte of a reply. */
-size_t server_input_cost(const struct server *server, connection_id_t connection,
+enum { SERVER_LARGE_COST = 16 << 10, SERVER_INPUT_BYTE_COST = 8 };
+/* Guess the work for the reads in input. The unit is the work for one byte of a reply. */
+size_t server_reads_cost(const struct server *server, connection_id_t connection,
 			 struct bytes input);
 /*
  * One commit can release the queued reads of all connections. Return whether those are so large

@@ -7,6 +7,7 @@
 
 #include <limits.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -235,6 +236,14 @@ void conn_limit_backoff(struct conn *conn, msec_t timeout_ms)
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout, sizeof(timeout));
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_RTO_MAX_MS, &pause_ms_max, sizeof(pause_ms_max));
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_THIN_LINEAR_TIMEOUTS, &on, sizeof(on));
+}
+
+bool conn_has_hung_up(const struct conn *conn)
+{
+	struct pollfd socket = {.events = POLLRDHUP};
+
+	return uv_fileno((const uv_handle_t *)&conn->tcp, &socket.fd) != 0 ||
+	       poll(&socket, 1, 0) > 0;
 }
 
 void conn_set_data(struct conn *conn, void *data)

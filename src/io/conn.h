@@ -214,6 +214,9 @@ void conn_set_keep_alive(struct conn *conn);
  */
 void conn_limit_backoff(struct conn *conn, msec_t timeout_ms);
 
+/* Return whether the peer has closed or reset the connection, even if input is still unread. */
+bool conn_has_hung_up(const struct conn *conn);
+
 /* The owner's pointer that callbacks get; an accepted conn begins with the listener's. */
 void conn_set_data(struct conn *conn, void *data);
 

@@ -153,12 +153,12 @@ static bool has_deferred_input(const struct conn *conn)
 	return conn->is_deferred && conn->state == CONN_OPEN;
 }
 
-/* The bytes stay in the kernel, which reports them again in the next turn. */
+/* Only clients that share the turn wait. The kernel reports their bytes again in the next one. */
 static bool postpone_handshake(struct conn *conn)
 {
 	struct loop_handshakes *handshakes = &conn->loop->handshakes;
 
-	if (conn->state != CONN_SECURING || !conn->options.pool)
+	if (conn->state != CONN_SECURING || !conn->options.callbacks->allows_frame)
 		return false;
 	if (handshakes->end_ns == 0)
 		handshakes->end_ns = uv_hrtime() + HANDSHAKES_NS;
