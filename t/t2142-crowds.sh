@@ -218,4 +218,16 @@ test_expect_success 'a reader keeps its short session while it waits behind clie
 	stop_zkfsd small
 '
 
+test_expect_success 'a silent client is renewed only for maxSessionTimeout' '
+	start_zkfsd brief clientMemoryLimitMb=64 maxSessionTimeout=3000 &&
+	greedy "$server_port" <<-\END &&
+	Session().do(create(b"/d"), *[create(b"/d/%d" % at + b"n" * MB) for at in range(8)])
+	crowd = [Session() for _ in range(100)]
+	for client in crowd:
+	    client.ask(read(GET_CHILDREN, b"/d"))
+	assert crowd[-1].is_closed()
+	END
+	stop_zkfsd brief
+'
+
 test_done

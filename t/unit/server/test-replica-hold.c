@@ -496,6 +496,20 @@ static void test_a_leader_that_steps_down_late_waits_for_its_synchronization(voi
 	expect_outcome(f, OUTCOME_KEPT);
 }
 
+static void test_a_second_election_does_not_shorten_a_former_leaders_hold(void **state)
+{
+	struct fixture *f = *state;
+
+	begin(f);
+	hand_over(f, f->home);
+	isolate(f, f->home);
+	cluster_run(&f->cluster, CLUSTER_HOLD_MS - 1000);
+	cluster_stick(&f->cluster, f->home, true);
+	reconnect_home(f);
+	cluster_cut(&f->cluster, f->home);
+	assert_int_equal(keep_asking(f, 1000), 1000);
+}
+
 /* ---- the report ---- */
 
 static void test_one_line_has_the_cause_the_phases_and_the_connections(void **state)
@@ -586,6 +600,7 @@ int main(void)
 		TEST(test_the_wait_for_a_silent_leader_does_not_shorten_the_hold),
 		TEST(test_a_leader_that_steps_down_early_waits_for_the_election),
 		TEST(test_a_leader_that_steps_down_late_waits_for_its_synchronization),
+		TEST(test_a_second_election_does_not_shorten_a_former_leaders_hold),
 		TEST(test_one_line_has_the_cause_the_phases_and_the_connections),
 		TEST(test_the_trace_has_the_decisions_but_no_path_or_value),
 	};

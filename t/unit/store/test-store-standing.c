@@ -75,8 +75,10 @@ static int epoch_outside_the_wal(const struct rig *rig)
 	sqlite3 *db;
 	int epoch;
 
-	assert_int_equal(sqlite3_open_v2(uri, &db, SQLITE_OPEN_READONLY | SQLITE_OPEN_URI, NULL), 0);
-	assert_int_equal(sqlite3_prepare_v2(db, "select current_epoch from state", -1, &query, NULL), 0);
+	assert_int_equal(sqlite3_open_v2(uri, &db, SQLITE_OPEN_READONLY | SQLITE_OPEN_URI, NULL),
+			 0);
+	assert_int_equal(
+		sqlite3_prepare_v2(db, "select current_epoch from state", -1, &query, NULL), 0);
 	assert_int_equal(sqlite3_step(query), SQLITE_ROW);
 	epoch = sqlite3_column_int(query, 0);
 	assert_int_equal(sqlite3_finalize(query), 0);
