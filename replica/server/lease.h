@@ -12,9 +12,9 @@
  *  - A successor waits for the timeout that the tree has, from its own start. No successor had
  *    started at the lease's backed_ms.
  *
- * A member cannot tell a short outage from a long one, so it closes late: after nine tenths of those
- * times. The client still has time to keep its session at another member, because a leader adds a
- * tick for the sessions of a silent learner, and a successor waits for a silent leader.
+ * A member cannot tell a short outage from a long one, so it closes late: after nine tenths of
+ * those times. The client still has time to keep its session at another member, because a leader
+ * adds a tick for the sessions of a silent learner, and a successor waits for a silent leader.
  *
  * No leader adds time if a link has simply ended, as it does when a process dies, or if the member
  * follows an observer master. During such a hold, the member closes after two thirds.
