@@ -48,6 +48,7 @@ static void check_data(struct buf *buf, struct bytes data)
 		check_written(buf, data);
 	}
 	if (zab_heartbeat_read(data, &heartbeat) == 0 && bytes_size(data) >= ZAB_HEARTBEAT_SIZE &&
+	    ((const uint8_t *)data.data)[ZAB_HEARTBEAT_SIZE - 3] <= 1 &&
 	    ((const uint8_t *)data.data)[ZAB_HEARTBEAT_SIZE - 2] <= 1 &&
 	    ((const uint8_t *)data.data)[ZAB_HEARTBEAT_SIZE - 1] <= 1) {
 		zab_heartbeat_write(buf, &heartbeat);
