@@ -1,5 +1,8 @@
 """The servers of one trial run on the hosts of t/lib/cluster.py."""
+import contextlib
 import os
+import re
+import socket
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -48,7 +51,7 @@ class Ensemble:
         self.setup = setup
         self.host_count = 0
         hosts = [self.add_host() for _ in range(3 + has_observer)]
-        lines = ["maxClientCnxns=0", *setup.config]
+        lines = ["maxClientCnxns=0", "4lw.commands.whitelist=srvr,mntr", *setup.config]
         lines += [f"server.4={host.address}:2888:3888:observer;{CLIENT_PORT}" for host in hosts[3:]]
         for host in reversed(hosts):
             self.start(host, lines)
@@ -70,6 +73,16 @@ class Ensemble:
         (host.home / "slow-sync").write_bytes(bytes(16))
         host.zkfsd = host.start("server", [*self.setup.command, host.home / "zoo.cfg"], env=dict(
             os.environ, LD_PRELOAD=self.setup.slow_sync, SLOW_SYNC=host.home / "slow-sync"))
+
+    def count_lease_closes(self) -> int:
+        """A member that is down, or has no leases, adds nothing."""
+        text = ""
+        for host in self.members.values():
+            with (contextlib.suppress(OSError),
+                  socket.create_connection((host.address, CLIENT_PORT), 5) as server):
+                server.sendall(b"mntr")
+                text += server.makefile().read()
+        return sum(map(int, re.findall(r"lease_closed_connections\t(\d+)", text)))
 
     def select(self, target: str) -> list[cluster.Host]:
         """The target is a role, or "all"."""

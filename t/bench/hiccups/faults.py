@@ -38,20 +38,21 @@ def paused(ensemble: Ensemble, target: str) -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def cut_off(ensemble: Ensemble, target: str, match: str = "") -> Iterator[None]:
+def cut_off(ensemble: Ensemble, target: str, *exceptions: str) -> Iterator[None]:
     """The router drops the target's packets. Unlike cluster.cut_off, it also counts them."""
-    add_rules("loss", "forward", *(f"ip {end} {host.address} {match} counter drop"
-                                   for host in ensemble.select(target)
-                                   for end in ("saddr", "daddr")))
+    add_rules("loss", "forward", *(f"{match} counter accept" for match in exceptions),
+              *(f"ip {end} {host.address} counter drop"
+                for host in ensemble.select(target) for end in ("saddr", "daddr")))
     yield
     counters = run("nft list table ip loss")
     run("nft delete table ip loss")
-    require(re.search("packets [1-9]", counters), "no packet was dropped")
+    require(re.search("packets [1-9].* drop", counters), "no packet was dropped")
+    require(not re.search("packets 0 .* accept", counters), "no packet was spared")
 
 
 def severed(ensemble: Ensemble, target: str) -> contextlib.AbstractContextManager[None]:
     """The target loses the other members, and keeps its clients."""
-    return cut_off(ensemble, target, f"tcp sport != {CLIENT_PORT} tcp dport != {CLIENT_PORT}")
+    return cut_off(ensemble, target, f"tcp sport {CLIENT_PORT}", f"tcp dport {CLIENT_PORT}")
 
 
 @contextlib.contextmanager

@@ -29,13 +29,30 @@ def excesses(build: Means, baseline: Means, judges_pauses: bool) -> list[str]:
     return keys
 
 
-def verdicts(means: dict[str, Means], label: str) -> list[str]:
+def without(names: set[str], outcomes: list[Outcome]) -> Means:
+    """Leave out the disconnections and failed requests of these clients, but not their expiries."""
+    def count(outcome: Outcome, what: str) -> int:
+        return sum(any(each.split()[1] == what for each in incidents)
+                   for name, incidents in outcome["hurt"].items() if name not in names)
+
+    return means_of([dict(each, disconnected=count(each, "disconnected"),
+                          failed=count(each, "failed")) for each in outcomes])
+
+
+def leases_explain(build: list[Outcome], baseline: list[Outcome]) -> bool:
+    lapsed = {name for each in build for name in each.get("lapsed", [])}
+    return not excesses(without(lapsed, build), without(lapsed, baseline), False)
+
+
+def verdicts(trials: dict[str, list[Outcome]], means: dict[str, Means], label: str) -> list[str]:
     found = []
     for name in BASELINES:
         if name not in means or means[name]["clients"] != means[label]["clients"]:
             found.append(f"not compared with {name}")
         elif keys := excesses(means[label], means[name], name == BASELINES[0]):
-            found.append(f"WORSE than {name}: {', '.join(keys)}")
+            is_excused = name != BASELINES[0] and leases_explain(trials[label], trials[name])
+            mark = "LEASES cost more than on" if is_excused else "WORSE than"
+            found.append(f"{mark} {name}: {', '.join(keys)}")
     return found
 
 
@@ -56,7 +73,7 @@ def print_row(row: str, outcomes: list[Outcome], label: str, verbosity: int) -> 
         else:
             trials.setdefault(outcome["server"], []).append(outcome)
     means = {name: means_of(each) for name, each in trials.items() if each}
-    marks = "; ".join(verdicts(means, label)) if label in means else ""
+    marks = "; ".join(verdicts(trials, means, label)) if label in means else ""
     for name, mean in means.items():
         cells = [f"{round(mean[key], 1):{len(key)}g}" for key in COUNTS]
         cells += [f"{mean[key]:{len(key)}.2f}" for key in PAUSES]

@@ -7,6 +7,7 @@ import itertools
 import json
 import os
 import random
+import re
 import resource
 import statistics
 import sys
@@ -73,6 +74,13 @@ def await_recovery(witnesses: list[Witness]) -> None:
             witness.note("stranded")
 
 
+def find_lapsed(witnesses: list[Witness], lease_count: int) -> list[str]:
+    """Return whom a lease has disconnected. That is unknown unless leases explain every close."""
+    closed = [each.name for each in witnesses for _, what, detail in each.incidents
+              if what == "disconnected" and re.search("by the server|by peer", detail)]
+    return sorted(set(closed)) if len(closed) <= lease_count else []
+
+
 def summarize(witnesses: list[Witness], began: float) -> dict[str, Any]:
     pauses = [max(each.pause_s, each.waited_s()) for each in witnesses if each.is_busy]
     counts = {what: sum(each.has(what) for each in witnesses)
@@ -111,7 +119,7 @@ def measure(row: Row, setup: Setup) -> dict[str, Any]:
         require(host.zkfsd.poll() is None or (row.ends_leader and role == "leader"),
                 f"the server of {host.name} ended with status {host.zkfsd.returncode}")
     return dict(summarize(witnesses, began), elections=thread.epoch() - epoch, began=clock,
-                lag_s=thread.lag_s,
+                lag_s=thread.lag_s, lapsed=find_lapsed(witnesses, ensemble.count_lease_closes()),
                 members={role: host.number for role, host in ensemble.members.items()})
 
 
