@@ -12,8 +12,8 @@
  * whole ensemble is slow. So the session moves earlier only if all of this is true:
  *
  *  1. The mount holds a lock.
- *  2. The session has waited a sixth of its timeout for any answer. A server answers in order, so
- *     one without a leader falls silent, too, as soon as a holder asks about its lock.
+ *  2. The session has waited a sixth of its timeout for any answer. While a request waits, pings
+ *     do not count, so a server without a leader is silent once a holder asks about its lock.
  *  3. Another server has then accepted a new session, a scout, and answered its sync. That server
  *     has a quorum, and accepts the mount's TLS and login.
  *  4. The session still has no answer a moment later. After an election, all answer at once.

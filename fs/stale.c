@@ -138,7 +138,7 @@ static bool awaits_reply(const struct stale *stale)
 
 static void check_connection(struct stale *stale, msec_t now_ms)
 {
-	msec_t heard_ms = zk_client_last_heard(client_session(stale->fs->client));
+	msec_t heard_ms = zk_client_last_progress(client_session(stale->fs->client));
 
 	if (heard_ms > stale->quiet_ms) {
 		begin_quiet(stale, heard_ms);

@@ -60,7 +60,7 @@ cmocka.h
 driver_parts='impl limits metrics room history store wrong_tree past sasl memory ports turn words clients listen feeds peers members commit open restore transfer admin view checkup'
 
 # The server's modules from the bottom up (replica/server/server_impl.h); none includes a later one.
-server_parts='action queue connection limiting reply local lease touch keeper authentication usage past watching read proposal forward sync move removal relay learners establish intake role hold commit'
+server_parts='action queue connection limiting reply local lease ping touch keeper authentication usage past watching read proposal forward sync move removal relay learners establish intake role hold commit'
 
 # What is the same function of its arguments on every replica, and nothing else.
 pure='src/zk replica/crc replica/quorum replica/zab replica/tree replica/metrics replica/server replica/admin'

@@ -114,7 +114,7 @@ story_of () {
 	lease-without-quorum|trunc-to-applied|keep-old-tail|skip-own-promise) echo failovers ;;
 	new-lines-suffice) echo resized ;;
 	stalled-leads) echo stalled ;;
-	old-quorum-suffices|activate-early) echo reconfigured ;;
+	old-quorum-suffices|activate-early|reconfig-before-logged) echo reconfigured ;;
 	*) echo new ;;
 	esac
 }

@@ -1,5 +1,5 @@
 #!/bin/sh
-test_description='one stalled disk stops neither the reads of its member nor the writes of the others'
+test_description='one stalled disk stops neither reads nor writes'
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/ensemble.sh"
 . "$srcdir/t/lib/reconfig.sh"
@@ -40,13 +40,20 @@ while_frozen () {
 	} | zk_at 1 run "$(address_of 3)" "$@"
 }
 
-only_its_writers_wait () {
+# A member runs ahead of its log by at most 2 MiB.
+only_its_large_writes_wait () {
 	while_frozen <<-\EOF
-		own = writer.set_async("/x", b"own")
+		writer.set_async("/x", b"own").get(timeout=20)
+		assert reader.get_async("/x").get(timeout=20)[0] == b"own"
+		for value in b"1", b"2":
+		    writer.set_async("/x", value * 1000000).get(timeout=20)
+		own = writer.set_async("/x", b"3" * 1000000)
+		while zk.get("/x")[0][:1] != b"3":
+		    zk.sync("/x")
 		for _ in range(10):
 		    zk.set_async("/x", b"other").get(timeout=20)
 		    zk.sync_async("/x").get(timeout=20)
-		    assert reader.get_async("/x").get(timeout=20)[0] == b"before"
+		    assert reader.get_async("/x").get(timeout=20)[0][:1] == b"2"
 		assert not own.ready()
 		subprocess.check_call(["fsfreeze", "-u", "3"])
 		own.get(timeout=20)
@@ -61,15 +68,29 @@ test_expect_success 'member 3 has its data, its configuration and its log file o
 	zk_at 1 create /x
 '
 
-test_expect_success 'on a follower, only its own writers wait' '
+test_expect_success 'on a follower, only its own writers wait, and only after 2 MiB' '
 	lead_with 2 &&
-	only_its_writers_wait
+	only_its_large_writes_wait
 '
 
-test_expect_success 'on the leader, only its own writers wait' '
+test_expect_success 'on the leader, only its own writers wait, and only after 2 MiB' '
 	lead_with 3 &&
-	only_its_writers_wait
+	only_its_large_writes_wait
 '
+
+test_expect_success 'a member that is killed ahead of its log starts again, and has the write' - <<\EOT
+	lead_with 3 &&
+	while_frozen "$(cat 3/pid)" <<-\EOF &&
+		for number in range(5000):
+		    last = writer.create_async("/x/%d" % number)
+		last.get(timeout=60)
+		os.kill(int(args[1]), 9)
+	EOF
+	fsfreeze -u 3 &&
+	wait_for 20 "! alive $(cat 3/pid)" &&
+	start_member zkfsd 3 &&
+	zk_at 3 get /x/4999
+EOT
 
 test_expect_success 'a reconfig commits without the disk of the leader, which stores it later' - <<\EOT
 	lead_with 3 &&

@@ -166,7 +166,10 @@ void driver_update_intake(struct driver *driver, bool is_paused)
 	bool intake = driver->state == DRIVER_SERVING && is_admitted && !is_paused &&
 		      store_queue_size(driver->store) < APPEND_QUEUE_SIZE;
 
-	if (!is_admitted && store_is_writing_tree(driver->store))
+	/* A wait for the log says nothing about the speed of the tree's database. */
+	if (store_tree_awaits_log(driver->store))
+		pace_begin(&driver->disk->pace, loop_now_ms(driver->loop));
+	else if (!is_admitted && store_is_writing_tree(driver->store))
 		replica_set_tree_behind(driver->replica, true);
 	if (intake == driver->disk->intake)
 		return;
@@ -235,7 +238,6 @@ static bool can_wait_for_history(struct driver *driver)
 	       driver->disk->handed_count <= WAITING_COUNT_MAX;
 }
 
-/* The tree is behind its log on disk, but what was applied is in the log: it may be written. */
 void driver_write_tree(struct driver *driver)
 {
 	struct tree *tree = replica_tree(driver->replica);
@@ -256,7 +258,7 @@ void driver_write_tree(struct driver *driver)
 
 /*
  * A snapshot of Apache's may hold parts of any transaction that arrived before UPTODATE. A learner
- * serves from then on, but applies the last of them only when they are in its log.
+ * serves from then on, but may apply the last of them later.
  */
 void driver_plan_history(struct driver *driver, bool is_serving)
 {

@@ -11,6 +11,7 @@
 #include "replica/server/limiting.h"
 #include "replica/server/local.h"
 #include "replica/server/past.h"
+#include "replica/server/ping.h"
 #include "replica/server/proposal.h"
 #include "replica/server/queue.h"
 #include "replica/server/read.h"
@@ -82,8 +83,10 @@ static bool answer_first(struct server *server, struct connection *connection,
 
 static bool is_throttled(const struct server *server, const struct connection *connection)
 {
+	const struct server_queues *queues = &server->queues;
+
 	return connection->queue_count > 0 &&
-	       (server->queues.count - server->queues.past_count > server->queues.count_max ||
+	       (queues->count - queues->past_count - queues->ping_count > queues->count_max ||
 		connection->queued_size > CONNECTION_QUEUED_SIZE_MAX ||
 		connection->answer_size > CONNECTION_ANSWER_SIZE_MAX);
 }
@@ -133,6 +136,8 @@ static void take_read(struct server *server, struct connection *connection,
 	queued->answer_size = (uint32_t)read_estimate(server, connection, request);
 	connection->answer_size += queued->answer_size;
 	server->queues.answer_size += queued->answer_size;
+	if (request->opcode == ZK_OP_PING)
+		ping_review(server, connection);
 }
 
 /*

@@ -23,6 +23,7 @@ server_sources = \
 	%D%/move.c %D%/move.h \
 	%D%/mutation.h \
 	%D%/past.c %D%/past.h \
+	%D%/ping.c %D%/ping.h \
 	%D%/proposal.c %D%/proposal.h \
 	%D%/queue.c %D%/queue.h \
 	%D%/read.c %D%/read.h \

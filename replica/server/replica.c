@@ -409,8 +409,10 @@ static void log_lapsed(struct replica *replica)
 static void share_lease(struct replica *replica)
 {
 	const struct zab_config *config = &replica->config.zab;
+	bool is_in_touch = zab_is_in_touch(replica->zab, replica->now_ms);
 
 	server_set_lease(replica->server, zab_get_lease(replica->zab));
+	server_set_patience(replica->server, is_in_touch ? replica->config.hold_ms : 0);
 	server_pause_expiries(replica->server,
 			      zab_expiry_pause_end_ms(replica->zab, replica->now_ms),
 			      config->sync_limit * config->tick_ms + config->tick_ms);

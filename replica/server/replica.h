@@ -25,7 +25,7 @@
  *	zab  --ROLE----->  a server for every role that serves; hidden or none while LOOKING
  *
  * The tree is the replica's and outlives the servers. It is at `delivered`, the
- * zxid up to which transactions are committed and logged here.
+ * zxid up to which transactions are committed and delivered here.
  *
  * A standalone has no zab: what is appended is committed once it is logged.
  *

@@ -188,6 +188,8 @@ void server_set_terms(struct server *server, struct server_terms terms);
 void server_set_lease(struct server *server, struct zab_lease lease);
 /* Expiries wait for the latest such time, each for at most delay_max_ms. It causes no action. */
 void server_pause_expiries(struct server *server, msec_t until_ms, msec_t delay_max_ms);
+/* Pings may overtake a request until it has waited for this long (ping.h). It causes no action. */
+void server_set_patience(struct server *server, msec_t patience_ms);
 
 /* Return the flags that a client would read now (src/zk/keeper.h). */
 zk_features_t server_offered_features(const struct server *server);
@@ -289,7 +291,7 @@ void server_sasl_stepped(struct server *server, connection_id_t connection,
 void server_past_answered(struct server *server, connection_id_t connection, struct bytes replies);
 
 /*
- * Not on a learner: every proposal up to zxid is committed and durable here: apply and answer.
+ * Not on a learner: every proposal up to zxid is committed: apply and answer.
  * On a standalone that is what the log has on disk.
  */
 void server_committed(struct server *server, zxid_t zxid);

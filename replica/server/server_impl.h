@@ -31,7 +31,7 @@
  *	            read  watching  past                       from the tree, or from the history
  *	               |
  *	clients     usage  authentication  keeper              load, rights and extensions
- *	            touch  lease  local                        how long a session lives
+ *	            touch  ping  lease  local                  how long a session lives
  *	               |
  *	output      reply  limiting  connection  queue  action
  *
@@ -112,6 +112,7 @@ struct server_queues {
 	struct spool writes; /* Writes that keep their bodies are allocated here. */
 	struct spool others; /* Other requests and the proposals are allocated here. */
 	size_t count;
+	size_t ping_count;  /* This many of them are pings, which count_max does not limit. */
 	size_t past_count;  /* This many of them ask about the past, and count for no limit. */
 	uint32_t count_max; /* It is this server's part of globalOutstandingLimit. */
 	size_t answer_size; /* The answers to the reads are expected to have this size. */
@@ -140,6 +141,12 @@ struct server_leases {
 	size_t lapsed_count;
 };
 
+/* ping.h */
+struct server_pings {
+	msec_t patience_ms; /* See server_set_patience. */
+	msec_t reviewed_ms;
+};
+
 struct server {
 	struct server_config config;
 	struct server_terms terms;
@@ -151,6 +158,7 @@ struct server {
 	struct role_state role;
 	struct server_hold hold;
 	struct server_leases leases;
+	struct server_pings pings;
 	struct server_intake intake;
 	struct server_connections connections;
 	struct server_queues queues;

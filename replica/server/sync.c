@@ -134,7 +134,7 @@ bool sync_await(struct server *server, struct queued *queued, zxid_t zxid)
 }
 
 /*
- * The leader's commits came before its answer on the link, but not all may be logged here yet. The
+ * The leader's commits came before its answer on the link, but not all may be applied here yet. The
  * proposals that are known now include them. A leader knows what it had proposed before the sync.
  */
 bool sync_take_answer(struct server *server, struct sync_answer *ret_answer)

@@ -4,6 +4,7 @@
 #include "replica/server/lease.h"
 #include "replica/server/limiting.h"
 #include "replica/server/local.h"
+#include "replica/server/ping.h"
 #include "replica/server/proposal.h"
 #include "replica/server/queue.h"
 #include "replica/server/removal.h"
@@ -106,6 +107,7 @@ void server_tick(struct server *server, msec_t now_ms, msec_t wall_ms)
 	server->now_ms = now_ms;
 	server->wall_ms = wall_ms;
 	lease_tick(server);
+	ping_tick(server);
 	close_sessionless(server);
 	do_what_is_due(server);
 	watches_sweep(&server->watches);
@@ -129,6 +131,7 @@ msec_t server_next_tick_ms(const struct server *server)
 	if (due_ms < server->now_ms || watches_need_sweep(&server->watches))
 		return server->now_ms;
 	due_ms = msec_min(due_ms, lease_next_tick_ms(server));
+	due_ms = msec_min(due_ms, ping_next_tick_ms(server));
 	if (!server->intake.is_open)
 		return due_ms;
 	if (silence)

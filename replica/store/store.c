@@ -189,6 +189,7 @@ static struct store *alloc_store(const struct store_options *options,
 	store->gather_due_us = INT64_MAX;
 	list_init(&store->stage_batches);
 	list_init(&store->voids);
+	list_init(&store->early_writeouts);
 	list_init(&store->writeouts);
 	list_init(&store->written);
 	ASSERT(pthread_mutex_init(&store->mutex, NULL) == 0);
@@ -221,6 +222,7 @@ static void free_store(struct store *store)
 	}
 	store_job_free(store->free_jobs[0]);
 	store_job_free(store->free_jobs[1]);
+	free_writeouts(&store->early_writeouts);
 	free_writeouts(&store->writeouts);
 	free_writeouts(&store->written);
 	store_lag_release(&store->lag);
@@ -495,6 +497,20 @@ static void tell_tree(struct store *store, struct store_writeout *written)
 	store->events.tree_durable(store->state.tree_zxid, store->data);
 }
 
+/* The tree on disk must never be ahead of the log. */
+static void release_writeouts(struct store *store)
+{
+	list_for_each_safe (&store->early_writeouts, at) {
+		if (list_item(at, struct store_writeout, link)->zxid > store->state.logged_zxid)
+			return;
+		list_remove(at);
+		store_lock(store);
+		list_append(&store->writeouts, at);
+		store_wake(store, STORE_TREE_WORKER);
+		store_unlock(store);
+	}
+}
+
 /* Of a generation that was aborted meanwhile nobody wants to hear. */
 static void tell_log(struct store *store, const struct store_news *done)
 {
@@ -511,6 +527,7 @@ static void tell_log(struct store *store, const struct store_news *done)
 		return;
 	if (store->is_standalone && !store->staged_generation)
 		store->state.standing = ZAB_ALONE;
+	release_writeouts(store);
 	store->events.log_durable(done->zxid, store->data);
 }
 
@@ -740,16 +757,23 @@ bool store_can_write_tree(const struct store *store)
 	       !store_has_chores(store);
 }
 
+bool store_tree_awaits_log(const struct store *store)
+{
+	size_t count = 0;
+
+	list_for_each (&store->early_writeouts, at)
+		count++;
+	return count > 0 && count == store->writeout_count;
+}
+
 void store_write_tree(struct store *store, struct store_writeout *writeout)
 {
 	ASSERT(store->is_loaded && store_can_write_tree(store));
-	ASSERT(writeout->zxid >= store->handed_zxid && writeout->zxid <= store->state.logged_zxid);
+	ASSERT(writeout->zxid >= store->handed_zxid && writeout->zxid <= store->appended_zxid);
 	store->handed_zxid = writeout->zxid;
 	store->writeout_count++;
-	store_lock(store);
-	list_append(&store->writeouts, &writeout->link);
-	store_wake(store, STORE_TREE_WORKER);
-	store_unlock(store);
+	list_append(&store->early_writeouts, &writeout->link);
+	release_writeouts(store);
 }
 
 void store_tune_memory(void)

@@ -333,11 +333,14 @@ void store_writeout_add(void *writeout, const struct tree_change *change);
  */
 bool store_is_writing_tree(const struct store *store);
 bool store_can_write_tree(const struct store *store);
+/* Return whether the oldest of them still waits for the log. */
+bool store_tree_awaits_log(const struct store *store);
 
 /*
  * Hand it to the tree worker, which writes it in one transaction, behind those
  * before; the store owns it from now on. store_can_write_tree must hold; zxid
- * must be durable in the log, and not below that of the one before.
+ * must be appended, and not below that of the one before. The write-out waits
+ * for log_durable(zxid); an earlier store_close drops it.
  * -> tree_durable, for each
  */
 void store_write_tree(struct store *store, struct store_writeout *writeout);

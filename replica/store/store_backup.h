@@ -7,7 +7,7 @@
 
 /*
  * A copy of a server's databases, whether it runs or not: of one zxid, with all that was
- * acknowledged before. They are only read.
+ * in its log before. They are only read.
  *
  * The copy is another server's data directory: a standalone that is started with it serves it, and
  * in an ensemble its standing is ZAB_COPY (replica/quorum/standing.h).

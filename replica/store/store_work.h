@@ -123,7 +123,8 @@ struct store {
 	int64_t gather_due_us; /* when what waits for company is committed; INT64_MAX: none does */
 	int64_t slowest_us;    /* of the commits that were told since it was asked for */
 	size_t writeout_count; /* handed over, and not yet told to be durable */
-	zxid_t handed_zxid;    /* the last one's, or the tree's */
+	struct list early_writeouts; /* These wait for the log, oldest first. */
+	zxid_t handed_zxid;          /* the last one's, or the tree's */
 	bool has_told_failure;
 	struct list chores;       /* struct store_chore, until they are done; oldest first */
 	int64_t chore_wait_ms;    /* The loop has waited so long since that list was empty. */

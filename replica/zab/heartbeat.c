@@ -42,15 +42,21 @@ static msec_t predecessor_due_ms(const struct zab *zab)
 	       msec_min(zab_sync_limit_ms(zab), PREDECESSOR_SILENCES * silence_ms);
 }
 
+/* A reconnection needs both an answer of a quorum and a commit. */
+static bool is_stalled(const struct zab *zab, msec_t now_ms)
+{
+	msec_t limit_ms =
+		msec_max(zab->config.tick_ms, SILENT_HEARTBEATS * zab->config.heartbeat_ms);
+
+	return now_ms - zab->syncs.confirmed_ms > limit_ms ||
+	       (leader_awaits_commit(zab) && now_ms - zab->lead.awaited_since_ms > limit_ms);
+}
+
 msec_t zab_expiry_pause_end_ms(const struct zab *zab, msec_t now_ms)
 {
-	msec_t tick_ms = zab->config.tick_ms;
-	msec_t limit_ms = msec_max(tick_ms, SILENT_HEARTBEATS * zab->config.heartbeat_ms);
-
 	if (zab->state != ZAB_LEADING || !zab->is_serving)
 		return ZAB_NEVER_MS;
-	return tick_ms +
-	       (now_ms - zab->syncs.confirmed_ms > limit_ms ? now_ms : predecessor_due_ms(zab));
+	return zab->config.tick_ms + (is_stalled(zab, now_ms) ? now_ms : predecessor_due_ms(zab));
 }
 
 /* ---- a leader or an observer master ---- */

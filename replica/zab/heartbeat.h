@@ -23,8 +23,8 @@
  * observer master does the same with the lease that it has received.
  *
  * Expiries. Clients whose leases have ended must be able to reconnect, so a leader pauses expiries
- * in two cases, and for one more tick: while no quorum answers it, and while a silent predecessor
- * may still come back. Apache's members would not have replaced that leader yet.
+ * in two cases, and for one more tick: while no quorum answers it or commits, and while a silent
+ * predecessor may still come back. Apache's members would not have replaced that leader yet.
  *
  * Moves. A member may keep a client's connection through an election only if every leader since has
  * logged the moves of sessions (replica/server/move.h). An epoch can pass without a transaction, so

@@ -204,6 +204,7 @@ static bool commit_some(struct zab *zab)
 	from = history_after(&zab->history, zab->known);
 	to = end_of_quorum(zab, from, history_after(&zab->history, acked));
 	zab->known = history_at(&zab->history, to - 1)->zxid;
+	zab->lead.awaited_since_ms = zab->now_ms;
 	for (size_t i = from; i < to; i++) {
 		const struct history_entry *entry = history_at(&zab->history, i);
 
@@ -213,6 +214,11 @@ static bool commit_some(struct zab *zab)
 	zab_advance(zab);
 	leader_sync_advance(zab);
 	return true;
+}
+
+bool leader_awaits_commit(const struct zab *zab)
+{
+	return zab->known < zab_appended(zab);
 }
 
 void leader_commit(struct zab *zab)
@@ -298,6 +304,8 @@ void zab_propose(struct zab *zab, zxid_t zxid, struct blob *txn)
 		learner->sent = zxid;
 		leader_watch_acks(zab, learner);
 	}
+	if (!leader_awaits_commit(zab))
+		zab->lead.awaited_since_ms = zab->now_ms;
 	zab->lead.proposed = zxid;
 	zab_append(zab, zxid, txn);
 	leader_check_lag(zab);

@@ -600,6 +600,7 @@ static void take_uptodate(struct zab *zab)
 		(long long)zab->follow.leader, zab->follow.epoch,
 		(unsigned long long)zab->delivered);
 	zab_serve(zab, zab->follow.epoch);
+	zab_advance(zab); /* The wait for the log begins now. */
 	send_newleader_ack(zab);
 	learner_ack(zab);
 	if (zab->config.has_observer_masters && zab->state == ZAB_FOLLOWING)

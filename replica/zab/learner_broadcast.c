@@ -106,7 +106,7 @@ static void take_commit(struct zab *zab, zxid_t zxid)
 	}
 	if (zxid <= zab->known)
 		return;
-	zab->known = zxid; /* delivered when it is logged here, too */
+	zab->known = zxid;
 	/* Only the leader of an established epoch commits in it, so its history is committed too.
 	 */
 	if (zab->follow.phase == FOLLOW_ACKED && zxid_epoch(zxid) == zab->follow.epoch &&

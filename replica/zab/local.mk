@@ -4,6 +4,7 @@ zab_sources = \
 	%D%/action.c \
 	%D%/candidacy.c %D%/candidacy.h \
 	%D%/contacts.c %D%/contacts.h \
+	%D%/delivery.c %D%/delivery.h \
 	%D%/destination.c %D%/destination.h \
 	%D%/digests.c %D%/digests.h \
 	%D%/election.c %D%/election.h \

@@ -20,8 +20,7 @@ enum zab_mutation {
 	ZAB_MUTATION_DIFF_WITH_HOLE,         /* one transaction is left out of a DIFF */
 	ZAB_MUTATION_APPLY_TAIL_AT_RESTART,  /* the uncommitted tail counts as committed */
 	ZAB_MUTATION_APPLY_BEFORE_UPTODATE,  /* commits of a sync are delivered as they come */
-	ZAB_MUTATION_COMMIT_BEFORE_LOGGED,   /* a COMMIT is delivered that the own log does not hold
-					      */
+	ZAB_MUTATION_RECONFIG_BEFORE_LOGGED, /* delivery runs ahead past a reconfig */
 	ZAB_MUTATION_KEEP_LOG_AT_SNAP,       /* a SNAP leaves the old log valid */
 	ZAB_MUTATION_VOTE_DELIVERED,         /* votes with the delivered zxid, not the logged one */
 	ZAB_MUTATION_REUSE_EPOCH,            /* the new epoch is max(acceptedEpoch), not plus one */

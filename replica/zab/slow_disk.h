@@ -12,8 +12,7 @@
  * A slow tree's database stops the writes of all members. The leader hands over when one checkpoint
  * has held them back for twice the limit. A follower declines if its own has done so for the limit.
  *
- * A slow log is no reason. The followers commit without it, and the leader's own clients would wait
- * for it in any role.
+ * A slow log is no reason. The followers commit without it, and delivery runs ahead (delivery.h).
  *
  * After such a handover, a server makes no other for 120 times the limit. So the leadership comes
  * to rest even if it is the leader's role that makes a disk slow.

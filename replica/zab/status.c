@@ -119,7 +119,7 @@ void zab_check(const struct zab *zab)
 	if (IS_MUTATED(zab))
 		return;
 	ASSERT(zab->delivered <= zab->committed);
-	ASSERT(zab->committed <= zab->logged);
+	ASSERT(zab->committed <= history_last(&zab->history));
 	ASSERT(zab->logged <= history_last(&zab->history));
 	ASSERT(zab->committed <= zab->known);
 	if (zab->state == ZAB_LEADING)

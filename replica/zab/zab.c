@@ -147,29 +147,6 @@ bool zab_is_drained(const struct zab *zab)
 	return zab->logged == zab_appended(zab) && zab->pending_count == 0 && zab->truncating == 0;
 }
 
-void zab_advance(struct zab *zab)
-{
-	zxid_t target = zab->known < zab->logged ? zab->known : zab->logged;
-
-	if (MUTATES(zab, ZAB_MUTATION_COMMIT_BEFORE_LOGGED))
-		target = zab->known;
-	if (!zab->may_deliver)
-		return;
-	for (size_t i = history_after(&zab->history, zab->delivered); i < zab->history.count; i++) {
-		const struct history_entry *entry = history_at(&zab->history, i);
-
-		if (entry->zxid > target)
-			break;
-		zab_emit_txn(zab, ZAB_DELIVER, entry->zxid, entry->txn, 0);
-		zab->delivered = entry->zxid;
-		if (zab->digests.awaits_zxid)
-			digests_note_delivery(zab);
-		zab_activate_reconfig(zab, entry);
-	}
-	if (target > zab->committed)
-		zab->committed = target;
-}
-
 void zab_trim(struct zab *zab)
 {
 	zxid_t limit = zab->tree;
@@ -229,6 +206,7 @@ void zab_config_init(struct zab_config *config)
 		.history_count_max = 100000,
 		.pinned_size_max = 256 * 1024 * 1024,
 		.slow_disk_ms = 5000,
+		.log_wait_ms = 250,
 		.batch_size = 2 * 1024 * 1024,
 		.outstanding_size_max = 64 * 1024 * 1024,
 	};
@@ -426,6 +404,8 @@ void zab_tick(struct zab *zab, msec_t now_ms)
 	if (zab->is_dead)
 		return;
 	election_tick(&zab->election, now_ms);
+	if (now_ms >= delivery_next_tick_ms(zab))
+		zab_advance(zab);
 	if (zab->state == ZAB_LEADING)
 		leader_tick(zab);
 	else if (zab->state != ZAB_LOOKING)
@@ -454,9 +434,7 @@ msec_t zab_next_tick_ms(const struct zab *zab)
 		role = zab->look_at_ms;
 	else
 		role = contacts_next_tick_ms(zab);
-	if (master < role)
-		role = master;
-	return election < role ? election : role;
+	return msec_min(msec_min(election, role), msec_min(master, delivery_next_tick_ms(zab)));
 }
 
 void zab_notification(struct zab *zab, int64_t sid, struct bytes bytes)
@@ -654,7 +632,7 @@ void zab_tree_durable(struct zab *zab, zxid_t zxid)
 	if (zab->is_dead || zab->is_staging)
 		return; /* the old generation's, or one that may become void */
 	ASSERT(zxid >= zab->tree);
-	ASSERT(zxid <= zab->delivered);
+	ASSERT(zxid <= zab->delivered && zxid <= zab->logged);
 	zab->tree = zxid;
 	zab_trim(zab);
 }
@@ -713,6 +691,23 @@ bool zab_can_propose(const struct zab *zab)
 zxid_t zab_known_committed(const struct zab *zab)
 {
 	return zab->known;
+}
+
+bool zab_is_in_touch(const struct zab *zab, msec_t now_ms)
+{
+	enum { RECENT_MS = 1000 }; /* Any leader sends four heartbeats in this time. */
+	msec_t recent_ms = now_ms - RECENT_MS;
+
+	/* On a slow link, the heartbeats wait while commits still arrive. */
+	if (zab->is_serving)
+		return msec_max(zab->lease.backed_ms, zab->delivery.last_ms) > recent_ms &&
+		       !delivery_is_blocked(zab);
+	/* An election begins only after the last sync. */
+	if (zab->state == ZAB_LOOKING)
+		return !zab_is_drained(zab) && zab->looking_since_ms > recent_ms;
+	if (zab->state == ZAB_LEADING)
+		return zab->lead.phase > LEAD_DISCOVERY;
+	return zab->follow.phase > FOLLOW_INFO;
 }
 
 msec_t zab_sync_advanced_ms(const struct zab *zab)

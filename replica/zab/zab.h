@@ -40,9 +40,9 @@
  * (quorum/marks.h). A link is a connection on a quorum port, a number of the driver's choice, never
  * used twice.
  *
- * Zxids: logged >= committed >= delivered >= tree
+ * Zxids: committed >= delivered >= tree, and logged >= tree
  *	logged      the last one that is durable in the own log: votes, ACKEPOCH, sync decisions
- *	committed   known to be committed, and logged here
+ *	committed   known to be committed, and logged or delivered here
  *	delivered   handed to the application by ZAB_DELIVER
  *	tree        durable in the tree's database; below it the log may be gone
  *
@@ -56,7 +56,7 @@
  *  4. Nothing of a new epoch is logged before that but what the leader sends as history.
  *  5. A transaction is acknowledged when it is durable, in order, and behind NEWLEADER: a leader
  *     takes the first ACK for NEWLEADER's.
- *  6. Nothing is delivered before it is committed and logged here, and nothing of a sync before
+ *  6. Nothing is delivered before it is committed (zab/delivery.h), and nothing of a sync before
  *     UPTODATE, or before a commit of the new epoch that follows NEWLEADER.
  *  7. LOOKING begins when everything appended is durable, and a vote names the last logged zxid,
  *     committed or not.
@@ -75,7 +75,7 @@
  * 15. A log is truncated only on a leader's order, and never below what was delivered.
  *
  * Invariants (zab_check):
- *  1. the four zxids are in order, and history (quorum/history.h) is contiguous from its base to
+ *  1. the zxids are in that order, and history (quorum/history.h) is contiguous from its base to
  *     the last appended
  *  2. what is proposed in an epoch has the counters 1, 2, 3, ... (on send and on receive)
  *  3. accepted_epoch >= current_epoch; acknowledged NEWLEADER of e means current_epoch == e durable
@@ -111,6 +111,8 @@ struct zab_config {
 	size_t outstanding_size_max;
 	/* This limits how long the tree's database may hold writes back (zab/slow_disk.h). */
 	msec_t slow_disk_ms;
+	/* Commits wait this long for the server's own log (zab/delivery.h). */
+	msec_t log_wait_ms;
 	/* Whether an empty store may vote at once: the operator says that this is a new ensemble.
 	 */
 	bool may_bootstrap;
@@ -301,6 +303,11 @@ void zab_sessions_reported(struct zab *zab);
 struct zab_lease zab_get_lease(const struct zab *zab);
 /* Return the time before which this leader must expire no session (zab/heartbeat.h). */
 msec_t zab_expiry_pause_end_ms(const struct zab *zab, msec_t now_ms);
+/*
+ * Return whether the server keeps up with a quorum, or synchronizes with one. If not, its clients
+ * may be served sooner elsewhere.
+ */
+bool zab_is_in_touch(const struct zab *zab, msec_t now_ms);
 /* Return when a role that does not serve yet began, or last made progress. */
 msec_t zab_sync_advanced_ms(const struct zab *zab);
 
@@ -363,7 +370,7 @@ enum zab_action_type {
 	/* To the application. */
 	ZAB_MEASURE_TREE, /* zxid: the last one that was delivered -> zab_tree_measured */
 	ZAB_ROLE,         /* state, epoch, is_serving: see below */
-	ZAB_DELIVER,      /* zxid, txn: committed and logged; in order, without a gap */
+	ZAB_DELIVER,      /* zxid, txn: committed; in order, without a gap */
 	ZAB_RECEIVED,     /* packet of link for the application: REQUEST, REVALIDATE, SYNC, PING (a
 			     learner's table; sid is who) */
 	ZAB_PINGED,       /* we are asked for our touched sessions: answer with zab_pong */

@@ -3,6 +3,7 @@
 
 #include "replica/quorum/history.h"
 #include "replica/zab/contacts.h"
+#include "replica/zab/delivery.h"
 #include "replica/zab/destination.h"
 #include "replica/zab/digests.h"
 #include "replica/zab/handover.h"
@@ -162,6 +163,7 @@ struct lead {
 	bool is_log_busy;
 	zxid_t log_at;
 	msec_t log_until_ms;
+	msec_t awaited_since_ms; /* The next commit has been awaited since then. */
 	msec_t ping_at_ms;
 	msec_t heartbeat_at_ms;
 	uint32_t moves_since;
@@ -296,6 +298,7 @@ struct zab {
 	zxid_t committed;
 	zxid_t delivered;
 	zxid_t tree;
+	struct delivery delivery;
 	bool may_deliver;              /* the epoch is known to be established */
 	struct marks marks;            /* of the first transactions of epochs */
 	struct identity identity;      /* as it is durable */
@@ -464,8 +467,6 @@ void zab_truncate(struct zab *zab, zxid_t zxid);
 bool zab_is_drained(const struct zab *zab);
 /* Unless its installation is on its way. */
 void zab_abort_staged(struct zab *zab);
-/* Deliver what is known to be committed and is logged. */
-void zab_advance(struct zab *zab);
 /* Forget history that neither the tree, a learner nor a maximum wants kept. */
 void zab_trim(struct zab *zab);
 
@@ -608,6 +609,7 @@ void leader_take_report(struct zab *zab, struct learner *learner, const struct z
 bool leader_is_quorum(const struct zab *zab, const struct zab_voters *voters);
 /* An ack has come, the own one included: commit what a quorum has. */
 void leader_commit(struct zab *zab);
+bool leader_awaits_commit(const struct zab *zab);
 /* Tell all that are up to date what is known to be committed now, and wasn't before. */
 void leader_inform(struct zab *zab, zxid_t known_before);
 /* Go, if another one leads by the new configuration, and who followed has gone. False: not yet. */

@@ -50,7 +50,7 @@ struct zk_client *zk_client_new(const struct zk_client_options *options,
 	client->phase = PHASE_WAITING;
 	client->now_ms = now_ms;
 	client->retry_at_ms = now_ms;
-	client->last_heard_ms = now_ms;
+	client->last_heard_ms = client->last_progress_ms = now_ms;
 	client->patience_end_ms = now_ms + options->timeout_ms;
 	client->last_id = options->id_base;
 	client->timeout_ms = options->timeout_ms;
@@ -442,6 +442,11 @@ zxid_t zk_client_watched_zxid(const struct zk_client *client)
 const struct zk_client_older *zk_client_older(const struct zk_client *client)
 {
 	return &client->older;
+}
+
+msec_t zk_client_last_progress(const struct zk_client *client)
+{
+	return client->last_progress_ms;
 }
 
 msec_t zk_client_last_heard(const struct zk_client *client)

@@ -228,7 +228,7 @@ void zk_client_move_home(struct zk_client *client);
 /* Whether the client has left its server for that move, and the try of server 0 is not over. */
 bool zk_client_is_moving(const struct zk_client *client);
 
-/* Return since when the session has waited for an answer and heard nothing, or INT64_MAX. */
+/* Return since when the session has waited for an answer without progress, or INT64_MAX. */
 msec_t zk_client_waiting_since(const struct zk_client *client);
 /*
  * Give up the connection or the try, and try that server next. Soft requests time out no earlier
@@ -381,6 +381,8 @@ struct zk_client_older {
 const struct zk_client_older *zk_client_older(const struct zk_client *client);
 /* When the last byte of the session came; pings keep it fresher than a third of the timeout. */
 msec_t zk_client_last_heard(const struct zk_client *client);
+/* Return the same, but ignore pings while a request waits: they can overtake a stalled one. */
+msec_t zk_client_last_progress(const struct zk_client *client);
 /* Requests without their final reply. */
 size_t zk_client_pending(const struct zk_client *client);
 size_t zk_client_watch_count(const struct zk_client *client);

@@ -197,6 +197,7 @@ struct zk_client {
 	msec_t retry_at_ms;    /* WAITING */
 	msec_t attempt_end_ms; /* CONNECTING, HANDSHAKE */
 	msec_t last_heard_ms;
+	msec_t last_progress_ms;
 	msec_t last_sent_ms;
 	msec_t last_ping_ms;
 	unsigned ping_count;    /* unanswered, on this connection */

@@ -84,7 +84,7 @@ msec_t zk_client_waiting_since(const struct zk_client *client)
 		return client->phase == PHASE_DEAD ? INT64_MAX : client->last_heard_ms;
 	if (first)
 		sent_ms = msec_min(sent_ms, list_item(first, struct call, link)->sent_ms);
-	return msec_max(sent_ms, client->last_heard_ms);
+	return msec_max(sent_ms, client->last_progress_ms);
 }
 
 static bool may_switch(const struct zk_client *client, size_t server)

@@ -201,6 +201,11 @@ static int receive_frame(struct zk_client *client, struct jute_reader *reader)
 	}
 }
 
+static bool is_progress(const struct zk_client *client, struct jute_reader reader)
+{
+	return list_is_empty(&client->flight) || jute_read_int(&reader) != ZK_XID_PING;
+}
+
 int zk_client_received(struct zk_client *client, struct bytes frame, msec_t now_ms)
 {
 	struct jute_reader reader;
@@ -212,6 +217,8 @@ int zk_client_received(struct zk_client *client, struct bytes frame, msec_t now_
 		return 0;
 	client->last_heard_ms = now_ms;
 	jute_reader_init(&reader, frame.data, bytes_size(frame), bytes_size(frame));
+	if (is_progress(client, reader))
+		client->last_progress_ms = now_ms;
 	err = receive_frame(client, &reader);
 	if (!err)
 		return 0;

@@ -6,6 +6,7 @@
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "t/sim/check/check-impl.h"
+#include "t/sim/core/app.h"
 
 struct sim_check *sim_check_new(struct sim_world *world, const struct members *members)
 {
@@ -189,9 +190,9 @@ size_t sim_check_delivered(struct sim_check *check, int64_t sid, zxid_t zxid, st
 	if (!check || check->world->has_failed)
 		return 0;
 	server = &check->servers[sid];
-	if (!check->only_consequences && !sim_disk_holds(server->disk, zxid))
+	if (sim_is_reconfig(txn) && !sim_disk_holds(server->disk, zxid))
 		sim_fail(check->world,
-			 "server %" PRId64 " delivers 0x%" PRIx64
+			 "server %" PRId64 " delivers the reconfig 0x%" PRIx64
 			 ", which its own log does not hold",
 			 sid, zxid);
 	if (server->position == check->count)

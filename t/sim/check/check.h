@@ -23,7 +23,7 @@
  *     ever lost so.
  *  3. Primary order: a history's counters are contiguous in an epoch, and epochs only grow.
  *  4. Durability: when it is delivered for the first time it is durable at a quorum of
- *     voters; where it is delivered, it is durable there.
+ *     voters; where a reconfig is delivered, it is durable there.
  *  5. A new leader has the whole history of the epochs before its own before it serves.
  *  6. No promise before its durable write: ACKEPOCH, NEWLEADER, ACKs of NEWLEADER and of
  *     proposals, votes.

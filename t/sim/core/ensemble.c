@@ -144,7 +144,7 @@ static const char *mutation_name(int mutation)
 		[ZAB_MUTATION_DIFF_WITH_HOLE] = "diff-with-hole",
 		[ZAB_MUTATION_APPLY_TAIL_AT_RESTART] = "apply-tail-at-restart",
 		[ZAB_MUTATION_APPLY_BEFORE_UPTODATE] = "apply-before-uptodate",
-		[ZAB_MUTATION_COMMIT_BEFORE_LOGGED] = "commit-before-logged",
+		[ZAB_MUTATION_RECONFIG_BEFORE_LOGGED] = "reconfig-before-logged",
 		[ZAB_MUTATION_KEEP_LOG_AT_SNAP] = "keep-log-at-snap",
 		[ZAB_MUTATION_VOTE_DELIVERED] = "vote-delivered",
 		[ZAB_MUTATION_REUSE_EPOCH] = "reuse-epoch",

@@ -83,33 +83,13 @@ static void clear_flag(struct whole_replica *replica)
 
 /* ---- what the tree has become ---- */
 
-/* The first row that is above it. */
-static size_t first_row_above(const struct sim_generation *valid, zxid_t zxid)
-{
-	size_t low = 0;
-	size_t high = valid->row_count;
-
-	while (low < high) {
-		size_t middle = (low + high) / 2;
-
-		if (valid->rows[middle].zxid <= zxid)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
-}
-
 static void look_at_txns(struct whole_replica *replica, zxid_t zxid)
 {
 	const struct sim_host *host = &replica->host;
-	const struct sim_generation *valid = &host->disk.valid;
 
-	for (size_t at = first_row_above(valid, replica->seen);
-	     at < valid->row_count && valid->rows[at].zxid <= zxid && !host->world->has_failed;
-	     at++) {
-		const struct sim_row *row = &valid->rows[at];
-
+	for (const struct sim_row *row = sim_disk_next_row(&host->disk, replica->seen);
+	     row && row->zxid <= zxid && !host->world->has_failed;
+	     row = sim_disk_next_row(&host->disk, row->zxid)) {
 		(void)sim_check_delivered(host->check, host->sid, row->zxid, blob_bytes(row->txn));
 		whole_check_delivered(replica->check, host->sid, row->zxid, row->txn);
 	}

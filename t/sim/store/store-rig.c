@@ -705,12 +705,15 @@ void rig_set_epochs(struct rig *rig)
 		store_checkpoint_epochs(rig->store);
 }
 
+/* A poll can release a write-out that has waited for the log. */
 void rig_work(struct rig *rig)
 {
-	while (store_step(rig->store, STORE_LOG_WORKER) ||
-	       store_step(rig->store, STORE_TREE_WORKER))
-		;
-	store_poll(rig->store);
+	for (int round = 0; round < 2; round++) {
+		while (store_step(rig->store, STORE_LOG_WORKER) ||
+		       store_step(rig->store, STORE_TREE_WORKER))
+			;
+		store_poll(rig->store);
+	}
 }
 
 /* ---- directories ---- */

@@ -85,7 +85,7 @@ static void append_some(struct rig *rig, struct prng *prng)
 
 static void write_tree(struct rig *rig, struct prng *prng)
 {
-	unsigned more = rig->now.durable - rig->now.tree_written;
+	unsigned more = rig->now.appended - rig->now.tree_written;
 
 	if (!store_can_write_tree(rig->store) || more == 0)
 		return;

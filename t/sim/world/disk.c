@@ -596,21 +596,43 @@ zxid_t sim_disk_committed(const struct sim_disk *disk)
 	return committed > valid->tree_zxid ? committed : valid->tree_zxid;
 }
 
-const struct sim_row *sim_disk_row(const struct sim_disk *disk, zxid_t zxid)
+/* Return the first row at or above zxid, or NULL. */
+static const struct sim_row *find_row(const struct sim_generation *generation, zxid_t zxid)
 {
-	const struct sim_generation *valid = &disk->valid;
 	size_t low = 0;
-	size_t high = valid->row_count;
+	size_t high = generation->row_count;
 
 	while (low < high) {
 		size_t middle = (low + high) / 2;
 
-		if (valid->rows[middle].zxid < zxid)
+		if (generation->rows[middle].zxid < zxid)
 			low = middle + 1;
 		else
 			high = middle;
 	}
-	return low < valid->row_count && valid->rows[low].zxid == zxid ? &valid->rows[low] : NULL;
+	return low < generation->row_count ? &generation->rows[low] : NULL;
+}
+
+const struct sim_row *sim_disk_row(const struct sim_disk *disk, zxid_t zxid)
+{
+	const struct sim_row *row = find_row(&disk->valid, zxid);
+
+	return row && row->zxid == zxid ? row : NULL;
+}
+
+const struct sim_row *sim_disk_next_row(const struct sim_disk *disk, zxid_t zxid)
+{
+	const struct sim_row *row = find_row(&disk->valid, zxid + 1);
+
+	if (row)
+		return row;
+	list_for_each (&disk->operations, at) {
+		const struct operation *operation = list_item(at, struct operation, link);
+
+		if (operation->type == APPEND && operation->row.zxid > zxid)
+			return &operation->row;
+	}
+	return NULL;
 }
 
 bool sim_disk_holds(const struct sim_disk *disk, zxid_t zxid)

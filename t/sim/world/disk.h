@@ -141,6 +141,8 @@ zxid_t sim_disk_committed(const struct sim_disk *disk);
 bool sim_disk_holds(const struct sim_disk *disk, zxid_t zxid);
 /* The row of that zxid; NULL. */
 const struct sim_row *sim_disk_row(const struct sim_disk *disk, zxid_t zxid);
+/* Return the first row above zxid, durable or not; or NULL. */
+const struct sim_row *sim_disk_next_row(const struct sim_disk *disk, zxid_t zxid);
 /* How many rows are asked for and not durable; how many things of any kind. */
 size_t sim_disk_appending(const struct sim_disk *disk);
 size_t sim_disk_pending(const struct sim_disk *disk);

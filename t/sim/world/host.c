@@ -250,7 +250,8 @@ void sim_host_write_tree(struct sim_host *host)
 	struct blob *tree;
 	zab_link_t link;
 
-	if (zxid <= host->disk.valid.tree_zxid || !sim_disk_can_write_tree(&host->disk))
+	if (zxid <= host->disk.valid.tree_zxid || !sim_disk_can_write_tree(&host->disk) ||
+	    !sim_disk_holds(&host->disk, zxid))
 		return;
 	host->disk.kept_zxid = zab_log_needed_after(host->program->core(host), &link);
 	tree = host->program->save_tree(host);

@@ -41,8 +41,10 @@ cluster_tests += \
 	%D%/test-replica-hold \
 	%D%/test-replica-lease \
 	%D%/test-replica-read-only \
-	%D%/test-replica-runs
+	%D%/test-replica-runs \
+	%D%/test-replica-stalls
 
 t_unit_server_test_replica_hiccups_SOURCES = %D%/test-replica-hiccups.c %D%/hold-fixture.c %D%/hold-fixture.h
 t_unit_server_test_replica_hold_SOURCES = %D%/test-replica-hold.c %D%/hold-fixture.c %D%/hold-fixture.h
+t_unit_server_test_replica_stalls_SOURCES = %D%/test-replica-stalls.c %D%/hold-fixture.c %D%/hold-fixture.h
 t_unit_server_test_replica_lease_SOURCES = %D%/test-replica-lease.c %D%/hold-fixture.c %D%/hold-fixture.h

@@ -54,6 +54,40 @@ static void test_the_tree_that_waits_is_written_and_then_rows(void **state)
 	store_must_come_back(rig);
 }
 
+/* ---- a tree that is ahead of the log ---- */
+
+static void test_a_tree_waits_for_the_log(void **state)
+{
+	struct rig *rig = *state;
+
+	store_make_some(rig);
+	rig_append(rig, 3);
+	rig_write_tree(rig, rig->now.appended);
+	assert_false(store_step(rig->store, STORE_TREE_WORKER));
+	assert_true(store_is_writing_tree(rig->store) && store_tree_awaits_log(rig->store));
+	assert_true(store_step(rig->store, STORE_LOG_WORKER));
+	store_poll(rig->store);
+	assert_false(store_tree_awaits_log(rig->store));
+	rig_work(rig);
+	assert_int_equal(rig->now.tree, rig->now.appended);
+	store_must_come_back(rig);
+}
+
+static void test_a_close_drops_such_a_tree_and_keeps_the_log(void **state)
+{
+	struct rig *rig = *state;
+	unsigned last;
+
+	store_make_some(rig);
+	rig_append(rig, 3);
+	last = rig->now.appended;
+	rig_write_tree(rig, last);
+	rig_close(rig);
+	store_must_open(rig);
+	assert_true(rig->loaded_tree < last);
+	assert_int_equal(store_state(rig->store)->logged_zxid, rig_zxid(last));
+}
+
 /* ---- a segment that the tree has passed before it was full ---- */
 
 static void wait_until(struct rig *rig, bool (*holds)(const struct rig *rig))
@@ -117,6 +151,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(test_rows_are_not_staged_before_a_tree_that_waits),
 		TEST(test_the_tree_that_waits_is_written_and_then_rows),
+		TEST(test_a_tree_waits_for_the_log),
+		TEST(test_a_close_drops_such_a_tree_and_keeps_the_log),
 		TEST(test_a_segment_that_the_tree_has_passed_goes_when_the_next_begins),
 	};
 

@@ -54,7 +54,7 @@ static void apply(struct sim_core *core, zxid_t zxid, struct blob *txn)
 {
 	struct buf *texts = &node_of(core)->texts;
 
-	assert_true(sim_disk_holds(&core->host.disk, zxid));
+	assert_true(sim_disk_holds(&core->host.disk, zxid) || core->host.disk.is_stuck);
 	if (texts->size > 0)
 		buf_append_text(texts, " ");
 	buf_append(texts, txn->bytes, txn->size);

@@ -222,10 +222,25 @@ static void a_session_waits_only_while_something_is_unanswered(void **state)
 	assert_int_equal(zk_client_waiting_since(w->client), w->now_ms - 200);
 	take(w, ZK_OP_PING);
 	answer(w, BASE, ZK_OK);
-	assert_int_equal(zk_client_waiting_since(w->client), w->now_ms);
+	assert_int_equal(zk_client_waiting_since(w->client), w->now_ms - 100);
 	advance(w, 100);
 	lose(w);
 	assert_int_equal(zk_client_waiting_since(w->client), w->now_ms - 100);
+	finish(w);
+}
+
+static void a_ping_that_overtakes_does_not_end_the_wait(void **state)
+{
+	struct world *w = begin_established(NULL);
+	msec_t sent_ms = w->now_ms;
+
+	poll_lease(w);
+	take(w, ZK_OP_SYNC);
+	advance(w, PING_MS);
+	take(w, ZK_OP_PING);
+	answer(w, BASE, ZK_OK);
+	assert_int_equal(zk_client_last_heard(w->client), w->now_ms);
+	assert_int_equal(zk_client_waiting_since(w->client), sent_ms);
 	finish(w);
 }
 
@@ -283,6 +298,7 @@ int main(void)
 		cmocka_unit_test(a_zkfsd_leader_needs_no_transaction),
 		cmocka_unit_test(a_move_home_ends_a_renewal),
 		cmocka_unit_test(a_session_waits_only_while_something_is_unanswered),
+		cmocka_unit_test(a_ping_that_overtakes_does_not_end_the_wait),
 		cmocka_unit_test(a_switch_ends_a_connection_a_try_or_a_pause),
 		cmocka_unit_test(a_slow_request_is_interrupted_only_once),
 	};
