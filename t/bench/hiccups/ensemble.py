@@ -32,6 +32,16 @@ def becomes_true(condition: Callable[[], object], seconds: float = 60) -> bool:
     return True
 
 
+def count_lease_closes(host: cluster.Host) -> int:
+    """Return 0 for a member that is down, or has no leases."""
+    with (contextlib.suppress(OSError),
+          socket.create_connection((host.address, CLIENT_PORT), 5) as server):
+        server.sendall(b"mntr")
+        if found := re.search(r"lease_closed_connections\t(\d+)", server.makefile().read()):
+            return int(found[1])
+    return 0
+
+
 @dataclass
 class Setup:
     """A trial gets these settings from the process that starts it."""
@@ -73,16 +83,6 @@ class Ensemble:
         (host.home / "slow-sync").write_bytes(bytes(16))
         host.zkfsd = host.start("server", [*self.setup.command, host.home / "zoo.cfg"], env=dict(
             os.environ, LD_PRELOAD=self.setup.slow_sync, SLOW_SYNC=host.home / "slow-sync"))
-
-    def count_lease_closes(self) -> int:
-        """A member that is down, or has no leases, adds nothing."""
-        text = ""
-        for host in self.members.values():
-            with (contextlib.suppress(OSError),
-                  socket.create_connection((host.address, CLIENT_PORT), 5) as server):
-                server.sendall(b"mntr")
-                text += server.makefile().read()
-        return sum(map(int, re.findall(r"lease_closed_connections\t(\d+)", text)))
 
     def select(self, target: str) -> list[cluster.Host]:
         """The target is a role, or "all"."""

@@ -29,19 +29,20 @@ def excesses(build: Means, baseline: Means, judges_pauses: bool) -> list[str]:
     return keys
 
 
-def without(names: set[str], outcomes: list[Outcome]) -> Means:
+def without(names: list[str], outcome: Outcome) -> Outcome:
     """Leave out the disconnections and failed requests of these clients, but not their expiries."""
-    def count(outcome: Outcome, what: str) -> int:
+    def count(what: str) -> int:
         return sum(any(each.split()[1] == what for each in incidents)
                    for name, incidents in outcome["hurt"].items() if name not in names)
 
-    return means_of([dict(each, disconnected=count(each, "disconnected"),
-                          failed=count(each, "failed")) for each in outcomes])
+    return dict(outcome, disconnected=count("disconnected"), failed=count("failed"))
 
 
 def leases_explain(build: list[Outcome], baseline: list[Outcome]) -> bool:
-    lapsed = {name for each in build for name in each.get("lapsed", [])}
-    return not excesses(without(lapsed, build), without(lapsed, baseline), False)
+    """Compare each pair of trials without the clients that the build's leases disconnected."""
+    ours = [without(each["lapsed"], each) for each in build]
+    theirs = [without(each["lapsed"], other) for each in build for other in baseline]
+    return not excesses(means_of(ours), means_of(theirs), False)
 
 
 def verdicts(trials: dict[str, list[Outcome]], means: dict[str, Means], label: str) -> list[str]:

@@ -23,7 +23,8 @@ import raw
 
 from . import faults, loads
 from .clients import LEAD_IN_S, ZNODE, Client, ClientThread, Mount, Witness
-from .ensemble import LAG_MAX_S, Ensemble, NotTried, Setup, becomes_true, require
+from .ensemble import (LAG_MAX_S, Ensemble, NotTried, Setup, becomes_true, count_lease_closes,
+                       require)
 from .rows import FIREWALL_IDLE_S, ROWS, Row
 
 # A profile says which timeout a witness has, whether it is busy, and whether it knows all servers.
@@ -74,11 +75,20 @@ def await_recovery(witnesses: list[Witness]) -> None:
             witness.note("stranded")
 
 
-def find_lapsed(witnesses: list[Witness], lease_count: int) -> list[str]:
-    """Return whom a lease has disconnected. That is unknown unless leases explain every close."""
-    closed = [each.name for each in witnesses for _, what, detail in each.incidents
-              if what == "disconnected" and re.search("by the server|by peer", detail)]
-    return sorted(set(closed)) if len(closed) <= lease_count else []
+def was_closed(witness: Witness) -> bool:
+    """Return whether its trouble began when its own member closed the connection."""
+    return bool(witness.incidents and re.search("by the server|by peer", witness.incidents[0][2]))
+
+
+def find_lapsed(witnesses: list[Witness], ensemble: Ensemble) -> list[str]:
+    """Return whom a lease has disconnected, on the members whose metric accounts for all closes."""
+    lapsed = []
+    for host in ensemble.select("all"):
+        closed = [each.name for each in witnesses
+                  if each.addresses[0] == host.address and was_closed(each)]
+        if len(closed) <= count_lease_closes(host):
+            lapsed += closed
+    return lapsed
 
 
 def summarize(witnesses: list[Witness], began: float) -> dict[str, Any]:
@@ -119,7 +129,7 @@ def measure(row: Row, setup: Setup) -> dict[str, Any]:
         require(host.zkfsd.poll() is None or (row.ends_leader and role == "leader"),
                 f"the server of {host.name} ended with status {host.zkfsd.returncode}")
     return dict(summarize(witnesses, began), elections=thread.epoch() - epoch, began=clock,
-                lag_s=thread.lag_s, lapsed=find_lapsed(witnesses, ensemble.count_lease_closes()),
+                lag_s=thread.lag_s, lapsed=find_lapsed(witnesses, ensemble),
                 members={role: host.number for role, host in ensemble.members.items()})
 
 
