@@ -77,6 +77,11 @@ test_expect_success 'an ensemble is restored from copies' '
 	tells copies
 '
 
+test_expect_success 'a copy does not count as a member because its vote is late' '
+	"$simulator" --seed 8000006 --story copies --trace >out &&
+	test_grep "has not voted yet" out
+'
+
 test_expect_success 'a minority that lost the others does not serve what it has' '
 	tells survivors
 '

@@ -341,6 +341,17 @@ static bool has_vote(const struct zab *zab, int64_t sid)
 	       peer->disk.part == CLAIM_BEGINS;
 }
 
+/*
+ * A voter that reports no history may have a copy or an empty disk, and only its vote tells. If it
+ * counted as a member, a formation could go on without all voters, and could not be resumed later.
+ */
+static bool is_standing_unknown(const struct zab *zab, const struct learner *learner)
+{
+	const struct election_peer *peer = election_find_peer(&zab->election, learner->sid);
+
+	return learner->last_zxid == 0 && zab->lead.history > 0 && peer && !peer->disk.is_known;
+}
+
 static void take_ackepoch(struct zab *zab, struct learner *learner, const struct zab_packet *packet)
 {
 	struct lead *lead = &zab->lead;
@@ -358,6 +369,10 @@ static void take_ackepoch(struct zab *zab, struct learner *learner, const struct
 		return;
 	}
 	learner->last_zxid = packet->zxid;
+	if (is_early && is_standing_unknown(zab, learner)) {
+		leader_drop(zab, learner, LOG_LEVEL_INFO, "has no history, and has not voted yet");
+		return;
+	}
 	learner->current_epoch = (int32_t)endian_get_u32(packet->data.data);
 	is_newer = learner->current_epoch > (int64_t)zab->current_epoch ||
 		   (learner->current_epoch == (int64_t)zab->current_epoch &&
