@@ -340,7 +340,8 @@ bool store_tree_awaits_log(const struct store *store);
  * Hand it to the tree worker, which writes it in one transaction, behind those
  * before; the store owns it from now on. store_can_write_tree must hold; zxid
  * must be appended, and not below that of the one before. The write-out waits
- * for log_durable(zxid); an earlier store_close drops it.
+ * for log_durable(zxid); an earlier store_close drops it. Until a truncation is
+ * reported, zxid must not be above the place where the log is cut.
  * -> tree_durable, for each
  */
 void store_write_tree(struct store *store, struct store_writeout *writeout);

@@ -83,9 +83,17 @@ static void append_some(struct rig *rig, struct prng *prng)
 	(void)store_step(rig->store, STORE_LOG_WORKER);
 }
 
+/* Return how far the next tree may go. It may be ahead of the log, unless that is being cut. */
+static unsigned count_unwritten(const struct rig *rig)
+{
+	unsigned last = rig->has_before ? rig->now.durable : rig->now.appended;
+
+	return last > rig->now.tree_written ? last - rig->now.tree_written : 0;
+}
+
 static void write_tree(struct rig *rig, struct prng *prng)
 {
-	unsigned more = rig->now.appended - rig->now.tree_written;
+	unsigned more = count_unwritten(rig);
 
 	if (!store_can_write_tree(rig->store) || more == 0)
 		return;
@@ -113,7 +121,7 @@ static void set_epochs(struct rig *rig, struct prng *prng)
 static void hand_trees_over(struct rig *rig, struct prng *prng)
 {
 	for (uint64_t trees = prng_below(prng, 4); trees > 0; trees--) {
-		unsigned more = rig->now.durable - rig->now.tree_written;
+		unsigned more = count_unwritten(rig);
 
 		if (store_can_write_tree(rig->store) && more > 0)
 			rig_write_tree(rig, rig->now.tree_written + 1 +

@@ -53,7 +53,6 @@ static void draw_config(struct sim_ensemble *ensemble, struct zab_config *config
 	config->init_limit = (int32_t)sim_between(chance, 5, 12);
 	config->sync_limit = (int32_t)sim_between(chance, 3, 6);
 	config->slow_disk_ms = config->tick_ms * config->sync_limit / 2;
-	config->log_wait_ms = config->tick_ms % 2 ? 1 : config->tick_ms / 8;
 	config->history_count_max = (size_t)sim_between(chance, 2, 150);
 	config->history_size_max = (size_t)sim_between(chance, 1000, 50000);
 	config->outstanding_size_max = (size_t)sim_between(chance, 500, 20000);
@@ -85,6 +84,7 @@ static void make_config(struct sim_ensemble *ensemble, struct zab_config *ret_co
 		ret_config->may_bootstrap = true;
 		return;
 	}
+	ret_config->log_wait_ms = ret_config->tick_ms % 2 ? 1 : ret_config->tick_ms / 8;
 	ret_config->heartbeat_ms = ret_config->tick_ms / 4;
 	ret_config->silence_ms =
 		ret_config->tick_ms * sim_between(&ensemble->chance, 2, ret_config->sync_limit);
