@@ -349,7 +349,7 @@ static bool is_standing_unknown(const struct zab *zab, const struct learner *lea
 {
 	const struct election_peer *peer = election_find_peer(&zab->election, learner->sid);
 
-	return learner->last_zxid == 0 && zab->lead.history > 0 && peer && !peer->disk.is_known;
+	return learner->last_zxid <= 0 && zab->lead.history > 0 && peer && !peer->disk.is_known;
 }
 
 static void take_ackepoch(struct zab *zab, struct learner *learner, const struct zab_packet *packet)
