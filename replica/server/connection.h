@@ -163,6 +163,7 @@ struct connection {
 	struct list queue; /* struct queued */
 	size_t queue_count;
 	size_t past_count;     /* So many of them are QUEUED_PAST. */
+	uint32_t ping_count;   /* This many of them are pings. */
 	struct buf past_batch; /* SERVER_PAST names it. It is empty once the driver has answered. */
 	size_t ephemeral_size; /* of all in queue */
 	size_t queued_size;    /* It is the sum over the queue, as is the next. */

@@ -25,6 +25,8 @@
 
 enum {
 	MODEST_SIZE_MAX = 4096,
+	/* Pings do not throttle a connection that has at most so many of them waiting. */
+	MODEST_PINGS_MAX = 4,
 	/* server_reads_cost looks into so many frames. */
 	GUESSED_FRAMES_MAX = 8,
 };
@@ -84,10 +86,12 @@ static bool answer_first(struct server *server, struct connection *connection,
 static bool is_throttled(const struct server *server, const struct connection *connection)
 {
 	const struct server_queues *queues = &server->queues;
+	size_t count = queues->count - queues->past_count;
 
+	if (connection->ping_count <= MODEST_PINGS_MAX)
+		count -= queues->ping_count;
 	return connection->queue_count > 0 &&
-	       (queues->count - queues->past_count - queues->ping_count > queues->count_max ||
-		connection->queued_size > CONNECTION_QUEUED_SIZE_MAX ||
+	       (count > queues->count_max || connection->queued_size > CONNECTION_QUEUED_SIZE_MAX ||
 		connection->answer_size > CONNECTION_ANSWER_SIZE_MAX);
 }
 
@@ -136,7 +140,7 @@ static void take_read(struct server *server, struct connection *connection,
 	queued->answer_size = (uint32_t)read_estimate(server, connection, request);
 	connection->answer_size += queued->answer_size;
 	server->queues.answer_size += queued->answer_size;
-	if (request->opcode == ZK_OP_PING)
+	if (request->opcode == ZK_OP_PING && connection->ping_count == 1)
 		ping_review(server, connection);
 }
 

@@ -36,7 +36,8 @@ void ping_review(struct server *server, struct connection *connection)
 	struct client_request request;
 	struct queued *ping;
 
-	if (!first || !server->terms.has_leases || connection->state != CONNECTION_ESTABLISHED ||
+	if (connection->ping_count == 0 || !server->terms.has_leases ||
+	    connection->state != CONNECTION_ESTABLISHED ||
 	    server->now_ms - first->request.received_ms >= server->pings.patience_ms)
 		return;
 	ping = find_ping(connection);

@@ -41,7 +41,10 @@ struct queued *queue_add(struct server *server, struct connection *connection,
 	queued->large_size = queue_large_size(server, request);
 	server->queues.large_size += queued->large_size;
 	server->queues.count++;
-	server->queues.ping_count += request->opcode == ZK_OP_PING;
+	if (request->opcode == ZK_OP_PING) {
+		server->queues.ping_count++;
+		connection->ping_count++;
+	}
 	return queued;
 }
 
@@ -67,7 +70,10 @@ void queue_remove(struct server *server, struct queued *queued)
 	server->queues.large_size -= queued->large_size;
 	server->queues.answer_size -= queued->answer_size;
 	server->queues.count--;
-	server->queues.ping_count -= queued->request.opcode == ZK_OP_PING;
+	if (queued->request.opcode == ZK_OP_PING) {
+		server->queues.ping_count--;
+		connection->ping_count--;
+	}
 	if (queued->kind == QUEUED_PAST) {
 		server->queues.past_count--;
 		connection->past_count--;

@@ -112,7 +112,7 @@ struct server_queues {
 	struct spool writes; /* Writes that keep their bodies are allocated here. */
 	struct spool others; /* Other requests and the proposals are allocated here. */
 	size_t count;
-	size_t ping_count;  /* This many of them are pings, which count_max does not limit. */
+	size_t ping_count;  /* This many of them are pings. */
 	size_t past_count;  /* This many of them ask about the past, and count for no limit. */
 	uint32_t count_max; /* It is this server's part of globalOutstandingLimit. */
 	size_t answer_size; /* The answers to the reads are expected to have this size. */

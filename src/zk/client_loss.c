@@ -81,7 +81,7 @@ msec_t zk_client_waiting_since(const struct zk_client *client)
 	msec_t sent_ms = client->ping_count > 0 ? client->first_ping_ms : INT64_MAX;
 
 	if (client->phase != PHASE_ESTABLISHED)
-		return client->phase == PHASE_DEAD ? INT64_MAX : client->last_heard_ms;
+		return client->phase == PHASE_DEAD ? INT64_MAX : client->last_progress_ms;
 	if (first)
 		sent_ms = msec_min(sent_ms, list_item(first, struct call, link)->sent_ms);
 	return msec_max(sent_ms, client->last_progress_ms);

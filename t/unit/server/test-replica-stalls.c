@@ -144,16 +144,20 @@ static void test_a_ping_overtakes_sooner_after_a_long_silence(void **state)
 	assert_int_equal(ping_for(f, 0), 1);
 }
 
-static void test_pings_do_not_reach_the_outstanding_limit(void **state)
+static void test_a_few_pings_do_not_reach_the_outstanding_limit(void **state)
 {
 	struct fixture *f = *state;
 
 	begin_patiently(f);
 	stall_quorum(f, true);
 	fake_set_data(f->driver, CLIENT, "/", "", -1);
-	for (int i = 0; i < 1100; i++)
+	for (int i = 1; i < 500; i++)
+		fake_read(f->driver, CLIENT, ZK_OP_EXISTS, "/", false);
+	for (int i = 0; i < 4; i++)
 		fake_request_bare(f->driver, CLIENT, ZK_OP_PING);
 	assert_false(f->driver->connections[CLIENT].is_paused);
+	fake_request_bare(f->driver, CLIENT, ZK_OP_PING);
+	assert_true(f->driver->connections[CLIENT].is_paused);
 }
 
 static void test_commits_show_that_a_member_is_in_touch(void **state)
@@ -272,7 +276,7 @@ int main(void)
 		TEST(test_a_member_runs_ahead_by_one_batch_at_most),
 		TEST(test_pings_overtake_a_stalled_write_late_and_not_forever),
 		TEST(test_a_ping_overtakes_sooner_after_a_long_silence),
-		TEST(test_pings_do_not_reach_the_outstanding_limit),
+		TEST(test_a_few_pings_do_not_reach_the_outstanding_limit),
 		TEST(test_commits_show_that_a_member_is_in_touch),
 		TEST(test_pings_overtake_while_the_member_synchronizes),
 		TEST(test_a_follower_that_is_cut_off_lets_its_writers_leave),

@@ -225,7 +225,7 @@ static void a_session_waits_only_while_something_is_unanswered(void **state)
 	assert_int_equal(zk_client_waiting_since(w->client), w->now_ms - 100);
 	advance(w, 100);
 	lose(w);
-	assert_int_equal(zk_client_waiting_since(w->client), w->now_ms - 100);
+	assert_int_equal(zk_client_waiting_since(w->client), w->now_ms - 300 - PING_MS);
 	finish(w);
 }
 
