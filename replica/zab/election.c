@@ -290,6 +290,10 @@ static void call_to_round(struct election *election, const struct election_peer 
 static void hear_looking(struct election *election, struct election_peer *peer,
 			 const struct election_vote *vote, bool is_first)
 {
+	/* The others may be about to settle, which Apache's servers do not announce. */
+	if (election_is_voteless(election) && election->resend_ms > ELECTION_ASK_MS_MAX &&
+	    !election_votes_match(ELECTION_RECEIVED, &peer->looking, vote))
+		resend_soon(election);
 	peer->looking = *vote;
 	peer->is_looking_fresh = !is_first;
 	peer->out_of_election.is_present = false;
@@ -715,15 +719,6 @@ void election_repeat(struct election *election, int64_t sid)
 	send_to(election, sid);
 }
 
-/* Voters tell each other when an election begins; who has no vote has to ask. */
-static msec_t resend_ms_max(const struct election *election)
-{
-	return election_is_voteless(election) ||
-			       !members_is_voter(election->committed, election->myid)
-		       ? ELECTION_ASK_MS_MAX
-		       : election->resend_max_ms;
-}
-
 void election_tick(struct election *election, msec_t now_ms)
 {
 	election->now_ms = now_ms;
@@ -732,9 +727,7 @@ void election_tick(struct election *election, msec_t now_ms)
 	review(election);
 	if (election->is_decided || now_ms < election->resend_at_ms)
 		return;
-	election->resend_ms *= 2;
-	if (election->resend_ms > resend_ms_max(election))
-		election->resend_ms = resend_ms_max(election);
+	election->resend_ms = msec_min(2 * election->resend_ms, election_resend_ms_max(election));
 	broadcast(election);
 }
 

@@ -303,3 +303,36 @@ bool election_completes_quorum(const struct election *election, const struct ele
 		word->vote.zxid >= election->own.zxid) &&
 	       election_are_quorum(election, has_settled_or_is_me, &tally);
 }
+
+static bool is_voting(const void *data, int64_t sid)
+{
+	const struct election_peer *peer = election_find_peer(data, sid);
+
+	return peer && peer->looking.is_present && peer->looking.vote.zxid != -1;
+}
+
+static bool is_apache_electing(const struct election *election)
+{
+	for (size_t i = 0; i < election->peer_count; i++)
+		if (!election->peers[i].disk.is_claimed &&
+		    is_voting(election, election->peers[i].sid))
+			return election_are_quorum(election, is_voting, election);
+	return false;
+}
+
+/*
+ * Voters tell each other when an election begins, but a server without a vote has to ask.
+ *
+ * Apache's server repeats its vote only after it has heard from no voter for its own interval
+ * (FastLeaderElection.lookForLeader). Steady questions could therefore stall its election forever.
+ * They must leave such a gap, even if two servers ask.
+ */
+msec_t election_resend_ms_max(const struct election *election)
+{
+	if (!members_is_voter(election->committed, election->myid))
+		return ELECTION_ASK_MS_MAX;
+	if (!election_is_voteless(election))
+		return election->resend_max_ms;
+	return is_apache_electing(election) ? 2 * (election->resend_max_ms + ELECTION_ASK_MS_MAX)
+					    : ELECTION_ASK_MS_MAX;
+}

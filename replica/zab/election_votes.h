@@ -67,4 +67,7 @@ bool election_takes_leaders_word(const struct election *election, const struct e
  */
 bool election_completes_quorum(const struct election *election, const struct election_vote *vote);
 
+/* Return the limit for the growing interval at which this server repeats its vote. */
+msec_t election_resend_ms_max(const struct election *election);
+
 #endif

@@ -225,6 +225,35 @@ static void a_lost_disk_is_no_part_of_a_quorum(void **state)
 	}
 }
 
+/* Server 2 still follows the lost leader when it gets the vote of 3, so 3 must repeat that vote. */
+static void an_empty_server_lets_apache_repeat_its_vote(void **state)
+{
+	for (uint64_t seed = 1; seed <= 20; seed++) {
+		struct world world;
+		struct server *late = &world.servers[2];
+
+		world_init(&world, seed, 3, DELAY_MS);
+		make_empty(&world.servers[1]);
+		for (int64_t sid = 2; sid <= 3; sid++) {
+			world.servers[sid].is_apache = true;
+			world.servers[sid].epoch = 1;
+			world.servers[sid].zxid = zxid_make(1, 1);
+		}
+		boot(&world.servers[1]);
+		boot(&world.servers[3]);
+		run_for(&world, 30000);
+		boot(late);
+		late->is_looking = false;
+		late->leader = late->apache.current.leader = 1;
+		late->apache.state = ZAB_FOLLOWING;
+		late->apache.clock = 0;
+		late->role_ms = now_ms(&world);
+		late->look_at_ms = now_ms(&world) + 500;
+		(void)run_until_settled(&world, 30000);
+		world_release(&world);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -236,6 +265,7 @@ int main(void)
 		cmocka_unit_test(a_new_ensemble_forms_when_all_are_there),
 		cmocka_unit_test(a_new_ensemble_forms_in_a_mix_with_apache),
 		cmocka_unit_test(a_lost_disk_is_no_part_of_a_quorum),
+		cmocka_unit_test(an_empty_server_lets_apache_repeat_its_vote),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
