@@ -106,6 +106,20 @@ static void hand_over(struct sim_host *host, int64_t target)
 	zab_hand_over(sim_core_of(host)->zab, target);
 }
 
+/* A reconfig of the epoch in which a server serves is active only if it is committed. */
+static void check_members(const struct sim_host *host, const struct zab *zab)
+{
+	zxid_t version = zab_members(zab)->version;
+
+	if (!host->check || !host->is_serving || zxid_epoch(version) != host->epoch ||
+	    zxid_counter(version) == 0)
+		return;
+	if (sim_check_place(host->check, version) == sim_check_count(host->check))
+		sim_fail(host->world,
+			 "server %" PRId64 " activates the uncommitted reconfig 0x%" PRIx64,
+			 host->sid, version);
+}
+
 static void rest(struct sim_host *host)
 {
 	struct sim_core *core = sim_core_of(host);
@@ -116,6 +130,7 @@ static void rest(struct sim_host *host)
 		return;
 	zab_check(core->zab);
 	sim_host_check_status(host, core->zab);
+	check_members(host, core->zab);
 	zab_get_status(core->zab, &status);
 	if (zxid_counter(status.delivered) != 0 && status.delivered != core->applied)
 		sim_fail(host->world,
