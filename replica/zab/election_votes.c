@@ -304,19 +304,15 @@ bool election_completes_quorum(const struct election *election, const struct ele
 	       election_are_quorum(election, has_settled_or_is_me, &tally);
 }
 
-static bool is_voting(const void *data, int64_t sid)
-{
-	const struct election_peer *peer = election_find_peer(data, sid);
-
-	return peer && peer->looking.is_present && peer->looking.vote.zxid != -1;
-}
-
 static bool is_apache_electing(const struct election *election)
 {
-	for (size_t i = 0; i < election->peer_count; i++)
-		if (!election->peers[i].disk.is_claimed &&
-		    is_voting(election, election->peers[i].sid))
-			return election_are_quorum(election, is_voting, election);
+	for (size_t i = 0; i < election->peer_count; i++) {
+		const struct election_peer *peer = &election->peers[i];
+
+		if (!peer->disk.is_claimed && peer->is_looking &&
+		    peer->reach != ELECTION_UNREACHABLE)
+			return true;
+	}
 	return false;
 }
 

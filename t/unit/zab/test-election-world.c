@@ -241,7 +241,7 @@ static void an_empty_server_lets_apache_repeat_its_vote(void **state)
 		}
 		boot(&world.servers[1]);
 		boot(&world.servers[3]);
-		run_for(&world, 30000);
+		run_for(&world, 10000);
 		boot(late);
 		late->is_looking = false;
 		late->leader = late->apache.current.leader = 1;
@@ -249,6 +249,25 @@ static void an_empty_server_lets_apache_repeat_its_vote(void **state)
 		late->apache.clock = 0;
 		late->role_ms = now_ms(&world);
 		late->look_at_ms = now_ms(&world) + 500;
+		(void)run_until_settled(&world, 60000);
+		world_release(&world);
+	}
+}
+
+/* A formation needs a second vote of each server. */
+static void empty_servers_form_with_an_apache_that_has_waited(void **state)
+{
+	for (uint64_t seed = 1; seed <= 20; seed++) {
+		struct world world;
+
+		world_init(&world, seed, 3, DELAY_MS);
+		make_empty(&world.servers[1]);
+		make_empty(&world.servers[2]);
+		world.servers[3].is_apache = true;
+		boot(&world.servers[3]);
+		run_for(&world, 10000);
+		boot(&world.servers[1]);
+		boot(&world.servers[2]);
 		(void)run_until_settled(&world, 30000);
 		world_release(&world);
 	}
@@ -266,6 +285,7 @@ int main(void)
 		cmocka_unit_test(a_new_ensemble_forms_in_a_mix_with_apache),
 		cmocka_unit_test(a_lost_disk_is_no_part_of_a_quorum),
 		cmocka_unit_test(an_empty_server_lets_apache_repeat_its_vote),
+		cmocka_unit_test(empty_servers_form_with_an_apache_that_has_waited),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
