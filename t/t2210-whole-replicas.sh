@@ -66,7 +66,8 @@ test_expect_success 'there are mutations, and one that does not exist is refused
 # The rules of moves, holds and leases matter in few seeds, even of their own story.
 finds_mutation () {
 	case $1 in
-	accept-ahead|move-unlogged|no-barrier|renew-unconfirmed|deposed-renews|report-once)
+	accept-ahead) finds 1000 "$1" --story new ;;
+	move-unlogged|no-barrier|renew-unconfirmed|deposed-renews|report-once)
 		finds 1000 "$1" --story failovers ;;
 	*) finds 240 "$1" ;;
 	esac

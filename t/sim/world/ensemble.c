@@ -66,6 +66,14 @@ static void draw_config(struct sim_ensemble *ensemble, struct zab_config *config
 		config->batch_size = (size_t)sim_between(chance, 200, 1500);
 }
 
+/* Delivery runs ahead of a slow log at once, after the usual part of a tick, or hardly ever. */
+static msec_t pick_log_wait_ms(const struct zab_config *config)
+{
+	const msec_t waits_ms[] = {1, config->tick_ms / 8, config->tick_ms * config->init_limit};
+
+	return waits_ms[config->tick_ms % 3];
+}
+
 static void make_config(struct sim_ensemble *ensemble, struct zab_config *ret_config)
 {
 	zab_config_init(ret_config);
@@ -84,7 +92,7 @@ static void make_config(struct sim_ensemble *ensemble, struct zab_config *ret_co
 		ret_config->may_bootstrap = true;
 		return;
 	}
-	ret_config->log_wait_ms = ret_config->tick_ms % 2 ? 1 : ret_config->tick_ms / 8;
+	ret_config->log_wait_ms = pick_log_wait_ms(ret_config);
 	ret_config->heartbeat_ms = ret_config->tick_ms / 4;
 	ret_config->silence_ms =
 		ret_config->tick_ms * sim_between(&ensemble->chance, 2, ret_config->sync_limit);
