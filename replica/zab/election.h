@@ -55,6 +55,7 @@
  *    better vote, gives up the quorum it has, and waits for its next interval.
  *  - Who has no vote, an observer or an empty store, asks every two seconds at the
  *    latest, not every minute: an election does not need it, and so does not call it.
+ *    election_resend_ms_max makes an exception beside Apache's servers.
  *  - OBSERVING answers nobody but who has an older configuration, and who is OBSERVING is
  *    not answered: no vote depends on it, and a Java voter would answer the answer, for
  *    ever.

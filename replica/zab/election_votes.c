@@ -304,16 +304,30 @@ bool election_completes_quorum(const struct election *election, const struct ele
 	       election_are_quorum(election, has_settled_or_is_me, &tally);
 }
 
+static bool is_voting(const void *data, int64_t sid)
+{
+	const struct election_peer *peer = election_find_peer(data, sid);
+
+	return peer && peer->looking.is_present && peer->looking.vote.zxid != -1;
+}
+
+/*
+ * Return whether Apache's server takes part in an election that can succeed, by a quorum or as a
+ * formation. Until then, steady questions keep its interval short.
+ */
 static bool is_apache_electing(const struct election *election)
 {
+	bool has_apache = false, are_all_looking = true;
+
 	for (size_t i = 0; i < election->peer_count; i++) {
 		const struct election_peer *peer = &election->peers[i];
+		bool is_looking = peer->is_looking && peer->reach != ELECTION_UNREACHABLE;
 
-		if (!peer->disk.is_claimed && peer->is_looking &&
-		    peer->reach != ELECTION_UNREACHABLE)
-			return true;
+		has_apache |= is_looking && peer->disk.is_known && !peer->disk.is_claimed;
+		are_all_looking &= is_looking;
 	}
-	return false;
+	return has_apache &&
+	       (are_all_looking || election_are_quorum(election, is_voting, election));
 }
 
 /*

@@ -241,7 +241,7 @@ static void an_empty_server_lets_apache_repeat_its_vote(void **state)
 		}
 		boot(&world.servers[1]);
 		boot(&world.servers[3]);
-		run_for(&world, 10000);
+		run_for(&world, 30000);
 		boot(late);
 		late->is_looking = false;
 		late->leader = late->apache.current.leader = 1;
@@ -249,7 +249,7 @@ static void an_empty_server_lets_apache_repeat_its_vote(void **state)
 		late->apache.clock = 0;
 		late->role_ms = now_ms(&world);
 		late->look_at_ms = now_ms(&world) + 500;
-		(void)run_until_settled(&world, 60000);
+		(void)run_until_settled(&world, 30000);
 		world_release(&world);
 	}
 }
