@@ -60,6 +60,12 @@ struct monitor_history {
 	bool is_truncated; /* by a size limit, a full disk or an error */
 };
 
+struct monitor_data_check {
+	bool is_damaged;
+	msec_t age_ms; /* The stored data last passed the check so long ago; 0 if it has not yet. */
+	msec_t interval_ms;
+};
+
 struct monitor {
 	const char *version;
 	const char *mode; /* NULL: it serves nobody, and all but the counts is empty */
@@ -86,6 +92,7 @@ struct monitor {
 	struct monitor_certificate certificates[MONITOR_CERTIFICATE_COUNT];
 	struct monitor_disk disks[MONITOR_DISK_COUNT];
 	struct monitor_history history;
+	struct monitor_data_check data_check;
 	const struct tree *tree; /* NULL while it serves nobody */
 	struct monitor_process process;
 	bool hides_process; /* from Prometheus (metricsProvider.exportJvmInfo) */

@@ -136,6 +136,18 @@ static void write_figure(const char *name, void (*print)(struct buf *html, uint6
 	buf_append_text(html, "</div>\n");
 }
 
+static void write_data_check(const struct monitor_data_check *check, struct buf *html)
+{
+	if (check->is_damaged) {
+		buf_append_text(html, "failed");
+	} else if (check->age_ms > 0) {
+		html_duration(html, check->age_ms);
+		buf_append_text(html, " ago");
+	} else {
+		buf_append_text(html, check->interval_ms > 0 ? "not yet" : "off");
+	}
+}
+
 static void write_figures(const struct admin_view *view, struct buf *html)
 {
 	const struct server_stats *stats = &view->monitor.stats;
@@ -152,6 +164,8 @@ static void write_figures(const struct admin_view *view, struct buf *html)
 	write_figure("Connections", html_count, view->monitor.connection_count, html);
 	buf_append_text(html, "<div><dt>Uptime<dd>");
 	html_duration(html, view->monitor.uptime_ms);
+	buf_append_text(html, "</div>\n<div><dt>Data check<dd>");
+	write_data_check(&view->monitor.data_check, html);
 	buf_append_text(html, "</div></dl>\n");
 }
 

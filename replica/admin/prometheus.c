@@ -345,6 +345,18 @@ static void write_history(const struct output *output, const struct monitor_hist
 		    history->is_truncated);
 }
 
+static void write_data_check(const struct output *output, const struct monitor_data_check *check)
+{
+	write_gauge(output, "zkfs_data_damaged",
+		    "Whether the server has found damage in its files.", check->is_damaged);
+	write_gauge(output, "zkfs_data_check_interval_seconds", "The value of dataCheck.interval.",
+		    check->interval_ms / 1000);
+	if (check->age_ms > 0)
+		write_gauge(output, "zkfs_data_check_age_seconds",
+			    "The time since the stored data last passed the check.",
+			    check->age_ms / 1000);
+}
+
 void prometheus_write(const struct monitor *monitor, const struct admin_request *request,
 		      struct buf *text)
 {
@@ -357,6 +369,7 @@ void prometheus_write(const struct monitor *monitor, const struct admin_request 
 	per_namespace_visit(monitor, &keyed, &output);
 	write_certificates(monitor, &output);
 	write_disks(monitor->disks, &output);
+	write_data_check(&output, &monitor->data_check);
 	if (monitor->history.is_on)
 		write_history(&output, &monitor->history);
 	if (monitor->ensemble)

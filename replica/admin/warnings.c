@@ -36,6 +36,11 @@ static void look_at_disk(const struct warnings *warnings)
 	const struct summary *syncs = &view->monitor.metrics->summaries[METRIC_FSYNC_TIME];
 	int64_t slowest_ms = summary_quantile(syncs, 990);
 
+	if (view->monitor.data_check.is_damaged)
+		say(warnings, ENSEMBLE_KIND_DAMAGE,
+		    "The stored data is damaged, and the log names the file. The server still "
+		    "serves from memory, but may not start again. Before you stop it, read "
+		    "\"Damaged data\" in zkfsd-operations(7).");
 	if (view->room_level > 0)
 		say(warnings, "space",
 		    "The disk is nearly full, and the server stops when it "

@@ -212,6 +212,7 @@ static const struct config_key keys[] = {
 	SYSTEM_BOOLEAN("db.autocreate", db_autocreate, CONFIG_IF_TRUE),
 	ABSENT_BOOLEAN("forceSync", CONFIG_IF_NO, "true", "every write is on disk before it is answered"),
 	SYSTEM_NUMBER("fsync.warningthresholdms", slow_commit_ms, 0, INT_MAX),
+	{.name = "dataCheck.interval", .kind = CONFIG_DURATION, .is_system = true, FIELD(data_check_interval_ms)},
 	{.name = "history.retain", .kind = CONFIG_DURATION, .is_system = true, FIELD(history.retain_ms)},
 	{.name = "history.maxBytes", .kind = CONFIG_SIZE, .is_system = true, FIELD(history.size_max)},
 	SYSTEM_BOOLEAN("history.showAuthors", history.shows_authors, CONFIG_STRICT),

@@ -143,6 +143,7 @@ struct config {
 	int sync_limit_ticks;
 
 	struct config_history history;
+	int64_t data_check_interval_ms; /* With 0, there is no regular check. */
 
 	/* Rules of the tree and of the request processor. */
 	bool extended_types;

@@ -13,4 +13,5 @@ replica_data_libdata_a_SOURCES = \
 	%D%/takeover.c %D%/takeover.h \
 	%D%/takeover_mark.c %D%/takeover_mark.h \
 	%D%/translation.c %D%/translation.h \
+	%D%/verify.c %D%/verify.h \
 	%D%/wrong_tree.c %D%/wrong_tree.h

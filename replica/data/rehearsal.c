@@ -5,6 +5,7 @@
 #include "replica/data/oversized.h"
 #include "replica/data/recovery.h"
 #include "replica/data/takeover.h"
+#include "replica/data/translation.h"
 #include "replica/store/data_dir.h"
 #include "replica/store/store_log_place.h"
 #include "replica/store/store_reader.h"
@@ -62,6 +63,9 @@ static int check_own(const struct config *config, struct store_files *files, boo
 	if (!error)
 		error = store_state_check_myid(&reader.dir, &reader.state, myid, ret_error);
 	if (!error && !is_running)
+		error = store_reader_check_like_start(&reader, TRANSLATION_HISTORY_SIZE_MAX,
+						      ret_error);
+	if (!error && !is_running)
 		error = load(&reader, config, ret_state, ret_error);
 	store_reader_close(&reader);
 	return error;
@@ -86,6 +90,7 @@ int rehearsal_run(const struct config *config, struct buf *notes, struct error *
 			&(struct store_dir){
 				.data = data, .log = log, .log_fd = disk_exists(log) ? -1 : 0},
 			ret_error);
+	error = store_advise(error, ret_error);
 	if (!error && !is_replaced && !is_running)
 		error = takeover_check(config, &state, ret_error);
 	if (is_running)

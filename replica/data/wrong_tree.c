@@ -85,12 +85,11 @@ static int check_space(const char *data_dir, struct error *ret_error)
 static int back_up(const char *data_dir, const char *log_dir, struct error *ret_error)
 {
 	char *backup = mem_printf("%s/" WRONG_TREE_BACKUP, data_dir);
-	struct store_backup_summary summary;
 	int error = check_space(data_dir, ret_error);
 
 	if (!error) {
 		data_dir_remove_databases(backup);
-		error = store_backup(data_dir, log_dir, backup, &summary, ret_error);
+		error = store_backup_as_evidence(data_dir, log_dir, backup, ret_error);
 	}
 	free(backup);
 	return error;

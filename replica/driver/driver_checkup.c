@@ -144,6 +144,7 @@ static void examine(struct driver_checkup *checkup)
 		ensemble_add_warning(&result, bytes_of_text("members_copy"),
 				     bytes_of_text(driver->peers->copy_warning.text));
 	warnings_find(&view, &result);
+	result.data_check_ms = view.monitor.data_check.age_ms;
 	if (zab)
 		add_settings(&result, driver->config, zab);
 	replica_set_checkup(driver->replica, &result);

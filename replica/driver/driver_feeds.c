@@ -6,6 +6,7 @@
 #include <sys/eventfd.h>
 #include <sys/statvfs.h>
 
+#include "replica/driver/driver_store.h"
 #include "replica/store/store_tail.h"
 #include "replica/system/room.h"
 #include "src/base/log.h"
@@ -113,6 +114,7 @@ static void send_batch(struct driver *driver, struct peers_links *links, struct 
 	if (error) {
 		log_error("store", "cannot read the log for %s: %s", peers_links_address(links, to),
 			  why.text);
+		driver_note_failed_read(driver);
 		peers_links_fail(links, to, why.text);
 		return;
 	}

@@ -13,6 +13,7 @@
 #include "replica/driver/driver_store.h"
 #include "replica/store/data_dir.h"
 #include "replica/store/store_replace.h"
+#include "replica/store/store_scrub.h"
 #include "src/base/mem.h"
 
 static int make_directories(struct driver *driver, struct error *ret_error)
@@ -30,7 +31,7 @@ static int make_directories(struct driver *driver, struct error *ret_error)
 	return 0;
 }
 
-/* Adds where the server of a locked directory serves, or the usual cause of a failed write. */
+/* Adds where the server of a locked directory serves, the usual cause of a failed write, or a remedy. */
 static int explain(const struct driver *driver, int error, struct error *ret_error)
 {
 	char *address = error == -EBUSY ? data_dir_read_address(driver->data_path) : NULL;
@@ -43,7 +44,7 @@ static int explain(const struct driver *driver, int error, struct error *ret_err
 			  "as root changes",
 			  ret_error->text, (unsigned)geteuid());
 	free(address);
-	return error;
+	return store_advise(error, ret_error);
 }
 
 /*
@@ -110,6 +111,7 @@ int driver_open_store(struct driver *driver, struct error *ret_error)
 	replica_set_reporting(driver->replica, driver->metrics, log_level() == LOG_LEVEL_DEBUG);
 	driver->disk->written = store_state(driver->store)->tree_zxid;
 	driver->disk->appended = 0;
+	store_scrub_start(driver->store, driver->config->data_check_interval_ms);
 	driver_plan_history(driver, !config_is_ensemble(driver->config));
 	return 0;
 }

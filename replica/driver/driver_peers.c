@@ -76,6 +76,8 @@ static void fail_stream(struct driver *driver, struct snapshot_stream *stream, c
 
 	log_error("store", "a snapshot can't be read for %s: %s",
 		  peers_links_address(driver->peers->links, to), why);
+	metrics_count(driver->metrics, METRIC_SNAPSHOT_ERRORS, 1);
+	driver_note_failed_read(driver);
 	peers_links_fail(driver->peers->links, to, why);
 }
 

@@ -11,6 +11,7 @@
 #include "replica/driver/driver_metrics.h"
 #include "replica/store/data_dir.h"
 #include "replica/store/store_chore.h"
+#include "replica/store/store_scrub.h"
 #include "replica/tree/txn.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -133,6 +134,13 @@ const struct store_events driver_store_events = {
 	.tree_took = driver_note_tree,
 	.failed = on_store_failed,
 };
+
+void driver_note_failed_read(struct driver *driver)
+{
+	store_scrub_hurry(driver->store);
+	if (store_scrub_report(driver->store).is_damaged)
+		replica_note_unreadable(driver->replica);
+}
 
 /* ---- pace ---- */
 

@@ -48,6 +48,9 @@ void driver_write_tree(struct driver *driver);
 msec_t driver_intake_due_ms(const struct driver *driver);
 msec_t driver_writeout_due_ms(const struct driver *driver);
 
+/* The store could not be read for a learner. If it is damaged, another member should lead. */
+void driver_note_failed_read(struct driver *driver);
+
 /* Have a chore (store_chore.h) call change, with copies of dir and of text, which may be NULL. */
 void driver_change_file(struct driver *driver, const char *dir, const char *text,
 			void (*change)(const char *dir, const char *text));

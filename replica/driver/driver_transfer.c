@@ -12,6 +12,7 @@
 #include "replica/apache/apache_data.h"
 #include "replica/data/snapshot_file.h"
 #include "replica/driver/driver_open.h"
+#include "replica/store/store_scrub.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/base/msec.h"
@@ -122,6 +123,8 @@ static void finish_snapshot(struct transfer *transfer)
 
 	store_close_snapshot(transfer->snapshot);
 	transfer->snapshot = NULL;
+	if (error == -EBADMSG)
+		store_scrub_hurry(transfer->driver->store);
 	if (error) {
 		metrics_count(transfer->driver->metrics, METRIC_SNAPSHOT_ERRORS, 1);
 		log_warn("http", "the snapshot can't be created: %s", transfer->why.text);

@@ -10,6 +10,7 @@
 #include "replica/driver/driver_peers.h"
 #include "replica/driver/driver_room.h"
 #include "replica/driver/driver_words.h"
+#include "replica/store/store_scrub.h"
 #include "replica/system/environment.h"
 
 /* ---- sources ---- */
@@ -152,6 +153,17 @@ static void set_settings(const struct driver *driver, struct admin_settings *set
 	};
 }
 
+static struct monitor_data_check look_at_data_check(const struct driver *driver)
+{
+	struct store_scrub_report report = store_scrub_report(driver->store);
+
+	return (struct monitor_data_check){
+		.is_damaged = report.is_damaged,
+		.age_ms = report.passed_ms ? msec_max(msec_monotonic() - report.passed_ms, 1) : 0,
+		.interval_ms = driver->config->data_check_interval_ms,
+	};
+}
+
 void driver_look(struct driver *driver, const struct driver_sight *sight, struct admin_view *view)
 {
 	*view = (struct admin_view){
@@ -182,6 +194,7 @@ void driver_look(struct driver *driver, const struct driver_sight *sight, struct
 	view->monitor.disks[1] =
 		(struct monitor_disk){"log", driver->room->log.size, driver->room->log.free_size};
 	view->monitor.history = driver_monitor_history(driver);
+	view->monitor.data_check = look_at_data_check(driver);
 	view->monitor.hides_process = !driver->config->http.has_process_metrics;
 	view->monitor.process.started_wall_ms = msec_wall() - view->monitor.uptime_ms;
 	set_settings(driver, &view->settings);

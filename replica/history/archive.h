@@ -39,6 +39,14 @@ struct undo_log_archive {
 	msec_t boot_ms; /* The machine booted at this time, by the clock that dates the files. */
 };
 
+struct undo_log_numbers {
+	uint32_t *items; /* in ascending order; the caller frees them */
+	size_t count;
+	size_t capacity;
+	int error; /* of opening the directory */
+};
+struct undo_log_numbers undo_log_list_files(const char *dir);
+
 void undo_log_archive_init(struct undo_log_archive *archive,
 			   const struct undo_log_options *options);
 void undo_log_archive_release(struct undo_log_archive *archive);

@@ -11,12 +11,8 @@
 #include "src/base/log.h"
 #include "src/base/mem.h"
 
-struct numbers {
-	uint32_t *items; /* in ascending order */
-	size_t count;
-	size_t capacity;
-	int error; /* of opening the directory */
-};
+/* A read error must last this long before it costs any history. */
+enum { READ_TRIES = 5, READ_PAUSE_US = 500000 };
 
 static int compare_numbers(const void *a, const void *b)
 {
@@ -25,15 +21,15 @@ static int compare_numbers(const void *a, const void *b)
 	return (first > second) - (first < second);
 }
 
-static struct numbers list_files(const char *dir)
+struct undo_log_numbers undo_log_list_files(const char *dir)
 {
-	struct numbers numbers = {0};
+	struct undo_log_numbers numbers = {0};
 	DIR *stream = disk_open_dir(dir);
 	struct dirent *entry;
 	uint32_t number;
 
 	if (!stream)
-		return (struct numbers){.error = -errno};
+		return (struct undo_log_numbers){.error = -errno};
 	while ((entry = readdir(stream))) {
 		if (!undo_log_file_parse_name(entry->d_name, &number))
 			continue;
@@ -50,7 +46,7 @@ static struct numbers list_files(const char *dir)
 /* Removes the files that the archive does not hold; all of them without an archive. */
 static bool remove_others(const char *dir, const struct undo_log_archive *archive)
 {
-	struct numbers numbers = list_files(dir);
+	struct undo_log_numbers numbers = undo_log_list_files(dir);
 
 	for (size_t i = 0; i < numbers.count; i++) {
 		char *path = undo_log_file_path(dir, numbers.items[i]);
@@ -106,6 +102,8 @@ static int load_last(struct undo_log_archive *archive, const struct undo_log_tar
 		error = undo_log_file_load_until(&file, visit_block, &loading);
 	if (!error && target->is_writable)
 		error = undo_log_file_cut(&file);
+	if (error == -EIO && target->is_writable)
+		log_warn("history", "%s: %s", file.path, strerror(-error));
 	if (error)
 		undo_log_file_close(&file);
 	else
@@ -113,7 +111,12 @@ static int load_last(struct undo_log_archive *archive, const struct undo_log_tar
 	return error;
 }
 
-static int load_previous(struct undo_log_archive *archive, bool is_writable)
+static bool is_temporary(int error, bool is_last_try)
+{
+	return undo_log_error_is_temporary(error) || (error == -EIO && !is_last_try);
+}
+
+static int load_previous(struct undo_log_archive *archive, bool is_writable, bool is_last_try)
 {
 	const struct undo_log_file *next = &archive->files[0];
 	struct undo_log_file file;
@@ -123,7 +126,7 @@ static int load_previous(struct undo_log_archive *archive, bool is_writable)
 		error = undo_log_file_load_sealed(&file);
 	if (!error && undo_log_file_last_zxid(&file) != next->head.first_zxid)
 		error = -EBADMSG;
-	if (error && error != -ENOENT && !undo_log_error_is_temporary(error) && is_writable)
+	if (error && error != -ENOENT && !is_temporary(error, is_last_try) && is_writable)
 		log_warn("history", "%s: %s; the history up to this file is discarded", file.path,
 			 error == -EBADMSG ? "the file is damaged" : strerror(-error));
 	if (error)
@@ -135,18 +138,18 @@ static int load_previous(struct undo_log_archive *archive, bool is_writable)
 
 /* Returns only a temporary error. Any other error is where the history begins. */
 static int load_files(struct undo_log_archive *archive, const struct undo_log_target *target,
-		      const struct numbers *numbers)
+		      const struct undo_log_numbers *numbers, bool is_last_try)
 {
 	bool may_be_earlier = true;
 	int error = numbers->error;
 
 	for (size_t i = numbers->count;
-	     i > 0 && archive->count == 0 && may_be_earlier && !undo_log_error_is_temporary(error);
+	     i > 0 && archive->count == 0 && may_be_earlier && !is_temporary(error, is_last_try);
 	     i--)
 		error = load_last(archive, target, numbers->items[i - 1], &may_be_earlier);
 	while (archive->count > 0 && !error)
-		error = load_previous(archive, target->is_writable);
-	return undo_log_error_is_temporary(error) ? error : 0;
+		error = load_previous(archive, target->is_writable, is_last_try);
+	return is_temporary(error, is_last_try) ? error : 0;
 }
 
 /* A start cannot tell a long stop from a clock that is ahead, so it reports what expires. */
@@ -165,11 +168,16 @@ static void tend_at_start(struct undo_log_archive *archive)
 
 int undo_log_archive_load(struct undo_log_archive *archive, const struct undo_log_target *target)
 {
-	struct numbers numbers = list_files(archive->dir);
+	struct undo_log_numbers numbers = undo_log_list_files(archive->dir);
 	int error;
 
 	ASSERT(archive->count == 0);
-	error = load_files(archive, target, &numbers);
+	error = load_files(archive, target, &numbers, false);
+	for (int tries = 2; error == -EIO; tries++) {
+		undo_log_archive_unload(archive);
+		(void)usleep(READ_PAUSE_US); /* A shorter pause does no harm. */
+		error = load_files(archive, target, &numbers, tries == READ_TRIES);
+	}
 	if (error) {
 		undo_log_archive_unload(archive);
 		free(numbers.items);

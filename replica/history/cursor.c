@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "src/base/log.h"
+
 static void lock(const struct undo_log_cursor *cursor)
 {
 	ASSERT(!cursor->lock || pthread_mutex_lock(cursor->lock) == 0);
@@ -121,6 +123,20 @@ static int read_extent(struct undo_log_cursor *cursor, const struct undo_log_fil
 	return undo_log_file_read_extent(file, extent, &cursor->records.bytes);
 }
 
+static void log_read_error(struct undo_log_cursor *cursor, int error)
+{
+	struct undo_log_file *file;
+
+	lock(cursor);
+	file = undo_log_archive_file(cursor->archive, cursor->file);
+	if (file && !file->has_logged_error) {
+		file->has_logged_error = true;
+		log_warn("history", "%s: %s; requests that need this part of the history fail",
+			 file->path, error == -EBADMSG ? "the file is damaged" : strerror(-error));
+	}
+	unlock(cursor);
+}
+
 /* Make the next extent of the current file the current one. -ENOENT: there is none. */
 static int step_in_file(struct undo_log_cursor *cursor)
 {
@@ -134,6 +150,8 @@ static int step_in_file(struct undo_log_cursor *cursor)
 	unlock(cursor);
 	if (!error && !cursor->has_records)
 		error = undo_log_records_parse(&cursor->records);
+	if (error == -EBADMSG || error == -EIO)
+		log_read_error(cursor, error);
 	if (error)
 		return error;
 	cursor->has_records = true;

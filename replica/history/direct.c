@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 enum {
-	PAGE = 4096,
+	PAGE = UNDO_LOG_DIRECT_ALIGNMENT,
 	/* A smaller append is not worth waiting for the disk. */
 	APPEND_SIZE_MIN = 64 << 10,
 	/* The kernel pins one huge page, and hands it to the disk, faster than many small ones. */

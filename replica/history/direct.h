@@ -21,6 +21,8 @@ struct undo_log_direct {
 	uint64_t end; /* The buffer begins with the partial page that ends here; 0: it does not. */
 };
 
+enum { UNDO_LOG_DIRECT_ALIGNMENT = 4096 };
+
 /* False: the caller has to write the bytes itself. fd is its own descriptor of the file. */
 bool undo_log_direct_append(struct undo_log_direct *direct, const char *path, int fd,
 			    struct bytes bytes, uint64_t offset);

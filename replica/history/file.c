@@ -455,6 +455,18 @@ static int load_block(struct undo_log_file *file, uint64_t file_size, struct buf
 	return error ? error : undo_log_file_note_block(file, ret_block);
 }
 
+/* A direct write pads its last page with zeros (direct.h). */
+static bool is_at_end(const struct undo_log_file *file, uint64_t file_size)
+{
+	static const uint8_t zeros[UNDO_LOG_DIRECT_ALIGNMENT];
+	uint8_t rest[sizeof(zeros)];
+	uint64_t size = file_size - file->blocks_end;
+
+	return file->blocks_end >= file_size ||
+	       (size < sizeof(rest) && file_size % sizeof(rest) == 0 &&
+		read_at(file, rest, size, file->blocks_end) == 0 && memcmp(rest, zeros, size) == 0);
+}
+
 int undo_log_file_load_until(struct undo_log_file *file, undo_log_block_fn *visit, void *data)
 {
 	struct undo_log_block block;
@@ -464,8 +476,8 @@ int undo_log_file_load_until(struct undo_log_file *file, undo_log_block_fn *visi
 
 	buf_init(&buf, INT32_MAX);
 	while (!error) {
-		error = file->blocks_end < file_size ? load_block(file, file_size, &buf, &block)
-						     : -ENOENT;
+		error = is_at_end(file, file_size) ? -ENOENT
+						   : load_block(file, file_size, &buf, &block);
 		if (!error && visit(&block, data))
 			break;
 	}
@@ -504,6 +516,19 @@ int undo_log_file_search(struct undo_log_file *file, const struct undo_log_searc
 	if (result == 0)
 		result = undo_log_index_search_page(&file->index, search, number, page);
 	return result >= (int)file->extent_count ? -EBADMSG : result;
+}
+
+int undo_log_file_check_pages(const struct undo_log_file *file)
+{
+	uint8_t page[UNDO_LOG_PAGE_SIZE];
+	int error = 0;
+
+	for (size_t i = 0; !error && i < undo_log_index_page_count(file->index.count); i++) {
+		error = read_at(file, page, sizeof(page), page_offset(file, i));
+		if (!error && !undo_log_index_is_intact(&file->index, i, page))
+			error = -EBADMSG;
+	}
+	return error;
 }
 
 int undo_log_file_read_extent(const struct undo_log_file *file, size_t extent, struct buf *buf)

@@ -62,7 +62,8 @@ struct undo_log_file {
 	msec_t set_back_ms;
 	msec_t date_ms; /* head.created_ms, corrected for the steps of the clock since then */
 	bool is_sealed;
-	bool is_dirty; /* It was written since the last sync. */
+	bool has_logged_error; /* A read has failed. */
+	bool is_dirty;         /* It was written since the last sync. */
 };
 
 /* Such an error says that descriptors or memory are short, and nothing about the file. */
@@ -101,6 +102,8 @@ uint64_t undo_log_file_size(const struct undo_log_file *file);
 
 /* The nearest extent with the key, or -ENOENT. */
 int undo_log_file_search(struct undo_log_file *file, const struct undo_log_search *search);
+/* Check the index of a sealed file. */
+int undo_log_file_check_pages(const struct undo_log_file *file);
 /* Replaces the content of buf. The checksums are for the caller to check. */
 int undo_log_file_read_extent(const struct undo_log_file *file, size_t extent, struct buf *buf);
 int undo_log_file_rewrite_extent(struct undo_log_file *file, size_t extent, struct bytes bytes);

@@ -260,6 +260,13 @@ static uint64_t read_item(const uint8_t *page, size_t position)
 	return item_of(endian_get_u32(at), (uint32_t)at[4] << 8 | at[5]);
 }
 
+bool undo_log_index_is_intact(const struct undo_log_index *index, size_t number,
+			      const uint8_t page[UNDO_LOG_PAGE_SIZE])
+{
+	return endian_get_u32(page + PAGE_CRC_AT) == crc_of(page, PAGE_CRC_AT) &&
+	       read_item(page, 0) == index->items[number];
+}
+
 int undo_log_index_search_page(const struct undo_log_index *index,
 			       const struct undo_log_search *search, size_t number,
 			       const uint8_t page[UNDO_LOG_PAGE_SIZE])
@@ -269,8 +276,7 @@ int undo_log_index_search_page(const struct undo_log_index *index,
 	size_t low = 0, high = UNDO_LOG_PAGE_ITEMS;
 	uint64_t item;
 
-	if (endian_get_u32(page + PAGE_CRC_AT) != crc_of(page, PAGE_CRC_AT) ||
-	    read_item(page, 0) != index->items[number])
+	if (!undo_log_index_is_intact(index, number, page))
 		return -EBADMSG;
 	while (low < high) {
 		size_t middle = low + (high - low) / 2;

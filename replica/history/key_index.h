@@ -64,6 +64,8 @@ int undo_log_index_search(struct undo_log_index *index, const struct undo_log_se
  */
 size_t undo_log_index_find_page(const struct undo_log_index *index,
 				const struct undo_log_search *search);
+bool undo_log_index_is_intact(const struct undo_log_index *index, size_t number,
+			      const uint8_t page[UNDO_LOG_PAGE_SIZE]);
 int undo_log_index_search_page(const struct undo_log_index *index,
 			       const struct undo_log_search *search, size_t number,
 			       const uint8_t page[UNDO_LOG_PAGE_SIZE]);

@@ -19,4 +19,5 @@ replica_history_libhistory_a_SOURCES = \
 	%D%/records.c %D%/records.h \
 	%D%/rollback.c %D%/rollback.h \
 	%D%/span.c \
-	%D%/undo_log.c %D%/undo_log.h %D%/undo_log_impl.h %D%/undo_log_life.h
+	%D%/undo_log.c %D%/undo_log.h %D%/undo_log_impl.h %D%/undo_log_life.h \
+	%D%/verify.c

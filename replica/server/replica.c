@@ -539,6 +539,11 @@ void replica_set_tree_behind(struct replica *replica, bool is_behind)
 		zab_set_tree_behind(replica->zab, is_behind);
 }
 
+void replica_note_unreadable(struct replica *replica)
+{
+	zab_note_unreadable(replica->zab);
+}
+
 void replica_tree_saved(struct replica *replica)
 {
 	zab_tree_saved(replica->zab);

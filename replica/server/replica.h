@@ -144,6 +144,7 @@ void replica_epochs_durable(struct replica *replica);
 void replica_truncated(struct replica *replica);
 void replica_tree_durable(struct replica *replica, zxid_t zxid);
 void replica_set_tree_behind(struct replica *replica, bool is_behind);
+void replica_note_unreadable(struct replica *replica);
 void replica_tree_saved(struct replica *replica);
 void replica_snapshot_opened(struct replica *replica, zab_link_t link, zxid_t zxid);
 void replica_snapshot_sent(struct replica *replica, zab_link_t link);

@@ -199,6 +199,14 @@ int store_db_query_number(struct store_db *db, const char *sql, int64_t *ret_num
 	return error;
 }
 
+/* integrity_check puts a heading before its finding. */
+static const char *last_line(const char *text)
+{
+	const char *newline = strrchr(text, '\n');
+
+	return newline ? newline + 1 : text;
+}
+
 /* What a pragma answers must be this text. */
 static int expect_text(struct store_db *db, const char *sql, const char *expected,
 		       struct error *ret_error)
@@ -214,8 +222,10 @@ static int expect_text(struct store_db *db, const char *sql, const char *expecte
 		error = store_db_refuse(db, ret_error);
 	} else {
 		text = (const char *)sqlite3_column_text(statement, 0);
-		if (!text || strcmp(text, expected) != 0)
-			error = store_db_damaged(db, ret_error, "%s", text ? text : "no memory");
+		if (!text)
+			error = store_db_refuse(db, ret_error);
+		else if (strcmp(text, expected) != 0)
+			error = store_db_damaged(db, ret_error, "%s", last_line(text));
 	}
 	/* journal_mode answers first, and fails at its end. */
 	if (!error && sqlite3_step(statement) != SQLITE_DONE)
@@ -319,12 +329,12 @@ static int connect_to(struct store_db *db, const char *vfs, const char *path, in
 }
 
 static int open_with(struct store_db *db, const char *vfs, const char *path, int flags,
-		     struct error *ret_error)
+		     const atomic_bool *is_hurried, struct error *ret_error)
 {
 	int error;
 	int on;
 
-	*db = (struct store_db){0};
+	*db = (struct store_db){.is_hurried = is_hurried};
 	error = connect_to(db, vfs, path, flags, ret_error);
 	/* This can't fail on an open connection. */
 	if (!error)
@@ -344,18 +354,25 @@ static int open_with(struct store_db *db, const char *vfs, const char *path, int
 
 int store_db_open(struct store_db *db, const char *vfs, const char *path, struct error *ret_error)
 {
-	return open_with(db, vfs, path, SQLITE_OPEN_READWRITE, ret_error);
+	return open_with(db, vfs, path, SQLITE_OPEN_READWRITE, NULL, ret_error);
 }
 
 int store_db_open_read_only(struct store_db *db, const char *path, struct error *ret_error)
 {
-	return open_with(db, NULL, path, SQLITE_OPEN_READONLY, ret_error);
+	return open_with(db, NULL, path, SQLITE_OPEN_READONLY, NULL, ret_error);
+}
+
+int store_db_open_in_passing(struct store_db *db, const char *path, struct error *ret_error)
+{
+	static const atomic_bool is_hurried = true;
+
+	return open_with(db, NULL, path, SQLITE_OPEN_READONLY, &is_hurried, ret_error);
 }
 
 int store_db_open_to_fill(struct store_db *db, const char *vfs, const char *path,
 			  struct error *ret_error)
 {
-	int error = open_with(db, vfs, path, SQLITE_OPEN_READWRITE, ret_error);
+	int error = open_with(db, vfs, path, SQLITE_OPEN_READWRITE, NULL, ret_error);
 
 	if (error)
 		return error;
@@ -458,6 +475,15 @@ int store_db_rename(const char *from, const char *to, int directory_fd, struct e
 	return 0;
 }
 
+sqlite3_file *store_db_file(const struct store_db *db, int which)
+{
+	sqlite3_file *file = NULL;
+	int code = sqlite3_file_control(db->sqlite, "main", which, &file);
+
+	ASSERT(code == SQLITE_OK && file);
+	return file;
+}
+
 /* ---- the WAL ---- */
 
 static bool is_busy(int code)
@@ -526,12 +552,10 @@ static int count_frames(struct store_db *db, int *ret_count, struct error *ret_e
 /* As the database's writer, so that nobody adds to it. */
 static int cut_wal(struct store_db *db, int64_t size, struct error *ret_error)
 {
-	sqlite3_file *file = NULL;
+	sqlite3_file *file = store_db_file(db, SQLITE_FCNTL_JOURNAL_POINTER);
 	sqlite3_int64 found;
 	int code;
 
-	code = sqlite3_file_control(db->sqlite, "main", SQLITE_FCNTL_JOURNAL_POINTER, &file);
-	ASSERT(code == SQLITE_OK && file && file->pMethods);
 	code = file->pMethods->xFileSize(file, &found);
 	if (code == SQLITE_OK && found > size)
 		code = file->pMethods->xTruncate(file, size);

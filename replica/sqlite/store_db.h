@@ -63,6 +63,8 @@ int store_db_rename(const char *from, const char *to, int directory_fd, struct e
 int store_db_open(struct store_db *db, const char *vfs, const char *path, struct error *ret_error);
 /* Open it to read alone, whatever its journal mode is. */
 int store_db_open_read_only(struct store_db *db, const char *path, struct error *ret_error);
+/* The same, but the connection waits at most a second for any lock. */
+int store_db_open_in_passing(struct store_db *db, const char *path, struct error *ret_error);
 /*
  * Open a database that doesn't count before it is whole. Nobody else gets into it, each page is
  * written once, and nothing is durable before store_db_end_filling. That leaves it as all others
@@ -77,6 +79,9 @@ void store_db_keep_writing(struct store_db *db);
 int store_db_begin_writing(struct store_db *db, struct error *ret_error);
 /* All statements must be finalized. The WAL stays as it is. */
 void store_db_close(struct store_db *db);
+
+/* Return the database for SQLITE_FCNTL_FILE_POINTER, or its WAL for SQLITE_FCNTL_JOURNAL_POINTER. */
+sqlite3_file *store_db_file(const struct store_db *db, int which);
 
 /* What SQLite just returned, as a sentence; never 0. */
 int store_db_refuse(const struct store_db *db, struct error *ret_error);

@@ -20,15 +20,6 @@ enum {
 	INDEX_BACKFILL_OFFSET = 96,
 };
 
-static sqlite3_file *file_of(const struct store_db *db, int which)
-{
-	sqlite3_file *file = NULL;
-	int code = sqlite3_file_control(db->sqlite, "main", which, &file);
-
-	ASSERT(code == SQLITE_OK && file && file->pMethods);
-	return file;
-}
-
 static int rewrite_chunk(sqlite3_file *wal, const char *path, int64_t offset, uint8_t *bytes,
 			 int size)
 {
@@ -47,7 +38,7 @@ static int rewrite_chunk(sqlite3_file *wal, const char *path, int64_t offset, ui
 
 static int rewrite_wal(const struct store_db *db)
 {
-	sqlite3_file *wal = file_of(db, SQLITE_FCNTL_JOURNAL_POINTER);
+	sqlite3_file *wal = store_db_file(db, SQLITE_FCNTL_JOURNAL_POINTER);
 	char *path = mem_printf("%s-wal", db->path);
 	uint8_t *bytes = mem_alloc(CHUNK_SIZE);
 	sqlite3_int64 size = 0;
@@ -66,7 +57,7 @@ static int rewrite_wal(const struct store_db *db)
  */
 static int forget_checkpoints(const struct store_db *db)
 {
-	sqlite3_file *file = file_of(db, SQLITE_FCNTL_FILE_POINTER);
+	sqlite3_file *file = store_db_file(db, SQLITE_FCNTL_FILE_POINTER);
 	volatile void *index = NULL;
 	int code = file->pMethods->xShmMap(file, 0, INDEX_REGION_SIZE, 0, &index);
 

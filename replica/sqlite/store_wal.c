@@ -267,6 +267,38 @@ int store_wal_check(const char *database, struct error *ret_error)
 	return error;
 }
 
+static bool is_intact_up_to(struct wal *wal, const struct store_wal_end *end)
+{
+	uint8_t header[STORE_WAL_HEADER_SIZE];
+	uint32_t count = 0;
+
+	if (fread(header, 1, sizeof(header), wal->file) < sizeof(header) ||
+	    !parse_header(wal, header) || memcmp(header + 16, end->salts, sizeof(end->salts)) != 0)
+		return false;
+	wal->frame = mem_alloc(STORE_WAL_FRAME_HEADER_SIZE + wal->page_size);
+	while (count < end->frame_count && read_frame(wal) && frame_continues(wal))
+		count++;
+	free(wal->frame);
+	return count == end->frame_count;
+}
+
+int store_wal_check_up_to(const char *database, const struct store_wal_end *end,
+			  struct error *ret_error)
+{
+	struct wal wal = {.name = mem_printf("%s-wal", database)};
+	int error = 0;
+
+	wal.file = fopen(wal.name, "re");
+	if (wal.file && !is_intact_up_to(&wal, end))
+		error = error_set(ret_error, -EBADMSG,
+				  "%s is damaged: the commits after byte %ld can't be read",
+				  wal.name, wal.frame_at);
+	if (!wal.file || ferror(wal.file))
+		error = error_of_file(ret_error, wal.name);
+	close_wal(&wal);
+	return error;
+}
+
 static int count_commits(struct wal *wal, struct bytes frames)
 {
 	size_t frame_size = STORE_WAL_FRAME_HEADER_SIZE + wal->page_size;

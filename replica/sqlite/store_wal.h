@@ -24,6 +24,16 @@
  */
 int store_wal_check(const char *database, struct error *ret_error);
 
+/* The wal-index of an open database says where its WAL ends. */
+struct store_wal_end {
+	uint32_t frame_count;
+	uint8_t salts[8]; /* These are the bytes of the WAL's header. */
+};
+
+/* Check that the WAL is intact up to there. This works for any database, and syncs nothing. */
+int store_wal_check_up_to(const char *database, const struct store_wal_end *end,
+			  struct error *ret_error);
+
 /* The commits of a whole WAL in memory; -1 if it is not as store_wal_check expects. */
 int store_wal_count_commits(struct bytes content);
 

@@ -18,6 +18,9 @@ replica_store_libstore_a_SOURCES = \
 	%D%/store_reader.c %D%/store_reader.h \
 	%D%/store_recover.c %D%/store_recover.h \
 	%D%/store_replace.c %D%/store_replace.h \
+	%D%/store_scrub.c %D%/store_scrub.h %D%/store_scrub_impl.h \
+	%D%/store_scrub_names.c \
+	%D%/store_scrub_pass.c \
 	%D%/store_segment.c %D%/store_segment.h \
 	%D%/store_snapshot.c \
 	%D%/store_spare.c %D%/store_spare.h \

@@ -192,6 +192,7 @@ static struct store *alloc_store(const struct store_options *options,
 	list_init(&store->early_writeouts);
 	list_init(&store->writeouts);
 	list_init(&store->written);
+	store_scrub_init(&store->scrub);
 	ASSERT(pthread_mutex_init(&store->mutex, NULL) == 0);
 	for (size_t i = 0; i < 2; i++)
 		ASSERT(sem_init(&store->threads[i].wake, 0, 0) == 0);
@@ -228,6 +229,7 @@ static void free_store(struct store *store)
 	store_lag_release(&store->lag);
 	free(store->segments);
 	free(store->news);
+	store_scrub_release(&store->scrub);
 	for (size_t i = 0; i < 2; i++)
 		ASSERT(sem_destroy(&store->threads[i].wake) == 0);
 	ASSERT(pthread_mutex_destroy(&store->mutex) == 0);
@@ -413,6 +415,8 @@ static void note_recovered(struct store *store, const struct store_recovered *re
 	store->durable_zxid = recovered->logged_zxid;
 	store->next = STORE_NEXT_WANTED;
 	store->is_loaded = true;
+	store_scrub_note_held(store, STORE_HELD_STATE, &store->state_db.db);
+	store_scrub_note_held(store, STORE_HELD_TREE, &store->tree.db);
 }
 
 int store_load(struct store *store, const struct store_loader *loader, void *data,
@@ -595,6 +599,7 @@ void store_close(struct store *store)
 {
 	if (!store)
 		return;
+	store_scrub_stop(store);
 	if (store->staged_generation && !store->is_installing)
 		store_abort_generation(store);
 	if (store->threads[0].is_running)

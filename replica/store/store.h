@@ -85,6 +85,10 @@ enum {
 
 enum { STORE_MYID_NONE = -1 };
 
+#define STORE_DAMAGE_ADVICE "read \"Damaged data\" in zkfsd-operations(7)"
+/* Add that advice to the sentence if the error is -EBADMSG. Return the error. */
+int store_advise(int error, struct error *why);
+
 struct store_options {
 	const char *data_dir; /* made if it isn't there; its parent must be */
 	const char *log_dir;  /* NULL: data_dir */
@@ -205,6 +209,7 @@ struct store_loader {
 	int (*txn)(zxid_t zxid, struct bytes txn, bool committed, struct error *why, void *data);
 	int (*history)(zxid_t zxid, struct bytes txn, struct error *why, void *data);
 	size_t history_size_max;
+	bool checks_digest; /* The store compares the digest, for a loader that builds no tree. */
 };
 int store_load(struct store *store, const struct store_loader *loader, void *data,
 	       struct error *ret_error);
@@ -412,8 +417,8 @@ int store_snapshot_zxid(struct store_snapshot *snapshot, bool may_wait, zxid_t *
 /*
  * The stream's next piece, valid until the next call. STORE_SNAPSHOT_WAIT: it
  * isn't there yet, notify will come. An error (of the database, which is checked
- * row by row and as a whole) comes before the stream is complete: who got it so
- * far can tell.
+ * row by row and against its digest) comes before the stream is complete: who got
+ * it so far can tell.
  */
 enum { STORE_SNAPSHOT_WAIT, STORE_SNAPSHOT_PIECE, STORE_SNAPSHOT_END };
 int store_snapshot_read(struct store_snapshot *snapshot, struct bytes *ret_piece,

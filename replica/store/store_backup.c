@@ -15,6 +15,7 @@
 #include "replica/store/data_dir.h"
 #include "replica/store/privacy.h"
 #include "replica/store/store_reader.h"
+#include "replica/store/store_work.h"
 #include "src/base/disk.h"
 #include "src/base/mem.h"
 
@@ -29,6 +30,7 @@ struct backup {
 	struct error *ret_error;
 	store_backup_write_fn *write; /* NULL: the copy is that of from */
 	void *data;
+	bool is_evidence;
 
 	/* the copy of the log */
 	struct store_segment segment;
@@ -214,7 +216,8 @@ static int count_row(const struct tree_row *row, void *data)
 /* Reads the copy as a server would that is started with it. */
 static int read_copy(struct backup *backup, const char *directory, size_t *ret_count)
 {
-	static const struct store_loader loader = {.row = count_row};
+	const struct store_loader loader = {.row = count_row,
+					    .checks_digest = !backup->is_evidence};
 	const struct store_options options = {
 		.data_dir = directory, .myid = STORE_MYID_NONE, .keeps_format = true};
 	struct store *store;
@@ -225,6 +228,8 @@ static int read_copy(struct backup *backup, const char *directory, size_t *ret_c
 		return error;
 	*ret_count = 0;
 	error = store_load(store, &loader, ret_count, backup->ret_error);
+	if (!error && !backup->is_evidence)
+		error = store_db_check(&store->tree.db, backup->ret_error);
 	if (!error && store_state(store)->logged_zxid != backup->last_zxid)
 		error = error_set(backup->ret_error, -EIO,
 				  "the copy in %s does not end at zxid 0x%" PRIx64, directory,
@@ -321,12 +326,12 @@ int store_backup_make(const char *to, zxid_t last_zxid, store_backup_write_fn *w
 	return copy_to(&backup, to, ret_znode_count);
 }
 
-int store_backup(const char *data_dir, const char *log_dir, const char *to,
-		 struct store_backup_summary *ret_summary, struct error *ret_error)
+static int copy_store(const char *data_dir, const char *log_dir, const char *to, bool is_evidence,
+		      struct store_backup_summary *ret_summary, struct error *ret_error)
 {
 	char *data = data_dir_databases(data_dir);
 	char *log = data_dir_databases(log_dir);
-	struct backup backup = {.ret_error = ret_error};
+	struct backup backup = {.ret_error = ret_error, .is_evidence = is_evidence};
 	int error = store_reader_open(&backup.from, &(struct store_files){.data = data, .log = log},
 				      ret_error);
 
@@ -343,4 +348,19 @@ int store_backup(const char *data_dir, const char *log_dir, const char *to,
 	free(data);
 	free(log);
 	return error;
+}
+
+int store_backup(const char *data_dir, const char *log_dir, const char *to,
+		 struct store_backup_summary *ret_summary, struct error *ret_error)
+{
+	return store_advise(copy_store(data_dir, log_dir, to, false, ret_summary, ret_error),
+			    ret_error);
+}
+
+int store_backup_as_evidence(const char *data_dir, const char *log_dir, const char *to,
+			     struct error *ret_error)
+{
+	struct store_backup_summary summary;
+
+	return copy_store(data_dir, log_dir, to, true, &summary, ret_error);
 }

@@ -25,8 +25,12 @@ struct store_backup_summary {
 int store_backup(const char *data_dir, const char *log_dir, const char *to,
 		 struct store_backup_summary *ret_summary, struct error *ret_error);
 
+/* The same for a tree that is known to be wrong. Its digest and structure are not checked. */
+int store_backup_as_evidence(const char *data_dir, const char *log_dir, const char *to,
+			     struct error *ret_error);
+
 /*
- * The same for a store that write makes in the data directory that it is given, and that must end
+ * Like store_backup, for a store that write makes in the data directory that it is given, and that must end
  * at last_zxid.
  */
 typedef int store_backup_write_fn(const char *directory, void *data, struct error *ret_error);

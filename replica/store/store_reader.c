@@ -20,6 +20,7 @@
 
 #include "replica/sqlite/store_wal.h"
 #include "replica/store/data_dir.h"
+#include "replica/store/store_recover.h"
 #include "src/base/disk.h"
 #include "src/base/mem.h"
 
@@ -322,5 +323,65 @@ int store_reader_load(struct store_reader *reader, const struct store_loader *lo
 		return error;
 	error = store_reader_read_log(reader, NULL, load_txn, &load, ret_error);
 	reader->has_bad_log = error != 0;
+	return error;
+}
+
+/* ---- the checks of a start ---- */
+
+static int check_state(const struct store_reader *reader, struct error *ret_error)
+{
+	char *path = store_dir_state(&reader->dir);
+	struct store_db db = {0};
+	int error = check_wal(reader, path, ret_error);
+
+	if (!error)
+		error = store_db_open_read_only(&db, path, ret_error);
+	if (!error)
+		error = store_db_check(&db, ret_error);
+	store_db_close(&db);
+	free(path);
+	return error;
+}
+
+/* This is the rule of store_log_place_find. */
+static bool is_log_gone(const struct store_reader *reader)
+{
+	zxid_t *first_zxids = NULL;
+	struct error why;
+	size_t count = 0;
+
+	if (strcmp(reader->dir.log, reader->dir.data) != 0)
+		return !disk_exists(reader->dir.log);
+	/* The reader has already opened files in that directory. */
+	(void)store_dir_list_logs(&reader->dir, reader->state.generation, &first_zxids, &count,
+				  &why);
+	free(first_zxids);
+	return count == 0;
+}
+
+static int skip_txn(zxid_t zxid, struct bytes txn, bool committed, void *data,
+		    struct error *ret_error)
+{
+	return 0;
+}
+
+int store_reader_check_like_start(struct store_reader *reader, size_t history_size_max,
+				  struct error *ret_error)
+{
+	const struct store_recover_handler handler = {.txn = skip_txn,
+						      .history = skip_txn,
+						      .history_size_max = history_size_max,
+						      .is_read_only = true};
+	const struct store_state_row *state = &reader->state;
+	struct store_recovered recovered = {0};
+	int error = check_state(reader, ret_error);
+
+	/* In these cases, a start changes the log before it reads it. */
+	if (error || reader->skips_log || state->segment_zxid == 0 ||
+	    state->truncate_zxid != STORE_TRUNCATE_NONE || is_log_gone(reader))
+		return error;
+	error = store_recover_log(&reader->dir, state, reader->tree.head.zxid, &handler, &recovered,
+				  ret_error);
+	free(recovered.segments);
 	return error;
 }

@@ -50,6 +50,13 @@ int store_reader_read_log(struct store_reader *reader, store_row_fn *on_row, sto
 int store_reader_load(struct store_reader *reader, const struct store_loader *loader, void *data,
 		      struct error *ret_error);
 
+/*
+ * A start checks more than a reader needs. Apply those checks to state.db and to the log of a
+ * stopped server. history_size_max is that of the start's store_loader.
+ */
+int store_reader_check_like_start(struct store_reader *reader, size_t history_size_max,
+				  struct error *ret_error);
+
 /* Whether it is the store of an ensemble member that has not received any data yet. */
 bool store_reader_is_empty_member(const struct store_reader *reader);
 

@@ -61,7 +61,9 @@ static int open_segment(struct log_recovery *recovery, size_t index)
 
 	error = store_wal_check(path, ret_error);
 	if (!error)
-		error = store_db_open(&segment->db, recovery->dir->vfs, path, ret_error);
+		error = recovery->handler->is_read_only
+				? store_db_open_read_only(&segment->db, path, ret_error)
+				: store_db_open(&segment->db, recovery->dir->vfs, path, ret_error);
 	if (!error)
 		error = store_db_check(&segment->db, ret_error);
 	if (!error)
@@ -314,4 +316,10 @@ int store_recover_log(const struct store_dir *dir, const struct store_state_row 
 	free(recovery.segments);
 	free(recovery.first_zxids);
 	return error;
+}
+
+int store_advise(int error, struct error *why)
+{
+	return error == -EBADMSG ? error_set(why, error, "%s; " STORE_DAMAGE_ADVICE, why->text)
+				 : error;
 }

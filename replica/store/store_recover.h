@@ -30,6 +30,7 @@ struct store_recover_handler {
 	store_recover_fn *txn;
 	store_recover_fn *history; /* NULL: nobody wants any */
 	size_t history_size_max;
+	bool is_read_only; /* The segments are opened without write access. */
 	void *data;
 };
 

@@ -234,8 +234,10 @@ static int note_acls(struct store_snapshot *snapshot, struct error *ret_error)
 
 static int write_stream(struct store_snapshot *snapshot, struct error *ret_error)
 {
-	static const struct store_loader loader = {
-		.row = write_row, .session = write_session, .tree_done = write_end};
+	static const struct store_loader loader = {.row = write_row,
+						   .session = write_session,
+						   .tree_done = write_end,
+						   .checks_digest = true};
 	int64_t session_count;
 	int error;
 

@@ -33,7 +33,8 @@ static void add_void(struct store *store, uint32_t generation, uint32_t successo
 
 void store_stage_begin(struct store *store, const struct store_job *job)
 {
-	store_segment_close(&store->segment);
+	store_scrub_begin_change(store);
+	store_end_segment(store);
 	store->staged_state = (struct store_state_row){
 		.generation = job->generation,
 		.base_zxid = job->zxid,
@@ -56,6 +57,7 @@ void store_stage_begin(struct store *store, const struct store_job *job)
 	store->tree_zxid = job->zxid;
 	store->durable_zxid = job->zxid;
 	store_unlock(store);
+	store_scrub_end_change(store);
 }
 
 int store_stage_install(struct store *store, const struct store_job *job, struct error *ret_error)
@@ -83,7 +85,7 @@ int store_stage_install(struct store *store, const struct store_job *job, struct
 
 void store_stage_abort(struct store *store)
 {
-	store_segment_close(&store->segment);
+	store_end_segment(store);
 	store_lock(store);
 	add_void(store, store->generation, 0);
 	free(store->segments);
@@ -107,8 +109,14 @@ static void close_staged_tree(struct store *store)
 
 static int replace_tree(struct store *store, uint32_t generation, struct error *ret_error)
 {
+	int error;
+
+	store_scrub_note_held(store, STORE_HELD_TREE, NULL);
 	store_tree_close(&store->tree);
-	return store_tree_open(&store->tree, &store->dir, generation, ret_error);
+	error = store_tree_open(&store->tree, &store->dir, generation, ret_error);
+	if (!error)
+		store_scrub_note_held(store, STORE_HELD_TREE, &store->tree.db);
+	return error;
 }
 
 bool store_stage_work_on_void(struct store *store, int *ret_code, struct error *ret_error)

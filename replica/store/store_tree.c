@@ -271,6 +271,13 @@ int store_tree_open_to_fill(struct store_tree_db *tree, const struct store_dir *
 	return error;
 }
 
+int store_tree_begin_reading(struct store_tree_db *tree, struct error *ret_error)
+{
+	int error = store_db_run(&tree->db, "begin", ret_error);
+
+	return error ? error : read_head(tree, ret_error);
+}
+
 static int open_to_read(struct store_tree_db *tree, const struct store_dir *dir,
 			uint32_t generation, bool is_read_only, struct error *ret_error)
 {
@@ -281,9 +288,7 @@ static int open_to_read(struct store_tree_db *tree, const struct store_dir *dir,
 	error = is_read_only ? store_db_open_read_only(&tree->db, path, ret_error)
 			     : store_db_open(&tree->db, dir->vfs, path, ret_error);
 	if (!error)
-		error = store_db_run(&tree->db, "begin", ret_error);
-	if (!error)
-		error = read_head(tree, ret_error);
+		error = store_tree_begin_reading(tree, ret_error);
 	if (error)
 		store_tree_close(tree);
 	free(path);

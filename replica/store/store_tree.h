@@ -67,6 +67,8 @@ int store_tree_open_to_read(struct store_tree_db *tree, const struct store_dir *
 /* The same for another process than the server, which may lack the permission to write. */
 int store_tree_open_read_only(struct store_tree_db *tree, const struct store_dir *dir,
 			      uint32_t generation, struct error *ret_error);
+/* For a caller that has opened tree->db itself: begin that transaction, and read the head. */
+int store_tree_begin_reading(struct store_tree_db *tree, struct error *ret_error);
 /* Takes one that is all zeros. */
 void store_tree_close(struct store_tree_db *tree);
 

@@ -6,6 +6,7 @@
 
 #include "replica/store/store_tree_acls.h"
 #include "replica/store/store_tree_schema.h"
+#include "replica/tree/tree_digest.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/zk/jute.h"
@@ -32,6 +33,8 @@ struct load {
 	struct error *ret_error;
 	int64_t row_count;
 	uint64_t checksum_sum;
+	bool has_digest; /* A new store has no znodes, and nobody has computed its digest. */
+	uint64_t digest;
 	int error;         /* of the znode that ended the statement */
 	zxid_t last_czxid; /* with last_path, the key of the row before */
 	struct buf last_path;
@@ -149,6 +152,9 @@ static int offer_row(struct load *load, const struct tree_row *row, uint32_t che
 		return store_db_damaged(&load->tree->db, load->ret_error,
 					"znode %.*s does not fit into the tree", row->path.size,
 					(const char *)row->path.data);
+	load->has_digest = load->loader->checks_digest;
+	if (load->has_digest)
+		load->digest += tree_row_digest(row);
 	return 0;
 }
 
@@ -395,6 +401,7 @@ int store_tree_load(struct store_tree_db *tree, const struct store_loader *loade
 		.loader = loader,
 		.data = data,
 		.ret_error = ret_error,
+		.digest = tree_initial_digest(),
 	};
 	const struct store_tree_head *head = &tree->head;
 	int error;
@@ -415,5 +422,9 @@ int store_tree_load(struct store_tree_db *tree, const struct store_loader *loade
 					"it has %" PRId64
 					" rows; not those that were written, %" PRId64,
 					load.row_count, head->row_count);
+	if (load.has_digest && load.digest != head->digest)
+		return store_db_damaged(
+			&tree->db, ret_error,
+			"its znodes do not match the digest that was stored with them");
 	return loader->tree_done ? loader->tree_done(head->zxid, head->digest, ret_error, data) : 0;
 }

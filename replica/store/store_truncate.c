@@ -109,7 +109,8 @@ int store_truncate_log(struct store *store, zxid_t zxid, struct error *ret_error
 	ASSERT(zxid >= row.base_zxid && zxid <= store->durable_zxid);
 	if (zxid == store->durable_zxid)
 		return 0;
-	store_segment_close(&store->segment);
+	store_scrub_begin_change(store);
+	store_end_segment(store);
 	row.truncate_zxid = zxid;
 	row.segment_zxid = forget_segments(store, zxid);
 	if (row.logged_zxid > zxid)
@@ -119,5 +120,11 @@ int store_truncate_log(struct store *store, zxid_t zxid, struct error *ret_error
 	error = store_state_write(&store->state_db, &row, ret_error);
 	if (!error)
 		error = store_truncate_finish(&store->dir, &store->state_db, ret_error);
-	return error;
+	if (error)
+		return error;
+	store_lock(store);
+	store->durable_zxid = zxid;
+	store_unlock(store);
+	store_scrub_end_change(store);
+	return 0;
 }

@@ -103,6 +103,12 @@ static char *take_next(struct store *store)
 	return store_dir_new_log(&store->dir, store->generation, "now");
 }
 
+void store_end_segment(struct store *store)
+{
+	store_scrub_note_held(store, STORE_HELD_SEGMENT, NULL);
+	store_segment_close(&store->segment);
+}
+
 /* The segment's name is durable before state.db names it, and state.db before the first row. */
 static int begin_segment(struct store *store, const char *made, const struct store_batch *batch,
 			 struct error *ret_error)
@@ -112,11 +118,13 @@ static int begin_segment(struct store *store, const char *made, const struct sto
 	char *path = store_dir_log(&store->dir, store->generation, batch->first_zxid);
 	int error;
 
-	store_segment_close(&store->segment);
+	store_end_segment(store);
 	error = store_segment_name(&store->dir, made, path, ret_error);
 	if (!error)
 		error = store_segment_open(&store->segment, &store->dir, path, &store->is_hurried,
 					   ret_error);
+	if (!error)
+		store_scrub_note_held(store, STORE_HELD_SEGMENT, &store->segment.db);
 	state.segment_zxid = batch->first_zxid;
 	state.logged_zxid = batch->previous_zxid;
 	state.log_ends = 0;
@@ -282,8 +290,6 @@ static void finish_job(struct store *store, struct store_job *job, int64_t took_
 	if (job->type == STORE_JOB_BATCH) {
 		store->durable_zxid = job->batch.last_zxid;
 		store->queue_size -= job->batch.txns.size;
-	} else if (job->type == STORE_JOB_TRUNCATE) {
-		store->durable_zxid = job->zxid;
 	} else if (job->type == STORE_JOB_CHORE) {
 		store->chores_to_run--;
 		store_wake(store, STORE_TREE_WORKER);
@@ -432,9 +438,10 @@ void store_want_lacking(struct store *store)
 static int remove_segment(struct store *store, uint32_t generation, zxid_t first_zxid,
 			  struct error *ret_error)
 {
-	int error =
-		store_spare_recycle(&store->spare, &store->dir, generation, first_zxid, ret_error);
+	int error;
 
+	store_scrub_await_open(store);
+	error = store_spare_recycle(&store->spare, &store->dir, generation, first_zxid, ret_error);
 	store_lock(store);
 	store_want_lacking(store);
 	store_unlock(store);

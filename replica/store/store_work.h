@@ -12,6 +12,7 @@
 #include "replica/store/store_dir.h"
 #include "replica/store/store_lag.h"
 #include "replica/store/store_recover.h"
+#include "replica/store/store_scrub_impl.h"
 #include "replica/store/store_segment.h"
 #include "replica/store/store_spare.h"
 #include "replica/store/store_state.h"
@@ -193,6 +194,7 @@ struct store {
 	struct error failure;
 
 	struct store_thread threads[2]; /* by enum store_worker */
+	struct store_scrub scrub;
 };
 
 static inline void store_lock(struct store *store)
@@ -227,6 +229,9 @@ void store_fail(struct store *store, const struct error *why);
 
 /* On the loop thread: the oldest chore is done. */
 void store_tell_chore(struct store *store);
+
+/* The log worker closes the segment that it was writing, if there is one. */
+void store_end_segment(struct store *store);
 
 /* Do one thing for that worker; false if there is nothing to do, or after a failure. */
 bool store_work(struct store *store, enum store_worker worker);

@@ -144,3 +144,27 @@ zxid_t tree_contradicted_zxid(const struct tree *tree)
 {
 	return tree->contradicted_zxid;
 }
+
+/* ---- rows ---- */
+
+static uint64_t initial_digest_of(struct bytes path)
+{
+	return znode_digest(znode_content_crc(path, bytes_of("", 0)), &(struct znode_stat){0});
+}
+
+uint64_t tree_initial_digest(void)
+{
+	return initial_digest_of(bytes_of_text("/")) +
+	       initial_digest_of(bytes_of_text("/zookeeper"));
+}
+
+uint64_t tree_row_digest(const struct tree_row *row)
+{
+	bool replaces_initial =
+		bytes_size(row->path) <= 1 || bytes_equal_text(row->path, "/zookeeper");
+
+	if (!znode_is_digested(row->path))
+		return 0;
+	return znode_digest(znode_content_crc(row->path, row->data), &row->stat) -
+	       (replaces_initial ? initial_digest_of(row->path) : 0);
+}

@@ -22,4 +22,8 @@ void tree_check_txn(const struct apply *apply, const struct txn *txn);
 enum { TREE_UNCHECKED = -1 }; /* before the first such transaction */
 zxid_t tree_contradicted_zxid(const struct tree *tree);
 
+/* A tree that is loaded from rows has the initial digest plus the digests of all those rows. */
+uint64_t tree_initial_digest(void);
+uint64_t tree_row_digest(const struct tree_row *row);
+
 #endif

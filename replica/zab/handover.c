@@ -6,6 +6,7 @@
 
 /* The longest that writes wait for a handover that fails: for each of the last two phases. */
 enum { OFFER_LIMIT_MS = 3000, PAUSE_LIMIT_MS = 1000 };
+enum { UNREADABLE_REST_MS = 10000 };
 
 static void send(struct zab *zab, zab_link_t link, enum zab_packet_type type, int64_t target)
 {
@@ -120,38 +121,62 @@ static void begin(struct zab *zab, int64_t target, bool is_for_disk)
 	send(zab, zab->lead.handover.link, ZAB_HANDOVER_OFFER, target);
 }
 
-/* Returns the possible target that has logged most, or NULL. */
-static const struct learner *find_relief(const struct zab *zab, const struct ensemble_view *view)
+/* Returns the possible target that has logged most, or NULL. The server absent does not count. */
+static const struct learner *find_relief(const struct zab *zab, int64_t absent)
 {
 	const struct learner *best = NULL;
 	char why[ENSEMBLE_TEXT_SIZE];
+	struct ensemble_view view;
+	bool has_quorum;
 
-	if (!does_quorum_take_part(zab, view, zab->config.myid))
-		return NULL;
+	view_take(zab, &view);
+	has_quorum = does_quorum_take_part(zab, &view, absent);
 	leader_for_each(zab, learner)
 	{
-		if ((!best || learner->acked > best->acked) &&
-		    ensemble_can_hand_over(view, learner->sid, why))
+		if (has_quorum && (!best || learner->acked > best->acked) &&
+		    ensemble_can_hand_over(&view, learner->sid, why) &&
+		    !ensemble_has_warning(&contacts_get(zab, learner->sid)->checkup,
+					  ENSEMBLE_KIND_DAMAGE))
 			best = learner;
 	}
+	ensemble_view_release(&view);
 	return best;
 }
 
 static void begin_if_disk_is_slow(struct zab *zab)
 {
 	const struct learner *target;
-	struct ensemble_view view;
 
 	if (!zab->config.version || !slow_disk_is_due(zab) || is_changing(zab))
 		return;
-	view_take(zab, &view);
-	target = find_relief(zab, &view);
-	ensemble_view_release(&view);
+	target = find_relief(zab, zab->config.myid);
 	zab_log(zab, LOG_LEVEL_WARN,
 		"this leader's disk is slow, %s: all writes wait for its tree's database",
 		target ? "so it hands over" : "but no follower can take over");
 	if (target)
 		begin(zab, target->sid, true);
+}
+
+void zab_note_unreadable(struct zab *zab)
+{
+	if (zab->state == ZAB_LEADING && zab->now_ms >= zab->lead.handover.unreadable_rest_ms)
+		zab->lead.handover.is_unreadable = true;
+}
+
+static void begin_if_unreadable(struct zab *zab)
+{
+	struct handover *handover = &zab->lead.handover;
+	const struct learner *target;
+
+	if (!zab->config.version || !handover->is_unreadable || is_changing(zab))
+		return;
+	handover->is_unreadable = false;
+	handover->unreadable_rest_ms = zab->now_ms + UNREADABLE_REST_MS;
+	target = find_relief(zab, ZAB_NOBODY);
+	zab_log(zab, LOG_LEVEL_WARN, "this leader can't send its damaged data, %s",
+		target ? "so it hands over" : "and no follower can take over");
+	if (target)
+		begin(zab, target->sid, false);
 }
 
 /* A learner passes the request on, if its leader has shown that it knows handovers. */
@@ -228,6 +253,7 @@ bool handover_advance(struct zab *zab)
 
 	ASSERT(!zab->is_leaving);
 	begin_if_disk_is_slow(zab);
+	begin_if_unreadable(zab);
 	if (handover->phase == HANDOVER_NONE)
 		return false;
 	target = leader_find(zab, handover->link);

@@ -31,6 +31,8 @@
  *
  * A leader with a stalled tree hands over by itself (slow_disk.h), and does not wait for its
  * own log. It follows the target only when that log has drained, so it is no part of that quorum.
+ * A leader also hands over if damage keeps it from synchronizing a learner. In both cases, it
+ * chooses no follower that has reported damage.
  */
 struct zab;
 struct learner;
@@ -49,6 +51,8 @@ struct handover {
 	uint64_t link; /* the target's zab_link_t */
 	msec_t deadline_ms;
 	bool is_for_disk;
+	bool is_unreadable;        /* zab_note_unreadable was called. */
+	msec_t unreadable_rest_ms; /* Before this time, further calls are ignored. */
 };
 
 /* Of a leader: sets the obstacle of each member, whose state is known. */

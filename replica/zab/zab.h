@@ -229,6 +229,8 @@ void zab_truncated(struct zab *zab);
 void zab_tree_durable(struct zab *zab, zxid_t zxid);
 /* Writes have been held back for the running write-out of the tree. It causes no action. */
 void zab_set_tree_behind(struct zab *zab, bool is_behind);
+/* Damage has kept a learner from its data. A leader tries to hand over at its next event. */
+void zab_note_unreadable(struct zab *zab);
 
 /* ---- events: snapshots ---- */
 

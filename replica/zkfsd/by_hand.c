@@ -16,6 +16,7 @@
 #include "replica/data/restore.h"
 #include "replica/data/restore_source.h"
 #include "replica/data/takeover.h"
+#include "replica/data/verify.h"
 #include "replica/history/undo_log_life.h"
 #include "replica/store/data_dir.h"
 #include "replica/store/store_backup.h"
@@ -93,10 +94,12 @@ static int verify(const struct config *config, const struct arguments *arguments
 	struct export_summary summary = {0};
 	int error = export_verify(config, &summary, ret_error);
 
-	if (!error)
+	if (!error) {
 		say(databases, &summary);
+		error = verify_rest_of_store(databases, ret_error);
+	}
 	free(databases);
-	return error;
+	return store_advise(error, ret_error);
 }
 
 static void say_time(msec_t time_ms)
@@ -121,16 +124,17 @@ static int verify_source(const char *name)
 
 	log_set_level(LOG_LEVEL_WARN);
 	error = restore_source_load(path, NULL, &source, &why);
-	if (error) {
-		fprintf(stderr, "zkfsd: %s\n", why.text);
-	} else {
+	if (!error) {
 		say(path,
 		    &(struct export_summary){.zxid = tree_zxid(source.tree),
 					     .znode_count = tree_znode_count(source.tree),
 					     .session_count = tree_session_count(source.tree)});
 		say_time(restore_source_time_ms(&source));
 		tree_free(source.tree);
+		error = verify_rest_of_store(path, &why);
 	}
+	if (error)
+		fprintf(stderr, "zkfsd: %s\n", why.text);
 	free(path);
 	return error ? STATUS_REFUSED : 0;
 }

@@ -121,3 +121,21 @@ groups:
         annotations:
           summary: "The data of {{ $labels.instance }} differs from its leader's."
           description: "Run zkcli status, and read 'A wrong tree' in zkfsd-operations(7)."
+
+      - alert: ZkfsDataDamaged
+        expr: zkfs_data_damaged == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "The stored data of {{ $labels.instance }} is damaged."
+          description: "Before you stop that server, read 'Damaged data' in zkfsd-operations(7)."
+
+      # The age is absent until the first check after a start has passed.
+      - alert: ZkfsDataCheckOverdue
+        expr: >-
+          zkfs_data_check_interval_seconds > 0
+          unless zkfs_data_check_age_seconds < zkfs_data_check_interval_seconds + 3600
+        for: 1d
+        labels: {severity: warning}
+        annotations:
+          summary: "The data check of {{ $labels.instance }} is more than a day overdue."
+          description: "Its log says why the check has not passed."

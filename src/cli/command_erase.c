@@ -306,15 +306,11 @@ static void name_replaced_trees(struct shell *shell)
 	struct ensemble_view view = command_survey(shell, shell->server).view;
 
 	for (size_t i = 0; i < ensemble_row_count(&view); i++) {
-		const struct ensemble_checkup *checkup = &view.members[i].checkup;
-
-		for (size_t k = 0; k < checkup->warning_count; k++)
-			if (strcmp(checkup->warnings[k].kind, ENSEMBLE_KIND_REPLACED) == 0)
-				(void)shell_fail(
-					shell,
-					"Server %lld keeps old values in dataDir/replaced-tree, "
-					"which erase does not reach. Remove that directory",
-					(long long)view.members[i].sid);
+		if (ensemble_has_warning(&view.members[i].checkup, ENSEMBLE_KIND_REPLACED))
+			(void)shell_fail(shell,
+					 "Server %lld keeps old values in dataDir/replaced-tree, "
+					 "which erase does not reach. Remove that directory",
+					 (long long)view.members[i].sid);
 	}
 	ensemble_view_release(&view);
 }

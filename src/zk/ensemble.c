@@ -81,6 +81,14 @@ struct ensemble_member *ensemble_find_row(const struct ensemble_view *view, int6
 	return find(view->members, ensemble_row_count(view), sid);
 }
 
+bool ensemble_has_warning(const struct ensemble_checkup *checkup, const char *kind)
+{
+	for (size_t i = 0; i < checkup->warning_count; i++)
+		if (strcmp(checkup->warnings[i].kind, kind) == 0)
+			return true;
+	return false;
+}
+
 void ensemble_add_warning(struct ensemble_checkup *checkup, struct bytes kind, struct bytes text)
 {
 	struct ensemble_warning *warning;
@@ -205,6 +213,8 @@ static void write_checkup(struct buf *buf, const struct ensemble_checkup *checku
 		jute_write_ustring(buf, bytes_of_text(checkup->settings[i].key));
 		jute_write_ustring(buf, bytes_of_text(checkup->settings[i].value));
 	}
+	if (checkup->data_check_ms > 0)
+		jute_write_long(buf, checkup->data_check_ms);
 	if (buf->size - begin > *left_size)
 		buf_truncate(buf, begin);
 	*left_size -= buf->size - begin;
@@ -316,6 +326,8 @@ static void read_checkup(struct jute_reader *reader, struct ensemble_checkup *ch
 		return;
 	read_pairs(reader, checkup, ensemble_add_warning);
 	read_pairs(reader, checkup, ensemble_add_setting);
+	if (jute_left(reader) > 0)
+		checkup->data_check_ms = msec_max(read_age(reader), 0);
 }
 
 static void read_member(struct jute_reader *outer, struct ensemble_member *member)

@@ -101,6 +101,8 @@ struct ensemble_warning {
 
 /* The member keeps a copy of a wrong tree, which an erase does not reach. */
 #define ENSEMBLE_KIND_REPLACED "replaced_tree"
+/* The member's files are damaged, so it may be unable to send a snapshot. */
+#define ENSEMBLE_KIND_DAMAGE "damage"
 
 /* A setting that must be equal on all members. It is as public as a warning. */
 struct ensemble_setting {
@@ -122,7 +124,10 @@ struct ensemble_checkup {
 	struct ensemble_warning warnings[ENSEMBLE_WARNINGS_MAX]; /* the worst first */
 	size_t setting_count;
 	struct ensemble_setting settings[ENSEMBLE_SETTINGS_MAX];
+	msec_t data_check_ms; /* Its stored data last passed a check so long ago; 0 is unknown. */
 };
+
+bool ensemble_has_warning(const struct ensemble_checkup *checkup, const char *kind);
 
 struct ensemble_member {
 	int64_t sid;   /* 0 for a standalone server */

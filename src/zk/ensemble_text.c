@@ -148,6 +148,26 @@ static void write_history(struct buf *text, const struct ensemble_member *member
 	buf_printf(text, " (retention: %s)\n", retention);
 }
 
+static msec_t data_check_ms_of(const struct ensemble_member *member)
+{
+	const struct ensemble_checkup *checkup = &member->checkup;
+
+	return checkup->freshness == ENSEMBLE_CURRENT && checkup->data_check_ms > 0
+		       ? checkup->data_check_ms
+		       : ENSEMBLE_NOT_KNOWN;
+}
+
+static void write_data_check(struct buf *text, const struct ensemble_member *member)
+{
+	char age[CELL_SIZE];
+
+	if (data_check_ms_of(member) == ENSEMBLE_NOT_KNOWN)
+		return;
+	set_age(age, data_check_ms_of(member));
+	buf_printf(text, "Data check of server %lld: last passed %s ago\n", (long long)member->sid,
+		   age);
+}
+
 static void write_warning_paragraph(void *text, const char *warning)
 {
 	write_paragraph(text, "! ", warning);
@@ -204,6 +224,8 @@ void ensemble_write_report(struct buf *text, const struct ensemble_view *view)
 	buf_append_text(text, "\n");
 	write_unreported(text, view);
 	for (size_t i = 0; i < view->member_count; i++)
+		write_data_check(text, &view->members[i]);
+	for (size_t i = 0; i < view->member_count; i++)
 		write_history(text, &view->members[i]);
 }
 
@@ -257,6 +279,7 @@ static void write_member(struct buf *text, const struct ensemble_member *member)
 	write_text(text, ", \"version\": ", member->version);
 	buf_printf(text, ", \"warnings_known\": %s",
 		   member->checkup.freshness == ENSEMBLE_CURRENT ? "true" : "false");
+	write_number(text, ", \"data_check_ms\": ", data_check_ms_of(member));
 	write_number(text, ", \"history_ms\": ", member->history.span_ms);
 	write_number(text, ", \"history_retain_ms\": ", member->history.retain_ms);
 	write_number(text, ", \"history_gaps\": ", member->history.gap_count);

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "replica/store/store_convert.h"
+#include "replica/tree/tree_digest.h"
 #include "src/base/assert.h"
 #include "src/base/buf.h"
 #include "src/base/mem.h"
@@ -141,16 +142,6 @@ static unsigned session_count(unsigned n)
 	return count;
 }
 
-static uint64_t digest_of(unsigned n)
-{
-	struct prng prng;
-
-	if (n == 0)
-		return 0;
-	prng_init(&prng, n);
-	return prng_next(&prng);
-}
-
 static void make_path(char *ret_path, size_t size, unsigned path)
 {
 	snprintf(ret_path, size, "/p%02u", path);
@@ -192,6 +183,23 @@ static unsigned branch_of_row(const struct tree_row *row)
 static unsigned branch_of(const struct rig *rig, unsigned n)
 {
 	return n < RIG_NUMBERS_MAX ? rig->now.branches[n] : 0;
+}
+
+static uint64_t digest_of(const struct rig *rig, unsigned n)
+{
+	uint64_t digest = tree_initial_digest();
+	struct buf bytes;
+	char name[16];
+
+	buf_init(&bytes, LARGE_SIZE + 2);
+	for (unsigned path = 0; path < PATH_COUNT; path++) {
+		unsigned last = last_of_path(path, n);
+		struct tree_row row = make_row(last, branch_of(rig, last), name, &bytes);
+
+		digest += path_exists(path, n) ? tree_row_digest(&row) : 0;
+	}
+	buf_release(&bytes);
+	return digest;
 }
 
 static void set_branch(struct rig *rig, unsigned n)
@@ -362,8 +370,6 @@ static int tree_done(zxid_t zxid, uint64_t digest, struct error *why, void *data
 	struct rig *rig = data;
 	unsigned n = number_of(zxid);
 
-	if (digest != digest_of(n))
-		say_wrong(rig, "the digest of %u", n);
 	if (rig->loaded_rows != row_count(n) || rig->loaded_sessions != session_count(n))
 		say_wrong(rig, "%u rows and %u sessions at %u, not %u and %u", rig->loaded_rows,
 			  rig->loaded_sessions, n, row_count(n), session_count(n));
@@ -499,6 +505,7 @@ static const struct store_loader loader = {
 	.row = load_row,
 	.session = load_session,
 	.tree_done = tree_done,
+	.checks_digest = true,
 	.txn = load_txn,
 };
 
@@ -596,7 +603,7 @@ static void add_change(const struct rig *rig, struct store_writeout *writeout, u
 
 void rig_write_tree(struct rig *rig, unsigned n)
 {
-	struct store_writeout *writeout = store_writeout_new(rig_zxid(n), digest_of(n));
+	struct store_writeout *writeout = store_writeout_new(rig_zxid(n), digest_of(rig, n));
 
 	for (unsigned i = rig->now.tree_written + 1; i <= n; i++)
 		add_change(rig, writeout, i);
@@ -680,7 +687,7 @@ void rig_install_generation(struct rig *rig)
 	rig->is_installing = true;
 	rig->now.epochs_set++;
 	epochs = rig_epochs(rig, ZAB_MEMBER);
-	store_install_generation(rig->store, digest_of(rig->now.tree), &epochs);
+	store_install_generation(rig->store, digest_of(rig, rig->now.tree), &epochs);
 }
 
 void rig_abort_generation(struct rig *rig)

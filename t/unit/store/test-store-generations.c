@@ -7,7 +7,9 @@
 #include <string.h>
 #include <time.h>
 
+#include "replica/store/store_writeout.h"
 #include "replica/tree/snapshot.h"
+#include "replica/tree/tree_digest.h"
 #include "src/base/mem.h"
 #include "t/unit/lib/cmocka.h"
 #include "t/unit/store/store-fixture.h"
@@ -523,7 +525,7 @@ static void write_large_tree(struct rig *rig, unsigned count)
 
 	rig_append(rig, 1);
 	rig_work(rig);
-	writeout = store_writeout_new(rig_zxid(rig->now.durable), 0);
+	writeout = store_writeout_new(rig_zxid(rig->now.durable), tree_initial_digest());
 	for (unsigned i = 0; i < count; i++) {
 		char *path = mem_printf("/large-%06u", i);
 		struct tree_change change = {
@@ -532,6 +534,8 @@ static void write_large_tree(struct rig *rig, unsigned count)
 
 		memset(value, 'a' + (char)(i % 26), sizeof(value));
 		change.blob = blob_new(bytes_of(value, sizeof(value)));
+		change.row.data = blob_bytes(change.blob);
+		writeout->digest += tree_row_digest(&change.row);
 		store_writeout_add(writeout, &change);
 		blob_unref(change.blob);
 		free(path);

@@ -1,0 +1,266 @@
+/* This file decides when the scrub works, and keeps its result. */
+#include "replica/store/store_scrub.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "replica/store/store_work.h"
+#include "src/base/log.h"
+#include "src/base/number.h"
+#include "src/base/thread.h"
+
+enum {
+	REST_FACTOR = 30,
+	/* A step during which the machine was suspended must not cause hours of rest. */
+	REST_MS_MAX = 10 * 60 * 1000,
+	/* The next pass comes this soon after a start, a finding, or a pass that did not finish. */
+	SOON_MS = 5 * 60 * 1000,
+	NAMES_INTERVAL_MS = 2000,
+	PAUSE_MS = 500,
+	CALM_MS = 10000,
+};
+
+/* ---- results ---- */
+
+static void report_damage(struct store *store, const struct error *why)
+{
+	if (!store_scrub_report(store).is_damaged)
+		log_error("store", "the data check has failed: %s; " STORE_DAMAGE_ADVICE,
+			  why->text);
+	store_lock(store);
+	store->scrub.report.is_damaged = true;
+	store_unlock(store);
+}
+
+static void report_success(struct store *store, msec_t began_ms)
+{
+	log_info("store", "the data check has found no damage, and took %" PRId64 " ms",
+		 msec_monotonic() - began_ms);
+	store_lock(store);
+	store->scrub.report = (struct store_scrub_report){.passed_ms = msec_monotonic()};
+	store_unlock(store);
+}
+
+struct store_scrub_report store_scrub_report(struct store *store)
+{
+	struct store_scrub_report report;
+
+	store_lock(store);
+	report = store->scrub.report;
+	store_unlock(store);
+	return report;
+}
+
+/* ---- waiting ---- */
+
+static void check_names_if_due(struct store *store)
+{
+	struct error why;
+
+	if (msec_monotonic() < store->scrub.names_due_ms)
+		return;
+	if (store_scrub_check_names(store, &why) == -EBADMSG)
+		report_damage(store, &why);
+	store->scrub.names_due_ms = msec_monotonic() + NAMES_INTERVAL_MS;
+}
+
+/* Sleep until that time, or until is_over is true. It is called with the mutex held. */
+static void sleep_until(struct store *store, msec_t end_ms, bool (*is_over)(const struct store *))
+{
+	store_lock(store);
+	while (!is_over(store) && msec_monotonic() < end_ms) {
+		msec_t wake_ms = number_min(end_ms, store->scrub.names_due_ms);
+		const struct timespec wake = {.tv_sec = wake_ms / 1000,
+					      .tv_nsec = wake_ms % 1000 * 1000000};
+
+		/* The loop finds out why the wait has ended. */
+		(void)pthread_cond_timedwait(&store->scrub.wake, &store->mutex, &wake);
+		store_unlock(store);
+		check_names_if_due(store);
+		store_lock(store);
+	}
+	store_unlock(store);
+	store->scrub.working_since_us = usec_monotonic();
+}
+
+bool store_scrub_is_wanted(const struct store *store)
+{
+	const struct store_scrub *scrub = &store->scrub;
+
+	return !scrub->is_stopping && !store->has_failed && scrub->revision % 2 == 0 &&
+	       scrub->revision == scrub->pass_revision && store->parked.generation == 0 &&
+	       list_is_empty(&store->voids);
+}
+
+static bool ends_pause(const struct store *store)
+{
+	return !store_scrub_is_wanted(store);
+}
+
+static bool ends_rest(const struct store *store)
+{
+	return store->scrub.is_urgent || !store_scrub_is_wanted(store);
+}
+
+static bool ends_wait(const struct store *store)
+{
+	return store->scrub.is_urgent || store->scrub.is_stopping;
+}
+
+static bool ends_interval(const struct store *store)
+{
+	return ends_wait(store) || store->scrub.report.is_damaged;
+}
+
+static msec_t at_most_interval(const struct store *store, msec_t time_ms)
+{
+	return store->scrub.interval_ms > 0 ? number_min(time_ms, store->scrub.interval_ms)
+					    : time_ms;
+}
+
+void store_scrub_rest(struct store *store)
+{
+	msec_t rest_ms = (usec_monotonic() - store->scrub.working_since_us) * REST_FACTOR / 1000;
+
+	sleep_until(store,
+		    msec_monotonic() + at_most_interval(store, number_min(rest_ms, REST_MS_MAX)),
+		    ends_rest);
+}
+
+void store_scrub_pause(struct store *store)
+{
+	sleep_until(store, msec_monotonic() + PAUSE_MS, ends_pause);
+}
+
+/* ---- the thread ---- */
+
+/* Return false if the store is being closed. */
+static bool await_pass(struct store *store, bool is_soon)
+{
+	struct store_scrub *scrub = &store->scrub;
+	msec_t now_ms = msec_monotonic();
+	bool is_stopping;
+
+	sleep_until(store, now_ms + at_most_interval(store, SOON_MS), ends_wait);
+	if (scrub->interval_ms == 0)
+		sleep_until(store, INT64_MAX, ends_interval);
+	else if (!is_soon)
+		sleep_until(store, now_ms + number_min(scrub->interval_ms, INT64_MAX - now_ms),
+			    ends_interval);
+	store_lock(store);
+	scrub->pass_revision = scrub->revision;
+	is_stopping = scrub->is_stopping;
+	store_unlock(store);
+	return !is_stopping;
+}
+
+static int make_pass(struct store *store)
+{
+	msec_t began_ms = msec_monotonic();
+	struct error why;
+	int error = store_scrub_pass(store, &why);
+
+	if (!error)
+		report_success(store, began_ms);
+	else if (error == -EBADMSG)
+		report_damage(store, &why);
+	else if (error != -ECANCELED)
+		log_warn("store", "the data check could not finish: %s", why.text);
+	store_lock(store);
+	if (store->scrub.is_urgent)
+		store->scrub.calm_until_ms = msec_monotonic() + CALM_MS;
+	store->scrub.is_urgent = false;
+	store_unlock(store);
+	return error;
+}
+
+static void *run(void *store)
+{
+	bool is_soon = true;
+
+	thread_run_in_background();
+	while (await_pass(store, is_soon))
+		is_soon = make_pass(store) != 0;
+	return NULL;
+}
+
+void store_scrub_hurry(struct store *store)
+{
+	store_lock(store);
+	if (!store->scrub.report.is_damaged && msec_monotonic() >= store->scrub.calm_until_ms)
+		store->scrub.is_urgent = true;
+	ASSERT(pthread_cond_signal(&store->scrub.wake) == 0);
+	store_unlock(store);
+}
+
+/* ---- changes by the workers ---- */
+
+void store_scrub_await_open(struct store *store)
+{
+	ASSERT(pthread_mutex_lock(&store->scrub.opening) == 0);
+	ASSERT(pthread_mutex_unlock(&store->scrub.opening) == 0);
+}
+
+static void count_change(struct store *store)
+{
+	store_lock(store);
+	store->scrub.revision++;
+	ASSERT(pthread_cond_signal(&store->scrub.wake) == 0);
+	store_unlock(store);
+}
+
+void store_scrub_begin_change(struct store *store)
+{
+	count_change(store);
+	store_scrub_await_open(store);
+}
+
+void store_scrub_end_change(struct store *store)
+{
+	count_change(store);
+}
+
+/* ---- life cycle ---- */
+
+void store_scrub_init(struct store_scrub *scrub)
+{
+	pthread_condattr_t attributes;
+
+	ASSERT(pthread_mutex_init(&scrub->opening, NULL) == 0);
+	ASSERT(pthread_condattr_init(&attributes) == 0);
+	ASSERT(pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC) == 0);
+	ASSERT(pthread_cond_init(&scrub->wake, &attributes) == 0);
+	ASSERT(pthread_condattr_destroy(&attributes) == 0);
+}
+
+void store_scrub_start(struct store *store, msec_t interval_ms)
+{
+	ASSERT(store->is_loaded && !store->scrub.has_thread);
+	store->scrub.interval_ms = interval_ms;
+	store->scrub.has_thread = thread_start(&store->scrub.thread, run, store) == 0;
+	if (!store->scrub.has_thread)
+		log_warn("store", "the data check is off, because its thread could not be started");
+}
+
+void store_scrub_stop(struct store *store)
+{
+	if (!store->scrub.has_thread)
+		return;
+	store_lock(store);
+	store->scrub.is_stopping = true;
+	ASSERT(pthread_cond_signal(&store->scrub.wake) == 0);
+	store_unlock(store);
+	ASSERT(pthread_join(store->scrub.thread, NULL) == 0);
+	store->scrub.has_thread = false;
+}
+
+void store_scrub_release(struct store_scrub *scrub)
+{
+	ASSERT(!scrub->has_thread);
+	for (size_t i = 0; i < 2 * (size_t)STORE_HELD_COUNT; i++)
+		free(scrub->files[i].path);
+	ASSERT(pthread_cond_destroy(&scrub->wake) == 0);
+	ASSERT(pthread_mutex_destroy(&scrub->opening) == 0);
+}

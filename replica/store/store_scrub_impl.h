@@ -1,0 +1,75 @@
+#ifndef REPLICA_STORE_STORE_SCRUB_IMPL_H
+#define REPLICA_STORE_STORE_SCRUB_IMPL_H
+
+#include <pthread.h>
+#include <sys/types.h>
+
+#include "replica/sqlite/store_db.h"
+#include "replica/store/store_scrub.h"
+
+/* The workers keep these databases open for writing. */
+enum store_held { STORE_HELD_STATE, STORE_HELD_TREE, STORE_HELD_SEGMENT, STORE_HELD_COUNT };
+
+struct store_held_file {
+	char *path; /* It is NULL if no such file is open. */
+	dev_t device;
+	ino_t inode;
+};
+
+struct store_scrub {
+	bool has_thread;
+	pthread_t thread;
+	msec_t interval_ms;
+	/*
+	 * The thread holds this while it opens a database. SQLite opens the WAL and the wal-index by
+	 * name, so an open that overlaps a removal could create them again or take a successor's.
+	 */
+	pthread_mutex_t opening;
+
+	/* These belong to the thread. */
+	int64_t working_since_us;
+	msec_t names_due_ms;
+	uint64_t pass_revision;
+
+	/* These are under the store's mutex. */
+	pthread_cond_t wake;
+	struct store_held_file
+		files[2 * STORE_HELD_COUNT]; /* Each database is followed by its WAL. */
+	uint64_t files_revision;
+	uint64_t revision; /* It counts truncations and generations twice, and is odd during one. */
+	bool is_stopping;
+	bool is_urgent;
+	msec_t calm_until_ms; /* store_scrub_hurry does nothing before this time. */
+	struct store_scrub_report report;
+};
+
+/* ---- for the store and its workers ---- */
+
+void store_scrub_init(struct store_scrub *scrub);
+void store_scrub_stop(struct store *store);
+void store_scrub_release(struct store_scrub *scrub);
+
+/* Call this after opening such a database, and with NULL before closing it. */
+void store_scrub_note_held(struct store *store, enum store_held which, const struct store_db *db);
+/* Call these around a truncation and around the beginning of a generation. They cancel a pass. */
+void store_scrub_begin_change(struct store *store);
+void store_scrub_end_change(struct store *store);
+/* Call this after a segment has left the store's list, and before its files are removed. */
+void store_scrub_await_open(struct store *store);
+
+/* ---- for the thread ---- */
+
+/* Return -EBADMSG if a file that a worker has open was removed or replaced. */
+int store_scrub_check_names(struct store *store, struct error *ret_error);
+
+/* Return whether the pass may go on. The caller holds the store's mutex. */
+bool store_scrub_is_wanted(const struct store *store);
+
+/* Sleep in proportion to the work since the last rest, or for the pause before a second look. */
+void store_scrub_rest(struct store *store);
+void store_scrub_pause(struct store *store);
+
+/* Return 0, -EBADMSG for confirmed damage, -ECANCELED, or the error that prevented the pass. */
+int store_scrub_pass(struct store *store, struct error *ret_error);
+
+#endif

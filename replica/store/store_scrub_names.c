@@ -1,0 +1,78 @@
+/*
+ * Writes to a removed file succeed, and are lost at the next start. So the workers note which files
+ * they have open, and the scrub compares those with the directory.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#include "replica/store/store_work.h"
+#include "src/base/mem.h"
+
+static void note_file(struct store *store, size_t index, char *path)
+{
+	struct store_held_file *file = &store->scrub.files[index];
+	struct stat status = {0};
+
+	if (path && stat(path, &status) < 0) {
+		free(path);
+		path = NULL;
+	}
+	store_lock(store);
+	free(file->path);
+	*file = (struct store_held_file){
+		.path = path, .device = status.st_dev, .inode = status.st_ino};
+	store->scrub.files_revision++;
+	store_unlock(store);
+}
+
+void store_scrub_note_held(struct store *store, enum store_held which, const struct store_db *db)
+{
+	note_file(store, 2 * (size_t)which, db ? mem_strdup(db->path) : NULL);
+	note_file(store, 2 * (size_t)which + 1, db ? mem_printf("%s-wal", db->path) : NULL);
+}
+
+static int compare(const struct store_held_file *file, struct error *ret_error)
+{
+	struct stat status;
+
+	if (stat(file->path, &status) < 0)
+		return errno == ENOENT ? error_set(ret_error, -EBADMSG,
+						   "%s was removed while the server was using it",
+						   file->path)
+				       : error_of_file(ret_error, file->path);
+	if (status.st_dev != file->device || status.st_ino != file->inode)
+		return error_set(ret_error, -EBADMSG,
+				 "%s was replaced while the server was using it", file->path);
+	return 0;
+}
+
+/* Return false if a worker may have closed and removed the file meanwhile. */
+static bool check_file(struct store *store, size_t index, int *ret_code, struct error *ret_error)
+{
+	struct store_held_file file;
+	uint64_t revision;
+	bool is_valid;
+
+	store_lock(store);
+	revision = store->scrub.files_revision;
+	file = store->scrub.files[index];
+	file.path = file.path ? mem_strdup(file.path) : NULL;
+	store_unlock(store);
+	*ret_code = file.path ? compare(&file, ret_error) : 0;
+	free(file.path);
+	store_lock(store);
+	is_valid = *ret_code == 0 || revision == store->scrub.files_revision;
+	store_unlock(store);
+	return is_valid;
+}
+
+int store_scrub_check_names(struct store *store, struct error *ret_error)
+{
+	int error = 0;
+
+	for (size_t i = 0; !error && i < 2 * (size_t)STORE_HELD_COUNT; i++)
+		while (!check_file(store, i, &error, ret_error))
+			continue;
+	return error;
+}
